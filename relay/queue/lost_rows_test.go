@@ -407,3 +407,44 @@ func TestUndoOfAKeptChargeLooksForItsRow(t *testing.T) {
 		r.wantBooks(0, 0)
 	}
 }
+
+func TestPartlyLostChildCallsAnOperator(t *testing.T) {
+	withMail := newWallets().gift
+	child := withMail.Steps[0].Do.(*queue.Workflow[string, any])
+	child.Steps = append(child.Steps, queue.Step{Name: "mail", Do: nothing[string]("mail")})
+	for name, c := range map[string]struct {
+		flow  *queue.Workflow[string, any]
+		lost  string
+		cents int
+	}{
+		"a charge stands":                    {newWallets().gift, "%:charge:1", -100},
+		"a step outside the database stands": {withMail, "%", 0},
+	} {
+		t.Run(name, func(t *testing.T) {
+			r := newChargedRun(t, c.flow)
+			r.takeBack(c.lost)
+			r.restart()
+			r.command("runs cancel ID --not-sent charge")
+			status := r.await("cancelled", "uncompensated")
+			r.wantBooks(c.cents, 0)
+			if !status.Err.Incomplete || fmt.Sprint(status.StaysDone) != "[charge]" {
+				t.Errorf("the run ends as %+v", status)
+			}
+			r.command("runs dismiss ID")
+			storetest.Exec(t, r.config.Database, `UPDATE runs SET due = 1 WHERE parent_id IS NULL`)
+			r.restart()
+			r.await("cancelled", "")
+		})
+	}
+}
+
+func TestChildThatLosesItsOtherRowTooNeedsNoAlert(t *testing.T) {
+	r := newChargedRun(t, newWallets().gift)
+	for _, lost := range []string{"%:charge:1", "%"} {
+		r.takeBack(lost)
+		r.restart()
+	}
+	r.command("runs cancel ID --not-sent charge")
+	r.await("cancelled", "")
+	r.wantBooks(0, 0)
+}

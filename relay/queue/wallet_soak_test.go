@@ -270,7 +270,8 @@ func (s *walletSoak) settleChild(r store.Run) {
 	tryCommand(s.t, s.database, "runs", "continue", fmt.Sprint(r.ID))
 }
 
-// judge wants each wallet to have paid for its goods or to be whole, unless its run says that an undo is left out.
+// judge wants each wallet to have paid for its goods or to be whole, unless its run says that an undo is left out. No operator
+// has chosen to leave a part of a child's charges, so that needs an alert too.
 func (s *walletSoak) judge() {
 	all := s.books()
 	for _, r := range s.runs() {
@@ -283,7 +284,9 @@ func (s *walletSoak) judge() {
 		case r.State == workflow.Completed:
 			isRight = got == books{cents: -300, goods: 1}
 		case r.Incomplete:
-			isRight = got.cents < 0 && got.goods == 0
+			isPartOfChild := r.Workflow == "gift" && got.cents != -300
+			hasAlert := r.WaitsFor == workflow.WaitsUncompensated
+			isRight = got.cents < 0 && got.goods == 0 && hasAlert == isPartOfChild
 		}
 		if !isRight {
 			s.t.Errorf("order %s is %s, and its books are %+v", r.Key, r.State, got)

@@ -120,6 +120,9 @@ func (p *planner) undo(ctx context.Context, s *step, mustWait bool) (hasEnded bo
 			isFinal := p.withdraw(undo)
 			hasEnded = hasEnded && isFinal
 		}
+		if t.isPartlyLost() {
+			p.plan.Incomplete = true
+		}
 		if !t.hasHappened() {
 			continue
 		}

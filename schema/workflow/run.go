@@ -133,7 +133,7 @@ func (s State) Ended() bool { return s != Running && s != RollingBack }
 type Plan struct {
 	State      State
 	FailedStep string // the first step that has failed, or ""
-	Incomplete bool   // a person has discarded an undo
+	Incomplete bool   // a person has discarded an undo, or has had that of a partly lost child skipped
 
 	IsPartial      bool // the run is to be planned again, as when its new payloads have left no memory for further ones
 	RebuildIsOwed  bool // some private tickets could not be compared with the current personal data

@@ -124,12 +124,17 @@ func (p *planner) precedesUnreachedPivot(s *step) bool {
 	return slices.ContainsFunc(p.workflow.steps, func(pivot *step) bool { return pivot.Pivot && pivot.dependsOn(s) && !p.hasEnded(pivot) })
 }
 
-// undecidedChild returns a child that has failed and left the question to this run, which an operator has then ended.
+// undecidedChild returns a child that has failed and left the question to this run, which an operator has then ended. It also returns
+// one that is partly lost.
 func (p *planner) undecidedChild() (child Ticket, found bool) {
 	for _, t := range p.run.Tickets {
-		if t.Child == ChildFailed && t.Status == InDoubt && !t.Known {
+		isUndecided := t.Child == ChildFailed && t.Status == InDoubt
+		if (isUndecided || t.isPartlyLost()) && !t.Known {
 			return t, true
 		}
 	}
 	return Ticket{}, false
 }
+
+// isPartlyLost reports whether a completed child has lost some of its steps, while others stand.
+func (t Ticket) isPartlyLost() bool { return t.IsLost && t.Child == ChildLeftSteps }

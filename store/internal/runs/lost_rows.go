@@ -13,6 +13,7 @@ import (
 // holds back every step of its tree. Package queue looks for the rows.
 //
 // A completed child is never planned again, and its parent's undo would compensate it. So its parent's step answers for its rows.
+// The child's own steps record which of them are missing, and take that answer over.
 
 // The values of run_steps.tx_row. It is "" for a step whose success has not come from that table.
 const (
@@ -51,7 +52,8 @@ type TxStep struct {
 	ticket, child int64
 	key, effect   string
 	state         string
-	isPartial     bool // its child has further rows, of effects that the caller lacks
+	isPartial     bool     // its child has further rows, of effects that the caller lacks
+	childSteps    []TxStep // those with the Keys
 }
 
 const (
@@ -62,12 +64,14 @@ const (
 		OR s.child = '' AND (SELECT 1 FROM attempts WHERE ticket_id = s.ticket_id
 			AND kind = 'send' AND outcome || '' = 'done' LIMIT 1) IS NOT NULL))`
 
-	sqlTxSteps    = selectTxSteps + ` WHERE s.run_id` + inList + ` AND ` + mayHaveRows
-	sqlStoredRows = selectTxSteps + ` WHERE s.run_id` + inList + ` AND s.tx_row = '` + rowStored + `' AND s.child_id IS NULL`
+	sqlTxSteps = selectTxSteps + ` WHERE s.run_id` + inList + ` AND ` + mayHaveRows
 	// It goes by the undo, since a step that a rerun has kept has the key of an earlier run.
 	sqlTxStepByKey = selectTxSteps + ` JOIN run_steps AS u ON u.run_id = s.run_id AND u.step = s.step AND u.item = s.item
 	WHERE u.ticket_id = (SELECT id FROM outbox AS own WHERE own.idempotency_key = $1) AND s.undo = 0 AND s.tx_row <> '` + rowPruned + `'`
 	sqlUnfinished = `SELECT id FROM runs WHERE ` + isUnfinished
+	// $2 is the state of the parent's step. One that is lost keeps its rows, for an undo that has passed the gate already.
+	sqlRowsOfChild = selectTxSteps + ` WHERE s.run_id` + inList + ` AND s.child_id IS NULL
+	AND (s.tx_row IN ('` + rowStored + `', '` + rowMissing + `') OR s.tx_row = '` + rowLost + `' AND s.tx_row = $2)`
 )
 
 func scanTxStep(scan func(...any) error, s *TxStep) error {
@@ -102,8 +106,13 @@ func (tx *Tx) withKeys(steps []TxStep, effects []string) ([]TxStep, error) {
 	steps, err := engine.Map(tx.sql, steps, func(s TxStep) (TxStep, error) {
 		rows, err := tx.rowsOf(s)
 		for _, row := range rows {
-			if slices.Contains(effects, row.effect) {
-				s.Keys = append(s.Keys, row.key)
+			if !slices.Contains(effects, row.effect) {
+				continue
+			}
+			s.Keys = append(s.Keys, row.key)
+			if s.child != 0 {
+				row.Keys = []string{row.key}
+				s.childSteps = append(s.childSteps, row)
 			}
 		}
 		s.isPartial = len(s.Keys) < len(rows)
@@ -120,7 +129,7 @@ func (tx *Tx) rowsOf(s TxStep) ([]TxStep, error) {
 	if err != nil {
 		return nil, err
 	}
-	return engine.Collect(tx.sql, sqlStoredRows, []any{engine.IDList(tree)}, scanTxStep)
+	return engine.Collect(tx.sql, sqlRowsOfChild, []any{engine.IDList(tree), s.state}, scanTxStep)
 }
 
 // IsLost reports whether the lack of a key's row must stop the step's run.
@@ -134,7 +143,9 @@ func (s TxStep) lacksRow(isStored map[string]bool) bool {
 }
 
 // IsNews reports whether RecordTxRows would change the step.
-func (s TxStep) IsNews(isStored map[string]bool) bool { return s.stateBy(isStored) != s.state }
+func (s TxStep) IsNews(isStored map[string]bool) bool {
+	return s.stateBy(isStored) != s.state || slices.ContainsFunc(s.childSteps, func(c TxStep) bool { return c.IsNews(isStored) })
+}
 
 // stateBy lets a run go on by itself if its rows are back, as when a newer backup has been restored.
 func (s TxStep) stateBy(isStored map[string]bool) string {
@@ -163,8 +174,15 @@ func (tx *Tx) RecordTxRows(steps []TxStep, isStored map[string]bool) error {
 		if err != nil {
 			return err
 		}
+		if changed == 0 {
+			continue
+		}
+		err = tx.recordRowsOfChild(s, isStored)
+		if err != nil {
+			return err
+		}
 		changesWait := (state == rowMissing) != (s.state == rowMissing)
-		if changed > 0 && changesWait && !slices.Contains(runs, s.Run) {
+		if changesWait && !slices.Contains(runs, s.Run) {
 			runs = append(runs, s.Run)
 		}
 	}
@@ -175,6 +193,21 @@ func (tx *Tx) RecordTxRows(steps []TxStep, isStored map[string]bool) error {
 		}
 	}
 	return nil
+}
+
+const sqlSetRowOfChild = `UPDATE run_steps SET tx_row = $3 WHERE ticket_id = $1 AND tx_row = $2`
+
+func (tx *Tx) recordRowsOfChild(parent TxStep, isStored map[string]bool) error {
+	if parent.state == rowLost { // no answer would follow
+		return nil
+	}
+	var changes [][]any
+	for _, s := range parent.childSteps {
+		if s.IsNews(isStored) {
+			changes = append(changes, []any{s.ticket, s.state, s.stateBy(isStored)})
+		}
+	}
+	return tx.sql.ExecEach(sqlSetRowOfChild, changes)
 }
 
 // A pivot comes first, since the answer about it decides whether a cancellation compensates anything.
@@ -258,10 +291,32 @@ func (tx *Tx) releaseUnlessRowIsMissing(root int64) error {
 }
 
 // An answer is for all missing rows of the step that the run has named: those of its elements, and those of their undos.
-const sqlAnswerForRows = `UPDATE run_steps SET tx_row = $3 WHERE run_id = $1 AND step = $2 AND tx_row = '` + rowMissing + `'`
+const (
+	isAskedAbout          = `run_id = $1 AND step = $2 AND tx_row = '` + rowMissing + `'`
+	sqlChildrenAskedAbout = `SELECT child_id FROM run_steps WHERE ` + isAskedAbout + ` AND child_id IS NOT NULL ORDER BY item`
+	sqlAnswerForRows      = `UPDATE run_steps SET tx_row = $3 WHERE ` + isAskedAbout
+	sqlAnswerForChildren  = `UPDATE run_steps SET tx_row = $2 WHERE run_id` + inList + ` AND tx_row = '` + rowMissing + `'`
+)
+
+// answerForRows returns the completed children to which the answer applies.
+func (tx *Tx) answerForRows(r Run, state string) (children []int64, err error) {
+	children, err = engine.Collect(tx.sql, sqlChildrenAskedAbout, []any{r.ID, r.WaitsStep}, engine.ScanID)
+	if err != nil {
+		return nil, err
+	}
+	trees, err := WithDescendants(tx, children...)
+	if err != nil {
+		return nil, err
+	}
+	err = tx.sql.Do(sqlAnswerForChildren, engine.IDList(trees), state)
+	if err != nil {
+		return nil, err
+	}
+	return children, tx.sql.Do(sqlAnswerForRows, r.ID, r.WaitsStep, state)
+}
 
 func (tx *Tx) takeStepAsDone(r Run) error {
-	err := tx.sql.Do(sqlAnswerForRows, r.ID, r.WaitsStep, rowPruned)
+	_, err := tx.answerForRows(r, rowPruned)
 	if err != nil {
 		return err
 	}
@@ -285,7 +340,7 @@ func (tx *Tx) objectionToLoss(r Run, notSent string) (string, error) {
 
 // cancelWithoutStep cancels a run as if the step that it has named had not happened.
 func (tx *Tx) cancelWithoutStep(r Run) error {
-	err := tx.sql.Do(sqlAnswerForRows, r.ID, r.WaitsStep, rowLost)
+	children, err := tx.answerForRows(r, rowLost)
 	if err != nil {
 		return err
 	}
@@ -302,7 +357,45 @@ func (tx *Tx) cancelWithoutStep(r Run) error {
 	if err != nil {
 		return err
 	}
+	for _, child := range children {
+		err := tx.reportStepsLeftBy(child, r.ID)
+		if err != nil {
+			return err
+		}
+	}
 	return tx.askAboutRows(r.ID)
+}
+
+const (
+	sqlLeaveSteps = `UPDATE run_steps SET child = '` + string(workflow.ChildLeftSteps) + `', known = 0, acknowledged = 0
+	WHERE run_id = $1 AND child_id = $2`
+	sqlLostChildSeen = markKnown + ` AND run_id` + inList + ` AND tx_row = '` + rowLost + `'`
+)
+
+// reportStepsLeftBy tells the planner if only a part of a lost child is gone. The parent's undo is for a whole child, so an operator
+// must take back the rest.
+func (tx *Tx) reportStepsLeftBy(child, parent int64) error {
+	tree, err := WithDescendants(tx, child)
+	if err != nil {
+		return err
+	}
+	for _, id := range tree {
+		story, err := tx.RunOutline(id)
+		if err != nil {
+			return err
+		}
+		var tickets []workflow.Ticket
+		for _, s := range story.Steps {
+			if s.ChildID == 0 { // a child's steps count by themselves
+				tickets = append(tickets, workflow.Ticket{Ref: s.Ref, Status: s.Status})
+			}
+		}
+		hasEarlierRuns := story.FirstKey != ""
+		if hasEarlierRuns || len(story.Definition.StaysDone(tickets)) > 0 {
+			return tx.sql.Do(sqlLeaveSteps, parent, child)
+		}
+	}
+	return nil
 }
 
 const sqlUnacknowledge = `UPDATE run_steps SET acknowledged = 0 WHERE run_id = $1 AND step = $2 AND undo = 0`

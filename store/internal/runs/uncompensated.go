@@ -136,7 +136,7 @@ func (tx *Tx) markDecided(r Run, do string) error {
 const sqlDismiss = `UPDATE runs SET waits_for = '', dismissed = 1, version = version + 1 WHERE id` + inList
 
 func (tx *Tx) dismiss(runs ...int64) error {
-	return tx.sql.ExecAll([]string{sqlDoneSeen, sqlDismiss}, engine.IDList(runs))
+	return tx.sql.ExecAll([]string{sqlDoneSeen, sqlLostChildSeen, sqlDismiss}, engine.IDList(runs))
 }
 
 // StaysDone names the steps that the run has left done and not compensated. It is empty while the run goes on, and if the run has
