@@ -19,13 +19,20 @@ func (r *Runner) syncAppDB(ctx context.Context) (readFrom int64, err error) {
 	return r.opt.AppDB.Sync(ctx)
 }
 
-// needsAppDBRead is asked in the transaction that would begin a step. An undo goes out in any case.
+// needsAppDBRead is asked in the transaction that would begin a step. No cancellation stops an undo. But the read also notices
+// that the file has gone back, so the undo of a transactional step needs it.
 func (l *lane) needsAppDBRead(tx *store.Tx, j *job) (bool, error) {
-	if l.r.opt.AppDB == nil || j.hasReadAppDB || store.IsUndoKey(j.ticket.Key) {
+	if l.r.opt.AppDB == nil || j.hasReadAppDB {
 		return false, nil
 	}
 	isAllowed, err := store.AppDBAllowsStep(l.r.opt.AppDB, tx, j.ticket.ID)
-	return !isAllowed, err
+	if err != nil {
+		return false, err
+	}
+	if !isAllowed && store.IsUndoKey(j.ticket.Key) {
+		return runsOf(tx).UndoRestsOnTxRows(j.ticket.Key)
+	}
+	return !isAllowed, nil
 }
 
 // readAppDB returns nil if the job is to begin again. A send in doubt goes on without the read, since its key may expire. One that a

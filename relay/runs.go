@@ -18,6 +18,7 @@ type runsSide interface {
 	RunOfTicket(ticket int64) (store.Run, error)
 	KeepStepResults(...store.StepResult) error
 	ExpectTxRows(tickets []int64) error
+	UndoRestsOnTxRows(undoKey string) (bool, error)
 
 	// To add periodic tickets.
 	Schedules() ([]store.Schedule, error)

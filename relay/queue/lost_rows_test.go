@@ -448,3 +448,35 @@ func TestChildThatLosesItsOtherRowTooNeedsNoAlert(t *testing.T) {
 	r.await("cancelled", "")
 	r.wantBooks(0, 0)
 }
+
+// The second program can't read the application's file, so it never learns whether that has gone back.
+func TestUndoOfATransactionalStepAwaitsTheApplicationsFile(t *testing.T) {
+	pgtest.FileOnly(t, "only a file reads an application's table")
+	for _, flow := range []*queue.Workflow[string, any]{newWallets().checkout, newWallets().gift} {
+		refund := nothing[any]("app.refund")
+		flow.Steps[0].Undo = refund
+		flow.Steps[1].After = []string{"charge", "reserve"}
+		flow.Steps = append(flow.Steps, queue.Step{Name: "reserve", Do: nothing[string]("reserve"), Undo: refund})
+		r := newChargedRun(t, flow)
+		r.command("targets pause app.refund")
+		r.decide(false)
+		awaitState(t, r.q, "comanda.step:1:charge:0:undo", "pending")
+		noError(t, r.q.Close())
+		r.command("targets resume app.refund")
+
+		blind := start(t, r.config.Database, refund)
+		testrun.Await(t, "one undo to wait, and the other to go out", func() bool {
+			const sqlUndo = `SELECT status, CASE WHEN cause_args LIKE '%app_db%' THEN 'app_db' ELSE '' END FROM outbox WHERE idempotency_key = `
+			charge := rows(t, r.config.Database, sqlUndo+`'comanda.step:1:charge:0:undo'`)
+			if strings.Contains(charge, "done") {
+				t.Fatalf("the refund of %s was sent", flow.Name)
+			}
+			reserve := rows(t, r.config.Database, sqlUndo+`'comanda.step:1:reserve:0:undo'`)
+			return strings.Contains(charge, "app_db") && strings.Contains(reserve, "done")
+		})
+		noError(t, blind.Close())
+		r.open()
+		r.q.Start()
+		r.await("rolled_back", "")
+	}
+}

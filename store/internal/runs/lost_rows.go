@@ -132,6 +132,19 @@ func (tx *Tx) rowsOf(s TxStep) ([]TxStep, error) {
 	return engine.Collect(tx.sql, sqlRowsOfChild, []any{engine.IDList(tree), s.state}, scanTxStep)
 }
 
+// UndoRestsOnTxRows reports whether an undo's step, or a step of its child, is done by a row of comanda_tx_results.
+func (tx *Tx) UndoRestsOnTxRows(undoKey string) (bool, error) {
+	step, found, err := engine.First(tx.sql, sqlTxStepByKey, []any{undoKey}, scanTxStep)
+	if err != nil {
+		return false, err
+	}
+	if !found {
+		return false, nil
+	}
+	rows, err := tx.rowsOf(step)
+	return slices.ContainsFunc(rows, func(row TxStep) bool { return row.state == rowStored }), err
+}
+
 // IsLost reports whether the lack of a key's row must stop the step's run.
 func (s TxStep) IsLost(isStored map[string]bool) bool {
 	mustHaveRows := s.state != "" || s.child != 0
