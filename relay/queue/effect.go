@@ -158,7 +158,7 @@ func (e *Effect[P]) register(r *registry) string {
 		r.addEndpoint(&described, *e.endpoint)
 		address = e.endpoint.URL
 	case e.inTx != nil:
-		call := r.transactions.wrap(r.rowCheck.guardUndos(e.inTx), described.Settings.Timeout)
+		call := r.transactions.wrap(r.rowCheck.guard(e.inTx), described.Settings.Timeout)
 		described.Func = r.rowCheck.watch(e.name, call)
 		described.Lookup = r.transactions.lookup
 		described.RejectionSpendsKey = true

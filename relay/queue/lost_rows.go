@@ -191,33 +191,62 @@ func findSomeRows(ctx context.Context, db rowReader, keys []string, isStored map
 	return rows.Err()
 }
 
-// lostRowError ends the transaction of an undo before its function is called.
+// lostRowError ends the transaction of a step or an undo before its function is called.
 type lostRowError struct {
 	steps    []store.TxStep
 	isStored map[string]bool
 }
 
 func (lostRowError) Error() string {
-	return "the step that it undoes lacks its row in comanda_tx_results"
+	return "a done step of its run lacks its row in comanda_tx_results"
 }
 
-// guardUndos keeps a function from undoing a step that has lost its row.
-func (c *rowCheck) guardUndos(do txFunc) txFunc {
-	return func(ctx context.Context, tx *sql.Tx, t enqueue.Ticket, attempt int) (json.RawMessage, error) {
-		if store.IsUndoKey(t.Key) {
-			err := c.checkUndoneStep(ctx, tx, strings.TrimSuffix(t.Key, ":undo"))
-			if err != nil {
-				return nil, err
-			}
+// earlierStepsKey carries the answer of store.Tx.TxStepsBefore from watch to guard.
+type earlierStepsKey struct{}
+
+// guard keeps a function from undoing or following a step that has lost its row. It looks inside the function's own transaction,
+// since a restore or a failover may come at any moment before that.
+func (c *rowCheck) guard(do txFunc) txFunc {
+	return func(ctx context.Context, tx *sql.Tx, t enqueue.Ticket, attempt int) (_ json.RawMessage, err error) {
+		earlier, _ := ctx.Value(earlierStepsKey{}).([]store.TxStep)
+		switch {
+		case store.IsUndoKey(t.Key):
+			err = c.checkUndoneStep(ctx, tx, strings.TrimSuffix(t.Key, ":undo"))
+		case len(earlier) > 0:
+			err = c.checkEarlierSteps(ctx, tx, earlier)
+		}
+		if err != nil {
+			return nil, err
 		}
 		return do(ctx, tx, t, attempt)
 	}
 }
 
-// watch adds an effect to those that are checked, and stops the run of an undo that guardUndos has refused.
+// withEarlierSteps reads comanda's database before the application's transaction begins, so that this holds its locks no longer.
+func (c *rowCheck) withEarlierSteps(ctx context.Context, key string) (context.Context, error) {
+	if !store.IsStepKey(key) || store.IsUndoKey(key) {
+		return ctx, nil
+	}
+	var steps []store.TxStep
+	// Calls share their round trips to PostgreSQL only if no context can end them. A view has its own timeout.
+	err := c.queue.current().DB.ViewDraft(context.WithoutCancel(ctx), func(tx *store.Tx) (err error) {
+		steps, err = tx.TxStepsBefore(key, c.effects)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	return context.WithValue(ctx, earlierStepsKey{}, steps), nil
+}
+
+// watch adds an effect to those that are checked, and stops the run of a ticket that guard has refused.
 func (c *rowCheck) watch(effect string, call node.Func) node.Func {
 	c.effects = append(c.effects, effect)
 	return func(ctx context.Context, t enqueue.Ticket, attempt int) (any, error) {
+		ctx, err := c.withEarlierSteps(ctx, t.Key)
+		if err != nil {
+			return nil, rolledBack(errorOf(ErrUnavailable, "read the done steps of its run: %w", err))
+		}
 		result, err := call(ctx, t, attempt)
 		lost, isLost := errors.AsType[lostRowError](err)
 		if !isLost {
@@ -249,9 +278,40 @@ func (c *rowCheck) checkUndoneStep(ctx context.Context, appTx *sql.Tx, key strin
 	if err != nil {
 		return fmt.Errorf("read the step that it undoes: %w", err)
 	}
-	isStored, err = findRows(ctx, appTx, keysOf(steps))
+	return requireRows(ctx, appTx, steps)
+}
+
+// checkEarlierSteps follows a miss with a look at all steps of those runs, so that an operator is asked only once about each.
+func (c *rowCheck) checkEarlierSteps(ctx context.Context, appTx *sql.Tx, earlier []store.TxStep) error {
+	isStored, err := findRows(ctx, appTx, keysOf(earlier))
 	if err != nil {
-		return fmt.Errorf("look for the rows of the step that it undoes: %w", err)
+		return fmt.Errorf("look for the rows of its run's done steps: %w", err)
+	}
+	var runs []int64
+	for _, s := range earlier {
+		if s.IsLost(isStored) {
+			runs = append(runs, s.Run)
+		}
+	}
+	if len(runs) == 0 {
+		return nil
+	}
+	var steps []store.TxStep
+	err = c.queue.current().DB.View(ctx, func(tx *store.Tx) (err error) {
+		steps, err = tx.TxSteps(runs, c.effects)
+		return err
+	})
+	if err != nil {
+		return fmt.Errorf("read the done steps of its run: %w", err)
+	}
+	return requireRows(ctx, appTx, steps)
+}
+
+// requireRows returns a lostRowError if one of the steps has lost a row.
+func requireRows(ctx context.Context, appTx *sql.Tx, steps []store.TxStep) error {
+	isStored, err := findRows(ctx, appTx, keysOf(steps))
+	if err != nil {
+		return fmt.Errorf("look for the rows of its run's done steps: %w", err)
 	}
 	if slices.ContainsFunc(steps, func(s store.TxStep) bool { return s.IsLost(isStored) }) {
 		return lostRowError{steps, isStored}
