@@ -69,18 +69,51 @@ func (c *rowCheck) checkAll(ctx context.Context) error {
 // checkRuns reads the steps first. A row commits before its step is done, so a step that ends meanwhile is not taken for lost.
 func (c *rowCheck) checkRuns(ctx context.Context, runs []int64) error {
 	var steps []store.TxStep
+	var undos []string
 	err := c.queue.current().DB.View(ctx, func(tx *store.Tx) (err error) {
 		steps, err = tx.TxSteps(runs, c.effects)
+		if err != nil {
+			return err
+		}
+		undos, err = tx.UnplannedUndos(runs)
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	isStored, err := findRows(ctx, c.appDB, keysOf(steps))
+	isStored, err := findRows(ctx, c.appDB, slices.Concat(keysOf(steps), undos))
 	if err != nil {
 		return err
 	}
-	return c.record(ctx, steps, isStored)
+	err = c.record(ctx, steps, isStored)
+	if err != nil {
+		return err
+	}
+	return c.resumeRollbacks(ctx, storedAmong(undos, isStored))
+}
+
+func storedAmong(keys []string, isStored map[string]bool) []string {
+	return slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return !isStored[key] })
+}
+
+// resumeRollbacks cancels the runs of some undos that have committed, although comanda has no tickets for them.
+func (c *rowCheck) resumeRollbacks(ctx context.Context, undos []string) error {
+	if len(undos) == 0 {
+		return nil
+	}
+	var runs []int64
+	err := c.queue.current().DB.Update(ctx, func(tx *store.Tx) (err error) {
+		runs, err = tx.ResumeRollbacks(undos)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	for _, run := range runs {
+		c.queue.config.Logger.Warn("a run is cancelled, since comanda_tx_results shows that its rollback had begun before comanda's "+
+			"database was restored", "run", run)
+	}
+	return nil
 }
 
 func (c *rowCheck) record(ctx context.Context, steps []store.TxStep, isStored map[string]bool) error {
@@ -201,18 +234,29 @@ func (lostRowError) Error() string {
 	return "a done step of its run lacks its row in comanda_tx_results"
 }
 
-// earlierStepsKey carries the answer of store.Tx.TxStepsBefore from watch to guard.
+// undoneError ends the transaction of a step whose run a lost database had begun to roll back.
+type undoneError struct{ undos []string }
+
+func (undoneError) Error() string {
+	return "comanda_tx_results shows that a step of its run was undone"
+}
+
+// earlierSteps is the answer of store.Tx.TxStepsBefore. A context carries it from watch to guard.
+type earlierSteps struct {
+	done  []store.TxStep
+	undos []string
+}
+
 type earlierStepsKey struct{}
 
 // guard keeps a function from undoing or following a step that has lost its row. It looks inside the function's own transaction,
 // since a restore or a failover may come at any moment before that.
 func (c *rowCheck) guard(do txFunc) txFunc {
 	return func(ctx context.Context, tx *sql.Tx, t enqueue.Ticket, attempt int) (_ json.RawMessage, err error) {
-		earlier, _ := ctx.Value(earlierStepsKey{}).([]store.TxStep)
-		switch {
-		case store.IsUndoKey(t.Key):
+		earlier, _ := ctx.Value(earlierStepsKey{}).(earlierSteps)
+		if store.IsUndoKey(t.Key) {
 			err = c.checkUndoneStep(ctx, tx, strings.TrimSuffix(t.Key, ":undo"))
-		case len(earlier) > 0:
+		} else {
 			err = c.checkEarlierSteps(ctx, tx, earlier)
 		}
 		if err != nil {
@@ -227,16 +271,16 @@ func (c *rowCheck) withEarlierSteps(ctx context.Context, key string) (context.Co
 	if !store.IsStepKey(key) || store.IsUndoKey(key) {
 		return ctx, nil
 	}
-	var steps []store.TxStep
+	var earlier earlierSteps
 	// Calls share their round trips to PostgreSQL only if no context can end them. A view has its own timeout.
 	err := c.queue.current().DB.ViewDraft(context.WithoutCancel(ctx), func(tx *store.Tx) (err error) {
-		steps, err = tx.TxStepsBefore(key, c.effects)
+		earlier.done, earlier.undos, err = tx.TxStepsBefore(key, c.effects)
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
-	return context.WithValue(ctx, earlierStepsKey{}, steps), nil
+	return context.WithValue(ctx, earlierStepsKey{}, earlier), nil
 }
 
 // watch adds an effect to those that are checked, and stops the run of a ticket that guard has refused.
@@ -248,6 +292,14 @@ func (c *rowCheck) watch(effect string, call node.Func) node.Func {
 			return nil, rolledBack(errorOf(ErrUnavailable, "read the done steps of its run: %w", err))
 		}
 		result, err := call(ctx, t, attempt)
+		undone, isUndone := errors.AsType[undoneError](err)
+		if isUndone {
+			err = c.resumeRollbacks(ctx, undone.undos)
+			if err != nil {
+				return nil, rolledBack(fmt.Errorf("%w, and the run could not be cancelled: %w", undone, err))
+			}
+			return nil, Later(time.Second) // the run does not hold it back while a pivot is in doubt
+		}
 		lost, isLost := errors.AsType[lostRowError](err)
 		if !isLost {
 			return result, err
@@ -282,13 +334,17 @@ func (c *rowCheck) checkUndoneStep(ctx context.Context, appTx *sql.Tx, key strin
 }
 
 // checkEarlierSteps follows a miss with a look at all steps of those runs, so that an operator is asked only once about each.
-func (c *rowCheck) checkEarlierSteps(ctx context.Context, appTx *sql.Tx, earlier []store.TxStep) error {
-	isStored, err := findRows(ctx, appTx, keysOf(earlier))
+func (c *rowCheck) checkEarlierSteps(ctx context.Context, appTx *sql.Tx, earlier earlierSteps) error {
+	isStored, err := findRows(ctx, appTx, slices.Concat(keysOf(earlier.done), earlier.undos))
 	if err != nil {
 		return fmt.Errorf("look for the rows of its run's done steps: %w", err)
 	}
+	undos := storedAmong(earlier.undos, isStored)
+	if len(undos) > 0 {
+		return undoneError{undos}
+	}
 	var runs []int64
-	for _, s := range earlier {
+	for _, s := range earlier.done {
 		if s.IsLost(isStored) {
 			runs = append(runs, s.Run)
 		}

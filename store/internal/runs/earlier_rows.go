@@ -31,13 +31,13 @@ func scanStepPlace(scan func(...any) error, p *stepPlace) error {
 //
 // A step's first element gets all of them, since parallel steps need not commit in the order in which they become done. Each further
 // element gets only a run's newest, which a restore takes back first. So the number of rows that are read stays linear.
-func (tx *Tx) TxStepsBefore(key string, effects []string) ([]TxStep, error) {
-	var all []TxStep
+// It also gets none of undos, which are the UnplannedUndos of the step's own run.
+func (tx *Tx) TxStepsBefore(key string, effects []string) (all []TxStep, undos []string, err error) {
 	isFirst := true
 	for depth := 0; key != "" && depth <= workflow.MaxDepth; depth++ {
 		place, _, err := engine.First(tx.sql, sqlStepPlace, []any{key}, scanStepPlace)
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		key = place.parentStep
 		isFirst = isFirst && place.item == 0
@@ -51,9 +51,16 @@ func (tx *Tx) TxStepsBefore(key string, effects []string) ([]TxStep, error) {
 			steps, err = engine.Collect(tx.sql, sqlNewestTxStep, []any{place.run}, scanTxStep)
 		}
 		if err != nil {
-			return nil, err
+			return nil, nil, err
 		}
 		all = append(all, steps...)
+		if isFirst && depth == 0 {
+			undos, err = tx.UnplannedUndos([]int64{place.run})
+			if err != nil {
+				return nil, nil, err
+			}
+		}
 	}
-	return tx.withKeys(all, effects)
+	all, err = tx.withKeys(all, effects)
+	return all, undos, err
 }

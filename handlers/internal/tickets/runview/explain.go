@@ -135,6 +135,8 @@ func (r Run) whyRolledBack() string {
 		return " since it was dropped"
 	case "ticket":
 		return " since a ticket has cancelled it"
+	case "restore":
+		return " since comanda_tx_results shows that a lost database had begun its rollback"
 	}
 	if r.Cancelled {
 		return " since a person has cancelled it"
