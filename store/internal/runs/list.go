@@ -25,7 +25,7 @@ type Run struct {
 
 	// CancelledWithOrder says that a rule has started it for an order, and that order's end has cancelled it.
 	CancelledWithOrder bool `json:"cancelled_with_order,omitempty"`
-	// CancelledBy is "ticket", "deadline" or "parent" if one of those has cancelled it, and "exclusive" if it was dropped.
+	// CancelledBy is "ticket", "deadline", "parent" or "restore" if one of those has cancelled it, and "exclusive" if it was dropped.
 	CancelledBy string `json:"cancelled_by,omitempty"`
 
 	// WaitsFor is why it needs a person, or "". The next fields say where, as in workflow.Wait.
