@@ -56,6 +56,9 @@ var mayOpen = map[string]map[string]string{
 		"Finish":          "a note, by its ending",
 		"lock":            "that note's lock file",
 	},
+	"store/internal/appdb/apptable": {
+		"takeTurn": "the -wal of the application, on which SQLite takes no lock",
+	},
 	"store/internal/backup": {
 		"readManifest": "a manifest, by its ending",
 		"readBack":     "a closed copy in a scratch directory",
