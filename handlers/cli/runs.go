@@ -248,7 +248,7 @@ func (c *runShowCmd) printRun(s *session, r runview.Run) error {
 			row("  stays done", strings.Join(r.StaysDone, ", "))
 		}
 		for _, sent := range r.Signals {
-			sender := cmp.Or(sent.SentBy, "a program that writes to the database")
+			sender := cmp.Or(sent.SentBy, "a program that writes to the database, or a sender that forget has erased")
 			row("  signal", fmt.Sprintf("%s, ticket %d, sent by: %s", sent.Name, sent.TicketID, sender))
 		}
 		if r.DeadlineAt != 0 {
