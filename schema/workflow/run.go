@@ -91,6 +91,7 @@ type Ticket struct {
 	Elements     int  // of a ticket that a rerun has kept: how many its step had in the earlier run
 	Verdict      Verdict
 	Child        Outcome // "" unless it has started a run
+	KeptFromKey  string  // of a ticket that a rerun has kept: the key of the run that has done it
 }
 
 // Status is a ticket's state, as far as it matters to the planner.

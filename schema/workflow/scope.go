@@ -1,6 +1,7 @@
 package workflow
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -127,7 +128,8 @@ func (p *planner) undoPayload(ctx context.Context, s *step, scope map[string]any
 	if wait != nil {
 		return "", wait
 	}
-	payload, err := s.undoPayload.payload(ctx, p.meter, p.run.Key, scope, room)
+	runKey := cmp.Or(t.KeptFromKey, p.run.Key) // the service knows a kept step by the $run that it was sent with
+	payload, err := s.undoPayload.payload(ctx, p.meter, runKey, scope, room)
 	if err != nil {
 		return "", s.undoPayload.waitFor(Ref{Step: t.Step, Item: t.Item, Undo: true}, err)
 	}

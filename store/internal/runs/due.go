@@ -186,7 +186,7 @@ func (tx *Tx) dueWithoutTickets(f DueFilter) (all []DueRun, err error) {
 
 const sqlTicketsOfRuns = `SELECT s.run_id, s.step, s.item, s.undo = 1, coalesce(s.ticket_id, 0), ` + chosenResult + `,
 	CASE WHEN ` + isChosen + ` THEN s.element ELSE '' END, NOT ` + isChosen + `, s.acknowledged = 1, s.known = 1, s.stale_payload = 1, s.verdict,
-	s.elements, ` + factColumns + `
+	s.elements, coalesce((SELECT start.idempotency_key FROM outbox AS start WHERE start.id = s.kept_from), ''), ` + factColumns + `
 	FROM ` + withTickets + ` WHERE s.run_id` + inList + ` ORDER BY s.run_id, s.step, s.undo, s.item`
 
 // withTickets reads the tickets of runs that are sorted by id, and leaves out the runs for which there is no room.
@@ -202,7 +202,7 @@ func (tx *Tx) withTickets(all []DueRun, values valueChoice) ([]DueRun, error) {
 		var t workflow.Ticket
 		var facts ticketFacts
 		fields := []any{&runID, &t.Step, &t.Item, &t.Undo, &ticketID, &t.Result, &t.Element, &t.Unread,
-			&t.Acknowledged, &t.Known, &t.IsStale, (*string)(&t.Verdict), &t.Elements}
+			&t.Acknowledged, &t.Known, &t.IsStale, (*string)(&t.Verdict), &t.Elements, &t.KeptFromKey}
 		if err := scan(append(fields, facts.fields()...)...); err != nil {
 			return err
 		}
