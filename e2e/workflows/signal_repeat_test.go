@@ -67,6 +67,19 @@ func TestChainTakesAPaymentOnceInEitherOrder(t *testing.T) {
 	sc.counted("ship", 6)
 }
 
+func TestRerunOfAChainTakesNoEarlierPaymentAgain(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
+	t.Parallel()
+	sc := newScene(t, instalments())
+	sc.begin()
+	sc.webhook(webhookPayment)
+	sc.Advance(31 * 24 * time.Hour)
+	sc.rerun("comanda.step:run:run-2")
+	sc.Drain()
+	sc.refused("the same data already", "runs", "signal", "--key", "run", "payment", "--data", typedPayment)
+	sc.counted("ship", 1)
+}
+
 func TestRepeatOfACompensatedSignalIsDoneAfterARerun(t *testing.T) {
 	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()

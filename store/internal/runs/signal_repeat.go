@@ -83,15 +83,33 @@ const sqlSignalsOfChain = `SELECT signal.id, signal.payload FROM outbox AS start
 	JOIN run_steps ON run_id = start.id JOIN outbox AS signal ON signal.id = ticket_id
 	WHERE (start.idempotency_key = $1 OR start.idempotency_key BETWEEN $2 AND $3) AND signal.effect_type || '' = '` + form.TicketSignal + `'`
 
-// chainHasTaken reports whether any run of a chain has taken or compensated a signal with the same name and data. It leaves out
-// the runs before a rerun, since an operator may have to give the rerun a payment that has stayed.
+const sqlSignalsOfChainExcept = sqlSignalsOfChain + ` AND start.id + 0 <> $4`
+
+// chainHasTaken reports whether any run of a chain has taken or compensated a signal with the same name and data, also before a rerun.
+// It leaves out the very runs that were rerun, since an operator may have to give the rerun a payment that has stayed.
 func (tx *Tx) chainHasTaken(r Run, s form.Signal) (bool, error) {
 	if !hasID(s.Data) {
 		return false, nil
 	}
-	low, high := form.NextRunKeyRange(r.chainKey())
-	taken, err := tx.sameSignals(s, sqlSignalsOfChain, []any{r.chainKey(), low, high})
-	return len(taken) > 0, err
+	rerun, err := tx.earlierRuns(r.chainKey())
+	if err != nil {
+		return false, err
+	}
+	for _, last := range append(rerun, r) {
+		leftOut := last.ID
+		if last.ID == r.ID {
+			leftOut = 0
+		}
+		low, high := form.NextRunKeyRange(last.chainKey())
+		taken, err := tx.sameSignals(s, sqlSignalsOfChainExcept, []any{last.chainKey(), low, high, leftOut})
+		if err != nil {
+			return false, err
+		}
+		if len(taken) > 0 {
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
 // sameSignals runs a query for the ids and payloads of tickets, and returns the ids of those that equal a signal.
