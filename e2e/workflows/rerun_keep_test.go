@@ -286,3 +286,20 @@ func TestForgetReachesKeptResults(t *testing.T) {
 		t.Errorf("the file has %s", stored)
 	}
 }
+
+// lateChild is cancelled while its child pays. The child completes, and waits as uncompensated.
+func lateChild(t *testing.T) (sc *scene, child string) {
+	s := payout("").asChild()
+	s.steps = append(s.steps, app.Step{Name: "ship", Effect: "ship", After: []string{"lines"}})
+	sc = newKeepScene(t, s)
+	sc.during["charge"] = func() { sc.commitCancel("run") }
+	sc.begin()
+	sc.hasRuns(1, "parent_id = 1 AND state = 'completed' AND waits_for = 'uncompensated'")
+	return sc, sc.id("line")
+}
+
+func TestDismissedChildIsNotKept(t *testing.T) {
+	sc, child := lateChild(t)
+	sc.do("runs", "dismiss", child)
+	sc.refusesToKeep("run", "it was dismissed")
+}

@@ -107,6 +107,13 @@ func (tx *Tx) chooseKept(r Run) (k keeping, _ obstacle, err error) {
 			return k, obstacle{}, err
 		}
 		k.runs = append(k.runs, tree...)
+		objection, err := tx.objectionToKeptRuns(tree)
+		if err != nil {
+			return k, obstacle{}, err
+		}
+		if objection != "" {
+			return k, obstacle{objection, t.Step}, nil
+		}
 	}
 	found, err := tx.obstacleIn(ended, isKept)
 	if err != nil {
@@ -117,6 +124,31 @@ func (tx *Tx) chooseKept(r Run) (k keeping, _ obstacle, err error) {
 	}
 	found, err = tx.obstacleInEarlierRuns(r, isKept)
 	return k, found, err
+}
+
+// objectionToKeeping is not "" if an operator may have finished or undone the run's steps by hand.
+func (r Run) objectionToKeeping() string {
+	switch {
+	case r.Incomplete:
+		return "incomplete"
+	case r.isDismissed:
+		return "dismissed"
+	}
+	return ""
+}
+
+func (tx *Tx) objectionToKeptRuns(ids []int64) (string, error) {
+	all, err := engine.Collect(tx.sql, sqlRuns, []any{engine.IDList(ids)}, scanRun)
+	if err != nil {
+		return "", err
+	}
+	for _, r := range all {
+		objection := r.objectionToKeeping()
+		if objection != "" {
+			return objection, nil
+		}
+	}
+	return "", nil
 }
 
 func refsOf(tickets []workflow.Ticket) map[workflow.Ref]bool {
@@ -151,11 +183,9 @@ func (tx *Tx) obstacleInEarlierRuns(r Run, isKept map[workflow.Ref]bool) (obstac
 
 // obstacleIn looks at a run, and at those of its children that would start again.
 func (tx *Tx) obstacleIn(e endedRun, isKept map[workflow.Ref]bool) (obstacle, error) {
-	switch {
-	case e.Incomplete:
-		return obstacle{objection: "incomplete"}, nil
-	case e.isDismissed:
-		return obstacle{objection: "dismissed"}, nil
+	objection := e.objectionToKeeping()
+	if objection != "" {
+		return obstacle{objection: objection}, nil
 	}
 	return tx.obstacleInSteps(e, isKept)
 }
