@@ -230,7 +230,8 @@ func TestStatementsOfRunsScanNoTable(t *testing.T) {
 		sqlKeepResults sqlRunIsDue sqlStepsOfRuns sqlStepFacts sqlLacksResult sqlReplanLacking sqlDoubtUnfinished sqlSteps
 		sqlRunByKey sqlRunOfOne sqlAllRuns sqlWaitingRuns sqlRunsInState sqlAggregateRuns sqlCountWaiting
 		sqlChildStarts sqlAdopt sqlParents sqlWakeAfterLast sqlCancelChildren sqlEndChildren sqlHolder sqlGiveTurn sqlDrop sqlKeysAtRest
-		sqlHaveSent sqlAwaitedRuns sqlAwaitedTickets sqlAwaitedStatus sqlRunOfForwardStep sqlRunHasLaterRun`) {
+		sqlHaveSent sqlAwaitedRuns sqlAwaitedTickets sqlAwaitedStatus sqlRunOfForwardStep sqlRunHasLaterRun
+		sqlKeptRerun`) {
 		got := plan(t, db, sqlText("runs."+name))
 		for step := range strings.SplitSeq(got, " | ") {
 			table, _, _ := strings.Cut(strings.TrimPrefix(step, "SCAN "), " ")

@@ -303,3 +303,27 @@ func TestDismissedChildIsNotKept(t *testing.T) {
 	sc.do("runs", "dismiss", child)
 	sc.refusesToKeep("run", "it was dismissed")
 }
+
+func TestLatePivotDoesNotGoForwardBesideAKeptRerun(t *testing.T) {
+	s := pastPivot()
+	s.steps[0].Delay = "1h"
+	sc := newKeepScene(t, s)
+	sc.will("charge", refuses)
+	sc.begin()
+	sc.Advance(2 * time.Hour)
+	sc.keepDone("run")
+	sc.Drain()
+	// This is what a relay leaves whose response arrives after its ticket was discarded.
+	_, err := sc.DB().Exec(`UPDATE attempts SET outcome = 'done', closed_seq = 0 WHERE ticket_id = ` + sc.id("charge") + `;
+		UPDATE runs SET due = 1, version = version + 1 WHERE id = 1`)
+	check(t, err)
+	sc.Advance(time.Minute)
+	sc.waits("rolling_back", workflow.WaitsLatePivot, "charge")
+	sc.refused(rerunKey, "runs", "continue", "1")
+	shown := sc.command("runs", "show", "1")
+	if strings.Contains(shown, "runs continue") || !strings.Contains(shown, "runs end 1") {
+		t.Errorf("the advice is not to end the run:\n%s", shown)
+	}
+	sc.do("runs", "end", "1")
+	sc.Require("run", "failed")
+}

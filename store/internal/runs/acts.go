@@ -53,6 +53,8 @@ type RunConflict struct {
 	Run   int64
 	State workflow.State
 	Code  string // a key of runObjections, for translations
+
+	RerunKey string // of the rerun that stands in the way, or ""
 }
 
 var runObjections = map[string]string{
@@ -76,10 +78,30 @@ var runObjections = map[string]string{
 	"second_signal":  "has this signal already",
 	"compensated":    "is a rerun, and an earlier run has compensated a signal with the same data",
 	repeated:         "has taken a signal with the same data already, or another run of its chain has",
+	hasKeptRerun:     "can't go forward, since a rerun that keeps what is done has taken over its remaining steps: end the run",
 	"late_signal":    "does not wait for this signal any more",
 }
 
-func (c *RunConflict) Error() string { return fmt.Sprintf("run %d %s", c.Run, runObjections[c.Code]) }
+func (c *RunConflict) Error() string {
+	text := fmt.Sprintf("run %d %s", c.Run, runObjections[c.Code])
+	if c.RerunKey != "" {
+		text += fmt.Sprintf(" (the rerun has the key %q)", c.RerunKey)
+	}
+	return text
+}
+
+// conflict returns the error for an objection.
+func (tx *Tx) conflict(r Run, objection string) error {
+	c := &RunConflict{Run: r.ID, State: r.State, Code: objection}
+	if objection == hasKeptRerun {
+		rerun, err := tx.keptRerunOf(r)
+		if err != nil {
+			return err
+		}
+		c.RerunKey = rerun.key
+	}
+	return c
+}
 
 // ActOnRun carries out a person's act, and returns the run as it stands then. The error is a *RunConflict if its state does
 // not allow that, ErrRefused for a result that can't be one, or ErrNotFound.
@@ -109,7 +131,7 @@ func (tx *Tx) ActOnRun(id int64, a RunAct) (Run, error) {
 		return r, err
 	}
 	if objection != "" {
-		return r, &RunConflict{Run: id, State: r.State, Code: objection}
+		return r, tx.conflict(r, objection)
 	}
 	mark := tx.markSeen
 	if a.InBulk {
@@ -171,6 +193,8 @@ func (tx *Tx) objectionTo(r Run, a RunAct) (string, error) {
 		return "ended", nil
 	case a.Do == RunCancel:
 		return tx.objectionToCancel(r, a.NotSent)
+	case a.Do == RunContinue && r.WaitsFor == workflow.WaitsLatePivot:
+		return tx.objectionToGoingForward(r)
 	case a.Do == RunContinue && !r.mayContinue():
 		return tx.objectionToRepeat(r)
 	case a.Do == RunEnd && !r.awaitsDecision():

@@ -130,7 +130,7 @@ func carryOut(v *page.Visit, act store.RunAct, question string) error {
 	var conflict *store.RunConflict
 	switch {
 	case errors.As(err, &conflict):
-		return refuse(v.Lang.SayOr("run.objection."+conflict.Code, conflict.Error()))
+		return refuse(v.Lang.SayOr("run.objection."+conflict.Code, conflict.Error(), "Key", conflict.RerunKey))
 	case errors.Is(err, errOtherQuestion):
 		return refuse(v.Lang.Say("run.other_question"))
 	case err != nil:

@@ -92,6 +92,14 @@ func newOnEndView(v *page.Visit, story store.RunStory) *onEndView {
 	return view
 }
 
+// adviceWord is the run's cause, unless a rerun that keeps what is done rules out the usual answer.
+func adviceWord(story store.RunStory) string {
+	if story.WaitsFor == workflow.WaitsLatePivot && !slices.Contains(story.Offers, store.RunContinue) {
+		return "kept_rerun"
+	}
+	return string(story.WaitsFor)
+}
+
 func newRunView(v *page.Visit, story store.RunStory, steps []StepOfRun, at relayFacts) runView {
 	l := v.Lang
 	view := runView{
@@ -107,7 +115,7 @@ func newRunView(v *page.Visit, story store.RunStory, steps []StepOfRun, at relay
 	}
 	withAdvice := []workflow.WaitCause{workflow.WaitsRestored, workflow.WaitsStalled, workflow.WaitsUncompensated}
 	if story.WaitsFor.IsOfExpression() || slices.Contains(withAdvice, story.WaitsFor) || view.Question != "" {
-		view.Advice = l.Say("run.advice." + string(story.WaitsFor))
+		view.Advice = l.Say("run.advice." + adviceWord(story))
 	}
 	if v.Limits() != nil {
 		view.Offers = limitedOffers(l, v.Limits(), story)

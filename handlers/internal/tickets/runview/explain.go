@@ -256,6 +256,9 @@ func (r Run) waitForPerson() (cause, advice string) {
 		cause = step + ", its pivot, has turned out done, so the rollback is stopped"
 		advice = fmt.Sprintf("redo by hand what was withdrawn or compensated, then `comanda runs continue %d` goes forward with the remaining steps; "+
 			"`comanda runs end %[1]d` ends the run as it stands, as failed", r.ID)
+		if !slices.Contains(r.story.Offers, store.RunContinue) {
+			advice = fmt.Sprintf("a rerun has taken over its remaining steps, so end it by `comanda runs end %d`, and see to the rerun", r.ID)
+		}
 	case workflow.WaitsDefinition:
 		cause = "its workflow has changed since the rerun was confirmed, and no longer fits the steps that it has kept"
 		advice = fmt.Sprintf("`comanda runs continue %d` goes on with the definition of that time%s", r.ID, orCancel)
