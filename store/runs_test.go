@@ -231,7 +231,7 @@ func TestStatementsOfRunsScanNoTable(t *testing.T) {
 		sqlRunByKey sqlRunOfOne sqlAllRuns sqlWaitingRuns sqlRunsInState sqlAggregateRuns sqlCountWaiting
 		sqlChildStarts sqlAdopt sqlParents sqlWakeAfterLast sqlCancelChildren sqlEndChildren sqlHolder sqlGiveTurn sqlDrop sqlKeysAtRest
 		sqlHaveSent sqlAwaitedRuns sqlAwaitedTickets sqlAwaitedStatus sqlRunOfForwardStep sqlRunHasLaterRun
-		sqlKeptRerun`) {
+		sqlKeptRerun sqlCompletedRuns sqlEndAlerts`) {
 		got := plan(t, db, sqlText("runs."+name))
 		for step := range strings.SplitSeq(got, " | ") {
 			table, _, _ := strings.Cut(strings.TrimPrefix(step, "SCAN "), " ")

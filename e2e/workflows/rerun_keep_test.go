@@ -137,8 +137,8 @@ func TestKeptPivotIsPassed(t *testing.T) {
 	sc := unconfirmed(t, pastPivot())
 	sc.waits("failed", workflow.WaitsUncompensated, "charge")
 	sc.keepDone("run")
-	sc.waits("failed", "", "")
 	sc.Drain()
+	sc.waits("failed", "", "")
 	sc.cancelKey("run")
 	sc.Advance(time.Hour)
 	sc.stopped("stop:run", "dead", "too_far")
@@ -326,4 +326,24 @@ func TestLatePivotDoesNotGoForwardBesideAKeptRerun(t *testing.T) {
 	}
 	sc.do("runs", "end", "1")
 	sc.Require("run", "failed")
+}
+
+func TestAlertLastsUntilTheRerunStarts(t *testing.T) {
+	sc := unconfirmed(t, pastPivot())
+	sc.keepDone("run")
+	sc.refused(rerunKey, "runs", "dismiss", "1")
+	sc.prints("undo nothing by hand", "runs", "show", "1")
+	sc.do("tickets", "discard", fmt.Sprint(sc.Ticket(rerunKey).ID), "--reason", "test")
+	sc.waits("failed", workflow.WaitsUncompensated, "charge")
+	sc.do("runs", "dismiss", "1")
+	sc.refused("discarded", "tickets", "retry", fmt.Sprint(sc.Ticket(rerunKey).ID))
+}
+
+func TestRerunEndsTheAlertOfAKeptChild(t *testing.T) {
+	sc, child := lateChild(t)
+	sc.keepDone("run")
+	sc.refused(rerunKey, "runs", "dismiss", child)
+	sc.Drain()
+	sc.hasRuns(0, "waits_for <> ''")
+	sc.did("charge ship")
 }

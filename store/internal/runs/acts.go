@@ -79,6 +79,7 @@ var runObjections = map[string]string{
 	"compensated":    "is a rerun, and an earlier run has compensated a signal with the same data",
 	repeated:         "has taken a signal with the same data already, or another run of its chain has",
 	hasKeptRerun:     "can't go forward, since a rerun that keeps what is done has taken over its remaining steps: end the run",
+	rerunIsPending:   "has a rerun that is about to start and keeps its steps: undo nothing by hand, or first discard the rerun's ticket",
 	"late_signal":    "does not wait for this signal any more",
 }
 
@@ -93,7 +94,7 @@ func (c *RunConflict) Error() string {
 // conflict returns the error for an objection.
 func (tx *Tx) conflict(r Run, objection string) error {
 	c := &RunConflict{Run: r.ID, State: r.State, Code: objection}
-	if objection == hasKeptRerun {
+	if objection == hasKeptRerun || objection == rerunIsPending {
 		rerun, err := tx.keptRerunOf(r)
 		if err != nil {
 			return err
@@ -188,7 +189,7 @@ func (tx *Tx) objectionTo(r Run, a RunAct) (string, error) {
 	case a.Do == RunDismiss && r.WaitsFor != workflow.WaitsUncompensated:
 		return "no_alert", nil
 	case a.Do == RunDismiss:
-		return "", nil
+		return tx.objectionToDismissal(r)
 	case r.State.Ended():
 		return "ended", nil
 	case a.Do == RunCancel:

@@ -1,21 +1,31 @@
 package runs
 
+import (
+	"comanda/schema/workflow"
+	"comanda/store/internal/engine"
+)
+
 // This file has what a rerun that keeps what is done means for the earlier run and its descendants.
 
-// hasKeptRerun is a key of runObjections.
-const hasKeptRerun = "kept_rerun"
+// Keys of runObjections.
+const (
+	hasKeptRerun   = "kept_rerun"
+	rerunIsPending = "rerun_pending"
+)
 
 // keptRerun is the zero value if there is no such rerun, or if its ticket was discarded.
 type keptRerun struct {
-	key string
+	key       string
+	isPending bool // its ticket has yet to start it
 }
 
-const sqlKeptRerun = `SELECT rerun_key FROM runs LEFT JOIN outbox ON idempotency_key = rerun_key
+const sqlKeptRerun = `SELECT rerun_key, coalesce(outbox.status, 'done') <> 'done'
+	FROM runs LEFT JOIN outbox ON idempotency_key = rerun_key
 	WHERE runs.id = $1 AND kept_digest <> '' AND coalesce(outbox.status, '') <> 'discarded'`
 
 // keptRerunOf returns the rerun of a run's topmost ancestor.
 func (tx *Tx) keptRerunOf(r Run) (rerun keptRerun, err error) {
-	_, err = tx.sql.Find(sqlKeptRerun, []any{r.root}, &rerun.key)
+	_, err = tx.sql.Find(sqlKeptRerun, []any{r.root}, &rerun.key, &rerun.isPending)
 	return rerun, err
 }
 
@@ -29,4 +39,44 @@ func (tx *Tx) objectionToGoingForward(r Run) (string, error) {
 		return hasKeptRerun, nil
 	}
 	return "", nil
+}
+
+// objectionToDismissal keeps an operator from undoing by hand what a confirmed rerun is about to rely on.
+func (tx *Tx) objectionToDismissal(r Run) (string, error) {
+	rerun, err := tx.keptRerunOf(r)
+	if err != nil {
+		return "", err
+	}
+	if rerun.isPending {
+		return rerunIsPending, nil
+	}
+	return "", nil
+}
+
+const (
+	sqlCompletedRuns = `SELECT id FROM runs WHERE id` + inList + ` AND state || '' = 'completed'`
+	sqlEndAlerts     = `UPDATE runs SET waits_for = '', version = version + 1
+	WHERE id` + inList + ` AND waits_for || '' = '` + string(workflow.WaitsUncompensated) + `'`
+)
+
+// endAlerts is for the start of a rerun, which answers for the kept steps from then on. An alert would have an operator undo them
+// by hand. The rerun does not answer for a descendant that has failed, so that one keeps its alert.
+func (tx *Tx) endAlerts(ended endedRun, kept []workflow.Ticket) error {
+	var descendants []int64
+	for _, t := range kept {
+		if ended.children[t.Ref] == 0 {
+			continue
+		}
+		tree, err := WithDescendants(tx, ended.children[t.Ref])
+		if err != nil {
+			return err
+		}
+		descendants = append(descendants, tree...)
+	}
+	runs, err := engine.Collect(tx.sql, sqlCompletedRuns, []any{engine.IDList(descendants)}, engine.ScanID)
+	if err != nil {
+		return err
+	}
+	runs = append(runs, ended.ID)
+	return tx.sql.ExecAll([]string{sqlDoneSeen, sqlEndAlerts}, engine.IDList(runs))
 }

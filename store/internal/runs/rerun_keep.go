@@ -243,9 +243,8 @@ func (k keeping) count(name string, repeats []RepeatedStep) []RepeatedStep {
 }
 
 const (
-	sqlMarkKept = `UPDATE run_steps SET at_rerun = '` + atRerunKept + `' WHERE ` + isTheStep
-	// The rerun answers for the kept steps from now on. An alert would have an operator undo them by hand behind its back.
-	sqlPassOnKept = `UPDATE runs SET kept_digest = $2, waits_for = '', version = version + 1 WHERE id = $1`
+	sqlMarkKept   = `UPDATE run_steps SET at_rerun = '` + atRerunKept + `' WHERE ` + isTheStep
+	sqlPassOnKept = `UPDATE runs SET kept_digest = $2, version = version + 1 WHERE id = $1`
 )
 
 // fixKept is part of the transaction that adds the rerun's ticket.
@@ -259,10 +258,6 @@ func (tx *Tx) fixKept(r Run, k keeping) error {
 		return err
 	}
 	err = tx.acceptSuccessesSince(r.ID)
-	if err != nil {
-		return err
-	}
-	err = tx.sql.Do(sqlDoneSeen, engine.IDList([]int64{r.ID}))
 	if err != nil {
 		return err
 	}

@@ -90,6 +90,10 @@ func (tx *Tx) copyKept(from, to int64, confirmedDigest string) error {
 	if err != nil {
 		return err
 	}
+	err = tx.endAlerts(ended, kept)
+	if err != nil {
+		return err
+	}
 	return tx.doubtKeptRows(to)
 }
 

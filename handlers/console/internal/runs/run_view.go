@@ -97,6 +97,9 @@ func adviceWord(story store.RunStory) string {
 	if story.WaitsFor == workflow.WaitsLatePivot && !slices.Contains(story.Offers, store.RunContinue) {
 		return "kept_rerun"
 	}
+	if story.WaitsFor == workflow.WaitsUncompensated && !slices.Contains(story.Offers, store.RunDismiss) {
+		return "rerun_pending"
+	}
 	return string(story.WaitsFor)
 }
 

@@ -18,6 +18,9 @@ import (
 func (r Run) explain(tx *store.Tx) (summary, advice string, err error) {
 	if r.WaitsFor == workflow.WaitsUncompensated {
 		advice = fmt.Sprintf("finish or undo its work by hand, then `comanda runs dismiss %d`", r.ID)
+		if !slices.Contains(r.story.Offers, store.RunDismiss) {
+			advice = "undo nothing by hand, since a rerun that keeps what is done is about to start"
+		}
 		return r.ending() + r.whyUncompensated() + r.notes(), advice, nil
 	}
 	if r.State.Ended() {
