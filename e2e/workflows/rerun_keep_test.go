@@ -347,3 +347,22 @@ func TestRerunEndsTheAlertOfAKeptChild(t *testing.T) {
 	sc.hasRuns(0, "waits_for <> ''")
 	sc.did("charge ship")
 }
+
+func TestAlertStaysForAPaymentThatIsNotKept(t *testing.T) {
+	paidAs := func(name string) setup {
+		return setup{steps: []app.Step{
+			{Name: name, Signal: "payment", Pivot: true},
+			{Name: "ship", Effect: "ship", After: []string{name}},
+		}}
+	}
+	sc := newKeepScene(t, paidAs("paid"))
+	sc.will("ship", refuses)
+	sc.begin()
+	sc.pay("bank-1")
+	sc.do("tickets", "discard", sc.id("ship"), "--reason", "test")
+	sc.deploy(paidAs("settled"))
+	sc.keepDone("run")
+	sc.Drain()
+	sc.waits("failed", workflow.WaitsUncompensated, "paid")
+	sc.do("runs", "dismiss", "1")
+}

@@ -1,6 +1,8 @@
 package runs
 
 import (
+	"slices"
+
 	"comanda/schema/workflow"
 	"comanda/store/internal/engine"
 )
@@ -77,6 +79,15 @@ func (tx *Tx) endAlerts(ended endedRun, kept []workflow.Ticket) error {
 	if err != nil {
 		return err
 	}
-	runs = append(runs, ended.ID)
+	if !ended.leavesDoneBesides(kept) {
+		runs = append(runs, ended.ID)
+	}
 	return tx.sql.ExecAll([]string{sqlDoneSeen, sqlEndAlerts}, engine.IDList(runs))
+}
+
+// leavesDoneBesides reports whether a step stays done for which the rerun does not answer, such as a signal that was renamed.
+func (e endedRun) leavesDoneBesides(kept []workflow.Ticket) bool {
+	isKept := refsOf(kept)
+	others := slices.DeleteFunc(slices.Clone(e.tickets), func(t workflow.Ticket) bool { return isKept[t.Ref] })
+	return len(e.definition.StaysDone(others)) > 0
 }
