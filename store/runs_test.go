@@ -231,11 +231,11 @@ func TestStatementsOfRunsScanNoTable(t *testing.T) {
 		sqlRunByKey sqlRunOfOne sqlAllRuns sqlWaitingRuns sqlRunsInState sqlAggregateRuns sqlCountWaiting
 		sqlChildStarts sqlAdopt sqlParents sqlWakeAfterLast sqlCancelChildren sqlEndChildren sqlHolder sqlGiveTurn sqlDrop sqlKeysAtRest
 		sqlHaveSent sqlAwaitedRuns sqlAwaitedTickets sqlAwaitedStatus sqlRunOfForwardStep sqlRunHasLaterRun
-		sqlKeptRerun sqlCompletedRuns sqlEndAlerts`) {
+		sqlKeptRerun sqlCompletedRuns sqlEndAlerts sqlSignalsOfChain`) {
 		got := plan(t, db, sqlText("runs."+name))
 		for step := range strings.SplitSeq(got, " | ") {
 			table, _, _ := strings.Cut(strings.TrimPrefix(step, "SCAN "), " ")
-			isLarge := strings.Contains(" runs run_steps s outbox o attempts ledger ", " "+table+" ")
+			isLarge := strings.Contains(" runs run_steps s outbox o start signal attempts ledger ", " "+table+" ")
 			if isLarge && !strings.Contains(step, "INDEX runs_waiting") {
 				t.Errorf("%s: %s", name, got)
 			}

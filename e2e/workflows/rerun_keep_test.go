@@ -366,3 +366,17 @@ func TestAlertStaysForAPaymentThatIsNotKept(t *testing.T) {
 	sc.waits("failed", workflow.WaitsUncompensated, "paid")
 	sc.do("runs", "dismiss", "1")
 }
+
+func TestChainDoesNotTakeAKeptPaymentAgain(t *testing.T) {
+	s := instalments()
+	s.steps = withoutUndos(s.steps)
+	sc := newKeepScene(t, s)
+	sc.will("ship", refuses)
+	sc.begin()
+	sc.webhook(webhookPayment)
+	sc.do("tickets", "discard", sc.id("ship"), "--reason", "test")
+	sc.keepDone("run")
+	sc.Drain()
+	sc.refused("the same data already", "runs", "signal", "--key", rerunKey, "payment", "--data", typedPayment)
+	sc.did("ship")
+}

@@ -78,9 +78,9 @@ func (tx *Tx) noteRepeat(original int64, repeat outbox.Ticket) error {
 	return outbox.LogAs(tx.outbox, "comanda", outbox.LogSignalRepeated, outbox.TicketSubject(original), repeat.Key)
 }
 
-// The signals that were taken or compensated by the run with the key $1, and by those with keys from $2 to $3.
+// The signals that were taken, kept or compensated by the run with the key $1, and by those with keys from $2 to $3.
 const sqlSignalsOfChain = `SELECT signal.id, signal.payload FROM outbox AS start
-	JOIN run_steps ON run_id = start.id JOIN outbox AS signal ON signal.id = ticket_id
+	JOIN run_steps ON run_id = start.id JOIN outbox AS signal ON signal.id = coalesce(ticket_id, kept_ticket)
 	WHERE (start.idempotency_key = $1 OR start.idempotency_key BETWEEN $2 AND $3) AND signal.effect_type || '' = '` + form.TicketSignal + `'`
 
 const sqlSignalsOfChainExcept = sqlSignalsOfChain + ` AND start.id + 0 <> $4`
