@@ -380,3 +380,40 @@ func TestChainDoesNotTakeAKeptPaymentAgain(t *testing.T) {
 	sc.refused("the same data already", "runs", "signal", "--key", rerunKey, "payment", "--data", typedPayment)
 	sc.did("ship")
 }
+
+// overtakenInQueue has a kept rerun of pastPivot queue behind a run in doubt, until a newer run has come.
+func overtakenInQueue(t *testing.T, keepsPivot bool) *scene {
+	s := pastPivot()
+	s.others = honoursNoKeys
+	sc := newKeepScene(t, s)
+	sc.will("reserve", losesResponse)
+	sc.startBehind("holder")
+	sc.begin()
+	sc.Advance(time.Hour)
+	s.exclusive = "latest"
+	s.steps[0].Pivot = keepsPivot
+	sc.deploy(s)
+	sc.keepDone("run")
+	sc.Drain()
+	sc.startBehind("newer")
+	return sc
+}
+
+func TestRerunPastItsPivotIsNotDropped(t *testing.T) {
+	sc := overtakenInQueue(t, true)
+	sc.rerunWaits("")
+	sc.pay("bank-1")
+	sc.did("reserve reserve charge")
+	sc.do("runs", "cancel", sc.runID("holder"))
+	sc.do("tickets", "resolve", sc.id("reserve"), "--not-happened", "--reason", "test")
+	sc.Require(rerunKey, "completed")
+	sc.did("reserve reserve charge ship reserve charge")
+}
+
+func TestDroppedRerunAnswersForItsKeptSteps(t *testing.T) {
+	sc := overtakenInQueue(t, false)
+	sc.rerunWaits(workflow.WaitsIrreversible)
+	sc.do("runs", "continue", sc.runID(rerunKey))
+	sc.Require(rerunKey, "cancelled")
+	sc.sent("free", `{"reservation":"reserve-2"}`)
+}

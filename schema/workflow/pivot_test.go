@@ -40,6 +40,7 @@ func TestPivot(t *testing.T) {
 		{"a requested cancellation awaits it", withPivot, requested, "charge:done ship:in_flight", "running"},
 		{"and lapses", withPivot, requested, "charge:done ship:done", "running +mail1"},
 		{"or takes effect", withPivot, requested, "charge:done ship:parked", "rolling_back -ship"},
+		{"and takes no queued rerun out of turn", withPivot, Run{CancelRequested: true, Queued: true}, "charge:done ship:done", "running"},
 
 		{"an ending run withdraws its steps", withPivot, Run{Ending: true}, "charge:done ship:done mail:unsent", "running -mail"},
 		{"and its undos", withoutPivot, Run{Ending: true}, "charge:done undo-charge:unsent", "running -charge"},

@@ -59,7 +59,7 @@ func (p *planner) chooseDirection(ctx context.Context) {
 		p.stopRollback(donePivot)
 	case run.RollingBack:
 		p.rollBack(ctx)
-	case run.Queued && !needsRollback:
+	case run.Queued && (isPastPivot || !needsRollback):
 		p.plan.State = Running
 	case isPastPivot, !needsRollback:
 		p.plan.Wait = verdictWait
