@@ -59,7 +59,7 @@ func (sc *scene) rerunWaits(cause workflow.WaitCause) {
 
 func TestKeptRerunOfAKeptRerun(t *testing.T) {
 	sc := unconfirmed(t, confirmedPayout())
-	sc.refused("add --keep-done", "runs", "rerun", "1")
+	sc.refused("--keep-done does not repeat them", "runs", "rerun", "1")
 	sc.refused("preview", "runs", "rerun", "1", "--previewed", sc.rerunJSON("1", "--keep-done").Previewed)
 	sc.keepDone("run")
 	sc.Advance(time.Hour)
@@ -416,4 +416,15 @@ func TestDroppedRerunAnswersForItsKeptSteps(t *testing.T) {
 	sc.do("runs", "continue", sc.runID(rerunKey))
 	sc.Require(rerunKey, "cancelled")
 	sc.sent("free", `{"reservation":"reserve-2"}`)
+}
+
+func TestRefusalSaysWhyAStepIsNotKept(t *testing.T) {
+	steps := checkout()
+	steps[1].Undo = ""
+	steps[1].UndoPayload = ""
+	sc := newKeepScene(t, setup{steps: steps})
+	sc.will("ship", refuses)
+	sc.begin()
+	sc.refused("or refuses the run", "runs", "rerun", "1")
+	sc.refusesToKeep("run", "depends on a step that was undone or must run again; you can finish the run's work by hand")
 }

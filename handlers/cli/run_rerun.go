@@ -87,7 +87,7 @@ func rerunRows(r runview.RerunReport, row func(...string)) {
 		}
 	}
 	if r.ProposesKeepDone {
-		row("to avoid that", "add --keep-done, which does not repeat the steps that stay done")
+		row("steps that stay done", "--keep-done does not repeat them, or refuses the run")
 	}
 	for _, one := range r.Runs[:min(len(r.Runs), matchingRows)] {
 		row(fmt.Sprint("run ", one.ID), "new key "+one.NewKey)

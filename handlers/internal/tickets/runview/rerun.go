@@ -93,7 +93,8 @@ var RerunObjections = map[string]string{
 	"incomplete":    "an undo was discarded, so it is not known what stays done",
 	"dismissed":     "it was dismissed, so its steps may have been finished or undone by hand",
 	"step_in_doubt": "it has a step that may or may not have happened",
-	"twice":         "a step that stays done can't be kept, and would take effect twice",
+	"twice": "a step that stays done can't be kept, since it has changed, or depends on a step that was undone or must run again; " +
+		"you can finish the run's work by hand, whereas in a rerun the step would take effect twice",
 }
 
 // MostReruns bounds one Rerun.
