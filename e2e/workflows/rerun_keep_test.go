@@ -1,6 +1,7 @@
 package workflows
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"testing"
@@ -8,6 +9,7 @@ import (
 
 	"comanda/handlers/app"
 	"comanda/schema/workflow"
+	"comanda/store"
 	"comanda/store/testrun"
 )
 
@@ -336,7 +338,18 @@ func TestAlertLastsUntilTheRerunStarts(t *testing.T) {
 	sc.do("tickets", "discard", fmt.Sprint(sc.Ticket(rerunKey).ID), "--reason", "test")
 	sc.waits("failed", workflow.WaitsUncompensated, "charge")
 	sc.do("runs", "dismiss", "1")
-	sc.refused("discarded", "tickets", "retry", fmt.Sprint(sc.Ticket(rerunKey).ID))
+
+	db, err := openStore(sc.file, sc.Box)
+	check(t, err)
+	defer db.Close()
+	start := sc.Ticket(rerunKey)
+	err = db.Update(t.Context(), func(tx *store.Tx) error {
+		_, err := tx.Act(start.ID, store.TicketAct{Do: store.ActUndo, Who: "test", Seen: start.Version()})
+		return err
+	})
+	if !errors.As(err, new(*store.Conflict)) {
+		t.Errorf("undoing the discard after the dismissal gives %v, want a conflict", err)
+	}
 }
 
 func TestRerunEndsTheAlertOfAKeptChild(t *testing.T) {

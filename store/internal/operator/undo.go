@@ -1,6 +1,9 @@
 package operator
 
-import "comanda/store/internal/outbox"
+import (
+	"comanda/store/internal/outbox"
+	"comanda/store/internal/runs"
+)
 
 // undoWithin is how long an act can be undone, in milliseconds.
 const undoWithin = 15 * 60 * 1000
@@ -34,11 +37,15 @@ func (tx *Tx) actToUndo(s outbox.ActFacts, seen string) (last outbox.OperatorAct
 	if !s.MayUndo(last, seen) {
 		return last, false, nil
 	}
-	var moved, pruned bool
+	var moved, pruned, isDismissed bool
 	err = tx.outbox.Together(
 		func() (err error) { moved, err = MovedOn(tx, s.Ticket.AggregateID, last.Seq, last.At); return err },
+		func() (err error) {
+			isDismissed, err = runs.KeepsDismissedRun(runs.In(tx.outbox), s.Ticket)
+			return err
+		},
 		func() (err error) { _, pruned, err = outbox.PrunedByKey(tx.outbox, s.Ticket.Key); return err })
-	return last, !moved && !pruned, err
+	return last, !moved && !pruned && !isDismissed, err
 }
 
 func (tx *Tx) undo(t outbox.Ticket, last outbox.OperatorAct, a TicketAct) error {

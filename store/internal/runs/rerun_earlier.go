@@ -5,6 +5,8 @@ import (
 
 	"comanda/schema/workflow"
 	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+	"comanda/store/internal/outbox/form"
 )
 
 // This file has what a rerun that keeps what is done means for the earlier run and its descendants.
@@ -53,6 +55,27 @@ func (tx *Tx) objectionToDismissal(r Run) (string, error) {
 		return rerunIsPending, nil
 	}
 	return "", nil
+}
+
+// KeepsDismissedRun reports whether a ticket would start a rerun from steps that an operator may have undone by hand. That is
+// possible only once the ticket was discarded, so that discard must stand.
+func KeepsDismissedRun(tx *Tx, t outbox.Ticket) (bool, error) {
+	if !form.IsRerunKey(t.Key) {
+		return false, nil
+	}
+	from, err := tx.RunsKeptBy([]outbox.Ticket{t})
+	if err != nil {
+		return false, err
+	}
+	if len(from) == 0 {
+		return false, nil
+	}
+	tree, err := WithDescendants(tx, from[0])
+	if err != nil {
+		return false, err
+	}
+	objection, err := tx.objectionToKeptRuns(tree)
+	return objection != "", err
 }
 
 const (
