@@ -23,7 +23,7 @@ func TestRefreshOfAListLeavesOutAnOvertakenRun(t *testing.T) {
 	f.setUp(oneStep(workflow.Step{Payload: `{}`}))
 	const path = "/runs/matching?workflow=notify"
 	f.says(path+"&do=refresh", "1 run is left out").press(path).wants(200, "1 run is left out")
-	included := f.says(path+"&do=refresh").open("Include those with a later run…").wants(200).lacks("is left out")
+	included := f.says(path + "&do=refresh").open("Include those with a later run…").wants(200).lacks("is left out")
 	included.press(path+"&amp;ignore_later_runs=1").wants(200, "1 run").lacks("is left out")
 	f.get(path+"&do=refresh").follow().wants(200, "No run needs this")
 }
