@@ -10,6 +10,7 @@ import (
 	"github.com/robfig/cron/v3"
 
 	"comanda/relay/internal/background"
+	"comanda/schema/schedule"
 	"comanda/store"
 	"comanda/store/wake"
 )
@@ -50,15 +51,11 @@ func (e *periodicEntry) follow(row store.Schedule) error {
 	if err != nil {
 		return err
 	}
-	schedule, err := ParseSchedule(row.Cron)
+	slots, err := schedule.ParseSlots(row.Cron)
 	if err != nil {
 		return err
 	}
-	every, isInterval := schedule.(cron.ConstantDelaySchedule)
-	if isInterval {
-		schedule = interval(every.Delay)
-	}
-	*e = periodicEntry{row: row, zone: zone, schedule: schedule}
+	*e = periodicEntry{row: row, zone: zone, schedule: slots}
 	return nil
 }
 
@@ -175,14 +172,4 @@ func latestSlot(schedule cron.Schedule, served, now time.Time) (latest time.Time
 		}
 	}
 	return latest
-}
-
-// interval is "@every" with slots at whole multiples since 1970, so that all processes have the same ones. The cron package
-// counts from whenever it is asked.
-type interval time.Duration
-
-// Next returns the first slot after t, in the location of t.
-func (i interval) Next(t time.Time) time.Time {
-	seconds := int64(time.Duration(i) / time.Second)
-	return time.Unix((t.Unix()/seconds+1)*seconds, 0).In(t.Location())
 }
