@@ -47,16 +47,22 @@ type meter struct {
 	memory       int64
 	isExceeded   bool
 
+	now time.Time // of the plan's expressions
+
 	began     time.Time
 	isTimed   bool // the goroutine is locked to its thread
 	timedFrom time.Duration
 }
 
-func newMeter(b Budget) *meter {
+func newMeter(b Budget, now time.Time) *meter {
 	b.Memory = cmp.Or(b.Memory, math.MaxInt64)
 	b.Instructions = cmp.Or(b.Instructions, maxPlanInstructions)
 	b.CPUTime = cmp.Or(b.CPUTime, maxPlanCPUTime)
-	return &meter{Budget: b, began: time.Now()}
+	began := time.Now()
+	if now.IsZero() {
+		now = began
+	}
+	return &meter{Budget: b, now: now, began: began}
 }
 
 func (m *meter) stop() {

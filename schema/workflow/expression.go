@@ -30,7 +30,7 @@ func compileExpression(key, source string) (*expression, error) {
 	if err != nil {
 		return nil, err
 	}
-	program, err := jq.Compile(source, []string{"$run"})
+	program, err := jq.Compile(withPlanClock(source), []string{"$run", "$_now"})
 	if err != nil {
 		return nil, err
 	}
@@ -39,10 +39,20 @@ func compileExpression(key, source string) (*expression, error) {
 	return e, nil
 }
 
+// withPlanClock hides jq's own now, which reads the machine's clock. If that is behind the clock by which tickets become due, a
+// not-before would name the slot that has just been served, and the chain would repeat it.
+func withPlanClock(source string) string {
+	if !jq.Uses(source, "now") {
+		return source
+	}
+	return "def now: $_now; " + source
+}
+
 // run returns the expression's one value. runKey is its $run. That is the run's own key, and not the first of its chain or the
 // one before a rerun: those lead to the newest run, which would take a late signal that answers an earlier one.
 func (e *expression) run(ctx context.Context, m *meter, runKey string, scope map[string]any, maxBytes int) (any, error) {
-	values, err := m.run(ctx, e.program, maxBytes, scope, runKey)
+	now := float64(m.now.UnixMicro()) / 1e6
+	values, err := m.run(ctx, e.program, maxBytes, scope, runKey, now)
 	switch {
 	case errors.Is(err, jq.ErrResults):
 		return nil, errors.New("it gives several values: put [ ] around it to make an array of them")

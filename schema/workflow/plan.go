@@ -10,7 +10,7 @@ import (
 // Plan decides what a run does next. The run's tickets must be in the order of their elements. A plan with an Err must not
 // be stored.
 func (w *Workflow) Plan(ctx context.Context, run Run) Plan {
-	p := &planner{workflow: w, run: run, tickets: map[string][]Ticket{}, undos: map[Ref]Ticket{}, meter: newMeter(run.Budget)}
+	p := &planner{workflow: w, run: run, tickets: map[string][]Ticket{}, undos: map[Ref]Ticket{}, meter: newMeter(run.Budget, run.Now)}
 	defer p.meter.stop()
 	for _, t := range run.Tickets {
 		if t.Undo {

@@ -16,6 +16,8 @@ type Run struct {
 	// Load reads the result and the element of a ticket that is Unread.
 	Load   func(Ref) (result, element string, err error)
 	Budget Budget
+	// Now is what jq's now gives: the time on the clock by which tickets become due. The zero time means the machine's clock.
+	Now time.Time
 	// Crashes says that planning this run keeps killing the process. No payload is built then, and no expression runs.
 	Crashes bool
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"comanda/schema/internal/jsonsize"
 	"comanda/schema/jq"
@@ -29,7 +30,7 @@ func (t *Trimmer) ForRun(key string) *Trimmer { return &Trimmer{expression: t.ex
 
 // Trim returns the JSON that is kept of a response's JSON. The error is ErrOverBudget, or else one short line.
 func (t *Trimmer) Trim(response string, budget Budget) (string, error) {
-	m := newMeter(budget)
+	m := newMeter(budget, time.Now())
 	defer m.stop()
 	kept, err := t.trim(m, response)
 	if m.isExceeded && m.Tentative {

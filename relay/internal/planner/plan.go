@@ -105,6 +105,7 @@ func (p *Planner) plan(ctx context.Context, run store.DueRun, budget workflow.Bu
 	planned = store.PlannedRun{DueRun: run, Workers: p.opt.Workers}
 
 	input := run.Run // a copy, so that the batch does not keep the loader's page
+	input.Now = p.opt.DB.Now()
 	input.CheckPayload = p.relay.CheckPayload
 	input.Load = p.loader(ctx, run.ID)
 	input.LoadFailure = p.failureLoader(ctx, run.ID)
