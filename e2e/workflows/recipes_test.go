@@ -152,6 +152,31 @@ func TestRecipeLoopAsksAboutARejectedRefund(t *testing.T) {
 	sc.waits("rolling_back", "refused", "paid")
 }
 
+func TestRecipeFirstSignal(t *testing.T) {
+	for _, c := range []struct{ first, second, state, happened, payload string }{
+		{"signed", "withdrawn", "completed", "open", `"offer":7`},
+		{"withdrawn", "signed", "completed", "close", `"reason":"withdrawn"`},
+		{"declined", "signed", "completed", "close", `"reason":"declined"`},
+		{"misspelt", "signed", "failed", "", ""},
+	} {
+		t.Run(c.first, func(t *testing.T) {
+			sc := recipe(t, "Wait for the first of several signals", "offer", plainServices, "--input", `{"offer":7}`)
+			sc.Signal("run", "outcome", fmt.Sprintf(`{"event":%q}`, c.first))
+			second := sc.Signal("run", "outcome", fmt.Sprintf(`{"event":%q}`, c.second))
+			sc.Drain()
+			sc.ends(c.state, c.happened)
+			sc.heard(c.happened, c.payload)
+			sc.Require(second, "dead")
+		})
+	}
+}
+
+func TestRecipeFirstSignalTimesOut(t *testing.T) {
+	sc := recipe(t, "Wait for the first of several signals", "offer", plainServices, "--input", `{"offer":7}`)
+	sc.Advance(7 * day)
+	sc.ends("failed", "")
+}
+
 func TestRecipeApproval(t *testing.T) {
 	sc := recipe(t, "Ask for an approval", "expense", plainServices)
 	sc.do("runs", "start", "expense", "--key", "denied")

@@ -29,7 +29,7 @@ func Compile(source string, variables []string, functions ...gojq.CompilerOption
 		return nil, err
 	}
 	variables = append(slices.Clip(variables), boundsVariable)
-	own := []gojq.CompilerOption{dateFunction, gojq.WithVariables(variables)}
+	own := []gojq.CompilerOption{dateFunction, cronFunction, gojq.WithVariables(variables)}
 	code, err := gojq.Compile(guarded(query), slices.Concat(guards, functions, own)...)
 	if err != nil {
 		return nil, err
