@@ -146,9 +146,6 @@ CREATE INDEX comanda_runs_begun ON runs (exclusive_to, workflow, id)
 -- Finds the run that a rerun repeats.
 CREATE INDEX comanda_runs_by_rerun ON runs (rerun_key) WHERE rerun_key IS NOT NULL;
 
--- Finds the copies that reruns have of a step.
-CREATE INDEX comanda_kept_steps ON run_steps (kept_ticket) WHERE kept_ticket IS NOT NULL;
-
 -- Finds a cancellation by the key of its run before it is dispatched. Its payload is {"run": "KEY"}. The key is cut out with string
 -- functions, since every client that inserts a ticket compiles this expression, and its SQLite may lack those for JSON. A payload
 -- with a backslash, or a long one, stands under ''.
@@ -187,6 +184,9 @@ CREATE INDEX run_steps_waiting ON run_steps (run_id) WHERE passed = 'waiting';
 
 -- Tells whether a step still has a running child.
 CREATE INDEX run_steps_running_children ON run_steps (run_id, step) WHERE child = 'running';
+
+-- Finds the copies that reruns have of a step.
+CREATE INDEX comanda_kept_steps ON run_steps (kept_ticket) WHERE kept_ticket IS NOT NULL;
 
 -- The payloads of steps that hold personal data. They stand apart from the outbox for the same reason as private_letters.
 CREATE TABLE private_payloads (
