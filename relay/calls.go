@@ -29,6 +29,7 @@ func (l *lane) call(ctx context.Context, j *job, letter store.Letter) store.Repl
 	}
 	if l.remote.Transactional {
 		ctx = l.withLeaseCheck(ctx, j)
+		ctx = context.WithValue(ctx, noTxStepsBeforeKey{}, j.hasNoTxStepsBefore)
 	}
 	l.r.calls.begin(j)
 	defer l.r.calls.end(j)

@@ -42,6 +42,15 @@ func (l *lane) withLeaseCheck(ctx context.Context, j *job) context.Context {
 	})
 }
 
+type noTxStepsBeforeKey struct{}
+
+// HasNoTxStepsBefore takes the context of a transactional function's call. It reports whether the relay has seen, as the call
+// began, that the step follows no other transactional step.
+func HasNoTxStepsBefore(ctx context.Context) bool {
+	hasNone, _ := ctx.Value(noTxStepsBeforeKey{}).(bool)
+	return hasNone
+}
+
 // applyFencedLookup is applyLookup for a transactional function. Its table also knows what a lost database has done.
 func (l *lane) applyFencedLookup(tx *store.Tx, j *job, past store.Past, a lookupResult, blame store.Blame) (end, error) {
 	switch a.Knowledge {

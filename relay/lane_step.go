@@ -14,7 +14,7 @@ import (
 
 // atTheRunsGate returns the step in place of a send that a ticket's run does not allow.
 func (l *lane) atTheRunsGate(tx *store.Tx, j *job, past store.Past) (instead step, isRefused bool, err error) {
-	gate, err := runsOf(tx).AskStepGate(j.ticket)
+	gate, err := l.askStepGate(tx, j)
 	if err != nil {
 		return step{}, false, err
 	}
@@ -38,6 +38,20 @@ func (l *lane) atTheRunsGate(tx *store.Tx, j *job, past store.Past) (instead ste
 		return step{do: stepLookup}, true, nil
 	}
 	return parks(store.NewWhy(notSentAgain+"its run no longer wants it", store.CauseRunInDoubt, "kind", "stopped")), true, nil
+}
+
+// askStepGate also finds out whether a transactional step has earlier rows to look for. That saves one without any a transaction.
+func (l *lane) askStepGate(tx *store.Tx, j *job) (gate store.StepGate, err error) {
+	if !l.remote.Transactional || !store.IsStepKey(j.ticket.Key) {
+		return runsOf(tx).AskStepGate(j.ticket)
+	}
+	err = tx.Together(
+		func() (err error) { gate, err = runsOf(tx).AskStepGate(j.ticket); return err },
+		func() (err error) {
+			j.hasNoTxStepsBefore, err = runsOf(tx).HasNoTxStepsBefore(j.ticket.Key)
+			return err
+		})
+	return gate, err
 }
 
 // stepMayGo follows the gates. A step of an order's run still waits for the order's unprocessed news.

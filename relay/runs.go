@@ -18,6 +18,7 @@ type runsSide interface {
 	RunOfTicket(ticket int64) (store.Run, error)
 	KeepStepResults(...store.StepResult) error
 	ExpectTxRows(tickets []int64) error
+	HasNoTxStepsBefore(key string) (bool, error)
 	UndoRestsOnTxRows(undoKey string) (bool, error)
 
 	// To add periodic tickets.

@@ -50,6 +50,8 @@ type job struct {
 	stopped bool // the time for which a stop waits was over
 	next    planned
 
+	hasNoTxStepsBefore bool // of a transactional step: see HasNoTxStepsBefore
+
 	answeredIn time.Duration // set by send
 	result     sendResult    // set by judgeAndRecord
 

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"comanda/relay"
 	"comanda/relay/node"
 	"comanda/store"
 	"comanda/store/enqueue"
@@ -268,7 +269,7 @@ func (c *rowCheck) guard(do txFunc) txFunc {
 
 // withEarlierSteps reads comanda's database before the application's transaction begins, so that this holds its locks no longer.
 func (c *rowCheck) withEarlierSteps(ctx context.Context, key string) (context.Context, error) {
-	if !store.IsStepKey(key) || store.IsUndoKey(key) {
+	if !store.IsStepKey(key) || store.IsUndoKey(key) || relay.HasNoTxStepsBefore(ctx) {
 		return ctx, nil
 	}
 	var earlier earlierSteps

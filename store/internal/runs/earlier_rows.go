@@ -27,6 +27,12 @@ func scanStepPlace(scan func(...any) error, p *stepPlace) error {
 	return scan(&p.run, &p.item, &p.mayHaveRows, &p.parentStep)
 }
 
+// HasNoTxStepsBefore reports whether TxStepsBefore would find nothing, as for the first step of a run without a parent.
+func (tx *Tx) HasNoTxStepsBefore(key string) (bool, error) {
+	place, _, err := engine.First(tx.sql, sqlStepPlace, []any{key}, scanStepPlace)
+	return !place.mayHaveRows && place.parentStep == "", err
+}
+
 // TxStepsBefore lists the done steps, of its run and of that run's ancestors, whose rows the step with a key must find.
 //
 // A step's first element gets all of them, since parallel steps need not commit in the order in which they become done. Each further
