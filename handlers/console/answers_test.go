@@ -56,10 +56,10 @@ func TestPendingAtTheTargetIsToldApart(t *testing.T) {
 	for _, path := range []string{"/rail", "/orders/ORD-1", "/tickets/1"} {
 		s.get(path).wants(200, "pending at the target")
 	}
-	s.submit("/rail/confirm", actForm("retry")).wants(200, "is not sent again").never("This sends")
+	s.submit("/rail/confirm", actForm("retry")).wants(200, "is not sent now").never("This sends")
 	s.claim(1, func(tx *store.Tx, token string) (bool, error) { return tx.Park(token, 1, "too long") })
 	s.get("/attention").wants(200, "has not said how it ended")
-	s.submit("/rail/confirm", actForm("retry")).wants(200, "is not sent again").never("This sends")
+	s.submit("/rail/confirm", actForm("retry")).wants(200, "is not sent now").never("This sends")
 	s.update(func(tx *store.Tx) error { _, err := tx.Act(1, store.TicketAct{Do: store.ActResolve}); return err })
 	s.submit("/rail/confirm", actForm("retry")).wants(200, "with the same idempotency key", "stored answer again")
 	s.lang = "es"
