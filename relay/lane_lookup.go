@@ -37,8 +37,9 @@ func (l *lane) findOut(ctx context.Context, j *job, past store.Past) *end {
 		}
 	}
 	// A person's confirmation needs no proof from the lookup, which only gets the chance to contradict it.
-	needsProof := !past.Accepted && !past.MadeBefore && !past.Confirmed && !sendsIfAbsent && !l.remote.Transactional
-	if a.Knowledge == store.Absent && graceOver && needsProof && !a.IsUnchanged {
+	needsNoProof := past.Accepted || past.MadeBefore || past.Confirmed || sendsIfAbsent
+	provesItself := l.remote.Transactional || a.IsUnchanged // by its fence, or by showing the object
+	if a.Knowledge == store.Absent && graceOver && !needsNoProof && !provesItself {
 		a = l.control(ctx, j, a)
 	}
 	a.graceLeft = graceLeft

@@ -82,10 +82,10 @@ func (c caller) Lookup(ctx context.Context, o store.Outgoing) store.Finding {
 	}
 	t := enqueue.Ticket{Type: c.name, Key: o.EffectKey, AggregateID: o.OrderID, Payload: []byte(o.Payload)}
 	result, err := c.lookup(context.WithValue(ctx, retiredKeysKey{}, o.Retired), t, 0)
-	if err == nil && !store.IsStepKey(t.Key) {
-		return store.Finding{Knowledge: store.Found}
-	}
 	if err == nil {
+		if !store.IsStepKey(t.Key) {
+			return store.Finding{Knowledge: store.Found}
+		}
 		reply := replyWith(result, resultLimit(o.TrimsResult))
 		return store.Finding{Knowledge: store.Found, Result: reply.Result, Detail: reply.Detail}
 	}

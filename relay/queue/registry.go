@@ -109,7 +109,8 @@ func (r *registry) stringTasks() map[string]bool {
 	takesString := map[string]bool{}
 	for name, task := range r.tasks {
 		t := task.payloadType()
-		takesString[name] = t.Kind() == reflect.String || t != reflect.TypeFor[struct{}]() && mayDecode(task, `"{}"`)
+		hasPayload := t != reflect.TypeFor[struct{}]()
+		takesString[name] = t.Kind() == reflect.String || (hasPayload && mayDecode(task, `"{}"`))
 	}
 	return takesString
 }

@@ -78,7 +78,8 @@ func (k keeper) mayKeep(name string) bool {
 	givesTheSame := own.Result == todays.Result && own.Each == todays.Each && (!own.OnlyWakes || todays.OnlyWakes)
 	hasFailed := slices.ContainsFunc(k.tickets[name], func(t Ticket) bool { return t.Verdict == Fails })
 	// Even an undo that was discarded counts, since an operator may have done its work by hand.
-	return doesTheSame && givesTheSame && !hasFailed && !k.hasUndo[name] && slices.ContainsFunc(k.tickets[name], Ticket.hasHappened)
+	staysDone := !k.hasUndo[name] && slices.ContainsFunc(k.tickets[name], Ticket.hasHappened)
+	return doesTheSame && givesTheSame && !hasFailed && staysDone
 }
 
 func (k keeper) isSkipped(name string) bool {

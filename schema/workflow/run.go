@@ -65,7 +65,8 @@ type Run struct {
 }
 
 func (r Run) mayGoForward() bool {
-	return !r.standsStill() && !r.Queued && !r.RollingBack && !r.Ending && r.RerunWait.Cause == ""
+	waits := r.standsStill() || r.Queued || r.RerunWait.Cause != ""
+	return !waits && !r.RollingBack && !r.Ending
 }
 
 // standsStill reports whether the run's record may be wrong, so that only an operator can give it a direction.

@@ -81,8 +81,11 @@ func networkMount(table []mount, major, minor uint32) string {
 func mountedAlone(path string) bool {
 	var st unix.Statx_t
 	err := unix.Statx(unix.AT_FDCWD, path, 0, 0, &st)
-	if err == nil && st.Attributes_mask&unix.STATX_ATTR_MOUNT_ROOT != 0 { // since Linux 5.8, and much cheaper than the table
-		return st.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0
+	if err == nil {
+		knowsMountRoots := st.Attributes_mask&unix.STATX_ATTR_MOUNT_ROOT != 0 // since Linux 5.8, and much cheaper than the table
+		if knowsMountRoots {
+			return st.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0
+		}
 	}
 	for _, m := range mounts() {
 		if m.point == path {

@@ -34,8 +34,11 @@ func (db *DB) traceTxResults(ctx context.Context, t *traces) error {
 		hasTable, err = tx.hasTxResults()
 		return err
 	})
-	if err != nil || !hasTable {
+	if err != nil {
 		return err
+	}
+	if !hasTable {
+		return nil
 	}
 	for _, spelling := range t.spellings {
 		err := outbox.BySlice(ctx, db.outboxDB, sqlTxResultSlice, sqlTxResultsOf, []any{spelling}, func(keys []string) error {
@@ -66,8 +69,11 @@ func (t *traces) addTxResults(tx *Tx, keys []string) error {
 
 func (tx *Tx) forgetTxResults(keys ...string) error {
 	hasTable, err := tx.hasTxResults()
-	if err != nil || !hasTable {
+	if err != nil {
 		return err
+	}
+	if !hasTable {
+		return nil
 	}
 	return tx.Together(forEach(tx, keys, sqlForgetTxResult))
 }

@@ -100,7 +100,7 @@ func (tx *Tx) copyKept(from, to int64, confirmedDigest string) error {
 const sqlKeptTxSteps = selectTxSteps + ` WHERE s.run_id = $1 AND ` + isKeptStep + `
 	AND (s.tx_row = '` + rowStored + `' OR s.tx_row = '' AND s.child_id IS NOT NULL)`
 
-// doubtKeptRows counts the rows of a new rerun's transactional steps as missing, since nobody looks for those of an ended run.
+// doubtKeptRows counts the rows of a new rerun's transactional steps as missing, since an ended run is never checked.
 // A relay that has found them says so in the same transaction, by RecordTxRows.
 func (tx *Tx) doubtKeptRows(rerun int64) error {
 	steps, err := engine.Collect(tx.sql, sqlKeptTxSteps, []any{rerun}, scanTxStep)

@@ -41,7 +41,8 @@ func (d *dispatch) runKey() string { return cmp.Or(d.run.Key, d.Run) }
 func (d *dispatch) conflictsWith(other *dispatch) bool {
 	isSameTree := d.run.ID != 0 && d.run.root == other.run.root
 	mayHaveOneOriginal := d.run.ID != 0 && d.run.first == other.run.first && d.hasID && other.hasID
-	return d.runKey() == other.runKey() || mayHaveOneOriginal || (isSameTree && (d.isCancel() || other.isCancel()))
+	cancelsSharedTree := isSameTree && (d.isCancel() || other.isCancel())
+	return d.runKey() == other.runKey() || mayHaveOneOriginal || cancelsSharedTree
 }
 
 // DispatchSignal is DispatchSignals for one ticket.

@@ -71,9 +71,13 @@ func (f Filter) httpStatus() (int, error) {
 	if f.Status == "" {
 		return 0, nil
 	}
+	invalid := acts.Problem(fmt.Sprintf("the status must be an HTTP status from 100 to 599, not %.50q", f.Status))
 	status, err := strconv.Atoi(f.Status)
-	if err != nil || status < 100 || status > 599 {
-		return 0, acts.Problem(fmt.Sprintf("the status must be an HTTP status from 100 to 599, not %.50q", f.Status))
+	if err != nil {
+		return 0, invalid
+	}
+	if status < 100 || status > 599 {
+		return 0, invalid
 	}
 	return status, nil
 }

@@ -126,13 +126,13 @@ func Insert(ctx context.Context, tx any, schema string, n form.Ticket) (has form
 		args = append(args, n.Traceparent)
 	}
 	rows, err := g.exec(in(sqlInsertIfSafe), args...)
-	if err != nil && schema != "" { // asked only now, which saves each ticket a round trip
-		refusal := g.mustBeOn(postgreSQL)
-		if errors.Is(refusal, errOtherDatabase) {
-			return has, false, refusal
-		}
-	}
 	if err != nil {
+		if schema != "" { // asked only now, which saves each ticket a round trip
+			refusal := g.mustBeOn(postgreSQL)
+			if errors.Is(refusal, errOtherDatabase) {
+				return has, false, refusal
+			}
+		}
 		return has, false, withAdvice(err)
 	}
 	if rows > 0 {
