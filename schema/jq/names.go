@@ -5,39 +5,16 @@ import (
 	"strings"
 
 	"github.com/itchyny/gojq"
+
+	"comanda/schema/internal/jqindex"
 )
-
-// NameOf is the name in .name, ."name" or .["name"].
-func NameOf(index *gojq.Index) (name string, isConstant bool) {
-	if index == nil || index.IsSlice {
-		return "", false
-	}
-	if index.Name != "" {
-		return index.Name, true
-	}
-	text := index.Str
-	if text == nil && isPlainString(index.Start) {
-		text = index.Start.Term.Str
-	}
-	if text == nil || len(text.Queries) > 0 {
-		return "", false
-	}
-	return text.Str, true
-}
-
-func isPlainString(q *gojq.Query) bool {
-	if q == nil || q.Term == nil {
-		return false
-	}
-	return q.Term.Type == gojq.TermTypeString && len(q.Term.SuffixList) == 0
-}
 
 // shorthandName is the name in {name} or {"name"}, which read .name. {$name} reads a variable.
 func shorthandName(member *gojq.ObjectKeyVal) (name string, isShorthand bool) {
 	if member.Val != nil || strings.HasPrefix(member.Key, "$") {
 		return "", false
 	}
-	return NameOf(&gojq.Index{Name: member.Key, Str: member.KeyString})
+	return jqindex.Name(&gojq.Index{Name: member.Key, Str: member.KeyString})
 }
 
 // plainPath returns the names of a query that only follows names, such as .a."b" or (.a | .b).c.
@@ -61,7 +38,7 @@ func leadingPath(t *gojq.Term) (names []string, rest []*gojq.Suffix, isPath bool
 		isPath = true
 	case gojq.TermTypeIndex:
 		names = make([]string, 1)
-		names[0], isPath = NameOf(t.Index)
+		names[0], isPath = jqindex.Name(t.Index)
 	case gojq.TermTypeQuery:
 		names, isPath = plainPath(t.Query)
 	}
@@ -69,7 +46,7 @@ func leadingPath(t *gojq.Term) (names []string, rest []*gojq.Suffix, isPath bool
 		return nil, nil, false
 	}
 	for i, suffix := range t.SuffixList {
-		name, isConstant := NameOf(suffix.Index)
+		name, isConstant := jqindex.Name(suffix.Index)
 		if !isConstant {
 			return names, t.SuffixList[i:], true
 		}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/itchyny/gojq"
 
-	"comanda/schema/jq"
+	"comanda/schema/internal/jqindex"
 )
 
 // reads are the paths into its input that an expression may follow, such as [steps reserve id]. An empty path is the
@@ -117,7 +117,7 @@ func pathOf(t *gojq.Term) []string {
 		if suffix.Optional {
 			continue
 		}
-		name, isConstant := jq.NameOf(suffix.Index)
+		name, isConstant := jqindex.Name(suffix.Index)
 		if !isConstant {
 			break
 		}
