@@ -103,9 +103,8 @@ func (w *pathWalker) pipe(q *gojq.Query, at place) {
 		first := len(w.paths)
 		w.query(q.Left, left)
 		w.leaveOut(q.Right.String())
-		for i := first; i < len(w.paths); i++ { // in .input | {a, b} | del(.[] | nulls), both members may be absent
-			isPicked := at.isAfterPipe && len(w.paths[i].Names) > len(at.Names)
-			w.paths[i].InBranch = w.paths[i].InBranch || isPicked
+		if at.isAfterPipe {
+			markBetweenPipes(w.paths[first:], at)
 		}
 		return
 	}
@@ -119,7 +118,17 @@ func (w *pathWalker) pipe(q *gojq.Query, at place) {
 	w.others = append(w.others, after.others...)
 }
 
-// guarded walks a condition and its branches. A path that both read is being tested, as in "if .card then .card.id else 0 end".
+// markBetweenPipes marks the paths below the dot, since a later filter may drop their nulls: .input | {a, b} | del(.[] | nulls).
+func markBetweenPipes(paths []Path, dot place) {
+	for i := range paths {
+		if len(paths[i].Names) > len(dot.Names) {
+			paths[i].InBranch = true
+		}
+	}
+}
+
+// guarded walks a condition and its branches. A condition that is only a path, which a branch reads too, tests for its presence, as
+// in "if .card then .card.id else 0 end". A comparison such as ".total > 0" does not.
 func (w *pathWalker) guarded(condition *gojq.Query, at place, branches ...*gojq.Query) {
 	first := len(w.paths)
 	w.query(condition, at)
@@ -127,6 +136,10 @@ func (w *pathWalker) guarded(condition *gojq.Query, at place, branches ...*gojq.
 	at.InBranch = true
 	for _, branch := range branches {
 		w.query(branch, at)
+	}
+	_, isOnlyAPath := plainPath(condition)
+	if !isOnlyAPath {
+		return
 	}
 	for i := first; i < end; i++ {
 		if slices.ContainsFunc(w.paths[end:], w.paths[i].leadsTo) {

@@ -39,6 +39,8 @@ func TestPathsIn(t *testing.T) {
 		{`.a | if .b then .b.c else 0 end`, "a.b? a.b.c?", "a"},
 		{`.a | if .b then .c else 0 end`, "a.b a.c?", "a"},
 		{`.a | .b and .b.c`, "a.b? a.b.c?", "a"},
+		{`.a > 0 and .a < 9`, "a a?", "a a"},
+		{`if .a > 1 then .a else 0 end`, "a a?", "a a"},
 		{`.a | {b} | del(.[] | nulls)`, "a.b?", "a"},
 	} {
 		paths, _ := jq.PathsIn(c.source)
