@@ -3,6 +3,7 @@ package queue_test
 import (
 	"context"
 	"database/sql"
+	"fmt"
 	"path/filepath"
 	"sync/atomic"
 	"testing"
@@ -125,6 +126,36 @@ func TestCancellationInTheProgramsFileStopsADelayedStep(t *testing.T) {
 	testrun.Await(t, "the run's end", func() bool { return must(run.Status(ctx)).Ended })
 	if calls.Load() != 0 {
 		t.Error("the step was called")
+	}
+}
+
+// The queue reads the table at its own pace too, so a single run might be stopped by luck.
+func TestCancellationDuringAStepStopsTheNext(t *testing.T) {
+	ctx := t.Context()
+	var config queue.Config
+	var run queue.Run[int, any]
+	var pivots atomic.Int32
+	reserve := queue.NewEffect("reserve", func(ctx context.Context, _ queue.Ticket[int]) error {
+		return errOf(commitIn(config.AppDB, func(tx *sql.Tx) (bool, error) { return run.Cancel(ctx, tx) }))
+	}, nil)
+	ship := queue.NewEffect("ship", func(context.Context, queue.Ticket[int]) error {
+		pivots.Add(1)
+		return nil
+	}, nil)
+	w := &queue.Workflow[int, any]{Name: "w", Steps: []queue.Step{
+		{Name: "reserve", Do: reserve},
+		{Name: "ship", After: []string{"reserve"}, Do: ship, Pivot: true},
+	}}
+	config = withAppDB(t, w)
+	q := open(t, config)
+	q.Start()
+	for n := range 10 {
+		run = w.Run(q, fmt.Sprint(n))
+		must(run.Start(ctx, nil, 0, nil))
+		_, err := run.Await(ctx)
+		if err == nil || pivots.Load() > 0 {
+			t.Fatalf("run %d was cancelled during its first step, and has called its pivot or completed: %v", n, err)
+		}
 	}
 }
 

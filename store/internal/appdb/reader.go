@@ -313,7 +313,7 @@ func (r *Reader) noteEnd(ctx context.Context, s source, epoch outbox.Epoch) erro
 // freshFor is for how long a read lets steps begin. So they wait for a new one after a start, a sleep or a lost notification.
 const freshFor = 250 * time.Millisecond
 
-const sqlTicketTimes = `SELECT idempotency_key, created_at, not_before FROM outbox WHERE id = $1`
+const sqlKeyAndTimes = `SELECT idempotency_key, created_at, not_before FROM outbox WHERE id = $1`
 
 // AllowsStep reports whether a step may begin without another Sync, which might find the cancellation of its run. A read from before
 // the step's plan does not count, however fresh: the application may have cancelled the run during the previous step.
@@ -330,9 +330,14 @@ func AllowsStep(r *Reader, tx *outbox.Tx, ticket int64) (bool, error) {
 	}
 	var key string
 	var plannedAt, notBefore int64
-	_, err := outbox.SQL(tx).Find(sqlTicketTimes, []any{ticket}, &key, &plannedAt, &notBefore)
-	hasSeenCancellations := plannedAt < o.began || form.IsUndoKey(key) // no cancellation stops an undo
-	return hasSeenCancellations && notBefore <= o.began, err
+	_, err := outbox.SQL(tx).Find(sqlKeyAndTimes, []any{ticket}, &key, &plannedAt, &notBefore)
+	if err != nil {
+		return false, err
+	}
+	isReadAfterPlan := plannedAt < o.began
+	isUndo := form.IsUndoKey(key) // no cancellation stops it, and it needs a read only to notice a file that has gone back
+	isReadAfterDelay := notBefore <= o.began
+	return (isReadAfterPlan || isUndo) && isReadAfterDelay, nil
 }
 
 // FailingFor is the time since the reads have begun to fail, or 0.

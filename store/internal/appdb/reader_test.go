@@ -217,8 +217,9 @@ func TestStepNeedsAFreshRead(t *testing.T) {
 	read.uptime += time.Hour // however slow this test is
 	outboxtest.Update(t, s.db, func(tx *outbox.Tx) error {
 		read.began = tx.Now() + 1
+		inAMinute := time.UnixMilli(read.began + 60_000)
 		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "A", EffectType: "mail", Payload: "{}", Key: "at once"},
-			outbox.NewTicket{OrderID: "A", EffectType: "mail", Payload: "{}", Key: "delayed", NotBefore: time.UnixMilli(read.began + 60_000)},
+			outbox.NewTicket{OrderID: "A", EffectType: "mail", Payload: "{}", Key: "delayed", NotBefore: inAMinute},
 			outbox.NewTicket{OrderID: "A", EffectType: "mail", Payload: "{}", Key: "comanda.step:A:mail:0:undo"})
 		return err
 	})
