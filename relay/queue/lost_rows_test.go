@@ -132,6 +132,18 @@ func (r *chargedRun) await(state, waitsFor string) (status queue.RunStatus) {
 	return status
 }
 
+// isAskingAgain waits until the run has rolled back, or waits for an operator because of another lost row.
+func (r *chargedRun) isAskingAgain() (isAsking bool) {
+	r.t.Helper()
+	testrun.Await(r.t, "the run to end or to ask again", func() bool {
+		isPlanned := rows(r.t, r.config.Database, `SELECT id FROM runs WHERE due = 1`) == "[]"
+		status := must(r.Status(r.t.Context()))
+		isAsking = status.WaitsFor == "lost_row"
+		return isPlanned && (isAsking || status.State == "rolled_back")
+	})
+	return isAsking
+}
+
 func (r *chargedRun) awaitHeld(key string) {
 	r.t.Helper()
 	testrun.Await(r.t, key+" to be held back", func() bool {
@@ -165,6 +177,9 @@ func TestUndoOfALostChargeWaits(t *testing.T) {
 			}
 		}
 		r.command("runs cancel ID --not-sent charge")
+		if r.isAskingAgain() { // the run had stopped before the undo of its second element was tried
+			r.command("runs cancel ID --not-sent charge")
+		}
 		status := r.await("rolled_back", "")
 		r.wantBooks(0, 0)
 		if status.Err.Incomplete || len(status.StaysDone) > 1 {
