@@ -11,7 +11,7 @@ description: |-
   outbox and workflow engine, with a point of sale
   comanda is a workflow engine and transactional outbox in one binary, for
   SQLite or PostgreSQL. Despite crashes, each step takes effect once at a
-  service that honours idempotency keys. A point of sale comes with it.
+  service that honours idempotency keys. Shops also get a point of sale.
   "comanda help setup" shows the first steps.
 depends: [ca-certificates, passwd, init-system-helpers, mount]
 contents:

@@ -75,7 +75,8 @@ func TestMenuFollowsTheUses(t *testing.T) {
 func TestFirstPageOfTheLesson(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	s.get("/?try").wants(200, "comanda is a workflow engine", "curl -sS", `class="graph"`, `href="/manual/lesson"`).hasMenu("/ /orders /attention /day")
+	s.get("/?try").wants(200, "comanda is a workflow engine", "curl -sS", `class="graph"`, `href="/manual/lesson"`).
+		hasMenu("/ /orders /attention /day")
 	s.get("/technical").wants(200, `href="/rail"`, `href="/relay"`, `href="/graph"`, `href="/truth"`, `href="/sessions"`)
 	s.get("/relay").wants(200, `href="/technical" aria-current="page"`)
 }
