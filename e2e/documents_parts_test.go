@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"maps"
+	"os"
 	"path"
 	"regexp"
 	"slices"
@@ -41,6 +42,10 @@ func listedParts(t *testing.T) map[string]string {
 			listed := strings.Trim(quoted, "`")
 			if parts[listed] != "" {
 				t.Errorf("CONTRIBUTING.md lists %s twice", listed)
+			}
+			_, err := os.Stat("../" + listed)
+			if err != nil {
+				t.Errorf("CONTRIBUTING.md lists a path that is gone: %v", err)
 			}
 			parts[listed] = cells[1]
 		}

@@ -33,7 +33,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@v6.4.0
         with:
-          go-version-file: go.mod
+          go-version: 1.26.x # go.mod names the oldest patch release
       - run: .ci/run
 
   release:
