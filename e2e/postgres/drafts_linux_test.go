@@ -46,7 +46,8 @@ func TestPostgresDailyWorkGoesAsDrafts(t *testing.T) {
 		settings += fmt.Sprintf("[[rule]]\non = %q\nticket = %q\n", moment, ticket)
 	}
 	tr.do(os.WriteFile(tr.Beside(".toml"), []byte(settings), 0o600))
-	server := must(tr.Serve("", "--refund-url", service.URL, "--refund-limit", "100000 MXN/day"))(t)
+	// A rate that holds a refund back is noted in the target's row, which outdates the drafts that have read it.
+	server := must(tr.Serve("", "--refund-url", service.URL, "--refund-rate", "0", "--refund-limit", "100000 MXN/day"))(t)
 	call := func(method, path, body string) {
 		a := must(tr.Client.Do(t.Context(), method, server.URL+path, body))(t)
 		wantNoStandIn(t, path, a.Text)
