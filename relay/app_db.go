@@ -8,8 +8,8 @@ import (
 	"comanda/store"
 )
 
-// A signal or a cancellation is committed once it is in the application's own table. So no timer fires and no step begins on the
-// strength of an old read of that table.
+// A signal or a cancellation is committed once it is in the application's own table. So no timer fires, no step begins and no run
+// completes on the strength of an old read of that table. The planner's part is in internal/planner/app_db.go.
 
 // syncAppDB returns the time, in Unix milliseconds, by which all committed rows have become tickets.
 func (r *Runner) syncAppDB(ctx context.Context) (readFrom int64, err error) {
@@ -50,8 +50,13 @@ func (l *lane) readAppDB(ctx context.Context, j *job) *end {
 	if ownSendsInDoubt > 0 {
 		return nil
 	}
-	backoff := min(max(l.r.opt.AppDB.FailingFor()/4, time.Second), time.Minute)
+	return l.requeue(j, outcomeReleased, l.r.waitForAppDB())
+}
+
+// waitForAppDB is the backoff of a step after a failed read.
+func (r *Runner) waitForAppDB() store.Requeue {
+	backoff := min(max(r.opt.AppDB.FailingFor()/4, time.Second), time.Minute)
 	const sentence = "waits until the application's database can be read, which may have the cancellation of its run"
 	why := store.NewWhy(sentence, store.CauseWaits, "kind", "app_db")
-	return l.requeue(j, outcomeReleased, store.Requeue{WaitMS: backoff.Milliseconds()}.For(why))
+	return store.Requeue{WaitMS: backoff.Milliseconds()}.For(why)
 }

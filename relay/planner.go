@@ -48,6 +48,8 @@ func (p plannersRelay) SyncAppDB(ctx context.Context) (readFrom int64, err error
 	return p.r.syncAppDB(ctx)
 }
 
+func (p plannersRelay) WaitForAppDB() store.Requeue { return p.r.waitForAppDB() }
+
 func (p plannersRelay) HasBacklog() bool {
 	return slices.ContainsFunc(p.r.lanes, func(l *lane) bool { return l.standingBacklog() != nil })
 }

@@ -129,34 +129,69 @@ func TestCancellationInTheProgramsFileStopsADelayedStep(t *testing.T) {
 	}
 }
 
-// The queue reads the table at its own pace too, so a single run might be stopped by luck.
-func TestCancellationDuringAStepStopsTheNext(t *testing.T) {
-	ctx := t.Context()
-	var config queue.Config
-	var run queue.Run[int, any]
-	var pivots atomic.Int32
-	reserve := queue.NewEffect("reserve", func(ctx context.Context, _ queue.Ticket[int]) error {
-		return errOf(commitIn(config.AppDB, func(tx *sql.Tx) (bool, error) { return run.Cancel(ctx, tx) }))
+// The queue also reads the table at its own pace, so a single run might be stopped by luck.
+func TestCancellationDuringAStepStopsWhatFollows(t *testing.T) {
+	var cancel func(context.Context) error
+	var calls atomic.Int32
+	cancels := queue.NewEffect("cancels", func(ctx context.Context, _ queue.Ticket[int]) error {
+		calls.Add(1)
+		return cancel(ctx)
 	}, nil)
-	ship := queue.NewEffect("ship", func(context.Context, queue.Ticket[int]) error {
-		pivots.Add(1)
-		return nil
-	}, nil)
-	w := &queue.Workflow[int, any]{Name: "w", Steps: []queue.Step{
-		{Name: "reserve", Do: reserve},
-		{Name: "ship", After: []string{"reserve"}, Do: ship, Pivot: true},
-	}}
-	config = withAppDB(t, w)
-	q := open(t, config)
-	q.Start()
-	for n := range 10 {
-		run = w.Run(q, fmt.Sprint(n))
-		must(run.Start(ctx, nil, 0, nil))
-		_, err := run.Await(ctx)
-		if err == nil || pivots.Load() > 0 {
-			t.Fatalf("run %d was cancelled during its first step, and has called its pivot or completed: %v", n, err)
-		}
+	first := queue.Step{Name: "first", Do: cancels, Undo: nothing[int]("undo"), UndoPayload: "0"}
+	elements := first
+	elements.Each, elements.Payload, elements.Parallel = "[1, 2]", ".item", 1
+	child := &queue.Workflow[int, any]{Name: "child", Steps: []queue.Step{{Name: "pay", Do: cancels, Pivot: true}}}
+	for follows, steps := range map[string][]queue.Step{
+		"a pivot":                 {first, {Name: "next", After: []string{"first"}, Do: cancels, Pivot: true}},
+		"a pivot that is a child": {first, {Name: "next", After: []string{"first"}, Do: child, Pivot: true}},
+		"the next element":        {elements},
+		"the run's completion":    {first},
+	} {
+		t.Run(follows, func(t *testing.T) {
+			w := &queue.Workflow[int, any]{Name: "w", Steps: steps}
+			config := withAppDB(t, w)
+			q := open(t, config)
+			q.Start()
+			for n := range 10 {
+				run := w.Run(q, fmt.Sprint(n))
+				calls.Store(0)
+				cancel = func(ctx context.Context) error {
+					return errOf(commitIn(config.AppDB, func(tx *sql.Tx) (bool, error) { return run.Cancel(ctx, tx) }))
+				}
+				must(run.Start(t.Context(), nil, 0, nil))
+				_, _ = run.Await(t.Context()) // the status says more
+				state := must(run.Status(t.Context())).State
+				if state != "cancelled" || calls.Load() != 1 {
+					t.Fatalf("run %d is %s after %d calls", n, state, calls.Load())
+				}
+			}
+		})
 	}
+}
+
+func TestUnreadableFileHoldsAChildAndACompletion(t *testing.T) {
+	testrun.Slow(t, "two starts and a backoff")
+	ctx := t.Context()
+	const paid = queue.Signal[int]("paid")
+	child := &queue.Workflow[int, any]{Name: "child", Steps: []queue.Step{{Name: "wait", Signal: paid}}}
+	parent := &queue.Workflow[int, any]{Name: "parent", Steps: []queue.Step{{Name: "child", Do: child}}}
+	config := withAppDB(t, parent)
+	noError(t, open(t, config).Close())
+
+	q := start(t, config.Database, parent) // without the pool it can't read the file
+	alone := child.Run(q, "alone")
+	must(alone.Start(ctx, nil, 0, nil))
+	must(alone.Signal(ctx, nil, paid.Event("payment", 7)))
+	testrun.Await(t, "the signal", func() bool { return rows(t, config.Database, `SELECT count(*) FROM run_signals`) == "[[1]]" })
+	must(parent.Run(q, "tree").Start(ctx, nil, 0, nil))
+	testrun.Await(t, "the child's start to wait", func() bool {
+		return rows(t, config.Database, `SELECT count(*) FROM outbox WHERE cause_args LIKE '%app_db%'`) == "[[1]]"
+	})
+	wantText(t, rows(t, config.Database, `SELECT count(*), max(ended_at) FROM runs`), "[[2 <nil>]]")
+
+	command(t, config.Database, "app-db", "detach")
+	must(alone.Await(ctx))
+	testrun.Await(t, "the child's start", func() bool { return rows(t, config.Database, `SELECT count(*) FROM runs`) == "[[3]]" })
 }
 
 func TestProgramWithoutThePoolWaitsUntilADetach(t *testing.T) {

@@ -41,6 +41,8 @@ type Relay interface {
 	HasBacklog() bool
 	// SyncAppDB returns the time, in Unix milliseconds, by which all signals in the application's own table have become tickets.
 	SyncAppDB(ctx context.Context) (readFrom int64, err error)
+	// WaitForAppDB is the backoff of a step after SyncAppDB has failed.
+	WaitForAppDB() store.Requeue
 }
 
 // runsSide is all that the planner asks of the store about runs. The methods are documented in store/internal/runs.

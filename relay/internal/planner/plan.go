@@ -131,6 +131,10 @@ func (p *Planner) setAside(run store.DueRun, why error) {
 
 // storeAll stores plans together, or else one by one, so that a run whose plan the database refuses holds up no other.
 func (p *Planner) storeAll(ctx context.Context, planned []store.PlannedRun) error {
+	planned = p.syncBeforeCompletions(ctx, planned)
+	if len(planned) == 0 {
+		return nil
+	}
 	err := p.relay.StorePlans(ctx, planned...)
 	if !isFaultOfOneRun(err) {
 		return err

@@ -32,6 +32,13 @@ func (p *Planner) startRuns(ctx context.Context, name string, result *Result) er
 	p.opt.Crash("relay.claimed")
 	result.Claimed += len(claim.Tickets)
 	result.wasFull = result.wasFull || len(claim.Tickets) == want.Limit
+	claim.Tickets, err = p.syncBeforeStarts(ctx, claim)
+	if err != nil {
+		return err
+	}
+	if len(claim.Tickets) == 0 {
+		return nil
+	}
 
 	reviewedBefore := result.Review
 	defer func() {

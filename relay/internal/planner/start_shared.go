@@ -51,9 +51,10 @@ func (p *Planner) claimAndStart(tx *store.Tx, want store.ClaimRequest, name stri
 	return err
 }
 
-// needsAPass reports whether a start takes work that must not be done under the write lock. A rerun reads the application's database.
+// needsAPass reports whether a start takes work that must not be done under the write lock. A rerun and a child need a read
+// of the application's database.
 func needsAPass(t store.Ticket) bool {
-	if store.IsRerunKey(t.Key) || len(t.Payload) > largestSharedInput {
+	if store.IsRerunKey(t.Key) || startsChild(t) || len(t.Payload) > largestSharedInput {
 		return true
 	}
 	return !utf8.ValidString(t.Payload) || !json.Valid([]byte(t.Payload))

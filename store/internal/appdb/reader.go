@@ -313,10 +313,13 @@ func (r *Reader) noteEnd(ctx context.Context, s source, epoch outbox.Epoch) erro
 // freshFor is for how long a read lets steps begin. So they wait for a new one after a start, a sleep or a lost notification.
 const freshFor = 250 * time.Millisecond
 
-const sqlKeyAndTimes = `SELECT idempotency_key, created_at, not_before FROM outbox WHERE id = $1`
+// A step becomes ready by its plan, or by the end of a delay or a backoff. An element under parallel becomes ready when an earlier one
+// ends, and no column has that time.
+const sqlReadyAt = `SELECT idempotency_key, max(created_at, due_at),
+	EXISTS (SELECT 1 FROM step_windows WHERE ticket_id = $1 AND parallel > 0) FROM outbox WHERE id = $1`
 
 // AllowsStep reports whether a step may begin without another Sync, which might find the cancellation of its run. A read from before
-// the step's plan does not count, however fresh: the application may have cancelled the run during the previous step.
+// the step became ready does not count, however fresh: the application may have cancelled the run during the previous request.
 func AllowsStep(r *Reader, tx *outbox.Tx, ticket int64) (bool, error) {
 	o := r.last.Load()
 	if o == nil || o.err != nil {
@@ -329,15 +332,16 @@ func AllowsStep(r *Reader, tx *outbox.Tx, ticket int64) (bool, error) {
 		return false, nil
 	}
 	var key string
-	var plannedAt, notBefore int64
-	_, err := outbox.SQL(tx).Find(sqlKeyAndTimes, []any{ticket}, &key, &plannedAt, &notBefore)
+	var readyAt int64
+	var isUnderParallel bool
+	_, err := outbox.SQL(tx).Find(sqlReadyAt, []any{ticket}, &key, &readyAt, &isUnderParallel)
 	if err != nil {
 		return false, err
 	}
-	isReadAfterPlan := plannedAt < o.began
-	isUndo := form.IsUndoKey(key) // no cancellation stops it, and it needs a read only to notice a file that has gone back
-	isReadAfterDelay := notBefore <= o.began
-	return (isReadAfterPlan || isUndo) && isReadAfterDelay, nil
+	if form.IsUndoKey(key) { // no cancellation stops it, and it needs a read only to notice a file that has gone back
+		return true, nil
+	}
+	return readyAt < o.began && !isUnderParallel, nil
 }
 
 // FailingFor is the time since the reads have begun to fail, or 0.

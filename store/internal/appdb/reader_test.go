@@ -237,7 +237,7 @@ func TestStepNeedsAFreshRead(t *testing.T) {
 		{"a read during a pause", func(o *outcome) { o.wasPaused = true }, atOnce, false},
 		{"a failed read", func(o *outcome) { o.err = errTableGone }, atOnce, false},
 		{"a read before the delay has ended", func(*outcome) {}, delayed, false},
-		{"a read after it", func(o *outcome) { o.began += 60_000 }, delayed, true},
+		{"a read after it", func(o *outcome) { o.began += 60_001 }, delayed, true},
 	} {
 		changed := read
 		c.change(&changed)

@@ -1,0 +1,63 @@
+package planner
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"comanda/schema/workflow"
+	"comanda/store"
+)
+
+// The application may have committed a cancellation in its own file during a run's last request. Two acts of the planner would make
+// that cancellation come too late: the start of a child, which may be a pivot, and the completion of the run. So a read of that file
+// comes first. It makes a ticket of the cancellation, which the transactions of both acts look for.
+
+func startsChild(t store.Ticket) bool { return store.IsStepKey(t.Key) }
+
+// syncBeforeStarts returns the claimed tickets that may start. While the file can't be read, those of children go back to the queue.
+func (p *Planner) syncBeforeStarts(ctx context.Context, claim store.Claim) ([]store.Ticket, error) {
+	if !slices.ContainsFunc(claim.Tickets, startsChild) {
+		return claim.Tickets, nil
+	}
+	_, err := p.relay.SyncAppDB(ctx)
+	if err == nil {
+		return claim.Tickets, nil
+	}
+	wait := p.relay.WaitForAppDB() // the file's reader reports the error
+	err = p.opt.DB.Update(context.Background(), func(tx *store.Tx) error {
+		for _, t := range claim.Tickets {
+			if !startsChild(t) {
+				continue
+			}
+			_, err := tx.Requeue(claim.Token, t.ID, wait)
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, fmt.Errorf("put off the start of children: %w", err)
+	}
+	return slices.DeleteFunc(slices.Clone(claim.Tickets), startsChild), nil
+}
+
+func completesRun(r store.PlannedRun) bool { return r.Plan.State == workflow.Completed }
+
+// syncBeforeCompletions returns the plans that may be stored. While the file can't be read, the runs that would complete are set aside.
+func (p *Planner) syncBeforeCompletions(ctx context.Context, planned []store.PlannedRun) []store.PlannedRun {
+	if !slices.ContainsFunc(planned, completesRun) {
+		return planned
+	}
+	_, err := p.relay.SyncAppDB(ctx)
+	if err == nil {
+		return planned
+	}
+	for _, run := range planned { // the file's reader reports the error
+		if completesRun(run) {
+			p.slow.setAside(run.ID, run.Version)
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(planned), completesRun)
+}
