@@ -103,9 +103,7 @@ func (w *pathWalker) pipe(q *gojq.Query, at place) {
 		first := len(w.paths)
 		w.query(q.Left, left)
 		w.leaveOut(q.Right.String())
-		if at.isAfterPipe {
-			markBetweenPipes(w.paths[first:], at)
-		}
+		markBetweenPipes(w.paths[first:], at)
 		return
 	}
 	right := at
@@ -118,10 +116,12 @@ func (w *pathWalker) pipe(q *gojq.Query, at place) {
 	w.others = append(w.others, after.others...)
 }
 
-// markBetweenPipes marks the paths below the dot, since a later filter may drop their nulls: .input | {a, b} | del(.[] | nulls).
+// markBetweenPipes marks the members that were read after an earlier pipe, since a later filter may drop their nulls, as in
+// .input | {a, b} | del(.[] | nulls).
 func markBetweenPipes(paths []Path, dot place) {
 	for i := range paths {
-		if len(paths[i].Names) > len(dot.Names) {
+		isBelowDot := len(paths[i].Names) > len(dot.Names)
+		if isBelowDot && paths[i].Direct == 0 {
 			paths[i].InBranch = true
 		}
 	}
@@ -152,15 +152,30 @@ func (p Path) leadsTo(other Path) bool {
 	return len(p.Names) <= len(other.Names) && slices.Equal(p.Names, other.Names[:len(p.Names)])
 }
 
-// expectsNull reports whether a query begins like ". // 0" or ". == null".
+// expectsNull reports whether a query begins with a filter that is written for a null, such as ". // 0", "tonumber?" or "values".
 func expectsNull(q *gojq.Query) bool {
-	if q.Left == nil {
+	switch q.Op {
+	case gojq.OpPipe:
+		return expectsNull(q.Left)
+	case gojq.OpAlt:
+		return isIdentity(q.Left) || isCall(q.Left)
+	case gojq.OpEq, gojq.OpNe:
+		return isIdentity(q.Left) && isNull(q.Right)
+	}
+	if !isCall(q) {
 		return false
 	}
-	isOfInput := q.Left.Term != nil && q.Left.Term.Type == gojq.TermTypeIdentity && len(q.Left.Term.SuffixList) == 0
-	comparesWithNull := (q.Op == gojq.OpEq || q.Op == gojq.OpNe) && isNull(q.Right)
-	return isOfInput && (q.Op == gojq.OpAlt || comparesWithNull)
+	call := q.Term.Func
+	isOptional := len(q.Term.SuffixList) > 0 && q.Term.SuffixList[0].Optional
+	selectsByNull := call.Name == "select" && len(call.Args) == 1 && expectsNull(call.Args[0])
+	return isOptional || selectsByNull || call.Name == "values"
 }
+
+func isIdentity(q *gojq.Query) bool {
+	return q.Term != nil && q.Term.Type == gojq.TermTypeIdentity && len(q.Term.SuffixList) == 0
+}
+
+func isCall(q *gojq.Query) bool { return q.Term != nil && q.Term.Func != nil }
 
 func isNull(q *gojq.Query) bool { return q.Term != nil && q.Term.Type == gojq.TermTypeNull }
 

@@ -42,6 +42,9 @@ func TestPathsIn(t *testing.T) {
 		{`.a > 0 and .a < 9`, "a a?", "a a"},
 		{`if .a > 1 then .a else 0 end`, "a a?", "a a"},
 		{`.a | {b} | del(.[] | nulls)`, "a.b?", "a"},
+		{`(.a | {b}) | del(.[] | nulls)`, "a.b?", "a"},
+		{`(.a | tonumber? // 0), (.b | strings // "x"), (.c | values | ascii_downcase), (.d | select(. != null))`, "", "a b c d"},
+		{`(.a | tonumber), (.b | select(. > 0))`, "a b", "a b"},
 	} {
 		paths, _ := jq.PathsIn(c.source)
 		var needed, direct []string
