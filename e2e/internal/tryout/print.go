@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -37,15 +38,29 @@ func (p *page) line(cells ...string) {
 	fmt.Fprintln(p, strings.Join(cells, "\t"))
 }
 
+// unescapedControl matches the control characters that encoding/json leaves as they are. A terminal obeys some of them.
+var unescapedControl = regexp.MustCompile(`[\x{7f}-\x{9f}]`)
+
+func (r *report) printJSON(w io.Writer) error {
+	var text strings.Builder
+	encoder := json.NewEncoder(&text)
+	encoder.SetEscapeHTML(false)
+	encoder.SetIndent("", "  ")
+	err := encoder.Encode(r)
+	if err != nil {
+		return err
+	}
+	escape := func(control string) string { return fmt.Sprintf(`\u%04x`, []rune(control)[0]) }
+	_, err = io.WriteString(w, unescapedControl.ReplaceAllStringFunc(text.String(), escape))
+	return err
+}
+
 func (r *report) print(w io.Writer, c cli.TryConfig) error {
 	if c.Show != "" { // the good path was played only to find that row
 		r = r.withLastRowOnly()
 	}
 	if c.JSON {
-		encoder := json.NewEncoder(w)
-		encoder.SetEscapeHTML(false)
-		encoder.SetIndent("", "  ")
-		return encoder.Encode(r)
+		return r.printJSON(w)
 	}
 	p := &page{}
 	p.Writer = tabwriter.NewWriter(&p.text, 0, 0, 2, ' ', 0)

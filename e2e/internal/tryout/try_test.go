@@ -75,6 +75,11 @@ func oneStep(keys string) string {
 
 const nextStep = "\n[[workflow.w.step]]\nname = 'b'\neffect = 'do'\nafter = ['a']\n"
 
+func TestJSONHasNoRawControlCharacter(t *testing.T) {
+	try(t, oneStep("payload = '.input'"), "{}", "w", "--input", `{"note":"\u009b2J\u007f\u202e"}`, "--show", "1", "--json").
+		says(0, `u009b2J`).lacks("\u009b", "\x7f", "\u202e")
+}
+
 func TestAbsentMembers(t *testing.T) {
 	testrun.Slow(t, "plays every row of several workflows")
 	t.Parallel()
