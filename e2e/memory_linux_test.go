@@ -29,6 +29,8 @@ func ownMemory(t *testing.T, exe string, args ...string) (most int, printed byte
 	var stderr bytes.Buffer
 	cmd := exec.CommandContext(t.Context(), exe, args...)
 	cmd.Stdout, cmd.Stderr = &printed, &stderr
+	// The usual setting triples what is allocated during a collection, so the peak would depend on the machine's load.
+	cmd.Env = append(os.Environ(), "GOGC=50")
 	if err := cmd.Start(); err != nil {
 		t.Fatal(err)
 	}
@@ -46,11 +48,11 @@ func ownMemory(t *testing.T, exe string, args ...string) (most int, printed byte
 	return most, printed
 }
 
-// Commands that list, sort or examine 48 MiB of tickets stay under a cap of 44.
+// Commands that list, sort or examine 48 MiB of tickets stay under a cap of 38.
 func TestCommandsUnderACap(t *testing.T) {
 	testrun.Long(t, "reads a large file five times")
 	t.Parallel()
-	const capMiB, listed = 44, 48 << 20
+	const capMiB, listed = 38, 48 << 20
 	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
 	if err := p.MakeFile(t.Context()); err != nil {
 		t.Fatal(err)
