@@ -106,7 +106,7 @@ func (w *walk) judge(o *order) {
 	w.judgeKept(o)
 	w.judgeDone(o)
 	w.judgeQuestions(o)
-	o.unjudged = !w.told(o) || w.awaitsLookups(o) || slices.ContainsFunc(o.payment.payouts, o.isUnknowable)
+	o.unjudged = !w.told(o) || w.awaitsLookups(o)
 	if o.unjudged {
 		return
 	}
@@ -157,14 +157,6 @@ func (w *walk) awaitsLookups(o *order) bool {
 	return (o.takenBack && slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.mugs() && (t.inReview() || t.onRail()) })) || (o.compared && slices.ContainsFunc(o.tickets, func(t ticket) bool {
 		return (t.inReview() && strings.Contains(t.Detail, "restored")) || t.wasRebuilt() || (t.onRail() && t.AcceptedAt == 0)
 	}))
-}
-
-// isUnknowable reports whether a refund of the program's is pending at a gateway that has neither a list nor a webhook for that,
-// while its ticket waits for an operator. The response was lost, so no program could count that money yet.
-func (o *order) isUnknowable(r *payout) bool {
-	isUntold := r.key != "" && r.state == pending && r.toldAt.IsZero() && !r.counted && !o.payment.gateway.lists
-	isInDoubt := slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.Key == r.ticket && t.inReview() })
-	return isUntold && isInDoubt
 }
 
 // judgeKept looks for the order and for each part that the program has acknowledged.

@@ -24,13 +24,15 @@ const (
 	lookalike pardon = "Cash whose record looks like a copy"
 	// A sum may be too high by that record.
 	emptyRecord pardon = "A record of a refund that never reached the customer"
+	// A sum may be too low by that refund, but only while its ticket waits for an operator.
+	lostResponse pardon = "A pending refund whose response was lost"
 	// A repeat counts as a new request there.
 	ignoredKey pardon = "A service that ignores keys"
 	// The program may lack the decision, and so the goods that have moved for it.
 	lostDecision pardon = "A decision that a restore has lost"
 )
 
-var allPardons = []pardon{untold, moment, inTheMail, unread, lookalike, emptyRecord, ignoredKey, lostDecision}
+var allPardons = []pardon{untold, moment, inTheMail, unread, lookalike, emptyRecord, lostResponse, ignoredKey, lostDecision}
 
 // pardon counts a pardon once for an order.
 func (w *walk) pardon(o *order, why pardon) {

@@ -108,6 +108,19 @@ func (w *walk) leeway(o *order) (low, high int) {
 	return low, high
 }
 
+// isUnconfirmable reports whether a refund of the program's is pending at a gateway that has neither a list nor a webhook for that
+// state, its response was lost, and an operator is asked about its ticket.
+func (o *order) isUnconfirmable(r *payout) bool {
+	isResponseLost := r.key != "" && r.respondedAt.IsZero()
+	isUnreported := r.state == pending && r.toldAt.IsZero() && !o.payment.gateway.lists
+	isInReview := slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.Key == r.ticket && t.inReview() })
+	return isResponseLost && isUnreported && isInReview
+}
+
+func (o *order) missesOnlyUnconfirmable() bool {
+	return o.misread < 0 && o.misread == -o.payment.back(o.isUnconfirmable)
+}
+
 // judgeSums holds for an order of which the program has heard everything. A sum that is wrong is a fault, unless the shop's
 // records can't be told from the truth. It is then counted, if the program asks nothing that would bring a person to look.
 func (w *walk) judgeSums(o *order) {
@@ -119,6 +132,8 @@ func (w *walk) judgeSums(o *order) {
 	low, high := w.leeway(o)
 	switch {
 	case w.lostBook(o.id):
+	case o.missesOnlyUnconfirmable():
+		w.pardon(o, lostResponse)
 	case o.misread < -low || o.misread > high:
 		w.fault(o, wrongSum, "it says that %d have gone back or are on their way, not %d\n%s", o.got()+o.misread, o.got(), w.statementText(o))
 	case o.misread == 0 || slices.ContainsFunc(s.Questions, question.aboutSums):
@@ -135,7 +150,11 @@ func (o *order) asShown() *order {
 		return o
 	}
 	shown, payment := *o, *o.payment
-	payment.payouts = append(slices.Clip(payment.payouts), &payout{amount: o.misread, state: succeeded})
+	if o.missesOnlyUnconfirmable() {
+		payment.payouts = slices.DeleteFunc(slices.Clone(payment.payouts), o.isUnconfirmable)
+	} else {
+		payment.payouts = append(slices.Clip(payment.payouts), &payout{amount: o.misread, state: succeeded})
+	}
 	shown.payment = &payment
 	return &shown
 }
