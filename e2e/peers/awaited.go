@@ -5,11 +5,15 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"os"
 	"slices"
 	"time"
 )
 
-const asideLatency = "ms from a run's start to its outcome, median"
+const (
+	asideLatency   = "ms from a run's start to its outcome, median"
+	asideCPUPerRun = "ms of the program's CPU time for a run, without a database server's"
+)
 
 // apiPrefix begins the keys of the rows in which Restate is the peer.
 const apiPrefix = "api-"
@@ -64,9 +68,14 @@ func awaitedRows() (rows []row) {
 
 // turns is a trial whose every round is one short turn. The contender stays started between them.
 func (c contender) turns(clients int) trial {
+	asides := []string{asideLatency}
+	runsInThisProcess := c.library || c.peer == peerDBOS
+	if runsInThisProcess {
+		asides = append(asides, asideCPUPerRun)
+	}
 	return trial{
 		name: fmt.Sprintf("runs/s, clients %d, %s", clients, c.name),
-		at:   c.at, peer: c.peer, library: c.library, asides: []string{asideLatency}, contender: &c,
+		at:   c.at, peer: c.peer, library: c.library, asides: asides, contender: &c,
 		take: func(ctx context.Context, b bench) (float64, error) {
 			if !b.started.warm[clients] {
 				b.started.warm[clients] = true
@@ -74,9 +83,7 @@ func (c contender) turns(clients int) trial {
 					return 0, err
 				}
 			}
-			rate, latency, err := b.started.turn(ctx, clients, b.accept)
-			b.aside[asideLatency] = latency
-			return rate, err
+			return b.started.measure(ctx, clients, b)
 		},
 	}
 }
@@ -107,6 +114,26 @@ func (l *lab) start(ctx context.Context, c *contender, exe string) (*started, er
 	}
 	l.started[key] = &started{awaiter: a, warm: map[int]bool{}}
 	return l.started[key], nil
+}
+
+// measure returns the runs a second of one turn, and notes its other figures in b.
+func (s *started) measure(ctx context.Context, clients int, b bench) (float64, error) {
+	runsBefore := s.runs
+	cpuBefore, err := cpuTime(os.Getpid())
+	if err != nil {
+		return 0, err
+	}
+	rate, latency, err := s.turn(ctx, clients, b.accept)
+	if err != nil {
+		return 0, err
+	}
+	cpuAfter, err := cpuTime(os.Getpid())
+	if err != nil {
+		return 0, err
+	}
+	b.aside[asideLatency] = latency
+	b.aside[asideCPUPerRun] = milliseconds(cpuAfter-cpuBefore) / float64(s.runs-runsBefore)
+	return rate, nil
 }
 
 // turn has each client await one run after another. It returns the runs a second, and their median latency in ms.
