@@ -220,10 +220,14 @@ func TestStepNeedsAFreshRead(t *testing.T) {
 		inAMinute := time.UnixMilli(read.began + 60_000)
 		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "A", EffectType: "mail", Payload: "{}", Key: "at once"},
 			outbox.NewTicket{OrderID: "A", EffectType: "mail", Payload: "{}", Key: "delayed", NotBefore: inAMinute},
-			outbox.NewTicket{OrderID: "A", EffectType: "mail", Payload: "{}", Key: "comanda.step:A:mail:0:undo"})
-		return err
+			outbox.NewTicket{OrderID: "A", EffectType: "mail", Payload: "{}", Key: "comanda.step:A:mail:0:undo"},
+			outbox.NewTicket{OrderID: "A", EffectType: "mail", Payload: "{}", Key: "comanda.step:A:mail:1"})
+		if err != nil {
+			return err
+		}
+		return outbox.SQL(tx).Do(`INSERT INTO step_windows (ticket_id, window_id, size, parallel, state) VALUES (4, 4, 8, 1, 'open')`)
 	})
-	const atOnce, delayed, undo = 1, 2, 3
+	const atOnce, delayed, undo, underParallel = 1, 2, 3, 4
 	for _, c := range []struct {
 		name      string
 		change    func(*outcome)
@@ -231,6 +235,7 @@ func TestStepNeedsAFreshRead(t *testing.T) {
 		isAllowed bool
 	}{
 		{"a fresh read", func(*outcome) {}, atOnce, true},
+		{"the same read, for an element under parallel", func(*outcome) {}, underParallel, false},
 		{"an old read", func(o *outcome) { o.uptime -= time.Hour + time.Second }, atOnce, false},
 		{"a read that may have begun before the plan", func(o *outcome) { o.began-- }, atOnce, false},
 		{"the same read, for an undo", func(o *outcome) { o.began-- }, undo, true},
