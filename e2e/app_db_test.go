@@ -307,6 +307,9 @@ func TestAppDBSoak(t *testing.T) {
 			t.Parallel()
 			random := rand.New(rand.NewPCG(uint64(seed), 1))
 			a := newJoinedApp(t, journal)
+			// comanda believes a lookup's "not found" only after it has found a finished ticket, so every backup needs one.
+			a.order()
+			a.judge()
 			backup, appBackup := a.backUp("0.backup"), "0.app"
 			a.exec("app.db", fmt.Sprintf("VACUUM INTO '%s'", a.path(appBackup)))
 			var acts []int
