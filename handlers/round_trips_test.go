@@ -25,7 +25,8 @@ import (
 type trips struct {
 	sync.Mutex
 	all, statements int
-	open, locked    int // of the present transaction, and of the longest one that has committed
+	open, locked    int           // of the present transaction, and of the longest one that has committed
+	latency         time.Duration // is added to each round trip
 }
 
 // notified is the response to pg_notify outside a transaction: one empty value. It follows a commit in the background, and only
@@ -45,6 +46,7 @@ func (n *trips) see(toServer bool, data []byte) (cut bool) {
 	if bytes.Contains(data, notified) {
 		return false
 	}
+	time.Sleep(n.latency)
 	n.all, n.open = n.all+1, n.open+1
 	if bytes.Contains(data, []byte("BEGIN\x00")) {
 		n.open = 1
@@ -63,6 +65,20 @@ func (n *trips) of(work func()) (all, locked, statements int) {
 	n.Lock()
 	defer n.Unlock()
 	return n.all, n.locked, n.statements
+}
+
+// withLatency is for a job whose transactions take further steps for 3 ms. On a fast machine their length would vary.
+func (n *trips) withLatency(work func()) func() {
+	set := func(latency time.Duration) {
+		n.Lock()
+		defer n.Unlock()
+		n.latency = latency
+	}
+	return func() {
+		set(3 * time.Millisecond)
+		defer set(0)
+		work()
+	}
 }
 
 // each is how many rows of a kind farShop has, which is more than a page shows.
@@ -293,14 +309,14 @@ func (c *counter) runJobs(t *testing.T, n *trips) {
 		{"a discard", 0, 40, func() { c.send("tickets/discard", `{"reason":"x","ids":[`+dead+`]}`).wants(200) }},
 		{"a retry of messages", 8, 8, func() { c.send("deliveries/retry", `{"ids":[`+aside+`]}`).wants(200) }},
 		{"a choice for held orders", 0, 40, func() { c.send("orders/decide", `{"choice":"accept","orders":[`+held+`]}`).wants(200) }},
-		{"pruning", 0, 20, func() {
+		{"pruning", 0, 20, n.withLatency(func() {
 			r, err := c.db.Prune(ctx, store.Pruning{Seal: seal})
 			must(t, err)
 			if r.Orders < each {
 				t.Errorf("pruned: %v", r)
 			}
-		}},
-		{"forgetting", 0, 20, func() { _, err := c.db.Erase(ctx, "C-gone", "test", seal); must(t, err) }},
+		})},
+		{"forgetting", 0, 20, n.withLatency(func() { _, err := c.db.Erase(ctx, "C-gone", "test", seal); must(t, err) })},
 		{"an order", 0, 1, func() { c.post(body("K", "K", "10", oneLine)).wants(200) }},
 		{"a sale", 0, 1, func() { c.sell("cash", "S1 1") }},
 		{"a ticket", 0, 1, func() {
