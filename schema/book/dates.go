@@ -97,8 +97,12 @@ func (w *work) shopsLag(report Movement) (lag int64, known bool) {
 	return atGateway - atShop, true
 }
 
-// failedAfter is a time until which a refund was not known to have failed, or 0: its vendor's date, plus the time for which
-// it then stood. It only shapes a sum beside a failure, of which a person is told in any case.
+// failedAfter is a date of the shop's until which a refund was not known to have failed, or 0. It only shapes a sum beside
+// a failure, of which a person is told in any case.
+//
+// The shop's header gives that date, unless it is far ahead of the other clocks, as a proxy's may be. Another clock needs a
+// margin, or a slow shop's cash would look older than the failure and the customer would seem unpaid. The margin ends
+// halfway to the refund, since a copy follows its refund as cash follows the failure.
 func (w *work) failedAfter(e *entry, failure Movement) int64 {
 	if failure.isLegacy() && failure.ClockDoubted {
 		return 0
@@ -111,5 +115,10 @@ func (w *work) failedAfter(e *entry, failure Movement) int64 {
 	if !sameBoot {
 		stood = max(0, failure.KnownAt-first.KnownAt)
 	}
-	return cmp.Or(w.payoutDate(e, Gateway), first.KnownAt) + stood
+	byOtherClock := cmp.Or(w.payoutDate(e, Gateway), first.KnownAt) + stood
+	atShop := w.byHeader(Shop, failure.Known).earliest
+	if atShop != 0 && atShop <= byOtherClock+clocksStray {
+		return atShop
+	}
+	return byOtherClock - min(clocksStray, stood/2)
 }

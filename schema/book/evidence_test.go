@@ -90,6 +90,28 @@ func TestDatesAreComparedWithinOneClock(t *testing.T) {
 	})
 }
 
+// The record arrives after the failure in each story, so only its date can tell a copy from cash.
+func TestRecordBesideAFailureAllowsForTheShopsClock(t *testing.T) {
+	const cash, copied = "back 300, reported 300, owed 300, left 400, instead?", "owed 300, left 700, instead?"
+	ours := sent("a", "300")
+	dated := vendorSays(Gateway, DateOfRefund, 0)
+	failed := answer("a", "re_a", Failed)
+	read := func(off time.Duration) step { return vendorSays(Shop, DateOfRecords, off) }
+	olderBy := func(age time.Duration) step { return aged(age, record("51", "300")) }
+	tell(t, []story{
+		{"cash at a slow shop", timed(ours, dated, hours(8), failed, olderBy(time.Minute)), cash},
+		{"cash by a fast gateway's clock", timed(ours, vendorSays(Gateway, DateOfRefund, time.Minute), hours(8), failed, olderBy(0)), cash},
+		{"cash at a shop whose header is as slow", timed(read(-time.Hour), ours, dated, hours(8), failed, olderBy(time.Hour)), cash},
+		{"cash behind a fast proxy", timed(read(day), ours, dated, hours(8), failed, olderBy(time.Minute)), cash},
+		{"a late copy", timed(ours, dated, hours(8), failed, olderBy(7*time.Hour)), copied},
+		{"a copy behind a slow proxy", timed(read(-day), ours, dated, hours(8), failed, olderBy(7*time.Hour)), copied},
+		{"a copy just before the failure, by the shop's header", timed(read(0), ours, dated, hours(8), failed, olderBy(time.Minute)), copied},
+		{"the copy of a refund that failed soon", timed(ours, dated, minutes(4), failed, olderBy(4*time.Minute)), copied},
+	})
+}
+
+func minutes(n int64) step { return func(s *scene) { s.seq += n * 600 } }
+
 func TestARefundIsNotComparedWithItself(t *testing.T) {
 	answered := func(s *scene) { s.ticket("a").Unknown = false }
 	settled := byHand("a", "300", ByGateway, "")
