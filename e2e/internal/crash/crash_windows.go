@@ -22,14 +22,28 @@ func (s SelfSignal) fate() string {
 	return "suspended"
 }
 
-// sendToSelf kills the process, or blocks until it is resumed. Unlike os.Exit, TerminateProcess runs no further code in the
-// process, not even that of a DLL.
+// sendToSelf kills the process, or blocks until it is resumed.
 func (s SelfSignal) sendToSelf() {
 	if s == Kill {
-		_ = windows.TerminateProcess(windows.CurrentProcess(), KilledCode)
+		killSelf()
 		select {} // the call does not return
 	}
 	if err := stopSelf(); err != nil {
 		fmt.Fprintf(os.Stderr, "!!! %s: this process was not suspended: %v\n", CrashVar, err)
 	}
+}
+
+// killSelf terminates the process. Unlike os.Exit, that runs no further code in it, not even that of a DLL.
+//
+// It prefers a job object, which has TerminateProcess applied to all threads. A direct call spares the calling thread
+// under Wine, where that thread can then deadlock on a mutex that a killed thread holds.
+func killSelf() {
+	job, err := windows.CreateJobObject(nil, nil)
+	if err == nil {
+		err = windows.AssignProcessToJobObject(job, windows.CurrentProcess())
+	}
+	if err == nil {
+		_ = windows.TerminateJobObject(job, KilledCode)
+	}
+	_ = windows.TerminateProcess(windows.CurrentProcess(), KilledCode)
 }
