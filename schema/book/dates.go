@@ -97,12 +97,12 @@ func (w *work) shopsLag(report Movement) (lag int64, known bool) {
 	return atGateway - atShop, true
 }
 
-// failedAfter is a date of the shop's until which a refund was not known to have failed, or 0. It only shapes a sum beside
-// a failure, of which a person is told in any case.
+// failedAfter is the date until which a refund was not known to have failed, or 0. It is compared with the dates of the
+// shop's records, and only shapes a sum beside a failure, of which a person is told in any case.
 //
-// The shop's header gives that date, unless it is far ahead of the other clocks, as a proxy's may be. Another clock needs a
-// margin, or a slow shop's cash would look older than the failure and the customer would seem unpaid. The margin ends
-// halfway to the refund, since a copy follows its refund as cash follows the failure.
+// Too late a date would make cash that was paid after the failure look like a copy, and the customer would seem unpaid. So
+// the earlier of the shop's header and the other clock counts. Without a usable header the other clock gets a margin. That
+// is at most half the time for which the refund stood, so that a prompt copy still counts as one.
 func (w *work) failedAfter(e *entry, failure Movement) int64 {
 	if failure.isLegacy() && failure.ClockDoubted {
 		return 0
@@ -116,9 +116,13 @@ func (w *work) failedAfter(e *entry, failure Movement) int64 {
 		stood = max(0, failure.KnownAt-first.KnownAt)
 	}
 	byOtherClock := cmp.Or(w.payoutDate(e, Gateway), first.KnownAt) + stood
-	atShop := w.byHeader(Shop, failure.Known).earliest
-	if atShop != 0 && atShop <= byOtherClock+clocksStray {
-		return atShop
+	if e.Kind != Refunded { // nobody pays cash for a dispute that the shop has won
+		return byOtherClock
 	}
-	return byOtherClock - min(clocksStray, stood/2)
+	atShop := w.byHeader(Shop, failure.Known).earliest
+	isLikelyAProxys := atShop > byOtherClock+clocksStray || atShop < byOtherClock-halfADay
+	if atShop == 0 || isLikelyAProxys {
+		return byOtherClock - min(clocksStray, stood/2)
+	}
+	return min(atShop, byOtherClock)
 }

@@ -103,10 +103,21 @@ func TestRecordBesideAFailureAllowsForTheShopsClock(t *testing.T) {
 		{"cash by a fast gateway's clock", timed(ours, vendorSays(Gateway, DateOfRefund, time.Minute), hours(8), failed, olderBy(0)), cash},
 		{"cash at a shop whose header is as slow", timed(read(-time.Hour), ours, dated, hours(8), failed, olderBy(time.Hour)), cash},
 		{"cash behind a fast proxy", timed(read(day), ours, dated, hours(8), failed, olderBy(time.Minute)), cash},
+		{"cash behind a slightly fast proxy", timed(read(10*time.Minute), ours, dated, hours(8), failed, olderBy(0)), cash},
 		{"a late copy", timed(ours, dated, hours(8), failed, olderBy(7*time.Hour)), copied},
-		{"a copy behind a slow proxy", timed(read(-day), ours, dated, hours(8), failed, olderBy(7*time.Hour)), copied},
+		{"a copy behind a slow proxy", timed(read(-day), ours, dated, hours(8), failed, hours(24), olderBy(31*time.Hour)), copied},
 		{"a copy just before the failure, by the shop's header", timed(read(0), ours, dated, hours(8), failed, olderBy(time.Minute)), copied},
 		{"the copy of a refund that failed soon", timed(ours, dated, minutes(4), failed, olderBy(4*time.Minute)), copied},
+	})
+}
+
+func TestLateEchoOfAWonDisputeIsNoLoss(t *testing.T) {
+	dispute := Movement{Kind: Chargeback, Teller: Gateway, State: Done, Amount: "400", GatewayID: "dp", OwnID: "dp"}
+	won := dispute
+	won.State = Failed
+	echo := move(Movement{Kind: Chargeback, Teller: Shop, State: Done, Amount: "1000", OwnID: "hold"})
+	tell(t, []story{
+		{"dated just before the win", timed(fresh(move(dispute)), minutes(20), move(won), aged(5*time.Minute, echo)), "left 1000"},
 	})
 }
 
