@@ -2,6 +2,7 @@ package planner
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -13,6 +14,21 @@ import (
 // that cancellation come too late: the start of a child, which may be a pivot, and the completion of the run. So a read of that file
 // comes first. It makes a ticket of the cancellation, which the transactions of both acts look for.
 
+var errReadHasFailed = errors.New("a read of the application's database has failed in this pass")
+
+// syncAppDB makes no further read in a pass after one has failed. A read may take seconds to time out, and the pass would otherwise
+// wait that long for each workflow, while signals and undos wait for the pass.
+func (p *Planner) syncAppDB(ctx context.Context) (readFrom int64, err error) {
+	if p.hasReadFailed.Load() {
+		return 0, errReadHasFailed
+	}
+	readFrom, err = p.relay.SyncAppDB(ctx)
+	if err != nil {
+		p.hasReadFailed.Store(true)
+	}
+	return readFrom, err
+}
+
 func startsChild(t store.Ticket) bool { return store.IsStepKey(t.Key) }
 
 // syncBeforeStarts returns the claimed tickets that may start. While the file can't be read, those of children go back to the queue.
@@ -20,7 +36,7 @@ func (p *Planner) syncBeforeStarts(ctx context.Context, claim store.Claim) ([]st
 	if !slices.ContainsFunc(claim.Tickets, startsChild) {
 		return claim.Tickets, nil
 	}
-	_, err := p.relay.SyncAppDB(ctx)
+	_, err := p.syncAppDB(ctx)
 	if err == nil {
 		return claim.Tickets, nil
 	}
@@ -50,7 +66,7 @@ func (p *Planner) syncBeforeCompletions(ctx context.Context, planned []store.Pla
 	if !slices.ContainsFunc(planned, completesRun) {
 		return planned
 	}
-	_, err := p.relay.SyncAppDB(ctx)
+	_, err := p.syncAppDB(ctx)
 	if err == nil {
 		return planned
 	}

@@ -5,5 +5,5 @@
 // plans them with no transaction open (plan.go). slow.go takes over the plans that exceed a batch's budget, and crashes.go finds
 // those that kill the process. start_shared.go starts lone runs without a pass, and gather.go has the pause between passes.
 // app_db.go reads the application's file before a child starts or a run completes.
-// Its tests are in package relay, since they need a lane.
+// Most of its tests are in package relay, since they need a lane.
 package planner

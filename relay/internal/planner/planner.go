@@ -24,6 +24,8 @@ type Planner struct {
 	backlogEnded chan struct{}
 	isStarting   atomic.Bool // a pass may have claimed tickets that it has not started yet
 
+	hasReadFailed atomic.Bool // of the application's database, since the last pass began
+
 	definitions *definitions
 	crashes     *planCrashes
 	slow        *slowPlans
@@ -141,6 +143,7 @@ func (r *Result) comeBackIn(d time.Duration) {
 func (p *Planner) Pass(ctx context.Context) (result Result, err error) {
 	p.turn.Lock()
 	defer p.turn.Unlock()
+	p.hasReadFailed.Store(false)
 	if err := p.crashes.countOnce(ctx); err != nil {
 		return result, err
 	}

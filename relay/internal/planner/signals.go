@@ -108,7 +108,7 @@ func (p *Planner) dispatchOneByOne(ctx context.Context, want store.ClaimRequest)
 
 // fireTimers fires a batch of timeouts and deadlines.
 func (p *Planner) fireTimers(ctx context.Context, result *Result) error {
-	readFrom, err := p.relay.SyncAppDB(ctx)
+	readFrom, err := p.syncAppDB(ctx)
 	if err != nil { // its reader reports that
 		result.comeBackIn(background.PollAfter)
 		return nil

@@ -1,0 +1,36 @@
+package planner
+
+import (
+	"context"
+	"testing"
+
+	"comanda/schema/workflow"
+	"comanda/store"
+)
+
+// timedOutReads stands for an exhausted pool, on which each real read would take ten seconds.
+type timedOutReads struct {
+	Relay
+	count int
+}
+
+func (r *timedOutReads) SyncAppDB(context.Context) (int64, error) {
+	r.count++
+	return 0, context.DeadlineExceeded
+}
+
+func TestPassDoesNotRepeatAFailedRead(t *testing.T) {
+	reads := &timedOutReads{}
+	p := New(Options{}, reads)
+	var completes store.PlannedRun
+	completes.Plan.State = workflow.Completed
+	for range 3 { // as for three workflows
+		stored := p.syncBeforeCompletions(t.Context(), []store.PlannedRun{completes})
+		if len(stored) != 0 {
+			t.Fatal("a run may complete without a read")
+		}
+	}
+	if reads.count != 1 {
+		t.Errorf("%d reads, want 1", reads.count)
+	}
+}
