@@ -35,8 +35,8 @@ func (s SelfSignal) sendToSelf() {
 
 // killSelf terminates the process. Unlike os.Exit, that runs no further code in it, not even that of a DLL.
 //
-// It prefers a job object, which has TerminateProcess applied to all threads. A direct call spares the calling thread
-// under Wine, where that thread can then deadlock on a mutex that a killed thread holds.
+// It prefers a job object, since terminating a job ends every thread, including the caller. Wine's TerminateProcess spares
+// the calling thread, which can then deadlock on a mutex that a killed thread holds.
 func killSelf() {
 	job, err := windows.CreateJobObject(nil, nil)
 	if err == nil {
