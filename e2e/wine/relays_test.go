@@ -31,10 +31,14 @@ func TestReadmeKillEndsDone(t *testing.T) {
 	gateway := newGateway(t)
 	args := []string{"relay", "--db", "star.db", "--refund-url", gateway.url}
 
-	first := start(t, dir, []string{"COMANDA_CRASH_AT=effect.after_send"}, comandaExe(t), args...)
+	// Only a Windows parent learns the exit code of a terminated process. Wine shows a Linux parent 0.
+	first := start(t, dir, []string{"COMANDA_CRASH_AT=effect.after_send"}, "cmd", slices.Concat([]string{"/c", windowsPath(comandaExe(t))}, args)...)
 	seen := func() string { return fmt.Sprintln(server.tickets(), first.output()) }
 	polling(seen).Await(t, "the first request", func() bool { return gateway.requestCount() > 0 })
-	first.fails()
+	code := first.wait()
+	if code != 137 {
+		t.Fatalf("the relay has exited with %d, not as a killed process:\n%s", code, first.output())
+	}
 	gateway.mustHaveRefunded(t, "ORD-2041")
 	mustSelect(t, dir, "star.db", counts, "0 processing")
 
