@@ -45,7 +45,16 @@ func (f flows) runState(key string) (state workflow.State) {
 // They are the ticket with its start, a plan with a claim for each step, each step's result, and the last plan.
 func TestLoneRunTakesEightCommits(t *testing.T) {
 	pgtest.FileOnly(t, "the start that shares its ticket's commit")
-	withFlow(t, threeSteps(), nil, func(f flows) {
+	// A plan that overtakes the worker of the last step finds the lane busy, and rightly takes a commit of its own. Virtual
+	// time passes only once every goroutine is blocked, so this sleep lets the lane go idle first.
+	awaitIdleLane := func(_ *testing.T, o *Options) {
+		o.Crash = func(point string) {
+			if point == "plan.before_write" {
+				time.Sleep(time.Microsecond)
+			}
+		}
+	}
+	withFlow(t, threeSteps(), awaitIdleLane, func(f flows) {
 		f.healthyTakes = time.Millisecond
 		synctest.Wait()
 		before := f.db.Commits()
