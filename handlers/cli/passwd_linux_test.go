@@ -64,6 +64,13 @@ func (p *prompted) Write(b []byte) (int, error) {
 	return p.said.Write(b)
 }
 
+// String takes the lock, since the goroutine of an interrupted question may still be writing its prompt.
+func (p *prompted) String() string {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.said.String()
+}
+
 // At a terminal the password is asked for twice and not shown; whatever ends the questions leaves the terminal as it was.
 func TestPasswdAtATerminal(t *testing.T) {
 	testrun.Slow(t, "waits in real time")
@@ -107,8 +114,8 @@ func TestPasswdAtATerminal(t *testing.T) {
 			b := newBench()
 			b.program.Stdin, b.program.Stderr = theirs, asked
 			code := Run(ctx, []string{"passwd", "--db", filepath.Join(t.TempDir(), "c.db")}, b.program)
-			if code != c.code || !strings.Contains(asked.said.String()+b.out.String(), c.says) || len(c.keys) > 0 {
-				t.Errorf("it exits %d with %d answers left: %s", code, len(c.keys), asked.said.String())
+			if code != c.code || !strings.Contains(asked.String()+b.out.String(), c.says) || len(c.keys) > 0 {
+				t.Errorf("it exits %d with %d answers left: %s", code, len(c.keys), asked.String())
 			}
 			if !echoes(t, theirs) {
 				t.Error("the terminal is left dumb")
