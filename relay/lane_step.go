@@ -26,11 +26,9 @@ func (l *lane) atTheRunsGate(tx *store.Tx, j *job, past store.Past) (instead ste
 	// operator, who is not called for a mere deadline or failure.
 	isDefaultHTTP := l.remote.policy(past) == repeatWhileRemembered
 	mustNotCause := gate.Irreversible && isDefaultHTTP && (l.remote.CanLookup || gate.CalledOff)
-	allowsNoNewSend := gate.Stopped || gate.PastDeadline || gate.PayloadIsStale
-	// A cancelled run calls no transactional function. The elements of any other pivot go on while one of them is open.
-	awaitsPivot := gate.CancelAwaitsPivot && l.remote.Transactional && past.Unknown == 0
+	allowsNoNewSend := gate.Stopped || gate.PastDeadline || gate.CancelAwaitsPivot || gate.PayloadIsStale || gate.LacksPlace
 	switch {
-	case gate.Held, gate.CancelIsDue, awaitsPivot, allowsNoNewSend && past.Unknown == 0, gate.PastDeadline && mustNotCause:
+	case gate.Held, gate.CancelIsDue, allowsNoNewSend && past.Unknown == 0, gate.PastDeadline && mustNotCause:
 		return step{do: stepHold}, true, nil
 	case !gate.Stopped, mayRepeat && !mustNotCause:
 		return step{}, false, nil
@@ -108,8 +106,12 @@ func (l *lane) hold(j *job) *end {
 		if err != nil {
 			return end{}, err
 		}
+		err = runsOf(tx).ReplanForGate(gate)
+		if err != nil {
+			return end{}, err
+		}
 		isInDoubt := j.next.past.Unknown > 0
-		allowsOnlyRepeats := gate.Stopped || gate.PayloadIsStale
+		allowsOnlyRepeats := gate.Stopped || gate.PayloadIsStale || gate.LacksPlace
 		stillHolds := gate.Held || gate.CancelIsDue || (allowsOnlyRepeats && !isInDoubt)
 		mayBeLifted := gate.PastDeadline || gate.CancelAwaitsPivot // by a signal or a pivot, and neither releases held steps
 		if !stillHolds && mayBeLifted {

@@ -11,6 +11,7 @@ import (
 type runsSide interface {
 	// To send a step.
 	AskStepGate(t store.Ticket) (store.StepGate, error)
+	ReplanForGate(gate store.StepGate) error
 	HoldStep(token string, ticket int64, gate store.StepGate) (bool, error)
 	GiveUpStep(t store.Ticket, last store.Why) (bool, error)
 	ResultExpression(c store.Claim, ticket int64) (string, error)

@@ -41,6 +41,9 @@ type (
 	SignalsWithoutRun = runs.SignalsWithoutRun
 )
 
+// RunMoreDone is the code of the RunConflict for a cancellation whose preview is outdated.
+const RunMoreDone = runs.MoreDone
+
 // The acts of a person on a run.
 const (
 	RunCancel   = runs.RunCancel

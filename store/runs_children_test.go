@@ -132,15 +132,18 @@ func TestExclusiveRunDoesNotOvertakeAnotherRelaysClaim(t *testing.T) {
 	}
 }
 
-func TestParentsDeadlineStopsTheStepsOfAChildThatIsNoPivot(t *testing.T) {
-	for _, isPivot := range []bool{false, true} {
-		f := startFamily(t, workflow.Step{Pivot: isPivot}, packLine)
+func TestParentsDeadlineStopsAChildUnlessThatIsAReachedPivot(t *testing.T) {
+	for _, c := range []struct{ isPivot, hasSent, isStopped bool }{{false, true, true}, {true, false, true}, {true, true, false}} {
+		f := startFamily(t, workflow.Step{Pivot: c.isPivot}, packLine)
 		f.settle()
 		update(t, f.db, func(tx *Tx) error { return outbox.SQL(tx.outboxTx).Do(`UPDATE run_timers SET due_at = 1`) })
-		pack := f.claim("pack", gate, 1).Tickets[0]
-		got := view(t, f.db, func(tx *Tx) (StepGate, error) { return tx.AskStepGate(pack) })
-		if got.PastDeadline == isPivot {
-			t.Errorf("with pivot = %v the gate is %+v", isPivot, got)
+		pack := f.claim("pack", gate, 1)
+		if c.hasSent {
+			f.beginSend(pack)
+		}
+		got := view(t, f.db, func(tx *Tx) (StepGate, error) { return tx.AskStepGate(pack.Tickets[0]) })
+		if got.PastDeadline != c.isStopped {
+			t.Errorf("%+v: the gate is %+v", c, got)
 		}
 	}
 }

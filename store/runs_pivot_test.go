@@ -37,30 +37,33 @@ func (f flow) backOff(c Claim) {
 	})
 }
 
-func TestCancellationAndClaimOfAPivotCannotBothWin(t *testing.T) {
+func TestCancellationAndSendOfAPivotCannotBothWin(t *testing.T) {
 	f := packedFlow(t, `[1]`)
 	c := f.claim("ship", gate, 1)
+	f.beginSend(c)
 	err := f.db.Update(t.Context(), func(tx *Tx) error {
 		_, err := tx.ActOnRun(f.id, RunAct{Do: RunCancel, Who: "ana"})
 		return err
 	})
 	var conflict *RunConflict
 	if !errors.As(err, &conflict) || conflict.Code != "pivot_open" {
-		t.Fatalf("a cancellation after the claim: %v", err)
+		t.Fatalf("a cancellation during the send: %v", err)
 	}
 	f.gateSays(c.Tickets[0], StepGate{})
 
 	f = packedFlow(t, `[1]`)
+	c = f.claim("ship", gate, 1)
 	f.act(RunCancel)
-	f.gateSays(f.claim("ship", gate, 1).Tickets[0], StepGate{Stopped: true})
+	f.gateSays(c.Tickets[0], StepGate{Stopped: true})
 }
 
-func TestPlanFromBeforeAPivotsClaimBeginsNoRollback(t *testing.T) {
+func TestPlanFromBeforeAPivotsSendBeginsNoRollback(t *testing.T) {
 	f := packedFlow(t, `[1, 2]`)
 	rejected := f.claim("ship", gate, 1)
 	f.refuse(rejected, 0)
 	rollback := f.plans()
 	other := f.claim("ship", gate, 1)
+	f.beginSend(other)
 	f.store(rollback)
 	f.planAll()
 	f.is("running pack:done ship:refused ship:in_flight")
@@ -121,6 +124,7 @@ func TestOrdersCancellationAwaitsThePivot(t *testing.T) {
 	atPivot := func() (flow, Claim) {
 		f := packedFlow(t, `[1]`)
 		c := f.claim("ship", gate, 1)
+		f.beginSend(c)
 		update(t, f.db, func(tx *Tx) error { return runs.CancelWithOrder(runs.In(tx.outboxTx), f.id) })
 		f.planAll()
 		f.is("running pack:done ship:in_flight")
@@ -132,6 +136,7 @@ func TestOrdersCancellationAwaitsThePivot(t *testing.T) {
 	f.is("completed pack:done ship:done")
 
 	f, c = atPivot()
+	f.endDoubt(c)
 	f.backOff(c)
 	f.planAll()
 	f.succeed(f.claim("unpack", gate, 1).Tickets[0])

@@ -63,10 +63,10 @@ func (w *walk) judgeCallToOperator(r *flowRun, l listedRun) {
 		mayBeLate = mayBeLate || !w.wasDoneBeforeCancel(r, c)
 	}
 	hasFailedPastPivot := l.State == "failed" && r.isPastPivot()
-	isChosenEnd := l.Cancelled || r.wasResumed
+	isChosenEnd := (l.Cancelled && (!r.isCancelledUnseen || r.wasRestored)) || r.wasResumed
 	mustCall := isLate || (hasFailedPastPivot && !isChosenEnd)
 	// Only after a restore does the operator end runs past their pivots in bulk.
-	mayCall := mayBeLate || (hasFailedPastPivot && (!l.Cancelled || r.wasRestored || !w.sawPivots(r)))
+	mayCall := mayBeLate || (hasFailedPastPivot && (!l.Cancelled || r.isCancelledUnseen || r.wasRestored || !w.sawPivots(r)))
 	switch {
 	case l.waits() && (l.WaitsFor != "uncompensated" || !mayCall):
 		w.faultOfRun(r, needlessQuestion, "it is %s, and waits: %s", l.State, l.WaitsFor)

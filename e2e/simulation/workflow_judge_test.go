@@ -57,6 +57,16 @@ func (c *stepCall) isIrreversible() bool {
 	return c.hasHappened() && !c.step.hasUndo && !c.step.optional
 }
 
+// hasFailedStep reports whether a failure may have begun the run's rollback.
+func (r *flowRun) hasFailedStep() bool {
+	for ref, c := range r.calls {
+		if !ref.Undo && !c.step.optional && (c.givenUp || (c.refused && c.requests > 0)) {
+			return true
+		}
+	}
+	return false
+}
+
 func (w *walk) hasCrashedDuring(r *flowRun) bool {
 	return len(w.lapses) > 0 && w.lapses[len(w.lapses)-1].After(r.startedAt)
 }
@@ -75,7 +85,8 @@ func (w *walk) judgeWait(r *flowRun, l listedRun, ref callRef) {
 		mustRollBack := r.flow.hasUndo() && !r.isPastPivot()
 		isNeedless = !ref.Undo && (c.step.optional || mustRollBack)
 	case "irreversible":
-		isNeedless = !c.isIrreversible() || len(r.pivots()) > 0
+		isHarmless := c.step.atLeastOnce && !l.Cancelled
+		isNeedless = !c.isIrreversible() || isHarmless || len(r.pivots()) > 0
 	case "stalled":
 		isNeedless = time.Since(r.startedAt) < time.Hour
 	case "catch_up":
@@ -142,8 +153,8 @@ func (w *walk) judgeUndoRequest(r *flowRun, asked stepRequest) {
 	for _, s := range r.flow.steps {
 		for _, ref := range r.refs(s) {
 			c := r.calls[ref]
-			// Such a step is the last of its workflow, so only a cancellation can have begun this rollback.
-			if c.isIrreversible() && !c.accepted && s.dependsOn(done.step) {
+			isHarmless := s.atLeastOnce && r.hasFailedStep()
+			if c.isIrreversible() && !c.accepted && !isHarmless && !done.step.dependsOn(s) {
 				w.faultOfRun(r, wronglyCompensated, "%v silently undoes the basis of %v", asked.callRef, ref)
 			}
 			if c.hasHappened() && !c.told && !s.mayBeAbandoned() {

@@ -86,10 +86,15 @@ func (w *walk) seeToRuns() bool {
 	return len(waiting) > 0
 }
 
-func (r *flowRun) acceptDoneSteps() {
+// acceptDoneSteps returns the steps that the operator had not accepted before.
+func (r *flowRun) acceptDoneSteps() (added []*stepCall) {
 	for _, c := range r.calls {
-		c.accepted = c.told
+		if c.told && !c.accepted {
+			c.accepted = true
+			added = append(added, c)
+		}
 	}
+	return added
 }
 
 // decideAfterRestore must cancel a run that the lost database has begun to compensate.
@@ -145,9 +150,6 @@ func (w *walk) decideAllAfterRestore() {
 		w.tellRun(r, "the operator: %s all that wait after the restore", act)
 		r.isHeld = false
 		r.mayStop = r.mayStop || act == "cancel"
-		if act == "cancel" {
-			r.acceptDoneSteps()
-		}
 	}
 	w.must(w.box.post("/api/runs/"+act, object{"restored": true}))
 	w.counts.add("all restored runs get a person's " + act)
@@ -261,14 +263,8 @@ func (w *walk) cancelByFilter() bool {
 		w.tellRun(r, "the operator cancels it by a filter")
 		r.mayStop = true
 		r.isHeld = false
-		r.acceptDoneSteps()
 	}
 	a = w.box.post("/api/runs/cancel", object{"workflow": f.name, "previewed": preview.Previewed})
-	if a.repeated { // a crash has let time pass
-		for _, l := range preview.Runs {
-			w.flows.byKey[l.Key].acceptDoneSteps()
-		}
-	}
 	if a.status == http.StatusConflict { // a pivot has gone out since the preview
 		return true
 	}
@@ -304,16 +300,34 @@ func (w *walk) cancelDuringOutage() bool {
 	return false
 }
 
-// cancelRun reports whether the cancellation was accepted.
+// cancelRun reports whether the cancellation was accepted. It mostly confirms a preview, which may be outdated by then.
 func (w *walk) cancelRun(r *flowRun, l listedRun) bool {
+	path := fmt.Sprint("/api/runs/", l.ID)
+	var preview struct {
+		DoneSteps []string `json:"done_steps"`
+	}
+	if w.chance(70) {
+		w.box.get(path, &preview)
+	}
+	body := object{}
+	var shown []*stepCall
+	if preview.DoneSteps != nil {
+		body["done_steps"] = preview.DoneSteps
+		shown = r.acceptDoneSteps()
+		if l.WaitsFor != "restored" && w.chance(30) {
+			w.pass(w.upTo(6 * time.Second))
+		}
+	}
 	r.mayStop = true
 	r.isHeld = false
-	r.acceptDoneSteps()
-	w.tellRun(r, "the operator cancels it")
-	path := fmt.Sprint("/api/runs/", l.ID)
-	a := w.box.post(path+"/cancel", object{})
-	if a.repeated { // a crash has let time pass
-		r.acceptDoneSteps()
+	w.tellRun(r, "the operator cancels it: %v", body)
+	a := w.box.post(path+"/cancel", body)
+	if a.taken() || a.repeated { // a repeat after a crash may find it done
+		r.isCancelledUnseen = preview.DoneSteps == nil
+	} else {
+		for _, c := range shown {
+			c.accepted = false
+		}
 	}
 	if a.taken() {
 		r.noteCancelled()
@@ -321,12 +335,18 @@ func (w *walk) cancelRun(r *flowRun, l listedRun) bool {
 		return true
 	}
 	w.tellRun(r, "  that gets %v", a)
-	var now listedRun
+	var now struct {
+		listedRun
+		DoneSteps []string `json:"done_steps"`
+	}
 	w.box.get(path, &now)
 	r.isHeld = now.WaitsFor == "restored"
+	isOutdated := preview.DoneSteps != nil && now.DoneSteps != nil && !slices.Equal(now.DoneSteps, preview.DoneSteps)
 	hasStopped := now.State != "running" || now.Cancelled
 	switch {
 	case a.status == http.StatusConflict && hasStopped:
+	case a.status == http.StatusConflict && isOutdated:
+		w.counts.add("an outdated cancellation is refused")
 	case a.status == http.StatusConflict && w.mayAwaitPivot(r):
 		w.counts.add("a cancellation is refused at a pivot")
 	default:

@@ -76,6 +76,7 @@ func (w *walk) openWorkflows() {
 
 	seat := &flowStep{name: "seat", hasUndo: true, refusedPercent: 10}
 	issue := &flowStep{name: "issue", after: []*flowStep{seat}, refusedPercent: 20}
+	remind := &flowStep{name: "remind", after: []*flowStep{issue}, delay: 3 * time.Second, refusedPercent: 30}
 
 	tip := &flowStep{name: "tip", delay: onboardingDelay}
 	survey := &flowStep{name: "survey", after: []*flowStep{tip}, keyTTL: onboardingDelay} // too short for a repeat after a restore
@@ -88,7 +89,7 @@ func (w *walk) openWorkflows() {
 		{"checkout", []*flowStep{reserve, coupon, charge, ship, mail}},
 		{"signup", []*flowStep{account, welcome, profile}},
 		{"dispatch", []*flowStep{pay, notify, parcel, invoice}},
-		{"booking", []*flowStep{seat, issue}},
+		{"booking", []*flowStep{seat, issue, remind}},
 		{"onboarding", []*flowStep{tip, survey}},
 		{"prepaid", []*flowStep{hold, paid, deliver}},
 	}}
@@ -216,7 +217,7 @@ type stepCall struct {
 	happenedAt time.Time
 	told       bool // the program has been told that it has happened
 	givenUp    bool // the operator has discarded it
-	accepted   bool // the operator could see it done when cancelling the run, or continuing the rollback
+	accepted   bool // the operator has seen it done, and has cancelled the run or continued the rollback
 	wasOpen    bool // the program had not been told of it when the run was cancelled
 	disproved  bool // the last response was a rejection that the program can know to be stored
 

@@ -39,7 +39,8 @@ type flowRun struct {
 	judged       bool      // its end, since the last restore
 	faulty       bool
 
-	hasCancelTicket bool // though a restore may have lost it
+	isCancelledUnseen bool // by an operator who has not read its done steps
+	hasCancelTicket   bool // though a restore may have lost it
 }
 
 // troubleSteps are those that may also be taken between a backup and its restore.

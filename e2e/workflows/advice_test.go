@@ -28,7 +28,7 @@ func startOrder(t *testing.T, settings string) *scene {
 	return sc
 }
 
-func TestChildsPivotProtectsOnlyTheChild(t *testing.T) {
+func TestParentAsksAboutItsChildsPivot(t *testing.T) {
 	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	const settings = `
@@ -41,11 +41,12 @@ workflow.order.step = [
   { name = "lines", workflow = "line", after = ["charge"], each = "[{}, {}]", parallel = 1, undo = "recall" },
 ]`
 	sc := startOrder(t, settings)
-	sc.warns("Set pivot = true in place of the undo of step lines")
+	sc.waits("rolling_back", "irreversible", "lines")
+	sc.did("charge reserve ship reserve free")
+	sc.act(goOn)
 	sc.ends("rolled_back", "charge reserve ship reserve free recall void")
 
 	sc = startOrder(t, strings.Replace(settings, `undo = "recall"`, "pivot = true", 1))
-	sc.warns("")
 	sc.waits("running", "child_failed", "lines")
 	sc.did("charge reserve ship reserve free")
 }

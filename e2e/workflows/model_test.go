@@ -130,13 +130,17 @@ func (m *model) isAbandoned(j job) bool {
 	return m.isStopped(j) && n.optional && !n.hasUndo && n.effect == "repeated"
 }
 
-// needsConsent reports whether undoing basis would surprise the operator who has cancelled the run: a step that relies on it,
-// and can't be undone, has turned out done since.
+// needsConsent reports whether undoing basis would surprise the operator: a step after it or beside it, which can't be undone, is
+// done, and the operator has not seen that. An at-least-once step counts only in a cancelled run, and only after basis.
 func (m *model) needsConsent(basis, later *node) bool {
 	isIrreversible := !later.hasUndo && !later.optional
 	isNews := m.anyJob(later, func(f *facts) bool { return f.hasHappened() && !f.accepted })
 	wouldBeUndone := basis.hasUndo && m.anyJob(basis, (*facts).hasHappened)
-	return m.cancelled && isIrreversible && isNews && wouldBeUndone && later.dependsOn(basis)
+	isAtStake := !basis.dependsOn(later)
+	if later.effect == "repeated" {
+		isAtStake = m.cancelled && later.dependsOn(basis)
+	}
+	return isIrreversible && isNews && wouldBeUndone && isAtStake
 }
 
 // requested checks that a request may be made now. saw is .steps for a step, and .result for an undo.
@@ -326,14 +330,16 @@ func (m *model) rollBackIfDue() {
 
 func (m *model) mayBeCancelled() bool { return !m.rollsBack && !m.ending && !m.awaitsPivot() }
 
-func (m *model) cancel() {
+func (m *model) cancel(hasPreview bool) {
 	if m.isPastPivot() {
 		m.ending = true
 		return
 	}
 	m.cancelled = true
 	m.rollsBack = true
-	m.acceptDoneSteps()
+	if hasPreview {
+		m.acceptDoneSteps()
+	}
 }
 
 func (m *model) acceptDoneSteps() {

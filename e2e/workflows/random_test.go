@@ -255,6 +255,7 @@ func (g *game) cancelSometimes(m *model, inFlight job) {
 	}
 }
 
+// actOnRun fills in the list of a cancellation that has one.
 func (g *game) actOnRun(m *model, act store.RunAct) error {
 	act.Who = "test"
 	return g.db.Update(context.Background(), func(tx *store.Tx) error {
@@ -262,13 +263,24 @@ func (g *game) actOnRun(m *model, act store.RunAct) error {
 		if err != nil {
 			return err
 		}
+		if act.DoneSteps != nil {
+			act.DoneSteps, err = tx.DoneSteps(run)
+			if err != nil {
+				return err
+			}
+		}
 		_, err = tx.ActOnRun(run.ID, act)
 		return err
 	})
 }
 
 func (g *game) cancel(m *model) {
-	err := g.actOnRun(m, cancel)
+	act := cancel
+	hasPreview := g.oneIn(2)
+	if hasPreview {
+		act = confirming()
+	}
+	err := g.actOnRun(m, act)
 	g.note("%s: cancel: %v", m.name, err)
 	var conflict *store.RunConflict
 	if errors.As(err, &conflict) && conflict.State.Ended() { // judge checks that end
@@ -278,7 +290,7 @@ func (g *game) cancel(m *model) {
 		m.fault("a cancellation gives %v", err)
 	}
 	if err == nil {
-		m.cancel()
+		m.cancel(hasPreview)
 	}
 }
 

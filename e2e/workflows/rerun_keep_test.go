@@ -155,6 +155,7 @@ func TestOnlyTheRerunCompensatesAKeptStep(t *testing.T) {
 	sc.deploy(s)
 	sc.keepDone("run")
 	sc.Advance(time.Hour)
+	sc.do("runs", "continue", sc.runID(rerunKey))
 	sc.Require(rerunKey, "rolled_back")
 	sc.did("reserve charge free")
 	sc.sent("free", `{"reservation":"reserve-1"}`)
@@ -438,6 +439,7 @@ func TestRefusalSaysWhyAStepIsNotKept(t *testing.T) {
 	sc := newKeepScene(t, setup{steps: steps})
 	sc.will("ship", refuses)
 	sc.begin()
+	sc.act(goOn)
 	sc.refused("or refuses the run", "runs", "rerun", "1")
 	sc.refusesToKeep("run", "depends on a step that was undone or must run again; you can finish the run's work by hand")
 }

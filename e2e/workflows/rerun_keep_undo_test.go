@@ -13,5 +13,6 @@ func TestUndoOfAKeptStepNamesTheRunThatDidIt(t *testing.T) {
 	sc.deploy(s)
 	sc.keepDone("run")
 	sc.Advance(time.Hour)
+	sc.do("runs", "continue", sc.runID(rerunKey))
 	sc.sent("free", `{"ref":"run"}`)
 }

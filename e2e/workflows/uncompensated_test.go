@@ -46,7 +46,7 @@ func TestOnlyARunThatIsEndedSinglyCallsNoOperator(t *testing.T) {
 	}
 	sc.Drain()
 	sc.prints("will never be sent: capture", "runs", "show", "1")
-	sc.prints("will never be sent: capture", "runs", "cancel", "1")
+	sc.prints("will never be sent: capture", "runs", "cancel", "1", shownDoneSteps(sc))
 	sc.do("runs", "cancel", "2", "3", "--yes")
 	sc.waits("failed", "", "")
 	sc.hasRuns(2, "state = 'failed' AND waits_for = 'uncompensated'")

@@ -101,8 +101,6 @@ func (m *meaning) tell(c ServeConfig, targets []string) {
 		m.Classify += ", then by the model " + c.Classify.Model + " at " + withoutSecret("classify-url", c.Classify.URL)
 	}
 	m.Warnings = append([]string{}, c.Warnings...)
-	m.Warnings = append(m.Warnings, pivotAdvice(m.Workflows)...)
-	m.Warnings = append(m.Warnings, childPivotAdvice(m.Workflows)...)
 	m.Warnings = append(m.Warnings, failWhenAdvice(m.Workflows)...)
 	if m.Problems == nil {
 		m.Problems = []config.Problem{}

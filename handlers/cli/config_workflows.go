@@ -2,7 +2,6 @@ package cli
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -87,37 +86,4 @@ func stepMeaning(step workflow.Step) string {
 
 func hasPivot(w workflow.Definition) bool {
 	return slices.ContainsFunc(w.Steps, func(s workflow.Step) bool { return s.Pivot })
-}
-
-// pivotAdvice warns of each workflow in which a rollback could void the payment of a parcel that has left.
-func pivotAdvice(all []workflow.Definition) (warnings []string) {
-	for _, w := range all {
-		names := irreversibleSteps(w)
-		if len(names) > 0 && !hasPivot(w) {
-			warnings = append(warnings, fmt.Sprintf("workflow %s has no pivot, so a rollback can compensate earlier steps while these, which have no undo, stay done: %s. "+
-				"Set pivot = true on the step from which a run must only go forward", w.Name, strings.Join(names, ", ")))
-		}
-	}
-	return warnings
-}
-
-// irreversibleSteps names the steps that are not optional, have no undo, and depend on a step that has one.
-func irreversibleSteps(w workflow.Definition) (names []string) {
-	hasOrFollowsUndo := map[string]bool{}
-	followsUndo := func(s workflow.Step) bool {
-		return slices.ContainsFunc(s.After, func(parent string) bool { return hasOrFollowsUndo[parent] })
-	}
-	for range w.Steps { // they may be listed in any order, and each pass gets at least one step further
-		for _, s := range w.Steps {
-			hasOrFollowsUndo[s.Name] = s.Undo != "" || followsUndo(s)
-		}
-	}
-	for _, s := range w.Steps {
-		checksSignal := s.Signal != "" && s.FailWhen != "" // it sends nothing, and can't be a pivot
-		staysDone := s.Undo == "" && !checksSignal && !s.ReadOnly && !s.OnlyWakes
-		if staysDone && !s.Optional && followsUndo(s) {
-			names = append(names, s.Name)
-		}
-	}
-	return names
 }

@@ -31,8 +31,9 @@ type runActFlags struct {
 type runCancelCmd struct {
 	chosenRuns
 	actFilterFlags
-	Key     string `env:"-" placeholder:"KEY" help:"A run's idempotency key, in place of its number."`
-	NotSent string `env:"-" placeholder:"STEP" help:"Say that a lost database has not sent this step, for which the run's rollback waits, or that a restore has taken back this step, whose row is lost."`
+	Key       string  `env:"-" placeholder:"KEY" help:"A run's idempotency key, in place of its number."`
+	DoneSteps *string `env:"-" placeholder:"LIST" help:"The done steps as comanda runs show has listed them. The cancellation is refused if more are done by now, and otherwise asks and alerts about none of them."`
+	NotSent   string  `env:"-" placeholder:"STEP" help:"Say that a lost database has not sent this step, for which the run's rollback waits, or that a restore has taken back this step, whose row is lost."`
 	runActFlags
 }
 
@@ -112,7 +113,14 @@ func (c *runCancelCmd) Run(s *session) error {
 	if c.NotSent != "" && len(c.IDs) != 1 {
 		return Usage(errors.New("--not-sent is for one run: give its number"))
 	}
-	return s.actOnRuns(c.act(store.RunAct{Do: store.RunCancel, NotSent: c.NotSent}, c.filter()), c.runActFlags)
+	what := store.RunAct{Do: store.RunCancel, NotSent: c.NotSent}
+	if c.DoneSteps != nil {
+		if len(c.IDs) != 1 || c.Key != "" { // a key may have led to another run of its chain since
+			return Usage(errors.New("--done-steps is for one run: give its number"))
+		}
+		what.DoneSteps = runview.SplitDoneSteps(*c.DoneSteps)
+	}
+	return s.actOnRuns(c.act(what, c.filter()), c.runActFlags)
 }
 
 // runWithKey returns the id of the run that takes a signal or a cancellation for a key. It may not have started yet.

@@ -249,6 +249,7 @@ func (c *runShowCmd) printRun(s *session, r runview.Run) error {
 		compensates := strings.Join(r.Compensation.Clauses(), "; ")
 		if slices.Contains(r.Offers, store.RunCancel) {
 			row("  if cancelled", compensates)
+			row("  to cancel", onFile(fmt.Sprintf("`comanda runs cancel %d --done-steps=%s`", r.ID, strings.Join(r.DoneSteps, ",")), c.DB))
 		} else if r.WaitsFor == workflow.WaitsIrreversible {
 			row("  if continued", compensates)
 		}

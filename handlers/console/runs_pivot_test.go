@@ -47,7 +47,7 @@ func TestRollbackAsksAboutAnIrreversibleStep(t *testing.T) {
 	f.leaveInDoubt("pass.print")
 	f.actSays(store.RunCancel, "to be compensated: reserve, charge; perhaps done, and can't be compensated: print")
 	f.resolvePrint("yes")
-	question := f.says("/runs/1", "“print” is done and has no undo", "Will be undone: reserve, charge.", "Continue the rollback")
+	question := f.says("/runs/1", "“print” has done something that can't be undone", "Will be undone: reserve, charge.", "Continue the rollback")
 	f.says("/attention", "a step without an undo is done").hasBadge("1")
 	for _, stale := range []string{"", "late_pivot:print:0", "irreversible:mail:0"} {
 		f.submit("/runs/1/act", url.Values{"do": {"continue"}, "question": {stale}}).wants(200, "no longer waits for the decision")
@@ -89,6 +89,9 @@ func TestDiscardSaysWhatIsCompensated(t *testing.T) {
 			t.Errorf("%+v: %q, %v", c, r.Text, err)
 		}
 		f.plan()
+		if r.Compensation.RolledBack > 0 {
+			f.actSays(store.RunContinue, "continues the rollback")
+		}
 		isVoided := f.count(`SELECT count(*) FROM outbox WHERE effect_type = 'card.void'`) > 0
 		if isVoided != (r.Compensation.RolledBack > 0) {
 			t.Errorf("%+v: the planner disagrees", c)
@@ -122,4 +125,28 @@ func TestRunPastItsPivotIsSparedAndItsFailureIsTold(t *testing.T) {
 	const all = "/runs/matching?waiting=uncompensated"
 	f.says(all+"&do=dismiss", "Dismiss 1 run?", "reserve, charge, print").press(all).wants(200, "1 run is dismissed")
 	f.says("/runs/1", "These steps stay done").hasBadge("0")
+}
+
+func TestOutdatedConfirmationOfACancellationIsRefused(t *testing.T) {
+	t.Parallel()
+	outrun := func() (flows, response) {
+		f := chargedCheckout(t, false, false)
+		preview := f.says("/runs/1/cancel", "Will not be sent").lacks("wherever it stands")
+		f.succeed("pass.print", `{}`)
+		again := preview.press("/runs/1/act").wants(200, "has done more steps than the page showed", "Stays done", "wherever it stands")
+		f.says("/runs/1/cancel?gone_on=1", "Cancel the run")
+		return f, again
+	}
+	f, again := outrun()
+	again.press("/runs/1/act").wants(200, "The run is cancelled")
+	f.plan()
+	f.plan()
+	f.succeed("card.void", `{}`)
+
+	f, _ = outrun()
+	f.submit("/runs/1/act", url.Values{"do": {"cancel"}, "done_steps": {"print:x"}}).wants(400)
+	f.submit("/runs/1/act", url.Values{"do": {"cancel"}}).wants(200, "The run is cancelled")
+	f.plan()
+	f.plan()
+	f.says("/runs/1", "Continue the rollback")
 }

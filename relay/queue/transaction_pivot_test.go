@@ -60,24 +60,25 @@ func TestCancelledRunCallsNoFurtherElementOfItsPivot(t *testing.T) {
 	}
 }
 
-func TestKeptCancellationHoldsNoElementOfAnOrdinaryPivot(t *testing.T) {
+func TestKeptCancellationHoldsTheOtherElementsOfAPivot(t *testing.T) {
 	testrun.Slow(t, "a poll")
 	var calls atomic.Int32
-	thirdCall := make(chan struct{})
+	reject := make(chan struct{})
 	ship := queue.NewEffect("ship", func(ctx context.Context, _ queue.Ticket[int]) error {
 		switch calls.Add(1) {
 		case 1:
 			select {
-			case <-thirdCall:
+			case <-reject:
 			case <-ctx.Done():
 			}
 			return queue.ErrPermanent
 		case 2:
 			return queue.Later(time.Hour)
 		}
-		close(thirdCall)
 		return nil
 	}, &queue.EffectOptions{Concurrency: 2})
-	cancelBetweenElements(t, ship, nil)
-	testrun.Await(t, "the other element's call", func() bool { return calls.Load() == 3 })
+	_, run, isPutOff := cancelBetweenElements(t, ship, nil)
+	testrun.Await(t, "the other element to meet the gate", func() bool { return isPutOff() || calls.Load() > 2 })
+	close(reject)
+	awaitRun(t, run, "cancelled")
 }

@@ -64,8 +64,8 @@ CREATE TABLE runs (
   iteration           INTEGER NOT NULL DEFAULT 1,  -- its number in its chain
   continued           INTEGER NOT NULL DEFAULT 0,  -- an operator has let its tree or chain go on since the last restore
   exclusive_to        TEXT,                        -- the key of its queue: its aggregate if it is exclusive, or its value of max-runs-by
-  queue_place         INTEGER NOT NULL DEFAULT 0,  -- its place in commit order, until it has its turn
-  deadline_above      INTEGER NOT NULL DEFAULT 0,  -- an ancestor has a deadline
+  queue_place         INTEGER NOT NULL DEFAULT 0,  -- its place in its queue; 0 during its turn, and -1 while it is idle under max-runs
+  deadline_above      INTEGER NOT NULL DEFAULT 0,  -- an ancestor can hold its steps: it has a deadline or max-runs, or its step is a pivot
   has_ended           INTEGER NOT NULL DEFAULT 0,  -- at least once; a late success may take its rollback up again
   erased              INTEGER NOT NULL DEFAULT 0,  -- its customer was forgotten, or a part of its tree was pruned
   stalled             INTEGER NOT NULL DEFAULT 0,  -- it has stopped, and has awaited the outcome of a step for an hour
@@ -110,7 +110,7 @@ CREATE TABLE run_steps (
   element           TEXT    NOT NULL DEFAULT '', -- JSON, if an undo may need it
   result            TEXT,                        -- JSON; NULL until the ticket is done, and if the result is missing
   pivot             INTEGER NOT NULL DEFAULT 0,
-  acknowledged      INTEGER NOT NULL DEFAULT 0,  -- it was done when an operator cancelled the run, or continued its rollback
+  acknowledged      INTEGER NOT NULL DEFAULT 0,  -- an operator has seen it done, and has cancelled the run or continued its rollback
   certainly_unsent  INTEGER NOT NULL DEFAULT 0,  -- no database that was lost before it was planned can have sent it
   verdict           TEXT    NOT NULL DEFAULT '', -- of its fail-when: passes or fails
   child_id          INTEGER,                     -- the run that its ticket has started, or the newest of that chain

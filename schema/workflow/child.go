@@ -42,6 +42,7 @@ type Parent struct {
 	Step       Step
 	IsHeld     bool // after a restore
 	IsStopping bool // it rolls back, or has
+	HasFailed  bool // with IsStopping: since a step has failed
 	HasDecided bool // the child had ended, and the parent has gone on
 
 	// CoversLateSteps says that an ancestor has not reached a pivot that depends on the child, or that a higher one than the parent
@@ -85,10 +86,15 @@ func (p *planner) outcomeOfRollback() Outcome {
 	switch {
 	case isHalfDone && p.run.Parent.Step.coversChild():
 		return ChildFailed
-	case hasOtherRuns, !p.reliesOnPivot() && p.hasTicket((*step).staysUnacknowledged):
+	case hasOtherRuns && p.earlierRunsHaveActed(), p.hasTicket(p.isIrreversible):
 		return ChildLeftSteps
 	}
 	return ChildRolledBack
+}
+
+// earlierRunsHaveActed is false for a chain that only polls.
+func (p *planner) earlierRunsHaveActed() bool {
+	return slices.ContainsFunc(p.workflow.steps, func(s *step) bool { return s.Acts() })
 }
 
 func (p *planner) hasTicket(matches func(*step, Ticket) bool) bool {

@@ -8,18 +8,19 @@
 //
 // Read in this order:
 //
-//	definition.go  what a user writes
-//	run.go         what the planner gets and returns
-//	plan.go        going forward
-//	rollback.go    compensating
-//	pivot.go       the point of no return
-//	withdraw.go    ending the open tickets of a run that stops
-//	signal.go      steps that wait for a signal
-//	failure.go     fail-when and .errors
-//	refresh.go     new payloads for tickets that have had no effect
-//	end.go         the output, the next run of a chain, and the ticket for on-end
-//	child.go       what a child run is to its parent
-//	stays_done.go  the steps that an end leaves done, and when they need an operator
+//	definition.go    what a user writes
+//	run.go           what the planner gets and returns
+//	plan.go          going forward
+//	rollback.go      compensating
+//	irreversible.go  when a rollback asks an operator first
+//	pivot.go         the point of no return
+//	withdraw.go      ending the open tickets of a run that stops
+//	signal.go        steps that wait for a signal
+//	failure.go       fail-when and .errors
+//	refresh.go       new payloads for tickets that have had no effect
+//	end.go           the output, the next run of a chain, and the ticket for on-end
+//	child.go         what a child run is to its parent
+//	stays_done.go    the steps that an end leaves done, and when they need an operator
 //
 // compile.go checks a definition, and calls.go how several start each other.
 // scope.go and expression.go run its jq, and reads.go finds the results that an expression needs.
@@ -33,7 +34,7 @@
 //     ignored: TestSignalModel.
 //   - Nothing is compensated while a step is in flight or in doubt, unless its outcome can't matter: TestRollback.
 //   - Nothing is compensated once a pivot is done, and no rollback begins while its outcome is open: TestPivot.
-//   - A cancellation asks before it undoes the basis of a step that can't be undone: TestCancellationAsks.
+//   - A rollback asks before it undoes the basis of a step that can't be undone: TestCancellationAsks, TestFailureAsks.
 //   - A step is compensated after those that depended on it: TestRollback.
 //   - Each done step of a tree is compensated once, by its own undo or by that of an ancestor's step: TestTreeModel.
 //   - A missing result is never taken for null: TestPlan, TestReads.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -43,6 +44,37 @@ func (p *planner) awaitTurn(ctx context.Context) {
 		return
 	}
 	p.plan.LimitValue = &value
+}
+
+// FreesPlace reports whether the cause lies in one run's own data, as a rejected address does. A few such runs must not stop all
+// others of their queue.
+func (c WaitCause) FreesPlace() bool {
+	return slices.Contains([]WaitCause{WaitsRefused, WaitsExpression, WaitsIrreversible, WaitsChild, WaitsChildFailed}, c)
+}
+
+// isIdle is Plan.IsIdle.
+func (p *planner) isIdle() bool {
+	isOpen := func(t Ticket) bool {
+		if t.Child == ChildWaits {
+			return !p.run.ChildrenAreIdle
+		}
+		return t.Status == Unsent || t.Status == InFlight || t.Status == InDoubt
+	}
+	return p.plan.Wait.Cause.FreesPlace() && len(p.plan.Add) == 0 && !slices.ContainsFunc(p.run.Tickets, isOpen)
+}
+
+// needsPlace reports whether the plan goes forward. A run that stops needs no place, not even for its undos.
+func (p *planner) needsPlace() bool {
+	return p.plan.State == Running && p.run.mayGoForward() && !p.plan.IsIdle
+}
+
+// requeue plans a run as if it were in its queue again.
+func (w *Workflow) requeue(ctx context.Context, run Run) Plan {
+	run.LacksPlace = false
+	run.Queued = true
+	plan := w.Plan(ctx, run)
+	plan.Requeues = true
+	return plan
 }
 
 // limitValue sees no personal data of a shop's buyer, since pages show the value.

@@ -59,6 +59,7 @@ func TestPivot(t *testing.T) {
 
 func TestCancellationAsks(t *testing.T) {
 	cancelled := Run{RollingBack: true, Cancelled: true}
+	repeatable := Run{RollingBack: true, Cancelled: true, AtLeastOnce: map[string]bool{"ship": true}}
 	optional := shipping(func(_, ship, _ *Step) { ship.Optional = true })
 	independent := shipping(func(_, ship, _ *Step) { ship.After = nil })
 	laterPivot := shipping(func(_, _, mail *Step) { mail.Pivot = true })
@@ -67,12 +68,50 @@ func TestCancellationAsks(t *testing.T) {
 		{"or an element", withoutPivot, cancelled, "!charge:done !ship.0:done ship.1:done", "rolling_back irreversible(ship)"},
 		{"also after the undo", withoutPivot, cancelled, "!charge:done ship:done_late undo-charge:done", "rolling_back irreversible(ship)"},
 		{"and behind a skipped pivot", withPivot, cancelled, "!charge:done ship:skipped mail:done", "rolling_back irreversible(mail)"},
+		{"and about one beside the undo's step", independent, cancelled, "charge:done ship:done", "rolling_back irreversible(ship)"},
+		{"and about an at-least-once one after it", withoutPivot, repeatable, "charge:done ship:done", "rolling_back irreversible(ship)"},
+		{"not about an at-least-once one beside it", independent, repeatable, "charge:done ship:done", "rolling_back +void1"},
 		{"not about one that the operator knew", withoutPivot, cancelled, "!charge:done !ship:done", "rolling_back +void1"},
 		{"nor an optional one", optional, cancelled, "charge:done ship:done", "rolling_back +void1"},
-		{"nor an independent one", independent, cancelled, "charge:done ship:done", "rolling_back +void1"},
 		{"nor one before a pivot", laterPivot, cancelled, "charge:done ship:done", "rolling_back +void1"},
 		{"nor with nothing to undo", withoutPivot, cancelled, "charge:skipped ship:done", "cancelled uncompensated(ship)"},
-		{"nor after a rejection", withoutPivot, Run{RollingBack: true}, "charge:done ship:done mail:discarded", "rolling_back +void1"},
+	} {
+		t.Run(c.name, c.check)
+	}
+}
+
+func TestFailureAsks(t *testing.T) {
+	failed := Run{RollingBack: true}
+	repeatable := Run{RollingBack: true, AtLeastOnce: map[string]bool{"ship": true}}
+	belowFailure := repeatable
+	belowFailure.Cancelled = true
+	belowFailure.Parent = &Parent{IsStopping: true, HasFailed: true}
+	with := func(change func(ship *Step)) Definition {
+		return shipping(func(_, ship, _ *Step) { change(ship) })
+	}
+	signal := func(failWhen string) Definition {
+		return with(func(s *Step) { *s = Step{Name: s.Name, After: s.After, Signal: "go", FailWhen: failWhen} })
+	}
+	shipsFirst := shipping(func(charge, ship, _ *Step) { charge.After, ship.After = []string{"ship"}, nil })
+	const shipped = "charge:done ship:done mail:discarded"
+	const asks = "rolling_back irreversible(ship)"
+	const voids = "rolling_back +void1"
+	for _, c := range []planCase{
+		{"about a later step", withoutPivot, failed, shipped, asks},
+		{"in the plan that begins the rollback", withoutPivot, Run{}, shipped, asks},
+		{"about one beside it", with(func(s *Step) { s.After = nil }), failed, shipped, asks},
+		{"about a done element of the failed step", withoutPivot, failed, "charge:done ship.0:done ship.1:discarded", asks},
+		{"about a late success", withoutPivot, failed, "charge:done ship:done_late undo-charge:done", asks},
+		{"about a signal", signal(""), failed, shipped, asks},
+		{"not once the operator has answered", withoutPivot, failed, "!charge:done !ship:done mail:discarded", voids},
+		{"not about an earlier step", shipsFirst, failed, shipped, voids},
+		{"not with a pivot", shipping(func(_, _, mail *Step) { mail.Pivot = true }), failed, shipped, voids},
+		{"not about an optional step", with(func(s *Step) { s.Optional = true }), failed, shipped, voids},
+		{"nor a GET", with(func(s *Step) { s.ReadOnly = true }), failed, shipped, voids},
+		{"nor an at-least-once step", withoutPivot, repeatable, shipped, voids},
+		{"nor one of a child whose parent has failed", withoutPivot, belowFailure, shipped, voids},
+		{"nor a checked signal", signal("false"), failed, shipped, voids},
+		{"nor the step that fails by its result", with(func(s *Step) { s.FailWhen = "true" }), Run{}, "charge:done ship:done:1", voids},
 	} {
 		t.Run(c.name, c.check)
 	}

@@ -22,6 +22,10 @@ func (w *Workflow) Plan(ctx context.Context, run Run) Plan {
 	p.signals = maps.Clone(run.Signals)
 	p.acceptLatePivots()
 	p.chooseDirection(ctx)
+	p.plan.IsIdle = p.isIdle()
+	if run.LacksPlace && p.needsPlace() {
+		return w.requeue(ctx, run)
+	}
 	p.dismissSignals()
 	p.announceEnd()
 	p.plan.Outcome = p.outcome()
@@ -41,7 +45,8 @@ func (p *planner) chooseDirection(ctx context.Context) {
 	p.plan.FailedStep = p.failedStep()
 	donePivot, isPastPivot := p.pivotTicket(Done)
 	p.plan.DeadlineLapses = isPastPivot && p.workflow.definition.Deadline != ""
-	_, pivotIsOpen := p.pivotTicket(InFlight, InDoubt)
+	_, hasOpenPivot := p.pivotTicket(InFlight, InDoubt)
+	pivotIsOpen := hasOpenPivot && !run.PivotIsUnreached
 	hasMetDeadline := run.PastDeadline && p.haveEnded(p.workflow.steps)
 	mustCancel := run.CancelRequested && !hasMetDeadline
 	hasFailed := p.plan.FailedStep != ""

@@ -14,7 +14,7 @@ func (p *planner) rollBack(ctx context.Context) {
 	if p.completeInstead(ctx) {
 		return
 	}
-	if !p.compensate(ctx) {
+	if p.lacksChildPivots() || !p.compensate(ctx) {
 		return
 	}
 	switch {
@@ -76,38 +76,6 @@ func (p *planner) compensate(ctx context.Context) (allEnded bool) {
 	}
 	return allEnded
 }
-
-// askAboutIrreversibleSteps keeps a cancellation from voiding the payment of a parcel that has left. It returns the steps
-// whose undos need an operator's decision. It asks even if they have gone out, since a success may be learnt late.
-func (p *planner) askAboutIrreversibleSteps() (held map[*step]bool) {
-	held = map[*step]bool{}
-	if !p.isCancelled() || p.reliesOnPivot() {
-		return held
-	}
-	for _, s := range p.workflow.steps {
-		first := slices.IndexFunc(p.tickets[s.Name], s.staysUnacknowledged)
-		if first < 0 {
-			continue
-		}
-		for _, ancestor := range s.ancestors {
-			if ancestor.Undo != "" && slices.ContainsFunc(p.tickets[ancestor.Name], Ticket.hasHappened) {
-				held[ancestor] = true
-				p.wait(Wait{Cause: WaitsIrreversible, Ref: p.tickets[s.Name][first].Ref})
-			}
-		}
-	}
-	return held
-}
-
-// staysDone reports whether a required step's ticket has had an effect that no undo takes back.
-func (s *step) staysDone(t Ticket) bool {
-	if t.hasHappened() {
-		return !s.Optional && s.Undo == "" && !s.ReadOnly && !s.OnlyWakes
-	}
-	return !s.Optional && t.Child == ChildLeftSteps
-}
-
-func (s *step) staysUnacknowledged(t Ticket) bool { return s.staysDone(t) && !t.Acknowledged }
 
 // undo adds the missing undos of a step unless they must wait, and reports whether it is fully compensated.
 func (p *planner) undo(ctx context.Context, s *step, mustWait bool) (hasEnded bool) {

@@ -25,6 +25,8 @@ type Run struct {
 	Cancelled   bool
 	// CancelRequested is a cancellation that awaits the outcome of a pivot. It lapses if the pivot is done.
 	CancelRequested bool
+	// PivotIsUnreached says that the pivot's open tickets are children of which nothing can have happened, so that request awaits none.
+	PivotIsUnreached bool
 	// Ending says that an operator has ended the run as it stands. It fails once its open tickets have ended.
 	Ending bool
 
@@ -60,6 +62,8 @@ type Run struct {
 	Dropped     bool            // Exclusive has cancelled it
 
 	LacksLimitValue bool // it is queued under MaxRuns, and no plan has given its LimitValue yet
+	LacksPlace      bool // it has freed its place under MaxRuns
+	ChildrenAreIdle bool // under MaxRuns: each descendant waits for a cause that FreesPlace, and has no open ticket
 
 	ForChain      map[string]bool // those of Signals that name the first key of its chain, or a key before a rerun
 	Stalled       bool            // its plans have said AwaitsOutcome for an hour
@@ -89,13 +93,14 @@ type Ticket struct {
 	Element string // its .item as JSON, if its step has an Undo or a FailWhen
 	Unread  bool   // those two are left to Run.Load
 
-	Acknowledged bool // it was done when an operator cancelled the run, or continued its rollback
+	Acknowledged bool // an operator has seen it done, and has cancelled the run or continued its rollback
 	Known        bool // its outcome needs no WaitsUncompensated: it came before the cancellation, or an operator has seen it
 	IsStale      bool // a refresh has changed the expression of its payload
 	IsLost       bool // it was done, and counts as Discarded since an operator has confirmed the loss of its row
 	Elements     int  // of a ticket that a rerun has kept: how many its step had in the earlier run
 	Verdict      Verdict
 	Child        Outcome // "" unless it has started a run
+	HasDonePivot bool    // its child or a run below that has passed a pivot; set only while its own run is RollingBack
 	KeptFromKey  string  // of a ticket that a rerun has kept: the key of the run that has done it
 }
 
@@ -147,6 +152,8 @@ type Plan struct {
 	AwaitsOutcome  bool // the run has stopped, and can't end before a step in flight has
 
 	LimitValue *string // of MaxRunsBy, or "" without that; nil unless the run has lacked it
+	IsIdle     bool    // the run needs no place under MaxRuns until an operator acts
+	Requeues   bool    // the run LacksPlace, and needs one to go on
 
 	Refreshed []NewTicket // stale tickets that have had no effect, with their new payloads
 

@@ -5,6 +5,9 @@ import (
 	"slices"
 )
 
+// Acts reports whether a done ticket of the step leaves anything behind. A GET does not, nor does a signal that only wakes.
+func (s Step) Acts() bool { return !s.ReadOnly && !s.OnlyWakes }
+
 // StaysDone names the steps with a ticket that has taken effect and is not compensated, in the order of the definition. That
 // includes a step whose child has ended halfway.
 func (d Definition) StaysDone(tickets []Ticket) (names []string) {
@@ -24,7 +27,7 @@ func (d Definition) StaysDone(tickets []Ticket) (names []string) {
 		}
 	}
 	for _, s := range d.Steps {
-		if stays[s.Name] && !s.ReadOnly && !s.OnlyWakes {
+		if stays[s.Name] && s.Acts() {
 			names = append(names, s.Name)
 		}
 	}

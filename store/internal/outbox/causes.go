@@ -187,7 +187,7 @@ const (
 
 // The causes that a workflow's run gives its steps and its signals.
 const (
-	CauseRunHolds      CauseCode = "run_holds" // kind: restored, rollback, stopped, outdated, cancellation or refresh
+	CauseRunHolds      CauseCode = "run_holds" // kind: restored, rollback, stopped, outdated, cancellation, refresh or queue
 	CauseOutsideWindow CauseCode = "outside_window"
 	CauseRunRolledBack CauseCode = "run_rolled_back" // it is withdrawn; kind: refused, which quotes the refusal, or stopped, without a rollback
 	CauseOptionalStep  CauseCode = "optional_step"   // it was refused, and quotes that

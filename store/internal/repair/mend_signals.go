@@ -11,7 +11,7 @@ const (
 	// The deadline of a run that was queued began with its turn, and only its timer knew that time. So it begins again.
 	sqlRebuildDeadlines = `INSERT INTO run_timers (run_id, step, due_at, length_ms)
 	SELECT r.id, '', CASE WHEN r.exclusive_to IS NULL THEN r.started_at ELSE $1 END + d.deadline_ms, d.deadline_ms
-	FROM runs AS r JOIN workflow_definitions AS d ON d.digest = r.digest WHERE r.state = 'running' AND r.queue_place = 0 AND d.deadline_ms > 0 ON CONFLICT DO NOTHING`
+	FROM runs AS r JOIN workflow_definitions AS d ON d.digest = r.digest WHERE r.state = 'running' AND r.queue_place <= 0 AND d.deadline_ms > 0 ON CONFLICT DO NOTHING`
 
 	lacksTimer       = ` FROM run_steps WHERE passed = 'waiting' AND NOT EXISTS (SELECT 1 FROM run_timers AS t WHERE t.run_id = run_steps.run_id AND t.step = run_steps.step)`
 	sqlReplanWaiting = `UPDATE runs SET due = 1, version = version + 1 WHERE id IN (SELECT run_id` + lacksTimer + `)

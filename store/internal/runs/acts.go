@@ -38,6 +38,13 @@ type RunAct struct {
 	// the name of that step, as the person's word that it was not sent. Likewise for a step that has lost its row.
 	NotSent string
 
+	// Of RunCancel: what Tx.DoneSteps has returned for the person's preview. The act is refused if more is done by now. With nil,
+	// the person has seen nothing, so the run asks and alerts as after a cancellation by a ticket.
+	DoneSteps []string
+	// Of RunCancel for several runs: the time of its preview in Unix milliseconds, or 0. A step that was done since then counts
+	// as done after the cancellation.
+	PreviewedAt int64
+
 	// Of RunSupply.
 	Step   string
 	Item   int
@@ -57,12 +64,16 @@ type RunConflict struct {
 	RerunKey string // of the rerun that stands in the way, or ""
 }
 
+// MoreDone is the Code of the conflict that refuses an outdated RunAct.DoneSteps.
+const MoreDone = "more_done"
+
 var runObjections = map[string]string{
 	"ended":          "has ended",
 	"no_alert":       "has nothing to dismiss: it is dismissed already, or has not ended with steps that need a person",
 	"rolling_back":   "is being rolled back already",
 	"ending":         "is ending already",
 	"pivot_open":     "can't be cancelled while its pivot is in flight or in doubt, since that step can't be undone: wait for its outcome, or ask its service and use `comanda tickets resolve`",
+	MoreDone:         "has done more steps than the preview showed, so it was not cancelled: look at it again with `comanda runs show`",
 	"asks":           "waits for your decision about a step that can't be undone: continue the run, or end it",
 	"not_asking":     "waits for no decision about a step that can't be undone: to stop a run, cancel it",
 	"maybe_sent":     "is being rolled back already, and waits for a step that a lost database may have sent: if it was not, name it as not sent",
@@ -111,6 +122,9 @@ func (tx *Tx) ActOnRun(id int64, a RunAct) (Run, error) {
 	if err != nil {
 		return r, err
 	}
+	if a.DoneSteps != nil && r.NextID != 0 {
+		return r, tx.conflict(r, MoreDone)
+	}
 	if a.Do == RunCancel && r.NextID != 0 { // a quick chain would outrun its operator
 		r, err = tx.RunByKey(r.chainKey())
 		if err != nil {
@@ -138,7 +152,7 @@ func (tx *Tx) ActOnRun(id int64, a RunAct) (Run, error) {
 	if a.InBulk {
 		mark = tx.markUnseen
 	}
-	if err := mark(r, a.Do); err != nil {
+	if err := mark(r, a); err != nil {
 		return r, err
 	}
 
@@ -150,13 +164,13 @@ func (tx *Tx) ActOnRun(id int64, a RunAct) (Run, error) {
 		if a.NotSent != "" {
 			detail = "not sent: " + a.NotSent
 		}
-		err = tx.cancel(r, a.NotSent)
+		err = tx.cancel(r, a)
 	case RunContinue:
 		code = outbox.LogRunContinued
 		err = tx.resume(r)
 	case RunEnd:
 		code = outbox.LogRunEnded
-		err = tx.stop(r, sqlEnd)
+		err = tx.stop(r, sqlEnd, stopCause{isOperator: true})
 	case RunDismiss:
 		code = outbox.LogRunDismissed
 		err = tx.dismiss(id)
@@ -193,7 +207,7 @@ func (tx *Tx) objectionTo(r Run, a RunAct) (string, error) {
 	case r.State.Ended():
 		return "ended", nil
 	case a.Do == RunCancel:
-		return tx.objectionToCancel(r, a.NotSent)
+		return tx.objectionToConfirmation(r, a)
 	case a.Do == RunContinue && r.WaitsFor == workflow.WaitsLatePivot:
 		return tx.objectionToGoingForward(r)
 	case a.Do == RunContinue && !r.mayContinue():

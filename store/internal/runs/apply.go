@@ -174,7 +174,7 @@ func (tx *Tx) dropOutdated(all []PlannedRun) (current []PlannedRun, err error) {
 	return current, nil
 }
 
-// beginRollback does nothing if a relay has claimed a pivot since the run was read. The run then stays due.
+// beginRollback does nothing if a relay has begun to send a pivot since the run was read. The run then stays due.
 func (tx *Tx) beginRollback(r PlannedRun) (isAllowed bool, err error) {
 	pivot, err := tx.pivotState(r.ID)
 	if err != nil {

@@ -15,6 +15,18 @@ func (r Run) awaitsDecision() bool {
 	return r.WaitsFor == workflow.WaitsIrreversible || r.WaitsFor == workflow.WaitsLatePivot
 }
 
+func (tx *Tx) objectionToConfirmation(r Run, a RunAct) (string, error) {
+	objection, err := tx.objectionToCancel(r, a.NotSent)
+	if objection != "" || err != nil || a.DoneSteps == nil {
+		return objection, err
+	}
+	hasMoreDone, err := tx.hasMoreDone(r, a.DoneSteps)
+	if hasMoreDone {
+		return MoreDone, err
+	}
+	return "", err
+}
+
 // objectionToCancel keeps a request that is merely repeated from answering a question of the rollback.
 func (tx *Tx) objectionToCancel(r Run, notSent string) (string, error) {
 	doubted := r.doubtedStep()
@@ -40,7 +52,7 @@ func (tx *Tx) objectionToCancel(r Run, notSent string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if pivot == pivotClaimed || pivot == atPivot {
+	if pivot == atPivot {
 		return "pivot_open", nil
 	}
 	return "", nil
@@ -104,43 +116,36 @@ const (
 	AND (child = 'left_steps' OR ` + isDoneStep + `)`
 )
 
-func (tx *Tx) cancel(r Run, notSent string) error {
+func (tx *Tx) cancel(r Run, a RunAct) error {
 	if r.WaitsFor == workflow.WaitsLostRow {
 		return tx.cancelWithoutStep(r)
 	}
-	if notSent != "" {
+	if a.NotSent != "" {
 		return tx.goOn(r, sqlNotSent)
 	}
-	return tx.cancelAsItStands(r)
+	return tx.cancelAsItStands(r, stopCause{isOperator: true, previewedAt: a.PreviewedAt})
 }
 
-func (tx *Tx) cancelAsItStands(r Run) error {
+func (tx *Tx) cancelAsItStands(r Run, cause stopCause) error {
 	if r.State == workflow.RollingBack { // it keeps its cause
-		if err := tx.cancelDuringRollback(r.ID, stopCause{}); err != nil {
+		if err := tx.cancelDuringRollback(r.ID, cause); err != nil {
 			return err
 		}
-		return tx.stop(r, sqlCallOff)
+		return tx.stop(r, sqlCallOff, cause)
 	}
 	pivot, err := tx.pivotState(r.ID)
 	if err != nil {
 		return err
 	}
 	if pivot == pastPivot {
-		return tx.stop(r, sqlEnd)
+		return tx.stop(r, sqlEnd, cause)
 	}
-	tree, err := tx.unfinishedTree(r)
-	if err != nil {
-		return err
-	}
-	if err := tx.sql.Do(sqlAcknowledge, engine.IDList(tree)); err != nil {
-		return err
-	}
-	return tx.stop(r, sqlCancel)
+	return tx.stop(r, sqlCancel, cause)
 }
 
 // stop is goOn for an act that also stops the run's descendants.
-func (tx *Tx) stop(r Run, statement string) error {
-	if err := tx.markDoneBeforeCancel(r.ID, stopCause{}); err != nil {
+func (tx *Tx) stop(r Run, statement string, cause stopCause) error {
+	if err := tx.markDoneBeforeCancel(r.ID, cause); err != nil {
 		return err
 	}
 	if err := tx.goOn(r, statement); err != nil {
@@ -149,7 +154,7 @@ func (tx *Tx) stop(r Run, statement string) error {
 	if !r.isInTree {
 		return nil
 	}
-	return tx.stopDescendants([]int64{r.ID}, stopCause{isOperator: true})
+	return tx.stopDescendants([]int64{r.ID}, cause)
 }
 
 func (tx *Tx) resume(r Run) (err error) {

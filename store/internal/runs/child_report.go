@@ -8,7 +8,8 @@ import (
 )
 
 const sqlParents = `SELECT s.ticket_id, s.step, s.child, s.child_decision <> '', parent.digest, parent.held = 1,
-	parent.state IN ('rolling_back', 'rolled_back', 'cancelled'), coalesce((SELECT parallel FROM step_windows AS w WHERE w.ticket_id = s.ticket_id), 0)
+	parent.state IN ('rolling_back', 'rolled_back', 'cancelled'), parent.failed_step <> '' AND parent.cancelled = 0,
+	coalesce((SELECT parallel FROM step_windows AS w WHERE w.ticket_id = s.ticket_id), 0)
 	FROM run_steps AS s JOIN runs AS parent ON parent.id = s.run_id WHERE s.ticket_id` + inList
 
 // readParents sets workflow.Run.Parent.
@@ -31,7 +32,7 @@ func (tx *Tx) readParents(all []DueRun) error {
 		slots                 int
 	}
 	rows, err := engine.Collect(tx.sql, sqlParents, []any{engine.IDList(tickets)}, func(scan func(...any) error, r *row) error {
-		return scan(&r.ticket, &r.step, &r.outcome, &r.HasDecided, &r.digest, &r.IsHeld, &r.IsStopping, &r.slots)
+		return scan(&r.ticket, &r.step, &r.outcome, &r.HasDecided, &r.digest, &r.IsHeld, &r.IsStopping, &r.HasFailed, &r.slots)
 	})
 	if err != nil {
 		return err

@@ -72,14 +72,18 @@ func (tx *Tx) admitChildren(token string, tickets []outbox.Ticket) (admitted []o
 // admitChild starts even an unwanted child if a lost database may have. Its rollback then finds out what its steps have done.
 func (tx *Tx) admitChild(token string, c childStart, misfit error) (mayStart bool, err error) {
 	var isInDoubt bool
-	if c.gate.Stopped || c.gate.PastDeadline {
+	if c.gate.Stopped || c.gate.PastDeadline || c.gate.LacksPlace {
 		isInDoubt, err = tx.mayHaveStarted(c.ticket)
 		if err != nil {
 			return false, err
 		}
 	}
+	err = tx.ReplanForGate(c.gate)
+	if err != nil {
+		return false, err
+	}
 	switch {
-	case c.gate.Held, c.gate.CancelIsDue, c.gate.Stopped && !isInDoubt:
+	case c.gate.Held, c.gate.CancelIsDue, (c.gate.Stopped || c.gate.LacksPlace) && !isInDoubt:
 		_, err = tx.HoldStep(token, c.ticket, c.gate)
 	case c.gate.PastDeadline && !isInDoubt:
 		_, err = tx.outbox.Requeue(token, c.ticket, outbox.Requeue{WaitMS: lookAgainMS})
@@ -152,7 +156,8 @@ func (tx *Tx) addToCatalog(catalog workflow.Catalog, name string) error {
 
 const (
 	sqlAdopt = `UPDATE runs SET (parent_id, root_id, continued, deadline_above) = (SELECT parent.id, coalesce(parent.root_id, parent.id), parent.continued,
-	coalesce((SELECT 1 FROM workflow_definitions WHERE digest = parent.digest AND deadline_ms > 0), parent.deadline_above)
+	coalesce((SELECT 1 FROM workflow_definitions WHERE digest = parent.digest AND deadline_ms > 0),
+		(SELECT 1 FROM run_steps WHERE ticket_id = runs.id AND (pivot = 1 OR parent.is_limited = 1)), parent.deadline_above)
 	FROM runs AS parent WHERE parent.id = (SELECT run_id FROM run_steps WHERE ticket_id = runs.id)) WHERE id` + inList
 	sqlChildrenRun = `UPDATE run_steps SET child = 'running', child_id = ticket_id WHERE ticket_id` + inList
 )

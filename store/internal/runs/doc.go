@@ -22,7 +22,7 @@
 // timeout. Both go by the batch (batch.go): TestBatchOfEventsCostsNoStatementForEachRun and TestOneBatchEndsLikeTwo in package store.
 //
 // A step's ticket for a workflow starts a child (child_start.go), whose plans write their outcome into that step's row
-// (child_report.go). So a parent's plan reads no other run. A cancellation and a hold reach a whole tree in one transaction
+// (child_report.go). So a parent that goes forward reads no other run, and descendants.go has the exceptions. A cancellation and a hold reach a whole tree in one transaction
 // (tree.go). chain.go starts the run that again asks for, and queue.go gives runs their turns under exclusive and
 // max-runs (exclusive.go, limit.go).
 // rerun_keys.go leads a run's key on to its rerun, and rerun_keep.go has a rerun keep what is done.

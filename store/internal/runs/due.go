@@ -88,7 +88,7 @@ const sqlDueRuns = `SELECT r.id, r.digest, r.version, r.plan_crashes, r.doubted_
 	r.failed_step, r.cancelled_by, ` + keptBytes + `, ` + outbox.PrivatePayload + `, r.stale_payloads = 1,
 	coalesce(r.parent_id, 0), coalesce(r.root_id, r.id), coalesce((SELECT descendants FROM runs WHERE id = r.root_id), r.descendants),
 	coalesce(r.first_id, r.id), coalesce(r.first_key, ''), r.iteration, r.exclusive_to, r.is_limited = 1, r.queue_place > 0,
-	` + lacksLimitValue + `,
+	` + lacksLimitValue + `, r.queue_place = ` + freedPlace + `,
 	coalesce(outbox.traceparent, ''), r.started_at, r.has_ended = 1 OR r.ended_at IS NOT NULL, r.stalled = 1, r.cancelled_late = 1,
 	` + treeHasLostRow + `, coalesce(r.kept_from, 0), r.definition_changed = 1
 	FROM (SELECT * FROM runs WHERE due = 1 AND workflow = $1 AND id > $2 AND id <= $5
@@ -154,7 +154,11 @@ func (tx *Tx) readDue(f DueFilter, values valueChoice) ([]DueRun, error) {
 		all[i].Run.Effects = effects.real
 		all[i].Run.AtLeastOnce = effects.atLeastOnce
 	}
-	return tx.withTickets(all, values)
+	all, err = tx.withTickets(all, values)
+	if err != nil {
+		return nil, err
+	}
+	return all, tx.readDescendants(all)
 }
 
 func (tx *Tx) dueWithoutTickets(f DueFilter) (all []DueRun, err error) {
@@ -173,7 +177,7 @@ func (tx *Tx) dueWithoutTickets(f DueFilter) (all []DueRun, err error) {
 			&d.Run.CancelRequested, &d.Run.Ending, &d.Run.Key, &d.aggregate, &d.private.rest, &d.private.data,
 			&d.Run.FailedStep, &d.cancelledBy, &d.keptBytes, &d.private.built, &d.hasNewBuyer,
 			&d.parent, &d.root, &d.Run.Descendants, &d.first, &d.Run.FirstKey, &d.iteration, &d.queueKey, &d.isLimited, &d.Run.Queued,
-			&d.Run.LacksLimitValue,
+			&d.Run.LacksLimitValue, &d.Run.LacksPlace,
 			&d.traceparent, &d.startedAt, &d.hasEnded, &d.Run.Stalled, &d.Run.CancelledLate, &d.treeHasLostRow,
 			&d.keptFrom, &d.definitionChanged)
 		d.traceparent = form.Traceparent(d.traceparent)

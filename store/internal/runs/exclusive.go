@@ -85,14 +85,15 @@ func (tx *Tx) dropSuperseded(q queue, last queuedRun) error {
 
 const (
 	toDrop = ` WHERE id IN (SELECT id` + ofQueue + isQueued + ` AND queue_place <= $5 AND ` + itsMode + ` = $4
-	AND NOT (` + isPastPivot + `))`
+	AND NOT (` + isPastPivot + ` OR ` + hasTickets + `))`
 	sqlDrop = `UPDATE runs SET due = 1, version = version + 1, held = 0, waits_for = '', state = 'rolling_back', cancelled = 1, order_cancelled = 1,
 	cancelled_by = '` + byExclusive + `'` + toDrop + ` AND doubted_seq = 0`
 	sqlHoldInsteadOfDrop = `UPDATE runs SET ` + setHeld + `, version = version + 1` + toDrop + ` AND held = 0 AND continued = 0`
 )
 
 // drop cancels the queued runs with a mode, up to a place. A lost database may have dropped a run in doubt, or carried half of it
-// out. So an operator decides on that one. A rerun that has kept its pivot can't be rolled back, so it keeps its place.
+// out. So an operator decides on that one. A rerun that has kept its pivot can't be rolled back, so it keeps its place. So does a
+// run that has begun under max-runs.
 func (tx *Tx) drop(q queue, mode string, upTo int64) error {
 	return tx.sql.ExecAll([]string{sqlDrop, sqlHoldInsteadOfDrop}, q.args(mode, upTo)...)
 }

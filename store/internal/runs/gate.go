@@ -1,10 +1,9 @@
 package runs
 
 import (
-	"slices"
+	"cmp"
 
 	"comanda/schema/workflow"
-	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
 )
 
@@ -25,7 +24,9 @@ type StepGate struct {
 
 	PayloadIsStale bool // a refresh has changed its expression, so it may go out only to repeat a send in doubt
 
-	rerunToPlan int64 // with Held: the rerun that is to ask about a late success
+	LacksPlace bool // its run or an ancestor has freed its place under max-runs, and has not got one again
+
+	runToPlan int64 // see Tx.ReplanForGate
 }
 
 const (
@@ -35,19 +36,20 @@ const (
 	// A pivot that has a ticket may turn out done, which stops every undo.
 	isUndoAtPivot = `(s.undo = 1 AND (SELECT 1 FROM run_steps AS p WHERE p.run_id = s.run_id AND p.pivot = 1 LIMIT 1) IS NOT NULL)`
 	// The next plan decides on this cancellation. That of a deadline is PastDeadline.
-	hasKeptCancel = `(s.undo = 0 AND r.order_cancelled = 1 AND r.cancelled = 0 AND r.state = 'running'
-	AND r.cancelled_by <> '` + byDeadline + `')`
+	keepsCancel   = `(r.order_cancelled = 1 AND r.cancelled = 0 AND r.state = 'running' AND r.cancelled_by <> '` + byDeadline + `')`
+	hasKeptCancel = `(s.undo = 0 AND ` + keepsCancel + `)`
+	lacksPlace    = `(r.queue_place <> 0 AND r.cancelled = 0 AND r.state = 'running')`
 	// deadlineAt is 0 for one that has fired, and NULL without one.
 	deadlineAt   = `CASE r.cancelled_by WHEN '` + byDeadline + `' THEN 0 ELSE (SELECT t.due_at FROM run_timers AS t WHERE t.run_id = r.id AND t.step = '') END`
 	sqlStepFacts = `SELECT r.held = 1 OR ` + treeHasLostRow + `, ` + undoesLostStep + `,
 	` + isStopped + `, ` + isUndoAtPivot + `, CASE s.undo WHEN 0 THEN ` + deadlineAt + ` END,
 	CASE WHEN s.undo = 0 AND r.deadline_above = 1 THEN r.parent_id ELSE 0 END, s.undo = 0 AND ` + outbox.AnyCancellationIsDue + `, r.id,
-	s.stale_payload = 1, ` + hasKeptCancel + `, s.undo = 0 AND ` + treeKeepsDone + `, s.pivot = 1
+	s.stale_payload = 1, ` + hasKeptCancel + `, s.undo = 0 AND ` + treeKeepsDone + `, s.pivot = 1, ` + lacksPlace + `
 	FROM run_steps AS s JOIN runs AS r ON r.id = s.run_id WHERE s.ticket_id = $1`
 
 	// StepIsHeld selects the rows of outbox for which AskStepGate may not return the zero value. $2 is the current time.
 	StepIsHeld = `coalesce((SELECT s.stale_payload = 1 OR ` + outbox.AnyCancellationIsDue + `
-		OR (SELECT r.held = 1 OR r.deadline_above = 1 OR ` + isStopped + ` OR ` + isUndoAtPivot + ` OR ` + hasKeptCancel + `
+		OR (SELECT r.held = 1 OR r.deadline_above = 1 OR r.queue_place <> 0 OR ` + isStopped + ` OR ` + isUndoAtPivot + ` OR ` + hasKeptCancel + `
 		OR ` + treeHasLostRow + ` OR ` + undoesLostStep + ` OR ` + treeKeepsDone + `
 		OR ` + deadlineAt + ` <= CASE outbox.status WHEN 'processing' THEN outbox.claimed_at ELSE 9223372036854775807 END FROM runs AS r WHERE r.id = s.run_id)
 	FROM run_steps AS s WHERE s.ticket_id = outbox.id), FALSE)`
@@ -60,10 +62,10 @@ func (tx *Tx) AskStepGate(t outbox.Ticket) (gate StepGate, err error) {
 	}
 	var undoesLoss, undoAtPivot, anyCancelIsDue, cancelIsKept, keepsDone, isPivot bool
 	var deadlineAt *int64
-	var parent int64 // 0 unless an ancestor has a deadline
+	var parent int64 // 0 unless an ancestor can hold the step
 	var run int64
 	facts := []any{&gate.Held, &undoesLoss, &gate.Stopped, &undoAtPivot, &deadlineAt, &parent, &anyCancelIsDue, &run,
-		&gate.PayloadIsStale, &cancelIsKept, &keepsDone, &isPivot}
+		&gate.PayloadIsStale, &cancelIsKept, &keepsDone, &isPivot, &gate.LacksPlace}
 	if _, err := tx.sql.Find(sqlStepFacts, []any{t.ID, tx.sql.Now()}, facts...); err != nil {
 		return gate, err
 	}
@@ -71,11 +73,11 @@ func (tx *Tx) AskStepGate(t outbox.Ticket) (gate StepGate, err error) {
 		return StepGate{Held: gate.Held, Stopped: true, NoRepeat: true}, nil
 	}
 	if keepsDone && !gate.Stopped {
-		gate.rerunToPlan, err = tx.rerunWithLateSuccess(run, t.ID)
+		gate.runToPlan, err = tx.rerunWithLateSuccess(run, t.ID)
 		if err != nil {
 			return gate, err
 		}
-		gate.Held = gate.Held || gate.rerunToPlan != 0
+		gate.Held = gate.Held || gate.runToPlan != 0
 	}
 	if anyCancelIsDue {
 		gate.CancelIsDue, err = tx.cancelIsDue(run)
@@ -91,13 +93,14 @@ func (tx *Tx) AskStepGate(t outbox.Ticket) (gate StepGate, err error) {
 		gate.CancelIsDue = gate.CancelIsDue || pivot < atPivot
 		gate.CancelAwaitsPivot = isPivot && pivot == atPivot
 	}
-	isOverdue := deadlineAt != nil && *deadlineAt <= tx.sql.Now()
-	if !isOverdue {
-		isOverdue, err = tx.isOverdueFrom(parent)
-		if err != nil {
-			return gate, err
-		}
+	above, err := tx.askAncestors(parent)
+	if err != nil {
+		return gate, err
 	}
+	gate.CancelIsDue = gate.CancelIsDue || above.cancels
+	gate.LacksPlace = gate.LacksPlace || above.lacksPlace
+	gate.runToPlan = cmp.Or(gate.runToPlan, above.run)
+	isOverdue := above.isOverdue || (deadlineAt != nil && *deadlineAt <= tx.sql.Now())
 	if !gate.Stopped && !undoAtPivot && !isOverdue {
 		return gate, nil
 	}
@@ -123,27 +126,6 @@ func (tx *Tx) AskStepGate(t outbox.Ticket) (gate StepGate, err error) {
 		gate.Irreversible, gate.CalledOff, err = tx.howCancelled(run)
 	}
 	return gate, err
-}
-
-const sqlDeadlineOfRun = `SELECT coalesce(` + deadlineAt + ` <= $2, FALSE), CASE deadline_above WHEN 1 THEN parent_id ELSE 0 END FROM runs AS r WHERE id = $1`
-
-// isOverdueFrom reports whether the deadline of a run or of an ancestor has passed, and no pivot shields the run's children from it.
-func (tx *Tx) isOverdueFrom(run int64) (isOverdue bool, err error) {
-	var path []int64
-	for run != 0 && !isOverdue && len(path) < workflow.MaxDepth {
-		path = append(path, run)
-		if _, err := tx.sql.Find(sqlDeadlineOfRun, []any{run, tx.sql.Now()}, &isOverdue, &run); err != nil {
-			return false, err
-		}
-	}
-	if !isOverdue {
-		return false, nil
-	}
-	pivots, err := engine.Map(tx.sql, path, tx.pivotState)
-	if err != nil {
-		return false, err
-	}
-	return slices.Max(pivots) == beforePivot, nil
 }
 
 // ticketStep is the step to which a ticket belongs.
@@ -220,19 +202,22 @@ func (tx *Tx) factsOfStep(t outbox.Ticket) (outbox.StepFacts, error) {
 // wait, held steps would use up their effect's rate.
 const cancelDueWaitMS = 60_000
 
+// ReplanForGate makes the run due whose next plan decides on a held step, since the step's own ticket would not reach that run. It
+// is a rerun that must ask about a late success, or an ancestor that must stop or queue again.
+func (tx *Tx) ReplanForGate(gate StepGate) error {
+	if gate.runToPlan == 0 {
+		return nil
+	}
+	outbox.MadeDue(tx.outbox)
+	return tx.sql.Do(sqlWakeParent, gate.runToPlan)
+}
+
 // HoldStep gives up the claim of a step that its run does not let go. It stays pending until a plan withdraws it, or a
 // person has its run go on. False means that the claim was lost.
 func (tx *Tx) HoldStep(token string, ticket int64, gate StepGate) (bool, error) {
 	if gate.CancelIsDue && !gate.Held {
 		why := outbox.NewWhy("it waits until a relay has handled the cancellation of its run", outbox.CauseRunHolds, "kind", "cancellation")
 		return tx.outbox.Requeue(token, ticket, outbox.Requeue{WaitMS: cancelDueWaitMS}.For(why))
-	}
-	if gate.rerunToPlan != 0 {
-		outbox.MadeDue(tx.outbox)
-		err := tx.sql.Do(sqlWakeParent, gate.rerunToPlan)
-		if err != nil {
-			return false, err
-		}
 	}
 	why := outbox.NewWhy("its run no longer wants it", outbox.CauseRunHolds, "kind", "stopped")
 	switch {
@@ -243,6 +228,8 @@ func (tx *Tx) HoldStep(token string, ticket int64, gate StepGate) (bool, error) 
 		if err := tx.sql.Do(sqlRunIsDue, ticket); err != nil {
 			return false, err
 		}
+	case gate.LacksPlace && !gate.Stopped:
+		why = outbox.NewWhy("its run waits for a place under max-runs", outbox.CauseRunHolds, "kind", "queue")
 	}
 	return outbox.HoldStep(tx.outbox, token, ticket, why)
 }

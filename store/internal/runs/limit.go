@@ -25,6 +25,37 @@ func (tx *Tx) storeLimitValues(all []PlannedRun) error {
 	return tx.sql.Do(sqlStoreLimitValues, engine.RowsByID(rows))
 }
 
+// freedPlace is the queue_place of a run that is neither under way nor queued. See workflow.Plan.IsIdle.
+const freedPlace = `-1`
+
+func (r PlannedRun) idlesInPlace() bool {
+	hasPlace := r.isLimited && !r.Run.Queued && !r.Run.LacksPlace
+	return hasPlace && r.Plan.IsIdle
+}
+
+const (
+	sqlFreePlace = `UPDATE runs SET queue_place = ` + freedPlace + ` WHERE id = $1 AND queue_place = 0`
+	sqlRequeue   = `UPDATE runs SET queue_place = ` + afterEarlierStarts + ` + $2 WHERE id = $1`
+)
+
+// changePlaces takes idle runs out of their places, and puts those that go on again at the end of their queues.
+func (tx *Tx) changePlaces(all []PlannedRun) error {
+	var freed, requeued [][]any
+	for i, r := range all {
+		if r.idlesInPlace() {
+			freed = append(freed, []any{r.ID})
+		}
+		if r.Plan.Requeues {
+			requeued = append(requeued, []any{r.ID, int64(i + 1)})
+		}
+	}
+	err := tx.sql.ExecEach(sqlFreePlace, freed)
+	if err != nil {
+		return err
+	}
+	return tx.sql.ExecEach(sqlRequeue, requeued)
+}
+
 func (r Run) lacksLimitValue() bool { return r.Queued && r.IsLimited && r.queueKey == nil }
 
 func withoutLimit(d workflow.Definition) workflow.Definition {

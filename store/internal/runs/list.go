@@ -36,7 +36,7 @@ type Run struct {
 	WaitsDetail string             `json:"waits_detail,omitempty"`
 
 	ParentID int64 `json:"parent_id,omitempty"`
-	Queued   bool  `json:"queued,omitempty"` // it has not begun, since its workflow has exclusive or max-runs
+	Queued   bool  `json:"queued,omitempty"` // it waits for its turn under exclusive or max-runs
 	// LimitValue is what max-runs-by has given for it, or "". A number is written as text.
 	LimitValue string `json:"limit_value,omitempty"`
 	IsLimited  bool   `json:"limited,omitempty"` // it has started under max-runs

@@ -361,7 +361,7 @@ func (tx *Tx) cancelWithoutStep(r Run) error {
 	if isEnding { // an operator has chosen not to compensate
 		err = tx.goOn(r, sqlContinue)
 	} else {
-		err = tx.cancelAsItStands(r)
+		err = tx.cancelAsItStands(r, stopCause{isOperator: true})
 	}
 	if err != nil {
 		return err

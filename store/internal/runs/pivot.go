@@ -7,51 +7,118 @@ import (
 	"comanda/store/internal/engine"
 )
 
-// A claim does not change a run's version, so a plan or a page may not know that a pivot is in flight. Each transaction that
-// begins a rollback therefore reads the pivots itself, under the same lock as a claim.
+// A send does not change a run's version, so a plan or a page may not know that a pivot is in flight. Each transaction that
+// begins a rollback therefore reads the pivots itself, under the same lock as the gate.
 
 // pivotState is how far a run's pivots have got. Of several tickets, the highest state counts.
 type pivotState int
 
 const (
-	beforePivot  pivotState = iota // or the workflow has none
-	pivotClaimed                   // a relay has a ticket, and has yet to ask the gate for its send
-	atPivot                        // a ticket is in flight or in doubt
-	pastPivot                      // a ticket is done
+	beforePivot pivotState = iota // nothing of a pivot can have happened, or the workflow has none
+	atPivot                       // something of one may have happened
+	pastPivot                     // a ticket is done
 )
 
 // Both go by run_steps_pivots.
 const (
-	sqlPivots = `SELECT ` + factColumns + ` FROM ` + withTickets + ` WHERE s.run_id = $1 AND s.pivot = 1 ORDER BY s.ticket_id`
+	sqlPivots = selectProgress + ` AND s.pivot = 1 ORDER BY s.ticket_id`
 	// isPastPivot is pastPivot for a row of runs.
 	isPastPivot = `(SELECT 1 FROM ` + withTickets + ` WHERE s.run_id = runs.id AND s.pivot = 1 AND ` + hasHappened + ` LIMIT 1) IS NOT NULL`
 )
 
-func (tx *Tx) pivotState(run int64) (state pivotState, err error) {
-	err = tx.sql.Each(sqlPivots, []any{run}, func(scan func(...any) error) error {
-		var facts ticketFacts
-		if err := scan(facts.fields()...); err != nil {
-			return err
+// stepProgress is how far one ticket of a run has got.
+type stepProgress struct {
+	ticketFacts
+	step    string
+	childID int64
+}
+
+const selectProgress = `SELECT s.step, coalesce(s.child_id, 0), ` + factColumns + ` FROM ` + withTickets + ` WHERE s.run_id = $1`
+
+func scanProgress(scan func(...any) error, t *stepProgress) error {
+	return scan(append([]any{&t.step, &t.childID}, t.fields()...)...)
+}
+
+func (t stepProgress) isDone() bool {
+	status := t.forPlanner()
+	isInLedger := t.happened && t.child == "" && t.txRow != rowLost
+	return status == workflow.Done || status == workflow.DoneLate || isInLedger
+}
+
+func (tx *Tx) pivotState(run int64) (pivotState, error) {
+	tickets, err := engine.Collect(tx.sql, sqlPivots, []any{run}, scanProgress)
+	if err != nil {
+		return beforePivot, err
+	}
+	if slices.ContainsFunc(tickets, stepProgress.isDone) {
+		return pastPivot, nil
+	}
+	isReached, err := tx.anyMayHaveActed(tickets)
+	if isReached {
+		return atPivot, err
+	}
+	return beforePivot, err
+}
+
+// anyMayHaveActed takes tickets that are not done. One that a relay has merely claimed has not acted, since the gate can still
+// stop it.
+func (tx *Tx) anyMayHaveActed(tickets []stepProgress) (mayHaveActed bool, err error) {
+	for _, t := range tickets {
+		switch t.child {
+		case "":
+			mayHaveActed = t.inDoubt && slices.Contains([]workflow.Status{workflow.InFlight, workflow.InDoubt}, t.forPlanner())
+		case workflow.ChildRuns, workflow.ChildWaits:
+			mayHaveActed, err = tx.childMayHaveActed(t.childID)
+		default:
+			mayHaveActed = t.forPlanner() == workflow.InDoubt
 		}
-		status := facts.forPlanner()
-		switch {
-		case facts.txRow == rowLost: // it has not happened, whatever the ledger says
-		case status == workflow.Done, status == workflow.DoneLate, facts.happened && facts.child == "":
-			state = pastPivot
-		case status == workflow.InFlight && facts.child == "" && !facts.inDoubt:
-			state = max(state, pivotClaimed)
-		case status == workflow.InFlight, status == workflow.InDoubt:
-			state = max(state, atPivot)
+		if mayHaveActed || err != nil {
+			return mayHaveActed, err
 		}
-		return nil
-	})
-	return state, err
+	}
+	return false, nil
+}
+
+const (
+	sqlHasUnknownPast = `SELECT 1 FROM runs WHERE id = $1 AND (iteration > 1 OR unplanned_in_doubt = 1)`
+	sqlForwardSteps   = selectProgress + ` AND s.undo = 0`
+)
+
+// childMayHaveActed is false for an unfinished child that has only slept, read, waited or been rejected so far.
+func (tx *Tx) childMayHaveActed(id int64) (bool, error) {
+	hasUnknownPast, err := tx.sql.Find(sqlHasUnknownPast, []any{id}, new(int64))
+	if hasUnknownPast || err != nil {
+		return true, err
+	}
+	child, err := tx.Run(id)
+	if err != nil {
+		return false, err
+	}
+	definition, err := tx.WorkflowDefinition(child.digest)
+	if err != nil {
+		return false, err
+	}
+	signalled, err := tx.answeredSteps([]Run{child})
+	if err != nil {
+		return false, err
+	}
+	tickets, err := engine.Collect(tx.sql, sqlForwardSteps, []any{id}, scanProgress)
+	if err != nil {
+		return false, err
+	}
+	hasActed := func(t stepProgress) bool {
+		isDone := t.isDone() || t.child == workflow.ChildLeftSteps || slices.Contains(signalled[id], t.step)
+		return isDone && stepNamed(definition, t.step).Acts()
+	}
+	if slices.ContainsFunc(tickets, hasActed) {
+		return true, nil
+	}
+	return tx.anyMayHaveActed(tickets)
 }
 
 const sqlWaitingPivots = `SELECT step FROM run_steps WHERE run_id = $1 AND pivot = 1 AND passed || '' = 'waiting' ORDER BY step`
 
 // mayCancelAtOnce is false if the next plan must decide on a cancellation: a pivot may have happened, or its signal came first.
-// A pivot that is merely claimed is stopped by the gate.
 func (tx *Tx) mayCancelAtOnce(r Run, pivot pivotState) (bool, error) {
 	if pivot >= atPivot {
 		return false, nil

@@ -10,7 +10,7 @@ import (
 
 // Each run of a workflow with exclusive or max-runs starts in a queue, where it has no step and costs nothing. The column
 // exclusive_to is the queue's key: an exclusive run's aggregate, or a limited run's value of max-runs-by, which its first plan
-// gives. A queue moves on when a plan is stored for one of its runs, or for the end of a run that has had its turn. Workflows have
+// gives. A queue moves on when a plan is stored for one of its runs, or when a run frees its place. Workflows have
 // no cycle, so these waits have none.
 
 const (
@@ -37,8 +37,8 @@ func (r PlannedRun) movedQueue() (q queue, moves bool) {
 		return q, false
 	}
 	// An exclusive chain holds its aggregate until its last run has ended.
-	freesPlace := r.endsChain() || (r.isLimited && r.Plan.State.Ended())
-	return queue{key: *key, workflow: r.workflow, isLimited: r.isLimited}, r.Run.Queued || freesPlace
+	freesPlace := r.endsChain() || (r.isLimited && r.Plan.State.Ended()) || r.idlesInPlace()
+	return queue{key: *key, workflow: r.workflow, isLimited: r.isLimited}, r.Run.Queued || r.Plan.Requeues || freesPlace
 }
 
 func (r PlannedRun) movesQueue() bool {
@@ -61,6 +61,10 @@ func (tx *Tx) moveQueues(all []PlannedRun) error {
 	if err != nil {
 		return err
 	}
+	err = tx.changePlaces(all)
+	if err != nil {
+		return err
+	}
 	err = outbox.FollowClock(tx.outbox)
 	if err != nil {
 		return err
@@ -77,9 +81,10 @@ func (q queue) args(more ...any) []any { return append([]any{q.key, q.workflow, 
 
 // All go by runs_exclusive. A value may equal the aggregate of runs from the time when their workflow was exclusive.
 const (
-	ofQueue  = ` FROM runs WHERE exclusive_to = $1 AND workflow = $2 AND is_limited = $3 AND ended_at IS NULL`
-	isQueued = ` AND queue_place > 0 AND state || '' = 'running'`
-	itsMode  = `(SELECT exclusive FROM workflow_definitions WHERE digest = runs.digest)`
+	ofQueue    = ` FROM runs WHERE exclusive_to = $1 AND workflow = $2 AND is_limited = $3 AND ended_at IS NULL`
+	hasTickets = `(SELECT 1 FROM run_steps WHERE run_id = runs.id AND ticket_id + 0 IS NOT NULL LIMIT 1) IS NOT NULL`
+	isQueued   = ` AND queue_place > 0 AND state || '' = 'running'`
+	itsMode    = `(SELECT exclusive FROM workflow_definitions WHERE digest = runs.digest)`
 	// The limit is today's, and not that of the run's own definition.
 	itsLimit     = `CASE is_limited WHEN 1 THEN (SELECT max_runs FROM workflows WHERE name = $2) ELSE 1 END`
 	selectQueued = `SELECT id, queue_place, ` + itsMode + `, ` + itsLimit + ofQueue + isQueued
@@ -90,7 +95,8 @@ const (
 	sqlLastInQueue  = selectQueued + ` ORDER BY queue_place DESC LIMIT 1`
 	sqlGiveTurns    = `UPDATE runs SET queue_place = 0, due = 1, version = version + 1
 	WHERE id /*SQLite*/ IN /*PostgreSQL = ANY (ARRAY*/ (SELECT id` + ofQueue + isQueued + ` ORDER BY queue_place
-		LIMIT (SELECT max(0, CAST($4 AS BIGINT) - count(*))` + ofQueue + ` AND queue_place = 0)) /*SQLite*/ /*PostgreSQL )*/ RETURNING id`
+		LIMIT (SELECT max(0, CAST($4 AS BIGINT) - count(*))` + ofQueue + ` AND queue_place = 0)) /*SQLite*/ /*PostgreSQL )*/
+	RETURNING id, ` + hasTickets
 )
 
 // runAhead returns a run under way in a queued run's queue, or the zero value. A limited login may read a child only by way of its
@@ -153,18 +159,39 @@ func (tx *Tx) moveQueue(q queue, unstarted int64) error {
 	if unstarted != 0 && unstarted < first.place { // the timer is for the case that this ticket starts no run
 		return tx.planLater(first.id)
 	}
-	begun, err := engine.Collect(tx.sql, sqlGiveTurns, q.args(first.limit), engine.ScanID)
+	err = tx.giveTurns(q, first.limit)
 	if err != nil {
 		return err
-	}
-	if len(begun) > 0 {
-		err = tx.sql.Do(sqlSetDeadlines, engine.IDList(begun), tx.sql.Now())
-		if err != nil {
-			return err
-		}
 	}
 	if last.mode == "skip" {
 		return tx.drop(q, last.mode, last.place)
 	}
 	return nil
+}
+
+// giveTurns fills a queue's free places. A run that has queued again gets back the steps that the gate has held meanwhile.
+func (tx *Tx) giveTurns(q queue, limit int64) error {
+	var begun, resumed []int64
+	err := tx.sql.Each(sqlGiveTurns, q.args(limit), func(scan func(...any) error) error {
+		var id int64
+		var hasTickets bool
+		err := scan(&id, &hasTickets)
+		begun = append(begun, id)
+		if hasTickets {
+			resumed = append(resumed, id)
+		}
+		return err
+	})
+	if err != nil || len(begun) == 0 {
+		return err
+	}
+	err = tx.sql.Do(sqlSetDeadlines, engine.IDList(begun), tx.sql.Now())
+	if err != nil || len(resumed) == 0 {
+		return err
+	}
+	trees, err := tx.descend(sqlUnfinishedChildren, resumed)
+	if err != nil {
+		return err
+	}
+	return tx.releaseSteps(trees)
 }

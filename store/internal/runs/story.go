@@ -24,6 +24,9 @@ type RunStory struct {
 	DeadSignals   []int64  // the first tickets of those that wait for an operator, since no step takes them
 	AwaitsCatchUp bool     // no timeout or deadline fires until then
 
+	// PivotIsUnreached says that a pivot's ticket is claimed or its child has started, and yet nothing of it can have happened.
+	PivotIsUnreached bool
+
 	Signals []SentSignal // oldest first
 	Ends    []EndTicket  // for on-end, oldest first; a run whose rollback was taken up again may have several
 
@@ -123,10 +126,22 @@ func (tx *Tx) readStory(id int64, values valueChoice) (s RunStory, err error) {
 	}
 	s.AwaitsCatchUp = epoch.Open()
 	err = tx.sql.Together(
+		func() (err error) { s.PivotIsUnreached, err = tx.pivotIsUnreached(s); return err },
 		func() (err error) { s.OpenSignals, err = tx.openSignals(s); return err },
 		func() (err error) { s.Ends, err = tx.endTicketsOf(s); return err },
 		func() (err error) { s.Signals, err = tx.sentSignals(s); return err })
 	return s, err
+}
+
+func (tx *Tx) pivotIsUnreached(s RunStory) (bool, error) {
+	isOpenPivot := func(t RunStep) bool {
+		return (t.Status == workflow.InFlight || t.Status == workflow.InDoubt) && stepNamed(s.Definition, t.Step).Pivot
+	}
+	if !slices.ContainsFunc(s.Steps, isOpenPivot) {
+		return false, nil
+	}
+	pivot, err := tx.pivotState(s.ID)
+	return pivot == beforePivot, err
 }
 
 func (tx *Tx) openSignals(s RunStory) (names []string, err error) {

@@ -82,8 +82,9 @@ const (
 
 // stopCause is the zero value for a failure, a deadline or an order's end.
 type stopCause struct {
-	isOperator bool
-	ticket     int64 // of a cancellation
+	isOperator  bool
+	ticket      int64 // of a cancellation
+	previewedAt int64 // see RunAct
 }
 
 // stopDescendants passes a rollback or an end on, in the transaction that begins it. Otherwise a relay could send a child's step
@@ -93,7 +94,7 @@ type stopCause struct {
 func (tx *Tx) stopDescendants(level []int64, cause stopCause) error {
 	for depth := 0; len(level) > 0 && depth < workflow.MaxDepth; depth++ {
 		parents := engine.IDList(level)
-		if err := tx.sql.Do(sqlChildrenDoneBeforeCancel, parents, cause.ticket); err != nil {
+		if err := tx.sql.Do(sqlChildrenDoneBeforeCancel, parents, cause.ticket, cause.previewedAt); err != nil {
 			return err
 		}
 		if err := tx.sql.ExecAll([]string{sqlCancelChildrenLate, sqlEndChildren, sqlCancelChildren}, parents); err != nil {

@@ -15,9 +15,11 @@ const (
 	// later, so there the time counts too.
 	endedAfterTicket = `coalesce((SELECT outbox.processed_at >= c.not_before
 		AND (outbox.ended_seq > c.seq /*SQLite*/ /*PostgreSQL OR outbox.processed_at > c.created_at*/) FROM outbox AS c WHERE c.id = $2), FALSE)`
+	endedAfterPreview = `coalesce(outbox.processed_at > nullif(CAST($3 AS BIGINT), 0), FALSE)`
 	// An unfinished child is cancelled too, and then answers for its own steps.
 	markDoneBefore = markKnown + ` AND pivot = 0 AND (s.child || '' IN ('running', 'waiting')
-		OR (SELECT ` + hasHappened + ` AND NOT ` + endedAfterTicket + ` FROM outbox WHERE outbox.id = s.ticket_id))`
+		OR (SELECT ` + hasHappened + ` AND NOT ` + endedAfterTicket + ` AND NOT ` + endedAfterPreview + `
+			FROM outbox WHERE outbox.id = s.ticket_id))`
 
 	ifUncancelled               = ` AND ended_at IS NULL AND cancelled = 0 AND cancelled_late = 0`
 	sqlDoneBeforeCancel         = markDoneBefore + ` AND run_id = (SELECT id FROM runs WHERE id = $1` + ifUncancelled + `)`
@@ -30,7 +32,7 @@ const (
 
 // markDoneBeforeCancel must precede the statement that stops the run. It does nothing to a run that was cancelled earlier.
 func (tx *Tx) markDoneBeforeCancel(run int64, cause stopCause) error {
-	return tx.sql.Do(sqlDoneBeforeCancel, run, cause.ticket)
+	return tx.sql.Do(sqlDoneBeforeCancel, run, cause.ticket, cause.previewedAt)
 }
 
 // cancelDuringRollback leaves the run its cause. Only a step that turns out done from now on is reported.
@@ -90,27 +92,27 @@ const sqlAlertForChild = `UPDATE runs SET version = version + 1, waits_for = '` 
 
 // markUnseen is markSeen for an act on several runs. A child that has failed past its pivot has left the question to its parent, and
 // must ask by itself if that was answered in bulk.
-func (tx *Tx) markUnseen(r Run, do string) error {
-	if do != RunContinue || r.WaitsFor != workflow.WaitsChildFailed {
+func (tx *Tx) markUnseen(r Run, a RunAct) error {
+	if a.Do != RunContinue || r.WaitsFor != workflow.WaitsChildFailed {
 		return nil
 	}
 	return tx.sql.Do(sqlAlertForChild, r.ID, r.WaitsStep, r.WaitsItem)
 }
 
 // markSeen precedes an operator's act on a single run. It marks the steps that the run's question or the act's preview has named.
-func (tx *Tx) markSeen(r Run, do string) error {
-	isAnswer := do == RunContinue || do == RunEnd
+func (tx *Tx) markSeen(r Run, a RunAct) error {
+	isAnswer := a.Do == RunContinue || a.Do == RunEnd
 	switch {
-	case do == RunCancel && r.State == workflow.Running && !r.Cancelled:
+	case a.DoneSteps != nil && r.State == workflow.Running && !r.Cancelled:
 		tree, err := tx.unfinishedTree(r)
 		if err != nil {
 			return err
 		}
-		return tx.sql.Do(sqlDoneSeen, engine.IDList(tree))
+		return tx.sql.ExecAll([]string{sqlDoneSeen, sqlAcknowledge}, engine.IDList(tree))
 	case isAnswer && r.WaitsFor == workflow.WaitsChildFailed:
 		return tx.sql.Do(sqlFailedChildSeen, r.ID, r.WaitsStep, r.WaitsItem)
 	case isAnswer && r.awaitsDecision():
-		return tx.markDecided(r, do)
+		return tx.markDecided(r, a.Do)
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"net/url"
 	"slices"
 	"strconv"
+	"strings"
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/tickets/compensation"
@@ -15,10 +16,14 @@ import (
 	"comanda/store"
 )
 
+// hasGoneOn is the parameter of a preview that follows a refused confirmation.
+const hasGoneOn = "gone_on"
+
 // confirmCancel is GET /runs/{id}/cancel.
 func (c *Pages) confirmCancel(v *page.Visit) error {
 	var story store.RunStory
 	var tree compensation.Summary
+	var doneSteps []string
 	err := v.View(func(tx *store.Tx) (err error) {
 		story, err = newestOfChain(tx, runID(v))
 		if err != nil {
@@ -26,6 +31,10 @@ func (c *Pages) confirmCancel(v *page.Visit) error {
 		}
 		if !runview.MayCancel(v.Limits(), story) {
 			return runview.ErrOverLimits
+		}
+		doneSteps, err = tx.DoneSteps(story.Run)
+		if err != nil {
+			return err
 		}
 		tree, err = compensation.OfTree(tx, story)
 		return err
@@ -38,6 +47,8 @@ func (c *Pages) confirmCancel(v *page.Visit) error {
 	}
 	title := v.Lang.Say("run_cancel.heading", "ID", strconv.FormatInt(story.ID, 10))
 	view := newCancelView(v.Lang, story)
+	view.DoneSteps = strings.Join(doneSteps, ",")
+	view.OffersUnseen = v.QueryParam(hasGoneOn) == "1" && view.NotSent == nil
 	if story.ParentID != 0 || slices.ContainsFunc(story.Steps, func(t store.RunStep) bool { return t.ChildID != 0 }) {
 		view.Tree = v.Lang.Compensation(tree)
 	}
@@ -66,7 +77,15 @@ func (c *Pages) actOnRun(v *page.Visit) error {
 	if !slices.Contains([]string{store.RunCancel, store.RunContinue, store.RunEnd, store.RunRefresh, store.RunDismiss}, do) {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
-	return carryOut(v, store.RunAct{Do: do, NotSent: f.Get("not_sent")}, f.Get("question"))
+	act := store.RunAct{Do: do, NotSent: f.Get("not_sent")}
+	if do == store.RunCancel && f.Has("done_steps") {
+		act.DoneSteps = runview.SplitDoneSteps(f.Get("done_steps"))
+	}
+	err = carryOut(v, act, f.Get("question"))
+	if errors.Is(err, store.ErrRefused) {
+		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
+	}
+	return err
 }
 
 // questionOf identifies the decision that a run waits for, or is "". A form repeats it, since continue goes on with the
@@ -129,6 +148,9 @@ func carryOut(v *page.Visit, act store.RunAct, question string) error {
 	}
 	var conflict *store.RunConflict
 	switch {
+	case errors.As(err, &conflict) && conflict.Code == store.RunMoreDone:
+		flash := &page.Flash{Text: v.Lang.Say("result.nothing"), Warn: true, Notes: []string{v.Lang.Say("run.objection.more_done")}}
+		return v.Tell(page.RunPath(id)+"/cancel?"+hasGoneOn+"=1", flash)
 	case errors.As(err, &conflict):
 		return refuse(v.Lang.SayOr("run.objection."+conflict.Code, conflict.Error(), "Key", conflict.RerunKey))
 	case errors.Is(err, errOtherQuestion):
@@ -142,7 +164,7 @@ func carryOut(v *page.Visit, act store.RunAct, question string) error {
 	if act.Do == store.RunCancel && before.WaitsFor == workflow.WaitsLostRow {
 		did = v.Lang.Say("run.did.cancel_lost_row")
 	}
-	if act.Do == store.RunCancel && compensation.IsEnding(after) { // the pivot may have been done since the preview
+	if act.Do == store.RunCancel && compensation.IsEnding(after) {
 		did = v.Lang.Say("run.did.end")
 	}
 	if len(cancelled.NeverSent) > 0 {

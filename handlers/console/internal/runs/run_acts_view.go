@@ -19,6 +19,8 @@ type cancelView struct {
 	Tree                              string       // "" for a run without a parent and children
 	IsRestored                        bool         // the run waits after a restore
 	NotSent                           *notSentView // nil for a run's first cancellation
+	DoneSteps                         string       // see store.RunAct
+	OffersUnseen                      bool         // a cancellation without that list, since the run has outrun an earlier preview
 	Action, BackHref                  string
 }
 

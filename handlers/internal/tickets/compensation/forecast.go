@@ -60,6 +60,9 @@ func Forecast(story store.RunStory) map[string]map[Outcome]int64 {
 		} else if getsUndo {
 			ifDone, ifOpen = Undone, UndoneIfDone
 		}
+		if step.Pivot && story.PivotIsUnreached && (t.Status == workflow.InFlight || t.Status == workflow.InDoubt) {
+			t.Status = workflow.Unsent
+		}
 		switch t.Status {
 		case workflow.Done, workflow.DoneLate:
 			counts[t.Step][ifDone]++
@@ -110,7 +113,7 @@ func DonePivot(story store.RunStory) string { return pivotIn(story, workflow.Don
 
 // BlockingPivot names the pivot in flight or in doubt because of which the run can't be cancelled, or is "".
 func BlockingPivot(story store.RunStory) string {
-	if story.State != workflow.Running || !rollsBack(story) {
+	if story.State != workflow.Running || !rollsBack(story) || story.PivotIsUnreached {
 		return ""
 	}
 	return pivotIn(story, workflow.InFlight, workflow.InDoubt)

@@ -300,6 +300,7 @@ func (a Act) carryOne(tx *store.Tx, id int64, isPreview bool) (One, error) {
 	a.ByFilter = a.Filter.IsSet()
 	a.ByWorkflow = a.Filter.Workflow != ""
 	a.InBulk = len(a.IDs) != 1
+	a.RunAct.PreviewedAt = a.previewedAt
 	a.RunAct, err = LimitAct(tx, a.Limits, id, a.RunAct)
 	if err != nil {
 		return One{}, err

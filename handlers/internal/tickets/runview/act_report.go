@@ -151,7 +151,7 @@ func continuesText(runs []One) string {
 	add(workflow.WaitsChild, "this repeats the steps in doubt below %s under their keys, if their services still remember those")
 	add(workflow.WaitsChildFailed, "this lets %s count a child as not happened; what that child has left done is not compensated")
 	add(workflow.WaitsInDoubt, "this repeats the steps in doubt of %s under their keys, if their services still remember those")
-	add(workflow.WaitsIrreversible, "this continues the rollback of %s, although a step without an undo stays done")
+	add(workflow.WaitsIrreversible, "this continues the rollback of %s, although a step that can't be undone stays done")
 	add(workflow.WaitsLatePivot, "this takes %s forward with the remaining steps; steps that were withdrawn or compensated are not sent again")
 	add(workflow.WaitsMemory, "this plans %s again, with the memory that the process has now")
 	add(workflow.WaitsLostRow, "this continues %s, and takes the step that lacks its row as done, so a rollback would undo it")

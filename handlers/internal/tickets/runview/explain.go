@@ -268,6 +268,9 @@ func (r Run) waitForPerson() (cause, advice string) {
 		advice = cancel
 	case workflow.WaitsIrreversible:
 		cause = step + " is done and has no undo"
+		if r.step(ref.Step).Workflow != "" {
+			cause = "the child of " + step + " has done a step that can't be undone"
+		}
 		advice = fmt.Sprintf("`comanda runs continue %d` goes on with the rollback all the same; `comanda runs end %[1]d` ends the run as it stands, as failed", r.ID)
 	case workflow.WaitsLatePivot:
 		cause = step + ", its pivot, has turned out done, so the rollback is stopped"

@@ -2,6 +2,7 @@ package runview
 
 import (
 	"fmt"
+	"strings"
 
 	"comanda/schema/workflow"
 	"comanda/store"
@@ -59,4 +60,9 @@ func (r Run) ticket(ref workflow.Ref) Ticket {
 		}
 	}
 	return Ticket{}
+}
+
+// SplitDoneSteps reads Run.DoneSteps as a flag or a form has it, with commas. An empty text is an empty list, and not nil.
+func SplitDoneSteps(text string) []string {
+	return append([]string{}, strings.FieldsFunc(text, func(r rune) bool { return r == ',' })...)
 }

@@ -48,6 +48,8 @@ type Run struct {
 
 	// Compensation is what a cancellation would do to the steps, or has yet to do.
 	Compensation compensation.Summary `json:"compensation,omitzero"`
+	// DoneSteps is for the confirmation of that cancellation: see store.RunAct. It is nil if the run can't be cancelled.
+	DoneSteps []string `json:"done_steps,omitzero"`
 
 	blockingPivot string
 	undoneSteps   string
@@ -102,6 +104,12 @@ func Read(tx *store.Tx, id int64) (Run, error) {
 	isBeingCancelled := story.Cancelled && !story.State.Ended()
 	if isBeingCancelled || slices.Contains(story.Offers, store.RunCancel) {
 		r.Compensation, err = compensation.OfTree(tx, story)
+		if err != nil {
+			return Run{}, err
+		}
+	}
+	if slices.Contains(story.Offers, store.RunCancel) {
+		r.DoneSteps, err = tx.DoneSteps(story.Run)
 		if err != nil {
 			return Run{}, err
 		}

@@ -211,7 +211,8 @@ func (s *Service) writeRun(c echo.Context, id int64, adjust func(*runview.Run)) 
 // cancelRun is POST /api/runs/{id}/cancel.
 func (s *Service) cancelRun(c echo.Context) error {
 	act := store.RunAct{Do: store.RunCancel}
-	if _, err := s.readFields(c, []string{"not_sent"}, map[string]any{"not_sent": &act.NotSent}); err != nil {
+	into := map[string]any{"done_steps": &act.DoneSteps, "not_sent": &act.NotSent}
+	if _, err := s.readFields(c, slices.Sorted(maps.Keys(into)), into); err != nil {
 		return err
 	}
 	return s.carryOnRun(c, act)

@@ -1,0 +1,106 @@
+package workflows
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"comanda/handlers/app"
+	"comanda/store/testrun"
+)
+
+func (sc *scene) startRuns(count int) {
+	for n := range count {
+		sc.Add(runTicket(fmt.Sprint("run-", n), fmt.Sprint(n)))
+	}
+	sc.Drain()
+}
+
+// mailAndBill has runs that hold their places for an hour after the effect "ship" has succeeded.
+func mailAndBill() []app.Step {
+	return []app.Step{{Name: "mail", Effect: "ship"}, {Name: "bill", Effect: "charge", After: []string{"mail"}, Delay: "1h"}}
+}
+
+func TestRejectedRunsFreeTheirPlaces(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
+	for name, s := range map[string]setup{
+		"its own step": {maxRuns: 1, steps: mailAndBill()},
+		"its child's": {maxRuns: 1, steps: []app.Step{{Name: "child", Workflow: "notify"}},
+			children: []app.Workflow{{Name: "notify", Steps: mailAndBill()}}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			sc := newScene(t, s)
+			sc.will("ship", refuses, refuses, refuses)
+			sc.startRuns(5)
+			sc.did("ship")
+			sc.hasRuns(3, "waits_for = 'refused'")
+			sc.hasRuns(1, "queued = 1")
+
+			sc.byFilter("tickets", "retry", "--effect-type", "ship", "--status", "dead")
+			sc.Advance(time.Minute)
+			sc.did("ship")
+			sc.hasRuns(4, "queued = 1")
+			sc.Advance(time.Hour)
+			sc.hasRuns(1, "idempotency_key = 'run-4' AND queued = 0")
+			sc.Advance(day)
+			sc.did("ship charge ship charge ship charge ship charge ship charge")
+			sc.hasRuns(5, "workflow = 'checkout' AND state = 'completed'")
+		})
+	}
+}
+
+func TestRunInDoubtKeepsItsPlace(t *testing.T) {
+	t.Parallel()
+	steps := []app.Step{{Name: "mail", Effect: "ship"}, {Name: "bill", Effect: "charge"}}
+	sc := newScene(t, setup{maxRuns: 1, steps: steps, others: honoursNoKeys})
+	sc.will("ship", refuses)
+	sc.will("charge", losesResponse)
+	sc.startRuns(2)
+	sc.Advance(day)
+	sc.hasRuns(1, "queued = 1")
+}
+
+func TestRejectedRunHoldsItsAggregateUnderExclusive(t *testing.T) {
+	t.Parallel()
+	sc := newScene(t, setup{exclusive: "queue", steps: mailAndBill()})
+	sc.will("ship", refuses)
+	sc.begin()
+	sc.startBehind("second")
+	sc.Advance(day)
+	sc.hasRuns(1, "queued = 1")
+}
+
+func TestUndosNeedNoPlace(t *testing.T) {
+	t.Parallel()
+	s := withMail("")
+	s.maxRuns = 1
+	s.steps = append(s.steps, app.Step{Name: "bank", Signal: "bank", After: []string{"mail"}})
+	sc := newScene(t, s)
+	sc.will("recall", refuses)
+	sc.begin()
+	sc.startRuns(2)
+	sc.did("reserve charge ship reserve charge ship recall")
+	sc.act(goOn)
+	sc.ends("rolled_back", "reserve charge ship reserve charge ship recall void free")
+	sc.hasRuns(1, "queued = 1")
+}
+
+func TestRefreshedRunQueuesAgain(t *testing.T) {
+	t.Parallel()
+	with := func(payload string) setup {
+		s := setup{maxRuns: 1, steps: mailAndBill()}
+		s.steps[0].Payload = payload
+		return s
+	}
+	sc := newScene(t, with(`if .input == 0 then {} else error("typo") end`))
+	sc.begin()
+	sc.startRuns(1)
+	sc.did("ship")
+	sc.deploy(with(`{}`))
+	sc.act(refresh)
+	sc.hasRuns(1, "idempotency_key = 'run' AND queued = 1")
+	sc.did("ship")
+	sc.Advance(day)
+	sc.ends("completed", "ship charge ship charge")
+}

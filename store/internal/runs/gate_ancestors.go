@@ -1,0 +1,46 @@
+package runs
+
+import (
+	"slices"
+
+	"comanda/schema/workflow"
+	"comanda/store/internal/engine"
+)
+
+// ancestorHold is why the ancestors of a child hold its new sends. The zero value lets them go.
+type ancestorHold struct {
+	isOverdue  bool
+	cancels    bool // it has kept a cancellation for a pivot of which nothing has happened after all
+	lacksPlace bool
+	run        int64 // the ancestor
+}
+
+const sqlAncestorHold = `SELECT coalesce(` + deadlineAt + ` <= $2, FALSE), ` + keepsCancel + `, ` + lacksPlace + `,
+	CASE deadline_above WHEN 1 THEN parent_id ELSE 0 END FROM runs AS r WHERE id = $1`
+
+// askAncestors goes up from a child's parent. A pivot that a run on the way has reached shields the child from a deadline and from a
+// cancellation.
+func (tx *Tx) askAncestors(run int64) (first ancestorHold, err error) {
+	var path []int64
+	for run != 0 && len(path) < workflow.MaxDepth {
+		path = append(path, run)
+		hold := ancestorHold{run: run}
+		_, err := tx.sql.Find(sqlAncestorHold, []any{run, tx.sql.Now()}, &hold.isOverdue, &hold.cancels, &hold.lacksPlace, &run)
+		if err != nil {
+			return ancestorHold{}, err
+		}
+		if hold.isOverdue || hold.cancels {
+			pivots, err := engine.Map(tx.sql, path, tx.pivotState)
+			if err != nil {
+				return ancestorHold{}, err
+			}
+			if slices.Max(pivots) == beforePivot {
+				return hold, nil
+			}
+		}
+		if hold.lacksPlace && first.run == 0 {
+			first = ancestorHold{lacksPlace: true, run: hold.run}
+		}
+	}
+	return first, nil
+}
