@@ -53,6 +53,10 @@ type PagingDialect interface {
 
 // lookAt makes one request of a lookup.
 func (t *Target) lookAt(ctx context.Context, o store.Outgoing, q store.Letter) store.Finding {
+	q, err := t.withHeadersOfLastSend(q, o)
+	if err != nil {
+		return unwritten(err)
+	}
 	x := t.request(ctx, t.lookups.forResult(o.TrimsResult), q)
 	if x.answer == nil {
 		r := x.unanswered(q.URL)

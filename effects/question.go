@@ -3,6 +3,7 @@ package effects
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 
 	"comanda/store"
@@ -55,6 +56,10 @@ func (t *Target) ask(ctx context.Context, o store.Outgoing, question func(store.
 	}
 	if q.URL == "" {
 		return nil, nil
+	}
+	q, err = t.withHeadersOfNextSend(q, o)
+	if err != nil {
+		return nil, fmt.Errorf("nothing was sent: %w", err)
 	}
 	x := t.request(ctx, t.lists, q) // an order of many lines is as long as a list
 	a := x.answer

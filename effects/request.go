@@ -59,7 +59,10 @@ func (t *Target) requestWith(ctx context.Context, by channel, l store.Letter, to
 	if l.Traceparent != "" {
 		req.Header.Set("Traceparent", l.Traceparent)
 	}
-	for name, value := range l.Header {
+	for name, value := range l.PayloadHeader {
+		req.Header.Set(name, value)
+	}
+	for name, value := range l.Header { // last, since the settings may have taken a name after the letter was frozen
 		req.Header.Set(name, value)
 	}
 	if !sameHost(req.URL, t.conf.URL) {

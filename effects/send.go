@@ -55,11 +55,6 @@ func (t *Target) posted(l store.Letter) store.Letter {
 	for name, value := range l.Header {
 		l.Header[name] = strings.ReplaceAll(value, "{key}", l.Key)
 	}
-	for name, value := range l.PayloadHeader {
-		if _, ours := l.Header[name]; !ours { // the settings may have changed since the letter was frozen
-			l.Header[name] = value
-		}
-	}
 	_, fixed, hasFixed := strings.Cut(t.conf.URL, "?")
 	switch {
 	case hasFixed && l.Query != "":

@@ -259,7 +259,7 @@ func (d *Dialect) LetterAfter(o store.Outgoing, asked, also []byte) (l store.Let
 		return l, err
 	}
 	l = store.Letter{Method: strings.ToUpper(d.Config.Method), Header: d.headers(), Mapped: d.Config.Send != "", Own: placeholder.MatchString(d.At.Send)}
-	l.PayloadHeader, err = d.payloadHeaders(o)
+	l.PayloadHeader, err = d.PayloadHeaders(o)
 	if err != nil {
 		return l, err
 	}

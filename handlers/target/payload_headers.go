@@ -71,8 +71,8 @@ func (c Config) compilePayloadHeader(name string, taken map[string]bool) (*mappi
 	return mapping.NewFormula(setting, "[("+source+"\n)?][0]", "$key", "$aggregate_id")
 }
 
-// payloadHeaders returns the headers whose values a ticket's payload has; nil if there are none.
-func (d *Dialect) payloadHeaders(o store.Outgoing) (map[string]string, error) {
+// PayloadHeaders returns the headers whose values a ticket's payload has; nil if there are none.
+func (d *Dialect) PayloadHeaders(o store.Outgoing) (map[string]string, error) {
 	if len(d.headerFormulas) == 0 {
 		return nil, nil
 	}

@@ -46,6 +46,13 @@ type Letter struct {
 // HasLetterData selects the tickets whose frozen letter holds something of their payload. A private body stands elsewhere.
 const HasLetterData = `(wire_body IS NOT NULL OR coalesce(wire_head, '') LIKE '%"payload_header":%')`
 
+// ErasedHead is the column wire_head of a ticket whose letter is erased. It keeps the address, and the mark that hasLostHeaders reads.
+const ErasedHead = `json_set(CASE WHEN wire_head LIKE '%payload_header":%' THEN '{"lost_payload_header":true}' ELSE '{}' END,
+	'$.for', coalesce(json_extract(wire_head, '$.for'), ''))`
+
+// hasLostHeaders selects the tickets whose payload headers are erased, so that no lookup can ask the account of their send.
+const hasLostHeaders = `coalesce(wire_head, '') LIKE '%"lost_payload_header":%'`
+
 // Outgoing is a ticket as a target's client sees it, to make its letter or to look it up.
 type Outgoing struct {
 	Work
@@ -67,6 +74,13 @@ type Outgoing struct {
 	TrimsResult    bool // the relay keeps a part of this step's result, which may therefore have up to workflow.MaxResponse bytes
 
 	privatePayload string // of a step: it takes the place of the payload in its row
+	wireHead       string // the column of that name; "" before the first send
+}
+
+// StoredRequest returns the frozen letter without its key and body, and false if the ticket has none or has lost it to pruning.
+func (o Outgoing) StoredRequest() (l Letter, isStored bool) {
+	err := json.Unmarshal([]byte(o.wireHead), &l)
+	return l, err == nil && l.Method != ""
 }
 
 // Refs are the vendor's ids for a ticket: its order's, and over them those in its payload. None is "".
@@ -103,13 +117,15 @@ const outgoingColumns = `created_at, ` + orderRefs + `, coalesce(wire_key, ''),
 	coalesce((SELECT receipt FROM attempts WHERE ticket_id = outbox.id AND +receipt <> ''
 		AND seq > coalesce((SELECT max(seq) FROM retired_keys WHERE ticket_id = outbox.id), -1) ORDER BY ` + engine.Sorted + `id DESC LIMIT 1), ''),
 	coalesce((SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + IsUnknown + ` LIMIT 1), (SELECT 1 FROM ledger WHERE effect_key = idempotency_key), 0) = 1,
-	json_extract(wire_head, '$.restocks') IS NOT NULL, json_extract(wire_head, '$.stale') IS NOT NULL, ` + orderPrivate + `, ` + PrivatePayload
+	json_extract(wire_head, '$.restocks') IS NOT NULL, json_extract(wire_head, '$.stale') IS NOT NULL, coalesce(wire_head, ''),
+	` + orderPrivate + `, ` + PrivatePayload
 
 const sqlOutgoing = `SELECT id, aggregate_id, payload, idempotency_key, ` + outgoingColumns + ` FROM outbox WHERE ` + isAmong + ` ORDER BY id`
 
 // fields are the places of outgoingColumns.
 func (o *Outgoing) fields() []any {
-	return []any{&o.CreatedAt, &o.SaleRefs, &o.Key, &o.FrozenFor, &o.Shop, &o.Retired, &o.Receipt, &o.WentOut, &o.FrozenRestocks, &o.FrozenIsStale, &o.Private, &o.privatePayload}
+	return []any{&o.CreatedAt, &o.SaleRefs, &o.Key, &o.FrozenFor, &o.Shop, &o.Retired, &o.Receipt, &o.WentOut, &o.FrozenRestocks, &o.FrozenIsStale,
+		&o.wireHead, &o.Private, &o.privatePayload}
 }
 
 // Outgoing is Outgoings for one ticket, or returns ErrNotFound.

@@ -218,7 +218,8 @@ func (tx *Tx) sinceLastByte(u unknownSend) int64 {
 // For a lookup that says never, by attempts_done. It passes over sends within the grace.
 const sqlControl = `SELECT o.id FROM attempts AS a JOIN outbox AS o ON o.id = a.ticket_id
 	WHERE a.target = $1 AND (a.outcome = 'done' OR a.outcome = 'found') AND a.closed_seq = 0 AND a.address = $2 AND a.ticket_id <> $3
-	AND o.wire_key IS NOT NULL AND (a.outcome = 'found' OR a.boot NOT IN ($4, '') OR a.ended_boot_ms <= $5)
+	AND o.wire_key IS NOT NULL AND NOT ` + hasLostHeaders + `
+	AND (a.outcome = 'found' OR a.boot NOT IN ($4, '') OR a.ended_boot_ms <= $5)
 	ORDER BY a.id DESC LIMIT 1`
 
 // ControlTicket is another ticket that a look-up at this address must find to be believed: the newest success that is

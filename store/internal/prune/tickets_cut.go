@@ -46,7 +46,7 @@ func (c *ownCut) count(t ownTicket, losesRow bool) {
 
 const (
 	// NoLetter is the SET that removes a ticket's stored request. Setting the rowid has SQLite merge pages that become empty.
-	NoLetter = `id = id, wire_body = NULL, wire_head = json_set('{}', '$.for', coalesce(json_extract(wire_head, '$.for'), ''))`
+	NoLetter = `id = id, wire_body = NULL, wire_head = ` + outbox.ErasedHead
 	// BlotOut is the SET that removes the free words of a line of the operator log.
 	BlotOut = `detail = '` + outbox.Forgotten + `' || CASE confirmed WHEN 1 THEN ' (send again)' ELSE '' END, was_detail = '', was_cause_args = ''`
 )
