@@ -29,7 +29,7 @@ func (t *Target) weighAtLeastOnce(a *answer, l store.Letter) store.Reply {
 		if !a.isObject() { // such a body is no fault, so the story does not call it one
 			r = r.Saying(store.Why{Detail: a.statusLine()})
 		}
-		r = t.statement(a).reply(r, store.Happened)
+		r = t.statement(a, plainTicket).reply(r, store.Happened)
 	}
 	if !a.worded {
 		r = a.withBeginning(r)

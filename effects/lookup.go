@@ -114,7 +114,7 @@ func (t *Target) tell(a *answer, o store.Outgoing) store.Finding {
 	notFound := a.status == http.StatusNotFound
 	plainText := t.conf.AcceptPlain && !a.json && !a.isPage()
 	if plainText && (a.ok() || notFound) {
-		return t.tellPlain(a, f)
+		return t.tellPlain(a, roleOfTicket(o), f)
 	}
 	if a.isRedirect() || !a.json { // a proxy or a login may have answered in the target's place
 		f.Knowledge = store.CouldNotAsk
@@ -128,7 +128,7 @@ func (t *Target) tell(a *answer, o store.Outgoing) store.Finding {
 	case a.ok() && a.isObject():
 		return t.tellFound(a, o, f)
 	case a.ok() && t.conf.AcceptPlain:
-		return t.tellPlain(a, f)
+		return t.tellPlain(a, roleOfTicket(o), f)
 	case notFound:
 		f.Knowledge = store.Absent
 	}
@@ -140,8 +140,9 @@ var absentWords = strings.Fields(`notfound unknown missing absent none`)
 
 // tellFound interprets a 2xx that is a JSON object.
 func (t *Target) tellFound(a *answer, o store.Outgoing, f store.Finding) store.Finding {
-	s := t.statement(a)
-	if store.IsUndoKey(o.EffectKey) {
+	of := roleOfTicket(o)
+	s := t.statement(a, of)
+	if of == undoStep {
 		s = s.forUndo(a)
 	}
 	f.Receipt = s.receipt
@@ -166,6 +167,9 @@ func (t *Target) tellFound(a *answer, o store.Outgoing, f store.Finding) store.F
 		f.Knowledge = store.FoundPending
 	default:
 		f.Knowledge = store.Found
+	}
+	if f.Knowledge == store.Found { // the payload stands in for the request, whose echoes don't count
+		f.NestedFailure = t.nestedFailure(a, store.Letter{Body: []byte(o.Payload)}, of)
 	}
 	return f
 }

@@ -1,10 +1,11 @@
 package effects
 
 import (
-	"bytes"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/url"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -12,64 +13,100 @@ import (
 	"comanda/store"
 )
 
-// The plain reading takes only the top level of a 2xx. But PayPal reports a declined capture inside a completed order, and
-// GraphQL reports its userErrors inside data. This file finds such a failure, and the relay decides whether it counts.
+// PayPal reports a declined capture inside a completed order, and GraphQL reports its userErrors inside data. This file finds such
+// a failure in a 2xx whose top level counts as a success.
 
 // nestedFailure is store.Reply.NestedFailure for a response that counts as a success, or the zero value.
-func (t *Target) nestedFailure(a *answer, l store.Letter) store.Why {
-	settingsDecide := !t.conf.AcceptPlain || t.atLeastOnce() || t.statusDecides(a) || t.hasAnswer()
-	if settingsDecide || l.IsUndo || !a.json {
+func (t *Target) nestedFailure(a *answer, request store.Letter, of role) store.Why {
+	if !t.isOwnEffect() || t.statusDecides() || !a.json {
 		return store.Why{}
 	}
-	body := bytes.TrimSpace(a.body)
-	isFlat := !bytes.ContainsAny(body[1:], "{[")
-	topIsUnjudged := t.showsNewResource(a) // any unknown state has passed there, also a compound failure
-	if isFlat && !topIsUnjudged {
+	nested := nestedMembers(decoded(a.body))
+	if nested == nil {
 		return store.Why{}
 	}
-	rest := requestLeaves(l).remove(nestedMembers(decoded(body), topIsUnjudged), "", "", "")
-	restAsJSON, _ := json.Marshal(rest) // it was decoded from JSON
-	s := readFailure(restAsJSON)
-	if !s.isFailure() {
+	s := statement{readingRules: readingRules{ownEffect: true, knownOnly: true, readsCompounds: true}}
+	successWords := t.conf.SuccessWords
+	if of == undoStep { // it may be a refund, and may show the payment that it has voided
+		s.ownEffect = false
+		successWords = slices.Concat(successWords, undoneWords)
+	}
+	s.readEveryMember(requestLeaves(request).remove(nested, "", "", ""), successWords)
+	if s.state < stateStrange { // by these rules, only a compound failure is strange
 		return store.Why{}
 	}
 	s.because = a.shown(s.because)
-	setting := t.setting("answer")
-	advice := ". That stands below the top level of the response: ask the service and resolve it. " +
-		"To have comanda decide, give the step a fail-when, or set " + setting
-	remark := store.NewWhy(advice, store.CauseAnswered, "kind", "nested_failure", "setting", setting)
-	return after(a.why(), s.but(), remark).Hiding(t.veil)
+	return after(a.why(), s.but(), t.remarkNestedFailure()).Hiding(t.veil)
 }
 
-// nestedMembers drops the plain values of an object's top level, which have been judged. A success there would also hide the
-// state of a related object, such as a payment.
-func nestedMembers(body any, keepsCompounds bool) any {
+// nestedMembers drops the plain values of an object's top level, which have been judged, and returns nil if nothing is left. It keeps
+// a compound failure, which has passed as an unknown word in a 201 or beside a success.
+func nestedMembers(body any) any {
 	members, isObject := body.(map[string]any)
 	if !isObject {
 		return body
 	}
-	nested := map[string]any{}
-	for name, value := range members {
-		switch value := value.(type) {
-		case map[string]any, []any:
-			nested[name] = value
-		case string:
-			if keepsCompounds && isCompoundFailure(value) {
-				nested[name] = value
+	maps.DeleteFunc(members, func(_ string, value any) bool {
+		word, _ := value.(string)
+		isCompound := stateOf(bare(word), nil) == stateStrange && isCompoundFailure(word)
+		return !isContainer(value) && !isCompound
+	})
+	if len(members) == 0 {
+		return nil
+	}
+	return members
+}
+
+func isContainer(value any) bool {
+	switch value.(type) {
+	case map[string]any, []any:
+		return true
+	}
+	return false
+}
+
+// unrelatedName matches the objects whose states are not the effect's.
+var unrelatedName = regexp.MustCompile(`(metadata|refs|address|customer|payer)$`)
+
+// readEveryMember notes the states in a decoded value, at any depth. Unlike in read, no success hides the state of a related object.
+func (s *statement) readEveryMember(value any, more []string) {
+	switch value := value.(type) {
+	case []any:
+		for _, item := range value {
+			s.readEveryMember(item, more)
+		}
+	case map[string]any:
+		for _, name := range slices.Sorted(maps.Keys(value)) {
+			if unrelatedName.MatchString(bare(name)) || bare(name) == "refunded" { // that is false after a void too
+				continue
 			}
+			m := member{name, fold(name), outline(value[name])}
+			s.readMember(m, more)
+			if isLikeState(m) {
+				s.readLikeState(m, more, s)
+			}
+			s.readEveryMember(value[name], more)
 		}
 	}
-	return nested
 }
 
-func readFailure(body []byte) statement {
-	s := statement{readingRules: readingRules{ownEffect: true, knownOnly: true, readsCompounds: true}}
-	s.read(body, nil, stateDepth)
-	return s
+// outline is as much of a value as readMember looks at, as JSON. Writing each level whole would take quadratic time.
+func outline(value any) []byte {
+	switch whole := value.(type) {
+	case []any:
+		value = make([]any, min(1, len(whole)))
+	case map[string]any:
+		top := maps.Clone(whole)
+		for name, inner := range top {
+			if isContainer(inner) {
+				top[name] = nil
+			}
+		}
+		value = top
+	}
+	text, _ := json.Marshal(value) // it was decoded from JSON
+	return text
 }
-
-// isFailure includes stateStrange, since readFailure keeps no such word but a compound failure.
-func (s statement) isFailure() bool { return s.state >= stateStrange }
 
 // leaf is a plain value of a body, with its own name, and the name and the id of its object. Lists add no name.
 type leaf struct{ parent, id, name, value string }

@@ -1,8 +1,6 @@
 package effects
 
 import (
-	"io"
-	"net/http"
 	"strings"
 	"testing"
 
@@ -41,27 +39,39 @@ func TestFailureBelowTheTopLevel(t *testing.T) {
 		{own, store.Letter{Body: []byte(`tries[0][id]=a&tries[0][status]=failed`), Header: form},
 			`{"tries":[{"id":"b","status":"failed"}]}`, "its status is failed"},
 
-		{own, store.Letter{IsUndo: true}, declined, ""},
+		{own, store.Letter{}, `{"order":{"id":1,"status":"completed","payment":{"status":"declined"}}}`, "its status is declined"},
+		{own, store.Letter{}, `{"data":{"status":"completed"},"payment":{"status":"declined"}}`, "its status is declined"},
+		{own, store.Letter{}, `{"order":{"payment_status":"declined"}}`, "its payment_status is declined"},
+		{own, store.Letter{}, `{"id":1,"status":"succeeded","payment_status":"card_declined"}`, "its payment_status is card_declined"},
+		{own, store.Letter{}, `{"shipping":{"status":"failed"}}`, "its status is failed"},
+		{own, store.Letter{}, strings.Repeat(`{"a":[`, 4000) + declined + strings.Repeat("]}", 4000), "its status is DECLINED"},
+		{own, store.Letter{}, `{"charge":{"refunded":false,"refund_status":"failed"},"metadata":{"status":"failed"}}`, ""},
+
+		{own, store.Letter{IsUndo: true}, declined, "its status is DECLINED"},
+		{own, store.Letter{IsUndo: true}, `{"payment":{"refund_status":"failed"}}`, "its refund_status is failed"},
+		{own, store.Letter{IsUndo: true}, `{"payment":{"status":"voided","refunded":false}}`, ""},
+		{own, store.Letter{}, `{"payment":{"status":"voided"}}`, "its status is voided"},
+		{taught, store.Letter{}, `{"subscription":{"status":"cancelled"}}`, ""},
+		{taught, store.Letter{}, `{"status":"queued","payment":{"status":"declined"}}`, "its status is declined"},
+		{TargetConfig{Name: "charge"}, store.Letter{}, `{"id":1,"status":"succeeded","payment":{"status":"FAILED"}}`, "its status is FAILED"},
+		{TargetConfig{Name: "refund"}, store.Letter{}, `{"id":1,"status":"succeeded","order":{"status":"cancelled"}}`, ""},
+		{TargetConfig{Name: "charge", AcceptPlain: true, Dialect: stubborn{word: "done"}}, store.Letter{}, declined, ""},
 		{TargetConfig{Name: "charge", AcceptAny: true}, store.Letter{}, declined, ""},
-		{TargetConfig{Name: "charge", AcceptPlain: true, Dialect: judging{}}, store.Letter{}, declined, ""},
+		{TargetConfig{Name: "charge", AcceptPlain: true, Dialect: judging{}}, store.Letter{}, declined, "its status is DECLINED"},
 		{TargetConfig{Name: "charge", AcceptPlain: true, EffectPolicy: store.EffectPolicy{Delivery: store.AtLeastOnce}},
 			store.Letter{}, declined, ""},
 	} {
-		target := NewTarget(c.conf, failing{})
-		a := target.read(t.Context(), &http.Response{StatusCode: 200, Body: io.NopCloser(strings.NewReader(c.response))}, maxAnswer)
-		got := target.nestedFailure(a, c.request).Detail
+		got := answered(t, c.conf, c.request, 200, "", c.response).NestedFailure.Detail
 		if (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
 			t.Errorf("%s after %s gives %q, want %q", c.response, c.request.Body, got, c.want)
 		}
 	}
 }
 
-// The top level of a 201 may have any unknown state, so only this check sees a decline there.
+// The top level of a plain ticket's 201 may have any unknown state, so only this check sees a decline there.
 func TestCompoundFailureAtTheTopOfA201(t *testing.T) {
-	target := NewTarget(TargetConfig{Name: "charge", AcceptPlain: true}, failing{})
 	for body, want := range map[string]bool{`{"status":"CARD_DECLINED"}`: true, `{"status":"active","note":"was_declined"}`: false} {
-		a := target.read(t.Context(), &http.Response{StatusCode: 201, Body: io.NopCloser(strings.NewReader(body))}, maxAnswer)
-		got := target.nestedFailure(a, store.Letter{}).Detail
+		got := answered(t, plainService, store.Letter{}, 201, "", body).NestedFailure.Detail
 		if (got != "") != want {
 			t.Errorf("%s gives %q", body, got)
 		}

@@ -17,10 +17,13 @@ import (
 // plainWords are the further words of success in the plain reading.
 var plainWords = strings.Fields(`sent delivered 204`)
 
+// forwardWords are the further words of success of a forward step. A refund or a recall that gets one may have changed nothing.
+var forwardWords = strings.Fields(`paid shipped`)
+
 // statement reads an answer with the target's words.
-func (t *Target) statement(a *answer) statement {
+func (t *Target) statement(a *answer, of role) statement {
 	own := t.isOwnEffect()
-	s := a.statement(readingRules{ownEffect: own, skipsUnknownWords: own && t.conf.UnknownStatesDone}, t.successWords())
+	s := a.statement(readingRules{ownEffect: own, skipsUnknownWords: own && t.conf.UnknownStatesDone}, t.successWords(of))
 	if t.conf.AcceptPlain && a.saysOneOf(t.conf.SuccessWords) {
 		s.state = stateDone
 		s.taught = true
@@ -29,15 +32,19 @@ func (t *Target) statement(a *answer) statement {
 		return s
 	}
 	members, _, _ := objectMembers(a.body) // a list has none
-	return a.checkFailure(s, members, t.successWords())
+	return a.checkFailure(s, members, t.successWords(of))
 }
 
 // successWords are the target's words of success beside doneWords.
-func (t *Target) successWords() []string {
+func (t *Target) successWords(of role) []string {
+	words := t.conf.SuccessWords
 	if t.conf.AcceptPlain {
-		return slices.Concat(t.conf.SuccessWords, plainWords)
+		words = slices.Concat(words, plainWords)
 	}
-	return t.conf.SuccessWords
+	if of == forwardStep {
+		words = slices.Concat(words, forwardWords)
+	}
+	return words
 }
 
 // isOwnEffect reports whether the target is an application's own service. Only such a one has the plain reading.
@@ -46,28 +53,29 @@ func (t *Target) isOwnEffect() bool {
 }
 
 // statementOnSend reads the answer to a letter. In the plain reading only its top level counts, without the members that
-// repeat the letter: below that, a service shows its own records, whose states are not the request's.
+// repeat the letter: below that, a service shows its own records, in which nestedFailure looks only for a failure.
 func (t *Target) statementOnSend(a *answer, l store.Letter) statement {
-	whole := t.statement(a)
+	of := roleOfLetter(l)
+	whole := t.statement(a, of)
 	if !t.conf.AcceptPlain || whole.state <= stateDone {
 		return whole
 	}
-	if t.showsNewResource(a) {
+	if of == plainTicket && t.showsNewResource(a) {
 		whole = a.statement(readingRules{ownEffect: true, knownOnly: true}, plainWords)
 	}
 	members, _, _ := objectMembers(a.body) // a list has none
 	members = withoutRepeated(members, l)
 	top := statement{receipt: whole.receipt, amount: whole.amount, readingRules: whole.readingRules}
-	top.readTop(members, t.successWords())
+	top.readTop(members, t.successWords(of))
 	if top.state <= stateDone && t.follows() && t.isUnfinished(whole) { // that is no failure, and the lookup will tell
 		return whole
 	}
 	top.because = a.shown(top.because)
-	return a.checkFailure(top, members, t.successWords())
+	return a.checkFailure(top, members, t.successWords(of))
 }
 
-// showsNewResource reports whether an unknown state in a response is no cause for doubt. The body of a 201 is the resource
-// that was created, and its state, such as "active" or "TX", says nothing of the request. A table with success-words has
+// showsNewResource reports whether an unknown state is no cause for doubt about a plain ticket. The body of a 201 is the
+// new resource, and its state, such as "active" or "TX", says nothing of the request. A table with success-words has
 // listed the states that count, so any other still goes to a person.
 func (t *Target) showsNewResource(a *answer) bool {
 	return a.status == http.StatusCreated && len(t.conf.SuccessWords) == 0
@@ -165,9 +173,9 @@ func (t *Target) weighPlain(a *answer, l store.Letter, s statement) (_ store.Evi
 }
 
 // tellPlain interprets the answer to a lookup that is no JSON. A 2xx without a word may mean "found" or "nothing found".
-func (t *Target) tellPlain(a *answer, f store.Finding) store.Finding {
+func (t *Target) tellPlain(a *answer, of role, f store.Finding) store.Finding {
 	word := bare(a.loneWord())
-	is := stateOf(word, t.successWords())
+	is := stateOf(word, t.successWords(of))
 	switch {
 	case a.status == http.StatusNotFound:
 		f.Knowledge = store.Absent

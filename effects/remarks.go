@@ -71,6 +71,20 @@ func (t *Target) ifSuccess() store.Why {
 	return store.NewWhy("; if the word means success, add it to "+setting, store.CauseAnswered, "kind", "if_success", "setting", setting)
 }
 
+func (t *Target) remarkNestedFailure() store.Why {
+	setting := t.setting("answer")
+	sentence := ". That may mean that it has failed: ask the service and resolve it. To have comanda decide, set " + setting +
+		", or give a step a fail-when"
+	return store.NewWhy(sentence, store.CauseAnswered, "kind", "nested_failure", "setting", setting)
+}
+
+func (t *Target) remarkOnlyAccepted() store.Why {
+	lookup, setting := t.setting("lookup-url"), t.setting("on-202")
+	sentence := ". The service may not have finished, and other steps depend on this one: ask the service and resolve it. " +
+		"To have comanda ask, set " + lookup + `. If such a response is enough, give "done" to ` + setting
+	return store.NewWhy(sentence, store.CauseAnswered, "kind", "only_accepted", "lookup", lookup, "setting", setting)
+}
+
 func (t *Target) askOrAccept() store.Why {
 	setting := t.setting("accept")
 	sentence := `: ask the target and resolve it; if it means success, give "any" to ` + setting

@@ -42,7 +42,6 @@ func (t *Target) send(ctx context.Context, l store.Letter) store.Reply {
 		reply.ResultIsLost = true
 		return reply
 	}
-	reply.NestedFailure = t.nestedFailure(x.answer, l)
 	return x.answer.withResult(reply, l.TrimsResult)
 }
 

@@ -32,18 +32,14 @@ type judging struct{ ownFormat }
 func (judging) HasAnswer() bool { return true }
 
 func TestStatusDecides(t *testing.T) {
-	webhook := TargetConfig{Name: "mail", AcceptPlain: true, Webhook: true, Done202: true}
+	takesAny := TargetConfig{Name: "mail", AcceptAny: true}
 	for _, body := range []string{`{"id":1,"status":"failed"}`, `{"ok":false}`, `{"error":"no"}`, `{"status":"pending"}`, `{"status":"parked"}`,
 		`{"a":1,"a":2}`, `<html>Log in`, `Error: no`, `{"id":` + breaksOff, strings.Repeat("a", maxAnswer+1)} {
-		for _, c := range []TargetConfig{{Name: "mail", AcceptAny: true}, webhook} {
-			if r := answered(t, c, store.Letter{}, 200, "", body); r.Evidence != store.Happened || r.Unreachable || strings.Contains(r.Detail, "but") {
-				t.Errorf("%.40q is %+v for %+v", body, r, c)
-			}
+		r := answered(t, takesAny, store.Letter{}, 200, "", body)
+		if r.Evidence != store.Happened || r.Unreachable || strings.Contains(r.Detail, "but") {
+			t.Errorf("%.40q is %+v", body, r)
 		}
 	}
-	followed, written := webhook, webhook
-	followed.Done202 = false
-	written.Dialect = judging{}
 	for _, c := range []struct {
 		conf   TargetConfig
 		status int
@@ -55,13 +51,8 @@ func TestStatusDecides(t *testing.T) {
 		{TargetConfig{Name: "inventory", AcceptAny: true}, 200, `{"ok":false}`, store.Unknown},
 		{TargetConfig{Name: "mail"}, 200, `{"data":{"id":1,"status":"failed"}}`, store.Doubtful},
 		{TargetConfig{Name: "mail", AcceptAny: true, Dialect: stubborn{word: "failed"}}, 200, `{}`, store.Failed},
-		{followed, 202, ``, store.Accepted},
-		{followed, 200, `{"status":"queued"}`, store.Accepted},
-		{followed, 200, `{"status":"canceled"}`, store.Happened},
-		{written, 200, `{"status":"canceled"}`, store.Happened},
-		{written, 200, `{"ok":` + breaksOff, store.Unknown},
-		{webhook, 422, strings.Repeat("a", maxAnswer+1), store.Rejected},
-		{webhook, 422, "<html>" + strings.Repeat("a", maxAnswer), store.Unknown},
+		{plainService, 422, strings.Repeat("a", maxAnswer+1), store.Rejected},
+		{plainService, 422, "<html>" + strings.Repeat("a", maxAnswer), store.Unknown},
 	} {
 		if r := answered(t, c.conf, store.Letter{}, c.status, "", c.body); r.Evidence != c.want {
 			t.Errorf("%d %.40s is %s for %+v, want %s", c.status, c.body, r.Evidence, c.conf, c.want)
@@ -96,7 +87,7 @@ func TestRepeatedPayloadIsNoFailure(t *testing.T) {
 		if strings.Contains(c.sent, "=") {
 			l.Header = map[string]string{"Content-Type": "application/x-www-form-urlencoded"}
 		}
-		if r := answered(t, plainService, l, 200, "", c.answer); r.Evidence != c.want {
+		if r := answered(t, plainService, l, 200, "", c.answer); r.Evidence != c.want || r.NestedFailure != (store.Why{}) {
 			t.Errorf("%s is %+v after %s, want %s", c.answer, r, c.sent, c.want)
 		}
 	}

@@ -26,11 +26,11 @@ type TargetConfig struct {
 	Token        string        // sent to the host of URL and to no other; "" sends none. It stands in no error and no detail
 	LookupURL    string        // {key} in it becomes the key; "" when the target can't be asked
 	AcceptAny    bool          // an own effect's 2xx is done; a refund's or stock's unless it reports a failure
-	AcceptPlain  bool          // a 2xx is done unless its top level names another state, or it is a web page
-	Webhook      bool          // with AcceptPlain: no body makes a failure of a 2xx, as Standard Webhooks has it
+	AcceptPlain  bool          // a 2xx is done unless it names a failure, or another state at its top level, or is a web page
 	RejectCodes  []string      // the values of "code" that make a 404, 405 or 409 a rejection
 	SuccessWords []string      // states that mean done, beside the usual ones
 	Done202      bool          // a 202 is done, not pending
+	Assumes202   bool          // Done202 is only the default, which does not hold for a step that has dependents
 	KeyHeader    string        // "" means Idempotency-Key; with KeyInBody there is none
 	UUIDKey      bool          // the key is a UUID, not readable text
 	Auth         string        // how the token is sent: "bearer" or "", "basic", a header's name, or that with ": " and a scheme

@@ -20,7 +20,12 @@ func (t *Target) weigh(a *answer, l store.Letter) store.Reply {
 	r := t.weighStatus(a)
 	r, judged := t.weighWord(a, l.Key, r)
 	if !judged && a.ok() {
-		r = t.weighSuccess(a, l, r)
+		s := t.statementOnSend(a, l)
+		r = t.weighSuccess(a, l, s, r)
+		if r.Evidence == store.Happened {
+			r.NestedFailure = t.nestedFailure(a, l, roleOfLetter(l))
+			r.OnlyAccepted = t.onlyAccepted(a, s)
+		}
 	}
 	if !a.worded {
 		r = a.withBeginning(r)
@@ -86,19 +91,18 @@ func asStored(r store.Reply) store.Reply {
 	return r
 }
 
-// weighSuccess completes the reply r for a 2xx by what its body says. Where r is returned as it came, the outcome is unknown.
-func (t *Target) weighSuccess(a *answer, l store.Letter, r store.Reply) store.Reply {
-	s := t.statementOnSend(a, l)
+// weighSuccess completes the reply r for a 2xx by s, the reading of its body. Where r is returned as it came, the outcome is unknown.
+func (t *Target) weighSuccess(a *answer, l store.Letter, s statement, r store.Reply) store.Reply {
 	if l.IsUndo {
 		s = s.forUndo(a)
 	}
-	byStatus := t.statusDecides(a)
+	byStatus := t.statusDecides()
 	anyBodyWillDo := byStatus || (t.conf.AcceptPlain && a.isWhole())
 	if anyBodyWillDo && !a.isObject() && !a.worded { // such a body is no fault there, so the story does not call it one
 		r = r.Saying(store.Why{Detail: a.statusLine()})
 	}
 	if byStatus {
-		return t.weighByStatus(a, s, r)
+		return s.reply(r, store.Happened)
 	}
 
 	// What speaks against a success in every other reading.
@@ -132,29 +136,12 @@ func (t *Target) weighSuccess(a *answer, l store.Letter, r store.Reply) store.Re
 }
 
 // statusDecides reports whether a 2xx is a success whatever its body says. Money and stock are never taken on trust so.
-func (t *Target) statusDecides(a *answer) bool {
-	if t.conf.AcceptAny {
-		return t.isOwnEffect()
-	}
-	// A written answer is there to judge the body. One that it could not read may have held a failure.
-	unjudged := t.hasAnswer() && !a.readable()
-	return t.conf.Webhook && !unjudged
-}
+func (t *Target) statusDecides() bool { return t.conf.AcceptAny && t.isOwnEffect() }
 
 // hasAnswer reports whether the settings judge the responses to sends themselves.
 func (t *Target) hasAnswer() bool {
 	dialect, canTell := t.conf.Dialect.(interface{ HasAnswer() bool })
 	return canTell && dialect.HasAnswer()
-}
-
-// weighByStatus completes the reply r for a 2xx whose body can't speak against it. A webhook that is followed by lookups
-// may still be unfinished.
-func (t *Target) weighByStatus(a *answer, s statement, r store.Reply) store.Reply {
-	unfinished := t.onlyAccepts(a) || (t.follows() && t.isUnfinished(s))
-	if unfinished && !t.conf.AcceptAny && !s.taught {
-		return s.reply(r, store.Accepted)
-	}
-	return s.reply(r, store.Happened)
 }
 
 // weighStrictly classifies the whole 2xx of a gateway or a warehouse, which names no failure. Only a JSON object is a
@@ -178,6 +165,20 @@ func (t *Target) weighStrictly(a *answer, s statement, r store.Reply) store.Repl
 // onlyAccepts reports whether an answer is a 202 that means "not finished", as it does unless the settings say otherwise.
 func (t *Target) onlyAccepts(a *answer) bool {
 	return a.status == http.StatusAccepted && !t.conf.Done202
+}
+
+// onlyAccepted is store.Reply.OnlyAccepted for a response that counts as a success, or the zero value.
+func (t *Target) onlyAccepted(a *answer, s statement) store.Why {
+	settingsDecide := !t.conf.Assumes202 || t.statusDecides() || s.taught
+	saysQueued := s.state == stateReceived && bare(s.because.word) != "created"
+	if settingsDecide || (a.status != http.StatusAccepted && !saysQueued) {
+		return store.Why{}
+	}
+	response := store.Why{Detail: a.statusLine()}
+	if saysQueued {
+		response = after(response, s.but())
+	}
+	return after(response, t.remarkOnlyAccepted())
 }
 
 // reply completes r with the evidence that the statement gives. but says what keeps it from being a success.

@@ -43,7 +43,7 @@ func (l *lane) findOut(ctx context.Context, j *job, past store.Past) *end {
 		a = l.control(ctx, j, a)
 	}
 	a.graceLeft = graceLeft
-	a.Finding = l.trimFinding(j, a.Finding)
+	a.Finding = l.trimFinding(j, l.doubtFinding(j, a.Finding))
 	return l.recordLookup(j, past, begun.ID, a)
 }
 

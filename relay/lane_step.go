@@ -2,7 +2,6 @@ package relay
 
 import (
 	"cmp"
-	"context"
 	"strconv"
 	"time"
 
@@ -132,28 +131,6 @@ func giveUpIn(tx *store.Tx, j *job, why store.Why, e end) (end, error) {
 		e = end{outcome: outcomeDead, detail: "its step gives up: " + why.Detail}
 	}
 	return e, err
-}
-
-// doubtNestedFailure leaves a success in doubt if its response reports a failure below the top level, and money or goods
-// depend on its step. Such a response is rare, so no other reply costs a read of the step.
-func (l *lane) doubtNestedFailure(j *job, reply store.Reply) store.Reply {
-	if reply.NestedFailure == (store.Why{}) {
-		return reply
-	}
-	var isInDoubt bool
-	err := l.r.opt.DB.View(context.Background(), func(tx *store.Tx) (err error) {
-		isInDoubt, err = runsOf(tx).StepDoubtsNestedFailure(j.ticket.ID)
-		return err
-	})
-	if err != nil { // a needless review is better than an unpaid shipment
-		l.log.Warn("the step of a response with a nested failure can't be read", "id", j.ticket.ID, "error", err)
-		isInDoubt = true
-	}
-	if !isInDoubt {
-		return reply
-	}
-	reply.Evidence = store.Doubtful
-	return reply.Saying(reply.NestedFailure)
 }
 
 // expectTxRows marks the steps whose success has come from comanda_tx_results. Only those can lose a row there.

@@ -15,7 +15,8 @@ type runsSide interface {
 	HoldStep(token string, ticket int64, gate store.StepGate) (bool, error)
 	GiveUpStep(t store.Ticket, last store.Why) (bool, error)
 	ResultExpression(c store.Claim, ticket int64) (string, error)
-	StepDoubtsNestedFailure(ticket int64) (bool, error)
+	StepHasFailWhen(ticket int64) (bool, error)
+	StepHasDependents(ticket int64) (bool, error)
 	RunOfTicket(ticket int64) (store.Run, error)
 	KeepStepResults(...store.StepResult) error
 	ExpectTxRows(tickets []int64) error

@@ -140,7 +140,7 @@ func (l *lane) send(ctx context.Context, j *job) *end {
 	l.prefetch.observe(j, l.remote.policy(j.next.past))
 	l.r.opt.Observe.Sent(l.remote.Name, "send", string(reply.Evidence), j.answeredIn)
 	l.r.opt.Crash("effect.after_send")
-	reply = l.doubtNestedFailure(j, reply)
+	reply = l.doubtReply(j, reply)
 	reply = l.trimReply(j, reply).Hiding(j.outgoing.Hide)
 
 	// 6. Judge the reply, and 7. record it. A success writes the ledger row and marks the ticket done.

@@ -101,6 +101,7 @@ func (w *walk) openWorkflows() {
 			s.findsKeys = w.chance(30) && !s.step.atLeastOnce
 			s.promisesReplay = s.storesRejections() && w.chance(50)
 			s.marksReplays = s.storesRejections() && w.chance(50)
+			s.declinesIn2xx = !step.atLeastOnce && w.chance(25)
 			s.service = w.add(&service{name: step.name, inHouse: true, mishaps: plainMishaps, answer: s.respond})
 			w.flows.services = append(w.flows.services, s)
 		}
@@ -143,6 +144,7 @@ func (s *stepService) effectSettings(verb string) string {
 	}
 	if s.findsKeys {
 		text += fmt.Sprintf("lookup-url = \"%s/?key={key}\"\n", s.url())
+		text += "payload-headers = { Account = '.run' }\n"
 	}
 	return text
 }
@@ -214,6 +216,7 @@ type stepCall struct {
 	requests   int
 	id         string // its result; "" unless it has happened
 	key        string // under which it has happened
+	account    string // in which it has happened
 	happenedAt time.Time
 	told       bool // the program has been told that it has happened
 	givenUp    bool // the operator has discarded it
@@ -236,6 +239,7 @@ type stepService struct {
 	promisesReplay bool // of rejections, by remembers-refusals
 	marksReplays   bool // of rejections, by a header
 	isTerse        bool // it responds to a repeat without the result
+	declinesIn2xx  bool // in a nested member, or by a word that the program does not know
 
 	byKey       map[string]*stepCall
 	refusedKeys map[string]bool
@@ -246,7 +250,7 @@ func (s *stepService) storesRejections() bool { return s.honoursKeys && !s.step.
 
 func (s *stepService) respond(request *http.Request, body []byte, m mishap) reply {
 	if request.Method == http.MethodGet {
-		return s.lookUp(request.URL.Query().Get("key"), m)
+		return s.lookUp(request.Header.Get("Account"), request.URL.Query().Get("key"), m)
 	}
 	var asked stepRequest
 	check(json.Unmarshal(body, &asked))
@@ -290,6 +294,7 @@ func (s *stepService) carryOut(r *flowRun, asked stepRequest, key string) reply 
 	s.w.judgeStepEffect(r, asked, key)
 	c.id = fmt.Sprint(s.name, "-", len(s.byKey)+1)
 	c.key = key
+	c.account = asked.Run
 	c.happenedAt = time.Now()
 	s.byKey[key] = c
 	s.w.tellRun(r, "  %v happens as %s, with %v", asked.callRef, c.id, asked.IDs)
@@ -297,6 +302,10 @@ func (s *stepService) carryOut(r *flowRun, asked stepRequest, key string) reply 
 }
 
 func (s *stepService) reject(c *stepCall, key string) reply {
+	if s.declinesIn2xx {
+		return pick(s.dice, ok(object{"payment": object{"status": "declined"}}),
+			reply{status: http.StatusCreated, body: object{"status": "insufficient_funds"}})
+	}
 	a := reply{status: http.StatusUnprocessableEntity, body: object{"message": "declined"}}
 	isMarked := s.marksReplays && s.refusedKeys[key]
 	if isMarked {
@@ -316,12 +325,13 @@ func (c *stepCall) confirmation() reply {
 	return a
 }
 
-func (s *stepService) lookUp(key string, m mishap) reply {
+// lookUp finds a key only in the account of its run.
+func (s *stepService) lookUp(account, key string, m mishap) reply {
 	if m != "" {
 		return reply{mishap: m}
 	}
 	c := s.byKey[key]
-	if c == nil {
+	if c == nil || c.account != account {
 		return nowhere
 	}
 	return c.confirmation()

@@ -1,11 +1,9 @@
 package workflows
 
 import (
-	"strings"
 	"testing"
 	"time"
 
-	"comanda/handlers/app"
 	"comanda/schema/workflow"
 	"comanda/store/testrun"
 )
@@ -95,64 +93,6 @@ func TestRejectionThatALookupFindsRollsBack(t *testing.T) {
 		if string(got) != want {
 			t.Errorf("after %s the run is %s, want %s", word, got, want)
 		}
-	}
-}
-
-var declinedCapture = response{status: 201, body: `{"id":"O1","status":"COMPLETED","units":[{"captures":[{"status":"DECLINED"}]}]}`}
-
-func TestNestedFailureHoldsOnlyAStepThatMoneyDependsOn(t *testing.T) {
-	testrun.Slow(t, "a database for each kind of response")
-	t.Parallel()
-	plain := app.Step{Name: "charge", Effect: "charge"}
-	with := func(change func(*app.Step)) []app.Step {
-		step := plain
-		change(&step)
-		return []app.Step{step}
-	}
-	afterPivot := []app.Step{{Name: "charge", Effect: "charge", After: []string{"ship"}},
-		{Name: "ship", Effect: "ship", After: []string{"reserve"}}, {Name: "reserve", Effect: "reserve", Pivot: true}}
-	for name, c := range map[string]struct {
-		steps     []app.Step
-		isInDoubt bool
-	}{
-		"undo":         {with(func(s *app.Step) { s.Undo = "void" }), true},
-		"pivot":        {with(func(s *app.Step) { s.Pivot = true }), true},
-		"after pivot":  {afterPivot, true},
-		"before pivot": {[]app.Step{plain, {Name: "ship", Effect: "ship", After: []string{"charge"}, Pivot: true}}, false},
-		"optional":     {with(func(s *app.Step) { s.Undo, s.Optional = "void", true }), false},
-		"fail-when":    {with(func(s *app.Step) { s.Undo, s.FailWhen = "void", "false" }), false},
-	} {
-		t.Run(name, func(t *testing.T) {
-			sc := newScene(t, setup{steps: c.steps})
-			sc.willRespond("charge", declinedCapture)
-			sc.begin()
-			if !c.isInDoubt {
-				sc.waits("completed", "", "")
-				return
-			}
-			sc.waits("running", workflow.WaitsInDoubt, "charge")
-			story := sc.command("tickets", "show", sc.id("charge"))
-			if !strings.Contains(story, "its status is DECLINED") {
-				t.Errorf("the ticket does not name the failure:\n%s", story)
-			}
-			if strings.Contains(story, "at-least-once") {
-				t.Errorf("the ticket advises a setting that would take the failure for a success:\n%s", story)
-			}
-		})
-	}
-}
-
-func TestChildInheritsTheDoubtOfANestedFailure(t *testing.T) {
-	testrun.Slow(t, "a database for each kind of response")
-	t.Parallel()
-	children := []app.Workflow{{Name: "pay", Steps: []app.Step{{Name: "inner", Workflow: "capture"}}},
-		{Name: "capture", Steps: []app.Step{{Name: "charge", Effect: "charge"}}}}
-	for isPivot, wantShipped := range map[bool]int{true: 0, false: 1} {
-		steps := []app.Step{{Name: "pay", Workflow: "pay", Pivot: isPivot}, {Name: "ship", Effect: "ship", After: []string{"pay"}}}
-		sc := newScene(t, setup{steps: steps, children: children})
-		sc.willRespond("charge", declinedCapture)
-		sc.begin()
-		sc.counted("ship", wantShipped)
 	}
 }
 

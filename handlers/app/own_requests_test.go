@@ -17,7 +17,7 @@ func TestSettingsChooseTheReading(t *testing.T) {
 		t.Fatal(err)
 	}
 	signed := fmt.Sprintf("secret-file = '%s'", secret)
-	settings := ownTable("e1", "200/canceled", signed) + ownTable("e2", "200/parked", signed, "accept = 'plain'") +
+	settings := ownTable("e1", "200/parked", signed) + ownTable("e2", "200/canceled", signed, "accept = 'any'") +
 		ownTable("e3", "202", signed, "lookup-url = 'http://service.example/200/processing/{key}'") +
 		ownTable("e4", "422/<zork>", `answer = '{is: "as usual"}'`) + ownTable("e5", "200/parked")
 	inApplication(t, settings, func(a *application) {
@@ -25,7 +25,7 @@ func TestSettingsChooseTheReading(t *testing.T) {
 			a.add(fmt.Sprint("e", i), fmt.Sprint("k", i), "{}")
 		}
 		a.add("e5", "k5", `{"status":"parked"}`)
-		for i, want := range []string{"1: done", "2: review", "accepted there, and not finished", "4: dead", "5: done"} {
+		for i, want := range []string{"1: review", "2: done", "accepted there, and not finished", "4: dead", "5: done"} {
 			a.has(a.ticket(i+1), want)
 		}
 		a.has(a.ticket(4), `{"status":"<zork>"}`)

@@ -38,9 +38,12 @@ func (s *checkedService) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	_, isRepeat := s.stored[s.sentKey]
 	s.mu.Unlock()
 	var response storedResponse
-	if r.Method == http.MethodGet {
+	switch {
+	case s.flaw == "has accounts" && r.Header.Get("Account") != "good":
+		response = storedResponse{404, `{"error":"unknown"}`}
+	case r.Method == http.MethodGet:
 		response = s.lookUp(r.URL.Query().Get("key"))
-	} else {
+	default:
 		response = s.charge(r)
 	}
 	w.Header().Set("Content-Type", "application/json")
@@ -86,6 +89,8 @@ func (s *checkedService) charge(r *http.Request) storedResponse {
 			return storedResponse{404, `{"error":"gone"}`}
 		}
 		return storedResponse{200, `{"ok":true}`}
+	case "declines within":
+		return storedResponse{200, `{"payment":{"status":"declined"}}`}
 	case "answers alike":
 		return storedResponse{200, `{"ok":true}`}
 	case "echoes the key":
@@ -214,6 +219,8 @@ func TestTargetCheckVerdicts(t *testing.T) {
 		{"adds to repeats traceparent", "", "y-yyyy?", 0},
 		{"adds to repeats time_ms", "", "y-yyyy?", 0},
 		{"adds to repeats servedAt", "", "y-yyyy?", 0},
+		{"has accounts", lookup + `payload-headers = { Account = '.card | sub("stolen"; "good")' }`, "yyyyyyy", 0},
+		{"declines within", "", "n------", 1},
 		{"finds another", lookup, "y?yyyyy", 1},
 		{"finds it pending", lookup, "y?yyyyy", 1},
 		{"finds all", lookup, "ynyyyyy", 1},

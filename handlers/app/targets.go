@@ -156,8 +156,9 @@ func vendorOfArticles(t settings.TargetConfig) string {
 func clientOf(t settings.TargetConfig, network *effects.Network) (c effects.TargetConfig, err error) {
 	c = effects.TargetConfig{
 		Name: t.Name, URL: t.URL, Timeout: t.Timeout, Token: t.Token, LookupURL: t.LookupURL,
-		AcceptAny: t.AcceptAny, AcceptPlain: t.AcceptPlain, Webhook: t.Webhook, Setting: t.Setting, RejectCodes: t.RejectCodes, QuoteKey: t.QuoteKey,
-		KeyHeader: t.KeyHeader, UUIDKey: t.UUIDKey, SuccessWords: t.SuccessWords, Done202: t.Done202, EffectPolicy: t.Policy(),
+		AcceptAny: t.AcceptAny, AcceptPlain: t.AcceptPlain, Setting: t.Setting, RejectCodes: t.RejectCodes, QuoteKey: t.QuoteKey,
+		KeyHeader: t.KeyHeader, UUIDKey: t.UUIDKey, SuccessWords: t.SuccessWords, Done202: t.Done202, Assumes202: t.Assumes202,
+		EffectPolicy: t.Policy(),
 	}
 	if t.Dialect != nil {
 		c.Dialect, c.Auth = t.Dialect, t.Dialect.Config.Auth

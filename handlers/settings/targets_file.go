@@ -146,8 +146,6 @@ func (f targetFlags) ofTable(family []config.Target, i int, lease time.Duration)
 	c.NeedsExactlyOnce = table.NeedsExactlyOnce
 	c.Inherited = table.Inherited
 	c.readTable()
-	_, namesAccept := table.Flags["accept"]
-	c.Webhook = table.Effect && table.Config.SecretFile != "" && !namesAccept
 	if err = c.readCredential(); err == nil && table.Config.SecretFile != "" {
 		c.Signer, err = signature.Open("secret-file of "+c.Name, table.Config.SecretFile)
 	}

@@ -89,7 +89,6 @@ type TargetConfig struct {
 	Concurrency int
 	AcceptAny   bool
 	AcceptPlain bool
-	Webhook     bool // it is signed and names no accept, so the status of its answers decides
 	RejectCodes []string
 	Shops       []string // see relay.Remote
 	QuoteKey    bool
@@ -98,6 +97,7 @@ type TargetConfig struct {
 	UUIDKey      bool
 	SuccessWords []string
 	Done202      bool
+	Assumes202   bool // see effects.TargetConfig
 	PendingFor   time.Duration
 
 	Retry RetryConfig // of its table; each 0 leaves it to RemoteConfig.Retry
@@ -197,6 +197,7 @@ func (f targetFlags) config(name string, lease time.Duration, d *target.Dialect)
 		Concurrency: f.Concurrency, AcceptAny: f.Accept == "any", RejectCodes: f.RejectCodes, QuoteKey: f.QuoteKey, InsecureHTTP: f.InsecureHTTP,
 		KeyHeader: f.KeyHeader, UUIDKey: f.KeyForm == "uuid", SuccessWords: f.SuccessWords, PendingFor: f.PendingFor,
 		Done202: f.On202 == "done" || (f.On202 == "" && store.Family(name) != store.LedgerRefund && !followed)}
+	c.Assumes202 = store.IsOwnEffect(name) && f.On202 == "" && !followed
 	flag := func(key string) string { return "--" + name + "-" + c.written(key) }
 	if c.Rate, err = parseRate(f.Rate); err != nil {
 		return c, translate.Errorf("%s %q %w", flag("rate"), f.Rate, err)

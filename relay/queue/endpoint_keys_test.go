@@ -22,13 +22,13 @@ var fieldOfKey = map[string]string{
 	"lookup-url": "LookupURL", "lookup-grace": "LookupGrace", "lookup-result": "LookupHasResult", "accept": "Accept",
 	"success-words": "SuccessWords", "reject-codes": "RejectCodes", "reject-statuses": "RejectStatuses", "unknown-states": "UnknownStates",
 	"delivery": "AtLeastOnce", "ordered": "Ordered", "remembers-refusals": "RemembersRejections", "keep": "Retention",
-	"retry-base": "RetryBase", "retry-max": "RetryMax", "retry-budget": "RetryBudget",
+	"on-202": "On202", "retry-base": "RetryBase", "retry-max": "RetryMax", "retry-budget": "RetryBudget",
 }
 
 // A Go program builds these values itself, or writes a function.
 var keysWithoutField = strings.Fields(`preset path paths key send amend encode minor-units with needs-refs api-version url-env verbatim
 	payload-headers token-env client-file token-url scope token-auth secret-file ask-url ask also-url article-url refs test-url test
-	answer lookup follow-url found key-form quote-key on-202 pending-for`)
+	answer lookup follow-url found key-form quote-key pending-for`)
 
 // A new key of an effect needs a field, or a place among those without one. TestReferenceHasEveryKey holds the page to the settings.
 func TestEndpointAndSettingsAreInStep(t *testing.T) {

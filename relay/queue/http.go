@@ -66,6 +66,10 @@ type Endpoint struct {
 	// state. "json" needs a JSON object, and "any" takes every body.
 	Accept string
 
+	// On202 is "done" if a 202 is a success. Without it, a 202 is followed at LookupURL. Without either it is done, but a step
+	// that has dependents goes to review.
+	On202 string
+
 	// RejectStatuses are further 4xx statuses that are a rejection, as a 422 is, such as 409.
 	RejectStatuses []int
 
@@ -109,14 +113,15 @@ func (r *registry) addEndpoint(described *node.Effect, e Endpoint) {
 	name := remote.Name
 	described.Request = effects.TargetConfig{
 		URL: e.URL, Token: e.Token, Auth: e.TokenHeader, KeyHeader: e.KeyHeader, LookupURL: e.LookupURL, Dialect: newDialect(e),
-		AcceptPlain: e.Accept == "plain", AcceptAny: e.Accept == "any", Done202: e.LookupURL == "",
+		AcceptPlain: e.Accept == "plain", AcceptAny: e.Accept == "any",
+		Done202: e.On202 == "done" || e.LookupURL == "", Assumes202: e.On202 == "" && e.LookupURL == "",
 		SuccessWords: e.SuccessWords, RejectCodes: e.RejectCodes, RejectStatuses: e.RejectStatuses,
 		Setting: func(key string) string { return adviceFor(key) + " the queue.Endpoint of " + name },
 	}
 }
 
 // advisedFields are the fields for the keys of comanda.toml that a ticket's reason may advise.
-var advisedFields = map[string]string{"success-words": "SuccessWords", "accept": "Accept"}
+var advisedFields = map[string]string{"success-words": "SuccessWords", "accept": "Accept", "lookup-url": "LookupURL", "on-202": "On202"}
 
 func adviceFor(key string) string {
 	field, exists := advisedFields[key]
@@ -151,6 +156,9 @@ func (r *registry) checkResponses(of string, e Endpoint) {
 	}
 	if !slices.Contains([]string{"", "review", "done"}, e.UnknownStates) {
 		r.refuse(`%sUnknownStates must be "review" or "done", not %.20q`, of, e.UnknownStates)
+	}
+	if e.On202 != "" && e.On202 != "done" {
+		r.refuse(`%sOn202 must be "done" or empty, not %.20q`, of, e.On202)
 	}
 	for _, status := range e.RejectStatuses {
 		if !effect.IsVerdict(status) {

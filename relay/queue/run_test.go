@@ -233,6 +233,30 @@ func TestLostResponseIsLookedUp(t *testing.T) {
 	}
 }
 
+func TestStepWithDependentsGoesOnAfterA202OnlyIfTold(t *testing.T) {
+	for on202, wantPaths := range map[string]string{"": "[/pay]", "done": "[/pay /ship]"} {
+		pay := queue.NewHTTPEffect[purchase]("pay", queue.Endpoint{URL: "https://shop.example/pay", On202: on202}, nil)
+		ship := queue.NewHTTPEffect[purchase]("ship", queue.Endpoint{URL: "https://shop.example/ship"}, nil)
+		w := &queue.Workflow[purchase, any]{Name: "w", Steps: []queue.Step{{Name: "pay", Do: pay}, {Name: "ship", Do: ship, After: []string{"pay"}}}}
+		var paths []string
+		options := inBox(w)
+		options.Services = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			paths = append(paths, r.URL.Path)
+			w.WriteHeader(http.StatusAccepted)
+		})
+		box := comandatest.Open(t, options)
+		must(w.Run(box.Queue(), "1").Start(t.Context(), nil, purchase{5}, nil))
+		box.Advance(time.Hour)
+		if fmt.Sprint(paths) != wantPaths {
+			t.Errorf("with On202 %q the requests are %v", on202, paths)
+		}
+		reason := box.Tickets("pay")[0].Detail
+		if on202 == "" && !strings.Contains(reason, `"done" to On202 in the queue.Endpoint of pay`) {
+			t.Errorf("the reason is %q", reason)
+		}
+	}
+}
+
 func TestHandleOnARealQueue(t *testing.T) {
 	ctx := t.Context()
 	database := storetest.Path(t)

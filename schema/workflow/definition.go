@@ -108,24 +108,9 @@ func (d Definition) WithReadOnly(effects []string) Definition {
 	return d
 }
 
-// DoubtsNestedFailure reports whether a failure below the top level of a 2xx leaves a step in doubt. An undo or a pivot shows
-// that money or goods depend on the step. With FailWhen, the user judges the response.
-func (d Definition) DoubtsNestedFailure(s Step) bool {
-	if s.Optional || s.FailWhen != "" {
-		return false
-	}
-	return s.Undo != "" || d.fromPivotOn()[s.Name]
-}
-
-// fromPivotOn has the pivots, and the steps that depend on one.
-func (d Definition) fromPivotOn() map[string]bool {
-	found := map[string]bool{}
-	for range d.Steps { // they may be listed in any order, and each pass gets at least one step further
-		for _, s := range d.Steps {
-			found[s.Name] = s.Pivot || slices.ContainsFunc(s.After, func(before string) bool { return found[before] })
-		}
-	}
-	return found
+// HasDependents reports whether another step comes after a step.
+func (d Definition) HasDependents(step string) bool {
+	return slices.ContainsFunc(d.Steps, func(s Step) bool { return slices.Contains(s.After, step) })
 }
 
 // HasUndo reports whether a failure rolls a run back, unless the run has passed a pivot.

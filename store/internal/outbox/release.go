@@ -270,6 +270,7 @@ var cautionKinds = []string{"elsewhere", "renamed", "no_keys", "key_forgotten", 
 func (t Target) AtLeastOnceWouldSend(c Cause) bool {
 	mayChange := IsOwnEffect(t.Name) && t.Real() && t.Delivery == ExactlyOnce && !t.needsExactlyOnce
 	onlyDoubt := c.Code == CausePerhapsSent || (c.Code == CauseUnknown && slices.Contains(cautionKinds, c.Args.Get("kind")))
-	showsFailure := c.Last().Args.Get("kind") == "nested_failure" // which at-least-once would take for a success
-	return mayChange && onlyDoubt && !showsFailure
+	kind := c.Last().Args.Get("kind")
+	mayNotBeDone := kind == "nested_failure" || kind == "only_accepted" // at-least-once would take either for a success
+	return mayChange && onlyDoubt && !mayNotBeDone
 }

@@ -40,9 +40,10 @@ type Reply struct {
 
 	// Inconclusive says that a rejection may only mean that an earlier request with its key is still running.
 	Inconclusive bool
-	// NestedFailure is set for the success of a step whose response reports a failure below its top level. It is the reason
-	// to give if the step is one that must not go on after that.
-	NestedFailure Why
+
+	// Of Happened: reasons for a doubt that only the ticket's run can decide on. Each may be the zero value.
+	NestedFailure Why // the response reports a failure below its top level. That counts unless a step's fail-when judges it
+	OnlyAccepted  Why // the service may not have finished. That counts if other steps depend on the ticket
 
 	// A Go function can say whose trouble it is. Neither of these uses up the ticket's retry budget.
 	Later       time.Duration // of NotYet: this ticket alone is to wait so long, and the target is fine
@@ -117,6 +118,8 @@ type Finding struct {
 	Dates       ResponseDates
 
 	Result string // of Found, for a step of a workflow: JSON, or "" if the result is missing
+
+	NestedFailure Why // of Found: as in Reply
 
 	IsRejection bool // of FoundFailed: the settings call it a rejection
 	IsUnchanged bool // of Absent: the target has shown the object, so the lookup's address is right

@@ -71,9 +71,14 @@ func (tx *Tx) ResultExpression(c outbox.Claim, ticket int64) (string, error) {
 	return step.Result, err
 }
 
-// StepDoubtsNestedFailure is workflow.Definition.DoubtsNestedFailure for a ticket's step. A child's steps inherit the rule from the
-// step that has started it, since that succeeds when they do.
-func (tx *Tx) StepDoubtsNestedFailure(ticket int64) (bool, error) {
+// StepHasFailWhen reports whether a ticket's step judges its result itself.
+func (tx *Tx) StepHasFailWhen(ticket int64) (bool, error) {
+	step, err := tx.stepOf(ticket)
+	return step.FailWhen != "", err
+}
+
+// StepHasDependents reports whether another step waits for a ticket's step. In a child, that may be a step of an ancestor.
+func (tx *Tx) StepHasDependents(ticket int64) (bool, error) {
 	run, err := tx.RunOfTicket(ticket)
 	if err != nil {
 		return false, err
@@ -87,10 +92,7 @@ func (tx *Tx) StepDoubtsNestedFailure(ticket int64) (bool, error) {
 		if err != nil {
 			return false, err
 		}
-		if step.Optional || step.FailWhen != "" {
-			return false, nil
-		}
-		if step.definition.DoubtsNestedFailure(step.Step) {
+		if step.definition.HasDependents(step.Name) {
 			return true, nil
 		}
 		start, _, err := outbox.TicketByKey(tx.outbox, r.chainKey())

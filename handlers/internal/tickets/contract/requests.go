@@ -98,6 +98,8 @@ func (r response) String() string {
 func (c *checker) newRequest(ctx context.Context, name, payload string) request {
 	r := request{ticket: c.ticket(name, payload)}
 	r.letter, r.err = c.client.Letter(ctx, r.ticket)
+	r.letter.WantsResult = store.IsStepKey(r.ticket.EffectKey)
+	r.letter.IsUndo = store.IsUndoKey(r.ticket.EffectKey)
 	if r.err == nil && !slices.Contains(c.keys, r.ticket.Key) {
 		c.keys = append(c.keys, r.ticket.Key)
 	}
@@ -111,6 +113,10 @@ func (c *checker) sendOnce(ctx context.Context, r request) response {
 	var seen observed
 	began := time.Now()
 	reply := c.client.Send(context.WithValue(ctx, observedKey{}, &seen), r.letter)
+	if reply.NestedFailure != (store.Why{}) { // a check needs a payload that succeeds, also where fail-when would judge it
+		reply.Evidence = store.Doubtful
+		reply = reply.Saying(reply.NestedFailure)
+	}
 	withoutKeys := strings.NewReplacer(r.ticket.Key, "KEY", r.ticket.EffectKey, "KEY")
 	return response{
 		Reply:   reply,
