@@ -27,12 +27,13 @@ func (p *planner) askAboutIrreversibleSteps() (held map[*step]bool) {
 // isIrreversible reports whether a ticket has had an effect that no undo takes back, and that neither the workflow's author nor
 // an operator has accepted.
 func (p *planner) isIrreversible(s *step, t Ticket) bool {
+	authorHasDecided := p.workflow.precedesPivot(s) || (s.Pivot && !t.IsLost)
 	switch {
 	case t.Acknowledged:
 		return false
 	case t.HasDonePivot && t.hasHappened():
 		return true
-	case p.reliesOnPivot(), p.stopsForFailure() && p.isHarmless(s, t):
+	case authorHasDecided, p.stopsForFailure() && p.isHarmless(s, t):
 		return false
 	}
 	return s.staysDone(t)

@@ -86,9 +86,7 @@ func (p *planner) stopRollback(pivot Ticket) {
 	}
 }
 
-// reliesOnPivot reports whether a pivot marks the run's point of no return. One that was skipped marks nothing. Nor does
-// one that was lost, since the steps after it may have happened.
-func (p *planner) reliesOnPivot() bool {
-	hasLostPivot := p.hasTicket(func(s *step, t Ticket) bool { return s.Pivot && t.IsLost })
-	return !hasLostPivot && slices.ContainsFunc(p.workflow.steps, func(s *step) bool { return s.Pivot && !p.hasEnded(s) })
+// precedesPivot reports whether the workflow's author has put a step before the point of no return.
+func (w *Workflow) precedesPivot(s *step) bool {
+	return slices.ContainsFunc(w.steps, func(pivot *step) bool { return pivot.Pivot && pivot.dependsOn(s) })
 }

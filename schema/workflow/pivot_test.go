@@ -106,6 +106,7 @@ func TestFailureAsks(t *testing.T) {
 		{"not once the operator has answered", withoutPivot, failed, "!charge:done !ship:done mail:discarded", voids},
 		{"not about an earlier step", shipsFirst, failed, shipped, voids},
 		{"not with a pivot", shipping(func(_, _, mail *Step) { mail.Pivot = true }), failed, shipped, voids},
+		{"even if that was skipped", shipping(func(_, _, mail *Step) { mail.Pivot = true }), failed, "charge:done ship:done mail:skipped", voids},
 		{"not about an optional step", with(func(s *Step) { s.Optional = true }), failed, shipped, voids},
 		{"nor a GET", with(func(s *Step) { s.ReadOnly = true }), failed, shipped, voids},
 		{"nor an at-least-once step", withoutPivot, repeatable, shipped, voids},
