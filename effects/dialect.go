@@ -106,6 +106,8 @@ func (t *Target) weighWord(a *answer, key string, r store.Reply) (store.Reply, b
 		return withEvidence(r, store.Doubtful, receipt), true
 	case is == "not yet" && heard:
 		return withEvidence(r, store.NotYet, receipt), true
+	case is == "denied" && heard:
+		return withEvidence(r, store.Denied, receipt), true
 	case is == "offline" && (heard || a.status == http.StatusLocked):
 		r = withEvidence(r, store.NotSent, receipt)
 		r.Unreachable = true
@@ -161,4 +163,4 @@ func (t *Target) tellWord(a *answer, o store.Outgoing, f store.Finding) (store.F
 
 var findings = map[string]store.Knowledge{"done": store.Found, "pending": store.FoundPending, "failed": store.FoundFailed,
 	"rejected": store.FoundFailed, "absent": store.Absent, "unchanged": store.Absent,
-	"not yet": store.CouldNotAsk, "offline": store.CouldNotAsk}
+	"not yet": store.CouldNotAsk, "offline": store.CouldNotAsk, "denied": store.CouldNotAsk}

@@ -34,7 +34,7 @@ func (t *Target) send(ctx context.Context, l store.Letter) store.Reply {
 		why := store.NewWhy("what came back is the answer to another key", store.CauseUnanswered, "kind", "other_key")
 		return store.Reply{Evidence: store.Unknown, Status: x.answer.status, Unreachable: true}.Saying(why)
 	}
-	reply := t.weigh(x.answer, l)
+	reply := t.obeyShouldRetry(x.answer, t.weigh(x.answer, l))
 	if reply.Evidence != store.Happened || !l.WantsResult {
 		return reply
 	}

@@ -85,6 +85,26 @@ func TestOnlyAnAbsentAmountMeansEverything(t *testing.T) {
 	}
 }
 
+// A checkout is not opened with a parameter by which its vendor could take money after the run has ended.
+func TestCheckoutTakesNoMoneyLater(t *testing.T) {
+	for _, c := range []struct{ preset, payload, refusal string }{
+		{"stripe-checkout", `{"mode":"payment","after_expiration":{"recovery":{"enabled":true}}}`, "lets a buyer pay"},
+		{"stripe-checkout", `{"mode":"payment","after_expiration[recovery][enabled]":true}`, "lets a buyer pay"},
+		{"stripe-checkout", `{"mode":"payment","pay_later":{"enabled":true}}`, "does not know pay_later"},
+		{"stripe-checkout", `{"mode":"payment","after_expiration":{"recovery":{"enabled":false}}}`, ""},
+		{"stripe-checkout", `{"mode":"payment","line_items[0][price]":"price_1"}`, ""},
+		{"paypal-order", `{"intent":"CAPTURE","processing_instruction":"ORDER_COMPLETE_ON_PAYMENT_APPROVAL"}`, "after the run has ended"},
+		{"paypal-order", `{"intent":"CAPTURE","processing_instruction":"NO_INSTRUCTION"}`, ""},
+	} {
+		r := newRig(t, "effect/"+c.preset)
+		r.ticket.Payload = c.payload
+		_, err := r.letter(t)
+		if (err != nil) != (c.refusal != "") || (err != nil && !strings.Contains(err.Error(), c.refusal)) {
+			t.Errorf("%s of %s: got %v, want the refusal %q", c.preset, c.payload, err, c.refusal)
+		}
+	}
+}
+
 // A lookup finds a partial capture done by the amount that was asked for, and not by the amount that was held.
 func TestPartialCaptureIsFound(t *testing.T) {
 	r := newRig(t, "effect/stripe-capture")

@@ -262,7 +262,8 @@ func TestEveryPresetSucceedsWithItsSample(t *testing.T) {
 			continue
 		}
 		t.Run(preset, func(t *testing.T) {
-			payload := map[string]string{"paypal-capture": `{"order":"O1"}`, "paypal-refund": `{"capture":"C1"}`}[preset]
+			payload := map[string]string{"paypal-capture": `{"order":"O1"}`, "paypal-refund": `{"capture":"C1"}`,
+				"stripe-checkout": `{"mode":"payment"}`}[preset]
 			settings := fmt.Sprintf("[effect.e]\npreset = %q\nurl = 'https://s.example'\n[[workflow.w.step]]\nname = 'a'\neffect = 'e'", preset)
 			try(t, settings, "{}", "w", "--input", cmp.Or(payload, input)).says(0)
 		})

@@ -23,7 +23,7 @@ type Past struct {
 	LastStatus   int    // the HTTP status that the newest was answered with; 0 when it was not
 	LastAnswer   string // that answer, or why there was none
 	LastCause    Cause  // of LastAnswer
-	LastReplayed bool   // that answer was a stored one, and final
+	LastReplayed bool   // a repeat would get that answer again: it was a stored one, or a 5xx that the target calls final
 	MadeBefore   bool   // that answer said that the effect was made before
 	NeedsPerson  bool   // one of them has had an unclear answer, or the shop was renamed since
 	Renamed      bool   // the latter
@@ -149,7 +149,7 @@ func (tx *Tx) addTries(p *Past, ticket int64, known Target, address string) erro
 
 // By attempts_unknown.
 const sqlUnknown = `SELECT address, boot, boot_ms, begun_at, clock_synchronised, ended_at IS NOT NULL, ended_boot_ms, key_ttl_ms, timeout_ms,
-	http_status, replayed <> 0 AND final <> 0, made_before, coalesce(detail, ''), cause, cause_args,
+	http_status, final <> 0 AND (replayed <> 0 OR http_status >= 500), made_before, coalesce(detail, ''), cause, cause_args,
 	outcome IS NOT DISTINCT FROM 'unclear', outcome IS NOT DISTINCT FROM 'pending'
 	FROM attempts WHERE ticket_id = $1 AND ` + IsUnknown + ` AND NOT ` + IsPresumed + ` ORDER BY id`
 

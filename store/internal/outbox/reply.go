@@ -88,9 +88,9 @@ type Word struct {
 
 // Words are the meanings that settings can give to an answer. Only that of a lookup can be "absent". "refused" is "rejected" in
 // words that only the gateway itself has, so it holds with a 404 too. "already done" is "done" that holds with a 4xx too.
-// "unchanged" is "absent" by the very object that the request would have changed.
+// "unchanged" is "absent" by the very object that the request would have changed. "denied" counts as a 403.
 var Words = []string{"done", "pending", "failed", "rejected", "refused", "not yet", "offline", "unknown", "unclear", "ask", "absent",
-	"already done", "unchanged"}
+	"already done", "unchanged", "denied"}
 
 // Knowledge is the finding of a look-up: whether the target knows a key.
 type Knowledge string
