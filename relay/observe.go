@@ -17,6 +17,8 @@ type Observer struct {
 	Sent func(target, kind, outcome string, took time.Duration)
 	// RunEnded reports the first end of a run, after its commit.
 	RunEnded func(store.RunEnding)
+	// SlotsMissed reports slots of a periodic entry that get no ticket. Reason is "downtime" or "overlap".
+	SlotsMissed func(name, reason string, n int)
 }
 
 func (o Observer) withDefaults() Observer {
@@ -28,6 +30,9 @@ func (o Observer) withDefaults() Observer {
 	}
 	if o.RunEnded == nil {
 		o.RunEnded = func(store.RunEnding) {}
+	}
+	if o.SlotsMissed == nil {
+		o.SlotsMissed = func(string, string, int) {}
 	}
 	return o
 }

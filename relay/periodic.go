@@ -137,12 +137,19 @@ func (r *Runner) serve(ctx context.Context, s store.Schedule, e *periodicEntry) 
 	// A clock that was far ahead must not stop the schedule until then. A slot that comes twice has its key already.
 	clockWasAhead := served.After(now.Add(time.Minute))
 	if !slot.IsZero() || clockWasAhead {
-		err = r.opt.DB.Update(ctx, func(tx *store.Tx) error {
-			_, err := runsOf(tx).ServeSchedule(s, now, slot)
+		var isOurs, overlaps bool
+		err = r.opt.DB.Update(ctx, func(tx *store.Tx) (err error) {
+			isOurs, overlaps, err = runsOf(tx).ServeSchedule(s, now, slot)
 			return err
 		})
 		if err != nil {
 			return 0, err
+		}
+		if isOurs {
+			r.reportMissed(s.Name, e.schedule, served, slot)
+		}
+		if overlaps {
+			r.opt.Observe.SlotsMissed(s.Name, "overlap", 1)
 		}
 	}
 	next := e.schedule.Next(now)
@@ -152,6 +159,23 @@ func (r *Runner) serve(ctx context.Context, s store.Schedule, e *periodicEntry) 
 		return 0, nil
 	}
 	return max(next.Sub(r.opt.DB.Now()), time.Millisecond), nil
+}
+
+// mostMissedSlots bounds the work of counting, since a box with a slot in every second may have been off for years.
+const mostMissedSlots = 100_000
+
+// reportMissed logs and counts the slots after served and before latest, which get no ticket.
+func (r *Runner) reportMissed(name string, schedule cron.Schedule, served, latest time.Time) {
+	first := schedule.Next(served)
+	var missed int
+	for slot := first; !slot.IsZero() && slot.Before(latest) && missed < mostMissedSlots; slot = schedule.Next(slot) {
+		missed++
+	}
+	if missed == 0 {
+		return
+	}
+	r.opt.Log.Warn("periodic slots were missed, and get no ticket", "name", name, "missed", missed, "first", first, "before", latest)
+	r.opt.Observe.SlotsMissed(name, "downtime", missed)
 }
 
 // latestSlot is the last time of a schedule after served and up to now, or the zero time. It searches back from now in

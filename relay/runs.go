@@ -27,7 +27,7 @@ type runsSide interface {
 
 	// To add periodic tickets.
 	Schedules() ([]store.Schedule, error)
-	ServeSchedule(s store.Schedule, now, slot time.Time) (bool, error)
+	ServeSchedule(s store.Schedule, now, slot time.Time) (served, overlaps bool, err error)
 }
 
 func runsOf(tx *store.Tx) runsSide { return tx }

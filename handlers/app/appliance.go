@@ -212,7 +212,7 @@ func (a *Appliance) relayOptions(remotes []relay.Remote) relay.Options {
 		Remotes: remotes, RetryBase: c.Remote.Retry.Base, RetryMax: c.Remote.Retry.Max, RetryBudget: c.Remote.Retry.Budget,
 		Compensate: c.Remote.Compensate, RefundLimits: c.Remote.RefundLimits, Crash: a.crash,
 		SeededJitter: a.env.seededJitter || a.env.Lab.Drive != nil,
-		Observe:      relay.Observer{Settled: a.metrics.Settled, Sent: a.metrics.Sent, RunEnded: a.metrics.RunEnded},
+		Observe:      relay.Observer{Settled: a.metrics.Settled, Sent: a.metrics.Sent, RunEnded: a.metrics.RunEnded, SlotsMissed: a.metrics.SlotsMissed},
 	}
 }
 

@@ -34,6 +34,7 @@ type Metrics struct {
 	effects  *prometheus.HistogramVec
 	sends    *prometheus.HistogramVec
 	runs     *prometheus.HistogramVec
+	slots    *prometheus.CounterVec
 	commits  prometheus.Histogram
 	members  prometheus.Histogram
 	failures prometheus.Counter
@@ -62,6 +63,7 @@ func New(opt Options) *Metrics {
 		turns:    counter("comanda_effect_attempts_total", "Turns of tickets at the relay, by outcome.", "target", "outcome"),
 		effects:  histogram("comanda_effect_duration_seconds", "From the beginning of a ticket's turn until its outcome was committed.", "target", "outcome"),
 		sends:    histogram("comanda_target_request_duration_seconds", "Requests to targets outside, kind send or lookup, by what the answer says.", "target", "kind", "outcome"),
+		slots:    counter("comanda_periodic_slots_missed_total", "Slots of a periodic entry that got no ticket, by reason: downtime or overlap.", "name", "reason"),
 		commits:  prometheus.NewHistogram(prometheus.HistogramOpts{Name: "comanda_commit_duration_seconds", Help: "COMMITs that wrote, each with its one fsync." + perProcess, Buckets: seconds}),
 		members:  prometheus.NewHistogram(prometheus.HistogramOpts{Name: "comanda_commit_members", Help: "How many transactions shared a commit." + perProcess, Buckets: prometheus.ExponentialBuckets(1, 2, 8)}),
 		failures: prometheus.NewCounter(prometheus.CounterOpts{Name: "comanda_commit_failures_total", Help: "COMMITs that failed." + perProcess}),
@@ -69,7 +71,7 @@ func New(opt Options) *Metrics {
 	m.runs = prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "comanda_run_duration_seconds", Help: "From the start of a run to its end." + perProcess, Buckets: runSeconds}, []string{"workflow", "state"})
 	build := prometheus.NewGauge(prometheus.GaugeOpts{Name: "comanda_build_info", Help: "1, with the versions as labels.", ConstLabels: opt.Build})
 	build.Set(1)
-	m.registry.MustRegister(m.requests, m.accepts, m.turns, m.effects, m.sends, m.runs, m.commits, m.members, m.failures, build,
+	m.registry.MustRegister(m.requests, m.accepts, m.turns, m.effects, m.sends, m.runs, m.slots, m.commits, m.members, m.failures, build,
 		collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
 	return m
 }
@@ -104,6 +106,11 @@ func (m *Metrics) Sent(target, kind, outcome string, took time.Duration) {
 // RunEnded counts a run that this process has ended.
 func (m *Metrics) RunEnded(end store.RunEnding) {
 	m.runs.WithLabelValues(end.Workflow, string(end.State)).Observe(end.Took.Seconds())
+}
+
+// SlotsMissed counts slots of a periodic entry that get no ticket.
+func (m *Metrics) SlotsMissed(name, reason string, n int) {
+	m.slots.WithLabelValues(name, reason).Add(float64(n))
 }
 
 // Commit counts a commit of the file by this process.

@@ -62,25 +62,25 @@ func (tx *Tx) Schedules() ([]Schedule, error) {
 
 const sqlServeSchedule = `UPDATE periodic SET served_at = $5 WHERE name = $1 AND cron = $2 AND zone = $3 AND served_at = $4`
 
-// ServeSchedule notes that a schedule has been served up to now, and adds the ticket of a slot unless that is the zero
-// time or is skipped. It does nothing if another process has served or changed the schedule since it was read.
-func (tx *Tx) ServeSchedule(s Schedule, now, slot time.Time) (added bool, err error) {
+// ServeSchedule notes that a schedule has been served up to now, and adds the ticket of a slot unless that is the zero time or
+// overlaps the last one. served is false if another process has served or changed the schedule since it was read.
+func (tx *Tx) ServeSchedule(s Schedule, now, slot time.Time) (served, overlaps bool, err error) {
 	n, err := tx.sql.Exec(sqlServeSchedule, s.Name, s.Cron, s.Zone, s.ServedAt, now.UnixMilli())
 	if err != nil {
-		return false, err
+		return false, false, err
 	}
 	if n == 0 || slot.IsZero() {
-		return false, nil
+		return n > 0, false, nil
 	}
-	overlaps, err := tx.wouldOverlap(s)
+	overlaps, err = tx.wouldOverlap(s)
 	if err != nil {
-		return false, err
+		return false, false, err
 	}
 	if overlaps {
 		outbox.LogOnCommit(tx.outbox, "a periodic slot is skipped, since the last one is unfinished", "name", s.Name, "slot", slot, "key", s.lastKey)
-		return false, nil
+		return true, true, nil
 	}
-	return tx.addSlot(s, slot)
+	return true, false, tx.addSlot(s, slot)
 }
 
 const sqlIsUnfinished = `SELECT 1 FROM outbox WHERE idempotency_key = $1
@@ -96,18 +96,18 @@ func (tx *Tx) wouldOverlap(s Schedule) (bool, error) {
 
 const sqlSetLastKey = `UPDATE periodic SET last_key = $2 WHERE name = $1`
 
-func (tx *Tx) addSlot(s Schedule, slot time.Time) (added bool, err error) {
+func (tx *Tx) addSlot(s Schedule, slot time.Time) error {
 	key := form.PeriodicKey(s.Name, slot)
 	payload, _ := json.Marshal(map[string]string{"name": s.Name, "slot": slot.Format(time.RFC3339)}) // texts always can be
 	tickets, err := tx.outbox.InsertTickets(outbox.NewTicket{OrderID: s.Name, EffectType: s.Ticket, Payload: string(payload), Key: key})
 	if err != nil {
-		return false, err
+		return err
 	}
 	if tickets == 0 {
-		return false, nil
+		return nil
 	}
 	if err := tx.sql.Do(sqlSetLastKey, s.Name, key); err != nil {
-		return false, err
+		return err
 	}
-	return true, outbox.PresumeSlotSent(tx.outbox, key, slot)
+	return outbox.PresumeSlotSent(tx.outbox, key, slot)
 }
