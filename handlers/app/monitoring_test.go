@@ -10,6 +10,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"comanda/store/testrun"
 )
 
 // serve responds to each request to an address by a function of its body.
@@ -91,6 +93,103 @@ func TestMissedDeadlinesAreASpike(t *testing.T) {
 		time.Sleep(time.Minute)
 		d.has(d.get("/metrics"), spike)
 		d.has(d.get("/"), "The latest: deadline")
+	})
+}
+
+const checkoutAtStripe = `
+alert-url = "http://127.0.0.1:9000/"
+[effect.open]
+preset = "stripe-checkout"
+url = "http://127.0.0.1:%d"
+token-file = "stripe.key"
+[[workflow.buy.step]]
+name = "session"
+effect = "open"
+payload = '{ mode: "payment", metadata: .input }'
+undo = "free"
+`
+
+// respondAsStripe opens a session only for a good order, and names no parameter when it refuses one.
+func respondAsStripe(body string) (status int, response string) {
+	if strings.Contains(body, "good") {
+		return 200, `{"id":"cs_1","object":"checkout.session","status":"open"}`
+	}
+	return 400, `{"error":{"type":"invalid_request_error","message":"This account may not take live payments now."}}`
+}
+
+func TestThreeRejectionsWithoutASuccessAreAWarning(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const warning, spike = "3 of the last 3 tickets of open were rejected, and none has ever succeeded", `comanda_failure_spike{target="open"} 1`
+		d := newRunDesk(t, "")
+		defer func() { d.stop() }()
+		d.write("stripe.key", "sk_test_123")
+		d.serve("127.0.0.1:9000", func(string) (int, string) { return 204, "" })
+		moveTo := func(port int) {
+			d.stop()
+			d.write("shop.toml", fmt.Sprintf(checkoutAtStripe, port))
+			d.serve(fmt.Sprint("127.0.0.1:", port), respondAsStripe)
+			d.stop = d.start("serve")
+		}
+		warns := func() {
+			t.Helper()
+			d.has(d.get("/"), warning, "may not take live payments")
+			d.lacks(d.get("/"), "All is well")
+			d.has(d.get("/metrics"), spike)
+		}
+		isQuiet := func() {
+			t.Helper()
+			d.has(d.get("/"), "All is well")
+			d.lacks(d.get("/metrics"), spike)
+		}
+		moveTo(9001)
+		d.addMany("buy", "first", 2)
+		isQuiet()
+		d.addMany("buy", "third", 1)
+		warns()
+		d.has(d.requests(), warning) // the alert
+
+		d.addMany("buy", "good", 1)
+		d.addMany("buy", "declined", 3)
+		isQuiet()
+
+		moveTo(9002) // neither the success nor the rejections of the old address count
+		d.addMany("buy", "moved", 2)
+		isQuiet()
+		d.addMany("buy", "moved-third", 1)
+		warns()
+	})
+}
+
+func TestWarningOfAFunctionThatNeverSucceedsLastsADay(t *testing.T) {
+	testrun.Slow(t, "a day in virtual time")
+	synctest.Test(t, func(t *testing.T) {
+		const warning = "none has ever succeeded"
+		d := newRunDesk(t, "")
+		defer d.stop()
+		d.addMany("checkout", "declined", 3)
+		time.Sleep(23 * time.Hour)
+		d.has(d.get("/"), warning)
+		time.Sleep(time.Hour)
+		d.lacks(d.get("/"), warning)
+
+		d.addMany("checkout", "good", 1)
+		d.addMany("checkout", "declined-later", 3)
+		d.lacks(d.get("/"), warning)
+	})
+}
+
+func TestMissedSlotsAreLoggedAndCounted(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		d := newRunDesk(t, "[[periodic]]\nname = 'tick'\ncron = '@every 1m'\nticket = 'later'\noverlap = 'skip'\n")
+		time.Sleep(90 * time.Second)
+		d.lacks(d.get("/metrics")+d.log.String(), "missed_total", "were missed")
+		d.stop()
+		time.Sleep(5 * time.Minute)
+		defer d.start("serve")()
+		time.Sleep(time.Second)
+		d.has(d.log.String(), `"periodic slots were missed, and get no ticket" name=tick missed=4 `)
+		d.has(d.get("/metrics"), `comanda_periodic_slots_missed_total{name="tick",reason="downtime"} 4`+"\n",
+			`comanda_periodic_slots_missed_total{name="tick",reason="overlap"} 1`+"\n")
 	})
 }
 

@@ -4,7 +4,8 @@ groups:
     rules:
       - alert: ComandaNeedsAPerson
         expr: sum by (instance, target) (comanda_outbox_tickets{state=~"review|dead"} or -comanda_steps_rejected) > 0
-      # Rejections or rollbacks have suddenly risen. A steady share of declined cards is no spike.
+      # Rejections or rollbacks have suddenly risen, or an effect has had three rejections and no success at its address.
+      # A steady share of declined cards is no spike.
       - alert: ComandaFailureSpike
         expr: comanda_failure_spike == 1
       # A run that was rolled back has ended, and needs nobody.

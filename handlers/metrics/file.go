@@ -54,7 +54,7 @@ var metrics = []struct {
 	{"steps_awaiting_signal", "Steps of runs that wait for a signal, by workflow. They need no person.", []string{"workflow"}},
 	{"steps_past_timeout", "Steps that still wait although their timeout has passed, as after a restore, by workflow.", []string{"workflow"}},
 	{"steps_rejected", "Dead tickets that need no person, since their runs are about to roll back or go on; missing at 0.", []string{"target"}},
-	{"failure_spike", "1 while an effect's rejections or a workflow's rollbacks are clearly above their usual share; otherwise missing.", []string{"target"}},
+	{"failure_spike", "1 while an effect's rejections or a workflow's rollbacks are clearly above their usual share, or an effect has had three rejections and no success at its address; otherwise missing.", []string{"target"}},
 	{"lab_effects_total", "Effects of the lab's own world since the file was made.", nil},
 	{"recorded_attempts_total", "Attempts recorded since the file was made.", nil},
 	{"relay_paused", "1 while the relays of the file are paused.", nil},

@@ -119,8 +119,9 @@ const keptFailures = 10
 
 // state is the column of that name. It has ids and no texts, so pruning and forgetting need not reach it.
 type state struct {
-	Failures   []int64  `json:"failures"` // of attempts or runs, oldest first
-	LastBad    int64    `json:"last_bad"` // the latest of those that counts towards a spike
+	Failures   []int64  `json:"failures"`   // of attempts or runs, oldest first
+	LastBad    int64    `json:"last_bad"`   // the latest of those that counts towards a spike
+	Rejections []int64  `json:"rejections"` // the latest rejected attempts since the last success, oldest first
 	IsWorkflow bool     `json:"is_workflow"`
 	Detector   detector `json:"detector"`
 }
@@ -151,9 +152,14 @@ func (tx *Tx) updateState(name string, samples []datedSample) error {
 		s.add(sample, byDeadline[sample.ID])
 	}
 	s.Failures = s.Failures[max(0, len(s.Failures)-keptFailures):]
+	s.Rejections = s.Rejections[max(0, len(s.Rejections)-firstRejections):]
 	s.Detector.judge()
+	neverSucceeded, err := tx.hasNeverSucceeded(s)
+	if err != nil {
+		return err
+	}
 	var spikeAt int64
-	if s.Detector.Spike != nil && outbox.IsOwnEffect(name) { // each rejection of a refund or a line has its own warning
+	if (s.Detector.Spike != nil || neverSucceeded) && outbox.IsOwnEffect(name) { // each rejection of a refund or a line has its own warning
 		spikeAt = s.Detector.LastBadAt
 	}
 	text, _ := json.Marshal(s) // numbers always can be
@@ -185,7 +191,10 @@ func (s *state) add(sample datedSample, isByDeadline bool) {
 	switch sample.Kind {
 	case outbox.SampleOK:
 		s.Detector.add(sample.at, false)
+		s.Rejections = nil
 		return
+	case outbox.SampleRejected:
+		s.Rejections = append(s.Rejections, sample.ID)
 	case outbox.SampleCancelled:
 		if !isByDeadline { // somebody has wanted that
 			return

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,41 +15,79 @@ import (
 	"comanda/store/internal/runs"
 )
 
-// SpikeLapsesAfter is how long a spike stays a warning after its latest failure, if no successes end it.
-const SpikeLapsesAfter = time.Hour
+// How long a warning stays after its latest failure, if no successes end it.
+const (
+	SpikeLapsesAfter          = time.Hour
+	NeverSucceededLapsesAfter = 24 * time.Hour
+)
+
+// firstRejections is how many rejections are a warning at an address where the effect has never succeeded.
+const firstRejections = 3
 
 // The table has one row for each target.
 const sqlSpikes = `SELECT name FROM trend_states WHERE spike_at <> 0 AND abs(spike_at - $1) <= $2 ORDER BY name`
 
-// Spikes has a warning for each effect whose rejections have suddenly risen, and for each workflow whose rollbacks have.
+// Spikes has a warning for each effect whose rejections have suddenly risen or that has had nothing but rejections, and for each
+// workflow whose rollbacks have risen.
 func (tx *Tx) Spikes() (trouble.List, error) {
-	names, err := engine.Collect(tx.sql, sqlSpikes, []any{tx.sql.Now(), SpikeLapsesAfter.Milliseconds()}, engine.ScanText)
+	names, err := engine.Collect(tx.sql, sqlSpikes, []any{tx.sql.Now(), NeverSucceededLapsesAfter.Milliseconds()}, engine.ScanText)
 	if err != nil {
 		return nil, err
 	}
-	return engine.Map(tx.sql, names, tx.spikeOf)
+	warnings, err := engine.Map(tx.sql, names, tx.warningOf)
+	return slices.Concat(warnings...), err
 }
 
-func (tx *Tx) spikeOf(name string) (trouble.Trouble, error) {
+// warningOf returns one warning or none.
+func (tx *Tx) warningOf(name string) (trouble.List, error) {
 	s, err := tx.stateOf(name)
 	if err != nil {
-		return trouble.Trouble{}, err
+		return nil, err
+	}
+	neverSucceeded, err := tx.hasNeverSucceeded(s)
+	if err != nil {
+		return nil, err
 	}
 	d := s.Detector
-	var since tally
-	if d.Spike != nil { // or else the row is damaged
-		since = *d.Spike
+	age := time.Duration(tx.sql.Now()-d.LastBadAt) * time.Millisecond
+	var args []any
+	switch {
+	case d.Spike != nil && age.Abs() <= SpikeLapsesAfter:
+		var usual string
+		if d.Usual.All > 0 {
+			usual = fmt.Sprint(math.Round(100 * d.Usual.share()))
+		}
+		args = []any{"N", d.Spike.Bad, "Of", d.Spike.All, "Usual", usual}
+	case neverSucceeded:
+		args = []any{"N", firstRejections, "Of", firstRejections, "Usual", ""}
+	default:
+		return nil, nil
 	}
-	var usual string
-	if d.Usual.All > 0 {
-		usual = fmt.Sprint(math.Round(100 * d.Usual.share()))
-	}
+	code, readResponse := trouble.RejectionsSpike, tx.responseOfAttempt
 	if s.IsWorkflow {
-		response, err := tx.faultOfRun(s.LastBad)
-		return trouble.New(trouble.RollbacksSpike, name, "N", since.Bad, "Of", since.All, "Usual", usual, "Response", Quote(response), "At", d.LastBadAt), err
+		code, readResponse = trouble.RollbacksSpike, tx.faultOfRun
 	}
-	last, _, err := engine.First(tx.sql, sqlAttemptsAmong, []any{engine.IDList([]int64{s.LastBad})}, outbox.ScanAttempt)
-	return trouble.New(trouble.RejectionsSpike, name, "N", since.Bad, "Of", since.All, "Usual", usual, "Response", Quote(last.Detail), "At", d.LastBadAt), err
+	response, err := readResponse(s.LastBad)
+	args = append(args, "NeverSucceeded", neverSucceeded, "Response", Quote(response), "At", d.LastBadAt)
+	return trouble.List{trouble.New(code, name, args...)}, err
+}
+
+const sqlCountAtUnprovenAddress = `SELECT count(*) FROM attempts JOIN targets ON targets.name = attempts.target
+	WHERE attempts.id IN (SELECT value FROM json_each($1)) AND attempts.address = targets.url AND targets.proven_url <> targets.url`
+
+// hasNeverSucceeded reports whether an effect has had firstRejections at its current address, and no success there.
+func (tx *Tx) hasNeverSucceeded(s state) (bool, error) {
+	if s.IsWorkflow || len(s.Rejections) < firstRejections {
+		return false, nil
+	}
+	var n int64
+	_, err := tx.sql.Find(sqlCountAtUnprovenAddress, []any{engine.IDList(s.Rejections)}, &n)
+	return n == firstRejections, err
+}
+
+func (tx *Tx) responseOfAttempt(id int64) (string, error) {
+	attempt, _, err := engine.First(tx.sql, sqlAttemptsAmong, []any{engine.IDList([]int64{id})}, outbox.ScanAttempt)
+	return attempt.Detail, err
 }
 
 func (tx *Tx) faultOfRun(id int64) (string, error) {

@@ -58,6 +58,7 @@ func (tx *Tx) ConditionsChangeIn() (in time.Duration, err error) {
 	}
 	for _, spike := range spikes {
 		at(new(spike.Number("At")), trend.SpikeLapsesAfter)
+		at(new(spike.Number("At")), trend.NeverSucceededLapsesAfter)
 	}
 	targets, err := tx.Targets()
 	for _, t := range targets {
