@@ -124,15 +124,16 @@ func (s *djangoShop) passCallback(w http.ResponseWriter, r *http.Request) {
 		return // the sender was killed
 	}
 	var told struct {
-		Run, Workflow string
-		StaysDone     []string `json:"stays_done"`
-		Output        struct{ Status, Payment string }
+		Run, Workflow, State string
+		StaysDone            []string `json:"stays_done"`
+		Output               struct{ Status, Payment string }
 	}
 	err = json.Unmarshal(body, &told)
 	if err != nil {
 		s.t.Errorf("the callback gets %s: %v", body, err)
 	}
-	isVerdict := told.Workflow == "checkout" && len(told.StaysDone) == 0
+	lacksStatus := told.State == "completed" && told.Output.Status == ""
+	isVerdict := told.Workflow == "checkout" && len(told.StaysDone) == 0 && !lacksStatus
 	if isVerdict {
 		s.checkAgainstBooks(told.Run, cmp.Or(told.Output.Status, "unpaid"), told.Output.Payment)
 	}

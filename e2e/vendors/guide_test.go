@@ -22,6 +22,16 @@ func TestTakeAPayment(t *testing.T) {
 	s.refusesPaymentOfRerun()
 }
 
+// A user's copy has another output, so a completed run tells nothing of its payment.
+func TestPaidOrderIsNotUnpaidWithoutItsStatus(t *testing.T) {
+	s := openDjangoShop(t, 1, `output = '.steps.outcome'`, `output = '.steps'`)
+	s.restart()
+	order, id := s.buy()
+	s.stripe.pay(id, "succeeded")
+	s.comeBack(id)
+	s.awaitStatus(order, "unknown")
+}
+
 // Every second buyer pays. All come back twice, and no webhook is sent.
 func (s *djangoShop) servesBuyersAtOnce(count int) {
 	var buyers sync.WaitGroup

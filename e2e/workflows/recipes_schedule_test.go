@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -71,7 +72,29 @@ func TestRecipeSchedule(t *testing.T) {
 func TestRecipeScheduleOutlastsARejectedReport(t *testing.T) {
 	sc := recipe(t, scheduleRecipe, "reports", replying("report", refuses), "--input", dailyReport("ana", "UTC"))
 	sc.Advance(3 * day)
-	sc.did("report report")
+	sc.did("failed report report")
+	sc.heard("failed", `"customer":"ana"`)
+	sc.heard("failed", `"cause":"rejected"`)
+}
+
+func TestRecipeScheduleOutlastsAReportThatCrashes(t *testing.T) {
+	sc := recipe(t, scheduleRecipe, "reports", replying("report", slices.Repeat([]reply{fails}, 1000)...), "--input", dailyReport("ana", "UTC"))
+	sc.Advance(2 * day)
+	sc.heard("failed", `"cause":"gave_up"`)
+	sc.will("report")
+	sc.Advance(2 * day)
+	if sc.counts["report"] < 2 {
+		t.Errorf("the schedule has stopped after %q", sc.happened)
+	}
+}
+
+func TestRecipeScheduleAsksAboutAFailureThatNobodyHears(t *testing.T) {
+	sc := recipe(t, scheduleRecipe, "reports", replying("report", refuses), "--input", dailyReport("ana", "UTC"))
+	sc.will("failed", refuses)
+	sc.Advance(day)
+	sc.dropChild("report.failed", "failed")
+	sc.Advance(day)
+	sc.did("report")
 }
 
 func TestRecipeScheduleWaitsWithAnUnknownZone(t *testing.T) {

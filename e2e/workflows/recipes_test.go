@@ -323,14 +323,31 @@ func TestRecipeSubscription(t *testing.T) {
 	sc.Advance(400 * day)
 	sc.RequireDone("run")
 	sc.counted("charge", 12+2)
+	sc.counted("ended", 2)
 }
 
 func TestRecipeSubscriptionOutlastsADeclinedMonth(t *testing.T) {
 	sc := recipe(t, "Bill a subscription", "subscription", replying("charge", refuses, refuses), "--input", `{"month":10}`)
-	sc.will("debt", refuses)
 	sc.Advance(91 * day)
-	sc.ends("completed", "debt charge")
+	sc.ends("completed", "debt debt charge ended")
 	sc.heard("debt", `"month":11`)
+}
+
+// dropChild has an operator discard the rejected step of a child, and continue its parent.
+func (sc *scene) dropChild(effect, step string) {
+	sc.t.Helper()
+	sc.waits("running", "child", step)
+	sc.do("tickets", "discard", sc.id(effect), "--reason", "noted by hand")
+	sc.do("runs", "continue", "1")
+}
+
+func TestRecipeSubscriptionAsksAboutARejectedDebt(t *testing.T) {
+	sc := recipe(t, "Bill a subscription", "subscription", replying("charge", refuses), "--input", `{"month":11}`)
+	sc.will("debt", refuses)
+	sc.Advance(30 * day)
+	sc.dropChild("debt.record", "unpaid")
+	sc.Advance(30 * day)
+	sc.ends("completed", "charge ended")
 }
 
 func TestRecipeSubscriptionRefundsACancelledCharge(t *testing.T) {
@@ -338,7 +355,7 @@ func TestRecipeSubscriptionRefundsACancelledCharge(t *testing.T) {
 	sc.Advance(60 * day)
 	sc.do("runs", "cancel", "--key", "run")
 	sc.Advance(60 * day)
-	sc.ends("cancelled", "charge charge refund")
+	sc.ends("cancelled", "charge charge refund ended")
 	sc.heard("refund", "charge-2")
 }
 
