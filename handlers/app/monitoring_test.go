@@ -10,8 +10,6 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
-
-	"comanda/store/testrun"
 )
 
 // serve responds to each request to an address by a function of its body.
@@ -161,15 +159,15 @@ func TestThreeRejectionsWithoutASuccessAreAWarning(t *testing.T) {
 }
 
 func TestWarningOfAFunctionThatNeverSucceedsLastsADay(t *testing.T) {
-	testrun.Slow(t, "a day in virtual time")
 	synctest.Test(t, func(t *testing.T) {
 		const warning = "none has ever succeeded"
 		d := newRunDesk(t, "")
-		defer d.stop()
 		d.addMany("checkout", "declined", 3)
-		time.Sleep(23 * time.Hour)
+		d.stop()
+		time.Sleep(24*time.Hour - 2*time.Minute)
+		defer d.start("serve")()
 		d.has(d.get("/"), warning)
-		time.Sleep(time.Hour)
+		time.Sleep(2 * time.Minute)
 		d.lacks(d.get("/"), warning)
 
 		d.addMany("checkout", "good", 1)
