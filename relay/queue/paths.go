@@ -59,8 +59,7 @@ func (w *Workflow[I, O]) checkPaths(r *registry, of string) {
 
 func (in scope) check(r *registry, of string, expressions ...string) {
 	for _, expression := range expressions {
-		paths, _ := jq.PathsIn(expression) // the definition's own check reports invalid jq
-		for _, path := range paths {
+		for _, path := range jq.Analyze(expression).Paths { // the definition's own check reports invalid jq
 			if path.Direct > 0 { // released versions accept any name in quotes or after a pipe, and such a program must still start
 				in.checkPath(r, of, path.Names[:path.Direct])
 			}

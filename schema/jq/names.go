@@ -5,48 +5,82 @@ import (
 	"strings"
 
 	"github.com/itchyny/gojq"
-
-	"comanda/schema/internal/jqindex"
 )
+
+// indexName is the name in .name, ."name" or .["name"].
+func indexName(index *gojq.Index) (name string, isConstant bool) {
+	if index == nil || index.IsSlice {
+		return "", false
+	}
+	if index.Name != "" {
+		return index.Name, true
+	}
+	text := index.Str
+	if text == nil && isPlainString(index.Start) {
+		text = index.Start.Term.Str
+	}
+	if text == nil || len(text.Queries) > 0 {
+		return "", false
+	}
+	return text.Str, true
+}
+
+func isPlainString(q *gojq.Query) bool {
+	if q == nil || q.Term == nil {
+		return false
+	}
+	return q.Term.Type == gojq.TermTypeString && len(q.Term.SuffixList) == 0
+}
 
 // shorthandName is the name in {name} or {"name"}, which read .name. {$name} reads a variable.
 func shorthandName(member *gojq.ObjectKeyVal) (name string, isShorthand bool) {
 	if member.Val != nil || strings.HasPrefix(member.Key, "$") {
 		return "", false
 	}
-	return jqindex.Name(&gojq.Index{Name: member.Key, Str: member.KeyString})
+	return indexName(&gojq.Index{Name: member.Key, Str: member.KeyString})
 }
 
+// atOptional says whether a path ends at a ?, as .a?.b then does after a.
+type atOptional bool
+
+const (
+	stopAtOptional atOptional = false
+	skipOptional   atOptional = true
+)
+
 // plainPath returns the names of a query that only follows names, such as .a."b" or (.a | .b).c.
-func plainPath(q *gojq.Query) (names []string, isPlain bool) {
+func plainPath(q *gojq.Query, mode atOptional) (names []string, isPlain bool) {
 	if q.Term != nil {
-		names, rest, isPath := leadingPath(q.Term)
+		names, rest, isPath := leadingPath(q.Term, mode)
 		return names, isPath && len(rest) == 0
 	}
 	if q.Op != gojq.OpPipe || len(q.Patterns) > 0 {
 		return nil, false
 	}
-	left, isLeftPlain := plainPath(q.Left)
-	right, isRightPlain := plainPath(q.Right)
+	left, isLeftPlain := plainPath(q.Left, mode)
+	right, isRightPlain := plainPath(q.Right, mode)
 	return slices.Concat(left, right), isLeftPlain && isRightPlain
 }
 
 // leadingPath returns the plain path with which a term begins, and the suffixes after that path.
-func leadingPath(t *gojq.Term) (names []string, rest []*gojq.Suffix, isPath bool) {
+func leadingPath(t *gojq.Term, mode atOptional) (names []string, rest []*gojq.Suffix, isPath bool) {
 	switch t.Type {
 	case gojq.TermTypeIdentity:
 		isPath = true
 	case gojq.TermTypeIndex:
 		names = make([]string, 1)
-		names[0], isPath = jqindex.Name(t.Index)
+		names[0], isPath = indexName(t.Index)
 	case gojq.TermTypeQuery:
-		names, isPath = plainPath(t.Query)
+		names, isPath = plainPath(t.Query, mode)
 	}
 	if !isPath {
 		return nil, nil, false
 	}
 	for i, suffix := range t.SuffixList {
-		name, isConstant := jqindex.Name(suffix.Index)
+		if suffix.Optional && mode == skipOptional {
+			continue
+		}
+		name, isConstant := indexName(suffix.Index)
 		if !isConstant {
 			return names, t.SuffixList[i:], true
 		}

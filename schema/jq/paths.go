@@ -1,8 +1,10 @@
 package jq
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/itchyny/gojq"
 )
@@ -15,37 +17,72 @@ type Path struct {
 	InBranch    bool // whether it is read, or whether its null is kept, depends on other values
 }
 
-// PathsIn lists the plain paths of an expression. It follows a pipe after a plain path. It leaves out what follows any other pipe, and
-// the arguments of functions, where the dot is another value. others has the source of the parts that it leaves out and that read a
-// member. Invalid jq has neither.
-func PathsIn(source string) (paths []Path, others []string) {
+// Reads are the paths into its input that an expression may follow, such as [steps reserve id]. An empty path is the whole input.
+type Reads [][]string
+
+// Includes reports whether the expression may read something at or below a path.
+func (r Reads) Includes(path ...string) bool {
+	return slices.ContainsFunc(r, func(read []string) bool {
+		n := min(len(read), len(path))
+		return slices.Equal(read[:n], path[:n])
+	})
+}
+
+// Analysis is what the syntax of an expression shows of its input.
+type Analysis struct {
+	// Paths are the plain paths, also after a pipe that follows a plain path. They leave out what follows any other pipe, and the
+	// arguments of functions, where the dot is another value.
+	Paths []Path
+	// Others has the source of the parts that Paths leave out and that read a member.
+	Others []string
+	// Reads leave nothing out: in doubt, an expression counts as reading its whole input.
+	Reads Reads
+}
+
+// Analyze returns the zero value for invalid jq.
+func Analyze(source string) Analysis {
 	query, err := gojq.Parse(source)
 	if err != nil {
-		return nil, nil
+		return Analysis{}
 	}
 	var w pathWalker
 	w.query(query, place{})
-	return w.paths, w.others
+	return w.Analysis
 }
 
 // place is where the walker stands. Its Path is that of the dot, with the flags for the paths that begin there.
 type place struct {
 	Path
 	isAfterPipe bool
+	isLeftOut   bool // of Paths, so only Reads are noted
+	isRead      bool // Reads include all that the dot can give
 }
 
-type pathWalker struct {
-	paths  []Path
-	others []string
-}
+type pathWalker struct{ Analysis }
 
 // readsMember also matches the short form {id, url}.
 var readsMember = regexp.MustCompile(`\.[A-Za-z_"\[]|[{,] \w+(,| })`)
 
-func (w *pathWalker) leaveOut(source string) {
-	if readsMember.MatchString(source) {
-		w.others = append(w.others, source)
+// leaveOut notes a part that Paths do not cover, and returns the place within that part.
+func (w *pathWalker) leaveOut(at place, part fmt.Stringer) place {
+	if !at.isLeftOut && readsMember.MatchString(part.String()) {
+		w.Others = append(w.Others, part.String())
 	}
+	at.isLeftOut = true
+	return at
+}
+
+func (w *pathWalker) read(at place, names []string) {
+	if !at.isRead {
+		w.Reads = append(w.Reads, names)
+	}
+}
+
+// readAll notes a part that may read all of the dot, and returns the place within that part.
+func (w *pathWalker) readAll(at place) place {
+	w.read(at, nil)
+	at.isRead = true
+	return at
 }
 
 // add notes the path that leads on from the dot.
@@ -55,8 +92,8 @@ func (w *pathWalker) add(at place, names []string, direct int) {
 	if !at.isAfterPipe {
 		path.Direct = direct
 	}
-	if len(path.Names) > 0 {
-		w.paths = append(w.paths, path)
+	if len(path.Names) > 0 && !at.isLeftOut {
+		w.Paths = append(w.Paths, path)
 	}
 }
 
@@ -65,7 +102,8 @@ func (w *pathWalker) query(q *gojq.Query, at place) {
 		return
 	}
 	for _, definition := range q.FuncDefs {
-		w.leaveOut(definition.String())
+		w.leaveOut(at, definition)
+		at = w.readAll(at)
 	}
 	if q.Term != nil {
 		w.term(q.Term, at)
@@ -86,8 +124,8 @@ func (w *pathWalker) query(q *gojq.Query, at place) {
 		left.ExpectsNull = at.ExpectsNull || isNull(q.Right)
 		right.ExpectsNull = at.ExpectsNull || isNull(q.Left)
 	case gojq.OpComma, gojq.OpAdd, gojq.OpSub, gojq.OpMul, gojq.OpDiv, gojq.OpMod, gojq.OpGt, gojq.OpLt, gojq.OpGe, gojq.OpLe:
-	default:
-		w.leaveOut(q.String())
+	default: // an assignment, which gives its whole input back
+		w.readAll(w.leaveOut(at, q))
 		return
 	}
 	w.query(q.Left, left)
@@ -95,25 +133,29 @@ func (w *pathWalker) query(q *gojq.Query, at place) {
 }
 
 func (w *pathWalker) pipe(q *gojq.Query, at place) {
-	left := at
-	left.ExpectsNull = at.ExpectsNull || expectsNull(q.Right)
-	names, isPlain := plainPath(q.Left)
 	bindsVariable := len(q.Patterns) > 0
+	destructures := len(q.Patterns) > 1 || (bindsVariable && q.Patterns[0].Name == "")
+	if destructures { // a pattern may hold expressions of its own
+		at = w.readAll(at)
+	}
+	left, right := at, at
+	left.ExpectsNull = at.ExpectsNull || expectsNull(q.Right)
+	right.isRead = at.isRead || !bindsVariable // it sees only what the left side gives it
+	names, isPlain := plainPath(q.Left, stopAtOptional)
 	if !isPlain || bindsVariable {
-		first := len(w.paths)
+		first := len(w.Paths)
 		w.query(q.Left, left)
-		w.leaveOut(q.Right.String())
-		markBetweenPipes(w.paths[first:], at)
+		w.query(q.Right, w.leaveOut(right, q.Right))
+		markBetweenPipes(w.Paths[first:], at)
 		return
 	}
-	right := at
 	right.Names, right.isAfterPipe = slices.Concat(at.Names, names), true
 	var after pathWalker
 	after.query(q.Right, right)
-	left.ExpectsNull = left.ExpectsNull || len(after.paths) > 0
+	left.ExpectsNull = left.ExpectsNull || len(after.Paths) > 0
 	w.query(q.Left, left)
-	w.paths = append(w.paths, after.paths...)
-	w.others = append(w.others, after.others...)
+	w.Paths = append(w.Paths, after.Paths...)
+	w.Others = append(w.Others, after.Others...)
 }
 
 // markBetweenPipes marks the members that were read after an earlier pipe, since a later filter may drop their nulls, as in
@@ -130,20 +172,20 @@ func markBetweenPipes(paths []Path, dot place) {
 // guarded walks a condition and its branches. A condition that is only a path, which a branch reads too, tests for its presence, as
 // in "if .card then .card.id else 0 end". A comparison such as ".total > 0" does not.
 func (w *pathWalker) guarded(condition *gojq.Query, at place, branches ...*gojq.Query) {
-	first := len(w.paths)
+	first := len(w.Paths)
 	w.query(condition, at)
-	end := len(w.paths)
+	end := len(w.Paths)
 	at.InBranch = true
 	for _, branch := range branches {
 		w.query(branch, at)
 	}
-	_, isOnlyAPath := plainPath(condition)
+	_, isOnlyAPath := plainPath(condition, stopAtOptional)
 	if !isOnlyAPath {
 		return
 	}
 	for i := first; i < end; i++ {
-		if slices.ContainsFunc(w.paths[end:], w.paths[i].leadsTo) {
-			w.paths[i].InBranch = true
+		if slices.ContainsFunc(w.Paths[end:], w.Paths[i].leadsTo) {
+			w.Paths[i].InBranch = true
 		}
 	}
 }
@@ -180,11 +222,17 @@ func isCall(q *gojq.Query) bool { return q.Term != nil && q.Term.Func != nil }
 func isNull(q *gojq.Query) bool { return q.Term != nil && q.Term.Type == gojq.TermTypeNull }
 
 func (w *pathWalker) term(t *gojq.Term, at place) {
+	w.index(t.Index, at)
 	for _, suffix := range t.SuffixList {
+		w.index(suffix.Index, at)
 		at.ExpectsNull = at.ExpectsNull || suffix.Optional
 	}
+	if t.Type == gojq.TermTypeIdentity || t.Type == gojq.TermTypeIndex {
+		names, _, _ := leadingPath(t, skipOptional)
+		w.read(at, names)
+	}
 	suffixes := t.SuffixList
-	names, rest, isPath := leadingPath(t)
+	names, rest, isPath := leadingPath(t, stopAtOptional)
 	switch {
 	case isPath && t.Query != nil: // as with a pipe, the whole path stands for the one in parentheses
 		inner := at
@@ -200,39 +248,96 @@ func (w *pathWalker) term(t *gojq.Term, at place) {
 	case t.Array != nil:
 		w.query(t.Array.Query, at)
 	case t.If != nil:
-		w.guarded(t.If.Cond, at, t.If.Then, t.If.Else)
-		for _, further := range t.If.Elif {
-			w.leaveOut(further.String())
-		}
+		w.choice(t.If, at)
 	case t.Str != nil:
-		for _, part := range t.Str.Queries {
-			w.query(part, at)
-		}
+		w.text(t.Str, at)
 	case t.Query != nil:
 		w.query(t.Query, at)
 	default:
-		w.leaveOut(t.String())
+		w.otherTerm(t, w.leaveOut(at, t))
 		return
 	}
 	for _, suffix := range suffixes {
-		if suffix.Index != nil {
-			w.others = append(w.others, t.String())
+		if suffix.Index != nil && !at.isLeftOut {
+			w.Others = append(w.Others, t.String())
 			return
 		}
 	}
 }
 
+// ignoringInput are common functions that look at their input only through their arguments.
+var ignoringInput = []string{"empty", "now", "range"}
+
+// otherTerm notes the reads of a term that Paths leave out.
+func (w *pathWalker) otherTerm(t *gojq.Term, at place) {
+	switch t.Type {
+	case gojq.TermTypeNull, gojq.TermTypeTrue, gojq.TermTypeFalse, gojq.TermTypeNumber, gojq.TermTypeIndex:
+	case gojq.TermTypeUnary:
+		w.term(t.Unary.Term, at)
+	case gojq.TermTypeTry: // catch gets the error
+		w.query(t.Try.Body, at)
+	case gojq.TermTypeFunc:
+		isVariable := strings.HasPrefix(t.Func.Name, "$")
+		isMessage := t.Func.Name == "error" && len(t.Func.Args) == 1
+		if !isVariable && !isMessage && !slices.Contains(ignoringInput, t.Func.Name) {
+			at = w.readAll(at)
+		}
+		for _, argument := range t.Func.Args {
+			w.query(argument, at)
+		}
+	default:
+		w.readAll(at)
+	}
+}
+
+// index notes the reads of the expressions inside brackets, which see the term's own input.
+func (w *pathWalker) index(index *gojq.Index, at place) {
+	if index == nil {
+		return
+	}
+	at.isLeftOut = true
+	w.text(index.Str, at)
+	w.query(index.Start, at)
+	w.query(index.End, at)
+}
+
+func (w *pathWalker) text(s *gojq.String, at place) {
+	if s == nil {
+		return
+	}
+	for _, part := range s.Queries {
+		w.query(part, at)
+	}
+}
+
+func (w *pathWalker) choice(c *gojq.If, at place) {
+	if c.Else == nil { // it gives its input back
+		at = w.readAll(at)
+	}
+	w.guarded(c.Cond, at, c.Then, c.Else)
+	for _, further := range c.Elif {
+		within := w.leaveOut(at, further)
+		w.query(further.Cond, within)
+		w.query(further.Then, within)
+	}
+}
+
 func (w *pathWalker) object(o *gojq.Object, at place) {
+	isQuotedShorthand := func(member *gojq.ObjectKeyVal) bool { return member.Val == nil && member.Key == "" }
+	if slices.ContainsFunc(o.KeyVals, isQuotedShorthand) { // its name may be computed
+		at = w.readAll(at)
+	}
 	for _, member := range o.KeyVals {
 		if member.KeyQuery != nil {
-			w.leaveOut(member.KeyQuery.String())
+			w.query(member.KeyQuery, w.leaveOut(at, member.KeyQuery))
 		}
 		if member.KeyString != nil && member.KeyString.Queries != nil {
-			w.leaveOut(member.KeyString.String())
+			w.text(member.KeyString, w.leaveOut(at, member.KeyString))
 		}
 		w.query(member.Val, at)
 		name, isShorthand := shorthandName(member)
 		if isShorthand {
+			w.read(at, []string{name})
 			w.add(at, []string{name}, 0)
 		}
 	}

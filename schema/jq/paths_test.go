@@ -46,7 +46,7 @@ func TestPathsIn(t *testing.T) {
 		{`(.a | tonumber? // 0), (.b | strings // "x"), (.c | values | ascii_downcase), (.d | select(. != null))`, "", "a b c d"},
 		{`(.a | tonumber), (.b | select(. > 0))`, "a b", "a b"},
 	} {
-		paths, _ := jq.PathsIn(c.source)
+		paths := jq.Analyze(c.source).Paths
 		var needed, direct []string
 		for _, path := range paths {
 			text := strings.Join(path.Names, ".")

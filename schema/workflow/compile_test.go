@@ -91,7 +91,7 @@ func TestReads(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", source, err)
 		}
-		if got := e.reads.includes("steps", "a"); got != slices.Contains(readsA, source) {
+		if got := e.reads.Includes("steps", "a"); got != slices.Contains(readsA, source) {
 			t.Errorf("%s: may read .steps.a = %t", source, got)
 		}
 	}

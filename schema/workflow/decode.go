@@ -25,7 +25,7 @@ func (p *planner) scope(s *step, e *expression) (map[string]any, *Wait) {
 	results := map[string]any{}
 	scope := map[string]any{"steps": results}
 	for _, ancestor := range s.ancestors {
-		if !e.reads.includes("steps", ancestor.Name) {
+		if !e.reads.Includes("steps", ancestor.Name) {
 			continue
 		}
 		result, missing, err := p.resultOf(ancestor)
@@ -41,7 +41,7 @@ func (p *planner) scope(s *step, e *expression) (map[string]any, *Wait) {
 	if e.namesErrors {
 		scope["errors"] = p.errorsBefore(s, e)
 	}
-	if e.reads.includes("input") {
+	if e.reads.Includes("input") {
 		input, err := p.decodedInput()
 		if err != nil {
 			return nil, overBudget(err)

@@ -23,8 +23,8 @@
 //	stays_done.go    the steps that an end leaves done, and when they need an operator
 //
 // compile.go checks a definition, and calls.go how several start each other.
-// scope.go and expression.go run its jq, and reads.go finds the results that an expression needs.
-// decode.go loads those, and budget.go bounds the work and the memory of a plan.
+// scope.go and expression.go run its jq.
+// decode.go loads the results that an expression needs, and budget.go bounds the work and the memory of a plan.
 //
 // # Rules, and the tests that hold them
 //

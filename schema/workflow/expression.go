@@ -17,7 +17,7 @@ type expression struct {
 	key     string // such as "payload"
 	source  string
 	program *jq.Program
-	reads   reads
+	reads   jq.Reads // it waits for a missing result only if it may read it
 	// namesErrors is false for an expression such as . or .input.errors. Its scope gets no such member, or the payloads of
 	// released workflows would change.
 	namesErrors bool
@@ -26,16 +26,12 @@ type expression struct {
 var nestedErrors = regexp.MustCompile(`\.(input|steps|result|item)\.[\w.]*errors`)
 
 func compileExpression(key, source string) (*expression, error) {
-	query, err := gojq.Parse(source)
-	if err != nil {
-		return nil, err
-	}
 	program, err := jq.Compile(withPlanClock(source), []string{"$run", "$_now"})
 	if err != nil {
 		return nil, err
 	}
-	e := &expression{key: key, source: source, program: program, reads: readsOf(query)}
-	e.namesErrors = e.reads.includes("errors") && strings.Contains(nestedErrors.ReplaceAllString(source, ""), "errors")
+	e := &expression{key: key, source: source, program: program, reads: jq.Analyze(source).Reads}
+	e.namesErrors = e.reads.Includes("errors") && strings.Contains(nestedErrors.ReplaceAllString(source, ""), "errors")
 	return e, nil
 }
 

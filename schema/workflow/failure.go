@@ -128,7 +128,7 @@ func (p *planner) stepFailedForGood() string {
 func (p *planner) errorsBefore(s *step, e *expression) map[string]any {
 	all := map[string]any{}
 	for _, ancestor := range s.ancestors {
-		if !ancestor.Optional || !e.reads.includes("errors", ancestor.Name) {
+		if !ancestor.Optional || !e.reads.Includes("errors", ancestor.Name) {
 			continue
 		}
 		failure := p.failureOf(ancestor)

@@ -42,11 +42,11 @@ func (p *planner) readsPrivate(s *step, e *expression) bool {
 	if e == nil {
 		return false
 	}
-	if p.run.InputIsPrivate && e.reads.includes("input") {
+	if p.run.InputIsPrivate && e.reads.Includes("input") {
 		return true
 	}
-	readsMember := func(member string) bool { return e.reads.includes("input", member) }
-	readsResult := func(ancestor *step) bool { return p.private[ancestor] && e.reads.includes("steps", ancestor.Name) }
+	readsMember := func(member string) bool { return e.reads.Includes("input", member) }
+	readsResult := func(ancestor *step) bool { return p.private[ancestor] && e.reads.Includes("steps", ancestor.Name) }
 	return slices.ContainsFunc(p.run.PrivateMembers, readsMember) || slices.ContainsFunc(s.ancestors, readsResult)
 }
 

@@ -101,8 +101,8 @@ func (p *planner) notBefore(ctx context.Context, s *step) (time.Time, *Wait) {
 
 // addOwnValues adds a ticket's own result and element to the scope of its step, if an expression reads them.
 func (p *planner) addOwnValues(s *step, e *expression, scope map[string]any, t Ticket) *Wait {
-	readsResult := e.reads.includes("result")
-	readsItem := s.each != nil && e.reads.includes("item")
+	readsResult := e.reads.Includes("result")
+	readsItem := s.each != nil && e.reads.Includes("item")
 	if readsResult || readsItem {
 		t = p.loaded(t)
 	}

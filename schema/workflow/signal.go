@@ -170,7 +170,7 @@ func (p *planner) takeSignalsToUndo(ctx context.Context) {
 func (p *planner) undoPayloadFails(ctx context.Context, s *step) bool {
 	for _, ancestor := range s.ancestors {
 		hasResult := p.hasEnded(ancestor) || p.isAllDone(ancestor)
-		if !hasResult && s.undoPayload.reads.includes("steps", ancestor.Name) {
+		if !hasResult && s.undoPayload.reads.Includes("steps", ancestor.Name) {
 			return true
 		}
 	}

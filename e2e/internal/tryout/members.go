@@ -211,13 +211,13 @@ func (c *memberCheck) check(at place, scope map[string]any) {
 	if at.source == "" {
 		return
 	}
-	paths, others := jq.PathsIn(at.source)
-	for _, path := range paths {
+	analysis := jq.Analyze(at.source)
+	for _, path := range analysis.Paths {
 		if !path.ExpectsNull {
 			c.checkPath(at, path, scope)
 		}
 	}
-	for _, other := range others {
+	for _, other := range analysis.Others {
 		c.findings = append(c.findings, at.finding(levelUnchecked, fmt.Sprintf("%.100s", other)))
 	}
 }
