@@ -76,3 +76,16 @@ func TestUsesGoesByTheSyntax(t *testing.T) {
 		}
 	}
 }
+
+// All runs of a program share its constants, so a del that writes to a map which it has not copied is a race that ends the process.
+// gojq marks what it deletes with struct{}, and then sweeps the marks away. A mark that is gone shows such a write without a race.
+func TestDelWritesToNoSharedValue(t *testing.T) {
+	shared := map[string]any{"mark": struct{}{}}
+	_, err := compiled(t, "del(.note) | length").Run(t.Context(), Bounds{Results: 1}, map[string]any{"settings": shared, "note": "for us"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(shared) != 1 {
+		t.Error("del has written to a map that it was to leave alone")
+	}
+}
