@@ -24,11 +24,11 @@ type trimmers struct {
 	small    background.Lock // also guards bySource
 	large    background.Lock
 	memory   int64 // for a large one
-	bySource map[string]*workflow.Trimmer
+	bySource map[workflow.ResultExpression]*workflow.Trimmer
 }
 
 func newTrimmers(memory int64) trimmers {
-	return trimmers{small: background.NewLock(), large: background.NewLock(), memory: memory, bySource: map[string]*workflow.Trimmer{}}
+	return trimmers{small: background.NewLock(), large: background.NewLock(), memory: memory, bySource: map[workflow.ResultExpression]*workflow.Trimmer{}}
 }
 
 // trim returns the part of a response that a job's step keeps.
@@ -74,8 +74,8 @@ func readResultExpression(tx *store.Tx, j *job) (err error) {
 	if err != nil {
 		return err
 	}
-	j.outgoing.TrimsResult = j.resultExpression != ""
-	if !strings.Contains(j.resultExpression, "$run") { // which saves most steps a read
+	j.outgoing.TrimsResult = j.resultExpression.Source != ""
+	if !strings.Contains(j.resultExpression.Source, "$run") { // which saves most steps a read
 		return nil
 	}
 	run, err := runsOf(tx).RunOfTicket(j.ticket.ID)
@@ -86,7 +86,7 @@ func readResultExpression(tx *store.Tx, j *job) (err error) {
 // trimReply leaves a success with the result that its step keeps. A response without JSON stays one, since only resultOf can
 // tell whether it stands for null.
 func (l *lane) trimReply(j *job, reply store.Reply) store.Reply {
-	if j.resultExpression == "" || reply.Evidence != store.Happened || reply.ResultIsLost {
+	if j.resultExpression.Source == "" || reply.Evidence != store.Happened || reply.ResultIsLost {
 		return reply
 	}
 	kept, err := l.r.trimmers.trim(j, cmp.Or(reply.Result, "null"))
@@ -105,7 +105,7 @@ func (l *lane) trimReply(j *job, reply store.Reply) store.Reply {
 
 // trimFinding is trimReply for a lookup.
 func (l *lane) trimFinding(j *job, f store.Finding) store.Finding {
-	if j.resultExpression == "" || f.Result == "" {
+	if j.resultExpression.Source == "" || f.Result == "" {
 		return f
 	}
 	kept, err := l.r.trimmers.trim(j, f.Result)

@@ -3,6 +3,7 @@ package relay
 import (
 	"time"
 
+	"comanda/schema/workflow"
 	"comanda/store"
 )
 
@@ -14,7 +15,7 @@ type runsSide interface {
 	ReplanForGate(gate store.StepGate) error
 	HoldStep(token string, ticket int64, gate store.StepGate) (bool, error)
 	GiveUpStep(t store.Ticket, last store.Why) (bool, error)
-	ResultExpression(c store.Claim, ticket int64) (string, error)
+	ResultExpression(c store.Claim, ticket int64) (workflow.ResultExpression, error)
 	StepHasFailWhen(ticket int64) (bool, error)
 	StepHasDependents(ticket int64) (bool, error)
 	RunOfTicket(ticket int64) (store.Run, error)

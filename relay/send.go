@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"comanda/schema/workflow"
 	"comanda/store"
 )
 
@@ -37,7 +38,7 @@ type job struct {
 	addedInGap  bool // as in store.Past
 
 	// Of a step: see lane_trim.go.
-	resultExpression string
+	resultExpression workflow.ResultExpression
 	runKey           string // its $run; "" unless it names that
 	resultOfNull     string // what that keeps of a response without JSON
 

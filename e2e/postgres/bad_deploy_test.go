@@ -56,8 +56,8 @@ const newEffect = `sms.url = "URL/sms"`
 
 // badCheckout has every parcel and every void rejected, and some charges too. Others get a response that it does not understand.
 var badCheckout = strings.NewReplacer(
-	".steps.charge.id", ".steps.charge.typo",
-	".result.id", ".result.typo",
+	".steps.charge.id", ".steps.charge.typo?",
+	".result.id", ".result.typo?",
 	`basis: "card"`, `basis: (if .input.cart % 7 == 0 then null else "card" end)`,
 	`, success-words = ["booked_ok"]`, "",
 ).Replace(goodCheckout) + newEffect

@@ -51,7 +51,7 @@ workflow = "checkout"
 pivot    = true
 
 [workflow.chain]
-again = 'if .input.isLast then null else { isLast: true } end'
+again = 'if .input.isLast? then null else { isLast: true } end'
 [[workflow.chain.step]]
 name    = "paid"
 signal  = "payment"

@@ -35,7 +35,7 @@ remembers-refusals = true
 success-words = ["credited"]
 [[workflow.topup.step]]
 name = "welcome"
-when = '.input.gift'
+when = '.input.gift?'
 effect = "wallet"
 payload = '{gift: true}'
 [[workflow.topup.step]]
@@ -54,7 +54,7 @@ payload = '{add: 0}'
 name = "approval"
 after = ["confirm"]
 signal = "approval"
-when = '.input.needs_approval'
+when = '.input.needs_approval?'
 `, s.url())
 }
 

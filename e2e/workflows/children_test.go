@@ -61,7 +61,7 @@ func TestTreeSurvivesEveryCrash(t *testing.T) {
 	s := withChild()
 	s.steps[1].FailWhen = "true"
 	s.children[0].Exclusive = "queue"
-	s.children[0].Again = `if .input.total then {} else null end`
+	s.children[0].Again = `if .input.total? then {} else null end`
 	s.children[0].Steps = s.children[0].Steps[:1]
 	comandatest.CrashAtEveryPoint(t, func(t *testing.T, open func(comandatest.Options) *comandatest.Box) {
 		sc := openScene(t, s, open)
@@ -231,7 +231,7 @@ func TestRestoredChildWithASignalIsNotCompensatedOnAGuess(t *testing.T) {
 func TestChildIsRemovedAndChangedInMidRun(t *testing.T) {
 	t.Parallel()
 	s := setup{steps: []app.Step{{Name: "lines", Workflow: "line", Delay: "1h"}}, children: []app.Workflow{
-		{Name: "line", Again: "if .input.total then {} else null end", Steps: []app.Step{{Name: "ship", Effect: "ship", Delay: "1h"}}}}}
+		{Name: "line", Again: "if .input.total? then {} else null end", Steps: []app.Step{{Name: "ship", Effect: "ship", Delay: "1h"}}}}}
 	sc := newScene(t, s)
 	sc.begin()
 	sc.deploy(setup{})

@@ -26,7 +26,7 @@ func TestRefreshRebuildsARejectedUndo(t *testing.T) {
 				s.effects = map[string]string{"void": settings}
 				return s
 			}
-			sc := newScene(t, deployed(".result.typo"))
+			sc := newScene(t, deployed(".result.typo?"))
 			sc.will("ship", refuses)
 			sc.will("void", refuses)
 			sc.begin()
@@ -145,7 +145,7 @@ func TestRefreshRebuildsPayloadsOfARunWithOtherSteps(t *testing.T) {
 		s.steps = append([]app.Step{check}, s.steps...)
 		return s
 	}
-	sc := newScene(t, withVoid(".result.typo"))
+	sc := newScene(t, withVoid(".result.typo?"))
 	sc.will("ship", refuses)
 	sc.will("void", refuses)
 	sc.begin()

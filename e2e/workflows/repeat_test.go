@@ -56,7 +56,7 @@ func (b *bank) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func bookedCheckout(settings string) setup {
 	steps := checkout()
 	steps[1].UndoPayload = ".result.id"
-	steps[2].Payload = ".steps.charge.id"
+	steps[2].Payload = ".steps.charge.id?"
 	return setup{steps: steps, effects: map[string]string{"charge": settings}}
 }
 

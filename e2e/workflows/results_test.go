@@ -78,7 +78,9 @@ func TestLookupResult(t *testing.T) {
 
 func TestResponseWithoutJSONIsNull(t *testing.T) {
 	t.Parallel()
-	sc := newScene(t, setup{})
+	steps := checkout()
+	steps[1].Payload = "{reservation: .steps.reserve}"
+	sc := newScene(t, setup{steps: steps})
 	sc.will("reserve", saysNothing)
 	sc.begin()
 	sc.ends("completed", "reserve charge ship")
@@ -121,7 +123,7 @@ func TestBadInputHoldsUpNoOtherRun(t *testing.T) {
 	testrun.Slow(t, "jq that runs to its bounds")
 	t.Parallel()
 	sc := newScene(t, setup{steps: []workflow.Step{{Name: "reserve", Effect: "reserve", Each: `
-		if .input.is == "endless" then last(repeat(1)) elif .input.is == "million" then [range(1000000)] else .input.lines end`}}})
+		if .input.is? == "endless" then last(repeat(1)) elif .input.is == "million" then [range(1000000)] else .input.lines end`}}})
 	waiting := map[string]string{"endless": `{"is":"endless"}`, "million": `{"is":"million"}`, "string": `{"lines":"abc"}`, "error": `[]`}
 	for key, input := range waiting {
 		sc.Add(runTicket(key, input))

@@ -27,7 +27,7 @@ func TestStepKeepsAPartOfItsResponse(t *testing.T) {
 		"a lookup":                               {byLookup, losesResponse, `{"kept":"reserve-1"}`},
 	} {
 		t.Run(name, func(t *testing.T) {
-			sc := newScene(t, withResult("{kept: .result.id}", c.settings))
+			sc := newScene(t, withResult("{kept: .result.id?}", c.settings))
 			sc.will("reserve", c.reply)
 			sc.begin()
 			sc.Advance(day)
@@ -39,7 +39,7 @@ func TestStepKeepsAPartOfItsResponse(t *testing.T) {
 
 func TestFailedResultExpressionLeavesTheResultMissing(t *testing.T) {
 	t.Parallel()
-	for _, expression := range []string{".result.id.deeper", ".result"} {
+	for _, expression := range []string{".result.id.deeper", "{kept: .result.idd}", ".result"} {
 		sc := newScene(t, withResult(expression, ""))
 		sc.will("reserve", saysALot)
 		sc.begin()

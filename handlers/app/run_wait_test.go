@@ -27,7 +27,7 @@ func TestCallerWaitsForAStep(t *testing.T) {
 			return "https://pay.example/1", nil
 		}}}
 		r.env.Workflows = []app.Workflow{{Name: "checkout", Steps: []app.Step{
-			{Name: "session", Effect: "open", When: ".input.items", Each: ".input.items", Payload: "{item}",
+			{Name: "session", Effect: "open", When: ".input.items?", Each: ".input.items", Payload: "{item}",
 				Optional: true, FailWhen: `.item == "wrong"`},
 			{Name: "paid", Signal: "payment"},
 		}}}

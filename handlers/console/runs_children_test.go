@@ -9,7 +9,7 @@ import (
 
 func TestPagesLeadThroughATree(t *testing.T) {
 	t.Parallel()
-	child := oneStep(workflow.Step{When: ".input.n + 1"})
+	child := oneStep(workflow.Step{When: ".input.n? + 1"})
 	child.Again = `{n: "text"}`
 	f := newFlows(t, child, workflow.Definition{Name: "order", Steps: []workflow.Step{{Name: "tell", Workflow: "notify"}}})
 	f.start("order", "{}", "ana")

@@ -139,7 +139,7 @@ func TestDefaultOutputHasLargeResults(t *testing.T) {
 func TestPayloadOfAnotherTypeReachesNoFunction(t *testing.T) {
 	book := map[string]int{}
 	checkout := newCheckout(book)
-	checkout.Steps[0].Payload = ".input | {Cents: .cents}"
+	checkout.Steps[0].Payload = ".input | {Cents: .cents?}"
 	box := comandatest.Open(t, inBox(checkout))
 	box.Add(enqueue.Ticket{Type: "charge", Key: "raw", AggregateID: "1", Payload: []byte(`{"Cents":"five"}`)})
 	run := checkout.Run(box.Queue(), "1")

@@ -96,8 +96,8 @@ func definitions(source string) []*gojq.FuncDef {
 	return query.FuncDefs
 }
 
-// tooLarge is the panic of a guard, since a try could catch an error.
-type tooLarge struct{ err error }
+// abort is the panic of a guard, since a try could catch an error.
+type abort struct{ err error }
 
 // guards pass their input on, unless the next instruction would take too much memory or work.
 var guards = []gojq.CompilerOption{
@@ -121,7 +121,7 @@ func guard(name string, arity int, check func(call) error) gojq.CompilerOption {
 		bounds := args[0].([]any)
 		err := check(call{input: input, args: args[1:], memory: bounds[0].(float64), comparisons: bounds[1].(float64)})
 		if err != nil {
-			panic(tooLarge{err})
+			panic(abort{err})
 		}
 		return input
 	})

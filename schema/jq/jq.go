@@ -28,6 +28,10 @@ func Compile(source string, variables []string, functions ...gojq.CompilerOption
 	if err != nil {
 		return nil, err
 	}
+	return compileQuery(query, variables, functions...)
+}
+
+func compileQuery(query *gojq.Query, variables []string, functions ...gojq.CompilerOption) (*Program, error) {
 	variables = append(slices.Clip(variables), boundsVariable)
 	own := []gojq.CompilerOption{dateFunction, cronFunction, gojq.WithVariables(variables)}
 	code, err := gojq.Compile(guarded(query), slices.Concat(guards, functions, own)...)
@@ -98,7 +102,7 @@ func (p *Program) run(watch *watch, input any, values []any) (results []any, err
 	defer func() {
 		switch cause := recover().(type) {
 		case nil:
-		case tooLarge:
+		case abort:
 			err = cause.err
 		default:
 			err = fmt.Errorf("%w: %v", ErrPanic, cause)

@@ -1,11 +1,32 @@
 package jq
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
 	"github.com/itchyny/gojq"
 )
+
+var identifier = regexp.MustCompile(`^[A-Za-z_]\w*$`)
+
+// NameText puts a member's name in quotes where jq needs them.
+func NameText(name string) string {
+	if identifier.MatchString(name) {
+		return name
+	}
+	quoted, _ := gojq.Marshal(name) // it has no error for a string
+	return string(quoted)
+}
+
+// PathText writes names as a path, such as .steps."get-price".total.
+func PathText(names []string) string {
+	texts := make([]string, len(names))
+	for i, name := range names {
+		texts[i] = NameText(name)
+	}
+	return "." + strings.Join(texts, ".")
+}
 
 // indexName is the name in .name, ."name" or .["name"].
 func indexName(index *gojq.Index) (name string, isConstant bool) {

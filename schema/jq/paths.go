@@ -15,7 +15,11 @@ type Path struct {
 	Direct      int  // how many of the first names are written as in .input.card: with no quotes, and after no pipe
 	ExpectsNull bool // it stands before // or ?, is compared with null, or is piped into other paths, which have their own flags
 	InBranch    bool // whether it is read, or whether its null is kept, depends on other values
+	IsCompared  bool // it stands within a side of <, <=, > or >=
 }
+
+// IsRequired reports whether the expression needs the path's member, whatever its other values are.
+func (p Path) IsRequired() bool { return !p.ExpectsNull && !p.InBranch }
 
 // Reads are the paths into its input that an expression may follow, such as [steps reserve id]. An empty path is the whole input.
 type Reads [][]string
@@ -123,7 +127,9 @@ func (w *pathWalker) query(q *gojq.Query, at place) {
 	case gojq.OpEq, gojq.OpNe:
 		left.ExpectsNull = at.ExpectsNull || isNull(q.Right)
 		right.ExpectsNull = at.ExpectsNull || isNull(q.Left)
-	case gojq.OpComma, gojq.OpAdd, gojq.OpSub, gojq.OpMul, gojq.OpDiv, gojq.OpMod, gojq.OpGt, gojq.OpLt, gojq.OpGe, gojq.OpLe:
+	case gojq.OpGt, gojq.OpLt, gojq.OpGe, gojq.OpLe:
+		left.IsCompared, right.IsCompared = true, true
+	case gojq.OpComma, gojq.OpAdd, gojq.OpSub, gojq.OpMul, gojq.OpDiv, gojq.OpMod:
 	default: // an assignment, which gives its whole input back
 		w.readAll(w.leaveOut(at, q))
 		return

@@ -31,6 +31,8 @@ type step struct {
 	timeout   time.Duration
 
 	when, each, payload, undoPayload, notBefore, failWhen *expression // nil if there is none
+
+	uncheckedFailWhen *expression // compares values of any types
 }
 
 // Problem is one fault of a definition.
@@ -49,7 +51,7 @@ func Compile(d Definition) (*Workflow, []Problem) {
 	if len(d.Steps) > MaxSteps {
 		return nil, []Problem{{Step: MaxSteps, Says: fmt.Sprintf("it has %d steps, and the limit is %d", len(d.Steps), MaxSteps)}}
 	}
-	c := &compiler{byName: map[string]*step{}}
+	c := &compiler{byName: map[string]*step{}, allowsAbsent: d.AllowsAbsent}
 	for i, s := range d.Steps {
 		c.add(&step{Step: s, index: i})
 	}
@@ -82,6 +84,7 @@ type compiler struct {
 	byName       map[string]*step
 	problems     []Problem
 	graphIsWhole bool
+	allowsAbsent bool
 }
 
 func (c *compiler) refuse(s *step, key, format string, args ...any) {
@@ -161,7 +164,7 @@ func (c *compiler) expression(s *step, key, source string, members ...string) *e
 	if source == "" {
 		return nil
 	}
-	e, err := compileExpression(key, source)
+	e, err := compileExpression(key, source, c.allowsAbsent)
 	if err != nil {
 		c.refuse(s, key, "%s is no valid jq: %.200s%s", key, err, c.quotingHint(source))
 		return nil
@@ -185,6 +188,9 @@ func (c *compiler) compileKeys(s *step) {
 	s.payload = c.expression(s, "payload", payload, members...)
 	c.expression(s, "result", s.Result, "result") // the relay runs it: see Trimmer
 	s.failWhen = c.expression(s, "fail-when", s.FailWhen, append(members, "result")...)
+	if s.failWhen != nil {
+		s.uncheckedFailWhen, _ = compileExpression("fail-when", s.FailWhen, true) // it has just compiled
+	}
 	if s.Undo != "" {
 		s.undoPayload = c.expression(s, "undo-payload", cmp.Or(s.UndoPayload, "{input, result}"), append(members, "result")...)
 	} else if s.UndoPayload != "" {

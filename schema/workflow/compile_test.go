@@ -87,7 +87,7 @@ func TestReads(t *testing.T) {
 		`if .input.a then "x \(.steps.b)" else error("no") end`, `[range(3)]`, `.steps.b.n + 1 > 2 and .input.ok`,
 	}
 	for _, source := range slices.Concat(readsA, readsNoA) {
-		e, err := compileExpression("payload", source)
+		e, err := compileExpression("payload", source, false)
 		if err != nil {
 			t.Fatalf("%s: %v", source, err)
 		}

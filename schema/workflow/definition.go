@@ -40,6 +40,10 @@ type Definition struct {
 	MaxRuns int `toml:"max-runs" json:"max_runs,omitempty"`
 	// MaxRunsBy is jq that sees only .input. It gives a number, or a string of at most 255 bytes.
 	MaxRunsBy string `toml:"max-runs-by" json:"max_runs_by,omitempty"`
+
+	// AllowsAbsent lets an expression take an absent member for null, and compare values of any types. comanda sets it for a
+	// definition that an earlier release has stored, so that its runs go on as they began.
+	AllowsAbsent bool `toml:"-" json:"allows_absent,omitempty"`
 }
 
 // Step is one node of a workflow's graph. Its expressions are jq. They see the run's .input, and under .steps.NAME the

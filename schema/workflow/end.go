@@ -80,18 +80,34 @@ func (p *planner) giveOutput(ctx context.Context) *Wait {
 		limit = MaxResult
 	}
 	output, wait := p.evaluateAtEnd(ctx, p.workflow.output, limit, isChild)
-	if isChild {
-		p.plan.Result = output
-	}
 	p.output = output
 	if isChild && p.run.hasPrivateData() { // it is left out if it can't do without that data
 		p.output, _ = p.evaluateAtEnd(ctx, p.workflow.output, limit, false)
+	}
+	if refusal := p.checkEndTicket(); wait == nil && refusal != nil {
+		return refusal
+	}
+	if isChild {
+		p.plan.Result = output
 	}
 	if d.Output == "" { // the default is stored already, as the steps' results
 		return nil
 	}
 	p.plan.Output = p.output
 	return wait
+}
+
+// checkEndTicket keeps a run from completing with an output that its OnEnd would refuse. No refresh can fix the output afterwards.
+func (p *planner) checkEndTicket() *Wait {
+	d := p.workflow.definition
+	if d.OnEnd == "" || d.AllowsAbsent || p.run.CheckPayload == nil {
+		return nil
+	}
+	err := p.run.CheckPayload(d.OnEnd, p.endPayload(Completed, nil, nil, ""))
+	if err == nil {
+		return nil
+	}
+	return &Wait{Cause: WaitsExpression, Detail: fmt.Sprintf("output: %s does not take it: %s", d.OnEnd, err)}
 }
 
 // evaluateAtEnd returns JSON of at most limit bytes. Only a value that is erased with the personal data may have any.
@@ -128,9 +144,13 @@ func (p *planner) announceEnd() {
 		failedStep = name
 		failure = cmp.Or(p.failureOf(p.workflow.steps[i]), failure)
 	}
-	payload := fmt.Sprintf(`{"run":%s,"workflow":%s,"state":%q,"output":%s,"failed_step":%s,"error":%s`,
-		encode(cmp.Or(p.run.FirstKey, p.run.Key)), encode(d.Name), p.plan.State, cmp.Or(p.output, "null"), encode(failedStep), encode(failure.value()))
-	p.plan.OnEnd = &EndTicket{Type: d.OnEnd, Payload: payload + p.staysDoneMember() + "}"}
+	p.plan.OnEnd = &EndTicket{Type: d.OnEnd, Payload: p.endPayload(p.plan.State, failedStep, failure, p.staysDoneMember())}
+}
+
+func (p *planner) endPayload(state State, failedStep any, failure *Failure, staysDoneMember string) string {
+	return fmt.Sprintf(`{"run":%s,"workflow":%s,"state":%q,"output":%s,"failed_step":%s,"error":%s%s}`,
+		encode(cmp.Or(p.run.FirstKey, p.run.Key)), encode(p.workflow.definition.Name), state, cmp.Or(p.output, "null"),
+		encode(failedStep), encode(failure.value()), staysDoneMember)
 }
 
 // cancellation returns nil unless one has ended the run.

@@ -3,7 +3,7 @@ package workflow
 import "testing"
 
 func TestOutputSeesNoPrivateInputAndNoUnnamedErrors(t *testing.T) {
-	w, _ := Compile(Definition{Output: "[., .input.errors]", Steps: []Step{{Name: "a", Effect: "e"}}})
+	w, _ := Compile(Definition{Output: "[., .input.errors?]", Steps: []Step{{Name: "a", Effect: "e"}}})
 	p := w.Plan(t.Context(), Run{Input: `{"buyer":"Ana","n":1}`, PrivateMembers: []string{"buyer"}, Tickets: ticketsFrom("a:done:2")})
 	if p.Output != `[{"input":{"n":1},"steps":{"a":2}},null]` {
 		t.Errorf("the output is %s", p.Output)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/itchyny/gojq"
@@ -18,6 +19,8 @@ type expression struct {
 	source  string
 	program *jq.Program
 	reads   jq.Reads // it waits for a missing result only if it may read it
+	// required are the paths that must find their members. It is empty if the definition allows absent ones.
+	required []jq.Path
 	// namesErrors is false for an expression such as . or .input.errors. Its scope gets no such member, or the payloads of
 	// released workflows would change.
 	namesErrors bool
@@ -25,12 +28,20 @@ type expression struct {
 
 var nestedErrors = regexp.MustCompile(`\.(input|steps|result|item)\.[\w.]*errors`)
 
-func compileExpression(key, source string) (*expression, error) {
-	program, err := jq.Compile(withPlanClock(source), []string{"$run", "$_now"})
+func compileExpression(key, source string, allowsAbsent bool) (*expression, error) {
+	analysis := jq.Analyze(source)
+	e := &expression{key: key, source: source, reads: analysis.Reads}
+	variables := []string{"$run", "$_now"}
+	var err error
+	if allowsAbsent {
+		e.program, err = jq.Compile(withPlanClock(source), variables)
+	} else {
+		e.program, err = jq.CompileCheckingOrder(withPlanClock(source), variables)
+		e.required = slices.DeleteFunc(analysis.Paths, func(path jq.Path) bool { return !path.IsRequired() })
+	}
 	if err != nil {
 		return nil, err
 	}
-	e := &expression{key: key, source: source, program: program, reads: jq.Analyze(source).Reads}
 	e.namesErrors = e.reads.Includes("errors") && strings.Contains(nestedErrors.ReplaceAllString(source, ""), "errors")
 	return e, nil
 }
@@ -62,9 +73,12 @@ func (e *expression) run(ctx context.Context, m *meter, runKey string, scope map
 	return values[0], nil
 }
 
-// payload returns the expression's value as JSON, and takes its size off the room that its step has left.
-func (e *expression) payload(ctx context.Context, m *meter, runKey string, scope map[string]any, room *int) (string, error) {
-	value, err := e.run(ctx, m, runKey, scope, MaxPayload)
+// payload returns an expression's value as JSON, and takes its size off the room that its step has left.
+func (p *planner) payload(ctx context.Context, e *expression, runKey string, scope map[string]any, room *int) (string, error) {
+	if err := p.checkMembers(e, scope); err != nil {
+		return "", err
+	}
+	value, err := e.run(ctx, p.meter, runKey, scope, MaxPayload)
 	if err != nil {
 		return "", err
 	}
@@ -76,7 +90,7 @@ func (e *expression) payload(ctx context.Context, m *meter, runKey string, scope
 	if *room < 0 {
 		return "", fmt.Errorf("the payloads of this step have more than %d MiB together", maxStepBytes>>20)
 	}
-	return text, m.reserve(2 * int64(len(text))) // the database needs a copy
+	return text, p.meter.reserve(2 * int64(len(text))) // the database needs a copy
 }
 
 // describe makes one short line of an error of the expression, which may quote any data.
@@ -90,7 +104,7 @@ func (e *expression) waitFor(ref Ref, err error) *Wait {
 	if errors.Is(err, errNoMemory) {
 		cause = WaitsMemory
 	}
-	return &Wait{Cause: cause, Ref: ref, Detail: e.describe(err)}
+	return &Wait{Cause: cause, Ref: ref, Detail: e.describe(err), lacksMember: isOfMember(err)}
 }
 
 func encode(value any) string {
@@ -98,13 +112,4 @@ func encode(value any) string {
 	return string(text)
 }
 
-func kindOf(value any) string {
-	kind := gojq.TypeOf(value)
-	switch kind {
-	case "null":
-		return kind
-	case "object", "array":
-		return "an " + kind
-	}
-	return "a " + kind
-}
+func kindOf(value any) string { return jq.WithArticle(gojq.TypeOf(value)) }

@@ -1,8 +1,12 @@
 package workflow
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"slices"
+
+	"comanda/schema/jq"
 )
 
 // Verdict is what a step's FailWhen says of a done ticket. It is "" until that is known. These words are stored.
@@ -97,13 +101,20 @@ func (p *planner) verdictOn(ctx context.Context, s *step, t Ticket) (Verdict, *W
 		return "", wait
 	}
 	value, err := s.failWhen.run(ctx, p.meter, p.run.Key, scope, MaxPayload)
+	if errors.As(err, new(*jq.OrderError)) { // another part of the condition may hold
+		var uncheckedErr error
+		value, uncheckedErr = s.uncheckedFailWhen.run(ctx, p.meter, p.run.Key, scope, MaxPayload)
+		err = cmp.Or(uncheckedErr, err)
+	}
+	holds := value != nil && value != false
+	if holds { // so it needs no member: the response of a failure often lacks those of a success
+		return Fails, nil
+	}
+	err = cmp.Or(p.checkMembers(s.failWhen, scope), err)
 	if err != nil {
 		return "", s.failWhen.waitFor(t.Ref, err)
 	}
-	if value == nil || value == false {
-		return Passes, nil
-	}
-	return Fails, nil
+	return Passes, nil
 }
 
 // isAccepted reports whether a ticket is done with a result on which the run may go on. A run that stops asks for no further

@@ -21,6 +21,9 @@ func (p *planner) evaluate(ctx context.Context, s *step, e *expression, maxBytes
 	if wait != nil {
 		return nil, wait
 	}
+	if err := p.checkMembers(e, scope); err != nil {
+		return nil, e.waitFor(Ref{Step: s.Name}, err)
+	}
 	value, err := e.run(ctx, p.meter, p.run.Key, scope, maxBytes)
 	if err != nil {
 		return nil, e.waitFor(Ref{Step: s.Name}, err)
@@ -69,7 +72,7 @@ func (p *planner) payloads(ctx context.Context, s *step, elements []any) ([]stri
 		if s.each != nil {
 			scope["item"] = element
 		}
-		payload, err := s.payload.payload(ctx, p.meter, p.run.Key, scope, &room)
+		payload, err := p.payload(ctx, s.payload, p.run.Key, scope, &room)
 		if err != nil {
 			return nil, s.payload.waitFor(Ref{Step: s.Name, Item: i}, err)
 		}
@@ -129,7 +132,7 @@ func (p *planner) undoPayload(ctx context.Context, s *step, scope map[string]any
 		return "", wait
 	}
 	runKey := cmp.Or(t.KeptFromKey, p.run.Key) // the service knows a kept step by the $run that it was sent with
-	payload, err := s.undoPayload.payload(ctx, p.meter, runKey, scope, room)
+	payload, err := p.payload(ctx, s.undoPayload, runKey, scope, room)
 	if err != nil {
 		return "", s.undoPayload.waitFor(Ref{Step: t.Step, Item: t.Item, Undo: true}, err)
 	}

@@ -166,7 +166,8 @@ func (p *planner) takeSignalsToUndo(ctx context.Context) {
 	}
 }
 
-// undoPayloadFails is false for a cause that an operator can remove, such as a missing result.
+// undoPayloadFails is false for a cause that an operator can remove, such as a missing result. An absent member may be a
+// misspelt one, and a refresh can fix that only while the run has not ended.
 func (p *planner) undoPayloadFails(ctx context.Context, s *step) bool {
 	for _, ancestor := range s.ancestors {
 		hasResult := p.hasEnded(ancestor) || p.isAllDone(ancestor)
@@ -186,7 +187,7 @@ func (p *planner) undoPayloadFails(ctx context.Context, s *step) bool {
 	if wait == nil {
 		wait = p.checkPayload(NewTicket{Effect: s.Undo, Payload: payload})
 	}
-	return wait != nil && wait.Cause == WaitsExpression
+	return wait != nil && wait.Cause == WaitsExpression && !wait.lacksMember
 }
 
 func (p *planner) isAllDone(s *step) bool {

@@ -16,9 +16,15 @@ type Trimmer struct {
 	runKey     string
 }
 
+// ResultExpression is the Result of a step, with the AllowsAbsent of its definition.
+type ResultExpression struct {
+	Source       string
+	AllowsAbsent bool
+}
+
 // NewTrimmer compiles the Result of a step.
-func NewTrimmer(source string) (*Trimmer, error) {
-	e, err := compileExpression("result", source)
+func NewTrimmer(result ResultExpression) (*Trimmer, error) {
+	e, err := compileExpression("result", result.Source, result.AllowsAbsent)
 	if err != nil {
 		return nil, fmt.Errorf("compile a step's result: %w", err)
 	}
@@ -50,8 +56,14 @@ func (t *Trimmer) trim(m *meter, response string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	scope := map[string]any{"result": decoded}
+	for _, path := range t.expression.required {
+		if absent := FindAbsent(path, scope, nil); absent != nil {
+			return "", absent
+		}
+	}
 	// A process that is stopping still records its responses, so nothing may interrupt this.
-	value, err := t.expression.run(context.Background(), m, t.runKey, map[string]any{"result": decoded}, MaxResponse)
+	value, err := t.expression.run(context.Background(), m, t.runKey, scope, MaxResponse)
 	if err != nil {
 		return "", err
 	}

@@ -3,9 +3,9 @@ package tryout
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -13,14 +13,13 @@ import (
 	"github.com/itchyny/gojq"
 
 	"comanda/handlers/config"
-	"comanda/schema/ident"
 	"comanda/schema/jq"
 	"comanda/schema/workflow"
 	"comanda/store"
 )
 
-// jq gives null for a misspelt name, and the run goes on with that. This file holds the plain paths of each expression against the
-// values that it has seen in a play.
+// An invented response lacks most members of a real one, so the engine of a play allows absent members. This file applies the engine's
+// rule afterwards, to the values that each expression has seen, and leaves out what is invented.
 
 // finding is a remark on one expression.
 type finding struct {
@@ -55,13 +54,25 @@ func (at place) finding(level, says string) finding {
 // memberCheck checks the runs of one play.
 type memberCheck struct {
 	*trial
-	invented map[string]bool // the objects that come from no given response, as JSON
-	isOfUser bool            // the input of the run at hand is that of --input
+	invented map[string]bool        // the objects that come from no given response, as JSON
+	programs map[string]*jq.Program // by source, see findWrongComparison
 	findings []finding
+
+	// Of the run at hand.
+	runKey    string
+	isOfUser  bool            // its input is that of --input
+	succeeded map[string]bool // by step
+
+	// An expression that reads what an invented response lacks may pass its null on, to another run too.
+	hasInventedNull bool
+	nullFindings    []nullFinding
 }
 
+// nullFinding is about a null in a path. It is unchecked if the play has an invented null, which this one may be.
+type nullFinding struct{ ifReal, ifInvented finding }
+
 func (p *play) findings() []finding {
-	c := &memberCheck{trial: p.trial, invented: map[string]bool{}}
+	c := &memberCheck{trial: p.trial, invented: map[string]bool{}, programs: map[string]*jq.Program{}}
 	runs := p.runs()
 	for _, r := range runs {
 		for _, t := range r.Steps {
@@ -73,7 +84,16 @@ func (p *play) findings() []finding {
 	}
 	for _, r := range runs {
 		c.isOfUser = r == p.root
+		c.runKey = r.Key
+		c.succeeded = r.succeededSteps()
 		c.checkRun(r)
+	}
+	for _, f := range c.nullFindings {
+		if c.hasInventedNull {
+			c.findings = append(c.findings, f.ifInvented)
+		} else {
+			c.findings = append(c.findings, f.ifReal)
+		}
 	}
 	return c.findings
 }
@@ -104,18 +124,27 @@ func decode(text string) any {
 	return value
 }
 
-// scope has the input, and the results of the steps that have one. A skipped or failed step is left out.
+// scope has the input, and the results of the steps that have one.
 func (r *run) scope() map[string]any {
 	results, _ := r.Results()
 	steps := map[string]any{}
 	for name, text := range results {
-		result := decode(string(text))
-		if result != nil {
-			steps[name] = result
-		}
+		steps[name] = decode(string(text))
 	}
 	return map[string]any{"input": decode(r.Input), "steps": steps}
 }
+
+func (r *run) succeededSteps() map[string]bool {
+	succeeded := map[string]bool{}
+	for _, t := range r.Steps {
+		if !t.Undo && r.step(t.Step).HasSucceeded(t.Status, t.Verdict) {
+			succeeded[t.Step] = true
+		}
+	}
+	return succeeded
+}
+
+var bounds = jq.Bounds{Results: 1, Time: 5 * time.Second, Memory: 256 << 20, Output: 16 << 20}
 
 // elementsOf evaluates a step's each again, since a run keeps only some elements. It returns none if that fails.
 func (r *run) elementsOf(s workflow.Step) []any {
@@ -126,7 +155,6 @@ func (r *run) elementsOf(s workflow.Step) []any {
 	if err != nil {
 		return nil
 	}
-	bounds := jq.Bounds{Results: 1, Time: 5 * time.Second, Memory: 256 << 20, Output: 16 << 20}
 	values, _ := program.Run(context.Background(), bounds, r.scope(), r.Key)
 	if len(values) == 0 {
 		return nil
@@ -192,7 +220,9 @@ func (c *memberCheck) checkStep(r *run, w config.Workflow, i int, ofRun map[stri
 		if t.Result != "" {
 			scope["result"] = decode(t.Result)
 		}
-		c.check(place{w, i, "fail-when", s.FailWhen}, scope)
+		if t.Verdict != workflow.Fails { // one that holds needs no member
+			c.check(place{w, i, "fail-when", s.FailWhen}, scope)
+		}
 		c.check(place{w, i, "undo-payload", s.UndoPayload}, scope)
 	}
 }
@@ -212,45 +242,88 @@ func (c *memberCheck) check(at place, scope map[string]any) {
 		return
 	}
 	analysis := jq.Analyze(at.source)
+	isReal := map[string]bool{} // by path
+	hasFault := false
 	for _, path := range analysis.Paths {
-		if !path.ExpectsNull {
-			c.checkPath(at, path, scope)
+		written := jq.PathText(path.Names)
+		absent := workflow.FindAbsent(path, scope, func(step string) bool { return c.succeeded[step] })
+		_, isInScope := scope[path.Names[0]]
+		isInvented := c.leadsIntoInvented(path, scope)
+		isReal[written] = isInScope && !isInvented
+		c.hasInventedNull = c.hasInventedNull || (isInvented && absent != nil)
+		switch {
+		case path.ExpectsNull:
+		case !isInScope:
+			c.findings = append(c.findings, at.finding(levelUnchecked, written))
+		case isInvented:
+			c.findings = append(c.findings, at.finding(levelUnchecked, written+", of an invented response"))
+		case absent != nil:
+			hasFault = hasFault || path.IsRequired()
+			c.add(at, c.absent(at, absent), written, absent.LeadsThroughNull() && !c.isUsersInput(written))
 		}
 	}
 	for _, other := range analysis.Others {
+		c.hasInventedNull = c.hasInventedNull || len(c.invented) > 0
 		c.findings = append(c.findings, at.finding(levelUnchecked, fmt.Sprintf("%.100s", other)))
+	}
+	if !hasFault {
+		c.checkComparisons(at, scope, isReal)
 	}
 }
 
-func (c *memberCheck) checkPath(at place, path jq.Path, scope map[string]any) {
-	written := pathText(path.Names)
-	value, isKnown := scope[path.Names[0]]
-	if !isKnown {
-		c.findings = append(c.findings, at.finding(levelUnchecked, written))
+// checkComparisons takes the expression's paths, with false for each whose real value is not known.
+func (c *memberCheck) checkComparisons(at place, scope map[string]any, isReal map[string]bool) {
+	wrong := c.findWrongComparison(at.source, scope)
+	readsUnknown := slices.Contains(slices.Collect(maps.Values(isReal)), false)
+	switch {
+	case wrong == nil:
+	case readsUnknown && !isReal[wrong.Path]:
+		c.findings = append(c.findings, at.finding(levelUnchecked, "the comparison of "+wrong.Path))
+	default:
+		c.add(at, at.finding(levelError, wrong.Error()), wrong.Path, wrong.Type == "null" && !c.isUsersInput(wrong.Path))
+	}
+}
+
+func (c *memberCheck) isUsersInput(path string) bool {
+	return c.isOfUser && strings.HasPrefix(path, ".input.")
+}
+
+func (c *memberCheck) add(at place, f finding, path string, mayBeInventedNull bool) {
+	if mayBeInventedNull {
+		c.nullFindings = append(c.nullFindings, nullFinding{f, at.finding(levelUnchecked, path+", which leads through null")})
 		return
 	}
-	for depth, name := range path.Names[1:] {
+	c.findings = append(c.findings, f)
+}
+
+// findWrongComparison evaluates an expression again, since only a comparison that is reached counts.
+func (c *memberCheck) findWrongComparison(source string, scope map[string]any) *jq.OrderError {
+	if !strings.ContainsAny(source, "<>") {
+		return nil
+	}
+	if c.programs[source] == nil {
+		program, err := jq.CompileCheckingOrder(source, []string{"$run"})
+		if err != nil {
+			return nil
+		}
+		c.programs[source] = program
+	}
+	_, err := c.programs[source].Run(context.Background(), bounds, scope, c.runKey)
+	wrong, _ := errors.AsType[*jq.OrderError](err) // the play has shown any other error
+	return wrong
+}
+
+// leadsIntoInvented reports whether a path reads a member of an invented object.
+func (c *memberCheck) leadsIntoInvented(path jq.Path, scope map[string]any) bool {
+	value := scope[path.Names[0]]
+	for _, name := range path.Names[1:] {
 		members, isObject := value.(map[string]any)
-		_, isPresent := members[name]
-		isStepsName := depth == 0 && path.Names[0] == "steps"
-		isSkippedOrFailed := isStepsName && !isPresent
-		failsInJQ := !isObject && value != nil // which the engine reports
-		isUsersInput := c.isOfUser && path.Names[0] == "input"
-		switch {
-		case isSkippedOrFailed, failsInJQ:
-			return
-		case value == nil && !isUsersInput: // it may stand for a member that an invented response lacks
-			c.findings = append(c.findings, at.finding(levelUnchecked, written+", which leads through null"))
-			return
-		case isObject && c.isInvented(members):
-			c.findings = append(c.findings, at.finding(levelUnchecked, written+", of an invented response"))
-			return
-		case !isPresent:
-			c.findings = append(c.findings, c.absent(at, path, depth+1, members))
-			return
+		if isObject && c.isInvented(members) {
+			return true
 		}
 		value = members[name]
 	}
+	return false
 }
 
 // isInvented spares a large input the encoding. A sample has few members.
@@ -258,17 +331,12 @@ func (c *memberCheck) isInvented(members map[string]any) bool {
 	return len(members) <= 16 && c.invented[encode(members)]
 }
 
-// absent describes a path whose name at some depth is not among the members.
-func (c *memberCheck) absent(at place, path jq.Path, depth int, members map[string]any) finding {
-	name := path.Names[depth]
-	says := fmt.Sprintf("%s is null, since %s has no member %s", pathText(path.Names), pathText(path.Names[:depth]), nameText(name))
-	nearest := ident.Nearest(name, slices.Collect(maps.Keys(members)))
-	if nearest != "" {
-		says += fmt.Sprintf(": did you mean %q?", nearest)
-	}
-	f := at.finding(levelError, says)
-	if path.InBranch {
-		f = at.finding(levelWarning, says+" (the expression may allow for that)")
+// absent has the line in which the absent name stands.
+func (c *memberCheck) absent(at place, absent *workflow.AbsentError) finding {
+	name := absent.Path.Names[absent.Depth]
+	f := at.finding(levelError, absent.Error())
+	if !absent.Path.IsRequired() {
+		f = at.finding(levelWarning, absent.Error()+" (the expression may allow for that, so no run waits)")
 	}
 	lines := strings.Split(string(c.config.File.Text), "\n")
 	lastLine := min(len(lines), f.Line+strings.Count(at.source, "\n")+1) // the text may begin below its key
@@ -283,22 +351,4 @@ func (c *memberCheck) absent(at place, path jq.Path, depth int, members map[stri
 		}
 	}
 	return f
-}
-
-var identifier = regexp.MustCompile(`^[A-Za-z_]\w*$`)
-
-// nameText puts a name in quotes where jq needs them.
-func nameText(name string) string {
-	if identifier.MatchString(name) {
-		return name
-	}
-	return encode(name)
-}
-
-func pathText(names []string) string {
-	var text strings.Builder
-	for _, name := range names {
-		text.WriteString("." + nameText(name))
-	}
-	return text.String()
 }

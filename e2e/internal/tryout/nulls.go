@@ -72,7 +72,7 @@ func appendNulls(paths []string, path string, value any) []string {
 		}
 	case map[string]any:
 		for _, name := range slices.Sorted(maps.Keys(value)) {
-			paths = appendNulls(paths, path+"."+nameText(name), value[name])
+			paths = appendNulls(paths, path+"."+jq.NameText(name), value[name])
 		}
 	case []any:
 		for _, element := range value {

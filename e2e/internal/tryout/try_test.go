@@ -100,14 +100,20 @@ func TestAbsentMembers(t *testing.T) {
 		{`payload = '[.input.x // 1, .input.y?, .input.z == null, .input.card, (.input.n | . // 3)]'`, 0, "all goes well completed"},
 		{"when = 'false'" + nextStep + `payload = '[.steps.a.anything]'`, 0, "all goes well completed"},
 		{`payload = '[if .input.total > 100 then .input.coupon else 0 end]'`, 0, warning + "7"},
+		{`when = '.input.totl > 5'`, 1, "(.input.totl // 0)"},
+		{`when = '.input.total > 5 and .input.totl? > 5'`, 1, fault + "7: w, step a, when: .input.totl is null, and > compares"},
+		{nextStep + `when = '.steps.a.charge_id > 5'`, 1, ".steps.a.charge_id is a string"},
+		{nextStep + `payload = '[.steps.a.card.id]'`, 1, ".steps.a.card has no member id"},
+		{"optional = true\nfail-when = '.result.approved != true'", 0, "all goes well completed"},
 	} {
-		r := try(t, oneStep(c.keys), `{"a":{"charge_id":"c1"}}`, "w", "--input", input, "--show", "1").says(c.code, c.want)
+		r := try(t, oneStep(c.keys), `{"a":{"charge_id":"c1","card":null}}`, "w", "--input", input, "--show", "1").says(c.code, c.want)
 		if c.code == 0 {
 			r.lacks(fault)
 		}
 	}
 	try(t, oneStep(`fail-when = '.result.bad or (.input.lines | any(.gone))'`), "{}", "w", "--input", input).
 		says(0, unchecked+"7: w, step a, fail-when: .result.bad, of an invented response", "fail-when: any(.gone)")
+	try(t, oneStep(nextStep+`when = '.steps.a.score < 5'`), "{}", "w", "--show", "1").says(0, "the comparison of .steps.a.score")
 }
 
 func TestMisspeltMemberAfterAPipeOrAQuotedNameIsAFault(t *testing.T) {

@@ -68,8 +68,14 @@ func KeepOnlyWorkflows(tx *Tx, names []string) error {
 	return tx.sql.ForAll(len(changed), func(i int) error { return tx.sql.Do(sqlReplanCallers, changed[i]) })
 }
 
+// storedDefinition marks the definitions that check their members, since those of earlier releases have no mark and must not.
+type storedDefinition struct {
+	workflow.Definition
+	ChecksMembers bool `json:"checks_members,omitempty"`
+}
+
 func (tx *Tx) addDefinition(d workflow.Definition) (digest string, err error) {
-	text, _ := json.Marshal(d) // texts always can be
+	text, _ := json.Marshal(storedDefinition{d, !d.AllowsAbsent}) // texts always can be
 	digest = fmt.Sprintf("%.10x", sha256.Sum256(text))
 	return digest, tx.sql.Do(sqlAddDefinition, digest, string(text), d.HasUndo(), d.DeadlineIn().Milliseconds(), d.Exclusive)
 }
@@ -105,11 +111,13 @@ func scanDefinition(scan func(...any) error, d *workflow.Definition) error {
 	return err
 }
 
-func decodeDefinition(text string) (d workflow.Definition, err error) {
-	if err := json.Unmarshal([]byte(text), &d); err != nil {
-		return d, fmt.Errorf("read a workflow's definition: %w", err)
+func decodeDefinition(text string) (workflow.Definition, error) {
+	var stored storedDefinition
+	if err := json.Unmarshal([]byte(text), &stored); err != nil {
+		return workflow.Definition{}, fmt.Errorf("read a workflow's definition: %w", err)
 	}
-	return d, nil
+	stored.AllowsAbsent = !stored.ChecksMembers
+	return stored.Definition, nil
 }
 
 // definitionCache decodes each definition once for a batch of runs. Its keys are digests.

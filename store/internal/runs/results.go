@@ -62,13 +62,13 @@ func (tx *Tx) markTrimmingEffects(d workflow.Definition) error {
 	return nil
 }
 
-// ResultExpression returns the workflow.Step.Result of a claimed ticket's step, or "".
-func (tx *Tx) ResultExpression(c outbox.Claim, ticket int64) (string, error) {
+// ResultExpression returns the workflow.Step.Result of a claimed ticket's step, or the zero value.
+func (tx *Tx) ResultExpression(c outbox.Claim, ticket int64) (workflow.ResultExpression, error) {
 	if !outbox.TrimsResults(c) {
-		return "", nil
+		return workflow.ResultExpression{}, nil
 	}
 	step, err := tx.stepOf(ticket)
-	return step.Result, err
+	return workflow.ResultExpression{Source: step.Result, AllowsAbsent: step.definition.AllowsAbsent}, err
 }
 
 // StepHasFailWhen reports whether a ticket's step judges its result itself.

@@ -1,0 +1,186 @@
+package workflows
+
+import (
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"comanda/e2e/comandatest"
+	"comanda/handlers/app"
+	"comanda/handlers/ticket"
+	"comanda/schema/workflow"
+)
+
+// approvedPayout needs an approval if a condition holds.
+func approvedPayout(when string) setup {
+	return setup{steps: []app.Step{
+		{Name: "approve", Signal: "payment", When: when},
+		{Name: "pay", Effect: "charge", After: []string{"approve"}},
+	}}
+}
+
+func (sc *scene) beginWith(input string) {
+	sc.t.Helper()
+	sc.Add(runTicket("run", input))
+	sc.Drain()
+}
+
+func (sc *scene) shows(key, text string) {
+	sc.t.Helper()
+	shown := sc.command("runs", "show", "--key", key)
+	if !strings.Contains(shown, text) {
+		sc.t.Fatalf("the operator is not told %q:\n%s", text, shown)
+	}
+}
+
+func TestRenamedMemberSkipsNoApproval(t *testing.T) {
+	t.Parallel()
+	sc := newScene(t, approvedPayout(".input.total > 1000"))
+	sc.beginWith(`{"amount":50000}`)
+	sc.waits("running", workflow.WaitsExpression, "approve")
+	sc.shows("run", "(.input.total // 0)")
+
+	sc.deploy(approvedPayout("(.input.total // .input.amount) > 1000"))
+	sc.act(refresh)
+	sc.got("")
+	sc.pay("approval")
+	sc.ends("completed", "charge")
+}
+
+func TestNoRequestHasANullForAnAbsentMember(t *testing.T) {
+	t.Parallel()
+	sc := newScene(t, setup{steps: []app.Step{
+		{Name: "pay", Effect: "charge", Payload: "{amount: .input.total}"},
+		{Name: "notice", Effect: "ship", Payload: `{note: (.input.note // ""), coupon: .input.coupon?}`},
+	}})
+	sc.beginWith(`{"amount":50000}`)
+	sc.waits("running", workflow.WaitsExpression, "pay")
+	sc.shows("run", ".input.total?")
+	sc.got("ship")
+	sc.sent("ship", `{"coupon":null,"note":""}`)
+}
+
+func TestRefreshFixesAnUndoThatLacksAMember(t *testing.T) {
+	t.Parallel()
+	misspelt := checkout()
+	misspelt[0].UndoPayload = "{reservation: .result.idd}"
+	sc := newScene(t, setup{steps: misspelt})
+	sc.will("charge", refuses)
+	sc.begin()
+	sc.waits("rolling_back", workflow.WaitsExpression, "reserve")
+	sc.shows("run", ".result.idd?")
+	sc.deploy(setup{})
+	sc.act(refresh)
+	sc.ends("rolled_back", "reserve free")
+	sc.sent("free", `{"reservation":"reserve-1"}`)
+}
+
+func TestRefreshFixesTheRefundOfALatePayment(t *testing.T) {
+	t.Parallel()
+	refundedBy := func(payload string) setup {
+		return setup{steps: []app.Step{{Name: "paid", Signal: "payment", Timeout: "1h", Undo: "void", UndoPayload: payload}}}
+	}
+	sc := newScene(t, refundedBy("{payment: .result.idd}"))
+	sc.begin()
+	sc.Advance(day)
+	sc.Signal("run", "payment", `{"id":"p1"}`)
+	sc.Drain()
+	sc.waits("rolling_back", workflow.WaitsExpression, "paid")
+	sc.deploy(refundedBy("{payment: .result.id}"))
+	sc.act(refresh)
+	sc.ends("rolled_back", "void")
+	sc.sent("void", `{"payment":"p1"}`)
+}
+
+func TestRefreshFixesAnOnEndThatLacksAMember(t *testing.T) {
+	t.Parallel()
+	telling := func(output, payload string) setup {
+		tell := app.Workflow{Name: "tell", Steps: []app.Step{{Name: "mail", Effect: "recall", Payload: payload}}}
+		return setup{output: output, onEnd: "tell", children: []app.Workflow{tell}}
+	}
+	sc := newScene(t, telling("{parcel: .steps.ship.idd}", "[.input.output.parcl]"))
+	sc.begin()
+	sc.waits("running", workflow.WaitsExpression, "")
+	sc.shows("run", ".steps.ship.idd?")
+
+	sc.deploy(telling("{parcel: .steps.ship.id}", "[.input.output.parcl]"))
+	sc.act(refresh)
+	sc.ends("completed", "reserve charge ship")
+	sc.shows(sc.Tickets("tell")[0].Key, ".input.output.parcl?")
+
+	sc.deploy(telling("{parcel: .steps.ship.id}", "[.input.output.parcel]"))
+	sc.do("runs", "refresh", sc.id("tell"))
+	sc.sent("recall", `["ship-1"]`)
+}
+
+// storeAsReleased makes the stored definitions those of a release that did not check members.
+func (sc *scene) storeAsReleased() {
+	sc.t.Helper()
+	_, err := sc.DB().Exec(`INSERT INTO workflow_definitions (digest, definition, has_undo, deadline_ms, exclusive)
+		SELECT 'released', json_remove(definition, '$.checks_members'), has_undo, deadline_ms, exclusive
+		FROM workflow_definitions WHERE digest = (SELECT digest FROM runs);
+		UPDATE runs SET digest = 'released'`)
+	check(sc.t, err)
+}
+
+func TestStartedRunKeepsItsRule(t *testing.T) {
+	t.Parallel()
+	s := setup{again: "{}", steps: []app.Step{
+		{Name: "paid", Signal: "payment"},
+		{Name: "gift", Effect: "reserve", After: []string{"paid"}, When: ".input.points > 100"},
+		{Name: "ship", Effect: "ship", After: []string{"paid"}, Payload: "[.input.note]", Result: "[.result.label]"},
+		{Name: "mail", Effect: "recall", After: []string{"ship"}, Payload: ".steps.ship"},
+	}}
+	upgraded := func(t *testing.T) *scene {
+		sc := newScene(t, s)
+		sc.begin()
+		sc.storeAsReleased()
+		sc.deploy(s)
+		return sc
+	}
+	t.Run("and the next run of its chain has the current one", func(t *testing.T) {
+		sc := upgraded(t)
+		sc.pay("p1")
+		sc.did("ship recall")
+		sc.pay("p2")
+		sc.did("ship recall")
+		sc.shows(sc.Tickets("checkout")[1].Key, "(.input.points // 0)")
+	})
+	t.Run("until it is refreshed", func(t *testing.T) {
+		sc := upgraded(t)
+		sc.act(refresh)
+		sc.pay("p1")
+		sc.waits("running", workflow.WaitsExpression, "gift")
+		sc.got("")
+	})
+}
+
+// All workers of an effect share the constants of its send.
+func TestDelInASendEndsNoServer(t *testing.T) {
+	t.Parallel()
+	const tickets = 50
+	var right atomic.Int64
+	box := comandatest.Open(t, comandatest.Options{
+		Settings: `[effect.mail]
+url = "https://services.example/mail"
+send = '{settings: {from: {name: "Shop"}}} + $payload | reduce range(300) as $_ (.; del(.note))'`,
+		Services: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			body, _ := io.ReadAll(r.Body) // a short body does not count
+			if string(body) == `{"settings":{"from":{"name":"Shop"}},"to":"ana"}` {
+				right.Add(1)
+			}
+			w.Header().Set("Content-Type", "application/json")
+			fmt.Fprint(w, `{"id":"1"}`)
+		}),
+	})
+	for i := range tickets {
+		box.Add(ticket.Ticket{Type: "mail", Key: fmt.Sprint("mail:", i), AggregateID: fmt.Sprint(i), Payload: []byte(`{"to":"ana","note":"for us"}`)})
+	}
+	box.Advance(day)
+	if right.Load() != tickets {
+		t.Errorf("%d of %d mails have the right body", right.Load(), tickets)
+	}
+}
