@@ -84,14 +84,14 @@ func (all Effects) Check(ticketType, payload string) error {
 	return nil
 }
 
-// checkPayload is asked when a step is planned, and again before it is sent, since another program may have planned it.
-func (r *Runner) checkPayload(ticketType, payload string, isStep bool) error {
+// checkPayload is asked when a step is planned, and before any ticket is sent, since another program may have added it.
+func (r *Runner) checkPayload(ticketType, payload string) error {
 	err := r.opt.Effects.Check(ticketType, payload)
 	if err != nil {
 		return err
 	}
-	if !isStep || r.opt.CheckStep == nil {
+	if r.opt.CheckMembers == nil {
 		return nil
 	}
-	return r.opt.CheckStep(ticketType, payload)
+	return r.opt.CheckMembers(ticketType, payload)
 }

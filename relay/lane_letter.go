@@ -79,7 +79,7 @@ func (l *lane) checkFrozenPayload(j *job) *end {
 	if !mayBeUnchecked || j.letter.Key != "" {
 		return nil
 	}
-	refusal := l.r.checkPayload(j.ticket.EffectType, string(j.next.attempt.Letter.Body), store.IsStepKey(j.ticket.Key))
+	refusal := l.r.checkPayload(j.ticket.EffectType, string(j.next.attempt.Letter.Body))
 	if refusal == nil {
 		return nil
 	}
@@ -99,7 +99,7 @@ func (l *lane) checkedLetter(ctx context.Context, j *job) (store.Letter, error) 
 	var err error
 	switch effect := j.effect.(type) {
 	case Checker:
-		err = l.r.checkPayload(j.ticket.EffectType, j.outgoing.Payload, store.IsStepKey(j.ticket.Key))
+		err = l.r.checkPayload(j.ticket.EffectType, j.outgoing.Payload)
 	case Carrier: // it shares the key prefix of a target, and Carry is its only check
 		_, err = effect.Carry(ctx, j.outgoing.Work)
 	}

@@ -23,8 +23,8 @@ type Options struct {
 	// CheckSignal sends a signal to review if its data does not suit its run's workflow. It runs outside of any write, and may be nil.
 	CheckSignal func(workflow, signal string, data []byte) error
 
-	// CheckStep refuses the payload of a step or an undo that a plain ticket may have. It is as quick as a Checker, and may be nil.
-	CheckStep func(effect, payload string) error
+	// CheckMembers refuses a payload that lacks a member which its effect or workflow requires. It is as quick as a Checker, and may be nil.
+	CheckMembers func(effect, payload string) error
 	// FindKeptRows looks for the rows of the transactional steps that some reruns are about to keep. What it returns is called in the
 	// transaction that starts them. Without it, such a rerun waits for an operator.
 	FindKeptRows func(reruns []store.Ticket) (record func(*store.Tx) error)

@@ -68,7 +68,7 @@ func (plannersRelay) Admit(tx *store.Tx, token string, t store.Ticket) (mayStart
 }
 
 func (p plannersRelay) CheckPayload(effect, payload string) error {
-	return p.r.checkPayload(effect, payload, true)
+	return p.r.checkPayload(effect, payload)
 }
 
 func (p plannersRelay) StorePlans(ctx context.Context, planned ...store.PlannedRun) error {

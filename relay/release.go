@@ -77,5 +77,5 @@ func (r *Runner) canDecode(tx *store.Tx, ticket int64) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	return r.checkPayload(t.EffectType, outgoing.Payload, store.IsStepKey(t.Key)) == nil, nil
+	return r.checkPayload(t.EffectType, outgoing.Payload) == nil, nil
 }

@@ -27,10 +27,8 @@ type Config struct {
 	// Tasks are the effects and workflows. Those that a workflow or a Periodic names need not be listed.
 	Tasks []Task
 
-	// Strict calls no step or undo whose payload lacks a required field of its effect's type, as after a misspelt member. [Open]
-	// refuses the workflow if its expressions show that, and otherwise the run waits for an operator. Without Strict, Open logs a
-	// warning at most, and the function gets a zero. A field is required unless it is a pointer, omitempty or omitzero. Tickets
-	// that are no steps are not checked. Set it in every new program.
+	// Strict turns the warnings of [Open] into errors. Open warns if a workflow's expressions show that a payload will lack a
+	// required field, as after a misspelt member. With or without Strict, no function is called with such a payload.
 	Strict bool
 
 	// AppDB is the program's own database, with any driver for SQLite or PostgreSQL. The queue does not close it. The functions

@@ -68,10 +68,10 @@
 // # Payloads
 //
 // Values are stored as JSON by [encoding/json], and the jq expressions of a workflow see their JSON names. Decoding ignores
-// unknown members and allows missing ones. It refuses two things that would hand a function a zero value by mistake: an
-// object that has none of a struct's fields, and a null for a value that can't be nil, unless that is tagged omitempty or
-// omitzero. Nor is a function given a whole number that an any or a float64 would round. It is not called then, and the
-// ticket or the run waits for an operator. With [Config.Strict], the same holds for a step or an undo that lacks a member.
+// unknown members. A field is required unless it is a pointer, omitempty or omitzero. A function gets no zero value by mistake:
+// it is not called for a payload that lacks a required field, has none of a struct's fields, or has null for a required value
+// that can't be nil. Nor is it given a whole number that an any or a float64 would round. The ticket or the run then waits for
+// an operator.
 //
 // # Operations
 //

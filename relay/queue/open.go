@@ -36,7 +36,7 @@ func Open(ctx context.Context, c Config) (*Queue, error) {
 		return nil, err
 	}
 	for _, warning := range r.missingFields {
-		q.config.Logger.Warn("a payload lacks a required field, which Config.Strict would refuse", "detail", warning)
+		q.config.Logger.Warn("a payload lacks a required field, so its run would wait", "detail", warning)
 	}
 	q.tasks = r.tasks
 	q.tracer = q.config.TracerProvider.Tracer("comanda/relay/queue")
@@ -73,7 +73,7 @@ func (q *Queue) nodeConfig(r *registry) node.Config {
 		Disk:     store.Options{Ballast: true, Synchronised: store.ClockSynchronised, NoMigrate: c.NoMigrate},
 		Log:      c.Logger,
 		Relay: relay.Options{RealOnly: true, Effects: r.effects, Remotes: r.remotes, Lease: c.Lease, StopWait: c.StopWait,
-			CheckSignal: r.checkSignal, CheckStep: r.checkStep, Observe: relay.Observer{Sent: q.noteCall, RunEnded: q.traceRun},
+			CheckSignal: r.checkSignal, CheckMembers: r.checkRequired, Observe: relay.Observer{Sent: q.noteCall, RunEnded: q.traceRun},
 			FindKeptRows: r.rowCheck.findKept},
 		Schedule: cron.Every(10 * time.Second),
 		Shared:   store.SharedSettings{IsLibrary: true, Workflows: r.definitions.Workflows, Periodic: r.definitions.Periodic, Zone: c.Zone, Keep: r.keep},

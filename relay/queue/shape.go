@@ -10,7 +10,7 @@ import (
 	"github.com/itchyny/gojq"
 )
 
-// Decoding allows a missing member, so "{amuont: .input.cents}" would charge 0. Open therefore works out which members each payload
+// A payload such as "{amuont: .input.cents}" would hold up every run. Open therefore works out which members each payload
 // can have, and compares them with the fields that its effect requires.
 
 // shape is what is known of a JSON value before any run. Of a nil shape nothing is known.
@@ -94,7 +94,7 @@ func (r *registry) checkFields(field string, payload *shape, task Task) {
 	}
 	for _, name := range payload.missingFields(task.payloadType()) {
 		r.missingFields = append(r.missingFields, fmt.Sprintf(
-			"%s has no member %s, so that field of %s would be zero: add the member, or make the field a pointer, omitempty or omitzero",
+			"%s has no member %s, which %s requires: add the member, or make the field a pointer, omitempty or omitzero",
 			field, name, task.payloadType()))
 	}
 }

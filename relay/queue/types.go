@@ -7,6 +7,7 @@ import (
 	"reflect"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"comanda/relay/node"
@@ -109,9 +110,21 @@ type jsonField struct {
 	isOptional bool
 }
 
-// jsonFields goes through a struct and its embedded ones, level by level. A name belongs to its first level. If two fields have it
-// there, JSON may have neither.
+// fieldsByType caches jsonFields, which the check of every payload needs.
+var fieldsByType sync.Map
+
+// jsonFields has a struct's fields by their JSON names. The caller must not change the map.
 func jsonFields(t reflect.Type) map[string]jsonField {
+	fields, isCached := fieldsByType.Load(t)
+	if !isCached {
+		fields, _ = fieldsByType.LoadOrStore(t, findJSONFields(t))
+	}
+	return fields.(map[string]jsonField)
+}
+
+// findJSONFields goes through a struct and its embedded ones, level by level. A name belongs to its first level. If two fields have it
+// there, JSON may have neither.
+func findJSONFields(t reflect.Type) map[string]jsonField {
 	fields := map[string]jsonField{}
 	seen := map[reflect.Type]bool{}
 	for level := []jsonField{{goType: t}}; len(level) > 0; {

@@ -58,6 +58,9 @@ type Workflow[I, O any] struct {
 //
 //	Payload: "{order: .input.id, charge: .steps.charge.id}"
 //
+// A run waits for an operator if such a path finds no member. The JSON of an omitempty or omitzero field may lack it, so write
+// .input.gift? or (.input.tip // 0) for one of those.
+//
 // $run is the key by which this run is signalled, also if it is a child, a later run of a chain or a rerun. Put it into a payload,
 // and give it to [Workflow.Run] when the answer comes.
 type Step struct {

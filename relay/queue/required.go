@@ -9,10 +9,10 @@ import (
 	"strings"
 )
 
-// checkStep is relay.Options.CheckStep. Open can't tell what every expression gives, so Config.Strict also checks the value.
-func (r *registry) checkStep(name, payload string) error {
+// checkRequired is relay.Options.CheckMembers. Decoding allows a missing member, and would hand a function a zero in its place.
+func (r *registry) checkRequired(name, payload string) error {
 	task := r.tasks[name]
-	if !r.config.Strict || task == nil {
+	if task == nil || !mayHaveFields(task.payloadType()) {
 		return nil
 	}
 	path := findMissingMember(treeOf([]byte(payload)), task.payloadType())
@@ -23,13 +23,22 @@ func (r *registry) checkStep(name, payload string) error {
 	return fmt.Errorf("it has no member %.100s, which %s requires: %s", strings.TrimPrefix(path, "."), task.payloadType(), advice)
 }
 
+// mayHaveFields spares a payload of any other type its decoding.
+func mayHaveFields(t reflect.Type) bool {
+	t = withoutPointer(t)
+	if t == nil || reflect.PointerTo(t).Implements(reflect.TypeFor[json.Unmarshaler]()) {
+		return false
+	}
+	return slices.Contains([]reflect.Kind{reflect.Struct, reflect.Slice, reflect.Array, reflect.Map}, t.Kind())
+}
+
 // findMissingMember returns the path of the first required field of t that a JSON value lacks, such as .lines[1].amount, or "".
 // A null and a value of the wrong kind are left to decode.
 func findMissingMember(value any, t reflect.Type) string {
-	t = withoutPointer(t)
-	if t == nil || reflect.PointerTo(t).Implements(reflect.TypeFor[json.Unmarshaler]()) {
+	if !mayHaveFields(t) {
 		return ""
 	}
+	t = withoutPointer(t)
 	items, _ := value.([]any)
 	object, isObject := value.(map[string]any)
 	switch t.Kind() {
