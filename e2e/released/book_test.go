@@ -57,6 +57,10 @@ var bookReleases = []bookRelease{
 		commit: "4f3bb9bc", settings: appSettings(), trade: (*oldShop).tradeWithApp,
 		inFlight: true, hasStaff: true, finishRuns: (*oldShop).finishCheckouts, check: (*oldShop).checkAppShop,
 	},
+	{
+		commit: "dbf2de4e", settings: limitSettings(), trade: (*oldShop).tradeWithLimits,
+		inFlight: true, finishRuns: (*oldShop).finishLimitRuns, check: (*oldShop).checkLimitShop,
+	},
 }
 
 // The recordings of each such release.

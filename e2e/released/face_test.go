@@ -24,7 +24,7 @@ import (
 //
 // Those of 6c96126 are TestReleasedFace/6c96126 and TestReleasedFile. A release in bookReleases is recorded with
 // -run 'TestReleased(Face|Book|BookOnPostgreSQL)$/COMMIT' and COMANDA_TEST=all. Use the oldest PostgreSQL that is supported,
-// since a newer one reads its dump. From 4f3bb9bc on a recording also needs the release's source, for testdata/wallet.
+// since a newer one reads its dump. A recording of 4f3bb9bc also needs the release's source, for testdata/wallet.
 var released = flag.String("released", "", "write testdata with this program, built from a released commit")
 
 // releases are the released programs, oldest first. The file of each holds what it has added to the face.

@@ -64,11 +64,7 @@ func (s *oldShop) tradeWithSignals() {
 	s.startRun("purchase", "rerun")
 	s.pay("rerun", "rejected")
 	s.awaitRun("rerun", "rolled_back", "")
-	original := s.runID("rerun")
-	env := []string{"COMANDA_DB=" + s.File, "COMANDA_MACHINE=" + oldMachine}
-	out, _, _ := e2etest.Run(s.t, env, s.Exe, "runs", "rerun", original, "--json") // a preview exits with 1
-	preview := s.object([]byte(out))
-	s.run("runs", "rerun", original, "--previewed", preview["previewed"].(string))
+	s.rerun("rerun")
 
 	for _, key := range []string{"waiting", "times-out", "exclusive"} {
 		s.startRun("purchase", key)
@@ -100,6 +96,16 @@ func (s *oldShop) tradeWithSignals() {
 func (s *oldShop) startRun(workflow, key string, flags ...string) {
 	s.t.Helper()
 	s.run(append([]string{"runs", "start", workflow, "--key", key, "--aggregate", key}, flags...)...)
+}
+
+// rerun previews and confirms the rerun of an aggregate's only run.
+func (s *oldShop) rerun(aggregate string, flags ...string) {
+	s.t.Helper()
+	command := append([]string{"runs", "rerun", s.runID(aggregate), "--json"}, flags...)
+	env := []string{"COMANDA_DB=" + s.File, "COMANDA_MACHINE=" + oldMachine}
+	out, _, _ := e2etest.Run(s.t, env, s.Exe, command...) // a preview exits with 1
+	preview := s.object([]byte(out))
+	s.run(append(command, "--previewed", preview["previewed"].(string))...)
 }
 
 // pay sends the signal "payment" to a run, which need not have started.

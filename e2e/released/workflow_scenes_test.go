@@ -11,7 +11,10 @@ import (
 
 // workflowSettings are what the shop of 6acd0954 has beyond profitSettings. Here too no step honours keys, so the age of the
 // recording does not matter.
-func workflowSettings() string {
+func workflowSettings() string { return stepEffects() + workflowDefinitions }
+
+// stepEffects are the settings of the effects at the stepService.
+func stepEffects() string {
 	const effect = "[effect.%[1]s]\nurl = 'URL/steps/%[1]s'\nkey-ttl = '0s'\nrate = '0'\n"
 	// After a restore every remaining step is looked up.
 	const lookup = "lookup-url = 'URL/steps?key={key}'\nlookup-grace = '0s'\n"
@@ -20,7 +23,7 @@ func workflowSettings() string {
 	for _, name := range []string{"reserve", "free", "void", "ship", "survey"} {
 		settings += fmt.Sprintf(effect, name) + lookup
 	}
-	return settings + workflowDefinitions
+	return settings
 }
 
 const workflowDefinitions = `
