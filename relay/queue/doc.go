@@ -37,8 +37,7 @@
 //
 // A function must be idempotent, because it is called again if the process dies before its outcome is on disk. Pass
 // [Ticket.Key] to the service as an idempotency key, and the effect happens once. A function that writes your own tables needs
-// no such care if [NewTxEffect] gives it its transaction. That has the database's default isolation level, which is READ COMMITTED
-// on PostgreSQL. So change a row in one UPDATE there, or read it with SELECT ... FOR UPDATE, or a concurrent update can be lost.
+// no such care if [NewTxEffect] gives it its transaction. That is serializable, on PostgreSQL too.
 //
 // # Workflows
 //

@@ -3,6 +3,7 @@ package queue
 import (
 	"cmp"
 	"context"
+	"database/sql"
 	"fmt"
 	"math"
 	"reflect"
@@ -62,6 +63,10 @@ type EffectOptions struct {
 
 	// Retention replaces [Config.Retention] for this effect's tickets. The steps of a run are kept for as long as the run.
 	Retention time.Duration
+
+	// Isolation is the level of a [NewTxEffect]'s transaction on PostgreSQL. The default is [sql.LevelSerializable]. The weaker
+	// [sql.LevelRepeatableRead] and [sql.LevelReadCommitted] have fewer conflicts, and need a function that locks what it reads.
+	Isolation sql.IsolationLevel
 }
 
 // NewEffect returns an effect that calls a function, with no transaction open. [Task] has the rules for name.
@@ -153,12 +158,13 @@ func (e *Effect[P]) register(r *registry) string {
 	}
 	described := node.Effect{Settings: r.remoteOf(e.name, e.options), Func: e.call, Check: payloadCheckOf(e.payloadType())}
 	address := store.InCode
+	level := r.isolationOf(e.name, e.options.Isolation, e.inTx != nil)
 	switch {
 	case e.endpoint != nil:
 		r.addEndpoint(&described, *e.endpoint)
 		address = e.endpoint.URL
 	case e.inTx != nil:
-		call := r.transactions.wrap(r.rowCheck.guard(e.inTx), described.Settings.Timeout)
+		call := r.transactions.wrap(r.rowCheck.guard(e.inTx), level, described.Settings.Timeout)
 		described.Func = r.rowCheck.watch(e.name, call)
 		described.Lookup = r.transactions.lookup
 		described.RejectionSpendsKey = true

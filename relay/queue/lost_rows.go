@@ -23,9 +23,10 @@ import (
 type rowCheck struct {
 	effects []string // the transactional ones of this program
 
-	queue  *Queue
-	appDB  *sql.DB
-	isOpen atomic.Bool // the two fields above are set
+	queue    *Queue
+	appDB    *sql.DB
+	isSQLite bool        // appDB is
+	isOpen   atomic.Bool // the three fields above are set
 }
 
 const (
@@ -35,12 +36,13 @@ const (
 	rowsWithin = 30 * time.Second
 )
 
-func (c *rowCheck) open(ctx context.Context, q *Queue, appDB *sql.DB) error {
+func (c *rowCheck) open(ctx context.Context, q *Queue, appDB *sql.DB, isSQLite bool) error {
 	if len(c.effects) == 0 {
 		return nil
 	}
 	c.queue = q
 	c.appDB = appDB
+	c.isSQLite = isSQLite
 	c.isOpen.Store(true)
 	return c.checkAll(ctx)
 }
@@ -191,38 +193,52 @@ type rowReader interface {
 func findRows(ctx context.Context, db rowReader, keys []string) (isStored map[string]bool, err error) {
 	isStored = map[string]bool{}
 	for some := range slices.Chunk(keys, keysPerQuery) {
-		err := findSomeRows(ctx, db, some, isStored)
+		var marks []string
+		for i := range some {
+			marks = append(marks, "$"+strconv.Itoa(i+1))
+		}
+		const query = `SELECT idempotency_key FROM comanda_tx_results WHERE result IS NOT NULL AND idempotency_key IN (%s)`
+		found, err := queryKeys(ctx, db, fmt.Sprintf(query, strings.Join(marks, ", ")), some)
 		if err != nil {
 			return nil, err
+		}
+		for _, key := range found {
+			isStored[key] = true
 		}
 	}
 	return isStored, nil
 }
 
-func findSomeRows(ctx context.Context, db rowReader, keys []string, isStored map[string]bool) error {
+// queryKeys runs a statement that takes keys, and returns some of them.
+func queryKeys(ctx context.Context, db rowReader, query string, keys []string) (found []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, rowsWithin)
 	defer cancel()
-	var marks []string
 	var args []any
-	for i, key := range keys {
-		marks = append(marks, "$"+strconv.Itoa(i+1))
+	for _, key := range keys {
 		args = append(args, key)
 	}
-	const query = `SELECT idempotency_key FROM comanda_tx_results WHERE result IS NOT NULL AND idempotency_key IN (%s)`
-	rows, err := db.QueryContext(ctx, fmt.Sprintf(query, strings.Join(marks, ", ")), args...)
+	rows, err := db.QueryContext(ctx, query, args...)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer rows.Close()
 	for rows.Next() {
 		var key string
 		err := rows.Scan(&key)
 		if err != nil {
-			return err
+			return nil, err
 		}
-		isStored[key] = true
+		found = append(found, key)
 	}
-	return rows.Err()
+	return found, rows.Err()
+}
+
+// findRowsIn is findRows inside a function's transaction.
+func (c *rowCheck) findRowsIn(ctx context.Context, appTx *sql.Tx, keys []string) (isStored map[string]bool, err error) {
+	if c.isSQLite || len(keys) == 0 {
+		return findRows(ctx, appTx, keys)
+	}
+	return probeRows(ctx, appTx, keys)
 }
 
 // lostRowError ends the transaction of a step or an undo before its function is called.
@@ -316,7 +332,7 @@ func (c *rowCheck) watch(effect string, call node.Func) node.Func {
 
 // checkUndoneStep reads comanda's database only for a step without a row, which need not be a transactional one.
 func (c *rowCheck) checkUndoneStep(ctx context.Context, appTx *sql.Tx, key string) error {
-	isStored, err := findRows(ctx, appTx, []string{key})
+	isStored, err := c.findRowsIn(ctx, appTx, []string{key})
 	if err != nil {
 		return fmt.Errorf("look for the row of the step that it undoes: %w", err)
 	}
@@ -331,12 +347,12 @@ func (c *rowCheck) checkUndoneStep(ctx context.Context, appTx *sql.Tx, key strin
 	if err != nil {
 		return fmt.Errorf("read the step that it undoes: %w", err)
 	}
-	return requireRows(ctx, appTx, steps)
+	return c.requireRows(ctx, appTx, steps)
 }
 
 // checkEarlierSteps follows a miss with a look at all steps of those runs, so that an operator is asked only once about each.
 func (c *rowCheck) checkEarlierSteps(ctx context.Context, appTx *sql.Tx, earlier earlierSteps) error {
-	isStored, err := findRows(ctx, appTx, slices.Concat(keysOf(earlier.done), earlier.undos))
+	isStored, err := c.findRowsIn(ctx, appTx, slices.Concat(keysOf(earlier.done), earlier.undos))
 	if err != nil {
 		return fmt.Errorf("look for the rows of its run's done steps: %w", err)
 	}
@@ -361,12 +377,12 @@ func (c *rowCheck) checkEarlierSteps(ctx context.Context, appTx *sql.Tx, earlier
 	if err != nil {
 		return fmt.Errorf("read the done steps of its run: %w", err)
 	}
-	return requireRows(ctx, appTx, steps)
+	return c.requireRows(ctx, appTx, steps)
 }
 
 // requireRows returns a lostRowError if one of the steps has lost a row.
-func requireRows(ctx context.Context, appTx *sql.Tx, steps []store.TxStep) error {
-	isStored, err := findRows(ctx, appTx, keysOf(steps))
+func (c *rowCheck) requireRows(ctx context.Context, appTx *sql.Tx, steps []store.TxStep) error {
+	isStored, err := c.findRowsIn(ctx, appTx, keysOf(steps))
 	if err != nil {
 		return fmt.Errorf("look for the rows of its run's done steps: %w", err)
 	}

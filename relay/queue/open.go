@@ -125,7 +125,7 @@ func (q *Queue) arrive(ctx context.Context, r *registry) (err error) {
 	if err != nil {
 		return err
 	}
-	err = r.rowCheck.open(ctx, q, appDB)
+	err = r.rowCheck.open(ctx, q, appDB, r.transactions.isSQLite)
 	if err != nil {
 		return err
 	}

@@ -28,6 +28,9 @@ import (
 // doubt. [ErrPermanent] is stored like a result, so [EffectOptions.RemembersRejections] is implied. Only an operator's retry
 // calls the function again after it. A commit that the database refuses, and a step's result of over 64 KiB, are ordinary errors.
 //
+// The transaction is serializable, unless [EffectOptions.Isolation] says otherwise. After a conflict with another transaction the
+// function is called again, which uses no retry budget. So return a statement's error as it is, or wrap it with %w.
+//
 // Do nothing outside the database in the function, since its transaction may yet fail. Add a ticket in tx instead.
 func NewTxEffect[P, R any](name string, do func(context.Context, *sql.Tx, Ticket[P]) (R, error), options *EffectOptions) *Effect[P] {
 	e := newEffect[P](name, options)
@@ -80,8 +83,10 @@ const (
 	VALUES ($1, $2, $3, $4) ON CONFLICT (idempotency_key) DO UPDATE SET created_at = kept.created_at WHERE 1 = 0`
 	sqlReplaceRow = `UPDATE comanda_tx_results SET ticket_digest = $1, retired_keys = $2, created_at = $3, rejection = NULL
 	WHERE idempotency_key = $4`
-	sqlReadOutcome  = `SELECT ticket_digest, retired_keys, result, rejection FROM comanda_tx_results WHERE idempotency_key = $1`
-	sqlStoreOutcome = `UPDATE comanda_tx_results SET result = $1, rejection = $2 WHERE idempotency_key = $3`
+	sqlReadOutcome = `SELECT ticket_digest, retired_keys, result, rejection FROM comanda_tx_results WHERE idempotency_key = $1`
+	// The row exists. An UPDATE would read the key's page of the index, and so make serializable neighbours conflict.
+	sqlStoreOutcome = `INSERT INTO comanda_tx_results (result, rejection, idempotency_key, ticket_digest, retired_keys, created_at)
+	VALUES ($1, $2, $3, '', 0, 0) ON CONFLICT (idempotency_key) DO UPDATE SET result = excluded.result, rejection = excluded.rejection`
 )
 
 // fenceDigest marks a row as a fence, which has neither a result nor a rejection. A program that knows no fences takes it for the
@@ -128,7 +133,7 @@ func rolledBack(err error) error { return provenError{err, store.NotSent} }
 // needsReview sends the ticket to review at once.
 func needsReview(text string) error { return provenError{errors.New(text), store.Doubtful} }
 
-func (t *transactions) wrap(do txFunc, timeout time.Duration) node.Func {
+func (t *transactions) wrap(do txFunc, level sql.IsolationLevel, timeout time.Duration) node.Func {
 	t.isUsed = true
 	return func(ctx context.Context, ticket enqueue.Ticket, attempt int) (any, error) {
 		endTurn, err := t.takeTurn(ctx)
@@ -136,14 +141,15 @@ func (t *transactions) wrap(do txFunc, timeout time.Duration) node.Func {
 			return nil, err
 		}
 		defer endTurn()
-		return t.runOnce(ctx, ticket, timeout, func(tx *sql.Tx) (_ json.RawMessage, err error) {
+		call := func(tx *sql.Tx) (_ json.RawMessage, err error) {
 			defer recoverInto(&err)
 			result, err := do(ctx, tx, ticket, attempt)
 			if err != nil {
 				return nil, err
 			}
 			return result, node.CheckResult(ctx, result)
-		})
+		}
+		return retryConflicts(ctx, timeout, func() (json.RawMessage, error) { return t.runOnce(ctx, ticket, level, timeout, call) })
 	}
 }
 
@@ -208,9 +214,9 @@ func digestOf(ticket enqueue.Ticket) string {
 // runOnce returns the committed outcome of a ticket, after a call of do if there is none yet. An error that proves nothing has the
 // relay look the ticket up.
 func (t *transactions) runOnce(
-	ctx context.Context, ticket enqueue.Ticket, timeout time.Duration, do func(*sql.Tx) (json.RawMessage, error),
+	ctx context.Context, ticket enqueue.Ticket, level sql.IsolationLevel, timeout time.Duration, do func(*sql.Tx) (json.RawMessage, error),
 ) (json.RawMessage, error) {
-	tx, end, err := t.begin(ctx, timeout)
+	tx, end, err := t.begin(ctx, level, timeout)
 	if err != nil {
 		return nil, rolledBack(errorOf(ErrUnavailable, "begin a transaction: %w", err))
 	}
@@ -254,7 +260,8 @@ func (t *transactions) lookup(ctx context.Context, ticket enqueue.Ticket, _ int)
 	}
 	defer endTurn()
 	deadline, _ := ctx.Deadline() // the relay sets one
-	tx, end, err := t.begin(ctx, time.Until(deadline))
+	// At this level it sees the outcome of a transaction for which it has waited.
+	tx, end, err := t.begin(ctx, sql.LevelReadCommitted, time.Until(deadline))
 	if err != nil {
 		return nil, fmt.Errorf("begin a transaction on Config.AppDB: %w", err)
 	}
@@ -339,7 +346,7 @@ func (t *transactions) callBehindSavepoint(
 	switch {
 	case err != nil:
 		return o, t.explainLostSavepoint(ctx, tx, key, failure, err)
-	case errors.Is(failure, ErrPermanent):
+	case errors.Is(failure, ErrPermanent) && !isConflict(failure):
 		text := strings.ReplaceAll(fmt.Sprintf("%.500s", failure), "\x00", " ") // PostgreSQL stores only text
 		o.rejection = sql.NullString{String: strings.ToValidUTF8(text, "?"), Valid: true}
 	case failure != nil:

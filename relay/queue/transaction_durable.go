@@ -27,11 +27,12 @@ const sqlSetLocal = `SELECT
 	WHEN '0' THEN set_config('idle_in_transaction_session_timeout', $1, true) END`
 
 // begin returns a transaction whose commit is durable. It is rolled back by end or with ctx, unless it has been committed.
-func (t *transactions) begin(ctx context.Context, timeout time.Duration) (tx *sql.Tx, end func(), err error) {
+// On SQLite it is serializable at any level.
+func (t *transactions) begin(ctx context.Context, level sql.IsolationLevel, timeout time.Duration) (tx *sql.Tx, end func(), err error) {
 	if t.isSQLite {
 		return beginOnSQLite(ctx, t.db)
 	}
-	tx, err = t.db.BeginTx(ctx, nil)
+	tx, err = t.db.BeginTx(ctx, &sql.TxOptions{Isolation: level})
 	if err != nil {
 		return nil, nil, err
 	}
