@@ -167,9 +167,10 @@ func (a answered) rerun() {
 	}
 	a.do("POST", path, `{"id":99,"preview":true}`, 404)
 	var preview struct{ Previewed string }
-	a.do("POST", path, `{"id":1,"preview":true}`, 200).into(&preview)
+	a.do("POST", path, `{"id":1,"keep_done":false,"preview":true}`, 200).into(&preview)
+	a.do("POST", path, fmt.Sprintf(`{"id":1,"previewed":%q}`, preview.Previewed), 409) // the default keeps what is done
 	a.do("POST", path, fmt.Sprintf(`{"id":2,"previewed":%q}`, preview.Previewed), 409)
-	confirmed := fmt.Sprintf(`{"id":1,"previewed":%q}`, preview.Previewed)
+	confirmed := fmt.Sprintf(`{"id":1,"keep_done":false,"previewed":%q}`, preview.Previewed)
 	a.do("POST", path, confirmed, 200).wants(200, `"runs":[{"id":1,`, `"step":"reserve","standing":1`, `"signal":true`)
 	a.do("POST", path, confirmed, 200).wants(200, `"runs":[]`, "rerun_before")
 }

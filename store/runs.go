@@ -73,6 +73,9 @@ func IsStepKey(key string) bool { return outbox.IsStepKey(key) }
 // IsRerunKey reports whether a ticket with this key starts a rerun.
 func IsRerunKey(key string) bool { return form.IsRerunKey(key) }
 
+// MayRepeatRun reports whether a ticket with this key starts a rerun, or may start a descendant of one.
+func MayRepeatRun(key string) bool { return form.MayRepeatRun(key) }
+
 // IsUndoKey reports whether a ticket with this key is the undo of a step.
 func IsUndoKey(key string) bool { return form.IsUndoKey(key) }
 

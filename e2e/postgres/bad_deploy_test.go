@@ -28,7 +28,7 @@ const incidentCarts = 500
 const (
 	refreshCommand = "runs refresh --workflow checkout"
 	retryCommand   = "tickets retry --all"
-	rerunCommand   = "runs rerun --workflow checkout --state rolled_back --since 2h --status 400 --keep-done"
+	rerunCommand   = "runs rerun --workflow checkout --state rolled_back --since 2h --status 400"
 )
 
 const goodCheckout = `

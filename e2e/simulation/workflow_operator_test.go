@@ -33,7 +33,9 @@ func (l listedRun) waits() bool        { return l.WaitsFor != "" }
 // listRuns also judges the runs that have ended since it was last called.
 func (w *walk) listRuns() []listedRun {
 	mayGoOn := w.withOpenPayments()
-	all := those(items[listedRun](w.box, "/api/runs?"), func(l listedRun) bool { return l.Workflow != topUpWorkflow })
+	all := those(items[listedRun](w.box, "/api/runs?"), func(l listedRun) bool {
+		return l.Workflow != topUpWorkflow && l.Workflow != bundleWorkflow
+	})
 	for _, l := range all {
 		r := w.flows.byKey[l.Key]
 		if !l.isUnfinished() && !r.judged && !slices.Contains(mayGoOn, r) {

@@ -10,7 +10,10 @@ import (
 )
 
 // A rerun has the input of the first run, by which the other services know a run. So it has a workflow and a judge of its own.
-const topUpWorkflow = "topup"
+const (
+	topUpWorkflow  = "topup"
+	bundleWorkflow = "bundle" // it has a top-up as its child
+)
 
 // wallet credits an account, and takes the credit back if it can't be confirmed. It honours idempotency keys.
 type wallet struct {
@@ -55,6 +58,11 @@ name = "approval"
 after = ["confirm"]
 signal = "approval"
 when = '.input.needs_approval?'
+[[workflow.bundle.step]]
+name = "topup"
+workflow = "topup"
+undo = "wallet"
+undo-payload = '{add: -1}'
 `, s.url())
 }
 
@@ -82,40 +90,58 @@ func (s *wallet) respond(request *http.Request, body []byte, _ mishap) reply {
 	return s.byKey[key]
 }
 
-// rerunTopUp submits a rerun twice, perhaps through a kill. The account must get one credit more than the preview calls standing.
-// If the rerun keeps what is done, it must get one credit and one gift.
+// rerunTopUp submits a rerun twice, perhaps through a kill. By default the account must end with one credit and one gift, and a
+// completed run is not rerun. A rerun that repeats what is done must give one more of each than its preview calls standing.
 func (w *walk) rerunTopUp() bool {
 	s := w.flows.wallet
 	s.balance = 0
 	s.gifts = 0
-	keepsDone := w.chance(50)
+	repeatsDone := w.chance(30)
 	s.isBroken = w.chance(60)
 	account := w.newID("account-")
-	w.addTopUpTicket(topUpWorkflow, account, account, object{"gift": true})
-	state := w.awaitTopUps(account, 1)[0].State
+	name := oneOf(w, topUpWorkflow, bundleWorkflow)
+	w.addTopUpTicket(name, account, account, object{"gift": true})
+	first := w.awaitTopUps(account, 1)
+	state := first[0].State
 	s.isBroken = false
 
+	request := object{"workflow": name, "state": state, "aggregate_id": account, "preview": true}
+	if repeatsDone {
+		request["keep_done"] = false
+	}
 	var preview struct {
 		Previewed string
-		Repeats   []struct{ Standing int }
+		Repeats   []struct {
+			Step     string
+			Standing int
+		}
 	}
-	a := w.box.post("/api/runs/rerun", object{"state": state, "aggregate_id": account, "keep_done": keepsDone, "preview": true})
+	a := w.box.post("/api/runs/rerun", request)
 	w.must(a)
 	check(json.Unmarshal(a.body, &preview))
 	if w.chance(50) {
 		w.box.kill(true, true, 1+w.dice.IntN(20))
 	}
+	delete(request, "preview")
+	request["previewed"] = preview.Previewed
 	for range 2 {
-		request := object{"state": state, "aggregate_id": account, "keep_done": keepsDone, "previewed": preview.Previewed}
 		w.must(w.box.post("/api/runs/rerun", request))
 		w.pass(w.upTo(10 * time.Second))
 	}
-	runs := w.awaitTopUps(account, 2)
-	if len(runs) != 2 || s.balance != preview.Repeats[0].Standing+1 {
-		w.breaks(doubled, "%s has %d runs and %d credits after the preview %s", account, len(runs), s.balance, a.body)
+
+	wantRuns := 2 * len(first)
+	if state == "completed" && !repeatsDone {
+		wantRuns = len(first)
 	}
-	if keepsDone && (s.gifts != 1 || s.balance != 1) {
-		w.breaks(doubled, "%s has %d gifts and %d credits, although its rerun has kept what was done: %s", account, s.gifts, s.balance, a.body)
+	again := map[string]int{}
+	for _, step := range preview.Repeats {
+		if repeatsDone {
+			again[step.Step] = step.Standing
+		}
+	}
+	runs := w.awaitTopUps(account, wantRuns)
+	if len(runs) != wantRuns || s.balance != 1+again["credit"] || s.gifts != 1+again["welcome"] {
+		w.breaks(doubled, "%s has %d runs, %d credits and %d gifts after the preview %s", account, len(runs), s.balance, s.gifts, a.body)
 	}
 	return true
 }

@@ -117,7 +117,7 @@ func (s *djangoShop) refusesPaymentOfRerun() {
 	order, session := s.buy()
 	s.comeBack(session)
 	s.awaitStatus(order, "unpaid")
-	s.command("runs", "rerun", s.awaitValue(`SELECT id FROM runs_v WHERE aggregate_id = ?`, order))
+	s.command("runs", "rerun", "--no-keep-done", s.awaitValue(`SELECT id FROM runs_v WHERE aggregate_id = ?`, order))
 	event, _ := s.stripe.pay(s.sessionOf("comanda.rerun:checkout:"+order), "succeeded")
 	s.deliver(event)
 	s.awaitValue(`SELECT id FROM outbox WHERE aggregate_id = ? AND status = 'dead' AND detail LIKE '%Refund it at Stripe%'`, order)

@@ -37,17 +37,10 @@ func unconfirmed(t *testing.T, s setup) *scene {
 
 func (sc *scene) runID(key string) string { return fmt.Sprint(sc.Run(key).ID) }
 
-// keepDone is rerun with --keep-done.
-func (sc *scene) keepDone(key string) {
-	sc.t.Helper()
-	id := sc.runID(key)
-	sc.command("runs", "rerun", id, "--keep-done", "--previewed", sc.rerunJSON(id, "--keep-done").Previewed)
-}
-
 func (sc *scene) refusesToKeep(key, reason string) {
 	sc.t.Helper()
 	id := sc.runID(key)
-	sc.refused(reason, "runs", "rerun", id, "--keep-done", "--previewed", sc.rerunJSON(id, "--keep-done").Previewed)
+	sc.refused(reason, "runs", "rerun", id, "--previewed", sc.rerunJSON(id).Previewed)
 }
 
 func (sc *scene) rerunWaits(cause workflow.WaitCause) {
@@ -61,13 +54,13 @@ func (sc *scene) rerunWaits(cause workflow.WaitCause) {
 
 func TestKeptRerunOfAKeptRerun(t *testing.T) {
 	sc := unconfirmed(t, confirmedPayout())
-	sc.refused("--keep-done does not repeat them", "runs", "rerun", "1")
-	sc.refused("preview", "runs", "rerun", "1", "--previewed", sc.rerunJSON("1", "--keep-done").Previewed)
-	sc.keepDone("run")
+	sc.refused("without --no-keep-done a rerun keeps them", "runs", "rerun", "1", "--no-keep-done")
+	sc.refused("preview", "runs", "rerun", "1", "--no-keep-done", "--previewed", sc.rerunJSON("1").Previewed)
+	sc.rerun("run")
 	sc.Advance(time.Hour)
 	sc.Require(rerunKey, "failed")
-	sc.refused("HAPPENS TWICE", "runs", "rerun", sc.runID(rerunKey))
-	sc.keepDone(rerunKey)
+	sc.refused("HAPPENS TWICE", "runs", "rerun", sc.runID(rerunKey), "--no-keep-done")
+	sc.rerun(rerunKey, "--keep-done")
 	sc.pay("bank-1")
 	sc.did("charge ship")
 	sc.sent("ship", `{"paid":{"id":"charge-1"}}`)
@@ -91,7 +84,7 @@ func renamedPayout() setup {
 
 func TestRerunWaitsIfItsDefinitionNoLongerFits(t *testing.T) {
 	sc := unconfirmed(t, confirmedPayout())
-	sc.keepDone("run")
+	sc.rerun("run")
 	sc.deploy(renamedPayout())
 	sc.pay("bank-1")
 	sc.rerunWaits(workflow.WaitsDefinition)
@@ -104,7 +97,7 @@ func TestRerunWaitsIfItsDefinitionNoLongerFits(t *testing.T) {
 func TestStepOfAnEarlierPlainRerunIsNotRepeated(t *testing.T) {
 	sc := unconfirmed(t, confirmedPayout())
 	sc.will("charge", refuses)
-	sc.rerun("run")
+	sc.rerun("run", "--no-keep-done")
 	sc.Drain()
 	sc.do("runs", "cancel", sc.runID(rerunKey))
 	sc.refusesToKeep(rerunKey, "twice (step charge)")
@@ -138,7 +131,7 @@ func pastPivot() setup {
 func TestKeptPivotIsPassed(t *testing.T) {
 	sc := unconfirmed(t, pastPivot())
 	sc.waits("failed", workflow.WaitsUncompensated, "charge")
-	sc.keepDone("run")
+	sc.rerun("run")
 	sc.Drain()
 	sc.waits("failed", "", "")
 	sc.cancelKey("run")
@@ -153,7 +146,7 @@ func TestOnlyTheRerunCompensatesAKeptStep(t *testing.T) {
 	sc := unconfirmed(t, s)
 	s.steps[0].Pivot = false
 	sc.deploy(s)
-	sc.keepDone("run")
+	sc.rerun("run")
 	sc.Advance(time.Hour)
 	sc.do("runs", "continue", sc.runID(rerunKey))
 	sc.Require(rerunKey, "rolled_back")
@@ -170,7 +163,7 @@ func TestDoneElementsAreKept(t *testing.T) {
 	sc.will("charge", succeeds, refuses)
 	sc.begin()
 	sc.do("tickets", "discard", fmt.Sprint(sc.Ticket("comanda.step:run:charge:1").ID), "--reason", "test")
-	sc.keepDone("run")
+	sc.rerun("run")
 	sc.pay("bank-1")
 	sc.sent("charge", `{"n":2}`)
 	sc.sent("ship", `{"paid":[{"id":"charge-1"},{"id":"charge-3"},{"id":"charge-2"}]}`)
@@ -193,7 +186,7 @@ func TestSignalChildAndMissingResultAreKept(t *testing.T) {
 	sc.begin()
 	sc.pay("bank-1")
 	sc.do("tickets", "discard", sc.id("void"), "--reason", "test")
-	sc.keepDone("run")
+	sc.rerun("run")
 	sc.rerunWaits(workflow.WaitsMissingResult)
 	sc.pay("bank-2")
 	sc.stopped("bank-2", "dead", "second_signal")
@@ -202,13 +195,54 @@ func TestSignalChildAndMissingResultAreKept(t *testing.T) {
 	sc.sent("ship", `{"all":["bank-1","reserve-1",7]}`)
 }
 
-func TestHalfDoneChildIsRefused(t *testing.T) {
-	sc := newKeepScene(t, setup{steps: []app.Step{{Name: "line", Workflow: "line"}},
-		children: []app.Workflow{{Name: "line", Steps: confirmedPayout().steps}}})
+// checkedPayout reads a balance by an at-least-once step, and pays once that has been approved.
+func checkedPayout() setup {
+	return setup{effects: map[string]string{"reserve": atLeastOnce}, steps: []app.Step{
+		{Name: "balance", Effect: "reserve"},
+		{Name: "approved", Signal: "payment", After: []string{"balance"}, Timeout: "1m"},
+		{Name: "pay", Effect: "charge", After: []string{"approved"}, Payload: "{balance: .steps.balance}"},
+	}}
+}
+
+func TestRerunReadsABalanceAgain(t *testing.T) {
+	inChild := checkedPayout()
+	inChild.children = []app.Workflow{{Name: "line", Output: ".steps.balance", Steps: checkedPayout().steps[:1]}}
+	inChild.steps[0] = app.Step{Name: "balance", Workflow: "line"}
+	for name, s := range map[string]setup{"by a step": checkedPayout(), "by a child": inChild} {
+		t.Run(name, func(t *testing.T) {
+			sc := unconfirmed(t, s)
+			sc.rerun("run")
+			sc.pay("approval")
+			sc.sent("charge", `{"balance":{"id":"reserve-2"}}`)
+		})
+	}
+}
+
+func TestAtLeastOnceStepIsKeptOnlyBeforeAKeptStep(t *testing.T) {
+	s := pastPivot()
+	s.effects = map[string]string{"reserve": atLeastOnce, "recall": atLeastOnce}
+	s.steps = append(s.steps, app.Step{Name: "mail", Effect: "recall", After: []string{"charge"}})
+	sc := unconfirmed(t, s)
+	sc.rerun("run")
+	sc.Drain()
+	sc.waits("failed", "", "") // the mail is no reason for its alert
+	sc.did("reserve charge recall recall")
+}
+
+func TestRerunThatWouldDoNothingIsRefused(t *testing.T) {
+	steps := append(checkout(), app.Step{Name: "gift", Effect: "recall", When: "false"})
+	sc := newKeepScene(t, setup{steps: steps})
 	sc.begin()
-	sc.Advance(time.Hour)
-	sc.do("runs", "continue", "1")
-	sc.refusesToKeep("run", "twice (step line)")
+	sc.refusesToKeep("run", "a rerun would keep all its steps")
+	steps[3].When = "true"
+	sc.deploy(setup{steps: steps})
+	sc.rerun("run")
+	sc.Drain()
+	sc.did("reserve charge ship recall")
+	sc.refusesToKeep(rerunKey, "a rerun would keep all its steps")
+	sc.rerun(rerunKey, "--no-keep-done")
+	sc.Drain()
+	sc.counted("charge", 2)
 }
 
 func TestLateSuccessStopsTheRerun(t *testing.T) {
@@ -220,7 +254,7 @@ func TestLateSuccessStopsTheRerun(t *testing.T) {
 	sc.Advance(2 * time.Hour)
 	first := sc.Tickets("charge")[0]
 	sc.do("tickets", "discard", fmt.Sprint(first.ID), "--reason", "test")
-	sc.keepDone("run")
+	sc.rerun("run")
 	sc.Drain()
 	// This is what a relay leaves whose response arrives after its ticket was discarded.
 	_, err := sc.DB().Exec(`UPDATE attempts SET outcome = 'done', closed_seq = 0 WHERE ticket_id = $1`, first.ID)
@@ -235,7 +269,7 @@ func TestLateSuccessStopsTheRerun(t *testing.T) {
 func TestPruningSparesWhatARerunKeeps(t *testing.T) {
 	sc := unconfirmed(t, confirmedPayout())
 	sc.Advance(40 * day)
-	sc.keepDone("run")
+	sc.rerun("run")
 	sc.pruneMonth()
 	sc.pay("bank-1")
 	sc.sent("ship", `{"paid":{"id":"charge-1"}}`)
@@ -251,14 +285,14 @@ func TestRestoreAroundAKeptRerun(t *testing.T) {
 		t.Run(fmt.Sprint("confirmed in the backup: ", backupHasIt), func(t *testing.T) {
 			sc := unconfirmed(t, confirmedPayout())
 			file := sc.backup()
-			sc.keepDone("run")
+			sc.rerun("run")
 			if backupHasIt {
 				file = sc.backup()
 			}
 			sc.pay("bank-1")
 			sc.restore(file, confirmedPayout())
 			if !backupHasIt {
-				sc.keepDone("run")
+				sc.rerun("run")
 			}
 			sc.pay("bank-1")
 			sc.do("restore", "--caught-up")
@@ -279,7 +313,7 @@ func TestForgetReachesKeptResults(t *testing.T) {
 	sc.results["comanda.step:run:charge:0"] = `{"customer_id":"CUS-7","email":"ana@shop.example"}`
 	sc.begin()
 	sc.Advance(time.Hour)
-	sc.keepDone("run")
+	sc.rerun("run")
 	sc.Drain()
 	sc.refused("has not ended", "forget", "CUS-7")
 	sc.pay("bank-1")
@@ -314,7 +348,7 @@ func TestLatePivotDoesNotGoForwardBesideAKeptRerun(t *testing.T) {
 	sc.will("charge", refuses)
 	sc.begin()
 	sc.Advance(2 * time.Hour)
-	sc.keepDone("run")
+	sc.rerun("run")
 	sc.Drain()
 	// This is what a relay leaves whose response arrives after its ticket was discarded.
 	_, err := sc.DB().Exec(`UPDATE attempts SET outcome = 'done', closed_seq = 0 WHERE ticket_id = ` + sc.id("charge") + `;
@@ -333,7 +367,7 @@ func TestLatePivotDoesNotGoForwardBesideAKeptRerun(t *testing.T) {
 
 func TestAlertLastsUntilTheRerunStarts(t *testing.T) {
 	sc := unconfirmed(t, pastPivot())
-	sc.keepDone("run")
+	sc.rerun("run")
 	sc.refused(rerunKey, "runs", "dismiss", "1")
 	sc.prints("undo nothing by hand", "runs", "show", "1")
 	sc.do("tickets", "discard", fmt.Sprint(sc.Ticket(rerunKey).ID), "--reason", "test")
@@ -355,7 +389,7 @@ func TestAlertLastsUntilTheRerunStarts(t *testing.T) {
 
 func TestRerunEndsTheAlertOfAKeptChild(t *testing.T) {
 	sc, child := lateChild(t)
-	sc.keepDone("run")
+	sc.rerun("run")
 	sc.refused(rerunKey, "runs", "dismiss", child)
 	sc.Drain()
 	sc.hasRuns(0, "waits_for <> ''")
@@ -375,7 +409,7 @@ func TestAlertStaysForAPaymentThatIsNotKept(t *testing.T) {
 	sc.pay("bank-1")
 	sc.do("tickets", "discard", sc.id("ship"), "--reason", "test")
 	sc.deploy(paidAs("settled"))
-	sc.keepDone("run")
+	sc.rerun("run")
 	sc.Drain()
 	sc.waits("failed", workflow.WaitsUncompensated, "paid")
 	sc.do("runs", "dismiss", "1")
@@ -389,7 +423,7 @@ func TestChainDoesNotTakeAKeptPaymentAgain(t *testing.T) {
 	sc.begin()
 	sc.webhook(webhookPayment)
 	sc.do("tickets", "discard", sc.id("ship"), "--reason", "test")
-	sc.keepDone("run")
+	sc.rerun("run")
 	sc.Drain()
 	sc.refused("the same data already", "runs", "signal", "--key", rerunKey, "payment", "--data", typedPayment)
 	sc.did("ship")
@@ -407,7 +441,7 @@ func overtakenInQueue(t *testing.T, keepsPivot bool) *scene {
 	s.exclusive = "latest"
 	s.steps[0].Pivot = keepsPivot
 	sc.deploy(s)
-	sc.keepDone("run")
+	sc.rerun("run")
 	sc.Drain()
 	sc.startBehind("newer")
 	return sc
@@ -440,6 +474,5 @@ func TestRefusalSaysWhyAStepIsNotKept(t *testing.T) {
 	sc.will("ship", refuses)
 	sc.begin()
 	sc.act(goOn)
-	sc.refused("or refuses the run", "runs", "rerun", "1")
 	sc.refusesToKeep("run", "depends on a step that was undone or must run again; you can finish the run's work by hand")
 }

@@ -11,7 +11,7 @@ func TestUndoOfAKeptStepNamesTheRunThatDidIt(t *testing.T) {
 	sc := unconfirmed(t, s)
 	s.steps[0].Pivot = false
 	sc.deploy(s)
-	sc.keepDone("run")
+	sc.rerun("run")
 	sc.Advance(time.Hour)
 	sc.do("runs", "continue", sc.runID(rerunKey))
 	sc.sent("free", `{"ref":"run"}`)

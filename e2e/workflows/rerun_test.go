@@ -36,10 +36,10 @@ func (sc *scene) rerunJSON(args ...string) (report rerunReport) {
 }
 
 // rerun adds the rerun of the run with a key, and does not drain.
-func (sc *scene) rerun(key string) {
+func (sc *scene) rerun(key string, flags ...string) {
 	sc.t.Helper()
-	id := fmt.Sprint(sc.Run(key).ID)
-	sc.command("runs", "rerun", id, "--previewed", sc.rerunJSON(id).Previewed)
+	args := append([]string{sc.runID(key)}, flags...)
+	sc.command(append([]string{"runs", "rerun", "--previewed", sc.rerunJSON(args...).Previewed}, args...)...)
 }
 
 // decline runs a checkout for a cart, whose charge is rejected.

@@ -15,7 +15,7 @@ type runRerunCmd struct {
 	ID int64 `arg:"" optional:"" name:"id" help:"The run's number. In its place, give a filter with --state."`
 	actFilterFlags
 	IgnoreLaterRuns bool `env:"-" help:"Have the filter also take a run whose aggregate has a later or overlapping run of its workflow. Both may then take effect."`
-	KeepDone        bool `env:"-" help:"Keep the steps that stay done, and refuse a run in which one would take effect twice."`
+	KeepDone        bool `env:"-" default:"true" negatable:"" help:"Keep the steps that stay done, which is the default. With --no-keep-done they take effect twice."`
 
 	Previewed string `env:"-" placeholder:"MARK" help:"The confirmation token that the preview has printed. Without it nothing is done."`
 	fileFlag
@@ -24,7 +24,7 @@ type runRerunCmd struct {
 
 func (c *runRerunCmd) Run(s *session) error {
 	act := runview.Rerun{ID: c.ID, Filter: c.filter(), IgnoreLaterRuns: c.IgnoreLaterRuns, Zone: time.UTC, Who: who(), Previewed: c.Previewed}
-	act.KeepDone = c.KeepDone
+	act.RepeatDone = !c.KeepDone
 	var r runview.RerunReport
 	err := s.withFile(c.DB, func(db *store.DB) (err error) {
 		r, err = act.Do(s.ctx, db)
@@ -87,7 +87,7 @@ func rerunRows(r runview.RerunReport, row func(...string)) {
 		}
 	}
 	if r.ProposesKeepDone {
-		row("steps that stay done", "--keep-done does not repeat them, or refuses the run")
+		row("steps that stay done", "without --no-keep-done a rerun keeps them, or is refused")
 	}
 	for _, one := range r.Runs[:min(len(r.Runs), matchingRows)] {
 		row(fmt.Sprint("run ", one.ID), "new key "+one.NewKey)

@@ -56,7 +56,7 @@ func TestRerunIsBoundToItsPreview(t *testing.T) {
 	f.start("checkout", "{}", "A", "B")
 	f.succeed("seat.reserve", `{"id":1}`)
 	f.succeed("card.charge", `{"id":1}`)
-	const path = "/runs/rerun?state=completed"
+	const path = "/runs/rerun?state=completed&keep_done=0"
 	f.get("/runs/rerun?id=1").wants(200, "must have ended").lacks("previewed")
 	f.succeed("pass.print", `{"id":1}`)
 	preview := f.get(path).wants(200, "Rerun 2 runs?", "would happen twice", "2 × <b>charge</b>")
@@ -79,14 +79,19 @@ func TestRerunIsBoundToItsPreview(t *testing.T) {
 
 func TestRerunShowsWhatItKeeps(t *testing.T) {
 	t.Parallel()
-	f := newFlows(t, oneStep(workflow.Step{Each: "[1]"}))
+	definition := oneStep(workflow.Step{Each: "[1]"})
+	definition.Steps[0].Effect = "card.charge" // it is exactly-once
+	f := newFlows(t, definition)
 	f.start("notify", "{}", "A")
-	f.succeed("mail.send", `{"id":"m-17"}`)
-	preview := f.get("/runs/rerun?id=1").open("Keep what is done…")
+	f.succeed("card.charge", `{"id":"m-17"}`)
+	refused := f.get("/runs/rerun?id=1").wants(200, "would keep all its steps").lacks("previewed")
+	repeating := refused.open("Repeat what is done…").wants(200, "would happen twice")
+	storetest.Exec(t, f.db.Path(), `UPDATE runs SET state = 'failed'`)
+	preview := repeating.open("Keep what is done…")
 	preview.wants(200, "are not sent again", "1 × <b>mail</b>").lacks("happen twice")
 	token := regexp.MustCompile(`name="previewed" value="(.*?)"`).FindStringSubmatch(preview.body)[1]
-	f.do("POST", "/runs/rerun?id=1", url.Values{"previewed": {token}}).wants(400)
-	f.do("POST", "/runs/rerun?id=1&keep_done=1", url.Values{"previewed": {token}}).wants(303)
+	f.do("POST", "/runs/rerun?id=1&keep_done=0", url.Values{"previewed": {token}}).wants(400)
+	f.do("POST", "/runs/rerun?id=1", url.Values{"previewed": {token}}).wants(303)
 	f.start("notify", "{}", "B")
 	f.get("/runs/1").open("Open its rerun").wants(200, "has kept these steps from an earlier run: mail", "Kept from run 1", "m-17")
 }

@@ -378,9 +378,9 @@ func TestProgramWithoutTheEffectChecksNoRow(t *testing.T) {
 func (r *chargedRun) keepDone() {
 	var preview strings.Builder
 	env := app.Env{Stdout: io.Discard, Stderr: &preview, Environ: []string{"COMANDA_DB=" + r.config.Database}}
-	app.Main(r.t.Context(), []string{"runs", "rerun", r.id, "--keep-done"}, env)
+	app.Main(r.t.Context(), []string{"runs", "rerun", r.id}, env)
 	_, token, _ := strings.Cut(preview.String(), "--previewed ")
-	r.command("runs rerun ID --keep-done --previewed " + strings.Fields(token)[0])
+	r.command("runs rerun ID --previewed " + strings.Fields(token)[0])
 	r.Run = r.flow.Run(r.q, must(r.Status(r.t.Context())).RerunKey)
 	testrun.Await(r.t, "the rerun to start", func() bool {
 		status, _ := r.Status(r.t.Context())
@@ -408,6 +408,29 @@ func TestRerunKeepsNoChargeOnTrust(t *testing.T) {
 		r.command("runs cancel ID --not-sent charge")
 		r.await("cancelled", "")
 		r.wantBooks(0, 0)
+	}
+}
+
+func TestNewChildLooksForTheRowsThatItKeeps(t *testing.T) {
+	for waitsFor, lostKeys := range map[string]string{"": "no key", "lost_row": "%"} {
+		charge := queue.Step{Name: "charge", Do: bookEffect("wallet.charge", -1, 0), Payload: `{order: .input, cents: 300}`}
+		approval := queue.Step{Name: "approval", After: []string{"charge"}, Signal: queue.Signal[bool]("approved")}
+		child := &queue.Workflow[string, any]{Name: "payment", Steps: []queue.Step{charge, approval}}
+		r := newChargedRun(t, &queue.Workflow[string, any]{Name: "order", Steps: []queue.Step{
+			{Name: "charge", Do: nothing[string]("note"), Payload: ".input"}, {Name: "payment", Do: child},
+		}})
+		awaitRows := func(query, want string) {
+			testrun.Await(t, query+" to give "+want, func() bool { return rows(t, r.config.Database, query) == want })
+		}
+		awaitRows(`SELECT count(*) FROM run_steps WHERE step = 'approval' AND passed = 'waiting'`, "[[1]]")
+		r.command("runs cancel ID")
+		testrun.Await(t, "the run to end", func() bool { return must(r.Status(t.Context())).Ended })
+		r.takeBack(lostKeys)
+		r.keepDone()
+		awaitRows(`SELECT waits_for FROM runs WHERE workflow = 'payment' AND kept_from IS NOT NULL AND due = 0`, "[["+waitsFor+"]]")
+		if waitsFor == "" {
+			r.wantBooks(-300, 0)
+		}
 	}
 }
 

@@ -2,59 +2,109 @@ package workflow
 
 import "slices"
 
-// Keep chooses what a rerun takes over from an ended run: the tickets that stay done, and the skipped steps before them. own is that
-// run's definition. The tickets come back as the rerun is to have them.
-func Keep(own, todays Definition, tickets []Ticket) (kept []Ticket) {
-	k := keeper{own: own, todays: todays, tickets: map[string][]Ticket{}, hasUndo: map[string]bool{}}
-	for _, t := range tickets {
+// Ended is a run as Keep sees it.
+type Ended struct {
+	Definition Definition
+	Tickets    []Ticket
+
+	// Repeatable names the steps that a rerun does again unless a kept step depends on them. A GET is one in any case.
+	Repeatable map[string]bool
+	// HalfDone lists its unfinished children that have steps to keep.
+	HalfDone []Ref
+}
+
+// Keep chooses what a rerun takes over from an ended run: the tickets that stay done, and the skipped steps before them. The tickets
+// come back as the rerun is to have them. resumed are those of Ended.HalfDone that the rerun starts on the same basis.
+func Keep(e Ended, todays Definition) (kept []Ticket, resumed []Ref) {
+	k := newKeeper(e, todays)
+	resumed = slices.DeleteFunc(slices.Clone(e.HalfDone), func(child Ref) bool { return !k.mayResume(child) })
+	isKept := k.chooseSteps(resumed)
+	for _, s := range todays.Steps {
+		if isKept[s.Name] {
+			kept = append(kept, k.takeOver(s)...)
+		}
+	}
+	return kept, resumed
+}
+
+// LeavesNothing reports whether a rerun with these kept tickets would only complete as the run has.
+func LeavesNothing(e Ended, todays Definition, kept []Ticket) bool {
+	k := newKeeper(e, todays)
+	hasWork := func(s Step) bool {
+		own := k.own.step(s.Name)
+		isKept := slices.ContainsFunc(kept, func(t Ticket) bool { return t.Step == s.Name })
+		if k.isSkipped(s.Name) {
+			return !isKept && (s.When != own.When || s.Each != own.Each)
+		}
+		return !isKept || k.runsAgain(s.Name) || s.FailWhen != own.FailWhen
+	}
+	endsTheSame := k.own.Again == todays.Again && k.own.Output == todays.Output
+	return endsTheSame && !slices.ContainsFunc(todays.Steps, hasWork)
+}
+
+// keeper is one call of Keep.
+type keeper struct {
+	own, todays Definition
+	repeatable  map[string]bool
+	tickets     map[string][]Ticket // by step, without the undos
+	hasUndo     map[string]bool     // the steps with an undo ticket
+}
+
+func newKeeper(e Ended, todays Definition) keeper {
+	k := keeper{own: e.Definition, todays: todays, repeatable: e.Repeatable, tickets: map[string][]Ticket{}, hasUndo: map[string]bool{}}
+	for _, t := range e.Tickets {
 		if t.Undo {
 			k.hasUndo[t.Step] = true
 		} else {
 			k.tickets[t.Step] = append(k.tickets[t.Step], t)
 		}
 	}
-	isKept := k.chooseSteps()
-	for _, s := range todays.Steps {
-		if isKept[s.Name] {
-			kept = append(kept, k.takeOver(s)...)
+	return k
+}
+
+func (k keeper) chooseSteps(resumed []Ref) (isKept map[string]bool) {
+	isKept = map[string]bool{}
+	keep := func(names ...string) {
+		for _, name := range names {
+			isKept[name] = true
 		}
 	}
-	return kept
-}
-
-// keeper is one call of Keep.
-type keeper struct {
-	own, todays Definition
-	tickets     map[string][]Ticket // by step, without the undos
-	hasUndo     map[string]bool     // the steps with an undo ticket
-}
-
-func (k keeper) chooseSteps() (isKept map[string]bool) {
-	isKept = map[string]bool{}
-	keep := func(name string) {
-		isKept[name] = true
-		for _, ancestor := range k.ancestors(name) {
-			isKept[ancestor] = true
-		}
+	for _, child := range resumed {
+		keep(k.ancestors(child.Step)...)
 	}
 	var wakes []string
 	for _, s := range k.todays.Steps {
-		onlyReads := s.ReadOnly && k.own.step(s.Name).ReadOnly // so it is read again, unless a kept step has acted on it
 		switch {
-		case onlyReads, !k.mayKeep(s.Name), slices.ContainsFunc(k.ancestors(s.Name), k.runsAgain):
+		case k.isRepeatable(s.Name), !k.mayKeep(s.Name), slices.ContainsFunc(k.ancestors(s.Name), k.runsAgain):
 		case s.OnlyWakes:
 			wakes = append(wakes, s.Name)
 		default:
-			keep(s.Name)
+			keep(append(k.ancestors(s.Name), s.Name)...)
 		}
 	}
-	isReadAgain := func(name string) bool { return k.own.step(name).ReadOnly && !k.isSkipped(name) && !isKept[name] }
+	isRepeated := func(name string) bool { return k.isRepeatable(name) && !k.isSkipped(name) && !isKept[name] }
 	for _, name := range wakes {
-		if !slices.ContainsFunc(k.ancestors(name), isReadAgain) {
-			keep(name)
+		if !slices.ContainsFunc(k.ancestors(name), isRepeated) {
+			keep(append(k.ancestors(name), name)...)
 		}
 	}
 	return isKept
+}
+
+// isRepeatable reports whether a step is done again unless a kept step has acted on it. Its old result, such as a balance, may be stale.
+func (k keeper) isRepeatable(name string) bool {
+	return k.repeatable[name] || (k.own.step(name).ReadOnly && k.todays.step(name).ReadOnly)
+}
+
+func (k keeper) mayResume(child Ref) bool {
+	own, todays := k.own.step(child.Step), k.todays.step(child.Step)
+	startsTheSame := own.Workflow == todays.Workflow && own.Each == todays.Each
+	return startsTheSame && !slices.ContainsFunc(k.ancestors(child.Step), k.runsAgain)
+}
+
+// IsUnfinishedChild reports whether a ticket's child has ended without completing, and no operator has finished its work.
+func (t Ticket) IsUnfinishedChild() bool {
+	return t.Child != "" && t.Child != ChildCompleted && !t.hasHappened()
 }
 
 // ancestors goes by both definitions. A step's request was built from its earlier ancestors, and it must not precede today's.
@@ -145,8 +195,11 @@ func (d Definition) Unsettled(tickets []Ticket, atLeastOnce map[string]bool) (in
 	for _, t := range tickets {
 		s := d.step(t.Step)
 		mayRepeat := s.Signal != "" || s.ReadOnly || atLeastOnce[s.Effect]
+		isOpen := t.Status == Unsent || t.Status == InFlight
+		mayHaveHappened := t.Status == InDoubt || t.Status == Abandoned
+		doubtMatters := t.Undo || (!mayRepeat && t.Child != ChildFailed)
 		switch {
-		case slices.Contains([]Status{Unsent, InFlight, InDoubt, Abandoned}, t.Status):
+		case isOpen, mayHaveHappened && doubtMatters:
 			inDoubt = append(inDoubt, t)
 		case t.Undo, isUndone[t.Ref], mayRepeat:
 		case t.hasHappened(), t.Child != "":

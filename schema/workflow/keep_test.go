@@ -7,6 +7,11 @@ import (
 	"testing"
 )
 
+func keptOf(own, todays Definition, tickets []Ticket) []Ticket {
+	kept, _ := Keep(Ended{Definition: own, Tickets: tickets}, todays)
+	return kept
+}
+
 func TestKeep(t *testing.T) {
 	own := Definition{Steps: []Step{
 		{Name: "quote", Effect: "quote", ReadOnly: true},
@@ -44,7 +49,7 @@ func TestKeep(t *testing.T) {
 			c.change(&todays.Steps[2])
 		}
 		var kept []string
-		for _, ticket := range Keep(own, todays, ticketsFrom(c.tickets)) {
+		for _, ticket := range keptOf(own, todays, ticketsFrom(c.tickets)) {
 			kept = append(kept, fmt.Sprint(ticket.Step, ".", ticket.Item))
 		}
 		if strings.Join(kept, " ") != c.want {
@@ -57,10 +62,10 @@ func TestKeepGoesByFailWhen(t *testing.T) {
 	own := Definition{Steps: []Step{{Name: "pay", Effect: "pay", FailWhen: ".result.declined"}}}
 	stricter := Definition{Steps: []Step{{Name: "pay", Effect: "pay", FailWhen: ".result.amount != 12"}}}
 	judged := func(v Verdict) []Ticket { return []Ticket{{Ref: Ref{Step: "pay"}, Status: Done, Verdict: v}} }
-	if len(Keep(own, own, judged(Fails))) > 0 {
+	if len(keptOf(own, own, judged(Fails))) > 0 {
 		t.Error("a step that has failed by fail-when is kept")
 	}
-	if Keep(own, own, judged(Passes))[0].Verdict != Passes || Keep(own, stricter, judged(Passes))[0].Verdict != "" {
+	if keptOf(own, own, judged(Passes))[0].Verdict != Passes || keptOf(own, stricter, judged(Passes))[0].Verdict != "" {
 		t.Error("a verdict must stand just as long as its fail-when does")
 	}
 }
@@ -68,9 +73,38 @@ func TestKeepGoesByFailWhen(t *testing.T) {
 func TestUnsettled(t *testing.T) {
 	d := Definition{Steps: []Step{{Name: "get", Effect: "get", ReadOnly: true}, {Name: "mail", Effect: "mail"}, {Name: "ok", Signal: "ok"},
 		{Name: "pay", Effect: "pay", Undo: "refund"}}}
-	tickets := ticketsFrom("get:done ok:done mail.0:done mail.1:abandoned pay.0:done undo-pay.0:done pay.1:done undo-pay.1:discarded")
+	tickets := ticketsFrom("get:done ok:done mail.0:done mail.1:abandoned pay.0:done undo-pay.0:done pay.1:done undo-pay.1:discarded " +
+		"pay.2:abandoned")
+	failedChild := Ticket{Ref: Ref{Step: "child"}, Status: InDoubt, Child: ChildFailed} // its own tickets decide
+	tickets = append(tickets, failedChild)
 	inDoubt, standing := d.Unsettled(tickets, map[string]bool{"mail": true})
-	if !slices.Equal(inDoubt, tickets[3:4]) || !slices.Equal(standing, tickets[6:7]) {
+	if !slices.Equal(inDoubt, tickets[8:9]) || !slices.Equal(standing, []Ticket{tickets[6], failedChild}) {
 		t.Errorf("in doubt: %v; standing: %v", inDoubt, standing)
+	}
+}
+
+func TestLeavesNothing(t *testing.T) {
+	own := Definition{Steps: []Step{{Name: "pay", Effect: "pay", Each: ".input"}, {Name: "gift", Effect: "gift", When: "false"}}}
+	const allDone = "pay.0:done pay.1:done gift:skipped"
+	for name, c := range map[string]struct {
+		tickets string
+		change  func(*Definition)
+		want    bool
+	}{
+		"all is done":          {allDone, func(*Definition) {}, true},
+		"an element is left":   {"pay.0:done pay.1:discarded gift:skipped", func(*Definition) {}, false},
+		"a new step":           {allDone, func(d *Definition) { d.Steps = append(d.Steps, Step{Name: "mail", Effect: "mail"}) }, false},
+		"another when":         {allDone, func(d *Definition) { d.Steps[1].When = "true" }, false},
+		"another fail-when":    {allDone, func(d *Definition) { d.Steps[0].FailWhen = ".result.declined" }, false},
+		"its chain may go on":  {allDone, func(d *Definition) { d.Again = ".input" }, false},
+		"it has a new outcome": {allDone, func(d *Definition) { d.Output = ".steps" }, false},
+	} {
+		todays := Definition{Steps: slices.Clone(own.Steps)}
+		c.change(&todays)
+		run := Ended{Definition: own, Tickets: ticketsFrom(c.tickets)}
+		kept, _ := Keep(run, todays)
+		if LeavesNothing(run, todays, kept) != c.want {
+			t.Errorf("%s: want %t", name, c.want)
+		}
 	}
 }

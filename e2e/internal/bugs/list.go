@@ -179,7 +179,7 @@ var All = []Bug{
 	change("a rerun takes a payment that was refunded", "store/internal/runs/rerun_keys.go", "isSameJSON([]byte(data), s.Data)",
 		"OLD && !BUG",
 		byTests(Test{"e2e/workflows", "TestRerunTakesNoSignalThatWasCompensated"})),
-	change("a rerun sends a kept step again", "store/internal/runs/rerun_start.go", "if !form.IsRerunKey(t.Key)", "OLD || BUG",
+	change("a rerun sends a kept step again", "store/internal/runs/rerun_start.go", "if !form.MayRepeatRun(t.Key)", "OLD || BUG",
 		byTests(Test{"e2e/workflows", "TestKeptRerunOfAKeptRerun"})),
 	change("a function gets a payload of another type", "relay/queue/effect.go", "e.task.checkPayload(payload); err != nil", "OLD && !BUG",
 		byTests(Test{"relay/queue", "TestPayloadOfAnotherTypeReachesNoFunction"})),

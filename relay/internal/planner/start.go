@@ -121,7 +121,7 @@ func (p *Planner) startAdmitted(tx *store.Tx, token, name string, tickets []stor
 }
 
 func (p *Planner) findKeptRows(tickets []store.Ticket) (record func(*store.Tx) error) {
-	reruns := slices.DeleteFunc(slices.Clone(tickets), func(t store.Ticket) bool { return !store.IsRerunKey(t.Key) })
+	reruns := slices.DeleteFunc(slices.Clone(tickets), func(t store.Ticket) bool { return !store.MayRepeatRun(t.Key) })
 	if len(reruns) == 0 || p.opt.FindKeptRows == nil {
 		return func(*store.Tx) error { return nil }
 	}

@@ -25,7 +25,8 @@
 // (child_report.go). So a parent that goes forward reads no other run, and descendants.go has the exceptions. A cancellation and a hold reach a whole tree in one transaction
 // (tree.go). chain.go starts the run that again asks for, and queue.go gives runs their turns under exclusive and
 // max-runs (exclusive.go, limit.go).
-// rerun_keys.go leads a run's key on to its rerun, and rerun_keep.go has a rerun keep what is done.
+// rerun_keys.go leads a run's key on to its rerun, and rerun_keep.go has a rerun keep what is done, also in its
+// unfinished children (rerun_children.go).
 //
 // lost_rows.go holds a tree in which a done step lacks its row in the application's table comanda_tx_results.
 //

@@ -68,7 +68,8 @@ const runColumns = `r.id, o.idempotency_key, r.workflow, o.aggregate_id, r.state
 	r.waits_for, r.waits_step, r.waits_item, r.waits_undo = 1, r.waits_detail, r.digest, r.held = 1, r.cancelled = 1 AND r.order_cancelled = 1 AND r.cancelled_by = '',
 	CASE r.cancelled WHEN 1 THEN r.cancelled_by ELSE '' END, coalesce(r.parent_id, 0), r.queue_place > 0 AND r.state = 'running', coalesce(r.first_key, ''),
 	coalesce(nullif(r.iteration, 1), 0), coalesce(r.previous_id, 0), coalesce(r.next_id, 0), r.parent_id IS NOT NULL OR r.descendants > 0,
-	CASE WHEN r.rerun_key IS NULL THEN '' WHEN (SELECT status FROM outbox WHERE idempotency_key = r.rerun_key) = 'discarded' THEN '' ELSE r.rerun_key END,
+	CASE WHEN r.rerun_key IS NULL THEN '' WHEN coalesce((SELECT status FROM outbox WHERE idempotency_key = r.rerun_key), (SELECT status FROM outbox
+		WHERE idempotency_key = (SELECT root.rerun_key FROM runs AS root WHERE root.id = r.root_id))) = 'discarded' THEN '' ELSE r.rerun_key END,
 	coalesce(r.root_id, r.id), coalesce(r.first_id, r.id), coalesce(r.kept_from, 0), r.dismissed = 1, r.exclusive_to, r.is_limited = 1`
 
 func scanRun(scan func(...any) error, r *Run) error {

@@ -15,7 +15,8 @@ type Rerun struct {
 	Workflow  string
 	Key       string // of the new run
 	Objection string // "", or one of unfinished, changed, child, followed, of_order, erased, superseded, no_workflow and rerun_before
-	// Step is the one that keeps a rerun from keeping what is done. That adds the objections incomplete, dismissed, step_in_doubt and twice.
+	// Step is the one that keeps a rerun from keeping what is done. That adds the objections incomplete, dismissed, step_in_doubt,
+	// twice and nothing_to_do.
 	Step      string
 	Repeats   []RepeatedStep
 	IsInDoubt bool // a lost database may have rerun it
@@ -81,14 +82,8 @@ const (
 func (r Run) RerunKey() string { return form.RerunKey(r.Key) }
 
 // PreviewRerun writes nothing. asOf is the sequence number of the operator's preview, and a run that has changed since is refused.
-func (tx *Tx) PreviewRerun(r Run, asOf int64) (Rerun, error) { return tx.previewRerun(r, asOf, false) }
-
-// PreviewRerunKeepingDone is PreviewRerun for a rerun that does not repeat what stays done.
-func (tx *Tx) PreviewRerunKeepingDone(r Run, asOf int64) (Rerun, error) {
-	return tx.previewRerun(r, asOf, true)
-}
-
-func (tx *Tx) previewRerun(r Run, asOf int64, keepsDone bool) (Rerun, error) {
+// The rerun keeps the steps that stay done, unless repeatsDone.
+func (tx *Tx) PreviewRerun(r Run, asOf int64, repeatsDone bool) (Rerun, error) {
 	rerun, err := tx.checkRerun(r, asOf)
 	if err != nil {
 		return rerun, err
@@ -96,9 +91,9 @@ func (tx *Tx) previewRerun(r Run, asOf int64, keepsDone bool) (Rerun, error) {
 	if rerun.Objection != "" {
 		return rerun, nil
 	}
-	if keepsDone {
+	if !repeatsDone {
 		var found obstacle
-		rerun.kept, found, err = tx.chooseKept(r)
+		rerun.kept, found, err = tx.checkKeeping(r)
 		if err != nil {
 			return rerun, fmt.Errorf("choose what a rerun of run %d keeps: %w", r.ID, err)
 		}
@@ -130,7 +125,7 @@ func (tx *Tx) previewRerun(r Run, asOf int64, keepsDone bool) (Rerun, error) {
 	if err != nil {
 		return rerun, err
 	}
-	rerun.Repeats = rerun.kept.count(r.Workflow, rerun.Repeats)
+	rerun.Repeats = rerun.kept.count(rerun.Repeats)
 	_, hasEndTicket, err := outbox.KeyTakenBy(tx.outbox, rerun.endKey)
 	if hasEndTicket {
 		rerun.Repeats = append(rerun.Repeats, RepeatedStep{Workflow: r.Workflow, Step: "on-end", Standing: 1})
@@ -138,19 +133,36 @@ func (tx *Tx) previewRerun(r Run, asOf int64, keepsDone bool) (Rerun, error) {
 	return rerun, err
 }
 
-const sqlKeptChildren = `SELECT child_id FROM run_steps AS s WHERE run_id = $1 AND child_id IS NOT NULL AND ` + isKeptStep
+const sqlKeptChildren = `SELECT child_id FROM run_steps AS s WHERE run_id` + inList + ` AND child_id IS NOT NULL AND ` + isKeptStep
 
-// runsToRepeat lists a run's tree with the children that it has kept from earlier runs, and without those that its rerun keeps.
+// runsToRepeat lists a run's tree with the children that it has kept or awaited from earlier runs, and without those that its rerun keeps.
 func (tx *Tx) runsToRepeat(r Run, k keeping) ([]int64, error) {
 	if !r.isInTree && r.KeptFrom == 0 {
 		return []int64{r.ID}, nil
 	}
-	children, err := engine.Collect(tx.sql, sqlKeptChildren, []any{r.ID}, engine.ScanID)
+	earlier, err := tx.earlierTrees(r.KeptFrom)
 	if err != nil {
 		return nil, err
 	}
-	trees, err := engine.Map(tx.sql, append(children, r.ID), func(top int64) ([]int64, error) { return WithDescendants(tx, top) })
-	return slices.DeleteFunc(slices.Concat(trees...), func(id int64) bool { return slices.Contains(k.runs, id) }), err
+	tops, err := tx.awaitedAmong(earlier)
+	if err != nil {
+		return nil, err
+	}
+	var all []int64
+	for tops = append(tops, r.ID); len(tops) > 0; {
+		trees, err := WithDescendants(tx, tops...)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, trees...)
+		tops, err = engine.Collect(tx.sql, sqlKeptChildren, []any{engine.IDList(trees)}, engine.ScanID)
+		if err != nil {
+			return nil, err
+		}
+	}
+	slices.Sort(all)
+	kept := k.keptRuns()
+	return slices.DeleteFunc(slices.Compact(all), func(id int64) bool { return slices.Contains(kept, id) }), nil
 }
 
 // mayOverlap is false for an exclusive run. Limited runs of one aggregate can be under way together.
@@ -225,17 +237,8 @@ func (tx *Tx) checkRerun(r Run, asOf int64) (Rerun, error) {
 const sqlLinkRerun = `UPDATE runs SET rerun_key = $2 WHERE id = $1`
 
 // Rerun is PreviewRerun, and adds the ticket of the new run unless there is an objection.
-func (tx *Tx) Rerun(r Run, asOf int64, who string) (Rerun, error) {
-	return tx.rerun(r, asOf, who, false)
-}
-
-// RerunKeepingDone is Rerun for a rerun that does not repeat what stays done.
-func (tx *Tx) RerunKeepingDone(r Run, asOf int64, who string) (Rerun, error) {
-	return tx.rerun(r, asOf, who, true)
-}
-
-func (tx *Tx) rerun(r Run, asOf int64, who string, keepsDone bool) (Rerun, error) {
-	rerun, err := tx.previewRerun(r, asOf, keepsDone)
+func (tx *Tx) Rerun(r Run, asOf int64, repeatsDone bool, who string) (Rerun, error) {
+	rerun, err := tx.PreviewRerun(r, asOf, repeatsDone)
 	if err != nil {
 		return rerun, err
 	}
@@ -253,15 +256,17 @@ func (tx *Tx) rerun(r Run, asOf int64, who string, keepsDone bool) (Rerun, error
 			return rerun, err
 		}
 	}
-	var detail string
-	if keepsDone {
-		detail = "--keep-done"
-		err = tx.fixKept(r, rerun.kept)
-		if err != nil {
-			return rerun, fmt.Errorf("mark what the rerun of run %d keeps: %w", r.ID, err)
-		}
+	subject := fmt.Sprint("run ", r.ID)
+	if repeatsDone {
+		return rerun, tx.outbox.Log(who, "run rerun", subject, "--no-keep-done")
 	}
-	return rerun, tx.outbox.Log(who, "run rerun", fmt.Sprint("run ", r.ID), detail)
+	if err := tx.fixKept(rerun.kept, rerun.Key); err != nil {
+		return rerun, fmt.Errorf("mark what the rerun of run %d keeps: %w", r.ID, err)
+	}
+	if err := tx.acceptSuccessesSince(r.ID); err != nil {
+		return rerun, err
+	}
+	return rerun, tx.outbox.Log(who, "run rerun", subject, "--keep-done")
 }
 
 // Its second argument is that of hasLaterTicket.

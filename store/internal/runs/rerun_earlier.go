@@ -1,8 +1,6 @@
 package runs
 
 import (
-	"slices"
-
 	"comanda/schema/workflow"
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
@@ -51,16 +49,38 @@ func (tx *Tx) objectionToDismissal(r Run) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	if rerun.isPending {
-		return rerunIsPending, nil
+	if rerun.key == "" {
+		return "", nil
 	}
-	return "", nil
+	awaitsChild, err := tx.rerunAwaitsChild(r.root)
+	if rerun.isPending || awaitsChild {
+		return rerunIsPending, err
+	}
+	return "", err
+}
+
+// rerunAwaitsChild reports whether an unfinished rerun has yet to take over a descendant of a topmost run.
+func (tx *Tx) rerunAwaitsChild(id int64) (bool, error) {
+	tree, err := WithDescendants(tx, id)
+	if err != nil {
+		return false, err
+	}
+	awaited, err := tx.awaitedAmong(tree)
+	if err != nil || len(awaited) == 0 {
+		return false, err
+	}
+	root, err := tx.Run(id)
+	if err != nil {
+		return false, err
+	}
+	rerun, err := tx.newestRerun(root)
+	return !rerun.State.Ended(), err
 }
 
 // KeepsDismissedRun reports whether a ticket would start a rerun from steps that an operator may have undone by hand. That is
 // possible only once the ticket was discarded, so that discard must stand.
 func KeepsDismissedRun(tx *Tx, t outbox.Ticket) (bool, error) {
-	if !form.IsRerunKey(t.Key) {
+	if !form.MayRepeatRun(t.Key) {
 		return false, nil
 	}
 	from, err := tx.RunsKeptBy([]outbox.Ticket{t})
@@ -102,15 +122,52 @@ func (tx *Tx) endAlerts(ended endedRun, kept []workflow.Ticket) error {
 	if err != nil {
 		return err
 	}
-	if !ended.leavesDoneBesides(kept) {
-		runs = append(runs, ended.ID)
+	lineage, err := tx.lineage(ended.ID) // the alert of an ancestor may be about this child
+	if err != nil {
+		return err
+	}
+	for _, r := range lineage {
+		if r.ID != ended.ID && r.WaitsFor != workflow.WaitsUncompensated {
+			continue
+		}
+		leavesDone, err := tx.leavesDone(r.ID, ended.ID)
+		if err != nil {
+			return err
+		}
+		if !leavesDone {
+			runs = append(runs, r.ID)
+		}
 	}
 	return tx.sql.ExecAll([]string{sqlDoneSeen, sqlEndAlerts}, engine.IDList(runs))
 }
 
-// leavesDoneBesides reports whether a step stays done for which the rerun does not answer, such as a signal that was renamed.
-func (e endedRun) leavesDoneBesides(kept []workflow.Ticket) bool {
-	isKept := refsOf(kept)
-	others := slices.DeleteFunc(slices.Clone(e.tickets), func(t workflow.Ticket) bool { return isKept[t.Ref] })
-	return len(e.definition.StaysDone(others)) > 0
+// leavesDone reports whether a step of a run stays done for which no rerun answers, such as a signal that was renamed. starting is
+// the run whose steps this transaction takes over.
+func (tx *Tx) leavesDone(id, starting int64) (bool, error) {
+	e, err := tx.readEnded(id)
+	if err != nil {
+		return false, err
+	}
+	delete(e.isAwaited, starting)
+	if len(e.isAwaited) > 0 {
+		return true, nil
+	}
+	isRepeatable, err := tx.repeatableSteps(e)
+	if err != nil {
+		return false, err
+	}
+	var others []workflow.Ticket
+	for _, t := range e.tickets {
+		staysHere := e.atRerun[t.Ref] != atRerunKept && !isRepeatable[t.Step]
+		if t.IsUnfinishedChild() {
+			staysHere, err = tx.leavesDone(e.children[t.Ref], starting)
+			if err != nil {
+				return false, err
+			}
+		}
+		if staysHere {
+			others = append(others, t)
+		}
+	}
+	return len(e.definition.StaysDone(others)) > 0, nil
 }

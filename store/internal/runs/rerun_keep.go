@@ -1,6 +1,8 @@
 package runs
 
 import (
+	"cmp"
+	"maps"
 	"slices"
 
 	"comanda/schema/workflow"
@@ -26,6 +28,7 @@ type endedRun struct {
 	atLeastOnce map[string]bool
 	tickets     []workflow.Ticket
 	children    map[workflow.Ref]int64
+	isAwaited   map[int64]bool // of those children; see rerun_children.go
 	atRerun     map[workflow.Ref]string
 }
 
@@ -33,7 +36,7 @@ const sqlEndedSteps = `SELECT s.step, s.item, s.undo = 1, s.verdict, s.elements,
 	FROM ` + withTickets + ` WHERE s.run_id = $1 ORDER BY s.step, s.undo, s.item`
 
 func (tx *Tx) readEnded(id int64) (e endedRun, err error) {
-	e = endedRun{children: map[workflow.Ref]int64{}, atRerun: map[workflow.Ref]string{}}
+	e = endedRun{children: map[workflow.Ref]int64{}, isAwaited: map[int64]bool{}, atRerun: map[workflow.Ref]string{}}
 	e.Run, err = tx.Run(id)
 	if err != nil {
 		return e, err
@@ -61,10 +64,19 @@ func (tx *Tx) readEnded(id int64) (e endedRun, err error) {
 		t.Status = facts.forPlanner()
 		t.Child = facts.child
 		e.tickets = append(e.tickets, t)
-		e.children[t.Ref] = child
+		if child != 0 {
+			e.children[t.Ref] = child
+		}
 		e.atRerun[t.Ref] = atRerun
 		return err
 	})
+	if err != nil {
+		return e, err
+	}
+	awaited, err := tx.awaitedAmong(slices.Sorted(maps.Values(e.children)))
+	for _, child := range awaited {
+		e.isAwaited[child] = true
+	}
 	return e, err
 }
 
@@ -77,53 +89,84 @@ func (tx *Tx) todaysDefinition(name string) (digest string, d workflow.Definitio
 	return digest, d, err
 }
 
-// keeping is what a rerun keeps.
+// keeping is what a rerun keeps of a run. The zero value is nothing.
 type keeping struct {
-	digest  string // of the definition by which that was chosen; "" in a rerun that repeats everything
-	tickets []workflow.Ticket
-	runs    []int64 // the kept children, with their descendants
+	run      int64
+	workflow string
+	digest   string // of the definition by which that was chosen
+	tickets  []workflow.Ticket
+	trees    map[workflow.Ref][]int64 // the completed children among them, with their descendants
+	children map[workflow.Ref]keeping // the unfinished children that the rerun resumes
+
+	leavesNothing bool
 }
 
 // obstacle is why a rerun can't keep what is done. The zero value is none.
 type obstacle struct{ objection, step string }
 
-func (tx *Tx) chooseKept(r Run) (k keeping, _ obstacle, err error) {
+// checkKeeping returns what the rerun of a topmost run keeps, or why it is refused.
+func (tx *Tx) checkKeeping(r Run) (k keeping, found obstacle, err error) {
 	ended, err := tx.readEnded(r.ID)
-	if err != nil {
-		return k, obstacle{}, err
-	}
-	digest, todays, err := tx.todaysDefinition(r.Workflow)
-	if err != nil {
-		return k, obstacle{}, err
-	}
-	k = keeping{digest: digest, tickets: workflow.Keep(ended.definition, todays, ended.tickets)}
-	isKept := refsOf(k.tickets)
-	for _, t := range k.tickets {
-		if ended.children[t.Ref] == 0 {
-			continue
-		}
-		tree, err := WithDescendants(tx, ended.children[t.Ref])
-		if err != nil {
-			return k, obstacle{}, err
-		}
-		k.runs = append(k.runs, tree...)
-		objection, err := tx.objectionToKeptRuns(tree)
-		if err != nil {
-			return k, obstacle{}, err
-		}
-		if objection != "" {
-			return k, obstacle{objection, t.Step}, nil
-		}
-	}
-	found, err := tx.obstacleIn(ended, isKept)
 	if err != nil {
 		return k, found, err
 	}
-	if found.objection != "" {
-		return k, found, nil
+	k, err = tx.chooseKept(ended)
+	if err != nil {
+		return k, found, err
 	}
-	found, err = tx.obstacleInEarlierRuns(r, isKept)
+	found, err = tx.obstacleIn(ended, k)
+	if err != nil || found.objection != "" {
+		return k, found, err
+	}
+	if k.leavesNothing {
+		return k, obstacle{objection: "nothing_to_do"}, nil
+	}
+	found, err = tx.obstacleInEarlierRuns(r, k)
 	return k, found, err
+}
+
+func (tx *Tx) chooseKept(e endedRun) (k keeping, err error) {
+	digest, todays, err := tx.todaysDefinition(e.Workflow)
+	if err != nil {
+		return k, err
+	}
+	repeatable, err := tx.repeatableSteps(e)
+	if err != nil {
+		return k, err
+	}
+	halfDone, err := tx.chooseKeptOfChildren(e, todays)
+	if err != nil {
+		return k, err
+	}
+	run := workflow.Ended{Definition: e.definition, Tickets: e.tickets, Repeatable: repeatable, HalfDone: slices.Collect(maps.Keys(halfDone))}
+	tickets, resumed := workflow.Keep(run, todays)
+	k = keeping{run: e.ID, workflow: e.Workflow, digest: digest, tickets: tickets}
+	// The rerun of any other run completes it, which the application is told.
+	k.leavesNothing = e.State == workflow.Completed && workflow.LeavesNothing(run, todays, tickets)
+	k.children = map[workflow.Ref]keeping{}
+	for _, ref := range resumed {
+		k.children[ref] = halfDone[ref]
+	}
+	k.trees = map[workflow.Ref][]int64{}
+	for _, t := range tickets {
+		if e.children[t.Ref] == 0 {
+			continue
+		}
+		k.trees[t.Ref], err = WithDescendants(tx, e.children[t.Ref])
+		if err != nil {
+			return k, err
+		}
+	}
+	return k, nil
+}
+
+// keptRuns lists the completed children that a rerun keeps at any depth, with their descendants.
+func (k keeping) keptRuns() []int64 {
+	runs := slices.Concat(slices.Collect(maps.Values(k.trees))...)
+	for _, child := range k.children {
+		runs = append(runs, child.keptRuns()...)
+	}
+	return runs
 }
 
 // objectionToKeeping is not "" if an operator may have finished or undone the run's steps by hand.
@@ -160,7 +203,7 @@ func refsOf(tickets []workflow.Ticket) map[workflow.Ref]bool {
 }
 
 // obstacleInEarlierRuns finds a step that stays done in a run which r repeats, and that r itself has not come to.
-func (tx *Tx) obstacleInEarlierRuns(r Run, isKept map[workflow.Ref]bool) (obstacle, error) {
+func (tx *Tx) obstacleInEarlierRuns(r Run, k keeping) (obstacle, error) {
 	earlier, err := tx.earlierRuns(r.Key)
 	if err != nil {
 		return obstacle{}, err
@@ -170,7 +213,7 @@ func (tx *Tx) obstacleInEarlierRuns(r Run, isKept map[workflow.Ref]bool) (obstac
 		if err != nil {
 			return obstacle{}, err
 		}
-		found, err := tx.obstacleInSteps(ended, isKept)
+		found, err := tx.obstacleInSteps(ended, k)
 		if err != nil {
 			return found, err
 		}
@@ -181,16 +224,26 @@ func (tx *Tx) obstacleInEarlierRuns(r Run, isKept map[workflow.Ref]bool) (obstac
 	return obstacle{}, nil
 }
 
-// obstacleIn looks at a run, and at those of its children that would start again.
-func (tx *Tx) obstacleIn(e endedRun, isKept map[workflow.Ref]bool) (obstacle, error) {
+// obstacleIn looks at a run, at its kept children, and at those of its children that would start again.
+func (tx *Tx) obstacleIn(e endedRun, k keeping) (obstacle, error) {
 	objection := e.objectionToKeeping()
 	if objection != "" {
 		return obstacle{objection: objection}, nil
 	}
-	return tx.obstacleInSteps(e, isKept)
+	for _, t := range k.tickets {
+		if k.trees[t.Ref] == nil {
+			continue
+		}
+		objection, err := tx.objectionToKeptRuns(k.trees[t.Ref])
+		if err != nil || objection != "" {
+			return obstacle{objection, t.Step}, err
+		}
+	}
+	return tx.obstacleInSteps(e, k)
 }
 
-func (tx *Tx) obstacleInSteps(e endedRun, isKept map[workflow.Ref]bool) (obstacle, error) {
+func (tx *Tx) obstacleInSteps(e endedRun, k keeping) (obstacle, error) {
+	isKept := refsOf(k.tickets)
 	inDoubt, standing := e.definition.Unsettled(e.tickets, e.atLeastOnce)
 	inDoubt = slices.DeleteFunc(inDoubt, func(t workflow.Ticket) bool { return isKept[t.Ref] }) // a later run has done it anew
 	switch {
@@ -198,68 +251,82 @@ func (tx *Tx) obstacleInSteps(e endedRun, isKept map[workflow.Ref]bool) (obstacl
 		return obstacle{objection: "unfinished"}, nil
 	case len(inDoubt) > 0:
 		return obstacle{"step_in_doubt", inDoubt[0].Step}, nil
+	case len(e.isAwaited) > 0 && e.objectionToKeeping() != "": // no rerun had taken those children over
+		return obstacle{objection: e.objectionToKeeping()}, nil
 	}
 	for _, t := range standing {
 		isPassedOn := e.atRerun[t.Ref] == atRerunKept // a later run answers for it
 		if isKept[t.Ref] || isPassedOn {
 			continue
 		}
-		if t.Status == workflow.Done || t.Status == workflow.DoneLate {
+		if !t.IsUnfinishedChild() && t.Child != workflow.ChildCompleted {
 			return obstacle{"twice", t.Step}, nil
 		}
-		child, err := tx.readEnded(e.children[t.Ref])
-		if err != nil {
-			return obstacle{}, err
-		}
-		if child.FirstKey != "" { // the earlier runs of its chain have completed
-			return obstacle{"twice", t.Step}, nil
-		}
-		found, err := tx.obstacleIn(child, nil)
-		if err != nil {
-			return found, err
-		}
-		if found.objection != "" {
-			return obstacle{found.objection, t.Step}, nil
+		objection, err := tx.objectionToChild(e, t, k.children[t.Ref])
+		if err != nil || objection != "" {
+			return obstacle{objection, t.Step}, err
 		}
 	}
 	return obstacle{}, nil
 }
 
-// count moves the kept tickets of a workflow out of those that would take effect twice.
-func (k keeping) count(name string, repeats []RepeatedStep) []RepeatedStep {
+// objectionToChild is for a child that would start again, and keep k.
+func (tx *Tx) objectionToChild(parent endedRun, t workflow.Ticket, k keeping) (string, error) {
+	child, err := tx.readEnded(parent.children[t.Ref])
+	if err != nil {
+		return "", err
+	}
+	isFinishedByHand := t.Child == workflow.ChildCompleted && child.State != workflow.Completed
+	if isFinishedByHand || child.FirstKey != "" { // the earlier runs of a chain have completed
+		return "twice", nil
+	}
+	if parent.isAwaited[child.ID] { // no later run answers for its steps yet
+		clear(child.atRerun)
+	}
+	found, err := tx.obstacleIn(child, k)
+	return found.objection, err
+}
+
+// count moves the kept tickets out of those that would take effect twice.
+func (k keeping) count(repeats []RepeatedStep) []RepeatedStep {
 	for _, t := range k.tickets {
 		if t.Status != workflow.Done {
 			continue
 		}
-		i := slices.IndexFunc(repeats, func(s RepeatedStep) bool { return s.Workflow == name && s.Step == t.Step })
+		i := slices.IndexFunc(repeats, func(s RepeatedStep) bool { return s.Workflow == k.workflow && s.Step == t.Step })
 		if i < 0 { // a signal or a child
 			i = len(repeats)
-			repeats = append(repeats, RepeatedStep{Workflow: name, Step: t.Step})
+			repeats = append(repeats, RepeatedStep{Workflow: k.workflow, Step: t.Step})
 		}
 		repeats[i].Kept++
 		repeats[i].Standing = max(0, repeats[i].Standing-1)
 	}
+	for _, ref := range slices.SortedFunc(maps.Keys(k.children), compareRefs) {
+		repeats = k.children[ref].count(repeats)
+	}
 	return repeats
 }
+
+func compareRefs(a, b workflow.Ref) int { return cmp.Or(cmp.Compare(a.Step, b.Step), a.Item-b.Item) }
 
 const (
 	sqlMarkKept   = `UPDATE run_steps SET at_rerun = '` + atRerunKept + `' WHERE ` + isTheStep
 	sqlPassOnKept = `UPDATE runs SET kept_digest = $2, version = version + 1 WHERE id = $1`
 )
 
-// fixKept is part of the transaction that adds the rerun's ticket.
-func (tx *Tx) fixKept(r Run, k keeping) error {
+// fixKept is part of the transaction that adds the rerun's ticket. It takes the key of the run that will take k over.
+func (tx *Tx) fixKept(k keeping, key string) error {
 	var rows [][]any
 	for _, t := range k.tickets {
-		rows = append(rows, []any{r.ID, t.Step, t.Item})
+		rows = append(rows, []any{k.run, t.Step, t.Item})
 	}
 	err := tx.sql.ExecEach(sqlMarkKept, rows)
 	if err != nil {
 		return err
 	}
-	err = tx.acceptSuccessesSince(r.ID)
+	err = tx.sql.Do(sqlPassOnKept, k.run, k.digest)
 	if err != nil {
 		return err
 	}
-	return tx.sql.Do(sqlPassOnKept, r.ID, k.digest)
+	return tx.fixKeptOfChildren(k, key)
 }

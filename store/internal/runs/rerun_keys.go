@@ -63,7 +63,7 @@ const sqlRunOfRerun = selectRuns + ` WHERE r.id = (SELECT min(id) FROM runs WHER
 
 // earlierRuns lists the run that a chain repeats, the run that this one's chain repeats, and so on.
 func (tx *Tx) earlierRuns(chainKey string) (all []Run, err error) {
-	for form.IsRerunKey(chainKey) {
+	for form.MayRepeatRun(chainKey) {
 		r, found, err := engine.First(tx.sql, sqlRunOfRerun, []any{chainKey}, scanRun)
 		if err != nil {
 			return nil, err

@@ -80,9 +80,13 @@ func (tx *Tx) readRerunWaits(all []DueRun) error {
 		if d.keptFrom == 0 {
 			continue
 		}
-		step, err := tx.lateSuccess(d.keptFrom)
-		if err != nil {
-			return err
+		var step string
+		if d.parent == 0 { // the topmost run asks for its whole tree
+			var err error
+			step, err = tx.lateSuccess(d.keptFrom)
+			if err != nil {
+				return err
+			}
 		}
 		switch {
 		case step != "":

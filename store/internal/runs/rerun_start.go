@@ -31,7 +31,7 @@ const (
 // takeOverKept follows the insert of the runs that some tickets have started.
 func (tx *Tx) takeOverKept(started []outbox.Ticket) error {
 	for _, t := range started {
-		if !form.IsRerunKey(t.Key) {
+		if !form.MayRepeatRun(t.Key) {
 			continue
 		}
 		err := tx.sql.NoDraft()
@@ -70,10 +70,15 @@ func (tx *Tx) copyKept(from, to int64, confirmedDigest string) error {
 	if err != nil {
 		return err
 	}
-	tickets := ended.asConfirmed()
-	kept := workflow.Keep(ended.definition, definition, tickets)
-	keptThen := workflow.Keep(ended.definition, confirmed, tickets)
-	fits := maps.Equal(refsOf(kept), refsOf(keptThen))
+	awaited, err := tx.awaitedChildren(ended)
+	if err != nil {
+		return err
+	}
+	// No step is repeatable here, since the confirmation has left those out that run again.
+	run := workflow.Ended{Definition: ended.definition, Tickets: ended.asConfirmed(), HalfDone: slices.Collect(maps.Keys(awaited))}
+	kept, resumed := workflow.Keep(run, definition)
+	keptThen, resumedThen := workflow.Keep(run, confirmed)
+	fits := maps.Equal(refsOf(kept), refsOf(keptThen)) && slices.Equal(resumed, resumedThen)
 	if !fits {
 		digest, definition, kept = confirmedDigest, confirmed, keptThen
 	}

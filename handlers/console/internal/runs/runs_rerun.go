@@ -40,6 +40,7 @@ type rerunView struct {
 	Twice, Again, Signals, Kept  []store.RepeatedStep
 	KeepsDone                    bool
 	KeepDoneHref                 string                 // the preview of a rerun that keeps what is done; or ""
+	RepeatDoneHref               string                 // the preview of one that does not; or ""
 	Failures                     []runview.FailureGroup // in the visitor's words
 	HasLaterRun, HasCancellation bool
 	IgnoreLaterHref              string // the preview with the runs that were left out for a later one; or ""
@@ -59,7 +60,7 @@ const (
 func (c *Pages) readRerun(v *page.Visit) (act runview.Rerun, back string, err error) {
 	list, err := readFilters(v)
 	act = runview.Rerun{Filter: list.filter(), IgnoreLaterRuns: v.QueryParam(ignoreLaterRuns) == "1", Zone: c.Zone, Who: v.Who()}
-	act.KeepDone = v.QueryParam(keepDone) == "1"
+	act.RepeatDone = v.QueryParam(keepDone) == "0"
 	if v.QueryParam("id") == "" {
 		return act, ListPath(list.filters()...), err
 	}
@@ -84,11 +85,14 @@ func (c *Pages) previewRerun(v *page.Visit) error {
 		view.Failures = append(view.Failures, group)
 	}
 	if report.LeftOut[runview.RerunLaterRun] > 0 {
-		view.IgnoreLaterHref = view.Action + "&" + ignoreLaterRuns + "=1"
+		view.IgnoreLaterHref = previewWith(v, ignoreLaterRuns, "1")
 	}
-	view.KeepsDone = act.KeepDone
+	view.KeepsDone = !act.RepeatDone
 	if report.ProposesKeepDone {
-		view.KeepDoneHref = view.Action + "&" + keepDone + "=1"
+		view.KeepDoneHref = previewWith(v, keepDone, "1")
+	}
+	if view.KeepsDone && report.DependsOnKeeping() {
+		view.RepeatDoneHref = previewWith(v, keepDone, "0")
 	}
 	for _, step := range report.Repeats {
 		if step.IsSignal {
@@ -114,6 +118,15 @@ func (c *Pages) previewRerun(v *page.Visit) error {
 		title = v.Lang.Say("rerun.ask", "N", len(report.Runs))
 	}
 	return v.Show(http.StatusOK, "runs_rerun", page.Sheet{Title: title, Body: view})
+}
+
+// previewWith is the address of the visit's preview with one parameter changed.
+func previewWith(v *page.Visit, name, value string) string {
+	address := *v.Request().URL
+	query := address.Query()
+	query.Set(name, value)
+	address.RawQuery = query.Encode()
+	return address.RequestURI()
 }
 
 // rerun is the POST of that page.

@@ -174,8 +174,8 @@ func (r Run) waitForOtherRun(other store.Run) (cause, advice string) {
 		return fmt.Sprintf("for %s, where %s needs a person (%s)", r.name(ref), name, cmp.Or(string(other.WaitsFor), "answered just now")), show
 	case r.WaitsFor == workflow.WaitsChildFailed:
 		cause = fmt.Sprintf("for a person: %s is %s, which has ended as %s", r.name(ref), name, other.State)
-		advice = fmt.Sprintf("%s says what it has left done. Undo that by hand, then `comanda runs continue %d` counts the step as not happened; "+
-			"or finish it by hand, then %s counts it as done", show, r.ID, r.supplyCommand(ref))
+		advice = fmt.Sprintf("%s says what it has left done. `comanda runs continue %d` counts the step as not happened: then either rerun "+
+			"this run, which keeps that work, or undo the work by hand. Or finish it by hand, then %s counts it as done", show, r.ID, r.supplyCommand(ref))
 		return cause, advice
 	case other.Workflow == r.Workflow && r.IsLimited:
 		return r.limitQueue() + ", and " + name + " has one of its places", show

@@ -21,8 +21,8 @@ type Rerun struct {
 	Filter Filter
 	// IgnoreLaterRuns has a filter also take the runs whose aggregate has a later or overlapping run of their workflow.
 	IgnoreLaterRuns bool
-	// KeepDone has the new runs take over the steps that stay done, and refuses a run that would repeat one.
-	KeepDone bool
+	// RepeatDone has the new runs do all their steps. Otherwise they keep those that stay done, and a run that can't is refused.
+	RepeatDone bool
 
 	Zone      *time.Location // of the times in Filter
 	Who       string
@@ -41,7 +41,7 @@ type RerunReport struct {
 	Failures  []FailureGroup       `json:"failures"` // of Runs in a preview, the largest group first
 	Repeats   []store.RepeatedStep `json:"repeats"`  // of all Runs together
 
-	// ProposesKeepDone says that a preview without Rerun.KeepDone has found a step that would take effect twice.
+	// ProposesKeepDone says that a preview with Rerun.RepeatDone has found a step that would take effect twice.
 	ProposesKeepDone bool `json:"proposes_keep_done,omitempty"`
 }
 
@@ -90,6 +90,7 @@ var RerunObjections = map[string]string{
 	"superseded":   "its workflow is exclusive, and another run for its aggregate has taken its place",
 	"no_workflow":  "its workflow is no longer set up",
 
+	"nothing_to_do": "it has completed, and a rerun would keep all its steps; --no-keep-done does them a second time",
 	"incomplete":    "an undo was discarded, so it is not known what stays done",
 	"dismissed":     "it was dismissed, so its steps may have been finished or undone by hand",
 	"step_in_doubt": "it has a step that may or may not have happened",
@@ -112,7 +113,7 @@ const rerunTokenFormat = "%x.%x.%1d%1d."
 
 func (a Rerun) sign(t rerunToken) string {
 	digit := map[bool]int{true: 1}
-	digest := sha256.Sum256(fmt.Appendf(nil, "%v %d %#v %t %t", t, a.ID, a.Filter, a.IgnoreLaterRuns, a.KeepDone))
+	digest := sha256.Sum256(fmt.Appendf(nil, "%v %d %#v %t %t", t, a.ID, a.Filter, a.IgnoreLaterRuns, !a.RepeatDone))
 	return fmt.Sprintf(rerunTokenFormat+"%x", t.seq, t.at, digit[t.takesLaterRun], digit[t.takesCancelled], digest[:6])
 }
 
@@ -179,7 +180,7 @@ func (a Rerun) Do(ctx context.Context, db *store.DB) (RerunReport, error) {
 	if !a.hasUnreadRows { // or else the token would start runs that this preview has not shown
 		report.Previewed = a.sign(token)
 	}
-	report.ProposesKeepDone = report.Preview && !a.KeepDone && slices.ContainsFunc(report.Repeats, takesEffectTwice)
+	report.ProposesKeepDone = report.Preview && a.RepeatDone && slices.ContainsFunc(report.Repeats, takesEffectTwice)
 	slices.SortStableFunc(report.Failures, func(a, b FailureGroup) int { return cmp.Compare(b.N, a.N) })
 	err = db.View(ctx, report.addSignals)
 	return report, err
@@ -187,6 +188,13 @@ func (a Rerun) Do(ctx context.Context, db *store.DB) (RerunReport, error) {
 
 // takesEffectTwice is false for on-end, which every run has anew.
 func takesEffectTwice(s store.RepeatedStep) bool { return s.Standing > 0 && s.Step != "on-end" }
+
+// DependsOnKeeping reports whether a step is kept, or a run is refused, that Rerun.RepeatDone would repeat.
+func (r RerunReport) DependsOnKeeping() bool {
+	objections := []string{"nothing_to_do", "incomplete", "dismissed", "step_in_doubt", "twice"}
+	isRefused := slices.ContainsFunc(objections, func(objection string) bool { return r.LeftOut[objection] > 0 })
+	return isRefused || slices.ContainsFunc(r.Repeats, func(s store.RepeatedStep) bool { return s.Kept > 0 })
+}
 
 // Warnings reports whether any of Runs has a later run, and whether any has a cancellation.
 func (r RerunReport) Warnings() (hasLaterRun, hasCancellation bool) {
@@ -262,11 +270,7 @@ func (a Rerun) one(tx *store.Tx, id int64, token rerunToken) (rerun checkedRerun
 	if err != nil {
 		return rerun, err
 	}
-	preview, start := tx.PreviewRerun, tx.Rerun
-	if a.KeepDone {
-		preview, start = tx.PreviewRerunKeepingDone, tx.RerunKeepingDone
-	}
-	rerun.Rerun, err = preview(run, token.seq)
+	rerun.Rerun, err = tx.PreviewRerun(run, token.seq, a.RepeatDone)
 	if err != nil {
 		return rerun, err
 	}
@@ -281,7 +285,7 @@ func (a Rerun) one(tx *store.Tx, id int64, token rerunToken) (rerun checkedRerun
 	case a.Previewed == "":
 		rerun.fault, err = whyEnded(tx, run)
 	default:
-		rerun.Rerun, err = start(run, token.seq, a.Who)
+		rerun.Rerun, err = tx.Rerun(run, token.seq, a.RepeatDone, a.Who)
 	}
 	return rerun, err
 }

@@ -97,6 +97,13 @@ func EndKey(runKey, state string) string {
 // IsRerunKey reports whether a key is one of RerunKey's.
 func IsRerunKey(key string) bool { return strings.HasPrefix(key, rerunPrefix+":") }
 
+// MayRepeatRun reports whether the run with a key is a rerun, or may be a descendant of one. A hash hides whose step a key is, and
+// each level of children escapes the hash's "%h" once more.
+func MayRepeatRun(key string) bool {
+	hasHash := strings.HasPrefix(key, hashedPrefix) || strings.Contains(key, "25h")
+	return IsRerunKey(key) || (IsStepKey(key) && (strings.Contains(key, rerunPrefix) || hasHash))
+}
+
 // RerunKey is the idempotency key of a run's one rerun. It follows from the run's key alone, so a second submission adds nothing,
 // and neither does one after a restore whose services still remember the steps' keys.
 func RerunKey(runKey string) string {
