@@ -18,6 +18,10 @@ func signalFace(t *testing.T, p *prove.Proof, server *harness.Child) []string {
 	s := newOldShop(t, shoptest.OnFile(t, p.Exe), &oldVendors{})
 	s.settings = signalSettings() + unlistedSettings
 	s.open(oldGateway)
+	s.startRun("parcel", "cancelled") // run 1, whose rerun has something to do
+	s.awaitStates("cancelled", "running")
+	s.run("runs", "cancel", "1")
+	s.awaitRows(`SELECT id FROM runs_v WHERE ended_at IS NOT NULL`, "1")
 	s.startRun("parcel", "paid")
 	s.pay("paid", "first")
 	s.awaitStates("paid", "completed")
