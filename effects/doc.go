@@ -11,8 +11,8 @@
 //
 // # Connections
 //
-// A target that honours keys gets up to --refund-concurrency reused connections. A send on a connection that breaks is unknown,
-// so the client closes one after a second of idleness, before a server would. After any answer but a plain success it closes
-// all idle ones. With --refund-key-ttl 0 each send has a connection of its own, and a lookup always has. If a target answers
+// A target with a key-ttl, or an at-least-once effect, gets a reused connection for each worker. A send on one that breaks is
+// unknown, so the client closes it after a second of idleness, before a server would. After any answer but a plain success it closes
+// all idle ones. At any other target each send has a connection of its own, and a lookup always has. If a target answers
 // one request twice, the second answer may be taken for the next request's, unless answers name their Idempotency-Key.
 package effects

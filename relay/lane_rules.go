@@ -115,19 +115,34 @@ func madeBefore(last store.Why) store.Why {
 	return store.NewWhy(why, store.CauseMadeBefore).Quoting(last)
 }
 
-const honoursNoKeys = "it is not known whether it happened, and the target honours no keys: ask it before it is sent again"
-
 // whyPark tells the operator why the ticket is not sent again.
 func (r Remote) whyPark(t store.Ticket, budget int64) store.Why {
 	switch {
 	case r.KeyTTL == 0:
-		return store.NewWhy(honoursNoKeys, store.CauseUnknown, "kind", "no_keys")
+		return r.whyNoKeys(t)
 	case t.Failures >= budget:
 		why := fmt.Sprintf("gave up after %d answers that tell nothing: ask the target whether it happened", t.Failures)
 		return store.NewWhy(why, store.CauseUnknown, "kind", "answers", "times", fmt.Sprint(t.Failures))
 	}
 	const why = "it is not known whether it happened, and by now the target may have forgotten the key: ask it before it is sent again"
 	return store.NewWhy(why, store.CauseUnknown, "kind", "key_forgotten")
+}
+
+// whyNoKeys is the reason of a send in doubt at a target without a key-ttl. Where the settings are only silent, it says what to add.
+func (r Remote) whyNoKeys(t store.Ticket) store.Why {
+	if !r.LacksKeyTTL() {
+		const why = "it is not known whether it happened, and the target honours no keys: ask it before it is sent again"
+		return store.NewWhy(why, store.CauseUnknown, "kind", "no_keys")
+	}
+	why := "it is not known whether it happened, or whether the target honours keys: ask it before it is sent again. " +
+		"If it honours them, set " + r.KeyTTLSetting + ", or however long it keeps one, for later sends"
+	// A step in doubt must be resolved. At the shop's targets, the confirmation would also release refunds that a limit holds.
+	retry := ""
+	if store.IsOwnEffect(r.Name) && !store.IsStepKey(t.Key) {
+		retry = "comanda tickets retry --status review --effect-type " + r.Name + " --confirm 'send again'"
+		why += ". If it still has the keys of all tickets in review, repeat them with `" + retry + "`"
+	}
+	return store.NewWhy(why, store.CauseUnknown, "kind", "no_key_ttl", "setting", r.KeyTTLSetting, "retry", retry)
 }
 
 // withLast adds the target's last answer to a reason, if there is one.

@@ -64,7 +64,7 @@ func (r Remote) judge(t store.Ticket, p store.Past, reply store.Reply, wait time
 		if r.isRejectedAgain(p, reply) {
 			return v.parked(r.rejectedInDoubt(p, answer))
 		}
-		return r.unknown(v, reply, wait, blame)
+		return r.unknown(v, t, reply, wait, blame)
 	}
 	return v
 }
@@ -174,7 +174,7 @@ func (r Remote) inLightOf(p store.Past, reply store.Reply) store.Reply {
 }
 
 // unknown completes the verdict for a reply that does not show whether the effect happened.
-func (r Remote) unknown(v verdict, reply store.Reply, wait time.Duration, blame store.Blame) verdict {
+func (r Remote) unknown(v verdict, t store.Ticket, reply store.Reply, wait time.Duration, blame store.Blame) verdict {
 	canAsk := r.CanLookup || r.canList()
 	canRepeat := r.KeyTTL != 0 || r.inCode()
 	switch {
@@ -185,7 +185,7 @@ func (r Remote) unknown(v verdict, reply store.Reply, wait time.Duration, blame 
 		v.requeue.WaitMS = 0
 		return v
 	case !canAsk && !canRepeat:
-		return v.parked(followedBy(store.NewWhy(honoursNoKeys+". ", store.CauseUnknown, "kind", "no_keys"), reply.Why()))
+		return v.parked(withLast(r.whyNoKeys(t), reply.Why()))
 	}
 	return v.again(reply, wait, blame)
 }

@@ -60,6 +60,8 @@ type Remote struct {
 	// RateSetting names Rate with its value, as a person writes it. The log and the console show it while the rate holds
 	// tickets back.
 	RateSetting string
+	// KeyTTLSetting is the setting that would give KeyTTL, as a person writes it. It is empty if KeyTTL is stated, even as 0.
+	KeyTTLSetting string
 	// RejectionSetting names RemembersRefusals, if neither the settings nor an app.Func have set the target up.
 	RejectionSetting string
 
@@ -113,6 +115,11 @@ func (r Remote) withDefaults() Remote {
 		r.PendingFor = 72 * time.Hour
 	}
 	return r
+}
+
+// LacksKeyTTL reports whether the target's sends in doubt go to review only because its settings say nothing about keys.
+func (r Remote) LacksKeyTTL() bool {
+	return r.KeyTTLSetting != "" && !r.CanLookup && !r.isAtLeastOnce()
 }
 
 // repeatable reports whether the target takes a request again without harm, at any time and under any key.

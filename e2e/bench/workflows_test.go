@@ -62,7 +62,7 @@ func newNotifier(b *testing.B, exe string, onPostgres bool, workflow string) *no
 	service := httptest.NewServer(n)
 	b.Cleanup(service.Close)
 	settings := filepath.Join(b.TempDir(), "comanda.toml")
-	const text = "[effect.mail]\nurl = %q\nverbatim = true\nrate = '0'\nconcurrency = 16\ntimeout = '5m'\n[workflow.notify]\n%s\n"
+	const text = "[effect.mail]\nurl = %q\nverbatim = true\nkey-ttl = '24h'\nconcurrency = 16\ntimeout = '5m'\n[workflow.notify]\n%s\n"
 	must(0, os.WriteFile(settings, fmt.Appendf(nil, text, service.URL, workflow), 0o600))(b)
 	n.server = must(n.p.Serve("", "--config", settings, "--shop", "none", "--workers", "16", "--lease", "10m"))(b)
 	n.sql = must(harness.OpenOutside(n.p.File))(b)

@@ -36,7 +36,7 @@ func Example() {
 
 	status := http.StatusInternalServerError
 	box := comandatest.Open(t, comandatest.Options{
-		Settings: `effect.user.created.url = "https://mail.example/welcome"`,
+		Settings: `effect.user.created = { url = "https://mail.example/welcome", delivery = "at-least-once" }`,
 		Services: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) }),
 	})
 	if err := signUp(box.DB(), "ana"); err != nil {
@@ -64,8 +64,8 @@ func ExampleBox_Run() {
 	services.HandleFunc("stock.example/free", func(http.ResponseWriter, *http.Request) {})
 	box := comandatest.Open(t, comandatest.Options{
 		Settings: `
-			effect.reserve.url = "https://stock.example/reserve"
-			effect.free.url    = "https://stock.example/free"`,
+			effect.reserve = { url = "https://stock.example/reserve", key-ttl = "24h" }
+			effect.free    = { url = "https://stock.example/free", key-ttl = "24h" }`,
 		Services: services,
 		Funcs:    []app.Func{{Type: "charge", Do: func(context.Context, ticket.Ticket) error { return ticket.ErrPermanent }}},
 		Workflows: []app.Workflow{{Name: "checkout", Steps: []app.Step{

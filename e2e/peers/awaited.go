@@ -39,7 +39,7 @@ type contender struct {
 func awaitedRows() (rows []row) {
 	const attempt = "each attempt is on disk before its send; jq"
 	for _, clients := range []int{1, 16, 64} {
-		cells := []cell{{of: overAPI(0).turns(clients)}, {of: overAPI(64).turns(clients)}}
+		cells := []cell{{of: overAPI(4).turns(clients)}, {of: overAPI(64).turns(clients)}}
 		figure := "runs/s"
 		if restateCanRun() == nil {
 			figure = "beside Restate"
@@ -47,7 +47,7 @@ func awaitedRows() (rows []row) {
 			cells[0].by = theirs.turns(clients)
 			cells[1].by = theirs.turns(clients)
 		}
-		name := fmt.Sprintf("SQLite, three HTTP steps awaited by the API, clients %d, %s: default workers, 64 workers", clients, figure)
+		name := fmt.Sprintf("SQLite, three HTTP steps awaited by the API, clients %d, %s: 4 workers, 64 workers", clients, figure)
 		rows = append(rows, row{fmt.Sprint(apiPrefix, clients), name, cells, attempt + "; a second request for the outcome"})
 	}
 	for _, at := range []distance{inFile, near} {
@@ -156,13 +156,9 @@ type apiAwaiter struct {
 	receiver *receiver
 }
 
-// overAPI has so many workers, or the default with 0. Like every trial it lifts the effect's rate limit, whose default of 20 a
-// second would allow fewer than seven runs a second.
+// overAPI runs three HTTP steps with so many workers.
 func overAPI(workers int) contender {
-	name := "three HTTP steps, default workers"
-	if workers > 0 {
-		name = fmt.Sprintf("three HTTP steps, %d workers", workers)
-	}
+	name := fmt.Sprintf("three HTTP steps, %d workers", workers)
 	return contender{name: name, at: inFile, open: func(ctx context.Context, b bench) (awaiter, error) {
 		r := newReceiver(chain{}, 0)
 		c, err := openComandaCourier(ctx, b, delivery{at: inFile, errand: chain{}, workers: workers}, r.server.URL)

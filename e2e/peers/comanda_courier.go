@@ -32,11 +32,11 @@ type comandaCourier struct {
 func openComandaCourier(ctx context.Context, b bench, d delivery, address string) (courier, error) {
 	settings := filepath.Join(b.dir, "target.toml")
 	text := d.errand.settings(address) + "rate = '0'\n"
-	if d.workers > 0 {
-		text += fmt.Sprintf("concurrency = %d\n", d.workers)
-	}
+	text += fmt.Sprintf("concurrency = %d\n", d.workers)
 	if d.atLeastOnce {
 		text += "delivery = 'at-least-once'\n"
+	} else {
+		text += "key-ttl = '24h'\n"
 	}
 	if w, isWorkflow := d.errand.(workflowErrand); isWorkflow {
 		text += w.workflow()

@@ -25,7 +25,7 @@ type states struct{ done, waiting int }
 type delivery struct {
 	at      distance
 	errand  errand
-	workers int           // requests at once; 0 is comanda's default
+	workers int           // requests at once
 	relays  int           // processes, each with so many workers; 0 is one
 	delay   time.Duration // of the receiver's answers
 	peer    string        // names the courier; "" is comanda

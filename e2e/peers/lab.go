@@ -226,7 +226,6 @@ func (l *lab) describe(ctx context.Context, w io.Writer, all []trial) error {
 		fmt.Fprintf(w, "awaited runs were measured in turns of %v\n", l.accept)
 	}
 	if slices.ContainsFunc(l.rows, func(r row) bool { return strings.HasPrefix(r.key, apiPrefix) }) {
-		fmt.Fprintln(w, "comanda's HTTP effect had no rate limit, where the default is 20/s")
 		if err := restateCanRun(); err != nil {
 			fmt.Fprintln(w, "Restate is left out:", err)
 		} else {

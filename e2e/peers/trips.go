@@ -54,7 +54,7 @@ var refundTrips = trial{name: "round trips of a real refund in a backlog, 16 wor
 			err = fmt.Errorf("the gateway paid %d of %d refunds, one of them %d times", done, b.backlog, most)
 		}
 		return trips, errors.Join(err, b.has(ctx, `outbox WHERE status = 'done'`, b.backlog))
-	}, "--refund-url", gateway.URL, "--refund-rate", "0", "--refund-concurrency", "16")
+	}, "--refund-url", gateway.URL, "--refund-key-ttl", "24h", "--refund-rate", "0", "--refund-concurrency", "16")
 }}
 
 func (c *comanda) refund(ctx context.Context, o order) error {

@@ -35,7 +35,7 @@ func (b *backend) judgeVisit(v *visit) {
 		return
 	}
 	lately := those(b.recent(), func(old *visit) bool { return old.job != nil && time.Since(old.from) < 5*time.Second })
-	if len(lately) > 5*b.rate+b.concurrency {
+	if b.rate > 0 && len(lately) > 5*b.rate+b.concurrency {
 		b.w.breaks(overruns, "%s gets %d sends in five seconds", b.name, len(lately)+1)
 	}
 	askedAt := b.heldTill.Add(-20 * time.Second)
@@ -88,6 +88,9 @@ func (b *backend) judgeSilence() {
 	most := briskGap
 	if b.cautious() || (!b.failsSince.IsZero() && since.Add(briskGap).Sub(b.failsSince) > briskFor) {
 		most = min(max(slowGap, b.w.idle), jobRetryMax) + time.Second
+	}
+	if b.cautious() && last.failure != noFailure { // that probe has parked its ticket, so the wait doubles up to an hour or retry-max
+		most = min(time.Hour, jobRetryMax) + time.Second
 	}
 	busy := those(b.recent(), func(v *visit) bool { return v.to.IsZero() || v.to.After(since) })
 	if len(busy) >= b.concurrency {

@@ -42,7 +42,7 @@ var applicationSteps = []step{
 func (w *walk) openApplication() {
 	defer w.turn("application")()
 	w.app = &application{byID: map[string]*job{}}
-	for _, name := range []string{"mail", "profile", "webhook"} {
+	for _, name := range []string{"mail", "profile", "webhook", "billing"} {
 		b := &backend{w: w, ordered: name == "profile", honoursKeys: w.chance(75), findsKeys: w.chance(30),
 			concurrency: oneOf(w, 1, 4, 4), rate: oneOf(w, 2, 20), timeout: oneOf(w, 2*time.Second, 10*time.Second)}
 		if name == "webhook" {
@@ -50,6 +50,9 @@ func (w *walk) openApplication() {
 			b.ordered = w.chance(50)
 			b.honoursKeys = false
 			b.findsKeys = false
+		}
+		if name == "billing" { // an ordinary handler, of which the settings say nothing
+			b = &backend{w: w, hasOnlyURL: true, concurrency: 4, timeout: 20 * time.Second}
 		}
 		b.service = w.add(&service{name: name, inHouse: true, answer: b.respond})
 		w.app.backends = append(w.app.backends, b)
@@ -64,11 +67,15 @@ const (
 func (a *application) settings() string {
 	text := fmt.Sprintf("retry-budget = %d\nretry-max = %q\n", jobBudget, jobRetryMax)
 	for _, b := range a.backends {
-		text += fmt.Sprintf("[effect.%s]\nurl = %q\nordered = %v\nconcurrency = %d\nrate = \"%d/s\"\ntimeout = %q\n", b.name, b.url()+b.path, b.ordered, b.concurrency, b.rate, b.timeout)
+		text += fmt.Sprintf("[effect.%s]\nurl = %q\n", b.name, b.url()+b.path)
+		if b.hasOnlyURL {
+			continue
+		}
+		text += fmt.Sprintf("ordered = %v\nconcurrency = %d\nrate = \"%d/s\"\ntimeout = %q\n", b.ordered, b.concurrency, b.rate, b.timeout)
 		if b.atLeastOnce {
 			text += "delivery = \"at-least-once\"\n"
-		} else if !b.honoursKeys {
-			text += "key-ttl = \"0s\"\n"
+		} else if b.honoursKeys {
+			text += "key-ttl = \"24h\"\n"
 		}
 		if b.findsKeys {
 			text += fmt.Sprintf("lookup-url = \"%s/?key={key}\"\n", b.url())

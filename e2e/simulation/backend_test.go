@@ -106,6 +106,7 @@ type backend struct {
 	ordered     bool
 	atLeastOnce bool
 	path        string // of its url
+	hasOnlyURL  bool   // its effect has the defaults, with no rate limit
 	honoursKeys bool
 	findsKeys   bool
 	concurrency int

@@ -81,7 +81,7 @@ func (w *walk) runOrderRuns() {
 	text := fmt.Sprintf(orderRunSettings, shipDelay)
 	for _, table := range []string{"refund", "effect.mail", "effect.pack", "effect.unpack", "effect.ship"} {
 		url := w.web.url() + "/" + strings.TrimPrefix(table, "effect.")
-		text += fmt.Sprintf("[%s]\nurl = %q\ntimeout = \"5s\"\n", table, url)
+		text += fmt.Sprintf("[%s]\nurl = %q\nkey-ttl = \"24h\"\ntimeout = \"5s\"\n", table, url)
 		if chance(w.stream("lookup", table), 50) {
 			text += fmt.Sprintf("lookup-url = \"%s?key={key}\"\n", url)
 		}

@@ -48,8 +48,8 @@ func (w *walk) openTrees() {
 
 func (w *walk) treeSettings() string {
 	text := fmt.Sprintf("retry-budget = 4\nretry-max = '1m'\n[effect.do]\nurl = '%s/do'\nverbatim = true\ntimeout = '5s'\n", w.forest.url())
-	if !w.forest.honoursKeys {
-		text += "key-ttl = '0s'\n"
+	if w.forest.honoursKeys {
+		text += "key-ttl = '24h'\n"
 	}
 	if w.forest.findsKeys {
 		text += fmt.Sprintf("lookup-url = '%s/?key={key}'\n", w.forest.url())

@@ -3,6 +3,7 @@
 package simulation
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net/http"
@@ -29,7 +30,7 @@ type flowStep struct {
 	atLeastOnce    bool
 	hasUndo        bool
 	delay          time.Duration
-	keyTTL         time.Duration // 0 is the default
+	keyTTL         time.Duration // 0 is a day
 	refusedPercent int
 }
 
@@ -133,11 +134,8 @@ func (s *stepService) effectSettings(verb string) string {
 	if s.step.atLeastOnce {
 		text += "delivery = \"at-least-once\"\n"
 	}
-	if !s.honoursKeys {
-		text += "key-ttl = \"0s\"\n"
-	}
-	if s.honoursKeys && !s.step.atLeastOnce && s.step.keyTTL > 0 {
-		text += fmt.Sprintf("key-ttl = %q\n", s.step.keyTTL)
+	if s.honoursKeys && !s.step.atLeastOnce {
+		text += fmt.Sprintf("key-ttl = %q\n", cmp.Or(s.step.keyTTL, 24*time.Hour))
 	}
 	if s.promisesReplay {
 		text += "remembers-refusals = true\n"

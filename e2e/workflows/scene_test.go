@@ -51,6 +51,8 @@ const (
 	leftOut           = "left out"
 )
 
+var saysWhatRepeats = regexp.MustCompile(`key-ttl|at-least-once|preset`)
+
 // setup describes an application with one workflow, "checkout".
 type setup struct {
 	steps    []app.Step        // nil means checkout()
@@ -116,6 +118,9 @@ func (sc *scene) options(s setup) comandatest.Options {
 			f.RemembersRefusals = settings == asRememberingFunc
 			opt.Funcs = append(opt.Funcs, f)
 		default:
+			if !saysWhatRepeats.MatchString(settings) {
+				settings = "key-ttl = '24h'\n" + settings // as the services do
+			}
 			opt.Settings += fmt.Sprintf("\n[effect.%s]\nurl = 'https://services.example/%[1]s'\nverbatim = true\nretry-budget = 3\n%s\n", name, settings)
 		}
 	}

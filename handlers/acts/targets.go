@@ -72,7 +72,7 @@ func deliveryName(t store.Target) string {
 	return cmp.Or(string(t.Delivery), "exactly-once")
 }
 
-// Guarantee is DeliveryName for people. It also tells at-most-once, which the settings spell as key-ttl = "0s".
+// Guarantee is DeliveryName for people. It also tells at-most-once, which is the default mode with a key-ttl of 0.
 func (t Target) Guarantee() string {
 	if t.DeliveryName != "" && t.AtMostOnce() {
 		return "at-most-once"

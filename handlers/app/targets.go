@@ -127,6 +127,9 @@ func (a *Appliance) addHTTP(e *node.Effect, t settings.TargetConfig) (err error)
 	r.RateSetting = t.SettingWith("rate", rateText(t.Rate))
 
 	r.KeyTTL = t.KeyTTL
+	if !t.StatesKeyTTL {
+		r.KeyTTLSetting = t.SettingWith("key-ttl", "24h")
+	}
 	r.LookupGrace = t.LookupGrace
 	r.PendingFor = t.PendingFor
 	if t.Dialect != nil {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/url"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -35,6 +36,9 @@ func settingsOf(parsed *kong.Context, env *cmdline.Environment) (all []Setting) 
 }
 
 func shownValue(f *kong.Flag) string {
+	if f.Target.Kind() == reflect.Pointer && f.Target.IsNil() {
+		return ""
+	}
 	if list, ok := f.Target.Interface().([]string); ok {
 		shown := slices.Clone(list)
 		for i := range shown {

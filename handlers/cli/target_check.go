@@ -117,6 +117,7 @@ func (c *targetCheckCmd) options(effect TargetConfig, workflows []workflow.Defin
 		Aggregate:        c.Aggregate,
 		Step:             contract.LongestStep(effect.Name, workflows),
 		HasUUIDKeys:      effect.UUIDKey,
+		IsAtLeastOnce:    policy.Delivery == store.AtLeastOnce,
 		Deduplicates:     policy.Delivery != store.AtLeastOnce && effect.KeyTTL > 0,
 		StoresRejections: policy.RemembersRefusals,
 		HasLookup:        effect.LookupURL != "",
@@ -191,6 +192,9 @@ func (c *targetCheckCmd) print(s *session, r contract.Report) error {
 	s.printf("\nWhich settings that supports\n")
 	for _, sentence := range r.Settings {
 		s.printf("%s", wrap(sentence, "  ", screenWidth))
+	}
+	if r.Line != "" {
+		s.printf("\nThe line for [effect.%s]\n  %s\n", r.Effect, r.Line)
 	}
 	if len(r.Keys) > 0 {
 		s.printf("\nWhat is left to you\n%s    %s\n", wrap(r.Unseen, "  ", screenWidth), strings.Join(r.Keys, "\n    "))

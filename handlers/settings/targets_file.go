@@ -18,6 +18,7 @@ import (
 	"comanda/handlers/source"
 	"comanda/handlers/target"
 	"comanda/handlers/vendor"
+	"comanda/schema/effect"
 	"comanda/schema/translate"
 	"comanda/store"
 )
@@ -119,7 +120,11 @@ func (f targetFlags) ofTable(family []config.Target, i int, lease time.Duration)
 	if table.Config.Verbatim && f.KeyHeader == "body" {
 		return c, errors.New(`key = "body" would change a verbatim payload: name a header for the key`)
 	}
-	if table.Config.RemembersRefusals && f.KeyTTL == 0 {
+	impliesKeys := table.Config.RemembersRefusals || table.Name == store.Centre
+	if impliesKeys && f.KeyTTL == nil {
+		f.KeyTTL = new(effect.UsualKeyTTL)
+	}
+	if table.Config.RemembersRefusals && *f.KeyTTL == 0 {
 		return c, translate.Errorf("remembers-refusals needs a service that remembers keys, and key-ttl is 0: leave one of them out")
 	}
 	for name := range table.Config.PayloadHeaders {
@@ -146,10 +151,25 @@ func (f targetFlags) ofTable(family []config.Target, i int, lease time.Duration)
 	c.NeedsExactlyOnce = table.NeedsExactlyOnce
 	c.Inherited = table.Inherited
 	c.readTable()
+	c.setDefaultPace(table)
 	if err = c.readCredential(); err == nil && table.Config.SecretFile != "" {
 		c.Signer, err = signature.Open("secret-file of "+c.Name, table.Config.SecretFile)
 	}
 	return c, err
+}
+
+// setDefaultPace gives an effect without a preset the rate and the workers that its table does not name. The shop's targets, the
+// centre and presets keep the defaults of the flags, which suit a vendor's API.
+func (t *TargetConfig) setDefaultPace(table config.Target) {
+	if !table.Effect || table.Name == store.Centre || table.Config.Preset != "" {
+		return
+	}
+	if _, isGiven := table.Flags["rate"]; !isGiven {
+		t.Rate = 0
+	}
+	if _, isGiven := table.Flags["concurrency"]; !isGiven {
+		t.Concurrency = effect.DefaultConcurrency(t.KeyTTL, table.Config.Mode() == store.AtLeastOnce, t.LookupURL != "")
+	}
 }
 
 // readTable fills the released fields that repeat a setting of the table. A new setting needs no such field, since Table

@@ -20,17 +20,17 @@ import (
 // targetFlags are the flags of one target, behind its prefix: --refund-url. They are also the keys of its table, which
 // set reads by the tags name, default and enum.
 type targetFlags struct {
-	URL         string        `name:"url" placeholder:"URL" help:"Where ${target} requests are sent. They are POSTed to exactly this address. Without one, the effect is only simulated."`
-	Timeout     time.Duration `name:"timeout" default:"20s" placeholder:"DURATION" help:"How long one request may take, 100ms to 10m. --lease must be at least twice as long."`
-	TokenFile   string        `name:"token-file" placeholder:"FILE" help:"A file with the ${target} target's bearer token."`
-	KeyTTL      time.Duration `name:"key-ttl" default:"24h" placeholder:"DURATION" help:"How long the target remembers an idempotency key. Give 0 if it remembers none: a try with an unknown outcome is then never repeated."`
-	LookupURL   string        `name:"lookup-url" placeholder:"URL" help:"Where to ask whether a request was carried out. {key} in the address is replaced by its key."`
-	LookupGrace time.Duration `name:"lookup-grace" default:"60s" placeholder:"DURATION" help:"How long the target may need before a lookup shows a request, 0 to 24h."`
-	Rate        string        `name:"rate" default:"20/s" placeholder:"N/s" help:"The most requests to send, as N/s, N/m or N/h. 0 means no limit."`
-	Concurrency int           `name:"concurrency" default:"4" placeholder:"N" help:"How many requests are sent at the same time, 1 to 256."`
-	Accept      string        `name:"accept" enum:"json,plain,any" default:"${accept}" placeholder:"WHAT" help:"Which 2xx answers mean done: json takes a JSON object that reports no failure, and any takes every answer. Own effects also have plain."`
-	RejectCodes []string      `name:"reject-codes" placeholder:"CODE" help:"The codes in a 404, 405 or 409 answer that mean a final refusal, separated by commas. For inventory the default is out_of_stock."`
-	QuoteKey    bool          `name:"quote-key" help:"Send the key in double quotes, as the IETF draft has it."`
+	URL         string         `name:"url" placeholder:"URL" help:"Where ${target} requests are sent. They are POSTed to exactly this address. Without one, the effect is only simulated."`
+	Timeout     time.Duration  `name:"timeout" default:"20s" placeholder:"DURATION" help:"How long one request may take, 100ms to 10m. --lease must be at least twice as long."`
+	TokenFile   string         `name:"token-file" placeholder:"FILE" help:"A file with the ${target} target's bearer token."`
+	KeyTTL      *time.Duration `name:"key-ttl" placeholder:"DURATION" help:"How long the target remembers an idempotency key, such as 24h. Without it, or with 0, a request with an unknown outcome is never repeated."`
+	LookupURL   string         `name:"lookup-url" placeholder:"URL" help:"Where to ask whether a request was carried out. {key} in the address is replaced by its key."`
+	LookupGrace time.Duration  `name:"lookup-grace" default:"60s" placeholder:"DURATION" help:"How long the target may need before a lookup shows a request, 0 to 24h."`
+	Rate        string         `name:"rate" default:"20/s" placeholder:"N/s" help:"The most requests to send, as N/s, N/m or N/h. 0 means no limit."`
+	Concurrency int            `name:"concurrency" default:"4" placeholder:"N" help:"How many requests are sent at the same time, 1 to 256."`
+	Accept      string         `name:"accept" enum:"json,plain,any" default:"${accept}" placeholder:"WHAT" help:"Which 2xx answers mean done: json takes a JSON object that reports no failure, and any takes every answer. Own effects also have plain."`
+	RejectCodes []string       `name:"reject-codes" placeholder:"CODE" help:"The codes in a 404, 405 or 409 answer that mean a final refusal, separated by commas. For inventory the default is out_of_stock."`
+	QuoteKey    bool           `name:"quote-key" help:"Send the key in double quotes, as the IETF draft has it."`
 
 	KeyHeader    string        `name:"key-header" default:"Idempotency-Key" placeholder:"NAME" help:"The header that carries the key."`
 	KeyForm      string        `name:"key-form" enum:"plain,uuid" default:"plain" placeholder:"FORM" help:"The form of the key that is sent: plain, such as centro_refund_ORD-1, or uuid."`
@@ -77,21 +77,22 @@ func usualAccept(target string) string {
 
 // TargetConfig is one target that has an address.
 type TargetConfig struct {
-	Name        string // such as "refund"
-	URL         string
-	Timeout     time.Duration
-	Token       string
-	TokenFile   string        // from which Token was read
-	KeyTTL      time.Duration // 0: keys are not honoured
-	LookupURL   string        // with {key} in it; "" when it can't be asked
-	LookupGrace time.Duration
-	Rate        float64 // a second; 0 is without limit
-	Concurrency int
-	AcceptAny   bool
-	AcceptPlain bool
-	RejectCodes []string
-	Shops       []string // see relay.Remote
-	QuoteKey    bool
+	Name         string // such as "refund"
+	URL          string
+	Timeout      time.Duration
+	Token        string
+	TokenFile    string        // from which Token was read
+	KeyTTL       time.Duration // 0: keys are not honoured
+	StatesKeyTTL bool          // KeyTTL comes from the settings or the preset, even if it is 0
+	LookupURL    string        // with {key} in it; "" when it can't be asked
+	LookupGrace  time.Duration
+	Rate         float64 // a second; 0 is without limit
+	Concurrency  int
+	AcceptAny    bool
+	AcceptPlain  bool
+	RejectCodes  []string
+	Shops        []string // see relay.Remote
+	QuoteKey     bool
 
 	KeyHeader    string
 	UUIDKey      bool
@@ -179,25 +180,17 @@ func (t TargetConfig) SettingWith(key, value string) string {
 	return fmt.Sprintf("%s %s = %q", heading, key, value)
 }
 
-// KeptConnections is how many idle connections are kept for the target. One that honours no keys gets none: a request
-// that fails on a reused connection may have arrived, and could not be repeated safely.
-//
-// Deprecated: node.NewRemote decides that.
-func (t TargetConfig) KeptConnections() int {
-	if t.KeyTTL == 0 && !t.Table().IsRead() {
-		return 0
-	}
-	return t.Concurrency
-}
-
 // config checks the flags. A value out of bounds is a typing error even for a target without an address.
 func (f targetFlags) config(name string, lease time.Duration, d *target.Dialect) (c TargetConfig, err error) {
 	followed := store.IsOwnEffect(name) && (f.LookupURL != "" || (d != nil && d.At.Follow != ""))
-	c = TargetConfig{Name: name, Dialect: d, AcceptPlain: f.Accept == "plain", URL: f.URL, Timeout: f.Timeout, KeyTTL: f.KeyTTL, LookupURL: f.LookupURL, LookupGrace: f.LookupGrace,
+	c = TargetConfig{Name: name, Dialect: d, AcceptPlain: f.Accept == "plain", URL: f.URL, Timeout: f.Timeout, LookupURL: f.LookupURL, LookupGrace: f.LookupGrace,
 		Concurrency: f.Concurrency, AcceptAny: f.Accept == "any", RejectCodes: f.RejectCodes, QuoteKey: f.QuoteKey, InsecureHTTP: f.InsecureHTTP,
 		KeyHeader: f.KeyHeader, UUIDKey: f.KeyForm == "uuid", SuccessWords: f.SuccessWords, PendingFor: f.PendingFor,
 		Done202: f.On202 == "done" || (f.On202 == "" && store.Family(name) != store.LedgerRefund && !followed)}
 	c.Assumes202 = store.IsOwnEffect(name) && f.On202 == "" && !followed
+	if f.KeyTTL != nil {
+		c.KeyTTL, c.StatesKeyTTL = *f.KeyTTL, true
+	}
 	flag := func(key string) string { return "--" + name + "-" + c.written(key) }
 	if c.Rate, err = parseRate(f.Rate); err != nil {
 		return c, translate.Errorf("%s %q %w", flag("rate"), f.Rate, err)
@@ -258,8 +251,8 @@ func (f targetFlags) check(flag func(string) string) error {
 	switch {
 	case f.Timeout < effect.MinTimeout || f.Timeout > 10*time.Minute:
 		return translate.Errorf("%s must be between 100ms and 10m, not %s", flag("timeout"), f.Timeout)
-	case f.KeyTTL < 0 || f.KeyTTL > effect.MaxKeyTTL:
-		return translate.Errorf("%s must be between 0 and 8760h, not %s", flag("key-ttl"), f.KeyTTL)
+	case f.KeyTTL != nil && (*f.KeyTTL < 0 || *f.KeyTTL > effect.MaxKeyTTL):
+		return translate.Errorf("%s must be between 0 and 8760h, not %s", flag("key-ttl"), *f.KeyTTL)
 	case f.LookupGrace < 0 || f.LookupGrace > 24*time.Hour:
 		return fmt.Errorf("%s must be between 0 and 24h, not %s", flag("lookup-grace"), f.LookupGrace)
 	case f.PendingFor < time.Second || f.PendingFor > 8760*time.Hour:

@@ -70,6 +70,9 @@ func readSetting(s config.Setting, into any) error {
 			return fmt.Errorf("expected duration but got %q: %v", text, err)
 		}
 		*into = d
+	case **time.Duration:
+		*into = new(time.Duration)
+		return readSetting(s, *into)
 	case *int:
 		n, err := strconv.ParseInt(text, 0, strconv.IntSize)
 		if err != nil {

@@ -182,7 +182,8 @@ func (f *Form) targetFields() {
 	f.add(refunds, Field{Key: "name", Type: typeText, Rare: true})
 	f.add(refunds, Field{Key: "serves", Type: typeList, Default: plain(p["serves"]), Rare: true})
 	for _, key := range []string{"timeout", "rate", "key-ttl"} {
-		f.add(cautious || key != "key-ttl", Field{Key: key, Type: typeText, Default: cmp.Or(plain(p[key]), f.table.defaults[key]), Rare: true})
+		usual := cmp.Or(plain(p[key]), f.table.defaults[key])
+		f.add(cautious || key != "key-ttl", Field{Key: key, Type: typeText, Default: usual, Rare: key != "key-ttl" || usual != ""})
 	}
 }
 
@@ -201,6 +202,8 @@ func (f *Form) fill(field *Field, overrides map[string]Override) {
 		field.Value = f.creditChoice()
 	case field.Key == "trial" && !f.Exists:
 		field.Value = "true"
+	case field.Key == "key-ttl" && !f.Exists && field.Default == "":
+		field.Value = "0s"
 	case field.Type == typeChoice:
 		field.Value = cmp.Or(value, field.Default)
 	default:

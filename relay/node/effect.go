@@ -57,7 +57,7 @@ func NewRemote(e Effect, network *effects.Network) relay.Remote {
 	request.Timeout = r.Timeout
 	request.EffectPolicy = r.EffectPolicy
 	// A request that fails on a reused connection may have arrived, so only a target that can be sent it again keeps any.
-	if r.KeyTTL != 0 || r.ReadOnly {
+	if r.KeyTTL != 0 || r.Delivery == store.AtLeastOnce {
 		request.Keep = r.Concurrency
 	}
 	client := network.Target(request)

@@ -13,6 +13,7 @@ import (
 	"errors"
 	"log/slog"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/robfig/cron/v3"
@@ -150,6 +151,22 @@ func (n *Node) Arrive(ctx context.Context) {
 	n.Boot.Before(ctx, c.Disk.Report)
 	n.AppDB.ReportAs(n.Holder.ID)
 	n.AppDB.FirstLook(ctx) // after the epoch of a restore has begun
+	n.warnOfMissingKeyTTLs()
+}
+
+// warnOfMissingKeyTTLs names, in one line, the targets whose settings leave every send in doubt to an operator without saying so.
+func (n *Node) warnOfMissingKeyTTLs() {
+	var names []string
+	for _, remote := range n.config.Relay.Remotes {
+		if remote.LacksKeyTTL() {
+			names = append(names, remote.Name)
+		}
+	}
+	if len(names) > 0 {
+		slices.Sort(names)
+		n.config.Log.Warn("these effects state no key-ttl, so a send in doubt goes to review: state how long each service keeps "+
+			"idempotency keys, or that it keeps none", "effects", strings.Join(names, ", "))
+	}
 }
 
 // Depart releases the holder's lock once no effect is running, since that frees its tickets. It does not wait for an

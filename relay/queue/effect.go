@@ -33,7 +33,7 @@ type Effect[P any] struct {
 // EffectOptions tune an [Effect]. A nil pointer and the zero value of each field give the defaults.
 type EffectOptions struct {
 	// AtLeastOnce repeats a call with an unknown outcome in every case, also after a restore. Use it where a duplicate does no
-	// harm, as for a mail. By default an operator is asked after a restore, and once [Endpoint.KeyTTL] has passed.
+	// harm, as for a mail. By default an operator is asked after a restore, and for a request that no [Endpoint.KeyTTL] covers.
 	AtLeastOnce bool
 
 	// RemembersRejections promises that the service stores a rejection under the idempotency key. A rejection then also proves
@@ -44,7 +44,8 @@ type EffectOptions struct {
 	// share that order. An ordered effect can't be a step.
 	Ordered bool
 
-	// Concurrency is the number of calls at once in each process, up to 256. The default is 4.
+	// Concurrency is the number of calls at once in each process, up to 256. The default is 4. An HTTP effect has 64 with an
+	// [Endpoint.KeyTTL], and otherwise 16 with an [Endpoint.LookupURL] or AtLeastOnce.
 	Concurrency int
 
 	// Rate is the number of calls a second in each process. The default is no limit.
@@ -163,6 +164,8 @@ func (e *Effect[P]) register(r *registry) string {
 	case e.endpoint != nil:
 		r.addEndpoint(&described, *e.endpoint)
 		address = e.endpoint.URL
+		usual := effect.DefaultConcurrency(described.Settings.KeyTTL, e.options.AtLeastOnce, e.endpoint.LookupURL != "")
+		described.Settings.Concurrency = cmp.Or(e.options.Concurrency, usual)
 	case e.inTx != nil:
 		call := r.transactions.wrap(r.rowCheck.guard(e.inTx), level, described.Settings.Timeout)
 		described.Func = r.rowCheck.watch(e.name, call)

@@ -29,7 +29,7 @@ type Mail struct {
 	To string `json:"to"`
 }
 
-var welcome = queue.NewHTTPEffect[Mail]("welcome", queue.Endpoint{URL: os.Getenv("MAIL_URL")}, nil)
+var welcome = queue.NewHTTPEffect[Mail]("welcome", queue.Endpoint{URL: os.Getenv("MAIL_URL")}, &queue.EffectOptions{AtLeastOnce: true})
 
 func Example() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)

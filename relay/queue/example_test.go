@@ -119,7 +119,7 @@ func ExampleNewHTTPEffect() {
 
 	type Parcel struct{ Grams int }
 	type Label struct{ Parcel Parcel }
-	label := queue.NewHTTPEffect[Parcel]("label", queue.Endpoint{URL: carrier.URL}, nil)
+	label := queue.NewHTTPEffect[Parcel]("label", queue.Endpoint{URL: carrier.URL, KeyTTL: 24 * time.Hour}, nil)
 	ship := &queue.Workflow[[]int, struct{}]{Name: "ship", Steps: []queue.Step{
 		{Name: "labels", Do: label, Each: ".input", Payload: "{Grams: .item}"},
 	}}

@@ -38,11 +38,11 @@ type Endpoint struct {
 	// "Idempotency-Key".
 	KeyHeader string
 
-	// KeyTTL is how long the service remembers a key, by default 24 hours. A request with an unknown outcome is repeated only
-	// within that time. After that it is looked up, or waits for an operator.
+	// KeyTTL is how long the service remembers a key. A request with an unknown outcome is repeated only within half of that time.
+	// After that, or without a KeyTTL, it is looked up or waits for an operator. [EffectOptions.RemembersRejections] implies 24 hours.
 	KeyTTL time.Duration
 
-	// IgnoresKeys says that the service does not deduplicate. A request with an unknown outcome is then never simply repeated.
+	// IgnoresKeys says that KeyTTL is 0 on purpose, since the service does not deduplicate. [Open] then does not warn of it.
 	IgnoresKeys bool
 
 	// LookupURL has {key} in place of the idempotency key. A GET of it must respond with 200 if that request was carried out,
@@ -81,8 +81,8 @@ type Endpoint struct {
 // key, and no redirect is followed. [Task] has the rules for name.
 //
 // A 2xx is done unless its body reports another state, and its JSON is a step's result. A 400 or a 422 is a rejection. A 401
-// pauses the effect, a 429 waits for its Retry-After, and a 5xx or a timeout is retried. "comanda help reference-responses" has
-// the details.
+// pauses the effect, and a 429 waits for its Retry-After. A 5xx or a timeout is retried if the effect has an [Endpoint.KeyTTL] or is
+// [EffectOptions.AtLeastOnce]. "comanda help reference-responses" has the details.
 func NewHTTPEffect[P any](name string, endpoint Endpoint, options *EffectOptions) *Effect[P] {
 	e := newEffect[P](name, options)
 	e.endpoint = &endpoint
@@ -107,10 +107,14 @@ func (r *registry) addEndpoint(described *node.Effect, e Endpoint) {
 	remote.Address = store.Address(e.URL)
 	remote.Credential = fmt.Sprintf("%q %q %q %q %q", e.Token, e.TokenHeader, e.Method, e.LookupURL, e.Header)
 	remote.LookupGrace = cmp.Or(e.LookupGrace, time.Minute)
-	if !e.IgnoresKeys {
-		remote.KeyTTL = cmp.Or(e.KeyTTL, 24*time.Hour)
-	}
 	name := remote.Name
+	remote.KeyTTL = e.KeyTTL
+	if remote.RemembersRefusals {
+		remote.KeyTTL = cmp.Or(e.KeyTTL, effect.UsualKeyTTL)
+	}
+	if remote.KeyTTL == 0 && !e.IgnoresKeys {
+		remote.KeyTTLSetting = "queue.Endpoint.KeyTTL = 24 * time.Hour"
+	}
 	described.Request = effects.TargetConfig{
 		URL: e.URL, Token: e.Token, Auth: e.TokenHeader, KeyHeader: e.KeyHeader, LookupURL: e.LookupURL, Dialect: newDialect(e),
 		AcceptPlain: e.Accept == "plain", AcceptAny: e.Accept == "any",

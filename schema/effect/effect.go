@@ -31,3 +31,21 @@ const (
 	MaxKeyTTL      = 8760 * time.Hour
 	MaxKeep        = 36500 * 24 * time.Hour // as for `comanda prune`
 )
+
+// UsualKeyTTL is the key-ttl that advice proposes, and that follows from a promise that a service stores its rejections.
+const UsualKeyTTL = 24 * time.Hour
+
+// DefaultConcurrency is the number of workers of an HTTP effect whose settings and preset name none. Many requests at once make a
+// slow service time out, so the more a timeout costs, the fewer there are: it is repeated without harm, or needs a lookup, or
+// may double the work, or parks its ticket.
+func DefaultConcurrency(keyTTL time.Duration, isAtLeastOnce, hasLookup bool) int {
+	switch {
+	case isAtLeastOnce:
+		return 16
+	case keyTTL > 0:
+		return 64
+	case hasLookup:
+		return 16
+	}
+	return 4
+}

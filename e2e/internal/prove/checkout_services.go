@@ -64,7 +64,7 @@ const checkoutEffect = `
 [effect.%s.%s]
 url          = "%s/%[2]s"
 verbatim     = true
-rate         = "0"
+key-ttl      = "24h"
 retry-budget = 2
 retry-base   = "10ms"
 retry-max    = "50ms"

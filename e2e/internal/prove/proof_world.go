@@ -138,9 +138,10 @@ func (p *Proof) World(ttl string, flags ...string) (*harness.Child, error) {
 // ShortWaits are the flags of a relay that sends one refund at a time, with no rate limit and a short backoff.
 var ShortWaits = []string{"--refund-rate", "0", "--refund-lookup-grace", "0s", "--refund-concurrency", "1", "--retry-base", "10ms", "--retry-max", "50ms"}
 
-// ToWorld returns a relay's flags for a world, followed by flags. A --refund-lookup-url among them gets its address.
+// ToWorld returns a relay's flags for a world, followed by flags, which may give another key-ttl. A --refund-lookup-url among them
+// gets its address.
 func (p *Proof) ToWorld(w *harness.Child, flags []string) []string {
-	args := slices.Concat([]string{"--refund-url", w.URL + "/refunds"}, TimeoutFlags(LongTimeout), ShortWaits)
+	args := slices.Concat([]string{"--refund-url", w.URL + "/refunds", "--refund-key-ttl", "24h"}, TimeoutFlags(LongTimeout), ShortWaits)
 	for _, f := range flags {
 		args = append(args, f)
 		if f == "--refund-lookup-url" {

@@ -27,10 +27,8 @@ func (s Scope) Probing(p Probing) Scope {
 }
 
 func (p Probing) plan(t Target, now int64) blame.Plan {
-	rule := blame.Probing{RetryBase: p.RetryBase, Slowest: max(blame.SlowestGap, p.Stretch), Repeatable: p.KeyTTL / 2} // as the relay trusts it
-	if p.RetryMax > 0 {
-		rule.Slowest = min(rule.Slowest, p.RetryMax)
-	}
+	rule := blame.Probing{RetryBase: p.RetryBase, RetryMax: p.RetryMax, Slowest: max(blame.SlowestGap, p.Stretch)}
+	rule.Repeatable = p.KeyTTL / 2 // as the relay trusts it
 	if p.ClearsDoubts {
 		rule.Repeatable = blame.Forever
 	}

@@ -22,7 +22,7 @@ const (
 		WHERE ticket_id = outbox.id AND kind = 'send') FROM attempts AS lost WHERE ticket_id = outbox.id AND ` + IsPresumed + `
 		ORDER BY ` + engine.Sorted + `id DESC LIMIT 1), FALSE) AND (SELECT delivery FROM targets WHERE name = outbox.effect_type) = ''`
 
-	// HonoursKeys is false for the tickets of effects with key-ttl = "0s".
+	// HonoursKeys is false for the tickets of exactly-once HTTP effects whose key-ttl is 0.
 	HonoursKeys = `NOT ` + honoursNoKeys
 )
 

@@ -263,7 +263,7 @@ func (c Cause) asksWhatHappened() bool {
 
 // cautionKinds are the kinds of CauseUnknown in which only doubt keeps a ticket back. In the others its retry budget is
 // spent, or the gate refuses it, or its effect has a lookup.
-var cautionKinds = []string{"elsewhere", "renamed", "no_keys", "key_forgotten", "unclear", "stored_failure"}
+var cautionKinds = []string{"elsewhere", "renamed", "no_keys", "no_key_ttl", "key_forgotten", "unclear", "stored_failure"}
 
 // AtLeastOnceWouldSend reports whether a ticket of this target, in review for this cause, would be sent again if the target's
 // settings said at-least-once, and whether they may say so.

@@ -22,7 +22,7 @@ const (
 	InBackoffAfter = isBackoff + ` AND due_at > `
 
 	isOwnType = `effect_type NOT IN ` + RefundTypeList + ` AND effect_type NOT IN ('` + TicketInventorySync + `', '` + TicketInventoryRelease + `')`
-	// honoursNoKeys selects the tickets of effects with key-ttl = "0s".
+	// honoursNoKeys selects the tickets of exactly-once HTTP effects whose key-ttl is 0.
 	honoursNoKeys = `EXISTS (SELECT 1 FROM targets WHERE name = outbox.effect_type AND ` + hasNoKeyTTL + `)`
 	hasNoKeyTTL   = `key_ttl_ms = 0 AND delivery = '' AND url LIKE 'http%'`
 	// clockRanOn says that epoch e began by the original's own clock, which was not set in between.

@@ -38,6 +38,7 @@ type Options struct {
 	// HasUUIDKeys says that the keys have one length on the wire.
 	HasUUIDKeys bool
 
+	IsAtLeastOnce    bool
 	Deduplicates     bool
 	StoresRejections bool
 	HasLookup        bool
@@ -104,7 +105,7 @@ func Check(ctx context.Context, client Client, o Options) Report {
 		r.Probes = append(r.Probes, Probe{Name: p.name, Question: p.question, IsNeeded: isNeeded, Answer: f.answer, Saw: f.saw})
 	}
 	r.Keys = append([]string{}, c.keys...)
-	r.conclude(c.marksReplays, c.isAlreadyDone)
+	r.conclude(c)
 	c.adviseOnKeyForm(&r)
 	return r
 }

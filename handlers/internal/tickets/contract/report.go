@@ -29,10 +29,11 @@ type Probe struct {
 type Report struct {
 	Effect    string   `json:"effect"`
 	Probes    []Probe  `json:"probes"`
-	Supported Answer   `json:"supported"` // whether the responses support the effect's settings; never NotTried
-	Settings  []string `json:"settings"`  // sentences about the settings that they support
-	Keys      []string `json:"keys"`      // each should have had one effect at most
-	Unseen    string   `json:"unseen"`    // what responses can't show
+	Supported Answer   `json:"supported"`      // whether the responses support the effect's settings; never NotTried
+	Settings  []string `json:"settings"`       // sentences about the settings that they support
+	Line      string   `json:"line,omitempty"` // for the effect's table, unless that has a fitting one
+	Keys      []string `json:"keys"`           // each should have had one effect at most
+	Unseen    string   `json:"unseen"`         // what responses can't show
 }
 
 const unseen = "Responses can't show how long the service keeps a key, whether it keeps it through a crash, or a rare race. Nor can " +
@@ -66,7 +67,7 @@ func (r *Report) answerTo(names ...string) Answer {
 	return combined
 }
 
-func (r *Report) conclude(marksReplays, isAlreadyDone bool) {
+func (r *Report) conclude(c *checker) {
 	var needed []string
 	for _, p := range r.Probes {
 		if p.IsNeeded {
@@ -81,7 +82,7 @@ func (r *Report) conclude(marksReplays, isAlreadyDone bool) {
 	const withoutKeys = `set key-ttl = "0s" for at-most-once, or delivery = "at-least-once" if a duplicate does no harm.`
 	deduplicates := r.answerTo(keyProbes...)
 	switch {
-	case isAlreadyDone:
+	case c.isAlreadyDone:
 		r.advise(`The service does this work once whatever the key, and answer reads a repeat as "already done". Keep that.`)
 	case deduplicates == Yes:
 		r.advise("The responses fit exactly-once. Set key-ttl to the time for which the service keeps its keys.")
@@ -90,13 +91,27 @@ func (r *Report) conclude(marksReplays, isAlreadyDone bool) {
 	default:
 		r.advise("Exactly-once by idempotency key is not shown. Unless the service's own records show it, " + withoutKeys)
 	}
-	r.adviseOnRejections(marksReplays)
+	r.Line = c.lineFor(c.isAlreadyDone || deduplicates == Yes)
+	r.adviseOnRejections(c.marksReplays)
 	switch r.answerTo("lookup") {
 	case Yes:
 		r.advise("lookup-url is supported.")
 	case No:
 		r.advise("lookup-url is not supported. Fix or remove it, since a wrong lookup loses or doubles effects.")
 	}
+}
+
+// lineFor is the key-ttl that the responses allow. An effect that states a time keeps it, since no response shows a better one.
+func (o Options) lineFor(isSafeToRepeat bool) string {
+	switch {
+	case o.IsAtLeastOnce:
+		return ""
+	case !isSafeToRepeat:
+		return `key-ttl = "0s"`
+	case !o.Deduplicates:
+		return `key-ttl = "24h"   # or however long the service keeps a key`
+	}
+	return ""
 }
 
 // adviseOnRejections is wary of remembers-refusals, since with it any rejection of a repeat counts as that of the first request.

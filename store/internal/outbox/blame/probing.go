@@ -12,6 +12,7 @@ const (
 	firstGap     = time.Second
 	briskGap     = 4 * time.Second
 	SlowestGap   = time.Minute
+	ParkingGap   = time.Hour // takes the place of SlowestGap where each probe that fails parks its ticket
 	LockedOutGap = time.Hour // a wrong credential is tried rarely at a vendor, who may lock the account
 )
 
@@ -21,7 +22,8 @@ const Forever = time.Duration(math.MaxInt64)
 // Probing is what a target's settings say about its probes.
 type Probing struct {
 	RetryBase  time.Duration // 0 means a second
-	Slowest    time.Duration // the longest gap between two probes; 0 means SlowestGap
+	RetryMax   time.Duration // bounds every gap; 0 means no bound
+	Slowest    time.Duration // the gap at which probes settle; 0 means SlowestGap
 	Repeatable time.Duration // for how long a send in doubt can be cleared up without a person
 }
 
@@ -57,6 +59,11 @@ const spareRisks = 5
 func (p Probing) Plan(o Outage) Plan {
 	base := cmp.Or(p.RetryBase, firstGap)
 	slowest := cmp.Or(p.Slowest, SlowestGap)
+	probeParksTicket := o.Swallows && p.Repeatable < SlowestGap // its doubt can't wait for the next probe
+	if probeParksTicket {
+		slowest = ParkingGap
+	}
+	slowest = min(slowest, cmp.Or(p.RetryMax, Forever))
 	brisk := o.Lasted < briskFor
 
 	plan := Plan{Gap: slowest, Costly: o.Lasted >= p.Repeatable/likelyOutlasts, Newest: true, Arrival: true}
