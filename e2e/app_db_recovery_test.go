@@ -25,6 +25,7 @@ func TestRecoveryWaitsForUnreadRows(t *testing.T) {
 	const unclear = `
 		[effect.charge]
 		url = '%s'
+		key-ttl = '24h'
 		[[workflow.unclear.step]]
 		name = 'charge'
 		effect = 'charge'`

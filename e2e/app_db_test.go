@@ -40,6 +40,7 @@ func newJoinedApp(t *testing.T, journal string) *joinedApp {
 	const settings = `
 		[effect.mail]
 		url = '%[1]s/mail'
+		key-ttl = '24h'
 		lookup-url = '%[1]s/sent?key={key}'
 		lookup-grace = '1s'
 		rate = '0'

@@ -42,7 +42,7 @@ sign_up("user-1")
 `
 
 // welcomeEffect is the effect of signUpProgram.
-const welcomeEffect = "[effect.user.created]\nurl = 'https://mail.example/send'\nverbatim = true\nrate = '0'\n"
+const welcomeEffect = "[effect.user.created]\nurl = 'https://mail.example/send'\nverbatim = true\nkey-ttl = '24h'\n"
 
 // python runs signUpProgram and keeps its connection open. tell gives it a line of code, and hear waits for that
 // line's value.

@@ -49,7 +49,8 @@ func toWarehouse(p *prove.Proof, w *harness.Child) []string {
 	args := p.ToWorld(w, nil)
 	for _, name := range []string{"inventory", "release"} {
 		path := map[string]string{"inventory": "/inventory-movements", "release": "/releases"}[name]
-		args = append(args, "--"+name+"-url", w.URL+path, "--"+name+"-timeout", prove.LongTimeout.String(), "--"+name+"-rate", "0", "--"+name+"-concurrency", "1")
+		args = append(args, "--"+name+"-url", w.URL+path, "--"+name+"-timeout", prove.LongTimeout.String(), "--"+name+"-rate", "0", "--"+name+"-concurrency", "1",
+			"--"+name+"-key-ttl", "24h")
 	}
 	return append(args, "--on-line-failure", "compensate", "--retry-budget", "2",
 		"--inventory-lookup-url", w.URL+"/inventory-movements?key={key}", "--inventory-lookup-grace", "0s")
@@ -440,7 +441,7 @@ func refundsTo(t *testing.T, g *breaking, n int, flags ...string) *prove.Proof {
 	if err := p.ExecOutside(t.Context(), e2etest.ManyRefunds(n), int64(n)); err != nil {
 		t.Fatal(err)
 	}
-	r := must(p.Relay("relay", "", append([]string{"--refund-url", g.URL + "/refunds", "--refund-rate", "0"}, flags...)...))(t)
+	r := must(p.Relay("relay", "", append([]string{"--refund-url", g.URL + "/refunds", "--refund-key-ttl", "24h", "--refund-rate", "0"}, flags...)...))(t)
 	if err := p.UntilDrained(t.Context()); err != nil {
 		t.Fatal(err)
 	}

@@ -67,7 +67,7 @@ func TestPausedRelayIsNoOutage(t *testing.T) {
 	}))
 	t.Cleanup(gateway.Close)
 	ctx, p := t.Context(), shoptest.OnFile(t, e2etest.BuiltProgram(t))
-	r := must(p.Relay("relay", "", append(prove.TimeoutFlags(timeout), "--refund-url", gateway.URL, "--refund-rate", "0", "--refund-concurrency", "8", "--retry-base", "10ms")...))(t)
+	r := must(p.Relay("relay", "", append(prove.TimeoutFlags(timeout), "--refund-url", gateway.URL, "--refund-key-ttl", "24h", "--refund-rate", "0", "--refund-concurrency", "8", "--retry-base", "10ms")...))(t)
 	offline := r.Watch("target is offline")
 	if err := p.ExecOutside(ctx, e2etest.ManyRefunds(refunds), refunds); err != nil {
 		t.Fatal(err)

@@ -78,7 +78,7 @@ func TestEndWhileSending(t *testing.T) {
 	t.Parallel()
 	p := shoptest.OnMigrated(t)
 	url, came, let := slowGateway(t)
-	gateway := []string{"--refund-url", url, "--refund-timeout", "20s", "--lease", "60s"}
+	gateway := []string{"--refund-url", url, "--refund-key-ttl", "24h", "--refund-timeout", "20s", "--lease", "60s"}
 	key := func() string {
 		t.Helper()
 		select {

@@ -36,7 +36,7 @@ func TestWorksInABubbleWithoutSleeping(t *testing.T) {
 		began := time.Now()
 		requests := 0
 		box := comandatest.Open(t, comandatest.Options{
-			Settings: mailSettings + "\neffect.mail.rate = '1/m'",
+			Settings: mailSettings + "\neffect.mail.rate = '1/m'\neffect.mail.key-ttl = '24h'",
 			Services: http.HandlerFunc(func(http.ResponseWriter, *http.Request) { requests++ }),
 		})
 		later := mail("later")

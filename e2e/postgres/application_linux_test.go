@@ -28,6 +28,7 @@ verbatim = true
 
 [effect.charge]
 url      = "%[1]s/charge"
+key-ttl  = "24h"
 verbatim = true
 
 [effect.parcel]

@@ -38,7 +38,8 @@ workflow.checkout.step = [
 ]
 [effect-defaults]
 verbatim = true
-rate = "0"
+key-ttl = "24h"
+concurrency = 4
 [effect]
 charge = { url = "URL/charge", success-words = ["booked_ok"] }
 void.url = "URL/void"

@@ -101,7 +101,7 @@ func (s *site) connect(centre *site) {
 	}))
 	s.t.Cleanup(way.Close)
 	settings := strings.Replace(e2etest.LastBlock(e2etest.ReadText(s.t, "../../handlers/manual/centre.md"), "toml"), "https://centre.example", way.URL, 1)
-	e2etest.WriteText(s.t, s.beside("test.toml"), settings+"\n[refund]\nurl = \""+way.URL+"/refunds\"\n")
+	e2etest.WriteText(s.t, s.beside("test.toml"), settings+"\n[refund]\nkey-ttl = \"24h\"\nurl = \""+way.URL+"/refunds\"\n")
 }
 
 func (s *site) beside(name string) string { return filepath.Join(filepath.Dir(s.File), name) }

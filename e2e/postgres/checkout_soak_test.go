@@ -76,7 +76,7 @@ func soakCheckouts(t *testing.T, p *prove.Proof) {
 	defer remote.Close()
 	settings := soakWorkflow
 	for effect := range soakBasis {
-		settings += fmt.Sprintf("[effect.%s]\nurl = '%s/%[1]s'\nverbatim = true\nrate = '0'\nremembers-refusals = %[3]t\n",
+		settings += fmt.Sprintf("[effect.%s]\nurl = '%s/%[1]s'\nverbatim = true\nkey-ttl = '24h'\nremembers-refusals = %[3]t\n",
 			effect, remote.URL, effect != soakMarksReplays)
 	}
 	flags := []string{"--config", e2etest.FileWith(t, settings), "--shop", "none"}

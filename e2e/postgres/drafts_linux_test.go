@@ -41,13 +41,13 @@ func TestPostgresDailyWorkGoesAsDrafts(t *testing.T) {
 	}))
 	t.Cleanup(service.Close)
 	tr := newTrade(t, url)
-	settings := tradeSettings + fmt.Sprintf("[effect.mail]\nurl = %q\n[effect.courier]\nurl = %q\n", service.URL+"/mail", service.URL+"/courier")
+	settings := tradeSettings + fmt.Sprintf("[effect-defaults]\nkey-ttl = '24h'\n[effect.mail]\nurl = %q\n[effect.courier]\nurl = %q\n", service.URL+"/mail", service.URL+"/courier")
 	for moment, ticket := range map[string]string{"refund.decided": "mail", "refund.done": "mail", "inventory.done": "mail", "order.accepted": "courier", "order.cancelled": "courier"} {
 		settings += fmt.Sprintf("[[rule]]\non = %q\nticket = %q\n", moment, ticket)
 	}
 	tr.do(os.WriteFile(tr.Beside(".toml"), []byte(settings), 0o600))
 	// A rate that holds a refund back is noted in the target's row, which outdates the drafts that have read it.
-	server := must(tr.Serve("", "--refund-url", service.URL, "--refund-rate", "0", "--refund-limit", "100000 MXN/day"))(t)
+	server := must(tr.Serve("", "--refund-url", service.URL, "--refund-key-ttl", "24h", "--refund-rate", "0", "--refund-limit", "100000 MXN/day"))(t)
 	call := func(method, path, body string) {
 		a := must(tr.Client.Do(t.Context(), method, server.URL+path, body))(t)
 		wantNoStandIn(t, path, a.Text)

@@ -42,7 +42,8 @@ step = [
 ]
 [effect-defaults]
 verbatim = true
-rate = "0"
+key-ttl = "24h"
+concurrency = 4
 [effect]
 `
 

@@ -44,7 +44,7 @@ func TestInsertRecipeOnPostgres(t *testing.T) {
 	defer service.Close()
 	p := shoptest.OnURL(t, e2etest.BuiltProgram(t), address)
 	settings := filepath.Join(t.TempDir(), "comanda.toml")
-	e2etest.WriteText(t, settings, "[effect.user.created]\nordered = true\nurl = \""+service.URL+"\"\n")
+	e2etest.WriteText(t, settings, "[effect.user.created]\nordered = true\nkey-ttl = \"24h\"\nurl = \""+service.URL+"\"\n")
 	server := must(p.Serve("", "--config", settings, "--shop", "none"))(t)
 
 	session := func(text string) *harness.Outside {

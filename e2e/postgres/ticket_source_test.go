@@ -30,6 +30,7 @@ map         = 'ticket(.)'
 
 [effect.ship]
 url = '%s'
+key-ttl = '24h'
 
 [workflow.checkout]
 deadline = "2h"

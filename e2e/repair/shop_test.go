@@ -23,6 +23,7 @@ import (
 // Every request goes to the gateway in memory, whatever its address.
 const settings = `[refund]
 url = "http://127.0.0.1:9000/refunds"
+key-ttl = "24h"
 lookup-url = "http://127.0.0.1:9000/refunds?key={key}"
 lookup-grace = "10s"
 `

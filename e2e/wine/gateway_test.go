@@ -53,7 +53,9 @@ func (g *gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // flags are those of a server or a relay that sends its refunds here.
-func (g *gateway) flags() []string { return []string{"--refund-url", g.url, "--refund-rate", "0"} }
+func (g *gateway) flags() []string {
+	return []string{"--refund-url", g.url, "--refund-key-ttl", "24h", "--refund-rate", "0"}
+}
 
 // mustHaveRefunded wants one refund for each of the orders, and no other.
 func (g *gateway) mustHaveRefunded(t *testing.T, orders ...string) {

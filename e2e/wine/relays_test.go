@@ -29,7 +29,7 @@ func TestReadmeKillEndsDone(t *testing.T) {
 	server := serve(t, dir, "--db", "star.db", "--no-relay")
 	server.order("ORD-2041", "accepted")
 	gateway := newGateway(t)
-	args := []string{"relay", "--db", "star.db", "--refund-url", gateway.url}
+	args := []string{"relay", "--db", "star.db", "--refund-url", gateway.url, "--refund-key-ttl", "24h"}
 
 	// Only a Windows parent learns the exit code of a terminated process. Wine shows a Linux parent 0.
 	first := start(t, dir, []string{"COMANDA_CRASH_AT=effect.after_send"}, "cmd", slices.Concat([]string{"/c", windowsPath(comandaExe(t))}, args)...)

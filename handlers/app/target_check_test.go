@@ -190,6 +190,7 @@ func checkTarget(t *testing.T, service *checkedService, settings, args string, i
 func TestTargetCheckVerdicts(t *testing.T) {
 	const lookup = "lookup-url = 'http://127.0.0.1:9001/?key={key}'\nlookup-grace = '5s'\n"
 	const stores = "remembers-refusals = true\n"
+	const keys = "key-ttl = '24h'\n"
 	marks := map[contract.Answer]string{contract.Yes: "y", contract.No: "n", contract.Unknown: "?", contract.NotTried: "-"}
 	for _, c := range []struct {
 		flaw     string
@@ -199,32 +200,33 @@ func TestTargetCheckVerdicts(t *testing.T) {
 	}{
 		{"none", lookup + stores, "yyyyyyy", 0},
 		{"hangs", "timeout = '5m'", "?------", 1},
-		{"ignores keys", "", "y-ynnnn", 1},
+		{"ignores keys", keys, "y-ynnnn", 1},
+		{"ignores keys", "", "y-ynnnn", 0},
 		{"ignores keys", "key-ttl = '0s'", "y-ynnnn", 0},
 		{"ignores keys", "delivery = 'at-least-once'", "y-ynnnn", 0},
-		{"works once", `answer = 'if .status == 404 then "already done" else "as usual" end'`, "y-n---?", 0},
-		{"answers alike", "", "y-?????", 1},
-		{"echoes the key", "", "y-?????", 1},
-		{"tells the time", "", "y-?????", 1},
-		{"races", "", "y-yynyy", 1},
-		{"rejects repeats", "", "y-ynn??", 1},
-		{"stays locked", "", "y-yyy?y", 1},
-		{"replays only successes", "", "y-yyyyn", 0},
+		{"works once", keys + `answer = 'if .status == 404 then "already done" else "as usual" end'`, "y-n---?", 0},
+		{"answers alike", keys, "y-?????", 1},
+		{"echoes the key", keys, "y-?????", 1},
+		{"tells the time", keys, "y-?????", 1},
+		{"races", keys, "y-yynyy", 1},
+		{"rejects repeats", keys, "y-ynn??", 1},
+		{"stays locked", keys, "y-yyy?y", 1},
+		{"replays only successes", keys, "y-yyyyn", 0},
 		{"replays only successes", stores, "y-yyyyn", 1},
 		{"compares payloads", stores, "y-yyyyy", 0},
-		{"shortens repeats", "", "y-y??yy", 1},
-		{"adds to repeats mandate_id", "", "y-y??y?", 1},
-		{"adds to repeats paymentRequestId", "", "y-y??y?", 1},
-		{"adds to repeats requestId", "", "y-yyyy?", 0},
-		{"adds to repeats traceparent", "", "y-yyyy?", 0},
-		{"adds to repeats time_ms", "", "y-yyyy?", 0},
-		{"adds to repeats servedAt", "", "y-yyyy?", 0},
-		{"has accounts", lookup + `payload-headers = { Account = '.card | sub("stolen"; "good")' }`, "yyyyyyy", 0},
-		{"declines within", "", "n------", 1},
-		{"finds another", lookup, "y?yyyyy", 1},
-		{"finds it pending", lookup, "y?yyyyy", 1},
-		{"finds all", lookup, "ynyyyyy", 1},
-		{"finds nothing", lookup, "ynyyyyy", 1},
+		{"shortens repeats", keys, "y-y??yy", 1},
+		{"adds to repeats mandate_id", keys, "y-y??y?", 1},
+		{"adds to repeats paymentRequestId", keys, "y-y??y?", 1},
+		{"adds to repeats requestId", keys, "y-yyyy?", 0},
+		{"adds to repeats traceparent", keys, "y-yyyy?", 0},
+		{"adds to repeats time_ms", keys, "y-yyyy?", 0},
+		{"adds to repeats servedAt", keys, "y-yyyy?", 0},
+		{"has accounts", keys + lookup + `payload-headers = { Account = '.card | sub("stolen"; "good")' }`, "yyyyyyy", 0},
+		{"declines within", keys, "n------", 1},
+		{"finds another", keys + lookup, "y?yyyyy", 1},
+		{"finds it pending", keys + lookup, "y?yyyyy", 1},
+		{"finds all", keys + lookup, "ynyyyyy", 1},
+		{"finds nothing", keys + lookup, "ynyyyyy", 1},
 	} {
 		t.Run(c.flaw, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -242,6 +244,25 @@ func TestTargetCheckVerdicts(t *testing.T) {
 					t.Errorf("got %s and the exit code %d, want %s and %d:\n%s", answers, code, c.answers, c.code, stdout)
 				}
 			})
+		})
+	}
+}
+
+func TestTargetCheckPrintsTheLineThatItsResultAllows(t *testing.T) {
+	for _, c := range []struct{ flaw, settings, want string }{
+		{"none", "", `key-ttl = "24h"`},
+		{"none", "key-ttl = '1h'", ""},
+		{"none", "delivery = 'at-least-once'", ""},
+		{"ignores keys", "", `key-ttl = "0s"`},
+		{"answers alike", "key-ttl = '1h'", `key-ttl = "0s"`},
+		{"hangs", "", ""},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			_, stdout, _ := checkTarget(t, &checkedService{flaw: c.flaw}, checkedEffect+c.settings, "charge --payload @good --yes")
+			_, line, hasLine := strings.Cut(stdout, "The line for [effect.charge]\n  ")
+			if hasLine != (c.want != "") || !strings.HasPrefix(line, c.want) {
+				t.Errorf("%+v gives %s", c, stdout)
+			}
 		})
 	}
 }

@@ -30,13 +30,13 @@ const creditOutside = ` --credit-url https://c.example/credit --credit-timeout 1
 func outsideConfig(tokens [3]string) RemoteConfig {
 	return RemoteConfig{
 		Targets: []TargetConfig{
-			{Name: "refund", URL: "https://g.example/refunds", Timeout: 7 * time.Second, Token: tokens[0], Credential: tokens[0], KeyTTL: 0, LookupURL: "https://g.example/refunds?key={key}",
+			{Name: "refund", URL: "https://g.example/refunds", Timeout: 7 * time.Second, Token: tokens[0], Credential: tokens[0], KeyTTL: 0, StatesKeyTTL: true, LookupURL: "https://g.example/refunds?key={key}",
 				LookupGrace: 3 * time.Second, Rate: 0.5, Concurrency: 9, AcceptAny: true, RejectCodes: []string{"gone", "closed"}, QuoteKey: true, InsecureHTTP: true,
 				KeyHeader: "X-refund", UUIDKey: true, SuccessWords: []string{"paid", "sent"}, Done202: true, PendingFor: time.Hour},
-			{Name: "inventory", URL: "http://w.example:8443/moves", Timeout: 8 * time.Second, Token: tokens[1], Credential: tokens[1], KeyTTL: time.Hour, LookupURL: "http://w.example/moves/{key}",
+			{Name: "inventory", URL: "http://w.example:8443/moves", Timeout: 8 * time.Second, Token: tokens[1], Credential: tokens[1], KeyTTL: time.Hour, StatesKeyTTL: true, LookupURL: "http://w.example/moves/{key}",
 				LookupGrace: 0, Rate: 0, Concurrency: 256, AcceptAny: true, RejectCodes: []string{"sold"}, QuoteKey: true, InsecureHTTP: true,
 				KeyHeader: "X-inventory", UUIDKey: true, SuccessWords: []string{"paid", "sent"}, Done202: false, PendingFor: time.Hour},
-			{Name: "release", URL: "http://[::1]:9/", Timeout: time.Minute, Token: tokens[2], Credential: tokens[2], KeyTTL: 8760 * time.Hour, LookupURL: "http://[::1]:9/{key}",
+			{Name: "release", URL: "http://[::1]:9/", Timeout: time.Minute, Token: tokens[2], Credential: tokens[2], KeyTTL: 8760 * time.Hour, StatesKeyTTL: true, LookupURL: "http://[::1]:9/{key}",
 				LookupGrace: 24 * time.Hour, Rate: 2, Concurrency: 1, AcceptAny: true, RejectCodes: []string{"shut"}, QuoteKey: true, InsecureHTTP: true,
 				KeyHeader: "X-release", UUIDKey: true, SuccessWords: []string{"paid", "sent"}, Done202: false, PendingFor: time.Hour},
 		},
@@ -125,7 +125,7 @@ func TestTargetDefaults(t *testing.T) {
 		t.Fatal(b.err.String())
 	}
 	plain := func(name, url string, codes ...string) TargetConfig {
-		return TargetConfig{Name: name, URL: url, Timeout: 20 * time.Second, KeyTTL: 24 * time.Hour, LookupGrace: time.Minute, Rate: 20, Concurrency: 4, RejectCodes: codes,
+		return TargetConfig{Name: name, URL: url, Timeout: 20 * time.Second, LookupGrace: time.Minute, Rate: 20, Concurrency: 4, RejectCodes: codes,
 			KeyHeader: "Idempotency-Key", Done202: name != "refund", PendingFor: 72 * time.Hour}
 	}
 	want := []TargetConfig{plain("refund", "http://g/"), plain("inventory", "http://w/i", "out_of_stock"), plain("release", "http://w/r")}

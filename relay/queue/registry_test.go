@@ -151,3 +151,31 @@ func TestLinkerDropsTheShop(t *testing.T) {
 		t.Error("it must have the planner's queries, and none of the console's: go build -ldflags=-dumpdep shows why, at <ReflectMethod>")
 	}
 }
+
+func TestDefaultsOfAnEndpoint(t *testing.T) {
+	const url = "https://service.example/"
+	for _, c := range []struct {
+		endpoint    Endpoint
+		options     EffectOptions
+		keyTTL      time.Duration
+		workers     int
+		lacksKeyTTL bool
+	}{
+		{endpoint: Endpoint{URL: url}, workers: 4, lacksKeyTTL: true},
+		{endpoint: Endpoint{URL: url, IgnoresKeys: true}, workers: 4},
+		{endpoint: Endpoint{URL: url, LookupURL: url + "{key}"}, workers: 16},
+		{endpoint: Endpoint{URL: url}, options: EffectOptions{AtLeastOnce: true}, workers: 16},
+		{endpoint: Endpoint{URL: url, KeyTTL: time.Hour}, keyTTL: time.Hour, workers: 64},
+		{endpoint: Endpoint{URL: url}, options: EffectOptions{RemembersRejections: true, Concurrency: 2}, keyTTL: 24 * time.Hour, workers: 2},
+	} {
+		config := Config{Database: "unopened.db", Tasks: []Task{NewHTTPEffect[order]("hook", c.endpoint, &c.options)}}
+		r, err := newRegistry(config.withDefaults(), &effects.Network{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := r.remotes[0]
+		if got.KeyTTL != c.keyTTL || got.Concurrency != c.workers || got.LacksKeyTTL() != c.lacksKeyTTL {
+			t.Errorf("%+v gives the KeyTTL %s and %d workers, and lacks a KeyTTL: %v", c, got.KeyTTL, got.Concurrency, got.LacksKeyTTL())
+		}
+	}
+}

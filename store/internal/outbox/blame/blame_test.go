@@ -99,6 +99,12 @@ func TestPlan(t *testing.T) {
 			Plan{Gap: minute, Costly: true, Cautious: true}},
 		{"no keys", neither, Outage{Lasted: 20 * second, Swallows: true, Misses: 7, Risked: 2},
 			Plan{Gap: 20 * second, Costly: true, Cautious: true, Oldest: true, Newest: true, Arrival: true}},
+		{"each probe parks a ticket", neither, Outage{Lasted: 20 * minute, Swallows: true, Risked: 9},
+			Plan{Gap: 20 * minute, Costly: true, Cautious: true}},
+		{"for a day", neither, Outage{Lasted: 24 * time.Hour, Swallows: true, Risked: 30}, Plan{Gap: time.Hour, Costly: true, Cautious: true}},
+		{"within retry-max", Probing{RetryMax: 5 * minute}, Outage{Lasted: time.Hour, Swallows: true, Risked: 30},
+			Plan{Gap: 5 * minute, Costly: true, Cautious: true}},
+		{"a day without a connection", neither, Outage{Lasted: 24 * time.Hour}, Plan{Gap: minute, Costly: true, Oldest: true, Newest: true, Arrival: true}},
 		{"no keys, and nothing at risk", neither, Outage{Lasted: 20 * second}, Plan{Gap: 4 * second, Costly: true, Oldest: true, Newest: true, Arrival: true}},
 	} {
 		if got := c.probing.Plan(c.outage); got != c.want {
