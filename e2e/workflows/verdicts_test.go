@@ -36,7 +36,7 @@ func TestRejectionThatMayMeanStillRunningEndsNoDoubt(t *testing.T) {
 		"409":                {rejects409 + remembersRefusals, conflict, "completed"},
 		"409, at-least-once": {rejects409 + atLeastOnce, conflict, "completed"},
 		"transient":          {remembersRefusals, transient, "completed"},
-		"replayed 409":       {rejects409, replayed, "rolled_back"},
+		"replayed 409":       {rejects409 + "key-ttl = '24h'", replayed, "rolled_back"},
 		"409 with a code":    {"reject-codes = ['sold_out']\n" + remembersRefusals, conflict, "rolled_back"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -43,7 +43,7 @@ func TestEffectInheritsDefaults(t *testing.T) {
 		{atLeastOnce + "key-ttl = '2h'", "", "delivery at-least-once", "key-ttl"},
 		{atLeastOnce + "lookup-result = '.body'", "lookup-url = '/{key}'", "lookup-result = .body", "at-least-once"},
 		{"lookup-result = '.body'\nremembers-refusals = true", "key-ttl = '0s'", "at-most-once", "from"},
-		{"verbatim = true\nkey = 'X-A'\npending-for = '1h'", "send = '.'\nkey-header = 'X-B'\npending.for = '2h'", "exactly-once", "from"},
+		{"verbatim = true\nkey = 'X-A'\npending-for = '1h'", "send = '.'\nkey-header = 'X-B'\npending.for = '2h'", "at-most-once", "from"},
 		{"lookup-url = '/hidden/{key}'\nheaders = { X-A = 'hidden' }", "", "a lookup", "hidden"},
 	} {
 		checked := checkDefaults(r, c.defaults, c.own)

@@ -37,7 +37,7 @@ map = '''if .gone then gone({order_id: .id, is: "cancelled", updated_at: .at}) e
 func rulesFor(effects ...string) (settings string) {
 	for _, e := range effects {
 		words := strings.Fields(e)
-		settings += fmt.Sprintf("[effect.%s]\nurl = \"http://others.example/%[1]s\"\ninsecure-http = true\n", words[0])
+		settings += fmt.Sprintf("[effect.%s]\nurl = \"http://others.example/%[1]s\"\nkey-ttl = \"24h\"\ninsecure-http = true\n", words[0])
 		for _, moment := range words[1:] {
 			settings += fmt.Sprintf("[[rule]]\non = \"order.%s\"\nticket = %q\n", moment, words[0])
 		}

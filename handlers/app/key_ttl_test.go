@@ -192,12 +192,15 @@ func TestStartNamesEffectsWithoutKeyTTL(t *testing.T) {
 		} {
 			text += tableAt("effect."+name, "/", more)
 		}
-		r.start("relay", "--config", r.write("comanda.toml", text), "--inventory-key-ttl", "0")
+		settings := r.write("comanda.toml", text)
+		r.start("relay", "--config", settings, "--inventory-key-ttl", "0")
 		lines := regexp.MustCompile(`.*state no key-ttl.*`).FindAllString(r.log.String(), -1)
 		if len(lines) != 1 || !strings.Contains(lines[0], `"refund, rest, silent"`) {
 			t.Errorf("the start has said %q", lines)
 		}
-		r.wantRows(`SELECT group_concat(name, ' ' ORDER BY name) FROM targets WHERE key_ttl_ms = 24 * 3600 * 1000`, "centre stores")
+		if checked := r.command("config", "check", "--config", settings); strings.Count(checked, "the same key again within 12h") != 2 {
+			t.Errorf("only the centre and remembers-refusals imply a day:\n%s", checked)
+		}
 	})
 }
 

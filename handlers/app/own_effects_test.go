@@ -28,6 +28,9 @@ type application struct {
 
 // ownTable is the table of an effect whose service gives an answer.
 func ownTable(header, answer string, more ...string) string {
+	if !regexp.MustCompile(`key-ttl|at-least-once`).MatchString(strings.Join(more, "\n")) {
+		more = append([]string{"key-ttl = '24h'"}, more...)
+	}
 	return fmt.Sprintf("[effect.%s]\nurl = 'http://service.example/%s'\ninsecure-http = true\n%s\n", header, answer, strings.Join(more, "\n"))
 }
 

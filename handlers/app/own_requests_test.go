@@ -35,7 +35,7 @@ func TestSettingsChooseTheReading(t *testing.T) {
 }
 
 func TestHeadersFromThePayload(t *testing.T) {
-	const table = "[effect.%s]\nurl = 'http://traced.example/'\ninsecure-http = true\npayload-headers = { traceparent = '.trace' }\n%s\n"
+	const table = "[effect.%s]\nurl = 'http://traced.example/'\nkey-ttl = '24h'\ninsecure-http = true\npayload-headers = { traceparent = '.trace' }\n%s\n"
 	inApplication(t, fmt.Sprintf(table, "raw", "verbatim = true")+fmt.Sprintf(table, "mapped", "send = '{n: 1}'"), func(a *application) {
 		l, err := a.listen("traced.example:80")
 		if err != nil {

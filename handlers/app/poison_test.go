@@ -31,7 +31,7 @@ func withMailer(t *testing.T, name, settings string, test func(*mailer)) {
 				m.env.Disk.Heartbeat = 365 * 24 * time.Hour
 			}
 			m.serve()
-			m.start("relay", "--retry-base", "1s", "--retry-budget", "7", "--config", m.write("app.toml", ownTable("mail", "send", settings)))
+			m.start("relay", "--retry-base", "1s", "--retry-budget", "7", "--config", m.write("app.toml", ownTable("mail", "send", "concurrency = 4", settings)))
 			test(m)
 		})
 	})

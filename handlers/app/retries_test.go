@@ -18,7 +18,7 @@ func TestEffectHasRetriesOfItsOwn(t *testing.T) {
 	testrun.Slow(t, "takes over a second")
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t)
-		r.write("shop.toml", hookTable+"retry-budget = 3\nretry-base = \"10ms\"\nretry-max = \"20ms\"")
+		r.write("shop.toml", hookTable+"key-ttl = \"24h\"\nretry-budget = 3\nretry-base = \"10ms\"\nretry-max = \"20ms\"")
 		r.receiver(func(*http.Request) int { return http.StatusConflict })
 		r.env.Funcs = []app.Func{{Type: "call", RetryBudget: 2, RetryBase: time.Millisecond, RetryMax: time.Millisecond, Do: alwaysFails}}
 		r.start("relay", "--retry-base", "6h")

@@ -16,7 +16,7 @@ func TestClosedWindowStopsBeforeTheKill(t *testing.T) {
 	testrun.Slow(t, "starts a server")
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t)
-		r.write("shop.toml", hookTable+`timeout = "1m"`)
+		r.write("shop.toml", hookTable+"timeout = '1m'\nkey-ttl = '24h'")
 		arrived := make(chan struct{})
 		r.receiver(func(req *http.Request) int {
 			close(arrived)

@@ -38,7 +38,7 @@ func signedRig(t *testing.T, statuses ...int) (r *rig, got func() []signedReques
 	r = newRig(t)
 	r.write("hook.secret", whsec("a")+"\n")
 	r.write("shop.toml", "[effect.hook]\nurl = \"http://hooks.example/in\"\nlookup-url = \"http://hooks.example/find/{key}\"\n"+
-		"insecure-http = true\nsecret-file = \"hook.secret\"\n")
+		"key-ttl = \"24h\"\ninsecure-http = true\nsecret-file = \"hook.secret\"\n")
 	l, err := r.listen("hooks.example:80")
 	if err != nil {
 		t.Fatal(err)

@@ -23,7 +23,7 @@ func TestStopWaitsAsLongAsItIsTold(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				r := newRig(t)
-				r.write("shop.toml", hookTable+`timeout = "1m"`)
+				r.write("shop.toml", hookTable+"timeout = '1m'\nkey-ttl = '24h'")
 				arrived := make(chan struct{})
 				r.receiver(func(req *http.Request) int {
 					close(arrived)

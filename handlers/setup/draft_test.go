@@ -1,6 +1,11 @@
 package setup
 
-import "testing"
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+)
 
 func TestInheritedSecretStaysWithItsAddress(t *testing.T) {
 	for defaults, isRefused := range map[string]bool{"token-file = 'a.token'": true, "headers = { X-A = 'b' }": true, "rate = '0'": false} {
@@ -13,6 +18,29 @@ func TestInheritedSecretStaysWithItsAddress(t *testing.T) {
 		err = d.keepSecretsHome(nil)
 		if (err != nil) != isRefused {
 			t.Errorf("a new url beside %s: %v", defaults, err)
+		}
+	}
+}
+
+func TestFormStatesTheKeyTTLOfANewVendor(t *testing.T) {
+	const former = "[refund]\nurl = 'https://a.example'\nkey-ttl = '48h'\n"
+	for _, c := range []struct{ before, preset, want string }{
+		{"", "rest@1", "0s"},
+		{former, "rest@1", "0s"},
+		{former, "woocommerce@3", ""},
+		{former, "", "48h"},
+	} {
+		path := filepath.Join(t.TempDir(), "comanda.toml")
+		if err := os.WriteFile(path, []byte("managed = true\n"+c.before), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		form, err := New(Options{Path: path, Targets: []string{"refund"}}).Form(Ref{"refund", "refund", c.preset})
+		if err != nil {
+			t.Fatal(err)
+		}
+		field := form.Fields[slices.IndexFunc(form.Fields, func(f Field) bool { return f.Key == "key-ttl" })]
+		if field.Value != c.want || field.Rare != (c.want == "") {
+			t.Errorf("%+v gives %+v", c, field)
 		}
 	}
 }

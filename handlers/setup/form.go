@@ -202,8 +202,10 @@ func (f *Form) fill(field *Field, overrides map[string]Override) {
 		field.Value = f.creditChoice()
 	case field.Key == "trial" && !f.Exists:
 		field.Value = "true"
-	case field.Key == "key-ttl" && !f.Exists && field.Default == "":
-		field.Value = "0s"
+	case field.Key == "key-ttl" && (f.Preset != "" || !f.Exists): // a former vendor's time says nothing about this one
+		if field.Default == "" {
+			field.Value = "0s"
+		}
 	case field.Type == typeChoice:
 		field.Value = cmp.Or(value, field.Default)
 	default:
