@@ -134,7 +134,7 @@ func TestLetterOutlivesItsSettings(t *testing.T) {
 		return map[bool]int{true: 401, false: 200}[r.Header.Get("Authorization") == "Bearer token-2"], `{"id":"1"}`
 	})
 	s.write("client", "id\nsecret\n")
-	const table = "shop = 'a'\n[refund]\nurl = 'GATEWAY/r'\nclient-file = 'client'\ntoken-url = '/token'\n"
+	const table = "shop = 'a'\n[refund]\nurl = 'GATEWAY/r'\nkey-ttl = '24h'\nclient-file = 'client'\ntoken-url = '/token'\n"
 	server := s.serveWith(table+"method = 'PUT'\nkey = 'Key'\nheaders = { Version = '1' }\nsend = '{amount}'", "effect.after_send")
 	s.refunds("x")
 	s.need(server.WaitKilled(t.Context()))
