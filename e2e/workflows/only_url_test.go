@@ -3,6 +3,7 @@ package workflows
 import (
 	"fmt"
 	"net/http"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -117,4 +118,18 @@ func TestDayWithoutAConnectionCallsNoOperator(t *testing.T) {
 		}
 		service.wantOneChargeEach(t, cardsInOutage)
 	})
+}
+
+// A step in doubt can't be retried before it is resolved, so its reason names only the line to add.
+func TestStepWithOnlyAURLWaitsInDoubt(t *testing.T) {
+	t.Parallel()
+	sc := newScene(t, setup{effects: map[string]string{"charge": leftOut}, settings: "[effect.charge]\nurl = 'https://services.example/charge'"})
+	sc.will("charge", losesResponse)
+	sc.begin()
+	sc.Advance(time.Minute)
+	charge := sc.Tickets("charge")[0]
+	namesOnlyTheLine := strings.Contains(charge.Detail, "[effect.charge] key-ttl") && !strings.Contains(charge.Detail, "tickets retry")
+	if charge.Status != store.StatusReview || charge.Attempts != 1 || !namesOnlyTheLine {
+		t.Errorf("the charge is %s after %d attempts: %s", charge.Status, charge.Attempts, charge.Detail)
+	}
 }

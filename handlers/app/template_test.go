@@ -177,7 +177,7 @@ func TestBothClaimsWriteTheSameRows(t *testing.T) {
 			service := &recordingService{}
 			server := httptest.NewServer(service)
 			defer server.Close()
-			settings := fmt.Sprintf("[effect.hook]\nurl = '%s/in?from=comanda'\nrate = '0'\nconcurrency = 2\n%s", server.URL, c.table)
+			settings := fmt.Sprintf("[effect.hook]\nurl = '%s/in?from=comanda'\nkey-ttl = '24h'\nconcurrency = 2\n%s", server.URL, c.table)
 			// A formula rules the template out. This one adds no header.
 			const general = "payload-headers = { X-Never = 'null' }\n"
 
