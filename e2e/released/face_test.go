@@ -41,7 +41,8 @@ var releases = []struct {
 	{"4f3bb9bc", "testdata/4f3bb9bc/face.txt", appFace},
 }
 
-// widened turns the lines of a released face into today's, where something that was required has become optional.
+// widened turns the lines of a released face into today's, where something that was required has become optional, or a
+// default was unsafe.
 var widened = strings.NewReplacer(
 	"comanda order refund ORDER_ID AMOUNT", "comanda order refund ORDER_ID [AMOUNT]",
 	"/refunds\ttakes application/json\t"+`needs ["amount" "id"]`, "/refunds\ttakes application/json\t"+`needs ["id"]`,
@@ -52,6 +53,9 @@ var widened = strings.NewReplacer(
 	"PUT /api/till\ttakes application/json\t"+`needs ["cash_step"]`, "PUT /api/till\ttakes application/json\tneeds []",
 	"comanda runs refresh ID...", "comanda runs refresh [ID...]",
 	"/runs/cancel\ttakes application/json\t"+`needs ["restored"]`, "/runs/cancel\ttakes application/json\tneeds []",
+	"--refund-key-ttl=DURATION\tdefault 24h", "--refund-key-ttl=DURATION",
+	"--inventory-key-ttl=DURATION\tdefault 24h", "--inventory-key-ttl=DURATION",
+	"--release-key-ttl=DURATION\tdefault 24h", "--release-key-ttl=DURATION",
 )
 
 // The public face of each released program (commands, flags, their environment names and defaults, settings, exit codes,
