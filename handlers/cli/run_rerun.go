@@ -15,7 +15,8 @@ type runRerunCmd struct {
 	ID int64 `arg:"" optional:"" name:"id" help:"The run's number. In its place, give a filter with --state."`
 	actFilterFlags
 	IgnoreLaterRuns bool `env:"-" help:"Have the filter also take a run whose aggregate has a later or overlapping run of its workflow. Both may then take effect."`
-	KeepDone        bool `env:"-" default:"true" negatable:"" help:"Keep the steps that stay done, which is the default. With --no-keep-done they take effect twice."`
+	KeepDone        bool `env:"-" xor:"done" help:"Keep the steps that stay done, which is the default."`
+	NoKeepDone      bool `env:"-" xor:"done" help:"Repeat the steps that stay done too, so that they take effect twice."`
 
 	Previewed string `env:"-" placeholder:"MARK" help:"The confirmation token that the preview has printed. Without it nothing is done."`
 	fileFlag
@@ -24,7 +25,7 @@ type runRerunCmd struct {
 
 func (c *runRerunCmd) Run(s *session) error {
 	act := runview.Rerun{ID: c.ID, Filter: c.filter(), IgnoreLaterRuns: c.IgnoreLaterRuns, Zone: time.UTC, Who: who(), Previewed: c.Previewed}
-	act.RepeatDone = !c.KeepDone
+	act.RepeatDone = c.NoKeepDone
 	var r runview.RerunReport
 	err := s.withFile(c.DB, func(db *store.DB) (err error) {
 		r, err = act.Do(s.ctx, db)
@@ -37,7 +38,7 @@ func (c *runRerunCmd) Run(s *session) error {
 	if r.Preview {
 		text = fmt.Sprint("runs that would start again, with all their steps: ", len(r.Runs))
 	}
-	if r.Preview && c.KeepDone {
+	if r.Preview && !act.RepeatDone {
 		text = fmt.Sprint("runs that would start again, keeping what is done: ", len(r.Runs))
 	}
 	if err := s.told(c.JSON, r, text, func(row func(...string)) { rerunRows(r, row) }); err != nil {

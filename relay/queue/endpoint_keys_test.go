@@ -39,7 +39,7 @@ func TestEndpointAndSettingsAreInStep(t *testing.T) {
 	for _, cell := range regexp.MustCompile(`(?m)^\| (`+"`"+`[^|]+) \|`).FindAllStringSubmatch(page, -1) {
 		keys = append(keys, strings.Split(strings.ReplaceAll(cell[1], "`", ""), ", ")...)
 	}
-	fields := []string{"IgnoresKeys"} // it is key-ttl = "0s"
+	fields := []string{"IgnoresKeys", "Isolation"} // the first is key-ttl = "0s", and only a Go function has a transaction
 	for _, key := range keys {
 		if fieldOfKey[key] != "" {
 			fields = append(fields, fieldOfKey[key])
