@@ -46,10 +46,10 @@ void.url = "URL/void"
 ship.url = "URL/ship"
 `
 
-// Under checkoutLimit the stuck runs hold every place. The other runs queue behind them with the bad definition, and so do the
-// customers' second tries with the good one.
+// Under checkoutLimit the runs in doubt hold every place. The other runs queue behind them with the bad definition, and so do
+// the customers' second tries with the good one.
 const checkoutLimit = `
-workflow.checkout.max-runs = 20
+workflow.checkout.max-runs = 6
 workflow.checkout.max-runs-by = '.input.cart % 11'
 `
 

@@ -60,6 +60,17 @@ func TestConfirmationIsForOneRunOfAChain(t *testing.T) {
 	sc.refused("is for one run", "runs", "cancel", "--key", "run", "--done-steps=")
 }
 
+func TestConfirmationCountsTheRunsOfAChildsChain(t *testing.T) {
+	t.Parallel()
+	bill := app.Workflow{Name: "bill", Again: ".input", Steps: []app.Step{{Name: "pay", Effect: "charge", Delay: "1h"}}}
+	sc := newScene(t, setup{steps: []app.Step{{Name: "child", Workflow: "bill"}}, children: []app.Workflow{bill}})
+	sc.begin()
+	sc.Advance(150 * time.Minute)
+	sc.did("charge charge")
+	requireConflict(t, sc.try(confirming("bill/+again")), store.RunMoreDone)
+	sc.act(confirming("bill/+again:2"))
+}
+
 // awaitsBank pays out after an approval, and then waits for the bank.
 func awaitsBank(isPivot bool) setup {
 	return setup{steps: []app.Step{
@@ -89,6 +100,12 @@ func TestSignalBetweenAPreviewAndItsConfirmation(t *testing.T) {
 	sc.pay("approval")
 	sc.do("runs", "cancel", "1")
 	sc.waits("failed", workflow.WaitsUncompensated, "payout")
+
+	sc = newScene(t, awaitsBank(false))
+	sc.begin()
+	sc.pay("approval")
+	sc.do("runs", "cancel", "1")
+	sc.waits("cancelled", workflow.WaitsUncompensated, "payout")
 
 	sc = newScene(t, awaitsBank(false))
 	sc.begin()

@@ -7,6 +7,7 @@ import (
 	"comanda/handlers/app"
 	"comanda/schema/workflow"
 	"comanda/store"
+	"comanda/store/testrun"
 )
 
 func TestCancellationDuringAnOutageAsksBeforeItVoids(t *testing.T) {
@@ -81,6 +82,103 @@ func TestFailureAsksAboutAPivotAtAnyDepth(t *testing.T) {
 		} else {
 			sc.ends("rolled_back", "void")
 		}
+	}
+}
+
+// payBesideShip has a child that charges beside the step ship. The child's step "reserve" comes after an hour.
+func payBesideShip(ship app.Step) setup {
+	pay := []app.Step{{Name: "charge", Effect: "charge", Undo: "void"}, {Name: "reserve", Effect: "reserve", After: []string{"charge"}, Delay: "1h"}}
+	return setup{steps: []app.Step{{Name: "pay", Workflow: "pay", Undo: "free"}, ship}, children: []app.Workflow{{Name: "pay", Steps: pay}}}
+}
+
+func TestChildAsksAboutAStepThatItsParentHasDoneBesideIt(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
+	t.Parallel()
+	for _, isCancelled := range []bool{false, true} {
+		sc := newScene(t, payBesideShip(app.Step{Name: "ship", Effect: "ship", Delay: "1m"}))
+		sc.will("reserve", refuses)
+		sc.begin()
+		sc.Advance(10 * time.Minute)
+		if isCancelled {
+			sc.act(cancel)
+		}
+		sc.Advance(day)
+		sc.did("charge ship")
+		sc.hasRuns(1, "workflow = 'pay' AND waits_for = 'irreversible'")
+		sc.prints("checkout/ship is done and has no undo", "runs", "show", "2")
+		sc.do("runs", "continue", "2")
+		sc.Advance(time.Minute)
+		sc.did("charge ship void")
+		sc.hasRuns(0, "waits_for = 'irreversible'")
+	}
+
+	sc := newScene(t, payBesideShip(app.Step{Name: "ship", Effect: "ship", Delay: "2h"}))
+	sc.will("reserve", refuses)
+	sc.begin()
+	sc.Advance(day)
+	sc.ends("rolled_back", "charge void")
+}
+
+func TestParentAsksAboutAStepThatTurnsOutDoneAfterItsChildsUndo(t *testing.T) {
+	t.Parallel()
+	s := payBesideShip(app.Step{Name: "ship", Effect: "ship", Delay: "1m"})
+	s.others = honoursNoKeys
+	sc := newScene(t, s)
+	sc.will("ship", losesResponse)
+	sc.begin()
+	sc.Advance(2 * time.Minute)
+	sc.act(cancel)
+	sc.Advance(time.Hour)
+	sc.do("tickets", "resolve", sc.id("ship"), "--happened", "--reason", "test")
+	sc.did("charge ship void")
+	sc.waits("rolling_back", workflow.WaitsIrreversible, "ship")
+}
+
+// childAfterCharge has a child between a charge and the step "reserve".
+func childAfterCharge(undo string, steps ...app.Step) setup {
+	return setup{children: []app.Workflow{{Name: "box", Steps: steps}}, steps: []app.Step{
+		{Name: "charge", Effect: "charge", Undo: "void"},
+		{Name: "box", Workflow: "box", After: []string{"charge"}, Undo: undo},
+		{Name: "reserve", Effect: "reserve", After: []string{"box"}},
+	}}
+}
+
+func TestChildThatHasHandedNothingOverAsksNobody(t *testing.T) {
+	t.Parallel()
+	for others, asks := range map[string]bool{"": true, atLeastOnce: false} {
+		s := childAfterCharge("", app.Step{Name: "ship", Effect: "ship"})
+		s.others = others
+		sc := newScene(t, s)
+		sc.will("reserve", refuses)
+		sc.begin()
+		if asks {
+			sc.waits("rolling_back", workflow.WaitsIrreversible, "box")
+		} else {
+			sc.ends("rolled_back", "charge ship void")
+		}
+	}
+}
+
+func TestChildThatHasFailedPastItsPivotVoidsNothing(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
+	t.Parallel()
+	for _, continues := range []bool{false, true} {
+		sc := newScene(t, childAfterCharge("recall",
+			app.Step{Name: "ship", Effect: "ship", Pivot: true}, app.Step{Name: "label", Effect: "free", After: []string{"ship"}}))
+		sc.will("free", refuses)
+		sc.begin()
+		sc.do("tickets", "discard", sc.id("free"), "--yes", "--reason", "test")
+		sc.waits("running", workflow.WaitsChildFailed, "box")
+		if continues {
+			sc.act(goOn)
+			sc.waits("rolling_back", workflow.WaitsIrreversible, "box")
+			sc.prints("to be compensated: charge", "runs", "show", "1")
+		}
+		sc.act(store.RunAct{Do: store.RunEnd})
+		sc.ends("failed", "charge ship")
+		sc.byFilter("runs", "rerun", "1")
+		sc.Drain()
+		sc.did("charge ship free reserve")
 	}
 }
 

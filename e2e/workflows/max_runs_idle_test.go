@@ -104,3 +104,55 @@ func TestRefreshedRunQueuesAgain(t *testing.T) {
 	sc.Advance(day)
 	sc.ends("completed", "ship charge ship charge")
 }
+
+func TestParentFreesItsPlaceOnceItsChildrenAreIdle(t *testing.T) {
+	t.Parallel()
+	mail := app.Step{Name: "mail", Effect: "ship"}
+	for name, c := range map[string]struct {
+		step     app.Step
+		children []app.Step
+	}{
+		"a later sibling": {app.Step{Name: "child", Workflow: "notify"}, []app.Step{mail, {Name: "bill", Effect: "charge", Delay: "1h"}}},
+		"a full window":   {app.Step{Name: "child", Workflow: "notify", Each: "[{}, {}]", Parallel: 1}, []app.Step{mail}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			sc := newScene(t, setup{maxRuns: 1, steps: []app.Step{c.step}, children: []app.Workflow{{Name: "notify", Steps: c.children}}})
+			sc.will("ship", refuses)
+			sc.startRuns(2)
+			sc.Advance(day)
+			sc.hasRuns(1, "idempotency_key = 'run-1' AND state = 'completed'")
+		})
+	}
+}
+
+func TestChildWithAQueueKeepsItsParentsPlace(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
+	t.Parallel()
+	for _, child := range []app.Workflow{{Name: "notify", MaxRuns: 1}, {Name: "notify", Exclusive: "queue"}} {
+		child.Steps = []app.Step{{Name: "mail", Effect: "ship"}}
+		sc := newScene(t, setup{maxRuns: 1, steps: []app.Step{{Name: "child", Workflow: "notify"}}, children: []app.Workflow{child}})
+		sc.will("ship", refuses)
+		sc.begin()
+		sc.startBehind("second")
+		sc.hasRuns(1, "idempotency_key = 'second' AND queued = 1")
+		sc.do("tickets", "retry", sc.id("ship"))
+		sc.hasRuns(2, "workflow = 'checkout' AND state = 'completed'")
+	}
+}
+
+func TestChildPastItsPivotFinishesAfterItsQueuedParentIsCancelled(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
+	t.Parallel()
+	steps := []app.Step{{Name: "ship", Effect: "ship", Pivot: true}, {Name: "bill", Effect: "charge", After: []string{"ship"}}}
+	parent := []app.Step{{Name: "child", Workflow: "box", Undo: "recall"}, {Name: "bank", Signal: "bank", After: []string{"child"}}}
+	sc := newScene(t, setup{maxRuns: 1, steps: parent, children: []app.Workflow{{Name: "box", Steps: steps}}})
+	sc.will("charge", refuses)
+	sc.begin()
+	sc.startRuns(1)
+	sc.byFilter("tickets", "retry", "--effect-type", "charge", "--status", "dead")
+	sc.Advance(time.Minute)
+	sc.did("ship ship charge")
+	sc.act(cancel)
+	sc.Advance(time.Minute)
+	sc.did("ship ship charge charge")
+}

@@ -26,7 +26,7 @@ type runsCmd struct {
 	Signal   runSignalCmd   `cmd:"" help:"Send a signal to a run, such as an approval."`
 	Cancel   runCancelCmd   `cmd:"" help:"Cancel unfinished runs. Their unsent steps are withdrawn, and their done steps are undone unless a pivot is done. A filter leaves out the runs past their pivot."`
 	Continue runContinueCmd `cmd:"" help:"Continue runs that wait after a restore or a failover, or whose plans have crashed or lacked memory. A failed child then counts as not happened. A rollback that asks about a step without an undo goes on, and a run whose pivot has turned out done goes forward."`
-	End      runEndCmd      `cmd:"" help:"End runs as failed whose rollback has stopped at a step that can't be undone. Nothing more is compensated."`
+	End      runEndCmd      `cmd:"" help:"End runs as failed that wait at a step that can't be undone, or at a failed child. Nothing more is compensated."`
 	Dismiss  runDismissCmd  `cmd:"" help:"Dismiss runs that have ended with steps that stay done, once you have seen to those. Nothing is sent."`
 	Refresh  runRefreshCmd  `cmd:"" help:"Give runs today's expressions and delays, for the steps that they have not started. Rejected steps and unsent or rejected undos get new payloads. Their steps and the order of those must be unchanged."`
 	Supply   runSupplyCmd   `cmd:"" help:"Supply the missing result of a step that has happened, or have a failed child count as done."`
@@ -250,7 +250,8 @@ func (c *runShowCmd) printRun(s *session, r runview.Run) error {
 		if slices.Contains(r.Offers, store.RunCancel) {
 			row("  if cancelled", compensates)
 			row("  to cancel", onFile(fmt.Sprintf("`comanda runs cancel %d --done-steps=%s`", r.ID, strings.Join(r.DoneSteps, ",")), c.DB))
-		} else if r.WaitsFor == workflow.WaitsIrreversible {
+		}
+		if r.ContinueRollsBack() {
 			row("  if continued", compensates)
 		}
 		if len(r.StaysDone) > 0 {

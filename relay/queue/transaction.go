@@ -149,7 +149,7 @@ func (t *transactions) wrap(do txFunc, level sql.IsolationLevel, timeout time.Du
 			}
 			return result, node.CheckResult(ctx, result)
 		}
-		return retryConflicts(ctx, timeout, func() (json.RawMessage, error) { return t.runOnce(ctx, ticket, level, timeout, call) })
+		return retryConflicts(ctx, timeout, func() (json.RawMessage, error) { return t.runAt(ctx, ticket, level, timeout, call) })
 	}
 }
 

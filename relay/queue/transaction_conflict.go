@@ -12,6 +12,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"comanda/store/enqueue"
 )
 
 // PostgreSQL ends one of two transactions that conflict. This file repeats that one, and keeps comanda's own statements from
@@ -37,10 +39,55 @@ const (
 	deadlockDetected     = "40P01"
 )
 
-// isConflict knows the errors of pgx and of lib/pq.
-func isConflict(err error) bool {
+// inFailedTransaction is the code of each statement after one that has failed.
+const inFailedTransaction = "25P02"
+
+// sqlStateOf knows the errors of pgx and of lib/pq, and is "" for any other.
+func sqlStateOf(err error) string {
 	var server interface{ SQLState() string }
-	return errors.As(err, &server) && (server.SQLState() == serializationFailure || server.SQLState() == deadlockDetected)
+	if !errors.As(err, &server) {
+		return ""
+	}
+	return server.SQLState()
+}
+
+func isConflict(err error) bool {
+	state := sqlStateOf(err)
+	return state == serializationFailure || state == deadlockDetected || errors.Is(err, errHiddenConflict)
+}
+
+var (
+	errHiddenCause    = errors.New("a statement has failed, and the function's error does not wrap the cause")
+	errHiddenConflict = errors.New("a statement fails only above read committed")
+)
+
+// runAt is runOnce for a function that may turn any failed statement into its own error, and so a conflict into a rejection. Such a
+// failure counts only if it also happens at read committed, which has no serialization failures. A success there is rolled back.
+func (t *transactions) runAt(
+	ctx context.Context, ticket enqueue.Ticket, level sql.IsolationLevel, timeout time.Duration, do func(*sql.Tx) (json.RawMessage, error),
+) (json.RawMessage, error) {
+	if t.isSQLite || level == sql.LevelReadCommitted {
+		return t.runOnce(ctx, ticket, level, timeout, do)
+	}
+	result, err := t.runOnce(ctx, ticket, level, timeout, func(tx *sql.Tx) (json.RawMessage, error) {
+		result, err := do(tx)
+		if err != nil && sqlStateOf(err) == "" && hasFailedStatement(ctx, tx) {
+			return nil, errHiddenCause
+		}
+		return result, err
+	})
+	if !errors.Is(err, errHiddenCause) {
+		return result, err
+	}
+	return t.runOnce(ctx, ticket, sql.LevelReadCommitted, timeout, func(tx *sql.Tx) (json.RawMessage, error) {
+		_, err := do(tx)
+		return nil, cmp.Or(err, errHiddenConflict)
+	})
+}
+
+func hasFailedStatement(ctx context.Context, tx *sql.Tx) bool {
+	_, err := tx.ExecContext(ctx, `SELECT 1`)
+	return sqlStateOf(err) == inFailedTransaction
 }
 
 const longestConflictPause = 100 * time.Millisecond

@@ -4,6 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"testing"
 
@@ -129,6 +130,35 @@ func TestLastingConflictIsNoFailureAndNoRejection(t *testing.T) {
 	got := totalBalance(t, db)
 	if got != tickets {
 		t.Errorf("%d credits of 1 give %d", tickets, got)
+	}
+}
+
+func TestConflictBehindARejectionIsRetried(t *testing.T) {
+	db := accountsOnPostgres(t, 2)
+	must(db.Exec(`ALTER TABLE accounts ADD CHECK (balance >= 0)`))
+	haveBegun := newMeeting(3)
+	debit := queue.NewTxEffect("debit", func(ctx context.Context, tx *sql.Tx, _ queue.Ticket[int]) (any, error) {
+		haveBegun.join(ctx)
+		if errOf(tx.ExecContext(ctx, `UPDATE accounts SET balance = balance - 1 WHERE id = 0`)) != nil {
+			return nil, queue.ErrPermanent
+		}
+		return nil, nil
+	}, &queue.EffectOptions{Concurrency: 3})
+	outcomes := make(chan string, 100)
+	observe := func(a queue.Attempt) {
+		if a.Outcome != "later" {
+			outcomes <- a.Outcome
+		}
+	}
+	q := open(t, queue.Config{Database: storetest.Path(t), AppDB: db, Tasks: []queue.Task{debit}, OnAttempt: observe})
+	for i := range 3 {
+		must(debit.Add(t.Context(), q, nil, queue.Ticket[int]{Key: fmt.Sprint(i)}))
+	}
+	q.Start()
+	got := []string{<-outcomes, <-outcomes, <-outcomes}
+	slices.Sort(got)
+	if fmt.Sprint(got) != "[done done rejected]" || totalBalance(t, db) != 2 {
+		t.Errorf("three debits of 1 from an account with 2 end as %v, and both accounts have %d", got, totalBalance(t, db))
 	}
 }
 

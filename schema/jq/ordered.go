@@ -11,15 +11,15 @@ import (
 // jq orders values of any two types: null is less than every number, and a string is greater. So ".total > 1000" is false for an
 // order without a total, and true for a total of "5".
 
-// OrderError says that <, <=, > or >= has got null from a plain path, or a value of another type than its other side.
+// OrderError says that <, <=, > or >= has got null, or a value of another type than its other side.
 type OrderError struct {
-	Path            string // as the comparison has it, without any ?
+	Path            string // the side to blame, without any ? if it is a plain path
 	Operator        string
 	Type, OtherType string // as jq names them
 }
 
 func (e *OrderError) Error() string {
-	advice := "Convert it, as with tonumber, and give it a default with // if it may be absent"
+	advice := "Convert it, as with tonumber, or give it a default of the right type with //"
 	if e.Type == "null" {
 		advice = DefaultAdvice(e.Path)
 	}
@@ -45,56 +45,87 @@ func WithArticle(typeName string) string {
 // CompileCheckingOrder is Compile for a program whose runs end with an *OrderError at such a comparison. Only one that is evaluated
 // counts, so ".total != null and .total > 1000" is no error.
 func CompileCheckingOrder(source string, variables []string) (*Program, error) {
+	// It panics like a guard, so that no ? or try hides the error.
+	return compileOrdered(source, variables, func(err *OrderError) bool { panic(abort{err}) })
+}
+
+// CompileGuessingOrder is Compile for a program in which each such comparison gives guess.
+func CompileGuessingOrder(source string, variables []string, guess bool) (*Program, error) {
+	return compileOrdered(source, variables, func(*OrderError) bool { return guess })
+}
+
+func compileOrdered(source string, variables []string, ifUnfit func(*OrderError) bool) (*Program, error) {
 	query, err := gojq.Parse(source)
 	if err != nil {
 		return nil, err
 	}
 	eachQuery(reflect.ValueOf(query), addOrderCheck)
-	return compileQuery(query, variables, gojq.WithFunction("_ordered", 5, 5, checkOrder))
+	compare := func(_ any, args []any) any {
+		c := comparison{args[0], args[1], args[2].(string), args[3].(string), args[4].(string)}
+		if err := c.check(); err != nil {
+			return ifUnfit(err)
+		}
+		return c.holds()
+	}
+	return compileQuery(query, variables, gojq.WithFunction("_ordered", 5, 5, compare))
 }
 
-// addOrderCheck rewrites "L > R" as "R as $_r | L as $_l | _ordered(…) | $_l > $_r", which evaluates the sides in jq's own order.
+// addOrderCheck rewrites "L > R" as "_ordered(L; R; …)". jq evaluates those arguments in the same order as the sides.
 func addOrderCheck(q *gojq.Query) {
 	if !slices.Contains([]gojq.Operator{gojq.OpLt, gojq.OpLe, gojq.OpGt, gojq.OpGe}, q.Op) {
 		return
 	}
-	leftPath, rightPath := operandPath(q.Left), operandPath(q.Right)
+	leftPath, rightPath := operandText(q.Left), operandText(q.Right)
 	if leftPath == "" && rightPath == "" {
 		return
 	}
-	bind := func(value *gojq.Query, name string, body *gojq.Query) *gojq.Query {
-		return &gojq.Query{Left: value, Op: gojq.OpPipe, Patterns: []*gojq.Pattern{{Name: name}}, Right: body}
-	}
-	check := callOf("_ordered", callOf("$_l"), callOf("$_r"), literal(leftPath), literal(rightPath), literal(q.Op.String()))
-	comparison := &gojq.Query{Left: callOf("$_l"), Op: q.Op, Right: callOf("$_r")}
-	checked := bind(q.Right, "$_r", bind(q.Left, "$_l", &gojq.Query{Left: check, Op: gojq.OpPipe, Right: comparison}))
+	checked := callOf("_ordered", q.Left, q.Right, literal(leftPath), literal(rightPath), literal(q.Op.String()))
 	checked.FuncDefs = q.FuncDefs
 	*q = *checked
 }
 
-// operandPath is "" for a side that is no plain path.
-func operandPath(q *gojq.Query) string {
+// operandText is "" for a number or a string, which is never the side to blame.
+func operandText(q *gojq.Query) string {
 	names, isPlain := plainPath(q, skipOptional)
-	if !isPlain {
+	switch {
+	case isPlain:
+		return PathText(names)
+	case q.Term != nil && (q.Term.Type == gojq.TermTypeNumber || q.Term.Type == gojq.TermTypeString):
 		return ""
 	}
-	return PathText(names)
+	return q.String()
 }
 
 func literal(text string) *gojq.Query {
 	return &gojq.Query{Term: &gojq.Term{Type: gojq.TermTypeString, Str: &gojq.String{Str: text}}}
 }
 
-// checkOrder gets both values, both paths and the operator. It panics like a guard, so that no ? or try hides its error.
-func checkOrder(input any, args []any) any {
-	leftType, rightType := gojq.TypeOf(args[0]), gojq.TypeOf(args[1])
+type comparison struct {
+	left, right                   any
+	leftPath, rightPath, operator string
+}
+
+func (c comparison) check() *OrderError {
+	leftType, rightType := gojq.TypeOf(c.left), gojq.TypeOf(c.right)
 	if leftType == rightType && leftType != "null" {
-		return input
+		return nil
 	}
-	leftPath, rightPath, operator := args[2].(string), args[3].(string), args[4].(string)
 	rightLooksWrong := rightType == "null" || leftType == "number"
-	if leftPath == "" || (rightPath != "" && rightLooksWrong) {
-		panic(abort{&OrderError{Path: rightPath, Operator: operator, Type: rightType, OtherType: leftType}})
+	if c.leftPath == "" || (c.rightPath != "" && rightLooksWrong) {
+		return &OrderError{Path: c.rightPath, Operator: c.operator, Type: rightType, OtherType: leftType}
 	}
-	panic(abort{&OrderError{Path: leftPath, Operator: operator, Type: leftType, OtherType: rightType}})
+	return &OrderError{Path: c.leftPath, Operator: c.operator, Type: leftType, OtherType: rightType}
+}
+
+func (c comparison) holds() bool {
+	order := gojq.Compare(c.left, c.right)
+	switch c.operator {
+	case "<":
+		return order < 0
+	case "<=":
+		return order <= 0
+	case ">":
+		return order > 0
+	}
+	return order >= 0
 }

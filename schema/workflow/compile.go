@@ -32,7 +32,9 @@ type step struct {
 
 	when, each, payload, undoPayload, notBefore, failWhen *expression // nil if there is none
 
-	uncheckedFailWhen *expression // compares values of any types
+	guessingFailWhen [2]*expression // failWhen, in which an unfit comparison is false, and in which it is true
+
+	precedesPivot bool
 }
 
 // Problem is one fault of a definition.
@@ -68,6 +70,7 @@ func Compile(d Definition) (*Workflow, []Problem) {
 		c.checkGiveUp(s)
 		if c.graphIsWhole {
 			c.checkAgainstPivots(s)
+			s.precedesPivot = d.PrecedesPivot(s.Name)
 		}
 	}
 	w := &Workflow{steps: sorted, hasUndo: d.HasUndo(), definition: d, end: &step{index: -1, ancestors: sorted}}
@@ -189,7 +192,7 @@ func (c *compiler) compileKeys(s *step) {
 	c.expression(s, "result", s.Result, "result") // the relay runs it: see Trimmer
 	s.failWhen = c.expression(s, "fail-when", s.FailWhen, append(members, "result")...)
 	if s.failWhen != nil {
-		s.uncheckedFailWhen, _ = compileExpression("fail-when", s.FailWhen, true) // it has just compiled
+		s.guessingFailWhen = [2]*expression{s.failWhen.guessing(false), s.failWhen.guessing(true)}
 	}
 	if s.Undo != "" {
 		s.undoPayload = c.expression(s, "undo-payload", cmp.Or(s.UndoPayload, "{input, result}"), append(members, "result")...)

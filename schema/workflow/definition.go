@@ -43,7 +43,7 @@ type Definition struct {
 
 	// AllowsAbsent lets an expression take an absent member for null, and compare values of any types. comanda sets it for a
 	// definition that an earlier release has stored, so that its runs go on as they began.
-	AllowsAbsent bool `toml:"-" json:"allows_absent,omitempty"`
+	AllowsAbsent bool `toml:"-" json:"-"`
 }
 
 // Step is one node of a workflow's graph. Its expressions are jq. They see the run's .input, and under .steps.NAME the
@@ -147,4 +147,21 @@ func (s Step) sameNode(other Step) bool {
 	sameKind := s.Optional == other.Optional && s.Pivot == other.Pivot && (s.Each == "") == (other.Each == "")
 	sameAfter := slices.Equal(slices.Sorted(slices.Values(s.After)), slices.Sorted(slices.Values(other.After)))
 	return s.Name == other.Name && sameEffects && sameKind && sameAfter
+}
+
+// Ancestors names the steps on which a step depends, directly or not.
+func (d Definition) Ancestors(step string) (ancestors []string) {
+	parents := map[string][]string{}
+	for _, s := range d.Steps {
+		parents[s.Name] = s.After
+	}
+	ancestors = slices.Clone(parents[step])
+	for i := 0; i < len(ancestors); i++ {
+		for _, parent := range parents[ancestors[i]] {
+			if !slices.Contains(ancestors, parent) {
+				ancestors = append(ancestors, parent)
+			}
+		}
+	}
+	return ancestors
 }

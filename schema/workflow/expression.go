@@ -28,10 +28,11 @@ type expression struct {
 
 var nestedErrors = regexp.MustCompile(`\.(input|steps|result|item)\.[\w.]*errors`)
 
+var variables = []string{"$run", "$_now"}
+
 func compileExpression(key, source string, allowsAbsent bool) (*expression, error) {
 	analysis := jq.Analyze(source)
 	e := &expression{key: key, source: source, reads: analysis.Reads}
-	variables := []string{"$run", "$_now"}
 	var err error
 	if allowsAbsent {
 		e.program, err = jq.Compile(withPlanClock(source), variables)
@@ -44,6 +45,12 @@ func compileExpression(key, source string, allowsAbsent bool) (*expression, erro
 	}
 	e.namesErrors = e.reads.Includes("errors") && strings.Contains(nestedErrors.ReplaceAllString(source, ""), "errors")
 	return e, nil
+}
+
+// guessing returns a copy in which a comparison gives guess in place of a *jq.OrderError.
+func (e expression) guessing(guess bool) *expression {
+	e.program, _ = jq.CompileGuessingOrder(withPlanClock(e.source), variables, guess) // it has compiled before
+	return &e
 }
 
 // withPlanClock hides jq's own now, which reads the machine's clock. If that is behind the clock by which tickets become due, a

@@ -101,12 +101,10 @@ func (p *planner) verdictOn(ctx context.Context, s *step, t Ticket) (Verdict, *W
 		return "", wait
 	}
 	value, err := s.failWhen.run(ctx, p.meter, p.run.Key, scope, MaxPayload)
-	if errors.As(err, new(*jq.OrderError)) { // another part of the condition may hold
-		var uncheckedErr error
-		value, uncheckedErr = s.uncheckedFailWhen.run(ctx, p.meter, p.run.Key, scope, MaxPayload)
-		err = cmp.Or(uncheckedErr, err)
-	}
 	holds := value != nil && value != false
+	if errors.As(err, new(*jq.OrderError)) {
+		holds = p.failsEitherWay(ctx, s, scope)
+	}
 	if holds { // so it needs no member: the response of a failure often lacks those of a success
 		return Fails, nil
 	}
@@ -115,6 +113,17 @@ func (p *planner) verdictOn(ctx context.Context, s *step, t Ticket) (Verdict, *W
 		return "", s.failWhen.waitFor(t.Ref, err)
 	}
 	return Passes, nil
+}
+
+// failsEitherWay reports whether another part of a step's condition holds, whatever its unfit comparisons would give.
+func (p *planner) failsEitherWay(ctx context.Context, s *step, scope map[string]any) bool {
+	for _, e := range s.guessingFailWhen {
+		value, _ := e.run(ctx, p.meter, p.run.Key, scope, MaxPayload) // the first error is the one to report
+		if value == nil || value == false {
+			return false
+		}
+	}
+	return true
 }
 
 // isAccepted reports whether a ticket is done with a result on which the run may go on. A run that stops asks for no further

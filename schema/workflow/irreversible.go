@@ -6,6 +6,7 @@ import "slices"
 // need an operator's decision. It asks even if those undos have gone out, since a success may be learnt late.
 func (p *planner) askAboutIrreversibleSteps() (held map[*step]bool) {
 	held = map[*step]bool{}
+	p.askAboutAncestorsSteps(held)
 	for _, s := range p.workflow.steps {
 		first := slices.IndexFunc(p.tickets[s.Name], func(t Ticket) bool { return p.isIrreversible(s, t) })
 		if first < 0 {
@@ -13,7 +14,7 @@ func (p *planner) askAboutIrreversibleSteps() (held map[*step]bool) {
 		}
 		t := p.tickets[s.Name][first]
 		for _, other := range p.workflow.steps {
-			isToUndo := other.Undo != "" && slices.ContainsFunc(p.tickets[other.Name], Ticket.hasHappened)
+			isToUndo := slices.ContainsFunc(p.tickets[other.Name], other.isCompensated)
 			isAtStake := s.dependsOn(other) || (!other.dependsOn(s) && !p.isHarmless(s, t))
 			if isToUndo && isAtStake {
 				held[other] = true
@@ -24,14 +25,59 @@ func (p *planner) askAboutIrreversibleSteps() (held map[*step]bool) {
 	return held
 }
 
+// isCompensated reports whether a rollback undoes a ticket, or its child has done so by itself.
+func (s *step) isCompensated(t Ticket) bool {
+	return (s.Undo != "" && t.hasHappened()) || (t.ChildUndidUnasked && !s.Optional)
+}
+
+// askAboutAncestorsSteps holds the undos of a child beside which an ancestor has done a step that can't be undone.
+func (p *planner) askAboutAncestorsSteps(held map[*step]bool) {
+	if p.run.Parent == nil || p.run.Parent.IrreversibleBeside == "" {
+		return
+	}
+	for _, s := range p.workflow.steps {
+		awaitsUndo := func(t Ticket) bool {
+			_, hasUndo := p.undos[Ref{Step: t.Step, Item: t.Item, Undo: true}]
+			return s.isCompensated(t) && t.hasHappened() && !hasUndo && !t.Acknowledged
+		}
+		if slices.ContainsFunc(p.tickets[s.Name], awaitsUndo) {
+			held[s] = true
+			p.wait(Wait{Cause: WaitsIrreversible, Ref: Ref{Step: p.run.Parent.IrreversibleBeside}})
+		}
+	}
+}
+
+// StepsBeside lists the steps that neither depend on a step nor come before it.
+func (d Definition) StepsBeside(name string) []Step {
+	before := d.Ancestors(name)
+	return slices.DeleteFunc(slices.Clone(d.Steps), func(s Step) bool {
+		return s.Name == name || slices.Contains(before, s.Name) || slices.Contains(d.Ancestors(s.Name), name)
+	})
+}
+
+// FirstIrreversible names the first of some steps about which the rollback of a step beside them asks, or is "".
+func (d Definition) FirstIrreversible(steps []Step, run Run) string {
+	p := planner{run: run}
+	for _, candidate := range steps {
+		s := &step{Step: candidate, precedesPivot: d.PrecedesPivot(candidate.Name)}
+		counts := func(t Ticket) bool {
+			return t.Step == s.Name && !t.Undo && p.isIrreversible(s, t) && !p.isHarmless(s, t)
+		}
+		if slices.ContainsFunc(run.Tickets, counts) {
+			return s.Name
+		}
+	}
+	return ""
+}
+
 // isIrreversible reports whether a ticket has had an effect that no undo takes back, and that neither the workflow's author nor
 // an operator has accepted.
 func (p *planner) isIrreversible(s *step, t Ticket) bool {
-	authorHasDecided := p.workflow.precedesPivot(s) || (s.Pivot && !t.IsLost)
+	authorHasDecided := s.precedesPivot || (s.Pivot && !t.IsLost)
 	switch {
 	case t.Acknowledged:
 		return false
-	case t.HasDonePivot && t.hasHappened():
+	case t.HasDonePivot && (t.hasHappened() || t.Child == ChildFailed):
 		return true
 	case authorHasDecided, p.stopsForFailure() && p.isHarmless(s, t):
 		return false
@@ -51,7 +97,8 @@ func (s *step) staysDone(t Ticket) bool {
 // checked a signal, or its own result says that it has failed.
 func (p *planner) isHarmless(s *step, t Ticket) bool {
 	checksSignal := s.Signal != "" && s.FailWhen != ""
-	return p.run.AtLeastOnce[s.Effect] || checksSignal || (t.Verdict == Fails && !t.HasDonePivot)
+	mayRepeat := p.run.AtLeastOnce[s.Effect] || p.run.Repeatable[s.Name]
+	return !t.HasDonePivot && (mayRepeat || checksSignal || t.Verdict == Fails)
 }
 
 // stopsForFailure reports whether the run or its parent rolls back because a step has failed.
@@ -59,8 +106,8 @@ func (p *planner) stopsForFailure() bool {
 	return !p.isCancelled() || (p.run.Parent != nil && p.run.Parent.HasFailed)
 }
 
-// lacksChildPivots reports whether the plan would need Ticket.HasDonePivot, which the store reads only once a rollback has begun.
-func (p *planner) lacksChildPivots() bool {
-	isDoneChild := func(s *step, t Ticket) bool { return s.Workflow != "" && t.hasHappened() }
-	return !p.run.RollingBack && p.workflow.hasUndo && p.hasTicket(isDoneChild)
+// lacksFactsOfTree reports whether the undos depend on facts about other runs, which the store reads only once a rollback has begun.
+func (p *planner) lacksFactsOfTree() bool {
+	isInTree := p.run.Parent != nil || p.hasTicket(func(s *step, _ Ticket) bool { return s.Workflow != "" })
+	return !p.run.RollingBack && p.workflow.hasUndo && isInTree
 }

@@ -49,18 +49,36 @@ func (p *planner) awaitTurn(ctx context.Context) {
 // FreesPlace reports whether the cause lies in one run's own data, as a rejected address does. A few such runs must not stop all
 // others of their queue.
 func (c WaitCause) FreesPlace() bool {
-	return slices.Contains([]WaitCause{WaitsRefused, WaitsExpression, WaitsIrreversible, WaitsChild, WaitsChildFailed}, c)
+	return slices.Contains([]WaitCause{WaitsRefused, WaitsParked, WaitsExpression, WaitsIrreversible, WaitsChild, WaitsChildFailed}, c)
 }
 
 // isIdle is Plan.IsIdle.
 func (p *planner) isIdle() bool {
+	if !p.plan.Wait.Cause.FreesPlace() || len(p.plan.Add) > 0 {
+		return false
+	}
+	isBlocked := p.stepsFullOfWaitingChildren()
 	isOpen := func(t Ticket) bool {
 		if t.Child == ChildWaits {
 			return !p.run.ChildrenAreIdle
 		}
-		return t.Status == Unsent || t.Status == InFlight || t.Status == InDoubt
+		return (t.Status == Unsent && !isBlocked[t.Step]) || t.Status == InFlight || t.Status == InDoubt
 	}
-	return p.plan.Wait.Cause.FreesPlace() && len(p.plan.Add) == 0 && !slices.ContainsFunc(p.run.Tickets, isOpen)
+	return !slices.ContainsFunc(p.run.Tickets, isOpen)
+}
+
+// stepsFullOfWaitingChildren has the steps whose Parallel lets no further child start before an operator acts.
+func (p *planner) stepsFullOfWaitingChildren() map[string]bool {
+	waiting, isFull := map[string]int{}, map[string]bool{}
+	for _, t := range p.run.Tickets {
+		if t.Child == ChildWaits {
+			waiting[t.Step]++
+		}
+	}
+	for _, s := range p.workflow.steps {
+		isFull[s.Name] = s.Parallel > 0 && waiting[s.Name] >= s.Parallel
+	}
+	return isFull
 }
 
 // needsPlace reports whether the plan goes forward. A run that stops needs no place, not even for its undos.

@@ -89,8 +89,11 @@ func TestOrderedComparisons(t *testing.T) {
 		`.input.amount > 1000`:   "no member amount. If it is optional, give it a default, as in (.input.amount // 0)",
 		`.input.amount? >= 1000`: ".input.amount is null, and >= compares it with a number. If it is optional, give it a default, as in (.input.amount // 0)",
 		`1000 < .input.card`:     ".input.card is null, and <",
-		`.input.text <= 1000`:    ".input.text is a string, and <= compares it with a number. Convert it, as with tonumber, and give it a default with //",
+		`.input.text <= 1000`:    ".input.text is a string, and <= compares it with a number. Convert it, as with tonumber, or give it a default",
 
+		`(.input.text // 0) > 1000`:                                       "(.input.text // 0) is a string",
+		`.input.lines[9].price > 1000`:                                    ".input.lines[9].price is null",
+		`.input.card as $c | $c > 1000`:                                   "$c is null",
 		`.input.total > .input.text`:                                      ".input.text is a string",
 		`.input.card > .input.card`:                                       ".input.card is null",
 		`.input.total > 0 and .input.amount > 1000`:                       "(.input.amount // 0)",
@@ -116,7 +119,9 @@ func TestOrderedComparisons(t *testing.T) {
 func TestFailWhenThatHoldsNeedsNoMember(t *testing.T) {
 	for failWhen, want := range map[string]string{
 		`.result.approved != true`:               "failed",
-		`.result.score < 50`:                     "failed",
+		`.result.score < 50`:                     "(.result.score // 0)",
+		`.result.score? > 50 | not`:              "(.result.score // 0)",
+		`.result.refused < 50`:                   "is a boolean",
 		`.result.score? > 50 or .result.refused`: "failed",
 		`.result.declined`:                       "write .result.declined?",
 		`.result.score? > 50`:                    "(.result.score // 0)",

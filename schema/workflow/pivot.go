@@ -86,7 +86,7 @@ func (p *planner) stopRollback(pivot Ticket) {
 	}
 }
 
-// precedesPivot reports whether the workflow's author has put a step before the point of no return.
-func (w *Workflow) precedesPivot(s *step) bool {
-	return slices.ContainsFunc(w.steps, func(pivot *step) bool { return pivot.Pivot && pivot.dependsOn(s) })
+// PrecedesPivot reports whether the workflow's author has put a step before the point of no return.
+func (d Definition) PrecedesPivot(step string) bool {
+	return slices.ContainsFunc(d.Steps, func(s Step) bool { return s.Pivot && slices.Contains(d.Ancestors(s.Name), step) })
 }

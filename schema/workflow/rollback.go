@@ -14,7 +14,7 @@ func (p *planner) rollBack(ctx context.Context) {
 	if p.completeInstead(ctx) {
 		return
 	}
-	if p.lacksChildPivots() || !p.compensate(ctx) {
+	if p.lacksFactsOfTree() || !p.compensate(ctx) {
 		return
 	}
 	switch {

@@ -9,6 +9,8 @@ type Run struct {
 	Effects map[string]bool // those that are set up
 	// AtLeastOnce has the effects with that delivery mode.
 	AtLeastOnce map[string]bool
+	// Repeatable has the steps whose children have only read, or used such effects. It is set only while the run is RollingBack.
+	Repeatable map[string]bool
 	// PrivateMembers names the members of Input that are personal data. Only those can change. See NewTicket.Private.
 	PrivateMembers []string
 	// CheckPayload returns why an effect would refuse a payload. nil accepts all.
@@ -100,8 +102,11 @@ type Ticket struct {
 	Elements     int  // of a ticket that a rerun has kept: how many its step had in the earlier run
 	Verdict      Verdict
 	Child        Outcome // "" unless it has started a run
-	HasDonePivot bool    // its child or a run below that has passed a pivot; set only while its own run is RollingBack
 	KeptFromKey  string  // of a ticket that a rerun has kept: the key of the run that has done it
+
+	// These are about its child and the runs below that, and are set only while its own run is RollingBack.
+	HasDonePivot      bool
+	ChildUndidUnasked bool // one has rolled back a step that no operator had acknowledged
 }
 
 // Status is a ticket's state, as far as it matters to the planner.

@@ -19,9 +19,7 @@ func (d Definition) StaysDone(tickets []Ticket) (names []string) {
 	}
 	stays := map[string]bool{}
 	for _, t := range tickets {
-		// An operator who discards a failed child has undone its work by hand.
-		isHalfDone := t.Child == ChildLeftSteps || (t.Child == ChildFailed && t.Status != Discarded)
-		hasEffect := t.hasHappened() || isHalfDone
+		hasEffect := t.hasHappened() || t.Child == ChildLeftSteps || t.Child == ChildFailed
 		if hasEffect && !t.Undo && !isUndone[t.Ref] {
 			stays[t.Step] = true
 		}

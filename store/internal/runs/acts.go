@@ -15,7 +15,7 @@ import (
 const (
 	RunCancel   = "cancel"   // withdraw its unsent steps, and roll it back. Past a pivot it is RunEnd
 	RunContinue = "continue" // after a restore, a lost row, a rollback's question, a failed child, or a plan that has failed
-	RunEnd      = "end"      // after a rollback's question: compensate nothing more, and end it as failed
+	RunEnd      = "end"      // after a rollback's question or a failed child: compensate nothing more, and end it as failed
 	RunRefresh  = "refresh"  // take today's expressions
 	RunSupply   = "supply"   // a result that is missing, or that of a failed child
 	RunSignal   = "signal"   // to a step that waits for it, or will
@@ -212,7 +212,7 @@ func (tx *Tx) objectionTo(r Run, a RunAct) (string, error) {
 		return tx.objectionToGoingForward(r)
 	case a.Do == RunContinue && !r.mayContinue():
 		return tx.objectionToRepeat(r)
-	case a.Do == RunEnd && !r.awaitsDecision():
+	case a.Do == RunEnd && !r.awaitsDecision() && r.WaitsFor != workflow.WaitsChildFailed:
 		return "not_asking", nil
 	case a.Do == RunRefresh:
 		_, objection, err := tx.refreshedDefinition(r)

@@ -113,7 +113,7 @@ const (
 	sqlGoForward = goOn + `, cancelled = 0, called_off = 0, stalled = 0, state = 'running' WHERE id = $1`
 
 	sqlAcknowledge = `UPDATE run_steps AS s SET acknowledged = 1 WHERE run_id` + inList + ` AND undo = 0
-	AND (child = 'left_steps' OR ` + isDoneStep + `)`
+	AND (child IN ('left_steps', 'failed') OR ` + isDoneStep + `)`
 )
 
 func (tx *Tx) cancel(r Run, a RunAct) error {
@@ -123,7 +123,12 @@ func (tx *Tx) cancel(r Run, a RunAct) error {
 	if a.NotSent != "" {
 		return tx.goOn(r, sqlNotSent)
 	}
-	return tx.cancelAsItStands(r, stopCause{isOperator: true, previewedAt: a.PreviewedAt})
+	cause := stopCause{isOperator: true, previewedAt: a.PreviewedAt}
+	hasSeenNothing := a.DoneSteps == nil && a.PreviewedAt == 0
+	if hasSeenNothing && r.State == workflow.Running {
+		cause.previewedAt = longAgo
+	}
+	return tx.cancelAsItStands(r, cause)
 }
 
 func (tx *Tx) cancelAsItStands(r Run, cause stopCause) error {

@@ -79,6 +79,9 @@ func (tx *Tx) reportToParents(all []PlannedRun) error {
 	}
 	for _, r := range all {
 		if r.Plan.Outcome == r.reported {
+			if r.parent != 0 && r.Plan.Wait.Cause.FreesPlace() { // its last open ticket may have ended, so that an ancestor is idle
+				addOnce(&wakes, r.parent)
+			}
 			continue
 		}
 		step := r.Run.Parent.Step
@@ -102,6 +105,9 @@ func (tx *Tx) reportToParents(all []PlannedRun) error {
 	return tx.sql.ExecEach(sqlWakeAfterLast, wakesAfterLast)
 }
 
+// longAgo is a time that has passed by any clock.
+const longAgo = 1
+
 const sqlLeaveWindow = `DELETE FROM step_windows WHERE ticket_id = $1`
 
 // giveUpSlot lets the next child of a step with parallel start once this one has ended.
@@ -112,7 +118,6 @@ func (tx *Tx) giveUpSlot(r PlannedRun) error {
 	if err := tx.sql.Do(sqlLeaveWindow, r.first); err != nil {
 		return err
 	}
-	const longAgo = 1 // by any clock
 	return tx.sql.Do(sqlFillWindow, r.parent, r.Run.Parent.Step.Name, false, r.slots, r.slots, longAgo)
 }
 

@@ -12,7 +12,9 @@ import (
 // has shown as done, and only those are taken as seen.
 
 const sqlDoneSteps = `SELECT CASE WHEN s.run_id = $2 THEN '' ELSE (SELECT workflow FROM runs WHERE id = s.run_id) || '/' END || s.step, count(*)
-	FROM run_steps AS s WHERE s.run_id` + inList + ` AND s.undo = 0 AND (s.child || '' = 'left_steps' OR ` + isDoneStep + `) GROUP BY 1 ORDER BY 1`
+	FROM run_steps AS s WHERE s.run_id` + inList + ` AND s.undo = 0 AND (s.child || '' IN ('left_steps', 'failed') OR ` + isDoneStep + `) GROUP BY 1
+	UNION ALL SELECT workflow || '/+again', CAST(sum(iteration - 1) AS BIGINT) FROM runs WHERE id` + inList + ` AND id <> $2 AND iteration > 1 GROUP BY 1
+	ORDER BY 1`
 
 type doneStep struct {
 	name    string
@@ -38,7 +40,8 @@ func (tx *Tx) doneSteps(r Run) ([]doneStep, error) {
 }
 
 // DoneSteps lists the done steps of a run for RunAct.DoneSteps, and never returns nil for them. An entry is like "charge", or
-// "pack:3" for three elements. The step of an unfinished descendant has its workflow in front, as in "fulfil/pack".
+// "pack:3" for three elements. The step of an unfinished descendant has its workflow in front, as in "fulfil/pack",
+// and "bill/+again:2" stands for two ended runs of its chain.
 func (tx *Tx) DoneSteps(r Run) ([]string, error) {
 	steps, err := tx.doneSteps(r)
 	list := []string{}

@@ -81,7 +81,7 @@ func (tx *Tx) isUnreached(r PlannedRun, t workflow.NewTicket, unsent []workflow.
 	if undoesSignal {
 		return false, nil
 	}
-	ancestors := ancestorsOf(definition, t.Step)
+	ancestors := definition.Ancestors(t.Step)
 	if slices.ContainsFunc(unsent, func(ref workflow.Ref) bool { return slices.Contains(ancestors, ref.Step) }) {
 		return true, nil
 	}
@@ -99,22 +99,6 @@ func (tx *Tx) isUnreached(r PlannedRun, t workflow.NewTicket, unsent []workflow.
 }
 
 const sqlDefinedSeq = `SELECT max(refreshed_seq, (SELECT ended_seq FROM outbox WHERE id = $1)) FROM runs WHERE id = $1`
-
-func ancestorsOf(d workflow.Definition, step string) (ancestors []string) {
-	parents := map[string][]string{}
-	for _, s := range d.Steps {
-		parents[s.Name] = s.After
-	}
-	ancestors = slices.Clone(parents[step])
-	for i := 0; i < len(ancestors); i++ {
-		for _, parent := range parents[ancestors[i]] {
-			if !slices.Contains(ancestors, parent) {
-				ancestors = append(ancestors, parent)
-			}
-		}
-	}
-	return ancestors
-}
 
 // The application has repeated its signals by --caught-up, so the lost database never had a later one.
 const sqlStepsBeyondLoss = `SELECT s.step FROM run_steps AS s JOIN outbox ON outbox.id = s.ticket_id WHERE s.run_id = $1 AND s.undo = 0

@@ -141,6 +141,10 @@ func (tx *Tx) readDue(f DueFilter, values valueChoice) ([]DueRun, error) {
 	if err := tx.readParents(all); err != nil {
 		return nil, err
 	}
+	err = tx.readStepsBeside(all)
+	if err != nil {
+		return nil, err
+	}
 	err = tx.readLostRows(all)
 	if err != nil {
 		return nil, err
@@ -234,6 +238,14 @@ const sqlEffects = `SELECT name, delivery, url = '` + outbox.InWorkflow + `' FRO
 
 // stepEffects are those that a step can have now. A step is never simulated.
 type stepEffects struct{ real, atLeastOnce, workflows map[string]bool }
+
+func (tx *Tx) effectsOf(d workflow.Definition) (stepEffects, error) {
+	var names []string
+	for _, s := range d.Steps {
+		names = append(names, s.Effect)
+	}
+	return tx.effects(names)
+}
 
 func (tx *Tx) effects(names []string) (stepEffects, error) {
 	all := stepEffects{real: map[string]bool{}, atLeastOnce: map[string]bool{}, workflows: map[string]bool{}}

@@ -56,6 +56,26 @@ func (tx *Tx) changePlaces(all []PlannedRun) error {
 	return tx.sql.ExecEach(sqlRequeue, requeued)
 }
 
+const sqlWithoutPlace = `SELECT id FROM runs WHERE id` + inList + ` AND queue_place <> 0`
+
+// releaseWithoutPlace is for runs that stop. They get no further turn, but may have to wait for a child that is past its pivot.
+func (tx *Tx) releaseWithoutPlace(stopped []int64) error {
+	runs, err := engine.Collect(tx.sql, sqlWithoutPlace, []any{engine.IDList(stopped)}, engine.ScanID)
+	if err != nil {
+		return err
+	}
+	return tx.releaseTrees(runs)
+}
+
+// releaseTrees lets the held steps of some runs and of their descendants meet the gate again.
+func (tx *Tx) releaseTrees(runs []int64) error {
+	trees, err := tx.descend(sqlUnfinishedChildren, runs)
+	if err != nil || len(trees) == 0 {
+		return err
+	}
+	return tx.releaseSteps(trees)
+}
+
 func (r Run) lacksLimitValue() bool { return r.Queued && r.IsLimited && r.queueKey == nil }
 
 func withoutLimit(d workflow.Definition) workflow.Definition {

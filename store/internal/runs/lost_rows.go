@@ -424,7 +424,7 @@ func (tx *Tx) keepQuestionsAfterPivot(r Run) error {
 		return nil
 	}
 	for _, s := range definition.Steps {
-		if !slices.Contains(ancestorsOf(definition, s.Name), r.WaitsStep) {
+		if !slices.Contains(definition.Ancestors(s.Name), r.WaitsStep) {
 			continue
 		}
 		err := tx.sql.Do(sqlUnacknowledge, r.ID, s.Name)

@@ -69,8 +69,10 @@ func (tx *Tx) anyMayHaveActed(tickets []stepProgress) (mayHaveActed bool, err er
 			mayHaveActed = t.inDoubt && slices.Contains([]workflow.Status{workflow.InFlight, workflow.InDoubt}, t.forPlanner())
 		case workflow.ChildRuns, workflow.ChildWaits:
 			mayHaveActed, err = tx.childMayHaveActed(t.childID)
-		default:
-			mayHaveActed = t.forPlanner() == workflow.InDoubt
+		case workflow.ChildFailed:
+			if t.forPlanner() == workflow.InDoubt {
+				mayHaveActed, err = tx.childMayHaveActed(t.childID)
+			}
 		}
 		if mayHaveActed || err != nil {
 			return mayHaveActed, err
@@ -84,7 +86,7 @@ const (
 	sqlForwardSteps   = selectProgress + ` AND s.undo = 0`
 )
 
-// childMayHaveActed is false for an unfinished child that has only slept, read, waited or been rejected so far.
+// childMayHaveActed is false for a child that has only slept, read, waited or been rejected so far.
 func (tx *Tx) childMayHaveActed(id int64) (bool, error) {
 	hasUnknownPast, err := tx.sql.Find(sqlHasUnknownPast, []any{id}, new(int64))
 	if hasUnknownPast || err != nil {
@@ -137,8 +139,4 @@ func (tx *Tx) mayCancelAtOnce(r Run, pivot pivotState) (bool, error) {
 	waiting, err := engine.Collect(tx.sql, sqlWaitingPivots, []any{r.ID}, engine.ScanText)
 	hasSignal := func(step string) bool { return slices.Contains(kept, stepNamed(definition, step).Signal) }
 	return !slices.ContainsFunc(waiting, hasSignal), err
-}
-
-func precedesPivot(d workflow.Definition, step string) bool {
-	return slices.ContainsFunc(d.Steps, func(s workflow.Step) bool { return s.Pivot && slices.Contains(ancestorsOf(d, s.Name), step) })
 }

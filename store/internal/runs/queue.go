@@ -10,8 +10,8 @@ import (
 
 // Each run of a workflow with exclusive or max-runs starts in a queue, where it has no step and costs nothing. The column
 // exclusive_to is the queue's key: an exclusive run's aggregate, or a limited run's value of max-runs-by, which its first plan
-// gives. A queue moves on when a plan is stored for one of its runs, or when a run frees its place. Workflows have
-// no cycle, so these waits have none.
+// gives. A queue moves on when a plan is stored for one of its runs, or when a run frees its place. A run waits for a
+// place only while no descendant has one, and workflows have no cycle, so these waits have none.
 
 const (
 	// commitOrder is the place of an exclusive run's ticket. PostgreSQL gives out ids before the commit.
@@ -186,12 +186,8 @@ func (tx *Tx) giveTurns(q queue, limit int64) error {
 		return err
 	}
 	err = tx.sql.Do(sqlSetDeadlines, engine.IDList(begun), tx.sql.Now())
-	if err != nil || len(resumed) == 0 {
-		return err
-	}
-	trees, err := tx.descend(sqlUnfinishedChildren, resumed)
 	if err != nil {
 		return err
 	}
-	return tx.releaseSteps(trees)
+	return tx.releaseTrees(resumed)
 }

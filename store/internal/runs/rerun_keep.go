@@ -45,11 +45,7 @@ func (tx *Tx) readEnded(id int64) (e endedRun, err error) {
 	if err != nil {
 		return e, err
 	}
-	var names []string
-	for _, s := range e.definition.Steps {
-		names = append(names, s.Effect)
-	}
-	effects, err := tx.effects(names)
+	effects, err := tx.effectsOf(e.definition)
 	if err != nil {
 		return e, err
 	}

@@ -55,6 +55,29 @@ func (tx *Tx) lineage(id int64) (all []Run, err error) {
 	return all, nil
 }
 
+// childStep is the step of a parent that has started a child.
+type childStep struct {
+	parent int64
+	name   string
+}
+
+// parentOfChild is such a step with facts about its run.
+type parentOfChild struct {
+	childStep
+	digest     string
+	isStopping bool
+	ticket     int64 // that has started the parent or its chain
+}
+
+const sqlStepAbove = `SELECT parent.id, s.step, parent.digest, parent.state IN ('rolling_back', 'rolled_back', 'cancelled'),
+	coalesce(parent.first_id, parent.id) FROM run_steps AS s JOIN runs AS parent ON parent.id = s.run_id WHERE s.ticket_id = $1`
+
+// stepAbove finds nothing for the ticket of a topmost run.
+func (tx *Tx) stepAbove(ticket int64) (p parentOfChild, found bool, err error) {
+	found, err = tx.sql.Find(sqlStepAbove, []any{ticket}, &p.parent, &p.name, &p.digest, &p.isStopping, &p.ticket)
+	return p, found, err
+}
+
 // lineageByKey is for the run to which a signal with a key goes. It returns nothing if that has not started.
 func (tx *Tx) lineageByKey(key string) ([]Run, error) {
 	r, err := tx.runByKey(key)
@@ -94,6 +117,9 @@ type stopCause struct {
 func (tx *Tx) stopDescendants(level []int64, cause stopCause) error {
 	for depth := 0; len(level) > 0 && depth < workflow.MaxDepth; depth++ {
 		parents := engine.IDList(level)
+		if err := tx.releaseWithoutPlace(level); err != nil {
+			return err
+		}
 		if err := tx.sql.Do(sqlChildrenDoneBeforeCancel, parents, cause.ticket, cause.previewedAt); err != nil {
 			return err
 		}

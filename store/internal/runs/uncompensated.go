@@ -43,32 +43,28 @@ func (tx *Tx) cancelDuringRollback(run int64, cause stopCause) error {
 	return tx.sql.Do(sqlCancelLate, run)
 }
 
-const sqlStepAbove = `SELECT s.step, parent.digest, parent.state IN ('rolling_back', 'rolled_back', 'cancelled'),
-	coalesce(parent.first_id, parent.id) FROM run_steps AS s JOIN runs AS parent ON parent.id = s.run_id WHERE s.ticket_id = $1`
-
 // coversLateSteps is that field of workflow.Parent, for the child that a ticket has started.
 func (tx *Tx) coversLateSteps(ticket int64, definitions definitionCache) (bool, error) {
 	// A cancelled run without an undo either completes or counts as failed, so its own parent compensates it or asks.
 	isPassedUp := true
 	for level := range workflow.MaxDepth {
-		var name, digest string
-		var isStopping bool
-		isStep, err := tx.sql.Find(sqlStepAbove, []any{ticket}, &name, &digest, &isStopping, &ticket)
+		above, isStep, err := tx.stepAbove(ticket)
 		if err != nil {
 			return false, err
 		}
 		if !isStep {
 			break
 		}
-		step, err := definitions.step(tx, digest, name)
+		step, err := definitions.step(tx, above.digest, above.name)
 		if err != nil {
 			return false, err
 		}
-		isCompensated := level > 0 && isPassedUp && isStopping && step.Undo != ""
-		if isCompensated || precedesPivot(definitions[digest], name) {
+		isCompensated := level > 0 && isPassedUp && above.isStopping && step.Undo != ""
+		if isCompensated || definitions[above.digest].PrecedesPivot(above.name) {
 			return true, nil
 		}
-		isPassedUp = isPassedUp && isStopping && !step.Optional && !definitions[digest].HasUndo()
+		isPassedUp = isPassedUp && above.isStopping && !step.Optional && !definitions[above.digest].HasUndo()
+		ticket = above.ticket
 	}
 	return false, nil
 }

@@ -151,7 +151,7 @@ func runNotes(l *page.Language, story store.RunStory) (notes []string) {
 	if undone != "" {
 		notes = append(notes, l.Say("run.note.undone", "Steps", undone))
 	}
-	if story.WaitsFor == workflow.WaitsIrreversible {
+	if compensation.ContinueRollsBack(story) {
 		remaining := compensation.Summary{Steps: compensation.OfRun(story).Steps}
 		notes = append(notes, l.Say("run.note.if_continued")+" "+l.Compensation(remaining))
 	}

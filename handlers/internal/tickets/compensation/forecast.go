@@ -105,6 +105,13 @@ func HasKeptSignal(story store.RunStory, step workflow.Step) bool {
 
 func rollsBack(story store.RunStory) bool { return DonePivot(story) == "" && !IsEnding(story.Run) }
 
+// ContinueRollsBack reports whether a run waits with a question after which RunContinue compensates its steps.
+func ContinueRollsBack(story store.RunStory) bool {
+	isOptional := func(s workflow.Step) bool { return s.Name == story.WaitsStep && s.Optional }
+	failsByChild := story.WaitsFor == workflow.WaitsChildFailed && !slices.ContainsFunc(story.Definition.Steps, isOptional)
+	return story.WaitsFor == workflow.WaitsIrreversible || (failsByChild && story.Definition.HasUndo() && rollsBack(story))
+}
+
 // IsEnding reports whether an operator has ended a run without a rollback, and it has not failed yet.
 func IsEnding(r store.Run) bool { return r.State == workflow.Running && r.Cancelled }
 

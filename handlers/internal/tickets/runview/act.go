@@ -300,7 +300,9 @@ func (a Act) carryOne(tx *store.Tx, id int64, isPreview bool) (One, error) {
 	a.ByFilter = a.Filter.IsSet()
 	a.ByWorkflow = a.Filter.Workflow != ""
 	a.InBulk = len(a.IDs) != 1
-	a.RunAct.PreviewedAt = a.previewedAt
+	if a.Previewed != "" {
+		a.RunAct.PreviewedAt = a.previewedAt
+	}
 	a.RunAct, err = LimitAct(tx, a.Limits, id, a.RunAct)
 	if err != nil {
 		return One{}, err

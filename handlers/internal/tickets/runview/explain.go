@@ -174,8 +174,9 @@ func (r Run) waitForOtherRun(other store.Run) (cause, advice string) {
 		return fmt.Sprintf("for %s, where %s needs a person (%s)", r.name(ref), name, cmp.Or(string(other.WaitsFor), "answered just now")), show
 	case r.WaitsFor == workflow.WaitsChildFailed:
 		cause = fmt.Sprintf("for a person: %s is %s, which has ended as %s", r.name(ref), name, other.State)
-		advice = fmt.Sprintf("%s says what it has left done. `comanda runs continue %d` counts the step as not happened: then either rerun "+
-			"this run, which keeps that work, or undo the work by hand. Or finish it by hand, then %s counts it as done", show, r.ID, r.supplyCommand(ref))
+		advice = fmt.Sprintf("%s says what it has left done. To do the rest, `comanda runs end %d` and then `comanda runs rerun %[2]d`. "+
+			"Or finish it by hand, then %s counts it as done. `comanda runs continue %[2]d` counts the step as not happened, "+
+			"and the child's work stays done", show, r.ID, r.supplyCommand(ref))
 		return cause, advice
 	case other.Workflow == r.Workflow && r.IsLimited:
 		return r.limitQueue() + ", and " + name + " has one of its places", show
@@ -272,6 +273,9 @@ func (r Run) waitForPerson() (cause, advice string) {
 			cause = "the child of " + step + " has done a step that can't be undone"
 		}
 		advice = fmt.Sprintf("`comanda runs continue %d` goes on with the rollback all the same; `comanda runs end %[1]d` ends the run as it stands, as failed", r.ID)
+		if r.ParentID == 0 && r.FailedStep != "" && !r.Cancelled {
+			advice += fmt.Sprintf(", and `comanda runs rerun %d` then does the rest", r.ID)
+		}
 	case workflow.WaitsLatePivot:
 		cause = step + ", its pivot, has turned out done, so the rollback is stopped"
 		advice = fmt.Sprintf("redo by hand what was withdrawn or compensated, then `comanda runs continue %d` goes forward with the remaining steps; "+

@@ -46,7 +46,7 @@ type Run struct {
 	Steps  []Step   `json:"steps"`  // in the order of the definition
 	Offers []string `json:"offers"` // the acts that it allows now
 
-	// Compensation is what a cancellation would do to the steps, or has yet to do.
+	// Compensation is what a cancellation would do to the steps, or what a rollback has yet to do.
 	Compensation compensation.Summary `json:"compensation,omitzero"`
 	// DoneSteps is for the confirmation of that cancellation: see store.RunAct. It is nil if the run can't be cancelled.
 	DoneSteps []string `json:"done_steps,omitzero"`
@@ -94,6 +94,9 @@ type Ticket struct {
 	isInReview bool
 }
 
+// ContinueRollsBack reports whether to continue the run sends undos.
+func (r Run) ContinueRollsBack() bool { return compensation.ContinueRollsBack(r.story) }
+
 // Read reads a run, or returns store.ErrNotFound.
 func Read(tx *store.Tx, id int64) (Run, error) {
 	story, err := tx.RunOutline(id)
@@ -102,7 +105,7 @@ func Read(tx *store.Tx, id int64) (Run, error) {
 	}
 	r := fromStory(story)
 	isBeingCancelled := story.Cancelled && !story.State.Ended()
-	if isBeingCancelled || slices.Contains(story.Offers, store.RunCancel) {
+	if isBeingCancelled || compensation.ContinueRollsBack(story) || slices.Contains(story.Offers, store.RunCancel) {
 		r.Compensation, err = compensation.OfTree(tx, story)
 		if err != nil {
 			return Run{}, err
