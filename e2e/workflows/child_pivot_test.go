@@ -76,3 +76,15 @@ func TestKeptCancellationStopsAChildWhoseSendHasNotHappened(t *testing.T) {
 	sc.Advance(day)
 	sc.ends("cancelled", "charge ship reserve charge void")
 }
+
+func TestChildThatHasFailedWithNothingDoneIsNoReachedPivot(t *testing.T) {
+	t.Parallel()
+	s := shipsByChild()
+	s.children[0].Steps = []app.Step{{Name: "approve", Signal: "payment", Timeout: "1h"}}
+	sc := newScene(t, s)
+	sc.begin()
+	sc.Advance(day)
+	sc.act(cancel)
+	sc.act(goOn)
+	sc.ends("cancelled", "charge void")
+}
