@@ -31,7 +31,7 @@ func (t *Target) nestedFailure(a *answer, request store.Letter, of role) store.W
 		s.ownEffect = false
 		successWords = slices.Concat(successWords, undoneWords)
 	}
-	s.readEveryMember(requestLeaves(request).remove(nested, "", "", ""), successWords)
+	s.readEveryMember(requestLeaves(request).remove(nested, "", "", ""), "", successWords)
 	if s.state < stateStrange { // by these rules, only a compound failure is strange
 		return store.Why{}
 	}
@@ -65,19 +65,26 @@ func isContainer(value any) bool {
 	return false
 }
 
-// unrelatedName matches the objects whose states are not the effect's.
-var unrelatedName = regexp.MustCompile(`(metadata|refs|address|customer|payer)$`)
+// partyName matches the objects whose own state is not the effect's. A mutation such as chargeCustomer is none of them.
+var partyName = regexp.MustCompile(`^(customer|payer|(billing|shipping|delivery)?address)$`)
+
+// isUnrelated reports whether a member says nothing of the effect. parent is the name of its object.
+func isUnrelated(parent, name string) bool {
+	name = bare(name)
+	isPartysState := (name == "status" || name == "state") && partyName.MatchString(bare(parent))
+	return isPartysState || name == "metadata" || name == "refs" || name == "refunded" // that is false after a void too
+}
 
 // readEveryMember notes the states in a decoded value, at any depth. Unlike in read, no success hides the state of a related object.
-func (s *statement) readEveryMember(value any, more []string) {
+func (s *statement) readEveryMember(value any, parent string, more []string) {
 	switch value := value.(type) {
 	case []any:
 		for _, item := range value {
-			s.readEveryMember(item, more)
+			s.readEveryMember(item, parent, more)
 		}
 	case map[string]any:
 		for _, name := range slices.Sorted(maps.Keys(value)) {
-			if unrelatedName.MatchString(bare(name)) || bare(name) == "refunded" { // that is false after a void too
+			if isUnrelated(parent, name) {
 				continue
 			}
 			m := member{name, fold(name), outline(value[name])}
@@ -85,7 +92,7 @@ func (s *statement) readEveryMember(value any, more []string) {
 			if isLikeState(m) {
 				s.readLikeState(m, more, s)
 			}
-			s.readEveryMember(value[name], more)
+			s.readEveryMember(value[name], name, more)
 		}
 	}
 }

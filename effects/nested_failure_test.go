@@ -44,6 +44,11 @@ func TestFailureBelowTheTopLevel(t *testing.T) {
 		{own, store.Letter{}, `{"order":{"payment_status":"declined"}}`, "its payment_status is declined"},
 		{own, store.Letter{}, `{"id":1,"status":"succeeded","payment_status":"card_declined"}`, "its payment_status is card_declined"},
 		{own, store.Letter{}, `{"shipping":{"status":"failed"}}`, "its status is failed"},
+		{own, store.Letter{}, `{"data":{"chargeCustomer":{"status":"declined"}}}`, "its status is declined"},
+		{own, store.Letter{}, `{"data":{"createCustomer":{"userErrors":[{"message":"no"}]}}}`, "it names usererrors"},
+		{own, store.Letter{}, `{"data":{"setMetadata":{"success":false}}}`, "success is false"},
+		{own, store.Letter{}, `{"customer":{"payment":{"status":"declined"}}}`, "its status is declined"},
+		{own, store.Letter{}, `{"customer":{"status":"rejected","billing_address":{"state":"denied"}}}`, ""},
 		{own, store.Letter{}, strings.Repeat(`{"a":[`, 4000) + declined + strings.Repeat("]}", 4000), "its status is DECLINED"},
 		{own, store.Letter{}, `{"charge":{"refunded":false,"refund_status":"failed"},"metadata":{"status":"failed"}}`, ""},
 
