@@ -18,7 +18,7 @@ import (
 
 // nestedFailure is store.Reply.NestedFailure for a response that counts as a success, or the zero value.
 func (t *Target) nestedFailure(a *answer, request store.Letter, of role) store.Why {
-	if !t.isOwnEffect() || t.statusDecides() || !a.json {
+	if t.statusDecides() || !a.json {
 		return store.Why{}
 	}
 	nested := nestedMembers(decoded(a.body))
@@ -27,7 +27,7 @@ func (t *Target) nestedFailure(a *answer, request store.Letter, of role) store.W
 	}
 	s := statement{readingRules: readingRules{ownEffect: true, knownOnly: true, readsCompounds: true}}
 	successWords := t.conf.SuccessWords
-	if of == undoStep { // it may be a refund, and may show the payment that it has voided
+	if of == undoStep || !t.isOwnEffect() { // it may be a refund, and may show a voided payment or a cancelled order
 		s.ownEffect = false
 		successWords = slices.Concat(successWords, undoneWords)
 	}

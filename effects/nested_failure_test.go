@@ -60,6 +60,8 @@ func TestFailureBelowTheTopLevel(t *testing.T) {
 		{taught, store.Letter{}, `{"status":"queued","payment":{"status":"declined"}}`, "its status is declined"},
 		{TargetConfig{Name: "charge"}, store.Letter{}, `{"id":1,"status":"succeeded","payment":{"status":"FAILED"}}`, "its status is FAILED"},
 		{TargetConfig{Name: "refund"}, store.Letter{}, `{"id":1,"status":"succeeded","order":{"status":"cancelled"}}`, ""},
+		{TargetConfig{Name: "refund"}, store.Letter{}, `{"id":"r3","status":"ok","charge":{"status":"failed"}}`, "its status is failed"},
+		{TargetConfig{Name: "inventory"}, store.Letter{}, `{"id":1,"status":"ok","product":{"status":"LINE_REJECTED"}}`, "its status is LINE_REJECTED"},
 		{TargetConfig{Name: "charge", AcceptPlain: true, Dialect: stubborn{word: "done"}}, store.Letter{}, declined, ""},
 		{TargetConfig{Name: "charge", AcceptAny: true}, store.Letter{}, declined, ""},
 		{TargetConfig{Name: "charge", AcceptPlain: true, Dialect: judging{}}, store.Letter{}, declined, "its status is DECLINED"},
