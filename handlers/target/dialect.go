@@ -333,7 +333,7 @@ func (d *Dialect) body(t ticket) (any, error) {
 		return nil, err
 	}
 	if d.Config.Amend != "" && !t.isUnkept(body) {
-		body, err = d.run("amend", body, t)
+		body, err = d.amended(body, t)
 		if err != nil {
 			return nil, err
 		}
