@@ -26,7 +26,7 @@ func (t *Target) withHeadersOfNextSend(read store.Letter, o store.Outgoing) (_ s
 // stored for a send that a restore only presumes.
 func (t *Target) withHeadersOfLastSend(lookup store.Letter, o store.Outgoing) (store.Letter, error) {
 	sent, isStored := o.StoredRequest()
-	if !isStored || !t.isOwnEffect() {
+	if !isStored {
 		return t.withHeadersOfNextSend(lookup, o)
 	}
 	header := map[string]string{}

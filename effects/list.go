@@ -68,6 +68,9 @@ func unusable(l *store.Listing, why store.Why) { *l = l.Saying(why) }
 // readPage adds one page to l. It returns the zero value if there was none to understand.
 func (t *Target) readPage(ctx context.Context, d ListingDialect, o store.Outgoing, number int, at string, l *store.Listing) (none store.ListPage) {
 	q, err := d.List(o, at)
+	if err == nil && o.WentOut { // any other request may be made anew, with today's headers
+		q, err = t.withHeadersOfLastSend(q, o)
+	}
 	if err != nil {
 		l.Unusable = clean(err.Error(), 300)
 		return none
