@@ -69,6 +69,16 @@ func TestGraphQLWaitsAtARateLimitOrAnExpiredToken(t *testing.T) {
 	}
 }
 
+// Without a code, a rate limit can't be told from an invalid request.
+func TestGraphQLErrorWithoutACodeRollsNothingBack(t *testing.T) {
+	t.Parallel()
+	sc := presetScene(t, "graphql", `{ query: "mutation { make }" }`, func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `{"errors":[{"message":"Rate limit exceeded","locations":[{"line":1,"column":1}]}]}`)
+	})
+	sc.Advance(time.Hour)
+	sc.waits("running", "parked", "pay")
+}
+
 const stripePayment = `{ amount: 8000, currency: "usd", payment_method: "pm_1" }`
 
 func TestStripeAsksForARetry(t *testing.T) {
