@@ -84,3 +84,13 @@ func TestSharedWordOfAnUndoIsWarnedOf(t *testing.T) {
 		t.Errorf("the warnings are %q", warnings)
 	}
 }
+
+func TestDefaultKeyTTLLeavesAPresetWithoutKeysAlone(t *testing.T) {
+	for preset, want := range map[string]string{"graphql": "at-most-once", "n8n": "at-most-once", "rest": "exactly-once"} {
+		checked := checkDefaults(newRig(t), "key-ttl = '24h'", "preset = '"+preset+"'")
+		notes := checked.Targets[len(checked.Targets)-1].Notes
+		if !strings.Contains(strings.Join(notes, "; "), "delivery "+want) {
+			t.Errorf("%s has the notes %q", preset, notes)
+		}
+	}
+}

@@ -88,6 +88,15 @@ func TestTablesThatAreRefused(t *testing.T) {
 	}
 }
 
+func TestWooCommerceTakesNoKeyTTL(t *testing.T) {
+	const atWoo, want = `preset="woocommerce"|url="https://a.example"|token-file="token"|`, "WooCommerce has no idempotency keys"
+	for _, name := range []string{"refund", "inventory", "release"} {
+		table := "[" + name + "]|" + atWoo
+		newBench().failed(t, exitUsage, want, "serve", "--config", withTables(t, table+`key-ttl="24h"`))
+		newBench().failed(t, exitUsage, want, "serve", "--config", withTables(t, table), "--"+name+"-key-ttl", "24h")
+	}
+}
+
 func TestRefundedAndStillPackedIsSaid(t *testing.T) {
 	elsewhere := `[refund]|url="https://b.example"|`
 	tag := `[effect.tag]|` + strings.Replace(atShopify, "shopify", "shopify-tag", 1)
