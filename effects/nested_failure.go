@@ -31,12 +31,12 @@ func (t *Target) nestedFailure(a *answer, request store.Letter, of role) store.W
 		s.ownEffect = false
 		successWords = slices.Concat(successWords, undoneWords)
 	}
-	s.readEveryMember(requestLeaves(request).remove(nested, "", "", ""), "", successWords)
+	path := s.readEveryMember(requestLeaves(request).remove(nested, "", "", ""), "", successWords)
 	if s.state < stateStrange { // by these rules, only a compound failure is strange
 		return store.Why{}
 	}
 	s.because = a.shown(s.because)
-	return after(a.why(), s.but(), t.remarkNestedFailure()).Hiding(t.veil)
+	return after(a.why(), s.but(), t.remarkNestedFailure(clean(a.hide(jqPath(path)), 150))).Hiding(t.veil)
 }
 
 // nestedMembers drops the plain values of an object's top level, which have been judged, and returns nil if nothing is left. It keeps
@@ -76,25 +76,38 @@ func isUnrelated(parent, name string) bool {
 }
 
 // readEveryMember notes the states in a decoded value, at any depth. Unlike in read, no success hides the state of a related object.
-func (s *statement) readEveryMember(value any, parent string, more []string) {
+// It returns the path of the member that has last raised the state, from the innermost step outwards, or nil if none has.
+func (s *statement) readEveryMember(value any, parent string, more []string) (path []string) {
 	switch value := value.(type) {
 	case []any:
 		for _, item := range value {
-			s.readEveryMember(item, parent, more)
+			if inner := s.readEveryMember(item, parent, more); inner != nil {
+				path = append(inner, "[]")
+			}
 		}
 	case map[string]any:
 		for _, name := range slices.Sorted(maps.Keys(value)) {
 			if isUnrelated(parent, name) {
 				continue
 			}
+			earlier := s.state
 			m := member{name, fold(name), outline(value[name])}
 			s.readMember(m, more)
 			if isLikeState(m) {
 				s.readLikeState(m, more, s)
 			}
-			s.readEveryMember(value[name], name, more)
+			if inner := s.readEveryMember(value[name], name, more); s.state > earlier {
+				path = append(inner, "."+name)
+			}
 		}
 	}
+	return path
+}
+
+// jqPath writes a path of readEveryMember, such as .captures[].status.
+func jqPath(steps []string) string {
+	slices.Reverse(steps)
+	return "." + strings.TrimPrefix(strings.Join(steps, ""), ".")
 }
 
 // outline is as much of a value as readMember looks at, as JSON. Writing each level whole would take quadratic time.

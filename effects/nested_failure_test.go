@@ -84,3 +84,16 @@ func TestCompoundFailureAtTheTopOfA201(t *testing.T) {
 		}
 	}
 }
+
+func TestNestedFailureNamesItsPath(t *testing.T) {
+	for body, path := range map[string]string{
+		`{"a":{"status":"done"},"payment":{"status":"declined"},"z":{"status":"done"}}`: ".payment.status",
+		`{"captures":[{"status":"done"},{"status":"declined"},{"status":"done"}]}`:      ".captures[].status",
+		`[{"userErrors":["no"]}]`: ".[].userErrors",
+	} {
+		got := answered(t, plainService, store.Letter{}, 200, "", body).NestedFailure.Detail
+		if !strings.Contains(got, "(at "+path+")") || !strings.Contains(got, "success-words") || strings.Contains(got, "fail-when") {
+			t.Errorf("%s gives %q", body, got)
+		}
+	}
+}

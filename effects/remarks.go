@@ -71,11 +71,11 @@ func (t *Target) ifSuccess() store.Why {
 	return store.NewWhy("; if the word means success, add it to "+setting, store.CauseAnswered, "kind", "if_success", "setting", setting)
 }
 
-func (t *Target) remarkNestedFailure() store.Why {
-	setting := t.setting("answer")
-	sentence := ". That may mean that it has failed: ask the service and resolve it. To have comanda decide, set " + setting +
-		", or give a step a fail-when"
-	return store.NewWhy(sentence, store.CauseAnswered, "kind", "nested_failure", "setting", setting)
+func (t *Target) remarkNestedFailure(path string) store.Why {
+	words, setting := t.setting("success-words"), t.setting("answer")
+	sentence := " (at " + path + "). That may mean that it has failed: ask the service and resolve it. " +
+		"If the word means success, add it to " + words + ". To judge such responses yourself, set " + setting
+	return store.NewWhy(sentence, store.CauseAnswered, "kind", "nested_failure", "path", path, "words", words, "setting", setting)
 }
 
 func (t *Target) remarkOnlyAccepted() store.Why {

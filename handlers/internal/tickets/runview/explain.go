@@ -324,7 +324,7 @@ func (r Run) withAdviceToRepeat(tx *store.Tx, advice string) (string, error) {
 	if !slices.Contains(offers, store.ActRetry) {
 		return advice, err
 	}
-	return fmt.Sprintf("`comanda tickets show %d` has its response. If you fix the effect's settings and restart comanda, "+
+	return fmt.Sprintf("`comanda tickets show %d` says why. If you fix the effect's settings and restart comanda, "+
 		"`comanda tickets retry %[1]d` repeats the request under its key; or else %s", ticket.ID, advice), nil
 }
 
