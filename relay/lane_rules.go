@@ -92,7 +92,7 @@ func (r Remote) plan(t store.Ticket, p store.Past, budget int64) step {
 	case r.CanLookup:
 		return step{do: stepLookup}
 	}
-	return parks(withLast(r.whyPark(t, budget), t.Why()))
+	return parks(r.whyPark(t, budget))
 }
 
 // prefersLookup reports whether an unknown send is looked up even though the target may still honour its key.
@@ -119,30 +119,38 @@ func madeBefore(last store.Why) store.Why {
 func (r Remote) whyPark(t store.Ticket, budget int64) store.Why {
 	switch {
 	case r.KeyTTL == 0:
-		return r.whyNoKeys(t)
+		return r.whyNoKeys(t, t.Why())
 	case t.Failures >= budget:
 		why := fmt.Sprintf("gave up after %d answers that tell nothing: ask the target whether it happened", t.Failures)
-		return store.NewWhy(why, store.CauseUnknown, "kind", "answers", "times", fmt.Sprint(t.Failures))
+		return withLast(store.NewWhy(why, store.CauseUnknown, "kind", "answers", "times", fmt.Sprint(t.Failures)), t.Why())
 	}
 	const why = "it is not known whether it happened, and by now the target may have forgotten the key: ask it before it is sent again"
-	return store.NewWhy(why, store.CauseUnknown, "kind", "key_forgotten")
+	return withLast(store.NewWhy(why, store.CauseUnknown, "kind", "key_forgotten"), t.Why())
 }
 
 // whyNoKeys is the reason of a send in doubt at a target without a key-ttl. Where the settings are only silent, it says what to add.
-func (r Remote) whyNoKeys(t store.Ticket) store.Why {
+func (r Remote) whyNoKeys(t store.Ticket, last store.Why) store.Why {
 	if !r.LacksKeyTTL() {
 		const why = "it is not known whether it happened, and the target honours no keys: ask it before it is sent again"
-		return store.NewWhy(why, store.CauseUnknown, "kind", "no_keys")
+		return withLast(store.NewWhy(why, store.CauseUnknown, "kind", "no_keys"), last)
 	}
-	why := "it is not known whether it happened, or whether the target honours keys: ask it before it is sent again. " +
-		"If it honours them, set " + r.KeyTTLSetting + ", or however long it keeps one, for later sends"
+	why := "It may have happened: ask the target, then use `comanda tickets resolve`. " +
+		"For later sends, set " + r.KeyTTLSetting + " if it keeps keys that long"
+	if last.Detail != "" {
+		why = last.Detail + ". " + why
+	}
+	check := ""
+	if store.IsOwnEffect(r.Name) {
+		check = "comanda targets check " + r.Name
+		why += " (see `" + check + "`)"
+	}
 	// A step in doubt must be resolved. At the shop's targets, the confirmation would also release refunds that a limit holds.
 	retry := ""
 	if store.IsOwnEffect(r.Name) && !store.IsStepKey(t.Key) {
 		retry = "comanda tickets retry --status review --effect-type " + r.Name + " --confirm 'send again'"
-		why += ". If it still has the keys of all tickets in review, repeat them with `" + retry + "`"
+		why += ". If it still has the keys of all tickets in review, run `" + retry + "`"
 	}
-	return store.NewWhy(why, store.CauseUnknown, "kind", "no_key_ttl", "setting", r.KeyTTLSetting, "retry", retry)
+	return store.NewWhy(why, store.CauseUnknown, "kind", "no_key_ttl", "setting", r.KeyTTLSetting, "check", check, "retry", retry).Quoting(last)
 }
 
 // withLast adds the target's last answer to a reason, if there is one.

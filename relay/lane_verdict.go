@@ -185,7 +185,7 @@ func (r Remote) unknown(v verdict, t store.Ticket, reply store.Reply, wait time.
 		v.requeue.WaitMS = 0
 		return v
 	case !canAsk && !canRepeat:
-		return v.parked(withLast(r.whyNoKeys(t), reply.Why()))
+		return v.parked(r.whyNoKeys(t, reply.Why()))
 	}
 	return v.again(reply, wait, blame)
 }

@@ -120,6 +120,7 @@ func TestEffectWithOnlyAURLIsNotRepeated(t *testing.T) {
 		if shown := r.rows(`SELECT detail FROM outbox WHERE id = 1`); !strings.Contains(shown, line) || !strings.Contains(shown, retry) {
 			t.Errorf("the charge's reason is %s", shown)
 		}
+		r.wantRows("SELECT count(*) FROM outbox WHERE id = 1 AND detail LIKE '504 %tickets resolve%targets check charge%'", "1")
 		if shown := r.rows(`SELECT detail FROM outbox WHERE id = 4`); !strings.Contains(shown, "--refund-key-ttl") || strings.Contains(shown, "--confirm") {
 			t.Errorf("the refund's reason is %s", shown)
 		}
@@ -145,7 +146,7 @@ func TestAdvisedBulkRetryKeepsTheKey(t *testing.T) {
 		r.addTickets("charge", 1)
 		time.Sleep(time.Minute)
 
-		advised := regexp.MustCompile("`comanda (.*) 'send again'`").FindStringSubmatch(r.rows(`SELECT detail FROM outbox`))
+		advised := regexp.MustCompile("`comanda ([^`]*) 'send again'`").FindStringSubmatch(r.rows(`SELECT detail FROM outbox`))
 		args := append(strings.Fields(advised[1]), "send again")
 		env := r.env
 		var said strings.Builder
@@ -198,7 +199,11 @@ func TestStartNamesEffectsWithoutKeyTTL(t *testing.T) {
 		if len(lines) != 1 || !strings.Contains(lines[0], `"refund, rest, silent"`) {
 			t.Errorf("the start has said %q", lines)
 		}
-		if checked := r.command("config", "check", "--config", settings); strings.Count(checked, "the same key again within 12h") != 2 {
+		checked := r.command("config", "check", "--config", settings)
+		if !strings.Contains(checked, "or that it keeps none (inventory, refund, rest, silent)") {
+			t.Errorf("the check lacks the start's warning:\n%s", checked)
+		}
+		if strings.Count(checked, "the same key again within 12h") != 2 {
 			t.Errorf("only the centre and remembers-refusals imply a day:\n%s", checked)
 		}
 	})

@@ -255,12 +255,13 @@ func TestTargetCheckPrintsTheLineThatItsResultAllows(t *testing.T) {
 		{"none", "delivery = 'at-least-once'", ""},
 		{"ignores keys", "", `key-ttl = "0s"`},
 		{"answers alike", "key-ttl = '1h'", `key-ttl = "0s"`},
+		{"ignores keys", "remembers-refusals = true", `key-ttl = "0s"   # and remove remembers-refusals`},
 		{"hangs", "", ""},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			_, stdout, _ := checkTarget(t, &checkedService{flaw: c.flaw}, checkedEffect+c.settings, "charge --payload @good --yes")
 			_, line, hasLine := strings.Cut(stdout, "The line for [effect.charge]\n  ")
-			if hasLine != (c.want != "") || !strings.HasPrefix(line, c.want) {
+			if hasLine != (c.want != "") || !strings.HasPrefix(line, c.want) || strings.Count(stdout, "key-ttl") > 1 {
 				t.Errorf("%+v gives %s", c, stdout)
 			}
 		})

@@ -11,6 +11,7 @@ import (
 	"comanda/handlers/settings"
 	"comanda/handlers/source"
 	"comanda/handlers/target"
+	"comanda/schema/effect"
 	"comanda/schema/workflow"
 	"comanda/store"
 )
@@ -101,9 +102,24 @@ func (m *meaning) tell(c ServeConfig, targets []string) {
 		m.Classify += ", then by the model " + c.Classify.Model + " at " + withoutSecret("classify-url", c.Classify.URL)
 	}
 	m.Warnings = append([]string{}, c.Warnings...)
+	m.warnOfMissingKeyTTLs(c.Remote.Targets)
 	m.Warnings = append(m.Warnings, failWhenAdvice(m.Workflows)...)
 	if m.Problems == nil {
 		m.Problems = []config.Problem{}
+	}
+}
+
+// warnOfMissingKeyTTLs adds the warning that a start would log.
+func (m *meaning) warnOfMissingKeyTTLs(targets []TargetConfig) {
+	var names []string
+	for _, t := range targets {
+		if !t.StatesKeyTTL && t.LookupURL == "" && t.URL != store.InCode && t.Policy().Delivery != store.AtLeastOnce {
+			names = append(names, t.Name)
+		}
+	}
+	if len(names) > 0 {
+		slices.Sort(names)
+		m.Warnings = append(m.Warnings, effect.NoKeyTTLWarning+" ("+strings.Join(names, ", ")+")")
 	}
 }
 

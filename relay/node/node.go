@@ -21,6 +21,7 @@ import (
 	"comanda/effects"
 	"comanda/relay"
 	"comanda/relay/upkeep"
+	"comanda/schema/effect"
 	"comanda/store"
 )
 
@@ -164,8 +165,7 @@ func (n *Node) warnOfMissingKeyTTLs() {
 	}
 	if len(names) > 0 {
 		slices.Sort(names)
-		n.config.Log.Warn("these effects state no key-ttl, so a send in doubt goes to review: state how long each service keeps "+
-			"idempotency keys, or that it keeps none", "effects", strings.Join(names, ", "))
+		n.config.Log.Warn(effect.NoKeyTTLWarning, "effects", strings.Join(names, ", "))
 	}
 }
 

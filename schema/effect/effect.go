@@ -35,6 +35,10 @@ const (
 // UsualKeyTTL is the key-ttl that advice proposes, and that follows from a promise that a service stores its rejections.
 const UsualKeyTTL = 24 * time.Hour
 
+// NoKeyTTLWarning precedes the names of the exactly-once effects that have neither a stated key-ttl nor a lookup.
+const NoKeyTTLWarning = "these effects state no key-ttl, so a send in doubt goes to review: state how long each service keeps " +
+	"idempotency keys, or that it keeps none"
+
 // DefaultConcurrency is the number of workers of an HTTP effect whose settings and preset name none. Many requests at once make a
 // slow service time out, so the more a timeout costs, the fewer there are: it is repeated without harm, or needs a lookup, or
 // may double the work, or parks its ticket.

@@ -79,13 +79,13 @@ func (r *Report) conclude(c *checker) {
 		r.Settings = []string{"No setting could be tested. Check the payload, the url, the token and the timeout."}
 		return
 	}
-	const withoutKeys = `set key-ttl = "0s" for at-most-once, or delivery = "at-least-once" if a duplicate does no harm.`
+	const withoutKeys = `accept at-most-once, or set delivery = "at-least-once" if a duplicate does no harm.`
 	deduplicates := r.answerTo(keyProbes...)
 	switch {
 	case c.isAlreadyDone:
 		r.advise(`The service does this work once whatever the key, and answer reads a repeat as "already done". Keep that.`)
 	case deduplicates == Yes:
-		r.advise("The responses fit exactly-once. Set key-ttl to the time for which the service keeps its keys.")
+		r.advise("The responses fit exactly-once.")
 	case deduplicates == No:
 		r.advise("Exactly-once by idempotency key is not supported. Fix the service, or " + withoutKeys)
 	default:
@@ -106,6 +106,8 @@ func (o Options) lineFor(isSafeToRepeat bool) string {
 	switch {
 	case o.IsAtLeastOnce:
 		return ""
+	case !isSafeToRepeat && o.StoresRejections:
+		return `key-ttl = "0s"   # and remove remembers-refusals, which needs keys`
 	case !isSafeToRepeat:
 		return `key-ttl = "0s"`
 	case !o.Deduplicates:
