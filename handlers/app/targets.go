@@ -17,6 +17,7 @@ import (
 	"comanda/handlers/source"
 	"comanda/relay"
 	"comanda/relay/node"
+	"comanda/schema/effect"
 	"comanda/store"
 )
 
@@ -128,7 +129,7 @@ func (a *Appliance) addHTTP(e *node.Effect, t settings.TargetConfig) (err error)
 
 	r.KeyTTL = t.KeyTTL
 	if !t.StatesKeyTTL {
-		r.KeyTTLSetting = t.SettingWith("key-ttl", "24h")
+		r.KeyTTLSetting = t.SettingWith("key-ttl", fmt.Sprintf("%dh", effect.UsualKeyHours))
 	}
 	r.LookupGrace = t.LookupGrace
 	r.PendingFor = t.PendingFor

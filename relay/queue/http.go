@@ -113,7 +113,7 @@ func (r *registry) addEndpoint(described *node.Effect, e Endpoint) {
 		remote.KeyTTL = cmp.Or(e.KeyTTL, effect.UsualKeyTTL)
 	}
 	if remote.KeyTTL == 0 && !e.IgnoresKeys {
-		remote.KeyTTLSetting = "queue.Endpoint.KeyTTL = 24 * time.Hour"
+		remote.KeyTTLSetting = fmt.Sprintf("queue.Endpoint.KeyTTL = %d * time.Hour", effect.UsualKeyHours)
 	}
 	described.Request = effects.TargetConfig{
 		URL: e.URL, Token: e.Token, Auth: e.TokenHeader, KeyHeader: e.KeyHeader, LookupURL: e.LookupURL, Dialect: newDialect(e),

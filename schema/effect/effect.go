@@ -33,7 +33,10 @@ const (
 )
 
 // UsualKeyTTL is the key-ttl that advice proposes, and that follows from a promise that a service stores its rejections.
-const UsualKeyTTL = 24 * time.Hour
+const (
+	UsualKeyTTL   = UsualKeyHours * time.Hour
+	UsualKeyHours = 24
+)
 
 // NoKeyTTLWarning precedes the names of the exactly-once effects that have neither a stated key-ttl nor a lookup.
 const NoKeyTTLWarning = "these effects state no key-ttl, so a send in doubt goes to review: state how long each service keeps " +

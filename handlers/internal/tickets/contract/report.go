@@ -3,6 +3,8 @@ package contract
 import (
 	"fmt"
 	"slices"
+
+	"comanda/schema/effect"
 )
 
 // Answer is what responses say to a question.
@@ -111,7 +113,7 @@ func (o Options) lineFor(isSafeToRepeat bool) string {
 	case !isSafeToRepeat:
 		return `key-ttl = "0s"`
 	case !o.Deduplicates:
-		return `key-ttl = "24h"   # or however long the service keeps a key`
+		return fmt.Sprintf(`key-ttl = "%dh"   # or however long the service keeps a key`, effect.UsualKeyHours)
 	}
 	return ""
 }
