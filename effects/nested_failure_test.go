@@ -97,3 +97,11 @@ func TestNestedFailureNamesItsPath(t *testing.T) {
 		}
 	}
 }
+
+func TestNestedFailureAdvisesNoAnswerFlag(t *testing.T) {
+	const body = `{"id":"r3","status":"ok","charge":{"status":"failed"}}`
+	got := answered(t, TargetConfig{Name: "refund"}, store.Letter{}, 200, "", body).NestedFailure.Detail
+	if !strings.HasSuffix(got, "success-words") {
+		t.Errorf("the reason is %q", got)
+	}
+}

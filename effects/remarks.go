@@ -72,9 +72,13 @@ func (t *Target) ifSuccess() store.Why {
 }
 
 func (t *Target) remarkNestedFailure(path string) store.Why {
-	words, setting := t.setting("success-words"), t.setting("answer")
+	words, setting := t.setting("success-words"), ""
 	sentence := " (at " + path + "). That may mean that it has failed: ask the service and resolve it. " +
-		"If the word means success, add it to " + words + ". To judge such responses yourself, set " + setting
+		"If the word means success, add it to " + words
+	if t.isOwnEffect() { // the settings of the shop's targets are named as flags, and answer has none
+		setting = t.setting("answer")
+		sentence += ". To judge such responses yourself, set " + setting
+	}
 	return store.NewWhy(sentence, store.CauseAnswered, "kind", "nested_failure", "path", path, "words", words, "setting", setting)
 }
 
