@@ -49,9 +49,8 @@ type GateFacts struct {
 // SQLInLedger finds the key $1 in the ledger, and says whether its effect was simulated.
 const SQLInLedger = `SELECT how = 'local' FROM ledger WHERE effect_key = $1`
 
-// The newest send in doubt got a final answer that was a stored one, or that says that the key is taken. A first error
-// does not count: not every target stores it.
-const sqlSpentInDoubt = `SELECT final = 1 AND (replayed <> 0 OR outcome IS NOT DISTINCT FROM 'unclear') FROM attempts
+// The newest send in doubt got an answer that a repeat would get again, or one that says that the key is taken.
+const sqlSpentInDoubt = `SELECT ` + isLastingAnswer + ` OR final = 1 AND outcome IS NOT DISTINCT FROM 'unclear' FROM attempts
 	WHERE ticket_id = $1 AND ` + IsUnknown + ` AND NOT ` + IsPresumed + ` ORDER BY id DESC LIMIT 1`
 
 // ReadActFacts reads what the outbox knows of a ticket. The caller's own reads share its round trips.

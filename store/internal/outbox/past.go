@@ -147,9 +147,12 @@ func (tx *Tx) addTries(p *Past, ticket int64, known Target, address string) erro
 	return tx.addUnclear(p, ticket)
 }
 
+// isLastingAnswer is Past.LastReplayed for a row of attempts.
+const isLastingAnswer = `final <> 0 AND (replayed <> 0 OR http_status >= 500)`
+
 // By attempts_unknown.
 const sqlUnknown = `SELECT address, boot, boot_ms, begun_at, clock_synchronised, ended_at IS NOT NULL, ended_boot_ms, key_ttl_ms, timeout_ms,
-	http_status, final <> 0 AND (replayed <> 0 OR http_status >= 500), made_before, coalesce(detail, ''), cause, cause_args,
+	http_status, ` + isLastingAnswer + `, made_before, coalesce(detail, ''), cause, cause_args,
 	outcome IS NOT DISTINCT FROM 'unclear', outcome IS NOT DISTINCT FROM 'pending'
 	FROM attempts WHERE ticket_id = $1 AND ` + IsUnknown + ` AND NOT ` + IsPresumed + ` ORDER BY id`
 
