@@ -25,7 +25,8 @@ func (l *lane) atTheRunsGate(tx *store.Tx, j *job, past store.Past) (instead ste
 	// operator, who is not called for a mere deadline or failure.
 	isDefaultHTTP := l.remote.policy(past) == repeatWhileRemembered
 	mustNotCause := gate.Irreversible && isDefaultHTTP && (l.remote.CanLookup || gate.CalledOff)
-	allowsNoNewSend := gate.Stopped || gate.PastDeadline || gate.CancelAwaitsPivot || gate.PayloadIsStale || gate.LacksPlace
+	runStops := gate.Stopped || gate.PastDeadline || gate.CancelAwaitsPivot
+	allowsNoNewSend := runStops || gate.PayloadIsStale || gate.LacksPlace
 	switch {
 	case gate.Held, gate.CancelIsDue, allowsNoNewSend && past.Unknown == 0, gate.PastDeadline && mustNotCause:
 		return step{do: stepHold}, true, nil

@@ -12,7 +12,7 @@ import (
 
 func TestATokenThatCanRefundIsWarnedOf(t *testing.T) {
 	testrun.Slow(t, "runs many commands")
-	const origin, real = "allow-origin = [\"https://till.example\"]\n", "[refund]\nurl = \"https://gateway.example/refunds\"\n"
+	const origin, real = "allow-origin = [\"https://till.example\"]\n", "[refund]\nurl = \"https://gateway.example/refunds\"\nkey-ttl = \"24h\"\n"
 	for settings, want := range map[string]string{
 		origin + real: "token open: any visitor",
 		origin:        "",

@@ -48,7 +48,7 @@ func TestRollbackAsksAboutAnIrreversibleStep(t *testing.T) {
 	f.actSays(store.RunCancel, "to be compensated: reserve, charge; perhaps done, and can't be compensated: print")
 	f.resolvePrint("yes")
 	question := f.says("/runs/1", "“print” has done something that can't be undone", "Will be undone: reserve, charge.", "Continue the rollback")
-	f.says("/attention", "a step without an undo is done").hasBadge("1")
+	f.says("/attention", "a step that can't be undone is done").hasBadge("1")
 	for _, stale := range []string{"", "late_pivot:print:0", "irreversible:mail:0"} {
 		f.submit("/runs/1/act", url.Values{"do": {"continue"}, "question": {stale}}).wants(200, "no longer waits for the decision")
 	}

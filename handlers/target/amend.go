@@ -13,8 +13,11 @@ import (
 // amended is the body after amend. It is an error if amend has removed or changed a member with the ticket's key.
 func (d *Dialect) amended(body any, t ticket) (any, error) {
 	result, err := d.run("amend", body, t)
-	if err != nil || t.Key == "" || t.isUnkept(result) {
-		return result, err
+	if err != nil {
+		return nil, err
+	}
+	if t.Key == "" || t.isUnkept(result) {
+		return result, nil
 	}
 	written, kept := keyMembers(body, "", t.Key), keyMembers(result, "", t.Key)
 	if d.Config.Vendor == "woocommerce" && len(kept) > 0 { // its lookup takes either of two members, and version 2 removes one

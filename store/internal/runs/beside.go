@@ -30,20 +30,28 @@ type besideFinder struct {
 // find takes the ticket that has started a child, and goes up some levels.
 func (f besideFinder) find(ticket int64, levels int) (string, error) {
 	above, isStep, err := f.tx.stepAbove(ticket)
-	if !isStep || levels == 0 || err != nil {
+	if err != nil {
 		return "", err
+	}
+	if !isStep || levels == 0 {
+		return "", nil
 	}
 	name, isKnown := f.found[above.childStep]
 	if isKnown {
 		return name, nil
 	}
 	step, err := f.definitions.step(f.tx, above.digest, above.name)
-	parentGoesOn := step.Optional && !above.isStopping
-	if parentGoesOn || err != nil {
+	if err != nil {
 		return "", err
 	}
+	if step.Optional && !above.isStopping {
+		return "", nil // the parent goes on without the child
+	}
 	name, err = f.tx.irreversibleBeside(above.childStep, f.definitions[above.digest])
-	if name == "" && err == nil {
+	if err != nil {
+		return "", err
+	}
+	if name == "" {
 		name, err = f.find(above.ticket, levels-1)
 	}
 	f.found[above.childStep] = name
@@ -66,9 +74,12 @@ func (tx *Tx) irreversibleBeside(child childStep, d workflow.Definition) (string
 	parent := &read[0]
 	parent.Run.AtLeastOnce = effects.atLeastOnce
 	err = tx.readForRollback(parent)
-	name := d.FirstIrreversible(beside, parent.Run)
-	if name == "" || err != nil {
+	if err != nil {
 		return "", err
+	}
+	name := d.FirstIrreversible(beside, parent.Run)
+	if name == "" {
+		return "", nil
 	}
 	return d.Name + "/" + name, nil
 }

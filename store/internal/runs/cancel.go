@@ -17,8 +17,11 @@ func (r Run) awaitsDecision() bool {
 
 func (tx *Tx) objectionToConfirmation(r Run, a RunAct) (string, error) {
 	objection, err := tx.objectionToCancel(r, a.NotSent)
-	if objection != "" || err != nil || a.DoneSteps == nil {
-		return objection, err
+	if err != nil {
+		return "", err
+	}
+	if objection != "" || a.DoneSteps == nil {
+		return objection, nil
 	}
 	hasMoreDone, err := tx.hasMoreDone(r, a.DoneSteps)
 	if hasMoreDone {

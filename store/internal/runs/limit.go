@@ -69,8 +69,11 @@ func (tx *Tx) releaseWithoutPlace(stopped []int64) error {
 
 // releaseTrees lets the held steps of some runs and of their descendants meet the gate again.
 func (tx *Tx) releaseTrees(runs []int64) error {
+	if len(runs) == 0 {
+		return nil
+	}
 	trees, err := tx.descend(sqlUnfinishedChildren, runs)
-	if err != nil || len(trees) == 0 {
+	if err != nil {
 		return err
 	}
 	return tx.releaseSteps(trees)

@@ -74,8 +74,11 @@ func (tx *Tx) anyMayHaveActed(tickets []stepProgress) (mayHaveActed bool, err er
 				mayHaveActed, err = tx.childMayHaveActed(t.childID)
 			}
 		}
-		if mayHaveActed || err != nil {
-			return mayHaveActed, err
+		if err != nil {
+			return false, err
+		}
+		if mayHaveActed {
+			return true, nil
 		}
 	}
 	return false, nil
@@ -89,8 +92,11 @@ const (
 // childMayHaveActed is false for a child that has only slept, read, waited or been rejected so far.
 func (tx *Tx) childMayHaveActed(id int64) (bool, error) {
 	hasUnknownPast, err := tx.sql.Find(sqlHasUnknownPast, []any{id}, new(int64))
-	if hasUnknownPast || err != nil {
-		return true, err
+	if err != nil {
+		return false, err
+	}
+	if hasUnknownPast {
+		return true, nil
 	}
 	child, err := tx.Run(id)
 	if err != nil {

@@ -182,8 +182,11 @@ func (tx *Tx) giveTurns(q queue, limit int64) error {
 		}
 		return err
 	})
-	if err != nil || len(begun) == 0 {
+	if err != nil {
 		return err
+	}
+	if len(begun) == 0 {
+		return nil
 	}
 	err = tx.sql.Do(sqlSetDeadlines, engine.IDList(begun), tx.sql.Now())
 	if err != nil {

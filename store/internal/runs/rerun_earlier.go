@@ -66,8 +66,11 @@ func (tx *Tx) rerunAwaitsChild(id int64) (bool, error) {
 		return false, err
 	}
 	awaited, err := tx.awaitedAmong(tree)
-	if err != nil || len(awaited) == 0 {
+	if err != nil {
 		return false, err
+	}
+	if len(awaited) == 0 {
+		return false, nil
 	}
 	root, err := tx.Run(id)
 	if err != nil {

@@ -111,8 +111,11 @@ func (tx *Tx) checkKeeping(r Run) (k keeping, found obstacle, err error) {
 		return k, found, err
 	}
 	found, err = tx.obstacleIn(ended, k)
-	if err != nil || found.objection != "" {
+	if err != nil {
 		return k, found, err
+	}
+	if found.objection != "" {
+		return k, found, nil
 	}
 	if k.leavesNothing {
 		return k, obstacle{objection: "nothing_to_do"}, nil
@@ -231,8 +234,11 @@ func (tx *Tx) obstacleIn(e endedRun, k keeping) (obstacle, error) {
 			continue
 		}
 		objection, err := tx.objectionToKeptRuns(k.trees[t.Ref])
-		if err != nil || objection != "" {
-			return obstacle{objection, t.Step}, err
+		if err != nil {
+			return obstacle{}, err
+		}
+		if objection != "" {
+			return obstacle{objection, t.Step}, nil
 		}
 	}
 	return tx.obstacleInSteps(e, k)
@@ -259,8 +265,11 @@ func (tx *Tx) obstacleInSteps(e endedRun, k keeping) (obstacle, error) {
 			return obstacle{"twice", t.Step}, nil
 		}
 		objection, err := tx.objectionToChild(e, t, k.children[t.Ref])
-		if err != nil || objection != "" {
-			return obstacle{objection, t.Step}, err
+		if err != nil {
+			return obstacle{}, err
+		}
+		if objection != "" {
+			return obstacle{objection, t.Step}, nil
 		}
 	}
 	return obstacle{}, nil
