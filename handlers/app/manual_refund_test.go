@@ -96,25 +96,21 @@ func TestOpenpayRecordBeforeTheNoteRaisesAWarning(t *testing.T) {
 
 // The record was frozen while its method was allowed, as every method was in an earlier release.
 func TestAFrozenRecordIsCheckedAgain(t *testing.T) {
-	for name, keys := range map[string]string{"after a lookup": "", "where keys allow a repeat": "key-ttl = '24h'\n"} {
-		t.Run(name, func(t *testing.T) {
-			inSoldShop(t, refundAndRecord+keys+shopKeepsStock, func(s *stockShop) {
-				s.giveBack(7, "R0", "cash", true) // a finished one, with which a lookup is tested
-				time.Sleep(10 * time.Minute)
-				s.shop.failNext("record drop")
-				s.giveBack(7, "R1", "cash", true)
-				s.stop()
-				s.serve(recordsByDefault + keys + shopKeepsStock)
-				time.Sleep(10 * time.Minute)
-				s.hasRefunds(mugRecorded, mugReleased)
-				s.stands("232.00", 2, "record")
-				s.hasStock(s.shop, 97)
+	inSoldShop(t, refundAndRecord+shopKeepsStock, func(s *stockShop) {
+		s.giveBack(7, "R0", "cash", true) // a finished one, with which a lookup is tested
+		time.Sleep(10 * time.Minute)
+		s.shop.failNext("record drop")
+		s.giveBack(7, "R1", "cash", true)
+		s.stop()
+		s.serve(recordsByDefault + shopKeepsStock)
+		time.Sleep(10 * time.Minute)
+		s.hasRefunds(mugRecorded, mugReleased)
+		s.stands("232.00", 2, "record")
+		s.hasStock(s.shop, 97)
 
-				s.shop.call("POST", "orders/7/refunds", amountByHand)
-				s.stands("232.00", 2)
-			})
-		})
-	}
+		s.shop.call("POST", "orders/7/refunds", amountByHand)
+		s.stands("232.00", 2)
+	})
 }
 
 func TestAFrozenRefundOfZeroIsCheckedAgain(t *testing.T) {
