@@ -36,6 +36,7 @@ type tree struct {
 	rejected               string // a path, or ""
 	steps, undos           []string
 	lostSteps              []string // those that happened between a backup and its restore
+	parkedSteps            []string // those of which the operator has said that they have not happened
 	wasCancelled           bool
 	wasRestored            bool
 }
@@ -141,7 +142,7 @@ func (w *walk) respondToTree(request *http.Request, body []byte, m mishap) reply
 	}
 	f.doneKeys[key] = true
 	w.judgeTurn(t)
-	w.judgeLimit(t)
+	w.judgeLimit(t, asked.Path)
 	return done
 }
 
@@ -190,14 +191,19 @@ func (w *walk) judgeTurn(t *tree) {
 }
 
 // judgeLimit counts the lines of a depot that are reserved and not yet labelled. A restored database may not know that a line has
-// begun since its backup, and then gives that place to another line.
-func (w *walk) judgeLimit(t *tree) {
+// begun since its backup, and then gives that place to another line. A line whose label is parked has freed its place, and needs
+// one again to send that label.
+func (w *walk) judgeLimit(t *tree, sent string) {
 	var underWay []string
 	for _, rival := range w.forest.trees {
 		for _, path := range rival.standing() {
 			line, isReserved := strings.CutSuffix(path, "/reserve")
-			holdsPlace := isReserved && !slices.Contains(rival.steps, line+"/pack/label")
-			if holdsPlace && rival.depot == t.depot && !slices.Contains(rival.lostSteps, path) {
+			label := line + "/pack/label"
+			holdsPlace := !slices.Contains(rival.steps, label)
+			if slices.Contains(rival.parkedSteps, label) {
+				holdsPlace = rival == t && sent == label
+			}
+			if isReserved && holdsPlace && rival.depot == t.depot && !slices.Contains(rival.lostSteps, path) {
 				underWay = append(underWay, rival.key+line)
 			}
 		}

@@ -158,6 +158,9 @@ func (w *walk) answerTickets(r shownRun, t *tree, states ...string) {
 			case stored.Effect != "do":
 				w.faultOfTree(t, needlessQuestion, "the start of a child is %s: %s", shown.Status, stored.Detail)
 			case shown.Status == "in_doubt", shown.Status == "in_flight":
+				if !t.hasDone(asked) && !asked.Undo {
+					t.parkedSteps = append(t.parkedSteps, asked.Path)
+				}
 				w.box.post(path+"/resolve", object{"happened": t.hasDone(asked), "reason": "asked"})
 			case asked.Path == t.rejected:
 				w.box.post(path+"/discard", object{"reason": "declined"})

@@ -216,7 +216,7 @@ var All = []Bug{
 		Proof:    &Proof{Name: "money", Fails: Step{"after the outage", "a refund by hand is paid again"}},
 		Controls: []Test{{"e2e/postgres", "TestPostgresHistoriesShowAnOpenGate"}},
 	}),
-	change("step-result", "relay/lane_step.go", "reply := j.result.reply", `OLD; if j.next.past.Unknown > 0 && BUG { return "null", nil }`, SeenBy{
+	change("step-result", "relay/lane_step.go", "reply := j.result.reply", `OLD; if j.next.past.Unknown > 0 && BUG { return "{\"id\":null}", nil }`, SeenBy{
 		Proof: &Proof{Name: "workflow", Fails: Step{"the requests", "a step after a kill gets null for an id"}},
 	}),
 	guard("full-sync", "withFullSync", SeenBy{Controls: []Test{{"e2e", "TestDrillFindsALoss"}}}),
