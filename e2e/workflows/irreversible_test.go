@@ -119,6 +119,32 @@ func TestChildAsksAboutAStepThatItsParentHasDoneBesideIt(t *testing.T) {
 	sc.ends("rolled_back", "charge void")
 }
 
+func TestChildAsksAboutThePivotOfAnUnfinishedSibling(t *testing.T) {
+	t.Parallel()
+	s := payBesideShip(app.Step{Name: "box", Workflow: "box", Undo: "recall"})
+	box := []app.Step{{Name: "ship", Effect: "ship", Delay: "1m", Pivot: true}, {Name: "receipt", Signal: "bank", After: []string{"ship"}}}
+	s.children = append(s.children, app.Workflow{Name: "box", Steps: box})
+	sc := newScene(t, s)
+	sc.will("reserve", refuses)
+	sc.begin()
+	sc.Advance(day)
+	sc.did("charge ship")
+	sc.hasRuns(1, "workflow = 'pay' AND waits_for = 'irreversible'")
+}
+
+func TestChildsOwnEarlierStepAsksNobody(t *testing.T) {
+	t.Parallel()
+	s := payBesideShip(app.Step{Name: "bank", Signal: "bank"})
+	pay := &s.children[0]
+	pay.Steps[0].After = []string{"gift"}
+	pay.Steps = append(pay.Steps, app.Step{Name: "gift", Effect: "ship"})
+	sc := newScene(t, s)
+	sc.will("reserve", refuses)
+	sc.begin()
+	sc.Advance(day)
+	sc.ends("rolled_back", "ship charge void")
+}
+
 func TestParentAsksAboutAStepThatTurnsOutDoneAfterItsChildsUndo(t *testing.T) {
 	t.Parallel()
 	s := payBesideShip(app.Step{Name: "ship", Effect: "ship", Delay: "1m"})

@@ -7,6 +7,7 @@ import "slices"
 func (p *planner) askAboutIrreversibleSteps() (held map[*step]bool) {
 	held = map[*step]bool{}
 	p.askAboutAncestorsSteps(held)
+	undidUnasked := func(t Ticket) bool { return t.ChildUndidUnasked }
 	for _, s := range p.workflow.steps {
 		first := slices.IndexFunc(p.tickets[s.Name], func(t Ticket) bool { return p.isIrreversible(s, t) })
 		if first < 0 {
@@ -14,20 +15,16 @@ func (p *planner) askAboutIrreversibleSteps() (held map[*step]bool) {
 		}
 		t := p.tickets[s.Name][first]
 		for _, other := range p.workflow.steps {
-			isToUndo := slices.ContainsFunc(p.tickets[other.Name], other.isCompensated)
+			isToUndo := other.Undo != "" && slices.ContainsFunc(p.tickets[other.Name], Ticket.hasHappened)
+			hasUndoneItself := other != s && !other.Optional && slices.ContainsFunc(p.tickets[other.Name], undidUnasked)
 			isAtStake := s.dependsOn(other) || (!other.dependsOn(s) && !p.isHarmless(s, t))
-			if isToUndo && isAtStake {
+			if (isToUndo || hasUndoneItself) && isAtStake {
 				held[other] = true
 				p.wait(Wait{Cause: WaitsIrreversible, Ref: t.Ref})
 			}
 		}
 	}
 	return held
-}
-
-// isCompensated reports whether a rollback undoes a ticket, or its child has done so by itself.
-func (s *step) isCompensated(t Ticket) bool {
-	return (s.Undo != "" && t.hasHappened()) || (t.ChildUndidUnasked && !s.Optional)
 }
 
 // askAboutAncestorsSteps holds the undos of a child beside which an ancestor has done a step that can't be undone.
@@ -38,9 +35,9 @@ func (p *planner) askAboutAncestorsSteps(held map[*step]bool) {
 	for _, s := range p.workflow.steps {
 		awaitsUndo := func(t Ticket) bool {
 			_, hasUndo := p.undos[Ref{Step: t.Step, Item: t.Item, Undo: true}]
-			return s.isCompensated(t) && t.hasHappened() && !hasUndo && !t.Acknowledged
+			return t.hasHappened() && !hasUndo && !t.Acknowledged
 		}
-		if slices.ContainsFunc(p.tickets[s.Name], awaitsUndo) {
+		if s.Undo != "" && slices.ContainsFunc(p.tickets[s.Name], awaitsUndo) {
 			held[s] = true
 			p.wait(Wait{Cause: WaitsIrreversible, Ref: Ref{Step: p.run.Parent.IrreversibleBeside}})
 		}
@@ -74,10 +71,11 @@ func (d Definition) FirstIrreversible(steps []Step, run Run) string {
 // an operator has accepted.
 func (p *planner) isIrreversible(s *step, t Ticket) bool {
 	authorHasDecided := s.precedesPivot || (s.Pivot && !t.IsLost)
+	childStands := t.hasHappened() || (!t.IsLost && t.Child != ChildRolledBack)
 	switch {
 	case t.Acknowledged:
 		return false
-	case t.HasDonePivot && (t.hasHappened() || t.Child == ChildFailed):
+	case t.HasDonePivot && childStands:
 		return true
 	case authorHasDecided, p.stopsForFailure() && p.isHarmless(s, t):
 		return false

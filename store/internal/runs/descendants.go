@@ -42,7 +42,7 @@ func (tx *Tx) readBelow(d *DueRun) (err error) {
 // A run that was rolled back is left out, since an operator has answered for the pivots below it. The child of a kept step belongs to
 // the earlier run.
 const (
-	standsDone = `runs.state || '' IN ('completed', 'failed')`
+	standsDone = `runs.state || '' IN ('running', 'completed', 'failed')`
 
 	sqlStepsWithDonePivots = `WITH RECURSIVE below(ticket, run) AS (
 	SELECT coalesce(first_id, id), id FROM runs
