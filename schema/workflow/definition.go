@@ -43,7 +43,7 @@ type Definition struct {
 
 	// AllowsAbsent lets an expression take an absent member for null, and compare values of any types. comanda sets it for a
 	// definition that an earlier release has stored, so that its runs go on as they began.
-	AllowsAbsent bool `toml:"-" json:"-"`
+	AllowsAbsent bool `toml:"-" json:"allows_absent,omitempty"`
 }
 
 // Step is one node of a workflow's graph. Its expressions are jq. They see the run's .input, and under .steps.NAME the
