@@ -363,7 +363,7 @@ func TestLostRowOfARunningChildHoldsItsTree(t *testing.T) {
 	r.await("rolling_back", "child")
 	childID := must(child.Run(r.q, "comanda.step:1:buy:0").Status(t.Context())).ID
 	r.command(fmt.Sprint("runs cancel ", childID, " --not-sent charge"))
-	r.await("cancelled", "")
+	r.await("cancelled", "uncompensated") // the parent's charge stays done, and its cancellation has not listed that
 	r.wantBooks(0, 0)
 }
 
