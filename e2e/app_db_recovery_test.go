@@ -32,7 +32,7 @@ func TestRecoveryWaitsForUnreadRows(t *testing.T) {
 	e2etest.WriteText(t, a.path("comanda.toml"), e2etest.ReadText(t, a.path("comanda.toml"))+fmt.Sprintf(unclear, bank.URL))
 	checkOut := func(try string) {
 		a.exec("app.db", fmt.Sprintf(`INSERT INTO comanda_outbox VALUES
-			(NULL, 'cart-1', 'unclear', '{}', '%[1]s-1'), (NULL, 'cart-2', 'unpaid', '{}', '%[1]s-2')`, try))
+			(NULL, 'cart-1', 'unclear', '{}', '%[1]s-1'), (NULL, 'cart-2', 'unpaid', '{"cart":2}', '%[1]s-2')`, try))
 	}
 	a.start()
 	a.awaitOutput("unread rows: 0", "app-db", "status")
