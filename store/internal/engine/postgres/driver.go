@@ -49,7 +49,20 @@ func (c driverConn) IsValid() bool                            { return c.connect
 func (c driverConn) Prepare(text string) (driver.Stmt, error) { return driverStmt{c.Conn, text}, nil }
 
 func (c driverConn) Begin() (driver.Tx, error) {
-	_, err := c.script(context.Background(), `BEGIN`)
+	return c.BeginTx(context.Background(), driver.TxOptions{})
+}
+
+// BeginTx lets a transactional effect choose its isolation level. database/sql names the levels as SQL does.
+func (c driverConn) BeginTx(_ context.Context, options driver.TxOptions) (driver.Tx, error) {
+	statement := `BEGIN`
+	level := sql.IsolationLevel(options.Isolation)
+	if level != sql.LevelDefault {
+		statement += ` ISOLATION LEVEL ` + level.String()
+	}
+	if options.ReadOnly {
+		statement += ` READ ONLY`
+	}
+	_, err := c.script(context.Background(), statement)
 	return c, err
 }
 
