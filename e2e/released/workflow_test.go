@@ -3,6 +3,8 @@
 package released
 
 import (
+	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -38,8 +40,16 @@ func (s *oldShop) sameRuns(was runAnswers) {
 	is := s.runAnswers()
 	s.noChanges("the rows of the runs", changedLines(was.Rows, is.Rows))
 	if !s.restored { // a restore makes the runs wait
-		s.noChanges("the runs", changes("", was.Responses, is.Responses))
+		s.noChanges("the runs", slices.DeleteFunc(changes("", was.Responses, is.Responses), onlyOffersRefresh))
 	}
+}
+
+var changedOffers = regexp.MustCompile(`\.offers was \[(.*)\], and is \[refresh ?(.*)\]$`)
+
+// onlyOffersRefresh is true for a released run to which a refresh can give the check of absent members.
+func onlyOffersRefresh(change string) bool {
+	offers := changedOffers.FindStringSubmatch(change)
+	return offers != nil && offers[1] == offers[2]
 }
 
 func (s *oldShop) sameRequests(was bookAnswers, requests []string) {

@@ -83,6 +83,7 @@ func keptFor(line *settings.CommandLine) Kept {
 		return Kept{}
 	}
 	kept, _ := ReadKept(file)
+	//lint:ignore SA1019 recovery keys are X25519 keys, which owners have on paper
 	if _, err := age.ParseX25519Recipient(kept.Key); err != nil {
 		return Kept{}
 	}

@@ -15,6 +15,7 @@ const keyPrefix = "AGE-SECRET-KEY-1"
 
 // NewKey makes a recovery key. Only the public half may be stored.
 func NewKey() (secret, public string, err error) {
+	//lint:ignore SA1019 recovery keys are X25519 keys, which owners have on paper
 	id, err := age.GenerateX25519Identity()
 	if err != nil {
 		return "", "", err

@@ -124,6 +124,7 @@ func (c *Copy) Size(public string) (int64, error) {
 
 // seal writes the encrypted archive. After an error it lacks its last chunk, so nothing takes it for whole.
 func (c *Copy) seal(w io.Writer, public string, database func(io.Writer) error) error {
+	//lint:ignore SA1019 recovery keys are X25519 keys, which owners have on paper
 	recipient, err := age.ParseX25519Recipient(public)
 	if err != nil {
 		return err
