@@ -236,7 +236,7 @@ func TestNoWayRoundADoor(t *testing.T) {
 // Where a forwarder of this machine says nothing of itself, the machine can be asked for a key like anybody.
 func TestLoginIsRequired(t *testing.T) {
 	for _, require := range []bool{false, true} {
-		r := newRig(t, func(o *Options) { o.RequireLogin = require })
+		r := newRig(t, func(o *Options) { o.LocalLogin.Required = require })
 		want := map[bool]int{false: 200, true: 401}[require]
 		if got := r.do("GET", "/api/stats", ""); got.status != want {
 			t.Errorf("login required %v: %d", require, got.status)

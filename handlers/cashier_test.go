@@ -83,9 +83,11 @@ func TestCashierSendsNoOrder(t *testing.T) {
 	r.holds(0, 0, 0)
 }
 
-// A running server without RequireLogin asks its own machine for a login from the first cashier to the last.
+// A cashier overrules the owner's choice in a running server, and removing the last one opens nothing.
 func TestCashierSwitchesLoginOn(t *testing.T) {
 	r := newRig(t)
+	open := func(tx *store.Tx) error { return tx.ChooseLocalLogin(store.LocalLoginOptional, "test") }
+	r.update(open)
 	r.get("/api/stats").wants(200)
 	r.hire()
 	r.get("/api/stats").problem(401, access.LoginRequired)
@@ -93,6 +95,8 @@ func TestCashierSwitchesLoginOn(t *testing.T) {
 	r.update(func(tx *store.Tx) error { _, err := tx.RemoveAccount("eva", "test"); return err })
 	r.get("/api/stats").problem(401, access.LoginRequired)
 	r.update(func(tx *store.Tx) error { _, err := tx.RevokeToken("tablet", "test"); return err })
+	r.get("/api/stats").problem(401, access.LoginRequired)
+	r.update(open)
 	r.get("/api/stats").wants(200)
 }
 

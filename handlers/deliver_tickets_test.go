@@ -101,7 +101,7 @@ func paymentEvent(event, payment string, amount int) string {
 // No lane runs here, so whatever is in the database was committed before the response.
 func TestWebhookAddsItsTickets(t *testing.T) {
 	r := newClosedRig(t, func(o *Options) {
-		o.Sources, o.RequireLogin, o.SignatureWindow = []*inbox.Source{ticketSource(t, signalMap)}, true, 5*time.Minute
+		o.Sources, o.LocalLogin.Required, o.SignatureWindow = []*inbox.Source{ticketSource(t, signalMap)}, true, 5*time.Minute
 	})
 	if err := r.srv.Inbox().Start(t.Context()); err != nil {
 		t.Fatal(err)

@@ -72,7 +72,7 @@ var notForPrograms = []string{
 	"GET /runs", "GET /runs/:id", "GET /runs/:id/step", "GET /runs/:id/supply", "GET /runs/:id/cancel", "GET /runs/restored",
 	"POST /runs/:id/act", "POST /runs/:id/supply", "GET /runs/:id/signal", "POST /runs/:id/signal", "POST /runs/restored", "GET /trends", "GET /trend", "GET /runs/rerun", "POST /runs/rerun",
 	"GET /runs/matching", "POST /runs/matching",
-	"GET /code", "POST /code", "GET /network", "POST /network",
+	"GET /code", "POST /code", "GET /first-user", "POST /first-user", "GET /network", "POST /network",
 	"GET /login", "POST /login", "POST /logout", "GET /sessions", "POST /sessions",
 	"GET /orders/:id/slip", "GET /settings", "GET /settings/logo", "GET /settings/shop", "GET /settings/edit",
 	"POST /settings/shop", "POST /settings/edit", "POST /settings/test", "POST /settings/live", "POST /settings/apply", "POST /settings/accounts", "POST /settings/tokens",

@@ -59,8 +59,8 @@ type Options struct {
 	Metrics http.Handler
 	// Observe is called after each answer and must be quick. It may be nil.
 	Observe func(Seen)
-	// RequireLogin asks for a login or a token at this machine too.
-	RequireLogin bool
+	// LocalLogin is access.Options.LocalLogin.
+	LocalLogin store.LocalLoginSettings
 	// Setup is access.Options.Setup. With it the server also answers to any IP address, as behind a forwarded port.
 	Setup access.Setup
 	// Hosts are the names and addresses under which the server is asked for, beside those of this machine and the
@@ -178,7 +178,7 @@ func New(opt Options) *Server {
 		director:   triage.Director{DB: opt.DB, Credit: opt.Credit, Rules: opt.Rules, Crash: opt.Crash, Doors: doorsOf(opt)},
 		refused:    newKeeper(opt.DB, opt.Log, opt.Now),
 		copies:     &copies{db: opt.DB, log: opt.Log},
-		gate:       access.New(access.Options{DB: opt.DB, Log: opt.Log, RequireLogin: opt.RequireLogin, AllowOrigins: opt.AllowOrigins, Setup: opt.Setup}),
+		gate:       access.New(access.Options{DB: opt.DB, Log: opt.Log, LocalLogin: opt.LocalLogin, AllowOrigins: opt.AllowOrigins, Setup: opt.Setup}),
 		hosts:      newHosts(opt),
 		intakes:    newIntakes(opt),
 		turns:      newTurns(),

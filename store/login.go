@@ -8,21 +8,22 @@ import (
 
 // The types of package login. They are documented there.
 type (
-	Account    = login.Account
-	Approval   = login.Approval
-	Limits     = login.Limits
-	LocalLogin = login.LocalLogin
-	LoginDebt  = login.LoginDebt
-	NewSession = login.NewSession
-	PINTry     = login.PINTry
-	Seller     = login.Seller
-	Session    = login.Session
-	Token      = login.Token
+	Account            = login.Account
+	Approval           = login.Approval
+	Limits             = login.Limits
+	LocalLogin         = login.LocalLogin
+	LocalLoginSettings = login.LocalLoginSettings
+	LoginCause         = login.LoginCause
+	LoginDebt          = login.LoginDebt
+	NewSession         = login.NewSession
+	PINTry             = login.PINTry
+	Seller             = login.Seller
+	Session            = login.Session
+	Token              = login.Token
 )
 
 // The constants of package login. They are documented there.
 const (
-	CashierLogin       = login.CashierLogin
 	LocalLoginOptional = login.LocalLoginOptional
 	LocalLoginRequired = login.LocalLoginRequired
 	RoleLimited        = login.RoleLimited
@@ -46,9 +47,6 @@ func HasCashier(ctx context.Context, path string) (bool, error) { return login.H
 func HasAccounts(ctx context.Context, path string) (has bool, err error) {
 	return login.HasAccounts(ctx, path)
 }
-
-// HasOwner reports whether the database at path, if there is one, has a user with the role operate.
-func HasOwner(ctx context.Context, path string) (bool, error) { return login.HasOwner(ctx, path) }
 
 // HasLostOwner is [login.HasLostOwner].
 func HasLostOwner(ctx context.Context, path string) (bool, error) {

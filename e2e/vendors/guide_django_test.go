@@ -75,6 +75,7 @@ func (s *djangoShop) writeProject() {
 		strings.Replace(blocks[3], "http://127.0.0.1:8080", s.url, 1)
 	check(s.t, harness.WriteFiles(s.dir, map[string]string{"shop/__init__.py": "", "shop/models.py": blocks[0], "shop/views.py": blocks[1],
 		"shop/urls.py": blocks[2], "mysite/settings.py": settings, "callback.token": strings.Repeat("0f", 32) + "\n"}))
+	check(s.t, harness.WriteFiles(s.dir, map[string]string{"shop.token": s.addToken("shop", "--tickets", "checkout")}))
 	s.manage("makemigrations", "shop")
 	s.manage("migrate")
 	s.manage("shell", "-c", fmt.Sprintf("from shop.models import *; Product.objects.create(name='Mug', price=8000, stock=%d)", initialStock))

@@ -39,6 +39,7 @@ func newGuidedServer(t *testing.T) *guidedServer {
 	s := &guidedServer{t: t, stripe: account, client: harness.NewClient(), dir: t.TempDir()}
 	t.Cleanup(s.client.Close)
 	s.file = filepath.Join(s.dir, "comanda.db")
+	s.client.HTTP.Transport = withToken{s.client.HTTP.Transport, s.addToken("operator", "--role", "operate")}
 	s.stripeURL = serveUntilCleanup(t, account)
 	s.url = serveUntilCleanup(t, proxyTo(func() string {
 		child := s.child.Load()
@@ -48,6 +49,24 @@ func newGuidedServer(t *testing.T) *guidedServer {
 		return child.Address()
 	}))
 	return s
+}
+
+func (s *guidedServer) addToken(args ...string) string {
+	return strings.Fields(s.command(append([]string{"token", "add"}, args...)...))[0]
+}
+
+// withToken gives the API's requests a token.
+type withToken struct {
+	http.RoundTripper
+	token string
+}
+
+func (t withToken) RoundTrip(r *http.Request) (*http.Response, error) {
+	if strings.HasPrefix(r.URL.Path, "/api/") {
+		r = r.Clone(r.Context())
+		r.Header.Set("Authorization", "Bearer "+t.token)
+	}
+	return t.RoundTripper.RoundTrip(r)
 }
 
 func serveUntilCleanup(t *testing.T, handler http.Handler) (address string) {

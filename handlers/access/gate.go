@@ -16,8 +16,8 @@ import (
 type Options struct {
 	DB  *store.DB
 	Log *slog.Logger // nil discards
-	// RequireLogin asks for a login or a token at this machine too. The database can have the same effect: see Gate.LoginRequired.
-	RequireLogin bool
+	// LocalLogin decides, together with the database, whether this machine needs a login too.
+	LocalLogin store.LocalLoginSettings
 	// AllowOrigins are the origins of other pages that may use routes of the level Webhook, and no others.
 	AllowOrigins []string
 	// Setup, if it has a file, closes a shop without an account to other machines until one gives its code.
@@ -28,7 +28,7 @@ type Options struct {
 type Gate struct {
 	db           *store.DB
 	log          *slog.Logger
-	requireLogin bool
+	localLogin   store.LocalLoginSettings
 	wasExempt    atomic.Bool // this machine needed no login when the database was last read
 	allowOrigins []string
 	crossOrigin  *http.CrossOriginProtection
@@ -36,6 +36,7 @@ type Gate struct {
 	verify       func(phc, password string) (bool, error)
 	uses         uses
 	setup        setupState
+	firstUser    firstUserLink
 }
 
 // New builds a gate.
@@ -43,7 +44,7 @@ func New(opt Options) *Gate {
 	if opt.Log == nil {
 		opt.Log = slog.New(slog.DiscardHandler)
 	}
-	g := &Gate{db: opt.DB, log: opt.Log, requireLogin: opt.RequireLogin, allowOrigins: opt.AllowOrigins, crossOrigin: http.NewCrossOriginProtection(), hashing: newHashing(), verify: verifyPassword}
+	g := &Gate{db: opt.DB, log: opt.Log, localLogin: opt.LocalLogin, allowOrigins: opt.AllowOrigins, crossOrigin: http.NewCrossOriginProtection(), hashing: newHashing(), verify: verifyPassword}
 	g.setup.Setup = opt.Setup
 	if opt.DB != nil {
 		g.LoginRequired() // the first answer, in case the database can't be read at the first request
@@ -111,7 +112,7 @@ const Challenge = `Bearer realm="comanda"`
 
 // The gate's refusals. A handler that needs more than its route's level returns LowRole too.
 var (
-	noKey         = &Refusal{Status: http.StatusUnauthorized, Name: LoginRequired, Detail: "log in at /login, or send a token of `comanda token add` as Authorization: Bearer"}
+	noKey         = &Refusal{Status: http.StatusUnauthorized, Name: LoginRequired, Detail: "log in at /login as a user of `comanda passwd`, or send a token of `comanda token add` as Authorization: Bearer"}
 	wrongKey      = &Refusal{Status: http.StatusUnauthorized, Name: LoginRequired, Detail: "the Authorization header holds no token that is known here: `comanda token add` makes one"}
 	LowRole       = &Refusal{Status: http.StatusForbidden, Name: Forbidden, Detail: "this takes the role operate, and yours is view"}
 	sendsOnly     = &Refusal{Status: http.StatusForbidden, Name: Forbidden, Detail: "this token may send orders and nothing else"}

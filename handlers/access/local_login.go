@@ -10,11 +10,13 @@ import (
 // localLoginWait bounds the read of LoginRequired.
 const localLoginWait = 2 * time.Second
 
-// LoginRequired reports whether this machine needs a login or a token too. It does by Options.RequireLogin, and by
-// store.LocalLogin. The database is asked each time, since another process may have changed that. While it can't be read its
-// last answer holds, so that the owner still sees the fault.
+// LoginCause says why this machine needs a login, by the server's settings and what was read from its database.
+func (g *Gate) LoginCause(local store.LocalLogin) store.LoginCause { return local.Cause(g.localLogin) }
+
+// LoginRequired reports whether this machine needs a login or a token too. The database is asked each time, since another
+// process may have changed that. While it can't be read its last answer holds, so that the owner still sees the fault.
 func (g *Gate) LoginRequired() bool {
-	if g.requireLogin {
+	if g.localLogin.Required {
 		return true
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), localLoginWait) // not the request's: a visitor can cancel that
@@ -27,6 +29,7 @@ func (g *Gate) LoginRequired() bool {
 	if err != nil {
 		return !g.wasExempt.Load()
 	}
-	g.wasExempt.Store(!local.IsRequired())
-	return local.IsRequired()
+	isRequired := g.LoginCause(local) != ""
+	g.wasExempt.Store(!isRequired)
+	return isRequired
 }

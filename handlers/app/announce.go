@@ -9,7 +9,10 @@ func (a *Appliance) announce() {
 	if a.env.process == nil || a.env.process.ready == nil {
 		return
 	}
+	a.env.process.ready(a.browserURL())
+}
+
+func (a *Appliance) browserURL() string {
 	console := a.server.endpoints[0]
-	pair := a.server.keys.Pair
-	a.env.process.ready(winapp.BrowserURL(console.Base, pair.NameFor(console.Addr())))
+	return winapp.BrowserURL(console.Base, a.server.keys.Pair.NameFor(console.Addr()))
 }

@@ -236,6 +236,11 @@ func (a *Appliance) record(ctx context.Context) (err error) {
 		if err := a.node.Record(tx); err != nil {
 			return err
 		}
+		if a.server == nil && remote.HasSecret() { // a server's settings may lack it
+			if err := tx.CloseLocalhost("relay"); err != nil {
+				return err
+			}
+		}
 		warnOfRules, err = remote.SetRules(tx)
 		return err
 	}

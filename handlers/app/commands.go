@@ -229,13 +229,15 @@ func (a *Appliance) showBanner(ctx context.Context, w io.Writer) {
 func (a *Appliance) banner(ctx context.Context) cli.BannerInfo {
 	c, endpoints := a.server.config, a.server.endpoints
 	all, webhooks := endpoints[0], endpoints[len(endpoints)-1]
-	var cashier, till bool
+	var local store.LocalLogin
+	var till bool
 	var used uses.Set
 	_ = a.db.View(ctx, func(tx *store.Tx) error { // on an error the banner says nothing of the login or the till
-		return tx.Together(store.Into(&cashier, tx.HasCashier), store.Into(&till, tx.UsesTill),
+		return tx.Together(store.Into(&local, tx.LocalLogin), store.Into(&till, tx.UsesTill),
 			func() (err error) { used, err = uses.Read(tx, a.effects.LedgerTypes()); return err })
 	})
 	noShop := used.NoShop() && len(c.Sources) == 0 // a new source may not have left a trace yet
 	return cli.BannerInfo{URL: all.Base, Cert: c.TLS.Cert, Name: a.server.keys.Pair.NameFor(all.Addr()), WebhookURL: webhooks.Base, Webhooks: c.Webhooks, File: a.db.Path(),
-		Targets: a.modes(), InUse: cashier || a.inUse(ctx), Insecure: c.Exposed(), RequireLogin: c.RequireLogin, Cashier: cashier, Till: till, NoShop: noShop}
+		Targets: a.modes(), InUse: local.HasCashier || a.inUse(ctx), Insecure: c.Exposed(), Till: till, NoShop: noShop,
+		NeedsLogin: a.server.handlers.Gate().LoginRequired(), FirstUserLink: a.server.firstUserLink}
 }

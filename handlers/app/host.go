@@ -104,7 +104,7 @@ func (h *host) next(c settings.ServeConfig, before *Appliance) *Appliance {
 		a.config.DB, a.standIn, a.env.NoBallast = file, h.desk.TroubleList(), true
 		a.loss, _ = h.desk.State()
 		if a.loss != nil {
-			a.lostUses = new(usesOfLostFile(c, held))
+			a.lostUses = new(usesOfLostFile(c, h.desk.GuardsAnew().Cashier))
 		}
 	}
 	if before != nil && reflect.DeepEqual(before.standIn, a.standIn) {

@@ -9,11 +9,11 @@ import (
 	"comanda/store"
 )
 
-// usesOfLostFile tells from the real settings what a lost file was used for; held are those of its stand-in. The box
+// usesOfLostFile tells from the real settings what a lost file was used for. The box
 // is taken for an outbox if its settings have an own effect and no sign of a shop. A till may look so too, so no warning
 // may depend on this guess.
 // A Go function is no sign of either, since a shop may be built with one.
-func usesOfLostFile(c, held settings.ServeConfig) uses.Set {
+func usesOfLostFile(c settings.ServeConfig, hadCashier bool) uses.Set {
 	var own []string
 	var hasShopsTarget bool
 	for _, t := range c.Remote.Targets {
@@ -24,7 +24,6 @@ func usesOfLostFile(c, held settings.ServeConfig) uses.Set {
 		}
 	}
 	takesOrders := len(c.Sources) > 0 || len(settings.Gateways(c.Remote.Targets)) > 0 || len(c.Remote.Rules) > 0
-	hadCashier := held.RequireLogin && !c.RequireLogin
 	hasShopsSettings := takesOrders || hasShopsTarget || c.Credit.URL != ""
 	mayBeShop := hasShopsSettings || hadCashier || recovery.Managed(c)
 	if mayBeShop || len(own) == 0 {

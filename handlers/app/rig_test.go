@@ -33,6 +33,9 @@ type rig struct {
 	heard     []string // each request to a stand-in: "HOST PATH"
 }
 
+// openLocalhost lets a rig's requests in without a token. The tests of the login at localhost leave it out.
+const openLocalhost = "COMANDA_REQUIRE_LOGIN=false"
+
 // today is far from both the bubble's clock and the machine's.
 var today = time.Date(2091, time.March, 4, 12, 0, 0, 0, time.UTC)
 
@@ -48,7 +51,7 @@ func newRigOfEitherEngine(t *testing.T) *rig {
 	r.db = filepath.Join(r.dir, "shop.db")
 	began := time.Now()
 	r.env = app.Env{
-		Stdout: io.Discard, Stderr: &r.log, Environ: []string{}, NoBallast: true, Dial: r.dial, Listen: r.listen, Machine: "box",
+		Stdout: io.Discard, Stderr: &r.log, Environ: []string{openLocalhost}, NoBallast: true, Dial: r.dial, Listen: r.listen, Machine: "box",
 		Now:          func() time.Time { return today.Add(time.Since(began)) },
 		Boot:         func() (string, int64) { return "boot", time.Since(began).Milliseconds() },
 		Synchronised: func() (bool, error) { return true, nil },

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
+	"strings"
 
 	"comanda/effects"
 	"comanda/handlers"
@@ -47,6 +48,8 @@ type server struct {
 	uploader  *offsite.Uploader // likewise
 	handlers  *handlers.Server
 	running   context.Context // of Run
+
+	firstUserLink string // "" unless this start has printed one
 
 	keysBefore *keys.Set // those with which the same settings ran until now, or nil
 }
@@ -129,39 +132,24 @@ func (a *Appliance) buildBackups() {
 func (a *Appliance) logDoors(ctx context.Context) {
 	s, gate := a.server, a.server.handlers.Gate()
 	code, err := gate.Code(ctx)
-	a.warnOfExposure(ctx)
 	s.config.LogListening(a.log, s.endpoints, a.db.Path(), a.modes(), gate.SignedOnly())
-	switch {
-	case err == nil:
+	if err == nil {
 		a.log.Info("to set up comanda, open this box's address in a browser and type the code", "code", code)
-	case !errors.Is(err, access.ErrNoCode) && !errors.Is(err, access.ErrCodeUsed):
-		a.log.Warn("other machines stay out until `comanda passwd` has made a user", "cause", err)
-	}
-}
-
-// warnOfExposure logs what a visitor can do without a login, where the owner may believe that one is needed.
-func (a *Appliance) warnOfExposure(ctx context.Context) {
-	if len(a.standIn) > 0 { // it has neither the owner's choice nor a route for orders
 		return
 	}
-	var local store.LocalLogin
-	err := a.db.View(ctx, func(tx *store.Tx) (err error) {
-		local, err = tx.LocalLogin()
-		return err
-	})
-	if err != nil {
-		return // the watchdog reports a database that can't be read
+	if !errors.Is(err, access.ErrNoCode) && !errors.Is(err, access.ErrCodeUsed) {
+		a.log.Warn("other machines stay out until `comanda passwd` has made a user", "cause", err)
 	}
-	c := a.server.config
-	if local.IsUndecided() && !c.RequireLogin {
-		a.log.Warn("localhost needs no login, so a reverse proxy on this machine can let every visitor in: " +
-			"give --require-login, or run `comanda passwd --local-login required`; `optional` keeps it as it is")
+	if len(a.standIn) > 0 {
+		return
 	}
-	needsLogin := c.RequireLogin || local.IsRequired()
-	if needsLogin && c.Webhooks.Unsigned() {
-		a.log.Warn("anybody can post an unsigned order to /webhooks/orders, which asks for no login: " +
-			"give --webhook-secret-file, or --no-orders if you have no shop")
+	link, _ := gate.FirstUserLink(ctx) // the watchdog reports a database that can't be read
+	if link == "" {
+		return
 	}
+	s.firstUserLink = strings.TrimSuffix(a.browserURL(), "/") + link
+	a.log.Info("localhost needs a login, and there is no user: open this link once, or run `comanda passwd`; "+
+		"`comanda token add NAME --role operate` makes a token for a program", "link", s.firstUserLink, "expires_in", access.FirstUserLife.String())
 }
 
 // servers are those of the configured addresses, in their order.
@@ -204,7 +192,7 @@ func (a *Appliance) handlerOptions(pages *console.Console) handlers.Options {
 	opt := handlers.Options{
 		DB: a.db, Graph: a.server.graph, Rules: classify.New(c.Classify), Crash: a.crash, Log: a.log, TargetNames: a.targets, LedgerTypes: a.effects.LedgerTypes(),
 		Metrics: a.metrics.Handler(), Observe: func(s handlers.Seen) { a.metrics.Request(s.Route, s.Method, s.Status, s.Accept, s.Took) },
-		Troubles: a.node.Watchdog.TroubleList, RunRelay: a.runOnce, Hosts: c.Hosts, RequireLogin: c.RequireLogin, Setup: c.Setup(), Console: pages,
+		Troubles: a.node.Watchdog.TroubleList, RunRelay: a.runOnce, Hosts: c.Hosts, LocalLogin: c.LocalLogin(), Setup: c.Setup(), Console: pages,
 		Senders: k.Senders, Sources: k.Sources, Marks: a.node.Holder, SignatureWindow: c.Webhooks.Window, SenderRate: c.Webhooks.Rate, SenderConcurrency: c.Webhooks.Concurrency, AllowOrigins: c.Webhooks.AllowOrigins,
 		RefundsBy: c.Remote.RefundsBy(), RefundUnsigned: c.Webhooks.RefundUnsigned, NoUnsigned: c.Webhooks.Closed, BacksUpHeld: a.loss.OfDisk(),
 		Zone: c.Zone, CheckPayload: a.effects.Check, Verbatim: a.isVerbatim, ClockDoubt: store.NewClockDoubt(a.db, build.Time()).Reason,

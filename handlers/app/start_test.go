@@ -162,7 +162,6 @@ func TestWrongSettingMakesNoFile(t *testing.T) {
 func TestNewGuardsItsListeners(t *testing.T) {
 	for cause, c := range map[string]settings.ServeConfig{
 		"--addr 0.0.0.0:8080 can be reached":         {Addr: "0.0.0.0:8080"},
-		"--require-login asks for a password":        {Addr: "127.0.0.1:8080", RequireLogin: true},
 		"--webhook-addr 0.0.0.0:8081 can be reached": {Addr: "127.0.0.1:8080", Webhooks: settings.WebhookConfig{Addr: "0.0.0.0:8081"}},
 	} {
 		r := newRig(t) // its network is in memory

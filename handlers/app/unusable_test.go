@@ -216,7 +216,7 @@ func TestBeginningAnewKeepsTheGuards(t *testing.T) {
 		cashier.post("/restore/act", newOwner).has("at /code")
 		o.giveCode()
 		o.post("/restore/act", "do=anew&sure=yes").has("Nothing was changed")
-		o.post("/restore/act", newOwner).has("begins anew", "is paused", "former-cashiers")
+		o.post("/restore/act", newOwner).has("begins anew", "is paused", "Add your cashiers again")
 		for range 2 {
 			cashier.get("/").has("at /login")
 			o.offer("/webhooks/orders", "ORD-3").has("401")
@@ -238,7 +238,7 @@ func TestBeginningAnewAsksForAnOwnerAgain(t *testing.T) {
 		o.get("/").lacks("without a signature")
 		o.lose("shop.db*", true)
 		o.get("/").has("Choose a name")
-		o.post("/restore/act", newOwner).has("begins anew").lacks("paused", "former-cashiers")
+		o.post("/restore/act", newOwner).has("begins anew").lacks("paused", "Add your cashiers again")
 	})
 }
 

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"comanda/handlers/access"
 	"comanda/handlers/internal/text/terminal"
 	"comanda/store"
 )
@@ -41,10 +42,10 @@ type BannerInfo struct {
 	Throwaway bool
 	// Insecure says that other machines can reach the server although no account may exist.
 	Insecure bool
-	// RequireLogin: the API takes a token at this machine too. The banner does not show it.
-	RequireLogin bool
-	// Cashier: the shop has one, which has the effect of RequireLogin.
-	Cashier bool
+	// NeedsLogin says that this machine needs a login too.
+	NeedsLogin bool
+	// FirstUserLink makes the first user, or is "".
+	FirstUserLink string
 }
 
 // Banner says where everything is and how to stop. On a new box it only says where to begin.
@@ -62,8 +63,8 @@ func Banner(w io.Writer, b BannerInfo) {
 		insecure = b.Words.Text("insecure")
 	}
 	login := ""
-	if b.Cashier {
-		login = b.Words.Text("cashier")
+	if b.NeedsLogin {
+		login = b.Words.Text("login", "Link", b.FirstUserLink, "Minutes", int(access.FirstUserLife.Minutes()), "Command", terminal.OwnCommand())
 	}
 	b.URL, b.WebhookURL = fromHere(b.URL), fromHere(b.WebhookURL)
 	about := "  " + strings.ReplaceAll(b.Words.Text("about"), "\n", "\n  ") + "\n"

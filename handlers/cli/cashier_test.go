@@ -26,7 +26,7 @@ func TestCashierByCommand(t *testing.T) {
 	says("role view", "passwd", "ana", "--role", "view")
 	fails("make one first", "token", "add", "tablet", "--role", "cashier")
 	says("role operate", "passwd", "ana", "--role", "operate")
-	says("require-login is on", "passwd", "eva", "--role", "cashier")
+	says("whatever you have chosen", "passwd", "eva", "--role", "cashier")
 	says("comanda_", "token", "add", "tablet", "--role", "cashier")
 	says("because the shop has a cashier", "config", "check")
 	says("because the shop has a cashier", "doctor")
@@ -34,14 +34,5 @@ func TestCashierByCommand(t *testing.T) {
 	fails("make another", "passwd", "ana", "--role", "view")
 	says("role operate", "passwd", "ana") // a lost password
 	says("eva may not log in", "passwd", "eva", "--remove")
-	says("that was the last cashier", "token", "revoke", "tablet")
-}
-
-func TestBannerTellsOfTheCashier(t *testing.T) {
-	words, err := Speak("en")
-	var text strings.Builder
-	Banner(&text, BannerInfo{URL: "http://127.0.0.1:8080", Cashier: true, Words: words})
-	if got := text.String(); err != nil || !strings.Contains(got, "because the shop has a cashier") {
-		t.Errorf("the banner says %s", got)
-	}
+	says("localhost stays closed", "token", "revoke", "tablet")
 }

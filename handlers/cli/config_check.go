@@ -46,7 +46,7 @@ func (c *configCheckCmd) read(s *session) (m meaning, err error) {
 		m.Problems = s.program.CheckWorkflows(settings.Remote)
 	}
 	m.tell(settings, s.program.TargetNames)
-	m.Login = settings.WhyLogin(s.ctx)
+	m.Login = settings.WhyLogin(s.ctx, s.onDisk(store.Options{}))
 	m.Warnings = append(m.Warnings, settings.DoorWarnings(s.ctx, s.onDisk(store.Options{}))...)
 	m.tellAPIs(s, file, settings.DB)
 	return m, err

@@ -21,7 +21,7 @@ type passwdCmd struct {
 	PasswordFile string  `placeholder:"FILE" help:"Read the password from this file instead of the terminal or the standard input."`
 	Remove       bool    `env:"-" help:"Remove the user instead."`
 	List         bool    `env:"-" help:"List the users instead."`
-	LocalLogin   string  `env:"-" enum:"required,optional," default:"" placeholder:"CHOICE" help:"required makes localhost need a login too, as a reverse proxy demands; optional ends that. Without a NAME, no password is set."`
+	LocalLogin   string  `env:"-" enum:"required,optional," default:"" placeholder:"CHOICE" help:"optional lets requests from localhost in without a login, and so every visitor of a proxy that adds no header; required ends that. Without a NAME, no password is set."`
 	limitFlags
 	fileFlag
 	jsonFlag
@@ -70,7 +70,7 @@ func (c *passwdCmd) setPassword(s *session, limits *store.Limits) error {
 	if err := s.checkOwnerFirst(c.DB, c.Role); err != nil {
 		return err
 	}
-	password, err := c.password(s, limits)
+	password, err := c.password(s)
 	if err != nil {
 		return err
 	}
@@ -123,9 +123,6 @@ func allowedTo(a store.Account) string { return store.Token{Role: a.Role, Limits
 func (c *passwdCmd) chooseLocalLogin(s *session) error {
 	var login loginSwitch
 	err := s.update(c.DB, login.around(func(tx *store.Tx) error {
-		if c.LocalLogin == store.LocalLoginRequired && !login.before.HasCredentials {
-			return errors.New("there is no user or token to log in with: `comanda passwd admin --local-login required` makes one")
-		}
 		return tx.ChooseLocalLogin(c.LocalLogin, who())
 	}))
 	if err != nil {
@@ -133,7 +130,7 @@ func (c *passwdCmd) chooseLocalLogin(s *session) error {
 	}
 	defer login.tell(s)
 	if c.JSON {
-		return s.json(map[string]any{"local_login": c.LocalLogin, "login_required": login.after.IsRequired()})
+		return s.json(map[string]any{"local_login": c.LocalLogin, "login_required": login.cause() != ""})
 	}
 	login.tellChoice(s)
 	return nil
@@ -178,7 +175,7 @@ func (c *passwdCmd) list(s *session) error {
 }
 
 // password is asked for twice at a terminal, and read without its line end from anywhere else.
-func (c *passwdCmd) password(s *session, limits *store.Limits) (string, error) {
+func (c *passwdCmd) password(s *session) (string, error) {
 	if c.PasswordFile != "" {
 		text, err := secretfile.Read(c.PasswordFile)
 		if err != nil {
@@ -187,7 +184,7 @@ func (c *passwdCmd) password(s *session, limits *store.Limits) (string, error) {
 		return access.PasswordIn(text), nil
 	}
 	if f, ok := s.program.Stdin.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
-		return c.askAtTerminal(s, f, limits)
+		return c.askAtTerminal(s, f)
 	}
 	if s.program.Stdin == nil {
 		return "", Usage(errors.New("there is nowhere to read the password from: give --password-file"))
@@ -203,17 +200,12 @@ func readPassword(from io.Reader) (string, error) {
 	return access.PasswordIn(textfile.ToUTF8(text)), nil
 }
 
-// askAtTerminal asks for the password. For the first user who may operate, it also sets c.LocalLogin.
+// askAtTerminal asks for the password.
 //
 // It hushes the terminal before the first question and lets go of it after the last one, interrupted or not.
 // Nothing else touches its state: a read that still waits for a key when the program is interrupted could not put it back
 // in time.
-func (c *passwdCmd) askAtTerminal(s *session, terminal *os.File, limits *store.Limits) (string, error) {
-	hasOwner, err := store.HasOwner(s.ctx, c.DB)
-	if err != nil {
-		return "", err
-	}
-	mayOperate := limits == nil && (c.Role == "" || c.Role == store.RoleOperate)
+func (c *passwdCmd) askAtTerminal(s *session, terminal *os.File) (string, error) {
 	fd := int(terminal.Fd())
 	before, err := term.MakeRaw(fd)
 	if err != nil {
@@ -224,14 +216,7 @@ func (c *passwdCmd) askAtTerminal(s *session, terminal *os.File, limits *store.L
 		io.Reader
 		io.Writer
 	}{terminal, s.program.Stderr}, "")
-	password, err := s.askPassword(asked, c.name())
-	if err != nil {
-		return "", err
-	}
-	if mayOperate && !hasOwner && c.LocalLogin == "" {
-		c.LocalLogin, err = s.askLocalLogin(asked)
-	}
-	return password, err
+	return s.askPassword(asked, c.name())
 }
 
 func (s *session) askPassword(asked *term.Terminal, name string) (string, error) {

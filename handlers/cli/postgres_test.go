@@ -80,7 +80,7 @@ func TestBannerOfAServer(t *testing.T) {
 	for _, lang := range []string{"en", "es"} {
 		words, err := Speak(lang)
 		var text strings.Builder
-		Banner(&text, BannerInfo{File: "postgres://ana@db:5432/shop", RequireLogin: true, Words: words})
+		Banner(&text, BannerInfo{File: "postgres://ana@db:5432/shop", Words: words})
 		if err != nil || !strings.Contains(text.String(), " help postgres") {
 			t.Errorf("%v\n%s", err, &text)
 		}

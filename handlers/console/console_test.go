@@ -61,7 +61,7 @@ func newShopWithin(t *testing.T, within time.Duration, change ...func(*Options))
 	}
 	s := &shop{T: t, db: db, console: New(opt)}
 	e := echo.New()
-	gate := access.New(access.Options{DB: db})
+	gate := access.New(access.Options{DB: db, LocalLogin: store.LocalLoginSettings{Optional: true}})
 	gate.Mount(e, s.console.Routes(gate, nil))
 	s.http = httptest.NewUnstartedServer(e)
 	s.http.Config.ReadTimeout, s.http.Config.WriteTimeout = within, within

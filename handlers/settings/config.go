@@ -29,6 +29,8 @@ type ServeConfig struct {
 	Insecure bool
 	// RequireLogin asks for a login or a token at this machine too.
 	RequireLogin bool
+	// LoginOptional says that require-login was given as false, which keeps localhost open beside a secret.
+	LoginOptional bool
 	// AdminPasswordFile holds the password of the account admin; "" has none.
 	AdminPasswordFile string
 	Zone              *time.Location // the shop's, for eyes; nil is the machine's

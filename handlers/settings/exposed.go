@@ -2,7 +2,6 @@ package settings
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -10,7 +9,6 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/handlers/access"
 	"comanda/handlers/classify"
 	"comanda/handlers/endpoint"
 	"comanda/schema/trouble"
@@ -71,19 +69,6 @@ func (c ServeConfig) LogListening(log *slog.Logger, all []endpoint.Endpoint, fil
 	}
 }
 
-// WhyLogin says why this machine needs a login too, or "" if it needs none. It opens no connection to PostgreSQL.
-func (c ServeConfig) WhyLogin(ctx context.Context) string {
-	switch {
-	case c.hasCashier(ctx):
-		return store.CashierLogin
-	case c.RequireLogin:
-		return "required at this machine too, by require-login"
-	case store.IsURL(c.DB):
-		return "required at this machine too with a cashier, a limited login or by your choice, which `comanda doctor` tells"
-	}
-	return ""
-}
-
 // hasCashier is false for PostgreSQL, and for a file that can't be read.
 func (c ServeConfig) hasCashier(ctx context.Context) bool {
 	if store.IsURL(c.DB) {
@@ -95,7 +80,7 @@ func (c ServeConfig) hasCashier(ctx context.Context) bool {
 
 // NeedsUser reports whether these settings start only on a database that has a user.
 func (c ServeConfig) NeedsUser() bool {
-	return (!onlyHere(c.Addr) || c.RequireLogin) && !c.Insecure && !c.ByCode && c.AdminPasswordFile == ""
+	return !onlyHere(c.Addr) && !c.Insecure && !c.ByCode && c.AdminPasswordFile == ""
 }
 
 // ForStandIn are the settings with which a held file is served in the database's place: the same doors, and nothing that
@@ -116,15 +101,18 @@ func (c ServeConfig) CheckListeners(ctx context.Context) error {
 	if err := c.Webhooks.checkAddr(c.Addr, c.Insecure); err != nil {
 		return err
 	}
-	host, err := CheckHostPort("--addr", c.Addr)
-	if err != nil || !c.NeedsUser() {
+	if _, err := CheckHostPort("--addr", c.Addr); err != nil {
 		return err
 	}
-	switch has, err := store.HasAccounts(ctx, c.DB); {
-	case err != nil || has:
+	if !c.NeedsUser() {
+		return nil
+	}
+	hasUser, err := store.HasAccounts(ctx, c.DB)
+	if err != nil {
 		return err
-	case access.IsLoopback(host):
-		return Usage(errors.New("--require-login asks for a password and there is no user: give --admin-password-file, or add one with `comanda passwd`"))
+	}
+	if hasUser {
+		return nil
 	}
 	return Usage(fmt.Errorf("--addr %s can be reached from other machines and there is no user: give --admin-password-file, add one with `comanda passwd`, or use 127.0.0.1; --insecure starts all the same", c.Addr))
 }

@@ -47,8 +47,8 @@ type ServeFlags struct {
 	NoOrders          bool   `group:"Webhooks" help:"Close /webhooks/orders, if you have no shop. Named sources keep their addresses."`
 	Zone              string `placeholder:"ZONE" help:"The shop's time zone. Give a name such as America/Mexico_City. Without this flag it is the machine's."`
 	AdminPasswordFile string `group:"Operators" placeholder:"FILE" help:"A file with the password of the user admin. It is read at the start and whenever it changes. Without it, add users with comanda passwd."`
-	RequireLogin      bool   `group:"Operators" help:"Require a login or a token from this machine too. Use it behind a local proxy that adds no X-Forwarded-For. A proxy that provides TLS must also add X-Forwarded-Proto."`
-	Insecure          bool   `group:"Operators" help:"Accept other machines although there is no user. They can send orders, but can't open the console."`
+	LoginFlag
+	Insecure bool `group:"Operators" help:"Accept other machines although there is no user. They can send orders, but can't open the console."`
 	logFlags
 }
 
@@ -63,7 +63,7 @@ type RelayFlags struct {
 func (f *ServeFlags) Checked(db string, file *config.File) (ServeConfig, error) {
 	c := ServeConfig{
 		DB: db, Addr: cmp.Or(f.SetupAddr, f.Addr), ByCode: f.SetupAddr != "", Schedule: f.Schedule, Batch: f.Batch, Lease: f.Lease, Workers: f.Workers,
-		StopWait: f.StopWait, NoRelay: f.NoRelay, Insecure: f.Insecure, RequireLogin: f.RequireLogin, AdminPasswordFile: f.AdminPasswordFile,
+		StopWait: f.StopWait, NoRelay: f.NoRelay, Insecure: f.Insecure, RequireLogin: f.RequireLogin, LoginOptional: f.LoginFlag.isGiven && !f.RequireLogin, AdminPasswordFile: f.AdminPasswordFile,
 		Log: f.logFlags.config(), Home: f.HomeConfig, AppDB: f.AppDB,
 	}
 	var wrong [9]error

@@ -50,6 +50,8 @@ type Proof struct {
 	verbose bool
 	Client  *harness.Client
 
+	DefaultLogin bool // its servers close localhost as a user's do
+
 	pg        *postgres // nil for files
 	appliance Appliance // nil outside of the program
 

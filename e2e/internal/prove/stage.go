@@ -40,6 +40,9 @@ func (p *Proof) Start(name, plan string, args []string) (*harness.Child, error) 
 	}
 	c := harness.Command{Exe: p.Exe, Dir: p.Dir, Name: name, Args: append(args, harness.Quick...)}
 	p.GiveDatabase(&c)
+	if !p.DefaultLogin { // the proofs' secrets are made up, and their clients have no token
+		c.Env = append(c.Env, "COMANDA_REQUIRE_LOGIN=false")
+	}
 	if plan != "" {
 		c.Env = append(c.Env, crash.CrashVar+"="+plan)
 		p.killPoints.add(plan)

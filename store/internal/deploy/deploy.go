@@ -15,6 +15,7 @@ import (
 
 	"comanda/schema/workflow"
 	"comanda/store/internal/engine"
+	"comanda/store/internal/login"
 	"comanda/store/internal/outbox"
 	"comanda/store/internal/runs"
 	"comanda/store/internal/shop"
@@ -33,7 +34,7 @@ type Settings struct {
 	Keep      map[string]time.Duration `json:"keep,omitempty"`       // for how long the ended runs of a workflow stay
 
 	// These tell the doctor how a server was started. They apply to no other process.
-	RequireLogin  bool `json:"require_login,omitempty"`
+	login.LocalLoginSettings
 	TakesUnsigned bool `json:"takes_unsigned,omitempty"` // /webhooks/orders is open, and asks for no signature
 }
 

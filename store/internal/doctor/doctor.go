@@ -68,8 +68,8 @@ func (db *DB) Doctor(ctx context.Context) ([]Check, error) {
 	if db.OnServer() {
 		return db.doctorOnServer(ctx)
 	}
-	all, err := db.run(ctx, checkPragmas, checkSchema, checkIntegrity, CheckTruth, CheckTickets, checkTargets, checkSources, checkReads, checkCashiers, checkCentre,
-		checkAppDB, checkExposure, CheckImpossible, twice(checkLeases), twice(checkStops), checkEpoch, checkTasks, checkDisk, checkMachine, checkClock)
+	all, err := db.run(ctx, checkPragmas, checkSchema, checkIntegrity, CheckTruth, CheckTickets, checkTargets, checkSources, checkReads, checkLogin, checkCentre,
+		checkAppDB, CheckImpossible, twice(checkLeases), twice(checkStops), checkEpoch, checkTasks, checkDisk, checkMachine, checkClock)
 	db.nameRepair(ctx, all)
 	return all, err
 }

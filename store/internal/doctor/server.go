@@ -21,8 +21,8 @@ func (db *DB) doctorOnServer(ctx context.Context) ([]Check, error) {
 	if held.Level != LevelOK {
 		return []Check{held}, ctx.Err()
 	}
-	return db.run(ctx, checkSettings, checkReplication, checkSessions, CheckAdmission, checkObjects, checkNeighbours, CheckTruth, CheckTickets, checkTargets, checkSources, checkReads, checkCashiers, checkCentre,
-		checkExposure, CheckImpossible, twice(checkHeartbeats), twice(checkLeases), twice(checkStops),
+	return db.run(ctx, checkSettings, checkReplication, checkSessions, CheckAdmission, checkObjects, checkNeighbours, CheckTruth, CheckTickets, checkTargets, checkSources, checkReads, checkLogin, checkCentre,
+		CheckImpossible, twice(checkHeartbeats), twice(checkLeases), twice(checkStops),
 		checkLosses, checkEpoch, checkTasks, checkClock)
 }
 

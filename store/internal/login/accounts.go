@@ -76,7 +76,7 @@ func (tx *Tx) PutAccount(a Account, who string) error {
 		storedRole = RoleView
 		password = strings.Replace(a.PasswordHash(), plainHash, limitedHash, 1)
 	}
-	if _, err := tx.sql.Exec(sqlSetAccount, a.Name, storedRole, password, tx.Now(), limitsColumn(a.Limits)); err != nil {
+	if _, err := tx.changeLogin(who, sqlSetAccount, a.Name, storedRole, password, tx.Now(), limitsColumn(a.Limits)); err != nil {
 		return err
 	}
 	if _, err := tx.sql.Exec(sqlEndAccountSessions, a.Name); err != nil {
@@ -92,7 +92,7 @@ const sqlSetRole = `UPDATE accounts SET role = $2 WHERE name = $1 AND role <> $2
 
 // SetRole gives an account another role. Its logins go on with that role, and its PIN ends.
 func (tx *Tx) SetRole(name, role, who string) error {
-	n, err := tx.sql.Exec(sqlSetRole, name, role)
+	n, err := tx.changeLogin(who, sqlSetRole, name, role)
 	if err != nil || n == 0 {
 		return err
 	}
@@ -112,7 +112,7 @@ func (tx *Tx) RemoveAccount(name, who string) (bool, error) {
 	if err := tx.endTillAccess(name); err != nil {
 		return false, err
 	}
-	n, err := tx.sql.Exec(sqlRemoveAccount, name)
+	n, err := tx.changeLogin(who, sqlRemoveAccount, name)
 	if err != nil || n == 0 {
 		return false, err
 	}

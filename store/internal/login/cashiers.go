@@ -11,9 +11,6 @@ import (
 // exists the machine itself needs a login, so only the terminal could then change anything.
 var ErrNoOwner = errors.New("a shop with a cashier needs an owner, which is a user with the role operate")
 
-// CashierLogin says why the machine itself needs a login, whatever the settings are.
-const CashierLogin = "required at this machine too, because the shop has a cashier"
-
 const (
 	hasCashier    = `(EXISTS (SELECT 1 FROM accounts WHERE role = 'cashier') OR EXISTS (SELECT 1 FROM tokens WHERE role = 'cashier'))`
 	sqlHasCashier = `SELECT ` + hasCashier

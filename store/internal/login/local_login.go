@@ -1,9 +1,8 @@
 package login
 
 import (
-	"context"
-
 	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
 )
 
 // The owner's choices for requests from the server's own machine. No program can tell those from the requests of a reverse
@@ -13,47 +12,92 @@ const (
 	LocalLoginOptional = "optional"
 )
 
-// LocalLoginSubject is the subject of the choices in the operator log, whose last one holds.
-const LocalLoginSubject = "local login"
+// Subjects in the operator log.
+const (
+	LocalLoginSubject = "local login" // of the choices, whose last one holds
+	ClosedSubject     = "localhost"   // of the line of CloseLocalhost
+)
 
-// LocalLogin says whether requests from this machine need a login too, by what the database holds.
+// LocalLogin is what the database says about a login for requests from this machine.
 type LocalLogin struct {
-	Choice         string // LocalLoginRequired, LocalLoginOptional, or "" before the first
-	HasCashier     bool
-	HasLimited     bool // a limited user or token
-	HasCredentials bool // any user or token
+	Choice     string // LocalLoginRequired, LocalLoginOptional, or "" before the first
+	HasCashier bool
+	HasLimited bool // a limited user or token
+	HadSecret  bool // there has been a user or a token, or CloseLocalhost was called
 }
 
-// IsRequired overrules the choice for a cashier and a limited login, who would otherwise gain rights by showing none.
-func (l LocalLogin) IsRequired() bool {
-	return l.HasCashier || l.HasLimited || l.Choice == LocalLoginRequired
+// LocalLoginSettings is what a server's settings say about that login.
+type LocalLoginSettings struct {
+	Required  bool `json:"require_login,omitempty"`  // require-login is true
+	Optional  bool `json:"login_optional,omitempty"` // require-login is given, and false
+	HasSecret bool `json:"has_secret,omitempty"`
 }
 
-// IsUndecided reports whether a user or a token exists, localhost needs no login, and the owner has made no choice.
-func (l LocalLogin) IsUndecided() bool { return l.HasCredentials && l.Choice == "" && !l.IsRequired() }
+// LoginCause is the reason for which this machine needs a login. It is "" if it needs none.
+type LoginCause string
 
-// Why says why a login is required, or is "".
-func (l LocalLogin) Why() string {
+// The causes.
+const (
+	ByCashier  LoginCause = "cashier"
+	ByLimits   LoginCause = "limits"
+	ByFlag     LoginCause = "flag"
+	ByChoice   LoginCause = "choice"
+	BySettings LoginCause = "settings"
+	ByDatabase LoginCause = "database"
+)
+
+// Cause is the rule for the login at localhost. A cashier and a limited login overrule the owner, since they would gain
+// rights by showing no credentials.
+func (l LocalLogin) Cause(s LocalLoginSettings) LoginCause {
 	switch {
 	case l.HasCashier:
-		return CashierLogin
+		return ByCashier
 	case l.HasLimited:
-		return "required at this machine too, because a user or a token is limited"
-	case l.IsRequired():
-		return "required at this machine too, by the owner's choice"
+		return ByLimits
+	case s.Required:
+		return ByFlag
+	case l.Choice == LocalLoginRequired:
+		return ByChoice
+	case s.Optional, l.Choice == LocalLoginOptional:
+		return ""
+	case s.HasSecret:
+		return BySettings
+	case l.HadSecret:
+		return ByDatabase
 	}
 	return ""
 }
+
+// Text completes "a login is". It is "" for no cause.
+func (c LoginCause) Text() string {
+	if c == "" {
+		return ""
+	}
+	return "required at this machine too, " + map[LoginCause]string{
+		ByCashier:  "because the shop has a cashier",
+		ByLimits:   "because a user or a token is limited",
+		ByFlag:     "by require-login",
+		ByChoice:   "until `comanda passwd --local-login optional`",
+		BySettings: "because the settings have a source, a secret or a real refund target",
+		ByDatabase: "because the database has had a user, a token or a relay with a secret",
+	}[c]
+}
+
+// HasRestricted reports whether there is a cashier or a limited login.
+func (l LocalLogin) HasRestricted() bool { return l.HasCashier || l.HasLimited }
 
 // By operator_log_subject.
 const sqlLocalLogin = `SELECT coalesce((SELECT detail FROM operator_log WHERE subject = '` + LocalLoginSubject + `'
 		ORDER BY ` + engine.Sorted + `id DESC LIMIT 1), ''), ` + hasCashier + `,
 	EXISTS (SELECT 1 FROM accounts WHERE limits <> '') OR EXISTS (SELECT 1 FROM tokens WHERE limits <> ''),
-	EXISTS (SELECT 1 FROM accounts) OR EXISTS (SELECT 1 FROM tokens)`
+	EXISTS (SELECT 1 FROM accounts) OR EXISTS (SELECT 1 FROM tokens)
+		OR EXISTS (SELECT 1 FROM operator_log WHERE ` + changesAccount + `)
+		OR EXISTS (SELECT 1 FROM operator_log WHERE ` + changesToken + `)
+		OR EXISTS (SELECT 1 FROM operator_log WHERE subject = '` + ClosedSubject + `')`
 
-// LocalLogin reads the choice, and what overrules it.
+// LocalLogin reads the database's side of the rule.
 func (tx *Tx) LocalLogin() (l LocalLogin, err error) {
-	_, err = tx.sql.Find(sqlLocalLogin, nil, &l.Choice, &l.HasCashier, &l.HasLimited, &l.HasCredentials)
+	_, err = tx.sql.Find(sqlLocalLogin, nil, &l.Choice, &l.HasCashier, &l.HasLimited, &l.HadSecret)
 	return l, err
 }
 
@@ -65,9 +109,48 @@ func (tx *Tx) ChooseLocalLogin(choice, who string) error {
 	return tx.Log(who, "chosen", LocalLoginSubject, choice)
 }
 
-const sqlHasOwner = `SELECT EXISTS (SELECT 1 FROM accounts WHERE role = '` + RoleOperate + `')`
+// RequireLocalLogin stores LocalLoginRequired, unless that is the choice already.
+func (tx *Tx) RequireLocalLogin(who string) error {
+	local, err := tx.LocalLogin()
+	if err != nil {
+		return err
+	}
+	if local.Choice == LocalLoginRequired {
+		return nil
+	}
+	return tx.ChooseLocalLogin(LocalLoginRequired, who)
+}
 
-// HasOwner reports whether a database that is not open has a user with the role operate. It reads as HasAccounts does.
-func HasOwner(ctx context.Context, path string) (bool, error) {
-	return askUnopened(ctx, path, sqlHasOwner)
+// CloseLocalhost has the effect on localhost of a user who has been removed. It stands for a secret that a server can't see:
+// a relay's, or a login in a database that this one has replaced.
+func (tx *Tx) CloseLocalhost(who string) error {
+	local, err := tx.LocalLogin()
+	if err != nil {
+		return err
+	}
+	if local.HadSecret {
+		return nil
+	}
+	return tx.LogAct(outbox.OperatorAct{Who: who, Action: "login required", Subject: ClosedSubject})
+}
+
+// changeLogin runs a statement that may remove the last cashier or limited login, and returns its count of rows. Localhost then
+// stays closed, or an earlier choice of the owner would give that login's holder all rights.
+func (tx *Tx) changeLogin(who, statement string, args ...any) (int64, error) {
+	before, err := tx.LocalLogin()
+	if err != nil {
+		return 0, err
+	}
+	n, err := tx.sql.Exec(statement, args...)
+	if err != nil {
+		return 0, err
+	}
+	after, err := tx.LocalLogin()
+	if err != nil {
+		return 0, err
+	}
+	if before.HasRestricted() && !after.HasRestricted() {
+		return n, tx.RequireLocalLogin(who)
+	}
+	return n, nil
 }

@@ -8,10 +8,15 @@ import (
 
 // The operator log has a line for each change of a user or a token, so it is a witness against a damaged table.
 
-// LastAccessLines is a subquery with the last line about each user and each token. By operator_log_subject.
+// The conditions for such lines. By operator_log_subject.
+const (
+	changesAccount = `subject > 'account ' AND subject < 'account!' AND action IN ('password set', 'role set', 'account removed', '` + outbox.LoginLost + `')`
+	changesToken   = `subject > 'token ' AND subject < 'token!' AND action IN ('token added', 'token revoked', '` + outbox.LoginLost + `')`
+)
+
+// LastAccessLines is a subquery with the last line about each user and each token.
 const LastAccessLines = `(SELECT subject, action, detail FROM operator_log WHERE id IN (SELECT max(id) FROM operator_log
-	WHERE (subject > 'account ' AND subject < 'account!' AND action IN ('password set', 'role set', 'account removed', '` + outbox.LoginLost + `'))
-	OR (subject > 'token ' AND subject < 'token!' AND action IN ('token added', 'token revoked', '` + outbox.LoginLost + `')) GROUP BY subject))`
+	WHERE (` + changesAccount + `) OR (` + changesToken + `) GROUP BY subject))`
 
 const (
 	namesOwner  = `subject > 'account ' AND subject < 'account!' AND detail = 'role ` + RoleOperate + `'`

@@ -87,7 +87,7 @@ const sqlRevokeToken = `DELETE FROM tokens WHERE name = $1`
 
 // RevokeToken takes a token away. False means that there is none of that name.
 func (tx *Tx) RevokeToken(name, who string) (bool, error) {
-	n, err := tx.sql.Exec(sqlRevokeToken, name)
+	n, err := tx.changeLogin(who, sqlRevokeToken, name)
 	if err != nil || n == 0 {
 		return false, err
 	}

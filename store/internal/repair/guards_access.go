@@ -10,14 +10,12 @@ import (
 	"comanda/store/internal/outbox"
 )
 
-const sqlLoggedAccess = `SELECT count(*) FILTER (WHERE action IN ('password set', 'role set')) > 0, count(*) FILTER (WHERE detail = 'role ` + login.RoleCashier + `') > 0
+const sqlLoggedAccess = `SELECT count(*) FILTER (WHERE action IN ('password set', 'role set')) > 0,
+	count(*) FILTER (WHERE detail = 'role ` + login.RoleCashier + `' OR detail LIKE 'role ` + login.RoleLimited + `%') > 0
 	FROM ` + login.LastAccessLines
 
-// formerCashiers is a token whose secret is thrown away. It keeps the login at the box until the owner revokes it.
-const formerCashiers = "former-cashiers"
-
 // closeAccess keeps the logins required. A lost user or token can't enter, but the box itself asks for a password only while it
-// has an owner, and for a login only while it has a cashier.
+// has an owner. A lost cashier or limited login counts as one that was removed.
 func (m *mender) closeAccess() error {
 	logins := login.In(m.tx)
 	users, err := logins.Accounts()
@@ -34,12 +32,12 @@ func (m *mender) closeAccess() error {
 	if !lostUsers && !lostTokens {
 		return nil
 	}
-	var hadUser, hadCashier bool
-	if _, err := m.sql.Find(sqlLoggedAccess, nil, &hadUser, &hadCashier); err != nil {
+	var hadUser, hadRestricted bool
+	if _, err := m.sql.Find(sqlLoggedAccess, nil, &hadUser, &hadRestricted); err != nil {
 		return err
 	}
 	hadUser = hadUser || m.request.HadOwner || m.Lost("operator_log")
-	hadCashier = hadCashier || m.Lost("operator_log")
+	hadRestricted = hadRestricted || m.Lost("operator_log")
 
 	if lostUsers && hadUser {
 		m.noteClosed("users")
@@ -48,43 +46,16 @@ func (m *mender) closeAccess() error {
 		if err := logins.SetAccount("admin", login.RoleOperate, unknownPassword(), m.request.Who); err != nil {
 			return err
 		}
-		hasOwner = true
 	}
 
-	if err := m.keepLoginForLostLimits(logins); err != nil {
-		return err
-	}
-	hasCashier, err := logins.HasCashier()
-	if err != nil {
-		return err
-	}
-	if !hadCashier || hasCashier || !hasOwner { // there is no cashier without an owner
-		return nil
-	}
-	var secret [32]byte
-	rand.Read(secret[:]) // it never fails
-	m.noteClosed("tokens")
-	_, err = logins.AddToken(formerCashiers, login.RoleCashier, secret, m.request.Who)
-	return err
-}
-
-const sqlLoggedLimited = `SELECT EXISTS (SELECT 1 FROM ` + login.LastAccessLines + ` AS latest
-	WHERE detail LIKE 'role ` + login.RoleLimited + `%')`
-
-// keepLoginForLostLimits keeps the loss of the last limited user or token from letting its holder in without any limit.
-func (m *mender) keepLoginForLostLimits(logins *login.Tx) error {
-	var hadLimited bool
-	if _, err := m.sql.Find(sqlLoggedLimited, nil, &hadLimited); err != nil {
-		return err
-	}
 	local, err := logins.LocalLogin()
 	if err != nil {
 		return err
 	}
-	if !hadLimited || local.IsRequired() {
-		return nil
+	if hadRestricted && !local.HasRestricted() {
+		return logins.RequireLocalLogin(m.request.Who)
 	}
-	return logins.ChooseLocalLogin(login.LocalLoginRequired, m.request.Who)
+	return nil
 }
 
 // noteLostLogins follows closeAccess, which needs the log without these lines. It keeps the next repair from missing them again.

@@ -34,7 +34,7 @@ type Report struct {
 	// Closed lists the guards that the repair has closed because their rows may be lost. A person must open each again:
 	//
 	//	"users"    users may be lost; if no owner was left, the user admin has a random password that is not kept
-	//	"tokens"   tokens may be lost; the token former-cashiers keeps the login at the box if a cashier may be lost
+	//	"tokens"   tokens may be lost
 	//	"relay"    the relay is paused
 	//	"targets"  lost targets are real again, and paused
 	//	"credit"   limits or their modes may be lost, and the target refund is paused

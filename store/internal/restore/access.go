@@ -21,7 +21,7 @@ func KeepAccess(ctx context.Context, outboxTx *outbox.Tx, replaced string, inter
 	if err := k.read(ctx, replaced); err != nil {
 		return k.kept, err
 	}
-	steps := []func() error{k.keepUsers, k.keepTokens, k.keepTillAccess, k.keepKey, k.keepLocalLogin, k.endSessions, k.noteRevived}
+	steps := []func() error{k.keepUsers, k.keepTokens, k.keepTillAccess, k.keepKey, k.keepLocalLogin, k.keepClosed, k.endSessions, k.noteRevived}
 	for _, step := range steps {
 		if err := step(); err != nil {
 			return k.kept, err
@@ -231,6 +231,14 @@ func (k *accessKeeper) keepLocalLogin() error {
 	}
 	k.kept.Changes++
 	return k.logins.ChooseLocalLogin(choice, k.who)
+}
+
+// keepClosed keeps a backup from before the first user or token from opening localhost.
+func (k *accessKeeper) keepClosed() error {
+	if !k.replaced.hadSecret() {
+		return nil
+	}
+	return k.logins.CloseLocalhost(k.who)
 }
 
 // endSessions ends the backup's logins that the replaced file does not have: any of them may have been ended on purpose.

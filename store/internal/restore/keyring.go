@@ -75,7 +75,7 @@ const (
 		OR (subject > 'token ' AND subject < 'token!' AND action IN ('token added', '` + tokenRevoked + `'))
 		OR (subject > 'account ' AND subject < 'account!' AND action IN ('` + login.PINSet + `', '` + login.PINRemoved + `', '` + login.RightsSet + `'))
 		OR (subject > 'token ' AND subject < 'token!' AND action = '` + login.RightsSet + `')
-		OR subject = '` + login.LocalLoginSubject + `'
+		OR subject IN ('` + login.LocalLoginSubject + `', '` + login.ClosedSubject + `')
 		OR (subject = '` + keySubject + `' AND action = 'made') ORDER BY id`
 )
 
@@ -191,4 +191,14 @@ func (k keyring) endedAfter(subject string, other keyring) bool {
 	last := changes[len(changes)-1]
 	ended := last.action == userRemoved || last.action == tokenRevoked
 	return ended && !slices.Contains(other.changes[subject], last)
+}
+
+// hadSecret is login.LocalLogin.HadSecret, as far as the file could be read.
+func (k keyring) hadSecret() bool {
+	for subject := range k.changes {
+		if subject != login.LocalLoginSubject && subject != keySubject {
+			return true
+		}
+	}
+	return len(k.users.rows)+len(k.tokens.rows) > 0
 }

@@ -117,7 +117,7 @@ func planLook(v *page.Visit, s deskState, _ url.Values) (step recovery.Step, err
 			visitor = access.CarryOver(v.Context, u)
 		}
 	}
-	return v.Site.Recovery.Look(s.Backup, users, visitor), nil
+	return v.Site.Recovery.Look(s.Backup, users, v.Site.Gate.LoginRequired(), visitor), nil
 }
 
 // wayIn asks for the password, and returns the visitor's login for the file that will take this one's place. That is their own

@@ -77,9 +77,6 @@ type CounterSheet struct {
 	empty    bool
 	noOrders bool // /webhooks/orders is closed
 
-	localLogin store.LocalLogin
-	exposure   []page.Sentence
-
 	Risks backup.Risks
 }
 
@@ -104,11 +101,10 @@ func (c *Pages) counter(v *page.Visit) error {
 	if err := v.ViewByUses(readStatus, readParts); err != nil {
 		return err
 	}
-	s.exposure = c.exposureSentences(v.Lang, s.localLogin)
 	troubles := s.troubles(s.Restore.untold(ofServer, c.DB.Held()))
 	untouched := s.empty && len(troubles.AtLeast(trouble.Fault)) == 0 && s.Needs.badge() == ""
 	if untouched && !v.QueryParams().Has("try") {
-		view := settings.WelcomeView{NoOrders: s.noOrders, Warnings: s.exposure}
+		view := settings.WelcomeView{NoOrders: s.noOrders}
 		return v.Show(http.StatusOK, "welcome", page.Sheet{Live: true, Body: view}) // the first order turns it into the shop's status
 	}
 	s.FinishParts(v, c)
@@ -231,7 +227,7 @@ func (s *CounterSheet) read(tx *store.Tx, c *Pages) (err error) {
 	err = tx.Together(store.Into(&s.empty, tx.IsEmptyShop), store.Into(&s.Stuck, tx.StuckTickets), store.Into(&s.Waiting, tx.WaitingTickets),
 		store.Into(&s.AtTarget, tx.CountAtTarget), store.Into(&s.Boxes, tx.Boxes), store.Into(&s.Sources, tx.Sources), store.Into(&s.Shop, tx.Shop),
 		store.Into(&s.Paused, tx.Paused), store.Into(&s.Relays, tx.Relays), store.Into(&s.Unread, tx.ReadTroubles),
-		store.Into(&s.BelowZero, tx.DrawersBelowZero), store.Into(&s.localLogin, tx.LocalLogin), store.Into(&s.refusedAt, tx.RefusedLast),
+		store.Into(&s.BelowZero, tx.DrawersBelowZero), store.Into(&s.refusedAt, tx.RefusedLast),
 		func() (err error) { s.Needs, err = readNeeds(tx); return err },
 		func() (err error) { s.Targets, err = acts.Targets(tx, c.TargetNames); return err },
 		func() (err error) { s.To, err = acts.ReadConnected(tx); return err },

@@ -49,7 +49,7 @@ func StatusSentences(v *page.Visit, s *CounterSheet, troubles trouble.List) (all
 	if s.Outbox != nil {
 		all = append(all, s.Outbox.symptomSentences(l, s.Targets)...)
 	}
-	later := slices.Concat(LaterSentences(v, s, warnings), s.Risks.Sentences(v.Lang, troubles), s.exposure)
+	later := slices.Concat(LaterSentences(v, s, warnings), s.Risks.Sentences(v.Lang, troubles))
 	if len(all) == 0 {
 		worst := slices.IndexFunc(later, func(one page.Sentence) bool { return one.Level != "good" })
 		if worst >= 0 && len(warnings) == 0 && !s.First { // "All is well" never stands beside a trouble

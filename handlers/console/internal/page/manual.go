@@ -92,6 +92,7 @@ var HelpSections = map[string]string{
 	"settings":      "setup",
 	"welcome":       "setup",
 	"owner":         "setup",
+	"first_user":    "setup#users-and-tokens",
 	"step":          "setup",
 	"keeper":        "setup",
 	"setting":       "setup#sources-targets-and-alerts",

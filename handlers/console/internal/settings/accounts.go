@@ -79,7 +79,7 @@ func (c *Pages) saveAccount(v *page.Visit, f url.Values, back string) error {
 		return refuseAccess(v, back, err)
 	}
 	said := &page.Flash{Text: v.Lang.Say("access.done."+change.do, "Name", change.Name), Notes: notes}
-	if change.do == "add" && change.localLogin == store.LocalLoginRequired {
+	if change.do == "add" && change.role == store.RoleOperate && c.Gate.LoginRequired() {
 		c.stayLoggedIn(v, change.Name, f.Get("password"), said)
 	}
 	return v.Tell(back, said)
@@ -197,29 +197,35 @@ func (c *Pages) addToken(v *page.Visit) error {
 	return v.Show(http.StatusOK, "token", page.Sheet{Path: "/sessions", Body: view})
 }
 
-// changeAccess runs a change of users or tokens. If that made the first cashier or removed the last, notes say what
-// follows for the login.
+// changeAccess runs a change of users or tokens. It refuses one that would close localhost while nobody can log in. The notes
+// say what the first cashier means for the login.
 func changeAccess(v *page.Visit, change func(*store.Tx) error) (notes []string, err error) {
-	var before, after bool
+	var before, after store.LocalLogin
 	err = v.Site.DB.Update(v.Request().Context(), func(tx *store.Tx) (err error) {
-		if before, err = tx.HasCashier(); err != nil {
+		if before, err = tx.LocalLogin(); err != nil {
 			return err
 		}
 		if access.VisitorOf(v.Context).ByCode && errors.Is(access.CodeBarred(tx), access.ErrCodeUsed) {
 			return page.Refusal{Status: http.StatusConflict, Word: "code.used"} // another visitor with the code was first
 		}
-		if err = change(tx); err == nil {
-			after, err = tx.HasCashier()
+		if err := change(tx); err != nil {
+			return err
 		}
-		return err
+		var users []store.Account
+		if err := tx.Together(store.Into(&after, tx.LocalLogin), store.Into(&users, tx.Accounts)); err != nil {
+			return err
+		}
+		closes := v.Site.Gate.LoginCause(before) == "" && v.Site.Gate.LoginCause(after) != ""
+		if closes && !hasOwner(users) {
+			return page.AccessFault("local_login.user_first")
+		}
+		return nil
 	})
-	switch {
-	case err != nil || before == after:
+	if err != nil {
 		return nil, err
-	case after:
-		return []string{v.Lang.Say("cashier.first"), v.Lang.Say("cashier.lost_password")}, nil
-	case !v.Site.Gate.LoginRequired():
-		return []string{v.Lang.Say("cashier.last")}, nil
 	}
-	return nil, nil
+	if after.HasCashier && !before.HasCashier {
+		notes = []string{v.Lang.Say("cashier.first"), v.Lang.Say("cashier.lost_password")}
+	}
+	return notes, nil
 }

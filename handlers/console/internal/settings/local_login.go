@@ -10,10 +10,7 @@ import (
 	"comanda/store"
 )
 
-// LocalLoginLink leads to the choice whether this machine needs a login too.
-const LocalLoginLink = "/sessions#local-login"
-
-// localLoginCard shows that choice.
+// localLoginCard shows whether this machine needs a login too.
 type localLoginCard struct {
 	State      string
 	CanChange  bool // nothing overrules the choice
@@ -22,19 +19,13 @@ type localLoginCard struct {
 }
 
 func newLocalLoginCard(v *page.Visit, local store.LocalLogin, password *PasswordPrompt) *localLoginCard {
-	card := &localLoginCard{IsOptional: local.Choice == store.LocalLoginOptional, Password: password}
-	switch {
-	case local.HasCashier:
-		card.State = v.Lang.Say("local_login.by_cashier")
-	case local.HasLimited:
-		card.State = v.Lang.Say("local_login.by_limits")
-	case !local.IsRequired() && v.Site.Gate.LoginRequired():
-		card.State = v.Lang.Say("local_login.by_flag")
-	case local.Choice == "":
-		card.State, card.CanChange = v.Lang.Say("local_login.undecided"), true
-	default:
-		card.State, card.CanChange = v.Lang.Say("local_login.is."+local.Choice), true
+	cause := v.Site.Gate.LoginCause(local)
+	card := &localLoginCard{State: v.Lang.Say("local_login.is.optional"), IsOptional: cause == "", Password: password}
+	if cause != "" {
+		card.State = v.Lang.Say("local_login.by_" + string(cause))
 	}
+	local.Choice = store.LocalLoginOptional
+	card.CanChange = v.Site.Gate.LoginCause(local) == ""
 	return card
 }
 
@@ -64,16 +55,7 @@ func (c *Pages) chooseLocalLogin(v *page.Visit) error {
 	if err != nil {
 		return refuseAccess(v, "/sessions", err)
 	}
-	_, err = changeAccess(v, func(tx *store.Tx) error {
-		accounts, err := tx.Accounts()
-		if err != nil {
-			return err
-		}
-		if choice == store.LocalLoginRequired && !hasOwner(accounts) {
-			return page.AccessFault("local_login.user_first")
-		}
-		return tx.ChooseLocalLogin(choice, v.Who())
-	})
+	_, err = changeAccess(v, func(tx *store.Tx) error { return tx.ChooseLocalLogin(choice, v.Who()) })
 	if err != nil {
 		return refuseAccess(v, "/sessions", err)
 	}

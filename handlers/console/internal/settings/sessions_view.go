@@ -81,7 +81,7 @@ func newSessionsView(v *page.Visit, s accessLists, password *PasswordPrompt) ses
 		view.Users = newUsersCard(l, s.accounts, hasShop, password)
 		view.Tokens = newTokensCard(l, s.tokens, hasShop, password)
 	}
-	if s.localLogin.HasCredentials {
+	if len(s.accounts)+len(s.tokens) > 0 {
 		view.LocalLogin = newLocalLoginCard(v, s.localLogin, password)
 	}
 	return view

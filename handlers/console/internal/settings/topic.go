@@ -52,6 +52,8 @@ func (c *Pages) Routes() []access.Route {
 
 		page.BeforeCode(c.Route(http.MethodGet, page.CodePath, access.Open, c.codePage)),
 		page.BeforeCode(c.Route(http.MethodPost, page.CodePath, access.Open, c.giveCode)),
+		page.BeforeCode(c.Route(http.MethodGet, access.FirstUserPath, access.Open, c.firstUserForm)),
+		page.BeforeCode(c.Route(http.MethodPost, access.FirstUserPath, access.Open, c.addFirstUser)),
 		c.Get(networkPath, c.network),
 		c.Post(networkPath, c.openToNetwork),
 		c.Get("/welcome", c.welcome),

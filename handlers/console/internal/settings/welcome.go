@@ -54,7 +54,6 @@ func newOwnerView(v *page.Visit, s ownerAnswers) ownerView {
 type WelcomeView struct {
 	HasTrials bool // the database holds simulated orders
 	NoOrders  bool // a trial order would be refused
-	Warnings  []page.Sentence
 }
 
 // errNotEmpty: the shop has got an owner, or its first data, since the form was shown.

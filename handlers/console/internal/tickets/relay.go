@@ -176,12 +176,12 @@ func (c *Pages) sendSample(v *page.Visit) error {
 	return v.Done(page.OrderPath(id), v.Lang.Say("result.sample"))
 }
 
-// settingsInForce are the settings of the process, with require-login on if a cashier has switched it on.
+// settingsInForce are the settings of the process, with require-login on if localhost needs a login for another reason.
 func (c *Pages) settingsInForce(v *page.Visit) []page.Setting {
 	all := slices.Clone(c.Settings)
 	for i, s := range all {
 		if s.Name == "--require-login" && s.Value != "true" && v.Site.Gate.LoginRequired() {
-			all[i].Value, all[i].Origin = "true", v.Lang.Say("cashier.origin")
+			all[i].Value, all[i].Origin = "true", v.Lang.Say("login.origin")
 		}
 	}
 	return all

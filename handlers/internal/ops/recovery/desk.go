@@ -231,8 +231,12 @@ func (d *Desk) TakeOutcome() (o *Outcome) {
 }
 
 // Look has a held copy of a claimed backup served until Leave or the end of the process. It has the box's own users instead of
-// the backup's users and tokens, so that the same people may see it.
-func (d *Desk) Look(b *Backup, users []store.Account, visitor store.NewSession) Step {
+// the backup's users and tokens, and the box's login at localhost, so that the same people may see it.
+func (d *Desk) Look(b *Backup, users []store.Account, needsLogin bool, visitor store.NewSession) Step {
+	choice := store.LocalLoginOptional
+	if needsLogin {
+		choice = store.LocalLoginRequired
+	}
 	look := func(ctx context.Context) error {
 		d.stopLooking()
 		s, err := store.NewScratch(filepath.Dir(d.file), 0, d.Disk)
@@ -248,6 +252,9 @@ func (d *Desk) Look(b *Backup, users []store.Account, visitor store.NewSession) 
 		}
 		return edit(ctx, s.File, d.Disk, func(tx *store.Tx) error {
 			if err := tx.ReplaceUsers(users); err != nil {
+				return err
+			}
+			if err := tx.ChooseLocalLogin(choice, visitor.Who); err != nil {
 				return err
 			}
 			return tx.LetIn(visitor)

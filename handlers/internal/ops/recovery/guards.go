@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 	"slices"
 
-	"comanda/handlers/access"
 	"comanda/handlers/internal/settings/cmdline"
 	"comanda/handlers/internal/shop/paidrefund"
 	"comanda/handlers/settings"
@@ -33,7 +32,9 @@ type Guards struct {
 	Owner   bool `json:"has_owner"`   // a change of the gateway or of a limit asks for a password
 	Cashier bool `json:"has_cashier"` // the box itself asks for a login
 	// LocalLogin says that it asks for one by the owner's choice, or since a user or a token is limited.
-	LocalLogin bool `json:"requires_local_login,omitempty"`
+	LocalLogin    bool `json:"requires_local_login,omitempty"`
+	LoginOptional bool `json:"local_login_optional,omitempty"` // by the owner's choice
+	HadSecret     bool `json:"had_secret,omitempty"`           // see store.LocalLogin
 
 	RelayPaused bool     `json:"relay_paused"`
 	Paused      []string `json:"paused_targets"` // by a person
@@ -104,6 +105,7 @@ func guardsOf(tx *store.Tx, db string) (Guards, error) {
 	g.Epoch = epoch.Number
 	g.Cashier = local.HasCashier
 	g.LocalLogin = local.HasLimited || local.Choice == store.LocalLoginRequired
+	g.LoginOptional, g.HadSecret = local.Choice == store.LocalLoginOptional, local.HadSecret
 	g.Owner = slices.ContainsFunc(users, isOwner)
 	for _, t := range targets {
 		if t.Paused != nil && *t.Paused == "operator" {
@@ -148,11 +150,7 @@ func (g Guards) needsLimits(c settings.ServeConfig) bool {
 // Pauses reports whether anything waits until the owner resumes it.
 func (g Guards) Pauses() bool { return g.RelayPaused || len(g.Paused) > 0 }
 
-const (
-	byGuards = "start"
-	// formerCashiers is a token of the role cashier whose secret is thrown away. It keeps the login at the box until the owner revokes it.
-	formerCashiers = "former-cashiers"
-)
+const byGuards = "start"
 
 // apply gives a database those of the guards that it lacks. A repeat changes nothing.
 func (g Guards) apply(tx *store.Tx) error {
@@ -160,26 +158,9 @@ func (g Guards) apply(tx *store.Tx) error {
 	if err != nil {
 		return err
 	}
-	users, err := tx.Accounts()
-	if err != nil {
-		return err
-	}
-	var failures []error
+	failures := []error{g.keepClosed(tx)}
 	if g.Way != "" && setUp.Way == "" {
 		failures = append(failures, tx.BeginSetUp(g.Way, g.Currency, byGuards))
-	}
-	local, err := tx.LocalLogin()
-	if err != nil {
-		return err
-	}
-	hasOwner := slices.ContainsFunc(users, isOwner) // without one, a login would lock every visitor out
-	if g.LocalLogin && !local.IsRequired() && hasOwner {
-		failures = append(failures, tx.ChooseLocalLogin(store.LocalLoginRequired, byGuards))
-	}
-	if g.Cashier && !local.HasCashier && hasOwner {
-		_, secret := access.NewToken()
-		_, err := tx.AddToken(formerCashiers, store.RoleCashier, secret, byGuards)
-		failures = append(failures, err)
 	}
 	if g.RelayPaused {
 		failures = append(failures, tx.Pause(true, byGuards))

@@ -51,6 +51,11 @@ func InheritGuards(ctx context.Context, db *store.DB, c settings.ServeConfig) er
 			return err
 		}
 	}
+	if epoch.Number != kept.Epoch { // the backup may be from before the first user, and the replaced file gone
+		if err := db.Update(ctx, kept.keepClosed); err != nil {
+			return err
+		}
+	}
 	lostItsLimits := !isAnother && epoch.Open() && !own.CreditLimits
 	if lostItsLimits && kept.needsLimits(c) {
 		return db.Update(ctx, func(tx *store.Tx) error {

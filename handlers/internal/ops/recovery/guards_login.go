@@ -63,3 +63,31 @@ func hasLostOwner(ctx context.Context, db string, kept Guards) (bool, error) {
 	wasRemoved, err := store.HasRemovedOwner(ctx, db)
 	return !wasRemoved, err
 }
+
+// keepClosed keeps localhost closed in a database that has taken the place of the guards' own.
+func (g Guards) keepClosed(tx *store.Tx) error {
+	local, err := tx.LocalLogin()
+	if err != nil {
+		return err
+	}
+	if (g.Cashier || g.LocalLogin) && !local.HasRestricted() {
+		return tx.RequireLocalLogin(byGuards)
+	}
+	if g.HadSecret || g.Owner {
+		return tx.CloseLocalhost(byGuards)
+	}
+	return nil
+}
+
+// lostFileNeedsLogin applies the rule for localhost to a database that can't be read. One without guards may have had a user.
+func lostFileNeedsLogin(c settings.ServeConfig, kept *Guards) bool {
+	local := store.LocalLogin{HadSecret: kept == nil || kept.HadSecret || kept.Owner}
+	switch {
+	case kept == nil:
+	case kept.Cashier || kept.LocalLogin:
+		local.Choice = store.LocalLoginRequired
+	case kept.LoginOptional:
+		local.Choice = store.LocalLoginOptional
+	}
+	return local.Cause(c.LocalLogin()) != ""
+}

@@ -182,10 +182,8 @@ func (d *Desk) StandIn() (file string, held settings.ServeConfig) {
 	if d.loss == nil {
 		return d.standIn.File, held
 	}
-	kept := readGuards(c, d.file)
-	if kept != nil && (kept.Cashier || kept.LocalLogin) { // or the cashier at the box, or a proxy's visitor, would be the owner now
-		held.RequireLogin = true
-	}
+	held.RequireLogin = lostFileNeedsLogin(c, readGuards(c, d.file))
+	held.LoginOptional = !held.RequireLogin
 	if Managed(c) && !d.looking {
 		held.Remote.AlertURL, held.Remote.AlertPlain, held.Remote.AlertInsecureHTTP = c.Remote.AlertURL, c.Remote.AlertPlain, c.Remote.AlertInsecureHTTP
 	}

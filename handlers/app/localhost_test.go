@@ -1,7 +1,6 @@
 package app_test
 
 import (
-	"net/url"
 	"testing"
 )
 
@@ -29,62 +28,16 @@ func TestNoOrdersClosesOnlyThatRoute(t *testing.T) {
 	})
 }
 
-// The parts of the two warnings that the log, the doctor and the first page share.
-const (
-	ofLocalhost = "comanda passwd --local-login required"
-	ofOrders    = "--webhook-secret-file"
-)
-
-// warnsOf starts the server anew, and checks that the three places have this warning alone, or none for "".
-func (o *owner) warnsOf(want string, flags ...string) {
-	o.Helper()
-	o.stop()
-	logged := len(o.log.String())
-	o.serve(flags...)
-	start := shown{o.tillShop, "the start", o.log.String()[logged:]}
-	places := []shown{start, o.run("doctor"), o.get("/").has("200 OK at / ")}
-	o.get("/readyz").has("200").lacks("login", "unsigned")
-	o.stop()
-	places = append(places, o.run("doctor"))
-	o.serve(flags...)
-	for _, place := range places {
-		for _, warning := range []string{ofLocalhost, ofOrders} {
-			place.check(warning == want, []string{warning})
-		}
-	}
-}
-
-func TestWarningsOfExposure(t *testing.T) {
-	inBoxes(t, func(newBox func() *box) {
-		o := newBox().atTheBox()
-		o.serve()
-		o.warnsOf("")
-		o.command("token", "add", "app", "--role", "operate")
-		o.warnsOf(ofLocalhost) // on the welcome page
-
-		o.addUser("ana", theirPhrase)
-		o.post("/login", "name=ana&password="+url.QueryEscape(theirPhrase))
-		o.warnsOf(ofOrders, "--require-login")
-		o.warnsOf("", "--require-login", "--no-orders")
-		o.warnsOf("", "--require-login", "--webhook-secret-file", o.write("secret", orderSecret))
-		o.warnsOf(ofLocalhost) // the flag was no lasting choice
-
-		o.post("/settings/local-login", "local_login=required"+yours)
-		o.warnsOf(ofOrders)
-		o.post("/settings/local-login", "local_login=optional"+yours)
-		o.warnsOf("")
-	})
-}
-
 func TestFirstUsersFormAsksAboutLocalhost(t *testing.T) {
 	inBoxes(t, func(newBox func() *box) {
 		for _, form := range []struct{ page, action string }{{"/welcome/account", "/welcome/account"}, {"/sessions", "/settings/accounts"}} {
 			for _, answer := range []struct{ field, stranger, says string }{
 				{"&local_login=required", "401", "needs a login too"},
 				{"&local_login=optional", "200", "runs needs no login"},
-				{"", "200", "not chosen yet"},
+				{"", "401", "there has been a user"},
 			} {
 				o := newBox().atTheBox()
+				o.env.Environ = []string{}
 				o.serve()
 				o.get(form.page).has(`value="required" checked`)
 				o.post(form.action, "local_login=maybe&do=add&role=operate&"+ownerForm).has("400")
@@ -104,7 +57,7 @@ func TestChoiceAboutLocalhostIsGuarded(t *testing.T) {
 		o.serve()
 		o.post(choose, "local_login=required").has("nobody could log in")
 		o.addUser("ana", theirPhrase)
-		o.post(choose, "local_login=required&yours=wrong").has("not your current password", "not chosen yet")
+		o.post(choose, "local_login=required&yours=wrong").has("not your current password", "runs needs no login")
 		o.post(choose, yours).has("400")
 		o.post(choose, "local_login=required"+yours).has("at /sessions", "Your choice is saved")
 		o.post("/settings/accounts", addEva+ownerForm+yours).has("eva can log in")

@@ -1,0 +1,72 @@
+package settings
+
+import (
+	"errors"
+	"net/http"
+
+	"comanda/handlers/access"
+	"comanda/handlers/console/internal/page"
+	"comanda/store"
+)
+
+// firstUserView is the page of the link that a closed start prints.
+type firstUserView struct {
+	Code  string // "" if the link does not work
+	Name  string // as it was typed
+	Error string // of the last try, or ""
+}
+
+func showFirstUser(v *page.Visit, status int, view firstUserView) error {
+	return v.Show(status, "first_user", page.Sheet{Path: access.FirstUserPath + "?code=" + view.Code, Body: view})
+}
+
+// firstUserForm is GET /first-user?code=CODE.
+func (c *Pages) firstUserForm(v *page.Visit) error {
+	code := v.QueryParam("code")
+	err := v.View(func(tx *store.Tx) error { return c.Gate.CheckLink(tx, code) })
+	if errors.Is(err, access.ErrLinkEnded) {
+		return showFirstUser(v, http.StatusForbidden, firstUserView{})
+	}
+	if err != nil {
+		return err
+	}
+	return showFirstUser(v, http.StatusOK, firstUserView{Code: code})
+}
+
+// addFirstUser is POST /first-user. It makes a user who may act, and logs that user in.
+func (c *Pages) addFirstUser(v *page.Visit) error {
+	f, err := v.Form()
+	if err != nil {
+		return err
+	}
+	code := f.Get("code")
+	checkLink := func(tx *store.Tx) error { return c.Gate.CheckLink(tx, code) }
+	var user AccountChange
+	err = v.View(checkLink) // before the password is hashed, which a stranger must not cause
+	if err == nil {
+		f.Set("do", "add")
+		f.Set("role", store.RoleOperate)
+		user, err = c.ReadAccountChange(v, f)
+	}
+	if err == nil {
+		err = c.DB.Update(v.Request().Context(), func(tx *store.Tx) error {
+			if err := checkLink(tx); err != nil {
+				return err
+			}
+			return tx.SetAccount(user.Name, store.RoleOperate, user.Password, "with the start's link")
+		})
+	}
+	if errors.Is(err, access.ErrLinkEnded) {
+		return showFirstUser(v, http.StatusForbidden, firstUserView{})
+	}
+	if fault, isFault := errors.AsType[page.AccessFault](err); isFault {
+		return showFirstUser(v, http.StatusUnprocessableEntity, firstUserView{Code: code, Name: f.Get("name"), Error: v.Lang.Say(string(fault))})
+	}
+	if err != nil {
+		return err
+	}
+	c.Gate.EndLink()
+	said := &page.Flash{Text: v.Lang.Say("access.done.add", "Name", user.Name)}
+	c.stayLoggedIn(v, user.Name, f.Get("password"), said)
+	return v.Tell("/", said)
+}

@@ -1,0 +1,51 @@
+package settings
+
+import (
+	"context"
+	"slices"
+
+	"github.com/alecthomas/kong"
+
+	"comanda/store"
+)
+
+// LoginFlag is --require-login, which has three states: true, false and not given.
+type LoginFlag struct {
+	RequireLogin bool `group:"Operators" help:"Require a login or a token from this machine too. Without this flag it is required once comanda holds a secret, a user or a token. --require-login=false keeps this machine open, and so every visitor of a proxy that adds no header."`
+
+	isGiven bool
+}
+
+// AfterApply is called by kong when the flags have their values.
+func (f *LoginFlag) AfterApply(parsed *kong.Context) error {
+	f.isGiven = slices.ContainsFunc(parsed.Path, func(p *kong.Path) bool { return p.Flag != nil && p.Flag.Name == "require-login" })
+	return nil
+}
+
+// LocalLogin is the settings' side of the rule for the login at localhost.
+func (c ServeConfig) LocalLogin() store.LocalLoginSettings {
+	hasSource := len(c.Sources)+len(c.TicketSources)+len(c.Webhooks.Senders) > 0
+	hasCredential := c.Credit.Token != "" || c.Classify.TokenFile != "" || c.Offsite.SecretFile != ""
+	return store.LocalLoginSettings{Required: c.RequireLogin, Optional: c.LoginOptional, HasSecret: hasSource || hasCredential || c.Remote.HasSecret()}
+}
+
+// HasSecret reports whether refunds are real, or a target has a credential, a signing secret or a secret address.
+func (c RemoteConfig) HasSecret() bool {
+	return len(Gateways(c.Targets)) > 0 || slices.ContainsFunc(c.Targets, func(t TargetConfig) bool {
+		return t.Token != "" || t.Credential != "" || t.Signer != nil || t.Table().URLEnv != ""
+	})
+}
+
+// WhyLogin says why this machine needs a login too, or "" if it needs none. It opens no connection to PostgreSQL.
+func (c ServeConfig) WhyLogin(ctx context.Context, disk store.Options) string {
+	if store.IsURL(c.DB) && !c.RequireLogin {
+		return "whether this machine needs one depends on the database too, and `comanda doctor` tells"
+	}
+	var local store.LocalLogin
+	peek(ctx, c.DB, disk, func(tx *store.Tx) (err error) {
+		local, err = tx.LocalLogin()
+		return err
+	})
+	local.HadSecret = local.HadSecret || c.AdminPasswordFile != ""
+	return local.Cause(c.LocalLogin()).Text()
+}
