@@ -31,6 +31,10 @@ func FileExposure(path string) (mode fs.FileMode, fix string, err error) {
 	return platform.Exposure(path)
 }
 
+// OtherWriters says who may write a file beside its owner, root and this process's user, such as "everybody". It is "" if
+// nobody may, and on a filesystem without modes.
+func OtherWriters(path string) string { return platform.OtherWriters(path) }
+
 // RealPath is filepath.EvalSymlinks, as the store resolves the path of a database.
 func RealPath(path string) (string, error) {
 	real, err := platform.RealPath(path)

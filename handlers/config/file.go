@@ -59,10 +59,13 @@ func Read(path string, flags []Flag) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := CheckWriters(path); err != nil {
+		return nil, err
+	}
 	f, err := Parse(path, text, flags)
 	mode, fix, _ := store.FileExposure(path) // unknown rights are no cause for a warning
-	if mode.Perm()&0o022 != 0 {
-		f.Warnings = append(f.Warnings, fmt.Sprintf("others may write to %s, and so redirect refunds: %s", path, cmp.Or(fix, "chmod go-w the file")))
+	if mode.Perm()&0o022 != 0 && fix != "" { // by an access list of Windows, which CheckWriters passes
+		f.Warnings = append(f.Warnings, fmt.Sprintf("others may write to %s, and so redirect refunds: %s", path, fix))
 	}
 	if mode.Perm()&0o004 != 0 && hasPassword.MatchString(f.Settings["db"].Text()) {
 		f.Warnings = append(f.Warnings, fmt.Sprintf("others may read the database's password in %s: %s, or use PGPASSFILE", path, cmp.Or(fix, "chmod o-r the file")))
@@ -71,6 +74,14 @@ func Read(path string, flags []Flag) (*File, error) {
 		f.Warnings = append(f.Warnings, fmt.Sprintf("%s.txt is not read: if Notepad has saved your changes there, move them to %s", path, filepath.Base(path)))
 	}
 	return f, err
+}
+
+// CheckWriters refuses settings that another user may write.
+func CheckWriters(path string) error {
+	if who := store.OtherWriters(path); who != "" {
+		return fmt.Errorf("%s may write %s, and so redirect money and secrets: check its text, and run `chmod go-w` on it", who, path)
+	}
+	return nil
 }
 
 var hasPassword = regexp.MustCompile(`://[^/]*:.*@|password=`)

@@ -1,6 +1,7 @@
 package config
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -140,13 +141,13 @@ func TestFilesThatAreRefused(t *testing.T) {
 	}
 }
 
-func TestWritableFileGetsAWarning(t *testing.T) {
+func TestWritableFileIsRefused(t *testing.T) {
 	testrun.OnlyOn(t, "unix", "chmod")
 	open := write(t, "")
 	if err := os.Chmod(open, 0o666); err != nil {
 		t.Fatal(err)
 	}
-	if f, err := Read(open, flags); err != nil || len(f.Warnings) != 1 || !strings.Contains(f.Warnings[0], "chmod go-w") {
+	if _, err := Read(open, flags); !strings.Contains(fmt.Sprint(err), "chmod go-w") {
 		t.Errorf("%v", err)
 	}
 }

@@ -40,6 +40,9 @@ func version(text, state string) string { return hash(state + text) }
 // read returns a *Refusal for a file that can't be read. It quotes nothing of the text.
 func (e *Editor) read() (File, document, error) {
 	text, _, err := config.ReadText(e.opt.Path)
+	if err == nil { // or a saved change would put another user's lines into effect
+		err = config.CheckWriters(e.opt.Path)
+	}
 	f := File{Path: e.opt.Path, State: Managed, text: string(text)}
 	d, wrong := decode(f.text)
 	if wrong != nil {
@@ -164,7 +167,13 @@ func (d *draft) inherit(f *os.File, path string) error {
 		mode &^= 0o007
 	}
 	keepOwner(f, info)
-	return f.Chmod(mode)
+	if err := f.Chmod(mode); err != nil {
+		return err
+	}
+	if store.OtherWriters(f.Name()) != "" { // the new file could not keep the old one's group
+		return f.Chmod(mode &^ 0o022)
+	}
+	return nil
 }
 
 // create writes and syncs a new private file, or leaves none. prepare may be nil.

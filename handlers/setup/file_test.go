@@ -2,9 +2,12 @@ package setup
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
+
+	"comanda/store/testrun"
 )
 
 // A first file that was made in place could stay empty after a kill, and would then never be written again.
@@ -33,5 +36,16 @@ func TestFirstFileComesWholeOrNotAtAll(t *testing.T) {
 	}
 	if _, err := os.Lstat(left); err == nil {
 		t.Error("the draft of a killed process stays")
+	}
+}
+
+func TestEditorLeavesAFileThatOthersMayWrite(t *testing.T) {
+	testrun.OnlyOn(t, "unix", "chmod")
+	e := &Editor{opt: Options{Path: filepath.Join(t.TempDir(), "comanda.toml")}}
+	if err := errors.Join(os.WriteFile(e.opt.Path, []byte(newFile), 0o600), os.Chmod(e.opt.Path, 0o666)); err != nil {
+		t.Fatal(err)
+	}
+	if f, _, _ := e.read(); f.State != Unreadable {
+		t.Errorf("the file is %s", f.State)
 	}
 }

@@ -46,3 +46,19 @@ func isOwn(info *FileInfo) bool {
 	stat, hasOwner := info.Sys().(*syscall.Stat_t)
 	return !hasOwner || int(stat.Uid) == os.Geteuid()
 }
+
+func otherWriters(path string) string {
+	info, err := os.Stat(path)
+	if err != nil {
+		return "" // reading the file fails too, and says why
+	}
+	stat, hasOwner := info.Sys().(*syscall.Stat_t)
+	if !hasOwner || info.Mode()&0o022 == 0 {
+		return ""
+	}
+	usage, _ := usageOf(path) // an unknown filesystem has modes
+	rights := fileRights{mode: info.Mode(), uid: int(stat.Uid), gid: int(stat.Gid), filesystems: []string{usage.Filesystem, networkFilesystem(path)}}
+	passwd, _ := os.ReadFile("/etc/passwd") // without these files no account is known
+	groups, _ := os.ReadFile("/etc/group")
+	return rights.otherWriters(os.Geteuid(), string(passwd), string(groups))
+}

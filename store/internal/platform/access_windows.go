@@ -13,6 +13,8 @@ import (
 
 func inheritOwner(_, _ string) {}
 
+func otherWriters(string) string { return "" }
+
 // A new file inherits the rights of its folder, whichever user makes it.
 func isOwn(*FileInfo) bool { return true }
 

@@ -80,7 +80,7 @@ func backupVolumes(all []volume, own, system volume) (roots []string) {
 }
 
 var commonFilesystemNames = map[string]string{
-	"fat32": "FAT", "msdos": "FAT", "exfat": "exFAT", "macfuse": "FUSE", "osxfuse": "FUSE",
+	"fat32": "FAT", "msdos": "FAT", "exfat": "exFAT", "ntfs": "NTFS", "macfuse": "FUSE", "osxfuse": "FUSE",
 	"apfs": "APFS", "hfs": "HFS+", "smbfs": "SMB", "nfs": "NFS", "afpfs": "AFP", "webdav": "WebDAV",
 }
 

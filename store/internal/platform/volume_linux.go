@@ -198,6 +198,8 @@ func filesystemName(fsType int64) string {
 		return "FAT"
 	case unix.EXFAT_SUPER_MAGIC:
 		return "exFAT"
+	case 0x5346544e, 0x7366746e: // the kernel's drivers ntfs and ntfs3
+		return "NTFS"
 	case unix.FUSE_SUPER_MAGIC:
 		return "FUSE"
 	}
