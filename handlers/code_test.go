@@ -163,3 +163,26 @@ func TestWrongCodesCountLikeWrongPasswords(t *testing.T) {
 	b.addOwner()
 	b.wants(b.send(phone("7"), "/login", "name=ana&password=any"), 429, "")
 }
+
+func TestFarPeerWithoutTLSGetsNoForm(t *testing.T) {
+	b := unpack(t)
+	far := asking{peer: "203.0.113.9:4000", host: phone("7").host}
+	saysSo := func(path, form string) {
+		t.Helper()
+		shown := far.send(b.srv, "GET", path)
+		b.wants(shown, 200, "is not encrypted")
+		if strings.Contains(shown.Body.String(), `action="`+path+`"`) {
+			t.Errorf("%s has its form", path)
+		}
+		b.wants(phone("7").send(b.srv, "GET", path), 200, `action="`+path+`"`)
+		b.wants(b.send(far, path, form), 403, "is not encrypted")
+	}
+	saysSo("/code", "code="+b.code)
+
+	far.headers = b.enter(phone("7"), b.code).headers // a laptop that has left the shop
+	const owner = "name=ana&password=correct+horse+battery&again=correct+horse+battery&region=en-US&zone=UTC&currency=USD"
+	b.wants(b.send(far, "/welcome/account", owner), 422, "is not encrypted")
+
+	b.addOwner()
+	saysSo("/login", "name=ana&password=correct+horse+battery")
+}

@@ -180,7 +180,7 @@ func (g *Gate) beforeAccount(r *http.Request, route Route) (Visitor, error) {
 }
 
 // GiveCode returns a key for Cookie, with which the visitor may operate until the shop has an account. Beside the errors of
-// Code it returns ErrWrongCode and *TooManyTries: a try costs as much as one to log in.
+// Code it returns ErrNeedsTLS, ErrWrongCode and *TooManyTries: a try costs as much as one to log in.
 func (g *Gate) GiveCode(r *http.Request, typed string) (key string, err error) {
 	return g.give(r, func(in invitation) bool {
 		return same(notDigit.ReplaceAllString(typed, ""), strings.ReplaceAll(in.code, "-", ""))
@@ -196,6 +196,9 @@ func (g *Gate) give(r *http.Request, isRight func(invitation) bool) (key string,
 	in, err := g.invitation(r.Context())
 	if err != nil {
 		return "", err
+	}
+	if !TakesPassword(r) {
+		return "", ErrNeedsTLS
 	}
 	l := g.newLogin(r, "")
 	if err := l.mayTry(); err != nil {

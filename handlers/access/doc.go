@@ -14,6 +14,7 @@
 //     TestLimitsAtTheAPI in package handlers
 //   - a try to log in is charged before anything is hashed, and no more than two passwords are hashed at the same time:
 //     TestBruteForce, TestTwoHashesAtOnce
+//   - without TLS, only a near peer's password, PIN or code is checked: TestFarPeerNeedsTLS
 //   - a shop that listens for its set-up shows other machines the page of its code alone until it has an account:
 //     TestOnlyTheCodesPage in package handlers
 //   - each login has a key of its own, whatever the browser brought along: TestNoFixation in package console

@@ -59,8 +59,11 @@ func CheckName(name string) (fault string) {
 }
 
 // Login opens a session if the account's password is right, and returns its key. It returns ErrWrongLogin, *TooManyTries,
-// ErrBusy, or the store's error.
+// ErrBusy, ErrNeedsTLS, or the store's error.
 func (g *Gate) Login(r *http.Request, name, password string) (key string, err error) {
+	if !TakesPassword(r) {
+		return "", ErrNeedsTLS
+	}
 	l := g.newLogin(r, name)
 	account, err := l.check(password)
 	if err != nil {
@@ -75,6 +78,9 @@ func (g *Gate) Login(r *http.Request, name, password string) (key string, err er
 
 // Confirm checks the password of a visitor who is logged in. It has Login's errors, and shares its limit of tries.
 func (g *Gate) Confirm(r *http.Request, name, password string) error {
+	if !TakesPassword(r) {
+		return ErrNeedsTLS
+	}
 	l := g.newLogin(r, name)
 	if _, err := l.check(password); err != nil {
 		return err
@@ -242,9 +248,12 @@ func (h hashing) enter(ctx context.Context) (leave func(), err error) {
 	}
 }
 
-// Hash is HashPassword within the gate's bound on memory. It returns ErrBusy as Login does.
-func (g *Gate) Hash(ctx context.Context, password string) (string, error) {
-	leave, err := g.hashing.enter(ctx)
+// Hash is HashPassword within the gate's bound on memory. It returns ErrBusy and ErrNeedsTLS as Login does.
+func (g *Gate) Hash(r *http.Request, password string) (string, error) {
+	if !TakesPassword(r) {
+		return "", ErrNeedsTLS
+	}
+	leave, err := g.hashing.enter(r.Context())
 	if err != nil {
 		return "", err
 	}

@@ -103,7 +103,7 @@ func TestBruteForce(t *testing.T) {
 	hashed := 0
 	h.gate.verify = func(phc, password string) (bool, error) { hashed++; return verifyPassword(phc, password) }
 	for i := range addressTries {
-		if err := h.try(fmt.Sprintf("2001:db8::%d", i+1), "ana", fmt.Sprint("wrong password ", i)); !errors.Is(err, ErrWrongLogin) {
+		if err := h.try(fmt.Sprintf("fd00:db8::%d", i+1), "ana", fmt.Sprint("wrong password ", i)); !errors.Is(err, ErrWrongLogin) {
 			t.Fatalf("try %d: %v", i+1, err)
 		}
 	}
@@ -112,22 +112,22 @@ func TestBruteForce(t *testing.T) {
 		"with the clock set forward": func() { h.wall = h.wall.Add(10 * 365 * 24 * time.Hour) }, "with it set back": func() { h.wall = h.wall.Add(-20 * 365 * 24 * time.Hour) },
 	} {
 		then()
-		if err := h.try("2001:db8::99", "ana", goodPassword); !throttled(err) {
+		if err := h.try("fd00:db8::99", "ana", goodPassword); !throttled(err) {
 			t.Errorf("%s the right password is looked at: %v", what, err)
 		}
 	}
 	if hashed != addressTries {
 		t.Errorf("%d passwords were hashed", hashed)
 	}
-	if err := h.try("2001:db8:0:1::1", "ana", goodPassword); err != nil {
+	if err := h.try("fd00:db8:0:1::1", "ana", goodPassword); err != nil {
 		t.Errorf("another network waits too: %v", err)
 	}
 	h.up += addressEvery
-	if err := h.try("2001:db8::1", "ana", goodPassword); err != nil {
+	if err := h.try("fd00:db8::1", "ana", goodPassword); err != nil {
 		t.Errorf("after a minute: %v", err)
 	}
 	h.up += addressEvery / 10
-	if err := h.try("2001:db8::1", "ana", goodPassword); err != nil { // the right password took most of its try back
+	if err := h.try("fd00:db8::1", "ana", goodPassword); err != nil { // the right password took most of its try back
 		t.Errorf("once more: %v", err)
 	}
 	if n := h.count(`SELECT count(*) FROM operator_log WHERE action = 'logins refused'`); n != 1 {

@@ -58,6 +58,9 @@ func (g *Gate) withPIN(c echo.Context, name, pin string, ofOwner bool, use func(
 	if v.Session == 0 || !v.MaySell() {
 		return needsSession
 	}
+	if !TakesPassword(c.Request()) {
+		return ErrNeedsTLS
+	}
 	if !accountName.MatchString(name) {
 		return errNoPIN(name)
 	}

@@ -47,13 +47,26 @@ func (v *Visit) ConfirmPerson(f url.Values) (name string, err error) {
 		return "", err
 	}
 	name = names[max(0, slices.Index(names, f.Get("you")))]
-	switch err = v.Site.Gate.Confirm(v.Request(), name, f.Get("yours")); {
-	case errors.As(err, new(*access.TooManyTries)):
-		return "", AccessFault("access.wait")
-	case errors.Is(err, access.ErrBusy):
-		return "", AccessFault("login.busy")
-	case errors.Is(err, access.ErrWrongLogin):
-		return "", AccessFault("access.not_yours")
+	if err := v.Site.Gate.Confirm(v.Request(), name, f.Get("yours")); err != nil {
+		return "", PasswordFault(err)
 	}
-	return name, err
+	return name, nil
+}
+
+// NeedsTLS is the fault of a visitor from whom no password is taken.
+const NeedsTLS AccessFault = "login.needs_tls"
+
+// PasswordFault turns the gate's refusal of a password into an AccessFault. Other errors stay as they are.
+func PasswordFault(err error) error {
+	switch {
+	case errors.As(err, new(*access.TooManyTries)):
+		return AccessFault("access.wait")
+	case errors.Is(err, access.ErrBusy):
+		return AccessFault("login.busy")
+	case errors.Is(err, access.ErrWrongLogin):
+		return AccessFault("access.not_yours")
+	case errors.Is(err, access.ErrNeedsTLS):
+		return NeedsTLS
+	}
+	return err
 }

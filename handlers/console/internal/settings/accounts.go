@@ -108,10 +108,8 @@ func (c *Pages) ReadAccountChange(v *page.Visit, f url.Values) (a AccountChange,
 	case f.Get("password") != f.Get("again"):
 		return a, page.AccessFault("access.differ")
 	}
-	if a.Password, err = c.Gate.Hash(v.Request().Context(), f.Get("password")); errors.Is(err, access.ErrBusy) {
-		err = page.AccessFault("login.busy")
-	}
-	return a, err
+	a.Password, err = c.Gate.Hash(v.Request(), f.Get("password"))
+	return a, page.PasswordFault(err)
 }
 
 // apply makes the change. Its transaction fails if no account would be left that may act.

@@ -1,7 +1,6 @@
 package settings
 
 import (
-	"errors"
 	"net/http"
 
 	"comanda/handlers/access"
@@ -59,13 +58,10 @@ func (c *Pages) setPIN(v *page.Visit) error {
 	}
 	var hash string
 	if !removes {
-		hash, err = c.Gate.Hash(v.Request().Context(), f.Get("pin"))
-	}
-	if errors.Is(err, access.ErrBusy) {
-		return refuseAccess(v, cashiersPath, page.AccessFault("login.busy"))
+		hash, err = c.Gate.Hash(v.Request(), f.Get("pin"))
 	}
 	if err != nil {
-		return err
+		return refuseAccess(v, cashiersPath, page.PasswordFault(err))
 	}
 	done := v.Lang.Say("pin.done.set", "Name", name)
 	if removes {

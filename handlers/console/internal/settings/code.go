@@ -35,6 +35,7 @@ func (c *Pages) newCodeTry() codeTry {
 type codeView struct {
 	Heading     string
 	IsUseless   bool   // no code works, so the page only says how to make a user
+	NeedsTLS    bool   // no code is taken from this visitor, so the page has no form
 	Error       string // of the last try, or ""
 	IsAfterLoss bool
 	ForTill     string           // the advice for a cashier meanwhile, or ""
@@ -80,6 +81,7 @@ func newCodeView(l *page.Language, s codeTry) codeView {
 func showCode(v *page.Visit, status int, s codeTry) error {
 	v.LearnUses()
 	view := newCodeView(v.Lang, s)
+	view.NeedsTLS = !access.TakesPassword(v.Request())
 	if view.IsAfterLoss && !v.Uses.NoShop() {
 		view.ForTill = v.Lang.Say("unusable.till")
 	}
@@ -132,6 +134,7 @@ func (c *Pages) giveCode(v *page.Visit) error {
 		return showLogin(v, http.StatusUnauthorized, loginTry{Next: "/", Wrong: "code.used"})
 	case errors.Is(err, access.ErrNotEmpty):
 		s.NotEmpty = true
+	case errors.Is(err, access.ErrNeedsTLS): // the page says so
 	case errors.Is(err, access.ErrWrongCode):
 		s.Wrong = true
 	case errors.As(err, &wait):

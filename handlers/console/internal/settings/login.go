@@ -28,6 +28,7 @@ type loginView struct {
 	Error               string     // of the last try, or ""
 	Unusable            string     // why the users can't be read, or ""
 	Form                *loginForm // nil while there is no user
+	NeedsTLS            bool       // no password is taken from this visitor, so the page has no form
 	IsOptionalAtMachine bool
 }
 
@@ -35,6 +36,7 @@ type loginForm struct{ Next, Name string }
 
 func newLoginView(v *page.Visit, s loginTry, hasUsers bool) loginView {
 	view := loginView{IsOptionalAtMachine: !v.Site.Gate.LoginRequired()}
+	view.NeedsTLS = !access.TakesPassword(v.Request())
 	if hold := v.Site.Hold(); hold == string(recovery.DiskFull) || hold == string(recovery.ReadOnly) {
 		view.DiskTrouble = v.Lang.Say("hold.is." + hold)
 		if !v.Uses.NoShop() {
@@ -119,6 +121,8 @@ func (c *Pages) login(v *page.Visit) error {
 		v.Response().Header().Set("Retry-After", "5")
 		s.Wrong = "login.busy"
 		return showLogin(v, http.StatusServiceUnavailable, s)
+	case errors.Is(err, access.ErrNeedsTLS):
+		return showLogin(v, http.StatusForbidden, s)
 	case errors.Is(err, access.ErrWrongLogin):
 		s.Wrong = "login.wrong"
 		return showLogin(v, http.StatusUnauthorized, s)

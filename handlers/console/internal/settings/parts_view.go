@@ -16,6 +16,8 @@ type option struct {
 type PasswordPrompt struct {
 	Users []string // to choose from; nil if only one user can confirm
 	Whose string   // that one user, unless the visitor is logged in
+
+	NeedsTLS bool // no password is taken from this visitor, so the part says that in place of its field
 }
 
 // AskForPassword returns nil if the shop has no user whose password could be asked for.
@@ -27,6 +29,8 @@ func AskForPassword(v *page.Visit) (*PasswordPrompt, error) {
 	switch {
 	case len(users) == 0:
 		return nil, nil
+	case !access.TakesPassword(v.Request()):
+		return &PasswordPrompt{NeedsTLS: true}, nil
 	case len(users) > 1:
 		return &PasswordPrompt{Users: users}, nil
 	case access.VisitorOf(v.Context).Account == "":

@@ -183,6 +183,8 @@ func confirmSetting(v *page.Visit, f url.Values) error {
 	switch {
 	case errors.Is(err, page.AccessFault("access.not_yours")):
 		return &setup.Refusal{Code: "password"}
+	case errors.Is(err, page.NeedsTLS):
+		return &setup.Refusal{Code: "needs_tls"}
 	case errors.As(err, new(page.AccessFault)):
 		return &setup.Refusal{Code: "wait"}
 	}

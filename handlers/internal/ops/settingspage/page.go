@@ -19,6 +19,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"comanda/handlers/access"
 	"comanda/handlers/internal/ops/recovery"
 	"comanda/handlers/internal/ops/whole"
 	"comanda/handlers/settings"
@@ -73,6 +74,7 @@ type view struct {
 	IsDone   bool
 	Fault    string // of the last try, or ""
 	HasKey   bool
+	NeedsTLS bool   // no key is taken from this visitor, so the page has no form
 	MadeAt   string // of the stick's backup, or of the one that was used; "" without one
 }
 
@@ -92,7 +94,9 @@ func (p *Page) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		v.MadeAt = found.MadeAt.Local().Format(timeLayout)
 	}
 	status := http.StatusServiceUnavailable
-	if r.Method == http.MethodPost && r.URL.Path == "/restore" {
+	if !access.TakesPassword(r) { // the recovery key opens every backup
+		v.NeedsTLS = true
+	} else if r.Method == http.MethodPost && r.URL.Path == "/restore" {
 		status = p.act(w, r, &v)
 	}
 	header.Set("Content-Type", "text/html; charset=utf-8")
