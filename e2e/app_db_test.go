@@ -380,7 +380,7 @@ func TestForgottenRowIsNoConflict(t *testing.T) {
 	a := newJoinedApp(t, "WAL")
 	a.order()
 	a.judge()
-	a.wantOutput(0, "", "forget", "1")
+	a.wantOutput(0, "", "forget", "1", "--yes")
 	e2etest.Await(t, a.path("comanda.db"), `SELECT DISTINCT payload FROM outbox`, "{}")
 	a.exec("app.db", `CREATE TABLE users (id TEXT)`) // so the last rows are checked
 	a.order()

@@ -85,6 +85,20 @@ func TestForgetClearsTicketsThatNameTheCustomer(t *testing.T) {
 	fileHoldsNo(t, s.db, "first@", "second@", "third@")
 }
 
+func TestForgetKeepsAnotherCustomersTicketOfAnOrder(t *testing.T) {
+	s := newTill(t)
+	s.sell(pesos("1", "C-GONE", "5.00"))
+	c := claim(t, s.db, ClaimRequest{Limit: 5})
+	settleAll(t, s.db, c, c.Tickets...)
+	mailed(t, s.db, "1", `{"customer":7,"to":"stays@x.example"}`)
+	finishAll(t, s.db)
+	e, err := s.db.Erase(t.Context(), "C-GONE", "ana", sealUnlessPending)
+	if err != nil || e.Orders != 1 || len(e.Kept) != 1 {
+		t.Errorf("erased: %+v (%v)", e, err)
+	}
+	wantNumber(t, s.db, 1, `SELECT count(*) FROM outbox WHERE payload LIKE '%stays@%' AND wire_body IS NOT NULL`)
+}
+
 func TestForgetFindsAGuestByEmail(t *testing.T) {
 	db := openNew(t)
 	for n, c := range []struct{ sale, body, buyer string }{

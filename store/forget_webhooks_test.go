@@ -69,7 +69,11 @@ func TestForgetFollowsAWebhookBackToOneRun(t *testing.T) {
 		f := paidFlows(t)
 		f.keepWebhook(`{"customer":"cus_1"}`, Delivery{State: c.state, TicketKeys: c.keys})
 		f.keepWebhook(`"a second event"`, Delivery{State: DeliveryKnown, TicketKeys: []string{"p7"}})
-		f.forget("stripe/cus_1")
+		f.forget("stripe/cus_1") // the runs name other ids
+		wantNumber(t, f.db, 2, `SELECT count(*) FROM outbox WHERE payload LIKE '%@shop.example%'`)
+		f.keepWebhook(`{"customer": "cus_1"}`, Delivery{State: c.state, TicketKeys: c.keys})
+		_, err := f.db.Erase(t.Context(), "stripe/cus_1", "ana", sealFinished, "CUS-7", "CUS-8")
+		noError(t, err)
 		wantNumber(t, f.db, c.wantInputs, `SELECT count(*) FROM outbox WHERE payload LIKE '%@shop.example%'`)
 		wantNumber(t, f.db, c.wantInputs-1, `SELECT count(*) FROM delivery_bodies`)
 	}

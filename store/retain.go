@@ -9,6 +9,7 @@ import (
 type (
 	Erasure      = retain.Erasure
 	ForgetReport = retain.ForgetReport
+	ForgetMatch  = retain.Match
 	Horizon      = prune.Horizon
 	PruneReport  = prune.PruneReport
 	Pruning      = retain.Pruning

@@ -23,7 +23,7 @@ func filesOwn() []string {
 	return append([]string{sqlText("backup.sqlTables"), sqlText("backup.sqlIndexesOf"), sqlText("doctor.sqlSchema"), sqlText("backup.sqlOrphans"),
 		sqlText("backup.sqlDescribe"), sqlText("backup.sqlHomeTable"), sqlText("backup.sqlInsertHome"), sqlText("backup.sqlSecondPage"),
 		sqlText("outbox.sqlNewHome"), sqlText("restore.sqlReplacedHas"), sqlText("restore.sqlReplacedHasCodes"),
-		sqlText("retain.sqlHasLitestream"), sqlText("retain.sqlTxResultSlice"), sqlText("retain.sqlTxResultsOf"),
+		sqlText("retain.sqlHasLitestream"), sqlText("retain.sqlTxResultSlice"), sqlText("retain.sqlTxResultsOf"), sqlText("retain.sqlTxResult"),
 		sqlText("retain.sqlForgetTxResult")}, views.SQLDerivedRows...)
 }
 

@@ -198,7 +198,7 @@ func (s *site) isRestoredTwice(centre *site) {
 func (s *site) outlastsItsOutage(centre *site) {
 	s.awaits(`SELECT count(*) FROM outbox WHERE effect_type = 'centre' AND attempts > 8`, "1")
 	s.shows("/", "en", "no customer is affected")
-	s.types("forget LUPE", "orders 121")
+	s.types("forget LUPE --yes", "orders 121")
 	s.down()
 	file := must(harness.OpenOutside(s.File))(s.t)
 	_, err := file.Exec(s.t.Context(), `UPDATE attempts SET begun_at = begun_at - 3 * 86400000, boot = 'earlier'`)

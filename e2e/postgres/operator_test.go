@@ -109,7 +109,7 @@ func TestOperatorsCommandsOnPostgres(t *testing.T) {
 		{"replay EVT-1", "would be reserved"}, {"replay --all", "1 of 1"}, {"tickets list", "ORD-1"}, {"tickets show 1", "done"},
 		{"targets pause refund"}, {"targets list", "paused"}, {"targets resume refund"}, {"source list"}, {"graph"},
 		{"token add till --role view", "in " + name}, {"token list", "till"}, {"token revoke till"}, {"passwd", "in " + name},
-		{"prune --yes", "pruned"}, {"forget CUS-7", "WAL"}, {"restore --caught-up", "nothing to"}, {"restore --adopt", "an epoch begins"},
+		{"prune --yes", "pruned"}, {"forget CUS-7 --yes", "WAL"}, {"restore --caught-up", "nothing to"}, {"restore --adopt", "an epoch begins"},
 		{"doctor", `restore --caught-up --db "$COMANDA_DB"`},
 	} {
 		o.run(0, step[1], strings.Fields(step[0])...)

@@ -100,7 +100,7 @@ func (w *walk) payInAdvance() bool {
 func (w *walk) forgetRegular() bool {
 	name := oneOf(w, w.till.regulars()...)
 	owes, _ := w.till.debts(name)
-	said, done := w.box.run("forget", name)
+	said, done := w.box.run("forget", name, "--yes")
 	w.tellTill("the owner forgets %s: %.200q", name, said)
 	if done && owes != 0 {
 		w.tillFault(lostAcknowledged, "%s is forgotten with a balance of %v", name, owes)

@@ -94,7 +94,7 @@ func (w *walk) forget() bool {
 	if o == nil {
 		return false
 	}
-	said, done := w.box.run("forget", o.customer)
+	said, done := w.box.run("forget", o.customer, "--yes")
 	w.tell(o, "the staff forget its customer: %.200q", said)
 	open := slices.ContainsFunc(slices.Concat(o.tickets, o.handovers), func(t ticket) bool { return t.onRail() || (t.stopped() && !(o.takenBack && t.target() == "inventory")) })
 	doubted := o.compared && slices.ContainsFunc(o.tickets, ticket.stopped) // a restore puts a dead line in doubt

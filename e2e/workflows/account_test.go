@@ -123,7 +123,7 @@ func TestLookupIsTestedInTheAccountOfTheFinishedTicket(t *testing.T) {
 	p := openPlatform(t, byPayload)
 	p.charge("cart-1", "seller-1")
 	p.charge("cart-2", "seller-2")
-	if output, err := p.Command("forget", "cart-2"); err != nil { // which erases its account
+	if output, err := p.Command("forget", "cart-2", "--yes"); err != nil { // which erases its account
 		t.Fatal(output, err)
 	}
 	p.losesRequest = true

@@ -65,7 +65,7 @@ func TestForgetClearsTheLimitValue(t *testing.T) {
 	sc.Add(runTicket("run", `{"customer_id":"CUS-7","email":"ana@shop.example"}`))
 	sc.Drain()
 	sc.hasRuns(1, "limit_value = 'ana@shop.example'")
-	sc.command("forget", "CUS-7")
+	sc.command("forget", "CUS-7", "--yes")
 	stored := sc.command("sql", `SELECT * FROM runs`)
 	if strings.Contains(stored, "ana@") {
 		t.Errorf("the file has %s", stored)

@@ -315,9 +315,9 @@ func TestForgetReachesKeptResults(t *testing.T) {
 	sc.Advance(time.Hour)
 	sc.rerun("run")
 	sc.Drain()
-	sc.refused("has not ended", "forget", "CUS-7")
+	sc.refused("has not ended", "forget", "CUS-7", "--yes")
 	sc.pay("bank-1")
-	sc.command("forget", "CUS-7")
+	sc.command("forget", "CUS-7", "--yes")
 	stored := sc.command("sql", `SELECT payload FROM outbox UNION SELECT result FROM run_steps`)
 	if strings.Contains(stored, "ana@") {
 		t.Errorf("the file has %s", stored)

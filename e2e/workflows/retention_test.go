@@ -58,7 +58,7 @@ func TestForgetReachesInputsAndResults(t *testing.T) {
 			sc.Drain()
 			sc.RequireDone("run")
 
-			sc.command("forget", "CUS-7")
+			sc.command("forget", "CUS-7", "--yes")
 			var stored string
 			check(t, sc.DB().QueryRow(`SELECT (SELECT group_concat(payload || coalesce(CAST(wire_body AS TEXT), '')) FROM outbox)
 				|| (SELECT group_concat(element || coalesce(result, '')) FROM run_steps)`).Scan(&stored))

@@ -193,7 +193,7 @@ func TestForgetFollowsSignalsAndOnEnd(t *testing.T) {
 	sc.sent("ship", `{"to":"ana@shop.example"}`)
 	sc.do("tickets", "discard", fmt.Sprint(sc.Ticket(second).ID), "--reason", "test")
 
-	sc.command("forget", "CUS-7")
+	sc.command("forget", "CUS-7", "--yes")
 	stored := sc.command("sql", `SELECT payload FROM outbox UNION SELECT output FROM runs UNION SELECT result FROM run_steps`)
 	if strings.Contains(stored, "ana@") {
 		t.Errorf("the file has %s", stored)

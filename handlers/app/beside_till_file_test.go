@@ -151,7 +151,7 @@ func TestTillOutlivesPruningAndForgetting(t *testing.T) {
 		s.run("prune --yes --hurry --trust-clock --bodies-days 0 --tickets-days 0").has("orders 9 ", "left open 0")
 		s.refuses("forget (walk-in)").has("no customer")
 		s.page("/orders?q=anacleta").has("WEB-1")
-		s.run("forget LUPE").has("orders 2")
+		s.run("forget LUPE --yes").has("orders 2")
 		if after := kept(); after != before {
 			t.Errorf("before\n%s\nafter\n%s", before, after)
 		}

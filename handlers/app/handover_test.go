@@ -348,7 +348,7 @@ func TestAddressIsKeptOnlyAsLongAsNeeded(t *testing.T) {
 
 		s.run("tickets discard " + early + " --reason phoned --yes")
 		s.stop()
-		s.run("forget shop/7")
+		s.run("forget shop/7 --yes")
 		s.serve()
 		if s.fileHas("Porfirio") || s.fileHas("Zamarripa") {
 			s.Error("the file has a forgotten customer's address or name")

@@ -283,7 +283,7 @@ func TestRerunRefusesAStaleInput(t *testing.T) {
 		d.says(1, "runs rerun "+older, "has taken its place")
 
 		forgotten := d.begin("checkout", "ana", `{"email":"ana@example.com","amount":5}`)
-		d.says(0, "forget ana")
+		d.says(0, "forget ana --yes")
 		d.says(1, "runs rerun "+forgotten, "its customer was forgotten")
 	})
 }

@@ -165,7 +165,7 @@ func TestPayloadIsTheApplications(t *testing.T) {
 		a.sent(frozen, frozen)
 
 		a.add("raw", "personal", `["ana@example.com"]`)
-		a.command("forget", "user-7")
+		a.command("forget", "user-7", "--yes")
 		if left := a.command("sql", "SELECT payload FROM outbox"); strings.Contains(left, "ana@") {
 			t.Errorf("forget has left\n%s", left)
 		}

@@ -61,7 +61,7 @@ func TestHeadersFromThePayload(t *testing.T) {
 		a.has(a.ticket(2), "2: review", "Traceparent has a line break")
 
 		a.command("tickets", "discard", "2", "--reason", "a test")
-		a.command("forget", "user-7")
+		a.command("forget", "user-7", "--yes")
 		if left := a.command("sql", "SELECT payload, wire_head FROM outbox"); strings.Contains(left, "00-") {
 			t.Errorf("forget has left\n%s", left)
 		}

@@ -330,6 +330,6 @@ func TestForgetNamesWhatBackupsAndRestoresKeep(t *testing.T) {
 		o.post("/backups/download", "")
 		o.upload(saved.whole, saved.key)
 		o.command("credit", "set", "EVA", "5", "MXN")
-		o.run("forget EVA").has(stick+"/comanda-backups", "1 download from", "shop.db.before-restore-1", o.dir+"/.comanda-partial-")
+		o.run("forget EVA --yes").has(stick+"/comanda-backups", "1 download from", "shop.db.before-restore-1", o.dir+"/.comanda-partial-")
 	})
 }

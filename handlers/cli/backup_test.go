@@ -52,6 +52,6 @@ func TestRestoreCommands(t *testing.T) {
 	if err := os.Link("b.db", "n.db.before-schema-9"); err != nil {
 		t.Fatal(err)
 	}
-	run("forget CUS-7 --db n.db", 0, "n.db.before-restore-1")
-	run("forget CUS-7 --db n.db", 1, "n.db.before-schema-9")
+	run("forget CUS-7 --yes --db n.db", 0, "n.db.before-restore-1")
+	run("forget CUS-7 --yes --db n.db", 1, "n.db.before-schema-9")
 }

@@ -3,6 +3,8 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"reflect"
+	"slices"
 	"strings"
 
 	"comanda/handlers/internal/ops/whole"
@@ -11,7 +13,9 @@ import (
 )
 
 type forgetCmd struct {
-	Customer string `arg:"" help:"The customer's id, or a guest's e-mail address. The id of a connected shop's customer begins with its source, as in shop/207."`
+	Customer string   `arg:"" help:"The customer's id, or a guest's e-mail address. The id of a connected shop's customer begins with its source, as in shop/207."`
+	SameAs   []string `env:"-" sep:"none" placeholder:"ID" help:"Another id of the same person, such as a gateway's. A ticket or run is not kept for naming it. Repeat the flag for several."`
+	Yes      bool     `env:"-" help:"Really do it. Without this flag you see a preview, and a terminal asks."`
 	fileFlag
 	jsonFlag
 }
@@ -22,29 +26,121 @@ func (c *forgetCmd) Run(s *session) error {
 		return Usage(errors.New("name a customer's id, as `comanda order show` prints it, or a guest's e-mail address"))
 	}
 	return s.withFile(c.DB, func(db *store.DB) error {
-		r, err := db.Erase(s.ctx, c.Customer, who(), receipt.Seal)
+		if !c.Yes {
+			if err := c.confirm(s, db); err != nil {
+				return err
+			}
+		}
+		e, err := db.Erase(s.ctx, c.Customer, who(), receipt.Seal, c.SameAs...)
 		if err != nil {
 			return unfinished(err)
 		}
-		r.Remnants = append(r.Remnants, c.outside(s, db)...)
-		if r.ForgetReport == (store.ForgetReport{}) {
-			return c.unknown(db, r.Remnants)
-		}
-		answer := struct {
-			store.Erasure
-			EarlierFiles []string `json:"earlier_files"`
-		}{r, append([]string{}, db.EarlierFiles()...)}
-		return s.told(c.JSON, answer, forgotten(r.ForgetReport), func(row func(...string)) {
-			row("not cleared, and may still hold this customer:")
-			for _, one := range r.Remnants {
-				row("  "+one.Kind, one.Where+": "+one.Todo)
-			}
-		})
+		const isPreview = false
+		return c.print(s, db, e, isPreview)
 	})
 }
 
-func forgotten(r store.ForgetReport) string {
-	text := fmt.Sprintf("forgotten: orders %d, other messages %d, refused bodies %d, credit limits %d", r.Orders, r.Deliveries, r.Refused, r.Limits)
+// confirm prints the preview, and returns an error unless a person at a terminal agrees to it.
+func (c *forgetCmd) confirm(s *session, db *store.DB) error {
+	shown, err := db.PreviewErase(s.ctx, c.Customer, receipt.Seal, c.SameAs...)
+	if err != nil {
+		return err
+	}
+	const isPreview = true
+	if err := c.print(s, db, shown, isPreview); err != nil {
+		return err
+	}
+	if c.JSON || !s.canAsk() {
+		return errPreview
+	}
+	if _, err := s.out.WriteTo(s.program.Stderr); err != nil { // with the question, also if the output goes to a file
+		return err
+	}
+	if !s.agrees("Erase this? It can't be undone.") {
+		return errors.New("nothing was done")
+	}
+	now, err := db.PreviewErase(s.ctx, c.Customer, receipt.Seal, c.SameAs...)
+	if err != nil {
+		return err
+	}
+	now.Remnants = shown.Remnants // a backup may have begun or ended
+	if !reflect.DeepEqual(now, shown) {
+		return errors.New("nothing was done, since the customer's data has changed after the preview: run the command again")
+	}
+	return nil
+}
+
+// print shows a preview or the result. It returns an error if there is nothing to erase.
+func (c *forgetCmd) print(s *session, db *store.DB, e store.Erasure, isPreview bool) error {
+	e.Remnants = slices.Concat(e.Remnants, c.outside(s, db))
+	isEmpty := e.ForgetReport == (store.ForgetReport{})
+	if isEmpty && len(e.Kept) == 0 {
+		return c.unknown(db, e.Remnants)
+	}
+	answer := struct {
+		store.Erasure
+		Preview      bool     `json:"preview"`
+		EarlierFiles []string `json:"earlier_files"`
+	}{e, isPreview, append([]string{}, db.EarlierFiles()...)}
+	text := forgotten(e, isPreview)
+	err := s.told(c.JSON, answer, text, func(row func(...string)) {
+		if isPreview {
+			listSome(row, "orders:", e.OrderIDs, func(id string) []string { return []string{"  " + id} })
+			listSome(row, "runs and tickets that name the customer:", e.Named, matchCells)
+		}
+		listSome(row, "matched by the aggregate alone, which may be another's number:", e.ByAggregate, matchCells)
+		listSome(row, "kept for another customer; if an id is the same person's, give it with --same-as:", e.Kept, matchCells)
+		if isPreview {
+			return
+		}
+		row("not cleared, and may still hold this customer:")
+		for _, one := range e.Remnants {
+			row("  "+one.Kind, one.Where+": "+one.Todo)
+		}
+	})
+	if err != nil {
+		return err
+	}
+	if isEmpty {
+		return fmt.Errorf("nothing was done, since all that matches %s belongs to another customer", c.Customer)
+	}
+	return nil
+}
+
+// listSome writes the first rows of a list under a heading, or nothing for an empty list.
+func listSome[T any](row func(...string), heading string, list []T, cells func(T) []string) {
+	const most = 20
+	if len(list) == 0 {
+		return
+	}
+	row(heading)
+	for _, one := range list[:min(len(list), most)] {
+		row(cells(one)...)
+	}
+	if len(list) > most {
+		row(fmt.Sprintf("  and %d more: --json lists them all", len(list)-most))
+	}
+}
+
+func matchCells(m store.ForgetMatch) []string {
+	const mostIDs = 5
+	kind := "ticket"
+	if m.IsRun {
+		kind = "run"
+	}
+	cells := []string{fmt.Sprintf("  %s %d", kind, m.ID), m.Type, m.Key}
+	if len(m.Others) > 0 {
+		cells = append(cells, "customer "+strings.Join(m.Others[:min(len(m.Others), mostIDs)], ", "))
+	}
+	return cells
+}
+
+func forgotten(r store.Erasure, isPreview bool) string {
+	lead, resumed := "forgotten", "; the run that was interrupted is finished"
+	if isPreview {
+		lead, resumed = "would forget "+r.CustomerID, "; it would finish the run that was interrupted"
+	}
+	text := fmt.Sprintf("%s: orders %d, other messages %d, refused bodies %d, credit limits %d", lead, r.Orders, r.Deliveries, r.Refused, r.Limits)
 	if r.Tickets > 0 {
 		text += fmt.Sprintf(", other tickets %d", r.Tickets)
 	}
@@ -52,7 +148,7 @@ func forgotten(r store.ForgetReport) string {
 		text += fmt.Sprintf(", account entries %d, and any name", r.Entries)
 	}
 	if r.Resumed {
-		text += "; the run that was interrupted is finished"
+		text += resumed
 	}
 	return text
 }

@@ -63,7 +63,7 @@ type grammar struct {
 
 	Prune  pruneCmd  `cmd:"" help:"Remove old bodies, attempts and finished tickets, and shrink the file."`
 	Replay replayCmd `cmd:"" help:"Decide past orders again with today's settings, and show what would change. It works on a copy and sends nothing."`
-	Forget forgetCmd `cmd:"" help:"Remove one customer's personal data. Order ids, keys and amounts stay."`
+	Forget forgetCmd `cmd:"" help:"Remove one customer's personal data. Order ids, keys and amounts stay. It shows what it will erase, and asks."`
 
 	Completion completionCmd `cmd:"" help:"Print the completion script of a shell."`
 	Man        manCmd        `cmd:"" help:"Print the man page."`

@@ -35,10 +35,12 @@ func TestPruneForgetAndReplayCommands(t *testing.T) {
 		{"events show EVT-1", 0, "its body was pruned"},
 		{"credit set CUS-7 21.00 MXN", 0, ""},
 		{"replay --all --since 1d", 0, "today its goods would be reserved"},
-		{"forget CUS-7", 0, "orders 1"},
+		{"forget CUS-7", 1, "would forget CUS-7: orders 1, other messages 0, refused bodies 0, credit limits 1"},
+		{"forget CUS-7 --json", 1, `"preview"`},
+		{"forget CUS-7 --yes", 0, "orders 1"},
 		{"credit set CUS-8 1.00 MXN", 0, ""},
-		{"forget CUS-8", 0, "on a stick"},
-		{"forget CUS-7", 1, "there is no customer"},
+		{"forget CUS-8 --yes", 0, "on a stick"},
+		{"forget CUS-7 --yes", 1, "there is no customer"},
 		{"doctor", 0, ""},
 	} {
 		if code := b.run(strings.Fields(step.args)...); code != step.code || !strings.Contains(b.out.String()+b.err.String(), step.says) {

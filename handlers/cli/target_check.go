@@ -1,16 +1,12 @@
 package cli
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"time"
-
-	"golang.org/x/term"
 
 	"comanda/handlers/config"
 	"comanda/handlers/internal/tickets/contract"
@@ -150,24 +146,13 @@ func readPayloadFile(path string, effect TargetConfig) (string, error) {
 
 // askToSend returns an error unless a person at a terminal agrees.
 func (s *session) askToSend(warning string) error {
-	input, isFile := s.program.Stdin.(*os.File)
-	if !isFile || !term.IsTerminal(int(input.Fd())) {
+	if !s.canAsk() {
 		return Usage(fmt.Errorf("nothing was sent, since %s. Add --yes to go on", warning))
 	}
-	fmt.Fprintf(s.program.Stderr, "Use a sandbox if you can, since %s.\nSend the requests? [y/N] ", warning)
-	typed := make(chan string, 1)
-	go func() { // Ctrl-C does not end a read
-		line, _ := bufio.NewReader(input).ReadString('\n') // the end of the input is a no
-		typed <- strings.ToLower(strings.TrimSpace(line))
-	}()
-	select {
-	case answer := <-typed:
-		if answer == "y" || answer == "yes" {
-			return nil
-		}
-	case <-s.ctx.Done():
+	if !s.agrees("Use a sandbox if you can, since " + warning + ".\nSend the requests?") {
+		return errors.New("nothing was sent")
 	}
-	return errors.New("nothing was sent")
+	return nil
 }
 
 func (c *targetCheckCmd) printNothingToCheck(s *session) error {

@@ -45,7 +45,7 @@ func TestForgetErasesTransactionalResults(t *testing.T) {
 		VALUES ('pruned', '', 0, 0, '{"customer_id":"buyer-1","street":"Secret Street 4"}', NULL)`))
 	noError(t, q.Close())
 
-	wantText(t, command(t, database, "forget", "buyer-1"), "comanda_outbox and comanda_tx_results")
+	wantText(t, command(t, database, "forget", "buyer-1", "--yes"), "comanda_outbox and comanda_tx_results")
 	if bytes.Contains(must(os.ReadFile(database)), []byte("Secret Street")) {
 		t.Error("the file still has the customer's street")
 	}

@@ -60,14 +60,14 @@ const (
 	answerText    = `/*SQLite*/ CAST(answer AS TEXT) /*PostgreSQL as_text(answer)*/`
 	looseDelivery = `state <> 'held' AND NOT EXISTS (SELECT 1 FROM orders WHERE order_id = d.order_id AND customer_id <> '` + shop.Forgotten + `')`
 	// The id as the row's source writes it; NULL for a customer of another source.
-	idAtSource = `CASE WHEN instr($3, source || '/') = 1 THEN substr($3, length(source) + 2) END`
-	// The ends of the paths under which senders name a customer. Elsewhere the same value is a quantity or another id.
-	customerPaths = `json_each('["customer", "customer_id", "customerId", "customer.id", "payer.id", "shopperReference"]', '$') AS known`
+	idAtSource    = `CASE WHEN instr($3, source || '/') = 1 THEN substr($3, length(source) + 2) END`
+	customerPaths = `json_each('` + customerMembersJSON + `', '$') AS known`
 	// Text that is no JSON, such as a body that was cut off, in the form customer.id:7,
 	flatDoc = `replace(replace(replace(replace(replace(replace(replace(doc || CASE WHEN doc LIKE '%"' THEN ',' ELSE '' END,
 		' ', ''), ` + "'\t', ''), '\n', ''), '\r', '')," + ` '"', ''), ':{', '.'), '}', ',')`
 	namesWanted = `wanted <> '' AND CASE WHEN json_valid(doc) THEN EXISTS (SELECT 1 FROM json_tree(doc) AS node CROSS JOIN ` + customerPaths + `
-			WHERE CAST(node.atom AS TEXT) = wanted AND lower(replace(node.fullkey, '"', '')) LIKE '%' || lower(known.value))
+			WHERE CAST(node.atom AS TEXT) = wanted AND /*SQLite*/ node.type NOT IN ('true', 'false') /*PostgreSQL TRUE*/
+				AND lower(replace(node.fullkey, '"', '')) LIKE '%' || lower(known.value))
 		ELSE EXISTS (SELECT 1 FROM ` + customerPaths + ` WHERE instr(` + flatDoc + `, known.value || ':' || replace(wanted, ' ', '') || ',') > 0) END`
 )
 
@@ -78,9 +78,13 @@ type traces struct {
 	webhooks                               []string // the deliveries that are found only by those tickets
 	prunedKeys                             []string // of transactional results that have outlived their tickets
 	others                                 []string // the customers whose orders hold the e-mail address that was asked for
+
+	ofAggregate  []string       // the tickets whose aggregate is the customer's id, whoever's they are
+	keptOfOrders map[int64]bool // the tickets that share an aggregate with one of the orders, and name another customer
+	matches      Matches
 }
 
-func (db *DB) tracesOf(ctx context.Context, c shop.Customer) (t traces, err error) {
+func (db *DB) tracesOf(ctx context.Context, c shop.Customer, sameAs []string) (t traces, err error) {
 	if t.spellings, err = db.spellingsOf(ctx, c); err == nil && emailForm.MatchString(c.ID) {
 		err = db.traceEmail(ctx, c.ID, &t)
 	}
@@ -94,6 +98,7 @@ func (db *DB) tracesOf(ctx context.Context, c shop.Customer) (t traces, err erro
 		{backup.SQLOrderSlice, sqlOrdersOf, &t.orders}, {sqlSaleSlice, sqlSalesOf, &t.orders}, {backup.SQLEventSlice, sqlLateOf, &t.orders},
 		{sqlBodySlice, sqlLooseOf, &t.deliveries}, {sqlBodySlice, sqlSkippedOfGuest, &t.deliveries},
 		{sqlRefusedSlice, sqlRefusedOf, &t.refused}, {sqlTicketSlice, sqlTicketsOf, &t.tickets}, {sqlStepSlice, sqlResultsOf, &t.tickets},
+		{sqlTicketSlice, sqlTicketsOfAggregate, &t.ofAggregate},
 	} {
 		for _, spelling := range t.spellings {
 			err := outbox.BySlice(ctx, db.outboxDB, search.slice, search.query, []any{spelling}, func(ids []string) error {
@@ -114,11 +119,11 @@ func (db *DB) tracesOf(ctx context.Context, c shop.Customer) (t traces, err erro
 	if err != nil {
 		return t, err
 	}
-	t.tickets, err = db.withWholeRuns(ctx, t.tickets)
+	keys, err := db.sortTickets(ctx, &t, ownIDs(t.spellings, c.Name, sameAs))
 	if err != nil {
 		return t, err
 	}
-	err = db.traceToWebhooks(ctx, &t)
+	err = db.traceToWebhooks(ctx, &t, keys)
 	return t, err
 }
 
@@ -131,7 +136,10 @@ func (db *DB) Forget(ctx context.Context, customer, who string, seal Seal) (Forg
 // Erasure is what Erase has cleared, and what it can't.
 type Erasure struct {
 	ForgetReport
-	Remnants []Remnant `json:"not_cleared"`
+	Matches
+	CustomerID string    `json:"customer_id"`
+	OrderIDs   []string  `json:"order_ids"`
+	Remnants   []Remnant `json:"not_cleared"`
 }
 
 // An erasure is noted from its first change until its bytes are overwritten. So the next run can tell a customer whose rows
@@ -142,36 +150,27 @@ const (
 	sqlEndForgetting   = `DELETE FROM forgettings WHERE digest = $1`
 )
 
+// PreviewErase returns what Erase would, and changes nothing.
+func (db *DB) PreviewErase(ctx context.Context, customer string, seal Seal, sameAs ...string) (Erasure, error) {
+	f := forgetting{seal: seal}
+	return f.plan(ctx, db, customer, sameAs)
+}
+
 // Erase removes the personal data of a customer, or of the guests with an e-mail address, from the file and its -wal. It
 // changes nothing, and wraps ErrStillOpen, while money, a ticket or a refusal of the customer is open. A run that was cut
 // short is finished by the next. The report is the zero value for an unknown customer.
-func (db *DB) Erase(ctx context.Context, customer, who string, seal Seal) (e Erasure, err error) {
-	if customer == till.WalkIn {
-		return e, engine.Refuse("%s is no customer: it stands on the till's sales that name none", customer)
-	}
+//
+// A ticket or a run that names another customer stays whole. sameAs are ids that don't count as another customer's.
+func (db *DB) Erase(ctx context.Context, customer, who string, seal Seal, sameAs ...string) (Erasure, error) {
 	if !db.OnServer() {
 		backup.RemoveAbandoned(filepath.Dir(db.Path())) // a killed replay leaves a whole copy
 	}
-	f := forgetting{digest: fmt.Sprintf("%x", sha256.Sum256([]byte(customer))), who: who, seal: seal}
-	if err := db.View(ctx, func(tx *Tx) error { return f.find(tx, customer) }); err != nil {
-		return e, err
+	f := forgetting{who: who, seal: seal}
+	e, err := f.plan(ctx, db, customer, sameAs)
+	if err != nil {
+		return Erasure{}, err
 	}
-	if f.traces, err = db.tracesOf(ctx, f.customer); err != nil {
-		return e, fmt.Errorf("search for the customer: %w", err)
-	}
-	f.report.Orders, f.report.Deliveries, f.report.Refused, f.report.Tickets = len(f.orders), len(f.deliveries), len(f.refused), len(f.tickets)
-	f.report.Deliveries += len(f.webhooks)
-	f.report.Tickets += len(f.prunedKeys)
-	err = db.View(ctx, func(tx *Tx) (err error) {
-		e.Remnants, err = db.remnants(tx, f.traces)
-		return err
-	})
-	if err == nil {
-		err = f.check(ctx, db)
-	}
-	if err == nil {
-		err = db.inBatches(ctx, &prune.Courtesy{}, func(tx *Tx, i int) (bool, error) { return f.step(tx, i, false) })
-	}
+	err = db.inBatches(ctx, &prune.Courtesy{}, func(tx *Tx, i int) (bool, error) { return f.step(tx, i, false) })
 	if err != nil {
 		return Erasure{}, err
 	}
@@ -200,6 +199,32 @@ type forgetting struct {
 	report      ForgetReport
 }
 
+// plan searches for the customer, and checks that nothing is open. It only reads.
+func (f *forgetting) plan(ctx context.Context, db *DB, customer string, sameAs []string) (e Erasure, err error) {
+	if customer == till.WalkIn {
+		return e, engine.Refuse("%s is no customer: it stands on the till's sales that name none", customer)
+	}
+	f.digest = fmt.Sprintf("%x", sha256.Sum256([]byte(customer)))
+	if err := db.View(ctx, func(tx *Tx) error { return f.find(tx, customer) }); err != nil {
+		return e, err
+	}
+	if f.traces, err = db.tracesOf(ctx, f.customer, sameAs); err != nil {
+		return e, fmt.Errorf("search for the customer: %w", err)
+	}
+	f.report.Orders, f.report.Refused = len(f.orders), len(f.refused)
+	f.report.Deliveries = len(f.deliveries) + len(f.webhooks)
+	f.report.Tickets = len(f.tickets) + len(f.prunedKeys)
+	e = Erasure{ForgetReport: f.report, Matches: f.matches, CustomerID: f.customer.ID, OrderIDs: append([]string{}, f.orders...)}
+	err = db.View(ctx, func(tx *Tx) (err error) {
+		e.Remnants, err = db.remnants(tx, f.traces)
+		return err
+	})
+	if err != nil {
+		return e, err
+	}
+	return e, f.check(ctx, db)
+}
+
 func (f *forgetting) find(tx *Tx, typed string) error {
 	terms, err := tx.shop.Terms(typed, "") // not FindCustomer, which takes "cus-7" for "CUS-7"
 	if err != nil {
@@ -209,6 +234,9 @@ func (f *forgetting) find(tx *Tx, typed string) error {
 		return err
 	}
 	if f.report.Resumed, err = tx.sql.Find(sqlIsForgetting, []any{f.digest}, new(int)); err != nil {
+		return err
+	}
+	if err := tx.countCredit(f.customer, &f.report); err != nil {
 		return err
 	}
 	return tx.checkBalance(f.customer.ID)
@@ -247,7 +275,7 @@ func (f *forgetting) step(tx *Tx, i int, checkOnly bool) (more bool, err error) 
 		id, _ := strconv.ParseInt(f.deliveries[i-tickets], 10, 64) // a rowid
 		return true, tx.forgetDelivery(id, checkOnly)
 	case i < tickets+deliveries+orders:
-		return true, tx.forgetOrder(f.orders[i-tickets-deliveries], f.spellings, f.seal, checkOnly)
+		return true, tx.forgetOrder(f.orders[i-tickets-deliveries], f.traces, f.seal, checkOnly)
 	case checkOnly:
 		return false, tx.checkRefusals(f.traces)
 	}

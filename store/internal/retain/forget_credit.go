@@ -28,6 +28,15 @@ const (
 	sqlForgetActs     = `UPDATE operator_log SET subject = '` + shop.Forgotten + `', detail = '` + shop.Forgotten + `' WHERE subject = $1 AND act = '` + string(outbox.LogCreditSet) + `'`
 )
 
+const sqlCountCredit = `SELECT (SELECT count(*) FROM credit_limits WHERE customer_id = $1), (SELECT count(*) FROM credit_entries WHERE customer_id = $1)`
+
+// countCredit notes what ForgetCredit would remove.
+func (tx *Tx) countCredit(c shop.Customer, r *ForgetReport) error {
+	r.Name = c.Name != ""
+	_, err := tx.sql.Find(sqlCountCredit, []any{c.ID}, &r.Limits, &r.Entries)
+	return err
+}
+
 // ForgetCredit takes a customer out of the credit book, with name and history.
 func ForgetCredit(tx *Tx, customer string, r *ForgetReport) error {
 	if err := tx.checkBalance(customer); err != nil { // an order may have come since the first check

@@ -59,7 +59,7 @@ func (tx *Tx) closedStory(orderID string, seal Seal) (s views.Story, sum []byte,
 	return s, sum, err
 }
 
-func (tx *Tx) forgetOrder(orderID string, spellings []string, seal Seal, checkOnly bool) error {
+func (tx *Tx) forgetOrder(orderID string, found traces, seal Seal, checkOnly bool) error {
 	s, sum, err := tx.closedStory(orderID, seal)
 	if err != nil {
 		return err
@@ -72,8 +72,8 @@ func (tx *Tx) forgetOrder(orderID string, spellings []string, seal Seal, checkOn
 	if checkOnly {
 		return nil
 	}
-	customer := spellings[0]
-	if s.Order != nil && slices.Contains(spellings, s.Order.CustomerID) {
+	customer := found.spellings[0]
+	if s.Order != nil && slices.Contains(found.spellings, s.Order.CustomerID) {
 		customer = s.Order.CustomerID
 	}
 	names, err := tx.forgetLineNames(s, customer)
@@ -86,6 +86,7 @@ func (tx *Tx) forgetOrder(orderID string, spellings []string, seal Seal, checkOn
 	if err := tx.forgetSalesLineNames(s.Sale); err != nil {
 		return err
 	}
+	s.Tickets = slices.DeleteFunc(s.Tickets, func(t outbox.Ticket) bool { return found.keptOfOrders[t.ID] })
 	cut, err := tx.planCut(s, prune.ByClockAlone(tx.Now(), 0), false)
 	if err == nil {
 		err = ApplyCut(tx, orderID, sum, cut)

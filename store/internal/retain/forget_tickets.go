@@ -13,10 +13,10 @@ import (
 
 const (
 	sqlTicketSlice = `SELECT max(n) FROM (SELECT id AS n FROM outbox WHERE id > $1 ORDER BY id LIMIT $2) AS slice`
-	// The tickets that name customer $3, or have that id as their subject. Those of the customer's own orders are found with them.
+	// The tickets that name customer $3. Those of the customer's own orders are found with them.
 	sqlTicketsOf = `SELECT id FROM (SELECT id, aggregate_id, payload AS doc, CAST($3 AS TEXT) AS wanted FROM outbox WHERE id > $1 AND id <= $2) AS t
-	WHERE CASE WHEN aggregate_id = wanted AND ` + notYetCleared + ` THEN TRUE
-		WHEN EXISTS (SELECT 1 FROM orders WHERE order_id = aggregate_id AND customer_id = wanted) THEN FALSE ELSE ` + namesWanted + ` END`
+	WHERE CASE WHEN EXISTS (SELECT 1 FROM orders WHERE order_id = aggregate_id AND customer_id = wanted) THEN FALSE ELSE ` + namesWanted + ` END`
+	sqlTicketsOfAggregate = `SELECT id FROM outbox AS t WHERE id > $1 AND id <= $2 AND aggregate_id = $3 AND ` + notYetCleared
 	// An order may be called like a customer. A subject is sealed when its tickets are cleared.
 	notYetCleared = `NOT EXISTS (SELECT 1 FROM orders WHERE order_id = aggregate_id) AND NOT EXISTS (SELECT 1 FROM sales WHERE order_id = aggregate_id)
 		AND NOT EXISTS (SELECT 1 FROM pruned_orders WHERE order_id = aggregate_id AND seq > (SELECT seq FROM outbox WHERE id = t.id))`

@@ -22,8 +22,6 @@ const (
 	// A shop's deliveries are found by their orders.
 	sqlWebhooksAmong = `SELECT ` + shop.ListedColumns + ` FROM deliveries WHERE id > $1 AND id <= $2 AND has_body = 1 AND order_id = ''`
 	sqlOneWebhook    = `SELECT ` + shop.ListedColumns + ` FROM deliveries WHERE id = CAST($1 AS BIGINT)`
-	sqlKeyOfTicket   = `SELECT idempotency_key FROM outbox WHERE id = CAST($1 AS BIGINT)`
-	sqlIDsOfOrder    = `SELECT id ` + ticketsOfOrder
 )
 
 // traceFromWebhooks adds the tickets of the deliveries that name the customer.
@@ -70,11 +68,7 @@ func (tx *Tx) ticketsOfOneRun(keys []string) (tickets []string, err error) {
 }
 
 // traceToWebhooks finds the deliveries that have brought any of the customer's tickets, and the batches that those came in.
-func (db *DB) traceToWebhooks(ctx context.Context, t *traces) error {
-	keys, err := db.ticketKeys(ctx, *t)
-	if err != nil {
-		return err
-	}
+func (db *DB) traceToWebhooks(ctx context.Context, t *traces, keys map[string]bool) error {
 	if len(keys) == 0 {
 		return nil
 	}
@@ -92,7 +86,7 @@ func (db *DB) traceToWebhooks(ctx context.Context, t *traces) error {
 		}
 		return err
 	}
-	err = db.byBodySlice(ctx, read)
+	err := db.byBodySlice(ctx, read)
 	if err != nil {
 		return fmt.Errorf("search the webhooks: %w", err)
 	}
@@ -127,33 +121,6 @@ func (db *DB) byBodySlice(ctx context.Context, read func(tx *Tx, after, last int
 		after = *last
 	}
 	return ctx.Err()
-}
-
-// ticketKeys returns the keys of the customer's tickets, with those of their orders and of those orders' runs.
-func (db *DB) ticketKeys(ctx context.Context, t traces) (map[string]bool, error) {
-	var ofOrders []string
-	err := db.viewEach(ctx, t.orders, func(tx *Tx, order string) error {
-		ids, err := engine.Collect(tx.sql, sqlIDsOfOrder, []any{order}, engine.ScanText)
-		ofOrders = append(ofOrders, ids...)
-		return err
-	})
-	if err != nil {
-		return nil, err
-	}
-	ofOrders, err = db.withWholeRuns(ctx, ofOrders)
-	if err != nil {
-		return nil, err
-	}
-	keys := map[string]bool{}
-	err = db.viewEach(ctx, slices.Concat(t.tickets, ofOrders), func(tx *Tx, id string) error {
-		var key string
-		found, err := tx.sql.Find(sqlKeyOfTicket, []any{id}, &key)
-		if found {
-			keys[key] = true
-		}
-		return err
-	})
-	return keys, err
 }
 
 // viewEach keeps each transaction short.

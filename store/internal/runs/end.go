@@ -140,43 +140,33 @@ const (
 	sqlSignalsOfRun  = `SELECT ticket_id FROM run_signals WHERE run_key = $1`
 )
 
-// TicketsWithData lists the tickets to which a ticket's run may have passed its data: those of its whole tree with their signals,
-// and those of the runs that follow by again, on-end and a rerun. A run from which it has kept results counts too. It lists nothing
-// for a ticket of no run.
-func TicketsWithData(tx *Tx, ticket int64) (all []int64, err error) {
-	seen := map[int64]bool{}
-	for open := []int64{ticket}; len(open) > 0; open = open[1:] {
-		if open[0] == 0 || seen[open[0]] {
-			continue
-		}
-		r, isOfRun, err := engine.First(tx.sql, sqlRunOfOne, []any{open[0]}, scanRun)
-		if err != nil {
-			return nil, err
-		}
-		if !isOfRun || seen[r.ID] {
-			continue
-		}
-		seen[r.ID] = true
-		own := []int64{r.ID}
-		var steps, signals, ends, children []int64
-		err = tx.sql.Together(
-			engine.CollectInto(&steps, tx.sql, sqlStepsOfRuns, []any{engine.IDList(own)}, engine.ScanID),
-			engine.CollectInto(&children, tx.sql, sqlChildren, []any{engine.IDList(own)}, engine.ScanID),
-			engine.CollectInto(&signals, tx.sql, sqlSignalsOfRun, []any{r.Key}, engine.ScanID),
-			engine.CollectInto(&ends, tx.sql, sqlTicketsByKeys, []any{engine.TextList(r.endKeys())}, engine.ScanID))
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, slices.Concat(own, steps, signals, ends)...)
-		open = append(open, slices.Concat(children, ends, []int64{r.ParentID, r.NextID})...)
-		if r.KeptFrom != 0 || r.RerunAs != "" {
-			reruns, err := engine.Collect(tx.sql, sqlTicketsByKeys, []any{engine.TextList([]string{r.RerunAs})}, engine.ScanID)
-			if err != nil {
-				return nil, err
-			}
-			all = append(all, reruns...)
-			open = slices.Concat(open, reruns, []int64{r.KeptFrom})
-		}
+// DataFlow says where a run may have passed its data.
+type DataFlow struct {
+	Run     int64
+	Tickets []int64 // the run's own, and those of its steps, signals and on-end
+	// Linked are the tickets that start or may start related runs: its parent and children, those that follow by again,
+	// on-end and a rerun, and the run from which it has kept results.
+	Linked []int64
+}
+
+// DataFlowOf returns the DataFlow of the run that a ticket has started, or else of which it is a step or a signal.
+func DataFlowOf(tx *Tx, ticket int64) (flow DataFlow, isOfRun bool, err error) {
+	r, isOfRun, err := engine.First(tx.sql, sqlRunOfOne, []any{ticket}, scanRun)
+	if err != nil {
+		return flow, false, err
 	}
-	return all, nil
+	if !isOfRun {
+		return flow, false, nil
+	}
+	own := []int64{r.ID}
+	var steps, signals, ends, children, reruns []int64
+	err = tx.sql.Together(
+		engine.CollectInto(&steps, tx.sql, sqlStepsOfRuns, []any{engine.IDList(own)}, engine.ScanID),
+		engine.CollectInto(&children, tx.sql, sqlChildren, []any{engine.IDList(own)}, engine.ScanID),
+		engine.CollectInto(&signals, tx.sql, sqlSignalsOfRun, []any{r.Key}, engine.ScanID),
+		engine.CollectInto(&ends, tx.sql, sqlTicketsByKeys, []any{engine.TextList(r.endKeys())}, engine.ScanID),
+		engine.CollectInto(&reruns, tx.sql, sqlTicketsByKeys, []any{engine.TextList([]string{r.RerunAs})}, engine.ScanID))
+	linked := slices.Concat(children, ends, reruns, []int64{r.ParentID, r.NextID, r.KeptFrom})
+	linked = slices.DeleteFunc(linked, func(id int64) bool { return id == 0 })
+	return DataFlow{Run: r.ID, Tickets: slices.Concat(own, steps, signals, ends), Linked: linked}, true, err
 }
