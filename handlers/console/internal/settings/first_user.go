@@ -14,9 +14,12 @@ type firstUserView struct {
 	Code  string // "" if the link does not work
 	Name  string // as it was typed
 	Error string // of the last try, or ""
+
+	NeedsTLS bool // no password is taken from this visitor
 }
 
 func showFirstUser(v *page.Visit, status int, view firstUserView) error {
+	view.NeedsTLS = !access.TakesPassword(v.Request())
 	return v.Show(status, "first_user", page.Sheet{Path: access.FirstUserPath + "?code=" + view.Code, Body: view})
 }
 
