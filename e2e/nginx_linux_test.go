@@ -142,7 +142,7 @@ func TestBehindNginx(t *testing.T) {
 		t.Skip("install the package nginx")
 	}
 	t.Parallel()
-	for name, flags := range map[string][]string{"with the flags": {"--require-login", "--no-orders"}, "without them": nil} {
+	for name, flags := range map[string][]string{"with the flags": {"--require-login"}, "without them": nil} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			const secret = "whsec_0123456789abcdefghijklmnopqrstuv"
@@ -173,7 +173,7 @@ func (n nginx) keepsStrangersOut() {
 		n.wants(401, "POST", "/api/tickets", `{"effect_type":"checkout","idempotency_key":"k","aggregate_id":"a","payload":{}}`, claims...)
 		n.wants(401, "POST", "/webhooks/stripe", `{"id":"evt_0"}`, claims...)
 		n.wants(401, "POST", "/webhooks/local/orders", order, claims...)
-		n.wants(403, "POST", "/webhooks/orders", order, claims...)
+		n.wants(401, "POST", "/webhooks/orders", order, claims...)
 		n.wants(403, "GET", "/healthz", "", claims...)
 		n.wants(403, "GET", "/readyz", "", claims...)
 	}

@@ -104,7 +104,8 @@ func TestLogOfHostileRequests(t *testing.T) {
 	}
 	order := strings.ReplaceAll(`{"event_id":"E","order_id":"E","customer_id":"s3cr3t-body","amount":"1.00","currency":"MXN","line_items":[{"sku":"E","quantity":1}]}`, `"E"`, `"`+forged+`"`)
 	requests := []struct{ text, status string }{
-		{post("/webhooks/orders?token=s3cr3t-query", "Authorization: Bearer s3cr3t-token\r\nCookie: session=s3cr3t-cookie\r\nwebhook-signature: v1,s3cr3t-signature\r\n", order), "200"},
+		{post("/webhooks/orders?token=s3cr3t-query", "Authorization: Bearer s3cr3t-token\r\nCookie: session=s3cr3t-cookie\r\nwebhook-signature: v1,s3cr3t-signature\r\n", order), "401"},
+		{post("/webhooks/orders", "", order), "200"},
 		{post("/webhooks/orders", "", "{\"s3cr3t-body\x1b[2J\n\":"), "400"},
 		{post("/webhooks/orders", "", `{"event_id":"s3cr3t-body","order_id":5}`), "422"},
 		{get("/api/orders?q=s3cr3t-query", ""), "200"},

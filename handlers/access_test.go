@@ -154,9 +154,12 @@ func TestEveryRouteAtItsDoor(t *testing.T) {
 			continue
 		}
 		for who, a := range outside {
-			if w := a.send(r.srv, route.Method, path); keptOut(w) != (route.Level >= access.View) && w.Code != 421 && name != "POST /login" {
+			if w := a.send(r.srv, route.Method, path); keptOut(w) != (route.Level != access.Open) && w.Code != 421 && name != "POST /login" {
 				t.Errorf("%s %s: %d by the door %s", who, name, w.Code, route.Level)
 			}
+		}
+		if route.Level == access.Webhook { // no login opens it: TestWhoMaySendAnOrder
+			continue
 		}
 		for who, a := range inside {
 			if name == "POST /logout" && strings.HasSuffix(who, "session") {

@@ -5,9 +5,6 @@ import (
 	"slices"
 
 	"github.com/labstack/echo/v4"
-
-	"comanda/handlers/access"
-	"comanda/handlers/internal/web/problem"
 )
 
 // corsMaxAge is how many seconds a browser remembers a preflight's answer; Chromium keeps none longer.
@@ -51,28 +48,4 @@ func (s *Server) takesTills(path string) bool {
 // fromTill reports whether a request comes from a page of Options.AllowOrigins. No other page can say so of itself.
 func (s *Server) fromTill(r *http.Request) bool {
 	return slices.Contains(s.opt.AllowOrigins, r.Header.Get(echo.HeaderOrigin))
-}
-
-// byToken reports whether a token tells who sends an order, in place of the signature.
-//
-// A page can't sign, because any visitor could read the secret. It shows a token of the role send instead, which opens
-// only the webhook addresses and can be revoked on its own. Tokens count only if Options.AllowOrigins names a page. A
-// wrong token is refused even where orders need no signature; a page without one is let in there, as any program is.
-//
-// The origin is no key, since a program can write any into its header. So a program may show a token too.
-func (s *Server) byToken(g *intake, r *http.Request) bool {
-	if len(s.opt.AllowOrigins) == 0 || !g.forTills() {
-		return false
-	}
-	return access.ShowsToken(r) || (s.fromTill(r) && (g.sender.Secrets != nil || len(r.Header[echo.HeaderAuthorization]) > 0))
-}
-
-// verifyToken refuses all but a token of the role send, always in the same words.
-func (s *Server) verifyToken(c echo.Context) error {
-	sends, err := s.gate.Sends(c)
-	if err != nil || sends {
-		return err
-	}
-	return &Problem{Status: http.StatusUnauthorized, Name: problem.Unsigned,
-		Detail: "a page sends orders with a token of `comanda token add NAME --role send`, as Authorization: Bearer"}
 }

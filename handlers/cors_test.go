@@ -73,7 +73,7 @@ func TestTillWithoutItsToken(t *testing.T) {
 	signed := headersOf(t, shopSecret, "msg_1", r.srv.opt.Now(), contractBody)
 	for name, headers := range map[string][]string{
 		"none": nil, "an empty one": {"Authorization", ""}, "no token": bearer(""), "one that is unknown": bearer("comanda_nobody"), "a password": {"Authorization", "Basic YWRtaW46YWRtaW4="},
-		"one that may look": bearer(viewToken), "one that may act": bearer(operateToken), "a cookie": {"Cookie", "comanda_session=operate-session"}, "a signature": signed,
+		"one that may look": bearer(viewToken), "one that may act": bearer(operateToken), "a cookie": {"Cookie", "comanda_session=operate-session"},
 	} {
 		a := r.fromPage(tillPage, "/webhooks/orders", contractBody, headers...).readable(tillPage)
 		if m := a.problem(401, "unsigned"); !strings.Contains(m["detail"].(string), "--role send") {
@@ -94,21 +94,18 @@ func TestTillOfAnUnsignedShop(t *testing.T) {
 	r.do("POST", "/webhooks/orders", contractBody, "Content-Type", "application/json", "Authorization", "Bearer comanda_nobody").problem(401, "unsigned")
 }
 
-// Without --allow-origin a token opens no webhook address, and closes none.
-func TestNoTokenWithoutATill(t *testing.T) {
-	r := newRig(t, asks(senderWith(t, "", shopSecret)))
+// Without --allow-origin a token opens nothing to a page.
+func TestNoPageWithoutATill(t *testing.T) {
+	r := newRig(t)
 	r.tokens()
-	r.do("POST", "/webhooks/orders", contractBody, append(bearer(sendToken), "Content-Type", "application/json")...).problem(401, "unsigned")
 	r.fromPage(tillPage, "/webhooks/orders", contractBody, bearer(sendToken)...).readable("").problem(403, "cross-origin")
-	open := newRig(t)
-	open.do("POST", "/webhooks/orders", contractBody, append(bearer("comanda_nobody"), "Content-Type", "application/json")...).wants(200)
 }
 
 // A page can read why its order was refused, and when to come again.
 func TestTillReadsRefusals(t *testing.T) {
 	r := tillRig(t)
-	r.fromPage(tillPage, "/webhooks/orders", "{").readable(tillPage).wants(400)
-	r.fromPage(tillPage, "/webhooks/orders", "{}").readable(tillPage).wants(422)
+	r.fromPage(tillPage, "/webhooks/orders", "{", bearer(sendToken)...).readable(tillPage).wants(400)
+	r.fromPage(tillPage, "/webhooks/orders", "{}", bearer(sendToken)...).readable(tillPage).wants(422)
 	r.fromPage(tillPage, "/webhooks/orders", strings.Repeat(" ", httpjson.MaxBody+1)).readable(tillPage).wants(413)
 	r.fromPage(tillPage, "/webhooks/orders", "{}", "Host", "orders.shop.example").readable(tillPage).problem(421, "foreign-host")
 	r.srv.inFlight.Add(maxInFlight)

@@ -48,15 +48,12 @@ func (s *Server) takeDelivery(c echo.Context, g *intake) error {
 	if g.source.Signed.Ping(signature.Request{Header: r.Header, Query: r.URL.Query(), Body: body}) {
 		return s.received(c, true)
 	}
-	if err := s.verify(c, g, body, from); err != nil {
+	from, err = s.admit(c, g, body, from)
+	if err != nil {
 		s.keepRefused(err, g, r.Header, body)
 		return err
 	}
-	holds, err := s.gate.HoldsRefunds(r)
-	if err != nil {
-		return err
-	}
-	if holds {
+	if from.Hold == book.Token {
 		r.Header.Set(inbox.HoldHeader, string(book.Token))
 	}
 	fresh, err := s.inbox.Keep(r.Context(), g.source, r.Header, body)

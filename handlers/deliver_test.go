@@ -28,6 +28,8 @@ func TestWhatADeliveryIsAnswered(t *testing.T) {
 	post("webhook_id=7", "Content-Type", "application/x-www-form-urlencoded").wants(200) // WooCommerce's greeting
 	post(`{"id":1}`).wants(401)
 	post(`{"id":1}`, "X-WC-Webhook-Signature", "AAAA").wants(401)
+	r.tokens()
+	post(`{"id":1}`, bearer(sendToken)...).wants(401)
 	post(strings.Repeat(" ", httpjson.MaxBody+1)).wants(413)
 	r.settle()
 	if n := r.count(`SELECT count(*) FROM deliveries`); n != 0 {
@@ -41,7 +43,7 @@ func TestWhatADeliveryIsAnswered(t *testing.T) {
 	if n := open.count(`SELECT count(*) FROM deliveries WHERE state IN ('aside', 'split')`); n != 6 {
 		t.Errorf("%d of 6 are set aside\n%s", n, open.outcome())
 	}
-	open.do("POST", "/webhooks/shop/orders", `{"id":2}`, "X-Forwarded-For", "203.0.113.7").wants(401) // signature = "none" is for this machine
+	open.do("POST", "/webhooks/shop/orders", `{"id":2}`, "X-Forwarded-For", "203.0.113.7").wants(401)
 }
 
 // A source without a secret must not have an address that takes unsigned orders.

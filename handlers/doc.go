@@ -33,6 +33,8 @@
 //
 // # Senders
 //
+// admit.go decides who may send an order, and whose real refunds wait: TestWhoMaySendAnOrder.
+//
 // A sender's prefix counts towards the 100 characters of an id, and /webhooks/orders refuses ids that begin with one. Two
 // orders are compared only by payment ids that a source or a real gateway could use, so "payment":"cash" holds nothing up.
 //

@@ -22,6 +22,7 @@ func FuzzPostOrder(f *testing.F) {
 	allowed := []int{200, 400, 413, 415, 422, 503}
 	f.Fuzz(func(t *testing.T, body []byte, contentType, encoding string) {
 		req := httptest.NewRequest("POST", "/webhooks/orders", bytes.NewReader(body))
+		req.Host, req.RemoteAddr = "127.0.0.1", "127.0.0.1:1"
 		req.Header.Set("Content-Type", contentType)
 		req.Header.Set("Content-Encoding", encoding)
 		w := httptest.NewRecorder()

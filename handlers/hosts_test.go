@@ -68,7 +68,9 @@ func TestForeignHost(t *testing.T) {
 	r.asking(evil, "GET", "/nowhere", "").problem(421, "foreign-host")
 	r.asking(evil, "POST", "/webhooks/orders", contractBody, origin...).problem(421, "foreign-host")
 	r.holds(0, 0, 0)
-	r.asking("orders.shop.example", "POST", "/webhooks/orders", contractBody, "Content-Type", "application/json").wants(200, `"accepted"`) // a tunnel
+	r.tokens()
+	byToken := append(bearer(sendToken), "Content-Type", "application/json")
+	r.asking("orders.shop.example", "POST", "/webhooks/orders", contractBody, byToken...).wants(200, `"accepted"`) // a tunnel
 	if !strings.Contains(r.log.String(), `evil.example:8080`) {
 		t.Error("the log does not say what was asked for")
 	}
@@ -77,7 +79,7 @@ func TestForeignHost(t *testing.T) {
 	defer alone.Close()
 	r.http = alone
 	r.asking(evil, "POST", "/webhooks/orders", contractBody, origin...).problem(421, "foreign-host")
-	r.asking(evil, "POST", "/webhooks/orders", contractBody, "Content-Type", "application/json").wants(200, `"duplicate"`)
+	r.asking(evil, "POST", "/webhooks/orders", contractBody, byToken...).wants(200, `"duplicate"`)
 	r.asking(evil, "GET", "/api/stats", "").wants(404)
 }
 

@@ -2,17 +2,14 @@ package handlers
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"math"
 	"net/http"
 	"sync/atomic"
 	"time"
 
-	"github.com/labstack/echo/v4"
 	"golang.org/x/time/rate"
 
-	"comanda/handlers/access"
 	"comanda/handlers/inbox"
 	"comanda/handlers/internal/web/problem"
 	"comanda/handlers/order"
@@ -38,15 +35,6 @@ type Sender struct {
 func (s Sender) asksForSignature() bool {
 	return s.Secrets != nil || (s.Signed != nil && !s.Signed.Open())
 }
-
-// errFromElsewhere: signature = "none" is for programs on this machine.
-var errFromElsewhere = errors.New("it comes from another machine, and its source asks for no signature")
-
-// errNeverOpened: see access.Gate.SignedOnly.
-var errNeverOpened = errors.New("it comes unsigned from another machine, which --setup-addr does not allow: sign it, or give --addr")
-
-// errNoSecret is the cause of a refusal by Options.NoUnsigned.
-var errNoSecret = errors.New("this shop takes only signed orders, and has no --webhook-secret-file")
 
 func (s Sender) check(r signature.Request) error {
 	if s.Signed != nil {
@@ -167,45 +155,4 @@ func (s *Server) doubt(ctx context.Context, g *intake) string {
 		return ""
 	}
 	return reason
-}
-
-// verify refuses a request that the sender has not signed, always in the same words. An untrusted clock calls no signature
-// too old; that is safe, because a repeated event is a duplicate for ever.
-func (s *Server) verify(c echo.Context, g *intake, body []byte, from triage.Arrival) error {
-	switch {
-	case s.byToken(g, c.Request()):
-		return s.verifyToken(c)
-	case g.sender.Signed != nil && g.sender.Signed.Open() && !access.FromHere(c.Request()):
-		return unsigned(errFromElsewhere)
-	case !g.sender.asksForSignature() && s.gate.BarsUnsigned(c.Request()):
-		return unsigned(errNeverOpened)
-	case g.isOpen() && s.opt.NoUnsigned:
-		return refusalOfSetUpShop(c.Request())
-	case !g.sender.asksForSignature():
-		return nil
-	}
-	window := g.sender.MaxAge.Or(s.opt.SignatureWindow)
-	if from.ClockUntrusted != "" {
-		window = 0
-	}
-	r := c.Request()
-	if err := g.sender.check(signature.Request{Header: r.Header, Query: r.URL.Query(), Body: body, Now: s.opt.Now(), Window: window}); err != nil {
-		return unsigned(err)
-	}
-	return nil
-}
-
-func unsigned(cause error) *Problem {
-	p := &Problem{Status: http.StatusUnauthorized, Name: problem.Unsigned, Detail: "the signature is missing or wrong"}
-	return problem.WithCause(p, cause)
-}
-
-// refusalOfSetUpShop answers an order that comes unsigned after the welcome page. At this machine that is most likely the
-// README's order, so the answer says where that still works. Other machines learn no more than of any wrong signature.
-func refusalOfSetUpShop(r *http.Request) *Problem {
-	p := unsigned(errNoSecret)
-	if access.FromHere(r) {
-		p.Detail = "this shop is set up, so it takes only signed orders, as `comanda help orders` shows. To try an unsigned one out, stop comanda, begin again in an empty directory, and leave the welcome page alone"
-	}
-	return p
 }

@@ -304,7 +304,7 @@ func TestWebhookServerServesWebhooksAlone(t *testing.T) {
 		tried++
 		want := 404
 		if strings.HasPrefix(path, "/webhooks/") {
-			want = map[bool]int{true: 401, false: 415}[path == "/webhooks/shop2/orders" || path == "/webhooks/centre/reports"]
+			want = 401
 		}
 		if res.StatusCode != want {
 			t.Errorf("%s %s: %d, want %d", route.Method, path, res.StatusCode, want)

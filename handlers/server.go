@@ -69,8 +69,10 @@ type Options struct {
 	Certified func(name string) bool
 	// Senders may send orders. Unless one has an empty name, /webhooks/orders asks for no signature.
 	Senders []Sender
-	// NoUnsigned makes /webhooks/orders refuse the orders that it would take without a signature.
+	// NoUnsigned makes /webhooks/orders refuse the orders that it would take without a signature or a token.
 	NoUnsigned bool
+	// Insecure makes /webhooks/orders, if it has no secret, take the orders that would need a token. Their real refunds wait.
+	Insecure bool
 	// NoOrders makes /webhooks/orders refuse every request.
 	NoOrders bool
 	// StandIn says why DB is served in the place of the shop's own database. It is zero if DB is the shop's. Otherwise all but
@@ -79,7 +81,7 @@ type Options struct {
 	// BacksUpHeld lets the console make backups although DB is held: it stands in for a whole file.
 	BacksUpHeld bool
 	// AllowOrigins are the pages on other origins that may send orders from a browser, as browsers write an origin:
-	// https://till.example. They show a token, see byToken.
+	// https://till.example.
 	AllowOrigins []string
 	// Sources are shops' own systems, whose deliveries are kept first and decided by Inbox, and the sources with tickets.
 	Sources []*inbox.Source
@@ -87,8 +89,6 @@ type Options struct {
 	Marks inbox.Marks
 	// RefundsBy is triage.Doors.RefundsBy.
 	RefundsBy func(ref, gateway string) bool
-	// RefundUnsigned lets an unsigned order from outside cause a real refund beside a source, see holdOf.
-	RefundUnsigned bool
 	// SignatureWindow is how old a signature may be, and how far ahead; 0 leaves its time out.
 	SignatureWindow time.Duration
 	// SenderRate is how many requests a second each sender may make; 0 is without limit. SenderConcurrency is how

@@ -37,24 +37,20 @@ func refuseOrder(echo.Context) error {
 func (s *Server) takeOrder(c echo.Context, g *intake) error {
 	r := c.Request()
 	from := g.arrival(r.Header, s.doubt(r.Context(), g))
-	from.Unsigned = g.isOpen() && !s.byToken(g, r)
 	c.Set(keyArrival, from)
 	body, tooLarge, err := httpjson.ReadBody(r)
 	if err == nil && !tooLarge {
-		err = s.verify(c, g, body, from)
+		from, err = s.admit(c, g, body, from)
 	}
 	if err == nil {
 		err = httpjson.Check(r.Header, tooLarge)
 	}
 	var a triage.Answer
 	if err == nil {
-		from.Hold, err = s.holdOf(c, g)
-	}
-	if err == nil {
 		a, err = s.triageInTurn(r.Context(), from, body)
 	}
 	if errors.Is(err, triage.ErrUnsigned) {
-		err = refusalOfSetUpShop(r)
+		err = g.refusalOfSetUpShop(r)
 	}
 	if err != nil {
 		s.keepRefused(err, g, r.Header, body)

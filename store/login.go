@@ -34,7 +34,6 @@ const (
 	RoleSend           = login.RoleSend
 	SessionIdle        = login.SessionIdle
 	SessionLife        = login.SessionLife
-	TokenRefundsAdvice = login.TokenRefundsAdvice
 )
 
 // ErrNoOwner is returned by a change that would leave a cashier without an owner. See [login.ErrNoOwner].

@@ -92,7 +92,8 @@ func openTillDay(t *testing.T, serveFlags ...string) *tillDay {
 	d.command("passwd", owner)
 	d.command("passwd", clerk, "--role", "cashier")
 	token := regexp.MustCompile(`comanda_\S+`).FindString(d.command("token", "add", "office", "--role", "operate"))
-	d.shop.Client.HTTP.Transport = bearing{d.shop.Client.HTTP.Transport.(*http.Transport), token}
+	sendToken := regexp.MustCompile(`comanda_\S+`).FindString(d.command("token", "add", "web", "--role", "send"))
+	d.shop.Client.HTTP.Transport = bearing{d.shop.Client.HTTP.Transport.(*http.Transport), token, sendToken}
 	d.sitAt(atCounter)
 	d.logIn(owner)
 	d.until(t, "a context that is not secure", `!isSecureContext && !crypto.randomUUID`)
@@ -105,12 +106,15 @@ func openTillDay(t *testing.T, serveFlags ...string) *tillDay {
 // bearing sends a token with each request, since a shop with a cashier trusts no machine.
 type bearing struct {
 	*http.Transport
-	token string
+	token, sendToken string
 }
 
 func (b bearing) RoundTrip(r *http.Request) (*http.Response, error) {
 	r = r.Clone(r.Context())
 	r.Header.Set("Authorization", "Bearer "+b.token)
+	if r.URL.Path == "/webhooks/orders" {
+		r.Header.Set("Authorization", "Bearer "+b.sendToken)
+	}
 	return b.Transport.RoundTrip(r)
 }
 

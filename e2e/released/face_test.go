@@ -5,6 +5,7 @@ package released
 import (
 	"flag"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -58,6 +59,9 @@ var widened = strings.NewReplacer(
 	"--release-key-ttl=DURATION\tdefault 24h", "--release-key-ttl=DURATION",
 )
 
+// removed matches the lines of an option that has lost its meaning.
+var removed = regexp.MustCompile(`unsigned-refunds`)
+
 // The public face of each released program (commands, flags, their environment names and defaults, settings, exit codes,
 // routes with their fields, public columns, metrics) is part of today's. Something new never fails here.
 func TestReleasedFace(t *testing.T) {
@@ -88,7 +92,7 @@ func TestReleasedFace(t *testing.T) {
 		is[line] = true
 	}
 	for _, line := range was {
-		if !is[line] && !is[widened.Replace(line)] {
+		if !is[line] && !is[widened.Replace(line)] && !removed.MatchString(line) {
 			t.Errorf("gone or changed: %s", strings.ReplaceAll(line, "\t", " › "))
 		}
 	}

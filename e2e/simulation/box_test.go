@@ -41,11 +41,13 @@ type box struct {
 	address string
 	machine *machine.Machine
 	client  *http.Client
-	token   string     // the owner's, once the shop asks for a login
-	newName string     // given as --shop, which lets the server begin anew beside the traces of a lost file
-	dice    *rand.Rand // for how long it stays off
-	server  unit
-	relay   unit
+	token   string // the owner's, once the shop asks for a login
+
+	sendToken string     // the till's, from then on
+	newName   string     // given as --shop, which lets the server begin anew beside the traces of a lost file
+	dice      *rand.Rand // for how long it stays off
+	server    unit
+	relay     unit
 
 	timekeeping timekeeping
 	bias        time.Duration // its clock is ahead by this for good
@@ -140,7 +142,7 @@ func (b *box) save(name, text string)  { check(os.WriteFile(b.path(name), []byte
 // launch starts a command line as a process.
 func (b *box) launch(words []string, stdout, stderr io.Writer, code *int) *machine.Process {
 	if words = append(slices.Clone(words), "--db", b.path("comanda.db")); words[0] == "serve" {
-		words = append(words, "--addr", b.address)
+		words = append(words, "--addr", b.address, "--insecure") // so that a stranger's order is taken
 	}
 	if words[0] == "serve" && b.newName != "" {
 		words = append(words, "--shop", b.newName)

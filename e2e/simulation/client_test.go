@@ -36,6 +36,10 @@ func (b *box) try(method, path string, body []byte, headers map[string]string) (
 	if b.token != "" && !isUser && !strings.HasPrefix(path, "/webhooks/") {
 		r.Header.Set("Authorization", "Bearer "+b.token)
 	}
+	_, isStranger := headers["X-Forwarded-For"]
+	if b.sendToken != "" && !isStranger && path == "/webhooks/orders" {
+		r.Header.Set("Authorization", "Bearer "+b.sendToken)
+	}
 	for name, value := range headers {
 		r.Header.Set(name, value)
 	}

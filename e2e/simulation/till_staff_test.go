@@ -79,6 +79,9 @@ func (w *walk) hireStaff() {
 	w.box.save("password", staffPassword)
 	w.box.mustRun("passwd", ownerUser, "--password-file", w.box.path("password"))
 	w.box.token = w.addToken(office, "operate")
+	var sender struct{ Token string }
+	w.box.decode([]byte(w.box.mustRun("token", "add", "orders", "--role", "send", "--no-hold-refunds", "--json")), &sender)
+	w.box.sendToken = sender.Token
 	w.addToken(tablet, "cashier")
 	for _, who := range limitedCashiers {
 		w.staff.rights[who] = defaultRights

@@ -24,7 +24,7 @@ import (
 // Setup lets the owner of a shop without an account in from another machine, by a one-time code. Until the shop has an
 // account, other machines reach only the routes that are marked BeforeCode.
 type Setup struct {
-	// File keeps the code. It is emptied once the shop has an account, and stays for Gate.SignedOnly.
+	// File keeps the code. It is emptied once the shop has an account.
 	File string
 }
 
@@ -47,15 +47,15 @@ type invitation struct{ code, key string }
 var invitationText = regexp.MustCompile(`^(\d{4}-\d{4}-\d{4})\n(\w{52})\n$`)
 
 // readInvitation returns the zero value for a file that is missing, emptied or half written.
-func readInvitation(path string) (in invitation, exists bool, err error) {
+func readInvitation(path string) (in invitation, err error) {
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
-		return in, false, nil
+		return in, nil
 	}
 	text, err := secret.Read(path)
 	if m := invitationText.FindStringSubmatch(string(text)); m != nil {
 		in = invitation{m[1], m[2]}
 	}
-	return in, true, err
+	return in, err
 }
 
 func newInvitation(path string) (invitation, error) {
@@ -80,7 +80,7 @@ func writePrivate(path, text string) error {
 
 // ReadCode returns the code that a server has put into a Setup.File, or "".
 func ReadCode(path string) (string, error) {
-	in, _, err := readInvitation(path)
+	in, err := readInvitation(path)
 	return in.code, err
 }
 
@@ -103,9 +103,8 @@ func CodeBarred(tx *store.Tx) error {
 // setupState is what the gate knows of its Setup.
 type setupState struct {
 	Setup
-	file    sync.Mutex
-	owned   atomic.Bool // the shop had an account when it was last read, so no request needs to ask again
-	hasFile atomic.Bool
+	file  sync.Mutex
+	owned atomic.Bool // the shop had an account when it was last read, so no request needs to ask again
 }
 
 // invitation brings the file into line with the shop, and returns its content. With ErrNotEmpty the key is still good.
@@ -117,11 +116,11 @@ func (g *Gate) invitation(ctx context.Context) (invitation, error) {
 	s.file.Lock()
 	defer s.file.Unlock()
 	barred := g.db.View(ctx, CodeBarred)
-	in, exists, err := readInvitation(s.File)
+	in, err := readInvitation(s.File)
 	switch {
 	case errors.Is(barred, ErrCodeUsed):
 		if in.code != "" {
-			err = MarkOpened(s.File)
+			err = writePrivate(s.File, "")
 		}
 		if err != nil {
 			g.log.Warn("the used code could not be erased", "error", err)
@@ -129,12 +128,10 @@ func (g *Gate) invitation(ctx context.Context) (invitation, error) {
 		defer s.owned.Store(true)
 	case barred == nil && err == nil && in.code == "":
 		in, err = newInvitation(s.File)
-		exists = true
 		fallthrough
 	case barred == nil, errors.Is(barred, ErrNotEmpty):
 		s.owned.Store(false)
 	}
-	s.hasFile.Store(exists)
 	return in, cmp.Or(barred, err)
 }
 
@@ -147,17 +144,6 @@ func (g *Gate) Code(ctx context.Context) (string, error) {
 	}
 	return in.code, nil
 }
-
-// SignedOnly reports whether other machines must sign their orders. They must where the Setup's file exists: an
-// installation or a button has put that box on the network, and no person has chosen to take unsigned orders there. A
-// container of an earlier release has no such file.
-func (g *Gate) SignedOnly() bool { return g.setup.hasFile.Load() }
-
-// BarsUnsigned is SignedOnly for one request. A proxy on this machine is a person's choice.
-func (g *Gate) BarsUnsigned(r *http.Request) bool { return g.SignedOnly() && !IsLoopback(peerOf(r)) }
-
-// MarkOpened leaves a Setup.File without a code, for a shop that has an account before it comes onto the network.
-func MarkOpened(path string) error { return writePrivate(path, "") }
 
 // beforeAccount checks a request to a shop that may have no account yet. It returns the visitor who gave the code, or none.
 func (g *Gate) beforeAccount(r *http.Request, route Route) (Visitor, error) {

@@ -168,10 +168,17 @@ func (g *Gate) identify(r *http.Request) (Visitor, error) {
 		return v, nil
 	case hasAuthorization:
 		return Visitor{}, wrongKey
-	case exempt(r) && !g.LoginRequired():
+	case g.NeedsNoLogin(r):
 		return Visitor{Who: peerOf(r), Role: store.RoleOperate}, nil
 	}
 	return Visitor{}, noKey
+}
+
+// NeedsNoLogin reports whether a request is this machine's own while localhost is open. A request with an Authorization
+// header never is.
+func (g *Gate) NeedsNoLogin(r *http.Request) bool {
+	_, hasAuthorization := r.Header["Authorization"]
+	return !hasAuthorization && exempt(r) && !g.LoginRequired()
 }
 
 func isBearer(authorization string) bool {

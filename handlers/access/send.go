@@ -10,38 +10,35 @@ import (
 	"comanda/store"
 )
 
-// ShowsToken reports whether a request shows a token of comanda, known here or not. Any other Authorization may be meant
-// for a proxy on the way.
-func ShowsToken(r *http.Request) bool {
-	_, key, _ := strings.Cut(r.Header.Get(echo.HeaderAuthorization), " ")
-	return strings.HasPrefix(key, tokenPrefix)
+// sendersKeys are a request's Authorization headers. A token that is the password of Basic counts as a bearer token, for a
+// sender that can only be given an address.
+func sendersKeys(r *http.Request) []string {
+	if _, password, _ := r.BasicAuth(); strings.HasPrefix(password, tokenPrefix) {
+		return []string{"Bearer " + password}
+	}
+	return r.Header[echo.HeaderAuthorization]
 }
 
-// Sends reports whether a request shows a token of the role send, and notes whose it is for VisitorOf. A token of another
-// role doesn't count: any visitor can read a page's token, so it must open nothing else.
-func (g *Gate) Sends(c echo.Context) (bool, error) {
-	r := c.Request()
-	keys, given := r.Header[echo.HeaderAuthorization]
-	if !given {
-		return false, nil
+// SendToken is what the token of a request means for its order.
+type SendToken struct {
+	Sends        bool // it has the role send. No other role counts: a sender's token may be public, so it must open nothing else.
+	HoldsRefunds bool // also if it is not known here: it may have held them before it was revoked, or lost with a database
+}
+
+// SendToken looks up the token that a request shows, and notes whose it is for VisitorOf. An Authorization without a token
+// of comanda may be meant for a proxy on the way, and means nothing.
+func (g *Gate) SendToken(c echo.Context) (SendToken, error) {
+	keys := sendersKeys(c.Request())
+	if len(keys) == 0 {
+		return SendToken{}, nil
 	}
-	v, err := g.byToken(r, keys)
+	if _, key, _ := strings.Cut(keys[0], " "); !strings.HasPrefix(key, tokenPrefix) {
+		return SendToken{}, nil
+	}
+	v, err := g.byToken(c.Request(), keys)
 	if errors.As(err, new(*Refusal)) {
-		return false, nil
+		return SendToken{HoldsRefunds: true}, nil
 	}
 	c.Set(visitorKey, v)
-	return v.Role == store.RoleSend, err
-}
-
-// HoldsRefunds reports whether the real refunds of a request's order must wait because of a token that it shows, also where
-// that token opens nothing. One that is not known here may have held them before it was revoked, or lost with a database.
-func (g *Gate) HoldsRefunds(r *http.Request) (bool, error) {
-	if !ShowsToken(r) {
-		return false, nil
-	}
-	v, err := g.byToken(r, r.Header[echo.HeaderAuthorization])
-	if errors.As(err, new(*Refusal)) {
-		return true, nil
-	}
-	return v.HoldRefunds, err
+	return SendToken{Sends: v.Role == store.RoleSend, HoldsRefunds: v.HoldRefunds}, err
 }

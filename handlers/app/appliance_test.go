@@ -28,7 +28,7 @@ func TestStopAndStartWithOtherSettings(t *testing.T) {
 			r.standIn(host+":80", `{"id":"re_1","credit_ok":false}`)
 			stop := r.start("serve", "--refund-url", "http://"+host+"/refunds", "--refund-insecure-http",
 				"--credit-url", "http://"+host+"/credit", "--credit-insecure-http", "--webhook-addr", "127.0.0.1:8081")
-			r.order("http://127.0.0.1:8081", fmt.Sprint("ORD-", i))
+			r.order("http://127.0.0.1:8080", fmt.Sprint("ORD-", i))
 			time.Sleep(time.Second / 2) // less than a connection is kept
 			stop()
 			r.isFree()

@@ -68,7 +68,7 @@ func TestUnsignedOrdersEndWithTheCommitOfTheSetUp(t *testing.T) {
 		if err := errors.Join(err, other.Close()); err != nil {
 			o.Fatal(err)
 		}
-		o.offer("/webhooks/orders", "LATE").has("401", "takes only signed orders")
+		o.offer("/webhooks/orders", "LATE").has("401", "this shop is set up")
 		o.offer("/webhooks/orders", "TRIAL").has("401")
 		o.connectGateway()
 		if n := o.refunds.Load(); n != 0 {

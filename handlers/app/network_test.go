@@ -2,7 +2,6 @@ package app_test
 
 import (
 	"net/url"
-	"os"
 	"regexp"
 	"strings"
 	"testing"
@@ -67,15 +66,10 @@ func TestOpenToTheNetwork(t *testing.T) {
 		if s.listensOn(everywhere) {
 			s.Fatal("it was opened without a password")
 		}
-		s.betweenStarts(func() {
-			if _, err := os.Stat(s.dir + "/shop.code"); err != nil {
-				s.Errorf("after a kill here, the network could send unsigned orders: %v", err)
-			}
-		})
 		s.send("POST", "/network", "yours="+phrase).has("303")
 		time.Sleep(time.Second)
-		if _, err := os.Stat(s.dir + "/shop.code"); err != nil || !s.listensOn(everywhere) || s.listensOn("127.0.0.1:8080") {
-			s.Errorf("%v with %s\n%s", err, s.settingsFile(), s.log.String())
+		if !s.listensOn(everywhere) || s.listensOn("127.0.0.1:8080") {
+			s.Errorf("with %s\n%s", s.settingsFile(), s.log.String())
 		}
 	})
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"slices"
 	"strings"
 
 	"comanda/effects"
@@ -25,7 +24,6 @@ import (
 	"comanda/handlers/internal/shop/uses"
 	"comanda/handlers/keys"
 	"comanda/handlers/settings"
-	"comanda/handlers/source"
 	"comanda/handlers/triage"
 	"comanda/relay"
 	"comanda/relay/upkeep"
@@ -132,7 +130,7 @@ func (a *Appliance) buildBackups() {
 func (a *Appliance) logDoors(ctx context.Context) {
 	s, gate := a.server, a.server.handlers.Gate()
 	code, err := gate.Code(ctx)
-	s.config.LogListening(a.log, s.endpoints, a.db.Path(), a.modes(), gate.SignedOnly())
+	s.config.LogListening(a.log, s.endpoints, a.db.Path(), a.modes())
 	if err == nil {
 		a.log.Info("to set up comanda, open this box's address in a browser and type the code", "code", code)
 		return
@@ -194,7 +192,7 @@ func (a *Appliance) handlerOptions(pages *console.Console) handlers.Options {
 		Metrics: a.metrics.Handler(), Observe: func(s handlers.Seen) { a.metrics.Request(s.Route, s.Method, s.Status, s.Accept, s.Took) },
 		Troubles: a.node.Watchdog.TroubleList, RunRelay: a.runOnce, Hosts: c.Hosts, LocalLogin: c.LocalLogin(), Setup: c.Setup(), Console: pages,
 		Senders: k.Senders, Sources: k.Sources, Marks: a.node.Holder, SignatureWindow: c.Webhooks.Window, SenderRate: c.Webhooks.Rate, SenderConcurrency: c.Webhooks.Concurrency, AllowOrigins: c.Webhooks.AllowOrigins,
-		RefundsBy: c.Remote.RefundsBy(), RefundUnsigned: c.Webhooks.RefundUnsigned, NoUnsigned: c.Webhooks.Closed, BacksUpHeld: a.loss.OfDisk(),
+		RefundsBy: c.Remote.RefundsBy(), Insecure: c.Insecure, NoUnsigned: c.Webhooks.Closed, BacksUpHeld: a.loss.OfDisk(),
 		Zone: c.Zone, CheckPayload: a.effects.Check, Verbatim: a.isVerbatim, ClockDoubt: store.NewClockDoubt(a.db, build.Time()).Reason,
 		Now: a.env.Now, Space: a.env.Disk.Space, Printing: pages.Printing(), NoOrders: c.Webhooks.NoOrders,
 	}
@@ -229,7 +227,7 @@ func (a *Appliance) consoleOptions() console.Options {
 	opt := console.Options{DB: a.db, Graph: a.server.graph, TargetNames: a.targets, LedgerTypes: a.effects.LedgerTypes(), Zone: c.Zone,
 		Version: build.Read(store.EngineVersion).Line(), Rules: classify.New(c.Classify), Log: a.log, Backups: a.server.backups, Keeper: a.server.keeper, Break: a.env.Lab.Break,
 		Presets: creditlist.Presets(c.Sources), Missing: c.Remote.Missing, NextSlot: relay.NextSlot,
-		Listens: a.server.endpoints[0].Addr().String(), CodeFile: settings.CodeFile(c.DB)}
+		Listens: a.server.endpoints[0].Addr().String()}
 	if c.Start != nil && len(a.standIn) == 0 { // settings that were made in code are not read from comanda.toml, so editing it would change nothing
 		opt.Setup = c.Editor(a.db, effects.CheckAddress, a.env.tryAlert)
 	}
@@ -249,7 +247,6 @@ func (a *Appliance) consoleOptions() console.Options {
 	opt.PrinterNetwork = printerNetwork(a.network)
 	opt.NoUnsigned = !c.Webhooks.Unsigned()
 	opt.NoOrders = c.Webhooks.NoOrders
-	opt.RefundsUnsigned = refundsUnsigned(c)
 	opt.PaidRefunds = c.PaidRefunds()
 	if sample := a.env.Lab.Sample; sample != nil && !opt.NoUnsigned {
 		opt.Sample = func(ctx context.Context) (string, error) { return sample(ctx, a.URL()) }
@@ -258,12 +255,6 @@ func (a *Appliance) consoleOptions() console.Options {
 		opt.Settings = append(opt.Settings, console.Setting(s))
 	}
 	return opt
-}
-
-// refundsUnsigned reports whether an order without a signature can cause a real refund.
-func refundsUnsigned(c settings.ServeConfig) bool {
-	openSource := slices.ContainsFunc(c.Sources, func(s source.Config) bool { return s.Signature == "none" })
-	return len(settings.Gateways(c.Remote.Targets)) > 0 && (c.Webhooks.Unsigned() || openSource)
 }
 
 // inUse reports whether a shop's systems are connected, or the database holds a shop's data. One that can't be read may.

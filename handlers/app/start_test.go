@@ -161,8 +161,7 @@ func TestWrongSettingMakesNoFile(t *testing.T) {
 // Settings that were made in code pass the same guards as those of a command line.
 func TestNewGuardsItsListeners(t *testing.T) {
 	for cause, c := range map[string]settings.ServeConfig{
-		"--addr 0.0.0.0:8080 can be reached":         {Addr: "0.0.0.0:8080"},
-		"--webhook-addr 0.0.0.0:8081 can be reached": {Addr: "127.0.0.1:8080", Webhooks: settings.WebhookConfig{Addr: "0.0.0.0:8081"}},
+		"--addr 0.0.0.0:8080 can be reached": {Addr: "0.0.0.0:8080"},
 	} {
 		r := newRig(t) // its network is in memory
 		c.DB, c.Schedule, c.Batch, c.Lease, c.Workers = r.db, "@every 10s", 1, time.Minute, 1

@@ -251,7 +251,6 @@ func TestBeginningAnewRefundsNobodyForALostLimit(t *testing.T) {
 			o.write("token", "sk_old")
 			o.write("shop.toml", oldSettings)
 			o.serve()
-			o.get("/").has("An order without a signature can cause a real refund")
 			o.command("credit", "set", "C", "100", "MXN")
 			o.stop()
 			o.remove(lost)

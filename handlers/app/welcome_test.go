@@ -200,7 +200,7 @@ func TestShopThatIsSetUpTakesNoUnsignedOrder(t *testing.T) {
 		}
 		s.startAgain()
 		s.send("POST", "/webhooks/orders", anOrder).has("401")
-		if log := s.log.String(); !strings.Contains(log, "takes only signed orders") {
+		if log := s.log.String(); !strings.Contains(log, "this shop is set up") {
 			s.Error(log)
 		}
 	})

@@ -105,7 +105,7 @@ func (a *Appliance) sharedSettings() store.SharedSettings {
 	d := a.env.definitions(a.config.Remote)
 	s := store.SharedSettings{Zone: a.zoneName(), Rules: a.config.Remote.Rules, Workflows: d.Workflows, Periodic: d.Periodic}
 	if a.server != nil {
-		s.IsServer, s.LocalLoginSettings, s.TakesUnsigned = true, a.server.config.LocalLogin(), a.server.config.Webhooks.Unsigned()
+		s.IsServer, s.LocalLoginSettings = true, a.server.config.LocalLogin()
 	}
 	return s
 }

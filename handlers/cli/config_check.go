@@ -47,7 +47,6 @@ func (c *configCheckCmd) read(s *session) (m meaning, err error) {
 	}
 	m.tell(settings, s.program.TargetNames)
 	m.Login = settings.WhyLogin(s.ctx, s.onDisk(store.Options{}))
-	m.Warnings = append(m.Warnings, settings.DoorWarnings(s.ctx, s.onDisk(store.Options{}))...)
 	m.tellAPIs(s, file, settings.DB)
 	return m, err
 }

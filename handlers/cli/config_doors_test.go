@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -10,43 +9,26 @@ import (
 	"comanda/store/testrun"
 )
 
-func TestATokenThatCanRefundIsWarnedOf(t *testing.T) {
-	testrun.Slow(t, "runs many commands")
-	const origin, real = "allow-origin = [\"https://till.example\"]\n", "[refund]\nurl = \"https://gateway.example/refunds\"\nkey-ttl = \"24h\"\n"
-	for settings, want := range map[string]string{
-		origin + real: "token open: any visitor",
-		origin:        "",
-		real:          "",
-		real + "[webhook]\nunsigned-refunds = \"send\"\n": "any caller that reaches /webhooks/orders",
-	} {
-		b, db := newBench(), filepath.Join(folder(t, "shop.toml", settings), "shop.db")
-		run := commandsOn(t, db)
-		run(0, "comanda_", "token", "add", "open", "--role", "send")
-		run(0, "comanda_", "token", "add", "held", "--role", "send", "--hold-refunds")
-		run(0, "comanda_", "token", "add", "reader", "--role", "view")
-		said := b.must(t, "config", "check", "--db", db)
-		if !strings.Contains(said, want) || strings.Count(said, "\nwarning") != min(len(want), 1) {
-			t.Errorf("with %q it says\n%s\nwant the one warning %q", settings, said, want)
-		}
-	}
-}
-
-func TestTheDoctorNamesATokenThatCanRefund(t *testing.T) {
+func TestASendTokenHoldsRefundsUnlessToldNotTo(t *testing.T) {
 	testrun.Slow(t, "runs many commands")
 	path := storetest.Path(t)
 	b, run := newBench(), commandsOn(t, path)
-	run(2, "give --role send", "token", "add", "reader", "--role", "view", "--hold-refunds")
-	run(0, "comanda_", "token", "add", "held", "--role", "send", "--hold-refunds")
-	run(0, "comanda_", "token", "add", "open", "--role", "send")
-	run(0, "send, refunds wait", "token", "list")
-	for _, real := range []bool{false, true} {
-		if real {
-			storetest.Exec(t, path, `INSERT INTO targets (name, mode, url) VALUES ('refund', 'real', 'https://gateway.example')`)
+	for _, flag := range []string{"--hold-refunds", "--no-hold-refunds"} {
+		run(2, "give --role send", "token", "add", "reader", "--role", "view", flag)
+	}
+	run(2, "together", "token", "add", "both", "--role", "send", "--hold-refunds", "--no-hold-refunds")
+	run(0, "comanda_", "token", "add", "a", "--role", "send")
+	run(0, "comanda_", "token", "add", "b", "--role", "send", "--hold-refunds")
+	run(0, "comanda_", "token", "add", "c", "--role", "send", "--no-hold-refunds")
+	run(0, "comanda_", "token", "add", "d", "--role", "view")
+	var holding []string
+	for line := range strings.Lines(b.must(t, "token", "list", "--db", path)) {
+		if strings.Contains(line, "refunds wait") {
+			holding = append(holding, strings.Fields(line)[0])
 		}
-		b.run("doctor", "--db", path)
-		if said := b.out.String(); strings.Contains(said, "warning  token open") != real || strings.Contains(said, "token held") {
-			t.Errorf("with real refunds %v the doctor says\n%s", real, said)
-		}
+	}
+	if got := strings.Join(holding, " "); got != "a b" {
+		t.Errorf("these tokens hold refunds: %q", got)
 	}
 }
 

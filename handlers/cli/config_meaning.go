@@ -315,6 +315,9 @@ func (s *session) explainSource(one sourceMeaning) {
 	if one.Signature != "" {
 		line("", "signature "+one.Signature)
 	}
+	if one.Signature == "none" {
+		line("", "its sender needs a token of `comanda token add NAME --role send`, unless localhost is open to it")
+	}
 	line("", one.Credit)
 	if one.RefundsPaid != "" {
 		line("", one.RefundsPaid+"; with credit = false only unpaid orders are held to a limit")

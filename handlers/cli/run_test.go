@@ -227,7 +227,7 @@ func TestEveryFlagHasATwin(t *testing.T) {
 		} else if (f.Command == "reconcile" || f.Command == "credit import" || strings.HasPrefix(f.Command, "articles ")) && !strings.Contains("--db --config --json --zone", f.Name) { // they describe one file
 			want = ""
 		} else if f.Command == "prove" || (f.Command == "targets check" && f.Name != "--db" && f.Name != "--config" && f.Name != "--json") || f.Command == "demo" || f.Command == "drill" || f.Command == "world" || typedOnly[f.Name] || f.Name == "--way" ||
-			(strings.HasPrefix(f.Command, "credit ") && (f.Name == "--id" || f.Name == "--note" || f.Name == "--owing" || f.Name == "--order")) || f.Name == "--hold-refunds" || (f.Name == "--xlsx" && f.Command == "till export") ||
+			(strings.HasPrefix(f.Command, "credit ") && (f.Name == "--id" || f.Name == "--note" || f.Name == "--owing" || f.Name == "--order")) || strings.HasSuffix(f.Name, "-hold-refunds") || (f.Name == "--xlsx" && f.Command == "till export") ||
 			((f.Command == "source retry" || f.Command == "source close") && (f.Name == "--source" || f.Name == "--state")) { // over what it acts
 			want = ""
 		} else if (f.Command == "prune" || f.Command == "replay" || (strings.HasPrefix(f.Command, "order ") && f.Command != "order held" && f.Command != "order find") || f.Command == "centre orders" || (f.Command == "move" && f.Name != "--machine")) && f.Name != "--db" && f.Name != "--config" && f.Name != "--json" {

@@ -10,9 +10,10 @@ import (
 
 type tokenAddCmd struct {
 	Name string `arg:"" help:"The token's name, such as prometheus."`
-	Role string `env:"-" enum:"view,operate,send,cashier,metrics," default:"" placeholder:"ROLE" help:"view can only look, and operate can act too. send can only send orders, from a page of --allow-origin. cashier can only use the till. metrics can only read /metrics."`
+	Role string `env:"-" enum:"view,operate,send,cashier,metrics," default:"" placeholder:"ROLE" help:"view can only look, and operate can act too. send can only send orders. cashier can only use the till. metrics can only read /metrics."`
 
-	HoldRefunds bool `env:"-" help:"With --role send: the real refunds of its orders wait for a person."`
+	HoldRefunds   bool `env:"-" xor:"hold" help:"With --role send: the real refunds of its orders wait for a person. This is the default."`
+	NoHoldRefunds bool `env:"-" xor:"hold" help:"With --role send: the real refunds of its orders go out at once. Only for a token that stays secret, never for a web page's."`
 	limitFlags
 	fileFlag
 	jsonFlag
@@ -33,9 +34,11 @@ func (c *tokenAddCmd) Run(s *session) error {
 	if fault := access.CheckName(c.Name); fault != "" {
 		return Usage(fmt.Errorf("NAME %s", fault))
 	}
-	if c.HoldRefunds && c.Role != store.RoleSend {
-		return Usage(errors.New("--hold-refunds is for a token that sends orders: give --role send, or leave it out"))
+	sends := c.Role == store.RoleSend
+	if (c.HoldRefunds || c.NoHoldRefunds) && !sends {
+		return Usage(errors.New("--hold-refunds and --no-hold-refunds are for a token that sends orders: give --role send, or leave them out"))
 	}
+	holdsRefunds := sends && !c.NoHoldRefunds
 	limits, err := c.limits(c.Role)
 	if err != nil {
 		return err
@@ -53,7 +56,7 @@ func (c *tokenAddCmd) Run(s *session) error {
 	token, secret := newToken()
 	var login loginSwitch
 	file, err := s.makeOrUpdate(c.DB, login.around(func(tx *store.Tx) error {
-		added, err := tx.PutToken(store.Token{Name: c.Name, Role: role, HoldRefunds: c.HoldRefunds, Limits: limits}, secret, who())
+		added, err := tx.PutToken(store.Token{Name: c.Name, Role: role, HoldRefunds: holdsRefunds, Limits: limits}, secret, who())
 		if err == nil && !added {
 			err = fmt.Errorf("there is a token %s already: give another name, or take that one away with `comanda token revoke %s`", c.Name, c.Name)
 		}
@@ -68,6 +71,9 @@ func (c *tokenAddCmd) Run(s *session) error {
 	}
 	s.printf("%s\n", token)
 	fmt.Fprintf(s.program.Stderr, "Keep it now: it is not shown again. Send it as Authorization: Bearer.\n%s\n", file)
+	if holdsRefunds {
+		fmt.Fprintln(s.program.Stderr, "The real refunds of its orders wait for you. A token that is made with --no-hold-refunds holds none.")
+	}
 	return nil
 }
 

@@ -67,7 +67,6 @@ func New(opt Options) *Console {
 		Settings:    opt.Settings,
 		Setup:       opt.Setup,
 		Listens:     opt.Listens,
-		CodeFile:    opt.CodeFile,
 		NoUnsigned:  opt.NoUnsigned,
 		NoOrders:    opt.NoOrders,
 		PaidRefunds: opt.PaidRefunds,
@@ -86,17 +85,16 @@ func New(opt Options) *Console {
 	c.trends = &trends.Pages{Site: site, NextSlot: opt.NextSlot}
 	c.tickets = &tickets.Pages{Site: site, Graph: opt.Graph, Settings: opt.Settings, Backups: opt.Backups, Sample: opt.Sample}
 	c.home = &home.Pages{
-		Site:            site,
-		SettingsPages:   c.settings,
-		BackupPages:     c.backup,
-		Troubles:        opt.Troubles,
-		Ready:           func() (_, _ []string) { return nil, nil },
-		Graph:           opt.Graph,
-		Setup:           opt.Setup,
-		Keeper:          opt.Keeper,
-		NoUnsigned:      opt.NoUnsigned,
-		RefundsUnsigned: opt.RefundsUnsigned,
-		Break:           opt.Break,
+		Site:          site,
+		SettingsPages: c.settings,
+		BackupPages:   c.backup,
+		Troubles:      opt.Troubles,
+		Ready:         func() (_, _ []string) { return nil, nil },
+		Graph:         opt.Graph,
+		Setup:         opt.Setup,
+		Keeper:        opt.Keeper,
+		NoUnsigned:    opt.NoUnsigned,
+		Break:         opt.Break,
 	}
 
 	// These calls go against the direction of the imports.

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"comanda/handlers/acts"
-	"comanda/handlers/console/internal/backup"
 	"comanda/handlers/console/internal/home"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/ops/whole"
@@ -165,7 +164,6 @@ func TestLaterWarningsLead(t *testing.T) {
 		"a missing backup": {Backup: new(whole.Newest)},
 		"no user":          {ByCode: true},
 		"a silent box":     {Boxes: []store.Box{{Silent: true}}},
-		"unsigned refunds": {Risks: backup.Risks{RefundsUnsigned: true}},
 	} {
 		s := newShop(t)
 		v := &page.Visit{Site: s.console.site, Lang: s.console.site.Languages()["en"]}

@@ -35,12 +35,9 @@ type Options struct {
 	Setup       *setup.Editor                                              // of comanda.toml; nil hides its sources, targets and alerts
 	Presets     map[string]string                                          // of the sources, as creditlist.Presets returns them
 	Listens     string                                                     // HOST:PORT
-	CodeFile    string                                                     // access.Setup.File, also where the server does not use one yet
 	NoUnsigned  bool                                                       // /webhooks/orders takes no unsigned order
 	NoOrders    bool                                                       // /webhooks/orders takes no order at all
 	Version     string                                                     // one line
-	// RefundsUnsigned says that an order without a signature can cause a real refund.
-	RefundsUnsigned bool
 	// PaidRefunds are the ways in which the settings refund a paid order for a credit limit.
 	PaidRefunds []paidrefund.Rule
 	// Zone is the time zone of the pages; nil means the machine's.

@@ -2,6 +2,7 @@ package settings
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"comanda/handlers/config"
@@ -33,4 +34,14 @@ func APIVersions(ctx context.Context, file *config.File, path string, disk store
 		all, _ = apiversion.Reports(nil, versions, now) // only the database can fail
 	}
 	return all
+}
+
+// peek reads a database, unless it is missing or would have to be upgraded first.
+func peek(ctx context.Context, path string, disk store.Options, read func(*store.Tx) error) bool {
+	if plan, err := store.PlanUpgrade(ctx, path, disk); err != nil || plan.From != plan.To {
+		return false
+	}
+	disk.MustExist = true
+	db, err := store.Open(ctx, path, disk)
+	return err == nil && errors.Join(db.View(ctx, read), db.Close()) == nil
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
-	"net"
 	"slices"
 	"strings"
 
@@ -42,8 +41,8 @@ func (c ServeConfig) WarnOfExposure(watch func() (reasons, warnings []string)) f
 }
 
 // LogListening names the endpoints of the server on a file and where its targets' effects go, lab or real, and warns of
-// one that takes unsigned orders, or through which passwords are seen.
-func (c ServeConfig) LogListening(log *slog.Logger, all []endpoint.Endpoint, file string, targets map[string]string, signedOnly bool) {
+// one through which passwords are seen.
+func (c ServeConfig) LogListening(log *slog.Logger, all []endpoint.Endpoint, file string, targets map[string]string) {
 	if c.Exposed() {
 		log.Warn(exposed.String()+"; `comanda passwd` sets one", "url", all[0].Base)
 	}
@@ -61,21 +60,6 @@ func (c ServeConfig) LogListening(log *slog.Logger, all []endpoint.Endpoint, fil
 	for _, e := range all[1:] {
 		log.Info("listening for webhooks alone", "url", e.Base)
 	}
-	for i, e := range all {
-		forTunnels := i > 0 // an address for webhooks alone is there for others to reach
-		if at, ok := e.Addr().(*net.TCPAddr); ok && c.Webhooks.Unsigned() && (forTunnels || (!at.IP.IsLoopback() && !signedOnly)) {
-			log.Warn("any caller that reaches this address may send orders: /webhooks/orders asks for no signature; give --webhook-secret-file", "url", e.Base)
-		}
-	}
-}
-
-// hasCashier is false for PostgreSQL, and for a file that can't be read.
-func (c ServeConfig) hasCashier(ctx context.Context) bool {
-	if store.IsURL(c.DB) {
-		return false
-	}
-	has, err := store.HasCashier(ctx, c.DB)
-	return has && err == nil
 }
 
 // NeedsUser reports whether these settings start only on a database that has a user.
@@ -95,10 +79,10 @@ func (c ServeConfig) ForStandIn(lost bool) ServeConfig {
 	return c
 }
 
-// CheckListeners refuses to listen where other machines reach a server that has no login, or that takes unsigned orders at
-// its address for webhooks, unless Insecure or ByCode allows it. It changes no database and makes none.
+// CheckListeners refuses to listen where other machines reach a server that has no login, unless Insecure or ByCode allows
+// it. It changes no database and makes none.
 func (c ServeConfig) CheckListeners(ctx context.Context) error {
-	if err := c.Webhooks.checkAddr(c.Addr, c.Insecure); err != nil {
+	if err := c.Webhooks.checkAddr(c.Addr); err != nil {
 		return err
 	}
 	if _, err := CheckHostPort("--addr", c.Addr); err != nil {

@@ -48,7 +48,7 @@ type ServeFlags struct {
 	Zone              string `placeholder:"ZONE" help:"The shop's time zone. Give a name such as America/Mexico_City. Without this flag it is the machine's."`
 	AdminPasswordFile string `group:"Operators" placeholder:"FILE" help:"A file with the password of the user admin. It is read at the start and whenever it changes. Without it, add users with comanda passwd."`
 	LoginFlag
-	Insecure bool `group:"Operators" help:"Accept other machines although there is no user. They can send orders, but can't open the console."`
+	Insecure bool `group:"Operators" help:"Accept other machines although there is no user. They can't open the console. Unless /webhooks/orders has a secret, they can send orders without a token, whose real refunds wait for you."`
 	logFlags
 }
 
@@ -93,7 +93,7 @@ func (f *RelayFlags) Checked(db string, file *config.File) (RelayConfig, error) 
 
 func (c *ServeFlags) webhooks() (w WebhookConfig, err error) {
 	f := c.Webhook
-	w = WebhookConfig{Addr: f.Addr, Window: f.Window, Concurrency: f.Concurrency, RefundUnsigned: f.UnsignedRefunds == "send"}
+	w = WebhookConfig{Addr: f.Addr, Window: f.Window, Concurrency: f.Concurrency}
 	w.NoOrders = c.NoOrders
 	if c.NoOrders && f.SecretFile != "" {
 		return w, Usage(errors.New("--no-orders closes /webhooks/orders, and --webhook-secret-file opens it to signed orders: give only one"))
@@ -116,7 +116,7 @@ func (c *ServeFlags) webhooks() (w WebhookConfig, err error) {
 	if w.Senders, err = withSources(w.Senders, c.Source); err != nil {
 		return w, Usage(err)
 	}
-	return w, w.checkAddr(cmp.Or(c.SetupAddr, c.Addr), c.Insecure)
+	return w, w.checkAddr(cmp.Or(c.SetupAddr, c.Addr))
 }
 
 // The bounds of the settings.

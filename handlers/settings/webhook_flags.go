@@ -7,19 +7,16 @@ import (
 	"strings"
 	"time"
 
-	"comanda/handlers/access"
 	"comanda/store"
 )
 
 // webhookFlags are serve's flags about senders, behind the prefix webhook-.
 type webhookFlags struct {
-	SecretFile  string        `placeholder:"FILE" help:"A file with the secrets that sign orders. They follow Standard Webhooks: whsec_ and base64, one a line. The file is read again when it changes. Without it, /webhooks/orders takes unsigned orders, unless the shop was set up on its welcome page."`
-	Addr        string        `placeholder:"HOST:PORT" help:"A second address that serves only /webhooks, for a tunnel or a proxy."`
+	SecretFile  string        `placeholder:"FILE" help:"A file with the secrets that sign orders. They follow Standard Webhooks: whsec_ and base64, one a line. The file is read again when it changes. Without it, an order needs a token of the role send whenever its request would need a login."`
+	Addr        string        `placeholder:"HOST:PORT" help:"A second address that serves only /webhooks, for a tunnel or a proxy. An order there needs a signature or a token."`
 	Window      time.Duration `default:"5m" placeholder:"DURATION" help:"How far a signature's time may be from now, 1s to 24h. 0 turns this check off."`
 	Rate        string        `default:"0" placeholder:"N/s" help:"The most requests from each sender, as N/s, N/m or N/h. 0 means no limit."`
 	Concurrency int           `default:"768" placeholder:"N" help:"How many requests each sender may make at the same time, 1 to 1024."`
-
-	UnsignedRefunds string `default:"wait" enum:"wait,send" placeholder:"WHAT" help:"In a shop with a source: what happens to the real refund of an unsigned order that came through a proxy or --webhook-addr. wait asks you first, and send sends it."`
 }
 
 // sourceFlag has no prefix: --source shop2=FILE.
@@ -36,9 +33,7 @@ type WebhookConfig struct {
 	Concurrency int
 	// AllowOrigins are the pages that may send orders from a browser, as browsers write an origin.
 	AllowOrigins []string
-	// RefundUnsigned lets an unsigned order from outside cause a real refund beside a source.
-	RefundUnsigned bool
-	// Closed: /webhooks/orders has no secret and takes no order, because the shop was set up on its welcome page.
+	// Closed: /webhooks/orders has no secret and takes no order without a token, because the shop was set up on its welcome page.
 	Closed bool
 	// NoOrders closes /webhooks/orders to every request.
 	NoOrders bool
@@ -51,7 +46,7 @@ type SenderConfig struct {
 	SecretFile string
 }
 
-// Unsigned reports whether /webhooks/orders takes orders without a signature.
+// Unsigned reports whether /webhooks/orders takes an order without a signature or a token, if its request needs no login.
 func (c WebhookConfig) Unsigned() bool {
 	return !c.Closed && !c.NoOrders && (len(c.Senders) == 0 || c.Senders[0].Name != "")
 }
@@ -84,19 +79,15 @@ func withSources(senders []SenderConfig, sources []string) ([]SenderConfig, erro
 	return senders, nil
 }
 
-func (w WebhookConfig) checkAddr(mainAddr string, insecure bool) error {
+func (w WebhookConfig) checkAddr(mainAddr string) error {
 	if w.Addr == "" {
 		return nil
 	}
-	host, err := CheckHostPort("--webhook-addr", w.Addr)
-	if err != nil {
+	if _, err := CheckHostPort("--webhook-addr", w.Addr); err != nil {
 		return err
 	}
 	if _, port, _ := net.SplitHostPort(w.Addr); w.Addr == mainAddr && port != "0" {
 		return Usage(fmt.Errorf("--webhook-addr %s is --addr too, which serves everything: give another port", w.Addr))
-	}
-	if w.Unsigned() && !insecure && !access.IsLoopback(host) {
-		return Usage(fmt.Errorf("--webhook-addr %s can be reached from other machines and /webhooks/orders asks for no signature: give --webhook-secret-file or --no-orders, or --insecure if that is what you want", w.Addr))
 	}
 	return nil
 }

@@ -95,7 +95,7 @@ func (c Config) checkSigner(all *problems) {
 	}
 	switch {
 	case c.Signature == "":
-		all.add("signature", "say who signs, such as signature = \"hmac\", or \"none\" for senders on this machine")
+		all.add("signature", "say who signs, such as signature = \"hmac\", or \"none\" for a sender with a token of the role send")
 	case c.Signature == "none" && c.SecretFile != "":
 		all.add("secret-file", "leave it out: signature = \"none\" checks no secret")
 	case c.Signature != "none" && c.SecretFile == "":

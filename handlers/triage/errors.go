@@ -22,4 +22,4 @@ func noCreditAnswer(cause error) error { return fmt.Errorf("%w: %w", ErrNoCredit
 var ErrDecisionGone = errors.New("the standing decision is gone")
 
 // ErrUnsigned refuses an Arrival that is Unsigned, because the shop is set up. Nothing was written.
-var ErrUnsigned = errors.New("the shop is set up, so it takes only signed orders")
+var ErrUnsigned = errors.New("the shop is set up, so an order needs a signature or a token")

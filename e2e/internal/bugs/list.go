@@ -61,7 +61,7 @@ var All = []Bug{
 		"OLD; if e.likely.guessed && BUG { return true }", byModel),
 	change("goods that were given back before they left stay out", "store/internal/shop/part_refunds_stock.go", "} else {\n\t\t\tawaits = 1", "} else if !BUG { awaits = 1", bySimulation),
 	change("a payment is decided twice", "schema/book/holds.go", "case SamePayment, OtherDecision:", "OLD if BUG { continue }", byModel),
-	change("an unsigned order causes a real refund", "handlers/doors.go", "besideSource && fromOutside", "OLD && !BUG", bySimulation),
+	change("an unsigned order causes a real refund", "handlers/admit.go", "from.Hold = book.Unsigned", "if !BUG { OLD }", bySimulation),
 	change("a view adds up refunds in its own way", "store/internal/shop/given_back.go", "atShop := s.Outside", "OLD; if !atShop.IsZero() && BUG { atShop = money.Amount{} }", bySimulation),
 
 	// The till.

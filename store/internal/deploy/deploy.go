@@ -33,9 +33,8 @@ type Settings struct {
 	Effects   []string                 `json:"effects,omitempty"`    // the names of its real targets
 	Keep      map[string]time.Duration `json:"keep,omitempty"`       // for how long the ended runs of a workflow stay
 
-	// These tell the doctor how a server was started. They apply to no other process.
+	// This tells the doctor how a server was started. It applies to no other process.
 	login.LocalLoginSettings
-	TakesUnsigned bool `json:"takes_unsigned,omitempty"` // /webhooks/orders is open, and asks for no signature
 }
 
 // process is a row of deployments. Package appdb adds the member app_db to its settings.

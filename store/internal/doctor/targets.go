@@ -2,11 +2,9 @@ package doctor
 
 import (
 	"context"
-	"slices"
 	"time"
 
 	"comanda/store/internal/engine"
-	"comanda/store/internal/login"
 	"comanda/store/internal/outbox"
 )
 
@@ -33,13 +31,6 @@ func checkTargets(ctx context.Context, db *DB) []Check {
 			all = append(all, Check{Code: "target_held", Of: t.Name, Name: "target " + t.Name + " held", Level: LevelWarning,
 				Answer: "until " + time.UnixMilli(until).UTC().Format(time.RFC3339),
 				Detail: why + "; `comanda targets resume " + t.Name + "` ends it"})
-		}
-		if err != nil || !slices.ContainsFunc(targets, func(t outbox.Target) bool { return t.Real() && outbox.Family(t.Name) == outbox.LedgerRefund }) {
-			return err
-		}
-		tokens, err := tx.login.TokensThatRefund()
-		for _, name := range tokens {
-			all = append(all, Check{Code: "token", Of: name, Name: "token " + name, Level: LevelWarning, Answer: "its orders are refunded for real, without a person", Detail: login.TokenRefundsAdvice})
 		}
 		return err
 	})

@@ -72,17 +72,6 @@ func (tx *Tx) PutToken(t Token, secret [32]byte, who string) (bool, error) {
 	return true, tx.logChange(who, "token added", "token "+t.Name, t.Allowed())
 }
 
-// TokenRefundsAdvice is the warning of a token that TokensThatRefund lists, in a shop with real refunds.
-const TokenRefundsAdvice = "any visitor of the till's page can read this token, and cause a real refund with it: " +
-	"revoke it, and make another with `comanda token add NAME --role send --hold-refunds`"
-
-const sqlTokensThatRefund = `SELECT name FROM tokens WHERE role = 'send' AND hold_refunds = 0 ORDER BY name`
-
-// TokensThatRefund lists the tokens whose orders are refunded without a person's word.
-func (tx *Tx) TokensThatRefund() ([]string, error) {
-	return engine.Collect(tx.sql, sqlTokensThatRefund, nil, engine.ScanText)
-}
-
 const sqlRevokeToken = `DELETE FROM tokens WHERE name = $1`
 
 // RevokeToken takes a token away. False means that there is none of that name.

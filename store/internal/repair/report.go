@@ -38,7 +38,7 @@ type Report struct {
 	//	"relay"    the relay is paused
 	//	"targets"  lost targets are real again, and paused
 	//	"credit"   limits or their modes may be lost, and the target refund is paused
-	//	"set_up"   the shop takes only signed orders, and refunds of paid orders must be confirmed again
+	//	"set_up"   an order needs a signature or a token, and refunds of paid orders must be confirmed again
 	//	"sources"  orders that were paid before the repair are held when they arrive
 	//	"pruning"  the nightly pruning is off
 	//	"machine"  the file does not know its machine, and is held

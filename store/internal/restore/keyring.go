@@ -176,10 +176,34 @@ func readReplacedKeyring(ctx context.Context, path string) (k keyring) {
 	}
 	_ = engine.InspectRemains(ctx, path, func(conn *sql.Conn) error {
 		f := replacedFile{ctx: ctx, conn: conn}
-		k, _ = readKeyring(func(text string, row func(scan func(...any) error) error) error { return f.each(text, nil, row) })
+		each := func(text string, row func(scan func(...any) error) error) error { return f.each(text, nil, row) }
+		k, _ = readKeyring(each)
+		if !holdsByDefault(each) {
+			k.holdRefunds()
+		}
 		return nil
 	})
 	return k
+}
+
+const sqlHoldsByDefault = `SELECT 1 FROM schema_steps WHERE version >= 106 LIMIT 1`
+
+// holdsByDefault reports whether a file is known to have migration 106. Only there is a send token that holds no refunds
+// its owner's choice.
+func holdsByDefault(each eachRow) (found bool) {
+	err := each(sqlHoldsByDefault, func(func(...any) error) error {
+		found = true
+		return nil
+	})
+	return found && err == nil
+}
+
+// holdRefunds does to the tokens what migration 106 does.
+func (k keyring) holdRefunds() {
+	for name, t := range k.tokens.rows {
+		t.holdsRefunds = t.role == login.RoleSend
+		k.tokens.rows[name] = t
+	}
 }
 
 // endedAfter reports whether the log ends with a removal of the subject that another file does not know of.

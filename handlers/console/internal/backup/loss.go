@@ -52,16 +52,12 @@ func UnreadSettingsSentence(l *page.Language, unread *recovery.UnreadSettings) p
 // Risks are the settings from which the last sentences of the first page's status follow.
 type Risks struct {
 	MakesWholeBackups bool
-	RefundsUnsigned   bool
 }
 
-// Sentences tell of a disk that takes no write, and of a door by which a stranger causes refunds.
+// Sentences tell of a disk that takes no write.
 func (r Risks) Sentences(l *page.Language, troubles trouble.List) (all []page.Sentence) {
 	if r.MakesWholeBackups && len(troubles.Only(trouble.DiskFull, trouble.CommitFailed)) > 0 {
 		all = append(all, page.Sentence{Level: "warn", Text: l.Say("loss.back_up"), Link: page.BackupsPath})
-	}
-	if r.RefundsUnsigned {
-		all = append(all, page.Sentence{Level: "warn", Text: l.Say("loss.unsigned"), Link: manual.Address("orders#sign-orders", l.Code)})
 	}
 	return all
 }

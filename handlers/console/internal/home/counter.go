@@ -62,7 +62,7 @@ type CounterSheet struct {
 	Offsite  *offsite.Status // nil without a bucket
 	Restore  afterRestore
 	Left     []string // of the owner's steps
-	Signed   bool     // orders need a signature, so the sample curl command would be refused
+	Signed   bool     // orders need a signature or a token, so the sample curl command would be refused
 
 	refusedAt map[string]int64 // by source, if its latest webhook was refused
 	ByCode    bool             // the visitor came in by the code, and there is no user
@@ -75,7 +75,7 @@ type CounterSheet struct {
 	OffersSetUp bool
 
 	empty    bool
-	noOrders bool // /webhooks/orders is closed
+	noOrders bool // a trial order would be refused
 
 	Risks backup.Risks
 }
@@ -90,8 +90,10 @@ func (c *Pages) counter(v *page.Visit) error {
 		return v.ShowUnusable()
 	}
 	ofServer := c.serverTroubles()
-	s := CounterSheet{Host: v.Request().Host, File: c.DB.Path(), Sample: c.IsDemo, Signed: c.NoUnsigned, ByCode: you.ByCode}
-	s.noOrders = c.SettingsPages.NoOrders
+	s := CounterSheet{Host: v.Request().Host, File: c.DB.Path(), ByCode: you.ByCode}
+	s.noOrders = c.SettingsPages.RefusesTrialOrder(v)
+	s.Signed = c.NoUnsigned || s.noOrders
+	s.Sample = c.IsDemo && !c.Gate.LoginRequired() // the sample order has no token
 	readStatus := func(tx *store.Tx) error {
 		readSteps := func() (err error) { s.Left, err = c.SettingsPages.StepsLeft(tx); return err }
 		readRest := func() error { return s.read(tx, c) }
@@ -221,7 +223,7 @@ func (s *CounterSheet) troubles(ofServer trouble.List) trouble.List {
 }
 
 func (s *CounterSheet) read(tx *store.Tx, c *Pages) (err error) {
-	s.Risks = backup.Risks{MakesWholeBackups: c.Keeper != nil, RefundsUnsigned: c.RefundsUnsigned}
+	s.Risks = backup.Risks{MakesWholeBackups: c.Keeper != nil}
 	s.Now = tx.Now()
 	var newest []store.Order
 	err = tx.Together(store.Into(&s.empty, tx.IsEmptyShop), store.Into(&s.Stuck, tx.StuckTickets), store.Into(&s.Waiting, tx.WaitingTickets),

@@ -32,14 +32,13 @@ type Pages struct {
 	SettingsPages *settings.Pages
 	BackupPages   *backup.Pages
 
-	Troubles        func() trouble.List
-	Ready           func() (reasons, warnings []string) // of /readyz
-	Graph           graph.Graph
-	Setup           *setup.Editor
-	Keeper          *whole.Keeper
-	NoUnsigned      bool
-	RefundsUnsigned bool
-	Break           breakit.Game
+	Troubles   func() trouble.List
+	Ready      func() (reasons, warnings []string) // of /readyz
+	Graph      graph.Graph
+	Setup      *setup.Editor
+	Keeper     *whole.Keeper
+	NoUnsigned bool
+	Break      breakit.Game
 
 	lowRanked lowCache
 }

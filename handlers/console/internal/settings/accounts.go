@@ -182,7 +182,7 @@ func (c *Pages) addToken(v *page.Visit) error {
 	}
 	token, secret := access.NewToken()
 	notes, err := changeAccess(v, func(tx *store.Tx) error {
-		added, err := tx.PutToken(store.Token{Name: name, Role: role, HoldRefunds: role == store.RoleSend && f.Has("hold")}, secret, v.Who())
+		added, err := tx.PutToken(store.Token{Name: name, Role: role, HoldRefunds: role == store.RoleSend && !f.Has("no_hold")}, secret, v.Who())
 		if err == nil && !added {
 			return page.AccessFault("access.taken")
 		}

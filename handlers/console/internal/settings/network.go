@@ -102,9 +102,6 @@ func (c *Pages) openToNetwork(v *page.Visit) error {
 	if err == nil && you == "" {
 		err = page.AccessFault("network.user_first")
 	}
-	if err == nil { // first, or after a kill the saved address would take unsigned orders
-		err = access.MarkOpened(c.CodeFile)
-	}
 	var result setup.Result
 	if err == nil {
 		result, err = c.Setup.OpenAt(v.Request().Context(), net.JoinHostPort("0.0.0.0", port))

@@ -48,7 +48,7 @@ type userRow struct {
 type tokensCard struct {
 	Rows       []tokenRow
 	NewRoles   []option // of a new token
-	OffersHold bool     // a new token's refunds can be made to wait for a person
+	OffersHold bool     // the form asks whether a new token holds refunds
 	Password   *PasswordPrompt
 }
 

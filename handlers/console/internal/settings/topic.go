@@ -26,7 +26,6 @@ type Pages struct {
 	Settings    []page.Setting
 	Setup       *setup.Editor
 	Listens     string
-	CodeFile    string
 	NoUnsigned  bool
 	NoOrders    bool
 	PaidRefunds []paidrefund.Rule

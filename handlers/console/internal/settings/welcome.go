@@ -106,7 +106,7 @@ func whileOffered(v *page.Visit, show func(hasTrials bool) error) error {
 // welcome is GET /welcome: the four ways into a new shop.
 func (c *Pages) welcome(v *page.Visit) error {
 	return whileOffered(v, func(hasTrials bool) error {
-		return v.Show(http.StatusOK, "welcome", page.Sheet{Body: WelcomeView{HasTrials: hasTrials, NoOrders: c.NoOrders}})
+		return v.Show(http.StatusOK, "welcome", page.Sheet{Body: WelcomeView{HasTrials: hasTrials, NoOrders: c.RefusesTrialOrder(v)}})
 	})
 }
 
@@ -255,4 +255,9 @@ func (c *Pages) setZone(v *page.Visit) error {
 		return warnOfSettings(v, err)
 	}
 	return settingsSaved(v, "/settings", setup.Ref{Kind: "zone"}, result)
+}
+
+// RefusesTrialOrder reports whether the visitor's order without a token would be refused, so that no page offers one.
+func (c *Pages) RefusesTrialOrder(v *page.Visit) bool {
+	return c.NoOrders || !c.Gate.NeedsNoLogin(v.Request())
 }

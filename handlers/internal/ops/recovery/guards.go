@@ -25,7 +25,7 @@ type Guards struct {
 
 	Listener *Listener `json:"listener,omitempty"` // nil unless the settings are managed
 
-	Way      string `json:"set_up"` // of the welcome page: such a shop takes only signed orders
+	Way      string `json:"set_up"` // of the welcome page: such a shop takes no order without a signature or a token
 	Currency string `json:"currency"`
 	Till     bool   `json:"has_till,omitempty"` // see Managed
 

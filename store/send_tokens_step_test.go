@@ -1,0 +1,50 @@
+package store
+
+import (
+	"slices"
+	"testing"
+
+	"comanda/schema"
+	"comanda/store/internal/outbox/outboxtest"
+	"comanda/store/pgtest"
+)
+
+// beforeHoldByDefault is a file of schema 105. Its send token was made without a hold.
+func beforeHoldByDefault(t *testing.T) string {
+	pgtest.FileOnly(t, "migrates and restores files")
+	path := outboxtest.EmptyPath(t)
+	all := steps(t)
+	mustMigrate(t, path, all[:slices.IndexFunc(all, func(s schema.Step) bool { return s.Version == 106 })])
+	app := raw(t, path)
+	mustExec(t, app, `INSERT INTO tokens (name, role, secret, created_at) VALUES ('page', 'send', randomblob(32), 1), ('reader', 'view', randomblob(32), 1)`)
+	noError(t, app.Close())
+	return path
+}
+
+func TestOlderSendTokensHoldRefunds(t *testing.T) {
+	db := open(t, beforeHoldByDefault(t), Options{})
+	wantNumber(t, db, 1, `SELECT count(*) FROM tokens WHERE hold_refunds = 1 AND name = 'page'`)
+	wantNumber(t, db, 1, `SELECT count(*) FROM tokens WHERE hold_refunds = 0 AND name = 'reader'`)
+}
+
+// A restore carries the tokens over from the file that it replaces, which it does not migrate.
+func TestRestoreOverAnOlderFileHoldsRefunds(t *testing.T) {
+	older := beforeHoldByDefault(t)
+	upgraded := outboxtest.EmptyPath(t)
+	noError(t, Copy(t.Context(), older, upgraded))
+	db := open(t, upgraded, Options{})
+	backup := backupOf(t, db).File
+	noError(t, db.Update(t.Context(), func(tx *Tx) error {
+		return errOf(tx.PutToken(Token{Name: "server", Role: RoleSend}, secretOf("server"), ""))
+	}))
+	noError(t, db.Close())
+
+	for replaced, want := range map[string]string{
+		older:    "; page send, refunds wait, reader view; key ",
+		upgraded: "; page send, refunds wait, reader view, server send; key ",
+	} {
+		if _, keys, _ := restoreKeys(t, RestoreRequest{From: backup, To: replaced}); keys != want {
+			t.Errorf("the restored file has %q, want %q", keys, want)
+		}
+	}
+}
