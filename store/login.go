@@ -39,9 +39,6 @@ const (
 // ErrNoOwner is returned by a change that would leave a cashier without an owner. See [login.ErrNoOwner].
 var ErrNoOwner = login.ErrNoOwner
 
-// HasCashier reports whether the file at path, if there is one, has a cashier. See [login.HasCashier].
-func HasCashier(ctx context.Context, path string) (bool, error) { return login.HasCashier(ctx, path) }
-
 // HasAccounts reports whether the file at path, if there is one, has an account. See [login.HasAccounts].
 func HasAccounts(ctx context.Context, path string) (has bool, err error) {
 	return login.HasAccounts(ctx, path)

@@ -142,7 +142,7 @@ func (b *box) save(name, text string)  { check(os.WriteFile(b.path(name), []byte
 // launch starts a command line as a process.
 func (b *box) launch(words []string, stdout, stderr io.Writer, code *int) *machine.Process {
 	if words = append(slices.Clone(words), "--db", b.path("comanda.db")); words[0] == "serve" {
-		words = append(words, "--addr", b.address, "--insecure") // so that a stranger's order is taken
+		words = append(words, "--addr", b.address, "--insecure", "--require-login=false") // so that a stranger's order is taken, and the till's
 	}
 	if words[0] == "serve" && b.newName != "" {
 		words = append(words, "--shop", b.newName)

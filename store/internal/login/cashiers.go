@@ -1,7 +1,6 @@
 package login
 
 import (
-	"context"
 	"errors"
 
 	"comanda/store/internal/outbox"
@@ -13,20 +12,8 @@ var ErrNoOwner = errors.New("a shop with a cashier needs an owner, which is a us
 
 const (
 	hasCashier    = `(EXISTS (SELECT 1 FROM accounts WHERE role = 'cashier') OR EXISTS (SELECT 1 FROM tokens WHERE role = 'cashier'))`
-	sqlHasCashier = `SELECT ` + hasCashier
 	sqlLacksOwner = `SELECT ` + hasCashier + ` AND NOT EXISTS (SELECT 1 FROM accounts WHERE role = 'operate')`
 )
-
-// HasCashier reports whether a user or a token has the role cashier.
-func (tx *Tx) HasCashier() (has bool, err error) {
-	_, err = tx.sql.Find(sqlHasCashier, nil, &has)
-	return has, err
-}
-
-// HasCashier is Tx.HasCashier for a database that is not open. It reads as HasAccounts does.
-func HasCashier(ctx context.Context, path string) (bool, error) {
-	return askUnopened(ctx, path, sqlHasCashier)
-}
 
 // CheckOwner returns ErrNoOwner if the shop has a cashier and no owner.
 func (tx *Tx) CheckOwner() error {
