@@ -38,14 +38,14 @@ func TestPostgresRefusedAtTheStart(t *testing.T) {
 	wantNoStart(t, server.URL()+"2", "createdb")
 	wantNoStart(t, pgtest.Standby(t, server, pglab.Async).URL(), "give the primary's address")
 	ask(`CREATE ROLE guest LOGIN PASSWORD 'of-the-guest'`)
-	wantNoStart(t, "postgres://guest:of-the-guest@"+server.Addr()+"/postgres", "make the role the owner")
+	wantNoStart(t, "postgres://guest:of-the-guest@"+server.Addr()+"/postgres", "CREATE SCHEMA comanda AUTHORIZATION guest")
 	ask(`CREATE TABLE orders (id int)`)
-	wantNoStart(t, server.URL(), "give comanda a database of its own")
+	wantNoStart(t, server.URL()+"?search_path=public", "give comanda a database of its own")
 	if n := ask(`SELECT count(*) FROM pg_tables WHERE schemaname = 'public'`); n != "1" {
 		t.Errorf("the other program's database has %s tables", n)
 	}
 
-	tr := newTrade(t, server.URL()+"?search_path=comanda")
+	tr := newTrade(t, server.URL())
 	s := must(tr.Serve(""))(t)
 	advice := tr.logs(s, "switch both on")
 	tr.do(server.Set(t.Context(), "fsync", "off"))
@@ -58,14 +58,13 @@ func TestPostgresRefusedAtTheStart(t *testing.T) {
 
 func TestPostgresBehindPgBouncer(t *testing.T) {
 	server := serverToBreak(t)
-	const schema = "?search_path=comanda"
 	pooled := func(mode string) string {
 		address, stop, err := server.Pooler(t.Context(), mode)
 		if errors.Is(err, pglab.ErrNoPooler) {
 			t.Skip(err)
 		}
 		t.Cleanup(must(stop, err)(t))
-		return address + schema
+		return address
 	}
 	wantNoStart(t, pooled("transaction"), "set pool_mode = session")
 	tr := newTrade(t, pooled("session"))
@@ -75,7 +74,7 @@ func TestPostgresBehindPgBouncer(t *testing.T) {
 	must(pglab.Ask(t.Context(), server.URL(), `SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE application_name = 'comanda'`))(t)
 	tr.takes(30)
 	stop()
-	tr.endsWell(server.URL()+schema, s)
+	tr.endsWell(server.URL(), s)
 }
 
 // The server's own setting would lose the last 10 s at the kill.

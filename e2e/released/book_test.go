@@ -145,7 +145,6 @@ func TestReleasedBookOnPostgreSQL(t *testing.T) {
 		s.File = pgtest.Server(t).URL()
 		runPostgres(t, "pg_restore", "--single-transaction", "--no-owner", "--dbname", s.File, dump)
 		s.checkReading(was, r.undoubted)
-		s.run("upgrade", "--no-backup") // restore takes no older database
 		s.adopt()
 		s.open(oldGateway)
 		s.sameMoney(r.expected(was))

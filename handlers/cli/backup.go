@@ -217,10 +217,29 @@ func firstIDs(ids []string) string {
 	return ": " + strings.Join(ids, ", ")
 }
 
+// upgradeDump upgrades a PostgreSQL database that was loaded from an earlier release's dump. The plan refuses an empty one.
+func (c *restoreCmd) upgradeDump(s *session) error {
+	opt, done := s.withProgress()
+	defer done()
+	plan, err := store.PlanUpgrade(s.ctx, c.DB, opt)
+	if err != nil {
+		return err
+	}
+	if len(plan.Steps) == 0 {
+		return nil
+	}
+	return s.openToUpgrade(c.DB, opt, func(*store.DB) error { return nil })
+}
+
 // afterwards is restore without a file.
 func (c *restoreCmd) afterwards(s *session) error {
 	if !c.Adopt {
 		if err := refuseUnreadRows(s, c.DB); err != nil {
+			return err
+		}
+	}
+	if c.Adopt && store.IsURL(c.DB) {
+		if err := c.upgradeDump(s); err != nil {
 			return err
 		}
 	}
@@ -311,7 +330,7 @@ func (c *upgradeCmd) Run(s *session) error {
 			return settings.NeedsFile(c.DB, "the backup before an upgrade", usePgDump+", then add --no-backup")
 		}
 		opt.Log = slog.New(slog.NewTextHandler(s.program.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
-		err = s.open(c.DB, opt, func(*store.DB) error { return nil })
+		err = s.openToUpgrade(c.DB, opt, func(*store.DB) error { return nil })
 	}
 	switch {
 	case err != nil:

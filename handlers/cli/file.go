@@ -26,6 +26,7 @@ func (s *session) onDisk(own store.Options) store.Options {
 	opt := s.program.Disk
 	opt.Readers, opt.ReadFor = cmp.Or(opt.Readers, readers), cmp.Or(own.ReadFor, opt.ReadFor)
 	opt.MustExist, opt.Progress, opt.BeforeUpgrade, opt.Log = own.MustExist, own.Progress, own.BeforeUpgrade, cmp.Or(own.Log, opt.Log)
+	opt.NoMigrate = own.NoMigrate
 	return opt
 }
 
@@ -45,7 +46,14 @@ func (s *session) withFile(path string, do func(*store.DB) error) error {
 	return s.open(path, store.Options{MustExist: true}, do)
 }
 
+// open upgrades no schema on PostgreSQL, where that would stop the servers of other machines, and without a backup.
 func (s *session) open(path string, opt store.Options, do func(*store.DB) error) error {
+	opt.NoMigrate = store.IsURL(path)
+	return s.openToUpgrade(path, opt, do)
+}
+
+// openToUpgrade is open for the commands whose job includes an upgrade.
+func (s *session) openToUpgrade(path string, opt store.Options, do func(*store.DB) error) error {
 	if loss := recovery.FindLoss(s.ctx, path, s.backupDir()); loss != nil && !opt.MustExist {
 		return loss
 	}

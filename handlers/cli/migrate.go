@@ -24,7 +24,7 @@ func (c *migrateCmd) Run(s *session) error {
 	opt.Log = slog.New(slog.NewTextHandler(s.program.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	var m migration
 	var path string
-	err := s.open(c.DB, opt, func(db *store.DB) error {
+	err := s.openToUpgrade(c.DB, opt, func(db *store.DB) error {
 		path = s.show(db.Path()) // absolute, so that a pipeline's log shows a forgotten --db
 		m.From, m.To = store.Migrated(db)
 		return nil

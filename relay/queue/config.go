@@ -20,8 +20,8 @@ import (
 // process leaves the tickets pending whose effect it lacks. A program that only adds tickets can use [comanda/store/enqueue].
 type Config struct {
 	// Database is the path of a SQLite file, or a postgres:// URL. Open must be the one that creates the file, so give a
-	// SQLite database that you have already to AppDB. On PostgreSQL, add search_path=comanda to the URL to keep the tables in a
-	// schema of their own.
+	// SQLite database that you have already to AppDB. On PostgreSQL, new tables go into the schema comanda, unless the
+	// URL names another with search_path.
 	Database string
 
 	// Tasks are the effects and workflows. Those that a workflow or a Periodic names need not be listed.

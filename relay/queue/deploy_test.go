@@ -132,7 +132,7 @@ func TestNoMigrate(t *testing.T) {
 		noError(t, must(store.Open(t.Context(), config.Database, store.Options{Steps: allButLast})).Close())
 	}
 	openOlder()
-	wantError(t, errOf(queue.Open(t.Context(), config)), store.ErrRefused, "NoMigrate")
+	wantError(t, errOf(queue.Open(t.Context(), config)), store.ErrRefused, "run `comanda migrate`")
 	openOlder()
 
 	config.Database = emptyDatabase()

@@ -180,7 +180,7 @@ func (s *walletSoak) backUp(database string) {
 func (s *walletSoak) restore(database string) {
 	backup := s.backupOf(database)
 	if store.IsURL(database) {
-		must(pglab.Ask(s.t.Context(), database, `SET client_min_messages = error; DROP SCHEMA public CASCADE; CREATE SCHEMA public`))
+		must(pglab.Ask(s.t.Context(), database, `SET client_min_messages = error; DROP SCHEMA IF EXISTS comanda, public CASCADE; CREATE SCHEMA public`))
 		s.run("pg_restore", "--single-transaction", "--dbname", database, backup)
 		return
 	}

@@ -49,7 +49,8 @@ var (
 
 // Outbox is comanda's table of tickets, in the database of the caller's transaction. The zero value is usable.
 type Outbox struct {
-	// Schema is that of comanda's tables on PostgreSQL. Without it they must be on the connection's search_path.
+	// Schema is that of comanda's tables on PostgreSQL. Without it, each Add spends a round trip to look for them on
+	// the connection's search_path, and takes the schema comanda if they are not there.
 	Schema string
 }
 

@@ -19,7 +19,10 @@ func TestLinksNextToNothing(t *testing.T) {
 	}
 	got := strings.Fields(string(out))
 	slices.Sort(got)
-	want := []string{"comanda/schema/ident", "comanda/store/enqueue", "comanda/store/internal/outbox/form", "comanda/store/internal/outbox/guest"}
+	want := []string{
+		"comanda/schema/ident", "comanda/schema/pgschema", "comanda/store/enqueue",
+		"comanda/store/internal/outbox/form", "comanda/store/internal/outbox/guest",
+	}
 	if !slices.Equal(got, want) {
 		t.Errorf("beside the standard library it links %q, want %q", got, want)
 	}

@@ -34,7 +34,7 @@ func TestMoveOutOfPublic(t *testing.T) {
 	want(server.URL(), `CREATE ROLE shop LOGIN PASSWORD 'secret'; CREATE ROLE app LOGIN PASSWORD 'secret'`, "")
 	want(server.URL(), `CREATE DATABASE shop OWNER shop`, "")
 	r := Request{From: as("shop"), To: as("shop") + "?search_path=comanda"}
-	with(t, r.From, func(*store.DB) {})
+	with(t, r.From+"?search_path=public", func(*store.DB) {})
 	want(r.From, `INSERT INTO `+ticket+`; GRANT ALL ON ALL TABLES IN SCHEMA public TO app`, "")
 	if got := findings(r.From); got != "" {
 		t.Errorf("alone in public: %s", got)
@@ -56,7 +56,7 @@ func TestMoveOutOfPublic(t *testing.T) {
 	want(r.From, `SELECT string_agg(proname, ' ') FROM pg_proc WHERE pronamespace = 'public'::regnamespace`, "hex")
 	want(r.From, `SELECT string_agg(relname, ' ' ORDER BY relname) FROM pg_class WHERE relnamespace = 'public'::regnamespace`, "invoices move_progress")
 	want(r.From, `SELECT count(*) FROM pg_operator WHERE oprnamespace = 'public'::regnamespace`, "0")
-	want(as("app"), `INSERT INTO comanda.`+ticket+`; SELECT key FROM json_each('{"a": 1}')`, "a")
+	want(as("app")+"?search_path=public", `INSERT INTO comanda.`+ticket+`; SELECT key FROM json_each('{"a": 1}')`, "a")
 	if got := findings(r.To); got != "" {
 		t.Errorf("after the move: %s", got)
 	}

@@ -12,6 +12,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"time"
 
@@ -143,13 +144,19 @@ func (s *Server) Await(ctx context.Context, query string) error {
 	}
 }
 
-// Ask runs SQL in a session of its own, and returns the first value of the last answer, or "".
+// Ask runs SQL in a session of its own, and returns the first value of the last answer, or "". Unless the URL has
+// a search_path, comanda's tables need no schema in their names.
 func Ask(ctx context.Context, url, text string) (string, error) {
 	c, err := pgconn.Connect(ctx, url)
 	if err != nil {
 		return "", err
 	}
 	defer c.Close(ctx)
+	if !strings.Contains(url, "search_path=") {
+		if err := c.Exec(ctx, `SET search_path = comanda, public`).Close(); err != nil {
+			return "", err
+		}
+	}
 	all, err := c.Exec(ctx, text).ReadAll()
 	if err != nil || len(all) == 0 || len(all[len(all)-1].Rows) == 0 {
 		return "", err

@@ -23,11 +23,12 @@ func IsURL(db string) bool {
 // address is a parsed URL.
 type address struct {
 	config *pgconn.Config
-	schema string        // the parameter search_path, or "" for the role's own
+	schema string        // the parameter search_path, or ""
 	latest *atomic.Int32 // the host of the latest session, as an index for dial
 	login  *login
 
-	trustsStorage bool // the parameter trust_storage
+	foundSchema   *atomic.Pointer[string] // see findSchema
+	trustsStorage bool                    // the parameter trust_storage
 }
 
 // TrustStorage is how an address says that the server's storage makes commits durable without fsync. It is part of the
@@ -46,6 +47,7 @@ func parseAddress(url string) (address, error) {
 			"percent-encode signs such as / ? # @ %% in the password, and check the parameters and the files that they name")
 	}
 	a := address{config: config, schema: config.RuntimeParams["search_path"], latest: new(atomic.Int32)}
+	a.foundSchema = new(atomic.Pointer[string])
 	a.login = &login{url: "postgres://" + rest}
 	a.login.working.Store(config)
 	if strings.Contains(a.schema, ",") || strings.HasPrefix(a.schema, "pg_") {

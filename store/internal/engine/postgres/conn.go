@@ -23,6 +23,7 @@ type Conn struct {
 	mu       sync.Mutex
 	session  *pgconn.PgConn
 	name     string // of the session, random: a pooler that swaps sessions must not have another client's statement run
+	schema   string // the session's search_path; see findSchema
 	prepared map[signature]*pgconn.StatementDescription
 	changed  bool    // a statement has changed a row
 	warned   bool    // the server has sent a warning
@@ -82,18 +83,27 @@ func (c *Conn) connect(ctx context.Context) error {
 		return c.address.whyNotConnected(err)
 	}
 	c.name = rand.Text()[:10]
-	settings := c.settings + `; SET comanda.session = '` + c.name + `'`
-	if c.address.schema != "" {
-		settings += `; SET search_path = ` + quoteName(c.address.schema)
-	}
 	ctx, cancel := context.WithTimeout(ctx, c.address.config.ConnectTimeout)
 	defer cancel()
-	if err := session.Exec(ctx, settings).Close(); err != nil {
+	if err := c.setUp(ctx, session); err != nil {
 		_ = session.Close(ctx)
 		return c.address.whyNotConnected(err)
 	}
 	c.session, c.prepared = session, map[signature]*pgconn.StatementDescription{}
 	return nil
+}
+
+// setUp gives a new session its settings and its schema.
+func (c *Conn) setUp(ctx context.Context, session *pgconn.PgConn) (err error) {
+	c.schema, err = c.address.findSchema(ctx, session)
+	if err != nil {
+		return err
+	}
+	settings := c.settings + `; SET comanda.session = '` + c.name + `'`
+	if c.schema != "" {
+		settings += `; SET search_path = ` + quoteName(c.schema)
+	}
+	return session.Exec(ctx, settings).Close()
 }
 
 // use runs fn on the session, and tells a lost session from an error of the statement.

@@ -54,6 +54,7 @@
 //
 // # URLs
 //
+// Each session has one schema as its search_path: the URL's, or the one that own_schema.go finds.
 // DB.Path is a server's URL without its secrets, and opens nothing. Print a value of --db only through Redact.
 // store/move/doc.go describes a move between SQLite and PostgreSQL.
 package postgres

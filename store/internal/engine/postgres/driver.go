@@ -18,7 +18,7 @@ func (c *Conn) Pool() *sql.DB {
 	return pool
 }
 
-// Client opens a database as any other program would: it checks and migrates nothing.
+// Client opens a database in comanda's schema. It checks and migrates nothing.
 func Client(url string) (*sql.DB, error) {
 	a, err := parseAddress(url)
 	if err != nil {

@@ -28,6 +28,9 @@ var madeByAnother = []string{"23505", "42P06", "42P07", "42710", "42723"}
 // The errors of a step whose table is in use. It must not wait long, since it holds the write lock.
 var heldByAnother = []string{"55P03", "40P01"}
 
+// The errors of a role that may not create or use the schema.
+var lacksRights = []string{"42501", "3F000"}
+
 const migrationTries = 4
 
 // migrate applies the missing steps in one transaction.
@@ -46,8 +49,8 @@ func (s *Server) migrate(ctx context.Context) error {
 	if slices.Contains(heldByAnother, sqlState(err)) {
 		return refuse("%s can't be brought up to date while another client, such as pg_dump, uses its tables, and nothing was changed: start again when that has ended; pg_stat_activity shows it", s)
 	}
-	if sqlState(err) == "42501" || sqlState(err) == "3F000" {
-		return refuse("%s can't be set up (%v): make the role the owner of the database, or of a schema that ?search_path=NAME names", s, err)
+	if slices.Contains(lacksRights, sqlState(err)) {
+		return s.refuseRights(ctx, c, err)
 	}
 	return err
 }
@@ -59,16 +62,24 @@ func (s *Server) applyMissing(ctx context.Context, c *Conn) error {
 	}
 	s.FoundVersion = 0 // missing sets it
 	empty, todo, begin := found.number(1) == 0, s.config.Steps, `BEGIN`
-	switch {
-	case found.number(3) != 3 && found.number(4) == 1: // Relocate has left it
+	if leftByRelocate := found.number(3) != 3 && found.number(4) == 1; leftByRelocate {
 		return s.refuseClosed(ctx, c)
+	}
+	if empty {
+		if err := s.checkDefaultSchema(ctx, c); err != nil {
+			return err
+		}
+	}
+	switch {
 	case empty && !s.config.Serves:
 		return refuse("%s is empty: run `comanda migrate`, start `comanda serve` once, or give --db another address", s)
-	case empty && found.text(0) == "" && s.address.schema != "":
-		begin += `; CREATE SCHEMA ` + quoteName(s.address.schema)
+	case empty && found.text(0) == "" && c.schema != "":
+		begin += `; CREATE SCHEMA IF NOT EXISTS ` + quoteName(c.schema)
 	case empty:
 	case found.number(3) != 3:
-		return refuse("%s belongs to another program (it has a table %q), and nothing was touched: give comanda a database of its own, or a schema with ?search_path=comanda", s, found.text(2))
+		const refusal = "in %s, the schema %q belongs to another program (it has a table %q), and nothing was touched: " +
+			"give comanda a database of its own, or a new schema with ?search_path=NAME"
+		return refuse(refusal, s, found.text(0), found.text(2))
 	default:
 		if todo, err = s.missing(ctx, c, sqlVersions); err != nil || len(todo) == 0 {
 			return err
@@ -115,12 +126,10 @@ func (s *Server) missing(ctx context.Context, c *Conn, query string) ([]schema.S
 			return nil, refuse("schema step %s in %s differs from this program's: it belongs to another build of comanda; use that one", steps[0].Name, s)
 		}
 	}
-	if len(steps) > 0 && !s.config.Serves {
-		return nil, refuse("%s was made by an older comanda: back it up with pg_dump, then run `comanda migrate` or start `comanda serve` once, which brings it up to date", s)
-	}
-	isOlder := len(steps) > 0 && has.Newest > 0
-	if isOlder && s.config.NoMigrate {
-		const refusal = "%s has schema %d, this program needs %d, and NoMigrate is set: back it up with pg_dump, and run `comanda migrate`"
+	mayUpgrade := s.config.Serves && !s.config.NoMigrate
+	if len(steps) > 0 && !mayUpgrade {
+		const refusal = "%s was made by an older comanda (it has schema %d, and this program needs %d): " +
+			"back it up with pg_dump, then run `comanda migrate`"
 		return nil, refuse(refusal, s, has.Newest, steps[len(steps)-1].Version)
 	}
 	return steps, nil

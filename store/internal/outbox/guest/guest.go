@@ -1,5 +1,5 @@
 // Package guest inserts a ticket inside a transaction that an application has begun on a connection of its own, by
-// database/sql or by pgx. Its statements name no table but outbox. Applications link it through package enqueue, so it
+// database/sql or by pgx. Its statements name no table of comanda's but outbox. Applications link it through package enqueue, so it
 // imports no driver.
 package guest
 
@@ -11,6 +11,7 @@ import (
 	"reflect"
 	"strings"
 
+	"comanda/schema/pgschema"
 	"comanda/store/internal/outbox/form"
 )
 
@@ -96,12 +97,14 @@ const (
 	sqlInsertIfSafe = insertRow + ` /* /* */ -- */ AND current_setting('transaction_isolation') = 'read committed'
 	ON CONFLICT (idempotency_key) DO NOTHING`
 	sqlHas = `SELECT aggregate_id, effect_type, payload, not_before FROM outbox WHERE idempotency_key = $1`
+	// In the same way, SQLite answers this with an empty text.
+	sqlFindSchema = `SELECT '' /* /* */ -- */ || coalesce(` + pgschema.SQLOnPath + `, '` + pgschema.Default + "')\n"
 )
 
 var withTraceparent = strings.NewReplacer("not_before)", "not_before, traceparent)", "$5", "$5, $6")
 
 // Insert inserts a ticket inside an application's *sql.Tx or pgx.Tx, and reports whether its key was new. If not,
-// has is the content of the ticket with that key. schema is that of the tables on PostgreSQL, or "".
+// has is the content of the ticket with that key. schema is that of the tables on PostgreSQL, or "" to look it up.
 //
 // Above READ COMMITTED, ON CONFLICT fails if the key's row has changed since the snapshot, as it does when a relay claims
 // it. Reading the key first would make SERIALIZABLE transactions with neighbouring keys fail each other. So there the
@@ -110,6 +113,11 @@ func Insert(ctx context.Context, tx any, schema string, n form.Ticket) (has form
 	g, err := guestOf(ctx, tx)
 	if err != nil {
 		return has, false, err
+	}
+	if schema == "" {
+		if err := g.row(sqlFindSchema).Scan(&schema); err != nil {
+			return has, false, fmt.Errorf("look up comanda's schema: %w", err)
+		}
 	}
 	in := func(text string) string {
 		if n.Traceparent != "" { // only then, since an older schema lacks the column
