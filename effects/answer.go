@@ -277,9 +277,9 @@ func (a *answer) explain() (none store.TicketCause, sentence error) {
 	}
 	switch {
 	case a.location != "" && cause == "":
-		return a.moved(), translate.Errorf("the target moved to %s (%s)", a.hide(a.location), s)
+		return a.moved(), translate.Errorf("the target moved to %s (%s)", a.conceal(a.location), s)
 	case a.location != "":
-		return a.moved(), translate.Errorf("the target moved to %s (%s): %s", a.hide(a.location), s, cause)
+		return a.moved(), translate.Errorf("the target moved to %s (%s): %s", a.conceal(a.location), s, cause)
 	case cause != "":
 		return store.NewCause(store.CauseAnswered, "kind", "explained", "answer", s, "hint", a.cause), translate.Errorf("%s: %s", s, cause)
 	case m != "":
@@ -301,7 +301,7 @@ func (a *answer) needsNoBody() bool {
 }
 
 func (a *answer) moved() store.TicketCause {
-	return store.NewCause(store.CauseAnswered, "kind", "moved", "address", a.hide(a.location), "answer", a.statusLine(), "hint", a.cause)
+	return store.NewCause(store.CauseAnswered, "kind", "moved", "address", a.conceal(a.location), "answer", a.statusLine(), "hint", a.cause)
 }
 
 // message is the target's own sentence in its answer, or "".

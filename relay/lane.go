@@ -15,6 +15,7 @@ import (
 // lane sends the tickets of one real target, so that a slow or offline target holds up no other. It claims tickets for
 // free workers only, so none queues while its lease runs. lane_prefetch.go has the one exception.
 type lane struct {
+	url          string // the target's address in full; remote.Address is its stored form
 	remote       Remote
 	r            *Runner
 	log          *slog.Logger
@@ -47,8 +48,10 @@ type lane struct {
 func newLane(r *Runner, remote Remote) *lane {
 	hasOwnWaits := remote.RetryBase != 0 || remote.RetryMax != 0
 	remote = remote.withDefaults().withRetriesOf(r.opt)
+	url := remote.Address
+	remote.Address = store.Address(remote.Name, url)
 	l := &lane{
-		remote: remote, r: r, log: r.opt.Log.With("target", remote.Name),
+		remote: remote, url: url, r: r, log: r.opt.Log.With("target", remote.Name),
 		pace:    newPacer(remote),
 		workers: make(workers, remote.Concurrency),
 		poke:    make(chan struct{}, 1),
@@ -259,11 +262,11 @@ func (l *lane) logHalt(why store.Halt) {
 	}
 	switch why {
 	case store.HaltOtherAddress:
-		l.log.Error("another process was started with another address for this target; this one sends nothing there any more", "address", l.veil(l.remote.Address))
+		l.log.Error("another process was started with another address for this target; this one sends nothing there any more", "address", store.Veil(l.remote.Name, l.remote.Address, l.remote.Address))
 	case store.HaltNotReal:
 		l.log.Error("this target was made local; its effects are simulated in this file from now on")
 	}
 }
 
 // veil is a text for the log, without the secret path of the target's address.
-func (l *lane) veil(text string) string { return store.Veil(l.remote.Name, l.remote.Address, text) }
+func (l *lane) veil(text string) string { return store.Veil(l.remote.Name, l.url, text) }

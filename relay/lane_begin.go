@@ -135,7 +135,7 @@ func mayRequest(begun store.Begun, err error) error {
 func (l *lane) attempt(j *job, kind string) store.Begin {
 	return store.Begin{
 		Ticket: j.ticket.ID, Token: j.claim.Token, Letter: j.letter, Probe: j.claim.Probe,
-		Kind: kind, Target: l.remote.Name, Address: l.remote.Address,
+		Kind: kind, Target: l.remote.Name, Address: l.remote.Address, URL: l.url,
 		KeyTTL: l.remote.KeyTTL.Milliseconds(), Timeout: l.remote.Timeout.Milliseconds(),
 	}
 }

@@ -32,7 +32,7 @@ type Lister interface {
 // Remote is the settings of a real target. Name, Address, Client and Timeout are required.
 type Remote struct {
 	Name        string // the key prefix of its effects, or one of that store.Family
-	Address     string // as store.Address makes it
+	Address     string // its URL, or store.InCode; the database gets only what store.Address makes of it
 	Client      Client
 	Timeout     time.Duration // of one send or lookup, which the lease must outlast
 	KeyTTL      time.Duration // how long the target honours a key; 0 means that it honours none

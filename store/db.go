@@ -108,6 +108,10 @@ func Open(ctx context.Context, path string, opt Options) (*DB, error) {
 		return nil, errors.Join(err, db.Close())
 	}
 	if !opt.MustExist {
+		wipe := func() error { return retain.Wipe(ctx, db.retainDB) }
+		if err := upgrade.ScrubAddresses(ctx, s, wipe); err != nil {
+			return nil, errors.Join(err, db.Close())
+		}
 		_ = shop.AdoptLimits(ctx, s) // a full or damaged file must open too; exact ids work meanwhile, and the next start tries again
 	}
 	return db, nil

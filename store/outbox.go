@@ -237,8 +237,8 @@ func IsRowFault(err error) bool { return outbox.IsRowFault(err) }
 // IsRowHeld reports whether err is the ErrBusy of a row that another client's open transaction holds on PostgreSQL.
 func IsRowHeld(err error) bool { return outbox.IsRowHeld(err) }
 
-// Address is how an address is kept: without its query, which may hold a secret, but telling two queries apart.
-func Address(raw string) string { return outbox.Address(raw) }
+// Address is how a target's URL is stored: see [outbox.Address].
+func Address(target, raw string) string { return outbox.Address(target, raw) }
 
 // Veil takes the secret path of an effect's address out of a text: see [outbox.Veil].
 func Veil(effect, address, text string) string { return outbox.Veil(effect, address, text) }

@@ -24,17 +24,17 @@ func filesOwn() []string {
 		sqlText("backup.sqlDescribe"), sqlText("backup.sqlHomeTable"), sqlText("backup.sqlInsertHome"), sqlText("backup.sqlSecondPage"),
 		sqlText("outbox.sqlNewHome"), sqlText("restore.sqlReplacedHas"), sqlText("restore.sqlReplacedHasCodes"),
 		sqlText("retain.sqlHasLitestream"), sqlText("retain.sqlTxResultSlice"), sqlText("retain.sqlTxResultsOf"), sqlText("retain.sqlTxResult"),
-		sqlText("retain.sqlForgetTxResult")}, views.SQLDerivedRows...)
+		sqlText("retain.sqlForgetTxResult"), sqlText("upgrade.sqlTriggerText")}, views.SQLDerivedRows...)
 }
 
 // commonStatements are those that run on both databases.
 func commonStatements() []string {
-	s, own := readSource(), filesOwn()
+	s, own, forms := readSource(), filesOwn(), scrubForms()
 	s.files = slices.DeleteFunc(slices.Clone(s.files), func(f *ast.File) bool { return f.Name.Name == "engine" || f.Name.Name == "repair" })
 	beginnings := []string{sqlText("outbox.sqlInsertTickets"), sqlText("shop.insertForm"), sqlText("retain.forgetReasons"), sqlText("stock.putArticlesForm"),
 		sqlText("upgrade.sqlOldAtShop")} // the last is for an older schema
 	return slices.DeleteFunc(slices.Concat(s.texts(statement), variants(), Invariants()), func(text string) bool {
-		return slices.Contains(own, text) || slices.Contains(beginnings, text)
+		return slices.Contains(own, text) || slices.Contains(beginnings, text) || slices.Contains(forms, text)
 	})
 }
 

@@ -20,10 +20,10 @@ func TestNoSendBeginsAfterAKnownLoss(t *testing.T) {
 		return err
 	})
 	ids := put(t, db, TicketIssueRefund, 2)
-	c := claim(t, db, ClaimRequest{Scope: RealTarget(LedgerRefund, Address(address)), TargetOf: map[string]string{TicketIssueRefund: LedgerRefund}})
+	c := claim(t, db, ClaimRequest{Scope: RealTarget(LedgerRefund, address), TargetOf: map[string]string{TicketIssueRefund: LedgerRefund}})
 	for _, id := range ids { // the loss comes between the two
 		update(t, db, func(tx *Tx) error {
-			_, err := tx.BeginAttempt(Begin{Ticket: id, Token: c.Token, Kind: "send", Target: LedgerRefund, Address: Address(address), Letter: Letter{Key: "k", Body: []byte("{}")}})
+			_, err := tx.BeginAttempt(Begin{Ticket: id, Token: c.Token, Kind: "send", Target: LedgerRefund, Address: Address(LedgerRefund, address), Letter: Letter{Key: "k", Body: []byte("{}")}})
 			return err
 		})
 		wantNumber(t, db, 1, `SELECT count(*) FROM attempts`)

@@ -157,9 +157,9 @@ func TestEveryStatementPrepares(t *testing.T) {
 	client := raw(t, openNew(t).Path())
 	_, err := client.Exec(`CREATE TABLE comanda_tx_results (idempotency_key, result, rejection)`) // a Go program's
 	noError(t, err)
-	// Four are only parts of statements, and one is for an older schema.
-	unfit := []string{sqlText("outbox.sqlInsertTickets"), sqlText("shop.insertForm"), sqlText("backup.sqlInsertHome"), sqlText("stock.putArticlesForm"),
-		sqlText("upgrade.sqlOldAtShop")}
+	// The last is for an older schema, and the others are only parts of statements.
+	unfit := append(scrubForms(), sqlText("outbox.sqlInsertTickets"), sqlText("shop.insertForm"), sqlText("backup.sqlInsertHome"), sqlText("stock.putArticlesForm"),
+		sqlText("upgrade.sqlOldAtShop"))
 	for _, onServerOnly := range []string{sqlText("outbox.sqlClaimByTemplate"), sqlText("outbox.sqlClaimArrival")} {
 		unfit = append(unfit, onServerOnly, runs.WithStepSQL(shop.OrderSQL).Fill(onServerOnly))
 	}
@@ -235,4 +235,9 @@ func TestOneReaderOfCodes(t *testing.T) {
 			})
 		}
 	}
+}
+
+// scrubForms are statements without their tables and columns.
+func scrubForms() []string {
+	return []string{sqlText("upgrade.sliceForm"), sqlText("upgrade.setByIDForm"), sqlText("upgrade.valuesForm"), sqlText("upgrade.setByValueForm")}
 }

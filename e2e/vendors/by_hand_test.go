@@ -41,7 +41,7 @@ func newPresetShop(t *testing.T, name, payment string, client relay.Client) *pre
 	failsWithin, err := c.Dialect.Config.CanFailFor()
 	check(t, err)
 	return &presetShop{t, db, relay.NewRunner(relay.Options{DB: db, Holder: holder, Effects: relay.Effects{store.TicketPartRefund: effects.PartRefund{}},
-		SeededJitter: true, RetryBase: time.Millisecond, RetryMax: time.Millisecond, Remotes: []relay.Remote{{Name: store.LedgerRefund, Address: store.Address(c.URL), Client: client,
+		SeededJitter: true, RetryBase: time.Millisecond, RetryMax: time.Millisecond, Remotes: []relay.Remote{{Name: store.LedgerRefund, Address: c.URL, Client: client,
 			Timeout: c.Timeout, KeyTTL: c.KeyTTL, CanLookup: c.LookupURL != "", CanFollow: c.Dialect.At.Follow != "", Concurrency: 1,
 			FailsWithin: failsWithin, Knows: c.Dialect.Knows}}})}
 }

@@ -123,7 +123,7 @@ func (a *Appliance) addHTTP(e *node.Effect, t settings.TargetConfig) (err error)
 		a.credentials = append(a.credentials, c)
 	}
 	e.Request.Heard = a.versions.Add(t.Table().Version(t.Name))
-	r.Address = store.Address(t.URL)
+	r.Address = t.URL
 	r.Credential = t.Presents()
 	r.RateSetting = t.SettingWith("rate", rateText(t.Rate))
 

@@ -104,7 +104,7 @@ func (r *registry) addEndpoint(described *node.Effect, e Endpoint) {
 	remote.NeedsExactlyOnce = remote.NeedsExactlyOnce || e.needsExactlyOnce()
 	remote.UnknownStatesDone = e.UnknownStates == "done"
 	remote.KeyFormat = effect.KeyFormat(e.KeyHeader, false, false)
-	remote.Address = store.Address(e.URL)
+	remote.Address = e.URL
 	remote.Credential = fmt.Sprintf("%q %q %q %q %q", e.Token, e.TokenHeader, e.Method, e.LookupURL, e.Header)
 	remote.LookupGrace = cmp.Or(e.LookupGrace, time.Minute)
 	name := remote.Name

@@ -9,16 +9,36 @@ import (
 	"strings"
 )
 
-// The rows keep an address with its path, because letters go there and attempts are compared by it. Every scan of a
-// target, a ticket, an attempt or an act takes a secret path out, so that no higher layer has one to show.
+// Address is how a target's URL is stored and compared: its query, and its path if Veil calls that secret, are replaced by
+// digests. An address that has this form already stays as it is.
+func Address(target, raw string) string {
+	address := withQueryDigest(raw)
+	origin, path := splitAddress(address)
+	if !HasSecretPath(target, address) {
+		return address
+	}
+	sum := sha256.Sum256([]byte(origin + path))
+	return fmt.Sprintf("%s/…%x%s", origin, sum[:16], address[len(origin+path):])
+}
 
-// Address is how an address is kept: without its query, which may hold a secret, but telling two queries apart.
-func Address(raw string) string {
+// HasSecretPath reports whether an address has a path that must not be stored.
+func HasSecretPath(target, address string) bool {
+	origin, path := splitAddress(address)
+	return origin != "" && !pathDigest.MatchString(path) && isSecret(IsOwnEffect(target), path)
+}
+
+var (
+	pathDigest  = regexp.MustCompile(`^/…[0-9a-f]{32}$`)
+	queryDigest = regexp.MustCompile(`^…[0-9a-f]{8}$`)
+)
+
+// withQueryDigest is the form in which earlier releases stored an address. Their rows match only while it stays the same.
+func withQueryDigest(raw string) string {
 	u, err := url.Parse(raw)
 	if err != nil {
 		return raw
 	}
-	if u.RawQuery == "" {
+	if u.RawQuery == "" || queryDigest.MatchString(u.RawQuery) {
 		return raw
 	}
 	sum := sha256.Sum256([]byte(u.RawQuery))

@@ -14,7 +14,8 @@ type Begin struct {
 	Token   string // of the claim
 	Kind    string // "send" or "lookup"
 	Target  string
-	Address string
+	Address string // as Address makes it
+	URL     string // the address in full, which is never stored
 	Letter  Letter // frozen now unless an earlier attempt froze another
 	KeyTTL  int64  // how long the target is said to honour a key, in milliseconds
 	Timeout int64  // how long after its row bytes of it can leave at the most, in milliseconds

@@ -30,7 +30,9 @@ func Signals() Scope { return Scope{signals: true} }
 
 // RealTarget is the scope of one real target. address is where this process sends; tickets are claimed only while it
 // is the address in the file, which is that of the process that was started last.
-func RealTarget(name, address string) Scope { return Scope{real: true, target: name, address: address} }
+func RealTarget(name, address string) Scope {
+	return Scope{real: true, target: name, address: Address(name, address)}
+}
 
 // Halt is the reason why no ticket of a real target may be claimed.
 type Halt string

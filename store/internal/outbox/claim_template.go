@@ -2,7 +2,6 @@ package outbox
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"slices"
 
@@ -177,17 +176,14 @@ func (tx *Tx) templateArgs(r ClaimRequest, delivery DeliveryMode) ([]any, error)
 	if err != nil {
 		return nil, err
 	}
-	head, err := json.Marshal(r.Template.letterFor(nil, nil))
-	if err != nil {
-		return nil, err
-	}
 	skipped := tx.db.skipped.at(tx.claimBegan)
 	boot, bootMS := tx.boot()
 	b := r.Template
+	head := storedHead(b.letterFor(nil, nil), b.Target, b.URL)
 	return []any{
 		r.Scope.target, tx.now, tx.now + LongestWait.Milliseconds(), r.Limit + prefetch + len(skipped), // $1 to $4
 		engine.IDList(skipped), r.Limit, prefetch, aloneAfter, b.Letter.Mapped, // $5 to $9
-		r.Token, r.Holder, max(1, r.Lease.Milliseconds()), firstSeq + 1, string(head), // $10 to $14
+		r.Token, r.Holder, max(1, r.Lease.Milliseconds()), firstSeq + 1, head, // $10 to $14
 		b.Address, b.KeyTTL, b.Timeout, boot, bootMS, Synchronised(tx), // $15 to $20
 	}, nil
 }

@@ -16,7 +16,7 @@ type Letter struct {
 	Body []byte `json:"-"`
 
 	Method   string            `json:"method"`
-	URL      string            `json:"url"` // without the query, which may hold a secret
+	URL      string            `json:"url"` // without the query, which may hold a secret; stored as EncryptURL makes it
 	Header   map[string]string `json:"header"`
 	Mapped   bool              `json:"mapped,omitempty"`    // its body is in a vendor's own format
 	Own      bool              `json:"own_place,omitempty"` // its path names the ticket's payment or article

@@ -3,6 +3,7 @@ package outbox
 import (
 	"bytes"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"slices"
 	"strconv"
@@ -44,10 +45,11 @@ type frozenHead struct {
 
 // freezing is the letter that an attempt must send, and how much of it the ticket's row still lacks.
 type freezing struct {
-	ticket  int64
-	letter  Letter
-	lacks   lack
-	private bool
+	ticket      int64
+	letter      Letter
+	target, url string // as in Begin
+	lacks       lack
+	private     bool
 
 	needsNewKey bool // nothing is frozen: the ticket's key must be retired first
 }
@@ -63,7 +65,7 @@ const (
 // letterOf chooses the letter of an attempt: the frozen one, or b's if none was frozen for this address or the frozen one
 // is stale. It only reads.
 func (tx *Tx) letterOf(b Begin, row frozen, delivery DeliveryMode) (freezing, error) {
-	fresh := freezing{ticket: b.Ticket, letter: b.Letter, lacks: lacksLetter, private: row.private}
+	fresh := freezing{ticket: b.Ticket, letter: b.Letter, target: b.Target, url: b.URL, lacks: lacksLetter, private: row.private}
 	// The look-up of a presumed send fixes only the key: a vendor may refuse the facts for a letter once it has refunded.
 	if b.Kind == "lookup" && row.key == "" {
 		isWhole := b.Letter.Body != nil || b.Letter.Method != ""
@@ -84,6 +86,13 @@ func (tx *Tx) letterOf(b Begin, row frozen, delivery DeliveryMode) (freezing, er
 		return freezing{}, err
 	}
 	was := head.Letter
+	if was.For == b.Address {
+		var err error
+		was.URL, err = decryptURL(was.URL, b.URL)
+		if err != nil {
+			return freezing{}, fmt.Errorf("ticket %d: %w", b.Ticket, err)
+		}
+	}
 	unchanged := freezing{ticket: b.Ticket, letter: was}
 	isStale := head.Stale != ""
 	if b.Kind == "lookup" || (was.For == b.Address && !isStale) {
@@ -155,8 +164,8 @@ func (tx *Tx) freeze(all []freezing) error {
 		if body == nil {
 			length = -1
 		}
-		head, _ := json.Marshal(f.letter) // texts always can be
-		rows[f.ticket] = []string{f.letter.Key, string(head), strconv.Itoa(len(bodies) + 1), strconv.Itoa(length)}
+		head := storedHead(f.letter, f.target, f.url)
+		rows[f.ticket] = []string{f.letter.Key, head, strconv.Itoa(len(bodies) + 1), strconv.Itoa(length)}
 		bodies = append(bodies, body...)
 	}
 	if len(rows) == 0 {

@@ -296,12 +296,13 @@ func MakeOneReal(tx *Tx, m TargetAddress, who string) error {
 	if err != nil {
 		return err
 	}
-	n, err := tx.sql.Exec(sqlMakeReal, m.Name, Address(m.URL))
+	address := Address(m.Name, m.URL)
+	n, err := tx.sql.Exec(sqlMakeReal, m.Name, address)
 	if err != nil {
 		return err
 	}
 	if n > 0 {
-		if err := LogAs(tx, who, LogTargetReal, m.Name, Address(m.URL)); err != nil {
+		if err := LogAs(tx, who, LogTargetReal, m.Name, address); err != nil {
 			return err
 		}
 	}
@@ -316,7 +317,7 @@ func MakeOneReal(tx *Tx, m TargetAddress, who string) error {
 			return err
 		}
 	}
-	hasMoved := before.url != "" && m.URL != "" && !before.IsAt(Address(m.URL))
+	hasMoved := before.url != "" && m.URL != "" && !before.IsAt(address)
 	if err := tx.noteKeyLifetime(m, hasMoved); err != nil {
 		return err
 	}

@@ -317,13 +317,13 @@ func TestTargetState(t *testing.T) {
 
 // A secret in a query is neither kept nor shown, and two queries are two addresses all the same.
 func TestAddressHidesTheQuery(t *testing.T) {
-	a, b := outbox.Address(gate+"?key=sesame"), outbox.Address(gate+"?key=simsim")
+	a, b := outbox.Address("refund", gate+"?key=sesame"), outbox.Address("refund", gate+"?key=simsim")
 	for _, got := range []string{a, b} {
 		if strings.Contains(got, "sesame") || strings.Contains(got, "simsim") || !strings.HasPrefix(got, gate+"?…") {
 			t.Errorf("an address is shown as %s", got)
 		}
 	}
-	if a == b || a != outbox.Address(gate+"?key=sesame") || outbox.Address(gate) != gate || outbox.Address("") != "" {
+	if a == b || a != outbox.Address("refund", gate+"?key=sesame") || outbox.Address("refund", gate) != gate || outbox.Address("refund", "") != "" {
 		t.Errorf("addresses are %s and %s", a, b)
 	}
 	db := openNew(t)

@@ -174,7 +174,7 @@ func (db *DB) Erase(ctx context.Context, customer, who string, seal Seal, sameAs
 	if err != nil {
 		return Erasure{}, err
 	}
-	if e.ForgetReport, err = f.report, db.wipe(ctx); err != nil || f.report == (ForgetReport{}) {
+	if e.ForgetReport, err = f.report, Wipe(ctx, db); err != nil || f.report == (ForgetReport{}) {
 		return e, err
 	}
 	return e, db.endForgetting(ctx, f.digest)

@@ -7,8 +7,8 @@ import (
 	"comanda/store/internal/prune"
 )
 
-// wipe removes every trace of deleted rows from the file and its -wal. It reads every page.
-func (db *DB) wipe(ctx context.Context) error {
+// Wipe removes every trace of deleted rows from the file and its -wal. It reads every page.
+func Wipe(ctx context.Context, db *DB) error {
 	if db.OnServer() { // SQL can't reach its pages
 		return nil
 	}

@@ -15,7 +15,7 @@ const sqlSetShopBooks = `INSERT INTO shop_books (source, record_url) VALUES ($1,
 // SetShopBooks records these sources for all processes of the file. It keeps the others, whose orders may still come back.
 func (tx *Tx) SetShopBooks(all []ShopBooks) error {
 	for _, s := range all {
-		if _, err := tx.sql.Exec(sqlSetShopBooks, s.Source, outbox.Address(s.Recorder)); err != nil {
+		if _, err := tx.sql.Exec(sqlSetShopBooks, s.Source, outbox.Address(outbox.LedgerRefund, s.Recorder)); err != nil {
 			return err
 		}
 	}

@@ -23,7 +23,10 @@ const sqlSetShopStock = `INSERT INTO shop_stocks (source, inventory_url, release
 // SetShopStocks records these sources for all processes of the file. It keeps the others, whose orders may still come back.
 func (tx *Tx) SetShopStocks(all []ShopStock) error {
 	for _, s := range all {
-		if _, err := tx.sql.Exec(sqlSetShopStock, s.Source, outbox.Address(s.Inventory), outbox.Address(s.Release), outbox.Address(s.Refund), s.Vendor); err != nil {
+		inventory := outbox.Address(outbox.LedgerInventory, s.Inventory)
+		release := outbox.Address(outbox.LedgerRelease, s.Release)
+		refund := outbox.Address(outbox.LedgerRefund, s.Refund)
+		if _, err := tx.sql.Exec(sqlSetShopStock, s.Source, inventory, release, refund, s.Vendor); err != nil {
 			return err
 		}
 	}

@@ -6,8 +6,10 @@
 // CompareReadings only read, and do so in a database that still has an older schema.
 //
 // It reads the tables of the shop and the outbox as older releases left them, with the sentences in which those kept an
-// order's money. Its own SQL writes only book_cursor. All else it writes through package shop, mostly by the functions in
-// for_upgrade.go there. It gives store.DB and store.Tx no method.
+// order's money. For the book, its own SQL writes only book_cursor. All else it writes through package shop, mostly by the
+// functions in for_upgrade.go there. It gives store.DB and store.Tx no method.
+//
+// ScrubAddresses in addresses.go takes the secret paths out of the addresses that older releases have stored.
 //
 // # The upgrade to the book
 //

@@ -40,7 +40,7 @@ func fillPasses() []fillPass {
 
 const (
 	// SQLBookCursor has a row while the upgrade to the book is unfinished.
-	SQLBookCursor     = `SELECT pass, last FROM book_cursor`
+	SQLBookCursor     = `SELECT pass, last FROM book_cursor WHERE pass <> ` + scrubPass
 	sqlMoveBookCursor = `UPDATE book_cursor SET pass = $1, last = $2`
 	sqlDropBookCursor = `DELETE FROM book_cursor`
 )
