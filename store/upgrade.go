@@ -49,11 +49,17 @@ func Migrated(db *DB) (from, to int) {
 	return from, max(from, outbox.SchemaVersion(db.outboxDB)) // a server may have a newer schema that admits this program
 }
 
-// restOfBook stands among the steps for an interrupted filling of the book.
-const restOfBook = "the rest of the book of money"
-
-// bookUnfinished reads the answer to SQLBookCursor.
-func bookUnfinished(cursor *sql.Row) bool { return cursor.Scan(new(int64), new(string)) == nil }
+// unfinishedWork names the interrupted parts of an upgrade that follow its schema steps.
+func unfinishedWork(ctx context.Context, queryRow func(context.Context, string, ...any) *sql.Row) []string {
+	hasRow := func(query string) bool { return queryRow(ctx, query).Scan(new(int64), new(string)) == nil }
+	switch {
+	case hasRow(upgrade.SQLBookCursor):
+		return []string{"the rest of the book of money"}
+	case hasRow(upgrade.SQLScrubCursor):
+		return []string{"the removal of secrets from stored addresses"}
+	}
+	return nil
+}
 
 // PlanUpgrade reads a file, which may be in use, and changes nothing. It returns ErrRefused as Open does.
 func PlanUpgrade(ctx context.Context, path string, opt Options) (u Upgrade, err error) {
@@ -76,9 +82,7 @@ func PlanUpgrade(ctx context.Context, path string, opt Options) (u Upgrade, err 
 		return u, err
 	}
 	return u, engine.Inspect(ctx, path, func(c *sql.Conn) error {
-		if bookUnfinished(c.QueryRowContext(ctx, upgrade.SQLBookCursor)) {
-			u.Steps = []string{restOfBook}
-		}
+		u.Steps = append(u.Steps, unfinishedWork(ctx, c.QueryRowContext)...)
 		return nil
 	})
 }
@@ -94,13 +98,14 @@ func planOnServer(ctx context.Context, url string, opt Options, compare bool) (U
 	if err != nil {
 		return Upgrade{}, err
 	}
-	u, unfinished := newUpgrade(0, steps[len(steps)-1].Version), false
+	u := newUpgrade(0, steps[len(steps)-1].Version)
+	var unfinished []string
 	unread := engine.ReadServerAsItIs(url, func(c *sql.DB) error {
-		unfinished = bookUnfinished(c.QueryRowContext(ctx, upgrade.SQLBookCursor))
+		unfinished = unfinishedWork(ctx, c.QueryRowContext)
 		return c.QueryRowContext(ctx, sqlLastStep).Scan(&u.From)
 	})
-	if unfinished && u.From == u.To {
-		u.Steps = []string{restOfBook}
+	if len(unfinished) > 0 && u.From == u.To {
+		u.Steps = unfinished
 		return u, nil
 	}
 	for ; len(steps) > 1 && unread == nil && steps[len(steps)-1].Version > u.From; steps = steps[:len(steps)-1] {

@@ -25,12 +25,12 @@ func TestASecretPathIsSentToAndNeverShown(t *testing.T) {
 		if sent := strings.Count(r.requests(), path); sent != 2 {
 			t.Fatalf("requests:\n%s\n%s", r.requests(), r.log.String())
 		}
-		// As an earlier release has noted an answer that repeats the path.
+		// As an earlier release has noted the address, and an answer that repeats its path.
 		const echo = `'404: Cannot POST ` + path + `'`
 		r.exec(`UPDATE attempts SET detail = ` + echo + `; UPDATE outbox SET detail = ` + echo + `;
 			INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status, processed_at, detail, wire_key, wire_head)
 			SELECT 'A', effect_type, payload, 'chat:again', 'dead', 1, detail, 'again', wire_head FROM outbox WHERE effect_type = 'chat';
-			UPDATE targets SET paused = 'operator', paused_at = 1, paused_why = ` + echo + `;
+			UPDATE targets SET url = 'http://127.0.0.9:80` + path + `', paused = 'operator', paused_at = 1, paused_why = ` + echo + `;
 			INSERT INTO operator_log (at, who, action, subject, detail) VALUES (1, 'relay', 'target paused', 'chat', ` + echo + `)`)
 		r.start("serve", "--config", settings)
 		shown := map[string]string{"config check": r.command("config", "check", "--config", settings)}

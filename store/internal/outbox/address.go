@@ -17,7 +17,7 @@ func Address(target, raw string) string {
 	if !HasSecretPath(target, address) {
 		return address
 	}
-	sum := sha256.Sum256([]byte(origin + path))
+	sum := sha256.Sum256([]byte(path))
 	return fmt.Sprintf("%s/…%x%s", origin, sum[:16], address[len(origin+path):])
 }
 

@@ -1,6 +1,37 @@
 package outbox
 
-import "testing"
+import (
+	"strings"
+	"testing"
+)
+
+func TestAddressKeepsNoSecretAndTellsAddressesApart(t *testing.T) {
+	seen := map[string]bool{}
+	for _, raw := range []string{"https://a.example/in/k8Zq", "https://a.example/in/k8Zq2", "https://b.example/in/k8Zq",
+		"https://a.example/in/k8Zq?k8Zq=1", "https://a.example/in/k8Zq?k8Zq=2", "https://a.example/{n}/k8Zq/ñ?x", "https://a.example?k8Zq"} {
+		stored := Address("chat", raw)
+		if strings.Contains(stored, "k8Zq") || seen[stored] {
+			t.Errorf("%s is stored as %s", raw, stored)
+		}
+		seen[stored] = true
+		if Address("chat", withQueryDigest(raw)) != stored || Address("chat", stored) != stored {
+			t.Errorf("the rows of %s would not match it after a scrub", raw)
+		}
+	}
+}
+
+func TestLetterURLOpensOnlyWithItsAddress(t *testing.T) {
+	const address, filled = "https://a.example/{n}/k8Zq?key=1", "https://a.example/4%2F2/k8Zq"
+	stored := EncryptURL(filled, "chat", address)
+	if got, _ := decryptURL(stored, address); got != filled || strings.Contains(stored, "k8Zq") {
+		t.Errorf("%s opens as %q", stored, got)
+	}
+	for _, other := range []string{Address("chat", address), "https://a.example/{n}/other?key=1"} {
+		if got, err := decryptURL(stored, other); err == nil {
+			t.Errorf("%s opens it as %s", other, got)
+		}
+	}
+}
 
 func TestVeil(t *testing.T) {
 	const chat, flow = "https://mail.example/mail/T01/k8Zq3Vn1Lw7R", "https://n8n.example/webhook/5f0c1d2e-77aa"

@@ -12,7 +12,7 @@ import (
 )
 
 // A letter's path mixes its target's secret with the ticket's values, and every retry needs it whole. So it is stored
-// encrypted, with a key that is derived from the target's path. Only a relay that is given that address can read it.
+// encrypted, with a key that is derived from the target's address. Only a relay that is given that address can read it.
 
 // encryptedMark stands between the host and the encrypted path.
 const encryptedMark = "/…"
@@ -66,8 +66,7 @@ func pathCipher(address string) cipher.AEAD {
 	return aead
 }
 
-// derive returns 32 bytes that only follow from the address. The address is the message and not HMAC's key: a long key is
-// replaced by its SHA-256, of which Address stores a part.
+// derive returns 32 bytes that only a holder of the whole address can compute.
 func derive(address, purpose string) []byte {
 	mac := hmac.New(sha256.New, []byte(purpose))
 	mac.Write([]byte(address))

@@ -15,7 +15,7 @@ import (
 // and rows that had the same address still have the same.
 //
 // The operator log names every address that a target has had. Those lines are rewritten last, so a start after a kill finds
-// them and goes on. From then until the file's old bytes are wiped, a row in book_cursor says that the scrub is unfinished.
+// them and goes on. Until the file's old bytes are wiped too, a row in book_cursor says that the scrub is unfinished.
 
 // scrubSchema is the first version of the schema whose program stores no secret path.
 const scrubSchema = 105
@@ -24,9 +24,10 @@ const scrubSchema = 105
 const scrubPass = "100"
 
 const (
-	sqlIsWipeDue = `SELECT 1 FROM book_cursor WHERE pass = ` + scrubPass
-	sqlWipeIsDue = `INSERT INTO book_cursor (id, pass, last) VALUES (1, ` + scrubPass + `, '') ON CONFLICT (id) DO NOTHING`
-	sqlWipeDone  = `DELETE FROM book_cursor WHERE pass = ` + scrubPass
+	// SQLScrubCursor has a row while the scrub is unfinished.
+	SQLScrubCursor = `SELECT pass, last FROM book_cursor WHERE pass = ` + scrubPass
+	sqlBeginScrub  = `INSERT INTO book_cursor (id, pass, last) VALUES (1, ` + scrubPass + `, '') ON CONFLICT (id) DO NOTHING`
+	sqlEndScrub    = `DELETE FROM book_cursor WHERE pass = ` + scrubPass
 
 	// By operator_log_acts.
 	sqlAddressesEver = `SELECT name, url FROM targets UNION SELECT name, proven_url FROM targets
@@ -51,7 +52,7 @@ func ScrubAddresses(ctx context.Context, db *shop.DB, wipe func() error) error {
 	}
 	err = wipe()
 	if err == nil {
-		err = update(ctx, db, func(tx *transaction) error { return tx.write(sqlWipeDone) })
+		err = update(ctx, db, func(tx *transaction) error { return tx.write(sqlEndScrub) })
 	}
 	if err != nil { // the rows are right, so comanda can work
 		db.Options().Log.Warn("old bytes of secret addresses are still in the database file, and the next start tries again", "err", err)
@@ -67,7 +68,7 @@ func scrubRows(ctx context.Context, db *shop.DB) (isWipeDue bool, err error) {
 		if err != nil {
 			return err
 		}
-		isWipeDue, err = tx.sql.Find(sqlIsWipeDue, nil, new(int64))
+		isWipeDue, err = tx.sql.Find(SQLScrubCursor, nil, new(int64), new(string))
 		return err
 	})
 	if err != nil {
@@ -75,6 +76,9 @@ func scrubRows(ctx context.Context, db *shop.DB) (isWipeDue bool, err error) {
 	}
 	if len(secrets) == 0 {
 		return isWipeDue, nil
+	}
+	if err := updateWhenFree(ctx, db, func(tx *transaction) error { return tx.write(sqlBeginScrub) }); err != nil {
+		return false, err
 	}
 	for _, table := range secrets.largeTables() {
 		db.Options().Report("removing secrets from the stored addresses: " + table.name)
@@ -161,10 +165,7 @@ func (tx *transaction) scrubRest(secrets secretAddresses) error {
 	for _, a := range secrets {
 		lines = append(lines, change{sqlScrubLogLine, []any{outbox.Address(a.target, a.value), a.value, a.target}})
 	}
-	if err := tx.rewrite("operator_log", lines); err != nil {
-		return err
-	}
-	return tx.write(sqlWipeIsDue)
+	return tx.rewrite("operator_log", lines)
 }
 
 // change is an UPDATE with its arguments.
