@@ -158,7 +158,8 @@ func TestPayloadIsTheApplications(t *testing.T) {
 		const frozen = `{"order_id":"user-7"}` // by an earlier release, which replaced the payload's
 		for _, effect := range []string{"mail", "raw"} {
 			a.exec(fmt.Sprintf(`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, wire_key, wire_body, wire_head)
-				VALUES ('user-7', '%s', '{"order_id":1}', 'old:%[1]s', 'old_%[1]s', CAST('%s' AS BLOB), '{"method":"POST","for":"http://service.example/204"}')`,
+				VALUES ('user-7', '%s', '{"order_id":1}', 'old:%[1]s', 'old_%[1]s', CAST('%s' AS BLOB),
+				(SELECT json_object('method', 'POST', 'for', url) FROM targets WHERE name = '%[1]s'))`,
 				effect, frozen))
 		}
 		time.Sleep(time.Minute)
