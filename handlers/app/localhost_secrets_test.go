@@ -22,14 +22,15 @@ func withDefaults(b *box) *owner {
 const plainEffect = "[effect.pay]\nurl = 'http://127.0.0.1:9000/pay'\n"
 
 var (
-	forAnybody = regexp.MustCompile(`^\w+ /(healthz|readyz|login|code|first-user|language|static)\b`)
-	isRefusal  = regexp.MustCompile(`^status (401|303 See Other\n$)`)
+	forAnybody   = regexp.MustCompile(`^\w+ /(healthz|readyz|login|code|first-user|language|static|webhooks/orders)\b`) // an order needs a body
+	notOnThisBox = regexp.MustCompile(`^\w+ /(demo|break|webhooks/{)`)
+	isRefusal    = regexp.MustCompile(`^status (401|303 See Other\n$)`)
 )
 
 func TestEachSecretClosesEveryRoute(t *testing.T) {
 	routes := everyRoute(t)
 	for name, c := range map[string]struct{ settings, commands string }{
-		"a source":           {settings: "[[source]]\nname = 'till'\nsignature = 'none'\nmap = 'skip(\"no\")'\n"},
+		"a source":           {settings: "[[source]]\nname = 'web'\nsignature = 'none'\nmap = 'skip(\"no\")'\n"},
 		"a signed sender":    {settings: "webhook-secret-file = 'secret'\n"},
 		"a refund target":    {settings: "[refund]\nurl = 'http://127.0.0.1:9000/refunds'\n"},
 		"a token file":       {settings: plainEffect + "token-file = 'token'\n"},
@@ -55,10 +56,14 @@ func TestEachSecretClosesEveryRoute(t *testing.T) {
 				}
 				for _, route := range routes {
 					got := o.askRoute(route, http.Header{})
-					namesNoSender := strings.Contains(route, "/webhooks/{") && strings.HasPrefix(got.text, "status 404")
-					if !forAnybody.MatchString(route) && !namesNoSender && !isRefusal.MatchString(got.text) {
+					isAbsent := notOnThisBox.MatchString(route) && strings.HasPrefix(got.text, "status 404")
+					if !forAnybody.MatchString(route) && !isAbsent && !isRefusal.MatchString(got.text) {
 						t.Errorf("%s: %.100s", route, got.text)
 					}
+				}
+				o.send("POST", "/webhooks/orders", anOrder).has("401 ")
+				if name == "a source" {
+					o.send("POST", "/webhooks/web/orders", anOrder).has("401 ")
 				}
 				o.askRoute("GET /api/tickets", http.Header{}).has("comanda passwd", "comanda token add").lacks("first-user")
 				o.askRoute("GET /api/tickets", o.newToken()).has("status 200")
@@ -145,7 +150,7 @@ func TestBackupFromBeforeTheFirstTokenOpensNothing(t *testing.T) {
 		o.run("token revoke app")
 		o.stop()
 		for range 2 { // the second replaced file has only the first restore's note
-			o.run("restore " + backup + " --replace --yes")
+			o.run("restore " + backup)
 			o.serve()
 			o.page("/api/tickets").has("401 ")
 			o.stop()

@@ -34,7 +34,7 @@ client-file = "client"
 token-url = "/token"
 scope = "pay read"
 `)
-		r.env.Environ = []string{"API_KEY=env-secret\n"}
+		r.env.Environ = []string{openLocalhost, "API_KEY=env-secret\n"}
 		l, err := r.listen("127.0.0.1:9000")
 		if err != nil {
 			t.Fatal(err)

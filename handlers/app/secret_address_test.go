@@ -74,7 +74,7 @@ func TestSecretInAddressIsNotStored(t *testing.T) {
 				"COMANDA_REQUIRE_LOGIN=false"}
 		}
 		r.echoingService()
-		r.env.Environ = environ(path)
+		r.env.Environ = append(environ(path), openLocalhost)
 		stop := r.start("serve")
 		for _, name := range append(effects, "flow") {
 			r.exec(fmt.Sprintf(`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('%s', '%[1]s', '{}', '%[1]s:1')`, name))
@@ -86,7 +86,7 @@ func TestSecretInAddressIsNotStored(t *testing.T) {
 			t.Errorf("the stored request was not repeated at its address:\n%s", r.requests())
 		}
 
-		r.env.Environ = environ("/other/" + addressSecret + "n3wW")
+		r.env.Environ = append(environ("/other/"+addressSecret+"n3wW"), openLocalhost)
 		r.start("serve")
 		time.Sleep(10 * time.Minute)
 		r.wantRows(`SELECT effect_type, status FROM outbox WHERE status <> 'pending' ORDER BY 1`,
@@ -150,7 +150,7 @@ func TestReleasedAddressesAreScrubbed(t *testing.T) {
 	testrun.Slow(t, "starts a relay")
 	r := rigWithReleasedRows(t)
 	settings := r.write("shop.toml", hookFromEnv+"key-ttl = '24h'\n")
-	r.env.Environ = []string{"HOOK_URL=http://127.0.0.1:9000/in/{n}/" + addressSecret + "mPv7?key=sesame"}
+	r.env.Environ = []string{openLocalhost, "HOOK_URL=http://127.0.0.1:9000/in/{n}/" + addressSecret + "mPv7?key=sesame"}
 	r.echoingService()
 	stop := r.start("relay", "--config", settings)
 	testrun.Await(t, "both tickets to be settled", func() bool {

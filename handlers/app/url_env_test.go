@@ -20,7 +20,7 @@ func TestAddressFromTheEnvironment(t *testing.T) {
 		const secret = "Zq8xK2mPv7Lw4Rt9Bn3Yc6Hd"
 		r := newRig(t)
 		r.write("shop.toml", hookFromEnv+"lookup-url = '/sent/{key}'\nkey-ttl = '0s'\nlookup-grace = '0s'\n")
-		r.env.Environ = []string{"HOOK_URL=http://127.0.0.1:9000/in/" + secret + "\n"}
+		r.env.Environ = []string{openLocalhost, "HOOK_URL=http://127.0.0.1:9000/in/" + secret + "\n"}
 		r.receiver(func(req *http.Request) int {
 			r.mu.Lock()
 			defer r.mu.Unlock()
@@ -75,7 +75,7 @@ func TestWrongURLEnvIsRefused(t *testing.T) {
 	} {
 		r := newRig(t)
 		r.write("shop.toml", c.table)
-		r.env.Environ = []string{c.variable}
+		r.env.Environ = []string{openLocalhost, c.variable}
 		wantRefusal(r, c.want)
 	}
 }
