@@ -23,6 +23,8 @@ type mailShop struct {
 	term   *terminal
 	server *harness.Child
 
+	serviceURL string // of the mail service and the gateway
+
 	mu    sync.Mutex
 	mails []string // their bodies
 }
@@ -40,6 +42,7 @@ func newMailShop(t *testing.T, more string) *mailShop {
 		_, _ = io.WriteString(w, `{"id":"re_1"}`)
 	}))
 	t.Cleanup(service.Close)
+	s.serviceURL = service.URL
 	s.Proof = shoptest.OnFile(t, e2etest.BuiltProgram(t))
 	s.File = filepath.Join(s.term.dir, "comanda.db")
 	effect, rule, _ := strings.Cut(blockWith(t, manualDir+"services.md", "[[rule]]"), "[[rule]]")
@@ -136,6 +139,8 @@ func TestOwnEffectWithoutItsTable(t *testing.T) {
 	if err := s.ExecOutside(t.Context(), refunds, 2); err != nil {
 		t.Fatal(err)
 	}
+	e2etest.Await(t, s.File, sqlAwaitsGateway, "1")
+	s.types("comanda tickets settle 2 --way cash")
 	e2etest.Await(t, s.File, receipts, "1 | pending | 1")
 	if err := s.EndAll(t.Context(), s.server); err != nil {
 		t.Fatal(err)

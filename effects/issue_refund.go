@@ -10,7 +10,7 @@ import (
 // IssueRefund gives a deposit back: payload {"amount":2154.00,"currency":"MXN"}. Its key is refund:ORD-2041, so the
 // outbox holds one such ticket for an order. This type only names the effect and checks its payload.
 //
-// Without --refund-url the refund is simulated. It is then a row in external_effects_log, which Tx.SettleLocal writes
+// Without --refund-url the lesson simulates the refund. It is then a row in external_effects_log, which Tx.SettleLocal writes
 // (store/internal/outbox/settle.go) in step 4 of relay/relay.go. It happens once because the same transaction first
 // inserts the key into the ledger, where it is unique, and writes the refund only if that row is new.
 //

@@ -82,7 +82,7 @@ func (t *Target) readPage(ctx context.Context, d ListingDialect, o store.Outgoin
 	a := x.answer
 	if a == nil {
 		r := x.unanswered(q.URL)
-		if r.Evidence == store.Denied { // the send will be refused too, and pauses the target
+		if r.Evidence == store.Denied { // no token could be had
 			l.Status = r.Status
 			unusable(l, r.Why())
 			l.Refused = store.ReadDenied
@@ -125,7 +125,7 @@ func (t *Target) readPage(ctx context.Context, d ListingDialect, o store.Outgoin
 // HTML comes from a proxy or a firewall, whose word on the gateway's refunds counts for nothing.
 func (a *answer) refusesList() store.ReadCause {
 	switch a.status {
-	case http.StatusUnauthorized: // whoever has said it, the send will be refused too
+	case http.StatusUnauthorized: // whoever has said it
 		return store.ReadDenied
 	case http.StatusForbidden:
 		empty := a.isWhole() && a.isBlank()

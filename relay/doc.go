@@ -42,10 +42,12 @@
 //   - An idle lane does not poll, and is not late for that: TestIdleLaneSleeps.
 //   - A commit costs an idle relay one look, however many lanes it has: TestLanesShareOneLook.
 //   - A real target is never simulated: TestRealTargetIsNotSimulated.
+//   - Beside a source or a real target, no refund is simulated: TestRefundWithoutGatewayWaits.
 //   - A wall clock that is set neither stalls the schedule nor causes a storm of ticks: TestScheduleOutlivesSteps.
 //   - A send ends with its time even if the machine sleeps through it: TestSleepInTheMiddleOfASend.
 //   - A refund made by hand is seen before ours is sent or repeated: TestListIsReadBeforeEverySend, TestGateRefusesARepeat.
 //   - A list that can't be understood lets no refund go without a person's word: TestGarbledListIsNoRead.
+//   - A list that refuses the API key lets no refund go: TestDeniedListHoldsRefunds.
 //   - Each send of a refund has a read of its own at the order's shop: TestRecordsAreReadBeforeEverySend.
 //   - A refund waits for news, and never for ever: TestRefundWaitsForDeliveries, TestRefundWaitsForLists.
 //   - A refund that fails later is found, and no send waits for that: TestRefundIsCheckedWhileItCanFail, TestCheckGivesWay.

@@ -40,16 +40,19 @@ func (l *lane) readList(ctx context.Context, j *job) *end {
 		if waived {
 			return nil
 		}
-		read := missedRead{reply: *list.Outage, interrupted: interrupted()}
-		read.reply = read.reply.Saying(followedBy(store.NewWhy(waitsForList, store.CauseWaits, "kind", "list"), read.reply.Why()))
-		return l.endByMissedRead(j, read)
+		return l.endByMissedList(j, *list.Outage, interrupted())
 	}
 
 	list = list.Saying(list.Why().Hiding(j.outgoing.Hide))
-	j.reads.listed = true
+	denied := list.Refused == store.ReadDenied
+	j.reads.listed = !denied
 	j.reads.understood = list.Understood()
 	if ended := l.bookList(j, list, l.arrivedNow(askedAt)); ended != nil {
 		return ended
+	}
+	if denied && !waived { // like a send whose key is refused, this pauses the target until a probe or another key gets through
+		refusal := store.Reply{Evidence: store.Denied, Status: list.Status}.Saying(list.Why())
+		return l.endByMissedList(j, refusal, false)
 	}
 	if !isGarbled(list) || waived {
 		return nil
@@ -63,6 +66,12 @@ func (l *lane) readList(ctx context.Context, j *job) *end {
 }
 
 const waitsForList = "waits for the list of the payment's refunds: "
+
+// endByMissedList puts a refund back whose list the gateway has not given.
+func (l *lane) endByMissedList(j *job, reply store.Reply, interrupted bool) *end {
+	why := followedBy(store.NewWhy(waitsForList, store.CauseWaits, "kind", "list"), reply.Why())
+	return l.endByMissedRead(j, missedRead{reply: reply.Saying(why), interrupted: interrupted})
+}
 
 // isGarbled reports whether the gateway's answer is neither a list nor a clear refusal of one.
 func isGarbled(list store.Listing) bool { return !list.Understood() && list.Refused == "" }

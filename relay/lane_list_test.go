@@ -2,6 +2,7 @@ package relay
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -212,21 +213,55 @@ func TestNoWithoutAQuestionAnswersOneReport(t *testing.T) {
 }
 
 func TestRefusedListIsAStandingTrouble(t *testing.T) {
-	for _, cause := range []store.ReadCause{store.ReadDenied, store.ReadNoList} {
-		atTill(t, string(cause), func(s *till) {
+	atTill(t, "no list", func(s *till) {
+		s.part("P", "a")
+		s.g.trouble = &store.Listing{Status: 404, Unusable: "it was refused", Refused: store.ReadNoList}
+		s.passes(1, time.Minute)
+		s.want(1, "done", "", 1)
+		s.troubles(store.ReadNoList)
+		s.part("P", "b")
+		s.g.trouble, s.runner = garbage, nil
+		s.passes(1, 10*time.Minute)
+		s.troubles(store.ReadNoList)
+		s.g.trouble = &store.Listing{Status: 200}
+		s.passes(1, 0)
+		s.want(2, "done", "", 2)
+		s.troubles()
+	})
+}
+
+func TestDeniedListHoldsRefunds(t *testing.T) {
+	for _, status := range []int{401, 403} {
+		denied := &store.Listing{Status: status, Unusable: "it was refused", Refused: store.ReadDenied}
+		atTill(t, fmt.Sprint(status, " holds them until the key may read"), func(s *till) {
+			s.sell("Q", "pi_2")
 			s.part("P", "a")
-			s.g.trouble = &store.Listing{Status: 403, Unusable: "it was refused", Refused: cause}
-			s.passes(1, time.Minute)
-			s.want(1, "done", "", 1)
-			s.troubles(cause)
-			s.part("P", "b")
-			s.g.trouble, s.runner = garbage, nil
-			s.passes(1, 10*time.Minute)
-			s.troubles(cause)
+			s.part("Q", "a")
+			s.g.trouble = denied
+			s.passes(30, time.Hour)
+			s.want(1, "pending", "waits for the list", 0)
+			s.want(2, "pending", "", 0)
+			s.troubles(store.ReadDenied)
+			if paused := s.value(`SELECT coalesce(paused, '') FROM targets WHERE name = 'refund'`); paused != "answer" {
+				s.Errorf("the target is paused by %q", paused)
+			}
+			s.g.trouble, s.g.byHand = nil, []book.Report{listedRefund("re_9", "pi_1")}
+			s.passes(4, time.Hour)
+			s.want(1, "review", "re_9", 1)
+			s.want(2, "done", "", 1)
 			s.g.trouble = &store.Listing{Status: 200}
+			s.part("Q", "b")
 			s.passes(1, 0)
-			s.want(2, "done", "", 2)
 			s.troubles()
+		})
+		atTill(t, fmt.Sprint(status, " holds the repeat of a lost answer"), func(s *till) {
+			s.part("P", "a")
+			s.g.set(always(timedOut))
+			s.passes(1, 2*time.Minute)
+			s.g.set(nil)
+			s.g.trouble = denied
+			s.passes(3, 10*time.Minute)
+			s.want(1, "pending", "waits for the list", 1)
 		})
 	}
 }

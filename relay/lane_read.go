@@ -18,7 +18,7 @@ type reads struct {
 	trouble   store.ReadCause // of the target, as it stood
 
 	// Set by readList.
-	listed         bool // the gateway has answered the request for its list
+	listed         bool // the gateway has answered the request for its list, and has not refused the key
 	understood     bool // and that list could be used
 	garbledTooLong bool // it could not, for so long that a person is asked
 	whyGarbled     store.Why

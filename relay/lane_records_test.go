@@ -114,7 +114,7 @@ func TestRecordsAreReadBeforeEverySend(t *testing.T) {
 		s.passes(1, 0)
 		s.want(1, "done", "", 1)
 		s.wantReads(reads, 0)
-		s.g.trouble = &store.Listing{Status: 403, Unusable: "403", Refused: store.ReadDenied}
+		s.g.trouble = &store.Listing{Status: 404, Unusable: "404", Refused: store.ReadNoList}
 		s.part("shop/1", "b")
 		s.passes(1, 0)
 		s.want(2, "done", "", 2)

@@ -128,7 +128,10 @@ type settlement struct {
 // write is the transaction that settles results. The successful ones share their statements, and so do the released ones.
 func (r *Runner) write(tx *store.Tx, b *batch, results []result) ([]settlement, error) {
 	token := b.claim.Token
-	settled := make([]settlement, 0, len(results))
+	settled, results, err := r.holdRefunds(tx, token, results)
+	if err != nil {
+		return nil, err
+	}
 	did, err := settleLocal(tx, token, results)
 	if err != nil {
 		return nil, err
@@ -155,6 +158,38 @@ func (r *Runner) write(tx *store.Tx, b *batch, results []result) ([]settlement, 
 	}
 	_, err = tx.Release(token, release)
 	return settled, err
+}
+
+// holdRefunds parks the refunds that would be simulated, unless the database allows that, and returns the other results. It
+// shares the transaction that would make them done, so no rule that another process has just added tells of one.
+func (r *Runner) holdRefunds(tx *store.Tx, token string, results []result) (held []settlement, others []result, err error) {
+	if !slices.ContainsFunc(results, r.isSimulatedRefund) {
+		return nil, results, nil
+	}
+	simulates, err := shopOf(tx).SimulatesRefunds()
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, res := range results {
+		if simulates || !r.isSimulatedRefund(res) {
+			others = append(others, res)
+			continue
+		}
+		ours, err := shopOf(tx).HoldForGateway(token, res.ticket.ID)
+		if err != nil {
+			return nil, nil, err
+		}
+		res.err = errNoGateway // for the log
+		held = append(held, settlement{res, orLost(ours, outcomeReview)})
+	}
+	return held, others, nil
+}
+
+var errNoGateway = errors.New("no gateway is connected")
+
+func (r *Runner) isSimulatedRefund(res result) bool {
+	_, carries := r.opt.Effects[res.ticket.EffectType].(Carrier)
+	return res.succeeded() && store.IsRefund(res.ticket.EffectType) && !carries
 }
 
 // settleLocal settles the successful tickets as done, with one set of statements for each ledger type.

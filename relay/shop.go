@@ -29,6 +29,7 @@ type shopSide interface {
 	OrdersPaidBy(payment string) ([]string, error)
 	ExceededLimits(tickets []store.Ticket, limits []store.Limit) (map[int64]*store.Limit, error)
 	OtherDecision(t store.Ticket) ([]store.Outgoing, error)
+	SimulatesRefunds() (bool, error)
 
 	// After a target's answer, or the lack of one.
 	BookListing(o store.Outgoing, target string, rows []book.Report) error
@@ -52,6 +53,7 @@ type shopSide interface {
 	// To end a claim.
 	StopFor(token string, t store.Ticket, why store.Why) (bool, error)
 	AskOfListFor(token string, ticket int64, why store.Why) (bool, error)
+	HoldForGateway(token string, ticket int64) (bool, error)
 	BuryLineFor(token string, ticket int64, why store.Why) (bool, error)
 }
 

@@ -57,6 +57,7 @@ const (
 	CauseNoRecord      = outbox.CauseNoRecord
 	CauseNoRelease     = outbox.CauseNoRelease
 	CauseOverLimit     = outbox.CauseOverLimit
+	CauseNoGateway     = outbox.CauseNoGateway
 	CausePerhapsSent   = outbox.CausePerhapsSent
 	CauseStillPending  = outbox.CauseStillPending
 	CauseUnknown       = outbox.CauseUnknown

@@ -348,20 +348,21 @@ func (w *walk) giveUp() bool {
 	return true
 }
 
-func (w *walk) payForReal() bool {
-	o := w.order(func(o *order) bool { return o.statement.Simulated > 0 })
-	return o != nil && !w.settings.simulated && w.makeReal(o)
+func (w *walk) sendLate() bool {
+	o := w.order(func(o *order) bool { return len(o.awaitingGateway()) > 0 })
+	return o != nil && !w.settings.noGateway && w.sendLateOf(o)
 }
 
-func (w *walk) makeReal(o *order) bool {
-	r := oneOf(w, those(o.statement.Returns, func(r stated) bool { return r.Simulated && o.covered() > 0 })...)
-	if r.Key == "" {
-		return false
-	}
-	w.tell(o, "the next refund will be %q", w.plan(o))
-	id := w.act(o, "real", object{"return": r.Key})
-	o.byID[id] = o.promiseOf(r.Key)
-	return id != ""
+// sendLateOf retries one of an order's refunds that were held before the gateway was connected.
+func (w *walk) sendLateOf(o *order) bool {
+	t := oneOf(w, o.awaitingGateway()...)
+	return t.Key != "" && w.retryTicket(o, t)
+}
+
+func (o *order) awaitingGateway() []ticket {
+	return those(o.tickets, func(t ticket) bool {
+		return t.inReview() && strings.Contains(t.Detail, "no gateway is connected") && !o.questioned(t)
+	})
 }
 
 // quiet reports whether nothing of an order is open or untold.

@@ -135,7 +135,7 @@ func (o *order) rightSales() bounds {
 	case o.saleEnded():
 		return exactly(0)
 	}
-	back := o.asShown().got() + int(o.statement.Simulated) + o.offDebt()
+	back := o.asShown().got() + o.offDebt()
 	kept := max(0, price-o.edited-back)
 	if o.door != "woo" {
 		return exactly(cents(kept) * peso)

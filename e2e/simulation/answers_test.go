@@ -283,8 +283,8 @@ func (w *walk) seeTo(o *order) bool {
 	if w.awaitList(o) || w.awaitLook(o) || w.answer(o) || w.seeToHandovers(o) {
 		return true
 	}
-	if w.makeReal(o) {
-		w.counts.add(realPayment)
+	if w.sendLateOf(o) {
+		w.counts.add(lateRefund)
 		return true
 	}
 	if w.seeToLines(o) {

@@ -27,7 +27,7 @@ func (w *walk) trueSums() sums {
 		if o.faulty || w.lostBook(o.id) {
 			right.returned += int(o.statement.GivenBack + o.statement.OffDebt)
 		} else if !o.twin {
-			right.returned += o.asShown().inState(succeeded) + int(o.statement.Simulated) + o.offDebt()
+			right.returned += o.asShown().inState(succeeded) + o.offDebt()
 		}
 		if o.account != nil && o.account.orders[0] == o {
 			for _, i := range o.account.instalments {

@@ -31,7 +31,7 @@ func (w *walk) payInCash(o *order, t ticket) {
 // payByHand pays a refund that the program has not got through, sometimes only half of it.
 func (w *walk) payByHand() bool {
 	o, t := w.ticket(func(o *order, t ticket) bool { return w.unpaid(o, t) && w.ways(o, 0) != nil })
-	if o == nil || w.settings.simulated {
+	if o == nil || w.settings.noGateway {
 		return false
 	}
 	p := o.promiseOf(t.Key)
@@ -65,10 +65,10 @@ func (w *walk) sayOf(r *payout, o *order, do string, details object) {
 // payCashAtOnce is for a customer who will not wait. The program must refuse if its own refund may have left.
 func (w *walk) payCashAtOnce() bool {
 	o, t := w.ticket(func(o *order, t ticket) bool { return t.onRail() && o.mayGetCash(t) })
-	if o != nil && !w.settings.simulated {
+	if o != nil && !w.settings.noGateway {
 		w.payInCash(o, t)
 	}
-	return o != nil && !w.settings.simulated
+	return o != nil && !w.settings.noGateway
 }
 
 // mayGetCash reports whether the customer lacks all of a ticket's refund.
@@ -144,11 +144,11 @@ func (p *promise) String() string {
 // goodwill is money beside all promises. Now and then it takes what a waiting refund needs.
 func (w *walk) goodwill() bool {
 	o := w.order(func(o *order) bool { return o.whole == nil && o.account == nil && o.free() > 0 && w.ways(o, 0) != nil })
-	if o == nil || w.settings.simulated {
+	if o == nil || w.settings.noGateway {
 		return false
 	}
 	amount := min(w.amount(), o.free())
-	if w.chance(20) && o.statement.Simulated == 0 {
+	if w.chance(20) {
 		amount = oneOf(w, o.free(), o.covered())
 	}
 	if w.chance(20) && o.standing != held && amount <= o.free() && !w.box.impaired() {
@@ -168,14 +168,14 @@ func (w *walk) goodwill() bool {
 
 // refundBeforeDelivery gives all the money back by hand while the order is held, or its goods wait.
 func (w *walk) refundBeforeDelivery() bool {
-	if !w.settings.simulated && len(w.paused) == 0 && w.chance(25) {
+	if !w.settings.noGateway && len(w.paused) == 0 && w.chance(25) {
 		w.must(w.box.post("/api/targets/inventory/pause", object{}))
 		w.paused["inventory"] = true
 		w.sell()
 		w.settle()
 	}
 	o := w.order(func(o *order) bool { return !o.taken && o.whole == nil && o.account == nil && o.free() == price })
-	if o == nil || w.settings.simulated {
+	if o == nil || w.settings.noGateway {
 		return false
 	}
 	w.byHand(o, price, nil)
@@ -207,7 +207,7 @@ func (w *walk) impatient() bool {
 	o := w.order(func(o *order) bool {
 		return w.quiet(o) && !o.eventful && o.free() >= 2*amount && !o.onCredit() && !o.payment.summed() && o.payment.gateway == w.stripe.gateway
 	})
-	if o == nil || w.settings.simulated || w.paused["refund"] {
+	if o == nil || w.settings.noGateway || w.paused["refund"] {
 		return false
 	}
 	o.payment.plan, o.shaken = cuts, true

@@ -99,7 +99,7 @@ func (w *walk) stopFaults() {
 		o.payment.plan, o.payment.onRead = succeeds, nil
 	}
 	w.calm, w.warehouse.deaf = true, false
-	if w.settings.simulated {
+	if w.settings.noGateway {
 		w.counts.add(connection)
 	}
 	for _, take := range []func(*walk) bool{(*walk).setClock, (*walk).mend, (*walk).connect, (*walk).confess, (*walk).collect} {

@@ -98,7 +98,7 @@ func (w *walk) compareCentre() (_ *order, f figures) {
 	for _, o := range those(w.orders, func(o *order) bool { return o.judged() && o.standing != held }) {
 		times, returned := w.atCentre(o.id)
 		f.compare("its count at the centre", pesos(times), 1)
-		f.same("returned at the centre", returned, peso*cents(o.asShown().inState(succeeded)+int(o.statement.Simulated)+o.offDebt()))
+		f.same("returned at the centre", returned, peso*cents(o.asShown().inState(succeeded)+o.offDebt()))
 		if len(f) > 0 {
 			return o, f
 		}

@@ -54,7 +54,7 @@ func toReach() []group {
 		{"steps", taken},
 		{"faults", slices.Concat(named("send: ", allPlans...), named("mishap: ", allMishaps...), []string{"mishap: " + string(strays), "the vendors are down", "the internet is gone",
 			"the warehouse is closed", "an outage of days", "webhook lost", "webhook refused", "a process is killed", "the power is cut"})},
-		{"acts", named("act: ", "give back", "undo", "yes", "no", "seen", "paid", "note", "rest", "give_up", "cancel", "strike", "part", "join", "real",
+		{"acts", named("act: ", "give back", "undo", "yes", "no", "seen", "paid", "note", "rest", "give_up", "cancel", "strike", "part", "join",
 			"retry", "resolve", "settle", "discard", "fail")},
 		{"tickets", named("ticket ", "pending", "processing", "done", "dead", "review", "discarded")},
 	}

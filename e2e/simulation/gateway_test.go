@@ -31,7 +31,6 @@ type gateway struct {
 	keys     map[string]keyed
 	triedAt  map[string]time.Time // first, by the key in a request's header
 
-	deniedAt               time.Time     // a read was last refused its token
 	garblesFor             time.Duration // from its next read on, its lists make no sense for so long
 	garbledAt, garbledTill time.Time
 
@@ -201,9 +200,6 @@ func (g *gateway) respond(r *http.Request, body []byte, m mishap) reply {
 		m = pick(g.dice, garbles, portal, strays)
 	}
 	if m != "" {
-		if m == denies {
-			g.deniedAt = time.Now()
-		}
 		return reply{mishap: m, body: object{"id": "cut short"}}
 	}
 	g.call = call{Request: r, body: body, answer: g.speech.Refusal(standin.NotFound)}

@@ -127,7 +127,7 @@ func (w *walk) judge(o *order) {
 		w.fault(o, neverPaid, "no person is told that %s", o.mustAsk)
 	}
 	shown := o.asShown()
-	if o.lacksMoney() && !o.asks() && !o.waits() && o.statement.Simulated == 0 {
+	if o.lacksMoney() && !o.asks() && !o.waits() {
 		w.fault(o, neverPaid, "the customer lacks %d, and nothing is open", o.owed())
 	}
 	goodwill := o.payment.back(func(r *payout) bool { return r.key == "" && r.pays == nil && r.state == succeeded }) + min(0, o.misread)
@@ -178,7 +178,7 @@ func (w *walk) judgeDone(o *order) {
 		happened := w.warehouse.done[t.Key] || (w.settings.ownStock && o.taken)
 		if t.refund() {
 			p := o.promiseOf(t.Key)
-			happened = (o.simulatedOnce && t.WireKey == "") || slices.ContainsFunc(o.payment.payouts, func(r *payout) bool {
+			happened = slices.ContainsFunc(o.payment.payouts, func(r *payout) bool {
 				return (r.wasMade && r.ticket == t.Key) || (p != nil && r.pays == p && (r.key == "" || r.wasMade))
 			})
 		}
@@ -249,9 +249,9 @@ func (w *walk) compareStatement(o *order) (f figures) {
 	}
 	// While a ticket is open, only a person can tell goodwill from a refund in its place.
 	plain := len(s.Questions) == 0 && (o.payment.back(func(r *payout) bool { return r.key == "" }) == 0 ||
-		(!slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.refund() && (t.stopped() || (t.onRail() && t.AcceptedAt == 0)) }) && s.Simulated == 0))
+		!slices.ContainsFunc(o.tickets, func(t ticket) bool { return t.refund() && (t.stopped() || (t.onRail() && t.AcceptedAt == 0)) }))
 	if plain {
-		f.compare("owed_to_customer", s.Owed+s.Simulated, o.owed())
+		f.compare("owed_to_customer", s.Owed, o.owed())
 		if o.account == nil && o.whole == nil {
 			f.compare("left", s.Left, o.free())
 		}

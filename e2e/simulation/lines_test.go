@@ -81,7 +81,7 @@ func (w *walk) mayRefundByLine(o *order, amount int) bool {
 
 // orderWithAllMugs chooses such an order whose customer has every mug. A storm leaves few of them, so it may sell one.
 func (w *walk) orderWithAllMugs(amount int) *order {
-	if w.settings.simulated {
+	if w.settings.noGateway {
 		return nil
 	}
 	fits := func(o *order) bool { return o.mugsBack+o.mugsKept == 0 && w.mayRefundByLine(o, amount) }

@@ -187,7 +187,7 @@ func (w *walk) moves(t ticket) bool {
 	case w.restored || (w.byID[t.OrderID] != nil && w.byID[t.OrderID].compared): // it may wait for a look-up at the other target
 		return !w.restored && !w.down && !w.warehouse.closed && len(w.paused) == 0
 	case t.refund():
-		return !w.down || w.settings.simulated
+		return !w.down || w.settings.noGateway
 	}
 	return !w.warehouse.closed || (w.settings.ownStock && t.Effect != "message")
 }

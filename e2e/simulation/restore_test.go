@@ -56,7 +56,7 @@ type atBackup struct {
 }
 
 func (w *walk) mayRestore() bool {
-	return !w.settings.simulated && w.box.skew == 0 && !w.box.impaired() && !time.Now().Before(w.noMendTill)
+	return !w.settings.noGateway && w.box.skew == 0 && !w.box.impaired() && !time.Now().Before(w.noMendTill)
 }
 
 // beginGap follows a backup.

@@ -17,7 +17,7 @@ func (w *walk) newOrder(door string, standing standing) *order {
 		g = oneOf(w, w.settings.gateways...)
 	}
 	w.counts.add("order")
-	o := &order{door: door, standing: standing, payment: g.take(len(w.byID)+1, w.dice.Uint64(), price), soldAt: time.Now(), simulatedOnce: w.settings.simulated,
+	o := &order{door: door, standing: standing, payment: g.take(len(w.byID)+1, w.dice.Uint64(), price), soldAt: time.Now(),
 		byID: map[string]*promise{}, pardoned: map[pardon]bool{}, sighted: map[string]bool{}}
 	o.id = fmt.Sprint(map[string]string{"woo": "woo/", "stripe": "stripe/cs_", "kiosk": "kiosk/", "till": "T-"}[door], o.payment.n)
 	o.mugCosts = []cents{w.till.articles[mug].cost.cents()}
@@ -54,7 +54,7 @@ func (w *walk) sell() bool {
 	if (door == "till" && customer == newCustomer) || door == "kiosk" {
 		customer = goodCustomer
 	}
-	if w.days >= 365 && len(w.byID) == 0 { // a year must have a simulated refund
+	if w.days >= 365 && len(w.byID) == 0 { // a year must have a refund that waits for a gateway
 		door, customer = "till", poorCustomer
 	}
 	name := fmt.Sprint("till", customer)
@@ -118,7 +118,7 @@ func (w *walk) decideOn(o *order, choice string) {
 // secondDoor is a till that reports a sale of the shop as its own. Neither goods nor money may follow, with credit or without.
 func (w *walk) secondDoor() bool {
 	first := w.order(func(o *order) bool { return o.door != "till" && o.standing == accepted && (!o.onDelivery || w.told(o)) })
-	if first == nil || w.settings.simulated {
+	if first == nil || w.settings.noGateway {
 		return false
 	}
 	o := w.newOrder("till", held)
@@ -135,7 +135,7 @@ func (w *walk) secondDoor() bool {
 
 // stranger is an unsigned order that comes through a proxy, names a payment, and has no credit. No refund may follow.
 func (w *walk) stranger() bool {
-	if w.settings.simulated {
+	if w.settings.noGateway {
 		return false
 	}
 	o := w.newOrder("till", held)

@@ -92,7 +92,7 @@ func (p *payment) missedAtGateway(r *payout) pardon {
 	switch {
 	case lately(p.readAt) && slices.Index(p.payouts, r) >= p.readUpTo:
 		return moment
-	case lately(p.gateway.deniedAt), p.waived:
+	case p.waived:
 		return unread
 	}
 	return ""

@@ -31,7 +31,7 @@ type settings struct {
 	zone, shop    string
 	copiesNothing map[string]bool // by source: its records are never copies of a gateway's refunds
 
-	simulated bool   // there is no gateway yet
+	noGateway bool   // none is connected yet
 	reports   bool   // to a centre
 	general   string // lines that a restart may change
 	perTarget string
@@ -44,7 +44,7 @@ func (w *walk) drawSettings() {
 	long := w.days >= 365
 	s := &w.settings
 	*s = settings{gateways: w.gateways[:1:1], compensate: w.chance(70), findsMoves: w.chance(75), movesKept: oneOf(w, day, day, time.Hour, 0),
-		zone: oneOf(w, "UTC", "America/Mexico_City", "Europe/Madrid", "Pacific/Auckland"), shop: oneOf(w, "centro", "tienda2", "none"), simulated: long || w.chance(25)}
+		zone: oneOf(w, "UTC", "America/Mexico_City", "Europe/Madrid", "Pacific/Auckland"), shop: oneOf(w, "centro", "tienda2", "none"), noGateway: long || w.chance(25)}
 	if several := w.chance(70); several || long {
 		s.gateways = append(s.gateways, those(w.gateways[1:], func(*gateway) bool { return long || w.chance(45) })...)
 	}
@@ -55,7 +55,7 @@ func (w *walk) drawSettings() {
 	s.budget, s.limited = oneOf(w, 2, 5, 12), w.chance(15)
 	s.ownStock = w.chance(35) && !long && w.control != shortKeys
 	s.ownStock = s.ownStock || w.staffed
-	s.simulated = s.simulated && !w.recovery
+	s.noGateway = s.noGateway && !w.recovery
 	s.handsOn, s.byList = w.chance(60) || long, w.chance(25) && w.days < 30 // a list that is relied on makes idle days dear
 	s.copiesNothing = map[string]bool{"woo": w.chance(20), "kiosk": w.chance(20)}
 	s.tune(w)
@@ -82,7 +82,7 @@ func (s settings) text(w *walk) string {
 	add := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
 	add("zone = %q\nshop = %q\nalert-url = %q\non-line-failure = %q\n%s", s.zone, s.shop, w.pager.url(), map[bool]string{true: "compensate", false: "review"}[s.compensate], s.general)
 	for i, g := range s.gateways {
-		if s.simulated {
+		if s.noGateway {
 			break
 		}
 		add("%s\npreset = %q\nurl = %q\n%s\n%s", map[bool]string{true: "[refund]", false: "[[refund]]"}[len(s.gateways) == 1], g.vendor.name, g.url(), g.vendor.settings, s.perTarget)

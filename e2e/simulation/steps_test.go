@@ -24,8 +24,8 @@ var selling = step{"sell", 0, hurried | outside | inGap, (*walk).sell}
 
 // These steps are possible only early in a shop's life, and count also when they are taken at closing time.
 const (
-	connection  = "connect the gateway"
-	realPayment = "pay a simulated refund for real"
+	connection = "connect the gateway"
+	lateRefund = "send a refund that has waited for a gateway"
 )
 
 var steps = []step{
@@ -53,7 +53,7 @@ var steps = []step{
 	{"see to a ticket of the warehouse", 100, ordinary, (*walk).seeToOneLine},
 	{"see to a ticket of the courier", 100, ordinary, (*walk).seeToOneHandover},
 	{"give up a refund", 40, ordinary, (*walk).giveUp},
-	{realPayment, 100, ordinary, (*walk).payForReal},
+	{lateRefund, 100, ordinary, (*walk).sendLate},
 	{"answer a question", 200, ordinary, (*walk).answerOne},
 	{"part a record by mistake", 50, ordinary, (*walk).partByMistake},
 	{"note a refund by mistake", 10, ordinary, (*walk).noteByMistake},

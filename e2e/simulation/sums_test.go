@@ -128,7 +128,7 @@ func (w *walk) judgeSums(o *order) {
 		return
 	}
 	s := o.statement
-	o.misread = int(s.GivenBack-s.Simulated+s.UnderWay) - o.got()
+	o.misread = int(s.GivenBack+s.UnderWay) - o.got()
 	low, high := w.leeway(o)
 	switch {
 	case w.lostBook(o.id):

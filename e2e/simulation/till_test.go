@@ -285,7 +285,7 @@ func (w *walk) takeBackOf(sale *deed) {
 
 // cashForOrder pays a web order's refund out of a drawer. The program must refuse if its own refund may have left.
 func (w *walk) cashForOrder() bool {
-	if w.settings.simulated || w.box.impaired() {
+	if w.settings.noGateway || w.box.impaired() {
 		return false
 	}
 	w.glance()

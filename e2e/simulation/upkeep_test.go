@@ -64,11 +64,11 @@ func (w *walk) restart() {
 }
 
 func (w *walk) connect() bool {
-	if !w.settings.simulated || (!w.calm && w.n < 20) {
+	if !w.settings.noGateway || (!w.calm && w.n < 20) {
 		return false
 	}
 	w.box.stop()
-	w.settings.simulated = false
+	w.settings.noGateway = false
 	for _, o := range w.orders {
 		w.tell(o, "the gateway is connected")
 	}
@@ -101,7 +101,7 @@ func (w *walk) forget() bool {
 	switch {
 	case done && open:
 		w.fault(o, neverPaid, "its customer is forgotten while a ticket is open")
-	case !done && !open && !doubted && !o.asks() && o.inState(pending) == 0 && o.statement.Simulated == 0 && !w.rough:
+	case !done && !open && !doubted && !o.asks() && o.inState(pending) == 0 && !w.rough:
 		w.fault(o, refusesWork, "its customer can't be forgotten")
 	}
 	o.forgotten, o.pruned = done || w.rough, o.pruned || done || w.rough

@@ -96,7 +96,7 @@ func (w *walk) dispute() bool {
 	o := w.order(func(o *order) bool {
 		return o.standing != held && o.account == nil && o.covered() > 0 && o.payment.gateway == w.stripe.gateway
 	})
-	if o == nil || w.settings.simulated {
+	if o == nil || w.settings.noGateway {
 		return false
 	}
 	amount := min(o.covered(), oneOf(w, 250, price))

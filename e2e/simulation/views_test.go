@@ -96,7 +96,6 @@ type statement struct {
 	GivenBack pesos `json:"given_back"`
 	Reported  pesos
 	ToCollect pesos `json:"to_collect"`
-	Simulated pesos
 	UnderWay  pesos `json:"under_way"`
 	OffDebt   pesos `json:"off_debt"`
 	Owed      pesos `json:"owed_to_customer"`
@@ -117,7 +116,6 @@ type stated struct {
 	Key, ID, Cause, Completes string
 	Amount, Lacks             pesos
 	ToAccount                 pesos `json:"to_account"`
-	Simulated                 bool
 	CreatedAt                 int64 `json:"created_at"`
 }
 

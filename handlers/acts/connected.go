@@ -3,12 +3,27 @@ package acts
 import "comanda/store"
 
 // Connected says which effects go out for real. The others are only noted in the file.
-type Connected struct{ Gateway, Warehouse bool }
+type Connected struct {
+	Gateway, Warehouse bool
+	HoldsRefunds       bool // there is no gateway, and a refund waits for a person instead of being simulated
+}
+
+// SimulatesRefunds reports whether a new refund would be done without any money moving.
+func (c Connected) SimulatesRefunds() bool { return !c.Gateway && !c.HoldsRefunds }
 
 // ReadConnected reads the modes of the targets for refunds and for returns to stock.
 func ReadConnected(tx *store.Tx) (Connected, error) {
 	both, err := store.Map(tx, []string{store.LedgerRefund, store.LedgerRelease}, tx.Target)
-	return Connected{both[0].Real(), both[1].Real()}, err
+	if err != nil {
+		return Connected{}, err
+	}
+	to := Connected{Gateway: both[0].Real(), Warehouse: both[1].Real()}
+	if to.Gateway {
+		return to, nil
+	}
+	simulates, err := tx.SimulatesRefunds()
+	to.HoldsRefunds = !simulates
+	return to, err
 }
 
 // Restocks reports whether a return to stock of an order's lines is real: the shop's refund makes it, a warehouse hears of

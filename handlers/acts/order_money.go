@@ -158,7 +158,10 @@ func (a MoneyAct) says(r MoneyReport) string {
 	if !r.Overpays.IsZero() {
 		s += fmt.Sprintf("; with this, %s more has gone back than the customer paid", r.Overpays)
 	}
-	if Sends(a.Do) && !r.Connected.Gateway {
+	if Sends(a.Do) && r.Connected.HoldsRefunds {
+		s += "; no gateway is connected, so a refund waits until you pay it yourself or connect one"
+	}
+	if Sends(a.Do) && r.Connected.SimulatesRefunds() {
 		s += "; no gateway is connected, so a refund is only simulated and no money moves"
 	}
 	for _, w := range r.Waits {

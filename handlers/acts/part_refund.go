@@ -108,7 +108,7 @@ func (r PartReport) says() string {
 
 // how says which way the part's money takes.
 func (r PartReport) how() string {
-	simulated := !r.Connected.Gateway
+	simulated := r.Connected.SimulatesRefunds()
 	if g := r.GivenBack.Statement; r.Repeat && r.Part.Status == store.StatusDone {
 		simulated = slices.ContainsFunc(g.Returns, func(p book.Promised) bool { return p.Key == r.Part.Key && p.Simulated })
 	}
@@ -120,6 +120,8 @@ func (r PartReport) how() string {
 		s = " back " + wayTexts[r.Way] + ", and nothing is sent"
 	case simulated:
 		s = " back as a simulation, in which no money moves"
+	case r.Connected.HoldsRefunds && r.Part.Status != store.StatusDone:
+		s = " back once you pay it yourself or connect a gateway"
 	}
 	if r.Part.OnAccount() {
 		return " back: " + r.Part.ToAccount + " comes off the customer's debt, and " + r.Part.Money() + " goes" + s

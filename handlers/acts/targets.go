@@ -18,6 +18,8 @@ type Target struct {
 	Till  bool   `json:"-"`     // the shop uses its till, so a target that is not real is no trial
 	Rate  string `json:"-"`     // the setting of the rate that holds its tickets back, or ""
 
+	HoldsRefunds bool `json:"-"` // it is the gateway, is not connected, and is not simulated either
+
 	DeliveryName string `json:"delivery,omitempty"` // of a real effect, as the settings spell it; "" for any other target
 
 	Response store.Attempt `json:"-"` // see store.Tx.OutageResponse
@@ -101,6 +103,13 @@ func Targets(tx *store.Tx, names []string) ([]Target, error) {
 		all[i] = Target{
 			Target: t, State: t.State(tx.Now()), Until: t.HoldEnds(tx.Now()), Till: till, Rate: t.HeldByRate(tx.Now()),
 			DeliveryName: deliveryName(t), Response: response,
+		}
+		if t.Name == store.LedgerRefund && !t.Real() {
+			simulates, err := tx.SimulatesRefunds()
+			if err != nil {
+				return nil, err
+			}
+			all[i].HoldsRefunds = !simulates
 		}
 		if err := all[i].explainPause(tx); err != nil {
 			return nil, err

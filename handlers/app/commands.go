@@ -13,6 +13,7 @@ import (
 
 	"github.com/mattn/go-isatty"
 
+	"comanda/handlers/acts"
 	"comanda/handlers/cli"
 	"comanda/handlers/internal/ops/power"
 	"comanda/handlers/internal/ops/systemd"
@@ -232,12 +233,14 @@ func (a *Appliance) banner(ctx context.Context) cli.BannerInfo {
 	var local store.LocalLogin
 	var till bool
 	var used uses.Set
+	var to acts.Connected
 	_ = a.db.View(ctx, func(tx *store.Tx) error { // on an error the banner says nothing of the login or the till
 		return tx.Together(store.Into(&local, tx.LocalLogin), store.Into(&till, tx.UsesTill),
+			func() (err error) { to, err = acts.ReadConnected(tx); return err },
 			func() (err error) { used, err = uses.Read(tx, a.effects.LedgerTypes()); return err })
 	})
 	noShop := used.NoShop() && len(c.Sources) == 0 // a new source may not have left a trace yet
 	return cli.BannerInfo{URL: all.Base, Cert: c.TLS.Cert, Name: a.server.keys.Pair.NameFor(all.Addr()), WebhookURL: webhooks.Base, Webhooks: c.Webhooks, File: a.db.Path(),
 		Targets: a.modes(), InUse: local.HasCashier || a.inUse(ctx), Insecure: c.Exposed(), Till: till, NoShop: noShop,
-		NeedsLogin: a.server.handlers.Gate().LoginRequired(), FirstUserLink: a.server.firstUserLink}
+		NeedsLogin: a.server.handlers.Gate().LoginRequired(), FirstUserLink: a.server.firstUserLink, HoldsRefunds: to.HoldsRefunds}
 }

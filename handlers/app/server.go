@@ -163,7 +163,7 @@ func (besideGame) Unaddressed() []string { return nil }
 // recordServer commits a server's part of the record together with first.
 func (a *Appliance) recordServer(ctx context.Context, first func(*store.Tx) error) error {
 	lapseConfirmations := func(tx *store.Tx) error { return tx.LapseRefunds(paidrefund.Keys(a.server.config.PaidRefunds())) }
-	writes := []func(*store.Tx) error{first, (*store.Tx).Sync, lapseConfirmations}
+	writes := []func(*store.Tx) error{first, (*store.Tx).Sync, lapseConfirmations, a.server.config.NoteSenders}
 	if admin := a.server.keys.Admin; admin != nil {
 		setPassword, err := admin.Prepare(ctx, a.db)
 		if err != nil {

@@ -46,6 +46,8 @@ type BannerInfo struct {
 	NeedsLogin bool
 	// FirstUserLink makes the first user, or is "".
 	FirstUserLink string
+	// HoldsRefunds: there is no gateway, and refunds are not simulated.
+	HoldsRefunds bool
 }
 
 // Banner says where everything is and how to stop. On a new box it only says where to begin.
@@ -79,6 +81,8 @@ func Banner(w io.Writer, b BannerInfo) {
 // mode names a target's mode. A till's shop is no trial: it keeps its own stock, and needs no gateway.
 func (b BannerInfo) mode(name string) string {
 	switch {
+	case name == store.LedgerRefund && b.HoldsRefunds:
+		return "NOT CONNECTED"
 	case !b.Till || b.Targets[name] == "real":
 		return strings.ToUpper(b.Targets[name])
 	case name == store.LedgerInventory || name == store.LedgerRelease:

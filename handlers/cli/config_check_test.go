@@ -85,7 +85,7 @@ func TestConfigCheckTellsOfRefundsOfPaidOrders(t *testing.T) {
 	const shop = "[[source]]\nname = 'shop'\npreset = 'woocommerce'\nsignature = 'none'\n"
 	const gateway = "[refund]\nurl = 'https://gateway.example/refunds'\n"
 	for text, want := range map[string]string{
-		shop:                                    "or of a customer without a limit, are refunded (simulated",
+		shop:                                    "or of a customer without a limit, are refunded (no gateway",
 		shop + "unknown = 'accept'\n" + gateway: "PAID orders above the customer's credit limit are refunded; with credit = false",
 		gateway:                                 "/webhooks/orders       PAID orders",
 		shop + "credit = false\n":               "",

@@ -59,7 +59,7 @@ type sourceMeaning struct {
 
 type targetMeaning struct {
 	Name    string   `json:"name"`
-	Mode    string   `json:"mode"` // "real" or "simulated"
+	Mode    string   `json:"mode"` // "real", "simulated", or "held" for refunds that wait for a person
 	Address string   `json:"address,omitempty"`
 	Notes   []string `json:"notes,omitempty"` // its preset, and how it is kept from acting twice
 }
@@ -84,6 +84,8 @@ func (m *meaning) tell(c ServeConfig, targets []string) {
 			t.Notes = append(notesOn(c.Remote.Targets[i]), notesOnStock(c.Remote.Targets[i], c.Remote.ShopStocks)...)
 		} else if name == store.LedgerRefund && len(settings.Gateways(c.Remote.Targets)) > 0 {
 			t.Mode, t.Address = "real", store.SeveralGateways
+		} else if name == store.LedgerRefund && !c.IsLesson() {
+			t.Mode = "held"
 		}
 		for _, limit := range c.Remote.RefundLimits {
 			if name == store.LedgerRefund {
@@ -265,6 +267,8 @@ func (s *session) explain(m meaning) {
 		what := "simulated: nothing leaves this file"
 		if t.Mode == "real" {
 			what = "REAL: " + t.Address
+		} else if t.Mode == "held" {
+			what = "no gateway: each refund waits for a person"
 		} else if len(m.Problems) > 0 {
 			what = "simulated, unless a problem below is about it"
 		}

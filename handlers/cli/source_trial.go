@@ -226,6 +226,10 @@ func (t *trial) request(what string, o store.Outgoing) {
 	i := slices.IndexFunc(t.targets, func(c TargetConfig) bool {
 		return store.Family(c.Name) == o.LedgerType && (c.Serves() == nil || c.Serves()(o.Refs()["gateway"]))
 	})
+	if i < 0 && o.LedgerType == store.LedgerRefund {
+		t.line(what, "nothing goes out: no [refund], so this waits for a person: "+o.Payload)
+		return
+	}
 	if i < 0 {
 		t.line(what, fmt.Sprintf("nothing goes out: no [%s], so this is simulated: %s", o.LedgerType, o.Payload))
 		return

@@ -53,7 +53,7 @@ func (c *targetListCmd) Run(s *session) error {
 	return s.table(func(line func(...string)) {
 		line("target", "mode", "state", "address", "why", "delivery")
 		for _, t := range rows {
-			line(t.Name, strings.ToUpper(t.Mode), t.State, textOrDash(t.Address), textOrDash(whyWaiting(t)), textOrDash(t.Guarantee()))
+			line(t.Name, modeOf(t), t.State, textOrDash(t.Address), textOrDash(whyWaiting(t)), textOrDash(t.Guarantee()))
 		}
 	})
 }
@@ -116,9 +116,20 @@ func (c *targetResumeCmd) Run(s *session) error {
 	})
 }
 
+func modeOf(t acts.Target) string {
+	if t.HoldsRefunds {
+		return "NOT CONNECTED"
+	}
+	return strings.ToUpper(t.Mode)
+}
+
 func (c *targetLocalCmd) Run(s *session) error {
 	if err := acts.CheckLocal(c.Name); err != nil {
 		return Usage(err)
+	}
+	if !c.IKnow && c.Name == store.LedgerRefund {
+		return Usage(errors.New("targets local refund disconnects the gateway, and needs --i-know. Refunds then wait for a person, " +
+			"or are simulated if there is no source and no real target. To keep them waiting, use `comanda targets pause refund`"))
 	}
 	if !c.IKnow {
 		return Usage(fmt.Errorf("targets local %[1]s marks the waiting and future tickets of %[1]s as done without sending them, "+

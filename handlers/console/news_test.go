@@ -172,7 +172,7 @@ func TestFirstPageSaysThatRefundsGoUnread(t *testing.T) {
 	t.Parallel()
 	s := waitingBesideASentOne(t)
 	s.update(func(tx *store.Tx) error { return tx.SetListTrouble("refund", store.ReadDenied, "403") })
-	s.get("/").wants(200, "refunds go out without looking", "may not read refunds", "This warning ends with the next refund")
+	s.get("/").wants(200, "refunds are held", "may not read refunds", "This warning ends with the next refund")
 	s.update(func(tx *store.Tx) error { return tx.SetListTrouble("refund", "", "") })
 	s.get("/").lacks("without looking")
 }

@@ -156,7 +156,7 @@ func TestChoose(t *testing.T) {
 		return f
 	}
 	ask("accept").wants(200, "This accepts 3 orders: USD 15.00. What was ordered is taken from the stock: SIMULATED")
-	shown := ask("refund").wants(200, "This gives back the money of 1 order: USD 5.00. SIMULATED", "Give back the money of 1 order", "Its payment is given back with another order")
+	shown := ask("refund").wants(200, "This gives back the money of 1 order: USD 5.00. NOT CONNECTED", "Give back the money of 1 order", "Its payment is given back with another order")
 	s.submit("/waiting/act", form(shown, "")).wants(422, "Give a reason.")
 	s.submit("/waiting/act", url.Values{"all": {inbox.CauseSamePayment}, "do": {"refund"}, "reason": {"r"}}).wants(422, "Choose at least one order.")
 	s.hold("shop/3", inbox.CauseSamePayment, "pay_3") // the shop said something since

@@ -109,6 +109,35 @@ func (c RemoteConfig) MakeReal(tx *store.Tx) error {
 	return tx.SetShopStocks(c.ShopStocks)
 }
 
+// NoteSenders records that there is a source in comanda's own format, beside which no refund is simulated.
+func (c ServeConfig) NoteSenders(tx *store.Tx) error {
+	if name := c.firstSender(); name != "" {
+		return tx.NoteSender(name)
+	}
+	return nil
+}
+
+// firstSender is the name of the first source in comanda's own format, or "".
+func (c ServeConfig) firstSender() string {
+	for _, s := range c.Sources {
+		if s.Map == "" {
+			return s.Name
+		}
+	}
+	for _, sender := range c.Webhooks.Senders {
+		if sender.Name != "" {
+			return sender.Name
+		}
+	}
+	return ""
+}
+
+// IsLesson reports whether a new database would simulate refunds under these settings. See store.Tx.SimulatesRefunds.
+func (c ServeConfig) IsLesson() bool {
+	hasSource := len(c.Sources) > 0 || c.firstSender() != ""
+	return !hasSource && len(c.Remote.Targets) == 0
+}
+
 // SetRules makes the settings' rules those of the file. It follows MakeReal. After the commit, call warn to log the rules that
 // were removed.
 func (c RemoteConfig) SetRules(tx *store.Tx) (warn func(log *slog.Logger), err error) {

@@ -117,7 +117,7 @@ var (
 	RollbacksSpike  = Code{"rollbacks_spike", Warning, "rollbacks of * rise"}
 )
 
-// Refunds that go out without a look at the gateway's list or at the shop's records.
+// Reads of the gateway's list or of the shop's records that fail before a refund.
 var (
 	ReadDenied = Code{"read_denied", Notice, "refunds at the target *"}
 	ReadNoList = Code{"read_no_list", Notice, "refunds at the target *"}

@@ -7,7 +7,7 @@ import (
 	"comanda/store/internal/shop"
 )
 
-// checkReads has a line for each target and source at which refunds go out without looking.
+// checkReads has a line for each target and source at which the read before a refund fails.
 func checkReads(ctx context.Context, db *DB) (all []Check) {
 	var troubles []shop.ReadTrouble
 	err := db.View(ctx, func(tx *Tx) (err error) {
@@ -20,7 +20,11 @@ func checkReads(ctx context.Context, db *DB) (all []Check) {
 	for _, t := range troubles {
 		entry := t.Trouble()
 		since := time.UnixMilli(t.Since).UTC().Format(time.RFC3339)
-		all = append(all, Check{Code: "read_fails", Of: entry.Subject, Name: entry.Cause(), Level: LevelWarning, Answer: "refunds go out without looking since " + since + ": " + t.Detail, Detail: entry.String()})
+		outcome := "refunds go out without looking"
+		if t.Cause == shop.ReadDenied {
+			outcome = "refunds are held"
+		}
+		all = append(all, Check{Code: "read_fails", Of: entry.Subject, Name: entry.Cause(), Level: LevelWarning, Answer: outcome + " since " + since + ": " + t.Detail, Detail: entry.String()})
 	}
 	return all
 }

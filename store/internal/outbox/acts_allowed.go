@@ -44,6 +44,8 @@ type GateFacts struct {
 	Waits   bool   // only for the outcome of another ticket
 	Parks   bool   // it would move the pending ticket to review, and back once its question has ended
 	Deaf    bool   // it could not read a confirmation
+
+	NoGateway bool // it is a refund that waits for a gateway to be connected
 }
 
 // SQLInLedger finds the key $1 in the ledger, and says whether its effect was simulated.
@@ -224,6 +226,8 @@ func (f ActFacts) againstRetry(w Wish) Objection {
 	switch {
 	case f.Gate.Beyond || f.Gate.Deaf:
 		return f.barredByGate()
+	case f.Gate.NoGateway:
+		return noGateway
 	case f.keySpent && f.mayResolve(): // only a person's word that nothing has happened makes a new key safe
 		return keyIsSpent
 	case f.keySpent && w.SendAgain:

@@ -40,6 +40,7 @@ const (
 	keyIsSpent       Objection = "key_spent"      // against a retry
 	orderUnreadable  Objection = "unreadable"     // against a retry
 	onItsWay         Objection = "on_its_way"     // against settling
+	noGateway        Objection = "no_gateway"     // against a retry
 	pastUndoing      Objection = "past_undoing"
 	changedSince     Objection = "changed" // since the operator saw it
 	doneAndOwn       Objection = "done_own"
@@ -88,6 +89,7 @@ var sentences = map[Objection]string{
 	keyIsSpent:      "would only get the target's stored answer again: ask the target whether it happened, and resolve it. If it did not, a retry then gets a new key",
 	orderUnreadable: "is of an order whose money can't be read, so nothing lets it go: do it by hand and settle it",
 	onItsWay:        "is on its way: wait for its end, or discard it",
+	noGateway:       "is a refund, and no gateway is connected: connect one and retry it then, or pay the customer yourself and settle it",
 	pastUndoing:     "or its order has moved on, so the act can't be undone",
 	changedSince:    "is not as it was when you looked: look again",
 	notConfirmed:    "is no refund that a gateway has accepted or confirmed, so it can't have failed there",

@@ -173,6 +173,7 @@ const (
 // The causes for which a relay leaves a ticket to a person. Most quote the target's last word: see Why.Quoting.
 const (
 	CauseOverLimit    CauseCode = "over_limit"    // limit
+	CauseNoGateway    CauseCode = "no_gateway"    // for a refund that may not be simulated
 	CausePerhapsSent  CauseCode = "perhaps_sent"  // by the original of a restored file
 	CauseStillPending CauseCode = "still_pending" // at the target; after: how long
 	CauseUnknown      CauseCode = "unknown"       // whether it happened; kind

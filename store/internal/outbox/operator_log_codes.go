@@ -47,6 +47,8 @@ const (
 	LogSettingsComplete  ActCode = "settings.complete"
 	LogTookOver          ActCode = "copy.took_over"
 	LogShopNamed         ActCode = "shop.named"
+	LogSenderNamed       ActCode = "source.named"
+	LogMadeLab           ActCode = "lab.made"
 	LogOrderLost         ActCode = "repair.order_lost"        // its subject is the order
 	LogOrdersUnnamed     ActCode = "repair.orders_unnamed"    // see NoteUnnamedOrders
 	LogLoginLost         ActCode = "repair.login_lost"        // its subject is the user or the token
@@ -97,6 +99,8 @@ var actions = map[ActCode]string{
 	LogSettingsComplete:  "settings complete",
 	LogTookOver:          "copy took over",
 	LogShopNamed:         "shop named",
+	LogSenderNamed:       "first source named",
+	LogMadeLab:           "database is for trials",
 	LogOrderLost:         "repair lost the order",
 	LogOrdersUnnamed:     "orders lost without a trace",
 	LogLoginLost:         LoginLost,

@@ -371,8 +371,15 @@ func (tx *Tx) MadeLocal() ([]string, error) {
 	return engine.Collect(tx.sql, sqlMadeLocal, nil, engine.ScanText)
 }
 
-// MakeLab makes a private copy of a shop's file one that sends nothing: every target is local, and nothing is paused.
+// LabSubject is the subject of LogMadeLab.
+const LabSubject = "database"
+
+// MakeLab makes a throwaway file, such as a private copy of a shop's, one that sends nothing: every target is local, and
+// nothing is paused. Its refunds are simulated even beside a source or a real target.
 func (tx *Tx) MakeLab(who string) error {
+	if err := LogAs(tx, who, LogMadeLab, LabSubject, ""); err != nil {
+		return err
+	}
 	if _, err := tx.sql.Exec(sqlNoHome); err != nil { // it runs on any machine
 		return err
 	}

@@ -220,8 +220,12 @@ func (tx *Tx) retryIfLetGo(t outbox.Ticket, a MoneyAct) error {
 	if err != nil {
 		return err
 	}
+	noGateway, err := tx.awaitsGateway(t)
+	if err != nil {
+		return err
+	}
 	asksAboutItsKey := t.Cause.Code == outbox.CauseKeyTaken // no answer about the book settles that
-	if v.refuses() || asksAboutItsKey {
+	if v.refuses() || asksAboutItsKey || noGateway {
 		return nil
 	}
 	acts := operator.In(tx.outboxTx, actHooks{tx: tx, onlyAnswersBook: true})
@@ -290,7 +294,7 @@ func (tx *Tx) planReal(b *OrderBook, a MoneyAct, _ book.Question) (p plannedAct,
 	case !r.Simulated:
 		return p, &PartRefusal{Code: "not_simulated", Why: "name a return that was only simulated, and has not been paid for real since"}
 	case !gateway.Real():
-		return p, &PartRefusal{Code: "no_gateway", Why: "refunds are still simulated: connect a gateway first"}
+		return p, &PartRefusal{Code: "no_gateway", Why: "connect a gateway first"}
 	}
 	p.amount = r.Money()
 	p.do = func() error {

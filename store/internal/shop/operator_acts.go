@@ -25,16 +25,17 @@ func (tx *Tx) ticketFacts(id int64) (outbox.ActFacts, error) {
 
 func (h actHooks) Facts(t outbox.Ticket) (facts operator.OrderFacts, err error) {
 	var gate verdict
-	var compensating bool
+	var compensating, noGateway bool
 	err = h.tx.Together(
 		func() (err error) { gate, err = h.tx.gate(t); return err },
+		func() (err error) { noGateway, err = h.tx.awaitsGateway(t); return err },
 		func() (err error) { facts.Outdated, err = h.tx.isOutdatedHandover(t); return err },
 		func() (err error) { compensating, err = h.tx.Compensating(t.AggregateID); return err })
 	// In an order that is taken back only the lines are not sent again; its releases and its refund may be.
 	facts.TakenBack = compensating && t.EffectType == outbox.TicketInventorySync
 	parks := outbox.IsRefund(t.EffectType) && (gate.asked.Topic != "" || gate.asked.Waits)
 	facts.Gate = outbox.GateFacts{Refuses: gate.refuses(), Says: gate.why.Detail, Beyond: gate.beyond, Waits: gate.asked.Waits,
-		Parks: parks, Deaf: gate.refuses() && gate.book == nil}
+		Parks: parks, Deaf: gate.refuses() && gate.book == nil, NoGateway: noGateway}
 	return facts, err
 }
 

@@ -7,7 +7,7 @@ import (
 	"comanda/store/internal/engine"
 )
 
-// ReadCause is why a refund went out without looking.
+// ReadCause is why a read before a refund has failed.
 type ReadCause string
 
 // The causes. The first two are a target's, the others a source's.
@@ -18,8 +18,8 @@ const (
 	ReadLate   ReadCause = "late"    // the shop, or the server that asks it, took too long
 )
 
-// ReadTrouble says that refunds go out without a look at a gateway's list or at a shop's records. It stands until a read
-// there works.
+// ReadTrouble says that a gateway's list or a shop's records can't be read. With ReadDenied refunds are held, and otherwise
+// they go out without looking. It stands until a read there works.
 type ReadTrouble struct {
 	Name   string // of the target or the source
 	Cause  ReadCause

@@ -181,7 +181,10 @@ func allowedRemedy(tx *store.Tx, c store.Cause, delivery store.DeliveryMode) (ad
 	if slices.Contains(allowed, store.ActRetry) {
 		return advice, offered, err
 	}
-	return "check", []string{store.ActSettle}, err
+	if advice != "no_gateway" { // that advice says what makes a retry possible
+		advice = "check"
+	}
+	return advice, []string{store.ActSettle}, err
 }
 
 func cancellationAdvice(c store.Cause) string {
@@ -217,6 +220,8 @@ func remedy(c store.Cause, delivery store.DeliveryMode) (advice string, offered 
 		return "own", []string{store.ActRetry, store.ActDiscard, store.ActSettle}
 	case slices.Contains([]string{"stopped", "already", "twice", "disputed"}, word):
 		return "check", []string{store.ActSettle, store.ActRetry}
+	case word == "no_gateway":
+		return word, []string{store.ActSettle, store.ActRetry}
 	case word == "stock" || word == "limit" || word == "garbled":
 		return word, []string{store.ActRetry, store.ActSettle}
 	case store.IsRefund(c.EffectType):

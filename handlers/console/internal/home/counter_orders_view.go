@@ -85,7 +85,7 @@ func newOrdersTodayView(l *page.Language, s *CounterSheet) *ordersTodayView {
 			Sold:        l.Amount(t.Sold.Amount, t.Currency),
 			Orders:      t.Sold.N,
 			Returned:    l.Amount(t.Returned.Amount, t.Currency),
-			IsSimulated: p.Simulated[t.Currency] && !s.To.Gateway,
+			IsSimulated: p.Simulated[t.Currency] && s.To.SimulatesRefunds(),
 		}
 		if s.Till != nil && len(p.Today) > 1 {
 			total.Source = l.Source(t.Source)

@@ -192,7 +192,7 @@ func (s *moneySheet) preview(v *page.Visit) error {
 		s.Warnings = append(s.Warnings, l.Say("money.cancel_by_hand"))
 	}
 	if acts.Sends(s.Do) && !s.to.Gateway && !s.goods && !s.Paid.IsZero() {
-		s.Warnings = append(s.Warnings, l.Say("refund.simulated"))
+		s.Warnings = append(s.Warnings, l.Say(noGatewayWord(s.to)))
 	}
 	if s.Do == book.ActNote && slices.ContainsFunc(s.Refunds, func(r book.Refund) bool { return r.Counts && r.Amount.Equal(plan.Amount) }) {
 		s.Warnings = append(s.Warnings, l.Say("money.same_sum"))

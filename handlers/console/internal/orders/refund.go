@@ -123,6 +123,14 @@ func appendTyped(lines []store.PartLine, form url.Values, i int, sku string) []s
 	return lines
 }
 
+// noGatewayWord chooses the warning about a refund for which there is no gateway.
+func noGatewayWord(to acts.Connected) string {
+	if to.HoldsRefunds {
+		return "refund.held"
+	}
+	return "refund.simulated"
+}
+
 // describe words a part that is yet to be confirmed.
 func (s *refundSheet) describe(l *page.Language, plan acts.PartReport) {
 	p, word := plan.Part, "refund.will"
@@ -135,6 +143,8 @@ func (s *refundSheet) describe(l *page.Language, plan acts.PartReport) {
 		word = "refund.will_split"
 	case plan.Way != "":
 		word = "refund.will_by_hand"
+	case s.To.HoldsRefunds:
+		word = "refund.will_hold"
 	case !s.To.Gateway:
 		word = "refund.will_simulate"
 	}
@@ -222,6 +232,8 @@ func (c *Pages) giveBack(v *page.Visit) error {
 		word = "refund.done_account"
 	case n.Way != "":
 		return v.Done(page.OrderPath(n.OrderID), v.Lang.Say("refund.done_by_hand", "Sum", v.Lang.Amount(r.Part.Amount, s.Back.Currency)))
+	case s.To.HoldsRefunds:
+		word = "refund.done_held"
 	case !s.To.Gateway:
 		word = "refund.done_simulated"
 	}

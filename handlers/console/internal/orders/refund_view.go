@@ -27,7 +27,7 @@ type refundView struct {
 type refundConfirmation struct {
 	Outcome     outcomeView
 	AddShipping *page.Offer // nil unless the shipping could go back too
-	IsSimulated bool
+	NoGateway   string      // the warning, or ""
 	IsInDoubt   bool
 	SameSumAt   []int64 // the times of earlier parts with the same amount
 	Waits       []string
@@ -90,7 +90,6 @@ func newRefundConfirmation(l *page.Language, s *refundSheet) *refundConfirmation
 	part := s.Plan.Part
 	view := &refundConfirmation{
 		Outcome:     newOutcomeView(s.Will, s.Details),
-		IsSimulated: s.Plan.Sent() && !s.To.Gateway,
 		IsInDoubt:   s.Plan.Doubtful(),
 		Waits:       s.Waits,
 		Copies:      s.Copies,
@@ -99,6 +98,9 @@ func newRefundConfirmation(l *page.Language, s *refundSheet) *refundConfirmation
 		Sum:         l.Amount(part.Amount, s.Order.Currency),
 		ChangeHref:  s.changePath(),
 		CanNotePaid: part.OnAccount() && !s.Back.Drawn,
+	}
+	if s.Plan.Sent() && !s.To.Gateway {
+		view.NoGateway = l.Say(noGatewayWord(s.To))
 	}
 	proposal := s.Plan.Proposal
 	if proposal != nil && !proposal.ShippingLeft.IsZero() {

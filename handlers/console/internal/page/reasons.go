@@ -74,6 +74,8 @@ func ReasonWord(why store.Why, stopped bool) string {
 		return "untaken"
 	case code == store.CauseOverLimit:
 		return "limit"
+	case code == store.CauseNoGateway:
+		return "no_gateway"
 	case args["topic"] == string(book.AskInstead), args["topic"] == string(book.AskUncovered):
 		return "outside"
 	case code == store.CauseAfterRepair, code == store.CauseRowLost:

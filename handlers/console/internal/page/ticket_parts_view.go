@@ -95,7 +95,7 @@ func (l *Language) modeChip(t acts.Target) chip {
 		return chip{Class: "done", Label: l.Say("mode.own_stock")}
 	case t.Real():
 		return chip{Class: "mode-" + t.Mode, Label: l.Say("mode.real")}
-	case t.Till:
+	case t.Till, t.HoldsRefunds:
 		return chip{Label: l.Say("mode.unconnected")}
 	}
 	return chip{Class: "mode-" + t.Mode, Label: l.Say("mode.lab")}

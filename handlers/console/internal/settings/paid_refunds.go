@@ -70,7 +70,7 @@ func newPaidRefundCards(l *page.Language, open []PaidRefund, mayOperate bool) (c
 		}
 		card.Text += " " + l.Say("paid_refunds.unknown."+rule.Unknown)
 		if !rule.Real {
-			card.Text += " " + l.Say("paid_refunds.simulated")
+			card.Text += " " + l.Say("paid_refunds.no_gateway")
 		}
 		if mayOperate {
 			card.Form = &paidRefundForm{Rule: rule.Key(), ChangeHref: rule.ChangePath}

@@ -50,7 +50,7 @@ func (r Rule) String() string {
 		says = "PAID orders above the customer's credit limit, or of a customer without a limit, are refunded"
 	}
 	if !r.Real {
-		return says + " (simulated, until a gateway is connected)"
+		return says + " (no gateway is connected, so comanda moves no money)"
 	}
 	return says
 }
