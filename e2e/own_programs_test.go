@@ -44,6 +44,8 @@ sign_up("user-1")
 // welcomeEffect is the effect of signUpProgram.
 const welcomeEffect = "[effect.user.created]\nurl = 'https://mail.example/send'\nverbatim = true\nkey-ttl = '24h'\n"
 
+const plainGateway = "[refund]\nurl = 'GATEWAY/refund'\nrate = '0'\n"
+
 // python runs signUpProgram and keeps its connection open. tell gives it a line of code, and hear waits for that
 // line's value.
 func (s *mailShop) python() (tell func(code string), hear func() string, kill func()) {
@@ -69,7 +71,7 @@ func TestOldClientBesideAServer(t *testing.T) {
 	testrun.Long(t, "two writers under load")
 	t.Parallel()
 	const rounds, each = 30, 10
-	s := newMailShop(t, "rate = '0'\n"+welcomeEffect)
+	s := newMailShop(t, "rate = '0'\n"+welcomeEffect+plainGateway)
 	tell, hear, _ := s.python()
 	tell(`sqlite3.sqlite_version, sqlite3.sqlite_version_info < (3, 51, 3)`)
 	t.Log("the client's version, and whether it has the fault:", hear())
@@ -103,7 +105,7 @@ func TestOldClientBesideAServer(t *testing.T) {
 func TestLongTransactionOfAnotherProgram(t *testing.T) {
 	testrun.Long(t, "the whole busy timeout")
 	t.Parallel()
-	s := newMailShop(t, welcomeEffect)
+	s := newMailShop(t, welcomeEffect+plainGateway)
 	tell, hear, kill := s.python()
 	tell("1")
 	hear()

@@ -42,7 +42,7 @@
 //   - An idle lane does not poll, and is not late for that: TestIdleLaneSleeps.
 //   - A commit costs an idle relay one look, however many lanes it has: TestLanesShareOneLook.
 //   - A real target is never simulated: TestRealTargetIsNotSimulated.
-//   - Beside a source or a real target, no refund is simulated: TestRefundWithoutGatewayWaits.
+//   - Beside a source or a real rule, no refund is simulated: TestRefundWithoutGatewayWaits.
 //   - A wall clock that is set neither stalls the schedule nor causes a storm of ticks: TestScheduleOutlivesSteps.
 //   - A send ends with its time even if the machine sleeps through it: TestSleepInTheMiddleOfASend.
 //   - A refund made by hand is seen before ours is sent or repeated: TestListIsReadBeforeEverySend, TestGateRefusesARepeat.

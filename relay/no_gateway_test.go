@@ -10,19 +10,27 @@ import (
 
 func TestRefundWithoutGatewayWaits(t *testing.T) {
 	source := func(tx *store.Tx) error { return tx.PutSource(store.Source{Name: "shop"}) }
-	mail := func(tx *store.Tx) error {
-		_, err := tx.MakeReal([]store.TargetAddress{{Name: "mail", URL: "https://mail.example/send"}}, "start")
-		return err
+	connect := func(name string) func(*store.Tx) error {
+		return func(tx *store.Tx) error {
+			_, err := tx.MakeReal([]store.TargetAddress{{Name: name, URL: "https://service.example/"}}, "start")
+			return err
+		}
+	}
+	mailRule := func(tx *store.Tx) error {
+		_, err := tx.SetRules([]store.Rule{{On: "part_refund.done", Ticket: "mail"}}, "start")
+		return errors.Join(err, connect("mail")(tx))
 	}
 	for name, c := range map[string]struct {
 		change func(*store.Tx) error
 		status string
 	}{
-		"the lesson":       {func(*store.Tx) error { return nil }, store.StatusDone},
-		"a source":         {source, store.StatusReview},
-		"a sender":         {func(tx *store.Tx) error { return tx.NoteSender("kiosk") }, store.StatusReview},
-		"a real target":    {mail, store.StatusReview},
-		"a throwaway copy": {func(tx *store.Tx) error { return errors.Join(source(tx), tx.MakeLab("test"), mail(tx)) }, store.StatusDone},
+		"the lesson":                       {func(*store.Tx) error { return nil }, store.StatusDone},
+		"a source":                         {source, store.StatusReview},
+		"a sender":                         {func(tx *store.Tx) error { return tx.NoteSender("kiosk") }, store.StatusReview},
+		"a real rule":                      {mailRule, store.StatusReview},
+		"a real warehouse":                 {connect(store.LedgerInventory), store.StatusReview},
+		"an effect that hears of no order": {connect("mail"), store.StatusDone},
+		"a throwaway copy":                 {func(tx *store.Tx) error { return errors.Join(source(tx), tx.MakeLab("test")) }, store.StatusDone},
 	} {
 		withoutGateway(t, name, func(s *till) {
 			s.part("P", "a") // before the settings change

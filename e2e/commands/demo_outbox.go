@@ -24,9 +24,6 @@ func addSampleTickets(ctx context.Context, file string) (err error) {
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
 	return db.Update(ctx, func(tx *store.Tx) error {
-		if err := tx.MakeLab("demo"); err != nil { // or the sample effects, which are real targets, would hold the demo's refunds
-			return err
-		}
 		for n := 1; n <= 6; n++ {
 			user := fmt.Sprint("user-", n)
 			payload := fmt.Sprintf(`{"user":%q,"email":"%s@example.com"}`, user, user)

@@ -56,6 +56,7 @@ func serverToBreak(t *testing.T, settings ...string) *pglab.Server {
 
 func newTrade(t *testing.T, url string) *trade {
 	tr := &trade{Proof: shoptest.OnURL(t, e2etest.BuiltProgram(t), url), t: t}
+	tr.do(tr.MakeLab(t.Context()))
 	tr.do(os.WriteFile(tr.Beside(".toml"), []byte(tradeSettings), 0o600))
 	tr.do(os.WriteFile(filepath.Join(tr.Dir, "webhook-secret"), []byte(prove.HookSecret), 0o600))
 	return tr

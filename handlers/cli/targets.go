@@ -129,7 +129,7 @@ func (c *targetLocalCmd) Run(s *session) error {
 	}
 	if !c.IKnow && c.Name == store.LedgerRefund {
 		return Usage(errors.New("targets local refund disconnects the gateway, and needs --i-know. Refunds then wait for a person, " +
-			"or are simulated if there is no source and no real target. To keep them waiting, use `comanda targets pause refund`"))
+			"or are simulated if there is no source, rule or warehouse. To keep them waiting, use `comanda targets pause refund`"))
 	}
 	if !c.IKnow {
 		return Usage(fmt.Errorf("targets local %[1]s marks the waiting and future tickets of %[1]s as done without sending them, "+

@@ -135,7 +135,8 @@ func (c ServeConfig) firstSender() string {
 // IsLesson reports whether a new database would simulate refunds under these settings. See store.Tx.SimulatesRefunds.
 func (c ServeConfig) IsLesson() bool {
 	hasSource := len(c.Sources) > 0 || c.firstSender() != ""
-	return !hasSource && len(c.Remote.Targets) == 0
+	hasShopTarget := slices.ContainsFunc(c.Remote.Targets, func(t TargetConfig) bool { return !store.IsOwnEffect(t.Name) })
+	return !hasSource && !hasShopTarget && len(c.Remote.Rules) == 0
 }
 
 // SetRules makes the settings' rules those of the file. It follows MakeReal. After the commit, call warn to log the rules that

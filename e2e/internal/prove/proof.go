@@ -264,6 +264,16 @@ func (p *Proof) UntilDrained(ctx context.Context) error { return p.Until(ctx, SQ
 // SQLNotDone is the lesson's measure of a drained rail.
 const SQLNotDone = `SELECT count(*) FROM outbox WHERE status <> 'done';`
 
+// MakeLab has the proof's database simulate its refunds beside sources too, so that each is a row that can be counted.
+func (p *Proof) MakeLab(ctx context.Context) error {
+	db, err := store.Open(ctx, p.File, store.Options{Readers: 1})
+	if err != nil {
+		return err
+	}
+	err = db.Update(ctx, func(tx *store.Tx) error { return tx.MakeLab("prove") })
+	return errors.Join(err, db.Close())
+}
+
 // Invariants runs the queries that must never return a row.
 func (p *Proof) Invariants(ctx context.Context) {
 	p.say("proof.invariants")

@@ -35,6 +35,9 @@ type sourceProof struct {
 }
 
 func proveSources(ctx context.Context, p *Proof) error {
+	if err := p.MakeLab(ctx); err != nil {
+		return err
+	}
 	shop, err := openShop(p)
 	if err != nil {
 		return err

@@ -375,7 +375,7 @@ func (tx *Tx) MadeLocal() ([]string, error) {
 const LabSubject = "database"
 
 // MakeLab makes a throwaway file, such as a private copy of a shop's, one that sends nothing: every target is local, and
-// nothing is paused. Its refunds are simulated even beside a source or a real target.
+// nothing is paused. Its refunds are simulated even beside a source.
 func (tx *Tx) MakeLab(who string) error {
 	if err := LogAs(tx, who, LogMadeLab, LabSubject, ""); err != nil {
 		return err
