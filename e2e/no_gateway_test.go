@@ -23,11 +23,11 @@ func TestNoMailOfARefundWithoutGateway(t *testing.T) {
 	s.wantMails()
 	s.types("comanda targets list", "refund NOT CONNECTED")
 	s.types("comanda config check", "no gateway: each refund waits for a person")
-	s.types("comanda tickets retry 2 --confirm 'send again'", "no gateway is connected")
+	s.types("! comanda tickets retry 2 --confirm 'send again'", "no gateway is connected")
 	s.types("curl -sS $URL/attention", "No gateway was connected", "or connect a gateway under Settings")
 	s.types("curl -sS $URL/attention -H 'Accept-Language: es'", "No había pasarela conectada", "o conecte una pasarela en Ajustes")
 
-	s.types("comanda tickets settle 1 --way cash")
+	s.types("comanda tickets settle 1 --way cash --reason paid")
 	s.wantMails("2154.00 MXN of order ORD-1")
 
 	if err := s.server.EndGently(t.Context()); err != nil {
@@ -45,7 +45,7 @@ func TestNoSimulatedRefundBesideASender(t *testing.T) {
 	testrun.Slow(t, "starts the program")
 	t.Parallel()
 	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
-	e2etest.WriteText(t, strings.TrimSuffix(p.File, ".db")+".toml", "[[source]]\nname = \"kiosk\"\nsignature = \"none\"\n")
+	e2etest.WriteText(t, strings.TrimSuffix(p.File, ".db")+".toml", "[[source]]\nname = \"kiosk\"\npreset = \"comanda\"\nsignature = \"none\"\n")
 	server := must(p.Serve(""))(t)
 	order := harness.OrderBody("EVT-1", "ORD-1", "CUS-7", "2154.00", harness.Line{SKU: "SKU", Quantity: 1})
 	must(p.Client.Do(t.Context(), "POST", server.URL+"/webhooks/kiosk/orders", order))(t)

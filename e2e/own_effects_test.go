@@ -140,7 +140,7 @@ func TestOwnEffectWithoutItsTable(t *testing.T) {
 		t.Fatal(err)
 	}
 	e2etest.Await(t, s.File, sqlAwaitsGateway, "1")
-	s.types("comanda tickets settle 2 --way cash")
+	s.types("comanda tickets settle 2 --way cash --reason paid")
 	e2etest.Await(t, s.File, receipts, "1 | pending | 1")
 	if err := s.EndAll(t.Context(), s.server); err != nil {
 		t.Fatal(err)

@@ -360,9 +360,11 @@ func (w *walk) sendLateOf(o *order) bool {
 }
 
 func (o *order) awaitingGateway() []ticket {
-	return those(o.tickets, func(t ticket) bool {
-		return t.inReview() && strings.Contains(t.Detail, "no gateway is connected") && !o.questioned(t)
-	})
+	return those(o.tickets, func(t ticket) bool { return t.awaitsGateway() && !o.questioned(t) })
+}
+
+func (t ticket) awaitsGateway() bool {
+	return t.inReview() && strings.Contains(t.Detail, "no gateway is connected")
 }
 
 // quiet reports whether nothing of an order is open or untold.

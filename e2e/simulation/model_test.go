@@ -46,32 +46,33 @@ type order struct {
 	deposit int
 	paidUp  bool
 
-	acknowledged bool      // its webhook was answered, or a list that has it was read
-	eventful     bool      // more has happened than ordinary refunds
-	misnoted     bool      // the staff have noted cash that never went back
-	shaken       bool      // a fault has struck while its tickets were on their way
-	misdated     bool      // something has happened to it while the box's clock was wrong
-	adrift       bool      // or while the box could not know that its clock agreed with the vendors'
-	compared     bool      // it is older than a restore
-	onlyLooksOld bool      // it counts as that only because two clocks differ
-	pruned       bool      // its done tickets may be gone
-	forgotten    bool      // its customer is
-	stopped      bool      // the program knows that no goods may leave
-	taken        bool      // mugs have left
-	out          int       // mugs that are not in the warehouse
-	goodsDropped bool      // the staff have discarded a line that the program had stopped
-	mugsAtShop   int       // the staff have discarded their way back, since the shop's cancellation has restocked them
-	mustAsk      string    // what a person has yet to be told
-	doubles      []double  // of which that is still to be judged
-	warnedAt     time.Time // the program last said that too much has gone back
-	warnedOfMugs bool      // it has said that too many mugs were paid back
-	misread      int       // the program's sum of its refunds less the true one, as far as that is pardoned
-	pardoned     map[pardon]bool
-	sighted      map[string]bool // its questions that are counted, and its figures that are compared
-	confirmed    map[string]bool // the refunds that a person has let go; nil unless it is older than a loss of rows about money
-	faulty       bool            // it has broken a rule
-	story        []string
-	touched      int // the step of the story's last line
+	acknowledged  bool      // its webhook was answered, or a list that has it was read
+	eventful      bool      // more has happened than ordinary refunds
+	misnoted      bool      // the staff have noted cash that never went back
+	shaken        bool      // a fault has struck while its tickets were on their way
+	misdated      bool      // something has happened to it while the box's clock was wrong
+	adrift        bool      // or while the box could not know that its clock agreed with the vendors'
+	beforeGateway bool      // it is older than the gateway
+	compared      bool      // it is older than a restore
+	onlyLooksOld  bool      // it counts as that only because two clocks differ
+	pruned        bool      // its done tickets may be gone
+	forgotten     bool      // its customer is
+	stopped       bool      // the program knows that no goods may leave
+	taken         bool      // mugs have left
+	out           int       // mugs that are not in the warehouse
+	goodsDropped  bool      // the staff have discarded a line that the program had stopped
+	mugsAtShop    int       // the staff have discarded their way back, since the shop's cancellation has restocked them
+	mustAsk       string    // what a person has yet to be told
+	doubles       []double  // of which that is still to be judged
+	warnedAt      time.Time // the program last said that too much has gone back
+	warnedOfMugs  bool      // it has said that too many mugs were paid back
+	misread       int       // the program's sum of its refunds less the true one, as far as that is pardoned
+	pardoned      map[pardon]bool
+	sighted       map[string]bool // its questions that are counted, and its figures that are compared
+	confirmed     map[string]bool // the refunds that a person has let go; nil unless it is older than a loss of rows about money
+	faulty        bool            // it has broken a rule
+	story         []string
+	touched       int // the step of the story's last line
 
 	// The program's side, when it was last at rest.
 	arrived   bool

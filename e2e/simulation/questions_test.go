@@ -191,6 +191,9 @@ func (o *order) mayAllBeBack(t ticket) bool {
 
 // causeOfStop is why a ticket needs a person although the program has no question about it, or "".
 func (w *walk) causeOfStop(o *order, t ticket) string {
+	if o.beforeGateway && t.awaitsGateway() {
+		return "a refund without a gateway"
+	}
 	finds := w.settings.findsMoves || t.handsOn()
 	if t.refund() {
 		finds = o.payment.gateway.finds

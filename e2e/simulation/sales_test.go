@@ -17,7 +17,7 @@ func (w *walk) newOrder(door string, standing standing) *order {
 		g = oneOf(w, w.settings.gateways...)
 	}
 	w.counts.add("order")
-	o := &order{door: door, standing: standing, payment: g.take(len(w.byID)+1, w.dice.Uint64(), price), soldAt: time.Now(),
+	o := &order{door: door, standing: standing, payment: g.take(len(w.byID)+1, w.dice.Uint64(), price), soldAt: time.Now(), beforeGateway: w.settings.noGateway,
 		byID: map[string]*promise{}, pardoned: map[pardon]bool{}, sighted: map[string]bool{}}
 	o.id = fmt.Sprint(map[string]string{"woo": "woo/", "stripe": "stripe/cs_", "kiosk": "kiosk/", "till": "T-"}[door], o.payment.n)
 	o.mugCosts = []cents{w.till.articles[mug].cost.cents()}
