@@ -54,7 +54,7 @@ func (q orderRequest) send(r *rig, path, text string) *httptest.ResponseRecorder
 func TestWhoMaySendAnOrder(t *testing.T) {
 	const holdingToken, far = "comanda_HOLDS", "192.0.2.7:4000"
 	const no, sent, token, unsigned = "refused", "", "token", "unsigned" // or why its refund waits
-	closed := func(o *Options) { o.RequireLogin = true }
+	closed := func(o *Options) { o.LocalLogin.Required = true }
 	withSecret := asks(senderWith(t, "", shopSecret))
 	setUp := func(o *Options) { o.NoUnsigned = true }
 	openSource := func(o *Options) {
