@@ -86,6 +86,7 @@ func TestLocalhostStaysOpen(t *testing.T) {
 		o.run("token add app --role view").has("closes localhost")
 		o.serve("--require-login=false")
 		o.page("/api/tickets").has("200 ")
+		o.run("doctor").has("not required at this machine")
 		o.startAgain()
 		o.page("/api/tickets").has("401 ")
 		o.run("doctor").has("the settings have a source, a secret")

@@ -36,7 +36,7 @@ func (c RemoteConfig) HasSecret() bool {
 	})
 }
 
-// WhyLogin says why this machine needs a login too, or "" if it needs none. It opens no connection to PostgreSQL.
+// WhyLogin is store.LocalLogin.Describe for these settings. It opens no connection to PostgreSQL.
 func (c ServeConfig) WhyLogin(ctx context.Context, disk store.Options) string {
 	if store.IsURL(c.DB) && !c.RequireLogin {
 		return "whether this machine needs one depends on the database too, and `comanda doctor` tells"
@@ -47,5 +47,5 @@ func (c ServeConfig) WhyLogin(ctx context.Context, disk store.Options) string {
 		return err
 	})
 	local.HadSecret = local.HadSecret || c.AdminPasswordFile != ""
-	return local.Cause(c.LocalLogin()).Text()
+	return local.Describe(c.LocalLogin())
 }

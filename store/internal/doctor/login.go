@@ -8,7 +8,7 @@ import (
 	"comanda/store/internal/login"
 )
 
-// checkLogin says why the machine itself needs a login, by the database and the settings of its servers.
+// checkLogin says whether the machine itself needs a login, by the database and the settings of its servers.
 func checkLogin(ctx context.Context, db *DB) []Check {
 	var local login.LocalLogin
 	var servers []deploy.Settings
@@ -29,15 +29,16 @@ func checkLogin(ctx context.Context, db *DB) []Check {
 	if err != nil {
 		return []Check{{Code: "login", Name: "login", Level: LevelWrong, Answer: "can't be read: " + err.Error()}}
 	}
-	cause := local.Cause(login.LocalLoginSettings{})
+	var settings login.LocalLoginSettings
 	for _, s := range servers {
-		cause = local.Cause(s.LocalLoginSettings)
-		if cause == "" { // one open server is enough to come in
+		settings = s.LocalLoginSettings
+		if local.Cause(settings) == "" { // one open server is enough to come in
 			break
 		}
 	}
-	if cause == "" {
+	answer := local.Describe(settings)
+	if answer == "" {
 		return nil
 	}
-	return []Check{{Code: "login", Name: "login", Level: LevelOK, Answer: cause.Text()}}
+	return []Check{{Code: "login", Name: "login", Level: LevelOK, Answer: answer}}
 }

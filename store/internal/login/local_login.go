@@ -83,6 +83,14 @@ func (c LoginCause) Text() string {
 	}[c]
 }
 
+// Describe is the text of the cause. Without one it says that the owner has opened localhost, or is "" if there is nothing to lose.
+func (l LocalLogin) Describe(s LocalLoginSettings) string {
+	if l.Cause(s) == "" && (s.HasSecret || l.HadSecret) {
+		return "not required at this machine, by require-login=false or `comanda passwd --local-login optional`"
+	}
+	return l.Cause(s).Text()
+}
+
 // HasRestricted reports whether there is a cashier or a limited login.
 func (l LocalLogin) HasRestricted() bool { return l.HasCashier || l.HasLimited }
 
