@@ -130,7 +130,7 @@ func (r *rig) update(fn func(*store.Tx) error) {
 }
 
 // ownActs change only the visitor's own logins. A viewer may do them, and the first is open to all.
-var ownActs = []string{"POST /login", "POST /code", "POST /logout", "POST /sessions"}
+var ownActs = []string{"POST /login", "POST /code", "POST /first-user", "POST /logout", "POST /sessions"}
 
 // Every route names its access level. It is tried without a key, with the wrong one, and with the right one.
 func TestEveryRouteAtItsDoor(t *testing.T) {

@@ -88,7 +88,7 @@ func TestOnlyTheCodesPage(t *testing.T) {
 	onlyTheCode := func() {
 		t.Helper()
 		for _, route := range b.srv.routes() {
-			open := slices.Contains([]string{"/code", "/language", "/static/:id"}, route.Path)
+			open := slices.Contains([]string{"/code", "/first-user", "/language", "/static/:id"}, route.Path)
 			for _, who := range []string{"from the network", "from the network, as us", "forwarded (X)", "with a session of nobody"} {
 				w := outside[who].send(b.srv, route.Method, strings.ReplaceAll(route.Path, ":id", "1"))
 				if out := w.Header().Get("Location") == "/code" || (w.Code == 503 && strings.Contains(w.Body.String(), `"setup"`)); out == open {

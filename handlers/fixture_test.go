@@ -61,6 +61,7 @@ func newClosedRigWithStore(t testing.TB, database store.Options, change ...func(
 	db := storetest.New(t, database)
 	r := &rig{t: t, db: db, log: &testrun.Log{}}
 	opt := Options{DB: db, Log: slog.New(slog.NewJSONHandler(r.log, &slog.HandlerOptions{Level: slog.LevelDebug}))}
+	opt.LocalLogin.Optional = true // the rule for localhost has its tests in package app
 	for _, c := range change {
 		c(&opt)
 	}

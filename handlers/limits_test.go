@@ -17,7 +17,6 @@ import (
 // limitedRig has the runs 1 of expense, 2 of checkout, 3 of payout, and 4 of payout as a child of 2. Ticket 5 has not started its payout.
 func limitedRig(t *testing.T) *rig {
 	r := accessRig(t)
-	r.update(func(tx *store.Tx) error { return tx.ChooseLocalLogin(store.LocalLoginOptional, "test") })
 	r.http = httptest.NewServer(r.srv)
 	t.Cleanup(r.http.Close)
 	step := workflow.Step{Name: "pay", Effect: "pay"}

@@ -84,6 +84,8 @@ func TestForgetTellsWhoseARunIs(t *testing.T) {
 		"nobody":                         {`"total":7`, `{}`, byAggregate, nil},
 		"true, which is no 1":            {`"new_customer":true`, `{}`, byAggregate, nil},
 		"another's string":               {`"customerId":"7"`, `{}`, kept, nil},
+		"another spelling":               {`"customer-id":7`, `{}`, kept, nil},
+		"a list of others":               {`"customer":1,"customer_ids":[7,8]`, `{}`, kept, nil},
 		"another in a result":            {`"total":7`, `{"customer_id":7}`, kept, nil},
 		"two customers":                  {`"from_customer":1,"to_customer":7`, `{}`, kept, nil},
 		"a gateway's id":                 {`"customer_id":1`, `{"customer":"cus_x"}`, named, nil},

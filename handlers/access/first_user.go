@@ -60,12 +60,13 @@ func (g *Gate) CheckLink(tx *store.Tx, code string) error {
 		return err
 	}
 	if len(users) > 0 {
+		g.EndLink()
 		return ErrLinkEnded
 	}
 	return nil
 }
 
-// EndLink keeps a link that was used from working again once its user has been removed.
+// EndLink keeps the link from working again once the first user has been removed.
 func (g *Gate) EndLink() {
 	g.firstUser.mu.Lock()
 	defer g.firstUser.mu.Unlock()

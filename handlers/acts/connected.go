@@ -13,17 +13,16 @@ func (c Connected) SimulatesRefunds() bool { return !c.Gateway && !c.HoldsRefund
 
 // ReadConnected reads the modes of the targets for refunds and for returns to stock.
 func ReadConnected(tx *store.Tx) (Connected, error) {
-	both, err := store.Map(tx, []string{store.LedgerRefund, store.LedgerRelease}, tx.Target)
-	if err != nil {
+	var both []store.Target
+	var simulates bool
+	readTargets := func() (err error) {
+		both, err = store.Map(tx, []string{store.LedgerRefund, store.LedgerRelease}, tx.Target)
+		return err
+	}
+	if err := tx.Together(readTargets, store.Into(&simulates, tx.SimulatesRefunds)); err != nil {
 		return Connected{}, err
 	}
-	to := Connected{Gateway: both[0].Real(), Warehouse: both[1].Real()}
-	if to.Gateway {
-		return to, nil
-	}
-	simulates, err := tx.SimulatesRefunds()
-	to.HoldsRefunds = !simulates
-	return to, err
+	return Connected{Gateway: both[0].Real(), Warehouse: both[1].Real(), HoldsRefunds: !both[0].Real() && !simulates}, nil
 }
 
 // Restocks reports whether a return to stock of an order's lines is real: the shop's refund makes it, a warehouse hears of

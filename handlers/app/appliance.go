@@ -236,8 +236,8 @@ func (a *Appliance) record(ctx context.Context) (err error) {
 		if err := a.node.Record(tx); err != nil {
 			return err
 		}
-		if a.server == nil && remote.HasSecret() { // a server's settings may lack it
-			if err := tx.CloseLocalhost("relay"); err != nil {
+		if remote.HasSecret() { // another server's settings may lack it
+			if err := tx.CloseLocalhost("start"); err != nil {
 				return err
 			}
 		}

@@ -35,7 +35,9 @@ func TestEachSecretClosesEveryRoute(t *testing.T) {
 		"a refund target":    {settings: "[refund]\nurl = 'http://127.0.0.1:9000/refunds'\n"},
 		"a token file":       {settings: plainEffect + "token-file = 'token'\n"},
 		"a token variable":   {settings: plainEffect + "token-env = 'KEY'\n"},
-		"a secret header":    {settings: plainEffect + "token-file = 'token'\nauth = 'X-Api-Key'\n"},
+		"a secret header":    {settings: plainEffect + "headers = { Subscription-Key = 'made-up' }\n"},
+		"a secret query":     {settings: "[effect.pay]\nurl = 'http://127.0.0.1:9000/pay?api_key=made-up'\n"},
+		"a secret path":      {settings: "[effect.pay]\nurl = 'http://127.0.0.1:9000/hook/k8Zq3Vn1Lw7Rt5Yb2Xc9Md4F'\n"},
 		"a signing effect":   {settings: plainEffect + "secret-file = 'secret'\n"},
 		"a secret address":   {settings: "[effect.pay]\nurl-env = 'HOOK'\n"},
 		"a password file":    {settings: "admin-password-file = 'secret'\n"},
@@ -75,7 +77,7 @@ func TestEachSecretClosesEveryRoute(t *testing.T) {
 func TestLocalhostStaysOpen(t *testing.T) {
 	inBoxes(t, func(newBox func() *box) {
 		o := withDefaults(newBox())
-		o.write("shop.toml", plainEffect)
+		o.write("shop.toml", plainEffect+"lookup-url = 'http://127.0.0.1:9000/pay?key={key}'\n")
 		o.serve()
 		o.page("/api/tickets").has("200 ")
 		o.post("/settings/tokens", "name=app&role=view").has("nobody could log in")
@@ -96,13 +98,25 @@ func TestLocalhostStaysOpen(t *testing.T) {
 	})
 }
 
-func TestARelaysSecretClosesLocalhost(t *testing.T) {
+func TestAnotherProcessesSecretClosesLocalhost(t *testing.T) {
+	inBoxes(t, func(newBox func() *box) {
+		for _, other := range [][]string{{"relay"}, {"serve", "--addr", "127.0.0.1:8081"}} {
+			o := withDefaults(newBox())
+			o.serve("--no-relay")
+			o.page("/api/tickets").has("200 ")
+			o.start(append(other, "--refund-url", "http://127.0.0.1:9000/refunds")...)()
+			o.page("/api/tickets").has("401 ")
+			o.stop()
+		}
+	})
+}
+
+func TestConsoleAsksForAUserBeforeASecret(t *testing.T) {
 	inBoxes(t, func(newBox func() *box) {
 		o := withDefaults(newBox())
-		o.serve("--no-relay")
+		o.serve()
+		o.post("/settings/edit?kind=refund&name=refund", "url=http://127.0.0.1:9000/refunds&untested=1").has("Add your user first")
 		o.page("/api/tickets").has("200 ")
-		o.start("relay", "--refund-url", "http://127.0.0.1:9000/refunds")()
-		o.page("/api/tickets").has("401 ")
 	})
 }
 
@@ -122,22 +136,24 @@ func TestLinkMakesTheFirstUser(t *testing.T) {
 		o.get("/").has("at /login", "comanda passwd").lacks(expired)
 		o.get("/first-user?code="+expired).has("200", "Make the first user")
 		time.Sleep(access.FirstUserLife)
-		o.post("/first-user", form+expired).has("403", "has expired")
+		o.post("/first-user", form+expired).has("410", "has expired")
 
 		o.startAgain("--require-login")
 		code := lastCode()
 		for _, wrong := range []string{"", expired, code + "A"} {
-			o.post("/first-user", form+wrong).has("403")
+			o.post("/first-user", form+wrong).has("410")
 		}
 		o.post("/first-user", "name=ana&password=short&again=short&code="+code).has("422")
 		o.post("/first-user", form+code).has("200 OK at / ", "ana can log in")
 		o.run("passwd ana --remove")
-		o.post("/first-user", form+code).has("403")
+		o.post("/first-user", form+code).has("410")
 
 		o.startAgain()
 		code = lastCode()
 		o.addUser("eva", theirPhrase)
-		o.post("/first-user", form+code).has("403")
+		o.post("/first-user", form+code).has("410")
+		o.run("passwd eva --remove")
+		o.post("/first-user", form+code).has("410")
 	})
 }
 
@@ -150,7 +166,10 @@ func TestBackupFromBeforeTheFirstTokenOpensNothing(t *testing.T) {
 		o.run("token add app --role operate")
 		o.run("token revoke app")
 		o.stop()
-		for range 2 { // the second replaced file has only the first restore's note
+		for _, lost := range []string{"", "", "shop.db*"} { // the second replaced file has only the first restore's note
+			if lost != "" {
+				o.remove(lost)
+			}
 			o.run("restore " + backup)
 			o.serve()
 			o.page("/api/tickets").has("401 ")

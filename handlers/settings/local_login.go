@@ -6,6 +6,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"comanda/schema/effect"
 	"comanda/store"
 )
 
@@ -32,7 +33,8 @@ func (c ServeConfig) LocalLogin() store.LocalLoginSettings {
 // HasSecret reports whether refunds are real, or a target has a credential, a signing secret or a secret address.
 func (c RemoteConfig) HasSecret() bool {
 	return len(Gateways(c.Targets)) > 0 || slices.ContainsFunc(c.Targets, func(t TargetConfig) bool {
-		return t.Token != "" || t.Credential != "" || t.Signer != nil || t.Table().URLEnv != ""
+		hasCredential := t.Token != "" || t.Credential != "" || t.Signer != nil
+		return hasCredential || t.Table().URLEnv != "" || effect.MayHoldSecret(t.Table().Headers, t.URL, t.LookupURL)
 	})
 }
 

@@ -240,3 +240,12 @@ func holdsSecret(kind, key, value string) bool {
 
 // keyQuery is a query that only carries a placeholder.
 var keyQuery = regexp.MustCompile(`\?\w+=\{\w+\}$`)
+
+// AddsSecret reports whether the inputs make a source or a gateway, or give a secret. Localhost closes by each of them.
+func (f *Form) AddsSecret(inputs url.Values) bool {
+	if inputs.Has("remove") {
+		return false
+	}
+	hasSecret := slices.ContainsFunc(f.Fields, func(field Field) bool { return field.Type == typeSecret && inputs.Get(field.Key) != "" })
+	return hasSecret || f.Kind == Source || f.Kind == store.LedgerRefund
+}

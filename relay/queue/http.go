@@ -105,6 +105,7 @@ func (r *registry) addEndpoint(described *node.Effect, e Endpoint) {
 	remote.UnknownStatesDone = e.UnknownStates == "done"
 	remote.KeyFormat = effect.KeyFormat(e.KeyHeader, false, false)
 	remote.Address = e.URL
+	r.hasSecret = r.hasSecret || e.Token != "" || effect.MayHoldSecret(e.Header, e.URL, e.LookupURL)
 	remote.Credential = fmt.Sprintf("%q %q %q %q %q", e.Token, e.TokenHeader, e.Method, e.LookupURL, e.Header)
 	remote.LookupGrace = cmp.Or(e.LookupGrace, time.Minute)
 	name := remote.Name

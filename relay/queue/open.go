@@ -101,6 +101,11 @@ func (q *Queue) arrive(ctx context.Context, r *registry) (err error) {
 		if err := store.RecordLibraryTargets(tx, slices.Collect(maps.Keys(r.tasks)), r.targets); err != nil {
 			return err
 		}
+		if r.hasSecret { // a server on this database can't see it
+			if err := tx.CloseLocalhost("start"); err != nil {
+				return err
+			}
+		}
 		return n.Record(tx)
 	})
 	if err != nil {

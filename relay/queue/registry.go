@@ -21,6 +21,7 @@ type registry struct {
 	tasks   map[string]Task
 	faults  []string
 
+	hasSecret     bool     // an endpoint has one
 	missingFields []string // faults with Config.Strict, and otherwise warnings
 	transactions  *transactions
 	rowCheck      *rowCheck

@@ -79,7 +79,7 @@ func (c LoginCause) Text() string {
 		ByFlag:     "by require-login",
 		ByChoice:   "until `comanda passwd --local-login optional`",
 		BySettings: "because the settings have a source, a secret or a real refund target",
-		ByDatabase: "because the database has had a user, a token or a relay with a secret",
+		ByDatabase: "because the database has had a user, a token or a target with a secret",
 	}[c]
 }
 
@@ -130,7 +130,7 @@ func (tx *Tx) RequireLocalLogin(who string) error {
 }
 
 // CloseLocalhost has the effect on localhost of a user who has been removed. It stands for a secret that a server can't see:
-// a relay's, or a login in a database that this one has replaced.
+// another process's, or a login in a database that this one has replaced.
 func (tx *Tx) CloseLocalhost(who string) error {
 	local, err := tx.LocalLogin()
 	if err != nil {
@@ -139,7 +139,7 @@ func (tx *Tx) CloseLocalhost(who string) error {
 	if local.HadSecret {
 		return nil
 	}
-	return tx.LogAct(outbox.OperatorAct{Who: who, Action: "login required", Subject: ClosedSubject})
+	return tx.LogAct(outbox.OperatorAct{Who: who, Action: "secret noted", Subject: ClosedSubject})
 }
 
 // changeLogin runs a statement that may remove the last cashier or limited login, and returns its count of rows. Localhost then

@@ -233,9 +233,10 @@ func (k *accessKeeper) keepLocalLogin() error {
 	return k.logins.ChooseLocalLogin(choice, k.who)
 }
 
-// keepClosed keeps a backup from before the first user or token from opening localhost.
+// keepClosed keeps a backup from before the first user or token from opening localhost. Only a replaced file that was read
+// can tell that there has been none.
 func (k *accessKeeper) keepClosed() error {
-	if !k.replaced.hadSecret() {
+	if k.replaced.hasLog && !k.replaced.hadSecret() {
 		return nil
 	}
 	return k.logins.CloseLocalhost(k.who)

@@ -11,9 +11,13 @@ import (
 // The ends of the paths under which senders name a customer. Elsewhere the same value is a quantity or another id.
 const customerMembersJSON = `["customer", "customer_id", "customerId", "customer.id", "payer.id", "shopperReference"]`
 
-var customerMembers = strings.Split(strings.Trim(customerMembersJSON, `["]`), `", "`)
+// idEndings end the paths of ids that keep a ticket from being erased, once a path has lost its case, - and _ and array marks.
+// They take more spellings than the search does, since keeping is the safe side.
+var idEndings = []string{"customer", "customerid", "customer.id", "payer.id", "shopperreference"}
 
-// mention is a customer's id in a JSON text. member is the one of customerMembers under which it stands.
+var plainPath = strings.NewReplacer("_", "", "-", "", "s[]", "", "[]", "")
+
+// mention is a customer's id in a JSON text. member is the one of idEndings under which it stands.
 type mention struct{ member, id string }
 
 // mentionsIn lists the customers that JSON texts name. The number 42 and the string "42" are one id.
@@ -44,8 +48,8 @@ func appendMentions(all []mention, path string, value any) []mention {
 		if value == "" || value == shop.Forgotten {
 			return all
 		}
-		for _, member := range customerMembers {
-			if strings.HasSuffix(path, strings.ToLower(member)) {
+		for _, member := range idEndings {
+			if strings.HasSuffix(plainPath.Replace(path), member) {
 				return append(all, mention{member, value})
 			}
 		}

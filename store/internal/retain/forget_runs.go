@@ -153,7 +153,7 @@ func (w *ticketWalk) othersIn(tx *Tx, first walkedTicket, tickets []walkedTicket
 	input := mentionsIn(first.payload)
 	namesCustomer := slices.ContainsFunc(input, func(m mention) bool { return slices.Contains(w.own, m.id) })
 	if w.isOfOrder && (namesCustomer || len(input) == 0) { // the order is then the input, and its refs may have a gateway's id
-		input = []mention{{"customer_id", w.own[0]}}
+		input = []mention{{"customerid", w.own[0]}}
 	}
 	return otherCustomers(w.own, input, mentionsIn(texts...)), err
 }

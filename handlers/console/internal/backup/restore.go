@@ -124,7 +124,9 @@ func readDesk(v *page.Visit, b *recovery.Backup) (s deskState, err error) {
 	s.HereDamaged = err != nil // it is replaced too
 	s.Lineage = desk.Lineage(v.Request().Context())
 	users, err := v.Confirmers()
-	s.NewUser = len(users) == 0 && (access.VisitorOf(v.Context).ByCode || desk.NeedsUser()) && (!s.Opened() || b.Owner == "")
+	closesLocalhost := (s.Loss != nil || !s.HasShop()) && v.Site.Gate.LoginCause(store.LocalLogin{HadSecret: true}) != "" // no file tells that the shop had no user
+	needsUser := access.VisitorOf(v.Context).ByCode || desk.NeedsUser() || (s.Opened() && closesLocalhost)
+	s.NewUser = len(users) == 0 && needsUser && (!s.Opened() || b.Owner == "")
 	return s, err
 }
 

@@ -93,7 +93,7 @@ func (c *Pages) counter(v *page.Visit) error {
 	s := CounterSheet{Host: v.Request().Host, File: c.DB.Path(), ByCode: you.ByCode}
 	s.noOrders = c.SettingsPages.RefusesTrialOrder(v)
 	s.Signed = c.NoUnsigned || s.noOrders
-	s.Sample = c.IsDemo && !c.Gate.LoginRequired() // the sample order has no token
+	s.Sample = c.IsDemo
 	readStatus := func(tx *store.Tx) error {
 		readSteps := func() (err error) { s.Left, err = c.SettingsPages.StepsLeft(tx); return err }
 		readRest := func() error { return s.read(tx, c) }

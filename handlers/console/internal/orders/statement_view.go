@@ -96,7 +96,7 @@ func newEntryRow(l *page.Language, e acts.Entry, story store.Story, to acts.Conn
 	}
 	if r := e.Refund; r != nil {
 		one.Reference, one.Notes = r.Reference, refundNotes(l, *r, *story.Money)
-	} else if e.State == "waiting" && !to.Gateway {
+	} else if e.State == "waiting" && to.SimulatesRefunds() {
 		one.Notes = []string{l.Say("money.will_simulate")}
 	}
 	if e.State == "simulated" && !to.Gateway {

@@ -28,7 +28,7 @@ func (c *Pages) firstUserForm(v *page.Visit) error {
 	code := v.QueryParam("code")
 	err := v.View(func(tx *store.Tx) error { return c.Gate.CheckLink(tx, code) })
 	if errors.Is(err, access.ErrLinkEnded) {
-		return showFirstUser(v, http.StatusForbidden, firstUserView{})
+		return showFirstUser(v, http.StatusGone, firstUserView{})
 	}
 	if err != nil {
 		return err
@@ -60,7 +60,7 @@ func (c *Pages) addFirstUser(v *page.Visit) error {
 		})
 	}
 	if errors.Is(err, access.ErrLinkEnded) {
-		return showFirstUser(v, http.StatusForbidden, firstUserView{})
+		return showFirstUser(v, http.StatusGone, firstUserView{})
 	}
 	if fault, isFault := errors.AsType[page.AccessFault](err); isFault {
 		return showFirstUser(v, http.StatusUnprocessableEntity, firstUserView{Code: code, Name: f.Get("name"), Error: v.Lang.Say(string(fault))})

@@ -7,6 +7,7 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
+	"comanda/handlers/setup"
 	"comanda/store"
 )
 
@@ -77,4 +78,28 @@ func (c *Pages) stayLoggedIn(v *page.Visit, name, password string, said *page.Fl
 	}
 	v.SetCookie(access.Cookie(v.Request(), key))
 	said.Reader = name
+}
+
+// closesOnSecret reports whether localhost is open, and would close if comanda got a secret.
+func closesOnSecret(gate *access.Gate, local store.LocalLogin) bool {
+	isOpen := gate.LoginCause(local) == ""
+	local.HadSecret = true
+	return isOpen && gate.LoginCause(local) != ""
+}
+
+// refuseLockOut returns a *setup.Refusal for a form that would close localhost while there is no user.
+func refuseLockOut(v *page.Visit, form *setup.Form, f url.Values) error {
+	if !form.AddsSecret(f) {
+		return nil
+	}
+	return v.View(func(tx *store.Tx) error {
+		local, err := tx.LocalLogin()
+		if err != nil {
+			return err
+		}
+		if closesOnSecret(v.Site.Gate, local) {
+			return &setup.Refusal{Code: "user_first"}
+		}
+		return nil
+	})
 }

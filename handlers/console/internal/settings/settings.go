@@ -170,6 +170,9 @@ func (c *Pages) applySetting(v *page.Visit, ref setup.Ref, f url.Values) (setup.
 		if err := confirmSetting(v, f); err != nil {
 			return setup.Result{}, err
 		}
+		if err := refuseLockOut(v, form, f); err != nil {
+			return setup.Result{}, err
+		}
 	}
 	change := setup.Change{Ref: ref, Version: f.Get("version"), Inputs: maps.Clone(f), Remove: f.Has("remove"),
 		Untested: f.Has("untested"), Alert: v.Lang.Say("settings.alert_text")}

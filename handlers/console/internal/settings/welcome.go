@@ -259,5 +259,7 @@ func (c *Pages) setZone(v *page.Visit) error {
 
 // RefusesTrialOrder reports whether the visitor's order without a token would be refused, so that no page offers one.
 func (c *Pages) RefusesTrialOrder(v *page.Visit) bool {
-	return c.NoOrders || !c.Gate.NeedsNoLogin(v.Request())
+	you := access.VisitorOf(v.Context)
+	hasLoggedIn := you.Name() != "" || you.ByCode
+	return c.NoOrders || hasLoggedIn
 }
