@@ -24,13 +24,13 @@ func TestLimitedLoginsByCommand(t *testing.T) {
 	testrun.Slow(t, "hashes passwords")
 	b, db := newBench(), filepath.Join(t.TempDir(), "c.db")
 	says := b.saysOn(t, db)
-	says("require-login is on", "token", "add", "app", "--tickets", "mail,checkout", "--signals", "payment")
+	says("closes localhost, whatever you have chosen", "token", "add", "app", "--tickets", "mail,checkout", "--signals", "payment")
 	says("limited: tickets checkout, mail; signals payment", "token", "list")
 	says("nobody can operate the console", "passwd", "ana", "--signals", "approval")
 	says("role limited: signals approval", "passwd", "ana") // a lost password
 	says("because a user or a token is limited", "passwd", "--local-login", "optional")
 	says("let in no more", "token", "revoke", "app")
-	says("that was the last limited login", "passwd", "ana", "--role", "operate")
+	says("localhost stays closed", "passwd", "ana", "--role", "operate")
 
 	for flags, want := range map[string]string{
 		"--tickets=comanda.signal":     "name signals with --signals",
@@ -51,11 +51,8 @@ func TestLocalLoginByCommand(t *testing.T) {
 	const choices = "SELECT count(*) || ' choices' FROM operator_log WHERE subject = 'local login'"
 	says("admin may log in", "passwd")
 	says("0 choices", "sql", choices) // a script chooses nothing
-	says("by the owner's choice", "passwd", "--local-login", "required")
+	says("required at this machine too", "passwd", "--local-login", "required")
 	says("needs no login", "passwd", "ana", "--local-login", "optional")
 	b.failed(t, exitUsage, "required or optional", "passwd", "--local-login=", "--db", db)
 	says("2 choices", "sql", choices)
-	says("may not log in", "passwd", "ana", "--remove")
-	says("may not log in", "passwd", "--remove")
-	b.failed(t, exitFailed, "no user or token to log in with", "passwd", "--local-login", "required", "--db", db)
 }

@@ -80,9 +80,7 @@ func TestPasswdAtATerminal(t *testing.T) {
 		code int
 		says string
 	}{
-		"twice the same":      {[]string{goodPassword + "\r", goodPassword + "\r", "\r"}, 0, "by the owner's choice"},
-		"no local login":      {[]string{goodPassword + "\r", goodPassword + "\r", "what\r", "No\r"}, 0, "needs no login"},
-		"Ctrl-C at the end":   {[]string{goodPassword + "\r", goodPassword + "\r", "\x03"}, exitFailed, "interrupted: nothing was changed"},
+		"twice the same":      {[]string{goodPassword + "\r", goodPassword + "\r"}, 0, "this closes localhost"},
 		"two that differ":     {[]string{goodPassword + "\r", "another password\r"}, exitUsage, "two passwords differ"},
 		"one that is short":   {[]string{"short\r"}, exitUsage, "the password"},
 		"a signal":            {[]string{signal}, exitFailed, "interrupted: nothing was changed"},

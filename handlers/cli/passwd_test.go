@@ -120,7 +120,6 @@ func TestAddressWantsAnAccount(t *testing.T) {
 			b.failed(t, exitUsage, way, "serve", "--addr", addr, "--db", db)
 		}
 	}
-	b.failed(t, exitUsage, "--require-login asks for a password and there is no user", "serve", "--addr", "127.0.0.1:8080", "--require-login", "--db", db)
 	if _, err := os.Stat(db); err == nil {
 		t.Error("a start that was refused has made a file")
 	}

@@ -36,8 +36,8 @@ func TestRepairTakesTheGuardsBesideTheSettings(t *testing.T) {
 		t.Fatalf("it exits %d: %s%s", code, &b.out, &b.err)
 	}
 	b.run("sql", "--db", "shop.db", `SELECT (SELECT count(*) FROM accounts WHERE role = 'operate') || ' owner, ' ||
-		(SELECT count(*) FROM tokens WHERE role = 'cashier') || ' cashier, ' || (SELECT paused FROM relay_state) || ' pause' AS guards`)
-	if !strings.Contains(b.out.String(), "1 owner, 1 cashier, 1 pause") {
+		(SELECT detail FROM operator_log WHERE subject = 'local login') || ', ' || (SELECT paused FROM relay_state) || ' pause' AS guards`)
+	if !strings.Contains(b.out.String(), "1 owner, required, 1 pause") {
 		t.Errorf("%s%s", &b.out, &b.err)
 	}
 }

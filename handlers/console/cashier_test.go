@@ -34,7 +34,7 @@ func TestFirstCashier(t *testing.T) {
 	s.do("GET", "/sessions", nil, with(change("add", "eva", "cashier", ""))).wants(200, "Add such a user for yourself first")
 	s.do("POST", "/settings/tokens", url.Values{"name": {"tablet"}, "role": {"cashier"}}).wants(303)
 	change("add", "ana", "operate", "")
-	s.do("GET", "/login", nil, with(change("add", "eva", "cashier", ""))).wants(200, "require-login is on", "comanda passwd NAME").never("--addr")
+	s.do("GET", "/login", nil, with(change("add", "eva", "cashier", ""))).wants(200, "This is the first cashier", "comanda passwd NAME").never("--addr")
 	s.get("/sessions").wants(303)
 
 	p := s.do("POST", "/login", url.Values{"name": {"Eva "}, "password": {goodPassword}, "next": {"/orders"}}).wants(303)
@@ -57,12 +57,12 @@ func TestFirstCashier(t *testing.T) {
 	s.get("/").wants(303)
 
 	ana := s.login("ana")
-	s.do("GET", "/relay", nil, with(ana)).wants(200, "the shop has a cashier")
+	s.do("GET", "/relay", nil, with(ana)).wants(200, "the login at this machine")
 	for _, do := range []string{"remove", "role"} {
 		s.do("GET", "/sessions", nil, with(ana, change(do, "ana", "cashier", ana))).wants(200, "Nothing was changed: a shop with a cashier")
 	}
-	s.do("GET", "/sessions", nil, with(ana, change("remove", "eva", "", ana))).wants(200, "That was the last cashier")
-	s.get("/").wants(200)
+	s.do("GET", "/sessions", nil, with(ana, change("remove", "eva", "", ana))).wants(200, "needs a login too")
+	s.get("/").wants(303)
 }
 
 // The counter's page makes cashiers alone, whatever its form says, and only beside an owner.

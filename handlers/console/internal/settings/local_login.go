@@ -23,7 +23,7 @@ func newLocalLoginCard(v *page.Visit, local store.LocalLogin, password *Password
 	cause := v.Site.Gate.LoginCause(local)
 	card := &localLoginCard{State: v.Lang.Say("local_login.is.optional"), IsOptional: cause == "", Password: password}
 	if cause != "" {
-		card.State = v.Lang.Say("local_login.by_" + string(cause))
+		card.State = v.Lang.Say("local_login.by." + string(cause))
 	}
 	local.Choice = store.LocalLoginOptional
 	card.CanChange = v.Site.Gate.LoginCause(local) == ""
