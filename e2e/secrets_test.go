@@ -178,7 +178,7 @@ func TestSecretsAreToldNowhere(t *testing.T) {
 		"COMANDA_DB=" + file, "COMANDA_REFUND_URL=" + echo.URL + "/refunds?key=s3cr3t-query", "COMANDA_REFUND_LOOKUP_URL=" + echo.URL + "/lookup/{key}?key=s3cr3t-lookup",
 		"COMANDA_REFUND_TOKEN_FILE=" + token, "COMANDA_ALERT_URL=" + echo.URL + "/hooks/s3cr3t-path?s3cr3t-query", "COMANDA_CREDIT_URL=" + echo.URL + "/credit?key=s3cr3t-credit",
 		"COMANDA_CREDIT_TOKEN_FILE=" + token, "COMANDA_CREDIT_FALLBACK=book", "COMANDA_SOURCE=shop2=" + write("whsec", "whsec_"+key+"\n"),
-		"COMANDA_REFUND_TIMEOUT=1s", "COMANDA_RETRY_BASE=20ms", "COMANDA_RETRY_MAX=50ms", "COMANDA_RETRY_BUDGET=2",
+		"COMANDA_REFUND_TIMEOUT=1s", "COMANDA_RETRY_BASE=20ms", "COMANDA_RETRY_MAX=50ms", "COMANDA_RETRY_BUDGET=2", "COMANDA_REQUIRE_LOGIN=false",
 	}
 	s := serveLogged(t, env, "--schedule", "@every 1s", "--log-level", "debug")
 	c := harness.NewClient()

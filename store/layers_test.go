@@ -28,7 +28,7 @@ var layers = map[string][]string{
 	"journal":  {"shop", "stock", "login", "backup", "outbox"},
 	"restore":  {"shop", "operator", "backup", "login", "outbox"},
 	"upgrade":  {"upgrade/oldbook", "shop", "outbox"},
-	"deploy":   {"shop", "runs", "outbox"},
+	"deploy":   {"shop", "runs", "login", "outbox"},
 	"shop":     {"operator", "stock", "runs", "backup", "outbox", "outbox/form"},
 	"operator": {"appdb", "runs", "outbox"},
 	"appdb":    {"appdb", "outbox", "outbox/form"},

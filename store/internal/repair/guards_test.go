@@ -150,7 +150,7 @@ func TestRefundsWaitAfterRepair(t *testing.T) {
 
 func TestRepairKeepsGuardsClosed(t *testing.T) {
 	const refundsArePaused = `(SELECT mode = 'real' AND paused = 'operator' FROM targets WHERE name = 'refund')`
-	const needsLogin = `EXISTS (SELECT 1 FROM accounts WHERE role = 'operate') AND EXISTS (SELECT 1 FROM tokens WHERE role = 'cashier')`
+	const needsLogin = `EXISTS (SELECT 1 FROM accounts WHERE role = 'operate') AND EXISTS (SELECT 1 FROM operator_log WHERE subject = 'local login' AND detail = 'required')`
 	for _, c := range []struct {
 		tables         []string
 		closed, stands string

@@ -69,7 +69,7 @@ func TestRepairOfAMisdirectedWrite(t *testing.T) {
 		isMoney        bool
 		closed, stands string
 	}{
-		{"accounts", "", false, "users", hasOwner + ` AND EXISTS (SELECT 1 FROM tokens WHERE role = 'cashier')`},
+		{"accounts", "", false, "users", hasOwner + ` AND EXISTS (SELECT 1 FROM operator_log WHERE subject = 'local login' AND detail = 'required')`},
 		{"targets", "", false, "targets", refundsPaused},
 		{"relay_state", "", false, "", `EXISTS (SELECT 1 FROM relay_state)`},
 		{"credit_limits", "", false, "credit", `(SELECT limit_amount = '1000.00' FROM credit_limits)`},
