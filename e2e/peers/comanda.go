@@ -81,7 +81,7 @@ func (c *comanda) open(ctx context.Context, servers int) (*comanda, error) {
 
 // serve starts one more server.
 func (c *comanda) serve(ctx context.Context) error {
-	args := append([]string{"serve", "--addr", "127.0.0.1:0"}, c.flags...)
+	args := append([]string{"serve", "--addr", "127.0.0.1:0", "--require-login=false"}, c.flags...)
 	if !c.relays {
 		args = append(args, "--no-relay")
 	}

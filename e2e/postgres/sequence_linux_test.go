@@ -21,7 +21,7 @@ var sqlNumbered = `SELECT seq FROM ` + strings.Join([]string{"events", "orders",
 // follow takes glimpses until its context ends, across outages.
 func (f *fleet) follow(ctx context.Context) (all []histories.Glimpse) {
 	for ; ctx.Err() == nil; time.Sleep(prove.RetryPause) {
-		c, err := pgx.Connect(ctx, f.url())
+		c, err := pgx.Connect(ctx, f.url()+"&search_path=comanda")
 		for ; err == nil; time.Sleep(40 * time.Millisecond) {
 			var g histories.Glimpse
 			if err = c.QueryRow(ctx, `SELECT (SELECT value FROM sequence), count(*) FROM (`+sqlNumbered+`) AS numbered`).Scan(&g.Reached, &g.Rows); err == nil {

@@ -138,7 +138,7 @@ func comanda(t *testing.T, dir string, args ...string) *process {
 // serve starts a server on a free port, and waits until it listens.
 func serve(t *testing.T, dir string, flags ...string) *process {
 	t.Helper()
-	return comanda(t, dir, slices.Concat([]string{"serve"}, harness.Quick, flags)...).listening()
+	return comanda(t, dir, slices.Concat([]string{"serve", "--require-login=false"}, harness.Quick, flags)...).listening()
 }
 
 // listening waits until a server that logs JSON listens.
