@@ -56,6 +56,9 @@ func TestEachSecretClosesEveryRoute(t *testing.T) {
 						o.run(line)
 					}
 				}
+				if !isRefusal.MatchString(o.askRoute("GET /api/stats", http.Header{}).text) {
+					o.Fatal("localhost is open") // and the stream of events would never end
+				}
 				for _, route := range routes {
 					got := o.askRoute(route, http.Header{})
 					isAbsent := notOnThisBox.MatchString(route) && strings.HasPrefix(got.text, "status 404")
