@@ -152,6 +152,7 @@ var impossible = []struct {
 	{"a limited user whom an older process lets in", insert("accounts", "limits", "'{}'"), "accounts_limits"},
 	{"a limited token with a role that may read", insert("tokens", "limits", "'{}'"), "tokens_limits"},
 	{"a second file of an application", `INSERT INTO comanda_app_db VALUES (2, 'app.db', 'reading', 0, '', 0, '')`, "comanda_app_db_state"},
+	{"a difference that is no JSON", insert("comanda_differences", "known", "'{'"), "comanda_differences_known"},
 	{"a PIN as it is", insert("accounts", "pin", "'2580'"), "accounts_pin"},
 	{"one account twice", insert("accounts") + "; " + insert("accounts"), "UNIQUE constraint failed: accounts.name"},
 	{"a session of half a key", insert("accounts") + "; " + insert("sessions", "secret", "zeroblob(16)"), "sessions_secret"},

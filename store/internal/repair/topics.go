@@ -14,7 +14,8 @@ var derivedTables = strings.Fields(`sequence sqlite_sequence ticket_counts ticke
 var topics = []struct{ name, money, other string }{
 	{"orders", `events orders sales deliveries delivery_bodies pruned_orders`,
 		`event_copies classes refused_bodies delivery_answers delivery_names handovers handover_details forwarding forward_due box_orders box_totals`},
-	{"refunds", `ledger outbox attempts retired_keys returns movements remarks names vendor_dates book_cursor refund_news limited_refunds pruned_tickets`,
+	{"refunds", `ledger outbox attempts retired_keys returns movements remarks names vendor_dates book_cursor refund_news limited_refunds pruned_tickets
+		comanda_differences`,
 		`garbled_lists record_reads rechecks private_letters lines turns`},
 	{"till", `till_journal`, `till_series`},
 	{"stock", ``, `articles article_ids former_articles stock_moves article_costs cost_corrections stock_differences unmatched_lines missed_moves stock_waits`},

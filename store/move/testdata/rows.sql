@@ -26,6 +26,7 @@ INSERT INTO rechecks (order_id, movement, age_ms, misses, due_at, pending_ms) VA
 INSERT INTO pruned_orders VALUES ('pruned', randomblob(32), NULL, 1, 1);
 INSERT INTO pruned_tickets VALUES ('pruned', 'pruned', 900, 'k', 'r', NULL);
 INSERT INTO targets (name, paused, paused_at, paused_credential) VALUES ('mail', 'answer', 1, X'00');
+INSERT INTO comanda_differences VALUES (1, 'shop/2', 'decision', '', '{}', 1);
 INSERT INTO forgettings VALUES ('00');
 INSERT INTO shop_books VALUES ('shop', 'https://shop.example');
 INSERT INTO shop_stocks (source, inventory_url, release_url, refund_url) VALUES ('shop', 'https://shop.example', '', '');
