@@ -121,7 +121,7 @@ func NoBackup(ctx context.Context, path string, from, to int, opt Options) error
 // was there is kept under another name. ErrRefused means that nothing was touched.
 func Restore(ctx context.Context, r RestoreRequest, opt Options) (done Restoration, err error) {
 	return backup.Restore(ctx, r, opt, backup.Above{Open: openForRestore, ReadClosed: restore.ReadClosed, ReadClosedAndSent: restore.ReadClosedAndSent,
-		KeepLineage: restore.KeepLineage, KeepAccess: restore.KeepAccess})
+		KeepLineage: restore.KeepLineage, KeepAccess: restore.KeepAccess, KeepDifferences: restore.KeepDifferences})
 }
 
 func openForRestore(ctx context.Context, path string, opt Options) (*backup.DB, error) {

@@ -63,9 +63,15 @@ type Restoration struct {
 	Interim bool `json:"interim,omitempty"` // Replaced is a shop that was begun anew since the backup: see ReadInterim
 
 	Access Access `json:"access"`
+	Compared
 
 	Closed GapRefunds `json:"closed_refunds"`  // undone, discarded or paid another way in the replaced file, and so here
 	Unread string     `json:"replaced_unread"` // why that file could not be read to its end, or ""
+}
+
+// Compared is the result of the comparison with the replaced file.
+type Compared struct {
+	NotCompared []string `json:"not_compared"` // the subjects that could not be read, each with its error
 }
 
 // Access tells who may enter a restored file.
@@ -89,6 +95,8 @@ type Above struct {
 	// KeepAccess gives the restored file the users, tokens and recovery key of the same shop's file at replaced, which is ""
 	// if there is none. interim says that it never had those of the backup. Then it gives the visitor a user and a session.
 	KeepAccess func(ctx context.Context, tx *outbox.Tx, replaced string, interim bool, v Visitor, who string) (Access, error)
+	// KeepDifferences records what the same shop's file at replaced knew better, and holds what that concerns.
+	KeepDifferences func(ctx context.Context, tx *outbox.Tx, replaced string) (Compared, error)
 }
 
 // KeepClosed closes refunds in the restored file, and returns those that were news to it.
@@ -161,6 +169,12 @@ func Restore(ctx context.Context, r RestoreRequest, opt engine.Options, above Ab
 			}
 			if err := outbox.LogEach(tx.outboxTx, r.Who, outbox.LogOrderOfInterim, ofInterim); err != nil {
 				return err
+			}
+			if kin.sameShop && !trials {
+				done.Compared, err = above.KeepDifferences(ctx, tx.outboxTx, done.File)
+				if err != nil {
+					return err
+				}
 			}
 			done.Access, err = above.KeepAccess(ctx, tx.outboxTx, ownFile, kin.interim, r.Visitor, r.Who)
 			return err

@@ -1,0 +1,63 @@
+package restore
+
+import (
+	"context"
+	"database/sql"
+	"fmt"
+
+	"comanda/store/internal/backup"
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+)
+
+// comparison reads the replaced file beside the restored one, and collects what the former knew better.
+type comparison struct {
+	tx       *Tx          // of the restored file
+	replaced replacedFile // it may be damaged
+	found    []outbox.Difference
+}
+
+// comparisonPart compares one subject. A part that fails keeps what it has found, and the other parts go on.
+type comparisonPart struct {
+	name    string
+	compare func(*comparison) error
+}
+
+var comparisonParts = []comparisonPart{
+	{"earlier differences", (*comparison).inherit},
+}
+
+// KeepDifferences is backup.Above.KeepDifferences.
+func KeepDifferences(ctx context.Context, outboxTx *outbox.Tx, replaced string) (result backup.Compared, err error) {
+	c := comparison{tx: In(outboxTx)}
+	err = engine.InspectRemains(ctx, replaced, func(conn *sql.Conn) error {
+		c.replaced = replacedFile{ctx: ctx, conn: conn}
+		for _, part := range comparisonParts {
+			if err := part.compare(&c); err != nil {
+				result.NotCompared = append(result.NotCompared, fmt.Sprintf("%s (%v)", part.name, err))
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		result.NotCompared = []string{fmt.Sprintf("everything (%v)", err)}
+	}
+	if ctx.Err() != nil {
+		return result, ctx.Err()
+	}
+	return result, outbox.AddDifferences(outboxTx, c.found)
+}
+
+const sqlReplacedDifferences = `SELECT ` + outbox.DifferenceColumns + ` FROM comanda_differences ORDER BY id`
+
+// inherit takes over the differences of an earlier restore that are still open.
+func (c *comparison) inherit() error {
+	return c.replaced.each(sqlReplacedDifferences, nil, func(scan func(...any) error) error {
+		var d outbox.Difference
+		if err := outbox.ScanDifference(scan, &d); err != nil {
+			return err
+		}
+		c.found = append(c.found, d)
+		return nil
+	})
+}
