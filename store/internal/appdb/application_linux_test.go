@@ -15,7 +15,7 @@ import (
 	"comanda/store/internal/outbox/outboxtest"
 )
 
-func TestMain(m *testing.M) { os.Exit(outboxtest.Parts{"application": playApplication}.Run(m)) }
+func TestMain(m *testing.M) { os.Exit(outboxtest.Parts{"application": playApplication, "share": playShare}.Run(m)) }
 
 // playApplication runs each line on one connection, and closes that at the end of its input.
 func playApplication(args []string, in *bufio.Scanner, out io.Writer) error {
@@ -79,17 +79,23 @@ func (s *scene) readKeys(around func(fetch func())) (keys string) {
 	return keys
 }
 
+// The flags of unshare(1) for mayMount.
+const (
+	asAnyUser = "-Urm"
+	asRoot    = "-m" // only root may mount a disk's image
+)
+
 // mayMount reports whether the test has a mount namespace of its own. Otherwise it runs the test again in one.
-func mayMount(t *testing.T) bool {
+func mayMount(t *testing.T, flags string) bool {
 	const within = "COMANDA_TEST_IN_NAMESPACE"
 	if os.Getenv(within) != "" {
 		return true
 	}
-	err := exec.Command("unshare", "-Urm", "mount", "-t", "ramfs", "ramfs", t.TempDir()).Run()
+	err := exec.Command("unshare", flags, "mount", "-t", "ramfs", "ramfs", t.TempDir()).Run()
 	if err != nil {
 		t.Skipf("no filesystem can be mounted here: %v", err)
 	}
-	again := exec.Command("unshare", "-Urm", os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v")
+	again := exec.Command("unshare", flags, os.Args[0], "-test.run=^"+t.Name()+"$", "-test.v")
 	again.Env = append(os.Environ(), within+"=1")
 	out, err := again.CombinedOutput()
 	if err != nil {

@@ -14,4 +14,5 @@
 //   - An idle reader writes nothing, and its own reads do not wake it: TestIdleReaderRests.
 //   - No uncommitted row is read, in any journal mode: TestUncommittedRowIsNeverRead.
 //   - A read leaves the application's locks and files as they are: TestReadTakesNoLock, TestStoppedApplicationKeepsItsWAL.
+//   - A shared folder is refused, and an unknown filesystem is only read: TestSharedFolderIsRefused, TestUnknownFilesystemIsOnlyRead.
 package appdb

@@ -99,7 +99,7 @@ func TestUncommittedRowIsNeverRead(t *testing.T) {
 // On ramfs, all writes within one tick of the kernel's clock get the same ctime.
 func TestRollbackWithinOneTick(t *testing.T) {
 	testrun.Slow(t, "mounts a filesystem")
-	if !mayMount(t) {
+	if !mayMount(t, asAnyUser) {
 		return
 	}
 	dir := t.TempDir()
@@ -281,7 +281,7 @@ func TestEmbeddingProgramKeepsItsLocks(t *testing.T) {
 
 func TestFileMountedAlone(t *testing.T) {
 	testrun.Slow(t, "mounts a file")
-	if !mayMount(t) {
+	if !mayMount(t, asAnyUser) {
 		return
 	}
 	s := newScene(t, createTable)

@@ -94,6 +94,12 @@ func withPool(ctx context.Context, db *outbox.DB, opt Options) (_ Options, err e
 	if opt.Path == "" || platform.SameFile(opt.Path, db.Path()) {
 		return Options{InApplication: true}, nil
 	}
+	if opt.Path == apptable.InMemory {
+		return opt, nil
+	}
+	if err := apptable.CheckFilesystem(opt.Path); err != nil {
+		return opt, engine.Refuse("Config.AppDB %s can't be used: %s", opt.Path, err)
+	}
 	return opt, nil
 }
 
@@ -111,6 +117,9 @@ func withPath(db *outbox.DB, opt Options) (_ Options, err error) {
 	}
 	if platform.SameFile(opt.Path, db.Path()) {
 		return opt, engine.Refuse("--app-db %s is comanda's own file: name the application's, or leave the flag out", opt.Path)
+	}
+	if err := apptable.CheckFilesystem(opt.Path); err != nil {
+		return opt, engine.Refuse("--app-db %s can't be read: %s", opt.Path, err)
 	}
 	info, err := platform.Stat(opt.Path)
 	if err != nil { // the application may yet create it, and each read says what it finds

@@ -2,6 +2,7 @@ package platform
 
 import (
 	"cmp"
+	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
@@ -28,6 +29,19 @@ func KeepsInodes(dir string) bool {
 
 // NetworkFilesystem names the network filesystem or shared folder of the absolute path dir; "" if it is local or unknown.
 func NetworkFilesystem(dir string) string { return networkFilesystem(dir) }
+
+// IsKnownLocal reports whether a file is on a filesystem of which every user is known to see SQLite's locks. A filesystem that is
+// unknown, as any FUSE is, may be a shared folder that keeps its locks to itself.
+func IsKnownLocal(path string) bool {
+	if HasReliableTimes(path) {
+		return true
+	}
+	usage, err := UsageOf(filepath.Dir(path))
+	if err != nil {
+		return false
+	}
+	return slices.Contains([]string{"NTFS", "ReFS", "APFS", "HFS+", "FAT", "exFAT"}, usage.Filesystem)
+}
 
 // MountedAlone reports whether a file is itself a mount point, as a container's single file is.
 func MountedAlone(path string) bool { return mountedAlone(path) }

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"net/url"
 	"os"
-	"path/filepath"
 	"time"
 
 	"comanda/store/internal/engine"
@@ -19,11 +18,13 @@ import (
 //
 // A row may move money. So no read takes a row that was not committed, or lacks one that was committed before the read began.
 
-// The three ways to open the file. SQLite alone reads its pages, its WAL and its journal.
+// The ways to open the file. SQLite alone reads its pages, its WAL and its journal.
 const (
 	immutable = "mode=ro&immutable=1"        // takes no lock, and ignores the WAL and the journal
 	readOnly  = "mode=ro&_busy_timeout=2000" // never checkpoints, and can't roll a hot journal back
 	ordinary  = "mode=rw&_query_only=ON&_busy_timeout=2000"
+
+	readOnlyIndex = readOnly + "&readonly_shm=1" // does not rebuild the WAL's index either, and fails without one
 )
 
 const (
@@ -45,7 +46,7 @@ var (
 
 // fileRead is one call of Source.Read without a pool.
 type fileRead struct {
-	path           string // without symbolic links, since SQLite keeps its other files beside their target
+	path           string // see resolve
 	isMountedAlone bool
 	read           func(*Table) error
 }
@@ -55,10 +56,11 @@ func readFile(ctx context.Context, path string, read func(*Table) error) error {
 	if err != nil {
 		return err
 	}
-	target, err := filepath.EvalSymlinks(path)
-	if err != nil { // Windows can't resolve every path that it can open
-		target = path
+	err = CheckFilesystem(path)
+	if err != nil {
+		return err
 	}
+	target := resolve(path)
 	r := fileRead{path: target, isMountedAlone: platform.MountedAlone(target), read: read}
 	changes := 0
 	waitingSince := time.Now()
@@ -189,12 +191,21 @@ func (r fileRead) makeUpForCheckpoint(ctx context.Context) {
 	_ = r.readOrdinarily(context.WithoutCancel(ctx))
 }
 
+// readOrdinarily writes only where it surely sees the application's locks. Elsewhere SQLite would take itself for the only
+// connection: it would delete a live WAL, rebuild a live index, or roll a live transaction back.
 func (r fileRead) readOrdinarily(ctx context.Context) error {
 	info, err := statFile(r.path)
 	if err != nil {
 		return err
 	}
-	return r.readAs(ctx, ordinary, info.ID)
+	if platform.IsKnownLocal(r.path) {
+		return r.readAs(ctx, ordinary, info.ID)
+	}
+	_, err = platform.Stat(r.path + "-shm")
+	if errors.Is(err, os.ErrNotExist) {
+		return r.readAs(ctx, readOnly, info.ID)
+	}
+	return r.readAs(ctx, readOnlyIndex, info.ID)
 }
 
 func (r fileRead) readAs(ctx context.Context, way string, id platform.FileID) (err error) {

@@ -3,11 +3,13 @@
 package apptable
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -105,6 +107,29 @@ func CheckFile(info *platform.FileInfo) error {
 			"run comanda as that user")
 	}
 	return nil
+}
+
+// CheckFilesystem refuses the filesystems that comanda refuses for its own file. The application may be on their other side, where
+// its locks and its WAL's index are out of sight. The file need not exist.
+func CheckFilesystem(path string) error {
+	if platform.HasReliableTimes(path) { // a local one, which spares each read the mount table
+		return nil
+	}
+	name := cmp.Or(platform.NetworkFilesystem(path), platform.NetworkFilesystem(filepath.Dir(resolve(path))))
+	if name == "" {
+		return nil
+	}
+	return fmt.Errorf("it lies on a network filesystem (%s) or in a shared folder, where SQLite's locks can't be trusted and its "+
+		"commits would be lost: put it on a local disk, or in a named volume of both containers", name)
+}
+
+// resolve follows symbolic links, since SQLite keeps its other files beside their target.
+func resolve(path string) string {
+	target, err := filepath.EvalSymlinks(path)
+	if err != nil { // Windows can't resolve every path that it can open
+		return path
+	}
+	return target
 }
 
 const (
