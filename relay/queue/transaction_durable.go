@@ -121,15 +121,14 @@ func giveBack(conn *sql.Conn, restore []string) {
 func (t *transactions) warnOfWeakCommits(ctx context.Context, log *slog.Logger) error {
 	query, advice := `SELECT current_setting('synchronous_commit')`, "synchronous_commit=on"
 	if t.isSQLite {
-		query, advice = `PRAGMA synchronous`, "synchronous=FULL"
+		query, advice = `PRAGMA synchronous`, "synchronous=NORMAL"
 	}
 	var level string
 	err := t.db.QueryRowContext(ctx, query).Scan(&level)
 	if err != nil {
 		return fmt.Errorf("read the durability of Config.AppDB: %w", err)
 	}
-	switch level {
-	case "off", "0", "1": // SQLite's OFF and NORMAL
+	if level == "off" || level == "0" { // under SQLite's NORMAL, the reader of the table syncs a commit before its ticket is sent
 		log.Warn("a power cut can undo the program's own commits on Config.AppDB, though not those of transactional effects", "set", advice)
 	}
 	return nil

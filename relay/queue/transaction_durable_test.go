@@ -23,7 +23,8 @@ func TestTxEffectCommitsDurably(t *testing.T) {
 		warnings                    int
 	}
 	pools := []pool{
-		{file("&_pragma=journal_mode(WAL)&_pragma=synchronous(NORMAL)"), `PRAGMA synchronous`, "1", "2", 1},
+		{file("&_pragma=journal_mode(WAL)&_pragma=synchronous(NORMAL)"), `PRAGMA synchronous`, "1", "2", 0},
+		{file("&_pragma=journal_mode(WAL)&_pragma=synchronous(OFF)"), `PRAGMA synchronous`, "0", "2", 1},
 		{file("&_pragma=journal_mode(WAL)&_pragma=synchronous(EXTRA)"), `PRAGMA synchronous`, "3", "3", 0},
 		{file(""), `PRAGMA synchronous`, "2", "3", 0},
 	}

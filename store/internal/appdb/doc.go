@@ -15,4 +15,5 @@
 //   - No uncommitted row is read, in any journal mode: TestUncommittedRowIsNeverRead.
 //   - A read leaves the application's locks and files as they are: TestReadTakesNoLock, TestStoppedApplicationKeepsItsWAL.
 //   - A shared folder is refused, and an unknown filesystem is only read: TestSharedFolderIsRefused, TestUnknownFilesystemIsOnlyRead.
+//   - A row is on the disk before it becomes a ticket: TestPowerCutTakesBackNoTicketsRow, TestSyncKeepsTheLocksOfAPool.
 package appdb

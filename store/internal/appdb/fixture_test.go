@@ -49,8 +49,10 @@ func newScene(t *testing.T, statements string) *scene {
 }
 
 // restart replaces the reader, as a new process would.
-func (s *scene) restart() {
-	reader, err := New(s.t.Context(), s.db, Options{Path: s.app})
+func (s *scene) restart() { s.open(Options{Path: s.app}) }
+
+func (s *scene) open(opt Options) {
+	reader, err := New(s.t.Context(), s.db, opt)
 	noError(s.t, err)
 	s.Reader = reader
 	outboxtest.Update(s.t, s.db, func(tx *outbox.Tx) error { return Attach(reader, tx) })

@@ -219,8 +219,12 @@ func (r *Reader) goOn(ctx context.Context, s, next source, identity apptable.Ide
 
 // commitEntries adds the unknown entries, and calls also in the same transaction, unless that is nil.
 func (r *Reader) commitEntries(ctx context.Context, s, next source, entries []entry, also func(*outbox.Tx, []entry) error) error {
+	err := r.syncer.Sync(s.path) // a power cut must not take back a row whose ticket was sent
+	if err != nil {
+		return err
+	}
 	var deadLetters []entry
-	err := r.db.Accept(ctx, func(tx *outbox.Tx) error {
+	err = r.db.Accept(ctx, func(tx *outbox.Tx) error {
 		if err := replaceSource(tx, s, next); err != nil {
 			return err
 		}

@@ -46,6 +46,7 @@ type Reader struct {
 	firstFile *platform.FileID // guarded by turn; the file at the path when this process first read it
 	holder    string           // see ReportAs
 	published report           // guarded by turn
+	syncer    apptable.Syncer  // guarded by turn
 
 	begun      atomic.Int64
 	last       atomic.Pointer[outcome] // nil before the first read has ended

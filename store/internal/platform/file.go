@@ -91,6 +91,12 @@ func Rename(from, to string) error {
 // SyncName makes the name of a new or renamed file, which is no open database, outlast a power cut.
 func SyncName(path string) error { return syncName(path) }
 
+// SyncFolderOf makes the names beside a file outlast a power cut, and also their removals. It does not open that file.
+func SyncFolderOf(path string) error { return syncFolderOf(path) }
+
+// OpenToSync opens another program's file with the least rights that a read and a sync need. That program can still remove it.
+func OpenToSync(path string) (*os.File, error) { return openToSync(path) }
+
 // Remove is os.Remove. It waits for a virus scanner.
 func Remove(path string) error {
 	return whileHeld(isHeld, func() error { return os.Remove(path) })

@@ -51,7 +51,11 @@ func copyFromDisk(w io.Writer, f *os.File) (int64, error) {
 // isHeld is never true, since an open file can be renamed and removed.
 func isHeld(error) bool { return false }
 
-func syncName(path string) error {
+func openToSync(path string) (*os.File, error) { return os.Open(path) }
+
+func syncName(path string) error { return syncFolderOf(path) }
+
+func syncFolderOf(path string) error {
 	dir, err := os.Open(filepath.Dir(path))
 	if err != nil {
 		return err

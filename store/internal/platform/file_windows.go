@@ -168,6 +168,27 @@ func syncName(path string) error {
 	return f.Sync()
 }
 
+func openToSync(path string) (f *os.File, err error) {
+	how := opening{access: windows.GENERIC_READ | windows.GENERIC_WRITE, share: shareAll, disposition: windows.OPEN_EXISTING}
+	err = whileHeld(isHeld, func() error {
+		f, err = how.open(path)
+		return err
+	})
+	return f, err
+}
+
+// syncFolderOf reports no error, since not every filesystem and account can flush a folder.
+func syncFolderOf(path string) error {
+	how := forAttributes
+	how.access = windows.GENERIC_WRITE
+	folder, err := how.open(filepath.Dir(path))
+	if err != nil {
+		return nil
+	}
+	_ = folder.Sync()
+	return folder.Close()
+}
+
 // removeAll goes file by file, since a scanner may hold each in its turn. It follows no link or junction, for which
 // os.Lstat reports no folder.
 func removeAll(path string) error {
