@@ -386,3 +386,15 @@ func TestForgottenRowIsNoConflict(t *testing.T) {
 	a.order()
 	a.judge()
 }
+
+// A server of another database would send each row again. It is refused while the first one lives, and not after its kill.
+func TestSecondDatabaseIsRefusedBesideAnAppDB(t *testing.T) {
+	testrun.Slow(t, "starts servers")
+	a := newJoinedApp(t, "WAL")
+	second := []string{"serve", "--addr", "127.0.0.1:0", "--log-format", "json", "--db", a.path("second.db"), "--app-db", a.path("app.db")}
+	a.wantOutput(2, "reads it with another database", second...)
+	a.order()
+	a.awaitOutput("unread rows: 0", "app-db", "status")
+	a.kill()
+	a.server = must(harness.Command{Exe: e2etest.BuiltProgram(t), Dir: a.dir, Name: "serve", Args: second}.Start())(t)
+}

@@ -172,6 +172,7 @@ func (n *Node) warnOfMissingKeyTTLs() {
 // Depart releases the holder's lock once no effect is running, since that frees its tickets. It does not wait for an
 // effect that is overdue.
 func (n *Node) Depart() error {
+	n.AppDB.Close()
 	if n.Boot == nil {
 		return n.Holder.Close()
 	}

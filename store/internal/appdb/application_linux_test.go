@@ -15,7 +15,9 @@ import (
 	"comanda/store/internal/outbox/outboxtest"
 )
 
-func TestMain(m *testing.M) { os.Exit(outboxtest.Parts{"application": playApplication, "share": playShare}.Run(m)) }
+func TestMain(m *testing.M) {
+	os.Exit(outboxtest.Parts{"application": playApplication, "share": playShare}.Run(m))
+}
 
 // playApplication runs each line on one connection, and closes that at the end of its input.
 func playApplication(args []string, in *bufio.Scanner, out io.Writer) error {

@@ -16,4 +16,5 @@
 //   - A read leaves the application's locks and files as they are: TestReadTakesNoLock, TestStoppedApplicationKeepsItsWAL.
 //   - A shared folder is refused, and an unknown filesystem is only read: TestSharedFolderIsRefused, TestUnknownFilesystemIsOnlyRead.
 //   - A row is on the disk before it becomes a ticket: TestPowerCutTakesBackNoTicketsRow, TestSyncKeepsTheLocksOfAPool.
+//   - The live processes of one database keep all others from the file: TestOneDatabaseReadsAFile, TestClaimFollowsTheSource.
 package appdb

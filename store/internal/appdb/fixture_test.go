@@ -54,6 +54,7 @@ func (s *scene) restart() { s.open(Options{Path: s.app}) }
 func (s *scene) open(opt Options) {
 	reader, err := New(s.t.Context(), s.db, opt)
 	noError(s.t, err)
+	s.t.Cleanup(reader.Close)
 	s.Reader = reader
 	outboxtest.Update(s.t, s.db, func(tx *outbox.Tx) error { return Attach(reader, tx) })
 	s.FirstLook(s.t.Context())

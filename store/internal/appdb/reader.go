@@ -54,6 +54,8 @@ type Reader struct {
 	lacksTable atomic.Bool
 	readTook   atomic.Int64 // the last time for which the application's database was open
 
+	claimed claimState
+
 	idle           idleRead // guarded by turn
 	isMountedAlone atomic.Bool
 }
@@ -133,17 +135,32 @@ func withPath(db *outbox.DB, opt Options) (_ Options, err error) {
 }
 
 // Attach is part of a start's transaction. It has the database remember this process's source, if that has one.
-// The process's effects and workflows must have been recorded.
+// The process's effects and workflows must have been recorded. It refuses a source that another database reads.
 func Attach(r *Reader, tx *outbox.Tx) error {
 	err := recordStringTasks(tx, r.opt.TakesString)
 	if err != nil {
 		return err
 	}
-	if r.opt.Path == "" {
+	if r.db.OnServer() {
 		return nil
 	}
-	return attach(tx, r.opt.Path)
+	if r.opt.Path != "" {
+		err = attach(tx, r.opt.Path)
+	}
+	if err != nil {
+		return err
+	}
+	s, err := readSource(tx)
+	if err != nil {
+		return err
+	}
+	if err := r.claim(s); err != nil {
+		return engine.Refuse("the application's file %s can't be read: %s", s.path, err)
+	}
+	return nil
 }
+
+func (r *Reader) lacksPool(s source) bool { return r.opt.InApplication && !s.is(r.opt.Path) }
 
 var errNeedsPool = errors.New("a Go program reads it only through its own pool: give it Config.AppDB, or run `comanda app-db detach`")
 
@@ -155,7 +172,7 @@ func (r *Reader) readTable(ctx context.Context, s source, read func(*apptable.Ta
 	if s.path == engine.HiddenURL {
 		return errStoredURL
 	}
-	if r.opt.InApplication && !s.is(r.opt.Path) {
+	if r.lacksPool(s) {
 		return errNeedsPool
 	}
 	ctx, cancel := context.WithTimeout(ctx, readWithin)
@@ -235,6 +252,10 @@ func (r *Reader) readToEnd(ctx context.Context, o *outcome, mostPages int) error
 	goal := int64(math.MaxInt64)
 	for range mostPages {
 		s, epoch, err := r.readState(ctx, o)
+		if err != nil {
+			return err
+		}
+		err = r.claim(s)
 		if err != nil {
 			return err
 		}
