@@ -165,7 +165,7 @@ func (a *Appliance) openNode(ctx context.Context, progress func(string), schedul
 	}
 	v := build.Read(store.EngineVersion)
 	a.metrics = metrics.New(metrics.Options{Targets: a.effects.TargetOf(), Names: a.targets, // first, to count the commits of opening
-		Build: map[string]string{"version": v.Version, "commit": v.Commit, "go": v.Go, "sqlite": v.SQLite}})
+		Build: map[string]string{"version": v.Version, "commit": v.Commit, "go": v.Go, "sqlite": v.SQLite}, Backup: a.newestBackup})
 	disk := a.env.Disk
 	disk.Ballast, disk.Committed, disk.Progress = !a.env.NoBallast, a.metrics.Commit, progress
 	if a.server != nil && a.server.config.NoRelay {

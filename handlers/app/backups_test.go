@@ -45,6 +45,7 @@ func TestADownloadBringsTheShopBack(t *testing.T) {
 		s.withPlainGateway("")
 		s.sellCoffee("1")
 		s.page("/").has(noBackup)
+		s.page("/metrics").has("comanda_backup_age_seconds +Inf", "comanda_backup_current 0")
 		s.send("POST", "/backups/download", "").has("303")
 		_, stale := s.showKey("")
 		key, kept := s.showKey("")
@@ -83,6 +84,7 @@ func TestADownloadBringsTheShopBack(t *testing.T) {
 		s.env.Now = func() time.Time { return then().Add(8 * 24 * time.Hour) }
 		s.serve()
 		s.page("/").has(noBackup)
+		s.page("/metrics").has("comanda_backup_age_seconds 6912") // eight days and some seconds
 		s.stop()
 
 		s.dir = s.TempDir()
@@ -94,6 +96,17 @@ func TestADownloadBringsTheShopBack(t *testing.T) {
 		s.refuses("backup --whole " + s.dir + "/again.tar.age").has("is taken")
 		s.serve("--adopt")
 		s.page("/settings").has("first.example")
+	})
+}
+
+func TestScheduledBackupHasItsAgeInTheMetrics(t *testing.T) {
+	pgtest.FileOnly(t, "backups")
+	testrun.Slow(t, "makes a backup")
+	inTillShop(t, func(s *tillShop) {
+		s.stop()
+		s.serve("--backup-dir", s.TempDir())
+		time.Sleep(time.Hour)
+		s.page("/metrics").has("comanda_backup_age_seconds 3", "comanda_backup_current 0")
 	})
 }
 

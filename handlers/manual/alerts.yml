@@ -29,3 +29,12 @@ groups:
       - alert: ComandaDiskNearlyFull
         expr: comanda_disk_free_bytes / comanda_disk_size_bytes < 0.05
         for: 10m
+      # An idle shop makes no new backup. Remove this rule if only Litestream or a plain `comanda backup` saves the file,
+      # since the server does not see those.
+      - alert: ComandaBackupIsOld
+        expr: comanda_backup_age_seconds > 2 * 86400 unless comanda_backup_current == 1
+        for: 1h
+      # The file of --app-db can't be read or waits for a choice, so its rows, timeouts and new steps wait.
+      - alert: ComandaCannotReadTheApplication
+        expr: comanda_app_db_readable == 0
+        for: 5m

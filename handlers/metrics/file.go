@@ -31,6 +31,7 @@ type reading struct {
 	metrics store.Metrics // once it is done
 	runs    runCounts
 	appDB   store.AppDBStatus
+	backup  *Backup
 	err     error
 }
 
@@ -67,6 +68,8 @@ var metrics = []struct {
 	{"catch_up_seconds", "Time for which an own effect's new tickets still go out by themselves; only between a restore or a failover and its catch-up.", []string{"target"}},
 	{"app_db_readable", "1 if the table of --app-db can be read and needs no choice; missing without such a file.", nil},
 	{"app_db_unread_rows", "Rows of that table that have yet to become tickets; missing while it can't be read.", nil},
+	{"backup_age_seconds", "Age of the newest backup in --backup-dir, on the stick or in the bucket, or of a whole one that was saved elsewhere; +Inf without any; missing on PostgreSQL.", nil},
+	{"backup_current", "1 if the stick or the bucket has a backup since which the database has not changed.", nil},
 	{"database_bytes", "Size of the file without its WAL.", nil},
 	{"wal_bytes", "Size of the WAL.", nil},
 	{"disk_free_bytes", "Free room on the file's disk.", nil},
@@ -124,6 +127,7 @@ func (f *file) Collect(ch chan<- prometheus.Metric) {
 	}
 	read.runs.collect(gauge)
 	collectAppDB(read.appDB, gauge)
+	read.backup.collect(gauge)
 	d := read.metrics
 	total := func(name string, n int64) { send(prometheus.CounterValue, name, float64(n)) }
 	total("outbox_tickets_created_total", d.TicketsEver)
@@ -238,12 +242,26 @@ func (f *file) read(l *reading) {
 		l.err = f.db.View(ctx, l.runs.read)
 	}
 	if l.err == nil {
+		l.backup, l.err = f.readBackup(ctx)
+	}
+	if l.err == nil {
 		l.appDB, l.err = store.StatusOfAppDB(ctx, f.db)
 	}
 	f.mu.Lock()
 	f.under = nil
 	f.mu.Unlock()
 	close(l.done)
+}
+
+func (f *file) readBackup(ctx context.Context) (backup *Backup, err error) {
+	if f.opt.Backup == nil || f.db.Folder() == "" {
+		return nil, nil
+	}
+	err = f.db.View(ctx, func(tx *store.Tx) (err error) {
+		backup, err = f.opt.Backup(tx)
+		return err
+	})
+	return backup, err
 }
 
 func truth(b bool) float64 {

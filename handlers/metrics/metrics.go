@@ -21,6 +21,8 @@ type Options struct {
 	Targets map[string]string // the target of each effect type; tickets of others count as "other"
 	Names   []string          // the targets whose state is shown
 	Build   prometheus.Labels // of comanda_build_info
+
+	Backup func(*store.Tx) (*Backup, error) // its result is nil in a process that makes no backups
 }
 
 // Metrics are the instruments of one process, with a registry of their own.
