@@ -161,7 +161,7 @@ func settingsNotes(done *whole.Installed) (lines []string) {
 	lines = append(lines, map[string]string{
 		"":               "the backup's settings are now in " + done.Settings,
 		whole.NoSettings: "the backup has no settings",
-		whole.Unmanaged:  beside + "this box's settings file lacks managed = true, so copy them over it yourself",
+		whole.Unmanaged:  beside + "this box's settings file lacks managed = true and stays as it is, so add to it what it needs of them",
 		whole.ReadOnly:   beside + "this user may not replace the box's settings file, so copy them over it yourself",
 		whole.Later:      beside + "this box has the shop's settings of today, which stay, so that no old secret works again",
 		whole.NoStart:    beside + strings.Join(done.Problems, "; "),

@@ -11,7 +11,7 @@
 //   - the age and tar programs open a backup: TestStandardToolsOpenIt
 //   - a faulty archive has a typed error and leaves nothing behind: TestBadArchives
 //   - restored settings name only the backup's files, and leave the box's own alone: TestSettingsStayInside
-//   - the same shop's settings of today stay, with their secrets: TestLaterSettingsStay
+//   - the same shop's settings of today stay, with their secrets: TestLaterSettingsStay, TestHandwrittenSettingsStayAsTheyAre
 //   - after a kill, database and settings are both old or both new: TestKillAtEachStep
 //   - a backup writes nothing to the shop's disk that it needs, and no plain text anywhere: TestAFailingDisk, TestStick
 //   - a dead disk costs 15 minutes of trade, and an idle shop's stick is not written: TestADayOfTrade

@@ -132,10 +132,10 @@ func (c *Copy) stage(ctx context.Context, done *Installed, line settings.Command
 	}
 	path := realPath(given.Path)
 	switch _, _, refused := line.Read(&config.File{Path: given.Path, Text: text}); {
-	case exists(path) && (unread != nil || !config.Managed(old)):
-		done.Without = Unmanaged
 	case c.isOfThisBox(ctx, p.File, given.Path) && c.hasLaterSettings(line, p.File):
 		done.Without = Later
+	case exists(path) && (unread != nil || !config.Managed(old)):
+		done.Without = Unmanaged
 	case exists(path) && mode&0o222 == 0, !writable(filepath.Dir(path), done.opt):
 		done.Without = ReadOnly
 	case refused != nil:

@@ -5,7 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"comanda/handlers/config"
 	"comanda/handlers/settings"
@@ -27,8 +26,9 @@ func (c *Copy) isOfThisBox(ctx context.Context, db, settingsFile string) bool {
 	return kept.isOf(r)
 }
 
-// hasLaterSettings reports whether the box of the same shop has working settings that differ from the backup's. db is its
-// database. No clock decides this, since a box's may be wrong.
+// hasLaterSettings reports whether the box of the same shop has working settings of its own. db is its database. They stay
+// even if the backup has the same: its copy lacks their comments, and names copies of the secret files, which nobody would renew.
+// No clock decides this, since a box's may be wrong.
 func (c *Copy) hasLaterSettings(line settings.CommandLine, db string) bool {
 	_, file, refused := line.ReadOffline()
 	if refused != nil {
@@ -42,7 +42,7 @@ func (c *Copy) hasLaterSettings(line settings.CommandLine, db string) bool {
 	if err := box.collect(line); err != nil {
 		return false
 	}
-	if len(box.Unread) > 0 || slices.Equal(box.secrets(), c.secrets()) {
+	if len(box.Unread) > 0 {
 		return false
 	}
 	return !c.isNewerThanRestored(file, db)
@@ -56,17 +56,6 @@ func speaksOfAShop(file *config.File) bool {
 		}
 	}
 	return file.Offsite.URL != "" || len(file.Sources)+len(file.Targets)+len(file.Rules)+len(file.Workflows)+len(file.Periodic) > 0
-}
-
-// secrets are the sorted texts of the settings as they were written, and of the files that they name.
-func (c *Copy) secrets() (texts []string) {
-	for name, text := range c.files {
-		if strings.HasPrefix(name, secretsDir) {
-			texts = append(texts, string(text))
-		}
-	}
-	slices.Sort(texts)
-	return texts
 }
 
 // isNewerThanRestored reports whether the box's settings are those of an older backup, untouched since its restore. An

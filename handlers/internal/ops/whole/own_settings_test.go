@@ -23,7 +23,7 @@ func TestLaterSettingsStay(t *testing.T) {
 		since          func(*box)
 		without, token string
 	}{
-		"nothing has changed":    {func(*box) {}, "", "sk_old"},
+		"nothing has changed":    {func(*box) {}, Later, "sk_old"},
 		"a secret was changed":   {func(b *box) { b.write("token", "sk_new") }, Later, "sk_new"},
 		"a sender was cut off":   {func(b *box) { b.write("comanda.toml", withGateway) }, Later, "sk_old"},
 		"the settings were lost": {func(b *box) { b.write("comanda.toml", "managed = true\naddr = '127.0.0.1:9002'\n") }, "", "sk_old"},
@@ -49,6 +49,22 @@ func TestLaterSettingsStay(t *testing.T) {
 		done := must(b.restore(backup, store.Options{}))
 		if done.Without != c.without || b.token() != c.token || (c.without == Later && b.text("comanda.toml") != before) {
 			t.Errorf("%s: %q, with the token %s and\n%s", name, done.Without, b.token(), b.text("comanda.toml"))
+		}
+	}
+}
+
+func TestHandwrittenSettingsStayAsTheyAre(t *testing.T) {
+	testrun.Slow(t, "takes over a second")
+	for _, firstLine := range []string{"", "managed = true\n"} {
+		text := firstLine + "# renewed each month\n[refund]\nurl = 'https://pay.example/'\ntoken-file = 'token'\n"
+		b := newBox(t, "centro", "token", "sk_old", "comanda.toml", text)
+		done := must(b.restore(b.backUp(), store.Options{}))
+		if done.Without != Later || b.text("comanda.toml") != text || b.text("token") != "sk_old" {
+			t.Errorf("%q, with\n%s", done.Without, b.text("comanda.toml"))
+		}
+		b.write("token", "sk_new")
+		if b.token() != "sk_new" {
+			t.Errorf("after %q, the renewed secret file is not read", firstLine)
 		}
 	}
 }
