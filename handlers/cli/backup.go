@@ -130,6 +130,8 @@ func (c *restoreCmd) report(s *session, r store.Restoration, more ...string) {
 	say(lostWebhooks != "", lostWebhooks)
 	waitingRuns := c.waitingRuns(s)
 	say(waitingRuns != "", waitingRuns)
+	say(c.hasRuns(s), "signals, cancellations and reruns since the backup may be lost: send the signals and cancellations again before --caught-up. "+
+		"A run that shows as failed may have been rerun, so ask its services before you rerun it or finish it by hand")
 	say(r.Access.Changes > 0, "users and tokens stay as they were before the restore: "+plural(r.Access.Changes, "change")+" since the backup")
 	say(r.Access.NewerKey, "the newer recovery key stays in use")
 	say(len(r.Access.Users) > 0, "these users work as in the backup, with their passwords of then; remove any that have left"+firstIDs(r.Access.Users))
@@ -164,6 +166,16 @@ func (c *restoreCmd) holdsUndated(s *session) (holds bool) {
 		return err
 	})
 	return holds
+}
+
+// hasRuns reads the restored file, like waitingRuns.
+func (c *restoreCmd) hasRuns(s *session) (has bool) {
+	_ = s.view(c.DB, "", func(tx *store.Tx) error {
+		counts, err := tx.RunCounts()
+		has = len(counts) > 0
+		return err
+	})
+	return has
 }
 
 // waitingRuns reads the restored file. The restore has succeeded by now, so a failure only leaves the line out.

@@ -12,7 +12,7 @@ import (
 // chosenRuns are the runs of an act that may take all after a restore.
 type chosenRuns struct {
 	IDs      []int64 `arg:"" optional:"" name:"id" help:"The runs' numbers."`
-	Restored bool    `env:"-" help:"Take all runs that wait after a restore or a failover, in place of numbers."`
+	Restored bool    `env:"-" help:"Take all runs that wait after a restore or a failover, in place of numbers. A run that may have taken another branch is continued only by its number."`
 
 	Previewed string `env:"-" placeholder:"MARK" help:"The confirmation token that the preview has printed. With it, the act takes only the runs of that preview."`
 }

@@ -395,6 +395,6 @@ func restoredRunsText(tx *store.Tx) (string, error) {
 	if n == 0 {
 		return "", err
 	}
-	return fmt.Sprintf("runs that wait for a person, since the lost database may have rolled them back: %d; list them with "+
+	return fmt.Sprintf("runs that wait for a person, since the lost database may have rolled them back or taken another branch: %d; list them with "+
 		"`comanda runs list --waiting`, then use `comanda runs continue --restored` or `comanda runs cancel --restored`", n), err
 }

@@ -78,6 +78,7 @@ CREATE TABLE runs (
   kept_from           INTEGER,                     -- of such a rerun: the run that it repeats
   definition_changed  INTEGER NOT NULL DEFAULT 0,  -- such a rerun has found another definition at its start, and waits
   is_limited          INTEGER NOT NULL DEFAULT 0,  -- it has started under max-runs
+  may_have_branched   INTEGER NOT NULL DEFAULT 0,  -- in a lost database: see store/internal/runs/lost_branch.go
   CONSTRAINT runs_ended_has_time CHECK ((state = 'running' OR state = 'rolling_back') = (ended_at IS NULL))
 ) STRICT;
 

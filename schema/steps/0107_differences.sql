@@ -10,3 +10,5 @@ CREATE TABLE comanda_differences (
 ) STRICT;
 
 CREATE UNIQUE INDEX comanda_differences_subject ON comanda_differences (subject, kind, item);
+
+ALTER TABLE runs ADD COLUMN may_have_branched INTEGER NOT NULL DEFAULT 0;

@@ -206,5 +206,8 @@ func TakeOver(tx *Tx) error {
 	if n == 0 {
 		return nil
 	}
+	if err := tx.db.runs.TookOver(tx); err != nil {
+		return err
+	}
 	return LogAs(tx, "start", LogTookOver, "", "")
 }

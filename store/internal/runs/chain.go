@@ -23,9 +23,9 @@ const (
 	nextIsLimited = `(is_limited = 1 OR exclusive_to IS NULL) AND (SELECT max_runs FROM workflows WHERE name = runs.workflow) > 0`
 
 	sqlStartNextRun = `INSERT INTO runs (id, workflow, digest, started_at, due, parent_id, root_id, first_id, first_key, previous_id, iteration,
-		continued, doubted_seq, unplanned_in_doubt, deadline_above, exclusive_to, is_limited, queue_place)
+		continued, may_have_branched, doubted_seq, unplanned_in_doubt, deadline_above, exclusive_to, is_limited, queue_place)
 	SELECT CAST($2 AS BIGINT), workflow, CAST($7 AS TEXT), CAST($3 AS BIGINT), CAST($4 AS BIGINT), parent_id, root_id,
-		coalesce(first_id, id), CAST($5 AS TEXT), id, iteration + 1, continued,
+		coalesce(first_id, id), CAST($5 AS TEXT), id, iteration + 1, continued, may_have_branched,
 		CAST($6 AS BIGINT), CASE WHEN $6 = 0 THEN 0 ELSE 1 END, deadline_above, CASE is_limited WHEN 0 THEN exclusive_to END,
 		CASE WHEN ` + nextIsLimited + ` THEN 1 ELSE 0 END, CASE WHEN ` + nextIsLimited + ` THEN ` + afterEarlierStarts + ` + 1 ELSE 0 END
 	FROM runs WHERE id = $1`

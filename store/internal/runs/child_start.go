@@ -155,7 +155,8 @@ func (tx *Tx) addToCatalog(catalog workflow.Catalog, name string) error {
 }
 
 const (
-	sqlAdopt = `UPDATE runs SET (parent_id, root_id, continued, deadline_above) = (SELECT parent.id, coalesce(parent.root_id, parent.id), parent.continued,
+	sqlAdopt = `UPDATE runs SET (parent_id, root_id, continued, may_have_branched, deadline_above) = (
+	SELECT parent.id, coalesce(parent.root_id, parent.id), parent.continued, parent.may_have_branched,
 	coalesce((SELECT 1 FROM workflow_definitions WHERE digest = parent.digest AND deadline_ms > 0),
 		(SELECT 1 FROM run_steps WHERE ticket_id = runs.id AND (pivot = 1 OR parent.is_limited = 1)), parent.deadline_above)
 	FROM runs AS parent WHERE parent.id = (SELECT run_id FROM run_steps WHERE ticket_id = runs.id)) WHERE id` + inList

@@ -34,6 +34,8 @@ type Run struct {
 	WaitsItem   int                `json:"waits_item,omitempty"`
 	WaitsUndo   bool               `json:"waits_undo,omitempty"`
 	WaitsDetail string             `json:"waits_detail,omitempty"`
+	// MayHaveBranched says that it waits after a restore, since a timer may have sent it down another branch in the lost database.
+	MayHaveBranched bool `json:"may_have_branched,omitempty"`
 
 	ParentID int64 `json:"parent_id,omitempty"`
 	Queued   bool  `json:"queued,omitempty"` // it waits for its turn under exclusive or max-runs
@@ -70,13 +72,14 @@ const runColumns = `r.id, o.idempotency_key, r.workflow, o.aggregate_id, r.state
 	coalesce(nullif(r.iteration, 1), 0), coalesce(r.previous_id, 0), coalesce(r.next_id, 0), r.parent_id IS NOT NULL OR r.descendants > 0,
 	CASE WHEN r.rerun_key IS NULL THEN '' WHEN coalesce((SELECT status FROM outbox WHERE idempotency_key = r.rerun_key), (SELECT status FROM outbox
 		WHERE idempotency_key = (SELECT root.rerun_key FROM runs AS root WHERE root.id = r.root_id))) = 'discarded' THEN '' ELSE r.rerun_key END,
-	coalesce(r.root_id, r.id), coalesce(r.first_id, r.id), coalesce(r.kept_from, 0), r.dismissed = 1, r.exclusive_to, r.is_limited = 1`
+	coalesce(r.root_id, r.id), coalesce(r.first_id, r.id), coalesce(r.kept_from, 0), r.dismissed = 1, r.exclusive_to, r.is_limited = 1,
+	r.held = 1 AND r.may_have_branched = 1`
 
 func scanRun(scan func(...any) error, r *Run) error {
 	err := scan(&r.ID, &r.Key, &r.Workflow, &r.AggregateID, (*string)(&r.State), &r.Cancelled, &r.FailedStep, &r.Incomplete, &r.StartedAt, &r.EndedAt,
 		(*string)(&r.WaitsFor), &r.WaitsStep, &r.WaitsItem, &r.WaitsUndo, &r.WaitsDetail, &r.digest, &r.held, &r.CancelledWithOrder, &r.CancelledBy,
 		&r.ParentID, &r.Queued, &r.FirstKey, &r.Iteration, &r.PreviousID, &r.NextID, &r.isInTree, &r.RerunAs, &r.root, &r.first,
-		&r.KeptFrom, &r.isDismissed, &r.queueKey, &r.IsLimited)
+		&r.KeptFrom, &r.isDismissed, &r.queueKey, &r.IsLimited, &r.MayHaveBranched)
 	if r.IsLimited && r.queueKey != nil {
 		r.LimitValue = *r.queueKey
 	}

@@ -10,6 +10,7 @@ import (
 
 // After a restore, or a promotion that may have lost commits, the lost database may have gone on with a run, or rolled it
 // back. So the tickets that are planned for it from then on are in doubt (doubt.go), and a run with an undo waits for a person.
+// So does a run that may have taken another branch there (lost_branch.go).
 
 const (
 	hasUndo = `(SELECT has_undo FROM workflow_definitions WHERE digest = runs.digest) = 1`
@@ -23,6 +24,7 @@ const (
 
 	// A run that was rolling back or ending in the copy has started no further step anywhere.
 	sqlDoubtUnfinished = `UPDATE runs SET due = 1, version = version + 1, continued = 0, doubted_seq = CASE doubted_seq WHEN 0 THEN $1 ELSE doubted_seq END,
+	may_have_branched = may_have_branched * held,
 	unplanned_in_doubt = CASE WHEN state = 'running' AND cancelled = 0 THEN 1 ELSE unplanned_in_doubt END WHERE ` + isUnfinished
 	sqlHoldUnfinished = `UPDATE runs SET ` + setHeld + ` WHERE ` + isUnfinished + ` AND ` + hasUndo + ` AND NOT ` + onlyGoesForward
 
@@ -50,6 +52,9 @@ func EpochBegins(tx *Tx) error {
 		return err
 	}
 	if err := tx.holdTrees(roots); err != nil {
+		return err
+	}
+	if err := HoldBranchedRuns(tx); err != nil {
 		return err
 	}
 	// A step that was about to be withdrawn is in doubt now, and must reach a relay to be looked up.
@@ -96,10 +101,13 @@ func (tx *Tx) doubtNewRuns(ids []int64) error {
 	return tx.holdNewRuns(toHold)
 }
 
-// holdNewRuns holds those with an undo, and their trees, unless an operator has let those go on already.
+// holdNewRuns holds those with an undo or a timed signal, and their trees, unless an operator has let those go on already.
 func (tx *Tx) holdNewRuns(ids []int64) error {
 	if len(ids) == 0 {
 		return nil
+	}
+	if err := tx.holdNewBranchedRuns(ids); err != nil {
+		return err
 	}
 	roots, err := engine.Collect(tx.sql, sqlRootsToHold, []any{engine.IDList(ids)}, engine.ScanID)
 	if err != nil {

@@ -92,8 +92,11 @@ func newOnEndView(v *page.Visit, story store.RunStory) *onEndView {
 	return view
 }
 
-// adviceWord is the run's cause, unless a rerun that keeps what is done rules out the usual answer.
+// adviceWord is the run's cause, unless another branch or a rerun that keeps what is done rules out the usual answer.
 func adviceWord(story store.RunStory) string {
+	if story.WaitsFor == workflow.WaitsRestored && story.MayHaveBranched {
+		return "branched"
+	}
 	if story.WaitsFor == workflow.WaitsLatePivot && !slices.Contains(story.Offers, store.RunContinue) {
 		return "kept_rerun"
 	}

@@ -62,7 +62,11 @@ func (c *Pages) readBulkAct(v *page.Visit, do string) (bulkAct, error) {
 			return bulkAct{}, badForm
 		}
 		act.Restored = true
-		return bulkAct{Act: act, list: runsSheet{Waiting: string(workflow.WaitsRestored)}, action: restoredPath, words: restoredWords}, nil
+		words := restoredWords
+		if act.Do == store.RunContinue {
+			words.leftAlone = "runs_restored.left_waiting"
+		}
+		return bulkAct{Act: act, list: runsSheet{Waiting: string(workflow.WaitsRestored)}, action: restoredPath, words: words}, nil
 	}
 	list, err := readFilters(v)
 	if err != nil {

@@ -80,7 +80,7 @@ func (a Act) Preview(ctx context.Context, db *store.DB) (Report, error) {
 
 // try finds out which runs refuse the act, in transactions that it rolls back.
 func (a Act) try(ctx context.Context, db *store.DB, chosen []One) (all []One, err error) {
-	if a.Restored && a.Do == store.RunContinue { // each of these can be continued
+	if a.Restored && a.Do == store.RunContinue { // restoredRuns has found out already
 		return chosen, nil
 	}
 	for some := range slices.Chunk(chosen, runsInTurn) {
@@ -220,6 +220,9 @@ func (a Act) restoredRuns(ctx context.Context, db *store.DB) ([]One, error) {
 	if a.Do != store.RunContinue {
 		return held, nil
 	}
+	for i, one := range held {
+		held[i].Why = a.whyOnlyByNumber(one)
+	}
 	inDoubt, err := listAll(ctx, db, store.RunFilter{WaitsFor: workflow.WaitsInDoubt})
 	if err != nil {
 		return nil, err
@@ -229,6 +232,14 @@ func (a Act) restoredRuns(ctx context.Context, db *store.DB) ([]One, error) {
 		return nil, err
 	}
 	return append(held, slices.DeleteFunc(tried, func(one One) bool { return one.Why != "" })...), nil
+}
+
+// whyOnlyByNumber is "" unless the act would continue, among all restored runs, one that a person must look at.
+func (a Act) whyOnlyByNumber(one One) string {
+	if a.Restored && a.Do == store.RunContinue && one.mayHaveBranched {
+		return fmt.Sprintf("run %d may have taken another branch in the lost database: see `comanda runs show %[1]d`", one.ID)
+	}
+	return ""
 }
 
 func listAll(ctx context.Context, db *store.DB, f store.RunFilter) (all []One, err error) {
@@ -280,6 +291,10 @@ func (a Act) carryOne(tx *store.Tx, id int64, isPreview bool) (One, error) {
 	isRepeat := a.Do == store.RunContinue && before.WaitsFor == workflow.WaitsInDoubt
 	if a.Restored && before.WaitsFor != workflow.WaitsRestored && !isRepeat { // another person has decided since it was listed
 		one.Why = fmt.Sprintf("run %d no longer waits after the restore or failover", id)
+		return one, nil
+	}
+	one.Why = a.whyOnlyByNumber(one)
+	if one.Why != "" {
 		return one, nil
 	}
 	stillMatches, err := a.Filter.stillMatches(tx, before)

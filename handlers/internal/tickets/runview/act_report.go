@@ -48,10 +48,13 @@ type One struct {
 	isPastPivot bool // see Report.PastPivot
 	isLeftOut   bool // see Report.LeftOut
 	isHeldBack  bool // it is refused because of unread rows
+
+	mayHaveBranched bool // see store.Run
 }
 
 func oneOf(r store.Run) One {
-	return One{ID: r.ID, Key: store.Shortened(r.Key), Workflow: r.Workflow, State: string(r.State), waitedFor: r.WaitsFor, startedAt: r.StartedAt}
+	return One{ID: r.ID, Key: store.Shortened(r.Key), Workflow: r.Workflow, State: string(r.State), waitedFor: r.WaitsFor, startedAt: r.StartedAt,
+		mayHaveBranched: r.MayHaveBranched}
 }
 
 func (a Act) report(all []One, compensated compensation.Summary, isPreview bool) Report {

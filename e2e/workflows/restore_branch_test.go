@@ -1,0 +1,180 @@
+package workflows
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"comanda/handlers/app"
+	"comanda/schema/workflow"
+	"comanda/store/testrun"
+)
+
+// escrow pays the seller by ship if the signal comes within an hour, and else refunds the buyer by void. It has no undo.
+func escrow() []app.Step {
+	return []app.Step{
+		{Name: "delivered", Signal: "payment", Timeout: "1h", Optional: true},
+		{Name: "pay", Effect: "ship", After: []string{"delivered"}, When: ".errors.delivered == null"},
+		{Name: "refund", Effect: "void", After: []string{"delivered"}, When: ".errors.delivered"},
+	}
+}
+
+// escrowAfter has the escrow follow another step.
+func escrowAfter(first app.Step) []app.Step {
+	steps := escrow()
+	steps[0].After = []string{first.Name}
+	return append(steps, first)
+}
+
+// needsItsNumber requires that the run waits, also after the manual's command for all restored runs.
+func (sc *scene) needsItsNumber() {
+	sc.t.Helper()
+	sc.refused("another branch", "runs", "continue", "--restored", "--yes")
+	sc.Advance(time.Minute)
+	sc.waits("running", workflow.WaitsRestored, "")
+	if !strings.Contains(sc.command("runs", "show", "--key", "run"), "another branch") {
+		sc.t.Fatal("runs show does not name the other branch")
+	}
+}
+
+func TestRestoredRunTakesNoSecondBranch(t *testing.T) {
+	testrun.Slow(t, "backups and restores")
+	t.Parallel()
+	for name, c := range map[string]struct {
+		setup
+		lost string // what the lost database has done
+	}{
+		"a timeout":                    {setup{steps: escrow()}, "void"},
+		"a timeout that has not begun": {setup{steps: escrowAfter(app.Step{Name: "first", Effect: "charge", Delay: "10m"})}, "charge void"},
+		"a timeout after the pivot": {setup{steps: append(escrowAfter(app.Step{Name: "first", Effect: "charge", Pivot: true, After: []string{"hold"}}),
+			app.Step{Name: "hold", Effect: "reserve", Undo: "free"})}, "reserve charge void"},
+		"an optional timeout beside an undo": {setup{steps: escrowAfter(app.Step{Name: "first", Effect: "charge", Undo: "free"})}, "charge void"},
+		"a deadline": {setup{deadline: "1h", onEnd: "void", steps: []app.Step{
+			{Name: "delivered", Signal: "payment"}, {Name: "pay", Effect: "ship", After: []string{"delivered"}}}}, "void"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			sc := newScene(t, c.setup)
+			sc.begin()
+			file := sc.backup()
+			sc.Advance(2 * time.Hour)
+			sc.did(c.lost)
+			sc.restore(file, c.setup)
+			sc.pay("p1")
+			sc.do("restore", "--caught-up")
+			sc.needsItsNumber()
+			sc.got("")
+
+			sc.act(cancel)
+			sc.operate()
+			if sc.counts["ship"] > 0 {
+				t.Fatalf("the services did %q", sc.happened)
+			}
+		})
+	}
+}
+
+func TestRunThatStartsAgainWithATimedSignalWaits(t *testing.T) {
+	testrun.Slow(t, "a backup and a restore")
+	t.Parallel()
+	s := setup{steps: escrow()}
+	sc := newScene(t, s)
+	sc.restore(sc.backup(), s)
+	sc.begin()
+	sc.pay("p1")
+	sc.do("restore", "--caught-up")
+	sc.needsItsNumber()
+	sc.act(goOn)
+	sc.ends("completed", "ship")
+
+	sc.Add(runTicket("later", `{}`))
+	sc.Advance(2 * time.Hour)
+	sc.RequireDone("later")
+}
+
+func TestRestoredRunWhoseTimeoutIsAheadGoesOn(t *testing.T) {
+	testrun.Slow(t, "backups and restores")
+	t.Parallel()
+	for name, c := range map[string]struct {
+		steps []app.Step
+		gap   time.Duration
+		want  string
+	}{
+		"it waits for its signal": {escrow(), 30 * time.Minute, "ship"},
+		"it sleeps before that":   {escrowAfter(app.Step{Name: "first", Effect: "charge", Delay: "12h"}), 2 * time.Hour, "charge ship"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := setup{steps: c.steps}
+			sc := newScene(t, s)
+			sc.begin()
+			file := sc.backup()
+			sc.Advance(c.gap)
+			sc.restore(file, s)
+			sc.pay("p1")
+			sc.do("restore", "--caught-up")
+			sc.Advance(day)
+			sc.ends("completed", c.want)
+		})
+	}
+}
+
+// The original may have run until the copy's first start.
+func TestTimeoutBetweenRestoreAndStartHoldsTheRun(t *testing.T) {
+	testrun.Slow(t, "a backup and a restore")
+	t.Parallel()
+	s := setup{steps: escrow()}
+	sc := newScene(t, s)
+	sc.begin()
+	file := sc.backup()
+	sc.Stop()
+	said := sc.command("restore", file)
+	if !strings.Contains(said, "reruns") {
+		t.Errorf("the restore does not name reruns among what may be lost:\n%s", said)
+	}
+	sc.Advance(2 * time.Hour)
+	sc.Start(sc.options(s))
+	sc.needsItsNumber()
+}
+
+func TestChildThatMayHaveBranchedHoldsItsParent(t *testing.T) {
+	testrun.Slow(t, "backups and restores")
+	t.Parallel()
+	for name, delay := range map[string]string{"it is in the backup": "", "it starts after the catch-up": "10m"} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := setup{steps: []app.Step{{Name: "first", Effect: "charge", Delay: delay}, {Name: "settle", Workflow: "escrow", After: []string{"first"}}},
+				others: atLeastOnce, children: []app.Workflow{{Name: "escrow", Steps: escrow()}}}
+			sc := newScene(t, s)
+			sc.begin()
+			file := sc.backup()
+			sc.Advance(2 * time.Hour)
+			sc.restore(file, s)
+			sc.do("restore", "--caught-up")
+			sc.needsItsNumber()
+			sc.act(goOn)
+			sc.Advance(2 * time.Hour)
+			sc.ends("completed", "charge void")
+		})
+	}
+}
+
+// The signal of the chain's first run is in the backup, so only its second run can have timed out.
+func TestChainThatMayHaveBranchedAsksOnce(t *testing.T) {
+	testrun.Slow(t, "a backup and a restore")
+	t.Parallel()
+	s := setup{steps: escrow(), others: atLeastOnce, again: `if .input.total < 15 then {total: (.input.total + 1)} else null end`}
+	sc := newScene(t, s)
+	sc.command("targets", "pause", "ship")
+	sc.begin()
+	sc.pay("p1")
+	sc.command("targets", "resume", "ship")
+	file := sc.backup()
+	sc.Advance(90 * time.Minute)
+	sc.restore(file, s)
+	sc.do("restore", "--caught-up")
+	sc.needsItsNumber()
+	sc.act(goOn)
+	sc.Advance(day)
+	sc.ends("completed", "ship void void void")
+}
