@@ -27,10 +27,13 @@ func (l *lane) atTheRunsGate(tx *store.Tx, j *job, past store.Past) (instead ste
 	mustNotCause := gate.Irreversible && isDefaultHTTP && (l.remote.CanLookup || gate.CalledOff)
 	runStops := gate.Stopped || gate.PastDeadline || gate.CancelAwaitsPivot
 	allowsNoNewSend := runStops || gate.PayloadIsStale || gate.LacksPlace
+	// A cancellation awaits the outcome of a send that this database has made. The repeat of a presumed one may be the first request.
+	mayBeFirstSend := past.Presumed && past.Unknown == 1
+	isUnwanted := gate.Stopped || (runStops && mayBeFirstSend)
 	switch {
 	case gate.Held, gate.CancelIsDue, allowsNoNewSend && past.Unknown == 0, gate.PastDeadline && mustNotCause:
 		return step{do: stepHold}, true, nil
-	case !gate.Stopped, mayRepeat && !mustNotCause:
+	case !isUnwanted, mayRepeat && !mustNotCause:
 		return step{}, false, nil
 	case l.remote.CanLookup:
 		return step{do: stepLookup}, true, nil

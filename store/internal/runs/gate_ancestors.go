@@ -13,6 +13,8 @@ type ancestorHold struct {
 	cancels    bool // it has kept a cancellation for a pivot of which nothing has happened after all
 	lacksPlace bool
 	run        int64 // the ancestor
+
+	awaitsPivot bool // a cancellation or a deadline has found it at a pivot that only a lost database may have reached
 }
 
 const sqlAncestorHold = `SELECT coalesce(` + deadlineAt + ` <= $2, FALSE), ` + keepsCancel + `, ` + lacksPlace + `,
@@ -37,9 +39,15 @@ func (tx *Tx) askAncestors(run int64) (first ancestorHold, err error) {
 			if slices.Max(pivots) == beforePivot {
 				return hold, nil
 			}
+			pivots, err = engine.Map(tx.sql, path, tx.ownPivotState)
+			if err != nil {
+				return ancestorHold{}, err
+			}
+			first.awaitsPivot = first.awaitsPivot || slices.Max(pivots) == beforePivot
 		}
 		if hold.lacksPlace && first.run == 0 {
-			first = ancestorHold{lacksPlace: true, run: hold.run}
+			first.lacksPlace = true
+			first.run = hold.run
 		}
 	}
 	return first, nil

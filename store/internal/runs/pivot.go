@@ -5,6 +5,7 @@ import (
 
 	"comanda/schema/workflow"
 	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
 )
 
 // A send does not change a run's version, so a plan or a page may not know that a pivot is in flight. Each transaction that
@@ -31,12 +32,16 @@ type stepProgress struct {
 	ticketFacts
 	step    string
 	childID int64
+
+	hasOwnDoubt bool // a send of this database has an unknown outcome
 }
 
-const selectProgress = `SELECT s.step, coalesce(s.child_id, 0), ` + factColumns + ` FROM ` + withTickets + ` WHERE s.run_id = $1`
+const hasOwnDoubt = `(SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + outbox.IsUnknown + ` AND NOT ` + outbox.IsPresumed + ` LIMIT 1) IS NOT NULL`
+
+const selectProgress = `SELECT s.step, coalesce(s.child_id, 0), ` + hasOwnDoubt + `, ` + factColumns + ` FROM ` + withTickets + ` WHERE s.run_id = $1`
 
 func scanProgress(scan func(...any) error, t *stepProgress) error {
-	return scan(append([]any{&t.step, &t.childID}, t.fields()...)...)
+	return scan(append([]any{&t.step, &t.childID, &t.hasOwnDoubt}, t.fields()...)...)
 }
 
 func (t stepProgress) isDone() bool {
@@ -45,7 +50,24 @@ func (t stepProgress) isDone() bool {
 	return status == workflow.Done || status == workflow.DoneLate || isInLedger
 }
 
-func (tx *Tx) pivotState(run int64) (pivotState, error) {
+func (t stepProgress) isOpen() bool {
+	return slices.Contains([]workflow.Status{workflow.Unsent, workflow.InFlight, workflow.InDoubt, workflow.Parked}, t.forPlanner())
+}
+
+// doubts says which sends with an unknown outcome count.
+type doubts int
+
+const (
+	allDoubts doubts = iota
+	ownDoubts        // not those that a lost database may have made
+)
+
+func (tx *Tx) pivotState(run int64) (pivotState, error) { return tx.pivotStateBy(run, allDoubts) }
+
+// ownPivotState is how far the pivots have got if no lost database has sent anything.
+func (tx *Tx) ownPivotState(run int64) (pivotState, error) { return tx.pivotStateBy(run, ownDoubts) }
+
+func (tx *Tx) pivotStateBy(run int64, counted doubts) (pivotState, error) {
 	tickets, err := engine.Collect(tx.sql, sqlPivots, []any{run}, scanProgress)
 	if err != nil {
 		return beforePivot, err
@@ -53,7 +75,7 @@ func (tx *Tx) pivotState(run int64) (pivotState, error) {
 	if slices.ContainsFunc(tickets, stepProgress.isDone) {
 		return pastPivot, nil
 	}
-	isReached, err := tx.anyMayHaveActed(tickets)
+	isReached, err := tx.anyMayHaveActed(tickets, counted)
 	if isReached {
 		return atPivot, err
 	}
@@ -62,16 +84,17 @@ func (tx *Tx) pivotState(run int64) (pivotState, error) {
 
 // anyMayHaveActed takes tickets that are not done. One that a relay has merely claimed has not acted, since the gate can still
 // stop it.
-func (tx *Tx) anyMayHaveActed(tickets []stepProgress) (mayHaveActed bool, err error) {
+func (tx *Tx) anyMayHaveActed(tickets []stepProgress, counted doubts) (mayHaveActed bool, err error) {
 	for _, t := range tickets {
 		switch t.child {
 		case "":
-			mayHaveActed = t.inDoubt && slices.Contains([]workflow.Status{workflow.InFlight, workflow.InDoubt}, t.forPlanner())
+			isInDoubt := t.inDoubt && (counted == allDoubts || t.hasOwnDoubt)
+			mayHaveActed = isInDoubt && slices.Contains([]workflow.Status{workflow.InFlight, workflow.InDoubt}, t.forPlanner())
 		case workflow.ChildRuns, workflow.ChildWaits:
-			mayHaveActed, err = tx.childMayHaveActed(t.childID)
+			mayHaveActed, err = tx.childMayHaveActed(t.childID, counted)
 		case workflow.ChildFailed:
 			if t.forPlanner() == workflow.InDoubt {
-				mayHaveActed, err = tx.childMayHaveActed(t.childID)
+				mayHaveActed, err = tx.childMayHaveActed(t.childID, counted)
 			}
 		}
 		if err != nil {
@@ -84,23 +107,16 @@ func (tx *Tx) anyMayHaveActed(tickets []stepProgress) (mayHaveActed bool, err er
 	return false, nil
 }
 
-const (
-	sqlHasUnknownPast = `SELECT 1 FROM runs WHERE id = $1 AND (iteration > 1 OR unplanned_in_doubt = 1)`
-	sqlForwardSteps   = selectProgress + ` AND s.undo = 0`
-)
+const sqlForwardSteps = selectProgress + ` AND s.undo = 0`
 
 // childMayHaveActed is false for a child that has only slept, read, waited or been rejected so far.
-func (tx *Tx) childMayHaveActed(id int64) (bool, error) {
-	hasUnknownPast, err := tx.sql.Find(sqlHasUnknownPast, []any{id}, new(int64))
-	if err != nil {
-		return false, err
-	}
-	if hasUnknownPast {
-		return true, nil
-	}
+func (tx *Tx) childMayHaveActed(id int64, counted doubts) (bool, error) {
 	child, err := tx.Run(id)
 	if err != nil {
 		return false, err
+	}
+	if child.Iteration > 1 {
+		return true, nil
 	}
 	definition, err := tx.WorkflowDefinition(child.digest)
 	if err != nil {
@@ -121,7 +137,11 @@ func (tx *Tx) childMayHaveActed(id int64) (bool, error) {
 	if slices.ContainsFunc(tickets, hasActed) {
 		return true, nil
 	}
-	return tx.anyMayHaveActed(tickets)
+	// A lost database can have got past an open ticket only if that one is in doubt.
+	if counted == allDoubts && !slices.ContainsFunc(tickets, stepProgress.isOpen) {
+		return tx.sql.Find(sqlUnplannedInDoubt, []any{id}, new(int64))
+	}
+	return tx.anyMayHaveActed(tickets, counted)
 }
 
 const sqlWaitingPivots = `SELECT step FROM run_steps WHERE run_id = $1 AND pivot = 1 AND passed || '' = 'waiting' ORDER BY step`
