@@ -16,11 +16,23 @@ import (
 
 const scheduleRecipe = "Run a schedule for each customer"
 
-func dailyReport(customer, zone string) string {
-	return fmt.Sprintf(`{"customer":%q,"cron":"0 9 * * *","zone":%q}`, customer, zone)
+func dailyReport(customer, zone, slot string) string {
+	return fmt.Sprintf(`{"customer":%q,"cron":"0 9 * * *","zone":%q,"slot":%q}`, customer, zone, slot)
 }
 
-// The box's clock is years behind the machine's, so no report goes out if now reads the machine's.
+// startReports starts a schedule whose first report is due in an hour, and each later one a day after that.
+func startReports(t *testing.T, prepare func(*scene) http.Handler, zone string) (*scene, comandatest.Options) {
+	t.Helper()
+	testrun.Slow(t, "a check of the recipe's settings, and its runs")
+	t.Parallel()
+	sc := &scene{t: t, services: newServices()}
+	began := time.Date(2024, time.March, 1, 8, 0, 0, 0, time.UTC)
+	options := comandatest.Options{Settings: settingsInManual(t, "recipes", scheduleRecipe), Services: prepare(sc), Now: began}
+	sc.Box = comandatest.Open(t, options)
+	sc.do("runs", "start", "reports", "--key", "run", "--input", dailyReport("ana", zone, "2024-03-01T09:00:00Z"))
+	return sc, options
+}
+
 func TestRecipeSchedule(t *testing.T) {
 	testrun.Slow(t, "a check of the recipe's settings, and its runs")
 	t.Parallel()
@@ -47,8 +59,8 @@ func TestRecipeSchedule(t *testing.T) {
 	options := comandatest.Options{Settings: settingsInManual(t, "recipes", scheduleRecipe), Services: service, Now: began}
 	sc.Box = comandatest.Open(t, options)
 	sc.warns("")
-	sc.do("runs", "start", "reports", "--key", "reports:ana", "--input", dailyReport("ana", "Europe/Madrid"))
-	sc.do("runs", "start", "reports", "--key", "reports:bob", "--input", dailyReport("bob", "America/New_York"))
+	sc.do("runs", "start", "reports", "--key", "reports:ana", "--input", dailyReport("ana", "Europe/Madrid", "2024-03-09T08:00:00Z"))
+	sc.do("runs", "start", "reports", "--key", "reports:bob", "--input", dailyReport("bob", "America/New_York", "2024-03-09T14:00:00Z"))
 	sc.Advance(2 * day)
 	reported("ana 09T08:00, bob 09T14:00, ana 10T08:00, bob 10T13:00")
 
@@ -60,7 +72,7 @@ func TestRecipeSchedule(t *testing.T) {
 	sc.Advance(4 * day)
 	sc.Start(options)
 	sc.Advance(2 * day)
-	reported("bob 16T00:00, bob 16T13:00, bob 17T13:00")
+	reported("bob 16T00:00, bob 16T00:00, bob 16T00:00, bob 16T00:00, bob 16T13:00, bob 17T13:00")
 
 	sc.do("runs", "cancel", "--key", "reports:bob")
 	sc.Advance(7 * day)
@@ -70,7 +82,7 @@ func TestRecipeSchedule(t *testing.T) {
 }
 
 func TestRecipeScheduleOutlastsARejectedReport(t *testing.T) {
-	sc := recipe(t, scheduleRecipe, "reports", replying("report", refuses), "--input", dailyReport("ana", "UTC"))
+	sc, _ := startReports(t, replying("report", refuses), "UTC")
 	sc.Advance(3 * day)
 	sc.did("failed report report")
 	sc.heard("failed", `"customer":"ana"`)
@@ -78,7 +90,7 @@ func TestRecipeScheduleOutlastsARejectedReport(t *testing.T) {
 }
 
 func TestRecipeScheduleOutlastsAReportThatCrashes(t *testing.T) {
-	sc := recipe(t, scheduleRecipe, "reports", replying("report", slices.Repeat([]reply{fails}, 1000)...), "--input", dailyReport("ana", "UTC"))
+	sc, _ := startReports(t, replying("report", slices.Repeat([]reply{fails}, 1000)...), "UTC")
 	sc.Advance(2 * day)
 	sc.heard("failed", `"cause":"gave_up"`)
 	sc.will("report")
@@ -89,7 +101,7 @@ func TestRecipeScheduleOutlastsAReportThatCrashes(t *testing.T) {
 }
 
 func TestRecipeScheduleAsksAboutAFailureThatNobodyHears(t *testing.T) {
-	sc := recipe(t, scheduleRecipe, "reports", replying("report", refuses), "--input", dailyReport("ana", "UTC"))
+	sc, _ := startReports(t, replying("report", refuses), "UTC")
 	sc.will("failed", refuses)
 	sc.Advance(day)
 	sc.dropChild("report.failed", "failed")
@@ -98,9 +110,28 @@ func TestRecipeScheduleAsksAboutAFailureThatNobodyHears(t *testing.T) {
 }
 
 func TestRecipeScheduleWaitsWithAnUnknownZone(t *testing.T) {
-	sc := recipe(t, scheduleRecipe, "reports", plainServices, "--input", dailyReport("ana", "Europe/Madird"))
-	sc.waits("running", "expression", "report")
-	sc.refused("Europe/Madird", "runs", "start", "reports", "--key", "run", "--input", dailyReport("ana", "Europe/Madird"), "--wait")
+	sc, _ := startReports(t, plainServices, "Europe/Madird")
+	sc.Advance(day)
+	sc.waits("running", "expression", "")
+	if !strings.Contains(sc.Run("run").WaitsDetail, "Europe/Madird") {
+		t.Errorf("the run does not name the zone: %s", sc.Run("run").WaitsDetail)
+	}
 	sc.do("runs", "cancel", "--key", "run")
-	sc.ends("cancelled", "")
+	sc.ends("cancelled", "report")
+}
+
+// The service does the work of a key once, so a new report with the key of an old one would be lost.
+func TestRecipeScheduleGivesEachSlotItsKeyAfterARestore(t *testing.T) {
+	sc, options := startReports(t, plainServices, "UTC")
+	sc.Advance(day)
+	file := sc.backup()
+	sc.Advance(10 * day)
+	sc.Stop()
+	sc.command("restore", file)
+	sc.Start(options)
+	sc.do("restore", "--caught-up")
+	sc.do("runs", "continue", "--restored", "--yes")
+	sc.Advance(9 * day)
+	sc.did(strings.Repeat("report ", 20))
+	sc.heard("report", `"slot":"2024-03-20T09:00:00Z"`)
 }
