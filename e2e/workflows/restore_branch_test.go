@@ -29,7 +29,10 @@ func escrowAfter(first app.Step) []app.Step {
 // needsItsNumber requires that the run waits, also after the manual's command for all restored runs.
 func (sc *scene) needsItsNumber() {
 	sc.t.Helper()
-	sc.refused("another branch", "runs", "continue", "--restored", "--yes")
+	said, err := sc.Command("runs", "continue", "--restored", "--yes")
+	if !strings.Contains(said, "`comanda runs show ") {
+		sc.t.Fatalf("the command does not point to the run: %v\n%s", err, said)
+	}
 	sc.Advance(time.Minute)
 	sc.waits("running", workflow.WaitsRestored, "")
 	if !strings.Contains(sc.command("runs", "show", "--key", "run"), "another branch") {

@@ -62,11 +62,7 @@ func (c *Pages) readBulkAct(v *page.Visit, do string) (bulkAct, error) {
 			return bulkAct{}, badForm
 		}
 		act.Restored = true
-		words := restoredWords
-		if act.Do == store.RunContinue {
-			words.leftAlone = "runs_restored.left_waiting"
-		}
-		return bulkAct{Act: act, list: runsSheet{Waiting: string(workflow.WaitsRestored)}, action: restoredPath, words: words}, nil
+		return bulkAct{Act: act, list: runsSheet{Waiting: string(workflow.WaitsRestored)}, action: restoredPath, words: restoredWords}, nil
 	}
 	list, err := readFilters(v)
 	if err != nil {
