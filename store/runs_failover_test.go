@@ -1,0 +1,50 @@
+package store
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"comanda/schema/workflow"
+	"comanda/store/pglab"
+	"comanda/store/pgtest"
+)
+
+func TestFailoverHoldsARunThatMayHaveBranched(t *testing.T) {
+	pgtest.Long(t)
+	t.Parallel()
+	primary := pgtest.Server(t)
+	url := ownedDatabase(t, primary)
+	escrow := workflow.Definition{Name: "flow", Deadline: "2h", Steps: []workflow.Step{
+		{Name: "delivered", Signal: "delivered", Timeout: "1h", Optional: true},
+		{Name: "pay", Effect: "ship", After: []string{"delivered"}, When: ".errors.delivered == null"},
+	}}
+	f := flow{T: t, db: open(t, url, Options{})}
+	f.compiled, _ = workflow.Compile(escrow)
+	update(t, f.db, func(tx *Tx) error { return tx.SetWorkflows([]workflow.Definition{escrow}, "test") })
+	start := func(key string) int64 {
+		f.add("flow", key, "{}")
+		f.start()
+		f.planAll()
+		return f.id
+	}
+	overdue := start("overdue")
+	asClient(t, url, `UPDATE run_timers SET due_at = length_ms WHERE step <> ''`)
+	inTime := start("in time")
+
+	standby := pgtest.Standby(t, primary, pglab.Async)
+	noError(t, f.db.Close())
+	noError(t, primary.Await(t.Context(), `SELECT flush_lsn >= pg_current_wal_flush_lsn() FROM pg_stat_replication`))
+	primary.Kill()
+	noError(t, standby.Promote(t.Context()))
+	f.db = open(t, strings.Replace(url, primary.Addr(), standby.Addr(), 1), Options{MustExist: true, BusyTimeout: 2 * time.Second})
+	startedAgain := start("again")
+
+	for id, want := range map[int64]bool{overdue: true, inTime: false, startedAgain: true} {
+		r := view(t, f.db, func(tx *Tx) (Run, error) { return tx.Run(id) })
+		waits := r.WaitsFor == workflow.WaitsRestored
+		if waits != want || r.MayHaveBranched != want {
+			t.Errorf("the run %q waits for %q, and may have branched: %v", r.Key, r.WaitsFor, r.MayHaveBranched)
+		}
+	}
+}
