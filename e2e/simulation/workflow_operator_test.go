@@ -34,7 +34,7 @@ func (l listedRun) waits() bool        { return l.WaitsFor != "" }
 func (w *walk) listRuns() []listedRun {
 	mayGoOn := w.withOpenPayments()
 	all := those(items[listedRun](w.box, "/api/runs?"), func(l listedRun) bool {
-		return l.Workflow != topUpWorkflow && l.Workflow != bundleWorkflow
+		return !slices.Contains([]string{topUpWorkflow, bundleWorkflow, escrowWorkflow}, l.Workflow)
 	})
 	for _, l := range all {
 		r := w.flows.byKey[l.Key]

@@ -108,6 +108,7 @@ func (w *walk) openWorkflows() {
 		}
 	}
 	w.flows.wallet = w.openWallet()
+	w.flows.escrow = w.openEscrow()
 }
 
 func (w *walk) workflowSettings() string {
@@ -124,7 +125,7 @@ func (w *walk) workflowSettings() string {
 			text += fmt.Sprintf("[[workflow.%s.step]]\n%s", f.name, s.settings())
 		}
 	}
-	text += w.flows.wallet.settings() + eventSource
+	text += w.flows.wallet.settings() + w.flows.escrow.settings() + eventSource
 	fmt.Fprint(w.history, text)
 	return text
 }

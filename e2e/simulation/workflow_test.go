@@ -15,6 +15,7 @@ type workflows struct {
 	byKey    map[string]*flowRun
 	services []*stepService
 	wallet   *wallet
+	escrow   *escrow
 }
 
 // flowRun is a run, as the application, its operator and its services know it.
@@ -199,8 +200,13 @@ func (w *walk) restoreRuns() bool {
 	w.startRun()
 	w.startRun()
 	w.startRunOf(w.prepaid())
+	deal := w.newID("deal-")
+	if w.chance(60) {
+		w.addEscrow(deal)
+	}
 	w.pass(w.upTo(oneOf(w, time.Second, 30*time.Second)))
 	backup := w.box.backUp()
+	w.addEscrow(deal)
 	inBackup := len(w.flows.runs)
 	pastPivot := those(w.flows.runs, (*flowRun).isPastPivot) // the lost database can't have rolled these back
 	for _, r := range w.flows.runs {
@@ -229,6 +235,8 @@ func (w *walk) restoreRuns() bool {
 	for _, r := range w.flows.runs[inBackup:] {
 		w.addRun(r)
 	}
+	w.addEscrow(deal)
+	w.reportDelivery(deal)
 	if w.chance(50) {
 		w.repeatPayments()
 	}
@@ -241,6 +249,7 @@ func (w *walk) restoreRuns() bool {
 	}
 	w.repeatPayments()
 	w.box.mustRun("restore", "--caught-up")
+	w.settleEscrow(deal)
 	return true
 }
 
