@@ -55,7 +55,7 @@ var notForPrograms = []string{
 	"GET /cashiers", "POST /cashiers", "POST /cashiers/pin", "POST /cashiers/rights", "GET /till/receive",
 	"GET /till", "GET /till/return", "GET /till/drawer", "GET /day/receipts", "GET /till/account/:id", "GET /till/paper/:id", "GET /manual/sell",
 	"GET /backups/offsite", "POST /backups/offsite", "GET /restore/bucket", "POST /restore/bucket", "POST /restore/bucket/act",
-	"GET /restore", "GET /restore/interim", "POST /restore", "POST /restore/act", "POST /restore/adopt", "POST /restore/caught-up", "POST /restore/step",
+	"GET /restore", "GET /restore/interim", "POST /restore", "POST /restore/act", "POST /restore/adopt", "POST /restore/caught-up", "POST /restore/copy", "POST /restore/step",
 	"GET /articles", "GET /articles/export", "GET /articles/import", "POST /articles/import", "GET /articles/stock", "POST /articles/stock",
 	"POST /articles", "GET /articles/prices", "POST /articles/prices", "GET /articles/tax", "POST /articles/tax",
 	"GET /articles/correct", "POST /articles/correct", "GET /reports/losses", "GET /reports/stock",

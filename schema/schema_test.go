@@ -170,6 +170,7 @@ var good = map[string][]string{
 	"stock_waits":         {"order_id", "'shop/1'"},
 	"rules":               {"moment", "'refund.done'", "ticket", "'receipt'"},
 	"clock":               {"id", "2"},
+	"home":                {"id", "1"},
 	"targets":             {"name", "'refund'", "mode", "'real'", "url", "'https://g'", "paused", "NULL", "paused_at", "NULL", "probe_at", "0", "hold_until", "0", "offline_since", "NULL"},
 	"task_runs":           {"task", "'t'", "run_at", "1", "started_at", "1", "finished_at", "2", "outcome", "'done'"},
 	"processes":           {"holder", "'h'", "pid", "1", "started_at", "1"},

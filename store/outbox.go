@@ -109,6 +109,7 @@ const (
 	OldBoxOff              = outbox.OldBoxOff
 	GroundHeld             = outbox.GroundHeld
 	GroundForeign          = outbox.GroundForeign
+	GroundUnconfirmedCopy  = outbox.GroundUnconfirmedCopy
 	GroundFailover         = outbox.GroundFailover
 	NotGrounded            = outbox.NotGrounded
 	TargetUp               = outbox.TargetUp

@@ -122,7 +122,7 @@ func TestReleasedBook(t *testing.T) {
 			r.recordFile(t)
 		}
 		s, was := r.shop(t, bookFileAnswers)
-		s.write(s.File, string(e2etest.Unpacked(t, r.path(t, bookFile))))
+		e2etest.UnpackInPlace(t, r.path(t, bookFile), s.File)
 		s.checkReading(was, r.undoubted)
 		s.open(oldGateway)
 		s.sameBook(r.expected(was))

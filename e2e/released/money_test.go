@@ -73,7 +73,7 @@ func unpackOldShop(t *testing.T) (s *oldShop, was oldAnswers) {
 		t.Fatal(err)
 	}
 	s = newOldShop(t, shoptest.OnFile(t, e2etest.BuiltProgram(t)), was.Vendors)
-	s.write(s.File, string(e2etest.Unpacked(t, e2etest.OldShopFile)))
+	e2etest.UnpackInPlace(t, e2etest.OldShopFile, s.File)
 	return s, was
 }
 

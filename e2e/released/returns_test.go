@@ -29,7 +29,7 @@ func TestReleasedProfitIsCorrected(t *testing.T) {
 		recordReturns(t, file, answer)
 	}
 	s := newOldShop(t, shoptest.OnFile(t, e2etest.BuiltProgram(t)), &oldVendors{})
-	s.write(s.File, string(e2etest.Unpacked(t, file)))
+	e2etest.UnpackInPlace(t, file, s.File)
 	was := s.object(e2etest.Unpacked(t, answer))
 	s.noChanges("the recorded sales", changes("", []any{fields{"total": "3500.00", "profit": "1400.00"}}, was["sales"]))
 	s.wantRows(`SELECT count(*) FROM sales_of_orders`, "3")

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"comanda/e2e/comandatest"
+	"comanda/e2e/internal/harness"
 	"comanda/e2e/world"
 	"comanda/handlers/triage"
 	"comanda/schema/till"
@@ -70,6 +71,7 @@ func newShop(t *testing.T, from state) *shop {
 		s.box.Advance(time.Hour) // on the boot clock too, or it would look like a clock that was set
 		s.check(os.Remove(s.file))
 		s.check(os.WriteFile(s.file, from.file, 0o600))
+		s.check(harness.ForgetOriginal(t.Context(), s.file))
 	}
 	return s
 }

@@ -35,6 +35,7 @@ func TestKillAtEachStepOfARestore(t *testing.T) {
 		b.serve()
 		b.order(here, "TRIAL")
 		b.stop()
+		b.exec(`UPDATE home SET inode = 0, born_at = 0`) // so each copy passes for the original
 		saved, trial = newBox().trade(), readFile(b.T, b.db)
 	})
 	ends := map[string]int{}

@@ -94,6 +94,7 @@ func (b *box) trade() backups {
 	b.write("shop.toml", oldSettings)
 	if traded.db != "" {
 		b.write("shop.db", traded.db)
+		b.exec(`UPDATE home SET inode = 0, born_at = 0`) // so the copy passes for the original
 		b.env.Machine = traded.machine
 		time.Sleep(time.Minute)
 		return traded.backups

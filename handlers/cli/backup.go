@@ -77,6 +77,7 @@ func (s *session) withProgress() (opt store.Options, done func()) {
 type restoreCmd struct {
 	File     string `arg:"" optional:"" help:"A backup, any other copy of the file, or a dump."`
 	CaughtUp bool   `env:"-" help:"Without FILE: end a restore or a failover, once your shops and applications have sent again what was lost. This sends the refunds that have waited, so first settle those that you no longer owe. New tickets, and new orders without a time, are then carried out as usual."`
+	Moved    bool   `env:"-" help:"Without FILE: confirm that the database was only moved, as to another disk or volume, and that the original has not run since. For an older copy, give --adopt."`
 	KeyFile  string `placeholder:"FILE" help:"The file with the recovery key, for a whole backup."`
 	HomeConfig
 	fileFlag
@@ -85,6 +86,8 @@ type restoreCmd struct {
 
 func (c *restoreCmd) Run(s *session) error {
 	switch {
+	case c.Moved:
+		return c.confirmMove(s)
 	case c.CaughtUp && (c.File != "" || c.Adopt):
 		return Usage(errors.New("--caught-up stands alone: give it later, when the senders have repeated their old orders"))
 	case store.IsURL(c.DB) && (c.File != "" || (!c.CaughtUp && !c.Adopt)):
@@ -241,6 +244,40 @@ func (c *restoreCmd) upgradeDump(s *session) error {
 		return nil
 	}
 	return s.openToUpgrade(c.DB, opt, func(*store.DB) error { return nil })
+}
+
+// confirmMove is restore --moved.
+func (c *restoreCmd) confirmMove(s *session) error {
+	if c.File != "" || c.Adopt || c.CaughtUp {
+		return Usage(errors.New("--moved stands alone: it says that nothing was restored"))
+	}
+	if store.IsURL(c.DB) {
+		return settings.NeedsFile(c.DB, "restore --moved", "leave it out")
+	}
+	var found store.Arrival
+	err := s.update(c.DB, func(tx *store.Tx) (err error) {
+		found, err = tx.ConfirmMove(s.machine(c.Machine), who())
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	says := "there was no move to confirm"
+	switch {
+	case found.Held:
+		return Usage(errors.New(store.OnHold))
+	case found.Foreign:
+		return Usage(errors.New("this file comes from another machine: give --machine as for serve, or run `comanda restore --adopt`; " + store.OldBoxOff))
+	case found.Copied:
+		return Usage(errors.New("this file is a backup, an older copy or a copy of a file in use, so it counts as restored: start comanda, and catch up"))
+	case found.Unconfirmed:
+		says = "the file counts as moved: restart comanda, and never start the original again"
+	}
+	if c.JSON {
+		return s.json(map[string]any{"ok": true, "detail": says})
+	}
+	s.printf("%s\n", says)
+	return nil
 }
 
 // afterwards is restore without a file.

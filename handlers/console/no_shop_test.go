@@ -94,7 +94,7 @@ func TestAdviceOnTheMachineFollowsTheHold(t *testing.T) {
 	s := newOutbox(t, nil)
 	for _, lang := range translate.Languages {
 		l := s.console.site.Languages()[lang].ForUses(uses.Set{Outbox: true})
-		for _, hold := range []string{"held", "foreign"} {
+		for _, hold := range []string{"held", "foreign", "copy"} {
 			advice := tickets.AdviceWithoutShop(l, hold)["machine"]
 			if !strings.Contains(advice, " ") || wordOfAShop(lang, advice) != "" {
 				t.Errorf("a file that is %s gets the advice %q", hold, advice)

@@ -21,6 +21,8 @@ groups:
       - alert: ComandaTargetRefuses
         expr: comanda_target_refuses == 1
         for: 5m
+      - alert: ComandaFileUnconfirmed
+        expr: comanda_file_unconfirmed == 1
       - alert: ComandaAwaitsCatchUp
         expr: comanda_catch_up_seconds < 6 * 3600
       - alert: ComandaCannotWrite

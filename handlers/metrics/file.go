@@ -59,6 +59,7 @@ var metrics = []struct {
 	{"lab_effects_total", "Effects of the lab's own world since the file was made.", nil},
 	{"recorded_attempts_total", "Attempts recorded since the file was made.", nil},
 	{"relay_paused", "1 while the relays of the file are paused.", nil},
+	{"file_unconfirmed", "1 while this process sends nothing, because its database is a copy or comes from another machine; /readyz says what to do.", nil},
 	{"relays", "Relays that have noted a pass and were not swept away.", nil},
 	{"relay_last_pass_seconds", "How long ago the last pass of a relay was: the newest and the oldest; those of other processes are heard of every 30 s.", []string{"relay"}},
 	{"target_real", "1 if the target's effects go out for real.", []string{"target"}},
@@ -117,6 +118,7 @@ func (f *file) Collect(ch chan<- prometheus.Metric) {
 	}
 	gauge("writer_busy_seconds", f.db.Writer().For.Seconds())
 	gauge("last_commit_failed", truth(f.db.LastCommit() != nil))
+	gauge("file_unconfirmed", truth(f.db.Unadopted() != ""))
 	if ok, err := f.db.ClockSynchronised(); err == nil {
 		gauge("clock_synchronised", truth(ok))
 	}

@@ -128,7 +128,7 @@ func TestAlertRulesNameRealMetrics(t *testing.T) {
 			t.Errorf("%s is in a rule and not in a scrape", name)
 		}
 	}
-	if len(named) == 0 || strings.Count(section, "- alert:") != 10 {
+	if len(named) == 0 || strings.Count(section, "- alert:") != 11 {
 		t.Errorf("%d metrics, %d rules", len(named), strings.Count(section, "- alert:"))
 	}
 }

@@ -89,7 +89,7 @@ func (c BackupConfig) checked() (_ BackupConfig, err error) {
 // HomeConfig says which machine this is. Adopt has no twin: left in the settings, it would adopt every copy.
 type HomeConfig struct {
 	Machine string `placeholder:"NAME" help:"A fixed name for this machine. Give one where the system's id changes, as in a container."`
-	Adopt   bool   `env:"-" help:"Take over a database from another machine. The old machine must stay off."`
+	Adopt   bool   `env:"-" help:"Take over a database from another machine, which must stay off, or an older copy that was put in its place. It then counts as restored."`
 }
 
 // Setting is one setting that a process was started with, as it may be shown.

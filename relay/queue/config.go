@@ -76,8 +76,13 @@ type Config struct {
 	// system's id changes, as in a container, and give the same name to comanda as --machine.
 	Machine string
 
-	// Adopt takes over a SQLite file from another machine, which must stay off. Set it for one start only.
+	// Adopt takes over a SQLite file from another machine, which must stay off, or a copy that was put in the file's place.
+	// The file then counts as restored: see [Queue.CatchUp]. Set it for one start only.
 	Adopt bool
+
+	// Moved confirms that a SQLite file was only moved, as to another disk, and that the original has not run since. See
+	// [ErrCopied]. Set it for one start only, or an older copy would send its tickets again. Adopt overrides it.
+	Moved bool
 }
 
 func (c Config) withDefaults() Config {

@@ -35,6 +35,10 @@ var ErrDamaged = store.ErrDamaged
 // tickets, so nothing is sent. See [Config.Machine] and [Config.Adopt].
 var ErrOtherMachine = errors.New("the database belongs to another machine")
 
+// ErrCopied is returned by [Open] for a SQLite file that is a copy of the one that was last closed. An older copy would send
+// its tickets again, so nothing is sent. Say what it is with [Config.Moved] or [Config.Adopt].
+var ErrCopied = errors.New("the database is a copy of the file that was last opened")
+
 // ErrInvalid says that a key or a value can't be stored, or that stored JSON does not decode into its type. Nothing was
 // changed, and the caller's transaction stays usable.
 var ErrInvalid = enqueue.ErrInvalid

@@ -77,7 +77,7 @@ func refuseLostFile(path string) error {
 
 // explainFailure examines the file after a start has failed.
 func explainFailure(ctx context.Context, path string, failure error) error {
-	isExplained := errors.Is(failure, ErrDamaged) || errors.Is(failure, ErrOtherMachine)
+	isExplained := errors.Is(failure, ErrDamaged) || errors.Is(failure, ErrOtherMachine) || errors.Is(failure, ErrCopied)
 	if isExplained || store.IsURL(path) || ctx.Err() != nil {
 		return failure
 	}
@@ -102,6 +102,9 @@ func refuseUnusable(db *store.DB) error {
 		return nil
 	case store.GroundForeign, store.GroundHeld:
 		return fmt.Errorf("%w: if that one is off for good, open it once with Config.Adopt; in a container, also set Config.Machine", ErrOtherMachine)
+	case store.GroundUnconfirmedCopy:
+		return fmt.Errorf("%w: if it was only moved, open it once with Config.Moved or run `comanda restore --moved --db %s`; "+
+			"if it is an older copy, or you are not sure, use Config.Adopt or --adopt", ErrCopied, db.Path())
 	case store.NotGrounded:
 		if err := db.Damage(); err != nil {
 			return fmt.Errorf("%w (give each command --db %s)", err, db.Path())

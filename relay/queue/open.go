@@ -22,7 +22,7 @@ import (
 // Open checks c, creates or migrates the database, and records the effects, workflows and schedules in it. It notices a
 // crash and a restore. Nothing is carried out before [Queue.Start]. ctx bounds only the opening.
 //
-// It returns [ErrConfig], [ErrDamaged], [ErrOtherMachine], or the reason why the database can't be reached.
+// It returns [ErrConfig], [ErrDamaged], [ErrOtherMachine], [ErrCopied], or the reason why the database can't be reached.
 //
 // The database may also hold comanda's shop. A queue neither sends nor simulates the shop's tickets, and can't take the
 // names of its effects and workflows.
@@ -98,6 +98,11 @@ func (q *Queue) nodeConfig(r *registry) node.Config {
 func (q *Queue) arrive(ctx context.Context, r *registry) (err error) {
 	n := q.node
 	err = n.DB.Update(ctx, func(tx *store.Tx) error {
+		if q.config.Moved && !q.config.Adopt {
+			if _, err := tx.ConfirmMove(store.Machine(q.config.Machine), "start"); err != nil {
+				return err
+			}
+		}
 		if err := store.RecordLibraryTargets(tx, slices.Collect(maps.Keys(r.tasks)), r.targets); err != nil {
 			return err
 		}

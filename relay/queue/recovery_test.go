@@ -178,6 +178,24 @@ func TestFileOfAnotherMachineMustBeAdopted(t *testing.T) {
 	noError(t, open(t, config).Health())
 }
 
+func TestCopyInPlaceMustBeConfirmed(t *testing.T) {
+	for state, answer := range map[string]queue.Config{"done": {Moved: true}, "review": {Adopt: true, Moved: true}} {
+		pay := nothing[int]("pay")
+		config := queue.Config{Database: storetest.File(t, "app.db"), Tasks: []queue.Task{pay}}
+		q := open(t, config)
+		must(pay.Add(t.Context(), q, nil, queue.Ticket[int]{Key: "1"}))
+		noError(t, q.Close())
+		noError(t, os.WriteFile(config.Database+".copy", must(os.ReadFile(config.Database)), 0o600))
+		noError(t, os.Rename(config.Database+".copy", config.Database))
+		for range 2 {
+			wantError(t, errOf(queue.Open(t.Context(), config)), queue.ErrCopied, "Config.Moved")
+		}
+		config.Moved, config.Adopt = answer.Moved, answer.Adopt
+		noError(t, open(t, config).Close())
+		awaitState(t, start(t, config.Database, pay), "1", state)
+	}
+}
+
 func TestRemovedFileTakesNoTicket(t *testing.T) {
 	testrun.OnlyOn(t, "linux", "the removal of an open file")
 	pay := nothing[int]("pay")

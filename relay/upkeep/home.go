@@ -22,6 +22,8 @@ func Arrive(ctx context.Context, db *store.DB, h *store.Holder, machine string, 
 		log.Warn("this start could not be recorded in the file", "error", err)
 	case adopt && found.Foreign:
 		log.Warn("this machine has adopted the file; " + store.OldBoxOff)
+	case adopt && found.Unconfirmed:
+		log.Warn("this copy counts as restored: catch up, and leave --adopt out from now on")
 	case adopt:
 		log.Warn("the file belongs to this machine already: leave --adopt out; " + store.OldBoxOff)
 	}

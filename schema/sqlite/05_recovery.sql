@@ -41,7 +41,9 @@ CREATE TABLE home (
   id       INTEGER NOT NULL PRIMARY KEY CONSTRAINT home_one_row CHECK (id = 1),
   machine  TEXT    NOT NULL DEFAULT '', -- a hash of the machine's id; '' accepts the next machine
   inode    INTEGER NOT NULL DEFAULT 0,  -- of the file at the last start; 0 if unknown
-  used_by  TEXT    NOT NULL DEFAULT ''  -- the holder that started last; '' after a clean stop; 'backup' in a backup
+  used_by  TEXT    NOT NULL DEFAULT '', -- the holder that started last; '' after a clean stop; 'backup' in a backup
+  born_at  INTEGER NOT NULL DEFAULT 0,  -- the birth time of the file at the last start, in Unix nanoseconds; 0 if unknown
+  known_at INTEGER NOT NULL DEFAULT 0   -- in an unconfirmed copy, the time of its newest rows at its first start; otherwise 0
 ) STRICT;
 
 -- An epoch begins when a copy takes the original's place. Between known_at and began_at, the original may have done work

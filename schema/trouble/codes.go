@@ -47,6 +47,7 @@ var (
 var (
 	NotAdopted       = Code{"not_adopted", Fault, "file not adopted"}
 	OnHold           = Code{"on_hold", Fault, "file not adopted"}
+	CopyUnconfirmed  = Code{"copy_unconfirmed", Fault, "file not adopted"}
 	CopyUnrecorded   = Code{"copy_unrecorded", Fault, "file not adopted"}
 	DumpUnrecorded   = Code{"dump_unrecorded", Fault, "file not adopted"}
 	BackupOpen       = Code{"backup_open", Fault, "file not served"}

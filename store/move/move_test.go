@@ -359,7 +359,7 @@ func TestUnequalTargetStaysClosed(t *testing.T) {
 
 func TestCopyBeginsAnEpoch(t *testing.T) {
 	r := there(t)
-	byHand(t, r.From, `INSERT INTO home VALUES (1, 'old box', 0, 'backup')`)
+	byHand(t, r.From, `INSERT INTO home (id, machine, used_by) VALUES (1, 'old box', 'backup')`)
 	r.Machine = "new box"
 	refused(t, r, "another machine")
 	r.Machine = "old box"

@@ -54,6 +54,15 @@ func Unpack(t *testing.T, to string) string {
 	return to
 }
 
+// UnpackInPlace writes a release's packed SQLite file, which then passes for the original.
+func UnpackInPlace(t testing.TB, packed, to string) {
+	t.Helper()
+	Must(0, os.WriteFile(to, Unpacked(t, packed), 0o600))(t)
+	o := Must(harness.OpenOutside(to))(t)
+	defer o.Close()
+	Must(o.Exec(t.Context(), `UPDATE home SET inode = 0`))(t)
+}
+
 // Unpacked is the content of a compressed file.
 func Unpacked(t testing.TB, path string) []byte {
 	t.Helper()

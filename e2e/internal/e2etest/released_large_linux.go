@@ -45,9 +45,7 @@ UPDATE sequence SET value = (SELECT max(seq) + 10 FROM n)`
 func LargeOldShop(t testing.TB, orders int) string {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "large.db")
-	if err := os.WriteFile(file, Unpacked(t, OldShopFile), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	UnpackInPlace(t, OldShopFile, file)
 	o := Must(harness.OpenOutside(file))(t)
 	defer o.Close()
 	Must(o.Exec(t.Context(), fmt.Sprintf(`PRAGMA synchronous = OFF; PRAGMA cache_size = -400000; BEGIN;

@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"context"
 	"errors"
 	"os"
 	"path/filepath"
@@ -16,4 +17,14 @@ func WriteFiles(dir string, files map[string]string) (err error) {
 		err = errors.Join(err, os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600))
 	}
 	return err
+}
+
+// ForgetOriginal lets a copy of a stopped database of today's schema start as if it were the original.
+func ForgetOriginal(ctx context.Context, file string) error {
+	o, err := OpenOutside(file)
+	if err != nil {
+		return err
+	}
+	_, err = o.Exec(ctx, `UPDATE home SET inode = 0, born_at = 0`)
+	return errors.Join(err, o.Close())
 }

@@ -85,9 +85,13 @@ func (l laboratory) migratedFile(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return day.file, day.serve(ctx, func(ctx context.Context, base string) error {
+	err = day.serve(ctx, func(ctx context.Context, base string) error {
 		return day.client.Credit(ctx, base, day.storm.rich(), "50000.00")
 	})
+	if err != nil {
+		return "", err
+	}
+	return day.file, harness.ForgetOriginal(ctx, day.file) // each day begins with a copy
 }
 
 // faultyDay is a day with one fault.

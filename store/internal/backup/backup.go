@@ -106,14 +106,10 @@ func backUp(ctx context.Context, from string, m Manifest, opt engine.Options, ev
 // stampOf returns the arguments of outbox.SQLStampBackup for a backup that begins now.
 func stampOf(source string, opt engine.Options) []any {
 	opt = opt.WithDefaults()
-	var inode int64
-	info, err := platform.Stat(source)
-	if err == nil {
-		inode = int64(info.ID.Inode)
-	}
+	file := platform.IdentityOf(source)
 	synchronised, err := opt.Synchronised()
 	boot, bootMS := opt.Boot()
-	return []any{opt.Now().UnixMilli(), boot, bootMS, synchronised && err == nil, inode}
+	return []any{opt.Now().UnixMilli(), boot, bootMS, synchronised && err == nil, file.Inode, file.BornAt}
 }
 
 // markBackup has the copy begin an epoch even if it is put in place by hand, and tells it when it was made.

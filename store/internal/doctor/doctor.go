@@ -46,7 +46,7 @@ func (c Check) of(subject string) Check {
 // Examine is Doctor for a file that was opened for it alone. It sees the file as a start on this machine would, and lets
 // running servers know of damage.
 func Examine(ctx context.Context, db *DB, machine string) ([]Check, error) {
-	outbox.GroundIfForeign(ctx, db.outboxDB, machine)
+	outbox.GroundAsAtStart(ctx, db.outboxDB, machine)
 	checks, err := db.Doctor(ctx)
 	if err == nil {
 		checks = db.shareVerdict(ctx, append(checks, checkMachineID(db, machine)...))

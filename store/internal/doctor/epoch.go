@@ -13,7 +13,11 @@ import (
 
 func checkEpoch(ctx context.Context, db *DB) (all []Check) {
 	if off := views.RelayOff(db.Grounding()); len(off) > 0 && !outbox.FailedOver(db.outboxDB) {
-		all = append(all, Check{Code: "machine", Name: "machine", SQL: outbox.SQLHome, Level: LevelWarning, Answer: "no ticket is carried out here", Detail: off.String()})
+		code := "machine"
+		if db.Grounding().Ground == outbox.GroundUnconfirmedCopy {
+			code = "copy"
+		}
+		all = append(all, Check{Code: code, Name: code, SQL: outbox.SQLHome, Level: LevelWarning, Answer: "no ticket is carried out here", Detail: off.String()})
 	}
 	_ = db.View(ctx, func(tx *Tx) error { // other checks report a file that can't be read
 		e, _ := tx.Epoch()
@@ -22,7 +26,7 @@ func checkEpoch(ctx context.Context, db *DB) (all []Check) {
 			all = append(all, Check{Code: "epoch", Name: "epoch", SQL: outbox.SQLEpoch, Level: LevelWarning, Answer: fmt.Sprint(e.Number), Detail: restored.String()})
 		}
 		all = append(all, tx.checkAwaiting(e)...)
-		if _, cause, _ := outbox.ArrivalOf(tx.outboxTx, "", db.Inode()); cause == outbox.ByHandCopy || cause == outbox.ByOverwriting {
+		if _, cause, _ := outbox.ArrivalOf(tx.outboxTx, ""); cause == outbox.ByHandCopy || cause == outbox.ByOverwriting {
 			all = append(all, Check{Code: "copy", Name: "copy", SQL: outbox.SQLHome, Level: LevelWarning, Answer: "this file was " + cause,
 				Detail: "it may have forgotten work that was taken, sent or paid out, if that was in the -wal, and knows of none since: see `comanda help backup`"})
 		}

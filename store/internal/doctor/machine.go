@@ -12,7 +12,7 @@ func checkMachine(_ context.Context, db *DB) (all []Check) {
 		all = append(all, Check{Code: "boot_clock", Name: "boot clock", Level: LevelWarning, Answer: "this system gives none",
 			Detail: "the age of an unanswered request can't be proven after a restart, so it is looked up or waits for a person"})
 	}
-	if db.Inode() == 0 {
+	if db.Identity().Inode == 0 {
 		all = append(all, Check{Code: "file_identity", Name: "file's identity", Level: LevelWarning, Answer: "this filesystem keeps none",
 			Detail: "a copy that is put in the file's place may pass for the file: use `comanda restore` for that"})
 	}

@@ -19,12 +19,12 @@ type identity struct{ file, wal, shm *platform.FileInfo }
 
 func (id identity) isFile(st *platform.FileInfo) bool { return id.file != nil && st.ID == id.file.ID }
 
-// Inode tells the file from its copies. It is 0 on a filesystem whose numbers may change with a mount.
-func (db *DB) Inode() int64 {
-	if db.OnServer() || !platform.KeepsInodes(filepath.Dir(db.path)) {
-		return 0
+// Identity tells the file from its copies.
+func (db *DB) Identity() platform.Identity {
+	if db.OnServer() {
+		return platform.Identity{}
 	}
-	return int64(db.identity.file.ID.Inode)
+	return platform.IdentityOf(db.path)
 }
 
 // Paths are those of the file, its -wal and its -shm.

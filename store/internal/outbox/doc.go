@@ -99,5 +99,6 @@
 //
 // An epoch also begins with --accept-loss, with --adopt, and at a start on a backup or on a copy of a running shop. A move of a
 // backup counts as a restore. A held file is at home on no machine, so only adoption lets it work. A machine is known by
-// its system's id or COMANDA_MACHINE. A watermark reveals an older copy that was written over the file.
+// its system's id or COMANDA_MACHINE. A watermark reveals an older copy that was written over the file. A copy of a stopped
+// file has another inode or birth time. It may have been moved or restored, so it sends nothing until a person says which.
 package outbox

@@ -7,12 +7,13 @@ type Ground int
 
 // The grounds.
 const (
-	NotGrounded          Ground = iota
-	GroundHeld                  // the file was restored with a hold
-	GroundForeign               // it is another machine's
-	GroundUnrecordedCopy        // it is a copy whose epoch could not be written
-	GroundUnrecordedDump        // likewise, for a database that was loaded from a dump
-	GroundFailover              // a failover has lost acknowledged orders
+	NotGrounded           Ground = iota
+	GroundHeld                   // the file was restored with a hold
+	GroundForeign                // it is another machine's
+	GroundUnconfirmedCopy        // it is a copy of a stopped file, which may have been moved or restored
+	GroundUnrecordedCopy         // it is a copy whose epoch could not be written
+	GroundUnrecordedDump         // likewise, for a database that was loaded from a dump
+	GroundFailover               // a failover has lost acknowledged orders
 )
 
 // Grounding is a Ground with the error behind it, if there is one.
@@ -28,6 +29,8 @@ func (g Grounding) String() string {
 		return OnHold
 	case GroundForeign:
 		return NotAdopted
+	case GroundUnconfirmedCopy:
+		return UnconfirmedCopy
 	case GroundUnrecordedCopy:
 		return fmt.Sprintf("this file is a copy, and that could not be recorded, so its relay is off: mend the cause and restart (%v)", g.Err)
 	case GroundUnrecordedDump:

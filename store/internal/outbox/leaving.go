@@ -11,14 +11,17 @@ type Leaving struct {
 const sqlUnknownSends = `SELECT count(DISTINCT ticket_id) FROM attempts JOIN outbox ON outbox.id = ticket_id WHERE ` + IsUnknown + `
 	AND outbox.status <> 'done' AND outbox.status <> 'discarded'`
 
-// Leave refuses another machine's file, and has a copy begin its epoch unless onlyCheck is set.
+// Leave refuses a file that NeedsAnswer, and has any other copy begin its epoch unless onlyCheck is set.
 func Leave(tx *Tx, machine, who string, onlyCheck bool) (l Leaving, err error) {
-	a, cause, err := ArrivalOf(tx, machine, tx.db.Inode())
+	a, cause, err := ArrivalOf(tx, machine)
 	if err != nil {
 		return l, err
 	}
 	if a.Foreign {
 		return l, engine.Refuse("%s comes from another machine: give --machine as for serve, or run `comanda restore --adopt` first; %s", tx.db.Path(), OldBoxOff)
+	}
+	if a.Unconfirmed {
+		return l, engine.Refuse("%s", UnconfirmedCopy)
 	}
 	l.Copy = a.Copied
 	if tx.db.OnServer() {

@@ -88,11 +88,13 @@ const (
 
 	sqlBackupStamp = `SELECT backup_at, backup_boot, backup_boot_ms, backup_synchronised <> 0, backup_seq FROM clock WHERE id = 1`
 
-	// SQLStampBackup writes into a backup the moment before it was copied. $5 is the inode of the source: a source that is
-	// itself a copy has parted earlier. It must run before SQLMarkBackup.
+	// SQLStampBackup writes into a backup the moment before it was copied. $5 and $6 are the identity of the source: a source
+	// that is itself a copy has parted earlier. It must run before SQLMarkBackup. The outer born_at stands in for the column
+	// in an older schema, as in the backup before an upgrade.
 	SQLStampBackup = `UPDATE clock SET backup_at = $1, backup_boot = $2, backup_boot_ms = $3, backup_synchronised = $4,
 	backup_seq = (SELECT value FROM sequence)
-	WHERE EXISTS (SELECT 1 FROM home WHERE inode = $5 AND inode <> 0 AND used_by <> 'backup' AND machine <> '` + noMachine + `')`
+	WHERE EXISTS (SELECT 1 FROM (SELECT 0 AS born_at) AS older WHERE EXISTS (
+		SELECT 1 FROM home WHERE inode = $5 AND inode <> 0 AND born_at IN (0, $6) AND used_by <> 'backup' AND machine <> '` + noMachine + `'))`
 )
 
 // partingBounds lists moments that surely lie before the parting. seq is the number of the new epoch.

@@ -71,25 +71,20 @@ func AcceptIncomplete(tx *Tx, lost int64) error {
 	return err
 }
 
-// CarryHome keeps a repaired file that has lost nothing from passing for a copy. That is how it would look after a crash of the
-// damaged file at path, since it says that it is in use and has another inode. If that file was a copy itself, so is this one.
+// CarryHome keeps a repaired file that has lost nothing from passing for a copy of the damaged file at path. If that file was
+// a copy itself, so is this one.
 func CarryHome(tx *Tx, path string) error {
-	var usedBy string
-	var inode int64
-	if _, err := tx.sql.Find(SQLHome, nil, new(string), &inode, &usedBy); err != nil {
-		return err
-	}
-	damaged, err := platform.Stat(path)
+	was, err := tx.home()
 	if err != nil {
 		return err
 	}
 	wal, err := os.Stat(path + "-wal")
 	hasWAL := err == nil && wal.Size() > 0
 	hasCrashed := hasWAL || len(LocksBeside(path)) > 0
-	isSameFile := inode == 0 || inode == int64(damaged.ID.Inode)
-	if usedBy == "backup" || !hasCrashed || !isSameFile {
+	wasCopiedInUse := was.usedBy != "" && !hasCrashed
+	if was.usedBy == "backup" || wasCopiedInUse || platform.IdentityOf(path).Differs(was.file) {
 		return nil
 	}
-	_, err = tx.sql.Exec(sqlMoveOut)
-	return err
+	// The birth time waits for the next start, since Windows gives a renamed file that of the file whose name it takes.
+	return tx.recordHome("", platform.Identity{Inode: tx.db.Identity().Inode}, "")
 }

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"comanda/store/internal/engine"
+	"comanda/store/internal/platform"
 )
 
 const (
@@ -15,7 +16,7 @@ const (
 // BeginRestored begins the epoch of a private copy that is about to replace the file. madeAt is the time in its manifest,
 // or nil. foreign means that the copy is another machine's, and was not adopted.
 func BeginRestored(tx *Tx, madeAt *time.Time, machine string, adopt bool, who string) (foreign bool, err error) {
-	a, cause, err := ArrivalOf(tx, machine, -1) // no file has this inode
+	a, cause, err := tx.arrivalAs(machine, platform.Identity{Inode: -1}) // no file has this inode
 	if err != nil {
 		return false, err
 	}
@@ -46,7 +47,7 @@ func (tx *Tx) Hold() error {
 
 // IsHeld reads the hold from the file.
 func IsHeld(tx *Tx) (bool, error) {
-	a, _, err := ArrivalOf(tx, "", 0)
+	a, _, err := ArrivalOf(tx, "")
 	return a.Held, err
 }
 

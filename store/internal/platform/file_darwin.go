@@ -16,6 +16,11 @@ func changeTime(info fs.FileInfo) time.Time {
 	return time.Unix(info.Sys().(*syscall.Stat_t).Ctimespec.Unix())
 }
 
+// birthTime is 0 or negative if the filesystem keeps none.
+func birthTime(_ string, info *FileInfo) int64 {
+	return info.Sys().(*syscall.Stat_t).Birthtimespec.Nano()
+}
+
 // dropCache uses msync(2), since F_NOCACHE still reads pages that are cached already.
 func dropCache(f *os.File) {
 	info, err := f.Stat()

@@ -16,6 +16,18 @@ func changeTime(info fs.FileInfo) time.Time {
 	return time.Unix(info.Sys().(*syscall.Stat_t).Ctim.Unix())
 }
 
+// birthTime is 0 if the filesystem keeps none, or if the kernel or a container's filter refuses statx.
+func birthTime(path string, _ *FileInfo) int64 {
+	var st unix.Statx_t
+	if err := unix.Statx(unix.AT_FDCWD, path, 0, unix.STATX_BTIME, &st); err != nil {
+		return 0
+	}
+	if st.Mask&unix.STATX_BTIME == 0 {
+		return 0
+	}
+	return time.Unix(st.Btime.Sec, int64(st.Btime.Nsec)).UnixNano()
+}
+
 // sizeWithoutTimes asks for no timestamps, unlike os.Stat. Since Linux 6.13 a file whose times were read gets new ones at
 // its next write, and every sync of the -wal would wait for its inode too.
 func sizeWithoutTimes(path string, id FileID) (size int64, same bool) {

@@ -119,6 +119,15 @@ func fstat(f *os.File) (*FileInfo, error) {
 	return info, nil
 }
 
+// birthTime is 0 if the filesystem keeps none. Wine then reports the last write in its place.
+func birthTime(_ string, info *FileInfo) int64 {
+	times := info.Sys().(*syscall.Win32FileAttributeData)
+	if times.CreationTime == (syscall.Filetime{}) || times.CreationTime == times.LastWriteTime {
+		return 0
+	}
+	return times.CreationTime.Nanoseconds()
+}
+
 // copyFromDisk reads through a second, unbuffered handle. Its offsets, lengths and memory must be aligned to the disk's
 // sectors (https://learn.microsoft.com/windows/win32/fileio/file-buffering).
 func copyFromDisk(w io.Writer, f *os.File) (copied int64, err error) {

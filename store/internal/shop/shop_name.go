@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
 )
 
@@ -33,9 +34,12 @@ func (tx *Tx) NameShop(name, who string) error {
 	if sent && was != "" {
 		return fmt.Errorf("%w, %s", ErrShopNamed, was)
 	}
-	_, cause, err := outbox.ArrivalOf(tx.outboxTx, "", tx.db.Inode())
+	arrival, cause, err := outbox.ArrivalOf(tx.outboxTx, "")
 	if err != nil {
 		return err
+	}
+	if arrival.Unconfirmed { // if it was restored, its epoch must begin under the old name
+		return engine.Refuse("the shop can't get a new name yet: %s", outbox.UnconfirmedCopy)
 	}
 	if cause != "" { // a copy that MoveIn has yet to see: its gap lies under the old name
 		if _, err := outbox.BeginEpoch(tx.outboxTx, cause, 0, who); err != nil {

@@ -281,6 +281,8 @@ func RelayOff(g outbox.Grounding) trouble.List {
 		return trouble.List{trouble.New(trouble.NotAdopted, "")}
 	case outbox.GroundHeld:
 		return trouble.List{trouble.New(trouble.OnHold, "")}
+	case outbox.GroundUnconfirmedCopy:
+		return trouble.List{trouble.New(trouble.CopyUnconfirmed, "")}
 	case outbox.GroundUnrecordedCopy:
 		return trouble.List{trouble.New(trouble.CopyUnrecorded, "", "Error", g.Err)}
 	case outbox.GroundUnrecordedDump:

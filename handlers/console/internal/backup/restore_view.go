@@ -14,6 +14,7 @@ import (
 type restoreView struct {
 	Heading      string
 	Adopt        *adoptForm // nil unless the file waits for the word that its old box is off
+	Copy         *adoptForm // nil unless the file is a copy that may have been moved or restored
 	IsLooking    bool       // the server only shows a backup
 	IsOnPostgres bool
 	Opened       *openedView
@@ -117,6 +118,9 @@ func (c *Pages) newRestoreView(v *page.Visit, desk *deskState, password *setting
 	view := restoreView{Heading: l.Say("restore.title"), IsLooking: hold == "looks"}
 	if hold == "held" || hold == "foreign" {
 		view.Adopt = &adoptForm{Heading: l.Say("hold.is." + hold), IsByCommand: desk == nil, Password: password}
+	}
+	if hold == "copy" {
+		view.Copy = &adoptForm{Heading: l.Say("hold.is.copy"), IsByCommand: desk == nil, Password: password}
 	}
 	if desk == nil {
 		view.IsOnPostgres = c.DB.Folder() == ""

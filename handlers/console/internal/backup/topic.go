@@ -53,6 +53,7 @@ func (c *Pages) Routes() []access.Route {
 		c.Post("/restore", c.atDesk(c.openBackup)),
 		c.Post("/restore/act", c.atDesk(c.actOnBackup)),
 		c.Post("/restore/adopt", c.adopt),
+		c.Post("/restore/copy", c.confirmCopy),
 		c.Form(bucketPath, c.withBuckets(c.atDesk(c.bucketPage))),
 		c.Post(bucketPath, c.withBuckets(c.atDesk(c.findBackups))),
 		c.Post(bucketPath+"/act", c.withBuckets(c.atDesk(c.actOnBucket))),

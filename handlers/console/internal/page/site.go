@@ -103,6 +103,8 @@ func (c *Site) Hold() string {
 		return "held"
 	case ground == store.GroundForeign:
 		return "foreign"
+	case ground == store.GroundUnconfirmedCopy:
+		return "copy"
 	}
 	return ""
 }

@@ -9,7 +9,7 @@ import (
 // InOwnWords are the troubles that the pages tell in a shop's words, with its customers and money. Every other trouble is
 // shown by its own text, so a new one needs nothing here.
 var InOwnWords = []trouble.Code{
-	trouble.NotAdopted, trouble.OnHold, trouble.BackupOpen, trouble.FileGone, trouble.FileRestored, trouble.DatabasePromoted, // home/after_restore.go
+	trouble.NotAdopted, trouble.OnHold, trouble.CopyUnconfirmed, trouble.BackupOpen, trouble.FileGone, trouble.FileRestored, trouble.DatabasePromoted, // home/after_restore.go
 	trouble.FileOnlyWAL, trouble.FileEmpty, trouble.FileCut, trouble.FileSpoilt, trouble.FileOnFullDisk, trouble.FileReadOnly, // home/after_restore.go
 	trouble.DeliveriesAside, trouble.OrdersRefused, trouble.TakenBack, trouble.MoneyQuestions, trouble.OrdersHeld, trouble.EventsDiffer, // home/needs.go
 	trouble.LinesUnmatched,                                                                                       // sentences
