@@ -86,6 +86,13 @@ func (l *lane) planAndBeginIn(tx *store.Tx, jobs []*job) error {
 
 // nextStep plans by the earlier sends, and asks the gate about a send.
 func (l *lane) nextStep(tx *store.Tx, j *job, past store.Past) (step, error) {
+	why, err := whyHeld(tx, j, past)
+	if err != nil {
+		return step{}, err
+	}
+	if why != (store.Why{}) {
+		return parks(why), nil
+	}
 	next := l.remote.plan(j.ticket, past, int64(l.remote.RetryBudget))
 	needsRequest := next.do == stepSend || next.do == stepLookup
 	inTime := !j.stopped && j.claim.Left() >= l.remote.Timeout // the lease must outlast the request

@@ -50,7 +50,7 @@ func (l *lane) mindGap(tx *store.Tx, j *job) error {
 	return nil
 }
 
-// noteRestored sets job.restored. The tickets that an application has added since the catch-up go as if nothing had happened.
+// noteRestored sets job.restored and job.mayDiffer. The tickets that an application has added since the catch-up go as if nothing had happened.
 func (l *lane) noteRestored(tx *store.Tx, jobs []*job) error {
 	epoch, err := tx.Epoch()
 	if err != nil {
@@ -63,7 +63,12 @@ func (l *lane) noteRestored(tx *store.Tx, jobs []*job) error {
 			return err
 		}
 	}
+	hasDifferences, err := store.HasDifferences(tx)
+	if err != nil {
+		return err
+	}
 	for _, j := range jobs {
+		j.mayDiffer = hasDifferences
 		j.restored = epoch.Number > 0 && !slices.Contains(pastGap, j.ticket.ID)
 	}
 	return nil

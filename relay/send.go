@@ -35,6 +35,7 @@ type job struct {
 	outgoing    store.Outgoing
 	takenByShop bool // it is a line that the target has taken off its stock by itself
 	restored    bool // it may fall into the gap of an epoch
+	mayDiffer   bool // a restore has recorded differences
 	addedInGap  bool // as in store.Past
 
 	// Of a step: see lane_trim.go.

@@ -53,6 +53,7 @@ const (
 	CauseOfInterim     = outbox.CauseOfInterim
 	CauseUndated       = outbox.CauseUndated
 	CauseRowLost       = outbox.CauseRowLost
+	CauseDiffers       = outbox.CauseDiffers
 	CauseShopRestocked = outbox.CauseShopRestocked
 	CauseNoRecord      = outbox.CauseNoRecord
 	CauseNoRelease     = outbox.CauseNoRelease

@@ -13,6 +13,9 @@ import (
 // UnreadRows is the objection against such a retry while a later run may be among the application's unread rows.
 const UnreadRows store.Objection = "unread_rows"
 
+// Differs is the objection against a retry by filter of a ticket that a restore's difference holds.
+const Differs store.Objection = "differs"
+
 func (a Act) isRetryByFilter() bool { return a.ByFilter && a.Do == store.ActRetry }
 
 // checkAppDB looks for unread rows, once for all turns of an act.
@@ -33,6 +36,12 @@ func (a Act) holdBack(tx *store.Tx, id int64) (One, error) {
 	t, err := tx.LightTicket(id)
 	if err != nil {
 		return One{}, err
+	}
+	if t.Cause.Code == store.CauseDiffers {
+		one := oneOf(id, t)
+		one.Objection = Differs
+		one.Why = fmt.Sprintf("ticket %d is retried only by its number, since the file that the restore replaced had dealt with it", id)
+		return one, nil
 	}
 	stuck, err := tx.StuckRootOfStep(t)
 	if err != nil {

@@ -218,7 +218,10 @@ func runReportRows(r runview.Report, most int, row func(...string)) {
 	for _, one := range r.Refused[:min(len(r.Refused), most)] {
 		row("left alone", one.State, one.Why)
 	}
-	unlisted := max(len(r.Runs)-most, 0) + max(len(r.PastPivot)-most, 0) + max(len(r.Refused)-most, 0)
+	for _, one := range r.Skipped[:min(len(r.Skipped), most)] {
+		row("skipped", one.State, one.Why)
+	}
+	unlisted := max(len(r.Runs)-most, 0) + max(len(r.PastPivot)-most, 0) + max(len(r.Refused)-most, 0) + max(len(r.Skipped)-most, 0)
 	if unlisted > 0 {
 		row("and " + strconv.Itoa(unlisted) + " more: --json lists them all")
 	}

@@ -171,6 +171,9 @@ func (tx *Tx) logAndDo(t outbox.Ticket, a TicketAct) error {
 	if err := outbox.LogOnTicket(tx.outbox, a.Who, code, t, remarks); err != nil { // the cause before its effect
 		return err
 	}
+	if err := outbox.CloseDifferenceOf(tx.outbox, t, code); err != nil {
+		return err
+	}
 	if outbox.CanBeUndone(code) && !outbox.MovesOrder(t.EffectType) {
 		if err := outbox.KeepPlace(tx.outbox, t.ID); err != nil {
 			return err

@@ -125,6 +125,7 @@ const (
 	CauseKeyTaken     CauseCode = "key_taken"     // key: the usual key of this refund, which another effect has
 	CauseImpossible   CauseCode = "impossible"    // status: what the row said, in SQL's quotes; rule: the constraint that it broke
 	CauseRowLost      CauseCode = "row_lost"      // a repair has made it again from the indexes, or does not know its turn
+	CauseDiffers      CauseCode = "differs"       // from the file that a restore replaced; kind: discarded, dead, by_hand, done or sent
 )
 
 // The causes that a person's act, or a gateway's late news, gives a ticket.

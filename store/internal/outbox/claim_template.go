@@ -36,7 +36,8 @@ const (
 
 	// fitsTemplate selects the tickets whose send needs no decision by the relay. The shop has no gate and no personal data for a
 	// ticket that belongs to none of its orders.
-	fitsTemplate = `(` + isUntried + ` AND outbox.seq > ` + lastCatchUp + ` AND NOT ` + ofOrder + ` AND NOT ` + stepIsHeld + `)`
+	fitsTemplate = `(` + isUntried + ` AND outbox.seq > ` + lastCatchUp + ` AND NOT ` + ofOrder + ` AND NOT ` + stepIsHeld + `
+		AND ` + lacksDifference + `)`
 )
 
 // The parts of sqlClaimByTemplate. Its arguments are listed in templateArgs, and the first four are those of sqlDelayed.

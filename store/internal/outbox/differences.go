@@ -22,6 +22,9 @@ const (
 	OfTicket   DifferenceKind = "ticket"   // Subject is an idempotency key
 	OfRun      DifferenceKind = "run"      // likewise
 	OfRerun    DifferenceKind = "rerun"    // Subject is the key of the run that was rerun
+
+	// OfSent is no difference yet, and is not listed: see differences_hold.go. Subject is an idempotency key, and Item is OfTicket or OfRun.
+	OfSent DifferenceKind = "sent"
 )
 
 // Difference is one thing that the replaced file knew better.
@@ -65,7 +68,7 @@ func ScanDifference(scan func(...any) error, d *Difference) error {
 	return err
 }
 
-const sqlDifferences = `SELECT ` + DifferenceColumns + ` FROM comanda_differences WHERE id > $1 ORDER BY id LIMIT $2`
+const sqlDifferences = `SELECT ` + DifferenceColumns + ` FROM comanda_differences WHERE id > $1 AND kind <> '` + string(OfSent) + `' ORDER BY id LIMIT $2`
 
 // Differences lists the open differences after an id.
 func (tx *Tx) Differences(after int64, limit int) ([]Difference, error) {

@@ -174,7 +174,11 @@ func CloseEpochs(tx *Tx) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	return tx.sql.Exec(sqlCatchUp, tx.now, seq)
+	closed, err := tx.sql.Exec(sqlCatchUp, tx.now, seq)
+	if err != nil {
+		return 0, err
+	}
+	return closed, tx.dropArrivedSent()
 }
 
 const sqlDateEpochs = `UPDATE epochs SET began_at = $1 - ($3 - boot_ms), synchronised = 1 WHERE synchronised = 0 AND boot = $2 AND boot <> ''`

@@ -66,6 +66,7 @@ var Moves = []Move{
 	{from(StatusPending), StatusReview, "a question", sqlParkUnbegun},
 	{from(StatusReview), StatusPending, "a question that has lapsed", sqlUnpark},
 	{from(StatusReview), StatusPending, "a release after a restore", sqlUnparkFromGap},
+	{from(StatusPending, StatusReview, StatusDead), StatusReview, "a difference from the file that a restore replaced", sqlHoldDiffering},
 	{from(StatusPending), StatusDead, "a stop", sqlStopTicket},
 	{from(StatusPending), StatusDead, "a stop of the ticket that it announces", sqlStopAnnounced},
 	{from(StatusPending), StatusDiscarded, "an order that is taken back", sqlDiscardLines},

@@ -25,6 +25,10 @@ type comparisonPart struct {
 
 var comparisonParts = []comparisonPart{
 	{"earlier differences", (*comparison).inherit},
+	{"tickets", (*comparison).tickets},
+	{"pruned tickets", (*comparison).prunedTickets},
+	{"runs", (*comparison).runs},
+	{"reruns", (*comparison).reruns},
 }
 
 // KeepDifferences is backup.Above.KeepDifferences.
@@ -45,7 +49,10 @@ func KeepDifferences(ctx context.Context, outboxTx *outbox.Tx, replaced string) 
 	if ctx.Err() != nil {
 		return result, ctx.Err()
 	}
-	return result, outbox.AddDifferences(outboxTx, c.found)
+	if err := outbox.AddDifferences(outboxTx, c.found); err != nil {
+		return result, err
+	}
+	return result, holdTicketsAndRuns(outboxTx)
 }
 
 const sqlReplacedDifferences = `SELECT ` + outbox.DifferenceColumns + ` FROM comanda_differences ORDER BY id`

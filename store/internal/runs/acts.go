@@ -190,6 +190,9 @@ func (tx *Tx) ActOnRun(id int64, a RunAct) (Run, error) {
 	if err != nil {
 		return r, err
 	}
+	if err := tx.closeDifferences(r); err != nil {
+		return r, err
+	}
 	if err := outbox.LogAs(tx.outbox, a.Who, code, fmt.Sprint("run ", id), detail); err != nil {
 		return r, err
 	}

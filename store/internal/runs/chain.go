@@ -70,6 +70,9 @@ func (tx *Tx) startNextRuns(all []nextRun) error {
 	if err := tx.holdNewRuns(doubted); err != nil {
 		return err
 	}
+	if err := tx.holdDiffering(ids); err != nil {
+		return err
+	}
 	return tx.makeDone(tickets...)
 }
 

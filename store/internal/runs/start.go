@@ -22,6 +22,10 @@ const sqlStartRuns = `INSERT INTO runs (id, workflow, digest, started_at, exclus
 
 // StartRuns starts a run for each claimed ticket of a workflow, and makes the ticket done. It returns how many have started.
 func (tx *Tx) StartRuns(token, name string, tickets []outbox.Ticket) (started int, err error) {
+	tickets, err = tx.parkDiffering(token, tickets)
+	if err != nil {
+		return 0, err
+	}
 	tickets, children, err := tx.admitChildren(token, tickets)
 	if err != nil {
 		return 0, err
@@ -49,6 +53,9 @@ func (tx *Tx) StartRuns(token, name string, tickets []outbox.Ticket) (started in
 		return 0, err
 	}
 	if err := tx.doubtNewRuns(ids); err != nil {
+		return 0, err
+	}
+	if err := tx.holdDiffering(ids); err != nil {
 		return 0, err
 	}
 	if err := tx.sql.Do(sqlSetDeadlines, engine.IDList(ids), tx.sql.Now()); err != nil {

@@ -35,6 +35,8 @@ type RunStory struct {
 	Blocker  *Run
 	NewestID int64 // of its chain; 0 unless it has a NextID
 
+	Difference *RunDifference // that holds its tree after a restore, or nil
+
 	private privateInput
 }
 
@@ -104,6 +106,7 @@ func (tx *Tx) readStory(id int64, values valueChoice) (s RunStory, err error) {
 			return err
 		},
 		func() (err error) { s.Blocker, err = tx.blockerOf(s.Run); return err },
+		func() (err error) { s.Difference, err = tx.holdingDifference(s.Run); return err },
 		func() (err error) { epoch, err = tx.outbox.Epoch(); return err },
 		func() (err error) { s.KeptSignals, err = tx.keptNames(s.Key); return err },
 		engine.CollectInto(&s.DeadSignals, tx.sql, sqlDeadSignals, []any{s.Key}, engine.ScanID),

@@ -78,6 +78,8 @@ func ReasonWord(why store.Why, stopped bool) string {
 		return "no_gateway"
 	case args["topic"] == string(book.AskInstead), args["topic"] == string(book.AskUncovered):
 		return "outside"
+	case code == store.CauseDiffers:
+		return "differs"
 	case code == store.CauseAfterRepair, code == store.CauseRowLost:
 		return "repaired"
 	case code == store.CauseOfInterim, code == store.CauseUndated:

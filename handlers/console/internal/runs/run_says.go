@@ -2,6 +2,7 @@ package runs
 
 import (
 	"slices"
+	"strconv"
 	"strings"
 
 	"comanda/handlers/acts"
@@ -119,6 +120,9 @@ func cancelledWord(r store.Run) string {
 func runNotes(l *page.Language, story store.RunStory) (notes []string) {
 	if story.WaitsFor == workflow.WaitsUncompensated {
 		notes = append(notes, endSentence(l, story).Text)
+	}
+	if story.Difference != nil {
+		notes = append(notes, l.Say("run.note.replaced."+story.Difference.Outcome, "Run", strconv.FormatInt(story.Difference.RunID, 10)))
 	}
 	staysDone := story.StaysDone()
 	if len(staysDone) > 0 {

@@ -20,6 +20,7 @@ type bulkActView struct {
 	Compensation string
 	LeftAlone    string // about the runs that refuse it
 	PastPivot    string // about those that a cancellation leaves out
+	Skipped      string // about those that only their numbers continue
 	Overtaken    string // about those whose customers may have tried again
 	LeftOut      string // about those of them that a refresh does not take
 	IncludeHref  string // the preview with those
@@ -112,6 +113,9 @@ func newBulkActView(l *page.Language, act bulkAct, preview runview.Report) bulkA
 	if len(preview.Refused) > 0 {
 		view.LeftAlone = l.Say(act.words.leftAlone, "N", len(preview.Refused))
 	}
+	if len(preview.Skipped) > 0 {
+		view.Skipped = l.Say("runs_restored.skipped", "N", len(preview.Skipped))
+	}
 	if preview.OvertakenRuns() != "" {
 		view.Overtaken = l.Say("confirm.overtaken_runs", "Runs", preview.OvertakenRuns())
 	}
@@ -143,7 +147,7 @@ func (c *Pages) confirmBulkAct(v *page.Visit) error {
 	if err != nil {
 		return page.ActRefusal(err)
 	}
-	if !preview.HasEffect() && len(preview.Refused) == 0 && len(preview.LeftOut) == 0 {
+	if !preview.HasEffect() && len(preview.Refused)+len(preview.LeftOut)+len(preview.Skipped) == 0 {
 		return v.Tell("/runs", &page.Flash{Text: v.Lang.Say("runs_matching.none")})
 	}
 	title := v.Lang.Say(act.words.ask+act.Do, "N", len(preview.Runs))
@@ -178,6 +182,9 @@ func (c *Pages) carryBulkAct(v *page.Visit) error {
 	}
 	if len(report.Refused) > 0 {
 		flash.Notes = []string{v.Lang.Say(act.words.leftAlone, "N", len(report.Refused))}
+	}
+	if len(report.Skipped) > 0 {
+		flash.Notes = append(flash.Notes, v.Lang.Say("runs_restored.skipped", "N", len(report.Skipped)))
 	}
 	if len(report.PastPivot) > 0 {
 		flash.Notes = append(flash.Notes, v.Lang.Say("runs_matching.past_pivot", "N", len(report.PastPivot)))

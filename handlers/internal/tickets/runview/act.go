@@ -80,7 +80,7 @@ func (a Act) Preview(ctx context.Context, db *store.DB) (Report, error) {
 
 // try finds out which runs refuse the act, in transactions that it rolls back.
 func (a Act) try(ctx context.Context, db *store.DB, chosen []One) (all []One, err error) {
-	if a.Restored && a.Do == store.RunContinue { // restoredRuns has found out already
+	if a.Restored && a.Do == store.RunContinue { // each of these can be continued, or is marked already
 		return chosen, nil
 	}
 	for some := range slices.Chunk(chosen, runsInTurn) {
@@ -213,17 +213,14 @@ func (a Act) choose(ctx context.Context, db *store.DB) (chosen []One, err error)
 
 // restoredRuns lists the runs that a restore holds. Continuing also takes those that it has only left with a step in review.
 func (a Act) restoredRuns(ctx context.Context, db *store.DB) ([]One, error) {
-	held, err := listAll(ctx, db, store.RunFilter{WaitsFor: workflow.WaitsRestored})
+	held, err := a.listAll(ctx, db, store.RunFilter{WaitsFor: workflow.WaitsRestored})
 	if err != nil {
 		return nil, err
 	}
 	if a.Do != store.RunContinue {
 		return held, nil
 	}
-	for i, one := range held {
-		held[i].Why = a.whyOnlyByNumber(one)
-	}
-	inDoubt, err := listAll(ctx, db, store.RunFilter{WaitsFor: workflow.WaitsInDoubt})
+	inDoubt, err := a.listAll(ctx, db, store.RunFilter{WaitsFor: workflow.WaitsInDoubt})
 	if err != nil {
 		return nil, err
 	}
@@ -234,28 +231,37 @@ func (a Act) restoredRuns(ctx context.Context, db *store.DB) ([]One, error) {
 	return append(held, slices.DeleteFunc(tried, func(one One) bool { return one.Why != "" })...), nil
 }
 
-// whyOnlyByNumber is "" unless the act would continue, among all restored runs, one that a person must look at.
-func (a Act) whyOnlyByNumber(one One) string {
-	if a.Restored && a.Do == store.RunContinue && one.mayHaveBranched {
-		return fmt.Sprintf("run %d may have taken another branch in the lost database: see `comanda runs show %[1]d`", one.ID)
+// skipIfHeld marks a run that only its number continues, unless the act names it.
+func (a Act) skipIfHeld(tx *store.Tx, r store.Run) (One, error) {
+	one := oneOf(r)
+	if !a.Restored || a.Do != store.RunContinue {
+		return one, nil
 	}
-	return ""
+	var err error
+	one.isSkipped, err = tx.ContinuesOnlyByNumber(r)
+	if one.isSkipped {
+		one.Why = fmt.Sprintf("only its number continues run %d: `comanda runs show %[1]d` says why", r.ID)
+	}
+	return one, err
 }
 
-func listAll(ctx context.Context, db *store.DB, f store.RunFilter) (all []One, err error) {
+func (a Act) listAll(ctx context.Context, db *store.DB, f store.RunFilter) (all []One, err error) {
 	f.Limit = runsInTurn
 	for {
 		var some []store.Run
+		var listed []One
 		err := db.View(ctx, func(tx *store.Tx) (err error) {
 			some, err = tx.Runs(f)
+			if err != nil {
+				return err
+			}
+			listed, err = store.Map(tx, some, func(r store.Run) (One, error) { return a.skipIfHeld(tx, r) })
 			return err
 		})
 		if err != nil {
 			return nil, err
 		}
-		for _, r := range some {
-			all = append(all, oneOf(r))
-		}
+		all = append(all, listed...)
 		if len(some) < f.Limit {
 			slices.Reverse(all)
 			return all, nil
@@ -287,14 +293,16 @@ func (a Act) carryOne(tx *store.Tx, id int64, isPreview bool) (One, error) {
 	if err != nil {
 		return One{}, err
 	}
-	one := oneOf(before)
+	one, err := a.skipIfHeld(tx, before) // a child with a difference may have started since the run was listed
+	if err != nil {
+		return One{}, err
+	}
+	if one.isSkipped {
+		return one, nil
+	}
 	isRepeat := a.Do == store.RunContinue && before.WaitsFor == workflow.WaitsInDoubt
 	if a.Restored && before.WaitsFor != workflow.WaitsRestored && !isRepeat { // another person has decided since it was listed
 		one.Why = fmt.Sprintf("run %d no longer waits after the restore or failover", id)
-		return one, nil
-	}
-	one.Why = a.whyOnlyByNumber(one)
-	if one.Why != "" {
 		return one, nil
 	}
 	stillMatches, err := a.Filter.stillMatches(tx, before)

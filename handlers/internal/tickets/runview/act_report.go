@@ -21,6 +21,8 @@ type Report struct {
 	PastPivot []One `json:"past_pivot,omitempty"`
 	// LeftOut has the overtaken runs that a refresh by filter does not take. They wait for an operator, and have not passed their pivots.
 	LeftOut []One `json:"left_out,omitempty"`
+	// Skipped has the runs that continuing all restored runs leaves to their numbers.
+	Skipped []One `json:"skipped,omitempty"`
 
 	Previewed string `json:"previewed,omitempty"` // of a preview with Restored or Filter: the mark that binds the act to these runs
 
@@ -47,14 +49,12 @@ type One struct {
 	isCurrent   bool // a refresh would change nothing
 	isPastPivot bool // see Report.PastPivot
 	isLeftOut   bool // see Report.LeftOut
+	isSkipped   bool // see Report.Skipped
 	isHeldBack  bool // it is refused because of unread rows
-
-	mayHaveBranched bool // see store.Run
 }
 
 func oneOf(r store.Run) One {
-	return One{ID: r.ID, Key: store.Shortened(r.Key), Workflow: r.Workflow, State: string(r.State), waitedFor: r.WaitsFor, startedAt: r.StartedAt,
-		mayHaveBranched: r.MayHaveBranched}
+	return One{ID: r.ID, Key: store.Shortened(r.Key), Workflow: r.Workflow, State: string(r.State), waitedFor: r.WaitsFor, startedAt: r.StartedAt}
 }
 
 func (a Act) report(all []One, compensated compensation.Summary, isPreview bool) Report {
@@ -63,6 +63,8 @@ func (a Act) report(all []One, compensated compensation.Summary, isPreview bool)
 		switch {
 		case one.isPastPivot:
 			r.PastPivot = append(r.PastPivot, one)
+		case one.isSkipped:
+			r.Skipped = append(r.Skipped, one)
 		case one.isLeftOut:
 			r.LeftOut = append(r.LeftOut, one)
 		case one.Why == "":
@@ -81,6 +83,9 @@ func (a Act) report(all []One, compensated compensation.Summary, isPreview bool)
 	}
 	if len(r.Refused) > 0 {
 		r.Text += "; " + countRuns(len(r.Refused)) + " left alone"
+	}
+	if len(r.Skipped) > 0 {
+		r.Text += "; " + countRuns(len(r.Skipped)) + " skipped, each to be continued or cancelled by its number"
 	}
 	if len(r.LeftOut) > 0 {
 		r.Text += "; " + ticketact.LeftOutText(r.LeftOutRuns())
@@ -105,6 +110,8 @@ func (a Act) says(r Report) string {
 	switch {
 	case n == 0 && len(r.PastPivot) > 0:
 		return "this cancels no run"
+	case n == 0 && len(r.Skipped) > 0:
+		return "this continues no run"
 	case n == 0 && len(r.LeftOut) > 0:
 		return "this refreshes no run"
 	case n == 0 && a.Do == store.RunDismiss && len(r.Refused) == 0:

@@ -207,6 +207,9 @@ func (r Run) waitForPerson() (cause, advice string) {
 	switch r.WaitsFor {
 	case workflow.WaitsRestored:
 		cause = "the database was restored or has failed over, and the lost one may have rolled the run back"
+		if r.story.Difference != nil {
+			cause = differenceText(*r.story.Difference)
+		}
 		advice = fmt.Sprintf("look at its services, then `comanda runs continue %d` or `comanda runs cancel %[1]d`", r.ID)
 		if r.MayHaveBranched {
 			cause = "the database was restored or has failed over, and a timeout or a deadline may have sent the run down another branch in the lost one"

@@ -124,7 +124,7 @@ func (a Act) matching(ctx context.Context, db *store.DB) (all []One, err error) 
 	}
 	for _, state := range states {
 		f.State = state
-		some, err := listAll(ctx, db, f)
+		some, err := a.listAll(ctx, db, f)
 		if err != nil {
 			return nil, err
 		}

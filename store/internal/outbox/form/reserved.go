@@ -94,6 +94,12 @@ func EndKey(runKey, state string) string {
 	return endPrefix + strings.TrimPrefix(StepKeyPrefix(runKey), stepPrefix) + state
 }
 
+// IsDerivedKey reports whether comanda has derived a key by itself.
+func IsDerivedKey(key string) bool {
+	prefix, _, _ := strings.Cut(key, ":")
+	return prefix == stepPrefix || prefix == periodicPrefix || prefix == endPrefix || prefix == rerunPrefix
+}
+
 // IsRerunKey reports whether a key is one of RerunKey's.
 func IsRerunKey(key string) bool { return strings.HasPrefix(key, rerunPrefix+":") }
 
