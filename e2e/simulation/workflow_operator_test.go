@@ -101,7 +101,7 @@ func (r *flowRun) acceptDoneSteps() (added []*stepCall) {
 
 // decideAfterRestore must cancel a run that the lost database has begun to compensate.
 func (w *walk) decideAfterRestore(r *flowRun, l listedRun) {
-	if !r.flow.hasUndo() {
+	if !r.flow.hasUndo() && !r.mayDiffer {
 		w.faultOfRun(r, needlessQuestion, "it has no undo, and waits after a restore")
 	}
 	r.isHeld = false
@@ -136,6 +136,7 @@ func (w *walk) resolvePivots(r *flowRun) {
 }
 
 // decideAllAfterRestore continues all runs that wait, or cancels all if the lost database has begun to compensate any.
+// The operator relies on the program to skip a run whose rollback the replaced file knew.
 func (w *walk) decideAllAfterRestore() {
 	w.pass(time.Second)
 	listed := w.listRuns()
@@ -144,13 +145,16 @@ func (w *walk) decideAllAfterRestore() {
 	}
 	held := those(listed, func(l listedRun) bool { return l.WaitsFor == "restored" })
 	act := "continue"
-	if slices.ContainsFunc(held, func(l listedRun) bool { return l.State == "running" && w.flows.byKey[l.Key].undoSeen }) {
+	if slices.ContainsFunc(held, func(l listedRun) bool {
+		r := w.flows.byKey[l.Key]
+		return l.State == "running" && r.undoSeen && !r.mustDiffer
+	}) {
 		act = "cancel"
 	}
 	for _, l := range held {
 		r := w.flows.byKey[l.Key]
 		w.tellRun(r, "the operator: %s all that wait after the restore", act)
-		r.isHeld = false
+		r.isHeld = act == "continue" && r.mustDiffer && l.State == "running"
 		r.mayStop = r.mayStop || act == "cancel"
 	}
 	w.must(w.box.post("/api/runs/"+act, object{"restored": true}))
@@ -158,7 +162,10 @@ func (w *walk) decideAllAfterRestore() {
 	for _, l := range those(w.listRuns(), func(l listedRun) bool { return l.WaitsFor == "restored" }) {
 		r := w.flows.byKey[l.Key]
 		r.isHeld = true
-		if act != "cancel" || !w.mayAwaitPivot(r) {
+		switch {
+		case act == "continue" && r.mayDiffer:
+			w.counts.add("a restored run is left to its number")
+		case act != "cancel" || !w.mayAwaitPivot(r):
 			w.faultOfRun(r, refusesWork, "it still waits after the restore")
 		}
 	}

@@ -36,6 +36,8 @@ type flowRun struct {
 	wasResumed   bool      // it went forward again after a rollback had withdrawn steps
 	wasDismissed bool      // the operator has seen the steps that its end has left done
 	undoSeen     bool      // a service has been asked for an undo
+	mayDiffer    bool      // a file that a restore replaced may have stopped it, so it may wait for its number
+	mustDiffer   bool      // the file that the last restore replaced had begun its rollback since the backup
 	isPaidInTime bool      // before anything could stop it
 	judged       bool      // its end, since the last restore
 	faulty       bool
@@ -209,6 +211,7 @@ func (w *walk) restoreRuns() bool {
 	w.addEscrow(deal)
 	inBackup := len(w.flows.runs)
 	pastPivot := those(w.flows.runs, (*flowRun).isPastPivot) // the lost database can't have rolled these back
+	goingForward := those(w.flows.runs, func(r *flowRun) bool { return !r.mayStop && r.payment() == nil })
 	for _, r := range w.flows.runs {
 		w.tellRun(r, "a backup is made")
 	}
@@ -222,10 +225,14 @@ func (w *walk) restoreRuns() bool {
 		end()
 	}
 
-	w.box.restore(backup, w.chance(50))
+	fileLost := w.chance(50)
+	w.box.restore(backup, fileLost)
 	w.box.remove(backup + "*")
-	for _, r := range w.flows.runs {
-		w.tellRun(r, "the backup is restored")
+	for i, r := range w.flows.runs {
+		w.tellRun(r, "the backup is restored; the replaced file is lost: %v", fileLost)
+		wentForward := slices.Contains(goingForward, r) || (i >= inBackup && r.payment() == nil)
+		r.mayDiffer = r.mayDiffer || (!fileLost && (r.mayStop || r.payment() != nil))
+		r.mustDiffer = !fileLost && wentForward && r.undoSeen && !r.wasResumed
 		r.cancelledAt = time.Time{}
 		r.judged = false
 		r.wasRestored = true
