@@ -26,7 +26,7 @@ var layers = map[string][]string{
 	"centre":   {"views", "shop", "outbox"},
 	"views":    {"trend", "journal", "shop", "stock", "runs", "login", "backup", "outbox"},
 	"journal":  {"shop", "stock", "login", "backup", "outbox"},
-	"restore":  {"shop", "operator", "backup", "login", "outbox"},
+	"restore":  {"shop", "operator", "backup", "runs", "login", "outbox", "outbox/form"},
 	"upgrade":  {"upgrade/oldbook", "shop", "outbox"},
 	"deploy":   {"shop", "runs", "login", "outbox"},
 	"shop":     {"operator", "stock", "runs", "backup", "outbox", "outbox/form"},
@@ -52,7 +52,7 @@ var layers = map[string][]string{
 
 // outboxTables are the only tables that the outbox's SQL may name. The table shop has the file's name, a part of its keys.
 var outboxTables = strings.Fields(`outbox ticket_counts attempts retired_keys turns lines ordered_types pruned_keys effect_retention private_letters ledger external_effects_log targets relays relay_state
-	private_payloads step_windows samples epochs home losses processes unclean_stops clock operator_log shop sequence schema_steps`)
+	private_payloads step_windows samples epochs comanda_differences home losses processes unclean_stops clock operator_log shop sequence schema_steps`)
 
 func layerDirs() (dirs []string) {
 	for _, name := range slices.Sorted(maps.Keys(layers)) {

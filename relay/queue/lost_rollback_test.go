@@ -41,7 +41,7 @@ func TestRefundedRunStaysCancelledAfterARestore(t *testing.T) {
 			r := newChargedRun(t, flow)
 			r.loseRollback(r.reject)
 			if continuesFirst {
-				r.command("runs continue --restored --yes")
+				r.command("runs continue ID --yes")
 			}
 			r.open()
 			wantText(t, rows(t, r.config.Database, `SELECT state, cancelled_by FROM runs WHERE parent_id IS NULL`), "[[rolling_back restore]]")
@@ -68,7 +68,7 @@ func TestPivotInDoubtIsNotCalledAfterALostRollback(t *testing.T) {
 		r.await("cancelled", "")
 	})
 	r.command("targets resume stock.take")
-	r.command("runs continue --restored --yes")
+	r.command("runs continue ID --yes")
 	r.open()
 	r.startAndCatchUp()
 	r.await("cancelled", "")
