@@ -28,6 +28,10 @@ type (
 	GivenBack      = shop.GivenBack
 	HeldCause      = shop.HeldCause
 	JSON           = shop.JSON
+	KnownDecision  = shop.KnownDecision
+	KnownLimit     = shop.KnownLimit
+	KnownMovement  = shop.KnownMovement
+	KnownSale      = shop.KnownSale
 	LeftLine       = shop.LeftLine
 	Letterhead     = shop.Letterhead
 	SetUp          = shop.SetUp
@@ -136,6 +140,7 @@ const (
 var (
 	ErrAtTill      = shop.ErrAtTill
 	ErrTillsID     = shop.ErrTillsID
+	ErrCannotEnter = shop.ErrCannotEnter
 	ErrEntryReused = shop.ErrEntryReused
 	ErrForwarded   = shop.ErrForwarded
 	ErrNoPayment   = shop.ErrNoPayment
