@@ -50,6 +50,7 @@ const (
 	CauseAwaitsCatchUp = outbox.CauseAwaitsCatchUp
 	CausePartAfterGap  = outbox.CausePartAfterGap
 	CauseAfterRepair   = outbox.CauseAfterRepair
+	CauseDiffers       = outbox.CauseDiffers
 	CauseOfInterim     = outbox.CauseOfInterim
 	CauseUndated       = outbox.CauseUndated
 	CauseRowLost       = outbox.CauseRowLost

@@ -269,7 +269,7 @@ type Hold string
 // The holds. SamePayment and OtherDecision stop goods too; Unsigned and Token stop real refunds only.
 const (
 	SamePayment   Hold = "same_payment"   // its refs name the payment or the vendor's order of another order, which Names has
-	OtherDecision Hold = "other_decision" // before a restore it may have been decided the other way
+	OtherDecision Hold = "other_decision" // before a restore it may have been decided the other way; Names has its outcome then, if that is known
 	Unsigned      Hold = "unsigned"       // it came unsigned from outside
 	Token         Hold = "token"          // it came with a token whose refunds wait
 )

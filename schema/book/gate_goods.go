@@ -23,6 +23,7 @@ type Stop struct {
 	Text     string // one English sentence
 	Hold     Hold   // of ForHold
 	Order    string // of the Hold SamePayment: the other order, or ""
+	Outcome  string // of the Hold OtherDecision: that before the restore, or ""
 	Quantity string // of ForArticleBack
 }
 
@@ -173,7 +174,7 @@ func (w *work) stopOfOrder() Stop {
 }
 
 func stopForHold(h Remark) Stop {
-	stop := Stop{Ground: ForHold, Hold: Hold(h.Word), Text: holdText(h)}
+	stop := Stop{Ground: ForHold, Hold: Hold(h.Word), Outcome: outcomeOf(h), Text: holdText(h)}
 	if stop.Hold == SamePayment && len(h.Names) > 0 {
 		stop.Order = h.Names[0]
 	}

@@ -1,12 +1,17 @@
 package book
 
+import (
+	"cmp"
+	"slices"
+)
+
 // askHeld parks the refund of an order that is held.
 func (w *work) askHeld(p *Promised) *Question {
 	h := w.hold(p.Key, p)
 	if h.Seq == 0 {
 		return nil
 	}
-	return &Question{Topic: AskHeld, Hold: Hold(h.Word), Amount: p.Money(), Answers: []Act{ActNo, ActGiveUp}, Text: holdText(h)}
+	return &Question{Topic: AskHeld, Hold: Hold(h.Word), Outcome: outcomeOf(h), Amount: p.Money(), Answers: []Act{ActNo, ActGiveUp}, Text: holdText(h)}
 }
 
 // hold returns the remark for which a ticket waits, or an empty one. p is its return, or nil for goods.
@@ -20,6 +25,9 @@ func (w *work) hold(key string, p *Promised) Remark {
 		}
 		switch Hold(r.Word) {
 		case SamePayment, OtherDecision:
+			if w.isDecidedAlikeSince(r) {
+				continue
+			}
 			return r
 		case Unsigned, Token:
 			if p != nil && w.Order.RealRefunds && p.followsFromOrder() {
@@ -28,6 +36,34 @@ func (w *work) hold(key string, p *Promised) Remark {
 		}
 	}
 	return Remark{}
+}
+
+// isDecidedAlikeSince reports whether a held order has come to the outcome that it had before a restore.
+func (w *work) isDecidedAlikeSince(h Remark) bool {
+	return outcomeOf(h) != "" && w.HasOutcome(outcomeOf(h))
+}
+
+// outcomeOf is the outcome that a held order had before a restore, or "" if the hold does not say.
+func outcomeOf(h Remark) string {
+	if Hold(h.Word) != OtherDecision || len(h.Names) == 0 {
+		return ""
+	}
+	return h.Names[0]
+}
+
+// HasOutcome reports whether an order has come at least as far as an outcome: a Standing, or Withdrawn. An order that is
+// taken back was accepted first.
+func (f Facts) HasOutcome(outcome string) bool {
+	if Says(outcome) == Withdrawn {
+		return slices.ContainsFunc(f.Remarks, func(r Remark) bool { return r.Says == Withdrawn })
+	}
+	return f.Order.Standing == Standing(outcome) || (f.Order.Standing == TakenBack && Standing(outcome) == Accepted)
+}
+
+// OutcomeText says which outcome an order had before a restore.
+func OutcomeText(outcome string) string {
+	words := map[string]string{string(TakenBack): "taken back", string(Withdrawn): "cancelled"}
+	return "before the restore this order was " + cmp.Or(words[outcome], outcome) + ": check what has gone out for it"
 }
 
 // stillHolds reports whether a hold is on a ticket, and a person has released neither that ticket nor the whole order.
@@ -54,6 +90,9 @@ func holdText(h Remark) string {
 		}
 		return "its payment is that of another order"
 	case OtherDecision:
+		if outcomeOf(h) != "" {
+			return OutcomeText(outcomeOf(h))
+		}
 		return "before a restore or a failover this order was decided the other way: check what has gone out for it"
 	case Unsigned:
 		return "its order came unsigned from outside, so a stranger may have sent it"

@@ -174,6 +174,7 @@ type Question struct {
 	TicketID int64        `json:"ticket_id,omitempty"`
 	Refund   int64        `json:"refund,omitempty"`
 	Hold     Hold         `json:"hold,omitempty"`
+	Outcome  string       `json:"-"`             // as Stop.Outcome
 	SKU      string       `json:"sku,omitempty"` // of AskTwice: the article that was paid back more often than it was sold
 	Answers  []Act        `json:"answers"`       // the acts that end it, two at most
 	Waits    bool         `json:"-"`             // the gate only waits for the outcome of another send, and asks nothing

@@ -160,12 +160,13 @@ const (
 	CauseAtTill        CauseCode = "at_till"
 	CauseBadAmount     CauseCode = "bad_amount"    // currency
 	CauseOtherPayment  CauseCode = "other_payment" // order: the one that the payment belongs to
-	CauseGoodsStopped  CauseCode = "goods_stopped" // ground: a book.Ground; hold, order and quantity as that has them
+	CauseGoodsStopped  CauseCode = "goods_stopped" // ground: a book.Ground; hold, outcome, order and quantity as that has them
 	CauseAwaitsCatchUp CauseCode = "awaits_catch_up"
 	CausePartAfterGap  CauseCode = "part_after_gap"
 	CauseAfterRepair   CauseCode = "after_repair"
 	CauseOfInterim     CauseCode = "of_interim"     // an interim shop had its order, and may have forgotten the refund
 	CauseUndated       CauseCode = "undated"        // its order has no time, and may be one that was lost without a trace
+	CauseDiffers       CauseCode = "differs"        // from the file that a restore has replaced; kind: a DifferenceKind; outcome, or amount, currency and more
 	CauseShopRestocked CauseCode = "shop_restocked" // perhaps; by: "cancellation" or "refund"
 	CauseNoRecord      CauseCode = "no_record"      // the shop needs no record of money paid by hand; with kind "may_pay", it must get none
 	CauseNoRelease     CauseCode = "no_release"     // the settings have no way to put stock back

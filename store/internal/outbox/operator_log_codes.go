@@ -53,6 +53,7 @@ const (
 	LogOrdersUnnamed     ActCode = "repair.orders_unnamed"    // see NoteUnnamedOrders
 	LogLoginLost         ActCode = "repair.login_lost"        // its subject is the user or the token
 	LogOrderOfInterim    ActCode = "restore.order_of_interim" // its subject is the order
+	LogEnteredAgain      ActCode = "restore.entered_again"    // its subject is the order, or the entry of an account
 	LogTargetReal        ActCode = "target.real"
 	LogTargetLocal       ActCode = "target.local"
 	LogTargetRemoved     ActCode = "target.removed"
@@ -105,6 +106,7 @@ var actions = map[ActCode]string{
 	LogOrdersUnnamed:     "orders lost without a trace",
 	LogLoginLost:         LoginLost,
 	LogOrderOfInterim:    "order of the interim shop",
+	LogEnteredAgain:      "money entered again",
 	LogTargetReal:        "target is real",
 	LogTargetLocal:       "target is local",
 	LogTargetRemoved:     "target removed",

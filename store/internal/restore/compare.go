@@ -8,6 +8,7 @@ import (
 	"comanda/store/internal/backup"
 	"comanda/store/internal/engine"
 	"comanda/store/internal/outbox"
+	"comanda/store/internal/shop"
 )
 
 // comparison reads the replaced file beside the restored one, and collects what the former knew better.
@@ -25,6 +26,10 @@ type comparisonPart struct {
 
 var comparisonParts = []comparisonPart{
 	{"earlier differences", (*comparison).inherit},
+	{"orders", (*comparison).compareOrders},
+	{"refunds", (*comparison).compareRefunds},
+	{"customers' accounts", (*comparison).compareAccounts},
+	{"credit limits", (*comparison).compareLimits},
 	{"tickets", (*comparison).tickets},
 	{"pruned tickets", (*comparison).prunedTickets},
 	{"runs", (*comparison).runs},
@@ -49,7 +54,11 @@ func KeepDifferences(ctx context.Context, outboxTx *outbox.Tx, replaced string) 
 	if ctx.Err() != nil {
 		return result, ctx.Err()
 	}
+	c.countEquals()
 	if err := outbox.AddDifferences(outboxTx, c.found); err != nil {
+		return result, err
+	}
+	if err := shop.MeetDifferences(shop.In(outboxTx)); err != nil {
 		return result, err
 	}
 	return result, holdTicketsAndRuns(outboxTx)

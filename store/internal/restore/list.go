@@ -26,7 +26,8 @@ const (
 		UNION ALL SELECT id FROM outbox WHERE status = 'processing' AND ` + outbox.IsRefundType
 	// SQLAwaitingTicket is the query of Tx.AwaitingCatchUp.
 	SQLAwaitingTicket = shop.SQLParkedRefunds + ` UNION ALL SELECT ` + shop.GapColumns + `id IN (` + queuedRefunds + `)
-		AND ` + shop.IsHeldInGap + ` AND ` + mayBeOwed + ` AND NOT ` + shop.IsPartAfterGap + ` AND NOT ` + shop.IsHeldAfterRepair + ` ORDER BY 1`
+		AND ` + shop.IsHeldInGap + ` AND ` + mayBeOwed + ` AND NOT ` + shop.IsPartAfterGap + ` AND NOT ` + shop.IsHeldAfterRepair + `
+		AND NOT ` + shop.IsHeldByDifference + ` ORDER BY 1`
 )
 
 // AwaitingCatchUp lists the refunds that CatchUp lets go.

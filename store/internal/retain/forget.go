@@ -22,14 +22,15 @@ var ErrStillOpen = errors.New("the customer can't be forgotten yet")
 
 // ForgetReport counts the rows in which a customer was forgotten.
 type ForgetReport struct {
-	Orders     int  `json:"orders"`
-	Deliveries int  `json:"deliveries"` // that belong to none of those orders
-	Refused    int  `json:"refused_bodies"`
-	Limits     int  `json:"credit_limits"`
-	Entries    int  `json:"account_entries,omitempty"`
-	Name       bool `json:"name,omitempty"`
-	Tickets    int  `json:"tickets,omitempty"` // that name the customer, beside those of the customer's orders
-	Resumed    bool `json:"resumed,omitempty"` // an earlier run was cut short, and its rows are not counted
+	Orders      int  `json:"orders"`
+	Deliveries  int  `json:"deliveries"` // that belong to none of those orders
+	Refused     int  `json:"refused_bodies"`
+	Limits      int  `json:"credit_limits"`
+	Entries     int  `json:"account_entries,omitempty"`
+	Name        bool `json:"name,omitempty"`
+	Tickets     int  `json:"tickets,omitempty"`     // that name the customer, beside those of the customer's orders
+	Differences int  `json:"differences,omitempty"` // from the file that a restore has replaced
+	Resumed     bool `json:"resumed,omitempty"`     // an earlier run was cut short, and its rows are not counted
 }
 
 // The searches for customer $3, slice by slice, since an index would cost every order a page.
@@ -211,6 +212,14 @@ func (f *forgetting) plan(ctx context.Context, db *DB, customer string, sameAs [
 	if f.traces, err = db.tracesOf(ctx, f.customer, sameAs); err != nil {
 		return e, fmt.Errorf("search for the customer: %w", err)
 	}
+	err = db.View(ctx, func(tx *Tx) error {
+		differences, err := tx.differencesOf(f.traces)
+		f.report.Differences = len(differences)
+		return err
+	})
+	if err != nil {
+		return e, err
+	}
 	f.report.Orders, f.report.Refused = len(f.orders), len(f.refused)
 	f.report.Deliveries = len(f.deliveries) + len(f.webhooks)
 	f.report.Tickets = len(f.tickets) + len(f.prunedKeys)
@@ -293,6 +302,9 @@ func (f *forgetting) rest(tx *Tx) error {
 		subjects[i] = "refused body " + id
 	}
 	if err := tx.Together(forEach(tx, subjects, sqlForgetReason), forEach(tx, f.refused, sqlForgetRefused)); err != nil {
+		return err
+	}
+	if err := tx.forgetDifferences(f.traces); err != nil {
 		return err
 	}
 	if err := ForgetCredit(tx, f.customer.ID, &f.report); err != nil || f.report == (ForgetReport{}) {

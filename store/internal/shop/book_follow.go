@@ -70,6 +70,9 @@ func (tx *Tx) followNext(n int) error {
 }
 
 func (tx *Tx) follow(orderID string, done *followed) error {
+	if err := tx.meetDifferencesOf(orderID); err != nil {
+		return err
+	}
 	b, err := OpenBook(tx, orderID)
 	if err != nil {
 		return err

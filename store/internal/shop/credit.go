@@ -24,6 +24,9 @@ func (tx *Tx) SetCredit(c Credit, who string) error {
 	if _, err := tx.sql.Exec(sqlSetCredit, c.CustomerID, c.Currency, c.Limit, tx.Now()); err != nil {
 		return err
 	}
+	if err := tx.closeDifferenceOf(c.CustomerID, outbox.OfLimit, c.Currency); err != nil {
+		return err
+	}
 	if err := tx.addCustomer(c.CustomerID, nameIn(c.CustomerID)); err != nil {
 		return err
 	}

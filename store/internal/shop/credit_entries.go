@@ -10,6 +10,7 @@ import (
 	"comanda/schema/book"
 	"comanda/schema/money"
 	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
 )
 
 // The kinds of an Entry.
@@ -56,6 +57,12 @@ func (e Entry) Reference() string {
 }
 
 const entryColumns = `seq, entry_key, customer_id, currency, kind, order_id, amount, balance, note, who, at`
+
+// EntryColumns are those that ScanEntry reads.
+const EntryColumns = entryColumns
+
+// ScanEntry reads a row of EntryColumns.
+func ScanEntry(scan func(...any) error, e *Entry) error { return scanEntry(scan, e) }
 
 func scanEntry(scan func(...any) error, e *Entry) error {
 	err := scan(&e.Seq, &e.Key, &e.CustomerID, &e.Currency, &e.Kind, &e.OrderID, &e.Amount, &e.Balance, &e.Note, &e.Who, &e.At)
@@ -142,6 +149,9 @@ func (tx *Tx) addEntry(e *Entry) error {
 	}
 	e.At = tx.Now()
 	if _, err := tx.sql.Exec(sqlInsertEntry, e.Seq, e.Key, e.CustomerID, e.Currency, e.Kind, e.OrderID, e.Amount, e.Balance, e.Note, e.Who, e.At); err != nil {
+		return err
+	}
+	if err := tx.closeDifferenceOf(e.CustomerID, outbox.OfMovement, EntryItem+e.Key); err != nil {
 		return err
 	}
 	if SignOf(e.Balance) == 0 {

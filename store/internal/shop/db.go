@@ -23,6 +23,10 @@ type DB struct {
 	minute atomic.Int64 // of the last reading that noteMinute took
 	rules  atomic.Pointer[rulesRead]
 	wishes chan struct{} // see RecordWishes
+
+	// mayDiffer is false if the file had no differences when it was opened. Only a restore adds some, and it opens the
+	// file for itself. So orders pay for no lookup in a file without any.
+	mayDiffer atomic.Bool
 }
 
 // Open opens the outbox with the shop's hooks. upgrade.FillBook must follow before the book is used.
@@ -31,6 +35,7 @@ func Open(ctx context.Context, path string, opt engine.Options) (db *DB, err err
 	if db.outboxDB, err = runs.Open(ctx, path, opt, outbox.Above{Hooks: db.newHooks, Orders: OrderSQL}); err != nil {
 		return nil, err
 	}
+	db.mayDiffer.Store(db.mayHaveDifferences(ctx))
 	return db, nil
 }
 

@@ -236,6 +236,9 @@ func (tx *Tx) recordExtras(d Decision) error {
 	if err := tx.bookDecision(d); err != nil {
 		return err
 	}
+	if err := tx.meetDifferencesOf(d.Order.OrderID); err != nil {
+		return err
+	}
 	if err := tx.beginHandover(d); err != nil {
 		return err
 	}

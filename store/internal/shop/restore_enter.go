@@ -1,7 +1,147 @@
 package shop
 
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"comanda/schema/book"
+	"comanda/schema/money"
+	"comanda/store/internal/engine"
+	"comanda/store/internal/outbox"
+)
+
+// Money has arrived since a restore if a report has one of its names. A person who notes it by hand gives it a new id,
+// so a note also counts as arrived once this file has as many new notes of its amount as the restore had lost.
+
+const sqlDifference = `SELECT ` + outbox.DifferenceColumns + ` FROM comanda_differences WHERE id = $1`
+
 // EnterAgain notes the money of an open difference in this file, and closes the difference. It sends nothing. entered is
 // false if that money has arrived since, or the difference is closed already. It may return ErrCannotEnter.
 func (tx *Tx) EnterAgain(difference int64, who string) (entered bool, err error) {
-	return false, ErrCannotEnter
+	d, isOpen, err := engine.First(tx.sql, sqlDifference, []any{difference}, outbox.ScanDifference)
+	if err != nil {
+		return false, err
+	}
+	if !isOpen {
+		return false, nil
+	}
+	if d.Kind != outbox.OfMovement {
+		return false, fmt.Errorf("%w: it is no refund, payment or charge", ErrCannotEnter)
+	}
+	known, err := KnownOf[KnownMovement](d)
+	if err != nil {
+		return false, err
+	}
+	if !known.CanEnter() {
+		return false, fmt.Errorf("%w: a return at the till and the correction of a charge are made again where they were made first", ErrCannotEnter)
+	}
+	if known.Entry != nil {
+		return tx.enterOnAccount(d, known, who)
+	}
+	return tx.enterInBook(d, known, who)
+}
+
+func (tx *Tx) enterInBook(d outbox.Difference, known KnownMovement, who string) (entered bool, err error) {
+	b, err := OpenBook(tx, d.Subject)
+	if errors.Is(err, outbox.ErrNotFound) {
+		return false, fmt.Errorf("%w yet: the order %q has not arrived again", ErrCannotEnter, d.Subject)
+	}
+	if err != nil {
+		return false, err
+	}
+	entered = !known.IsAmong(b.Rows.Movements) && !b.isNotedSince(d, known)
+	if entered {
+		if err := tx.bookKnown(b, known); err != nil {
+			return false, err
+		}
+		if err := outbox.LogAs(tx.outboxTx, who, outbox.LogEnteredAgain, d.Subject, known.Amount+" "+known.Currency); err != nil {
+			return false, err
+		}
+	}
+	if err := tx.closeDifference(d); err != nil {
+		return false, err
+	}
+	return entered, tx.followTouched()
+}
+
+func (b *OrderBook) isNotedSince(d outbox.Difference, known KnownMovement) bool {
+	notes := 0
+	for _, m := range b.Rows.Movements {
+		isNewNote := m.Teller == book.Person && m.Kind == book.Refunded && m.Seq > d.ID
+		if isNewNote && (KnownMovement{Teller: m.Teller, Amount: m.Amount}).Likeness() == known.Likeness() {
+			notes++
+		}
+	}
+	return notes >= max(known.Equals, 1)
+}
+
+// bookKnown adds the movement to the order's book. It moves no stock.
+func (tx *Tx) bookKnown(b *OrderBook, known KnownMovement) (err error) {
+	m := book.Movement{OrderID: b.OrderID, Payment: b.payment, Kind: known.Kind, Teller: known.Teller, Source: known.Source, Way: known.Way,
+		State: known.State, Amount: known.Amount, Currency: known.Currency, At: known.At, Known: tx.uptime(),
+		Key: known.Key, GatewayID: known.GatewayID, OwnID: known.OwnID, Pays: known.Pays, Lines: slices.Clone(known.Lines)}
+	for i := range m.Lines {
+		m.Lines[i].PutBack = money.Amount{}
+	}
+	if m.Teller == book.Comanda { // this file has no ticket of it, so it counts as when the gateway tells of it
+		m.Teller, m.Pays = book.Gateway, ""
+	}
+	m.Seq, err = tx.sql.Seq()
+	if err != nil {
+		return err
+	}
+	if err := tx.storeMovements([]book.Movement{m}); err != nil {
+		return err
+	}
+	// The replaced file may have had the shop record this note. If the shop lacks it, a person is asked in place of a ticket.
+	if m.Teller == book.Person && m.Way.ByHand() && m.Key != "" {
+		if err := tx.askToRecord(m); err != nil {
+			return err
+		}
+	}
+	tx.touch(b.OrderID)
+	return tx.touchPaidBy(b.payment)
+}
+
+func (tx *Tx) enterOnAccount(d outbox.Difference, known KnownMovement, who string) (entered bool, err error) {
+	hasArrived, err := tx.isOnAccountSince(d, known)
+	if err != nil {
+		return false, err
+	}
+	if !hasArrived {
+		entered, err = tx.noteKnownEntry(*known.Entry, who)
+		if err != nil {
+			return false, err
+		}
+	}
+	_, err = outbox.CloseDifference(tx.outboxTx, d.ID)
+	return entered, err
+}
+
+func (tx *Tx) isOnAccountSince(d outbox.Difference, known KnownMovement) (bool, error) {
+	since, err := engine.Collect(tx.sql, sqlEntriesSince, []any{d.Subject, known.Currency, d.ID}, scanEntry)
+	equals := slices.DeleteFunc(since, func(e Entry) bool { return e.NotedID() == "" || likenessOf(e) != known.Likeness() })
+	return len(equals) >= max(known.Equals, 1), err
+}
+
+func (tx *Tx) noteKnownEntry(was Entry, who string) (added bool, err error) {
+	var e Entry
+	if was.TakesBack != "" {
+		e, added, err = tx.TakeBackPayment(was.CustomerID, was.TakesBack, was.Note, who)
+	} else {
+		e, added, err = tx.NoteEntry(was.NotedID(), Entry{Kind: was.Kind, CustomerID: was.CustomerID, OrderID: was.OrderID,
+			Amount: strings.TrimPrefix(was.Amount, "-"), Currency: was.Currency, Note: was.Note, Who: who})
+	}
+	if errors.Is(err, ErrNotOwed) || errors.Is(err, ErrEntryReused) || errors.Is(err, ErrNoPayment) {
+		return false, fmt.Errorf("%w: %w", ErrCannotEnter, err)
+	}
+	if err != nil {
+		return false, err
+	}
+	if !added {
+		return false, nil
+	}
+	return true, outbox.LogAs(tx.outboxTx, who, outbox.LogEnteredAgain, "entry "+Digits(e.Seq), strings.TrimPrefix(e.Amount, "-")+" "+e.Currency)
 }

@@ -2,8 +2,10 @@ package shop
 
 import (
 	"errors"
+	"slices"
 
 	"comanda/schema/book"
+	"comanda/schema/money"
 )
 
 // These structs are the JSON of outbox.Difference.Known for the shop's kinds. Amounts are decimal text in major units, and
@@ -17,6 +19,14 @@ type KnownDecision struct {
 	Amount     string        `json:"amount"`
 	Currency   string        `json:"currency"`
 	At         int64         `json:"at"`
+}
+
+// Outcome is the decision as the hold book.OtherDecision names it.
+func (d KnownDecision) Outcome() string {
+	if d.Cancelled {
+		return string(book.Withdrawn)
+	}
+	return string(d.Standing)
 }
 
 // KnownMovement is money that had moved according to the replaced file: for an order, or on a customer's account.
@@ -37,12 +47,98 @@ type KnownMovement struct {
 	Pays      string      `json:"pays,omitempty"`
 	Lines     []book.Line `json:"line_items,omitempty"`
 
+	// Names are those of all its reports, as NamesOf gives them. A report with any of them is this money.
+	Names []string `json:"names,omitempty"`
+	// Equals counts the lost facts of its subject with the same Likeness, itself included.
+	Equals int `json:"equals,omitempty"`
+
 	// Entry is set for a payment or a charge on an account. The difference's Subject is then the customer's id.
 	Entry *Entry `json:"entry,omitempty"`
 }
 
 // CanEnter reports whether EnterAgain takes the movement. The others are only listed.
-func (m KnownMovement) CanEnter() bool { return m.Source != book.Till }
+func (m KnownMovement) CanEnter() bool {
+	if m.Entry != nil {
+		return m.Entry.Kind != EntryCorrection
+	}
+	return m.Source != book.Till
+}
+
+// Likeness is the same for facts that a person could note again by hand, under a new id, in place of each other. It is ""
+// for a vendor's report.
+func (m KnownMovement) Likeness() string {
+	switch {
+	case m.Entry != nil:
+		return likenessOf(*m.Entry)
+	case m.Teller == book.Person:
+		return "note " + shortNumber(m.Amount)
+	}
+	return ""
+}
+
+func likenessOf(e Entry) string { return e.Kind + " " + shortNumber(e.Amount) + " " + e.Currency }
+
+func shortNumber(text string) string {
+	amount, err := money.Parse(text)
+	if err != nil {
+		return text
+	}
+	return amount.Short().String()
+}
+
+// NamesOf returns the natural keys of a movement within its order. There is at least one.
+func NamesOf(m book.Movement) (names []string) {
+	teller := string(m.Teller) + " " + m.Source
+	if m.Kind == book.Sum {
+		return []string{"sum " + teller + " " + m.OwnID + " " + shortNumber(m.Amount)}
+	}
+	if m.OwnID != "" {
+		names = append(names, "id "+teller+" "+m.OwnID)
+	}
+	if m.Key != "" {
+		names = append(names, "key "+m.Key)
+	}
+	if m.GatewayID != "" {
+		names = append(names, gatewayName+m.GatewayID)
+	}
+	if len(names) == 0 {
+		return []string{string(m.Kind) + " " + teller + " " + shortNumber(m.Amount) + " " + Digits(m.At)}
+	}
+	return names
+}
+
+const gatewayName = "gateway "
+
+// IsAmong reports whether some movements of its order tell of this money too.
+func (m KnownMovement) IsAmong(movements []book.Movement) bool {
+	return slices.ContainsFunc(movements, func(other book.Movement) bool {
+		lacksFailure := m.State == book.Failed && other.State != book.Failed
+		if other.Kind == book.Payment || lacksFailure {
+			return false
+		}
+		sharesName := slices.ContainsFunc(NamesOf(other), func(name string) bool { return slices.Contains(m.Names, name) })
+		return sharesName || m.isWithinSum(other)
+	})
+}
+
+// isWithinSum reports whether a shop's total of refunds in other is at least the one that the replaced file knew.
+func (m KnownMovement) isWithinSum(other book.Movement) bool {
+	known, wasSum := totalOf(book.Movement{Kind: m.Kind, OwnID: m.OwnID, Amount: m.Amount})
+	total, isSum := totalOf(other)
+	return wasSum && isSum && other.Source == m.Source && !known.Above(total)
+}
+
+// WithoutReference drops the reference that a person has typed, which may be free words.
+func (m KnownMovement) WithoutReference() KnownMovement {
+	if m.Teller == book.Person && m.GatewayID != "" {
+		m.Names = slices.DeleteFunc(slices.Clone(m.Names), func(name string) bool { return name == gatewayName+m.GatewayID })
+		m.GatewayID = ""
+	}
+	return m
+}
+
+// EntryItem begins the Item of a difference about an entry of an account. The entry's key follows.
+const EntryItem = "entry "
 
 // KnownSale is a sale at the till that the backup lacks. No sender repeats it.
 type KnownSale struct {
@@ -54,7 +150,7 @@ type KnownSale struct {
 
 // KnownLimit is a customer's credit limit in the replaced file. The difference's Item is its currency.
 type KnownLimit struct {
-	Limit    string `json:"limit"`     // "" if it had been removed
+	Limit    string `json:"limit"`
 	InBackup string `json:"in_backup"` // "" if the backup has none
 	Currency string `json:"currency"`
 }

@@ -48,6 +48,13 @@ func (tx *Tx) gateOfGap(t outbox.Ticket) (outbox.Why, error) {
 	if len(closed[outbox.UsualKey(t.Key)]) > 0 {
 		return whyClosedBefore, nil
 	}
+	differs, err := tx.gateOfDifferences(t)
+	if err != nil {
+		return outbox.Why{}, err
+	}
+	if differs.Cause.Code != "" {
+		return differs, nil
+	}
 	afterDamage, err := tx.gateOfDamage(t.ID)
 	if err != nil {
 		return outbox.Why{}, err
@@ -86,7 +93,7 @@ func (tx *Tx) warningOfGap(t outbox.Ticket) (string, error) {
 		return "", nil
 	}
 	switch why.Cause.Code {
-	case outbox.CauseAfterRepair, outbox.CauseOfInterim, outbox.CauseUndated:
+	case outbox.CauseAfterRepair, outbox.CauseOfInterim, outbox.CauseUndated, outbox.CauseDiffers:
 		return " (" + why.Detail + ")", nil
 	}
 	warning := outbox.Why{Detail: " (this file was restored: check too that the refund was not paid another way or given up since the backup)"}

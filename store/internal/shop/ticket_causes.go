@@ -40,7 +40,7 @@ var (
 func (b *OrderBook) whyAsked(r book.Promised, q book.Question) outbox.Why {
 	switch {
 	case q.Topic != "":
-		return outbox.NewWhy(q.Text, outbox.CauseQuestion, "topic", string(q.Topic), "hold", string(q.Hold),
+		return outbox.NewWhy(q.Text, outbox.CauseQuestion, "topic", string(q.Topic), "hold", string(q.Hold), "outcome", q.Outcome,
 			"amount", q.Amount.String(), "of", r.Money().Like(b.Amount).String(), "currency", b.Currency)
 	case q.Waits && q.Refund != 0:
 		return outbox.NewWhy(q.Text, outbox.CauseAwaitsOther, "report", Digits(q.Refund))
@@ -57,7 +57,7 @@ func whyStopped(s book.Stop) outbox.Why {
 	if s.Ground == "" {
 		return outbox.Why{}
 	}
-	return outbox.NewWhy(s.Text, outbox.CauseGoodsStopped, "ground", string(s.Ground), "hold", string(s.Hold), "order", s.Order, "quantity", s.Quantity)
+	return outbox.NewWhy(s.Text, outbox.CauseGoodsStopped, "ground", string(s.Ground), "hold", string(s.Hold), "outcome", s.Outcome, "order", s.Order, "quantity", s.Quantity)
 }
 
 // asParked words an objection for a ticket that goes to review unsent.

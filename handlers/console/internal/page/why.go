@@ -95,6 +95,8 @@ func (l *Language) Argument(name, value, currency string) template.HTML {
 	case "amount", "of":
 		sum := strings.TrimSpace(l.Amount(Visible(value), Visible(currency))) // escaped would spoil its no-break space
 		return template.HTML(template.HTMLEscapeString(sum))
+	case "outcome":
+		return escaped(l.SayOr("outcome_before."+value, value))
 	case "state", "status", "role":
 		return escaped(l.SayOr(name+"."+value, value))
 	}

@@ -1,0 +1,316 @@
+package relay
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"comanda/schema/book"
+	"comanda/store"
+	"comanda/store/pgtest"
+	"comanda/store/testrun"
+)
+
+func newComparedShop(t *testing.T) *restoredShop {
+	testrun.Slow(t, "restores a backup")
+	pgtest.FileOnly(t, "backups")
+	return newRestoredShop(t, "refund")
+}
+
+func (s *restoredShop) goBackTo(backup string) {
+	s.Helper()
+	if done := s.replaceBy(backup, func(string) {}); len(done.NotCompared) > 0 {
+		s.Fatalf("not compared: %q", done.NotCompared)
+	}
+}
+
+type openDifference struct {
+	ID                   int64
+	Kind, Subject, Known string
+}
+
+func (s *restoredShop) differences() (all []openDifference) {
+	s.do(func(tx *store.Tx) error {
+		rows, err := tx.Differences(0, 1000)
+		for _, d := range rows {
+			all = append(all, openDifference{d.ID, string(d.Kind), d.Subject, string(d.Known)})
+		}
+		return err
+	})
+	return all
+}
+
+// differs checks the open differences, each as its kind and subject.
+func (s *restoredShop) differs(want ...string) {
+	s.Helper()
+	var got []string
+	for _, d := range s.differences() {
+		got = append(got, fmt.Sprint(d.Kind, " ", d.Subject))
+	}
+	slices.Sort(got)
+	if !slices.Equal(got, want) {
+		s.Errorf("the differences are %q, want %q", got, want)
+	}
+}
+
+// enterAll presses "Enter it again" twice for each movement of a subject, and checks how often that has noted money.
+func (s *restoredShop) enterAll(subject string, want int) {
+	s.Helper()
+	got := 0
+	for _, d := range s.differences() {
+		if d.Kind != "movement" || d.Subject != subject {
+			continue
+		}
+		for range 2 {
+			var entered bool
+			s.do(func(tx *store.Tx) (err error) { entered, err = tx.EnterAgain(d.ID, "ana"); return err })
+			if entered {
+				got++
+			}
+		}
+	}
+	if got != want {
+		s.Errorf("%d facts of %s were entered, want %d", got, subject, want)
+	}
+}
+
+func (s *restoredShop) noteCash(order, id, amount string) {
+	s.Helper()
+	s.do(func(tx *store.Tx) error {
+		_, err := tx.DoMoney(store.MoneyAct{OrderID: order, ID: id, Do: book.ActNote, Amount: amount, Way: book.ByCash})
+		return err
+	})
+}
+
+func (s *restoredShop) gatewayReports(order string, m book.Movement) {
+	s.Helper()
+	s.do(func(tx *store.Tx) error { return tx.Book(order, "gateway", book.Report{Movements: []book.Movement{m}}) })
+}
+
+// lastTicketSays checks the reason of an order's newest ticket, and returns that ticket's number.
+func (s *restoredShop) lastTicketSays(order, want string) int64 {
+	s.Helper()
+	var story store.Story
+	s.do(func(tx *store.Tx) (err error) { story, err = tx.Story(order); return err })
+	last := story.Tickets[len(story.Tickets)-1]
+	if !strings.Contains(last.Detail, want) {
+		s.Errorf("the ticket of %s says %q, want %q", order, last.Detail, want)
+	}
+	return last.ID
+}
+
+func (s *restoredShop) release(ticket int64) {
+	s.Helper()
+	s.do(func(tx *store.Tx) error {
+		_, err := tx.Act(ticket, store.TicketAct{Do: store.ActRetry, SendAgain: true, Who: "ana"})
+		return err
+	})
+}
+
+func TestRestoreKeepsRefundsFromPayingNotedCashAgain(t *testing.T) {
+	s := newComparedShop(t)
+	s.accept("sold")
+	s.drain()
+	for _, order := range []string{"waiting", "released", "untouched"} {
+		s.refuse(order)
+	}
+	backup := s.backUp()
+	s.noteCash("waiting", "cash", "730")
+	s.noteCash("released", "cash", "10")
+	s.noteCash("sold", "cash", "615")
+	s.goBackTo(backup)
+	s.differs("movement released", "movement sold", "movement waiting")
+	s.awaiting("1 refund, 1000.00 MXN in all")
+	s.catchUp()
+	s.do(func(tx *store.Tx) error {
+		_, err := tx.GiveBack(store.NewPart{OrderID: "sold", ID: "rest", Amount: "1000"})
+		return err
+	})
+	s.drain()
+	s.sent("refund:untouched")
+	s.lastTicketSays("waiting", "730.00 MXN by cash")
+	s.lastTicketSays("sold", "615.00 MXN by cash")
+
+	s.release(s.lastTicketSays("released", "10.00 MXN by cash"))
+	s.enterAll("waiting", 1)
+	s.enterAll("sold", 1)
+	s.drain()
+	s.sent("refund:released", "refund:untouched")
+	s.has("waiting", "review, back 730.00, cash, instead?")
+	s.has("sold", "done, review, back 615.00, cash, instead?")
+	s.differs("movement released")
+}
+
+func TestRetryForAnotherReasonReleasesNoDifference(t *testing.T) {
+	s := newComparedShop(t)
+	s.refuse("O")
+	s.g.set(func(context.Context, store.Letter) store.Reply { return rejected })
+	s.drain()
+	backup := s.backUp()
+	s.noteCash("O", "cash", "730")
+	s.goBackTo(backup)
+	s.g.set(func(_ context.Context, l store.Letter) store.Reply { return s.g.perform(l) })
+	s.g.forget()
+	s.catchUp()
+	ticket := s.ticketOf("O")
+	s.do(func(tx *store.Tx) error {
+		_, err := tx.Act(ticket, store.TicketAct{Do: store.ActResolve, Reason: "not made", ThenRetry: true})
+		return err
+	})
+	s.drain()
+	s.sent()
+	s.lastTicketSays("O", "730.00 MXN by cash")
+}
+
+func TestRestoreHoldsAnOrderThatIsDecidedOtherwise(t *testing.T) {
+	s := newComparedShop(t)
+	s.accept("cancelled")
+	backup := s.backUp()
+	s.accept("accepted")
+	s.accept("alike")
+	s.refuse("refused")
+	s.refuse("refused alike")
+	s.money(store.MoneyAct{OrderID: "cancelled", Do: book.ActCancel, Wait: 1 << 50})
+	s.goBackTo(backup)
+	s.refuse("accepted")
+	s.goBackTo(backup) // the file in between has refused it, and that does not count
+	s.differs("decision accepted", "decision alike", "decision cancelled", "decision refused", "decision refused alike")
+	s.catchUp()
+
+	s.refuse("accepted")
+	s.accept("alike")
+	s.accept("refused")
+	s.refuse("refused alike")
+	s.drain()
+	s.sent("refund:refused alike")
+	s.differs("decision accepted", "decision cancelled", "decision refused")
+	s.has("alike", "done, back 0.00")
+	s.has("refused", "dead, back 0.00, heldother_decision?")
+	s.lastTicketSays("refused", "this order was refused")
+	s.lastTicketSays("cancelled", "this order was cancelled")
+
+	s.money(store.MoneyAct{OrderID: "cancelled", Do: book.ActCancel, Wait: 1 << 50})
+	s.has("cancelled", "discarded, pending, back 0.00")
+	s.money(store.MoneyAct{OrderID: "refused", Do: book.ActNo})
+	s.release(s.lastTicketSays("accepted", "this order was accepted"))
+	s.drain()
+	s.sent("refund:accepted", "refund:refused alike")
+	s.has("refused", "done, back 0.00")
+	s.differs()
+}
+
+func TestMoneyThatArrivesAgainIsEnteredOnce(t *testing.T) {
+	s := newComparedShop(t)
+	orders := []string{"same id", "new id", "two equal", "dashboard", "part", "failed", "struck"}
+	for _, order := range orders {
+		s.accept(order)
+	}
+	s.drain()
+	outside := func(id string, state book.Progress) book.Movement {
+		return book.Movement{GatewayID: id, Amount: "200", State: state}
+	}
+	s.gatewayReports("failed", outside("re_2", book.Done))
+	s.refuse("succeeds")
+	s.refuse("paid in cash")
+	backup := s.backUp()
+	s.money(store.MoneyAct{OrderID: "paid in cash", Do: book.ActPaid, Return: "refund:paid in cash", Way: book.ByCash})
+	for _, order := range orders[:3] {
+		s.noteCash(order, "first", "100")
+	}
+	s.noteCash("two equal", "second", "100")
+	s.noteCash("struck", "slip", "100")
+	s.do(func(tx *store.Tx) error {
+		m, err := tx.Statement("struck")
+		if err == nil {
+			_, err = tx.DoMoney(store.MoneyAct{OrderID: "struck", ID: "strike", Do: book.ActStrike, Refund: m.Refunds[0].ID})
+		}
+		return err
+	})
+	s.gatewayReports("dashboard", outside("re_1", book.Done))
+	s.gatewayReports("failed", outside("re_2", book.Failed))
+	s.part("part", "R", "")
+	s.drain()
+	s.goBackTo(backup)
+	s.g.forget()
+	s.differs("movement dashboard", "movement failed", "movement new id", "movement part", "movement same id", "movement two equal", "movement two equal")
+
+	s.noteCash("same id", "first", "100")
+	s.noteCash("new id", "again", "100")
+	s.noteCash("two equal", "again", "100")
+	s.gatewayReports("dashboard", outside("re_1", book.Done))
+	s.differs("movement failed", "movement new id", "movement part", "movement two equal", "movement two equal")
+	for order, entered := range map[string]int{"new id": 0, "two equal": 1, "part": 1, "failed": 1} {
+		s.enterAll(order, entered)
+	}
+	s.noteCash("two equal", "first", "100") // under its old id it is the note that was entered
+	s.drain()
+	s.differs()
+	s.sent()
+	s.has("new id", "done, back 100.00, cash")
+	s.has("two equal", "done, back 200.00, cash, cash")
+	s.has("part", "done, back 300.00")
+	s.has("failed", "done, back 0.00, failed?")
+}
+
+func TestRestoreComparesAccountsAndLimits(t *testing.T) {
+	s := newComparedShop(t)
+	note := func(customer, id, kind, amount string) {
+		s.do(func(tx *store.Tx) error {
+			_, _, err := tx.NoteEntry(id, store.Entry{Kind: kind, CustomerID: customer, Amount: amount, Currency: "MXN", Who: "ana"})
+			return err
+		})
+	}
+	takeBack := func(customer, id string) {
+		s.do(func(tx *store.Tx) error { _, _, err := tx.TakeBackPayment(customer, id, "", "ana"); return err })
+	}
+	limit := func(customer, amount string) {
+		s.do(func(tx *store.Tx) error {
+			return tx.SetCredit(store.Credit{CustomerID: customer, Currency: "MXN", Limit: amount}, "ana")
+		})
+	}
+	limit("kept", "10.00")
+	limit("raised", "10.00")
+	note("debtor", "old", store.EntryPayment, "5.00")
+	s.refuse("debtor") // an order may have a customer's id
+	backup := s.backUp()
+	limit("raised", "20.00")
+	limit("leaves", "20.00")
+	note("leaves", "gift", store.EntryCharge, "1.00")
+	note("debtor", "loan", store.EntryCharge, "500.00")
+	note("debtor", "monday", store.EntryPayment, "100.00")
+	note("debtor", "tuesday", store.EntryPayment, "70.00")
+	note("debtor", "friday", store.EntryPayment, "30.00")
+	note("debtor", "slip", store.EntryPayment, "9.00")
+	takeBack("debtor", "slip")
+	takeBack("debtor", "old")
+	s.do(func(tx *store.Tx) error {
+		_, err := tx.Record(store.Decision{Event: store.Event{EventID: "lost", OrderID: "lost", Body: store.Text(`{}`), Digest: make([]byte, 32), Outcome: "decided"},
+			Order: &store.Order{OrderID: "lost", EventID: "lost", CustomerID: "leaves", Amount: "1.00", Currency: "MXN", Decision: store.LedgerRefund, LineItems: store.JSON(`[]`)}})
+		return err
+	})
+	s.goBackTo(backup)
+	s.awaiting("1 refund, 1000.00 MXN in all")
+
+	report, err := s.db.Forget(s.Context(), "leaves", "ana", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	lost := s.differences()[0]
+	if report.Differences != 3 || strings.Contains(lost.Known, "leaves") {
+		t.Errorf("forgetting has left %s, and reports %+v", lost.Known, report)
+	}
+	limit("raised", "20.00")
+	note("debtor", "monday", store.EntryPayment, "100.00")
+	note("debtor", "tuesday again", store.EntryPayment, "70.00")
+	s.differs("decision lost", "movement debtor", "movement debtor", "movement debtor", "movement debtor")
+	s.enterAll("debtor", 3)
+	s.do(func(tx *store.Tx) error {
+		balance, err := tx.Balance("debtor", "MXN")
+		if balance != "300.00" {
+			t.Errorf("the debt is %s, want 300.00", balance)
+		}
+		return err
+	})
+}
