@@ -2,6 +2,7 @@ package relay
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -192,7 +193,7 @@ func TestRestoreHoldsAnOrderThatIsDecidedOtherwise(t *testing.T) {
 	s.lastTicketSays("cancelled", "this order was cancelled")
 
 	s.money(store.MoneyAct{OrderID: "cancelled", Do: book.ActCancel, Wait: 1 << 50})
-	s.has("cancelled", "discarded, pending, back 0.00")
+	s.has("cancelled", "discarded, pending, back 0.00, 2 A")
 	s.money(store.MoneyAct{OrderID: "refused", Do: book.ActNo})
 	s.release(s.lastTicketSays("accepted", "this order was accepted"))
 	s.drain()
@@ -232,6 +233,7 @@ func TestMoneyThatArrivesAgainIsEnteredOnce(t *testing.T) {
 	s.gatewayReports("failed", outside("re_2", book.Failed))
 	s.part("part", "R", "")
 	s.drain()
+	s.gatewayReports("succeeds", book.Movement{Kind: book.Sum, Teller: book.Shop, Amount: "1000.00"}) // the shop's echo of our refund
 	s.goBackTo(backup)
 	s.g.forget()
 	s.differs("movement dashboard", "movement failed", "movement new id", "movement part", "movement same id", "movement two equal", "movement two equal")
@@ -313,4 +315,21 @@ func TestRestoreComparesAccountsAndLimits(t *testing.T) {
 		}
 		return err
 	})
+}
+
+// The replaced file has had the shop record the cash, and a second record would count it twice there.
+func TestEnteringCashAgainSendsNoRecordToTheShop(t *testing.T) {
+	s := newComparedShop(t)
+	s.accept("shop/1")
+	s.do(func(tx *store.Tx) error {
+		sale := store.Sale{OrderID: "shop/1", Source: "shop", CameBy: store.ByWebhook, State: store.SaleDecided, Sale: store.JSON(`{"refs":{"gateway":"stripe"}}`)}
+		return errors.Join(tx.PutSale(sale), tx.SetShopBooks([]store.ShopBooks{{Source: "shop", Recorder: gatewayAddress}}))
+	})
+	s.drain()
+	backup := s.backUp()
+	s.noteCash("shop/1", "cash", "100")
+	s.has("shop/1", "done, pending, back 100.00, cash")
+	s.goBackTo(backup)
+	s.enterAll("shop/1", 1)
+	s.has("shop/1", "done, back 100.00, cash, record?")
 }

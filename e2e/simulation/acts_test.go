@@ -314,7 +314,7 @@ func (w *walk) hidesSoldOut(o *order, t ticket) bool {
 	// The API does not show a ticket's cause.
 	query := fmt.Sprintf(`SELECT json_extract(cause_args, '$.ground') FROM outbox WHERE id = %d AND cause = 'goods_stopped'`, t.ID)
 	cells := strings.Fields(w.box.mustRun("sql", query))
-	return slices.Contains(cells, "all_back") || slices.Contains(cells, "perhaps_all_back")
+	return slices.Contains(cells, "held") || slices.Contains(cells, "all_back") || slices.Contains(cells, "perhaps_all_back")
 }
 
 // stillWanted reports whether the staff find, at the shop and the gateway, that the customer has paid for all the mugs.

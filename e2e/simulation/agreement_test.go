@@ -157,7 +157,7 @@ func (o *order) refundsMayNameMugs() bool {
 func (o *order) rightCost() bounds {
 	cheapest, dearest := slices.Min(o.mugCosts), slices.Max(o.mugCosts)
 	stockLeftToStaff := !o.taken && !o.stopped && !o.saleEnded()
-	if !o.judged() || o.pardoned[lostDecision] || stockLeftToStaff {
+	if !o.judged() || o.decisionLost || stockLeftToStaff {
 		return bounds{0, mugs * dearest}
 	}
 	out := cents(o.out - o.mugsAtShop)

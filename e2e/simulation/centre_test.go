@@ -114,7 +114,7 @@ func (w *walk) compareCentre() (_ *order, f figures) {
 		}
 	}
 	right := w.trueSums()
-	for _, o := range those(slices.Concat(w.past, w.orders), func(o *order) bool { return o.pardoned[lostDecision] && o.standing == held }) {
+	for _, o := range those(slices.Concat(w.past, w.orders), func(o *order) bool { return o.decisionLost && o.standing == held }) {
 		if times, returned := w.atCentre(o.id); times > 0 { // it was reported before the box lost it
 			right.sold, right.returned = right.sold+price*peso, right.returned+returned
 		}

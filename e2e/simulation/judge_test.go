@@ -275,7 +275,7 @@ func (o *order) goodsWait() bool {
 }
 
 func (w *walk) judgeStock(o *order) {
-	if o.pardoned[lostDecision] || slices.ContainsFunc(o.tickets, func(t ticket) bool {
+	if o.decisionLost || slices.ContainsFunc(o.tickets, func(t ticket) bool {
 		return (t.target() == "inventory" && (t.onRail() || (t.Status == "review" && (o.shaken || o.compared)))) || (t.target() == "release" && (t.onRail() || t.stopped()))
 	}) {
 		return

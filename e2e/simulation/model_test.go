@@ -55,6 +55,8 @@ type order struct {
 	beforeGateway bool      // it is older than the gateway
 	compared      bool      // it is older than a restore
 	onlyLooksOld  bool      // it counts as that only because two clocks differ
+	replacedRead  bool      // the latest restore had the file that it replaced
+	decisionLost  bool      // by a restore, and it was not decided again
 	pruned        bool      // its done tickets may be gone
 	forgotten     bool      // its customer is
 	stopped       bool      // the program knows that no goods may leave

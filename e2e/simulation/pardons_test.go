@@ -28,7 +28,7 @@ const (
 	lostResponse pardon = "A pending refund whose response was lost"
 	// A repeat counts as a new request there.
 	ignoredKey pardon = "A service that ignores keys"
-	// The program may lack the decision, and so the goods that have moved for it.
+	// The program may lack the decision, and so the goods that have moved for it. Only a restore without the replaced file gets this.
 	lostDecision pardon = "A decision that a restore has lost"
 )
 

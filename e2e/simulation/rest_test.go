@@ -259,8 +259,7 @@ func (w *walk) meet(o *order) {
 	case decision != held:
 		w.fault(o, viewDiffers, "it is %s, and should be %s", decision, o.standing)
 	case story.Sale.State == "gone" && o.compared:
-		w.pardon(o, lostDecision)
-		o.forgetDecision()
+		w.loseDecision(o)
 	case story.Sale.Cause == "after a stop" && w.afterLongStop(o), story.Sale.Cause == "given back" && len(o.payment.payouts) > 0, goLiveHasMoved:
 		w.tell(o, "it is held: %s", story.Sale.Cause)
 		w.countQuestion("an order is held: "+story.Sale.Cause, !goLiveHasMoved)

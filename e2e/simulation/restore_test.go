@@ -16,6 +16,8 @@ type gap struct {
 	letters   []*letter
 	requests  []request
 	undone    map[string]promise // the parts that were undone, by their ids, as they were before
+
+	replacedRead bool // the restore has compared the backup with the whole file that it replaced
 }
 
 // restore makes a backup, lets the shop go on for a while, and goes back to the backup. The file that it replaces may be
@@ -43,6 +45,7 @@ func (w *walk) restore() bool {
 		w.box.restore(backup, fileLost)
 	}
 	w.box.remove(backup + "*")
+	w.gap.replacedRead = !fileLost
 	w.goBack(before, fileLost)
 	return true
 }
@@ -87,12 +90,15 @@ func (w *walk) goBack(before atBackup, fileLost bool) {
 		inGap := o.touched >= g.firstStep || slices.Contains(before.busy, o)
 		o.eventful, o.compared, o.arrived = o.eventful || inGap, true, slices.Contains(before.known, o)
 		o.acknowledged = o.arrived
-		o.onlyLooksOld = false
+		o.onlyLooksOld, o.replacedRead = false, g.replacedRead
 		o.loseEvidence(g.beganAt)
 		w.tell(o, "the backup is restored; the replaced file is lost: %v", fileLost)
 	}
 	for _, o := range w.past {
 		o.compared = true
+	}
+	if g.replacedRead {
+		w.judgeLostNotes(g)
 	}
 	w.changeAddress() // while the box is off
 	w.box.start()
@@ -185,7 +191,7 @@ func (w *walk) giveUpInstead(o *order, was promise) request {
 // enterAgain repeats an act of the gap under its id. The staff first settle a refund that the program can't look up.
 func (w *walk) enterAgain(g *gap, r request) {
 	o := r.order
-	if o.pardoned[lostDecision] && o.standing == held { // an order without a decision takes no act
+	if o.decisionLost && o.standing == held { // an order without a decision takes no act
 		return
 	}
 	a := w.box.post(r.path, r.body)

@@ -145,7 +145,8 @@ func knownRefund(r book.Refund, currency string) shop.KnownMovement {
 
 // lacks reports whether a refund of the replaced file is a difference.
 func (restored restoredRefunds) lacks(orderID string, r book.Refund, known shop.KnownMovement) bool {
-	if r.Struck || known.IsAmong(restored.movements[orderID]) {
+	isEmpty := r.Amount.IsZero() && r.Flaw == "" // a record that only restocks, or a sum that only repeats other refunds
+	if r.Struck || isEmpty || known.IsAmong(restored.movements[orderID]) {
 		return false
 	}
 	if r.State == book.Failed { // that is news only where the restored file counts it; our own is a ticket's end
