@@ -70,14 +70,14 @@ func whyDiffers(open []outbox.Difference) outbox.Why {
 		movements, told = append(movements, m), append(told, m.text())
 	}
 	if len(movements) == 0 {
-		return outbox.NewWhy(book.OutcomeText(decision.Outcome()), outbox.CauseDiffers, "kind", string(outbox.OfDecision), "outcome", decision.Outcome())
+		return outbox.NewWhy(book.OutcomeText(decision.Outcome()), outbox.CauseDiffers, "kind", "decision", "outcome", decision.Outcome())
 	}
 	var more string
 	if len(movements) > 1 {
 		more = fmt.Sprint(len(movements) - 1)
 	}
 	detail := "the file that a restore has replaced knew of " + strings.Join(told, " and ") + " for this order: enter that again, or send this only if it is still owed"
-	return outbox.NewWhy(detail, outbox.CauseDiffers, "kind", string(outbox.OfMovement), "amount", movements[0].Amount, "currency", movements[0].Currency, "more", more)
+	return outbox.NewWhy(detail, outbox.CauseDiffers, "kind", "movement", "amount", movements[0].Amount, "currency", movements[0].Currency, "more", more)
 }
 
 func (m KnownMovement) text() string {
