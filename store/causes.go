@@ -54,7 +54,6 @@ const (
 	CauseOfInterim     = outbox.CauseOfInterim
 	CauseUndated       = outbox.CauseUndated
 	CauseRowLost       = outbox.CauseRowLost
-	CauseDiffers       = outbox.CauseDiffers
 	CauseShopRestocked = outbox.CauseShopRestocked
 	CauseNoRecord      = outbox.CauseNoRecord
 	CauseNoRelease     = outbox.CauseNoRelease

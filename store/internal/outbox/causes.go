@@ -125,7 +125,7 @@ const (
 	CauseKeyTaken     CauseCode = "key_taken"     // key: the usual key of this refund, which another effect has
 	CauseImpossible   CauseCode = "impossible"    // status: what the row said, in SQL's quotes; rule: the constraint that it broke
 	CauseRowLost      CauseCode = "row_lost"      // a repair has made it again from the indexes, or does not know its turn
-	CauseDiffers      CauseCode = "differs"       // from the file that a restore replaced; kind: discarded, dead, by_hand, done or sent
+	CauseDiffers      CauseCode = "differs"       // from the file that a restore replaced; kind: discarded, dead, by_hand, done, sent, decision with outcome, or movement with amount, currency and more
 )
 
 // The causes that a person's act, or a gateway's late news, gives a ticket.
@@ -166,7 +166,6 @@ const (
 	CauseAfterRepair   CauseCode = "after_repair"
 	CauseOfInterim     CauseCode = "of_interim"     // an interim shop had its order, and may have forgotten the refund
 	CauseUndated       CauseCode = "undated"        // its order has no time, and may be one that was lost without a trace
-	CauseDiffers       CauseCode = "differs"        // from the file that a restore has replaced; kind: a DifferenceKind; outcome, or amount, currency and more
 	CauseShopRestocked CauseCode = "shop_restocked" // perhaps; by: "cancellation" or "refund"
 	CauseNoRecord      CauseCode = "no_record"      // the shop needs no record of money paid by hand; with kind "may_pay", it must get none
 	CauseNoRelease     CauseCode = "no_release"     // the settings have no way to put stock back

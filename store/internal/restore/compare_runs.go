@@ -36,7 +36,7 @@ func (c *comparison) compareRun(key string, known outbox.KnownRun) error {
 	}
 	if hasStarted {
 		if !state.Ended() && there != runs.DirectionOf(state, isCancelled) {
-			c.addOfKey(outbox.OfRun, key, "", known)
+			c.addKnown(outbox.OfRun, key, "", known)
 		}
 		return nil
 	}
@@ -48,7 +48,7 @@ func (c *comparison) compareRun(key string, known outbox.KnownRun) error {
 	switch {
 	case ticket.status == statusPruned, isLost && form.IsRerunKey(key): // reruns has the latter
 	case there != runs.Forward, ticket.isScheduled:
-		c.addOfKey(outbox.OfRun, key, "", known)
+		c.addKnown(outbox.OfRun, key, "", known)
 	case isLost:
 		c.addSent(outbox.OfRun, key, known)
 	}
@@ -73,7 +73,7 @@ func (c *comparison) reruns() error {
 			return err
 		}
 		if restored.status == "" {
-			c.addOfKey(outbox.OfRerun, key, "", known)
+			c.addKnown(outbox.OfRerun, key, "", known)
 		}
 		return nil
 	})

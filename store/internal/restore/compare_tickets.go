@@ -1,7 +1,6 @@
 package restore
 
 import (
-	"encoding/json"
 	"slices"
 
 	"comanda/store/internal/outbox"
@@ -104,7 +103,7 @@ func (c *comparison) compareTicket(t replacedTicket) error {
 	}
 	switch {
 	case t.differsFrom(restored):
-		c.addOfKey(outbox.OfTicket, t.key, "", t.KnownTicket)
+		c.addKnown(outbox.OfTicket, t.key, "", t.KnownTicket)
 	case restored.status == "":
 		c.addSent(outbox.OfTicket, t.key, t.KnownTicket)
 	}
@@ -129,11 +128,6 @@ func (t replacedTicket) differsFrom(restored restoredTicket) bool {
 // catch-up too, and need no record.
 func (c *comparison) addSent(kind outbox.DifferenceKind, key string, known any) {
 	if !form.IsDerivedKey(key) {
-		c.addOfKey(outbox.OfSent, key, string(kind), known)
+		c.addKnown(outbox.OfSent, key, string(kind), known)
 	}
-}
-
-func (c *comparison) addOfKey(kind outbox.DifferenceKind, key, item string, known any) {
-	text, _ := json.Marshal(known) // texts and numbers always can be
-	c.found = append(c.found, outbox.Difference{Kind: kind, Subject: key, Item: item, Known: text})
 }

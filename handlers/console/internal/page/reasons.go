@@ -82,8 +82,6 @@ func ReasonWord(why store.Why, stopped bool) string {
 		return "differs"
 	case code == store.CauseAfterRepair, code == store.CauseRowLost:
 		return "repaired"
-	case code == store.CauseDiffers:
-		return "differs"
 	case code == store.CauseOfInterim, code == store.CauseUndated:
 		return "may_repeat"
 	case args[store.ArgPromoted] != "" && code == store.CauseAwaitsCatchUp:
