@@ -16,6 +16,7 @@ type (
 	BackupRotation = backup.Rotation
 	BackupSchedule = backup.Schedule
 	BackupState    = backup.BackupState
+	Compared       = backup.Compared
 	GapRefund      = backup.GapRefund
 	GapRefunds     = backup.GapRefunds
 	Glance         = backup.Glance
@@ -120,8 +121,17 @@ func NoBackup(ctx context.Context, path string, from, to int, opt Options) error
 // Restore checks and upgrades a private copy of r.From, begins an epoch in it, and only then puts it at r.To. A file that
 // was there is kept under another name. ErrRefused means that nothing was touched.
 func Restore(ctx context.Context, r RestoreRequest, opt Options) (done Restoration, err error) {
-	return backup.Restore(ctx, r, opt, backup.Above{Open: openForRestore, ReadClosed: restore.ReadClosed, ReadClosedAndSent: restore.ReadClosedAndSent,
-		KeepLineage: restore.KeepLineage, KeepAccess: restore.KeepAccess, KeepDifferences: restore.KeepDifferences})
+	return backup.Restore(ctx, r, opt, aboveBackup())
+}
+
+// CompareBackup returns the differences that Restore would find at this moment, and changes nothing. r.To may be in use.
+func CompareBackup(ctx context.Context, r RestoreRequest, opt Options) (Compared, error) {
+	return backup.Compare(ctx, r, opt, aboveBackup())
+}
+
+func aboveBackup() backup.Above {
+	return backup.Above{Open: openForRestore, ReadClosed: restore.ReadClosed, ReadClosedAndSent: restore.ReadClosedAndSent,
+		KeepLineage: restore.KeepLineage, KeepAccess: restore.KeepAccess, KeepDifferences: restore.KeepDifferences}
 }
 
 func openForRestore(ctx context.Context, path string, opt Options) (*backup.DB, error) {

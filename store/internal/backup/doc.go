@@ -23,6 +23,8 @@
 // (TestRestoreKeepsTodaysKeys). A journal beside the file lets the next start or command finish a killed swap, or roll it back
 // (TestKillAtEachStepOfASwap).
 //
+// The old file is compared with the copy before the swap, so a kill during the comparison changes nothing (compare.go).
+//
 // A shop that was begun anew after a loss is no other shop to the lost one's backups: its [Lineage] vouches for them
 // (TestBeginningAnewIsNotFinal).
 package backup

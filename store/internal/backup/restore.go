@@ -69,11 +69,6 @@ type Restoration struct {
 	Unread string     `json:"replaced_unread"` // why that file could not be read to its end, or ""
 }
 
-// Compared is the result of the comparison with the replaced file.
-type Compared struct {
-	NotCompared []string `json:"not_compared"` // the subjects that could not be read, each with its error
-}
-
 // Access tells who may enter a restored file.
 type Access struct {
 	Changes  int      `json:"changes_kept"`     // of users and tokens since the backup, which the replaced file had
@@ -123,64 +118,8 @@ func Restore(ctx context.Context, r RestoreRequest, opt engine.Options, above Ab
 		return done, err
 	}
 	defer s.Remove()
-	opt.Report("copying " + r.From)
-	m, err := fetch(ctx, r.From, s.File)
+	kin, trials, err := done.stage(ctx, r, s, opt, above)
 	if err != nil {
-		return done, err
-	}
-	kin := kinshipOf(ctx, r, done.File, s.File)
-	trials := r.OverTrials && !kin.interim && onlyTrials(ctx, done.File, s.File) // their ids may be those of real orders
-	var ownFile string
-	if kin.sameShop || kin.interim {
-		ownFile = done.File
-	}
-	db, err := above.Open(ctx, s.File, opt)
-	if err != nil {
-		return done, fmt.Errorf("%s can't be restored: %w", r.From, err)
-	}
-	keep := func(*outbox.Tx) (GapRefunds, error) { return GapRefunds{}, nil }
-	readClosed := above.ReadClosed
-	if kin.knowsInterim() {
-		readClosed = above.ReadClosedAndSent
-	}
-	var wasRead bool
-	if mayHaveRows(ctx, done.File) && !trials {
-		keep, err = readClosed(ctx, done.File)
-		wasRead = err == nil
-		if err != nil {
-			done.Unread = err.Error()
-		}
-	}
-	lineage, err := kin.handedOn(ctx, done.File, wasRead)
-	if err != nil {
-		return done, errors.Join(err, db.Close())
-	}
-	done.Interim = lineage.Own.KeptAs != ""
-	var ofInterim []string
-	if kin.interim {
-		ofInterim = ordersInDoubt(ctx, done.File, lineage.Own)
-	}
-	opt.Report("checking the copy")
-	err = done.prepare(ctx, db, r, m, keep)
-	if err == nil {
-		err = db.Update(ctx, func(tx *Tx) (err error) {
-			if err := above.KeepLineage(tx.outboxTx, lineage, r.Who); err != nil {
-				return err
-			}
-			if err := outbox.LogEach(tx.outboxTx, r.Who, outbox.LogOrderOfInterim, ofInterim); err != nil {
-				return err
-			}
-			if kin.sameShop && !trials {
-				done.Compared, err = above.KeepDifferences(ctx, tx.outboxTx, done.File)
-				if err != nil {
-					return err
-				}
-			}
-			done.Access, err = above.KeepAccess(ctx, tx.outboxTx, ownFile, kin.interim, r.Visitor, r.Who)
-			return err
-		})
-	}
-	if err := errors.Join(err, db.Close()); err != nil {
 		return done, err
 	}
 	if sizeOf(s.File+"-wal") > 0 { // closing reports no failed checkpoint
@@ -200,6 +139,69 @@ func Restore(ctx context.Context, r RestoreRequest, opt engine.Options, above Ab
 	}
 	err = done.replace(ctx, s.File, r.OverTrials, kin.interim)
 	return done, err
+}
+
+// stage makes the restored file in s, and only reads the file that it will replace. trials says that the latter is of
+// another shop and has never traded.
+func (done *Restoration) stage(ctx context.Context, r RestoreRequest, s Scratch, opt engine.Options, above Above) (kin kinship, trials bool, err error) {
+	opt.Report("copying " + r.From)
+	m, err := fetch(ctx, r.From, s.File)
+	if err != nil {
+		return kin, trials, err
+	}
+	kin = kinshipOf(ctx, r, done.File, s.File)
+	trials = r.OverTrials && !kin.interim && onlyTrials(ctx, done.File, s.File) // their ids may be those of real orders
+	var ownFile string
+	if kin.sameShop || kin.interim {
+		ownFile = done.File
+	}
+	replaced := openReplaced(ctx, done.File, kin.sameShop && !trials, opt, above)
+	defer replaced.close()
+	db, err := above.Open(ctx, s.File, opt)
+	if err != nil {
+		return kin, trials, fmt.Errorf("%s can't be restored: %w", r.From, err)
+	}
+	keep := func(*outbox.Tx) (GapRefunds, error) { return GapRefunds{}, nil }
+	readClosed := above.ReadClosed
+	if kin.knowsInterim() {
+		readClosed = above.ReadClosedAndSent
+	}
+	var wasRead bool
+	if mayHaveRows(ctx, done.File) && !trials {
+		keep, err = readClosed(ctx, done.File)
+		wasRead = err == nil
+		if err != nil {
+			done.Unread = err.Error()
+		}
+	}
+	lineage, err := kin.handedOn(ctx, done.File, wasRead)
+	if err != nil {
+		return kin, trials, errors.Join(err, db.Close())
+	}
+	done.Interim = lineage.Own.KeptAs != ""
+	var ofInterim []string
+	if kin.interim {
+		ofInterim = ordersInDoubt(ctx, done.File, lineage.Own)
+	}
+	opt.Report("checking the copy")
+	err = done.prepare(ctx, db, r, m, keep)
+	if err == nil {
+		err = db.Update(ctx, func(tx *Tx) (err error) {
+			if err := above.KeepLineage(tx.outboxTx, lineage, r.Who); err != nil {
+				return err
+			}
+			if err := outbox.LogEach(tx.outboxTx, r.Who, outbox.LogOrderOfInterim, ofInterim); err != nil {
+				return err
+			}
+			done.Compared, err = replaced.compare(ctx, tx, above)
+			if err != nil {
+				return err
+			}
+			done.Access, err = above.KeepAccess(ctx, tx.outboxTx, ownFile, kin.interim, r.Visitor, r.Who)
+			return err
+		})
+	}
+	return kin, trials, errors.Join(err, db.Close())
 }
 
 // fetch copies a source, which may lie on a read-only disk or a share, and compares it with its manifest if it has one.

@@ -1,0 +1,160 @@
+package store
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"comanda/store/internal/backup"
+	"comanda/store/internal/engine"
+	"comanda/store/internal/filetest"
+	"comanda/store/internal/outbox"
+	"comanda/store/pgtest"
+	"comanda/store/testrun"
+)
+
+// withLostSales returns an open file with n open differences, and a request to restore its backup from before them.
+func withLostSales(t *testing.T, n int) (*DB, RestoreRequest) {
+	t.Helper()
+	pgtest.FileOnly(t, "backups")
+	db := openNew(t)
+	request := RestoreRequest{From: backupOf(t, db).File, To: db.Path()}
+	sales := make([]Difference, n)
+	for i := range sales {
+		sales[i] = Difference{Kind: OfSale, Subject: fmt.Sprint("A-", i), Known: []byte(`{}`)}
+	}
+	noError(t, db.Update(t.Context(), func(tx *Tx) error { return outbox.AddDifferences(tx.outboxTx, sales) }))
+	return db, request
+}
+
+func wantLostSales(t *testing.T, c Compared, n int) {
+	t.Helper()
+	isWhole := c.NoFile == "" && len(c.NotCompared) == 0
+	if !isWhole || !maps.Equal(c.Differences, DifferenceCounts{OfSale: int64(n)}) {
+		t.Errorf("want %d lost sales: %+v", n, c)
+	}
+}
+
+func TestComparisonCountsAlikeBeforeAndAtEachRestore(t *testing.T) {
+	testrun.Slow(t, "restores three times")
+	n := testrun.Size(3, 100_000)
+	db, request := withLostSales(t, n)
+	before, err := CompareBackup(t.Context(), request, Options{})
+	noError(t, err)
+	wantLostSales(t, before, n)
+	if left := db.Scratches(); len(left) > 0 {
+		t.Errorf("the comparison has left %v", left)
+	}
+	noError(t, db.Close())
+	for range 2 {
+		r, err := Restore(t.Context(), request, Options{})
+		noError(t, err)
+		wantLostSales(t, r.Compared, n)
+	}
+}
+
+func TestOlderFileIsComparedThroughAnUpgradedCopy(t *testing.T) {
+	pgtest.FileOnly(t, "backups")
+	testrun.Slow(t, "upgrades two files")
+	older := olderFile(t, len(filetest.Steps(t))-1)
+	to := bareCopy(t, older, `SELECT 1`)
+	was, err := os.ReadFile(to)
+	noError(t, err)
+	r, err := Restore(t.Context(), RestoreRequest{From: older, To: to}, Options{})
+	noError(t, err)
+	if r.NoFile != "" || len(r.NotCompared)+len(r.Differences) > 0 {
+		t.Errorf("want all compared and alike: %+v", r.Compared)
+	}
+	kept, err := os.ReadFile(r.Replaced)
+	noError(t, err)
+	if string(kept) != string(was) {
+		t.Error("the replaced file has changed")
+	}
+	if left, _ := filepath.Glob(filepath.Join(filepath.Dir(to), ".comanda-partial-*")); len(left) > 0 {
+		t.Errorf("the restore has left %v", left)
+	}
+}
+
+func TestRestoreSaysWhyNothingWasCompared(t *testing.T) {
+	testrun.Slow(t, "restores several times")
+	db, request := withLostSales(t, 1)
+	noError(t, db.Close())
+	whole, err := os.ReadFile(request.To)
+	noError(t, err)
+	spoilt := filetest.NewPath(t)
+	noError(t, os.WriteFile(spoilt, append(whole[:100:100], make([]byte, len(whole)-100)...), 0o600))
+	for want, to := range map[backup.NoFile]string{
+		backup.FileGone:       filetest.NewPath(t),
+		backup.FileOfOther:    bareCopy(t, request.To, `UPDATE schema_steps SET applied_at = 1`),
+		backup.FileUnreadable: spoilt,
+	} {
+		request.To = to
+		before, err := CompareBackup(t.Context(), request, Options{})
+		noError(t, err)
+		r, err := Restore(t.Context(), request, Options{})
+		noError(t, err)
+		if before.NoFile != want || r.NoFile != want || len(r.Differences) > 0 {
+			t.Errorf("want %s: %+v before, and then %+v", want, before, r.Compared)
+		}
+	}
+}
+
+func TestDamagedFileIsComparedAsFarAsItReads(t *testing.T) {
+	testrun.Slow(t, "restores")
+	const n = 2000
+	db, request := withLostSales(t, n)
+	noError(t, db.Close())
+	var page, size int64
+	c := filetest.Client(t, request.To)
+	noError(t, c.QueryRow(`SELECT pageno, pgsize FROM dbstat WHERE name = 'comanda_differences' ORDER BY path DESC LIMIT 1`).Scan(&page, &size))
+	noError(t, c.Close())
+	file, err := os.ReadFile(request.To)
+	noError(t, err)
+	clear(file[(page-1)*size : page*size])
+	noError(t, os.WriteFile(request.To, file, 0o600))
+
+	r, err := Restore(t.Context(), request, Options{})
+	noError(t, err)
+	if found := r.Differences[OfSale]; found == 0 || found >= n {
+		t.Errorf("%d of %d differences are found, want those before the damaged page", found, n)
+	}
+	if !strings.Contains(strings.Join(r.NotCompared, ";"), "earlier differences") {
+		t.Errorf("the damage is not told: %+v", r.Compared)
+	}
+}
+
+// The files are read at the end of the comparison, which is what a kill at that moment would leave.
+func TestComparisonChangesNothingInPlace(t *testing.T) {
+	testrun.Slow(t, "restores twice")
+	db, request := withLostSales(t, 3)
+	noError(t, db.Close())
+	was, err := os.ReadFile(request.To)
+	noError(t, err)
+	left := filetest.Dir(t)
+	above := aboveBackup()
+	compare := above.KeepDifferences
+	above.KeepDifferences = func(ctx context.Context, tx *outbox.Tx, replaced string) (Compared, error) {
+		c, err := compare(ctx, tx, replaced)
+		noError(t, os.CopyFS(left, os.DirFS(filepath.Dir(request.To))))
+		return c, err
+	}
+	_, err = backup.Restore(t.Context(), request, engine.Options{}, above)
+	noError(t, err)
+
+	request.To = filepath.Join(left, filepath.Base(request.To))
+	is, err := os.ReadFile(request.To)
+	noError(t, err)
+	if string(is) != string(was) {
+		t.Error("the file has changed")
+	}
+	r, err := Restore(t.Context(), request, Options{})
+	noError(t, err)
+	wantLostSales(t, r.Compared, 3)
+	if abandoned, _ := filepath.Glob(filepath.Join(left, ".comanda-partial-*")); len(abandoned) > 0 {
+		t.Errorf("the next restore has left %v", abandoned)
+	}
+}
