@@ -71,6 +71,7 @@ var notForPrograms = []string{
 	"GET /rail/confirm", "GET /waiting/confirm", "GET /attention/confirm", "POST /attention/settle", "POST /attention/undo", "POST /rail/undo", "POST /waiting/undo",
 	"GET /runs", "GET /runs/:id", "GET /runs/:id/step", "GET /runs/:id/supply", "GET /runs/:id/cancel", "GET /runs/restored",
 	"POST /runs/:id/act", "POST /runs/:id/supply", "GET /runs/:id/signal", "POST /runs/:id/signal", "POST /runs/restored", "GET /trends", "GET /trend", "GET /runs/rerun", "POST /runs/rerun",
+	"GET /attention/differences", "POST /attention/differences",
 	"GET /runs/matching", "POST /runs/matching",
 	"GET /code", "POST /code", "GET /first-user", "POST /first-user", "GET /network", "POST /network",
 	"GET /login", "POST /login", "POST /logout", "GET /sessions", "POST /sessions",
@@ -225,6 +226,7 @@ func TestOpenAPIAnswers(t *testing.T) {
 	answered{newRig(t), a.came}.staff()
 	answered{newPrintingCounter(t).rig, a.came}.printJobs()
 	answered{newRig(t), a.came}.runs()
+	answered{newRig(t), a.came}.differences()
 	a.orders()
 	a.tickets()
 	a.others()

@@ -153,6 +153,19 @@ func TestRestoreInARunningShop(t *testing.T) {
 	})
 }
 
+func TestConfirmationCountsTheDifferences(t *testing.T) {
+	inBoxes(t, func(newBox func() *box) {
+		o := newBox().atTheBox()
+		o.serve("--shop", "norte")
+		o.command("backup", o.dir+"/monday.db")
+		open := func() shown { return o.pick(o.get("/restore").value("backup"), "") }
+		o.act(open().has("bring the shop back").lacks("knows better", "compared"), "discard")
+
+		storetest.Exec(o, o.db, `INSERT INTO comanda_differences VALUES (1, 'pay:7', 'run', '', '{"workflow":"pay","state":"cancelled"}', 1)`)
+		o.act(open().has("knows better than the backup: 1 run."), "restore").has("knew better, as listed below: 1 run.", "Run pay:7 (pay) was cancelled.")
+	})
+}
+
 func TestVisitorIsNotLockedOut(t *testing.T) {
 	inBoxes(t, func(newBox func() *box) {
 		old := newBox()

@@ -139,7 +139,7 @@ func (c *restoreCmd) report(s *session, r store.Restoration, more ...string) {
 	say(r.Access.NewerKey, "the newer recovery key stays in use")
 	say(len(r.Access.Users) > 0, "these users work as in the backup, with their passwords of then; remove any that have left"+firstIDs(r.Access.Users))
 	say(len(r.Access.Tokens) > 0, "these tokens work as in the backup; revoke any that were revoked since"+firstIDs(r.Access.Tokens))
-	say(true, "credit limits and forgotten customers are as in the backup: repeat later changes")
+	say(true, "forgotten customers are as in the backup: repeat later changes")
 	say(r.Till, "the till's sales, returns, payments and closings since the backup are lost, and so are changes to articles and stock. "+
 		"First enter the sales on account and the payments again from your paper, and only then count the drawers and the shelves. "+
 		"New receipts get a new series")
@@ -150,6 +150,9 @@ func (c *restoreCmd) report(s *session, r store.Restoration, more ...string) {
 	say(r.Forgotten > 0, "that file has "+plural(int(r.Forgotten), "order")+" more"+firstIDs(r.ForgottenIDs))
 	say(len(r.Closed) > 0, "undone, discarded or paid another way in that file, and so not sent: "+r.Closed.Total()+firstIDs(keysOf(r.Closed)))
 	say(r.Unread != "", "that file could not be read to its end ("+r.Unread+"): before --caught-up, settle the refunds that were closed since the backup")
+	say(len(r.Differences) > 0, "the replaced file knew better: "+acts.English.CountDifferences(r.Differences)+"; see `comanda differences list`")
+	uncompared := acts.English.Uncompared(r.Compared)
+	say(uncompared != "", uncompared)
 	for _, line := range more {
 		say(true, line)
 	}

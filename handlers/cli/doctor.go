@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 	"time"
@@ -32,6 +33,14 @@ func (c *doctorCmd) Run(s *session) error {
 	if err != nil {
 		return err
 	}
+	var troubles trouble.List // they need a person and say nothing against the database, so they count as no check
+	c.read(s, func(tx *store.Tx) error {
+		differences, differencesErr := checkDifferences(tx)
+		checks = append(checks, differences...)
+		all, err := tx.TroubleList()
+		troubles = all.AtLeast(trouble.Warning)
+		return errors.Join(differencesErr, err)
+	})
 	checks = append(checks, c.checkAPIs(s)...)
 	report := doctorReport{Checks: append(checks, ofWire...)}
 	var wrong []string
@@ -47,7 +56,7 @@ func (c *doctorCmd) Run(s *session) error {
 	if c.JSON {
 		err = s.json(report)
 	} else {
-		c.print(s, report)
+		c.print(s, report, troubles)
 	}
 	if err == nil && !report.OK {
 		return fmt.Errorf("doctor found something wrong with %s (%s): the report says what to do", store.Redact(c.DB), strings.Join(wrong, "; "))
@@ -77,7 +86,7 @@ type doctorReport struct {
 }
 
 // print lists each check with its answer and what to do, and then the summary.
-func (c *doctorCmd) print(s *session, r doctorReport) {
+func (c *doctorCmd) print(s *session, r doctorReport, troubles trouble.List) {
 	for _, check := range r.Checks {
 		s.printf("%-8s %s: %s\n", check.Level, s.show(check.Name), s.show(check.Answer))
 		if check.SQL != "" && (c.SQL || check.Level == store.LevelWrong) {
@@ -88,26 +97,19 @@ func (c *doctorCmd) print(s *session, r doctorReport) {
 		}
 	}
 	s.printf("\n")
-	for _, t := range c.troubles(s) {
+	for _, t := range troubles {
 		s.printf("%s: %s\n", s.show(t.Cause()), s.show(t.String()))
 	}
 	s.printf("%s: %d wrong, %s\n", plural(len(r.Checks), "check"), r.Wrong, plural(r.Warnings, "warning"))
 }
 
-// troubles are those in the database of which alerts tell. They need a person and say nothing against the database, so they
-// count as no check. The checks have reported a database that can't be read.
-func (c *doctorCmd) troubles(s *session) (all trouble.List) {
+// read drops its error, since the checks have reported a database that can't be read.
+func (c *doctorCmd) read(s *session, fn func(*store.Tx) error) {
 	options := store.Options{MustExist: true}
 	if store.IsURL(c.DB) {
 		options.Synchronous = "OFF" // a server that does not sync is a finding of the checks, and no reason to stay out
 	}
-	_ = s.open(c.DB, options, func(db *store.DB) error {
-		return db.View(s.ctx, func(tx *store.Tx) (err error) {
-			all, err = tx.TroubleList()
-			return err
-		})
-	})
-	return all.AtLeast(trouble.Warning)
+	_ = s.open(c.DB, options, func(db *store.DB) error { return db.View(s.ctx, fn) })
 }
 
 // checkCertificate is doctor's check of the certificate, if there is to be one.

@@ -48,6 +48,8 @@ type grammar struct {
 	Migrate migrateCmd `cmd:"" help:"Create the tables or bring them up to date, and exit. It is for a deploy pipeline: it sends nothing and needs no secret of an effect. A file is backed up first, and PostgreSQL is not."`
 	Move    moveCmd    `cmd:"" help:"Move the shop from its file to PostgreSQL, or back, and compare every table."`
 
+	Differences differencesCmd `cmd:"" help:"After a restore, deal with what the replaced file knew better than the backup."`
+
 	Service serviceCmd `cmd:"" help:"Run the shop as a Windows service, which starts at boot."`
 
 	Config configCmd `cmd:"" help:"Check the settings in comanda.toml."`

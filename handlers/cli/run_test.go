@@ -239,6 +239,9 @@ func TestEveryFlagHasATwin(t *testing.T) {
 		choosesRuns := strings.HasPrefix(f.Command, "runs ") && !slices.Contains([]string{"--db", "--config", "--json", "--limit"}, f.Name)
 		describesTry := f.Command == "try" && !slices.Contains([]string{"--db", "--config", "--json"}, f.Name)
 		grantsAccess := slices.Contains([]string{"--local-login", "--tickets", "--signals"}, f.Name)
+		if strings.HasPrefix(f.Command, "differences ") && (f.Name == "--kind" || f.Name == "--all") {
+			want = ""
+		}
 		if choosesTickets || findsTicket || choosesRuns || describesTry || grantsAccess {
 			want = ""
 		}

@@ -101,6 +101,7 @@ var (
 	OrdersRefused    = Code{"orders_refused", Warning, "orders refused"}
 	TakenBack        = Code{"taken_back", Warning, "cancelled after a decision"}
 	MoneyQuestions   = Code{"money_questions", Warning, "questions about money"}
+	RestoreDiffers   = Code{"restore_differs", Warning, "differences after a restore"}
 	EventsDiffer     = Code{"events_differ", Notice, ""}
 	LinesUnmatched   = Code{"lines_unmatched", Notice, ""}
 	OrdersHeld       = Code{"orders_held", Warning, "orders wait for a person"}

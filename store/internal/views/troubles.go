@@ -37,7 +37,8 @@ func (tx *Tx) TroubleList() (trouble.List, error) {
 // Every page reads it, so each of its finders must be quick.
 func (tx *Tx) ShopTroubles() (trouble.List, error) {
 	finders := []func() (trouble.List, error){tx.asideTroubles, tx.refusedTroubles, tx.noticeTroubles, tx.heldTroubles, tx.TargetTroubles,
-		tx.differingTroubles, tx.unmatchedTroubles, tx.pinTroubles, tx.pauseTroubles, tx.catchUpTroubles, trend.In(tx.outboxTx).Spikes}
+		tx.differingTroubles, tx.unmatchedTroubles, tx.pinTroubles, tx.pauseTroubles, tx.catchUpTroubles, tx.restoreTroubles,
+		trend.In(tx.outboxTx).Spikes}
 	found, err := engine.Map(tx.sql, finders, func(find func() (trouble.List, error)) (trouble.List, error) { return find() })
 	return trouble.Gather(found...), err
 }
@@ -186,6 +187,11 @@ func (tx *Tx) noticeTroubles() (trouble.List, error) {
 func (tx *Tx) differingTroubles() (trouble.List, error) {
 	differing, err := tx.shop.DifferingCount()
 	return counted(trouble.EventsDiffer, differing), err
+}
+
+func (tx *Tx) restoreTroubles() (trouble.List, error) {
+	counts, err := tx.CountDifferences()
+	return counted(trouble.RestoreDiffers, counts.Total()), err
 }
 
 func (tx *Tx) unmatchedTroubles() (trouble.List, error) {

@@ -179,6 +179,10 @@ func tellOutcome(v *page.Visit, o *recovery.Outcome) error {
 	note(o.Forgotten > 0 && !o.Interim, "restore.note.forgotten", "N", o.Forgotten)
 	note(len(o.Closed) > 0, "restore.note.closed", "N", len(o.Closed), "Sums", l.Sums(o.Closed))
 	note(o.Unread != "" && !o.OnlyTill, "restore.note.unread")
+	note(len(o.Differences) > 0, "restore.note.differences", "Counts", l.Locale().CountDifferences(o.Differences))
+	if uncompared := l.Locale().Uncompared(o.Compared); uncompared != "" {
+		done.Notes = append(done.Notes, page.AsSentence(uncompared))
+	}
 	note(settingsAside, "restore.note.without."+o.Without, "File", o.Settings)
 	done.Notes = append(done.Notes, o.Problems...)
 	note(len(o.LeftOut) > 0, "restore.note.left_out", "Names", strings.Join(o.LeftOut, ", "))

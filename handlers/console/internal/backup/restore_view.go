@@ -7,6 +7,7 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/settings"
 	"comanda/handlers/internal/ops/recovery"
+	"comanda/schema/translate"
 	"comanda/store"
 )
 
@@ -98,8 +99,11 @@ type backupContents struct {
 type shopName struct{ Name, InKeys string }
 
 type restoreConfirmation struct {
-	IsOwnBox bool // so there is no old box to switch off
-	WayIn    *wayInView
+	IsOwnBox    bool   // so there is no old box to switch off
+	Differences string // their counts at ComparedAt, or ""
+	ComparedAt  int64
+	Uncompared  string // what can't be compared, or ""
+	WayIn       *wayInView
 }
 
 // backupOffers are the ways beside a restore. The backup can always be discarded.
@@ -128,7 +132,7 @@ func (c *Pages) newRestoreView(v *page.Visit, desk *deskState, password *setting
 	}
 	wayIn := &wayInView{AsksForNewUser: desk.NewUser, Password: password}
 	if desk.Opened() {
-		view.Opened = newOpenedView(desk, wayIn, !v.Uses.NoShop())
+		view.Opened = newOpenedView(l, desk, wayIn, !v.Uses.NoShop())
 		if !view.IsLooking {
 			view.Opened.Offers = &backupOffers{MayLook: !desk.HasShop()}
 		}
@@ -179,7 +183,7 @@ func newBackupChoice(l *page.Language, desk *deskState) *backupChoice {
 	return choice
 }
 
-func newOpenedView(desk *deskState, wayIn *wayInView, isForShop bool) *openedView {
+func newOpenedView(l *page.Language, desk *deskState, wayIn *wayInView, isForShop bool) *openedView {
 	view := &openedView{ID: desk.Backup.ID, Contents: newBackupContents(desk.Backup, isForShop)}
 	if desk.OtherShop() {
 		view.OtherShop = new(shopNameOf(desk.Here))
@@ -202,7 +206,20 @@ func newOpenedView(desk *deskState, wayIn *wayInView, isForShop bool) *openedVie
 	case desk.Here.Orders > 0 || desk.Here.Matters:
 		view.EndsTrials = true
 	}
-	view.Confirmation = &restoreConfirmation{IsOwnBox: desk.OwnBox(), WayIn: wayIn}
+	view.Confirmation = newRestoreConfirmation(l, desk, wayIn)
+	return view
+}
+
+func newRestoreConfirmation(l *page.Language, desk *deskState, wayIn *wayInView) *restoreConfirmation {
+	b := desk.Backup
+	view := &restoreConfirmation{IsOwnBox: desk.OwnBox(), WayIn: wayIn}
+	if b.CompareErr != nil {
+		view.Uncompared = l.Say("restore.compare_failed", "Error", translate.In(b.CompareErr, l.Code))
+		return view
+	}
+	view.Uncompared = page.AsSentence(l.Locale().Uncompared(b.Compared))
+	view.Differences = l.Locale().CountDifferences(b.Compared.Differences)
+	view.ComparedAt = b.ComparedAt.UnixMilli()
 	return view
 }
 

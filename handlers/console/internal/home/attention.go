@@ -35,6 +35,8 @@ type attentionSheet struct {
 	Missing   []settings.MissingTarget
 	Restored  *restoredSheet // nil unless a restore waits for its end
 
+	DifferenceLists []differenceList
+
 	RunGroups         []waitingGroup
 	RunsBehindTickets int64 // runs that wait for one of the tickets of Causes
 
@@ -62,7 +64,7 @@ type itemGroup struct {
 // isEmpty reports whether the page has nothing to list.
 func (s *attentionSheet) isEmpty() bool {
 	hasBanner := s.Paused || s.Restored != nil
-	hasCounts := s.Asked != 0 || s.Runs != 0
+	hasCounts := s.Asked != 0 || s.Runs != 0 || s.Differences != 0
 	listed := len(s.Missing) + len(s.Causes) + len(s.Targets) + len(s.Groups) + len(s.Held) + len(s.Notices) + len(s.Reasons) + len(s.Warnings)
 	return !hasBanner && !hasCounts && listed == 0
 }
@@ -79,6 +81,7 @@ func (c *Pages) attention(v *page.Visit) error {
 			func() error { return s.readTargets(tx, c) },
 			func() error { return s.readAsked(v, tx, below) },
 			func() error { return cmp.Or(s.readStuck(v, tx), s.readRestored(v, c, tx)) },
+			func() (err error) { s.DifferenceLists, err = readDifferenceLists(tx); return err },
 			func() error { return s.readOrders(v, tx) })
 	})
 	s.Paused = s.Paused && !c.DB.IsGrounded() // that is among the reasons

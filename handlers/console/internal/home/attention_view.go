@@ -20,6 +20,7 @@ type attentionView struct {
 	IsPaused          bool // all relays are
 	Reasons           []page.Sentence
 	Questions         *questionsView
+	Differences       *differencesView
 	Restored          *restoredView
 	Causes            []causeView
 	RunsBehindTickets int64 // runs that wait for one of the tickets of Causes
@@ -114,6 +115,9 @@ func newAttentionView(v *page.Visit, s *attentionSheet) attentionView {
 		if s.Older != 0 {
 			view.Questions.OlderHref = "/attention?" + string(page.QueryWith("before", s.Older))
 		}
+	}
+	if len(s.DifferenceLists) > 0 {
+		view.Differences = newDifferencesView(v, s.DifferenceLists...)
 	}
 	if s.Restored != nil {
 		view.Restored = newRestoredView(v, s.Restored)

@@ -165,7 +165,7 @@ func belowZeroSentences(l *page.Language, drawers []till.Drawer) (all []page.Sen
 
 // subjects is 1 if neededClauses speaks of a single customer or order, and otherwise 2: a Spanish verb agrees with them.
 func subjects(n Needs, o orders.Owed) int {
-	orders := n.Asked + n.Refused + n.Held + n.Noticed + n.Differ + n.Aside + n.Runs
+	orders := n.Asked + n.Refused + n.Held + n.Noticed + n.Differ + n.Aside + n.Runs + n.Differences
 	behindTickets := o.Customers + o.Warehouse + o.Others + o.Tickets
 	if orders+int64(behindTickets) == 1 && !o.Partial {
 		return 1
@@ -227,6 +227,7 @@ func neededClauses(v *page.Visit, s *CounterSheet, tickets []store.OpenTicket) [
 		{"say.changed", s.Needs.Noticed + s.Needs.Differ},
 		{"say.aside", s.Needs.Aside},
 		{"say.runs", s.Needs.Runs},
+		{"say.differences", s.Needs.Differences},
 	} {
 		if c.n > 0 {
 			all = append(all, v.Lang.Say(c.word, "N", c.n))

@@ -24,6 +24,8 @@ type Needs struct {
 	Pauses  int64 // of all relays, and of targets
 	Runs    int64 // that wait for one of runs.CausesOfTheRun
 
+	Differences int64 // that a restore has found
+
 	waitingRuns []store.WaitingRuns
 
 	troubles trouble.List // of the shop, as the database has them
@@ -39,6 +41,7 @@ func readNeeds(tx *store.Tx) (n Needs, err error) {
 	n.Aside = n.number(trouble.DeliveriesAside, "N")
 	n.Refused = n.number(trouble.OrdersRefused, "N")
 	n.Differ = n.number(trouble.EventsDiffer, "N")
+	n.Differences = n.number(trouble.RestoreDiffers, "N")
 	n.Pauses = int64(len(n.troubles.Only(trouble.TargetRefuses, trouble.TargetPaused, trouble.RelayPaused)))
 	n.Runs = runs.CountWaiting(n.waitingRuns, "", runs.CausesOfTheRun...)
 	return n, err
@@ -54,7 +57,7 @@ func (n Needs) number(code trouble.Code, argument string) (sum int64) {
 
 // badge is the total for the tab's title and the navigation; "" for none.
 func (n Needs) badge() string {
-	total := n.Stuck + n.Asked + n.Held + n.Noticed + n.Aside + n.Refused + n.Differ + n.Pauses + n.Runs
+	total := n.Stuck + n.Asked + n.Held + n.Noticed + n.Aside + n.Refused + n.Differ + n.Pauses + n.Runs + n.Differences
 	switch {
 	case total == 0:
 		return ""

@@ -51,6 +51,8 @@ func (c *Pages) Routes() []access.Route {
 		c.Form("/attention/confirm", c.confirmSettle),
 		c.Post("/attention/settle", c.settleItems),
 		c.Post("/attention/undo", c.reopenItems),
+		c.Get(differencesPath, c.differencesPage),
+		c.Post(differencesPath, c.actOnDifferences),
 	}
 	if c.Break != nil {
 		all = append(all, c.Get("/break", c.breakPage), c.Post("/break", c.pressButton))

@@ -12,6 +12,7 @@ var InOwnWords = []trouble.Code{
 	trouble.NotAdopted, trouble.OnHold, trouble.CopyUnconfirmed, trouble.BackupOpen, trouble.FileGone, trouble.FileRestored, trouble.DatabasePromoted, // home/after_restore.go
 	trouble.FileOnlyWAL, trouble.FileEmpty, trouble.FileCut, trouble.FileSpoilt, trouble.FileOnFullDisk, trouble.FileReadOnly, // home/after_restore.go
 	trouble.DeliveriesAside, trouble.OrdersRefused, trouble.TakenBack, trouble.MoneyQuestions, trouble.OrdersHeld, trouble.EventsDiffer, // home/needs.go
+	trouble.RestoreDiffers,                                                                                       // home/differences.go
 	trouble.LinesUnmatched,                                                                                       // sentences
 	trouble.RelayPaused,                                                                                          // stopSentence
 	trouble.TargetRefuses, trouble.TargetPaused, trouble.FamilyPaused, trouble.TargetOffline, trouble.TargetHeld, // targetSentences

@@ -44,6 +44,10 @@ type Backup struct {
 	Identity   store.ShopFile
 	OpenedWith string // see store.Lineage.Had
 
+	Compared   store.Compared // with the database, when the backup was opened
+	ComparedAt time.Time
+	CompareErr error // the restore compares again, so this stops nothing
+
 	path   string
 	upload *store.Scratch // nil for one that was found
 	copy   *whole.Copy    // nil while it is sealed
@@ -224,5 +228,8 @@ func (b *Backup) open(ctx context.Context, key string, d *Desk) error {
 	case err != nil:
 		return fmt.Errorf("%w: %v", whole.ErrCutShort, err)
 	}
-	return nil
+	b.ComparedAt = d.Disk.WithDefaults().Now()
+	request := store.RestoreRequest{From: b.copy.Database(), To: d.file, OpenedWith: b.OpenedWith, Who: "comanda"}
+	b.Compared, b.CompareErr = store.CompareBackup(ctx, request, d.Disk)
+	return ctx.Err()
 }

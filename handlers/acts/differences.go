@@ -1,0 +1,238 @@
+package acts
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"comanda/store"
+)
+
+// ErrNoDifference is returned for a number that no open difference has.
+var ErrNoDifference = errors.New("no open difference has this number: it may have been dealt with meanwhile")
+
+// Difference is something that the file which a restore has replaced knew better, with the ways to deal with it.
+type Difference struct {
+	store.Difference
+	Text     string `json:"text"`         // what that file knew, in English
+	At       int64  `json:"at,omitempty"` // when it happened
+	Holds    bool   `json:"holds"`        // what it concerns waits for a person
+	CanEnter bool   `json:"can_enter"`    // see EnterAgain
+
+	// What it concerns, as far as this database has that.
+	OrderID    string `json:"order_id,omitempty"`
+	CustomerID string `json:"customer_id,omitempty"`
+	TicketID   int64  `json:"ticket_id,omitempty"`
+	RunID      int64  `json:"run_id,omitempty"`
+
+	known any // a pointer to its kind's store.Known type
+}
+
+// IsHere reports whether this database has what the difference concerns.
+func (d Difference) IsHere() bool {
+	return d.OrderID != "" || d.CustomerID != "" || d.TicketID != 0 || d.RunID != 0
+}
+
+// CheckDifferenceKind returns a Problem for a kind that does not exist. "" stands for all kinds.
+func CheckDifferenceKind(kind store.DifferenceKind) error {
+	if kind == "" || slices.Contains(store.DifferenceKinds, kind) {
+		return nil
+	}
+	return Problem(fmt.Sprintf("there is no kind %.40q: the kinds are movement, decision, run, rerun, ticket, limit and sale", kind))
+}
+
+// Differences lists the open differences after a number, of one kind or with "" of all.
+func Differences(tx *store.Tx, kind store.DifferenceKind, after int64, limit int) ([]Difference, error) {
+	rows, err := tx.DifferencesOfKind(kind, after, limit)
+	if err != nil {
+		return nil, err
+	}
+	return store.Map(tx, rows, func(row store.Difference) (Difference, error) { return readDifference(tx, row) })
+}
+
+func readDifference(tx *store.Tx, row store.Difference) (Difference, error) {
+	d := Difference{Difference: row, Holds: !row.Kind.IsOnlyListed(), known: knownOf(row)}
+	var err error
+	switch known := d.known.(type) {
+	case *store.KnownMovement:
+		d.At, d.CanEnter = known.At, known.CanEnter()
+		if known.Entry != nil {
+			err = d.findCustomer(tx)
+		} else {
+			err = d.findOrder(tx)
+		}
+	case *store.KnownDecision:
+		d.At, err = known.At, d.findOrder(tx)
+	case *store.KnownSale:
+		d.At = known.At
+	case *store.KnownLimit:
+		err = d.findCustomer(tx)
+	case *store.KnownTicket:
+		d.At, err = known.EndedAt, d.findTicket(tx)
+	case *store.KnownRun:
+		d.At, err = known.EndedAt, d.findRun(tx)
+	case *store.KnownRerun:
+		d.At, err = known.AddedAt, d.findRun(tx)
+	}
+	d.Text = d.In(English)
+	return d, err
+}
+
+// knownOf is nil for a row that can't be read. Such a row is still listed, so that a person can dismiss it.
+func knownOf(row store.Difference) any {
+	known := map[store.DifferenceKind]any{
+		store.OfMovement: &store.KnownMovement{}, store.OfDecision: &store.KnownDecision{}, store.OfSale: &store.KnownSale{},
+		store.OfLimit: &store.KnownLimit{}, store.OfTicket: &store.KnownTicket{}, store.OfRun: &store.KnownRun{}, store.OfRerun: &store.KnownRerun{},
+	}[row.Kind]
+	if err := json.Unmarshal(row.Known, known); err != nil {
+		return nil
+	}
+	return known
+}
+
+func (d *Difference) findOrder(tx *store.Tx) error {
+	_, found, err := tx.Order(d.Subject)
+	if found {
+		d.OrderID = d.Subject
+	}
+	return err
+}
+
+func (d *Difference) findCustomer(tx *store.Tx) error {
+	_, found, err := tx.Customer(d.Subject)
+	if found {
+		d.CustomerID = d.Subject
+	}
+	return err
+}
+
+func (d *Difference) findTicket(tx *store.Tx) error {
+	t, found, err := tx.KeyHolder(d.Subject)
+	if found {
+		d.TicketID = t.ID
+	}
+	return err
+}
+
+func (d *Difference) findRun(tx *store.Tx) error {
+	run, err := tx.RunByKey(d.Subject)
+	if errors.Is(err, store.ErrNotFound) { // its ticket may not have started it yet
+		return d.findTicket(tx)
+	}
+	d.RunID = run.ID
+	return err
+}
+
+// Command is the next step as the arguments of comanda, or nil until the subject has arrived again. It never dismisses a
+// difference that holds something, since advice must be safe to follow unread.
+func (d Difference) Command() []string {
+	switch {
+	case d.CanEnter:
+		return []string{"differences", "enter", fmt.Sprint(d.ID)}
+	case !d.Holds:
+		return []string{"differences", "dismiss", fmt.Sprint(d.ID)}
+	case d.RunID != 0:
+		return []string{"runs", "show", fmt.Sprint(d.RunID)}
+	case d.TicketID != 0:
+		return []string{"tickets", "show", fmt.Sprint(d.TicketID)}
+	case d.OrderID != "":
+		return []string{"order", "show", d.OrderID}
+	case d.CustomerID != "":
+		return []string{"credit", "history", d.CustomerID}
+	}
+	return nil
+}
+
+// DifferenceReport is the result of an act on differences.
+type DifferenceReport struct {
+	Text    string `json:"text"`
+	Closed  int64  `json:"closed"`  // how many differences the act has ended
+	Entered bool   `json:"entered"` // it has noted money
+
+	word string
+}
+
+func newDifferenceReport(word string, closed int64) DifferenceReport {
+	r := DifferenceReport{Closed: closed, Entered: word == "entered", word: word}
+	r.Text = r.In(English)
+	return r
+}
+
+func openDifference(tx *store.Tx, id int64) (Difference, error) {
+	row, isOpen, err := tx.DifferenceByID(id)
+	if err != nil {
+		return Difference{}, err
+	}
+	if !isOpen {
+		return Difference{}, ErrNoDifference
+	}
+	return readDifference(tx, row)
+}
+
+// EnterAgain notes the money of a difference once, and sends nothing. It fails with ErrNoDifference or store.ErrCannotEnter.
+func EnterAgain(tx *store.Tx, id int64, who string) (DifferenceReport, error) {
+	d, err := openDifference(tx, id)
+	if err != nil {
+		return DifferenceReport{}, err
+	}
+	if !d.CanEnter {
+		return DifferenceReport{}, fmt.Errorf("%w: it is no money, or money of the till", store.ErrCannotEnter)
+	}
+	entered, err := tx.EnterAgain(id, who)
+	if entered {
+		return newDifferenceReport("entered", 1), err
+	}
+	return newDifferenceReport("arrived", 1), err
+}
+
+// ErrDismissalNeedsReason is the Problem of a dismissal that would end a hold unexplained.
+const ErrDismissalNeedsReason = Problem("this difference holds back what it concerns, also if that arrives later: give a reason to dismiss it")
+
+// DismissDifference closes a difference without entering it. It fails with ErrNoDifference or a Problem.
+func DismissDifference(tx *store.Tx, id int64, who, reason string) (DifferenceReport, error) {
+	if err := CheckReason(reason); err != nil {
+		return DifferenceReport{}, err
+	}
+	d, err := openDifference(tx, id)
+	if err != nil {
+		return DifferenceReport{}, err
+	}
+	if d.Holds && strings.TrimSpace(reason) == "" {
+		return DifferenceReport{}, ErrDismissalNeedsReason
+	}
+	detail := string(d.Kind)
+	if !d.isOfCustomer() { // a customer may have to be forgotten
+		detail += " " + d.Subject
+	}
+	if reason != "" {
+		detail += ": " + reason
+	}
+	return newDifferenceReport("dismissed", 1), tx.DismissDifference(id, who, detail)
+}
+
+func (d Difference) isOfCustomer() bool {
+	movement, isMovement := d.known.(*store.KnownMovement)
+	return d.Kind == store.OfLimit || (isMovement && movement.Entry != nil)
+}
+
+// DismissListed closes all differences of a kind that is only listed, or with "" of all such kinds. It may return a Problem.
+func DismissListed(tx *store.Tx, kind store.DifferenceKind, who string) (DifferenceReport, error) {
+	if kind != "" && !kind.IsOnlyListed() {
+		return DifferenceReport{}, Problem("only the kinds sale and limit can be dismissed all at once: dismiss any other difference by its number")
+	}
+	var closed int64
+	for _, one := range store.DifferenceKinds {
+		isMeant := one == kind || (kind == "" && one.IsOnlyListed())
+		if !isMeant {
+			continue
+		}
+		n, err := tx.DismissDifferences(one, who)
+		if err != nil {
+			return DifferenceReport{}, err
+		}
+		closed += n
+	}
+	return newDifferenceReport("dismissed", closed), nil
+}

@@ -1,0 +1,56 @@
+package cli
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"comanda/store/pgtest"
+	"comanda/store/storetest"
+	"comanda/store/testrun"
+)
+
+func TestDifferenceCommands(t *testing.T) {
+	testrun.Slow(t, "runs many commands")
+	pgtest.FileOnly(t, "backups")
+	b, path := shop(t)
+	backup := filepath.Join(filepath.Dir(path), "b.db")
+	run := func(code int, args string, wants ...string) string {
+		t.Helper()
+		got := b.run(strings.Fields(strings.Replace(args, "BACKUP", backup, 1))...)
+		said := b.out.String() + b.err.String()
+		if got != code {
+			t.Fatalf("%s exits %d, want %d: %s", args, got, code, said)
+		}
+		for _, want := range wants {
+			if !strings.Contains(said, want) {
+				t.Errorf("%s does not say %q: %s", args, want, said)
+			}
+		}
+		return said
+	}
+	run(0, "backup BACKUP")
+	if said := run(0, "restore BACKUP") + run(0, "doctor"); strings.Contains(said, "differences") || strings.Contains(said, "compared") {
+		t.Errorf("a restore without differences asks something new: %s", said)
+	}
+	run(0, "restore BACKUP --db "+backup+".new", "can't be compared with what happened after it, because no file is here")
+
+	storetest.Exec(t, path, `WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 30)
+		INSERT INTO comanda_differences SELECT i, 'A-' || i, 'sale', '', '{"amount":"20.00","currency":"MXN"}', 1 FROM n
+		UNION ALL SELECT 31, 'pay:7', 'run', '', '{"workflow":"pay","state":"rolling_back","cancelled":true}', 1`)
+	run(0, "restore BACKUP", "the replaced file knew better: 1 run, 30 lost sales")
+	run(0, "restore BACKUP --json", `"run": 1`, `"sale": 30`, `"not_compared": []`)
+	run(0, "doctor", "run pay:7 (pay) was cancelled: it waits if it arrives again", "sale A-10 was made for 20.00 MXN: `comanda differences dismiss", "and 20 more")
+	run(0, "differences list", "A-30", "pay:7")
+	run(2, "differences list --kind sales", "the kinds are")
+	run(2, "differences dismiss", "either the number")
+	run(2, "differences dismiss --all --kind run", "by its number")
+	run(0, "differences dismiss --all", "30 differences are dismissed")
+
+	number := strings.Fields(strings.Split(run(0, "differences list"), "\n")[1])[0]
+	run(1, "differences enter "+number, "can't be entered again")
+	run(2, "differences dismiss "+number, "give a reason")
+	run(0, "differences dismiss --reason test --json "+number, `"closed": 1`)
+	run(1, "differences dismiss "+number, "no open difference")
+	run(0, "differences list --json", "[]")
+}
