@@ -59,6 +59,7 @@ func readDifference(tx *store.Tx, row store.Difference) (Difference, error) {
 	case *store.KnownMovement:
 		d.At, d.CanEnter = known.At, known.CanEnter()
 		if known.Entry != nil {
+			d.Holds = false
 			err = d.findCustomer(tx)
 		} else {
 			err = d.findOrder(tx)
@@ -131,7 +132,7 @@ func (d Difference) Command() []string {
 	switch {
 	case d.CanEnter:
 		return []string{"differences", "enter", fmt.Sprint(d.ID)}
-	case !d.Holds:
+	case d.Kind.IsOnlyListed():
 		return []string{"differences", "dismiss", fmt.Sprint(d.ID)}
 	case d.RunID != 0:
 		return []string{"runs", "show", fmt.Sprint(d.RunID)}
@@ -187,8 +188,8 @@ func EnterAgain(tx *store.Tx, id int64, who string) (DifferenceReport, error) {
 	return newDifferenceReport("arrived", 1), err
 }
 
-// ErrDismissalNeedsReason is the Problem of a dismissal that would end a hold unexplained.
-const ErrDismissalNeedsReason = Problem("this difference holds back what it concerns, also if that arrives later: give a reason to dismiss it")
+// ErrDismissalNeedsReason is the Problem of a dismissal that would end a hold, or drop money, unexplained.
+const ErrDismissalNeedsReason = Problem("once this difference is dismissed, comanda forgets it and holds nothing back for it: give a reason")
 
 // DismissDifference closes a difference without entering it. It fails with ErrNoDifference or a Problem.
 func DismissDifference(tx *store.Tx, id int64, who, reason string) (DifferenceReport, error) {
@@ -199,7 +200,7 @@ func DismissDifference(tx *store.Tx, id int64, who, reason string) (DifferenceRe
 	if err != nil {
 		return DifferenceReport{}, err
 	}
-	if d.Holds && strings.TrimSpace(reason) == "" {
+	if !d.Kind.IsOnlyListed() && strings.TrimSpace(reason) == "" {
 		return DifferenceReport{}, ErrDismissalNeedsReason
 	}
 	detail := string(d.Kind)

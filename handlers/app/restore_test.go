@@ -137,7 +137,7 @@ func TestRestoreInARunningShop(t *testing.T) {
 		o.command("backup", o.dir+"/monday.db")
 		o.sellCoffee("2")
 		o.addUser("ana", theirPhrase)
-		opened := o.pick(o.get("/restore").value("backup"), "").has("goes back", "1 order more", "Password of ana")
+		opened := o.pick(o.get("/restore").value("backup"), "").has("goes back", "1 lost sale", "Password of ana")
 		o.act(opened, "restore&yours=wrong").has("not your current password")
 		token := strings.Fields(o.command("token", "add", "p", "--role", "operate"))
 		if answer := o.sendAs(token, "/restore/act"); answer != 403 {

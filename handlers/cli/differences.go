@@ -44,7 +44,7 @@ func (c *differencesListCmd) Run(s *session) error {
 func nextStep(d acts.Difference) string {
 	arguments := d.Command()
 	if arguments == nil {
-		return "it waits if it arrives again"
+		return "it has not arrived again"
 	}
 	for i, argument := range arguments {
 		arguments[i] = shellQuote(argument)
@@ -64,7 +64,7 @@ func (c *differencesEnterCmd) Run(s *session) error {
 
 type differencesDismissCmd struct {
 	Number *int64               `arg:"" optional:"" help:"The difference, as differences list has it."`
-	Reason string               `env:"-" placeholder:"TEXT" help:"Why. It is needed for all but a lost sale or a credit limit, since the difference then holds nothing back any more."`
+	Reason string               `env:"-" placeholder:"TEXT" help:"Why. Every kind but sale and limit needs one, since comanda then holds nothing back for the difference."`
 	All    bool                 `env:"-" help:"Dismiss all lost sales and credit limits. The other kinds stay."`
 	Kind   store.DifferenceKind `env:"-" placeholder:"KIND" help:"With --all: only sale, or only limit."`
 	fileFlag

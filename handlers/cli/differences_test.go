@@ -40,7 +40,7 @@ func TestDifferenceCommands(t *testing.T) {
 		UNION ALL SELECT 31, 'pay:7', 'run', '', '{"workflow":"pay","state":"rolling_back","cancelled":true}', 1`)
 	run(0, "restore BACKUP", "the replaced file knew better: 1 run, 30 lost sales")
 	run(0, "restore BACKUP --json", `"run": 1`, `"sale": 30`, `"not_compared": []`)
-	run(0, "doctor", "run pay:7 (pay) was cancelled: it waits if it arrives again", "sale A-10 was made for 20.00 MXN: `comanda differences dismiss", "and 20 more")
+	run(0, "doctor", "run pay:7 (pay) was cancelled: it has not arrived again", "sale A-10 was made for 20.00 MXN: `comanda differences dismiss", "and 20 more")
 	run(0, "differences list", "A-30", "pay:7")
 	run(2, "differences list --kind sales", "the kinds are")
 	run(2, "differences dismiss", "either the number")

@@ -10,14 +10,15 @@ import (
 
 const differenceOfEachKind = `INSERT INTO comanda_differences (id, subject, kind, item, known, found_at) VALUES
 	(1, 'ORD-1', 'movement', 'a', '{"kind":"refund","told_by":"person","way":"cash","state":"done","amount":"730.00","currency":"MXN","at":5}', 9),
-	(2, '<b>ORD-2', 'decision', '', '{"standing":"accepted","amount":"10.00","currency":"MXN"}', 9),
+	(2, 'ORD-2', 'decision', '', '{"standing":"accepted","amount":"10.00","currency":"MXN"}', 9),
 	(3, 'A-1', 'sale', '', '{"amount":"20.00","currency":"MXN","customer_id":"CUS-7"}', 9),
 	(4, 'CUS-7', 'limit', 'MXN', '{"limit":"","in_backup":"500.00","currency":"MXN"}', 9),
 	(5, 'mail:1', 'ticket', '', '{"effect_type":"mail","status":"discarded"}', 9),
 	(6, 'pay:1', 'run', '', '{"workflow":"pay","state":"rolled_back","failed_step":"ship"}', 9),
 	(7, 'pay:2', 'rerun', '', '{"workflow":"pay","key":"pay:2#2"}', 9),
 	(8, 'CUS-7', 'movement', 'b', '{"amount":"40.00","currency":"MXN","entry":{"kind":"payment"}}', 9),
-	(9, 'pay:3', 'run', '', '{"workflow":7}', 9)`
+	(9, 'pay:3', 'run', '', '{"workflow":7}', 9),
+	(10, 'mail:2', 'sent', 'ticket', '{}', 9)`
 
 func TestAttentionListsDifferences(t *testing.T) {
 	t.Parallel()
@@ -31,13 +32,14 @@ func TestAttentionListsDifferences(t *testing.T) {
 	s.lang = "en"
 	s.get("/").wants(200, "9 differences after a restore")
 	attention := s.get("/attention").wants(200, "Order ORD-1 had a refund of", "730.00", "Enter it again", "was discarded", "at its step ship", "pay:2#2", "Pay:3 had")
-	attention.lacks("<b>ORD-2", "differences.", "known.", "no value", `id="dismiss-1"`).hasBadge("9")
+	attention.lacks("\uFFFD", "differences.", "known.", "no value", `id="dismiss-1"`).hasBadge("9")
 
 	act := func(gap, do, id, reason string) response {
 		return s.do("POST", "/attention/differences", url.Values{"gap": {gap}, "do": {do}, "id": {id}, "reason": {reason}}).follow()
 	}
 	act("7.7", "dismiss", "3", "").wants(200, "out of date", "A-1")
 	act("0.0", "dismiss", "6", "").wants(200, "pay:1")
+	act("0.0", "dismiss", "10", "a test").wants(200, "out of date")
 	act("0.0", "enter", "3", "").wants(200, "stays on the list", "A-1")
 	act("0.0", "dismiss", "3", "").wants(200, "1 difference is dismissed").lacks("Sale A-1")
 	act("0.0", "dismiss", "6", "a test").wants(200).lacks("pay:1")

@@ -139,7 +139,7 @@ var bannersOfAShop = strings.Fields(`loss.no_till loss.note.cashiers
 	restored.till_repair restored.till_losses restored.held restored.held_how restored.done_undated restored.step.lost_lists
 	restored.step.lost_debts restored.step.lost_stock restored.how.lost_lists restored.how.lost_debts restored.how.lost_stock
 	restored.say_steps_promoted restored.say_left_promoted
-	restore.last_order restore.later restore.note.forgotten restore.note.closed`)
+	restore.last_order restore.note.forgotten restore.note.closed`)
 
 // The pages about a lost, held or restored file, about backups and about errors have states that no walk of the links reaches.
 func TestNoBannerTellsAnOutboxOfShops(t *testing.T) {

@@ -6,8 +6,12 @@ import (
 	"comanda/store/internal/engine"
 )
 
-// DifferenceKinds are all kinds, the most urgent first.
+// DifferenceKinds are the kinds that a person sees, the most urgent first.
 var DifferenceKinds = []DifferenceKind{OfMovement, OfDecision, OfRun, OfRerun, OfTicket, OfLimit, OfSale}
+
+// isShown is DifferenceKinds as a condition on a row.
+const isShown = `kind IN ('` + string(OfMovement) + `', '` + string(OfDecision) + `', '` + string(OfRun) + `', '` + string(OfRerun) + `',
+	'` + string(OfTicket) + `', '` + string(OfLimit) + `', '` + string(OfSale) + `')`
 
 // IsOnlyListed reports whether a difference of this kind holds nothing back.
 func (k DifferenceKind) IsOnlyListed() bool { return k == OfSale || k == OfLimit }
@@ -23,8 +27,7 @@ func (c DifferenceCounts) Total() (total int64) {
 	return total
 }
 
-// The table is empty except after a restore.
-const sqlCountDifferences = `SELECT kind, count(*) FROM comanda_differences GROUP BY kind`
+const sqlCountDifferences = `SELECT kind, count(*) FROM comanda_differences WHERE ` + isShown + ` GROUP BY kind`
 
 // CountDifferences counts the open differences.
 func (tx *Tx) CountDifferences() (DifferenceCounts, error) {
@@ -49,7 +52,7 @@ func (tx *Tx) DifferencesOfKind(kind DifferenceKind, after int64, limit int) ([]
 	return engine.Collect(tx.sql, sqlDifferencesOfKind, []any{after, string(kind), limit}, ScanDifference)
 }
 
-const sqlDifferenceByID = `SELECT ` + DifferenceColumns + ` FROM comanda_differences WHERE id = $1`
+const sqlDifferenceByID = `SELECT ` + DifferenceColumns + ` FROM comanda_differences WHERE id = $1 AND ` + isShown
 
 // DifferenceByID reads a difference, and reports whether it is open.
 func (tx *Tx) DifferenceByID(id int64) (Difference, bool, error) {
@@ -78,5 +81,9 @@ func (tx *Tx) DismissDifferences(kind DifferenceKind, who string) (int64, error)
 	if n == 0 {
 		return 0, nil
 	}
-	return n, tx.Log(who, "differences dismissed", fmt.Sprint(kind, " differences"), fmt.Sprint(n))
+	subject := "lost sales"
+	if kind == OfLimit {
+		subject = "lost limits"
+	}
+	return n, tx.Log(who, "differences dismissed", subject, fmt.Sprint(n))
 }

@@ -60,9 +60,6 @@ func (s *deskState) OtherShop() bool {
 // Barred reports whether another shop's trade stands in the way.
 func (s *deskState) Barred() bool { return s.OtherShop() && s.Here.Traded }
 
-// Later is how many orders the box has more than the backup.
-func (s *deskState) Later() int64 { return max(0, s.Here.Orders-s.Backup.Orders) }
-
 // RestorePage is GET /restore. After a restore it tells how that has ended.
 func (c *Pages) RestorePage(v *page.Visit) error {
 	desk := c.Recovery

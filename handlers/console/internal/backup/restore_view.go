@@ -75,7 +75,6 @@ type openedView struct {
 	EndsInterim        bool      // it takes the place of the shop that was begun anew
 	FollowsLostInterim bool      // the same, if that shop's file is lost too
 	GoesBack           bool      // real trade would be lost
-	LaterOrders        int64     // that the backup lacks
 	EndsTrials         bool
 	Confirmation       *restoreConfirmation // nil if it is barred
 	Offers             *backupOffers        // nil while the server only shows a backup
@@ -202,7 +201,6 @@ func newOpenedView(l *page.Language, desk *deskState, wayIn *wayInView, isForSho
 		view.FollowsLostInterim = desk.Loss != nil
 	case desk.Here.Traded || desk.HereDamaged:
 		view.GoesBack = true
-		view.LaterOrders = desk.Later()
 	case desk.Here.Orders > 0 || desk.Here.Matters:
 		view.EndsTrials = true
 	}
