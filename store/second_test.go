@@ -22,7 +22,7 @@ import (
 func filesOwn() []string {
 	return append([]string{sqlText("backup.sqlTables"), sqlText("backup.sqlIndexesOf"), sqlText("doctor.sqlSchema"), sqlText("backup.sqlOrphans"),
 		sqlText("backup.sqlDescribe"), sqlText("backup.sqlHomeTable"), sqlText("backup.sqlInsertHome"), sqlText("backup.sqlSecondPage"),
-		sqlText("outbox.sqlNewHome"), sqlText("restore.sqlReplacedHas"), sqlText("restore.sqlReplacedHasCodes"),
+		sqlText("backup.sqlHasTables"), sqlText("outbox.sqlNewHome"), sqlText("restore.sqlReplacedHas"), sqlText("restore.sqlReplacedHasCodes"),
 		sqlText("retain.sqlHasLitestream"), sqlText("retain.sqlTxResultSlice"), sqlText("retain.sqlTxResultsOf"), sqlText("retain.sqlTxResult"),
 		sqlText("retain.sqlForgetTxResult"), sqlText("upgrade.sqlTriggerText")}, views.SQLDerivedRows...)
 }

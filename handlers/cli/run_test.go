@@ -353,7 +353,7 @@ func TestHelpListsWhatExists(t *testing.T) {
 		"runs list", "runs show", "runs start", "runs signal", "runs cancel", "runs continue", "runs end", "runs dismiss", "runs refresh", "runs supply", "runs rerun",
 		"targets list", "targets test", "targets check", "targets pause", "targets resume", "targets local",
 		"app-db status", "app-db start", "app-db detach",
-		"passwd", "code", "token add", "token list", "token revoke", "world", "sql", "backup", "restore", "repair", "upgrade", "migrate", "move", "service install", "service remove", "config check", "source list", "source save", "source retry", "source close", "source test", "preset",
+		"passwd", "code", "token add", "token list", "token revoke", "world", "sql", "backup", "restore", "repair", "upgrade", "migrate", "move", "differences list", "differences enter", "differences dismiss", "service install", "service remove", "config check", "source list", "source save", "source retry", "source close", "source test", "preset",
 		"centre add", "centre revoke", "centre boxes", "centre orders", "centre report", "centre resend", "articles import", "articles list", "articles export", "articles unmatched", "articles match", "till export", "reconcile", "prune", "replay", "forget", "completion", "man", "help", "version"}
 	got, err := Commands()
 	if diff := cmp.Diff(want, got); diff != "" || err != nil {
