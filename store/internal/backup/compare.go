@@ -57,7 +57,8 @@ func whyNoFile(ctx context.Context, path string, isSameShop bool) NoFile {
 	case !isSameShop:
 		return FileUnreadable
 	}
-	if _, err := askRemains(ctx, path, sqlHasTables); err != nil { // its ballast has named the shop
+	hasTables, _ := askRemains(ctx, path, sqlHasTables) // false after an error
+	if !hasTables {                                     // only its ballast has named the shop
 		return FileUnreadable
 	}
 	return ""
