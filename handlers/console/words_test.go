@@ -164,7 +164,7 @@ func literalsOf(t *testing.T, root string) map[string]bool {
 // Why an act is refused is said in the reader's language, whatever the reason.
 func TestRefusalsSpeak(t *testing.T) {
 	t.Parallel()
-	reasons := append(store.Objections(), acts.NoTicket, acts.UnreadRows)
+	reasons := append(store.Objections(), acts.NoTicket, acts.UnreadRows, acts.Differs)
 	for _, code := range page.Languages {
 		words := readWords(t, code)
 		for _, o := range reasons {

@@ -57,6 +57,7 @@ type writer struct {
 	*queue.Effect[int]
 	db    *sql.DB
 	calls atomic.Int32
+	last  *queue.Queue // the one that startOnNewDatabase has started
 }
 
 func newWriter(t *testing.T, then func(ctx context.Context, tx *sql.Tx, call int) error) *writer {
@@ -75,9 +76,12 @@ func newWriterOn(db *sql.DB, then func(ctx context.Context, tx *sql.Tx, call int
 
 // startOnNewDatabase starts a queue that knows nothing of earlier ones, as after the loss of its database.
 func (w *writer) startOnNewDatabase(t *testing.T, more ...queue.Task) *queue.Queue {
-	q := open(t, queue.Config{Database: storetest.Path(t), AppDB: w.db, Tasks: append(more, w.Effect)})
-	q.Start()
-	return q
+	if w.last != nil {
+		noError(t, w.last.Close())
+	}
+	w.last = open(t, queue.Config{Database: storetest.Path(t), AppDB: w.db, Tasks: append(more, w.Effect)})
+	w.last.Start()
+	return w.last
 }
 
 func (w *writer) want(t *testing.T, calls, rows int) {
