@@ -66,7 +66,14 @@ func (s *restoredShop) enterAll(subject string, want int) {
 		}
 		for range 2 {
 			var entered bool
-			s.do(func(tx *store.Tx) (err error) { entered, err = tx.EnterAgain(d.ID, "ana"); return err })
+			s.do(func(tx *store.Tx) (err error) {
+				entered, err = tx.EnterAgain(d.ID, "ana")
+				if errors.Is(err, store.ErrCannotEnter) { // the operator knows that the equal note is this money
+					s.asked++
+					return tx.DismissDifference(d.ID, "ana", "noted by hand")
+				}
+				return err
+			})
 			if entered {
 				got++
 			}
@@ -246,6 +253,9 @@ func TestMoneyThatArrivesAgainIsEnteredOnce(t *testing.T) {
 	for order, entered := range map[string]int{"new id": 0, "two equal": 1, "part": 1, "failed": 1} {
 		s.enterAll(order, entered)
 	}
+	if s.asked != 2 {
+		t.Errorf("the operator was asked about %d equal notes, want 2", s.asked)
+	}
 	s.noteCash("two equal", "first", "100") // under its old id it is the note that was entered
 	s.drain()
 	s.differs()
@@ -332,4 +342,31 @@ func TestEnteringCashAgainSendsNoRecordToTheShop(t *testing.T) {
 	s.goBackTo(backup)
 	s.enterAll("shop/1", 1)
 	s.has("shop/1", "done, back 100.00, cash, record?")
+}
+
+func TestNoteThatWasMadeAgainByHandIsNotEnteredTwice(t *testing.T) {
+	s := newComparedShop(t)
+	s.accept("order")
+	backup := s.backUp()
+	s.noteCash("order", "first", "300")
+	s.goBackTo(backup)
+	s.noteCash("order", "again", "300")
+	s.goBackTo(backup)
+	s.enterAll("order", 1)
+	if s.asked != 1 {
+		t.Errorf("the operator was asked %d times, want once", s.asked)
+	}
+}
+
+func TestReusedIDOfAnotherAmountLeavesTheDifference(t *testing.T) {
+	s := newComparedShop(t)
+	s.accept("order")
+	backup := s.backUp()
+	s.noteCash("order", "7", "730")
+	s.goBackTo(backup)
+	s.noteCash("order", "7", "50")
+	s.differs("movement order")
+	s.enterAll("order", 1)
+	s.drain()
+	s.has("order", "done, back 780.00, cash, cash")
 }

@@ -35,6 +35,7 @@ type restoredShop struct {
 	real       []string
 	limits     []store.Limit
 	compensate bool
+	asked      int // how often EnterAgain has left the decision to the operator
 }
 
 func newRestoredShop(t *testing.T, real ...string) *restoredShop {

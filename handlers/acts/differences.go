@@ -129,9 +129,12 @@ func (d *Difference) findRun(tx *store.Tx) error {
 // Command is the next step as the arguments of comanda, or nil until the subject has arrived again. It never dismisses a
 // difference that holds something, since advice must be safe to follow unread.
 func (d Difference) Command() []string {
+	limit, isLimit := d.known.(*store.KnownLimit)
 	switch {
 	case d.CanEnter:
 		return []string{"differences", "enter", fmt.Sprint(d.ID)}
+	case isLimit && limit.Limit != "":
+		return []string{"credit", "set", d.Subject, limit.Limit, limit.Currency}
 	case d.Kind.IsOnlyListed():
 		return []string{"differences", "dismiss", fmt.Sprint(d.ID)}
 	case d.RunID != 0:
@@ -179,7 +182,7 @@ func EnterAgain(tx *store.Tx, id int64, who string) (DifferenceReport, error) {
 		return DifferenceReport{}, err
 	}
 	if !d.CanEnter {
-		return DifferenceReport{}, fmt.Errorf("%w: it is no money, or money of the till", store.ErrCannotEnter)
+		return DifferenceReport{}, fmt.Errorf("%w: only a refund, a payment or a charge can be, and a return at the till is made again there", store.ErrCannotEnter)
 	}
 	entered, err := tx.EnterAgain(id, who)
 	if entered {

@@ -32,7 +32,7 @@ func TestAttentionListsDifferences(t *testing.T) {
 	s.lang = "en"
 	s.get("/").wants(200, "9 differences after a restore")
 	attention := s.get("/attention").wants(200, "Order ORD-1 had a refund of", "730.00", "Enter it again", "was discarded", "at its step ship", "pay:2#2", "Pay:3 had")
-	attention.lacks("\uFFFD", "differences.", "known.", "no value", `id="dismiss-1"`).hasBadge("9")
+	attention.lacks("\uFFFD", "differences.", "known.", "no value").hasBadge("9")
 
 	act := func(gap, do, id, reason string) response {
 		return s.do("POST", "/attention/differences", url.Values{"gap": {gap}, "do": {do}, "id": {id}, "reason": {reason}}).follow()

@@ -75,14 +75,6 @@ func (tx *Tx) Differences(after int64, limit int) ([]Difference, error) {
 	return engine.Collect(tx.sql, sqlDifferences, []any{after, limit}, ScanDifference)
 }
 
-// By comanda_differences_subject.
-const sqlDifferencesOf = `SELECT ` + DifferenceColumns + ` FROM comanda_differences WHERE subject = $1 ORDER BY kind, item`
-
-// DifferencesOf lists the open differences of a subject. An order's id may equal a key, so callers look at the kinds.
-func (tx *Tx) DifferencesOf(subject string) ([]Difference, error) {
-	return engine.Collect(tx.sql, sqlDifferencesOf, []any{subject}, ScanDifference)
-}
-
 const sqlCloseDifference = `DELETE FROM comanda_differences WHERE id = $1`
 
 // CloseDifference ends a difference, and reports whether it was open. The caller logs the act that has ended it.

@@ -174,13 +174,19 @@ func (c *comparison) countEquals() {
 		}
 	}
 	for _, equals := range members {
-		items := map[string]bool{} // one that is inherited may have been found again
+		// A fact of the replaced file may be an inherited one that a person had noted again there, so the two kinds don't add up.
+		inherited, found := map[string]bool{}, map[string]bool{}
 		for _, i := range equals {
-			items[c.found[i].Item] = true
+			d := c.found[i]
+			if d.ID != 0 {
+				inherited[d.Item] = true
+			} else if !inherited[d.Item] {
+				found[d.Item] = true
+			}
 		}
 		for _, i := range equals {
 			known, _ := shop.KnownOf[shop.KnownMovement](c.found[i])
-			known.Equals = len(items)
+			known.Equals = max(len(inherited), len(found))
 			c.found[i].Known, _ = json.Marshal(known) // it was read from JSON
 		}
 	}

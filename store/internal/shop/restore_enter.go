@@ -12,8 +12,11 @@ import (
 	"comanda/store/internal/outbox"
 )
 
-// Money has arrived since a restore if a report has one of its names. A person who notes it by hand gives it a new id,
-// so a note also counts as arrived once this file has as many new notes of its amount as the restore had lost.
+// Money has arrived since a restore if a report has one of its names. A person who notes it by hand gives it a new id, and
+// an equal amount proves nothing. So once this file has as many new notes of an amount as the restore had lost, a person decides.
+
+var errEqualSince = fmt.Errorf("%w: the same amount has been noted since the restore. If that is this money, dismiss the difference. "+
+	"If it is other money, note this one by hand, and then dismiss the difference", ErrCannotEnter)
 
 const sqlDifference = `SELECT ` + outbox.DifferenceColumns + ` FROM comanda_differences WHERE id = $1`
 
@@ -51,7 +54,13 @@ func (tx *Tx) enterInBook(d outbox.Difference, known KnownMovement, who string) 
 	if err != nil {
 		return false, err
 	}
-	entered = !known.IsAmong(b.Rows.Movements) && !b.isNotedSince(d, known)
+	entered = !known.IsAmong(b.Rows.Movements)
+	if entered && b.isNotedSince(d, known) {
+		return false, errEqualSince
+	}
+	if slices.ContainsFunc(b.Rows.Movements, known.hasLostIDTo) { // under its old names it would pass for that refund
+		known.OwnID, known.Key, known.Pays = "restored "+Digits(d.ID), "", ""
+	}
 	if entered {
 		if err := tx.bookKnown(b, known); err != nil {
 			return false, err
@@ -106,15 +115,16 @@ func (tx *Tx) bookKnown(b *OrderBook, known KnownMovement) (err error) {
 }
 
 func (tx *Tx) enterOnAccount(d outbox.Difference, known KnownMovement, who string) (entered bool, err error) {
-	hasArrived, err := tx.isOnAccountSince(d, known)
+	hasEqual, err := tx.isOnAccountSince(d, known)
 	if err != nil {
 		return false, err
 	}
-	if !hasArrived {
-		entered, err = tx.noteKnownEntry(*known.Entry, who)
-		if err != nil {
-			return false, err
-		}
+	if hasEqual {
+		return false, errEqualSince
+	}
+	entered, err = tx.noteKnownEntry(*known.Entry, who)
+	if err != nil {
+		return false, err
 	}
 	_, err = outbox.CloseDifference(tx.outboxTx, d.ID)
 	return entered, err

@@ -116,9 +116,19 @@ func (m KnownMovement) IsAmong(movements []book.Movement) bool {
 		if other.Kind == book.Payment || lacksFailure {
 			return false
 		}
-		sharesName := slices.ContainsFunc(NamesOf(other), func(name string) bool { return slices.Contains(m.Names, name) })
-		return sharesName || m.isWithinSum(other)
+		return (m.sharesName(other) && !m.hasLostIDTo(other)) || m.isWithinSum(other)
 	})
+}
+
+func (m KnownMovement) sharesName(other book.Movement) bool {
+	return slices.ContainsFunc(NamesOf(other), func(name string) bool { return slices.Contains(m.Names, name) })
+}
+
+// hasLostIDTo reports whether a person has given the id of this refund to one of another amount. Receipt numbers, which
+// serve as ids, come again after a restore.
+func (m KnownMovement) hasLostIDTo(other book.Movement) bool {
+	isNamedByPerson := m.Teller == other.Teller && (m.Teller == book.Person || m.Teller == book.Comanda)
+	return isNamedByPerson && m.sharesName(other) && shortNumber(m.Amount) != shortNumber(other.Amount)
 }
 
 // isWithinSum reports whether a shop's total of refunds in other is at least the one that the replaced file knew.

@@ -57,10 +57,9 @@ func newDifferenceRow(v *page.Visit, d acts.Difference, gap string) differenceRo
 	row := differenceRow{ID: d.ID, At: d.At, Gap: gap, Href: pathOfSubject(d), IsAwaited: d.Holds && !d.IsHere()}
 	row.Text = page.AsSentence(d.In(v.Lang.Locale()))
 	if v.MayOperate() {
-		hasOneButton := d.CanEnter && d.OrderID != "" // an account may refuse its entry, and an order may never come again
 		row.OffersEnter = d.CanEnter
 		row.OffersDismiss = d.Kind.IsOnlyListed()
-		row.OffersReason = !d.Kind.IsOnlyListed() && !hasOneButton
+		row.OffersReason = !d.Kind.IsOnlyListed() // folded away; money too may have been noted again by hand
 	}
 	return row
 }
