@@ -52,6 +52,16 @@ func Differences(tx *store.Tx, kind store.DifferenceKind, after int64, limit int
 	return store.Map(tx, rows, func(row store.Difference) (Difference, error) { return readDifference(tx, row) })
 }
 
+// LostMoney lists the movements of an order that only the replaced file has, and that nobody has dealt with yet.
+func LostMoney(tx *store.Tx, orderID string) ([]Difference, error) {
+	rows, err := tx.MovementDifferences(orderID)
+	if err != nil {
+		return nil, err
+	}
+	all, err := store.Map(tx, rows, func(row store.Difference) (Difference, error) { return readDifference(tx, row) })
+	return slices.DeleteFunc(all, Difference.isOfCustomer), err
+}
+
 func readDifference(tx *store.Tx, row store.Difference) (Difference, error) {
 	d := Difference{Difference: row, Holds: !row.Kind.IsOnlyListed(), known: knownOf(row)}
 	var err error

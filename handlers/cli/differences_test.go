@@ -53,4 +53,9 @@ func TestDifferenceCommands(t *testing.T) {
 	run(0, "differences dismiss --reason test --json "+number, `"closed": 1`)
 	run(1, "differences dismiss "+number, "no open difference")
 	run(0, "differences list --json", "[]")
+
+	storetest.Exec(t, path, `INSERT INTO comanda_differences SELECT 99, min(order_id), 'movement', 'a',
+		'{"kind":"refund","told_by":"person","way":"cash","amount":"730.00","currency":"MXN"}', 1 FROM orders`)
+	order := strings.Fields(strings.SplitN(run(0, "differences list"), "order ", 2)[1])[0]
+	run(0, "order show "+order, "a restore has lost this", "730.00 MXN")
 }

@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"strings"
 
+	"comanda/handlers/acts"
 	"comanda/handlers/mapping"
 	"comanda/handlers/order"
 	"comanda/schema/book"
@@ -27,8 +28,13 @@ type eventShowCmd struct {
 
 func (c *orderShowCmd) Run(s *session) error {
 	var story store.Story
+	var lost []acts.Difference
 	err := s.viewOrder(c.DB, &c.Order, func(tx *store.Tx) (err error) {
 		story, err = tx.BriefStory(c.Order)
+		if err != nil {
+			return err
+		}
+		lost, err = acts.LostMoney(tx, c.Order)
 		return err
 	})
 	switch {
@@ -36,6 +42,9 @@ func (c *orderShowCmd) Run(s *session) error {
 		return err
 	case c.JSON:
 		return s.json(story)
+	}
+	for _, d := range lost {
+		s.printf("a restore has lost this, so the figures below lack it: %s; see `comanda differences list`\n", s.show(d.Text))
 	}
 	return s.story(c.Order, story)
 }

@@ -45,6 +45,18 @@ func TestAttentionListsDifferences(t *testing.T) {
 	act("0.0", "dismiss", "6", "a test").wants(200).lacks("pay:1")
 }
 
+func TestLostMoneyStandsWhereItCouldBePaidAgain(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.decide("ORD-1")
+	s.decide("CUS-7")
+	storetest.Exec(t, s.db.Path(), differenceOfEachKind)
+	for _, path := range []string{"/orders/ORD-1", "/refund?order=ORD-1", "/money?order=ORD-1&do=note&id=n1"} {
+		s.get(path).wants(200, "Do not pay it out again", "had a refund of", "730.00")
+	}
+	s.get("/orders/CUS-7").wants(200).lacks("lost-money") // the customer of that id has a difference, not the order
+}
+
 func TestManyLostSalesHideNoMoney(t *testing.T) {
 	testrun.Slow(t, "adds 100,000 rows")
 	t.Parallel()

@@ -52,6 +52,14 @@ func (tx *Tx) DifferencesOfKind(kind DifferenceKind, after int64, limit int) ([]
 	return engine.Collect(tx.sql, sqlDifferencesOfKind, []any{after, string(kind), limit}, ScanDifference)
 }
 
+const sqlMovementDifferences = `SELECT ` + DifferenceColumns + ` FROM comanda_differences
+	WHERE subject = $1 AND kind = '` + string(OfMovement) + `' ORDER BY item`
+
+// MovementDifferences lists the open differences in the money of an order, or of a customer with the same id.
+func (tx *Tx) MovementDifferences(subject string) ([]Difference, error) {
+	return engine.Collect(tx.sql, sqlMovementDifferences, []any{subject}, ScanDifference)
+}
+
 const sqlDifferenceByID = `SELECT ` + DifferenceColumns + ` FROM comanda_differences WHERE id = $1 AND ` + isShown
 
 // DifferenceByID reads a difference, and reports whether it is open.

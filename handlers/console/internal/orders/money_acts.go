@@ -30,6 +30,7 @@ type moneySheet struct {
 	Will     string
 	Details  []string // the way, the reference and the articles, as they were understood
 	Warnings []string
+	Lost     []string // see readLostMoney
 	Wrong    string
 	Back     string
 
@@ -71,6 +72,9 @@ func (c *Pages) readMoneyAct(v *page.Visit, sent url.Values) (*moneySheet, error
 			return err
 		}
 		if s.to, err = acts.ReadConnected(tx); err != nil {
+			return err
+		}
+		if s.Lost, err = readLostMoney(v, tx, s.OrderID); err != nil {
 			return err
 		}
 		var lines []store.PartLine

@@ -16,6 +16,7 @@ type moneyView struct {
 	Amount   string
 	Asked    *Question // that the act answers, or nil
 	Copy     string    // says which copy the act parts, or ""
+	Lost     []string  // see readLostMoney
 	Wrong    string
 	IsRepeat bool
 
@@ -104,6 +105,7 @@ func newMoneyView(v *page.Visit, s *moneySheet) *moneyView {
 		Amount:   v.Lang.Amount(s.Amount.String(), s.Currency),
 		Asked:    s.Asked,
 		Copy:     s.Copy,
+		Lost:     s.Lost,
 		Wrong:    s.Wrong,
 		IsRepeat: s.Plan != nil && s.Plan.Repeat,
 	}

@@ -21,6 +21,7 @@ type orderSheet struct {
 	SamePaid []*mappedSale
 	People   *orderForPeople // nil unless it was decided
 	Money    *orderMoney     // nil unless it was decided or is held
+	Lost     []string        // see readLostMoney
 }
 
 func (c *Pages) order(v *page.Visit) error {
@@ -31,6 +32,10 @@ func (c *Pages) orderOf(v *page.Visit, id string) error {
 	s := orderSheet{ID: id}
 	err := v.View(func(tx *store.Tx) (err error) {
 		s.Story, err = tx.BriefStory(s.ID)
+		if err != nil {
+			return err
+		}
+		s.Lost, err = readLostMoney(v, tx, s.ID)
 		if err != nil {
 			return err
 		}

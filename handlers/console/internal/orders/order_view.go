@@ -15,6 +15,7 @@ type orderView struct {
 	Headline      datedText
 	HeadlineClass string
 	Alarm         *datedText // a verdict that contradicts the headline, or nil
+	Lost          []string   // see readLostMoney
 	Questions     []Question
 	Notice        *noticeCard // nil unless the shop has changed the order
 	Held          *heldCard   // nil unless it waits for a person
@@ -94,6 +95,7 @@ func newOrderView(v *page.Visit, s *orderSheet) *orderView {
 	l := v.Lang
 	view := &orderView{
 		Heading:     newOrderHeading(l, s),
+		Lost:        s.Lost,
 		Runs:        s.Story.Runs,
 		RunsHref:    pathWith("/runs", "q", s.ID),
 		IsStoryOpen: isAggregate(s.Story),

@@ -34,7 +34,8 @@ type refundSheet struct {
 	Will       string
 	Details    []string
 	Waits      []string
-	Copies     []news // of a confirmation: if one is a refund of its own, less is left
+	Copies     []news   // of a confirmation: if one is a refund of its own, less is left
+	Lost       []string // see readLostMoney
 	Wrong      string
 }
 
@@ -63,6 +64,9 @@ func readRefund(v *page.Visit, sent url.Values) (*refundSheet, error) {
 			return err
 		}
 		if s.CanRestock, err = tx.CanRestockOrder(s.Order.OrderID); err != nil {
+			return err
+		}
+		if s.Lost, err = readLostMoney(v, tx, s.Order.OrderID); err != nil {
 			return err
 		}
 		var lines []store.PartLine

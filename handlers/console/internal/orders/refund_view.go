@@ -16,6 +16,7 @@ type refundView struct {
 	Customer string
 	Left     string
 	Amount   string
+	Lost     []string // see readLostMoney
 	Wrong    string
 	IsRepeat bool
 
@@ -70,6 +71,7 @@ func newRefundView(v *page.Visit, s *refundSheet) *refundView {
 		Customer: o.Customer,
 		Left:     v.Lang.Amount(s.Back.Left, o.Currency),
 		Amount:   v.Lang.Amount(o.Amount, o.Currency),
+		Lost:     s.Lost,
 		Wrong:    s.Wrong,
 		IsRepeat: s.Plan != nil && s.Plan.Repeat,
 	}

@@ -1,0 +1,17 @@
+package orders
+
+import (
+	"comanda/handlers/acts"
+	"comanda/handlers/console/internal/page"
+	"comanda/store"
+)
+
+// readLostMoney says what an order's figures lack since a restore. Every page from which a person pays money back shows it.
+func readLostMoney(v *page.Visit, tx *store.Tx, orderID string) ([]string, error) {
+	lost, err := acts.LostMoney(tx, orderID)
+	var sentences []string
+	for _, d := range lost {
+		sentences = append(sentences, page.AsSentence(d.In(v.Lang.Locale())))
+	}
+	return sentences, err
+}
