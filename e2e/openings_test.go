@@ -57,7 +57,11 @@ var mayOpen = map[string]map[string]string{
 		"lock":            "that note's lock file",
 	},
 	"store/internal/appdb/apptable": {
-		"takeTurn": "the -wal of the application, on which SQLite takes no lock",
+		"takeTurn":        "the -wal of the application, on which SQLite takes no lock",
+		"NewClaim":        "a directory, and a lock file in the folder of locks",
+		"lockGate":        "a lock file in the folder of locks",
+		"removeFreeLocks": "the same",
+		"share":           "the same",
 	},
 	"store/internal/backup": {
 		"readManifest": "a manifest, by its ending",

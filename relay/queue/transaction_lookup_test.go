@@ -169,6 +169,7 @@ func TestTxEffectAfterARestoreNeedsNoOperator(t *testing.T) {
 	awaitState(t, lost, "1", "done")
 	must(w.Add(t.Context(), lost, nil, queue.Ticket[int]{Key: "2"}))
 	awaitState(t, lost, "2", "dead")
+	noError(t, lost.Close())
 
 	command(t, database, "restore", backup)
 	q = open(t, config)
