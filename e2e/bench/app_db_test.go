@@ -37,7 +37,7 @@ func newInserter(b *testing.B, exe string, withAppDB bool, oldRows int) *inserte
 	in := &inserter{b: b, dir: dir, table: "outbox", arrived: make(chan struct{}, 1<<16)}
 	service := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { in.arrived <- struct{}{} }))
 	b.Cleanup(service.Close)
-	settings := fmt.Sprintf("[effect.mail]\nurl = %q\nkey-ttl = '24h'\nconcurrency = 16\n", service.URL)
+	settings := fmt.Sprintf("[effect.mail]\nurl = %q\nkey-ttl = '24h'\nconcurrency = 16\nrate = '0'\n", service.URL)
 	must(0, os.WriteFile(filepath.Join(dir, "comanda.toml"), []byte(settings), 0o600))(b)
 
 	file, args := "comanda.db", []string{"serve", "--addr", "127.0.0.1:0", "--log-format", "json"}
