@@ -36,6 +36,7 @@ var HelpSections = map[string]string{
 
 	"backups":       "backup#make-a-backup",
 	"restore":       "backup#restore",
+	"differences":   "backup#restore",
 	"interim":       "backup#after-beginning-anew",
 	"disk":          "backup#a-disk-that-takes-no-write",
 	"repairing":     "backup#a-lost-file",
