@@ -206,19 +206,7 @@ func (r Run) waitForPerson() (cause, advice string) {
 	}
 	switch r.WaitsFor {
 	case workflow.WaitsRestored:
-		cause = "the database was restored or has failed over, and the lost one may have rolled the run back"
-		if r.story.Difference != nil {
-			cause = differenceText(*r.story.Difference)
-		}
-		advice = fmt.Sprintf("look at its services, then `comanda runs continue %d` or `comanda runs cancel %[1]d`", r.ID)
-		if r.MayHaveBranched {
-			cause = "the database was restored or has failed over, and a timeout or a deadline may have sent the run down another branch in the lost one"
-			advice = fmt.Sprintf("ask its services what the run has done there. If it has taken another branch than it would now, or was rolled back, "+
-				"`comanda runs cancel %d`; otherwise `comanda runs continue %[1]d`", r.ID)
-		}
-		if r.blockingPivot != "" {
-			advice = "say by `comanda tickets resolve` whether step " + r.blockingPivot + " has happened, " + advice
-		}
+		cause, advice = r.waitAfterRestore()
 	case workflow.WaitsInDoubt:
 		cause = fmt.Sprintf("it is not known whether %s has happened", step)
 		advice = fmt.Sprintf("ask its service, then `comanda tickets resolve %d --happened --reason TEXT`, or the same with --not-happened", ticket)
