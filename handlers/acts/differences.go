@@ -52,7 +52,7 @@ func Differences(tx *store.Tx, kind store.DifferenceKind, after int64, limit int
 	return store.Map(tx, rows, func(row store.Difference) (Difference, error) { return readDifference(tx, row) })
 }
 
-// LostMoney lists the movements of an order that only the replaced file has, and that nobody has dealt with yet.
+// LostMoney lists the movements of an order that only the replaced file has, and that are still open.
 func LostMoney(tx *store.Tx, orderID string) ([]Difference, error) {
 	rows, err := tx.MovementDifferences(orderID)
 	if err != nil {

@@ -52,7 +52,7 @@ func TestLostMoneyStandsWhereItCouldBePaidAgain(t *testing.T) {
 	s.decide("CUS-7")
 	storetest.Exec(t, s.db.Path(), differenceOfEachKind)
 	for _, path := range []string{"/orders/ORD-1", "/refund?order=ORD-1", "/money?order=ORD-1&do=note&id=n1"} {
-		s.get(path).wants(200, "Do not pay it out again", "had a refund of", "730.00")
+		s.get(path).wants(200, "before you pay anything back", "had a refund of", "730.00")
 	}
 	s.get("/orders/CUS-7").wants(200).lacks("lost-money") // the customer of that id has a difference, not the order
 }

@@ -6,7 +6,7 @@ import (
 	"comanda/store"
 )
 
-// readLostMoney says what an order's figures lack since a restore. Every page from which a person pays money back shows it.
+// readLostMoney says what an order's figures lack since a restore. That may be a refund, a chargeback, or a refund's failure.
 func readLostMoney(v *page.Visit, tx *store.Tx, orderID string) ([]string, error) {
 	lost, err := acts.LostMoney(tx, orderID)
 	var sentences []string
