@@ -38,10 +38,17 @@ func APIVersions(ctx context.Context, file *config.File, path string, disk store
 
 // peek reads a database, unless it is missing or would have to be upgraded first.
 func peek(ctx context.Context, path string, disk store.Options, read func(*store.Tx) error) bool {
-	if plan, err := store.PlanUpgrade(ctx, path, disk); err != nil || plan.From != plan.To {
+	plan, err := store.PlanUpgrade(ctx, path, disk)
+	if err != nil {
+		return false
+	}
+	if plan.From != plan.To {
 		return false
 	}
 	disk.MustExist = true
 	db, err := store.Open(ctx, path, disk)
-	return err == nil && errors.Join(db.View(ctx, read), db.Close()) == nil
+	if err != nil {
+		return false
+	}
+	return errors.Join(db.View(ctx, read), db.Close()) == nil
 }

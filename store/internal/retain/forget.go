@@ -175,8 +175,12 @@ func (db *DB) Erase(ctx context.Context, customer, who string, seal Seal, sameAs
 	if err != nil {
 		return Erasure{}, err
 	}
-	if e.ForgetReport, err = f.report, Wipe(ctx, db); err != nil || f.report == (ForgetReport{}) {
+	e.ForgetReport = f.report
+	if err := Wipe(ctx, db); err != nil {
 		return e, err
+	}
+	if f.report == (ForgetReport{}) {
+		return e, nil
 	}
 	return e, db.endForgetting(ctx, f.digest)
 }

@@ -18,12 +18,10 @@ import (
 var errEqualSince = fmt.Errorf("%w: the same amount has been noted since the restore. If that is this money, dismiss the difference. "+
 	"If it is other money, note this one by hand, and then dismiss the difference", ErrCannotEnter)
 
-const sqlDifference = `SELECT ` + outbox.DifferenceColumns + ` FROM comanda_differences WHERE id = $1`
-
 // EnterAgain notes the money of an open difference in this file, and closes the difference. It sends nothing. entered is
 // false if that money has arrived since, or the difference is closed already. It may return ErrCannotEnter.
 func (tx *Tx) EnterAgain(difference int64, who string) (entered bool, err error) {
-	d, isOpen, err := engine.First(tx.sql, sqlDifference, []any{difference}, outbox.ScanDifference)
+	d, isOpen, err := tx.DifferenceByID(difference)
 	if err != nil {
 		return false, err
 	}
