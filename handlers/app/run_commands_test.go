@@ -208,7 +208,7 @@ func TestRunsAfterARestoreAreContinuedAtOnce(t *testing.T) {
 		d.stop()
 		backup := filepath.Join(d.dir, "backup.db")
 		d.command("backup", backup)
-		d.has(d.command("restore", backup), "may have rolled them back: 2;")
+		d.has(d.command("restore", backup), "may have rolled them back or taken another branch: 2;")
 		d.says(0, "runs show "+id, "the database was restored", "comanda runs continue "+id)
 		d.says(0, "doctor", "2 of them after a restore")
 		preview := d.says(1, "runs continue --restored", "this continues 2 runs", "add --yes")
