@@ -36,3 +36,15 @@ func (a answered) differences() {
 	a.do("POST", "/api/differences/1/enter", "", 200).wants(200, `"entered":true`)
 	a.do("POST", "/api/differences/1/enter", "", 404)
 }
+
+func TestTillPaysNoLostReturnAgain(t *testing.T) {
+	t.Parallel()
+	c := newCounter(t)
+	sale := c.sell("cash", "A 2")
+	c.exec(`INSERT INTO comanda_differences (id, subject, kind, item, known, found_at) VALUES (1, '` + sale.OrderID + `', 'movement', 'r',
+		'{"kind":"refund","told_by":"person","source":"till","way":"cash","state":"done","amount":"7.30","currency":"MXN"}', 9)`)
+	back := `"sale":"` + sale.Number.String() + `","all":true`
+	c.act("till/returns", back).wants(409, "7.30")
+	c.send("differences/1/dismiss", `{"reason":"booked again"}`).wants(200)
+	c.act("till/returns", back).wants(201)
+}

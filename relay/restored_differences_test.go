@@ -370,3 +370,66 @@ func TestReusedIDOfAnotherAmountLeavesTheDifference(t *testing.T) {
 	s.drain()
 	s.has("order", "done, back 780.00, cash, cash")
 }
+
+func TestNothingIsPaidByHandBesideLostMoney(t *testing.T) {
+	s := newComparedShop(t)
+	s.accept("order")
+	s.refuse("refused")
+	backup := s.backUp()
+	s.noteCash("order", "cash", "730")
+	s.noteCash("refused", "cash", "730")
+	s.goBackTo(backup)
+	payments := map[string]func(*store.Tx) error{
+		"a new return": func(tx *store.Tx) error {
+			_, err := tx.GiveBack(store.NewPart{OrderID: "order", ID: "again", Amount: "270", Way: book.ByCash})
+			return err
+		},
+		"a return that waits": func(tx *store.Tx) error {
+			_, err := tx.DoMoney(store.MoneyAct{OrderID: "refused", ID: "again", Do: book.ActPaid, Return: "refund:refused", Amount: "270", Way: book.ByTransfer})
+			return err
+		},
+	}
+	for name, pay := range payments {
+		refusal, isRefused := errors.AsType[*store.PartRefusal](s.db.Update(t.Context(), pay))
+		if !isRefused || refusal.Code != "lost_money" || !strings.Contains(refusal.Why, "730") {
+			t.Errorf("%s: %v, want a refusal that names 730", name, refusal)
+		}
+	}
+	s.enterAll("order", 1)
+	s.do(payments["a new return"])
+}
+
+func TestStrikeAfterTheBackupIsEnteredAgain(t *testing.T) {
+	s := newComparedShop(t)
+	strike := func(order string) {
+		s.do(func(tx *store.Tx) error {
+			its, err := tx.Statement(order)
+			if err != nil {
+				return err
+			}
+			_, err = tx.DoMoney(store.MoneyAct{OrderID: order, ID: "strike", Do: book.ActStrike, Refund: its.Refunds[0].ID})
+			return err
+		})
+	}
+	for _, order := range []string{"before", "after", "both after"} {
+		s.accept(order)
+	}
+	s.noteCash("before", "cash", "300")
+	s.noteCash("after", "cash", "300")
+	strike("before")
+	backup := s.backUp()
+	s.noteCash("both after", "cash", "300")
+	strike("after")
+	strike("both after")
+	s.goBackTo(backup)
+	s.differs("movement after")
+	s.enterAll("after", 1)
+	s.differs()
+	s.do(func(tx *store.Tx) error {
+		its, err := tx.Statement("after")
+		if !its.GivenBack.IsZero() {
+			t.Errorf("%s counts as given back, want nothing", its.GivenBack)
+		}
+		return err
+	})
+}

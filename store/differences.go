@@ -18,6 +18,9 @@ const (
 	OfTicket   = outbox.OfTicket
 	OfRun      = outbox.OfRun
 	OfRerun    = outbox.OfRerun
+
+	OfUnfinished = outbox.OfUnfinished
+	OfUnread     = outbox.OfUnread
 )
 
 // DifferenceKinds is [outbox.DifferenceKinds].

@@ -6,6 +6,8 @@ import "comanda/store/internal/outbox"
 type (
 	// KnownTicket is how a ticket stood there.
 	KnownTicket = outbox.KnownTicket
+	// KnownUnread is why a part of it could not be compared.
+	KnownUnread = outbox.KnownUnread
 	// KnownRun is how a run stood there.
 	KnownRun = outbox.KnownRun
 	// KnownRerun is a rerun that only that file has.

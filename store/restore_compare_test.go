@@ -125,6 +125,11 @@ func TestDamagedFileIsComparedAsFarAsItReads(t *testing.T) {
 	if !strings.Contains(strings.Join(r.NotCompared, ";"), "earlier differences") {
 		t.Errorf("the damage is not told: %+v", r.Compared)
 	}
+	again, err := Restore(t.Context(), request, Options{})
+	noError(t, err)
+	if again.Differences[OfUnread] != 1 {
+		t.Errorf("a second restore has forgotten the damage: %+v", again.Compared)
+	}
 }
 
 // The files are read at the end of the comparison, which is what a kill at that moment would leave.
@@ -156,5 +161,42 @@ func TestComparisonChangesNothingInPlace(t *testing.T) {
 	wantLostSales(t, r.Compared, 3)
 	if abandoned, _ := filepath.Glob(filepath.Join(left, ".comanda-partial-*")); len(abandoned) > 0 {
 		t.Errorf("the next restore has left %v", abandoned)
+	}
+}
+
+func TestLostTicketIsListedUntilItIsAddedAgain(t *testing.T) {
+	testrun.Slow(t, "restores twice")
+	db, request := withLostSales(t, 0)
+	add := func(db *DB) {
+		noError(t, db.Update(t.Context(), func(tx *Tx) error {
+			_, _, err := tx.AddTicket(NewTicket{EffectType: "mail", OrderID: "7", Key: "mail:7", Payload: `{}`}, "ana")
+			return err
+		}))
+	}
+	open := func(db *DB) (all []Difference) {
+		noError(t, db.View(t.Context(), func(tx *Tx) (err error) { all, err = tx.Differences(0, 10); return err }))
+		return all
+	}
+	add(db)
+	var numbers []int64
+	for range 2 {
+		noError(t, db.Close())
+		_, err := Restore(t.Context(), request, Options{})
+		noError(t, err)
+		db, err = Open(t.Context(), request.To, Options{})
+		noError(t, err)
+		found := open(db)
+		if len(found) != 1 || found[0].Kind != OfUnfinished || found[0].Subject != "mail:7" {
+			t.Fatalf("the differences are %+v, want the lost ticket", found)
+		}
+		numbers = append(numbers, found[0].ID)
+	}
+	defer db.Close()
+	if numbers[1] <= numbers[0] {
+		t.Errorf("the numbers are %v, want a higher one after the second restore", numbers)
+	}
+	add(db)
+	if found := open(db); len(found) > 0 {
+		t.Errorf("the ticket is here again, and is still listed: %+v", found)
 	}
 }

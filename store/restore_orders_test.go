@@ -54,7 +54,7 @@ func TestRestoreComparesWhatADamagedFileStillHas(t *testing.T) {
 	noError(t, file.Close())
 
 	done, counts := restoreOver(t, empty, replaced)
-	if diff := cmp.Diff(map[string]int{"decision": 1, "sale": 1, "limit": 1}, counts); diff != "" {
+	if diff := cmp.Diff(map[string]int{"decision": 1, "sale": 1, "limit": 1, "unread": 1}, counts); diff != "" {
 		t.Error(diff)
 	}
 	if len(done.NotCompared) != 1 || !strings.HasPrefix(done.NotCompared[0], "customers' accounts") {

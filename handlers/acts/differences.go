@@ -40,7 +40,7 @@ func CheckDifferenceKind(kind store.DifferenceKind) error {
 	if kind == "" || slices.Contains(store.DifferenceKinds, kind) {
 		return nil
 	}
-	return Problem(fmt.Sprintf("there is no kind %.40q: the kinds are movement, decision, run, rerun, ticket, limit and sale", kind))
+	return Problem(fmt.Sprintf("there is no kind %.40q: the kinds are movement, decision, run, rerun, ticket, unread, unfinished, limit and sale", kind))
 }
 
 // Differences lists the open differences after a number, of one kind or with "" of all.
@@ -96,6 +96,7 @@ func knownOf(row store.Difference) any {
 	known := map[store.DifferenceKind]any{
 		store.OfMovement: &store.KnownMovement{}, store.OfDecision: &store.KnownDecision{}, store.OfSale: &store.KnownSale{},
 		store.OfLimit: &store.KnownLimit{}, store.OfTicket: &store.KnownTicket{}, store.OfRun: &store.KnownRun{}, store.OfRerun: &store.KnownRerun{},
+		store.OfUnfinished: &store.KnownTicket{}, store.OfUnread: &store.KnownUnread{},
 	}[row.Kind]
 	if err := json.Unmarshal(row.Known, known); err != nil {
 		return nil
@@ -192,7 +193,7 @@ func EnterAgain(tx *store.Tx, id int64, who string) (DifferenceReport, error) {
 		return DifferenceReport{}, err
 	}
 	if !d.CanEnter {
-		return DifferenceReport{}, fmt.Errorf("%w: only a refund, a payment or a charge can be, and a return at the till is made again there", store.ErrCannotEnter)
+		return DifferenceReport{}, fmt.Errorf("%w: only a refund, a payment or a charge can be, and a return at the till is dismissed and then booked again there", store.ErrCannotEnter)
 	}
 	entered, err := tx.EnterAgain(id, who)
 	if entered {
@@ -234,7 +235,7 @@ func (d Difference) isOfCustomer() bool {
 // DismissListed closes all differences of a kind that is only listed, or with "" of all such kinds. It may return a Problem.
 func DismissListed(tx *store.Tx, kind store.DifferenceKind, who string) (DifferenceReport, error) {
 	if kind != "" && !kind.IsOnlyListed() {
-		return DifferenceReport{}, Problem("only the kinds sale and limit can be dismissed all at once: dismiss any other difference by its number")
+		return DifferenceReport{}, Problem("only the kinds sale, limit, unfinished and unread can be dismissed all at once: dismiss any other difference by its number")
 	}
 	var closed int64
 	for _, one := range store.DifferenceKinds {

@@ -115,9 +115,14 @@ func (d Difference) In(l Locale) string {
 	case *store.KnownLimit:
 		return say("limit", "Limit", l.amountOr(k.Limit, k.Currency, "no_limit"), "InBackup", l.amountOr(k.InBackup, k.Currency, "no_limit"))
 	case *store.KnownTicket:
+		if d.Kind == store.OfUnfinished {
+			return say("unfinished", "Effect", k.EffectType)
+		}
 		return say("ticket", "Effect", k.EffectType, "State", l.term("status", k.Status), "ByHand", k.ByHand)
 	case *store.KnownRun:
 		return say("run", "Workflow", k.Workflow, "State", l.term("run", unlessCancelled(k.State, k.Cancelled)), "Step", k.FailedStep)
+	case *store.KnownUnread:
+		return l.say("known.unread", "Part", l.term("part", d.Subject), "Error", k.Error)
 	case *store.KnownRerun:
 		return say("rerun", "Workflow", k.Workflow, "Key", store.Shortened(k.Key), "State", l.term("run", cmp.Or(k.State, "not_started")))
 	}
@@ -139,6 +144,9 @@ func (l Locale) detailsOf(m *store.KnownMovement) string {
 	}
 	if m.State == book.Pending || m.State == book.Failed {
 		details = append(details, l.term("progress", string(m.State)))
+	}
+	if m.Struck {
+		details = append(details, l.say("struck"))
 	}
 	if id := cmp.Or(m.GatewayID, m.OwnID); id != "" {
 		details = append(details, store.Shortened(id))

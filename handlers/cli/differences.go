@@ -16,7 +16,7 @@ type differencesCmd struct {
 }
 
 type differencesListCmd struct {
-	Kind store.DifferenceKind `env:"-" placeholder:"KIND" help:"List only one kind: movement, decision, run, rerun, ticket, limit or sale."`
+	Kind store.DifferenceKind `env:"-" placeholder:"KIND" help:"List only one kind: movement, decision, run, rerun, ticket, unread, unfinished, limit or sale."`
 	fileFlag
 	jsonFlag
 }
@@ -64,9 +64,9 @@ func (c *differencesEnterCmd) Run(s *session) error {
 
 type differencesDismissCmd struct {
 	Number *int64               `arg:"" optional:"" help:"The difference, as differences list has it."`
-	Reason string               `env:"-" placeholder:"TEXT" help:"Why. Every kind but sale and limit needs one, since comanda then holds nothing back for the difference."`
-	All    bool                 `env:"-" help:"Dismiss all lost sales and credit limits. The other kinds stay."`
-	Kind   store.DifferenceKind `env:"-" placeholder:"KIND" help:"With --all: only sale, or only limit."`
+	Reason string               `env:"-" placeholder:"TEXT" help:"Why. A difference that holds something back needs one."`
+	All    bool                 `env:"-" help:"Dismiss all that are only listed: the kinds sale, limit, unfinished and unread."`
+	Kind   store.DifferenceKind `env:"-" placeholder:"KIND" help:"With --all: only one of those kinds."`
 	fileFlag
 	jsonFlag
 }

@@ -72,6 +72,9 @@ func (tx *Tx) planReturn(b till.Back) (p plan, err error) {
 	} else {
 		p, err = tx.planOrdersReturn(b, s)
 	}
+	if err == nil {
+		err = shop.RefuseIfMoneyIsLost(tx.shop, p.OrderID)
+	}
 	return p, atTheTill(err)
 }
 

@@ -1,7 +1,9 @@
 package outbox
 
 import (
+	"cmp"
 	"encoding/json"
+	"slices"
 	"strconv"
 
 	"comanda/store/internal/engine"
@@ -22,6 +24,12 @@ const (
 	OfTicket   DifferenceKind = "ticket"   // Subject is an idempotency key
 	OfRun      DifferenceKind = "run"      // likewise
 	OfRerun    DifferenceKind = "rerun"    // Subject is the key of the run that was rerun
+
+	// OfUnfinished is a ticket or run that had not ended, and that the backup lacks. Subject is its key. It holds nothing, and is
+	// over once the key is added again.
+	OfUnfinished DifferenceKind = "unfinished"
+	// OfUnread is a part of the replaced file that could not be compared. Subject is its name. It holds nothing.
+	OfUnread DifferenceKind = "unread"
 
 	// OfSent is no difference yet, and is not listed: see differences_hold.go. Subject is an idempotency key, and Item is OfTicket or OfRun.
 	OfSent DifferenceKind = "sent"
@@ -46,7 +54,7 @@ func AddDifferences(tx *Tx, all []Difference) error {
 	if len(all) == 0 {
 		return nil
 	}
-	first, err := tx.sql.Seqs(int64(len(all)))
+	first, err := tx.unusedIDs(all)
 	if err != nil {
 		return err
 	}
@@ -55,6 +63,19 @@ func AddDifferences(tx *Tx, all []Difference) error {
 		rows[i] = []string{strconv.FormatInt(first+int64(i), 10), d.Subject, string(d.Kind), d.Item, string(d.Known)}
 	}
 	return tx.sql.ExecRows(sqlAddDifferences, rows, tx.now)
+}
+
+// unusedIDs takes a sequence number for each difference, and returns the first. It skips the numbers that the inherited ones
+// had in the replaced file, since a person may still type those.
+func (tx *Tx) unusedIDs(all []Difference) (int64, error) {
+	n := int64(len(all))
+	first, err := tx.sql.Seqs(n)
+	highest := slices.MaxFunc(all, func(a, b Difference) int { return cmp.Compare(a.ID, b.ID) }).ID
+	if err != nil || first > highest {
+		return first, err
+	}
+	_, err = tx.sql.Seqs(highest + 1 - first)
+	return highest + 1, err
 }
 
 // DifferenceColumns are those that ScanDifference reads.
@@ -68,7 +89,7 @@ func ScanDifference(scan func(...any) error, d *Difference) error {
 	return err
 }
 
-const sqlDifferences = `SELECT ` + DifferenceColumns + ` FROM comanda_differences WHERE id > $1 AND kind <> '` + string(OfSent) + `' ORDER BY id LIMIT $2`
+const sqlDifferences = `SELECT ` + DifferenceColumns + ` FROM comanda_differences WHERE id > $1 AND ` + isShown + ` ORDER BY id LIMIT $2`
 
 // Differences lists the open differences after an id.
 func (tx *Tx) Differences(after int64, limit int) ([]Difference, error) {

@@ -37,6 +37,8 @@ const (
 	AND (SELECT seq FROM outbox WHERE id = $1) > (SELECT min(caught_up_seq) FROM epochs WHERE caught_up_seq > comanda_differences.id)
 	/*SQLite*/ /*PostgreSQL AND NOT EXISTS (SELECT 1 FROM comanda_differences AS d WHERE d.subject = $2 AND d.kind = comanda_differences.item)*/`
 
+	sqlCloseUnfinished = `DELETE FROM comanda_differences WHERE subject = $1 AND kind = '` + string(OfUnfinished) + `'`
+
 	sqlKnownTicket = `SELECT known FROM comanda_differences WHERE subject = $1 AND kind = '` + string(OfTicket) + `'`
 )
 
@@ -44,6 +46,9 @@ const (
 // HasDifferences need ask.
 func WhyHeld(tx *Tx, t Ticket) (Why, error) {
 	if _, err := tx.sql.Exec(sqlSentBecomesDifference, t.ID, t.Key); err != nil {
+		return Why{}, err
+	}
+	if err := tx.sql.Do(sqlCloseUnfinished, t.Key); err != nil {
 		return Why{}, err
 	}
 	var text string

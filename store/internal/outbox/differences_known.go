@@ -3,7 +3,7 @@ package outbox
 // The members of Difference.Known for tickets and runs. They hold no payload and no sentence, since a customer who is forgotten
 // later must leave nothing here. Times are Unix milliseconds.
 
-// KnownTicket is how a ticket stood in the replaced file.
+// KnownTicket is how a ticket stood in the replaced file. An unfinished run is known by the ticket that started it.
 type KnownTicket struct {
 	EffectType  string    `json:"effect_type"`
 	AggregateID string    `json:"aggregate_id"`
@@ -11,6 +11,11 @@ type KnownTicket struct {
 	ByHand      bool      `json:"by_hand,omitempty"` // it was done, by an operator's word
 	Cause       CauseCode `json:"cause,omitempty"`
 	EndedAt     int64     `json:"ended_at,omitempty"`
+}
+
+// KnownUnread is why a part of the replaced file could not be compared.
+type KnownUnread struct {
+	Error string `json:"error"`
 }
 
 // KnownRun is how a run stood in the replaced file.

@@ -7,14 +7,16 @@ import (
 )
 
 // DifferenceKinds are the kinds that a person sees, the most urgent first.
-var DifferenceKinds = []DifferenceKind{OfMovement, OfDecision, OfRun, OfRerun, OfTicket, OfLimit, OfSale}
+var DifferenceKinds = []DifferenceKind{OfMovement, OfDecision, OfRun, OfRerun, OfTicket, OfUnread, OfUnfinished, OfLimit, OfSale}
 
-// isShown is DifferenceKinds as a condition on a row.
-const isShown = `kind IN ('` + string(OfMovement) + `', '` + string(OfDecision) + `', '` + string(OfRun) + `', '` + string(OfRerun) + `',
-	'` + string(OfTicket) + `', '` + string(OfLimit) + `', '` + string(OfSale) + `')`
+// isShown is a condition on a row. A ticket's arrival reads no difference, so that of an unfinished one stays until its claim.
+const isShown = `kind <> '` + string(OfSent) + `' AND (kind <> '` + string(OfUnfinished) + `'
+	OR NOT EXISTS (SELECT 1 FROM outbox WHERE idempotency_key = subject))`
 
 // IsOnlyListed reports whether a difference of this kind holds nothing back.
-func (k DifferenceKind) IsOnlyListed() bool { return k == OfSale || k == OfLimit }
+func (k DifferenceKind) IsOnlyListed() bool {
+	return k == OfSale || k == OfLimit || k == OfUnfinished || k == OfUnread
+}
 
 // DifferenceCounts has only the kinds with an open difference.
 type DifferenceCounts map[DifferenceKind]int64
@@ -42,7 +44,7 @@ func (tx *Tx) CountDifferences() (DifferenceCounts, error) {
 	return counts, err
 }
 
-const sqlDifferencesOfKind = `SELECT ` + DifferenceColumns + ` FROM comanda_differences WHERE id > $1 AND kind = $2 ORDER BY id LIMIT $3`
+const sqlDifferencesOfKind = `SELECT ` + DifferenceColumns + ` FROM comanda_differences WHERE id > $1 AND kind = $2 AND ` + isShown + ` ORDER BY id LIMIT $3`
 
 // DifferencesOfKind is Differences for one kind, or with "" for all.
 func (tx *Tx) DifferencesOfKind(kind DifferenceKind, after int64, limit int) ([]Difference, error) {
@@ -75,7 +77,7 @@ func (tx *Tx) DismissDifference(id int64, who, detail string) error {
 	return tx.Log(who, "difference dismissed", fmt.Sprint("difference ", id), detail)
 }
 
-const sqlDismissDifferences = `DELETE FROM comanda_differences WHERE kind = $1`
+const sqlDismissDifferences = `DELETE FROM comanda_differences WHERE kind = $1 AND ` + isShown
 
 // DismissDifferences closes all differences of a kind that is only listed, and returns how many there were.
 func (tx *Tx) DismissDifferences(kind DifferenceKind, who string) (int64, error) {
@@ -89,9 +91,6 @@ func (tx *Tx) DismissDifferences(kind DifferenceKind, who string) (int64, error)
 	if n == 0 {
 		return 0, nil
 	}
-	subject := "lost sales"
-	if kind == OfLimit {
-		subject = "lost limits"
-	}
+	subject := map[DifferenceKind]string{OfSale: "lost sales", OfLimit: "lost limits", OfUnfinished: "lost tickets", OfUnread: "unread parts"}[kind]
 	return n, tx.Log(who, "differences dismissed", subject, fmt.Sprint(n))
 }

@@ -39,17 +39,21 @@ var comparisonParts = []comparisonPart{
 // KeepDifferences is backup.Above.KeepDifferences.
 func KeepDifferences(ctx context.Context, outboxTx *outbox.Tx, replaced string) (result backup.Compared, err error) {
 	c := comparison{tx: In(outboxTx)}
+	unread := func(part string, err error) {
+		result.NotCompared = append(result.NotCompared, fmt.Sprintf("%s (%v)", part, err))
+		c.addKnown(outbox.OfUnread, part, "", outbox.KnownUnread{Error: err.Error()})
+	}
 	err = engine.InspectRemains(ctx, replaced, func(conn *sql.Conn) error {
 		c.replaced = replacedFile{ctx: ctx, conn: conn}
 		for _, part := range comparisonParts {
 			if err := part.compare(&c); err != nil {
-				result.NotCompared = append(result.NotCompared, fmt.Sprintf("%s (%v)", part.name, err))
+				unread(part.name, err)
 			}
 		}
 		return nil
 	})
 	if err != nil {
-		result.NotCompared = []string{fmt.Sprintf("everything (%v)", err)}
+		unread("everything", err)
 	}
 	if ctx.Err() != nil {
 		return result, ctx.Err()
@@ -64,7 +68,8 @@ func KeepDifferences(ctx context.Context, outboxTx *outbox.Tx, replaced string) 
 	return result, holdTicketsAndRuns(outboxTx)
 }
 
-const sqlReplacedDifferences = `SELECT ` + outbox.DifferenceColumns + ` FROM comanda_differences ORDER BY id`
+const sqlReplacedDifferences = `SELECT ` + outbox.DifferenceColumns + ` FROM comanda_differences
+	WHERE kind <> '` + string(outbox.OfUnfinished) + `' OR NOT EXISTS (SELECT 1 FROM outbox WHERE idempotency_key = subject) ORDER BY id`
 
 // inherit takes over the differences of an earlier restore that are still open.
 func (c *comparison) inherit() error {

@@ -128,7 +128,7 @@ func knownRefund(r book.Refund, currency string) shop.KnownMovement {
 	slices.Reverse(reports) // a teller's latest report has the most names
 	slices.SortStableFunc(reports, func(a, b book.Movement) int { return slices.Index(tellers, a.Teller) - slices.Index(tellers, b.Teller) })
 	m := reports[0]
-	known := shop.KnownMovement{Kind: m.Kind, Teller: m.Teller, Source: m.Source, Way: m.Way, State: r.State, Amount: m.Amount,
+	known := shop.KnownMovement{Kind: m.Kind, Teller: m.Teller, Source: m.Source, Way: m.Way, State: r.State, Struck: r.Struck, Amount: m.Amount,
 		Currency: cmp.Or(m.Currency, currency), At: cmp.Or(m.At, m.KnownAt), Key: m.Key, GatewayID: m.GatewayID, OwnID: m.OwnID, Pays: m.Pays, Lines: m.Lines}
 	if known.Amount == "" && !r.Amount.IsZero() {
 		known.Amount = r.Amount.String()
@@ -146,7 +146,10 @@ func knownRefund(r book.Refund, currency string) shop.KnownMovement {
 // lacks reports whether a refund of the replaced file is a difference.
 func (restored restoredRefunds) lacks(orderID string, r book.Refund, known shop.KnownMovement) bool {
 	isEmpty := r.Amount.IsZero() && r.Flaw == "" // a record that only restocks, or a sum that only repeats other refunds
-	if r.Struck || isEmpty || known.IsAmong(restored.movements[orderID]) {
+	if r.Struck {                                // a person's note does not arrive again. MeetDifferences drops the strikes that the backup has too
+		return known.Teller != book.Person || known.IsAmong(restored.movements[orderID])
+	}
+	if isEmpty || known.IsAmong(restored.movements[orderID]) {
 		return false
 	}
 	if r.State == book.Failed { // that is news only where the restored file counts it; our own is a ticket's end

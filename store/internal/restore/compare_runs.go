@@ -51,6 +51,9 @@ func (c *comparison) compareRun(key string, known outbox.KnownRun) error {
 		c.addKnown(outbox.OfRun, key, "", known)
 	case isLost:
 		c.addSent(outbox.OfRun, key, known)
+		if !workflow.State(known.State).Ended() {
+			return c.addIfLost(key, outbox.KnownTicket{EffectType: known.Workflow, AggregateID: known.AggregateID, Status: outbox.StatusProcessing})
+		}
 	}
 	return nil
 }

@@ -47,10 +47,15 @@ func (c *comparison) ticketsOf(query string) error {
 			return err
 		}
 		t.ByHand = t.how == "by hand"
-		if !t.wasStopped() && !t.mayHappenTwice() {
+		if !outbox.IsOwnEffect(t.EffectType) || t.EffectType == form.TicketSignal || t.EffectType == form.TicketCancel {
 			return nil
 		}
-		if !outbox.IsOwnEffect(t.EffectType) || t.EffectType == form.TicketSignal || t.EffectType == form.TicketCancel {
+		if t.isUnfinished() {
+			if err := c.addIfLost(t.key, t.KnownTicket); err != nil {
+				return err
+			}
+		}
+		if !t.wasStopped() && !t.mayHappenTwice() {
 			return nil
 		}
 		return c.compareTicket(t)
@@ -68,6 +73,10 @@ func (t replacedTicket) wasStopped() bool {
 	}
 	hasStopped := t.Status == outbox.StatusDiscarded || t.Status == outbox.StatusDead
 	return hasStopped && !slices.Contains(ofOrdersEnd, t.Cause)
+}
+
+func (t replacedTicket) isUnfinished() bool {
+	return slices.Contains([]string{outbox.StatusPending, outbox.StatusProcessing, outbox.StatusReview}, t.Status)
 }
 
 // mayHappenTwice reports whether a real effect may have happened, and a second one would do harm.
@@ -130,4 +139,16 @@ func (c *comparison) addSent(kind outbox.DifferenceKind, key string, known any) 
 	if !form.IsDerivedKey(key) {
 		c.addKnown(outbox.OfSent, key, string(kind), known)
 	}
+}
+
+// addIfLost lists an unfinished ticket or run that the backup lacks, unless comanda adds it again by itself.
+func (c *comparison) addIfLost(key string, known outbox.KnownTicket) error {
+	if form.IsDerivedKey(key) {
+		return nil
+	}
+	restored, err := c.restoredTicket(key)
+	if err == nil && restored.status == "" {
+		c.addKnown(outbox.OfUnfinished, key, "", known)
+	}
+	return err
 }

@@ -111,6 +111,11 @@ func (tx *Tx) planPaid(b *OrderBook, a MoneyAct, _ book.Question) (p plannedAct,
 	if err := checkWay(a.Way, a.Reference); err != nil {
 		return p, err
 	}
+	if besideGateway(a.Way) {
+		if err := RefuseIfMoneyIsLost(tx, b.OrderID); err != nil {
+			return p, err
+		}
+	}
 	r, err := tx.unpaidReturn(b, a.Return)
 	if err != nil {
 		return p, err

@@ -149,6 +149,11 @@ func (tx *Tx) planReturn(b *OrderBook, n NewPart) (r book.Return, err error) {
 	if err := tx.checkProof(b, n.Way, n.Reference, r.Amount); err != nil {
 		return r, err
 	}
+	if besideGateway(n.Way) {
+		if err := RefuseIfMoneyIsLost(tx, b.OrderID); err != nil {
+			return r, err
+		}
+	}
 	left, err := tx.leftForPart(b, n)
 	if err != nil {
 		return r, err

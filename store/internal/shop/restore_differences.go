@@ -97,7 +97,26 @@ func (m KnownMovement) text() string {
 	if m.State == book.Failed {
 		text += " that has failed"
 	}
+	if m.Struck {
+		text += " that was struck"
+	}
 	return text
+}
+
+// RefuseIfMoneyIsLost returns a *PartRefusal while an order's figures lack money that the replaced file knew of. It guards
+// what is paid by hand, which no gate can stop.
+func RefuseIfMoneyIsLost(tx *Tx, orderID string) error {
+	open, err := tx.orderDifferences(orderID)
+	if err != nil {
+		return err
+	}
+	i := slices.IndexFunc(open, func(d outbox.Difference) bool { return d.Kind == outbox.OfMovement })
+	if i < 0 {
+		return nil
+	}
+	known, _ := KnownOf[KnownMovement](open[i]) // unreadable knowledge holds all the same
+	why := fmt.Sprintf("the file that a restore has replaced knew of %s for this order: enter or dismiss difference %d first", known.text(), open[i].ID)
+	return &PartRefusal{Code: "lost_money", Why: why}
 }
 
 const sqlAnyDifference = `SELECT 1 FROM comanda_differences LIMIT 1`
@@ -183,7 +202,7 @@ func (tx *Tx) meetDifferencesOf(orderID string) error {
 func (tx *Tx) meetDifference(b *OrderBook, d outbox.Difference) (isOver bool, err error) {
 	if d.Kind == outbox.OfMovement {
 		known, _ := KnownOf[KnownMovement](d)
-		return known.IsAmong(b.Rows.Movements), nil
+		return b.knows(known), nil
 	}
 	known, _ := KnownOf[KnownDecision](d)
 	if b.Rows.Order.Standing == book.Undecided {
@@ -202,6 +221,23 @@ func (tx *Tx) meetDifference(b *OrderBook, d outbox.Difference) (isOver bool, er
 		return false, err
 	}
 	return false, tx.Remark(b.OrderID, book.Remark{Says: book.Held, Word: string(book.OtherDecision), Names: []string{known.Outcome()}})
+}
+
+// knows reports whether the book has a lost movement again, or has struck it too.
+func (b *OrderBook) knows(known KnownMovement) bool {
+	if !known.Struck {
+		return known.IsAmong(b.Rows.Movements)
+	}
+	r, found := b.refundOf(known)
+	return found && r.Struck
+}
+
+func (b *OrderBook) refundOf(known KnownMovement) (book.Refund, bool) {
+	i := slices.IndexFunc(b.Refunds, func(r book.Refund) bool { return known.IsAmong(r.Movements) })
+	if i < 0 {
+		return book.Refund{}, false
+	}
+	return b.Refunds[i], true
 }
 
 // isAnswered reports whether a person has let a held order go on, or has given up its goods or its own refund.

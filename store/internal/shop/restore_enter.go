@@ -36,7 +36,7 @@ func (tx *Tx) EnterAgain(difference int64, who string) (entered bool, err error)
 		return false, err
 	}
 	if !known.CanEnter() {
-		return false, fmt.Errorf("%w: a return at the till and the correction of a charge are made again where they were made first", ErrCannotEnter)
+		return false, fmt.Errorf("%w: dismiss a return at the till or the correction of a charge, and then book it again where it was made", ErrCannotEnter)
 	}
 	if known.Entry != nil {
 		return tx.enterOnAccount(d, known, who)
@@ -51,6 +51,9 @@ func (tx *Tx) enterInBook(d outbox.Difference, known KnownMovement, who string) 
 	}
 	if err != nil {
 		return false, err
+	}
+	if known.Struck {
+		return true, tx.strikeAgain(b, d, known, who)
 	}
 	entered = !known.IsAmong(b.Rows.Movements)
 	if entered && b.isNotedSince(d, known) {
@@ -71,6 +74,19 @@ func (tx *Tx) enterInBook(d outbox.Difference, known KnownMovement, who string) 
 		return false, err
 	}
 	return entered, tx.followTouched()
+}
+
+// strikeAgain repeats a lost strike. The difference would be closed if the book had it.
+func (tx *Tx) strikeAgain(b *OrderBook, d outbox.Difference, known KnownMovement, who string) error {
+	r, found := b.refundOf(known)
+	if !found {
+		return fmt.Errorf("%w yet: the record that was struck has not arrived again", ErrCannotEnter)
+	}
+	_, err := tx.DoMoney(MoneyAct{OrderID: b.OrderID, ID: "restored " + Digits(d.ID), Do: book.ActStrike, Refund: r.ID, Who: who})
+	if refusal, isRefused := errors.AsType[*PartRefusal](err); isRefused {
+		return fmt.Errorf("%w: %s", ErrCannotEnter, refusal.Why)
+	}
+	return err
 }
 
 func (b *OrderBook) isNotedSince(d outbox.Difference, known KnownMovement) bool {

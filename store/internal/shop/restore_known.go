@@ -40,6 +40,9 @@ type KnownMovement struct {
 	Currency string        `json:"currency"`
 	At       int64         `json:"at"` // its own time, or else when the replaced file learnt of it
 
+	// Struck says that a person had struck this record there. That strike is then what was lost.
+	Struck bool `json:"struck,omitempty"`
+
 	// Its names and its articles, as in book.Movement.
 	Key       string      `json:"wire_key,omitempty"`
 	GatewayID string      `json:"gateway_id,omitempty"`
@@ -70,7 +73,7 @@ func (m KnownMovement) Likeness() string {
 	switch {
 	case m.Entry != nil:
 		return likenessOf(*m.Entry)
-	case m.Teller == book.Person:
+	case m.Teller == book.Person && !m.Struck:
 		return "note " + shortNumber(m.Amount)
 	}
 	return ""
