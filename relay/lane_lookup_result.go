@@ -31,7 +31,7 @@ func (l *lane) recordLookup(j *job, past store.Past, attempt int64, asked lookup
 		if err != nil {
 			return err
 		}
-		a.Finding, err = ownFinding(tx, j, asked.Finding)
+		a.Finding, err = ownFinding(tx, j, past, asked.Finding)
 		if err != nil {
 			return err
 		}
@@ -81,7 +81,17 @@ func (l *lane) recordLookup(j *job, past store.Past, attempt int64, asked lookup
 
 // ownFinding returns a finding, or an unclear one in its place if what it names is not this send's effect. A lookup that
 // does not go by the wire key can find such a one.
-func ownFinding(tx *store.Tx, j *job, f store.Finding) (store.Finding, error) {
+func ownFinding(tx *store.Tx, j *job, past store.Past, f store.Finding) (store.Finding, error) {
+	isFound := f.Knowledge == store.Found || f.Knowledge == store.FoundPending
+	if isFound && past.Presumed {
+		spent, err := shopOf(tx).WhyKeyIsSpent(j.ticket)
+		if err != nil {
+			return f, err
+		}
+		if spent.Cause.Code != "" {
+			return store.Finding{Knowledge: store.Unclear, Status: f.Status}.Saying(spent), nil
+		}
+	}
 	ofEarlierKey, err := tx.OfRetiredKey(j.ticket.ID, f.Receipt)
 	if err != nil {
 		return f, err

@@ -433,3 +433,105 @@ func TestStrikeAfterTheBackupIsEnteredAgain(t *testing.T) {
 		return err
 	})
 }
+
+func (s *restoredShop) tryPart(id, amount string) error {
+	return s.db.Update(s.Context(), func(tx *store.Tx) error {
+		_, err := tx.GiveBack(store.NewPart{OrderID: "order", ID: id, Amount: amount})
+		return err
+	})
+}
+
+// lostPart leaves a file that has forgotten the refund 8 of 730.00, which the gateway has paid.
+func lostPart(t *testing.T) *restoredShop {
+	s := newComparedShop(t)
+	s.accept("order")
+	s.drain()
+	backup := s.backUp()
+	if err := s.tryPart("8", "730"); err != nil {
+		t.Fatal(err)
+	}
+	s.drain()
+	s.goBackTo(backup)
+	s.g.forget()
+	s.catchUp()
+	return s
+}
+
+func TestIDOfALostRefundIsRefusedForAnotherAmount(t *testing.T) {
+	s := lostPart(t)
+	cancellation := s.db.Update(s.Context(), func(tx *store.Tx) error {
+		_, err := tx.DoMoney(store.MoneyAct{OrderID: "order", ID: "8", Do: book.ActCancel})
+		return err
+	})
+	for _, err := range []error{cancellation, s.tryPart("8", "50")} {
+		if err == nil || !strings.Contains(err.Error(), "730.00 MXN") {
+			t.Errorf("the id is taken again with the error %v", err)
+		}
+	}
+	s.drain()
+	s.differs("movement order")
+
+	if err := s.tryPart("8", "730"); err != nil { // the same refund is found, and not sent
+		t.Fatal(err)
+	}
+	s.drain()
+	s.sent()
+	s.differs()
+	s.has("order", "done, done, back 730.00")
+}
+
+func TestLookupOfALostRefundFinishesNoOtherAmount(t *testing.T) {
+	s := lostPart(t)
+	s.enterAll("order", 1)
+	if err := s.tryPart("8", "50"); err != nil {
+		t.Fatal(err)
+	}
+	s.drain()
+	s.sent()
+	s.has("order", "done, review, back 730.00")
+	ticket := s.lastTicketSays("order", "730.00 MXN")
+
+	act := func(a store.TicketAct) error {
+		return s.db.Update(s.Context(), func(tx *store.Tx) error { _, err := tx.Act(ticket, a); return err })
+	}
+	if err := act(store.TicketAct{Do: store.ActResolve, Reason: "another refund"}); err != nil {
+		t.Fatal(err)
+	}
+	if err := act(store.TicketAct{Do: store.ActRetry, SendAgain: true}); err == nil || !strings.Contains(err.Error(), "another id") {
+		t.Errorf("a confirmed retry under the spent key has the error %v", err)
+	}
+	if err := errors.Join(act(store.TicketAct{Do: store.ActDiscard, Reason: "another refund"}), s.tryPart("9", "50")); err != nil {
+		t.Fatal(err)
+	}
+	s.drain()
+	s.release(s.lastTicketSays("order", "other parts"))
+	s.drain()
+	s.has("order", "done, discarded, done, back 780.00")
+}
+
+func TestLookupFinishesNoHeldRefundOfAnotherAmount(t *testing.T) {
+	s := newComparedShop(t)
+	s.accept("order")
+	s.drain()
+	empty := s.backUp()
+	if err := s.tryPart("8", "50"); err != nil {
+		t.Fatal(err)
+	}
+	unsent := s.backUp()
+	s.goBackTo(empty)
+	s.catchUp()
+	if err := s.tryPart("8", "730"); err != nil {
+		t.Fatal(err)
+	}
+	s.drain()
+	s.release(s.lastTicketSays("order", ""))
+	s.drain()
+	s.has("order", "done, done, back 730.00")
+	s.goBackTo(empty)
+	s.goBackTo(unsent) // it inherits the difference
+	s.differs("movement order")
+	s.drain()
+	s.has("order", "done, review, back 0.00")
+	s.lastTicketSays("order", "a refund of 730.00 MXN had this key")
+	s.differs("movement order")
+}

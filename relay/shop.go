@@ -38,6 +38,7 @@ type shopSide interface {
 	EndGarbled(ticket int64) error
 	SetListTrouble(target string, cause store.ReadCause, detail string) error
 	OfAnotherRefund(t store.Ticket, receipt string) (bool, error)
+	WhyKeyIsSpent(t store.Ticket) (store.Why, error)
 	ApplyNews(ticket int64) error
 	KeyHasFailed(ticket int64) error
 	ListsAreBehind() error

@@ -159,6 +159,13 @@ func (tx *Tx) gateRefund(b *OrderBook, t outbox.Ticket) (verdict, error) {
 			return verdict{why: outbox.NewWhy("its payment is that of the order "+other, outbox.CauseOtherPayment, "order", other), beyond: true}, nil
 		}
 	}
+	spent, err := tx.WhyKeyIsSpent(t)
+	if err != nil {
+		return verdict{}, err
+	}
+	if spent.Cause.Code != "" { // the gateway would answer a send with that other refund
+		return verdict{why: spent, beyond: true}, nil
+	}
 	q := b.Gate(t.Key)
 	if q == nil || !engine.WithGate {
 		return verdict{book: b}, nil

@@ -81,6 +81,9 @@ func (tx *Tx) planPart(n NewPart) (r PartResult, b *OrderBook, promised book.Ret
 	if err != nil {
 		return r, b, promised, err
 	}
+	if err := tx.checkLostID(b.OrderID, promised); err != nil {
+		return r, b, promised, err
+	}
 	r.Part = partOf(book.Promised{Return: promised, Status: outbox.StatusPending}, "")
 	return r, b, promised, nil
 }
@@ -285,6 +288,9 @@ func (tx *Tx) partResult(orderID, id string) (r PartResult, err error) {
 }
 
 func (tx *Tx) payByGateway(b *OrderBook, r book.Return) error {
+	if err := tx.checkLostID(b.OrderID, r); err != nil {
+		return err
+	}
 	sale, err := tx.saleRefs(b.OrderID)
 	if err != nil {
 		return err
