@@ -94,6 +94,9 @@ func (a Act) says(r Report) string {
 	if len(r.Sums) > 0 {
 		s += "; " + sumsText(r.Sums) + " in all"
 	}
+	if len(r.LostMoney) > 0 {
+		s += "; " + r.LostMoneyIn(English)
+	}
 	for _, clause := range r.Compensation.Clauses() {
 		s += "; " + clause
 	}

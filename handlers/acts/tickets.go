@@ -59,9 +59,10 @@ type One struct {
 	Objection store.Objection `json:"-"` // the same as Why, as a word; NoTicket, or "" for no refusal
 	Payload   string          `json:"-"` // of a refund or of stock
 	retry     retry
-	isLeftOut bool        // see Report.LeftOut
-	whyHeld   string      // why the retry after a resolve has not made it due
-	releases  *[]Released // a pointer, so that One stays comparable
+	isLeftOut bool          // see Report.LeftOut
+	whyHeld   string        // why the retry after a resolve has not made it due
+	releases  *[]Released   // a pointer, so that One stays comparable
+	lostMoney *[]Difference // likewise
 }
 
 // NoTicket is the objection against an act on a ticket that does not exist.
@@ -92,6 +93,9 @@ type Report struct {
 	Stored   bool              `json:"-"` // a retry repeats a key whose answer the target may have stored
 	InDoubt  bool              `json:"-"` // a retry sends an effect that may have happened
 	Sums     []currency.Amount `json:"-"` // of the refunds among Tickets, one a currency
+
+	// LostMoney is what a restore has lost of the orders whose refunds a retry or a resolve names, also if it refuses those.
+	LostMoney []Difference `json:"-"`
 }
 
 // Problem says that an act is invalid in itself.
@@ -291,6 +295,7 @@ func (a Act) sumUp(r *Report) {
 		a.sumUpRetry(r)
 	}
 	r.Sums = amounts(r.Tickets)
+	r.gatherLostMoney()
 	r.Text = a.says(*r)
 }
 
@@ -302,7 +307,8 @@ func (a Act) try(tx *store.Tx, id int64, do func(int64, store.TicketAct) (store.
 	case errors.Is(err, store.ErrNotFound):
 		return One{ID: id, State: "unknown", Objection: NoTicket, Why: fmt.Sprintf("there is no ticket %d", id)}, nil
 	case errors.As(err, &conflict):
-		return One{ID: id, Key: one.Key, Effect: one.Effect, State: conflict.State, Objection: conflict.Objection, Why: conflict.Why, OrderID: one.OrderID}, nil
+		return One{ID: id, Key: one.Key, Effect: one.Effect, State: conflict.State, Objection: conflict.Objection, Why: conflict.Why, OrderID: one.OrderID,
+			lostMoney: one.lostMoney}, nil
 	}
 	return one, err
 }
@@ -323,8 +329,13 @@ func (a Act) tryFound(tx *store.Tx, id int64, do func(int64, store.TicketAct) (s
 	if err != nil {
 		return One{}, err
 	}
+	lost, err := a.lostMoneyOf(tx, id)
+	if err != nil {
+		return One{}, err
+	}
 	t, err := do(id, a.on(id))
 	one := oneOf(id, t)
+	one.lostMoney = lost
 	one.retry = plan
 	one.Repeat = copyBefore != 0
 	if err != nil {

@@ -5,6 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/schema/book"
+	"comanda/store"
 	"comanda/store/pgtest"
 	"comanda/store/storetest"
 	"comanda/store/testrun"
@@ -58,4 +60,29 @@ func TestDifferenceCommands(t *testing.T) {
 		'{"kind":"refund","told_by":"person","way":"cash","amount":"730.00","currency":"MXN"}', 1 FROM orders`)
 	order := strings.Fields(strings.SplitN(run(0, "differences list"), "order ", 2)[1])[0]
 	run(0, "order show "+order, "a restore has lost this", "730.00 MXN")
+}
+
+func TestRetryOfARefundNamesLostMoney(t *testing.T) {
+	path, _ := soldOrder(t)
+	run := commandsOn(t, path)
+	run(0, "noted", "order", "refund", "O", "950", "--id", "rest", "--yes")
+	storetest.Exec(t, path, `UPDATE outbox SET status = 'review' WHERE id = 2`)
+	storetest.Exec(t, path, `INSERT INTO comanda_differences VALUES (99, 'O', 'movement', 'a',
+		'{"kind":"refund","told_by":"person","way":"cash","amount":"730.00","currency":"MXN"}', 1)`)
+	const lost = "order O had a refund of 730.00 MXN"
+	run(1, lost, "tickets", "retry", "2")
+	run(1, lost, "tickets", "retry", "--status", "review", "--confirm", "send again")
+	run(0, lost, "tickets", "retry", "2", "--confirm", "send again")
+}
+
+func TestHeldOrderExplainsItsAnswers(t *testing.T) {
+	path, update := soldOrder(t)
+	update(func(tx *store.Tx) error {
+		return tx.Remark("O", book.Remark{Says: book.Held, Word: string(book.OtherDecision), Names: []string{string(book.Refused)}})
+	})
+	run := commandsOn(t, path)
+	for _, command := range []string{"show", "money"} {
+		run(0, "The answer no lifts the hold", "order", command, "O")
+		run(0, "The answer give_up", "order", command, "O")
+	}
 }

@@ -14,6 +14,7 @@ import (
 func (s *session) questions(statement book.Statement, db string) {
 	for _, q := range statement.Questions {
 		s.printf("\nquestion: %s\n", s.show(q.Text))
+		s.explainHold(q)
 		answer := actCommand{"answer", rand.Text()[:10], db, statement.OrderID}
 		for _, n := range q.News {
 			s.printf("  %s\n", s.show(askedNews(statement, q, n)))
@@ -30,6 +31,19 @@ func (s *session) questions(statement book.Statement, db string) {
 			}
 		}
 	}
+}
+
+// explainHold says what the answers do to an order that is held, since "no" could be read as "stop it".
+func (s *session) explainHold(q book.Question) {
+	if q.Topic != book.AskHeld {
+		return
+	}
+	waiting := "its refund is"
+	if q.Return == "" {
+		waiting = "its goods are"
+	}
+	s.printf("  The answer no lifts the hold: the order goes ahead as it is decided now, and %s sent.\n", waiting)
+	s.printf("  The answer give_up stops it: %s not sent. There is no answer yes.\n", waiting)
 }
 
 // askedNews is the sentence for one report of a question.

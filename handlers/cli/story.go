@@ -117,6 +117,7 @@ func (s *session) storyMoney(m *book.Statement) error {
 	err := s.figures(*m)
 	for _, q := range m.Questions {
 		s.printf("question: %s\n", s.show(q.Text))
+		s.explainHold(q)
 		for _, n := range q.News {
 			s.printf("  %s\n", s.show(askedNews(*m, q, n)))
 		}

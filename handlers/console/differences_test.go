@@ -69,3 +69,16 @@ func TestManyLostSalesHideNoMoney(t *testing.T) {
 	s.do("POST", "/attention/differences", url.Values{"gap": {"0.0"}, "do": {"dismiss_all"}, "kind": {"sale"}}).follow().
 		wants(200, "100,000 differences are dismissed", "730.00").lacks("Sale A-")
 }
+
+func TestConfirmationOfARefundNamesLostMoney(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.decide("ORD-1")
+	storetest.Exec(t, s.db.Path(), differenceOfEachKind)
+	storetest.Exec(t, s.db.Path(), `UPDATE outbox SET status = 'review' WHERE id = 1`)
+	for _, do := range []string{"retry", "resolve"} {
+		s.get("/rail/confirm?id=1&do="+do).wants(200, "may have gone back already", "had a refund of", "730.00")
+	}
+	s.lang = "es"
+	s.get("/rail/confirm?id=1&do=retry").wants(200, "tenía un reembolso de", "730")
+}

@@ -40,6 +40,7 @@ type consequences struct {
 	Does      string
 	Calls     []callGroup // of a retry; they end the sentence that Does begins
 	Notes     []string    // further sentences of that paragraph
+	LostMoney string      // what a restore has lost of the refunds' orders
 
 	MayHaveHappened bool
 	Releases        *page.Releases
@@ -137,6 +138,9 @@ func newConsequences(l *page.Language, kind ticketact.Act, p *actPreview) conseq
 		GivesUpRefund:   p.HasTakenBackRefund && kind.Ends == ticketact.Always,
 		Questions:       p.Questions,
 		Waits:           l.WaitTexts(r.Waits),
+	}
+	if len(r.LostMoney) > 0 {
+		c.LostMoney = page.AsSentence(r.LostMoneyIn(l.Locale()))
 	}
 	if kind.AsksIfHappened() && c.Compensation != "" {
 		c.Compensation = l.Say("confirm.if_not_done") + " " + c.Compensation
