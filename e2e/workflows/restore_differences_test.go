@@ -278,3 +278,23 @@ func TestChainStopsAtTheRunThatWasCancelled(t *testing.T) {
 	sc.did("charge")
 	sc.prints("was cancelled", "runs", "show", sc.number(second))
 }
+
+func TestContinuingRestoredRunsNamesAStepThatDiffers(t *testing.T) {
+	slowly(t)
+	s := setup{steps: withoutUndos(checkout())}
+	sc := newScene(t, s)
+	sc.command("targets", "pause", "charge")
+	sc.begin()
+	sc.command("targets", "resume", "charge")
+	file := sc.backup()
+	sc.will("charge", refuses)
+	sc.Drain()
+	sc.do("tickets", "retry", sc.id("charge"))
+	sc.restore(file, s)
+	sc.followManual()
+	sc.prints("1 run skipped", "runs", "continue", "--restored", "--yes")
+	sc.prints("`comanda tickets show "+sc.id("charge")+"`", "runs", "continue", "--restored")
+	sc.got("")
+	sc.do("tickets", "resolve", sc.id("charge"), "--happened", "--reason", "test")
+	sc.prints("no run waits", "runs", "continue", "--restored", "--yes")
+}

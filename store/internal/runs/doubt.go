@@ -175,3 +175,15 @@ func (tx *Tx) objectionToRepeat(r Run) (string, error) {
 	}
 	return "", nil
 }
+
+// DifferingStep is a ticket in review, of which the file that a restore has replaced knew better. Continuing its run does not release it.
+type DifferingStep struct{ RunID, TicketID int64 }
+
+// By outbox_review.
+const sqlDifferingSteps = `SELECT s.run_id, outbox.id FROM outbox JOIN run_steps AS s ON s.ticket_id = outbox.id
+	WHERE outbox.status = 'review' AND outbox.cause = '` + string(outbox.CauseDiffers) + `' ORDER BY outbox.id`
+
+// DifferingSteps lists them, oldest first.
+func (tx *Tx) DifferingSteps() ([]DifferingStep, error) {
+	return engine.Collect(tx.sql, sqlDifferingSteps, nil, func(scan func(...any) error, s *DifferingStep) error { return scan(&s.RunID, &s.TicketID) })
+}

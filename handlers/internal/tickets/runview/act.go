@@ -228,7 +228,39 @@ func (a Act) restoredRuns(ctx context.Context, db *store.DB) ([]One, error) {
 	if err != nil {
 		return nil, err
 	}
-	return append(held, slices.DeleteFunc(tried, func(one One) bool { return one.Why != "" })...), nil
+	return withDifferingSteps(ctx, db, append(held, slices.DeleteFunc(tried, func(one One) bool { return one.Why != "" })...))
+}
+
+// withDifferingSteps adds, as skipped, the other runs that have a step in review for a restore's difference.
+func withDifferingSteps(ctx context.Context, db *store.DB, chosen []One) ([]One, error) {
+	var skipped []One
+	err := db.View(ctx, func(tx *store.Tx) error {
+		skipped = nil
+		steps, err := tx.DifferingSteps()
+		if err != nil {
+			return err
+		}
+		isListed := map[int64]bool{}
+		for _, one := range chosen {
+			isListed[one.ID] = true
+		}
+		for _, step := range steps {
+			if isListed[step.RunID] {
+				continue
+			}
+			isListed[step.RunID] = true
+			r, err := tx.Run(step.RunID)
+			if err != nil {
+				return err
+			}
+			one := oneOf(r)
+			one.isSkipped = true
+			one.Why = fmt.Sprintf("run %d has a step in review, since the replaced file knew more of it: `comanda tickets show %d` says what to do", r.ID, step.TicketID)
+			skipped = append(skipped, one)
+		}
+		return nil
+	})
+	return append(chosen, skipped...), err
 }
 
 // skipIfHeld marks a run that only its number continues, unless the act names it.

@@ -21,7 +21,7 @@ type Report struct {
 	PastPivot []One `json:"past_pivot,omitempty"`
 	// LeftOut has the overtaken runs that a refresh by filter does not take. They wait for an operator, and have not passed their pivots.
 	LeftOut []One `json:"left_out,omitempty"`
-	// Skipped has the runs that continuing all restored runs leaves to their numbers.
+	// Skipped has the runs that continuing all restored runs leaves to their numbers, or to an act on a step in review.
 	Skipped []One `json:"skipped,omitempty"`
 
 	Previewed string `json:"previewed,omitempty"` // of a preview with Restored or Filter: the mark that binds the act to these runs
@@ -85,7 +85,7 @@ func (a Act) report(all []One, compensated compensation.Summary, isPreview bool)
 		r.Text += "; " + countRuns(len(r.Refused)) + " left alone"
 	}
 	if len(r.Skipped) > 0 {
-		r.Text += "; " + countRuns(len(r.Skipped)) + " skipped, each to be continued or cancelled by its number"
+		r.Text += "; " + countRuns(len(r.Skipped)) + " skipped, since each needs a decision of its own"
 	}
 	if len(r.LeftOut) > 0 {
 		r.Text += "; " + ticketact.LeftOutText(r.LeftOutRuns())
