@@ -2,6 +2,7 @@ package workflows
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -96,4 +97,86 @@ func TestCancelledPivotWithoutALookupGoesToReview(t *testing.T) {
 	sc.do("tickets", "resolve", fmt.Sprint(sc.Tickets("ship")[1].ID), "--not-happened", "--reason", "test")
 	sc.Advance(time.Hour)
 	sc.ends("cancelled", "reserve charge void free")
+}
+
+// heldAtPivot is restoredAtPivot for a run that nobody has continued. The backup has its parcel as pending.
+func heldAtPivot(t *testing.T, s setup, original func(*scene)) *scene {
+	t.Helper()
+	sc := newScene(t, s)
+	sc.Add(runTicket("earlier", "{}")) // a finished ticket proves the lookup
+	sc.Advance(time.Minute)
+	sc.happened = nil
+	sc.command("targets", "pause", "ship")
+	sc.begin()
+	sc.command("targets", "resume", "ship")
+	file := sc.backup()
+	original(sc)
+	sc.restore(file, s)
+	sc.command("targets", "pause", "ship")
+	sc.do("restore", "--caught-up")
+	return sc
+}
+
+func TestOperatorCancelsAtAPivotThatOnlyARestoreDoubts(t *testing.T) {
+	forEachKindOfPivot(t, func(t *testing.T, s setup) {
+		for _, restored := range []func(*testing.T, setup, func(*scene)) *scene{restoredAtPivot, heldAtPivot} {
+			sc := restored(t, s, func(*scene) {})
+			run := sc.number("run")
+			if shown := sc.command("runs", "show", run); strings.Contains(shown, "can't be cancelled") {
+				t.Errorf("the run says: %s", shown)
+			}
+			sc.prints("this cancels 1 run", "runs", "cancel", run)
+			sc.prints("its cancellation is committed", "runs", "show", run)
+			sc.do("targets", "resume", "ship")
+			sc.Advance(time.Hour)
+			sc.ends("cancelled", "charge void")
+			sc.prints("since a person has cancelled it", "runs", "show", run)
+		}
+	})
+}
+
+func TestOperatorsCancellationLapsesIfTheLostDatabaseHasShipped(t *testing.T) {
+	forEachKindOfPivot(t, func(t *testing.T, s setup) {
+		sc := heldAtPivot(t, s, goesOn)
+		sc.do("runs", "cancel", sc.number("run"))
+		sc.do("targets", "resume", "ship")
+		sc.Advance(time.Hour)
+		sc.Require("run", "completed")
+		sc.got("")
+	})
+}
+
+func TestCancellationByFilterStopsAPivotWithoutALookup(t *testing.T) {
+	slowly(t)
+	steps := checkout()
+	steps[2].Pivot = true
+	sc := heldAtPivot(t, setup{steps: steps}, func(*scene) {})
+	sc.prints("this cancels 1 run", "runs", "cancel", "--state", "running", "--yes")
+	sc.do("targets", "resume", "ship")
+	sc.Advance(time.Hour)
+	sc.waits("running", workflow.WaitsInDoubt, "ship")
+	sc.do("tickets", "resolve", fmt.Sprint(sc.Tickets("ship")[1].ID), "--not-happened", "--reason", "test")
+	sc.Advance(time.Hour)
+	sc.ends("cancelled", "reserve charge void free")
+}
+
+func TestCancellationSendsNoStepBesideAPivotThatOnlyARestoreDoubts(t *testing.T) {
+	slowly(t)
+	s := setup{steps: []app.Step{{Name: "charge", Effect: "charge", Undo: "void", UndoPayload: ".input"}, {Name: "ship", Effect: "ship", After: []string{"charge"}, Pivot: true},
+		{Name: "reserve", Effect: "reserve", Optional: true}}, effects: map[string]string{"ship": hasLookup, "reserve": hasLookup}}
+	sc := newScene(t, s)
+	sc.Add(runTicket("earlier", "{}"))
+	sc.Advance(time.Minute)
+	sc.happened = nil
+	sc.command("targets", "pause", "ship")
+	sc.command("targets", "pause", "reserve")
+	sc.begin()
+	sc.restore(sc.backup(), s)
+	sc.do("restore", "--caught-up")
+	sc.do("runs", "cancel", sc.number("run"))
+	for _, target := range []string{"reserve", "ship"} {
+		sc.do("targets", "resume", target)
+		sc.Advance(time.Hour)
+	}
+	sc.ends("cancelled", "charge void")
 }

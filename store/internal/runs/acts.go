@@ -29,7 +29,7 @@ type RunAct struct {
 
 	// InBulk says that the act takes several runs, so the person may not know which steps of this one are done.
 	InBulk bool
-	// ByFilter makes RunCancel leave out a run past its pivot. That run is returned as running and not cancelled.
+	// ByFilter makes RunCancel leave out a run past its pivot. That run is returned with IsSpared.
 	ByFilter bool
 	// ByWorkflow says that the filter names the run's workflow, so an ancestor's pivot does not spare it.
 	ByWorkflow bool
@@ -138,6 +138,7 @@ func (tx *Tx) ActOnRun(id int64, a RunAct) (Run, error) {
 			return r, err
 		}
 		if isSpared {
+			r.IsSpared = true
 			return r, nil
 		}
 	}

@@ -122,6 +122,8 @@ const (
 	sqlVersions      = `SELECT id, version FROM runs WHERE id` + inList + ` ORDER BY id`
 	sqlBeginRollback = `UPDATE runs SET state = 'rolling_back', failed_step = $2, cancelled = order_cancelled, due = 1, version = version + 1
 	WHERE id = $1 AND state || '' = 'running' AND held = 0 AND cancelled = 0`
+
+	sqlCancelledByOperator = `UPDATE runs SET due = 1` + byOperator + ` WHERE id = $1`
 )
 
 // dropOutdated returns the plans that still hold. An outdated one still begins its rollback, since a failure is final. Otherwise
@@ -192,7 +194,8 @@ func (tx *Tx) beginRollback(r PlannedRun) (isAllowed bool, err error) {
 	if err := tx.storeVerdicts(r); err != nil { // no later plan would find the cause again
 		return false, err
 	}
-	if r.Run.CancelRequested {
+	isByOperator := r.cancelledBy == keptForOperator && cause.ticket == 0
+	if r.Run.CancelRequested && !isByOperator { // the operator's act has marked what they knew
 		if err := tx.markDoneBeforeCancel(r.ID, cause); err != nil {
 			return false, err
 		}
@@ -203,6 +206,11 @@ func (tx *Tx) beginRollback(r PlannedRun) (isAllowed bool, err error) {
 	}
 	if begun == 0 {
 		return true, nil
+	}
+	if isByOperator {
+		if err := tx.sql.Do(sqlCancelledByOperator, r.ID); err != nil {
+			return false, err
+		}
 	}
 	return true, tx.stopChildrenOf(r.ID, cause)
 }

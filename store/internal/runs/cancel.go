@@ -51,7 +51,7 @@ func (tx *Tx) objectionToCancel(r Run, notSent string) (string, error) {
 	case r.Cancelled:
 		return "ending", nil
 	}
-	pivot, err := tx.pivotState(r.ID)
+	pivot, err := tx.ownPivotState(r.ID)
 	if err != nil {
 		return "", err
 	}
@@ -108,12 +108,13 @@ const (
 	goOn       = `UPDATE runs SET due = 1, version = version + 1, continued = max(continued, held), held = 0, plan_crashes = 0, waits_for = ''`
 	byOperator = `, cancelled = 1, order_cancelled = 0, cancelled_by = ''`
 
-	sqlContinue  = goOn + ` WHERE id = $1`
-	sqlCallOff   = goOn + `, called_off = 1 WHERE id = $1`
-	sqlNotSent   = goOn + `, unplanned_in_doubt = 0 WHERE id = $1`
-	sqlCancel    = goOn + byOperator + `, state = 'rolling_back' WHERE id = $1`
-	sqlEnd       = goOn + byOperator + `, state = 'running' WHERE id = $1`
-	sqlGoForward = goOn + `, cancelled = 0, called_off = 0, stalled = 0, state = 'running' WHERE id = $1`
+	sqlContinue   = goOn + ` WHERE id = $1`
+	sqlCallOff    = goOn + `, called_off = 1 WHERE id = $1`
+	sqlNotSent    = goOn + `, unplanned_in_doubt = 0 WHERE id = $1`
+	sqlCancel     = goOn + byOperator + `, state = 'rolling_back' WHERE id = $1`
+	sqlEnd        = goOn + byOperator + `, state = 'running' WHERE id = $1`
+	sqlKeepCancel = goOn + `, order_cancelled = 1, cancelled_by = '` + keptForOperator + `' WHERE id = $1`
+	sqlGoForward  = goOn + `, cancelled = 0, called_off = 0, stalled = 0, state = 'running' WHERE id = $1`
 
 	sqlAcknowledge = `UPDATE run_steps AS s SET acknowledged = 1 WHERE run_id` + inList + ` AND undo = 0
 	AND (child IN ('left_steps', 'failed') OR ` + isDoneStep + `)`
@@ -131,7 +132,30 @@ func (tx *Tx) cancel(r Run, a RunAct) error {
 	if hasSeenNothing && r.State == workflow.Running {
 		cause.previewedAt = longAgo
 	}
+	pivot, err := tx.pivotState(r.ID)
+	if err != nil {
+		return err
+	}
+	if r.State == workflow.Running && pivot == atPivot { // objectionToCancel has found no doubt but a restore's
+		return tx.keepCancel(r, cause)
+	}
 	return tx.cancelAsItStands(r, cause)
+}
+
+// keepCancel has an operator's cancellation await the outcome of a pivot, as that of a ticket does. It ends the hold of the run and
+// its descendants, so that the pivot is looked up. The gate sends nothing meanwhile.
+func (tx *Tx) keepCancel(r Run, cause stopCause) error {
+	if err := tx.markDoneBeforeCancel(r.ID, cause); err != nil {
+		return err
+	}
+	if err := tx.goOn(r, sqlKeepCancel); err != nil {
+		return err
+	}
+	tree, err := tx.unfinishedTree(r)
+	if err != nil {
+		return err
+	}
+	return tx.release(tree)
 }
 
 func (tx *Tx) cancelAsItStands(r Run, cause stopCause) error {
@@ -204,7 +228,10 @@ const (
 	byDeadline  = "deadline"
 	byParent    = "parent"
 	byExclusive = "exclusive"
-	byFilter    = "filter" // of an operator. It has found the run past its pivot, and is kept for the next run of its chain
+
+	// An operator's cancellation awaits the outcome of the run's pivot. Or it was by a filter, has found the run past its pivot,
+	// and is kept for the next run of its chain. No cancelled run has this value.
+	keptForOperator = "filter"
 )
 
 // None of these acknowledges a step or ends the hold after a restore, since no operator has looked at the run.
@@ -247,7 +274,7 @@ func (tx *Tx) requestCancel(run int64, atOnce bool, by string, cause stopCause) 
 
 const (
 	sqlAnyPastPivot = `SELECT 1 FROM runs WHERE id` + inList + ` AND state || '' = 'running' AND cancelled = 0 AND ` + isPastPivot + ` LIMIT 1`
-	sqlEndChain     = requestCancel + `, cancelled_by = '` + byFilter + `' WHERE id = $1 AND ` + MayBeCancelled + ` AND ` + isPastPivot
+	sqlEndChain     = requestCancel + `, cancelled_by = '` + keptForOperator + `' WHERE id = $1 AND ` + MayBeCancelled + ` AND ` + isPastPivot
 )
 
 // spareIfPastPivot lets a run finish that a cancellation by filter finds past its pivot, and ends its chain. The descendants of such

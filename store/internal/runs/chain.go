@@ -143,7 +143,7 @@ func (tx *Tx) cancelNextRun(r PlannedRun, next outbox.Ticket) error {
 	if !r.cancelsChain() {
 		return nil
 	}
-	isByOperator := !r.Run.CancelRequested || r.cancelledBy == byFilter
+	isByOperator := !r.Run.CancelRequested || r.cancelledBy == keptForOperator
 	if isByOperator {
 		return tx.sql.Do(sqlCancel, next.ID)
 	}

@@ -15,8 +15,8 @@ type StepGate struct {
 	PastDeadline bool // so its next plan is likely to withdraw the ticket
 
 	CancelIsDue bool // a cancellation of its run, its chain or an ancestor is committed, and has yet to stop the run
-	// CancelAwaitsPivot is for a ticket of a pivot, or of a pivot's child that only a lost database may have begun. A cancellation is
-	// kept until the open tickets of the pivot have ended, and would lapse with this one's success.
+	// CancelAwaitsPivot is for a ticket of a pivot, or for any ticket if only a lost database may have begun the pivot. A
+	// cancellation is kept until the open tickets of the pivot have ended, and would lapse with the pivot's success.
 	CancelAwaitsPivot bool
 	// Irreversible says that its run is cancelled or past its deadline, and that the step is required, has no undo and is no pivot.
 	Irreversible bool
@@ -90,8 +90,12 @@ func (tx *Tx) AskStepGate(t outbox.Ticket) (gate StepGate, err error) {
 		if err != nil {
 			return gate, err
 		}
+		ownPivot, err := tx.ownPivotState(run)
+		if err != nil {
+			return gate, err
+		}
 		gate.CancelIsDue = gate.CancelIsDue || pivot < atPivot
-		gate.CancelAwaitsPivot = isPivot && pivot == atPivot
+		gate.CancelAwaitsPivot = pivot == atPivot && (isPivot || ownPivot == beforePivot)
 	}
 	above, err := tx.askAncestors(parent)
 	if err != nil {

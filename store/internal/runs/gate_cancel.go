@@ -91,6 +91,8 @@ func (tx *Tx) howCancelled(run int64) (isCancelled, isCalledOff bool, err error)
 	return isCancelled, false, nil
 }
 
+const sqlOperatorAwaitsPivot = `SELECT 1 FROM runs WHERE id = $1 AND cancelled_by = '` + keptForOperator + `' AND NOT ` + isPastPivot
+
 // CancellationAwaits reports whether a run's cancellation is committed, and no plan has acted on it yet. For a run that has not
 // started, it needs only the Key.
 func (tx *Tx) CancellationAwaits(r Run) (bool, error) {
@@ -99,6 +101,13 @@ func (tx *Tx) CancellationAwaits(r Run) (bool, error) {
 		return false, err
 	}
 	if slices.Contains(kept, cancellation) {
+		return true, nil
+	}
+	isKept, err := tx.sql.Find(sqlOperatorAwaitsPivot, []any{r.ID}, new(int64))
+	if err != nil {
+		return false, err
+	}
+	if isKept {
 		return true, nil
 	}
 	ranges, err := tx.cancellationKeys(r)

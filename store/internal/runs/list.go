@@ -27,6 +27,8 @@ type Run struct {
 	CancelledWithOrder bool `json:"cancelled_with_order,omitempty"`
 	// CancelledBy is "ticket", "deadline", "parent" or "restore" if one of those has cancelled it, and "exclusive" if it was dropped.
 	CancelledBy string `json:"cancelled_by,omitempty"`
+	// IsSpared is set only by ActOnRun: a cancellation has left the run alone, since it is past its pivot.
+	IsSpared bool `json:"-"`
 
 	// WaitsFor is why it needs a person, or "". The next fields say where, as in workflow.Wait.
 	WaitsFor    workflow.WaitCause `json:"waits_for"`

@@ -26,6 +26,8 @@ type RunStory struct {
 
 	// PivotIsUnreached says that a pivot's ticket is claimed or its child has started, and yet nothing of it can have happened.
 	PivotIsUnreached bool
+	// PivotIsPresumed says that only a lost database may have sent a pivot, or a step of its child.
+	PivotIsPresumed bool
 
 	Signals []SentSignal // oldest first
 	Ends    []EndTicket  // for on-end, oldest first; a run whose rollback was taken up again may have several
@@ -129,22 +131,26 @@ func (tx *Tx) readStory(id int64, values valueChoice) (s RunStory, err error) {
 	}
 	s.AwaitsCatchUp = epoch.Open()
 	err = tx.sql.Together(
-		func() (err error) { s.PivotIsUnreached, err = tx.pivotIsUnreached(s); return err },
+		func() (err error) { s.PivotIsUnreached, s.PivotIsPresumed, err = tx.openPivotOf(s); return err },
 		func() (err error) { s.OpenSignals, err = tx.openSignals(s); return err },
 		func() (err error) { s.Ends, err = tx.endTicketsOf(s); return err },
 		func() (err error) { s.Signals, err = tx.sentSignals(s); return err })
 	return s, err
 }
 
-func (tx *Tx) pivotIsUnreached(s RunStory) (bool, error) {
+func (tx *Tx) openPivotOf(s RunStory) (isUnreached, isPresumed bool, err error) {
 	isOpenPivot := func(t RunStep) bool {
 		return (t.Status == workflow.InFlight || t.Status == workflow.InDoubt) && stepNamed(s.Definition, t.Step).Pivot
 	}
 	if !slices.ContainsFunc(s.Steps, isOpenPivot) {
-		return false, nil
+		return false, false, nil
 	}
 	pivot, err := tx.pivotState(s.ID)
-	return pivot == beforePivot, err
+	if err != nil {
+		return false, false, err
+	}
+	ownPivot, err := tx.ownPivotState(s.ID)
+	return pivot == beforePivot, pivot == atPivot && ownPivot == beforePivot, err
 }
 
 func (tx *Tx) openSignals(s RunStory) (names []string, err error) {

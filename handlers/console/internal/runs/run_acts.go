@@ -157,7 +157,7 @@ func carryOut(v *page.Visit, act store.RunAct, question string) error {
 		return refuse(v.Lang.Say("run.other_question"))
 	case err != nil:
 		return err
-	case runview.IsSpared(act, after):
+	case after.IsSpared:
 		return refuse(v.Lang.Say("run.past_pivot"))
 	}
 	did := v.Lang.Say("run.did." + actWord(before, act.Do))
@@ -166,6 +166,10 @@ func carryOut(v *page.Visit, act store.RunAct, question string) error {
 	}
 	if act.Do == store.RunCancel && compensation.IsEnding(after) {
 		did = v.Lang.Say("run.did.end")
+	}
+	awaitsPivot := after.State == workflow.Running && !after.Cancelled
+	if act.Do == store.RunCancel && awaitsPivot {
+		did = v.Lang.Say("run.did.cancel_at_pivot")
 	}
 	if len(cancelled.NeverSent) > 0 {
 		did += " " + v.Lang.Compensation(compensation.Summary{NeverSent: cancelled.NeverSent})

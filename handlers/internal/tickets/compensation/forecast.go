@@ -120,6 +120,14 @@ func DonePivot(story store.RunStory) string { return pivotIn(story, workflow.Don
 
 // BlockingPivot names the pivot in flight or in doubt because of which the run can't be cancelled, or is "".
 func BlockingPivot(story store.RunStory) string {
+	if story.PivotIsPresumed && story.WaitsFor != workflow.WaitsLostRow {
+		return ""
+	}
+	return openPivot(story)
+}
+
+// openPivot names the pivot whose outcome decides whether the run can be rolled back, or is "".
+func openPivot(story store.RunStory) string {
 	if story.State != workflow.Running || !rollsBack(story) || story.PivotIsUnreached {
 		return ""
 	}

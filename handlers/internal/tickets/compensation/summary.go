@@ -194,7 +194,7 @@ func (s *Summary) addDiscard(story store.RunStory, isLost func(store.RunStep) bo
 
 // addChild is for a run whose parent stops. One that has reached its pivot goes on, unless the parent ends without a rollback.
 func (s *Summary) addChild(story store.RunStory) []reached {
-	hasReachedPivot := DonePivot(story) != "" || BlockingPivot(story) != ""
+	hasReachedPivot := DonePivot(story) != "" || openPivot(story) != ""
 	if hasReachedPivot && !story.Cancelled {
 		return s.addOutcomes(story)
 	}

@@ -374,7 +374,7 @@ func (a Act) carryOne(tx *store.Tx, id int64, isPreview bool) (One, error) {
 	case err != nil:
 		return One{}, err
 	}
-	one.isPastPivot = IsSpared(a.RunAct, after)
+	one.isPastPivot = after.IsSpared
 	if a.Do == store.RunRefresh {
 		one.OvertakenRun, err = tx.OvertakenRoot(before)
 		if err != nil {

@@ -126,6 +126,8 @@ func (a Act) says(r Report) string {
 		return "this cancels the run, on your word that a restore has taken back the missing work of step " + a.NotSent
 	case a.NotSent != "":
 		return "this goes on with the rollback, on your word that step " + a.NotSent + " was not sent"
+	case a.Do == store.RunCancel && r.Compensation.Names(compensation.PivotOpen) != "":
+		return "this cancels " + countRuns(n) + ", but a run at a pivot in doubt awaits its outcome, and goes on if that pivot has happened"
 	case a.Do == store.RunCancel && r.Compensation.Names(compensation.StaysIfDone) != "":
 		return "this cancels " + countRuns(n) + ": unsent steps are withdrawn, but a step in flight or in doubt may still happen"
 	case a.Do == store.RunCancel:

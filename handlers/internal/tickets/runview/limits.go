@@ -150,8 +150,3 @@ func (f Found) MayCancel(limits *store.Limits) bool {
 	}
 	return false
 }
-
-// IsSpared reports whether a cancellation has left a run alone, since that is past its pivot.
-func IsSpared(a store.RunAct, after store.Run) bool {
-	return a.Do == store.RunCancel && after.State == workflow.Running && !after.Cancelled
-}
