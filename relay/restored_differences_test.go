@@ -527,8 +527,7 @@ func TestLookupFinishesNoHeldRefundOfAnotherAmount(t *testing.T) {
 	s.release(s.lastTicketSays("order", ""))
 	s.drain()
 	s.has("order", "done, done, back 730.00")
-	s.goBackTo(empty)
-	s.goBackTo(unsent) // it inherits the difference
+	s.goBackTo(unsent)
 	s.differs("movement order")
 	s.drain()
 	s.has("order", "done, review, back 0.00")

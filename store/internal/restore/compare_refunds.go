@@ -22,14 +22,15 @@ const (
 	sqlOrdersWithRefunds = `SELECT DISTINCT order_id FROM movements WHERE order_id > '' AND ` + isMoneyBack + ` ORDER BY order_id`
 	sqlMovementsBack     = `SELECT ` + shop.OlderMovementColumns + ` FROM movements WHERE order_id` + shop.InTexts + ` AND ` + isMoneyBack + ` ORDER BY seq`
 	sqlRemarksOnRefunds  = `SELECT order_id, seq, says, effect_key, refund, other FROM remarks WHERE order_id` + shop.InTexts + ` AND +refund <> 0 ORDER BY seq`
-	sqlKeysOfOrders      = `SELECT idempotency_key FROM outbox WHERE aggregate_id` + shop.InTexts
+	sqlTicketsOfOrders   = `SELECT idempotency_key, payload FROM outbox WHERE aggregate_id` + shop.InTexts
 	sqlClosedKeys        = `SELECT effect_key FROM remarks WHERE order_id` + shop.InTexts + ` AND says = '` + string(book.Closed) + `'`
 )
 
 // restoredRefunds is what the restored file knows about the refunds of some orders.
 type restoredRefunds struct {
-	movements       map[string][]book.Movement
-	tickets, closed map[string]bool // by key
+	movements map[string][]book.Movement
+	tickets   map[string]string // their payloads, by key
+	closed    map[string]bool   // by key
 }
 
 func (c *comparison) compareRefunds() error {
@@ -60,7 +61,13 @@ func (c *comparison) readRestoredRefunds(args []any) (r restoredRefunds, err err
 	if err != nil {
 		return r, err
 	}
-	r.tickets, err = setOf(c.tx.sql.Each, sqlKeysOfOrders, args)
+	r.tickets = map[string]string{}
+	err = c.tx.sql.Each(sqlTicketsOfOrders, args, func(scan func(...any) error) error {
+		var key, payload string
+		err := scan(&key, &payload)
+		r.tickets[key] = payload
+		return err
+	})
 	if err != nil {
 		return r, err
 	}
@@ -158,9 +165,21 @@ func (restored restoredRefunds) lacks(orderID string, r book.Refund, known shop.
 	}
 	isOrdersOwn := func(key string) bool { return outbox.UsualKey(key) == outbox.Key(outbox.LedgerRefund, orderID) }
 	return !slices.ContainsFunc(r.Pays, func(key string) bool {
-		hasTicket := restored.tickets[key] || isOrdersOwn(key) // or gets it, if the order is decided alike again
-		return hasTicket && (r.Origin == book.Ours || restored.closed[key])
+		if isOrdersOwn(key) { // the order gets that ticket, if it is decided alike again
+			return r.Origin == book.Ours || restored.closed[key]
+		}
+		payload, hasTicket := restored.tickets[key]
+		willFindIt := r.Origin == book.Ours && amountOf(payload).Equal(r.Amount)
+		return hasTicket && (willFindIt || restored.closed[key])
 	})
+}
+
+// amountOf is zero for a refund's payload that can't be read.
+func amountOf(payload string) money.Amount {
+	var refund struct{ Amount json.Number }
+	_ = json.Unmarshal([]byte(payload), &refund)
+	amount, _ := money.Parse(refund.Amount.String())
+	return amount
 }
 
 // countEquals fills in shop.KnownMovement.Equals, also for the differences of an earlier restore.
