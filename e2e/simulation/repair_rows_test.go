@@ -36,7 +36,8 @@ var (
 	// Counters, schedules, and the reports that are written later. The judge compares them through the views.
 	derivedTable = regexp.MustCompile(`^(sqlite_|index_|sales_|customer_trigrams$|till_exceptions$|sequence$|questions$|rechecks$|ticket_counts$|delivery_counts$)`)
 	// The columns of old rows that a repair changes.
-	rewrittenColumns = []string{"outbox.detail", "outbox.cause", "outbox.cause_args", "customers.indexed_as", "losses.accepted", "sources.pull_at", "returns.parked"}
+	rewrittenColumns = []string{"outbox.detail", "outbox.cause", "outbox.cause_args", "customers.indexed_as", "losses.accepted", "sources.pull_at", "returns.parked",
+		"home.inode", "home.born_at"} // the repaired file is a new one
 )
 
 // readContents needs a file without a -wal.
