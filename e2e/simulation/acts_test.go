@@ -27,7 +27,7 @@ func (w *walk) act(o *order, do string, details object) string {
 
 func (w *walk) ask(o *order, name, path string, body object) string {
 	w.tell(o, "the staff say %s %v", name, body)
-	a := w.box.post(path, body)
+	a := w.postAct(o, path, body)
 	if !a.taken() {
 		w.tell(o, "  refused: %.200s", a)
 		w.counts.add("refused: " + name)

@@ -152,10 +152,7 @@ func (w *walk) goodwill() bool {
 		amount = oneOf(w, o.free(), o.covered())
 	}
 	if w.chance(20) && o.standing != held && amount <= o.free() && !w.box.impaired() {
-		o.eventful = true
-		if id := w.act(o, "note", object{"amount": decimal(amount), "way": "cash"}); id != "" {
-			o.payCash(amount, nil).act = id
-		}
+		w.noteCash(o, amount)
 	} else if r := w.byHand(o, amount, nil); r.id != "" && o.standing != held && w.chance(25) && !w.box.impaired() {
 		details := object{"amount": decimal(amount), "way": "gateway"}
 		if w.chance(50) || o.hasEqual(r) {
@@ -164,6 +161,14 @@ func (w *walk) goodwill() bool {
 		w.sayOf(r, o, "note", details)
 	}
 	return true
+}
+
+// noteCash pays goodwill from the drawer, once the program has taken the note.
+func (w *walk) noteCash(o *order, amount int) {
+	o.eventful = true
+	if id := w.act(o, "note", object{"amount": decimal(amount), "way": "cash"}); id != "" {
+		o.payCash(amount, nil).act = id
+	}
 }
 
 // refundBeforeDelivery gives all the money back by hand while the order is held, or its goods wait.

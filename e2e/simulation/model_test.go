@@ -76,6 +76,10 @@ type order struct {
 	story         []string
 	touched       int // the step of the story's last line
 
+	// A restore that had the replaced file has listed a difference for it.
+	decisionDiffered bool
+	moneyDiffered    bool
+
 	// The program's side, when it was last at rest.
 	arrived   bool
 	changed   bool

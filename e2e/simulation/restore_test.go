@@ -17,7 +17,8 @@ type gap struct {
 	requests  []request
 	undone    map[string]promise // the parts that were undone, by their ids, as they were before
 
-	replacedRead bool // the restore has compared the backup with the whole file that it replaced
+	replacedRead  bool // the restore has compared the backup with the whole file that it replaced
+	entersPercent int  // the chance that the staff press "Enter it again" for an order's lost money
 }
 
 // restore makes a backup, lets the shop go on for a while, and goes back to the backup. The file that it replaces may be
@@ -35,6 +36,9 @@ func (w *walk) restore() bool {
 		end()
 	}
 	fileLost, twice := w.chance(40), w.chance(40)
+	if !fileLost && !twice {
+		w.actBeforeRestore()
+	}
 	w.comeToRest()
 	if twice {
 		w.restoreInVain(backup, before.till)
@@ -69,7 +73,7 @@ func (w *walk) beginGap() atBackup {
 	before.busy = those(w.orders, func(o *order) bool { return slices.ContainsFunc(o.tickets, ticket.onRail) })
 	w.tellRecent("a backup is made")
 	w.n++
-	w.gap = &gap{firstStep: w.n, beganAt: time.Now(), undone: map[string]promise{}}
+	w.gap = &gap{firstStep: w.n, beganAt: time.Now(), undone: map[string]promise{}, entersPercent: 60}
 	return before
 }
 
@@ -86,6 +90,7 @@ func (w *walk) goBack(before atBackup, fileLost bool) {
 	w.loseDeeds(before.till)
 	g := w.gap
 	w.gap, w.restored, w.rough, w.requests = nil, true, true, nil
+	decided := those(w.orders, func(o *order) bool { return o.judged() && o.arrived && o.standing != held && o.wanted == "" })
 	for _, o := range w.orders {
 		inGap := o.touched >= g.firstStep || slices.Contains(before.busy, o)
 		o.eventful, o.compared, o.arrived = o.eventful || inGap, true, slices.Contains(before.known, o)
@@ -97,8 +102,12 @@ func (w *walk) goBack(before atBackup, fileLost bool) {
 	for _, o := range w.past {
 		o.compared = true
 	}
+	if !fileLost {
+		w.noteDifferences()
+	}
 	if g.replacedRead {
 		w.judgeLostNotes(g)
+		w.judgeLostDecisions(g, decided)
 	}
 	w.changeAddress() // while the box is off
 	w.box.start()
@@ -157,6 +166,7 @@ func (w *walk) catchUp(g *gap) {
 			o.wanted = ""
 		}
 	}
+	w.enterSomeLostMoney(g)
 	for _, r := range g.lasting() {
 		w.pass(time.Minute)
 		w.enterAgain(g, r)
@@ -194,7 +204,7 @@ func (w *walk) enterAgain(g *gap, r request) {
 	if o.decisionLost && o.standing == held { // an order without a decision takes no act
 		return
 	}
-	a := w.box.post(r.path, r.body)
+	a := w.postAct(o, r.path, r.body)
 	w.tell(o, "the staff enter %v again: %.200v", r.body, a)
 	if !a.taken() && strings.HasSuffix(r.path, "/undo") {
 		r = w.giveUpInstead(o, g.undone[r.body["id"].(string)])

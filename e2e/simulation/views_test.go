@@ -172,6 +172,18 @@ type listedSale struct {
 	State, Cause, Notice string
 }
 
+// difference is something that the file which a restore has replaced knew better.
+type difference struct {
+	ID       int
+	Text     string
+	OrderID  string `json:"order_id"`
+	CanEnter bool   `json:"can_enter"`
+	Known    struct {
+		Amount pesos
+		OwnID  string `json:"own_id"`
+	}
+}
+
 type source struct {
 	Name     string
 	PulledAt int64 `json:"pulled_at"`

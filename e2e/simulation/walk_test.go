@@ -34,6 +34,8 @@ type scenario struct {
 	staffed   bool   // the tills have cashiers with logins, rights and shifts
 	recovery  bool   // the file is also repaired, and the shop begun anew
 	matching  bool   // the shop's staff often retry and discard by a filter
+
+	script func(*walk) // takes the place of a shop's rounds
 }
 
 // control breaks a condition of the program's promises, so that the judge must find a fault.
@@ -141,6 +143,12 @@ func (w *walk) run() {
 	}
 	if w.shelf != nil {
 		w.runShelf()
+		return
+	}
+	if w.script != nil {
+		defer w.turn("script")()
+		w.script(w)
+		w.calmDown(true)
 		return
 	}
 	calendar := w.stream("calendar")
