@@ -133,7 +133,7 @@ func (o *order) needs(q question) bool {
 	case "uncollected":
 		return o.onDelivery
 	case "held":
-		return o.twin || (o.compared && (o.takenBack || o.cancelled))
+		return o.twin || (o.compared && o.takenBack) || (o.decisionDiffered && o.cancelled)
 	case "record": // this web shop is no gateway, so only a person can enter cash there
 		return o.door == "woo" && (o.misnoted || has(func(r *payout) bool { return r.id == "" && r.act != "" }))
 	case "cheaper":
