@@ -16,15 +16,16 @@ import (
 // be among its differences, and neither is pardoned.
 
 const (
-	lostNoteListed     scene = "replaced file: a lost note is listed"
-	lostDecisionListed scene = "replaced file: a lost decision is listed"
-	lostCancelListed   scene = "replaced file: a lost cancellation is listed"
-	notDecidedAgain    scene = "replaced file: an order with a listed decision is not decided again"
-	lostMoneyEntered   scene = "replaced file: lost money is entered again"
-	enteredTwice       scene = "replaced file: lost money is entered twice"
-	enteredAndRepeated scene = "replaced file: a note is entered again, and its act is repeated too"
-	enteredAlone       scene = "replaced file: a note is entered again, and its act is not repeated"
-	enteredWhenRefused scene = "replaced file: lost money is entered after a refusal"
+	lostNoteListed      scene = "replaced file: a lost note is listed"
+	lostDecisionListed  scene = "replaced file: a lost decision is listed"
+	lostCancelListed    scene = "replaced file: a lost cancellation is listed"
+	notDecidedAgain     scene = "replaced file: an order with a listed decision is not decided again"
+	lostMoneyEntered    scene = "replaced file: lost money is entered again"
+	enteredTwice        scene = "replaced file: lost money is entered twice"
+	enteredAndRepeated  scene = "replaced file: a note is entered again, and its act is repeated too"
+	enteredAlone        scene = "replaced file: a note is entered again, and its act is not repeated"
+	enteredWhenRefused  scene = "replaced file: lost money is entered after a refusal"
+	lostReturnDismissed scene = "replaced file: a lost return at the till is dismissed"
 )
 
 // hasRow reports whether a query of the box's file finds something.
@@ -148,6 +149,24 @@ func (w *walk) enterSomeLostMoney(g *gap) {
 	}
 }
 
+// dismissLostReturns lets the till take returns again for the sales that have lost one. The till's model has forgotten those.
+func (w *walk) dismissLostReturns() {
+	for _, d := range items[difference](w.box, "/api/differences?kind=movement&") {
+		if !soldAtTill(d.Subject) {
+			continue
+		}
+		a := w.box.post(fmt.Sprintf("/api/differences/%d/dismiss", d.ID), object{"reason": "asked"})
+		if !a.closesDifference() {
+			w.giveUpRun(refusesWork, "the dismissal of %+v gets %v", d, a)
+		}
+		w.counts.add(string(lostReturnDismissed))
+	}
+}
+
+func (a answer) closesDifference() bool {
+	return a.taken() || (a.repeated && a.status == http.StatusNotFound)
+}
+
 // postAct is for an act on an order. If that is refused while the order has lost money, the staff enter the money first.
 func (w *walk) postAct(o *order, path string, body object) answer {
 	a := w.box.post(path, body)
@@ -167,7 +186,7 @@ func (w *walk) enterLostMoney(o *order) (closed []difference) {
 		before := w.readMoneyBack(o)
 		a := w.pressEnter(o, d)
 		after := w.readMoneyBack(o)
-		hasClosed := a.taken() || (a.repeated && a.status == http.StatusNotFound)
+		hasClosed := a.closesDifference()
 		switch {
 		case after.tickets > before.tickets:
 			w.fault(o, paidTwice, "entering the difference %d makes a refund ticket", d.ID)
@@ -211,41 +230,72 @@ func (w *walk) readMoneyBack(o *order) moneyBack {
 	return moneyBack{s.GivenBack + s.UnderWay, len(those(o.tickets, ticket.refund))}
 }
 
-// Few seeds meet these scenes, so a script brings them about.
+// Few seeds meet these scenes, so scripts bring them about.
 func TestRestoreWithReplacedFile(t *testing.T) {
-	s := scenario{seed: 1, days: 0.5, idle: 6 * time.Hour, faultless: true, script: (*walk).loseNotesAndDecisions}
-	r := simulate(t, s, io.Discard)
-	if len(r.broken) > 0 {
-		t.Fatal(strings.Join(r.broken, "\n\n"))
-	}
-	for _, wanted := range []scene{lostNoteListed, lostDecisionListed, lostCancelListed, notDecidedAgain, lostMoneyEntered, enteredTwice, enteredAndRepeated, enteredAlone} {
-		if r.Of[string(wanted)] == 0 {
-			t.Errorf("never reached: %s", wanted)
-		}
-	}
-	if r.Of[string(lostDecision)] > 0 {
-		t.Errorf("pardoned: %s", lostDecision)
+	for _, c := range []struct {
+		name   string
+		script func(*walk)
+		wanted []scene
+	}{
+		{"notes and decisions are lost", (*walk).loseNotesAndDecisions,
+			[]scene{lostNoteListed, lostDecisionListed, lostCancelListed, notDecidedAgain, lostMoneyEntered, enteredTwice, enteredAndRepeated, enteredAlone}},
+		{"cash is paid beside lost money", (*walk).payBesideLostMoney, []scene{enteredWhenRefused}},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			r := simulate(t, scenario{seed: 1, days: 0.5, idle: 6 * time.Hour, faultless: true, script: c.script}, io.Discard)
+			if len(r.broken) > 0 {
+				t.Fatal(strings.Join(r.broken, "\n\n"))
+			}
+			for _, wanted := range c.wanted {
+				if r.Of[string(wanted)] == 0 {
+					t.Errorf("never reached: %s", wanted)
+				}
+			}
+			if r.Of[string(lostDecision)] > 0 {
+				t.Errorf("pardoned: %s", lostDecision)
+			}
+		})
 	}
 }
 
-// loseNotesAndDecisions notes cash, cancels one order and refuses another after a backup, and restores that backup.
+// loseNotesAndDecisions notes cash, cancels one order and refuses another after a backup.
 func (w *walk) loseNotesAndDecisions() {
 	w.connect()
 	noted, cancelled := w.sellAtShop(goodCustomer, accepted), w.sellAtShop(goodCustomer, accepted)
+	w.restoreAfter(func() {
+		for _, amount := range []int{50, 100, 100, 200, 300} {
+			w.noteCash(noted, amount)
+		}
+		w.cancel(cancelled)
+		w.sellAtShop(poorCustomer, refused).oweAll()
+		w.gap.entersPercent = 100
+	})
+}
+
+// payBesideLostMoney has staff who overlook a lost note until the program refuses a return in cash.
+func (w *walk) payBesideLostMoney() {
+	w.connect()
+	o := w.sellAtShop(goodCustomer, accepted)
+	w.restoreAfter(func() {
+		w.noteCash(o, 300)
+		w.gap.requests, w.gap.entersPercent = nil, 0
+	})
+	if id := w.ask(o, "give back", o.path("/refunds"), object{"id": w.newID("R"), "amount": decimal(200), "way": "cash"}); id != "" {
+		o.payCash(200, o.promise(id, 200)).act = id
+	}
+}
+
+// restoreAfter makes a backup, lets something happen, and restores the backup over the readable file.
+func (w *walk) restoreAfter(happen func()) {
 	w.comeToRest()
 	backup := w.box.backUp()
 	before := w.beginGap()
-	for _, amount := range []int{50, 100, 100, 200, 300} {
-		w.noteCash(noted, amount)
-	}
-	w.cancel(cancelled)
-	w.sellAtShop(poorCustomer, refused).oweAll()
+	happen()
 	w.comeToRest()
 	w.box.restore(backup, false)
 	w.box.remove(backup + "*")
-	w.gap.replacedRead, w.gap.entersPercent = true, 100
+	w.gap.replacedRead = true
 	w.goBack(before, false)
-	w.settle()
 }
 
 // sellAtShop is a paid web order, whose refunds the shop's plug-in copies.

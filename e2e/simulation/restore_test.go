@@ -114,6 +114,9 @@ func (w *walk) goBack(before atBackup, fileLost bool) {
 	for _, target := range before.paused {
 		w.must(w.box.post("/api/targets/"+target+"/resume", object{}))
 	}
+	if !fileLost {
+		w.dismissLostReturns()
+	}
 	w.catchUp(g)
 	w.restored = false
 	w.box.mustRun("restore", "--caught-up")

@@ -175,6 +175,7 @@ type listedSale struct {
 // difference is something that the file which a restore has replaced knew better.
 type difference struct {
 	ID       int
+	Subject  string
 	Text     string
 	OrderID  string `json:"order_id"`
 	CanEnter bool   `json:"can_enter"`
