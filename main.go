@@ -10,16 +10,16 @@ import (
 	"comanda/effects"
 	"comanda/handlers/app"
 	"comanda/relay"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // effectsByTicket is the wiring of the execution half: which effect carries out which tickets.
 func effectsByTicket() relay.Effects {
 	return map[string]relay.Effect{
-		store.TicketIssueRefund:      effects.IssueRefund{},
-		store.TicketPartRefund:       effects.PartRefund{},
-		store.TicketInventorySync:    effects.InventorySync{},
-		store.TicketInventoryRelease: effects.InventoryRelease{},
+		outbox.TicketIssueRefund:      effects.IssueRefund{},
+		outbox.TicketPartRefund:       effects.PartRefund{},
+		outbox.TicketInventorySync:    effects.InventorySync{},
+		outbox.TicketInventoryRelease: effects.InventoryRelease{},
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // A server on the network asks for a key, of which the command line makes one while it runs, and forgets it again.

@@ -13,7 +13,7 @@ import (
 
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // A box starts although its disk takes no write. Its owner logs in, saves a backup and is offered no replacement, and the

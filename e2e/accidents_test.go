@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"comanda/e2e/internal/shoptest"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // Whatever happens to the file, its owner comes back to a selling shop by pages alone: once by a restore, and once by

@@ -13,7 +13,7 @@ import (
 	"comanda/e2e/internal/e2etest"
 	"comanda/handlers/cli"
 	"comanda/handlers/settings"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // sentences calls read with each text that the program may show: the strings of its code, its words, pages and presets.

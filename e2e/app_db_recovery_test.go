@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"comanda/e2e/internal/e2etest"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // A buyer's second checkout counts from its commit in the application's file, also while comanda is stopped.

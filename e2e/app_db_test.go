@@ -17,7 +17,7 @@ import (
 
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/harness"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // joinedApp is an application with its own SQLite file, and a server that reads it. Its effect "mail" honours idempotency keys and

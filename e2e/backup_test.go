@@ -15,7 +15,7 @@ import (
 	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/prove"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // A backup goes to another box, and the sender repeats an order that the old box had refunded since.

@@ -13,8 +13,8 @@ import (
 
 	"comanda/e2e/internal/bugs"
 	"comanda/e2e/internal/e2etest"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
 )
 
 // sighting is a bug, and a test that must fail with it.

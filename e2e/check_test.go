@@ -8,7 +8,8 @@ import (
 	"comanda/e2e/internal/prove"
 	"comanda/e2e/internal/shoptest"
 	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/testrun"
 )
 
 // The checker of the soak finds each kind of fault that it looks for: a checker that could not fail
@@ -51,7 +52,7 @@ func TestAuditFindsFaults(t *testing.T) {
 			if err := o.Close(); err != nil {
 				t.Fatal(err)
 			}
-			db := must(store.Open(t.Context(), p.File, store.Options{MustExist: true}))(t)
+			db := must(store.Open(t.Context(), p.File, db.Options{MustExist: true}))(t)
 			defer db.Close()
 			found := must(prove.Audit(t.Context(), db, "", map[string][]string{"ORD-1": a.Body.Tickets}))(t)
 			if !c.find(found) || (len(c.damage) > 0) == found.OK() {

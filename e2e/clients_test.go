@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // Clients that are generated from the server's /openapi.json, without any setting, compile and add a ticket.

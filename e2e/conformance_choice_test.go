@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"comanda/e2e/internal/e2etest"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // Most tests of handlers check a page, a route or a command, and run the same SQL as their neighbours. On PostgreSQL each costs

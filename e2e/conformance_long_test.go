@@ -5,7 +5,7 @@ package e2e
 import (
 	"testing"
 
-	"comanda/store/pgtest"
+	"comanda/store/lab/pgtest"
 )
 
 // The tests of handlers that TestConformance leaves out pass on PostgreSQL too.

@@ -14,14 +14,14 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"comanda/store/pglab"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pglab"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
 )
 
 // storeLayers is the front door and the layers above the engine, whose own tests choose their database themselves.
-const storeLayers = `comanda/store comanda/store/internal/outbox comanda/store/internal/login comanda/store/internal/backup comanda/store/internal/shop
-	comanda/store/internal/views comanda/store/internal/centre comanda/store/internal/retain comanda/store/internal/doctor`
+const storeLayers = `comanda/store comanda/store/outbox comanda/store/login comanda/store/backup comanda/store/shop
+	comanda/store/views comanda/store/centre comanda/store/retain comanda/store/doctor`
 
 // suite is some packages, and how many of their tests must run on PostgreSQL. That count lies a little under the real one:
 // a fixture that falls back to a file must not pass.
@@ -119,7 +119,7 @@ func withDatabase(t *testing.T, patterns string) (packages []string) {
 	list := exec.Command("go", append([]string{"list", "-test", "-f", `{{.ImportPath}} {{join .Deps " "}}`}, strings.Fields(patterns)...)...)
 	for line := range strings.Lines(string(must(list.Output())(t))) {
 		names := strings.Fields(line)
-		if name, isTest := strings.CutSuffix(names[0], ".test"); isTest && slices.Contains(names, "comanda/store/pgtest") {
+		if name, isTest := strings.CutSuffix(names[0], ".test"); isTest && slices.Contains(names, "comanda/store/lab/pgtest") {
 			packages = append(packages, name)
 		}
 	}

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"comanda/e2e/internal/e2etest"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // A job copies the stopped files each night. They are put back after a day of payments, at a gateway that keeps no keys.

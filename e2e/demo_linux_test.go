@@ -10,7 +10,7 @@ import (
 
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/harness"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // The demo prints one address and no log. That page says what comanda is, and each of its ways leads to something.

@@ -9,7 +9,7 @@ import (
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // The server is killed before a sale's commit, after it, and when the drawer has just opened. The till then sends the sale

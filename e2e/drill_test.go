@@ -18,7 +18,7 @@ import (
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // knocks returns a target's address and a count of the connections to it.

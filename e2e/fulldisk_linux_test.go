@@ -15,7 +15,7 @@ import (
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/prove"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // smallDisk mounts a filesystem of its own in memory, mib MiB large. Who may not mount runs the whole test again

@@ -13,7 +13,10 @@ import (
 	"comanda/e2e/internal/prove"
 	"comanda/e2e/internal/shoptest"
 	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 // How the hammer is made up. hammerVar makes it longer: COMANDA_HAMMER=60s.
@@ -65,14 +68,14 @@ type hammer struct {
 // refill makes sure that there is work; it is one more process on the file.
 func (h *hammer) refill(t *testing.T) {
 	t.Helper()
-	err := h.db.Update(t.Context(), func(tx *store.Tx) error {
-		counts, err := tx.Counts()
+	err := h.db.Update(t.Context(), func(tx *outbox.Tx) error {
+		counts, err := views.In(tx).Counts()
 		if err != nil || counts.Waiting() > hammerRefill {
 			return err
 		}
 		for i := range hammerRefill {
 			order := fmt.Sprintf("ORD-%d", h.tickets+i)
-			if _, err := tx.InsertTickets(store.NewTicket{OrderID: order, EffectType: store.TicketIssueRefund, Payload: `{"amount":1.00,"currency":"MXN"}`, Key: store.Key(store.LedgerRefund, order)}); err != nil {
+			if _, err := tx.InsertTickets(outbox.NewTicket{OrderID: order, EffectType: outbox.TicketIssueRefund, Payload: `{"amount":1.00,"currency":"MXN"}`, Key: outbox.Key(outbox.LedgerRefund, order)}); err != nil {
 				return err
 			}
 		}
@@ -102,7 +105,7 @@ func TestHammer(t *testing.T) {
 	t.Logf("seed %d", seed)
 	r := rand.New(rand.NewPCG(seed, 0))
 	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
-	h := &hammer{db: must(store.Open(t.Context(), p.File, store.Options{Readers: 1}))(t)}
+	h := &hammer{db: must(store.Open(t.Context(), p.File, db.Options{Readers: 1}))(t)}
 	h.refill(t)
 	var hands [hammerHands]hand
 	for i := range hands {

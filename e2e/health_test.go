@@ -12,7 +12,7 @@ import (
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // ranOnce runs the program once and returns its exit code and what it printed. The proxy in its environment always answers

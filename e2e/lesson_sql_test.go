@@ -11,7 +11,9 @@ import (
 	"comanda/e2e/internal/prove"
 	"comanda/e2e/internal/shoptest"
 	"comanda/store"
-	"comanda/store/pgtest"
+	"comanda/store/db"
+	"comanda/store/doctor"
+	"comanda/store/lab/pgtest"
 )
 
 // student is a session that runs the blocks of LESSON-SQL.md.
@@ -88,7 +90,7 @@ func TestLessonSQL(t *testing.T) {
 	}
 	for _, lesson := range []func(student, *store.DB){lessonCrash, lessonTwoRelays, lessonFanOut, lessonGuards} {
 		url := pgtest.URL(t)
-		db := must(store.Open(t.Context(), url, store.Options{}))(t)
+		db := must(store.Open(t.Context(), url, db.Options{}))(t)
 		defer db.Close()
 		lesson(student{t: t, url: url, blocks: blocks, ran: ran}.newSession(), db)
 	}
@@ -118,7 +120,7 @@ func lessonCrash(s student, _ *store.DB) {
 	s.measure("C")
 	s.says(`SELECT attempts, processed_at BETWEEN claimed_at AND now_ms() FROM outbox`, "2 | 1")
 	s.refused(ticket, "processing", "violates check constraint")
-	for _, query := range store.Invariants() {
+	for _, query := range doctor.Invariants() {
 		s.says(query, harness.NoRow)
 	}
 }

@@ -21,7 +21,8 @@ import (
 	"comanda/e2e/internal/shoptest"
 	"comanda/relay/upkeep"
 	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/testrun"
 )
 
 // replicated is a shop with the real Litestream beside it, set up as the manual says.
@@ -76,7 +77,7 @@ func TestLitestream(t *testing.T) {
 func (r *replicated) fallBehind() {
 	const long = 20 << 20
 	ctx := r.t.Context()
-	db := must(store.Open(ctx, r.Proof.File, store.Options{MustExist: true}))(r.t)
+	db := must(store.Open(ctx, r.Proof.File, db.Options{MustExist: true}))(r.t)
 	defer db.Close()
 	r.until("a long -wal", func() bool {
 		r.ok(r.litestream.Process.Signal(syscall.SIGSTOP))

@@ -27,7 +27,7 @@ import (
 	"comanda/e2e/internal/prove"
 	"comanda/schema/book"
 	"comanda/schema/money"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // bodiesVar names a folder with webhook bodies as the vendors publish them. Without it the tree's own are taken.

@@ -10,7 +10,7 @@ import (
 	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/prove"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // The dials of the file are right at the first scrape after a kill, and tell of both relays; a relay that hangs is told

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"comanda/store"
+	"comanda/store/doctor"
 )
 
 const (
@@ -173,9 +174,9 @@ func (w *modelWorld) lookAtTruth() error {
 			return fmt.Errorf("%s\n→ %v, %v", q, a.Rows, err)
 		}
 	}
-	checks, err := w.serve.Doctor(w.ctx)
+	checks, err := w.serve.Doctor.Doctor(w.ctx)
 	for _, c := range checks {
-		if c.Level == store.LevelWrong && !strings.Contains(c.Name, "synchronous") { // off, for speed
+		if c.Level == doctor.LevelWrong && !strings.Contains(c.Name, "synchronous") { // off, for speed
 			return fmt.Errorf("doctor: %s: %s", c.Name, c.Answer)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"comanda/handlers/triage"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 const modelBudget = 4 // failed tries before a person is asked
@@ -137,7 +137,7 @@ func (m *model) print(o mOrder) {
 	for i, key := range o.answer("", "").Tickets {
 		target, _, _ := strings.Cut(key, ":")
 		payload := fmt.Sprintf(`"amount":%d.00,"currency":"MXN"`, o.pesos)
-		if target == store.LedgerInventory {
+		if target == outbox.LedgerInventory {
 			payload = fmt.Sprintf(`"sku":%q,"quantity":%d`, lines[i].sku, lines[i].n)
 		}
 		_, remote := m.w.conf.targets[target]
@@ -191,7 +191,7 @@ func (m *model) watches(r *modelRelay) {
 // open reports whether a pending ticket may be claimed now. A wait keeps its length when the clock is set.
 func (m *model) open(t *mTicket) bool {
 	now := m.w.wall().UnixMilli()
-	return !m.paused && !m.held[t.target] && (t.due <= now || t.due+(m.w.skew-t.skew).Milliseconds() <= now || t.due > now+store.LongestWait.Milliseconds())
+	return !m.paused && !m.held[t.target] && (t.due <= now || t.due+(m.w.skew-t.skew).Milliseconds() <= now || t.due > now+outbox.LongestWait.Milliseconds())
 }
 
 // moves says what is wrong with what became of one ticket in a move of a relay; nil is a command of another kind.

@@ -12,7 +12,9 @@ import (
 	"comanda/e2e/internal/harness"
 	hands "comanda/handlers/acts"
 	"comanda/handlers/triage"
-	"comanda/store"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // step is one command with what luck gave it; what it does depends on where the run stands, so that steps can be
@@ -152,8 +154,8 @@ func (w *modelWorld) credit(s step) error {
 	c, limit := pick([]string{"CUS-1", "CUS-2"}, s.a), pick([]int64{0, 100, 500}, s.b)
 	w.m.limits[c] = limit
 	w.note("credit of %s is %d", c, limit)
-	return w.serve.Update(w.ctx, func(tx *store.Tx) error {
-		return tx.SetCredit(store.Credit{CustomerID: c, Currency: "MXN", Limit: fmt.Sprintf("%d.00", limit)}, "model")
+	return w.serve.Update(w.ctx, func(tx *outbox.Tx) error {
+		return shop.In(tx).SetCredit(shop.Credit{CustomerID: c, Currency: "MXN", Limit: fmt.Sprintf("%d.00", limit)}, "model")
 	})
 }
 
@@ -385,11 +387,11 @@ func (w *modelWorld) setClock(s step) error {
 func (w *modelWorld) pauseAll(s step) error {
 	w.m.paused = !w.m.paused
 	w.note("relays paused: %v", w.m.paused)
-	return w.serve.Update(w.ctx, func(tx *store.Tx) error { return tx.Pause(w.m.paused, "model") })
+	return w.serve.Update(w.ctx, func(tx *outbox.Tx) error { return tx.Pause(w.m.paused, "model") })
 }
 
 func (w *modelWorld) pauseTarget(s step) error {
-	name := pick([]string{store.LedgerRefund, store.LedgerInventory}, s.a)
+	name := pick([]string{outbox.LedgerRefund, outbox.LedgerInventory}, s.a)
 	pause := s.b%3 == 0
 	w.m.held[name] = pause
 	for _, t := range w.m.tickets {
@@ -398,7 +400,7 @@ func (w *modelWorld) pauseTarget(s step) error {
 		}
 	}
 	w.note("%s paused: %v", name, pause)
-	return w.serve.Update(w.ctx, func(tx *store.Tx) error {
+	return w.serve.Update(w.ctx, func(tx *outbox.Tx) error {
 		if pause {
 			return tx.PauseTarget(name, "model", "stock-taking")
 		}
@@ -448,18 +450,18 @@ func (w *modelWorld) byHand(s step) error {
 	if g = w.gates[t.target]; g != nil {
 		did, settled = g.happened(t.key)
 	}
-	act := store.TicketAct{Do: pick([]string{store.ActRetry, store.ActDiscard, store.ActResolve}, s.b), Reason: "the model says so", Who: "model", Happened: did}
-	act.SendAgain = act.Do == store.ActRetry && settled && !did
-	if !settled && act.Do == store.ActResolve {
+	act := operator.TicketAct{Do: pick([]string{outbox.ActRetry, outbox.ActDiscard, outbox.ActResolve}, s.b), Reason: "the model says so", Who: "model", Happened: did}
+	act.SendAgain = act.Do == outbox.ActRetry && settled && !did
+	if !settled && act.Do == outbox.ActResolve {
 		return nil // the target itself does not know yet
 	}
 	return w.act(t, act)
 }
 
 // act carries an operator's act out and compares.
-func (w *modelWorld) act(t *mTicket, act store.TicketAct) error {
+func (w *modelWorld) act(t *mTicket, act operator.TicketAct) error {
 	want, may := w.m.mayAct(t, act)
-	a := hands.Act{TicketAct: act, IDs: []int64{t.id}, LedgerTypes: map[string]string{store.TicketIssueRefund: store.LedgerRefund, store.TicketInventorySync: store.LedgerInventory}}
+	a := hands.Act{TicketAct: act, IDs: []int64{t.id}, LedgerTypes: map[string]string{outbox.TicketIssueRefund: outbox.LedgerRefund, outbox.TicketInventorySync: outbox.LedgerInventory}}
 	rep, err := a.Carry(w.ctx, w.serve)
 	said, _ := json.Marshal(rep)
 	w.note("%s %s (%s), happened %v, send again %v → %s", act.Do, t.key, t.status, act.Happened, act.SendAgain, said)
@@ -475,7 +477,7 @@ func (w *modelWorld) act(t *mTicket, act store.TicketAct) error {
 	if may {
 		w.saw(act.Do + " of " + t.status)
 		t.status = want
-		if act.SendAgain || act.Do == store.ActResolve {
+		if act.SendAgain || act.Do == outbox.ActResolve {
 			t.cleared = time.Now()
 		}
 	}
@@ -484,9 +486,9 @@ func (w *modelWorld) act(t *mTicket, act store.TicketAct) error {
 
 // refusedForSpentKey reports whether a retry was refused because the gateway has answered its key for good, as it has.
 // The model does not know whether that answer arrived.
-func (w *modelWorld) refusedForSpentKey(t *mTicket, act store.TicketAct, rep hands.Report) bool {
+func (w *modelWorld) refusedForSpentKey(t *mTicket, act operator.TicketAct, rep hands.Report) bool {
 	g := w.gates[t.target]
-	if g == nil || act.Do != store.ActRetry || len(rep.Refused) != 1 {
+	if g == nil || act.Do != outbox.ActRetry || len(rep.Refused) != 1 {
 		return false
 	}
 	key := g.newest[t.key]
@@ -495,15 +497,15 @@ func (w *modelWorld) refusedForSpentKey(t *mTicket, act store.TicketAct, rep han
 }
 
 // mayAct is what the contract says of an operator's act, and what the ticket is then.
-func (m *model) mayAct(t *mTicket, a store.TicketAct) (status string, may bool) {
+func (m *model) mayAct(t *mTicket, a operator.TicketAct) (status string, may bool) {
 	known := t.ledger != ""
 	switch a.Do {
-	case store.ActRetry:
+	case outbox.ActRetry:
 		if t.accepted { // it is only looked up, which takes no confirmation
 			return "pending", !known && !a.SendAgain && t.status != "processing"
 		}
 		return "pending", !known && (t.status == "pending" || (t.status == "dead" && (!t.unknown || a.SendAgain)) || (t.status == "review" && a.SendAgain))
-	case store.ActDiscard:
+	case outbox.ActDiscard:
 		return "discarded", !known && !t.unknown && (t.status == "pending" || t.status == "dead")
 	}
 	may = t.status == "review" || (t.status == "pending" && t.accepted) || (t.status == "dead" && (t.unknown || known))

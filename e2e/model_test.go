@@ -15,7 +15,8 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/testrun"
 )
 
 const (
@@ -76,7 +77,7 @@ func TestModel(t *testing.T) {
 func emptyFile(t *testing.T) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "empty.db")
-	db := must(store.Open(t.Context(), path, store.Options{}))(t)
+	db := must(store.Open(t.Context(), path, db.Options{}))(t)
 	if err := db.Close(); err != nil {
 		t.Fatal(err)
 	}

@@ -16,6 +16,8 @@ import (
 	"comanda/handlers/triage"
 	"comanda/relay"
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
 )
 
 // modelConfig is what a shop has set.
@@ -33,9 +35,9 @@ type modelTarget struct {
 var modelTargets = []modelTarget{{24 * time.Hour, false}, {24 * time.Hour, true}, {0, true}, {0, false}, {10 * time.Minute, false}, {10 * time.Minute, true}}
 
 func drawConfig(luck *rand.Rand) modelConfig {
-	c := modelConfig{batch: 2 + luck.IntN(5), targets: map[string]modelTarget{store.LedgerRefund: modelTargets[luck.IntN(len(modelTargets))]}}
+	c := modelConfig{batch: 2 + luck.IntN(5), targets: map[string]modelTarget{outbox.LedgerRefund: modelTargets[luck.IntN(len(modelTargets))]}}
 	if luck.IntN(2) == 0 {
-		c.targets[store.LedgerInventory] = modelTargets[luck.IntN(len(modelTargets))]
+		c.targets[outbox.LedgerInventory] = modelTargets[luck.IntN(len(modelTargets))]
 	}
 	return c
 }
@@ -74,7 +76,7 @@ type modelRelay struct {
 	w      *modelWorld
 	name   string
 	db     *store.DB
-	holder *store.Holder
+	holder *outbox.Holder
 	runner *relay.Runner
 	luck   map[string]*rand.Rand // of each target's answers
 
@@ -143,8 +145,8 @@ func (w *modelWorld) bootClock() (string, int64) {
 	return fmt.Sprintf("boot %d", w.boot), time.Since(w.bootAt).Milliseconds()
 }
 
-func (w *modelWorld) options() store.Options {
-	return store.Options{Readers: 1, Synchronous: "OFF", Now: w.wall, Boot: w.bootClock} // kills are survived all the same
+func (w *modelWorld) options() db.Options {
+	return db.Options{Readers: 1, Synchronous: "OFF", Now: w.wall, Boot: w.bootClock} // kills are survived all the same
 }
 
 // start makes a machine on a copy of an empty file.
@@ -172,10 +174,10 @@ func (w *modelWorld) open() (err error) {
 		return err
 	}
 	w.director = &triage.Director{DB: w.serve}
-	return w.serve.Update(w.ctx, func(tx *store.Tx) error {
-		var marks []store.TargetAddress
+	return w.serve.Update(w.ctx, func(tx *outbox.Tx) error {
+		var marks []outbox.TargetAddress
 		for name := range w.conf.targets {
-			marks = append(marks, store.TargetAddress{Name: name, URL: modelAddress(name), Credential: "token"})
+			marks = append(marks, outbox.TargetAddress{Name: name, URL: modelAddress(name), Credential: "token"})
 		}
 		if _, err := tx.MakeReal(marks, "start"); err != nil {
 			return err
@@ -206,7 +208,7 @@ func (w *modelWorld) startRelay() (err error) {
 }
 
 func (r *modelRelay) remotes() (remotes []relay.Remote) {
-	for _, name := range []string{store.LedgerInventory, store.LedgerRefund} {
+	for _, name := range []string{outbox.LedgerInventory, outbox.LedgerRefund} {
 		g := r.w.gates[name]
 		if g == nil {
 			continue
@@ -223,7 +225,7 @@ func (r *modelRelay) remotes() (remotes []relay.Remote) {
 
 // pass has a relay make one pass; it may stand still at stopAt.
 func (w *modelWorld) pass(r *modelRelay, stopAt string, luck uint64) {
-	for i, name := range []string{store.LedgerInventory, store.LedgerRefund} {
+	for i, name := range []string{outbox.LedgerInventory, outbox.LedgerRefund} {
 		r.luck[name] = rand.New(rand.NewPCG(luck, uint64(i)))
 	}
 	r.stopAt, r.running, r.stood = stopAt, true, false

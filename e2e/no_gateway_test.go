@@ -7,7 +7,7 @@ import (
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 const sqlAwaitsGateway = `SELECT count(*) FROM outbox WHERE status = 'review' AND cause = 'no_gateway'`

@@ -12,16 +12,16 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // opening are the functions that open a descriptor of an existing file by its name.
 var opening = map[string][]string{
-	"os":                              {"Open", "OpenFile", "OpenInRoot", "OpenRoot", "DirFS", "ReadFile", "WriteFile", "Create"},
-	"syscall":                         {"Open", "Openat", "Creat"},
-	"golang.org/x/sys/unix":           {"Open", "Openat", "Openat2", "Creat"},
-	"github.com/gofrs/flock":          {"New"},
-	"comanda/store/internal/platform": {"OpenFile", "NewLock", "InUse"},
+	"os":                     {"Open", "OpenFile", "OpenInRoot", "OpenRoot", "DirFS", "ReadFile", "WriteFile", "Create"},
+	"syscall":                {"Open", "Openat", "Creat"},
+	"golang.org/x/sys/unix":  {"Open", "Openat", "Openat2", "Creat"},
+	"github.com/gofrs/flock": {"New"},
+	"comanda/store/platform": {"OpenFile", "NewLock", "InUse"},
 }
 
 // besideTheDatabase matches the packages that know the database's path, and derive the names of other files from it.
@@ -56,21 +56,21 @@ var mayOpen = map[string]map[string]string{
 		"Finish":          "a note, by its ending",
 		"lock":            "that note's lock file",
 	},
-	"store/internal/appdb/apptable": {
+	"store/appdb/apptable": {
 		"takeTurn":        "the -wal of the application, on which SQLite takes no lock",
 		"NewClaim":        "a directory, and a lock file in the folder of locks",
 		"lockGate":        "a lock file in the folder of locks",
 		"removeFreeLocks": "the same",
 		"share":           "the same",
 	},
-	"store/internal/backup": {
+	"store/backup": {
 		"readManifest": "a manifest, by its ending",
 		"readBack":     "a closed copy in a scratch directory",
 		"served":       "a relay's lock file",
 		"scratchAt":    "the lock file of a scratch directory",
 		"copyIn":       "the source, while restore has no database open",
 	},
-	"store/internal/engine": {
+	"store/db": {
 		"conditionByHeader": "a broken file, between two starts or in a command that has not opened it",
 		"reserve":           "the ballast, by its ending, and no link",
 		"MarkBallast":       "the ballast, by its ending, and no link",
@@ -83,7 +83,7 @@ var mayOpen = map[string]map[string]string{
 		"CheckUnused":       "a file that this process has closed; if it has not, the descriptor stays open",
 		"openWAL":           "the -wal, on which SQLite takes no lock: its locks are on the file and on the -shm",
 	},
-	"store/internal/outbox": {
+	"store/outbox": {
 		"lockNew":    "this relay's lock file, by its ending",
 		"makeSlots":  "this relay's lock file",
 		"HasLock":    "another relay's lock file",
@@ -92,7 +92,7 @@ var mayOpen = map[string]map[string]string{
 		"witnessIn":  "another relay's lock file",
 		"lockOfDead": "another relay's lock file",
 	},
-	"store/internal/repair/btree": {
+	"store/repair/btree": {
 		"Open": "the damaged file and its -wal, once backup.CheckVacant has found that no process has them open",
 	},
 }

@@ -13,7 +13,7 @@ import (
 	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/prove"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // mailShop is a server with the manual's rule for a mail after each refund, beside a mail service and a gateway.

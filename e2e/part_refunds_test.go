@@ -9,7 +9,7 @@ import (
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // Equal parts of one order reach the gateway and the warehouse once each, wherever the relay is killed on the way.

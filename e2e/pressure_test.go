@@ -21,7 +21,8 @@ import (
 	"comanda/e2e/internal/prove"
 	"comanda/e2e/internal/shoptest"
 	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/testrun"
 )
 
 // limitedTo returns a program that runs the built one under a limit of ulimit(1).
@@ -102,7 +103,7 @@ func (a *acks) judge(t *testing.T, p *prove.Proof, server *harness.Child) {
 	if err := p.EndAll(t.Context(), again); err != nil {
 		t.Error(err)
 	}
-	db := must(store.Open(t.Context(), p.File, store.Options{MustExist: true}))(t)
+	db := must(store.Open(t.Context(), p.File, db.Options{MustExist: true}))(t)
 	defer db.Close()
 	found := must(prove.Audit(t.Context(), db, "ORD-", a.tickets))(t)
 	t.Logf("%d acknowledged, p99 %s; %d told to come again; after kill -9: %s", len(a.tickets), a.p99().Round(time.Millisecond), a.busy, found)

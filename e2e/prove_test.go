@@ -6,7 +6,7 @@ import (
 
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/prove"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // Every proof passes against the built program.

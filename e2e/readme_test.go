@@ -10,7 +10,7 @@ import (
 
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/overlay"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 const readmePath = "../README.md"

@@ -9,7 +9,7 @@ import (
 	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/prove"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // printedReceipt is what comanda receipt --json says of an order.

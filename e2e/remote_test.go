@@ -22,8 +22,8 @@ import (
 	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/prove"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/doctor"
+	"comanda/store/lab/testrun"
 )
 
 // worldEffects is what the world says that it did: effect key → how often.
@@ -111,7 +111,7 @@ func TestCompensationSurvivesKills(t *testing.T) {
 	if kills < 15 {
 		t.Errorf("only %d kills", kills)
 	}
-	for _, query := range store.Invariants() {
+	for _, query := range doctor.Invariants() {
 		if got := must(p.Query(t.Context(), query))(t); got != harness.NoRow {
 			t.Errorf("%s\n%s", query, got)
 		}

@@ -10,7 +10,9 @@ import (
 
 	"comanda/e2e/internal/shoptest"
 	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/testrun"
+	"comanda/store/repair"
 )
 
 // Wherever a repair runs out of room, it says so, and leaves the damaged file and nothing else.
@@ -22,8 +24,8 @@ func TestRepairOnAFullDisk(t *testing.T) {
 		return
 	}
 	path := filepath.Join(must(os.MkdirTemp(disk, ""))(t), "comanda.db")
-	db := must(store.Open(t.Context(), path, store.Options{Readers: 1}))(t)
-	if err := errors.Join(db.Close(), shoptest.ZeroIndex(path, "ledger")); err != nil { // so that the repair begins an epoch
+	database := must(store.Open(t.Context(), path, db.Options{Readers: 1}))(t)
+	if err := errors.Join(database.Close(), shoptest.ZeroIndex(path, "ledger")); err != nil { // so that the repair begins an epoch
 		t.Fatal(err)
 	}
 	damaged := must(os.ReadFile(path))(t)
@@ -49,9 +51,9 @@ func TestRepairOnAFullDisk(t *testing.T) {
 		}
 	}
 	// As if another program took the room after the repair had asked for it.
-	unaware := store.Options{Space: func(string) (store.Space, error) { return store.Space{}, nil }}
+	unaware := db.Options{Space: func(string) (db.Space, error) { return db.Space{}, nil }}
 	repair := func() (*store.Repaired, error) {
-		return store.Repair(t.Context(), store.RepairRequest{File: path}, unaware)
+		return store.Repair(t.Context(), repair.Request{File: path}, unaware)
 	}
 
 	size := int64(len(damaged))

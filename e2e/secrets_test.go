@@ -19,7 +19,7 @@ import (
 
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/harness"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // logged is a server whose whole log is kept.

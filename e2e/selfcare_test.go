@@ -5,7 +5,7 @@ import (
 
 	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 const sqlReports = `SELECT substr(report, 17) FROM unclean_stops WHERE checked_at IS NOT NULL`

@@ -12,7 +12,7 @@ import (
 	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/prove"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // Two shops on one gateway account each refund their order 1001. A third file under the first one's name gets the first

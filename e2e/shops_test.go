@@ -14,7 +14,7 @@ import (
 
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/harness"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // The three shops whose settings `comanda preset` prints, each with a paid order of the customer 7, whose credit is too small.

@@ -13,7 +13,7 @@ import (
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // A server dies with a thousand tickets on the rail and a hundred of them claimed: the next one goes on long before

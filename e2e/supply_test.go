@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // The list of vulnerabilities that don't reach us is kept from both sides: red on one that is not in it, and on one that

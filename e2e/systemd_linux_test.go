@@ -12,7 +12,7 @@ import (
 
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/harness"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // A service manager hears that the program is ready, how it fares, again and again that it is well, and that it stops:

@@ -16,7 +16,8 @@ import (
 	"comanda/e2e/internal/prove"
 	"comanda/e2e/internal/shoptest"
 	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/testrun"
 )
 
 // Two servers on one file are safe: both take orders, an order or an event that comes to both is decided once, and no
@@ -121,7 +122,7 @@ func TestTwoServersOnOneFile(t *testing.T) {
 	if err := p.EndAll(t.Context(), second); err != nil {
 		t.Error(err)
 	}
-	db := must(store.Open(t.Context(), p.File, store.Options{MustExist: true}))(t)
+	db := must(store.Open(t.Context(), p.File, db.Options{MustExist: true}))(t)
 	defer db.Close()
 	a := must(prove.Audit(t.Context(), db, "", acknowledged))(t)
 	t.Logf("%d looks by other commands; %s", looks.Load(), a)

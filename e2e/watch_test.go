@@ -20,15 +20,15 @@ import (
 	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/prove"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/views"
 )
 
 // watcher is a `comanda watch --json` and what it has told so far.
 type watcher struct {
 	cmd  *exec.Cmd
 	mu   sync.Mutex
-	all  []store.Change
+	all  []views.Change
 	done chan struct{}
 }
 
@@ -46,7 +46,7 @@ func watch(t *testing.T, p *prove.Proof, args ...string) *watcher {
 		defer close(w.done)
 		lines := bufio.NewScanner(out)
 		for lines.Scan() {
-			var c store.Change
+			var c views.Change
 			d := json.NewDecoder(bytes.NewReader(lines.Bytes()))
 			d.DisallowUnknownFields()
 			if err := d.Decode(&c); err != nil {
@@ -60,7 +60,7 @@ func watch(t *testing.T, p *prove.Proof, args ...string) *watcher {
 	return w
 }
 
-func (w *watcher) told() []store.Change {
+func (w *watcher) told() []views.Change {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	return slices.Clone(w.all)
@@ -127,7 +127,7 @@ func TestWatch(t *testing.T) {
 	}
 	w.await(t, "nothing more", func() bool { n := len(w.told()); time.Sleep(300 * time.Millisecond); return len(w.told()) == n })
 	all := w.told()
-	if !slices.IsSortedFunc(all, func(a, b store.Change) int { return int(a.Seq - b.Seq) }) {
+	if !slices.IsSortedFunc(all, func(a, b views.Change) int { return int(a.Seq - b.Seq) }) {
 		t.Error("the lines are not in the order of the sequence")
 	}
 	seen := map[string]bool{}
@@ -145,7 +145,7 @@ func TestWatch(t *testing.T) {
 	all = withoutTakenOver(all)
 	for _, at := range []int{0, len(all) / 3, len(all) / 2, len(all) - 5} {
 		seq := min(all[at].Seq, all[len(all)-1].Seq-1) // the last lines may share a number, and some must be left
-		rest := slices.DeleteFunc(slices.Clone(all), func(c store.Change) bool { return c.Seq <= seq })
+		rest := slices.DeleteFunc(slices.Clone(all), func(c views.Change) bool { return c.Seq <= seq })
 		again := watch(t, p, "--since", strconv.FormatInt(seq, 10))
 		again.await(t, "the rest", func() bool { return len(again.told()) >= len(rest) })
 		again.end(t)
@@ -158,7 +158,7 @@ func TestWatch(t *testing.T) {
 
 // withoutTakenOver leaves out claims that a later claim of the ticket replaced: a running watch sees each, the file keeps
 // the last.
-func withoutTakenOver(all []store.Change) (kept []store.Change) {
+func withoutTakenOver(all []views.Change) (kept []views.Change) {
 	last := map[int64]int64{}
 	for _, c := range all {
 		if c.Kind == "claimed" {

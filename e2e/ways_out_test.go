@@ -11,7 +11,7 @@ import (
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // reaching are the names by which a program comes to a connection that it makes itself.
@@ -32,7 +32,7 @@ var waysOut = map[string]map[string]string{
 		"a declaration: net.Resolver":   "the same",
 		"dial: net.Dialer":              "the same",
 	},
-	"store/pglab/proxy.go": {`carry: net.DialTimeout("tcp", p.server, 3*time.Second)`: "to the database of a proof or a test"},
+	"store/lab/pglab/proxy.go": {`carry: net.DialTimeout("tcp", p.server, 3*time.Second)`: "to the database of a proof or a test"},
 	"effects/network.go": {
 		"a declaration: http.Transport":   "remembers those of egress, to close their connections",
 		"Transport: http.Transport":       "that of egress, for letters",

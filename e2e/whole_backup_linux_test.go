@@ -10,7 +10,7 @@ import (
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // A file of 1 GiB is backed up and restored in less than 128 MB. The usual file has 256 MiB, which is still twice the cap.

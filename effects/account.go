@@ -3,7 +3,7 @@ package effects
 import (
 	"strings"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // A header may name the account for which a request is made, as Stripe-Account does. Another account does not know a ticket's
@@ -11,11 +11,11 @@ import (
 
 // payloadHeaderDialect is a Dialect that takes headers from a ticket's payload.
 type payloadHeaderDialect interface {
-	PayloadHeaders(o store.Outgoing) (map[string]string, error)
+	PayloadHeaders(o outbox.Outgoing) (map[string]string, error)
 }
 
 // withHeadersOfNextSend completes a read with the headers that today's settings take from the ticket's payload.
-func (t *Target) withHeadersOfNextSend(read store.Letter, o store.Outgoing) (_ store.Letter, err error) {
+func (t *Target) withHeadersOfNextSend(read outbox.Letter, o outbox.Outgoing) (_ outbox.Letter, err error) {
 	if dialect, hasHeaders := t.conf.Dialect.(payloadHeaderDialect); hasHeaders {
 		read.PayloadHeader, err = dialect.PayloadHeaders(o)
 	}
@@ -24,7 +24,7 @@ func (t *Target) withHeadersOfNextSend(read store.Letter, o store.Outgoing) (_ s
 
 // withHeadersOfLastSend gives a lookup the headers of the ticket's stored request, whatever the settings say today. No request is
 // stored for a send that a restore only presumes.
-func (t *Target) withHeadersOfLastSend(lookup store.Letter, o store.Outgoing) (store.Letter, error) {
+func (t *Target) withHeadersOfLastSend(lookup outbox.Letter, o outbox.Outgoing) (outbox.Letter, error) {
 	sent, isStored := o.StoredRequest()
 	if !isStored {
 		return t.withHeadersOfNextSend(lookup, o)

@@ -24,7 +24,7 @@ import (
 
 	"comanda/schema/retryafter"
 	"comanda/schema/translate"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // How much of an answer is read, in bytes.
@@ -171,7 +171,7 @@ func object(body []byte) map[string]json.RawMessage {
 
 // dateHeader is the Date of a gateway's response in Unix milliseconds, or 0. What is no JSON may be a proxy's page.
 func (t *Target) dateHeader(a *answer) int64 {
-	if store.Family(t.conf.Name) != store.LedgerRefund || !a.json {
+	if outbox.Family(t.conf.Name) != outbox.LedgerRefund || !a.json {
 		return 0
 	}
 	date, err := http.ParseTime(a.header.Get("Date"))
@@ -262,13 +262,13 @@ func (a *answer) reason() error {
 }
 
 // why is the same in English, with its cause.
-func (a *answer) why() store.Why {
+func (a *answer) why() outbox.Why {
 	cause, sentence := a.explain()
-	return store.Why{Detail: sentence.Error(), Cause: cause}
+	return outbox.Why{Detail: sentence.Error(), Cause: cause}
 }
 
 // explain words an answer. The cause is the zero value if all the words are the target's.
-func (a *answer) explain() (none store.TicketCause, sentence error) {
+func (a *answer) explain() (none outbox.Cause, sentence error) {
 	s := a.statusLine()
 	cause := translate.Phrase(a.cause)
 	m := a.message()
@@ -281,16 +281,16 @@ func (a *answer) explain() (none store.TicketCause, sentence error) {
 	case a.location != "":
 		return a.moved(), translate.Errorf("the target moved to %s (%s): %s", a.conceal(a.location), s, cause)
 	case cause != "":
-		return store.NewCause(store.CauseAnswered, "kind", "explained", "answer", s, "hint", a.cause), translate.Errorf("%s: %s", s, cause)
+		return outbox.NewCause(outbox.CauseAnswered, "kind", "explained", "answer", s, "hint", a.cause), translate.Errorf("%s: %s", s, cause)
 	case m != "":
 		return none, errors.New(s + ": " + m)
 	case a.cut != nil:
-		return store.NewCause(store.CauseAnswered, "kind", "cut", "answer", s, "failure", plain(a.cut)),
+		return outbox.NewCause(outbox.CauseAnswered, "kind", "cut", "answer", s, "failure", plain(a.cut)),
 			translate.Errorf("%s, but its body did not arrive whole: %s", s, translate.Phrase(plain(a.cut)))
 	case !utf8.Valid(a.body):
-		return store.NewCause(store.CauseAnswered, "kind", "charset", "answer", s), translate.Errorf("%s, in an unknown character set", s)
+		return outbox.NewCause(outbox.CauseAnswered, "kind", "charset", "answer", s), translate.Errorf("%s, in an unknown character set", s)
 	case !a.isObject() && !a.needsNoBody():
-		return store.NewCause(store.CauseAnswered, "kind", "not_json", "answer", s), translate.Errorf("%s, and not a JSON object", s)
+		return outbox.NewCause(outbox.CauseAnswered, "kind", "not_json", "answer", s), translate.Errorf("%s, and not a JSON object", s)
 	}
 	return none, errors.New(s)
 }
@@ -300,8 +300,8 @@ func (a *answer) needsNoBody() bool {
 	return a.status == http.StatusNoContent || (a.status >= 400 && len(a.body) == 0)
 }
 
-func (a *answer) moved() store.TicketCause {
-	return store.NewCause(store.CauseAnswered, "kind", "moved", "address", a.conceal(a.location), "answer", a.statusLine(), "hint", a.cause)
+func (a *answer) moved() outbox.Cause {
+	return outbox.NewCause(outbox.CauseAnswered, "kind", "moved", "address", a.conceal(a.location), "answer", a.statusLine(), "hint", a.cause)
 }
 
 // message is the target's own sentence in its answer, or "".

@@ -3,12 +3,12 @@ package effects
 import (
 	"net/http"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // atLeastOnce reports whether the target has that delivery mode. Refunds and stock never have it.
 func (t *Target) atLeastOnce() bool {
-	return t.conf.Delivery == store.AtLeastOnce && store.IsOwnEffect(t.conf.Name)
+	return t.conf.Delivery == outbox.AtLeastOnce && outbox.IsOwnEffect(t.conf.Name)
 }
 
 // refusesSignature reports whether a response counts as a 403. Receivers of Standard Webhooks answer a wrong secret with
@@ -19,7 +19,7 @@ func (t *Target) refusesSignature(a *answer) bool {
 
 // weighAtLeastOnce classifies a response by its status. Where the default mode would ask a person, the outcome is unknown
 // here, so the relay sends again within the retry budget.
-func (t *Target) weighAtLeastOnce(a *answer, l store.Letter) store.Reply {
+func (t *Target) weighAtLeastOnce(a *answer, l outbox.Letter) outbox.Reply {
 	r := t.weighStatus(a)
 	var judged bool
 	if t.conf.ReadOnly {
@@ -27,35 +27,35 @@ func (t *Target) weighAtLeastOnce(a *answer, l store.Letter) store.Reply {
 	}
 	if a.ok() && !judged {
 		if !a.isObject() { // such a body is no fault, so the story does not call it one
-			r = r.Saying(store.Why{Detail: a.statusLine()})
+			r = r.Saying(outbox.Why{Detail: a.statusLine()})
 		}
-		r = t.statement(a, plainTicket).reply(r, store.Happened)
+		r = t.statement(a, plainTicket).reply(r, outbox.Happened)
 	}
 	if !a.worded {
 		r = a.withBeginning(r)
 	}
 
 	// The address names a resource of this ticket, which may not exist yet. The service itself is fine.
-	missingResource := l.Own && a.status == http.StatusNotFound && r.Evidence == store.NoPlace
-	if missingResource || r.Evidence == store.Doubtful {
-		r.Evidence = store.Unknown
+	missingResource := l.Own && a.status == http.StatusNotFound && r.Evidence == outbox.NoPlace
+	if missingResource || r.Evidence == outbox.Doubtful {
+		r.Evidence = outbox.Unknown
 		r.Unreachable = false
 	}
 	if a.replayed {
 		r = asStored(r)
 		// A stored response is what a repeat under the same key should get. It neither raises a doubt nor spends the key.
 		r.Replayed = false
-		r.Final = r.Evidence == store.Rejected
+		r.Final = r.Evidence == outbox.Rejected
 	}
 	return r
 }
 
 // weighRead corrects the reply r to a GET, and returns false if its status decides. A GET is sent for its body, so one that
 // breaks off is repeated. So is one that the settings call pending.
-func (t *Target) weighRead(a *answer, l store.Letter, r store.Reply) (store.Reply, bool) {
+func (t *Target) weighRead(a *answer, l outbox.Letter, r outbox.Reply) (outbox.Reply, bool) {
 	r, judged := t.weighWord(a, l.Key, r)
-	if r.Evidence == store.Accepted {
-		r.Evidence = store.Unknown
+	if r.Evidence == outbox.Accepted {
+		r.Evidence = outbox.Unknown
 	}
 	brokeOff := !a.isWhole() && !a.tooLong
 	escapesAnswer := t.hasAnswer() && !a.readable()

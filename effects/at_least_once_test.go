@@ -7,22 +7,22 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
-var atLeastOnceMail = TargetConfig{Name: "mail", EffectPolicy: store.EffectPolicy{Delivery: store.AtLeastOnce}, AcceptPlain: true, Done202: true}
+var atLeastOnceMail = TargetConfig{Name: "mail", EffectPolicy: outbox.EffectPolicy{Delivery: outbox.AtLeastOnce}, AcceptPlain: true, Done202: true}
 
 func TestAtLeastOnceTakesAny2xx(t *testing.T) {
 	for _, body := range []string{``, `{"id":1,"status":"failed"}`, `{"ok":false}`, `{"status":"pending"}`, `{"status":"parked"}`, `{"a":1,"a":2}`,
 		`<html>Log in`, `{"id":`, `{"id":` + breaksOff, strings.Repeat("a", maxAnswer+1)} {
 		for _, status := range []int{200, 201, 202} {
-			r := answered(t, atLeastOnceMail, store.Letter{}, status, "", body)
-			if r.Evidence != store.Happened || r.Unreachable || strings.Contains(r.Detail, "but") {
+			r := answered(t, atLeastOnceMail, outbox.Letter{}, status, "", body)
+			if r.Evidence != outbox.Happened || r.Unreachable || strings.Contains(r.Detail, "but") {
 				t.Errorf("%d %.40q is %+v", status, body, r)
 			}
 		}
 	}
-	if r := answered(t, atLeastOnceMail, store.Letter{}, 200, "", `{"id":"m_1"}`); r.Receipt != "m_1" {
+	if r := answered(t, atLeastOnceMail, outbox.Letter{}, 200, "", `{"id":"m_1"}`); r.Receipt != "m_1" {
 		t.Errorf("the receipt is %q", r.Receipt)
 	}
 }
@@ -31,36 +31,36 @@ func TestAtLeastOnceRefusals(t *testing.T) {
 	signed := atLeastOnceMail
 	signed.Sign = func(http.Header, string, time.Time, []byte) {}
 	signedByDefault := signed
-	signedByDefault.Delivery = store.ExactlyOnce
-	refund := TargetConfig{Name: "refund", EffectPolicy: store.EffectPolicy{Delivery: store.AtLeastOnce}, Sign: signed.Sign}
+	signedByDefault.Delivery = outbox.ExactlyOnce
+	refund := TargetConfig{Name: "refund", EffectPolicy: outbox.EffectPolicy{Delivery: outbox.AtLeastOnce}, Sign: signed.Sign}
 	for _, c := range []struct {
 		conf   TargetConfig
 		status int
 		body   string
-		want   store.Evidence
+		want   outbox.Evidence
 	}{
-		{signed, 400, ``, store.Denied},
-		{signed, 400, `{"error":"bad signature"}`, store.Denied},
-		{signed, 400, `<html>Bad Request`, store.Denied},
-		{signed, 422, ``, store.Rejected},
-		{signed, 410, ``, store.Rejected},
-		{signedByDefault, 400, ``, store.Rejected},
-		{atLeastOnceMail, 400, ``, store.Rejected},
-		{atLeastOnceMail, 302, ``, store.Unknown},
-		{atLeastOnceMail, 409, `{}`, store.Unknown},
-		{atLeastOnceMail, 422, `{"code":"idempotency_error"}`, store.Unknown},
-		{atLeastOnceMail, 404, `{}`, store.NoPlace},
-		{atLeastOnceMail, 429, ``, store.NotYet},
-		{refund, 400, `{}`, store.Rejected},
-		{refund, 200, `<html>Log in`, store.Unknown},
+		{signed, 400, ``, outbox.Denied},
+		{signed, 400, `{"error":"bad signature"}`, outbox.Denied},
+		{signed, 400, `<html>Bad Request`, outbox.Denied},
+		{signed, 422, ``, outbox.Rejected},
+		{signed, 410, ``, outbox.Rejected},
+		{signedByDefault, 400, ``, outbox.Rejected},
+		{atLeastOnceMail, 400, ``, outbox.Rejected},
+		{atLeastOnceMail, 302, ``, outbox.Unknown},
+		{atLeastOnceMail, 409, `{}`, outbox.Unknown},
+		{atLeastOnceMail, 422, `{"code":"idempotency_error"}`, outbox.Unknown},
+		{atLeastOnceMail, 404, `{}`, outbox.NoPlace},
+		{atLeastOnceMail, 429, ``, outbox.NotYet},
+		{refund, 400, `{}`, outbox.Rejected},
+		{refund, 200, `<html>Log in`, outbox.Unknown},
 	} {
-		r := answered(t, c.conf, store.Letter{}, c.status, "", c.body)
-		if r.Evidence != c.want || r.Final != (c.want == store.Rejected) {
+		r := answered(t, c.conf, outbox.Letter{}, c.status, "", c.body)
+		if r.Evidence != c.want || r.Final != (c.want == outbox.Rejected) {
 			t.Errorf("%d %s is %+v for %+v, want %s", c.status, c.body, r, c.conf, c.want)
 		}
 	}
-	r := answered(t, atLeastOnceMail, store.Letter{Own: true}, 404, "", `{}`)
-	if r.Evidence != store.Unknown || r.OwnPlace || r.Unreachable {
+	r := answered(t, atLeastOnceMail, outbox.Letter{Own: true}, 404, "", `{}`)
+	if r.Evidence != outbox.Unknown || r.OwnPlace || r.Unreachable {
 		t.Errorf("a 404 of an address with a placeholder is %+v", r)
 	}
 }
@@ -68,9 +68,9 @@ func TestAtLeastOnceRefusals(t *testing.T) {
 // The relay sends a ticket to review when a response is marked as replayed and it knows of no earlier send, as after a restore.
 func TestAtLeastOnceTakesAStoredResponse(t *testing.T) {
 	stored := http.Header{"Idempotent-Replayed": {"true"}}
-	for text, want := range map[string]store.Evidence{`200 {"id":1}`: store.Happened, `500 {}`: store.Unknown, `422 {}`: store.Rejected} {
+	for text, want := range map[string]outbox.Evidence{`200 {"id":1}`: outbox.Happened, `500 {}`: outbox.Unknown, `422 {}`: outbox.Rejected} {
 		r := weighed(t, atLeastOnceMail, text, stored)
-		if r.Evidence != want || r.Replayed || r.Final != (want == store.Rejected) {
+		if r.Evidence != want || r.Replayed || r.Final != (want == outbox.Rejected) {
 			t.Errorf("%s is %+v, want %s", text, r, want)
 		}
 	}
@@ -80,21 +80,21 @@ func TestCreatedIsDone(t *testing.T) {
 	listed := TargetConfig{AcceptPlain: true, Done202: true, SuccessWords: []string{"active"}}
 	for _, c := range []struct {
 		conf      TargetConfig
-		want      store.Evidence
+		want      outbox.Evidence
 		responses []string
 	}{
-		{plainService, store.Happened, []string{`201 {"id":1,"status":"active"}`, `201 {"status":"BOOKING_CANCELLED"}`, `201 {"id":4,"state":"TX"}`, `201 {"status":["new"]}`,
+		{plainService, outbox.Happened, []string{`201 {"id":1,"status":"active"}`, `201 {"status":"BOOKING_CANCELLED"}`, `201 {"id":4,"state":"TX"}`, `201 {"status":["new"]}`,
 			`201 {"status":{"code":"open"}}`, `201 {"account_status":"trial"}`, `201 {"status":"open","data":{"status":"failed"}}`}},
-		{plainService, store.Accepted, []string{`201 {"status":"pending"}`, `201 {"status":"pending","state":"TX"}`, `201 {"state":"TX","job_status":"pending","kind_state":"new"}`}},
-		{plainService, store.Failed, []string{`201 {"id":1,"status":"failed","state":"TX"}`}},
-		{plainService, store.Unknown, []string{`201 {"status":"open","error":"no such user"}`}},
-		{plainService, store.Doubtful, []string{`200 {"status":"active"}`, `201 <html>Log in`, `201 {"status":"active"`}},
-		{followed, store.Happened, []string{`201 {"status":"active"}`}},
-		{followed, store.Accepted, []string{`201 {"status":"active","jobs":[{"status":"queued"},{"status":"new"}]}`}},
-		{listed, store.Happened, []string{`201 {"status":"active"}`}},
-		{listed, store.Doubtful, []string{`201 {"status":"suspended"}`}},
-		{TargetConfig{Name: "mail"}, store.Doubtful, []string{`201 {"status":"active"}`}},
-		{TargetConfig{Name: "refund"}, store.Doubtful, []string{`201 {"status":"active"}`}},
+		{plainService, outbox.Accepted, []string{`201 {"status":"pending"}`, `201 {"status":"pending","state":"TX"}`, `201 {"state":"TX","job_status":"pending","kind_state":"new"}`}},
+		{plainService, outbox.Failed, []string{`201 {"id":1,"status":"failed","state":"TX"}`}},
+		{plainService, outbox.Unknown, []string{`201 {"status":"open","error":"no such user"}`}},
+		{plainService, outbox.Doubtful, []string{`200 {"status":"active"}`, `201 <html>Log in`, `201 {"status":"active"`}},
+		{followed, outbox.Happened, []string{`201 {"status":"active"}`}},
+		{followed, outbox.Accepted, []string{`201 {"status":"active","jobs":[{"status":"queued"},{"status":"new"}]}`}},
+		{listed, outbox.Happened, []string{`201 {"status":"active"}`}},
+		{listed, outbox.Doubtful, []string{`201 {"status":"suspended"}`}},
+		{TargetConfig{Name: "mail"}, outbox.Doubtful, []string{`201 {"status":"active"}`}},
+		{TargetConfig{Name: "refund"}, outbox.Doubtful, []string{`201 {"status":"active"}`}},
 	} {
 		for _, text := range c.responses {
 			if r := weighed(t, c.conf, text, nil); r.Evidence != c.want {
@@ -106,7 +106,7 @@ func TestCreatedIsDone(t *testing.T) {
 
 // The name in keys may change between two letters of a ticket.
 func TestAtLeastOnceKeepsTheKeyOfItsFirstLetter(t *testing.T) {
-	sentBefore := store.Outgoing{Work: store.Work{EffectKey: "mail:1"}, Shop: "new", Key: "old_mail_1"}
+	sentBefore := outbox.Outgoing{Work: outbox.Work{EffectKey: "mail:1"}, Shop: "new", Key: "old_mail_1"}
 	if key := (&Target{conf: atLeastOnceMail}).Key(sentBefore); key != "old_mail_1" {
 		t.Errorf("its key is now %s", key)
 	}
@@ -129,12 +129,12 @@ func TestAtLeastOnceQuestionIsAnOutageOnlyWithoutTheService(t *testing.T) {
 		conf.URL = e.url
 		conf.Timeout = time.Minute
 		conf.Dialect = reading{url: e.url}
-		_, err := NewTarget(conf, nil).Letter(t.Context(), store.Outgoing{Work: store.Work{Payload: "{}"}})
-		asked, isRetried := errors.AsType[*store.Unprepared](err)
+		_, err := NewTarget(conf, nil).Letter(t.Context(), outbox.Outgoing{Work: outbox.Work{Payload: "{}"}})
+		asked, isRetried := errors.AsType[*outbox.Unprepared](err)
 		if !isRetried {
 			t.Fatalf("%d %s: %v", c.status, c.body, err)
 		}
-		if asked.Evidence != store.NotSent || asked.Status != c.status || asked.Unreachable != c.outage {
+		if asked.Evidence != outbox.NotSent || asked.Status != c.status || asked.Unreachable != c.outage {
 			t.Errorf("%d %s: %+v", c.status, c.body, asked.Reply)
 		}
 	}

@@ -12,7 +12,7 @@ import (
 	"golang.org/x/net/html"
 	"golang.org/x/net/html/charset"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // A refusal's reason may stand anywhere in its body and in any form, so a ticket keeps the body's beginning as one line of
@@ -166,8 +166,8 @@ func longSegments(address string) []string {
 }
 
 // withBeginning ends the sentence of a reply that is no success with the beginning of its answer, unless that adds nothing.
-func (a *answer) withBeginning(r store.Reply) store.Reply {
-	if r.Evidence == store.Happened || r.Evidence == store.Accepted || a.isRedirect() {
+func (a *answer) withBeginning(r outbox.Reply) outbox.Reply {
+	if r.Evidence == outbox.Happened || r.Evidence == outbox.Accepted || a.isRedirect() {
 		return r
 	}
 	if a.isObject() && !a.saysMoreThan(r.Detail) {

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"unicode/utf8"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // Body builds a ticket's request body: order_id, effect_type (its name in the ledger) and effect_key, then the
@@ -19,7 +19,7 @@ func Body(payload, orderID, effectType, effectKey string) ([]byte, error) {
 	if err != nil {
 		return nil, undecodable("%v", err)
 	}
-	ofApplication := store.IsOwnEffect(effectType)
+	ofApplication := outbox.IsOwnEffect(effectType)
 	if twice && !ofApplication {
 		return nil, undecodable("a member stands in it twice")
 	}

@@ -4,20 +4,21 @@ import (
 	"encoding/json"
 	"net/http"
 
-	"comanda/store"
+	"comanda/store/centre"
+	"comanda/store/outbox"
 )
 
 // weighCentre classifies a centre's answer. Only one that names the report's key is a success, and none ends the ticket
 // otherwise: the centre's refusal pauses the target, and anything else counts as being offline.
-func weighCentre(a *answer, l store.Letter) store.Reply {
-	r := store.Reply{Evidence: store.Unknown, Status: a.status}.Saying(a.why())
+func weighCentre(a *answer, l outbox.Letter) outbox.Reply {
+	r := outbox.Reply{Evidence: outbox.Unknown, Status: a.status}.Saying(a.why())
 	receipt := centreReceipt(a, l)
 	switch {
 	case receipt != "":
-		r.Evidence = store.Happened
+		r.Evidence = outbox.Happened
 		r.Receipt = receipt
 	case centreRefuses(a):
-		r.Evidence = store.Denied
+		r.Evidence = outbox.Denied
 	case a.ok():
 		r.Unreachable = true
 		r = r.Saying(after(r.Why(), remarkNoCentre))
@@ -28,11 +29,11 @@ func weighCentre(a *answer, l store.Letter) store.Reply {
 }
 
 // centreReceipt is the receipt that a centre has given for this very report, or "".
-func centreReceipt(a *answer, l store.Letter) string {
+func centreReceipt(a *answer, l outbox.Letter) string {
 	if !a.ok() {
 		return ""
 	}
-	var said store.ReportAnswer
+	var said centre.ReportAnswer
 	if err := json.Unmarshal(a.body, &said); err != nil {
 		return ""
 	}

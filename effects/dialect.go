@@ -5,48 +5,48 @@ import (
 	"net/http"
 
 	"comanda/schema/effect"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // Dialect is a vendor's own form of requests and answers. It makes no connection. Where it has nothing to say it returns
 // zero values, and comanda's own format counts. Its errors are sentences for a person.
 type Dialect interface {
 	// Question is the read-only request whose answer Letter needs. It also refuses tickets that the target does not serve.
-	Question(o store.Outgoing) (store.Letter, error)
+	Question(o outbox.Outgoing) (outbox.Letter, error)
 	// Letter is the request for a ticket, whose Key is set. asked is the answer to Question.
-	Letter(o store.Outgoing, asked []byte) (store.Letter, error)
-	Answer(key string, status int, h http.Header, body []byte) (store.Word, error)
-	Lookup(o store.Outgoing) (store.Letter, error)
-	Found(o store.Outgoing, status int, h http.Header, body []byte) (store.Word, error)
+	Letter(o outbox.Outgoing, asked []byte) (outbox.Letter, error)
+	Answer(key string, status int, h http.Header, body []byte) (outbox.Word, error)
+	Lookup(o outbox.Outgoing) (outbox.Letter, error)
+	Found(o outbox.Outgoing, status int, h http.Header, body []byte) (outbox.Word, error)
 	// Trial is a read-only request that succeeds if address and credential are right.
-	Trial() (store.Letter, error)
+	Trial() (outbox.Letter, error)
 }
 
 // TwiceAskingDialect is a Dialect whose letters may need the answer to a second question.
 type TwiceAskingDialect interface {
 	Dialect
 	// Also is that read-only request. Without a URL there is nothing to ask.
-	Also(o store.Outgoing) (store.Letter, error)
+	Also(o outbox.Outgoing) (outbox.Letter, error)
 	// LetterAfter is Letter with its answer.
-	LetterAfter(o store.Outgoing, asked, also []byte) (store.Letter, error)
+	LetterAfter(o outbox.Outgoing, asked, also []byte) (outbox.Letter, error)
 }
 
 // ArticleAskingDialect is a Dialect that can ask for an article by another name, if its question has found none.
 type ArticleAskingDialect interface {
 	Dialect
 	// ArticleQuestion is that read-only request, after the answer to Question. Without a URL there is nothing to ask.
-	ArticleQuestion(o store.Outgoing, asked []byte) (store.Letter, error)
+	ArticleQuestion(o outbox.Outgoing, asked []byte) (outbox.Letter, error)
 }
 
 // ownFormat is the Dialect of a target that flags alone describe.
 type ownFormat struct{}
 
-func (ownFormat) Question(store.Outgoing) (l store.Letter, _ error)               { return l, nil }
-func (ownFormat) Letter(store.Outgoing, []byte) (l store.Letter, _ error)         { return l, nil }
-func (ownFormat) Lookup(store.Outgoing) (l store.Letter, _ error)                 { return l, nil }
-func (ownFormat) Trial() (l store.Letter, _ error)                                { return l, nil }
-func (ownFormat) Answer(string, int, http.Header, []byte) (w store.Word, _ error) { return w, nil }
-func (ownFormat) Found(store.Outgoing, int, http.Header, []byte) (w store.Word, _ error) {
+func (ownFormat) Question(outbox.Outgoing) (l outbox.Letter, _ error)              { return l, nil }
+func (ownFormat) Letter(outbox.Outgoing, []byte) (l outbox.Letter, _ error)        { return l, nil }
+func (ownFormat) Lookup(outbox.Outgoing) (l outbox.Letter, _ error)                { return l, nil }
+func (ownFormat) Trial() (l outbox.Letter, _ error)                                { return l, nil }
+func (ownFormat) Answer(string, int, http.Header, []byte) (w outbox.Word, _ error) { return w, nil }
+func (ownFormat) Found(outbox.Outgoing, int, http.Header, []byte) (w outbox.Word, _ error) {
 	return w, nil
 }
 
@@ -56,20 +56,20 @@ func (a *answer) readable() bool {
 }
 
 // told is a word's detail and receipt, fit for a ticket's story. An expression that failed is the word "unknown".
-func (a *answer) told(w store.Word, err error) (is string, why store.Why, receipt string) {
+func (a *answer) told(w outbox.Word, err error) (is string, why outbox.Why, receipt string) {
 	if err != nil {
-		w = store.Word{Is: "unknown", Says: err.Error()}
+		w = outbox.Word{Is: "unknown", Says: err.Error()}
 	}
 	why = a.why()
 	if w.Says != "" && a.cause == "" {
-		why = store.Why{Detail: a.statusLine() + ": " + clean(a.conceal(w.Says), 300)}
+		why = outbox.Why{Detail: a.statusLine() + ": " + clean(a.conceal(w.Says), 300)}
 	}
 	return w.Is, why, a.receipt(w.Receipt)
 }
 
 // weighWord corrects the reply r, which the status alone gave, by the dialect's word; false means that it has none. A word
 // can take a success or a rejection away, and can give one only where the status allows it (TestWordsWithinTheStatus).
-func (t *Target) weighWord(a *answer, key string, r store.Reply) (store.Reply, bool) {
+func (t *Target) weighWord(a *answer, key string, r outbox.Reply) (outbox.Reply, bool) {
 	if !a.readable() {
 		return r, false
 	}
@@ -82,7 +82,7 @@ func (t *Target) weighWord(a *answer, key string, r store.Reply) (store.Reply, b
 		r.Receipt = receipt
 		return r, false
 	}
-	rejectedByStatus := r.Evidence == store.Rejected
+	rejectedByStatus := r.Evidence == outbox.Rejected
 	// The status alone would have ended the ticket.
 	decisive := a.ok() || rejectedByStatus
 	// The target itself says that it does not know something. A 404 that is no JSON may be a proxy's.
@@ -95,45 +95,45 @@ func (t *Target) weighWord(a *answer, key string, r store.Reply) (store.Reply, b
 
 	switch {
 	case is == "done" && a.ok(), is == "already done" && mayBeDoneBefore:
-		return withEvidence(r, store.Happened, receipt), true
+		return withEvidence(r, outbox.Happened, receipt), true
 	case is == "pending" && decisive:
-		return withEvidence(r, store.Accepted, receipt), true
+		return withEvidence(r, outbox.Accepted, receipt), true
 	case is == "failed" && decisive:
-		return withEvidence(r, store.Failed, receipt), true
+		return withEvidence(r, outbox.Failed, receipt), true
 	case is == "rejected" && decisive, is == "refused" && (decisive || notFound):
-		return withEvidence(r, store.Rejected, receipt), true
+		return withEvidence(r, outbox.Rejected, receipt), true
 	case is == "unclear" && heard:
-		return withEvidence(r, store.Doubtful, receipt), true
+		return withEvidence(r, outbox.Doubtful, receipt), true
 	case is == "not yet" && heard:
-		return withEvidence(r, store.NotYet, receipt), true
+		return withEvidence(r, outbox.NotYet, receipt), true
 	case is == "denied" && heard:
-		return withEvidence(r, store.Denied, receipt), true
+		return withEvidence(r, outbox.Denied, receipt), true
 	case is == "offline" && (heard || a.status == http.StatusLocked):
-		r = withEvidence(r, store.NotSent, receipt)
+		r = withEvidence(r, outbox.NotSent, receipt)
 		r.Unreachable = true
 		return r, true
 	case is == "ask" && heard:
-		r = withEvidence(r, store.Unknown, receipt)
+		r = withEvidence(r, outbox.Unknown, receipt)
 		r.MadeBefore = true
 		r.Final = rejectedByStatus // the target keeps that answer, also if the other refund fails later
 		return r, true
 	case decisive:
-		return withEvidence(r, store.Unknown, receipt), true // no outage: the target may keep an error for this key alone
+		return withEvidence(r, outbox.Unknown, receipt), true // no outage: the target may keep an error for this key alone
 	}
 	return r, true
 }
 
 // withEvidence is a reply as the dialect's word has corrected it. Such a word shows that the target was reached.
-func withEvidence(r store.Reply, e store.Evidence, receipt string) store.Reply {
+func withEvidence(r outbox.Reply, e outbox.Evidence, receipt string) outbox.Reply {
 	r.Evidence = e
 	r.Receipt = receipt
 	r.Unreachable = false
-	r.Final = e == store.Rejected || e == store.Failed
+	r.Final = e == outbox.Rejected || e == outbox.Failed
 	return r
 }
 
 // tellWord is weighWord for the answer to a lookup, which is JSON and does not concern the request.
-func (t *Target) tellWord(a *answer, o store.Outgoing, f store.Finding) (store.Finding, bool) {
+func (t *Target) tellWord(a *answer, o outbox.Outgoing, f outbox.Finding) (outbox.Finding, bool) {
 	if a.ambiguous {
 		return f, true
 	}
@@ -151,7 +151,7 @@ func (t *Target) tellWord(a *answer, o store.Outgoing, f store.Finding) (store.F
 	f = f.Saying(before(remarkOfLookup, why))
 	statusAllowsWord := a.ok() || (a.status == http.StatusNotFound && is == "absent")
 	if statusAllowsWord {
-		f.Knowledge = cmp.Or(findings[is], store.Unclear)
+		f.Knowledge = cmp.Or(findings[is], outbox.Unclear)
 		f.Receipt = receipt
 		f.Dates.Made = word.At
 		f.Unreachable = is == "offline"
@@ -161,6 +161,6 @@ func (t *Target) tellWord(a *answer, o store.Outgoing, f store.Finding) (store.F
 	return f, true
 }
 
-var findings = map[string]store.Knowledge{"done": store.Found, "pending": store.FoundPending, "failed": store.FoundFailed,
-	"rejected": store.FoundFailed, "absent": store.Absent, "unchanged": store.Absent,
-	"not yet": store.CouldNotAsk, "offline": store.CouldNotAsk, "denied": store.CouldNotAsk}
+var findings = map[string]outbox.Knowledge{"done": outbox.Found, "pending": outbox.FoundPending, "failed": outbox.FoundFailed,
+	"rejected": outbox.FoundFailed, "absent": outbox.Absent, "unchanged": outbox.Absent,
+	"not yet": outbox.CouldNotAsk, "offline": outbox.CouldNotAsk, "denied": outbox.CouldNotAsk}

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"comanda/schema/translate"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // stubborn is a dialect that has one word for every answer.
@@ -20,28 +20,28 @@ type stubborn struct {
 	word string
 }
 
-func (s stubborn) Answer(string, int, http.Header, []byte) (store.Word, error) {
-	return store.Word{Is: s.word}, nil
+func (s stubborn) Answer(string, int, http.Header, []byte) (outbox.Word, error) {
+	return outbox.Word{Is: s.word}, nil
 }
 
-func (s stubborn) Found(store.Outgoing, int, http.Header, []byte) (store.Word, error) {
-	return store.Word{Is: s.word}, nil
+func (s stubborn) Found(outbox.Outgoing, int, http.Header, []byte) (outbox.Word, error) {
+	return outbox.Word{Is: s.word}, nil
 }
 
 func TestWordsWithinTheStatus(t *testing.T) {
-	for _, word := range store.Words {
+	for _, word := range outbox.Words {
 		conf := TargetConfig{Dialect: stubborn{word: word}}
 		for status := 200; status < 600; status++ {
 			text, ok := strconv.Itoa(status)+" {}", status < 300
 			got, plain := weighed(t, conf, text, nil), weighed(t, TargetConfig{}, text, nil)
 			mayReject := ok || slices.Contains([]int{400, 402, 410, 413, 415, 422}, status) || (word == "refused" && status == 404)
-			if (got.Evidence == store.Happened) != (ok && word == "done") || (got.Evidence == store.Rejected) != (mayReject && (word == "rejected" || word == "refused")) ||
+			if (got.Evidence == outbox.Happened) != (ok && word == "done") || (got.Evidence == outbox.Rejected) != (mayReject && (word == "rejected" || word == "refused")) ||
 				(!mayReject && got.Final) || (!mayReject && status != 404 && status != 409 && (status != 423 || word != "offline") && got.Evidence != plain.Evidence) {
 				t.Errorf("%q makes %+v of %d", word, got, status)
 			}
-			f := NewTarget(conf, failing{}).tell(&answer{status: status, json: true}, store.Outgoing{})
+			f := NewTarget(conf, failing{}).tell(&answer{status: status, json: true}, outbox.Outgoing{})
 			isAbsent := (ok || status == 404) && word == "absent" || ok && word == "unchanged"
-			if (f.Knowledge == store.Found) != (ok && word == "done") || (f.Knowledge == store.Absent) != isAbsent {
+			if (f.Knowledge == outbox.Found) != (ok && word == "done") || (f.Knowledge == outbox.Absent) != isAbsent {
 				t.Errorf("%q makes %+v of a lookup's %d", word, f, status)
 			}
 		}
@@ -51,7 +51,7 @@ func TestWordsWithinTheStatus(t *testing.T) {
 // Once a person has said that it was not ours, only a new key gets past a stored "already refunded".
 func TestRefusalAsMadeBeforeSpendsTheKey(t *testing.T) {
 	for text, final := range map[string]bool{"400 {}": true, "409 {}": false, "200 {}": false} {
-		if r := weighed(t, TargetConfig{Dialect: stubborn{word: "ask"}}, text, nil); r.Evidence != store.Unknown || !r.MadeBefore || r.Final != final {
+		if r := weighed(t, TargetConfig{Dialect: stubborn{word: "ask"}}, text, nil); r.Evidence != outbox.Unknown || !r.MadeBefore || r.Final != final {
 			t.Errorf("%s is %+v", text, r)
 		}
 	}
@@ -64,7 +64,7 @@ func TestAnswersThatADialectCannotRead(t *testing.T) {
 		{"\ufeff{}", "", ""}, {"{\"a\":\"\xf1\"}", "ISO-8859-1", ""}, {"\xff\xfe{\x00}\x00", "", ""}, {"{\"a\":\"\x82\xa0\"}", "Shift_JIS", "character set"},
 	} {
 		r := weighed(t, TargetConfig{Dialect: stubborn{word: "done"}}, "200 "+c.body, http.Header{"Content-Type": {"application/json; charset=" + c.charset}})
-		if want := map[bool]store.Evidence{true: store.Happened, false: store.Unknown}[c.says == ""]; r.Evidence != want || !strings.Contains(r.Detail, c.says) {
+		if want := map[bool]outbox.Evidence{true: outbox.Happened, false: outbox.Unknown}[c.says == ""]; r.Evidence != want || !strings.Contains(r.Detail, c.says) {
 			t.Errorf("%.20q is %+v, want %s and %q", c.body, r, want, c.says)
 		}
 	}

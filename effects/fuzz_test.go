@@ -12,6 +12,7 @@ import (
 
 	"comanda/schema/retryafter"
 	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // Orders that the director may take never share a key on the wire, and a key is fit for a header.
@@ -21,8 +22,8 @@ func FuzzWireKey(f *testing.F) {
 	f.Add("é", "\"", "\\", "~")
 	f.Add(strings.Repeat("ñ", 100), "x", strings.Repeat("ñ", 100), "y")
 	f.Fuzz(func(t *testing.T, order, sku, otherOrder, otherSKU string) {
-		a := WireKey(store.Key(store.LedgerInventory, order, sku))
-		b := WireKey(store.Key(store.LedgerInventory, otherOrder, otherSKU))
+		a := WireKey(outbox.Key(outbox.LedgerInventory, order, sku))
+		b := WireKey(outbox.Key(outbox.LedgerInventory, otherOrder, otherSKU))
 		if (a == b) != (order == otherOrder && sku == otherSKU) {
 			t.Fatalf("(%q, %q) is %q and (%q, %q) is %q", order, sku, a, otherOrder, otherSKU, b)
 		}
@@ -47,7 +48,7 @@ func FuzzBody(f *testing.F) {
 		f.Add(payload, "ORD-1", "refund:ORD-1")
 	}
 	f.Fuzz(func(t *testing.T, payload, order, key string) {
-		body, err := Body(payload, order, store.LedgerRefund, key)
+		body, err := Body(payload, order, outbox.LedgerRefund, key)
 		if err != nil {
 			if !errors.Is(err, store.ErrUndecodable) {
 				t.Fatal(err)
@@ -58,7 +59,7 @@ func FuzzBody(f *testing.F) {
 		if err != nil || !json.Valid(body) {
 			t.Fatalf("%q became %q: %v", payload, body, err)
 		}
-		for i, want := range []string{order, store.LedgerRefund, key} {
+		for i, want := range []string{order, outbox.LedgerRefund, key} {
 			var got string
 			if err := json.Unmarshal(sent[i].value, &got); err != nil || got != want {
 				t.Fatalf("member %d of %q is %q, %v", i, body, got, err)
@@ -91,7 +92,7 @@ func FuzzRetryAfter(f *testing.F) {
 	}
 	f.Fuzz(func(t *testing.T, text string, now int64) {
 		wait := retryafter.Read(http.Header{"Retry-After": {text}}, time.Unix(now%(1<<40), 0))
-		if wait < 0 || wait > store.LongestWait {
+		if wait < 0 || wait > outbox.LongestWait {
 			t.Fatalf("%q asks to wait %s", text, wait)
 		}
 	})
@@ -116,19 +117,19 @@ func FuzzAnswer(f *testing.F) {
 		target := NewTarget(TargetConfig{Name: "refund", URL: "http://127.0.0.1:1/", Token: token, Timeout: neverReached}, nil)
 		a := target.read(t.Context(), &http.Response{StatusCode: status, Body: io.NopCloser(strings.NewReader(body)),
 			Header: http.Header{"Retry-After": {after}, "Location": {location}}}, maxAnswer)
-		reply, found := target.weigh(a, store.Letter{}), target.tell(a, store.Outgoing{})
+		reply, found := target.weigh(a, outbox.Letter{}), target.tell(a, outbox.Outgoing{})
 		for _, text := range []string{reply.Detail, reply.Receipt, found.Detail, found.Receipt} {
 			if strings.Contains(text, token) || !utf8.ValidString(text) || len(text) > 4096 {
 				t.Fatalf("%d %q says %q", status, body, text)
 			}
 		}
-		if reply.Evidence == store.Happened && (status < 200 || status > 299 || a.statement(readingRules{}, nil).state > stateDone) {
+		if reply.Evidence == outbox.Happened && (status < 200 || status > 299 || a.statement(readingRules{}, nil).state > stateDone) {
 			t.Fatalf("%d %q is a success", status, body)
 		}
-		if found.Knowledge == store.Found && (status < 200 || status > 299 || found.Receipt == "") {
+		if found.Knowledge == outbox.Found && (status < 200 || status > 299 || found.Receipt == "") {
 			t.Fatalf("%d %q is found", status, body)
 		}
-		if (found.Knowledge == store.Found || found.Knowledge == store.Absent) && !json.Valid([]byte(body)) {
+		if (found.Knowledge == outbox.Found || found.Knowledge == outbox.Absent) && !json.Valid([]byte(body)) {
 			t.Fatalf("%d %q is %s", status, body, found.Knowledge)
 		}
 	})

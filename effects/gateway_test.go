@@ -21,7 +21,7 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // neverReached is the timeout of a request whose test is not about time. The others run in a bubble, with a pipedGateway.
@@ -147,7 +147,7 @@ func TestEvilGateway(t *testing.T) {
 	}
 	const fine = `{"id":"rf_1","status":"done"}`
 	type want struct {
-		evidence    store.Evidence
+		evidence    outbox.Evidence
 		status      int
 		unreachable bool
 	}
@@ -158,64 +158,64 @@ func TestEvilGateway(t *testing.T) {
 		want   want
 		detail string // must stand in it
 	}{
-		{"200 with an object", answers(200, fine), nil, want{store.Happened, 200, false}, ""},
-		{"201 with an object", answers(201, `{"reference":42}`), nil, want{store.Happened, 201, false}, ""},
-		{"error null is none", answers(200, `{"error":null,"ok":true}`), nil, want{store.Happened, 200, false}, ""},
-		{"200 with an error", answers(200, `{"error":{"message":"card gone"}}`), nil, want{store.Unknown, 200, false}, "card gone"},
-		{"200 and ok false", answers(200, `{"ok":false}`), nil, want{store.Unknown, 200, false}, "ok is false"},
-		{"200 and success false", answers(200, `{"success":false,"id":"x"}`), nil, want{store.Unknown, 200, false}, "success is false"},
-		{"200 and declined", answers(200, `{"status":"Declined"}`), nil, want{store.Unknown, 200, false}, "Declined"},
-		{"200 and Success false", answers(200, `{"id":"a","Success":false}`), nil, want{store.Unknown, 200, false}, "success is false"},
-		{"200 and errors", answers(200, `{"errors":[{"code":1}],"id":"x"}`), nil, want{store.Unknown, 200, false}, "errors"},
-		{"200 and no errors", answers(200, `{"errors":[],"id":"x"}`), nil, want{store.Happened, 200, false}, ""},
-		{"200 and success as text", answers(200, `{"success":"False"}`), nil, want{store.Unknown, 200, false}, "success is false"},
-		{"200 and status error", answers(200, `{"status":"error"}`), nil, want{store.Unknown, 200, false}, "error"},
-		{"200 and cancelled", answers(200, `{"status":"canceled","id":"1"}`), nil, want{store.Failed, 200, false}, "canceled"},
-		{"200 and HTML: a captive portal", answers(200, "<html>Log in</html>", "Content-Type: text/html"), nil, want{store.Unknown, 200, true}, "not a JSON object"},
-		{"200 and nothing", answers(200, ""), nil, want{store.Unknown, 200, true}, ""},
-		{"204", says("HTTP/1.1 204 No Content\r\n\r\n"), nil, want{store.Unknown, 204, true}, ""},
-		{"204 where any will do", says("HTTP/1.1 204 No Content\r\n\r\n"), acceptAny, want{store.Happened, 204, false}, ""},
-		{"HTML where any will do", answers(200, "<html>ok</html>"), acceptAny, want{store.Happened, 200, false}, ""},
-		{"ok false where any will do", answers(200, `{"ok":false}`), acceptAny, want{store.Unknown, 200, false}, "ok is false"},
-		{"both where any will do", answers(200, `{"ok":false,"ok":true}`), acceptAny, want{store.Unknown, 200, true}, ""},
-		{"200 and an array", answers(200, `[{"id":1}]`), nil, want{store.Unknown, 200, true}, ""},
-		{"200 and two objects", answers(200, `{"id":1}{"id":2}`), nil, want{store.Unknown, 200, true}, ""},
-		{"200 and a member twice", answers(200, `{"ok":false,"ok":true}`), nil, want{store.Unknown, 200, true}, ""},
-		{"200 and a member twice, in another case", answers(200, `{"error":null,"Error":null}`), nil, want{store.Unknown, 200, true}, ""},
-		{"200 cut short", says("HTTP/1.1 200 OK\r\nContent-Length: 500\r\n\r\n{\"id\":1}"), nil, want{store.Unknown, 200, true}, "did not arrive whole"},
-		{"an answer without an end", endless, nil, want{store.Unknown, 200, true}, "longer than 64 KiB"},
-		{"301", redirect(301), nil, want{store.Unknown, 301, true}, "moved to"},
-		{"302", redirect(302), nil, want{store.Unknown, 302, true}, "moved to"},
-		{"303", redirect(303), nil, want{store.Unknown, 303, true}, "moved to"},
-		{"307", redirect(307), nil, want{store.Unknown, 307, true}, "moved to"},
-		{"308", redirect(308), nil, want{store.Unknown, 308, true}, "moved to"},
-		{"400", answers(400, `{"message":"no"}`), nil, want{store.Rejected, 400, false}, "no"},
-		{"400 in HTML", answers(400, `<html>`), nil, want{store.Unknown, 400, true}, ""},
-		{"401", answers(401, ``), nil, want{store.Denied, 401, false}, ""},
-		{"402", answers(402, `{}`), nil, want{store.Rejected, 402, false}, ""},
-		{"403", answers(403, `<html>`), nil, want{store.Denied, 403, false}, ""},
-		{"404", answers(404, `{}`), nil, want{store.NoPlace, 404, false}, ""},
-		{"404 in HTML", answers(404, `<html>`), nil, want{store.NoPlace, 404, true}, ""},
-		{"405", answers(405, `{}`), nil, want{store.NoPlace, 405, false}, ""},
-		{"408", answers(408, `{}`), nil, want{store.Unknown, 408, false}, ""},
-		{"409", answers(409, `{}`), nil, want{store.Unknown, 409, false}, ""},
-		{"409 for another reason", answers(409, `{"code":"in_flight"}`), rejectOutOfStock, want{store.Unknown, 409, false}, ""},
-		{"409 out of stock", answers(409, `{"code":"out_of_stock"}`), rejectOutOfStock, want{store.Rejected, 409, false}, "out_of_stock"},
-		{"410", answers(410, `{}`), nil, want{store.Rejected, 410, false}, ""},
-		{"413", answers(413, `{}`), nil, want{store.Rejected, 413, false}, ""},
-		{"415", answers(415, `{}`), nil, want{store.Rejected, 415, false}, ""},
-		{"418", answers(418, `{}`), nil, want{store.Unknown, 418, false}, ""},
-		{"422", answers(422, `{"error":"bad card"}`), nil, want{store.Rejected, 422, false}, "bad card"},
-		{"422 and an array", answers(422, `["bad"]`), nil, want{store.Unknown, 422, true}, ""},
-		{"425", answers(425, ``), nil, want{store.NotYet, 425, false}, ""},
-		{"429", answers(429, `<html>`, "Retry-After: 7"), nil, want{store.NotYet, 429, false}, ""},
-		{"500", answers(500, `{"error":"oops"}`), nil, want{store.Unknown, 500, true}, "oops"},
-		{"502 in HTML", answers(502, `<html>`), nil, want{store.Unknown, 502, true}, ""},
-		{"503", answers(503, `{}`, "Retry-After: 7"), nil, want{store.Unknown, 503, true}, ""},
-		{"reset after the request", func(c net.Conn, e *evil) { e.readRequest(c); reset(c) }, nil, want{store.Unknown, 0, true}, ""},
-		{"closed after the request", func(c net.Conn, e *evil) { e.readRequest(c) }, nil, want{store.Unknown, 0, true}, ""},
-		{"not HTTP", says("220 mail.example ESMTP\r\n"), nil, want{store.Unknown, 0, true}, ""},
-		{"a head without an end", says("HTTP/1.1 200 OK\r\nX: " + strings.Repeat("x", 200<<10)), nil, want{store.Unknown, 0, true}, ""},
+		{"200 with an object", answers(200, fine), nil, want{outbox.Happened, 200, false}, ""},
+		{"201 with an object", answers(201, `{"reference":42}`), nil, want{outbox.Happened, 201, false}, ""},
+		{"error null is none", answers(200, `{"error":null,"ok":true}`), nil, want{outbox.Happened, 200, false}, ""},
+		{"200 with an error", answers(200, `{"error":{"message":"card gone"}}`), nil, want{outbox.Unknown, 200, false}, "card gone"},
+		{"200 and ok false", answers(200, `{"ok":false}`), nil, want{outbox.Unknown, 200, false}, "ok is false"},
+		{"200 and success false", answers(200, `{"success":false,"id":"x"}`), nil, want{outbox.Unknown, 200, false}, "success is false"},
+		{"200 and declined", answers(200, `{"status":"Declined"}`), nil, want{outbox.Unknown, 200, false}, "Declined"},
+		{"200 and Success false", answers(200, `{"id":"a","Success":false}`), nil, want{outbox.Unknown, 200, false}, "success is false"},
+		{"200 and errors", answers(200, `{"errors":[{"code":1}],"id":"x"}`), nil, want{outbox.Unknown, 200, false}, "errors"},
+		{"200 and no errors", answers(200, `{"errors":[],"id":"x"}`), nil, want{outbox.Happened, 200, false}, ""},
+		{"200 and success as text", answers(200, `{"success":"False"}`), nil, want{outbox.Unknown, 200, false}, "success is false"},
+		{"200 and status error", answers(200, `{"status":"error"}`), nil, want{outbox.Unknown, 200, false}, "error"},
+		{"200 and cancelled", answers(200, `{"status":"canceled","id":"1"}`), nil, want{outbox.Failed, 200, false}, "canceled"},
+		{"200 and HTML: a captive portal", answers(200, "<html>Log in</html>", "Content-Type: text/html"), nil, want{outbox.Unknown, 200, true}, "not a JSON object"},
+		{"200 and nothing", answers(200, ""), nil, want{outbox.Unknown, 200, true}, ""},
+		{"204", says("HTTP/1.1 204 No Content\r\n\r\n"), nil, want{outbox.Unknown, 204, true}, ""},
+		{"204 where any will do", says("HTTP/1.1 204 No Content\r\n\r\n"), acceptAny, want{outbox.Happened, 204, false}, ""},
+		{"HTML where any will do", answers(200, "<html>ok</html>"), acceptAny, want{outbox.Happened, 200, false}, ""},
+		{"ok false where any will do", answers(200, `{"ok":false}`), acceptAny, want{outbox.Unknown, 200, false}, "ok is false"},
+		{"both where any will do", answers(200, `{"ok":false,"ok":true}`), acceptAny, want{outbox.Unknown, 200, true}, ""},
+		{"200 and an array", answers(200, `[{"id":1}]`), nil, want{outbox.Unknown, 200, true}, ""},
+		{"200 and two objects", answers(200, `{"id":1}{"id":2}`), nil, want{outbox.Unknown, 200, true}, ""},
+		{"200 and a member twice", answers(200, `{"ok":false,"ok":true}`), nil, want{outbox.Unknown, 200, true}, ""},
+		{"200 and a member twice, in another case", answers(200, `{"error":null,"Error":null}`), nil, want{outbox.Unknown, 200, true}, ""},
+		{"200 cut short", says("HTTP/1.1 200 OK\r\nContent-Length: 500\r\n\r\n{\"id\":1}"), nil, want{outbox.Unknown, 200, true}, "did not arrive whole"},
+		{"an answer without an end", endless, nil, want{outbox.Unknown, 200, true}, "longer than 64 KiB"},
+		{"301", redirect(301), nil, want{outbox.Unknown, 301, true}, "moved to"},
+		{"302", redirect(302), nil, want{outbox.Unknown, 302, true}, "moved to"},
+		{"303", redirect(303), nil, want{outbox.Unknown, 303, true}, "moved to"},
+		{"307", redirect(307), nil, want{outbox.Unknown, 307, true}, "moved to"},
+		{"308", redirect(308), nil, want{outbox.Unknown, 308, true}, "moved to"},
+		{"400", answers(400, `{"message":"no"}`), nil, want{outbox.Rejected, 400, false}, "no"},
+		{"400 in HTML", answers(400, `<html>`), nil, want{outbox.Unknown, 400, true}, ""},
+		{"401", answers(401, ``), nil, want{outbox.Denied, 401, false}, ""},
+		{"402", answers(402, `{}`), nil, want{outbox.Rejected, 402, false}, ""},
+		{"403", answers(403, `<html>`), nil, want{outbox.Denied, 403, false}, ""},
+		{"404", answers(404, `{}`), nil, want{outbox.NoPlace, 404, false}, ""},
+		{"404 in HTML", answers(404, `<html>`), nil, want{outbox.NoPlace, 404, true}, ""},
+		{"405", answers(405, `{}`), nil, want{outbox.NoPlace, 405, false}, ""},
+		{"408", answers(408, `{}`), nil, want{outbox.Unknown, 408, false}, ""},
+		{"409", answers(409, `{}`), nil, want{outbox.Unknown, 409, false}, ""},
+		{"409 for another reason", answers(409, `{"code":"in_flight"}`), rejectOutOfStock, want{outbox.Unknown, 409, false}, ""},
+		{"409 out of stock", answers(409, `{"code":"out_of_stock"}`), rejectOutOfStock, want{outbox.Rejected, 409, false}, "out_of_stock"},
+		{"410", answers(410, `{}`), nil, want{outbox.Rejected, 410, false}, ""},
+		{"413", answers(413, `{}`), nil, want{outbox.Rejected, 413, false}, ""},
+		{"415", answers(415, `{}`), nil, want{outbox.Rejected, 415, false}, ""},
+		{"418", answers(418, `{}`), nil, want{outbox.Unknown, 418, false}, ""},
+		{"422", answers(422, `{"error":"bad card"}`), nil, want{outbox.Rejected, 422, false}, "bad card"},
+		{"422 and an array", answers(422, `["bad"]`), nil, want{outbox.Unknown, 422, true}, ""},
+		{"425", answers(425, ``), nil, want{outbox.NotYet, 425, false}, ""},
+		{"429", answers(429, `<html>`, "Retry-After: 7"), nil, want{outbox.NotYet, 429, false}, ""},
+		{"500", answers(500, `{"error":"oops"}`), nil, want{outbox.Unknown, 500, true}, "oops"},
+		{"502 in HTML", answers(502, `<html>`), nil, want{outbox.Unknown, 502, true}, ""},
+		{"503", answers(503, `{}`, "Retry-After: 7"), nil, want{outbox.Unknown, 503, true}, ""},
+		{"reset after the request", func(c net.Conn, e *evil) { e.readRequest(c); reset(c) }, nil, want{outbox.Unknown, 0, true}, ""},
+		{"closed after the request", func(c net.Conn, e *evil) { e.readRequest(c) }, nil, want{outbox.Unknown, 0, true}, ""},
+		{"not HTTP", says("220 mail.example ESMTP\r\n"), nil, want{outbox.Unknown, 0, true}, ""},
+		{"a head without an end", says("HTTP/1.1 200 OK\r\nX: " + strings.Repeat("x", 200<<10)), nil, want{outbox.Unknown, 0, true}, ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			e := rawGateway(t, c.do)
@@ -223,7 +223,7 @@ func TestEvilGateway(t *testing.T) {
 			if c.change != nil {
 				c.change(&conf)
 			}
-			r := NewTarget(conf, nil).Send(t.Context(), store.Letter{Key: "refund:ORD-1", Body: []byte(`{"amount":1}`)})
+			r := NewTarget(conf, nil).Send(t.Context(), outbox.Letter{Key: "refund:ORD-1", Body: []byte(`{"amount":1}`)})
 			if got := (want{r.Evidence, r.Status, r.Unreachable}); got != c.want {
 				t.Errorf("%+v, want %+v (%s)", got, c.want, r.Detail)
 			}
@@ -299,8 +299,8 @@ func TestNotSent(t *testing.T) {
 		"TLS to a port without it":  strings.Replace(plainText.url, "http:", "https:", 1),
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := NewTarget(TargetConfig{URL: address, Timeout: neverReached}, nil).Send(t.Context(), store.Letter{Key: "k", Body: []byte("{}")})
-			if r.Evidence != store.NotSent || !r.Unreachable || r.Status != 0 || r.Detail == "" {
+			r := NewTarget(TargetConfig{URL: address, Timeout: neverReached}, nil).Send(t.Context(), outbox.Letter{Key: "k", Body: []byte("{}")})
+			if r.Evidence != outbox.NotSent || !r.Unreachable || r.Status != 0 || r.Detail == "" {
 				t.Errorf("%+v", r)
 			}
 		})
@@ -311,7 +311,7 @@ func TestNotSent(t *testing.T) {
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
 	e := rawGateway(t, answers(200, "{}"))
-	if r := NewTarget(TargetConfig{URL: e.url, Timeout: neverReached}, nil).Send(over, store.Letter{}); r.Evidence != store.NotSent || e.requests.Load() != 0 {
+	if r := NewTarget(TargetConfig{URL: e.url, Timeout: neverReached}, nil).Send(over, outbox.Letter{}); r.Evidence != outbox.NotSent || e.requests.Load() != 0 {
 		t.Errorf("after its time: %+v", r)
 	}
 }
@@ -320,15 +320,15 @@ func TestNotSent(t *testing.T) {
 func TestOtherTransport(t *testing.T) {
 	for _, c := range []struct {
 		err  error
-		want store.Evidence
+		want outbox.Evidence
 	}{
-		{&net.OpError{Op: "dial", Err: errors.New("no route to host")}, store.NotSent},
-		{&net.DNSError{Err: "no such host"}, store.NotSent},
-		{&net.OpError{Op: "read", Err: errors.New("reset")}, store.Unknown},
-		{io.ErrUnexpectedEOF, store.Unknown},
-		{context.DeadlineExceeded, store.Unknown},
+		{&net.OpError{Op: "dial", Err: errors.New("no route to host")}, outbox.NotSent},
+		{&net.DNSError{Err: "no such host"}, outbox.NotSent},
+		{&net.OpError{Op: "read", Err: errors.New("reset")}, outbox.Unknown},
+		{io.ErrUnexpectedEOF, outbox.Unknown},
+		{context.DeadlineExceeded, outbox.Unknown},
 	} {
-		r := NewTarget(TargetConfig{URL: "http://x.example", Timeout: neverReached}, failing{c.err}).Send(t.Context(), store.Letter{})
+		r := NewTarget(TargetConfig{URL: "http://x.example", Timeout: neverReached}, failing{c.err}).Send(t.Context(), outbox.Letter{})
 		if r.Evidence != c.want {
 			t.Errorf("%v: %+v, want %s", c.err, r, c.want)
 		}
@@ -360,9 +360,9 @@ func TestNothingIsSentTwice(t *testing.T) {
 	for name, rt := range map[string]http.RoundTripper{"kept": NewTransport(1), "own": nil} {
 		requests.Store(0)
 		target := NewTarget(TargetConfig{URL: e.url, Timeout: neverReached}, rt)
-		first := target.Send(t.Context(), store.Letter{Key: "a", Body: []byte("{}")})
-		second := target.Send(t.Context(), store.Letter{Key: "b", Body: []byte("{}")})
-		if first.Evidence != store.Happened || second.Evidence != store.Unknown || requests.Load() != 2 {
+		first := target.Send(t.Context(), outbox.Letter{Key: "a", Body: []byte("{}")})
+		second := target.Send(t.Context(), outbox.Letter{Key: "b", Body: []byte("{}")})
+		if first.Evidence != outbox.Happened || second.Evidence != outbox.Unknown || requests.Load() != 2 {
 			t.Errorf("%s: %+v, then %+v; %d requests on the wire, want 2", name, first, second, requests.Load())
 		}
 	}
@@ -374,7 +374,7 @@ func TestRequest(t *testing.T) {
 	for _, quote := range []bool{false, true} {
 		e := rawGateway(t, answers(200, `{"id":"rf_1"}`))
 		target := NewTarget(TargetConfig{URL: e.url + "?a=b", Timeout: neverReached, Token: "t0k3n", QuoteKey: quote}, nil)
-		r := target.Send(t.Context(), store.Letter{Key: WireKey("refund:ORD 1"), Body: []byte(`{"amount":2154.00}`)})
+		r := target.Send(t.Context(), outbox.Letter{Key: WireKey("refund:ORD 1"), Body: []byte(`{"amount":2154.00}`)})
 		want := "refund:ORD%201"
 		if quote {
 			want = `"` + want + `"`
@@ -391,37 +391,37 @@ func TestLookup(t *testing.T) {
 	for _, c := range []struct {
 		name        string
 		do          func(net.Conn, *evil)
-		want        store.Knowledge
+		want        outbox.Knowledge
 		unreachable bool
 	}{
-		{"found by id", answers(200, `{"id":"rf_1"}`), store.Found, false},
-		{"found by reference", answers(200, `{"reference":7,"status":"done"}`), store.Found, false},
-		{"found and failed", answers(200, `{"id":"rf_1","status":"failed"}`), store.FoundFailed, false},
-		{"found and pending", answers(200, `{"refund":{"id":"rf_1","status":"PENDING"}}`), store.FoundPending, false},
-		{"found with an unknown word", answers(200, `{"id":"rf_1","status":"parked"}`), store.Unclear, false},
-		{"a list of others in an object", answers(200, `{"data":[{"id":"rf_9","status":"succeeded"}]}`), store.Unclear, false},
-		{"the request's id, and not found", answers(200, `{"id":"q","found":false}`), store.Unclear, false},
-		{"the request's id, and nothing", answers(200, `{"id":"q","refunds":[]}`), store.Unclear, false},
-		{"without an id", answers(200, `{"status":"done"}`), store.Unclear, false},
-		{"with an empty id", answers(200, `{"id":" "}`), store.Unclear, false},
-		{"a list", answers(200, `[{"id":"rf_1"}]`), store.Unclear, false},
-		{"nothing, as JSON", answers(200, `null`), store.Unclear, false},
-		{"an empty list in an object", answers(200, `{"data":[]}`), store.Unclear, false},
-		{"HTML", answers(200, `<html>`), store.CouldNotAsk, true},
-		{"absent", answers(404, `{"code":"not_found"}`), store.Absent, false},
-		{"404 in HTML", answers(404, `<html>`), store.CouldNotAsk, true},
-		{"401", answers(401, `{}`), store.CouldNotAsk, false},
-		{"403", answers(403, `{}`), store.CouldNotAsk, false},
-		{"408", answers(408, `{}`), store.CouldNotAsk, true},
-		{"410", answers(410, `{}`), store.Unclear, false},
-		{"429", answers(429, `{}`), store.CouldNotAsk, false},
-		{"302", answers(302, `{}`, "Location: /login"), store.CouldNotAsk, true},
-		{"500", answers(500, `{}`), store.CouldNotAsk, true},
-		{"reset", func(c net.Conn, e *evil) { e.readRequest(c); reset(c) }, store.CouldNotAsk, true},
+		{"found by id", answers(200, `{"id":"rf_1"}`), outbox.Found, false},
+		{"found by reference", answers(200, `{"reference":7,"status":"done"}`), outbox.Found, false},
+		{"found and failed", answers(200, `{"id":"rf_1","status":"failed"}`), outbox.FoundFailed, false},
+		{"found and pending", answers(200, `{"refund":{"id":"rf_1","status":"PENDING"}}`), outbox.FoundPending, false},
+		{"found with an unknown word", answers(200, `{"id":"rf_1","status":"parked"}`), outbox.Unclear, false},
+		{"a list of others in an object", answers(200, `{"data":[{"id":"rf_9","status":"succeeded"}]}`), outbox.Unclear, false},
+		{"the request's id, and not found", answers(200, `{"id":"q","found":false}`), outbox.Unclear, false},
+		{"the request's id, and nothing", answers(200, `{"id":"q","refunds":[]}`), outbox.Unclear, false},
+		{"without an id", answers(200, `{"status":"done"}`), outbox.Unclear, false},
+		{"with an empty id", answers(200, `{"id":" "}`), outbox.Unclear, false},
+		{"a list", answers(200, `[{"id":"rf_1"}]`), outbox.Unclear, false},
+		{"nothing, as JSON", answers(200, `null`), outbox.Unclear, false},
+		{"an empty list in an object", answers(200, `{"data":[]}`), outbox.Unclear, false},
+		{"HTML", answers(200, `<html>`), outbox.CouldNotAsk, true},
+		{"absent", answers(404, `{"code":"not_found"}`), outbox.Absent, false},
+		{"404 in HTML", answers(404, `<html>`), outbox.CouldNotAsk, true},
+		{"401", answers(401, `{}`), outbox.CouldNotAsk, false},
+		{"403", answers(403, `{}`), outbox.CouldNotAsk, false},
+		{"408", answers(408, `{}`), outbox.CouldNotAsk, true},
+		{"410", answers(410, `{}`), outbox.Unclear, false},
+		{"429", answers(429, `{}`), outbox.CouldNotAsk, false},
+		{"302", answers(302, `{}`, "Location: /login"), outbox.CouldNotAsk, true},
+		{"500", answers(500, `{}`), outbox.CouldNotAsk, true},
+		{"reset", func(c net.Conn, e *evil) { e.readRequest(c); reset(c) }, outbox.CouldNotAsk, true},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			e := rawGateway(t, c.do)
-			f := NewTarget(TargetConfig{URL: e.url, LookupURL: e.url + "/{key}?key={key}", Timeout: neverReached, Token: "t"}, nil).Lookup(t.Context(), store.Outgoing{Key: "refund:A%20B&c"})
+			f := NewTarget(TargetConfig{URL: e.url, LookupURL: e.url + "/{key}?key={key}", Timeout: neverReached, Token: "t"}, nil).Lookup(t.Context(), outbox.Outgoing{Key: "refund:A%20B&c"})
 			if f.Knowledge != c.want || f.Unreachable != c.unreachable {
 				t.Errorf("%+v, want %s", f, c.want)
 			}
@@ -430,12 +430,12 @@ func TestLookup(t *testing.T) {
 			if e.requests.Load() != 1 || e.last.Method != "GET" || e.last.RequestURI != "/refunds/refund:A%2520B&c?key=refund%3AA%2520B%26c" || e.last.Header.Get("Authorization") != "Bearer t" {
 				t.Errorf("%d requests, the last %s %s", e.requests.Load(), e.last.Method, e.last.RequestURI)
 			}
-			if f.Knowledge == store.Found && f.Receipt == "" {
+			if f.Knowledge == outbox.Found && f.Receipt == "" {
 				t.Error("found without a receipt")
 			}
 		})
 	}
-	if f := NewTarget(TargetConfig{Timeout: neverReached}, nil).Lookup(t.Context(), store.Outgoing{Key: "k"}); f.Knowledge != store.Unclear {
+	if f := NewTarget(TargetConfig{Timeout: neverReached}, nil).Lookup(t.Context(), outbox.Outgoing{Key: "k"}); f.Knowledge != outbox.Unclear {
 		t.Errorf("without an address: %+v", f)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // A switch of protocols hands over the bare connection, which knows no deadline: it is not read.
@@ -24,11 +25,11 @@ func TestAnotherProtocolEndsInTime(t *testing.T) {
 		target := e.network.Target(TargetConfig{URL: e.url, LookupURL: e.url + "?key={key}", Timeout: 300 * time.Millisecond})
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 		defer cancel()
-		ended := make(chan store.Reply, 1)
-		go func() { ended <- target.Send(ctx, store.Letter{Key: "k", Body: []byte("{}")}) }()
+		ended := make(chan outbox.Reply, 1)
+		go func() { ended <- target.Send(ctx, outbox.Letter{Key: "k", Body: []byte("{}")}) }()
 		select {
 		case r := <-ended:
-			if r.Evidence != store.Unknown || r.Status != 101 || !r.Unreachable {
+			if r.Evidence != outbox.Unknown || r.Status != 101 || !r.Unreachable {
 				t.Errorf("%+v", r)
 			}
 		case <-ctx.Done():
@@ -53,7 +54,7 @@ func TestTokenIsNotRepeated(t *testing.T) {
 			"replaced": {Token: "the-old-one", CurrentToken: func() string { return token }},
 		} {
 			c.URL, c.Timeout = rawGateway(t, do).url, neverReached
-			r := NewTarget(c, nil).Send(t.Context(), store.Letter{Key: "k", Body: []byte("{}")})
+			r := NewTarget(c, nil).Send(t.Context(), outbox.Letter{Key: "k", Body: []byte("{}")})
 			kept := r.Detail + r.Receipt + string(r.Cause.Args)
 			if r.Status == 0 || strings.Contains(kept, "tok/") || strings.Contains(kept, "3f9c") {
 				t.Errorf("%s, with a %s token: %+v", name, kind, r)

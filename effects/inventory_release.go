@@ -1,6 +1,9 @@
 package effects
 
-import "comanda/store"
+import (
+	"comanda/store"
+	"comanda/store/outbox"
+)
 
 // InventoryRelease returns the stock that InventorySync took, when another line of the order was rejected: payload
 // {"sku":"CF-ARA-500","quantity":12}.
@@ -9,7 +12,7 @@ type InventoryRelease struct{}
 // Kind implements relay.Effect.
 func (InventoryRelease) Kind() store.Kind {
 	return store.Kind{
-		Name: "inventory-release", TicketType: store.TicketInventoryRelease, LedgerType: store.LedgerRelease, KeyPrefix: "release",
+		Name: "inventory-release", TicketType: outbox.TicketInventoryRelease, LedgerType: outbox.LedgerRelease, KeyPrefix: "release",
 		Mark: "E", Does: "gives stock back", Resource: "warehouse system", SharedWith: "the stock count", Rank: 3,
 	}
 }

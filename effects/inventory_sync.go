@@ -5,6 +5,7 @@ import (
 	"regexp"
 
 	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // InventorySync takes one SKU of an order off the stock: payload {"sku":"CF-ARA-500","quantity":12}, or 1.250 by weight.
@@ -12,7 +13,7 @@ import (
 // This type only names the effect and checks its payload.
 //
 // Without --inventory-url the movement is simulated. It is then a row in external_effects_log, which Tx.SettleLocal
-// writes (store/internal/outbox/settle.go) in step 4 of relay/relay.go. It happens once because the same transaction
+// writes (store/outbox/settle.go) in step 4 of relay/relay.go. It happens once because the same transaction
 // first inserts the key into the ledger, where it is unique, and writes the movement only if that row is new.
 //
 // With --inventory-url the warehouse changes its stock, when [Target.Send] posts the ticket to it in step 5 of
@@ -24,7 +25,7 @@ type InventorySync struct{}
 // Kind implements relay.Effect.
 func (InventorySync) Kind() store.Kind {
 	return store.Kind{
-		Name: "inventory-sync", TicketType: store.TicketInventorySync, LedgerType: store.LedgerInventory, KeyPrefix: "inventory",
+		Name: "inventory-sync", TicketType: outbox.TicketInventorySync, LedgerType: outbox.LedgerInventory, KeyPrefix: "inventory",
 		Mark: "E", Does: "changes stock", Resource: "warehouse system", SharedWith: "the stock count", Rank: 2,
 	}
 }

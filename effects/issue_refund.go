@@ -5,13 +5,14 @@ import (
 	"regexp"
 
 	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // IssueRefund gives a deposit back: payload {"amount":2154.00,"currency":"MXN"}. Its key is refund:ORD-2041, so the
 // outbox holds one such ticket for an order. This type only names the effect and checks its payload.
 //
 // Without --refund-url the lesson simulates the refund. It is then a row in external_effects_log, which Tx.SettleLocal writes
-// (store/internal/outbox/settle.go) in step 4 of relay/relay.go. It happens once because the same transaction first
+// (store/outbox/settle.go) in step 4 of relay/relay.go. It happens once because the same transaction first
 // inserts the key into the ledger, where it is unique, and writes the refund only if that row is new.
 //
 // With --refund-url the gateway makes the refund, when [Target.Send] posts the ticket to it in step 5 of relay/send.go.
@@ -23,7 +24,7 @@ type IssueRefund struct{}
 // Kind implements relay.Effect.
 func (IssueRefund) Kind() store.Kind {
 	return store.Kind{
-		Name: "issue-refund", TicketType: store.TicketIssueRefund, LedgerType: store.LedgerRefund, KeyPrefix: "refund",
+		Name: "issue-refund", TicketType: outbox.TicketIssueRefund, LedgerType: outbox.LedgerRefund, KeyPrefix: "refund",
 		Mark: "E", Does: "moves money", Resource: "payment gateway", SharedWith: "the original charge", Rank: 1,
 	}
 }

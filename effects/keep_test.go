@@ -12,8 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 // keepsOpen is a gateway that lets its connections stand and answers what say makes of each request, which is the
@@ -66,7 +66,7 @@ func whole(status int, body string, header ...string) string {
 
 func done(int64, *http.Request) string { return whole(200, `{"id":"rf_1"}`) }
 
-func letter(key string) store.Letter { return store.Letter{Key: key, Body: []byte("{}")} }
+func letter(key string) outbox.Letter { return outbox.Letter{Key: key, Body: []byte("{}")} }
 
 // Letters share connections only if that is configured; a lookup never does.
 func TestConnectionsAreKept(t *testing.T) {
@@ -75,7 +75,7 @@ func TestConnectionsAreKept(t *testing.T) {
 			k := newKeepsOpen(t, done)
 			target := k.target(keep)
 			for _, key := range []string{"a", "b", "c"} {
-				if r := target.Send(t.Context(), letter(key)); r.Evidence != store.Happened {
+				if r := target.Send(t.Context(), letter(key)); r.Evidence != outbox.Happened {
 					t.Errorf("%+v", r)
 				}
 			}
@@ -83,7 +83,7 @@ func TestConnectionsAreKept(t *testing.T) {
 				t.Errorf("keep %d: %d connections, want %d", keep, n, want)
 			}
 			for range 2 {
-				if f := target.Lookup(t.Context(), store.Outgoing{Key: "a"}); f.Knowledge != store.Found {
+				if f := target.Lookup(t.Context(), outbox.Outgoing{Key: "a"}); f.Knowledge != outbox.Found {
 					t.Errorf("%+v", f)
 				}
 			}
@@ -99,7 +99,7 @@ func TestIdleConnectionsAreClosedFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newKeepsOpen(t, done)
 		began := time.Now()
-		if r := k.target(1).Send(t.Context(), letter("a")); r.Evidence != store.Happened {
+		if r := k.target(1).Send(t.Context(), letter("a")); r.Evidence != outbox.Happened {
 			t.Errorf("%+v", r)
 		}
 		testrun.Wait{Within: 30 * time.Second}.Await(t, "the end of a connection that nobody uses", func() bool { return k.closed.Load() > 0 })
@@ -129,7 +129,7 @@ func TestTroubleEndsKeptConnections(t *testing.T) {
 				})
 				target := k.target(4)
 				for i, key := range []string{"a", "b", "c", "d"} {
-					if r := target.Send(t.Context(), letter(key)); (r.Evidence == store.Happened) != (i != 1) {
+					if r := target.Send(t.Context(), letter(key)); (r.Evidence == outbox.Happened) != (i != 1) {
 						t.Errorf("%s: %+v", key, r)
 					}
 				}
@@ -155,10 +155,10 @@ func TestAnswerToAnotherLetter(t *testing.T) {
 			return named(200, key)
 		})
 		target := k.target(1)
-		for i, want := range []store.Reply{
-			{Evidence: store.Happened, Receipt: "rf_a"},
-			{Evidence: store.Unknown},
-			{Evidence: store.Happened, Receipt: "rf_c"},
+		for i, want := range []outbox.Reply{
+			{Evidence: outbox.Happened, Receipt: "rf_a"},
+			{Evidence: outbox.Unknown},
+			{Evidence: outbox.Happened, Receipt: "rf_c"},
 		} {
 			r := target.Send(t.Context(), letter(string(rune('a'+i))))
 			if r.Evidence != want.Evidence || r.Receipt != want.Receipt {
@@ -192,11 +192,11 @@ func TestLateAnswer(t *testing.T) {
 		target := e.network.Target(TargetConfig{URL: e.url, Timeout: time.Second, Keep: 1})
 		for i, key := range []string{"a", "b", "c", "d"} {
 			r := target.Send(t.Context(), letter(key))
-			if key == "b" && r.Evidence == store.Unknown {
+			if key == "b" && r.Evidence == outbox.Unknown {
 				close(late)
 				continue
 			}
-			if r.Evidence != store.Happened || r.Receipt != "rf_"+key {
+			if r.Evidence != outbox.Happened || r.Receipt != "rf_"+key {
 				t.Errorf("letter %d: %+v", i, r)
 			}
 		}
@@ -208,7 +208,7 @@ func TestKeyInAnotherForm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newKeepsOpen(t, func(int64, *http.Request) string { return whole(200, `{"id":"rf_1"}`, "Idempotency-Key: 5d41402a") })
 		for _, key := range []string{"a", "b"} {
-			if r := k.target(0).Send(t.Context(), letter(key)); r.Evidence != store.Happened {
+			if r := k.target(0).Send(t.Context(), letter(key)); r.Evidence != outbox.Happened {
 				t.Errorf("%+v", r)
 			}
 		}
@@ -226,8 +226,8 @@ func TestRequestWithoutABodyIsSentOnce(t *testing.T) {
 		})
 		target := k.target(1)
 		target.Send(t.Context(), letter("a"))
-		reply := target.Send(t.Context(), store.Letter{Key: "b", Body: []byte{}, Mapped: true})
-		if reply.Evidence != store.Unknown || k.requests.Load() != 2 {
+		reply := target.Send(t.Context(), outbox.Letter{Key: "b", Body: []byte{}, Mapped: true})
+		if reply.Evidence != outbox.Unknown || k.requests.Load() != 2 {
 			t.Errorf("%d requests, and the reply %+v", k.requests.Load(), reply)
 		}
 	})

@@ -10,15 +10,15 @@ import (
 	"net/url"
 	"strings"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // KeyInBody is the KeyHeader of a target that takes the key in the body.
 const KeyInBody = "body"
 
-// Letter builds a ticket's request, after the dialect's question if there is one. Its error is a *store.Unprepared, or
+// Letter builds a ticket's request, after the dialect's question if there is one. Its error is a *outbox.Unprepared, or
 // says why a person must see to the ticket.
-func (t *Target) Letter(ctx context.Context, o store.Outgoing) (store.Letter, error) {
+func (t *Target) Letter(ctx context.Context, o outbox.Outgoing) (outbox.Letter, error) {
 	o.Key = t.Key(o)
 	l, err := t.letterWithBody(ctx, o)
 	l.Key = o.Key
@@ -26,7 +26,7 @@ func (t *Target) Letter(ctx context.Context, o store.Outgoing) (store.Letter, er
 }
 
 // letterWithBody is the dialect's letter, with comanda's own body where the dialect has written none.
-func (t *Target) letterWithBody(ctx context.Context, o store.Outgoing) (store.Letter, error) {
+func (t *Target) letterWithBody(ctx context.Context, o outbox.Outgoing) (outbox.Letter, error) {
 	l, err := t.askedLetter(ctx, o)
 	if err != nil {
 		return l, err
@@ -50,7 +50,7 @@ func hasKey(body []byte, key string) bool {
 }
 
 // Key is a ticket's key on the wire, after o.Retired earlier ones.
-func (t *Target) Key(o store.Outgoing) string {
+func (t *Target) Key(o outbox.Outgoing) string {
 	if t.atLeastOnce() && o.Key != "" { // a new letter keeps it, also in its body, whatever the settings say today
 		return o.Key
 	}
@@ -61,7 +61,7 @@ func (t *Target) Key(o store.Outgoing) string {
 }
 
 // addressed completes a letter's method, address and headers. A wire key holds no quote and no backslash.
-func (t *Target) addressed(l store.Letter) store.Letter {
+func (t *Target) addressed(l outbox.Letter) outbox.Letter {
 	l.Method = cmp.Or(l.Method, http.MethodPost)
 	l.URL, _, _ = strings.Cut(cmp.Or(l.URL, t.conf.URL), "?")
 	header := map[string]string{}

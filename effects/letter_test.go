@@ -15,6 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	"comanda/store"
+	"comanda/store/outbox"
 )
 
 func quiet() *log.Logger { return log.New(io.Discard, "", 0) }
@@ -22,13 +23,13 @@ func quiet() *log.Logger { return log.New(io.Discard, "", 0) }
 func TestWireKey(t *testing.T) {
 	long := strings.Repeat("k", 256)
 	for key, want := range map[string]string{
-		"refund:ORD-2041":              "refund:ORD-2041",
-		"refund:ORD ":                  "refund:ORD%20",
-		" refund":                      "%20refund",
-		"refund:Ñandú":                 "refund:%C3%91and%C3%BA",
-		"a\"b\\c\td\x7f":               "a%22b%5Cc%09d%7F",
-		store.Key("refund", "50%:off"): "refund:50%25%3Aoff",
-		long[:255]:                     long[:255],
+		"refund:ORD-2041":               "refund:ORD-2041",
+		"refund:ORD ":                   "refund:ORD%20",
+		" refund":                       "%20refund",
+		"refund:Ñandú":                  "refund:%C3%91and%C3%BA",
+		"a\"b\\c\td\x7f":                "a%22b%5Cc%09d%7F",
+		outbox.Key("refund", "50%:off"): "refund:50%25%3Aoff",
+		long[:255]:                      long[:255],
 	} {
 		if got := WireKey(key); got != want {
 			t.Errorf("%q on the wire is %q, want %q", key, got, want)
@@ -43,8 +44,8 @@ func TestWireKey(t *testing.T) {
 func TestWireKeyIsInjective(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		part := rapid.StringN(1, 100, -1)
-		a := store.Key("inventory", part.Draw(t, "order"), part.Draw(t, "sku"))
-		b := store.Key("inventory", part.Draw(t, "other order"), part.Draw(t, "other sku"))
+		a := outbox.Key("inventory", part.Draw(t, "order"), part.Draw(t, "sku"))
+		b := outbox.Key("inventory", part.Draw(t, "other order"), part.Draw(t, "other sku"))
 		if (a == b) != (WireKey(a) == WireKey(b)) {
 			t.Fatalf("%q and %q on the wire: %q, %q", a, b, WireKey(a), WireKey(b))
 		}
@@ -84,7 +85,7 @@ func TestInventoryRelease(t *testing.T) {
 	if err := e.Check(`{"sku":"A"}`); !errors.Is(err, store.ErrUndecodable) {
 		t.Errorf("%v", err)
 	}
-	if k := e.Kind(); k.TicketType != store.TicketInventoryRelease || k.LedgerType != store.LedgerRelease {
+	if k := e.Kind(); k.TicketType != outbox.TicketInventoryRelease || k.LedgerType != outbox.LedgerRelease {
 		t.Errorf("%+v", k)
 	}
 }

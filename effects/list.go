@@ -9,7 +9,8 @@ import (
 	"net/http"
 	"slices"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // ListingDialect is a Dialect that may know how to list a payment's refunds.
@@ -18,9 +19,9 @@ type ListingDialect interface {
 	// Lists reports whether it does, and whether the rows never have our key.
 	Lists() (can, keyless bool)
 	// List is the read-only request for one page; next is "" for the first. Without a URL there is nothing to read.
-	List(o store.Outgoing, next string) (store.Letter, error)
+	List(o outbox.Outgoing, next string) (outbox.Letter, error)
 	// Listed reads a 2xx in JSON. Pages count from 1.
-	Listed(o store.Outgoing, page, status int, h http.Header, body []byte) (store.ListPage, error)
+	Listed(o outbox.Outgoing, page, status int, h http.Header, body []byte) (shop.ListPage, error)
 }
 
 // mostPages bounds the requests for one list.
@@ -35,7 +36,7 @@ func (t *Target) Lists() (can, keyless bool) {
 }
 
 // List implements relay.Lister. It keeps the rows that can be read of an unusable list.
-func (t *Target) List(ctx context.Context, o store.Outgoing) (l store.Listing) {
+func (t *Target) List(ctx context.Context, o outbox.Outgoing) (l shop.Listing) {
 	d, ok := t.conf.Dialect.(ListingDialect)
 	if !ok {
 		return l
@@ -44,7 +45,7 @@ func (t *Target) List(ctx context.Context, o store.Outgoing) (l store.Listing) {
 	begun := false        // a page of the list itself has been read
 	for i := 0; i < len(pages) && l.Outage == nil && l.Understood(); i++ {
 		if i == mostPages {
-			unusable(&l, store.NewWhy(fmt.Sprintf("it has more than %d pages", mostPages), store.CauseAnswered, "kind", "many_pages", "pages", fmt.Sprint(mostPages)))
+			unusable(&l, outbox.NewWhy(fmt.Sprintf("it has more than %d pages", mostPages), outbox.CauseAnswered, "kind", "many_pages", "pages", fmt.Sprint(mostPages)))
 			break
 		}
 		page := t.readPage(ctx, d, o, i+1, pages[i], &l)
@@ -54,7 +55,7 @@ func (t *Target) List(ctx context.Context, o store.Outgoing) (l store.Listing) {
 		begun = begun || !page.Leads
 		for _, next := range page.Next {
 			if slices.Contains(pages, next) {
-				unusable(&l, store.NewWhy("listed gave the same next twice", store.CauseAnswered, "kind", "same_page"))
+				unusable(&l, outbox.NewWhy("listed gave the same next twice", outbox.CauseAnswered, "kind", "same_page"))
 			} else if len(pages) <= mostPages {
 				pages = append(pages, next)
 			}
@@ -63,10 +64,10 @@ func (t *Target) List(ctx context.Context, o store.Outgoing) (l store.Listing) {
 	return l
 }
 
-func unusable(l *store.Listing, why store.Why) { *l = l.Saying(why) }
+func unusable(l *shop.Listing, why outbox.Why) { *l = l.Saying(why) }
 
 // readPage adds one page to l. It returns the zero value if there was none to understand.
-func (t *Target) readPage(ctx context.Context, d ListingDialect, o store.Outgoing, number int, at string, l *store.Listing) (none store.ListPage) {
+func (t *Target) readPage(ctx context.Context, d ListingDialect, o outbox.Outgoing, number int, at string, l *shop.Listing) (none shop.ListPage) {
 	q, err := d.List(o, at)
 	if err == nil && o.WentOut { // any other request may be made anew, with today's headers
 		q, err = t.withHeadersOfLastSend(q, o)
@@ -82,13 +83,13 @@ func (t *Target) readPage(ctx context.Context, d ListingDialect, o store.Outgoin
 	a := x.answer
 	if a == nil {
 		r := x.unanswered(q.URL)
-		if r.Evidence == store.Denied { // no token could be had
+		if r.Evidence == outbox.Denied { // no token could be had
 			l.Status = r.Status
 			unusable(l, r.Why())
-			l.Refused = store.ReadDenied
+			l.Refused = shop.ReadDenied
 			return none
 		}
-		l.Outage = new(store.Reply{Evidence: store.NotSent, Unreachable: true}.Saying(x.askedInVain(q.URL)))
+		l.Outage = new(outbox.Reply{Evidence: outbox.NotSent, Unreachable: true}.Saying(x.askedInVain(q.URL)))
 		return none
 	}
 	l.Status = a.status
@@ -123,24 +124,24 @@ func (t *Target) readPage(ctx context.Context, d ListingDialect, o store.Outgoin
 
 // refusesList tells whether an answer says clearly that there is no list to be had, and why; "" if it does not. A page of
 // HTML comes from a proxy or a firewall, whose word on the gateway's refunds counts for nothing.
-func (a *answer) refusesList() store.ReadCause {
+func (a *answer) refusesList() shop.ReadCause {
 	switch a.status {
 	case http.StatusUnauthorized: // whoever has said it
-		return store.ReadDenied
+		return shop.ReadDenied
 	case http.StatusForbidden:
 		empty := a.isWhole() && a.isBlank()
 		if a.json || empty {
-			return store.ReadDenied
+			return shop.ReadDenied
 		}
 	case http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusGone:
 		if a.json && len(a.object) > 0 { // an empty object is no word of the gateway's
-			return store.ReadNoList
+			return shop.ReadNoList
 		}
 	case http.StatusBadRequest: // Stripe's, when a parameter names a payment that it does not know
 		var inner struct{ Code string }
 		_ = json.Unmarshal(a.object["error"], &inner) // an error of another shape has no code
 		if inner.Code == "resource_missing" {
-			return store.ReadNoList
+			return shop.ReadNoList
 		}
 	}
 	return ""

@@ -8,16 +8,16 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // Lookup asks the target what has become of a ticket's key.
-func (t *Target) Lookup(ctx context.Context, o store.Outgoing) store.Finding {
+func (t *Target) Lookup(ctx context.Context, o outbox.Outgoing) outbox.Finding {
 	return t.search(ctx, o).Hiding(t.veil)
 }
 
 // search makes a lookup's request, and one for each further page that the dialect names.
-func (t *Target) search(ctx context.Context, o store.Outgoing) store.Finding {
+func (t *Target) search(ctx context.Context, o outbox.Outgoing) outbox.Finding {
 	q, err := t.lookupRequest(o)
 	if err != nil {
 		return unwritten(err)
@@ -41,18 +41,18 @@ func (t *Target) search(ctx context.Context, o store.Outgoing) store.Finding {
 }
 
 // unwritten is the finding of a lookup whose request could not be written.
-func unwritten(err error) store.Finding {
-	return store.Finding{Knowledge: store.Unclear, Detail: clean(err.Error(), 300)}
+func unwritten(err error) outbox.Finding {
+	return outbox.Finding{Knowledge: outbox.Unclear, Detail: clean(err.Error(), 300)}
 }
 
 // PagingDialect is a Dialect whose lookups may search a list of several pages.
 type PagingDialect interface {
 	// LookupPage is the request for the page that a Word has named as Next.
-	LookupPage(o store.Outgoing, next string) (store.Letter, error)
+	LookupPage(o outbox.Outgoing, next string) (outbox.Letter, error)
 }
 
 // lookAt makes one request of a lookup.
-func (t *Target) lookAt(ctx context.Context, o store.Outgoing, q store.Letter) store.Finding {
+func (t *Target) lookAt(ctx context.Context, o outbox.Outgoing, q outbox.Letter) outbox.Finding {
 	q, err := t.withHeadersOfLastSend(q, o)
 	if err != nil {
 		return unwritten(err)
@@ -60,18 +60,18 @@ func (t *Target) lookAt(ctx context.Context, o store.Outgoing, q store.Letter) s
 	x := t.request(ctx, t.lookups.forResult(o.TrimsResult), q)
 	if x.answer == nil {
 		r := x.unanswered(q.URL)
-		return store.Finding{Knowledge: store.CouldNotAsk, Status: r.Status, Unreachable: r.Unreachable}.Saying(x.askedInVain(q.URL))
+		return outbox.Finding{Knowledge: outbox.CouldNotAsk, Status: r.Status, Unreachable: r.Unreachable}.Saying(x.askedInVain(q.URL))
 	}
 	f := t.tell(x.answer, o)
 	f.Dates.Header = t.dateHeader(x.answer)
-	if f.Knowledge == store.Found && store.IsStepKey(o.EffectKey) {
+	if f.Knowledge == outbox.Found && outbox.IsStepKey(o.EffectKey) {
 		return t.withLookupResult(x.answer, o, f)
 	}
 	return f
 }
 
 // lookupRequest is the dialect's lookup, or else a GET of LookupURL.
-func (t *Target) lookupRequest(o store.Outgoing) (store.Letter, error) {
+func (t *Target) lookupRequest(o outbox.Outgoing) (outbox.Letter, error) {
 	q, err := t.conf.Dialect.Lookup(o)
 	if err != nil {
 		return q, err
@@ -82,11 +82,11 @@ func (t *Target) lookupRequest(o store.Outgoing) (store.Letter, error) {
 	if t.conf.LookupURL == "" {
 		return q, errors.New("no lookup is configured")
 	}
-	return store.Letter{Method: http.MethodGet, URL: lookupAddress(t.conf.LookupURL, o)}, nil
+	return outbox.Letter{Method: http.MethodGet, URL: lookupAddress(t.conf.LookupURL, o)}, nil
 }
 
 // lookupAddress fills in {key} and {effect_key}, escaped for the path or the query.
-func lookupAddress(pattern string, o store.Outgoing) string {
+func lookupAddress(pattern string, o outbox.Outgoing) string {
 	fill := func(s string, escape func(string) string) string {
 		return strings.NewReplacer("{key}", escape(o.Key), "{effect_key}", escape(o.EffectKey)).Replace(s)
 	}
@@ -99,13 +99,13 @@ func lookupAddress(pattern string, o store.Outgoing) string {
 
 // tell interprets the answer to a lookup. Absent can let the ticket be sent again, so only the target's own word counts
 // as that. An answer that fits no rule stays Unclear.
-func (t *Target) tell(a *answer, o store.Outgoing) store.Finding {
-	f := store.Finding{Knowledge: store.Unclear, Status: a.status, RetryAfter: a.retryAfter}.Saying(before(remarkOfLookup, a.why()))
+func (t *Target) tell(a *answer, o outbox.Outgoing) outbox.Finding {
+	f := outbox.Finding{Knowledge: outbox.Unclear, Status: a.status, RetryAfter: a.retryAfter}.Saying(before(remarkOfLookup, a.why()))
 	outage := a.miss()
 	denied := a.status == http.StatusUnauthorized || a.status == http.StatusForbidden
 	if outage != "" || denied {
-		f.Knowledge = store.CouldNotAsk
-		f.Unreachable = outage == store.NotSent
+		f.Knowledge = outbox.CouldNotAsk
+		f.Unreachable = outage == outbox.NotSent
 		return f
 	}
 	if a.ok() && a.tooLong { // it will be as long the next time
@@ -117,7 +117,7 @@ func (t *Target) tell(a *answer, o store.Outgoing) store.Finding {
 		return t.tellPlain(a, roleOfTicket(o), f)
 	}
 	if a.isRedirect() || !a.json { // a proxy or a login may have answered in the target's place
-		f.Knowledge = store.CouldNotAsk
+		f.Knowledge = outbox.CouldNotAsk
 		f.Unreachable = true
 		return f
 	}
@@ -130,7 +130,7 @@ func (t *Target) tell(a *answer, o store.Outgoing) store.Finding {
 	case a.ok() && t.conf.AcceptPlain:
 		return t.tellPlain(a, roleOfTicket(o), f)
 	case notFound:
-		f.Knowledge = store.Absent
+		f.Knowledge = outbox.Absent
 	}
 	return f
 }
@@ -139,7 +139,7 @@ func (t *Target) tell(a *answer, o store.Outgoing) store.Finding {
 var absentWords = strings.Fields(`notfound unknown missing absent none`)
 
 // tellFound interprets a 2xx that is a JSON object.
-func (t *Target) tellFound(a *answer, o store.Outgoing, f store.Finding) store.Finding {
+func (t *Target) tellFound(a *answer, o outbox.Outgoing, f outbox.Finding) outbox.Finding {
 	of := roleOfTicket(o)
 	s := t.statement(a, of)
 	if of == undoStep {
@@ -156,20 +156,20 @@ func (t *Target) tellFound(a *answer, o store.Outgoing, f store.Finding) store.F
 	case s.isUnprovenFailure():
 		return f
 	case s.state == stateFailed:
-		f.Knowledge = store.FoundFailed
+		f.Knowledge = outbox.FoundFailed
 	case t.conf.AcceptAny, s.taught:
-		f.Knowledge = store.Found
+		f.Knowledge = outbox.Found
 	case s.skipsUnknownWords && a.saysOneOf(absentWords):
 		return f.Saying(after(f.Why(), remarkBeginning(a.beginning())))
 	case s.state == stateStrange:
 		f = f.Saying(after(f.Why(), t.strangeWord(s)))
 	case s.state > stateDone, t.onlyAccepts(a):
-		f.Knowledge = store.FoundPending
+		f.Knowledge = outbox.FoundPending
 	default:
-		f.Knowledge = store.Found
+		f.Knowledge = outbox.Found
 	}
-	if f.Knowledge == store.Found { // the payload stands in for the request, whose echoes don't count
-		f.NestedFailure = t.nestedFailure(a, store.Letter{Body: []byte(o.Payload)}, of)
+	if f.Knowledge == outbox.Found { // the payload stands in for the request, whose echoes don't count
+		f.NestedFailure = t.nestedFailure(a, outbox.Letter{Body: []byte(o.Payload)}, of)
 	}
 	return f
 }

@@ -5,22 +5,22 @@ import (
 	"net/http"
 	"strings"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // miss tells whether the answer to a read shows an outage, and which; "" if it does not. A read buys nothing and locks
 // nothing, so its 402 and 423 are about the account: a shop that is frozen or locked.
-func (a *answer) miss() store.Evidence {
+func (a *answer) miss() outbox.Evidence {
 	switch a.status {
 	case http.StatusTooManyRequests, http.StatusTooEarly:
-		return store.NotYet
+		return outbox.NotYet
 	case http.StatusRequestTimeout, http.StatusPaymentRequired, http.StatusLocked:
-		return store.NotSent
+		return outbox.NotSent
 	}
 	brokeOff := !a.isWhole() && !a.tooLong
 	switch {
 	case a.status >= 500, a.ok() && brokeOff:
-		return store.NotSent
+		return outbox.NotSent
 	case a.ok():
 		miss, _ := a.outageWithin()
 		return miss
@@ -29,11 +29,11 @@ func (a *answer) miss() store.Evidence {
 }
 
 // graphQLOutages are the codes by which a GraphQL server tells of an outage under the status 200.
-var graphQLOutages = map[string]store.Evidence{"THROTTLED": store.NotYet, "INTERNAL_SERVER_ERROR": store.NotSent,
-	"TIMEOUT": store.NotSent, "SERVICE_UNAVAILABLE": store.NotSent, "SHOP_INACTIVE": store.NotSent}
+var graphQLOutages = map[string]outbox.Evidence{"THROTTLED": outbox.NotYet, "INTERNAL_SERVER_ERROR": outbox.NotSent,
+	"TIMEOUT": outbox.NotSent, "SERVICE_UNAVAILABLE": outbox.NotSent, "SHOP_INACTIVE": outbox.NotSent}
 
 // outageWithin finds such an error among an answer's errors, and its words.
-func (a *answer) outageWithin() (miss store.Evidence, says string) {
+func (a *answer) outageWithin() (miss outbox.Evidence, says string) {
 	var all []struct {
 		Message    string
 		Extensions struct{ Code string }
@@ -42,7 +42,7 @@ func (a *answer) outageWithin() (miss store.Evidence, says string) {
 	for _, e := range all {
 		miss = graphQLOutages[e.Extensions.Code]
 		if e.Extensions.Code == "" && strings.HasPrefix(e.Message, "Internal error") {
-			miss = store.NotSent
+			miss = outbox.NotSent
 		}
 		if miss != "" {
 			return miss, strings.TrimSpace(e.Extensions.Code + " " + e.Message)
@@ -52,6 +52,6 @@ func (a *answer) outageWithin() (miss store.Evidence, says string) {
 }
 
 // outage is the reply that a read's answer is, if it shows an outage.
-func (a *answer) outage(miss store.Evidence) store.Reply {
-	return store.Reply{Evidence: miss, Status: a.status, Unreachable: miss == store.NotSent, RetryAfter: a.retryAfter}.Saying(a.why())
+func (a *answer) outage(miss outbox.Evidence) outbox.Reply {
+	return outbox.Reply{Evidence: miss, Status: a.status, Unreachable: miss == outbox.NotSent, RetryAfter: a.retryAfter}.Saying(a.why())
 }

@@ -1,6 +1,9 @@
 package effects
 
-import "comanda/store"
+import (
+	"comanda/store"
+	"comanda/store/outbox"
+)
 
 // PartRefund gives back some of a delivered order's money, by the target and with the payload of IssueRefund.
 type PartRefund struct{ IssueRefund }
@@ -9,7 +12,7 @@ type PartRefund struct{ IssueRefund }
 func (p PartRefund) Kind() store.Kind {
 	k := p.IssueRefund.Kind()
 	k.Name = "part-refund"
-	k.TicketType = store.TicketPartRefund
-	k.LedgerType = store.LedgerPartRefund
+	k.TicketType = outbox.TicketPartRefund
+	k.LedgerType = outbox.LedgerPartRefund
 	return k
 }

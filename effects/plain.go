@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // The plain reading is that of an application's own service, which says by its status that the work is done. A gateway or a
@@ -49,12 +49,12 @@ func (t *Target) successWords(of role) []string {
 
 // isOwnEffect reports whether the target is an application's own service. Only such a one has the plain reading.
 func (t *Target) isOwnEffect() bool {
-	return t.conf.AcceptPlain || (t.conf.Name != "" && store.IsOwnEffect(t.conf.Name))
+	return t.conf.AcceptPlain || (t.conf.Name != "" && outbox.IsOwnEffect(t.conf.Name))
 }
 
 // statementOnSend reads the answer to a letter. In the plain reading only its top level counts, without the members that
 // repeat the letter: below that, a service shows its own records, in which nestedFailure looks only for a failure.
-func (t *Target) statementOnSend(a *answer, l store.Letter) statement {
+func (t *Target) statementOnSend(a *answer, l outbox.Letter) statement {
 	of := roleOfLetter(l)
 	whole := t.statement(a, of)
 	if !t.conf.AcceptPlain || whole.state <= stateDone {
@@ -138,51 +138,51 @@ func (a *answer) isPage() bool {
 
 // doubt says why a whole 2xx that names no state may not be a success, or returns the zero value. Such an answer would come again, so the
 // request is not repeated.
-func (a *answer) doubt() store.Why {
+func (a *answer) doubt() outbox.Why {
 	badObject := a.object == nil && a.beginsAsObject()
 	badList := listOfObjects.Match(a.body) && !json.Valid(a.body)
 	switch {
 	case a.tooLong:
-		return store.NewWhy(", but it is too long to be read", store.CauseAnswered, "kind", "too_long")
+		return outbox.NewWhy(", but it is too long to be read", outbox.CauseAnswered, "kind", "too_long")
 	case a.isPage():
-		return store.NewWhy(", but it is a web page, which may come from a login or a proxy", store.CauseAnswered, "kind", "web_page")
+		return outbox.NewWhy(", but it is a web page, which may come from a login or a proxy", outbox.CauseAnswered, "kind", "web_page")
 	case badObject, badList, a.undecoded:
-		return store.NewWhy(", but its JSON can't be read for certain", store.CauseAnswered, "kind", "bad_json")
+		return outbox.NewWhy(", but its JSON can't be read for certain", outbox.CauseAnswered, "kind", "bad_json")
 	case stateOf(bare(a.firstWord()), nil) >= stateError:
 		word := clean(a.hide(a.firstWord()), 30)
-		return store.NewWhy(", but it says "+word, store.CauseAnswered, "kind", "word", "answer", word)
+		return outbox.NewWhy(", but it says "+word, outbox.CauseAnswered, "kind", "word", "answer", word)
 	}
-	return store.Why{}
+	return outbox.Why{}
 }
 
 // weighPlain classifies a 2xx that names no failure.
-func (t *Target) weighPlain(a *answer, l store.Letter, s statement) (_ store.Evidence, but []store.Why) {
+func (t *Target) weighPlain(a *answer, l outbox.Letter, s statement) (_ outbox.Evidence, but []outbox.Why) {
 	switch {
 	case s.taught:
-		return store.Happened, nil
+		return outbox.Happened, nil
 	case a.doubt().Cause.Code != "" && (a.tooLong || !a.repeats(l)):
-		return store.Doubtful, []store.Why{a.doubt(), t.askOrAccept()}
+		return outbox.Doubtful, []outbox.Why{a.doubt(), t.askOrAccept()}
 	case s.state == stateStrange:
-		return store.Doubtful, []store.Why{s.but(), t.strangeWord(s)}
+		return outbox.Doubtful, []outbox.Why{s.but(), t.strangeWord(s)}
 	case t.isUnfinished(s):
-		return store.Accepted, []store.Why{s.but(), t.ifSuccess()}
+		return outbox.Accepted, []outbox.Why{s.but(), t.ifSuccess()}
 	case t.onlyAccepts(a):
-		return store.Accepted, nil
+		return outbox.Accepted, nil
 	}
-	return store.Happened, nil
+	return outbox.Happened, nil
 }
 
 // tellPlain interprets the answer to a lookup that is no JSON. A 2xx without a word may mean "found" or "nothing found".
-func (t *Target) tellPlain(a *answer, of role, f store.Finding) store.Finding {
+func (t *Target) tellPlain(a *answer, of role, f outbox.Finding) outbox.Finding {
 	word := bare(a.loneWord())
 	is := stateOf(word, t.successWords(of))
 	switch {
 	case a.status == http.StatusNotFound:
-		f.Knowledge = store.Absent
+		f.Knowledge = outbox.Absent
 	case is == stateDone && !isAmong(word, envelopeWords):
-		f.Knowledge = store.Found
+		f.Knowledge = outbox.Found
 	case is == stateReceived, is == statePending, a.status == http.StatusAccepted:
-		f.Knowledge = store.FoundPending
+		f.Knowledge = outbox.FoundPending
 	}
 	return f
 }

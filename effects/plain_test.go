@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 var (
@@ -19,54 +19,54 @@ var (
 func TestPlainSuccess(t *testing.T) {
 	for _, c := range []struct {
 		conf    TargetConfig
-		want    store.Evidence
+		want    outbox.Evidence
 		answers []string
 	}{
-		{plainService, store.Happened, []string{`200`, `201`, `204`, `205`, "200  \r\n", `200 OK`, `200 Thanks, no error here`, `200 Queued. Thank you.`, `200 Error report saved`, `200 [OK] sent`, `200 []`, `200 [1,2]`,
+		{plainService, outbox.Happened, []string{`200`, `201`, `204`, `205`, "200  \r\n", `200 OK`, `200 Thanks, no error here`, `200 Queued. Thank you.`, `200 Error report saved`, `200 [OK] sent`, `200 []`, `200 [1,2]`,
 			`200 true`, `200 null`, `200 42`, `200 "thanks"`, `200 {}`, `200 {"status":"sent"}`, `200 [{"state":"Delivered"}]`, `200 <?xml version="1.0"?><Response/>`,
 			`202`, `202 Accepted`, `202 {"status":"queued"}`, `200 {"status":"received"}`, `201 {"id":1,"status":"created"}`, "200 \xff\x00"}},
-		{plainService, store.Happened, []string{`200 [{"error":"full"}]`, `200 {"data":{"id":1,"status":"failed"}}`, `200 {"ok":true,"job":{"errors":["x"]}}`,
+		{plainService, outbox.Happened, []string{`200 [{"error":"full"}]`, `200 {"data":{"id":1,"status":"failed"}}`, `200 {"ok":true,"job":{"errors":["x"]}}`,
 			`200 {"subscription":{"status":"pending"}}`, `200 {"user":{"status":"active"}}`, `200 {"received":true,"payment":{"status":"canceled"}}`}},
-		{plainService, store.Accepted, []string{`200 {"status":"pending"}`, `202 {"status":"processing"}`}},
-		{plainService, store.Doubtful, []string{`200 <!DOCTYPE html><title>Log in</title>`, "200 \n<html>", `202 <br /><b>Warning</b>`, `200 {"status":"parked"}`,
+		{plainService, outbox.Accepted, []string{`200 {"status":"pending"}`, `202 {"status":"processing"}`}},
+		{plainService, outbox.Doubtful, []string{`200 <!DOCTYPE html><title>Log in</title>`, "200 \n<html>", `202 <br /><b>Warning</b>`, `200 {"status":"parked"}`,
 			`200 {"status":"failed"`, `200 {"id":1,"id":2}`, `200 [{"id":1`, `200 Error: no such user`, `200 Failed.`, `200 ERROR`, `200 "failed"`, `200 false`, "200 " + strings.Repeat("a", maxAnswer+1)}},
-		{plainService, store.Unknown, []string{`200 {"ok":false}`, `200 {"error":{"status":"x"}}`, `200 {"status":{"code":"error"}}`, `500`, `302`}},
-		{plainService, store.Failed, []string{`200 {"id":1,"status":"failed"}`}},
-		{followed, store.Accepted, []string{`202`, `202 Accepted`, `202 {"id":1}`, `200 {"status":"queued"}`, `200 {"job":{"status":"pending"}}`}},
-		{followed, store.Happened, []string{`204`, `200 {"status":"sent"}`}},
-		{taught, store.Happened, []string{`202 {"status":"queued"}`, `202 queued`, `200 cancelled`, `200 {"status":1}`,
+		{plainService, outbox.Unknown, []string{`200 {"ok":false}`, `200 {"error":{"status":"x"}}`, `200 {"status":{"code":"error"}}`, `500`, `302`}},
+		{plainService, outbox.Failed, []string{`200 {"id":1,"status":"failed"}`}},
+		{followed, outbox.Accepted, []string{`202`, `202 Accepted`, `202 {"id":1}`, `200 {"status":"queued"}`, `200 {"job":{"status":"pending"}}`}},
+		{followed, outbox.Happened, []string{`204`, `200 {"status":"sent"}`}},
+		{taught, outbox.Happened, []string{`202 {"status":"queued"}`, `202 queued`, `200 cancelled`, `200 {"status":1}`,
 			`200 {"id":1,"status":"cancelled","items":[{"status":"voided"}]}`, `200 {"status":"queued","job":{"state":"waiting"}}`}},
-		{taught, store.Unknown, []string{`200 {"status":"queued","error":"no such user"}`}},
-		{TargetConfig{}, store.Unknown, []string{`204`, `200 OK`, `200 []`, `200 <html>`}},
-		{TargetConfig{}, store.Doubtful, []string{`200 {"status":"sent"}`, `200 {"status":"delivered"}`}},
+		{taught, outbox.Unknown, []string{`200 {"status":"queued","error":"no such user"}`}},
+		{TargetConfig{}, outbox.Unknown, []string{`204`, `200 OK`, `200 []`, `200 <html>`}},
+		{TargetConfig{}, outbox.Doubtful, []string{`200 {"status":"sent"}`, `200 {"status":"delivered"}`}},
 	} {
 		for _, text := range c.answers {
-			if r := weighed(t, c.conf, text, nil); r.Evidence != c.want || (r.Unreachable && c.want != store.Unknown) {
+			if r := weighed(t, c.conf, text, nil); r.Evidence != c.want || (r.Unreachable && c.want != outbox.Unknown) {
 				t.Errorf("%.80q is %+v, want %s", text, r, c.want)
 			}
 		}
 	}
 	html := http.Header{"Content-Type": {"text/html"}}
-	if text, page := weighed(t, plainService, `200 ok`, html), weighed(t, plainService, `200 <meta http-equiv="refresh">`, html); text.Evidence != store.Happened || page.Evidence != store.Doubtful {
+	if text, page := weighed(t, plainService, `200 ok`, html), weighed(t, plainService, `200 <meta http-equiv="refresh">`, html); text.Evidence != outbox.Happened || page.Evidence != outbox.Doubtful {
 		t.Errorf("as text/html, ok is %s and a page is %s", text.Evidence, page.Evidence)
 	}
 }
 
 func TestPlainLookup(t *testing.T) {
-	for want, answers := range map[store.Knowledge][]string{
-		store.Found:        {`200 {"id":1}`, `200 {"status":"delivered"}`, `200 sent`, `200 "done"`},
-		store.FoundPending: {`202`, `202 {}`, `200 {"status":"queued"}`, `200 pending`},
-		store.FoundFailed:  {`200 {"status":"failed"}`},
-		store.Absent:       {`404 {}`, `404`, `404 not found`},
-		store.Unclear:      {`204`, `200`, `200 ok`, `200 []`, `200 null`, `200 {}`, `200 {"status":"ok","count":0}`, `200 {"status":"parked"}`, `200 {"status":"sent","data":null}`},
-		store.CouldNotAsk:  {`200 <html>`, `404 <html>`, `500`, `302`},
+	for want, answers := range map[outbox.Knowledge][]string{
+		outbox.Found:        {`200 {"id":1}`, `200 {"status":"delivered"}`, `200 sent`, `200 "done"`},
+		outbox.FoundPending: {`202`, `202 {}`, `200 {"status":"queued"}`, `200 pending`},
+		outbox.FoundFailed:  {`200 {"status":"failed"}`},
+		outbox.Absent:       {`404 {}`, `404`, `404 not found`},
+		outbox.Unclear:      {`204`, `200`, `200 ok`, `200 []`, `200 null`, `200 {}`, `200 {"status":"ok","count":0}`, `200 {"status":"parked"}`, `200 {"status":"sent","data":null}`},
+		outbox.CouldNotAsk:  {`200 <html>`, `404 <html>`, `500`, `302`},
 	} {
 		for _, text := range answers {
 			status, body, _ := strings.Cut(text, " ")
 			code, _ := strconv.Atoi(status)
 			target := NewTarget(followed, failing{})
 			a := target.read(t.Context(), &http.Response{StatusCode: code, Body: io.NopCloser(strings.NewReader(body))}, maxAnswer)
-			if f := target.tell(a, store.Outgoing{}); f.Knowledge != want {
+			if f := target.tell(a, outbox.Outgoing{}); f.Knowledge != want {
 				t.Errorf("%s is %+v, want %s", text, f, want)
 			}
 		}

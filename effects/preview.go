@@ -7,12 +7,12 @@ import (
 	"net/http"
 	"net/http/httputil"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // Preview is the request by which a ticket would be sent to a target, as it goes over the wire. Nothing is sent, and
 // the token and the signature are hidden.
-func Preview(ctx context.Context, c TargetConfig, o store.Outgoing) ([]byte, error) {
+func Preview(ctx context.Context, c TargetConfig, o outbox.Outgoing) ([]byte, error) {
 	if c.Token != "" || c.Tokens != nil || c.CurrentToken != nil {
 		c.Token = "(hidden)"
 		c.Tokens, c.CurrentToken = nil, nil

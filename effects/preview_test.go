@@ -5,15 +5,15 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // A preview is the request that Send makes, without the token, and is not sent.
 func TestPreview(t *testing.T) {
 	c := TargetConfig{Name: "refund", URL: "https://gateway.invalid/refunds?shop=1", Timeout: time.Second, Token: "HUSH"}
 	c.CurrentToken = func() string { return "HUSH-2" }
-	w := store.Work{OrderID: "shop/1", Payload: `{"amount":5.00,"currency":"USD"}`, EffectKey: "refund:shop/1"}
-	text, err := Preview(t.Context(), c, store.Outgoing{Work: w, LedgerType: store.LedgerRefund})
+	w := outbox.Work{OrderID: "shop/1", Payload: `{"amount":5.00,"currency":"USD"}`, EffectKey: "refund:shop/1"}
+	text, err := Preview(t.Context(), c, outbox.Outgoing{Work: w, LedgerType: outbox.LedgerRefund})
 	if err != nil {
 		t.Fatal(err)
 	}

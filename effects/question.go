@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"net/http"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // askedLetter is the dialect's letter after its questions.
-func (t *Target) askedLetter(ctx context.Context, o store.Outgoing) (none store.Letter, _ error) {
+func (t *Target) askedLetter(ctx context.Context, o outbox.Outgoing) (none outbox.Letter, _ error) {
 	asked, err := t.ask(ctx, o, t.conf.Dialect.Question)
 	if err != nil {
 		return none, err
@@ -32,13 +32,13 @@ func (t *Target) askedLetter(ctx context.Context, o store.Outgoing) (none store.
 
 // askForArticle returns the answer about an article's other name, or else the first answer. That stands too if the target
 // no longer has such an article, so that a person reads why the first question failed.
-func (t *Target) askForArticle(ctx context.Context, o store.Outgoing, asked []byte) ([]byte, error) {
+func (t *Target) askForArticle(ctx context.Context, o outbox.Outgoing, asked []byte) ([]byte, error) {
 	d, asks := t.conf.Dialect.(ArticleAskingDialect)
 	if !asks {
 		return asked, nil
 	}
-	found, err := t.ask(ctx, o, func(o store.Outgoing) (store.Letter, error) { return d.ArticleQuestion(o, asked) })
-	if _, mayPass := errors.AsType[*store.Unprepared](err); mayPass {
+	found, err := t.ask(ctx, o, func(o outbox.Outgoing) (outbox.Letter, error) { return d.ArticleQuestion(o, asked) })
+	if _, mayPass := errors.AsType[*outbox.Unprepared](err); mayPass {
 		return nil, err
 	}
 	if found == nil {
@@ -47,9 +47,9 @@ func (t *Target) askForArticle(ctx context.Context, o store.Outgoing, asked []by
 	return found, nil
 }
 
-// ask puts a question of the dialect, if it has one, and returns the answer. The error is a *store.Unprepared if another
+// ask puts a question of the dialect, if it has one, and returns the answer. The error is a *outbox.Unprepared if another
 // try may help.
-func (t *Target) ask(ctx context.Context, o store.Outgoing, question func(store.Outgoing) (store.Letter, error)) ([]byte, error) {
+func (t *Target) ask(ctx context.Context, o outbox.Outgoing, question func(outbox.Outgoing) (outbox.Letter, error)) ([]byte, error) {
 	q, err := question(o)
 	if err != nil {
 		return nil, err
@@ -65,8 +65,8 @@ func (t *Target) ask(ctx context.Context, o store.Outgoing, question func(store.
 	a := x.answer
 	if a == nil {
 		r := x.unanswered(q.URL)
-		if r.Evidence == store.Unknown { // only the question has left, so the story must not say "sent"
-			r = r.Saying(x.failedAt(q.URL, store.NewWhy("", store.CauseUnanswered, "kind", "question")))
+		if r.Evidence == outbox.Unknown { // only the question has left, so the story must not say "sent"
+			r = r.Saying(x.failedAt(q.URL, outbox.NewWhy("", outbox.CauseUnanswered, "kind", "question")))
 		}
 		return nil, unprepared(r)
 	}
@@ -76,7 +76,7 @@ func (t *Target) ask(ctx context.Context, o store.Outgoing, question func(store.
 	if miss := a.miss(); miss != "" {
 		return nil, unprepared(a.outage(miss))
 	}
-	if byWord.Evidence == store.NotYet || byWord.Evidence == store.NotSent {
+	if byWord.Evidence == outbox.NotYet || byWord.Evidence == outbox.NotSent {
 		return nil, unprepared(byWord)
 	}
 	if a.ok() && a.json {
@@ -87,31 +87,31 @@ func (t *Target) ask(ctx context.Context, o store.Outgoing, question func(store.
 	if t.atLeastOnce() && missingResource {
 		return nil, failedTry(byStatus)
 	}
-	mayPass := byStatus.Evidence == store.Denied || byStatus.Unreachable
+	mayPass := byStatus.Evidence == outbox.Denied || byStatus.Unreachable
 	if mayPass && !a.tooLong {
 		return nil, unprepared(byStatus)
 	}
-	if t.atLeastOnce() && byStatus.Evidence != store.Rejected {
+	if t.atLeastOnce() && byStatus.Evidence != outbox.Rejected {
 		return nil, failedTry(byStatus)
 	}
 	return nil, errors.New("nothing was sent: ask was answered " + byStatus.Detail)
 }
 
 // unprepared is the error of a question that has got the reply r. Whatever became of the question, the letter was not sent.
-func unprepared(r store.Reply) error {
-	if r.Evidence != store.NotYet && r.Evidence != store.Denied {
-		r.Evidence = store.NotSent
+func unprepared(r outbox.Reply) error {
+	if r.Evidence != outbox.NotYet && r.Evidence != outbox.Denied {
+		r.Evidence = outbox.NotSent
 		r.Unreachable = true
 	}
 	r = r.Saying(before(remarkAskFailed, r.Why()))
-	return &store.Unprepared{Reply: r}
+	return &outbox.Unprepared{Reply: r}
 }
 
 // failedTry is the error of a question to which the service itself has responded, but not usably. That is no outage, so the
 // try counts against the ticket's retry budget, and other tickets go on.
-func failedTry(r store.Reply) error {
-	r.Evidence = store.NotSent
+func failedTry(r outbox.Reply) error {
+	r.Evidence = outbox.NotSent
 	r.Unreachable = false
 	r = r.Saying(before(remarkAskFailed, r.Why()))
-	return &store.Unprepared{Reply: r}
+	return &outbox.Unprepared{Reply: r}
 }

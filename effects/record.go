@@ -1,6 +1,9 @@
 package effects
 
-import "comanda/store"
+import (
+	"comanda/store"
+	"comanda/store/outbox"
+)
 
 // Record has a web shop record money that went back by hand, and pay nothing: payload {"amount":200.00,"currency":"MXN",…}.
 // It goes to the refund target that is this shop. A program has this effect only while its settings have such a target,
@@ -11,8 +14,8 @@ type Record struct{ IssueRefund }
 func (r Record) Kind() store.Kind {
 	k := r.IssueRefund.Kind()
 	k.Name = "record-refund"
-	k.TicketType = store.TicketRecord
-	k.LedgerType = store.TicketRecord
+	k.TicketType = outbox.Record
+	k.LedgerType = outbox.Record
 	k.Does, k.Resource, k.SharedWith = "records money that was paid by hand", "web shop", "the order's refunds"
 	return k
 }

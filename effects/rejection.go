@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"comanda/schema/effect"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // rejecting are the statuses of a final rejection, which neither time nor another credential changes.
@@ -43,7 +43,7 @@ func (t *Target) isFromService(a *answer) bool {
 	if a.isObject() {
 		return true
 	}
-	speaksByStatus := (t.conf.AcceptPlain || t.conf.AcceptAny) && store.IsOwnEffect(t.conf.Name)
+	speaksByStatus := (t.conf.AcceptPlain || t.conf.AcceptAny) && outbox.IsOwnEffect(t.conf.Name)
 	brokeOff := !a.isWhole() && !a.tooLong
 	return speaksByStatus && !brokeOff && !a.isPage()
 }

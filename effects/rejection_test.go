@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 func TestUsersVerdictHoldsOnlyForAResponseOfTheService(t *testing.T) {
@@ -16,11 +16,11 @@ func TestUsersVerdictHoldsOnlyForAResponseOfTheService(t *testing.T) {
 		for body, isOfService := range map[string]bool{`{"detail":"no"}`: true, `<html><body>no</body></html>`: false} {
 			response := fmt.Sprint(status, " ", body)
 			got := weighed(t, listed, response, nil).Evidence
-			if (got == store.Rejected) != (isVerdict && isOfService) {
+			if (got == outbox.Rejected) != (isVerdict && isOfService) {
 				t.Errorf("with reject-statuses, %s is %s", response, got)
 			}
 			got = weighed(t, alreadyDone, response, nil).Evidence
-			if (got == store.Happened) != (isVerdict && isOfService) {
+			if (got == outbox.Happened) != (isVerdict && isOfService) {
 				t.Errorf("with already done, %s is %s", response, got)
 			}
 		}

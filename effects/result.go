@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // forResult is the channel for a request of a step. It reads a larger response if the relay keeps only a part of it.
@@ -19,8 +19,8 @@ func (c channel) forResult(isTrimmed bool) channel {
 }
 
 // withResult adds the response's JSON to the reply of a success, for the next steps of a workflow.
-func (a *answer) withResult(r store.Reply, isTrimmed bool) store.Reply {
-	var whyMissing store.Why
+func (a *answer) withResult(r outbox.Reply, isTrimmed bool) outbox.Reply {
+	var whyMissing outbox.Why
 	switch {
 	case a.tooLong:
 		whyMissing = remarkResultTooLarge
@@ -47,7 +47,7 @@ func (a *answer) claimsJSON() bool {
 }
 
 // asResult returns JSON without its white space, and otherwise unchanged. If it can't be stored, the result is "".
-func (a *answer) asResult(value []byte, isTrimmed bool) (result string, whyMissing store.Why) {
+func (a *answer) asResult(value []byte, isTrimmed bool) (result string, whyMissing outbox.Why) {
 	var compact bytes.Buffer
 	if err := json.Compact(&compact, value); err != nil {
 		return "", remarkResultUnreadable
@@ -58,16 +58,16 @@ func (a *answer) asResult(value []byte, isTrimmed bool) (result string, whyMissi
 	if a.hasCredential(compact.Bytes()) { // pages and the API show results
 		return "", remarkResultCredential
 	}
-	return compact.String(), store.Why{}
+	return compact.String(), outbox.Why{}
 }
 
 // resultDialect is a Dialect that can take a step's result from the response to a lookup.
 type resultDialect interface {
-	LookupResult(o store.Outgoing, status int, h http.Header, body []byte) ([]byte, error)
+	LookupResult(o outbox.Outgoing, status int, h http.Header, body []byte) ([]byte, error)
 }
 
 // withLookupResult adds the value of lookup-result to the finding of a step that is done. The step is done without it too.
-func (t *Target) withLookupResult(a *answer, o store.Outgoing, f store.Finding) store.Finding {
+func (t *Target) withLookupResult(a *answer, o outbox.Outgoing, f outbox.Finding) outbox.Finding {
 	dialect, hasResults := t.conf.Dialect.(resultDialect)
 	if !hasResults {
 		return f

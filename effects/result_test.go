@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 const missingResult = "missing"
@@ -21,7 +21,7 @@ func wantResult(t *testing.T, c TargetConfig, response fixedResponse, want strin
 	if r.ResultIsLost {
 		got += missingResult
 	}
-	if r.Evidence != store.Happened || got != want {
+	if r.Evidence != outbox.Happened || got != want {
 		t.Errorf("%.60q with %v is %s with the result %.60q, want %q", response.body, response.header, r.Evidence, got, want)
 	}
 }
@@ -95,15 +95,15 @@ func TestResultIsDecodedOrMissing(t *testing.T) {
 		{"", "br", "abc", missingResult},
 	} {
 		response := fixedResponse{c.body, http.Header{"Content-Type": {c.contentType}, "Content-Encoding": {c.coding}}}
-		for _, mode := range []store.DeliveryMode{store.ExactlyOnce, store.AtLeastOnce} {
+		for _, mode := range []outbox.DeliveryMode{outbox.ExactlyOnce, outbox.AtLeastOnce} {
 			conf := chargeEffect
 			conf.Delivery = mode
-			conf.AcceptAny = mode == store.ExactlyOnce
+			conf.AcceptAny = mode == outbox.ExactlyOnce
 			wantResult(t, conf, response, c.want)
 		}
 	}
 	unread := weighed(t, chargeEffect, "200 abc", http.Header{"Content-Encoding": {"br"}})
-	if unread.Evidence != store.Doubtful {
+	if unread.Evidence != outbox.Doubtful {
 		t.Errorf("a body that may hide a failure is %s", unread.Evidence)
 	}
 }

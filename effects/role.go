@@ -1,6 +1,9 @@
 package effects
 
-import "comanda/store"
+import (
+	"comanda/store/outbox"
+	"comanda/store/outbox/form"
+)
 
 // role is a ticket's part in a workflow. It decides what some words of a response mean.
 type role int
@@ -11,10 +14,10 @@ const (
 	undoStep
 )
 
-func roleOfLetter(l store.Letter) role { return newRole(l.WantsResult, l.IsUndo) }
+func roleOfLetter(l outbox.Letter) role { return newRole(l.WantsResult, l.IsUndo) }
 
-func roleOfTicket(o store.Outgoing) role {
-	return newRole(store.IsStepKey(o.EffectKey), store.IsUndoKey(o.EffectKey))
+func roleOfTicket(o outbox.Outgoing) role {
+	return newRole(outbox.IsStepKey(o.EffectKey), form.IsUndoKey(o.EffectKey))
 }
 
 func newRole(isStep, isUndo bool) role {

@@ -5,13 +5,13 @@ import (
 	"maps"
 	"strings"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // Send sends a letter once and classifies the outcome.
-func (t *Target) Send(ctx context.Context, l store.Letter) store.Reply {
+func (t *Target) Send(ctx context.Context, l outbox.Letter) outbox.Reply {
 	r := t.send(ctx, l)
-	if r.Evidence != store.Happened && r.Evidence != store.Accepted {
+	if r.Evidence != outbox.Happened && r.Evidence != outbox.Accepted {
 		t.startAfresh()
 	}
 	return r.Hiding(t.veil)
@@ -20,22 +20,22 @@ func (t *Target) Send(ctx context.Context, l store.Letter) store.Reply {
 // veil takes the secret paths of the target's addresses out of a text, since answers repeat them.
 func (t *Target) veil(text string) string {
 	if t.conf.LookupURL != "" {
-		text = store.Veil(t.conf.Name, t.conf.LookupURL, text)
+		text = outbox.Veil(t.conf.Name, t.conf.LookupURL, text)
 	}
-	return store.Veil(t.conf.Name, t.conf.URL, text)
+	return outbox.Veil(t.conf.Name, t.conf.URL, text)
 }
 
-func (t *Target) send(ctx context.Context, l store.Letter) store.Reply {
+func (t *Target) send(ctx context.Context, l outbox.Letter) outbox.Reply {
 	x := t.request(ctx, t.letters.forResult(l.TrimsResult), t.posted(l))
 	switch {
 	case x.answer == nil:
 		return x.unanswered(t.conf.URL)
 	case x.kept && x.answer.isToAnother(l.Key):
-		why := store.NewWhy("what came back is the answer to another key", store.CauseUnanswered, "kind", "other_key")
-		return store.Reply{Evidence: store.Unknown, Status: x.answer.status, Unreachable: true}.Saying(why)
+		why := outbox.NewWhy("what came back is the answer to another key", outbox.CauseUnanswered, "kind", "other_key")
+		return outbox.Reply{Evidence: outbox.Unknown, Status: x.answer.status, Unreachable: true}.Saying(why)
 	}
 	reply := t.obeyShouldRetry(x.answer, t.weigh(x.answer, l))
-	if reply.Evidence != store.Happened || !l.WantsResult {
+	if reply.Evidence != outbox.Happened || !l.WantsResult {
 		return reply
 	}
 	if !x.answer.ok() { // "already done": the body is an error, and no result
@@ -46,7 +46,7 @@ func (t *Target) send(ctx context.Context, l store.Letter) store.Reply {
 }
 
 // posted is a frozen letter with its key filled in, and with the query of the target's address.
-func (t *Target) posted(l store.Letter) store.Letter {
+func (t *Target) posted(l outbox.Letter) outbox.Letter {
 	if l.URL == "" {
 		l = t.addressed(l)
 	}

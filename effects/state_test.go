@@ -13,39 +13,39 @@ import (
 	"time"
 
 	"comanda/schema/retryafter"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // weighed classifies an answer such as `200 {"id":1}` to a refund of 21.50.
-func weighed(t *testing.T, c TargetConfig, text string, h http.Header) store.Reply {
+func weighed(t *testing.T, c TargetConfig, text string, h http.Header) outbox.Reply {
 	status, body, _ := strings.Cut(text, " ")
 	code, _ := strconv.Atoi(status)
 	target := NewTarget(c, failing{})
 	a := target.read(t.Context(), &http.Response{StatusCode: code, Header: h, Body: io.NopCloser(strings.NewReader(body))}, maxAnswer)
-	return target.weigh(a, store.Letter{Body: []byte(`{"amount":21.50}`)})
+	return target.weigh(a, outbox.Letter{Body: []byte(`{"amount":21.50}`)})
 }
 
 func TestStatesInASuccess(t *testing.T) {
 	for _, c := range []struct {
 		conf    TargetConfig
-		want    store.Evidence
+		want    outbox.Evidence
 		answers []string
 	}{
-		{TargetConfig{}, store.Happened, []string{`200 {"error":false}`, `200 {"error":""}`, `200 {"error":0}`, `200 {"error":{ }}`, `200 {"error":[]}`,
+		{TargetConfig{}, outbox.Happened, []string{`200 {"error":false}`, `200 {"error":""}`, `200 {"error":0}`, `200 {"error":{ }}`, `200 {"error":[]}`,
 			`200 {"id":1,"billing_address":{"state":"CA"},"metadata":{"status":"vip"}}`, `200 {"id":1,"status":"succeeded","order":{"status":"cancelled"}}`,
 			`200 {"result":"re_1"}`, `200 {"status":200}`, `200 {"status":null}`}},
-		{TargetConfig{}, store.Accepted, []string{`201 {"status":"received"}`, `202 {"status":"ok"}`, `200 {"State":"IN-PROCESS"}`, `200 {"pending":true}`,
+		{TargetConfig{}, outbox.Accepted, []string{`201 {"status":"received"}`, `202 {"status":"ok"}`, `200 {"State":"IN-PROCESS"}`, `200 {"pending":true}`,
 			`200 {"status":"ok","data":{"refund":{"status":"requires_action"}}}`, `200 {"status":"ok","payment":{"status":"pending"}}`}},
-		{TargetConfig{}, store.Failed, []string{`200 {"pspReference":"p","resultCode":"Refused"}`, `200 {"id":1,"approved":false}`, `200 {"id":1,"status":{"code":"DECLINED"}}`,
+		{TargetConfig{}, outbox.Failed, []string{`200 {"pspReference":"p","resultCode":"Refused"}`, `200 {"id":1,"approved":false}`, `200 {"id":1,"status":{"code":"DECLINED"}}`,
 			`200 {"id":1,"status":"ok","refunds":[{"status":"failed"}]}`, `202 {"id":1,"result":"denied"}`, `200 {"id":1,"payment_status":"failed"}`,
 			`200 {"id":1,"status":"ok","paymentState":"failed"}`}},
-		{TargetConfig{}, store.Unknown, []string{`200 {"data":{"refundCreate":{"userErrors":[{"message":"no"}]}}}`, `200 {"data":{"success":false}}`, `202 <html>`,
+		{TargetConfig{}, outbox.Unknown, []string{`200 {"data":{"refundCreate":{"userErrors":[{"message":"no"}]}}}`, `200 {"data":{"success":false}}`, `202 <html>`,
 			`200 {"statusCode":402}`, `200 {"isSuccess":false}`, `200 {"failure_reason":"lost_card"}`, `200 {"ACK":"Failure"}`}},
-		{TargetConfig{}, store.Doubtful, []string{`200 {"status":3}`, `200 {"status":["failed"]}`, `200 {"estado":"rechazado"}`, `200 {"id":1,"result":"insufficient_funds"}`, `200 {"refund":{"state":"hecho"}}`}},
-		{TargetConfig{SuccessWords: []string{"Hecho", "received"}}, store.Happened, []string{`200 {"refund":{"state":"HECHO"}}`, `201 {"status":"received"}`}},
-		{TargetConfig{AcceptAny: true}, store.Happened, []string{`202`, `200 {"status":"pending"}`, `200 {"status":"hecho"}`}},
-		{TargetConfig{Done202: true}, store.Happened, []string{`202 {}`, `202 {"status":"queued"}`}},
-		{TargetConfig{RejectCodes: []string{"no_sku"}}, store.Rejected, []string{`404 {"code":"no_sku"}`, `405 {"error":{"code":"no_sku"}}`}},
+		{TargetConfig{}, outbox.Doubtful, []string{`200 {"status":3}`, `200 {"status":["failed"]}`, `200 {"estado":"rechazado"}`, `200 {"id":1,"result":"insufficient_funds"}`, `200 {"refund":{"state":"hecho"}}`}},
+		{TargetConfig{SuccessWords: []string{"Hecho", "received"}}, outbox.Happened, []string{`200 {"refund":{"state":"HECHO"}}`, `201 {"status":"received"}`}},
+		{TargetConfig{AcceptAny: true}, outbox.Happened, []string{`202`, `200 {"status":"pending"}`, `200 {"status":"hecho"}`}},
+		{TargetConfig{Done202: true}, outbox.Happened, []string{`202 {}`, `202 {"status":"queued"}`}},
+		{TargetConfig{RejectCodes: []string{"no_sku"}}, outbox.Rejected, []string{`404 {"code":"no_sku"}`, `405 {"error":{"code":"no_sku"}}`}},
 	} {
 		for _, text := range c.answers {
 			if r := weighed(t, c.conf, text, nil); r.Evidence != c.want {
@@ -56,9 +56,9 @@ func TestStatesInASuccess(t *testing.T) {
 }
 
 func TestStoredAnswers(t *testing.T) {
-	for text, want := range map[string]store.Reply{
-		`500 {}`: {Evidence: store.Unknown, Final: true}, `403 {}`: {Evidence: store.Unknown, Final: true}, `409 {}`: {Evidence: store.Unknown},
-		`202 {}`: {Evidence: store.Accepted}, `200 {"amount":2150}`: {Evidence: store.Happened}, `200 {"amount":"215.00"}`: {Evidence: store.Doubtful, Final: true},
+	for text, want := range map[string]outbox.Reply{
+		`500 {}`: {Evidence: outbox.Unknown, Final: true}, `403 {}`: {Evidence: outbox.Unknown, Final: true}, `409 {}`: {Evidence: outbox.Unknown},
+		`202 {}`: {Evidence: outbox.Accepted}, `200 {"amount":2150}`: {Evidence: outbox.Happened}, `200 {"amount":"215.00"}`: {Evidence: outbox.Doubtful, Final: true},
 	} {
 		r := weighed(t, TargetConfig{}, text, http.Header{"Idempotent-Replayed": {"true"}})
 		if r.Evidence != want.Evidence || r.Final != want.Final || !r.Replayed || r.Unreachable {
@@ -91,7 +91,7 @@ func TestOutcomesInTheManual(t *testing.T) {
 			}
 		}
 		for status := 300; status < 600; status++ {
-			if r := weighed(t, TargetConfig{}, strconv.Itoa(status)+" {}", nil); r.Evidence != store.Unknown && !listed[strconv.Itoa(status)] {
+			if r := weighed(t, TargetConfig{}, strconv.Itoa(status)+" {}", nil); r.Evidence != outbox.Unknown && !listed[strconv.Itoa(status)] {
 				t.Errorf("%s does not say that %d is %s", page, status, r.Evidence)
 			}
 		}
@@ -107,7 +107,7 @@ func TestOutcomesInTheManual(t *testing.T) {
 }
 
 func TestKeysOnTheWire(t *testing.T) {
-	o := store.Outgoing{Work: store.Work{EffectKey: "refund:ORD-1"}}
+	o := outbox.Outgoing{Work: outbox.Work{EffectKey: "refund:ORD-1"}}
 	if key := plainKey(o); key != "refund:ORD-1" {
 		t.Errorf("a file from before names sends %s", key)
 	}
@@ -116,9 +116,9 @@ func TestKeysOnTheWire(t *testing.T) {
 		t.Errorf("the keys of a named shop have changed: %s", got)
 	}
 	taken := regexp.MustCompile(`^[A-Za-z0-9_-]{1,255}$`)
-	random, of := rand.New(rand.NewPCG(1, 2)), map[string]store.Outgoing{}
+	random, of := rand.New(rand.NewPCG(1, 2)), map[string]outbox.Outgoing{}
 	for range 5000 {
-		o = store.Outgoing{Shop: []string{"a", "a-b", "b"}[random.IntN(3)], Retired: random.IntN(3)}
+		o = outbox.Outgoing{Shop: []string{"a", "a-b", "b"}[random.IntN(3)], Retired: random.IntN(3)}
 		for range 1 + random.IntN(4) {
 			o.EffectKey += []string{"b", "-", "_", ":", "/", "ñ", strings.Repeat("x", 130)}[random.IntN(7)]
 		}
@@ -130,7 +130,7 @@ func TestKeysOnTheWire(t *testing.T) {
 		}
 	}
 	e := rawGateway(t, answers(200, `{}`))
-	NewTarget(TargetConfig{URL: e.url, Timeout: time.Minute, KeyHeader: "PayPal-Request-Id"}, nil).Send(t.Context(), store.Letter{Key: "k"})
+	NewTarget(TargetConfig{URL: e.url, Timeout: time.Minute, KeyHeader: "PayPal-Request-Id"}, nil).Send(t.Context(), outbox.Letter{Key: "k"})
 	if h := e.last.Header; h.Get("PayPal-Request-Id") != "k" || h.Get("Idempotency-Key") != "" {
 		t.Errorf("with a header of its own: %v", h)
 	}

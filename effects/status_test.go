@@ -8,14 +8,14 @@ import (
 	"testing/iotest"
 	"unicode/utf8"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // breaksOff at the end of a body in these tests stands for a connection that ends there.
 const breaksOff = "\x01"
 
 // answered is the reply to a letter that a target answers with a status and a body.
-func answered(t *testing.T, c TargetConfig, l store.Letter, status int, contentType, body string) store.Reply {
+func answered(t *testing.T, c TargetConfig, l outbox.Letter, status int, contentType, body string) outbox.Reply {
 	body, cut := strings.CutSuffix(body, breaksOff)
 	var from io.Reader = strings.NewReader(body)
 	if cut {
@@ -35,8 +35,8 @@ func TestStatusDecides(t *testing.T) {
 	takesAny := TargetConfig{Name: "mail", AcceptAny: true}
 	for _, body := range []string{`{"id":1,"status":"failed"}`, `{"ok":false}`, `{"error":"no"}`, `{"status":"pending"}`, `{"status":"parked"}`,
 		`{"a":1,"a":2}`, `<html>Log in`, `Error: no`, `{"id":` + breaksOff, strings.Repeat("a", maxAnswer+1)} {
-		r := answered(t, takesAny, store.Letter{}, 200, "", body)
-		if r.Evidence != store.Happened || r.Unreachable || strings.Contains(r.Detail, "but") {
+		r := answered(t, takesAny, outbox.Letter{}, 200, "", body)
+		if r.Evidence != outbox.Happened || r.Unreachable || strings.Contains(r.Detail, "but") {
 			t.Errorf("%.40q is %+v", body, r)
 		}
 	}
@@ -44,17 +44,17 @@ func TestStatusDecides(t *testing.T) {
 		conf   TargetConfig
 		status int
 		body   string
-		want   store.Evidence
+		want   outbox.Evidence
 	}{
-		{TargetConfig{Name: "refund", AcceptAny: true}, 200, `{"refund":{"id":1,"status":"failed"}}`, store.Failed},
-		{TargetConfig{Name: "refund.stripe", AcceptAny: true}, 200, `{"ok":false}`, store.Unknown},
-		{TargetConfig{Name: "inventory", AcceptAny: true}, 200, `{"ok":false}`, store.Unknown},
-		{TargetConfig{Name: "mail"}, 200, `{"data":{"id":1,"status":"failed"}}`, store.Doubtful},
-		{TargetConfig{Name: "mail", AcceptAny: true, Dialect: stubborn{word: "failed"}}, 200, `{}`, store.Failed},
-		{plainService, 422, strings.Repeat("a", maxAnswer+1), store.Rejected},
-		{plainService, 422, "<html>" + strings.Repeat("a", maxAnswer), store.Unknown},
+		{TargetConfig{Name: "refund", AcceptAny: true}, 200, `{"refund":{"id":1,"status":"failed"}}`, outbox.Failed},
+		{TargetConfig{Name: "refund.stripe", AcceptAny: true}, 200, `{"ok":false}`, outbox.Unknown},
+		{TargetConfig{Name: "inventory", AcceptAny: true}, 200, `{"ok":false}`, outbox.Unknown},
+		{TargetConfig{Name: "mail"}, 200, `{"data":{"id":1,"status":"failed"}}`, outbox.Doubtful},
+		{TargetConfig{Name: "mail", AcceptAny: true, Dialect: stubborn{word: "failed"}}, 200, `{}`, outbox.Failed},
+		{plainService, 422, strings.Repeat("a", maxAnswer+1), outbox.Rejected},
+		{plainService, 422, "<html>" + strings.Repeat("a", maxAnswer), outbox.Unknown},
 	} {
-		if r := answered(t, c.conf, store.Letter{}, c.status, "", c.body); r.Evidence != c.want {
+		if r := answered(t, c.conf, outbox.Letter{}, c.status, "", c.body); r.Evidence != c.want {
 			t.Errorf("%d %.40s is %s for %+v, want %s", c.status, c.body, r.Evidence, c.conf, c.want)
 		}
 	}
@@ -63,31 +63,31 @@ func TestStatusDecides(t *testing.T) {
 func TestRepeatedPayloadIsNoFailure(t *testing.T) {
 	for _, c := range []struct {
 		sent, answer string
-		want         store.Evidence
+		want         outbox.Evidence
 	}{
-		{`{"status":"canceled"}`, `{"id":7,"status":"canceled"}`, store.Happened},
-		{`{"data":{"payment_status":"failed"}}`, `{"paymentStatus":"FAILED"}`, store.Happened},
-		{`{"error":{"a":"\u00e9","b":1},"success":false}`, `{"success":"false","error":{"b":1,"a":"é"}}`, store.Happened},
-		{`{"status":"pending","state":"CA"}`, `{"state":"CA","status":"pending"}`, store.Happened},
-		{`{"text":"Error: disk full"}`, `Error: disk full`, store.Happened},
-		{`false`, `false`, store.Happened},
-		{`data%5Bstatus%5D=failed`, `{"status":"failed"}`, store.Happened},
-		{`{"id":7,"status":"canceled"}`, `{"id":7,"status":"failed"}`, store.Failed},
-		{`{"status":"canceled"}`, `{"status":"canceled","error":"no such user"}`, store.Unknown},
-		{`{"user":{"name":"Ana","status":"failed"}}`, `{"id":7,"name":"Ana","status":"failed"}`, store.Happened},
-		{`{"to":"Ana","prev":{"ok":false}}`, `{"ok":false}`, store.Unknown},
-		{`{"history":[{"at":1,"status":"failed"}]}`, `{"id":7,"status":"failed"}`, store.Failed},
-		{`{"history":[{"data":{"status":"failed"}}]}`, `{"id":7,"status":"failed"}`, store.Failed},
-		{`{"data":[{"ok":false},{"ok":true}]}`, `{"ok":false}`, store.Unknown},
-		{`prev%5Bok%5D=false`, `{"ok":false}`, store.Unknown},
-		{`{"urgent":false}`, `{"ok":false}`, store.Unknown},
-		{`{"urgent":false}`, `false`, store.Doubtful},
+		{`{"status":"canceled"}`, `{"id":7,"status":"canceled"}`, outbox.Happened},
+		{`{"data":{"payment_status":"failed"}}`, `{"paymentStatus":"FAILED"}`, outbox.Happened},
+		{`{"error":{"a":"\u00e9","b":1},"success":false}`, `{"success":"false","error":{"b":1,"a":"é"}}`, outbox.Happened},
+		{`{"status":"pending","state":"CA"}`, `{"state":"CA","status":"pending"}`, outbox.Happened},
+		{`{"text":"Error: disk full"}`, `Error: disk full`, outbox.Happened},
+		{`false`, `false`, outbox.Happened},
+		{`data%5Bstatus%5D=failed`, `{"status":"failed"}`, outbox.Happened},
+		{`{"id":7,"status":"canceled"}`, `{"id":7,"status":"failed"}`, outbox.Failed},
+		{`{"status":"canceled"}`, `{"status":"canceled","error":"no such user"}`, outbox.Unknown},
+		{`{"user":{"name":"Ana","status":"failed"}}`, `{"id":7,"name":"Ana","status":"failed"}`, outbox.Happened},
+		{`{"to":"Ana","prev":{"ok":false}}`, `{"ok":false}`, outbox.Unknown},
+		{`{"history":[{"at":1,"status":"failed"}]}`, `{"id":7,"status":"failed"}`, outbox.Failed},
+		{`{"history":[{"data":{"status":"failed"}}]}`, `{"id":7,"status":"failed"}`, outbox.Failed},
+		{`{"data":[{"ok":false},{"ok":true}]}`, `{"ok":false}`, outbox.Unknown},
+		{`prev%5Bok%5D=false`, `{"ok":false}`, outbox.Unknown},
+		{`{"urgent":false}`, `{"ok":false}`, outbox.Unknown},
+		{`{"urgent":false}`, `false`, outbox.Doubtful},
 	} {
-		l := store.Letter{Body: []byte(c.sent)}
+		l := outbox.Letter{Body: []byte(c.sent)}
 		if strings.Contains(c.sent, "=") {
 			l.Header = map[string]string{"Content-Type": "application/x-www-form-urlencoded"}
 		}
-		if r := answered(t, plainService, l, 200, "", c.answer); r.Evidence != c.want || r.NestedFailure != (store.Why{}) {
+		if r := answered(t, plainService, l, 200, "", c.answer); r.Evidence != c.want || r.NestedFailure != (outbox.Why{}) {
 			t.Errorf("%s is %+v after %s, want %s", c.answer, r, c.sent, c.want)
 		}
 	}
@@ -114,9 +114,9 @@ func TestBeginningOfARefusal(t *testing.T) {
 		{"", "año \xc3" + breaksOff, "año…"},
 		{"", "a\x1b[2J\r\nb\u202ec", "a [2J b c"},
 	} {
-		for _, conf := range []TargetConfig{{Name: "refund"}, {Name: store.Centre}, {Name: "mail", AcceptPlain: true}} {
+		for _, conf := range []TargetConfig{{Name: "refund"}, {Name: outbox.Centre}, {Name: "mail", AcceptPlain: true}} {
 			for _, status := range []int{403, 422, 500} {
-				r := answered(t, conf, store.Letter{}, status, c.contentType, c.body)
+				r := answered(t, conf, outbox.Letter{}, status, c.contentType, c.body)
 				bounded := utf8.RuneCountInString(r.Detail) < 2*shownRunes
 				if !strings.Contains(r.Detail, c.want) || !bounded {
 					t.Errorf("%s shows %d %.60q as %.200q, want %q in it", conf.Name, status, c.body, r.Detail, c.want)
@@ -125,11 +125,11 @@ func TestBeginningOfARefusal(t *testing.T) {
 		}
 	}
 	for _, body := range []string{"Error: " + why, `{"ok":false,"why":"` + why + `"}`} {
-		if r := answered(t, plainService, store.Letter{}, 200, "", body); r.Why().Cause.Args.Get("text") != body {
+		if r := answered(t, plainService, outbox.Letter{}, 200, "", body); r.Why().Cause.Args.Get("text") != body {
 			t.Errorf("200 %s is shown as %+v", body, r)
 		}
 	}
-	if r := answered(t, TargetConfig{}, store.Letter{}, 422, "", `{"status":422,"message":"`+why+`"}`); r.Detail != "422 Unprocessable Entity: "+why {
+	if r := answered(t, TargetConfig{}, outbox.Letter{}, 422, "", `{"status":422,"message":"`+why+`"}`); r.Detail != "422 Unprocessable Entity: "+why {
 		t.Errorf("a message that says all is shown as %q", r.Detail)
 	}
 }
@@ -137,7 +137,7 @@ func TestBeginningOfARefusal(t *testing.T) {
 // Wherever the bound or the connection cuts an answer, and however it is escaped, no telling part of a secret is left.
 func TestBeginningHoldsNoSecret(t *testing.T) {
 	conf := TargetConfig{Name: "mail", AcceptPlain: true, Token: "QZXJ/KV&W9", URL: "http://127.0.0.1/in/QZXH00K1234"}
-	private := store.Outgoing{Private: `{"name":"Qzxéñez"}`}
+	private := outbox.Outgoing{Private: `{"name":"Qzxéñez"}`}
 	for _, secret := range []string{"QZXJ/KV&W9", `QZXJ\/KV\u0026W9`, "QZXJ&#47;KV&amp;W9", "QZXJ%2fKV%26W9", "QZXH00K1234", `\nQzx\u00e9\u00f1ez`, "%20Qzx%C3%A9%C3%B1ez"} {
 		var bodies []string
 		for n := range len(secret) + 1 {
@@ -145,7 +145,7 @@ func TestBeginningHoldsNoSecret(t *testing.T) {
 			bodies = append(bodies, `["`+secret[:n]+breaksOff)
 		}
 		for _, body := range bodies {
-			r := answered(t, conf, store.Letter{}, 422, "", body).Hiding(private.Hide)
+			r := answered(t, conf, outbox.Letter{}, 422, "", body).Hiding(private.Hide)
 			if kept := r.Detail + string(r.Cause.Args); strings.Contains(strings.ToUpper(kept), "QZX") {
 				t.Errorf("%s is kept as %s", strings.ReplaceAll(body, "..", ""), strings.ReplaceAll(kept, "..", ""))
 			}

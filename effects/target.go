@@ -15,7 +15,7 @@ import (
 	"unicode"
 
 	"comanda/effects/egress"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // TargetConfig is the settings of a Target.
@@ -41,8 +41,8 @@ type TargetConfig struct {
 
 	RejectStatuses []int // the further 4xx statuses that are a rejection, as a 422 is
 
-	// With a Delivery of store.AtLeastOnce any 2xx is done, and no response needs a person at once.
-	store.EffectPolicy
+	// With a Delivery of outbox.AtLeastOnce any 2xx is done, and no response needs a person at once.
+	outbox.EffectPolicy
 
 	// Sign adds the headers of Standard Webhooks to each request to the host of URL, as it leaves; may be nil.
 	Sign func(h http.Header, id string, at time.Time, body []byte)

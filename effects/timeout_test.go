@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // A gateway that never ends its response costs one timeout, and at most one request.
@@ -18,13 +18,13 @@ func TestSendTimesOut(t *testing.T) {
 		name     string
 		scheme   string
 		do       func(net.Conn, *evil)
-		evidence store.Evidence
+		evidence outbox.Evidence
 		status   int
 		requests int64
 	}{
-		{"no response", "http", hang, store.Unknown, 0, 1},
-		{"a response that drips", "http", drip, store.Unknown, 200, 1},
-		{"no TLS handshake", "https", mute, store.NotSent, 0, 0},
+		{"no response", "http", hang, outbox.Unknown, 0, 1},
+		{"a response that drips", "http", drip, outbox.Unknown, 200, 1},
+		{"no TLS handshake", "https", mute, outbox.NotSent, 0, 0},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -54,8 +54,8 @@ func TestLookupTimesOut(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		e := pipedGateway(t, hang)
 		target := e.network.Target(TargetConfig{URL: e.url, LookupURL: e.url + "/{key}", Timeout: time.Second})
-		f := target.Lookup(t.Context(), store.Outgoing{Key: "k"})
-		if f.Knowledge != store.CouldNotAsk || !f.Unreachable {
+		f := target.Lookup(t.Context(), outbox.Outgoing{Key: "k"})
+		if f.Knowledge != outbox.CouldNotAsk || !f.Unreachable {
 			t.Errorf("%+v", f)
 		}
 		if n := e.requests.Load(); n != 1 {

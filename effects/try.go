@@ -5,7 +5,7 @@ import (
 	"net/http"
 
 	"comanda/schema/translate"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // Try makes one read-only request, the dialect's trial or else a lookup of a key that no ticket has, and says what its
@@ -33,7 +33,7 @@ func (v veiled) Error() string { return v.In("en") }
 func (v veiled) In(lang string) string { return v.target.veil(translate.In(v.err, lang)) }
 
 // trialRequest is the dialect's trial, or else the lookup of a key that is made up.
-func (t *Target) trialRequest() (q store.Letter, madeUp bool, err error) {
+func (t *Target) trialRequest() (q outbox.Letter, madeUp bool, err error) {
 	q, err = t.conf.Dialect.Trial()
 	if err != nil {
 		return q, false, err
@@ -44,8 +44,8 @@ func (t *Target) trialRequest() (q store.Letter, madeUp bool, err error) {
 	if t.conf.LookupURL == "" {
 		return q, false, translate.Errorf("it has no lookup-url and no test-url, so it can't be tried without an effect: give one of them")
 	}
-	q, err = t.lookupRequest(store.Outgoing{Key: "comanda-test", SaleRefs: `{"payment":"comanda-test","order":"comanda-test"}`,
-		Work: store.Work{OrderID: "comanda-test", EffectKey: "comanda-test", Payload: "{}"}})
+	q, err = t.lookupRequest(outbox.Outgoing{Key: "comanda-test", SaleRefs: `{"payment":"comanda-test","order":"comanda-test"}`,
+		Work: outbox.Work{OrderID: "comanda-test", EffectKey: "comanda-test", Payload: "{}"}})
 	return q, true, err
 }
 

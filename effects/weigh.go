@@ -6,12 +6,12 @@ import (
 	"regexp"
 	"strings"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // weigh classifies the answer to a letter, without regard to earlier sends.
-func (t *Target) weigh(a *answer, l store.Letter) store.Reply {
-	if t.conf.Name == store.Centre {
+func (t *Target) weigh(a *answer, l outbox.Letter) outbox.Reply {
+	if t.conf.Name == outbox.Centre {
 		return a.withBeginning(weighCentre(a, l))
 	}
 	if t.atLeastOnce() {
@@ -22,7 +22,7 @@ func (t *Target) weigh(a *answer, l store.Letter) store.Reply {
 	if !judged && a.ok() {
 		s := t.statementOnSend(a, l)
 		r = t.weighSuccess(a, l, s, r)
-		if r.Evidence == store.Happened {
+		if r.Evidence == outbox.Happened {
 			r.NestedFailure = t.nestedFailure(a, l, roleOfLetter(l))
 			r.OnlyAccepted = t.onlyAccepted(a, s)
 		}
@@ -31,7 +31,7 @@ func (t *Target) weigh(a *answer, l store.Letter) store.Reply {
 		r = a.withBeginning(r)
 	}
 	// The address names this ticket's payment or article, so its 404 says nothing against the target.
-	if l.Own && a.status == http.StatusNotFound && r.Evidence == store.NoPlace {
+	if l.Own && a.status == http.StatusNotFound && r.Evidence == outbox.NoPlace {
 		r.OwnPlace = true
 		r.Unreachable = false
 	}
@@ -43,28 +43,28 @@ func (t *Target) weigh(a *answer, l store.Letter) store.Reply {
 }
 
 // weighStatus is the reply that an answer's status gives. A 2xx stays unknown here, since its body decides.
-func (t *Target) weighStatus(a *answer) store.Reply {
-	r := store.Reply{Evidence: store.Unknown, Status: a.status, RetryAfter: a.retryAfter, Unreachable: !a.isObject()}.Saying(a.why())
+func (t *Target) weighStatus(a *answer) outbox.Reply {
+	r := outbox.Reply{Evidence: outbox.Unknown, Status: a.status, RetryAfter: a.retryAfter, Unreachable: !a.isObject()}.Saying(a.why())
 	r.Inconclusive = t.mayStillRun(a)
 	isListed := t.rejectsByListedStatus(a)
 	switch {
 	case a.ok():
 		return r
 	case a.status == http.StatusTooEarly, a.status == http.StatusTooManyRequests:
-		r.Evidence = store.NotYet
+		r.Evidence = outbox.NotYet
 		r.Unreachable = false
 	case a.status == http.StatusUnauthorized, !isListed && (a.status == http.StatusForbidden || t.refusesSignature(a)):
-		r.Evidence = store.Denied
+		r.Evidence = outbox.Denied
 		r.Unreachable = false
 	case t.rejects(a) && keyReused.Match(a.body):
-		r.Evidence = store.Doubtful
+		r.Evidence = outbox.Doubtful
 		r = r.Saying(before(remarkKeyReused, r.Why()))
 	case t.rejects(a):
-		r.Evidence = store.Rejected
+		r.Evidence = outbox.Rejected
 		r.Final = true
 		r.Unreachable = false
 	case a.status == http.StatusNotFound, a.status == http.StatusMethodNotAllowed:
-		r.Evidence = store.NoPlace
+		r.Evidence = outbox.NoPlace
 	case a.status >= 500, a.status < 400:
 		r.Unreachable = true
 	}
@@ -76,15 +76,15 @@ var keyReused = regexp.MustCompile(`(?i)"(idempotency_error|(idempotency_)?key_r
 
 // asStored corrects a reply whose answer the target had stored for the key. It was reached, and the answer says nothing
 // of its state today. A conflict or a pending effect may still end otherwise.
-func asStored(r store.Reply) store.Reply {
+func asStored(r outbox.Reply) outbox.Reply {
 	r.Replayed = true
 	r.Unreachable = false
 	r = r.Saying(after(r.Why(), remarkReplayed))
 	switch r.Evidence {
-	case store.NotYet, store.NotSent, store.Denied, store.NoPlace:
-		r.Evidence = store.Unknown
+	case outbox.NotYet, outbox.NotSent, outbox.Denied, outbox.NoPlace:
+		r.Evidence = outbox.Unknown
 	}
-	storedError := r.Evidence == store.Unknown && r.Status >= 400
+	storedError := r.Evidence == outbox.Unknown && r.Status >= 400
 	if storedError && r.Status != http.StatusConflict {
 		r.Final = true
 	}
@@ -92,17 +92,17 @@ func asStored(r store.Reply) store.Reply {
 }
 
 // weighSuccess completes the reply r for a 2xx by s, the reading of its body. Where r is returned as it came, the outcome is unknown.
-func (t *Target) weighSuccess(a *answer, l store.Letter, s statement, r store.Reply) store.Reply {
+func (t *Target) weighSuccess(a *answer, l outbox.Letter, s statement, r outbox.Reply) outbox.Reply {
 	if l.IsUndo {
 		s = s.forUndo(a)
 	}
 	byStatus := t.statusDecides()
 	anyBodyWillDo := byStatus || (t.conf.AcceptPlain && a.isWhole())
 	if anyBodyWillDo && !a.isObject() && !a.worded { // such a body is no fault there, so the story does not call it one
-		r = r.Saying(store.Why{Detail: a.statusLine()})
+		r = r.Saying(outbox.Why{Detail: a.statusLine()})
 	}
 	if byStatus {
-		return s.reply(r, store.Happened)
+		return s.reply(r, outbox.Happened)
 	}
 
 	// What speaks against a success in every other reading.
@@ -110,21 +110,21 @@ func (t *Target) weighSuccess(a *answer, l store.Letter, s statement, r store.Re
 	case a.ambiguous && !t.conf.AcceptPlain:
 		return r
 	case s.isUnprovenFailure():
-		return s.reply(r, store.Doubtful, s.but())
+		return s.reply(r, outbox.Doubtful, s.but())
 	case s.state == stateFailed && s.receipt != "": // without an id, the word may speak of the request alone
 		r.Final = true
-		return s.reply(r, store.Failed, s.but())
+		return s.reply(r, outbox.Failed, s.but())
 	case s.state >= stateError:
 		r.Final = s.state == stateFailed || (a.replayed && !s.isContradicted())
-		return s.reply(r, store.Unknown, s.but())
+		return s.reply(r, outbox.Unknown, s.but())
 	case a.replayed && otherAmount(s.amount, l):
 		r.Final = true
-		return s.reply(r, store.Doubtful, remarkOtherAmount(clean(s.amount, 30)))
+		return s.reply(r, outbox.Doubtful, remarkOtherAmount(clean(s.amount, 30)))
 	}
 
 	switch {
 	case t.conf.AcceptAny:
-		return s.reply(r, store.Happened)
+		return s.reply(r, outbox.Happened)
 	case t.conf.AcceptPlain && (a.isWhole() || a.tooLong):
 		evidence, but := t.weighPlain(a, l, s)
 		return s.reply(r, evidence, but...)
@@ -146,20 +146,20 @@ func (t *Target) hasAnswer() bool {
 
 // weighStrictly classifies the whole 2xx of a gateway or a warehouse, which names no failure. Only a JSON object is a
 // success, since a captive portal answers 200 too.
-func (t *Target) weighStrictly(a *answer, s statement, r store.Reply) store.Reply {
+func (t *Target) weighStrictly(a *answer, s statement, r outbox.Reply) outbox.Reply {
 	switch {
 	case t.onlyAccepts(a) && a.isBlank():
-		return s.reply(r, store.Accepted)
+		return s.reply(r, outbox.Accepted)
 	case !a.isObject():
 		return r.Saying(after(r.Why(), remarkAcceptAny))
 	case s.state == stateStrange:
-		return s.reply(r, store.Doubtful, s.but(), t.strangeWord(s))
+		return s.reply(r, outbox.Doubtful, s.but(), t.strangeWord(s))
 	case s.state == statePending, s.state == stateReceived && a.status != http.StatusAccepted:
-		return s.reply(r, store.Accepted, s.but())
+		return s.reply(r, outbox.Accepted, s.but())
 	case t.onlyAccepts(a):
-		return s.reply(r, store.Accepted)
+		return s.reply(r, outbox.Accepted)
 	}
-	return s.reply(r, store.Happened)
+	return s.reply(r, outbox.Happened)
 }
 
 // onlyAccepts reports whether an answer is a 202 that means "not finished", as it does unless the settings say otherwise.
@@ -167,14 +167,14 @@ func (t *Target) onlyAccepts(a *answer) bool {
 	return a.status == http.StatusAccepted && !t.conf.Done202
 }
 
-// onlyAccepted is store.Reply.OnlyAccepted for a response that counts as a success, or the zero value.
-func (t *Target) onlyAccepted(a *answer, s statement) store.Why {
+// onlyAccepted is outbox.Reply.OnlyAccepted for a response that counts as a success, or the zero value.
+func (t *Target) onlyAccepted(a *answer, s statement) outbox.Why {
 	settingsDecide := !t.conf.Assumes202 || t.statusDecides() || s.taught
 	saysQueued := s.state == stateReceived && bare(s.because.word) != "created"
 	if settingsDecide || (a.status != http.StatusAccepted && !saysQueued) {
-		return store.Why{}
+		return outbox.Why{}
 	}
-	response := store.Why{Detail: a.statusLine()}
+	response := outbox.Why{Detail: a.statusLine()}
 	if saysQueued {
 		response = after(response, s.but())
 	}
@@ -182,7 +182,7 @@ func (t *Target) onlyAccepted(a *answer, s statement) store.Why {
 }
 
 // reply completes r with the evidence that the statement gives. but says what keeps it from being a success.
-func (s statement) reply(r store.Reply, e store.Evidence, but ...store.Why) store.Reply {
+func (s statement) reply(r outbox.Reply, e outbox.Evidence, but ...outbox.Why) outbox.Reply {
 	r.Evidence = e
 	r.Receipt = cmp.Or(r.Receipt, s.receipt)
 	r.Unreachable = false
@@ -201,7 +201,7 @@ func (t *Target) setting(key string) string {
 }
 
 // otherAmount reports whether an answer names an amount that is not the letter's, in major or minor units.
-func otherAmount(amount string, l store.Letter) bool {
+func otherAmount(amount string, l outbox.Letter) bool {
 	ours := scalar(object(l.Body)["amount"])
 	if amount == "" || ours == "" {
 		return false

@@ -4,16 +4,17 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // Another program's client may wrap a Target and rewrite its sentences. It knows nothing of their causes.
 func TestRewrittenDetailLosesItsCause(t *testing.T) {
-	ours := before(remarkOfLookup, store.Why{Detail: "402: card 4242 is closed"})
-	reply, finding, list := store.Reply{}.Saying(ours), store.Finding{}.Saying(ours), store.Listing{}.Saying(ours)
+	ours := before(remarkOfLookup, outbox.Why{Detail: "402: card 4242 is closed"})
+	reply, finding, list := outbox.Reply{}.Saying(ours), outbox.Finding{}.Saying(ours), shop.Listing{}.Saying(ours)
 	hide := strings.NewReplacer("closed", "…").Replace
-	all := func() []store.Why {
-		return []store.Why{reply.Hiding(hide).Why(), finding.Hiding(hide).Why(), list.Why().Hiding(hide)}
+	all := func() []outbox.Why {
+		return []outbox.Why{reply.Hiding(hide).Why(), finding.Hiding(hide).Why(), list.Why().Hiding(hide)}
 	}
 	for i, why := range all() {
 		if why != ours.Hiding(hide) {
@@ -22,7 +23,7 @@ func TestRewrittenDetailLosesItsCause(t *testing.T) {
 	}
 	reply.Detail, finding.Detail, list.Unusable = "declined", "declined", "declined"
 	for i, why := range all() {
-		if why != store.NewWhy("declined", store.CauseAnswered, "answer", "declined") {
+		if why != outbox.NewWhy("declined", outbox.CauseAnswered, "answer", "declined") {
 			t.Errorf("%d, rewritten: %+v", i, why)
 		}
 	}

@@ -13,8 +13,10 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/console"
 	"comanda/handlers/graph"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/centre"
+	"comanda/store/lab/testrun"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 // asking is a request from an address, under a name, with headers.
@@ -105,24 +107,24 @@ func accessRig(t *testing.T) *rig {
 		o.RunRelay = func(context.Context) (RelayRun, error) { return RelayRun{}, nil }
 	})
 	t.Cleanup(func() { _ = shown.Close() })
-	for role, token := range map[string]string{store.RoleView: viewToken, store.RoleOperate: operateToken} {
-		r.update(func(tx *store.Tx) error {
+	for role, token := range map[string]string{login.RoleView: viewToken, login.RoleOperate: operateToken} {
+		r.update(func(tx *outbox.Tx) error {
 			const password = "$argon2id$"
-			if err := tx.SetAccount(role, role, password, "test"); err != nil {
+			if err := login.In(tx).SetAccount(role, role, password, "test"); err != nil {
 				return err
 			}
-			_, err1 := tx.AddToken(role, role, sha256.Sum256([]byte(token)), "test")
+			_, err1 := login.In(tx).AddToken(role, role, sha256.Sum256([]byte(token)), "test")
 			if err1 != nil {
 				return err1
 			}
-			_, err := tx.BeginSession(store.NewSession{Secret: sha256.Sum256([]byte(role + "-session")), Account: role, Password: password, Who: "test"})
+			_, err := login.In(tx).BeginSession(login.NewSession{Secret: sha256.Sum256([]byte(role + "-session")), Account: role, Password: password, Who: "test"})
 			return err
 		})
 	}
 	return r
 }
 
-func (r *rig) update(fn func(*store.Tx) error) {
+func (r *rig) update(fn func(*outbox.Tx) error) {
 	r.t.Helper()
 	if err := r.db.Update(r.t.Context(), fn); err != nil {
 		r.t.Fatal(err)
@@ -145,7 +147,7 @@ func TestEveryRouteAtItsDoor(t *testing.T) {
 		if route.Method != "GET" && (route.Level == access.View || route.Level == access.TillView || route.Level == access.Open) && !slices.Contains(ownActs, name) {
 			t.Errorf("%s changes something behind the door %s", name, route.Level)
 		}
-		if route.Path == store.ReportsPath { // only a box's token opens it
+		if route.Path == centre.ReportsPath { // only a box's token opens it
 			for _, a := range slices.Concat(slices.Collect(maps.Values(outside)), slices.Collect(maps.Values(inside))) {
 				if w := a.send(r.srv, route.Method, path); !keptOut(w) && w.Code != 421 {
 					t.Errorf("%v %s: %d", a, name, w.Code)
@@ -182,8 +184,8 @@ func TestEveryRouteAtItsDoor(t *testing.T) {
 
 func TestTheRoleMetricsOpensOneRoute(t *testing.T) {
 	r := accessRig(t)
-	r.update(func(tx *store.Tx) error {
-		_, err := tx.AddToken("prometheus", store.RoleMetrics, sha256.Sum256([]byte("comanda_METRICS")), "test")
+	r.update(func(tx *outbox.Tx) error {
+		_, err := login.In(tx).AddToken("prometheus", login.RoleMetrics, sha256.Sum256([]byte("comanda_METRICS")), "test")
 		return err
 	})
 	prometheus := asking{"192.168.1.7:4000", "192.168.1.5:8080", []string{"Authorization", "Bearer comanda_METRICS"}}

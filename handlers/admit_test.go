@@ -12,7 +12,8 @@ import (
 
 	"comanda/handlers/inbox"
 	"comanda/handlers/source"
-	"comanda/store"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 func insecure(o *Options) { o.Insecure = true }
@@ -103,8 +104,8 @@ func TestWhoMaySendAnOrder(t *testing.T) {
 		t.Run(server.name, func(t *testing.T) {
 			r := newDoors(t, append(server.options, func(o *Options) { o.Hosts = []string{"shop.example"} })...)
 			r.tokens()
-			r.update(func(tx *store.Tx) error {
-				_, err := tx.PutToken(store.Token{Name: "till", Role: store.RoleSend, HoldRefunds: true}, sha256.Sum256([]byte(holdingToken)), "test")
+			r.update(func(tx *outbox.Tx) error {
+				_, err := login.In(tx).PutToken(login.Token{Name: "till", Role: login.RoleSend, HoldRefunds: true}, sha256.Sum256([]byte(holdingToken)), "test")
 				return err
 			})
 			for i, c := range requests {

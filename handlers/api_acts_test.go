@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 // state puts a ticket of an order into a state; unknown gives it a send with an unknown outcome.
@@ -37,7 +37,7 @@ func (r *rig) act(path, body string) reply {
 func newHandsRig(t *testing.T) *rig {
 	return newRig(t, func(o *Options) {
 		o.TargetNames = []string{"refund", "inventory"}
-		o.LedgerTypes = map[string]string{store.TicketIssueRefund: store.LedgerRefund, store.TicketInventorySync: store.LedgerInventory}
+		o.LedgerTypes = map[string]string{outbox.TicketIssueRefund: outbox.LedgerRefund, outbox.TicketInventorySync: outbox.LedgerInventory}
 	})
 }
 

@@ -7,8 +7,10 @@ import (
 	"testing"
 
 	"comanda/schema/till"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/stock"
 )
 
 func (c *counter) mark(sku string) int64 {
@@ -142,13 +144,13 @@ func TestBothFormsOfAUPC(t *testing.T) {
 	c.put("/api/articles/N", `{"barcodes":["03145627"]}`).refused(till.CodeTaken, "CAN")
 
 	// An older release has let both forms in. Each still finds its own article, which can still be saved.
-	c.update(func(tx *store.Tx) error {
-		mark, err := tx.StockMark()
+	c.update(func(tx *outbox.Tx) error {
+		mark, err := stock.In(tx).StockMark()
 		if err != nil {
 			return err
 		}
 		old := till.Article{SKU: "OLD", Name: "Old", Unit: till.Piece, Currency: "MXN", Barcodes: []string{"03145627"}}
-		_, err = tx.ImportArticles([]store.ArticleChange{{Article: old}}, mark, "test")
+		_, err = stock.In(tx).ImportArticles([]stock.ArticleChange{{Article: old}}, mark, "test")
 		return err
 	})
 	c.finds("code=03145627", "[OLD]")
@@ -185,8 +187,8 @@ func TestCustomersNameTurnsNoTextAround(t *testing.T) {
 	c := newCounter(t)
 	c.put("/api/customers/lupe/account", `{"name":"Doña \u202eLupe\u2066"}`).wants(200, `"name":"Doña Lupe"`)
 	c.put("/api/customers/Ana%E2%80%AE/credit", `{"limit":"10","currency":"MXN"}`).wants(200)
-	c.update(func(tx *store.Tx) error {
-		return tx.SetCredits([]store.CreditChange{{CustomerID: "7", Currency: "MXN", Limit: "10.00", Name: "Don \u202eBeto"}}, "test")
+	c.update(func(tx *outbox.Tx) error {
+		return shop.In(tx).SetCredits([]shop.CreditChange{{CustomerID: "7", Currency: "MXN", Limit: "10.00", Name: "Don \u202eBeto"}}, "test")
 	})
 	reads(t, c.count(`SELECT count(*) FROM customers WHERE name IN ('Doña Lupe', 'Ana', 'Don Beto')`), "3")
 }

@@ -6,7 +6,8 @@ import (
 	"testing"
 
 	"comanda/handlers/internal/web/httpjson"
-	"comanda/store"
+	"comanda/store/centre"
+	"comanda/store/outbox"
 )
 
 const sampleReport = `{"effect_key":"k","number":1,"orders":[{"order_id":"sur:O","amount":"10.00","currency":"MXN","decided_at":1800000000000,
@@ -15,8 +16,8 @@ const sampleReport = `{"effect_key":"k","number":1,"orders":[{"order_id":"sur:O"
 func (a answered) centre() {
 	t := a.r.t
 	for _, name := range []string{"norte", "sur"} {
-		err := a.r.srv.opt.DB.Update(t.Context(), func(tx *store.Tx) error {
-			_, err := tx.AddBox(name, sha256.Sum256([]byte("comanda_"+name)), "test")
+		err := a.r.srv.opt.DB.Update(t.Context(), func(tx *outbox.Tx) error {
+			_, err := centre.In(tx).AddBox(name, sha256.Sum256([]byte("comanda_"+name)), "test")
 			return err
 		})
 		if err != nil {
@@ -25,10 +26,10 @@ func (a answered) centre() {
 	}
 	report := func(body string, status int) {
 		t.Helper()
-		a.do("POST", store.ReportsPath, body, status, "Content-Type", "application/json", "Authorization", "Bearer comanda_norte")
+		a.do("POST", centre.ReportsPath, body, status, "Content-Type", "application/json", "Authorization", "Bearer comanda_norte")
 	}
-	a.do("POST", store.ReportsPath, sampleReport, 401)
-	a.do("POST", store.ReportsPath, sampleReport, 415, "Authorization", "Bearer comanda_norte")
+	a.do("POST", centre.ReportsPath, sampleReport, 401)
+	a.do("POST", centre.ReportsPath, sampleReport, 415, "Authorization", "Bearer comanda_norte")
 	report(strings.Repeat(" ", httpjson.MaxBody+1), 413)
 	for good, bad := range map[string]string{"{": "[", `"10.00"`: `"-1"`, "sur:O": `\u0000`, "MXN": "", "waits_gateway": "new", `"waiting"`: `"delivered"`, `"number":1`: `"number":0`} {
 		report(strings.Replace(sampleReport, good, bad, 1), 400)

@@ -9,8 +9,12 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/schema/till"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/journal"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/stock"
+	"comanda/store/views"
 )
 
 const beerFields = `"name":"Cerveza","price":"146.74","tax_rate":"16","first_tax_rate":"26.5","cost":"71,37","department":"Bebidas"`
@@ -36,8 +40,8 @@ func TestDepartmentsKeepOneSpelling(t *testing.T) {
 	c.put("/api/articles/B", `{"department":" LACTEOS "}`).wants(200, `"department":"Lácteos"`)
 	c.put("/api/articles/K", `{"department":"Café"}`).wants(200)
 	c.put("/api/articles/X", `{"department":"Antes","archived":true}`).wants(201)
-	c.update(func(tx *store.Tx) error {
-		all, err := tx.Departments()
+	c.update(func(tx *outbox.Tx) error {
+		all, err := stock.In(tx).Departments()
 		if fmt.Sprint(all) != "[Café Lácteos]" {
 			t.Errorf("the departments are %q", all)
 		}
@@ -54,10 +58,10 @@ func TestLineKeepsTheCostOfItsMoment(t *testing.T) {
 	c.put("/api/articles/C", `{"price":"150","cost":"80","department":"Otro","first_tax_rate":"0"}`).wants(200, `"cost":"80.00"`)
 	back := c.back(sale, "1").entry()
 	var got []any
-	c.update(func(tx *store.Tx) error {
+	c.update(func(tx *outbox.Tx) error {
 		got = nil
 		for _, n := range []till.Number{sale.Number, back.Number} {
-			e, _, err := tx.TillEntry(n.String())
+			e, _, err := journal.In(tx).TillEntry(n.String())
 			if err != nil {
 				return err
 			}
@@ -160,13 +164,13 @@ func TestUntrackedArticleMakesNoChore(t *testing.T) {
 		t.Helper()
 		var state acts.Stock
 		var restocks bool
-		c.update(func(tx *store.Tx) error {
-			story, err := tx.Story(sale.OrderID)
+		c.update(func(tx *outbox.Tx) error {
+			story, err := views.In(tx).Story(sale.OrderID)
 			if err != nil {
 				return err
 			}
 			state = acts.StockOf(story, story.Money.Returns[0].Return, acts.Connected{})
-			restocks, err = acts.Restocks(tx, "WEB-1", []store.PartLine{{SKU: "pan-1", Quantity: "1"}})
+			restocks, err = acts.Restocks(tx, "WEB-1", []shop.PartLine{{SKU: "pan-1", Quantity: "1"}})
 			return err
 		})
 		if strings.Contains(state.String(), "by hand") || !restocks {

@@ -11,7 +11,8 @@ import (
 	"comanda/handlers/receipt"
 	"comanda/handlers/replay"
 	"comanda/handlers/triage"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 func unpaidOrder(id, customer, amount string) string {
@@ -68,11 +69,11 @@ func TestAccountDeclinesWithoutMoney(t *testing.T) {
 	}
 	r.post(strings.Replace(unpaidOrder("2", "CUS-7", "1"), "true", `"yes"`, 1)).wants(422, "/unpaid")
 	r.get("/api/orders/1").wants(200, `"unpaid":true`)
-	var story store.Story
-	if err := r.db.View(t.Context(), func(tx *store.Tx) (err error) { story, err = tx.Story("1"); return err }); err != nil {
+	var story views.Story
+	if err := r.db.View(t.Context(), func(tx *outbox.Tx) (err error) { story, err = views.In(tx).Story("1"); return err }); err != nil {
 		t.Fatal(err)
 	}
-	if v, err := r.db.Verify(t.Context()); err != nil || v.Lost > 0 || receipt.Judge(story).Code != receipt.Declined {
+	if v, err := r.db.Backups.Verify(t.Context()); err != nil || v.Lost > 0 || receipt.Judge(story).Code != receipt.Declined {
 		t.Errorf("%+v, %v, %+v", v, err, receipt.Judge(story))
 	}
 }
@@ -108,7 +109,7 @@ func TestAccountOrderIsSentAgainAsPaid(t *testing.T) {
 }
 
 func TestAccountOrderGetsNoRefundTicket(t *testing.T) {
-	r := newAccount(t, func(o *Options) { o.LedgerTypes = map[string]string{store.TicketIssueRefund: store.LedgerRefund} })
+	r := newAccount(t, func(o *Options) { o.LedgerTypes = map[string]string{outbox.TicketIssueRefund: outbox.LedgerRefund} })
 	r.post(unpaidOrder("1", "CUS-7", "6000")).wants(200, `"credit_ok":false`)
 	r.do("POST", "/api/tickets", `{"aggregate_id":"1","effect_type":"issue_refund","idempotency_key":"refund:1","payload":{"amount":1,"currency":"MXN"}}`,
 		"Content-Type", "application/json").wants(409, "never paid")

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"comanda/handlers/source"
-	"comanda/store/storetest"
+	"comanda/store/lab/storetest"
 )
 
 // After its mapping was mended a delivery that was set aside is read again, and its order decided.

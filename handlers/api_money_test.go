@@ -7,7 +7,8 @@ import (
 	"testing"
 
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 func (a answered) money() {
@@ -50,7 +51,9 @@ func (a answered) money() {
 func (a answered) news() {
 	const order = "/api/orders/ORD-1"
 	told := func(m book.Movement) book.Question {
-		err := a.r.db.Update(a.r.t.Context(), func(tx *store.Tx) error { return tx.Book("ORD-1", "shop", book.Report{Movements: []book.Movement{m}}) })
+		err := a.r.db.Update(a.r.t.Context(), func(tx *outbox.Tx) error {
+			return shop.In(tx).Book("ORD-1", "shop", book.Report{Movements: []book.Movement{m}})
+		})
 		if err != nil {
 			a.r.t.Fatal(err)
 		}
@@ -75,8 +78,8 @@ func TestAQuestionIsAnsweredOnce(t *testing.T) {
 		return r.do("POST", "/api/orders/ORD-1"+path, body, "Content-Type", "application/json")
 	}
 	post("/refunds", `{"id":"a","amount":30}`).wants(201)
-	if err := r.db.Update(t.Context(), func(tx *store.Tx) error {
-		return tx.Book("ORD-1", "pay", book.Report{Movements: []book.Movement{{Kind: book.Refunded, Teller: book.Gateway, State: book.Done, Amount: "30", GatewayID: "re_1"}}})
+	if err := r.db.Update(t.Context(), func(tx *outbox.Tx) error {
+		return shop.In(tx).Book("ORD-1", "pay", book.Report{Movements: []book.Movement{{Kind: book.Refunded, Teller: book.Gateway, State: book.Done, Amount: "30", GatewayID: "re_1"}}})
 	}); err != nil {
 		t.Fatal(err)
 	}

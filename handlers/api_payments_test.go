@@ -4,7 +4,10 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store"
+	"comanda/store/doctor"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 func (r *rig) undoPayment(customer, id string) reply {
@@ -18,15 +21,15 @@ func paymentFor(id, amount, order string) string {
 // took checks the takings of all time, and that the doctor's invariants hold.
 func (r *rig) took(want string) {
 	r.t.Helper()
-	var totals store.Totals
-	err := r.db.View(r.t.Context(), func(tx *store.Tx) (err error) {
-		totals, err = tx.Totals(0, tx.Now()+24*60*60*1000)
+	var totals views.Totals
+	err := r.db.View(r.t.Context(), func(tx *outbox.Tx) (err error) {
+		totals, err = views.In(tx).Totals(0, tx.Now()+24*60*60*1000)
 		return err
 	})
 	if err != nil || len(totals.ByCurrency) != 1 || totals.ByCurrency[0].Takings != want {
 		r.t.Errorf("the takings are %+v (%v), want %s", totals.ByCurrency, err, want)
 	}
-	for _, text := range store.Invariants() {
+	for _, text := range doctor.Invariants() {
 		if a, err := r.db.QueryWhole(r.t.Context(), text); err != nil || len(a.Rows) > 0 {
 			r.t.Errorf("%v, %v from %.80s", a.Rows, err, text)
 		}
@@ -57,8 +60,8 @@ func TestPaymentNamesItsOrder(t *testing.T) {
 // stands checks how much of an order is paid, and how much is owed.
 func (r *rig) stands(order, paid, owes string) {
 	r.t.Helper()
-	r.update(func(tx *store.Tx) error {
-		s, err := tx.Statement(order)
+	r.update(func(tx *outbox.Tx) error {
+		s, err := shop.In(tx).Statement(order)
 		if s.Paid.String() != paid || s.Owes.String() != owes {
 			r.t.Errorf("%s has %s paid and %s owed, want %s and %s", order, s.Paid, s.Owes, paid, owes)
 		}

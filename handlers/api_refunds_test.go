@@ -1,6 +1,9 @@
 package handlers
 
-import "comanda/store"
+import (
+	"comanda/store/outbox"
+	"comanda/store/shop"
+)
 
 func (a answered) refunds() {
 	r := a.r
@@ -37,10 +40,10 @@ func (a answered) refunds() {
 	a.do("GET", path, "", 200).wants(200, `"in_parts":"0.00"`)
 	r.get("/api/orders/ORD-1").wants(200, "order part undone")
 	a.do("POST", path+"/undo", `{"id":"b"}`, 404)
-	var sent store.PartResult
+	var sent shop.PartResult
 	a.do("POST", path, `{"id":"b","amount":"100"}`, 201).into(&sent)
-	if err := r.db.Update(r.t.Context(), func(tx *store.Tx) error {
-		_, err := tx.Remember(sent.Part.TicketID, store.LedgerPartRefund, "remote")
+	if err := r.db.Update(r.t.Context(), func(tx *outbox.Tx) error {
+		_, err := tx.Remember(sent.Part.TicketID, outbox.LedgerPartRefund, "remote")
 		return err
 	}); err != nil {
 		r.t.Fatal(err)

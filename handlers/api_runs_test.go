@@ -6,7 +6,8 @@ import (
 	"testing"
 
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // handlers/app has the tests with a relay. This one holds each answer against openapi.json.
@@ -17,7 +18,7 @@ func (a answered) runs() {
 	r.t.Helper()
 	define := func(payload string) {
 		d := workflow.Definition{Name: "checkout", Steps: []workflow.Step{{Name: "reserve", Effect: "stock.reserve", Payload: payload}, {Name: "paid", Signal: "payment"}}}
-		err := r.db.Update(r.t.Context(), func(tx *store.Tx) error { return tx.SetWorkflows([]workflow.Definition{d}, "test") })
+		err := r.db.Update(r.t.Context(), func(tx *outbox.Tx) error { return runs.In(tx).SetWorkflows([]workflow.Definition{d}, "test") })
 		if err != nil {
 			r.t.Fatal(err)
 		}
@@ -34,7 +35,7 @@ func (a answered) runs() {
 	r.exec(`INSERT INTO run_steps (run_id, step, undo, item, ticket_id) VALUES (1, 'reserve', 0, 0, 5)`)
 	r.exec(`INSERT INTO attempts (ticket_id, claim_token, begun_at, ended_at, kind, target, address, outcome) VALUES (5, 't', 1, 1, 'send', 'stock.reserve', 'https://s', 'done')`)
 
-	var first page[store.Run]
+	var first page[runs.Run]
 	a.do("GET", "/api/runs?limit=2&waiting=1&workflow=checkout&state=running&aggregate_id=A", "", 200).into(&first)
 	a.do("GET", "/api/runs?cursor="+*first.Next, "", 200).wants(200, `{"items":[{"id":1,`, `"next":null`)
 	a.do("GET", "/api/runs?state=failed", "", 200).wants(200, `"items":[]`)

@@ -4,7 +4,8 @@ import (
 	"testing"
 
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 func TestCorrectionOfACostByAPI(t *testing.T) {
@@ -44,8 +45,8 @@ func TestCorrectionIsNoSignOfATill(t *testing.T) {
 	c := newCounter(t)
 	c.article("R", `"name":"Refresco","price":"40","cost":"2.55"`, "10")
 	c.act("articles/R/corrections", `"subject":"cost","was":"2.55","is":"25.50","reason":"typo"`).wants(201)
-	c.update(func(tx *store.Tx) error {
-		traces, err := tx.Traces()
+	c.update(func(tx *outbox.Tx) error {
+		traces, err := views.In(tx).Traces()
 		if traces.TillAt != 0 {
 			t.Errorf("the till was last used at %d, want never", traces.TillAt)
 		}

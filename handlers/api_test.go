@@ -9,7 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/shop"
 )
 
 // Ids may hold anything, and two ids never meet in one path.
@@ -22,7 +23,7 @@ func TestIDsInPaths(t *testing.T) {
 	for i, id := range ids {
 		for _, escaped := range []string{url.PathEscape(id), escapeAll(id)} {
 			var story struct {
-				Order store.Order `json:"order"`
+				Order shop.Order `json:"order"`
 			}
 			r.get("/api/orders/" + escaped).wants(200).into(&story)
 			if story.Order.OrderID != id || story.Order.EventID != fmt.Sprint("E", i) {
@@ -50,7 +51,7 @@ func checkCredit(r *rig, id string) error {
 	path := "/api/customers/" + escapeAll(id) + "/credit"
 	r.put(path, `{"limit":"7","currency":"JPY"}`).wants(200)
 	var got struct {
-		Items []store.Credit `json:"items"`
+		Items []shop.Credit `json:"items"`
 	}
 	r.get(path).wants(200).into(&got)
 	if len(got.Items) != 1 || got.Items[0].CustomerID != id || got.Items[0].Limit != "7" {
@@ -212,13 +213,13 @@ func TestHealth(t *testing.T) {
 	r.get("/readyz").is(503, `{"ready":false,"reason":"the relay does not come round; the file is damaged","warnings":["96 % full"]}`)
 	r.get("/healthz").wants(200)
 	reasons, warnings = nil, nil
-	r.srv.space = func(string) (store.Space, error) { return store.Space{Free: leastFree - 1}, nil }
+	r.srv.space = func(string) (db.Space, error) { return db.Space{Free: leastFree - 1}, nil }
 	if r.db.OnServer() { // which does not use this machine's disk
 		r.get("/readyz").wants(200)
 	} else {
 		r.get("/readyz").is(503, `{"ready":false,"reason":"the disk is full"}`)
 	}
-	r.srv.space = func(string) (store.Space, error) { return store.Space{}, errors.New("unknown") }
+	r.srv.space = func(string) (db.Space, error) { return db.Space{}, errors.New("unknown") }
 	r.get("/readyz").wants(200)
 	if a := r.do("HEAD", "/healthz", ""); a.status != 200 || a.body != "" {
 		t.Errorf("HEAD: %d %q", a.status, a.body)

@@ -5,7 +5,9 @@ import (
 	"testing"
 
 	"comanda/handlers/receipt"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/retain"
+	"comanda/store/views"
 )
 
 func TestPostPrunedTicket(t *testing.T) {
@@ -16,11 +18,11 @@ func TestPostPrunedTicket(t *testing.T) {
 	r.act("/api/tickets", receiptTicket).wants(201)
 	r.act("/api/tickets", unwanted).wants(201)
 	r.act("/api/tickets/2/discard", `{"reason":"not wanted"}`).wants(200)
-	err := db.Update(t.Context(), func(tx *store.Tx) error { _, err := tx.Remember(1, "receipt", "remote"); return err })
+	err := db.Update(t.Context(), func(tx *outbox.Tx) error { _, err := tx.Remember(1, "receipt", "remote"); return err })
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := db.Prune(t.Context(), store.Pruning{Seal: receipt.Seal}); err != nil {
+	if _, err := db.Retention.Prune(t.Context(), retain.Pruning{Seal: receipt.Seal}); err != nil {
 		t.Fatal(err)
 	}
 	r.act("/api/tickets", receiptTicket).wants(200, `"pruned":true`, `"id":1`, `"status":"done"`)
@@ -30,8 +32,8 @@ func TestPostPrunedTicket(t *testing.T) {
 	if n := r.count(`SELECT count(*) FROM outbox`); n != 0 {
 		t.Errorf("%d tickets", n)
 	}
-	err = db.View(t.Context(), func(tx *store.Tx) error {
-		story, err := tx.Story("O")
+	err = db.View(t.Context(), func(tx *outbox.Tx) error {
+		story, err := views.In(tx).Story("O")
 		if _, open := receipt.Seal(story); open != "" {
 			t.Errorf("the audit trail says: %s", open)
 		}

@@ -12,7 +12,8 @@ import (
 	"comanda/handlers/internal/till/printing"
 	"comanda/handlers/internal/till/printing/printertest"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
 )
 
 // printingCounter is a counter whose first till has a printer with a drawer.
@@ -36,8 +37,8 @@ func withPrinter(t *testing.T, open func(*testing.T, ...func(*Options)) *counter
 		o.Console = pages
 		o.Printing = pages.Printing()
 	})
-	c.update(func(tx *store.Tx) error {
-		return tx.SetTillPrinter(store.TillPrinter{Till: "1", Address: printer.Address, Columns: 32, DrawerPin: 2}, "test")
+	c.update(func(tx *outbox.Tx) error {
+		return journal.In(tx).SetTillPrinter(journal.Printer{Till: "1", Address: printer.Address, Columns: 32, DrawerPin: 2}, "test")
 	})
 	return printingCounter{c, printer}
 }

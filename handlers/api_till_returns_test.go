@@ -59,7 +59,7 @@ func TestReturnOfAForgottenCustomer(t *testing.T) {
 	sale := c.sell("account", "A 5")
 	c.act("till/payments", `"customer_id":"lupe","amount":"600"`).wants(201)
 	c.carryOut()
-	if _, err := c.db.Forget(t.Context(), "lupe", "test", receipt.Seal); err != nil {
+	if _, err := c.db.Retention.Forget(t.Context(), "lupe", "test", receipt.Seal); err != nil {
 		t.Fatal(err)
 	}
 	reads(t, c.back(sale, "1").entry().Payments, "[{cash 120.00}]")

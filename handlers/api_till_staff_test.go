@@ -11,8 +11,9 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/schema/till"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 // Every user of these tests has this PIN.
@@ -81,8 +82,8 @@ func (r *rig) hireWithPINs() {
 	r.hire()
 	r.logInAs("owner")
 	for _, name := range []string{"owner", "eva"} {
-		r.update(func(tx *store.Tx) error {
-			_, err := tx.SetPIN(name, staffPINHash(), "test")
+		r.update(func(tx *outbox.Tx) error {
+			_, err := login.In(tx).SetPIN(name, staffPINHash(), "test")
 			return err
 		})
 	}
@@ -91,8 +92,8 @@ func (r *rig) hireWithPINs() {
 // logInAs opens the session NAME-session.
 func (r *rig) logInAs(name string) {
 	r.t.Helper()
-	r.update(func(tx *store.Tx) error {
-		_, err := tx.BeginSession(store.NewSession{Secret: sha256.Sum256([]byte(name + "-session")), Account: name, Password: "$argon2id$", Who: "test"})
+	r.update(func(tx *outbox.Tx) error {
+		_, err := login.In(tx).BeginSession(login.NewSession{Secret: sha256.Sum256([]byte(name + "-session")), Account: name, Password: "$argon2id$", Who: "test"})
 		return err
 	})
 }
@@ -154,9 +155,9 @@ func TestRightsOfCashiersAndTokens(t *testing.T) {
 		c.owner.call("PUT", "till/rights", `{`+userEva+`,`+bad+`}`).wants(400)
 	}
 
-	c.update(func(tx *store.Tx) error {
-		_, userErr := tx.RemoveAccount("eva", "test")
-		_, tokenErr := tx.RevokeToken("tablet", "test")
+	c.update(func(tx *outbox.Tx) error {
+		_, userErr := login.In(tx).RemoveAccount("eva", "test")
+		_, tokenErr := login.In(tx).RevokeToken("tablet", "test")
 		return errors.Join(userErr, tokenErr)
 	})
 	c.hire()
@@ -192,7 +193,9 @@ func TestApprovalCoversOneAct(t *testing.T) {
 
 func TestSwitchByPIN(t *testing.T) {
 	c := newStaffedCounter(t)
-	c.update(func(tx *store.Tx) error { return tx.SetAccount("rosa", store.RoleView, "$argon2id$", "test") })
+	c.update(func(tx *outbox.Tx) error {
+		return login.In(tx).SetAccount("rosa", login.RoleView, "$argon2id$", "test")
+	})
 	c.logInAs("rosa")
 	clerk{rig: c.rig}.switchTo("owner", staffPIN).wants(401)
 	clerk{c.rig, []string{"Cookie", "comanda_session=rosa-session"}}.switchTo("eva", staffPIN).wants(403)

@@ -11,9 +11,11 @@ import (
 
 	"comanda/handlers/triage"
 	"comanda/schema/till"
-	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // Scenes of a sale in which other tills went wrong.
@@ -168,11 +170,11 @@ func TestRepeatOnAFullDisk(t *testing.T) {
 	t.Parallel()
 	pgtest.FileOnly(t, "the ballast")
 	var full atomic.Bool
-	db := storetest.New(t, store.Options{Ballast: true, Space: func(dir string) (store.Space, error) {
+	db := storetest.New(t, db.Options{Ballast: true, Space: func(dir string) (db.Space, error) {
 		if full.Load() {
-			return store.Space{Total: 1 << 40}, nil
+			return db.Space{Total: 1 << 40}, nil
 		}
-		return store.SpaceUnder(dir)
+		return db.SpaceUnder(dir)
 	}})
 	c := newCounter(t, func(o *Options) { o.DB = db })
 	acts := [][2]string{{"till/sales", cartOf("account", "A 1")}, {"till/payments", `"customer_id":"lupe","amount":"1"`}}
@@ -287,7 +289,7 @@ func TestDrawer(t *testing.T) {
 // What was paid at the till goes back at the till.
 func TestSaleGetsNoRefundTicket(t *testing.T) {
 	t.Parallel()
-	c := newCounter(t, func(o *Options) { o.LedgerTypes = map[string]string{store.TicketIssueRefund: store.LedgerRefund} })
+	c := newCounter(t, func(o *Options) { o.LedgerTypes = map[string]string{outbox.TicketIssueRefund: outbox.LedgerRefund} })
 	sale := c.sell("card", "A 2", "B 1")
 	order := "orders/" + sale.OrderID
 	c.act(order+"/refunds", `"amount":"10"`).wants(409, "at_till")
@@ -295,11 +297,11 @@ func TestSaleGetsNoRefundTicket(t *testing.T) {
 	c.act(order+"/acts", `"do":"cancel"`).wants(409, "at_till")
 	c.act(order+"/acts", `"do":"note","amount":"10"`).wants(409, "at_till")
 	c.send("tickets", `{"aggregate_id":"`+sale.OrderID+`","effect_type":"issue_refund","idempotency_key":"refund:`+sale.OrderID+`","payload":{"amount":1,"currency":"MXN"}}`).wants(409)
-	c.claim(func(tx *store.Tx, token string, lines []store.Ticket) error {
-		if _, err := tx.SettleLocal(token, lines[:1], store.LedgerInventory); err != nil {
+	c.claim(func(tx *outbox.Tx, token string, lines []outbox.Ticket) error {
+		if _, err := tx.SettleLocal(token, lines[:1], outbox.LedgerInventory); err != nil {
 			return err
 		}
-		_, err := tx.BuryLine(token, lines[1].ID, "sold out")
+		_, err := shop.In(tx).BuryLine(token, lines[1].ID, "sold out")
 		return err
 	})
 	c.has("A", "8")

@@ -7,31 +7,35 @@ import (
 	"testing"
 
 	"comanda/handlers/acts"
-	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/centre"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // mails adds n tickets of an own effect to an aggregate. Their keys are the aggregate, a dash and a number from 0.
 func (r *rig) mails(aggregate string, n int, payload string) {
 	r.t.Helper()
-	tickets := make([]store.NewTicket, n)
+	tickets := make([]outbox.NewTicket, n)
 	for i := range tickets {
-		tickets[i] = store.NewTicket{OrderID: aggregate, EffectType: "mail", Payload: payload, Key: fmt.Sprint(aggregate, "-", i)}
+		tickets[i] = outbox.NewTicket{OrderID: aggregate, EffectType: "mail", Payload: payload, Key: fmt.Sprint(aggregate, "-", i)}
 	}
-	r.write(func(tx *store.Tx) error { _, err := tx.InsertTickets(tickets...); return err })
+	r.write(func(tx *outbox.Tx) error { _, err := tx.InsertTickets(tickets...); return err })
 }
 
-func (r *rig) write(fn func(*store.Tx) error) {
+func (r *rig) write(fn func(*outbox.Tx) error) {
 	r.t.Helper()
 	if err := r.srv.opt.DB.Update(r.t.Context(), fn); err != nil {
 		r.t.Fatal(err)
 	}
 }
 
-func (r *rig) succeeds(id int64) (end store.Settled) {
+func (r *rig) succeeds(id int64) (end outbox.Settled) {
 	r.t.Helper()
-	r.write(func(tx *store.Tx) (err error) { end, err = tx.Remember(id, "mail", "remote"); return err })
+	r.write(func(tx *outbox.Tx) (err error) { end, err = tx.Remember(id, "mail", "remote"); return err })
 	return end
 }
 
@@ -44,8 +48,8 @@ func (r *rig) wantsCount(want int64, query string) {
 
 // ticketPage is a page of GET /api/tickets.
 type ticketPage struct {
-	page[store.Ticket]
-	Pruned *store.PrunedKey
+	page[outbox.Ticket]
+	Pruned *outbox.PrunedKey
 }
 
 func TestFindTicket(t *testing.T) {
@@ -97,7 +101,7 @@ func TestGiveUpInDoubt(t *testing.T) {
 	r.act("/api/tickets/1/discard", `{"reason":"poison","seen":{"1":"pending.0.0"}}`).wants(200, `"status":"discarded"`, "may have happened: poison")
 	r.wantsCount(0, `SELECT count(*) FROM turns`)
 
-	if end := r.succeeds(1); end != store.Done {
+	if end := r.succeeds(1); end != outbox.Done {
 		t.Errorf("its late success is %s", end)
 	}
 	r.get("/api/tickets/1").wants(200, `"status":"done"`, `"detail":""`)
@@ -105,7 +109,7 @@ func TestGiveUpInDoubt(t *testing.T) {
 	r.wantsCount(0, `SELECT sum(n) FROM ticket_counts WHERE status = 'discarded'`)
 
 	r.act("/api/tickets/2/discard", `{"reason":"not wanted"}`).wants(200, `"detail":"not wanted"`)
-	if end := r.succeeds(2); end != store.TooLate {
+	if end := r.succeeds(2); end != outbox.TooLate {
 		t.Errorf("the success of a ticket that was not in doubt is %s", end)
 	}
 }
@@ -131,8 +135,8 @@ func TestResendAndKeysOfTheApplication(t *testing.T) {
 	r.mails("ana", 1, "{}")
 	r.succeeds(1)
 	adds := func(key string) (added int) {
-		r.write(func(tx *store.Tx) (err error) {
-			added, err = tx.InsertTickets(store.NewTicket{OrderID: "ana", EffectType: "mail", Payload: "{}", Key: key})
+		r.write(func(tx *outbox.Tx) (err error) {
+			added, err = tx.InsertTickets(outbox.NewTicket{OrderID: "ana", EffectType: "mail", Payload: "{}", Key: key})
 			return err
 		})
 		return added
@@ -156,7 +160,10 @@ func TestCentreResendsItsOwnTicket(t *testing.T) {
 	r := newHandsRig(t)
 	r.mails("norte:7", 1, "{}")
 	r.succeeds(1)
-	r.write(func(tx *store.Tx) error { _, err := tx.AddBox("norte", [32]byte{1}, "test"); return err })
+	r.write(func(tx *outbox.Tx) error {
+		_, err := centre.In(tx).AddBox("norte", [32]byte{1}, "test")
+		return err
+	})
 	r.act("/api/tickets/1/resend", `{}`).wants(201, `"aggregate_id":"norte:7"`)
 }
 
@@ -165,7 +172,7 @@ func TestStoryIsBounded(t *testing.T) {
 	ofSize := func(n int) string { return `"` + strings.Repeat("x", n-2) + `"` }
 	r.mails("ana", 1, ofSize(65537))
 	r.mails("ana", 66, ofSize(65536))
-	var story store.Story
+	var story views.Story
 	r.get("/api/orders/ana").wants(200).into(&story)
 	if len(story.Tickets) != 66 {
 		t.Fatalf("%d tickets", len(story.Tickets))
@@ -183,24 +190,24 @@ func TestOnlyListsOmitALongPayload(t *testing.T) {
 	long := `{"amount":2,"currency":"MXN","note":"` + strings.Repeat("x", 70_000) + `"}`
 	r.mails("ana", 2, long)
 	r.state(1, "dead", false)
-	r.write(func(tx *store.Tx) error {
-		stuck, err := tx.StuckTickets()
+	r.write(func(tx *outbox.Tx) error {
+		stuck, err := views.In(tx).StuckTickets()
 		if err != nil {
 			return err
 		}
-		waiting, err := tx.WaitingTickets()
+		waiting, err := views.In(tx).WaitingTickets()
 		if err != nil {
 			return err
 		}
 		if read := len(stuck[0].Payload) + len(waiting[0].Payload); read > 0 {
 			t.Errorf("%d bytes of payloads were read", read)
 		}
-		retry := store.TicketAct{Do: store.ActRetry, Who: "ana"}
-		checked, err := tx.MayAct(1, retry)
+		retry := operator.TicketAct{Do: outbox.ActRetry, Who: "ana"}
+		checked, err := shop.Operator(tx).MayAct(1, retry)
 		if err != nil {
 			return err
 		}
-		retried, err := tx.Act(1, retry)
+		retried, err := shop.Operator(tx).Act(1, retry)
 		if checked.Payload != long || retried.Payload != long {
 			t.Errorf("a check returns %d bytes of the payload, and an act %d", len(checked.Payload), len(retried.Payload))
 		}
@@ -210,8 +217,8 @@ func TestOnlyListsOmitALongPayload(t *testing.T) {
 	// A copy needs the whole payload, and a refund's money counts whatever stands beside it.
 	r.succeeds(2)
 	r.act("/api/tickets/2/resend", `{}`).wants(201, strings.Repeat("x", 70_000))
-	r.write(func(tx *store.Tx) error {
-		_, err := tx.InsertTickets(store.NewTicket{OrderID: "A", EffectType: store.TicketIssueRefund, Payload: long, Key: "refund:A"})
+	r.write(func(tx *outbox.Tx) error {
+		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "A", EffectType: outbox.TicketIssueRefund, Payload: long, Key: "refund:A"})
 		return err
 	})
 	r.act("/api/tickets/discard?preview=1", `{"ids":[4],"reason":"r"}`).wants(200, "MXN in all")
@@ -291,13 +298,13 @@ func TestListsShortenLongIDs(t *testing.T) {
 	r := newHandsRig(t)
 	long := strings.Repeat("A", 200_000)
 	longest := long[:4096]
-	r.write(func(tx *store.Tx) error {
+	r.write(func(tx *outbox.Tx) error {
 		_, err := tx.InsertTickets(
-			store.NewTicket{OrderID: long + "1", EffectType: "mail", Payload: "{}", Key: "1"},
-			store.NewTicket{OrderID: long + "2", EffectType: "mail", Payload: "{}", Key: "2"},
-			store.NewTicket{OrderID: "ana", EffectType: "mail", Payload: "{}", Key: long},
-			store.NewTicket{OrderID: "ana", EffectType: long, Payload: "{}", Key: "4"},
-			store.NewTicket{OrderID: longest, EffectType: "mail", Payload: "{}", Key: longest})
+			outbox.NewTicket{OrderID: long + "1", EffectType: "mail", Payload: "{}", Key: "1"},
+			outbox.NewTicket{OrderID: long + "2", EffectType: "mail", Payload: "{}", Key: "2"},
+			outbox.NewTicket{OrderID: "ana", EffectType: "mail", Payload: "{}", Key: long},
+			outbox.NewTicket{OrderID: "ana", EffectType: long, Payload: "{}", Key: "4"},
+			outbox.NewTicket{OrderID: longest, EffectType: "mail", Payload: "{}", Key: longest})
 		return err
 	})
 	r.succeeds(3)
@@ -328,7 +335,7 @@ func TestStoryHasOnlyItsNewestRows(t *testing.T) {
 	r := newHandsRig(t)
 	r.mails("ana & eva", 500, "{}")
 	var story struct {
-		store.Story
+		views.Story
 		AllTickets string `json:"all_tickets"`
 	}
 	const path = "/api/orders/ana%20&%20eva"

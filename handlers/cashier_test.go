@@ -8,9 +8,11 @@ import (
 	"testing"
 
 	"comanda/handlers/access"
-	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/centre"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 const cashierToken = "comanda_CASHIER"
@@ -29,18 +31,18 @@ var cashiersRoutes = []string{
 // hire makes an owner, and a cashier with a token and a session.
 func (r *rig) hire() {
 	r.t.Helper()
-	r.update(func(tx *store.Tx) error {
+	r.update(func(tx *outbox.Tx) error {
 		const password = "$argon2id$"
-		if err := tx.SetAccount("owner", store.RoleOperate, password, "test"); err != nil {
+		if err := login.In(tx).SetAccount("owner", login.RoleOperate, password, "test"); err != nil {
 			return err
 		}
-		if err := tx.SetAccount("eva", store.RoleCashier, password, "test"); err != nil {
+		if err := login.In(tx).SetAccount("eva", login.RoleCashier, password, "test"); err != nil {
 			return err
 		}
-		if _, err := tx.AddToken("tablet", store.RoleCashier, sha256.Sum256([]byte(cashierToken)), "test"); err != nil {
+		if _, err := login.In(tx).AddToken("tablet", login.RoleCashier, sha256.Sum256([]byte(cashierToken)), "test"); err != nil {
 			return err
 		}
-		_, err := tx.BeginSession(store.NewSession{Secret: sha256.Sum256([]byte("cashier-session")), Account: "eva", Password: password, Who: "test"})
+		_, err := login.In(tx).BeginSession(login.NewSession{Secret: sha256.Sum256([]byte("cashier-session")), Account: "eva", Password: password, Who: "test"})
 		return err
 	})
 }
@@ -79,22 +81,24 @@ func TestCashierSendsNoOrder(t *testing.T) {
 	r.hire()
 	r.fromPage(tillPage, "/webhooks/orders", contractBody, bearer(cashierToken)...).problem(401, "unsigned")
 	r.do("POST", "/webhooks/orders", contractBody, "Content-Type", "application/json", "Cookie", "comanda_session=cashier-session").problem(401, "unsigned")
-	r.do("POST", store.ReportsPath, "{}", bearer(cashierToken)...).wants(401)
+	r.do("POST", centre.ReportsPath, "{}", bearer(cashierToken)...).wants(401)
 	r.holds(0, 0, 0)
 }
 
 // A cashier overrules the owner's choice in a running server, and removing the last one opens nothing.
 func TestCashierSwitchesLoginOn(t *testing.T) {
 	r := newRig(t)
-	open := func(tx *store.Tx) error { return tx.ChooseLocalLogin(store.LocalLoginOptional, "test") }
+	open := func(tx *outbox.Tx) error {
+		return login.In(tx).ChooseLocalLogin(login.LocalLoginOptional, "test")
+	}
 	r.update(open)
 	r.get("/api/stats").wants(200)
 	r.hire()
 	r.get("/api/stats").problem(401, access.LoginRequired)
 	r.get("/healthz").wants(200)
-	r.update(func(tx *store.Tx) error { _, err := tx.RemoveAccount("eva", "test"); return err })
+	r.update(func(tx *outbox.Tx) error { _, err := login.In(tx).RemoveAccount("eva", "test"); return err })
 	r.get("/api/stats").problem(401, access.LoginRequired)
-	r.update(func(tx *store.Tx) error { _, err := tx.RevokeToken("tablet", "test"); return err })
+	r.update(func(tx *outbox.Tx) error { _, err := login.In(tx).RevokeToken("tablet", "test"); return err })
 	r.get("/api/stats").problem(401, access.LoginRequired)
 	r.update(open)
 	r.get("/api/stats").wants(200)

@@ -12,8 +12,10 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/console"
 	"comanda/handlers/metrics"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/login"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // newBox is a server that listens for its set-up.
@@ -77,10 +79,12 @@ func (b newBox) wants(w *httptest.ResponseRecorder, status int, text string) {
 }
 
 func (b newBox) addOwner() {
-	b.update(func(tx *store.Tx) error { return tx.SetAccount("ana", store.RoleOperate, "$argon2id$", "test") })
+	b.update(func(tx *outbox.Tx) error {
+		return login.In(tx).SetAccount("ana", login.RoleOperate, "$argon2id$", "test")
+	})
 }
 
-func addSource(tx *store.Tx) error { return tx.PutSource(store.Source{Name: "shop"}) }
+func addSource(tx *outbox.Tx) error { return shop.In(tx).PutSource(shop.Source{Name: "shop"}) }
 
 func TestOnlyTheCodesPage(t *testing.T) {
 	testrun.Slow(t, "tries every route")
@@ -134,8 +138,8 @@ func TestTheCodeEndsWithTheFirstAccount(t *testing.T) {
 	b.wants(second.send(b.srv, "GET", "/api/stats"), 401, "")
 	b.wants(b.send(phone("9"), "/code", "code="+b.code), 401, "set up already")
 
-	b.update(func(tx *store.Tx) error {
-		_, err := tx.RemoveAccount("ana", "test")
+	b.update(func(tx *outbox.Tx) error {
+		_, err := login.In(tx).RemoveAccount("ana", "test")
 		return err
 	})
 	b.wants(b.send(phone("9"), "/code", "code="+b.code), 403, "not the code")

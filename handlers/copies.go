@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // The limits for counting repeats of accepted events: how often counts are written, and for how many events.
@@ -24,8 +26,8 @@ type copies struct {
 	under sync.WaitGroup
 
 	mu     sync.Mutex
-	seen   map[string]store.Copies // by event
-	timer  *time.Timer             // of the next flush, if anything was seen
+	seen   map[string]shop.Copies // by event
+	timer  *time.Timer            // of the next flush, if anything was seen
 	closed bool
 }
 
@@ -39,10 +41,10 @@ func (c *copies) note(eventID string) {
 		return
 	}
 	if !found {
-		known = store.Copies{EventID: eventID, FirstAt: now}
+		known = shop.Copies{EventID: eventID, FirstAt: now}
 	}
 	if len(c.seen) == 0 {
-		c.seen = map[string]store.Copies{}
+		c.seen = map[string]shop.Copies{}
 		c.under.Add(1)
 		c.timer = time.AfterFunc(copiesEvery, func() { defer c.under.Done(); c.flush() })
 	}
@@ -61,9 +63,9 @@ func (c *copies) flush() {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), copiesWait)
 	defer cancel()
-	err := c.db.Update(ctx, func(tx *store.Tx) error {
+	err := c.db.Update(ctx, func(tx *outbox.Tx) error {
 		for _, one := range seen {
-			if err := tx.NoteCopies(one); err != nil {
+			if err := shop.In(tx).NoteCopies(one); err != nil {
 				return err
 			}
 		}

@@ -4,7 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 // Copies of an accepted event stand in the story of its order, counted; so do bodies that were refused under its id.
@@ -16,8 +17,8 @@ func TestCopiesAreInTheStory(t *testing.T) {
 	}
 	r.post(strings.Replace(body, `"1.00"`, `"2.00"`, 1)).problem(422, "event-id-reused")
 	_ = r.srv.Close()
-	var story store.Story
-	err := r.db.View(t.Context(), func(tx *store.Tx) (err error) { story, err = tx.Story("ORD-1"); return err })
+	var story views.Story
+	err := r.db.View(t.Context(), func(tx *outbox.Tx) (err error) { story, err = views.In(tx).Story("ORD-1"); return err })
 	if err != nil || len(story.Copies) != 1 || story.Copies[0].Copies != 3 || len(story.Refused) != 1 {
 		t.Fatalf("%+v, %+v, %v", story.Copies, story.Refused, err)
 	}

@@ -9,7 +9,8 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/inbox"
 	"comanda/handlers/internal/web/httpjson"
-	"comanda/store"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 const (
@@ -27,9 +28,9 @@ func tillRig(t *testing.T, senders ...Sender) *rig {
 
 func (r *rig) tokens() {
 	r.t.Helper()
-	for role, token := range map[string]string{store.RoleView: viewToken, store.RoleOperate: operateToken, store.RoleSend: sendToken} {
-		r.update(func(tx *store.Tx) error {
-			_, err := tx.AddToken(role, role, sha256.Sum256([]byte(token)), "test")
+	for role, token := range map[string]string{login.RoleView: viewToken, login.RoleOperate: operateToken, login.RoleSend: sendToken} {
+		r.update(func(tx *outbox.Tx) error {
+			_, err := login.In(tx).AddToken(role, role, sha256.Sum256([]byte(token)), "test")
 			return err
 		})
 	}
@@ -63,7 +64,7 @@ func TestTillSendsAnOrder(t *testing.T) {
 	if !strings.Contains(r.log.String(), `"who":"token send from 127.0.0.1"`) {
 		t.Error("the log doesn't name the token")
 	}
-	r.update(func(tx *store.Tx) error { _, err := tx.RevokeToken("send", "test"); return err })
+	r.update(func(tx *outbox.Tx) error { _, err := login.In(tx).RevokeToken("send", "test"); return err })
 	r.fromPage(tillPage, "/webhooks/orders", contractBody, bearer(sendToken)...).problem(401, "unsigned")
 }
 

@@ -18,9 +18,9 @@ import (
 
 	"comanda/handlers/strictjson"
 	"comanda/handlers/triage"
-	"comanda/store"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
 )
 
 // lender is a credit source of the tests, on a real listener.
@@ -425,7 +425,7 @@ func TestCreditAnswerComesTooLate(t *testing.T) {
 		_, _ = io.WriteString(w, `{"credit_ok":true}`)
 	})
 	r, _ := askedOver(t, triage.RemoteCreditConfig{URL: l.URL, Timeout: 10 * time.Second})
-	db, err := storetest.Open(t, r.db.Path(), store.Options{})
+	db, err := storetest.Open(t, r.db.Path(), db.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,8 +17,9 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/inbox"
 	"comanda/handlers/source"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 const stripeSecret = "whsec_0123456789abcdef0123456789abcdef"
@@ -71,7 +72,7 @@ func (r *rig) restartedWith(s *inbox.Source) *rig {
 	return other
 }
 
-func (r *rig) view(fn func(*store.Tx) error) {
+func (r *rig) view(fn func(*outbox.Tx) error) {
 	r.t.Helper()
 	if err := r.db.View(r.t.Context(), fn); err != nil {
 		r.t.Fatal(err)
@@ -79,11 +80,11 @@ func (r *rig) view(fn func(*store.Tx) error) {
 }
 
 // lastDelivery checks the newest delivery's state and a part of its reason, and how many tickets there are.
-func (r *rig) lastDelivery(state, reason string, tickets int64) store.Delivery {
+func (r *rig) lastDelivery(state, reason string, tickets int64) shop.Delivery {
 	r.t.Helper()
-	var newest []store.Delivery
-	r.view(func(tx *store.Tx) (err error) {
-		newest, err = tx.Deliveries("", "", 0, 1)
+	var newest []shop.Delivery
+	r.view(func(tx *outbox.Tx) (err error) {
+		newest, err = shop.In(tx).Deliveries("", "", 0, 1)
 		return err
 	})
 	d, n := newest[0], r.count(`SELECT count(*) FROM outbox`)
@@ -112,7 +113,7 @@ func TestWebhookAddsItsTickets(t *testing.T) {
 	r.serve(stripeRequest("/webhooks/stripe/orders", paid, stripeSecret, time.Now())).wants(404)
 
 	r.webhook(paid).wants(200, "received")
-	r.lastDelivery(store.DeliveryDecided, "paid:pi_1", 1)
+	r.lastDelivery(shop.DeliveryDecided, "paid:pi_1", 1)
 	const payload = `{"data":{"amount":9007199254740993,"currency":"eur","id":"pi_1"},"run":"checkout:pi_1","signal":"payment"}`
 	const asked = `SELECT count(*) FROM outbox WHERE effect_type = 'comanda.signal' AND aggregate_id = 'cart-pi_1' AND payload = $1`
 	if r.count(asked, payload) != 1 {
@@ -120,19 +121,19 @@ func TestWebhookAddsItsTickets(t *testing.T) {
 	}
 	r.webhook(paid).wants(200, "duplicate")
 	r.webhook(paymentEvent("evt_2", "pi_1", 9007199254740993)).wants(200, "received")
-	known := r.lastDelivery(store.DeliveryKnown, "paid:pi_1", 1)
+	known := r.lastDelivery(shop.DeliveryKnown, "paid:pi_1", 1)
 	if known.News != "" {
 		t.Errorf("its tickets' keys pass for news of a refund: %s", known.News)
 	}
 	r.webhook(paymentEvent("evt_3", "pi_1", 5)).wants(200)
-	aside := r.lastDelivery(store.DeliveryAside, `has the key "paid:pi_1" and other content`, 1)
+	aside := r.lastDelivery(shop.DeliveryAside, `has the key "paid:pi_1" and other content`, 1)
 	if fmt.Sprint(aside.TicketKeys) != "[paid:pi_1]" {
 		t.Errorf("it is linked to the tickets %q", aside.TicketKeys)
 	}
 	r.webhook(`{"type":"payment_intent.succeeded","data":{"object":{"id":"pi_of_another_application","metadata":{}}}}`).wants(200)
-	r.lastDelivery(store.DeliverySkipped, "payment_intent.succeeded", 1)
+	r.lastDelivery(shop.DeliverySkipped, "payment_intent.succeeded", 1)
 
-	r.view(func(tx *store.Tx) error {
+	r.view(func(tx *outbox.Tx) error {
 		all, err := acts.Sources(tx, nil)
 		if len(all) != 1 || !all[0].AddsTickets || fmt.Sprint(all[0].Counts) != "map[aside:1 decided:1 known:1 skipped:1]" {
 			t.Errorf("the sources are %+v", all)
@@ -146,7 +147,7 @@ func TestWebhookWithABadTicketAddsNone(t *testing.T) {
 	base := newClosedRig(t)
 	const two = `ticket(mail("taken")), ticket(mail("later") + {not_before: "2100-01-01T00:00:00Z"})`
 	base.restartedWith(ticketSource(t, mail+two)).webhook(`{}`)
-	base.lastDelivery(store.DeliveryDecided, "taken, later", 2)
+	base.lastDelivery(shop.DeliveryDecided, "taken, later", 2)
 	if base.count(`SELECT count(*) FROM outbox WHERE not_before = 4102444800000`) != 1 {
 		t.Error("not_before is lost")
 	}
@@ -171,13 +172,13 @@ func TestWebhookWithABadTicketAddsNone(t *testing.T) {
 	} {
 		r := base.restartedWith(ticketSource(t, mail+`ticket(mail("good")), `+c.second))
 		r.webhook(fmt.Sprintf("{\"n\":%d,\"stray\":\"\xe9x\"}", i)).wants(200, "received")
-		r.lastDelivery(store.DeliveryAside, c.reason, 2)
+		r.lastDelivery(shop.DeliveryAside, c.reason, 2)
 	}
 	r := base.restartedWith(ticketSource(t, `empty`))
 	r.webhook(`[]`).wants(200)
-	r.lastDelivery(store.DeliveryAside, "no result", 2)
+	r.lastDelivery(shop.DeliveryAside, "no result", 2)
 	r.webhook("\x00no JSON").wants(200)
-	r.lastDelivery(store.DeliveryAside, "no JSON", 2)
+	r.lastDelivery(shop.DeliveryAside, "no JSON", 2)
 }
 
 func TestMendedMappingAddsTicketsOnlyForRetriedWebhooks(t *testing.T) {
@@ -186,7 +187,7 @@ func TestMendedMappingAddsTicketsOnlyForRetriedWebhooks(t *testing.T) {
 	for _, body := range []string{closed, retried} {
 		broken.webhook(body).wants(200)
 		act := acts.DeliveryAct{Close: body == closed, Who: "ana", Sources: []string{"stripe"}}
-		act.IDs = []int64{broken.lastDelivery(store.DeliveryAside, "not yet", 0).ID}
+		act.IDs = []int64{broken.lastDelivery(shop.DeliveryAside, "not yet", 0).ID}
 		if _, err := act.Carry(t.Context(), broken.db); err != nil {
 			t.Fatal(err)
 		}
@@ -196,7 +197,7 @@ func TestMendedMappingAddsTicketsOnlyForRetriedWebhooks(t *testing.T) {
 	r := broken.restartedWith(s)
 	r.webhook(closed).wants(200, "duplicate")
 	r.settle()
-	r.lastDelivery(store.DeliveryDecided, "paid:pi_2", 1)
+	r.lastDelivery(shop.DeliveryDecided, "paid:pi_2", 1)
 
 	r.exec(`UPDATE deliveries SET settled_at = 1`)
 	said, err := r.srv.Inbox().Forget(t.Context())
@@ -214,12 +215,12 @@ func TestBadPartOfABatchIsSetAsideAlone(t *testing.T) {
 	parts := []string{`{"type":"other"}`, `7`,
 		paymentEvent("evt_1", "pi_1", 5), paymentEvent("evt_2", "pi_1", 6), paymentEvent("evt_3", "pi_2", 5)}
 	r.webhook("[" + strings.Join(parts, ",") + "]").wants(200)
-	last := r.lastDelivery(store.DeliveryDecided, "paid:pi_2", 2)
+	last := r.lastDelivery(shop.DeliveryDecided, "paid:pi_2", 2)
 	if last.Batch == 0 || r.count(`SELECT count(*) FROM deliveries WHERE state = 'aside'`) != 2 {
 		t.Error(r.outcome())
 	}
 	r.webhook("[" + paymentEvent("evt_4", "pi_3", 5) + "]").wants(200)
-	r.lastDelivery(store.DeliveryDecided, "paid:pi_3", 3)
+	r.lastDelivery(shop.DeliveryDecided, "paid:pi_3", 3)
 }
 
 func TestTwoServersAddAWebhooksTicketOnce(t *testing.T) {
@@ -254,7 +255,7 @@ func TestEndlessMappingIsSetAsideBeforeTheResponse(t *testing.T) {
 	testrun.Slow(t, "runs into the limit of time three times")
 	r := newClosedRig(t).restartedWith(ticketSource(t, `until(false; .)`))
 	r.webhook(`{}`).wants(200)
-	r.lastDelivery(store.DeliveryAside, "did not end within 1 s", 0)
+	r.lastDelivery(shop.DeliveryAside, "did not end within 1 s", 0)
 }
 
 func TestSourceWithTicketsIsNoShop(t *testing.T) {
@@ -278,5 +279,5 @@ func TestEqualPartsOfTwoBatchesAreNoRepeats(t *testing.T) {
 	for _, cart := range []string{"a", "b"} {
 		r.webhook(`{"cart":"` + cart + `","events":[{"type":"paid"},{"type":"packed"}]}`).wants(200)
 	}
-	r.lastDelivery(store.DeliveryDecided, "b:packed", 4)
+	r.lastDelivery(shop.DeliveryDecided, "b:packed", 4)
 }

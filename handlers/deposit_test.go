@@ -8,7 +8,8 @@ import (
 	"comanda/handlers/order"
 	"comanda/handlers/replay"
 	"comanda/handlers/triage"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 func TestTheCreditCheckWeighsWhatADepositLeaves(t *testing.T) {
@@ -44,9 +45,9 @@ func TestAnOlderEventWithADepositIsStillADuplicate(t *testing.T) {
 		t.Fatal(err)
 	}
 	digest := o.Digest()
-	r.update(func(tx *store.Tx) error {
+	r.update(func(tx *outbox.Tx) error {
 		d := triage.Decide(o, false)
-		_, err := tx.Record(store.Decision{Event: store.Event{EventID: o.EventID, OrderID: o.OrderID, Body: store.Text(sent), Digest: digest[:], Outcome: "decided"},
+		_, err := shop.In(tx).Record(shop.Decision{Event: shop.Event{EventID: o.EventID, OrderID: o.OrderID, Body: shop.Text(sent), Digest: digest[:], Outcome: "decided"},
 			Order: triage.Row(o, d, "", nil), Tickets: d.Tickets})
 		return err
 	})

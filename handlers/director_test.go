@@ -13,8 +13,10 @@ import (
 
 	"comanda/handlers/triage"
 	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/outbox"
 )
 
 // 200 copies at once: one decision, 199 duplicates, all alike.
@@ -217,7 +219,7 @@ func TestCreditFaultKeepsNothing(t *testing.T) {
 	}
 }
 
-func failing(*store.Tx) (triage.Credit, error) {
+func failing(*outbox.Tx) (triage.Credit, error) {
 	return triage.Credit{}, triage.ErrNoCreditAnswer
 }
 
@@ -288,19 +290,19 @@ func TestDuplicateIsFirstToMeetABusyFile(t *testing.T) {
 // While a new order waits for a file that another program holds, a duplicate does not.
 func TestDuplicateWaitsForNoWriter(t *testing.T) {
 	pgtest.FileOnly(t, "duplicates that need no commit")
-	db, err := store.Open(t.Context(), storetest.Path(t), store.Options{BusyTimeout: time.Minute})
+	database, err := store.Open(t.Context(), storetest.Path(t), db.Options{BusyTimeout: time.Minute})
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = db.Close() })
-	r := newRig(t, func(o *Options) { o.DB = db })
-	r.db = db
+	t.Cleanup(func() { _ = database.Close() })
+	r := newRig(t, func(o *Options) { o.DB = database })
+	r.db = database
 	r.post(contractBody).wants(200)
 	release := r.holdWriteLock()
 	defer release()
 	waits := make(chan reply, 1)
 	go func() { waits <- r.post(body("E", "O", "1", oneLine)) }()
-	for db.Writer().Doing != store.Locked {
+	for database.Writer().Doing != db.Locked {
 		runtime.Gosched()
 	}
 	r.post(contractBody).wants(200, `"duplicate"`)

@@ -9,8 +9,10 @@ import (
 
 	"comanda/handlers/inbox"
 	"comanda/handlers/source"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/login"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // orderWith is an order of 1,000 with further members.
@@ -31,8 +33,8 @@ func besideShop(t *testing.T) func(*Options) {
 // newDoors is a rig with real refunds, in which no customer has credit.
 func newDoors(t *testing.T, change ...func(*Options)) *rig {
 	r := newRig(t, change...)
-	r.update(func(tx *store.Tx) error {
-		_, err := tx.MakeReal([]store.TargetAddress{{Name: store.LedgerRefund, URL: "https://gateway.example/refunds"}}, "test")
+	r.update(func(tx *outbox.Tx) error {
+		_, err := tx.MakeReal([]outbox.TargetAddress{{Name: outbox.LedgerRefund, URL: "https://gateway.example/refunds"}}, "test")
 		return err
 	})
 	if err := r.srv.Inbox().Start(t.Context()); err != nil {
@@ -45,8 +47,8 @@ func newDoors(t *testing.T, change ...func(*Options)) *rig {
 func (r *rig) holding(order, want string) {
 	r.t.Helper()
 	got := ""
-	r.update(func(tx *store.Tx) error {
-		s, err := tx.Statement(order)
+	r.update(func(tx *outbox.Tx) error {
+		s, err := shop.In(tx).Statement(order)
 		for _, q := range s.Questions {
 			got = string(q.Hold)
 		}
@@ -175,8 +177,8 @@ func TestATokenCanHoldTheRefundsOfItsOrders(t *testing.T) {
 	r := newDoors(t, besideShop(t), func(o *Options) { o.AllowOrigins = []string{tillPage} })
 	r.tokens()
 	const holding = "comanda_HOLDS"
-	r.update(func(tx *store.Tx) error {
-		_, err := tx.PutToken(store.Token{Name: "till", Role: store.RoleSend, HoldRefunds: true}, sha256.Sum256([]byte(holding)), "test")
+	r.update(func(tx *outbox.Tx) error {
+		_, err := login.In(tx).PutToken(login.Token{Name: "till", Role: login.RoleSend, HoldRefunds: true}, sha256.Sum256([]byte(holding)), "test")
 		return err
 	})
 	send := func(id, token string) {
@@ -196,8 +198,8 @@ func TestATokenHoldsTheRefundsOfAMappedSourceToo(t *testing.T) {
 		o.Sources = []*inbox.Source{shopSource(t, func(c *source.Config) { c.Credit, c.Unknown = nil, inbox.UnknownRefund })}
 	})
 	r.tokens()
-	r.update(func(tx *store.Tx) error {
-		_, err := tx.PutToken(store.Token{Name: "till", Role: store.RoleSend, HoldRefunds: true}, sha256.Sum256([]byte("comanda_HOLDS")), "test")
+	r.update(func(tx *outbox.Tx) error {
+		_, err := login.In(tx).PutToken(login.Token{Name: "till", Role: login.RoleSend, HoldRefunds: true}, sha256.Sum256([]byte("comanda_HOLDS")), "test")
 		return err
 	})
 	for token, want := range map[string]string{"comanda_HOLDS": "token", sendToken: ""} {

@@ -14,9 +14,10 @@ import (
 	"comanda/handlers/strictjson"
 	"comanda/handlers/triage"
 	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
 )
 
 // contractBody is the example of the contract, byte for byte.
@@ -34,13 +35,13 @@ type rig struct {
 
 func newRig(t testing.TB, change ...func(*Options)) *rig {
 	t.Helper()
-	return newRigWithStore(t, store.Options{}, change...)
+	return newRigWithStore(t, db.Options{}, change...)
 }
 
 // shortBusyTimeout is for a test that holds the write lock until a write gives up.
-var shortBusyTimeout = store.Options{BusyTimeout: pgtest.Either(50*time.Millisecond, time.Second)}
+var shortBusyTimeout = db.Options{BusyTimeout: pgtest.Either(50*time.Millisecond, time.Second)}
 
-func newRigWithStore(t testing.TB, database store.Options, change ...func(*Options)) *rig {
+func newRigWithStore(t testing.TB, database db.Options, change ...func(*Options)) *rig {
 	t.Helper()
 	r := newClosedRigWithStore(t, database, change...)
 	r.http = httptest.NewUnstartedServer(r.srv)
@@ -53,10 +54,10 @@ func newRigWithStore(t testing.TB, database store.Options, change ...func(*Optio
 // newClosedRig has no listener: requests go straight to the handler.
 func newClosedRig(t testing.TB, change ...func(*Options)) *rig {
 	t.Helper()
-	return newClosedRigWithStore(t, store.Options{}, change...)
+	return newClosedRigWithStore(t, db.Options{}, change...)
 }
 
-func newClosedRigWithStore(t testing.TB, database store.Options, change ...func(*Options)) *rig {
+func newClosedRigWithStore(t testing.TB, database db.Options, change ...func(*Options)) *rig {
 	t.Helper()
 	db := storetest.New(t, database)
 	r := &rig{t: t, db: db, log: &testrun.Log{}}

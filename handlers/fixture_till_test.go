@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // counter is a server with articles, and a relay that works only when it is told to.
@@ -99,10 +99,10 @@ func (c *counter) closeAt(counted string) *till.Count {
 }
 
 // claim takes the waiting tickets, as a relay does.
-func (c *counter) claim(then func(tx *store.Tx, token string, tickets []store.Ticket) error) {
+func (c *counter) claim(then func(tx *outbox.Tx, token string, tickets []outbox.Ticket) error) {
 	c.t.Helper()
-	err := c.db.Update(c.t.Context(), func(tx *store.Tx) error {
-		claim, err := tx.Claim(store.ClaimRequest{Holder: "test", Lease: time.Minute, Limit: 100})
+	err := c.db.Update(c.t.Context(), func(tx *outbox.Tx) error {
+		claim, err := tx.Claim(outbox.ClaimRequest{Holder: "test", Lease: time.Minute, Limit: 100})
 		if err != nil {
 			return err
 		}
@@ -116,11 +116,11 @@ func (c *counter) claim(then func(tx *store.Tx, token string, tickets []store.Ti
 // carryOut does the waiting tickets of goods, and then the releases that have waited for those.
 func (c *counter) carryOut() {
 	c.t.Helper()
-	inLedger := map[string]string{store.TicketInventorySync: store.LedgerInventory, store.TicketInventoryRelease: store.LedgerRelease}
+	inLedger := map[string]string{outbox.TicketInventorySync: outbox.LedgerInventory, outbox.TicketInventoryRelease: outbox.LedgerRelease}
 	for range 2 {
-		c.claim(func(tx *store.Tx, token string, tickets []store.Ticket) error {
+		c.claim(func(tx *outbox.Tx, token string, tickets []outbox.Ticket) error {
 			for _, t := range tickets {
-				if _, err := tx.SettleLocal(token, []store.Ticket{t}, inLedger[t.EffectType]); err != nil {
+				if _, err := tx.SettleLocal(token, []outbox.Ticket{t}, inLedger[t.EffectType]); err != nil {
 					return err
 				}
 			}

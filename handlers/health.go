@@ -13,11 +13,13 @@ import (
 	"comanda/handlers/internal/web/httpjson"
 	"comanda/handlers/internal/web/problem"
 	"comanda/schema/trouble"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/doctor"
+	"comanda/store/outbox"
 )
 
 // leastFree is how many bytes the disk must have free for the server to count as ready, as for doctor.
-const leastFree = store.LeastFree
+const leastFree = doctor.LeastFree
 
 // A check of the file waits probeWait for a reader or the writer. Its caller is answered after checkWait even if the check
 // hangs.
@@ -86,13 +88,13 @@ func (s *Server) checkFile() trouble.List {
 
 func (s *Server) whyProbeFailed(err error) trouble.List {
 	switch {
-	case errors.Is(err, store.ErrMoved):
+	case errors.Is(err, db.ErrMoved):
 		return trouble.List{trouble.New(trouble.FileMoved, "")}
-	case errors.Is(err, store.ErrOtherSchema):
+	case errors.Is(err, db.ErrOtherSchema):
 		return trouble.List{trouble.New(trouble.FileUpgraded, "")}
-	case store.FromServer(err):
+	case db.FromServer(err):
 		return trouble.List{problem.ServerFault(err)}
-	case errors.As(err, new(store.NoAnswer)):
+	case errors.As(err, new(outbox.NoAnswer)):
 		return s.opt.DB.Writer().TimedOut(probeWait)
 	}
 	return trouble.List{trouble.New(trouble.CommitFailed, "", "Reason", problem.Of(err).Reason)}
@@ -129,7 +131,7 @@ type fileCheck struct {
 }
 
 // ask returns the result of a check. If that takes too long it returns the writer's state instead.
-func (l *fileChecks) ask(find func() trouble.List, writer func() store.WriterState) trouble.List {
+func (l *fileChecks) ask(find func() trouble.List, writer func() db.WriterState) trouble.List {
 	l.mu.Lock()
 	under := l.under
 	if under == nil {

@@ -5,8 +5,8 @@ import (
 	"os"
 	"testing"
 
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
 )
 
 // With the file moved away no order is promised, and /readyz says so before an order comes.

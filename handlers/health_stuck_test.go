@@ -9,8 +9,9 @@ import (
 	"time"
 
 	"comanda/schema/trouble"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 // The writer is stuck in a transaction and the last commit has failed: readiness asks for a commit that can't
@@ -18,13 +19,13 @@ import (
 func TestReadinessAnswersThoughTheWriterIsStuck(t *testing.T) {
 	r := newRig(t)
 	r.srv.fileChecks.wait = 300 * time.Millisecond
-	if err := r.db.Update(t.Context(), func(*store.Tx) error { return store.ErrFull }); !errors.Is(err, store.ErrFull) {
+	if err := r.db.Update(t.Context(), func(*outbox.Tx) error { return db.ErrFull }); !errors.Is(err, db.ErrFull) {
 		t.Fatal(err) // from now on readiness probes
 	}
 	stuck, release, ended := make(chan struct{}), make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(ended)
-		_ = r.db.Update(context.Background(), func(*store.Tx) error { close(stuck); <-release; return nil })
+		_ = r.db.Update(context.Background(), func(*outbox.Tx) error { close(stuck); <-release; return nil })
 	}()
 	<-stuck
 	for range 3 {
@@ -43,14 +44,14 @@ func TestLookThatNeverEnds(t *testing.T) {
 		l := fileChecks{wait: 50 * time.Millisecond}
 		release, looked := make(chan struct{}), make(chan struct{}, 10)
 		defer close(release)
-		state := store.WriterState{Doing: store.Syncing, For: 12 * time.Second}
+		state := db.WriterState{Doing: db.Syncing, For: 12 * time.Second}
 		for range 3 {
-			if got := l.ask(func() trouble.List { looked <- struct{}{}; <-release; return nil }, func() store.WriterState { return state }).String(); got != "the disk has not answered a write for 12s" {
+			if got := l.ask(func() trouble.List { looked <- struct{}{}; <-release; return nil }, func() db.WriterState { return state }).String(); got != "the disk has not answered a write for 12s" {
 				t.Errorf("said %q", got)
 			}
 		}
-		state = store.WriterState{}
-		if got := l.ask(nil, func() store.WriterState { return state }).String(); !strings.HasPrefix(got, "the disk has not answered for ") {
+		state = db.WriterState{}
+		if got := l.ask(nil, func() db.WriterState { return state }).String(); !strings.HasPrefix(got, "the disk has not answered for ") {
 			t.Errorf("said %q", got)
 		}
 		if len(looked) != 1 {

@@ -16,7 +16,7 @@ import (
 	"comanda/handlers/signature"
 	"comanda/handlers/source"
 	"comanda/handlers/triage"
-	"comanda/store"
+	"comanda/store/shop"
 )
 
 // DefaultSenderConcurrency is how many requests of one sender may be under way. The rest of maxInFlight is for other
@@ -151,7 +151,7 @@ func arrivalFields(a triage.Arrival) (fields []slog.Attr) {
 // signature.
 func (s *Server) doubt(ctx context.Context, g *intake) string {
 	reason := s.opt.ClockDoubt(ctx)
-	if reason == store.ClockUnsynchronised && !g.sender.asksForSignature() {
+	if reason == shop.ClockUnsynchronised && !g.sender.asksForSignature() {
 		return ""
 	}
 	return reason

@@ -25,9 +25,9 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/internal/web/httpjson"
 	"comanda/handlers/signature"
-	"comanda/store"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/shop"
 )
 
 var (
@@ -210,7 +210,7 @@ func TestSignedAsItIsWritten(t *testing.T) {
 
 // With an untrusted clock no signature is too old, repeats stay duplicates, and the event records the doubt.
 func TestClockInDoubt(t *testing.T) {
-	doubt := store.ClockUnsynchronised
+	doubt := shop.ClockUnsynchronised
 	r := newRig(t, asks(senderWith(t, "", shopSecret), senderWith(t, "shop2", otherSecret)), func(o *Options) {
 		o.ClockDoubt = func(context.Context) string { return doubt }
 	})
@@ -218,7 +218,7 @@ func TestClockInDoubt(t *testing.T) {
 	r.send("/webhooks/orders", shopSecret, "msg_1", old, contractBody).wants(200, `"accepted"`)
 	r.send("/webhooks/orders", shopSecret, "msg_1", old, contractBody).wants(200, `"duplicate"`)
 	r.send("/webhooks/orders", otherSecret, "msg_1", old, contractBody).problem(401, "unsigned") // a signature all the same
-	doubt = store.ClockBehindFile
+	doubt = shop.ClockBehindFile
 	r.send("/webhooks/shop2/orders", otherSecret, "msg_1", time.Unix(1, 0), contractBody).wants(200, `"accepted"`)
 	doubt = ""
 	r.send("/webhooks/orders", shopSecret, "msg_2", old, body("E", "O", "1", oneLine)).problem(401, "unsigned")
@@ -229,10 +229,10 @@ func TestClockInDoubt(t *testing.T) {
 
 // Where nothing is signed no age is told by the clock: it is doubted only when its times are surely wrong.
 func TestClockInDoubtUnsigned(t *testing.T) {
-	doubt := store.ClockUnsynchronised
+	doubt := shop.ClockUnsynchronised
 	r := newRig(t, func(o *Options) { o.ClockDoubt = func(context.Context) string { return doubt } })
 	r.post(body("E1", "O1", "1", oneLine)).wants(200)
-	doubt = store.ClockBeforeBuild
+	doubt = shop.ClockBeforeBuild
 	r.post(body("E2", "O2", "1", oneLine)).wants(200)
 	if r.count(`SELECT count(*) FROM events WHERE event_id = 'E1' AND clock_untrusted = '' OR event_id = 'E2' AND clock_untrusted = 'before the build'`) != 2 {
 		t.Error("the events say otherwise of the clock")

@@ -11,7 +11,9 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/login"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // limitedRig has the runs 1 of expense, 2 of checkout, 3 of payout, and 4 of payout as a child of 2. Ticket 5 has not started its payout.
@@ -25,7 +27,7 @@ func limitedRig(t *testing.T) *rig {
 		{Name: "checkout", Steps: []workflow.Step{{Name: "paid", Signal: "payment"}, {Name: "ship", Effect: "pay", Pivot: true}}},
 		{Name: "payout", Steps: []workflow.Step{step}},
 	}
-	r.update(func(tx *store.Tx) error { return tx.SetWorkflows(all, "test") })
+	r.update(func(tx *outbox.Tx) error { return runs.In(tx).SetWorkflows(all, "test") })
 	r.srv.api.LedgerTypes = map[string]string{"expense": "expense", "checkout": "checkout", "payout": "payout", "pay": "pay"}
 	for i, name := range []string{"expense", "checkout", "payout", "payout", "payout", "pay"} {
 		r.postJSON("/api/tickets", ticketJSON(name, fmt.Sprint("k", i+1), `{"of":"`+name+`"}`)).wants(201)
@@ -42,20 +44,20 @@ func ticketJSON(ticketType, key, payload string) string {
 }
 
 // limitedToken returns the header of a new token.
-func (r *rig) limitedToken(name string, limits store.Limits) []string {
+func (r *rig) limitedToken(name string, limits login.Limits) []string {
 	token, secret := access.NewLimitedToken()
-	r.update(func(tx *store.Tx) error {
-		_, err := tx.PutToken(store.Token{Name: name, Role: store.RoleLimited, Limits: &limits}, secret, "test")
+	r.update(func(tx *outbox.Tx) error {
+		_, err := login.In(tx).PutToken(login.Token{Name: name, Role: login.RoleLimited, Limits: &limits}, secret, "test")
 		return err
 	})
 	return []string{"Authorization", "Bearer " + token}
 }
 
 // limitedSession makes a user, logs in, and returns the header of that session.
-func (r *rig) limitedSession(name string, limits store.Limits) []string {
+func (r *rig) limitedSession(name string, limits login.Limits) []string {
 	const password = "correct horse battery"
-	user := store.Account{Name: name, Password: access.HashPassword(password), Limits: &limits}
-	r.update(func(tx *store.Tx) error { return tx.PutAccount(user, "test") })
+	user := login.Account{Name: name, Password: access.HashPassword(password), Limits: &limits}
+	r.update(func(tx *outbox.Tx) error { return login.In(tx).PutAccount(user, "test") })
 	login := r.page("POST", "/login", url.Values{"name": {name}, "password": {password}}.Encode(), nil).wants(303)
 	cookie, _, _ := strings.Cut(login.header.Get("Set-Cookie"), ";")
 	return []string{"Cookie", cookie}
@@ -92,7 +94,7 @@ func (a reply) lacks(texts ...string) {
 // A limited token and a limited user try every route, at the machine itself, on a run that concerns them.
 func TestLimitedLoginAtEveryRoute(t *testing.T) {
 	r := limitedRig(t)
-	limits := store.Limits{Tickets: []string{"expense"}, Signals: []string{"approval"}}
+	limits := login.Limits{Tickets: []string{"expense"}, Signals: []string{"approval"}}
 	want := []string{"GET /", "GET /api/runs", "GET /api/runs/:id", "GET /openapi.json", "GET /runs", "GET /runs/:id", "GET /runs/:id/cancel",
 		"GET /runs/:id/signal", "GET /runs/:id/step", "POST /api/runs/:id/cancel", "POST /api/runs/:id/signal", "POST /api/tickets",
 		"POST /runs/:id/act"}
@@ -119,8 +121,8 @@ func TestLimitedLoginAtEveryRoute(t *testing.T) {
 
 func TestLimitsAtTheAPI(t *testing.T) {
 	r := limitedRig(t)
-	app := r.limitedToken("app", store.Limits{Tickets: []string{"checkout", "expense"}, Signals: []string{"payment"}})
-	manager := r.limitedToken("manager", store.Limits{Signals: []string{"approval"}})
+	app := r.limitedToken("app", login.Limits{Tickets: []string{"checkout", "expense"}, Signals: []string{"payment"}})
+	manager := r.limitedToken("manager", login.Limits{Signals: []string{"approval"}})
 	add := func(key []string, ticketType, payload string) reply {
 		ticketKey := fmt.Sprintf("%x", sha256.Sum256([]byte(ticketType+payload)))
 		return r.postJSON("/api/tickets", ticketJSON(ticketType, ticketKey, payload), key...)
@@ -157,7 +159,7 @@ func TestLimitsAtTheAPI(t *testing.T) {
 	for run, status := range map[string]int{"k3": 403, "k4": 403, "k5": 403, "not-yet": 403} {
 		add(app, "comanda.cancel", `{"run":"`+run+`"}`).wants(status)
 	}
-	payer := r.limitedToken("payer", store.Limits{Tickets: []string{"payout", "pay"}})
+	payer := r.limitedToken("payer", login.Limits{Tickets: []string{"payout", "pay"}})
 	for run, status := range map[string]int{"k4": 403, "k6": 403, "k5": 201} { // a child, a plain ticket, and a run that has not started
 		add(payer, "comanda.cancel", `{"run":"`+run+`"}`).wants(status)
 	}
@@ -184,7 +186,7 @@ func TestLimitsAtTheAPI(t *testing.T) {
 
 func TestLimitsInTheConsole(t *testing.T) {
 	r := limitedRig(t)
-	manager := r.limitedSession("ana", store.Limits{Signals: []string{"approval"}})
+	manager := r.limitedSession("ana", login.Limits{Signals: []string{"approval"}})
 
 	r.page("GET", "/runs", "", manager).wants(200, `href="/runs/1"`).lacks("checkout", "payout", "/settings", "/events")
 	r.page("GET", "/runs?q=k5", "", manager).wants(200).lacks("/tickets/5")
@@ -199,7 +201,7 @@ func TestLimitsInTheConsole(t *testing.T) {
 	r.page("POST", "/runs/1/signal", "name=approval&data="+url.QueryEscape(`{"by":"the owner"}`), manager).wants(303)
 	r.page("GET", "/runs/1", "", manager).wants(200, "approval, sent by: console as ana")
 
-	clerk := r.limitedSession("eva", store.Limits{Tickets: []string{"expense"}})
+	clerk := r.limitedSession("eva", login.Limits{Tickets: []string{"expense"}})
 	r.page("POST", "/runs/1/act", "do=refresh", clerk).wants(403)
 	r.page("POST", "/runs/1/act", "do=cancel", clerk).wants(303)
 	r.wantsCount(1, `SELECT count(*) FROM runs WHERE cancelled = 1`)
@@ -209,7 +211,7 @@ func TestLimitsInTheConsole(t *testing.T) {
 // A process of an earlier release looks a token or a session up by its plain SHA-256, and verifies a password as a PHC string.
 func TestOlderProcessFindsNoLimitedLogin(t *testing.T) {
 	r := limitedRig(t)
-	limits := store.Limits{Tickets: []string{"checkout"}}
+	limits := login.Limits{Tickets: []string{"checkout"}}
 	token := sha256.Sum256([]byte(strings.TrimPrefix(r.limitedToken("app", limits)[1], "Bearer ")))
 	_, sessionKey, _ := strings.Cut(r.limitedSession("ana", limits)[1], "=")
 	session := sha256.Sum256([]byte(sessionKey))

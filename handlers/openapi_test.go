@@ -27,7 +27,7 @@ import (
 	"comanda/handlers/internal/web/problem"
 	"comanda/handlers/metrics"
 	"comanda/handlers/order"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // document is openapi.json, valid and with its references resolved.

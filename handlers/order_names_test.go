@@ -13,8 +13,9 @@ import (
 	"comanda/handlers/inbox"
 	"comanda/handlers/receipt"
 	"comanda/handlers/source"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/retain"
 )
 
 // newNamingShop has a source whose messages are orders with numbers, names and prices. One that says "old" is held.
@@ -65,7 +66,7 @@ func TestOrdersAreFoundAsPeopleKnowThem(t *testing.T) {
 			"ana ruiz": held, "ruiz 5.00": susana, "teapot muñ": ana, "nobody": ""} {
 			r.finds(text, want)
 		}
-		if err := r.db.Index(t.Context(), 1, nil); err != nil {
+		if err := r.db.Views.Index(t.Context(), 1, nil); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -129,11 +130,11 @@ func (r *rig) holdsNo(texts ...string) {
 func TestNamesGoWithTheBodies(t *testing.T) {
 	r := newNamingShop(t)
 	r.deliver(named(51, "#1003", "Ana Quiroga", mugs), named(51, "#1003", "Ana Zubieta", mugs))
-	if err := r.db.Index(t.Context(), 1, nil); err != nil {
+	if err := r.db.Views.Index(t.Context(), 1, nil); err != nil {
 		t.Fatal(err)
 	}
-	err := r.db.Update(t.Context(), func(tx *store.Tx) error {
-		_, err := tx.DropBodies("shop", tx.Now()+1, 10)
+	err := r.db.Update(t.Context(), func(tx *outbox.Tx) error {
+		_, err := retain.In(tx).DropBodies("shop", tx.Now()+1, 10)
 		return err
 	})
 	if err != nil {
@@ -151,10 +152,10 @@ func TestAForgottenNameDoesNotComeBack(t *testing.T) {
 	r.deliver(named(51, "#1003", "Ana Quiroga", cake), closed)
 	r.do("POST", "/api/orders/decide", `{"orders":["shop/52"],"choice":"nothing"}`, "Content-Type", "application/json").wants(200)
 	r.do("POST", "/api/tickets/1/discard", `{"reason":"test"}`, "Content-Type", "application/json").wants(200)
-	if err := r.db.Index(t.Context(), 1, nil); err != nil {
+	if err := r.db.Views.Index(t.Context(), 1, nil); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := r.db.Forget(t.Context(), "shop/751", "test", receipt.Seal); err != nil {
+	if _, err := r.db.Retention.Forget(t.Context(), "shop/751", "test", receipt.Seal); err != nil {
 		t.Fatal(err)
 	}
 	r.deliver(named(51, "#2003", "Ana Quiroga", cake), strings.Replace(strings.Replace(closed, "Quiroga", "Q", 1), "Cake for Ximena", "Cake", 1))
@@ -177,7 +178,7 @@ func TestAGuestIsForgottenByEmailForGood(t *testing.T) {
 	const hers = `{"id":1,"name":"Ana Quiroga","mail":"Ana@mail.example"`
 	r.deliver(hers+`}`, `{"id":2,"mail":"susana@mail.example"}`)
 	r.do("POST", "/api/orders/decide", `{"orders":["shop/1"],"choice":"nothing"}`, "Content-Type", "application/json").wants(200)
-	if got, err := r.db.Forget(t.Context(), "ana@mail.example", "test", receipt.Seal); err != nil || got != (store.ForgetReport{Orders: 1}) {
+	if got, err := r.db.Retention.Forget(t.Context(), "ana@mail.example", "test", receipt.Seal); err != nil || got != (retain.ForgetReport{Orders: 1}) {
 		t.Fatalf("forgotten: %+v (%v)", got, err)
 	}
 	r.deliver(hers+`,"changed":true}`, hers+`,"ended":true}`)
@@ -200,7 +201,7 @@ func TestAForgottenGuestsUnpaidMessagesGoToo(t *testing.T) {
 	}
 	r.deliver(`{"id":1,"street":"Tinoco 5","pending":true}`, `{"id":11,"pending":true,"lines":[{"id":1}]}`, `{"id":1,"street":"Tinoco 5"}`)
 	r.do("POST", "/api/orders/decide", `{"orders":["shop/1"],"choice":"nothing"}`, "Content-Type", "application/json").wants(200)
-	if got, err := r.db.Forget(t.Context(), "shop/guest-1", "test", receipt.Seal); err != nil || got != (store.ForgetReport{Orders: 1, Deliveries: 1}) {
+	if got, err := r.db.Retention.Forget(t.Context(), "shop/guest-1", "test", receipt.Seal); err != nil || got != (retain.ForgetReport{Orders: 1, Deliveries: 1}) {
 		t.Fatalf("forgotten: %+v (%v)", got, err)
 	}
 	r.holdsNo("tinoco")

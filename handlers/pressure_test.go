@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"comanda/handlers/internal/web/httpjson"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // Large bodies that arrive together are refused with 503 once they hold too much, a common order passes

@@ -11,7 +11,8 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/internal/web/problem"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
 )
 
 func TestProblems(t *testing.T) {
@@ -35,7 +36,7 @@ func TestProblems(t *testing.T) {
 
 // The store's errors, as the client is told them.
 func TestStoreErrors(t *testing.T) {
-	full := fmt.Errorf("decide: %w", fmt.Errorf("%w: %w", store.ErrFull, errors.New("database or disk is full (13)")))
+	full := fmt.Errorf("decide: %w", fmt.Errorf("%w: %w", db.ErrFull, errors.New("database or disk is full (13)")))
 	for _, c := range []struct {
 		err          error
 		status       int
@@ -43,16 +44,16 @@ func TestStoreErrors(t *testing.T) {
 		detail       string
 	}{
 		{full, 503, "not-now", "disk-full", "nothing was kept"},
-		{fmt.Errorf("decide: %w", store.ErrBusy), 503, "not-now", "busy", "nothing was kept"},
-		{fmt.Errorf("decide: %w: it was 2 and is 3", store.ErrOtherSchema), 503, "not-now", "schema", "nothing was kept"},
-		{fmt.Errorf("decide: %w: /srv/comanda.db", store.ErrMoved), 503, "not-now", "disk", "nothing was kept"},
-		{store.ErrClosed, 503, "not-now", "busy", "stopping"},
-		{fmt.Errorf("read a list: %w", store.ErrTooLong), 503, "not-now", "busy", "took too long"},
-		{fmt.Errorf("decide: %w: %w", store.ErrUnknownOutcome, errors.New("disk I/O error")), 503, "not-now", "disk", "may have been kept"},
-		{fmt.Errorf("decide: %w: %w", store.ErrUnknownOutcome, store.ErrFull), 503, "not-now", "disk-full", "may have been kept"},
-		{fmt.Errorf("decide: %w: %w", store.ErrUnknownOutcome, store.ErrBusy), 503, "not-now", "busy", "may have been kept"},
+		{fmt.Errorf("decide: %w", db.ErrBusy), 503, "not-now", "busy", "nothing was kept"},
+		{fmt.Errorf("decide: %w: it was 2 and is 3", db.ErrOtherSchema), 503, "not-now", "schema", "nothing was kept"},
+		{fmt.Errorf("decide: %w: /srv/comanda.db", db.ErrMoved), 503, "not-now", "disk", "nothing was kept"},
+		{db.ErrClosed, 503, "not-now", "busy", "stopping"},
+		{fmt.Errorf("read a list: %w", db.ErrTooLong), 503, "not-now", "busy", "took too long"},
+		{fmt.Errorf("decide: %w: %w", db.ErrUnknownOutcome, errors.New("disk I/O error")), 503, "not-now", "disk", "may have been kept"},
+		{fmt.Errorf("decide: %w: %w", db.ErrUnknownOutcome, db.ErrFull), 503, "not-now", "disk-full", "may have been kept"},
+		{fmt.Errorf("decide: %w: %w", db.ErrUnknownOutcome, db.ErrBusy), 503, "not-now", "busy", "may have been kept"},
 		{context.Canceled, 503, "not-now", "busy", "nothing was kept"},
-		{fmt.Errorf("look up: %w", store.ErrNotFound), 404, "not-found", "", "no such row"},
+		{fmt.Errorf("look up: %w", outbox.ErrNotFound), 404, "not-found", "", "no such row"},
 		{errors.New("*errors.errorString"), 500, "internal", "", "log"},
 		{echo.NewHTTPError(http.StatusTeapot, "x"), 500, "internal", "", "log"},
 	} {
@@ -60,7 +61,7 @@ func TestStoreErrors(t *testing.T) {
 		if p.Status != c.status || p.Name != c.name || p.Reason != c.reason || !strings.Contains(p.Detail, c.detail) {
 			t.Errorf("%v: %+v", c.err, p)
 		}
-		if p.MaybeKept != errors.Is(c.err, store.ErrUnknownOutcome) {
+		if p.MaybeKept != errors.Is(c.err, db.ErrUnknownOutcome) {
 			t.Errorf("%v: maybe kept is %t", c.err, p.MaybeKept)
 		}
 		if (p.Status == 503) != (p.RetryAfter > 0) {

@@ -11,6 +11,8 @@ import (
 
 	"comanda/handlers/internal/web/problem"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // The keeper's limits: one body each refusedEvery, and refusedBurst different orders more in as many of these periods.
@@ -32,7 +34,7 @@ type keeper struct {
 	db    *store.DB
 	log   *slog.Logger
 	now   func() time.Time
-	queue chan store.Refused
+	queue chan shop.Refused
 	done  chan struct{}
 
 	mu     sync.Mutex
@@ -67,13 +69,13 @@ func (p *refusalPace) admits(order string, now time.Time, every time.Duration) b
 var errTight = errors.New("the disk is nearly full")
 
 func newKeeper(db *store.DB, log *slog.Logger, now func() time.Time) *keeper {
-	k := &keeper{db: db, log: log, now: now, queue: make(chan store.Refused, refusedQueue), done: make(chan struct{})}
+	k := &keeper{db: db, log: log, now: now, queue: make(chan shop.Refused, refusedQueue), done: make(chan struct{})}
 	go k.run()
 	return k
 }
 
 // offer takes r or not, and reports which. It never waits.
-func (k *keeper) offer(r store.Refused) bool {
+func (k *keeper) offer(r shop.Refused) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	now, kind, every := k.now(), 0, refusedEvery
@@ -87,7 +89,7 @@ func (k *keeper) offer(r store.Refused) bool {
 	if k.closed || !k.paces[kind].admits(order, now, every) {
 		return false
 	}
-	r.Size, r.Body = max(r.Size, len(r.Body)), bytes.Clone(r.Body[:min(len(r.Body), store.RefusedBytes)])
+	r.Size, r.Body = max(r.Size, len(r.Body)), bytes.Clone(r.Body[:min(len(r.Body), shop.RefusedBytes)])
 	select {
 	case k.queue <- r:
 		return true
@@ -99,7 +101,7 @@ func (k *keeper) offer(r store.Refused) bool {
 func (k *keeper) run() {
 	defer close(k.done)
 	for r := range k.queue {
-		batch := []store.Refused{r}
+		batch := []shop.Refused{r}
 		for range len(k.queue) {
 			batch = append(batch, <-k.queue)
 		}
@@ -109,15 +111,15 @@ func (k *keeper) run() {
 	}
 }
 
-func (k *keeper) keep(batch ...store.Refused) error {
+func (k *keeper) keep(batch ...shop.Refused) error {
 	if k.db.Tight() {
 		return errTight
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), refusedWait)
 	defer cancel()
-	return k.db.Accept(ctx, func(tx *store.Tx) error {
+	return k.db.Accept(ctx, func(tx *outbox.Tx) error {
 		for _, r := range batch {
-			if err := tx.KeepRefused(r); err != nil {
+			if err := shop.In(tx).KeepRefused(r); err != nil {
 				return err
 			}
 		}

@@ -7,20 +7,22 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // wantsRefused waits until so many bodies are kept, and checks how many orders need a person.
 func (r *rig) wantsRefused(t *testing.T, kept, open int) {
 	t.Helper()
 	testrun.Await(t, "the refused bodies", func() bool { return r.count(`SELECT count(*) FROM refused_bodies`) == int64(kept) })
-	err := r.db.View(t.Context(), func(tx *store.Tx) error {
-		if n, err := tx.RefusedCount(); err != nil || n != int64(open) {
+	err := r.db.View(t.Context(), func(tx *outbox.Tx) error {
+		if n, err := shop.In(tx).RefusedCount(); err != nil || n != int64(open) {
 			return fmt.Errorf("%d refused orders count, want %d (%v)", n, open, err)
 		}
-		all, err := tx.Conditions()
-		if slices.ContainsFunc(all, func(c store.Condition) bool { return c.Cause == "orders refused" }) != (open > 0) {
+		all, err := views.In(tx).Conditions()
+		if slices.ContainsFunc(all, func(c views.Condition) bool { return c.Cause == "orders refused" }) != (open > 0) {
 			t.Errorf("with %d refused orders the alerts are %v", open, all)
 		}
 		return err
@@ -93,8 +95,8 @@ func TestAlertNamesTheSourceOfALargeBody(t *testing.T) {
 	r := newRigWithSources(t, shopSource(t))
 	r.do("POST", "/webhooks/shop/orders", strings.Repeat(" ", 1500<<10), "Content-Length", fmt.Sprint(1500<<10)).wants(413)
 	r.wantsRefused(t, 1, 1)
-	err := r.db.View(t.Context(), func(tx *store.Tx) error {
-		all, err := tx.Conditions()
+	err := r.db.View(t.Context(), func(tx *outbox.Tx) error {
+		all, err := views.In(tx).Conditions()
 		if !strings.Contains(fmt.Sprint(all), "the source shop sent a body of 1500 KiB") {
 			t.Errorf("the alerts are %v", all)
 		}

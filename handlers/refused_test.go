@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"comanda/handlers/internal/web/httpjson"
-	"comanda/store"
+	"comanda/store/shop"
 )
 
 // clock is a clock that stands until it is moved.
@@ -57,11 +57,11 @@ func TestKeeperNeverWaits(t *testing.T) {
 	release := r.holdWriteLock()
 	defer release()
 	c := &clock{time.Unix(1_800_000_000, 0)}
-	k := &keeper{db: r.db, log: slog.New(slog.DiscardHandler), now: c.now, queue: make(chan store.Refused, refusedQueue), done: make(chan struct{})}
+	k := &keeper{db: r.db, log: slog.New(slog.DiscardHandler), now: c.now, queue: make(chan shop.Refused, refusedQueue), done: make(chan struct{})}
 	taken := 0
 	for range 2 * refusedQueue { // nobody reads the queue yet
 		c.at = c.at.Add(time.Minute)
-		if k.offer(store.Refused{Problem: "bad-json", Body: []byte("{")}) {
+		if k.offer(shop.Refused{Problem: "bad-json", Body: []byte("{")}) {
 			taken++
 		}
 	}
@@ -70,7 +70,7 @@ func TestKeeperNeverWaits(t *testing.T) {
 	}
 	go k.run()
 	k.close() // the file is busy: they are given up, not waited for
-	if k.offer(store.Refused{}) {
+	if k.offer(shop.Refused{}) {
 		t.Error("taken after close")
 	}
 	release()

@@ -7,8 +7,9 @@ import (
 
 	"comanda/handlers/order"
 	"comanda/handlers/triage"
-	"comanda/store"
-	"comanda/store/pgtest"
+	"comanda/store/lab/pgtest"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // A group commit may run the deciding transaction again and find another world: only its last run
@@ -20,23 +21,23 @@ func TestLastRunOfTheTransactionCounts(t *testing.T) {
 		points := 0
 		r.srv.director.Crash = func(string) { points++ }
 		block, results := make(chan struct{}), make(chan error, 3)
-		update := func(fn func(*store.Tx) error) {
+		update := func(fn func(*outbox.Tx) error) {
 			go func() { results <- r.db.Update(t.Context(), fn) }()
 			synctest.Wait() // it stands in the queue
 		}
-		update(func(*store.Tx) error { <-block; return nil })
+		update(func(*outbox.Tx) error { <-block; return nil })
 		other, err := order.Decode([]byte(body("E", "O1", "5", oneLine)))
 		if err != nil {
 			t.Fatal(err)
 		}
 		digest := other.Digest()
 		run, firstErr := 0, error(nil)
-		update(func(tx *store.Tx) error {
+		update(func(tx *outbox.Tx) error {
 			run++
 			if run > 1 {
 				return nil
 			}
-			_, firstErr = tx.Record(store.Decision{Event: store.Event{EventID: "E", OrderID: "O1", Body: []byte("{}"), Digest: digest[:], Outcome: "decided"}})
+			_, firstErr = shop.In(tx).Record(shop.Decision{Event: shop.Event{EventID: "E", OrderID: "O1", Body: []byte("{}"), Digest: digest[:], Outcome: "decided"}})
 			return firstErr
 		})
 		answers := make(chan error, 1)
@@ -48,7 +49,7 @@ func TestLastRunOfTheTransactionCounts(t *testing.T) {
 			answers <- err
 		}()
 		synctest.Wait()
-		update(func(*store.Tx) error { return errors.New("the group is run again one by one") })
+		update(func(*outbox.Tx) error { return errors.New("the group is run again one by one") })
 		close(block)
 		if err := <-answers; err != nil {
 			t.Error(err)
@@ -67,7 +68,7 @@ func TestCrashPointOnceAnOrder(t *testing.T) {
 		points := map[string]int{}
 		r.srv.director.Crash = func(p string) { points[p]++ }
 		block, results := make(chan struct{}), make(chan error, 2)
-		go func() { results <- r.db.Update(t.Context(), func(*store.Tx) error { <-block; return nil }) }()
+		go func() { results <- r.db.Update(t.Context(), func(*outbox.Tx) error { <-block; return nil }) }()
 		synctest.Wait()
 		answers := make(chan error, 1)
 		go func() {
@@ -75,7 +76,7 @@ func TestCrashPointOnceAnOrder(t *testing.T) {
 			answers <- err
 		}()
 		synctest.Wait()
-		go func() { results <- r.db.Update(t.Context(), func(*store.Tx) error { return errors.New("again") }) }()
+		go func() { results <- r.db.Update(t.Context(), func(*outbox.Tx) error { return errors.New("again") }) }()
 		synctest.Wait()
 		close(block)
 		if err := <-answers; err != nil {

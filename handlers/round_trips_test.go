@@ -18,7 +18,13 @@ import (
 	"comanda/handlers/metrics"
 	"comanda/schema/workflow"
 	"comanda/store"
-	"comanda/store/pgtest"
+	"comanda/store/centre"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/outbox"
+	"comanda/store/retain"
+	"comanda/store/runs"
+	"comanda/store/views"
 )
 
 // trips counts the answers of a PostgreSQL server, each of which ends a round trip.
@@ -88,23 +94,23 @@ const each = 60
 func farShop(t *testing.T) (*counter, *trips) {
 	pgtest.Long(t)
 	proxy, n := pgtest.Proxy(t, pgtest.URL(t)), &trips{}
-	db, err := store.Open(t.Context(), proxy.URL(), store.Options{Readers: 1, Heartbeat: time.Hour, ReadFor: time.Minute, BusyTimeout: time.Minute})
+	db, err := store.Open(t.Context(), proxy.URL(), db.Options{Readers: 1, Heartbeat: time.Hour, ReadFor: time.Minute, BusyTimeout: time.Minute})
 	must(t, err)
 	t.Cleanup(func() { _ = db.Close() })
-	targets := []string{store.LedgerRefund, store.LedgerInventory}
+	targets := []string{outbox.LedgerRefund, outbox.LedgerInventory}
 	pages := console.New(console.Options{DB: db, TargetNames: targets})
 	t.Cleanup(func() { _ = pages.Close() })
 	watched := metrics.New(metrics.Options{})
 	c := newCounter(t, func(o *Options) {
-		o.Metrics, o.LedgerTypes = watched.Handler(), map[string]string{store.TicketIssueRefund: store.LedgerRefund}
+		o.Metrics, o.LedgerTypes = watched.Handler(), map[string]string{outbox.TicketIssueRefund: outbox.LedgerRefund}
 		o.DB, o.Console, o.TargetNames, o.Sources = db, pages, targets, []*inbox.Source{shopSource(t)}
 	})
 	c.db = db
 	watched.Watch(db)
 	must(t, c.srv.Inbox().Start(t.Context()))
 	c.setCredit("1000")
-	c.write(func(tx *store.Tx) error {
-		_, err := tx.AddBox("norte", sha256.Sum256([]byte("comanda_norte")), "test")
+	c.write(func(tx *outbox.Tx) error {
+		_, err := centre.In(tx).AddBox("norte", sha256.Sum256([]byte("comanda_norte")), "test")
 		return err
 	})
 	for i := range each {
@@ -126,8 +132,8 @@ func farShop(t *testing.T) (*counter, *trips) {
 		c.post(body(fmt.Sprint("H", i), fmt.Sprint("X", i), "-1", oneLine))   // is refused
 		c.deliver(fmt.Sprintf(`[{"id":"h%d","given_back":"1.00"},{"bad":"x%[1]d"},{"id":"d%[1]d",%s}]`, i, line), fmt.Sprintf(`{"id":"d%d","gone":"cancelled"}`, i))
 	}
-	must(t, db.Index(t.Context(), 1, nil))
-	c.claim(func(tx *store.Tx, token string, tickets []store.Ticket) (err error) { // so the index has stale orders
+	must(t, db.Views.Index(t.Context(), 1, nil))
+	c.claim(func(tx *outbox.Tx, token string, tickets []outbox.Ticket) (err error) { // so the index has stale orders
 		for _, ticket := range tickets {
 			_, err = tx.Bury(token, ticket.ID, "rejected: 422")
 		}
@@ -142,34 +148,34 @@ func farShop(t *testing.T) (*counter, *trips) {
 }
 
 // startWideRun starts and plans a run whose first step has more tickets than a page shows.
-func startWideRun(tx *store.Tx) error {
+func startWideRun(tx *outbox.Tx) error {
 	definition := workflow.Definition{Name: "flow", Steps: []workflow.Step{
 		{Name: "pack", Effect: "pack", Each: fmt.Sprintf("[range(%d)]", each), Undo: "pack"},
 		{Name: "ship", Effect: "pack", After: []string{"pack"}},
 	}}
-	if _, err := tx.MakeReal([]store.TargetAddress{{Name: "pack", URL: store.InCode}}, "test"); err != nil {
+	if _, err := tx.MakeReal([]outbox.TargetAddress{{Name: "pack", URL: outbox.InCode}}, "test"); err != nil {
 		return err
 	}
-	if err := tx.SetWorkflows([]workflow.Definition{definition}, "test"); err != nil {
+	if err := runs.In(tx).SetWorkflows([]workflow.Definition{definition}, "test"); err != nil {
 		return err
 	}
-	if _, err := tx.InsertTickets(store.NewTicket{OrderID: "cart", EffectType: "flow", Payload: "{}", Key: "flow:1"}); err != nil {
+	if _, err := tx.InsertTickets(outbox.NewTicket{OrderID: "cart", EffectType: "flow", Payload: "{}", Key: "flow:1"}); err != nil {
 		return err
 	}
-	claim, err := tx.Claim(store.ClaimRequest{Limit: 1, Lease: time.Minute, Holder: "test", Scope: store.RealTarget("flow", store.InWorkflow),
+	claim, err := tx.Claim(outbox.ClaimRequest{Limit: 1, Lease: time.Minute, Holder: "test", Scope: outbox.RealTarget("flow", outbox.InWorkflow),
 		TargetOf: map[string]string{"flow": "flow"}})
 	if err != nil {
 		return err
 	}
-	if _, err := tx.StartRuns(claim.Token, "flow", claim.Tickets); err != nil {
+	if _, err := runs.In(tx).StartRuns(claim.Token, "flow", claim.Tickets); err != nil {
 		return err
 	}
-	due, err := tx.DueRuns("flow", 0, 1)
+	due, err := runs.In(tx).DueRuns("flow", 0, 1)
 	if err != nil {
 		return err
 	}
 	compiled, _ := workflow.Compile(definition)
-	_, err = tx.StorePlans([]store.PlannedRun{{DueRun: due[0], Plan: compiled.Plan(context.Background(), due[0].Run)}})
+	_, err = runs.In(tx).StorePlans([]runs.PlannedRun{{DueRun: due[0], Plan: compiled.Plan(context.Background(), due[0].Run)}})
 	return err
 }
 
@@ -180,7 +186,7 @@ func must(t testing.TB, err error) {
 	}
 }
 
-func (c *counter) write(fn func(*store.Tx) error) { must(c.t, c.db.Update(c.t.Context(), fn)) }
+func (c *counter) write(fn func(*outbox.Tx) error) { must(c.t, c.db.Update(c.t.Context(), fn)) }
 
 // column returns the values of a query as JSON, with commas between them.
 func (c *counter) column(query string) string {
@@ -195,7 +201,7 @@ func (c *counter) report(number int, state string) {
 		orders = append(orders, fmt.Sprintf(`{"order_id":"O%d","amount":"10.00","currency":"MXN","decided_at":%d,"state":%q,"accepted":true,"line_items":[],"refunds":[]}`, i, 1800000000000+i*1000000, state))
 	}
 	report := fmt.Sprintf(`{"effect_key":"k%d","number":%[1]d,"orders":[%s]}`, number, strings.Join(orders, ","))
-	c.do("POST", store.ReportsPath, report, "Content-Type", "application/json", "Authorization", "Bearer comanda_norte").wants(200)
+	c.do("POST", centre.ReportsPath, report, "Content-Type", "application/json", "Authorization", "Bearer comanda_norte").wants(200)
 }
 
 // upload sends a list to a page of the console, with the digest of its preview if it has one.
@@ -274,7 +280,7 @@ func (c *counter) walkPages(t *testing.T, n *trips) {
 }
 
 func (c *counter) runJobs(t *testing.T, n *trips) {
-	ctx, seal := t.Context(), func(store.Story) ([]byte, string) { return make([]byte, 32), "" }
+	ctx, seal := t.Context(), func(views.Story) ([]byte, string) { return make([]byte, 32), "" }
 	credit, articles := "Customer ID,Name,Limit,Currency\n", "SKU,Name,Price,Stock\n"
 	for i := range 300 {
 		credit, articles = credit+fmt.Sprintf("C%d,Name %[1]d,200,MXN\n", i), articles+fmt.Sprintf("S%d,Name %[1]d,7,3\n", i)
@@ -287,9 +293,12 @@ func (c *counter) runJobs(t *testing.T, n *trips) {
 		all, locked int // the most round trips: in all, or 0 for any number, and in one transaction
 		do          func()
 	}{
-		{"the index", 20, 1, func() { must(t, c.db.IndexOrders(ctx, 1, nil)) }},
-		{"a recount", 30, 3, func() { c.write((*store.Tx).DropIndex); must(t, c.db.IndexOrders(ctx, 1, nil)) }},
-		{"the sums of sales", 40, 6, func() { must(t, c.db.Index(ctx, 1, nil)) }},
+		{"the index", 20, 1, func() { must(t, c.db.Views.IndexOrders(ctx, 1, nil)) }},
+		{"a recount", 30, 3, func() {
+			c.write(func(tx *outbox.Tx) error { return views.In(tx).DropIndex() })
+			must(t, c.db.Views.IndexOrders(ctx, 1, nil))
+		}},
+		{"the sums of sales", 40, 6, func() { must(t, c.db.Views.Index(ctx, 1, nil)) }},
 		{"a part refund", 27, 26, func() { c.send("orders/O1/refunds", `{"id":"p","amount":"1.00"}`).wants(201) }},
 		{"the preview of a credit list", 12, 0, func() { preview = c.upload("/credit/import", credit, reply{}) }},
 		{"its import", 15, 6, func() { c.upload("/credit/import", credit, preview).wants(200, "200.00") }},
@@ -297,11 +306,11 @@ func (c *counter) runJobs(t *testing.T, n *trips) {
 		{"their import", 30, 14, func() { c.upload("/articles/import", articles, preview).wants(200, "Name 100") }},
 		{"a box's report", 8, 7, func() { c.report(2, "delivered") }},
 		{"a report to the centre", 35, 20, func() {
-			c.write(func(tx *store.Tx) error {
-				_, err := tx.MakeReal([]store.TargetAddress{{Name: store.Centre, URL: "https://centre.example/x"}}, "test")
+			c.write(func(tx *outbox.Tx) error {
+				_, err := tx.MakeReal([]outbox.TargetAddress{{Name: outbox.Centre, URL: "https://centre.example/x"}}, "test")
 				return err
 			})
-			_, err := c.db.Forward(ctx)
+			_, err := c.db.Centre.Forward(ctx)
 			must(t, err)
 		}},
 		{"the preview of a retry", 12, 0, func() { c.send("tickets/retry", `{"preview":true,"ids":[`+dead+`]}`).wants(200) }},
@@ -310,13 +319,13 @@ func (c *counter) runJobs(t *testing.T, n *trips) {
 		{"a retry of messages", 8, 8, func() { c.send("deliveries/retry", `{"ids":[`+aside+`]}`).wants(200) }},
 		{"a choice for held orders", 0, 40, func() { c.send("orders/decide", `{"choice":"accept","orders":[`+held+`]}`).wants(200) }},
 		{"pruning", 0, 20, n.withLatency(func() {
-			r, err := c.db.Prune(ctx, store.Pruning{Seal: seal})
+			r, err := c.db.Retention.Prune(ctx, retain.Pruning{Seal: seal})
 			must(t, err)
 			if r.Orders < each {
 				t.Errorf("pruned: %v", r)
 			}
 		})},
-		{"forgetting", 0, 20, n.withLatency(func() { _, err := c.db.Erase(ctx, "C-gone", "test", seal); must(t, err) })},
+		{"forgetting", 0, 20, n.withLatency(func() { _, err := c.db.Retention.Erase(ctx, "C-gone", "test", seal); must(t, err) })},
 		{"an order", 0, 1, func() { c.post(body("K", "K", "10", oneLine)).wants(200) }},
 		{"a sale", 0, 1, func() { c.sell("cash", "S1 1") }},
 		{"a ticket", 0, 1, func() {

@@ -21,6 +21,8 @@ import (
 	"comanda/handlers/triage"
 	"comanda/schema/trouble"
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/login"
 )
 
 // ErrPaused is returned by Options.RunRelay while the relay is paused: 409 for the client.
@@ -60,7 +62,7 @@ type Options struct {
 	// Observe is called after each answer and must be quick. It may be nil.
 	Observe func(Seen)
 	// LocalLogin is access.Options.LocalLogin.
-	LocalLogin store.LocalLoginSettings
+	LocalLogin login.LocalLoginSettings
 	// Setup is access.Options.Setup. With it the server also answers to any IP address, as behind a forwarded port.
 	Setup access.Setup
 	// Hosts are the names and addresses under which the server is asked for, beside those of this machine and the
@@ -95,13 +97,13 @@ type Options struct {
 	// many at the same time; 0 means DefaultSenderConcurrency.
 	SenderRate        float64
 	SenderConcurrency int
-	// ClockDoubt says why the wall clock is not to be trusted, as store.ClockDoubt does; nil trusts it.
+	// ClockDoubt says why the wall clock is not to be trusted, as shop.ClockDoubt does; nil trusts it.
 	ClockDoubt func(context.Context) string
 	// Crash is called at the crash points "triage.before_commit" and "triage.after_commit".
 	Crash func(point string)
-	Log   *slog.Logger                          // nil discards
-	Space func(dir string) (store.Space, error) // how full a directory's disk is; nil asks the disk
-	Now   func() time.Time                      // nil means time.Now; dates signatures, measures requests and paces the kept bodies
+	Log   *slog.Logger                       // nil discards
+	Space func(dir string) (db.Space, error) // how full a directory's disk is; nil asks the disk
+	Now   func() time.Time                   // nil means time.Now; dates signatures, measures requests and paces the kept bodies
 	// Zone is the time zone of a centre's days; nil means the machine's.
 	Zone *time.Location
 }
@@ -124,7 +126,7 @@ func (o Options) withDefaults() Options {
 		o.Now = time.Now
 	}
 	if o.Space == nil {
-		o.Space = store.SpaceUnder
+		o.Space = db.SpaceUnder
 	}
 	if o.SenderConcurrency == 0 {
 		o.SenderConcurrency = DefaultSenderConcurrency
@@ -167,7 +169,7 @@ type Server struct {
 	inFlight   atomic.Int64
 	fileChecks fileChecks
 	bodyBytes  atomic.Int64 // of requests under way, see bounded
-	space      func(dir string) (store.Space, error)
+	space      func(dir string) (db.Space, error)
 }
 
 // New builds a server. Close it after its last request and before opt.DB.

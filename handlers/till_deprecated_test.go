@@ -9,7 +9,9 @@ import (
 	"comanda/handlers/triage"
 	"comanda/schema/book"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // Tx.BookSale was released, and a program's own decider still books a sale through it.
@@ -21,17 +23,17 @@ func TestBookSaleWithADecider(t *testing.T) {
 		t.Fatal(err)
 	}
 	recorded := 0
-	sell := func(refusal error) (store.TillOutcome, error) {
-		return c.srv.opt.DB.SellAtTill(t.Context(), func(tx *store.Tx) (store.TillOutcome, error) {
+	sell := func(refusal error) (journal.Outcome, error) {
+		return c.srv.opt.DB.SellAtTill(t.Context(), func(tx *outbox.Tx) (journal.Outcome, error) {
 			record := func(sale till.Entry) error {
 				recorded++
 				o := &order.Order{EventID: sale.OrderID, OrderID: sale.OrderID, CustomerID: till.WalkIn, Amount: sale.Total, Currency: string(sale.Currency)}
 				digest := o.Digest()
-				event := store.Event{EventID: o.EventID, OrderID: o.OrderID, Body: []byte("{}"), Digest: digest[:], Outcome: "decided", Source: book.Till}
-				_, err := tx.Record(store.Decision{Event: event, Order: triage.Row(o, triage.Decide(o, true), triage.SourceNobody, nil)})
+				event := shop.Event{EventID: o.EventID, OrderID: o.OrderID, Body: []byte("{}"), Digest: digest[:], Outcome: "decided", Source: book.Till}
+				_, err := shop.In(tx).Record(shop.Decision{Event: event, Order: triage.Row(o, triage.Decide(o, true), triage.SourceNobody, nil)})
 				return err
 			}
-			return tx.BookSale(cart, func(till.Entry) (func(till.Entry) error, error) { return record, refusal })
+			return journal.In(tx).BookSale(cart, func(till.Entry) (func(till.Entry) error, error) { return record, refusal })
 		})
 	}
 

@@ -7,7 +7,7 @@ import (
 
 	"comanda/handlers/internal/web/httpjson"
 	"comanda/handlers/internal/web/problem"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // A large order waits while others use up the room, an ordinary one passes it, and all room comes back.

@@ -9,10 +9,12 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/crashdisk"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/crashdisk"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 // newSickRig is a rig whose disk can be made to fail.
@@ -23,7 +25,7 @@ func newSickRig(t *testing.T) (*rig, *crashdisk.Disk) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	db, err := store.Open(context.Background(), storetest.Path(t), store.Options{Readers: 2, BusyTimeout: 50 * time.Millisecond, VFS: disk.VFS()})
+	db, err := store.Open(context.Background(), storetest.Path(t), db.Options{Readers: 2, BusyTimeout: 50 * time.Millisecond, VFS: disk.VFS()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -87,11 +89,11 @@ func TestSickDisk(t *testing.T) {
 // forgetWhatWasRead changes the file as another process does, so that nothing of it is read from memory.
 func forgetWhatWasRead(t *testing.T, path string) {
 	t.Helper()
-	db, err := store.Open(context.Background(), path, store.Options{Readers: 1})
+	db, err := store.Open(context.Background(), path, db.Options{Readers: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := errors.Join(db.Update(t.Context(), (*store.Tx).Touch), db.Close()); err != nil {
+	if err := errors.Join(db.Update(t.Context(), (*outbox.Tx).Touch), db.Close()); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -135,7 +137,7 @@ func leftBehind(t *testing.T, path string) string {
 
 func newRigOnCopy(t *testing.T, path string) *rig {
 	t.Helper()
-	db, err := store.Open(context.Background(), path, store.Options{})
+	db, err := store.Open(context.Background(), path, db.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -6,9 +6,10 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/crashdisk"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/crashdisk"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
 )
 
 // An event that can be read after its COMMIT has failed may not be synced, so that request is still not answered 200.
@@ -22,7 +23,7 @@ func TestReadableEventOfAFailedCommit(t *testing.T) {
 	}
 	event := body("E1", "O1", "1", oneLine)
 	var other *rig
-	db, err := store.Open(t.Context(), filepath.Join(t.TempDir(), "comanda.db"), store.Options{VFS: disk.VFS(), Committed: func(_ int, _ time.Duration, err error) {
+	db, err := store.Open(t.Context(), filepath.Join(t.TempDir(), "comanda.db"), db.Options{VFS: disk.VFS(), Committed: func(_ int, _ time.Duration, err error) {
 		if err != nil {
 			disk.Break(nil)
 			other.post(event)

@@ -13,7 +13,7 @@ import (
 	"comanda/handlers/internal/web/httpjson"
 	"comanda/handlers/internal/web/problem"
 	"comanda/handlers/triage"
-	"comanda/store"
+	"comanda/store/shop"
 )
 
 // postOrder is POST /webhooks/orders, and the same for a sender with a path of its own.
@@ -80,7 +80,7 @@ func (s *Server) keepRefused(err error, g *intake, h http.Header, body []byte) {
 	if p.Status < 400 || p.Status >= 500 || errors.Is(err, httpjson.ErrCutShort) {
 		return
 	}
-	r := store.Refused{Problem: p.Name, Detail: p.Detail, Body: body}
+	r := shop.Refused{Problem: p.Name, Detail: p.Detail, Body: body}
 	if len(body) > httpjson.MaxBody { // only its beginning was read
 		r.Size, _ = strconv.Atoi(h.Get("Content-Length"))
 	}
@@ -90,7 +90,7 @@ func (s *Server) keepRefused(err error, g *intake, h http.Header, body []byte) {
 		digest := sha256.Sum256(body)
 		r.Digest = digest[:]
 		if p.Name == problem.Unsigned { // a stranger's body gets little work
-			body = body[:min(len(body), store.RefusedBytes)]
+			body = body[:min(len(body), shop.RefusedBytes)]
 		}
 		r.EventID, r.OrderID = guessIDs(body, g.ids)
 	}

@@ -8,8 +8,10 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/outbox"
 	"comanda/store/wake"
 )
 
@@ -149,7 +151,7 @@ func TestLoopTicks(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			db := openStill(t, store.Options{})
+			db := openStill(t, db.Options{})
 			defer NewLoop(newRunner(t, db, nil), schedule).Start(until(t, time.Hour+time.Second), time.Second)()
 			synctest.Wait()
 			passes, last, syncs := 0, lastPass(t, db), db.Commits()
@@ -172,7 +174,7 @@ func TestLoopTicksAfterSleep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var slept atomic.Int64
 		now := func() time.Time { return time.Now().Add(time.Duration(slept.Load())) }
-		db := openStill(t, store.Options{Now: now, Boot: func() (string, int64) { return "boot", now().UnixMilli() }})
+		db := openStill(t, db.Options{Now: now, Boot: func() (string, int64) { return "boot", now().UnixMilli() }})
 		_, stop := startLoop(t, newRunner(t, db, nil))
 		defer stop()
 		time.Sleep(time.Minute)
@@ -186,7 +188,7 @@ func TestLoopTicksAfterSleep(t *testing.T) {
 }
 
 // openStill opens a file on the clocks of a bubble.
-func openStill(t *testing.T, opt store.Options) *store.DB {
+func openStill(t *testing.T, opt db.Options) *store.DB {
 	t.Helper()
 	opt.Synchronous = "OFF"
 	if opt.Boot == nil {
@@ -203,7 +205,7 @@ func until(t *testing.T, d time.Duration) context.Context {
 
 func lastPass(t *testing.T, db *store.DB) (at int64) {
 	t.Helper()
-	err := db.View(t.Context(), func(tx *store.Tx) error {
+	err := db.View(t.Context(), func(tx *outbox.Tx) error {
 		relays, err := tx.Relays()
 		for _, r := range relays {
 			at = r.LastPassAt

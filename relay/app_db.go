@@ -5,7 +5,10 @@ import (
 	"math"
 	"time"
 
-	"comanda/store"
+	"comanda/store/appdb"
+	"comanda/store/outbox"
+	"comanda/store/outbox/form"
+	"comanda/store/runs"
 )
 
 // A signal or a cancellation is committed once it is in the application's own table. So no timer fires, no step begins and no run
@@ -21,16 +24,16 @@ func (r *Runner) syncAppDB(ctx context.Context) (readFrom int64, err error) {
 
 // needsAppDBRead is asked in the transaction that would begin a step. No cancellation stops an undo. But the read also notices
 // that the file has gone back, so the undo of a transactional step needs it.
-func (l *lane) needsAppDBRead(tx *store.Tx, j *job) (bool, error) {
+func (l *lane) needsAppDBRead(tx *outbox.Tx, j *job) (bool, error) {
 	if l.r.opt.AppDB == nil || j.hasReadAppDB {
 		return false, nil
 	}
-	isAllowed, err := store.AppDBAllowsStep(l.r.opt.AppDB, tx, j.ticket.ID)
+	isAllowed, err := appdb.AllowsStep(l.r.opt.AppDB, tx, j.ticket.ID)
 	if err != nil {
 		return false, err
 	}
-	if !isAllowed && store.IsUndoKey(j.ticket.Key) {
-		return runsOf(tx).UndoRestsOnTxRows(j.ticket.Key)
+	if !isAllowed && form.IsUndoKey(j.ticket.Key) {
+		return runs.In(tx).UndoRestsOnTxRows(j.ticket.Key)
 	}
 	return !isAllowed, nil
 }
@@ -54,9 +57,9 @@ func (l *lane) readAppDB(ctx context.Context, j *job) *end {
 }
 
 // waitForAppDB is the backoff of a step after a failed read.
-func (r *Runner) waitForAppDB() store.Requeue {
+func (r *Runner) waitForAppDB() outbox.Requeue {
 	backoff := min(max(r.opt.AppDB.FailingFor()/4, time.Second), time.Minute)
 	const sentence = "waits until the application's database can be read, which may have the cancellation of its run"
-	why := store.NewWhy(sentence, store.CauseWaits, "kind", "app_db")
-	return store.Requeue{WaitMS: backoff.Milliseconds()}.For(why)
+	why := outbox.NewWhy(sentence, outbox.CauseWaits, "kind", "app_db")
+	return outbox.Requeue{WaitMS: backoff.Milliseconds()}.For(why)
 }

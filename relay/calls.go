@@ -10,7 +10,8 @@ import (
 	"time"
 
 	"comanda/schema/trouble"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
 )
 
 // A request ends with its timeout, but nothing can stop a function that ignores its context. If its lease ran out, the ticket
@@ -23,7 +24,7 @@ type calls struct {
 }
 
 // call sends a letter. If that calls a function, the job keeps its lease until the function returns.
-func (l *lane) call(ctx context.Context, j *job, letter store.Letter) store.Reply {
+func (l *lane) call(ctx context.Context, j *job, letter outbox.Letter) outbox.Reply {
 	if !l.remote.inCode() {
 		return l.remote.Client.Send(ctx, letter)
 	}
@@ -46,8 +47,8 @@ func (l *lane) keepRenewing(j *job, returned <-chan struct{}) {
 		if l.uptime()-j.next.at > l.remote.Timeout {
 			l.r.calls.markOverdue(j)
 		}
-		err := l.r.opt.DB.Update(context.Background(), func(tx *store.Tx) error { return store.RenewLease(tx, j.claim, j.ticket.ID) })
-		if errors.Is(err, store.ErrClosed) {
+		err := l.r.opt.DB.Update(context.Background(), func(tx *outbox.Tx) error { return outbox.RenewLease(tx, j.claim, j.ticket.ID) })
+		if errors.Is(err, db.ErrClosed) {
 			return
 		}
 		wait := l.r.opt.Lease / 4
@@ -88,7 +89,7 @@ func (c *calls) markOverdue(j *job) {
 }
 
 // holds reports whether a call of a lease is running. This process never frees such a lease, even if a renewal has failed.
-func (c *calls) holds(lease store.VoidLease) bool {
+func (c *calls) holds(lease outbox.VoidLease) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for j := range c.isOverdue {

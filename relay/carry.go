@@ -8,18 +8,19 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // batch is one claim of local effects on its way to being settled.
 type batch struct {
-	claim   store.Claim
+	claim   outbox.Claim
 	results []result // in the order of the claim's tickets
 	tally   Tally
 	// pastCrashPoint keeps a ticket from passing effect.before_commit twice when its transaction is run again.
 	pastCrashPoint map[int64]bool
 }
 
-func newBatch(claim store.Claim) *batch {
+func newBatch(claim outbox.Claim) *batch {
 	n := len(claim.Tickets)
 	now := time.Now()
 	b := &batch{claim: claim, results: make([]result, n), tally: Tally{Claimed: n, Review: claim.Parked}, pastCrashPoint: make(map[int64]bool, n)}
@@ -31,7 +32,7 @@ func newBatch(claim store.Claim) *batch {
 
 // result is how the effect of one ticket ended. A ticket that was not begun is released unchanged.
 type result struct {
-	ticket     *store.Ticket
+	ticket     *outbox.Ticket
 	ledgerType string
 	begun      bool
 	err        error
@@ -83,7 +84,7 @@ func (r *Runner) carryAll(ctx context.Context, b *batch) {
 }
 
 // mustRelease reports whether no further ticket of a claim may begin: the process stops, or the lease is over.
-func mustRelease(ctx context.Context, claim store.Claim) bool {
+func mustRelease(ctx context.Context, claim outbox.Claim) bool {
 	stopped := ctx.Err() != nil
 	return stopped || claim.Left() <= 0
 }
@@ -97,7 +98,7 @@ func (r *Runner) check(effect Effect, res *result) {
 		res.park("unknown type", errUnknownType(res.ticket.EffectType))
 		return
 	}
-	if store.IsStepKey(res.ticket.Key) { // its effect was made local, and its successors would act on nothing
+	if outbox.IsStepKey(res.ticket.Key) { // its effect was made local, and its successors would act on nothing
 		res.park("unknown type", errStepNotSimulated)
 		return
 	}
@@ -132,7 +133,7 @@ func (r *Runner) check(effect Effect, res *result) {
 }
 
 // carryInCode runs Carry for each ticket, on at most Options.Workers goroutines at once.
-func (r *Runner) carryInCode(ctx context.Context, claim store.Claim, results []*result) {
+func (r *Runner) carryInCode(ctx context.Context, claim outbox.Claim, results []*result) {
 	leased, cancel := r.graceful(ctx, claim)
 	defer cancel()
 	pool := make(workers, r.opt.Workers)
@@ -151,7 +152,7 @@ func (r *Runner) carryInCode(ctx context.Context, claim store.Claim, results []*
 }
 
 // graceful returns a context that ends with the lease, or Options.StopWait after ctx.
-func (r *Runner) graceful(ctx context.Context, claim store.Claim) (context.Context, context.CancelFunc) {
+func (r *Runner) graceful(ctx context.Context, claim outbox.Claim) (context.Context, context.CancelFunc) {
 	leased, over := timeoutAcrossSleep(context.WithoutCancel(ctx), claim.Left(), r.opt.DB.Boot)
 	effects, cancel := context.WithCancelCause(leased)
 	stop := context.AfterFunc(ctx, func() { time.AfterFunc(r.stopWait(ctx), func() { cancel(errStopped) }) })
@@ -173,8 +174,8 @@ func (r *Runner) stopWait(stopped context.Context) time.Duration {
 
 // carry runs Carry for one ticket, unless the ledger has its key: that effect has happened already.
 func (r *Runner) carry(ctx context.Context, res *result) {
-	var past store.Past
-	err := r.opt.DB.View(context.Background(), func(tx *store.Tx) (err error) {
+	var past outbox.Past
+	err := r.opt.DB.View(context.Background(), func(tx *outbox.Tx) (err error) {
 		past, err = tx.Past(*res.ticket, r.targetOf[res.ticket.EffectType], "")
 		return err
 	})
@@ -187,7 +188,7 @@ func (r *Runner) carry(ctx context.Context, res *result) {
 		return
 	}
 	r.callNoted(res, func() error {
-		_, err := r.opt.Effects[res.ticket.EffectType].(Carrier).Carry(ctx, workOf(res.ticket))
+		_, err := r.opt.Effects[res.ticket.EffectType].(Carrier).Carry(ctx, store.Work(workOf(res.ticket)))
 		return err
 	})
 	if res.err == nil {
@@ -236,11 +237,11 @@ func (r *Runner) call(res *result, method func() error) {
 }
 
 // wasSent reports whether a ticket was sent, with an unknown outcome, before its target was made local.
-func (r *Runner) wasSent(t *store.Ticket) (sent bool, err error) {
+func (r *Runner) wasSent(t *outbox.Ticket) (sent bool, err error) {
 	if t.WireKey == nil { // it never had a letter
 		return false, nil
 	}
-	err = r.opt.DB.View(context.Background(), func(tx *store.Tx) (err error) {
+	err = r.opt.DB.View(context.Background(), func(tx *outbox.Tx) (err error) {
 		sent, err = tx.WasSent(t.ID)
 		return err
 	})

@@ -5,22 +5,22 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // A page says why the gateway has declined a refund, although the last thing that it said was the answer to a lookup.
 func TestCauseKeepsTheAnswerToTheSend(t *testing.T) {
 	s := newRestoredShop(t, "refund")
-	s.g.answer = func(context.Context, store.Letter) store.Reply {
-		return store.Reply{Evidence: store.Unknown, Status: 500, MadeBefore: true, Detail: "declined: no funds"}
+	s.g.answer = func(context.Context, outbox.Letter) outbox.Reply {
+		return outbox.Reply{Evidence: outbox.Unknown, Status: 500, MadeBefore: true, Detail: "declined: no funds"}
 	}
-	s.g.lookup = func(context.Context, string) store.Finding {
-		return store.Finding{Knowledge: store.Unclear, Status: 200, Detail: "lists 0 refunds"}
+	s.g.lookup = func(context.Context, string) outbox.Finding {
+		return outbox.Finding{Knowledge: outbox.Unclear, Status: 200, Detail: "lists 0 refunds"}
 	}
 	s.refuse("O")
 	s.drain()
 	cause := ticket(t, s.db, s.ticketOf("O")).Cause
-	if cause.Code != store.CauseUnknown || !strings.Contains(cause.Args.Get("answer"), "no funds") {
+	if cause.Code != outbox.CauseUnknown || !strings.Contains(cause.Args.Get("answer"), "no funds") {
 		t.Errorf("its cause is %+v", cause)
 	}
 }

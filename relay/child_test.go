@@ -11,9 +11,11 @@ import (
 	"testing"
 
 	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 // outside runs a statement as another client of the file would.
@@ -40,7 +42,7 @@ const deathInCheck = "exits in Check"
 // childRelay drains the file at path in a process of its own; the ticket of O-7 kills that process.
 func childRelay(path string) int {
 	ctx := context.Background()
-	db, err := store.Open(ctx, path, store.Options{})
+	db, err := store.Open(ctx, path, db.Options{})
 	if err != nil {
 		fmt.Println(err)
 		return 1
@@ -50,7 +52,7 @@ func childRelay(path string) int {
 		fmt.Println(err)
 		return 1
 	}
-	r := NewRunner(Options{DB: db, Holder: holder, Workers: 4, Effects: map[string]Effect{"test": effect{"test", func(_ context.Context, w store.Work) error {
+	r := NewRunner(Options{DB: db, Holder: holder, Workers: 4, Effects: map[string]Effect{"test": effect{"test", func(_ context.Context, w outbox.Work) error {
 		if w.OrderID == "O-7" {
 			deaths[os.Getenv("RELAY_TEST_DEATH")]()
 		}

@@ -11,8 +11,10 @@ import (
 	"time"
 
 	"comanda/schema/book"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // gatewayKind is what a gateway can do.
@@ -26,11 +28,11 @@ type gatewayKind struct {
 type storingGateway struct {
 	*gateway
 	kind     gatewayKind
-	next     *store.Reply // its answer to a new key; nil makes the refund
-	answered map[string]store.Reply
+	next     *outbox.Reply // its answer to a new key; nil makes the refund
+	answered map[string]outbox.Reply
 }
 
-func (g *storingGateway) Send(_ context.Context, l store.Letter) store.Reply {
+func (g *storingGateway) Send(_ context.Context, l outbox.Letter) outbox.Reply {
 	g.sent = append(g.sent, l.Key)
 	if stored, known := g.answered[l.Key]; known && g.kind.keys {
 		stored.Replayed = true
@@ -40,7 +42,7 @@ func (g *storingGateway) Send(_ context.Context, l store.Letter) store.Reply {
 		return g.perform(l)
 	}
 	reply := *g.next
-	if reply.Evidence == store.Accepted || reply.Evidence == store.Failed {
+	if reply.Evidence == outbox.Accepted || reply.Evidence == outbox.Failed {
 		reply.Receipt = "rf_" + l.Key
 	}
 	if reply.Final || reply.Receipt != "" {
@@ -49,23 +51,23 @@ func (g *storingGateway) Send(_ context.Context, l store.Letter) store.Reply {
 	return reply
 }
 
-func (g *storingGateway) Lookup(ctx context.Context, o store.Outgoing) store.Finding {
+func (g *storingGateway) Lookup(ctx context.Context, o outbox.Outgoing) outbox.Finding {
 	if g.kind.lookup == "id" && o.Receipt == "" {
-		return store.Finding{Knowledge: store.Unclear, Status: 200, Detail: "its refunds carry no key"}
+		return outbox.Finding{Knowledge: outbox.Unclear, Status: 200, Detail: "its refunds carry no key"}
 	}
 	switch stored := g.answered[o.Key]; stored.Evidence {
-	case store.Accepted:
-		return store.Finding{Knowledge: store.FoundPending, Receipt: stored.Receipt}
-	case store.Failed:
-		return store.Finding{Knowledge: store.FoundFailed, Receipt: stored.Receipt}
+	case outbox.Accepted:
+		return outbox.Finding{Knowledge: outbox.FoundPending, Receipt: stored.Receipt}
+	case outbox.Failed:
+		return outbox.Finding{Knowledge: outbox.FoundFailed, Receipt: stored.Receipt}
 	}
 	return g.gateway.Lookup(ctx, o)
 }
 
 func (g *storingGateway) Lists() (can, keyless bool) { return g.kind.list, g.kind.lookup == "id" }
 
-func (g *storingGateway) List(context.Context, store.Outgoing) store.Listing {
-	return store.Listing{Status: 200}
+func (g *storingGateway) List(context.Context, outbox.Outgoing) shop.Listing {
+	return shop.Listing{Status: 200}
 }
 
 // stuckRefund is a shop in which the refund of the order O comes to need a person.
@@ -78,7 +80,7 @@ type stuckRefund struct {
 func (s *stuckRefund) run() {
 	s.Helper()
 	r := newRunner(s.T, s.db, nil, func(o *Options) {
-		o.Effects = Effects{store.TicketIssueRefund: builtIn{store.TicketIssueRefund, store.LedgerRefund}}
+		o.Effects = Effects{outbox.TicketIssueRefund: builtIn{outbox.TicketIssueRefund, outbox.LedgerRefund}}
 		o.RetryBudget, o.RefundLimits = 2, s.limits
 		o.RetryMax, o.Backoff = time.Second, func(int64) time.Duration { return time.Second }
 		remote := remoteOf(s.g)
@@ -100,21 +102,21 @@ func (s *stuckRefund) run() {
 	s.Fatalf("the refund does not come to rest: %s", s.refund().Detail)
 }
 
-func (s *stuckRefund) refund() store.Ticket { return ticket(s.T, s.db, s.ticketOf("O")) }
+func (s *stuckRefund) refund() outbox.Ticket { return ticket(s.T, s.db, s.ticketOf("O")) }
 
 // answer has the gateway give one reply to every new key until the refund rests.
-func (s *stuckRefund) answer(reply store.Reply) {
+func (s *stuckRefund) answer(reply outbox.Reply) {
 	s.gw.next = &reply
 	s.run()
 	s.gw.next = nil
 }
 
-func (s *stuckRefund) try(a store.TicketAct) error {
+func (s *stuckRefund) try(a operator.TicketAct) error {
 	id := s.ticketOf("O")
-	return s.db.Update(s.Context(), func(tx *store.Tx) error { _, err := tx.Act(id, a); return err })
+	return s.db.Update(s.Context(), func(tx *outbox.Tx) error { _, err := shop.Operator(tx).Act(id, a); return err })
 }
 
-func (s *stuckRefund) must(a store.TicketAct) {
+func (s *stuckRefund) must(a operator.TicketAct) {
 	s.Helper()
 	if err := s.try(a); err != nil {
 		s.Fatal(err)
@@ -123,31 +125,31 @@ func (s *stuckRefund) must(a store.TicketAct) {
 
 func (s *stuckRefund) failPending() {
 	for key, stored := range s.gw.answered {
-		stored.Evidence, stored.Final = store.Failed, true
+		stored.Evidence, stored.Final = outbox.Failed, true
 		s.gw.answered[key] = stored
 	}
 }
 
 func (s *stuckRefund) moveGateway() {
 	s.address = "https://other.example/refunds"
-	s.do(func(tx *store.Tx) error {
-		_, err := tx.MakeReal([]store.TargetAddress{{Name: "refund", URL: s.address, Credential: "token"}}, "test")
+	s.do(func(tx *outbox.Tx) error {
+		_, err := tx.MakeReal([]outbox.TargetAddress{{Name: "refund", URL: s.address, Credential: "token"}}, "test")
 		return err
 	})
 }
 
 var (
-	confirmation = store.TicketAct{Do: store.ActRetry, SendAgain: true}
+	confirmation = operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}
 	// adviceOf is the act that each refusal names.
-	adviceOf = map[store.Objection]store.TicketAct{
-		"key_spent":      {Do: store.ActResolve, Reason: "the gateway has not made it"},
-		"not_sent_again": {Do: store.ActFail, Reason: "the gateway shows it as failed"},
+	adviceOf = map[outbox.Objection]operator.TicketAct{
+		"key_spent":      {Do: outbox.ActResolve, Reason: "the gateway has not made it"},
+		"not_sent_again": {Do: outbox.ActFail, Reason: "the gateway shows it as failed"},
 	}
 
-	failedThere   = store.Reply{Evidence: store.Failed, Status: 200, Final: true, Detail: "failed"}
-	pendingThere  = store.Reply{Evidence: store.Accepted, Status: 200, Detail: "pending"}
-	storedError   = store.Reply{Evidence: store.Unknown, Status: 500, Final: true, Detail: "500"}
-	strangeAnswer = store.Reply{Evidence: store.Doubtful, Status: 400, Final: true, Detail: "the key was used for another request"}
+	failedThere   = outbox.Reply{Evidence: outbox.Failed, Status: 200, Final: true, Detail: "failed"}
+	pendingThere  = outbox.Reply{Evidence: outbox.Accepted, Status: 200, Detail: "pending"}
+	storedError   = outbox.Reply{Evidence: outbox.Unknown, Status: 500, Final: true, Detail: "500"}
+	strangeAnswer = outbox.Reply{Evidence: outbox.Doubtful, Status: 400, Final: true, Detail: "the key was used for another request"}
 )
 
 // stuckStates are the ways in which a refund comes to need a person.
@@ -169,7 +171,7 @@ var stuckStates = map[string]func(s *stuckRefund){
 		s.answer(failedThere)
 	},
 	"limit": func(s *stuckRefund) {
-		s.limits = []store.Limit{{Text: "1 MXN/hour", Most: big.NewRat(1, 1), Currency: "MXN", Within: time.Hour}}
+		s.limits = []shop.Limit{{Text: "1 MXN/hour", Most: big.NewRat(1, 1), Currency: "MXN", Within: time.Hour}}
 		s.run()
 	},
 	"changed address": func(s *stuckRefund) {
@@ -182,7 +184,7 @@ var stuckStates = map[string]func(s *stuckRefund){
 	},
 	"failed in the gap": func(s *stuckRefund) {
 		s.answer(pendingThere)
-		s.must(store.TicketAct{Do: store.ActRetry})
+		s.must(operator.TicketAct{Do: outbox.ActRetry})
 		s.restore()
 		s.failPending()
 		s.run()
@@ -224,7 +226,7 @@ func TestConfirmationIsCarriedOutOrRefused(t *testing.T) {
 
 func newStuckRefund(t *testing.T, kind gatewayKind) *stuckRefund {
 	s := &stuckRefund{restoredShop: newRestoredShop(t, "refund"), address: gatewayAddress}
-	s.gw = &storingGateway{gateway: s.g, kind: kind, answered: map[string]store.Reply{}}
+	s.gw = &storingGateway{gateway: s.g, kind: kind, answered: map[string]outbox.Reply{}}
 	s.refuse("O")
 	return s
 }
@@ -233,7 +235,7 @@ func (s *stuckRefund) confirmUntilPaid(mayLearn bool) {
 	s.Helper()
 	before := s.refund()
 	err := s.try(confirmation)
-	var refusal *store.Conflict
+	var refusal *outbox.Conflict
 	if errors.As(err, &refusal) {
 		advised, known := adviceOf[refusal.Objection]
 		if !known {
@@ -268,8 +270,8 @@ func TestFailureInTheGapIsNotHiddenByLaterKeys(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := newStuckRefund(t, gatewayKind{keys: true, lookup: "id", list: true})
 		stuckStates["failed in the gap"](s)
-		s.do(func(tx *store.Tx) error {
-			m, err := tx.Statement("O")
+		s.do(func(tx *outbox.Tx) error {
+			m, err := shop.In(tx).Statement("O")
 			if err == nil && (len(m.Refunds) != 1 || m.Refunds[0].State != book.Failed) {
 				t.Errorf("the failure is not booked: %+v", m.Refunds)
 			}
@@ -288,8 +290,8 @@ func TestRetryThatFollowsANoLeavesTheRefundInTheList(t *testing.T) {
 	s.part("O", "R", "")
 	s.restore()
 	s.drain()
-	s.money(store.MoneyAct{OrderID: "O", Do: book.ActNote, Amount: "100", Way: book.ByTransfer})
-	s.money(store.MoneyAct{OrderID: "O", Do: book.ActNo})
+	s.money(shop.MoneyAct{OrderID: "O", Do: book.ActNote, Amount: "100", Way: book.ByTransfer})
+	s.money(shop.MoneyAct{OrderID: "O", Do: book.ActNo})
 	s.drain()
 	s.sent()
 	s.awaiting("1 refund, 300.00 MXN in all")
@@ -304,18 +306,18 @@ func TestNoReleasesNoRefundOfTheGap(t *testing.T) {
 	s.refuse("O")
 	s.refuse("unanswered")
 	s.restore()
-	s.do(func(tx *store.Tx) error { return tx.HoldSamePayment("O", "other") })
+	s.do(func(tx *outbox.Tx) error { return shop.In(tx).HoldSamePayment("O", "other") })
 	s.drain()
 	s.sent()
 	ticket := s.ticketOf("O")
-	s.do(func(tx *store.Tx) error {
-		_, refusal := tx.MayAct(ticket, retry)
+	s.do(func(tx *outbox.Tx) error {
+		_, refusal := shop.Operator(tx).MayAct(ticket, retry)
 		if refusal == nil || !strings.Contains(refusal.Error(), "this file was restored") {
 			t.Errorf("a retry is not warned of the restore: %v", refusal)
 		}
 		return nil
 	})
-	s.money(store.MoneyAct{OrderID: "O", Do: book.ActNo})
+	s.money(shop.MoneyAct{OrderID: "O", Do: book.ActNo})
 	s.drain()
 	s.sent()
 	s.awaiting("2 refunds, 2000.00 MXN in all")

@@ -62,7 +62,7 @@
 // file, and every 75 ms without inotify. A lane sleeps until the lookout has work for it.
 //
 // A shop with many targets has many lanes, and most commits concern none of them. So the lookout (relay/lookout.go) reads the
-// queue once for all sleeping lanes, and then the targets that have tickets (store/internal/outbox/claim_outlook.go). It wakes
+// queue once for all sleeping lanes, and then the targets that have tickets (store/outbox/claim_outlook.go). It wakes
 // the lanes with a due one. It looks at once after new tickets and after another process's commit, a second after any other commit, and when the
 // next ticket or probe is due.
 //
@@ -87,9 +87,9 @@
 // concern take the steps one by one.
 //
 // On PostgreSQL such a transaction is refused whole if another relay takes one of its tickets. The process then makes its
-// claims apart for two seconds (store/internal/outbox/claim_with.go). One claim in ten seconds is apart there too, since it
+// claims apart for two seconds (store/outbox/claim_with.go). One claim in ten seconds is apart there too, since it
 // checks the floors of the queue. Neither concerns a claim by template, which chooses its tickets under the write lock
-// (store/internal/outbox/claim_template.go). It begins those that need no decision, and only claims the others. If it begins fewer
+// (store/outbox/claim_template.go). It begins those that need no decision, and only claims the others. If it begins fewer
 // than half, or the first due ticket is large or may be poison, the target uses the general claim until its tickets fit again.
 //
 // While an at-least-once lane prefetches, its results claim nothing. Its passes make all claims, each when half of the queue is
@@ -103,7 +103,7 @@
 //
 // A list that is refused is a row of read_troubles, and one that can't be understood a row of garbled_lists.
 //
-// The relay has no key of a shop. It leaves a wish in record_reads (store/internal/shop/record_reads.go) and keeps its claim
+// The relay has no key of a shop. It leaves a wish in record_reads (store/shop/record_reads.go) and keeps its claim
 // until a server has ended it, so each read belongs to one send, in a single pass too. The server keeps what is new as a
 // delivery, in the transaction that ends the wish. A short lease shortens the wait for it. After a read that was late the relay
 // waits only 5 s, since it holds a worker. A failed read is a row of read_troubles. Where one order tells all that its source's
@@ -113,7 +113,7 @@
 // that mark in memory; a new process sets a new one.
 //
 // The relay and the server that reads a source's list may be two processes. They meet in sources.list_state
-// (store/internal/shop/sources_list.go): a missed request marks the lists as behind, the next refund that is ready makes them
+// (store/shop/sources_list.go): a missed request marks the lists as behind, the next refund that is ready makes them
 // wanted, and the server reads them at once. A source without a working webhook also counts as behind for a new refund, unless
 // such a read ended in the last ten seconds. A read that fails lets the refunds go that have waited for it, and those of the
 // next ten seconds; a later one wants the list again, unless its relay runs in single passes. Every wait for a server has a
@@ -125,7 +125,7 @@
 // # Checks after the send
 //
 // Whenever an order's book gains a refund that counts, or one is finished, the same transaction begins a round of checks in the
-// table rechecks (store/internal/shop/rechecks.go). No ticket is needed, so outside refunds and pruned ones are checked too.
+// table rechecks (store/shop/rechecks.go). No ticket is needed, so outside refunds and pruned ones are checked too.
 //
 // One job of each relay makes the checks (relay/recheck.go). It reads the payment's list, or else looks our own refunds up, and
 // books the rows as a read before a send does. It takes no worker and no turn of the pace, and begins only while the lane is
@@ -144,7 +144,7 @@
 // and so allows a new key. If the very first send gets a stored success (Idempotent-Replayed), a person must check whose refund
 // that is.
 //
-// A Go function (relay/node/func.go) is a real target at the address store.InCode, so it has a lane, attempts and presumed
+// A Go function (relay/node/func.go) is a real target at the address outbox.InCode, so it has a lane, attempts and presumed
 // sends. Its error is an unknown send. It is called again whatever the key's age, until RetryBudget calls have failed or
 // never ended, and its refusal closes them; that of a step only with RemembersRefusals. A call that asks for a later one,
 // or reports an outage, is not counted. A transactional function is looked up first (lane_fence.go).
@@ -183,7 +183,7 @@
 //
 // Before its first turn, a lane fills the window from the target's newest attempts (relay/pace_resume.go), so the rate holds
 // across a restart and between single passes. It reads the attempts of all targets back to the window's start, and 10,000 at
-// most (store/internal/outbox/recent_requests.go). If it does not get that far, the unread ones count as its own. An attempt
+// most (store/outbox/recent_requests.go). If it does not get that far, the unread ones count as its own. An attempt
 // whose age is not proven counts as made when this boot began, and only a machine without a boot clock goes by its wall clock.
 // So a wrong clock delays the first send by one window at most.
 //
@@ -192,7 +192,7 @@
 //
 // # Clocks
 //
-// The wall clock never refuses, claims or orders anything, except for a ticket's not_before (store/internal/outbox/scheduled.go).
+// The wall clock never refuses, claims or orders anything, except for a ticket's not_before (store/outbox/scheduled.go).
 // A schedule ticks when the clock shows its time or its interval has passed, whichever is first. Leases and sends count the time
 // that the machine sleeps, and after a sleep no ticket is taken over for two seconds.
 package relay

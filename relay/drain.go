@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // voidEvery is how often a busy drain or lane searches for void leases. The claims in between free none.
@@ -35,11 +35,11 @@ func (r *Runner) drain(ctx context.Context, beat func()) (rest time.Duration, er
 // passIfEmpty is the pass over an empty outbox, in one transaction that seldom writes. A fault of single rows is left to
 // the whole pass.
 func (r *Runner) passIfEmpty(ctx context.Context) (empty bool, err error) {
-	err = r.opt.DB.UpdateDraft(ctx, nil, func(tx *store.Tx) (err error) {
+	err = r.opt.DB.UpdateDraft(ctx, nil, func(tx *outbox.Tx) (err error) {
 		empty, err = tx.PassIfEmpty(r.opt.Holder.ID)
 		return err
 	})
-	if store.IsRowFault(err) {
+	if outbox.IsRowFault(err) {
 		return false, nil
 	}
 	if err != nil {

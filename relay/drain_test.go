@@ -13,8 +13,9 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 	"comanda/store/wake"
 )
 
@@ -25,9 +26,9 @@ func TestDrainClaimsWithTheSettlement(t *testing.T) {
 	const batch, batches = 5, 6
 	var mu sync.Mutex
 	var claims, unclaimed int
-	r := newRunner(t, db, func(_ context.Context, w store.Work) error {
-		err := db.View(t.Context(), func(tx *store.Tx) error {
-			all, err := tx.Tickets(store.TicketFilter{OrderID: w.OrderID, Limit: 1})
+	r := newRunner(t, db, func(_ context.Context, w outbox.Work) error {
+		err := db.View(t.Context(), func(tx *outbox.Tx) error {
+			all, err := tx.Tickets(outbox.TicketFilter{OrderID: w.OrderID, Limit: 1})
 			if err == nil && all[0].Status != "processing" {
 				mu.Lock()
 				defer mu.Unlock()
@@ -68,7 +69,7 @@ func TestDrainKeepsToItsWorkers(t *testing.T) {
 		db := openRemote(t)
 		var mu sync.Mutex
 		var running, most, claims int
-		r := newRunner(t, db, func(context.Context, store.Work) error {
+		r := newRunner(t, db, func(context.Context, outbox.Work) error {
 			claimed, err := claimsAtWork(t.Context(), db)
 			mu.Lock()
 			running++
@@ -95,8 +96,8 @@ func TestDrainKeepsToItsWorkers(t *testing.T) {
 
 func claimsAtWork(ctx context.Context, db *store.DB) (n int, err error) {
 	tokens := map[string]bool{}
-	err = db.View(ctx, func(tx *store.Tx) error {
-		all, err := tx.Tickets(store.TicketFilter{Status: "processing", Limit: 1000})
+	err = db.View(ctx, func(tx *outbox.Tx) error {
+		all, err := tx.Tickets(outbox.TicketFilter{Status: "processing", Limit: 1000})
 		for _, t := range all {
 			tokens[*t.ClaimToken] = true
 		}
@@ -108,7 +109,7 @@ func claimsAtWork(ctx context.Context, db *store.DB) (n int, err error) {
 // One failed ticket does not end a drain.
 func TestDrainGoesOnAfterAFailedTicket(t *testing.T) {
 	db := openFile(t)
-	r := newRunner(t, db, func(_ context.Context, w store.Work) error {
+	r := newRunner(t, db, func(_ context.Context, w outbox.Work) error {
 		if w.OrderID == "O-5" {
 			return errors.New("not now")
 		}
@@ -129,7 +130,7 @@ func TestDrainPanics(t *testing.T) {
 	for at := range int32(4) {
 		db := openFile(t)
 		var told, running atomic.Int32
-		r := newRunner(t, db, func(context.Context, store.Work) error {
+		r := newRunner(t, db, func(context.Context, outbox.Work) error {
 			running.Add(1)
 			defer running.Add(-1)
 			time.Sleep(2 * time.Millisecond)
@@ -165,7 +166,7 @@ func TestStopGivesBackTheNextClaim(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	var carried []string
-	r := newRunner(t, db, func(_ context.Context, w store.Work) error { carried = append(carried, w.OrderID); return nil }, func(o *Options) {
+	r := newRunner(t, db, func(_ context.Context, w outbox.Work) error { carried = append(carried, w.OrderID); return nil }, func(o *Options) {
 		o.Batch, o.Workers = 2, 1
 		o.Crash = func(point string) {
 			if point == "effect.after_commit" {
@@ -206,7 +207,7 @@ func TestDrainHandsOver(t *testing.T) {
 		db := openFile(t)
 		var r *Runner
 		left := make(chan int64, 1)
-		r = newRunner(t, db, func(_ context.Context, w store.Work) error {
+		r = newRunner(t, db, func(_ context.Context, w outbox.Work) error {
 			if w.OrderID != "O-1" {
 				time.Sleep(time.Millisecond) // so the drain stands still while the caller of RunOnce counts
 				return nil
@@ -243,7 +244,7 @@ func TestDrainFreesTheDead(t *testing.T) {
 			t.Fatal(err)
 		}
 		var left atomic.Int64
-		r := newRunner(t, db, func(_ context.Context, w store.Work) error {
+		r := newRunner(t, db, func(_ context.Context, w outbox.Work) error {
 			if w.OrderID == "O-1" {
 				left.Store(counts(t, db).Pending)
 			}

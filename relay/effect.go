@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // Effect is the work behind one ticket type. It must also be a Checker, a Carrier, or both, unless it is a Workflow.
@@ -72,8 +73,8 @@ func (all Effects) LedgerTypes() map[string]string {
 	return types
 }
 
-func workOf(t *store.Ticket) store.Work {
-	return store.Work{OrderID: t.AggregateID, Payload: t.Payload, EffectKey: t.Key}
+func workOf(t *outbox.Ticket) outbox.Work {
+	return outbox.Work{OrderID: t.AggregateID, Payload: t.Payload, EffectKey: t.Key}
 }
 
 // Check validates the payload of a ticket type, if its effect is a Checker.

@@ -10,15 +10,17 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/storetest"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
+	"comanda/store/outbox"
 )
 
 // gateway is the far side of a Client: what it was sent, what it did, and how it answers.
 type gateway struct {
 	mu     sync.Mutex
-	answer func(ctx context.Context, l store.Letter) store.Reply   // nil does it and says so
-	lookup func(ctx context.Context, key string) (f store.Finding) // nil tells the truth
-	check  func(store.Outgoing) error                              // nil makes every letter
+	answer func(ctx context.Context, l outbox.Letter) outbox.Reply  // nil does it and says so
+	lookup func(ctx context.Context, key string) (f outbox.Finding) // nil tells the truth
+	check  func(outbox.Outgoing) error                              // nil makes every letter
 
 	sent  []string       // keys, in the order in which they came
 	did   map[string]int // how often each key was carried out
@@ -29,21 +31,23 @@ type gateway struct {
 
 func newGateway() *gateway { return &gateway{did: map[string]int{}, body: map[string]string{}} }
 
-func (g *gateway) Letter(_ context.Context, o store.Outgoing) (store.Letter, error) {
+func (g *gateway) Letter(_ context.Context, o outbox.Outgoing) (outbox.Letter, error) {
 	if o.Payload == "poison" {
-		return store.Letter{}, store.ErrUndecodable
+		return outbox.Letter{}, store.ErrUndecodable
 	}
 	if g.check != nil {
 		if err := g.check(o); err != nil {
-			return store.Letter{}, err
+			return outbox.Letter{}, err
 		}
 	}
-	return store.Letter{Key: g.Key(o), Body: []byte(o.LedgerType + " " + o.Payload)}, nil
+	return outbox.Letter{Key: g.Key(o), Body: []byte(o.LedgerType + " " + o.Payload)}, nil
 }
 
-func (g *gateway) Key(o store.Outgoing) string { return o.EffectKey + strings.Repeat("'", o.Retired) }
+func (g *gateway) Key(o outbox.Outgoing) string {
+	return o.EffectKey + strings.Repeat("'", o.Retired)
+}
 
-func (g *gateway) Send(ctx context.Context, l store.Letter) store.Reply {
+func (g *gateway) Send(ctx context.Context, l outbox.Letter) outbox.Reply {
 	g.mu.Lock()
 	answer := g.answer
 	g.sent, g.at = append(g.sent, l.Key), append(g.at, time.Now())
@@ -59,16 +63,16 @@ func (g *gateway) Send(ctx context.Context, l store.Letter) store.Reply {
 }
 
 // perform does the effect, once a key, as a target that honours keys.
-func (g *gateway) perform(l store.Letter) store.Reply {
+func (g *gateway) perform(l outbox.Letter) outbox.Reply {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.did[l.Key] == 0 {
 		g.did[l.Key]++
 	}
-	return store.Reply{Evidence: store.Happened, Status: 200, Receipt: "rf_" + l.Key, Detail: "200 OK"}
+	return outbox.Reply{Evidence: outbox.Happened, Status: 200, Receipt: "rf_" + l.Key, Detail: "200 OK"}
 }
 
-func (g *gateway) Lookup(ctx context.Context, o store.Outgoing) store.Finding {
+func (g *gateway) Lookup(ctx context.Context, o outbox.Outgoing) outbox.Finding {
 	key := o.Key
 	if key == "" {
 		panic("asked for no key at all: a list of everything would be taken for an answer")
@@ -81,12 +85,12 @@ func (g *gateway) Lookup(ctx context.Context, o store.Outgoing) store.Finding {
 	case lookup != nil:
 		return lookup(ctx, key)
 	case did > 0:
-		return store.Finding{Knowledge: store.Found, Status: 200, Receipt: "rf_" + key, Detail: "found"}
+		return outbox.Finding{Knowledge: outbox.Found, Status: 200, Receipt: "rf_" + key, Detail: "found"}
 	}
-	return store.Finding{Knowledge: store.Absent, Status: 404, Detail: "not found"}
+	return outbox.Finding{Knowledge: outbox.Absent, Status: 404, Detail: "not found"}
 }
 
-func (g *gateway) set(answer func(context.Context, store.Letter) store.Reply) {
+func (g *gateway) set(answer func(context.Context, outbox.Letter) outbox.Reply) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.answer = answer
@@ -106,16 +110,16 @@ func (g *gateway) forget() {
 
 // Replies that do nothing and always come out the same.
 var (
-	notSent  = store.Reply{Evidence: store.NotSent, Detail: "connection refused", Unreachable: true}
-	timedOut = store.Reply{Evidence: store.Unknown, Detail: "no answer in time", Unreachable: true}
-	vague    = store.Reply{Evidence: store.Unknown, Status: 409, Detail: "409"}
-	rejected = store.Reply{Evidence: store.Rejected, Status: 422, Detail: "422: no such card"}
-	denied   = store.Reply{Evidence: store.Denied, Status: 401, Detail: "401: who are you"}
-	noPlace  = store.Reply{Evidence: store.NoPlace, Status: 404, Detail: "404"}
+	notSent  = outbox.Reply{Evidence: outbox.NotSent, Detail: "connection refused", Unreachable: true}
+	timedOut = outbox.Reply{Evidence: outbox.Unknown, Detail: "no answer in time", Unreachable: true}
+	vague    = outbox.Reply{Evidence: outbox.Unknown, Status: 409, Detail: "409"}
+	rejected = outbox.Reply{Evidence: outbox.Rejected, Status: 422, Detail: "422: no such card"}
+	denied   = outbox.Reply{Evidence: outbox.Denied, Status: 401, Detail: "401: who are you"}
+	noPlace  = outbox.Reply{Evidence: outbox.NoPlace, Status: 404, Detail: "404"}
 )
 
-func always(r store.Reply) func(context.Context, store.Letter) store.Reply {
-	return func(context.Context, store.Letter) store.Reply { return r }
+func always(r outbox.Reply) func(context.Context, outbox.Letter) outbox.Reply {
+	return func(context.Context, outbox.Letter) outbox.Reply { return r }
 }
 
 const gatewayAddress = "https://gateway.example/refunds"
@@ -136,19 +140,19 @@ func openRemote(t *testing.T, targets ...string) *store.DB {
 }
 
 // openRemoteBy is openRemote with another clock since boot.
-func openRemoteBy(t *testing.T, boot store.BootClock, targets ...string) *store.DB {
+func openRemoteBy(t *testing.T, boot db.BootClock, targets ...string) *store.DB {
 	t.Helper()
-	db := storetest.New(t, store.Options{Boot: boot, Synchronous: "OFF"})
+	db := storetest.New(t, db.Options{Boot: boot, Synchronous: "OFF"})
 	markReal(t, db, targets...)
 	return db
 }
 
 func markReal(t *testing.T, db *store.DB, targets ...string) {
 	t.Helper()
-	err := db.Update(t.Context(), func(tx *store.Tx) error {
-		var marks []store.TargetAddress
+	err := db.Update(t.Context(), func(tx *outbox.Tx) error {
+		var marks []outbox.TargetAddress
 		for _, name := range targets {
-			marks = append(marks, store.TargetAddress{Name: name, URL: gatewayAddress, Credential: "token"})
+			marks = append(marks, outbox.TargetAddress{Name: name, URL: gatewayAddress, Credential: "token"})
 		}
 		_, err := tx.MakeReal(marks, "test")
 		return err
@@ -179,7 +183,7 @@ func (l testLog) Write(b []byte) (int, error) {
 
 func attempts(t *testing.T, db *store.DB, id int64) (all []string) {
 	t.Helper()
-	err := db.View(t.Context(), func(tx *store.Tx) error {
+	err := db.View(t.Context(), func(tx *outbox.Tx) error {
 		rows, err := tx.Attempts(id)
 		all = nil
 		for _, a := range rows {
@@ -197,9 +201,9 @@ func attempts(t *testing.T, db *store.DB, id int64) (all []string) {
 	return all
 }
 
-func target(t *testing.T, db *store.DB) (got store.Target) {
+func target(t *testing.T, db *store.DB) (got outbox.Target) {
 	t.Helper()
-	err := db.View(t.Context(), func(tx *store.Tx) (err error) {
+	err := db.View(t.Context(), func(tx *outbox.Tx) (err error) {
 		got, err = tx.Target("test")
 		return err
 	})

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
 )
 
 // stallAfterClaim lets time pass between a claim and its work, under a lease of a minute.
@@ -52,7 +54,7 @@ func TestLocalTicketIsNotBegunAfterItsLease(t *testing.T) {
 		runOnce(t, newRunner(t, db, nil, stallAfterClaim(time.Minute), func(o *Options) { o.Effects["test"] = checked(func(string) error { return nil }) }))
 		wantReleased(t, db, 1)
 
-		slow := func(context.Context, store.Work) error { time.Sleep(time.Minute); return nil }
+		slow := func(context.Context, outbox.Work) error { time.Sleep(time.Minute); return nil }
 		runOnce(t, newRunner(t, db, slow, func(o *Options) { o.Lease, o.Workers = time.Minute, 1 }))
 		wantReleased(t, db, 2)
 	})
@@ -63,7 +65,7 @@ func TestEffectCutOffByAStopHasNotFailed(t *testing.T) {
 		db := openRemote(t)
 		put(t, db, 1)
 		ctx, stop := context.WithCancel(t.Context())
-		r := newRunner(t, db, func(ctx context.Context, _ store.Work) error { stop(); <-ctx.Done(); return ctx.Err() })
+		r := newRunner(t, db, func(ctx context.Context, _ outbox.Work) error { stop(); <-ctx.Done(); return ctx.Err() })
 		if _, err := r.RunOnce(ctx); err != nil {
 			t.Fatal(err)
 		}
@@ -80,7 +82,7 @@ func TestSettlementIsNotTriedAfterItsLease(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			db, disk := sickFile(t)
 			put(t, db, 1)
-			r := newRunner(t, db, func(context.Context, store.Work) error {
+			r := newRunner(t, db, func(context.Context, outbox.Work) error {
 				disk.Break(failing(new(atomic.Int64), noWrites))
 				time.AfterFunc(c.ill, func() { disk.Break(nil) })
 				return nil
@@ -98,9 +100,9 @@ func TestSettlementIsNotTriedAfterItsLease(t *testing.T) {
 
 // Faults of the whole file are waited out, and never charged to a ticket.
 func TestFaultsOfTheFileAreNoTicketsFault(t *testing.T) {
-	for err, waits := range map[error]bool{store.ErrBusy: true, store.ErrFull: true, store.ErrUnknownOutcome: true, store.ErrClosed: false, store.ErrMoved: false} {
-		if store.IsRowFault(err) || fileUnavailable(err) != waits {
-			t.Errorf("%v: a row's fault %t, waited for %t", err, store.IsRowFault(err), fileUnavailable(err))
+	for err, waits := range map[error]bool{db.ErrBusy: true, db.ErrFull: true, db.ErrUnknownOutcome: true, db.ErrClosed: false, db.ErrMoved: false} {
+		if outbox.IsRowFault(err) || fileUnavailable(err) != waits {
+			t.Errorf("%v: a row's fault %t, waited for %t", err, outbox.IsRowFault(err), fileUnavailable(err))
 		}
 	}
 }
@@ -109,7 +111,7 @@ func TestFaultsOfTheFileAreNoTicketsFault(t *testing.T) {
 func TestLateFailureIsLost(t *testing.T) {
 	db := openFile(t)
 	put(t, db, 1)
-	r := newRunner(t, db, func(context.Context, store.Work) error {
+	r := newRunner(t, db, func(context.Context, outbox.Work) error {
 		setTicket(t, db, `claim_token = 'another'`, 1)
 		return context.DeadlineExceeded
 	})
@@ -121,14 +123,14 @@ func TestLateFailureIsLost(t *testing.T) {
 // Each of these pasts forbids a plain repeat, although the key is fresh.
 func TestPlanAfterAnAnswerThatSaysMore(t *testing.T) {
 	for name, c := range map[string]struct {
-		past          store.Past
+		past          outbox.Past
 		blind, asking stepKind // without a lookup, and with one
 	}{
-		"pending":          {store.Past{Accepted: true}, stepAwait, stepLookup},
-		"made before":      {store.Past{MadeBefore: true}, stepPark, stepLookup},
-		"a stored failure": {store.Past{LastReplayed: true}, stepPark, stepLookup},
-		"doubtful":         {store.Past{NeedsPerson: true}, stepPark, stepPark},
-		"awaits the clock": {store.Past{Age: store.AgeAwaitsClock}, stepClock, stepLookup},
+		"pending":          {outbox.Past{Accepted: true}, stepAwait, stepLookup},
+		"made before":      {outbox.Past{MadeBefore: true}, stepPark, stepLookup},
+		"a stored failure": {outbox.Past{LastReplayed: true}, stepPark, stepLookup},
+		"doubtful":         {outbox.Past{NeedsPerson: true}, stepPark, stepPark},
+		"awaits the clock": {outbox.Past{Age: outbox.AgeAwaitsClock}, stepClock, stepLookup},
 	} {
 		c.past.Unknown, c.past.KeyTTL = 1, time.Hour.Milliseconds()
 		followed := c.blind
@@ -137,7 +139,7 @@ func TestPlanAfterAnAnswerThatSaysMore(t *testing.T) {
 		}
 		for i, r := range []Remote{{}, {CanLookup: true}, {CanFollow: true}} {
 			r.KeyTTL = time.Hour
-			if got, want := r.plan(store.Ticket{}, c.past, 12).do, []stepKind{c.blind, c.asking, followed}[i]; got != want {
+			if got, want := r.plan(outbox.Ticket{}, c.past, 12).do, []stepKind{c.blind, c.asking, followed}[i]; got != want {
 				t.Errorf("%s, lookup %t, follow %t: %s, want %s", name, r.CanLookup, r.CanFollow, got, want)
 			}
 		}
@@ -147,7 +149,7 @@ func TestPlanAfterAnAnswerThatSaysMore(t *testing.T) {
 // Only a 4xx to a repeat, other than a time-out, is a refusal that a lookup must clear up.
 func TestRefusedRepeat(t *testing.T) {
 	for status, want := range map[int]bool{0: false, 200: false, 400: true, 408: false, 422: true, 500: false} {
-		if refused(store.Past{Unknown: 2, LastStatus: status}) != want || refused(store.Past{Unknown: 1, LastStatus: status}) {
+		if refused(outbox.Past{Unknown: 2, LastStatus: status}) != want || refused(outbox.Past{Unknown: 1, LastStatus: status}) {
 			t.Errorf("status %d: want %t for a repeat, and false for a first send", status, want)
 		}
 	}
@@ -156,18 +158,18 @@ func TestRefusedRepeat(t *testing.T) {
 // The same reply means different things after different pasts.
 func TestReplyInLightOfItsPast(t *testing.T) {
 	for name, c := range map[string]struct {
-		past    store.Past
-		reply   store.Reply
-		outcome store.Evidence
+		past    outbox.Past
+		reply   outbox.Reply
+		outcome outbox.Evidence
 		do      verdictKind
 	}{
-		"a 404 about its own payment":     {store.Past{}, store.Reply{Evidence: store.NoPlace, OwnPlace: true}, store.NoPlace, doPark},
-		"a failure after an unknown send": {store.Past{Unknown: 1}, store.Reply{Evidence: store.Failed}, store.Unknown, doPark},
-		"a stored refusal":                {store.Past{}, store.Reply{Evidence: store.Rejected, Replayed: true}, store.Rejected, doBury},
-		"a proxy's 404, never proven":     {store.Past{}, store.Reply{Evidence: store.NoPlace, Unreachable: true}, store.NoPlace, doRequeue},
-		"made before":                     {store.Past{}, store.Reply{Evidence: store.Unknown, MadeBefore: true}, store.Unknown, doRequeue},
+		"a 404 about its own payment":     {outbox.Past{}, outbox.Reply{Evidence: outbox.NoPlace, OwnPlace: true}, outbox.NoPlace, doPark},
+		"a failure after an unknown send": {outbox.Past{Unknown: 1}, outbox.Reply{Evidence: outbox.Failed}, outbox.Unknown, doPark},
+		"a stored refusal":                {outbox.Past{}, outbox.Reply{Evidence: outbox.Rejected, Replayed: true}, outbox.Rejected, doBury},
+		"a proxy's 404, never proven":     {outbox.Past{}, outbox.Reply{Evidence: outbox.NoPlace, Unreachable: true}, outbox.NoPlace, doRequeue},
+		"made before":                     {outbox.Past{}, outbox.Reply{Evidence: outbox.Unknown, MadeBefore: true}, outbox.Unknown, doRequeue},
 	} {
-		if v := (Remote{}).judge(store.Ticket{}, c.past, Remote{}.inLightOf(c.past, c.reply), time.Second, store.Blame{}); v.outcome != c.outcome || v.do != c.do {
+		if v := (Remote{}).judge(outbox.Ticket{}, c.past, Remote{}.inLightOf(c.past, c.reply), time.Second, outbox.Blame{}); v.outcome != c.outcome || v.do != c.do {
 			t.Errorf("%s: %+v", name, v)
 		}
 	}

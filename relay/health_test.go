@@ -14,10 +14,11 @@ import (
 
 	"comanda/relay/upkeep"
 	"comanda/schema/trouble"
-	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 // causes lists a watchdog's findings: "cause" for a wedged fault, "(cause)" for one that ends by itself, "?cause" for a
@@ -39,24 +40,24 @@ func causes(w *upkeep.Watchdog) string {
 
 // A file that another program holds is wrong, and no reason to begin anew: it comes right by itself.
 func TestHeldFileStarvesNobody(t *testing.T) {
-	db, err := storetest.Open(t, storetest.Path(t), store.Options{BusyTimeout: pgtest.Either(20*time.Millisecond, time.Second)})
+	database, err := storetest.Open(t, storetest.Path(t), db.Options{BusyTimeout: pgtest.Either(20*time.Millisecond, time.Second)})
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer db.Close()
-	r := newRunner(t, db, nil)
+	defer database.Close()
+	r := newRunner(t, database, nil)
 	schedule, _ := ParseSchedule("@every 1s")
 	l := NewLoop(r, schedule)
-	w := &upkeep.Watchdog{DB: db, Loop: l, Log: slog.New(slog.DiscardHandler), WriterLimit: 40 * time.Millisecond}
+	w := &upkeep.Watchdog{DB: database, Loop: l, Log: slog.New(slog.DiscardHandler), WriterLimit: 40 * time.Millisecond}
 	held := pgtest.Either("(file held)", "(database held)")
-	other := pgtest.HoldWriteLock(t, storetest.Client(t, db.Path()))
+	other := pgtest.HoldWriteLock(t, storetest.Client(t, database.Path()))
 	testrun.Await(t, "the lock to be felt", func() bool {
-		return errors.Is(db.Update(t.Context(), (*store.Tx).Touch), store.ErrBusy) && causes(w) == held
+		return errors.Is(database.Update(t.Context(), (*outbox.Tx).Touch), db.ErrBusy) && causes(w) == held
 	})
 	l.pulse.began = l.pulse.began.Add(-time.Hour) // the loop is late for the same reason
 	testrun.Await(t, "both to be told, and neither as wedged", func() bool { return causes(w) == held+", (relay stalled)" })
 	other()
-	if err := db.Update(t.Context(), (*store.Tx).Touch); err != nil {
+	if err := database.Update(t.Context(), (*outbox.Tx).Touch); err != nil {
 		t.Fatal(err)
 	}
 	testrun.Await(t, "the stalled relay alone", func() bool { return causes(w) == "relay stalled" }) // the writer goes idle after its answer
@@ -72,7 +73,7 @@ func TestRelayIsBegunAgain(t *testing.T) {
 				put(t, db, 1)
 				var claims atomic.Int32
 				carried := make(chan struct{}, 1)
-				r := newRunner(t, db, func(context.Context, store.Work) error { carried <- struct{}{}; return nil }, func(o *Options) {
+				r := newRunner(t, db, func(context.Context, outbox.Work) error { carried <- struct{}{}; return nil }, func(o *Options) {
 					o.Lease = 300 * time.Millisecond
 					o.Crash = func(point string) {
 						if point == "relay.claimed" && claims.Add(1) == 1 {

@@ -8,8 +8,10 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 // The wall clock is set while two relays work on one file: a ticket is on its way, two wait for another try of which
@@ -30,11 +32,11 @@ func TestClockIsSetUnderTwoRelays(t *testing.T) {
 func setUnderTwoRelays(t *testing.T, step time.Duration) {
 	const tickets = 8
 	var set atomic.Int64
-	opt := store.Options{Boot: fakeBoot, Readers: 2, Synchronous: "OFF", Now: func() time.Time { return time.Now().Add(time.Duration(set.Load())) }}
+	opt := db.Options{Boot: fakeBoot, Readers: 2, Synchronous: "OFF", Now: func() time.Time { return time.Now().Add(time.Duration(set.Load())) }}
 	path := storetest.Path(t)
 	g := newGateway()
 	var sends atomic.Int32
-	g.answer = func(_ context.Context, l store.Letter) store.Reply {
+	g.answer = func(_ context.Context, l outbox.Letter) outbox.Reply {
 		switch sends.Add(1) {
 		case 1, 2:
 			return vague
@@ -100,7 +102,7 @@ func setUnderTwoRelays(t *testing.T, step time.Duration) {
 func TestPausedWhileTheClockIsSet(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var set atomic.Int64
-		db, err := storetest.Open(t, storetest.Path(t), store.Options{Boot: fakeBoot, Readers: 2, Synchronous: "OFF",
+		db, err := storetest.Open(t, storetest.Path(t), db.Options{Boot: fakeBoot, Readers: 2, Synchronous: "OFF",
 			Now: func() time.Time { return time.Now().Add(time.Duration(set.Load())) }})
 		if err != nil {
 			t.Fatal(err)
@@ -108,7 +110,7 @@ func TestPausedWhileTheClockIsSet(t *testing.T) {
 		defer db.Close()
 		put(t, db, 3)
 		pause := func(paused bool) {
-			if err := db.Update(t.Context(), func(tx *store.Tx) error { return tx.Pause(paused, "test") }); err != nil {
+			if err := db.Update(t.Context(), func(tx *outbox.Tx) error { return tx.Pause(paused, "test") }); err != nil {
 				t.Fatal(err)
 			}
 		}

@@ -9,6 +9,7 @@ import (
 
 	"comanda/relay/internal/background"
 	"comanda/store"
+	"comanda/store/outbox"
 	"comanda/store/wake"
 )
 
@@ -25,7 +26,7 @@ type lane struct {
 	prefetch     *prefetcher
 	announced    atomic.Bool   // a notification has told of a ticket for the next claim
 	poke         chan struct{} // a ticket may have become due
-	halted       atomic.Value  // the store.Halt of the last poll
+	halted       atomic.Value  // the outbox.Halt of the last poll
 	pulse        pulse         // a beat for each pass that ended well
 	failedPasses background.Failures
 	soon         atomic.Int64        // time until the next ticket is due, by the last poll; 0 if unknown
@@ -49,7 +50,7 @@ func newLane(r *Runner, remote Remote) *lane {
 	hasOwnWaits := remote.RetryBase != 0 || remote.RetryMax != 0
 	remote = remote.withDefaults().withRetriesOf(r.opt)
 	url := remote.Address
-	remote.Address = store.Address(remote.Name, url)
+	remote.Address = outbox.Address(remote.Name, url)
 	l := &lane{
 		remote: remote, url: url, r: r, log: r.opt.Log.With("target", remote.Name),
 		pace:    newPacer(remote),
@@ -167,7 +168,7 @@ func (l *lane) pass(ctx context.Context, limit int, polled *time.Time, sum *tall
 		return 0, nil
 	}
 
-	claim, err := l.claimBy(room, func(want store.ClaimRequest) (claimed, error) { return l.freeAndClaim(ctx, want) })
+	claim, err := l.claimBy(room, func(want outbox.ClaimRequest) (claimed, error) { return l.freeAndClaim(ctx, want) })
 	n = len(claim.Tickets)
 	moreMayBeDue := n >= room.size() && !claim.Probe
 	if !moreMayBeDue {
@@ -217,7 +218,7 @@ func (l *lane) start(ctx context.Context, claim claimed, sum *tallies, running *
 // pokeAfterTicket wakes this lane, since a worker is free and its ticket may be pending again, and those in which the
 // next ticket of its line may wait. After a step of a run it also wakes the planner.
 func (l *lane) pokeAfterTicket(j *job) {
-	if store.IsStepKey(j.ticket.Key) {
+	if outbox.IsStepKey(j.ticket.Key) {
 		l.r.planner.StepEnded()
 		store.TellOfTicket(l.r.opt.DB, j.ticket.Key)
 	}
@@ -229,7 +230,7 @@ func (l *lane) pokeAfterTicket(j *job) {
 }
 
 // poll reports whether a claim would find a ticket. It only reads.
-func (l *lane) poll(ctx context.Context, scope store.Scope) (due bool, err error) {
+func (l *lane) poll(ctx context.Context, scope outbox.Scope) (due bool, err error) {
 	outlook, err := l.outlook(ctx, scope)
 	if err != nil {
 		return false, err
@@ -243,11 +244,11 @@ func (l *lane) poll(ctx context.Context, scope store.Scope) (due bool, err error
 }
 
 // outlook reads what a claim would find, unless the lookout has just found a ticket.
-func (l *lane) outlook(ctx context.Context, scope store.Scope) (outlook store.Outlook, err error) {
+func (l *lane) outlook(ctx context.Context, scope outbox.Scope) (outlook outbox.Outlook, err error) {
 	if l.foundDue.Swap(false) {
-		return store.Outlook{Due: true}, nil
+		return outbox.Outlook{Due: true}, nil
 	}
-	err = l.r.opt.DB.ViewDraft(ctx, func(tx *store.Tx) (err error) {
+	err = l.r.opt.DB.ViewDraft(ctx, func(tx *outbox.Tx) (err error) {
 		outlook, err = tx.Outlook(scope, l.r.targetOf)
 		return err
 	})
@@ -255,18 +256,18 @@ func (l *lane) outlook(ctx context.Context, scope store.Scope) (outlook store.Ou
 }
 
 // logHalt logs once why this process has stopped sending to the target.
-func (l *lane) logHalt(why store.Halt) {
-	before, _ := l.halted.Swap(why).(store.Halt)
+func (l *lane) logHalt(why outbox.Halt) {
+	before, _ := l.halted.Swap(why).(outbox.Halt)
 	if before == why {
 		return
 	}
 	switch why {
-	case store.HaltOtherAddress:
-		l.log.Error("another process was started with another address for this target; this one sends nothing there any more", "address", store.Veil(l.remote.Name, l.remote.Address, l.remote.Address))
-	case store.HaltNotReal:
+	case outbox.HaltOtherAddress:
+		l.log.Error("another process was started with another address for this target; this one sends nothing there any more", "address", outbox.Veil(l.remote.Name, l.remote.Address, l.remote.Address))
+	case outbox.HaltNotReal:
 		l.log.Error("this target was made local; its effects are simulated in this file from now on")
 	}
 }
 
 // veil is a text for the log, without the secret path of the target's address.
-func (l *lane) veil(text string) string { return store.Veil(l.remote.Name, l.url, text) }
+func (l *lane) veil(text string) string { return outbox.Veil(l.remote.Name, l.url, text) }

@@ -7,27 +7,30 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 var (
-	accepted     = store.Reply{Evidence: store.Accepted, Status: 202, Receipt: "re_2", Detail: "202"}
-	broken       = store.Reply{Evidence: store.Unknown, Status: 500, Detail: "500", Unreachable: true}
-	keptFailure  = store.Reply{Evidence: store.Unknown, Status: 500, Detail: "500", Replayed: true, Final: true}
-	keptSuccess  = store.Reply{Evidence: store.Happened, Status: 200, Detail: "200", Replayed: true}
-	forbidden    = store.Reply{Evidence: store.Denied, Status: 403, Detail: "403"}
-	retry        = store.TicketAct{Do: store.ActRetry}
-	sendAgain    = store.TicketAct{Do: store.ActRetry, SendAgain: true}
-	didNotHappen = store.TicketAct{Do: store.ActResolve}
+	accepted     = outbox.Reply{Evidence: outbox.Accepted, Status: 202, Receipt: "re_2", Detail: "202"}
+	broken       = outbox.Reply{Evidence: outbox.Unknown, Status: 500, Detail: "500", Unreachable: true}
+	keptFailure  = outbox.Reply{Evidence: outbox.Unknown, Status: 500, Detail: "500", Replayed: true, Final: true}
+	keptSuccess  = outbox.Reply{Evidence: outbox.Happened, Status: 200, Detail: "200", Replayed: true}
+	forbidden    = outbox.Reply{Evidence: outbox.Denied, Status: 403, Detail: "403"}
+	retry        = operator.TicketAct{Do: outbox.ActRetry}
+	sendAgain    = operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}
+	didNotHappen = operator.TicketAct{Do: outbox.ActResolve}
 )
 
 func TestPendingIsNeverSentAgain(t *testing.T) {
 	testrun.Slow(t, "a long simulated time")
-	for end, want := range map[store.Knowledge]string{store.Found: "done", store.FoundFailed: "review", store.Unclear: "review", store.Absent: "pending", store.CouldNotAsk: "pending"} {
-		inShop(t, string(end), func(s *shop) {
+	for end, want := range map[outbox.Knowledge]string{outbox.Found: "done", outbox.FoundFailed: "review", outbox.Unclear: "review", outbox.Absent: "pending", outbox.CouldNotAsk: "pending"} {
+		inShop(t, string(end), func(s *testShop) {
 			s.answers(accepted)
-			s.finds(store.FoundPending)
+			s.finds(outbox.FoundPending)
 			s.passes(10, time.Hour)
 			s.act(retry)
 			s.passes(1, time.Hour)
@@ -37,7 +40,7 @@ func TestPendingIsNeverSentAgain(t *testing.T) {
 			s.want(want, "2")
 		})
 	}
-	inShop(t, "without a lookup a person is asked in time", func(s *shop) {
+	inShop(t, "without a lookup a person is asked in time", func(s *testShop) {
 		s.answers(accepted)
 		s.remote.PendingFor, s.remote.KeyTTL = 30*time.Hour, 1000*time.Hour
 		s.passes(3, 10*time.Hour)
@@ -48,17 +51,17 @@ func TestPendingIsNeverSentAgain(t *testing.T) {
 		s.passes(1, 0)
 		s.want("review", "2")
 	})
-	inShop(t, "a lookup that is not let in is told", func(s *shop) {
+	inShop(t, "a lookup that is not let in is told", func(s *testShop) {
 		s.answers(accepted)
 		s.remote.CanLookup = true
-		s.g.lookup = func(context.Context, string) store.Finding {
-			return store.Finding{Knowledge: store.CouldNotAsk, Status: 401}
+		s.g.lookup = func(context.Context, string) outbox.Finding {
+			return outbox.Finding{Knowledge: outbox.CouldNotAsk, Status: 401}
 		}
 		s.remote.RetryBudget = 5
 		s.passes(6, time.Minute)
 		s.want("review", "2")
 	})
-	inShop(t, "its gateway is removed from the settings", func(s *shop) {
+	inShop(t, "its gateway is removed from the settings", func(s *testShop) {
 		s.answers(accepted)
 		s.passes(1, 24*time.Hour)
 		s.remote.Address = "https://other.example"
@@ -68,19 +71,19 @@ func TestPendingIsNeverSentAgain(t *testing.T) {
 			s.Errorf("%s: %s", got.Status, got.Detail)
 		}
 	})
-	inShop(t, "learnt by a lookup", func(s *shop) {
+	inShop(t, "learnt by a lookup", func(s *testShop) {
 		s.answers(timedOut)
-		s.finds(store.FoundPending)
+		s.finds(outbox.FoundPending)
 		s.remote.KeyTTL = 0
 		s.passes(2, time.Hour)
-		s.finds(store.Absent)
+		s.finds(outbox.Absent)
 		s.passes(2, time.Hour)
 		s.want("pending", "2")
-		s.act(store.TicketAct{Do: store.ActResolve, Happened: true})
+		s.act(operator.TicketAct{Do: outbox.ActResolve, Happened: true})
 		s.want("done", "2")
 	})
-	inShop(t, "an unknown word, even if its ticket is put back", func(s *shop) {
-		s.answers(store.Reply{Evidence: store.Doubtful, Detail: "parked"})
+	inShop(t, "an unknown word, even if its ticket is put back", func(s *testShop) {
+		s.answers(outbox.Reply{Evidence: outbox.Doubtful, Detail: "parked"})
 		s.passes(1, time.Minute)
 		setTicket(s.T, s.db, `status = 'pending'`, 2)
 		s.passes(2, time.Minute)
@@ -89,12 +92,12 @@ func TestPendingIsNeverSentAgain(t *testing.T) {
 }
 
 func TestReplayOfAFirstSend(t *testing.T) {
-	inShop(t, "is another shop's", func(s *shop) {
-		s.finds(store.Found)
+	inShop(t, "is another shop's", func(s *testShop) {
+		s.finds(outbox.Found)
 		s.answers(notSent, keptSuccess)
 		s.passes(4, time.Minute)
 		s.want("review", "2 2")
-		if s.db.View(s.Context(), func(tx *store.Tx) error { _, err := tx.MayAct(2, sendAgain); return err }) == nil {
+		if s.db.View(s.Context(), func(tx *outbox.Tx) error { _, err := shop.Operator(tx).MayAct(2, sendAgain); return err }) == nil {
 			s.Error("a confirmation is accepted that could only fetch the same answer")
 		}
 		s.act(didNotHappen)
@@ -102,7 +105,7 @@ func TestReplayOfAFirstSend(t *testing.T) {
 		s.passes(1, 0)
 		s.want("done", "2 2 2'")
 	})
-	inShop(t, "after an unknown one it is ours", func(s *shop) {
+	inShop(t, "after an unknown one it is ours", func(s *testShop) {
 		s.answers(timedOut, keptSuccess)
 		s.passes(2, time.Minute)
 		s.want("done", "2 2")
@@ -111,14 +114,14 @@ func TestReplayOfAFirstSend(t *testing.T) {
 
 func TestNewKeyOnlyAfterAFinalAnswer(t *testing.T) {
 	testrun.Slow(t, "takes over a second")
-	inShop(t, "a refusal and a person", func(s *shop) {
+	inShop(t, "a refusal and a person", func(s *testShop) {
 		s.answers(rejected)
 		s.passes(2, time.Minute)
 		s.act(retry)
 		s.passes(1, 0)
 		s.want("done", "2 2'")
 	})
-	inShop(t, "a stored failure and a person", func(s *shop) {
+	inShop(t, "a stored failure and a person", func(s *testShop) {
 		s.answers(broken, keptFailure)
 		s.passes(5, time.Minute)
 		s.want("review", "2 2")
@@ -127,18 +130,18 @@ func TestNewKeyOnlyAfterAFinalAnswer(t *testing.T) {
 		s.passes(1, 0)
 		s.want("done", "2 2 2'")
 	})
-	for found, sent := range map[store.Knowledge]string{store.Absent: "2 2 2'", store.Found: "2 2"} {
-		inShop(t, "a stored failure that is "+string(found), func(s *shop) {
+	for found, sent := range map[outbox.Knowledge]string{outbox.Absent: "2 2 2'", outbox.Found: "2 2"} {
+		inShop(t, "a stored failure that is "+string(found), func(s *testShop) {
 			s.answers(broken, keptFailure)
 			s.finds(found)
 			s.passes(5, time.Minute)
 			s.want("done", sent)
 		})
 	}
-	for _, open := range []store.Reply{timedOut, vague, broken} {
-		inShop(t, open.Detail, func(s *shop) {
+	for _, open := range []outbox.Reply{timedOut, vague, broken} {
+		inShop(t, open.Detail, func(s *testShop) {
 			s.answers(open)
-			s.finds(store.Absent)
+			s.finds(outbox.Absent)
 			s.passes(2, 13*time.Hour)
 			s.remote.CanLookup = false
 			s.passes(1, 0)
@@ -148,11 +151,11 @@ func TestNewKeyOnlyAfterAFinalAnswer(t *testing.T) {
 			s.want("pending", "2 2 2")
 		})
 	}
-	inShop(t, "a lookup finds the failure of the old key", func(s *shop) {
-		s.answers(store.Reply{Evidence: store.Failed, Receipt: "re_1", Final: true})
+	inShop(t, "a lookup finds the failure of the old key", func(s *testShop) {
+		s.answers(outbox.Reply{Evidence: outbox.Failed, Receipt: "re_1", Final: true})
 		s.remote.CanLookup, s.remote.KeyTTL = true, 0
-		s.g.lookup = func(context.Context, string) store.Finding {
-			return store.Finding{Knowledge: store.FoundFailed, Receipt: "re_1"}
+		s.g.lookup = func(context.Context, string) outbox.Finding {
+			return outbox.Finding{Knowledge: outbox.FoundFailed, Receipt: "re_1"}
 		}
 		s.passes(1, 0)
 		s.g.set(always(timedOut))
@@ -162,16 +165,16 @@ func TestNewKeyOnlyAfterAFinalAnswer(t *testing.T) {
 		}
 		s.want("review", "2 2' 2'")
 	})
-	inShop(t, "nor the same key for ever", func(s *shop) {
+	inShop(t, "nor the same key for ever", func(s *testShop) {
 		s.answers(broken)
-		s.finds(store.Absent)
+		s.finds(outbox.Absent)
 		s.remote.KeyTTL = 0
 		s.passes(restartBudget+3, time.Minute)
 		s.want("review", "2"+strings.Repeat(" 2", restartBudget))
 	})
-	inShop(t, "not for ever", func(s *shop) {
-		s.finds(store.Absent)
-		s.g.set(func(_ context.Context, l store.Letter) store.Reply {
+	inShop(t, "not for ever", func(s *testShop) {
+		s.finds(outbox.Absent)
+		s.g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
 			if slices.Index(s.g.sent, l.Key) < len(s.g.sent)-1 {
 				return keptFailure
 			}
@@ -186,9 +189,9 @@ func TestNewKeyOnlyAfterAFinalAnswer(t *testing.T) {
 
 func TestProbesPreferTicketsNeverSent(t *testing.T) {
 	testrun.Slow(t, "a long simulated time")
-	inShop(t, "each key keeps its 500", func(s *shop) {
+	inShop(t, "each key keeps its 500", func(s *testShop) {
 		put(s.T, s.db, 9)
-		s.g.set(func(_ context.Context, l store.Letter) store.Reply {
+		s.g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
 			if l.Key < "test:O-9" {
 				return broken
 			}
@@ -199,7 +202,7 @@ func TestProbesPreferTicketsNeverSent(t *testing.T) {
 		s.passes(3, time.Minute)
 		s.want("pending", "2 3 4 5 6 9 2 3")
 	})
-	inShop(t, "a long outage puts few in doubt", func(s *shop) {
+	inShop(t, "a long outage puts few in doubt", func(s *testShop) {
 		put(s.T, s.db, 100)
 		s.g.set(always(timedOut))
 		s.passes(100, time.Minute)
@@ -210,7 +213,7 @@ func TestProbesPreferTicketsNeverSent(t *testing.T) {
 }
 
 func TestReceiverSwitchedOff(t *testing.T) {
-	inShop(t, "its tickets wait and take turns", func(s *shop) {
+	inShop(t, "its tickets wait and take turns", func(s *testShop) {
 		put(s.T, s.db, 3)
 		s.g.set(always(noPlace))
 		s.passes(4, 5*time.Minute)
@@ -222,8 +225,8 @@ func TestReceiverSwitchedOff(t *testing.T) {
 }
 
 func TestRefusalOfOneTicket(t *testing.T) {
-	for _, refusal := range []store.Reply{forbidden, noPlace} {
-		inShop(t, refusal.Detail, func(s *shop) {
+	for _, refusal := range []outbox.Reply{forbidden, noPlace} {
+		inShop(t, refusal.Detail, func(s *testShop) {
 			put(s.T, s.db, 4)
 			s.answers(refusal)
 			s.passes(5, 5*time.Second)
@@ -245,7 +248,7 @@ func TestPowerCutDuringASend(t *testing.T) {
 		"never":                             {false, false, time.Minute, "review", "2"},
 		"not yet again":                     {true, false, time.Minute, "pending", "2"},
 	} {
-		inShop(t, name, func(s *shop) {
+		inShop(t, name, func(s *testShop) {
 			s.answers(timedOut, keptSuccess)
 			s.synchronised = c.before
 			s.passes(1, c.off)
@@ -262,12 +265,12 @@ func TestPowerCutDuringASend(t *testing.T) {
 
 func TestLongHoldIsToldAndEnded(t *testing.T) {
 	for _, each := range []time.Duration{5 * time.Minute, 20 * time.Hour} {
-		inShop(t, each.String(), func(s *shop) {
-			s.answers(store.Reply{Evidence: store.NotYet, Status: 429, RetryAfter: each})
+		inShop(t, each.String(), func(s *testShop) {
+			s.answers(outbox.Reply{Evidence: outbox.NotYet, Status: 429, RetryAfter: each})
 			s.passes(3, 5*time.Minute)
 			s.passes(1, 0)
-			write(s.T, s.db, func(tx *store.Tx) error {
-				if told, err := tx.Conditions(); len(told) != 1 || told[0].Cause != "target test held" {
+			write(s.T, s.db, func(tx *outbox.Tx) error {
+				if told, err := views.In(tx).Conditions(); len(told) != 1 || told[0].Cause != "target test held" {
 					s.Errorf("told %v, %v", told, err)
 				}
 				return tx.ResumeTarget("test", "ana")
@@ -282,9 +285,9 @@ func TestLongHoldIsToldAndEnded(t *testing.T) {
 
 // Every pass is made by another process.
 func TestOutageUsesUpNoBudget(t *testing.T) {
-	inShop(t, "lookups", func(s *shop) {
+	inShop(t, "lookups", func(s *testShop) {
 		s.answers(timedOut)
-		s.finds(store.CouldNotAsk)
+		s.finds(outbox.CouldNotAsk)
 		s.remote.KeyTTL = 0
 		for range 12 {
 			s.passes(1, time.Minute)
@@ -292,11 +295,11 @@ func TestOutageUsesUpNoBudget(t *testing.T) {
 		if got := ticket(s.T, s.db, 2); got.Lookups != 0 || target(s.T, s.db).OfflineSince == nil {
 			s.Errorf("%d lookups were charged, at %+v", got.Lookups, target(s.T, s.db))
 		}
-		s.finds(store.Found)
+		s.finds(outbox.Found)
 		s.passes(1, 0)
 		s.want("done", "2")
 	})
-	inShop(t, "sends, until another ticket gets through", func(s *shop) {
+	inShop(t, "sends, until another ticket gets through", func(s *testShop) {
 		s.answers(timedOut)
 		for range 8 {
 			s.passes(1, time.Minute)
@@ -310,8 +313,11 @@ func TestOutageUsesUpNoBudget(t *testing.T) {
 }
 
 func TestPausedProcessIsNoOutage(t *testing.T) {
-	inShop(t, "six sends wake up late", func(s *shop) {
-		s.g.set(func(context.Context, store.Letter) store.Reply { time.Sleep(2 * s.remote.Timeout); return timedOut })
+	inShop(t, "six sends wake up late", func(s *testShop) {
+		s.g.set(func(context.Context, outbox.Letter) outbox.Reply {
+			time.Sleep(2 * s.remote.Timeout)
+			return timedOut
+		})
 		s.passes(6, time.Minute)
 		if got := ticket(s.T, s.db, 2); got.Failures != 0 || target(s.T, s.db).OfflineSince != nil {
 			s.Errorf("%d failures, at %+v", got.Failures, target(s.T, s.db))

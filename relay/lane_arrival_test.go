@@ -7,7 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // These tests are of the claim that a notification triggers. TestNotificationTriggersTheClaim has the notification itself.
@@ -37,7 +37,7 @@ func insertOf(aggregate, key string) string {
 // announced makes the claim that follows a notification, and returns the keys of the tickets that it has begun.
 func (a arrivals) announced(workers int) string {
 	a.Helper()
-	c, err := a.lane.claimBy(room{workers: workers}, func(want store.ClaimRequest) (claimed, error) {
+	c, err := a.lane.claimBy(room{workers: workers}, func(want outbox.ClaimRequest) (claimed, error) {
 		want.Announced = true
 		return a.lane.claim(a.Context(), want)
 	})

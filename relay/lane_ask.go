@@ -4,19 +4,19 @@ import (
 	"context"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // lookupResult is a lookup that has ended.
 type lookupResult struct {
-	store.Finding
+	outbox.Finding
 	arrived     arrival
 	interrupted bool          // the process was stopped or paused during it
 	graceLeft   time.Duration // how much of Remote.LookupGrace was left; while any is, "absent" proves nothing
 }
 
 // lookup asks the target once what has become of a key. It writes nothing.
-func (l *lane) lookup(ctx context.Context, o store.Outgoing) lookupResult {
+func (l *lane) lookup(ctx context.Context, o outbox.Outgoing) lookupResult {
 	began := time.Now()
 	askedAt := l.uptime()
 	interrupted := l.timeRequest(ctx)
@@ -25,5 +25,5 @@ func (l *lane) lookup(ctx context.Context, o store.Outgoing) lookupResult {
 	f := l.remote.Client.Lookup(ctx, o)
 	f = f.Hiding(o.Hide)
 	l.r.opt.Observe.Sent(l.remote.Name, "lookup", string(f.Knowledge), time.Since(began))
-	return lookupResult{Finding: f, arrived: l.arrivedNow(askedAt), interrupted: f.Knowledge == store.CouldNotAsk && interrupted()}
+	return lookupResult{Finding: f, arrived: l.arrivedNow(askedAt), interrupted: f.Knowledge == outbox.CouldNotAsk && interrupted()}
 }

@@ -3,7 +3,7 @@ package relay
 import (
 	"sync/atomic"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // backOfLine keeps the tickets that fail while others succeed out of the way of those others.
@@ -17,7 +17,7 @@ type backOfLine struct {
 const mostOvertaking = 100
 
 // narrow gives a claim its share of such tickets. They may hang until their timeout, so they leave one worker free.
-func (b *backOfLine) narrow(scope store.Scope, concurrency int) store.Scope {
+func (b *backOfLine) narrow(scope outbox.Scope, concurrency int) outbox.Scope {
 	room := max(1, concurrency-1) - int(b.sending.Load())
 	return scope.WithRoomForFailing(room, b.overtook.Load() >= mostOvertaking)
 }

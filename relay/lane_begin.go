@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // errNothingSent means that the target was halted, or the commit failed, before a request could be sent.
@@ -15,8 +15,8 @@ var errNothingSent = errors.New("nothing was sent")
 // planned is a ticket's next step, with the earlier sends from which it follows.
 type planned struct {
 	step
-	past    store.Past
-	attempt store.Begun   // of stepSend: the attempt's row, and the frozen letter
+	past    outbox.Past
+	attempt outbox.Begun  // of stepSend: the attempt's row, and the frozen letter
 	at      time.Duration // the uptime before that row was written
 
 	deferred bool // nothing is planned, since its gate must see the attempt of another job of its set
@@ -27,13 +27,13 @@ type planned struct {
 func (l *lane) planAndBegin(ctx context.Context, j *job) error {
 	j.stopped = ctx.Err() != nil
 	err := l.begins.join(j, l.beginBytes(j), unforeseen, func(jobs []*job) error {
-		return l.updateSet(jobs, func(tx *store.Tx) error { return l.planAndBeginIn(tx, jobs) })
+		return l.updateSet(jobs, func(tx *outbox.Tx) error { return l.planAndBeginIn(tx, jobs) })
 	})
 	isPlanned := err == nil && !j.next.deferred
 	if isPlanned || mayBeWritten(err) {
 		return mayRequest(j.next.attempt, err)
 	}
-	err = l.update(j, func(tx *store.Tx) error { return l.planAndBeginIn(tx, []*job{j}) })
+	err = l.update(j, func(tx *outbox.Tx) error { return l.planAndBeginIn(tx, []*job{j}) })
 	return mayRequest(j.next.attempt, err)
 }
 
@@ -45,7 +45,7 @@ func (l *lane) beginBytes(j *job) int {
 	return len(j.letter.Body)
 }
 
-func (l *lane) planAndBeginIn(tx *store.Tx, jobs []*job) error {
+func (l *lane) planAndBeginIn(tx *outbox.Tx, jobs []*job) error {
 	now := l.uptime()
 	pasts, err := tx.Pasts(idsOf(jobs), l.remote.Name, l.remote.Address)
 	if err != nil {
@@ -67,7 +67,7 @@ func (l *lane) planAndBeginIn(tx *store.Tx, jobs []*job) error {
 		return err
 	}
 	var sending []*job
-	var rows []store.Begin
+	var rows []outbox.Begin
 	for _, j := range jobs {
 		if j.next.do == stepSend {
 			sending = append(sending, j)
@@ -85,12 +85,12 @@ func (l *lane) planAndBeginIn(tx *store.Tx, jobs []*job) error {
 }
 
 // nextStep plans by the earlier sends, and asks the gate about a send.
-func (l *lane) nextStep(tx *store.Tx, j *job, past store.Past) (step, error) {
+func (l *lane) nextStep(tx *outbox.Tx, j *job, past outbox.Past) (step, error) {
 	why, err := whyHeld(tx, j, past)
 	if err != nil {
 		return step{}, err
 	}
-	if why != (store.Why{}) {
+	if why != (outbox.Why{}) {
 		return parks(why), nil
 	}
 	next := l.remote.plan(j.ticket, past, int64(l.remote.RetryBudget))
@@ -106,14 +106,14 @@ func (l *lane) nextStep(tx *store.Tx, j *job, past store.Past) (step, error) {
 }
 
 // beginLookup writes a lookup's row. When it returns no error, the row is on disk and the letter is the frozen one.
-func (l *lane) beginLookup(j *job) (store.Begun, error) {
+func (l *lane) beginLookup(j *job) (outbox.Begun, error) {
 	row := l.attempt(j, "lookup")
 	freezesLetter := l.remote.mayRepeatPresumed(j.next.past) && j.letter.Key != ""
 	if !freezesLetter {
-		row.Letter = store.Letter{Key: l.remote.Client.Key(j.outgoing)} // for a ticket that has none yet
+		row.Letter = outbox.Letter{Key: l.remote.Client.Key(j.outgoing)} // for a ticket that has none yet
 	}
-	var begun store.Begun
-	err := l.update(j, func(tx *store.Tx) (err error) {
+	var begun outbox.Begun
+	err := l.update(j, func(tx *outbox.Tx) (err error) {
 		begun, err = tx.BeginAttempt(row)
 		return err
 	})
@@ -122,7 +122,7 @@ func (l *lane) beginLookup(j *job) (store.Begun, error) {
 
 // mayRequest reads the result of the transaction that precedes a request. If it returns an error, the request must not
 // be sent.
-func mayRequest(begun store.Begun, err error) error {
+func mayRequest(begun outbox.Begun, err error) error {
 	if mayBeWritten(err) { // if the row is on disk, it counts as an unknown send
 		return fmt.Errorf("%w: %w", errNothingSent, err)
 	}
@@ -130,7 +130,7 @@ func mayRequest(begun store.Begun, err error) error {
 		return err
 	}
 	if begun.Lost {
-		return store.ErrIgnored // orSetBack finds out whether the claim is really lost
+		return outbox.ErrIgnored // orSetBack finds out whether the claim is really lost
 	}
 	if begun.Halted {
 		return errNothingSent
@@ -139,8 +139,8 @@ func mayRequest(begun store.Begun, err error) error {
 }
 
 // attempt describes the row of a request; kind is the value of attempts.kind.
-func (l *lane) attempt(j *job, kind string) store.Begin {
-	return store.Begin{
+func (l *lane) attempt(j *job, kind string) outbox.Begin {
+	return outbox.Begin{
 		Ticket: j.ticket.ID, Token: j.claim.Token, Letter: j.letter, Probe: j.claim.Probe,
 		Kind: kind, Target: l.remote.Name, Address: l.remote.Address, URL: l.url,
 		KeyTTL: l.remote.KeyTTL.Milliseconds(), Timeout: l.remote.Timeout.Milliseconds(),

@@ -4,7 +4,8 @@ import (
 	"cmp"
 	"slices"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // The gates of a set are asked before any of its attempts is written. Refunds must still get the answers that they would
@@ -16,7 +17,7 @@ import (
 
 // deferDependent returns the jobs that may begin together, oldest first, so that the older ticket gets the remainder of a
 // payment. Each of the others begins alone, after the set's commit.
-func (l *lane) deferDependent(tx *store.Tx, jobs []*job) (independent []*job, err error) {
+func (l *lane) deferDependent(tx *outbox.Tx, jobs []*job) (independent []*job, err error) {
 	if !l.sendsRefunds() || len(jobs) == 1 {
 		return jobs, nil
 	}
@@ -38,17 +39,17 @@ func (l *lane) deferDependent(tx *store.Tx, jobs []*job) (independent []*job, er
 }
 
 // ordersThatConcern lists the orders whose attempts can change a refund's next step.
-func (l *lane) ordersThatConcern(tx *store.Tx, j *job) ([]string, error) {
+func (l *lane) ordersThatConcern(tx *outbox.Tx, j *job) ([]string, error) {
 	_, keyless := l.remote.lists()
 	if !keyless {
 		return []string{j.ticket.AggregateID}, nil
 	}
-	orders, err := shopOf(tx).OrdersPaidBy(j.outgoing.Refs()["payment"])
+	orders, err := shop.In(tx).OrdersPaidBy(j.outgoing.Refs()["payment"])
 	return append(orders, j.ticket.AggregateID), err
 }
 
 // holdOverLimit counts the refunds that are about to be sent against the limits, and parks those that have no room.
-func (l *lane) holdOverLimit(tx *store.Tx, jobs []*job) error {
+func (l *lane) holdOverLimit(tx *outbox.Tx, jobs []*job) error {
 	if len(l.r.opt.RefundLimits) == 0 {
 		return nil
 	}
@@ -59,7 +60,7 @@ func (l *lane) holdOverLimit(tx *store.Tx, jobs []*job) error {
 			weighed = append(weighed, j)
 		}
 	}
-	exceeded, err := shopOf(tx).ExceededLimits(ticketsOf(weighed), l.r.opt.RefundLimits)
+	exceeded, err := shop.In(tx).ExceededLimits(ticketsOf(weighed), l.r.opt.RefundLimits)
 	if err != nil {
 		return err
 	}
@@ -69,7 +70,7 @@ func (l *lane) holdOverLimit(tx *store.Tx, jobs []*job) error {
 			continue
 		}
 		why := "nothing was sent: it would exceed the refund limit of " + limit.Text + ". If it is right, retry it with --confirm 'send again', or in the console"
-		j.next.step = parks(store.NewWhy(why, store.CauseOverLimit, "limit", limit.Text))
+		j.next.step = parks(outbox.NewWhy(why, outbox.CauseOverLimit, "limit", limit.Text))
 	}
 	return nil
 }

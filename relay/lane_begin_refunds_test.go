@@ -13,9 +13,11 @@ import (
 
 	"comanda/schema/book"
 	"comanda/store"
-	"comanda/store/pglab"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pglab"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // passAsOneSet makes a pass whose refunds all begin in one set, and whose sends take a second. meanwhile, which may be nil,
@@ -60,10 +62,10 @@ func (s *till) refundOrders(prefix string, n int) {
 
 func TestRefundsOfOneOrderInASet(t *testing.T) {
 	atTill(t, "the payment covers only one", func(s *till) {
-		write(s.T, s.db, func(tx *store.Tx) error {
-			payload := store.RefundPayload("600.00", "MXN")
-			_, err := tx.InsertTickets(store.NewTicket{OrderID: "P", EffectType: store.TicketIssueRefund, Payload: payload, Key: "refund:first"},
-				store.NewTicket{OrderID: "P", EffectType: store.TicketIssueRefund, Payload: payload, Key: "refund:second"})
+		write(s.T, s.db, func(tx *outbox.Tx) error {
+			payload := shop.RefundPayload("600.00", "MXN")
+			_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "P", EffectType: outbox.TicketIssueRefund, Payload: payload, Key: "refund:first"},
+				outbox.NewTicket{OrderID: "P", EffectType: outbox.TicketIssueRefund, Payload: payload, Key: "refund:second"})
 			return err
 		})
 		s.refundOrders("O", 2)
@@ -99,7 +101,9 @@ func TestRefundsOfOnePaymentInASet(t *testing.T) {
 	} {
 		atTill(t, name, func(s *till) {
 			s.g.keyless = c.keyless
-			write(s.T, s.db, func(tx *store.Tx) error { return tx.Book("P", "shop", book.Report{Payments: []string{"pi_1", "ch_1"}}) })
+			write(s.T, s.db, func(tx *outbox.Tx) error {
+				return shop.In(tx).Book("P", "shop", book.Report{Payments: []string{"pi_1", "ch_1"}})
+			})
 			s.sell("Q", c.payment)
 			s.part("P", "a")
 			s.part("Q", "a")
@@ -115,18 +119,18 @@ func TestRefundsOfOnePaymentInASet(t *testing.T) {
 
 func TestRefundsOfASetShareTheLimit(t *testing.T) {
 	atTill(t, "two of five fit", func(s *till) {
-		limit := store.Limit{Text: "700 MXN/h", Most: big.NewRat(700, 1), Currency: "MXN", Within: time.Hour}
-		s.change = append(s.change, func(o *Options) { o.RefundLimits = []store.Limit{limit} })
+		limit := shop.Limit{Text: "700 MXN/h", Most: big.NewRat(700, 1), Currency: "MXN", Within: time.Hour}
+		s.change = append(s.change, func(o *Options) { o.RefundLimits = []shop.Limit{limit} })
 		s.refundOrders("O", 5)
 		s.passAsOneSet(nil)
 		s.wantRefunds(2, 2, 3)
-		if held := s.value(`SELECT count(*) FROM outbox WHERE id > 2 AND cause = '` + string(store.CauseOverLimit) + `'`); held != "3" {
+		if held := s.value(`SELECT count(*) FROM outbox WHERE id > 2 AND cause = '` + string(outbox.CauseOverLimit) + `'`); held != "3" {
 			s.Errorf("%s of the three newest are held by the limit", held)
 		}
 	})
 	atTill(t, "one that the gate refuses takes nothing of it", func(s *till) {
-		limit := store.Limit{Text: "600 MXN/h", Most: big.NewRat(600, 1), Currency: "MXN", Within: time.Hour}
-		s.change = append(s.change, func(o *Options) { o.RefundLimits = []store.Limit{limit} })
+		limit := shop.Limit{Text: "600 MXN/h", Most: big.NewRat(600, 1), Currency: "MXN", Within: time.Hour}
+		s.change = append(s.change, func(o *Options) { o.RefundLimits = []shop.Limit{limit} })
 		s.refundOrders("O", 3)
 		s.passAsOneSet(func() { write(s.T, s.db, refundByHand("pi_O1")) })
 		s.wantRefunds(2, 2, 1)
@@ -136,22 +140,22 @@ func TestRefundsOfASetShareTheLimit(t *testing.T) {
 	})
 }
 
-func refundByHand(payment string) func(*store.Tx) error {
-	return func(tx *store.Tx) error { return tx.Book("", "stripe", listedRefund("re_9", payment)) }
+func refundByHand(payment string) func(*outbox.Tx) error {
+	return func(tx *outbox.Tx) error { return shop.In(tx).Book("", "stripe", listedRefund("re_9", payment)) }
 }
 
 func TestGateStopsOneRefundOfASet(t *testing.T) {
 	atTill(t, "a refund by hand after the list was read", func(s *till) {
 		s.refundOrders("O", 3)
 		s.passAsOneSet(func() { write(s.T, s.db, refundByHand("pi_O1")) })
-		s.want(2, store.StatusReview, "re_9", 2)
+		s.want(2, outbox.StatusReview, "re_9", 2)
 		s.wantRefunds(2, 2, 1)
 	})
 	atTill(t, "an unreadable book", func(s *till) {
 		s.refundOrders("O", 3)
 		outside(s.T, s.db, `UPDATE returns SET line_items = '[1]' WHERE order_id = 'O1'`)
 		s.passAsOneSet(nil)
-		s.want(2, store.StatusReview, "can't be read", 2)
+		s.want(2, outbox.StatusReview, "can't be read", 2)
 		s.wantRefunds(2, 2, 1)
 	})
 }
@@ -160,9 +164,9 @@ func TestGateStopsOneRefundOfASet(t *testing.T) {
 func TestEachRefundOfASetIsFollowed(t *testing.T) {
 	atTill(t, "its checks are planned, and its dates kept", func(s *till) {
 		s.refundOrders("O", 3)
-		s.g.set(func(_ context.Context, l store.Letter) store.Reply {
+		s.g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
 			reply := s.g.perform(l)
-			reply.Dates = store.ResponseDates{Header: 1000, Made: 2000}
+			reply.Dates = outbox.ResponseDates{Header: 1000, Made: 2000}
 			return reply
 		})
 		s.remote.Concurrency = setWorkers
@@ -214,7 +218,7 @@ func TestSetWaitsOnlyForItsClaims(t *testing.T) {
 
 func TestOnlyRefundsWaitForTheirClaimsAtEachStep(t *testing.T) {
 	db := openRemote(t)
-	for target, waits := range map[string]bool{store.LedgerRefund: true, store.LedgerInventory: false} {
+	for target, waits := range map[string]bool{outbox.LedgerRefund: true, outbox.LedgerInventory: false} {
 		remote := remoteOf(newGateway())
 		remote.Name = target
 		l := remoteRunner(t, db, remote).lanes[0]
@@ -227,11 +231,11 @@ func TestOnlyRefundsWaitForTheirClaimsAtEachStep(t *testing.T) {
 }
 
 // tillOn is a till on PostgreSQL in real time, whose relay has so many workers.
-func tillOn(t *testing.T, db *store.DB, workers int, limits ...store.Limit) *till {
+func tillOn(t *testing.T, db *store.DB, workers int, limits ...shop.Limit) *till {
 	s := &till{T: t, db: db, g: &listingGateway{gateway: newGateway(), can: true}}
-	markReal(t, s.db, store.LedgerRefund)
+	markReal(t, s.db, outbox.LedgerRefund)
 	s.remote = remoteOf(s.g.gateway)
-	s.remote.Name = store.LedgerRefund
+	s.remote.Name = outbox.LedgerRefund
 	s.remote.Client = s.g
 	s.remote.Concurrency = workers
 	s.change = append(s.change, func(o *Options) { o.RefundLimits = limits })
@@ -287,7 +291,7 @@ func TestRefundByHandOvertakesASet(t *testing.T) {
 	})
 	before := s.db.DraftCounts()
 	s.passInFullSets(3, 2)
-	s.want(2, store.StatusReview, "re_9", 2)
+	s.want(2, outbox.StatusReview, "re_9", 2)
 	s.wantRefunds(2, 2, 1)
 	if now := s.db.DraftCounts(); now.Refused == before.Refused || now.Locked != before.Locked {
 		t.Errorf("the drafts went from %+v to %+v; want a refusal, and none under the lock", before, now)
@@ -300,7 +304,7 @@ func TestCostOfRefundsInASet(t *testing.T) {
 	const mostStatements = 20 // of each refund, with its share of the claim
 	line := pgtest.Proxy(t, pgtest.URL(t)+"&sslmode=disable")
 	db := openWithoutHeartbeat(t, line.URL())
-	s := tillOn(t, db, refunds+1, store.Limit{Text: "100/h", Most: big.NewRat(100, 1), Within: time.Hour})
+	s := tillOn(t, db, refunds+1, shop.Limit{Text: "100/h", Most: big.NewRat(100, 1), Within: time.Hour})
 	s.refundOrders("O", refunds)
 
 	locked := s.db.DraftCounts().Locked

@@ -5,15 +5,16 @@ import (
 	"net/http"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
-// The store says whose trouble a failed request is (store/internal/outbox/blame). This file tells it of each request.
+// The store says whose trouble a failed request is (store/outbox/blame). This file tells it of each request.
 
 // scope is whose tickets the lane claims, and how they probe the target while it fails.
-func (l *lane) scope() store.Scope {
+func (l *lane) scope() outbox.Scope {
 	r := l.remote
-	return store.RealTarget(r.Name, r.Address).Serving(r.Serves).Probing(store.Probing{
+	return outbox.RealTarget(r.Name, r.Address).Serving(r.Serves).Probing(outbox.Probing{
 		RetryBase: r.RetryBase, RetryMax: r.RetryMax, Timeout: r.Timeout, KeyTTL: r.KeyTTL, OwnService: r.Own,
 		ClearsDoubts: r.CanLookup || r.repeatable() || r.inCode() || r.isAtLeastOnce(),
 		Stretch:      l.r.opt.DB.Jobs().Stretch(0),
@@ -21,36 +22,36 @@ func (l *lane) scope() store.Scope {
 }
 
 // tryOf describes a job's send that has got a reply.
-func (l *lane) tryOf(j *job, past store.Past, reply store.Reply) store.Try {
-	return store.Try{Scope: l.scope(), Ticket: j.ticket.ID, Probe: j.claim.Probe, Reply: reply, Past: past, Credential: j.credential}
+func (l *lane) tryOf(j *job, past outbox.Past, reply outbox.Reply) outbox.Try {
+	return outbox.Try{Scope: l.scope(), Ticket: j.ticket.ID, Probe: j.claim.Probe, Reply: reply, Past: past, Credential: j.credential}
 }
 
 // readOf is tryOf for a request that only reads.
-func (l *lane) readOf(j *job, reply store.Reply) store.Try {
-	try := l.tryOf(j, store.Past{}, reply)
+func (l *lane) readOf(j *job, reply outbox.Reply) outbox.Try {
+	try := l.tryOf(j, outbox.Past{}, reply)
 	try.Read = true
 	return try
 }
 
 // asReply is what a lookup shows of its target. A refused one pauses nothing, since a token may be allowed to write and not
 // to read.
-func asReply(f store.Finding) store.Reply {
-	reply := store.Reply{Evidence: store.Unknown, Status: f.Status, RetryAfter: f.RetryAfter, Unreachable: f.Unreachable}
+func asReply(f outbox.Finding) outbox.Reply {
+	reply := outbox.Reply{Evidence: outbox.Unknown, Status: f.Status, RetryAfter: f.RetryAfter, Unreachable: f.Unreachable}
 	if f.Status == http.StatusTooManyRequests || f.Status == http.StatusTooEarly {
-		reply.Evidence = store.NotYet
+		reply.Evidence = outbox.NotYet
 	}
 	return reply
 }
 
 // noteTry records a request for its target, and returns whose trouble it is. An interrupted one shows nothing.
-func (l *lane) noteTry(tx *store.Tx, j *job, try store.Try, interrupted bool) (store.Blame, error) {
+func (l *lane) noteTry(tx *outbox.Tx, j *job, try outbox.Try, interrupted bool) (outbox.Blame, error) {
 	if interrupted {
-		return store.Blame{}, nil
+		return outbox.Blame{}, nil
 	}
 	j.tried = true
-	if try.Reply.Unreachable && store.Family(l.remote.Name) == store.LedgerRefund { // webhooks may have missed us too
-		if err := shopOf(tx).ListsAreBehind(); err != nil {
-			return store.Blame{}, err
+	if try.Reply.Unreachable && outbox.Family(l.remote.Name) == outbox.LedgerRefund { // webhooks may have missed us too
+		if err := shop.In(tx).ListsAreBehind(); err != nil {
+			return outbox.Blame{}, err
 		}
 	}
 	return tx.NoteTry(try)
@@ -62,9 +63,9 @@ func (l *lane) noteListed(j *job) {
 	if !j.reads.listed || !j.claim.Probe {
 		return
 	}
-	listed := l.readOf(j, store.Reply{Evidence: store.Unknown})
-	var blame store.Blame
-	err := l.write(j, func(tx *store.Tx) (err error) {
+	listed := l.readOf(j, outbox.Reply{Evidence: outbox.Unknown})
+	var blame outbox.Blame
+	err := l.write(j, func(tx *outbox.Tx) (err error) {
 		blame, err = l.noteTry(tx, j, listed, false)
 		return err
 	})
@@ -83,12 +84,12 @@ func (l *lane) returnUnusedProbe(j *job) {
 		l.pace.giveBack(1, time.Now())
 	}
 	// If this fails, the next probe only comes at its time.
-	_ = l.r.opt.DB.UpdateDraft(context.Background(), nil, func(tx *store.Tx) error { return tx.ReturnProbe(l.remote.Name, j.claim) })
+	_ = l.r.opt.DB.UpdateDraft(context.Background(), nil, func(tx *outbox.Tx) error { return tx.ReturnProbe(l.remote.Name, j.claim) })
 }
 
 // backoffAfter is the wait of a ticket that has failed so often. While nothing shows that the trouble is its own, the wait
 // grows with the target's misses.
-func (l *lane) backoffAfter(ticketID, failures int64, blame store.Blame) time.Duration {
+func (l *lane) backoffAfter(ticketID, failures int64, blame outbox.Blame) time.Duration {
 	if blame.Failing {
 		return l.backoff(ticketID, failures)
 	}
@@ -96,8 +97,8 @@ func (l *lane) backoffAfter(ticketID, failures int64, blame store.Blame) time.Du
 }
 
 // logTarget logs a committed change of the target's state.
-func (l *lane) logTarget(blame store.Blame, reply store.Reply) {
-	if reply.Evidence == store.NotYet && reply.RetryAfter > 0 {
+func (l *lane) logTarget(blame outbox.Blame, reply outbox.Reply) {
+	if reply.Evidence == outbox.NotYet && reply.RetryAfter > 0 {
 		l.log.Warn("target asked to be left alone", "for", reply.RetryAfter)
 		return
 	}
@@ -105,11 +106,11 @@ func (l *lane) logTarget(blame store.Blame, reply store.Reply) {
 		return
 	}
 	switch blame.After {
-	case store.TargetOffline:
+	case outbox.TargetOffline:
 		l.log.Warn("target is offline; tickets wait and nothing is charged", "why", l.veil(reply.Detail))
-	case store.TargetPaused:
+	case outbox.TargetPaused:
 		l.log.Error("target is paused; its tickets wait until it lets us in", "why", l.veil(reply.Detail))
-	case store.TargetHeld:
+	case outbox.TargetHeld:
 		l.log.Warn("target is busy; single tickets probe it", "why", l.veil(reply.Detail))
 	default:
 		l.log.Info("target is back")

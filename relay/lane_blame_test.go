@@ -11,13 +11,15 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
-var tooMany = store.Reply{Evidence: store.NotYet, Status: 429, Detail: "429"}
+var tooMany = outbox.Reply{Evidence: outbox.NotYet, Status: 429, Detail: "429"}
 
 // failures are the answers that a bad ticket and an outage have in common.
-var failures = map[string]store.Reply{"403": forbidden, "404": noPlace, "429": tooMany, "500": broken, "no answer": timedOut}
+var failures = map[string]outbox.Reply{"403": forbidden, "404": noPlace, "429": tooMany, "500": broken, "no answer": timedOut}
 
 // picky is a running relay with the shipped waits, beside a target that fails the tickets whose name begins with "bad".
 type picky struct {
@@ -27,12 +29,12 @@ type picky struct {
 	added int
 
 	mu           sync.Mutex
-	reply        store.Reply
+	reply        outbox.Reply
 	now, most    int // sends at once
 	healthyTakes time.Duration
 }
 
-func besidePicky(t *testing.T, name string, reply store.Reply, change func(*Remote), story func(p *picky)) {
+func besidePicky(t *testing.T, name string, reply outbox.Reply, change func(*Remote), story func(p *picky)) {
 	t.Run(name, func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			p := &picky{T: t, db: openRemote(t, "test"), g: newGateway(), reply: reply}
@@ -54,14 +56,14 @@ func besidePicky(t *testing.T, name string, reply store.Reply, change func(*Remo
 	})
 }
 
-func (p *picky) answer(ctx context.Context, l store.Letter) store.Reply {
+func (p *picky) answer(ctx context.Context, l outbox.Letter) outbox.Reply {
 	p.mu.Lock()
 	reply, takes := p.reply, p.healthyTakes
 	p.now++
 	p.most = max(p.most, p.now)
 	p.mu.Unlock()
 	defer p.set(func() { p.now-- })
-	if !strings.HasPrefix(l.Key, "test:bad") || reply.Evidence == store.Happened {
+	if !strings.HasPrefix(l.Key, "test:bad") || reply.Evidence == outbox.Happened {
 		time.Sleep(takes)
 		return p.g.perform(l)
 	}
@@ -87,10 +89,10 @@ func (p *picky) set(change func()) {
 func (p *picky) add(n int, kind string, notBefore time.Time) {
 	first := p.added + 1
 	p.added += n
-	write(p.T, p.db, func(tx *store.Tx) error {
+	write(p.T, p.db, func(tx *outbox.Tx) error {
 		for id := first; id <= p.added; id++ {
 			name := fmt.Sprint(kind, id)
-			_, err := tx.InsertTickets(store.NewTicket{OrderID: name, EffectType: "test", Payload: "{}", Key: "test:" + name, NotBefore: notBefore})
+			_, err := tx.InsertTickets(outbox.NewTicket{OrderID: name, EffectType: "test", Payload: "{}", Key: "test:" + name, NotBefore: notBefore})
 			if err != nil {
 				return err
 			}
@@ -157,7 +159,7 @@ func TestArrivalBehindBadTickets(t *testing.T) {
 		p.add(1, "good", time.Now().Add(30*time.Second))
 		p.add(300, "bad", atOnce)
 		time.Sleep(40 * time.Second)
-		if got := ticket(p.T, p.db, 1); got.Status != store.StatusDone {
+		if got := ticket(p.T, p.db, 1); got.Status != outbox.StatusDone {
 			p.Errorf("it is %s", got.Status)
 		}
 	})
@@ -168,7 +170,7 @@ func TestProbesAlternateAndSlowDown(t *testing.T) {
 	for name, reply := range failures {
 		besidePicky(t, name, reply, func(r *Remote) { r.Concurrency = 8 }, func(p *picky) {
 			p.add(100, "bad", atOnce)
-			for target(p.T, p.db).State(time.Now().UnixMilli()) == store.TargetUp {
+			for target(p.T, p.db).State(time.Now().UnixMilli()) == outbox.TargetUp {
 				time.Sleep(time.Second / 10)
 			}
 			synctest.Wait()
@@ -210,10 +212,10 @@ func TestBadTicketSpendsItsOwnBudget(t *testing.T) {
 				p.Errorf("5 s after the healthy ones: %+v", c)
 			}
 			time.Sleep(10 * time.Minute)
-			if got := ticket(p.T, p.db, 1); got.Status != store.StatusReview {
+			if got := ticket(p.T, p.db, 1); got.Status != outbox.StatusReview {
 				p.Errorf("the bad one is %s after %v", got.Status, attempts(p.T, p.db, 1))
 			}
-			if state := target(p.T, p.db).State(time.Now().UnixMilli()); state != store.TargetUp {
+			if state := target(p.T, p.db).State(time.Now().UnixMilli()); state != outbox.TargetUp {
 				p.Errorf("the target is %s", state)
 			}
 		})
@@ -227,7 +229,7 @@ func TestLookupGivesABadTicketNoNewBudget(t *testing.T) {
 		p.add(1, "good", atOnce)
 		time.Sleep(20 * time.Minute)
 		names, _ := p.sends()
-		if got := ticket(p.T, p.db, 1); got.Status != store.StatusReview || len(names) > 5 {
+		if got := ticket(p.T, p.db, 1); got.Status != outbox.StatusReview || len(names) > 5 {
 			p.Errorf("it is %s after the sends %v", got.Status, names)
 		}
 	})
@@ -260,7 +262,7 @@ func TestBadTicketsStandAtTheBack(t *testing.T) {
 
 // A success that was under way when the outage began is no proof against the ticket that met it first.
 func TestSuccessFromBeforeTheOutage(t *testing.T) {
-	besidePicky(t, "502", store.Reply{Evidence: store.Unknown, Status: 502, Unreachable: true}, nil, func(p *picky) {
+	besidePicky(t, "502", outbox.Reply{Evidence: outbox.Unknown, Status: 502, Unreachable: true}, nil, func(p *picky) {
 		p.set(func() { p.healthyTakes = time.Second })
 		p.add(1, "good", atOnce)
 		time.Sleep(time.Second / 2)
@@ -285,7 +287,7 @@ func TestTooManyRequestsForADay(t *testing.T) {
 		if got := target(p.T, p.db); !got.HeldLong(time.Now().UnixMilli()) {
 			p.Errorf("no alert for %+v", got)
 		}
-		p.set(func() { p.reply.Evidence = store.Happened })
+		p.set(func() { p.reply.Evidence = outbox.Happened })
 		time.Sleep(61 * time.Second)
 		if c := counts(p.T, p.db); c.Done != 20 {
 			p.Errorf("%+v", c)
@@ -307,7 +309,7 @@ func TestProbesKeepToRetryAfterAndRate(t *testing.T) {
 			p.Errorf("only %d sends", len(at))
 		}
 	}
-	for name, reply := range map[string]store.Reply{"403": forbidden, "429": tooMany} {
+	for name, reply := range map[string]outbox.Reply{"403": forbidden, "429": tooMany} {
 		reply.RetryAfter = 30 * time.Second
 		besidePicky(t, name, reply, func(r *Remote) { r.Concurrency = 1 }, func(p *picky) { wantGaps(p, 30*time.Second) })
 	}
@@ -319,12 +321,12 @@ func TestStray401(t *testing.T) {
 		besidePicky(t, name, denied, func(r *Remote) { r.Own = isOwn }, func(p *picky) {
 			p.add(1, "bad", atOnce)
 			synctest.Wait()
-			p.set(func() { p.reply = store.Reply{Evidence: store.Happened} })
+			p.set(func() { p.reply = outbox.Reply{Evidence: outbox.Happened} })
 			p.add(5, "good", atOnce)
 			time.Sleep(30 * time.Second)
-			want := store.Counts{Pending: 6}
+			want := views.Counts{Pending: 6}
 			if isOwn {
-				want = store.Counts{Done: 6}
+				want = views.Counts{Done: 6}
 			}
 			if got := counts(p.T, p.db); got != want {
 				p.Errorf("%+v, want %+v", got, want)
@@ -347,14 +349,14 @@ func TestOwnServiceNamesItsWaitWithA401(t *testing.T) {
 
 func TestLookupKeepsThePaceOfAWrongCredential(t *testing.T) {
 	besidePicky(t, "401", denied, func(r *Remote) { r.CanLookup, r.KeyTTL = true, 0 }, func(p *picky) {
-		p.g.lookup = func(context.Context, string) store.Finding {
-			return store.Finding{Knowledge: store.CouldNotAsk, Status: 401}
+		p.g.lookup = func(context.Context, string) outbox.Finding {
+			return outbox.Finding{Knowledge: outbox.CouldNotAsk, Status: 401}
 		}
 		p.set(func() { p.reply = broken })
 		p.add(1, "bad", atOnce)
 		synctest.Wait()
-		write(p.T, p.db, func(tx *store.Tx) error {
-			return tx.PauseByAnswer("test", "401", "token", store.Pace{Least: time.Minute, Most: time.Minute})
+		write(p.T, p.db, func(tx *outbox.Tx) error {
+			return tx.PauseByAnswer("test", "401", "token", outbox.Pace{Least: time.Minute, Most: time.Minute})
 		})
 		p.g.forget()
 		time.Sleep(30 * time.Minute)
@@ -374,7 +376,7 @@ func TestCautiousProbes(t *testing.T) {
 		}
 		p.add(1, "good", atOnce)
 		p.g.forget()
-		write(p.T, p.db, func(tx *store.Tx) error { return tx.ResumeTarget("test", "ana") })
+		write(p.T, p.db, func(tx *outbox.Tx) error { return tx.ResumeTarget("test", "ana") })
 		time.Sleep(2 * time.Second)
 		if names, _ := p.sends(); len(names) == 0 || names[0] != "good101" {
 			p.Errorf("the button has tried %v", names)
@@ -390,7 +392,7 @@ func TestProbeWithoutARequestTakesNoTurn(t *testing.T) {
 		p.add(5, "unreadable", atOnce)
 		outside(p.T, p.db, `UPDATE outbox SET payload = 'poison' WHERE id > 9`)
 		time.Sleep(2 * time.Minute)
-		if got := ticket(p.T, p.db, 9); got.Status != store.StatusDone {
+		if got := ticket(p.T, p.db, 9); got.Status != outbox.StatusDone {
 			p.Errorf("it is %s", got.Status)
 		}
 	})
@@ -398,7 +400,7 @@ func TestProbeWithoutARequestTakesNoTurn(t *testing.T) {
 
 // Forget clears a refusal on its ticket. It does not reach the target's row, or the operator log's lines about the target.
 func TestPauseKeepsNoWordsAboutATicket(t *testing.T) {
-	refusal := store.Reply{Evidence: store.Denied, Status: 403, Detail: "403 Forbidden: no mailbox ana@example.org"}
+	refusal := outbox.Reply{Evidence: outbox.Denied, Status: 403, Detail: "403 Forbidden: no mailbox ana@example.org"}
 	besidePicky(t, "403", refusal, func(r *Remote) { r.Own = true }, func(p *picky) {
 		p.add(1, "bad", atOnce)
 		time.Sleep(time.Second / 2)

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // A send needs three writes: claim, attempt and result. Where nothing is read in between, the attempt joins the claim. In a
@@ -15,12 +15,12 @@ import (
 
 // claimed is a claim with a job for each of its tickets.
 type claimed struct {
-	store.Claim
+	outbox.Claim
 	jobs    []*job
 	turnsAt time.Time // when their turns of the pace count
 }
 
-func withJobs(claim store.Claim) claimed {
+func withJobs(claim outbox.Claim) claimed {
 	c := claimed{Claim: claim}
 	for _, t := range claim.Tickets {
 		c.jobs = append(c.jobs, &job{claim: claim, ticket: t})
@@ -33,7 +33,7 @@ func withJobs(claim store.Claim) claimed {
 
 // claimBy has makeClaim claim tickets for the room, and counts them. Their token stays in the watch until start drops it. The
 // turns of the pace that find no ticket are given back.
-func (l *lane) claimBy(room room, makeClaim func(store.ClaimRequest) (claimed, error)) (c claimed, err error) {
+func (l *lane) claimBy(room room, makeClaim func(outbox.ClaimRequest) (claimed, error)) (c claimed, err error) {
 	taken := time.Now()
 	defer func() {
 		l.pace.giveBack(room.size()-len(c.jobs), taken)
@@ -49,7 +49,7 @@ func (l *lane) claimBy(room room, makeClaim func(store.ClaimRequest) (claimed, e
 		l.r.watch.Drop(want.Token)
 		return claimed{}, err
 	}
-	if c.Paused || c.Halted != store.NotHalted || c.Probe {
+	if c.Paused || c.Halted != outbox.NotHalted || c.Probe {
 		l.prefetch.drop()
 	}
 	if len(c.jobs) == 0 {
@@ -65,12 +65,12 @@ func (l *lane) claimBy(room room, makeClaim func(store.ClaimRequest) (claimed, e
 }
 
 // freeAndClaim is claim. Once in voidEvery it frees void leases in the same transaction, unless a new ticket waits for it.
-func (l *lane) freeAndClaim(ctx context.Context, want store.ClaimRequest) (c claimed, err error) {
+func (l *lane) freeAndClaim(ctx context.Context, want outbox.ClaimRequest) (c claimed, err error) {
 	want.Announced = l.announced.Swap(false)
 	if want.Announced || time.Since(l.freedAt) <= voidEvery {
 		return l.claim(ctx, want)
 	}
-	err = l.r.withVoidLeases(ctx, func(void []store.VoidLease) (_ store.Claim, err error) {
+	err = l.r.withVoidLeases(ctx, func(void []outbox.VoidLease) (_ outbox.Claim, err error) {
 		want.Void = void
 		c, err = l.claim(ctx, want)
 		return c.Claim, err
@@ -82,7 +82,7 @@ func (l *lane) freeAndClaim(ctx context.Context, want store.ClaimRequest) (c cla
 }
 
 // claim claims tickets for a pass, and begins those that it can.
-func (l *lane) claim(ctx context.Context, want store.ClaimRequest) (claimed, error) {
+func (l *lane) claim(ctx context.Context, want outbox.ClaimRequest) (claimed, error) {
 	if l.beginsWithClaim() {
 		c, err := l.claimAndBegin(ctx, nil, want, nil)
 		if err == nil || mayBeWritten(err) {
@@ -95,11 +95,11 @@ func (l *lane) claim(ctx context.Context, want store.ClaimRequest) (claimed, err
 
 // claimAndBegin claims tickets, begins those that it can, and records the successes of earlier jobs, in one transaction.
 // That begins with first, unless it is nil.
-func (l *lane) claimAndBegin(ctx context.Context, first func(*store.Tx) error, want store.ClaimRequest, succeeded []*job) (claimed, error) {
+func (l *lane) claimAndBegin(ctx context.Context, first func(*outbox.Tx) error, want outbox.ClaimRequest, succeeded []*job) (claimed, error) {
 	want.Template = l.template()
 	var c claimed
 	var began time.Duration
-	committed, err := store.ClaimAfter(ctx, l.r.opt.DB, first, want, aggregatesOf(succeeded), func(tx *store.Tx, claim store.Claim) error {
+	committed, err := outbox.ClaimAfter(ctx, l.r.opt.DB.DB, first, want, aggregatesOf(succeeded), func(tx *outbox.Tx, claim outbox.Claim) error {
 		began = l.uptime()
 		c = withJobs(claim)
 		if err := l.beginWithClaim(ctx, tx, c); err != nil {
@@ -123,8 +123,8 @@ func (l *lane) claimAndBegin(ctx context.Context, first func(*store.Tx) error, w
 	return c, nil
 }
 
-// template is store.ClaimRequest.Template.
-func (l *lane) template() *store.Begin {
+// template is outbox.ClaimRequest.Template.
+func (l *lane) template() *outbox.Begin {
 	if l.remote.Template == nil || !l.beginsWithClaim() {
 		return nil
 	}
@@ -134,7 +134,7 @@ func (l *lane) template() *store.Begin {
 
 // withBegunJobs is withJobs for a claim by template, which has taken most of its tickets through steps 1 to 4 of send. began is
 // the uptime before it wrote their attempts.
-func (l *lane) withBegunJobs(claim store.Claim, began time.Duration) claimed {
+func (l *lane) withBegunJobs(claim outbox.Claim, began time.Duration) claimed {
 	c := withJobs(claim)
 	for _, j := range c.jobs {
 		attempt, past, isBegun := claim.Begun(j.ticket.ID)
@@ -155,7 +155,7 @@ func (l *lane) beginsWithClaim() bool {
 
 // beginWithClaim takes the ordinary tickets of a claim through steps 1 to 4 of send. Any other is left as it is, and its worker
 // begins with step 1.
-func (l *lane) beginWithClaim(ctx context.Context, tx *store.Tx, c claimed) error {
+func (l *lane) beginWithClaim(ctx context.Context, tx *outbox.Tx, c claimed) error {
 	if !l.beginsWithClaim() || c.Probe {
 		return nil
 	}
@@ -266,7 +266,7 @@ func (l *lane) handOn(b *backlog, succeeded []*job) (recorded bool, err error) {
 	if workers == 0 {
 		return false, nil
 	}
-	c, err := l.claimBy(room{workers: workers}, func(want store.ClaimRequest) (claimed, error) {
+	c, err := l.claimBy(room{workers: workers}, func(want outbox.ClaimRequest) (claimed, error) {
 		return l.claimAndBegin(b.ctx, nil, want, succeeded)
 	})
 	if len(c.jobs) < workers || c.Probe {

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"comanda/relay/internal/background"
-	"comanda/store"
+	"comanda/store/outbox"
 	"comanda/store/wake"
 )
 
@@ -58,6 +58,6 @@ func (l *lane) resumeIfOutdated(j *job, used string) {
 	}
 }
 
-func (l *lane) resumeIn(tx *store.Tx) error {
+func (l *lane) resumeIn(tx *outbox.Tx) error {
 	return tx.ResumeWithCredential(l.remote.Name, l.remote.Address, l.credential())
 }

@@ -4,7 +4,8 @@ import (
 	"time"
 
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // arrival is when a response came. It is measured before its transaction, which may run several times.
@@ -20,7 +21,7 @@ func (l *lane) arrivedNow(began time.Duration) arrival {
 }
 
 // datesOf returns the dates in a target's response about a refund. By them the book tells a later refund from a double payment.
-func (l *lane) datesOf(j *job, dates store.ResponseDates, receipt string, arrived arrival) []book.VendorDate {
+func (l *lane) datesOf(j *job, dates outbox.ResponseDates, receipt string, arrived arrival) []book.VendorDate {
 	if !j.reads.hasOrder {
 		return nil
 	}
@@ -42,12 +43,12 @@ func (l *lane) datesOf(j *job, dates store.ResponseDates, receipt string, arrive
 }
 
 // noteDates gives the book the dates in one response.
-func (l *lane) noteDates(tx *store.Tx, j *job, dates store.ResponseDates, receipt string, arrived arrival) error {
-	return shopOf(tx).NoteVendorDates(map[string][]book.VendorDate{j.ticket.AggregateID: l.datesOf(j, dates, receipt, arrived)})
+func (l *lane) noteDates(tx *outbox.Tx, j *job, dates outbox.ResponseDates, receipt string, arrived arrival) error {
+	return shop.In(tx).NoteVendorDates(map[string][]book.VendorDate{j.ticket.AggregateID: l.datesOf(j, dates, receipt, arrived)})
 }
 
 // noteResultDates is noteDates for the replies to a set of sends.
-func (l *lane) noteResultDates(tx *store.Tx, jobs []*job) error {
+func (l *lane) noteResultDates(tx *outbox.Tx, jobs []*job) error {
 	byOrder := map[string][]book.VendorDate{}
 	for _, j := range jobs {
 		dates := l.datesOf(j, j.result.reply.Dates, j.result.reply.Receipt, j.result.arrived)
@@ -55,5 +56,5 @@ func (l *lane) noteResultDates(tx *store.Tx, jobs []*job) error {
 			byOrder[j.ticket.AggregateID] = append(byOrder[j.ticket.AggregateID], dates...)
 		}
 	}
-	return shopOf(tx).NoteVendorDates(byOrder)
+	return shop.In(tx).NoteVendorDates(byOrder)
 }

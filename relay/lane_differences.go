@@ -1,11 +1,11 @@
 package relay
 
-import "comanda/store"
+import "comanda/store/outbox"
 
 // whyHeld returns the cause for which a restore's difference keeps a ticket from every request, or the zero value.
-func whyHeld(tx *store.Tx, j *job, past store.Past) (store.Why, error) {
+func whyHeld(tx *outbox.Tx, j *job, past outbox.Past) (outbox.Why, error) {
 	if !j.mayDiffer || past.InLedger {
-		return store.Why{}, nil
+		return outbox.Why{}, nil
 	}
-	return store.WhyHeld(tx, j.ticket)
+	return outbox.WhyHeld(tx, j.ticket)
 }

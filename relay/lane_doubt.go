@@ -3,45 +3,47 @@ package relay
 import (
 	"context"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/outbox/form"
+	"comanda/store/runs"
 )
 
 // Whether some responses are a success depends on the ticket's step. They are rare, so no other response costs a read of the step.
 
 // doubtReply leaves a success in doubt if it reports a nested failure, or if a step's dependents would rest on a mere 202.
-func (l *lane) doubtReply(j *job, reply store.Reply) store.Reply {
+func (l *lane) doubtReply(j *job, reply outbox.Reply) outbox.Reply {
 	why := l.reasonForDoubt(j, reply.NestedFailure, reply.OnlyAccepted)
-	if why == (store.Why{}) {
+	if why == (outbox.Why{}) {
 		return reply
 	}
-	reply.Evidence = store.Doubtful
+	reply.Evidence = outbox.Doubtful
 	return reply.Saying(why)
 }
 
 // doubtFinding is doubtReply for a lookup.
-func (l *lane) doubtFinding(j *job, f store.Finding) store.Finding {
-	why := l.reasonForDoubt(j, f.NestedFailure, store.Why{})
-	if why == (store.Why{}) {
+func (l *lane) doubtFinding(j *job, f outbox.Finding) outbox.Finding {
+	why := l.reasonForDoubt(j, f.NestedFailure, outbox.Why{})
+	if why == (outbox.Why{}) {
 		return f
 	}
-	f.Knowledge = store.Unclear
+	f.Knowledge = outbox.Unclear
 	f.Result = ""
 	return f.Saying(why).Hiding(j.outgoing.Hide)
 }
 
 // reasonForDoubt returns the one of two reasons that counts for a job's ticket, or the zero value.
-func (l *lane) reasonForDoubt(j *job, nestedFailure, onlyAccepted store.Why) (none store.Why) {
-	isForwardStep := store.IsStepKey(j.ticket.Key) && !store.IsUndoKey(j.ticket.Key)
+func (l *lane) reasonForDoubt(j *job, nestedFailure, onlyAccepted outbox.Why) (none outbox.Why) {
+	isForwardStep := outbox.IsStepKey(j.ticket.Key) && !form.IsUndoKey(j.ticket.Key)
 	if !isForwardStep || (nestedFailure == none && onlyAccepted == none) {
 		return nestedFailure
 	}
 	var hasFailWhen, hasDependents bool
-	err := l.r.opt.DB.View(context.Background(), func(tx *store.Tx) (err error) {
+	err := l.r.opt.DB.View(context.Background(), func(tx *outbox.Tx) (err error) {
 		if nestedFailure != none {
-			hasFailWhen, err = runsOf(tx).StepHasFailWhen(j.ticket.ID)
+			hasFailWhen, err = runs.In(tx).StepHasFailWhen(j.ticket.ID)
 		}
 		if onlyAccepted != none && err == nil {
-			hasDependents, err = runsOf(tx).StepHasDependents(j.ticket.ID)
+			hasDependents, err = runs.In(tx).StepHasDependents(j.ticket.ID)
 		}
 		return err
 	})

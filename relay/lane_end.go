@@ -6,7 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // This file has every way in which a job's ticket leaves its claim, and so every place where a job writes a sentence
@@ -28,9 +29,9 @@ func (e end) with(err error) *end {
 }
 
 // finish ends a job by one transaction.
-func (l *lane) finish(j *job, write func(*store.Tx) (end, error)) *end {
+func (l *lane) finish(j *job, write func(*outbox.Tx) (end, error)) *end {
 	var e end
-	err := l.write(j, func(tx *store.Tx) (err error) {
+	err := l.write(j, func(tx *outbox.Tx) (err error) {
 		e, err = write(tx)
 		return err
 	})
@@ -39,8 +40,8 @@ func (l *lane) finish(j *job, write func(*store.Tx) (end, error)) *end {
 
 // markDoneIn writes the ledger rows of effects that happened at the target, marks their tickets done, and returns the ends by
 // ticket. A success is a fact and needs no claim token. Every other end is fenced by it.
-func markDoneIn(tx *store.Tx, jobs []*job) (map[int64]end, error) {
-	byLedgerType := map[string][]store.Ticket{}
+func markDoneIn(tx *outbox.Tx, jobs []*job) (map[int64]end, error) {
+	byLedgerType := map[string][]outbox.Ticket{}
 	for _, j := range jobs {
 		ledgerType := j.effect.Kind().LedgerType
 		byLedgerType[ledgerType] = append(byLedgerType[ledgerType], j.ticket)
@@ -59,7 +60,7 @@ func markDoneIn(tx *store.Tx, jobs []*job) (map[int64]end, error) {
 }
 
 // closeAndMarkDoneIn is markDoneIn for a ticket with unknown sends, which the news of its success has cleared up.
-func closeAndMarkDoneIn(tx *store.Tx, j *job) (end, error) {
+func closeAndMarkDoneIn(tx *outbox.Tx, j *job) (end, error) {
 	if err := tx.CloseUnknown(j.ticket.ID); err != nil {
 		return end{}, err
 	}
@@ -69,15 +70,15 @@ func closeAndMarkDoneIn(tx *store.Tx, j *job) (end, error) {
 
 // doneUnsent marks a movement of stock done that needs no request. how is the ledger's word for the reason.
 func (l *lane) doneUnsent(j *job, how, detail string) *end {
-	return l.finish(j, func(tx *store.Tx) (end, error) {
-		settled, err := tx.RememberAll([]store.Ticket{j.ticket}, j.outgoing.LedgerType, how)
+	return l.finish(j, func(tx *outbox.Tx) (end, error) {
+		settled, err := tx.RememberAll([]outbox.Ticket{j.ticket}, j.outgoing.LedgerType, how)
 		return end{outcome: string(settled[j.ticket.ID]), detail: detail}, err
 	})
 }
 
 // release gives the ticket back untouched.
 func (l *lane) release(j *job) *end {
-	err := l.write(j, func(tx *store.Tx) error {
+	err := l.write(j, func(tx *outbox.Tx) error {
 		_, err := tx.Release(j.claim.Token, []int64{j.ticket.ID})
 		return err
 	})
@@ -85,11 +86,11 @@ func (l *lane) release(j *job) *end {
 }
 
 // requeue makes the ticket pending again.
-func (l *lane) requeue(j *job, outcome string, again store.Requeue) *end {
-	return l.finish(j, func(tx *store.Tx) (end, error) { return requeueIn(tx, j, outcome, again) })
+func (l *lane) requeue(j *job, outcome string, again outbox.Requeue) *end {
+	return l.finish(j, func(tx *outbox.Tx) (end, error) { return requeueIn(tx, j, outcome, again) })
 }
 
-func requeueIn(tx *store.Tx, j *job, outcome string, again store.Requeue) (end, error) {
+func requeueIn(tx *outbox.Tx, j *job, outcome string, again outbox.Requeue) (end, error) {
 	ours, err := tx.Requeue(j.claim.Token, j.ticket.ID, again)
 	return end{outcome: orLost(ours, outcome), detail: again.Detail}, err
 }
@@ -99,60 +100,60 @@ const slowestFollowUp = time.Hour
 
 // awaitIn has a ticket whose effect is pending at the target wait for its next lookup, or for the end of PendingFor.
 // After that a person is asked. last is the target's last word, or the zero value.
-func (l *lane) awaitIn(tx *store.Tx, j *job, past store.Past, last store.Why) (end, error) {
+func (l *lane) awaitIn(tx *outbox.Tx, j *job, past outbox.Past, last outbox.Why) (end, error) {
 	if err := tx.Accepted(j.ticket.ID); err != nil {
 		return end{}, err
 	}
 	wait := l.remote.PendingFor.Milliseconds() - past.AcceptedMS
 	if wait <= 0 {
 		why := fmt.Sprintf("still pending at the target after %s: ask it how this has ended, and resolve it", l.remote.PendingFor)
-		return parkIn(tx, j, withLast(store.NewWhy(why, store.CauseStillPending, "after", l.remote.PendingFor.String()), last))
+		return parkIn(tx, j, withLast(outbox.NewWhy(why, outbox.CauseStillPending, "after", l.remote.PendingFor.String()), last))
 	}
 	if l.remote.CanLookup || l.remote.CanFollow {
-		pace := store.Pace{Least: l.remote.RetryBase, Most: min(l.remote.RetryMax, slowestFollowUp)}
+		pace := outbox.Pace{Least: l.remote.RetryBase, Most: min(l.remote.RetryMax, slowestFollowUp)}
 		wait = min(wait, pace.After(past.AcceptedMS).Milliseconds())
 	}
-	accepted := store.NewWhy("accepted there, and not finished", store.CauseWaits, "kind", "accepted")
-	again := store.Requeue{WaitMS: max(1, wait)}.For(withLast(accepted, last))
+	accepted := outbox.NewWhy("accepted there, and not finished", outbox.CauseWaits, "kind", "accepted")
+	again := outbox.Requeue{WaitMS: max(1, wait)}.For(withLast(accepted, last))
 	return requeueIn(tx, j, outcomePending, again)
 }
 
 // park sends the ticket to review when the rows of its attempts already tell the cause.
-func (l *lane) park(j *job, why store.Why) *end {
-	return l.toReview(j, func(tx *store.Tx) (end, error) { return parkIn(tx, j, why) })
+func (l *lane) park(j *job, why outbox.Why) *end {
+	return l.toReview(j, func(tx *outbox.Tx) (end, error) { return parkIn(tx, j, why) })
 }
 
-func parkIn(tx *store.Tx, j *job, why store.Why) (end, error) {
+func parkIn(tx *outbox.Tx, j *job, why outbox.Why) (end, error) {
 	ours, err := tx.ParkFor(j.claim.Token, j.ticket.ID, why)
 	e := end{outcome: orLost(ours, outcomeReview), detail: why.Detail}
 	if err != nil {
 		return e, err
 	}
-	if ours && why.Cause.Code == store.CauseRetriesSpent {
+	if ours && why.Cause.Code == outbox.CauseRetriesSpent {
 		return giveUpIn(tx, j, why, e)
 	}
 	return e, nil
 }
 
 // parkAs sends the ticket to review and adds an attempt with the given outcome to its story.
-func (l *lane) parkAs(j *job, attemptOutcome string, why store.Why) *end {
-	return l.toReview(j, func(tx *store.Tx) (end, error) {
+func (l *lane) parkAs(j *job, attemptOutcome string, why outbox.Why) *end {
+	return l.toReview(j, func(tx *outbox.Tx) (end, error) {
 		ours, err := tx.ReviewFor(j.claim.Token, j.ticket.ID, attemptOutcome, why)
 		return end{outcome: orLost(ours, outcomeReview), detail: why.Detail}, err
 	})
 }
 
 // askOfList parks a refund so that a person's confirmation sends it without its list.
-func (l *lane) askOfList(j *job, why store.Why) *end {
-	return l.toReview(j, func(tx *store.Tx) (end, error) {
-		ours, err := shopOf(tx).AskOfListFor(j.claim.Token, j.ticket.ID, why)
+func (l *lane) askOfList(j *job, why outbox.Why) *end {
+	return l.toReview(j, func(tx *outbox.Tx) (end, error) {
+		ours, err := shop.In(tx).AskOfListFor(j.claim.Token, j.ticket.ID, why)
 		return end{outcome: orLost(ours, outcomeReview), detail: why.Detail}, err
 	})
 }
 
 // toReview is finish for a write that parks the ticket. It sets the ticket back by itself if the file refuses that write,
 // since after a panic nothing else would.
-func (l *lane) toReview(j *job, park func(*store.Tx) (end, error)) *end {
+func (l *lane) toReview(j *job, park func(*outbox.Tx) (end, error)) *end {
 	e := l.orSetBack(j, l.finish(j, park))
 	if e.err != nil {
 		return &end{detail: e.err.Error()}
@@ -161,35 +162,35 @@ func (l *lane) toReview(j *job, park func(*store.Tx) (end, error)) *end {
 }
 
 // parkFailedIn parks a ticket of which the target says that its effect has failed, so it is known not to have happened.
-func parkFailedIn(tx *store.Tx, j *job, why store.Why) (end, error) {
+func parkFailedIn(tx *outbox.Tx, j *job, why outbox.Why) (end, error) {
 	ours, err := tx.ParkFailedFor(j.claim.Token, j.ticket.ID, why)
 	return end{outcome: orLost(ours, outcomeReview), detail: why.Detail}, err
 }
 
 // stop ends a ticket that the gate has refused, and that has no unknown send. A refund goes to review, and a line is dead.
-func (l *lane) stop(j *job, why store.Why) *end {
+func (l *lane) stop(j *job, why outbox.Why) *end {
 	outcome := outcomeDead
-	if store.IsRefund(j.ticket.EffectType) {
+	if outbox.IsRefund(j.ticket.EffectType) {
 		outcome = outcomeReview
 	}
-	return l.finish(j, func(tx *store.Tx) (end, error) {
-		ours, err := shopOf(tx).StopFor(j.claim.Token, j.ticket, why)
+	return l.finish(j, func(tx *outbox.Tx) (end, error) {
+		ours, err := shop.In(tx).StopFor(j.claim.Token, j.ticket, why)
 		return end{outcome: orLost(ours, outcome), detail: why.Detail}, err
 	})
 }
 
 // buryIn ends a ticket that the target has rejected for good.
-func (l *lane) buryIn(tx *store.Tx, j *job, v verdict) (end, error) {
+func (l *lane) buryIn(tx *outbox.Tx, j *job, v verdict) (end, error) {
 	why := v.reason()
 	var ours bool
 	var err error
 	outcome := outcomeDead
 	switch {
-	case j.ticket.EffectType == store.TicketInventoryRelease: // a compensation is never compensated
+	case j.ticket.EffectType == outbox.TicketInventoryRelease: // a compensation is never compensated
 		outcome = outcomeReview
 		ours, err = tx.ParkFor(j.claim.Token, j.ticket.ID, why)
 	case l.r.opt.Compensate:
-		ours, err = shopOf(tx).BuryLineFor(j.claim.Token, j.ticket.ID, why)
+		ours, err = shop.In(tx).BuryLineFor(j.claim.Token, j.ticket.ID, why)
 	default:
 		ours, err = tx.BuryFor(j.claim.Token, j.ticket.ID, why)
 	}

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // A transactional function commits its outcome with its writes, so a lookup of that outcome ends every doubt, and no call in doubt
@@ -26,15 +26,15 @@ func CheckLease(ctx context.Context) error {
 
 func (l *lane) withLeaseCheck(ctx context.Context, j *job) context.Context {
 	return context.WithValue(ctx, leaseCheckKey{}, func() error {
-		var t store.Ticket
-		err := l.r.opt.DB.View(ctx, func(tx *store.Tx) (err error) {
+		var t outbox.Ticket
+		err := l.r.opt.DB.View(ctx, func(tx *outbox.Tx) (err error) {
 			t, err = tx.Ticket(j.ticket.ID)
 			return err
 		})
 		if err != nil {
 			return fmt.Errorf("check the ticket's lease: %w", err)
 		}
-		isOurs := t.Status == store.StatusProcessing && t.ClaimToken != nil && *t.ClaimToken == j.claim.Token
+		isOurs := t.Status == outbox.StatusProcessing && t.ClaimToken != nil && *t.ClaimToken == j.claim.Token
 		if !isOurs {
 			return errors.New("the call has lost its lease, so its function was not called")
 		}
@@ -52,13 +52,13 @@ func HasNoTxStepsBefore(ctx context.Context) bool {
 }
 
 // applyFencedLookup is applyLookup for a transactional function. Its table also knows what a lost database has done.
-func (l *lane) applyFencedLookup(tx *store.Tx, j *job, past store.Past, a lookupResult, blame store.Blame) (end, error) {
+func (l *lane) applyFencedLookup(tx *outbox.Tx, j *job, past outbox.Past, a lookupResult, blame outbox.Blame) (end, error) {
 	switch a.Knowledge {
-	case store.Absent:
+	case outbox.Absent:
 		return l.applyFence(tx, j, past)
-	case store.FoundFailed:
+	case outbox.FoundFailed:
 		return l.buryIn(tx, j, verdict{detail: a.Detail, cause: a.Why().Cause, endsDoubt: true})
-	case store.Unclear:
+	case outbox.Unclear:
 		return parkIn(tx, j, unclear(a.Why()))
 	}
 	return l.applyLookup(tx, j, past, a, blame)
@@ -66,9 +66,9 @@ func (l *lane) applyFencedLookup(tx *store.Tx, j *job, past store.Past, a lookup
 
 // applyFence turns the calls in doubt into ordinary failures. They stay charged, so the retry budget bounds a function that
 // always fails to commit, or kills its process.
-func (l *lane) applyFence(tx *store.Tx, j *job, past store.Past) (end, error) {
+func (l *lane) applyFence(tx *outbox.Tx, j *job, past outbox.Past) (end, error) {
 	tries := l.remote.failedTries(j.ticket, past)
-	last := store.Why{Detail: past.LastAnswer, Cause: past.LastCause}
+	last := outbox.Why{Detail: past.LastAnswer, Cause: past.LastCause}
 	ours, err := tx.ResetUnknownSends(j.claim.Token, j.ticket.ID)
 	if err != nil {
 		return end{}, err
@@ -79,7 +79,7 @@ func (l *lane) applyFence(tx *store.Tx, j *job, past store.Past) (end, error) {
 	if tries >= int64(l.remote.RetryBudget) {
 		return parkIn(tx, j, retriesSpent(tries, last))
 	}
-	again := store.Requeue{Failures: tries}.For(last)
+	again := outbox.Requeue{Failures: tries}.For(last)
 	hasFailed := past.LastAnswer != "" // a crash or a restore needs no backoff
 	if hasFailed {
 		again.WaitMS = max(1, l.backoff(j.ticket.ID, max(0, tries-1)).Milliseconds())

@@ -3,7 +3,7 @@ package relay
 import (
 	"slices"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // A ticket that an application adds between a restore and its catch-up may be one that the original has sent. Its presumed
@@ -11,27 +11,27 @@ import (
 
 // mayRepeatPresumed reports whether a presumed send is left to the rules for unknown sends. Any other needs a lookup or a
 // person. A function has no key-ttl, and its own record of keys may have been lost with the database.
-func (r Remote) mayRepeatPresumed(p store.Past) bool {
+func (r Remote) mayRepeatPresumed(p outbox.Past) bool {
 	if !p.AddedInGap || r.inCode() {
 		return false
 	}
-	return r.remembers(p) || (p.Age == store.AgeAwaitsClock && r.KeyTTL > 0)
+	return r.remembers(p) || (p.Age == outbox.AgeAwaitsClock && r.KeyTTL > 0)
 }
 
 // needsLookupFirst reports whether a presumed send is looked up before anything else. The original may have gone on under a
 // later key, which a repeat would not meet.
-func (r Remote) needsLookupFirst(p store.Past) bool {
+func (r Remote) needsLookupFirst(p outbox.Past) bool {
 	return p.Presumed && !(p.LookedUp && r.mayRepeatPresumed(p))
 }
 
 // sendsIfAbsent reports whether a lookup that finds nothing lets the ticket go at once. It needs neither the grace nor a
 // control, since the doubt stays on record and the service recognises the key.
-func (r Remote) sendsIfAbsent(p store.Past) bool {
+func (r Remote) sendsIfAbsent(p outbox.Past) bool {
 	return !p.LookedUp && r.mayRepeatPresumed(p) && r.remembers(p)
 }
 
 // mindGap gives a job's ticket its presumed send if it is due one, and loads it again.
-func (l *lane) mindGap(tx *store.Tx, j *job) error {
+func (l *lane) mindGap(tx *outbox.Tx, j *job) error {
 	if err := tx.MindGap(j.ticket.ID, l.remote.CanLookup); err != nil {
 		return err
 	}
@@ -39,7 +39,7 @@ func (l *lane) mindGap(tx *store.Tx, j *job) error {
 		return err
 	}
 	j.addedInGap = false
-	if !store.IsOwnEffect(l.remote.Name) || !j.outgoing.WentOut {
+	if !outbox.IsOwnEffect(l.remote.Name) || !j.outgoing.WentOut {
 		return nil
 	}
 	past, err := tx.Past(j.ticket, l.remote.Name, l.remote.Address)
@@ -51,19 +51,19 @@ func (l *lane) mindGap(tx *store.Tx, j *job) error {
 }
 
 // noteRestored sets job.restored and job.mayDiffer. The tickets that an application has added since the catch-up go as if nothing had happened.
-func (l *lane) noteRestored(tx *store.Tx, jobs []*job) error {
+func (l *lane) noteRestored(tx *outbox.Tx, jobs []*job) error {
 	epoch, err := tx.Epoch()
 	if err != nil {
 		return err
 	}
 	var pastGap []int64
-	if epoch.CaughtUp && store.IsOwnEffect(l.remote.Name) {
-		pastGap, err = store.PastEveryGap(tx, idsOf(jobs))
+	if epoch.CaughtUp && outbox.IsOwnEffect(l.remote.Name) {
+		pastGap, err = outbox.PastEveryGap(tx, idsOf(jobs))
 		if err != nil {
 			return err
 		}
 	}
-	hasDifferences, err := store.HasDifferences(tx)
+	hasDifferences, err := outbox.HasDifferences(tx)
 	if err != nil {
 		return err
 	}

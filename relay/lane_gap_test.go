@@ -10,18 +10,22 @@ import (
 
 	"comanda/schema/trouble"
 	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/backup"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/restore"
+	"comanda/store/views"
 )
 
 // restoredApp is an outbox whose tickets 1 and 2 are done, and whose service remembers keys for a day.
-type restoredApp struct{ *shop }
+type restoredApp struct{ *testShop }
 
 // inRestoredApp runs a story that begins two idle days after the last send, so only a backup's own date is recent.
 func inRestoredApp(t *testing.T, name string, story func(a restoredApp)) {
-	inShop(t, name, func(s *shop) {
+	inShop(t, name, func(s *testShop) {
 		a := restoredApp{s}
-		a.configure(store.TargetAddress{KeyTTL: 24 * time.Hour})
+		a.configure(outbox.TargetAddress{KeyTTL: 24 * time.Hour})
 		a.start()
 		a.passes(1, 48*time.Hour)
 		a.g.forget()
@@ -30,7 +34,7 @@ func inRestoredApp(t *testing.T, name string, story func(a restoredApp)) {
 }
 
 // configure gives the effect its settings, as a start does.
-func (a restoredApp) configure(m store.TargetAddress) {
+func (a restoredApp) configure(m outbox.TargetAddress) {
 	a.Helper()
 	m.Name = "test"
 	if m.URL == "" {
@@ -39,8 +43,8 @@ func (a restoredApp) configure(m store.TargetAddress) {
 	a.remote.Address = m.URL
 	a.remote.KeyTTL = m.KeyTTL
 	a.remote.Delivery = m.Delivery
-	write(a.T, a.db, func(tx *store.Tx) error {
-		_, err := tx.MakeReal([]store.TargetAddress{m}, "test")
+	write(a.T, a.db, func(tx *outbox.Tx) error {
+		_, err := tx.MakeReal([]outbox.TargetAddress{m}, "test")
 		return err
 	})
 }
@@ -59,18 +63,18 @@ func (a restoredApp) start() {
 
 func (a restoredApp) backUp(from string) string {
 	a.Helper()
-	backup := filepath.Join(a.TempDir(), "backup")
-	if _, err := store.Backup(a.Context(), from, backup, a.db.Options()); err != nil {
+	backupFile := filepath.Join(a.TempDir(), "backup")
+	if _, err := backup.Backup(a.Context(), from, backupFile, a.db.Options()); err != nil {
 		a.Fatal(err)
 	}
-	return backup
+	return backupFile
 }
 
 // restoreFrom goes on with a backup, and starts on it.
-func (a restoredApp) restoreFrom(backup string) {
+func (a restoredApp) restoreFrom(backupFile string) {
 	a.Helper()
 	opt := a.db.Options()
-	r := store.RestoreRequest{From: backup, To: filepath.Join(a.TempDir(), "comanda.db")}
+	r := backup.RestoreRequest{From: backupFile, To: filepath.Join(a.TempDir(), "comanda.db")}
 	if _, err := store.Restore(a.Context(), r, opt); err != nil {
 		a.Fatal(err)
 	}
@@ -91,7 +95,7 @@ func (a restoredApp) restoreAfter(gap time.Duration) {
 }
 
 func (a restoredApp) catchUp() {
-	write(a.T, a.db, func(tx *store.Tx) error { _, err := tx.CatchUp("ana"); return err })
+	write(a.T, a.db, func(tx *outbox.Tx) error { _, err := restore.In(tx).CatchUp("ana"); return err })
 }
 
 // add gives the known aggregate O-1 a ticket by a plain INSERT.
@@ -131,34 +135,34 @@ func TestTicketAddedBeforeTheCatchUp(t *testing.T) {
 			a.catchUp()
 			a.restoreAfter(7 * time.Hour)
 		}, true},
-		"a service without keys": {func(a restoredApp) { a.configure(store.TargetAddress{}); a.restoreAfter(time.Minute) }, false},
+		"a service without keys": {func(a restoredApp) { a.configure(outbox.TargetAddress{}); a.restoreAfter(time.Minute) }, false},
 		"a key-ttl that was raised since": {func(a restoredApp) {
-			a.configure(store.TargetAddress{})
+			a.configure(outbox.TargetAddress{})
 			a.restoreAfter(time.Minute)
-			a.configure(store.TargetAddress{KeyTTL: 24 * time.Hour})
+			a.configure(outbox.TargetAddress{KeyTTL: 24 * time.Hour})
 		}, false},
 		"a backup of a release that recorded no key-ttl": {func(a restoredApp) {
 			outside(a.T, a.db, `UPDATE targets SET key_ttl_ms = NULL, key_ttl_seq = 0`)
 			a.restoreAfter(time.Minute)
-			a.configure(store.TargetAddress{KeyTTL: 24 * time.Hour})
+			a.configure(outbox.TargetAddress{KeyTTL: 24 * time.Hour})
 		}, false},
 		"an effect that the backup does not know": {func(a restoredApp) {
 			outside(a.T, a.db, `DELETE FROM targets WHERE name = 'test'`)
 			a.restoreAfter(time.Minute)
-			a.configure(store.TargetAddress{KeyTTL: 24 * time.Hour})
+			a.configure(outbox.TargetAddress{KeyTTL: 24 * time.Hour})
 		}, false},
 		"another format of keys": {func(a restoredApp) {
 			a.restoreAfter(time.Minute)
-			a.configure(store.TargetAddress{KeyTTL: 24 * time.Hour, EffectPolicy: store.EffectPolicy{KeyFormat: "uuid"}})
+			a.configure(outbox.TargetAddress{KeyTTL: 24 * time.Hour, EffectPolicy: outbox.EffectPolicy{KeyFormat: "uuid"}})
 		}, false},
 		"a snapshot that has sent before a person adopts it": {func(a restoredApp) {
 			outside(a.T, a.db, `UPDATE attempts SET begun_at = begun_at + 48 * 3600000, boot_ms = boot_ms + 48 * 3600000`)
-			write(a.T, a.db, func(tx *store.Tx) error { return tx.Adopt("another machine", "ana") })
+			write(a.T, a.db, func(tx *outbox.Tx) error { return tx.Adopt("another machine", "ana") })
 		}, false},
 		"another url, and back": {func(a restoredApp) {
 			a.restoreAfter(time.Minute)
-			a.configure(store.TargetAddress{KeyTTL: 24 * time.Hour, URL: "https://other.example/hook"})
-			a.configure(store.TargetAddress{KeyTTL: 24 * time.Hour})
+			a.configure(outbox.TargetAddress{KeyTTL: 24 * time.Hour, URL: "https://other.example/hook"})
+			a.configure(outbox.TargetAddress{KeyTTL: 24 * time.Hour})
 		}, false},
 		"a reboot between synchronised clocks": {func(a restoredApp) {
 			a.synchronised = true
@@ -177,7 +181,7 @@ func TestTicketAddedBeforeTheCatchUp(t *testing.T) {
 			a.synchronised = false
 		}, false},
 		"a Go function": {func(a restoredApp) {
-			a.configure(store.TargetAddress{KeyTTL: 24 * time.Hour, URL: store.InCode})
+			a.configure(outbox.TargetAddress{KeyTTL: 24 * time.Hour, URL: outbox.InCode})
 			a.restoreAfter(time.Minute)
 		}, false},
 		"a rule's ticket for a refund": {func(a restoredApp) {
@@ -219,8 +223,8 @@ func TestGapOfAnApplication(t *testing.T) {
 	})
 	inRestoredApp(t, "a scheduled ticket falls due after the service's memory", func(a restoredApp) {
 		a.restoreAfter(time.Hour)
-		write(a.T, a.db, func(tx *store.Tx) error {
-			later := store.NewTicket{OrderID: "O-1", EffectType: "test", Payload: "{}", Key: "test:new", NotBefore: time.Now().Add(12 * time.Hour)}
+		write(a.T, a.db, func(tx *outbox.Tx) error {
+			later := outbox.NewTicket{OrderID: "O-1", EffectType: "test", Payload: "{}", Key: "test:new", NotBefore: time.Now().Add(12 * time.Hour)}
 			_, err := tx.InsertTickets(later)
 			return err
 		})
@@ -232,7 +236,7 @@ func TestGapOfAnApplication(t *testing.T) {
 		a.restoreAfter(time.Minute)
 		a.remote.CanLookup = true
 		a.remote.LookupGrace = time.Hour
-		a.g.lookup = func(context.Context, string) store.Finding { return store.Finding{Knowledge: store.Absent} }
+		a.g.lookup = func(context.Context, string) outbox.Finding { return outbox.Finding{Knowledge: outbox.Absent} }
 		a.add("new")
 		a.ends("done", "new")
 		if len(a.g.asked) != 1+keyBudget || a.g.body["test:new"] == "" {
@@ -262,11 +266,11 @@ func TestGapOfAnApplication(t *testing.T) {
 		a.ends("done", "")
 	})
 	inRestoredApp(t, "after the catch-up a known aggregate's ticket begins with its claim", func(a restoredApp) {
-		a.configure(store.TargetAddress{})
+		a.configure(outbox.TargetAddress{})
 		a.restoreAfter(30 * 24 * time.Hour)
 		a.catchUp()
 		a.add("new")
-		a.g.check = func(store.Outgoing) error { // its claim is not committed while the letter is made
+		a.g.check = func(outbox.Outgoing) error { // its claim is not committed while the letter is made
 			if status := ticket(a.T, a.db, 3).Status; status != "pending" {
 				a.Errorf("it was %s before its letter was made", status)
 			}
@@ -284,12 +288,12 @@ func TestAlertAsksForTheCatchUpInTime(t *testing.T) {
 			a.Helper()
 			var troubles trouble.List
 			var in time.Duration
-			write(a.T, a.db, func(tx *store.Tx) (err error) {
-				troubles, err = tx.TroubleList()
+			write(a.T, a.db, func(tx *outbox.Tx) (err error) {
+				troubles, err = views.In(tx).TroubleList()
 				if err != nil {
 					return err
 				}
-				in, err = tx.ConditionsChangeIn()
+				in, err = views.In(tx).ConditionsChangeIn()
 				return err
 			})
 			if len(troubles) != len(want) || len(troubles.Only(want...)) != len(want) || in.Round(time.Minute) != changesIn {
@@ -302,9 +306,9 @@ func TestAlertAsksForTheCatchUpInTime(t *testing.T) {
 		expect(5*time.Hour, trouble.CatchUpDue)
 		time.Sleep(6 * time.Hour)
 		expect(0, trouble.CatchUpOverdue)
-		a.configure(store.TargetAddress{KeyTTL: 24 * time.Hour, EffectPolicy: store.EffectPolicy{Delivery: store.AtLeastOnce}})
+		a.configure(outbox.TargetAddress{KeyTTL: 24 * time.Hour, EffectPolicy: outbox.EffectPolicy{Delivery: outbox.AtLeastOnce}})
 		expect(0)
-		a.configure(store.TargetAddress{KeyTTL: 24 * time.Hour})
+		a.configure(outbox.TargetAddress{KeyTTL: 24 * time.Hour})
 		expect(0, trouble.CatchUpOverdue)
 		a.catchUp()
 		expect(0)

@@ -6,7 +6,8 @@ import (
 	"time"
 
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // An unknown send that the gate refuses is never repeated, although its key is still good.
@@ -15,47 +16,47 @@ func TestGateRefusesARepeat(t *testing.T) {
 		s.g.can = false
 		s.part("P", "a")
 		return func() {
-			write(s.T, s.db, func(tx *store.Tx) error { return tx.Book("P", "gateway", listedRefund("re_9", "pi_1")) })
+			write(s.T, s.db, func(tx *outbox.Tx) error { return shop.In(tx).Book("P", "gateway", listedRefund("re_9", "pi_1")) })
 		}
 	}
 	goods := func(s *till) func() {
-		s.remote.Name = store.LedgerInventory
-		write(s.T, s.db, func(tx *store.Tx) error {
-			_, err := tx.InsertTickets(store.NewTicket{OrderID: "P", EffectType: store.TicketInventorySync, Payload: `{"sku":"A","quantity":1}`, Key: "inventory:P:A"})
+		s.remote.Name = outbox.LedgerInventory
+		write(s.T, s.db, func(tx *outbox.Tx) error {
+			_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "P", EffectType: outbox.TicketInventorySync, Payload: `{"sku":"A","quantity":1}`, Key: "inventory:P:A"})
 			return err
 		})
 		return func() {
-			write(s.T, s.db, func(tx *store.Tx) error { return tx.Book("P", "shop", book.Report{Ends: book.Cancelled}) })
+			write(s.T, s.db, func(tx *outbox.Tx) error { return shop.In(tx).Book("P", "shop", book.Report{Ends: book.Cancelled}) })
 		}
 	}
 	for _, c := range []struct {
 		name           string
 		ticket         func(*till) (news func())
-		finds          store.Knowledge // "" without a lookup
+		finds          outbox.Knowledge // "" without a lookup
 		status, detail string
 	}{
 		{"a refund without a lookup", money, "", "review", "may have gone out"},
-		{"a refund that is found", money, store.Found, "done", ""},
-		{"a refund that never happened", money, store.Absent, "review", "in place of"},
+		{"a refund that is found", money, outbox.Found, "done", ""},
+		{"a refund that never happened", money, outbox.Absent, "review", "in place of"},
 		{"a line without a lookup", goods, "", "review", "may have gone out"},
-		{"a line that is found", goods, store.Found, "done", ""},
-		{"a line that never left", goods, store.Absent, "dead", "cancelled"},
+		{"a line that is found", goods, outbox.Found, "done", ""},
+		{"a line that never left", goods, outbox.Absent, "dead", "cancelled"},
 	} {
 		atTill(t, c.name, func(s *till) {
 			news := c.ticket(s)
 			s.remote.CanLookup = c.finds != ""
-			s.g.lookup = func(_ context.Context, key string) store.Finding {
+			s.g.lookup = func(_ context.Context, key string) outbox.Finding {
 				if key == "control" {
-					return store.Finding{Knowledge: store.Found}
+					return outbox.Finding{Knowledge: outbox.Found}
 				}
-				return store.Finding{Knowledge: c.finds}
+				return outbox.Finding{Knowledge: c.finds}
 			}
-			write(s.T, s.db, func(tx *store.Tx) error {
-				kind := map[string]string{store.LedgerRefund: store.TicketIssueRefund, store.LedgerInventory: store.TicketInventorySync}[s.remote.Name]
-				_, err := tx.InsertTickets(store.NewTicket{OrderID: "X", EffectType: kind, Payload: "{}", Key: "control"})
+			write(s.T, s.db, func(tx *outbox.Tx) error {
+				kind := map[string]string{outbox.LedgerRefund: outbox.TicketIssueRefund, outbox.LedgerInventory: outbox.TicketInventorySync}[s.remote.Name]
+				_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "X", EffectType: kind, Payload: "{}", Key: "control"})
 				return err
 			})
-			s.g.set(func(_ context.Context, l store.Letter) store.Reply {
+			s.g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
 				if l.Key == "control" {
 					return s.g.perform(l)
 				}

@@ -3,7 +3,8 @@ package relay
 import (
 	"context"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // laterKeys continues the lookup of a presumed send whose present key has had no effect. The original file may have
@@ -15,8 +16,8 @@ func (l *lane) laterKeys(ctx context.Context, j *job, present lookupResult) (a l
 	o.Receipt = ""
 	for range keyBudget {
 		if l.noTimeLeft(ctx, j.claim) {
-			why := store.NewWhy("no time was left to ask for later keys", store.CauseLookup, "kind", "no_time_for_later_keys")
-			unasked := store.Finding{Knowledge: store.CouldNotAsk}.Saying(why)
+			why := outbox.NewWhy("no time was left to ask for later keys", outbox.CauseLookup, "kind", "no_time_for_later_keys")
+			unasked := outbox.Finding{Knowledge: outbox.CouldNotAsk}.Saying(why)
 			return lookupResult{Finding: unasked, interrupted: ctx.Err() != nil}, nil
 		}
 		o.Retired++
@@ -25,11 +26,11 @@ func (l *lane) laterKeys(ctx context.Context, j *job, present lookupResult) (a l
 		a = l.lookup(ctx, o)
 		ignoresKey := a.Knowledge == present.Knowledge && a.Receipt == present.Receipt // it gives every key the same answer
 		switch {
-		case a.Knowledge == store.Absent, ignoresKey:
+		case a.Knowledge == outbox.Absent, ignoresKey:
 			continue
-		case a.Knowledge == store.Unclear && present.Knowledge == store.FoundFailed:
+		case a.Knowledge == outbox.Unclear && present.Knowledge == outbox.FoundFailed:
 			return present, keys[:1]
-		case a.Knowledge == store.CouldNotAsk, a.Knowledge == store.Unclear:
+		case a.Knowledge == outbox.CouldNotAsk, a.Knowledge == outbox.Unclear:
 			return a, nil
 		default:
 			return present, keys
@@ -42,14 +43,14 @@ func (l *lane) laterKeys(ctx context.Context, j *job, present lookupResult) (a l
 func (l *lane) skipKeys(j *job, attempt int64, a lookupResult, keys []string) *end {
 	last := len(keys) - 1
 	detail := a.Detail + "; the original may have gone on with the later key " + keys[last]
-	why := store.NewWhy(detail, store.CauseLookup, "kind", "later_key", "key", keys[last]).Quoting(a.Why())
+	why := outbox.NewWhy(detail, outbox.CauseLookup, "kind", "later_key", "key", keys[last]).Quoting(a.Why())
 	var ours bool
-	err := l.write(j, func(tx *store.Tx) (err error) {
-		row := store.Ended{ID: attempt, Outcome: string(a.Knowledge), Status: a.Status, Receipt: a.Receipt, Detail: detail, Cause: why.Cause}
+	err := l.write(j, func(tx *outbox.Tx) (err error) {
+		row := outbox.Ended{ID: attempt, Outcome: string(a.Knowledge), Status: a.Status, Receipt: a.Receipt, Detail: detail, Cause: why.Cause}
 		if err := tx.EndAttempt(row); err != nil {
 			return err
 		}
-		if a.Knowledge == store.FoundFailed {
+		if a.Knowledge == outbox.FoundFailed {
 			if err := noteFailedKey(tx, j, a.Receipt); err != nil {
 				return err
 			}
@@ -68,7 +69,7 @@ func (l *lane) skipKeys(j *job, attempt int64, a lookupResult, keys []string) *e
 
 // noteFailedKey books a failure that a lookup has found, unless it is of another key or refund. Otherwise a refund that
 // the backup had as pending would count as under way for ever.
-func noteFailedKey(tx *store.Tx, j *job, receipt string) error {
+func noteFailedKey(tx *outbox.Tx, j *job, receipt string) error {
 	now, err := tx.Outgoing(j.ticket.ID, j.outgoing.LedgerType)
 	if err != nil {
 		return err
@@ -80,12 +81,12 @@ func noteFailedKey(tx *store.Tx, j *job, receipt string) error {
 	if err != nil {
 		return err
 	}
-	other, err := shopOf(tx).OfAnotherRefund(j.ticket, receipt)
+	other, err := shop.In(tx).OfAnotherRefund(j.ticket, receipt)
 	if err != nil {
 		return err
 	}
 	if old || other {
 		return nil
 	}
-	return shopOf(tx).KeyHasFailed(j.ticket.ID)
+	return shop.In(tx).KeyHasFailed(j.ticket.ID)
 }

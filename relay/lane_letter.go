@@ -5,6 +5,8 @@ import (
 	"errors"
 
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // makeLetter sets j.letter, or ends a job whose letter can't be made.
@@ -20,15 +22,15 @@ func (l *lane) makeLetter(ctx context.Context, j *job) *end {
 		return nil
 	}
 	letter, err := l.checkedLetter(ctx, j)
-	var unprepared *store.Unprepared
+	var unprepared *outbox.Unprepared
 	if errors.As(err, &unprepared) {
 		read := missedRead{reply: unprepared.Reply}
 		read.reply = read.reply.Hiding(j.outgoing.Hide)
 		read.interrupted = interrupted()
 		return l.endByMissedRead(j, read)
 	}
-	if errors.Is(err, store.ErrUnkept) {
-		return l.doneUnsent(j, store.Unkept, store.ErrUnkept.Error())
+	if errors.Is(err, outbox.ErrUnkept) {
+		return l.doneUnsent(j, outbox.Unkept, outbox.ErrUnkept.Error())
 	}
 	if mayPay(err) {
 		return l.park(j, whyRecordMayPay)
@@ -47,17 +49,17 @@ func (l *lane) makeLetter(ctx context.Context, j *job) *end {
 
 // endWithoutLetter parks a ticket whose letter can't be made. For a refund the gate's question comes first, since it may end
 // without a person: an order that is paid on delivery gets its payment id only with its money.
-func (l *lane) endWithoutLetter(j *job, why store.Why) *end {
-	if !store.IsRefund(j.ticket.EffectType) {
+func (l *lane) endWithoutLetter(j *job, why outbox.Why) *end {
+	if !outbox.IsRefund(j.ticket.EffectType) {
 		return l.parkAs(j, "undecodable", why)
 	}
-	return l.toReview(j, func(tx *store.Tx) (end, error) {
-		refusal, err := shopOf(tx).AskGate(j.ticket)
+	return l.toReview(j, func(tx *outbox.Tx) (end, error) {
+		refusal, err := shop.In(tx).AskGate(j.ticket)
 		if err != nil {
 			return end{}, err
 		}
-		if refusal.Cause.Code == store.CauseQuestion {
-			ours, err := shopOf(tx).StopFor(j.claim.Token, j.ticket, refusal)
+		if refusal.Cause.Code == outbox.CauseQuestion {
+			ours, err := shop.In(tx).StopFor(j.claim.Token, j.ticket, refusal)
 			return end{outcome: orLost(ours, outcomeReview), detail: refusal.Detail}, err
 		}
 		current, err := tx.Outgoing(j.ticket.ID, j.outgoing.LedgerType)
@@ -65,7 +67,7 @@ func (l *lane) endWithoutLetter(j *job, why store.Why) *end {
 			return end{}, err
 		}
 		if current.SaleRefs != j.outgoing.SaleRefs { // the missing id may have come since the ticket was loaded
-			return requeueIn(tx, j, outcomeReleased, store.Requeue{})
+			return requeueIn(tx, j, outcomeReleased, outbox.Requeue{})
 		}
 		ours, err := tx.ReviewFor(j.claim.Token, j.ticket.ID, "undecodable", why)
 		return end{outcome: orLost(ours, outcomeReview), detail: why.Detail}, err
@@ -84,8 +86,8 @@ func (l *lane) checkFrozenPayload(j *job) *end {
 		return nil
 	}
 	why := undecodable(j.outgoing.Hide(refusal.Error()))
-	return l.toReview(j, func(tx *store.Tx) (end, error) {
-		err := store.WithdrawSend(tx, j.ticket.ID, j.next.attempt.ID, why)
+	return l.toReview(j, func(tx *outbox.Tx) (end, error) {
+		err := outbox.WithdrawSend(tx, j.ticket.ID, j.next.attempt.ID, why)
 		if err != nil {
 			return end{}, err
 		}
@@ -95,16 +97,16 @@ func (l *lane) checkFrozenPayload(j *job) *end {
 }
 
 // checkedLetter has the effect check the payload, and the client build the letter.
-func (l *lane) checkedLetter(ctx context.Context, j *job) (store.Letter, error) {
+func (l *lane) checkedLetter(ctx context.Context, j *job) (outbox.Letter, error) {
 	var err error
 	switch effect := j.effect.(type) {
 	case Checker:
 		err = l.r.checkPayload(j.ticket.EffectType, j.outgoing.Payload)
 	case Carrier: // it shares the key prefix of a target, and Carry is its only check
-		_, err = effect.Carry(ctx, j.outgoing.Work)
+		_, err = effect.Carry(ctx, store.Work(j.outgoing.Work))
 	}
 	if err != nil {
-		return store.Letter{}, err
+		return outbox.Letter{}, err
 	}
 	return l.remote.Client.Letter(ctx, j.outgoing)
 }

@@ -4,12 +4,13 @@ import (
 	"context"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // needsList reports whether a refund's next step needs the payment's list: every send does, and so does the end of a
 // send whose answer was lost, since the list may show it or a refund made in its place.
-func (r Remote) needsList(next step, p store.Past) bool {
+func (r Remote) needsList(next step, p outbox.Past) bool {
 	// A presumed send has no key yet by which its row could be known.
 	wouldBeListed := !p.Presumed && p.Elsewhere == ""
 	answerLost := p.Unknown > 0 && !p.Accepted && wouldBeListed
@@ -44,14 +45,14 @@ func (l *lane) readList(ctx context.Context, j *job) *end {
 	}
 
 	list = list.Saying(list.Why().Hiding(j.outgoing.Hide))
-	denied := list.Refused == store.ReadDenied
+	denied := list.Refused == shop.ReadDenied
 	j.reads.listed = !denied
 	j.reads.understood = list.Understood()
 	if ended := l.bookList(j, list, l.arrivedNow(askedAt)); ended != nil {
 		return ended
 	}
 	if denied && !waived { // like a send whose key is refused, this pauses the target until a probe or another key gets through
-		refusal := store.Reply{Evidence: store.Denied, Status: list.Status}.Saying(list.Why())
+		refusal := outbox.Reply{Evidence: outbox.Denied, Status: list.Status}.Saying(list.Why())
 		return l.endByMissedList(j, refusal, false)
 	}
 	if !isGarbled(list) || waived {
@@ -68,38 +69,38 @@ func (l *lane) readList(ctx context.Context, j *job) *end {
 const waitsForList = "waits for the list of the payment's refunds: "
 
 // endByMissedList puts a refund back whose list the gateway has not given.
-func (l *lane) endByMissedList(j *job, reply store.Reply, interrupted bool) *end {
-	why := followedBy(store.NewWhy(waitsForList, store.CauseWaits, "kind", "list"), reply.Why())
+func (l *lane) endByMissedList(j *job, reply outbox.Reply, interrupted bool) *end {
+	why := followedBy(outbox.NewWhy(waitsForList, outbox.CauseWaits, "kind", "list"), reply.Why())
 	return l.endByMissedRead(j, missedRead{reply: reply.Saying(why), interrupted: interrupted})
 }
 
 // isGarbled reports whether the gateway's answer is neither a list nor a clear refusal of one.
-func isGarbled(list store.Listing) bool { return !list.Understood() && list.Refused == "" }
+func isGarbled(list shop.Listing) bool { return !list.Understood() && list.Refused == "" }
 
 // bookList writes what a read has shown. The usual one, which finds no refund and ends no trouble, writes nothing.
-func (l *lane) bookList(j *job, list store.Listing, arrived arrival) *end {
+func (l *lane) bookList(j *job, list shop.Listing, arrived arrival) *end {
 	garbledChanges := isGarbled(list) != j.reads.garbled.Known
 	worksAgain := j.reads.trouble != "" && j.reads.understood && list.Status != 0
 	troubleChanges := list.Refused != "" || worksAgain
 	if len(list.Rows) == 0 && !garbledChanges && !troubleChanges {
 		return nil
 	}
-	var after store.Ticket
-	err := l.write(j, func(tx *store.Tx) (err error) {
+	var after outbox.Ticket
+	err := l.write(j, func(tx *outbox.Tx) (err error) {
 		if garbledChanges {
 			if err := noteGarbled(tx, j, list); err != nil {
 				return err
 			}
 		}
 		if troubleChanges {
-			if err := shopOf(tx).SetListTrouble(l.remote.Name, list.Refused, l.veil(list.Unusable)); err != nil {
+			if err := shop.In(tx).SetListTrouble(l.remote.Name, list.Refused, l.veil(list.Unusable)); err != nil {
 				return err
 			}
 		}
 		if err := l.noteDates(tx, j, list.Dates, "", arrived); err != nil {
 			return err
 		}
-		if err := shopOf(tx).BookListing(j.outgoing, l.remote.Name, list.Rows); err != nil {
+		if err := shop.In(tx).BookListing(j.outgoing, l.remote.Name, list.Rows); err != nil {
 			return err
 		}
 		after, err = tx.Ticket(j.ticket.ID)
@@ -109,7 +110,7 @@ func (l *lane) bookList(j *job, list store.Listing, arrived arrival) *end {
 		return endByError(err)
 	}
 	// Its own key in the list has made the ticket done, or another's refund has sent it to review.
-	if after.Status == store.StatusDone || after.Status == store.StatusReview {
+	if after.Status == outbox.StatusDone || after.Status == outbox.StatusReview {
 		l.noteListed(j)
 		return &end{outcome: after.Status, detail: after.Detail}
 	}
@@ -119,11 +120,11 @@ func (l *lane) bookList(j *job, list store.Listing, arrived arrival) *end {
 	return nil
 }
 
-func noteGarbled(tx *store.Tx, j *job, list store.Listing) error {
+func noteGarbled(tx *outbox.Tx, j *job, list shop.Listing) error {
 	if isGarbled(list) {
-		return shopOf(tx).NoteGarbled(j.ticket.ID)
+		return shop.In(tx).NoteGarbled(j.ticket.ID)
 	}
-	return shopOf(tx).EndGarbled(j.ticket.ID)
+	return shop.In(tx).EndGarbled(j.ticket.ID)
 }
 
 // endOldTrouble ends the trouble of a target whose settings no longer have a list, since no read will.
@@ -131,18 +132,18 @@ func (l *lane) endOldTrouble(j *job) error {
 	if l.remote.canList() || j.reads.trouble == "" {
 		return nil
 	}
-	return l.write(j, func(tx *store.Tx) error { return shopOf(tx).SetListTrouble(l.remote.Name, "", "") })
+	return l.write(j, func(tx *outbox.Tx) error { return shop.In(tx).SetListTrouble(l.remote.Name, "", "") })
 }
 
 // tryListAgain puts a refund back whose list could not be understood. The gateway has answered, so this is no outage, and
 // the ticket is charged nothing. Its pauses grow with the time for which that has lasted. Its next try goes before
 // new tickets, so a slow read is followed by a long pause, which leaves the workers to those.
-func (l *lane) tryListAgain(j *job, garbled store.Why, took time.Duration) *end {
+func (l *lane) tryListAgain(j *job, garbled outbox.Why, took time.Duration) *end {
 	l.noteListed(j)
-	pace := store.Pace{Least: max(soonestLook, l.remote.RetryBase), Most: max(soonestLook, min(latestList, l.remote.RetryMax))}
+	pace := outbox.Pace{Least: max(soonestLook, l.remote.RetryBase), Most: max(soonestLook, min(latestList, l.remote.RetryMax))}
 	pause := max(pace.After(j.reads.garbled.For.Milliseconds()/4), min(pauseForSlowRead*took, latestList))
-	why := store.NewWhy(waitsForList+"it can't be understood: ", store.CauseWaits, "kind", "garbled_list")
-	again := store.Requeue{WaitMS: pause.Milliseconds()}.For(followedBy(why, garbled))
+	why := outbox.NewWhy(waitsForList+"it can't be understood: ", outbox.CauseWaits, "kind", "garbled_list")
+	again := outbox.Requeue{WaitMS: pause.Milliseconds()}.For(followedBy(why, garbled))
 	return l.requeue(j, outcomeWaiting, again)
 }
 

@@ -8,8 +8,10 @@ import (
 	"time"
 
 	"comanda/schema/book"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 func TestListIsReadBeforeEverySend(t *testing.T) {
@@ -25,7 +27,9 @@ func TestListIsReadBeforeEverySend(t *testing.T) {
 	})
 	atTill(t, "a refund by hand parks ours, under any name of the payment", func(s *till) {
 		s.part("P", "a")
-		write(s.T, s.db, func(tx *store.Tx) error { return tx.Book("P", "shop", book.Report{Payments: []string{"pi_1", "ch_1"}}) })
+		write(s.T, s.db, func(tx *outbox.Tx) error {
+			return shop.In(tx).Book("P", "shop", book.Report{Payments: []string{"pi_1", "ch_1"}})
+		})
 		s.g.byHand = []book.Report{listedRefund("re_9", "ch_1")}
 		s.passes(2, time.Minute)
 		s.want(1, "review", "re_9", 0)
@@ -64,11 +68,11 @@ func TestListIsReadBeforeEverySend(t *testing.T) {
 		s.asks(book.AskTwice)
 	})
 	atTill(t, "a ticket without an order goes unread", func(s *till) {
-		write(s.T, s.db, func(tx *store.Tx) error {
-			_, err := tx.InsertTickets(store.NewTicket{OrderID: "X", EffectType: store.TicketIssueRefund, Payload: store.RefundPayload("9.00", "MXN"), Key: "x"})
+		write(s.T, s.db, func(tx *outbox.Tx) error {
+			_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "X", EffectType: outbox.TicketIssueRefund, Payload: shop.RefundPayload("9.00", "MXN"), Key: "x"})
 			return err
 		})
-		s.g.trouble = &store.Listing{Outage: &notSent}
+		s.g.trouble = &shop.Listing{Outage: &notSent}
 		s.passes(1, time.Minute)
 		s.want(1, "done", "", 1)
 	})
@@ -76,10 +80,10 @@ func TestListIsReadBeforeEverySend(t *testing.T) {
 
 func TestListInAnOutage(t *testing.T) {
 	testrun.Slow(t, "a long simulated time")
-	for name, outage := range map[string]store.Reply{"no answer": notSent, "429": {Evidence: store.NotYet, Status: 429, Detail: "429"}} {
+	for name, outage := range map[string]outbox.Reply{"no answer": notSent, "429": {Evidence: outbox.NotYet, Status: 429, Detail: "429"}} {
 		atTill(t, name, func(s *till) {
 			s.part("P", "a")
-			s.g.trouble = &store.Listing{Outage: &outage}
+			s.g.trouble = &shop.Listing{Outage: &outage}
 			s.passes(30, time.Hour)
 			s.want(1, "pending", "waits for the list", 0)
 			if failures := ticket(s.T, s.db, 1).Failures; failures != 0 || s.offline() != outage.Unreachable {
@@ -103,21 +107,21 @@ func TestListInAnOutage(t *testing.T) {
 	})
 }
 
-var garbage = &store.Listing{Status: 200, Unusable: "it was answered 200 OK, and not a JSON object"}
+var garbage = &shop.Listing{Status: 200, Unusable: "it was answered 200 OK, and not a JSON object"}
 
 func (s *till) retry(id int64, confirmed bool) {
-	write(s.T, s.db, func(tx *store.Tx) error {
-		_, err := tx.Act(id, store.TicketAct{Do: store.ActRetry, SendAgain: confirmed, Who: "ana"})
+	write(s.T, s.db, func(tx *outbox.Tx) error {
+		_, err := shop.Operator(tx).Act(id, operator.TicketAct{Do: outbox.ActRetry, SendAgain: confirmed, Who: "ana"})
 		return err
 	})
 }
 
 // troubles checks the causes of the standing troubles.
-func (s *till) troubles(want ...store.ReadCause) {
+func (s *till) troubles(want ...shop.ReadCause) {
 	s.Helper()
-	var got []store.ReadCause
-	write(s.T, s.db, func(tx *store.Tx) error {
-		all, err := tx.ReadTroubles()
+	var got []shop.ReadCause
+	write(s.T, s.db, func(tx *outbox.Tx) error {
+		all, err := shop.In(tx).ReadTroubles()
 		got = nil
 		for _, t := range all {
 			got = append(got, t.Cause)
@@ -169,9 +173,9 @@ func TestGarbledListIsNoRead(t *testing.T) {
 		s.part("P", "a")
 		s.g.trouble = garbage
 		s.passes(2, time.Hour)
-		write(s.T, s.db, func(tx *store.Tx) error { return tx.Book("", "stripe", listedRefund("re_9", "pi_1")) })
-		write(s.T, s.db, func(tx *store.Tx) error {
-			_, err := tx.DoMoney(store.MoneyAct{OrderID: "P", ID: "1", Do: book.ActNo, Who: "ana"})
+		write(s.T, s.db, func(tx *outbox.Tx) error { return shop.In(tx).Book("", "stripe", listedRefund("re_9", "pi_1")) })
+		write(s.T, s.db, func(tx *outbox.Tx) error {
+			_, err := shop.In(tx).DoMoney(shop.MoneyAct{OrderID: "P", ID: "1", Do: book.ActNo, Who: "ana"})
 			return err
 		})
 		s.passes(1, 0)
@@ -182,7 +186,7 @@ func TestGarbledListIsNoRead(t *testing.T) {
 		s.g.trouble = garbage
 		s.passes(2, time.Hour)
 		s.retry(1, true)
-		s.g.trouble = &store.Listing{Outage: &notSent}
+		s.g.trouble = &shop.Listing{Outage: &notSent}
 		s.passes(1, 0)
 		s.want(1, "done", "", 1)
 	})
@@ -202,8 +206,8 @@ func TestNoWithoutAQuestionAnswersOneReport(t *testing.T) {
 		s.g.byHand = []book.Report{listedRefund("re_8", "pi_1"), listedRefund("re_9", "pi_1")}
 		s.passes(1, 0)
 		for i, status := range []string{"review", "done"} {
-			write(s.T, s.db, func(tx *store.Tx) error {
-				_, err := tx.DoMoney(store.MoneyAct{OrderID: "P", ID: status, Do: book.ActNo, Who: "ana"})
+			write(s.T, s.db, func(tx *outbox.Tx) error {
+				_, err := shop.In(tx).DoMoney(shop.MoneyAct{OrderID: "P", ID: status, Do: book.ActNo, Who: "ana"})
 				return err
 			})
 			s.passes(1, 0)
@@ -215,15 +219,15 @@ func TestNoWithoutAQuestionAnswersOneReport(t *testing.T) {
 func TestRefusedListIsAStandingTrouble(t *testing.T) {
 	atTill(t, "no list", func(s *till) {
 		s.part("P", "a")
-		s.g.trouble = &store.Listing{Status: 404, Unusable: "it was refused", Refused: store.ReadNoList}
+		s.g.trouble = &shop.Listing{Status: 404, Unusable: "it was refused", Refused: shop.ReadNoList}
 		s.passes(1, time.Minute)
 		s.want(1, "done", "", 1)
-		s.troubles(store.ReadNoList)
+		s.troubles(shop.ReadNoList)
 		s.part("P", "b")
 		s.g.trouble, s.runner = garbage, nil
 		s.passes(1, 10*time.Minute)
-		s.troubles(store.ReadNoList)
-		s.g.trouble = &store.Listing{Status: 200}
+		s.troubles(shop.ReadNoList)
+		s.g.trouble = &shop.Listing{Status: 200}
 		s.passes(1, 0)
 		s.want(2, "done", "", 2)
 		s.troubles()
@@ -232,7 +236,7 @@ func TestRefusedListIsAStandingTrouble(t *testing.T) {
 
 func TestDeniedListHoldsRefunds(t *testing.T) {
 	for _, status := range []int{401, 403} {
-		denied := &store.Listing{Status: status, Unusable: "it was refused", Refused: store.ReadDenied}
+		denied := &shop.Listing{Status: status, Unusable: "it was refused", Refused: shop.ReadDenied}
 		atTill(t, fmt.Sprint(status, " holds them until the key may read"), func(s *till) {
 			s.sell("Q", "pi_2")
 			s.part("P", "a")
@@ -241,7 +245,7 @@ func TestDeniedListHoldsRefunds(t *testing.T) {
 			s.passes(30, time.Hour)
 			s.want(1, "pending", "waits for the list", 0)
 			s.want(2, "pending", "", 0)
-			s.troubles(store.ReadDenied)
+			s.troubles(shop.ReadDenied)
 			if paused := s.value(`SELECT coalesce(paused, '') FROM targets WHERE name = 'refund'`); paused != "answer" {
 				s.Errorf("the target is paused by %q", paused)
 			}
@@ -249,7 +253,7 @@ func TestDeniedListHoldsRefunds(t *testing.T) {
 			s.passes(4, time.Hour)
 			s.want(1, "review", "re_9", 1)
 			s.want(2, "done", "", 1)
-			s.g.trouble = &store.Listing{Status: 200}
+			s.g.trouble = &shop.Listing{Status: 200}
 			s.part("Q", "b")
 			s.passes(1, 0)
 			s.troubles()
@@ -281,10 +285,10 @@ func TestKeylessGateway(t *testing.T) {
 		s.part("Q", "a")
 		s.passes(2, 0)
 		s.want(3, "done", "", 2)
-		write(s.T, s.db, func(tx *store.Tx) error {
-			statement, err := tx.Statement("P")
+		write(s.T, s.db, func(tx *outbox.Tx) error {
+			statement, err := shop.In(tx).Statement("P")
 			if err == nil {
-				_, err = tx.DoMoney(store.MoneyAct{OrderID: "P", ID: "1", Do: book.ActYes, Question: statement.Questions[0].ID, Who: "ana"})
+				_, err = shop.In(tx).DoMoney(shop.MoneyAct{OrderID: "P", ID: "1", Do: book.ActYes, Question: statement.Questions[0].ID, Who: "ana"})
 			}
 			return err
 		})
@@ -311,7 +315,7 @@ func TestKeylessGateway(t *testing.T) {
 		s.g.keyless, s.remote.Concurrency = true, 4
 		s.part("P", "a")
 		s.part("P", "b")
-		s.g.set(func(_ context.Context, l store.Letter) store.Reply {
+		s.g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
 			time.Sleep(5 * time.Second)
 			return s.g.perform(l)
 		})

@@ -1,6 +1,9 @@
 package relay
 
-import "comanda/store"
+import (
+	"comanda/store/outbox"
+	"comanda/store/shop"
+)
 
 // load reads a job's ticket afresh, and brings the record of its earlier sends up to date.
 func (l *lane) load(j *job) error {
@@ -12,18 +15,18 @@ func (l *lane) load(j *job) error {
 			return nil
 		}
 		// A repeat does no harm there. With its unknown sends closed, no age, budget or new address brings it to a person.
-		return l.changeAndReload(j, func(tx *store.Tx) error { return tx.CloseUnknown(j.ticket.ID) })
+		return l.changeAndReload(j, func(tx *outbox.Tx) error { return tx.CloseUnknown(j.ticket.ID) })
 	}
 	if j.restored {
 		// The original file may have sent the ticket after the backup was made. It then gets a presumed send.
-		return l.write(j, func(tx *store.Tx) error { return l.mindGap(tx, j) })
+		return l.write(j, func(tx *outbox.Tx) error { return l.mindGap(tx, j) })
 	}
 	return nil
 }
 
 // changeAndReload changes the ticket and reads it again, in one transaction.
-func (l *lane) changeAndReload(j *job, change func(*store.Tx) error) error {
-	return l.write(j, func(tx *store.Tx) error {
+func (l *lane) changeAndReload(j *job, change func(*outbox.Tx) error) error {
+	return l.write(j, func(tx *outbox.Tx) error {
 		if err := change(tx); err != nil {
 			return err
 		}
@@ -32,7 +35,7 @@ func (l *lane) changeAndReload(j *job, change func(*store.Tx) error) error {
 }
 
 // readTickets fills in the fields of jobs that load sets.
-func (l *lane) readTickets(tx *store.Tx, jobs []*job) error {
+func (l *lane) readTickets(tx *outbox.Tx, jobs []*job) error {
 	if err := l.noteRestored(tx, jobs); err != nil {
 		return err
 	}
@@ -43,19 +46,19 @@ func (l *lane) readTickets(tx *store.Tx, jobs []*job) error {
 	return l.eachOfSet(tx, jobs, func(j *job) (err error) {
 		outgoing, found := all[j.ticket.ID]
 		if !found {
-			return store.ErrNotFound
+			return outbox.ErrNotFound
 		}
 		j.effect = l.r.opt.Effects[j.ticket.EffectType]
 		j.outgoing = outgoing
 		j.outgoing.LedgerType = j.effect.Kind().LedgerType
 		if !l.remote.IgnoresGoods {
-			j.outgoing.Goods, err = shopOf(tx).Goods(j.ticket)
+			j.outgoing.Goods, err = shop.In(tx).Goods(j.ticket)
 			if err != nil {
 				return err
 			}
 		}
 		if l.remote.Vendor != "" {
-			j.outgoing.Article, err = shopOf(tx).ArticleAt(j.ticket, l.remote.Vendor)
+			j.outgoing.Article, err = shop.In(tx).ArticleAt(j.ticket, l.remote.Vendor)
 			if err != nil {
 				return err
 			}
@@ -63,7 +66,7 @@ func (l *lane) readTickets(tx *store.Tx, jobs []*job) error {
 		if err := readResultExpression(tx, j); err != nil {
 			return err
 		}
-		j.takenByShop, err = shopOf(tx).LeftToShop(j.ticket)
+		j.takenByShop, err = shop.In(tx).LeftToShop(j.ticket)
 		return err
 	})
 }

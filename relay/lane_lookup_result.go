@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"net/http"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+	"comanda/store/shop"
 )
 
 const (
@@ -19,13 +21,13 @@ const (
 )
 
 // recordLookup records the result of a lookup and acts on it. It returns nil if the ticket is to be sent anew.
-func (l *lane) recordLookup(j *job, past store.Past, attempt int64, asked lookupResult) *end {
+func (l *lane) recordLookup(j *job, past outbox.Past, attempt int64, asked lookupResult) *end {
 	a := asked
 	reply := asReply(asked.Finding).Saying(asked.Why())
-	var blame store.Blame
+	var blame outbox.Blame
 	var sendAnew bool
 	var e end
-	err := l.writeEvidence(j, func(tx *store.Tx) (err error) {
+	err := l.writeEvidence(j, func(tx *outbox.Tx) (err error) {
 		sendAnew = false // the transaction may run more than once
 		blame, err = l.noteTry(tx, j, l.readOf(j, reply), asked.interrupted)
 		if err != nil {
@@ -38,8 +40,8 @@ func (l *lane) recordLookup(j *job, past store.Past, attempt int64, asked lookup
 		if err := l.noteDates(tx, j, a.Dates, a.Receipt, a.arrived); err != nil {
 			return err
 		}
-		row := store.Ended{ID: attempt, Outcome: string(a.Knowledge), Status: a.Status, Receipt: a.Receipt, Detail: a.Detail, Cause: a.Why().Cause,
-			Final: a.Knowledge == store.FoundFailed}
+		row := outbox.Ended{ID: attempt, Outcome: string(a.Knowledge), Status: a.Status, Receipt: a.Receipt, Detail: a.Detail, Cause: a.Why().Cause,
+			Final: a.Knowledge == outbox.FoundFailed}
 		if err := tx.EndAttempt(row); err != nil {
 			return err
 		}
@@ -47,7 +49,7 @@ func (l *lane) recordLookup(j *job, past store.Past, attempt int64, asked lookup
 			e, err = l.applyFencedLookup(tx, j, past, a, blame)
 			return err
 		}
-		if a.Knowledge == store.Absent && l.remote.sendsIfAbsent(past) { // its presumed send stays in doubt
+		if a.Knowledge == outbox.Absent && l.remote.sendsIfAbsent(past) { // its presumed send stays in doubt
 			sendAnew = true
 			return nil
 		}
@@ -81,15 +83,15 @@ func (l *lane) recordLookup(j *job, past store.Past, attempt int64, asked lookup
 
 // ownFinding returns a finding, or an unclear one in its place if what it names is not this send's effect. A lookup that
 // does not go by the wire key can find such a one.
-func ownFinding(tx *store.Tx, j *job, past store.Past, f store.Finding) (store.Finding, error) {
-	isFound := f.Knowledge == store.Found || f.Knowledge == store.FoundPending
+func ownFinding(tx *outbox.Tx, j *job, past outbox.Past, f outbox.Finding) (outbox.Finding, error) {
+	isFound := f.Knowledge == outbox.Found || f.Knowledge == outbox.FoundPending
 	if isFound && past.Presumed {
-		spent, err := shopOf(tx).WhyKeyIsSpent(j.ticket)
+		spent, err := shop.In(tx).WhyKeyIsSpent(j.ticket)
 		if err != nil {
 			return f, err
 		}
 		if spent.Cause.Code != "" {
-			return store.Finding{Knowledge: store.Unclear, Status: f.Status}.Saying(spent), nil
+			return outbox.Finding{Knowledge: outbox.Unclear, Status: f.Status}.Saying(spent), nil
 		}
 	}
 	ofEarlierKey, err := tx.OfRetiredKey(j.ticket.ID, f.Receipt)
@@ -97,22 +99,22 @@ func ownFinding(tx *store.Tx, j *job, past store.Past, f store.Finding) (store.F
 		return f, err
 	}
 	if ofEarlierKey {
-		why := store.NewWhy("the lookup finds "+f.Receipt+", which is of an earlier key", store.CauseLookup, "kind", "earlier_key", "receipt", f.Receipt)
-		f = store.Finding{Knowledge: store.Unclear, Status: f.Status}.Saying(why)
+		why := outbox.NewWhy("the lookup finds "+f.Receipt+", which is of an earlier key", outbox.CauseLookup, "kind", "earlier_key", "receipt", f.Receipt)
+		f = outbox.Finding{Knowledge: outbox.Unclear, Status: f.Status}.Saying(why)
 	}
-	ofAnotherRefund, err := shopOf(tx).OfAnotherRefund(j.ticket, f.Receipt)
+	ofAnotherRefund, err := shop.In(tx).OfAnotherRefund(j.ticket, f.Receipt)
 	if err != nil {
 		return f, err
 	}
 	if ofAnotherRefund {
-		why := store.NewWhy("the lookup finds "+f.Receipt+", which is another refund of this order", store.CauseLookup, "kind", "other_refund", "receipt", f.Receipt)
-		f = store.Finding{Knowledge: store.Unclear, Status: f.Status}.Saying(why)
+		why := outbox.NewWhy("the lookup finds "+f.Receipt+", which is another refund of this order", outbox.CauseLookup, "kind", "other_refund", "receipt", f.Receipt)
+		f = outbox.Finding{Knowledge: outbox.Unclear, Status: f.Status}.Saying(why)
 	}
 	return f, nil
 }
 
 // maySendAnew reports whether a lookup ends the doubt about a ticket's sends, so that it goes out as if for the first time.
-func (l *lane) maySendAnew(j *job, past store.Past, a lookupResult) bool {
+func (l *lane) maySendAnew(j *job, past outbox.Past, a lookupResult) bool {
 	if past.Accepted || past.MadeBefore || a.graceLeft > 0 {
 		return false
 	}
@@ -120,49 +122,49 @@ func (l *lane) maySendAnew(j *job, past store.Past, a lookupResult) bool {
 		// Sending anew begins the count of failures anew, so a ticket that fails alone would spend its budget many times.
 		spentAlone := j.claim.FailsAlone(j.ticket.ID) && j.ticket.Failures >= int64(l.remote.RetryBudget)
 		withinBudget := j.outgoing.Retired < keyBudget && past.Restarts < restartBudget && !spentAlone
-		return a.Knowledge == store.Absent && withinBudget
+		return a.Knowledge == outbox.Absent && withinBudget
 	}
 	// The budgets bound only what the relay does by itself. An answer that names no refund is no news for the person who
 	// has confirmed, if the payment's list is read before the send: the gate asks about each refund in it.
 	listWillTell := l.remote.canList() && j.reads.hasOrder && a.Receipt == ""
-	return a.Knowledge == store.Absent || (a.Knowledge == store.Unclear && listWillTell)
+	return a.Knowledge == outbox.Absent || (a.Knowledge == outbox.Unclear && listWillTell)
 }
 
 // applyLookup settles a ticket that is not to be sent now.
-func (l *lane) applyLookup(tx *store.Tx, j *job, past store.Past, a lookupResult, blame store.Blame) (end, error) {
+func (l *lane) applyLookup(tx *outbox.Tx, j *job, past outbox.Past, a lookupResult, blame outbox.Blame) (end, error) {
 	switch a.Knowledge {
-	case store.Found:
+	case outbox.Found:
 		err := l.expectTxRows(tx, j)
 		if err != nil {
 			return end{}, err
 		}
 		return applyFound(tx, j, a.Result)
-	case store.FoundFailed:
+	case outbox.FoundFailed:
 		// A lost database may have got this rejection too, and then succeeded under a new key.
-		if a.IsRejection && store.IsStepKey(j.ticket.Key) && !past.Presumed {
+		if a.IsRejection && outbox.IsStepKey(j.ticket.Key) && !past.Presumed {
 			return l.buryIn(tx, j, verdict{detail: a.Detail, cause: a.Why().Cause, endsDoubt: true})
 		}
 		return parkFailedIn(tx, j, hasFailed(a.Why()))
-	case store.Unclear:
+	case outbox.Unclear:
 		return l.applyUnclear(tx, j, past, a)
 	}
 	if a.interrupted || blame.WaitsForProbe() {
-		return requeueIn(tx, j, outcomeOffline, store.Requeue{}.For(a.Why()))
+		return requeueIn(tx, j, outcomeOffline, outbox.Requeue{}.For(a.Why()))
 	}
 	// An accepted effect stays pending until the target says otherwise. But a lookup that is denied would never learn that.
 	denied := a.Status == http.StatusUnauthorized || a.Status == http.StatusForbidden
 	stillAccepted := past.Accepted && !denied
-	if a.Knowledge == store.FoundPending || stillAccepted {
+	if a.Knowledge == outbox.FoundPending || stillAccepted {
 		return l.awaitIn(tx, j, past, a.Why())
 	}
-	if a.Knowledge == store.Absent {
+	if a.Knowledge == outbox.Absent {
 		return applyAbsent(tx, j, past, a)
 	}
 	return l.applyFailedLookup(tx, j, a, blame)
 }
 
 // applyFound marks a ticket done. A step's result is stored with that, so that its run never sees one without the other.
-func applyFound(tx *store.Tx, j *job, result string) (end, error) {
+func applyFound(tx *outbox.Tx, j *job, result string) (end, error) {
 	e, err := closeAndMarkDoneIn(tx, j)
 	if err != nil {
 		return e, err
@@ -170,18 +172,18 @@ func applyFound(tx *store.Tx, j *job, result string) (end, error) {
 	if result == "" {
 		return e, nil
 	}
-	wasLate := e.outcome != string(store.Done)
-	return e, runsOf(tx).KeepStepResults(store.StepResult{Ticket: j.ticket.ID, JSON: result, WasLate: wasLate})
+	wasLate := e.outcome != string(outbox.Done)
+	return e, runs.In(tx).KeepStepResults(runs.StepResult{Ticket: j.ticket.ID, JSON: result, WasLate: wasLate})
 }
 
 // applyUnclear settles a ticket whose target has answered the lookup, and did not say.
-func (l *lane) applyUnclear(tx *store.Tx, j *job, past store.Past, a lookupResult) (end, error) {
+func (l *lane) applyUnclear(tx *outbox.Tx, j *job, past outbox.Past, a lookupResult) (end, error) {
 	if a.graceLeft > 0 && l.remote.mayBeAtWork(past) {
-		pace := store.Pace{Least: l.remote.RetryBase, Most: a.graceLeft}
-		why := followedBy(store.NewWhy("the target may still be working on it, and is asked again; ", store.CauseWaits, "kind", "at_work"), a.Why())
-		return requeueIn(tx, j, outcomeRetried, store.Requeue{WaitMS: pace.After(past.FirstMS).Milliseconds() + 1}.For(why))
+		pace := outbox.Pace{Least: l.remote.RetryBase, Most: a.graceLeft}
+		why := followedBy(outbox.NewWhy("the target may still be working on it, and is asked again; ", outbox.CauseWaits, "kind", "at_work"), a.Why())
+		return requeueIn(tx, j, outcomeRetried, outbox.Requeue{WaitMS: pace.After(past.FirstMS).Milliseconds() + 1}.For(why))
 	}
-	why := followedBy(store.NewWhy("the target was asked whether it happened and did not say: ", store.CauseUnknown, "kind", "not_said"), a.Why())
+	why := followedBy(outbox.NewWhy("the target was asked whether it happened and did not say: ", outbox.CauseUnknown, "kind", "not_said"), a.Why())
 	sendWasAnswered := past.LastStatus != 0
 	if sendWasAnswered && !past.Accepted {
 		why.Detail += ". It had answered " + past.LastAnswer
@@ -191,7 +193,7 @@ func (l *lane) applyUnclear(tx *store.Tx, j *job, past store.Past, a lookupResul
 }
 
 // ownWords is the last answer to a send without comanda's remarks on it, since a cause can quote only one other.
-func ownWords(past store.Past) string {
+func ownWords(past outbox.Past) string {
 	answers := past.LastCause.Answers()
 	if len(answers) == 0 {
 		return past.LastAnswer
@@ -200,36 +202,36 @@ func ownWords(past store.Past) string {
 }
 
 // mayBeAtWork reports whether the target may not have finished a recent send: it gave no answer, or only its proxy did.
-func (r Remote) mayBeAtWork(p store.Past) bool {
+func (r Remote) mayBeAtWork(p outbox.Past) bool {
 	unanswered := p.LastStatus == 0 || p.LastStatus == http.StatusBadGateway || p.LastStatus >= http.StatusGatewayTimeout
 	recent := p.FirstMS < (r.LookupGrace + r.Timeout).Milliseconds()
 	return unanswered && recent && !p.Presumed && !p.Accepted
 }
 
 // applyAbsent settles a ticket that the target does not know, and that may not be sent anew all the same.
-func applyAbsent(tx *store.Tx, j *job, past store.Past, a lookupResult) (end, error) {
+func applyAbsent(tx *outbox.Tx, j *job, past outbox.Past, a lookupResult) (end, error) {
 	if a.graceLeft > 0 {
-		why := store.NewWhy("the target does not know it yet; asked again after the grace", store.CauseWaits, "kind", "grace")
-		again := store.Requeue{WaitMS: a.graceLeft.Milliseconds() + 1}.For(why)
+		why := outbox.NewWhy("the target does not know it yet; asked again after the grace", outbox.CauseWaits, "kind", "grace")
+		again := outbox.Requeue{WaitMS: a.graceLeft.Milliseconds() + 1}.For(why)
 		return requeueIn(tx, j, outcomeRetried, again)
 	}
 	if past.MadeBefore {
 		return parkIn(tx, j, madeBefore(a.Why()))
 	}
-	return parkIn(tx, j, store.NewWhy("it was sent again and again, and the target does not know it: ask there why", store.CauseNeverArrives))
+	return parkIn(tx, j, outbox.NewWhy("it was sent again and again, and the target does not know it: ask there why", outbox.CauseNeverArrives))
 }
 
 // applyFailedLookup settles a ticket whose target could not be asked, though the trouble is not known to be the target's.
-func (l *lane) applyFailedLookup(tx *store.Tx, j *job, a lookupResult, blame store.Blame) (end, error) {
+func (l *lane) applyFailedLookup(tx *outbox.Tx, j *job, a lookupResult, blame outbox.Blame) (end, error) {
 	wait := cmp.Or(a.RetryAfter, l.backoffAfter(j.ticket.ID, j.ticket.Lookups, blame))
-	again := store.Requeue{WaitMS: max(1, wait.Milliseconds())}.For(a.Why())
+	again := outbox.Requeue{WaitMS: max(1, wait.Milliseconds())}.For(a.Why())
 	if blame.Charge {
 		again.Lookups = 1
 	}
 	budget := int64(max(leastLookupBudget, l.remote.RetryBudget))
 	if j.ticket.Lookups+again.Lookups >= budget {
 		why := fmt.Sprintf("could not ask the target %d times whether it happened: a retry asks it again; last: %s", budget, a.Detail)
-		return parkIn(tx, j, store.NewWhy(why, store.CauseUnknown, "kind", "not_asked", "times", fmt.Sprint(budget)).Quoting(a.Why()))
+		return parkIn(tx, j, outbox.NewWhy(why, outbox.CauseUnknown, "kind", "not_asked", "times", fmt.Sprint(budget)).Quoting(a.Why()))
 	}
 	return requeueIn(tx, j, outcomeRetried, again)
 }

@@ -10,7 +10,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"comanda/store"
+	"comanda/store/operator"
+	"comanda/store/outbox"
 )
 
 // The key's window: within half of it the same letter goes again, after it nothing goes blindly.
@@ -41,7 +42,7 @@ func TestKeyExpires(t *testing.T) {
 				} else {
 					setTicket(t, db, `status = 'discarded', processed_at = 1`, 1)
 				}
-				g.set(func(_ context.Context, l store.Letter) store.Reply {
+				g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
 					if c.did {
 						g.perform(l)
 					}
@@ -71,13 +72,13 @@ func TestMistypedLookupIsFoundOut(t *testing.T) {
 		db, g := openRemote(t, "test"), newGateway()
 		remote := remoteOf(g)
 		remote.CanLookup, remote.KeyTTL = true, 0
-		g.lookup = func(context.Context, string) store.Finding {
-			return store.Finding{Knowledge: store.Absent, Status: 404}
+		g.lookup = func(context.Context, string) outbox.Finding {
+			return outbox.Finding{Knowledge: outbox.Absent, Status: 404}
 		}
 		r := remoteRunner(t, db, remote)
 		put(t, db, 2)
 		runOnce(t, r)
-		g.set(func(_ context.Context, l store.Letter) store.Reply { g.perform(l); return timedOut })
+		g.set(func(_ context.Context, l outbox.Letter) outbox.Reply { g.perform(l); return timedOut })
 		runOnce(t, r)
 		time.Sleep(time.Hour)
 		runOnce(t, r)
@@ -119,17 +120,17 @@ func TestLookupGrace(t *testing.T) {
 }
 
 // refusesLookups gives ticket 2 a send in doubt, and a lookup that is refused.
-func (s *shop) refusesLookups() {
+func (s *testShop) refusesLookups() {
 	s.answers(vague)
 	s.remote.CanLookup = true
-	s.g.lookup = func(context.Context, string) store.Finding {
-		return store.Finding{Knowledge: store.CouldNotAsk, Status: 403, Detail: "403"}
+	s.g.lookup = func(context.Context, string) outbox.Finding {
+		return outbox.Finding{Knowledge: outbox.CouldNotAsk, Status: 403, Detail: "403"}
 	}
 }
 
 func TestFailedLookupsHaveTheLargerOfFiveAndTheRetryBudget(t *testing.T) {
 	for budget, want := range map[int]int{2: 5, 9: 9} {
-		inShop(t, strconv.Itoa(budget), func(s *shop) {
+		inShop(t, strconv.Itoa(budget), func(s *testShop) {
 			s.refusesLookups()
 			s.remote.KeyTTL, s.remote.RetryBudget = 0, budget
 			s.passes(12, time.Hour)
@@ -144,8 +145,8 @@ func TestFailedLookupsHaveTheLargerOfFiveAndTheRetryBudget(t *testing.T) {
 
 // The key is still good, so a new retry budget would have the send repeated.
 func TestRetryAfterFailedLookupsOnlyLooksUp(t *testing.T) {
-	for name, act := range map[string]store.TicketAct{"plain": retry, "confirmed": sendAgain} {
-		inShop(t, name, func(s *shop) {
+	for name, act := range map[string]operator.TicketAct{"plain": retry, "confirmed": sendAgain} {
+		inShop(t, name, func(s *testShop) {
 			s.refusesLookups()
 			s.remote.RetryBudget = 1
 			s.passes(8, 20*time.Minute)
@@ -154,7 +155,7 @@ func TestRetryAfterFailedLookupsOnlyLooksUp(t *testing.T) {
 			s.passes(8, 20*time.Minute)
 			s.want("review", "2")
 			s.act(act)
-			s.finds(store.Found)
+			s.finds(outbox.Found)
 			s.passes(1, 0)
 			s.want("done", "2")
 		})
@@ -164,15 +165,15 @@ func TestRetryAfterFailedLookupsOnlyLooksUp(t *testing.T) {
 // The newest done ticket may have been refunded since, which says nothing against the lookup.
 func TestControlThatHasChangedSinceStillProvesTheLookup(t *testing.T) {
 	for receipt, want := range map[string]string{"pi_2": "done", "pi_9": "review"} {
-		inShop(t, receipt, func(s *shop) {
+		inShop(t, receipt, func(s *testShop) {
 			s.remote.CanLookup, s.remote.KeyTTL = true, 0
-			s.answers(store.Reply{Evidence: store.Happened, Status: 200, Receipt: "pi_2"})
+			s.answers(outbox.Reply{Evidence: outbox.Happened, Status: 200, Receipt: "pi_2"})
 			s.passes(1, time.Hour)
-			s.g.lookup = func(_ context.Context, key string) store.Finding {
+			s.g.lookup = func(_ context.Context, key string) outbox.Finding {
 				if key == "test:O-2" {
-					return store.Finding{Knowledge: store.FoundFailed, Receipt: receipt}
+					return outbox.Finding{Knowledge: outbox.FoundFailed, Receipt: receipt}
 				}
-				return store.Finding{Knowledge: store.Absent}
+				return outbox.Finding{Knowledge: outbox.Absent}
 			}
 			put(s.T, s.db, 3)
 			s.g.set(always(vague))
@@ -189,9 +190,9 @@ func TestControlThatHasChangedSinceStillProvesTheLookup(t *testing.T) {
 
 // A shop's record of a refund exists before its bank has answered.
 func TestAnUnclearLookupIsRepeatedThroughTheGrace(t *testing.T) {
-	declined := store.Reply{Evidence: store.Unknown, Status: 500, Detail: "500: no funds"}
+	declined := outbox.Reply{Evidence: outbox.Unknown, Status: 500, Detail: "500: no funds"}
 	for name, c := range map[string]struct {
-		reply        store.Reply
+		reply        outbox.Reply
 		bankTakes    time.Duration
 		status, says string
 	}{
@@ -203,11 +204,11 @@ func TestAnUnclearLookupIsRepeatedThroughTheGrace(t *testing.T) {
 			db, g, began := openRemote(t, "test"), newGateway(), time.Now()
 			remote := remoteOf(g)
 			remote.CanLookup, remote.KeyTTL, remote.LookupGrace = true, 0, 10*time.Minute
-			g.lookup = func(context.Context, string) store.Finding {
+			g.lookup = func(context.Context, string) outbox.Finding {
 				if time.Since(began) < c.bankTakes {
-					return store.Finding{Knowledge: store.Unclear, Status: 200, Detail: "not paid out"}
+					return outbox.Finding{Knowledge: outbox.Unclear, Status: 200, Detail: "not paid out"}
 				}
-				return store.Finding{Knowledge: store.Found, Status: 200, Receipt: "7"}
+				return outbox.Finding{Knowledge: outbox.Found, Status: 200, Receipt: "7"}
 			}
 			r := remoteRunner(t, db, remote)
 			put(t, db, 1)
@@ -225,12 +226,12 @@ func TestAnUnclearLookupIsRepeatedThroughTheGrace(t *testing.T) {
 
 // The first undo of a shop has no finished ticket to test its lookup with.
 func TestUnchangedObjectNeedsNoControl(t *testing.T) {
-	inShop(t, "an open session", func(s *shop) {
+	inShop(t, "an open session", func(s *testShop) {
 		s.remote.CanLookup, s.remote.KeyTTL = true, 0
-		s.g.lookup = func(context.Context, string) store.Finding { // it would fail the control
-			return store.Finding{Knowledge: store.Absent, IsUnchanged: true}
+		s.g.lookup = func(context.Context, string) outbox.Finding { // it would fail the control
+			return outbox.Finding{Knowledge: outbox.Absent, IsUnchanged: true}
 		}
-		s.answers(vague, store.Reply{Evidence: store.Happened, Status: 200})
+		s.answers(vague, outbox.Reply{Evidence: outbox.Happened, Status: 200})
 		s.passes(2, time.Hour)
 		s.want("done", "2 2")
 	})

@@ -3,7 +3,7 @@ package relay
 import (
 	"errors"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // A record of cash, and a release through the order, reach a web shop as manual refunds. They must move no money, but some
@@ -11,20 +11,20 @@ import (
 // now. So they run before each send of such a ticket, even though the request that goes out is the frozen one.
 
 var (
-	whyRecordMayPay = store.NewWhy("not recorded at the shop, because the order's payment plug-in may pay a record out",
-		store.CauseNoRecord, "kind", "may_pay")
-	whyReleaseMayPay = store.NewWhy("not sent, because the order's payment plug-in may pay out on a refund of 0. Retry it to change the product's stock alone. "+
-		"If it is held again, correct that stock by hand, without a refund, and settle it", store.CauseEffectFailed, "kind", "may_pay")
-	whyNotRepeated = store.NewWhy(notSentAgain+"a payment plug-in may pay out a manual refund", store.CauseUnknown, "kind", "may_pay")
+	whyRecordMayPay = outbox.NewWhy("not recorded at the shop, because the order's payment plug-in may pay a record out",
+		outbox.CauseNoRecord, "kind", "may_pay")
+	whyReleaseMayPay = outbox.NewWhy("not sent, because the order's payment plug-in may pay out on a refund of 0. Retry it to change the product's stock alone. "+
+		"If it is held again, correct that stock by hand, without a refund, and settle it", outbox.CauseEffectFailed, "kind", "may_pay")
+	whyNotRepeated = outbox.NewWhy(notSentAgain+"a payment plug-in may pay out a manual refund", outbox.CauseUnknown, "kind", "may_pay")
 )
 
 // isManualRefund reports whether the ticket is a record, or a release whose frozen request goes through the order.
 func (j *job) isManualRefund() bool {
-	return j.ticket.EffectType == store.TicketRecord || j.isFrozenRefundOfZero()
+	return j.ticket.EffectType == outbox.Record || j.isFrozenRefundOfZero()
 }
 
 func (j *job) isFrozenRefundOfZero() bool {
-	return j.ticket.EffectType == store.TicketInventoryRelease && j.outgoing.FrozenRestocks
+	return j.ticket.EffectType == outbox.TicketInventoryRelease && j.outgoing.FrozenRestocks
 }
 
 // mayPay reports whether a client has refused to build a record because the shop may pay it out.
@@ -35,7 +35,7 @@ func mayPay(err error) bool {
 
 // withoutRepeat is the step, in place of a send, for a manual refund that was in doubt when it was loaded. Its formulas
 // have not run, because they would take its own earlier send for another refund.
-func (l *lane) withoutRepeat(past store.Past) step {
+func (l *lane) withoutRepeat(past outbox.Past) step {
 	switch {
 	case past.Unknown == 0: // the doubt has ended since, so the next claim checks it
 		return step{do: stepRelease}

@@ -9,16 +9,16 @@ import (
 	"testing/synctest"
 	"time"
 
-	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 // Three days without a network: nothing dies, nothing is charged, one ticket knocks now and then, and on its
 // return everything goes out in order at the target's pace. The slow run has one hour, or 15 minutes on a server.
 func TestThreeDaysOffline(t *testing.T) {
 	testrun.Slow(t, "a long simulated time")
-	for name, reply := range map[string]store.Reply{"not sent": notSent, "bytes out": timedOut} {
+	for name, reply := range map[string]outbox.Reply{"not sent": notSent, "bytes out": timedOut} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				orders, minutes := testrun.Size(pgtest.Either(200, 100), 3000), testrun.Size(pgtest.Either(60, 15), 72*60)
@@ -29,8 +29,8 @@ func TestThreeDaysOffline(t *testing.T) {
 				remote := remoteOf(g)
 				remote.Rate, remote.Concurrency, remote.CanLookup = 20, 4, true
 				g.set(always(reply))
-				g.lookup = func(context.Context, string) store.Finding {
-					return store.Finding{Knowledge: store.CouldNotAsk, Detail: "no route", Unreachable: true}
+				g.lookup = func(context.Context, string) outbox.Finding {
+					return outbox.Finding{Knowledge: outbox.CouldNotAsk, Detail: "no route", Unreachable: true}
 				}
 				r := remoteRunner(t, db, remote, func(o *Options) { o.Backoff = nil })
 				schedule, err := ParseSchedule("@every 10m")
@@ -119,7 +119,7 @@ func checkOrder(t *testing.T, g *gateway, knocked []string) {
 func TestTargetsAreApart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, dead, fine := openRemote(t, "test", "other"), newGateway(), newGateway()
-		dead.set(func(ctx context.Context, _ store.Letter) store.Reply { <-ctx.Done(); return timedOut })
+		dead.set(func(ctx context.Context, _ outbox.Letter) outbox.Reply { <-ctx.Done(); return timedOut })
 		other := remoteOf(fine)
 		other.Name = "other"
 		r := remoteRunner(t, db, remoteOf(dead), func(o *Options) {
@@ -127,10 +127,10 @@ func TestTargetsAreApart(t *testing.T) {
 			o.Effects["other"] = effect{"other", nil}
 		})
 		put(t, db, 200)
-		err := db.Update(t.Context(), func(tx *store.Tx) error {
+		err := db.Update(t.Context(), func(tx *outbox.Tx) error {
 			for i := range 100 {
 				order := fmt.Sprintf("W-%d", i)
-				if _, err := tx.InsertTickets(store.NewTicket{OrderID: order, EffectType: "other", Payload: "{}", Key: "other:" + order}); err != nil {
+				if _, err := tx.InsertTickets(outbox.NewTicket{OrderID: order, EffectType: "other", Payload: "{}", Key: "other:" + order}); err != nil {
 					return err
 				}
 			}
@@ -160,7 +160,7 @@ func TestConcurrency(t *testing.T) {
 		remote.Concurrency = 3
 		var mu sync.Mutex
 		now, most := 0, 0
-		g.set(func(_ context.Context, l store.Letter) store.Reply {
+		g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
 			mu.Lock()
 			now++
 			most = max(most, now)
@@ -197,14 +197,14 @@ func TestPoisonTicketDoesNotHoldTheTarget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, g := openRemote(t, "test"), newGateway()
 		put(t, db, 10)
-		g.set(func(_ context.Context, l store.Letter) store.Reply {
+		g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
 			if l.Key == "test:O-1" {
-				return store.Reply{Evidence: store.Unknown, Status: 500, Detail: "500", Unreachable: true}
+				return outbox.Reply{Evidence: outbox.Unknown, Status: 500, Detail: "500", Unreachable: true}
 			}
 			return g.perform(l)
 		})
 		r := remoteRunner(t, db, remoteOf(g))
-		write(t, db, func(tx *store.Tx) error { return tx.Offline("test", true) })
+		write(t, db, func(tx *outbox.Tx) error { return tx.Offline("test", true) })
 		schedule, _ := ParseSchedule("@every 10s")
 		ctx, stop := context.WithCancel(t.Context())
 		var loop sync.WaitGroup
@@ -222,7 +222,7 @@ func TestPoisonTicketDoesNotHoldTheTarget(t *testing.T) {
 func TestOutageKeepsFewAttempts(t *testing.T) {
 	testrun.Slow(t, "thousands of attempts")
 	for name, c := range map[string]struct {
-		reply store.Reply
+		reply outbox.Reply
 		sends func(sent int) int
 	}{"not sent": {notSent, func(int) int { return 20 }}, "bytes out": {timedOut, func(sent int) int { return sent }}} {
 		t.Run(name, func(t *testing.T) {
@@ -231,8 +231,8 @@ func TestOutageKeepsFewAttempts(t *testing.T) {
 				remote := remoteOf(g)
 				remote.CanLookup, remote.KeyTTL = true, time.Hour
 				g.set(always(c.reply))
-				g.lookup = func(context.Context, string) store.Finding {
-					return store.Finding{Knowledge: store.CouldNotAsk, Detail: "no route", Unreachable: true}
+				g.lookup = func(context.Context, string) outbox.Finding {
+					return outbox.Finding{Knowledge: outbox.CouldNotAsk, Detail: "no route", Unreachable: true}
 				}
 				_, stop := startLoop(t, remoteRunner(t, db, remote, func(o *Options) { o.Backoff = nil }))
 				put(t, db, 1)

@@ -7,37 +7,38 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 func TestPartIsNeitherMistakenNorUnweighed(t *testing.T) {
-	lookupNamesAnotherPart(t, store.Found)
-	lookupNamesAnotherPart(t, store.Absent) // which a draft's first run believes
+	lookupNamesAnotherPart(t, outbox.Found)
+	lookupNamesAnotherPart(t, outbox.Absent) // which a draft's first run believes
 }
 
-func lookupNamesAnotherPart(t *testing.T, says store.Knowledge) {
-	inShop(t, "the lookup names the first part as "+string(says)+", and a third was inserted", func(s *shop) {
-		s.change = append(s.change, func(o *Options) { o.Effects[store.TicketPartRefund] = o.Effects["test"] })
-		write(s.T, s.db, func(tx *store.Tx) error {
-			_, sold := tx.Record(store.Decision{Event: store.Event{EventID: "E", OrderID: "P", Body: store.Text("{}"), Digest: make([]byte, 32), Outcome: "decided"},
-				Order: &store.Order{OrderID: "P", EventID: "E", Amount: "9.00", Currency: "MXN", CreditOK: true, Decision: "inventory"}})
-			_, a := tx.GiveBack(store.NewPart{OrderID: "P", ID: "a", Amount: "1"})
-			_, b := tx.GiveBack(store.NewPart{OrderID: "P", ID: "b", Amount: "1"})
-			_, c := tx.InsertTickets(store.NewTicket{OrderID: "P", EffectType: store.TicketPartRefund, Payload: store.RefundPayload("90.00", "MXN"), Key: "c"})
+func lookupNamesAnotherPart(t *testing.T, says outbox.Knowledge) {
+	inShop(t, "the lookup names the first part as "+string(says)+", and a third was inserted", func(s *testShop) {
+		s.change = append(s.change, func(o *Options) { o.Effects[outbox.TicketPartRefund] = o.Effects["test"] })
+		write(s.T, s.db, func(tx *outbox.Tx) error {
+			_, sold := shop.In(tx).Record(shop.Decision{Event: shop.Event{EventID: "E", OrderID: "P", Body: shop.Text("{}"), Digest: make([]byte, 32), Outcome: "decided"},
+				Order: &shop.Order{OrderID: "P", EventID: "E", Amount: "9.00", Currency: "MXN", CreditOK: true, Decision: "inventory"}})
+			_, a := shop.In(tx).GiveBack(shop.NewPart{OrderID: "P", ID: "a", Amount: "1"})
+			_, b := shop.In(tx).GiveBack(shop.NewPart{OrderID: "P", ID: "b", Amount: "1"})
+			_, c := tx.InsertTickets(outbox.NewTicket{OrderID: "P", EffectType: outbox.TicketPartRefund, Payload: shop.RefundPayload("90.00", "MXN"), Key: "c"})
 			return errors.Join(sold, a, b, c)
 		})
-		s.g.set(func(_ context.Context, l store.Letter) store.Reply {
+		s.g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
 			if l.Key == "part_refund:P:b" {
 				return vague
 			}
 			return s.g.perform(l)
 		})
 		s.remote.CanLookup, s.remote.KeyTTL = true, 0
-		s.g.lookup = func(_ context.Context, key string) store.Finding {
+		s.g.lookup = func(_ context.Context, key string) outbox.Finding {
 			if key != "part_refund:P:b" {
-				return store.Finding{Knowledge: store.Found}
+				return outbox.Finding{Knowledge: outbox.Found}
 			}
-			return store.Finding{Knowledge: says, Receipt: "rf_part_refund:P:a"}
+			return outbox.Finding{Knowledge: says, Receipt: "rf_part_refund:P:a"}
 		}
 		r, parked := remoteRunner(s.T, s.db, s.remote, s.change...), 0
 		for range 6 {

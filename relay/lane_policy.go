@@ -3,7 +3,7 @@ package relay
 import (
 	"fmt"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // doubtPolicy says what follows a send whose outcome is unknown. Planner and judge read nothing else of a target's
@@ -22,9 +22,9 @@ const (
 
 // policy needs both this process and the database to say at-least-once. During a deploy they can differ, and the
 // cautious mode must win, whether it is being taken up or given up.
-func (r Remote) policy(p store.Past) doubtPolicy {
+func (r Remote) policy(p outbox.Past) doubtPolicy {
 	switch {
-	case r.isAtLeastOnce() && p.Delivery == store.AtLeastOnce:
+	case r.isAtLeastOnce() && p.Delivery == outbox.AtLeastOnce:
 		return repeatAlways
 	case r.inCode():
 		return repeatOwnCalls
@@ -33,12 +33,12 @@ func (r Remote) policy(p store.Past) doubtPolicy {
 }
 
 func (r Remote) isAtLeastOnce() bool {
-	return r.Delivery == store.AtLeastOnce && store.IsOwnEffect(r.Name)
+	return r.Delivery == outbox.AtLeastOnce && outbox.IsOwnEffect(r.Name)
 }
 
 // failedTries is how much of its retry budget a ticket has used. A function runs inside the process, so a call that never
 // ended may have killed it, and counts too.
-func (r Remote) failedTries(t store.Ticket, p store.Past) int64 {
+func (r Remote) failedTries(t outbox.Ticket, p outbox.Past) int64 {
 	if r.inCode() {
 		return t.Failures + int64(p.Unended)
 	}
@@ -46,7 +46,7 @@ func (r Remote) failedTries(t store.Ticket, p store.Past) int64 {
 }
 
 // read corrects the evidence of a reply for the policy.
-func (r Remote) read(p store.Past, reply store.Reply) store.Reply {
+func (r Remote) read(p outbox.Past, reply outbox.Reply) outbox.Reply {
 	switch r.policy(p) {
 	case repeatOwnCalls:
 		return reply
@@ -58,28 +58,28 @@ func (r Remote) read(p store.Past, reply store.Reply) store.Reply {
 
 // readAtLeastOnce leaves no reply that needs a lookup or a person's word. A refusal is final whatever came before it,
 // unless it may only say that an earlier send is still running.
-func readAtLeastOnce(p store.Past, reply store.Reply) store.Reply {
+func readAtLeastOnce(p outbox.Past, reply outbox.Reply) outbox.Reply {
 	switch {
-	case reply.Evidence == store.Rejected && reply.Inconclusive && p.Unknown > 0:
-		reply.Evidence = store.Unknown
+	case reply.Evidence == outbox.Rejected && reply.Inconclusive && p.Unknown > 0:
+		reply.Evidence = outbox.Unknown
 		reply.Final = false
-	case reply.Evidence == store.Accepted:
-		reply.Evidence = store.Happened
-	case reply.Evidence == store.Failed:
-		reply.Evidence = store.Rejected
-	case reply.Evidence == store.Doubtful, isProxyPage(p, reply):
-		reply.Evidence = store.Unknown
+	case reply.Evidence == outbox.Accepted:
+		reply.Evidence = outbox.Happened
+	case reply.Evidence == outbox.Failed:
+		reply.Evidence = outbox.Rejected
+	case reply.Evidence == outbox.Doubtful, isProxyPage(p, reply):
+		reply.Evidence = outbox.Unknown
 	}
 	reply.MadeBefore = false
 	return reply
 }
 
 // isProxyPage reports whether a 404 or 405 is not the target's own response.
-func isProxyPage(p store.Past, reply store.Reply) bool {
-	return reply.Evidence == store.NoPlace && p.Proven && reply.Unreachable
+func isProxyPage(p outbox.Past, reply outbox.Reply) bool {
+	return reply.Evidence == outbox.NoPlace && p.Proven && reply.Unreachable
 }
 
-func retriesSpent(tries int64, last store.Why) store.Why {
+func retriesSpent(tries int64, last outbox.Why) outbox.Why {
 	sentence := fmt.Sprintf("its retry budget is spent after %d failed tries", tries)
-	return withLast(store.NewWhy(sentence, store.CauseRetriesSpent, "times", fmt.Sprint(tries)), last)
+	return withLast(outbox.NewWhy(sentence, outbox.CauseRetriesSpent, "times", fmt.Sprint(tries)), last)
 }

@@ -7,8 +7,10 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // service is an application's own service behind an effect whose `send` can be changed. It answers with its replies in
@@ -16,20 +18,20 @@ import (
 type service struct {
 	*gateway
 	body     string
-	replies  []store.Reply
+	replies  []outbox.Reply
 	requests []string // as "key body"; a prime marks a new key
 	attempts []int
 }
 
-func (s *service) Letter(_ context.Context, o store.Outgoing) (store.Letter, error) {
-	return store.Letter{Key: s.Key(o), Body: []byte(s.body), Mapped: true}, nil
+func (s *service) Letter(_ context.Context, o outbox.Outgoing) (outbox.Letter, error) {
+	return outbox.Letter{Key: s.Key(o), Body: []byte(s.body), Mapped: true}, nil
 }
 
-func (s *service) Send(_ context.Context, l store.Letter) store.Reply {
+func (s *service) Send(_ context.Context, l outbox.Letter) outbox.Reply {
 	s.requests = append(s.requests, strings.TrimPrefix(l.Key, "test:O-")+" "+string(l.Body))
 	s.attempts = append(s.attempts, l.Attempt)
 	if len(s.replies) == 0 {
-		return store.Reply{Evidence: store.Happened, Status: 200}
+		return outbox.Reply{Evidence: outbox.Happened, Status: 200}
 	}
 	reply := s.replies[0]
 	s.replies = s.replies[1:]
@@ -38,13 +40,13 @@ func (s *service) Send(_ context.Context, l store.Letter) store.Reply {
 
 // application is a database whose ticket 2 waits to be sent to a service. The retry budget is 3.
 type application struct {
-	*shop
+	*testShop
 	service *service
 }
 
-func inApplication(t *testing.T, name string, mode store.DeliveryMode, story func(a application)) {
-	inShop(t, name, func(s *shop) {
-		a := application{shop: s, service: &service{gateway: s.g, body: "old"}}
+func inApplication(t *testing.T, name string, mode outbox.DeliveryMode, story func(a application)) {
+	inShop(t, name, func(s *testShop) {
+		a := application{testShop: s, service: &service{gateway: s.g, body: "old"}}
 		s.remote.Client = a.service
 		s.remote.RetryBudget = 3
 		a.deploy(mode, gatewayAddress)
@@ -53,18 +55,18 @@ func inApplication(t *testing.T, name string, mode store.DeliveryMode, story fun
 }
 
 // deploy is a start with new settings.
-func (a application) deploy(mode store.DeliveryMode, address string) {
+func (a application) deploy(mode outbox.DeliveryMode, address string) {
 	a.Helper()
 	a.remote.Delivery = mode
 	a.remote.Address = address
-	write(a.T, a.db, func(tx *store.Tx) error {
-		_, err := tx.MakeReal([]store.TargetAddress{{Name: "test", URL: address, Credential: "token", EffectPolicy: store.EffectPolicy{Delivery: mode}}}, "test")
+	write(a.T, a.db, func(tx *outbox.Tx) error {
+		_, err := tx.MakeReal([]outbox.TargetAddress{{Name: "test", URL: address, Credential: "token", EffectPolicy: outbox.EffectPolicy{Delivery: mode}}}, "test")
 		return err
 	})
 }
 
 // respond has the service give these replies, one in each pass.
-func (a application) respond(replies ...store.Reply) {
+func (a application) respond(replies ...outbox.Reply) {
 	a.Helper()
 	a.service.replies = replies
 	a.passes(len(replies), 2*time.Minute)
@@ -80,7 +82,7 @@ func (a application) expect(status string, requests ...string) {
 
 func (a application) expectDoubt(want bool) {
 	a.Helper()
-	write(a.T, a.db, func(tx *store.Tx) error {
+	write(a.T, a.db, func(tx *outbox.Tx) error {
 		inDoubt, err := tx.HasUnknown(2)
 		if inDoubt != want {
 			a.Errorf("a send is in doubt: %t, want %t", inDoubt, want)
@@ -91,8 +93,8 @@ func (a application) expectDoubt(want bool) {
 
 func (a application) expectOffers(want ...string) {
 	a.Helper()
-	write(a.T, a.db, func(tx *store.Tx) error {
-		offers, err := tx.TicketOffers(2)
+	write(a.T, a.db, func(tx *outbox.Tx) error {
+		offers, err := shop.Operator(tx).TicketOffers(2)
 		if !slices.Equal(offers, want) {
 			a.Errorf("a person is offered %q, want %q", offers, want)
 		}
@@ -101,35 +103,35 @@ func (a application) expectOffers(want ...string) {
 }
 
 var (
-	plainRetry     = store.TicketAct{Do: store.ActRetry}
-	confirmedRetry = store.TicketAct{Do: store.ActRetry, SendAgain: true}
-	sayNotHappened = store.TicketAct{Do: store.ActResolve, Reason: "its log shows a crash"}
+	plainRetry     = operator.TicketAct{Do: outbox.ActRetry}
+	confirmedRetry = operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}
+	sayNotHappened = operator.TicketAct{Do: outbox.ActResolve, Reason: "its log shows a crash"}
 )
 
 const otherAddress = "https://other.example/mail"
 
 func TestAtLeastOnceRepeatsWhatIsInDoubt(t *testing.T) {
-	inApplication(t, "after a long outage", store.AtLeastOnce, func(a application) {
+	inApplication(t, "after a long outage", outbox.AtLeastOnce, func(a application) {
 		a.respond(timedOut)
 		time.Sleep(90 * 24 * time.Hour)
 		a.passes(1, time.Minute)
 		a.expect("done", "2 old", "2 old")
 	})
-	inApplication(t, "after a reboot without a clock", store.AtLeastOnce, func(a application) {
+	inApplication(t, "after a reboot without a clock", outbox.AtLeastOnce, func(a application) {
 		a.respond(timedOut)
 		a.boot = "second"
 		a.passes(1, time.Minute)
 		a.expect("done", "2 old", "2 old")
 	})
-	inApplication(t, "at a new address, with the first body", store.AtLeastOnce, func(a application) {
+	inApplication(t, "at a new address, with the first body", outbox.AtLeastOnce, func(a application) {
 		a.respond(timedOut)
 		a.service.body = "new"
-		a.deploy(store.AtLeastOnce, otherAddress)
+		a.deploy(outbox.AtLeastOnce, otherAddress)
 		a.passes(1, time.Minute)
 		a.expect("done", "2 old", "2 old")
 	})
-	inApplication(t, "after a response that would need a person", store.AtLeastOnce, func(a application) {
-		a.respond(store.Reply{Evidence: store.Doubtful, Status: 302, Detail: "302", Final: true})
+	inApplication(t, "after a response that would need a person", outbox.AtLeastOnce, func(a application) {
+		a.respond(outbox.Reply{Evidence: outbox.Doubtful, Status: 302, Detail: "302", Final: true})
 		a.passes(1, time.Minute)
 		a.expect("done", "2 old", "2 old")
 	})
@@ -137,13 +139,13 @@ func TestAtLeastOnceRepeatsWhatIsInDoubt(t *testing.T) {
 
 func TestAtLeastOnceSendsAfterARestore(t *testing.T) {
 	testrun.Slow(t, "restores a backup")
-	inApplication(t, "a ticket that this copy has never sent", store.AtLeastOnce, func(a application) {
+	inApplication(t, "a ticket that this copy has never sent", outbox.AtLeastOnce, func(a application) {
 		a.restore()
 		a.expectDoubt(true)
 		a.passes(1, time.Minute)
 		a.expect("done", "2 old")
 	})
-	inApplication(t, "a ticket that waits for a person gets no question", store.AtLeastOnce, func(a application) {
+	inApplication(t, "a ticket that waits for a person gets no question", outbox.AtLeastOnce, func(a application) {
 		a.respond(rejected)
 		before := ticket(a.T, a.db, 2).Why()
 		a.restore()
@@ -157,11 +159,11 @@ func TestAtLeastOnceSendsAfterARestore(t *testing.T) {
 }
 
 func TestAtLeastOnceTakesAnySuccess(t *testing.T) {
-	for name, reply := range map[string]store.Reply{
-		"accepted":                     {Evidence: store.Accepted, Status: 202},
-		"stored before our first send": {Evidence: store.Happened, Status: 200, Replayed: true},
+	for name, reply := range map[string]outbox.Reply{
+		"accepted":                     {Evidence: outbox.Accepted, Status: 202},
+		"stored before our first send": {Evidence: outbox.Happened, Status: 200, Replayed: true},
 	} {
-		inApplication(t, name, store.AtLeastOnce, func(a application) {
+		inApplication(t, name, outbox.AtLeastOnce, func(a application) {
 			a.respond(reply)
 			a.expect("done", "2 old")
 		})
@@ -169,13 +171,13 @@ func TestAtLeastOnceTakesAnySuccess(t *testing.T) {
 }
 
 func TestAtLeastOnceKeepsKeyAndDoubtThroughAPersonsActs(t *testing.T) {
-	inApplication(t, "the retry budget is spent", store.AtLeastOnce, func(a application) {
+	inApplication(t, "the retry budget is spent", outbox.AtLeastOnce, func(a application) {
 		a.respond(vague, vague, vague)
 		a.expect("review", "2 old", "2 old", "2 old")
-		if cause := ticket(a.T, a.db, 2).Cause; cause.Code != store.CauseRetriesSpent {
+		if cause := ticket(a.T, a.db, 2).Cause; cause.Code != outbox.CauseRetriesSpent {
 			a.Errorf("its cause is %v", cause)
 		}
-		a.expectOffers(store.ActRetry, store.ActDiscard)
+		a.expectOffers(outbox.ActRetry, outbox.ActDiscard)
 
 		a.service.body = "new"
 		a.act(plainRetry)
@@ -188,16 +190,16 @@ func TestAtLeastOnceKeepsKeyAndDoubtThroughAPersonsActs(t *testing.T) {
 			a.Errorf("the attempts had the numbers %v, want %v", a.service.attempts, want)
 		}
 	})
-	inApplication(t, "a refusal after a send in doubt", store.AtLeastOnce, func(a application) {
+	inApplication(t, "a refusal after a send in doubt", outbox.AtLeastOnce, func(a application) {
 		a.respond(timedOut, rejected)
 		a.expect("dead", "2 old", "2 old")
-		a.expectOffers(store.ActRetry, store.ActDiscard)
+		a.expectOffers(outbox.ActRetry, outbox.ActDiscard)
 		a.act(confirmedRetry)
 		a.expectDoubt(true)
 		a.passes(1, time.Minute)
 		a.expect("done", "2 old", "2 old", "2 old")
 	})
-	inApplication(t, "a refusal of the first send", store.AtLeastOnce, func(a application) {
+	inApplication(t, "a refusal of the first send", outbox.AtLeastOnce, func(a application) {
 		a.respond(rejected)
 		a.service.body = "new"
 		a.act(plainRetry)
@@ -207,40 +209,40 @@ func TestAtLeastOnceKeepsKeyAndDoubtThroughAPersonsActs(t *testing.T) {
 }
 
 func TestDeliveryModeChangesWhileATicketIsInDoubt(t *testing.T) {
-	inApplication(t, "to at-least-once", store.ExactlyOnce, func(a application) {
+	inApplication(t, "to at-least-once", outbox.ExactlyOnce, func(a application) {
 		a.respond(timedOut)
 		time.Sleep(48 * time.Hour)
-		a.deploy(store.AtLeastOnce, gatewayAddress)
+		a.deploy(outbox.AtLeastOnce, gatewayAddress)
 		a.passes(1, time.Minute)
 		a.expect("done", "2 old", "2 old")
 	})
-	inApplication(t, "to exactly-once, which can't rely on the key of that send", store.AtLeastOnce, func(a application) {
+	inApplication(t, "to exactly-once, which can't rely on the key of that send", outbox.AtLeastOnce, func(a application) {
 		a.respond(timedOut)
-		a.deploy(store.ExactlyOnce, gatewayAddress)
+		a.deploy(outbox.ExactlyOnce, gatewayAddress)
 		a.passes(1, time.Minute)
 		a.expect("review", "2 old")
 	})
-	inApplication(t, "to exactly-once, while a process of the old settings still runs", store.AtLeastOnce, func(a application) {
+	inApplication(t, "to exactly-once, while a process of the old settings still runs", outbox.AtLeastOnce, func(a application) {
 		a.respond(timedOut)
-		a.deploy(store.ExactlyOnce, gatewayAddress)
-		a.remote.Delivery = store.AtLeastOnce
+		a.deploy(outbox.ExactlyOnce, gatewayAddress)
+		a.remote.Delivery = outbox.AtLeastOnce
 		a.passes(1, time.Minute)
 		a.expect("review", "2 old")
 	})
-	inApplication(t, "to at-least-once, while a process that trusts no key still runs", store.ExactlyOnce, func(a application) {
+	inApplication(t, "to at-least-once, while a process that trusts no key still runs", outbox.ExactlyOnce, func(a application) {
 		a.remote.KeyTTL = 0
-		a.deploy(store.AtLeastOnce, gatewayAddress)
-		a.remote.Delivery = store.ExactlyOnce
+		a.deploy(outbox.AtLeastOnce, gatewayAddress)
+		a.remote.Delivery = outbox.ExactlyOnce
 		a.respond(timedOut)
 		a.passes(1, time.Minute)
 		a.expect("review", "2 old")
 	})
-	inApplication(t, "back to exactly-once between a retry and its send", store.ExactlyOnce, func(a application) {
+	inApplication(t, "back to exactly-once between a retry and its send", outbox.ExactlyOnce, func(a application) {
 		a.respond(timedOut)
-		a.deploy(store.AtLeastOnce, gatewayAddress)
+		a.deploy(outbox.AtLeastOnce, gatewayAddress)
 		a.act(plainRetry)
 		a.service.body = "new"
-		a.deploy(store.ExactlyOnce, gatewayAddress)
+		a.deploy(outbox.ExactlyOnce, gatewayAddress)
 		a.passes(1, time.Minute)
 		a.expect("done", "2 old", "2 old")
 	})
@@ -253,7 +255,7 @@ func TestRetryAfterItDidNotHappenUsesTodaysBody(t *testing.T) {
 		a.expect("review", "2 old", "2 old", "2 old")
 		a.service.requests = nil
 	}
-	inApplication(t, "a changed body gets a new key", store.ExactlyOnce, func(a application) {
+	inApplication(t, "a changed body gets a new key", outbox.ExactlyOnce, func(a application) {
 		giveUp(a)
 		a.act(sayNotHappened)
 		a.act(plainRetry)
@@ -263,14 +265,14 @@ func TestRetryAfterItDidNotHappenUsesTodaysBody(t *testing.T) {
 		a.passes(1, time.Minute)
 		a.expect("done", "2' new", "2' new")
 	})
-	inApplication(t, "the same body keeps its key", store.ExactlyOnce, func(a application) {
+	inApplication(t, "the same body keeps its key", outbox.ExactlyOnce, func(a application) {
 		giveUp(a)
 		a.act(sayNotHappened)
 		a.act(plainRetry)
 		a.passes(1, time.Minute)
 		a.expect("done", "2 old")
 	})
-	inApplication(t, "a confirmation says nothing of the earlier sends, so key and body stay", store.ExactlyOnce, func(a application) {
+	inApplication(t, "a confirmation says nothing of the earlier sends, so key and body stay", outbox.ExactlyOnce, func(a application) {
 		giveUp(a)
 		a.service.body = "new"
 		a.act(confirmedRetry)
@@ -280,14 +282,14 @@ func TestRetryAfterItDidNotHappenUsesTodaysBody(t *testing.T) {
 }
 
 func TestLaterAndServiceDownUseNoRetryBudget(t *testing.T) {
-	for _, mode := range []store.DeliveryMode{store.ExactlyOnce, store.AtLeastOnce} {
+	for _, mode := range []outbox.DeliveryMode{outbox.ExactlyOnce, outbox.AtLeastOnce} {
 		inApplication(t, "later "+string(mode), mode, func(a application) {
-			a.deploy(mode, store.InCode)
+			a.deploy(mode, outbox.InCode)
 			a.respond(vague)
-			a.service.replies = slices.Repeat([]store.Reply{{Evidence: store.NotYet, Later: time.Hour}}, 6)
+			a.service.replies = slices.Repeat([]outbox.Reply{{Evidence: outbox.NotYet, Later: time.Hour}}, 6)
 			a.passes(12, 31*time.Minute) // every second pass comes too early
 			a.expect("pending", slices.Repeat([]string{"2 old"}, 7)...)
-			if state := target(a.T, a.db).State(time.Now().UnixMilli()); state != store.TargetUp {
+			if state := target(a.T, a.db).State(time.Now().UnixMilli()); state != outbox.TargetUp {
 				a.Errorf("the target is %s", state)
 			}
 			a.passes(1, time.Minute)
@@ -296,9 +298,9 @@ func TestLaterAndServiceDownUseNoRetryBudget(t *testing.T) {
 			}
 		})
 		inApplication(t, "down "+string(mode), mode, func(a application) {
-			a.deploy(mode, store.InCode)
-			a.respond(slices.Repeat([]store.Reply{{Evidence: store.Unknown, Unreachable: true, ServiceDown: true}}, 30)...)
-			if state := target(a.T, a.db).State(time.Now().UnixMilli()); state != store.TargetOffline {
+			a.deploy(mode, outbox.InCode)
+			a.respond(slices.Repeat([]outbox.Reply{{Evidence: outbox.Unknown, Unreachable: true, ServiceDown: true}}, 30)...)
+			if state := target(a.T, a.db).State(time.Now().UnixMilli()); state != outbox.TargetOffline {
 				a.Errorf("the target is %s", state)
 			}
 			a.expectDoubt(true)
@@ -316,11 +318,11 @@ func TestLaterAndServiceDownUseNoRetryBudget(t *testing.T) {
 
 // A function that kills its process leaves a send without an end, and no failure.
 func TestCallsThatNeverEndUseRetryBudget(t *testing.T) {
-	for _, mode := range []store.DeliveryMode{store.ExactlyOnce, store.AtLeastOnce} {
+	for _, mode := range []outbox.DeliveryMode{outbox.ExactlyOnce, outbox.AtLeastOnce} {
 		inApplication(t, "function "+string(mode), mode, func(a application) {
-			a.deploy(mode, store.InCode)
+			a.deploy(mode, outbox.InCode)
 			for range 3 {
-				a.respond(store.Reply{Evidence: store.Unknown, Unreachable: true, ServiceDown: true}) // which is no failure
+				a.respond(outbox.Reply{Evidence: outbox.Unknown, Unreachable: true, ServiceDown: true}) // which is no failure
 				outside(a.T, a.db, `UPDATE attempts SET ended_at = NULL, outcome = NULL WHERE ticket_id = 2`)
 			}
 			a.passes(1, time.Minute)

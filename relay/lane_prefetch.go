@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"comanda/relay/internal/background"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // A worker of an at-least-once effect need not wait for the database. Its lane claims tickets and writes their attempts ahead
@@ -71,7 +71,7 @@ func newPrefetcher(r Remote, own workers) *prefetcher {
 
 // observe adds a response to the average. A target must answer quickly several times before its tickets are prefetched.
 func (p *prefetcher) observe(j *job, policy doubtPolicy) {
-	if cap(p.spare) == 0 || store.IsStepKey(j.ticket.Key) {
+	if cap(p.spare) == 0 || outbox.IsStepKey(j.ticket.Key) {
 		return
 	}
 	if policy != repeatAlways || len(j.next.attempt.Letter.Body) > largestPrefetchedBody {
@@ -201,7 +201,7 @@ func (p *prefetcher) leave(j *job) {
 
 // passWorkerOn lets a job that has only its success left to record do so without its worker, and reports whether it has.
 func (p *prefetcher) passWorkerOn(j *job) bool {
-	if store.IsStepKey(j.ticket.Key) || !p.isActive() || !p.spare.tryTake() {
+	if outbox.IsStepKey(j.ticket.Key) || !p.isActive() || !p.spare.tryTake() {
 		return false
 	}
 	j.holds = aSpareSlot
@@ -257,22 +257,22 @@ func (j *job) isStopping() bool {
 // giveBack ends a prefetched job whose request has not left. Its ticket is pending again, with no doubt and no charge.
 func (l *lane) giveBack(j *job) *end {
 	err := l.returns.join(j, 0, unforeseen, func(jobs []*job) error {
-		return l.updateSet(jobs, func(tx *store.Tx) error { return giveBackIn(tx, jobs) })
+		return l.updateSet(jobs, func(tx *outbox.Tx) error { return giveBackIn(tx, jobs) })
 	})
 	if err == nil {
 		return &end{outcome: outcomeReleased}
 	}
-	err = l.write(j, func(tx *store.Tx) error { return giveBackIn(tx, []*job{j}) })
+	err = l.write(j, func(tx *outbox.Tx) error { return giveBackIn(tx, []*job{j}) })
 	return &end{outcome: outcomeReleased, err: err}
 }
 
-func giveBackIn(tx *store.Tx, jobs []*job) error {
-	why := store.NewWhy("it was claimed ahead of a worker, and given back unsent", store.CauseUnanswered, "kind", "prefetched")
-	var attempts []store.Ended
+func giveBackIn(tx *outbox.Tx, jobs []*job) error {
+	why := outbox.NewWhy("it was claimed ahead of a worker, and given back unsent", outbox.CauseUnanswered, "kind", "prefetched")
+	var attempts []outbox.Ended
 	var tokens []string
 	byToken := map[string][]int64{}
 	for _, j := range jobs {
-		attempts = append(attempts, store.Ended{ID: j.next.attempt.ID, Outcome: string(store.NotSent), Detail: why.Detail, Cause: why.Cause})
+		attempts = append(attempts, outbox.Ended{ID: j.next.attempt.ID, Outcome: string(outbox.NotSent), Detail: why.Detail, Cause: why.Cause})
 		token := j.claim.Token
 		if byToken[token] == nil {
 			tokens = append(tokens, token)

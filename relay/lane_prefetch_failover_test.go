@@ -8,9 +8,12 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/pglab"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pglab"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/restore"
 )
 
 // A failover loses a claim with a full prefetch, and the new primary gives the ids of its tickets and attempts to others. The test
@@ -23,7 +26,7 @@ func TestFailoverWithAFullPrefetch(t *testing.T) {
 	full := room{workers: sending, spare: waiting}
 	primary := pgtest.Server(t)
 	standby := pgtest.Standby(t, primary, pglab.Async)
-	db, err := store.Open(t.Context(), primary.URL(standby), store.Options{Readers: 1})
+	db, err := store.Open(t.Context(), primary.URL(standby), db.Options{Readers: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -42,10 +45,10 @@ func TestFailoverWithAFullPrefetch(t *testing.T) {
 	failOver(t, db, primary, standby)
 
 	// The application adds other tickets before it adds the lost ones again, and another relay claims those.
-	write(t, db, func(tx *store.Tx) error {
+	write(t, db, func(tx *outbox.Tx) error {
 		for i := range lost {
 			aggregate := fmt.Sprint("N-", i+1)
-			if _, err := tx.InsertTickets(store.NewTicket{OrderID: aggregate, EffectType: "test", Payload: "{}", Key: store.Key("test", aggregate)}); err != nil {
+			if _, err := tx.InsertTickets(outbox.NewTicket{OrderID: aggregate, EffectType: "test", Payload: "{}", Key: outbox.Key("test", aggregate)}); err != nil {
 				return err
 			}
 		}
@@ -102,7 +105,7 @@ func claimWithPrefetch(t *testing.T, l *lane, room room) claimed {
 	}
 	l.takeFree(l.workers, room.workers)
 	l.takeFree(l.prefetch.spare, room.spare)
-	c, err := l.claimBy(room, func(want store.ClaimRequest) (claimed, error) { return l.claimAndBegin(t.Context(), nil, want, nil) })
+	c, err := l.claimBy(room, func(want outbox.ClaimRequest) (claimed, error) { return l.claimAndBegin(t.Context(), nil, want, nil) })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -121,20 +124,20 @@ func failOver(t *testing.T, db *store.DB, primary, standby *pglab.Server) {
 		t.Fatal(err)
 	}
 	testrun.Await(t, "the new primary to take a write", func() bool {
-		return db.Update(t.Context(), func(tx *store.Tx) error { return tx.NoteHeldByRate("test", "") }) == nil
+		return db.Update(t.Context(), func(tx *outbox.Tx) error { return tx.NoteHeldByRate("test", "") }) == nil
 	})
 	testrun.Await(t, "the loss to be accepted", func() bool {
 		accepted, _ := store.AcceptFailoverWithoutShop(t.Context(), db) // a reader may still have a connection to the former primary
 		return accepted
 	})
-	write(t, db, func(tx *store.Tx) error {
-		_, err := tx.CatchUp("test")
+	write(t, db, func(tx *outbox.Tx) error {
+		_, err := restore.In(tx).CatchUp("test")
 		return err
 	})
 }
 
 // runJobs starts some jobs of a claim, and waits for their end.
-func runJobs(t *testing.T, l *lane, claim store.Claim, jobs []*job) {
+func runJobs(t *testing.T, l *lane, claim outbox.Claim, jobs []*job) {
 	var running sync.WaitGroup
 	l.start(t.Context(), claimed{Claim: claim, jobs: jobs}, &tallies{}, &running)
 	running.Wait()

@@ -10,9 +10,11 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 // crashingCallVar gives a child process the database for callUntilKilled.
@@ -26,7 +28,7 @@ const (
 // crashingFunction is an at-least-once function with one worker.
 func crashingFunction(g *gateway) Remote {
 	remote := prefetching(g, 1)
-	remote.Address = store.InCode
+	remote.Address = outbox.InCode
 	remote.PlainLetters = false
 	remote.RetryBudget = crashingBudget
 	return remote
@@ -37,7 +39,7 @@ func crashingFunction(g *gateway) Remote {
 func callUntilKilled(path string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 	defer cancel()
-	db, err := store.Open(ctx, path, store.Options{Readers: 1, Synchronous: "OFF"})
+	db, err := store.Open(ctx, path, db.Options{Readers: 1, Synchronous: "OFF"})
 	if err != nil {
 		return err
 	}
@@ -46,7 +48,7 @@ func callUntilKilled(path string) error {
 		return err
 	}
 	g := newGateway()
-	g.set(func(_ context.Context, l store.Letter) store.Reply {
+	g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
 		if string(l.Body) != `test "kills"` {
 			return g.perform(l)
 		}
@@ -75,8 +77,8 @@ func callUntilKilled(path string) error {
 func TestCrashingCallIsFoundBehindAPrefetch(t *testing.T) {
 	testrun.Slow(t, "starts several processes")
 	const tickets, guilty = beforeCrashing + 10, beforeCrashing + 1
-	db, g := storetest.New(t, store.Options{Synchronous: "OFF"}), newGateway()
-	markAtLeastOnce(t, db, store.InCode, false)
+	db, g := storetest.New(t, db.Options{Synchronous: "OFF"}), newGateway()
+	markAtLeastOnce(t, db, outbox.InCode, false)
 	put(t, db, tickets)
 	setTicket(t, db, `payload = '"kills"'`, guilty)
 	for crash := 1; crash <= crashingBudget; crash++ {
@@ -95,7 +97,7 @@ func TestCrashingCallIsFoundBehindAPrefetch(t *testing.T) {
 		c := counts(t, db)
 		return c.Done+c.Review == tickets
 	})
-	if got := ticket(t, db, guilty); got.Status != store.StatusReview || counts(t, db).Review != 1 {
+	if got := ticket(t, db, guilty); got.Status != outbox.StatusReview || counts(t, db).Review != 1 {
 		t.Errorf("the ticket that crashes is %s, and %d are in review", got.Status, counts(t, db).Review)
 	}
 	if tries := attempts(t, db, guilty+1); len(tries) != 2 {

@@ -11,7 +11,9 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/storetest"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
+	"comanda/store/outbox"
 )
 
 const quickly = 10 * time.Millisecond
@@ -26,17 +28,17 @@ func openAtLeastOnce(t *testing.T, ordered bool) *store.DB {
 
 func markAtLeastOnce(t *testing.T, db *store.DB, address string, ordered bool) {
 	t.Helper()
-	effect := store.TargetAddress{Name: "test", URL: address, Credential: "token", Ordered: ordered}
-	effect.Delivery = store.AtLeastOnce
-	write(t, db, func(tx *store.Tx) error {
-		_, err := tx.MakeReal([]store.TargetAddress{effect}, "test")
+	effect := outbox.TargetAddress{Name: "test", URL: address, Credential: "token", Ordered: ordered}
+	effect.Delivery = outbox.AtLeastOnce
+	write(t, db, func(tx *outbox.Tx) error {
+		_, err := tx.MakeReal([]outbox.TargetAddress{effect}, "test")
 		return err
 	})
 }
 
 func prefetching(g *gateway, workers int) Remote {
 	remote := remoteOf(g)
-	remote.Delivery = store.AtLeastOnce
+	remote.Delivery = outbox.AtLeastOnce
 	remote.LettersAskNothing = true
 	remote.Concurrency = workers
 	return remote
@@ -88,7 +90,7 @@ func TestPrefetchKeepsConcurrencyAndOrder(t *testing.T) {
 				const tickets = 60
 				db, g := openAtLeastOnce(t, false), newGateway()
 				var sending, mostWaiting atomic.Int64
-				g.set(func(_ context.Context, l store.Letter) store.Reply {
+				g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
 					defer sending.Add(-1)
 					if sending.Add(1) > 1 {
 						t.Error("two requests at once, with one worker")
@@ -125,16 +127,16 @@ func TestLaneThatMustNotPrefetch(t *testing.T) {
 		change  func(*Remote)
 		latency time.Duration
 	}{
-		"the default mode in this process": {func(r *Remote) { r.Delivery = store.ExactlyOnce }, quickly},
+		"the default mode in this process": {func(r *Remote) { r.Delivery = outbox.ExactlyOnce }, quickly},
 		"a letter that asks the target":    {func(r *Remote) { r.LettersAskNothing = false }, quickly},
 		"a short timeout":                  {func(r *Remote) { r.Timeout = time.Second }, quickly},
-		"a function with one try":          {func(r *Remote) { r.Address = store.InCode; r.RetryBudget = 1 }, quickly},
+		"a function with one try":          {func(r *Remote) { r.Address = outbox.InCode; r.RetryBudget = 1 }, quickly},
 		"a slow target":                    {func(*Remote) {}, 2 * slowestPrefetched},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				db, g := openAtLeastOnce(t, false), newGateway()
-				g.set(func(_ context.Context, l store.Letter) store.Reply {
+				g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
 					time.Sleep(c.latency)
 					if claimed := counts(t, db).Processing; claimed > 1 {
 						t.Errorf("%d tickets are claimed for one worker", claimed)
@@ -157,13 +159,13 @@ func TestLaneThatMustNotPrefetch(t *testing.T) {
 func TestTicketOfAnOrderIsNotPrefetched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, g := openAtLeastOnce(t, false), newGateway()
-		g.set(func(_ context.Context, l store.Letter) store.Reply {
+		g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
 			time.Sleep(quickly)
 			if l.Key != "test:O-38" {
 				return g.perform(l)
 			}
 			next, own := ticket(t, db, 39).Status, ticket(t, db, 40).Status
-			if next != store.StatusProcessing || own != store.StatusPending {
+			if next != outbox.StatusProcessing || own != outbox.StatusPending {
 				t.Errorf("ticket 39 is %s, and the order's is %s", next, own)
 			}
 			return g.perform(l)
@@ -184,7 +186,7 @@ func saleOf(order string) string {
 // largeLetters makes requests of 40 KiB from ticket 21 on.
 type largeLetters struct{ *gateway }
 
-func (g largeLetters) Letter(ctx context.Context, o store.Outgoing) (store.Letter, error) {
+func (g largeLetters) Letter(ctx context.Context, o outbox.Outgoing) (outbox.Letter, error) {
 	letter, err := g.gateway.Letter(ctx, o)
 	if o.Payload != "{}" {
 		letter.Body = make([]byte, 40<<10)
@@ -195,7 +197,7 @@ func (g largeLetters) Letter(ctx context.Context, o store.Outgoing) (store.Lette
 func TestLargeRequestsAreNotPrefetched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, g := openAtLeastOnce(t, false), newGateway()
-		g.set(func(_ context.Context, l store.Letter) store.Reply {
+		g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
 			time.Sleep(quickly)
 			if n := numberOf(t, db, `SELECT count(*) FROM attempts WHERE ticket_id > 20 AND outcome IS NULL`); n > 1 {
 				t.Errorf("%d large requests are begun for one worker", n)
@@ -218,7 +220,7 @@ func TestPrefetchOnASlowDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const tickets = 400
 		slowSync := func(int, time.Duration, error) { time.Sleep(quickly) }
-		db, g := storetest.New(t, store.Options{Boot: fakeBoot, Synchronous: "OFF", Committed: slowSync}), newGateway()
+		db, g := storetest.New(t, db.Options{Boot: fakeBoot, Synchronous: "OFF", Committed: slowSync}), newGateway()
 		markAtLeastOnce(t, db, gatewayAddress, false)
 		put(t, db, tickets)
 		remote := prefetching(g, 2)
@@ -233,9 +235,9 @@ func TestPrefetchOnASlowDisk(t *testing.T) {
 }
 
 func TestPauseStopsThePrefetch(t *testing.T) {
-	for name, set := range map[string]func(tx *store.Tx, paused bool) error{
-		"of the relay": func(tx *store.Tx, paused bool) error { return tx.Pause(paused, "test") },
-		"of the target": func(tx *store.Tx, paused bool) error {
+	for name, set := range map[string]func(tx *outbox.Tx, paused bool) error{
+		"of the relay": func(tx *outbox.Tx, paused bool) error { return tx.Pause(paused, "test") },
+		"of the target": func(tx *outbox.Tx, paused bool) error {
 			if paused {
 				return tx.PauseTarget("test", "test", "")
 			}
@@ -247,16 +249,16 @@ func TestPauseStopsThePrefetch(t *testing.T) {
 				db, g := openAtLeastOnce(t, false), newGateway()
 				g.set(after(quickly, g))
 				withFullPrefetch(t, db, g)
-				write(t, db, func(tx *store.Tx) error { return set(tx, true) })
+				write(t, db, func(tx *outbox.Tx) error { return set(tx, true) })
 				before := sentOf(g)
 				time.Sleep(time.Second)
 				if sent := sentOf(g); sent != before {
 					t.Errorf("%d requests began after the pause", sent-before)
 				}
 				wantNoDoubtAndNoCharge(t, db)
-				wantTicket(t, db, int64(before+3), store.StatusPending, "send not sent")
+				wantTicket(t, db, int64(before+3), outbox.StatusPending, "send not sent")
 
-				write(t, db, func(tx *store.Tx) error { return set(tx, false) })
+				write(t, db, func(tx *outbox.Tx) error { return set(tx, false) })
 				time.Sleep(5 * time.Second)
 				wantAllDoneOnce(t, db, g, 200)
 			})
@@ -290,7 +292,7 @@ func TestRetryAfterStopsThePrefetch(t *testing.T) {
 		g.set(after(quickly, g))
 		withFullPrefetch(t, db, g)
 		before := sentOf(g)
-		g.set(always(store.Reply{Evidence: store.NotYet, Status: 429, RetryAfter: time.Minute}))
+		g.set(always(outbox.Reply{Evidence: outbox.NotYet, Status: 429, RetryAfter: time.Minute}))
 		time.Sleep(30 * time.Second)
 		if refused := sentOf(g) - before; refused < 1 || refused > 2 {
 			t.Errorf("%d requests were refused, want at most one for each worker", refused)
@@ -304,7 +306,7 @@ func TestPrefetchStartsSlowlyAfterAStall(t *testing.T) {
 		const tickets = 600
 		db, g := openAtLeastOnce(t, false), newGateway()
 		var requests atomic.Int64
-		g.set(func(ctx context.Context, l store.Letter) store.Reply {
+		g.set(func(ctx context.Context, l outbox.Letter) outbox.Reply {
 			if requests.Add(1)%100 >= 98 {
 				return after(2*longestQueued, g)(ctx, l)
 			}
@@ -381,7 +383,7 @@ func TestRateHoldsWithPrefetch(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				const rate, tickets = 40, 200
 				db, g := openAtLeastOnce(t, false), newGateway()
-				g.set(func(_ context.Context, l store.Letter) store.Reply {
+				g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
 					if sentOf(g) <= rate { // so the first second's requests wait longer than those of the next
 						time.Sleep(quickly)
 					}
@@ -417,7 +419,7 @@ func TestOrderHoldsWithPrefetch(t *testing.T) {
 		var mu sync.Mutex
 		ended := map[int][]int{}
 		var mostWaiting int
-		g.set(func(_ context.Context, l store.Letter) store.Reply {
+		g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
 			var aggregate, n int
 			if _, err := fmt.Sscanf(l.Key, "test:%d:%d", &aggregate, &n); err != nil {
 				t.Error(err)
@@ -430,12 +432,12 @@ func TestOrderHoldsWithPrefetch(t *testing.T) {
 			ended[aggregate] = append(ended[aggregate], n)
 			return g.perform(l)
 		})
-		var tickets []store.NewTicket
+		var tickets []outbox.NewTicket
 		for i := range aggregates * each {
 			aggregate, n := i/each, i%each
-			tickets = append(tickets, store.NewTicket{OrderID: fmt.Sprint(aggregate), EffectType: "test", Payload: "{}", Key: fmt.Sprintf("test:%d:%d", aggregate, n)})
+			tickets = append(tickets, outbox.NewTicket{OrderID: fmt.Sprint(aggregate), EffectType: "test", Payload: "{}", Key: fmt.Sprintf("test:%d:%d", aggregate, n)})
 		}
-		write(t, db, func(tx *store.Tx) error {
+		write(t, db, func(tx *outbox.Tx) error {
 			_, err := tx.InsertTickets(tickets...)
 			return err
 		})

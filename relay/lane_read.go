@@ -3,25 +3,26 @@ package relay
 import (
 	"context"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // reads is what a refund's present step needs to have read, and how far that has got.
 type reads struct {
 	// Set by lookAhead.
-	past      store.Past
-	wait      store.Wait      // whatever its next step is
-	hasOrder  bool            // without one, no list is read
-	needsList bool            // the payment's refunds at the gateway
-	shop      string          // the source at which the order's own records are to be read, or ""
-	garbled   store.Garbled   // of earlier tries
-	trouble   store.ReadCause // of the target, as it stood
+	past      outbox.Past
+	wait      shop.Wait      // whatever its next step is
+	hasOrder  bool           // without one, no list is read
+	needsList bool           // the payment's refunds at the gateway
+	shop      string         // the source at which the order's own records are to be read, or ""
+	garbled   shop.Garbled   // of earlier tries
+	trouble   shop.ReadCause // of the target, as it stood
 
 	// Set by readList.
 	listed         bool // the gateway has answered the request for its list, and has not refused the key
 	understood     bool // and that list could be used
 	garbledTooLong bool // it could not, for so long that a person is asked
-	whyGarbled     store.Why
+	whyGarbled     outbox.Why
 
 	sawShop bool // the wait for the shop's records has ended, however it has
 }
@@ -34,7 +35,7 @@ func (l *lane) readFirst(ctx context.Context, j *job) *end {
 		}
 	}
 	j.wait = l.waits.take(j.ticket.ID)
-	if store.IsRefund(j.ticket.EffectType) {
+	if outbox.IsRefund(j.ticket.EffectType) {
 		return l.readForRefund(ctx, j)
 	}
 	return l.makeLetter(ctx, j)

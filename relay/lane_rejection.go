@@ -3,20 +3,20 @@ package relay
 import (
 	"cmp"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // A rejection says that one request had no effect. This file decides what it says about the earlier sends in doubt.
 
 // rejected completes the verdict for a final rejection.
-func (r Remote) rejected(v verdict, t store.Ticket, p store.Past, reply store.Reply) verdict {
+func (r Remote) rejected(v verdict, t outbox.Ticket, p outbox.Past, reply outbox.Reply) verdict {
 	v.do = doBury
 	if p.Unknown == 0 {
 		return v
 	}
 	// A function is trusted to know its earlier calls. For a step it must promise that, since a rollback would follow.
 	isFunction := r.policy(p) == repeatOwnCalls
-	isTrusted := isFunction && !store.IsStepKey(t.Key)
+	isTrusted := isFunction && !outbox.IsStepKey(t.Key)
 	v.endsDoubt = isTrusted || r.rejectionEndsDoubt(p, reply)
 	if isFunction && !v.endsDoubt {
 		why := r.rejectedInDoubt(p, v.reason())
@@ -28,7 +28,7 @@ func (r Remote) rejected(v verdict, t store.Ticket, p store.Past, reply store.Re
 
 // rejectionEndsDoubt reports whether a rejection proves that no earlier send of the ticket took effect. It does if the
 // service stores rejections under the idempotency key, since that service would have replayed a success instead.
-func (r Remote) rejectionEndsDoubt(p store.Past, reply store.Reply) bool {
+func (r Remote) rejectionEndsDoubt(p outbox.Past, reply outbox.Reply) bool {
 	if reply.Inconclusive {
 		return false
 	}
@@ -38,32 +38,32 @@ func (r Remote) rejectionEndsDoubt(p store.Past, reply store.Reply) bool {
 }
 
 // keyCoversEverySend reports whether the response stored under the ticket's key accounts for all its sends in doubt.
-func (r Remote) keyCoversEverySend(p store.Past) bool {
+func (r Remote) keyCoversEverySend(p outbox.Past) bool {
 	switch {
-	case !store.IsOwnEffect(r.Name), r.isAtLeastOnce():
+	case !outbox.IsOwnEffect(r.Name), r.isAtLeastOnce():
 		return false
 	case p.Presumed: // a lost database may have got this rejection too, and then succeeded under a new key
 		return false
 	case r.inCode(): // a function's key never expires
 		return true
 	}
-	return p.Age == store.AgeProven && r.remembers(p)
+	return p.Age == outbox.AgeProven && r.remembers(p)
 }
 
 // isRejectedAgain reports whether an own effect has rejected a second repeat of a send in doubt with the same status. Further
 // repeats would tell nothing new. Bodies are not compared, since they often hold a request id.
-func (r Remote) isRejectedAgain(p store.Past, reply store.Reply) bool {
+func (r Remote) isRejectedAgain(p outbox.Past, reply outbox.Reply) bool {
 	if reply.Inconclusive { // the earlier request may still end, and a later repeat then gets its response
 		return false
 	}
 	isRejectedRepeat := reply.Why().Cause.Args.Get("kind") == "refused_repeat"
 	isSameRejection := isRejectedRepeat && reply.Status == p.RejectedStatus
-	return isSameRejection && store.IsOwnEffect(r.Name) && !r.CanLookup
+	return isSameRejection && outbox.IsOwnEffect(r.Name) && !r.CanLookup
 }
 
 // rejectedInDoubt is the reason of a ticket that stays in doubt after its last rejection. It names the setting only if that
 // would have ended the doubt.
-func (r Remote) rejectedInDoubt(p store.Past, rejection store.Why) store.Why {
+func (r Remote) rejectedInDoubt(p outbox.Past, rejection outbox.Why) outbox.Why {
 	sentence := "it was rejected after a send in doubt: ask its service whether that send took effect, and resolve it"
 	setting := ""
 	if !r.RemembersRefusals && r.keyCoversEverySend(p) {
@@ -74,5 +74,5 @@ func (r Remote) rejectedInDoubt(p store.Past, rejection store.Why) store.Why {
 		setting = cmp.Or(r.RejectionSetting, setting)
 		sentence += ". If the service stores rejections under the idempotency key, set " + setting
 	}
-	return withLast(store.NewWhy(sentence, store.CauseUnknown, "kind", "rejected", "setting", setting), rejection)
+	return withLast(outbox.NewWhy(sentence, outbox.CauseUnknown, "kind", "rejected", "setting", setting), rejection)
 }

@@ -4,14 +4,14 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 func TestWhichRejectionEndsADoubt(t *testing.T) {
 	type scene struct {
 		Remote
-		past  store.Past
-		reply store.Reply
+		past  outbox.Past
+		reply outbox.Reply
 	}
 	for name, c := range map[string]struct {
 		change func(*scene)
@@ -19,24 +19,24 @@ func TestWhichRejectionEndsADoubt(t *testing.T) {
 	}{
 		"by the setting": {func(*scene) {}, true},
 		"by the header":  {func(s *scene) { s.RemembersRefusals, s.reply.Replayed = false, true }, true},
-		"of a function":  {func(s *scene) { s.Address, s.KeyTTL = store.InCode, 0 }, true},
+		"of a function":  {func(s *scene) { s.Address, s.KeyTTL = outbox.InCode, 0 }, true},
 		"without either": {func(s *scene) { s.RemembersRefusals = false }, false},
 		"a stored 500": {func(s *scene) {
-			s.reply = store.Reply{Evidence: store.Unknown, Status: 500, Replayed: true, Final: true}
+			s.reply = outbox.Reply{Evidence: outbox.Unknown, Status: 500, Replayed: true, Final: true}
 		}, false},
 		"after half of key-ttl": {func(s *scene) { s.past.FirstMS = s.past.KeyTTL / 2 }, false},
-		"at an unproven age":    {func(s *scene) { s.past.Age = store.AgeLikely }, false},
+		"at an unproven age":    {func(s *scene) { s.past.Age = outbox.AgeLikely }, false},
 		"after a restore":       {func(s *scene) { s.past.Presumed, s.past.AddedInGap = true, true }, false},
-		"of a refund":           {func(s *scene) { s.Name, s.reply.Replayed = store.LedgerRefund, true }, false},
-		"at-least-once":         {func(s *scene) { s.Delivery, s.past.Delivery = store.AtLeastOnce, store.AtLeastOnce }, false},
+		"of a refund":           {func(s *scene) { s.Name, s.reply.Replayed = outbox.LedgerRefund, true }, false},
+		"at-least-once":         {func(s *scene) { s.Delivery, s.past.Delivery = outbox.AtLeastOnce, outbox.AtLeastOnce }, false},
 	} {
 		s := scene{
-			Remote: Remote{Name: "charge", KeyTTL: time.Hour, EffectPolicy: store.EffectPolicy{RemembersRefusals: true}},
-			past:   store.Past{Unknown: 1, MayBeStored: true, KeyTTL: time.Hour.Milliseconds()},
-			reply:  store.Reply{Evidence: store.Rejected, Status: 402, Final: true},
+			Remote: Remote{Name: "charge", KeyTTL: time.Hour, EffectPolicy: outbox.EffectPolicy{RemembersRefusals: true}},
+			past:   outbox.Past{Unknown: 1, MayBeStored: true, KeyTTL: time.Hour.Milliseconds()},
+			reply:  outbox.Reply{Evidence: outbox.Rejected, Status: 402, Final: true},
 		}
 		c.change(&s)
-		v := s.judge(store.Ticket{Key: "comanda.step:run:charge:0"}, s.past, s.read(s.past, s.reply), time.Second, store.Blame{})
+		v := s.judge(outbox.Ticket{Key: "comanda.step:run:charge:0"}, s.past, s.read(s.past, s.reply), time.Second, outbox.Blame{})
 		if v.endsDoubt != c.ends {
 			t.Errorf("%s: the verdict is %+v", name, v)
 		}

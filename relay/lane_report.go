@@ -6,7 +6,8 @@ import (
 	"log/slog"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/outbox/form"
 )
 
 // report logs one line for a job that has ended, tells the metrics, and returns its share of the tally.
@@ -29,7 +30,7 @@ func (l *lane) report(j *job, e *end, began time.Time) Tally {
 		sum.Dead = 1
 		level = slog.LevelError
 		// A declined card is an ordinary end of a run. A refused undo always needs a person.
-		if store.IsStepKey(j.ticket.Key) && !store.IsUndoKey(j.ticket.Key) {
+		if outbox.IsStepKey(j.ticket.Key) && !form.IsUndoKey(j.ticket.Key) {
 			level = slog.LevelInfo
 		}
 	case outcomeReview:
@@ -48,7 +49,7 @@ func (l *lane) report(j *job, e *end, began time.Time) Tally {
 		observed = outcomeUnsettled
 		attrs = append(attrs, slog.String("error", e.err.Error()))
 	}
-	if store.IsStepKey(j.ticket.Key) && l.log.Enabled(context.Background(), level) {
+	if outbox.IsStepKey(j.ticket.Key) && l.log.Enabled(context.Background(), level) {
 		attrs = append(attrs, l.r.stepAttrs(&j.ticket)...)
 	}
 	attrs = append(attrs, traceAttrs(j.ticket.Traceparent())...)

@@ -8,26 +8,30 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/pglab"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/lab/pglab"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/operator"
+	"comanda/store/outbox"
 )
 
 // restore goes on with a restored backup of the file as it is now. On a server the epoch begins with a failover.
-func (s *shop) restore() {
+func (s *testShop) restore() {
 	s.Helper()
 	defer s.g.forget()
 	if s.db.OnServer() {
 		outside(s.T, s.db, `INSERT INTO lost_commits (token, commits, orders) VALUES (1, 1, 0)`)
-		write(s.T, s.db, (*store.Tx).Touch) // reads that row
-		if err := s.db.AcceptLoss(s.Context(), "test"); err != nil {
+		write(s.T, s.db, (*outbox.Tx).Touch) // reads that row
+		if err := s.db.Backups.AcceptLoss(s.Context(), "test"); err != nil {
 			s.Fatal(err)
 		}
 		return
 	}
 	dir, opt := s.TempDir(), s.db.Options()
-	r := store.RestoreRequest{From: filepath.Join(dir, "backup"), To: filepath.Join(dir, "comanda.db")}
-	_, err := store.Backup(s.Context(), s.db.Path(), r.From, opt)
+	r := backup.RestoreRequest{From: filepath.Join(dir, "backup"), To: filepath.Join(dir, "comanda.db")}
+	_, err := backup.Backup(s.Context(), s.db.Path(), r.From, opt)
 	if err == nil {
 		_, err = store.Restore(s.Context(), r, opt)
 	}
@@ -42,14 +46,14 @@ func (s *shop) restore() {
 
 func TestRestoredTicketIsFoundUnderALaterKey(t *testing.T) {
 	testrun.Slow(t, "restores a backup")
-	inShop(t, "two refused keys left no trace", func(s *shop) {
+	inShop(t, "two refused keys left no trace", func(s *testShop) {
 		s.restore()
 		s.remote.CanLookup, s.g.did["test:O-2''"] = true, 1
 		s.passes(1, time.Minute)
 		s.want("done", "")
-		write(s.T, s.db, func(tx *store.Tx) error {
-			_, err := tx.InsertTickets(store.NewTicket{OrderID: "O-3", EffectType: "test", Payload: "{}", Key: "test:O-3"},
-				store.NewTicket{OrderID: "O-4", EffectType: "test", Payload: "{}", Key: "test:O-4"})
+		write(s.T, s.db, func(tx *outbox.Tx) error {
+			_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "O-3", EffectType: "test", Payload: "{}", Key: "test:O-3"},
+				outbox.NewTicket{OrderID: "O-4", EffectType: "test", Payload: "{}", Key: "test:O-4"})
 			return err
 		})
 		s.g.did["test:O-4"] = 1
@@ -62,8 +66,8 @@ func TestRestoredTicketIsNeverSentBlindly(t *testing.T) {
 	if !pgtest.On() {
 		testrun.Long(t, "copies and checks many files")
 	}
-	sendAgain := store.TicketAct{Do: store.ActRetry, SendAgain: true}
-	inShop(t, "no lookup, though its own send is young", func(s *shop) {
+	sendAgain := operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}
+	inShop(t, "no lookup, though its own send is young", func(s *testShop) {
 		s.answers(vague)
 		s.passes(1, 2*time.Minute)
 		s.restore()
@@ -74,7 +78,7 @@ func TestRestoredTicketIsNeverSentBlindly(t *testing.T) {
 		s.passes(1, time.Minute)
 		s.want("done", "2")
 	})
-	inShop(t, "absent, after the grace", func(s *shop) {
+	inShop(t, "absent, after the grace", func(s *testShop) {
 		s.restore()
 		s.remote.CanLookup, s.remote.LookupGrace = true, time.Minute
 		s.passes(1, 2*time.Minute)
@@ -86,11 +90,11 @@ func TestRestoredTicketIsNeverSentBlindly(t *testing.T) {
 		}
 	})
 	for since, sent := range []string{"2'", ""} {
-		inShop(t, "dead in the backup, and retried", func(s *shop) {
+		inShop(t, "dead in the backup, and retried", func(s *testShop) {
 			s.answers(rejected)
 			s.passes(1, time.Minute)
 			s.restore()
-			if got := ticket(s.T, s.db, 2).Detail; !strings.HasPrefix(got, store.PerhapsSent) {
+			if got := ticket(s.T, s.db, 2).Detail; !strings.HasPrefix(got, outbox.PerhapsSent) {
 				s.Error(got)
 			}
 			s.remote.CanLookup, s.g.did["test:O-2'"] = true, since
@@ -99,15 +103,15 @@ func TestRestoredTicketIsNeverSentBlindly(t *testing.T) {
 			s.want("done", sent)
 		})
 	}
-	for later, want := range map[store.Knowledge]string{store.Found: "done", store.FoundPending: "pending", store.FoundFailed: "review", store.Unclear: "review"} {
-		inShop(t, "failed, and later keys are "+string(later), func(s *shop) {
+	for later, want := range map[outbox.Knowledge]string{outbox.Found: "done", outbox.FoundPending: "pending", outbox.FoundFailed: "review", outbox.Unclear: "review"} {
+		inShop(t, "failed, and later keys are "+string(later), func(s *testShop) {
 			s.restore()
 			s.remote.CanLookup = true
-			s.g.lookup = func(_ context.Context, key string) store.Finding {
+			s.g.lookup = func(_ context.Context, key string) outbox.Finding {
 				if key == "test:O-2" {
-					return store.Finding{Knowledge: store.FoundFailed}
+					return outbox.Finding{Knowledge: outbox.FoundFailed}
 				}
-				return store.Finding{Knowledge: later}
+				return outbox.Finding{Knowledge: later}
 			}
 			s.passes(3, time.Hour)
 			s.want(want, "")
@@ -121,14 +125,14 @@ func TestReplyFromBeforeAFailover(t *testing.T) {
 	for _, meanwhile := range []string{`SELECT 1`, `DELETE FROM attempts; DELETE FROM outbox;
 		INSERT INTO outbox (id, aggregate_id, effect_type, payload, idempotency_key) VALUES (1, 'other', 'test', '{}', 'test:other')`} {
 		url, g := pgtest.URL(t), newGateway()
-		db, err := store.Open(t.Context(), url, store.Options{Readers: 1, Synchronous: "OFF"})
+		db, err := store.Open(t.Context(), url, db.Options{Readers: 1, Synchronous: "OFF"})
 		if err != nil {
 			t.Fatal(err)
 		}
 		t.Cleanup(func() { _ = db.Close() })
 		markReal(t, db, "test")
 		put(t, db, 1)
-		g.set(func(ctx context.Context, l store.Letter) store.Reply {
+		g.set(func(ctx context.Context, l outbox.Letter) outbox.Reply {
 			if _, err := pglab.Ask(ctx, url, `CREATE OR REPLACE FUNCTION timeline() RETURNS text RETURN 'next alone'; `+meanwhile); err != nil {
 				t.Error(err)
 			}

@@ -8,26 +8,27 @@ import (
 	"slices"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // sendResult is the reply to a job's send, and what the transaction that records it has made of it.
 type sendResult struct {
-	reply    store.Reply
+	reply    outbox.Reply
 	arrived  arrival
 	cutShort bool // the process was stopped or paused, and the reply tells nothing
 
-	blame   store.Blame
+	blame   outbox.Blame
 	verdict verdict
-	row     store.Ended
+	row     outbox.Ended
 	end     end
 }
 
 // judgeAndRecord judges the reply to a send and records it. This is one transaction, since the verdict depends on whether
 // the trouble is the target's. The attempt, the target and a success are always written; any other change
 // of the ticket needs the claim to be still ours. interrupted means that the process was stopped or paused during the send.
-func (l *lane) judgeAndRecord(j *job, reply store.Reply, interrupted bool) *end {
-	toldNothing := reply.Evidence == store.Unknown || reply.Evidence == store.NotSent
+func (l *lane) judgeAndRecord(j *job, reply outbox.Reply, interrupted bool) *end {
+	toldNothing := reply.Evidence == outbox.Unknown || reply.Evidence == outbox.NotSent
 	reply = l.remote.read(j.next.past, reply)
 	j.result = sendResult{reply: reply, arrived: l.arrivedNow(j.next.at), cutShort: interrupted && toldNothing}
 
@@ -41,14 +42,14 @@ func (l *lane) judgeAndRecord(j *job, reply store.Reply, interrupted bool) *end 
 // record writes a job's result. Only plain successes share a set: a failure changes how the next reply is judged, and no
 // ticket may be claimed before the target's row tells of it.
 func (l *lane) record(j *job) error {
-	plainSuccess := j.result.reply.Evidence == store.Happened && j.next.past.Unknown == 0 && !j.claim.Probe
+	plainSuccess := j.result.reply.Evidence == outbox.Happened && j.next.past.Unknown == 0 && !j.claim.Probe
 	if plainSuccess {
 		err := l.recordInSet(j)
 		if err == nil {
 			return nil
 		}
 	}
-	alone := func(tx *store.Tx) error { return l.recordIn(tx, []*job{j}) }
+	alone := func(tx *outbox.Tx) error { return l.recordIn(tx, []*job{j}) }
 	return l.writeWhile(evidenceFor, j, alone, func(err error) bool {
 		// A held row is not awaited, since that would keep the worker for as long as another client likes.
 		return fileUnavailable(err) && !j.canSaveReplyAlone(err)
@@ -64,12 +65,12 @@ func (l *lane) recordInSet(j *job) error {
 }
 
 func (l *lane) recordSet(succeeded []*job) error {
-	return l.updateSet(succeeded, func(tx *store.Tx) error { return l.recordIn(tx, succeeded) })
+	return l.updateSet(succeeded, func(tx *outbox.Tx) error { return l.recordIn(tx, succeeded) })
 }
 
 // canSaveReplyAlone reports whether the job's reply is judged, and what has failed may be another row than its attempt's.
 func (j *job) canSaveReplyAlone(err error) bool {
-	mayBeAnotherRow := store.IsRowFault(err) || store.IsRowHeld(err)
+	mayBeAnotherRow := outbox.IsRowFault(err) || outbox.IsRowHeld(err)
 	return mayBeAnotherRow && j.result.row.ID != 0
 }
 
@@ -85,7 +86,7 @@ func (l *lane) otherResultsIn(j *job) time.Duration {
 		return unforeseen
 	case l.standingBacklog() != nil:
 		return j.answeredIn
-	case store.IsStepKey(j.ticket.Key) && j.answeredIn < quickSend:
+	case outbox.IsStepKey(j.ticket.Key) && j.answeredIn < quickSend:
 		return onlyOwnClaim
 	}
 	return unforeseen
@@ -93,14 +94,14 @@ func (l *lane) otherResultsIn(j *job) time.Duration {
 
 // resultBytes is about what a job's result adds to a draft. That of a refund includes its order's book.
 func resultBytes(j *job) int {
-	if store.IsRefund(j.ticket.EffectType) {
+	if outbox.IsRefund(j.ticket.EffectType) {
 		return 3 << 10
 	}
 	return 0
 }
 
 // recordIn records one result of any kind, or several plain successes.
-func (l *lane) recordIn(tx *store.Tx, jobs []*job) error {
+func (l *lane) recordIn(tx *outbox.Tx, jobs []*job) error {
 	// A success counts for its target from its claim on, so the one that was claimed last speaks for all.
 	last := slices.MaxFunc(jobs, func(a, b *job) int { return cmp.Compare(a.place, b.place) })
 	blame, err := l.noteTry(tx, last, l.tryOf(last, last.next.past, last.result.reply), last.result.cutShort)
@@ -112,7 +113,7 @@ func (l *lane) recordIn(tx *store.Tx, jobs []*job) error {
 	if err := l.noteResultDates(tx, jobs); err != nil {
 		return err
 	}
-	var rows []store.Ended
+	var rows []outbox.Ended
 	var firstProof bool
 	for _, j := range jobs {
 		l.weigh(j, blame)
@@ -145,22 +146,22 @@ func (l *lane) recordIn(tx *store.Tx, jobs []*job) error {
 }
 
 // weigh sets a job's verdict, and the end of its attempt.
-func (l *lane) weigh(j *job, blame store.Blame) {
+func (l *lane) weigh(j *job, blame outbox.Blame) {
 	reply := j.result.reply
 	v := l.remote.judge(j.ticket, j.next.past, reply, l.backoffAfter(j.ticket.ID, j.ticket.Failures, blame), blame)
 	if j.result.cutShort { // being stopped is not failing
-		v.requeue = store.Requeue{}.For(store.NewWhy("the process was stopped before an answer came", store.CauseUnanswered, "kind", "stopped"))
+		v.requeue = outbox.Requeue{}.For(outbox.NewWhy("the process was stopped before an answer came", outbox.CauseUnanswered, "kind", "stopped"))
 	}
 	j.result.verdict = v
-	j.result.row = store.Ended{ID: j.next.attempt.ID, Outcome: string(v.outcome), Status: reply.Status, Receipt: reply.Receipt, Detail: v.detail, Cause: v.cause,
+	j.result.row = outbox.Ended{ID: j.next.attempt.ID, Outcome: string(v.outcome), Status: reply.Status, Receipt: reply.Receipt, Detail: v.detail, Cause: v.cause,
 		Replayed: reply.Replayed, Final: v.final, MadeBefore: reply.MadeBefore}
-	if l.remote.Name != store.Centre { // its signs of life are no work
-		j.result.row.Sample = store.Sample{Target: l.remote.Name, Kind: reply.SampleKind(l.remote.inCode()), Took: j.answeredIn}
+	if l.remote.Name != outbox.Centre { // its signs of life are no work
+		j.result.row.Sample = outbox.Sample{Target: l.remote.Name, Kind: reply.SampleKind(l.remote.inCode()), Took: j.answeredIn}
 	}
 }
 
 // succeededIn ends the jobs whose sends have succeeded. That also clears up their earlier unknown sends.
-func (l *lane) succeededIn(tx *store.Tx, jobs []*job) error {
+func (l *lane) succeededIn(tx *outbox.Tx, jobs []*job) error {
 	for _, j := range jobs {
 		if j.next.past.Unknown == 0 {
 			continue
@@ -193,12 +194,12 @@ func (l *lane) saveReply(j *job, err error) error {
 		return err
 	}
 	// The reply alone spares the next try a send; without it the send counts as unknown.
-	_ = l.writeEvidence(j, func(tx *store.Tx) error { return tx.EndAttempt(row) })
+	_ = l.writeEvidence(j, func(tx *outbox.Tx) error { return tx.EndAttempt(row) })
 	return fmt.Errorf("its send ended as %q: %w", row.Outcome, err)
 }
 
 // apply records the consequence for the ticket of any verdict but a success.
-func (l *lane) apply(tx *store.Tx, j *job, v verdict, past store.Past, blame store.Blame) (end, error) {
+func (l *lane) apply(tx *outbox.Tx, j *job, v verdict, past outbox.Past, blame outbox.Blame) (end, error) {
 	switch v.do {
 	case doAwait:
 		return l.awaitIn(tx, j, past, v.reason())
@@ -221,12 +222,12 @@ func (l *lane) apply(tx *store.Tx, j *job, v verdict, past store.Past, blame sto
 }
 
 // applyNews applies a gateway's webhooks that came before the answer which named their refund.
-func applyNews(tx *store.Tx, jobs ...*job) error {
+func applyNews(tx *outbox.Tx, jobs ...*job) error {
 	var refunds []*job
 	for _, j := range jobs {
-		if store.IsRefund(j.ticket.EffectType) {
+		if outbox.IsRefund(j.ticket.EffectType) {
 			refunds = append(refunds, j)
 		}
 	}
-	return preloading(tx, refunds, func(j *job) error { return shopOf(tx).ApplyNews(j.ticket.ID) })
+	return preloading(tx, refunds, func(j *job) error { return shop.In(tx).ApplyNews(j.ticket.ID) })
 }

@@ -5,24 +5,26 @@ import (
 	"net/http"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // step is the next action for a ticket, with its reason.
 type step struct {
 	do      stepKind
 	why     string
-	cause   store.TicketCause // of why, where the ticket keeps that
-	through int64             // of stepWait: the last delivery that the refund waits for, as in store.Wait
-	waitMS  int64             // of stepCanary
+	cause   outbox.Cause // of why, where the ticket keeps that
+	through int64        // of stepWait: the last delivery that the refund waits for, as in shop.Wait
+	waitMS  int64        // of stepCanary
 }
 
 // parks is the step that sends a ticket to review.
-func parks(why store.Why) step { return stepFor(stepPark, why) }
+func parks(why outbox.Why) step { return stepFor(stepPark, why) }
 
-func stepFor(do stepKind, why store.Why) step { return step{do: do, why: why.Detail, cause: why.Cause} }
+func stepFor(do stepKind, why outbox.Why) step {
+	return step{do: do, why: why.Detail, cause: why.Cause}
+}
 
-func (s step) reason() store.Why { return store.Why{Detail: s.why, Cause: s.cause} }
+func (s step) reason() outbox.Why { return outbox.Why{Detail: s.why, Cause: s.cause} }
 
 type stepKind string
 
@@ -44,7 +46,7 @@ const (
 
 // plan chooses the next step from a ticket's earlier sends. By default an unknown send is repeated only while the target
 // surely remembers its key.
-func (r Remote) plan(t store.Ticket, p store.Past, budget int64) step {
+func (r Remote) plan(t outbox.Ticket, p outbox.Past, budget int64) step {
 	policy := r.policy(p)
 	tries := r.failedTries(t, p)
 	switch {
@@ -58,35 +60,35 @@ func (r Remote) plan(t store.Ticket, p store.Past, budget int64) step {
 		return step{do: stepSend}
 	case p.Elsewhere != "":
 		why := fmt.Sprintf("sent to an address that is no longer configured (%s): ask there whether it happened", p.Elsewhere)
-		return parks(store.NewWhy(why, store.CauseUnknown, "kind", "elsewhere", "address", p.Elsewhere))
+		return parks(outbox.NewWhy(why, outbox.CauseUnknown, "kind", "elsewhere", "address", p.Elsewhere))
 	case p.Renamed:
-		return parks(store.WordedFor(p.Promoted, store.NewWhy(p.Doubtful, store.CauseUnknown, "kind", "renamed")))
+		return parks(outbox.WordedFor(p.Promoted, outbox.NewWhy(p.Doubtful, outbox.CauseUnknown, "kind", "renamed")))
 	case p.Unclear.MayRepeat && r.remembers(p) && t.Failures < budget:
 		return step{do: stepSend}
 	case p.Unclear.MayRepeat && t.Failures >= budget:
 		return parks(retriesSpent(t.Failures, t.Why()))
 	case p.NeedsPerson:
-		return parks(unclear(store.Why{Detail: p.Doubtful, Cause: p.DoubtCause}))
+		return parks(unclear(outbox.Why{Detail: p.Doubtful, Cause: p.DoubtCause}))
 	case r.Transactional, r.prefersLookup(p):
 		return step{do: stepLookup}
 	case p.Accepted:
 		return step{do: stepAwait}
 	case p.Presumed && !r.mayRepeatPresumed(p):
-		return parks(store.WordedFor(p.Promoted, store.NewWhy(store.PerhapsSent, store.CausePerhapsSent)))
+		return parks(outbox.WordedFor(p.Promoted, outbox.NewWhy(outbox.PerhapsSent, outbox.CausePerhapsSent)))
 	case policy == repeatOwnCalls && tries >= budget:
 		sentence := fmt.Sprintf("gave up after %d calls that failed or did not end", tries)
-		why := store.NewWhy(sentence, store.CauseUnknown, "kind", "calls", "times", fmt.Sprint(tries))
-		return parks(withLast(why, store.Why{Detail: p.LastAnswer, Cause: p.LastCause}))
+		why := outbox.NewWhy(sentence, outbox.CauseUnknown, "kind", "calls", "times", fmt.Sprint(tries))
+		return parks(withLast(why, outbox.Why{Detail: p.LastAnswer, Cause: p.LastCause}))
 	case policy == repeatOwnCalls:
 		return step{do: stepSend}
 	case p.MadeBefore:
 		return parks(madeBefore(t.Why()))
 	case p.LastReplayed:
 		why := "the target repeats a stored failure for this key: ask it whether it happened. If not, resolve it so, and a retry gets a new key; last: " + t.Detail
-		return parks(store.NewWhy(why, store.CauseUnknown, "kind", "stored_failure").Quoting(t.Why()))
-	case p.Age == store.AgeAwaitsClock && r.KeyTTL > 0:
+		return parks(outbox.NewWhy(why, outbox.CauseUnknown, "kind", "stored_failure").Quoting(t.Why()))
+	case p.Age == outbox.AgeAwaitsClock && r.KeyTTL > 0:
 		const why = "sent before the machine restarted; waits for the clock to be synchronised, to prove that its key is still good"
-		return stepFor(stepClock, store.NewWhy(why, store.CauseWaits, "kind", "clock"))
+		return stepFor(stepClock, outbox.NewWhy(why, outbox.CauseWaits, "kind", "clock"))
 	case r.remembers(p) && t.Failures < budget:
 		return step{do: stepSend}
 	case r.CanLookup:
@@ -96,43 +98,43 @@ func (r Remote) plan(t store.Ticket, p store.Past, budget int64) step {
 }
 
 // prefersLookup reports whether an unknown send is looked up even though the target may still honour its key.
-func (r Remote) prefersLookup(p store.Past) bool {
+func (r Remote) prefersLookup(p outbox.Past) bool {
 	if p.Accepted { // it is under way there, and only its end is not known
 		return r.CanFollow || r.CanLookup
 	}
 	repeatWouldNotTell := p.MadeBefore || p.LastReplayed || refused(p)
-	ageInDoubt := p.Age != store.AgeProven
+	ageInDoubt := p.Age != outbox.AgeProven
 	return r.CanLookup && (repeatWouldNotTell || ageInDoubt || r.needsLookupFirst(p))
 }
 
 // unclear is the reason of a ticket whose answer needs a person.
-func unclear(answer store.Why) store.Why {
-	return store.NewWhy(answer.Detail, store.CauseUnknown, "kind", "unclear").Quoting(answer)
+func unclear(answer outbox.Why) outbox.Why {
+	return outbox.NewWhy(answer.Detail, outbox.CauseUnknown, "kind", "unclear").Quoting(answer)
 }
 
-func madeBefore(last store.Why) store.Why {
+func madeBefore(last outbox.Why) outbox.Why {
 	why := "the target says that this was done before, and it is not known to be ours: look there, and resolve it; last: " + last.Detail
-	return store.NewWhy(why, store.CauseMadeBefore).Quoting(last)
+	return outbox.NewWhy(why, outbox.CauseMadeBefore).Quoting(last)
 }
 
 // whyPark tells the operator why the ticket is not sent again.
-func (r Remote) whyPark(t store.Ticket, budget int64) store.Why {
+func (r Remote) whyPark(t outbox.Ticket, budget int64) outbox.Why {
 	switch {
 	case r.KeyTTL == 0:
 		return r.whyNoKeys(t, t.Why())
 	case t.Failures >= budget:
 		why := fmt.Sprintf("gave up after %d answers that tell nothing: ask the target whether it happened", t.Failures)
-		return withLast(store.NewWhy(why, store.CauseUnknown, "kind", "answers", "times", fmt.Sprint(t.Failures)), t.Why())
+		return withLast(outbox.NewWhy(why, outbox.CauseUnknown, "kind", "answers", "times", fmt.Sprint(t.Failures)), t.Why())
 	}
 	const why = "it is not known whether it happened, and by now the target may have forgotten the key: ask it before it is sent again"
-	return withLast(store.NewWhy(why, store.CauseUnknown, "kind", "key_forgotten"), t.Why())
+	return withLast(outbox.NewWhy(why, outbox.CauseUnknown, "kind", "key_forgotten"), t.Why())
 }
 
 // whyNoKeys is the reason of a send in doubt at a target without a key-ttl. Where the settings are only silent, it says what to add.
-func (r Remote) whyNoKeys(t store.Ticket, last store.Why) store.Why {
+func (r Remote) whyNoKeys(t outbox.Ticket, last outbox.Why) outbox.Why {
 	if !r.LacksKeyTTL() {
 		const why = "it is not known whether it happened, and the target honours no keys: ask it before it is sent again"
-		return withLast(store.NewWhy(why, store.CauseUnknown, "kind", "no_keys"), last)
+		return withLast(outbox.NewWhy(why, outbox.CauseUnknown, "kind", "no_keys"), last)
 	}
 	why := "It may have happened: ask the target, then use `comanda tickets resolve`. " +
 		"For later sends, set " + r.KeyTTLSetting + " if it keeps keys that long"
@@ -140,21 +142,21 @@ func (r Remote) whyNoKeys(t store.Ticket, last store.Why) store.Why {
 		why = last.Detail + ". " + why
 	}
 	check := ""
-	if store.IsOwnEffect(r.Name) {
+	if outbox.IsOwnEffect(r.Name) {
 		check = "comanda targets check " + r.Name
 		why += " (see `" + check + "`)"
 	}
 	// A step in doubt must be resolved. At the shop's targets, the confirmation would also release refunds that a limit holds.
 	retry := ""
-	if store.IsOwnEffect(r.Name) && !store.IsStepKey(t.Key) {
+	if outbox.IsOwnEffect(r.Name) && !outbox.IsStepKey(t.Key) {
 		retry = "comanda tickets retry --status review --effect-type " + r.Name + " --confirm 'send again'"
 		why += ". If it still has the keys of all tickets in review, run `" + retry + "`"
 	}
-	return store.NewWhy(why, store.CauseUnknown, "kind", "no_key_ttl", "setting", r.KeyTTLSetting, "check", check, "retry", retry).Quoting(last)
+	return outbox.NewWhy(why, outbox.CauseUnknown, "kind", "no_key_ttl", "setting", r.KeyTTLSetting, "check", check, "retry", retry).Quoting(last)
 }
 
 // withLast adds the target's last answer to a reason, if there is one.
-func withLast(why, last store.Why) store.Why {
+func withLast(why, last outbox.Why) outbox.Why {
 	if last.Detail == "" {
 		return why
 	}
@@ -163,14 +165,14 @@ func withLast(why, last store.Why) store.Why {
 }
 
 // followedBy ends a reason with the one that it quotes.
-func followedBy(why, last store.Why) store.Why {
+func followedBy(why, last outbox.Why) outbox.Why {
 	why.Detail += last.Detail
 	return why.Quoting(last)
 }
 
 // refused reports whether the repeat of an unknown send was refused. Only a lookup can then tell whether the first one
 // happened.
-func refused(p store.Past) bool {
+func refused(p outbox.Past) bool {
 	wasRepeated := p.Unknown > 1
 	clientError := p.LastStatus >= 400 && p.LastStatus < 500
 	return wasRepeated && clientError && p.LastStatus != http.StatusRequestTimeout
@@ -179,9 +181,9 @@ func refused(p store.Past) bool {
 // remembers reports whether the target surely still honours the key of the oldest unknown send. It takes the shorter of
 // the key's lifetimes configured then and now, and trusts half of it, since the target has its own clock. A new send
 // must also end within the lifetime.
-func (r Remote) remembers(p store.Past) bool {
+func (r Remote) remembers(p outbox.Past) bool {
 	first := time.Duration(p.FirstMS) * time.Millisecond
 	ttl := min(r.KeyTTL, time.Duration(p.KeyTTL)*time.Millisecond)
-	ageIsKnown := p.Age == store.AgeProven || p.Age == store.AgeLikely
+	ageIsKnown := p.Age == outbox.AgeProven || p.Age == outbox.AgeLikely
 	return ageIsKnown && first < ttl/2 && first+r.Timeout < ttl
 }

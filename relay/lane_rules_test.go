@@ -12,10 +12,13 @@ import (
 
 	"comanda/relay/upkeep"
 	"comanda/schema/trouble"
-	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 func TestPlan(t *testing.T) {
@@ -25,35 +28,35 @@ func TestPlan(t *testing.T) {
 		ttl    time.Duration
 		lookup bool
 		failed int64
-		past   store.Past
+		past   outbox.Past
 		want   stepKind
 	}{
-		{"never sent", 0, false, 0, store.Past{}, stepSend},
-		{"in the ledger", 0, false, 0, store.Past{InLedger: true, Unknown: 1}, stepMarkDone},
-		{"unknown and fresh", 24 * time.Hour, false, 1, store.Past{Unknown: 1, FirstMS: day/2 - 1}, stepSend},
-		{"unknown and older than half the time of its key", 24 * time.Hour, false, 1, store.Past{Unknown: 1, FirstMS: day / 2}, stepPark},
-		{"the same with a lookup", 24 * time.Hour, true, 1, store.Past{Unknown: 1, FirstMS: day / 2}, stepLookup},
-		{"of an age that can't be proven", 24 * time.Hour, false, 1, store.Past{Unknown: 1, Age: store.AgeUnproven}, stepPark},
-		{"the same with a lookup", 24 * time.Hour, true, 1, store.Past{Unknown: 1, Age: store.AgeUnproven}, stepLookup},
-		{"unknown where keys are not honoured", 0, false, 1, store.Past{Unknown: 1}, stepPark},
-		{"the same with a lookup", 0, true, 1, store.Past{Unknown: 1}, stepLookup},
-		{"unknown at another address", 24 * time.Hour, true, 1, store.Past{Unknown: 1, Elsewhere: "https://old.example"}, stepPark},
-		{"sent when the target was said to honour keys for an hour", 24 * time.Hour, false, 1, store.Past{Unknown: 1, KeyTTL: 3600_000, FirstMS: 1800_000}, stepPark},
-		{"sent when it was said to honour none", 24 * time.Hour, false, 1, store.Past{Unknown: 1, KeyTTL: -1}, stepPark},
-		{"a time-out that does not fit into the time of the key", 30 * time.Second, false, 1, store.Past{Unknown: 1, FirstMS: 11_000}, stepPark},
-		{"one that does", 30 * time.Second, false, 1, store.Past{Unknown: 1, FirstMS: 9_000}, stepSend},
-		{"refused the second time, and it can be asked", 24 * time.Hour, true, 2, store.Past{Unknown: 2, LastStatus: 409}, stepLookup},
-		{"refused the second time, and it can't", 24 * time.Hour, false, 2, store.Past{Unknown: 2, LastStatus: 409}, stepSend},
-		{"timed out the second time", 24 * time.Hour, true, 2, store.Past{Unknown: 2, LastStatus: 408}, stepSend},
-		{"budget spent", 24 * time.Hour, false, 12, store.Past{Unknown: 1}, stepPark},
-		{"budget spent with a lookup", 24 * time.Hour, true, 12, store.Past{Unknown: 1}, stepLookup},
-		{"budget spent, nothing unknown", 24 * time.Hour, true, 12, store.Past{}, stepSend},
+		{"never sent", 0, false, 0, outbox.Past{}, stepSend},
+		{"in the ledger", 0, false, 0, outbox.Past{InLedger: true, Unknown: 1}, stepMarkDone},
+		{"unknown and fresh", 24 * time.Hour, false, 1, outbox.Past{Unknown: 1, FirstMS: day/2 - 1}, stepSend},
+		{"unknown and older than half the time of its key", 24 * time.Hour, false, 1, outbox.Past{Unknown: 1, FirstMS: day / 2}, stepPark},
+		{"the same with a lookup", 24 * time.Hour, true, 1, outbox.Past{Unknown: 1, FirstMS: day / 2}, stepLookup},
+		{"of an age that can't be proven", 24 * time.Hour, false, 1, outbox.Past{Unknown: 1, Age: outbox.AgeUnproven}, stepPark},
+		{"the same with a lookup", 24 * time.Hour, true, 1, outbox.Past{Unknown: 1, Age: outbox.AgeUnproven}, stepLookup},
+		{"unknown where keys are not honoured", 0, false, 1, outbox.Past{Unknown: 1}, stepPark},
+		{"the same with a lookup", 0, true, 1, outbox.Past{Unknown: 1}, stepLookup},
+		{"unknown at another address", 24 * time.Hour, true, 1, outbox.Past{Unknown: 1, Elsewhere: "https://old.example"}, stepPark},
+		{"sent when the target was said to honour keys for an hour", 24 * time.Hour, false, 1, outbox.Past{Unknown: 1, KeyTTL: 3600_000, FirstMS: 1800_000}, stepPark},
+		{"sent when it was said to honour none", 24 * time.Hour, false, 1, outbox.Past{Unknown: 1, KeyTTL: -1}, stepPark},
+		{"a time-out that does not fit into the time of the key", 30 * time.Second, false, 1, outbox.Past{Unknown: 1, FirstMS: 11_000}, stepPark},
+		{"one that does", 30 * time.Second, false, 1, outbox.Past{Unknown: 1, FirstMS: 9_000}, stepSend},
+		{"refused the second time, and it can be asked", 24 * time.Hour, true, 2, outbox.Past{Unknown: 2, LastStatus: 409}, stepLookup},
+		{"refused the second time, and it can't", 24 * time.Hour, false, 2, outbox.Past{Unknown: 2, LastStatus: 409}, stepSend},
+		{"timed out the second time", 24 * time.Hour, true, 2, outbox.Past{Unknown: 2, LastStatus: 408}, stepSend},
+		{"budget spent", 24 * time.Hour, false, 12, outbox.Past{Unknown: 1}, stepPark},
+		{"budget spent with a lookup", 24 * time.Hour, true, 12, outbox.Past{Unknown: 1}, stepLookup},
+		{"budget spent, nothing unknown", 24 * time.Hour, true, 12, outbox.Past{}, stepSend},
 	} {
 		r := Remote{KeyTTL: c.ttl, CanLookup: c.lookup, Timeout: 20 * time.Second}
 		if c.past.KeyTTL == 0 {
 			c.past.KeyTTL = day
 		}
-		got := r.plan(store.Ticket{Failures: c.failed}, c.past, 12)
+		got := r.plan(outbox.Ticket{Failures: c.failed}, c.past, 12)
 		if got.do != c.want || (got.do == stepPark && (got.why == "" || got.cause.Code == "")) {
 			t.Errorf("%s: %+v, want %s", c.name, got, c.want)
 		}
@@ -61,55 +64,55 @@ func TestPlan(t *testing.T) {
 }
 
 func TestJudge(t *testing.T) {
-	known, unsure, proven := store.Past{}, store.Past{Unknown: 1, Proven: true}, store.Past{Proven: true}
+	known, unsure, proven := outbox.Past{}, outbox.Past{Unknown: 1, Proven: true}, outbox.Past{Proven: true}
 	html404 := noPlace
 	html404.Unreachable = true
 	later := vague
 	later.RetryAfter = 3 * time.Hour
-	busy := store.Reply{Evidence: store.NotYet, RetryAfter: time.Hour}
-	open, its, targets := store.Blame{}, store.Blame{Charge: true}, store.Blame{Failing: true}
-	charged := store.Requeue{WaitMS: 60_000, Failures: 1}
+	busy := outbox.Reply{Evidence: outbox.NotYet, RetryAfter: time.Hour}
+	open, its, targets := outbox.Blame{}, outbox.Blame{Charge: true}, outbox.Blame{Failing: true}
+	charged := outbox.Requeue{WaitMS: 60_000, Failures: 1}
 	for _, c := range []struct {
 		name     string
-		reply    store.Reply
-		past     store.Past
+		reply    outbox.Reply
+		past     outbox.Past
 		failures int64
-		blame    store.Blame
+		blame    outbox.Blame
 		want     verdict
 	}{
-		{"done", store.Reply{Evidence: store.Happened}, known, 0, its, verdict{outcome: "done", do: doMarkDone, proves: true}},
-		{"done after an unknown one", store.Reply{Evidence: store.Happened}, unsure, 0, its, verdict{outcome: "done", do: doMarkDone, proves: true}},
-		{"not sent", notSent, known, 0, open, verdict{outcome: "not sent", do: doRequeue, requeue: store.Requeue{WaitMS: 60_000}}},
+		{"done", outbox.Reply{Evidence: outbox.Happened}, known, 0, its, verdict{outcome: "done", do: doMarkDone, proves: true}},
+		{"done after an unknown one", outbox.Reply{Evidence: outbox.Happened}, unsure, 0, its, verdict{outcome: "done", do: doMarkDone, proves: true}},
+		{"not sent", notSent, known, 0, open, verdict{outcome: "not sent", do: doRequeue, requeue: outbox.Requeue{WaitMS: 60_000}}},
 		{"not sent, offline", notSent, known, 0, targets, verdict{outcome: "not sent", do: doRequeue}},
 		{"429 to all", busy, known, 2, targets, verdict{outcome: "not yet", do: doRequeue}},
-		{"429 to it alone", busy, known, 1, its, verdict{outcome: "not yet", do: doRequeue, requeue: store.Requeue{WaitMS: 3660_000, Failures: 1}}},
-		{"its last 429", busy, known, 2, its, verdict{outcome: "not yet", do: doPark, requeue: store.Requeue{WaitMS: 3660_000, Failures: 1}}},
-		{"the same after an unknown one", busy, unsure, 2, its, verdict{outcome: "not yet", do: doRequeue, requeue: store.Requeue{WaitMS: 3660_000, Failures: 1}}},
+		{"429 to it alone", busy, known, 1, its, verdict{outcome: "not yet", do: doRequeue, requeue: outbox.Requeue{WaitMS: 3660_000, Failures: 1}}},
+		{"its last 429", busy, known, 2, its, verdict{outcome: "not yet", do: doPark, requeue: outbox.Requeue{WaitMS: 3660_000, Failures: 1}}},
+		{"the same after an unknown one", busy, unsure, 2, its, verdict{outcome: "not yet", do: doRequeue, requeue: outbox.Requeue{WaitMS: 3660_000, Failures: 1}}},
 		{"rejected", rejected, known, 0, its, verdict{outcome: "rejected", do: doBury}},
 		{"rejected after an unknown one", rejected, unsure, 0, its, verdict{outcome: "unknown", do: doRequeue, requeue: charged}},
 		{"401", denied, unsure, 0, targets, verdict{outcome: "denied", do: doRequeue}},
 		{"404 at an address that has answered", noPlace, proven, 0, targets, verdict{outcome: "no place", do: doRequeue}},
-		{"404 for it alone", noPlace, proven, 0, store.Blame{ToPerson: true}, verdict{outcome: "no place", do: doPark}},
+		{"404 for it alone", noPlace, proven, 0, outbox.Blame{ToPerson: true}, verdict{outcome: "no place", do: doPark}},
 		{"404 in HTML at one that did", html404, proven, 0, its, verdict{outcome: "unknown", do: doRequeue, requeue: charged}},
 		{"409", vague, known, 0, its, verdict{outcome: "unknown", do: doRequeue, requeue: charged}},
-		{"503 with a wait", later, known, 0, its, verdict{outcome: "unknown", do: doRequeue, requeue: store.Requeue{WaitMS: 3 * 3600_000, Failures: 1}}},
+		{"503 with a wait", later, known, 0, its, verdict{outcome: "unknown", do: doRequeue, requeue: outbox.Requeue{WaitMS: 3 * 3600_000, Failures: 1}}},
 		{"time-out, offline", timedOut, known, 0, targets, verdict{outcome: "unknown", do: doRequeue}},
 	} {
-		got := Remote{KeyTTL: time.Hour, RetryBudget: 3}.judge(store.Ticket{Failures: c.failures}, c.past, Remote{}.inLightOf(c.past, c.reply), time.Minute, c.blame)
+		got := Remote{KeyTTL: time.Hour, RetryBudget: 3}.judge(outbox.Ticket{Failures: c.failures}, c.past, Remote{}.inLightOf(c.past, c.reply), time.Minute, c.blame)
 		if got.detail != "" && got.cause.Code == "" {
 			t.Errorf("%s: %q has no cause", c.name, got.detail)
 		}
-		got.requeue = got.requeue.For(store.Why{})
-		got.cause = store.TicketCause{}
+		got.requeue = got.requeue.For(outbox.Why{})
+		got.cause = outbox.Cause{}
 		got.detail = ""
 		if diff := cmp.Diff(c.want, got, cmp.AllowUnexported(verdict{})); diff != "" {
 			t.Errorf("%s (-want +got):\n%s", c.name, diff)
 		}
 	}
-	if got := (Remote{}).judge(store.Ticket{}, known, timedOut, time.Minute, open); got.do != doPark {
+	if got := (Remote{}).judge(outbox.Ticket{}, known, timedOut, time.Minute, open); got.do != doPark {
 		t.Errorf("an unknown answer of a target that honours no keys: %+v, want review", got)
 	}
-	if got := (Remote{CanLookup: true}).judge(store.Ticket{}, known, timedOut, time.Minute, open); got.do != doRequeue {
+	if got := (Remote{CanLookup: true}).judge(outbox.Ticket{}, known, timedOut, time.Minute, open); got.do != doRequeue {
 		t.Errorf("the same where it can be asked: %+v, want another look", got)
 	}
 }
@@ -197,7 +200,7 @@ func TestRejectedAfterAnUnknownTryIsUnknown(t *testing.T) {
 		db, g := openRemote(t, "test"), newGateway()
 		put(t, db, 1)
 		r := remoteRunner(t, db, remoteOf(g))
-		g.set(func(_ context.Context, l store.Letter) store.Reply { g.perform(l); return timedOut })
+		g.set(func(_ context.Context, l outbox.Letter) outbox.Reply { g.perform(l); return timedOut })
 		runOnce(t, r)
 		g.set(always(rejected))
 		time.Sleep(2 * time.Minute)
@@ -276,18 +279,18 @@ func TestOperatorsPauseIsNotProbed(t *testing.T) {
 		db, g := openRemote(t, "test"), newGateway()
 		put(t, db, 2)
 		r := remoteRunner(t, db, remoteOf(g))
-		act := func(fn func(*store.Tx) error) {
+		act := func(fn func(*outbox.Tx) error) {
 			if err := db.Update(t.Context(), fn); err != nil {
 				t.Fatal(err)
 			}
 		}
-		act(func(tx *store.Tx) error { return tx.PauseTarget("test", "test", "stocktaking") })
+		act(func(tx *outbox.Tx) error { return tx.PauseTarget("test", "test", "stocktaking") })
 		time.Sleep(100 * time.Hour)
 		runOnce(t, r)
 		if sent, _, _ := g.seen(); sent != 0 {
 			t.Fatal("sent while paused by an operator")
 		}
-		act(func(tx *store.Tx) error { return tx.ResumeTarget("test", "test") })
+		act(func(tx *outbox.Tx) error { return tx.ResumeTarget("test", "test") })
 		runOnce(t, r)
 		if sent, _, _ := g.seen(); sent != 1 {
 			t.Error("not sent after it was resumed")
@@ -301,7 +304,7 @@ func TestNotYetHoldsTheTarget(t *testing.T) {
 		db, g := openRemote(t, "test"), newGateway()
 		put(t, db, 5)
 		r := remoteRunner(t, db, remoteOf(g))
-		g.set(always(store.Reply{Evidence: store.NotYet, Status: 429, RetryAfter: 20 * time.Hour}))
+		g.set(always(outbox.Reply{Evidence: outbox.NotYet, Status: 429, RetryAfter: 20 * time.Hour}))
 		for range 5 {
 			runOnce(t, r)
 		}
@@ -327,7 +330,7 @@ func TestLateSuccessAfterALostLease(t *testing.T) {
 		db, g := openRemote(t, "test"), newGateway()
 		put(t, db, 1)
 		hang := make(chan struct{})
-		g.set(func(_ context.Context, l store.Letter) store.Reply { <-hang; return g.perform(l) })
+		g.set(func(_ context.Context, l outbox.Letter) outbox.Reply { <-hang; return g.perform(l) })
 		one := remoteRunner(t, db, remoteOf(g))
 		var under sync.WaitGroup
 		under.Go(func() { runOnce(t, one) })
@@ -368,7 +371,7 @@ func TestRemotePoisonIsParked(t *testing.T) {
 	if got, want := runOnce(t, r), (Tally{Claimed: 1, Done: 1}); got != want {
 		t.Errorf("%+v, want %+v", got, want)
 	}
-	g.set(func(context.Context, store.Letter) store.Reply { panic("a defect") })
+	g.set(func(context.Context, outbox.Letter) outbox.Reply { panic("a defect") })
 	put(t, db, 3)
 	if got, want := runOnce(t, r), (Tally{Claimed: 1, Review: 1}); got != want {
 		t.Errorf("a panic: %+v, want %+v", got, want)
@@ -380,7 +383,7 @@ func TestStopWhileSending(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, g := openRemote(t, "test"), newGateway()
 		put(t, db, 1)
-		g.set(func(ctx context.Context, _ store.Letter) store.Reply { <-ctx.Done(); return timedOut })
+		g.set(func(ctx context.Context, _ outbox.Letter) outbox.Reply { <-ctx.Done(); return timedOut })
 		ctx, stop := context.WithCancel(t.Context())
 		r := remoteRunner(t, db, remoteOf(g))
 		var under sync.WaitGroup
@@ -408,7 +411,7 @@ func TestMadeLocalAfterAnUnknownSend(t *testing.T) {
 		runOnce(t, r)
 		g.set(always(notSent))
 		runOnce(t, r)
-		err := db.Update(t.Context(), func(tx *store.Tx) error { _, err := tx.TargetLocal("test", "me"); return err })
+		err := db.Update(t.Context(), func(tx *outbox.Tx) error { _, err := tx.TargetLocal("test", "me"); return err })
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -416,8 +419,8 @@ func TestMadeLocalAfterAnUnknownSend(t *testing.T) {
 		if got, want := runOnce(t, newRunner(t, db, nil)), (Tally{Claimed: 2, Done: 1, Review: 1}); got != want {
 			t.Errorf("%+v, want %+v", got, want)
 		}
-		err = db.Update(t.Context(), func(tx *store.Tx) error {
-			_, err := tx.Act(1, store.TicketAct{Do: store.ActRetry, SendAgain: true, Who: "me"})
+		err = db.Update(t.Context(), func(tx *outbox.Tx) error {
+			_, err := shop.Operator(tx).Act(1, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true, Who: "me"})
 			return err
 		})
 		if err != nil {
@@ -433,33 +436,33 @@ func TestMadeLocalAfterAnUnknownSend(t *testing.T) {
 // A pause that another process set holds at once, and its end is seen within a second.
 func TestPauseFromAnotherProcess(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		db, g := openRemote(t, "test"), newGateway()
-		other, err := storetest.Open(t, db.Path(), store.Options{Readers: 1})
+		database, g := openRemote(t, "test"), newGateway()
+		other, err := storetest.Open(t, database.Path(), db.Options{Readers: 1})
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer other.Close()
-		act := func(fn func(*store.Tx) error) {
+		act := func(fn func(*outbox.Tx) error) {
 			t.Helper()
 			if err := other.Update(t.Context(), fn); err != nil {
 				t.Fatal(err)
 			}
 		}
-		act(func(tx *store.Tx) error { return tx.PauseTarget("test", "me", "stocktaking") })
+		act(func(tx *outbox.Tx) error { return tx.PauseTarget("test", "me", "stocktaking") })
 		schedule, err := ParseSchedule("@every 1h")
 		if err != nil {
 			t.Fatal(err)
 		}
 		ctx, stop := context.WithCancel(t.Context())
 		var loop sync.WaitGroup
-		r := remoteRunner(t, db, remoteOf(g))
+		r := remoteRunner(t, database, remoteOf(g))
 		loop.Go(func() { _ = NewLoop(r, schedule).Run(ctx) })
-		put(t, db, 1)
+		put(t, database, 1)
 		time.Sleep(time.Minute)
 		if sent, _, _ := g.seen(); sent != 0 {
 			t.Error("sent while another process had paused the target")
 		}
-		act(func(tx *store.Tx) error { return tx.ResumeTarget("test", "me") })
+		act(func(tx *outbox.Tx) error { return tx.ResumeTarget("test", "me") })
 		time.Sleep(time.Second + 10*time.Millisecond)
 		if sent, _, _ := g.seen(); sent != 1 {
 			t.Errorf("%d sends a second after it was resumed", sent)
@@ -473,7 +476,7 @@ func TestPauseFromAnotherProcess(t *testing.T) {
 func TestEvidenceOutlastsAHeldFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		// A server waits for the lock in real time, while the bubble's clock stands still.
-		db, err := storetest.Open(t, storetest.Path(t), store.Options{Boot: fakeBoot, Synchronous: "OFF", BusyTimeout: pgtest.Either(0, time.Millisecond)})
+		db, err := storetest.Open(t, storetest.Path(t), db.Options{Boot: fakeBoot, Synchronous: "OFF", BusyTimeout: pgtest.Either(0, time.Millisecond)})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -484,7 +487,7 @@ func TestEvidenceOutlastsAHeldFile(t *testing.T) {
 		remote := remoteOf(g)
 		remote.KeyTTL = 0 // what is not written down would be left to a person
 		var free sync.WaitGroup
-		g.set(func(_ context.Context, l store.Letter) store.Reply {
+		g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
 			release := pgtest.HoldWriteLock(t, other)
 			free.Go(func() {
 				time.Sleep(time.Minute)

@@ -9,7 +9,9 @@ import (
 	"time"
 
 	"comanda/relay/internal/background"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // Each step of a send that reads or writes takes a set of jobs, and costs one statement for each table of the outbox. A set is
@@ -17,7 +19,7 @@ import (
 // milliseconds at most. If a set fails, each of its jobs repeats the step as a set of one, and only the faulty one gets an error.
 
 // sendsRefunds reports whether the lane's tickets have books. They read news before each send, and depend on one another.
-func (l *lane) sendsRefunds() bool { return store.Family(l.remote.Name) == store.LedgerRefund }
+func (l *lane) sendsRefunds() bool { return outbox.Family(l.remote.Name) == outbox.LedgerRefund }
 
 // gathering forms the sets of one step.
 type gathering struct {
@@ -165,9 +167,9 @@ func (g *gathering) sealNext() {
 }
 
 // viewInSet reads for a job, with other jobs if it can.
-func (l *lane) viewInSet(g *gathering, j *job, read func(*store.Tx, []*job) error) error {
+func (l *lane) viewInSet(g *gathering, j *job, read func(*outbox.Tx, []*job) error) error {
 	view := func(jobs []*job) error {
-		return l.r.opt.DB.ViewDraft(context.Background(), func(tx *store.Tx) error { return read(tx, jobs) })
+		return l.r.opt.DB.ViewDraft(context.Background(), func(tx *outbox.Tx) error { return read(tx, jobs) })
 	}
 	err := g.join(j, 0, unforeseen, view)
 	if err == nil {
@@ -178,15 +180,15 @@ func (l *lane) viewInSet(g *gathering, j *job, read func(*store.Tx, []*job) erro
 
 // eachOfSet calls fn for each job, up to an error. Refunds share their reads of the shop. Few other tickets have a book, so
 // those of a whole set would be read in vain.
-func (l *lane) eachOfSet(tx *store.Tx, jobs []*job, fn func(*job) error) error {
+func (l *lane) eachOfSet(tx *outbox.Tx, jobs []*job, fn func(*job) error) error {
 	if l.sendsRefunds() {
 		return preloading(tx, jobs, fn)
 	}
 	return eachJob(jobs, fn)
 }
 
-func preloading(tx *store.Tx, jobs []*job, fn func(*job) error) error {
-	return shopOf(tx).Preload(ticketsOf(jobs), func() error { return eachJob(jobs, fn) })
+func preloading(tx *outbox.Tx, jobs []*job, fn func(*job) error) error {
+	return shop.In(tx).Preload(ticketsOf(jobs), func() error { return eachJob(jobs, fn) })
 }
 
 func eachJob(jobs []*job, fn func(*job) error) error {
@@ -199,8 +201,8 @@ func eachJob(jobs []*job, fn func(*job) error) error {
 }
 
 // updateSet is update for a set. After a failover it only fails, and leaves the rest to each job's own update.
-func (l *lane) updateSet(jobs []*job, fn func(*store.Tx) error) error {
-	return l.r.opt.DB.UpdateDraft(context.Background(), aggregatesOf(jobs), func(tx *store.Tx) error {
+func (l *lane) updateSet(jobs []*job, fn func(*outbox.Tx) error) error {
+	return l.r.opt.DB.UpdateDraft(context.Background(), aggregatesOf(jobs), func(tx *outbox.Tx) error {
 		if anyOutlived(tx, jobs) {
 			return errOutlived
 		}
@@ -208,13 +210,13 @@ func (l *lane) updateSet(jobs []*job, fn func(*store.Tx) error) error {
 	})
 }
 
-func anyOutlived(tx *store.Tx, jobs []*job) bool {
+func anyOutlived(tx *outbox.Tx, jobs []*job) bool {
 	return slices.ContainsFunc(jobs, func(j *job) bool { return tx.Outlived(j.claim) })
 }
 
 // mayBeWritten reports whether a transaction that has failed may be on disk all the same.
 func mayBeWritten(err error) bool {
-	return errors.Is(err, store.ErrUnknownOutcome) && !store.IsRowFault(err)
+	return errors.Is(err, db.ErrUnknownOutcome) && !outbox.IsRowFault(err)
 }
 
 func aggregatesOf(jobs []*job) []string {
@@ -233,8 +235,8 @@ func idsOf(jobs []*job) []int64 {
 	return all
 }
 
-func ticketsOf(jobs []*job) []store.Ticket {
-	all := make([]store.Ticket, len(jobs))
+func ticketsOf(jobs []*job) []outbox.Ticket {
+	all := make([]outbox.Ticket, len(jobs))
 	for i, j := range jobs {
 		all[i] = j.ticket
 	}

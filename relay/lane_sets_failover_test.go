@@ -6,9 +6,11 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/pglab"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pglab"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 // Successes are written by id, and a failover that loses commits can give those ids to other tickets. So neither way of
@@ -19,13 +21,13 @@ func TestSetIsNotRecordedAfterAFailover(t *testing.T) {
 	primary := pgtest.Server(t)
 	standby := pgtest.Standby(t, primary, pglab.Async)
 	now := time.Now() // it stands still, so that no later claim has to check the floors
-	db, err := store.Open(t.Context(), primary.URL(standby), store.Options{Readers: 1, Now: func() time.Time { return now }})
+	database, err := store.Open(t.Context(), primary.URL(standby), db.Options{Readers: 1, Now: func() time.Time { return now }})
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = db.Close() })
+	t.Cleanup(func() { _ = database.Close() })
 	// Another process will not confirm its commits on the new primary, so they may be lost.
-	other, err := store.Open(t.Context(), primary.URL(), store.Options{Readers: 1})
+	other, err := store.Open(t.Context(), primary.URL(), db.Options{Readers: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,15 +35,15 @@ func TestSetIsNotRecordedAfterAFailover(t *testing.T) {
 	if _, err := other.NewHolder(t.Context(), 1); err != nil {
 		t.Fatal(err)
 	}
-	markReal(t, db, "test")
-	put(t, db, 2)
+	markReal(t, database, "test")
+	put(t, database, 2)
 	g := newGateway()
-	l := remoteRunner(t, db, remoteOf(g)).lanes[0]
+	l := remoteRunner(t, database, remoteOf(g)).lanes[0]
 	claimWith := func(succeeded []*job) (claimed, error) {
 		if err := allowJoinedClaims(t.Context(), l.r); err != nil {
 			t.Fatal(err)
 		}
-		return l.claimBy(room{workers: 2}, func(want store.ClaimRequest) (claimed, error) {
+		return l.claimBy(room{workers: 2}, func(want outbox.ClaimRequest) (claimed, error) {
 			return l.claimAndBegin(t.Context(), nil, want, succeeded)
 		})
 	}
@@ -62,7 +64,7 @@ func TestSetIsNotRecordedAfterAFailover(t *testing.T) {
 		t.Fatal(err)
 	}
 	testrun.Await(t, "the new primary to take a write", func() bool {
-		return db.Update(t.Context(), func(tx *store.Tx) error { return tx.NoteHeldByRate("test", "") }) == nil
+		return database.Update(t.Context(), func(tx *outbox.Tx) error { return tx.NoteHeldByRate("test", "") }) == nil
 	})
 
 	if err := l.recordAndClaim(set.jobs); !errors.Is(err, errOutlived) {
@@ -71,7 +73,7 @@ func TestSetIsNotRecordedAfterAFailover(t *testing.T) {
 	if _, err := claimWith(set.jobs); !errors.Is(err, errOutlived) {
 		t.Errorf("the results with the next claim: %v", err)
 	}
-	if c := counts(t, db); c.Done != 0 {
+	if c := counts(t, database); c.Done != 0 {
 		t.Errorf("%+v, want none done", c)
 	}
 }

@@ -8,6 +8,8 @@ import (
 
 	"comanda/schema/book"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // passAsOneSet makes a pass whose jobs all take a step as one set, and calls meanwhile just before that step. It needs a
@@ -50,32 +52,32 @@ func wantTicket(t *testing.T, db *store.DB, id int64, status string, tries ...st
 func TestRefusedTicketOfASet(t *testing.T) {
 	for name, withClaim := range map[string]bool{"begun with its claim": true, "begun by its workers": false} {
 		atTill(t, name, func(s *till) {
-			s.remote.Name, s.remote.Concurrency, s.remote.PlainLetters = store.LedgerInventory, setWorkers, withClaim
+			s.remote.Name, s.remote.Concurrency, s.remote.PlainLetters = outbox.LedgerInventory, setWorkers, withClaim
 			s.sell("O", "pi_0")
 			s.sell("Q", "pi_2")
 			for _, order := range []string{"O", "P", "Q"} {
-				write(s.T, s.db, func(tx *store.Tx) error {
-					_, err := tx.InsertTickets(store.NewTicket{OrderID: order, EffectType: store.TicketInventorySync,
+				write(s.T, s.db, func(tx *outbox.Tx) error {
+					_, err := tx.InsertTickets(outbox.NewTicket{OrderID: order, EffectType: outbox.TicketInventorySync,
 						Payload: `{"sku":"A","quantity":1}`, Key: "inventory:" + order + ":A"})
 					return err
 				})
 			}
 			cancel := func() {
-				write(s.T, s.db, func(tx *store.Tx) error { return tx.Book("P", "shop", book.Report{Ends: book.Cancelled}) })
+				write(s.T, s.db, func(tx *outbox.Tx) error { return shop.In(tx).Book("P", "shop", book.Report{Ends: book.Cancelled}) })
 			}
 			s.passes(0, 0) // only makes the runner
 			if withClaim {
 				whileClaimed(s.T, s.runner, cancel) // or the cancellation would end the line by itself
-				s.want(2, store.StatusPending, "", 0)
+				s.want(2, outbox.StatusPending, "", 0)
 				runOnce(s.T, s.runner)
 			} else {
 				passAsOneSet(s.T, s.runner, s.runner.lanes[0].begins, cancel)
 			}
 
 			wantSent(s.T, s.g.gateway, "inventory:O:A", "inventory:Q:A")
-			wantTicket(s.T, s.db, 1, store.StatusDone, "send done")
-			wantTicket(s.T, s.db, 3, store.StatusDone, "send done")
-			s.want(2, store.StatusDead, "cancelled", 2)
+			wantTicket(s.T, s.db, 1, outbox.StatusDone, "send done")
+			wantTicket(s.T, s.db, 3, outbox.StatusDone, "send done")
+			s.want(2, outbox.StatusDead, "cancelled", 2)
 		})
 	}
 }
@@ -90,7 +92,7 @@ func whileClaimed(t *testing.T, r *Runner, meanwhile func()) {
 		t.Fatal(err)
 	}
 	meanwhile()
-	write(t, r.opt.DB, func(tx *store.Tx) error {
+	write(t, r.opt.DB, func(tx *outbox.Tx) error {
 		_, err := tx.Release(claim.Token, idsOf(withJobs(claim).jobs))
 		return err
 	})
@@ -107,9 +109,9 @@ func TestLostTicketOfASet(t *testing.T) {
 		passAsOneSet(t, r, r.lanes[0].begins, func() { setTicket(t, db, `claim_token = 'another'`, 2) })
 
 		wantSent(t, g, "test:O-1", "test:O-3")
-		wantTicket(t, db, 1, store.StatusDone, "send done")
-		wantTicket(t, db, 2, store.StatusProcessing)
-		wantTicket(t, db, 3, store.StatusDone, "send done")
+		wantTicket(t, db, 1, outbox.StatusDone, "send done")
+		wantTicket(t, db, 2, outbox.StatusProcessing)
+		wantTicket(t, db, 3, outbox.StatusDone, "send done")
 	})
 }
 
@@ -126,9 +128,9 @@ func TestEndedTicketOfASet(t *testing.T) {
 		})
 
 		wantSent(t, g, "test:O-1", "test:O-2", "test:O-3")
-		wantTicket(t, db, 1, store.StatusDone, "send done")
-		wantTicket(t, db, 2, store.StatusDead, "send done")
-		wantTicket(t, db, 3, store.StatusDone, "send done")
+		wantTicket(t, db, 1, outbox.StatusDone, "send done")
+		wantTicket(t, db, 2, outbox.StatusDead, "send done")
+		wantTicket(t, db, 3, outbox.StatusDone, "send done")
 		if n := numberOf(t, db, `SELECT count(*) FROM ledger`); n != 3 {
 			t.Errorf("the ledger has %d of the three effects", n)
 		}

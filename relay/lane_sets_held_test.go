@@ -7,9 +7,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"comanda/store"
-	"comanda/store/pglab"
-	"comanda/store/pgtest"
+	"comanda/store/lab/pglab"
+	"comanda/store/lab/pgtest"
+	"comanda/store/outbox"
 )
 
 // One claim gets past many held tickets, in fewer round trips than there are of them.
@@ -37,9 +37,9 @@ func TestHeldTicketsAreSkippedTogether(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	var claim store.Claim
+	var claim outbox.Claim
 	sent := line.CountOf(func() {
-		claim, err = db.Claim(t.Context(), store.ClaimRequest{Limit: setWorkers, Lease: time.Minute, Holder: "test"})
+		claim, err = db.Claim(t.Context(), outbox.ClaimRequest{Limit: setWorkers, Lease: time.Minute, Holder: "test"})
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -10,8 +10,10 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 // killedSetVar gives a child process the database for dieBeforeSends.
@@ -20,7 +22,7 @@ const killedSetVar = "RELAY_TEST_KILLED_SET"
 // dieBeforeSends begins a set, and is killed before its first request. If it returns, it has failed.
 func dieBeforeSends(path string) error {
 	ctx := context.Background()
-	db, err := store.Open(ctx, path, store.Options{Readers: 1})
+	db, err := store.Open(ctx, path, db.Options{Readers: 1})
 	if err != nil {
 		return err
 	}
@@ -53,7 +55,7 @@ func dieBeforeSends(path string) error {
 // too, and that one joins nothing.
 func allowJoinedClaims(ctx context.Context, r *Runner) error {
 	want := r.newRequest(1)
-	want.Scope = store.LocalEffects()
+	want.Scope = outbox.LocalEffects()
 	_, err := r.opt.DB.Claim(ctx, want)
 	return err
 }
@@ -84,9 +86,9 @@ func TestKillBetweenAttemptsAndSends(t *testing.T) {
 
 			var keys []string
 			for id := int64(1); id <= tickets; id++ {
-				want := store.StatusDone
+				want := outbox.StatusDone
 				if id <= setWorkers && keyTTL == 0 {
-					want = store.StatusReview
+					want = outbox.StatusReview
 				} else {
 					keys = append(keys, fmt.Sprint("test:O-", id))
 				}

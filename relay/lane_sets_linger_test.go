@@ -7,12 +7,12 @@ import (
 	"testing/synctest"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // jobsOfOneClaim returns n jobs that were claimed together.
 func jobsOfOneClaim(n int) []*job {
-	return withJobs(store.Claim{Tickets: make([]store.Ticket, n)}).jobs
+	return withJobs(outbox.Claim{Tickets: make([]outbox.Ticket, n)}).jobs
 }
 
 func TestSetLingersOnlyWhileThatPays(t *testing.T) {

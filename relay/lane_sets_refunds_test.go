@@ -5,9 +5,10 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // The gateway's webhooks come before the answers that name their refunds, and those answers are recorded as one set.
@@ -18,9 +19,9 @@ func TestEachRefundOfASetHearsItsNews(t *testing.T) {
 		s.sell("Q", "pi_2")
 		s.part("Q", "a")
 		for _, id := range []int64{1, 3} {
-			failure := store.News{Receipt: "rf_" + ticket(s.T, s.db, id).Key, Outcome: store.Failed, Says: "failed"}
-			write(s.T, s.db, func(tx *store.Tx) error {
-				_, err := tx.Hear(failure)
+			failure := shop.News{Receipt: "rf_" + ticket(s.T, s.db, id).Key, Outcome: outbox.Failed, Says: "failed"}
+			write(s.T, s.db, func(tx *outbox.Tx) error {
+				_, err := shop.In(tx).Hear(failure)
 				return err
 			})
 		}
@@ -31,9 +32,9 @@ func TestEachRefundOfASetHearsItsNews(t *testing.T) {
 		results.Lock()
 		time.AfterFunc(2*time.Second, results.Unlock)
 		s.passes(1, 0)
-		s.want(1, store.StatusReview, "says failed", 3)
-		s.want(2, store.StatusDone, "", 3)
-		s.want(3, store.StatusReview, "says failed", 3)
+		s.want(1, outbox.StatusReview, "says failed", 3)
+		s.want(2, outbox.StatusDone, "", 3)
+		s.want(3, outbox.StatusReview, "says failed", 3)
 	})
 }
 
@@ -42,9 +43,9 @@ func TestManyRefundsAreRecordedAsDrafts(t *testing.T) {
 	pgtest.Long(t)
 	const refunds = 80
 	s := &till{T: t, db: openOnServer(t, pgtest.URL(t)), g: &listingGateway{gateway: newGateway(), can: true}}
-	markReal(t, s.db, store.LedgerRefund)
+	markReal(t, s.db, outbox.LedgerRefund)
 	s.remote = remoteOf(s.g.gateway)
-	s.remote.Name, s.remote.Client, s.remote.Concurrency = store.LedgerRefund, s.g, 256
+	s.remote.Name, s.remote.Client, s.remote.Concurrency = outbox.LedgerRefund, s.g, 256
 	for i := range refunds {
 		order := fmt.Sprint("O", i)
 		s.sell(order, "pi_"+order)

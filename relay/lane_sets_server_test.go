@@ -9,13 +9,15 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 func openOnServer(t *testing.T, url string) *store.DB {
 	t.Helper()
-	db, err := store.Open(t.Context(), url, store.Options{Readers: 2, Synchronous: "OFF"})
+	db, err := store.Open(t.Context(), url, db.Options{Readers: 2, Synchronous: "OFF"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -61,7 +63,7 @@ func TestHeldTicketOfASet(t *testing.T) {
 	}
 	defer func() { _ = holder.Close(context.Background()) }()
 	var once sync.Once
-	g.set(func(ctx context.Context, l store.Letter) store.Reply {
+	g.set(func(ctx context.Context, l outbox.Letter) outbox.Reply {
 		once.Do(func() { // the first is being sent, and the other waits
 			if _, err := holder.Exec(ctx, `BEGIN; SELECT FROM outbox WHERE id IN (1, 30) FOR UPDATE`); err != nil {
 				t.Error(err)
@@ -90,7 +92,7 @@ func TestHeldTicketsKeepNoWorker(t *testing.T) {
 	defer func() { _ = holder.Close(context.Background()) }()
 	var arrived atomic.Int64
 	held := make(chan struct{})
-	g.set(func(ctx context.Context, l store.Letter) store.Reply {
+	g.set(func(ctx context.Context, l outbox.Letter) outbox.Reply {
 		if arrived.Add(1) == setWorkers {
 			if _, err := holder.Exec(ctx, `BEGIN; SELECT FROM outbox WHERE status = 'processing' FOR UPDATE`); err != nil {
 				t.Error(err)

@@ -10,8 +10,9 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 const setWorkers = 8
@@ -26,8 +27,8 @@ func inBacklog(t *testing.T, db *store.DB, g *gateway, n int) {
 }
 
 // after answers every request well, when d has passed.
-func after(d time.Duration, g *gateway) func(context.Context, store.Letter) store.Reply {
-	return func(_ context.Context, l store.Letter) store.Reply {
+func after(d time.Duration, g *gateway) func(context.Context, outbox.Letter) outbox.Reply {
+	return func(_ context.Context, l outbox.Letter) outbox.Reply {
 		time.Sleep(d)
 		return g.perform(l)
 	}
@@ -75,7 +76,7 @@ func TestKillFindsEverySendAndFewDoubts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, g := openRemote(t, "test"), newGateway()
 		const open = `SELECT count(*) FROM attempts JOIN outbox ON outbox.id = ticket_id WHERE outcome IS NULL AND status = 'processing'`
-		g.set(func(_ context.Context, l store.Letter) store.Reply {
+		g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
 			if numberOf(t, db, open+` AND wire_key = '`+l.Key+`' AND number = 1`) != 1 {
 				t.Errorf("%s is sent without its attempt", l.Key)
 			}
@@ -117,7 +118,7 @@ func TestEachTicketOfASetKeepsItsOwn(t *testing.T) {
 func TestSlowRequestHoldsUpNoOtherResult(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, g := openRemote(t, "test"), newGateway()
-		g.set(func(_ context.Context, l store.Letter) store.Reply {
+		g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
 			if l.Key == "test:O-3" {
 				time.Sleep(10 * time.Second)
 			}
@@ -136,10 +137,10 @@ func TestSlowRequestHoldsUpNoOtherResult(t *testing.T) {
 func TestNoTicketIsBegunWithAFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, g := openRemote(t, "test"), newGateway()
-		g.set(func(_ context.Context, l store.Letter) store.Reply {
+		g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
 			time.Sleep(10 * time.Millisecond)
 			if l.Key == "test:O-5" {
-				return store.Reply{Evidence: store.NotYet, Status: 429, RetryAfter: time.Minute}
+				return outbox.Reply{Evidence: outbox.NotYet, Status: 429, RetryAfter: time.Minute}
 			}
 			return g.perform(l)
 		})
@@ -177,7 +178,7 @@ func TestBrokenTicketOfASet(t *testing.T) {
 				if sent != len(did) || (did["test:O-12"] == 1) != (name == "its ledger row") {
 					t.Errorf("%d requests for %v", sent, slices.Sorted(maps.Keys(did)))
 				}
-				if got := ticket(t, db, 12); got.Status != store.StatusReview {
+				if got := ticket(t, db, 12); got.Status != outbox.StatusReview {
 					t.Errorf("the broken ticket is %s: %s", got.Status, got.Detail)
 				}
 			})
@@ -190,7 +191,7 @@ func TestTimeoutCountsFromTheAttempt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, g := openRemote(t, "test"), newGateway()
 		var left atomic.Int64
-		g.set(func(ctx context.Context, l store.Letter) store.Reply {
+		g.set(func(ctx context.Context, l outbox.Letter) outbox.Reply {
 			deadline, _ := ctx.Deadline()
 			left.Store(int64(time.Until(deadline)))
 			return g.perform(l)
@@ -208,7 +209,7 @@ func TestTimeoutCountsFromTheAttempt(t *testing.T) {
 func TestUnusedProbeCostsNoTurn(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, g := openRemote(t, "test"), newGateway()
-		g.set(always(store.Reply{Evidence: store.NotYet, Status: 429}))
+		g.set(always(outbox.Reply{Evidence: outbox.NotYet, Status: 429}))
 		put(t, db, 5)
 		outside(t, db, `UPDATE outbox SET payload = 'poison' WHERE id > 2`)
 		remote := remoteOf(g)
@@ -225,10 +226,10 @@ func TestUnusedProbeCostsNoTurn(t *testing.T) {
 func TestCarryRunsOutsideTheClaim(t *testing.T) {
 	db, g := openRemote(t, "test"), newGateway()
 	put(t, db, 1)
-	writes := effect{kind: "test", carry: func(ctx context.Context, _ store.Work) error {
+	writes := effect{kind: "test", carry: func(ctx context.Context, _ outbox.Work) error {
 		ctx, cancel := context.WithTimeout(ctx, 10*time.Second)
 		defer cancel()
-		err := db.Update(ctx, func(*store.Tx) error { return nil })
+		err := db.Update(ctx, func(*outbox.Tx) error { return nil })
 		if err != nil {
 			t.Errorf("Carry could not write: %v", err)
 		}

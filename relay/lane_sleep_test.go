@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"comanda/store"
-	"comanda/store/pgtest"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
 )
 
 // An idle relay hardly touches the file, is not late for that, and still hears of another program's ticket at once, also
@@ -19,7 +19,7 @@ func TestIdleLaneSleeps(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var transactions atomic.Int64
 		written := make(chan struct{}, 1)
-		db, g := openStill(t, store.Options{Boot: fakeBoot,
+		db, g := openStill(t, db.Options{Boot: fakeBoot,
 			Now:      func() time.Time { transactions.Add(1); return time.Now() }, // also read at each glance
 			WatchWAL: func(context.Context, string) <-chan struct{} { return written },
 		}), newGateway()

@@ -5,14 +5,16 @@ import (
 	"strconv"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+	"comanda/store/shop"
 )
 
 // A step of a workflow's run is sent like any ticket, with two additions: its run is asked before each send, and its result
 // is stored with its success.
 
 // atTheRunsGate returns the step in place of a send that a ticket's run does not allow.
-func (l *lane) atTheRunsGate(tx *store.Tx, j *job, past store.Past) (instead step, isRefused bool, err error) {
+func (l *lane) atTheRunsGate(tx *outbox.Tx, j *job, past outbox.Past) (instead step, isRefused bool, err error) {
 	gate, err := l.askStepGate(tx, j)
 	if err != nil {
 		return step{}, false, err
@@ -38,25 +40,25 @@ func (l *lane) atTheRunsGate(tx *store.Tx, j *job, past store.Past) (instead ste
 	case l.remote.CanLookup:
 		return step{do: stepLookup}, true, nil
 	}
-	return parks(store.NewWhy(notSentAgain+"its run no longer wants it", store.CauseRunInDoubt, "kind", "stopped")), true, nil
+	return parks(outbox.NewWhy(notSentAgain+"its run no longer wants it", outbox.CauseRunInDoubt, "kind", "stopped")), true, nil
 }
 
 // askStepGate also finds out whether a transactional step has earlier rows to look for. That saves one without any a transaction.
-func (l *lane) askStepGate(tx *store.Tx, j *job) (gate store.StepGate, err error) {
-	if !l.remote.Transactional || !store.IsStepKey(j.ticket.Key) {
-		return runsOf(tx).AskStepGate(j.ticket)
+func (l *lane) askStepGate(tx *outbox.Tx, j *job) (gate runs.StepGate, err error) {
+	if !l.remote.Transactional || !outbox.IsStepKey(j.ticket.Key) {
+		return runs.In(tx).AskStepGate(j.ticket)
 	}
 	err = tx.Together(
-		func() (err error) { gate, err = runsOf(tx).AskStepGate(j.ticket); return err },
+		func() (err error) { gate, err = runs.In(tx).AskStepGate(j.ticket); return err },
 		func() (err error) {
-			j.hasNoTxStepsBefore, err = runsOf(tx).HasNoTxStepsBefore(j.ticket.Key)
+			j.hasNoTxStepsBefore, err = runs.In(tx).HasNoTxStepsBefore(j.ticket.Key)
 			return err
 		})
 	return gate, err
 }
 
 // stepMayGo follows the gates. A step of an order's run still waits for the order's unprocessed news.
-func (l *lane) stepMayGo(tx *store.Tx, j *job, past store.Past) (step, error) {
+func (l *lane) stepMayGo(tx *outbox.Tx, j *job, past outbox.Past) (step, error) {
 	needsRead, err := l.needsAppDBRead(tx, j)
 	if err != nil {
 		return step{}, err
@@ -64,7 +66,7 @@ func (l *lane) stepMayGo(tx *store.Tx, j *job, past store.Past) (step, error) {
 	if needsRead {
 		return step{do: stepReadAppDB}, nil
 	}
-	w, err := shopOf(tx).StepWait(l.waiter(j, past))
+	w, err := shop.In(tx).StepWait(l.waiter(j, past))
 	if err != nil {
 		return step{}, err
 	}
@@ -78,7 +80,7 @@ func (l *lane) stepMayGo(tx *store.Tx, j *job, past store.Past) (step, error) {
 }
 
 // afterCanary is the step for the repeat of a request whose response was not understood.
-func afterCanary(tx *store.Tx, j *job, past store.Past) (step, error) {
+func afterCanary(tx *outbox.Tx, j *job, past outbox.Past) (step, error) {
 	canary, err := tx.AskCanary(j.ticket, past.Unclear)
 	if err != nil {
 		return step{}, err
@@ -87,13 +89,13 @@ func afterCanary(tx *store.Tx, j *job, past store.Past) (step, error) {
 	switch {
 	case canary.HasFailed:
 		why := "it is not repeated, since the repeat of ticket " + id + " has shown that its service ignores keys: ask the service, and resolve it"
-		return parks(store.NewWhy(why, store.CauseUnknown, "kind", "keys_ignored", "ticket", id)), nil
+		return parks(outbox.NewWhy(why, outbox.CauseUnknown, "kind", "keys_ignored", "ticket", id)), nil
 	case canary.IsStuck:
 		why := "it is not repeated, since the repeat of ticket " + id + " went first and is back in review: see to that one, and retry this one again"
-		return parks(store.NewWhy(why, store.CauseUnknown, "kind", "canary_stuck", "ticket", id)), nil
+		return parks(outbox.NewWhy(why, outbox.CauseUnknown, "kind", "canary_stuck", "ticket", id)), nil
 	case canary.WaitMS > 0:
 		why := "waits until the repeat of ticket " + id + " has shown that its service honours keys"
-		next := stepFor(stepCanary, store.NewWhy(why, store.CauseWaits, "kind", "canary", "ticket", id))
+		next := stepFor(stepCanary, outbox.NewWhy(why, outbox.CauseWaits, "kind", "canary", "ticket", id))
 		next.waitMS = canary.WaitMS
 		return next, nil
 	}
@@ -104,12 +106,12 @@ const pastDeadlineWait = 3 * time.Second
 
 // hold leaves a step pending until its run withdraws it or goes on. The run may have gone on since it was asked.
 func (l *lane) hold(j *job) *end {
-	return l.finish(j, func(tx *store.Tx) (end, error) {
-		gate, err := runsOf(tx).AskStepGate(j.ticket)
+	return l.finish(j, func(tx *outbox.Tx) (end, error) {
+		gate, err := runs.In(tx).AskStepGate(j.ticket)
 		if err != nil {
 			return end{}, err
 		}
-		err = runsOf(tx).ReplanForGate(gate)
+		err = runs.In(tx).ReplanForGate(gate)
 		if err != nil {
 			return end{}, err
 		}
@@ -118,19 +120,19 @@ func (l *lane) hold(j *job) *end {
 		stillHolds := gate.Held || gate.CancelIsDue || (allowsOnlyRepeats && !isInDoubt)
 		mayBeLifted := gate.PastDeadline || gate.CancelAwaitsPivot // by a signal or a pivot, and neither releases held steps
 		if !stillHolds && mayBeLifted {
-			return requeueIn(tx, j, outcomeReleased, store.Requeue{WaitMS: pastDeadlineWait.Milliseconds()})
+			return requeueIn(tx, j, outcomeReleased, outbox.Requeue{WaitMS: pastDeadlineWait.Milliseconds()})
 		}
 		if !stillHolds {
-			return requeueIn(tx, j, outcomeReleased, store.Requeue{})
+			return requeueIn(tx, j, outcomeReleased, outbox.Requeue{})
 		}
-		ours, err := runsOf(tx).HoldStep(j.claim.Token, j.ticket.ID, gate)
+		ours, err := runs.In(tx).HoldStep(j.claim.Token, j.ticket.ID, gate)
 		return end{outcome: orLost(ours, outcomeReleased), detail: "its run holds it back"}, err
 	})
 }
 
 // giveUpIn follows the end e of an at-least-once ticket, and replaces it if the ticket's step has give-up.
-func giveUpIn(tx *store.Tx, j *job, why store.Why, e end) (end, error) {
-	isGivenUp, err := runsOf(tx).GiveUpStep(j.ticket, why)
+func giveUpIn(tx *outbox.Tx, j *job, why outbox.Why, e end) (end, error) {
+	isGivenUp, err := runs.In(tx).GiveUpStep(j.ticket, why)
 	if isGivenUp {
 		e = end{outcome: outcomeDead, detail: "its step gives up: " + why.Detail}
 	}
@@ -138,21 +140,21 @@ func giveUpIn(tx *store.Tx, j *job, why store.Why, e end) (end, error) {
 }
 
 // expectTxRows marks the steps whose success has come from comanda_tx_results. Only those can lose a row there.
-func (l *lane) expectTxRows(tx *store.Tx, jobs ...*job) error {
+func (l *lane) expectTxRows(tx *outbox.Tx, jobs ...*job) error {
 	var steps []int64
 	for _, j := range jobs {
-		if l.remote.Transactional && store.IsStepKey(j.ticket.Key) {
+		if l.remote.Transactional && outbox.IsStepKey(j.ticket.Key) {
 			steps = append(steps, j.ticket.ID)
 		}
 	}
-	return runsOf(tx).ExpectTxRows(steps)
+	return runs.In(tx).ExpectTxRows(steps)
 }
 
 // keepResults stores the results of the steps among jobs that have succeeded.
-func keepResults(tx *store.Tx, jobs []*job) error {
-	var results []store.StepResult
+func keepResults(tx *outbox.Tx, jobs []*job) error {
+	var results []runs.StepResult
 	for _, j := range jobs {
-		if !store.IsStepKey(j.ticket.Key) {
+		if !outbox.IsStepKey(j.ticket.Key) {
 			continue
 		}
 		result, err := resultOf(tx, j)
@@ -162,15 +164,15 @@ func keepResults(tx *store.Tx, jobs []*job) error {
 		if result == "" {
 			continue
 		}
-		wasLate := j.result.end.outcome != string(store.Done)
-		results = append(results, store.StepResult{Ticket: j.ticket.ID, JSON: result, WasLate: wasLate})
+		wasLate := j.result.end.outcome != string(outbox.Done)
+		results = append(results, runs.StepResult{Ticket: j.ticket.ID, JSON: result, WasLate: wasLate})
 	}
-	return runsOf(tx).KeepStepResults(results...)
+	return runs.In(tx).KeepStepResults(results...)
 }
 
 // resultOf is "" if the result is missing. A response without JSON means null, unless it may be a service's bare "I have done
 // that before".
-func resultOf(tx *store.Tx, j *job) (string, error) {
+func resultOf(tx *outbox.Tx, j *job) (string, error) {
 	reply := j.result.reply
 	if reply.Result != "" || reply.ResultIsLost {
 		return reply.Result, nil

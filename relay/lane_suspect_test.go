@@ -5,20 +5,20 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store"
-	"comanda/store/storetest"
+	"comanda/store/lab/storetest"
+	"comanda/store/outbox"
 )
 
 func ownService(r *Remote) { r.Own = true }
 
 // addFailingAggregate adds n failing tickets that share an aggregate.
 func (p *picky) addFailingAggregate(n int) {
-	var tickets []store.NewTicket
+	var tickets []outbox.NewTicket
 	for range n {
 		p.added++
-		tickets = append(tickets, store.NewTicket{OrderID: "large", EffectType: "test", Payload: "{}", Key: fmt.Sprint("test:bad", p.added)})
+		tickets = append(tickets, outbox.NewTicket{OrderID: "large", EffectType: "test", Payload: "{}", Key: fmt.Sprint("test:bad", p.added)})
 	}
-	write(p.T, p.db, func(tx *store.Tx) error {
+	write(p.T, p.db, func(tx *outbox.Tx) error {
 		_, err := tx.InsertTickets(tickets...)
 		return err
 	})
@@ -29,14 +29,14 @@ func (p *picky) wantNewTicketDone(within time.Duration) {
 	p.add(1, "good", atOnce)
 	time.Sleep(within)
 	status := ticket(p.T, p.db, int64(p.added)).Status
-	if status != store.StatusDone {
+	if status != outbox.StatusDone {
 		p.Fatalf("ticket %d of another aggregate is %s after %v", p.added, status, within)
 	}
 }
 
 func TestOneAggregateHoldsUpNoOther(t *testing.T) {
-	unavailable := store.Reply{Evidence: store.Unknown, Status: 503, Unreachable: true}
-	for name, reply := range map[string]store.Reply{"429": tooMany, "503": unavailable} {
+	unavailable := outbox.Reply{Evidence: outbox.Unknown, Status: 503, Unreachable: true}
+	for name, reply := range map[string]outbox.Reply{"429": tooMany, "503": unavailable} {
 		besidePicky(t, name, reply, ownService, func(p *picky) {
 			p.addFailingAggregate(20)
 			time.Sleep(20*time.Second + time.Second/3)
@@ -71,7 +71,7 @@ func TestOneAggregateHoldsUpNoOther(t *testing.T) {
 		}
 
 		// Once that aggregate has recovered, its next 429 may be the whole service's.
-		p.set(func() { p.reply = store.Reply{Evidence: store.Happened} })
+		p.set(func() { p.reply = outbox.Reply{Evidence: outbox.Happened} })
 		time.Sleep(10 * time.Minute)
 		p.set(func() { p.reply = throttled })
 		p.addFailingAggregate(1)

@@ -13,9 +13,12 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"comanda/store"
-	"comanda/store/pglab"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pglab"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/restore"
 )
 
 // These tests are of the claim by template, which only PostgreSQL has. Its requests are compared with those of package effects
@@ -24,7 +27,7 @@ import (
 // verbatimGateway makes the letters that a verbatim template gives in a shop without a name.
 type verbatimGateway struct{ *gateway }
 
-func (g verbatimGateway) Letter(ctx context.Context, o store.Outgoing) (store.Letter, error) {
+func (g verbatimGateway) Letter(ctx context.Context, o outbox.Outgoing) (outbox.Letter, error) {
 	letter, err := g.gateway.Letter(ctx, o)
 	letter.Body = []byte(o.Payload)
 	letter.Mapped = true
@@ -44,7 +47,7 @@ type templated struct {
 // openWithoutHeartbeat opens a database that sends no heartbeats or polls, which a proxy would count.
 func openWithoutHeartbeat(t *testing.T, url string) *store.DB {
 	t.Helper()
-	db, err := store.Open(t.Context(), url, store.Options{Readers: 2, Synchronous: "OFF", Heartbeat: time.Hour})
+	db, err := store.Open(t.Context(), url, db.Options{Readers: 2, Synchronous: "OFF", Heartbeat: time.Hour})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -66,7 +69,7 @@ func newTemplated(t *testing.T) *templated {
 		CREATE TRIGGER note_claim AFTER INSERT ON attempts FOR EACH ROW WHEN (NEW.kind = 'send') EXECUTE FUNCTION note_claim()`)
 	s.remote = remoteOf(s.g)
 	s.remote.Client = verbatimGateway{s.g}
-	s.remote.Template = &store.Letter{Mapped: true}
+	s.remote.Template = &outbox.Letter{Mapped: true}
 	s.remote.KeyTTL = 0
 	s.remote.Concurrency = setWorkers
 	return s
@@ -86,7 +89,7 @@ func (s *templated) runner() *Runner { return remoteRunner(s.T, s.db, s.remote) 
 // claim makes one claim of a lane, and starts none of its jobs.
 func (s *templated) claim(l *lane, workers int) claimed {
 	s.Helper()
-	c, err := l.claimBy(room{workers: workers}, func(want store.ClaimRequest) (claimed, error) { return l.claim(s.Context(), want) })
+	c, err := l.claimBy(room{workers: workers}, func(want outbox.ClaimRequest) (claimed, error) { return l.claim(s.Context(), want) })
 	if err != nil {
 		s.Fatal(err)
 	}
@@ -107,7 +110,7 @@ func (s *templated) warmLane() (*lane, *job) {
 func (s *templated) recordAndClaim(l *lane, sent *job, workers int) claimed {
 	s.Helper()
 	sent.result.reply = s.g.perform(sent.next.attempt.Letter)
-	c, err := l.claimBy(room{workers: workers}, func(want store.ClaimRequest) (claimed, error) {
+	c, err := l.claimBy(room{workers: workers}, func(want outbox.ClaimRequest) (claimed, error) {
 		return l.claimAndBegin(s.Context(), nil, want, []*job{sent})
 	})
 	if err != nil {
@@ -187,7 +190,7 @@ func TestTemplateClaimKeepsToTheTarget(t *testing.T) {
 			if c := s.recordAndClaim(l, sent, 2); len(c.jobs) > 0 {
 				t.Errorf("%d tickets were claimed", len(c.jobs))
 			}
-			if got := ticket(t, s.db, sent.ticket.ID); got.Status != store.StatusDone {
+			if got := ticket(t, s.db, sent.ticket.ID); got.Status != outbox.StatusDone {
 				t.Errorf("the ticket before is %s", got.Status)
 			}
 		})
@@ -204,15 +207,15 @@ func TestTemplateClaimLeavesDecisionsToTheRelay(t *testing.T) {
 		change, status string
 		sends          int
 	}{
-		"its key is in the ledger": {`INSERT INTO ledger (effect_key, order_id, effect_type, status) VALUES ('test:O-12', 'O-12', 'test', 'done')`, store.StatusDone, 0},
+		"its key is in the ledger": {`INSERT INTO ledger (effect_key, order_id, effect_type, status) VALUES ('test:O-12', 'O-12', 'test', 'done')`, outbox.StatusDone, 0},
 		"a send is in doubt": {`INSERT INTO attempts (ticket_id, claim_token, begun_at, kind, target, address) VALUES (12, 'gone', 1, 'send', 'test', '` + gatewayAddress + `');
-			DELETE FROM claimed_by`, store.StatusReview, 0},
-		"it belongs to an order":     {saleOf("O-12"), store.StatusDone, 1},
-		"its payload is not JSON":    {`UPDATE outbox SET payload = 'poison' WHERE id = 12`, store.StatusReview, 0},
-		"its payload has 1 MB":       {`UPDATE outbox SET payload = '"' || repeat('x', 1000000) || '"' WHERE id = 12`, store.StatusDone, 1},
-		"it has crashed the process": {`UPDATE outbox SET crashes = 2 WHERE id = 12`, store.StatusDone, 1},
-		"its claim is ignored":       {ignored(`UPDATE ON outbox`, `NEW.id = 12 AND NEW.status = 'processing'`), store.StatusReview, 0},
-		"its attempt is ignored":     {ignored(`INSERT ON attempts`, `NEW.ticket_id = 12`), store.StatusReview, 0},
+			DELETE FROM claimed_by`, outbox.StatusReview, 0},
+		"it belongs to an order":     {saleOf("O-12"), outbox.StatusDone, 1},
+		"its payload is not JSON":    {`UPDATE outbox SET payload = 'poison' WHERE id = 12`, outbox.StatusReview, 0},
+		"its payload has 1 MB":       {`UPDATE outbox SET payload = '"' || repeat('x', 1000000) || '"' WHERE id = 12`, outbox.StatusDone, 1},
+		"it has crashed the process": {`UPDATE outbox SET crashes = 2 WHERE id = 12`, outbox.StatusDone, 1},
+		"its claim is ignored":       {ignored(`UPDATE ON outbox`, `NEW.id = 12 AND NEW.status = 'processing'`), outbox.StatusReview, 0},
+		"its attempt is ignored":     {ignored(`INSERT ON attempts`, `NEW.ticket_id = 12`), outbox.StatusReview, 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newTemplated(t)
@@ -231,8 +234,8 @@ func TestTemplateClaimLeavesDecisionsToTheRelay(t *testing.T) {
 			added := int64(tickets)
 			testrun.Await(t, "a later ticket to go by the template", func() bool {
 				added++
-				write(t, s.db, func(tx *store.Tx) error {
-					_, err := tx.InsertTickets(store.NewTicket{OrderID: "O", EffectType: "test", Payload: "{}", Key: fmt.Sprint("test:later-", added)})
+				write(t, s.db, func(tx *outbox.Tx) error {
+					_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "O", EffectType: "test", Payload: "{}", Key: fmt.Sprint("test:later-", added)})
 					return err
 				})
 				s.awaitEnds(added)
@@ -268,8 +271,8 @@ func TestTemplateClaimMindsAnEpoch(t *testing.T) {
 	s.ask(`INSERT INTO epochs (cause, known_at, began_at, boot, boot_ms, synchronised, seq, addresses)
 		VALUES ('taken over by an asynchronous standby', 1, 2, '', 0, 0, next_seq(), '{}')`)
 	put(t, s.db, 2)
-	write(t, s.db, func(tx *store.Tx) error {
-		_, err := tx.CatchUp("test")
+	write(t, s.db, func(tx *outbox.Tx) error {
+		_, err := restore.In(tx).CatchUp("test")
 		return err
 	})
 	s.ask(`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('O-3', 'test', '{}', 'test:O-3')`)
@@ -329,7 +332,7 @@ func TestTemplateClaimPassesAHeldRow(t *testing.T) {
 func TestTwoRelaysClaimByTemplate(t *testing.T) {
 	s := newTemplated(t)
 	const tickets = 300
-	s.g.set(func(_ context.Context, l store.Letter) store.Reply {
+	s.g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
 		const most = `SELECT max(n) FROM (SELECT count(*) AS n FROM outbox WHERE status = 'processing' GROUP BY lease_holder) AS each_relay`
 		if !strings.HasSuffix(l.Key, "0") {
 			return s.g.perform(l)

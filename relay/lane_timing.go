@@ -4,11 +4,11 @@ import (
 	"context"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // noTimeLeft reports whether a request must not begin: the process stops, or the lease would not outlast the request.
-func (l *lane) noTimeLeft(ctx context.Context, claim store.Claim) bool {
+func (l *lane) noTimeLeft(ctx context.Context, claim outbox.Claim) bool {
 	stopped := ctx.Err() != nil
 	return stopped || claim.Left() < l.remote.Timeout
 }

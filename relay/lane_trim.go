@@ -9,7 +9,9 @@ import (
 	"comanda/relay/internal/background"
 	"comanda/relay/internal/planner"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/outbox/form"
+	"comanda/store/runs"
 )
 
 // A step with the key result keeps only a part of its response. That happens between the request and the transaction that
@@ -66,11 +68,11 @@ func (t trimmers) trimSmall(j *job, response string) (kept string, trimmer *work
 }
 
 // readResultExpression is part of loading a job. Nothing reads the result of an undo.
-func readResultExpression(tx *store.Tx, j *job) (err error) {
-	if !store.IsStepKey(j.ticket.Key) || store.IsUndoKey(j.ticket.Key) {
+func readResultExpression(tx *outbox.Tx, j *job) (err error) {
+	if !outbox.IsStepKey(j.ticket.Key) || form.IsUndoKey(j.ticket.Key) {
 		return nil
 	}
-	j.resultExpression, err = runsOf(tx).ResultExpression(j.claim, j.ticket.ID)
+	j.resultExpression, err = runs.In(tx).ResultExpression(j.claim, j.ticket.ID)
 	if err != nil {
 		return err
 	}
@@ -78,15 +80,15 @@ func readResultExpression(tx *store.Tx, j *job) (err error) {
 	if !strings.Contains(j.resultExpression.Source, "$run") { // which saves most steps a read
 		return nil
 	}
-	run, err := runsOf(tx).RunOfTicket(j.ticket.ID)
+	run, err := runs.In(tx).RunOfTicket(j.ticket.ID)
 	j.runKey = run.Key
 	return err
 }
 
 // trimReply leaves a success with the result that its step keeps. A response without JSON stays one, since only resultOf can
 // tell whether it stands for null.
-func (l *lane) trimReply(j *job, reply store.Reply) store.Reply {
-	if j.resultExpression.Source == "" || reply.Evidence != store.Happened || reply.ResultIsLost {
+func (l *lane) trimReply(j *job, reply outbox.Reply) outbox.Reply {
+	if j.resultExpression.Source == "" || reply.Evidence != outbox.Happened || reply.ResultIsLost {
 		return reply
 	}
 	kept, err := l.r.trimmers.trim(j, cmp.Or(reply.Result, "null"))
@@ -104,7 +106,7 @@ func (l *lane) trimReply(j *job, reply store.Reply) store.Reply {
 }
 
 // trimFinding is trimReply for a lookup.
-func (l *lane) trimFinding(j *job, f store.Finding) store.Finding {
+func (l *lane) trimFinding(j *job, f outbox.Finding) outbox.Finding {
 	if j.resultExpression.Source == "" || f.Result == "" {
 		return f
 	}
@@ -116,7 +118,7 @@ func (l *lane) trimFinding(j *job, f store.Finding) store.Finding {
 	return f
 }
 
-func withMissingResult(response store.Why, err error) store.Why {
+func withMissingResult(response outbox.Why, err error) outbox.Why {
 	detail := response.Detail + "; the step's result is missing: " + err.Error()
-	return store.NewWhy(detail, store.CauseAnswered, "kind", "result_failed", "text", err.Error()).Quoting(response)
+	return outbox.NewWhy(detail, outbox.CauseAnswered, "kind", "result_failed", "text", err.Error()).Quoting(response)
 }

@@ -5,23 +5,23 @@ import (
 	"fmt"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // verdict is the consequence of a reply for the attempt and the ticket.
 type verdict struct {
-	outcome store.Evidence // of the attempt
-	final   bool           // the key is spent
+	outcome outbox.Evidence // of the attempt
+	final   bool            // the key is spent
 	do      verdictKind
-	requeue store.Requeue
+	requeue outbox.Requeue
 	proves  bool // the address has taken an effect
 	detail  string
-	cause   store.TicketCause // of detail
+	cause   outbox.Cause // of detail
 
 	endsDoubt bool // of doBury: no earlier send has taken effect either
 }
 
-func (v verdict) reason() store.Why { return store.Why{Detail: v.detail, Cause: v.cause} }
+func (v verdict) reason() outbox.Why { return outbox.Why{Detail: v.detail, Cause: v.cause} }
 
 type verdictKind string
 
@@ -35,27 +35,27 @@ const (
 )
 
 // judge derives the verdict from a reply, the ticket's earlier sends, and whose trouble it is; wait is the backoff.
-func (r Remote) judge(t store.Ticket, p store.Past, reply store.Reply, wait time.Duration, blame store.Blame) verdict {
+func (r Remote) judge(t outbox.Ticket, p outbox.Past, reply outbox.Reply, wait time.Duration, blame outbox.Blame) verdict {
 	answer := reply.Why()
-	v := verdict{outcome: reply.Evidence, final: reply.Final, do: doRequeue, detail: answer.Detail, cause: answer.Cause, requeue: store.Requeue{}.For(answer)}
+	v := verdict{outcome: reply.Evidence, final: reply.Final, do: doRequeue, detail: answer.Detail, cause: answer.Cause, requeue: outbox.Requeue{}.For(answer)}
 	switch reply.Evidence {
-	case store.Happened:
+	case outbox.Happened:
 		v.do = doMarkDone
 		v.proves = true
-	case store.Accepted:
+	case outbox.Accepted:
 		v.do = doAwait
 		v.proves = true
-	case store.Rejected:
+	case outbox.Rejected:
 		return r.rejected(v, t, p, reply)
-	case store.Failed:
+	case outbox.Failed:
 		v.do = doFail
 		failed := hasFailed(answer)
 		v.detail, v.cause = failed.Detail, failed.Cause
-	case store.Doubtful:
+	case outbox.Doubtful:
 		return v.parked(unclear(answer))
-	case store.NotSent, store.NotYet:
+	case outbox.NotSent, outbox.NotYet:
 		return r.notTaken(v.again(reply, wait, blame), t, p)
-	case store.Denied, store.NoPlace:
+	case outbox.Denied, outbox.NoPlace:
 		return r.turnedAway(v, reply, blame)
 	default:
 		if r.policy(p) == repeatAlways {
@@ -71,7 +71,7 @@ func (r Remote) judge(t store.Ticket, p store.Past, reply store.Reply, wait time
 
 // again gives a ticket that is to be tried again its wait and its charge. If the trouble is its target's it gets neither,
 // since probes have their own pace.
-func (v verdict) again(reply store.Reply, wait time.Duration, blame store.Blame) verdict {
+func (v verdict) again(reply outbox.Reply, wait time.Duration, blame outbox.Blame) verdict {
 	if reply.Later > 0 {
 		v.requeue.WaitMS = max(1, reply.Later.Milliseconds())
 		return v
@@ -79,7 +79,7 @@ func (v verdict) again(reply store.Reply, wait time.Duration, blame store.Blame)
 	if blame.WaitsForProbe() {
 		return v
 	}
-	if reply.Evidence == store.NotYet { // all tickets wait for its Retry-After, and the others are to go first then
+	if reply.Evidence == outbox.NotYet { // all tickets wait for its Retry-After, and the others are to go first then
 		wait += reply.RetryAfter
 	} else {
 		wait = cmp.Or(reply.RetryAfter, wait)
@@ -93,7 +93,7 @@ func (v verdict) again(reply store.Reply, wait time.Duration, blame store.Blame)
 
 // notTaken completes the verdict for a reply by which nothing has happened. If an earlier send is in doubt, plan minds the
 // budget.
-func (r Remote) notTaken(v verdict, t store.Ticket, p store.Past) verdict {
+func (r Remote) notTaken(v verdict, t outbox.Ticket, p outbox.Past) verdict {
 	wasRolledBack := r.inCode() && p.Unknown == 0
 	if r.policy(p) == repeatAlways || wasRolledBack {
 		return r.withinBudget(v, t, p)
@@ -104,11 +104,11 @@ func (r Remote) notTaken(v verdict, t store.Ticket, p store.Past) verdict {
 		return v
 	}
 	why := fmt.Sprintf("the target takes other tickets, and has not taken this one in %d tries: ", failures)
-	return v.parked(followedBy(store.NewWhy(why, store.CauseRefusedAlone, "kind", "budget", "times", fmt.Sprint(failures)), v.reason()))
+	return v.parked(followedBy(outbox.NewWhy(why, outbox.CauseRefusedAlone, "kind", "budget", "times", fmt.Sprint(failures)), v.reason()))
 }
 
 // withinBudget sends a ticket that has no doubt to mind to review with the failure that spends its retry budget.
-func (r Remote) withinBudget(v verdict, t store.Ticket, p store.Past) verdict {
+func (r Remote) withinBudget(v verdict, t outbox.Ticket, p outbox.Past) verdict {
 	tries := r.failedTries(t, p) + v.requeue.Failures
 	if v.requeue.Failures == 0 || tries < int64(r.RetryBudget) {
 		return v
@@ -118,63 +118,63 @@ func (r Remote) withinBudget(v verdict, t store.Ticket, p store.Past) verdict {
 
 // turnedAway completes the verdict for a reply that refuses our credential or our address. The ticket waits with its
 // paused target, unless something shows that the refusal concerns it alone.
-func (r Remote) turnedAway(v verdict, reply store.Reply, blame store.Blame) verdict {
+func (r Remote) turnedAway(v verdict, reply outbox.Reply, blame outbox.Blame) verdict {
 	switch {
-	case reply.OwnPlace && store.IsOwnEffect(r.Name):
+	case reply.OwnPlace && outbox.IsOwnEffect(r.Name):
 		const why = "the target does not know what the address names: check it there, and the target's url: "
-		return v.parked(followedBy(store.NewWhy(why, store.CauseNoPlace, "kind", "own_effect"), reply.Why()))
+		return v.parked(followedBy(outbox.NewWhy(why, outbox.CauseNoPlace, "kind", "own_effect"), reply.Why()))
 	case reply.OwnPlace:
 		const why = "the target does not know the payment or article in the address: check the order there, and the target's url: "
-		return v.parked(followedBy(store.NewWhy(why, store.CauseNoPlace, "kind", "order"), reply.Why()))
+		return v.parked(followedBy(outbox.NewWhy(why, outbox.CauseNoPlace, "kind", "order"), reply.Why()))
 	case blame.ToPerson:
-		return v.parked(followedBy(store.NewWhy("the target takes other tickets and refuses this one: ", store.CauseRefusedAlone), reply.Why()))
+		return v.parked(followedBy(outbox.NewWhy("the target takes other tickets and refuses this one: ", outbox.CauseRefusedAlone), reply.Why()))
 	}
 	return v
 }
 
 // parked sends the ticket to review.
-func (v verdict) parked(why store.Why) verdict {
+func (v verdict) parked(why outbox.Why) verdict {
 	v.do = doPark
 	v.detail = why.Detail
 	v.cause = why.Cause
 	return v
 }
 
-func hasFailed(answer store.Why) store.Why {
-	return store.NewWhy("it has failed at the target ("+answer.Detail+"): "+store.AdviceAfterFailure, store.CauseFailed).Quoting(answer)
+func hasFailed(answer outbox.Why) outbox.Why {
+	return outbox.NewWhy("it has failed at the target ("+answer.Detail+"): "+outbox.AdviceAfterFailure, outbox.CauseFailed).Quoting(answer)
 }
 
 // inLightOf corrects the evidence of a reply by the ticket's earlier sends.
-func (r Remote) inLightOf(p store.Past, reply store.Reply) store.Reply {
-	refusal := reply.Evidence == store.Rejected || reply.Evidence == store.Failed
+func (r Remote) inLightOf(p outbox.Past, reply outbox.Reply) outbox.Reply {
+	refusal := reply.Evidence == outbox.Rejected || reply.Evidence == outbox.Failed
 	switch {
 	case p.Unclear.Contradicts(reply):
-		reply.Evidence = store.Doubtful
+		reply.Evidence = outbox.Doubtful
 		why := fmt.Sprintf("it has probably happened twice, as %s and as %s, since its service ignores keys: undo one there, and resolve it. It answered ",
 			p.Unclear.Receipt, reply.Receipt)
-		twice := store.NewWhy(why, store.CauseAnswered, "kind", "second_receipt", "first", p.Unclear.Receipt, "second", reply.Receipt)
+		twice := outbox.NewWhy(why, outbox.CauseAnswered, "kind", "second_receipt", "first", p.Unclear.Receipt, "second", reply.Receipt)
 		return reply.Saying(followedBy(twice, reply.Why()))
 	case reply.Replayed && !p.MayBeStored && !refusal:
 		// A look-up by this key would find the same effect, so only a person can tell whose it is.
-		reply.Evidence = store.Doubtful
+		reply.Evidence = outbox.Doubtful
 		reply.Final = true
 		const why = "the target knew this key before this file sent it, from another shop or a lost file: look there whether that effect is this ticket's. It answered "
-		return reply.Saying(followedBy(store.NewWhy(why, store.CauseAnswered, "kind", "key_known"), reply.Why()))
+		return reply.Saying(followedBy(outbox.NewWhy(why, outbox.CauseAnswered, "kind", "key_known"), reply.Why()))
 	case refusal && p.Unknown > 0 && !r.rejectionEndsDoubt(p, reply):
-		reply.Evidence = store.Unknown
+		reply.Evidence = outbox.Unknown
 		reply.Final = reply.Final && !reply.Inconclusive
 		const why = "refused, but an earlier try may have been carried out: "
-		return reply.Saying(followedBy(store.NewWhy(why, store.CauseAnswered, "kind", "refused_repeat"), reply.Why()))
-	case reply.Evidence == store.Happened && reply.Inconclusive && p.Unknown > 0: // "already done" may be the first request, still running
-		reply.Evidence = store.Unknown
+		return reply.Saying(followedBy(outbox.NewWhy(why, outbox.CauseAnswered, "kind", "refused_repeat"), reply.Why()))
+	case reply.Evidence == outbox.Happened && reply.Inconclusive && p.Unknown > 0: // "already done" may be the first request, still running
+		reply.Evidence = outbox.Unknown
 	case isProxyPage(p, reply):
-		reply.Evidence = store.Unknown
+		reply.Evidence = outbox.Unknown
 	}
 	return reply
 }
 
 // unknown completes the verdict for a reply that does not show whether the effect happened.
-func (r Remote) unknown(v verdict, t store.Ticket, reply store.Reply, wait time.Duration, blame store.Blame) verdict {
+func (r Remote) unknown(v verdict, t outbox.Ticket, reply outbox.Reply, wait time.Duration, blame outbox.Blame) verdict {
 	canAsk := r.CanLookup || r.canList()
 	canRepeat := r.KeyTTL != 0 || r.inCode()
 	switch {

@@ -9,7 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // The pace of a refund that waits for news.
@@ -30,7 +31,7 @@ type waits struct {
 }
 
 type wait struct {
-	through       int64 // as in store.Wait
+	through       int64 // as in shop.Wait
 	since, looked time.Time
 	recordsFailed bool // the read of its order's records, in this wait
 }
@@ -70,10 +71,10 @@ func (l *lane) running() time.Duration {
 }
 
 // waiter describes a job's refund to the store, which knows how long it must wait for news.
-func (l *lane) waiter(j *job, past store.Past) store.Waiter {
+func (l *lane) waiter(j *job, past outbox.Past) shop.Waiter {
 	_, keyless := l.remote.lists()
 	source, _, _ := strings.Cut(j.ticket.AggregateID, "/") // the ids of a source's orders begin with its name
-	w := store.Waiter{
+	w := shop.Waiter{
 		Ticket:   j.ticket,
 		Outgoing: j.outgoing,
 		Through:  j.wait.through,
@@ -101,7 +102,7 @@ func (l *lane) awaitNews(ctx context.Context, j *job, linger time.Duration) *end
 		}
 		stopped := ctx.Err() != nil
 		if stopped || !time.Now().Before(giveUp) {
-			return l.keepWaiting(j, store.Why{Detail: w.Why, Cause: w.Cause})
+			return l.keepWaiting(j, outbox.Why{Detail: w.Why, Cause: w.Cause})
 		}
 		time.Sleep(lingerEvery)
 	}
@@ -116,16 +117,16 @@ func (l *lane) spareTime(j *job) time.Duration {
 
 // lookAhead finds out, before any request, what a refund must wait for, and notes in j.reads what its next step needs to
 // have read. It only reads; planAndBegin decides.
-func (l *lane) lookAhead(j *job) (store.Wait, error) {
+func (l *lane) lookAhead(j *job) (shop.Wait, error) {
 	if err := l.viewInSet(l.looks, j, l.lookAheadIn); err != nil {
-		return store.Wait{}, err
+		return shop.Wait{}, err
 	}
 	w := j.reads.wait
 	past := j.reads.past
 	next := l.remote.plan(j.ticket, past, int64(l.remote.RetryBudget))
 	if next.do != stepSend { // only a send moves money, so no other step waits for news or records
 		w.Why = ""
-		w.Cause = store.TicketCause{}
+		w.Cause = outbox.Cause{}
 		w.Shop = ""
 	}
 	j.wait.through = w.Through
@@ -136,34 +137,34 @@ func (l *lane) lookAhead(j *job) (store.Wait, error) {
 }
 
 // lookAheadIn makes the reads of lookAhead for a set.
-func (l *lane) lookAheadIn(tx *store.Tx, jobs []*job) error {
+func (l *lane) lookAheadIn(tx *outbox.Tx, jobs []*job) error {
 	pasts, err := tx.Pasts(idsOf(jobs), l.remote.Name, l.remote.Address)
 	if err != nil {
 		return err
 	}
-	trouble, err := shopOf(tx).ListTrouble(l.remote.Name)
+	trouble, err := shop.In(tx).ListTrouble(l.remote.Name)
 	if err != nil {
 		return err
 	}
 	return l.eachOfSet(tx, jobs, func(j *job) (err error) {
 		j.reads.past = pasts[j.ticket.ID]
 		j.reads.trouble = trouble
-		j.reads.wait, err = shopOf(tx).RefundWait(l.waiter(j, j.reads.past))
+		j.reads.wait, err = shop.In(tx).RefundWait(l.waiter(j, j.reads.past))
 		if err != nil {
 			return err
 		}
-		j.reads.garbled, err = shopOf(tx).Garbled(j.ticket.ID)
+		j.reads.garbled, err = shop.In(tx).Garbled(j.ticket.ID)
 		return err
 	})
 }
 
 // keepWaiting puts a refund back, with no charge, until its next look. Its pauses grow with the time that it has waited.
-func (l *lane) keepWaiting(j *job, why store.Why) *end {
+func (l *lane) keepWaiting(j *job, why outbox.Why) *end {
 	if j.wait.since.IsZero() {
 		j.wait.since = time.Now()
 	}
 	l.waits.put(j.ticket.ID, j.wait)
-	pace := store.Pace{Least: soonestLook, Most: max(soonestLook, min(latestLook, l.remote.RetryMax))}
+	pace := outbox.Pace{Least: soonestLook, Most: max(soonestLook, min(latestLook, l.remote.RetryMax))}
 	pause := pace.After(time.Since(j.wait.since).Milliseconds() / 4)
-	return l.requeue(j, outcomeWaiting, store.Requeue{WaitMS: pause.Milliseconds()}.For(why))
+	return l.requeue(j, outcomeWaiting, outbox.Requeue{WaitMS: pause.Milliseconds()}.For(why))
 }

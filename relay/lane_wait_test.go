@@ -6,29 +6,32 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // connect gives the till the source shop, whose server started an hour ago.
-func (s *till) connect(list store.ListState) {
+func (s *till) connect(list shop.ListState) {
 	s.g.can = false
-	write(s.T, s.db, func(tx *store.Tx) error {
-		return tx.PutSource(store.Source{Name: "shop", SeenAt: tx.Now() - time.Hour.Milliseconds()})
+	write(s.T, s.db, func(tx *outbox.Tx) error {
+		return shop.In(tx).PutSource(shop.Source{Name: "shop", SeenAt: tx.Now() - time.Hour.Milliseconds()})
 	})
 	s.listIs(list)
 }
 
 // connectUnreadable gives the till a source whose list has just failed.
 func (s *till) connectUnreadable() {
-	s.connect(store.ListRead)
-	write(s.T, s.db, func(tx *store.Tx) error { return tx.PutSource(store.Source{Name: "shop", PullError: "no route"}) })
+	s.connect(shop.ListRead)
+	write(s.T, s.db, func(tx *outbox.Tx) error {
+		return shop.In(tx).PutSource(shop.Source{Name: "shop", PullError: "no route"})
+	})
 }
 
-func (s *till) listIs(list store.ListState) {
-	write(s.T, s.db, func(tx *store.Tx) error { return tx.SetListState("shop", list) })
+func (s *till) listIs(list shop.ListState) {
+	write(s.T, s.db, func(tx *outbox.Tx) error { return shop.In(tx).SetListState("shop", list) })
 }
 
-func (s *till) wantList(want store.ListState) {
+func (s *till) wantList(want shop.ListState) {
 	s.Helper()
 	if got := s.value(`SELECT list_state FROM sources`); got != string(want) {
 		s.Fatalf("the list is %s, want %s", got, want)
@@ -38,22 +41,22 @@ func (s *till) wantList(want store.ListState) {
 // webhook keeps the delivery with this id, as a part of a batch unless that is 0.
 func (s *till) webhook(id, batch int64) {
 	digest := sha256.Sum256(fmt.Append(nil, id))
-	write(s.T, s.db, func(tx *store.Tx) error {
-		_, err := tx.KeepDelivery(store.Delivery{Source: "shop", CameBy: store.ByWebhook, Headers: store.JSON("{}"), Body: store.Text("{}"), Digest: digest[:], Batch: batch})
+	write(s.T, s.db, func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).KeepDelivery(shop.Delivery{Source: "shop", CameBy: shop.ByWebhook, Headers: shop.JSON("{}"), Body: shop.Text("{}"), Digest: digest[:], Batch: batch})
 		return err
 	})
 }
 
 func (s *till) read(id int64) {
-	write(s.T, s.db, func(tx *store.Tx) error {
-		_, err := tx.SettleDelivery(store.Delivery{ID: id, State: store.DeliverySkipped})
+	write(s.T, s.db, func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).SettleDelivery(shop.Delivery{ID: id, State: shop.DeliverySkipped})
 		return err
 	})
 }
 
 func TestRefundWaitsForDeliveries(t *testing.T) {
 	atTill(t, "for those that were there, and for no later one", func(s *till) {
-		s.connect(store.NoList)
+		s.connect(shop.NoList)
 		s.part("P", "a")
 		s.webhook(1, 0)
 		s.passes(5, time.Second)
@@ -71,12 +74,12 @@ func TestRefundWaitsForDeliveries(t *testing.T) {
 		}
 	})
 	atTill(t, "for one about its order that was set aside, until a person closes it", func(s *till) {
-		s.connect(store.NoList)
+		s.connect(shop.NoList)
 		outside(s.T, s.db, `INSERT INTO sales (order_id, source, state, first_at, settled_at) VALUES ('P', 'shop', 'decided', 1, 1)`)
 		setAside := func(id int64) {
 			s.webhook(id, 0)
-			write(s.T, s.db, func(tx *store.Tx) error {
-				_, err := tx.SettleDelivery(store.Delivery{ID: id, State: store.DeliveryAside, Reason: "unreadable", OrderID: "P"})
+			write(s.T, s.db, func(tx *outbox.Tx) error {
+				_, err := shop.In(tx).SettleDelivery(shop.Delivery{ID: id, State: shop.DeliveryAside, Reason: "unreadable", OrderID: "P"})
 				return err
 			})
 		}
@@ -91,7 +94,7 @@ func TestRefundWaitsForDeliveries(t *testing.T) {
 		s.want(1, "done", "", 1)
 	})
 	atTill(t, "a short wait keeps the claim", func(s *till) {
-		s.connect(store.NoList)
+		s.connect(shop.NoList)
 		s.part("P", "a")
 		s.webhook(1, 0)
 		time.AfterFunc(100*time.Millisecond, func() { s.read(1) })
@@ -99,7 +102,7 @@ func TestRefundWaitsForDeliveries(t *testing.T) {
 		s.want(1, "done", "", 1)
 	})
 	atTill(t, "not for ever if no server reads them", func(s *till) {
-		s.connect(store.NoList)
+		s.connect(shop.NoList)
 		s.part("P", "a")
 		s.webhook(1, 0)
 		s.passes(10, 10*time.Second)
@@ -108,16 +111,18 @@ func TestRefundWaitsForDeliveries(t *testing.T) {
 		s.want(1, "done", "", 1)
 	})
 	atTill(t, "for old ones after a server's start", func(s *till) {
-		s.connect(store.NoList)
+		s.connect(shop.NoList)
 		s.part("P", "a")
 		s.webhook(1, 0)
 		time.Sleep(time.Hour)
-		write(s.T, s.db, func(tx *store.Tx) error { return tx.PutSource(store.Source{Name: "shop", SeenAt: tx.Now()}) })
+		write(s.T, s.db, func(tx *outbox.Tx) error {
+			return shop.In(tx).PutSource(shop.Source{Name: "shop", SeenAt: tx.Now()})
+		})
 		s.passes(3, time.Second)
 		s.want(1, "pending", "message 1", 0)
 	})
 	atTill(t, "not if no source can know of the order", func(s *till) {
-		s.connect(store.ListWanted)
+		s.connect(shop.ListWanted)
 		s.sell("CASH", "")
 		s.part("CASH", "a")
 		s.webhook(1, 0)
@@ -128,34 +133,34 @@ func TestRefundWaitsForDeliveries(t *testing.T) {
 
 func TestRefundWaitsForLists(t *testing.T) {
 	atTill(t, "after an outage", func(s *till) {
-		s.connect(store.ListRead)
+		s.connect(shop.ListRead)
 		s.part("P", "a")
 		s.g.set(always(notSent))
 		s.passes(1, 2*time.Minute)
-		s.wantList(store.ListBehind)
+		s.wantList(shop.ListBehind)
 		s.g.set(nil)
 		s.passes(3, time.Second)
-		s.wantList(store.ListWanted)
-		s.listIs(store.ListReading)
+		s.wantList(shop.ListWanted)
+		s.listIs(shop.ListReading)
 		s.passes(4, time.Minute)
 		s.want(1, "pending", "the list of the source shop", 1)
-		s.listIs(store.ListRead)
+		s.listIs(shop.ListRead)
 		s.passes(1, 0)
 		s.want(1, "done", "", 2)
 	})
 	atTill(t, "an outage that the target's own list shows costs the source no read", func(s *till) {
-		s.connect(store.ListRead)
+		s.connect(shop.ListRead)
 		s.part("P", "a")
-		s.g.can, s.g.trouble = true, &store.Listing{Outage: &notSent}
+		s.g.can, s.g.trouble = true, &shop.Listing{Outage: &notSent}
 		s.passes(10, 2*time.Minute)
-		s.wantList(store.ListBehind)
+		s.wantList(shop.ListBehind)
 		s.g.trouble = nil
 		s.passes(1, 0)
-		s.wantList(store.ListWanted)
+		s.wantList(shop.ListWanted)
 		s.want(1, "pending", "the list of the source shop", 0)
 	})
 	atTill(t, "after a relay's start, and only once if its server is down", func(s *till) {
-		s.connect(store.ListRead)
+		s.connect(shop.ListRead)
 		time.Sleep(time.Hour)
 		s.part("P", "a")
 		s.passes(0, 0)
@@ -169,14 +174,14 @@ func TestRefundWaitsForLists(t *testing.T) {
 		s.want(2, "done", "", 2)
 	})
 	atTill(t, "where no webhook would tell of a refund in the shop, once for a burst", func(s *till) {
-		s.connect(store.ListRead)
-		write(s.T, s.db, func(tx *store.Tx) error { return tx.PutSource(store.Source{Name: "shop", ByList: true}) })
+		s.connect(shop.ListRead)
+		write(s.T, s.db, func(tx *outbox.Tx) error { return shop.In(tx).PutSource(shop.Source{Name: "shop", ByList: true}) })
 		time.Sleep(50 * time.Second)
 		s.part("P", "a")
 		s.passes(2, time.Second)
 		s.want(1, "pending", "the list of the source shop", 0)
-		s.wantList(store.ListWanted)
-		s.listIs(store.ListRead)
+		s.wantList(shop.ListWanted)
+		s.listIs(shop.ListRead)
 		s.passes(2, time.Second)
 		s.part("P", "b")
 		s.passes(1, 0)
@@ -188,12 +193,12 @@ func TestRefundWaitsForLists(t *testing.T) {
 		s.passes(0, 0)
 		s.runner.lanes[0].looping.Store(true)
 		time.Sleep(time.Minute)
-		s.listIs(store.ListRead)
+		s.listIs(shop.ListRead)
 		time.Sleep(18 * time.Minute)
 		s.passes(2, time.Second)
 		s.want(1, "pending", "the list of the source shop", 0)
-		s.wantList(store.ListWanted)
-		s.listIs(store.ListRead)
+		s.wantList(shop.ListWanted)
+		s.listIs(shop.ListRead)
 		time.Sleep(latestLook)
 		s.passes(1, 0)
 		s.want(1, "done", "", 1)
@@ -206,7 +211,7 @@ func TestRefundWaitsForLists(t *testing.T) {
 		s.want(1, "done", "", 1)
 	})
 	atTill(t, "not for ever if the server dies over it", func(s *till) {
-		s.connect(store.ListReading)
+		s.connect(shop.ListReading)
 		s.part("P", "a")
 		s.passes(7, time.Minute)
 		s.want(1, "done", "", 1)

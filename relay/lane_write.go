@@ -5,22 +5,22 @@ import (
 	"errors"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // evidenceFor is how long the relay tries to record a reply. It is long because the reply exists in memory only.
 const evidenceFor = 10 * time.Minute
 
-func (l *lane) writeEvidence(j *job, fn func(*store.Tx) error) error {
+func (l *lane) writeEvidence(j *job, fn func(*outbox.Tx) error) error {
 	return l.writeWhile(evidenceFor, j, fn, fileUnavailable)
 }
 
-func (l *lane) write(j *job, fn func(*store.Tx) error) error {
+func (l *lane) write(j *job, fn func(*outbox.Tx) error) error {
 	return l.writeWhile(settleFor, j, fn, fileUnavailable)
 }
 
 // writeWhile retries for d while the error is worth waiting out. A send whose reply is never recorded counts as unknown.
-func (l *lane) writeWhile(d time.Duration, j *job, fn func(*store.Tx) error, worthWaiting func(error) bool) error {
+func (l *lane) writeWhile(d time.Duration, j *job, fn func(*outbox.Tx) error, worthWaiting func(error) bool) error {
 	giveUp := time.Now().Add(d)
 	for again := settleAgain; ; again = min(2*again, settleSlowest) {
 		err := l.update(j, fn)
@@ -41,9 +41,9 @@ var errOutlived = errors.New("the database has failed over since the claim, so n
 
 // update runs every transaction of a job. Replies are written by id, without a token, and a failover can give that id
 // to another order's ticket. The job then only gives its claim back, and the epoch has the ticket looked up.
-func (l *lane) update(j *job, fn func(*store.Tx) error) error {
+func (l *lane) update(j *job, fn func(*outbox.Tx) error) error {
 	var outlived bool
-	err := l.r.opt.DB.UpdateDraft(context.Background(), []string{j.ticket.AggregateID}, func(tx *store.Tx) error {
+	err := l.r.opt.DB.UpdateDraft(context.Background(), []string{j.ticket.AggregateID}, func(tx *outbox.Tx) error {
 		outlived = tx.Outlived(j.claim)
 		if !outlived {
 			return fn(tx)

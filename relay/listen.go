@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // ListenEvery is how often a relay polls for commits of other processes on PostgreSQL, and on a system without
@@ -16,7 +16,7 @@ func (r *Runner) localDue(ctx context.Context) (due bool, err error) {
 	if r.opt.RealOnly {
 		return false, nil
 	}
-	err = r.opt.DB.ViewDraft(ctx, func(tx *store.Tx) error {
+	err = r.opt.DB.ViewDraft(ctx, func(tx *outbox.Tx) error {
 		outlook, err := tx.Outlook(r.opt.localScope(), r.targetOf)
 		due = outlook.Due
 		return err

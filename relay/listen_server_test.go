@@ -9,9 +9,10 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/pglab"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pglab"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
 )
 
 // listeningRelay is a relay that reaches PostgreSQL through a proxy, and an application beside it.
@@ -31,7 +32,7 @@ func startListening(t *testing.T, cut func(toServer bool, data []byte) bool) *li
 	l := &listeningRelay{T: t, url: pgtest.URL(t) + "&sslmode=disable", g: newGateway()}
 	proxy := pgtest.Proxy(t, l.url)
 	proxy.CutWhen(cut)
-	opt := store.Options{Readers: 2, Synchronous: "OFF", Log: slog.New(slog.NewTextHandler(&l.log, nil))}
+	opt := db.Options{Readers: 2, Synchronous: "OFF", Log: slog.New(slog.NewTextHandler(&l.log, nil))}
 	opt.Heartbeat = time.Hour // so that no beat finds the tickets
 	var err error
 	l.db, err = store.Open(t.Context(), proxy.URL(), opt)

@@ -8,16 +8,18 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 // A ticket that another process puts on the rail is carried out long before the schedule, which is hourly here.
 func TestAnotherProcessWakesTheLoop(t *testing.T) {
 	db := openFile(t)
 	carried := make(chan struct{}, 10)
-	r := newRunner(t, db, func(context.Context, store.Work) error { carried <- struct{}{}; return nil }, func(o *Options) { o.Listen = ListenEvery })
+	r := newRunner(t, db, func(context.Context, outbox.Work) error { carried <- struct{}{}; return nil }, func(o *Options) { o.Listen = ListenEvery })
 	put(t, db, 1)
 	startLoop(t, r)
 	awaitN(t, carried, 1) // it has begun to wait
@@ -37,7 +39,7 @@ func TestIdleRelaysLetEachOtherSleep(t *testing.T) {
 }
 
 func idleRelaysSleep(t *testing.T) {
-	polling := store.Options{WatchWAL: func(context.Context, string) <-chan struct{} { return nil }}
+	polling := db.Options{WatchWAL: func(context.Context, string) <-chan struct{} { return nil }}
 	db := storetest.New(t, polling)
 	other, err := storetest.Open(t, db.Path(), polling)
 	if err != nil {
@@ -47,15 +49,15 @@ func idleRelaysSleep(t *testing.T) {
 	const every = 10 * time.Millisecond
 	carried := make(chan struct{}, 10)
 	for _, file := range []*store.DB{db, other} {
-		startLoop(t, newRunner(t, file, func(context.Context, store.Work) error { carried <- struct{}{}; return nil }, func(o *Options) { o.Listen = every }))
+		startLoop(t, newRunner(t, file, func(context.Context, outbox.Work) error { carried <- struct{}{}; return nil }, func(o *Options) { o.Listen = every }))
 	}
 	put(t, db, 1)
 	awaitN(t, carried, 1)
 	const quiet = time.Second
 	time.Sleep(quiet)
-	passes := func() (all []store.Relay) { // each file knows the last pass of its own relay
+	passes := func() (all []outbox.Relay) { // each file knows the last pass of its own relay
 		for _, file := range []*store.DB{db, other} {
-			err := file.View(t.Context(), func(tx *store.Tx) error {
+			err := file.View(t.Context(), func(tx *outbox.Tx) error {
 				relays, err := tx.Relays()
 				all = append(all, relays...)
 				return err

@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // localPass is one run of runLocal. It holds the lock of local passes, and one claim at a time.
@@ -14,8 +14,8 @@ type localPass struct {
 	r       *Runner
 	began   time.Time
 	goOnFor time.Duration
-	token   string       // of its present claim
-	next    *store.Claim // made by the transaction that has settled the batch before; nil before the first batch
+	token   string        // of its present claim
+	next    *outbox.Claim // made by the transaction that has settled the batch before; nil before the first batch
 	logging sync.WaitGroup
 }
 
@@ -82,7 +82,7 @@ func (p *localPass) pickUpAndMark(ctx context.Context) (*batch, error) {
 }
 
 // claim frees void leases and claims tickets, unless markDone has made the claim already.
-func (p *localPass) claim(ctx context.Context) (store.Claim, error) {
+func (p *localPass) claim(ctx context.Context) (outbox.Claim, error) {
 	if p.next != nil {
 		return *p.next, nil
 	}

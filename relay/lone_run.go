@@ -6,7 +6,9 @@ import (
 	"strings"
 	"sync"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/outbox/form"
+	"comanda/store/runs"
 )
 
 // A lone run spends its time on commits in a row. So while no worker is busy, its start shares the commit of its ticket (standby.go),
@@ -38,7 +40,7 @@ type sharedCommit struct {
 
 // storeWithClaim runs storePlans and one lane's claim in one transaction, if the plan is that of a lone run. Its only error is an
 // unknown outcome. After any other the caller stores the plan alone, and so learns whether the fault is the plan's.
-func (r *Runner) storeWithClaim(ctx context.Context, planned []store.PlannedRun, storePlans func(*store.Tx) error) (sharedCommit, error) {
+func (r *Runner) storeWithClaim(ctx context.Context, planned []runs.PlannedRun, storePlans func(*outbox.Tx) error) (sharedCommit, error) {
 	loop, isInLoop := ctx.Value(loopScopeKey{}).(loopScope)
 	isLone := len(planned) == 1 && !r.hasBusyWorker()
 	if !isInLoop || !isLone {
@@ -56,7 +58,7 @@ func (r *Runner) storeWithClaim(ctx context.Context, planned []store.PlannedRun,
 	}
 	var c claimed
 	defer func() { l.freeRoom(free, len(c.jobs)) }()
-	c, err := l.claimBy(free, func(want store.ClaimRequest) (claimed, error) {
+	c, err := l.claimBy(free, func(want outbox.ClaimRequest) (claimed, error) {
 		return l.claimAndBegin(loop.ctx, storePlans, want, nil)
 	})
 	if mayBeWritten(err) {
@@ -76,8 +78,8 @@ func (r *Runner) storeWithClaim(ctx context.Context, planned []store.PlannedRun,
 }
 
 // countSteps counts the tickets that belong to a run.
-func countSteps(tickets []store.Ticket, run store.PlannedRun) (n int) {
-	prefix := store.StepKeyPrefixOfRun(run.Run.Key)
+func countSteps(tickets []outbox.Ticket, run runs.PlannedRun) (n int) {
+	prefix := form.StepKeyPrefix(run.Run.Key)
 	for _, t := range tickets {
 		if strings.HasPrefix(t.Key, prefix) {
 			n++

@@ -11,7 +11,9 @@ import (
 
 	"comanda/schema/workflow"
 	"comanda/store"
-	"comanda/store/pgtest"
+	"comanda/store/lab/pgtest"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 func threeSteps() []workflow.Step {
@@ -34,8 +36,8 @@ func (f flows) timeToRest(key, step string) time.Duration {
 }
 
 func (f flows) runState(key string) (state workflow.State) {
-	_ = f.db.View(f.Context(), func(tx *store.Tx) error { // without a run it stays ""
-		run, err := tx.RunByKey(key)
+	_ = f.db.View(f.Context(), func(tx *outbox.Tx) error { // without a run it stays ""
+		run, err := runs.In(tx).RunByKey(key)
 		state = run.State
 		return err
 	})
@@ -147,8 +149,8 @@ func TestCancellationHoldsAStepThatWouldShareItsPlansCommit(t *testing.T) {
 			}
 			plans++
 			if plans == 2 {
-				write(t, db, func(tx *store.Tx) error {
-					cancel := store.NewTicket{OrderID: "run", EffectType: "comanda.cancel", Payload: `{"run":"run"}`, Key: "stop"}
+				write(t, db, func(tx *outbox.Tx) error {
+					cancel := outbox.NewTicket{OrderID: "run", EffectType: "comanda.cancel", Payload: `{"run":"run"}`, Key: "stop"}
 					_, err := tx.InsertTickets(cancel)
 					return err
 				})
@@ -191,7 +193,7 @@ func TestFailedReadDoesNotLoseAWakeUp(t *testing.T) {
 	db := openFile(t)
 	l := NewLoop(newRunner(t, db, nil), cron.Every(time.Hour))
 	_ = db.Close()
-	_, err := l.drainIfDue(t.Context(), store.Claim{})
+	_, err := l.drainIfDue(t.Context(), outbox.Claim{})
 	if err == nil {
 		t.Error("the round counts as passed, so it is not tried again")
 	}

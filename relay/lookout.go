@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"comanda/relay/internal/background"
-	"comanda/store"
+	"comanda/store/outbox"
 	"comanda/store/wake"
 )
 
@@ -26,8 +26,8 @@ type nap struct {
 
 // readyNap is nil unless the lane sleeps, and its last poll has found no halt.
 func (l *lane) readyNap() *nap {
-	halted, _ := l.halted.Load().(store.Halt)
-	if halted != store.NotHalted {
+	halted, _ := l.halted.Load().(outbox.Halt)
+	if halted != outbox.NotHalted {
 		return nil
 	}
 	return l.nap.Load()
@@ -101,16 +101,16 @@ func (o lookout) look(ctx context.Context, _ wake.Cause) wake.Next {
 }
 
 // read returns the sleepers whose targets have pending tickets, and their outlooks. It reads nothing for the others.
-func (o lookout) read(ctx context.Context, sleepers []sleeper) (withTickets []sleeper, outlooks []store.Outlook, err error) {
-	err = o.r.opt.DB.ViewDraft(ctx, func(tx *store.Tx) error {
+func (o lookout) read(ctx context.Context, sleepers []sleeper) (withTickets []sleeper, outlooks []outbox.Outlook, err error) {
+	err = o.r.opt.DB.ViewDraft(ctx, func(tx *outbox.Tx) error {
 		hasTickets, err := o.r.targetsWithTickets(tx)
 		if err != nil {
 			return err
 		}
 		withTickets = nil
-		var scopes []store.Scope
+		var scopes []outbox.Scope
 		for _, s := range sleepers {
-			if hasTickets[store.Family(s.lane.remote.Name)] {
+			if hasTickets[outbox.Family(s.lane.remote.Name)] {
 				withTickets = append(withTickets, s)
 				scopes = append(scopes, s.lane.scope())
 			}
@@ -122,7 +122,7 @@ func (o lookout) read(ctx context.Context, sleepers []sleeper) (withTickets []sl
 }
 
 // targetsWithTickets is the set of this process's targets and workflows that have pending tickets.
-func (r *Runner) targetsWithTickets(tx *store.Tx) (map[string]bool, error) {
+func (r *Runner) targetsWithTickets(tx *outbox.Tx) (map[string]bool, error) {
 	kinds, err := tx.PendingTypes()
 	targets := map[string]bool{}
 	for _, kind := range kinds {
@@ -132,8 +132,8 @@ func (r *Runner) targetsWithTickets(tx *store.Tx) (map[string]bool, error) {
 }
 
 // wakeFor pokes the lane if it has a ticket, must search for one, or has a new halt to log.
-func (s sleeper) wakeFor(outlook store.Outlook) {
-	halted, _ := s.lane.halted.Load().(store.Halt)
+func (s sleeper) wakeFor(outlook outbox.Outlook) {
+	halted, _ := s.lane.halted.Load().(outbox.Halt)
 	if outlook.Due {
 		s.nap.due.Store(true)
 	}

@@ -11,7 +11,9 @@ import (
 
 	"comanda/relay/internal/background"
 	"comanda/store"
-	"comanda/store/pgtest"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/outbox"
 )
 
 // manyGateways is a running relay with a lane for each of some gateways of the target refund. Its schedule is hourly.
@@ -26,7 +28,7 @@ type manyGateways struct {
 
 func startGateways(t *testing.T, names ...string) *manyGateways {
 	m := &manyGateways{t: t, gateways: map[string]*gateway{}, written: make(chan struct{}, 1)}
-	m.db = openStill(t, store.Options{Boot: fakeBoot,
+	m.db = openStill(t, db.Options{Boot: fakeBoot,
 		Now:      func() time.Time { m.transactions.Add(1); return time.Now() }, // also read at each glance
 		WatchWAL: func(context.Context, string) <-chan struct{} { return m.written },
 	})
@@ -48,12 +50,12 @@ func startGateways(t *testing.T, names ...string) *manyGateways {
 
 // add commits n tickets of a gateway in this process.
 func (m *manyGateways) add(gateway string, n int) {
-	m.update(func(tx *store.Tx) error {
+	m.update(func(tx *outbox.Tx) error {
 		for range n {
 			m.tickets++
 			order := fmt.Sprint("O-", m.tickets)
 			payload := fmt.Sprintf(`{"refs":{"gateway":%q}}`, gateway)
-			if _, err := tx.InsertTickets(store.NewTicket{OrderID: order, EffectType: "refund", Payload: payload, Key: store.Key("refund", order)}); err != nil {
+			if _, err := tx.InsertTickets(outbox.NewTicket{OrderID: order, EffectType: "refund", Payload: payload, Key: outbox.Key("refund", order)}); err != nil {
 				return err
 			}
 		}
@@ -61,7 +63,7 @@ func (m *manyGateways) add(gateway string, n int) {
 	})
 }
 
-func (m *manyGateways) update(fn func(*store.Tx) error) {
+func (m *manyGateways) update(fn func(*outbox.Tx) error) {
 	m.t.Helper()
 	if err := m.db.Update(m.t.Context(), fn); err != nil {
 		m.t.Fatal(err)
@@ -87,7 +89,7 @@ func TestLanesShareOneLook(t *testing.T) {
 	pgtest.FileOnly(t, "its polls read the clock too")
 	commits := map[string]func(*manyGateways){
 		"its own": func(m *manyGateways) {
-			m.update(func(tx *store.Tx) error { return tx.Log("test", "noted", "", "") })
+			m.update(func(tx *outbox.Tx) error { return tx.Log("test", "noted", "", "") })
 		},
 		"another program's": func(m *manyGateways) { m.outside(`UPDATE relay_state SET touched = touched + 1`) },
 		"a ticket":          func(m *manyGateways) { m.add("a", 1) },
@@ -145,7 +147,7 @@ func TestLookoutKeepsTheDueTimes(t *testing.T) {
 func TestTicketBehindAnotherGatewaysBacklog(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		m := startGateways(t, "a", "b")
-		m.update(func(tx *store.Tx) error { return tx.PauseTarget("refund.a", "test", "") })
+		m.update(func(tx *outbox.Tx) error { return tx.PauseTarget("refund.a", "test", "") })
 		m.add("a", 100)
 		time.Sleep(5 * time.Second)
 		m.add("b", 1)

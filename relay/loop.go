@@ -9,7 +9,7 @@ import (
 	"github.com/robfig/cron/v3"
 
 	"comanda/relay/internal/background"
-	"comanda/store"
+	"comanda/store/outbox"
 	"comanda/store/wake"
 )
 
@@ -23,8 +23,8 @@ type Loop struct {
 	restarts     restarts
 	failedPasses background.Failures
 	alarm        alarm
-	standby      *func() store.Claim // ends the standby between two rounds; a pointer keeps Loop comparable
-	restsUntil   time.Time           // a round is owed then; zero without a rest
+	standby      *func() outbox.Claim // ends the standby between two rounds; a pointer keeps Loop comparable
+	restsUntil   time.Time            // a round is owed then; zero without a rest
 }
 
 // NewLoop returns a Loop. It starts nothing.
@@ -162,7 +162,7 @@ func (l *Loop) expectsTickets(ctx context.Context, why wake.Cause) bool {
 }
 
 // round ends the standby, has drain carry out its claim and the outbox, and goes on standby again.
-func (l *Loop) round(ctx context.Context, drain func(context.Context, store.Claim) (rest time.Duration, err error)) {
+func (l *Loop) round(ctx context.Context, drain func(context.Context, outbox.Claim) (rest time.Duration, err error)) {
 	l.restsUntil = time.Time{}
 	rest, err := drain(ctx, l.endStandby())
 	if ctx.Err() != nil {
@@ -183,7 +183,7 @@ func (l *Loop) round(ctx context.Context, drain func(context.Context, store.Clai
 }
 
 // drainOutbox wakes the lanes and carries out the local effects, first those that were claimed during the standby.
-func (l *Loop) drainOutbox(ctx context.Context, claim store.Claim) (rest time.Duration, err error) {
+func (l *Loop) drainOutbox(ctx context.Context, claim outbox.Claim) (rest time.Duration, err error) {
 	l.runner.lookout.ticketsMayBeDue()
 	if err := l.runner.runClaimed(ctx, claim); err != nil {
 		return 0, err
@@ -192,7 +192,7 @@ func (l *Loop) drainOutbox(ctx context.Context, claim store.Claim) (rest time.Du
 }
 
 // drainUnlessEmpty is drainOutbox for a round that no commit has asked for.
-func (l *Loop) drainUnlessEmpty(ctx context.Context, claim store.Claim) (rest time.Duration, err error) {
+func (l *Loop) drainUnlessEmpty(ctx context.Context, claim outbox.Claim) (rest time.Duration, err error) {
 	if len(claim.Tickets) > 0 {
 		return l.drainOutbox(ctx, claim)
 	}
@@ -208,7 +208,7 @@ func (l *Loop) drainUnlessEmpty(ctx context.Context, claim store.Claim) (rest ti
 
 // drainIfDue is drainOutbox where the new tickets may all belong to runs. It reads first, since those runs would wait for the write
 // lock behind an empty claim.
-func (l *Loop) drainIfDue(ctx context.Context, claim store.Claim) (rest time.Duration, err error) {
+func (l *Loop) drainIfDue(ctx context.Context, claim outbox.Claim) (rest time.Duration, err error) {
 	l.runner.lookout.ticketsMayBeDue()
 	if len(claim.Tickets) > 0 {
 		return l.drainOutbox(ctx, claim)
@@ -224,9 +224,9 @@ func (l *Loop) drainIfDue(ctx context.Context, claim store.Claim) (rest time.Dur
 }
 
 // endStandby returns the claim that was made during the standby, which may be empty.
-func (l *Loop) endStandby() store.Claim {
+func (l *Loop) endStandby() outbox.Claim {
 	if l.standby == nil {
-		return store.Claim{}
+		return outbox.Claim{}
 	}
 	end := *l.standby
 	l.standby = nil

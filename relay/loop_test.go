@@ -9,7 +9,8 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 func TestParseSchedule(t *testing.T) {
@@ -60,7 +61,7 @@ func awaitN(t *testing.T, what <-chan struct{}, n int) {
 func TestCommitWakesTheLoop(t *testing.T) {
 	db := openFile(t)
 	carried := make(chan struct{}, 100)
-	r := newRunner(t, db, func(context.Context, store.Work) error { carried <- struct{}{}; return nil }, func(o *Options) { o.Batch = 3 })
+	r := newRunner(t, db, func(context.Context, outbox.Work) error { carried <- struct{}{}; return nil }, func(o *Options) { o.Batch = 3 })
 	put(t, db, 1)
 	_, stop := startLoop(t, r)
 	awaitN(t, carried, 1)  // at once, without a tick
@@ -79,7 +80,7 @@ func TestLoopOutlivesAPanic(t *testing.T) {
 		put(t, db, 1)
 		var claims atomic.Int32
 		carried := make(chan struct{}, 1)
-		r := newRunner(t, db, func(context.Context, store.Work) error { carried <- struct{}{}; return nil }, func(o *Options) {
+		r := newRunner(t, db, func(context.Context, outbox.Work) error { carried <- struct{}{}; return nil }, func(o *Options) {
 			o.Lease = 10 * time.Millisecond // the claim that the panic left behind is soon void
 			o.Crash = func(point string) {
 				if point == "relay.claimed" && claims.Add(1) == 1 {
@@ -104,7 +105,7 @@ func TestLoopOutlivesAPanic(t *testing.T) {
 
 func offerWake(t *testing.T, db *store.DB) {
 	t.Helper()
-	if err := db.Update(t.Context(), func(tx *store.Tx) error {
+	if err := db.Update(t.Context(), func(tx *outbox.Tx) error {
 		if err := tx.Pause(true, "test"); err != nil {
 			return err
 		}

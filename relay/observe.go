@@ -3,7 +3,7 @@ package relay
 import (
 	"time"
 
-	"comanda/store"
+	"comanda/store/runs"
 )
 
 // Observer receives events for the metrics. Workers call its functions, so they must be quick; each may be nil. A
@@ -12,11 +12,11 @@ type Observer struct {
 	// Settled reports one try at a ticket after its outcome is committed; took runs from its beginning to the commit. Outcome
 	// is done, already_done, too_late, pending, retried, offline, dead, review, released, lost, or unsettled if the commit failed.
 	Settled func(target, outcome string, took time.Duration)
-	// Sent is one request to a target outside. Kind is "send", with an outcome that is a store.Evidence, or "lookup",
-	// with one that is a store.Knowledge.
+	// Sent is one request to a target outside. Kind is "send", with an outcome that is a outbox.Evidence, or "lookup",
+	// with one that is a outbox.Knowledge.
 	Sent func(target, kind, outcome string, took time.Duration)
 	// RunEnded reports the first end of a run, after its commit.
-	RunEnded func(store.RunEnding)
+	RunEnded func(runs.RunEnding)
 	// SlotsMissed reports slots of a periodic entry that get no ticket. Reason is "downtime" or "overlap".
 	SlotsMissed func(name, reason string, n int)
 }
@@ -29,7 +29,7 @@ func (o Observer) withDefaults() Observer {
 		o.Sent = func(string, string, string, time.Duration) {}
 	}
 	if o.RunEnded == nil {
-		o.RunEnded = func(store.RunEnding) {}
+		o.RunEnded = func(runs.RunEnding) {}
 	}
 	if o.SlotsMissed == nil {
 		o.SlotsMissed = func(string, string, int) {}

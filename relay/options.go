@@ -6,12 +6,15 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/appdb"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // Options are the settings of a Runner. DB, Effects and Holder are required.
 type Options struct {
 	DB      *store.DB
-	Holder  *store.Holder
+	Holder  *outbox.Holder
 	Effects Effects
 	Batch   int                // tickets a claim; 0 means 100
 	Lease   time.Duration      // 0 means 2 minutes
@@ -27,10 +30,10 @@ type Options struct {
 	CheckMembers func(effect, payload string) error
 	// FindKeptRows looks for the rows of the transactional steps that some reruns are about to keep. What it returns is called in the
 	// transaction that starts them. Without it, such a rerun waits for an operator.
-	FindKeptRows func(reruns []store.Ticket) (record func(*store.Tx) error)
+	FindKeptRows func(reruns []outbox.Ticket) (record func(*outbox.Tx) error)
 
 	// AppDB is read before timers fire and steps begin, since it may have their signals and cancellations. It may be nil.
-	AppDB *store.AppDB
+	AppDB *appdb.Reader
 
 	// RealOnly leaves every ticket pending that is not for one of Remotes or for a workflow. Nothing is simulated.
 	RealOnly bool
@@ -40,12 +43,12 @@ type Options struct {
 	StopWait time.Duration // how long a send or a Carry may go on after the relay was asked to stop; 0 means 8 s
 
 	Remotes      []Remote      // the targets that have an address; the effects of others are local
-	Periodic     []string      // the names of the schedules whose tickets it adds; see store.Tx.SetPeriodic
+	Periodic     []string      // the names of the schedules whose tickets it adds; see outbox.Tx.SetPeriodic
 	RetryBase    time.Duration // 0 means 5 s
 	RetryMax     time.Duration // 0 means 6 h
 	RetryBudget  int           // failed tries before a person is asked; 0 means 12
 	Compensate   bool          // a rejected line takes its whole order back
-	RefundLimits []store.Limit // a refund beyond one of them goes to review
+	RefundLimits []shop.Limit  // a refund beyond one of them goes to review
 	Backoff      func(failures int64) time.Duration
 
 	// SeededJitter is for tests: a ticket's waits follow from its id, so they are the same in every run.
@@ -84,11 +87,11 @@ func (o Options) withDefaults() Options {
 	return o
 }
 
-func (o Options) localScope() store.Scope {
+func (o Options) localScope() outbox.Scope {
 	if o.RealOnly {
-		return store.NoEffects()
+		return outbox.NoEffects()
 	}
-	return store.LocalEffects()
+	return outbox.LocalEffects()
 }
 
 // backoff tells how long a failed try waits: full jitter under a doubling ceiling, as in

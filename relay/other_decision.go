@@ -5,15 +5,16 @@ import (
 	"slices"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // After a restore, a line or a refund of an order of the gap leaves only once the other decision's target has been asked for
 // that decision's keys. A target that is simulated, or has no lookup, can't be asked, and holds nothing up.
 
 // compareAgain is how soon the other target is asked again after it could not be. The pause grows with the ticket's tries.
-func compareAgain(t store.Ticket) time.Duration {
-	return store.Pace{Least: 10 * time.Second, Most: 5 * time.Minute}.After(t.Attempts * 2000)
+func compareAgain(t outbox.Ticket) time.Duration {
+	return outbox.Pace{Least: 10 * time.Second, Most: 5 * time.Minute}.After(t.Attempts * 2000)
 }
 
 // comparison is the result of those lookups.
@@ -21,7 +22,7 @@ type comparison struct {
 	asked bool // the other target has answered
 	found bool // and it knows a key of the other decision
 	waits bool // it could not be asked, so the tickets are put back with wait
-	wait  store.Requeue
+	wait  outbox.Requeue
 }
 
 func (c comparison) letsGo() bool { return !c.found && !c.waits }
@@ -31,14 +32,14 @@ func (c comparison) isNews() bool { return c.asked || c.waits }
 
 // otherDecision is the tickets that an order would have had under the other decision, and the lane that can look them up.
 type otherDecision struct {
-	tickets     []store.Outgoing
+	tickets     []outbox.Outgoing
 	lane        *lane  // nil if there is nothing to ask, or no target to ask
 	promoted    bool   // the gap began with a failover
-	targetState string // of the lane's target, as store.Target.State has it
+	targetState string // of the lane's target, as outbox.Target.State has it
 }
 
-func (r *Runner) readOtherDecision(tx *store.Tx, t store.Ticket) (otherDecision, error) {
-	tickets, err := shopOf(tx).OtherDecision(t)
+func (r *Runner) readOtherDecision(tx *outbox.Tx, t outbox.Ticket) (otherDecision, error) {
+	tickets, err := shop.In(tx).OtherDecision(t)
 	if err != nil {
 		return otherDecision{}, err
 	}
@@ -61,9 +62,9 @@ func (r *Runner) readOtherDecision(tx *store.Tx, t store.Ticket) (otherDecision,
 }
 
 // compare looks up the keys of the other decision on a claimed ticket's order, if that is due.
-func (r *Runner) compare(ctx context.Context, claim store.Claim, t store.Ticket) (comparison, error) {
+func (r *Runner) compare(ctx context.Context, claim outbox.Claim, t outbox.Ticket) (comparison, error) {
 	var other otherDecision
-	err := r.opt.DB.View(context.Background(), func(tx *store.Tx) (err error) {
+	err := r.opt.DB.View(context.Background(), func(tx *outbox.Tx) (err error) {
 		other, err = r.readOtherDecision(tx, t)
 		return err
 	})
@@ -74,25 +75,25 @@ func (r *Runner) compare(ctx context.Context, claim store.Claim, t store.Ticket)
 	if at == nil {
 		return comparison{}, nil
 	}
-	later := func(after time.Duration, last store.Why) comparison {
+	later := func(after time.Duration, last outbox.Why) comparison {
 		detail := "this file was restored: waits until " + at.remote.Name + " has said whether this order was decided the other way before; "
-		waits := store.NewWhy(detail, store.CauseWaits, "kind", "other_decision", "target", at.remote.Name)
-		why := followedBy(store.WordedFor(other.promoted, waits), last)
-		return comparison{waits: true, wait: store.Requeue{WaitMS: min(after, r.opt.RetryMax).Milliseconds()}.For(why)}
+		waits := outbox.NewWhy(detail, outbox.CauseWaits, "kind", "other_decision", "target", at.remote.Name)
+		why := followedBy(outbox.WordedFor(other.promoted, waits), last)
+		return comparison{waits: true, wait: outbox.Requeue{WaitMS: min(after, r.opt.RetryMax).Milliseconds()}.For(why)}
 	}
-	if other.targetState == store.TargetPaused || other.targetState == store.TargetHeld {
-		return later(compareAgain(t), store.NewWhy("it is "+other.targetState, store.CauseLookup, "kind", "target_halted", "state", other.targetState)), nil
+	if other.targetState == outbox.TargetPaused || other.targetState == outbox.TargetHeld {
+		return later(compareAgain(t), outbox.NewWhy("it is "+other.targetState, outbox.CauseLookup, "kind", "target_halted", "state", other.targetState)), nil
 	}
 	for _, o := range withLaterKeys(other.tickets) {
 		if at.noTimeLeft(ctx, claim) {
-			return later(time.Second, store.NewWhy("no time was left to ask", store.CauseLookup, "kind", "no_time")), nil
+			return later(time.Second, outbox.NewWhy("no time was left to ask", outbox.CauseLookup, "kind", "no_time")), nil
 		}
 		o.Key = at.remote.Client.Key(o)
 		a := at.lookup(ctx, o)
 		switch a.Knowledge {
-		case store.Found, store.FoundPending:
+		case outbox.Found, outbox.FoundPending:
 			return comparison{asked: true, found: true}, nil
-		case store.CouldNotAsk:
+		case outbox.CouldNotAsk:
 			return later(max(compareAgain(t), a.RetryAfter), a.Why()), nil
 		}
 	}
@@ -100,9 +101,9 @@ func (r *Runner) compare(ctx context.Context, claim store.Claim, t store.Ticket)
 }
 
 // withLaterKeys adds the keys that may have followed a refund's first.
-func withLaterKeys(others []store.Outgoing) []store.Outgoing {
+func withLaterKeys(others []outbox.Outgoing) []outbox.Outgoing {
 	o := others[0]
-	if o.LedgerType != store.LedgerRefund {
+	if o.LedgerType != outbox.LedgerRefund {
 		return others
 	}
 	for o.Retired < keyBudget {
@@ -113,9 +114,9 @@ func withLaterKeys(others []store.Outgoing) []store.Outgoing {
 }
 
 // laneToAsk is the lane that would have sent a ticket, if it can look it up; otherwise nil.
-func (r *Runner) laneToAsk(o store.Outgoing) *lane {
+func (r *Runner) laneToAsk(o outbox.Outgoing) *lane {
 	for _, l := range r.lanes {
-		if store.Family(l.remote.Name) != o.LedgerType || !l.remote.CanLookup {
+		if outbox.Family(l.remote.Name) != o.LedgerType || !l.remote.CanLookup {
 			continue
 		}
 		if l.remote.Serves == nil || l.remote.Serves(o.Refs()["gateway"]) {
@@ -127,7 +128,7 @@ func (r *Runner) laneToAsk(o store.Outgoing) *lane {
 
 // record puts back the claimed tickets of an order that must not leave now, and notes the result, which stops them if the
 // other decision was found.
-func (c comparison) record(tx *store.Tx, token string, tickets ...store.Ticket) error {
+func (c comparison) record(tx *outbox.Tx, token string, tickets ...outbox.Ticket) error {
 	if !c.letsGo() {
 		for _, t := range tickets {
 			if _, err := tx.Requeue(token, t.ID, c.wait); err != nil {
@@ -138,7 +139,7 @@ func (c comparison) record(tx *store.Tx, token string, tickets ...store.Ticket) 
 	if !c.asked {
 		return nil
 	}
-	return shopOf(tx).Compared(tickets[0].AggregateID, c.found)
+	return shop.In(tx).Compared(tickets[0].AggregateID, c.found)
 }
 
 // askForOtherDecision runs before a job's first send in a restored file. It puts the ticket back unless it may leave.
@@ -151,7 +152,7 @@ func (l *lane) askForOtherDecision(ctx context.Context, j *job) *end {
 	if !c.isNews() {
 		return nil
 	}
-	err = l.write(j, func(tx *store.Tx) error { return c.record(tx, j.claim.Token, j.ticket) })
+	err = l.write(j, func(tx *outbox.Tx) error { return c.record(tx, j.claim.Token, j.ticket) })
 	if err != nil {
 		return putBack.with(err)
 	}
@@ -162,7 +163,7 @@ func (l *lane) askForOtherDecision(ctx context.Context, j *job) *end {
 }
 
 // compareLocal does the same for a claim of simulated effects, and returns the tickets that may be carried out.
-func (r *Runner) compareLocal(ctx context.Context, claim store.Claim) []store.Ticket {
+func (r *Runner) compareLocal(ctx context.Context, claim outbox.Claim) []outbox.Ticket {
 	if len(claim.Tickets) == 0 {
 		return claim.Tickets
 	}
@@ -187,15 +188,15 @@ func (r *Runner) compareLocal(ctx context.Context, claim store.Claim) []store.Ti
 			heldBack[t.ID] = !mayGo
 		}
 	}
-	return slices.DeleteFunc(claim.Tickets, func(t store.Ticket) bool { return heldBack[t.ID] })
+	return slices.DeleteFunc(claim.Tickets, func(t outbox.Ticket) bool { return heldBack[t.ID] })
 }
 
 // decisionsAmong groups the lines and refunds among some tickets by order. The orders keep their sequence.
-func decisionsAmong(tickets []store.Ticket) [][]store.Ticket {
-	var groups [][]store.Ticket
+func decisionsAmong(tickets []outbox.Ticket) [][]outbox.Ticket {
+	var groups [][]outbox.Ticket
 	place := map[string]int{} // of each order in groups
 	for _, t := range tickets {
-		if t.EffectType != store.TicketInventorySync && t.EffectType != store.TicketIssueRefund {
+		if t.EffectType != outbox.TicketInventorySync && t.EffectType != outbox.TicketIssueRefund {
 			continue
 		}
 		if _, known := place[t.AggregateID]; !known {
@@ -209,7 +210,7 @@ func decisionsAmong(tickets []store.Ticket) [][]store.Ticket {
 }
 
 // compareAndRecord compares for the claimed tickets of one order. It returns the comparison even if that could not be recorded.
-func (r *Runner) compareAndRecord(ctx context.Context, claim store.Claim, tickets []store.Ticket) (comparison, error) {
+func (r *Runner) compareAndRecord(ctx context.Context, claim outbox.Claim, tickets []outbox.Ticket) (comparison, error) {
 	c, err := r.compare(ctx, claim, tickets[0])
 	if err != nil {
 		return c, err
@@ -217,14 +218,14 @@ func (r *Runner) compareAndRecord(ctx context.Context, claim store.Claim, ticket
 	if !c.isNews() {
 		return c, nil
 	}
-	err = r.opt.DB.Update(context.Background(), func(tx *store.Tx) error { return c.record(tx, claim.Token, tickets...) })
+	err = r.opt.DB.Update(context.Background(), func(tx *outbox.Tx) error { return c.record(tx, claim.Token, tickets...) })
 	return c, err
 }
 
 // mayBeRestored is false if the file has surely had no epoch.
 func (r *Runner) mayBeRestored() bool {
-	var epoch store.Epoch
-	err := r.opt.DB.View(context.Background(), func(tx *store.Tx) (err error) {
+	var epoch outbox.Epoch
+	err := r.opt.DB.View(context.Background(), func(tx *outbox.Tx) (err error) {
 		epoch, err = tx.Epoch()
 		return err
 	})

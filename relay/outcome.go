@@ -4,18 +4,18 @@ import (
 	"log/slog"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // The outcomes of one try at a ticket, as the log and Observer.Settled name them.
 const (
-	outcomeDone        = string(store.Done)
-	outcomeAlreadyDone = string(store.AlreadyDone)
-	outcomeTooLate     = string(store.TooLate)
-	outcomeLost        = string(store.Lost)
+	outcomeDone        = string(outbox.Done)
+	outcomeAlreadyDone = string(outbox.AlreadyDone)
+	outcomeTooLate     = string(outbox.TooLate)
+	outcomeLost        = string(outbox.Lost)
 
-	outcomeReview = store.StatusReview
-	outcomeDead   = store.StatusDead
+	outcomeReview = outbox.StatusReview
+	outcomeDead   = outbox.StatusDead
 
 	// After these the ticket is pending again.
 	outcomeRetried  = "retried"
@@ -38,7 +38,7 @@ func orLost(ours bool, outcome string) string {
 }
 
 // ticketAttrs are the fields with which each line "ticket" of the log begins.
-func ticketAttrs(t *store.Ticket, outcome string, took time.Duration) []slog.Attr {
+func ticketAttrs(t *outbox.Ticket, outcome string, took time.Duration) []slog.Attr {
 	return []slog.Attr{
 		slog.Int64("id", t.ID), slog.String("order_id", t.AggregateID), slog.String("effect", t.EffectType), slog.String("key", t.Key),
 		slog.Int64("attempt", t.Attempts), slog.String("outcome", outcome), slog.Duration("took", took),

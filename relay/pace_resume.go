@@ -6,7 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
 )
 
 // resumePace counts the requests of earlier processes as turns, before the lane takes its first. Otherwise each restart
@@ -20,11 +21,11 @@ func (l *lane) resumePace(ctx context.Context) error {
 		lag = longestQueued
 	}
 	var ages []time.Duration
-	err := l.r.opt.DB.View(ctx, func(tx *store.Tx) (err error) {
+	err := l.r.opt.DB.View(ctx, func(tx *outbox.Tx) (err error) {
 		ages, err = tx.RecentRequests(l.remote.Name, l.pace.window+lag, l.pace.burst)
 		return err
 	})
-	if store.IsDamage(err) { // a bad page must not stop the lane, and the rate is kept if every turn counts as just taken
+	if db.IsDamage(err) { // a bad page must not stop the lane, and the rate is kept if every turn counts as just taken
 		l.pace.resume(make([]time.Duration, l.pace.burst))
 		return nil
 	}

@@ -8,8 +8,9 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
 )
 
 // The first process uses three of four turns. The second has the one that is left, and each other when its window is over.
@@ -73,26 +74,26 @@ func TestBadPageOfAttemptsStopsNoLane(t *testing.T) {
 }
 
 // withoutFirstPageOf closes a file, wipes the page with a table's oldest rows, and opens it again.
-func withoutFirstPageOf(t *testing.T, db *store.DB, table string) *store.DB {
+func withoutFirstPageOf(t *testing.T, database *store.DB, table string) *store.DB {
 	t.Helper()
-	client := storetest.Client(t, db.Path())
+	client := storetest.Client(t, database.Path())
 	var offset, size int
 	err := client.QueryRow(`SELECT pgoffset, pgsize FROM dbstat WHERE name = $1 AND pagetype = 'leaf' ORDER BY path LIMIT 1`, table).Scan(&offset, &size)
-	if err := errors.Join(err, client.Close(), db.Close()); err != nil {
+	if err := errors.Join(err, client.Close(), database.Close()); err != nil {
 		t.Fatal(err)
 	}
-	file, err := os.ReadFile(db.Path())
+	file, err := os.ReadFile(database.Path())
 	if err != nil {
 		t.Fatal(err)
 	}
 	clear(file[offset : offset+size])
-	if err := os.WriteFile(db.Path(), file, 0o600); err != nil {
+	if err := os.WriteFile(database.Path(), file, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	db, err = storetest.Open(t, db.Path(), store.Options{Boot: fakeBoot, Synchronous: "OFF"})
+	database, err = storetest.Open(t, database.Path(), db.Options{Boot: fakeBoot, Synchronous: "OFF"})
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { _ = db.Close() })
-	return db
+	t.Cleanup(func() { _ = database.Close() })
+	return database
 }

@@ -5,7 +5,7 @@ import (
 	"context"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
 	"comanda/store/wake"
 )
 
@@ -65,14 +65,14 @@ func (w *rateWatch) look(ctx context.Context, waited bool) error {
 	}
 	l := w.lane
 	var holds, markIsFresh bool
-	err := l.r.opt.DB.View(ctx, func(tx *store.Tx) error {
+	err := l.r.opt.DB.View(ctx, func(tx *outbox.Tx) error {
 		target, err := tx.Target(l.remote.Name)
 		if err != nil {
 			return err
 		}
 		outlook, err := tx.Outlook(l.scope(), l.r.targetOf)
 		// The probes of a failing target wait for turns too, but its tickets would go no sooner at a higher rate.
-		holds = outlook.Due && target.State(tx.Now()) == store.TargetUp
+		holds = outlook.Due && target.State(tx.Now()) == outbox.TargetUp
 		markIsFresh = target.HeldByRate(tx.Now()+2*latestRateLook.Milliseconds()) != "" // it outlasts the next look
 		return err
 	})
@@ -101,7 +101,7 @@ func (w *rateWatch) unmark(ctx context.Context) error {
 }
 
 func (w *rateWatch) mark(ctx context.Context, setting string) error {
-	err := w.lane.r.opt.DB.Update(ctx, func(tx *store.Tx) error { return tx.NoteHeldByRate(w.lane.remote.Name, setting) })
+	err := w.lane.r.opt.DB.Update(ctx, func(tx *outbox.Tx) error { return tx.NoteHeldByRate(w.lane.remote.Name, setting) })
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,9 @@ import (
 
 	"comanda/relay/internal/background"
 	"comanda/schema/schedule"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 	"comanda/store/wake"
 )
 
@@ -35,7 +37,7 @@ func newPeriodicEntries(names []string) periodicEntries {
 
 // periodicEntry caches what follows from an entry's row, so that one entry's slot does not make all others compute theirs.
 type periodicEntry struct {
-	row      store.Schedule
+	row      runs.Schedule
 	zone     *time.Location
 	schedule cron.Schedule
 
@@ -43,7 +45,7 @@ type periodicEntry struct {
 }
 
 // follow takes the entry's current row, which another process may have changed.
-func (e *periodicEntry) follow(row store.Schedule) error {
+func (e *periodicEntry) follow(row runs.Schedule) error {
 	if row == e.row {
 		return nil
 	}
@@ -60,7 +62,7 @@ func (e *periodicEntry) follow(row store.Schedule) error {
 }
 
 // NextSlot is the first slot of a schedule after a time, or the zero time.
-func NextSlot(s store.Schedule, after time.Time) (time.Time, error) {
+func NextSlot(s runs.Schedule, after time.Time) (time.Time, error) {
 	var e periodicEntry
 	if err := e.follow(s); err != nil {
 		return time.Time{}, err
@@ -93,10 +95,10 @@ func (r *Runner) addPeriodic(ctx context.Context) (nextIn time.Duration, err err
 	}
 	r.periodic.turn.Lock()
 	defer r.periodic.turn.Unlock()
-	var schedules []store.Schedule
+	var schedules []runs.Schedule
 	var paused bool
-	err = r.opt.DB.View(ctx, func(tx *store.Tx) error {
-		return tx.Together(store.Into(&paused, tx.Paused), store.Into(&schedules, runsOf(tx).Schedules))
+	err = r.opt.DB.View(ctx, func(tx *outbox.Tx) error {
+		return tx.Together(db.Into(&paused, tx.Paused), db.Into(&schedules, runs.In(tx).Schedules))
 	})
 	if err != nil {
 		return 0, err
@@ -122,7 +124,7 @@ func (r *Runner) addPeriodic(ctx context.Context) (nextIn time.Duration, err err
 }
 
 // serve adds the ticket of a schedule's latest slot, unless that was served, and returns the time until the next one.
-func (r *Runner) serve(ctx context.Context, s store.Schedule, e *periodicEntry) (nextIn time.Duration, err error) {
+func (r *Runner) serve(ctx context.Context, s runs.Schedule, e *periodicEntry) (nextIn time.Duration, err error) {
 	if err := e.follow(s); err != nil {
 		return 0, err
 	}
@@ -138,8 +140,8 @@ func (r *Runner) serve(ctx context.Context, s store.Schedule, e *periodicEntry) 
 	clockWasAhead := served.After(now.Add(time.Minute))
 	if !slot.IsZero() || clockWasAhead {
 		var isOurs, overlaps bool
-		err = r.opt.DB.Update(ctx, func(tx *store.Tx) (err error) {
-			isOurs, overlaps, err = runsOf(tx).ServeSchedule(s, now, slot)
+		err = r.opt.DB.Update(ctx, func(tx *outbox.Tx) (err error) {
+			isOurs, overlaps, err = runs.In(tx).ServeSchedule(s, now, slot)
 			return err
 		})
 		if err != nil {

@@ -8,6 +8,9 @@ import (
 	"comanda/relay/internal/background"
 	"comanda/relay/internal/planner"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+	"comanda/store/shop"
 )
 
 func newPlanner(r *Runner) *planner.Planner {
@@ -35,12 +38,12 @@ func (r *Runner) drainPlanner(ctx context.Context, sum *tallies) error {
 // plannersRelay implements planner.Relay, where its methods are documented.
 type plannersRelay struct{ r *Runner }
 
-func (p plannersRelay) NewRequest(limit int) (want store.ClaimRequest, drop func()) {
+func (p plannersRelay) NewRequest(limit int) (want outbox.ClaimRequest, drop func()) {
 	want = p.r.newRequest(limit)
 	return want, func() { p.r.watch.Drop(want.Token) }
 }
 
-func (p plannersRelay) Claim(ctx context.Context, want store.ClaimRequest) (store.Claim, error) {
+func (p plannersRelay) Claim(ctx context.Context, want outbox.ClaimRequest) (outbox.Claim, error) {
 	return p.r.freeAndClaim(ctx, want)
 }
 
@@ -48,22 +51,22 @@ func (p plannersRelay) SyncAppDB(ctx context.Context) (readFrom int64, err error
 	return p.r.syncAppDB(ctx)
 }
 
-func (p plannersRelay) WaitForAppDB() store.Requeue { return p.r.waitForAppDB() }
+func (p plannersRelay) WaitForAppDB() outbox.Requeue { return p.r.waitForAppDB() }
 
 func (p plannersRelay) HasBacklog() bool {
 	return slices.ContainsFunc(p.r.lanes, func(l *lane) bool { return l.standingBacklog() != nil })
 }
 
 // Admit has a rule's ticket meet the shop's gate, as it would before a send.
-func (plannersRelay) Admit(tx *store.Tx, token string, t store.Ticket) (mayStart bool, err error) {
-	why, err := shopOf(tx).AskGate(t)
+func (plannersRelay) Admit(tx *outbox.Tx, token string, t outbox.Ticket) (mayStart bool, err error) {
+	why, err := shop.In(tx).AskGate(t)
 	if err != nil {
 		return false, err
 	}
-	if why == (store.Why{}) {
+	if why == (outbox.Why{}) {
 		return true, nil
 	}
-	_, err = shopOf(tx).StopFor(token, t, why)
+	_, err = shop.In(tx).StopFor(token, t, why)
 	return false, err
 }
 
@@ -71,10 +74,10 @@ func (p plannersRelay) CheckPayload(effect, payload string) error {
 	return p.r.checkPayload(effect, payload)
 }
 
-func (p plannersRelay) StorePlans(ctx context.Context, planned ...store.PlannedRun) error {
-	var stored []store.PlannedRun
-	storePlans := func(tx *store.Tx) (err error) {
-		stored, err = runsOf(tx).StorePlans(planned)
+func (p plannersRelay) StorePlans(ctx context.Context, planned ...runs.PlannedRun) error {
+	var stored []runs.PlannedRun
+	storePlans := func(tx *outbox.Tx) (err error) {
+		stored, err = runs.In(tx).StorePlans(planned)
 		return err
 	}
 	shared, err := p.r.storeWithClaim(ctx, planned, storePlans)
@@ -98,7 +101,7 @@ func (p plannersRelay) StorePlans(ctx context.Context, planned ...store.PlannedR
 // newSteps counts the steps that some plans add, by effect.
 type newSteps struct{ due, delayed map[string]int }
 
-func newStepsOf(plans []store.PlannedRun) newSteps {
+func newStepsOf(plans []runs.PlannedRun) newSteps {
 	steps := newSteps{due: map[string]int{}, delayed: map[string]int{}}
 	for _, run := range plans {
 		for _, t := range run.Plan.Add {

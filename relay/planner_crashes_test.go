@@ -8,9 +8,12 @@ import (
 
 	"comanda/schema/workflow"
 	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // deadlyPlanVar gives a child process the database for planUnlessKilled.
@@ -18,7 +21,7 @@ const deadlyPlanVar = "RELAY_TEST_DEADLY_PLAN"
 
 // planUnlessKilled plans the due runs. The payload 13 kills the process in the middle of its plan.
 func planUnlessKilled(ctx context.Context, path string) error {
-	db, err := store.Open(ctx, path, store.Options{Readers: 1, Synchronous: "OFF"})
+	db, err := store.Open(ctx, path, db.Options{Readers: 1, Synchronous: "OFF"})
 	if err != nil {
 		return err
 	}
@@ -47,10 +50,10 @@ func TestPlanThatKillsTheProcess(t *testing.T) {
 		return
 	}
 	testrun.Slow(t, "starts several processes")
-	f := flows{&picky{T: t, db: storetest.New(t, store.Options{Synchronous: "OFF"})}}
+	f := flows{&picky{T: t, db: storetest.New(t, db.Options{Synchronous: "OFF"})}}
 	markReal(t, f.db, "test")
-	write(t, f.db, func(tx *store.Tx) error {
-		return tx.SetWorkflows([]workflow.Definition{{Name: "flow", Steps: counting}}, "test")
+	write(t, f.db, func(tx *outbox.Tx) error {
+		return runs.In(tx).SetWorkflows([]workflow.Definition{{Name: "flow", Steps: counting}}, "test")
 	})
 	f.begin("before", 1)
 	f.begin("deadly", 13)

@@ -12,8 +12,11 @@ import (
 	"time"
 
 	"comanda/schema/workflow"
-	"comanda/store"
-	"comanda/store/pgtest"
+	"comanda/store/lab/pgtest"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+	"comanda/store/shop"
 )
 
 // flows is a running relay with four workers and the workflow "flow", whose steps use the effect "test". A request takes a second.
@@ -26,8 +29,8 @@ func withFlow(t *testing.T, steps []workflow.Step, change func(*testing.T, *Opti
 		f := flows{picky: &picky{T: t, db: openRemote(t, "test"), g: newGateway(), healthyTakes: time.Second}}
 		defer f.db.Jobs().Listening()()
 		f.g.set(f.answer)
-		write(t, f.db, func(tx *store.Tx) error {
-			return tx.SetWorkflows([]workflow.Definition{{Name: "flow", Steps: steps}}, "test")
+		write(t, f.db, func(tx *outbox.Tx) error {
+			return runs.In(tx).SetWorkflows([]workflow.Definition{{Name: "flow", Steps: steps}}, "test")
 		})
 		remote := remoteOf(f.g)
 		remote.Concurrency = 4
@@ -44,8 +47,8 @@ func withFlow(t *testing.T, steps []workflow.Step, change func(*testing.T, *Opti
 }
 
 func (f flows) begin(key string, input any) {
-	write(f.T, f.db, func(tx *store.Tx) error {
-		_, err := tx.InsertTickets(store.NewTicket{OrderID: key, EffectType: "flow", Payload: fmt.Sprint(input), Key: key})
+	write(f.T, f.db, func(tx *outbox.Tx) error {
+		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: key, EffectType: "flow", Payload: fmt.Sprint(input), Key: key})
 		return err
 	})
 }
@@ -54,9 +57,9 @@ func (f flows) begin(key string, input any) {
 func (f flows) wantAfter(wait time.Duration, key, want string) {
 	f.Helper()
 	time.Sleep(wait)
-	var run store.Run
-	err := f.db.View(f.Context(), func(tx *store.Tx) (err error) {
-		run, err = tx.RunByKey(key)
+	var run runs.Run
+	err := f.db.View(f.Context(), func(tx *outbox.Tx) (err error) {
+		run, err = runs.In(tx).RunByKey(key)
 		return err
 	})
 	if err != nil {
@@ -69,8 +72,8 @@ func (f flows) wantAfter(wait time.Duration, key, want string) {
 }
 
 func (f flows) actOnFirstRun(do string) {
-	write(f.T, f.db, func(tx *store.Tx) error {
-		_, err := tx.ActOnRun(1, store.RunAct{Do: do, Who: "test"})
+	write(f.T, f.db, func(tx *outbox.Tx) error {
+		_, err := runs.In(tx).ActOnRun(1, runs.RunAct{Do: do, Who: "test"})
 		return err
 	})
 }
@@ -89,8 +92,8 @@ func (f flows) wantSentOnce(want int) {
 }
 
 // failFirst gives the first n requests a reply.
-func (f flows) failFirst(n int, reply store.Reply) {
-	f.g.set(func(ctx context.Context, l store.Letter) store.Reply {
+func (f flows) failFirst(n int, reply outbox.Reply) {
+	f.g.set(func(ctx context.Context, l outbox.Letter) outbox.Reply {
 		sent, _ := f.sends()
 		if len(sent) <= n {
 			return reply
@@ -122,7 +125,7 @@ func TestCancellationInTheMiddleOfAWindow(t *testing.T) {
 	withFlow(t, fanOut(2, "test"), nil, func(f flows) {
 		f.begin("run", 20)
 		time.Sleep(2*time.Second + halfASecond)
-		f.actOnFirstRun(store.RunCancel)
+		f.actOnFirstRun(runs.RunCancel)
 		f.wantAfter(5*time.Second, "run", "cancelled")
 		f.wantSentOnce(6 + 6)
 		if f.mostAtOnce() != 2 {
@@ -134,7 +137,7 @@ func TestCancellationInTheMiddleOfAWindow(t *testing.T) {
 func TestElementInBackoffCountsOnlyTowardsParallel(t *testing.T) {
 	for parallel, want := range map[int]int{0: 20, 3: 3, 12: 12} {
 		withFlow(t, fanOut(parallel, ""), nil, func(f flows) {
-			f.failFirst(want, store.Reply{Evidence: store.NotYet, Later: time.Minute})
+			f.failFirst(want, outbox.Reply{Evidence: outbox.NotYet, Later: time.Minute})
 			f.begin("run", 20)
 			time.Sleep(30 * time.Second)
 			sent, _ := f.sends()
@@ -148,12 +151,12 @@ func TestElementInBackoffCountsOnlyTowardsParallel(t *testing.T) {
 
 func TestRetriedElementsKeepToParallel(t *testing.T) {
 	withFlow(t, fanOut(1, ""), nil, func(f flows) {
-		f.failFirst(3, store.Reply{Evidence: store.Rejected, Status: 422, Final: true})
+		f.failFirst(3, outbox.Reply{Evidence: outbox.Rejected, Status: 422, Final: true})
 		f.begin("run", 6)
 		f.wantAfter(time.Second+halfASecond, "run", "running refused")
 		for id := int64(2); id <= 4; id++ {
-			write(f.T, f.db, func(tx *store.Tx) error {
-				_, err := tx.Act(id, store.TicketAct{Do: store.ActRetry, Who: "test"})
+			write(f.T, f.db, func(tx *outbox.Tx) error {
+				_, err := shop.Operator(tx).Act(id, operator.TicketAct{Do: outbox.ActRetry, Who: "test"})
 				return err
 			})
 		}
@@ -190,7 +193,7 @@ func TestSlowPlanRunsBesideTheOthers(t *testing.T) {
 		time.Sleep(time.Second)
 		f.begin("small", 1)
 		f.wantAfter(2*time.Second, "small", "completed")
-		f.actOnFirstRun(store.RunCancel)
+		f.actOnFirstRun(runs.RunCancel)
 		f.wantAfter(2*time.Second, "cancelled", "cancelled")
 		f.wantAfter(5*time.Minute, "large", "completed")
 		f.wantSentOnce(2)
@@ -210,7 +213,7 @@ func TestPanicInAPlanStopsOnlyItsRun(t *testing.T) {
 		f.wantAfter(2*time.Second, "good", "completed")
 		f.wantAfter(0, "bad", "running crashes")
 		isFixed.Store(true)
-		f.actOnFirstRun(store.RunContinue)
+		f.actOnFirstRun(runs.RunContinue)
 		f.wantAfter(3*time.Second, "bad", "completed")
 	})
 }
@@ -232,7 +235,7 @@ func TestIdleEffectsAndWorkflowsCostNothing(t *testing.T) {
 				definitions = append(definitions, workflow.Definition{Name: name, Steps: counting})
 			}
 			markReal(t, o.DB, names...)
-			write(t, o.DB, func(tx *store.Tx) error { return tx.SetWorkflows(definitions, "test") })
+			write(t, o.DB, func(tx *outbox.Tx) error { return runs.In(tx).SetWorkflows(definitions, "test") })
 		}
 		withFlow(t, counting, addIdle, func(f flows) {
 			f.begin("first", 1)

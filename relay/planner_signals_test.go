@@ -6,7 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/outbox/form"
 )
 
 func TestSignalDataIsCheckedOutsideTheWriteLock(t *testing.T) {
@@ -14,7 +15,7 @@ func TestSignalDataIsCheckedOutsideTheWriteLock(t *testing.T) {
 	r := newRunner(t, db, nil, addWorkflow(t, db), func(o *Options) {
 		o.CheckSignal = func(_, _ string, data []byte) error {
 			written := make(chan error, 1)
-			go func() { written <- db.Update(context.Background(), func(*store.Tx) error { return nil }) }()
+			go func() { written <- db.Update(context.Background(), func(*outbox.Tx) error { return nil }) }()
 			select {
 			case <-written:
 			case <-time.After(30 * time.Second):
@@ -29,17 +30,17 @@ func TestSignalDataIsCheckedOutsideTheWriteLock(t *testing.T) {
 			return nil
 		}
 	})
-	signal := func(key, data string) store.NewTicket {
+	signal := func(key, data string) outbox.NewTicket {
 		payload := `{"run":"flow:1","signal":"paid","data":` + data + `}`
-		return store.NewTicket{OrderID: "A", EffectType: store.TicketSignal, Key: key, Payload: payload}
+		return outbox.NewTicket{OrderID: "A", EffectType: form.TicketSignal, Key: key, Payload: payload}
 	}
-	write(t, db, func(tx *store.Tx) error {
+	write(t, db, func(tx *outbox.Tx) error {
 		_, err := tx.InsertTickets(signal("bad", `"one"`), signal("good", "1"))
 		return err
 	})
 	planOnce(t, r, 0)
 	bad, good := ticket(t, db, 1), ticket(t, db, 2)
-	if bad.Status != store.StatusReview || good.Cause.Code != "signal_kept" {
+	if bad.Status != outbox.StatusReview || good.Cause.Code != "signal_kept" {
 		t.Errorf("the bad signal is %s, and the good one has the cause %s", bad.Status, good.Cause.Code)
 	}
 }

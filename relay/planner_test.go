@@ -9,6 +9,8 @@ import (
 	"comanda/relay/internal/planner"
 	"comanda/schema/workflow"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // addWorkflow stores the workflow "flow", and returns the option that lets a runner start its runs. Its second step sends the
@@ -20,7 +22,7 @@ func addWorkflow(t *testing.T, db *store.DB) func(*Options) {
 		{Name: "second", Effect: "test", After: []string{"first"}, Payload: "{got: .steps.first}"},
 		{Name: "third", Effect: "test", After: []string{"second"}, Delay: "300ms"},
 	}}
-	err := db.Update(t.Context(), func(tx *store.Tx) error { return tx.SetWorkflows([]workflow.Definition{flow}, "test") })
+	err := db.Update(t.Context(), func(tx *outbox.Tx) error { return runs.In(tx).SetWorkflows([]workflow.Definition{flow}, "test") })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -30,12 +32,12 @@ func addWorkflow(t *testing.T, db *store.DB) func(*Options) {
 // putRuns adds the tickets that start n runs, each with an aggregate of its own.
 func putRuns(t *testing.T, db *store.DB, prefix string, n int) {
 	t.Helper()
-	var tickets []store.NewTicket
+	var tickets []outbox.NewTicket
 	for i := range n {
 		name := fmt.Sprint(prefix, i)
-		tickets = append(tickets, store.NewTicket{OrderID: name, EffectType: "flow", Payload: "{}", Key: "flow:" + name})
+		tickets = append(tickets, outbox.NewTicket{OrderID: name, EffectType: "flow", Payload: "{}", Key: "flow:" + name})
 	}
-	err := db.Update(t.Context(), func(tx *store.Tx) error {
+	err := db.Update(t.Context(), func(tx *outbox.Tx) error {
 		_, err := tx.InsertTickets(tickets...)
 		return err
 	})
@@ -104,7 +106,7 @@ func TestBatchOfStepsCostsNoStatementForEachRun(t *testing.T) {
 	s.ask(sqlWatchWrites)
 
 	want := r.newRequest(runs)
-	want.Scope = store.RealTarget("flow", store.InWorkflow)
+	want.Scope = outbox.RealTarget("flow", outbox.InWorkflow)
 	claim, err := s.db.Claim(t.Context(), want)
 	if err != nil {
 		t.Fatal(err)

@@ -7,7 +7,8 @@ import (
 	"time"
 
 	"comanda/relay/internal/background"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 	"comanda/store/wake"
 )
 
@@ -31,7 +32,7 @@ type recheckedGateway struct {
 func newRechecker(r *Runner) *rechecker {
 	k := &rechecker{r: r}
 	for _, l := range r.lanes {
-		if store.Family(l.remote.Name) == store.LedgerRefund {
+		if outbox.Family(l.remote.Name) == outbox.LedgerRefund {
 			k.gateways = append(k.gateways, &recheckedGateway{lane: l})
 		}
 	}
@@ -79,7 +80,7 @@ func (k *rechecker) pass(ctx context.Context, clockWasSet bool) (wake.Next, erro
 	defer k.running.Unlock()
 	var next wake.Next
 	var due bool
-	err := k.r.opt.DB.View(ctx, func(tx *store.Tx) (err error) {
+	err := k.r.opt.DB.View(ctx, func(tx *outbox.Tx) (err error) {
 		next, due, err = k.outlook(tx, clockWasSet)
 		return err
 	})
@@ -90,7 +91,7 @@ func (k *rechecker) pass(ctx context.Context, clockWasSet bool) (wake.Next, erro
 		return next, nil
 	}
 	var c recheck
-	err = k.r.opt.DB.Update(ctx, func(tx *store.Tx) (err error) {
+	err = k.r.opt.DB.Update(ctx, func(tx *outbox.Tx) (err error) {
 		c, err = k.take(tx)
 		return err
 	})
@@ -107,8 +108,8 @@ func (k *rechecker) pass(ctx context.Context, clockWasSet bool) (wake.Next, erro
 }
 
 // outlook reports whether a check is due and some gateway takes one, or else when that may be so. It only reads.
-func (k *rechecker) outlook(tx *store.Tx, clockWasSet bool) (next wake.Next, due bool, err error) {
-	wait, planned, err := shopOf(tx).NextRecheckIn()
+func (k *rechecker) outlook(tx *outbox.Tx, clockWasSet bool) (next wake.Next, due bool, err error) {
+	wait, planned, err := shop.In(tx).NextRecheckIn()
 	if err != nil {
 		return next, false, err
 	}
@@ -121,7 +122,7 @@ func (k *rechecker) outlook(tx *store.Tx, clockWasSet bool) (next wake.Next, due
 	if wait > 0 {
 		return wake.In(wait), false, nil
 	}
-	soonest := store.LongestRecheckWait
+	soonest := shop.LongestRecheckWait
 	for _, g := range k.gateways {
 		closed, err := g.closedFor(tx)
 		if err != nil {
@@ -133,7 +134,7 @@ func (k *rechecker) outlook(tx *store.Tx, clockWasSet bool) (next wake.Next, due
 }
 
 // closedFor is how long the gateway takes no check, or 0. A pause ends by a commit, which wakes the rechecker.
-func (g *recheckedGateway) closedFor(tx *store.Tx) (time.Duration, error) {
+func (g *recheckedGateway) closedFor(tx *outbox.Tx) (time.Duration, error) {
 	allPaused, err := tx.Paused()
 	if err != nil {
 		return 0, err
@@ -149,7 +150,7 @@ func (g *recheckedGateway) closedFor(tx *store.Tx) (time.Duration, error) {
 	if err != nil {
 		return 0, err
 	}
-	if tickets.Halted != store.NotHalted {
+	if tickets.Halted != outbox.NotHalted {
 		return max(tickets.NextIn, closedGatewayWait), nil
 	}
 	sending := tickets.Due || len(g.workers) > 0
@@ -162,7 +163,7 @@ func (g *recheckedGateway) closedFor(tx *store.Tx) (time.Duration, error) {
 
 // recheck is a check that this relay has taken.
 type recheck struct {
-	store.Recheck
+	shop.Recheck
 	asks       []ask         // none if it needs no request
 	canFailFor time.Duration // the age at which its round ends
 	pendingFor time.Duration // how long a refund may be pending before a person is told
@@ -172,8 +173,8 @@ type recheck struct {
 
 // take takes the check that is due, if there is one, and returns the requests that it needs. The check counts as missed
 // from here on. So no other relay makes it meanwhile, and it is made again if this process dies.
-func (k *rechecker) take(tx *store.Tx) (c recheck, err error) {
-	stored, due, err := shopOf(tx).DueRecheck()
+func (k *rechecker) take(tx *outbox.Tx) (c recheck, err error) {
+	stored, due, err := shop.In(tx).DueRecheck()
 	if err != nil {
 		return c, err
 	}
@@ -195,19 +196,19 @@ func (k *rechecker) take(tx *store.Tx) (c recheck, err error) {
 			return c, err
 		}
 		if closed >= busyGatewayWait {
-			return recheck{}, shopOf(tx).MoveRecheck(stored, min(max(closed, shortestAside), closedGatewayWait))
+			return recheck{}, shop.In(tx).MoveRecheck(stored, min(max(closed, shortestAside), closedGatewayWait))
 		}
 		if closed > 0 {
 			return recheck{startsIn: closed}, nil
 		}
 	}
 	c.Misses++
-	return c, shopOf(tx).MoveRecheck(c.Recheck, waitAfterMisses(c.Misses))
+	return c, shop.In(tx).MoveRecheck(c.Recheck, waitAfterMisses(c.Misses))
 }
 
 // plan chooses the requests of a check. A refund whose failure a webhook would tell is asked about only at the end, in
 // case that one webhook was lost.
-func (k *rechecker) plan(stored store.Recheck) recheck {
+func (k *rechecker) plan(stored shop.Recheck) recheck {
 	c := recheck{Recheck: stored}
 	var possible []ask
 	for _, refund := range stored.Refunds {
@@ -238,32 +239,32 @@ func (k *rechecker) gatewayOf(refs map[string]string) *recheckedGateway {
 }
 
 // giveUp ends a round whose refunds may have failed unnoticed, and tells a person.
-func (c recheck) giveUp(tx *store.Tx) error {
+func (c recheck) giveUp(tx *outbox.Tx) error {
 	const stillPending = false
-	if err := shopOf(tx).AskOfRecheck(c.Recheck, stillPending); err != nil {
+	if err := shop.In(tx).AskOfRecheck(c.Recheck, stillPending); err != nil {
 		return err
 	}
-	return shopOf(tx).EndRechecks(c.Recheck)
+	return shop.In(tx).EndRechecks(c.Recheck)
 }
 
 // advance plans the next check after one that is complete and has found nothing pending, or ends the round.
-func (c recheck) advance(tx *store.Tx) error {
+func (c recheck) advance(tx *outbox.Tx) error {
 	next := c.Recheck
 	next.Misses = 0
 	switch {
 	case c.canFailFor == 0:
-		return shopOf(tx).EndRechecks(next)
+		return shop.In(tx).EndRechecks(next)
 	case c.Pending > 0: // a refund has just ended, and can fail for as long as a new one
 		next.Pending = 0
 		next.Age = nextRecheckAge(0, c.canFailFor)
-		return shopOf(tx).MoveRecheck(next, next.Age)
+		return shop.In(tx).MoveRecheck(next, next.Age)
 	case c.Untimely: // its wait may not have passed, so it is made once more
-		return shopOf(tx).MoveRecheck(next, min(c.Age, store.LongestRecheckWait))
+		return shop.In(tx).MoveRecheck(next, min(c.Age, shop.LongestRecheckWait))
 	case c.Age >= c.canFailFor:
-		return shopOf(tx).EndRechecks(next)
+		return shop.In(tx).EndRechecks(next)
 	}
 	next.Age = nextRecheckAge(c.Age, c.canFailFor)
-	return shopOf(tx).MoveRecheck(next, next.Age-c.Age)
+	return shop.In(tx).MoveRecheck(next, next.Age-c.Age)
 }
 
 // carryOut makes a check's requests, and books what they bring. The check stays a miss unless each got a usable answer.
@@ -285,7 +286,7 @@ func (k *rechecker) carryOut(ctx context.Context, c recheck) error {
 			break
 		}
 	}
-	return k.r.opt.DB.Update(ctx, func(tx *store.Tx) error {
+	return k.r.opt.DB.Update(ctx, func(tx *outbox.Tx) error {
 		for i, got := range answers {
 			if err := c.asks[i].book(tx, got); err != nil {
 				return err

@@ -6,13 +6,14 @@ import (
 	"time"
 
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // ask is one question of a check: for the list of a refund's payment, or else for the refund itself.
 type ask struct {
 	gateway *recheckedGateway
-	refund  store.StandingRefund
+	refund  shop.StandingRefund
 }
 
 // sharesList reports whether one list answers both questions.
@@ -30,7 +31,7 @@ type answer struct {
 	denied     bool // the token may not read refunds
 	listed     bool // the gateway's list was read whole
 
-	found store.Knowledge // by a lookup
+	found outbox.Knowledge // by a lookup
 }
 
 func (a ask) request(ctx context.Context) answer {
@@ -48,10 +49,10 @@ func (a ask) readList(ctx context.Context) answer {
 	if list.Outage != nil {
 		return answer{rows: list.Rows, incomplete: true, trouble: "no list came: " + list.Outage.Detail, away: true, retryAfter: list.Outage.RetryAfter}
 	}
-	if list.Refused == store.ReadNoList { // a clear answer, which another try would not change
+	if list.Refused == shop.ReadNoList { // a clear answer, which another try would not change
 		return answer{rows: list.Rows}
 	}
-	denied := list.Refused == store.ReadDenied
+	denied := list.Refused == shop.ReadDenied
 	understood := list.Understood()
 	wasAsked := list.Status != 0 // a dialect may have no request for this payment
 	return answer{rows: list.Rows, incomplete: !understood, trouble: list.Unusable, away: denied, denied: denied, listed: understood && wasAsked}
@@ -59,19 +60,19 @@ func (a ask) readList(ctx context.Context) answer {
 
 // book stores what an answer has brought. A token that may not read refunds is a standing trouble, as before a send: a
 // shop that refunds only at the dashboard would otherwise never learn that its checks fail.
-func (a ask) book(tx *store.Tx, got answer) error {
+func (a ask) book(tx *outbox.Tx, got answer) error {
 	target := a.gateway.remote.Name
 	var err error
 	switch {
 	case got.denied:
-		err = shopOf(tx).SetListTrouble(target, store.ReadDenied, a.gateway.veil(got.trouble))
+		err = shop.In(tx).SetListTrouble(target, shop.ReadDenied, a.gateway.veil(got.trouble))
 	case got.listed:
-		err = shopOf(tx).SetListTrouble(target, "", "")
+		err = shop.In(tx).SetListTrouble(target, "", "")
 	}
 	if err != nil {
 		return err
 	}
-	return shopOf(tx).BookListing(a.refund.Outgoing, target, got.rows)
+	return shop.In(tx).BookListing(a.refund.Outgoing, target, got.rows)
 }
 
 // lookUp asks for a refund of ours. A gateway that no longer knows its key has forgotten it, which is no failure.
@@ -80,13 +81,13 @@ func (a ask) lookUp(ctx context.Context) answer {
 	found := a.gateway.lookup(ctx, o)
 	another := found.Receipt != "" && o.Receipt != "" && found.Receipt != o.Receipt
 	switch {
-	case found.Knowledge == store.CouldNotAsk:
+	case found.Knowledge == outbox.CouldNotAsk:
 		return answer{incomplete: true, trouble: "the lookup failed: " + found.Detail, away: true, retryAfter: found.RetryAfter}
-	case found.Knowledge == store.Unclear:
+	case found.Knowledge == outbox.Unclear:
 		return answer{incomplete: true, trouble: "the lookup does not say: " + found.Detail}
 	case another:
 		return answer{incomplete: true, trouble: "the lookup finds " + found.Receipt + ", which is another refund"}
-	case found.Knowledge != store.FoundFailed:
+	case found.Knowledge != outbox.FoundFailed:
 		return answer{found: found.Knowledge}
 	}
 	failure := book.Movement{Kind: book.Refunded, Teller: book.Gateway, State: book.Failed, Amount: a.refund.Amount, Key: o.Key, GatewayID: o.Receipt,

@@ -4,7 +4,8 @@ import (
 	"time"
 
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // A refund that was done can be pending again: at Stripe, when the buyer's bank sends the money back. In the book its state
@@ -21,10 +22,10 @@ const (
 func (c recheck) findsPending(answers []answer) bool {
 	someShown := false
 	for _, got := range answers {
-		if got.found == store.FoundPending {
+		if got.found == outbox.FoundPending {
 			return true
 		}
-		someShown = someShown || got.found == store.Found
+		someShown = someShown || got.found == outbox.Found
 		for _, refund := range c.Refunds {
 			state, shown := got.stateOf(refund)
 			followedByTicket := refund.Pending && refund.Outgoing.Key != ""
@@ -38,7 +39,7 @@ func (c recheck) findsPending(answers []answer) bool {
 }
 
 // stateOf finds a refund among the rows of a response, which may also have those of other payments.
-func (got answer) stateOf(refund store.StandingRefund) (state book.Progress, shown bool) {
+func (got answer) stateOf(refund shop.StandingRefund) (state book.Progress, shown bool) {
 	for _, row := range got.rows {
 		for _, m := range row.Movements {
 			sameKey := m.Key != "" && m.Key == refund.Outgoing.Key
@@ -52,10 +53,10 @@ func (got answer) stateOf(refund store.StandingRefund) (state book.Progress, sho
 }
 
 // followPending plans the next check of a pending refund, and tells a person once it has taken too long.
-func (c recheck) followPending(tx *store.Tx) error {
+func (c recheck) followPending(tx *outbox.Tx) error {
 	if c.Pending > c.pendingFor {
 		const stillPending = true
-		if err := shopOf(tx).AskOfRecheck(c.Recheck, stillPending); err != nil {
+		if err := shop.In(tx).AskOfRecheck(c.Recheck, stillPending); err != nil {
 			return err
 		}
 	}
@@ -63,5 +64,5 @@ func (c recheck) followPending(tx *store.Tx) error {
 	next := c.Recheck
 	next.Misses = 0
 	next.Pending += wait
-	return shopOf(tx).MoveRecheck(next, wait)
+	return shop.In(tx).MoveRecheck(next, wait)
 }

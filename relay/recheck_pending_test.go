@@ -7,7 +7,8 @@ import (
 	"time"
 
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // checks makes the next n checks without their waits, or as many as the round has left. It returns their number.
@@ -54,7 +55,7 @@ func TestPendingRefundIsFollowedUntilItEnds(t *testing.T) {
 	})
 	atTill(t, "a list without it is not its end", func(s *till) {
 		s.pendingAgain()
-		s.g.trouble = &store.Listing{Status: 200}
+		s.g.trouble = &shop.Listing{Status: 200}
 		s.checks(6)
 		s.asks("unfinished")
 	})
@@ -63,7 +64,9 @@ func TestPendingRefundIsFollowedUntilItEnds(t *testing.T) {
 		s.remote.CanLookup = true
 		s.remote.PendingFor = day
 		s.refunded()
-		s.g.lookup = func(context.Context, string) store.Finding { return store.Finding{Knowledge: store.FoundPending} }
+		s.g.lookup = func(context.Context, string) outbox.Finding {
+			return outbox.Finding{Knowledge: outbox.FoundPending}
+		}
 		s.checks(5)
 		s.asks("unfinished")
 	})
@@ -71,7 +74,7 @@ func TestPendingRefundIsFollowedUntilItEnds(t *testing.T) {
 		s.refunded()
 		row := listedRefund("re_other", "pi_other")
 		row.Movements[0].State = book.Pending
-		s.g.trouble = &store.Listing{Status: 200, Rows: []book.Report{row}}
+		s.g.trouble = &shop.Listing{Status: 200, Rows: []book.Report{row}}
 		if made := s.checks(9); made != 7 {
 			s.Errorf("%d checks, want 7", made)
 		}
@@ -81,13 +84,13 @@ func TestPendingRefundIsFollowedUntilItEnds(t *testing.T) {
 func TestCheckThatGivesUpTellsAPerson(t *testing.T) {
 	atTill(t, "its budget is spent", func(s *till) {
 		s.refunded()
-		s.g.trouble = &store.Listing{Status: 200, Unusable: "HTML"}
+		s.g.trouble = &shop.Listing{Status: 200, Unusable: "HTML"}
 		s.checks(recheckBudget)
 		s.asks()
 		if made := s.checks(2); made != 1 || s.value(`SELECT coalesce(max(topic), '') FROM questions`) != "unchecked" {
 			s.Errorf("the round has not ended with a question, after %d more checks", made)
 		}
-		write(s.T, s.db, func(tx *store.Tx) error { return tx.SeeNotices("P") })
+		write(s.T, s.db, func(tx *outbox.Tx) error { return shop.In(tx).SeeNotices("P") })
 		s.asks()
 	})
 	atTill(t, "the gateway of a pending refund can no longer be asked", func(s *till) {

@@ -3,7 +3,7 @@ package relay
 import (
 	"time"
 
-	"comanda/store"
+	"comanda/store/shop"
 )
 
 const day = 24 * time.Hour
@@ -19,7 +19,7 @@ func nextRecheckAge(age, canFailFor time.Duration) time.Duration {
 			return min(next, canFailFor)
 		}
 	}
-	return min(age+store.LongestRecheckWait, canFailFor)
+	return min(age+shop.LongestRecheckWait, canFailFor)
 }
 
 // recheckBudget is how often in a row a check may bring no usable answer before its round is given up: for some five weeks.
@@ -36,7 +36,7 @@ func waitAfterMisses(misses int64) time.Duration {
 
 // canRecheck reports whether the target can be asked about a refund. A list shows all of a payment's, and a lookup only
 // ours. While ours is pending, its own ticket looks it up.
-func (r Remote) canRecheck(s store.StandingRefund) bool {
+func (r Remote) canRecheck(s shop.StandingRefund) bool {
 	if r.FailsWithin == 0 {
 		return false
 	}
@@ -49,7 +49,7 @@ func (r Remote) canRecheck(s store.StandingRefund) bool {
 }
 
 // canFailFor is how long after its last news a refund can fail at the target.
-func (r Remote) canFailFor(s store.StandingRefund) time.Duration {
+func (r Remote) canFailFor(s shop.StandingRefund) time.Duration {
 	if s.Pending {
 		return r.PendingFor + r.FailsWithin
 	}

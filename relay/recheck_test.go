@@ -8,9 +8,10 @@ import (
 	"time"
 
 	"comanda/schema/book"
-	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 	"comanda/store/wake"
 )
 
@@ -29,7 +30,7 @@ func (s *till) failsThere(id string) { s.listsAs(id, book.Failed) }
 func (s *till) listsAs(id string, state book.Progress) {
 	row := listedRefund(id, "pi_1")
 	row.Movements[0].State = state
-	s.g.trouble = &store.Listing{Status: 200, Rows: []book.Report{row}}
+	s.g.trouble = &shop.Listing{Status: 200, Rows: []book.Report{row}}
 }
 
 // readsWithin makes two passes on the first day and one on each other, and returns the days on which the list was read.
@@ -104,7 +105,7 @@ func TestRefundIsCheckedWhileItCanFail(t *testing.T) {
 	})
 	atTill(t, "an outside refund is checked without any ticket", func(s *till) {
 		s.remote.FailsWithin = day
-		write(s.T, s.db, func(tx *store.Tx) error { return tx.Book("", "stripe", listedRefund("re_9", "pi_1")) })
+		write(s.T, s.db, func(tx *outbox.Tx) error { return shop.In(tx).Book("", "stripe", listedRefund("re_9", "pi_1")) })
 		s.failsThere("re_9")
 		s.passAfter(5 * time.Minute)
 		s.asks(book.AskFailed)
@@ -124,7 +125,9 @@ func TestRefundIsCheckedWhileItCanFail(t *testing.T) {
 		s.refunded()
 		s.passAfter(5 * time.Minute)
 		s.want(1, "done", "", 1)
-		s.g.lookup = func(context.Context, string) store.Finding { return store.Finding{Knowledge: store.FoundFailed} }
+		s.g.lookup = func(context.Context, string) outbox.Finding {
+			return outbox.Finding{Knowledge: outbox.FoundFailed}
+		}
 		s.passAfter(6 * time.Hour)
 		s.want(1, "review", "it has failed after all", 1)
 	})
@@ -134,11 +137,11 @@ func TestRefundIsCheckedWhileItCanFail(t *testing.T) {
 	}{"a working webhook leaves only the last check": {0, []int{35}}, "a silent one does not": {2, []int{0, 0, 2, 7, 14, 24, 35}}} {
 		atTill(t, name, func(s *till) {
 			id := s.refunded()
-			write(s.T, s.db, func(tx *store.Tx) error {
-				if err := tx.PutSource(store.Source{Name: "stripe", SeenAt: tx.Now() + 40*day.Milliseconds(), MissedWebhooks: c.missed}); err != nil {
+			write(s.T, s.db, func(tx *outbox.Tx) error {
+				if err := shop.In(tx).PutSource(shop.Source{Name: "stripe", SeenAt: tx.Now() + 40*day.Milliseconds(), MissedWebhooks: c.missed}); err != nil {
 					return err
 				}
-				return tx.Book("", "stripe", listedRefund(id, "pi_1"))
+				return shop.In(tx).Book("", "stripe", listedRefund(id, "pi_1"))
 			})
 			if got := s.readsWithin(36); !slices.Equal(got, c.reads) {
 				s.Errorf("read on the days %v, want %v", got, c.reads)
@@ -148,7 +151,7 @@ func TestRefundIsCheckedWhileItCanFail(t *testing.T) {
 }
 
 func TestCheckGivesWay(t *testing.T) {
-	for name, trouble := range map[string]store.Listing{"garbage": {Status: 200, Unusable: "HTML"}, "no answer": {Outage: &notSent}} {
+	for name, trouble := range map[string]shop.Listing{"garbage": {Status: 200, Unusable: "HTML"}, "no answer": {Outage: &notSent}} {
 		atTill(t, name+" is no check", func(s *till) {
 			id := s.refunded()
 			s.g.trouble = &trouble
@@ -163,12 +166,12 @@ func TestCheckGivesWay(t *testing.T) {
 	}
 	atTill(t, "a token that may not read is a trouble until a check works", func(s *till) {
 		s.refunded()
-		s.g.trouble = &store.Listing{Status: 403, Unusable: "403", Refused: store.ReadDenied}
+		s.g.trouble = &shop.Listing{Status: 403, Unusable: "403", Refused: shop.ReadDenied}
 		s.passAfter(5 * time.Minute)
-		if got := s.value(`SELECT coalesce(max(cause), '') FROM read_troubles`); got != string(store.ReadDenied) {
+		if got := s.value(`SELECT coalesce(max(cause), '') FROM read_troubles`); got != string(shop.ReadDenied) {
 			s.Errorf("the trouble is %q", got)
 		}
-		s.g.trouble = &store.Listing{Status: 200}
+		s.g.trouble = &shop.Listing{Status: 200}
 		s.passAfter(time.Hour)
 		if s.value(`SELECT count(*) FROM read_troubles`) != "0" {
 			s.Error("the trouble still stands")
@@ -176,16 +179,16 @@ func TestCheckGivesWay(t *testing.T) {
 	})
 	atTill(t, "a 429 is heeded", func(s *till) {
 		s.refunded()
-		s.g.trouble = &store.Listing{Outage: &store.Reply{Evidence: store.NotYet, Status: 429, RetryAfter: time.Hour}}
+		s.g.trouble = &shop.Listing{Outage: &outbox.Reply{Evidence: outbox.NotYet, Status: 429, RetryAfter: time.Hour}}
 		s.passes(12, 5*time.Minute)
 		s.wantListed(1)
 	})
 	atTill(t, "a paused target is not asked", func(s *till) {
 		s.refunded()
-		write(s.T, s.db, func(tx *store.Tx) error { return tx.PauseTarget(store.LedgerRefund, "test", "") })
+		write(s.T, s.db, func(tx *outbox.Tx) error { return tx.PauseTarget(outbox.LedgerRefund, "test", "") })
 		s.passAfter(time.Hour)
 		s.wantListed(0)
-		write(s.T, s.db, func(tx *store.Tx) error { return tx.ResumeTarget(store.LedgerRefund, "test") })
+		write(s.T, s.db, func(tx *outbox.Tx) error { return tx.ResumeTarget(outbox.LedgerRefund, "test") })
 		s.passes(1, 0)
 		s.wantListed(1)
 	})
@@ -222,7 +225,7 @@ func TestCheckGivesWay(t *testing.T) {
 	atTill(t, "another relay does not take the same check", func(s *till) {
 		s.refunded()
 		time.Sleep(5 * time.Minute)
-		write(s.T, s.db, func(tx *store.Tx) error { _, err := s.runner.rechecker.take(tx); return err })
+		write(s.T, s.db, func(tx *outbox.Tx) error { _, err := s.runner.rechecker.take(tx); return err })
 		s.runner = nil
 		s.passes(1, 5*time.Minute)
 		s.wantListed(0)

@@ -12,8 +12,11 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 func TestMain(m *testing.M) {
@@ -34,7 +37,7 @@ func TestMain(m *testing.M) {
 // effect is an effect of the tests: a local one that does what carry says.
 type effect struct {
 	kind  string
-	carry func(ctx context.Context, w store.Work) error
+	carry func(ctx context.Context, w outbox.Work) error
 }
 
 func (e effect) Kind() store.Kind {
@@ -43,7 +46,7 @@ func (e effect) Kind() store.Kind {
 
 func (e effect) Carry(ctx context.Context, w store.Work) (store.Act, error) {
 	if e.carry != nil {
-		if err := e.carry(ctx, w); err != nil {
+		if err := e.carry(ctx, outbox.Work(w)); err != nil {
 			return store.Act{}, err
 		}
 	}
@@ -52,10 +55,10 @@ func (e effect) Carry(ctx context.Context, w store.Work) (store.Act, error) {
 
 func openFile(t *testing.T) *store.DB {
 	t.Helper()
-	return storetest.New(t, store.Options{})
+	return storetest.New(t, db.Options{})
 }
 
-func newRunner(t *testing.T, db *store.DB, carry func(context.Context, store.Work) error, change ...func(*Options)) *Runner {
+func newRunner(t *testing.T, db *store.DB, carry func(context.Context, outbox.Work) error, change ...func(*Options)) *Runner {
 	t.Helper()
 	opt := Options{
 		DB: db, Effects: map[string]Effect{"test": effect{"test", carry}}, Workers: 4,
@@ -76,10 +79,10 @@ func newRunner(t *testing.T, db *store.DB, carry func(context.Context, store.Wor
 // put puts n tickets of type test on the rail: orders O-1 … O-n.
 func put(t *testing.T, db *store.DB, n int) {
 	t.Helper()
-	err := db.Update(t.Context(), func(tx *store.Tx) error {
+	err := db.Update(t.Context(), func(tx *outbox.Tx) error {
 		for i := 1; i <= n; i++ {
 			order := fmt.Sprintf("O-%d", i)
-			if _, err := tx.InsertTickets(store.NewTicket{OrderID: order, EffectType: "test", Payload: "{}", Key: store.Key("test", order)}); err != nil {
+			if _, err := tx.InsertTickets(outbox.NewTicket{OrderID: order, EffectType: "test", Payload: "{}", Key: outbox.Key("test", order)}); err != nil {
 				return err
 			}
 		}
@@ -90,10 +93,10 @@ func put(t *testing.T, db *store.DB, n int) {
 	}
 }
 
-func ticket(t *testing.T, db *store.DB, id int64) store.Ticket {
+func ticket(t *testing.T, db *store.DB, id int64) outbox.Ticket {
 	t.Helper()
-	var got store.Ticket
-	err := db.View(t.Context(), func(tx *store.Tx) (err error) {
+	var got outbox.Ticket
+	err := db.View(t.Context(), func(tx *outbox.Tx) (err error) {
 		got, err = tx.Ticket(id)
 		return err
 	})
@@ -103,11 +106,11 @@ func ticket(t *testing.T, db *store.DB, id int64) store.Ticket {
 	return got
 }
 
-func counts(t *testing.T, db *store.DB) store.Counts {
+func counts(t *testing.T, db *store.DB) views.Counts {
 	t.Helper()
-	var c store.Counts
-	err := db.View(t.Context(), func(tx *store.Tx) (err error) {
-		c, err = tx.Counts()
+	var c views.Counts
+	err := db.View(t.Context(), func(tx *outbox.Tx) (err error) {
+		c, err = views.In(tx).Counts()
 		return err
 	})
 	if err != nil {
@@ -163,7 +166,7 @@ func TestAlreadyDoneSettlesWithoutASecondEffect(t *testing.T) {
 	db := openFile(t)
 	put(t, db, 1)
 	outside(t, db, `INSERT INTO ledger (effect_key, order_id, effect_type, status) VALUES ('test:O-1', 'O-1', 'test', 'done')`)
-	r := newRunner(t, db, func(context.Context, store.Work) error {
+	r := newRunner(t, db, func(context.Context, outbox.Work) error {
 		t.Error("Carry ran for a key that is in the ledger")
 		return nil
 	})
@@ -179,7 +182,7 @@ func TestPoisonParksOneTicket(t *testing.T) {
 	db := openFile(t)
 	put(t, db, 5)
 	setTicket(t, db, `effect_type = 'nobody'`, 4)
-	r := newRunner(t, db, func(_ context.Context, w store.Work) error {
+	r := newRunner(t, db, func(_ context.Context, w outbox.Work) error {
 		switch w.OrderID {
 		case "O-2":
 			panic("poison")
@@ -207,7 +210,7 @@ func TestPoisonParksOneTicket(t *testing.T) {
 func lastOutcome(t *testing.T, db *store.DB, id int64) string {
 	t.Helper()
 	var outcome string
-	err := db.View(t.Context(), func(tx *store.Tx) error {
+	err := db.View(t.Context(), func(tx *outbox.Tx) error {
 		attempts, err := tx.Attempts(id)
 		if err == nil && len(attempts) > 0 && attempts[len(attempts)-1].Outcome != nil {
 			outcome = *attempts[len(attempts)-1].Outcome
@@ -223,7 +226,7 @@ func lastOutcome(t *testing.T, db *store.DB, id int64) string {
 func TestFailedTryWaitsAndInTheEndAsksAPerson(t *testing.T) {
 	db := openFile(t)
 	put(t, db, 1)
-	r := newRunner(t, db, func(context.Context, store.Work) error { return fmt.Errorf("the warehouse is closed") })
+	r := newRunner(t, db, func(context.Context, outbox.Work) error { return fmt.Errorf("the warehouse is closed") })
 	for failures := int64(1); failures < 12; failures++ {
 		if got, want := runOnce(t, r), (Tally{Claimed: 1, Retried: 1}); got != want {
 			t.Fatalf("try %d: %+v, want %+v", failures, got, want)
@@ -273,7 +276,7 @@ func TestPausedClaimsNothing(t *testing.T) {
 	put(t, db, 1)
 	r := newRunner(t, db, nil)
 	pause := func(paused bool) {
-		if err := db.Update(t.Context(), func(tx *store.Tx) error { return tx.Pause(paused, "test") }); err != nil {
+		if err := db.Update(t.Context(), func(tx *outbox.Tx) error { return tx.Pause(paused, "test") }); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -294,7 +297,7 @@ func TestStopReleasesWhatWasNotBegun(t *testing.T) {
 	db := openFile(t)
 	put(t, db, 10)
 	ctx, stop := context.WithCancel(t.Context())
-	r := newRunner(t, db, func(context.Context, store.Work) error { stop(); return nil }, func(o *Options) { o.Workers = 1 })
+	r := newRunner(t, db, func(context.Context, outbox.Work) error { stop(); return nil }, func(o *Options) { o.Workers = 1 })
 	tally, err := r.RunOnce(ctx)
 	if err != nil {
 		t.Fatal(err)
@@ -315,7 +318,7 @@ func TestLateRelayChangesNothing(t *testing.T) {
 		put(t, db, 1)
 		begun, goOn := make(chan struct{}), make(chan struct{})
 		var calls atomic.Int32
-		late := newRunner(t, db, func(context.Context, store.Work) error {
+		late := newRunner(t, db, func(context.Context, outbox.Work) error {
 			if calls.Add(1) == 1 {
 				close(begun)
 				<-goOn
@@ -349,7 +352,7 @@ func TestEffectLongerThanItsLeaseIsAFailedTry(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db := openFile(t)
 		put(t, db, 1)
-		r := newRunner(t, db, func(ctx context.Context, _ store.Work) error { <-ctx.Done(); return ctx.Err() },
+		r := newRunner(t, db, func(ctx context.Context, _ outbox.Work) error { <-ctx.Done(); return ctx.Err() },
 			func(o *Options) { o.Lease = 300 * time.Millisecond })
 		if got, err := r.RunOnce(t.Context()); err != nil || got.Claimed != 1 || got.Done != 0 {
 			t.Fatalf("%+v, %v", got, err)
@@ -407,7 +410,7 @@ func TestCrashPointOnceATicket(t *testing.T) {
 	put(t, db, 2)
 	passed := map[string]int{}
 	r := newRunner(t, db, nil, func(o *Options) { o.Crash = func(point string) { passed[point]++ } })
-	claim, err := db.Claim(t.Context(), store.ClaimRequest{Limit: 2, Lease: time.Minute, Holder: "h"})
+	claim, err := db.Claim(t.Context(), outbox.ClaimRequest{Limit: 2, Lease: time.Minute, Holder: "h"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -415,7 +418,7 @@ func TestCrashPointOnceATicket(t *testing.T) {
 	r.carryAll(t.Context(), b)
 	again := fmt.Errorf("another member of the group failed")
 	for _, end := range []error{again, nil} { // rolled back and run again
-		if err := db.Update(t.Context(), func(tx *store.Tx) error {
+		if err := db.Update(t.Context(), func(tx *outbox.Tx) error {
 			if _, err := r.write(tx, b, b.results); err != nil {
 				return err
 			}

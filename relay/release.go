@@ -4,7 +4,8 @@ import (
 	"context"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/outbox/form"
 	"comanda/store/wake"
 )
 
@@ -30,29 +31,29 @@ func (r *Runner) keepReleasing(ctx context.Context, fell func(error)) {
 // releaseParked releases the tickets that were parked by a process which lacked one of this one's effects, its delivery
 // mode or its payload's type. A failure must not hold up other tickets, so it is only logged.
 func (r *Runner) releaseParked(ctx context.Context) {
-	known := map[string]store.DeliveryMode{}
+	known := map[string]outbox.DeliveryMode{}
 	for effectType, effect := range r.opt.Effects {
 		_, checks := effect.(Checker)
 		_, carries := effect.(Carrier)
 		_, startsRuns := effect.(Workflow)
 		if checks || carries || startsRuns {
-			known[effectType] = store.ExactlyOnce
+			known[effectType] = outbox.ExactlyOnce
 		}
 	}
-	var typed []string
+	decoders := map[string]outbox.Decoder{}
 	for _, l := range r.lanes {
 		if l.remote.isAtLeastOnce() {
-			known[l.remote.Name] = store.AtLeastOnce
+			known[l.remote.Name] = outbox.AtLeastOnce
 		}
 		if l.remote.IsTyped {
-			typed = append(typed, l.remote.Name)
+			decoders[l.remote.Name] = r.canDecode
 		}
 	}
 	if r.opt.CheckSignal != nil {
-		known[store.TicketSignal] = store.ExactlyOnce
-		typed = append(typed, store.TicketSignal)
+		known[form.TicketSignal] = outbox.ExactlyOnce
+		decoders[form.TicketSignal] = r.canDecode
 	}
-	released, err := store.ReleaseParkedWith(ctx, r.opt.DB, known, typed, r.canDecode)
+	released, err := outbox.ReleaseParkedWith(ctx, r.opt.DB.DB, known, decoders)
 	if released > 0 {
 		r.opt.Log.Info("tickets released from review by new settings", "tickets", released)
 	}
@@ -65,12 +66,12 @@ func (r *Runner) releaseParked(ctx context.Context) {
 }
 
 // canDecode reports whether this process takes the payload of a typed effect's ticket, or the data of a signal.
-func (r *Runner) canDecode(tx *store.Tx, ticket int64) (bool, error) {
+func (r *Runner) canDecode(tx *outbox.Tx, ticket int64) (bool, error) {
 	t, err := tx.Ticket(ticket)
 	if err != nil {
 		return false, err
 	}
-	if t.EffectType == store.TicketSignal {
+	if t.EffectType == form.TicketSignal {
 		return r.planner.CanDecodeSignal(tx, t)
 	}
 	outgoing, err := tx.Outgoing(ticket, t.EffectType) // which has the personal data too

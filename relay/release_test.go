@@ -9,6 +9,10 @@ import (
 
 	"comanda/relay/internal/background"
 	"comanda/store"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // deployment is a database whose tickets of the type test are first met by a program that lacks their effect.
@@ -28,8 +32,8 @@ func duringDeployment(t *testing.T, story func(d deployment)) {
 
 func (d deployment) add(aggregate, name string, notBefore time.Time) {
 	d.Helper()
-	write(d.T, d.db, func(tx *store.Tx) error {
-		_, err := tx.InsertTickets(store.NewTicket{OrderID: aggregate, EffectType: "test", Payload: "{}", Key: "test:" + name, NotBefore: notBefore})
+	write(d.T, d.db, func(tx *outbox.Tx) error {
+		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: aggregate, EffectType: "test", Payload: "{}", Key: "test:" + name, NotBefore: notBefore})
 		return err
 	})
 }
@@ -48,8 +52,8 @@ func (d deployment) runOldProgram() {
 // startNewProgram sets the effect up, and runs its relay for a moment.
 func (d deployment) startNewProgram(ordered bool) (stop func()) {
 	d.Helper()
-	write(d.T, d.db, func(tx *store.Tx) error {
-		_, err := tx.MakeReal([]store.TargetAddress{{Name: "test", URL: gatewayAddress, Credential: "token", Ordered: ordered}}, "test")
+	write(d.T, d.db, func(tx *outbox.Tx) error {
+		_, err := tx.MakeReal([]outbox.TargetAddress{{Name: "test", URL: gatewayAddress, Credential: "token", Ordered: ordered}}, "test")
 		return err
 	})
 	remote := remoteOf(d.g)
@@ -62,12 +66,12 @@ func (d deployment) startNewProgram(ordered bool) (stop func()) {
 
 func (d deployment) act(id int64, do string) {
 	d.Helper()
-	write(d.T, d.db, func(tx *store.Tx) error {
+	write(d.T, d.db, func(tx *outbox.Tx) error {
 		t, err := tx.Ticket(id)
 		if err != nil {
 			return err
 		}
-		_, err = tx.Act(id, store.TicketAct{Do: do, Reason: "a test", Who: "ana", Seen: t.Version()})
+		_, err = shop.Operator(tx).Act(id, operator.TicketAct{Do: do, Reason: "a test", Who: "ana", Seen: t.Version()})
 		return err
 	})
 }
@@ -90,13 +94,13 @@ func TestUnknownTypeGoesOutOnceItIsSetUp(t *testing.T) {
 		d.add("d", "discarded", atOnce)
 		d.add("e", "undone", atOnce)
 		d.runOldProgram()
-		d.act(4, store.ActDiscard)
-		d.act(5, store.ActDiscard)
-		d.act(5, store.ActUndo)
+		d.act(4, outbox.ActDiscard)
+		d.act(5, outbox.ActDiscard)
+		d.act(5, outbox.ActUndo)
 
 		defer d.startNewProgram(false)()
 		d.wantSent("test:reminder", "test:young")
-		if got := counts(d.T, d.db); got != (store.Counts{Done: 2, Review: 2, Discarded: 1}) {
+		if got := counts(d.T, d.db); got != (views.Counts{Done: 2, Review: 2, Discarded: 1}) {
 			d.Errorf("%+v", got)
 		}
 		if story := attempts(d.T, d.db, 3); len(story) != 3 || story[1] != "claim released" {
@@ -135,7 +139,7 @@ func TestReleasedTicketWaitsBehindAnOldOne(t *testing.T) {
 		d.runOldProgram()
 		defer d.startNewProgram(true)()
 		d.wantSent()
-		d.act(1, store.ActDiscard)
+		d.act(1, outbox.ActDiscard)
 		time.Sleep(2 * background.LookAfter)
 		d.wantSent("test:young")
 	})
@@ -159,7 +163,7 @@ func TestUnknownTypeGoesToAnEffectInCode(t *testing.T) {
 	duringDeployment(t, func(d deployment) {
 		d.add("a", "young", atOnce)
 		d.runOldProgram()
-		carry := func(context.Context, store.Work) error { return nil }
+		carry := func(context.Context, outbox.Work) error { return nil }
 		tally, err := newRunner(d.T, d.db, carry).RunOnce(d.Context())
 		if err != nil || tally.Done != 1 {
 			d.Errorf("%+v, %v", tally, err)
@@ -168,22 +172,22 @@ func TestUnknownTypeGoesToAnEffectInCode(t *testing.T) {
 }
 
 func TestAtLeastOnceReleasesWhatWaitsInDoubt(t *testing.T) {
-	inApplication(t, "a forgotten key", store.ExactlyOnce, func(a application) {
+	inApplication(t, "a forgotten key", outbox.ExactlyOnce, func(a application) {
 		a.respond(timedOut)
 		time.Sleep(48 * time.Hour)
 		a.passes(1, time.Minute)
 		a.expect("review", "2 old")
-		a.deploy(store.AtLeastOnce, gatewayAddress)
+		a.deploy(outbox.AtLeastOnce, gatewayAddress)
 		a.passes(1, time.Minute)
 		a.expect("done", "2 old", "2 old")
 	})
-	inApplication(t, "a spent budget stays spent", store.ExactlyOnce, func(a application) {
+	inApplication(t, "a spent budget stays spent", outbox.ExactlyOnce, func(a application) {
 		a.respond(vague, vague, vague)
 		a.passes(1, time.Minute)
-		a.deploy(store.AtLeastOnce, gatewayAddress)
+		a.deploy(outbox.AtLeastOnce, gatewayAddress)
 		a.passes(2, time.Minute)
 		a.expect("review", "2 old", "2 old", "2 old")
-		if cause := ticket(a.T, a.db, 2).Cause; cause.Code != store.CauseRetriesSpent {
+		if cause := ticket(a.T, a.db, 2).Cause; cause.Code != outbox.CauseRetriesSpent {
 			a.Errorf("its cause is %v", cause)
 		}
 	})

@@ -6,19 +6,20 @@ import (
 	"slices"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // Client makes the requests to one real target. It never repeats one by itself.
 type Client interface {
-	// Letter builds a ticket's request. After a *store.Unprepared it is tried again; any other error sends the
+	// Letter builds a ticket's request. After a *outbox.Unprepared it is tried again; any other error sends the
 	// ticket to review.
-	Letter(ctx context.Context, o store.Outgoing) (store.Letter, error)
+	Letter(ctx context.Context, o outbox.Outgoing) (outbox.Letter, error)
 	// Key is the key that Letter would give the ticket. It makes no request.
-	Key(o store.Outgoing) string
-	Send(ctx context.Context, l store.Letter) store.Reply
+	Key(o outbox.Outgoing) string
+	Send(ctx context.Context, l outbox.Letter) outbox.Reply
 	// Lookup asks what has become of a ticket's key.
-	Lookup(ctx context.Context, o store.Outgoing) store.Finding
+	Lookup(ctx context.Context, o outbox.Outgoing) outbox.Finding
 }
 
 // Lister is a Client whose target may be able to list a payment's refunds.
@@ -26,35 +27,35 @@ type Lister interface {
 	// Lists reports whether it is, and whether the rows never have our key.
 	Lists() (can, keyless bool)
 	// List reads every page for a ticket. It changes nothing at the target.
-	List(ctx context.Context, o store.Outgoing) store.Listing
+	List(ctx context.Context, o outbox.Outgoing) shop.Listing
 }
 
 // Remote is the settings of a real target. Name, Address, Client and Timeout are required.
 type Remote struct {
-	Name        string // the key prefix of its effects, or one of that store.Family
-	Address     string // its URL, or store.InCode; the database gets only what store.Address makes of it
+	Name        string // the key prefix of its effects, or one of that outbox.Family
+	Address     string // its URL, or outbox.InCode; the database gets only what outbox.Address makes of it
 	Client      Client
 	Timeout     time.Duration // of one send or lookup, which the lease must outlast
 	KeyTTL      time.Duration // how long the target honours a key; 0 means that it honours none
 	CanLookup   bool
 	CanFollow   bool                      // a pending effect can be looked up by the target's own id
-	Serves      func(gateway string) bool // see store.Scope.Serving
+	Serves      func(gateway string) bool // see outbox.Scope.Serving
 	LookupGrace time.Duration             // how long after a send a lookup may still miss it
 	Rate        float64                   // sends a second; 0 means as fast as they go
 	Concurrency int                       // sends at once; 0 means 4
 	Credential  string                    // after a refusal, a start with another credential resumes the target
 	PendingFor  time.Duration             // how long an effect may be pending there before a person is asked; 0 means 72 h
-	Ordered     bool                      // see store.TargetAddress
+	Ordered     bool                      // see outbox.TargetAddress
 	Own         bool                      // it is an application's own service, which single tickets may crash
 	Shops       []string                  // the sources that are this very target, so that its list of refunds shows their records
 	IsShop      bool                      // it is a web shop that has a gateway pay, so its responses are dated by the shop's clock
 
-	store.EffectPolicy
+	outbox.EffectPolicy
 
 	// Vendor is set for a warehouse whose letters find an article by its names at that vendor.
 	Vendor string
 
-	// IgnoresGoods says that the client never reads store.Outgoing.Goods, which saves each refund one read of its order's book.
+	// IgnoresGoods says that the client never reads outbox.Outgoing.Goods, which saves each refund one read of its order's book.
 	IgnoresGoods bool
 
 	// RateSetting names Rate with its value, as a person writes it. The log and the console show it while the rate holds
@@ -72,7 +73,7 @@ type Remote struct {
 	// Template is nil unless the client's letters differ only in a plain key and the body, and the effect's Check accepts any
 	// JSON that such a body can be made of. On PostgreSQL the claim then stores them by itself, which saves two round trips.
 	// A function's Check may refuse more, since it then runs before the call.
-	Template *store.Letter
+	Template *outbox.Letter
 
 	// LettersAskNothing says that the client's Letter makes no request. It may then run before its ticket has a worker, so
 	// the tickets of an at-least-once effect can be prefetched.
@@ -123,11 +124,11 @@ func (r Remote) LacksKeyTTL() bool {
 }
 
 // repeatable reports whether the target takes a request again without harm, at any time and under any key.
-func (r Remote) repeatable() bool { return r.Name == store.Centre }
+func (r Remote) repeatable() bool { return r.Name == outbox.Centre }
 
 // inCode reports whether the target is a function. It is called again under the same key however old that is, and its
 // refusal is final whatever came before.
-func (r Remote) inCode() bool { return r.Address == store.InCode }
+func (r Remote) inCode() bool { return r.Address == outbox.InCode }
 
 // canList reports whether the target can list a payment's refunds.
 func (r Remote) canList() bool {

@@ -14,10 +14,12 @@ import (
 
 	"comanda/relay/internal/background"
 	"comanda/store"
-	"comanda/store/crashdisk"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/crashdisk"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 // sickFile is a file with a real target on a disk that can be made to fail.
@@ -28,7 +30,7 @@ func sickFile(t *testing.T) (*store.DB, *crashdisk.Disk) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	db := storetest.New(t, store.Options{Boot: fakeBoot, Readers: 4, VFS: disk.VFS()})
+	db := storetest.New(t, db.Options{Boot: fakeBoot, Readers: 4, VFS: disk.VFS()})
 	return db, disk
 }
 
@@ -78,8 +80,8 @@ func failForAMinute(t *testing.T, ill map[crashdisk.Kind]int32) {
 			o.Log = slog.New(slog.NewTextHandler(log, nil))
 		})
 		put(t, db, 3)
-		if err := db.Update(t.Context(), func(tx *store.Tx) error {
-			_, err := tx.InsertTickets(store.NewTicket{OrderID: "L", EffectType: "lab", Payload: "{}", Key: store.Key("lab", "L")})
+		if err := db.Update(t.Context(), func(tx *outbox.Tx) error {
+			_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "L", EffectType: "lab", Payload: "{}", Key: outbox.Key("lab", "L")})
 			return err
 		}); err != nil {
 			t.Fatal(err)
@@ -120,21 +122,21 @@ func failForAMinute(t *testing.T, ill map[crashdisk.Kind]int32) {
 // The disk fails during a send. The reply is recorded once the disk has recovered.
 func TestEvidenceOutlastsASickDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		db, disk := sickFile(t)
-		markReal(t, db, "test")
-		put(t, db, 1)
+		database, disk := sickFile(t)
+		markReal(t, database, "test")
+		put(t, database, 1)
 		g := newGateway()
 		remote := remoteOf(g)
 		remote.KeyTTL = 0 // what is not written down would be left to a person
 		var tried atomic.Int64
 		var well sync.WaitGroup
-		other, err := storetest.Open(t, db.Path(), store.Options{Boot: fakeBoot})
+		other, err := storetest.Open(t, database.Path(), db.Options{Boot: fakeBoot})
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer other.Close()
-		g.set(func(_ context.Context, l store.Letter) store.Reply {
-			if err := other.Update(t.Context(), (*store.Tx).Touch); err != nil { // what db has read so far counts no more
+		g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
+			if err := other.Update(t.Context(), (*outbox.Tx).Touch); err != nil { // what db has read so far counts no more
 				t.Error(err)
 			}
 			disk.Break(failing(&tried, nothing))
@@ -144,11 +146,11 @@ func TestEvidenceOutlastsASickDisk(t *testing.T) {
 			})
 			return g.perform(l)
 		})
-		if got, want := runOnce(t, remoteRunner(t, db, remote)), (Tally{Claimed: 1, Done: 1}); got != want {
+		if got, want := runOnce(t, remoteRunner(t, database, remote)), (Tally{Claimed: 1, Done: 1}); got != want {
 			t.Errorf("%+v, want %+v", got, want)
 		}
 		well.Wait()
-		if diff := cmp.Diff([]string{"send done"}, attempts(t, db, 1)); diff != "" {
+		if diff := cmp.Diff([]string{"send done"}, attempts(t, database, 1)); diff != "" {
 			t.Error(diff)
 		}
 		if n := tried.Load(); n < 3 || n > 150 {

@@ -9,13 +9,14 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 // ordersDuringFirst is an effect during whose first ticket another one is accepted, as an order's would be.
-func ordersDuringFirst(db *store.DB) func(context.Context, store.Work) error {
-	return func(ctx context.Context, w store.Work) error {
+func ordersDuringFirst(db *store.DB) func(context.Context, outbox.Work) error {
+	return func(ctx context.Context, w outbox.Work) error {
 		if w.OrderID != "O-1" {
 			return nil
 		}
@@ -24,8 +25,8 @@ func ordersDuringFirst(db *store.DB) func(context.Context, store.Work) error {
 }
 
 func acceptOrder(ctx context.Context, db *store.DB, id string) error {
-	return db.AcceptDraft(ctx, nil, func(tx *store.Tx) error {
-		_, err := tx.InsertTickets(store.NewTicket{OrderID: id, EffectType: "test", Payload: "{}", Key: store.Key("test", id)})
+	return db.AcceptDraft(ctx, nil, func(tx *outbox.Tx) error {
+		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: id, EffectType: "test", Payload: "{}", Key: outbox.Key("test", id)})
 		return err
 	})
 }
@@ -36,7 +37,7 @@ func TestStreamIsBatchedAndIsolatedOrderIsNot(t *testing.T) {
 		const effectTakes, stream = 3500 * time.Microsecond, 60
 		db := openFile(t)
 		var acceptedAt sync.Map
-		slowEffect := func(_ context.Context, w store.Work) error {
+		slowEffect := func(_ context.Context, w outbox.Work) error {
 			at, _ := acceptedAt.Load(w.OrderID)
 			if waited := time.Since(at.(time.Time)); waited > longestRestOnFile+effectTakes {
 				t.Errorf("%s has waited %v, longer than a pass and a rest", w.OrderID, waited)
@@ -93,7 +94,7 @@ func TestOnlyOrdersAskForARest(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			db := openOnServer(t, pgtest.URL(t))
 			put(t, db, 2)
-			carry := func(context.Context, store.Work) error { return nil }
+			carry := func(context.Context, outbox.Work) error { return nil }
 			if c.orders {
 				carry = ordersDuringFirst(db)
 			}

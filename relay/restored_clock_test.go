@@ -4,29 +4,30 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // The box's clock is slow and claims to be right, so the shop has dated the last orders of the gap after the restore.
 func TestSlowClockRepeatsNoRefundOfTheGap(t *testing.T) {
 	for name, c := range map[string]struct {
-		list  store.ListState
+		list  shop.ListState
 		ahead time.Duration
 	}{
-		"before the list was read whole": {store.ListRead, 30 * time.Second},
-		"without a list":                 {store.NoList, time.Hour},
+		"before the list was read whole": {shop.ListRead, 30 * time.Second},
+		"without a list":                 {shop.NoList, time.Hour},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newRestoredShop(t, "refund")
-			s.do(func(tx *store.Tx) error { return tx.PutSource(store.Source{Name: "shop"}) })
-			s.do(func(tx *store.Tx) error { return tx.SetListState("shop", c.list) })
+			s.do(func(tx *outbox.Tx) error { return shop.In(tx).PutSource(shop.Source{Name: "shop"}) })
+			s.do(func(tx *outbox.Tx) error { return shop.In(tx).SetListState("shop", c.list) })
 			s.restore()
 			s.start()
 			outside(t, s.db, `UPDATE epochs SET synchronised = 1`)
 			arrive := func(order string) {
-				s.do(func(tx *store.Tx) error {
+				s.do(func(tx *outbox.Tx) error {
 					paidAt := tx.Now() + c.ahead.Milliseconds()
-					return tx.PutSale(store.Sale{OrderID: order, Source: "shop", State: store.SaleDecided, PaidAt: &paidAt})
+					return shop.In(tx).PutSale(shop.Sale{OrderID: order, Source: "shop", State: shop.SaleDecided, PaidAt: &paidAt})
 				})
 				s.refuse(order)
 			}

@@ -9,9 +9,13 @@ import (
 	"testing"
 
 	"comanda/schema/book"
-	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/journal"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 func newComparedShop(t *testing.T) *restoredShop {
@@ -33,7 +37,7 @@ type openDifference struct {
 }
 
 func (s *restoredShop) differences() (all []openDifference) {
-	s.do(func(tx *store.Tx) error {
+	s.do(func(tx *outbox.Tx) error {
 		rows, err := tx.Differences(0, 1000)
 		for _, d := range rows {
 			all = append(all, openDifference{d.ID, string(d.Kind), d.Subject, string(d.Known)})
@@ -66,9 +70,9 @@ func (s *restoredShop) enterAll(subject string, want int) {
 		}
 		for range 2 {
 			var entered bool
-			s.do(func(tx *store.Tx) (err error) {
-				entered, err = tx.EnterAgain(d.ID, "ana")
-				if errors.Is(err, store.ErrCannotEnter) { // the operator knows that the equal note is this money
+			s.do(func(tx *outbox.Tx) (err error) {
+				entered, err = shop.In(tx).EnterAgain(d.ID, "ana")
+				if errors.Is(err, shop.ErrCannotEnter) { // the operator knows that the equal note is this money
 					s.asked++
 					return tx.DismissDifference(d.ID, "ana", "noted by hand")
 				}
@@ -86,22 +90,24 @@ func (s *restoredShop) enterAll(subject string, want int) {
 
 func (s *restoredShop) noteCash(order, id, amount string) {
 	s.Helper()
-	s.do(func(tx *store.Tx) error {
-		_, err := tx.DoMoney(store.MoneyAct{OrderID: order, ID: id, Do: book.ActNote, Amount: amount, Way: book.ByCash})
+	s.do(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).DoMoney(shop.MoneyAct{OrderID: order, ID: id, Do: book.ActNote, Amount: amount, Way: book.ByCash})
 		return err
 	})
 }
 
 func (s *restoredShop) gatewayReports(order string, m book.Movement) {
 	s.Helper()
-	s.do(func(tx *store.Tx) error { return tx.Book(order, "gateway", book.Report{Movements: []book.Movement{m}}) })
+	s.do(func(tx *outbox.Tx) error {
+		return shop.In(tx).Book(order, "gateway", book.Report{Movements: []book.Movement{m}})
+	})
 }
 
 // lastTicketSays checks the reason of an order's newest ticket, and returns that ticket's number.
 func (s *restoredShop) lastTicketSays(order, want string) int64 {
 	s.Helper()
-	var story store.Story
-	s.do(func(tx *store.Tx) (err error) { story, err = tx.Story(order); return err })
+	var story views.Story
+	s.do(func(tx *outbox.Tx) (err error) { story, err = views.In(tx).Story(order); return err })
 	last := story.Tickets[len(story.Tickets)-1]
 	if !strings.Contains(last.Detail, want) {
 		s.Errorf("the ticket of %s says %q, want %q", order, last.Detail, want)
@@ -111,8 +117,8 @@ func (s *restoredShop) lastTicketSays(order, want string) int64 {
 
 func (s *restoredShop) release(ticket int64) {
 	s.Helper()
-	s.do(func(tx *store.Tx) error {
-		_, err := tx.Act(ticket, store.TicketAct{Do: store.ActRetry, SendAgain: true, Who: "ana"})
+	s.do(func(tx *outbox.Tx) error {
+		_, err := shop.Operator(tx).Act(ticket, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true, Who: "ana"})
 		return err
 	})
 }
@@ -132,8 +138,8 @@ func TestRestoreKeepsRefundsFromPayingNotedCashAgain(t *testing.T) {
 	s.differs("movement released", "movement sold", "movement waiting")
 	s.awaiting("1 refund, 1000.00 MXN in all")
 	s.catchUp()
-	s.do(func(tx *store.Tx) error {
-		_, err := tx.GiveBack(store.NewPart{OrderID: "sold", ID: "rest", Amount: "1000"})
+	s.do(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).GiveBack(shop.NewPart{OrderID: "sold", ID: "rest", Amount: "1000"})
 		return err
 	})
 	s.drain()
@@ -154,17 +160,17 @@ func TestRestoreKeepsRefundsFromPayingNotedCashAgain(t *testing.T) {
 func TestRetryForAnotherReasonReleasesNoDifference(t *testing.T) {
 	s := newComparedShop(t)
 	s.refuse("O")
-	s.g.set(func(context.Context, store.Letter) store.Reply { return rejected })
+	s.g.set(func(context.Context, outbox.Letter) outbox.Reply { return rejected })
 	s.drain()
 	backup := s.backUp()
 	s.noteCash("O", "cash", "730")
 	s.goBackTo(backup)
-	s.g.set(func(_ context.Context, l store.Letter) store.Reply { return s.g.perform(l) })
+	s.g.set(func(_ context.Context, l outbox.Letter) outbox.Reply { return s.g.perform(l) })
 	s.g.forget()
 	s.catchUp()
 	ticket := s.ticketOf("O")
-	s.do(func(tx *store.Tx) error {
-		_, err := tx.Act(ticket, store.TicketAct{Do: store.ActResolve, Reason: "not made", ThenRetry: true})
+	s.do(func(tx *outbox.Tx) error {
+		_, err := shop.Operator(tx).Act(ticket, operator.TicketAct{Do: outbox.ActResolve, Reason: "not made", ThenRetry: true})
 		return err
 	})
 	s.drain()
@@ -180,7 +186,7 @@ func TestRestoreHoldsAnOrderThatIsDecidedOtherwise(t *testing.T) {
 	s.accept("alike")
 	s.refuse("refused")
 	s.refuse("refused alike")
-	s.money(store.MoneyAct{OrderID: "cancelled", Do: book.ActCancel, Wait: 1 << 50})
+	s.money(shop.MoneyAct{OrderID: "cancelled", Do: book.ActCancel, Wait: 1 << 50})
 	s.goBackTo(backup)
 	s.refuse("accepted")
 	s.goBackTo(backup) // the file in between has refused it, and that does not count
@@ -199,9 +205,9 @@ func TestRestoreHoldsAnOrderThatIsDecidedOtherwise(t *testing.T) {
 	s.lastTicketSays("refused", "this order was refused")
 	s.lastTicketSays("cancelled", "this order was cancelled")
 
-	s.money(store.MoneyAct{OrderID: "cancelled", Do: book.ActCancel, Wait: 1 << 50})
+	s.money(shop.MoneyAct{OrderID: "cancelled", Do: book.ActCancel, Wait: 1 << 50})
 	s.has("cancelled", "discarded, pending, back 0.00, 2 A")
-	s.money(store.MoneyAct{OrderID: "refused", Do: book.ActNo})
+	s.money(shop.MoneyAct{OrderID: "refused", Do: book.ActNo})
 	s.release(s.lastTicketSays("accepted", "this order was accepted"))
 	s.drain()
 	s.sent("refund:accepted", "refund:refused alike")
@@ -223,16 +229,16 @@ func TestMoneyThatArrivesAgainIsEnteredOnce(t *testing.T) {
 	s.refuse("succeeds")
 	s.refuse("paid in cash")
 	backup := s.backUp()
-	s.money(store.MoneyAct{OrderID: "paid in cash", Do: book.ActPaid, Return: "refund:paid in cash", Way: book.ByCash})
+	s.money(shop.MoneyAct{OrderID: "paid in cash", Do: book.ActPaid, Return: "refund:paid in cash", Way: book.ByCash})
 	for _, order := range orders[:3] {
 		s.noteCash(order, "first", "100")
 	}
 	s.noteCash("two equal", "second", "100")
 	s.noteCash("struck", "slip", "100")
-	s.do(func(tx *store.Tx) error {
-		m, err := tx.Statement("struck")
+	s.do(func(tx *outbox.Tx) error {
+		m, err := shop.In(tx).Statement("struck")
 		if err == nil {
-			_, err = tx.DoMoney(store.MoneyAct{OrderID: "struck", ID: "strike", Do: book.ActStrike, Refund: m.Refunds[0].ID})
+			_, err = shop.In(tx).DoMoney(shop.MoneyAct{OrderID: "struck", ID: "strike", Do: book.ActStrike, Refund: m.Refunds[0].ID})
 		}
 		return err
 	})
@@ -269,43 +275,46 @@ func TestMoneyThatArrivesAgainIsEnteredOnce(t *testing.T) {
 func TestRestoreComparesAccountsAndLimits(t *testing.T) {
 	s := newComparedShop(t)
 	note := func(customer, id, kind, amount string) {
-		s.do(func(tx *store.Tx) error {
-			_, _, err := tx.NoteEntry(id, store.Entry{Kind: kind, CustomerID: customer, Amount: amount, Currency: "MXN", Who: "ana"})
+		s.do(func(tx *outbox.Tx) error {
+			_, _, err := shop.In(tx).NoteEntry(id, shop.Entry{Kind: kind, CustomerID: customer, Amount: amount, Currency: "MXN", Who: "ana"})
 			return err
 		})
 	}
 	takeBack := func(customer, id string) {
-		s.do(func(tx *store.Tx) error { _, _, err := tx.TakeBackPayment(customer, id, "", "ana"); return err })
+		s.do(func(tx *outbox.Tx) error {
+			_, _, err := journal.In(tx).TakeBackPayment(customer, id, "", "ana")
+			return err
+		})
 	}
 	limit := func(customer, amount string) {
-		s.do(func(tx *store.Tx) error {
-			return tx.SetCredit(store.Credit{CustomerID: customer, Currency: "MXN", Limit: amount}, "ana")
+		s.do(func(tx *outbox.Tx) error {
+			return shop.In(tx).SetCredit(shop.Credit{CustomerID: customer, Currency: "MXN", Limit: amount}, "ana")
 		})
 	}
 	limit("kept", "10.00")
 	limit("raised", "10.00")
-	note("debtor", "old", store.EntryPayment, "5.00")
+	note("debtor", "old", shop.EntryPayment, "5.00")
 	s.refuse("debtor") // an order may have a customer's id
 	backup := s.backUp()
 	limit("raised", "20.00")
 	limit("leaves", "20.00")
-	note("leaves", "gift", store.EntryCharge, "1.00")
-	note("debtor", "loan", store.EntryCharge, "500.00")
-	note("debtor", "monday", store.EntryPayment, "100.00")
-	note("debtor", "tuesday", store.EntryPayment, "70.00")
-	note("debtor", "friday", store.EntryPayment, "30.00")
-	note("debtor", "slip", store.EntryPayment, "9.00")
+	note("leaves", "gift", shop.EntryCharge, "1.00")
+	note("debtor", "loan", shop.EntryCharge, "500.00")
+	note("debtor", "monday", shop.EntryPayment, "100.00")
+	note("debtor", "tuesday", shop.EntryPayment, "70.00")
+	note("debtor", "friday", shop.EntryPayment, "30.00")
+	note("debtor", "slip", shop.EntryPayment, "9.00")
 	takeBack("debtor", "slip")
 	takeBack("debtor", "old")
-	s.do(func(tx *store.Tx) error {
-		_, err := tx.Record(store.Decision{Event: store.Event{EventID: "lost", OrderID: "lost", Body: store.Text(`{}`), Digest: make([]byte, 32), Outcome: "decided"},
-			Order: &store.Order{OrderID: "lost", EventID: "lost", CustomerID: "leaves", Amount: "1.00", Currency: "MXN", Decision: store.LedgerRefund, LineItems: store.JSON(`[]`)}})
+	s.do(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).Record(shop.Decision{Event: shop.Event{EventID: "lost", OrderID: "lost", Body: shop.Text(`{}`), Digest: make([]byte, 32), Outcome: "decided"},
+			Order: &shop.Order{OrderID: "lost", EventID: "lost", CustomerID: "leaves", Amount: "1.00", Currency: "MXN", Decision: outbox.LedgerRefund, LineItems: shop.JSON(`[]`)}})
 		return err
 	})
 	s.goBackTo(backup)
 	s.awaiting("1 refund, 1000.00 MXN in all")
 
-	report, err := s.db.Forget(s.Context(), "leaves", "ana", nil)
+	report, err := s.db.Retention.Forget(s.Context(), "leaves", "ana", nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -314,12 +323,12 @@ func TestRestoreComparesAccountsAndLimits(t *testing.T) {
 		t.Errorf("forgetting has left %s, and reports %+v", lost.Known, report)
 	}
 	limit("raised", "20.00")
-	note("debtor", "monday", store.EntryPayment, "100.00")
-	note("debtor", "tuesday again", store.EntryPayment, "70.00")
+	note("debtor", "monday", shop.EntryPayment, "100.00")
+	note("debtor", "tuesday again", shop.EntryPayment, "70.00")
 	s.differs("decision lost", "movement debtor", "movement debtor", "movement debtor", "movement debtor")
 	s.enterAll("debtor", 3)
-	s.do(func(tx *store.Tx) error {
-		balance, err := tx.Balance("debtor", "MXN")
+	s.do(func(tx *outbox.Tx) error {
+		balance, err := shop.In(tx).Balance("debtor", "MXN")
 		if balance != "300.00" {
 			t.Errorf("the debt is %s, want 300.00", balance)
 		}
@@ -331,9 +340,9 @@ func TestRestoreComparesAccountsAndLimits(t *testing.T) {
 func TestEnteringCashAgainSendsNoRecordToTheShop(t *testing.T) {
 	s := newComparedShop(t)
 	s.accept("shop/1")
-	s.do(func(tx *store.Tx) error {
-		sale := store.Sale{OrderID: "shop/1", Source: "shop", CameBy: store.ByWebhook, State: store.SaleDecided, Sale: store.JSON(`{"refs":{"gateway":"stripe"}}`)}
-		return errors.Join(tx.PutSale(sale), tx.SetShopBooks([]store.ShopBooks{{Source: "shop", Recorder: gatewayAddress}}))
+	s.do(func(tx *outbox.Tx) error {
+		sale := shop.Sale{OrderID: "shop/1", Source: "shop", CameBy: shop.ByWebhook, State: shop.SaleDecided, Sale: shop.JSON(`{"refs":{"gateway":"stripe"}}`)}
+		return errors.Join(shop.In(tx).PutSale(sale), shop.In(tx).SetShopBooks([]shop.ShopBooks{{Source: "shop", Recorder: gatewayAddress}}))
 	})
 	s.drain()
 	backup := s.backUp()
@@ -379,18 +388,18 @@ func TestNothingIsPaidByHandBesideLostMoney(t *testing.T) {
 	s.noteCash("order", "cash", "730")
 	s.noteCash("refused", "cash", "730")
 	s.goBackTo(backup)
-	payments := map[string]func(*store.Tx) error{
-		"a new return": func(tx *store.Tx) error {
-			_, err := tx.GiveBack(store.NewPart{OrderID: "order", ID: "again", Amount: "270", Way: book.ByCash})
+	payments := map[string]func(*outbox.Tx) error{
+		"a new return": func(tx *outbox.Tx) error {
+			_, err := shop.In(tx).GiveBack(shop.NewPart{OrderID: "order", ID: "again", Amount: "270", Way: book.ByCash})
 			return err
 		},
-		"a return that waits": func(tx *store.Tx) error {
-			_, err := tx.DoMoney(store.MoneyAct{OrderID: "refused", ID: "again", Do: book.ActPaid, Return: "refund:refused", Amount: "270", Way: book.ByTransfer})
+		"a return that waits": func(tx *outbox.Tx) error {
+			_, err := shop.In(tx).DoMoney(shop.MoneyAct{OrderID: "refused", ID: "again", Do: book.ActPaid, Return: "refund:refused", Amount: "270", Way: book.ByTransfer})
 			return err
 		},
 	}
 	for name, pay := range payments {
-		refusal, isRefused := errors.AsType[*store.PartRefusal](s.db.Update(t.Context(), pay))
+		refusal, isRefused := errors.AsType[*shop.PartRefusal](s.db.Update(t.Context(), pay))
 		if !isRefused || refusal.Code != "lost_money" || !strings.Contains(refusal.Why, "730") {
 			t.Errorf("%s: %v, want a refusal that names 730", name, refusal)
 		}
@@ -402,12 +411,12 @@ func TestNothingIsPaidByHandBesideLostMoney(t *testing.T) {
 func TestStrikeAfterTheBackupIsEnteredAgain(t *testing.T) {
 	s := newComparedShop(t)
 	strike := func(order string) {
-		s.do(func(tx *store.Tx) error {
-			its, err := tx.Statement(order)
+		s.do(func(tx *outbox.Tx) error {
+			its, err := shop.In(tx).Statement(order)
 			if err != nil {
 				return err
 			}
-			_, err = tx.DoMoney(store.MoneyAct{OrderID: order, ID: "strike", Do: book.ActStrike, Refund: its.Refunds[0].ID})
+			_, err = shop.In(tx).DoMoney(shop.MoneyAct{OrderID: order, ID: "strike", Do: book.ActStrike, Refund: its.Refunds[0].ID})
 			return err
 		})
 	}
@@ -425,8 +434,8 @@ func TestStrikeAfterTheBackupIsEnteredAgain(t *testing.T) {
 	s.differs("movement after")
 	s.enterAll("after", 1)
 	s.differs()
-	s.do(func(tx *store.Tx) error {
-		its, err := tx.Statement("after")
+	s.do(func(tx *outbox.Tx) error {
+		its, err := shop.In(tx).Statement("after")
 		if !its.GivenBack.IsZero() {
 			t.Errorf("%s counts as given back, want nothing", its.GivenBack)
 		}
@@ -435,8 +444,8 @@ func TestStrikeAfterTheBackupIsEnteredAgain(t *testing.T) {
 }
 
 func (s *restoredShop) tryPart(id, amount string) error {
-	return s.db.Update(s.Context(), func(tx *store.Tx) error {
-		_, err := tx.GiveBack(store.NewPart{OrderID: "order", ID: id, Amount: amount})
+	return s.db.Update(s.Context(), func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).GiveBack(shop.NewPart{OrderID: "order", ID: id, Amount: amount})
 		return err
 	})
 }
@@ -459,8 +468,8 @@ func lostPart(t *testing.T) *restoredShop {
 
 func TestIDOfALostRefundIsRefusedForAnotherAmount(t *testing.T) {
 	s := lostPart(t)
-	cancellation := s.db.Update(s.Context(), func(tx *store.Tx) error {
-		_, err := tx.DoMoney(store.MoneyAct{OrderID: "order", ID: "8", Do: book.ActCancel})
+	cancellation := s.db.Update(s.Context(), func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).DoMoney(shop.MoneyAct{OrderID: "order", ID: "8", Do: book.ActCancel})
 		return err
 	})
 	for _, err := range []error{cancellation, s.tryPart("8", "50")} {
@@ -491,16 +500,16 @@ func TestLookupOfALostRefundFinishesNoOtherAmount(t *testing.T) {
 	s.has("order", "done, review, back 730.00")
 	ticket := s.lastTicketSays("order", "730.00 MXN")
 
-	act := func(a store.TicketAct) error {
-		return s.db.Update(s.Context(), func(tx *store.Tx) error { _, err := tx.Act(ticket, a); return err })
+	act := func(a operator.TicketAct) error {
+		return s.db.Update(s.Context(), func(tx *outbox.Tx) error { _, err := shop.Operator(tx).Act(ticket, a); return err })
 	}
-	if err := act(store.TicketAct{Do: store.ActResolve, Reason: "another refund"}); err != nil {
+	if err := act(operator.TicketAct{Do: outbox.ActResolve, Reason: "another refund"}); err != nil {
 		t.Fatal(err)
 	}
-	if err := act(store.TicketAct{Do: store.ActRetry, SendAgain: true}); err == nil || !strings.Contains(err.Error(), "another id") {
+	if err := act(operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}); err == nil || !strings.Contains(err.Error(), "another id") {
 		t.Errorf("a confirmed retry under the spent key has the error %v", err)
 	}
-	if err := errors.Join(act(store.TicketAct{Do: store.ActDiscard, Reason: "another refund"}), s.tryPart("9", "50")); err != nil {
+	if err := errors.Join(act(operator.TicketAct{Do: outbox.ActDiscard, Reason: "another refund"}), s.tryPart("9", "50")); err != nil {
 		t.Fatal(err)
 	}
 	s.drain()

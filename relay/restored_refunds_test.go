@@ -15,35 +15,42 @@ import (
 	"comanda/schema/book"
 	"comanda/schema/money"
 	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/restore"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // builtIn stands for one of the program's own effects.
 type builtIn struct{ ticketType, ledgerType string }
 
 func (b builtIn) Kind() store.Kind {
-	return store.Kind{Name: b.ticketType, TicketType: b.ticketType, LedgerType: b.ledgerType, KeyPrefix: store.TargetOf(b.ledgerType), Mark: "E"}
+	return store.Kind{Name: b.ticketType, TicketType: b.ticketType, LedgerType: b.ledgerType, KeyPrefix: outbox.TargetOf(b.ledgerType), Mark: "E"}
 }
 
 func (builtIn) Check(string) error { return nil }
 
 // restoredShop sells orders of 1,000.00 with two of the article A. Its real targets can be asked, and share one record.
 type restoredShop struct {
-	*shop
+	*testShop
 	real       []string
-	limits     []store.Limit
+	limits     []shop.Limit
 	compensate bool
 	asked      int // how often EnterAgain has left the decision to the operator
 }
 
 func newRestoredShop(t *testing.T, real ...string) *restoredShop {
-	db, err := storetest.Open(t, storetest.Path(t), store.Options{Readers: 2, Synchronous: "OFF", Boot: fakeBoot})
+	db, err := storetest.Open(t, storetest.Path(t), db.Options{Readers: 2, Synchronous: "OFF", Boot: fakeBoot})
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &restoredShop{shop: &shop{T: t, db: db, g: newGateway()}, real: real}
+	s := &restoredShop{testShop: &testShop{T: t, db: db, g: newGateway()}, real: real}
 	t.Cleanup(func() { _ = s.db.Close() })
 	markReal(t, db, real...)
 	s.refuse("first") // finished tickets prove the lookups
@@ -54,36 +61,36 @@ func newRestoredShop(t *testing.T, real ...string) *restoredShop {
 	return s
 }
 
-func (s *restoredShop) do(fn func(*store.Tx) error) { s.Helper(); write(s.T, s.db, fn) }
+func (s *restoredShop) do(fn func(*outbox.Tx) error) { s.Helper(); write(s.T, s.db, fn) }
 
-func (s *restoredShop) decide(id, decision string, t store.NewTicket) {
-	s.do(func(tx *store.Tx) error {
-		_, err := tx.Record(store.Decision{Event: store.Event{EventID: id, OrderID: id, Body: store.Text(`{}`), Digest: make([]byte, 32), Outcome: "decided"}, Tickets: []store.NewTicket{t},
-			Order: &store.Order{OrderID: id, EventID: id, CustomerID: "C", Amount: "1000.00", Currency: "MXN", CreditOK: decision == store.LedgerInventory, Decision: decision,
-				LineItems: store.JSON(`[{"sku":"A","quantity":2,"total":"1000.00"}]`)}})
+func (s *restoredShop) decide(id, decision string, t outbox.NewTicket) {
+	s.do(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).Record(shop.Decision{Event: shop.Event{EventID: id, OrderID: id, Body: shop.Text(`{}`), Digest: make([]byte, 32), Outcome: "decided"}, Tickets: []outbox.NewTicket{t},
+			Order: &shop.Order{OrderID: id, EventID: id, CustomerID: "C", Amount: "1000.00", Currency: "MXN", CreditOK: decision == outbox.LedgerInventory, Decision: decision,
+				LineItems: shop.JSON(`[{"sku":"A","quantity":2,"total":"1000.00"}]`)}})
 		return err
 	})
 }
 
 func (s *restoredShop) refuse(id string) {
-	s.decide(id, store.LedgerRefund, store.NewTicket{OrderID: id, EffectType: store.TicketIssueRefund, Payload: store.RefundPayload("1000.00", "MXN"), Key: "refund:" + id})
+	s.decide(id, outbox.LedgerRefund, outbox.NewTicket{OrderID: id, EffectType: outbox.TicketIssueRefund, Payload: shop.RefundPayload("1000.00", "MXN"), Key: "refund:" + id})
 }
 
 func (s *restoredShop) accept(id string) {
-	s.decide(id, store.LedgerInventory, store.NewTicket{OrderID: id, EffectType: store.TicketInventorySync, Payload: `{"sku":"A","quantity":2}`, Key: "inventory:" + id + ":A"})
+	s.decide(id, outbox.LedgerInventory, outbox.NewTicket{OrderID: id, EffectType: outbox.TicketInventorySync, Payload: `{"sku":"A","quantity":2}`, Key: "inventory:" + id + ":A"})
 }
 
 func (s *restoredShop) part(order, id string, way book.Way) {
-	s.do(func(tx *store.Tx) error {
-		_, err := tx.GiveBack(store.NewPart{OrderID: order, ID: id, Amount: "300", Way: way, Restock: true, Lines: []store.PartLine{{SKU: "A", Quantity: "1"}}})
+	s.do(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).GiveBack(shop.NewPart{OrderID: order, ID: id, Amount: "300", Way: way, Restock: true, Lines: []shop.PartLine{{SKU: "A", Quantity: "1"}}})
 		return err
 	})
 }
 
-func (s *restoredShop) money(a store.MoneyAct) {
+func (s *restoredShop) money(a shop.MoneyAct) {
 	s.Helper()
 	a.ID = string(a.Do)
-	s.do(func(tx *store.Tx) error { _, err := tx.DoMoney(a); return err })
+	s.do(func(tx *outbox.Tx) error { _, err := shop.In(tx).DoMoney(a); return err })
 }
 
 func (s *restoredShop) drain() {
@@ -91,8 +98,8 @@ func (s *restoredShop) drain() {
 	r := newRunner(s.T, s.db, nil, func(o *Options) {
 		o.Effects, o.RetryMax, o.RefundLimits = Effects{}, time.Millisecond, s.limits
 		o.Compensate = s.compensate
-		for _, e := range []builtIn{{store.TicketIssueRefund, store.LedgerRefund}, {store.TicketPartRefund, store.LedgerPartRefund},
-			{store.TicketInventorySync, store.LedgerInventory}, {store.TicketInventoryRelease, store.LedgerRelease}} {
+		for _, e := range []builtIn{{outbox.TicketIssueRefund, outbox.LedgerRefund}, {outbox.TicketPartRefund, outbox.LedgerPartRefund},
+			{outbox.TicketInventorySync, outbox.LedgerInventory}, {outbox.TicketInventoryRelease, outbox.LedgerRelease}} {
 			o.Effects[e.ticketType] = e
 		}
 		for _, name := range s.real {
@@ -112,15 +119,15 @@ func (s *restoredShop) drain() {
 func (s *restoredShop) has(order, want string) {
 	s.Helper()
 	var got []string
-	err := s.db.View(s.Context(), func(tx *store.Tx) error {
-		story, err := tx.Story(order)
+	err := s.db.View(s.Context(), func(tx *outbox.Tx) error {
+		story, err := views.In(tx).Story(order)
 		if err != nil {
 			return err
 		}
 		for _, t := range story.Tickets {
 			got = append(got, t.Status)
 		}
-		m, err := tx.Statement(order)
+		m, err := shop.In(tx).Statement(order)
 		got = append(got, "back "+m.GivenBack.String())
 		if err != nil {
 			return err
@@ -152,8 +159,8 @@ func (s *restoredShop) sent(want ...string) {
 
 func (s *restoredShop) awaiting(want string) {
 	s.Helper()
-	s.do(func(tx *store.Tx) error {
-		all, err := tx.AwaitingCatchUp()
+	s.do(func(tx *outbox.Tx) error {
+		all, err := restore.In(tx).AwaitingCatchUp()
 		if all.Total() != want {
 			s.Errorf("%s wait, want %s", all.Total(), want)
 		}
@@ -162,8 +169,8 @@ func (s *restoredShop) awaiting(want string) {
 }
 
 func (s *restoredShop) ticketOf(order string) (id int64) {
-	s.do(func(tx *store.Tx) error {
-		m, err := tx.Statement(order)
+	s.do(func(tx *outbox.Tx) error {
+		m, err := shop.In(tx).Statement(order)
 		if err == nil {
 			id = m.Returns[0].TicketID
 		}
@@ -175,7 +182,7 @@ func (s *restoredShop) ticketOf(order string) (id int64) {
 func (s *restoredShop) catchUp() {
 	s.Helper()
 	s.start()
-	s.do(func(tx *store.Tx) error { _, err := tx.CatchUp("ana"); return err })
+	s.do(func(tx *outbox.Tx) error { _, err := restore.In(tx).CatchUp("ana"); return err })
 }
 
 // start is the first start of the restored file.
@@ -204,12 +211,12 @@ func TestRefundsOfTheGapWaitForTheCatchUp(t *testing.T) {
 	s.has("made", "done, back 1000.00")
 	s.awaiting("5 refunds, 5000.00 MXN in all")
 
-	s.money(store.MoneyAct{OrderID: "cash", Do: book.ActPaid, Return: "refund:cash", Way: book.ByCash})
-	s.money(store.MoneyAct{OrderID: "outside", Do: book.ActNote, Amount: "1000", Way: book.ByTransfer})
-	s.do(func(tx *store.Tx) error {
-		m, err := tx.Statement("urgent")
+	s.money(shop.MoneyAct{OrderID: "cash", Do: book.ActPaid, Return: "refund:cash", Way: book.ByCash})
+	s.money(shop.MoneyAct{OrderID: "outside", Do: book.ActNote, Amount: "1000", Way: book.ByTransfer})
+	s.do(func(tx *outbox.Tx) error {
+		m, err := shop.In(tx).Statement("urgent")
 		if err == nil {
-			_, err = tx.Act(m.Returns[0].TicketID, store.TicketAct{Do: store.ActRetry, SendAgain: true})
+			_, err = shop.Operator(tx).Act(m.Returns[0].TicketID, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true})
 		}
 		return err
 	})
@@ -229,14 +236,14 @@ func TestRefundsOfTheGapWaitForTheCatchUp(t *testing.T) {
 func TestPartThatARestoreHasLostIsEnteredAgain(t *testing.T) {
 	s := newRestoredShop(t, "refund")
 	report := func(order, key string) {
-		s.do(func(tx *store.Tx) error {
+		s.do(func(tx *outbox.Tx) error {
 			refund := book.Movement{GatewayID: "re_" + order, Key: key, Amount: "600", State: book.Done}
-			return tx.Book(order, "gateway", book.Report{Movements: []book.Movement{refund}})
+			return shop.In(tx).Book(order, "gateway", book.Report{Movements: []book.Movement{refund}})
 		})
 	}
 	giveBack := func(order, id string) error {
-		return s.db.Update(s.Context(), func(tx *store.Tx) error {
-			_, err := tx.GiveBack(store.NewPart{OrderID: order, ID: id, Amount: "600"})
+		return s.db.Update(s.Context(), func(tx *outbox.Tx) error {
+			_, err := shop.In(tx).GiveBack(shop.NewPart{OrderID: order, ID: id, Amount: "600"})
 			return err
 		})
 	}
@@ -250,8 +257,8 @@ func TestPartThatARestoreHasLostIsEnteredAgain(t *testing.T) {
 	report("lost", "part_refund:lost:R")
 	report("goodwill", "")
 
-	s.do(func(tx *store.Tx) error {
-		planned, err := tx.PlanPart(store.NewPart{OrderID: "lost", ID: "R", Lines: []store.PartLine{{SKU: "A", Quantity: "2"}}})
+	s.do(func(tx *outbox.Tx) error {
+		planned, err := shop.In(tx).PlanPart(shop.NewPart{OrderID: "lost", ID: "R", Lines: []shop.PartLine{{SKU: "A", Quantity: "2"}}})
 		if planned.Part.Amount != "1000.00" {
 			t.Errorf("%s are proposed for all articles", planned.Part.Amount)
 		}
@@ -262,7 +269,7 @@ func TestPartThatARestoreHasLostIsEnteredAgain(t *testing.T) {
 			t.Fatalf("%s: %v", order, err)
 		}
 	}
-	var refusal *store.PartRefusal
+	var refusal *shop.PartRefusal
 	if err := giveBack("known", "R"); !errors.As(err, &refusal) {
 		t.Errorf("a refund that the backup knew was not held against a new part: %v", err)
 	}
@@ -280,7 +287,7 @@ func TestRefundWithAQuestionIsLookedUpAfterARestore(t *testing.T) {
 	s := newRestoredShop(t, "refund")
 	for _, order := range []string{"made", "open"} {
 		s.refuse(order)
-		s.money(store.MoneyAct{OrderID: order, Do: book.ActNote, Amount: "100", Way: book.ByTransfer})
+		s.money(shop.MoneyAct{OrderID: order, Do: book.ActNote, Amount: "100", Way: book.ByTransfer})
 	}
 	s.has("open", "review, back 100.00, instead?")
 	s.restore()
@@ -296,13 +303,13 @@ func TestRefundWithAQuestionIsLookedUpAfterARestore(t *testing.T) {
 func TestUncollectedRefundWaitsForItsPaymentAfterARestore(t *testing.T) {
 	s := newRestoredShop(t, "refund")
 	report := func(order, refs string, remark book.Remark) {
-		s.do(func(tx *store.Tx) error {
-			sale := store.Sale{OrderID: order, Source: "shop", CameBy: store.ByWebhook, State: store.SaleDecided, Sale: store.JSON(`{"refs":` + refs + `}`)}
-			return errors.Join(tx.PutSale(sale), tx.Remark(order, remark))
+		s.do(func(tx *outbox.Tx) error {
+			sale := shop.Sale{OrderID: order, Source: "shop", CameBy: shop.ByWebhook, State: shop.SaleDecided, Sale: shop.JSON(`{"refs":` + refs + `}`)}
+			return errors.Join(shop.In(tx).PutSale(sale), shop.In(tx).Remark(order, remark))
 		})
 	}
 	collected := book.Remark{Says: book.Collected, Amount: money.Whole(1000)}
-	s.g.check = func(o store.Outgoing) error {
+	s.g.check = func(o outbox.Outgoing) error {
 		if o.Refs()["payment"] != "" {
 			return nil
 		}
@@ -337,15 +344,15 @@ func TestListOfARestoreIsWholeBeforeAnyLookUp(t *testing.T) {
 	s.restore()
 	s.g.did["refund:made"] = 1
 	s.refuse("repeated")
-	s.do(func(tx *store.Tx) error { // it needs a confirmation of its own
-		_, err := tx.GiveBack(store.NewPart{OrderID: "sold", ID: "after", Amount: "5"})
+	s.do(func(tx *outbox.Tx) error { // it needs a confirmation of its own
+		_, err := shop.In(tx).GiveBack(shop.NewPart{OrderID: "sold", ID: "after", Amount: "5"})
 		return err
 	})
 	s.awaiting("4 refunds, 3300.00 MXN in all")
 
 	shown := s.ticketOf("shown")
 	s.start()
-	s.do(func(tx *store.Tx) error { _, err := tx.CatchUpOnly("ana", []int64{shown}); return err })
+	s.do(func(tx *outbox.Tx) error { _, err := restore.In(tx).CatchUpOnly("ana", []int64{shown}); return err })
 	s.refuse("new")
 	s.drain()
 	s.sent("refund:new", "refund:shown")
@@ -362,7 +369,7 @@ func TestRefundOfAnOldOrderThatIsTakenBackAfterTheCatchUpIsHeld(t *testing.T) {
 	s.accept("sold out")
 	s.restore()
 	s.catchUp()
-	s.g.set(func(_ context.Context, l store.Letter) store.Reply {
+	s.g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
 		if strings.HasPrefix(l.Key, "inventory:") {
 			return rejected
 		}
@@ -407,12 +414,12 @@ func TestRefundThatIsLookedUpAfterTheCatchUpIsSent(t *testing.T) {
 func TestRefundThatWasNotMadeMeetsTheLimitAgain(t *testing.T) {
 	testrun.Slow(t, "restores a backup")
 	s := newRestoredShop(t, "refund")
-	s.limits = []store.Limit{{Text: "500 MXN/hour", Most: big.NewRat(500, 1), Currency: "MXN", Within: time.Hour}}
-	act := func(a store.TicketAct) {
-		s.do(func(tx *store.Tx) error {
-			m, err := tx.Statement("big")
+	s.limits = []shop.Limit{{Text: "500 MXN/hour", Most: big.NewRat(500, 1), Currency: "MXN", Within: time.Hour}}
+	act := func(a operator.TicketAct) {
+		s.do(func(tx *outbox.Tx) error {
+			m, err := shop.In(tx).Statement("big")
 			if err == nil {
-				_, err = tx.Act(m.Returns[0].TicketID, a)
+				_, err = shop.Operator(tx).Act(m.Returns[0].TicketID, a)
 			}
 			return err
 		})
@@ -422,9 +429,9 @@ func TestRefundThatWasNotMadeMeetsTheLimitAgain(t *testing.T) {
 	s.drain()
 	s.restore()
 	s.catchUp()
-	act(store.TicketAct{Do: store.ActResolve, Reason: "not made", ThenRetry: true})
+	act(operator.TicketAct{Do: outbox.ActResolve, Reason: "not made", ThenRetry: true})
 	s.sent()
-	act(store.TicketAct{Do: store.ActRetry, SendAgain: true})
+	act(operator.TicketAct{Do: outbox.ActRetry, SendAgain: true})
 	s.sent("refund:big")
 }
 
@@ -451,7 +458,9 @@ func TestOrderOfTheGapThatWasDecidedTheOtherWay(t *testing.T) {
 			s.g.did["refund:refunded'"], s.g.did["inventory:delivered:A"] = 1, 1
 			s.accept("refunded")
 			s.accept("same")
-			s.g.lookup = func(context.Context, string) store.Finding { return store.Finding{Knowledge: store.CouldNotAsk} }
+			s.g.lookup = func(context.Context, string) outbox.Finding {
+				return outbox.Finding{Knowledge: outbox.CouldNotAsk}
+			}
 			if len(real) == 1 {
 				s.drain()
 				s.has("same", "pending, back 0.00")
@@ -468,7 +477,7 @@ func TestOrderOfTheGapThatWasDecidedTheOtherWay(t *testing.T) {
 			}
 			s.has("delivered", "review, back 0.00, heldother_decision?")
 			s.sent("inventory:same:A")
-			s.money(store.MoneyAct{OrderID: "delivered", Do: book.ActNo})
+			s.money(shop.MoneyAct{OrderID: "delivered", Do: book.ActNo})
 			s.drain()
 			s.sent("inventory:same:A", "refund:delivered")
 		})
@@ -481,11 +490,13 @@ func TestLookUpOfTheOtherDecisionSlowsDown(t *testing.T) {
 	s := newRestoredShop(t, "refund")
 	s.restore()
 	s.accept("O")
-	s.g.lookup = func(context.Context, string) store.Finding { return store.Finding{Knowledge: store.CouldNotAsk} }
+	s.g.lookup = func(context.Context, string) outbox.Finding {
+		return outbox.Finding{Knowledge: outbox.CouldNotAsk}
+	}
 	remote := remoteOf(s.g)
 	remote.Name, remote.CanLookup = "refund", true
 	r := newRunner(t, s.db, nil, func(o *Options) {
-		o.Effects = Effects{store.TicketInventorySync: builtIn{store.TicketInventorySync, store.LedgerInventory}}
+		o.Effects = Effects{outbox.TicketInventorySync: builtIn{outbox.TicketInventorySync, outbox.LedgerInventory}}
 		o.Remotes, o.RetryMax = []Remote{remote}, time.Hour
 	})
 	for _, c := range []struct {
@@ -513,12 +524,14 @@ func TestLineThatWaitsForTheOtherDecisionBlocksNoOther(t *testing.T) {
 	s.accept("old")
 	s.catchUp()
 	s.accept("new")
-	s.g.lookup = func(context.Context, string) store.Finding { return store.Finding{Knowledge: store.CouldNotAsk} }
+	s.g.lookup = func(context.Context, string) outbox.Finding {
+		return outbox.Finding{Knowledge: outbox.CouldNotAsk}
+	}
 	remote := remoteOf(s.g)
 	remote.Name = "refund"
 	remote.CanLookup = true
 	r := newRunner(t, s.db, nil, func(o *Options) {
-		o.Effects = Effects{store.TicketInventorySync: builtIn{store.TicketInventorySync, store.LedgerInventory}}
+		o.Effects = Effects{outbox.TicketInventorySync: builtIn{outbox.TicketInventorySync, outbox.LedgerInventory}}
 		o.Remotes = []Remote{remote}
 		o.RetryMax = time.Hour
 		o.Batch = 1
@@ -533,12 +546,12 @@ func TestLineThatWaitsForTheOtherDecisionBlocksNoOther(t *testing.T) {
 }
 
 // replaceBy restores a backup over the shop's file, once that is closed and has been through harm.
-func (s *restoredShop) replaceBy(backup string, harm func(path string)) store.Restoration {
+func (s *restoredShop) replaceBy(backupFile string, harm func(path string)) backup.Restoration {
 	s.Helper()
 	path, opt := s.db.Path(), s.db.Options()
 	_ = s.db.Close()
 	harm(path)
-	done, err := store.Restore(s.Context(), store.RestoreRequest{From: backup, To: path}, opt)
+	done, err := store.Restore(s.Context(), backup.RestoreRequest{From: backupFile, To: path}, opt)
 	if err == nil {
 		s.db, err = store.Open(s.Context(), path, opt)
 	}
@@ -551,7 +564,7 @@ func (s *restoredShop) replaceBy(backup string, harm func(path string)) store.Re
 func (s *restoredShop) backUp() string {
 	s.Helper()
 	path := filepath.Join(s.TempDir(), "backup")
-	if _, err := store.Backup(s.Context(), s.db.Path(), path, s.db.Options()); err != nil {
+	if _, err := backup.Backup(s.Context(), s.db.Path(), path, s.db.Options()); err != nil {
 		s.Fatal(err)
 	}
 	return path
@@ -574,18 +587,18 @@ func TestRefundsThatTheReplacedFileClosedStayClosed(t *testing.T) {
 
 	s.refuse("repeated")
 	s.refuse("repeated late")
-	s.money(store.MoneyAct{OrderID: "repeated late", Do: book.ActGiveUp, Return: "refund:repeated late"})
+	s.money(shop.MoneyAct{OrderID: "repeated late", Do: book.ActGiveUp, Return: "refund:repeated late"})
 	s.part("younger", "R", book.ByCash)
-	s.do(func(tx *store.Tx) error { _, err := tx.UndoPart("undone", "R", "ana"); return err })
-	s.money(store.MoneyAct{OrderID: "given up", Do: book.ActGiveUp, Return: "R"})
-	s.money(store.MoneyAct{OrderID: "cash", Do: book.ActPaid, Return: "refund:cash", Way: book.ByCash})
-	s.money(store.MoneyAct{OrderID: "repeated", Do: book.ActPaid, Return: "refund:repeated", Way: book.ByCash})
-	s.money(store.MoneyAct{OrderID: "partly", Do: book.ActPaid, Return: "refund:partly", Way: book.ByCash, Amount: "400"})
-	atDashboard := func(tx *store.Tx) error {
-		return tx.Book("instead", "gateway", book.Report{Movements: []book.Movement{{Kind: book.Refunded, Teller: book.Gateway, State: book.Done, Amount: "1000.00", GatewayID: "re_1"}}})
+	s.do(func(tx *outbox.Tx) error { _, err := shop.In(tx).UndoPart("undone", "R", "ana"); return err })
+	s.money(shop.MoneyAct{OrderID: "given up", Do: book.ActGiveUp, Return: "R"})
+	s.money(shop.MoneyAct{OrderID: "cash", Do: book.ActPaid, Return: "refund:cash", Way: book.ByCash})
+	s.money(shop.MoneyAct{OrderID: "repeated", Do: book.ActPaid, Return: "refund:repeated", Way: book.ByCash})
+	s.money(shop.MoneyAct{OrderID: "partly", Do: book.ActPaid, Return: "refund:partly", Way: book.ByCash, Amount: "400"})
+	atDashboard := func(tx *outbox.Tx) error {
+		return shop.In(tx).Book("instead", "gateway", book.Report{Movements: []book.Movement{{Kind: book.Refunded, Teller: book.Gateway, State: book.Done, Amount: "1000.00", GatewayID: "re_1"}}})
 	}
 	s.do(atDashboard)
-	s.money(store.MoneyAct{OrderID: "instead", Do: book.ActYes})
+	s.money(shop.MoneyAct{OrderID: "instead", Do: book.ActYes})
 
 	for range 2 { // the second restore replaces a file that still waits for the repeated order
 		if done := s.replaceBy(backup, func(string) {}); len(done.Closed) != 8 || done.Unread != "" {
@@ -616,7 +629,7 @@ func TestRefundsWaitIfTheReplacedFileCannotBeRead(t *testing.T) {
 	s := newRestoredShop(t, "refund")
 	s.refuse("cash")
 	backup := s.backUp()
-	s.money(store.MoneyAct{OrderID: "cash", Do: book.ActPaid, Return: "refund:cash", Way: book.ByCash})
+	s.money(shop.MoneyAct{OrderID: "cash", Do: book.ActPaid, Return: "refund:cash", Way: book.ByCash})
 	done := s.replaceBy(backup, func(path string) {
 		if err := os.Truncate(path, 8192); err != nil {
 			t.Fatal(err)

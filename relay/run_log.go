@@ -6,7 +6,9 @@ import (
 	"strings"
 	"sync"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/outbox/form"
+	"comanda/store/runs"
 )
 
 // runLabel names a run in the log.
@@ -16,7 +18,7 @@ type runLabel struct {
 }
 
 // runLabels caches the runs that this process has planned lately, so that a step's log line seldom costs a read. The keys are
-// those of store.StepKeyPrefix.
+// those of outbox.StepKeyPrefix.
 type runLabels struct {
 	mu            sync.Mutex
 	recent, older map[string]runLabel
@@ -45,13 +47,13 @@ func (c *runLabels) get(prefix string) (label runLabel, isCached bool) {
 }
 
 // stepAttrs are the fields that a step adds to its ticket's log line.
-func (r *Runner) stepAttrs(t *store.Ticket) []slog.Attr {
-	prefix := store.StepKeyPrefix(t.Key)
+func (r *Runner) stepAttrs(t *outbox.Ticket) []slog.Attr {
+	prefix := outbox.StepKeyPrefix(t.Key)
 	label, isCached := r.runLabels.get(prefix)
 	if !isCached {
-		var run store.Run
-		err := r.opt.DB.View(context.Background(), func(tx *store.Tx) (err error) {
-			run, err = runsOf(tx).RunOfTicket(t.ID)
+		var run runs.Run
+		err := r.opt.DB.View(context.Background(), func(tx *outbox.Tx) (err error) {
+			run, err = runs.In(tx).RunOfTicket(t.ID)
 			return err
 		})
 		if err != nil { // the line still has the step's key
@@ -62,7 +64,7 @@ func (r *Runner) stepAttrs(t *store.Ticket) []slog.Attr {
 	}
 	step, _, _ := strings.Cut(strings.TrimPrefix(t.Key, prefix), ":")
 	attrs := []slog.Attr{slog.Int64("run", label.id), slog.String("workflow", label.workflow), slog.String("step", step)}
-	if store.IsUndoKey(t.Key) {
+	if form.IsUndoKey(t.Key) {
 		attrs = append(attrs, slog.Bool("undo", true))
 	}
 	return attrs
@@ -77,13 +79,13 @@ func traceAttrs(traceparent string) []slog.Attr {
 }
 
 // reportPlan follows the commit of a plan.
-func (r *Runner) reportPlan(run store.PlannedRun) {
+func (r *Runner) reportPlan(run runs.PlannedRun) {
 	wait := run.Plan.Wait
 	if wait.Cause.IsOfExpression() {
 		r.opt.Log.Error("a run can't be planned, and waits for an operator", "run", run.ID, "workflow", run.Workflow(), "step", wait.Step, "cause", wait.Cause)
 	}
 	if len(run.Plan.Add) > 0 {
-		r.runLabels.put(store.StepKeyPrefixOfRun(run.Run.Key), runLabel{run.ID, run.Workflow()})
+		r.runLabels.put(form.StepKeyPrefix(run.Run.Key), runLabel{run.ID, run.Workflow()})
 	}
 	end := run.Ending(r.opt.DB.Now().UnixMilli())
 	if end == nil {

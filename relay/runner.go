@@ -10,7 +10,8 @@ import (
 	"time"
 
 	"comanda/relay/internal/planner"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/outbox/form"
 )
 
 // ErrPaused is returned by RunOnce while the relays of the file are paused.
@@ -19,7 +20,7 @@ var ErrPaused = errors.New("the relay is paused")
 // Runner claims, carries out and settles tickets: local effects in one pass at a time, each real target in its lane.
 type Runner struct {
 	opt        Options
-	watch      *store.Watch
+	watch      *outbox.Watch
 	local      chan struct{} // the lock of local passes
 	waiters    atomic.Int32  // passes that wait for that lock
 	lanes      []*lane       // one for each target with an address
@@ -93,12 +94,12 @@ func (r *Runner) RunOnce(ctx context.Context) (Tally, error) {
 
 // noteUnaddressed records for the watchdog those of the targets that have no lane in this process.
 func (r *Runner) noteUnaddressed(targets []string) {
-	if slices.ContainsFunc(targets, store.GoesToRun) {
+	if slices.ContainsFunc(targets, form.GoesToRun) {
 		r.planner.SignalsArePending()
 	}
 	targets = slices.DeleteFunc(slices.Clone(targets), func(name string) bool {
-		hasLane := slices.ContainsFunc(r.lanes, func(l *lane) bool { return store.Family(l.remote.Name) == name })
-		return hasLane || r.planner.Starts(name) || store.GoesToRun(name)
+		hasLane := slices.ContainsFunc(r.lanes, func(l *lane) bool { return outbox.Family(l.remote.Name) == name })
+		return hasLane || r.planner.Starts(name) || form.GoesToRun(name)
 	})
 	r.elsewhere.Store(&targets)
 }
@@ -131,8 +132,8 @@ func (r *Runner) Stopped() <-chan struct{} {
 }
 
 // freeAndClaim frees void leases and claims tickets in one transaction.
-func (r *Runner) freeAndClaim(ctx context.Context, want store.ClaimRequest) (claim store.Claim, err error) {
-	err = r.withVoidLeases(ctx, func(void []store.VoidLease) (_ store.Claim, err error) {
+func (r *Runner) freeAndClaim(ctx context.Context, want outbox.ClaimRequest) (claim outbox.Claim, err error) {
+	err = r.withVoidLeases(ctx, func(void []outbox.VoidLease) (_ outbox.Claim, err error) {
 		want.Void = void
 		claim, err = r.opt.DB.Claim(ctx, want)
 		return claim, err
@@ -141,7 +142,7 @@ func (r *Runner) freeAndClaim(ctx context.Context, want store.ClaimRequest) (cla
 }
 
 // withVoidLeases finds the void leases for a claim that frees them.
-func (r *Runner) withVoidLeases(ctx context.Context, makeClaim func([]store.VoidLease) (store.Claim, error)) error {
+func (r *Runner) withVoidLeases(ctx context.Context, makeClaim func([]outbox.VoidLease) (outbox.Claim, error)) error {
 	void, err := r.watch.Void(ctx)
 	if err != nil {
 		return err
@@ -159,9 +160,9 @@ func (r *Runner) withVoidLeases(ctx context.Context, makeClaim func([]store.Void
 
 // newRequest asks for up to limit tickets under a new token. The token counts as in use from before its claim is
 // committed until the caller drops it from r.watch.
-func (r *Runner) newRequest(limit int) store.ClaimRequest {
-	token := store.NewToken()
+func (r *Runner) newRequest(limit int) outbox.ClaimRequest {
+	token := outbox.NewToken()
 	r.watch.Take(token)
-	return store.ClaimRequest{Limit: limit, Token: token, Lease: r.opt.Lease, Holder: r.opt.Holder.ID, TargetOf: r.targetOf,
+	return outbox.ClaimRequest{Limit: limit, Token: token, Lease: r.opt.Lease, Holder: r.opt.Holder.ID, TargetOf: r.targetOf,
 		Scope: r.opt.localScope(), Patience: r.opt.patience(), OnSetback: r.logSetback}
 }

@@ -5,7 +5,7 @@ import (
 	"time"
 	_ "time/tzdata" // the zones of the tests, whatever the machine knows
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 
 	"github.com/robfig/cron/v3"
 )

@@ -10,13 +10,15 @@ import (
 	"time"
 
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/outbox/form"
+	"comanda/store/shop"
 )
 
 // job is one ticket of a real target, with the claim under which a worker sends it.
 type job struct {
-	claim  store.Claim
-	ticket store.Ticket
+	claim  outbox.Claim
+	ticket outbox.Ticket
 	place  int64 // of its claim among the lane's
 
 	// The jobs of one claim wait for each other: see awaitClaims.
@@ -32,11 +34,11 @@ type job struct {
 
 	// Set by load.
 	effect      Effect
-	outgoing    store.Outgoing
+	outgoing    outbox.Outgoing
 	takenByShop bool // it is a line that the target has taken off its stock by itself
 	restored    bool // it may fall into the gap of an epoch
 	mayDiffer   bool // a restore has recorded differences
-	addedInGap  bool // as in store.Past
+	addedInGap  bool // as in outbox.Past
 
 	// Of a step: see lane_trim.go.
 	resultExpression workflow.ResultExpression
@@ -44,7 +46,7 @@ type job struct {
 	resultOfNull     string // what that keeps of a response without JSON
 
 	// Set by readFirst.
-	letter store.Letter // empty if an earlier try has frozen one
+	letter outbox.Letter // empty if an earlier try has frozen one
 	wait   wait
 	reads  reads
 
@@ -80,7 +82,7 @@ func (l *lane) send(ctx context.Context, j *job) *end {
 			return endByError(err)
 		}
 		if j.takenByShop && !j.outgoing.WentOut { // the ticket was written under other settings
-			return l.doneUnsent(j, store.ByShop, "left to the shop")
+			return l.doneUnsent(j, shop.ByShop, "left to the shop")
 		}
 
 		// 2. Read first whatever may speak against the send, and make the letter: the request that every try repeats.
@@ -132,9 +134,9 @@ func (l *lane) send(ctx context.Context, j *job) *end {
 	began := time.Now()
 	letter := j.next.attempt.Letter
 	letter.AggregateID = j.ticket.AggregateID
-	letter.WantsResult = store.IsStepKey(j.ticket.Key)
+	letter.WantsResult = outbox.IsStepKey(j.ticket.Key)
 	letter.TrimsResult = j.outgoing.TrimsResult
-	letter.IsUndo = store.IsUndoKey(j.ticket.Key)
+	letter.IsUndo = form.IsUndoKey(j.ticket.Key)
 	letter.Traceparent = j.ticket.Traceparent()
 	letter.Attempt = int(l.remote.failedTries(j.ticket, j.next.past)) + 1
 	reply := l.call(sending, j, letter)
@@ -157,7 +159,7 @@ func (l *lane) carry(ctx context.Context, j *job) (sum Tally) {
 	defer func() {
 		if p := recover(); p != nil {
 			l.log.Error("sending panicked", "id", j.ticket.ID, "panic", p, "stack", string(debug.Stack()))
-			why := store.NewWhy(fmt.Sprintf("sending it panicked: %v", p), store.CauseEffectFailed, "kind", "send_panicked", "error", fmt.Sprint(p))
+			why := outbox.NewWhy(fmt.Sprintf("sending it panicked: %v", p), outbox.CauseEffectFailed, "kind", "send_panicked", "error", fmt.Sprint(p))
 			parked := l.parkAs(j, "panicked", why)
 			sum = l.report(j, parked, began)
 		}

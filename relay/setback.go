@@ -5,23 +5,23 @@ import (
 	"errors"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // patience is for tickets whose write the file refuses: pauses of 1, 2, 4, 8 and 16 s, then review. Unlike a target's
 // outage such a fault seldom ends by itself, so the retry settings can only shorten this.
-func (o Options) patience() store.Patience {
-	return store.Patience{First: min(time.Second, o.RetryBase), Tries: int64(min(6, o.RetryBudget))}
+func (o Options) patience() outbox.Patience {
+	return outbox.Patience{First: min(time.Second, o.RetryBase), Tries: int64(min(6, o.RetryBudget))}
 }
 
 // setBack gives a claimed ticket whose write has failed a pause, or parks it, and returns its outcome.
 func (r *Runner) setBack(token string, id int64, cause error) (outcome string, err error) {
-	fate, err := r.opt.DB.SetBack(context.Background(), store.Setback{Ticket: id, Token: token, Cause: cause}, r.opt.patience())
+	fate, err := r.opt.DB.SetBack(context.Background(), outbox.Setback{Ticket: id, Token: token, Cause: cause}, r.opt.patience())
 	return string(fate), err
 }
 
 // logSetback logs a ticket that a claim could not take or free.
-func (r *Runner) logSetback(s store.Setback, fate store.Fate) {
+func (r *Runner) logSetback(s outbox.Setback, fate outbox.Fate) {
 	r.opt.Log.Error("ticket not claimed", "id", s.Ticket, "outcome", string(fate), "error", s.Cause)
 }
 
@@ -32,13 +32,13 @@ func (r *Runner) setBackIfWriteIgnored(token string, settled []settlement) {
 		if s.outcome != outcomeLost {
 			continue
 		}
-		outcome, err := r.setBack(token, s.ticket.ID, store.ErrIgnored)
+		outcome, err := r.setBack(token, s.ticket.ID, outbox.ErrIgnored)
 		if err != nil {
 			continue // it stays reported as lost, and comes free with its lease
 		}
 		if outcome != outcomeLost {
 			settled[i].outcome = outcome
-			settled[i].err = store.ErrIgnored
+			settled[i].err = outbox.ErrIgnored
 		}
 	}
 }
@@ -50,7 +50,7 @@ func (l *lane) orSetBack(j *job, e *end) *end {
 		return &end{outcome: outcomeLost, err: e.err}
 	}
 	fault := e.fault()
-	if !store.IsRowFault(fault) {
+	if !outbox.IsRowFault(fault) {
 		return e
 	}
 	outcome, err := l.r.setBack(j.claim.Token, j.ticket.ID, fault)
@@ -60,7 +60,7 @@ func (l *lane) orSetBack(j *job, e *end) *end {
 	if outcome != outcomeLost {
 		return &end{outcome: outcome, detail: fault.Error()}
 	}
-	if errors.Is(e.err, store.ErrIgnored) { // the claim was really lost, which is no error
+	if errors.Is(e.err, outbox.ErrIgnored) { // the claim was really lost, which is no error
 		return &end{outcome: outcomeLost}
 	}
 	return e
@@ -73,7 +73,7 @@ func (e *end) fault() error {
 		return e.err
 	}
 	if e.outcome == outcomeLost || e.outcome == outcomeTooLate {
-		return store.ErrIgnored
+		return outbox.ErrIgnored
 	}
 	return nil
 }

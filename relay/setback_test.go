@@ -10,8 +10,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 var abort, ignore = pgtest.Refuse("no such stock"), pgtest.Ignore()
@@ -111,9 +112,9 @@ func TestSendThatCantBeWritten(t *testing.T) {
 }
 
 func TestPendingThatCantBeNotedIsNotSentAgain(t *testing.T) {
-	inShop(t, "refused", func(s *shop) {
+	inShop(t, "refused", func(s *testShop) {
 		outside(s.T, s.db, pgtest.Trigger("own", `BEFORE UPDATE OF accepted_at ON outbox`, `true`, abort))
-		s.answers(store.Reply{Evidence: store.Accepted, Status: 202})
+		s.answers(outbox.Reply{Evidence: outbox.Accepted, Status: 202})
 		s.passes(6, time.Minute)
 		s.want("review", "2")
 	})
@@ -152,7 +153,7 @@ func TestRowThatTakesNoWrite(t *testing.T) {
 			}
 			outside(t, db, pgtest.DropTrigger("own"))
 			time.Sleep(time.Minute)
-			(&store.RailCheck{DB: db}).ForgetEnded(t.Context())
+			(&outbox.RailCheck{DB: db.DB}).ForgetEnded(t.Context())
 			if c := counts(t, db); c.Done != 3 || len(db.SkippedTickets()) > 0 {
 				t.Errorf("%s: %+v, skipped %+v after the trigger was dropped", state, c, db.SkippedTickets())
 			}

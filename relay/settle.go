@@ -9,14 +9,16 @@ import (
 	"slices"
 	"time"
 
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // settleAndClaim settles a batch and claims the next in one transaction. After an error the batch is still to be
 // settled, and the next claim, should it be on disk, is void.
-func (r *Runner) settleAndClaim(b *batch) (next store.Claim, settled []settlement, err error) {
+func (r *Runner) settleAndClaim(b *batch) (next outbox.Claim, settled []settlement, err error) {
 	want := r.newRequest(r.opt.Batch)
-	err = r.opt.DB.Update(context.Background(), func(tx *store.Tx) (err error) {
+	err = r.opt.DB.Update(context.Background(), func(tx *outbox.Tx) (err error) {
 		settled, err = r.write(tx, b, b.results)
 		if err != nil {
 			return err
@@ -26,7 +28,7 @@ func (r *Runner) settleAndClaim(b *batch) (next store.Claim, settled []settlemen
 	})
 	if err != nil {
 		r.watch.Drop(want.Token)
-		return store.Claim{}, nil, err
+		return outbox.Claim{}, nil, err
 	}
 	return next, settled, nil
 }
@@ -47,7 +49,7 @@ func (r *Runner) settleLast(ctx context.Context, b *batch) error {
 // alone, and those that still fail are set back.
 func (r *Runner) settle(b *batch) error {
 	err := r.settleSome(b, b.results)
-	if store.IsRowFault(err) {
+	if outbox.IsRowFault(err) {
 		err = r.settleEach(b)
 	}
 	if err != nil {
@@ -62,7 +64,7 @@ func (r *Runner) settleEach(b *batch) error {
 		if fault == nil {
 			continue
 		}
-		if !store.IsRowFault(fault) {
+		if !outbox.IsRowFault(fault) {
 			return fault
 		}
 		outcome, err := r.setBack(b.claim.Token, res.ticket.ID, fault)
@@ -79,10 +81,10 @@ func (r *Runner) settleEach(b *batch) error {
 
 // fileUnavailable reports whether err is a fault of the file or the disk, and not of a ticket.
 func fileUnavailable(err error) bool {
-	if store.IsRowFault(err) {
+	if outbox.IsRowFault(err) {
 		return false
 	}
-	return errors.Is(err, store.ErrBusy) || errors.Is(err, store.ErrFull) || errors.Is(err, store.ErrUnknownOutcome) || store.IsDiskFault(err)
+	return errors.Is(err, db.ErrBusy) || errors.Is(err, db.ErrFull) || errors.Is(err, db.ErrUnknownOutcome) || db.IsDiskFault(err)
 }
 
 // settleSome settles some results of a batch. While the file can't be written it retries for settleFor, then leaves the
@@ -92,7 +94,7 @@ func (r *Runner) settleSome(b *batch, results []result) error {
 	giveUp := time.Now().Add(settleFor)
 	for {
 		var settled []settlement
-		err := r.opt.DB.UpdateDraft(context.Background(), nil, func(tx *store.Tx) (err error) {
+		err := r.opt.DB.UpdateDraft(context.Background(), nil, func(tx *outbox.Tx) (err error) {
 			settled, err = r.write(tx, b, results)
 			return err
 		})
@@ -126,7 +128,7 @@ type settlement struct {
 }
 
 // write is the transaction that settles results. The successful ones share their statements, and so do the released ones.
-func (r *Runner) write(tx *store.Tx, b *batch, results []result) ([]settlement, error) {
+func (r *Runner) write(tx *outbox.Tx, b *batch, results []result) ([]settlement, error) {
 	token := b.claim.Token
 	settled, results, err := r.holdRefunds(tx, token, results)
 	if err != nil {
@@ -162,11 +164,11 @@ func (r *Runner) write(tx *store.Tx, b *batch, results []result) ([]settlement, 
 
 // holdRefunds parks the refunds that would be simulated, unless the database allows that, and returns the other results. It
 // shares the transaction that would make them done, so no rule that another process has just added tells of one.
-func (r *Runner) holdRefunds(tx *store.Tx, token string, results []result) (held []settlement, others []result, err error) {
+func (r *Runner) holdRefunds(tx *outbox.Tx, token string, results []result) (held []settlement, others []result, err error) {
 	if !slices.ContainsFunc(results, r.isSimulatedRefund) {
 		return nil, results, nil
 	}
-	simulates, err := shopOf(tx).SimulatesRefunds()
+	simulates, err := shop.In(tx).SimulatesRefunds()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -175,7 +177,7 @@ func (r *Runner) holdRefunds(tx *store.Tx, token string, results []result) (held
 			others = append(others, res)
 			continue
 		}
-		ours, err := shopOf(tx).HoldForGateway(token, res.ticket.ID)
+		ours, err := shop.In(tx).HoldForGateway(token, res.ticket.ID)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -189,18 +191,18 @@ var errNoGateway = errors.New("no gateway is connected")
 
 func (r *Runner) isSimulatedRefund(res result) bool {
 	_, carries := r.opt.Effects[res.ticket.EffectType].(Carrier)
-	return res.succeeded() && store.IsRefund(res.ticket.EffectType) && !carries
+	return res.succeeded() && outbox.IsRefund(res.ticket.EffectType) && !carries
 }
 
 // settleLocal settles the successful tickets as done, with one set of statements for each ledger type.
-func settleLocal(tx *store.Tx, token string, results []result) (map[int64]store.Settled, error) {
-	sets := map[string][]store.Ticket{}
+func settleLocal(tx *outbox.Tx, token string, results []result) (map[int64]outbox.Settled, error) {
+	sets := map[string][]outbox.Ticket{}
 	for _, res := range results {
 		if res.succeeded() {
 			sets[res.ledgerType] = append(sets[res.ledgerType], *res.ticket)
 		}
 	}
-	did := make(map[int64]store.Settled, len(results))
+	did := make(map[int64]outbox.Settled, len(results))
 	for _, ledgerType := range slices.Sorted(maps.Keys(sets)) {
 		settled, err := tx.SettleLocal(token, sets[ledgerType], ledgerType)
 		if err != nil {
@@ -212,7 +214,7 @@ func settleLocal(tx *store.Tx, token string, results []result) (map[int64]store.
 }
 
 // writeOne returns the outcome of a result. It parks or retries a ticket that has failed, and leaves the others to write.
-func (r *Runner) writeOne(tx *store.Tx, token string, res result, did map[int64]store.Settled) (string, error) {
+func (r *Runner) writeOne(tx *outbox.Tx, token string, res result, did map[int64]outbox.Settled) (string, error) {
 	if res.succeeded() {
 		return string(did[res.ticket.ID]), nil
 	}
@@ -225,7 +227,7 @@ func (r *Runner) writeOne(tx *store.Tx, token string, res result, did map[int64]
 	}
 	budgetSpent := res.ticket.Failures+1 >= int64(r.opt.RetryBudget)
 	if budgetSpent {
-		why := store.NewWhy(fmt.Sprintf("failed %d times, last: ", r.opt.RetryBudget), store.CauseEffectFailed, "kind", "gave_up", "times", fmt.Sprint(r.opt.RetryBudget))
+		why := outbox.NewWhy(fmt.Sprintf("failed %d times, last: ", r.opt.RetryBudget), outbox.CauseEffectFailed, "kind", "gave_up", "times", fmt.Sprint(r.opt.RetryBudget))
 		ours, err := tx.ReviewFor(token, res.ticket.ID, "gave up", followedBy(why, whyOf(res.err)))
 		return orLost(ours, outcomeReview), err
 	}

@@ -8,11 +8,15 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/storetest"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
-// shop is a file with one real target, on a machine whose clocks a test can move.
-type shop struct {
+// testShop is a file with one real target, on a machine whose clocks a test can move.
+type testShop struct {
 	*testing.T
 	db     *store.DB
 	g      *gateway
@@ -25,12 +29,12 @@ type shop struct {
 }
 
 // inShop runs a story in simulated time. Ticket 1 is done before it begins, so lookups can be tested.
-func inShop(t *testing.T, name string, story func(s *shop)) {
+func inShop(t *testing.T, name string, story func(s *testShop)) {
 	t.Run(name, func(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
-			s := &shop{T: t, g: newGateway(), boot: "first", bootedAt: time.Now()}
+			s := &testShop{T: t, g: newGateway(), boot: "first", bootedAt: time.Now()}
 			var err error
-			s.db, err = storetest.Open(t, storetest.Path(t), store.Options{Readers: 1, Synchronous: "OFF",
+			s.db, err = storetest.Open(t, storetest.Path(t), db.Options{Readers: 1, Synchronous: "OFF",
 				Boot:         func() (string, int64) { return s.boot, time.Since(s.bootedAt).Milliseconds() },
 				Synchronised: func() (bool, error) { return s.synchronised, nil }})
 			if err != nil {
@@ -48,7 +52,7 @@ func inShop(t *testing.T, name string, story func(s *shop)) {
 }
 
 // passes starts a new process that makes n passes, with a pause after each.
-func (s *shop) passes(n int, pause time.Duration) {
+func (s *testShop) passes(n int, pause time.Duration) {
 	s.Helper()
 	r := remoteRunner(s.T, s.db, s.remote, s.change...)
 	for range n {
@@ -58,7 +62,7 @@ func (s *shop) passes(n int, pause time.Duration) {
 }
 
 // want checks the state of ticket 2, and the orders of all sends so far; a prime marks a new key.
-func (s *shop) want(status, sent string) {
+func (s *testShop) want(status, sent string) {
 	s.Helper()
 	got := strings.ReplaceAll(strings.Join(s.g.sent, " "), "test:O-", "")
 	if t := ticket(s.T, s.db, 2); t.Status != status || got != sent {
@@ -66,15 +70,15 @@ func (s *shop) want(status, sent string) {
 	}
 }
 
-func (s *shop) act(a store.TicketAct) {
+func (s *testShop) act(a operator.TicketAct) {
 	s.Helper()
 	a.Who, a.LedgerType = "ana", "test"
-	write(s.T, s.db, func(tx *store.Tx) error { _, err := tx.Act(2, a); return err })
+	write(s.T, s.db, func(tx *outbox.Tx) error { _, err := shop.Operator(tx).Act(2, a); return err })
 }
 
 // answers has the gateway give these replies to ticket 2's first key, the last one for ever. It performs any other key.
-func (s *shop) answers(replies ...store.Reply) {
-	s.g.set(func(_ context.Context, l store.Letter) store.Reply {
+func (s *testShop) answers(replies ...outbox.Reply) {
+	s.g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
 		if l.Key != "test:O-2" {
 			return s.g.perform(l)
 		}
@@ -85,17 +89,17 @@ func (s *shop) answers(replies ...store.Reply) {
 }
 
 // finds gives the target a lookup with this finding for ticket 2.
-func (s *shop) finds(k store.Knowledge) {
+func (s *testShop) finds(k outbox.Knowledge) {
 	s.remote.CanLookup = true
-	s.g.lookup = func(_ context.Context, key string) store.Finding {
+	s.g.lookup = func(_ context.Context, key string) outbox.Finding {
 		if key == "test:O-1" {
-			return store.Finding{Knowledge: store.Found}
+			return outbox.Finding{Knowledge: outbox.Found}
 		}
-		return store.Finding{Knowledge: k, Unreachable: k == store.CouldNotAsk, Detail: string(k)}
+		return outbox.Finding{Knowledge: k, Unreachable: k == outbox.CouldNotAsk, Detail: string(k)}
 	}
 }
 
-func write(t *testing.T, db *store.DB, fn func(*store.Tx) error) {
+func write(t *testing.T, db *store.DB, fn func(*outbox.Tx) error) {
 	t.Helper()
 	if err := db.Update(t.Context(), fn); err != nil {
 		t.Fatal(err)

@@ -3,18 +3,18 @@ package relay
 import (
 	"context"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // onStandby lasts until end is called. If this process inserts tickets meanwhile, their transaction also claims a batch of
 // local effects, which saves a lone order a commit, and starts lone runs (lone_run.go). The caller must pass the claim to runClaimed.
 //
 // A claim that fails is not reported: the next pass meets the same fault, and sets its ticket back.
-func (r *Runner) onStandby(ctx context.Context) (end func() store.Claim) {
-	var claim store.Claim
+func (r *Runner) onStandby(ctx context.Context) (end func() outbox.Claim) {
+	var claim outbox.Claim
 	want := r.newRequest(r.opt.Batch)
-	committed := r.opt.DB.Standby(func(tx *store.Tx) (err error) {
-		claim = store.Claim{}
+	committed := r.opt.DB.Standby(func(tx *outbox.Tx) (err error) {
+		claim = outbox.Claim{}
 		stopped := ctx.Err() != nil
 		anotherPassRuns := len(r.local) > 0
 		// Behind another pass the lease would run out unused. For batches of one see mayGoOn.
@@ -30,17 +30,17 @@ func (r *Runner) onStandby(ctx context.Context) (end func() store.Claim) {
 		}
 		return r.planner.StartWithTickets(tx, want)
 	})
-	return func() store.Claim {
+	return func() outbox.Claim {
 		if !committed() || len(claim.Tickets) == 0 {
 			r.watch.Drop(want.Token)
-			return store.Claim{}
+			return outbox.Claim{}
 		}
 		return claim
 	}
 }
 
 // runClaimed is steps 3 and 4 of runLocal for a claim of onStandby. Once ctx has ended it releases the tickets.
-func (r *Runner) runClaimed(ctx context.Context, claim store.Claim) error {
+func (r *Runner) runClaimed(ctx context.Context, claim outbox.Claim) error {
 	if len(claim.Tickets) == 0 {
 		return nil
 	}

@@ -5,14 +5,14 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"comanda/store"
-	"comanda/store/pgtest"
+	"comanda/store/lab/pgtest"
+	"comanda/store/outbox"
 )
 
 func TestLoneOrderIsClaimedInItsOwnCommit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db := openFile(t)
-		_, stop := startLoop(t, newRunner(t, db, func(context.Context, store.Work) error {
+		_, stop := startLoop(t, newRunner(t, db, func(context.Context, outbox.Work) error {
 			if c := counts(t, db); c.Processing != 3 {
 				t.Errorf("%+v during an effect, want its claim committed", c)
 			}
@@ -29,7 +29,7 @@ func TestLoneOrderIsClaimedInItsOwnCommit(t *testing.T) {
 	})
 }
 
-func putOnStandby(ctx context.Context, t *testing.T, r *Runner, n int) store.Claim {
+func putOnStandby(ctx context.Context, t *testing.T, r *Runner, n int) outbox.Claim {
 	end := r.onStandby(ctx)
 	put(t, r.opt.DB, n)
 	return end()

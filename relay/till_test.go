@@ -11,7 +11,10 @@ import (
 
 	"comanda/schema/book"
 	"comanda/store"
-	"comanda/store/storetest"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // listingGateway is a gateway that lists its refunds, which are of 300 each.
@@ -19,14 +22,14 @@ type listingGateway struct {
 	*gateway
 	can, keyless bool
 	byHand       []book.Report
-	trouble      *store.Listing // in place of the list
+	trouble      *shop.Listing // in place of the list
 	readTakes    time.Duration
 	reads        int
 }
 
 func (g *listingGateway) Lists() (can, keyless bool) { return g.can, g.keyless }
 
-func (g *listingGateway) List(_ context.Context, o store.Outgoing) store.Listing {
+func (g *listingGateway) List(_ context.Context, o outbox.Outgoing) shop.Listing {
 	time.Sleep(g.readTakes)
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -46,7 +49,7 @@ func (g *listingGateway) List(_ context.Context, o store.Outgoing) store.Listing
 		}
 		rows = append(rows, row)
 	}
-	return store.Listing{Rows: rows}
+	return shop.Listing{Rows: rows}
 }
 
 func listedRefund(id string, payments ...string) book.Report {
@@ -79,13 +82,13 @@ func atTill(t *testing.T, name string, story func(s *till)) {
 		synctest.Test(t, func(t *testing.T) {
 			s := &till{T: t, g: &listingGateway{gateway: newGateway(), can: true}}
 			var err error
-			if s.db, err = storetest.Open(t, storetest.Path(t), store.Options{Readers: 1, Synchronous: "OFF", Boot: fakeBoot}); err != nil {
+			if s.db, err = storetest.Open(t, storetest.Path(t), db.Options{Readers: 1, Synchronous: "OFF", Boot: fakeBoot}); err != nil {
 				t.Fatal(err)
 			}
 			t.Cleanup(func() { _ = s.db.Close() })
-			markReal(t, s.db, store.LedgerRefund, store.LedgerInventory)
+			markReal(t, s.db, outbox.LedgerRefund, outbox.LedgerInventory)
 			s.remote = remoteOf(s.g.gateway)
-			s.remote.Name, s.remote.Client = store.LedgerRefund, s.g
+			s.remote.Name, s.remote.Client = outbox.LedgerRefund, s.g
 			s.sell("P", "pi_1")
 			story(s)
 		})
@@ -93,18 +96,18 @@ func atTill(t *testing.T, name string, story func(s *till)) {
 }
 
 func (s *till) sell(order, payment string) {
-	body := store.Text(`{"refs":{"payment":"` + payment + `"}}`)
-	write(s.T, s.db, func(tx *store.Tx) error {
-		_, err := tx.Record(store.Decision{Payment: payment, Event: store.Event{EventID: order, OrderID: order, Body: body, Digest: make([]byte, 32), Outcome: "decided"},
-			Order: &store.Order{OrderID: order, EventID: order, Amount: "1000.00", Currency: "MXN", CreditOK: true, Decision: "inventory"}})
+	body := shop.Text(`{"refs":{"payment":"` + payment + `"}}`)
+	write(s.T, s.db, func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).Record(shop.Decision{Payment: payment, Event: shop.Event{EventID: order, OrderID: order, Body: body, Digest: make([]byte, 32), Outcome: "decided"},
+			Order: &shop.Order{OrderID: order, EventID: order, Amount: "1000.00", Currency: "MXN", CreditOK: true, Decision: "inventory"}})
 		return err
 	})
 }
 
 // part gives back 300 of an order.
 func (s *till) part(order, id string) {
-	write(s.T, s.db, func(tx *store.Tx) error {
-		_, err := tx.GiveBack(store.NewPart{OrderID: order, ID: id, Amount: "300"})
+	write(s.T, s.db, func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).GiveBack(shop.NewPart{OrderID: order, ID: id, Amount: "300"})
 		return err
 	})
 }
@@ -114,9 +117,9 @@ func (s *till) passes(n int, pause time.Duration) {
 	s.Helper()
 	if s.runner == nil {
 		s.runner = remoteRunner(s.T, s.db, s.remote, append(s.change, func(o *Options) {
-			o.Effects = Effects{store.TicketPartRefund: routed{store.TicketPartRefund, store.LedgerPartRefund, store.LedgerRefund},
-				store.TicketIssueRefund:   routed{store.TicketIssueRefund, store.LedgerRefund, store.LedgerRefund},
-				store.TicketInventorySync: routed{store.TicketInventorySync, store.LedgerInventory, store.LedgerInventory}}
+			o.Effects = Effects{outbox.TicketPartRefund: routed{outbox.TicketPartRefund, outbox.LedgerPartRefund, outbox.LedgerRefund},
+				outbox.TicketIssueRefund:   routed{outbox.TicketIssueRefund, outbox.LedgerRefund, outbox.LedgerRefund},
+				outbox.TicketInventorySync: routed{outbox.TicketInventorySync, outbox.LedgerInventory, outbox.LedgerInventory}}
 		})...)
 	}
 	for range n {
@@ -138,8 +141,8 @@ func (s *till) want(id int64, status, detail string, sends int) {
 func (s *till) asks(topics ...book.Topic) {
 	s.Helper()
 	var got []book.Topic
-	write(s.T, s.db, func(tx *store.Tx) error {
-		statement, err := tx.Statement("P")
+	write(s.T, s.db, func(tx *outbox.Tx) error {
+		statement, err := shop.In(tx).Statement("P")
 		got = nil
 		for _, q := range statement.Questions {
 			got = append(got, q.Topic)
@@ -166,7 +169,7 @@ func (s *till) offline() bool {
 
 // losesAnswers has the gateway carry out each send without an answer.
 func (s *till) losesAnswers() {
-	s.g.set(func(_ context.Context, l store.Letter) store.Reply {
+	s.g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
 		s.g.perform(l)
 		return timedOut
 	})

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"comanda/store"
+	"comanda/store/db"
 )
 
 // suspendCheck is how soon after a suspend an expired timeout is noticed.
@@ -16,7 +16,7 @@ var errSlept = fmt.Errorf("the machine slept: %w", context.DeadlineExceeded)
 
 // timeoutAcrossSleep is context.WithTimeout on the boot clock, which runs on while the machine is suspended. Go's
 // timers don't.
-func timeoutAcrossSleep(parent context.Context, d time.Duration, boot store.BootClock) (context.Context, context.CancelFunc) {
+func timeoutAcrossSleep(parent context.Context, d time.Duration, boot db.BootClock) (context.Context, context.CancelFunc) {
 	timed, over := context.WithTimeout(parent, d)
 	ctx, cancel := context.WithCancelCause(timed)
 	name, began := boot()

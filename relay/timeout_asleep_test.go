@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // A machine sleeps for an hour in the middle of a send. The send is over at the first look after that and counts as
@@ -25,7 +25,7 @@ func TestSleepInTheMiddleOfASend(t *testing.T) {
 		db, g := openRemoteBy(t, boot, "test"), newGateway()
 		put(t, db, 1)
 		var why error
-		g.set(func(ctx context.Context, _ store.Letter) store.Reply {
+		g.set(func(ctx context.Context, _ outbox.Letter) outbox.Reply {
 			<-ctx.Done()
 			why = context.Cause(ctx)
 			return timedOut

@@ -7,48 +7,52 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"comanda/store/pgtest"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // An idle process polls once a second, so every act that may make a ticket due must notify it.
 func TestActsNotifyOtherProcesses(t *testing.T) {
 	pgtest.Long(t)
 	url := pgtest.URL(t)
-	asCommand := func(act func(*Tx) error) {
+	asCommand := func(act func(*outbox.Tx) error) {
 		t.Helper()
-		db, err := Open(t.Context(), url, Options{Readers: 1, Synchronous: "OFF"})
+		db, err := Open(t.Context(), url, db.Options{Readers: 1, Synchronous: "OFF"})
 		noError(t, err)
 		noError(t, db.Update(t.Context(), act))
 		noError(t, db.Close())
 	}
-	asCommand(func(*Tx) error { return nil })
+	asCommand(func(*outbox.Tx) error { return nil })
 	listener, err := pgx.Connect(t.Context(), url)
 	noError(t, err)
 	defer listener.Close(context.Background())
 	_, err = listener.Exec(t.Context(), `DO $$ BEGIN EXECUTE 'LISTEN comanda_' || 'outbox'::regclass::oid; END $$`)
 	noError(t, err)
 
-	var ticket Ticket
-	onTicket := func(do string) func(*Tx) error {
-		return func(tx *Tx) error {
-			_, err := tx.Act(ticket.ID, TicketAct{Do: do, Who: "ana", Reason: "a test"})
+	var ticket outbox.Ticket
+	onTicket := func(do string) func(*outbox.Tx) error {
+		return func(tx *outbox.Tx) error {
+			_, err := shop.Operator(tx).Act(ticket.ID, operator.TicketAct{Do: do, Who: "ana", Reason: "a test"})
 			return err
 		}
 	}
 	for _, c := range []struct {
 		name, before string
-		act          func(*Tx) error
+		act          func(*outbox.Tx) error
 	}{
-		{name: "a new ticket", act: func(tx *Tx) (err error) {
-			ticket, _, err = tx.AddTicket(NewTicket{OrderID: "A", EffectType: "mail", Payload: "{}", Key: "mail:A"}, "ana")
+		{name: "a new ticket", act: func(tx *outbox.Tx) (err error) {
+			ticket, _, err = shop.Operator(tx).AddTicket(outbox.NewTicket{OrderID: "A", EffectType: "mail", Payload: "{}", Key: "mail:A"}, "ana")
 			return err
 		}},
-		{name: "a retry", before: `UPDATE outbox SET status = 'dead', processed_at = now_ms()`, act: onTicket(ActRetry)},
-		{name: "a discard", before: `UPDATE outbox SET status = 'dead', processed_at = now_ms()`, act: onTicket(ActDiscard)},
-		{name: "a resumed relay", before: `UPDATE relay_state SET paused = 1`, act: func(tx *Tx) error { return tx.Pause(false, "ana") }},
-		{name: "a paused target", before: `INSERT INTO targets (name) VALUES ('mail')`, act: func(tx *Tx) error { return tx.PauseTarget("mail", "ana", "a test") }},
-		{name: "a resumed target", act: func(tx *Tx) error { return tx.ResumeTarget("mail", "ana") }},
-		{name: "an order", act: func(tx *Tx) error { return decideOnce(tx, "1") }},
+		{name: "a retry", before: `UPDATE outbox SET status = 'dead', processed_at = now_ms()`, act: onTicket(outbox.ActRetry)},
+		{name: "a discard", before: `UPDATE outbox SET status = 'dead', processed_at = now_ms()`, act: onTicket(outbox.ActDiscard)},
+		{name: "a resumed relay", before: `UPDATE relay_state SET paused = 1`, act: func(tx *outbox.Tx) error { return tx.Pause(false, "ana") }},
+		{name: "a paused target", before: `INSERT INTO targets (name) VALUES ('mail')`, act: func(tx *outbox.Tx) error { return tx.PauseTarget("mail", "ana", "a test") }},
+		{name: "a resumed target", act: func(tx *outbox.Tx) error { return tx.ResumeTarget("mail", "ana") }},
+		{name: "an order", act: func(tx *outbox.Tx) error { return decideOnce(tx, "1") }},
 	} {
 		_, err := listener.Exec(t.Context(), c.before)
 		noError(t, err)

@@ -13,16 +13,20 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store/internal/backup"
-	"comanda/store/internal/filetest"
-	"comanda/store/internal/platform"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/backup"
+
+	"comanda/store/db"
+	"comanda/store/lab/filetest"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/platform"
+	"comanda/store/shop"
 )
 
-func backupOf(t *testing.T, db *DB) Manifest {
+func backupOf(t *testing.T, database *DB) backup.Manifest {
 	t.Helper()
-	m, err := Backup(t.Context(), db.Path(), filetest.NewPath(t), Options{})
+	m, err := backup.Backup(t.Context(), database.Path(), filetest.NewPath(t), db.Options{})
 	noError(t, err)
 	return m
 }
@@ -52,9 +56,9 @@ func TestBackupSeries(t *testing.T) {
 	pgtest.FileOnly(t, "backups")
 	testrun.Long(t, "copies and checks many files")
 	now := time.Now()
-	db := open(t, filetest.NewPath(t), Options{Now: func() time.Time { return now }})
+	db := open(t, filetest.NewPath(t), db.Options{Now: func() time.Time { return now }})
 	put(t, db, "test", 1)
-	s := Series{DB: db, Dir: filepath.Join(t.TempDir(), "backups"), Keep: 2}
+	s := backup.Series{DB: db.Backups, Dir: filepath.Join(t.TempDir(), "backups"), Keep: 2}
 	var want []string
 	for i := range 5 {
 		now = now.Add(-time.Hour)
@@ -62,11 +66,11 @@ func TestBackupSeries(t *testing.T) {
 			filetest.Exec(t, filetest.Client(t, db.Path()), `UPDATE outbox SET status = 'done', processed_at = 1`)
 		}
 		m, err := s.Add(t.Context(), nil)
-		if errors.Is(err, ErrFindings) != (i >= 2) {
+		if errors.Is(err, backup.ErrFindings) != (i >= 2) {
 			t.Fatal(i, err)
 		}
 		if i == 1 || i >= 3 { // the last verified one, and the newest two
-			want = append(want, m.File, m.File+ManifestSuffix)
+			want = append(want, m.File, m.File+backup.ManifestSuffix)
 		}
 	}
 	if got := platform.PathsWithPrefix(s.Dir + "/"); !slices.Equal(got, want) {
@@ -81,18 +85,18 @@ func TestRotationKeepsOtherBackups(t *testing.T) {
 	pgtest.FileOnly(t, "backups")
 	testrun.Slow(t, "copies and checks several files")
 	dir := t.TempDir()
-	series := func() Series {
-		db := open(t, filetest.NewPath(t), Options{})
-		noError(t, db.Update(t.Context(), func(tx *Tx) error { return tx.NameShop("centro", "test") }))
-		return Series{DB: db, Dir: dir, Keep: 1}
+	series := func() backup.Series {
+		db := open(t, filetest.NewPath(t), db.Options{})
+		noError(t, db.Update(t.Context(), func(tx *outbox.Tx) error { return shop.In(tx).NameShop("centro", "test") }))
+		return backup.Series{DB: db.Backups, Dir: dir, Keep: 1}
 	}
-	add := func(s Series, asOlderComanda bool) []string {
+	add := func(s backup.Series, asOlderComanda bool) []string {
 		m, err := s.Add(t.Context(), nil)
 		noError(t, err)
 		if asOlderComanda {
-			noError(t, os.WriteFile(m.File+ManifestSuffix, []byte(`{"verified":true}`), 0o600))
+			noError(t, os.WriteFile(m.File+backup.ManifestSuffix, []byte(`{"verified":true}`), 0o600))
 		}
-		return []string{m.File, m.File + ManifestSuffix}
+		return []string{m.File, m.File + backup.ManifestSuffix}
 	}
 	lost, s := series(), series()
 	lost.Keep = 2
@@ -113,8 +117,8 @@ func TestRotationKeepsOtherBackups(t *testing.T) {
 func TestRestoreRefuses(t *testing.T) {
 	pgtest.FileOnly(t, "backups")
 	testrun.Long(t, "copies and checks many files")
-	db := openNew(t)
-	good := backupOf(t, db).File
+	database := openNew(t)
+	good := backupOf(t, database).File
 	withFile := func(path, suffix, text string) string {
 		noError(t, os.WriteFile(path+suffix, []byte(text), 0o600))
 		return path
@@ -123,23 +127,23 @@ func TestRestoreRefuses(t *testing.T) {
 	cut := bareCopy(t, good, `SELECT 1`)
 	noError(t, os.Truncate(cut, fileSize(cut)/2))
 	for _, c := range []struct{ from, to, want string }{
-		{good, open(t, bareCopy(t, good, `SELECT 1`), Options{MustExist: true}).Path(), "in use"},
+		{good, open(t, bareCopy(t, good, `SELECT 1`), db.Options{MustExist: true}).Path(), "in use"},
 		{good, bareCopy(t, good, `PRAGMA application_id = 7`), "another program"},
 		{good, bareCopy(t, good, `UPDATE shop SET name = 'other'; INSERT INTO orders (order_id, event_id, customer_id, amount, currency, category, priority, credit_ok, decision, decided_at)
 			VALUES ('o', 'e', 'c', '1', 'MXN', '', '', 0, 'refund', 1)`), `the shop "other"`},
-		{withFile(backupOf(t, db).File, "-wal", "x"), fresh(), "no part of the backup"},
+		{withFile(backupOf(t, database).File, "-wal", "x"), fresh(), "no part of the backup"},
 		{bareCopy(t, good, `PRAGMA application_id = 7`), fresh(), "another program"},
 		{bareCopy(t, good, `PRAGMA user_version = 999`), fresh(), "newer comanda"},
-		{withFile(bareCopy(t, good, `SELECT 1`), ManifestSuffix, `{"sha256":"0"}`), fresh(), "SHA-256"},
+		{withFile(bareCopy(t, good, `SELECT 1`), backup.ManifestSuffix, `{"sha256":"0"}`), fresh(), "SHA-256"},
 		{cut, fresh(), "damaged"},
 		{withFile(fresh(), "", ""), fresh(), "no tables"},
 		{withFile(fresh(), "", "BEGIN;\nCREATE TABLE t (a);\n"), fresh(), "no tables"},
 		{fresh(), fresh(), "there is no file"},
 	} {
 		before := platform.PathsWithPrefix(filepath.Dir(c.to) + "/")
-		_, err := Restore(t.Context(), RestoreRequest{From: c.from, To: c.to}, Options{})
+		_, err := Restore(t.Context(), backup.RestoreRequest{From: c.from, To: c.to}, db.Options{})
 		wantError(t, err, c.want)
-		if after := platform.PathsWithPrefix(filepath.Dir(c.to) + "/"); !errors.Is(err, ErrRefused) || !slices.Equal(before, after) {
+		if after := platform.PathsWithPrefix(filepath.Dir(c.to) + "/"); !errors.Is(err, db.ErrRefused) || !slices.Equal(before, after) {
 			t.Errorf("%s: %v; %v became %v", c.want, err, before, after)
 		}
 	}
@@ -148,22 +152,22 @@ func TestRestoreRefuses(t *testing.T) {
 func TestRestoreWithoutAManifest(t *testing.T) {
 	pgtest.FileOnly(t, "backups")
 	testrun.Long(t, "copies and checks many files")
-	db := openNew(t)
-	put(t, db, "test", 3)
-	good := backupOf(t, db).File
+	database := openNew(t)
+	put(t, database, "test", 3)
+	good := backupOf(t, database).File
 	pair, text, inPlace := filetest.NewPath(t), filetest.NewPath(t), bareCopy(t, good, `SELECT 1`)
-	noError(t, exec.Command("cp", db.Path(), db.Path()+"-wal", filepath.Dir(pair)).Run())
+	noError(t, exec.Command("cp", database.Path(), database.Path()+"-wal", filepath.Dir(pair)).Run())
 	dumped, err := exec.Command("sqlite3", good, ".dump").Output()
 	noError(t, errors.Join(err, os.WriteFile(text, dumped, 0o600)))
 	load := exec.Command("sqlite3", text+".loaded")
 	load.Stdin = bytes.NewReader(dumped)
 	noError(t, load.Run())
 	for _, from := range []string{inPlace, pair, text, text + ".loaded", olderFile(t, 10)} {
-		r, err := Restore(t.Context(), RestoreRequest{From: from, To: inPlace}, Options{})
+		r, err := Restore(t.Context(), backup.RestoreRequest{From: from, To: inPlace}, db.Options{})
 		if err != nil || r.Manifest || !r.Epoch.Open() || fileSize(r.Replaced) == 0 {
 			t.Fatalf("%s: %+v, %v", from, r, err)
 		}
-		back := open(t, inPlace, Options{MustExist: true})
+		back := open(t, inPlace, db.Options{MustExist: true})
 		wantNumber(t, back, 3, `SELECT count(*) FROM outbox`)
 		noError(t, back.Close())
 	}
@@ -180,23 +184,23 @@ func TestBackupBeforeAnUpgrade(t *testing.T) {
 	pgtest.FileOnly(t, "backups")
 	testrun.Long(t, "copies and checks many files")
 	path := olderFile(t, 10)
-	_, err := Open(t.Context(), path, Options{Space: func(string) (Space, error) { return Space{Total: 1}, nil }})
+	_, err := Open(t.Context(), path, db.Options{Space: func(string) (db.Space, error) { return db.Space{Total: 1}, nil }})
 	wantError(t, err, "--no-backup")
-	u, err := TryUpgrade(t.Context(), path, Options{})
+	u, err := TryUpgrade(t.Context(), path, db.Options{})
 	if left := platform.PathsWithPrefix(filepath.Dir(path) + "/"); err != nil || u.From != 10 || len(left) != 1 {
 		t.Fatalf("%+v, %v, %v", u, err, left)
 	}
 	ctx, stop := context.WithCancel(t.Context())
 	defer stop()
-	_, err = Open(ctx, path, Options{Progress: func(doing string) {
+	_, err = Open(ctx, path, db.Options{Progress: func(doing string) {
 		if strings.Contains(doing, "step 13") {
 			stop()
 		}
 	}})
 	wantError(t, err, "interrupted")
-	open(t, path, Options{})
-	var m Manifest
-	text, _ := os.ReadFile(u.Backup + ManifestSuffix)
+	open(t, path, db.Options{})
+	var m backup.Manifest
+	text, _ := os.ReadFile(u.Backup + backup.ManifestSuffix)
 	if err := json.Unmarshal(text, &m); err != nil || m.Schema != 10 || !m.Verified {
 		t.Errorf("%+v, %v", m, err)
 	}
@@ -205,8 +209,8 @@ func TestBackupBeforeAnUpgrade(t *testing.T) {
 func TestUpgradeReusesTheBackupOfAnUnchangedFile(t *testing.T) {
 	pgtest.FileOnly(t, "backups")
 	path := olderFile(t, 10)
-	full := Options{Space: func(string) (Space, error) { return Space{Free: 100 << 20, Total: 8 << 30}, nil }}.WithDefaults() // but for the reserve
-	noError(t, backup.BeforeUpgrade(t.Context(), path, 10, 11, Options{}.WithDefaults()))
+	full := db.Options{Space: func(string) (db.Space, error) { return db.Space{Free: 100 << 20, Total: 8 << 30}, nil }}.WithDefaults() // but for the reserve
+	noError(t, backup.BeforeUpgrade(t.Context(), path, 10, 11, db.Options{}.WithDefaults()))
 	noError(t, backup.BeforeUpgrade(t.Context(), path, 10, 11, full))
 	filetest.Exec(t, filetest.Client(t, path), `UPDATE sequence SET value = value + 1`)
 	wantError(t, backup.BeforeUpgrade(t.Context(), path, 10, 11, full), "--no-backup")
@@ -216,9 +220,9 @@ func TestFullStickRotates(t *testing.T) {
 	pgtest.FileOnly(t, "backups")
 	testrun.Long(t, "copies and checks many files")
 	dir, fits := t.TempDir(), 2
-	s := Series{Dir: dir, Keep: 2, DB: open(t, filetest.NewPath(t), Options{Space: func(string) (Space, error) {
-		return Space{Free: uint64(max(0, fits-len(platform.PathsWithPrefix(dir+"/"))/2)) << 30, Total: 2 << 30}, nil
-	}})}
+	s := backup.Series{Dir: dir, Keep: 2, DB: open(t, filetest.NewPath(t), db.Options{Space: func(string) (db.Space, error) {
+		return db.Space{Free: uint64(max(0, fits-len(platform.PathsWithPrefix(dir+"/"))/2)) << 30, Total: 2 << 30}, nil
+	}}).Backups}
 	for range 3 {
 		_, err := s.Add(t.Context(), nil)
 		noError(t, err)
@@ -235,13 +239,13 @@ func TestKilledRestoreNamesItsLink(t *testing.T) {
 	pgtest.FileOnly(t, "backups")
 	path := filetest.NewPath(t)
 	noError(t, errors.Join(os.WriteFile(path, nil, 0o600), os.Link(path, path+".before-restore-1")))
-	_, err := Open(t.Context(), path, Options{})
+	_, err := Open(t.Context(), path, db.Options{})
 	wantError(t, err, ".before-restore-1")
 }
 
 func TestBackupNeedsAFilesName(t *testing.T) {
 	testrun.Slow(t, "takes over a second")
 	pgtest.FileOnly(t, "backups")
-	_, err := Backup(t.Context(), openNew(t).Path(), t.TempDir()+"/stick/", Options{})
+	_, err := backup.Backup(t.Context(), openNew(t).Path(), t.TempDir()+"/stick/", db.Options{})
 	wantError(t, err, "names a directory")
 }

@@ -10,11 +10,13 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"comanda/store/crashdisk"
-	"comanda/store/internal/doctor"
-	"comanda/store/internal/engine"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+
+	"comanda/store/doctor"
+
+	"comanda/store/lab/crashdisk"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
 )
 
 const ballastBytes = 8 << 20
@@ -24,19 +26,19 @@ func TestBallastIsMade(t *testing.T) {
 	pgtest.FileOnly(t, "the ballast")
 	testrun.OnlyOn(t, "linux", "its way to reserve and count blocks")
 	path := migratedPath(t)
-	open(t, path, Options{})
-	if open(t, path, Options{MustExist: true}).Ballast().Exists {
+	open(t, path, db.Options{})
+	if open(t, path, db.Options{MustExist: true}).Ballast().Exists {
 		t.Error("made by somebody who did not ask for it")
 	}
-	db := open(t, path, Options{Ballast: true})
-	st, err := os.Stat(engine.BallastPath(path))
-	if err != nil || st.Mode().Perm() != 0o600 || st.Size() != ballastBytes || db.Ballast().Held < ballastBytes {
+	database := open(t, path, db.Options{Ballast: true})
+	st, err := os.Stat(db.BallastPath(path))
+	if err != nil || st.Mode().Perm() != 0o600 || st.Size() != ballastBytes || database.Ballast().Held < ballastBytes {
 		t.Errorf("the ballast: %v, %v", st, err)
 	}
-	if err := db.Accept(t.Context(), credit("a")); err != nil {
+	if err := database.Accept(t.Context(), credit("a")); err != nil {
 		t.Error(err)
 	}
-	if c := doctor.CheckBallast(db.doctorDB); c.Level != LevelOK {
+	if c := doctor.CheckBallast(database.Doctor); c.Level != doctor.LevelOK {
 		t.Errorf("doctor: %+v", c)
 	}
 }
@@ -52,21 +54,21 @@ func TestBallastIsGivenUp(t *testing.T) {
 		disk := newDisk(t)
 		path := migratedPath(t)
 		var full atomic.Bool
-		space := func(dir string) (Space, error) {
+		space := func(dir string) (db.Space, error) {
 			if full.Load() {
-				return Space{Total: 1 << 40}, nil
+				return db.Space{Total: 1 << 40}, nil
 			}
-			return SpaceUnder(dir)
+			return db.SpaceUnder(dir)
 		}
-		db := open(t, path, Options{Ballast: true, Space: space, VFS: disk.VFS()})
-		other := open(t, path, Options{Ballast: true, Space: space})
+		database := open(t, path, db.Options{Ballast: true, Space: space, VFS: disk.VFS()})
+		other := open(t, path, db.Options{Ballast: true, Space: space})
 		wrong := ailment{kind: crashdisk.Write, verdict: crashdisk.Verdict{Code: crashdisk.Full}, nth: 1}
 		full.Store(true)
-		if err := os.Truncate(engine.BallastPath(path), 0); err != nil {
+		if err := os.Truncate(db.BallastPath(path), 0); err != nil {
 			t.Fatal(err)
 		}
-		for _, d := range []*DB{db, other} {
-			if err := d.Accept(t.Context(), credit("new")); !errors.Is(err, ErrFull) {
+		for _, d := range []*DB{database, other} {
+			if err := d.Accept(t.Context(), credit("new")); !errors.Is(err, db.ErrFull) {
 				t.Errorf("something new while the disk is short of room: %v, want ErrFull", err)
 			}
 			update(t, d, credit("old"))
@@ -75,29 +77,29 @@ func TestBallastIsGivenUp(t *testing.T) {
 			}
 		}
 		full.Store(false)
-		if err := other.Accept(t.Context(), credit("new")); err != nil && !errors.Is(err, ErrFull) {
+		if err := other.Accept(t.Context(), credit("new")); err != nil && !errors.Is(err, db.ErrFull) {
 			t.Error(err) // it may have looked a moment ago
 		}
 		testrun.Await(t, "the ballast to be filled", func() bool { return other.Room() == nil })
-		if err := db.Accept(t.Context(), credit("new")); err != nil {
+		if err := database.Accept(t.Context(), credit("new")); err != nil {
 			t.Errorf("filled again by another process: %v", err)
 		}
 
 		fault, struck := wrong.fault() // COMMIT is what writes: its outcome is unknown, the next one has room
 		disk.Break(fault)
-		err := db.Update(t.Context(), credit("full"))
-		if !*struck || (err != nil && !errors.Is(err, ErrUnknownOutcome)) {
+		err := database.Update(t.Context(), credit("full"))
+		if !*struck || (err != nil && !errors.Is(err, db.ErrUnknownOutcome)) {
 			t.Errorf("a write on a full disk: %v", err)
 		}
-		if db.Ballast().Held != 0 {
+		if database.Ballast().Held != 0 {
 			t.Error("the ballast is still there")
 		}
-		update(t, db, credit("full"))
-		if c := doctor.CheckBallast(db.doctorDB); c.Level != LevelWarning || strings.Contains(c.Detail, "refused") { // there is room
+		update(t, database, credit("full"))
+		if c := doctor.CheckBallast(database.Doctor); c.Level != doctor.LevelWarning || strings.Contains(c.Detail, "refused") { // there is room
 			t.Errorf("doctor: %+v", c)
 		}
 		full.Store(true)
-		if c := doctor.CheckBallast(db.doctorDB); c.Level != LevelWrong || !strings.Contains(c.Detail, "new work is refused") {
+		if c := doctor.CheckBallast(database.Doctor); c.Level != doctor.LevelWrong || !strings.Contains(c.Detail, "new work is refused") {
 			t.Errorf("doctor on a full disk: %+v", c)
 		}
 	})
@@ -112,7 +114,7 @@ func TestBallastThatCanNotBeFilled(t *testing.T) {
 	t.Parallel()
 	path := migratedPath(t)
 	var refuses atomic.Bool
-	opt := Options{Ballast: true, Allocate: func(f *os.File, size int64) error {
+	opt := db.Options{Ballast: true, Allocate: func(f *os.File, size int64) error {
 		if refuses.Load() {
 			return os.ErrPermission
 		}
@@ -121,7 +123,7 @@ func TestBallastThatCanNotBeFilled(t *testing.T) {
 	}}
 	first := open(t, path, opt)
 	refuses.Store(true)
-	if err := os.Truncate(engine.BallastPath(path), 0); err != nil {
+	if err := os.Truncate(db.BallastPath(path), 0); err != nil {
 		t.Fatal(err)
 	}
 	for name, db := range map[string]*DB{"at once": first, "after a restart": open(t, path, opt)} {
@@ -133,11 +135,11 @@ func TestBallastThatCanNotBeFilled(t *testing.T) {
 		if err := db.NoBallast(); !errors.Is(err, os.ErrPermission) {
 			t.Errorf("%s it says %v", name, err)
 		}
-		if c := doctor.CheckBallast(db.doctorDB); c.Level != LevelWarning || !strings.Contains(c.Answer, "permission denied") || strings.Contains(c.Detail, "refused") {
+		if c := doctor.CheckBallast(db.Doctor); c.Level != doctor.LevelWarning || !strings.Contains(c.Answer, "permission denied") || strings.Contains(c.Detail, "refused") {
 			t.Errorf("%s doctor: %+v", name, c)
 		}
 	}
-	if c := doctor.CheckBallast(open(t, path, Options{MustExist: true}).doctorDB); c.Level != LevelWarning || strings.Contains(c.Detail, "refused") {
+	if c := doctor.CheckBallast(open(t, path, db.Options{MustExist: true}).Doctor); c.Level != doctor.LevelWarning || strings.Contains(c.Detail, "refused") {
 		t.Errorf("another's doctor: %+v", c)
 	}
 	refuses.Store(false)
@@ -156,13 +158,13 @@ func TestFilesystemThatReservesNothing(t *testing.T) {
 		"the size alone": (*os.File).Truncate,
 		"a part":         func(f *os.File, _ int64) error { _, err := io.CopyN(f, rand.Reader, 8192); return err },
 	} {
-		db := open(t, migratedPath(t), Options{Ballast: true, Allocate: allocate})
+		db := open(t, migratedPath(t), db.Options{Ballast: true, Allocate: allocate})
 		for range 3 {
 			if err := db.Accept(t.Context(), credit("a")); err != nil {
 				t.Errorf("%s: %v", name, err)
 			}
 		}
-		if c := doctor.CheckBallast(db.doctorDB); c.Level != LevelWarning || !strings.Contains(c.Answer, "reserves no room") {
+		if c := doctor.CheckBallast(db.Doctor); c.Level != doctor.LevelWarning || !strings.Contains(c.Answer, "reserves no room") {
 			t.Errorf("%s: doctor: %+v", name, c)
 		}
 	}
@@ -180,27 +182,27 @@ func TestWhatIsNoBallast(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			path, elsewhere := newPath(t), newPath(t)
-			if err := errors.Join(os.WriteFile(elsewhere, []byte("mine"), 0o600), put(t, engine.BallastPath(path), elsewhere)); err != nil {
+			if err := errors.Join(os.WriteFile(elsewhere, []byte("mine"), 0o600), put(t, db.BallastPath(path), elsewhere)); err != nil {
 				t.Fatal(err)
 			}
-			db := open(t, path, Options{Ballast: true})
+			database := open(t, path, db.Options{Ballast: true})
 			accepts := func() {
 				t.Helper()
-				if err := errors.Join(db.Accept(t.Context(), credit("a")), db.Room()); err != nil {
+				if err := errors.Join(database.Accept(t.Context(), credit("a")), database.Room()); err != nil {
 					t.Error(err)
 				}
-				if c := checkNamed(t, db, "ballast"); c.Level != LevelWarning || !strings.Contains(c.Answer, "is not a file") {
+				if c := checkNamed(t, database, "ballast"); c.Level != doctor.LevelWarning || !strings.Contains(c.Answer, "is not a file") {
 					t.Errorf("doctor: %+v", c)
 				}
 			}
 			accepts()
-			other := open(t, migratedPath(t), Options{Ballast: true}) // and put there while it is open
-			if err := errors.Join(os.Remove(engine.BallastPath(other.Path())), put(t, engine.BallastPath(other.Path()), elsewhere)); err != nil {
+			other := open(t, migratedPath(t), db.Options{Ballast: true}) // and put there while it is open
+			if err := errors.Join(os.Remove(db.BallastPath(other.Path())), put(t, db.BallastPath(other.Path()), elsewhere)); err != nil {
 				t.Fatal(err)
 			}
-			db = other
+			database = other
 			accepts()
-			db.GiveUpBallast()
+			database.GiveUpBallast()
 			if b, err := os.ReadFile(elsewhere); err != nil || string(b) != "mine" {
 				t.Errorf("%q, %v", b, err)
 			}

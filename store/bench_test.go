@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"sync"
 	"testing"
+
+	"comanda/store/outbox"
 )
 
 // perTicket reports what one ticket of n an iteration costs.
@@ -21,14 +23,14 @@ func BenchmarkClaim100(b *testing.B) {
 			if done > 0 {
 				fillDone(b, db, done)
 			}
-			put(b, db, TicketIssueRefund, 1000)
+			put(b, db, outbox.TicketIssueRefund, 1000)
 			for b.Loop() {
-				c := claim(b, db, ClaimRequest{})
+				c := claim(b, db, outbox.ClaimRequest{})
 				if len(c.Tickets) != 100 {
 					b.Fatalf("claimed %d", len(c.Tickets))
 				}
 				b.StopTimer()
-				update(b, db, func(tx *Tx) error { _, err := tx.Release(c.Token, idsOf(c.Tickets)); return err })
+				update(b, db, func(tx *outbox.Tx) error { _, err := tx.Release(c.Token, idsOf(c.Tickets)); return err })
 				b.StartTimer()
 			}
 			perTicket(b, 100)
@@ -41,11 +43,11 @@ func BenchmarkSettle100(b *testing.B) {
 	db := openNew(b)
 	for b.Loop() {
 		b.StopTimer()
-		put(b, db, TicketIssueRefund, 100)
-		c := claim(b, db, ClaimRequest{})
+		put(b, db, outbox.TicketIssueRefund, 100)
+		c := claim(b, db, outbox.ClaimRequest{})
 		b.StartTimer()
 		for _, end := range settleAll(b, db, c, c.Tickets...) {
-			if end != Done {
+			if end != outbox.Done {
 				b.Fatal(end)
 			}
 		}
@@ -63,7 +65,7 @@ func BenchmarkAccept(b *testing.B) {
 		for i := range group {
 			wg.Go(func() {
 				id := fmt.Sprintf("%d-%d", n, i)
-				if err := db.Update(context.Background(), func(tx *Tx) error { return accept(tx, id) }); err != nil {
+				if err := db.Update(context.Background(), func(tx *outbox.Tx) error { return accept(tx, id) }); err != nil {
 					b.Error(err)
 				}
 			})

@@ -8,12 +8,15 @@ import (
 	"comanda/schema/book"
 	"comanda/schema/money"
 	"comanda/schema/till"
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // shopSays books a report of the order's shop.
 func (c *counter) shopSays(r book.Report) {
 	c.Helper()
-	c.do(func(tx *Tx) error { return tx.Book("O", "shop", r) })
+	c.do(func(tx *outbox.Tx) error { return shop.In(tx).Book("O", "shop", r) })
 }
 
 func shopsRecord(id, amount string) book.Report {
@@ -34,7 +37,7 @@ func TestYesOverrulesACopy(t *testing.T) {
 			c.part("b", "300")
 			c.shopSays(report)
 			c.wants("back 300, owed 300, left 400 | inventory:A pending; part_refund:a done 300; part_refund:b review 300; instead?")
-			c.act(MoneyAct{Do: book.ActYes})
+			c.act(shop.MoneyAct{Do: book.ActYes})
 			c.wants("back 600, owed 0, left 400 | inventory:A pending; part_refund:a done 300; part_refund:b done 300;")
 		})
 	}
@@ -45,11 +48,11 @@ func TestTillPaysNoRestThatAReportMayHavePaid(t *testing.T) {
 	c := newCounter(t, "A")
 	c.part("a", "600")
 	c.gateway("re_1", "300", book.Done)
-	c.act(MoneyAct{Do: book.ActYes})
+	c.act(shop.MoneyAct{Do: book.ActYes})
 	previewCash := func(keyOrID string) error {
 		back := till.Back{Request: till.Request{ID: "cash"}, Sale: "O", Pays: keyOrID}
-		return c.db.Update(t.Context(), func(tx *Tx) error {
-			_, err := tx.BookReturn(back, true)
+		return c.db.Update(t.Context(), func(tx *outbox.Tx) error {
+			_, err := journal.In(tx).BookReturn(back, true)
 			return err
 		})
 	}
@@ -71,10 +74,10 @@ func TestTillPaysNoRestThatAReportMayHavePaid(t *testing.T) {
 
 	// A dispute that the owner has seen is no open question, and the gate names it ahead of the report.
 	dispute := book.Movement{Kind: book.Chargeback, GatewayID: "dp_1", Amount: "50", Currency: "MXN", State: book.Pending}
-	c.do(func(tx *Tx) error {
-		return tx.Book("", "stripe", book.Report{Payments: []string{"pi_1"}, Movements: []book.Movement{dispute}})
+	c.do(func(tx *outbox.Tx) error {
+		return shop.In(tx).Book("", "stripe", book.Report{Payments: []string{"pi_1"}, Movements: []book.Movement{dispute}})
 	})
-	c.act(MoneyAct{Do: book.ActSeen})
+	c.act(shop.MoneyAct{Do: book.ActSeen})
 	wantsRefusal()
 }
 
@@ -114,13 +117,13 @@ func TestYesAfterAFallPaysOnlyTheCertainShare(t *testing.T) {
 			c.shopSays(shopsSum("0"))
 			c.shopSays(shopsSum("300"))
 			asksAbout("300") // a No would be about all of the rise
-			c.act(MoneyAct{Do: book.ActYes})
+			c.act(shop.MoneyAct{Do: book.ActYes})
 			c.wants("back 300, owed 100, left 600" + tickets + " rest?")
 
-			c.act(MoneyAct{Do: book.ActRest, ID: "rest", Return: "a"})
+			c.act(shop.MoneyAct{Do: book.ActRest, ID: "rest", Return: "a"})
 			c.wants("back 300, owed 100, left 600" + tickets + " part_refund:rest review 100; instead?")
 			asksAbout("200")
-			c.act(MoneyAct{Do: answer})
+			c.act(shop.MoneyAct{Do: answer})
 			c.wants(ending)
 		})
 	}
@@ -136,7 +139,7 @@ func TestShareOfASumCanBeParted(t *testing.T) {
 	if len(copies) != 1 || copies[0].Amount.Short().String() != "300" {
 		t.Fatalf("the copies are %+v", copies)
 	}
-	c.act(MoneyAct{Do: book.ActPart, Refund: copies[0].Refund})
+	c.act(shop.MoneyAct{Do: book.ActPart, Refund: copies[0].Refund})
 	if back := c.statement().GivenBack; back.Short().String() != "800" {
 		t.Errorf("%s have gone back, want 800", back)
 	}

@@ -9,7 +9,12 @@ import (
 	"testing"
 
 	"comanda/schema/book"
-	"comanda/store/internal/outbox"
+	"comanda/store/db"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // counter is a file with the order O of 1000.00, which has the lines A and B and the payment ch_1.
@@ -25,48 +30,51 @@ func newCounter(t *testing.T, skus ...string) *counter {
 	return c
 }
 
-func (c *counter) do(fn func(*Tx) error) { c.Helper(); update(c, c.db, fn) }
+func (c *counter) do(fn func(*outbox.Tx) error) { c.Helper(); update(c, c.db, fn) }
 
 func (c *counter) order(id, payment string, skus ...string) {
 	d := decisionOf(pesos(id, "C", "1000.00"), skus...)
 	d.Payment = payment
-	c.do(func(tx *Tx) error { _, err := tx.Record(d); return err })
+	c.do(func(tx *outbox.Tx) error { _, err := shop.In(tx).Record(d); return err })
 }
 
 func (c *counter) part(id, amount string) {
 	c.Helper()
-	c.do(func(tx *Tx) error { _, err := tx.GiveBack(NewPart{OrderID: "O", ID: id, Amount: amount}); return err })
+	c.do(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).GiveBack(shop.NewPart{OrderID: "O", ID: id, Amount: amount})
+		return err
+	})
 }
 
 // gateway reports a refund of the payment whose intent is pi_1.
 func (c *counter) gateway(id, amount string, state book.Progress) {
 	c.Helper()
-	c.do(func(tx *Tx) error {
-		return tx.Book("", "stripe", book.Report{Payments: []string{"pi_1", "ch_1"}, Movements: []book.Movement{{GatewayID: id, Amount: amount, Currency: "MXN", State: state}}})
+	c.do(func(tx *outbox.Tx) error {
+		return shop.In(tx).Book("", "stripe", book.Report{Payments: []string{"pi_1", "ch_1"}, Movements: []book.Movement{{GatewayID: id, Amount: amount, Currency: "MXN", State: state}}})
 	})
 }
 
 func (c *counter) statement() book.Statement {
-	return view(c, c.db, func(tx *Tx) (book.Statement, error) { return tx.Statement("O") })
+	return view(c, c.db, func(tx *outbox.Tx) (book.Statement, error) { return shop.In(tx).Statement("O") })
 }
 
 // try does an act, and returns the code of its refusal.
-func (c *counter) try(a MoneyAct) string {
+func (c *counter) try(a shop.MoneyAct) string {
 	c.Helper()
 	c.acts++
 	if a.ID == "" {
 		a.ID = fmt.Sprint("act", c.acts)
 	}
 	a.OrderID = "O"
-	err := c.db.Update(c.Context(), func(tx *Tx) error { _, err := tx.DoMoney(a); return err })
-	if refused := new(PartRefusal); errors.As(err, &refused) {
+	err := c.db.Update(c.Context(), func(tx *outbox.Tx) error { _, err := shop.In(tx).DoMoney(a); return err })
+	if refused := new(shop.PartRefusal); errors.As(err, &refused) {
 		return refused.Code
 	}
 	c.check(err)
 	return ""
 }
 
-func (c *counter) act(a MoneyAct) {
+func (c *counter) act(a shop.MoneyAct) {
 	c.Helper()
 	if code := c.try(a); code != "" {
 		c.Fatalf("%+v is refused: %s", a, code)
@@ -76,8 +84,8 @@ func (c *counter) act(a MoneyAct) {
 // settle ends a ticket as its target would.
 func (c *counter) settle(key, how string) {
 	c.Helper()
-	c.do(func(tx *Tx) error {
-		t, _, err := outbox.TicketByKey(tx.outboxTx, key)
+	c.do(func(tx *outbox.Tx) error {
+		t, _, err := outbox.TicketByKey(tx, key)
 		if err == nil {
 			_, err = tx.Remember(t.ID, ledgerTypeOf[t.EffectType], how)
 		}
@@ -109,20 +117,23 @@ func TestOutsideRefundInPlaceOfOurs(t *testing.T) {
 	c.gateway("re_1", "300", book.Done)
 	c.gateway("re_1", "300.00", book.Done)
 	c.wants("back 300, owed 500, left 200 | inventory:A done; part_refund:a review 500; instead?")
-	if err := c.db.Update(t.Context(), func(tx *Tx) error { _, err := tx.Act(2, TicketAct{Do: ActRetry}); return err }); err == nil || !strings.Contains(err.Error(), "re_1") {
+	if err := c.db.Update(t.Context(), func(tx *outbox.Tx) error {
+		_, err := shop.Operator(tx).Act(2, operator.TicketAct{Do: outbox.ActRetry})
+		return err
+	}); err == nil || !strings.Contains(err.Error(), "re_1") {
 		t.Errorf("a retry without confirmation: %v", err)
 	}
-	if code := c.try(MoneyAct{Do: book.ActRest, Return: "a"}); code != "has_ticket" {
+	if code := c.try(shop.MoneyAct{Do: book.ActRest, Return: "a"}); code != "has_ticket" {
 		t.Errorf("the rest before an answer: %q", code)
 	}
-	c.act(MoneyAct{Do: book.ActYes})
+	c.act(shop.MoneyAct{Do: book.ActYes})
 	c.wants("back 300, owed 200, left 500 | inventory:A done; part_refund:a discarded 500; rest?")
-	c.act(MoneyAct{Do: book.ActRest, Return: "a", ID: "r"})
+	c.act(shop.MoneyAct{Do: book.ActRest, Return: "a", ID: "r"})
 	c.settle("part_refund:O:r", "remote")
 	c.wants("back 500, owed 0, left 500 | inventory:A done; part_refund:a discarded 500; part_refund:r done 200;")
 	c.gateway("re_1", "300", book.Failed)
 	c.wants("back 200, owed 300, left 500 | inventory:A done; part_refund:a discarded 500; part_refund:r done 200; rest?")
-	c.act(MoneyAct{Do: book.ActPaid, Return: "a", Way: book.ByCash})
+	c.act(shop.MoneyAct{Do: book.ActPaid, Return: "a", Way: book.ByCash})
 	c.wants("back 500, owed 0, left 500 | inventory:A done; part_refund:a discarded 500; part_refund:r done 200;")
 	if day := c.totals(0, 2*tillOpens).ByCurrency[0]; day.Returned.Amount != "500.00" || day.Waiting.N+day.Failed.N != 0 {
 		t.Errorf("the day: %+v", day)
@@ -133,8 +144,8 @@ func TestRetryAfterResolveAnswersNoQuestion(t *testing.T) {
 	c := newCounter(t, "A")
 	c.part("a", "500")
 	c.gateway("re_1", "300", book.Done)
-	c.do(func(tx *Tx) error {
-		_, err := tx.Act(2, TicketAct{Do: ActResolve, ThenRetry: true})
+	c.do(func(tx *outbox.Tx) error {
+		_, err := shop.Operator(tx).Act(2, operator.TicketAct{Do: outbox.ActResolve, ThenRetry: true})
 		return err
 	})
 	c.wants("back 300, owed 500, left 200 | inventory:A pending; part_refund:a review 500; instead?")
@@ -151,10 +162,10 @@ func TestSecondManualRefundIsAskedAboutBeforeTheRest(t *testing.T) {
 			c := newCounter(t, "A")
 			c.part("a", "500")
 			c.gateway("re_1", "300", book.Done)
-			c.act(MoneyAct{Do: book.ActYes})
+			c.act(shop.MoneyAct{Do: book.ActYes})
 			c.gateway("re_2", "200", book.Done)
 			c.wants("back 500, owed 200, left 300 | inventory:A pending; part_refund:a discarded 500; instead?")
-			c.act(MoneyAct{Do: answer})
+			c.act(shop.MoneyAct{Do: answer})
 			c.wants(want)
 		})
 	}
@@ -164,7 +175,7 @@ func TestRepeatOfAFailedManualRefundIsAskedAbout(t *testing.T) {
 	c := newCounter(t, "A")
 	c.part("a", "500")
 	c.gateway("re_1", "300", book.Done)
-	c.act(MoneyAct{Do: book.ActYes})
+	c.act(shop.MoneyAct{Do: book.ActYes})
 	c.gateway("re_1", "300", book.Failed)
 	c.gateway("re_2", "300", book.Done)
 	c.wants("back 300, owed 500, left 200 | inventory:A pending; part_refund:a discarded 500; instead? rest?")
@@ -174,12 +185,15 @@ func TestNoSendsOnlyWhatIsCovered(t *testing.T) {
 	c := newCounter(t)
 	c.gateway("re_1", "400", book.Done)
 	c.wants("back 400, owed 1000, left 0 | refund review 1000; instead?")
-	if err := c.db.Update(t.Context(), func(tx *Tx) error { _, err := tx.Act(1, TicketAct{Do: ActRetry, SendAgain: true}); return err }); !errors.As(err, new(*Conflict)) {
+	if err := c.db.Update(t.Context(), func(tx *outbox.Tx) error {
+		_, err := shop.Operator(tx).Act(1, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true})
+		return err
+	}); !errors.As(err, new(*outbox.Conflict)) {
 		t.Errorf("a confirmed retry of more than was paid: %v", err)
 	}
-	c.act(MoneyAct{Do: book.ActNo})
+	c.act(shop.MoneyAct{Do: book.ActNo})
 	c.wants("back 400, owed 1000, left 0 | refund review 1000; uncovered?")
-	c.act(MoneyAct{Do: book.ActRest, Question: c.statement().Questions[0].ID, ID: "r"})
+	c.act(shop.MoneyAct{Do: book.ActRest, Question: c.statement().Questions[0].ID, ID: "r"})
 	c.wants("back 400, owed 600, left 0 | refund discarded 1000; part_refund:r pending 600;")
 }
 
@@ -188,23 +202,26 @@ func TestNoteThatFitsTwoRefunds(t *testing.T) {
 	c := newCounter(t, "A")
 	c.part("a", "100")
 	c.part("b", "100")
-	c.act(MoneyAct{Do: book.ActPaid, Return: "b", Way: book.ByGateway})
+	c.act(shop.MoneyAct{Do: book.ActPaid, Return: "b", Way: book.ByGateway})
 	c.gateway("re_for_a", "100", book.Done)
 	c.gateway("re_for_b", "100", book.Done)
 	c.wants("back 200, owed 100, left 700 | inventory:A pending; part_refund:a review 100; part_refund:b done 100; instead?")
 	if q := c.statement().Questions[0]; !strings.Contains(q.Text, "re_for_a") {
 		t.Fatalf("the question is %q", q.Text)
 	}
-	c.act(MoneyAct{Do: book.ActYes})
+	c.act(shop.MoneyAct{Do: book.ActYes})
 	c.wants("back 200, owed 0, left 800 | inventory:A pending; part_refund:a done 100; part_refund:b done 100;")
 }
 
 // The question shows the first two refunds. The third comes after the answer, and was made in place of ours.
 func TestNoIsAboutWhatWasShown(t *testing.T) {
 	for name, no := range map[string]func(*counter){
-		"an answer": func(c *counter) { c.act(MoneyAct{Do: book.ActNo, Question: c.statement().Questions[0].ID}) },
+		"an answer": func(c *counter) { c.act(shop.MoneyAct{Do: book.ActNo, Question: c.statement().Questions[0].ID}) },
 		"a confirmed retry": func(c *counter) {
-			c.do(func(tx *Tx) error { _, err := tx.Act(2, TicketAct{Do: ActRetry, SendAgain: true}); return err })
+			c.do(func(tx *outbox.Tx) error {
+				_, err := shop.Operator(tx).Act(2, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true})
+				return err
+			})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -216,7 +233,7 @@ func TestNoIsAboutWhatWasShown(t *testing.T) {
 			c.wants("back 400, owed 300, left 300 | inventory:A pending; part_refund:a pending 300;")
 			c.gateway("re_3", "300", book.Done)
 			c.wants("back 700, owed 300, left 0 | inventory:A pending; part_refund:a review 300; instead?")
-			c.act(MoneyAct{Do: book.ActYes})
+			c.act(shop.MoneyAct{Do: book.ActYes})
 			c.wants("back 700, owed 0, left 300 | inventory:A pending; part_refund:a done 300;")
 		})
 	}
@@ -226,10 +243,10 @@ func TestResumeEndsTheWaitForAList(t *testing.T) {
 	c := newCounter(t, "A")
 	c.part("listed", "100")
 	c.part("fresh", "100")
-	c.do(func(tx *Tx) error {
-		_, err := tx.exec(`UPDATE outbox SET due_at = $1, detail = CASE id WHEN 2 THEN 'waits for the list' ELSE '' END,
+	c.do(func(tx *outbox.Tx) error {
+		_, err := execIn(tx, `UPDATE outbox SET due_at = $1, detail = CASE id WHEN 2 THEN 'waits for the list' ELSE '' END,
 			cause = CASE id WHEN 2 THEN 'other' ELSE '' END`, tx.Now()+60_000)
-		return cmp.Or(err, tx.ResumeTarget(LedgerRefund, "ana"))
+		return cmp.Or(err, tx.ResumeTarget(outbox.LedgerRefund, "ana"))
 	})
 	if due := fmt.Sprint(c.rows(`SELECT id FROM outbox WHERE due_at = 0`)); due != "[[2]]" {
 		t.Errorf("due now: %s", due)
@@ -240,16 +257,16 @@ func TestResumeEndsTheWaitForAList(t *testing.T) {
 func TestStockGoesBackAfterACancellation(t *testing.T) {
 	c := newCounter(t, "A")
 	c.settle("inventory:O:A", "remote")
-	c.do(func(tx *Tx) error { return tx.Remark("O", book.Remark{Says: book.Cancelled}) })
-	c.do(func(tx *Tx) error {
-		_, err := tx.GiveBack(NewPart{OrderID: "O", ID: "a", Amount: "100", Way: book.ByCash, Lines: []PartLine{{SKU: "A", Quantity: "1"}}, Restock: true})
+	c.do(func(tx *outbox.Tx) error { return shop.In(tx).Remark("O", book.Remark{Says: book.Cancelled}) })
+	c.do(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).GiveBack(shop.NewPart{OrderID: "O", ID: "a", Amount: "100", Way: book.ByCash, Lines: []shop.PartLine{{SKU: "A", Quantity: "1"}}, Restock: true})
 		return err
 	})
-	claimed := claim(t, c.db, ClaimRequest{}).Tickets
+	claimed := claim(t, c.db, outbox.ClaimRequest{}).Tickets
 	if len(claimed) != 1 {
 		t.Fatalf("claimed %+v", claimed)
 	}
-	if why := view(c, c.db, func(tx *Tx) (string, error) { return tx.Gate(claimed[0]) }); why != "" {
+	if why := view(c, c.db, func(tx *outbox.Tx) (string, error) { return shop.In(tx).Gate(claimed[0]) }); why != "" {
 		t.Errorf("%s is refused: %s", claimed[0].Key, why)
 	}
 }
@@ -258,7 +275,7 @@ func TestParkedRefundComesBack(t *testing.T) {
 	c := newCounter(t, "A")
 	c.part("a", "300")
 	c.gateway("re_1", "100", book.Done)
-	c.act(MoneyAct{Do: book.ActNo, Return: "a"})
+	c.act(shop.MoneyAct{Do: book.ActNo, Return: "a"})
 	c.wants("back 100, owed 300, left 600 | inventory:A pending; part_refund:a pending 300;")
 	c.gateway("re_2", "100", book.Pending)
 	c.wants("back 100, owed 300, left 500 | inventory:A pending; part_refund:a review 300; instead?")
@@ -270,15 +287,15 @@ func TestParkedRefundComesBack(t *testing.T) {
 func TestGateStopsAClaimedTicket(t *testing.T) {
 	c := newCounter(t, "A")
 	c.part("a", "300")
-	claimed := claim(c, c.db, ClaimRequest{Limit: 2})
+	claimed := claim(c, c.db, outbox.ClaimRequest{Limit: 2})
 	c.gateway("re_1", "1000", book.Done)
 	for _, ticket := range claimed.Tickets {
-		c.do(func(tx *Tx) error {
-			why, err := tx.Gate(ticket)
+		c.do(func(tx *outbox.Tx) error {
+			why, err := shop.In(tx).Gate(ticket)
 			if why == "" {
 				return fmt.Errorf("%s may leave: %v", ticket.Key, err)
 			}
-			_, err = tx.Stop(claimed.Token, ticket, why)
+			_, err = shop.In(tx).Stop(claimed.Token, ticket, why)
 			return err
 		})
 	}
@@ -304,7 +321,7 @@ func TestPaymentUnderTwoNames(t *testing.T) {
 	c.order("O", "ch_1", "A")
 	c.gateway("re_1", "1", book.Done)
 	c.wants("back 1, owed 0, left 999 | inventory:A dead; held?")
-	c.act(MoneyAct{Do: book.ActNo})
+	c.act(shop.MoneyAct{Do: book.ActNo})
 	c.wants("back 1, owed 0, left 999 | inventory:A pending;")
 	if day := c.totals(0, 2*tillOpens).ByCurrency[0]; day.Returned.Amount != "1.00" {
 		t.Errorf("the day: %+v", day)
@@ -314,11 +331,11 @@ func TestPaymentUnderTwoNames(t *testing.T) {
 func TestCancelling(t *testing.T) {
 	c := newCounter(t, "A", "B", "C")
 	c.settle("inventory:O:A", "remote")
-	c.act(MoneyAct{Do: book.ActCancel, ID: "b", Amount: "100", Lines: []PartLine{{SKU: "B"}}})
+	c.act(shop.MoneyAct{Do: book.ActCancel, ID: "b", Amount: "100", Lines: []shop.PartLine{{SKU: "B"}}})
 	c.wants("back 0, owed 100, left 900 | inventory:A done; inventory:B discarded; inventory:C pending; part_refund:b pending 100;")
-	c.act(MoneyAct{Do: book.ActCancel, ID: "all"})
+	c.act(shop.MoneyAct{Do: book.ActCancel, ID: "all"})
 	c.wants("back 0, owed 1000, left 0 | inventory:A done; inventory:B discarded; inventory:C discarded; part_refund:b pending 100; part_refund:all pending 900; release:A:all pending;")
-	if code := c.try(MoneyAct{Do: book.ActCancel}); code != "nothing" {
+	if code := c.try(shop.MoneyAct{Do: book.ActCancel}); code != "nothing" {
 		t.Errorf("a second cancellation: %q", code)
 	}
 }
@@ -326,18 +343,18 @@ func TestCancelling(t *testing.T) {
 func TestSimulatedReturnIsPaidForReal(t *testing.T) {
 	c := newCounter(t)
 	c.settle("refund:O", "local")
-	if code := c.try(MoneyAct{Do: book.ActReal}); code != "no_gateway" || !c.statement().Returns[0].Simulated {
+	if code := c.try(shop.MoneyAct{Do: book.ActReal}); code != "no_gateway" || !c.statement().Returns[0].Simulated {
 		t.Errorf("without a gateway: %q", code)
 	}
-	c.do(func(tx *Tx) error {
-		_, err := tx.MakeReal([]TargetAddress{{Name: LedgerRefund, URL: "https://g.example"}}, "test")
+	c.do(func(tx *outbox.Tx) error {
+		_, err := tx.MakeReal([]outbox.TargetAddress{{Name: outbox.LedgerRefund, URL: "https://g.example"}}, "test")
 		return err
 	})
-	c.act(MoneyAct{Do: book.ActReal, ID: "r"})
+	c.act(shop.MoneyAct{Do: book.ActReal, ID: "r"})
 	c.wants("back 0, owed 1000, left 0 | refund done 1000; part_refund:r pending 1000;")
 	c.settle("part_refund:O:r", "remote")
 	c.wants("back 1000, owed 0, left 0 | refund done 1000; part_refund:r done 1000;")
-	if code, day := c.try(MoneyAct{Do: book.ActReal}), c.totals(0, 2*tillOpens).ByCurrency[0]; code != "not_simulated" || day.Returned.Amount != "1000.00" {
+	if code, day := c.try(shop.MoneyAct{Do: book.ActReal}), c.totals(0, 2*tillOpens).ByCurrency[0]; code != "not_simulated" || day.Returned.Amount != "1000.00" {
 		t.Errorf("a second time: %q; the day: %+v", code, day)
 	}
 }
@@ -346,62 +363,65 @@ func TestSimulatedReturnIsPaidForReal(t *testing.T) {
 func TestTakenBackOrderIsOwedAll(t *testing.T) {
 	c := newCounter(t, "A")
 	c.part("a", "300")
-	claimed := claim(c, c.db, ClaimRequest{Limit: 1})
+	claimed := claim(c, c.db, outbox.ClaimRequest{Limit: 1})
 	c.gateway("re_1", "300", book.Done)
-	c.do(func(tx *Tx) error { _, err := tx.BuryLine(claimed.Token, 1, "sold out"); return err })
-	c.act(MoneyAct{Do: book.ActYes})
+	c.do(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).BuryLine(claimed.Token, 1, "sold out")
+		return err
+	})
+	c.act(shop.MoneyAct{Do: book.ActYes})
 	c.wants("back 300, owed 400, left 300 | inventory:A dead; part_refund:a done 300; refund pending 400; rest?")
-	c.act(MoneyAct{Do: book.ActRest, ID: "r"})
+	c.act(shop.MoneyAct{Do: book.ActRest, ID: "r"})
 	c.wants("back 300, owed 700, left 0 | inventory:A dead; part_refund:a done 300; refund pending 400; part_refund:r pending 300;")
 }
 
 func TestActCountsOnce(t *testing.T) {
 	c := newCounter(t, "A")
 	c.part("a", "300")
-	other := open(t, c.db.Path(), Options{Synchronous: "OFF"})
+	other := open(t, c.db.Path(), db.Options{Synchronous: "OFF"})
 	var all sync.WaitGroup
 	for i := range 8 { // two people, who each press four times
 		all.Go(func() {
-			err := []*DB{c.db, other}[i%2].Update(t.Context(), func(tx *Tx) error {
-				_, err := tx.DoMoney(MoneyAct{OrderID: "O", ID: fmt.Sprint(i % 2), Do: book.ActPaid, Return: "a", Way: book.ByCash})
+			err := []*DB{c.db, other}[i%2].Update(t.Context(), func(tx *outbox.Tx) error {
+				_, err := shop.In(tx).DoMoney(shop.MoneyAct{OrderID: "O", ID: fmt.Sprint(i % 2), Do: book.ActPaid, Return: "a", Way: book.ByCash})
 				return err
 			})
-			if r := new(PartRefusal); err != nil && (!errors.As(err, &r) || r.Code != "nothing") {
+			if r := new(shop.PartRefusal); err != nil && (!errors.As(err, &r) || r.Code != "nothing") {
 				t.Error(err)
 			}
 		})
 	}
 	all.Wait()
-	c.act(MoneyAct{Do: book.ActNote, ID: "n", Amount: "50", Way: book.ByCash})
-	c.act(MoneyAct{Do: book.ActNote, ID: "n", Amount: "50.00", Way: book.ByCash})
+	c.act(shop.MoneyAct{Do: book.ActNote, ID: "n", Amount: "50", Way: book.ByCash})
+	c.act(shop.MoneyAct{Do: book.ActNote, ID: "n", Amount: "50.00", Way: book.ByCash})
 	c.wants("back 350, owed 0, left 650 | inventory:A pending; part_refund:a done 300;")
 }
 
 func TestBadActsChangeNothing(t *testing.T) {
 	c := newCounter(t, "A")
 	c.part("a", "300")
-	c.act(MoneyAct{Do: book.ActNote, ID: "n", Amount: "50"})
+	c.act(shop.MoneyAct{Do: book.ActNote, ID: "n", Amount: "50"})
 	c.gateway("re_1", "70", book.Done)
 	proven := c.statement().Refunds[1].ID
 	for _, bad := range []struct {
-		act  MoneyAct
+		act  shop.MoneyAct
 		code string
 	}{
-		{MoneyAct{Do: "pay"}, "act"},
-		{MoneyAct{Do: book.ActNote, ID: "n", Amount: "51"}, "id_taken"},
-		{MoneyAct{Do: book.ActNote, ID: "a", Amount: "1"}, "id_taken"},
-		{MoneyAct{Do: book.ActNote, Amount: "0"}, "amount"},
-		{MoneyAct{Do: book.ActNote, Amount: "1,5"}, "amount"},
-		{MoneyAct{Do: book.ActNote, Amount: "1.001"}, "amount"},
-		{MoneyAct{Do: book.ActNote, Amount: "1000.01"}, "too_much"},
-		{MoneyAct{Do: book.ActNote, Amount: "1", Way: book.Simulated}, "way"},
-		{MoneyAct{Do: book.ActPaid, Return: "b"}, "no_return"},
-		{MoneyAct{Do: book.ActPaid, Return: "a", Amount: "300.01"}, "too_much"},
-		{MoneyAct{Do: book.ActYes, Question: "instead:1:1"}, "lapsed"},
-		{MoneyAct{Do: book.ActSeen, Question: c.statement().Questions[0].ID}, "answer"},
-		{MoneyAct{Do: book.ActStrike, Refund: proven}, "proven"},
-		{MoneyAct{Do: book.ActStrike, Refund: -1}, "no_refund"},
-		{MoneyAct{Do: book.ActCancel, Amount: "1", Lines: []PartLine{{SKU: "Z"}}}, "article"},
+		{shop.MoneyAct{Do: "pay"}, "act"},
+		{shop.MoneyAct{Do: book.ActNote, ID: "n", Amount: "51"}, "id_taken"},
+		{shop.MoneyAct{Do: book.ActNote, ID: "a", Amount: "1"}, "id_taken"},
+		{shop.MoneyAct{Do: book.ActNote, Amount: "0"}, "amount"},
+		{shop.MoneyAct{Do: book.ActNote, Amount: "1,5"}, "amount"},
+		{shop.MoneyAct{Do: book.ActNote, Amount: "1.001"}, "amount"},
+		{shop.MoneyAct{Do: book.ActNote, Amount: "1000.01"}, "too_much"},
+		{shop.MoneyAct{Do: book.ActNote, Amount: "1", Way: book.Simulated}, "way"},
+		{shop.MoneyAct{Do: book.ActPaid, Return: "b"}, "no_return"},
+		{shop.MoneyAct{Do: book.ActPaid, Return: "a", Amount: "300.01"}, "too_much"},
+		{shop.MoneyAct{Do: book.ActYes, Question: "instead:1:1"}, "lapsed"},
+		{shop.MoneyAct{Do: book.ActSeen, Question: c.statement().Questions[0].ID}, "answer"},
+		{shop.MoneyAct{Do: book.ActStrike, Refund: proven}, "proven"},
+		{shop.MoneyAct{Do: book.ActStrike, Refund: -1}, "no_refund"},
+		{shop.MoneyAct{Do: book.ActCancel, Amount: "1", Lines: []shop.PartLine{{SKU: "Z"}}}, "article"},
 	} {
 		if code := c.try(bad.act); code != bad.code {
 			t.Errorf("%+v: %q, want %q", bad.act, code, bad.code)
@@ -413,8 +433,8 @@ func TestBadActsChangeNothing(t *testing.T) {
 // Goods that are given back before they left are put back once they have, with restock or without.
 func TestGoodsGivenBackBeforeTheyLeft(t *testing.T) {
 	c := newCounter(t, "A")
-	c.do(func(tx *Tx) error {
-		_, err := tx.GiveBack(NewPart{OrderID: "O", ID: "a", Amount: "900", Lines: []PartLine{{SKU: "A", Quantity: "1"}}, Way: book.ByCash})
+	c.do(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).GiveBack(shop.NewPart{OrderID: "O", ID: "a", Amount: "900", Lines: []shop.PartLine{{SKU: "A", Quantity: "1"}}, Way: book.ByCash})
 		return err
 	})
 	c.settle("inventory:O:A", "remote")
@@ -424,17 +444,17 @@ func TestGoodsGivenBackBeforeTheyLeft(t *testing.T) {
 func TestDepositAndDebt(t *testing.T) {
 	t.Parallel()
 	c := &counter{testShop: newTill(t)}
-	sell := func(id, deposit string) Order {
+	sell := func(id, deposit string) shop.Order {
 		o := pesos(id, "C", "1000.00")
 		o.Unpaid, o.Deposit = true, deposit
 		d := decisionOf(o, "A")
 		d.Draws = true
-		c.do(func(tx *Tx) error { _, err := tx.Record(d); return err })
+		c.do(func(tx *outbox.Tx) error { _, err := shop.In(tx).Record(d); return err })
 		return o
 	}
 	owes := func(want string) {
 		t.Helper()
-		if got := view(t, c.db, func(tx *Tx) (string, error) { return tx.Balance("C", "MXN") }); got != want {
+		if got := view(t, c.db, func(tx *outbox.Tx) (string, error) { return shop.In(tx).Balance("C", "MXN") }); got != want {
 			t.Fatalf("the customer owes %s, want %s", got, want)
 		}
 	}
@@ -445,13 +465,13 @@ func TestDepositAndDebt(t *testing.T) {
 	c.wants("back 0, owed 100, left 100 | inventory:A pending; part_refund:a pending 100;")
 
 	older, newer := sell("older", ""), sell("newer", "")
-	c.do(func(tx *Tx) error {
-		_, _, err := tx.NoteEntry("1", Entry{Kind: EntryPayment, CustomerID: "C", Amount: "400.00", Currency: "MXN"})
+	c.do(func(tx *outbox.Tx) error {
+		_, _, err := shop.In(tx).NoteEntry("1", shop.Entry{Kind: shop.EntryPayment, CustomerID: "C", Amount: "400.00", Currency: "MXN"})
 		return err
 	})
-	c.do(func(tx *Tx) error { _, err := tx.OrderPaid(newer, "shop"); return err })
+	c.do(func(tx *outbox.Tx) error { _, err := shop.In(tx).OrderPaid(newer, "shop"); return err })
 	owes("600.00")
-	c.do(func(tx *Tx) error { _, err := tx.OrderPaid(older, "shop"); return err })
+	c.do(func(tx *outbox.Tx) error { _, err := shop.In(tx).OrderPaid(older, "shop"); return err })
 	owes("0")
 	if asked := c.rows(`SELECT order_id FROM questions WHERE topic = 'account'`); len(asked) != 1 || asked[0][0] != "newer" {
 		t.Errorf("the payment of 400 may have been for either order, and a person is asked of %v", asked)
@@ -463,8 +483,8 @@ func TestPartThatWasPaidAtTheGateway(t *testing.T) {
 	c := newCounter(t, "A")
 	c.settle("inventory:O:A", "remote")
 	c.gateway("re_1", "1000", book.Done)
-	c.do(func(tx *Tx) error {
-		_, err := tx.GiveBack(NewPart{OrderID: "O", ID: "a", Amount: "1000", Lines: []PartLine{{SKU: "A", Quantity: "1"}}, Restock: true, Way: book.ByGateway})
+	c.do(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).GiveBack(shop.NewPart{OrderID: "O", ID: "a", Amount: "1000", Lines: []shop.PartLine{{SKU: "A", Quantity: "1"}}, Restock: true, Way: book.ByGateway})
 		return err
 	})
 	c.wants("back 1000, owed 0, left 0 | inventory:A done; part_refund:a done 1000; release:A:a pending;")
@@ -473,8 +493,8 @@ func TestPartThatWasPaidAtTheGateway(t *testing.T) {
 func TestUnreadableSumAfterAReadableOne(t *testing.T) {
 	c := newCounter(t, "A")
 	for _, amount := range []string{"100.00", "", ""} {
-		c.do(func(tx *Tx) error {
-			return tx.Book("O", "shop", book.Report{Movements: []book.Movement{{Kind: book.Sum, Teller: book.Shop, Amount: amount, Currency: "MXN"}}})
+		c.do(func(tx *outbox.Tx) error {
+			return shop.In(tx).Book("O", "shop", book.Report{Movements: []book.Movement{{Kind: book.Sum, Teller: book.Shop, Amount: amount, Currency: "MXN"}}})
 		})
 	}
 	c.wants("back 100, owed 0, left 900 | inventory:A pending; flawed?")
@@ -488,15 +508,18 @@ func TestListKnowsPaymentsOnAccount(t *testing.T) {
 	o.Unpaid = true
 	d := decisionOf(o, "A")
 	d.Draws = true
-	c.do(func(tx *Tx) error { _, err := tx.Record(d); return err })
+	c.do(func(tx *outbox.Tx) error { _, err := shop.In(tx).Record(d); return err })
 	c.settle("inventory:O:A", "remote")
-	c.do(func(tx *Tx) error {
-		_, _, err := tx.NoteEntry("1", Entry{Kind: EntryPayment, CustomerID: "C", Amount: "1000.00", Currency: "MXN"})
+	c.do(func(tx *outbox.Tx) error {
+		_, _, err := shop.In(tx).NoteEntry("1", shop.Entry{Kind: shop.EntryPayment, CustomerID: "C", Amount: "1000.00", Currency: "MXN"})
 		return err
 	})
-	c.act(MoneyAct{Do: book.ActNote, Amount: "300", Way: book.ByCash})
+	c.act(shop.MoneyAct{Do: book.ActNote, Amount: "300", Way: book.ByCash})
 	c.wants("back 300, owed 0, left 700 | inventory:A done;")
-	if s := view(t, c.db, func(tx *Tx) (OrderSummary, error) { s, _, err := tx.Summary("O"); return s, err }); s.State != OrderPartRefunded {
+	if s := view(t, c.db, func(tx *outbox.Tx) (views.OrderSummary, error) {
+		s, _, err := views.In(tx).Summary("O")
+		return s, err
+	}); s.State != views.OrderPartRefunded {
 		t.Errorf("the list says %q", s.State)
 	}
 }
@@ -504,22 +527,22 @@ func TestListKnowsPaymentsOnAccount(t *testing.T) {
 func TestWhatCanNotHavePaidAReturn(t *testing.T) {
 	c := newCounter(t, "A")
 	c.order("other", "ch_2", "A")
-	c.do(func(tx *Tx) error {
-		return tx.Book("other", "stripe", book.Report{Movements: []book.Movement{{GatewayID: "re_other", Amount: "300", State: book.Done}}})
+	c.do(func(tx *outbox.Tx) error {
+		return shop.In(tx).Book("other", "stripe", book.Report{Movements: []book.Movement{{GatewayID: "re_other", Amount: "300", State: book.Done}}})
 	})
 	c.gateway("re_failed", "300", book.Failed)
 	c.gateway("re_small", "100", book.Done)
 	c.part("a", "300")
 	for _, id := range []string{"re_other", "re_failed", "re_small"} {
-		if code := c.try(MoneyAct{Do: book.ActPaid, Return: "a", Reference: id}); code != "reference" {
+		if code := c.try(shop.MoneyAct{Do: book.ActPaid, Return: "a", Reference: id}); code != "reference" {
 			t.Errorf("%s: %q", id, code)
 		}
 	}
-	err := c.db.Update(t.Context(), func(tx *Tx) error {
-		_, err := tx.GiveBack(NewPart{OrderID: "O", ID: "a", Amount: "300", Way: book.ByCash})
+	err := c.db.Update(t.Context(), func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).GiveBack(shop.NewPart{OrderID: "O", ID: "a", Amount: "300", Way: book.ByCash})
 		return err
 	})
-	if r := new(PartRefusal); !errors.As(err, &r) || r.Code != "id_taken" {
+	if r := new(shop.PartRefusal); !errors.As(err, &r) || r.Code != "id_taken" {
 		t.Errorf("a waiting part is repeated as paid in cash: %v", err)
 	}
 }
@@ -527,15 +550,15 @@ func TestWhatCanNotHavePaidAReturn(t *testing.T) {
 // A worker that only reads the gateway's list has sent nothing, and loses its claim to a person's payment.
 func TestPaidWhileItsTicketIsClaimed(t *testing.T) {
 	c := newCounter(t)
-	claimed := claim(c, c.db, ClaimRequest{Limit: 1})
-	c.do(func(tx *Tx) error {
-		_, err := tx.MakeReal([]TargetAddress{{Name: LedgerRefund, URL: "https://g.example"}}, "test")
+	claimed := claim(c, c.db, outbox.ClaimRequest{Limit: 1})
+	c.do(func(tx *outbox.Tx) error {
+		_, err := tx.MakeReal([]outbox.TargetAddress{{Name: outbox.LedgerRefund, URL: "https://g.example"}}, "test")
 		return err
 	})
-	c.act(MoneyAct{Do: book.ActPaid, Return: "refund:O", Way: book.ByCash, Amount: "400"})
+	c.act(shop.MoneyAct{Do: book.ActPaid, Return: "refund:O", Way: book.ByCash, Amount: "400"})
 	c.wants("back 400, owed 600, left 0 | refund discarded 1000; rest?")
-	c.do(func(tx *Tx) error {
-		begun, err := tx.BeginAttempt(Begin{Ticket: 1, Token: claimed.Token, Kind: "send", Target: LedgerRefund, Address: "https://g.example", Letter: Letter{Key: "k"}})
+	c.do(func(tx *outbox.Tx) error {
+		begun, err := tx.BeginAttempt(outbox.Begin{Ticket: 1, Token: claimed.Token, Kind: "send", Target: outbox.LedgerRefund, Address: "https://g.example", Letter: outbox.Letter{Key: "k"}})
 		if !begun.Lost {
 			t.Errorf("the worker may send: %+v", begun)
 		}
@@ -553,9 +576,9 @@ func TestOtherProgramsTicketsMeetTheGate(t *testing.T) {
 		`{"amount":1,"currency":"USD"}`:                           "not a number",
 		`{"amount":1001,"currency":"MXN"}`:                        "can still be given back",
 	} {
-		c.do(func(tx *Tx) error {
-			ticket, _, err := tx.AddTicket(NewTicket{OrderID: "O", EffectType: TicketPartRefund, Payload: payload, Key: fmt.Sprintf("%x", payload)}, "test")
-			if why, _ := tx.Gate(ticket); !strings.Contains(why, want) || (why == "") != (want == "") {
+		c.do(func(tx *outbox.Tx) error {
+			ticket, _, err := shop.Operator(tx).AddTicket(outbox.NewTicket{OrderID: "O", EffectType: outbox.TicketPartRefund, Payload: payload, Key: fmt.Sprintf("%x", payload)}, "test")
+			if why, _ := shop.In(tx).Gate(ticket); !strings.Contains(why, want) || (why == "") != (want == "") {
 				t.Errorf("%s: %q", payload, why)
 			}
 			return err
@@ -569,24 +592,24 @@ func TestQuestionsAboutMoneyHaveTheirOwnAlert(t *testing.T) {
 	c.gateway("re_1", "300", book.Done)
 	wantCauses(t, c.db, "with a question", "review", "questions about money")
 	c.order("P", "ch_2", "A")
-	c.do(func(tx *Tx) error { return tx.Book("P", "shop", book.Report{Ends: book.Cancelled}) })
+	c.do(func(tx *outbox.Tx) error { return shop.In(tx).Book("P", "shop", book.Report{Ends: book.Cancelled}) })
 	wantCauses(t, c.db, "with a cancellation too", "dead letters", "review", "cancelled after a decision", "questions about money")
-	c.act(MoneyAct{Do: book.ActYes})
+	c.act(shop.MoneyAct{Do: book.ActYes})
 	wantCauses(t, c.db, "after the answer", "dead letters", "cancelled after a decision")
 }
 
 // A restore puts every open ticket in doubt. The original can't have sent it before a sum that the backup already had.
 func TestSumFromBeforeARestoreIsNoEcho(t *testing.T) {
 	c := newCounter(t, "A")
-	c.do(func(tx *Tx) error {
-		return tx.Book("O", "kiosk", book.Report{Movements: []book.Movement{{Kind: book.Sum, Teller: book.Shop, State: book.Reported, Amount: "500", Currency: "MXN"}}})
+	c.do(func(tx *outbox.Tx) error {
+		return shop.In(tx).Book("O", "kiosk", book.Report{Movements: []book.Movement{{Kind: book.Sum, Teller: book.Shop, State: book.Reported, Amount: "500", Currency: "MXN"}}})
 	})
 	c.part("a", "400")
-	c.do(func(tx *Tx) error {
-		if _, err := outbox.BeginEpoch(tx.outboxTx, outbox.ByRestore, 0, "ana"); err != nil {
+	c.do(func(tx *outbox.Tx) error {
+		if _, err := outbox.BeginEpoch(tx, outbox.ByRestore, 0, "ana"); err != nil {
 			return err
 		}
-		return outbox.PresumeSend(tx.outboxTx, 2)
+		return outbox.PresumeSend(tx, 2)
 	})
 	c.settle("part_refund:O:a", "remote")
 	c.wants("back 900, owed 0, left 100 | inventory:A pending; part_refund:a done 400;")
@@ -594,29 +617,29 @@ func TestSumFromBeforeARestoreIsNoEcho(t *testing.T) {
 
 // begin writes down a send of a claimed ticket, whose outcome is unknown from then on.
 func (c *counter) begin(token string, ticket int64) (attempt int64) {
-	c.do(func(tx *Tx) error {
-		begun, err := tx.BeginAttempt(Begin{Ticket: ticket, Token: token, Kind: "send", Target: LedgerRefund, Address: "https://a.example", Letter: Letter{Key: fmt.Sprint("k", ticket), Body: []byte("{}")}})
+	c.do(func(tx *outbox.Tx) error {
+		begun, err := tx.BeginAttempt(outbox.Begin{Ticket: ticket, Token: token, Kind: "send", Target: outbox.LedgerRefund, Address: "https://a.example", Letter: outbox.Letter{Key: fmt.Sprint("k", ticket), Body: []byte("{}")}})
 		attempt = begun.ID
 		return err
 	})
 	return attempt
 }
 
-func (c *counter) claimReal() Claim {
+func (c *counter) claimReal() outbox.Claim {
 	mustExec(c.TB, raw(c.TB, c.db.Path()), `INSERT INTO targets (name, mode, url) VALUES ('refund', 'real', 'https://a.example')`)
-	return claim(c, c.db, ClaimRequest{Limit: 1, Scope: RealTarget(LedgerRefund, "https://a.example"), TargetOf: map[string]string{TicketPartRefund: LedgerRefund}})
+	return claim(c, c.db, outbox.ClaimRequest{Limit: 1, Scope: outbox.RealTarget(outbox.LedgerRefund, "https://a.example"), TargetOf: map[string]string{outbox.TicketPartRefund: outbox.LedgerRefund}})
 }
 
 // Once a look-up has cleared the doubt, a refund is as old as its own send, and older cash is not its echo.
 func TestCashAfterARestoreIsNoEchoOfALaterSend(t *testing.T) {
 	c := newCounter(t, "A")
-	c.do(func(tx *Tx) error { _, err := outbox.BeginEpoch(tx.outboxTx, outbox.ByRestore, 0, "ana"); return err })
-	c.do(func(tx *Tx) error {
-		return tx.Book("O", "woo", book.Report{Movements: []book.Movement{{Teller: book.Shop, State: book.Reported, OwnID: "51", Amount: "300", Currency: "MXN"}}})
+	c.do(func(tx *outbox.Tx) error { _, err := outbox.BeginEpoch(tx, outbox.ByRestore, 0, "ana"); return err })
+	c.do(func(tx *outbox.Tx) error {
+		return shop.In(tx).Book("O", "woo", book.Report{Movements: []book.Movement{{Teller: book.Shop, State: book.Reported, OwnID: "51", Amount: "300", Currency: "MXN"}}})
 	})
 	c.part("a", "300")
 	claimed := c.claimReal()
-	c.do(func(tx *Tx) error { return cmp.Or(outbox.PresumeSend(tx.outboxTx, 2), tx.CloseUnknown(2)) })
+	c.do(func(tx *outbox.Tx) error { return cmp.Or(outbox.PresumeSend(tx, 2), tx.CloseUnknown(2)) })
 	c.begin(claimed.Token, 2)
 	c.settle("part_refund:O:a", "remote")
 	c.wants("back 600, owed 0, left 400 | inventory:A pending; part_refund:a done 300;")
@@ -628,19 +651,22 @@ func TestRefundWaitsForAnothersAnswer(t *testing.T) {
 	c.part("a", "600")
 	c.part("b", "400")
 	c.gateway("re_1", "300", book.Done)
-	c.act(MoneyAct{Do: book.ActNo, Question: c.statement().Questions[0].ID})
-	c.act(MoneyAct{Do: book.ActNo, Question: c.statement().Questions[0].ID})
+	c.act(shop.MoneyAct{Do: book.ActNo, Question: c.statement().Questions[0].ID})
+	c.act(shop.MoneyAct{Do: book.ActNo, Question: c.statement().Questions[0].ID})
 	claimed := c.claimReal()
 	attempt := c.begin(claimed.Token, 2)
 	c.gateway("re_2", "10", book.Failed)
-	c.act(MoneyAct{Do: book.ActSeen})
+	c.act(shop.MoneyAct{Do: book.ActSeen})
 	c.wants("back 300, owed 1000, left 0 | inventory:A pending; part_refund:a processing 600; part_refund:b review 400;")
-	err := c.db.Update(t.Context(), func(tx *Tx) error { _, err := tx.Act(3, TicketAct{Do: ActRetry, SendAgain: true}); return err })
+	err := c.db.Update(t.Context(), func(tx *outbox.Tx) error {
+		_, err := shop.Operator(tx).Act(3, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true})
+		return err
+	})
 	if err == nil || !strings.Contains(err.Error(), "see to that one first") {
 		t.Errorf("a confirmed retry: %v", err)
 	}
-	c.do(func(tx *Tx) error {
-		if err := tx.EndAttempt(Ended{ID: attempt, Outcome: string(Rejected), Final: true}); err != nil {
+	c.do(func(tx *outbox.Tx) error {
+		if err := tx.EndAttempt(outbox.Ended{ID: attempt, Outcome: string(outbox.Rejected), Final: true}); err != nil {
 			return err
 		}
 		_, err := tx.Bury(claimed.Token, 2, "declined")

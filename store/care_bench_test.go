@@ -9,6 +9,9 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"comanda/store/db"
+	"comanda/store/outbox"
 )
 
 // uncache drops a closed file from the kernel's cache, as on a box with less memory than the file.
@@ -34,7 +37,7 @@ func BenchmarkCare(b *testing.B) {
 		}
 	}
 	uncache(b, path)
-	db := open(b, path, Options{})
+	db := open(b, path, db.Options{})
 	var longest time.Duration
 	for b.Loop() {
 		done := make(chan error, 1)
@@ -44,7 +47,7 @@ func BenchmarkCare(b *testing.B) {
 		}()
 		for len(done) == 0 {
 			began := time.Now()
-			update(b, db, (*Tx).Touch)
+			update(b, db, (*outbox.Tx).Touch)
 			longest = max(longest, time.Since(began))
 		}
 		if err := <-done; err != nil {

@@ -8,9 +8,15 @@ import (
 	"testing"
 	"testing/synctest"
 
-	"comanda/store/internal/engine"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+
+	"comanda/store/doctor"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/retain"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // growWAL writes until the -wal holds at least that many bytes, which a reader keeps it from giving up.
@@ -19,8 +25,8 @@ func growWAL(t *testing.T, db *DB, bytes int64) {
 	release := holdSnapshot(t, db)
 	defer release()
 	for i := int64(1); db.WALBytes() < bytes; i++ {
-		update(t, db, func(tx *Tx) error {
-			return tx.KeepRefused(Refused{Problem: "bad-json", Body: make([]byte, RefusedBytes)})
+		update(t, db, func(tx *outbox.Tx) error {
+			return shop.In(tx).KeepRefused(shop.Refused{Problem: "bad-json", Body: make([]byte, shop.RefusedBytes)})
 		})
 	}
 }
@@ -31,8 +37,8 @@ func holdSnapshot(t *testing.T, db *DB) (release func()) {
 	held, over, ended := make(chan struct{}), make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(ended)
-		_ = db.View(context.Background(), func(tx *Tx) error {
-			_, err := tx.Counts()
+		_ = db.View(context.Background(), func(tx *outbox.Tx) error {
+			_, err := views.In(tx).Counts()
 			close(held)
 			<-over
 			return err
@@ -47,22 +53,22 @@ func TestCheckpointKeepsNobodyLong(t *testing.T) {
 	pgtest.FileOnly(t, "checkpoints")
 	synctest.Test(t, func(t *testing.T) {
 		const walBytes = 1 << 20
-		db := openNew(t)
-		growWAL(t, db, walBytes)
+		database := openNew(t)
+		growWAL(t, database, walBytes)
 		fileSize := func() int64 {
-			info, err := os.Stat(db.Path())
+			info, err := os.Stat(database.Path())
 			noError(t, err)
 			return info.Size()
 		}
 		before := fileSize()
 
 		release := make(chan struct{})
-		go db.BetweenWrites(func() { <-release })
+		go database.BetweenWrites(func() { <-release })
 		synctest.Wait()
-		var done engine.Checkpointed
+		var done db.Checkpointed
 		var err error
 		var checkpoint sync.WaitGroup
-		checkpoint.Go(func() { done, err = db.Checkpoint(t.Context()) })
+		checkpoint.Go(func() { done, err = database.Checkpoint(t.Context()) })
 		synctest.Wait()
 		withoutWriter := fileSize() - before
 		close(release)
@@ -76,7 +82,7 @@ func TestCheckpointKeepsNobodyLong(t *testing.T) {
 		if withoutWriter == 0 || withoutWriter != grown {
 			t.Errorf("the file grew by %d bytes, %d of them without the writer", grown, withoutWriter)
 		}
-		noError(t, db.Optimize(t.Context()))
+		noError(t, database.Optimize(t.Context()))
 	})
 }
 
@@ -84,21 +90,21 @@ func TestCheckpointKeepsNobodyLong(t *testing.T) {
 func TestCheckpointWaitsForNoReader(t *testing.T) {
 	pgtest.FileOnly(t, "checkpoints")
 	synctest.Test(t, func(t *testing.T) {
-		db := openNew(t)
-		put(t, db, TicketIssueRefund, 1)
-		release := holdSnapshot(t, db)
+		database := openNew(t)
+		put(t, database, outbox.TicketIssueRefund, 1)
+		release := holdSnapshot(t, database)
 		defer release()
-		put(t, db, TicketInventorySync, 1) // newer than what the reader sees
-		if _, err := db.Checkpoint(t.Context()); !errors.Is(err, ErrBusy) {
+		put(t, database, outbox.TicketInventorySync, 1) // newer than what the reader sees
+		if _, err := database.Checkpoint(t.Context()); !errors.Is(err, db.ErrBusy) {
 			t.Fatalf("beside a reader: %v, want ErrBusy", err)
 		}
-		put(t, db, TicketInventoryRelease, 1)
+		put(t, database, outbox.TicketInventoryRelease, 1)
 		release()
-		done, err := db.Checkpoint(t.Context())
+		done, err := database.Checkpoint(t.Context())
 		if err != nil || done.After != 0 || done.Before == 0 {
 			t.Errorf("without a reader: %+v %v", done, err)
 		}
-		wantNumber(t, db, 3, `SELECT count(*) FROM outbox`)
+		wantNumber(t, database, 3, `SELECT count(*) FROM outbox`)
 	})
 }
 
@@ -107,29 +113,29 @@ func TestCareWaitsForNoOtherProcess(t *testing.T) {
 	pgtest.FileOnly(t, "checkpoints")
 	synctest.Test(t, func(t *testing.T) {
 		path := migratedPath(t)
-		db := open(t, path, Options{})
-		put(t, db, TicketIssueRefund, 1)
+		database := open(t, path, db.Options{})
+		put(t, database, outbox.TicketIssueRefund, 1)
 		other := raw(t, path)
 		mustExec(t, other, `BEGIN IMMEDIATE`)
-		if _, err := db.Checkpoint(t.Context()); !errors.Is(err, ErrBusy) {
+		if _, err := database.Checkpoint(t.Context()); !errors.Is(err, db.ErrBusy) {
 			t.Errorf("checkpoint: %v, want ErrBusy", err)
 		}
-		if err := db.Optimize(t.Context()); !errors.Is(err, ErrBusy) {
+		if err := database.Optimize(t.Context()); !errors.Is(err, db.ErrBusy) {
 			t.Errorf("optimize: %v, want ErrBusy", err)
 		}
 		mustExec(t, other, `ROLLBACK`)
-		if err := db.Optimize(t.Context()); err != nil {
+		if err := database.Optimize(t.Context()); err != nil {
 			t.Error(err)
 		}
 	})
 }
 
 func TestNoCareForAClosedFile(t *testing.T) {
-	db := openNew(t)
-	if err := db.Close(); err != nil {
+	database := openNew(t)
+	if err := database.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if err := db.Optimize(t.Context()); !errors.Is(err, ErrClosed) {
+	if err := database.Optimize(t.Context()); !errors.Is(err, db.ErrClosed) {
 		t.Errorf("got %v, want ErrClosed", err)
 	}
 }
@@ -138,24 +144,24 @@ func TestNoCareForAClosedFile(t *testing.T) {
 func TestDoctorTellsOfTasks(t *testing.T) {
 	testrun.Slow(t, "runs every check of the doctor")
 	db := openNew(t)
-	if c := checkNamed(t, db, "nightly care"); c.Level != LevelOK || c.Answer != "no run yet" {
+	if c := checkNamed(t, db, "nightly care"); c.Level != doctor.LevelOK || c.Answer != "no run yet" {
 		t.Errorf("%+v", c)
 	}
 	run := func(tick int64, outcome string) {
-		update(t, db, func(tx *Tx) error {
-			if _, err := tx.BeginTask("optimize", tick, tick); err != nil {
+		update(t, db, func(tx *outbox.Tx) error {
+			if _, err := retain.In(tx).BeginTask("optimize", tick, tick); err != nil {
 				return err
 			}
-			return tx.EndTask("optimize", tick, tick, outcome)
+			return retain.In(tx).EndTask("optimize", tick, tick, outcome)
 		})
 	}
 	run(1, "first seen") // a task that the file does not know is only noted
-	run(1000, TaskFailed+"no room")
-	if c := checkNamed(t, db, "nightly care"); c.Level != LevelWarning || c.Answer != "optimize 1970-01-01T00:00:01Z: failed: no room" {
+	run(1000, retain.TaskFailed+"no room")
+	if c := checkNamed(t, db, "nightly care"); c.Level != doctor.LevelWarning || c.Answer != "optimize 1970-01-01T00:00:01Z: failed: no room" {
 		t.Errorf("%+v", c)
 	}
 	run(2000, "done")
-	if c := checkNamed(t, db, "nightly care"); c.Level != LevelOK || c.Answer != "optimize 1970-01-01T00:00:02Z: done" {
+	if c := checkNamed(t, db, "nightly care"); c.Level != doctor.LevelOK || c.Answer != "optimize 1970-01-01T00:00:02Z: done" {
 		t.Errorf("%+v", c)
 	}
 }
@@ -166,25 +172,25 @@ func TestCareLeavesLargeTablesUnread(t *testing.T) {
 	testrun.Slow(t, "large files")
 	pgtest.FileOnly(t, "SQLite's plans")
 	synctest.Test(t, func(t *testing.T) {
-		db := openNew(t)
+		database := openNew(t)
 		analysed := func(want int64) {
 			t.Helper()
-			if err := db.Optimize(t.Context()); err != nil {
+			if err := database.Optimize(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			wantNumber(t, db, want, `SELECT count(DISTINCT tbl) FROM sqlite_stat1 WHERE tbl = 'outbox'`)
+			wantNumber(t, database, want, `SELECT count(DISTINCT tbl) FROM sqlite_stat1 WHERE tbl = 'outbox'`)
 		}
-		put(t, db, TicketIssueRefund, 3)
+		put(t, database, outbox.TicketIssueRefund, 3)
 		analysed(0) // statistics of three rows would have every settlement scan the table
-		fillDone(t, db, 4997)
-		if _, err := raw(t, db.Path()).Exec(`CREATE TABLE my_own (a); INSERT INTO my_own VALUES (1); ANALYZE my_own`); err != nil {
+		fillDone(t, database, 4997)
+		if _, err := raw(t, database.Path()).Exec(`CREATE TABLE my_own (a); INSERT INTO my_own VALUES (1); ANALYZE my_own`); err != nil {
 			t.Fatal(err)
 		}
 		analysed(1)
-		wantNumber(t, db, 1, `SELECT count(*) FROM sqlite_stat1 WHERE tbl = 'my_own'`) // an application's statistics stay
-		put(t, db, TicketInventorySync, 1)
+		wantNumber(t, database, 1, `SELECT count(*) FROM sqlite_stat1 WHERE tbl = 'my_own'`) // an application's statistics stay
+		put(t, database, outbox.TicketInventorySync, 1)
 		analysed(0)
-		again := open(t, db.Path(), Options{})
+		again := open(t, database.Path(), db.Options{})
 		for _, p := range plans() {
 			if got := plan(t, again, p.text); !passesBy(got) {
 				t.Errorf("%s: %s", p.name, got)

@@ -9,15 +9,19 @@ import (
 
 	"comanda/schema"
 	"comanda/schema/book"
-	"comanda/store/internal/engine"
-	"comanda/store/internal/filetest"
-	"comanda/store/internal/outbox"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+
+	"comanda/store/lab/filetest"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+
+	"comanda/store/shop"
 )
 
 // said is a cause as text: "question amount=300 topic=instead".
-func said(code string, args Args) string {
+func said(code string, args outbox.Args) string {
 	all := args.All()
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		if all[name] != "" {
@@ -42,14 +46,14 @@ var oldTickets = []struct{ status, detail, want string }{
 	{"discarded", "it happened after all, and this ticket had ended otherwise: cancelled before it went out", "discarded too_late=yes"},
 	{"review", perhapsTwice, "perhaps_twice"},
 	{"review", "impossible row: it said 'x' and broke the rule outbox_status; find out whether it happened, then resolve or retry it", "impossible"},
-	{"review", AwaitsCatchUp, "awaits_catch_up"},
-	{"review", PerhapsSent, "perhaps_sent perhaps_sent=yes"},
+	{"review", shop.AwaitsCatchUp, "awaits_catch_up"},
+	{"review", outbox.PerhapsSent, "perhaps_sent perhaps_sent=yes"},
 	{"review", "nothing was sent: it would exceed the refund limit of 500 MXN", "over_limit"},
 	{"review", "still pending at the target after 1h0m0s: ask it how this has ended, and resolve it", "still_pending"},
 	{"review", "refused, but an earlier try may have been carried out: 402", "unknown"},
 	{"dead", "a later ticket may have gone out before this one; it did not happen: asked", "did_not_happen overtaken=yes"},
 	{"dead", "all the money of this order may have gone back, and not all of it by comanda; nothing was sent: discard it, or send it after all", "goods_stopped ground=perhaps_all_back"},
-	{"dead", PerhapsSent + "; last: 409 out of stock", "other perhaps_sent=yes"},
+	{"dead", outbox.PerhapsSent + "; last: 409 out of stock", "other perhaps_sent=yes"},
 }
 
 var oldActs = []struct{ action, detail, want string }{
@@ -83,7 +87,7 @@ func TestOldRowsGetTheirColumns(t *testing.T) {
 }
 
 func checkOldRows(t *testing.T, path string, allSteps func() ([]schema.Step, error)) {
-	old, err := engine.Open(t.Context(), path, Options{Synchronous: "OFF", Steps: func() ([]schema.Step, error) {
+	old, err := db.Open(t.Context(), path, db.Options{Synchronous: "OFF", Steps: func() ([]schema.Step, error) {
 		all, err := allSteps()
 		return slices.DeleteFunc(all, func(s schema.Step) bool { return s.Version >= 53 }), err
 	}})
@@ -92,7 +96,7 @@ func checkOldRows(t *testing.T, path string, allSteps func() ([]schema.Step, err
 	client := raw(t, path)
 	for i, row := range oldTickets {
 		var endedAt any
-		if row.status != StatusPending && row.status != StatusReview {
+		if row.status != outbox.StatusPending && row.status != outbox.StatusReview {
 			endedAt = 1
 		}
 		mustExec(t, client, `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status, processed_at, detail, seq)
@@ -102,7 +106,7 @@ func checkOldRows(t *testing.T, path string, allSteps func() ([]schema.Step, err
 		mustExec(t, client, `INSERT INTO operator_log (at, who, action, subject, detail) VALUES (1, 'ana', $1, 'old', $2)`, row.action, row.detail)
 	}
 
-	db := open(t, path, Options{Synchronous: "OFF"})
+	db := open(t, path, db.Options{Synchronous: "OFF"})
 	stored := rowsOf(t, db, `SELECT cause FROM outbox ORDER BY id`) // a Ticket would say "other" for none
 	for i, row := range oldTickets {
 		got := ticket(t, db, int64(i+1))
@@ -110,7 +114,7 @@ func checkOldRows(t *testing.T, path string, allSteps func() ([]schema.Step, err
 			t.Errorf("%q is now %q, with the cause %q; want %q", row.detail, got.Detail, cause, row.want)
 		}
 	}
-	acts := view(t, db, func(tx *Tx) ([]OperatorAct, error) { return tx.ActsOn("old", "") })
+	acts := view(t, db, func(tx *outbox.Tx) ([]outbox.OperatorAct, error) { return tx.ActsOn("old", "") })
 	for i, row := range oldActs {
 		a := acts[i]
 		got := said(string(a.Code), a.Args)
@@ -155,14 +159,14 @@ func TestReasonReleasesNothingAfterARestore(t *testing.T) {
 	s := soldShop(t)
 	refund := s.giveBack("before", "1")
 	markRefund(t, s.db)
-	s.do(func(tx *Tx) error { _, err := outbox.BeginEpoch(tx.outboxTx, outbox.ByRestore, 0, "test"); return err })
-	retry := TicketAct{Do: ActRetry, Reason: "customer called (send again)"}
-	s.do(func(tx *Tx) error { _, err := tx.Act(refund.ID, retry); return err })
-	if why := s.hold(refund); why != AwaitsCatchUp {
+	s.do(func(tx *outbox.Tx) error { _, err := outbox.BeginEpoch(tx, outbox.ByRestore, 0, "test"); return err })
+	retry := operator.TicketAct{Do: outbox.ActRetry, Reason: "customer called (send again)"}
+	s.do(func(tx *outbox.Tx) error { _, err := shop.Operator(tx).Act(refund.ID, retry); return err })
+	if why := s.hold(refund); why != shop.AwaitsCatchUp {
 		t.Errorf("after a reason the gate says %q", why)
 	}
 	retry.SendAgain = true
-	s.do(func(tx *Tx) error { _, err := tx.Act(refund.ID, retry); return err })
+	s.do(func(tx *outbox.Tx) error { _, err := shop.Operator(tx).Act(refund.ID, retry); return err })
 	if why := s.hold(refund); why != "" {
 		t.Errorf("after a confirmation the gate says %q", why)
 	}
@@ -174,12 +178,12 @@ func TestArgumentsAreVeiled(t *testing.T) {
 	id := put(t, db, "chat", 1)[0]
 	const answer = "404 from https://chat.example/hooks/s3cr3t-s3cr3t"
 	c := startAndClaim(t, db)
-	update(t, db, func(tx *Tx) error {
-		_, err := tx.BuryFor(c.Token, id, NewWhy(answer, CauseNoPlace, "answer", answer))
+	update(t, db, func(tx *outbox.Tx) error {
+		_, err := tx.BuryFor(c.Token, id, outbox.NewWhy(answer, outbox.CauseNoPlace, "answer", answer))
 		return err
 	})
 	got := ticket(t, db, id)
-	if got.Cause.Code != CauseNoPlace || got.Cause.Args.Get("answer") != got.Detail || strings.Contains(got.Detail, "s3cr3t") {
+	if got.Cause.Code != outbox.CauseNoPlace || got.Cause.Args.Get("answer") != got.Detail || strings.Contains(got.Detail, "s3cr3t") {
 		t.Errorf("%q with %+v", got.Detail, got.Cause)
 	}
 }
@@ -189,13 +193,13 @@ func TestDamagedArgumentsDoNotStopARestore(t *testing.T) {
 		db := openNew(t)
 		id := put(t, db, "refund", 1)[0]
 		c := startAndClaim(t, db)
-		update(t, db, func(tx *Tx) error {
-			why := Why{Detail: "refused", Cause: TicketCause{Code: CauseAnswered, Args: Args(damaged)}}
+		update(t, db, func(tx *outbox.Tx) error {
+			why := outbox.Why{Detail: "refused", Cause: outbox.Cause{Code: outbox.CauseAnswered, Args: outbox.Args(damaged)}}
 			_, err := tx.BuryFor(c.Token, id, why)
 			return err
 		})
 		markRefund(t, db)
-		update(t, db, func(tx *Tx) error { _, err := outbox.BeginEpoch(tx.outboxTx, outbox.ByRestore, 0, "test"); return err })
+		update(t, db, func(tx *outbox.Tx) error { _, err := outbox.BeginEpoch(tx, outbox.ByRestore, 0, "test"); return err })
 		if got := ticket(t, db, id).Cause; said(string(got.Code), got.Args) != "answered perhaps_sent=yes" {
 			t.Errorf("%s has become %+v", damaged, got)
 		}
@@ -206,13 +210,13 @@ func TestDamagedArgumentsDoNotStopARestore(t *testing.T) {
 func TestLineOfAPartKnowsItsWords(t *testing.T) {
 	for _, reason := range []string{"taza rota: ñ", ""} {
 		s := soldShop(t)
-		var lines []OperatorAct
-		s.do(func(tx *Tx) error {
-			_, err := tx.GiveBack(NewPart{OrderID: "O", ID: "R-1", Amount: "1", Reason: reason, Reference: "T-7"})
+		var lines []outbox.OperatorAct
+		s.do(func(tx *outbox.Tx) error {
+			_, err := shop.In(tx).GiveBack(shop.NewPart{OrderID: "O", ID: "R-1", Amount: "1", Reason: reason, Reference: "T-7"})
 			if err != nil {
 				return err
 			}
-			lines, err = outbox.ActsOnOrder(tx.outboxTx, "O")
+			lines, err = outbox.ActsOnOrder(tx, "O")
 			return err
 		})
 		line := lines[len(lines)-1]

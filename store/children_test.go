@@ -5,13 +5,15 @@ import (
 	"context"
 	"fmt"
 	"io"
+
+	"comanda/store/db"
 )
 
 // childOpen opens, looks at and closes the file that each line names.
 func childOpen(_ []string, in *bufio.Scanner, out io.Writer) error {
 	fmt.Fprintln(out, "ready")
 	for in.Scan() {
-		db, err := Open(context.Background(), in.Text(), Options{Readers: 1})
+		db, err := Open(context.Background(), in.Text(), db.Options{Readers: 1})
 		if err != nil {
 			return err
 		}

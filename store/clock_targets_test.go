@@ -4,21 +4,26 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
-var slowPace = Pace{Least: time.Second, Most: 30 * time.Minute}
+var slowPace = outbox.Pace{Least: time.Second, Most: 30 * time.Minute}
 
 // targetTroubles begin a trouble of the refund target or prolong it, by the last word of its alert's cause.
-var targetTroubles = map[string]func(*Tx) error{
-	"offline": func(tx *Tx) error { return tx.Offline(LedgerRefund, true) },
-	"paused":  func(tx *Tx) error { return tx.PauseTarget(LedgerRefund, "ana", "stocktaking") },
-	"held":    func(tx *Tx) error { return tx.HoldTarget(LedgerRefund, (2 * time.Minute).Milliseconds()) },
+var targetTroubles = map[string]func(*outbox.Tx) error{
+	"offline": func(tx *outbox.Tx) error { return tx.Offline(outbox.LedgerRefund, true) },
+	"paused":  func(tx *outbox.Tx) error { return tx.PauseTarget(outbox.LedgerRefund, "ana", "stocktaking") },
+	"held": func(tx *outbox.Tx) error {
+		return tx.HoldTarget(outbox.LedgerRefund, (2 * time.Minute).Milliseconds())
+	},
 }
 
 func wantCauses(t *testing.T, db *DB, when string, want ...string) {
 	t.Helper()
 	var got []string
-	for _, c := range view(t, db, (*Tx).Conditions) {
+	for _, c := range view(t, db, func(tx *outbox.Tx) ([]views.Condition, error) { return views.In(tx).Conditions() }) {
 		got = append(got, c.Cause)
 	}
 	if fmt.Sprintf("%q", got) != fmt.Sprintf("%q", want) {
@@ -33,14 +38,14 @@ func TestTargetsTroubleKeepsItsAgeWhenTheClockIsSet(t *testing.T) {
 			m := newMachine()
 			db := open(t, migratedPath(t), m.Options())
 			markRefund(t, db)
-			claim(t, db, ClaimRequest{})
+			claim(t, db, outbox.ClaimRequest{})
 			for i, step := range []time.Duration{-480 * time.Hour, 900 * time.Hour, -100 * time.Hour} {
 				m.Wall = m.Wall.Add(step)
 				if i > 0 {
-					claim(t, db, ClaimRequest{})
+					claim(t, db, outbox.ClaimRequest{})
 				}
 				update(t, db, trouble)
-				claim(t, db, ClaimRequest{})
+				claim(t, db, outbox.ClaimRequest{})
 				wantCauses(t, db, fmt.Sprint("after step ", i))
 				m.Pass(6 * time.Minute)
 			}
@@ -52,13 +57,13 @@ func TestTargetsTroubleKeepsItsAgeWhenTheClockIsSet(t *testing.T) {
 
 // A trouble that an earlier boot has dated in the future counts as old. It stays where it is when the clock catches up.
 func TestTargetsTroubleFromAnotherBootsClock(t *testing.T) {
-	miss := func(tx *Tx) error {
-		_, err := tx.NoteContact(LedgerRefund, Contact{Missed: true, Pace: slowPace})
+	miss := func(tx *outbox.Tx) error {
+		_, err := tx.NoteContact(outbox.LedgerRefund, outbox.Contact{Missed: true, Pace: slowPace})
 		return err
 	}
-	deny := func(tx *Tx) error { return tx.PauseByAnswer(LedgerRefund, "401", "old", slowPace) }
+	deny := func(tx *outbox.Tx) error { return tx.PauseByAnswer(outbox.LedgerRefund, "401", "old", slowPace) }
 	for name, c := range map[string]struct {
-		begin, probe func(*Tx) error
+		begin, probe func(*outbox.Tx) error
 		cause        string
 	}{
 		"offline":               {targetTroubles["offline"], miss, "offline"},
@@ -71,14 +76,14 @@ func TestTargetsTroubleFromAnotherBootsClock(t *testing.T) {
 			markRefund(t, db)
 			update(t, db, c.begin)
 			m.Boot, m.Wall = "boot 2", began.Add(-480*time.Hour)
-			claim(t, db, ClaimRequest{})
+			claim(t, db, outbox.ClaimRequest{})
 			wantCauses(t, db, "after the boot", "target refund "+c.cause)
 			if c.probe != nil {
 				update(t, db, c.probe)
 				wantNumber(t, db, m.Wall.Add(slowPace.Most).UnixMilli(), `SELECT probe_at FROM targets WHERE name = 'refund'`)
 			}
 			m.Wall = began.Add(time.Hour)
-			claim(t, db, ClaimRequest{})
+			claim(t, db, outbox.ClaimRequest{})
 			wantNumber(t, db, began.UnixMilli(), `SELECT coalesce(offline_since, paused_at) FROM targets WHERE name = 'refund'`)
 		})
 	}

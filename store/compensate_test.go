@@ -7,8 +7,12 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store/internal/doctor"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/doctor"
+	"comanda/store/lab/testrun"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // lineState is how a line of an order stands when another one is rejected.
@@ -29,50 +33,50 @@ type lineShop struct {
 
 func newLineShop(t *testing.T) *lineShop {
 	t.Helper()
-	return fillShop(t, open(t, migratedPath(t), Options{Synchronous: "OFF", Readers: 1}))
+	return fillShop(t, open(t, migratedPath(t), db.Options{Synchronous: "OFF", Readers: 1}))
 }
 
 func fillShop(t *testing.T, db *DB) *lineShop {
 	t.Helper()
 	s := &lineShop{t: t, db: db}
-	update(t, s.db, func(tx *Tx) error { return recordShop(tx, "O") })
+	update(t, s.db, func(tx *outbox.Tx) error { return recordShop(tx, "O") })
 	for range 3 {
-		c := claim(t, s.db, ClaimRequest{Limit: 1, Lease: time.Hour})
+		c := claim(t, s.db, outbox.ClaimRequest{Limit: 1, Lease: time.Hour})
 		s.ids, s.tokens = append(s.ids, c.Tickets[0].ID), append(s.tokens, c.Token)
 	}
 	return s
 }
 
 // recordShop records an order with three lines.
-func recordShop(tx *Tx, order string) error {
-	d := Decision{Event: Event{EventID: "E" + order, OrderID: order, Body: Text("{}"), Digest: make([]byte, 32), Outcome: "decided"},
-		Order: &Order{OrderID: order, EventID: "E" + order, CustomerID: "C", Amount: "2154.00", Currency: "MXN", Category: "c", Priority: "p", CreditOK: true, Decision: "inventory", LineItems: JSON("[]")}}
+func recordShop(tx *outbox.Tx, order string) error {
+	d := shop.Decision{Event: shop.Event{EventID: "E" + order, OrderID: order, Body: shop.Text("{}"), Digest: make([]byte, 32), Outcome: "decided"},
+		Order: &shop.Order{OrderID: order, EventID: "E" + order, CustomerID: "C", Amount: "2154.00", Currency: "MXN", Category: "c", Priority: "p", CreditOK: true, Decision: "inventory", LineItems: shop.JSON("[]")}}
 	for _, sku := range []string{"A", "B", "C:%"} {
-		d.Tickets = append(d.Tickets, NewTicket{OrderID: order, EffectType: TicketInventorySync, Payload: `{"sku":"` + sku + `","quantity":2}`, Key: Key(LedgerInventory, order, sku)})
+		d.Tickets = append(d.Tickets, outbox.NewTicket{OrderID: order, EffectType: outbox.TicketInventorySync, Payload: `{"sku":"` + sku + `","quantity":2}`, Key: outbox.Key(outbox.LedgerInventory, order, sku)})
 	}
-	_, err := tx.Record(d)
+	_, err := shop.In(tx).Record(d)
 	return err
 }
 
-func (s *lineShop) do(fn func(tx *Tx) error) { s.t.Helper(); update(s.t, s.db, fn) }
+func (s *lineShop) do(fn func(tx *outbox.Tx) error) { s.t.Helper(); update(s.t, s.db, fn) }
 
 // bring brings line i into a state.
 func (s *lineShop) bring(i int, state lineState) {
 	s.t.Helper()
-	s.do(func(tx *Tx) error {
+	s.do(func(tx *outbox.Tx) error {
 		var ok bool
 		var err error
 		switch state {
 		case "processing":
 			return nil
 		case "pending", "unknown":
-			ok, err = tx.Requeue(s.tokens[i], s.ids[i], Requeue{WaitMS: 1000})
+			ok, err = tx.Requeue(s.tokens[i], s.ids[i], outbox.Requeue{WaitMS: 1000})
 		case "review":
 			ok, err = tx.Park(s.tokens[i], s.ids[i], "ask")
 		case "done":
-			var did Settled
-			did, err = tx.Remember(s.ids[i], LedgerInventory, "remote")
-			ok = did == Done
+			var did outbox.Settled
+			did, err = tx.Remember(s.ids[i], outbox.LedgerInventory, "remote")
+			ok = did == outbox.Done
 		}
 		if !ok {
 			err = errors.Join(err, fmt.Errorf("line %d is not %s", i, state))
@@ -87,25 +91,25 @@ func (s *lineShop) bring(i int, state lineState) {
 // end brings line i, which is open, to its end.
 func (s *lineShop) end(i int, how string) {
 	s.t.Helper()
-	s.do(func(tx *Tx) error {
+	s.do(func(tx *outbox.Tx) error {
 		switch how {
 		case "done":
-			_, err := tx.Remember(s.ids[i], LedgerInventory, "remote")
+			_, err := tx.Remember(s.ids[i], outbox.LedgerInventory, "remote")
 			return err
 		case "discarded":
 			if err := tx.CloseUnknown(s.ids[i]); err != nil {
 				return err
 			}
-			if _, err := tx.exec(`UPDATE outbox SET status = 'pending', claim_token = NULL, lease_holder = NULL, lease_ms = NULL WHERE id = $1`, s.ids[i]); err != nil {
+			if _, err := execIn(tx, `UPDATE outbox SET status = 'pending', claim_token = NULL, lease_holder = NULL, lease_ms = NULL WHERE id = $1`, s.ids[i]); err != nil {
 				return err
 			}
-			_, err := tx.Act(s.ids[i], TicketAct{Do: ActDiscard, Reason: "r", Who: "me"})
+			_, err := shop.Operator(tx).Act(s.ids[i], operator.TicketAct{Do: outbox.ActDiscard, Reason: "r", Who: "me"})
 			return err
 		}
-		if _, err := tx.exec(`UPDATE outbox SET status = 'processing', claim_token = 'x', lease_holder = 'h', lease_ms = 1 WHERE id = $1`, s.ids[i]); err != nil {
+		if _, err := execIn(tx, `UPDATE outbox SET status = 'processing', claim_token = 'x', lease_holder = 'h', lease_ms = 1 WHERE id = $1`, s.ids[i]); err != nil {
 			return err
 		}
-		ok, err := tx.BuryLine("x", s.ids[i], "rejected too")
+		ok, err := shop.In(tx).BuryLine("x", s.ids[i], "rejected too")
 		if !ok {
 			err = errors.Join(err, errors.New("not buried"))
 		}
@@ -148,8 +152,8 @@ func TestCompensationMatrix(t *testing.T) {
 						s := newLineShop(t)
 						s.bring(1, b)
 						s.bring(2, c)
-						s.do(func(tx *Tx) error {
-							ok, err := tx.BuryLine(s.tokens[0], s.ids[0], "out of stock")
+						s.do(func(tx *outbox.Tx) error {
+							ok, err := shop.In(tx).BuryLine(s.tokens[0], s.ids[0], "out of stock")
 							if !ok {
 								err = errors.Join(err, errors.New("not buried"))
 							}
@@ -173,9 +177,9 @@ func TestCompensationMatrix(t *testing.T) {
 							}
 						}
 						wantNumber(t, s.db, 1, `SELECT count(*) FROM outbox WHERE idempotency_key = 'refund:O'`)
-						s.do(func(tx *Tx) error { // the refund and the releases go out
-							for _, kind := range []string{TicketIssueRefund, TicketInventoryRelease} {
-								tickets, err := tx.Tickets(TicketFilter{EffectType: kind, Limit: 10})
+						s.do(func(tx *outbox.Tx) error { // the refund and the releases go out
+							for _, kind := range []string{outbox.TicketIssueRefund, outbox.TicketInventoryRelease} {
+								tickets, err := tx.Tickets(outbox.TicketFilter{EffectType: kind, Limit: 10})
 								if err != nil {
 									return err
 								}
@@ -206,12 +210,12 @@ func TestCompensationMatrix(t *testing.T) {
 // A ticket that is no line of a known order with credit starts no compensation.
 func TestBuryLineElsewhere(t *testing.T) {
 	db := openNew(t)
-	put(t, db, TicketInventorySync, 1)
-	put(t, db, TicketIssueRefund, 1)
+	put(t, db, outbox.TicketInventorySync, 1)
+	put(t, db, outbox.TicketIssueRefund, 1)
 	for range 2 {
-		c := claim(t, db, ClaimRequest{Limit: 1})
-		update(t, db, func(tx *Tx) error {
-			ok, err := tx.BuryLine(c.Token, c.Tickets[0].ID, "no")
+		c := claim(t, db, outbox.ClaimRequest{Limit: 1})
+		update(t, db, func(tx *outbox.Tx) error {
+			ok, err := shop.In(tx).BuryLine(c.Token, c.Tickets[0].ID, "no")
 			if !ok {
 				err = errors.Join(err, errors.New("not buried"))
 			}
@@ -225,15 +229,18 @@ func TestBuryLineElsewhere(t *testing.T) {
 // Local lines take part too: one that is settled in the lab gets its release in the same transaction.
 func TestLocalLineInACompensatingOrder(t *testing.T) {
 	s := newLineShop(t)
-	s.do(func(tx *Tx) error { _, err := tx.BuryLine(s.tokens[0], s.ids[0], "out of stock"); return err })
+	s.do(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).BuryLine(s.tokens[0], s.ids[0], "out of stock")
+		return err
+	})
 	for i := 1; i < 3; i++ {
-		s.do(func(tx *Tx) error {
+		s.do(func(tx *outbox.Tx) error {
 			one, err := tx.Ticket(s.ids[i])
 			if err != nil {
 				return err
 			}
-			did, err := tx.SettleLocal(s.tokens[i], []Ticket{one}, LedgerInventory)
-			if did[one.ID] != Done {
+			did, err := tx.SettleLocal(s.tokens[i], []outbox.Ticket{one}, outbox.LedgerInventory)
+			if did[one.ID] != outbox.Done {
 				err = errors.Join(err, fmt.Errorf("settled %v", did))
 			}
 			return err
@@ -248,14 +255,14 @@ func TestLocalLineInACompensatingOrder(t *testing.T) {
 func TestLateWorkerTakesNothingBack(t *testing.T) {
 	s := newLineShop(t)
 	line, before := ticket(t, s.db, 1), dump(t, s.db)
-	s.do(func(tx *Tx) error {
-		ours, err := tx.BuryLine("another claim", line.ID, "late")
+	s.do(func(tx *outbox.Tx) error {
+		ours, err := shop.In(tx).BuryLine("another claim", line.ID, "late")
 		if ours {
 			t.Error("the line was buried under another claim's token")
 		}
 		return err
 	})
-	if after := dump(t, s.db); line.EffectType != TicketInventorySync || after != before {
+	if after := dump(t, s.db); line.EffectType != outbox.TicketInventorySync || after != before {
 		t.Errorf("a ticket of %s has changed the rows\n%s\ninto\n%s", line.EffectType, before, after)
 	}
 }

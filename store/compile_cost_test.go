@@ -4,6 +4,8 @@ import (
 	"reflect"
 	"sync"
 	"testing"
+
+	"comanda/store/outbox"
 )
 
 // The compiler instantiates the generic methods of every type that a package can reach, also through private fields. For a
@@ -30,5 +32,5 @@ func TestNoSyncMapIsReachable(t *testing.T) {
 		}
 	}
 	visit("DB", reflect.TypeFor[DB]())
-	visit("Tx", reflect.TypeFor[Tx]())
+	visit("Tx", reflect.TypeFor[outbox.Tx]())
 }

@@ -6,7 +6,10 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store/internal/views"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // The file of a big shop: two million done tickets, a thousand of them dead, and fifty thousand pending ones, of which
@@ -42,7 +45,7 @@ var bigFile = []string{
 func openBig(b *testing.B) *DB {
 	b.Helper()
 	path := newPath(b)
-	if err := open(b, path, Options{}).Close(); err != nil {
+	if err := open(b, path, db.Options{}).Close(); err != nil {
 		b.Fatal(err)
 	}
 	other := raw(b, path)
@@ -58,39 +61,42 @@ func openBig(b *testing.B) *DB {
 	if err := other.Close(); err != nil {
 		b.Fatal(err)
 	}
-	return open(b, path, Options{})
+	return open(b, path, db.Options{})
 }
 
 // asks are what a page asks of the file.
-func asks() (names []string, all []func(*Tx) error) {
-	add := func(name string, ask func(*Tx) error) { names, all = append(names, name), append(all, ask) }
-	add("counts", func(tx *Tx) error { _, err := tx.Counts(); return err })
-	for _, f := range []TicketFilter{{EffectType: "issue_refund"}, {EffectType: "rare"}, {OrderID: "ORD-1500000"}} {
-		add("counts/"+f.EffectType+f.OrderID, func(tx *Tx) error { _, err := tx.TicketCounts(f); return err })
+func asks() (names []string, all []func(*outbox.Tx) error) {
+	add := func(name string, ask func(*outbox.Tx) error) { names, all = append(names, name), append(all, ask) }
+	add("counts", func(tx *outbox.Tx) error { _, err := views.In(tx).Counts(); return err })
+	for _, f := range []outbox.TicketFilter{{EffectType: "issue_refund"}, {EffectType: "rare"}, {OrderID: "ORD-1500000"}} {
+		add("counts/"+f.EffectType+f.OrderID, func(tx *outbox.Tx) error { _, err := views.In(tx).TicketCounts(f); return err })
 	}
 	for _, status := range []string{"", "pending", "processing", "done", "dead", "review", "discarded"} {
 		for _, effect := range []string{"", "issue_refund", "rare"} {
 			for _, before := range []int64{0, 1_000_000} {
-				f := TicketFilter{Status: status, EffectType: effect, Before: before, Limit: 50}
-				add(fmt.Sprintf("tickets/%s/%s/%d", status, effect, before), func(tx *Tx) error { _, err := tx.Tickets(f); return err })
+				f := outbox.TicketFilter{Status: status, EffectType: effect, Before: before, Limit: 50}
+				add(fmt.Sprintf("tickets/%s/%s/%d", status, effect, before), func(tx *outbox.Tx) error { _, err := tx.Tickets(f); return err })
 			}
 		}
 	}
-	add("tickets/order", func(tx *Tx) error {
-		_, err := tx.Tickets(TicketFilter{OrderID: "ORD-1500000", Status: "done", Limit: 50})
+	add("tickets/order", func(tx *outbox.Tx) error {
+		_, err := tx.Tickets(outbox.TicketFilter{OrderID: "ORD-1500000", Status: "done", Limit: 50})
 		return err
 	})
 	const at, hour = 1700000000000, 3600 * 1000
-	add("activity/day", func(tx *Tx) error { _, err := tx.Activity(at+1_000_000_000, at+1_000_000_000+24*hour, 96); return err })
-	add("causes", func(tx *Tx) error { _, err := tx.Causes(20); return err })
-	add("differing", func(tx *Tx) error { _, err := tx.DifferingEvents(0, 50); return err })
-	add("refused", func(tx *Tx) error { _, err := tx.RefusedBodies(0, 50); return err })
-	add("operator log", func(tx *Tx) error { _, err := tx.OperatorLog(0, 50); return err })
+	add("activity/day", func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).Activity(at+1_000_000_000, at+1_000_000_000+24*hour, 96)
+		return err
+	})
+	add("causes", func(tx *outbox.Tx) error { _, err := views.In(tx).Causes(20); return err })
+	add("differing", func(tx *outbox.Tx) error { _, err := shop.In(tx).DifferingEvents(0, 50); return err })
+	add("refused", func(tx *outbox.Tx) error { _, err := shop.In(tx).RefusedBodies(0, 50); return err })
+	add("operator log", func(tx *outbox.Tx) error { _, err := tx.OperatorLog(0, 50); return err })
 	for _, q := range []string{"ORD-1500000", "1500000", "EVT-1500000", "refund:ORD-1500000", "ORD-15000000"} {
-		add("find/"+q, func(tx *Tx) error { _, _, err := tx.Find(q); return err })
+		add("find/"+q, func(tx *outbox.Tx) error { _, _, err := views.In(tx).Find(q); return err })
 	}
-	add("position", func(tx *Tx) error { _, err := views.CurrentPosition(tx.viewsTx); return err })
-	add("waiting tickets", func(tx *Tx) error { _, err := tx.WaitingTickets(); return err })
+	add("position", func(tx *outbox.Tx) error { _, err := views.CurrentPosition(views.In(tx)); return err })
+	add("waiting tickets", func(tx *outbox.Tx) error { _, err := views.In(tx).WaitingTickets(); return err })
 	return names, all
 }
 
@@ -111,7 +117,7 @@ func BenchmarkConsole(b *testing.B) {
 	}
 	b.Run("invariants", func(b *testing.B) {
 		for b.Loop() {
-			asked, err := db.AskInvariants(b.Context())
+			asked, err := db.Doctor.AskInvariants(b.Context())
 			if err != nil {
 				b.Fatal(err)
 			}

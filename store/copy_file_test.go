@@ -11,9 +11,12 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store/internal/filetest"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/doctor"
+	"comanda/store/lab/filetest"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 // A copy is whole, commits in the -wal included. The file and its -wal are not touched, whether in use or left by a killed
@@ -21,18 +24,18 @@ import (
 func TestCopy(t *testing.T) {
 	testrun.Slow(t, "takes over a second")
 	pgtest.FileOnly(t, "copies")
-	db := openNew(t)
-	tx := func(tx *Tx) error { return tx.Log("test", "copied", "", "") }
-	update(t, db, tx)
+	database := openNew(t)
+	tx := func(tx *outbox.Tx) error { return tx.Log("test", "copied", "", "") }
+	update(t, database, tx)
 	dir := t.TempDir()
 	left := filepath.Join(dir, "left.db") // as after a kill: with a -wal, and nobody has it open
-	takeAway(t, db.Path(), left)
+	takeAway(t, database.Path(), left)
 	beside := func(of string) [2][32]byte {
 		to := filepath.Join(t.TempDir(), "x")
 		takeAway(t, of, to)
 		return [2][32]byte{sumOf(t, to), sumOf(t, to+"-wal")}
 	}
-	for i, from := range []string{db.Path(), left} {
+	for i, from := range []string{database.Path(), left} {
 		to, before := filepath.Join(dir, fmt.Sprint("copy", i)), beside(from)
 		if err := Copy(t.Context(), from, to); err != nil {
 			t.Fatal(err)
@@ -43,16 +46,16 @@ func TestCopy(t *testing.T) {
 		if beside(from) != before {
 			t.Errorf("copying changed %s or its -wal", from)
 		}
-		checks, err := Examine(t.Context(), to, "", Options{MustExist: true})
+		checks, err := Examine(t.Context(), to, "", db.Options{MustExist: true})
 		if err != nil {
 			t.Fatal(err)
 		}
 		for _, c := range checks {
-			if c.Level == LevelWrong {
+			if c.Level == doctor.LevelWrong {
 				t.Errorf("the copy: %+v", c)
 			}
 		}
-		copied, err := Open(t.Context(), to, Options{MustExist: true})
+		copied, err := Open(t.Context(), to, db.Options{MustExist: true})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -63,8 +66,8 @@ func TestCopy(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	update(t, db, tx) // the locks are still ours
-	if err := Copy(t.Context(), db.Path(), left); err == nil || !strings.Contains(err.Error(), "can't be made") {
+	update(t, database, tx) // the locks are still ours
+	if err := Copy(t.Context(), database.Path(), left); err == nil || !strings.Contains(err.Error(), "can't be made") {
 		t.Errorf("a copy over another file: %v", err)
 	}
 	if err := Copy(t.Context(), filepath.Join(dir, "none"), filepath.Join(dir, "new")); err == nil {
@@ -76,36 +79,36 @@ func TestCopy(t *testing.T) {
 func TestCopyOfAFileThatWakesUp(t *testing.T) {
 	testrun.Slow(t, "large files")
 	pgtest.FileOnly(t, "copies")
-	db := openNew(t)
+	database := openNew(t)
 	tickets, rounds := 30_000, 10
 	if !testrun.All() {
 		tickets, rounds = 6000, 3
 	}
-	put(t, db, TicketIssueRefund, tickets)
+	put(t, database, outbox.TicketIssueRefund, tickets)
 	dir := t.TempDir()
 	for i := range rounds {
-		if _, err := db.Checkpoint(t.Context()); err != nil {
+		if _, err := database.Checkpoint(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		ctx, stop := context.WithCancel(t.Context())
 		var writing sync.WaitGroup
 		writing.Go(func() {
 			for n := 0; ctx.Err() == nil; n++ {
-				_ = db.Update(ctx, func(tx *Tx) error {
-					_, err := tx.exec(`UPDATE outbox SET detail = $1 WHERE id % 3000 = 1`, fmt.Sprintf("round %d %d", i, n))
+				_ = database.Update(ctx, func(tx *outbox.Tx) error {
+					_, err := execIn(tx, `UPDATE outbox SET detail = $1 WHERE id % 3000 = 1`, fmt.Sprintf("round %d %d", i, n))
 					return err
 				})
-				_, _ = db.Checkpoint(ctx)
+				_, _ = database.Checkpoint(ctx)
 			}
 		})
 		to := filepath.Join(dir, fmt.Sprint(i))
-		err := Copy(t.Context(), db.Path(), to)
+		err := Copy(t.Context(), database.Path(), to)
 		stop()
 		writing.Wait()
 		if err != nil {
 			t.Fatal(err)
 		}
-		copied := open(t, to, Options{Readers: 1, ReadFor: time.Minute}) // the whole file is looked through
+		copied := open(t, to, db.Options{Readers: 1, ReadFor: time.Minute}) // the whole file is looked through
 		if a, err := copied.Query(t.Context(), `PRAGMA integrity_check`); err != nil || cell(a) != "ok" {
 			t.Errorf("copy %d: %v, %v", i, a.Rows, err)
 		}
@@ -136,22 +139,22 @@ func sumOf(t *testing.T, path string) [32]byte {
 // In a copy for the lab nothing is sent: every target is local, and nothing is paused.
 func TestMarkLab(t *testing.T) {
 	db := openNew(t)
-	update(t, db, func(tx *Tx) error {
-		if _, err := tx.MakeReal([]TargetAddress{{Name: LedgerRefund, URL: "https://gateway.example"}}, "test"); err != nil {
+	update(t, db, func(tx *outbox.Tx) error {
+		if _, err := tx.MakeReal([]outbox.TargetAddress{{Name: outbox.LedgerRefund, URL: "https://gateway.example"}}, "test"); err != nil {
 			return err
 		}
-		if err := tx.PauseTarget(LedgerInventory, "test", ""); err != nil {
+		if err := tx.PauseTarget(outbox.LedgerInventory, "test", ""); err != nil {
 			return err
 		}
 		return tx.Pause(true, "test")
 	})
-	update(t, db, func(tx *Tx) error { return tx.MakeLab("test") })
-	for _, target := range view(t, db, (*Tx).Targets) {
+	update(t, db, func(tx *outbox.Tx) error { return tx.MakeLab("test") })
+	for _, target := range view(t, db, (*outbox.Tx).Targets) {
 		if target.Real() || target.Paused != nil || target.Address != "" {
 			t.Errorf("%+v", target)
 		}
 	}
-	if view(t, db, (*Tx).Paused) {
+	if view(t, db, (*outbox.Tx).Paused) {
 		t.Error("the relays are paused")
 	}
 }

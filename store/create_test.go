@@ -5,8 +5,10 @@ import (
 	"os"
 	"testing"
 
-	"comanda/store/crashdisk"
-	"comanda/store/pgtest"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/lab/crashdisk"
+	"comanda/store/lab/pgtest"
 )
 
 // A disk that fills up while a database is created leaves no table, and the next start creates all of them. TestPowerLoss
@@ -29,18 +31,18 @@ func TestFullDiskWhileCreating(t *testing.T) {
 		fault, _ := full.fault()
 		l.disk.Break(fault)
 		_, err := Open(t.Context(), path, l.opt)
-		if !errors.Is(err, ErrFull) {
+		if !errors.Is(err, db.ErrFull) {
 			t.Fatalf("write %d of %d: %v, want ErrFull", nth, writes, err)
 		}
 		l.disk.Break(nil)
 
-		_, err = Open(t.Context(), path, Options{MustExist: true})
-		if !errors.Is(err, ErrRefused) {
+		_, err = Open(t.Context(), path, db.Options{MustExist: true})
+		if !errors.Is(err, db.ErrRefused) {
 			t.Fatalf("write %d of %d: a command gets %v, want ErrRefused", nth, writes, err)
 		}
 		wantError(t, err, "is empty")
 
-		db := open(t, path, Options{})
+		db := open(t, path, db.Options{})
 		wantNumber(t, db, objects, `SELECT count(*) FROM sqlite_schema`)
 		wantNumber(t, db, int64(len(steps(t))), `SELECT count(*) FROM schema_steps`)
 		wantNumber(t, db, 10, `SELECT length(name) FROM shop`)
@@ -65,12 +67,12 @@ func TestKilledCreationCountsAsEmpty(t *testing.T) {
 	noError(t, os.WriteFile(path, image["comanda.db"], 0o600))
 	noError(t, os.WriteFile(path+"-wal", image["comanda.db-wal"], 0o600))
 
-	_, err := PlanUpgrade(t.Context(), path, Options{})
+	_, err := PlanUpgrade(t.Context(), path, db.Options{})
 	wantError(t, err, "is empty")
-	_, err = Backup(t.Context(), path, newPath(t), Options{})
+	_, err = backup.Backup(t.Context(), path, newPath(t), db.Options{})
 	wantError(t, err, "is empty")
 
-	restored, err := Restore(t.Context(), RestoreRequest{From: l.path, To: path, Who: "test"}, Options{})
+	restored, err := Restore(t.Context(), backup.RestoreRequest{From: l.path, To: path, Who: "test"}, db.Options{})
 	noError(t, err)
 	if restored.Unread != "" {
 		t.Errorf("the restore warns of a file that it could not read: %s", restored.Unread)

@@ -7,17 +7,22 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store/internal/shop"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/retain"
+	"comanda/store/shop"
+
+	"comanda/store/views"
 )
 
 // drawnOrder is a file with one unpaid order of 100.00 on the account of C-1.
-func drawnOrder(t *testing.T) (*DB, Order) {
-	db := open(t, migratedPath(t), Options{Synchronous: "OFF", Readers: 1})
-	o := Order{OrderID: "O", EventID: "E", CustomerID: "C-1", Amount: "100.00", Currency: "MXN", CreditOK: true, Decision: "inventory",
-		LineItems: JSON(`[{"sku":"A","quantity":2}]`), Unpaid: true}
-	update(t, db, func(tx *Tx) error {
-		_, err := tx.Record(Decision{Event: Event{EventID: "E", OrderID: "O", Body: Text("{}"), Digest: make([]byte, 32), Outcome: "decided"}, Order: &o, Draws: true,
-			Tickets: []NewTicket{{OrderID: "O", EffectType: TicketInventorySync, Payload: `{"sku":"A","quantity":2}`, Key: Key(LedgerInventory, "O", "A")}}})
+func drawnOrder(t *testing.T) (*DB, shop.Order) {
+	db := open(t, migratedPath(t), db.Options{Synchronous: "OFF", Readers: 1})
+	o := shop.Order{OrderID: "O", EventID: "E", CustomerID: "C-1", Amount: "100.00", Currency: "MXN", CreditOK: true, Decision: "inventory",
+		LineItems: shop.JSON(`[{"sku":"A","quantity":2}]`), Unpaid: true}
+	update(t, db, func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).Record(shop.Decision{Event: shop.Event{EventID: "E", OrderID: "O", Body: shop.Text("{}"), Digest: make([]byte, 32), Outcome: "decided"}, Order: &o, Draws: true,
+			Tickets: []outbox.NewTicket{{OrderID: "O", EffectType: outbox.TicketInventorySync, Payload: `{"sku":"A","quantity":2}`, Key: outbox.Key(outbox.LedgerInventory, "O", "A")}}})
 		return err
 	})
 	return db, o
@@ -33,23 +38,28 @@ func wantDebt(t *testing.T, db *DB, pesos int64) {
 
 func TestBalanceOrderAndDayAgree(t *testing.T) {
 	db, o := drawnOrder(t)
-	part := func(id string) func(*Tx) error {
-		return func(tx *Tx) error { _, err := tx.GiveBack(NewPart{OrderID: "O", ID: id, Amount: "30"}); return err }
+	part := func(id string) func(*outbox.Tx) error {
+		return func(tx *outbox.Tx) error {
+			_, err := shop.In(tx).GiveBack(shop.NewPart{OrderID: "O", ID: id, Amount: "30"})
+			return err
+		}
 	}
-	undo := func(id string) func(*Tx) error {
-		return func(tx *Tx) error { _, err := tx.UndoPart("O", id, "ana"); return err }
+	undo := func(id string) func(*outbox.Tx) error {
+		return func(tx *outbox.Tx) error { _, err := shop.In(tx).UndoPart("O", id, "ana"); return err }
 	}
-	asks := func(amount string) func(*Tx) error { return func(tx *Tx) error { return tx.LowerDebt(o, amount) } }
+	asks := func(amount string) func(*outbox.Tx) error {
+		return func(tx *outbox.Tx) error { return shop.In(tx).LowerDebt(o, amount) }
+	}
 	for i, step := range []struct {
-		do   func(*Tx) error
+		do   func(*outbox.Tx) error
 		owed int64
 	}{{part("a"), 70}, {asks("80"), 50}, {asks("90"), 50}, {undo("a"), 80}, {part("b"), 50}, {asks("0"), 0}, {undo("b"), 0}} {
 		update(t, db, step.do)
 		update(t, db, step.do)
 		wantDebt(t, db, step.owed)
-		g := view(t, db, func(tx *Tx) (GivenBack, error) { return tx.GivenBackOf("O") })
-		day := view(t, db, func(tx *Tx) (Totals, error) { return tx.Totals(0, 1<<50) }).ByCurrency[0]
-		if err := db.Index(t.Context(), 1, nil); err != nil || g.Left != shop.Digits(step.owed)+".00" || day.Net != g.Left {
+		g := view(t, db, func(tx *outbox.Tx) (shop.GivenBack, error) { return shop.In(tx).GivenBackOf("O") })
+		day := view(t, db, func(tx *outbox.Tx) (views.Totals, error) { return views.In(tx).Totals(0, 1<<50) }).ByCurrency[0]
+		if err := db.Views.Index(t.Context(), 1, nil); err != nil || g.Left != shop.Digits(step.owed)+".00" || day.Net != g.Left {
 			t.Errorf("step %d: %s left and %s net, want %d; %v", i, g.Left, day.Net, step.owed, err)
 		}
 	}
@@ -57,18 +67,18 @@ func TestBalanceOrderAndDayAgree(t *testing.T) {
 
 func TestTakingsAreMoneyAlone(t *testing.T) {
 	db, o := drawnOrder(t)
-	pay := func(tx *Tx) error {
-		_, _, err := tx.NoteEntry("1", Entry{Kind: EntryPayment, CustomerID: "C-1", Amount: "7.00", Currency: "MXN"})
+	pay := func(tx *outbox.Tx) error {
+		_, _, err := shop.In(tx).NoteEntry("1", shop.Entry{Kind: shop.EntryPayment, CustomerID: "C-1", Amount: "7.00", Currency: "MXN"})
 		return err
 	}
-	paid := func(tx *Tx) error { _, err := tx.OrderPaid(o, "ana"); return err }
+	paid := func(tx *outbox.Tx) error { _, err := shop.In(tx).OrderPaid(o, "ana"); return err }
 	for i, step := range []struct {
-		do      func(*Tx) error
+		do      func(*outbox.Tx) error
 		takings string
-	}{{func(tx *Tx) error { return tx.LowerDebt(o, "80") }, "0.00"}, {pay, "7.00"}, {pay, "7.00"}, {paid, "80.00"}, {paid, "80.00"}, {(*Tx).DropIndex, "80.00"}} {
+	}{{func(tx *outbox.Tx) error { return shop.In(tx).LowerDebt(o, "80") }, "0.00"}, {pay, "7.00"}, {pay, "7.00"}, {paid, "80.00"}, {paid, "80.00"}, {func(tx *outbox.Tx) error { return views.In(tx).DropIndex() }, "80.00"}} {
 		update(t, db, step.do)
-		day := view(t, db, func(tx *Tx) (Totals, error) { return tx.Totals(0, 1<<50) }).ByCurrency[0]
-		if err := db.Index(t.Context(), 1, nil); err != nil || day.Takings != step.takings || day.OnCredit.Amount != "100.00" {
+		day := view(t, db, func(tx *outbox.Tx) (views.Totals, error) { return views.In(tx).Totals(0, 1<<50) }).ByCurrency[0]
+		if err := db.Views.Index(t.Context(), 1, nil); err != nil || day.Takings != step.takings || day.OnCredit.Amount != "100.00" {
 			t.Errorf("step %d: %+v, %v", i, day, err)
 		}
 	}
@@ -76,28 +86,31 @@ func TestTakingsAreMoneyAlone(t *testing.T) {
 
 func TestForgottenDebtorGetsNoPart(t *testing.T) {
 	db, o := drawnOrder(t)
-	c := claim(t, db, ClaimRequest{Limit: 1, Lease: time.Hour})
-	update(t, db, func(tx *Tx) error {
-		_, _, err := tx.NoteEntry("1", Entry{Kind: EntryPayment, CustomerID: "C-1", Amount: "80.00", Currency: "MXN"})
-		_, sent := tx.Remember(c.Tickets[0].ID, LedgerInventory, "remote")
-		return errors.Join(err, sent, tx.LowerDebt(o, "80"))
+	c := claim(t, db, outbox.ClaimRequest{Limit: 1, Lease: time.Hour})
+	update(t, db, func(tx *outbox.Tx) error {
+		_, _, err := shop.In(tx).NoteEntry("1", shop.Entry{Kind: shop.EntryPayment, CustomerID: "C-1", Amount: "80.00", Currency: "MXN"})
+		_, sent := tx.Remember(c.Tickets[0].ID, outbox.LedgerInventory, "remote")
+		return errors.Join(err, sent, shop.In(tx).LowerDebt(o, "80"))
 	})
-	if _, err := db.Forget(t.Context(), "C-1", "ana", sealFinished); err != nil {
+	if _, err := db.Retention.Forget(t.Context(), "C-1", "ana", sealFinished); err != nil {
 		t.Fatal(err)
 	}
-	update(t, db, func(tx *Tx) error {
-		if r, err := tx.GiveBack(NewPart{OrderID: "O", ID: "a", Amount: "5"}); err == nil || r.GivenBack.Left != "80.00" {
+	update(t, db, func(tx *outbox.Tx) error {
+		if r, err := shop.In(tx).GiveBack(shop.NewPart{OrderID: "O", ID: "a", Amount: "5"}); err == nil || r.GivenBack.Left != "80.00" {
 			t.Errorf("%s left, %v", r.GivenBack.Left, err)
 		}
-		return tx.LowerDebt(Order{OrderID: "O", CustomerID: Forgotten, Amount: o.Amount, Currency: "MXN", Decision: o.Decision, Unpaid: true}, "0")
+		return shop.In(tx).LowerDebt(shop.Order{OrderID: "O", CustomerID: shop.Forgotten, Amount: o.Amount, Currency: "MXN", Decision: o.Decision, Unpaid: true}, "0")
 	})
 	wantDebt(t, db, 0)
 }
 
 func TestShareOfAnOrderTakenBack(t *testing.T) {
 	db, _ := drawnOrder(t)
-	c := claim(t, db, ClaimRequest{Limit: 1, Lease: time.Hour})
-	update(t, db, func(tx *Tx) error { _, err := tx.BuryLine(c.Token, c.Tickets[0].ID, "no stock"); return err })
+	c := claim(t, db, outbox.ClaimRequest{Limit: 1, Lease: time.Hour})
+	update(t, db, func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).BuryLine(c.Token, c.Tickets[0].ID, "no stock")
+		return err
+	})
 	wantDebt(t, db, 0)
 	wantNumber(t, db, 1, `SELECT count(*) FROM outbox`)
 }
@@ -115,13 +128,13 @@ func TestBalanceInvariantSeesAnotherClient(t *testing.T) {
 }
 
 func TestForgetWaitsForTheBalanceAndErasesTheName(t *testing.T) {
-	db := open(t, migratedPath(t), Options{Readers: 1})
-	for _, kind := range []string{EntryCharge, EntryPayment} {
-		update(t, db, func(tx *Tx) error {
-			_, _, err := tx.NoteEntry("lupe-1", Entry{Kind: kind, CustomerID: "C-1", Amount: "5.00", Currency: "MXN", Note: "Lupe's son"})
-			return errors.Join(err, tx.NameCustomer("C-1", "Doña Lupe", "ana"))
+	db := open(t, migratedPath(t), db.Options{Readers: 1})
+	for _, kind := range []string{shop.EntryCharge, shop.EntryPayment} {
+		update(t, db, func(tx *outbox.Tx) error {
+			_, _, err := shop.In(tx).NoteEntry("lupe-1", shop.Entry{Kind: kind, CustomerID: "C-1", Amount: "5.00", Currency: "MXN", Note: "Lupe's son"})
+			return errors.Join(err, shop.In(tx).NameCustomer("C-1", "Doña Lupe", "ana"))
 		})
-		if _, err := db.Forget(t.Context(), "C-1", "ana", nil); errors.Is(err, ErrStillOpen) != (kind == EntryCharge) {
+		if _, err := db.Retention.Forget(t.Context(), "C-1", "ana", nil); errors.Is(err, retain.ErrStillOpen) != (kind == shop.EntryCharge) {
 			t.Fatalf("after a %s: %v", kind, err)
 		}
 	}
@@ -139,10 +152,10 @@ func TestForgetWaitsForTheBalanceAndErasesTheName(t *testing.T) {
 func TestCustomersOfOlderLimits(t *testing.T) {
 	path := migratedPath(t)
 	mustExec(t, raw(t, path), `INSERT INTO credit_limits VALUES ('Zoe', 'MXN', '1.00', 1), ('Ángel', 'MXN', '1.00', 1), ('Ángel', 'USD', '1.00', 1)`)
-	update(t, open(t, path, Options{Readers: 1}), func(tx *Tx) error {
-		found, _ := tx.FindCustomer("angel")
-		next, _ := tx.Customers(CustomerQuery{After: "Ángel", Limit: 5})
-		terms, err := tx.Terms("angel", "MXN")
+	update(t, open(t, path, db.Options{Readers: 1}), func(tx *outbox.Tx) error {
+		found, _ := shop.In(tx).FindCustomer("angel")
+		next, _ := views.In(tx).Customers(views.CustomerQuery{After: "Ángel", Limit: 5})
+		terms, err := shop.In(tx).Terms("angel", "MXN")
 		if len(found) != 1 || len(next) != 1 || terms.Limit != "" {
 			t.Errorf("a person finds %v, then %v; an order finds %+v", found, next, terms)
 		}
@@ -154,12 +167,12 @@ func TestCustomersOfOlderLimits(t *testing.T) {
 func BenchmarkTerms(b *testing.B) {
 	db := openNew(b)
 	update(b, db, credit("C-1"))
-	for name, ask := range map[string]func(*Tx){
-		"limit": func(tx *Tx) { _, _, _ = tx.CreditLimit("C-1", "MXN") },
-		"terms": func(tx *Tx) { _, _ = tx.Terms("C-1", "MXN") },
+	for name, ask := range map[string]func(*outbox.Tx){
+		"limit": func(tx *outbox.Tx) { _, _, _ = shop.In(tx).CreditLimit("C-1", "MXN") },
+		"terms": func(tx *outbox.Tx) { _, _ = shop.In(tx).Terms("C-1", "MXN") },
 	} {
 		b.Run(name, func(b *testing.B) {
-			update(b, db, func(tx *Tx) error {
+			update(b, db, func(tx *outbox.Tx) error {
 				for range b.N {
 					ask(tx)
 				}
@@ -170,13 +183,13 @@ func BenchmarkTerms(b *testing.B) {
 }
 
 func TestNamesMatchBehindASource(t *testing.T) {
-	update(t, newTill(t).db, func(tx *Tx) error {
+	update(t, newTill(t).db, func(tx *outbox.Tx) error {
 		for id, name := range map[string]string{"C-1": "Doña Lupe", "C-2": "207", "web/Doña Lupe": "", "C-3": "Ana Paz", "C-4": "ana paz", "C-5": "Eva"} {
-			_ = tx.NameCustomer(id, name, "test") // the transaction repeats an error
+			_ = shop.In(tx).NameCustomer(id, name, "test") // the transaction repeats an error
 		}
 		for sent, want := range map[string]string{"till/dona lupe": "C-1", "web/Doña Lupe": "web/Doña Lupe", "till/207": "till/207", "till/Eva": "till/Eva",
 			"till/C-1": "till/C-1", "Hijo de/Doña Lupe": "Hijo de/Doña Lupe", "till/Ana Paz": "till/Ana Paz"} {
-			if got, err := tx.Terms(sent, "MXN"); err != nil || got.CustomerID != want || got.Doubt != (sent == "till/Ana Paz") {
+			if got, err := shop.In(tx).Terms(sent, "MXN"); err != nil || got.CustomerID != want || got.Doubt != (sent == "till/Ana Paz") {
 				t.Errorf("%s is %+v (%v), want %s", sent, got, err, want)
 			}
 		}

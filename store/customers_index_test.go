@@ -5,20 +5,25 @@ import (
 	"slices"
 	"testing"
 
-	"comanda/store/internal/retain"
-	"comanda/store/internal/views"
-	"comanda/store/pgtest"
+	"comanda/store/lab/pgtest"
+	"comanda/store/outbox"
+	"comanda/store/retain"
+
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 func nameCustomer(t *testing.T, db *DB, id, name string) {
 	t.Helper()
-	update(t, db, func(tx *Tx) error { return tx.NameCustomer(id, name, "test") })
+	update(t, db, func(tx *outbox.Tx) error { return shop.In(tx).NameCustomer(id, name, "test") })
 }
 
 func wantCustomers(t *testing.T, db *DB, text string, want ...string) {
 	t.Helper()
 	var got []string
-	for _, c := range view(t, db, func(tx *Tx) ([]Customer, error) { return tx.Customers(CustomerQuery{Text: text, Limit: 3}) }) {
+	for _, c := range view(t, db, func(tx *outbox.Tx) ([]shop.Customer, error) {
+		return views.In(tx).Customers(views.CustomerQuery{Text: text, Limit: 3})
+	}) {
 		got = append(got, c.ID)
 	}
 	if !slices.Equal(got, want) {
@@ -43,18 +48,20 @@ func TestCustomerIndexChangesNoResult(t *testing.T) {
 		wantCustomers(t, db, "%", "C-3")
 		wantCustomers(t, db, "ruiz")
 		wantCustomers(t, db, "\xff")
-		noError(t, db.Index(t.Context(), 1, nil))
+		noError(t, db.Views.Index(t.Context(), 1, nil))
 	}
 	nameCustomer(t, db, "C-2", "Lupe Ruiz")
 	for range 2 {
 		wantCustomers(t, db, "lupe", "C-1", "C-2")
 		wantCustomers(t, db, "ruiz", "C-2")
 		wantCustomers(t, db, "dona")
-		noError(t, db.Index(t.Context(), 1, nil))
+		noError(t, db.Views.Index(t.Context(), 1, nil))
 	}
 	nameCustomer(t, db, "C-2", "Not Indexed Yet")
 	forget := func(id string) {
-		update(t, db, func(tx *Tx) error { return retain.ForgetCredit(tx.retainTx, id, new(ForgetReport)) })
+		update(t, db, func(tx *outbox.Tx) error {
+			return retain.ForgetCredit(retain.In(tx), id, new(retain.ForgetReport))
+		})
 	}
 	forget("C-2")
 	wantCustomers(t, db, "lup", "C-1", "C-4")
@@ -69,7 +76,7 @@ func TestCommonTrigramHidesNobody(t *testing.T) {
 	t.Parallel()
 	db := openNew(t)
 	nameCustomer(t, db, "C-1", "Azul")
-	noError(t, db.Index(t.Context(), 1, nil))
+	noError(t, db.Views.Index(t.Context(), 1, nil))
 	mustExec(t, raw(t, db.Path()), `WITH RECURSIVE n(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n WHERE i < 2000)
 		INSERT INTO customer_trigrams SELECT 0, 'a' || i, 1, 1 FROM n`)
 	wantCustomers(t, db, "a", "C-1")
@@ -79,9 +86,9 @@ func TestCommonTrigramHidesNobody(t *testing.T) {
 func TestSecondWordIsFoundFarDown(t *testing.T) {
 	t.Parallel()
 	db := openNew(t)
-	update(t, db, func(tx *Tx) error {
+	update(t, db, func(tx *outbox.Tx) error {
 		for i := range 700 {
-			if err := tx.NameCustomer(fmt.Sprintf("C-%03d", i), "María Luna", "test"); err != nil {
+			if err := shop.In(tx).NameCustomer(fmt.Sprintf("C-%03d", i), "María Luna", "test"); err != nil {
 				return err
 			}
 		}
@@ -98,12 +105,14 @@ func TestCustomersWithABalance(t *testing.T) {
 	db := openNew(t)
 	nameCustomer(t, db, "C-1", "Ana")
 	nameCustomer(t, db, "C-2", "Bea")
-	noError(t, db.Index(t.Context(), 1, nil))
+	noError(t, db.Views.Index(t.Context(), 1, nil))
 	nameCustomer(t, db, "C-3", "Cruz")
 	nameCustomer(t, db, "C-4", "Dora")
 	mustExec(t, raw(t, db.Path()), `INSERT INTO credit_balances (customer_id, currency, balance)
 		VALUES ('C-1', 'MXN', '1.00'), ('C-1', 'USD', '1.00'), ('C-3', 'MXN', '1.00')`)
-	got := view(t, db, func(tx *Tx) ([]Customer, error) { return tx.Customers(CustomerQuery{Open: true, Limit: 5}) })
+	got := view(t, db, func(tx *outbox.Tx) ([]shop.Customer, error) {
+		return views.In(tx).Customers(views.CustomerQuery{Open: true, Limit: 5})
+	})
 	if len(got) != 2 || got[0].ID != "C-1" || got[1].ID != "C-3" {
 		t.Errorf("listed %v", got)
 	}
@@ -115,11 +124,11 @@ func TestCustomerIndexAndCountsAreMadeAnew(t *testing.T) {
 	pgtest.FileOnly(t, "its dump")
 	db := openNew(t)
 	nameCustomer(t, db, "C-1", "Lupe")
-	noError(t, db.Index(t.Context(), 1, nil))
+	noError(t, db.Views.Index(t.Context(), 1, nil))
 	client := raw(t, db.Path())
 	addDelivery(t, client, 1, "shop", "decided")
 	mustExec(t, client, `DELETE FROM customer_trigrams; DELETE FROM delivery_counts`)
-	noError(t, db.viewsDB.Update(t.Context(), views.DeriveRows))
+	noError(t, db.Views.Update(t.Context(), views.DeriveRows))
 	wantCustomers(t, db, "lupe", "C-1")
 	wantDeliveryCounts(t, db, "[{shop decided 1 1}]")
 }

@@ -9,43 +9,46 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store/internal/outbox"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+
+	"comanda/store/shop"
 )
 
 const sqlCreditCount = `SELECT count(*) FROM credit_limits`
 
 // credit is a write that leaves a trace of its own.
-func credit(customer string) func(*Tx) error {
-	return func(tx *Tx) error {
-		return tx.SetCredit(Credit{CustomerID: customer, Currency: "MXN", Limit: "1.00"}, "tester")
+func credit(customer string) func(*outbox.Tx) error {
+	return func(tx *outbox.Tx) error {
+		return shop.In(tx).SetCredit(shop.Credit{CustomerID: customer, Currency: "MXN", Limit: "1.00"}, "tester")
 	}
 }
 
 // Only a commit that makes tickets due signals the relay.
 func TestWakeOnlyForTickets(t *testing.T) {
 	db := openNew(t)
-	one := NewTicket{OrderID: "O", EffectType: TicketIssueRefund, Payload: `{}`, Key: "refund:O"}
-	insert := func(tx *Tx) error { _, err := tx.InsertTickets(one); return err }
-	var c Claim
+	one := outbox.NewTicket{OrderID: "O", EffectType: outbox.TicketIssueRefund, Payload: `{}`, Key: "refund:O"}
+	insert := func(tx *outbox.Tx) error { _, err := tx.InsertTickets(one); return err }
+	var c outbox.Claim
 	for _, step := range []struct {
 		name string
-		fn   func(*Tx) error
+		fn   func(*outbox.Tx) error
 		want bool
 	}{
 		{"no ticket", credit("a"), false},
 		{"a ticket", insert, true},
 		{"the same ticket", insert, false},
-		{"a claim", func(tx *Tx) (err error) {
-			c, err = tx.Claim(ClaimRequest{Limit: 1, Lease: time.Minute, Holder: "h", Token: "token"})
+		{"a claim", func(tx *outbox.Tx) (err error) {
+			c, err = tx.Claim(outbox.ClaimRequest{Limit: 1, Lease: time.Minute, Holder: "h", Token: "token"})
 			return err
 		}, false},
-		{"a release: this process has no use for it", func(tx *Tx) error { _, err := tx.Release("token", idsOf(c.Tickets)); return err }, false},
-		{"a release of nothing", func(tx *Tx) error { _, err := tx.Release("token", idsOf(c.Tickets)); return err }, false},
-		{"resumed", func(tx *Tx) error { return errors.Join(tx.Pause(true, "t"), tx.Pause(false, "t")) }, true},
-		{"a ticket that is rolled back", func(tx *Tx) error {
-			_, err := tx.InsertTickets(NewTicket{OrderID: "P", EffectType: "x", Payload: `{}`, Key: "p"})
+		{"a release: this process has no use for it", func(tx *outbox.Tx) error { _, err := tx.Release("token", idsOf(c.Tickets)); return err }, false},
+		{"a release of nothing", func(tx *outbox.Tx) error { _, err := tx.Release("token", idsOf(c.Tickets)); return err }, false},
+		{"resumed", func(tx *outbox.Tx) error { return errors.Join(tx.Pause(true, "t"), tx.Pause(false, "t")) }, true},
+		{"a ticket that is rolled back", func(tx *outbox.Tx) error {
+			_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "P", EffectType: "x", Payload: `{}`, Key: "p"})
 			return errors.Join(err, errors.New("no"))
 		}, false},
 	} {
@@ -80,7 +83,7 @@ func TestFourProcessesMakeOneFile(t *testing.T) {
 				t.Fatalf("a process found %q, want %q", got, want)
 			}
 		}
-		db := open(t, path, Options{})
+		db := open(t, path, db.Options{})
 		wantNumber(t, db, int64(len(steps(t))), `SELECT count(*) FROM schema_steps`)
 		wantNumber(t, db, 1, `SELECT count(*) FROM relay_state`)
 	}
@@ -111,9 +114,9 @@ func TestLinksLeadToTheSameLocks(t *testing.T) {
 	}
 	want = filepath.Join(want, "comanda.db")
 	for _, name := range []string{"shop/first.db", "shop/second.db", "shop/dir/comanda.db", "data/../shop/dir/comanda.db", "data/comanda.db"} {
-		db := open(t, filepath.Join(dir, name), Options{})
-		if db.Path() != want || outbox.LockPath(db.outboxDB, "h") != want+".relay-h.lock" {
-			t.Errorf("%s leads to %s and %s, want %s", name, db.Path(), outbox.LockPath(db.outboxDB, "h"), want)
+		db := open(t, filepath.Join(dir, name), db.Options{})
+		if db.Path() != want || outbox.LockPath(db.DB, "h") != want+".relay-h.lock" {
+			t.Errorf("%s leads to %s and %s, want %s", name, db.Path(), outbox.LockPath(db.DB, "h"), want)
 		}
 	}
 }
@@ -123,15 +126,15 @@ func TestPathsMayHoldAnything(t *testing.T) {
 	pgtest.FileOnly(t, "its path")
 	for _, name := range []string{"a b.db", "a?mode=memory.db", "a#b.db", "a%20b.db", "ñandú 🍊.db", "a&b=c;d.db", "'a\"b.db", "[a]*.db", "a+b.db", `a\b.db`} {
 		path := filepath.Join(t.TempDir(), name)
-		db := open(t, path, Options{})
-		put(t, db, TicketIssueRefund, 1)
-		h, err := db.NewHolder(t.Context(), 1)
+		database := open(t, path, db.Options{})
+		put(t, database, outbox.TicketIssueRefund, 1)
+		h, err := database.NewHolder(t.Context(), 1)
 		if err != nil {
 			t.Fatalf("%q: %v", name, err)
 		}
-		left := open(t, path, Options{MustExist: true})
+		left := open(t, path, db.Options{MustExist: true})
 		wantNumber(t, left, 1, `SELECT count(*) FROM outbox`)
-		if err := errors.Join(h.Close(), left.Close(), db.Close()); err != nil {
+		if err := errors.Join(h.Close(), left.Close(), database.Close()); err != nil {
 			t.Fatalf("%q: %v", name, err)
 		}
 		if got := folder(t, filepath.Dir(path)); len(got) != 1 || got[name] == "" {

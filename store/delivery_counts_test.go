@@ -7,8 +7,11 @@ import (
 	"testing"
 
 	"comanda/schema"
-	"comanda/store/internal/outbox/outboxtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/outbox/outboxtest"
+	"comanda/store/shop"
 )
 
 func addDelivery(t *testing.T, client *sql.DB, id int64, source, state string) {
@@ -16,7 +19,7 @@ func addDelivery(t *testing.T, client *sql.DB, id int64, source, state string) {
 	_, err := client.Exec(`INSERT INTO deliveries (id, source, digest, came_by, received_at) VALUES ($1, $2, $3, 'webhook', 1)`,
 		id, source, fmt.Appendf(nil, "%032d", id))
 	noError(t, err)
-	if state == DeliveryWaiting {
+	if state == shop.DeliveryWaiting {
 		return
 	}
 	_, err = client.Exec(`UPDATE deliveries SET state = $2, settled_at = 1 WHERE id = $1`, id, state)
@@ -25,7 +28,7 @@ func addDelivery(t *testing.T, client *sql.DB, id int64, source, state string) {
 
 func wantDeliveryCounts(t *testing.T, db *DB, want string) {
 	t.Helper()
-	if got := fmt.Sprint(view(t, db, (*Tx).DeliveryCounts)); got != want {
+	if got := fmt.Sprint(view(t, db, func(tx *outbox.Tx) ([]shop.DeliveryCount, error) { return shop.In(tx).DeliveryCounts() })); got != want {
 		t.Errorf("the counts are %s, want %s", got, want)
 	}
 }
@@ -42,7 +45,7 @@ func TestDeliveryCountsFollowTheRows(t *testing.T) {
 	addDelivery(t, client, 3, "a", "waiting")
 	noError(t, client.Close())
 
-	db := open(t, path, Options{})
+	db := open(t, path, db.Options{})
 	client = raw(t, path)
 	addDelivery(t, client, 4, "b", "waiting")
 	addDelivery(t, client, 5, "c", "skipped")
@@ -63,7 +66,9 @@ func TestDeliveriesOfASourceOrAState(t *testing.T) {
 	}
 	for filter, want := range map[[2]string][]int64{{"a", ""}: {9, 7, 5}, {"", "waiting"}: {10, 7, 4}, {"b", "closed"}: {6}, {"c", ""}: nil} {
 		var got []int64
-		for _, d := range view(t, db, func(tx *Tx) ([]Delivery, error) { return tx.Deliveries(filter[0], filter[1], 11, 3) }) {
+		for _, d := range view(t, db, func(tx *outbox.Tx) ([]shop.Delivery, error) {
+			return shop.In(tx).Deliveries(filter[0], filter[1], 11, 3)
+		}) {
 			got = append(got, d.ID)
 		}
 		if !slices.Equal(got, want) {

@@ -8,28 +8,34 @@ import (
 	"time"
 
 	"comanda/schema/workflow"
-	"comanda/store/internal/outbox"
-	"comanda/store/internal/runs"
-	"comanda/store/testrun"
+
+	"comanda/store/db"
+	"comanda/store/deploy"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+
+	"comanda/store/runs"
+
+	"comanda/store/shop"
 )
 
-func settingsOfVersion(version string) SharedSettings {
-	return SharedSettings{
+func settingsOfVersion(version string) deploy.Settings {
+	return deploy.Settings{
 		Workflows: []workflow.Definition{{Name: "welcome", Steps: []workflow.Step{{Name: "mail", Effect: version}}}},
-		Periodic:  []Periodic{{Name: version, Cron: "@daily", Ticket: "welcome"}},
-		Rules:     []Rule{{On: "refund.done", Ticket: version}},
+		Periodic:  []runs.Periodic{{Name: version, Cron: "@daily", Ticket: "welcome"}},
+		Rules:     []shop.Rule{{On: "refund.done", Ticket: version}},
 	}
 }
 
-func deployOn(t *testing.T, db *DB, s SharedSettings) (d *Deployment, stop func()) {
+func deployOn(t *testing.T, db *DB, s deploy.Settings) (d *deploy.Deployment, stop func()) {
 	holder, err := db.NewHolder(t.Context(), 1)
 	noError(t, err)
-	update(t, db, func(tx *Tx) (err error) {
+	update(t, db, func(tx *outbox.Tx) (err error) {
 		d, err = RecordDeployment(db, tx, holder, s)
 		if err != nil {
 			return err
 		}
-		_, err = tx.SetRules(s.Rules, "test")
+		_, err = shop.In(tx).SetRules(s.Rules, "test")
 		return err
 	})
 	return d, func() { noError(t, holder.Close()) }
@@ -38,7 +44,7 @@ func deployOn(t *testing.T, db *DB, s SharedSettings) (d *Deployment, stop func(
 func TestSettingsOfTheRunningProcessesApply(t *testing.T) {
 	testrun.Slow(t, "waits for a poll")
 	t.Parallel()
-	db := open(t, newPath(t), Options{})
+	db := open(t, newPath(t), db.Options{})
 	current, stop := deployOn(t, db, settingsOfVersion("new"))
 	defer stop()
 	_, stopOld := deployOn(t, db, settingsOfVersion("old"))
@@ -50,8 +56,8 @@ func TestSettingsOfTheRunningProcessesApply(t *testing.T) {
 
 	stopOld()
 	wait.Await(t, "the notice's end", func() bool { return len(current.TroubleList()) == 0 })
-	effect := view(t, db, (*Tx).Workflows)[0].Steps[0].Effect
-	schedules := view(t, db, (*Tx).Schedules)
+	effect := view(t, db, func(tx *outbox.Tx) ([]workflow.Definition, error) { return runs.In(tx).Workflows() })[0].Steps[0].Effect
+	schedules := view(t, db, func(tx *outbox.Tx) ([]runs.Schedule, error) { return runs.In(tx).Schedules() })
 	if effect != "new" || len(schedules) != 1 || schedules[0].Name != "new" {
 		t.Errorf("the workflow is the %s one, and the schedules are %v", effect, schedules)
 	}
@@ -59,21 +65,21 @@ func TestSettingsOfTheRunningProcessesApply(t *testing.T) {
 }
 
 func TestRelayLeavesAServersSchedulesAlone(t *testing.T) {
-	db := open(t, newPath(t), Options{})
+	db := open(t, newPath(t), db.Options{})
 	server := settingsOfVersion("nightly")
 	server.IsServer = true
 	server.Zone = "Local"
 	_, stop := deployOn(t, db, server)
 	stop()
 	elsewhere := time.FixedZone("", 9*3600+1) // no machine has this zone
-	update(t, db, func(tx *Tx) error {
-		return outbox.SQL(tx.outboxTx).Do(`UPDATE periodic SET zone_rules = $1`, runs.ZoneRules(elsewhere))
+	update(t, db, func(tx *outbox.Tx) error {
+		return outbox.SQL(tx).Do(`UPDATE periodic SET zone_rules = $1`, runs.ZoneRules(elsewhere))
 	})
 
 	_, stop = deployOn(t, db, settingsOfVersion("weekly"))
 	defer stop()
 	var offsets []int
-	for _, s := range view(t, db, (*Tx).Schedules) {
+	for _, s := range view(t, db, func(tx *outbox.Tx) ([]runs.Schedule, error) { return runs.In(tx).Schedules() }) {
 		zone, err := s.Location()
 		noError(t, err)
 		_, offset := time.Now().In(zone).Zone()

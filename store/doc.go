@@ -12,7 +12,7 @@
 //
 // TestLayers holds the table of imports, the outbox's tables and the relay's calls. A test of one layer stands beside it, and
 // the outbox's tests run without a shop. Tests that cross layers stand in store. They share the fixtures in
-// store/internal/outbox/outboxtest.
+// store/outbox/outboxtest.
 //
 // Each statement is a constant above the method that runs it. TestEveryStatementPrepares prepares them all, and TestQueryPlans
 // pins the indexes of the hot ones. TestNoStatementGrows and TestNoStatementGrowsOnPostgres (e2e/growth) run orders, sales,

@@ -6,8 +6,11 @@ import (
 	"testing"
 
 	"comanda/schema/book"
-	"comanda/store/internal/doctor"
-	"comanda/store/pgtest"
+	"comanda/store/doctor"
+
+	"comanda/store/lab/pgtest"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // deliver sells an order whose one line goes out.
@@ -17,20 +20,20 @@ func (s *testShop) deliver(id, amount string) {
 }
 
 func (s *testShop) carryHere() {
-	c := claim(s, s.db, ClaimRequest{Limit: 1, Scope: LocalEffects()})
-	update(s, s.db, func(tx *Tx) error {
+	c := claim(s, s.db, outbox.ClaimRequest{Limit: 1, Scope: outbox.LocalEffects()})
+	update(s, s.db, func(tx *outbox.Tx) error {
 		_, err := tx.SettleLocal(c.Token, c.Tickets, ledgerTypeOf[c.Tickets[0].EffectType])
 		return err
 	})
 }
 
 func (s *testShop) vendorSays(orderID string, r book.Report) {
-	update(s, s.db, func(tx *Tx) error { return tx.Book(orderID, "vendor", r) })
+	update(s, s.db, func(tx *outbox.Tx) error { return shop.In(tx).Book(orderID, "vendor", r) })
 }
 
-func (s *testShop) personDoes(orderID string, a MoneyAct) {
+func (s *testShop) personDoes(orderID string, a shop.MoneyAct) {
 	a.OrderID, a.ID, a.Who = orderID, fmt.Sprint(a.Do, a.Amount), "test"
-	update(s, s.db, func(tx *Tx) error { _, err := tx.DoMoney(a); return err })
+	update(s, s.db, func(tx *outbox.Tx) error { _, err := shop.In(tx).DoMoney(a); return err })
 }
 
 func gatewayRefund(id, amount string, state book.Progress) book.Report {
@@ -41,8 +44,8 @@ func gatewayRefund(id, amount string, state book.Progress) book.Report {
 func (s *testShop) wantBookFaults(want string) {
 	s.Helper()
 	var got []string
-	for _, c := range doctor.CheckTruth(s.Context(), s.db.doctorDB) {
-		if c.Level != LevelOK {
+	for _, c := range doctor.CheckTruth(s.Context(), s.db.Doctor) {
+		if c.Level != doctor.LevelOK {
 			got = append(got, strings.TrimPrefix(c.Name, "invariant: ")+": "+c.Answer)
 		}
 	}
@@ -65,14 +68,14 @@ func TestDoctorFindsOverpaymentUntilItIsSeenTo(t *testing.T) {
 	}
 	s.vendorSays("A", many)
 	s.wantBookFaults("")
-	s.personDoes("B", MoneyAct{Do: book.ActNote, Amount: "0.01", Way: book.ByCash})
+	s.personDoes("B", shop.MoneyAct{Do: book.ActNote, Amount: "0.01", Way: book.ByCash})
 	s.wantBookFaults("no more is given back than was paid: 1 row: B by 0.01 MXN")
-	s.personDoes("B", MoneyAct{Do: book.ActSeen})
+	s.personDoes("B", shop.MoneyAct{Do: book.ActSeen})
 	s.wantBookFaults("")
-	if got := s.db.CheckBook(t.Context())[0].Answer; got != "no row, apart from 1 row that a person has seen to" {
+	if got := s.db.Doctor.CheckBook(t.Context())[0].Answer; got != "no row, apart from 1 row that a person has seen to" {
 		t.Error(got)
 	}
-	s.personDoes("B", MoneyAct{Do: book.ActNote, Amount: "5", Way: book.ByCash})
+	s.personDoes("B", shop.MoneyAct{Do: book.ActNote, Amount: "5", Way: book.ByCash})
 	s.wantBookFaults("no more is given back than was paid: 1 row: B by 5.01 MXN")
 }
 

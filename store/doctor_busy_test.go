@@ -7,13 +7,15 @@ import (
 	"sync"
 	"testing"
 
-	"comanda/store/pglab"
-	"comanda/store/pgtest"
+	"comanda/store/db"
+	"comanda/store/lab/pglab"
+	"comanda/store/lab/pgtest"
+	"comanda/store/outbox"
 )
 
 func leaveOpen(t *testing.T, url, text string) *sql.Tx {
 	t.Helper()
-	client, err := Client(url)
+	client, err := db.Client(url)
 	noError(t, err)
 	t.Cleanup(func() { _ = client.Close() })
 	tx, err := client.BeginTx(t.Context(), nil)
@@ -28,21 +30,21 @@ func TestDoctorOnBusyServer(t *testing.T) {
 	pgtest.Long(t)
 	t.Parallel()
 	url := ownedDatabase(t, pgtest.Server(t)) + "?search_path=comanda"
-	db := open(t, url, Options{})
-	holder, err := db.NewHolder(t.Context(), 1)
+	database := open(t, url, db.Options{})
+	holder, err := database.NewHolder(t.Context(), 1)
 	noError(t, err)
 	defer holder.Close()
 	asClient(t, url, `INSERT INTO relays (holder, pid, started_at, last_pass_at) VALUES ('`+holder.ID+`', 1, 1, 1)`, `CREATE TABLE invoices ()`)
-	put(t, db, TicketIssueRefund, 2)
-	markRefund(t, db)
-	c := claim(t, db, ClaimRequest{Holder: holder.ID, Limit: 1, Scope: RealTarget(LedgerRefund, gate), TargetOf: targetOf})
-	update(t, db, func(tx *Tx) error {
-		_, err := tx.BeginAttempt(Begin{Ticket: c.Tickets[0].ID, Token: c.Token, Kind: "send", Target: LedgerRefund, Address: gate, Letter: Letter{Key: "k", Body: []byte("{}")}})
+	put(t, database, outbox.TicketIssueRefund, 2)
+	markRefund(t, database)
+	c := claim(t, database, outbox.ClaimRequest{Holder: holder.ID, Limit: 1, Scope: outbox.RealTarget(outbox.LedgerRefund, gate), TargetOf: targetOf})
+	update(t, database, func(tx *outbox.Tx) error {
+		_, err := tx.BeginAttempt(outbox.Begin{Ticket: c.Tickets[0].ID, Token: c.Token, Kind: "send", Target: outbox.LedgerRefund, Address: gate, Letter: outbox.Letter{Key: "k", Body: []byte("{}")}})
 		return err
 	})
 	leaveOpen(t, url, `LOCK invoices`)
 	for i := range 3 {
-		client, err := Client(fmt.Sprint(url, "&application_name=till", i))
+		client, err := db.Client(fmt.Sprint(url, "&application_name=till", i))
 		noError(t, err)
 		t.Cleanup(func() { _ = client.Close() })
 		go func() {
@@ -63,7 +65,7 @@ func TestDoctorNamesTheEndOfTheChain(t *testing.T) {
 	t.Parallel()
 	server := pgtest.Server(t)
 	url := ownedDatabase(t, server)
-	noError(t, open(t, url, Options{}).Close())
+	noError(t, open(t, url, db.Options{}).Close())
 	billing := strings.TrimSuffix(server.URL(), "postgres") + "shop?application_name=billing"
 	for _, chain := range []struct{ root, waiter, finding string }{
 		{`SELECT next_seq()`, `SELECT next_seq()`, "warning transactions that hold up orders"},

@@ -6,8 +6,9 @@ import (
 	"slices"
 	"testing"
 
-	"comanda/store/internal/doctor"
-	"comanda/store/pgtest"
+	"comanda/store/db"
+	"comanda/store/doctor"
+	"comanda/store/lab/pgtest"
 )
 
 func TestDoctorNamesWhatTheSystemDoesNotTell(t *testing.T) {
@@ -21,8 +22,8 @@ func TestDoctorNamesWhatTheSystemDoesNotTell(t *testing.T) {
 	} {
 		dir := filepath.Join(t.TempDir(), folder)
 		noError(t, os.Mkdir(dir, 0o700))
-		db := open(t, filepath.Join(dir, "shop.db"), Options{Boot: func() (string, int64) { return c.boot, 1 }})
-		checks, err := doctor.Examine(t.Context(), db.doctorDB, c.machine)
+		db := open(t, filepath.Join(dir, "shop.db"), db.Options{Boot: func() (string, int64) { return c.boot, 1 }})
+		checks, err := doctor.Examine(t.Context(), db.Doctor, c.machine)
 		noError(t, err)
 		var got []string
 		for _, check := range checks {

@@ -9,10 +9,12 @@ import (
 	"testing"
 
 	"comanda/schema"
-	"comanda/store/internal/engine/postgres"
-	"comanda/store/internal/outbox"
-	"comanda/store/pglab"
-	"comanda/store/pgtest"
+	"comanda/store/db"
+	"comanda/store/db/postgres"
+	"comanda/store/doctor"
+	"comanda/store/lab/pglab"
+	"comanda/store/lab/pgtest"
+	"comanda/store/outbox"
 )
 
 func asClient(t *testing.T, url string, statements ...string) {
@@ -26,13 +28,13 @@ func asClient(t *testing.T, url string, statements ...string) {
 // wantFindings compares the doctor's warnings and faults with pairs of "LEVEL NAME" and a part of the text.
 func wantFindings(t *testing.T, url string, pairs ...string) {
 	t.Helper()
-	checks, err := Examine(t.Context(), url, "", Options{MustExist: true, Readers: 1})
+	checks, err := Examine(t.Context(), url, "", db.Options{MustExist: true, Readers: 1})
 	noError(t, err)
 	found := map[string]string{}
 	for _, c := range checks {
 		name := string(c.Level) + " " + c.Name
 		found[name] = c.Answer + "; " + c.Detail
-		if c.Level != LevelOK && !slices.Contains(pairs, name) && c.Name != "clock" {
+		if c.Level != doctor.LevelOK && !slices.Contains(pairs, name) && c.Name != "clock" {
 			t.Errorf("%s: %s", name, found[name])
 		}
 	}
@@ -54,9 +56,9 @@ func TestDoctorOnServer(t *testing.T) {
 	t.Parallel()
 	server := pgtest.Server(t)
 	url := ownedDatabase(t, server)
-	db, err := Open(t.Context(), url, Options{})
+	database, err := Open(t.Context(), url, db.Options{})
 	noError(t, err)
-	noError(t, db.Close())
+	noError(t, database.Close())
 	wantFindings(t, url, "ok replication", "no standby", "ok schema", "objects are there")
 
 	forgotten := leaveOpen(t, strings.TrimSuffix(server.URL(), "postgres")+"shop?application_name=psql", `SELECT next_seq()`)
@@ -69,7 +71,7 @@ func TestDoctorOnServer(t *testing.T) {
 
 	asClient(t, url, `INSERT INTO lost_commits (token, commits, orders) VALUES (1, 3, 7)`)
 	wantFindings(t, url, "wrong lost commits", "7 acknowledged orders", "wrong damage", "--accept-loss")
-	noError(t, open(t, url, Options{MustExist: true}).AcceptLoss(t.Context(), "ana"))
+	noError(t, open(t, url, db.Options{MustExist: true}).Backups.AcceptLoss(t.Context(), "ana"))
 	wantFindings(t, url, "warning epoch", outbox.ByLoss)
 
 	asClient(t, url, `DELETE FROM epochs; ALTER ROLE shop SET synchronous_commit = off;
@@ -90,14 +92,14 @@ func TestStorageIsTrustedOnlyIfTheAddressSaysSo(t *testing.T) {
 		"?trust_storage=off": "such as Neon, add the parameter trust_storage=on",
 		"?trust_storage=yes": "must be on or off",
 	} {
-		_, err := Open(t.Context(), url+parameter, Options{Synchronous: "FULL"})
+		_, err := Open(t.Context(), url+parameter, db.Options{Synchronous: "FULL"})
 		if err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("with %q: %v, want %q", parameter, err, want)
 		}
 	}
 	url += "?trust_storage=on"
-	db := open(t, url, Options{Synchronous: "FULL"})
-	noError(t, db.Update(t.Context(), func(tx *Tx) error { return tx.Log("ana", "target resumed", "refund", "") }))
+	db := open(t, url, db.Options{Synchronous: "FULL"})
+	noError(t, db.Update(t.Context(), func(tx *outbox.Tx) error { return tx.Log("ana", "target resumed", "refund", "") }))
 	wantFindings(t, url, "ok setting fsync", "trusted to keep every commit", "ok setting full_page_writes", "trusted to write pages whole",
 		"warning setting synchronous_commit", "off")
 }
@@ -106,7 +108,7 @@ func TestDoctorOnReplication(t *testing.T) {
 	pgtest.Long(t)
 	t.Parallel()
 	server := pgtest.Server(t)
-	open(t, server.URL(), Options{})
+	open(t, server.URL(), db.Options{})
 	standby := pgtest.Standby(t, server, pglab.Async)
 	wantFindings(t, server.URL(), "warning replication", "not synchronous")
 	noError(t, server.Set(t.Context(), "synchronous_standby_names", "*"))
@@ -139,22 +141,22 @@ func TestLoadedDumpBeginsAnEpoch(t *testing.T) {
 	url := ownedDatabase(t, server)
 	start := func(url string, copied bool, epochs int64) *DB {
 		t.Helper()
-		db := open(t, url, Options{})
+		db := open(t, url, db.Options{})
 		if a, err := db.MoveIn(t.Context(), nil, "", false); err != nil || a.Copied != copied {
 			t.Fatalf("the start finds %+v, %v", a, err)
 		}
 		wantNumber(t, db, epochs, `SELECT count(*) FROM epochs`)
 		return db
 	}
-	put(t, start(url, false, 0), TicketIssueRefund, 2)
+	put(t, start(url, false, 0), outbox.TicketIssueRefund, 2)
 	asClient(t, url, `INSERT INTO targets (name, mode, url) VALUES ('refund', 'real', 'https://pay.example')`)
 	asClient(t, server.URL(), `CREATE DATABASE shop2 OWNER shop`)
 	programs, err := pglab.Programs()
 	noError(t, err)
 	dump := filepath.Join(t.TempDir(), "monday.dump")
 	for _, args := range [][]string{
-		{"pg_dump", "--format=custom", "--file", dump, Redact(url)},
-		{"pg_restore", "--single-transaction", "--no-owner", "--dbname", Redact(url) + "2", dump},
+		{"pg_dump", "--format=custom", "--file", dump, db.Redact(url)},
+		{"pg_restore", "--single-transaction", "--no-owner", "--dbname", db.Redact(url) + "2", dump},
 	} {
 		cmd := exec.Command(filepath.Join(programs, args[0]), args[1:]...)
 		cmd.Env = []string{"PGPASSWORD=secret"}
@@ -165,14 +167,14 @@ func TestLoadedDumpBeginsAnEpoch(t *testing.T) {
 	wantFindings(t, url+"2", "warning loaded from a dump", "epoch", "warning tickets waiting", "2")
 	wantNumber(t, start(url+"2", true, 1), 2, `SELECT count(*) FROM attempts WHERE `+outbox.IsPresumed)
 	start(url+"2", false, 1)
-	update(t, start(url, false, 0), func(tx *Tx) error { return tx.Adopt("", "ana") })
+	update(t, start(url, false, 0), func(tx *outbox.Tx) error { return tx.Adopt("", "ana") })
 	start(url, false, 1)
 }
 
 func TestPlanUpgradeOnServer(t *testing.T) {
 	pgtest.Long(t)
 	_, url := openOnServer(t)
-	newer := Options{Steps: func() ([]schema.Step, error) {
+	newer := db.Options{Steps: func() ([]schema.Step, error) {
 		steps, err := schema.PostgresSteps()
 		return append(steps, schema.Step{Version: steps[len(steps)-1].Version + 1, Name: "next.sql", SQL: `CREATE TABLE next ()`, Checksum: "1"}), err
 	}}
@@ -183,7 +185,7 @@ func TestPlanUpgradeOnServer(t *testing.T) {
 	}
 	open(t, url, newer)
 	for url, says := range map[string]string{url: "newer", pgtest.URL(t): "empty"} {
-		if _, err := PlanUpgrade(t.Context(), url, Options{}); !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), says) {
+		if _, err := PlanUpgrade(t.Context(), url, db.Options{}); !errors.Is(err, db.ErrRefused) || !strings.Contains(err.Error(), says) {
 			t.Errorf("a database that is %s: %v", says, err)
 		}
 	}

@@ -9,19 +9,22 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store/internal/outbox"
-	"comanda/store/internal/platform"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/doctor"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+
+	"comanda/store/platform"
 )
 
-func doctored(t *testing.T, db *DB) map[string]Check {
+func doctored(t *testing.T, db *DB) map[string]doctor.Check {
 	t.Helper()
-	checks, err := db.Doctor(t.Context())
+	checks, err := db.Doctor.Doctor(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	byName := map[string]Check{}
+	byName := map[string]doctor.Check{}
 	for _, c := range checks {
 		if _, twice := byName[c.Name]; twice {
 			t.Errorf("two checks are named %q", c.Name)
@@ -41,7 +44,7 @@ func patient(t *testing.T) *DB {
 		t.Fatal(err)
 	}
 	noError(t, platform.Protect(dir))
-	db, err := Open(t.Context(), filepath.Join(dir, "patient.db"), Options{Readers: 2})
+	db, err := Open(t.Context(), filepath.Join(dir, "patient.db"), db.Options{Readers: 2})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -53,7 +56,7 @@ const insertTicket = `INSERT INTO outbox (aggregate_id, effect_type, payload, id
 
 func TestDoctorFindsAHealthyFileHealthy(t *testing.T) {
 	for name, c := range doctored(t, patient(t)) {
-		if c.Level == LevelWrong || (c.Level == LevelWarning && name != "clock" && name != "sync" && name != "filesystem" && name != "disk space") {
+		if c.Level == doctor.LevelWrong || (c.Level == doctor.LevelWarning && name != "clock" && name != "sync" && name != "filesystem" && name != "disk space") {
 			t.Errorf("%s is %s: %s", name, c.Level, c.Answer)
 		}
 		if strings.HasPrefix(name, "invariant") && (c.SQL == "" || c.Answer != "no row") {
@@ -88,7 +91,7 @@ func TestDoctorSeesEachInvariantViolated(t *testing.T) {
 			db := patient(t)
 			byHand(t, db.Path(), violation.statements...)
 			for name, c := range doctored(t, db) {
-				if wrong := c.Level == LevelWrong; wrong != (name == violation.check) {
+				if wrong := c.Level == doctor.LevelWrong; wrong != (name == violation.check) {
 					t.Errorf("%s is %s: %s", name, c.Level, c.Answer)
 				}
 				if name == violation.check && !strings.Contains(c.Answer, violation.shown) {
@@ -110,19 +113,19 @@ func TestDoctorWarnsOfWhatWaits(t *testing.T) {
 		`UPDATE relay_state SET paused = 1`)
 	checks := doctored(t, db)
 	for _, name := range []string{"tickets waiting", "tickets dead", "tickets in review", "bodies refused", "events that differ from their order's decision", "relays paused"} {
-		if c := checks[name]; c.Level != LevelWarning || c.Answer != "1" || c.Detail == "" {
+		if c := checks[name]; c.Level != doctor.LevelWarning || c.Answer != "1" || c.Detail == "" {
 			t.Errorf("%s: %+v", name, c)
 		}
 	}
-	if c := checks["measure: tickets that are not done"]; c.Answer != "3" || c.Level != LevelOK {
+	if c := checks["measure: tickets that are not done"]; c.Answer != "3" || c.Level != doctor.LevelOK {
 		t.Errorf("the measure: %+v", c)
 	}
 }
 
-func claimOne(t *testing.T, db *DB, holder string) Claim {
+func claimOne(t *testing.T, db *DB, holder string) outbox.Claim {
 	t.Helper()
 	byHand(t, db.Path(), insertTicket)
-	claim, err := db.Claim(t.Context(), ClaimRequest{Limit: 1, Lease: time.Hour, Holder: holder})
+	claim, err := db.Claim(t.Context(), outbox.ClaimRequest{Limit: 1, Lease: time.Hour, Holder: holder})
 	if err != nil || len(claim.Tickets) != 1 {
 		t.Fatalf("claimed %d tickets: %v", len(claim.Tickets), err)
 	}
@@ -137,7 +140,7 @@ func TestDoctorSeesALivingHolderAndLetsItBe(t *testing.T) {
 		t.Fatal(err)
 	}
 	claim := claimOne(t, db, h.ID)
-	if c := doctored(t, db)["lease "+claim.Token]; c.Level != LevelOK || !strings.Contains(c.Answer, "alive") {
+	if c := doctored(t, db)["lease "+claim.Token]; c.Level != doctor.LevelOK || !strings.Contains(c.Answer, "alive") {
 		t.Errorf("a living holder: %+v", c)
 	}
 	if c := doctored(t, db)["tickets waiting"]; c.Answer != "1" || strings.Contains(c.Detail, "comanda serve") {
@@ -155,18 +158,18 @@ func TestDoctorSeesADeadLeaseAndRemovesNothing(t *testing.T) {
 	testrun.Slow(t, "runs every check of the doctor")
 	db := patient(t)
 	claim := claimOne(t, db, "00000000000000aa")
-	if c := doctored(t, db)["lease "+claim.Token]; c.Level != LevelWarning || !strings.Contains(c.Answer, "dead") {
+	if c := doctored(t, db)["lease "+claim.Token]; c.Level != doctor.LevelWarning || !strings.Contains(c.Answer, "dead") {
 		t.Errorf("a holder without a lock file: %+v", c)
 	}
 	if !db.OnServer() {
-		lock := outbox.LockPath(db.outboxDB, "00000000000000aa")
+		lock := outbox.LockPath(db.DB, "00000000000000aa")
 		if _, err := os.Stat(lock); !errors.Is(err, os.ErrNotExist) {
 			t.Errorf("the doctor made a lock file: %v", err)
 		}
 		if err := os.WriteFile(lock, nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if c := doctored(t, db)["lease "+claim.Token]; c.Level != LevelWarning || !strings.Contains(c.Answer, "dead") {
+		if c := doctored(t, db)["lease "+claim.Token]; c.Level != doctor.LevelWarning || !strings.Contains(c.Answer, "dead") {
 			t.Errorf("a holder whose lock is free: %+v", c)
 		}
 		if _, err := os.Stat(lock); err != nil {
@@ -184,10 +187,10 @@ func TestDoctorSeesALeaseThatNobodyCanFree(t *testing.T) {
 	pgtest.FileOnly(t, "lock files")
 	db := patient(t)
 	claim := claimOne(t, db, "00000000000000bb")
-	if err := os.Mkdir(outbox.LockPath(db.outboxDB, "00000000000000bb"), 0o700); err != nil {
+	if err := os.Mkdir(outbox.LockPath(db.DB, "00000000000000bb"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if c := doctored(t, db)["lease "+claim.Token]; c.Level != LevelWrong || !strings.Contains(c.Answer, "a lease that can't be freed") {
+	if c := doctored(t, db)["lease "+claim.Token]; c.Level != doctor.LevelWrong || !strings.Contains(c.Answer, "a lease that can't be freed") {
 		t.Errorf("a lock file that can't be opened: %+v", c)
 	}
 }
@@ -196,20 +199,20 @@ func TestDoctorSeesAClockBehindTheNewestRow(t *testing.T) {
 	testrun.Slow(t, "runs every check of the doctor")
 	var behind time.Duration
 	path := newPath(t)
-	db, err := Open(t.Context(), path, Options{Readers: 1, Now: func() time.Time { return time.Now().Add(-behind) }})
+	db, err := Open(t.Context(), path, db.Options{Readers: 1, Now: func() time.Time { return time.Now().Add(-behind) }})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer db.Close()
-	if c := doctored(t, db)["clock against the newest row"]; c.Level != LevelOK || c.Answer != "no row yet" {
+	if c := doctored(t, db)["clock against the newest row"]; c.Level != doctor.LevelOK || c.Answer != "no row yet" {
 		t.Errorf("an empty file: %+v", c)
 	}
 	byHand(t, path, insertTicket)
-	if c := doctored(t, db)["clock against the newest row"]; c.Level != LevelOK {
+	if c := doctored(t, db)["clock against the newest row"]; c.Level != doctor.LevelOK {
 		t.Errorf("a clock that is right: %+v", c)
 	}
 	behind = time.Hour
-	if c := doctored(t, db)["clock against the newest row"]; c.Level != LevelWarning || (!strings.Contains(c.Detail, "stands 59m") && !strings.Contains(c.Detail, "stands 1h0m")) {
+	if c := doctored(t, db)["clock against the newest row"]; c.Level != doctor.LevelWarning || (!strings.Contains(c.Detail, "stands 59m") && !strings.Contains(c.Detail, "stands 1h0m")) {
 		t.Errorf("a clock an hour behind: %+v", c)
 	}
 }
@@ -219,14 +222,14 @@ func TestDoctorTellsADamagedFileFromAnothersFile(t *testing.T) {
 	pgtest.FileOnly(t, "its pages")
 	dir := t.TempDir()
 	ours := filepath.Join(dir, "ours.db")
-	db, err := Open(t.Context(), ours, Options{Readers: 1})
+	database, err := Open(t.Context(), ours, db.Options{Readers: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for range 200 {
 		byHand(t, ours, `INSERT INTO operator_log (at, who, action) VALUES (1, 'x', 'y'||hex(randomblob(200)))`)
 	}
-	if err := db.Close(); err != nil {
+	if err := database.Close(); err != nil {
 		t.Fatal(err)
 	}
 	whole, err := os.ReadFile(ours) // closed: no process has it open
@@ -247,10 +250,10 @@ func TestDoctorTellsADamagedFileFromAnothersFile(t *testing.T) {
 	for name, path := range map[string]string{
 		"header": damaged(0, 16), "schema": damaged(100, 4096), "everything but the schema": damaged(4096, len(whole)),
 	} {
-		checks, err := Examine(t.Context(), path, "", Options{Readers: 1, MustExist: true})
+		checks, err := Examine(t.Context(), path, "", db.Options{Readers: 1, MustExist: true})
 		wrong := 0
 		for _, c := range checks {
-			if c.Level == LevelWrong {
+			if c.Level == doctor.LevelWrong {
 				wrong++
 			}
 		}
@@ -261,7 +264,7 @@ func TestDoctorTellsADamagedFileFromAnothersFile(t *testing.T) {
 	foreign := filepath.Join(dir, "foreign.db")
 	byHand(t, foreign, `CREATE TABLE theirs (a)`)
 	for name, path := range map[string]string{"foreign": foreign, "missing": filepath.Join(dir, "none.db"), "directory": dir} {
-		if checks, err := Examine(t.Context(), path, "", Options{Readers: 1, MustExist: true}); !errors.Is(err, ErrRefused) {
+		if checks, err := Examine(t.Context(), path, "", db.Options{Readers: 1, MustExist: true}); !errors.Is(err, db.ErrRefused) {
 			t.Errorf("a %s file: %v, %v", name, checks, err)
 		}
 	}
@@ -271,10 +274,10 @@ func TestDoctorTellsADamagedFileFromAnothersFile(t *testing.T) {
 // restore it from a backup.
 func TestDoctorRefusesANewerFileInUse(t *testing.T) {
 	testrun.Slow(t, "runs every check of the doctor")
-	db := patient(t)
-	byHand(t, db.Path(), pgtest.Either(`PRAGMA user_version = 999`, `UPDATE writer SET oldest = 999, version = 999`))
-	checks, err := Examine(t.Context(), pgtest.Address(t, db.Path()), "", Options{Readers: 1, MustExist: true})
-	if !errors.Is(err, ErrRefused) || !strings.Contains(err.Error(), "newer comanda") {
+	database := patient(t)
+	byHand(t, database.Path(), pgtest.Either(`PRAGMA user_version = 999`, `UPDATE writer SET oldest = 999, version = 999`))
+	checks, err := Examine(t.Context(), pgtest.Address(t, database.Path()), "", db.Options{Readers: 1, MustExist: true})
+	if !errors.Is(err, db.ErrRefused) || !strings.Contains(err.Error(), "newer comanda") {
 		t.Errorf("%v, %v", checks, err)
 	}
 }
@@ -294,28 +297,28 @@ func TestDoctorLeavesNothingBehindAndStopsWhenAsked(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := db.Doctor(ctx); !errors.Is(err, context.Canceled) {
+	if _, err := db.Doctor.Doctor(ctx); !errors.Is(err, context.Canceled) {
 		t.Errorf("interrupted: %v", err)
 	}
 }
 
 func TestDoctorSeesAMissingTable(t *testing.T) {
 	db := openNew(t)
-	if got := checkNamed(t, db, "schema"); got.Level != LevelOK {
+	if got := checkNamed(t, db, "schema"); got.Level != doctor.LevelOK {
 		t.Fatalf("a whole schema is %+v", got)
 	}
-	update(t, db, func(tx *Tx) error {
-		_, err := tx.exec(`DROP TABLE attempts`)
+	update(t, db, func(tx *outbox.Tx) error {
+		_, err := execIn(tx, `DROP TABLE attempts`)
 		return err
 	})
-	if got := checkNamed(t, db, "schema"); got.Level != LevelWrong || !strings.Contains(got.Detail, "attempts") {
+	if got := checkNamed(t, db, "schema"); got.Level != doctor.LevelWrong || !strings.Contains(got.Detail, "attempts") {
 		t.Errorf("without a table the schema is %+v", got)
 	}
 }
 
-func checkNamed(t *testing.T, db *DB, name string) Check {
+func checkNamed(t *testing.T, db *DB, name string) doctor.Check {
 	t.Helper()
-	checks, err := db.Doctor(t.Context())
+	checks, err := db.Doctor.Doctor(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -325,5 +328,5 @@ func checkNamed(t *testing.T, db *DB, name string) Check {
 		}
 	}
 	t.Fatalf("there is no check %q", name)
-	return Check{}
+	return doctor.Check{}
 }

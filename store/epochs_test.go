@@ -7,8 +7,13 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store/internal/outbox"
-	"comanda/store/pgtest"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+
+	"comanda/store/restore"
+	"comanda/store/shop"
 )
 
 // gapShop is a file with real targets whose clock a test sets.
@@ -22,7 +27,7 @@ type gapShop struct {
 
 func newGapShop(t *testing.T) *gapShop {
 	s := &gapShop{T: t, now: time.Date(2030, 1, 2, 0, 0, 0, 0, time.UTC)}
-	s.db = open(t, migratedPath(t), Options{Now: func() time.Time { return s.now }, Synchronous: "OFF",
+	s.db = open(t, migratedPath(t), db.Options{Now: func() time.Time { return s.now }, Synchronous: "OFF",
 		Boot: func() (string, int64) { return "boot", 1 }, Synchronised: func() (bool, error) { return s.synchronised, nil }})
 	s.exec(`INSERT INTO targets (name, mode, url) VALUES ('refund', 'real', 'https://a.example')`)
 	return s
@@ -34,12 +39,12 @@ func (s *gapShop) exec(text string, args ...any) {
 }
 
 func (s *gapShop) begin() {
-	update(s.T, s.db, func(tx *Tx) error { _, err := outbox.BeginEpoch(tx.outboxTx, outbox.ByRestore, 0, "ana"); return err })
+	update(s.T, s.db, func(tx *outbox.Tx) error { _, err := outbox.BeginEpoch(tx, outbox.ByRestore, 0, "ana"); return err })
 }
 
 func (s *gapShop) sale(order, sale string, paidAt *int64) {
-	update(s.T, s.db, func(tx *Tx) error {
-		return tx.PutSale(Sale{OrderID: order, Source: "s", State: SaleDecided, Sale: JSON(sale), PaidAt: paidAt})
+	update(s.T, s.db, func(tx *outbox.Tx) error {
+		return shop.In(tx).PutSale(shop.Sale{OrderID: order, Source: "s", State: shop.SaleDecided, Sale: shop.JSON(sale), PaidAt: paidAt})
 	})
 }
 
@@ -57,11 +62,11 @@ func (s *gapShop) insert(order string) int64 {
 func (s *gapShop) doubts(order string, want bool) {
 	s.Helper()
 	id := s.insert(order)
-	var p Past
-	update(s.T, s.db, func(tx *Tx) error {
+	var p outbox.Past
+	update(s.T, s.db, func(tx *outbox.Tx) error {
 		minded := tx.MindGap(id, false)
 		var err error
-		p, err = tx.Past(Ticket{ID: id}, "refund", "https://b.example")
+		p, err = tx.Past(outbox.Ticket{ID: id}, "refund", "https://b.example")
 		return cmp.Or(minded, err)
 	})
 	if p.Presumed != want || (p.Elsewhere != "") != want {
@@ -74,7 +79,7 @@ func TestWhichOrdersFallIntoTheGap(t *testing.T) {
 	s.synchronised = true
 	s.doubts("in the backup", false)
 	s.begin()
-	update(t, s.db, func(tx *Tx) error { return outbox.TakeOver(tx.outboxTx) })
+	update(t, s.db, func(tx *outbox.Tx) error { return outbox.TakeOver(tx) })
 	wantNumber(t, s.db, 1, `SELECT count(*) FROM attempts WHERE `+outbox.IsUnknown)
 	s.sale("paid before", "", new(s.now.UnixMilli()-1))
 	s.sale("paid after", "", new(s.now.UnixMilli()+1))
@@ -85,17 +90,17 @@ func TestWhichOrdersFallIntoTheGap(t *testing.T) {
 	s.doubts("no time", true)
 
 	id := s.insert("cancelled")
-	update(t, s.db, func(tx *Tx) error {
-		if _, err := tx.MayAct(id, TicketAct{Do: ActDiscard}); err == nil {
+	update(t, s.db, func(tx *outbox.Tx) error {
+		if _, err := shop.Operator(tx).MayAct(id, operator.TicketAct{Do: outbox.ActDiscard}); err == nil {
 			t.Error("a ticket in doubt may be discarded")
 		}
-		_, err := tx.StopUnbegun("cancelled", "by the shop")
+		_, err := shop.In(tx).StopUnbegun("cancelled", "by the shop")
 		return err
 	})
 	wantNumber(t, s.db, 0, `SELECT count(*) FROM outbox WHERE status = 'dead'`)
 
 	s.now = s.now.Add(time.Hour)
-	update(t, s.db, func(tx *Tx) error { _, err := tx.CatchUp("ana"); return err })
+	update(t, s.db, func(tx *outbox.Tx) error { _, err := restore.In(tx).CatchUp("ana"); return err })
 	s.sale("made before", `{"created_at":"2030-01-01T00:00:00Z"}`, nil)
 	for _, order := range []string{"in the backup", "no time", "held, no time", "paid before", "made before"} {
 		s.doubts(order, true)
@@ -135,12 +140,12 @@ func TestGapLastsUntilTheFirstStart(t *testing.T) {
 func TestUnsynchronisedEpochAfterAReboot(t *testing.T) {
 	s := newGapShop(t)
 	s.begin()
-	update(t, s.db, func(tx *Tx) error { return outbox.TakeOver(tx.outboxTx) })
+	update(t, s.db, func(tx *outbox.Tx) error { return outbox.TakeOver(tx) })
 	s.exec(`UPDATE epochs SET boot = 'earlier'`)
 	s.now, s.synchronised = s.now.Add(time.Hour), true
 	s.sale("old", "", new(s.now.UnixMilli()-1))
 	s.doubts("old", true)
-	update(t, s.db, func(tx *Tx) error { _, err := tx.CatchUp("ana"); return err })
+	update(t, s.db, func(tx *outbox.Tx) error { _, err := restore.In(tx).CatchUp("ana"); return err })
 	s.sale("new", "", new(s.now.UnixMilli()+1))
 	s.doubts("old", true)
 	s.doubts("new", false)
@@ -156,9 +161,9 @@ func TestRenamedCopyAsksAPersonOnce(t *testing.T) {
 			s.begin()
 		}
 		for _, want := range []string{outbox.RenamedSince, ""} {
-			update(t, s.db, func(tx *Tx) error {
-				before := errors.Join(tx.NameShop("x", "start"), tx.MindGap(id, true))
-				p, err := tx.Past(Ticket{ID: id}, "refund", "https://a.example")
+			update(t, s.db, func(tx *outbox.Tx) error {
+				before := errors.Join(shop.In(tx).NameShop("x", "start"), tx.MindGap(id, true))
+				p, err := tx.Past(outbox.Ticket{ID: id}, "refund", "https://a.example")
 				if !p.Presumed || p.Doubtful != want {
 					t.Errorf("by hand %v: want %q: %+v", byHand, want, p)
 				}
@@ -171,17 +176,17 @@ func TestRenamedCopyAsksAPersonOnce(t *testing.T) {
 func TestGapBeginsWithTheOldestOpenEpoch(t *testing.T) {
 	s := newGapShop(t)
 	adopt := func(knownAt, want int64) {
-		update(t, s.db, func(tx *Tx) error {
-			_, begun := outbox.BeginEpoch(tx.outboxTx, outbox.ByAdoption, knownAt, "ana")
+		update(t, s.db, func(tx *outbox.Tx) error {
+			_, begun := outbox.BeginEpoch(tx, outbox.ByAdoption, knownAt, "ana")
 			e, err := tx.Epoch()
 			if e.KnownAt != want {
 				t.Errorf("want a gap from %d: %+v", want, e)
 			}
-			return errors.Join(begun, err, outbox.TakeOver(tx.outboxTx))
+			return errors.Join(begun, err, outbox.TakeOver(tx))
 		})
 	}
 	adopt(1, 1)
 	adopt(2, 1)
-	update(t, s.db, func(tx *Tx) error { _, err := tx.CatchUp("ana"); return err })
+	update(t, s.db, func(tx *outbox.Tx) error { _, err := restore.In(tx).CatchUp("ana"); return err })
 	adopt(3, 3)
 }

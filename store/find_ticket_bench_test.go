@@ -3,6 +3,8 @@ package store
 import (
 	"fmt"
 	"testing"
+
+	"comanda/store/outbox"
 )
 
 const insertDeadMails = `WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < %d)
@@ -19,12 +21,12 @@ func BenchmarkFindTicket(b *testing.B) {
 	if _, err := raw(b, db.Path()).ExecContext(b.Context(), fmt.Sprintf(insertDeadMails, tickets)); err != nil {
 		b.Fatal(err)
 	}
-	measure := func(name string, want int, find func(tx *Tx, i int) (int, error)) {
+	measure := func(name string, want int, find func(tx *outbox.Tx, i int) (int, error)) {
 		b.Run(name, func(b *testing.B) {
 			i := 0
 			for b.Loop() {
 				i = (i + 7919) % (tickets/10 - 1)
-				if got := view(b, db, func(tx *Tx) (int, error) { return find(tx, i+1) }); got != want {
+				if got := view(b, db, func(tx *outbox.Tx) (int, error) { return find(tx, i+1) }); got != want {
 					b.Fatalf("%d tickets, want %d", got, want)
 				}
 			}
@@ -32,16 +34,16 @@ func BenchmarkFindTicket(b *testing.B) {
 			b.ReportMetric(0, "ns/op")
 		})
 	}
-	measure("key", 1, func(tx *Tx, i int) (int, error) {
-		found, err := tx.Tickets(TicketFilter{Key: fmt.Sprint("mail:", 10*i), Limit: 51, Brief: true})
+	measure("key", 1, func(tx *outbox.Tx, i int) (int, error) {
+		found, err := tx.Tickets(outbox.TicketFilter{Key: fmt.Sprint("mail:", 10*i), Limit: 51, Brief: true})
 		return len(found), err
 	})
-	measure("aggregate", 10, func(tx *Tx, i int) (int, error) {
-		found, err := tx.Tickets(TicketFilter{OrderID: fmt.Sprint("user-", i), Limit: 51, Brief: true})
+	measure("aggregate", 10, func(tx *outbox.Tx, i int) (int, error) {
+		found, err := tx.Tickets(outbox.TicketFilter{OrderID: fmt.Sprint("user-", i), Limit: 51, Brief: true})
 		return len(found), err
 	})
-	measure("matches", 20_000, func(tx *Tx, _ int) (int, error) {
-		found, err := tx.TicketTraces(TicketFilter{Status: StatusDead, EffectType: "mail", Limit: 20_000})
+	measure("matches", 20_000, func(tx *outbox.Tx, _ int) (int, error) {
+		found, err := tx.TicketTraces(outbox.TicketFilter{Status: outbox.StatusDead, EffectType: "mail", Limit: 20_000})
 		return len(found), err
 	})
 }

@@ -12,26 +12,31 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store/internal/filetest"
-	"comanda/store/internal/outbox/outboxtest"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/filetest"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/outbox/outboxtest"
+	"comanda/store/retain"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // mailed adds a ticket of another program with a frozen request. Its key is "mail:" and the subject.
 func mailed(t *testing.T, db *DB, subject, payload string) {
-	update(t, db, func(tx *Tx) error {
-		ticket, _, err := tx.AddTicket(NewTicket{OrderID: subject, EffectType: "mail", Key: "mail:" + subject, Payload: payload}, "ana")
+	update(t, db, func(tx *outbox.Tx) error {
+		ticket, _, err := shop.Operator(tx).AddTicket(outbox.NewTicket{OrderID: subject, EffectType: "mail", Key: "mail:" + subject, Payload: payload}, "ana")
 		if err == nil {
-			_, err = tx.exec(`UPDATE outbox SET wire_key = idempotency_key, wire_body = $2, wire_head = '{"method":"POST","for":"x"}' WHERE id = $1`, ticket.ID, []byte(payload))
+			_, err = execIn(tx, `UPDATE outbox SET wire_key = idempotency_key, wire_body = $2, wire_head = '{"method":"POST","for":"x"}' WHERE id = $1`, ticket.ID, []byte(payload))
 		}
 		return err
 	})
 }
 
 func finishAll(t *testing.T, db *DB) {
-	update(t, db, func(tx *Tx) error {
-		_, err := tx.exec(`UPDATE outbox SET status = 'discarded', processed_at = 1 WHERE status = 'pending'`)
+	update(t, db, func(tx *outbox.Tx) error {
+		_, err := execIn(tx, `UPDATE outbox SET status = 'discarded', processed_at = 1 WHERE status = 'pending'`)
 		return err
 	})
 }
@@ -48,8 +53,8 @@ func fileHoldsNo(t *testing.T, db *DB, words ...string) {
 	}
 }
 
-func sealUnlessPending(s Story) ([]byte, string) {
-	if slices.ContainsFunc(s.Tickets, func(t Ticket) bool { return t.Status == "pending" }) {
+func sealUnlessPending(s views.Story) ([]byte, string) {
+	if slices.ContainsFunc(s.Tickets, func(t outbox.Ticket) bool { return t.Status == "pending" }) {
 		return nil, "pending"
 	}
 	return make([]byte, 32), ""
@@ -58,28 +63,28 @@ func sealUnlessPending(s Story) ([]byte, string) {
 func TestForgetClearsTicketsThatNameTheCustomer(t *testing.T) {
 	s := newTill(t)
 	s.sell(pesos("1", "C-GONE", "5.00"))
-	c := claim(t, s.db, ClaimRequest{Limit: 5})
+	c := claim(t, s.db, outbox.ClaimRequest{Limit: 5})
 	settleAll(t, s.db, c, c.Tickets...)
 	mailed(t, s.db, "1", `{"to":"first@x.example"}`)
 	finishAll(t, s.db)
 	mailed(t, s.db, "S-1", `{"customer":{"id":"C-GONE"},"text":"second@x.example"}`)
 	mailed(t, s.db, "C-GONE", `{"text":"third@x.example"}`)
 	mailed(t, s.db, "S-2", `{"customer_id":"C-GONE-2","sku":"C-GONE","to":"stays@x.example"}`)
-	if _, err := s.db.Erase(t.Context(), "C-GONE", "ana", sealUnlessPending); !errors.Is(err, ErrStillOpen) {
+	if _, err := s.db.Retention.Erase(t.Context(), "C-GONE", "ana", sealUnlessPending); !errors.Is(err, retain.ErrStillOpen) {
 		t.Fatalf("beside a pending ticket: %v", err)
 	}
-	update(t, s.db, func(tx *Tx) error {
-		_, err := tx.exec(`INSERT INTO attempts (ticket_id, claim_token, begun_at, detail, cause, cause_args)
+	update(t, s.db, func(tx *outbox.Tx) error {
+		_, err := execIn(tx, `INSERT INTO attempts (ticket_id, claim_token, begun_at, detail, cause, cause_args)
 			SELECT id, 't', 1, 'no third@', 'answered', '{"answer":"no third@"}' FROM outbox WHERE idempotency_key = 'mail:C-GONE'`)
 		return err
 	})
 	finishAll(t, s.db)
-	e, err := s.db.Erase(t.Context(), "C-GONE", "ana", sealUnlessPending)
-	if err != nil || e.ForgetReport != (ForgetReport{Orders: 1, Tickets: 2}) || e.Remnants[0].Kind != "key" {
+	e, err := s.db.Retention.Erase(t.Context(), "C-GONE", "ana", sealUnlessPending)
+	if err != nil || e.ForgetReport != (retain.ForgetReport{Orders: 1, Tickets: 2}) || e.Remnants[0].Kind != "key" {
 		t.Errorf("erased: %+v (%v)", e, err)
 	}
 	wantNumber(t, s.db, 1, `SELECT count(*) FROM outbox WHERE payload LIKE '%x.example%' OR wire_body IS NOT NULL`)
-	if r, err := s.db.Forget(t.Context(), "C-GONE", "ana", sealUnlessPending); err != nil || r != (ForgetReport{}) {
+	if r, err := s.db.Retention.Forget(t.Context(), "C-GONE", "ana", sealUnlessPending); err != nil || r != (retain.ForgetReport{}) {
 		t.Errorf("once more: %+v (%v)", r, err)
 	}
 	fileHoldsNo(t, s.db, "first@", "second@", "third@")
@@ -88,11 +93,11 @@ func TestForgetClearsTicketsThatNameTheCustomer(t *testing.T) {
 func TestForgetKeepsAnotherCustomersTicketOfAnOrder(t *testing.T) {
 	s := newTill(t)
 	s.sell(pesos("1", "C-GONE", "5.00"))
-	c := claim(t, s.db, ClaimRequest{Limit: 5})
+	c := claim(t, s.db, outbox.ClaimRequest{Limit: 5})
 	settleAll(t, s.db, c, c.Tickets...)
 	mailed(t, s.db, "1", `{"customer":7,"to":"stays@x.example"}`)
 	finishAll(t, s.db)
-	e, err := s.db.Erase(t.Context(), "C-GONE", "ana", sealUnlessPending)
+	e, err := s.db.Retention.Erase(t.Context(), "C-GONE", "ana", sealUnlessPending)
 	if err != nil || e.Orders != 1 || len(e.Kept) != 1 {
 		t.Errorf("erased: %+v (%v)", e, err)
 	}
@@ -108,21 +113,21 @@ func TestForgetFindsAGuestByEmail(t *testing.T) {
 		{`{"customer_id":"shop/guest-3","guest":true}`, `["susana@x.example","ana@x.example.mx"]`, ``},
 		{`{"customer_id":"shop/guest-4","guest":true}`, `{"payee":{"email":"ana@x.example"}}`, ``},
 	} {
-		update(t, db, func(tx *Tx) error {
+		update(t, db, func(tx *outbox.Tx) error {
 			id := fmt.Sprint("shop/", n)
-			_, err := tx.KeepDelivery(Delivery{Source: "shop", CameBy: ByWebhook, Headers: JSON(`{}`), Body: []byte(c.body), Digest: bytes.Repeat([]byte{byte(n)}, 32)})
+			_, err := shop.In(tx).KeepDelivery(shop.Delivery{Source: "shop", CameBy: shop.ByWebhook, Headers: shop.JSON(`{}`), Body: []byte(c.body), Digest: bytes.Repeat([]byte{byte(n)}, 32)})
 			if err == nil {
-				_, err = tx.SettleDelivery(Delivery{ID: int64(n + 1), State: DeliveryKnown, OrderID: id})
+				_, err = shop.In(tx).SettleDelivery(shop.Delivery{ID: int64(n + 1), State: shop.DeliveryKnown, OrderID: id})
 			}
-			return errors.Join(err, tx.NoteDetails(id, Details{Source: "shop", Sale: c.sale, Buyer: c.buyer}),
-				tx.PutSale(Sale{OrderID: id, Source: "shop", CameBy: ByWebhook, State: SaleClosed, Sale: JSON(c.sale)}))
+			return errors.Join(err, shop.In(tx).NoteDetails(id, shop.Details{Source: "shop", Sale: c.sale, Buyer: c.buyer}),
+				shop.In(tx).PutSale(shop.Sale{OrderID: id, Source: "shop", CameBy: shop.ByWebhook, State: shop.SaleClosed, Sale: shop.JSON(c.sale)}))
 		})
 	}
 	mailed(t, db, "S-1", `{"customer_id":"shop/guest-1"}`)
 	mailed(t, db, "S-2", `{"to":"Ana <ana@x.example>"}`)
 	finishAll(t, db)
-	e, err := db.Erase(t.Context(), "ana@x.example", "ana", sealUnlessPending)
-	if err != nil || e.ForgetReport != (ForgetReport{Orders: 3, Tickets: 2}) || e.Remnants[0].Where != "shop/7" {
+	e, err := db.Retention.Erase(t.Context(), "ana@x.example", "ana", sealUnlessPending)
+	if err != nil || e.ForgetReport != (retain.ForgetReport{Orders: 3, Tickets: 2}) || e.Remnants[0].Where != "shop/7" {
 		t.Errorf("erased: %+v (%v)", e, err)
 	}
 	wantNumber(t, db, 2, `SELECT count(*) FROM delivery_bodies`)
@@ -131,12 +136,12 @@ func TestForgetFindsAGuestByEmail(t *testing.T) {
 
 // childForget forgets a customer. With a second argument it stops for good before it clears the last of three orders.
 func childForget(args []string, in *bufio.Scanner, out io.Writer) error {
-	db, err := Open(context.Background(), args[0], Options{})
+	db, err := Open(context.Background(), args[0], db.Options{})
 	if err != nil {
 		return err
 	}
 	seals := 0
-	_, err = db.Forget(context.Background(), "C-GONE", "ana", func(s Story) ([]byte, string) {
+	_, err = db.Retention.Forget(context.Background(), "C-GONE", "ana", func(s views.Story) ([]byte, string) {
 		seals++
 		if len(args) > 1 && seals > 3 {
 			time.Sleep(5 * time.Millisecond) // longer than a batch, so that each order has its own
@@ -169,8 +174,8 @@ func TestForgetIsFinishedAfterAKill(t *testing.T) {
 				filetest.Exec(t, reader, `BEGIN; SELECT count(*) FROM orders`) // the child can't empty the -wal
 				child := outboxtest.Spawn(t, "forget", s.db.Path())
 				for done, began := false, time.Now(); !done && time.Since(began) < time.Minute; time.Sleep(10 * time.Millisecond) {
-					done = view(t, s.db, func(tx *Tx) (bool, error) {
-						return tx.find(`SELECT 1 FROM operator_log WHERE action = 'customer forgotten'`, nil, new(int))
+					done = view(t, s.db, func(tx *outbox.Tx) (bool, error) {
+						return findIn(tx, `SELECT 1 FROM operator_log WHERE action = 'customer forgotten'`, nil, new(int))
 					})
 				}
 				child.Kill()
@@ -178,9 +183,9 @@ func TestForgetIsFinishedAfterAKill(t *testing.T) {
 			}
 			for _, run := range []struct {
 				id   string
-				want ForgetReport
-			}{{"C-NEVER", ForgetReport{}}, {"C-GONE", ForgetReport{Orders: left, Resumed: true}}, {"C-GONE", ForgetReport{}}} {
-				if r, err := s.db.Forget(t.Context(), run.id, "ana", sealUnlessPending); err != nil || r != run.want {
+				want retain.ForgetReport
+			}{{"C-NEVER", retain.ForgetReport{}}, {"C-GONE", retain.ForgetReport{Orders: left, Resumed: true}}, {"C-GONE", retain.ForgetReport{}}} {
+				if r, err := s.db.Retention.Forget(t.Context(), run.id, "ana", sealUnlessPending); err != nil || r != run.want {
 					t.Errorf("%s: %+v (%v), want %+v", run.id, r, err, run.want)
 				}
 			}

@@ -11,11 +11,15 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"comanda/schema/book"
-	"comanda/store/internal/centre"
-	"comanda/store/internal/outbox"
-	"comanda/store/internal/shop"
-	"comanda/store/internal/views"
-	"comanda/store/testrun"
+	"comanda/store/centre"
+
+	"comanda/store/lab/testrun"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+
+	"comanda/store/shop"
+
+	"comanda/store/views"
 )
 
 var norte, sur = [32]byte{1}, [32]byte{2}
@@ -23,21 +27,21 @@ var norte, sur = [32]byte{1}, [32]byte{2}
 func newCentre(t *testing.T) *testShop {
 	c := newTill(t)
 	for name, token := range map[string][32]byte{"norte": norte, "sur": sur} {
-		update(t, c.db, func(tx *Tx) error { _, err := tx.AddBox(name, token, "test"); return err })
+		update(t, c.db, func(tx *outbox.Tx) error { _, err := centre.In(tx).AddBox(name, token, "test"); return err })
 	}
 	return c
 }
 
-func (s *testShop) record(token [32]byte, r BoxReport) (a ReportAnswer) {
+func (s *testShop) record(token [32]byte, r centre.BoxReport) (a centre.ReportAnswer) {
 	s.check(r.Check())
-	update(s, s.db, func(tx *Tx) (err error) { a, err = tx.RecordReport(token, r); return err })
+	update(s, s.db, func(tx *outbox.Tx) (err error) { a, err = centre.In(tx).RecordReport(token, r); return err })
 	return a
 }
 
-func (s *testShop) chain() (c Chain, orders []BoxOrder) {
-	s.check(s.db.View(s.Context(), func(tx *Tx) (err error) {
-		if c, err = tx.Chain(0, 2*tillOpens); err == nil {
-			orders, err = tx.BoxOrders(BoxFilter{Limit: 1000})
+func (s *testShop) chain() (c centre.Chain, orders []centre.BoxOrder) {
+	s.check(s.db.View(s.Context(), func(tx *outbox.Tx) (err error) {
+		if c, err = centre.In(tx).Chain(0, 2*tillOpens); err == nil {
+			orders, err = centre.In(tx).BoxOrders(centre.BoxFilter{Limit: 1000})
 		}
 		return err
 	}))
@@ -45,8 +49,8 @@ func (s *testShop) chain() (c Chain, orders []BoxOrder) {
 }
 
 func (s *testShop) giveCentre() {
-	update(s, s.db, func(tx *Tx) error {
-		_, err := tx.MakeReal([]TargetAddress{{Name: Centre, URL: "https://centre.example"}}, "test")
+	update(s, s.db, func(tx *outbox.Tx) error {
+		_, err := tx.MakeReal([]outbox.TargetAddress{{Name: outbox.Centre, URL: "https://centre.example"}}, "test")
 		return err
 	})
 }
@@ -54,22 +58,22 @@ func (s *testShop) giveCentre() {
 const quietMS = centre.QuietReportMS
 
 // reportTo does a lane's work until no report is due. Each goes twice, as if its first answer were lost.
-func (s *testShop) reportTo(centre *testShop) (sent []BoxReport) {
+func (s *testShop) reportTo(headOffice *testShop) (sent []centre.BoxReport) {
 	for s.index(); len(sent) < 20; {
-		step, err := s.db.Forward(s.Context())
+		step, err := s.db.Centre.Forward(s.Context())
 		s.check(err)
 		if !step.UnderWay {
 			return sent
 		}
 		row := s.rows(`SELECT id, payload, (SELECT open_key FROM forwarding) FROM outbox WHERE effect_type = 'centre' AND status = 'pending'`)[0]
-		r := BoxReport{Key: row[2].(string)}
+		r := centre.BoxReport{Key: row[2].(string)}
 		s.check(json.Unmarshal([]byte(row[1].(string)), &r))
-		centre.record(norte, r)
-		receipt := centre.record(norte, r).Receipt()
-		update(s, s.db, func(tx *Tx) error {
-			_, err := tx.exec(`INSERT INTO attempts (ticket_id, claim_token, kind, begun_at, ended_at, outcome, receipt, seq) VALUES ($1, 't', 'send', 1, 1, 'done', $2, 1)`, row[0], receipt)
+		headOffice.record(norte, r)
+		receipt := headOffice.record(norte, r).Receipt()
+		update(s, s.db, func(tx *outbox.Tx) error {
+			_, err := execIn(tx, `INSERT INTO attempts (ticket_id, claim_token, kind, begun_at, ended_at, outcome, receipt, seq) VALUES ($1, 't', 'send', 1, 1, 'done', $2, 1)`, row[0], receipt)
 			if err == nil {
-				_, err = tx.Remember(row[0].(int64), Centre, "remote")
+				_, err = tx.Remember(row[0].(int64), outbox.Centre, "remote")
 			}
 			return err
 		})
@@ -79,15 +83,15 @@ func (s *testShop) reportTo(centre *testShop) (sent []BoxReport) {
 	return nil
 }
 
-func (s *testShop) wantAt(centre *testShop) {
+func (s *testShop) wantAt(headOffice *testShop) {
 	s.Helper()
-	own, states, want := s.totals(0, 2*tillOpens), map[string]int64{}, []BoxTotal{}
+	own, states, want := s.totals(0, 2*tillOpens), map[string]int64{}, []centre.BoxTotal{}
 	for _, box := range []string{"", "norte"} {
 		for _, t := range own.ByCurrency {
-			want = append(want, BoxTotal{Box: box, Currency: t.Currency, Sold: t.Sold, Returned: t.Returned, Waiting: t.Waiting, Failed: t.Failed, Net: t.Net, Cancelled: t.Cancelled})
+			want = append(want, centre.BoxTotal{Box: box, Currency: t.Currency, Sold: t.Sold, Returned: t.Returned, Waiting: t.Waiting, Failed: t.Failed, Net: t.Net, Cancelled: t.Cancelled})
 		}
 	}
-	chain, orders := centre.chain()
+	chain, orders := headOffice.chain()
 	for _, o := range orders {
 		states[o.State]++
 	}
@@ -100,21 +104,21 @@ func (s *testShop) wantAt(centre *testShop) {
 func TestCentreAgreesWithBox(t *testing.T) {
 	testrun.Slow(t, "many rows")
 	t.Parallel()
-	box, centre, r := newTill(t), newCentre(t), rand.New(rand.NewPCG(1, 27))
+	box, headOffice, r := newTill(t), newCentre(t), rand.New(rand.NewPCG(1, 27))
 	for step := range 20 {
 		box.happen(r, -1-step)
 	}
-	if box.reportTo(centre) != nil || len(box.rows(`SELECT 1 FROM forward_due UNION ALL SELECT 1 FROM forwarding`)) > 0 {
+	if box.reportTo(headOffice) != nil || len(box.rows(`SELECT 1 FROM forward_due UNION ALL SELECT 1 FROM forwarding`)) > 0 {
 		t.Fatal("a box without a centre has written for one")
 	}
 	box.giveCentre()
-	var sent []BoxReport
+	var sent []centre.BoxReport
 	for step := range testrun.Size(50, 400) {
 		box.now.Add(r.Int64N(shop.QuarterMS))
 		box.happen(r, step)
-		sent = append(sent, box.reportTo(centre)...)
-		centre.record(norte, sent[r.IntN(len(sent))])
-		box.wantAt(centre)
+		sent = append(sent, box.reportTo(headOffice)...)
+		headOffice.record(norte, sent[r.IntN(len(sent))])
+		box.wantAt(headOffice)
 	}
 	empty := newCentre(t) // as after the loss of its database
 	box.now.Add(quietMS)
@@ -123,7 +127,7 @@ func TestCentreAgreesWithBox(t *testing.T) {
 	if kept := box.rows(`SELECT 1 FROM outbox WHERE effect_type = 'centre' UNION ALL SELECT 1 FROM ledger WHERE effect_type = 'centre'`); len(kept) != 2 {
 		t.Errorf("the reports have left %d rows", len(kept))
 	}
-	if wrong := slices.Concat(box.rows(sqlText("doctor.sqlNoCountWrong")), centre.rows(sqlText("doctor.sqlNoBoxTotalWrong"))); len(wrong) > 0 {
+	if wrong := slices.Concat(box.rows(sqlText("doctor.sqlNoCountWrong")), headOffice.rows(sqlText("doctor.sqlNoBoxTotalWrong"))); len(wrong) > 0 {
 		t.Error(wrong)
 	}
 }
@@ -134,15 +138,15 @@ func TestDiscardedReportLosesNothing(t *testing.T) {
 	box.giveCentre()
 	box.sell(pesos("A", "C", "10.00"))
 	box.index()
-	_, err := box.db.Forward(t.Context())
+	_, err := box.db.Centre.Forward(t.Context())
 	box.check(err)
 	openKey := box.rows(`SELECT open_key FROM forwarding`)[0][0].(string)
-	update(t, box.db, func(tx *Tx) error {
-		if waiting, err := tx.WaitingTickets(); len(waiting) != 1 {
+	update(t, box.db, func(tx *outbox.Tx) error {
+		if waiting, err := views.In(tx).WaitingTickets(); len(waiting) != 1 {
 			t.Errorf("only the refund keeps a customer waiting, not %v (%v)", waiting, err)
 		}
-		ticket, _, _ := outbox.TicketByKey(tx.outboxTx, openKey)
-		_, err := tx.Act(ticket.ID, TicketAct{Do: ActDiscard, Who: "test", Reason: "a slip"})
+		ticket, _, _ := outbox.TicketByKey(tx, openKey)
+		_, err := shop.Operator(tx).Act(ticket.ID, operator.TicketAct{Do: outbox.ActDiscard, Who: "test", Reason: "a slip"})
 		return err
 	})
 	box.reportTo(centre)
@@ -151,7 +155,7 @@ func TestDiscardedReportLosesNothing(t *testing.T) {
 
 func TestCentreKeepsRefundsOfRestoredBox(t *testing.T) {
 	t.Parallel()
-	centre := newCentre(t)
+	headOffice := newCentre(t)
 	for i, step := range []struct {
 		restored, failedAt int64
 		outcome, returned  string
@@ -163,12 +167,12 @@ func TestCentreKeepsRefundsOfRestoredBox(t *testing.T) {
 		{3, 5, views.MoneyFailed, "4.00"}, // old news
 		{3, 9, views.MoneyFailed, "0.00"},
 	} {
-		o := ReportedOrder{OrderID: "A", Amount: "10.00", Currency: "MXN", State: OrderDelivered}
+		o := centre.ReportedOrder{OrderID: "A", Amount: "10.00", Currency: "MXN", State: views.OrderDelivered}
 		if step.outcome != "" {
-			o.Refunds = []ReportedRefund{{Key: "part", Amount: "4.00", Currency: "MXN", Outcome: step.outcome, FailedAt: step.failedAt}}
+			o.Refunds = []centre.ReportedRefund{{Key: "part", Amount: "4.00", Currency: "MXN", Outcome: step.outcome, FailedAt: step.failedAt}}
 		}
-		centre.record(norte, BoxReport{Key: "k", Number: int64(i + 1), Restored: step.restored, Orders: []ReportedOrder{o}})
-		if chain, _ := centre.chain(); chain.Totals[0].Returned.Amount != step.returned {
+		headOffice.record(norte, centre.BoxReport{Key: "k", Number: int64(i + 1), Restored: step.restored, Orders: []centre.ReportedOrder{o}})
+		if chain, _ := headOffice.chain(); chain.Totals[0].Returned.Amount != step.returned {
 			t.Errorf("after %+v: %+v", step, chain.Totals[0])
 		}
 	}
@@ -192,7 +196,7 @@ func TestCentreCountsOutsideRefundsAndCancellations(t *testing.T) {
 	}
 	box.wantAt(centre)
 	chain, _ := centre.chain()
-	if got := chain.Totals[0]; got.Net != "80.00" || got.Returned != (Tally{N: 2, Amount: "1500.00"}) || got.Cancelled != (Tally{N: 1, Amount: "8000.00"}) || len(centre.rows(sqlText("doctor.sqlNoBoxTotalWrong"))) > 0 {
+	if got := chain.Totals[0]; got.Net != "80.00" || got.Returned != (views.Tally{N: 2, Amount: "1500.00"}) || got.Cancelled != (views.Tally{N: 1, Amount: "8000.00"}) || len(centre.rows(sqlText("doctor.sqlNoBoxTotalWrong"))) > 0 {
 		t.Errorf("%+v, %v", got, centre.rows(sqlText("doctor.sqlNoBoxTotalWrong")))
 	}
 	box.vendorSays("B", gatewayRefund("re_1", "500", book.Failed))
@@ -203,14 +207,14 @@ func TestCentreCountsOutsideRefundsAndCancellations(t *testing.T) {
 // A restored box has lost two parts of 4.00, and then hears of one of them from its gateway.
 func TestCentreCountsALostRefundOnce(t *testing.T) {
 	t.Parallel()
-	centre := newCentre(t)
+	headOffice := newCentre(t)
 	for i, keys := range [][]string{{"part:1", "part:2"}, {}, {views.OutsideKey + "re_1"}, {views.OutsideKey + "re_1"}} {
-		o := ReportedOrder{OrderID: "A", Amount: "10.00", Currency: "MXN", State: OrderPartRefunded}
+		o := centre.ReportedOrder{OrderID: "A", Amount: "10.00", Currency: "MXN", State: views.OrderPartRefunded}
 		for _, key := range keys {
-			o.Refunds = append(o.Refunds, ReportedRefund{Key: key, Amount: "4.00", Currency: "MXN", Outcome: views.MoneyReturned, Outside: i > 0})
+			o.Refunds = append(o.Refunds, centre.ReportedRefund{Key: key, Amount: "4.00", Currency: "MXN", Outcome: views.MoneyReturned, Outside: i > 0})
 		}
-		centre.record(norte, BoxReport{Key: "k", Number: int64(i + 1), Restored: int64(min(i, 1)), Orders: []ReportedOrder{o}})
-		if chain, _ := centre.chain(); chain.Totals[0].Returned.Amount != "8.00" {
+		headOffice.record(norte, centre.BoxReport{Key: "k", Number: int64(i + 1), Restored: int64(min(i, 1)), Orders: []centre.ReportedOrder{o}})
+		if chain, _ := headOffice.chain(); chain.Totals[0].Returned.Amount != "8.00" {
 			t.Errorf("after %v: %+v", keys, chain.Totals[0])
 		}
 	}
@@ -219,14 +223,14 @@ func TestCentreCountsALostRefundOnce(t *testing.T) {
 // Before its restore a box took its own refund, whose answer was lost, for an outside one.
 func TestCentreCountsAnOutsideRefundThatWasOurs(t *testing.T) {
 	t.Parallel()
-	centre := newCentre(t)
+	headOffice := newCentre(t)
 	for i, key := range []string{views.OutsideKey + "77", "", "refund:A"} {
-		o := ReportedOrder{OrderID: "A", Amount: "10.00", Currency: "MXN", State: OrderRefunded}
+		o := centre.ReportedOrder{OrderID: "A", Amount: "10.00", Currency: "MXN", State: views.OrderRefunded}
 		if key != "" {
-			o.Refunds = []ReportedRefund{{Key: key, Amount: "10.00", Currency: "MXN", Outcome: views.MoneyReturned, Outside: i == 0}}
+			o.Refunds = []centre.ReportedRefund{{Key: key, Amount: "10.00", Currency: "MXN", Outcome: views.MoneyReturned, Outside: i == 0}}
 		}
-		centre.record(norte, BoxReport{Key: "k", Number: int64(i + 1), Restored: int64(min(i, 1)), Orders: []ReportedOrder{o}})
-		if chain, _ := centre.chain(); chain.Totals[0].Returned.Amount != "10.00" {
+		headOffice.record(norte, centre.BoxReport{Key: "k", Number: int64(i + 1), Restored: int64(min(i, 1)), Orders: []centre.ReportedOrder{o}})
+		if chain, _ := headOffice.chain(); chain.Totals[0].Returned.Amount != "10.00" {
 			t.Errorf("after %q: %+v", key, chain.Totals[0])
 		}
 	}
@@ -234,26 +238,29 @@ func TestCentreCountsAnOutsideRefundThatWasOurs(t *testing.T) {
 
 func TestTokenServesOneFile(t *testing.T) {
 	t.Parallel()
-	centre := newCentre(t)
-	centre.record(norte, BoxReport{Key: "a", Number: 1, Shop: "one"})
-	other := BoxReport{Key: "b", Number: 2, Shop: "two"}
+	headOffice := newCentre(t)
+	headOffice.record(norte, centre.BoxReport{Key: "a", Number: 1, Shop: "one"})
+	other := centre.BoxReport{Key: "b", Number: 2, Shop: "two"}
 	refused := func(want error) {
-		if err := centre.db.Update(t.Context(), func(tx *Tx) error { _, err := tx.RecordReport(norte, other); return err }); !errors.Is(err, want) {
+		if err := headOffice.db.Update(t.Context(), func(tx *outbox.Tx) error { _, err := centre.In(tx).RecordReport(norte, other); return err }); !errors.Is(err, want) {
 			t.Errorf("%v, want %v", err, want)
 		}
 	}
-	refused(ErrOtherFile)
-	update(t, centre.db, func(tx *Tx) error { _, err := tx.RevokeBox("norte", "test"); return err })
-	refused(ErrNoBox)
-	update(t, centre.db, func(tx *Tx) error { _, err := tx.AddBox("norte", [32]byte{3}, "test"); return err })
-	centre.record([32]byte{3}, other)
+	refused(centre.ErrOtherFile)
+	update(t, headOffice.db, func(tx *outbox.Tx) error { _, err := centre.In(tx).RevokeBox("norte", "test"); return err })
+	refused(centre.ErrNoBox)
+	update(t, headOffice.db, func(tx *outbox.Tx) error {
+		_, err := centre.In(tx).AddBox("norte", [32]byte{3}, "test")
+		return err
+	})
+	headOffice.record([32]byte{3}, other)
 }
 
 func TestBoxNameIsNoPrefixOfOwnOrders(t *testing.T) {
 	s := newTill(t)
 	s.sell(pesos("web:1", "C", "1.00"))
 	add := func(name string) error {
-		return s.db.Update(t.Context(), func(tx *Tx) error { _, err := tx.AddBox(name, [32]byte{}, "test"); return err })
+		return s.db.Update(t.Context(), func(tx *outbox.Tx) error { _, err := centre.In(tx).AddBox(name, [32]byte{}, "test"); return err })
 	}
 	wantError(t, add("web"), "another name")
 	noError(t, add("we"))

@@ -16,7 +16,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"comanda/store/pgtest"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
 )
 
 // The requests of the kernel (linux/fuse.h) that an empty directory must answer.
@@ -89,8 +90,8 @@ func childFUSE(args []string, _ *bufio.Scanner, out io.Writer) error {
 	}
 	go serveEmpty(fd)
 	for _, path := range []string{filepath.Join(dir, "comanda.db"), link} {
-		_, err := Open(context.Background(), path, Options{Readers: 1})
-		fmt.Fprintln(out, errors.Is(err, ErrRefused), err)
+		_, err := Open(context.Background(), path, db.Options{Readers: 1})
+		fmt.Fprintln(out, errors.Is(err, db.ErrRefused), err)
 	}
 	return unix.Unmount(dir, unix.MNT_DETACH)
 }

@@ -8,7 +8,7 @@ import (
 	"io"
 	"testing"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // childFUSE can only be played on Linux.

@@ -6,8 +6,13 @@ import (
 
 	"comanda/schema/book"
 	"comanda/schema/workflow"
-	"comanda/store/internal/outbox/outboxtest"
-	"comanda/store/internal/shop/shoptest"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/outbox/outboxtest"
+	"comanda/store/retain"
+	"comanda/store/runs"
+	"comanda/store/shop"
+	"comanda/store/shop/shoptest"
 )
 
 // orderFlow is a flow that a rule starts for an order.
@@ -16,46 +21,46 @@ type orderFlow struct {
 	order string
 }
 
-func acceptOrder(t *testing.T, order string, rules ...Rule) orderFlow {
+func acceptOrder(t *testing.T, order string, rules ...shop.Rule) orderFlow {
 	d := workflow.Definition{Name: "flow", Steps: []workflow.Step{
 		{Name: "pack", Effect: "pack", Undo: "unpack"},
 		{Name: "ship", Effect: "ship", After: []string{"pack"}, Payload: `{to: .input.street}`, When: `.input.street != "abroad"`},
 	}}
 	f := orderFlow{flow: newFlow(t, d), order: order}
-	update(t, f.db, func(tx *Tx) error {
-		if _, err := tx.SetRules(rules, "test"); err != nil {
+	update(t, f.db, func(tx *outbox.Tx) error {
+		if _, err := shop.In(tx).SetRules(rules, "test"); err != nil {
 			return err
 		}
-		_, err := tx.Record(shoptest.DecisionOf(shoptest.Pesos(order, "C", "5.00"), "A"))
+		_, err := shop.In(tx).Record(shoptest.DecisionOf(shoptest.Pesos(order, "C", "5.00"), "A"))
 		return err
 	})
 	f.moveTo("Tinoco")
 	return f
 }
 
-var onAccepted = Rule{On: "order.accepted", Ticket: "flow"}
+var onAccepted = shop.Rule{On: "order.accepted", Ticket: "flow"}
 
 func (f orderFlow) moveTo(street string) {
-	details := Details{Source: "shop", Sale: `{"line_items":[]}`, Buyer: `{"street":"` + street + `"}`}
-	update(f, f.db, func(tx *Tx) error { return tx.NoteDetails(f.order, details) })
+	details := shop.Details{Source: "shop", Sale: `{"line_items":[]}`, Buyer: `{"street":"` + street + `"}`}
+	update(f, f.db, func(tx *outbox.Tx) error { return shop.In(tx).NoteDetails(f.order, details) })
 }
 
 func (f orderFlow) shopSays(word book.Says) {
-	update(f, f.db, func(tx *Tx) error { return tx.Remark(f.order, book.Remark{Says: word}) })
+	update(f, f.db, func(tx *outbox.Tx) error { return shop.In(tx).Remark(f.order, book.Remark{Says: word}) })
 }
 
 // send takes an effect's next ticket through the order's gate to a service that echoes it, with a plan before and after.
-func (f orderFlow) send(effect string) Ticket {
+func (f orderFlow) send(effect string) outbox.Ticket {
 	f.planAll()
 	c := f.claim(effect, gate, 1)
 	ticket := c.Tickets[0]
-	why := view(f, f.db, func(tx *Tx) (Why, error) { return tx.AskGate(ticket) })
-	if why == (Why{}) {
-		ticket.Payload = view(f, f.db, func(tx *Tx) (Outgoing, error) { return tx.Outgoing(ticket.ID, effect) }).Payload
+	why := view(f, f.db, func(tx *outbox.Tx) (outbox.Why, error) { return shop.In(tx).AskGate(ticket) })
+	if why == (outbox.Why{}) {
+		ticket.Payload = view(f, f.db, func(tx *outbox.Tx) (outbox.Outgoing, error) { return tx.Outgoing(ticket.ID, effect) }).Payload
 		f.succeed(ticket)
 	} else {
-		update(f, f.db, func(tx *Tx) error {
-			_, err := tx.StopFor(c.Token, ticket, why)
+		update(f, f.db, func(tx *outbox.Tx) error {
+			_, err := shop.In(tx).StopFor(c.Token, ticket, why)
 			return err
 		})
 	}
@@ -73,7 +78,7 @@ func TestOrdersEndCancelsItsRun(t *testing.T) {
 }
 
 func TestRunOfAnOrderThatHasEnded(t *testing.T) {
-	f := acceptOrder(t, "H", onAccepted, Rule{On: "order.cancelled", Ticket: "flow"})
+	f := acceptOrder(t, "H", onAccepted, shop.Rule{On: "order.cancelled", Ticket: "flow"})
 	f.shopSays(book.Cancelled)
 	f.start()
 	f.planAll()
@@ -93,8 +98,8 @@ func TestStepsMeetTheGateOfTheirOrder(t *testing.T) {
 		f.shopSays(book.OnHold)
 		stopped := f.send("pack")
 		f.is("running pack:parked")
-		update(t, f.db, func(tx *Tx) error {
-			_, err := tx.Act(stopped.ID, TicketAct{Do: ActRetry, SendAgain: true, Who: "ana"})
+		update(t, f.db, func(tx *outbox.Tx) error {
+			_, err := shop.Operator(tx).Act(stopped.ID, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true, Who: "ana"})
 			return err
 		})
 		f.send("pack")
@@ -114,8 +119,8 @@ func TestStepsMeetTheGateOfTheirOrder(t *testing.T) {
 func TestRunKeepsItsBuyerApart(t *testing.T) {
 	f := acceptOrder(t, "H", onAccepted)
 	dropAddresses := func() {
-		update(t, f.db, func(tx *Tx) error {
-			_, err := tx.DropAddresses("shop", tx.Now()+1, 10)
+		update(t, f.db, func(tx *outbox.Tx) error {
+			_, err := retain.In(tx).DropAddresses("shop", tx.Now()+1, 10)
 			return err
 		})
 	}
@@ -126,8 +131,8 @@ func TestRunKeepsItsBuyerApart(t *testing.T) {
 		t.Errorf("the first step got %s", sent)
 	}
 	f.moveTo("Tinoco 2")
-	waiter := Waiter{Ticket: ticketWithKey(t, f.db, "comanda.step:flow%3Aorder.accepted%3AH:ship:0")}
-	if !view(t, f.db, func(tx *Tx) (Wait, error) { return tx.StepWait(waiter) }).Waits() {
+	waiter := shop.Waiter{Ticket: ticketWithKey(t, f.db, "comanda.step:flow%3Aorder.accepted%3AH:ship:0")}
+	if !view(t, f.db, func(tx *outbox.Tx) (shop.Wait, error) { return shop.In(tx).StepWait(waiter) }).Waits() {
 		t.Error("the step does not wait for its new payload")
 	}
 	sent = f.send("ship").Payload
@@ -136,13 +141,13 @@ func TestRunKeepsItsBuyerApart(t *testing.T) {
 	}
 	outboxtest.WantNumber(t, f.db, 0, `SELECT count(*) FROM outbox WHERE payload LIKE '%Tinoco%'`)
 
-	story := view(t, f.db, func(tx *Tx) (RunStory, error) { return tx.RunStory(f.id) })
+	story := view(t, f.db, func(tx *outbox.Tx) (runs.RunStory, error) { return runs.In(tx).RunStory(f.id) })
 	if story.Steps[1].Result != `{"to":"…"}` {
 		t.Errorf("pages show the result %s", story.Steps[1].Result)
 	}
 	ship := story.Steps[1].Ref
-	paged := view(t, f.db, func(tx *Tx) (string, error) {
-		page, err := tx.StepResults(story, ship, 1)
+	paged := view(t, f.db, func(tx *outbox.Tx) (string, error) {
+		page, err := runs.In(tx).StepResults(story, ship, 1)
 		return page[ship], err
 	})
 	if paged != `{"to":"…"}` {
@@ -156,7 +161,7 @@ func TestRunKeepsItsBuyerApart(t *testing.T) {
 }
 
 func TestStepDoesNotFollowTheNewsThatShouldStopIt(t *testing.T) {
-	f := acceptOrder(t, "H", onAccepted, Rule{On: "order.changed", Ticket: "flow"}, Rule{On: "order.cancelled", Ticket: "flow"})
+	f := acceptOrder(t, "H", onAccepted, shop.Rule{On: "order.changed", Ticket: "flow"}, shop.Rule{On: "order.cancelled", Ticket: "flow"})
 	f.start()
 	f.shopSays(book.OnHold)
 	stopped := f.send("pack")
@@ -167,7 +172,7 @@ func TestStepDoesNotFollowTheNewsThatShouldStopIt(t *testing.T) {
 		f.is(want)
 	}
 	f.shopSays(book.Cancelled)
-	why := view(t, f.db, func(tx *Tx) (Why, error) { return tx.AskGate(stopped) })
+	why := view(t, f.db, func(tx *outbox.Tx) (outbox.Why, error) { return shop.In(tx).AskGate(stopped) })
 	if !strings.HasPrefix(why.Detail, "this order was cancelled") {
 		t.Errorf("after the cancellation the gate says %q", why.Detail)
 	}
@@ -181,8 +186,8 @@ func TestStepThatNoLongerFitsTheBuyerAsksOnce(t *testing.T) {
 	f.planAll()
 	f.is("running pack:done ship:parked")
 	ship := number(t, f.db, `SELECT id FROM outbox WHERE effect_type = 'ship'`)
-	update(t, f.db, func(tx *Tx) error {
-		_, err := tx.Act(ship, TicketAct{Do: ActRetry, SendAgain: true, Who: "ana"})
+	update(t, f.db, func(tx *outbox.Tx) error {
+		_, err := shop.Operator(tx).Act(ship, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true, Who: "ana"})
 		return err
 	})
 	f.send("ship")
@@ -195,7 +200,9 @@ func TestChildFollowsTheOrderOfItsParent(t *testing.T) {
 	line := packLine
 	line.Again = ".input"
 	f.compiled, _ = workflow.Compile(parent)
-	update(t, f.db, func(tx *Tx) error { return tx.SetWorkflows([]workflow.Definition{parent, line}, "test") })
+	update(t, f.db, func(tx *outbox.Tx) error {
+		return runs.In(tx).SetWorkflows([]workflow.Definition{parent, line}, "test")
+	})
 	f.start()
 	tree := family{f.flow}
 	tree.settle()
@@ -223,7 +230,7 @@ func TestChainOfAnOrderGetsItsCorrectedAddress(t *testing.T) {
 	f := acceptOrder(t, "H", onAccepted)
 	d := workflow.Definition{Name: "flow", Again: ".input", Steps: []workflow.Step{{Name: "pack", Effect: "pack", Payload: ".input.street"}}}
 	f.compiled, _ = workflow.Compile(d)
-	update(t, f.db, func(tx *Tx) error { return tx.SetWorkflows([]workflow.Definition{d}, "test") })
+	update(t, f.db, func(tx *outbox.Tx) error { return runs.In(tx).SetWorkflows([]workflow.Definition{d}, "test") })
 	f.start()
 	f.send("pack")
 	f.moveTo("Tinoco 2")

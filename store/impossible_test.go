@@ -6,9 +6,13 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/internal/doctor"
-	"comanda/store/internal/outbox"
-	"comanda/store/pgtest"
+	"comanda/store/doctor"
+
+	"comanda/store/lab/pgtest"
+	"comanda/store/outbox"
+
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 const wholeLease = `status = 'processing', claim_token = 't', lease_holder = 'h', lease_ms = 1, `
@@ -47,19 +51,19 @@ func TestImpossibleTicket(t *testing.T) {
 		mustExec(t, client, fmt.Sprintf(`PRAGMA ignore_check_constraints = ON; UPDATE outbox SET %s WHERE id = %d`, row[1], ids[i]))
 	}
 	doctorTells := func() {
-		if c := doctor.CheckImpossible(t.Context(), db.doctorDB)[0]; c.Level != LevelWarning || !strings.HasPrefix(c.Answer, fmt.Sprint(len(impossibleRows), " rows")) {
+		if c := doctor.CheckImpossible(t.Context(), db.Doctor)[0]; c.Level != doctor.LevelWarning || !strings.HasPrefix(c.Answer, fmt.Sprint(len(impossibleRows), " rows")) {
 			t.Errorf("the doctor says %+v", c)
 		}
 	}
 	doctorTells()
-	if _, err := db.Stats(t.Context()); err != nil {
+	if _, err := db.Views.Stats(t.Context()); err != nil {
 		t.Error(err)
 	}
-	if v, err := db.Verify(t.Context()); err != nil || v.Damage != "" {
+	if v, err := db.Backups.Verify(t.Context()); err != nil || v.Damage != "" {
 		t.Errorf("taken for damage: %+v, %v", v, err)
 	}
 	wantIDs(t, "the claim", startAndClaim(t, db).Tickets, ids[len(impossibleRows)])
-	check := RailCheck{DB: db}
+	check := outbox.RailCheck{DB: db.DB}
 	wantWrongIndexes(t, &check)
 	for _, some := range []bool{true, false} {
 		if parked, err := check.ParkImpossible(t.Context()); err != nil || len(parked) > 0 != some {
@@ -85,12 +89,12 @@ func TestImpossibleTicket(t *testing.T) {
 func TestImpossibleRowsOfOtherTables(t *testing.T) {
 	pgtest.FileOnly(t, "checks that a client switches off")
 	db := openNew(t)
-	put(t, db, TicketIssueRefund, 1)
+	put(t, db, outbox.TicketIssueRefund, 1)
 	mustExec(t, raw(t, db.Path()), `PRAGMA ignore_check_constraints = ON;
 		INSERT INTO targets (name, mode, paused) VALUES ('refund', 'reak', NULL), ('inventory', 'lab', 'operator');
 		INSERT INTO orders (order_id, event_id, customer_id, amount, currency, category, priority, credit_ok, decision, decided_at)
 		VALUES ('O', 'E', 'C', '1', 'MXN', '', '', 2, 'refund', 1)`)
-	wantIDs(t, "simulated", claim(t, db, ClaimRequest{TargetOf: targetOf}).Tickets)
-	update(t, db, func(tx *Tx) error { _, err := tx.Conditions(); return err })
-	update(t, db, func(tx *Tx) error { _, err := tx.Orders(0, 9); return err })
+	wantIDs(t, "simulated", claim(t, db, outbox.ClaimRequest{TargetOf: targetOf}).Tickets)
+	update(t, db, func(tx *outbox.Tx) error { _, err := views.In(tx).Conditions(); return err })
+	update(t, db, func(tx *outbox.Tx) error { _, err := shop.In(tx).Orders(0, 9); return err })
 }

@@ -10,8 +10,10 @@ import (
 	"syscall"
 	"testing"
 
-	"comanda/store/internal/outbox"
-	"comanda/store/internal/views"
+	"comanda/store/outbox"
+
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // spent returns this process's processor time in µs, the bytes that it has written, and the size of the file.
@@ -22,7 +24,7 @@ func (s *testShop) spent() [3]float64 {
 	_, after, _ := strings.Cut(string(io), "wchar:")
 	var written float64
 	_, _ = fmt.Sscan(after, &written)
-	size, err := outbox.ReadNumber(s.Context(), s.db.outboxDB, views.SQLSize)
+	size, err := outbox.ReadNumber(s.Context(), s.db.DB, views.SQLSize)
 	s.check(err)
 	return [3]float64{float64(usage.Utime.Nano()+usage.Stime.Nano()) / 1000, written, float64(size)}
 }
@@ -47,15 +49,18 @@ func BenchmarkIndexCost(b *testing.B) {
 		measure("order", func() {
 			for first := turn * orders; first < (turn+1)*orders; first += group {
 				s.now.Add(group * 30_000)
-				update(b, s.db, func(tx *Tx) (err error) {
+				update(b, s.db, func(tx *outbox.Tx) (err error) {
 					for i := first; i < first+group && err == nil; i++ {
 						o := pesos(fmt.Sprint("ORD-", i), fmt.Sprint("CUS-", i*7919%5000), fmt.Sprint(20+i*31%3000, ".50"))
-						_, err = tx.Record(decisionOf(o, fmt.Sprint("CF-", i%20), fmt.Sprint("TE-", i%7), "MOL-01"))
+						_, err = shop.In(tx).Record(decisionOf(o, fmt.Sprint("CF-", i%20), fmt.Sprint("TE-", i%7), "MOL-01"))
 					}
 					return err
 				})
-				c := claim(b, s.db, ClaimRequest{})
-				update(b, s.db, func(tx *Tx) error { _, err := tx.SettleLocal(c.Token, c.Tickets, LedgerInventory); return err })
+				c := claim(b, s.db, outbox.ClaimRequest{})
+				update(b, s.db, func(tx *outbox.Tx) error {
+					_, err := tx.SettleLocal(c.Token, c.Tickets, outbox.LedgerInventory)
+					return err
+				})
 			}
 		})
 		measure("index", s.index)

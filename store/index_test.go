@@ -13,9 +13,15 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"comanda/store/internal/shop"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/retain"
+	"comanda/store/shop"
+
+	"comanda/store/views"
 )
 
 // testShop is a file with a clock of its own.
@@ -30,13 +36,13 @@ const tillOpens = 2_000_000 * shop.QuarterMS
 func newTill(t testing.TB) *testShop {
 	s := &testShop{TB: t}
 	s.now.Store(tillOpens)
-	s.db = open(t, migratedPath(t), Options{Synchronous: "OFF", Now: func() time.Time { return time.UnixMilli(s.now.Load()) }})
+	s.db = open(t, migratedPath(t), db.Options{Synchronous: "OFF", Now: func() time.Time { return time.UnixMilli(s.now.Load()) }})
 	return s
 }
 
 // sell decides an order: with SKUs to be delivered, without to be refunded.
-func (s *testShop) sell(o Order, skus ...string) {
-	update(s, s.db, func(tx *Tx) error { _, err := tx.Record(decisionOf(o, skus...)); return err })
+func (s *testShop) sell(o shop.Order, skus ...string) {
+	update(s, s.db, func(tx *outbox.Tx) error { _, err := shop.In(tx).Record(decisionOf(o, skus...)); return err })
 }
 
 func (s *testShop) check(err error) {
@@ -46,15 +52,15 @@ func (s *testShop) check(err error) {
 	}
 }
 
-func (s *testShop) index() { s.check(s.db.Index(s.Context(), 1, nil)) }
+func (s *testShop) index() { s.check(s.db.Views.Index(s.Context(), 1, nil)) }
 
-func (s *testShop) list(f OrderFilter) (l OrderList) {
-	s.check(s.db.View(s.Context(), func(tx *Tx) (err error) { l, err = tx.ListOrders(f); return err }))
+func (s *testShop) list(f views.OrderFilter) (l views.OrderList) {
+	s.check(s.db.View(s.Context(), func(tx *outbox.Tx) (err error) { l, err = views.In(tx).ListOrders(f); return err }))
 	return l
 }
 
-func (s *testShop) totals(from, to int64) (all Totals) {
-	s.check(s.db.View(s.Context(), func(tx *Tx) (err error) { all, err = tx.Totals(from, to); return err }))
+func (s *testShop) totals(from, to int64) (all views.Totals) {
+	s.check(s.db.View(s.Context(), func(tx *outbox.Tx) (err error) { all, err = views.In(tx).Totals(from, to); return err }))
 	return all
 }
 
@@ -64,30 +70,30 @@ func (s *testShop) rows(text string) [][]any {
 	return a.Rows
 }
 
-func orderIDs(rows []OrderRow) (ids []string) {
+func orderIDs(rows []views.OrderRow) (ids []string) {
 	for _, row := range rows {
 		ids = append(ids, row.OrderID)
 	}
 	return ids
 }
 
-func sealFinished(s Story) ([]byte, string) {
-	if slices.ContainsFunc(s.Tickets, func(t Ticket) bool {
-		return t.Status != "done" && (t.Status != "dead" || t.EffectType != TicketInventorySync)
+func sealFinished(s views.Story) ([]byte, string) {
+	if slices.ContainsFunc(s.Tickets, func(t outbox.Ticket) bool {
+		return t.Status != "done" && (t.Status != "dead" || t.EffectType != outbox.TicketInventorySync)
 	}) {
 		return nil, "open"
 	}
 	return make([]byte, 32), ""
 }
 
-var ledgerTypeOf = map[string]string{TicketIssueRefund: LedgerRefund, TicketPartRefund: LedgerPartRefund, TicketInventorySync: LedgerInventory, TicketInventoryRelease: LedgerRelease}
+var ledgerTypeOf = map[string]string{outbox.TicketIssueRefund: outbox.LedgerRefund, outbox.TicketPartRefund: outbox.LedgerPartRefund, outbox.TicketInventorySync: outbox.LedgerInventory, outbox.TicketInventoryRelease: outbox.LedgerRelease}
 
 // happen does one random thing to the shop.
 func (s *testShop) happen(r *rand.Rand, step int) {
-	pick := func(query string, do func(tx *Tx, row []any) error) {
+	pick := func(query string, do func(tx *outbox.Tx, row []any) error) {
 		if rows := s.rows(query); len(rows) > 0 {
 			row := rows[r.IntN(len(rows))]
-			if err := s.db.Update(s.Context(), func(tx *Tx) error { return do(tx, row) }); !errors.As(err, new(*PartRefusal)) && !errors.As(err, new(*Conflict)) {
+			if err := s.db.Update(s.Context(), func(tx *outbox.Tx) error { return do(tx, row) }); !errors.As(err, new(*shop.PartRefusal)) && !errors.As(err, new(*outbox.Conflict)) {
 				s.check(err)
 			}
 		}
@@ -100,39 +106,42 @@ func (s *testShop) happen(r *rand.Rand, step int) {
 	case n < 9:
 		s.carry(r)
 	case n < 11:
-		pick(`SELECT order_id FROM orders WHERE credit_ok = 1`, func(tx *Tx, row []any) error {
-			_, err := tx.GiveBack(NewPart{OrderID: row[0].(string), ID: fmt.Sprint(step), Amount: "7.25", Who: "test"})
+		pick(`SELECT order_id FROM orders WHERE credit_ok = 1`, func(tx *outbox.Tx, row []any) error {
+			_, err := shop.In(tx).GiveBack(shop.NewPart{OrderID: row[0].(string), ID: fmt.Sprint(step), Amount: "7.25", Who: "test"})
 			return err
 		})
 	case n < 14:
-		act := TicketAct{Do: []string{ActRetry, ActDiscard, ActResolve, ActFail}[r.IntN(4)], SendAgain: true, Who: "test"}
-		which := map[bool]string{true: `status = 'done'`, false: `status IN ('pending', 'dead', 'review')`}[act.Do == ActFail]
-		pick(`SELECT id FROM outbox WHERE effect_type LIKE '%refund' AND `+which, func(tx *Tx, row []any) error { _, err := tx.Act(row[0].(int64), act); return err })
+		act := operator.TicketAct{Do: []string{outbox.ActRetry, outbox.ActDiscard, outbox.ActResolve, outbox.ActFail}[r.IntN(4)], SendAgain: true, Who: "test"}
+		which := map[bool]string{true: `status = 'done'`, false: `status IN ('pending', 'dead', 'review')`}[act.Do == outbox.ActFail]
+		pick(`SELECT id FROM outbox WHERE effect_type LIKE '%refund' AND `+which, func(tx *outbox.Tx, row []any) error {
+			_, err := shop.Operator(tx).Act(row[0].(int64), act)
+			return err
+		})
 	case n < 15: // a success after the ticket was given up
-		pick(`SELECT id FROM outbox WHERE effect_type = 'issue_refund' AND status IN ('dead', 'discarded')`, func(tx *Tx, row []any) error {
-			_, err := tx.Remember(row[0].(int64), LedgerRefund, "remote")
+		pick(`SELECT id FROM outbox WHERE effect_type = 'issue_refund' AND status IN ('dead', 'discarded')`, func(tx *outbox.Tx, row []any) error {
+			_, err := tx.Remember(row[0].(int64), outbox.LedgerRefund, "remote")
 			return err
 		})
 	case n < 16 && step%3 == 0:
-		_, err := s.db.Prune(s.Context(), Pruning{Seal: sealFinished, TrustClock: true})
+		_, err := s.db.Retention.Prune(s.Context(), retain.Pruning{Seal: sealFinished, TrustClock: true})
 		s.check(err)
 	case n < 17 && step%3 == 0:
-		update(s, s.db, (*Tx).DropIndex)
+		update(s, s.db, func(tx *outbox.Tx) error { return views.In(tx).DropIndex() })
 	default:
 		s.index()
 	}
 }
 
 func (s *testShop) carry(r *rand.Rand) {
-	c := claim(s, s.db, ClaimRequest{Limit: 2})
+	c := claim(s, s.db, outbox.ClaimRequest{Limit: 2})
 	for _, t := range c.Tickets {
 		n := r.IntN(6)
-		update(s, s.db, func(tx *Tx) (err error) {
+		update(s, s.db, func(tx *outbox.Tx) (err error) {
 			switch n {
 			case 0, 1:
-				_, err = tx.BuryLine(c.Token, t.ID, "no")
+				_, err = shop.In(tx).BuryLine(c.Token, t.ID, "no")
 			case 2:
-				_, err = tx.SettleLocal(c.Token, []Ticket{t}, ledgerTypeOf[t.EffectType])
+				_, err = tx.SettleLocal(c.Token, []outbox.Ticket{t}, ledgerTypeOf[t.EffectType])
 			default:
 				_, err = tx.Remember(t.ID, ledgerTypeOf[t.EffectType], "remote")
 			}
@@ -173,22 +182,22 @@ func TestIndexAgreesWithRecount(t *testing.T) {
 	}
 }
 
-func recount(money map[any][]any, span [2]int64) map[string]Tally {
-	all, cents := map[string]Tally{}, map[string]int64{}
+func recount(money map[any][]any, span [2]int64) map[string]views.Tally {
+	all, cents := map[string]views.Tally{}, map[string]int64{}
 	for _, row := range money {
 		if key, at := fmt.Sprint(row[1], row[2]), row[3].(int64); row[2] != "" && span[0] <= at && at < span[1] {
 			cents[key] += row[4].(int64)
-			all[key] = Tally{N: all[key].N + 1, Amount: fmt.Sprintf("%d.%02d", cents[key]/100, cents[key]%100)}
+			all[key] = views.Tally{N: all[key].N + 1, Amount: fmt.Sprintf("%d.%02d", cents[key]/100, cents[key]%100)}
 		}
 	}
 	return all
 }
 
-func flatTotals(totals Totals) map[string]Tally {
-	all := map[string]Tally{}
+func flatTotals(totals views.Totals) map[string]views.Tally {
+	all := map[string]views.Tally{}
 	for _, t := range totals.BySource {
-		for kind, tally := range map[string]Tally{"sold": t.Sold, "returned": t.Returned, "waiting": t.Waiting, "failed": t.Failed} {
-			if tally != (Tally{N: 0, Amount: "0.00"}) {
+		for kind, tally := range map[string]views.Tally{"sold": t.Sold, "returned": t.Returned, "waiting": t.Waiting, "failed": t.Failed} {
+			if tally != (views.Tally{N: 0, Amount: "0.00"}) {
 				all[t.Source+t.Currency+kind] = tally
 			}
 		}
@@ -198,10 +207,10 @@ func flatTotals(totals Totals) map[string]Tally {
 
 // wantStatesListed compares the filters with the list of all orders, which uses no index.
 func (s *testShop) wantStatesListed() {
-	all, counts := s.list(OrderFilter{Limit: 1000}).Rows, s.totals(0, 2*tillOpens).States
-	for _, state := range OrderStates {
-		want := orderIDs(slices.DeleteFunc(slices.Clone(all), func(o OrderRow) bool { return o.State != state }))
-		if got := orderIDs(s.list(OrderFilter{State: state, Limit: 1000}).Rows); !slices.Equal(got, want) || counts[state] != int64(len(want)) {
+	all, counts := s.list(views.OrderFilter{Limit: 1000}).Rows, s.totals(0, 2*tillOpens).States
+	for _, state := range views.OrderStates {
+		want := orderIDs(slices.DeleteFunc(slices.Clone(all), func(o views.OrderRow) bool { return o.State != state }))
+		if got := orderIDs(s.list(views.OrderFilter{State: state, Limit: 1000}).Rows); !slices.Equal(got, want) || counts[state] != int64(len(want)) {
 			s.Fatalf("%s: listed %v and counted %d, want %v", state, got, counts[state], want)
 		}
 	}
@@ -212,7 +221,7 @@ func TestTotalsOfUnpaidOrders(t *testing.T) {
 	s := newTill(t)
 	want := func(state, sold, net string) {
 		t.Helper()
-		got, row := s.totals(0, 2*tillOpens).ByCurrency[0], s.list(OrderFilter{}).Rows[0]
+		got, row := s.totals(0, 2*tillOpens).ByCurrency[0], s.list(views.OrderFilter{}).Rows[0]
 		s.index()
 		if got.Sold.Amount != sold || got.Net != net || row.State != state {
 			t.Errorf("%s with %+v, want %s, %s sold and %s net", row.State, got, state, sold, net)
@@ -221,20 +230,26 @@ func TestTotalsOfUnpaidOrders(t *testing.T) {
 	o := pesos("1", "C", "100.00")
 	o.Unpaid = true
 	s.sell(o)
-	want(OrderDeclined, "0.00", "0.00")
+	want(views.OrderDeclined, "0.00", "0.00")
 	o.OrderID = "2"
 	s.sell(o, "A")
-	want(OrderWaitsWarehouse, "100.00", "100.00")
+	want(views.OrderWaitsWarehouse, "100.00", "100.00")
 	for _, id := range []string{"a", "b"} {
-		update(t, s.db, func(tx *Tx) error { _, err := tx.GiveBack(NewPart{OrderID: "2", ID: id, Amount: "10.00"}); return err })
+		update(t, s.db, func(tx *outbox.Tx) error {
+			_, err := shop.In(tx).GiveBack(shop.NewPart{OrderID: "2", ID: id, Amount: "10.00"})
+			return err
+		})
 	}
-	want(OrderWaitsWarehouse, "100.00", "80.00")
-	update(t, s.db, func(tx *Tx) error { _, err := tx.UndoPart("2", "b", "test"); return err })
-	want(OrderWaitsWarehouse, "100.00", "90.00")
-	c := claim(t, s.db, ClaimRequest{})
-	update(t, s.db, func(tx *Tx) error { _, err := tx.BuryLine(c.Token, c.Tickets[0].ID, "no"); return err })
-	want(OrderTakenBack, "100.00", "0.00")
-	for _, f := range []OrderFilter{{}, {Customer: "C"}, {State: OrderDeclined}} {
+	want(views.OrderWaitsWarehouse, "100.00", "80.00")
+	update(t, s.db, func(tx *outbox.Tx) error { _, err := shop.In(tx).UndoPart("2", "b", "test"); return err })
+	want(views.OrderWaitsWarehouse, "100.00", "90.00")
+	c := claim(t, s.db, outbox.ClaimRequest{})
+	update(t, s.db, func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).BuryLine(c.Token, c.Tickets[0].ID, "no")
+		return err
+	})
+	want(views.OrderTakenBack, "100.00", "0.00")
+	for _, f := range []views.OrderFilter{{}, {Customer: "C"}, {State: views.OrderDeclined}} {
 		if got := s.list(f).Totals[0].Sold; got.Amount != "100.00" {
 			t.Errorf("%+v: %v", f, got)
 		}
@@ -273,17 +288,17 @@ func TestNoticeMakesAnOrderNeedYou(t *testing.T) {
 	t.Parallel()
 	s := newTill(t)
 	s.sell(pesos("web/1", "C", "5.00"), "A")
-	update(t, s.db, func(tx *Tx) error {
-		return tx.PutSale(Sale{OrderID: "web/1", Source: "web", State: SaleDecided, Sale: JSON(`{}`)})
+	update(t, s.db, func(tx *outbox.Tx) error {
+		return shop.In(tx).PutSale(shop.Sale{OrderID: "web/1", Source: "web", State: shop.SaleDecided, Sale: shop.JSON(`{}`)})
 	})
 	for _, notice := range []string{"cancelled", ""} {
 		s.index()
-		update(t, s.db, func(tx *Tx) error {
-			row, _, err := tx.Sale("web/1")
+		update(t, s.db, func(tx *outbox.Tx) error {
+			row, _, err := shop.In(tx).Sale("web/1")
 			row.Notice = notice
-			return errors.Join(err, tx.PutSale(row))
+			return errors.Join(err, shop.In(tx).PutSale(row))
 		})
-		if got := s.list(OrderFilter{State: OrderNeedsYou}).Rows; (len(got) == 1) != (notice != "") {
+		if got := s.list(views.OrderFilter{State: views.OrderNeedsYou}).Rows; (len(got) == 1) != (notice != "") {
 			t.Errorf("with the notice %q, %d orders need you", notice, len(got))
 		}
 	}
@@ -296,11 +311,11 @@ func TestTicketsOfSeveralOrdersMakeThemStale(t *testing.T) {
 		s.sell(pesos(id, "C", "5.00"), "A")
 	}
 	s.index()
-	var tickets []NewTicket
+	var tickets []outbox.NewTicket
 	for i, id := range []string{"web/1", "no order", "web/3", "web/1"} {
-		tickets = append(tickets, NewTicket{OrderID: id, EffectType: "hook", Payload: "{}", Key: fmt.Sprint("hook:", i)})
+		tickets = append(tickets, outbox.NewTicket{OrderID: id, EffectType: "hook", Payload: "{}", Key: fmt.Sprint("hook:", i)})
 	}
-	update(t, s.db, func(tx *Tx) error { _, err := tx.InsertTickets(tickets...); return err })
+	update(t, s.db, func(tx *outbox.Tx) error { _, err := tx.InsertTickets(tickets...); return err })
 	const countStale = `SELECT count(*) FROM index_open WHERE ticket_id = 0`
 	wantNumber(t, s.db, 2, countStale)
 	wantNumber(t, s.db, 0, countStale+` AND number = (SELECT rowid FROM orders WHERE order_id = 'web/2')`)

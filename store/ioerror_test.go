@@ -16,10 +16,13 @@ import (
 
 	"modernc.org/sqlite"
 
-	"comanda/store/crashdisk"
-	"comanda/store/internal/engine"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+
+	"comanda/store/lab/crashdisk"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 // ailment is one way in which a disk fails: operations of one kind, the nth of them or all from the nth on.
@@ -136,7 +139,7 @@ func (l *lab) takeTogether(ids ...string) map[string]error {
 	var all sync.WaitGroup
 	all.Go(func() {
 		once := sync.OnceFunc(func() { close(begun) })
-		_ = l.db.Update(l.t.Context(), func(*Tx) error { once(); <-gate; return nil })
+		_ = l.db.Update(l.t.Context(), func(*outbox.Tx) error { once(); <-gate; return nil })
 		once() // it could not even begin
 	})
 	<-begun
@@ -166,15 +169,15 @@ func (l *lab) answered(lock *sync.Mutex, answers map[string]error, id string) bo
 }
 
 func (l *lab) tryCheckpoint() error {
-	db, err := sql.Open(engine.DriverName, engine.FileURI(l.path, url.Values{"vfs": {l.disk.VFS()}, "_busy_timeout": {"5000"}}))
+	database, err := sql.Open(db.DriverName, db.FileURI(l.path, url.Values{"vfs": {l.disk.VFS()}, "_busy_timeout": {"5000"}}))
 	if err != nil {
 		return err
 	}
-	_, err = db.Exec(`PRAGMA wal_checkpoint(TRUNCATE)`)
+	_, err = database.Exec(`PRAGMA wal_checkpoint(TRUNCATE)`)
 	if e, ok := errors.AsType[*sqlite.Error](err); ok && e.Code() == crashdisk.Full {
-		err = ErrFull // a plain client has only the code
+		err = db.ErrFull // a plain client has only the code
 	}
-	return errors.Join(err, db.Close())
+	return errors.Join(err, database.Close())
 }
 
 // triesAfter is how many times a sender has to ask at most once the disk is well again.
@@ -211,7 +214,7 @@ func (l *lab) convalesce(owed []string) (complaints []string) {
 	if err := l.db.LastCommit(); err != nil {
 		say("not recovered: LastCommit: %v", err)
 	}
-	if err := l.db.View(l.t.Context(), func(tx *Tx) error { _, err := tx.Counts(); return err }); err != nil {
+	if err := l.db.View(l.t.Context(), func(tx *outbox.Tx) error { _, err := views.In(tx).Counts(); return err }); err != nil {
 		say("not recovered: a reader: %v", err)
 	}
 	if err := l.db.Close(); err != nil {
@@ -270,7 +273,7 @@ func (l *lab) stillPromises(a ailment, struck bool) string {
 
 // isSaid tells whether an error names the disk's fault in a way that callers can tell from a defect.
 func isSaid(err error) bool {
-	return errors.Is(err, ErrFull) || errors.Is(err, ErrUnknownOutcome) || errors.Is(err, ErrRefused) || IsDiskFault(err)
+	return errors.Is(err, db.ErrFull) || errors.Is(err, db.ErrUnknownOutcome) || errors.Is(err, db.ErrRefused) || db.IsDiskFault(err)
 }
 
 // Every operation of a day on the disk fails, one after the other: once, and from there on for good. Nothing
@@ -279,7 +282,7 @@ func isSaid(err error) bool {
 func TestEveryOperationFails(t *testing.T) {
 	pgtest.FileOnly(t, "a simulated disk")
 	testrun.Long(t, "an exhaustive test")
-	l := &lab{t: t, disk: newDisk(t), opt: Options{Readers: 1, BusyTimeout: time.Second}}
+	l := &lab{t: t, disk: newDisk(t), opt: db.Options{Readers: 1, BusyTimeout: time.Second}}
 	l.opt.VFS, l.opt.OpenWAL = l.disk.VFS(), l.openWAL
 	all := l.everyAilment()
 	const seed, sample = 1, 30
@@ -392,7 +395,7 @@ func (l *lab) syncsAfterAFault() {
 		for range 1 + triesAfter {
 			if _, err := l.take(id); err == nil {
 				return
-			} else if !errors.Is(err, ErrUnknownOutcome) {
+			} else if !errors.Is(err, db.ErrUnknownOutcome) {
 				l.t.Errorf("order %s: %v", id, err)
 			}
 		}
@@ -417,14 +420,14 @@ func TestFailedSyncThenKillThenPowerLoss(t *testing.T) {
 		l.order("A")
 		fault, struck := nthSync(1, "-wal")
 		l.disk.Break(fault)
-		if _, err := l.take("UNKNOWN"); !errors.Is(err, ErrUnknownOutcome) || !*struck {
+		if _, err := l.take("UNKNOWN"); !errors.Is(err, db.ErrUnknownOutcome) || !*struck {
 			t.Fatalf("its COMMIT failed: %v", err)
 		}
 		l.disk.Break(nil)
 		l.trusting = trusting
 		killed := l.disk.At()
 		l.restartAt(killed)
-		update(t, l.db, (*Tx).Touch)
+		update(t, l.db, (*outbox.Tx).Touch)
 		if status, err := l.take("UNKNOWN"); err != nil || status != "duplicate" {
 			t.Errorf("asked again after the restart: %s, %v; want duplicate: this test needs the row to be there", status, err)
 		}
@@ -453,11 +456,11 @@ func TestFailedCommitIsUnknownToTheWholeGroup(t *testing.T) {
 	l.disk.Break(fault)
 	ids := []string{"B0", "B1", "B2"}
 	for id, err := range l.takeTogether(ids...) {
-		if !errors.Is(err, ErrUnknownOutcome) || !*struck {
+		if !errors.Is(err, db.ErrUnknownOutcome) || !*struck {
 			t.Errorf("order %s of a group whose COMMIT failed: %v, want ErrUnknownOutcome", id, err)
 		}
 	}
-	if err := l.db.LastCommit(); !errors.Is(err, ErrUnknownOutcome) {
+	if err := l.db.LastCommit(); !errors.Is(err, db.ErrUnknownOutcome) {
 		t.Errorf("LastCommit: %v, want ErrUnknownOutcome", err)
 	}
 	for _, want := range []string{"accepted", "duplicate"} {
@@ -483,7 +486,7 @@ func TestFailedCommitIsUnknownToTheWholeGroup(t *testing.T) {
 func TestFullDiskWhileMigrating(t *testing.T) {
 	pgtest.FileOnly(t, "a simulated disk")
 	testrun.Long(t, "an exhaustive test")
-	l := &lab{t: t, disk: newDisk(t), opt: Options{Readers: 1}}
+	l := &lab{t: t, disk: newDisk(t), opt: db.Options{Readers: 1}}
 	l.opt.VFS, l.opt.OpenWAL = l.disk.VFS(), l.openWAL
 	writes, synced := 0, 0
 	var chosen []int
@@ -520,23 +523,23 @@ func TestFullDiskWhileMigrating(t *testing.T) {
 		older()
 		fault, _ := ailment{kind: crashdisk.Write, verdict: crashdisk.Verdict{Code: crashdisk.Full, Short: nth%2 == 0}, nth: nth, forGood: true}.fault()
 		l.disk.Break(fault)
-		db, err := Open(t.Context(), l.path, l.opt)
+		database, err := Open(t.Context(), l.path, l.opt)
 		if err == nil { // the last writes are of Close
-			err = db.Close()
-		} else if !errors.Is(err, ErrFull) {
+			err = database.Close()
+		} else if !errors.Is(err, db.ErrFull) {
 			t.Errorf("write %d of %d: %v, want ErrFull", nth, writes, err)
 		}
 		if err != nil {
 			tried++
 		}
 		l.disk.Break(nil)
-		db = open(t, l.path, Options{})
-		wantNumber(t, db, int64(len(steps(t))), `SELECT count(*) FROM schema_steps`)
-		wantNumber(t, db, 1, `SELECT count(*) FROM ledger`)
-		if a, err := db.Query(t.Context(), `PRAGMA integrity_check`); err != nil || cell(a) != "ok" {
+		database = open(t, l.path, db.Options{})
+		wantNumber(t, database, int64(len(steps(t))), `SELECT count(*) FROM schema_steps`)
+		wantNumber(t, database, 1, `SELECT count(*) FROM ledger`)
+		if a, err := database.Query(t.Context(), `PRAGMA integrity_check`); err != nil || cell(a) != "ok" {
 			t.Errorf("write %d of %d: %v, %v", nth, writes, a.Rows, err)
 		}
-		noError(t, db.Close())
+		noError(t, database.Close())
 	}
 	t.Logf("%d writes of a migration, full at %d of them: nothing lost", writes, tried)
 	if want := (len(steps(t)) - 1) / stride; tried < want {
@@ -548,7 +551,7 @@ func TestFullDiskWhileMigrating(t *testing.T) {
 func TestFailedRewriteStopsTheStart(t *testing.T) {
 	testrun.Slow(t, "opens files many times")
 	pgtest.FileOnly(t, "a simulated disk")
-	db := open(t, newPath(t), Options{}) // the migration fills its -wal
+	database := open(t, newPath(t), db.Options{}) // the migration fills its -wal
 	l := &lab{t: t, disk: newDisk(t)}
 	for _, a := range ailments() {
 		if a.kind != crashdisk.Read && a.kind != crashdisk.Write && a.kind != crashdisk.Sync {
@@ -557,10 +560,10 @@ func TestFailedRewriteStopsTheStart(t *testing.T) {
 		a.nth = 1
 		fault, _ := a.fault()
 		l.disk.Break(fault)
-		_, err := Open(t.Context(), db.Path(), Options{OpenWAL: l.openWAL})
-		if full := a.verdict.Code == crashdisk.Full; errors.Is(err, ErrFull) != full || IsDiskFault(err) == full {
+		_, err := Open(t.Context(), database.Path(), db.Options{OpenWAL: l.openWAL})
+		if full := a.verdict.Code == crashdisk.Full; errors.Is(err, db.ErrFull) != full || db.IsDiskFault(err) == full {
 			t.Errorf("%s: %v", a, err)
 		}
 	}
-	update(t, db, (*Tx).Touch)
+	update(t, database, (*outbox.Tx).Touch)
 }

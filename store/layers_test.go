@@ -14,8 +14,9 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/internal/filetest"
-	"comanda/store/testrun"
+	"comanda/store/lab/filetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 // layers is the table of who may import whom, among the packages in internal. All may use the engine and the platform.
@@ -69,7 +70,7 @@ func TestLayers(t *testing.T) {
 	t.Run("the relay calls the outbox and its shopSide", testRelayCalls)
 	t.Run("only store asks which database it is", testOnServer)
 	t.Run("the front door hands on no field", func(t *testing.T) {
-		for _, door := range []reflect.Type{reflect.TypeFor[DB](), reflect.TypeFor[Tx]()} {
+		for _, door := range []reflect.Type{reflect.TypeFor[DB](), reflect.TypeFor[outbox.Tx]()} {
 			for _, f := range reflect.VisibleFields(door) {
 				if f.IsExported() {
 					t.Errorf("other packages reach %s.%s: embed under an unexported name", door, f.Name)
@@ -91,7 +92,7 @@ func testImports(t *testing.T) {
 		pkg, err := build.ImportDir("internal/"+from, 0)
 		noError(t, err)
 		for _, path := range pkg.Imports {
-			to, isInner := strings.CutPrefix(path, "comanda/store/internal/")
+			to, isInner := strings.CutPrefix(path, "comanda/store/")
 			if _, listed := layers[to]; !listed { // it counts as the layer in whose folder it lies
 				to, _, _ = strings.Cut(to, "/")
 			}
@@ -126,7 +127,7 @@ func testOutboxTables(t *testing.T) {
 
 // testRelayCalls finds the relay's databases and transactions by the names that it declares for them.
 func testRelayCalls(t *testing.T) {
-	above := map[string]string{} // "Tx.Gate", "store.Fold" → their layer
+	above := map[string]string{} // "Tx.Gate", "shop.Fold" → their layer
 	for _, f := range readDirs(layerDirs()...).files {
 		for _, d := range f.Decls {
 			if fn, ok := d.(*ast.FuncDecl); ok && !slices.Contains([]string{"outbox", "form", "blame", "engine", "platform"}, f.Name.Name) {

@@ -4,14 +4,17 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // The lists of what needs a look run newest first, page by page.
 func TestListsOfWhatNeedsALook(t *testing.T) {
 	db := openNew(t)
-	update(t, db, func(tx *Tx) error {
+	update(t, db, func(tx *outbox.Tx) error {
 		for i := range 5 {
-			if err := tx.KeepRefused(Refused{Problem: "bad-json", Detail: fmt.Sprint(i), Body: []byte("{")}); err != nil {
+			if err := shop.In(tx).KeepRefused(shop.Refused{Problem: "bad-json", Detail: fmt.Sprint(i), Body: []byte("{")}); err != nil {
 				return err
 			}
 			if err := tx.Log("me", "ticket retried", fmt.Sprint(i), ""); err != nil {
@@ -23,12 +26,12 @@ func TestListsOfWhatNeedsALook(t *testing.T) {
 	mustExec(t, raw(t, db.Path()), `INSERT INTO events (event_id, order_id, body, received_at, differs, seq)
 		VALUES ('a', 'O', `+blob("{}")+`, 1, '["amount"]', 101), ('b', 'O', `+blob("{}")+`, 1, '[]', 102), ('c', 'O', `+blob("{}")+`, 1, '["amount"]', 103)`)
 	var seen []string
-	err := db.View(t.Context(), func(tx *Tx) error {
-		refused, err := tx.RefusedBodies(0, 2)
+	err := db.View(t.Context(), func(tx *outbox.Tx) error {
+		refused, err := shop.In(tx).RefusedBodies(0, 2)
 		if err != nil {
 			return err
 		}
-		more, err := tx.RefusedBodies(refused[1].ID, 2)
+		more, err := shop.In(tx).RefusedBodies(refused[1].ID, 2)
 		if err != nil {
 			return err
 		}
@@ -40,19 +43,19 @@ func TestListsOfWhatNeedsALook(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		events, err := tx.DifferingEvents(0, 1)
+		events, err := shop.In(tx).DifferingEvents(0, 1)
 		if err != nil {
 			return err
 		}
-		first, err := tx.DifferingEvents(events[0].Seq, 5)
+		first, err := shop.In(tx).DifferingEvents(events[0].Seq, 5)
 		if err != nil {
 			return err
 		}
-		n, err := tx.RefusedCount()
+		n, err := shop.In(tx).RefusedCount()
 		if err != nil {
 			return err
 		}
-		d, err := tx.DifferingCount()
+		d, err := shop.In(tx).DifferingCount()
 		for _, r := range append(refused, more...) {
 			seen = append(seen, r.Detail)
 		}

@@ -5,10 +5,12 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store/internal/outbox"
-	"comanda/store/pglab"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pglab"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 // These tests have two DBs on one PostgreSQL play two machines.
@@ -17,7 +19,7 @@ func TestMachinesNoneDiesWhileTheDatabaseIsSilent(t *testing.T) {
 	pgtest.Long(t)
 	t.Parallel()
 	// A holder is dead after eight missed beats. That is less than the silence below, and more than a busy machine delays a beat.
-	url, opt := pgtest.URL(t), Options{Heartbeat: 400 * time.Millisecond}
+	url, opt := pgtest.URL(t), db.Options{Heartbeat: 400 * time.Millisecond}
 	both := pgtest.Proxy(t, url)
 	own := pgtest.Proxy(t, both.URL())
 	watcher, worker := open(t, both.URL(), opt), open(t, own.URL(), opt)
@@ -25,8 +27,8 @@ func TestMachinesNoneDiesWhileTheDatabaseIsSilent(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ids := put(t, worker, TicketIssueRefund, 2)
-	claim(t, worker, ClaimRequest{Holder: h.ID, Lease: time.Hour})
+	ids := put(t, worker, outbox.TicketIssueRefund, 2)
+	claim(t, worker, outbox.ClaimRequest{Holder: h.ID, Lease: time.Hour})
 	heir, err := watcher.NewHolder(t.Context(), 1)
 	if err != nil {
 		t.Fatal(err)
@@ -49,7 +51,7 @@ func TestMachinesNoneDiesWhileTheDatabaseIsSilent(t *testing.T) {
 	testrun.Await(t, "the watcher to be woken", func() bool { return len(watcher.Wake()) > 0 })
 	wantIDs(t, "taken over", takeOver(t, watcher, watch, lookForVoid(t, watch)).Tickets, ids...)
 	release()
-	testrun.Await(t, "the heartbeat to come back", func() bool { return outbox.HolderLives(watcher.outboxDB, h.ID) })
+	testrun.Await(t, "the heartbeat to come back", func() bool { return outbox.HolderLives(watcher.DB, h.ID) })
 }
 
 // setServerClock puts the database's clock ahead of the true time.
@@ -62,13 +64,16 @@ func setServerClock(t *testing.T, url string, by time.Duration) {
 }
 
 // beginUnknownSend returns a function that reads the ticket's past.
-func beginUnknownSend(t *testing.T, db *DB) func(*DB) Past {
+func beginUnknownSend(t *testing.T, db *DB) func(*DB) outbox.Past {
 	markRefund(t, db)
-	put(t, db, TicketIssueRefund, 1)
-	c := claim(t, db, ClaimRequest{Limit: 1, Scope: scopeOf(t, db, LedgerRefund), TargetOf: targetOf})
-	begin(t, db, Begin{Ticket: c.Tickets[0].ID, Token: c.Token, Kind: "send", Target: LedgerRefund, Address: gate, Timeout: 600_000, Letter: Letter{Key: "k", Body: []byte("{}")}})
-	return func(db *DB) (p Past) {
-		update(t, db, func(tx *Tx) (err error) { p, err = tx.Past(c.Tickets[0], LedgerRefund, gate); return err })
+	put(t, db, outbox.TicketIssueRefund, 1)
+	c := claim(t, db, outbox.ClaimRequest{Limit: 1, Scope: scopeOf(t, db, outbox.LedgerRefund), TargetOf: targetOf})
+	begin(t, db, outbox.Begin{Ticket: c.Tickets[0].ID, Token: c.Token, Kind: "send", Target: outbox.LedgerRefund, Address: gate, Timeout: 600_000, Letter: outbox.Letter{Key: "k", Body: []byte("{}")}})
+	return func(db *DB) (p outbox.Past) {
+		update(t, db, func(tx *outbox.Tx) (err error) {
+			p, err = tx.Past(c.Tickets[0], outbox.LedgerRefund, gate)
+			return err
+		})
 		return p
 	}
 }
@@ -76,7 +81,7 @@ func beginUnknownSend(t *testing.T, db *DB) func(*DB) Past {
 func TestMachinesShareOneClock(t *testing.T) {
 	pgtest.Long(t)
 	t.Parallel()
-	url, readsOnce := pgtest.URL(t), Options{Heartbeat: time.Hour}
+	url, readsOnce := pgtest.URL(t), db.Options{Heartbeat: time.Hour}
 	behind := open(t, url, readsOnce)
 	setServerClock(t, url, time.Second) // a few milliseconds would pass before the next statement
 	ahead := open(t, url, readsOnce)
@@ -84,21 +89,23 @@ func TestMachinesShareOneClock(t *testing.T) {
 	p := beginUnknownSend(t, ahead)(behind)
 	const roundingMS = 10
 	oldest := max(0, behind.Now().Sub(sentAt).Milliseconds()+roundingMS) // 0 unless the test was held up for that second
-	isAgeRight := p.Age == AgeProven && p.FirstMS >= 0 && p.LastMS >= 0 && p.LastMS <= oldest
+	isAgeRight := p.Age == outbox.AgeProven && p.FirstMS >= 0 && p.LastMS >= 0 && p.LastMS <= oldest
 	if p.Unknown != 1 || !isAgeRight {
 		t.Errorf("the other machine's send: %+v", p)
 	}
 
-	update(t, ahead, func(tx *Tx) error { return tx.SetAccount("admin", "operate", "$argon2id$", "test") })
-	debts := []LoginDebt{{Kind: "account", Subject: "admin", Cost: time.Hour, Limit: 3 * time.Hour}}
+	update(t, ahead, func(tx *outbox.Tx) error {
+		return login.In(tx).SetAccount("admin", "operate", "$argon2id$", "test")
+	})
+	debts := []login.LoginDebt{{Kind: "account", Subject: "admin", Cost: time.Hour, Limit: 3 * time.Hour}}
 	var wait time.Duration
-	var sessions []Session
-	charge := func(tx *Tx) (err error) { wait, err = tx.ChargeLogin(debts, "test"); return err }
+	var sessions []login.Session
+	charge := func(tx *outbox.Tx) (err error) { wait, err = login.In(tx).ChargeLogin(debts, "test"); return err }
 	turns := []*DB{ahead, behind, ahead, behind}
 	for i, db := range turns {
-		update(t, db, func(tx *Tx) (err error) {
-			if _, err = tx.BeginSession(NewSession{Secret: [32]byte{byte(i)}, Account: "admin", Password: "$argon2id$", Who: "test"}); err == nil {
-				sessions, err = tx.Sessions()
+		update(t, db, func(tx *outbox.Tx) (err error) {
+			if _, err = login.In(tx).BeginSession(login.NewSession{Secret: [32]byte{byte(i)}, Account: "admin", Password: "$argon2id$", Who: "test"}); err == nil {
+				sessions, err = login.In(tx).Sessions()
 			}
 			return err
 		})
@@ -124,18 +131,18 @@ func TestMachinesClockJumps(t *testing.T) {
 		watched bool
 	}{{48 * time.Hour, true}, {-48 * time.Hour, true}, {-48 * time.Hour, false}} {
 		url := pgtest.URL(t)
-		late := open(t, url, Options{Heartbeat: time.Hour})
+		late := open(t, url, db.Options{Heartbeat: time.Hour})
 		past := beginUnknownSend(t, late)
 		name, _ := late.AgeClock()
 		boot, up := late.Boot()
 		if !c.watched {
 			setServerClock(t, url, c.by)
 		}
-		watcher := open(t, url, Options{Heartbeat: 50 * time.Millisecond})
+		watcher := open(t, url, db.Options{Heartbeat: 50 * time.Millisecond})
 		setServerClock(t, url, c.by)
 		testrun.Await(t, "a new name", func() bool { now, _ := watcher.AgeClock(); return now != name })
 		for _, db := range []*DB{watcher, late} {
-			if p := past(db); p.Age != AgeUnproven || p.LastMS != 0 {
+			if p := past(db); p.Age != outbox.AgeUnproven || p.LastMS != 0 {
 				t.Errorf("%+v: %+v", c, p)
 			}
 			if off := time.Until(db.Options().Now()) - c.by; off.Abs() > time.Hour {

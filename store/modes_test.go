@@ -13,11 +13,14 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/internal/engine"
-	"comanda/store/internal/outbox"
-	"comanda/store/internal/outbox/outboxtest"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+
+	"comanda/store/doctor"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+
+	"comanda/store/outbox/outboxtest"
 )
 
 // childModes makes a file under the umask that it is given, with a ticket and a relay's lock in it, and
@@ -29,7 +32,7 @@ func childModes(args []string, in *bufio.Scanner, out io.Writer) error {
 	}
 	outboxtest.SetUmask(int(umask))
 	ctx := context.Background()
-	db, err := Open(ctx, args[0], Options{Readers: 1})
+	db, err := Open(ctx, args[0], db.Options{Readers: 1})
 	if err != nil {
 		return err
 	}
@@ -40,7 +43,7 @@ func childModes(args []string, in *bufio.Scanner, out io.Writer) error {
 	if _, err := h.Begin(1); err != nil {
 		return err
 	}
-	if err := db.Update(ctx, (*Tx).Touch); err != nil {
+	if err := db.Update(ctx, (*outbox.Tx).Touch); err != nil {
 		return err
 	}
 	fmt.Fprintln(out, "made")
@@ -93,13 +96,13 @@ func TestModesAreKept(t *testing.T) {
 	testrun.Slow(t, "takes over a second")
 	pgtest.FileOnly(t, "its modes")
 	path := newPath(t)
-	if err := open(t, path, Options{}).Close(); err != nil {
+	if err := open(t, path, db.Options{}).Close(); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.Chmod(path, 0o640); err != nil {
 		t.Fatal(err)
 	}
-	open(t, path, Options{})
+	open(t, path, db.Options{})
 	for name, mode := range modes(t, filepath.Dir(path)) {
 		if mode != 0o640 {
 			t.Errorf("%s is %04o, want 0640", name, mode)
@@ -112,8 +115,8 @@ func TestDoctorSeesWideModes(t *testing.T) {
 	testrun.OnlyOn(t, "unix", "file modes")
 	testrun.Slow(t, "runs every check of the doctor")
 	pgtest.FileOnly(t, "its modes")
-	db := openNew(t)
-	dir := filepath.Dir(db.Path())
+	database := openNew(t)
+	dir := filepath.Dir(database.Path())
 	set := func(path string, mode fs.FileMode) {
 		t.Helper()
 		if err := os.Chmod(path, mode); err != nil {
@@ -122,25 +125,25 @@ func TestDoctorSeesWideModes(t *testing.T) {
 	}
 	set(dir, 0o700)
 	for _, name := range []string{"files' modes", "directory's mode"} {
-		if c := checkNamed(t, db, name); c.Level != LevelOK {
+		if c := checkNamed(t, database, name); c.Level != doctor.LevelOK {
 			t.Errorf("a file of our own in a private directory: %+v", c)
 		}
 	}
-	set(db.Path()+"-wal", 0o644)
-	if c := checkNamed(t, db, "files' modes"); c.Level != LevelWarning || !strings.Contains(c.Answer, "comanda.db-wal") || strings.Contains(c.Answer, "shm") {
+	set(database.Path()+"-wal", 0o644)
+	if c := checkNamed(t, database, "files' modes"); c.Level != doctor.LevelWarning || !strings.Contains(c.Answer, "comanda.db-wal") || strings.Contains(c.Answer, "shm") {
 		t.Errorf("a -wal that all can read: %+v", c)
 	}
-	h, err := db.NewHolder(t.Context(), 1)
+	h, err := database.NewHolder(t.Context(), 1)
 	if err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = h.Close() })
-	if err := os.WriteFile(engine.BallastPath(db.Path()), nil, 0o600); err != nil {
+	if err := os.WriteFile(db.BallastPath(database.Path()), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	for _, path := range []string{outbox.LockPath(db.outboxDB, h.ID), engine.BallastPath(db.Path())} {
+	for _, path := range []string{outbox.LockPath(database.DB, h.ID), db.BallastPath(database.Path())} {
 		set(path, 0o640)
-		if c := checkNamed(t, db, "files' modes"); c.Level != LevelWarning || !strings.Contains(c.Answer, filepath.Base(path)) {
+		if c := checkNamed(t, database, "files' modes"); c.Level != doctor.LevelWarning || !strings.Contains(c.Answer, filepath.Base(path)) {
 			t.Errorf("%s that a group can read: %+v", path, c)
 		}
 		set(path, 0o600)
@@ -149,11 +152,11 @@ func TestDoctorSeesWideModes(t *testing.T) {
 		0o755: "look around", 0o710: "look around", 0o777: "replace", 0o770: "replace", 0o777 | fs.ModeSticky: "look around",
 	} {
 		set(dir, mode)
-		if c := checkNamed(t, db, "directory's mode"); c.Level != LevelWarning || !strings.Contains(c.Detail, says) {
+		if c := checkNamed(t, database, "directory's mode"); c.Level != doctor.LevelWarning || !strings.Contains(c.Detail, says) {
 			t.Errorf("a directory of mode %v: %+v", mode, c)
 		}
 	}
-	if st, err := os.Stat(db.Path() + "-wal"); err != nil || st.Mode().Perm() != 0o644 {
+	if st, err := os.Stat(database.Path() + "-wal"); err != nil || st.Mode().Perm() != 0o644 {
 		t.Errorf("the doctor changed a mode: %v, %v", st.Mode(), err)
 	}
 }

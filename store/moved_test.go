@@ -11,14 +11,16 @@ import (
 	"slices"
 	"testing"
 
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 // childPut puts a ticket on the rail of the order that each line names, and says how that ended. At the end of
 // its input it closes the file and goes.
 func childPut(args []string, in *bufio.Scanner, out io.Writer) error {
-	db, err := Open(context.Background(), args[0], Options{Readers: 1})
+	db, err := Open(context.Background(), args[0], db.Options{Readers: 1})
 	if err != nil {
 		return err
 	}
@@ -39,7 +41,7 @@ func childPut(args []string, in *bufio.Scanner, out io.Writer) error {
 
 // childCount says how many tickets there are and what SQLite thinks of the file.
 func childCount(args []string, _ *bufio.Scanner, out io.Writer) error {
-	db, err := Open(context.Background(), args[0], Options{Readers: 1})
+	db, err := Open(context.Background(), args[0], db.Options{Readers: 1})
 	if err != nil {
 		return err
 	}
@@ -78,7 +80,7 @@ func remove(t *testing.T, paths ...string) {
 
 func wantOrders(t *testing.T, path string, want ...string) {
 	t.Helper()
-	db := open(t, path, Options{})
+	db := open(t, path, db.Options{})
 	for _, order := range want {
 		wantNumber(t, db, 1, `SELECT count(*) FROM outbox WHERE aggregate_id = $1`, order)
 	}
@@ -101,8 +103,8 @@ func TestMovedFileTakesNothing(t *testing.T) {
 		"wal removed": func(_ *testing.T, path string) error { return os.Remove(path + "-wal") },
 		"shm removed": func(_ *testing.T, path string) error { return os.Remove(path + "-shm") },
 		"replaced": func(t *testing.T, path string) error {
-			other := open(t, newPath(t), Options{})
-			put(t, other, TicketIssueRefund, 1)
+			other := open(t, newPath(t), db.Options{})
+			put(t, other, outbox.TicketIssueRefund, 1)
 			if err := other.Close(); err != nil {
 				return err
 			}
@@ -110,24 +112,24 @@ func TestMovedFileTakesNothing(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			db := openNew(t)
-			if err := db.CheckPath(); err != nil {
+			database := openNew(t)
+			if err := database.CheckPath(); err != nil {
 				t.Fatal(err)
 			}
-			if err := move(t, db.Path()); err != nil {
+			if err := move(t, database.Path()); err != nil {
 				t.Fatal(err)
 			}
-			if err := db.Update(t.Context(), ticketOf("O")); !errors.Is(err, ErrMoved) {
+			if err := database.Update(t.Context(), ticketOf("O")); !errors.Is(err, db.ErrMoved) {
 				t.Errorf("an update: %v", err)
 			}
-			if err := db.Update(t.Context(), func(tx *Tx) error { _, err := tx.Paused(); return err }); !errors.Is(err, ErrMoved) {
+			if err := database.Update(t.Context(), func(tx *outbox.Tx) error { _, err := tx.Paused(); return err }); !errors.Is(err, db.ErrMoved) {
 				t.Errorf("an update that only looks: %v", err)
 			}
-			if err := db.View(t.Context(), func(*Tx) error { return nil }); !errors.Is(err, ErrMoved) {
+			if err := database.View(t.Context(), func(*outbox.Tx) error { return nil }); !errors.Is(err, db.ErrMoved) {
 				t.Errorf("a view: %v", err)
 			}
-			if err := db.CheckPath(); !errors.Is(err, ErrMoved) || db.LastCommit() == nil {
-				t.Errorf("in place: %v; last commit: %v", err, db.LastCommit())
+			if err := database.CheckPath(); !errors.Is(err, db.ErrMoved) || database.LastCommit() == nil {
+				t.Errorf("in place: %v; last commit: %v", err, database.LastCommit())
 			}
 		})
 	}
@@ -152,17 +154,17 @@ func TestRemovedWALIsSavedAtTheEnd(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			db := openNew(t)
-			update(t, db, ticketOf("PROMISED"))
-			remove(t, db.Path()+"-wal")
-			look(t, db.Path())
-			if err := db.Update(t.Context(), ticketOf("LATE")); !errors.Is(err, ErrMoved) {
+			database := openNew(t)
+			update(t, database, ticketOf("PROMISED"))
+			remove(t, database.Path()+"-wal")
+			look(t, database.Path())
+			if err := database.Update(t.Context(), ticketOf("LATE")); !errors.Is(err, db.ErrMoved) {
 				t.Errorf("an update: %v", err)
 			}
-			if err := db.Close(); err != nil {
+			if err := database.Close(); err != nil {
 				t.Errorf("Close: %v", err)
 			}
-			wantOrders(t, db.Path(), "PROMISED")
+			wantOrders(t, database.Path(), "PROMISED")
 		})
 	}
 }
@@ -171,16 +173,16 @@ func TestRemovedWALIsSavedAtTheEnd(t *testing.T) {
 func TestClosingLeavesTheNewFileAlone(t *testing.T) {
 	testrun.Slow(t, "opens files many times")
 	pgtest.FileOnly(t, "its path")
-	db := openNew(t)
-	path, old := db.Path(), filepath.Join(t.TempDir(), "old.db")
-	update(t, db, ticketOf("OLD"))
+	database := openNew(t)
+	path, old := database.Path(), filepath.Join(t.TempDir(), "old.db")
+	update(t, database, ticketOf("OLD"))
 	for _, tail := range []string{"", "-wal", "-shm"} {
 		if err := os.Rename(path+tail, old+tail); err != nil {
 			t.Fatal(err)
 		}
 	}
 	c := another(t, path, "NEW")
-	if err := db.Close(); !errors.Is(err, ErrMoved) {
+	if err := database.Close(); !errors.Is(err, db.ErrMoved) {
 		t.Errorf("Close: %v, want ErrMoved", err)
 	}
 	c.Say("NEWER")
@@ -198,24 +200,24 @@ func TestClosingWithoutItsIndexOverwritesNothing(t *testing.T) {
 	pgtest.FileOnly(t, "its path")
 	for name, end := range map[string]func(c *child){"it lives": func(*child) {}, "it has left": (*child).Leave, "it was killed": (*child).Kill} {
 		t.Run(name, func(t *testing.T) {
-			db := openNew(t)
-			update(t, db, ticketOf("FIRST"))
-			remove(t, db.Path()+"-shm")
-			c := another(t, db.Path(), "SECOND")
+			database := openNew(t)
+			update(t, database, ticketOf("FIRST"))
+			remove(t, database.Path()+"-shm")
+			c := another(t, database.Path(), "SECOND")
 			for i := range 50 {
 				c.Say(fmt.Sprintf("MORE-%d", i))
 				c.Hear()
 			}
 			end(c)
-			if err := db.Update(t.Context(), ticketOf("LATE")); !errors.Is(err, ErrMoved) {
+			if err := database.Update(t.Context(), ticketOf("LATE")); !errors.Is(err, db.ErrMoved) {
 				t.Errorf("an update: %v", err)
 			}
-			if err := db.Close(); !errors.Is(err, ErrMoved) {
+			if err := database.Close(); !errors.Is(err, db.ErrMoved) {
 				t.Errorf("Close: %v, want ErrMoved", err)
 			}
 			c.Kill()
 			// Here the file is still open, with the index that nobody shares: another process must look.
-			if got := spawn(t, "count", db.Path()).Hear(); !slices.Equal(got, []string{"52", "ok"}) {
+			if got := spawn(t, "count", database.Path()).Hear(); !slices.Equal(got, []string{"52", "ok"}) {
 				t.Errorf("the file holds %q, want 52 tickets and ok", got)
 			}
 		})
@@ -228,31 +230,31 @@ func TestClosingWithoutItsWALOverwritesNothing(t *testing.T) {
 	pgtest.FileOnly(t, "its path")
 	for name, end := range map[string]func(c *child){"it lives": func(*child) {}, "it has left": (*child).Leave, "it was killed": (*child).Kill} {
 		t.Run(name, func(t *testing.T) {
-			db := openNew(t)
+			database := openNew(t)
 			for i := range 20 {
-				update(t, db, ticketOf(fmt.Sprintf("FIRST-%d", i)))
+				update(t, database, ticketOf(fmt.Sprintf("FIRST-%d", i)))
 			}
-			if _, err := db.Checkpoint(t.Context()); err != nil {
+			if _, err := database.Checkpoint(t.Context()); err != nil {
 				t.Fatal(err)
 			}
-			update(t, db, ticketOf("LAST")) // so that there is something in it to be written over the others'
-			client := raw(t, db.Path())
+			update(t, database, ticketOf("LAST")) // so that there is something in it to be written over the others'
+			client := raw(t, database.Path())
 			mustExec(t, client, `PRAGMA wal_checkpoint(PASSIVE)`)
 			if err := client.Close(); err != nil {
 				t.Fatal(err)
 			}
-			remove(t, db.Path()+"-wal")
-			c := another(t, db.Path(), "SECOND")
+			remove(t, database.Path()+"-wal")
+			c := another(t, database.Path(), "SECOND")
 			for i := range 50 {
 				c.Say(fmt.Sprintf("MORE-%d", i))
 				c.Hear()
 			}
 			end(c)
-			if err := db.Close(); !errors.Is(err, ErrMoved) {
+			if err := database.Close(); !errors.Is(err, db.ErrMoved) {
 				t.Errorf("Close: %v, want ErrMoved", err)
 			}
 			c.Kill()
-			if got := spawn(t, "count", db.Path()).Hear(); !slices.Equal(got, []string{"72", "ok"}) {
+			if got := spawn(t, "count", database.Path()).Hear(); !slices.Equal(got, []string{"72", "ok"}) {
 				t.Errorf("the file holds %q, want 72 tickets and ok", got)
 			}
 		})
@@ -265,26 +267,26 @@ func TestCareLeavesAMovedFileAlone(t *testing.T) {
 	pgtest.FileOnly(t, "its path")
 	for _, tail := range []string{"", "-wal", "-shm"} {
 		t.Run("file"+tail, func(t *testing.T) {
-			db := openNew(t)
-			update(t, db, ticketOf("FIRST"))
+			database := openNew(t)
+			update(t, database, ticketOf("FIRST"))
 			aside := filepath.Join(t.TempDir(), "aside")
-			if err := os.Rename(db.Path()+tail, aside); err != nil {
+			if err := os.Rename(database.Path()+tail, aside); err != nil {
 				t.Fatal(err)
 			}
 			if tail == "-shm" { // who comes now shares no lock with us
-				c := another(t, db.Path(), "SECOND")
+				c := another(t, database.Path(), "SECOND")
 				c.Say("THIRD")
 				c.Hear()
 				c.Leave()
 			}
-			if _, err := db.Checkpoint(t.Context()); !errors.Is(err, ErrMoved) {
+			if _, err := database.Checkpoint(t.Context()); !errors.Is(err, db.ErrMoved) {
 				t.Errorf("a checkpoint: %v, want ErrMoved", err)
 			}
-			if err := db.Optimize(t.Context()); !errors.Is(err, ErrMoved) {
+			if err := database.Optimize(t.Context()); !errors.Is(err, db.ErrMoved) {
 				t.Errorf("new statistics: %v, want ErrMoved", err)
 			}
 			if tail == "-shm" {
-				if got := spawn(t, "count", db.Path()).Hear(); !slices.Equal(got, []string{"3", "ok"}) {
+				if got := spawn(t, "count", database.Path()).Hear(); !slices.Equal(got, []string{"3", "ok"}) {
 					t.Errorf("the file holds %q, want 3 tickets and ok", got)
 				}
 			}

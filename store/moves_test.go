@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/internal/outbox"
+	"comanda/store/outbox"
 )
 
 var (
@@ -66,7 +66,7 @@ func readTicketWrite(text string) (w ticketWrite) {
 	}
 	w.from = statesIn(strings.Join(stateGuard.FindAllString(m[1][len(set):], -1), " "))
 	if w.from == nil {
-		w.from = []string{StatusDead, StatusDiscarded, StatusDone, StatusPending, StatusProcessing, StatusReview}
+		w.from = []string{outbox.StatusDead, outbox.StatusDiscarded, outbox.StatusDone, outbox.StatusPending, outbox.StatusProcessing, outbox.StatusReview}
 	}
 	return w
 }

@@ -15,8 +15,11 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 // opened tells which files of a directory were opened since it began, by whom it can't.
@@ -94,24 +97,24 @@ func TestNothingOpensAnOpenFile(t *testing.T) {
 	pgtest.FileOnly(t, "its locks")
 	path := newPath(t)
 	watch := watchOpenings(t, filepath.Dir(path))
-	db := open(t, path, Options{})
+	database := open(t, path, db.Options{})
 	before := [2]int{locks(t, path), locks(t, path+"-shm")}
 	if before[0] == 0 || before[1] == 0 {
 		t.Skipf("the kernel lists no locks of ours: %v", before)
 	}
 	watch.since()
 	ctx := t.Context()
-	put(t, db, TicketIssueRefund, 3)
+	put(t, database, outbox.TicketIssueRefund, 3)
 	uses := map[string]func() error{
-		"a doctor": func() error { _, err := db.Doctor(ctx); return err },
-		"a query":  func() error { _, err := db.Query(ctx, `SELECT * FROM outbox`); return err },
-		"a peek":   func() error { return db.Peek(ctx, `PRAGMA integrity_check`, &Answer{}) },
+		"a doctor": func() error { _, err := database.Doctor.Doctor(ctx); return err },
+		"a query":  func() error { _, err := database.Query(ctx, `SELECT * FROM outbox`); return err },
+		"a peek":   func() error { return database.Peek(ctx, `PRAGMA integrity_check`, &db.Answer{}) },
 		"a claim": func() error {
-			_, err := db.Claim(ctx, ClaimRequest{Limit: 2, Lease: time.Minute, Holder: "gone"})
+			_, err := database.Claim(ctx, outbox.ClaimRequest{Limit: 2, Lease: time.Minute, Holder: "gone"})
 			return err
 		},
 		"a relay": func() error {
-			h, err := db.NewHolder(ctx, 1)
+			h, err := database.NewHolder(ctx, 1)
 			if err != nil {
 				return err
 			}
@@ -120,15 +123,17 @@ func TestNothingOpensAnOpenFile(t *testing.T) {
 				return err
 			}
 			end()
-			void, err := db.NewWatch(h.ID).Void(ctx)
+			void, err := database.NewWatch(h.ID).Void(ctx)
 			if err != nil || len(void) == 0 {
 				return fmt.Errorf("void: %v, %w", void, err)
 			}
 			return h.Close()
 		},
-		"a look at its place": db.CheckPath,
-		"the free space":      func() error { _, err := SpaceUnder(filepath.Dir(path)); return err },
-		"the statistics":      func() error { return db.View(ctx, func(tx *Tx) error { _, err := tx.Counts(); return err }) },
+		"a look at its place": database.CheckPath,
+		"the free space":      func() error { _, err := db.SpaceUnder(filepath.Dir(path)); return err },
+		"the statistics": func() error {
+			return database.View(ctx, func(tx *outbox.Tx) error { _, err := views.In(tx).Counts(); return err })
+		},
 	}
 	for _, name := range []string{"a claim", "a doctor", "a query", "a peek", "a relay", "a look at its place", "the free space", "the statistics"} {
 		if err := uses[name](); err != nil {
@@ -139,13 +144,13 @@ func TestNothingOpensAnOpenFile(t *testing.T) {
 		}
 	}
 	for name, use := range map[string]func() error{
-		"a second opening":                  func() error { return open(t, path, Options{MustExist: true}).Close() },
-		"an opening that rewrites the -wal": func() error { return open(t, path, Options{}).Close() },
-		"an examination":                    func() error { _, err := Examine(ctx, path, "", Options{Readers: 1}); return err },
+		"a second opening":                  func() error { return open(t, path, db.Options{MustExist: true}).Close() },
+		"an opening that rewrites the -wal": func() error { return open(t, path, db.Options{}).Close() },
+		"an examination":                    func() error { _, err := Examine(ctx, path, "", db.Options{Readers: 1}); return err },
 		"a refused opening": func() error {
 			cancelled, cancel := context.WithCancel(ctx)
 			cancel()
-			if _, err := Open(cancelled, path, Options{}); err == nil {
+			if _, err := Open(cancelled, path, db.Options{}); err == nil {
 				return errors.New("it was opened")
 			}
 			return nil
@@ -156,9 +161,9 @@ func TestNothingOpensAnOpenFile(t *testing.T) {
 			if _, err := client.ExecContext(ctx, `PRAGMA user_version = 999`); err != nil {
 				return err
 			}
-			_, refused := Open(ctx, path, Options{})
+			_, refused := Open(ctx, path, db.Options{})
 			_, err := client.ExecContext(ctx, fmt.Sprintf(`PRAGMA user_version = %d`, len(steps(t))))
-			if !errors.Is(refused, ErrRefused) {
+			if !errors.Is(refused, db.ErrRefused) {
 				return fmt.Errorf("opened: %w", refused)
 			}
 			return err

@@ -6,7 +6,12 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/testrun"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // handStates are the six states, as the columns that belong to each.
@@ -23,8 +28,8 @@ var handStates = map[string]string{
 func bring1(t *testing.T, state string, unknown bool) (*DB, int64) {
 	t.Helper()
 	path := migratedPath(t)
-	db := open(t, path, Options{Synchronous: "OFF", Readers: 1})
-	id := put(t, db, TicketIssueRefund, 1)[0]
+	db := open(t, path, db.Options{Synchronous: "OFF", Readers: 1})
+	id := put(t, db, outbox.TicketIssueRefund, 1)[0]
 	other := raw(t, path)
 	mustExec(t, other, `UPDATE outbox SET wire_key = 'k', wire_body = `+blob("{}")+`, `+handStates[state]+` WHERE id = $1`, id)
 	if unknown {
@@ -34,11 +39,11 @@ func bring1(t *testing.T, state string, unknown bool) (*DB, int64) {
 }
 
 // byHand1 tries an act in a transaction of its own.
-func byHand1(t *testing.T, db *DB, id int64, a TicketAct) (got Ticket, err error) {
+func byHand1(t *testing.T, db *DB, id int64, a operator.TicketAct) (got outbox.Ticket, err error) {
 	t.Helper()
-	a.Who, a.LedgerType = "me", LedgerRefund
-	err = db.Update(t.Context(), func(tx *Tx) error {
-		one, err := tx.Act(id, a)
+	a.Who, a.LedgerType = "me", outbox.LedgerRefund
+	err = db.Update(t.Context(), func(tx *outbox.Tx) error {
+		one, err := shop.Operator(tx).Act(id, a)
 		got = one
 		return err
 	})
@@ -51,15 +56,15 @@ func TestByHandInEveryState(t *testing.T) {
 	testrun.Slow(t, "a file for each case")
 	acts := []struct {
 		name    string
-		act     TicketAct
+		act     operator.TicketAct
 		closes  bool // the unknown sends are cleared up
 		allowed string
 	}{
-		{"retry", TicketAct{Do: ActRetry}, false, "pending>pending pending?>pending dead>pending"},
-		{"send again", TicketAct{Do: ActRetry, SendAgain: true}, true, "pending>pending pending?>pending dead>pending dead?>pending review>pending review?>pending"},
-		{"discard", TicketAct{Do: ActDiscard, Reason: "r"}, false, "pending>discarded dead>discarded"},
-		{"happened", TicketAct{Do: ActResolve, Happened: true, Reference: "rf_1", Reason: "r"}, true, "review>done review?>done dead?>done"},
-		{"did not", TicketAct{Do: ActResolve, Reason: "r"}, true, "review>dead review?>dead dead?>dead"},
+		{"retry", operator.TicketAct{Do: outbox.ActRetry}, false, "pending>pending pending?>pending dead>pending"},
+		{"send again", operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}, true, "pending>pending pending?>pending dead>pending dead?>pending review>pending review?>pending"},
+		{"discard", operator.TicketAct{Do: outbox.ActDiscard, Reason: "r"}, false, "pending>discarded dead>discarded"},
+		{"happened", operator.TicketAct{Do: outbox.ActResolve, Happened: true, Reference: "rf_1", Reason: "r"}, true, "review>done review?>done dead?>done"},
+		{"did not", operator.TicketAct{Do: outbox.ActResolve, Reason: "r"}, true, "review>dead review?>dead dead?>dead"},
 	}
 	for _, c := range acts {
 		for state := range handStates {
@@ -70,7 +75,7 @@ func TestByHandInEveryState(t *testing.T) {
 					before := dump(t, db)
 					after, allowed := strings.CutPrefix(find(c.allowed, state+mark+">"), state+mark+">")
 					got, err := byHand1(t, db, id, c.act)
-					var conflict *Conflict
+					var conflict *outbox.Conflict
 					switch {
 					case !allowed:
 						if !errors.As(err, &conflict) || conflict.State != state || !strings.HasPrefix(conflict.Why, fmt.Sprintf("ticket %d ", id)) {
@@ -102,7 +107,7 @@ func find(words, prefix string) string {
 }
 
 // checkByHand holds what must be true of a ticket after any act.
-func checkByHand(t *testing.T, name string, db *DB, got Ticket, after string, unknown bool) {
+func checkByHand(t *testing.T, name string, db *DB, got outbox.Ticket, after string, unknown bool) {
 	t.Helper()
 	if got.Status != after || (got.ProcessedAt != nil) != (after != "pending") {
 		t.Errorf("%s: %s, processed at %v, want %s", name, got.Status, got.ProcessedAt, after)
@@ -118,7 +123,7 @@ func checkByHand(t *testing.T, name string, db *DB, got Ticket, after string, un
 	wantNumber(t, db, ledger, `SELECT count(*) FROM ledger WHERE how = 'by hand' AND effect_type = 'refund' AND effect_key = $1`, got.Key)
 	wantNumber(t, db, 0, `SELECT count(*) FROM external_effects_log`)
 	wantNumber(t, db, map[bool]int64{true: 1}[unknown], `SELECT count(*) FROM attempts WHERE kind = 'send' AND closed_seq = 0`)
-	wantNumber(t, db, 1, `SELECT count(*) FROM operator_log WHERE who = 'me' AND subject = $1`, TicketSubject(got.ID))
+	wantNumber(t, db, 1, `SELECT count(*) FROM operator_log WHERE who = 'me' AND subject = $1`, outbox.TicketSubject(got.ID))
 }
 
 // Whose effect is in the ledger is not sent again and not thrown away, whatever else is asked for.
@@ -127,26 +132,26 @@ func TestByHandAgainstTheLedger(t *testing.T) {
 	for _, c := range []struct {
 		state   string
 		unknown bool
-		act     TicketAct
+		act     operator.TicketAct
 		why     string // "" is allowed
 	}{
-		{"pending", false, TicketAct{Do: ActRetry, SendAgain: true}, "the relay notes it as done"},
-		{"pending", true, TicketAct{Do: ActDiscard, Reason: "r"}, "the relay notes it as done"},
-		{"dead", false, TicketAct{Do: ActRetry}, "resolve it as that"},
-		{"dead", false, TicketAct{Do: ActDiscard, Reason: "r"}, "resolve it as that"},
-		{"dead", true, TicketAct{Do: ActRetry, SendAgain: true}, "resolve it as that"},
-		{"dead", true, TicketAct{Do: ActResolve, Reason: "r"}, "resolve it as that"},
-		{"review", false, TicketAct{Do: ActRetry, SendAgain: true}, "resolve it as that"},
-		{"review", true, TicketAct{Do: ActResolve, Reason: "r"}, "resolve it as that"},
-		{"dead", true, TicketAct{Do: ActResolve, Happened: true, Reason: "r"}, ""},
-		{"review", false, TicketAct{Do: ActResolve, Happened: true, Reason: "r"}, ""},
-		{"dead", false, TicketAct{Do: ActResolve, Happened: true, Reason: "r"}, ""}, // a success that came late
+		{"pending", false, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}, "the relay notes it as done"},
+		{"pending", true, operator.TicketAct{Do: outbox.ActDiscard, Reason: "r"}, "the relay notes it as done"},
+		{"dead", false, operator.TicketAct{Do: outbox.ActRetry}, "resolve it as that"},
+		{"dead", false, operator.TicketAct{Do: outbox.ActDiscard, Reason: "r"}, "resolve it as that"},
+		{"dead", true, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}, "resolve it as that"},
+		{"dead", true, operator.TicketAct{Do: outbox.ActResolve, Reason: "r"}, "resolve it as that"},
+		{"review", false, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}, "resolve it as that"},
+		{"review", true, operator.TicketAct{Do: outbox.ActResolve, Reason: "r"}, "resolve it as that"},
+		{"dead", true, operator.TicketAct{Do: outbox.ActResolve, Happened: true, Reason: "r"}, ""},
+		{"review", false, operator.TicketAct{Do: outbox.ActResolve, Happened: true, Reason: "r"}, ""},
+		{"dead", false, operator.TicketAct{Do: outbox.ActResolve, Happened: true, Reason: "r"}, ""}, // a success that came late
 	} {
 		t.Run(c.state, func(t *testing.T) {
 			db, id := bring1(t, c.state, c.unknown)
 			mustExec(t, raw(t, db.Path()), `INSERT INTO ledger (effect_key, order_id, effect_type, status, how) SELECT idempotency_key, aggregate_id, 'refund', 'done', 'remote' FROM outbox`)
 			got, err := byHand1(t, db, id, c.act)
-			var conflict *Conflict
+			var conflict *outbox.Conflict
 			switch {
 			case c.why == "":
 				if err != nil || got.Status != "done" {
@@ -171,13 +176,13 @@ func TestConflictsLeadSomewhere(t *testing.T) {
 					if ledger {
 						mustExec(t, raw(t, db.Path()), `INSERT INTO ledger (effect_key, order_id, effect_type, status) SELECT idempotency_key, aggregate_id, 'refund', 'done' FROM outbox`)
 					}
-					for _, a := range []TicketAct{{Do: ActRetry}, {Do: ActDiscard, Reason: "r"}} {
-						err := db.View(t.Context(), func(tx *Tx) error { _, err := tx.MayAct(id, a); return err })
+					for _, a := range []operator.TicketAct{{Do: outbox.ActRetry}, {Do: outbox.ActDiscard, Reason: "r"}} {
+						err := db.View(t.Context(), func(tx *outbox.Tx) error { _, err := shop.Operator(tx).MayAct(id, a); return err })
 						if err == nil || !strings.Contains(err.Error(), "resolve") {
 							continue
 						}
-						err = db.View(t.Context(), func(tx *Tx) error {
-							_, err := tx.MayAct(id, TicketAct{Do: ActResolve, Happened: true, Reason: "r"})
+						err = db.View(t.Context(), func(tx *outbox.Tx) error {
+							_, err := shop.Operator(tx).MayAct(id, operator.TicketAct{Do: outbox.ActResolve, Happened: true, Reason: "r"})
 							return err
 						})
 						if err != nil {
@@ -195,23 +200,26 @@ func TestConflictsLeadSomewhere(t *testing.T) {
 func TestByHandInACompensatingOrder(t *testing.T) {
 	for _, c := range []struct {
 		state    lineState
-		act      TicketAct
+		act      operator.TicketAct
 		after    string
 		releases int64
 	}{
-		{"review", TicketAct{Do: ActRetry, SendAgain: true}, "", 0},
-		{"unknown", TicketAct{Do: ActRetry}, "", 0},
-		{"unknown", TicketAct{Do: ActRetry, SendAgain: true}, "", 0},
-		{"review", TicketAct{Do: ActResolve, Happened: true, Reason: "r"}, "done", 1},
-		{"review", TicketAct{Do: ActResolve, Reason: "r"}, "dead", 0},
+		{"review", operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}, "", 0},
+		{"unknown", operator.TicketAct{Do: outbox.ActRetry}, "", 0},
+		{"unknown", operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}, "", 0},
+		{"review", operator.TicketAct{Do: outbox.ActResolve, Happened: true, Reason: "r"}, "done", 1},
+		{"review", operator.TicketAct{Do: outbox.ActResolve, Reason: "r"}, "dead", 0},
 	} {
 		s := newLineShop(t)
 		s.bring(1, c.state)
-		s.do(func(tx *Tx) error { _, err := tx.BuryLine(s.tokens[0], s.ids[0], "out of stock"); return err })
+		s.do(func(tx *outbox.Tx) error {
+			_, err := shop.In(tx).BuryLine(s.tokens[0], s.ids[0], "out of stock")
+			return err
+		})
 		s.bring(2, "done")
-		c.act.Who, c.act.LedgerType = "me", LedgerInventory
-		var conflict *Conflict
-		err := s.db.Update(t.Context(), func(tx *Tx) error { _, err := tx.Act(s.ids[1], c.act); return err })
+		c.act.Who, c.act.LedgerType = "me", outbox.LedgerInventory
+		var conflict *outbox.Conflict
+		err := s.db.Update(t.Context(), func(tx *outbox.Tx) error { _, err := shop.Operator(tx).Act(s.ids[1], c.act); return err })
 		if c.after == "" {
 			if !errors.As(err, &conflict) || conflict.State != "compensating" {
 				t.Errorf("%s, %+v: %v", c.state, c.act, err)
@@ -232,11 +240,14 @@ func TestCompensationsMayBeRetried(t *testing.T) {
 	s := newLineShop(t)
 	s.bring(1, "done")
 	s.bring(2, "done")
-	s.do(func(tx *Tx) error { _, err := tx.BuryLine(s.tokens[0], s.ids[0], "out of stock"); return err })
+	s.do(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).BuryLine(s.tokens[0], s.ids[0], "out of stock")
+		return err
+	})
 	mustExec(t, raw(t, s.db.Path()), `UPDATE outbox SET status = 'review' WHERE status = 'pending'`)
 	wantNumber(t, s.db, 3, `SELECT count(*) FROM outbox WHERE status = 'review'`)
 	for id := s.ids[2] + 1; id <= s.ids[2]+3; id++ {
-		if got, err := byHand1(t, s.db, id, TicketAct{Do: ActRetry, SendAgain: true}); err != nil || got.Status != "pending" {
+		if got, err := byHand1(t, s.db, id, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}); err != nil || got.Status != "pending" {
 			t.Errorf("ticket %d: %s, %v", id, got.Status, err)
 		}
 	}
@@ -246,20 +257,20 @@ func TestCompensationsMayBeRetried(t *testing.T) {
 func TestStoryTellsActs(t *testing.T) {
 	db, id := bring1(t, "dead", false)
 	one := ticket(t, db, id)
-	update(t, db, func(tx *Tx) error {
-		if err := tx.SetCredit(Credit{CustomerID: one.AggregateID, Currency: "MXN", Limit: "1.00"}, "me"); err != nil {
+	update(t, db, func(tx *outbox.Tx) error {
+		if err := shop.In(tx).SetCredit(shop.Credit{CustomerID: one.AggregateID, Currency: "MXN", Limit: "1.00"}, "me"); err != nil {
 			return err
 		}
 		return tx.PauseTarget(one.AggregateID, "me", "")
 	})
-	if _, err := byHand1(t, db, id, TicketAct{Do: ActRetry, SendAgain: true}); err != nil {
+	if _, err := byHand1(t, db, id, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := byHand1(t, db, id, TicketAct{Do: ActDiscard, Reason: "closed"}); err != nil {
+	if _, err := byHand1(t, db, id, operator.TicketAct{Do: outbox.ActDiscard, Reason: "closed"}); err != nil {
 		t.Fatal(err)
 	}
-	var s Story
-	if err := db.View(t.Context(), func(tx *Tx) (err error) { s, err = tx.Story(one.AggregateID); return err }); err != nil {
+	var s views.Story
+	if err := db.View(t.Context(), func(tx *outbox.Tx) (err error) { s, err = views.In(tx).Story(one.AggregateID); return err }); err != nil {
 		t.Fatal(err)
 	}
 	var texts []string
@@ -270,10 +281,10 @@ func TestStoryTellsActs(t *testing.T) {
 	if got := strings.Join(texts[len(texts)-3:], "|"); len(s.Acts) != 2 || got != want {
 		t.Errorf("%d acts, got\n%s, want\n%s", len(s.Acts), strings.Join(texts, "|"), want)
 	}
-	if err := db.View(t.Context(), func(tx *Tx) error { _, err := tx.Ticket(id + 1); return err }); !errors.Is(err, ErrNotFound) {
+	if err := db.View(t.Context(), func(tx *outbox.Tx) error { _, err := tx.Ticket(id + 1); return err }); !errors.Is(err, outbox.ErrNotFound) {
 		t.Error(err)
 	}
-	if _, err := byHand1(t, db, id+1, TicketAct{Do: ActRetry}); !errors.Is(err, ErrNotFound) {
+	if _, err := byHand1(t, db, id+1, operator.TicketAct{Do: outbox.ActRetry}); !errors.Is(err, outbox.ErrNotFound) {
 		t.Error(err)
 	}
 }

@@ -10,10 +10,14 @@ import (
 	"time"
 
 	"comanda/schema/book"
-	"comanda/store/internal/outbox"
-	"comanda/store/internal/retain"
-	"comanda/store/internal/shop"
-	"comanda/store/pgtest"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+
+	"comanda/store/retain"
+
+	"comanda/store/shop"
 )
 
 // soldShop has the order O of 2154.00, whose line A has gone out.
@@ -24,12 +28,12 @@ func soldShop(t *testing.T) *lineShop {
 	return s
 }
 
-func (s *lineShop) giveBack(id, amount string, lines ...PartLine) (t Ticket) {
+func (s *lineShop) giveBack(id, amount string, lines ...shop.PartLine) (t outbox.Ticket) {
 	s.t.Helper()
-	s.do(func(tx *Tx) error {
-		r, err := tx.GiveBack(NewPart{OrderID: "O", ID: id, Amount: amount, Lines: lines, Restock: true})
+	s.do(func(tx *outbox.Tx) error {
+		r, err := shop.In(tx).GiveBack(shop.NewPart{OrderID: "O", ID: id, Amount: amount, Lines: lines, Restock: true})
 		if err == nil {
-			t, _, err = outbox.TicketByKey(tx.outboxTx, r.Part.Key)
+			t, _, err = outbox.TicketByKey(tx, r.Part.Key)
 		}
 		return err
 	})
@@ -37,25 +41,25 @@ func (s *lineShop) giveBack(id, amount string, lines ...PartLine) (t Ticket) {
 }
 
 func (s *lineShop) undoPart(id string) error {
-	return s.db.Update(s.t.Context(), func(tx *Tx) error { _, err := tx.UndoPart("O", id, "test"); return err })
+	return s.db.Update(s.t.Context(), func(tx *outbox.Tx) error { _, err := shop.In(tx).UndoPart("O", id, "test"); return err })
 }
 
-func (s *lineShop) hold(t Ticket) string {
-	return view(s.t, s.db, func(tx *Tx) (string, error) { return tx.Gate(t) })
+func (s *lineShop) hold(t outbox.Ticket) string {
+	return view(s.t, s.db, func(tx *outbox.Tx) (string, error) { return shop.In(tx).Gate(t) })
 }
 
 // Two writers get each of twelve requests for 500.00 of 2154.00.
 func TestPartsAtOnce(t *testing.T) {
 	s := soldShop(t)
-	writers := []*DB{s.db, open(t, s.db.Path(), Options{Synchronous: "OFF"})}
+	writers := []*DB{s.db, open(t, s.db.Path(), db.Options{Synchronous: "OFF"})}
 	var all sync.WaitGroup
 	for i := range 24 {
 		all.Go(func() {
-			err := writers[i%2].Update(t.Context(), func(tx *Tx) error {
-				_, err := tx.GiveBack(NewPart{OrderID: "O", ID: fmt.Sprint(i / 2), Amount: "500"})
+			err := writers[i%2].Update(t.Context(), func(tx *outbox.Tx) error {
+				_, err := shop.In(tx).GiveBack(shop.NewPart{OrderID: "O", ID: fmt.Sprint(i / 2), Amount: "500"})
 				return err
 			})
-			if r := new(PartRefusal); err != nil && (!errors.As(err, &r) || r.Left != "154.00") {
+			if r := new(shop.PartRefusal); err != nil && (!errors.As(err, &r) || r.Left != "154.00") {
 				t.Error(err)
 			}
 		})
@@ -67,8 +71,8 @@ func TestPartsAtOnce(t *testing.T) {
 func TestPartOfAnUnpaidOrder(t *testing.T) {
 	s := soldShop(t)
 	mustExec(t, raw(t, s.db.Path()), `UPDATE orders SET unpaid = 1`)
-	s.do(func(tx *Tx) error {
-		return shop.ChangeShare(tx.shopTx, Order{OrderID: "O", CustomerID: "C", Currency: "MXN"}, EntryOrder, "order:O", "2154.00")
+	s.do(func(tx *outbox.Tx) error {
+		return shop.ChangeShare(shop.In(tx), shop.Order{OrderID: "O", CustomerID: "C", Currency: "MXN"}, shop.EntryOrder, "order:O", "2154.00")
 	})
 	const owed = `SELECT sum(CAST(CAST(amount AS NUMERIC) AS BIGINT)) FROM credit_entries`
 	s.giveBack("1", "154")
@@ -90,28 +94,28 @@ func TestPartsAtTheGateway(t *testing.T) {
 	if s.undoPart("a") == nil {
 		t.Error("a part with an unknown send was undone")
 	}
-	s.do(func(tx *Tx) error {
-		for i, ticket := range []Ticket{a, b} {
-			if over, err := tx.OverLimit(ticket, []Limit{{Text: "150 MXN/h", Most: big.NewRat(150, 1), Currency: "MXN", Within: time.Hour}}); (over != "") != (i == 1) {
+	s.do(func(tx *outbox.Tx) error {
+		for i, ticket := range []outbox.Ticket{a, b} {
+			if over, err := shop.In(tx).OverLimit(ticket, []shop.Limit{{Text: "150 MXN/h", Most: big.NewRat(150, 1), Currency: "MXN", Within: time.Hour}}); (over != "") != (i == 1) {
 				t.Errorf("part %d and the limit: %q, %v", i, over, err)
 			}
 		}
-		_, err := tx.Hear(News{Key: a.Key, Receipt: "re_a", Outcome: Happened})
-		if taken, err := tx.OfAnotherRefund(b, "re_a"); !taken {
+		_, err := shop.In(tx).Hear(shop.News{Key: a.Key, Receipt: "re_a", Outcome: outbox.Happened})
+		if taken, err := shop.In(tx).OfAnotherRefund(b, "re_a"); !taken {
 			t.Errorf("b may take the receipt of a; %v", err)
 		}
 		return err
 	})
 	wantNumber(t, s.db, 1, `SELECT count(*) FROM ledger WHERE effect_type = 'part_refund'`)
-	s.do(func(tx *Tx) error { // pruned, and failed after all
-		if err := retain.ApplyCut(tx.retainTx, "O", []byte{1}, retain.Cut{AttemptsOf: []int64{a.ID}, WholeTickets: []int64{a.ID}}); err != nil {
+	s.do(func(tx *outbox.Tx) error { // pruned, and failed after all
+		if err := retain.ApplyCut(retain.In(tx), "O", []byte{1}, retain.Cut{AttemptsOf: []int64{a.ID}, WholeTickets: []int64{a.ID}}); err != nil {
 			return err
 		}
-		_, err := tx.Hear(News{Receipt: "re_a", Outcome: Failed})
+		_, err := shop.In(tx).Hear(shop.News{Receipt: "re_a", Outcome: outbox.Failed})
 		return err
 	})
 	wantNumber(t, s.db, a.ID, `SELECT id FROM outbox WHERE effect_type = 'part_refund' AND status = 'review'`)
-	if s.hold(b) != "" || s.hold(Ticket{AggregateID: "O", EffectType: TicketPartRefund, Key: "inserted"}) == "" {
+	if s.hold(b) != "" || s.hold(outbox.Ticket{AggregateID: "O", EffectType: outbox.TicketPartRefund, Key: "inserted"}) == "" {
 		t.Error("only a ticket without a part is to be held")
 	}
 }
@@ -119,10 +123,10 @@ func TestPartsAtTheGateway(t *testing.T) {
 func TestPartAfterARestore(t *testing.T) {
 	s := soldShop(t)
 	before := s.giveBack("before", "1")
-	s.do(func(tx *Tx) error {
-		_, err := tx.MakeReal([]TargetAddress{{Name: LedgerRefund, URL: "https://g.example"}}, "test")
+	s.do(func(tx *outbox.Tx) error {
+		_, err := tx.MakeReal([]outbox.TargetAddress{{Name: outbox.LedgerRefund, URL: "https://g.example"}}, "test")
 		if err == nil {
-			_, err = outbox.BeginEpoch(tx.outboxTx, outbox.ByRestore, 0, "test")
+			_, err = outbox.BeginEpoch(tx, outbox.ByRestore, 0, "test")
 		}
 		return err
 	})
@@ -130,12 +134,15 @@ func TestPartAfterARestore(t *testing.T) {
 	if s.undoPart("before") == nil || s.undoPart("after") == nil {
 		t.Error("a part that the original may have sent was undone")
 	}
-	s.do(func(tx *Tx) error { return tx.MindGap(after.ID, true) })
-	if s.hold(before) != AwaitsCatchUp || !strings.Contains(s.hold(after), "forgotten other parts") {
+	s.do(func(tx *outbox.Tx) error { return tx.MindGap(after.ID, true) })
+	if s.hold(before) != shop.AwaitsCatchUp || !strings.Contains(s.hold(after), "forgotten other parts") {
 		t.Errorf("held: %q and %q", s.hold(before), s.hold(after))
 	}
-	s.do(func(tx *Tx) error { _, err := tx.Act(after.ID, TicketAct{Do: ActRetry, SendAgain: true}); return err })
-	s.do(func(tx *Tx) error { return tx.MindGap(after.ID, true) })
+	s.do(func(tx *outbox.Tx) error {
+		_, err := shop.Operator(tx).Act(after.ID, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true})
+		return err
+	})
+	s.do(func(tx *outbox.Tx) error { return tx.MindGap(after.ID, true) })
 	if why := s.hold(after); why != "" {
 		t.Errorf("held after a person's word: %s", why)
 	}
@@ -143,11 +150,11 @@ func TestPartAfterARestore(t *testing.T) {
 
 func TestPartsHaveRulesOfTheirOwn(t *testing.T) {
 	s := soldShop(t)
-	s.do(func(tx *Tx) error {
-		_, err := tx.SetRules([]Rule{{On: "refund.decided", Ticket: "cancel"}, {On: "part_refund.decided", Ticket: "note"}}, "test")
+	s.do(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).SetRules([]shop.Rule{{On: "refund.decided", Ticket: "cancel"}, {On: "part_refund.decided", Ticket: "note"}}, "test")
 		return err
 	})
-	s.giveBack("1", "1", PartLine{SKU: "A", Quantity: "1"})
+	s.giveBack("1", "1", shop.PartLine{SKU: "A", Quantity: "1"})
 	if err := s.undoPart("1"); err != nil {
 		t.Fatal(err)
 	}
@@ -157,13 +164,16 @@ func TestPartsHaveRulesOfTheirOwn(t *testing.T) {
 
 func TestPartThenTakenBack(t *testing.T) {
 	s := soldShop(t)
-	s.giveBack("1", "154", PartLine{SKU: "A", Quantity: "1"}, PartLine{SKU: "B", Quantity: "1"})
+	s.giveBack("1", "154", shop.PartLine{SKU: "A", Quantity: "1"}, shop.PartLine{SKU: "B", Quantity: "1"})
 	s.bring(2, "done")
-	s.do(func(tx *Tx) error { _, err := tx.BuryLine(s.tokens[1], s.ids[1], "out"); return err })
+	s.do(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).BuryLine(s.tokens[1], s.ids[1], "out")
+		return err
+	})
 	const released = `SELECT coalesce(sum(CAST(json_extract(payload, '$.quantity') AS BIGINT)), 0) FROM outbox WHERE idempotency_key LIKE `
 	wantNumber(t, s.db, 2, released+`'release:O:A%'`)
 	wantNumber(t, s.db, 0, released+`'release:O:B%'`) // it never went out
-	if st := view(t, s.db, func(tx *Tx) (book.Statement, error) { return tx.Statement("O") }); !st.GivenBack.Add(st.Owed).Equal(st.Paid) {
+	if st := view(t, s.db, func(tx *outbox.Tx) (book.Statement, error) { return shop.In(tx).Statement("O") }); !st.GivenBack.Add(st.Owed).Equal(st.Paid) {
 		t.Errorf("%s given back and %s owed, of %s", st.GivenBack, st.Owed, st.Paid)
 	}
 }
@@ -196,12 +206,12 @@ func TestPartPlans(t *testing.T) {
 
 func TestPartStaysOnceAnnounced(t *testing.T) {
 	s := soldShop(t)
-	s.do(func(tx *Tx) error {
-		_, err := tx.SetRules([]Rule{{On: "part_refund.decided", Ticket: "note"}}, "test")
+	s.do(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).SetRules([]shop.Rule{{On: "part_refund.decided", Ticket: "note"}}, "test")
 		return err
 	})
 	part := s.giveBack("1", "1")
-	s.do(func(tx *Tx) error { _, err := tx.Remember(part.ID+1, "note", "remote"); return err })
+	s.do(func(tx *outbox.Tx) error { _, err := tx.Remember(part.ID+1, "note", "remote"); return err })
 	if s.undoPart("1") == nil {
 		t.Error("a part was undone after its announcement had left")
 	}
@@ -211,9 +221,15 @@ func TestPartGivenUpIsNotGivenBack(t *testing.T) {
 	s := soldShop(t)
 	s.bring(2, "done")
 	part := s.giveBack("1", "154")
-	s.do(func(tx *Tx) error { _, err := tx.BuryLine(s.tokens[1], s.ids[1], "out"); return err })
-	s.do(func(tx *Tx) error { _, err := tx.Act(part.ID, TicketAct{Do: ActDiscard, Reason: "no"}); return err })
-	g := view(t, s.db, func(tx *Tx) (GivenBack, error) { return tx.GivenBackOf("O") })
+	s.do(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).BuryLine(s.tokens[1], s.ids[1], "out")
+		return err
+	})
+	s.do(func(tx *outbox.Tx) error {
+		_, err := shop.Operator(tx).Act(part.ID, operator.TicketAct{Do: outbox.ActDiscard, Reason: "no"})
+		return err
+	})
+	g := view(t, s.db, func(tx *outbox.Tx) (shop.GivenBack, error) { return shop.In(tx).GivenBackOf("O") })
 	if g.Total != "2000.00" || g.GivenUp != "154.00" || g.AnyLeft() {
 		t.Errorf("%+v", g)
 	}

@@ -9,19 +9,21 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
-func peek(ctx context.Context, db *DB, text string) (a Answer, err error) {
+func peek(ctx context.Context, db *DB, text string) (a db.Answer, err error) {
 	err = db.Peek(ctx, text, &a)
 	return a, err
 }
 
 func TestPeekOnlyReads(t *testing.T) {
 	pgtest.FileOnly(t, "SQLite's pragmas and ATTACH")
-	db := patient(t)
-	dir := filepath.Dir(db.Path())
+	database := patient(t)
+	dir := filepath.Dir(database.Path())
 	other := filepath.Join(t.TempDir(), "other.db")
 	byHand(t, other, `CREATE TABLE t (a)`)
 	bySQLite := regexp.MustCompile(`^(VACUUM|ATTACH|PRAGMA journal_mode)`) // refused in its own words
@@ -36,11 +38,11 @@ func TestPeekOnlyReads(t *testing.T) {
 		`/* ; */ SELECT ';'; -- that was one
 		DELETE FROM outbox`,
 	} {
-		a, err := peek(t.Context(), db, text)
+		a, err := peek(t.Context(), database, text)
 		if bySQLite.MatchString(text) && err != nil {
 			continue
 		}
-		if !errors.Is(err, ErrRefused) {
+		if !errors.Is(err, db.ErrRefused) {
 			t.Errorf("%s: %v, %v", text, a, err)
 		}
 	}
@@ -48,20 +50,20 @@ func TestPeekOnlyReads(t *testing.T) {
 	if err != nil || len(files) != 3 {
 		t.Errorf("beside the file, its -wal and -shm there are %v: %v", files, err)
 	}
-	if err := db.Update(t.Context(), func(tx *Tx) error { return tx.Log("test", "still writes", "", "") }); err != nil {
+	if err := database.Update(t.Context(), func(tx *outbox.Tx) error { return tx.Log("test", "still writes", "", "") }); err != nil {
 		t.Errorf("after it all: %v", err)
 	}
 }
 
 func TestPeekRefusesWrites(t *testing.T) {
-	db := openNew(t)
+	database := openNew(t)
 	for _, text := range []string{insertTicket, `UPDATE relay_state SET paused = 1`, `CREATE TEMP TABLE t (a TEXT)`, `DROP TABLE outbox`,
 		`COMMIT`, `SAVEPOINT s`, `SELECT 1; SELECT 2`, `COMMIT; ` + insertTicket} {
-		if a, err := peek(t.Context(), db, text); !errors.Is(err, ErrRefused) {
+		if a, err := peek(t.Context(), database, text); !errors.Is(err, db.ErrRefused) {
 			t.Errorf("%s: %v, %v", text, a, err)
 		}
 	}
-	wantNumber(t, db, 0, `SELECT count(*) FROM outbox`)
+	wantNumber(t, database, 0, `SELECT count(*) FROM outbox`)
 }
 
 func TestPeekReads(t *testing.T) {
@@ -90,15 +92,15 @@ func TestPeekReads(t *testing.T) {
 
 func TestPeekIsInterrupted(t *testing.T) {
 	testrun.Slow(t, "takes over a second")
-	db := patient(t)
+	database := patient(t)
 	ctx, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	began := time.Now()
-	_, err := peek(ctx, db, `WITH RECURSIVE n(x) AS (SELECT 1 UNION ALL SELECT x + 1 FROM n) SELECT max(x) FROM n`)
-	if err == nil || errors.Is(err, ErrTooLong) {
+	_, err := peek(ctx, database, `WITH RECURSIVE n(x) AS (SELECT 1 UNION ALL SELECT x + 1 FROM n) SELECT max(x) FROM n`)
+	if err == nil || errors.Is(err, db.ErrTooLong) {
 		t.Errorf("a query without an end came back after %s: %v", time.Since(began), err)
 	}
-	if a, err := peek(t.Context(), db, `SELECT 1`); err != nil || len(a.Rows) != 1 {
+	if a, err := peek(t.Context(), database, `SELECT 1`); err != nil || len(a.Rows) != 1 {
 		t.Errorf("the next query: %v", err)
 	}
 }

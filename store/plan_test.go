@@ -5,12 +5,14 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/internal/engine"
-	"comanda/store/internal/outbox"
-	"comanda/store/internal/outbox/outboxtest"
-	"comanda/store/internal/shop"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+
+	"comanda/store/outbox/outboxtest"
+	"comanda/store/shop"
 )
 
 // plans are those of the statements that run at every event, claim or settlement. None scans finished tickets.
@@ -170,8 +172,8 @@ func plans() []struct{ name, text, want string } {
 // fillDone puts n tickets in that are done.
 func fillDone(t testing.TB, db *DB, n int) {
 	t.Helper()
-	update(t, db, func(tx *Tx) error {
-		_, err := tx.exec(outboxtest.SQLFillDone, n)
+	update(t, db, func(tx *outbox.Tx) error {
+		_, err := execIn(tx, outboxtest.SQLFillDone, n)
 		return err
 	})
 }
@@ -191,7 +193,7 @@ func passesBy(plan string) bool {
 	return true
 }
 
-// byOwnRow is the plan of an UPDATE with engine.OfOwnRow.
+// byOwnRow is the plan of an UPDATE with db.OfOwnRow.
 func byOwnRow(table string) string {
 	return "SCAN jsonb_each VIRTUAL TABLE INDEX 1: | SEARCH " + table + " USING INTEGER PRIMARY KEY (rowid=?) | CORRELATED SCALAR SUBQUERY 1 | SCAN CONSTANT ROW"
 }
@@ -206,30 +208,30 @@ func TestQueryPlans(t *testing.T) {
 	testrun.Slow(t, "takes over a second")
 	pgtest.FileOnly(t, "SQLite's plans")
 	path := migratedPath(t)
-	db := open(t, path, Options{})
+	database := open(t, path, db.Options{})
 	check := func(file string) {
 		t.Helper()
 		for _, p := range plans() {
-			if got := plan(t, db, p.text); got != p.want {
+			if got := plan(t, database, p.text); got != p.want {
 				t.Errorf("%s, %s:\ngot  %s\nwant %s", file, p.name, got, p.want)
 			}
 		}
 	}
 	check("a new file")
-	fillDone(t, db, testrun.Size(2_000, 20_000))
-	put(t, db, TicketIssueRefund, 3)
+	fillDone(t, database, testrun.Size(2_000, 20_000))
+	put(t, database, outbox.TicketIssueRefund, 3)
 	check("many done")
 	mustExec(t, raw(t, path), `ANALYZE`)
-	if err := db.Close(); err != nil {
+	if err := database.Close(); err != nil {
 		t.Fatal(err)
 	}
-	db = open(t, path, Options{})
+	database = open(t, path, db.Options{})
 	for _, p := range plans() {
-		if got := plan(t, db, p.text); !passesBy(got) {
+		if got := plan(t, database, p.text); !passesBy(got) {
 			t.Errorf("analyzed, %s: %s", p.name, got)
 		}
 	}
-	if passesBy(plan(t, db, `SELECT id FROM outbox WHERE payload = '' LIMIT 1`)) {
+	if passesBy(plan(t, database, `SELECT id FROM outbox WHERE payload = '' LIMIT 1`)) {
 		t.Error("a scan of the whole outbox is not seen")
 	}
 }
@@ -238,17 +240,17 @@ func TestQueryPlans(t *testing.T) {
 func TestDoneTicketsLeaveTheClaimsIndexes(t *testing.T) {
 	testrun.Slow(t, "many rows")
 	pgtest.FileOnly(t, "its pages")
-	db := openNew(t)
-	put(t, db, TicketIssueRefund, 300)
+	database := openNew(t)
+	put(t, database, outbox.TicketIssueRefund, 300)
 	for {
-		c := claim(t, db, ClaimRequest{Limit: 90})
+		c := claim(t, database, outbox.ClaimRequest{Limit: 90})
 		if len(c.Tickets) == 0 {
 			break
 		}
-		settleAll(t, db, c, c.Tickets...)
+		settleAll(t, database, c, c.Tickets...)
 	}
-	update(t, db, func(tx *Tx) error { // dbstat reads the pages themselves
-		left, err := engine.Collect(tx.sql(), `SELECT name, sum(ncell) FROM dbstat WHERE name IN ('outbox_pending', 'outbox_processing') GROUP BY name`, nil,
+	update(t, database, func(tx *outbox.Tx) error { // dbstat reads the pages themselves
+		left, err := db.Collect(outbox.SQL(tx), `SELECT name, sum(ncell) FROM dbstat WHERE name IN ('outbox_pending', 'outbox_processing') GROUP BY name`, nil,
 			func(scan func(...any) error, n *int64) error { var name string; return scan(&name, n) })
 		if err == nil && !slices.Equal(left, []int64{0, 0}) {
 			t.Errorf("the indexes of what waits hold %v rows, want none", left)

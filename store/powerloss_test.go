@@ -13,11 +13,15 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store/crashdisk"
-	"comanda/store/internal/engine"
-	"comanda/store/internal/outbox"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+
+	"comanda/store/doctor"
+	"comanda/store/lab/crashdisk"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+
+	"comanda/store/shop"
 )
 
 // ack is something that was promised: from the at-th operation of the disk on, it must be there for ever.
@@ -32,7 +36,7 @@ type lab struct {
 	t    *testing.T
 	disk *crashdisk.Disk
 	path string
-	opt  Options
+	opt  db.Options
 	db   *DB
 
 	trusting bool // the negative control: the disk sees nothing of the rewrite of the -wal
@@ -52,13 +56,13 @@ func newDisk(t *testing.T) *crashdisk.Disk {
 
 func newLab(t *testing.T, synchronous string) *lab {
 	t.Helper()
-	l := &lab{t: t, disk: newDisk(t), path: newPath(t), opt: Options{Synchronous: synchronous, Readers: 1}}
+	l := &lab{t: t, disk: newDisk(t), path: newPath(t), opt: db.Options{Synchronous: synchronous, Readers: 1}}
 	l.opt.VFS, l.opt.OpenWAL = l.disk.VFS(), l.openWAL
 	l.open()
 	return l
 }
 
-func (l *lab) openWAL(name string) (engine.WALFile, error) {
+func (l *lab) openWAL(name string) (db.WALFile, error) {
 	if l.trusting {
 		return os.OpenFile(name, os.O_RDWR, 0)
 	}
@@ -91,19 +95,19 @@ func (l *lab) order(id string) {
 
 // take is order with its outcome: accepted, or duplicate for one that is there already.
 func (l *lab) take(id string) (status string, err error) {
-	err = l.db.Update(l.t.Context(), func(tx *Tx) error {
-		_, there, err := tx.Event("E-" + id)
+	err = l.db.Update(l.t.Context(), func(tx *outbox.Tx) error {
+		_, there, err := shop.In(tx).Event("E-" + id)
 		status = "duplicate"
 		if err != nil || there {
 			return err
 		}
 		status = "accepted"
-		d := Decision{Event: Event{EventID: "E-" + id, OrderID: id, Body: Text(`{"event_id":"E-` + id + `"}`), Digest: make([]byte, 32), Outcome: "decided"},
-			Order: &Order{OrderID: id, EventID: "E-" + id, CustomerID: "C", Amount: "2154.00", Currency: "MXN", Category: "c", Priority: "p", CreditOK: true, Decision: "inventory", LineItems: JSON("[]")}}
+		d := shop.Decision{Event: shop.Event{EventID: "E-" + id, OrderID: id, Body: shop.Text(`{"event_id":"E-` + id + `"}`), Digest: make([]byte, 32), Outcome: "decided"},
+			Order: &shop.Order{OrderID: id, EventID: "E-" + id, CustomerID: "C", Amount: "2154.00", Currency: "MXN", Category: "c", Priority: "p", CreditOK: true, Decision: "inventory", LineItems: shop.JSON("[]")}}
 		for _, sku := range []string{"A", "B"} {
-			d.Tickets = append(d.Tickets, NewTicket{OrderID: id, EffectType: TicketInventorySync, Payload: `{"sku":"` + sku + `","quantity":1}`, Key: Key(LedgerInventory, id, sku)})
+			d.Tickets = append(d.Tickets, outbox.NewTicket{OrderID: id, EffectType: outbox.TicketInventorySync, Payload: `{"sku":"` + sku + `","quantity":1}`, Key: outbox.Key(outbox.LedgerInventory, id, sku)})
 		}
-		_, err = tx.Record(d)
+		_, err = shop.In(tx).Record(d)
 		return err
 	})
 	if err != nil {
@@ -124,23 +128,23 @@ func (l *lab) work(limit int) {
 // carry is work with its error. What an earlier claim of this lab left behind is claimed again.
 func (l *lab) carry(limit int) error {
 	var leases []outbox.Lease
-	err := l.db.View(l.t.Context(), func(tx *Tx) (err error) {
-		leases, err = outbox.Leases(tx.outboxTx)
+	err := l.db.View(l.t.Context(), func(tx *outbox.Tx) (err error) {
+		leases, err = outbox.Leases(tx)
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	r := ClaimRequest{Limit: limit, Holder: "h", Lease: time.Minute, Token: NewToken()}
+	r := outbox.ClaimRequest{Limit: limit, Holder: "h", Lease: time.Minute, Token: outbox.NewToken()}
 	for _, left := range leases {
-		r.Void = append(r.Void, VoidLease{Token: left.Token, Holder: left.Holder})
+		r.Void = append(r.Void, outbox.VoidLease{Token: left.Token, Holder: left.Holder})
 	}
 	c, err := l.db.Claim(l.t.Context(), r)
 	if err != nil || len(c.Tickets) == 0 {
 		return err
 	}
-	err = l.db.Update(l.t.Context(), func(tx *Tx) error {
-		_, err := tx.SettleLocal(c.Token, c.Tickets, LedgerInventory)
+	err = l.db.Update(l.t.Context(), func(tx *outbox.Tx) error {
+		_, err := tx.SettleLocal(c.Token, c.Tickets, outbox.LedgerInventory)
 		return err
 	})
 	if err != nil {
@@ -197,7 +201,7 @@ func (l *lab) examine(dir string, image map[string]crashdisk.Content, promised [
 			l.t.Error(err)
 		}
 	}
-	db, err := Open(l.t.Context(), filepath.Join(dir, filepath.Base(l.path)), Options{Synchronous: "OFF", Readers: 1})
+	db, err := Open(l.t.Context(), filepath.Join(dir, filepath.Base(l.path)), db.Options{Synchronous: "OFF", Readers: 1})
 	if err != nil {
 		a.corrupt = append(a.corrupt, err.Error())
 		return a
@@ -216,7 +220,7 @@ func (l *lab) examine(dir string, image map[string]crashdisk.Content, promised [
 	if got := one(halves); got != "0" {
 		a.half = append(a.half, got)
 	}
-	for _, query := range Invariants() {
+	for _, query := range doctor.Invariants() {
 		if answer, err := db.Query(l.t.Context(), query); err != nil || len(answer.Rows) > 0 {
 			a.half = append(a.half, fmt.Sprint(query, answer.Rows, err))
 		}
@@ -444,7 +448,7 @@ func (l *lab) restartAt(n int) {
 // checkpoint writes the WAL back into the file and empties it, as another client on the same disk.
 func (l *lab) checkpoint() {
 	l.t.Helper()
-	db, err := sql.Open(engine.DriverName, engine.FileURI(l.path, url.Values{"vfs": {l.disk.VFS()}, "_busy_timeout": {"5000"}}))
+	db, err := sql.Open(db.DriverName, db.FileURI(l.path, url.Values{"vfs": {l.disk.VFS()}, "_busy_timeout": {"5000"}}))
 	if err != nil {
 		l.t.Fatal(err)
 	}

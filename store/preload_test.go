@@ -4,20 +4,21 @@ import (
 	"testing"
 
 	"comanda/schema/book"
-	"comanda/store/internal/outbox"
-	"comanda/store/internal/shop"
+	"comanda/store/outbox"
+
+	"comanda/store/shop"
 )
 
 // twoRefunds gives back 300 of the order O, and of a further order Q with the given payment.
-func (c *counter) twoRefunds(paymentOfQ string) (tickets []Ticket) {
+func (c *counter) twoRefunds(paymentOfQ string) (tickets []outbox.Ticket) {
 	c.order("Q", paymentOfQ, "A")
-	c.do(func(tx *Tx) error {
+	c.do(func(tx *outbox.Tx) error {
 		tickets = nil
 		for _, order := range []string{"O", "Q"} {
-			if _, err := tx.GiveBack(NewPart{OrderID: order, ID: "a", Amount: "300"}); err != nil {
+			if _, err := shop.In(tx).GiveBack(shop.NewPart{OrderID: order, ID: "a", Amount: "300"}); err != nil {
 				return err
 			}
-			t, _, err := outbox.TicketByKey(tx.outboxTx, outbox.Key(LedgerPartRefund, order, "a"))
+			t, _, err := outbox.TicketByKey(tx, outbox.Key(outbox.LedgerPartRefund, order, "a"))
 			if err != nil {
 				return err
 			}
@@ -30,37 +31,37 @@ func (c *counter) twoRefunds(paymentOfQ string) (tickets []Ticket) {
 
 // The first gate reads both books. The second must still see what has been written since.
 func TestPreloadedBookFollowsChanges(t *testing.T) {
-	for name, change := range map[string]func(*Tx) error{
-		"a remark on its order": func(tx *Tx) error {
-			return tx.Remark("Q", book.Remark{Says: book.Ask, Word: string(book.AskCorrected)})
+	for name, change := range map[string]func(*outbox.Tx) error{
+		"a remark on its order": func(tx *outbox.Tx) error {
+			return shop.In(tx).Remark("Q", book.Remark{Says: book.Ask, Word: string(book.AskCorrected)})
 		},
-		"a movement of another order with its payment": func(tx *Tx) error {
-			seq, err := tx.sql().Seq()
+		"a movement of another order with its payment": func(tx *outbox.Tx) error {
+			seq, err := outbox.SQL(tx).Seq()
 			if err != nil {
 				return err
 			}
-			return shop.StoreMovements(tx.shopTx, []book.Movement{{Seq: seq, OrderID: "O", Payment: "ch_1", Kind: book.Refunded, Teller: book.Gateway,
+			return shop.StoreMovements(shop.In(tx), []book.Movement{{Seq: seq, OrderID: "O", Payment: "ch_1", Kind: book.Refunded, Teller: book.Gateway,
 				Way: book.ByGateway, State: book.Done, Amount: "900.00", Currency: "MXN", GatewayID: "re_1"}})
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newCounter(t, "A")
 			tickets := c.twoRefunds("ch_1")
-			var before, after Why
-			c.do(func(tx *Tx) error {
-				return tx.Preload(tickets, func() (err error) {
-					before, err = tx.AskGate(tickets[0])
+			var before, after outbox.Why
+			c.do(func(tx *outbox.Tx) error {
+				return shop.In(tx).Preload(tickets, func() (err error) {
+					before, err = shop.In(tx).AskGate(tickets[0])
 					if err != nil {
 						return err
 					}
 					if err := change(tx); err != nil {
 						return err
 					}
-					after, err = tx.AskGate(tickets[1])
+					after, err = shop.In(tx).AskGate(tickets[1])
 					return err
 				})
 			})
-			if before != (Why{}) || after.Cause.Code != CauseQuestion {
+			if before != (outbox.Why{}) || after.Cause.Code != outbox.CauseQuestion {
 				t.Errorf("the gate says %q before the change, and %q after it", before.Detail, after.Detail)
 			}
 		})
@@ -70,20 +71,20 @@ func TestPreloadedBookFollowsChanges(t *testing.T) {
 func TestPreloadedBookIsHandedOutOnce(t *testing.T) {
 	c := newCounter(t, "A")
 	tickets := c.twoRefunds("ch_2")
-	var why Why
-	c.do(func(tx *Tx) error {
-		return tx.Preload(tickets, func() (err error) {
-			if _, err := tx.AskGate(tickets[0]); err != nil {
+	var why outbox.Why
+	c.do(func(tx *outbox.Tx) error {
+		return shop.In(tx).Preload(tickets, func() (err error) {
+			if _, err := shop.In(tx).AskGate(tickets[0]); err != nil {
 				return err
 			}
-			if _, err := tx.exec(`UPDATE returns SET state = 'undone' WHERE order_id = 'O'`); err != nil {
+			if _, err := execIn(tx, `UPDATE returns SET state = 'undone' WHERE order_id = 'O'`); err != nil {
 				return err
 			}
-			why, err = tx.AskGate(tickets[0])
+			why, err = shop.In(tx).AskGate(tickets[0])
 			return err
 		})
 	})
-	if why == (Why{}) {
+	if why == (outbox.Why{}) {
 		t.Error("the gate lets an undone return go")
 	}
 }
@@ -93,11 +94,13 @@ func TestDoneRefundsReachOtherOrdersOfTheirPayments(t *testing.T) {
 	for name, paymentOfQ := range map[string]string{"the same name": "ch_1", "another name": "pi_1"} {
 		t.Run(name, func(t *testing.T) {
 			c := newCounter(t, "A")
-			c.do(func(tx *Tx) error { return tx.Book("O", "shop", book.Report{Payments: []string{"ch_1", "pi_1"}}) })
+			c.do(func(tx *outbox.Tx) error {
+				return shop.In(tx).Book("O", "shop", book.Report{Payments: []string{"ch_1", "pi_1"}})
+			})
 			tickets := c.twoRefunds(paymentOfQ)
 			c.part("b", "700")
 			c.settle(tickets[0].Key, "remote")
-			c.settle(outbox.Key(LedgerPartRefund, "O", "b"), "remote")
+			c.settle(outbox.Key(outbox.LedgerPartRefund, "O", "b"), "remote")
 			wantNumber(t, c.db, 1, `SELECT count(*) FROM outbox WHERE idempotency_key = 'part_refund:Q:a' AND status = 'review'`)
 		})
 	}

@@ -9,24 +9,27 @@ import (
 	"comanda/schema/money"
 	"comanda/schema/till"
 	"comanda/store"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 // raises adds articles for 10.00, and returns the changes that make them 11.00.
 func raises(t *testing.T, db *store.DB, n int) (changes []till.PriceChange) {
 	t.Helper()
-	var added []store.ArticleChange
+	var added []stock.ArticleChange
 	for i := range n {
 		a, err := till.ArticleForm{SKU: fmt.Sprintf(`<ñ>"\%05d`, i), Name: fmt.Sprint("Article ", i), Price: "10"}.Article("MXN")
 		if err != nil {
 			t.Fatal(err)
 		}
-		added = append(added, store.ArticleChange{Article: a})
+		added = append(added, stock.ArticleChange{Article: a})
 		changes = append(changes, a.ChangeOfPrice(new(a.Price.Add(money.Whole(1)))))
 	}
-	err := db.Update(t.Context(), func(tx *store.Tx) error {
-		_, err := tx.ImportArticles(added, 0, "test")
+	err := db.Update(t.Context(), func(tx *outbox.Tx) error {
+		_, err := stock.In(tx).ImportArticles(added, 0, "test")
 		return err
 	})
 	if err != nil {
@@ -36,8 +39,8 @@ func raises(t *testing.T, db *store.DB, n int) (changes []till.PriceChange) {
 }
 
 func reprice(t *testing.T, db *store.DB, id string, changes []till.PriceChange) (added bool, err error) {
-	err = db.AtTill(t.Context(), func(tx *store.Tx) (err error) {
-		added, err = tx.Reprice(id, till.Repricing{Percent: money.Whole(10)}, changes, "test")
+	err = db.AtTill(t.Context(), func(tx *outbox.Tx) (err error) {
+		added, err = stock.In(tx).Reprice(id, till.Repricing{Percent: money.Whole(10)}, changes, "test")
 		return err
 	})
 	return added, err
@@ -46,8 +49,8 @@ func reprice(t *testing.T, db *store.DB, id string, changes []till.PriceChange) 
 func hasPrice(t *testing.T, db *store.DB, sku, want string) {
 	t.Helper()
 	var a till.Article
-	err := db.View(t.Context(), func(tx *store.Tx) (err error) {
-		a, _, err = tx.Article(sku)
+	err := db.View(t.Context(), func(tx *outbox.Tx) (err error) {
+		a, _, err = stock.In(tx).Article(sku)
 		return err
 	})
 	if err != nil {
@@ -62,18 +65,18 @@ func hasPrice(t *testing.T, db *store.DB, sku, want string) {
 func TestRepriceIsWholeAndOnce(t *testing.T) {
 	testrun.Slow(t, "takes over a second")
 	t.Parallel()
-	db := storetest.New(t, store.Options{Synchronous: "OFF"})
+	db := storetest.New(t, db.Options{Synchronous: "OFF"})
 	changes := raises(t, db, 2001) // two statements
 	first, last := changes[0], changes[2000]
 	var mark int64
-	err := db.Update(t.Context(), func(tx *store.Tx) error {
-		_, err := tx.SetPrices([]store.TypedPrice{{SKU: last.SKU, Shown: "10.00", Price: "12"}}, "test")
+	err := db.Update(t.Context(), func(tx *outbox.Tx) error {
+		_, err := stock.In(tx).SetPrices([]stock.TypedPrice{{SKU: last.SKU, Shown: "10.00", Price: "12"}}, "test")
 		return err
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := db.View(t.Context(), func(tx *store.Tx) (err error) { mark, err = tx.StockMark(); return err }); err != nil {
+	if err := db.View(t.Context(), func(tx *outbox.Tx) (err error) { mark, err = stock.In(tx).StockMark(); return err }); err != nil {
 		t.Fatal(err)
 	}
 
@@ -95,8 +98,8 @@ func TestRepriceIsWholeAndOnce(t *testing.T) {
 	hasPrice(t, db, first.SKU, "11.00")
 	hasPrice(t, db, last.SKU, "12.00")
 
-	err = db.Update(t.Context(), func(tx *store.Tx) error {
-		done, err := tx.ImportArticles(nil, mark, "test")
+	err = db.Update(t.Context(), func(tx *outbox.Tx) error {
+		done, err := stock.In(tx).ImportArticles(nil, mark, "test")
 		if done {
 			t.Error("an import that was planned before the new prices is saved over them")
 		}
@@ -110,8 +113,8 @@ func TestRepriceIsWholeAndOnce(t *testing.T) {
 // Sales wait while prices change, and the log says for how long.
 func TestRepriceOfTheMost(t *testing.T) {
 	testrun.Slow(t, "adds 25,000 articles")
-	db := storetest.New(t, store.Options{Synchronous: "OFF"})
-	changes := raises(t, db, store.MostPrices)
+	db := storetest.New(t, db.Options{Synchronous: "OFF"})
+	changes := raises(t, db, stock.MostPrices)
 	began := time.Now()
 	if _, err := reprice(t, db, "a", changes); err != nil {
 		t.Fatal(err)

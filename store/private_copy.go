@@ -4,30 +4,31 @@ import (
 	"context"
 	"time"
 
-	"comanda/store/internal/backup"
-	"comanda/store/internal/engine"
+	"comanda/store/backup"
+
+	"comanda/store/db"
 )
 
 // WithCopy runs do on a private copy of the file at path, which may be in use or of an older schema. The copy lies in
 // dir meanwhile.
 func WithCopy(ctx context.Context, path, dir string, do func(*DB) error) error {
-	return WithCopyUsing(ctx, path, dir, Options{}, do)
+	return WithCopyUsing(ctx, path, dir, db.Options{}, do)
 }
 
 // WithCopyUsing is WithCopy with the clocks and the disk of opt.
-func WithCopyUsing(ctx context.Context, path, dir string, opt Options, do func(*DB) error) error {
-	path, err := engine.Resolve(path, true)
+func WithCopyUsing(ctx context.Context, path, dir string, opt db.Options, do func(*DB) error) error {
+	path, err := db.Resolve(path, true)
 	if err != nil {
 		return err
 	}
-	opt.Readers, opt.Synchronous, opt.ReadFor, opt.BeforeUpgrade = 1, "OFF", time.Minute, NoBackup
+	opt.Readers, opt.Synchronous, opt.ReadFor, opt.BeforeUpgrade = 1, "OFF", time.Minute, backup.NoBackup
 	opt = opt.WithDefaults()
 	s, err := backup.ScratchFor(path, dir, opt)
 	if err != nil {
 		return err
 	}
 	defer s.Remove()
-	if err := engine.Copy(ctx, path, s.File, opt.Report); err != nil {
+	if err := db.Copy(ctx, path, s.File, opt.Report); err != nil {
 		return err
 	}
 	db, err := Open(ctx, s.File, opt)

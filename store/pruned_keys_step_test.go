@@ -5,8 +5,9 @@ import (
 	"testing"
 
 	"comanda/schema"
-	"comanda/store/internal/outbox/outboxtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox/outboxtest"
 )
 
 // The step that adds pruned_keys fills it with the keys of own effects that went with their orders before.
@@ -28,7 +29,7 @@ func TestUpgradeRemembersKeysThatWerePruned(t *testing.T) {
 	mustExec(t, app, insert+`'back')`)
 	noError(t, app.Close())
 
-	db := open(t, path, Options{})
+	db := open(t, path, db.Options{})
 	wantNumber(t, db, 1, `SELECT count(*) FROM pruned_keys`)
 	wantNumber(t, db, 101, `SELECT ticket_id FROM pruned_keys WHERE effect_key = 'gone' AND withdrawn = 0`)
 	mustExec(t, raw(t, path), insert+`'gone')`)

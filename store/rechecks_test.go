@@ -6,13 +6,15 @@ import (
 	"time"
 
 	"comanda/schema/book"
-	"comanda/store/internal/upgrade"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/upgrade"
 )
 
-func (c *counter) dueRecheck() (r Recheck, due bool) {
+func (c *counter) dueRecheck() (r shop.Recheck, due bool) {
 	c.Helper()
-	c.do(func(tx *Tx) (err error) {
-		r, due, err = tx.DueRecheck()
+	c.do(func(tx *outbox.Tx) (err error) {
+		r, due, err = shop.In(tx).DueRecheck()
 		return err
 	})
 	return r, due
@@ -44,7 +46,7 @@ func TestUpgradePlansRechecks(t *testing.T) {
 			mustExec(t, other, `DELETE FROM rechecks`)
 			mustExec(t, other, `INSERT INTO book_cursor (id, pass, last) VALUES (1, 4, '')`)
 			c.now.Add(age.Milliseconds())
-			c.check(upgrade.FillBook(t.Context(), c.db.shopDB))
+			c.check(upgrade.FillBook(t.Context(), c.db.Shop))
 			c.now.Add(time.Hour.Milliseconds())
 			if r, due := c.dueRecheck(); due != wantDue || (due && r.Age < age) {
 				t.Errorf("due %t, %+v", due, r)
@@ -77,7 +79,9 @@ func TestNewsOfAPrunedOrder(t *testing.T) {
 				} else {
 					check, _ := c.dueRecheck()
 					row := book.Report{Movements: []book.Movement{{GatewayID: news.id, Amount: news.amount, Currency: "MXN", State: news.state}}}
-					c.do(func(tx *Tx) error { return tx.BookListing(check.Refunds[0].Outgoing, LedgerRefund, []book.Report{row}) })
+					c.do(func(tx *outbox.Tx) error {
+						return shop.In(tx).BookListing(check.Refunds[0].Outgoing, outbox.LedgerRefund, []book.Report{row})
+					})
 				}
 				asked, tickets := c.rows(`SELECT topic FROM questions`), c.rows(`SELECT id FROM outbox`)
 				if len(asked) != 1 || asked[0][0] != string(news.topic) || len(tickets) > 0 {

@@ -6,19 +6,24 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"comanda/store/db"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 func TestRefundLimits(t *testing.T) {
 	m := newMachine()
 	db := open(t, migratedPath(t), m.Options())
-	limits := []Limit{{Text: "money", Most: big.NewRat(3, 10), Currency: "MXN", Within: time.Hour}, {Text: "count", Most: big.NewRat(3, 1), Within: time.Hour}}
-	ids, other := put(t, db, TicketIssueRefund, 6), raw(t, db.Path())
+	limits := []shop.Limit{{Text: "money", Most: big.NewRat(3, 10), Currency: "MXN", Within: time.Hour}, {Text: "count", Most: big.NewRat(3, 1), Within: time.Hour}}
+	ids, other := put(t, db, outbox.TicketIssueRefund, 6), raw(t, db.Path())
 	weigh := func(what string, i int, amount, currency, want string) {
 		t.Helper()
-		ticket := Ticket{ID: ids[i], EffectType: TicketIssueRefund, Payload: RefundPayload(amount, currency)}
+		ticket := outbox.Ticket{ID: ids[i], EffectType: outbox.TicketIssueRefund, Payload: shop.RefundPayload(amount, currency)}
 		mustExec(t, other, `UPDATE outbox SET payload = $2 WHERE id = $1`, ticket.ID, ticket.Payload)
 		var got string
-		update(t, db, func(tx *Tx) (err error) { got, err = tx.OverLimit(ticket, limits); return err })
+		update(t, db, func(tx *outbox.Tx) (err error) { got, err = shop.In(tx).OverLimit(ticket, limits); return err })
 		if got != want {
 			t.Errorf("%s: held by %q, want %q", what, got, want)
 		}
@@ -30,7 +35,10 @@ func TestRefundLimits(t *testing.T) {
 	weigh("another currency", 3, "900", "USD", "")
 	weigh("a fourth", 4, "1", "USD", "count")
 	weigh("held, after a kill", 1, "0.21", "MXN", "count")
-	update(t, db, func(tx *Tx) error { _, err := tx.Act(ids[1], TicketAct{Do: ActRetry}); return err })
+	update(t, db, func(tx *outbox.Tx) error {
+		_, err := shop.Operator(tx).Act(ids[1], operator.TicketAct{Do: outbox.ActRetry})
+		return err
+	})
 	weigh("let out by a person", 1, "0.21", "MXN", "")
 	m.Wall = m.Wall.Add(-48 * time.Hour)
 	weigh("the clock is set back", 5, "0.30", "MXN", "count")
@@ -39,7 +47,7 @@ func TestRefundLimits(t *testing.T) {
 }
 
 func TestRefundLimitsOfABatch(t *testing.T) {
-	limits := []Limit{{Text: "money", Most: big.NewRat(700, 1), Currency: "MXN", Within: time.Hour}, {Text: "count", Most: big.NewRat(5, 1), Within: time.Hour}}
+	limits := []shop.Limit{{Text: "money", Most: big.NewRat(700, 1), Currency: "MXN", Within: time.Hour}, {Text: "count", Most: big.NewRat(5, 1), Within: time.Hour}}
 	refunds := []struct{ what, amount, currency, setUp, heldBy string }{
 		{"counted by an earlier try", "400", "MXN", `INSERT INTO limited_refunds (ticket_id, counted_at) VALUES ($1, 9000000000000)`, ""},
 		{"discarded since its claim", "300", "MXN", `UPDATE outbox SET status = 'discarded', processed_at = 1 WHERE id = $1`, ""},
@@ -52,21 +60,21 @@ func TestRefundLimitsOfABatch(t *testing.T) {
 	}
 	for name, batchSize := range map[string]int{"one by one": 1, "in two batches": len(refunds) / 2, "in one batch": len(refunds)} {
 		t.Run(name, func(t *testing.T) {
-			db := open(t, migratedPath(t), Options{})
+			db := open(t, migratedPath(t), db.Options{})
 			other := raw(t, db.Path())
-			var tickets []Ticket
-			for i, id := range put(t, db, TicketIssueRefund, len(refunds)) {
-				payload := RefundPayload(refunds[i].amount, refunds[i].currency)
-				tickets = append(tickets, Ticket{ID: id, EffectType: TicketIssueRefund, Payload: payload})
+			var tickets []outbox.Ticket
+			for i, id := range put(t, db, outbox.TicketIssueRefund, len(refunds)) {
+				payload := shop.RefundPayload(refunds[i].amount, refunds[i].currency)
+				tickets = append(tickets, outbox.Ticket{ID: id, EffectType: outbox.TicketIssueRefund, Payload: payload})
 				mustExec(t, other, `UPDATE outbox SET payload = $2 WHERE id = $1`, id, payload)
 				if refunds[i].setUp != "" {
 					mustExec(t, other, refunds[i].setUp, id)
 				}
 			}
-			exceeded := map[int64]*Limit{}
+			exceeded := map[int64]*shop.Limit{}
 			for batch := range slices.Chunk(tickets, batchSize) {
-				update(t, db, func(tx *Tx) error {
-					some, err := tx.ExceededLimits(batch, limits)
+				update(t, db, func(tx *outbox.Tx) error {
+					some, err := shop.In(tx).ExceededLimits(batch, limits)
 					maps.Copy(exceeded, some)
 					return err
 				})

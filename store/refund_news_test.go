@@ -5,7 +5,10 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // Each story is of one refund of the payment "pay", which was sent under the key k and has no answer yet.
@@ -33,9 +36,9 @@ func TestNewsOfARefund(t *testing.T) {
 			mustExec(t, raw(t, db.Path()), `UPDATE outbox SET payload = '{"refs":{"payment":"pay"}}'`)
 			attempt := begin(t, db, b).ID
 			for step := range strings.FieldsSeq(story) {
-				update(t, db, func(tx *Tx) error { return newsStep(tx, b, attempt, step) })
+				update(t, db, func(tx *outbox.Tx) error { return newsStep(tx, b, attempt, step) })
 			}
-			if got := view(t, db, func(tx *Tx) (Ticket, error) { return tx.Ticket(b.Ticket) }); got.Status != want {
+			if got := view(t, db, func(tx *outbox.Tx) (outbox.Ticket, error) { return tx.Ticket(b.Ticket) }); got.Status != want {
 				t.Errorf("%s: %s (%s), want %s", story, got.Status, got.Detail, want)
 			}
 			wantNumber(t, db, 0, `SELECT (SELECT count(*) FROM ledger) - (SELECT count(*) FROM outbox WHERE status = 'done' OR `+fmt.Sprint(strings.HasSuffix(story, "confirmed"))+`)`)
@@ -44,31 +47,31 @@ func TestNewsOfARefund(t *testing.T) {
 	}
 }
 
-func newsStep(tx *Tx, b Begin, attempt int64, step string) (err error) {
+func newsStep(tx *outbox.Tx, b outbox.Begin, attempt int64, step string) (err error) {
 	by, outcome, isNews := strings.Cut(step, ":")
 	switch {
 	case isNews:
-		n := map[string]News{"key": {Key: "k"}, "id": {Receipt: "re_1", Payment: "pay"}, "intent": {Key: "k", Payment: "pi_of_pay"},
+		n := map[string]shop.News{"key": {Key: "k"}, "id": {Receipt: "re_1", Payment: "pay"}, "intent": {Key: "k", Payment: "pi_of_pay"},
 			"payment": {Receipt: "re_by_hand", Payment: "pay"}, "elsewhere": {Receipt: "re_1", Payment: "other"}}[by]
-		n.Outcome = Evidence(outcome)
-		_, err = tx.Hear(n)
+		n.Outcome = outbox.Evidence(outcome)
+		_, err = shop.In(tx).Hear(n)
 	case step == "by-hand":
-		_, err = tx.Act(b.Ticket, TicketAct{Do: ActResolve, Happened: true, LedgerType: LedgerRefund})
+		_, err = shop.Operator(tx).Act(b.Ticket, operator.TicketAct{Do: outbox.ActResolve, Happened: true, LedgerType: outbox.LedgerRefund})
 	case step == "again":
-		_, err = tx.Act(b.Ticket, TicketAct{Do: ActRetry, SendAgain: true})
+		_, err = shop.Operator(tx).Act(b.Ticket, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true})
 	case step == "confirmed":
-		_, err = tx.Remember(b.Ticket, LedgerRefund, "remote")
+		_, err = tx.Remember(b.Ticket, outbox.LedgerRefund, "remote")
 	case step == "absent":
 		_, err = tx.ResetUnknownSends(b.Token, b.Ticket)
 	default:
-		e := map[string]Ended{"pending": {Outcome: "pending", Receipt: "re_1"}, "succeeded": {Outcome: "done", Receipt: "re_1"},
+		e := map[string]outbox.Ended{"pending": {Outcome: "pending", Receipt: "re_1"}, "succeeded": {Outcome: "done", Receipt: "re_1"},
 			"stored-500": {Outcome: "unknown", Final: true}, "foreign": {Outcome: "unclear", Final: true}}[step]
 		e.ID = attempt
 		if err = tx.EndAttempt(e); err == nil && step == "succeeded" {
-			_, err = tx.Remember(b.Ticket, LedgerRefund, "remote")
+			_, err = tx.Remember(b.Ticket, outbox.LedgerRefund, "remote")
 		}
 		if err == nil {
-			err = tx.ApplyNews(b.Ticket)
+			err = shop.In(tx).ApplyNews(b.Ticket)
 		}
 	}
 	return err

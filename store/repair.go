@@ -3,22 +3,17 @@ package store
 import (
 	"context"
 
-	"comanda/store/internal/backup"
-	"comanda/store/internal/outbox"
-	"comanda/store/internal/repair"
-)
+	"comanda/store/backup"
 
-// The types of package repair. They are documented there, in report.go.
-type (
-	RepairRequest = repair.Request
-	RepairReport  = repair.Report
-	TableLoss     = repair.Loss
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/repair"
 )
 
 // Repaired is a checked new file in a scratch folder, with the rows that could be read from a damaged one. It replaces
 // nothing before Install. Call Remove last, also after Install.
 type Repaired struct {
-	RepairReport
+	repair.Report
 	copy *repair.Copy
 }
 
@@ -27,27 +22,21 @@ type Repaired struct {
 //
 // ErrRefused means that there is nothing to repair from: the file is missing, is in use, has no table of comanda's that can be
 // read, or is a newer comanda's. Of opt it uses the clocks, Space and Progress.
-func Repair(ctx context.Context, r RepairRequest, opt Options) (*Repaired, error) {
+func Repair(ctx context.Context, r repair.Request, opt db.Options) (*Repaired, error) {
 	built, err := repair.Build(ctx, r, opt, openForRestore)
 	if err != nil {
 		return nil, err
 	}
-	return &Repaired{RepairReport: built.Report, copy: built}, nil
+	return &Repaired{Report: built.Report, copy: built}, nil
 }
 
 // Glance describes the new file, before Install.
-func (r *Repaired) Glance(ctx context.Context) (Glance, error) {
+func (r *Repaired) Glance(ctx context.Context) (backup.Glance, error) {
 	return backup.GlanceAt(ctx, r.copy.Path())
 }
 
-// Trade is [backup.Trade].
-type Trade = backup.Trade
-
-// BackupPoint is [backup.Point].
-type BackupPoint = backup.Point
-
 // TradeAfter counts the trade that the new file shows and a backup lacks, before Install.
-func (r *Repaired) TradeAfter(ctx context.Context, after BackupPoint) (Trade, error) {
+func (r *Repaired) TradeAfter(ctx context.Context, after backup.Point) (backup.Trade, error) {
 	return backup.TradeAfter(ctx, r.copy.Path(), after)
 }
 
@@ -59,13 +48,9 @@ func (r *Repaired) TradeAfter(ctx context.Context, after BackupPoint) (Trade, er
 // an adoption would put its tickets in doubt.
 //
 // first, unless it is nil, changes the new file before it is put in place, for example by Tx.LetIn.
-func (r *Repaired) Install(ctx context.Context, hold bool, first func(*Tx) error) error {
-	var change func(*outbox.Tx) error
-	if first != nil {
-		change = withLayers(first)
-	}
-	err := r.copy.Install(ctx, hold, change)
-	r.RepairReport = r.copy.Report
+func (r *Repaired) Install(ctx context.Context, hold bool, first func(*outbox.Tx) error) error {
+	err := r.copy.Install(ctx, hold, first)
+	r.Report = r.copy.Report
 	return err
 }
 

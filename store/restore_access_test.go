@@ -9,9 +9,14 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store/internal/filetest"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/lab/filetest"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/login"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 const (
@@ -26,12 +31,12 @@ func secretOf(name string) (secret [32]byte) {
 
 func errOf(_ bool, err error) error { return err }
 
-func newKey(tx *Tx, public string) error {
-	return tx.LogAct(OperatorAct{Who: "ana", Code: "backup.key_made", Action: "made", Subject: "recovery key", Detail: public})
+func newKey(tx *outbox.Tx, public string) error {
+	return tx.LogAct(outbox.OperatorAct{Who: "ana", Code: "backup.key_made", Action: "made", Subject: "recovery key", Detail: public})
 }
 
-func logIn(tx *Tx, name, secret string) error {
-	return errOf(tx.BeginSession(NewSession{Secret: secretOf(secret), Account: name, Password: oldPassword}))
+func logIn(tx *outbox.Tx, name, secret string) error {
+	return errOf(login.In(tx).BeginSession(login.NewSession{Secret: secretOf(secret), Account: name, Password: oldPassword}))
 }
 
 // keysBefore and keysAfter are who may enter the shop of changedKeys at its first backup, and at its end.
@@ -44,22 +49,22 @@ const (
 func changedKeys(t *testing.T) (path, first, second string) {
 	pgtest.FileOnly(t, "backups")
 	testrun.Slow(t, "restores several files")
-	db := open(t, filetest.NewPath(t), Options{})
-	noError(t, db.Update(t.Context(), func(tx *Tx) error {
-		return errors.Join(tx.SetAccount("ana", RoleOperate, oldPassword, ""), tx.SetAccount("eva", RoleOperate, oldPassword, ""),
-			tx.SetAccount("luis", RoleCashier, oldPassword, ""), tx.SetAccount("rosa", RoleView, oldPassword, ""),
-			errOf(tx.AddToken("leaked", RoleOperate, secretOf("leaked"), "")), errOf(tx.AddToken("till", RoleSend, secretOf("till"), "")),
+	db := open(t, filetest.NewPath(t), db.Options{})
+	noError(t, db.Update(t.Context(), func(tx *outbox.Tx) error {
+		return errors.Join(login.In(tx).SetAccount("ana", login.RoleOperate, oldPassword, ""), login.In(tx).SetAccount("eva", login.RoleOperate, oldPassword, ""),
+			login.In(tx).SetAccount("luis", login.RoleCashier, oldPassword, ""), login.In(tx).SetAccount("rosa", login.RoleView, oldPassword, ""),
+			errOf(login.In(tx).AddToken("leaked", login.RoleOperate, secretOf("leaked"), "")), errOf(login.In(tx).AddToken("till", login.RoleSend, secretOf("till"), "")),
 			logIn(tx, "rosa", "stolen"), logIn(tx, "rosa", "her own"), logIn(tx, "eva", "eva's"), newKey(tx, "1"))
 	}))
 	first = backupOf(t, db).File
 	time.Sleep(2 * time.Millisecond)
-	noError(t, db.Update(t.Context(), func(tx *Tx) error {
-		stolen, _, err := tx.Session(secretOf("stolen"))
-		return errors.Join(err, errOf(tx.EndSession(stolen.ID, "", "", "session ended")),
-			tx.SetAccount("paco", RoleOperate, newPassword, ""), tx.SetRole("ana", RoleView, ""), tx.SetAccount("eva", RoleOperate, newPassword, ""),
-			errOf(tx.RemoveAccount("luis", "")), errOf(tx.RevokeToken("leaked", "")), errOf(tx.RevokeToken("till", "")),
-			errOf(tx.PutToken(Token{Name: "till", Role: RoleSend, HoldRefunds: true}, secretOf("second till"), "")),
-			errOf(tx.AddToken("fresh", RoleView, secretOf("fresh"), "")), newKey(tx, "2"))
+	noError(t, db.Update(t.Context(), func(tx *outbox.Tx) error {
+		stolen, _, err := login.In(tx).Session(secretOf("stolen"))
+		return errors.Join(err, errOf(login.In(tx).EndSession(stolen.ID, "", "", "session ended")),
+			login.In(tx).SetAccount("paco", login.RoleOperate, newPassword, ""), login.In(tx).SetRole("ana", login.RoleView, ""), login.In(tx).SetAccount("eva", login.RoleOperate, newPassword, ""),
+			errOf(login.In(tx).RemoveAccount("luis", "")), errOf(login.In(tx).RevokeToken("leaked", "")), errOf(login.In(tx).RevokeToken("till", "")),
+			errOf(login.In(tx).PutToken(login.Token{Name: "till", Role: login.RoleSend, HoldRefunds: true}, secretOf("second till"), "")),
+			errOf(login.In(tx).AddToken("fresh", login.RoleView, secretOf("fresh"), "")), newKey(tx, "2"))
 	}))
 	second = backupOf(t, db).File
 	noError(t, db.Close())
@@ -67,16 +72,16 @@ func changedKeys(t *testing.T) (path, first, second string) {
 }
 
 // restoreKeys restores, and says who may enter then and whose sessions go on.
-func restoreKeys(t *testing.T, request RestoreRequest) (kept RestoredAccess, keys string, sessions []string) {
+func restoreKeys(t *testing.T, request backup.RestoreRequest) (kept backup.Access, keys string, sessions []string) {
 	t.Helper()
-	r, err := Restore(t.Context(), request, Options{})
+	r, err := Restore(t.Context(), request, db.Options{})
 	noError(t, err)
-	db := open(t, request.To, Options{MustExist: true})
+	db := open(t, request.To, db.Options{MustExist: true})
 	defer db.Close()
-	noError(t, db.View(t.Context(), func(tx *Tx) error {
-		accounts, errAccounts := tx.Accounts()
-		tokens, errTokens := tx.Tokens()
-		logins, errLogins := tx.Sessions()
+	noError(t, db.View(t.Context(), func(tx *outbox.Tx) error {
+		accounts, errAccounts := login.In(tx).Accounts()
+		tokens, errTokens := login.In(tx).Tokens()
+		logins, errLogins := login.In(tx).Sessions()
 		key, errKey := tx.LastActOf("recovery key", "backup.key_made")
 		var users, programs []string
 		for _, a := range accounts {
@@ -97,7 +102,7 @@ func restoreKeys(t *testing.T, request RestoreRequest) (kept RestoredAccess, key
 func TestRestoreKeepsTodaysKeys(t *testing.T) {
 	path, first, _ := changedKeys(t)
 	for range 2 { // the second replaces a file that was itself restored
-		kept, keys, sessions := restoreKeys(t, RestoreRequest{From: first, To: path})
+		kept, keys, sessions := restoreKeys(t, backup.RestoreRequest{From: first, To: path})
 		if keys != keysAfter || !slices.Equal(sessions, []string{"rosa"}) {
 			t.Errorf("%s, with the sessions of %v", keys, sessions)
 		}
@@ -110,7 +115,7 @@ func TestRestoreKeepsTodaysKeys(t *testing.T) {
 func TestKeysAreKeptUnderAClockThatWentBack(t *testing.T) {
 	path, first, _ := changedKeys(t)
 	late := bareCopy(t, path, `DROP TRIGGER operator_log_no_update; UPDATE operator_log SET at = 1 WHERE action IN ('token revoked', 'account removed')`)
-	if _, keys, _ := restoreKeys(t, RestoreRequest{From: first, To: late}); keys != keysAfter {
+	if _, keys, _ := restoreKeys(t, backup.RestoreRequest{From: first, To: late}); keys != keysAfter {
 		t.Error(keys)
 	}
 }
@@ -120,17 +125,17 @@ func TestNewBoxGetsTheBackupsKeys(t *testing.T) {
 	var name string
 	client := filetest.Client(t, path)
 	noError(t, errors.Join(client.QueryRow(`SELECT name FROM shop`).Scan(&name), client.Close()))
-	for _, shop := range []string{"another", name} {
-		box := open(t, filetest.NewPath(t), Options{})
-		noError(t, box.Update(t.Context(), func(tx *Tx) error {
-			return errors.Join(tx.NameShop(shop, ""), tx.SetAccount("eva", RoleOperate, newPassword, ""), tx.SetAccount("installer", RoleOperate, newPassword, ""), newKey(tx, "trial"))
+	for _, shopName := range []string{"another", name} {
+		box := open(t, filetest.NewPath(t), db.Options{})
+		noError(t, box.Update(t.Context(), func(tx *outbox.Tx) error {
+			return errors.Join(shop.In(tx).NameShop(shopName, ""), login.In(tx).SetAccount("eva", login.RoleOperate, newPassword, ""), login.In(tx).SetAccount("installer", login.RoleOperate, newPassword, ""), newKey(tx, "trial"))
 		}))
 		noError(t, box.Close())
-		kept, keys, sessions := restoreKeys(t, RestoreRequest{From: first, To: box.Path()})
+		kept, keys, sessions := restoreKeys(t, backup.RestoreRequest{From: first, To: box.Path()})
 		if listed := fmt.Sprint(kept.Users, kept.Tokens); keys != keysBefore || sessions != nil || listed != "[ana eva luis rosa] [leaked till]" {
-			t.Errorf("over %s: %s; sessions of %v; listed are %s", shop, keys, sessions, listed)
+			t.Errorf("over %s: %s; sessions of %v; listed are %s", shopName, keys, sessions, listed)
 		}
-		if _, keys, _ := restoreKeys(t, RestoreRequest{From: second, To: box.Path()}); keys != keysAfter {
+		if _, keys, _ := restoreKeys(t, backup.RestoreRequest{From: second, To: box.Path()}); keys != keysAfter {
 			t.Errorf("a newer backup after an older one: %s", keys)
 		}
 	}
@@ -159,7 +164,7 @@ func TestDamagedFileGivesTheKeysThatItCan(t *testing.T) {
 		"its users":  {spoil("accounts"), "ana operate old, eva operate old, rosa view old; fresh view, till send, refunds wait; key 2", "[ana eva rosa] []"},
 		"its log":    {spoil("operator_log"), strings.Replace(keysAfter, "key 2", "key 1", 1), "[] []"},
 	} {
-		kept, keys, _ := restoreKeys(t, RestoreRequest{From: first, To: c.file})
+		kept, keys, _ := restoreKeys(t, backup.RestoreRequest{From: first, To: c.file})
 		if listed := fmt.Sprint(kept.Users, kept.Tokens); keys != c.keys || listed != c.listed {
 			t.Errorf("%s: %s; listed are %s", name, keys, listed)
 		}
@@ -170,13 +175,13 @@ func TestRestoreLocksNoOwnerOut(t *testing.T) {
 	path, first, _ := changedKeys(t)
 	// A visitor with the code is given an owner of the backup: ana is none any more, and eva has another password.
 	for _, name := range []string{"ana", "eva"} {
-		visitor := Visitor{Secret: secretOf("visitor"), Account: name, Password: oldPassword}
-		_, keys, sessions := restoreKeys(t, RestoreRequest{From: first, To: bareCopy(t, path, `SELECT 1`), Visitor: visitor})
+		visitor := backup.Visitor{Secret: secretOf("visitor"), Account: name, Password: oldPassword}
+		_, keys, sessions := restoreKeys(t, backup.RestoreRequest{From: first, To: bareCopy(t, path, `SELECT 1`), Visitor: visitor})
 		if keys != keysAfter || sessions[0] != "eva" {
 			t.Errorf("as %s: %s, with the sessions of %v", name, keys, sessions)
 		}
 	}
-	kept, keys, _ := restoreKeys(t, RestoreRequest{From: first, To: bareCopy(t, path, `DELETE FROM sessions; DELETE FROM accounts`)})
+	kept, keys, _ := restoreKeys(t, backup.RestoreRequest{From: first, To: bareCopy(t, path, `DELETE FROM sessions; DELETE FROM accounts`)})
 	if !strings.HasPrefix(keys, "ana operate old, eva operate old;") || fmt.Sprint(kept.Users) != "[ana eva]" {
 		t.Errorf("over a file without users: %s; listed are %v", keys, kept.Users)
 	}
@@ -187,15 +192,15 @@ func TestRealShopIsNoTrial(t *testing.T) {
 	empty := backupOf(t, openNew(t)).File
 	const order = `INSERT INTO orders (order_id, event_id, customer_id, amount, currency, category, priority, credit_ok, decision, decided_at)
 		VALUES ('o', 'e', 'c', '1', 'MXN', '', '', 1, 'inventory', 1);`
-	withGateway := open(t, bareCopy(t, empty, order), Options{})
-	noError(t, withGateway.Update(t.Context(), func(tx *Tx) error {
-		_, err := tx.MakeReal([]TargetAddress{{Name: LedgerRefund, URL: "https://gateway.example"}}, "ana")
+	withGateway := open(t, bareCopy(t, empty, order), db.Options{})
+	noError(t, withGateway.Update(t.Context(), func(tx *outbox.Tx) error {
+		_, err := tx.MakeReal([]outbox.TargetAddress{{Name: outbox.LedgerRefund, URL: "https://gateway.example"}}, "ana")
 		return err
 	}))
 	withDebt := bareCopy(t, empty, `INSERT INTO credit_entries (seq, entry_key, customer_id, currency, kind, order_id, amount, balance, note, who, at)
 		VALUES (1, 'k', 'c', 'MXN', 'charge', '', '9', '9', '', '', 1)`)
 	for path, traded := range map[string]bool{bareCopy(t, empty, order): false, withGateway.Path(): true, withDebt: true} {
-		g, err := GlanceAt(t.Context(), path)
+		g, err := backup.GlanceAt(t.Context(), path)
 		noError(t, err)
 		if g.Traded != traded {
 			t.Errorf("%+v, want Traded to be %t", g, traded)
@@ -207,33 +212,33 @@ func TestRealShopIsNoTrial(t *testing.T) {
 func TestRestoreKeepsLimitsAndTheLocalLogin(t *testing.T) {
 	pgtest.FileOnly(t, "backups")
 	testrun.Slow(t, "restores a file")
-	limit := func(tx *Tx, name string, signals ...string) error {
-		limits := &Limits{Signals: signals}
-		return errors.Join(tx.PutAccount(Account{Name: name, Password: oldPassword, Limits: limits}, ""), errOf(tx.RevokeToken(name, "")),
-			errOf(tx.PutToken(Token{Name: name, Role: RoleLimited, Limits: limits}, secretOf(fmt.Sprint(name, signals)), "")))
+	limit := func(tx *outbox.Tx, name string, signals ...string) error {
+		limits := &login.Limits{Signals: signals}
+		return errors.Join(login.In(tx).PutAccount(login.Account{Name: name, Password: oldPassword, Limits: limits}, ""), errOf(login.In(tx).RevokeToken(name, "")),
+			errOf(login.In(tx).PutToken(login.Token{Name: name, Role: login.RoleLimited, Limits: limits}, secretOf(fmt.Sprint(name, signals)), "")))
 	}
-	db := open(t, filetest.NewPath(t), Options{})
-	noError(t, db.Update(t.Context(), func(tx *Tx) error {
-		return errors.Join(tx.SetAccount("ana", RoleOperate, oldPassword, ""), tx.SetAccount("eva", RoleOperate, oldPassword, ""),
-			limit(tx, "luis", "a"), limit(tx, "rosa", "a", "b"), tx.ChooseLocalLogin(LocalLoginOptional, ""))
+	database := open(t, filetest.NewPath(t), db.Options{})
+	noError(t, database.Update(t.Context(), func(tx *outbox.Tx) error {
+		return errors.Join(login.In(tx).SetAccount("ana", login.RoleOperate, oldPassword, ""), login.In(tx).SetAccount("eva", login.RoleOperate, oldPassword, ""),
+			limit(tx, "luis", "a"), limit(tx, "rosa", "a", "b"), login.In(tx).ChooseLocalLogin(login.LocalLoginOptional, ""))
 	}))
-	backup := backupOf(t, db).File
+	backupFile := backupOf(t, database).File
 	time.Sleep(2 * time.Millisecond)
-	noError(t, db.Update(t.Context(), func(tx *Tx) error {
-		return errors.Join(limit(tx, "eva", "c"), limit(tx, "rosa", "b"), tx.ChooseLocalLogin(LocalLoginRequired, ""))
+	noError(t, database.Update(t.Context(), func(tx *outbox.Tx) error {
+		return errors.Join(limit(tx, "eva", "c"), limit(tx, "rosa", "b"), login.In(tx).ChooseLocalLogin(login.LocalLoginRequired, ""))
 	}))
-	noError(t, db.Close())
+	noError(t, database.Close())
 
 	for to, want := range map[string]string{
-		db.Path():           "required; ana <nil>; eva signals c; luis signals a; rosa signals b; signals c; signals a; signals b",
+		database.Path():     "required; ana <nil>; eva signals c; luis signals a; rosa signals b; signals c; signals a; signals b",
 		filetest.NewPath(t): "optional; ana <nil>; eva <nil>; luis signals a; rosa signals a, b; signals a; signals a, b",
 	} {
-		_, err := Restore(t.Context(), RestoreRequest{From: backup, To: to}, Options{})
+		_, err := Restore(t.Context(), backup.RestoreRequest{From: backupFile, To: to}, db.Options{})
 		noError(t, err)
-		noError(t, open(t, to, Options{MustExist: true}).View(t.Context(), func(tx *Tx) error {
-			local, errLocal := tx.LocalLogin()
-			accounts, errAccounts := tx.Accounts()
-			tokens, errTokens := tx.Tokens()
+		noError(t, open(t, to, db.Options{MustExist: true}).View(t.Context(), func(tx *outbox.Tx) error {
+			local, errLocal := login.In(tx).LocalLogin()
+			accounts, errAccounts := login.In(tx).Accounts()
+			tokens, errTokens := login.In(tx).Tokens()
 			got := local.Choice
 			for _, a := range accounts {
 				got += fmt.Sprint("; ", a.Name, " ", a.Limits)

@@ -9,32 +9,36 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/internal/backup"
-	"comanda/store/internal/engine"
-	"comanda/store/internal/filetest"
-	"comanda/store/internal/outbox"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/backup"
+
+	"comanda/store/db"
+
+	"comanda/store/lab/filetest"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+
+	"comanda/store/shop"
 )
 
 // withLostSales returns an open file with n open differences, and a request to restore its backup from before them.
-func withLostSales(t *testing.T, n int) (*DB, RestoreRequest) {
+func withLostSales(t *testing.T, n int) (*DB, backup.RestoreRequest) {
 	t.Helper()
 	pgtest.FileOnly(t, "backups")
 	db := openNew(t)
-	request := RestoreRequest{From: backupOf(t, db).File, To: db.Path()}
-	sales := make([]Difference, n)
+	request := backup.RestoreRequest{From: backupOf(t, db).File, To: db.Path()}
+	sales := make([]outbox.Difference, n)
 	for i := range sales {
-		sales[i] = Difference{Kind: OfSale, Subject: fmt.Sprint("A-", i), Known: []byte(`{}`)}
+		sales[i] = outbox.Difference{Kind: outbox.OfSale, Subject: fmt.Sprint("A-", i), Known: []byte(`{}`)}
 	}
-	noError(t, db.Update(t.Context(), func(tx *Tx) error { return outbox.AddDifferences(tx.outboxTx, sales) }))
+	noError(t, db.Update(t.Context(), func(tx *outbox.Tx) error { return outbox.AddDifferences(tx, sales) }))
 	return db, request
 }
 
-func wantLostSales(t *testing.T, c Compared, n int) {
+func wantLostSales(t *testing.T, c backup.Compared, n int) {
 	t.Helper()
 	isWhole := c.NoFile == "" && len(c.NotCompared) == 0
-	if !isWhole || !maps.Equal(c.Differences, DifferenceCounts{OfSale: int64(n)}) {
+	if !isWhole || !maps.Equal(c.Differences, outbox.DifferenceCounts{outbox.OfSale: int64(n)}) {
 		t.Errorf("want %d lost sales: %+v", n, c)
 	}
 }
@@ -42,16 +46,16 @@ func wantLostSales(t *testing.T, c Compared, n int) {
 func TestComparisonCountsAlikeBeforeAndAtEachRestore(t *testing.T) {
 	testrun.Slow(t, "restores three times")
 	n := testrun.Size(3, 100_000)
-	db, request := withLostSales(t, n)
-	before, err := CompareBackup(t.Context(), request, Options{})
+	database, request := withLostSales(t, n)
+	before, err := CompareBackup(t.Context(), request, db.Options{})
 	noError(t, err)
 	wantLostSales(t, before, n)
-	if left := db.Scratches(); len(left) > 0 {
+	if left := database.Backups.Scratches(); len(left) > 0 {
 		t.Errorf("the comparison has left %v", left)
 	}
-	noError(t, db.Close())
+	noError(t, database.Close())
 	for range 2 {
-		r, err := Restore(t.Context(), request, Options{})
+		r, err := Restore(t.Context(), request, db.Options{})
 		noError(t, err)
 		wantLostSales(t, r.Compared, n)
 	}
@@ -64,7 +68,7 @@ func TestOlderFileIsComparedThroughAnUpgradedCopy(t *testing.T) {
 	to := bareCopy(t, older, `SELECT 1`)
 	was, err := os.ReadFile(to)
 	noError(t, err)
-	r, err := Restore(t.Context(), RestoreRequest{From: older, To: to}, Options{})
+	r, err := Restore(t.Context(), backup.RestoreRequest{From: older, To: to}, db.Options{})
 	noError(t, err)
 	if r.NoFile != "" || len(r.NotCompared)+len(r.Differences) > 0 {
 		t.Errorf("want all compared and alike: %+v", r.Compared)
@@ -81,8 +85,8 @@ func TestOlderFileIsComparedThroughAnUpgradedCopy(t *testing.T) {
 
 func TestRestoreSaysWhyNothingWasCompared(t *testing.T) {
 	testrun.Slow(t, "restores several times")
-	db, request := withLostSales(t, 1)
-	noError(t, db.Close())
+	database, request := withLostSales(t, 1)
+	noError(t, database.Close())
 	whole, err := os.ReadFile(request.To)
 	noError(t, err)
 	spoilt := filetest.NewPath(t)
@@ -93,9 +97,9 @@ func TestRestoreSaysWhyNothingWasCompared(t *testing.T) {
 		backup.FileUnreadable: spoilt,
 	} {
 		request.To = to
-		before, err := CompareBackup(t.Context(), request, Options{})
+		before, err := CompareBackup(t.Context(), request, db.Options{})
 		noError(t, err)
-		r, err := Restore(t.Context(), request, Options{})
+		r, err := Restore(t.Context(), request, db.Options{})
 		noError(t, err)
 		if before.NoFile != want || r.NoFile != want || len(r.Differences) > 0 {
 			t.Errorf("want %s: %+v before, and then %+v", want, before, r.Compared)
@@ -106,8 +110,8 @@ func TestRestoreSaysWhyNothingWasCompared(t *testing.T) {
 func TestDamagedFileIsComparedAsFarAsItReads(t *testing.T) {
 	testrun.Slow(t, "restores")
 	const n = 2000
-	db, request := withLostSales(t, n)
-	noError(t, db.Close())
+	database, request := withLostSales(t, n)
+	noError(t, database.Close())
 	var page, size int64
 	c := filetest.Client(t, request.To)
 	noError(t, c.QueryRow(`SELECT pageno, pgsize FROM dbstat WHERE name = 'comanda_differences' ORDER BY path DESC LIMIT 1`).Scan(&page, &size))
@@ -117,17 +121,17 @@ func TestDamagedFileIsComparedAsFarAsItReads(t *testing.T) {
 	clear(file[(page-1)*size : page*size])
 	noError(t, os.WriteFile(request.To, file, 0o600))
 
-	r, err := Restore(t.Context(), request, Options{})
+	r, err := Restore(t.Context(), request, db.Options{})
 	noError(t, err)
-	if found := r.Differences[OfSale]; found == 0 || found >= n {
+	if found := r.Differences[outbox.OfSale]; found == 0 || found >= n {
 		t.Errorf("%d of %d differences are found, want those before the damaged page", found, n)
 	}
 	if !strings.Contains(strings.Join(r.NotCompared, ";"), "earlier differences") {
 		t.Errorf("the damage is not told: %+v", r.Compared)
 	}
-	again, err := Restore(t.Context(), request, Options{})
+	again, err := Restore(t.Context(), request, db.Options{})
 	noError(t, err)
-	if again.Differences[OfUnread] != 1 {
+	if again.Differences[outbox.OfUnread] != 1 {
 		t.Errorf("a second restore has forgotten the damage: %+v", again.Compared)
 	}
 }
@@ -135,19 +139,19 @@ func TestDamagedFileIsComparedAsFarAsItReads(t *testing.T) {
 // The files are read at the end of the comparison, which is what a kill at that moment would leave.
 func TestComparisonChangesNothingInPlace(t *testing.T) {
 	testrun.Slow(t, "restores twice")
-	db, request := withLostSales(t, 3)
-	noError(t, db.Close())
+	database, request := withLostSales(t, 3)
+	noError(t, database.Close())
 	was, err := os.ReadFile(request.To)
 	noError(t, err)
 	left := filetest.Dir(t)
 	above := aboveBackup()
 	compare := above.KeepDifferences
-	above.KeepDifferences = func(ctx context.Context, tx *outbox.Tx, replaced string) (Compared, error) {
+	above.KeepDifferences = func(ctx context.Context, tx *outbox.Tx, replaced string) (backup.Compared, error) {
 		c, err := compare(ctx, tx, replaced)
 		noError(t, os.CopyFS(left, os.DirFS(filepath.Dir(request.To))))
 		return c, err
 	}
-	_, err = backup.Restore(t.Context(), request, engine.Options{}, above)
+	_, err = backup.Restore(t.Context(), request, db.Options{}, above)
 	noError(t, err)
 
 	request.To = filepath.Join(left, filepath.Base(request.To))
@@ -156,7 +160,7 @@ func TestComparisonChangesNothingInPlace(t *testing.T) {
 	if string(is) != string(was) {
 		t.Error("the file has changed")
 	}
-	r, err := Restore(t.Context(), request, Options{})
+	r, err := Restore(t.Context(), request, db.Options{})
 	noError(t, err)
 	wantLostSales(t, r.Compared, 3)
 	if abandoned, _ := filepath.Glob(filepath.Join(left, ".comanda-partial-*")); len(abandoned) > 0 {
@@ -166,37 +170,37 @@ func TestComparisonChangesNothingInPlace(t *testing.T) {
 
 func TestLostTicketIsListedUntilItIsAddedAgain(t *testing.T) {
 	testrun.Slow(t, "restores twice")
-	db, request := withLostSales(t, 0)
+	database, request := withLostSales(t, 0)
 	add := func(db *DB) {
-		noError(t, db.Update(t.Context(), func(tx *Tx) error {
-			_, _, err := tx.AddTicket(NewTicket{EffectType: "mail", OrderID: "7", Key: "mail:7", Payload: `{}`}, "ana")
+		noError(t, db.Update(t.Context(), func(tx *outbox.Tx) error {
+			_, _, err := shop.Operator(tx).AddTicket(outbox.NewTicket{EffectType: "mail", OrderID: "7", Key: "mail:7", Payload: `{}`}, "ana")
 			return err
 		}))
 	}
-	open := func(db *DB) (all []Difference) {
-		noError(t, db.View(t.Context(), func(tx *Tx) (err error) { all, err = tx.Differences(0, 10); return err }))
+	open := func(db *DB) (all []outbox.Difference) {
+		noError(t, db.View(t.Context(), func(tx *outbox.Tx) (err error) { all, err = tx.Differences(0, 10); return err }))
 		return all
 	}
-	add(db)
+	add(database)
 	var numbers []int64
 	for range 2 {
-		noError(t, db.Close())
-		_, err := Restore(t.Context(), request, Options{})
+		noError(t, database.Close())
+		_, err := Restore(t.Context(), request, db.Options{})
 		noError(t, err)
-		db, err = Open(t.Context(), request.To, Options{})
+		database, err = Open(t.Context(), request.To, db.Options{})
 		noError(t, err)
-		found := open(db)
-		if len(found) != 1 || found[0].Kind != OfUnfinished || found[0].Subject != "mail:7" {
+		found := open(database)
+		if len(found) != 1 || found[0].Kind != outbox.OfUnfinished || found[0].Subject != "mail:7" {
 			t.Fatalf("the differences are %+v, want the lost ticket", found)
 		}
 		numbers = append(numbers, found[0].ID)
 	}
-	defer db.Close()
+	defer database.Close()
 	if numbers[1] <= numbers[0] {
 		t.Errorf("the numbers are %v, want a higher one after the second restore", numbers)
 	}
-	add(db)
-	if found := open(db); len(found) > 0 {
+	add(database)
+	if found := open(database); len(found) > 0 {
 		t.Errorf("the ticket is here again, and is still listed: %+v", found)
 	}
 }

@@ -9,18 +9,20 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"comanda/schema/till"
-	"comanda/store/internal/filetest"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/lab/filetest"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
 )
 
 const insertLostOrders = `INSERT INTO orders (order_id, event_id, customer_id, amount, currency, category, priority, credit_ok, decision, decided_at)
 	SELECT id, id, 'c', '1.00', 'MXN', '', '', 1, 'inventory', 1 FROM `
 
 // restoreOver restores a backup over a file, and counts the differences by their kinds.
-func restoreOver(t *testing.T, backup, replaced string) (Restoration, map[string]int) {
+func restoreOver(t *testing.T, backupFile, replaced string) (backup.Restoration, map[string]int) {
 	t.Helper()
-	done, err := Restore(t.Context(), RestoreRequest{From: backup, To: replaced}, Options{})
+	done, err := Restore(t.Context(), backup.RestoreRequest{From: backupFile, To: replaced}, db.Options{})
 	noError(t, err)
 	rows, err := filetest.Client(t, replaced).Query(`SELECT kind, count(*) FROM comanda_differences GROUP BY kind`)
 	noError(t, err)

@@ -6,46 +6,50 @@ import (
 	"testing"
 
 	"comanda/schema/till"
-	"comanda/store/internal/filetest"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/lab/filetest"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 func TestRestoreKeepsTodaysPINsAndRights(t *testing.T) {
 	pgtest.FileOnly(t, "backups")
 	testrun.Slow(t, "restores a file")
-	db := open(t, filetest.NewPath(t), Options{})
-	noError(t, db.Update(t.Context(), func(tx *Tx) error {
-		return errors.Join(tx.SetAccount("ana", RoleOperate, oldPassword, ""), tx.SetAccount("eva", RoleCashier, oldPassword, ""),
-			errOf(tx.AddToken("tablet", RoleCashier, secretOf("tablet"), "")),
-			errOf(tx.SetPIN("ana", oldPassword, "")), errOf(tx.SetPIN("eva", oldPassword, "")))
+	database := open(t, filetest.NewPath(t), db.Options{})
+	noError(t, database.Update(t.Context(), func(tx *outbox.Tx) error {
+		return errors.Join(login.In(tx).SetAccount("ana", login.RoleOperate, oldPassword, ""), login.In(tx).SetAccount("eva", login.RoleCashier, oldPassword, ""),
+			errOf(login.In(tx).AddToken("tablet", login.RoleCashier, secretOf("tablet"), "")),
+			errOf(login.In(tx).SetPIN("ana", oldPassword, "")), errOf(login.In(tx).SetPIN("eva", oldPassword, "")))
 	}))
-	backup := backupOf(t, db).File
-	noError(t, db.Update(t.Context(), func(tx *Tx) error {
+	backupFile := backupOf(t, database).File
+	noError(t, database.Update(t.Context(), func(tx *outbox.Tx) error {
 		for range 10 {
-			if _, err := tx.ChargePIN("ana", true); err != nil {
+			if _, err := login.In(tx).ChargePIN("ana", true); err != nil {
 				return err
 			}
 		}
 		limited := till.Rights{Granted: till.RightReturn}
-		return errors.Join(errOf(tx.SetPIN("eva", "", "")), errOf(tx.SetRights(till.Cashier{Name: "eva"}, limited, "")),
-			tx.SetAccount("luis", RoleCashier, newPassword, ""), errOf(tx.SetPIN("luis", newPassword, "")),
-			errOf(tx.SetRights(till.Cashier{Name: "luis"}, limited, "")),
-			errOf(tx.SetRights(till.Cashier{Name: "tablet", IsToken: true}, limited, "")))
+		return errors.Join(errOf(login.In(tx).SetPIN("eva", "", "")), errOf(login.In(tx).SetRights(till.Cashier{Name: "eva"}, limited, "")),
+			login.In(tx).SetAccount("luis", login.RoleCashier, newPassword, ""), errOf(login.In(tx).SetPIN("luis", newPassword, "")),
+			errOf(login.In(tx).SetRights(till.Cashier{Name: "luis"}, limited, "")),
+			errOf(login.In(tx).SetRights(till.Cashier{Name: "tablet", IsToken: true}, limited, "")))
 	}))
-	sellers := func(db *DB) (all []Seller) {
-		noError(t, db.View(t.Context(), func(tx *Tx) (err error) {
-			all, err = tx.Sellers()
+	sellers := func(db *DB) (all []login.Seller) {
+		noError(t, db.View(t.Context(), func(tx *outbox.Tx) (err error) {
+			all, err = login.In(tx).Sellers()
 			return err
 		}))
 		noError(t, db.Close())
 		return all
 	}
-	today := sellers(db)
+	today := sellers(database)
 
-	_, err := Restore(t.Context(), RestoreRequest{From: backup, To: db.Path()}, Options{})
+	_, err := Restore(t.Context(), backup.RestoreRequest{From: backupFile, To: database.Path()}, db.Options{})
 	noError(t, err)
-	restored := sellers(open(t, db.Path(), Options{MustExist: true}))
+	restored := sellers(open(t, database.Path(), db.Options{MustExist: true}))
 	if !today[0].PINLocked || fmt.Sprint(restored) != fmt.Sprint(today) {
 		t.Errorf("restored %+v\ntoday    %+v", restored, today)
 	}

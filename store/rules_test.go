@@ -5,29 +5,33 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/internal/outbox"
+	"comanda/store/db"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+
+	"comanda/store/shop"
 )
 
 // ruleAll gives a note at every moment.
 func ruleAll(t *testing.T, db *DB) {
 	t.Helper()
-	var rules []Rule
-	for _, on := range Moments() {
-		rules = append(rules, Rule{On: on, Ticket: "note"})
+	var rules []shop.Rule
+	for _, on := range shop.Moments() {
+		rules = append(rules, shop.Rule{On: on, Ticket: "note"})
 	}
-	update(t, db, func(tx *Tx) error {
-		if _, err := tx.SetRules(rules, "test"); err != nil {
+	update(t, db, func(tx *outbox.Tx) error {
+		if _, err := shop.In(tx).SetRules(rules, "test"); err != nil {
 			return err
 		}
-		return outbox.MakeOneReal(tx.outboxTx, TargetAddress{Name: "note", URL: gate}, "test")
+		return outbox.MakeOneReal(tx, outbox.TargetAddress{Name: "note", URL: gate}, "test")
 	})
 }
 
 func wantNotes(t *testing.T, db *DB, status, want string) {
 	t.Helper()
 	var got string
-	update(t, db, func(tx *Tx) error {
-		_, err := tx.find(`SELECT coalesce(string_agg(substr(idempotency_key, 6), ' ' ORDER BY id), '') FROM outbox WHERE effect_type = 'note' AND status = $1`, []any{status}, &got)
+	update(t, db, func(tx *outbox.Tx) error {
+		_, err := findIn(tx, `SELECT coalesce(string_agg(substr(idempotency_key, 6), ' ' ORDER BY id), '') FROM outbox WHERE effect_type = 'note' AND status = $1`, []any{status}, &got)
 		return err
 	})
 	if got != want {
@@ -35,19 +39,22 @@ func wantNotes(t *testing.T, db *DB, status, want string) {
 	}
 }
 
-func addRefund(tx *Tx) error {
-	_, err := tx.InsertTickets(NewTicket{OrderID: "O", EffectType: TicketIssueRefund, Key: "refund:O", Payload: `{"amount":5.10,"currency":"MXN","refs":{"payment":"p"}}`})
+func addRefund(tx *outbox.Tx) error {
+	_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "O", EffectType: outbox.TicketIssueRefund, Key: "refund:O", Payload: `{"amount":5.10,"currency":"MXN","refs":{"payment":"p"}}`})
 	return err
 }
 
 // The rules are set through another connection, after this one has read that there are none.
 func TestRulesThroughACompensation(t *testing.T) {
 	s := newLineShop(t)
-	ruleAll(t, open(t, s.db.Path(), Options{Synchronous: "OFF"}))
+	ruleAll(t, open(t, s.db.Path(), db.Options{Synchronous: "OFF"}))
 	s.bring(1, "done")
 	s.bring(2, "pending")
-	s.do(func(tx *Tx) error { _, err := tx.BuryLine(s.tokens[0], s.ids[0], "sold out"); return err })
-	s.do(func(tx *Tx) error { return recordShop(tx, "P") })
+	s.do(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).BuryLine(s.tokens[0], s.ids[0], "sold out")
+		return err
+	})
+	s.do(func(tx *outbox.Tx) error { return recordShop(tx, "P") })
 	wantNotes(t, s.db, "pending", "done:inventory:O:B failed:inventory:O:A decided:refund:O decided:inventory:P:A decided:inventory:P:B decided:inventory:P:C%3A%25 order.accepted:P")
 	const want = `{"cause":"inventory:O:A","customer_id":"C","moment":"inventory.failed","order_id":"O","quantity":2,"reason":"sold out","refs":{},"sku":"A"}`
 	if got := ticket(t, s.db, 5).Payload; got != want {
@@ -60,8 +67,8 @@ func TestRulesSkipThePastAndEndWhenRemoved(t *testing.T) {
 	update(t, db, addRefund)
 	ruleAll(t, db)
 	update(t, db, addRefund)
-	update(t, db, func(tx *Tx) error {
-		if removed, err := tx.SetRules(nil, "test"); err != nil || len(removed) != len(Moments()) {
+	update(t, db, func(tx *outbox.Tx) error {
+		if removed, err := shop.In(tx).SetRules(nil, "test"); err != nil || len(removed) != len(shop.Moments()) {
 			return fmt.Errorf("removed %v: %w", removed, err)
 		}
 		return recordShop(tx, "P")
@@ -73,24 +80,27 @@ func TestRulesFollowNews(t *testing.T) {
 	db := openNew(t)
 	update(t, db, addRefund)
 	ruleAll(t, db)
-	update(t, db, func(tx *Tx) error { _, err := tx.exec(`UPDATE outbox SET wire_key = 'k'`); return err })
-	hear := func(outcomes ...Evidence) {
+	update(t, db, func(tx *outbox.Tx) error { _, err := execIn(tx, `UPDATE outbox SET wire_key = 'k'`); return err })
+	hear := func(outcomes ...outbox.Evidence) {
 		for _, outcome := range outcomes {
-			update(t, db, func(tx *Tx) error { _, err := tx.Hear(News{Key: "k", Receipt: "re_1", Outcome: outcome}); return err })
+			update(t, db, func(tx *outbox.Tx) error {
+				_, err := shop.In(tx).Hear(shop.News{Key: "k", Receipt: "re_1", Outcome: outcome})
+				return err
+			})
 		}
 	}
-	hear(Accepted)
+	hear(outbox.Accepted)
 	wantNotes(t, db, "pending", "")
-	hear(Happened, Happened)
+	hear(outbox.Happened, outbox.Happened)
 	wantNotes(t, db, "pending", "done:refund:O")
 	const want = `{"amount":5.10,"cause":"refund:O","currency":"MXN","how":"remote","moment":"refund.done","order_id":"O","receipt":"re_1","refs":{"payment":"p"}}`
 	if got := ticket(t, db, 2).Payload; got != want {
 		t.Errorf("the payload is %s, want %s", got, want)
 	}
-	hear(Failed, Failed)
+	hear(outbox.Failed, outbox.Failed)
 	wantNotes(t, db, "discarded", "done:refund:O")
-	update(t, db, func(tx *Tx) error {
-		_, err := tx.Act(1, TicketAct{Do: ActResolve, Happened: true, LedgerType: LedgerRefund, Reference: "cash"})
+	update(t, db, func(tx *outbox.Tx) error {
+		_, err := shop.Operator(tx).Act(1, operator.TicketAct{Do: outbox.ActResolve, Happened: true, LedgerType: outbox.LedgerRefund, Reference: "cash"})
 		return err
 	})
 	wantNotes(t, db, "pending", "failed:refund:O done.2:refund:O")
@@ -103,17 +113,17 @@ func TestStoppedRefundIsNotAnnounced(t *testing.T) {
 	db := openNew(t)
 	ruleAll(t, db)
 	update(t, db, addRefund)
-	update(t, db, func(tx *Tx) error { _, err := tx.StopUnbegun("O", "cancelled"); return err })
+	update(t, db, func(tx *outbox.Tx) error { _, err := shop.In(tx).StopUnbegun("O", "cancelled"); return err })
 	wantNotes(t, db, "dead", "decided:refund:O")
 	wantNotes(t, db, "pending", "")
 }
 
 func TestGatewaysFollowTheirFamily(t *testing.T) {
 	db := openNew(t)
-	after := func(do func(*Tx) error, want string) {
+	after := func(do func(*outbox.Tx) error, want string) {
 		t.Helper()
 		update(t, db, do)
-		stats, err := db.Stats(t.Context(), LedgerRefund, LedgerInventory)
+		stats, err := db.Views.Stats(t.Context(), outbox.LedgerRefund, outbox.LedgerInventory)
 		var got []string
 		for _, one := range stats.Targets {
 			got = append(got, one.Name+" "+one.State(stats.At))
@@ -123,16 +133,16 @@ func TestGatewaysFollowTheirFamily(t *testing.T) {
 		}
 	}
 	markRefund(t, db)
-	after(func(tx *Tx) error { _, err := tx.exec(`UPDATE targets SET offline_since = 1`); return err }, "refund offline")
-	after(func(tx *Tx) error {
-		_, err := tx.MakeReal([]TargetAddress{{Name: "refund.a", URL: gate}, {Name: "refund", URL: SeveralGateways}, {Name: "refund.b", URL: gate}}, "test")
+	after(func(tx *outbox.Tx) error { _, err := execIn(tx, `UPDATE targets SET offline_since = 1`); return err }, "refund offline")
+	after(func(tx *outbox.Tx) error {
+		_, err := tx.MakeReal([]outbox.TargetAddress{{Name: "refund.a", URL: gate}, {Name: "refund", URL: outbox.SeveralGateways}, {Name: "refund.b", URL: gate}}, "test")
 		return err
 	}, "refund up, refund.a up, refund.b up")
-	after(func(tx *Tx) error { return tx.HoldTarget("refund.a", 3_600_000) }, "refund up, refund.a held, refund.b up")
-	after(func(tx *Tx) error { return tx.PauseTarget("refund.b", "test", "") }, "refund up, refund.a held, refund.b paused")
-	after(func(tx *Tx) error { return tx.PauseTarget("refund", "test", "") }, "refund paused, refund.a paused, refund.b paused")
-	after(func(tx *Tx) error { return tx.ResumeTarget("refund", "test") }, "refund up, refund.a up, refund.b paused")
-	after(func(tx *Tx) error { return tx.MakeLab("test") }, "refund up")
+	after(func(tx *outbox.Tx) error { return tx.HoldTarget("refund.a", 3_600_000) }, "refund up, refund.a held, refund.b up")
+	after(func(tx *outbox.Tx) error { return tx.PauseTarget("refund.b", "test", "") }, "refund up, refund.a held, refund.b paused")
+	after(func(tx *outbox.Tx) error { return tx.PauseTarget("refund", "test", "") }, "refund paused, refund.a paused, refund.b paused")
+	after(func(tx *outbox.Tx) error { return tx.ResumeTarget("refund", "test") }, "refund up, refund.a up, refund.b paused")
+	after(func(tx *outbox.Tx) error { return tx.MakeLab("test") }, "refund up")
 }
 
 func TestRefundThatIsRetriedAtOnceIsNotAnnouncedAsFailed(t *testing.T) {
@@ -140,11 +150,11 @@ func TestRefundThatIsRetriedAtOnceIsNotAnnouncedAsFailed(t *testing.T) {
 		db := openNew(t)
 		update(t, db, addRefund)
 		ruleAll(t, db)
-		update(t, db, func(tx *Tx) error {
-			if _, err := tx.exec(`UPDATE outbox SET status = 'review'`); err != nil {
+		update(t, db, func(tx *outbox.Tx) error {
+			if _, err := execIn(tx, `UPDATE outbox SET status = 'review'`); err != nil {
 				return err
 			}
-			_, err := tx.Act(1, TicketAct{Do: ActResolve, Reason: "not there", ThenRetry: thenRetry})
+			_, err := shop.Operator(tx).Act(1, operator.TicketAct{Do: outbox.ActResolve, Reason: "not there", ThenRetry: thenRetry})
 			return err
 		})
 		wantNotes(t, db, "pending", want)

@@ -4,8 +4,8 @@ import (
 	"strings"
 	"sync"
 
-	"comanda/store/internal/outbox/form"
-	"comanda/store/internal/runs"
+	"comanda/store/outbox/form"
+	"comanda/store/runs"
 )
 
 // runNews passes the news of this process's relay to the callers that wait for just those runs. It is only a hint: RunWaiters
@@ -46,14 +46,14 @@ func ring(bell chan struct{}) {
 }
 
 // TellOfPlans wakes the callers that wait for the runs of some plans. It follows their commit.
-func TellOfPlans(db *DB, stored []PlannedRun) {
+func TellOfPlans(db *DB, stored []runs.PlannedRun) {
 	n := db.runNews
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	if len(n.subscribers) == 0 {
 		return
 	}
-	byKey := map[string]*PlannedRun{}
+	byKey := map[string]*runs.PlannedRun{}
 	for i, r := range stored {
 		byKey[r.Run.Key] = &stored[i]
 		if r.Run.FirstKey != "" {

@@ -8,7 +8,9 @@ import (
 	"sync"
 	"time"
 
-	"comanda/store/internal/runs"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+
 	"comanda/store/wake"
 )
 
@@ -148,12 +150,12 @@ func (w *RunWaiters) wakeAtRest(ctx context.Context, db *DB, all []runs.AwaitedS
 	keys = slices.Compact(slices.Sorted(slices.Values(keys)))
 	var runsAtRest []string
 	var stepsAtRest map[runs.AwaitedStep]bool
-	_ = db.View(ctx, func(tx *Tx) (err error) { // the next query may succeed, and the caller's own read reports a lasting error
-		runsAtRest, err = tx.RunsAtRest(keys)
+	_ = db.View(ctx, func(tx *outbox.Tx) (err error) { // the next query may succeed, and the caller's own read reports a lasting error
+		runsAtRest, err = runs.In(tx).RunsAtRest(keys)
 		if err != nil {
 			return err
 		}
-		stepsAtRest, err = runs.StepsAtRest(tx.runsTx, steps)
+		stepsAtRest, err = runs.StepsAtRest(runs.In(tx), steps)
 		return err
 	})
 	w.mu.Lock()

@@ -5,7 +5,10 @@ import (
 	"testing"
 
 	"comanda/schema/workflow"
-	"comanda/store/internal/outbox"
+	"comanda/store/outbox"
+
+	"comanda/store/outbox/form"
+	"comanda/store/runs"
 )
 
 // waitingRuns has the runs flow:1 up to flow:n. Each waits for its payment, and has a child that waits for its label.
@@ -16,17 +19,17 @@ func waitingRuns(t *testing.T, n int) family {
 		{Name: "ship", Effect: "ship", After: []string{"paid", "line"}},
 	}})}
 	line := workflow.Definition{Name: "line", Steps: []workflow.Step{{Name: "labelled", Signal: "label", Pivot: true}}}
-	update(t, f.db, func(tx *Tx) error {
-		var starts []NewTicket
+	update(t, f.db, func(tx *outbox.Tx) error {
+		var starts []outbox.NewTicket
 		for i := 1; i <= n; i++ {
-			starts = append(starts, NewTicket{OrderID: fmt.Sprint(i), EffectType: "flow", Payload: "{}", Key: fmt.Sprint("flow:", i)})
+			starts = append(starts, outbox.NewTicket{OrderID: fmt.Sprint(i), EffectType: "flow", Payload: "{}", Key: fmt.Sprint("flow:", i)})
 		}
 		if _, err := tx.InsertTickets(starts...); err != nil {
 			return err
 		}
-		return tx.SetWorkflows([]workflow.Definition{line}, "test")
+		return runs.In(tx).SetWorkflows([]workflow.Definition{line}, "test")
 	})
-	f.startClaimed("flow", f.claim("flow", InWorkflow, n))
+	f.startClaimed("flow", f.claim("flow", outbox.InWorkflow, n))
 	f.settle()
 	return f
 }
@@ -34,10 +37,10 @@ func waitingRuns(t *testing.T, n int) family {
 // event is a cancellation if it has no signal.
 type event struct{ run, signal string }
 
-func (f family) claimEvents(events []event) Claim {
-	var tickets []NewTicket
+func (f family) claimEvents(events []event) outbox.Claim {
+	var tickets []outbox.NewTicket
 	for i, e := range events {
-		t := NewTicket{OrderID: "ana", EffectType: "comanda.cancel", Key: fmt.Sprint("event:", i)}
+		t := outbox.NewTicket{OrderID: "ana", EffectType: "comanda.cancel", Key: fmt.Sprint("event:", i)}
 		t.Payload = fmt.Sprintf(`{"run":%q}`, e.run)
 		if e.signal != "" {
 			t.EffectType = "comanda.signal"
@@ -45,15 +48,15 @@ func (f family) claimEvents(events []event) Claim {
 		}
 		tickets = append(tickets, t)
 	}
-	update(f, f.db, func(tx *Tx) error { _, err := tx.InsertTickets(tickets...); return err })
-	return claim(f, f.db, ClaimRequest{Limit: len(events), Scope: Signals()})
+	update(f, f.db, func(tx *outbox.Tx) error { _, err := tx.InsertTickets(tickets...); return err })
+	return claim(f, f.db, outbox.ClaimRequest{Limit: len(events), Scope: outbox.Signals()})
 }
 
-func (f family) statementsOf(work func(*Tx) error) (n int) {
-	update(f, f.db, func(tx *Tx) error {
-		before := outbox.SQL(tx.outboxTx).Statements()
+func (f family) statementsOf(work func(*outbox.Tx) error) (n int) {
+	update(f, f.db, func(tx *outbox.Tx) error {
+		before := outbox.SQL(tx).Statements()
 		err := work(tx)
-		n = outbox.SQL(tx.outboxTx).Statements() - before
+		n = outbox.SQL(tx).Statements() - before
 		return err
 	})
 	return n
@@ -68,10 +71,10 @@ func TestBatchOfEventsCostsNoStatementForEachRun(t *testing.T) {
 			payments = append(payments, event{fmt.Sprint("flow:", i), "payment"})
 		}
 		claimed := f.claimEvents(payments)
-		c.signals = f.statementsOf(func(tx *Tx) error { return tx.DispatchSignals(claimed.Token, claimed.Tickets) })
-		c.theirRead = f.statementsOf(func(tx *Tx) error { _, err := tx.DueRuns("flow", 0, n); return err })
+		c.signals = f.statementsOf(func(tx *outbox.Tx) error { return runs.In(tx).DispatchSignals(claimed.Token, claimed.Tickets) })
+		c.theirRead = f.statementsOf(func(tx *outbox.Tx) error { _, err := runs.In(tx).DueRuns("flow", 0, n); return err })
 		f.exec(`UPDATE run_timers SET due_at = length_ms WHERE step = 'paid'`)
-		c.timeouts = f.statementsOf(func(tx *Tx) error { _, err := tx.FireTimers(2 * n); return err })
+		c.timeouts = f.statementsOf(func(tx *outbox.Tx) error { _, err := runs.In(tx).FireTimers(2 * n); return err })
 		f.settle()
 		wantNumber(t, f.db, int64(n), `SELECT count(*) FROM run_steps WHERE step = 'paid' AND ticket_id IS NOT NULL`)
 		wantNumber(t, f.db, int64(n), `SELECT count(*) FROM run_steps WHERE passed = 'timed_out'`)
@@ -102,7 +105,7 @@ func (f family) outcome() (text string) {
 }
 
 func TestOneBatchEndsLikeTwo(t *testing.T) {
-	child := func(n int) string { return StepKeyPrefixOfRun(fmt.Sprint("flow:", n)) + "line:0" }
+	child := func(n int) string { return form.StepKeyPrefix(fmt.Sprint("flow:", n)) + "line:0" }
 	events := []event{
 		{"flow:1", "payment"}, {"flow:1", "payment"}, // two signals for one step
 		{"flow:2", "payment"}, {"flow:2", ""},
@@ -117,7 +120,7 @@ func TestOneBatchEndsLikeTwo(t *testing.T) {
 		f.exec(`UPDATE run_timers SET due_at = length_ms WHERE step = ''`) // a signal in time restarts its run's deadline
 	}
 	claimed := together.claimEvents(events)
-	update(t, together.db, func(tx *Tx) error { return tx.DispatchSignals(claimed.Token, claimed.Tickets) })
+	update(t, together.db, func(tx *outbox.Tx) error { return runs.In(tx).DispatchSignals(claimed.Token, claimed.Tickets) })
 	apart.dispatch(apart.claimEvents(events))
 	for _, moment := range []string{"dispatch", "plans"} {
 		if together.outcome() != apart.outcome() {
@@ -141,7 +144,7 @@ func TestNextRunsOfOneBatch(t *testing.T) {
 		f.add("flow", fmt.Sprint("flow:", i), fmt.Sprint(i))
 		payments = append(payments, event{fmt.Sprint("flow:", i), "payment"})
 	}
-	f.startClaimed("flow", f.claim("flow", InWorkflow, 3))
+	f.startClaimed("flow", f.claim("flow", outbox.InWorkflow, 3))
 	f.settle()
 	f.dispatch(f.claimEvents(payments))
 	f.settle()

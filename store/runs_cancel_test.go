@@ -6,18 +6,19 @@ import (
 	"testing"
 
 	"comanda/schema/workflow"
-	"comanda/store/internal/runs"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 func stepIsHeldAt(now int64) string {
 	return strings.ReplaceAll(runs.StepIsHeld, "$2", fmt.Sprint(now))
 }
 
-func (f flow) beginSend(c Claim) (attempt int64) {
+func (f flow) beginSend(c outbox.Claim) (attempt int64) {
 	t := c.Tickets[0]
-	update(f, f.db, func(tx *Tx) error {
-		letter := Letter{Key: t.Key, Body: []byte("{}")}
-		begun, err := tx.BeginAttempt(Begin{Ticket: t.ID, Token: c.Token, Letter: letter, Kind: "send", Target: t.EffectType, Address: gate})
+	update(f, f.db, func(tx *outbox.Tx) error {
+		letter := outbox.Letter{Key: t.Key, Body: []byte("{}")}
+		begun, err := tx.BeginAttempt(outbox.Begin{Ticket: t.ID, Token: c.Token, Letter: letter, Kind: "send", Target: t.EffectType, Address: gate})
 		attempt = begun.ID
 		return err
 	})
@@ -25,7 +26,7 @@ func (f flow) beginSend(c Claim) (attempt int64) {
 }
 
 // claimedPivot has a relay between the claim of a pivot and its gate.
-func claimedPivot(t *testing.T) (flow, Ticket) {
+func claimedPivot(t *testing.T) (flow, outbox.Ticket) {
 	f := startFlowOf(t, workflow.Definition{Name: "flow", Steps: []workflow.Step{
 		{Name: "ship", Effect: "ship", Pivot: true},
 		{Name: "paid", Signal: "payment", After: []string{"ship"}},
@@ -50,7 +51,7 @@ func TestGateFindsACancellationHoweverItIsWritten(t *testing.T) {
 	} {
 		t.Logf("%.40q", payload)
 		f.add("comanda.cancel", "stop", payload)
-		f.gateSays(ship, StepGate{CancelIsDue: holds})
+		f.gateSays(ship, runs.StepGate{CancelIsDue: holds})
 		f.exec(`DELETE FROM outbox WHERE idempotency_key = 'stop'`)
 	}
 }
@@ -60,7 +61,7 @@ func TestScheduledCancellationHoldsNothing(t *testing.T) {
 	f.add("comanda.cancel", "stop", `{"run":"flow:1"}`)
 	f.add("comanda.cancel", "other", `{"run":"flow:2"}`)
 	f.exec(`UPDATE outbox SET not_before = 200000000000000 WHERE idempotency_key = 'stop'`)
-	f.gateSays(ship, StepGate{})
+	f.gateSays(ship, runs.StepGate{})
 }
 
 // Neither the claim nor an early signal may leave the decision to the next plan, which the send would overtake.
@@ -72,14 +73,14 @@ func TestCancellationStopsAClaimedPivotAtEveryStage(t *testing.T) {
 	f.add("comanda.cancel", "stop", `{"run":"flow:1"}`)
 	wantNumber(t, f.db, 1, meetsGate)
 	c := f.claimSignals()
-	f.gateSays(ship, StepGate{CancelIsDue: true})
+	f.gateSays(ship, runs.StepGate{CancelIsDue: true})
 	f.dispatch(c)
-	f.gateSays(ship, StepGate{Stopped: true})
+	f.gateSays(ship, runs.StepGate{Stopped: true})
 }
 
 // Both elements were in doubt when the cancellation came. The first has been looked up, and is claimed again.
 func TestKeptCancellationHoldsAPivotUntilAnElementIsDone(t *testing.T) {
-	betweenLookups := func() (f flow, first Ticket, second Claim) {
+	betweenLookups := func() (f flow, first outbox.Ticket, second outbox.Claim) {
 		f = packedFlow(t, `[1, 2]`)
 		c := f.claim("ship", gate, 1)
 		second = f.claim("ship", gate, 1)
@@ -88,20 +89,20 @@ func TestKeptCancellationHoldsAPivotUntilAnElementIsDone(t *testing.T) {
 		f.add("comanda.cancel", "stop", `{"run":"flow:1"}`)
 		f.dispatch(f.claimSignals())
 		f.endDoubt(c)
-		f.gateSays(c.Tickets[0], StepGate{CancelAwaitsPivot: true})
+		f.gateSays(c.Tickets[0], runs.StepGate{CancelAwaitsPivot: true})
 		return f, c.Tickets[0], second
 	}
 	f, first, second := betweenLookups()
 	f.endDoubt(second)
-	f.gateSays(first, StepGate{CancelIsDue: true})
+	f.gateSays(first, runs.StepGate{CancelIsDue: true})
 
 	f, first, second = betweenLookups()
 	f.succeed(second.Tickets[0])
-	f.gateSays(first, StepGate{})
+	f.gateSays(first, runs.StepGate{})
 }
 
-func (f flow) endDoubt(c Claim) {
-	update(f, f.db, func(tx *Tx) error {
+func (f flow) endDoubt(c outbox.Claim) {
+	update(f, f.db, func(tx *outbox.Tx) error {
 		_, err := tx.ResetUnknownSends(c.Token, c.Tickets[0].ID)
 		return err
 	})

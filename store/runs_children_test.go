@@ -5,7 +5,9 @@ import (
 	"testing"
 
 	"comanda/schema/workflow"
-	"comanda/store/internal/outbox"
+	"comanda/store/outbox"
+
+	"comanda/store/runs"
 )
 
 // family is a flow whose run has children of "line".
@@ -17,21 +19,21 @@ func startFamily(t *testing.T, step workflow.Step, others ...workflow.Definition
 	step.Name = "lines"
 	step.Workflow = "line"
 	f := family{startFlowOf(t, workflow.Definition{Name: "flow", Deadline: "1h", Steps: []workflow.Step{step}}, "{}")}
-	update(t, f.db, func(tx *Tx) error { return tx.SetWorkflows(others, "test") })
+	update(t, f.db, func(tx *outbox.Tx) error { return runs.In(tx).SetWorkflows(others, "test") })
 	f.planAll()
 	return f
 }
 
-func (f family) startClaimed(name string, c Claim) {
-	update(f, f.db, func(tx *Tx) error { _, err := tx.StartRuns(c.Token, name, c.Tickets); return err })
+func (f family) startClaimed(name string, c outbox.Claim) {
+	update(f, f.db, func(tx *outbox.Tx) error { _, err := runs.In(tx).StartRuns(c.Token, name, c.Tickets); return err })
 }
 
 // settle starts the lines, and plans all runs until none is due.
 func (f family) settle() {
 	f.Helper()
 	for range 20 {
-		f.startClaimed("line", f.claim("line", InWorkflow, 100))
-		names := view(f, f.db, (*Tx).DueWorkflows)
+		f.startClaimed("line", f.claim("line", outbox.InWorkflow, 100))
+		names := view(f, f.db, func(tx *outbox.Tx) ([]string, error) { return runs.In(tx).DueWorkflows() })
 		if len(names) == 0 {
 			return
 		}
@@ -42,21 +44,23 @@ func (f family) settle() {
 	f.Fatal("a run stays due")
 }
 
-func (f family) plansOf(name string) (all []PlannedRun) {
-	for _, due := range view(f, f.db, func(tx *Tx) ([]DueRun, error) { return tx.DueRuns(name, 0, 100) }) {
-		compiled, _ := workflow.Compile(view(f, f.db, func(tx *Tx) (workflow.Definition, error) { return tx.WorkflowDefinition(due.Digest) }))
-		all = append(all, PlannedRun{DueRun: due, Plan: compiled.Plan(f.Context(), due.Run)})
+func (f family) plansOf(name string) (all []runs.PlannedRun) {
+	for _, due := range view(f, f.db, func(tx *outbox.Tx) ([]runs.DueRun, error) { return runs.In(tx).DueRuns(name, 0, 100) }) {
+		compiled, _ := workflow.Compile(view(f, f.db, func(tx *outbox.Tx) (workflow.Definition, error) {
+			return runs.In(tx).WorkflowDefinition(due.Digest)
+		}))
+		all = append(all, runs.PlannedRun{DueRun: due, Plan: compiled.Plan(f.Context(), due.Run)})
 	}
 	return all
 }
 
 func TestCancellationReachesTheTreeBeforeAnyPlan(t *testing.T) {
 	f := startFamily(t, workflow.Step{Each: "[1, 2]"}, packLine)
-	late := f.claim("line", InWorkflow, 1)
+	late := f.claim("line", outbox.InWorkflow, 1)
 	f.settle()
 	pack := f.claim("pack", gate, 1).Tickets[0]
-	f.act(RunCancel)
-	if !view(t, f.db, func(tx *Tx) (StepGate, error) { return tx.AskStepGate(pack) }).Stopped {
+	f.act(runs.RunCancel)
+	if !view(t, f.db, func(tx *outbox.Tx) (runs.StepGate, error) { return runs.In(tx).AskStepGate(pack) }).Stopped {
 		t.Error("a child's step may still be sent")
 	}
 	f.startClaimed("line", late)
@@ -68,7 +72,7 @@ func TestLateSuccessOfAChildResumesItsParent(t *testing.T) {
 	f.settle()
 	c := f.claim("pack", gate, 1)
 	f.refuse(c, 0)
-	f.act(RunCancel)
+	f.act(runs.RunCancel)
 	f.settle()
 	f.is("cancelled lines:discarded")
 	f.succeed(c.Tickets[0])
@@ -100,12 +104,12 @@ func TestChainKeepsItsSlotAndOnlyTheLastChildWakesItsParent(t *testing.T) {
 func TestPlansOfOneBatchShareTheTreeLimit(t *testing.T) {
 	line := workflow.Definition{Name: "line", Steps: []workflow.Step{{Name: "parts", Workflow: "part", Each: "[1, 2]"}}}
 	f := startFamily(t, workflow.Step{Each: "[1, 2, 3]"}, line, workflow.Definition{Name: "part", Steps: packLine.Steps})
-	update(t, f.db, func(tx *Tx) error {
-		return outbox.SQL(tx.outboxTx).Do(`UPDATE runs SET descendants = descendants + 9993`)
+	update(t, f.db, func(tx *outbox.Tx) error {
+		return outbox.SQL(tx).Do(`UPDATE runs SET descendants = descendants + 9993`)
 	})
 	f.settle()
 	wantNumber(t, f.db, 4, `SELECT count(*) FROM outbox WHERE effect_type = 'part'`)
-	blocker := view(t, f.db, func(tx *Tx) (RunStory, error) { return tx.RunStory(f.id) }).Blocker
+	blocker := view(t, f.db, func(tx *outbox.Tx) (runs.RunStory, error) { return runs.In(tx).RunStory(f.id) }).Blocker
 	if blocker == nil || blocker.WaitsFor != workflow.WaitsTreeLimit {
 		t.Errorf("the root waits for %+v", blocker)
 	}
@@ -115,13 +119,13 @@ func TestExclusiveRunDoesNotOvertakeAnotherRelaysClaim(t *testing.T) {
 	for mode, want := range map[string]string{"queue": "0", "skip": "0", "latest": "2"} {
 		f := family{newFlow(t, workflow.Definition{Name: "flow", Exclusive: mode, Steps: packLine.Steps})}
 		for i := range 3 {
-			update(t, f.db, func(tx *Tx) error {
-				_, err := tx.InsertTickets(NewTicket{OrderID: "ana", EffectType: "flow", Payload: fmt.Sprint(i), Key: fmt.Sprint("flow:", i)})
+			update(t, f.db, func(tx *outbox.Tx) error {
+				_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "ana", EffectType: "flow", Payload: fmt.Sprint(i), Key: fmt.Sprint("flow:", i)})
 				return err
 			})
 		}
-		slow := f.claim("flow", InWorkflow, 1)
-		for _, c := range []Claim{f.claim("flow", InWorkflow, 2), slow} {
+		slow := f.claim("flow", outbox.InWorkflow, 1)
+		for _, c := range []outbox.Claim{f.claim("flow", outbox.InWorkflow, 2), slow} {
 			f.startClaimed("flow", c)
 			f.settle()
 		}
@@ -136,12 +140,12 @@ func TestParentsDeadlineStopsAChildUnlessThatIsAReachedPivot(t *testing.T) {
 	for _, c := range []struct{ isPivot, hasSent, isStopped bool }{{false, true, true}, {true, false, true}, {true, true, false}} {
 		f := startFamily(t, workflow.Step{Pivot: c.isPivot}, packLine)
 		f.settle()
-		update(t, f.db, func(tx *Tx) error { return outbox.SQL(tx.outboxTx).Do(`UPDATE run_timers SET due_at = 1`) })
+		update(t, f.db, func(tx *outbox.Tx) error { return outbox.SQL(tx).Do(`UPDATE run_timers SET due_at = 1`) })
 		pack := f.claim("pack", gate, 1)
 		if c.hasSent {
 			f.beginSend(pack)
 		}
-		got := view(t, f.db, func(tx *Tx) (StepGate, error) { return tx.AskStepGate(pack.Tickets[0]) })
+		got := view(t, f.db, func(tx *outbox.Tx) (runs.StepGate, error) { return runs.In(tx).AskStepGate(pack.Tickets[0]) })
 		if got.PastDeadline != c.isStopped {
 			t.Errorf("%+v: the gate is %+v", c, got)
 		}

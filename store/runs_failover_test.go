@@ -6,8 +6,11 @@ import (
 	"time"
 
 	"comanda/schema/workflow"
-	"comanda/store/pglab"
-	"comanda/store/pgtest"
+	"comanda/store/db"
+	"comanda/store/lab/pglab"
+	"comanda/store/lab/pgtest"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 func TestFailoverHoldsARunThatMayHaveBranched(t *testing.T) {
@@ -19,9 +22,9 @@ func TestFailoverHoldsARunThatMayHaveBranched(t *testing.T) {
 		{Name: "delivered", Signal: "delivered", Timeout: "1h", Optional: true},
 		{Name: "pay", Effect: "ship", After: []string{"delivered"}, When: ".errors.delivered == null"},
 	}}
-	f := flow{T: t, db: open(t, url, Options{})}
+	f := flow{T: t, db: open(t, url, db.Options{})}
 	f.compiled, _ = workflow.Compile(escrow)
-	update(t, f.db, func(tx *Tx) error { return tx.SetWorkflows([]workflow.Definition{escrow}, "test") })
+	update(t, f.db, func(tx *outbox.Tx) error { return runs.In(tx).SetWorkflows([]workflow.Definition{escrow}, "test") })
 	start := func(key string) int64 {
 		f.add("flow", key, "{}")
 		f.start()
@@ -37,11 +40,11 @@ func TestFailoverHoldsARunThatMayHaveBranched(t *testing.T) {
 	noError(t, primary.Await(t.Context(), `SELECT flush_lsn >= pg_current_wal_flush_lsn() FROM pg_stat_replication`))
 	primary.Kill()
 	noError(t, standby.Promote(t.Context()))
-	f.db = open(t, strings.Replace(url, primary.Addr(), standby.Addr(), 1), Options{MustExist: true, BusyTimeout: 2 * time.Second})
+	f.db = open(t, strings.Replace(url, primary.Addr(), standby.Addr(), 1), db.Options{MustExist: true, BusyTimeout: 2 * time.Second})
 	startedAgain := start("again")
 
 	for id, want := range map[int64]bool{overdue: true, inTime: false, startedAgain: true} {
-		r := view(t, f.db, func(tx *Tx) (Run, error) { return tx.Run(id) })
+		r := view(t, f.db, func(tx *outbox.Tx) (runs.Run, error) { return runs.In(tx).Run(id) })
 		waits := r.WaitsFor == workflow.WaitsRestored
 		if waits != want || r.MayHaveBranched != want {
 			t.Errorf("the run %q waits for %q, and may have branched: %v", r.Key, r.WaitsFor, r.MayHaveBranched)

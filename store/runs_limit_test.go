@@ -7,14 +7,16 @@ import (
 	"time"
 
 	"comanda/schema/workflow"
-	"comanda/store/internal/outbox"
-	"comanda/store/internal/outbox/form"
+	"comanda/store/outbox"
+
+	"comanda/store/outbox/form"
+	"comanda/store/runs"
 )
 
 // limited has runs whose inputs are their keys, such as "a1". The first letter is the account.
 type limited struct {
 	family
-	open map[string]Ticket // the steps that are in flight, by their runs' keys
+	open map[string]outbox.Ticket // the steps that are in flight, by their runs' keys
 }
 
 func limitTo(maxRuns int) workflow.Definition {
@@ -26,12 +28,12 @@ func limitTo(maxRuns int) workflow.Definition {
 }
 
 func newLimited(t *testing.T, d workflow.Definition) limited {
-	return limited{family: family{newFlow(t, d)}, open: map[string]Ticket{}}
+	return limited{family: family{newFlow(t, d)}, open: map[string]outbox.Ticket{}}
 }
 
 func (l limited) add(key string, notBefore time.Time) {
-	update(l, l.db, func(tx *Tx) error {
-		_, err := tx.InsertTickets(NewTicket{OrderID: "ana", EffectType: "flow", Payload: `"` + key + `"`, Key: key, NotBefore: notBefore})
+	update(l, l.db, func(tx *outbox.Tx) error {
+		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "ana", EffectType: "flow", Payload: `"` + key + `"`, Key: key, NotBefore: notBefore})
 		return err
 	})
 }
@@ -40,7 +42,7 @@ func (l limited) startAll(keys string) {
 	for key := range strings.FieldsSeq(keys) {
 		l.add(key, time.Time{})
 	}
-	l.startClaimed("flow", l.claim("flow", InWorkflow, 100))
+	l.startClaimed("flow", l.claim("flow", outbox.InWorkflow, 100))
 }
 
 // begin requires that exactly these runs have got their turns since the last call.
@@ -61,12 +63,12 @@ func (l limited) begin(want string) {
 }
 
 func (l limited) deploy(d workflow.Definition) {
-	update(l, l.db, func(tx *Tx) error { return tx.SetWorkflows([]workflow.Definition{d}, "test") })
+	update(l, l.db, func(tx *outbox.Tx) error { return runs.In(tx).SetWorkflows([]workflow.Definition{d}, "test") })
 }
 
-func (l limited) story(key string) RunStory {
-	run := view(l, l.db, func(tx *Tx) (Run, error) { return tx.RunByKey(key) })
-	return view(l, l.db, func(tx *Tx) (RunStory, error) { return tx.RunStory(run.ID) })
+func (l limited) story(key string) runs.RunStory {
+	run := view(l, l.db, func(tx *outbox.Tx) (runs.Run, error) { return runs.In(tx).RunByKey(key) })
+	return view(l, l.db, func(tx *outbox.Tx) (runs.RunStory, error) { return runs.In(tx).RunStory(run.ID) })
 }
 
 func (l limited) actOn(key, do string) {
@@ -82,12 +84,12 @@ func TestEachValueHasItsOwnQueue(t *testing.T) {
 	if !queued.Queued || queued.LimitValue != "a" || queued.Blocker.Key != "a1" || queued.DeadlineAt != 0 {
 		t.Errorf("the third run is %+v", queued)
 	}
-	count := view(t, l.db, (*Tx).CountQueuedRuns)["flow"]
+	count := view(t, l.db, func(tx *outbox.Tx) (map[string]runs.QueuedRuns, error) { return runs.In(tx).CountQueuedRuns() })["flow"]
 	if count.N != 3 || count.OldestID != queued.ID {
 		t.Errorf("the queue is %+v", count)
 	}
 
-	l.actOn("a4", RunCancel)
+	l.actOn("a4", runs.RunCancel)
 	l.begin("")
 	l.succeed(l.open["a2"])
 	l.begin("a3")
@@ -139,7 +141,7 @@ func TestRefreshEvaluatesTheLimitValueAgain(t *testing.T) {
 				t.Fatalf("the run waits for %q", waiting.WaitsFor)
 			}
 			l.deploy(workflow.Definition{Name: "flow", MaxRuns: 1, MaxRunsBy: `"a"`, Steps: steps})
-			l.actOn("?1", RunRefresh)
+			l.actOn("?1", runs.RunRefresh)
 			l.begin("")
 			l.succeed(l.open["a1"])
 			l.begin("?1")
@@ -155,7 +157,7 @@ func TestChangedLimitAloneIsNothingToRefresh(t *testing.T) {
 	l.begin("")
 	d.MaxRuns = 2
 	l.deploy(d)
-	if slices.Contains(l.story("a1").Offers, RunRefresh) {
+	if slices.Contains(l.story("a1").Offers, runs.RunRefresh) {
 		t.Error("a refresh is offered, which would leave the typo")
 	}
 }
@@ -171,7 +173,7 @@ func TestLimitReplacesExclusiveAndBack(t *testing.T) {
 	d.Steps = []workflow.Step{{Name: "pack", Effect: "pack", Payload: ".input"}}
 	d.MaxRunsBy = `if .input == "?1" then null else "ana" end` // the aggregate of the exclusive runs
 	l.deploy(d)
-	l.actOn("a2", RunRefresh) // its definition must not get both keys
+	l.actOn("a2", runs.RunRefresh) // its definition must not get both keys
 	l.startAll("b1 b2 ?1")
 	l.begin("b1")
 
@@ -191,8 +193,8 @@ func TestScheduledRunJoinsTheEndOfItsQueue(t *testing.T) {
 	l.startAll("a1")
 	l.begin("a1")
 	l.startAll("a2")
-	update(t, l.db, func(tx *Tx) error {
-		return outbox.SQL(tx.outboxTx).Do(`UPDATE outbox SET due_at = 1 WHERE idempotency_key = 'a0'`)
+	update(t, l.db, func(tx *outbox.Tx) error {
+		return outbox.SQL(tx).Do(`UPDATE outbox SET due_at = 1 WHERE idempotency_key = 'a0'`)
 	})
 	l.startAll("")
 	l.begin("")
@@ -219,14 +221,14 @@ func TestChainFromBeforeTheLimitJoinsItsQueue(t *testing.T) {
 func TestQueuedChildNamesNoRunOfAnotherTree(t *testing.T) {
 	line := packLine
 	line.MaxRuns = 1
-	l := limited{family: startFamily(t, workflow.Step{Each: `["x", "y"]`}, line), open: map[string]Ticket{}}
+	l := limited{family: startFamily(t, workflow.Step{Each: `["x", "y"]`}, line), open: map[string]outbox.Ticket{}}
 	l.begin("x")
 	second := form.StepKey("flow:1", "lines", 1, false)
 	if l.story(second).Blocker == nil {
 		t.Error("it does not name its sibling")
 	}
-	update(t, l.db, func(tx *Tx) error {
-		_, err := tx.InsertTickets(NewTicket{OrderID: "bob", EffectType: "line", Payload: `"alone"`, Key: "alone"})
+	update(t, l.db, func(tx *outbox.Tx) error {
+		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "bob", EffectType: "line", Payload: `"alone"`, Key: "alone"})
 		return err
 	})
 	l.succeed(l.open["x"])

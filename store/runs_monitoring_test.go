@@ -6,7 +6,11 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store/pgtest"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+	"comanda/store/views"
 )
 
 func TestSignalsWithoutRun(t *testing.T) {
@@ -23,20 +27,20 @@ func TestSignalsWithoutRun(t *testing.T) {
 	f.add("comanda.signal", "malformed", `{"run":"other"}`)
 	f.add("comanda.cancel", "cancellation", `{"run":"other"}`)
 	f.dispatch(f.claimSignals())
-	want := func(want SignalsWithoutRun) {
+	want := func(want runs.SignalsWithoutRun) {
 		t.Helper()
-		if got := view(t, f.db, (*Tx).CountSignalsWithoutRun); got != want {
+		if got := view(t, f.db, func(tx *outbox.Tx) (runs.SignalsWithoutRun, error) { return runs.In(tx).CountSignalsWithoutRun() }); got != want {
 			t.Errorf("got %+v, want %+v", got, want)
 		}
 	}
 	f.exec(`UPDATE outbox SET status = 'pending', processed_at = NULL WHERE idempotency_key = 'second'`) // retried, and not dispatched yet
-	want(SignalsWithoutRun{N: 3})
+	want(runs.SignalsWithoutRun{N: 3})
 
 	f.exec(`UPDATE outbox SET created_at = created_at - 300000 WHERE idempotency_key = 'to misspelled'`)
-	want(SignalsWithoutRun{N: 3, Overdue: 1})
+	want(runs.SignalsWithoutRun{N: 3, Overdue: 1})
 
 	f.add("flow", "misspelled", `{}`)
-	want(SignalsWithoutRun{N: 2})
+	want(runs.SignalsWithoutRun{N: 2})
 }
 
 func TestOldestRunAges(t *testing.T) {
@@ -47,7 +51,7 @@ func TestOldestRunAges(t *testing.T) {
 		f.exec(fmt.Sprintf(`UPDATE runs SET started_at = started_at - %d * 86400000 WHERE id = %d`, i+1, f.id))
 	}
 	f.exec(fmt.Sprintf(`UPDATE runs SET state = 'completed', ended_at = 1 WHERE id = %d`, f.id))
-	age := view(t, f.db, (*Tx).OldestRunAges)["flow"]
+	age := view(t, f.db, func(tx *outbox.Tx) (map[string]time.Duration, error) { return runs.In(tx).OldestRunAges() })["flow"]
 	if age.Truncate(24*time.Hour) != 24*time.Hour {
 		t.Errorf("the oldest unfinished run has the age %v, want a day", age)
 	}
@@ -60,7 +64,7 @@ func TestMonitoringReadsNoEndedRun(t *testing.T) {
 	f.exec(`INSERT INTO runs (id, workflow, digest, state, started_at, ended_at)
 		SELECT id, 'flow', '', 'completed', 1, 1 FROM outbox WHERE id NOT IN (SELECT id FROM runs)`)
 	f.exec(`ANALYZE`) // the statistics then say that a state has many runs
-	db := open(t, f.db.Path(), Options{})
+	db := open(t, f.db.Path(), db.Options{})
 	for name, index := range map[string]string{
 		"runs.sqlSignalsWithoutRun": "INDEX outbox_pending (effect_type=?)",
 		"runs.sqlOldestUnfinished":  "INDEX runs_by_state (state=?)",
@@ -81,9 +85,12 @@ func TestWaitingRunsNameTheirWorkflowOnce(t *testing.T) {
 	f.add("flow", "flow:3", `{}`)
 	f.start()
 	f.exec(fmt.Sprintf(`UPDATE runs SET waits_for = 'uncompensated' WHERE id = %d`, f.id))
-	conditions := view(t, f.db, (*Tx).Conditions)
-	var alert Alert
-	update(t, f.db, func(tx *Tx) (err error) { alert, _, err = tx.RaiseAlert(conditions[0]); return err })
+	conditions := view(t, f.db, func(tx *outbox.Tx) ([]views.Condition, error) { return views.In(tx).Conditions() })
+	var alert views.Alert
+	update(t, f.db, func(tx *outbox.Tx) (err error) {
+		alert, _, err = views.In(tx).RaiseAlert(conditions[0])
+		return err
+	})
 	if alert.Cause != "runs wait for a person" || strings.Join(alert.NewSubjects(), ", ") != "flow, flow (steps stay done)" {
 		t.Errorf("the alert %q is new for %q", alert.Cause, alert.NewSubjects())
 	}

@@ -6,6 +6,9 @@ import (
 	"testing"
 
 	"comanda/schema/workflow"
+	"comanda/store/outbox"
+	"comanda/store/retain"
+	"comanda/store/runs"
 )
 
 // returnFlow packs, waits for the signal "back", and then ships.
@@ -32,7 +35,7 @@ func (f flow) carryOut(effect string) {
 }
 
 func (f *flow) deploy(d workflow.Definition) {
-	update(f, f.db, func(tx *Tx) error { return tx.SetWorkflows([]workflow.Definition{d}, "test") })
+	update(f, f.db, func(tx *outbox.Tx) error { return runs.In(tx).SetWorkflows([]workflow.Definition{d}, "test") })
 }
 
 func statusOfUntaken(onlyWakes bool) string {
@@ -49,11 +52,11 @@ func TestFateOfALateOrSecondSignal(t *testing.T) {
 		"completed":          func(f flow) { f.comeBack("first"); f.carryOut("pack"); f.carryOut("ship") },
 		"rolling back":       func(f flow) { f.carryOut("pack"); f.expire(); f.fire(); f.planAll() },
 		"rolled back":        func(f flow) { f.carryOut("pack"); f.expire(); f.fire(); f.carryOut("unpack") },
-		"cancelled":          func(f flow) { f.act(RunCancel); f.planAll() },
+		"cancelled":          func(f flow) { f.act(runs.RunCancel); f.planAll() },
 		"pruned": func(f flow) {
-			f.act(RunCancel)
+			f.act(runs.RunCancel)
 			f.planAll()
-			_, err := f.db.Prune(f.Context(), Pruning{TrustClock: true})
+			_, err := f.db.Retention.Prune(f.Context(), retain.Pruning{TrustClock: true})
 			if err != nil {
 				f.Fatal(err)
 			}
@@ -116,13 +119,13 @@ func TestCancellationLeavesNothingOfAWakingSignal(t *testing.T) {
 		if isTaken {
 			f.carryOut("pack")
 		}
-		f.act(RunCancel)
+		f.act(runs.RunCancel)
 		if isTaken {
 			f.carryOut("unpack") // no operator is asked about the step buyer
 		}
 		f.planAll()
 		f.hasTicket("first", "done")
-		story := view(f, f.db, func(tx *Tx) (RunStory, error) { return tx.RunStory(f.id) })
+		story := view(f, f.db, func(tx *outbox.Tx) (runs.RunStory, error) { return runs.In(tx).RunStory(f.id) })
 		if story.State != workflow.Cancelled || story.WaitsFor != "" || len(story.StaysDone()) > 0 {
 			t.Errorf("it is %s, waits for %q, and %v stay done", story.State, story.WaitsFor, story.StaysDone())
 		}
@@ -138,7 +141,7 @@ func TestSignalFollowsTheDefinitionOfItsRun(t *testing.T) {
 		f.deploy(returnFlow("flow", !onlyWakes))
 		f.comeBack("first", "before")
 		f.hasTicket("before", statusOfUntaken(onlyWakes))
-		f.act(RunRefresh)
+		f.act(runs.RunRefresh)
 		f.comeBack("after")
 		f.hasTicket("after", statusOfUntaken(!onlyWakes))
 	}

@@ -5,8 +5,12 @@ import (
 	"testing"
 
 	"comanda/schema/workflow"
-	"comanda/store/internal/outbox/outboxtest"
-	"comanda/store/internal/runs"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/outbox/outboxtest"
+	"comanda/store/runs"
+
+	"comanda/store/shop"
 )
 
 // packedFlow is a run whose pivot has an unsent ticket for each element of input.
@@ -21,18 +25,18 @@ func packedFlow(t *testing.T, input string) flow {
 	return f
 }
 
-func (f flow) gateSays(t Ticket, want StepGate) {
+func (f flow) gateSays(t outbox.Ticket, want runs.StepGate) {
 	f.Helper()
-	got := view(f, f.db, func(tx *Tx) (StepGate, error) { return tx.AskStepGate(t) })
+	got := view(f, f.db, func(tx *outbox.Tx) (runs.StepGate, error) { return runs.In(tx).AskStepGate(t) })
 	if got != want {
 		f.Fatalf("the gate says %+v, want %+v", got, want)
 	}
 }
 
 // backOff ends a claim as after a 429.
-func (f flow) backOff(c Claim) {
-	update(f, f.db, func(tx *Tx) error {
-		_, err := tx.Requeue(c.Token, c.Tickets[0].ID, Requeue{WaitMS: 3600_000})
+func (f flow) backOff(c outbox.Claim) {
+	update(f, f.db, func(tx *outbox.Tx) error {
+		_, err := tx.Requeue(c.Token, c.Tickets[0].ID, outbox.Requeue{WaitMS: 3600_000})
 		return err
 	})
 }
@@ -41,20 +45,20 @@ func TestCancellationAndSendOfAPivotCannotBothWin(t *testing.T) {
 	f := packedFlow(t, `[1]`)
 	c := f.claim("ship", gate, 1)
 	f.beginSend(c)
-	err := f.db.Update(t.Context(), func(tx *Tx) error {
-		_, err := tx.ActOnRun(f.id, RunAct{Do: RunCancel, Who: "ana"})
+	err := f.db.Update(t.Context(), func(tx *outbox.Tx) error {
+		_, err := runs.In(tx).ActOnRun(f.id, runs.RunAct{Do: runs.RunCancel, Who: "ana"})
 		return err
 	})
-	var conflict *RunConflict
+	var conflict *runs.RunConflict
 	if !errors.As(err, &conflict) || conflict.Code != "pivot_open" {
 		t.Fatalf("a cancellation during the send: %v", err)
 	}
-	f.gateSays(c.Tickets[0], StepGate{})
+	f.gateSays(c.Tickets[0], runs.StepGate{})
 
 	f = packedFlow(t, `[1]`)
 	c = f.claim("ship", gate, 1)
-	f.act(RunCancel)
-	f.gateSays(c.Tickets[0], StepGate{Stopped: true})
+	f.act(runs.RunCancel)
+	f.gateSays(c.Tickets[0], runs.StepGate{Stopped: true})
 }
 
 func TestPlanFromBeforeAPivotsSendBeginsNoRollback(t *testing.T) {
@@ -69,8 +73,8 @@ func TestPlanFromBeforeAPivotsSendBeginsNoRollback(t *testing.T) {
 	f.is("running pack:done ship:refused ship:in_flight")
 
 	f.succeed(other.Tickets[0])
-	update(t, f.db, func(tx *Tx) error {
-		_, err := tx.Act(rejected.Tickets[0].ID, TicketAct{Do: ActRetry, Who: "ana"})
+	update(t, f.db, func(tx *outbox.Tx) error {
+		_, err := shop.Operator(tx).Act(rejected.Tickets[0].ID, operator.TicketAct{Do: outbox.ActRetry, Who: "ana"})
 		return err
 	})
 	f.planAll()
@@ -88,16 +92,16 @@ func TestRollbackBeginsWhenThePivotBacksOff(t *testing.T) {
 }
 
 func TestLatePivotStopsAClaimedUndo(t *testing.T) {
-	for act, state := range map[string]string{RunContinue: "completed", RunEnd: "failed"} {
+	for act, state := range map[string]string{runs.RunContinue: "completed", runs.RunEnd: "failed"} {
 		f := packedFlow(t, `[1]`)
 		pivot := f.claim("ship", gate, 1)
 		f.refuse(pivot, 0)
 		f.planAll()
 		undo := f.claim("unpack", gate, 1)
-		f.gateSays(undo.Tickets[0], StepGate{})
+		f.gateSays(undo.Tickets[0], runs.StepGate{})
 
 		f.succeed(pivot.Tickets[0])
-		f.gateSays(undo.Tickets[0], StepGate{Stopped: true, NoRepeat: true})
+		f.gateSays(undo.Tickets[0], runs.StepGate{Stopped: true, NoRepeat: true})
 		outboxtest.WantNumber(t, f.db, 1, `SELECT count(*) FROM outbox WHERE effect_type = 'unpack' AND `+stepIsHeldAt(0))
 		f.backOff(undo)
 		f.planAll()
@@ -112,20 +116,20 @@ func TestCancellationPastAPivotCompensatesNothing(t *testing.T) {
 	f := packedFlow(t, `[1, 2]`)
 	f.succeed(f.claim("ship", gate, 1).Tickets[0])
 	second := f.claim("ship", gate, 1)
-	f.act(RunCancel)
+	f.act(runs.RunCancel)
 	f.planAll()
-	f.gateSays(second.Tickets[0], StepGate{Stopped: true})
+	f.gateSays(second.Tickets[0], runs.StepGate{Stopped: true})
 	f.backOff(second)
 	f.planAll()
 	f.is("failed pack:done ship:done ship:discarded")
 }
 
 func TestOrdersCancellationAwaitsThePivot(t *testing.T) {
-	atPivot := func() (flow, Claim) {
+	atPivot := func() (flow, outbox.Claim) {
 		f := packedFlow(t, `[1]`)
 		c := f.claim("ship", gate, 1)
 		f.beginSend(c)
-		update(t, f.db, func(tx *Tx) error { return runs.CancelWithOrder(runs.In(tx.outboxTx), f.id) })
+		update(t, f.db, func(tx *outbox.Tx) error { return runs.CancelWithOrder(runs.In(tx), f.id) })
 		f.planAll()
 		f.is("running pack:done ship:in_flight")
 		return f, c
@@ -150,7 +154,7 @@ func TestRestoreHoldsNoRunPastItsPivot(t *testing.T) {
 		if shipped {
 			f.succeed(f.claim("ship", gate, 1).Tickets[0])
 		}
-		update(t, f.db, func(tx *Tx) error { return runs.EpochBegins(runs.In(tx.outboxTx)) })
+		update(t, f.db, func(tx *outbox.Tx) error { return runs.EpochBegins(runs.In(tx)) })
 		outboxtest.WantNumber(t, f.db, held, `SELECT held FROM runs`)
 	}
 }

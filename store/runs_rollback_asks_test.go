@@ -5,13 +5,15 @@ import (
 	"testing"
 
 	"comanda/schema/workflow"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // startTree starts a run of flow, whose children are of the workflow "line".
 func startTree(t *testing.T, flow workflow.Definition, line workflow.Definition) family {
 	flow.Name, line.Name = "flow", "line"
 	f := family{startFlowOf(t, flow, "{}")}
-	update(t, f.db, func(tx *Tx) error { return tx.SetWorkflows([]workflow.Definition{line}, "test") })
+	update(t, f.db, func(tx *outbox.Tx) error { return runs.In(tx).SetWorkflows([]workflow.Definition{line}, "test") })
 	f.settle()
 	return f
 }
@@ -30,7 +32,7 @@ func TestUndoOfAChildAsksAboutAStepBesideIt(t *testing.T) {
 		workflow.Definition{Steps: []workflow.Step{{Name: "pay", Workflow: "line", Undo: "unpack"}, {Name: "ship", Effect: "pack"}}},
 		workflow.Definition{Steps: []workflow.Step{{Name: "charge", Effect: "pack", Undo: "unpack"}, awaitsBank}})
 	f.succeedAll()
-	f.act(RunCancel)
+	f.act(runs.RunCancel)
 	f.settle()
 	wantNumber(t, f.db, 1, `SELECT count(*) FROM runs WHERE waits_for = 'irreversible' AND waits_step = 'flow/ship'`)
 	wantNumber(t, f.db, 0, `SELECT count(*) FROM outbox WHERE effect_type = 'unpack'`)
@@ -41,7 +43,7 @@ func TestRollbackAsksAboutThePivotOfACompletedChild(t *testing.T) {
 		workflow.Definition{Steps: []workflow.Step{{Name: "box", Workflow: "line", Undo: "unpack"}, awaitsBank}},
 		workflow.Definition{Steps: []workflow.Step{{Name: "ship", Effect: "pack", Pivot: true}}})
 	f.succeedAll()
-	f.act(RunCancel)
+	f.act(runs.RunCancel)
 	f.settle()
 	wantNumber(t, f.db, 1, `SELECT count(*) FROM runs WHERE waits_for = 'irreversible' AND waits_step = 'box'`)
 }
@@ -52,8 +54,8 @@ func TestDoneStepsCountTheEndedRunsOfAChain(t *testing.T) {
 		workflow.Definition{Again: ".input", Steps: packLine.Steps})
 	f.succeedAll()
 	f.succeedAll()
-	run := view(t, f.db, func(tx *Tx) (Run, error) { return tx.Run(f.id) })
-	got := view(t, f.db, func(tx *Tx) ([]string, error) { return tx.DoneSteps(run) })
+	run := view(t, f.db, func(tx *outbox.Tx) (runs.Run, error) { return runs.In(tx).Run(f.id) })
+	got := view(t, f.db, func(tx *outbox.Tx) ([]string, error) { return runs.In(tx).DoneSteps(run) })
 	if fmt.Sprint(got) != "[greet line/+again:2]" {
 		t.Errorf("the done steps are %q", got)
 	}
@@ -64,7 +66,7 @@ func TestParentOfARejectedChildFreesItsPlace(t *testing.T) {
 	f.refuse(f.claim("pack", gate, 1), 0)
 	f.settle()
 	wantNumber(t, f.db, 1, `SELECT count(*) FROM runs WHERE queue_place = -1`)
-	f.act(RunCancel)
+	f.act(runs.RunCancel)
 	f.settle()
 	f.is("cancelled mail:discarded")
 }

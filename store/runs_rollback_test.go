@@ -3,17 +3,21 @@ package store
 import (
 	"testing"
 
-	"comanda/store/internal/outbox"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+
+	"comanda/store/runs"
+	"comanda/store/shop"
 )
 
 // sendWithoutResponse begins a send of a claim's ticket, and puts the ticket back with that send in doubt.
-func (f flow) sendWithoutResponse(c Claim) {
+func (f flow) sendWithoutResponse(c outbox.Claim) {
 	id := c.Tickets[0].ID
-	update(f, f.db, func(tx *Tx) error {
-		if _, err := tx.BeginAttempt(Begin{Ticket: id, Token: c.Token, Kind: "send", Target: "pack", Address: gate, Letter: Letter{Key: "k"}}); err != nil {
+	update(f, f.db, func(tx *outbox.Tx) error {
+		if _, err := tx.BeginAttempt(outbox.Begin{Ticket: id, Token: c.Token, Kind: "send", Target: "pack", Address: gate, Letter: outbox.Letter{Key: "k"}}); err != nil {
 			return err
 		}
-		_, err := tx.Requeue(c.Token, id, Requeue{})
+		_, err := tx.Requeue(c.Token, id, outbox.Requeue{})
 		return err
 	})
 }
@@ -24,12 +28,12 @@ func TestNewRollbackWithdrawsAStepThatWasReleasedMeanwhile(t *testing.T) {
 	f.planAll()
 	c := f.claim("pack", gate, 2)
 	f.refuse(c, 1)
-	update(t, f.db, func(tx *Tx) error { // if the plan discarded it, that alone would make the run due
-		_, err := tx.Act(c.Tickets[1].ID, TicketAct{Do: ActDiscard, Who: "ana", Reason: "test"})
+	update(t, f.db, func(tx *outbox.Tx) error { // if the plan discarded it, that alone would make the run due
+		_, err := shop.Operator(tx).Act(c.Tickets[1].ID, operator.TicketAct{Do: outbox.ActDiscard, Who: "ana", Reason: "test"})
 		return err
 	})
 	rollback := f.plans()
-	update(t, f.db, func(tx *Tx) error { _, err := tx.Release(c.Token, []int64{c.Tickets[0].ID}); return err })
+	update(t, f.db, func(tx *outbox.Tx) error { _, err := tx.Release(c.Token, []int64{c.Tickets[0].ID}); return err })
 	f.store(rollback)
 	f.planAll()
 	f.is("rolled_back pack:discarded pack:discarded")
@@ -40,7 +44,9 @@ func TestLateResultDoesNotReplaceTheFirst(t *testing.T) {
 	f.planAll()
 	pack := f.claim("pack", gate, 1).Tickets[0]
 	f.succeed(pack)
-	update(t, f.db, func(tx *Tx) error { return tx.KeepStepResults(StepResult{Ticket: pack.ID, JSON: `2`, WasLate: true}) })
+	update(t, f.db, func(tx *outbox.Tx) error {
+		return runs.In(tx).KeepStepResults(runs.StepResult{Ticket: pack.ID, JSON: `2`, WasLate: true})
+	})
 	f.planAll()
 	ship := f.claim("ship", gate, 1).Tickets
 	if len(ship) != 1 || ship[0].Payload != `[1]` {
@@ -65,10 +71,10 @@ func TestWithdrawalPresumesASendOfTheLostDatabase(t *testing.T) {
 	f.planAll()
 	other := raw(t, f.db.Path())
 	mustExec(t, other, `UPDATE targets SET name = 'later' WHERE name = 'pack'`)
-	update(t, f.db, func(tx *Tx) error { _, err := outbox.BeginEpoch(tx.outboxTx, outbox.ByRestore, 0, "test"); return err })
+	update(t, f.db, func(tx *outbox.Tx) error { _, err := outbox.BeginEpoch(tx, outbox.ByRestore, 0, "test"); return err })
 	mustExec(t, other, `UPDATE targets SET name = 'pack' WHERE name = 'later'`)
 	f.is("running pack:unsent")
-	f.act(RunCancel)
+	f.act(runs.RunCancel)
 	f.planAll()
 	f.is("rolling_back pack:in_flight")
 }

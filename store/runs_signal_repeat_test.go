@@ -4,11 +4,15 @@ import (
 	"testing"
 
 	"comanda/schema/workflow"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+	"comanda/store/shop"
 )
 
 func (f flow) payByHand() {
-	update(f, f.db, func(tx *Tx) error {
-		_, err := tx.ActOnRun(f.id, RunAct{Do: RunSignal, Signal: "payment", Result: `{"id":"p1","sum":8}`, Who: "ana"})
+	update(f, f.db, func(tx *outbox.Tx) error {
+		_, err := runs.In(tx).ActOnRun(f.id, runs.RunAct{Do: runs.RunSignal, Signal: "payment", Result: `{"id":"p1","sum":8}`, Who: "ana"})
 		return err
 	})
 }
@@ -19,7 +23,7 @@ func (f flow) repeatPayment(key, run string) {
 
 func (f flow) dispatchBatch() {
 	c := f.claimSignals()
-	update(f, f.db, func(tx *Tx) error { return tx.DispatchSignals(c.Token, c.Tickets) })
+	update(f, f.db, func(tx *outbox.Tx) error { return runs.In(tx).DispatchSignals(c.Token, c.Tickets) })
 }
 
 func TestOperatorsSignalAndItsRepeatsDispatchedAtOnce(t *testing.T) {
@@ -56,8 +60,8 @@ func TestDiscardedSignalOfAnOperatorAbsorbsNothing(t *testing.T) {
 	f.payByHand()
 	c := f.claimSignals()
 	f.dispatch(c)
-	update(t, f.db, func(tx *Tx) error {
-		_, err := tx.Act(c.Tickets[0].ID, TicketAct{Do: ActDiscard, Reason: "not sure", Who: "ana"})
+	update(t, f.db, func(tx *outbox.Tx) error {
+		_, err := shop.Operator(tx).Act(c.Tickets[0].ID, operator.TicketAct{Do: outbox.ActDiscard, Reason: "not sure", Who: "ana"})
 		return err
 	})
 	f.repeatPayment("w1", "flow:1")

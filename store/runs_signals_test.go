@@ -6,6 +6,10 @@ import (
 	"time"
 
 	"comanda/schema/workflow"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+	"comanda/store/shop"
 )
 
 // waitingFlow has a run whose step waits for its payment.
@@ -20,8 +24,8 @@ func waitingFlow(t *testing.T) flow {
 }
 
 func (f flow) add(effectType, key, payload string) {
-	update(f, f.db, func(tx *Tx) error {
-		_, err := tx.InsertTickets(NewTicket{OrderID: "ana", EffectType: effectType, Payload: payload, Key: key})
+	update(f, f.db, func(tx *outbox.Tx) error {
+		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "ana", EffectType: effectType, Payload: payload, Key: key})
 		return err
 	})
 }
@@ -30,11 +34,13 @@ func (f flow) pay(key string) {
 	f.add("comanda.signal", key, `{"run":"flow:1","signal":"payment","data":"`+key+`"}`)
 }
 
-func (f flow) claimSignals() Claim { return claim(f, f.db, ClaimRequest{Limit: 10, Scope: Signals()}) }
+func (f flow) claimSignals() outbox.Claim {
+	return claim(f, f.db, outbox.ClaimRequest{Limit: 10, Scope: outbox.Signals()})
+}
 
-func (f flow) dispatch(c Claim) {
+func (f flow) dispatch(c outbox.Claim) {
 	for _, t := range c.Tickets {
-		update(f, f.db, func(tx *Tx) error { return tx.DispatchSignal(c.Token, t) })
+		update(f, f.db, func(tx *outbox.Tx) error { return runs.In(tx).DispatchSignal(c.Token, t) })
 	}
 }
 
@@ -44,7 +50,7 @@ func (f flow) expire() { f.exec(`UPDATE run_timers SET due_at = length_ms`) }
 
 func (f flow) fire() {
 	for range 2 { // the timeout, and the deadline
-		update(f, f.db, func(tx *Tx) error { _, err := tx.FireTimers(10); return err })
+		update(f, f.db, func(tx *outbox.Tx) error { _, err := runs.In(tx).FireTimers(10); return err })
 	}
 }
 
@@ -112,16 +118,16 @@ func TestDiscardedSignalIsNotTaken(t *testing.T) {
 	c := f.claimSignals()
 	f.dispatch(c)
 	plans := f.plans()
-	update(t, f.db, func(tx *Tx) error {
-		_, err := tx.Act(c.Tickets[0].ID, TicketAct{Do: ActDiscard, Reason: "refunded", Who: "ana"})
+	update(t, f.db, func(tx *outbox.Tx) error {
+		_, err := shop.Operator(tx).Act(c.Tickets[0].ID, operator.TicketAct{Do: outbox.ActDiscard, Reason: "refunded", Who: "ana"})
 		return err
 	})
 	f.store(plans)
 	f.planAll()
 	f.is("running paid:waiting")
 
-	update(t, f.db, func(tx *Tx) error {
-		_, err := tx.ActOnRun(f.id, RunAct{Do: RunSignal, Signal: "payment", Who: "ana"})
+	update(t, f.db, func(tx *outbox.Tx) error {
+		_, err := runs.In(tx).ActOnRun(f.id, runs.RunAct{Do: runs.RunSignal, Signal: "payment", Who: "ana"})
 		return err
 	})
 	f.planAll()
@@ -151,12 +157,14 @@ func TestCancellationTicketAwaitsThePivot(t *testing.T) {
 			f.hasTicket("stop", "dead")
 			continue
 		}
-		update(t, f.db, func(tx *Tx) error { return tx.EndAttempt(Ended{ID: attempt, Outcome: string(Rejected)}) })
+		update(t, f.db, func(tx *outbox.Tx) error {
+			return tx.EndAttempt(outbox.Ended{ID: attempt, Outcome: string(outbox.Rejected)})
+		})
 		f.refuse(ship, 0)
 		f.planAll()
 		f.is("rolling_back paid:done unpaid:unsent ship:discarded")
 		f.hasTicket("stop", "done")
-		failure := view(t, f.db, func(tx *Tx) (workflow.Failure, error) { return tx.StepFailure(f.id, "ship") })
+		failure := view(t, f.db, func(tx *outbox.Tx) (workflow.Failure, error) { return runs.In(tx).StepFailure(f.id, "ship") })
 		if failure != (workflow.Failure{Cause: "rejected", Message: "no"}) {
 			t.Errorf("the pivot has failed with %+v", failure)
 		}
@@ -169,7 +177,7 @@ func TestTimersKeepTheirLengthsWhenTheClockIsSet(t *testing.T) {
 	f.exec(`UPDATE clock SET offset_ms = offset_ms - 86400000`)
 	f.exec(`UPDATE run_timers SET due_at = due_at - 86400000`)
 	for range 2 {
-		outlook := view(t, f.db, (*Tx).TimerOutlook)
+		outlook := view(t, f.db, func(tx *outbox.Tx) (outbox.Outlook, error) { return runs.In(tx).TimerOutlook() })
 		if outlook.NextIn.Round(time.Hour) != time.Hour {
 			t.Errorf("the timeout is due in %s", outlook.NextIn)
 		}
@@ -182,11 +190,11 @@ func TestCommittedSignalIsNotOvertaken(t *testing.T) {
 	f := startFlowOf(t, workflow.Definition{Name: "flow", Steps: []workflow.Step{{Name: "paid", Signal: "payment", Pivot: true}}}, `{}`)
 	f.planAll()
 	f.pay("p1")
-	err := f.db.Update(t.Context(), func(tx *Tx) error {
-		_, err := tx.ActOnRun(f.id, RunAct{Do: RunSignal, Signal: "payment", Who: "ana"})
+	err := f.db.Update(t.Context(), func(tx *outbox.Tx) error {
+		_, err := runs.In(tx).ActOnRun(f.id, runs.RunAct{Do: runs.RunSignal, Signal: "payment", Who: "ana"})
 		return err
 	})
-	if !errors.As(err, new(*RunConflict)) {
+	if !errors.As(err, new(*runs.RunConflict)) {
 		t.Errorf("an operator's signal gets %v", err)
 	}
 	f.add("comanda.cancel", "stop", `{"run":"flow:1"}`)
@@ -199,7 +207,7 @@ func TestCommittedSignalIsNotOvertaken(t *testing.T) {
 func TestNoTimerFiresDuringAPause(t *testing.T) {
 	f := waitingFlow(t)
 	f.expire()
-	update(t, f.db, func(tx *Tx) error { return tx.Pause(true, "ana") })
+	update(t, f.db, func(tx *outbox.Tx) error { return tx.Pause(true, "ana") })
 	f.fire()
 	f.is("running paid:waiting")
 	wantNumber(t, f.db, 2, `SELECT count(*) FROM run_timers`)

@@ -8,9 +8,14 @@ import (
 	"testing"
 
 	"comanda/schema/workflow"
-	"comanda/store/internal/outbox"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+
+	"comanda/store/runs"
+	"comanda/store/shop"
 )
 
 // flow is a database with one run of a workflow. The test takes the relay's steps one by one, to put others between them.
@@ -30,8 +35,8 @@ func startFlow(t *testing.T, input string) flow { return startFlowOf(t, packAndS
 
 func startFlowOf(t *testing.T, d workflow.Definition, input string) flow {
 	f := newFlow(t, d)
-	update(t, f.db, func(tx *Tx) error {
-		_, err := tx.InsertTickets(NewTicket{OrderID: "ana", EffectType: "flow", Payload: input, Key: "flow:1"})
+	update(t, f.db, func(tx *outbox.Tx) error {
+		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "ana", EffectType: "flow", Payload: input, Key: "flow:1"})
 		return err
 	})
 	f.start()
@@ -40,39 +45,39 @@ func startFlowOf(t *testing.T, d workflow.Definition, input string) flow {
 
 // newFlow has no run yet.
 func newFlow(t *testing.T, d workflow.Definition) flow {
-	f := flow{T: t, db: open(t, migratedPath(t), Options{})}
+	f := flow{T: t, db: open(t, migratedPath(t), db.Options{})}
 	f.compiled, _ = workflow.Compile(d)
-	update(t, f.db, func(tx *Tx) error {
-		if _, err := tx.MakeReal([]TargetAddress{{Name: "pack", URL: gate}, {Name: "unpack", URL: gate}, {Name: "ship", URL: gate}}, "test"); err != nil {
+	update(t, f.db, func(tx *outbox.Tx) error {
+		if _, err := tx.MakeReal([]outbox.TargetAddress{{Name: "pack", URL: gate}, {Name: "unpack", URL: gate}, {Name: "ship", URL: gate}}, "test"); err != nil {
 			return err
 		}
-		return tx.SetWorkflows([]workflow.Definition{d}, "test")
+		return runs.In(tx).SetWorkflows([]workflow.Definition{d}, "test")
 	})
 	return f
 }
 
 // start starts the run of the workflow's next ticket.
 func (f *flow) start() {
-	c := f.claim("flow", InWorkflow, 1)
+	c := f.claim("flow", outbox.InWorkflow, 1)
 	f.id = c.Tickets[0].ID
-	update(f, f.db, func(tx *Tx) error { _, err := tx.StartRuns(c.Token, "flow", c.Tickets); return err })
+	update(f, f.db, func(tx *outbox.Tx) error { _, err := runs.In(tx).StartRuns(c.Token, "flow", c.Tickets); return err })
 }
 
-func (f flow) claim(name, address string, limit int) Claim {
-	return claim(f, f.db, ClaimRequest{Limit: limit, Scope: RealTarget(name, address), TargetOf: map[string]string{name: name}})
+func (f flow) claim(name, address string, limit int) outbox.Claim {
+	return claim(f, f.db, outbox.ClaimRequest{Limit: limit, Scope: outbox.RealTarget(name, address), TargetOf: map[string]string{name: name}})
 }
 
 // plans reads and plans the run if it is due.
-func (f flow) plans() (all []PlannedRun) {
-	for _, due := range view(f, f.db, func(tx *Tx) ([]DueRun, error) { return tx.DueRuns("flow", 0, 10) }) {
-		all = append(all, PlannedRun{DueRun: due, Plan: f.compiled.Plan(f.Context(), due.Run)})
+func (f flow) plans() (all []runs.PlannedRun) {
+	for _, due := range view(f, f.db, func(tx *outbox.Tx) ([]runs.DueRun, error) { return runs.In(tx).DueRuns("flow", 0, 10) }) {
+		all = append(all, runs.PlannedRun{DueRun: due, Plan: f.compiled.Plan(f.Context(), due.Run)})
 	}
 	return all
 }
 
-func (f flow) store(plans []PlannedRun) {
+func (f flow) store(plans []runs.PlannedRun) {
 	f.Helper()
-	update(f, f.db, func(tx *Tx) error { _, err := tx.StorePlans(plans); return err })
+	update(f, f.db, func(tx *outbox.Tx) error { _, err := runs.In(tx).StorePlans(plans); return err })
 }
 
 func (f flow) planAll() {
@@ -87,26 +92,29 @@ func (f flow) planAll() {
 	f.Fatal("the run stays due")
 }
 
-func (f flow) succeed(t Ticket) {
-	update(f, f.db, func(tx *Tx) error {
+func (f flow) succeed(t outbox.Ticket) {
+	update(f, f.db, func(tx *outbox.Tx) error {
 		if _, err := tx.Remember(t.ID, t.EffectType, "remote"); err != nil {
 			return err
 		}
-		return tx.KeepStepResults(StepResult{Ticket: t.ID, JSON: t.Payload})
+		return runs.In(tx).KeepStepResults(runs.StepResult{Ticket: t.ID, JSON: t.Payload})
 	})
 }
 
-func (f flow) refuse(c Claim, i int) {
-	update(f, f.db, func(tx *Tx) error { _, err := tx.Bury(c.Token, c.Tickets[i].ID, "no"); return err })
+func (f flow) refuse(c outbox.Claim, i int) {
+	update(f, f.db, func(tx *outbox.Tx) error { _, err := tx.Bury(c.Token, c.Tickets[i].ID, "no"); return err })
 }
 
 func (f flow) act(do string) {
-	update(f, f.db, func(tx *Tx) error { _, err := tx.ActOnRun(f.id, RunAct{Do: do, Who: "ana"}); return err })
+	update(f, f.db, func(tx *outbox.Tx) error {
+		_, err := runs.In(tx).ActOnRun(f.id, runs.RunAct{Do: do, Who: "ana"})
+		return err
+	})
 }
 
 func (f flow) is(want string) {
 	f.Helper()
-	story := view(f, f.db, func(tx *Tx) (RunStory, error) { return tx.RunStory(f.id) })
+	story := view(f, f.db, func(tx *outbox.Tx) (runs.RunStory, error) { return runs.In(tx).RunStory(f.id) })
 	words := []string{string(story.State)}
 	for _, s := range story.Steps {
 		name := s.Step
@@ -131,7 +139,7 @@ func TestTwoRelaysPlanOneRun(t *testing.T) {
 func TestPlanFromBeforeACancellationIsNotStored(t *testing.T) {
 	f := startFlow(t, `[1]`)
 	outdated := f.plans()
-	f.act(RunCancel)
+	f.act(runs.RunCancel)
 	f.store(outdated)
 	f.planAll()
 	f.is("cancelled")
@@ -151,7 +159,7 @@ func TestOutdatedPlanStillBeginsItsRollback(t *testing.T) {
 func TestStepThatIsClaimedMeanwhileIsNotWithdrawn(t *testing.T) {
 	f := startFlow(t, `[1]`)
 	f.planAll()
-	f.act(RunCancel)
+	f.act(runs.RunCancel)
 	withdrawal := f.plans()
 	c := f.claim("pack", gate, 1)
 	f.store(withdrawal)
@@ -194,11 +202,11 @@ func TestOnlyTheLastElementsMakeARunDue(t *testing.T) {
 func TestEpochHoldsARunAndDoubtsItsNewSteps(t *testing.T) {
 	f := startFlow(t, `[1]`)
 	outdated := f.plans()
-	update(t, f.db, func(tx *Tx) error { _, err := outbox.BeginEpoch(tx.outboxTx, outbox.ByRestore, 0, "test"); return err })
+	update(t, f.db, func(tx *outbox.Tx) error { _, err := outbox.BeginEpoch(tx, outbox.ByRestore, 0, "test"); return err })
 	f.store(outdated)
 	f.planAll()
 	f.is("running")
-	f.act(RunCancel)
+	f.act(runs.RunCancel)
 	f.planAll()
 	f.is("rolling_back pack:in_flight") // pending, and presumed sent
 }
@@ -206,17 +214,17 @@ func TestEpochHoldsARunAndDoubtsItsNewSteps(t *testing.T) {
 func TestListsOfRuns(t *testing.T) {
 	f := startFlow(t, `"no array"`)
 	f.planAll()
-	for filter, want := range map[RunFilter]int{
+	for filter, want := range map[runs.RunFilter]int{
 		{}: 1, {Workflow: "flow"}: 1, {State: workflow.Running}: 1, {Waiting: true}: 1, {AggregateID: "ana", WaitsFor: workflow.WaitsExpression}: 1,
 		{Before: f.id}: 0, {Workflow: "other"}: 0, {State: workflow.Completed}: 0, {WaitsFor: workflow.WaitsRestored}: 0, {AggregateID: "ana", Workflow: "other"}: 0,
 	} {
 		filter.Limit = 10
-		if got := view(t, f.db, func(tx *Tx) ([]Run, error) { return tx.Runs(filter) }); len(got) != want {
+		if got := view(t, f.db, func(tx *outbox.Tx) ([]runs.Run, error) { return runs.In(tx).Runs(filter) }); len(got) != want {
 			t.Errorf("%+v lists %d runs", filter, len(got))
 		}
 	}
-	err := f.db.View(t.Context(), func(tx *Tx) error { _, err := tx.RunByKey("flow:2"); return err })
-	if !errors.Is(err, ErrNotFound) {
+	err := f.db.View(t.Context(), func(tx *outbox.Tx) error { _, err := runs.In(tx).RunByKey("flow:2"); return err })
+	if !errors.Is(err, outbox.ErrNotFound) {
 		t.Errorf("another key gives %v", err)
 	}
 }
@@ -225,7 +233,7 @@ func TestListsOfRuns(t *testing.T) {
 func TestStatementsOfRunsScanNoTable(t *testing.T) {
 	testrun.Slow(t, "reads the source")
 	pgtest.FileOnly(t, "SQLite's plans")
-	db := open(t, migratedPath(t), Options{})
+	db := open(t, migratedPath(t), db.Options{})
 	for _, name := range strings.Fields(`sqlStartRuns sqlDueWorkflows sqlDueRuns sqlTicketsOfRuns sqlVersions sqlBeginRollback sqlStoreStates sqlAddSteps
 		sqlKeepResults sqlRunIsDue sqlStepsOfRuns sqlStepFacts sqlLacksResult sqlReplanLacking sqlDoubtUnfinished sqlSteps
 		sqlRunByKey sqlRunOfOne sqlAllRuns sqlWaitingRuns sqlRunsInState sqlAggregateRuns sqlCountWaiting
@@ -249,16 +257,16 @@ func TestConfirmationClosesNoDoubtOfAStep(t *testing.T) {
 	f.planAll()
 	c := f.claim("pack", gate, 1)
 	id := c.Tickets[0].ID
-	update(t, f.db, func(tx *Tx) error {
-		if _, err := tx.BeginAttempt(Begin{Ticket: id, Token: c.Token, Kind: "send", Target: "pack", Address: gate, Letter: Letter{Key: "k"}}); err != nil {
+	update(t, f.db, func(tx *outbox.Tx) error {
+		if _, err := tx.BeginAttempt(outbox.Begin{Ticket: id, Token: c.Token, Kind: "send", Target: "pack", Address: gate, Letter: outbox.Letter{Key: "k"}}); err != nil {
 			return err
 		}
 		_, err := tx.Park(c.Token, id, "no response")
 		return err
 	})
-	for ticket, act := range map[int64]TicketAct{id: {Do: ActRetry, SendAgain: true}, f.id: {Do: ActResend}} {
-		err := f.db.View(t.Context(), func(tx *Tx) error { _, err := tx.MayAct(ticket, act); return err })
-		if !errors.As(err, new(*Conflict)) {
+	for ticket, act := range map[int64]operator.TicketAct{id: {Do: outbox.ActRetry, SendAgain: true}, f.id: {Do: outbox.ActResend}} {
+		err := f.db.View(t.Context(), func(tx *outbox.Tx) error { _, err := shop.Operator(tx).MayAct(ticket, act); return err })
+		if !errors.As(err, new(*outbox.Conflict)) {
 			t.Errorf("%s gives %v", act.Do, err)
 		}
 	}
@@ -268,21 +276,21 @@ func TestRollbackWithdrawsAStepWhoseClaimEnds(t *testing.T) {
 	f := startFlow(t, `[1]`)
 	f.planAll()
 	c := f.claim("pack", gate, 1)
-	f.act(RunCancel)
+	f.act(runs.RunCancel)
 	f.planAll()
-	update(t, f.db, func(tx *Tx) error { _, err := tx.Release(c.Token, []int64{c.Tickets[0].ID}); return err })
+	update(t, f.db, func(tx *outbox.Tx) error { _, err := tx.Release(c.Token, []int64{c.Tickets[0].ID}); return err })
 	f.planAll()
 	f.is("cancelled pack:discarded")
 }
 
 func TestRollbackDoesNotWaitForTheDelayOfAStepInDoubt(t *testing.T) {
 	f := startFlow(t, `[1]`)
-	update(t, f.db, func(tx *Tx) error { _, err := outbox.BeginEpoch(tx.outboxTx, outbox.ByRestore, 0, "test"); return err })
-	f.act(RunContinue)
+	update(t, f.db, func(tx *outbox.Tx) error { _, err := outbox.BeginEpoch(tx, outbox.ByRestore, 0, "test"); return err })
+	f.act(runs.RunContinue)
 	plans := f.plans()
 	plans[0].Plan.Add[0].Delay = aMonth
 	f.store(plans)
-	f.act(RunCancel)
+	f.act(runs.RunCancel)
 	f.planAll()
 	if len(f.claim("pack", gate, 1).Tickets) != 1 {
 		t.Error("the step still waits")
@@ -291,20 +299,20 @@ func TestRollbackDoesNotWaitForTheDelayOfAStepInDoubt(t *testing.T) {
 
 func TestSecondCancellationGivesUpAStepThatCannotBePlanned(t *testing.T) {
 	f := startFlow(t, `"no array"`)
-	update(t, f.db, func(tx *Tx) error { _, err := outbox.BeginEpoch(tx.outboxTx, outbox.ByRestore, 0, "test"); return err })
-	f.act(RunCancel)
+	update(t, f.db, func(tx *outbox.Tx) error { _, err := outbox.BeginEpoch(tx, outbox.ByRestore, 0, "test"); return err })
+	f.act(runs.RunCancel)
 	f.planAll()
 	f.is("rolling_back")
-	story := view(f, f.db, func(tx *Tx) (RunStory, error) { return tx.RunStory(f.id) })
-	if !slices.Contains(story.Offers, RunCancel) {
+	story := view(f, f.db, func(tx *outbox.Tx) (runs.RunStory, error) { return runs.In(tx).RunStory(f.id) })
+	if !slices.Contains(story.Offers, runs.RunCancel) {
 		t.Errorf("it offers %q", story.Offers)
 	}
 	for _, c := range []struct{ notSent, objection string }{{"", "maybe_sent"}, {"another", "other_step"}, {story.WaitsStep, ""}} {
-		err := f.db.Update(t.Context(), func(tx *Tx) error {
-			_, err := tx.ActOnRun(f.id, RunAct{Do: RunCancel, NotSent: c.notSent})
+		err := f.db.Update(t.Context(), func(tx *outbox.Tx) error {
+			_, err := runs.In(tx).ActOnRun(f.id, runs.RunAct{Do: runs.RunCancel, NotSent: c.notSent})
 			return err
 		})
-		conflict := &RunConflict{}
+		conflict := &runs.RunConflict{}
 		if err != nil && !errors.As(err, &conflict) {
 			t.Fatal(err)
 		}

@@ -6,8 +6,11 @@ import (
 	"testing"
 
 	"comanda/schema"
-	"comanda/store/internal/outbox/outboxtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/outbox/outboxtest"
+	"comanda/store/views"
 )
 
 // The rows of a release without costs count in the reports, in sets that each leave a whole state. Its till's payments of
@@ -31,20 +34,24 @@ func TestUpgradeSumsTheOldJournal(t *testing.T) {
 		(1, 1, '', 'MXN', 'collected', 2, 0, 3501000), (16, 0, '', 'MXN', 'collected', 2, 0, 3501000), (1024, 0, '', 'MXN', 'collected', 2, 0, 3501000)`)
 	noError(t, app.Close())
 
-	db := open(t, path, Options{})
-	for _, to := range []int64{1_800_000, EndOfTime} {
-		sources := view(t, db, func(tx *Tx) (Totals, error) { return tx.Totals(0, to) }).BySource
+	db := open(t, path, db.Options{})
+	for _, to := range []int64{1_800_000, views.EndOfTime} {
+		sources := view(t, db, func(tx *outbox.Tx) (views.Totals, error) { return views.In(tx).Totals(0, to) }).BySource
 		if got := fmt.Sprint(sources[0].Collected, sources[1].Source, sources[1].Collected); got != "{1 50.00}(till){1 300.10}" {
 			t.Errorf("collected: %s", got)
 		}
 	}
-	behind := []bool{view(t, db, (*Tx).SalesBehind)}
-	noError(t, db.Index(t.Context(), 1, func(int64) { behind = append(behind, view(t, db, (*Tx).SalesBehind)) }))
+	behind := []bool{view(t, db, func(tx *outbox.Tx) (bool, error) { return views.In(tx).SalesBehind() })}
+	noError(t, db.Views.Index(t.Context(), 1, func(int64) {
+		behind = append(behind, view(t, db, func(tx *outbox.Tx) (bool, error) { return views.In(tx).SalesBehind() }))
+	}))
 	if fmt.Sprint(behind) != "[true false false false false false]" {
 		t.Errorf("before and after each set, the sums are behind: %v", behind)
 	}
-	rows := view(t, db, func(tx *Tx) ([]SalesRow, error) { return tx.SalesByPerson(0, EndOfTime) })
-	slices.SortFunc(rows, func(a, b SalesRow) int { return a.Total.Cmp(b.Total) })
+	rows := view(t, db, func(tx *outbox.Tx) ([]views.SalesRow, error) {
+		return views.In(tx).SalesByPerson(0, views.EndOfTime)
+	})
+	slices.SortFunc(rows, func(a, b views.SalesRow) int { return a.Total.Cmp(b.Total) })
 	if got := fmt.Sprint(rows); got != "[{{MXN till eva } {1100 1100 1100 1100 0}} {{MXN price_lowered eva } {1100 64900 0 0 0}}]" {
 		t.Errorf("got %s", got)
 	}
@@ -67,9 +74,11 @@ func TestUpgradeMovesAShortageToWhoWorked(t *testing.T) {
 	mustExec(t, app, "INSERT INTO sales_sums (topic, span, quarter, part, size, sums) VALUES ('people', 1, 1, 0, 1, 'MXN\tcash_missing\tana\t\t1 73.5   \n')")
 	noError(t, app.Close())
 
-	db := open(t, path, Options{})
-	rows := view(t, db, func(tx *Tx) ([]SalesRow, error) { return tx.SalesByPerson(900_000, 1_800_000) })
-	slices.SortFunc(rows, func(a, b SalesRow) int { return a.Total.Cmp(b.Total) })
+	db := open(t, path, db.Options{})
+	rows := view(t, db, func(tx *outbox.Tx) ([]views.SalesRow, error) {
+		return views.In(tx).SalesByPerson(900_000, 1_800_000)
+	})
+	slices.SortFunc(rows, func(a, b views.SalesRow) int { return a.Total.Cmp(b.Total) })
 	var got []string
 	for _, row := range rows {
 		got = append(got, fmt.Sprint(row.Name, " ", row.Kind, " ", row.Total.Short()))

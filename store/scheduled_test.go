@@ -7,11 +7,17 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store/crashdisk"
-	"comanda/store/internal/doctor"
-	"comanda/store/internal/outbox"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/doctor"
+
+	"comanda/store/lab/crashdisk"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 const aMonth = 30 * 24 * time.Hour
@@ -32,8 +38,8 @@ func newScheduledRail(t *testing.T) scheduledRail {
 }
 
 func (r scheduledRail) add(kind, key string, in time.Duration) (id int64) {
-	update(r, r.db, func(tx *Tx) error {
-		t, _, err := tx.AddTicket(NewTicket{OrderID: key, EffectType: kind, Payload: "{}", Key: key, NotBefore: r.m.Wall.Add(in)}, "test")
+	update(r, r.db, func(tx *outbox.Tx) error {
+		t, _, err := shop.Operator(tx).AddTicket(outbox.NewTicket{OrderID: key, EffectType: kind, Payload: "{}", Key: key, NotBefore: r.m.Wall.Add(in)}, "test")
 		id = t.ID
 		return err
 	})
@@ -42,17 +48,17 @@ func (r scheduledRail) add(kind, key string, in time.Duration) (id int64) {
 
 func (r scheduledRail) claims(what string, want ...int64) {
 	r.Helper()
-	c := claim(r, r.db, ClaimRequest{})
+	c := claim(r, r.db, outbox.ClaimRequest{})
 	wantIDs(r, what, c.Tickets, want...)
 	settleAll(r.T, r.db, c, c.Tickets...)
 }
 
-func (r scheduledRail) outlook() Outlook {
-	return view(r, r.db, func(tx *Tx) (Outlook, error) { return tx.Outlook(LocalEffects(), nil) })
+func (r scheduledRail) outlook() outbox.Outlook {
+	return view(r, r.db, func(tx *outbox.Tx) (outbox.Outlook, error) { return tx.Outlook(outbox.LocalEffects(), nil) })
 }
 
 func (r scheduledRail) idle() (empty bool) {
-	update(r, r.db, func(tx *Tx) (err error) { empty, err = tx.PassIfEmpty("test"); return err })
+	update(r, r.db, func(tx *outbox.Tx) (err error) { empty, err = tx.PassIfEmpty("test"); return err })
 	return empty
 }
 
@@ -60,9 +66,9 @@ func TestScheduledTicketWaitsForItsTime(t *testing.T) {
 	testrun.Slow(t, "takes over a second")
 	r := newScheduledRail(t)
 	past, soon, far := r.add("mail", "past", -time.Hour), r.add("mail", "soon", time.Hour), r.add("mail", "far", aMonth)
-	update(t, r.db, func(tx *Tx) error {
-		_, err := tx.InsertTickets(NewTicket{OrderID: "far", EffectType: "mail", Payload: "{}", Key: "far", NotBefore: r.m.Wall.Add(time.Minute)},
-			NewTicket{OrderID: "never", EffectType: "other", Payload: "{}", Key: "never", NotBefore: time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)})
+	update(t, r.db, func(tx *outbox.Tx) error {
+		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "far", EffectType: "mail", Payload: "{}", Key: "far", NotBefore: r.m.Wall.Add(time.Minute)},
+			outbox.NewTicket{OrderID: "never", EffectType: "other", Payload: "{}", Key: "never", NotBefore: time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)})
 		return err
 	})
 	mustExec(t, raw(t, r.db.Path()), fmt.Sprintf(`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, not_before)
@@ -79,16 +85,16 @@ func TestScheduledTicketWaitsForItsTime(t *testing.T) {
 		t.Error("its time has come, and nothing is due")
 	}
 	r.claims("after an hour", soon)
-	if o := r.outlook(); o.NextIn != LongestWait {
+	if o := r.outlook(); o.NextIn != outbox.LongestWait {
 		t.Errorf("the next is due in %s", o.NextIn)
 	}
 	r.m.Pass(aMonth)
 	r.claims("after a month", far, hand)
-	err := r.db.Update(t.Context(), func(tx *Tx) error {
-		_, err := tx.InsertTickets(NewTicket{OrderID: "x", EffectType: "mail", Payload: "{}", Key: "x", NotBefore: time.UnixMilli(time.Now().Unix())})
+	err := r.db.Update(t.Context(), func(tx *outbox.Tx) error {
+		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "x", EffectType: "mail", Payload: "{}", Key: "x", NotBefore: time.UnixMilli(time.Now().Unix())})
 		return err
 	})
-	if !errors.Is(err, ErrRefused) {
+	if !errors.Is(err, db.ErrRefused) {
 		t.Errorf("seconds for milliseconds: %v", err)
 	}
 }
@@ -108,17 +114,23 @@ func TestScheduledTimeIsNoBackoff(t *testing.T) {
 	r.m.Wall, r.m.Boot = r.m.Wall.Add(-aMonth), "boot 2"
 	r.claims("after a boot with a clock that is behind", failed)
 
-	refund := r.add(TicketIssueRefund, "refund:c", time.Hour)
+	refund := r.add(outbox.TicketIssueRefund, "refund:c", time.Hour)
 	mustExec(t, raw(t, r.db.Path()), `UPDATE outbox SET detail = 'it has waited for a question'`)
-	update(t, r.db, func(tx *Tx) error { return tx.ResumeTarget(LedgerRefund, "test") })
+	update(t, r.db, func(tx *outbox.Tx) error { return tx.ResumeTarget(outbox.LedgerRefund, "test") })
 	r.claims("after its target was resumed")
-	for _, limit := range []Scope{LocalEffects(), LocalEffects().Serving(func(string) bool { return true })} {
+	for _, limit := range []outbox.Scope{outbox.LocalEffects(), outbox.LocalEffects().Serving(func(string) bool { return true })} {
 		r.m.Wall, r.m.Boot = r.m.Wall.Add(-aMonth), r.m.Boot+"'"
-		wantIDs(t, "far ahead", claim(t, r.db, ClaimRequest{Scope: limit}).Tickets)
+		wantIDs(t, "far ahead", claim(t, r.db, outbox.ClaimRequest{Scope: limit}).Tickets)
 	}
-	update(t, r.db, func(tx *Tx) error { _, err := tx.Act(refund, TicketAct{Do: ActRetry}); return err })
+	update(t, r.db, func(tx *outbox.Tx) error {
+		_, err := shop.Operator(tx).Act(refund, operator.TicketAct{Do: outbox.ActRetry})
+		return err
+	})
 	r.claims("sent now", refund)
-	update(t, r.db, func(tx *Tx) error { _, err := tx.Act(id, TicketAct{Do: ActDiscard, Reason: "no"}); return err })
+	update(t, r.db, func(tx *outbox.Tx) error {
+		_, err := shop.Operator(tx).Act(id, operator.TicketAct{Do: outbox.ActDiscard, Reason: "no"})
+		return err
+	})
 	r.m.Pass(12 * aMonth)
 	r.claims("discarded")
 }
@@ -127,7 +139,7 @@ func TestScheduledTicketIsMovedByAnUpdateAndKeepsItsTurn(t *testing.T) {
 	testrun.Slow(t, "takes over a second")
 	r := newScheduledRail(t)
 	first, second := r.add("mail", "a", time.Hour), r.add("mail", "b", time.Hour)
-	update(t, r.db, func(tx *Tx) error { return outbox.ComesAfter(tx.outboxTx, "b", []int64{first}) })
+	update(t, r.db, func(tx *outbox.Tx) error { return outbox.ComesAfter(tx, "b", []int64{first}) })
 	mustExec(t, raw(t, r.db.Path()), fmt.Sprintf(`UPDATE outbox SET not_before = %d WHERE id = %d`, r.m.Wall.Add(aMonth).UnixMilli(), first))
 	r.m.Pass(2 * time.Hour)
 	r.claims("at the old time")
@@ -142,13 +154,13 @@ func TestScheduledTicketIsNoBacklog(t *testing.T) {
 	r.add("mail", "a", aMonth)
 	want := func(waiting int, oldest time.Duration) {
 		t.Helper()
-		s, err := r.db.Stats(t.Context())
+		s, err := r.db.Views.Stats(t.Context())
 		noError(t, err)
-		m, err := r.db.Metrics(t.Context())
+		m, err := r.db.Views.Metrics(t.Context())
 		noError(t, err)
-		listed := view(t, r.db, (*Tx).WaitingTickets)
-		chosen := view(t, r.db, func(tx *Tx) ([]Ticket, error) {
-			return tx.Tickets(TicketFilter{Status: "pending", Unscheduled: true, Limit: 9})
+		listed := view(t, r.db, func(tx *outbox.Tx) ([]views.OpenTicket, error) { return views.In(tx).WaitingTickets() })
+		chosen := view(t, r.db, func(tx *outbox.Tx) ([]outbox.Ticket, error) {
+			return tx.Tickets(outbox.TicketFilter{Status: "pending", Unscheduled: true, Limit: 9})
 		})
 		got := fmt.Sprint(s.Outbox.Waiting(), len(listed), len(chosen), s.OldestPendingMS, m.OldestPending["mail"])
 		if want := fmt.Sprint(waiting, waiting, waiting, oldest.Milliseconds(), oldest.Milliseconds()); got != want {
@@ -157,7 +169,7 @@ func TestScheduledTicketIsNoBacklog(t *testing.T) {
 	}
 	r.m.Pass(aMonth - time.Hour)
 	want(0, 0)
-	if c := doctor.CheckTickets(t.Context(), r.db.doctorDB)[0]; c.Level != LevelOK {
+	if c := doctor.CheckTickets(t.Context(), r.db.Doctor)[0]; c.Level != doctor.LevelOK {
 		t.Errorf("the doctor says %+v", c)
 	}
 	r.m.Pass(time.Hour + time.Minute)
@@ -176,17 +188,17 @@ func TestScheduledTicketIsNoBacklog(t *testing.T) {
 // and for no effect whose service honours no keys.
 func TestScheduledTicketAfterARestore(t *testing.T) {
 	r := newScheduledRail(t)
-	update(t, r.db, func(tx *Tx) error {
-		_, err := tx.MakeReal([]TargetAddress{{Name: "mail", URL: gate, KeyTTL: time.Hour}, {Name: "sms", URL: gate}, {Name: LedgerRefund, URL: gate}}, "test")
+	update(t, r.db, func(tx *outbox.Tx) error {
+		_, err := tx.MakeReal([]outbox.TargetAddress{{Name: "mail", URL: gate, KeyTTL: time.Hour}, {Name: "sms", URL: gate}, {Name: outbox.LedgerRefund, URL: gate}}, "test")
 		return err
 	})
 	withoutKeys := r.add("sms", "d", aMonth)
-	come, ahead, refund := r.add("mail", "a", time.Hour), r.add("mail", "b", aMonth), r.add(TicketIssueRefund, "refund:c", aMonth)
+	come, ahead, refund := r.add("mail", "a", time.Hour), r.add("mail", "b", aMonth), r.add(outbox.TicketIssueRefund, "refund:c", aMonth)
 	r.m.Pass(2 * time.Hour)
-	update(t, r.db, func(tx *Tx) error { _, err := outbox.BeginEpoch(tx.outboxTx, "restored", 0, "test"); return err })
+	update(t, r.db, func(tx *outbox.Tx) error { _, err := outbox.BeginEpoch(tx, "restored", 0, "test"); return err })
 	r.m.Pass(aMonth)
 	for id, want := range map[int64]int64{come: 1, ahead: 0, refund: 1, withoutKeys: 1} {
-		update(t, r.db, func(tx *Tx) error { return tx.MindGap(id, false) })
+		update(t, r.db, func(tx *outbox.Tx) error { return tx.MindGap(id, false) })
 		wantNumber(t, r.db, want, `SELECT count(*) FROM attempts WHERE ticket_id = $1`, id)
 	}
 }
@@ -196,16 +208,16 @@ func TestScheduledTicketTrustsTheOriginalsClock(t *testing.T) {
 	for setBack, want := range map[int64]bool{0: false, hour: true} {
 		r := newScheduledRail(t)
 		ahead := r.add("mail", "b", aMonth)
-		update(t, r.db, func(tx *Tx) error {
-			if _, err := tx.MakeReal([]TargetAddress{{Name: "mail", URL: gate, KeyTTL: time.Hour}}, "test"); err != nil {
+		update(t, r.db, func(tx *outbox.Tx) error {
+			if _, err := tx.MakeReal([]outbox.TargetAddress{{Name: "mail", URL: gate, KeyTTL: time.Hour}}, "test"); err != nil {
 				return err
 			}
-			if _, err := outbox.BeginEpoch(tx.outboxTx, "restored", 0, "test"); err != nil {
+			if _, err := outbox.BeginEpoch(tx, "restored", 0, "test"); err != nil {
 				return err
 			}
-			return outbox.SQL(tx.outboxTx).Do(`UPDATE epochs SET synchronised = 0, parted_at = began_at, parted_boot = boot, parted_boot_ms = boot_ms - $1`, setBack)
+			return outbox.SQL(tx).Do(`UPDATE epochs SET synchronised = 0, parted_at = began_at, parted_boot = boot, parted_boot_ms = boot_ms - $1`, setBack)
 		})
-		inDoubt := view(t, r.db, func(tx *Tx) (bool, error) { return outbox.DuePresumed(tx.outboxTx, ahead) })
+		inDoubt := view(t, r.db, func(tx *outbox.Tx) (bool, error) { return outbox.DuePresumed(tx, ahead) })
 		if inDoubt != want {
 			t.Errorf("with a clock that was set back by %d ms, the ticket is in doubt: %t", setBack, inDoubt)
 		}
@@ -237,7 +249,7 @@ func TestManyScheduledTicketsSlowNoClaim(t *testing.T) {
 			t.Fatal("nothing is due")
 		}
 		pages := reads.Load()
-		c := claim(t, r.db, ClaimRequest{Limit: 1})
+		c := claim(t, r.db, outbox.ClaimRequest{Limit: 1})
 		settleAll(t, r.db, c, c.Tickets...)
 		return pages
 	}
@@ -258,10 +270,10 @@ func TestManyScheduledTicketsSlowNoClaim(t *testing.T) {
 }
 
 func TestAddTicketRefusesABuiltInPrefix(t *testing.T) {
-	db := open(t, newPath(t), Options{})
+	db := open(t, newPath(t), db.Options{})
 	for kind, fits := range map[string]bool{"refund.done": false, "inventory.low": false, "issue_refund.x": false, "app.refund": true, "refunds.done": true} {
-		err := db.Update(t.Context(), func(tx *Tx) error {
-			_, _, err := tx.AddTicket(NewTicket{OrderID: "U", EffectType: kind, Payload: "{}", Key: kind}, "test")
+		err := db.Update(t.Context(), func(tx *outbox.Tx) error {
+			_, _, err := shop.Operator(tx).AddTicket(outbox.NewTicket{OrderID: "U", EffectType: kind, Payload: "{}", Key: kind}, "test")
 			return err
 		})
 		if (err == nil) != fits {

@@ -7,8 +7,11 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store/internal/outbox"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+
+	"comanda/store/shop"
 )
 
 // walked is an unfinished ticket of the model.
@@ -33,9 +36,9 @@ func TestWalkOfOrderedAndScheduledTickets(t *testing.T) {
 	for seed := range uint64(4) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			w := &walk{scheduledRail: newScheduledRail(t), rnd: rand.New(rand.NewPCG(seed, 0))}
-			update(t, w.db, func(tx *Tx) error {
-				_, err := tx.MakeReal([]TargetAddress{{Name: "mail", Ordered: true}, {Name: "push", Ordered: true}}, "test")
-				_, _ = outbox.SQL(tx.outboxTx).Exec(`DELETE FROM targets`) // so that one claim takes every type
+			update(t, w.db, func(tx *outbox.Tx) error {
+				_, err := tx.MakeReal([]outbox.TargetAddress{{Name: "mail", Ordered: true}, {Name: "push", Ordered: true}}, "test")
+				_, _ = outbox.SQL(tx).Exec(`DELETE FROM targets`) // so that one claim takes every type
 				return err
 			})
 			other := raw(t, w.db.Path())
@@ -63,14 +66,14 @@ func (w *walk) later() time.Time {
 }
 
 func (w *walk) addOne(key string, byHand func(string, ...any)) {
-	n := NewTicket{OrderID: fmt.Sprint("a", w.rnd.IntN(4)), EffectType: []string{"mail", "push", "free"}[w.rnd.IntN(3)], Payload: "{}", Key: key}
+	n := outbox.NewTicket{OrderID: fmt.Sprint("a", w.rnd.IntN(4)), EffectType: []string{"mail", "push", "free"}[w.rnd.IntN(3)], Payload: "{}", Key: key}
 	if w.rnd.IntN(4) == 0 {
 		n.NotBefore = w.later()
 	}
 	if at, _ := n.NotBeforeMS(); w.rnd.IntN(2) == 0 {
 		byHand(`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, not_before) VALUES ('%s', '%s', '{}', '%s', %d)`, n.OrderID, n.EffectType, key, at)
 	} else {
-		update(w, w.db, func(tx *Tx) error { _, _, err := tx.AddTicket(n, "test"); return err })
+		update(w, w.db, func(tx *outbox.Tx) error { _, _, err := shop.Operator(tx).AddTicket(n, "test"); return err })
 	}
 	id := number(w, w.db, `SELECT id FROM outbox WHERE idempotency_key = $1`, key)
 	w.ended = slices.DeleteFunc(w.ended, func(t *walked) bool { return t.aggregate == n.OrderID })
@@ -83,14 +86,17 @@ func (w *walk) end(t *walked) {
 
 func (w *walk) meddle(t *walked, byHand func(string, ...any)) {
 	act := func(do string) {
-		update(w, w.db, func(tx *Tx) error { _, err := tx.Act(t.id, TicketAct{Do: do, Reason: "test"}); return err })
+		update(w, w.db, func(tx *outbox.Tx) error {
+			_, err := shop.Operator(tx).Act(t.id, operator.TicketAct{Do: do, Reason: "test"})
+			return err
+		})
 	}
 	switch n := w.rnd.IntN(8); {
 	case n == 0 || n > 5:
 		if w.db.OnServer() { // as it has by the time that a person sees the ticket
 			byHand(`SELECT admit_tickets()`)
 		}
-		act(ActDiscard)
+		act(outbox.ActDiscard)
 		w.end(t)
 		w.ended = append(w.ended, t)
 	case n == 1:
@@ -100,17 +106,17 @@ func (w *walk) meddle(t *walked, byHand func(string, ...any)) {
 		t.notBefore, t.until = w.later().Add(time.Duration(w.rnd.IntN(60_000))*time.Millisecond), time.Time{}
 		byHand(`UPDATE outbox SET not_before = %d WHERE id = %d`, t.notBefore.UnixMilli(), t.id)
 	default:
-		act(ActRetry)
+		act(outbox.ActRetry)
 		t.dead, t.notBefore, t.until = false, time.Time{}, time.Time{}
 	}
 }
 
 // undo brings a ticket back as a dead one, in its old place: here ids follow the commits.
 func (w *walk) undo(t *walked) {
-	update(w, w.db, func(tx *Tx) error {
+	update(w, w.db, func(tx *outbox.Tx) error {
 		was, err := tx.Ticket(t.id)
 		if err == nil {
-			_, err = tx.Act(t.id, TicketAct{Do: ActUndo, Reason: "test", Seen: was.Version()})
+			_, err = shop.Operator(tx).Act(t.id, operator.TicketAct{Do: outbox.ActUndo, Reason: "test", Seen: was.Version()})
 		}
 		return err
 	})
@@ -147,7 +153,7 @@ func (w *walk) claimAll(what string) {
 		}
 		held[t.aggregate] = held[t.aggregate] || t.ordered
 	}
-	c := claim(w, w.db, ClaimRequest{})
+	c := claim(w, w.db, outbox.ClaimRequest{})
 	wantIDs(w, what, c.Tickets, ids...)
 	if w.Failed() {
 		w.FailNow()
@@ -156,10 +162,10 @@ func (w *walk) claimAll(what string) {
 		switch w.rnd.IntN(6) {
 		case 0:
 			t.dead = true
-			update(w, w.db, func(tx *Tx) error { _, err := tx.Bury(c.Token, t.id, "no"); return err })
+			update(w, w.db, func(tx *outbox.Tx) error { _, err := tx.Bury(c.Token, t.id, "no"); return err })
 		case 1:
 			t.until = w.m.Wall.Add(30 * time.Minute)
-			update(w, w.db, func(tx *Tx) error { _, err := tx.Retry(c.Token, t.id, 30*60_000, "later"); return err })
+			update(w, w.db, func(tx *outbox.Tx) error { _, err := tx.Retry(c.Token, t.id, 30*60_000, "later"); return err })
 		default:
 			settleAll(w.T, w.db, c, c.Tickets[i])
 			w.end(t)
@@ -170,32 +176,32 @@ func (w *walk) claimAll(what string) {
 // An undo that comes while the next ticket is being sent says so, and the two never go out side by side.
 func TestUndoWhileTheNextTicketIsSent(t *testing.T) {
 	testrun.Slow(t, "takes over a second")
-	for _, a := range []TicketAct{{Do: ActDiscard}, {Do: ActSettle, Happened: true, LedgerType: "mail"}} {
+	for _, a := range []operator.TicketAct{{Do: outbox.ActDiscard}, {Do: outbox.ActSettle, Happened: true, LedgerType: "mail"}} {
 		r := newScheduledRail(t)
-		act := func(a TicketAct) (after Ticket) {
-			update(t, r.db, func(tx *Tx) (err error) { after, err = tx.Act(1, a); return err })
+		act := func(a operator.TicketAct) (after outbox.Ticket) {
+			update(t, r.db, func(tx *outbox.Tx) (err error) { after, err = shop.Operator(tx).Act(1, a); return err })
 			return after
 		}
-		update(t, r.db, func(tx *Tx) error {
-			_, err := tx.MakeReal([]TargetAddress{{Name: "mail", Ordered: true}}, "test")
-			_, _ = outbox.SQL(tx.outboxTx).Exec(`DELETE FROM targets`)
+		update(t, r.db, func(tx *outbox.Tx) error {
+			_, err := tx.MakeReal([]outbox.TargetAddress{{Name: "mail", Ordered: true}}, "test")
+			_, _ = outbox.SQL(tx).Exec(`DELETE FROM targets`)
 			for _, key := range []string{"1", "2", "3"} {
-				_, _ = tx.InsertTickets(NewTicket{OrderID: "a", EffectType: "mail", Payload: "{}", Key: key}) // the transaction repeats an error
+				_, _ = tx.InsertTickets(outbox.NewTicket{OrderID: "a", EffectType: "mail", Payload: "{}", Key: key}) // the transaction repeats an error
 			}
 			return err
 		})
-		c := claim(t, r.db, ClaimRequest{})
-		update(t, r.db, func(tx *Tx) error { _, err := tx.Bury(c.Token, 1, "no"); return err })
+		c := claim(t, r.db, outbox.ClaimRequest{})
+		update(t, r.db, func(tx *outbox.Tx) error { _, err := tx.Bury(c.Token, 1, "no"); return err })
 		seen := act(a).Version()
-		c = claim(t, r.db, ClaimRequest{})
+		c = claim(t, r.db, outbox.ClaimRequest{})
 		wantIDs(t, "after the act", c.Tickets, 2)
-		if got := act(TicketAct{Do: ActUndo, Seen: seen}).Detail; got != "a later ticket may have gone out before this one; no" {
+		if got := act(operator.TicketAct{Do: outbox.ActUndo, Seen: seen}).Detail; got != "a later ticket may have gone out before this one; no" {
 			t.Errorf("after %s it says %q", a.Do, got)
 		}
-		act(TicketAct{Do: ActRetry})
-		wantIDs(t, "beside the second", claim(t, r.db, ClaimRequest{}).Tickets)
+		act(operator.TicketAct{Do: outbox.ActRetry})
+		wantIDs(t, "beside the second", claim(t, r.db, outbox.ClaimRequest{}).Tickets)
 		settleAll(t, r.db, c, c.Tickets...)
 		r.m.Pass(time.Hour)
-		wantIDs(t, "before the third", claim(t, r.db, ClaimRequest{}).Tickets, 1)
+		wantIDs(t, "before the third", claim(t, r.db, outbox.ClaimRequest{}).Tickets, 1)
 	}
 }

@@ -8,14 +8,20 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/internal/engine/postgres"
-	"comanda/store/internal/outbox"
-	"comanda/store/internal/runs"
+	"comanda/store/db/postgres"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 
-	"comanda/store/internal/shop"
-	"comanda/store/internal/views"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/doctor"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/login"
+
+	"comanda/store/retain"
+	"comanda/store/shop"
+
+	"comanda/store/views"
 )
 
 // filesOwn are the statements that never run on a server, besides those of the engine and of a repair.
@@ -33,14 +39,14 @@ func commonStatements() []string {
 	s.files = slices.DeleteFunc(slices.Clone(s.files), func(f *ast.File) bool { return f.Name.Name == "engine" || f.Name.Name == "repair" })
 	beginnings := []string{sqlText("outbox.sqlInsertTickets"), sqlText("shop.insertForm"), sqlText("retain.forgetReasons"), sqlText("stock.putArticlesForm"),
 		sqlText("upgrade.sqlOldAtShop")} // the last is for an older schema
-	return slices.DeleteFunc(slices.Concat(s.texts(statement), variants(), Invariants()), func(text string) bool {
+	return slices.DeleteFunc(slices.Concat(s.texts(statement), variants(), doctor.Invariants()), func(text string) bool {
 		return slices.Contains(own, text) || slices.Contains(beginnings, text) || slices.Contains(forms, text)
 	})
 }
 
 func prepareOnServer(t *testing.T) {
 	_, url := openOnServer(t)
-	client, err := Client(url)
+	client, err := db.Client(url)
 	noError(t, err)
 	defer client.Close()
 	const untypedParameter = "42P18" // the driver declares the types
@@ -126,36 +132,36 @@ func TestUpkeepOnServer(t *testing.T) {
 	db, url := openOnServer(t)
 	ctx := t.Context()
 	for _, key := range []string{"a", "a", "b"} {
-		update(t, db, func(tx *Tx) error {
-			_, err := tx.InsertTickets(NewTicket{OrderID: "o", EffectType: "test", Payload: "{}", Key: key})
+		update(t, db, func(tx *outbox.Tx) error {
+			_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "o", EffectType: "test", Payload: "{}", Key: key})
 			return err
 		})
 	}
-	update(t, db, func(tx *Tx) error {
-		return outbox.Overwriting(tx.outboxTx, func() error { return tx.sql().ExecAll(shop.SQLPruneTicket, 1) })
+	update(t, db, func(tx *outbox.Tx) error {
+		return outbox.Overwriting(tx, func() error { return outbox.SQL(tx).ExecAll(shop.SQLPruneTicket, 1) })
 	})
-	if m, err := db.Metrics(ctx); err != nil || m.TicketsEver != 2 || m.DatabaseBytes == 0 {
+	if m, err := db.Views.Metrics(ctx); err != nil || m.TicketsEver != 2 || m.DatabaseBytes == 0 {
 		t.Errorf("metrics: %+v, %v", m, err)
 	}
-	update(t, db, func(tx *Tx) error {
-		return tx.KeepRefused(Refused{Problem: "unsigned", Body: []byte(`{"customer_id":"Peña","name":"Pe` + "\xc3")})
+	update(t, db, func(tx *outbox.Tx) error {
+		return shop.In(tx).KeepRefused(shop.Refused{Problem: "unsigned", Body: []byte(`{"customer_id":"Peña","name":"Pe` + "\xc3")})
 	})
-	if r, err := db.Forget(ctx, "Peña", "ana", nil); err != nil || r.Refused != 1 {
+	if r, err := db.Retention.Forget(ctx, "Peña", "ana", nil); err != nil || r.Refused != 1 {
 		t.Errorf("forget: %+v, %v", r, err)
 	}
-	_, err := db.Prune(ctx, Pruning{})
+	_, err := db.Retention.Prune(ctx, retain.Pruning{})
 	noError(t, err)
 	noError(t, db.TrimCommits(ctx))
-	_, err = db.CheckFile(ctx, true)
+	_, err = db.Backups.CheckFile(ctx, true)
 	noError(t, err)
-	_, err = (&RailCheck{DB: db}).ParkImpossible(ctx)
+	_, err = (&outbox.RailCheck{DB: db.DB}).ParkImpossible(ctx)
 	noError(t, err)
-	update(t, db, func(tx *Tx) error {
-		_, err := tx.exec(sqlText("login.sqlSetAccount"), "ana", "view", "$argon2id$", 1, "")
+	update(t, db, func(tx *outbox.Tx) error {
+		_, err := execIn(tx, sqlText("login.sqlSetAccount"), "ana", "view", "$argon2id$", 1, "")
 		return err
 	})
 	for url, want := range map[string]bool{url: true, pgtest.URL(t): false} {
-		if has, err := HasAccounts(ctx, url); err != nil || has != want {
+		if has, err := login.HasAccounts(ctx, url); err != nil || has != want {
 			t.Errorf("HasAccounts = %v, %v; want %v", has, err, want)
 		}
 	}

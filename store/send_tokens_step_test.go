@@ -5,8 +5,12 @@ import (
 	"testing"
 
 	"comanda/schema"
-	"comanda/store/internal/outbox/outboxtest"
-	"comanda/store/pgtest"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/login"
+	"comanda/store/outbox"
+	"comanda/store/outbox/outboxtest"
 )
 
 // beforeHoldByDefault is a file of schema 105. Its send token was made without a hold.
@@ -22,7 +26,7 @@ func beforeHoldByDefault(t *testing.T) string {
 }
 
 func TestOlderSendTokensHoldRefunds(t *testing.T) {
-	db := open(t, beforeHoldByDefault(t), Options{})
+	db := open(t, beforeHoldByDefault(t), db.Options{})
 	wantNumber(t, db, 1, `SELECT count(*) FROM tokens WHERE hold_refunds = 1 AND name = 'page'`)
 	wantNumber(t, db, 1, `SELECT count(*) FROM tokens WHERE hold_refunds = 0 AND name = 'reader'`)
 }
@@ -32,10 +36,10 @@ func TestRestoreOverAnOlderFileHoldsRefunds(t *testing.T) {
 	older := beforeHoldByDefault(t)
 	upgraded := outboxtest.EmptyPath(t)
 	noError(t, Copy(t.Context(), older, upgraded))
-	db := open(t, upgraded, Options{})
-	backup := backupOf(t, db).File
-	noError(t, db.Update(t.Context(), func(tx *Tx) error {
-		return errOf(tx.PutToken(Token{Name: "server", Role: RoleSend}, secretOf("server"), ""))
+	db := open(t, upgraded, db.Options{})
+	backupFile := backupOf(t, db).File
+	noError(t, db.Update(t.Context(), func(tx *outbox.Tx) error {
+		return errOf(login.In(tx).PutToken(login.Token{Name: "server", Role: login.RoleSend}, secretOf("server"), ""))
 	}))
 	noError(t, db.Close())
 
@@ -43,7 +47,7 @@ func TestRestoreOverAnOlderFileHoldsRefunds(t *testing.T) {
 		older:    "; page send, refunds wait, reader view; key ",
 		upgraded: "; page send, refunds wait, reader view, server send; key ",
 	} {
-		if _, keys, _ := restoreKeys(t, RestoreRequest{From: backup, To: replaced}); keys != want {
+		if _, keys, _ := restoreKeys(t, backup.RestoreRequest{From: backupFile, To: replaced}); keys != want {
 			t.Errorf("the restored file has %q, want %q", keys, want)
 		}
 	}

@@ -14,8 +14,10 @@ import (
 	"time"
 
 	"comanda/schema/trouble"
-	"comanda/store/pglab"
-	"comanda/store/pgtest"
+	"comanda/store/db"
+	"comanda/store/lab/pglab"
+	"comanda/store/lab/pgtest"
+	"comanda/store/outbox"
 )
 
 // newCertificate gives a server a self-signed certificate for its next start, and returns it.
@@ -52,11 +54,11 @@ func TestServerCredentialsAreReadAgain(t *testing.T) {
 	save(passwords, "*:*:*:shop:secret")
 	save(authority, certificate)
 	restart()
-	db := open(t, url, Options{Readers: 1, BusyTimeout: time.Second, Heartbeat: time.Hour})
+	db := open(t, url, db.Options{Readers: 1, BusyTimeout: time.Second, Heartbeat: time.Hour})
 	wantLogin := func(when string, works bool) {
 		t.Helper()
 		restart()
-		err := db.Update(t.Context(), func(tx *Tx) error { return tx.Log("ana", "wrote", "", "") })
+		err := db.Update(t.Context(), func(tx *outbox.Tx) error { return tx.Log("ana", "wrote", "", "") })
 		isReported := len(db.Writer().TroubleList(time.Hour).Only(trouble.DatabaseLogin)) > 0
 		if (err == nil) != works || isReported == works {
 			t.Fatalf("%s: a write gives %v, and the refusal is reported: %t", when, err, isReported)

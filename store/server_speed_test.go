@@ -6,19 +6,22 @@ import (
 	"sync"
 	"testing"
 
-	"comanda/store/internal/filetest"
-	"comanda/store/internal/outbox"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/filetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+
+	"comanda/store/shop"
 )
 
 // inOneGroup has n orders share a commit, and returns their errors.
-func inOneGroup(t *testing.T, db *DB, n int, id func(int) string, decide func(tx *Tx, id string) error) []error {
+func inOneGroup(t *testing.T, db *DB, n int, id func(int) string, decide func(tx *outbox.Tx, id string) error) []error {
 	var all sync.WaitGroup
 	errs := make([]error, n)
 	db.BetweenWrites(func() {
 		for i := range n {
 			all.Go(func() {
-				errs[i] = db.AcceptDraft(t.Context(), []string{id(i)}, func(tx *Tx) error { return decide(tx, id(i)) })
+				errs[i] = db.AcceptDraft(t.Context(), []string{id(i)}, func(tx *outbox.Tx) error { return decide(tx, id(i)) })
 			})
 		}
 		testrun.Await(t, "the queue", func() bool { return db.Queued() == n })
@@ -27,41 +30,41 @@ func inOneGroup(t *testing.T, db *DB, n int, id func(int) string, decide func(tx
 	return errs
 }
 
-func decideOnce(tx *Tx, id string) error {
-	if known, err := tx.Known("E"+id, id); known || err != nil {
+func decideOnce(tx *outbox.Tx, id string) error {
+	if known, err := shop.In(tx).Known("E"+id, id); known || err != nil {
 		return err
 	}
-	_, err := tx.Record(Decision{
-		Event:   Event{EventID: "E" + id, OrderID: id, Body: Text("{}"), Digest: []byte{}, Outcome: "decided"},
-		Order:   &Order{OrderID: id, EventID: "E" + id, Amount: "1.00", Currency: "MXN", Decision: "refund"},
-		Tickets: []NewTicket{{OrderID: id, EffectType: TicketIssueRefund, Payload: "{}", Key: Key(LedgerRefund, id)}},
+	_, err := shop.In(tx).Record(shop.Decision{
+		Event:   shop.Event{EventID: "E" + id, OrderID: id, Body: shop.Text("{}"), Digest: []byte{}, Outcome: "decided"},
+		Order:   &shop.Order{OrderID: id, EventID: "E" + id, Amount: "1.00", Currency: "MXN", Decision: "refund"},
+		Tickets: []outbox.NewTicket{{OrderID: id, EffectType: outbox.TicketIssueRefund, Payload: "{}", Key: outbox.Key(outbox.LedgerRefund, id)}},
 	})
 	return err
 }
 
 func TestOrdersInStep(t *testing.T) {
-	db, _ := openOnServer(t)
+	database, _ := openOnServer(t)
 	t.Run("copies wait for the next commit", func(t *testing.T) {
-		commits := db.Commits()
-		noError(t, errors.Join(inOneGroup(t, db, 40, func(i int) string { return strconv.Itoa(i % 20) }, decideOnce)...))
-		if c := db.DraftCounts(); db.Commits() != commits+1 || c != (DraftCounts{Committed: 40}) {
-			t.Errorf("%d commits, %+v", db.Commits()-commits, c)
+		commits := database.Commits()
+		noError(t, errors.Join(inOneGroup(t, database, 40, func(i int) string { return strconv.Itoa(i % 20) }, decideOnce)...))
+		if c := database.DraftCounts(); database.Commits() != commits+1 || c != (db.DraftCounts{Committed: 40}) {
+			t.Errorf("%d commits, %+v", database.Commits()-commits, c)
 		}
-		wantNumber(t, db, 60, `SELECT count(*) FROM (SELECT seq FROM events UNION SELECT seq FROM orders UNION SELECT seq FROM outbox) AS taken`)
-		wantNumber(t, db, 0, `SELECT count(*) FROM orders AS a, orders AS b WHERE a.rowid < b.rowid AND a.seq > b.seq`)
+		wantNumber(t, database, 60, `SELECT count(*) FROM (SELECT seq FROM events UNION SELECT seq FROM orders UNION SELECT seq FROM outbox) AS taken`)
+		wantNumber(t, database, 0, `SELECT count(*) FROM orders AS a, orders AS b WHERE a.rowid < b.rowid AND a.seq > b.seq`)
 	})
 	t.Run("no update is lost, even without a key", func(t *testing.T) {
-		noError(t, errors.Join(inOneGroup(t, db, 10, strconv.Itoa, func(tx *Tx, _ string) error {
+		noError(t, errors.Join(inOneGroup(t, database, 10, strconv.Itoa, func(tx *outbox.Tx, _ string) error {
 			var n int64
-			_, _ = tx.find(`SELECT touched FROM relay_state WHERE id = $1`, []any{1}, &n)
-			_, err := tx.exec(`UPDATE relay_state SET touched = $1`, n+1)
+			_, _ = findIn(tx, `SELECT touched FROM relay_state WHERE id = $1`, []any{1}, &n)
+			_, err := execIn(tx, `UPDATE relay_state SET touched = $1`, n+1)
 			return err
 		})...))
-		wantNumber(t, db, 10, `SELECT touched FROM relay_state`)
+		wantNumber(t, database, 10, `SELECT touched FROM relay_state`)
 	})
 	t.Run("a failing order fails alone", func(t *testing.T) {
 		ids := []string{"a", "", "b", "panic", "c"}
-		for i, err := range inOneGroup(t, db, len(ids), func(i int) string { return ids[i] }, func(tx *Tx, id string) error {
+		for i, err := range inOneGroup(t, database, len(ids), func(i int) string { return ids[i] }, func(tx *outbox.Tx, id string) error {
 			if err := decideOnce(tx, id); id != "panic" {
 				return err
 			}
@@ -71,7 +74,7 @@ func TestOrdersInStep(t *testing.T) {
 				t.Errorf("%q: %v", ids[i], err)
 			}
 		}
-		wantNumber(t, db, 23, `SELECT count(*) FROM outbox`)
+		wantNumber(t, database, 23, `SELECT count(*) FROM outbox`)
 	})
 }
 
@@ -83,8 +86,8 @@ func TestInsertsInStep(t *testing.T) {
 		CREATE TRIGGER drop_it BEFORE INSERT ON outbox FOR EACH ROW WHEN (NEW.idempotency_key = 'dropped3') EXECUTE FUNCTION drop_it()`)
 	for _, name := range []string{"new", "taken", "dropped"} {
 		added := map[string]int{}
-		noError(t, errors.Join(inOneGroup(t, db, 20, func(i int) string { return name + strconv.Itoa(i) }, func(tx *Tx, id string) (err error) {
-			added[id], err = outbox.InsertFirstTickets(tx.outboxTx, []NewTicket{{OrderID: id, EffectType: "test", Payload: name, Key: id}, {OrderID: id, EffectType: "test", Payload: name, Key: id + "+"}})
+		noError(t, errors.Join(inOneGroup(t, db, 20, func(i int) string { return name + strconv.Itoa(i) }, func(tx *outbox.Tx, id string) (err error) {
+			added[id], err = outbox.InsertFirstTickets(tx, []outbox.NewTicket{{OrderID: id, EffectType: "test", Payload: name, Key: id}, {OrderID: id, EffectType: "test", Payload: name, Key: id + "+"}})
 			return err
 		})...))
 		for id, n := range added {
@@ -99,16 +102,16 @@ func TestInsertsInStep(t *testing.T) {
 
 // An order that shares its batch with a relay's look at the empty rail does not have that batch refused.
 func TestPassIsNotOvertaken(t *testing.T) {
-	db, _ := openOnServer(t)
-	pass := func(tx *Tx) error { _, err := tx.PassIfEmpty("relay"); return err }
-	update(t, db, pass) // the first one notes the clock
-	noError(t, errors.Join(inOneGroup(t, db, 20, strconv.Itoa, func(tx *Tx, id string) error {
+	database, _ := openOnServer(t)
+	pass := func(tx *outbox.Tx) error { _, err := tx.PassIfEmpty("relay"); return err }
+	update(t, database, pass) // the first one notes the clock
+	noError(t, errors.Join(inOneGroup(t, database, 20, strconv.Itoa, func(tx *outbox.Tx, id string) error {
 		if id[len(id)-1]%2 == 0 {
 			return decideOnce(tx, id)
 		}
 		return pass(tx)
 	})...))
-	if c := db.DraftCounts(); c != (DraftCounts{Committed: 20}) {
+	if c := database.DraftCounts(); c != (db.DraftCounts{Committed: 20}) {
 		t.Errorf("%+v", c)
 	}
 }

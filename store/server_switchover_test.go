@@ -6,13 +6,14 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store/pglab"
-	"comanda/store/pgtest"
+	"comanda/store/db"
+	"comanda/store/lab/pglab"
+	"comanda/store/lab/pgtest"
 )
 
 // process is a server with a heartbeat. It waits for the others for so long.
 func (h history) process(patience time.Duration) *DB {
-	db := h.at(h.url, Options{BusyTimeout: patience})
+	db := h.at(h.url, db.Options{BusyTimeout: patience})
 	_, err := db.NewHolder(h.Context(), 1)
 	noError(h.T, err)
 	h.writeWith(db)
@@ -96,7 +97,7 @@ func TestNewcomerWaitsUntilItIsSeen(t *testing.T) {
 	pgtest.Standby(t, primary, pglab.Async)
 	h := history{T: t, url: primary.URL()}
 	h.stall(h.process(time.Second))
-	newcomer := h.at(h.url, Options{})
+	newcomer := h.at(h.url, db.Options{})
 	holder, err := newcomer.NewHolder(t.Context(), 1)
 	noError(t, err)
 	arrive := func() {
@@ -127,7 +128,7 @@ func TestServerUpgradeIsNoRestore(t *testing.T) {
 	in := func(schema string) string { return primary.URL(server) + "?search_path=" + schema }
 	start := func(schema string, epochs int64) *DB {
 		t.Helper()
-		db := open(t, in(schema), Options{Readers: 1})
+		db := open(t, in(schema), db.Options{Readers: 1})
 		_, err := db.MoveIn(t.Context(), nil, "", false)
 		noError(t, err)
 		wantNumber(t, db, epochs, `SELECT count(*) FROM epochs`)

@@ -5,8 +5,10 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store/pglab"
-	"comanda/store/pgtest"
+	"comanda/store/db"
+	"comanda/store/lab/pglab"
+	"comanda/store/lab/pgtest"
+	"comanda/store/outbox"
 )
 
 // history is one shop's schema on a primary with a synchronous standby. Another copy stops at some point in time, and takes over.
@@ -16,22 +18,22 @@ type history struct {
 	primary, heir *pglab.Server
 }
 
-func (h history) at(url string, opt Options) *DB {
+func (h history) at(url string, opt db.Options) *DB {
 	opt.Readers, opt.Heartbeat = 1, 400*time.Millisecond
 	return open(h.T, url, opt)
 }
 
-func (h history) server() *DB { return h.at(h.url, Options{BusyTimeout: 2 * time.Second}) }
+func (h history) server() *DB { return h.at(h.url, db.Options{BusyTimeout: 2 * time.Second}) }
 
 // write is a commit of a process that is gone afterwards.
 func (h history) write() {
-	db := h.at(h.url, Options{MustExist: true})
+	db := h.at(h.url, db.Options{MustExist: true})
 	h.writeWith(db)
 	noError(h.T, db.Close())
 }
 
 func (h history) writeWith(db *DB) {
-	update(h.T, db, func(tx *Tx) error { return tx.Log("ana", "wrote", "", "") })
+	update(h.T, db, func(tx *outbox.Tx) error { return tx.Log("ana", "wrote", "", "") })
 }
 
 // look returns once each server has polled.
@@ -46,7 +48,7 @@ func (h history) look(servers ...*DB) {
 func (h history) cutOff() *DB {
 	link := pgtest.Proxy(h.T, h.primary.URL())
 	_, host, _ := strings.Cut(strings.TrimSuffix(link.URL(), "/postgres"), "@")
-	db := h.at(strings.Replace(h.url, h.primary.Addr(), host, 1), Options{BusyTimeout: 2 * time.Second})
+	db := h.at(strings.Replace(h.url, h.primary.Addr(), host, 1), db.Options{BusyTimeout: 2 * time.Second})
 	h.look(db)
 	link.Close()
 	return db
@@ -91,7 +93,7 @@ func TestRecoveryIsNoFailover(t *testing.T) {
 					_ = h.heir.Await(h.Context(), `SELECT count(*) > 0 FROM pg_stat_activity WHERE application_name = 'first' AND query = 'ROLLBACK'`)
 					resume()
 				}()
-				h.writeWith(h.at(h.url+"&application_name=first", Options{MustExist: true, BusyTimeout: 20 * time.Second}))
+				h.writeWith(h.at(h.url+"&application_name=first", db.Options{MustExist: true, BusyTimeout: 20 * time.Second}))
 			}
 		}},
 		"a_server_starts_afterwards": {"1", func(h history) (_, _ func()) {
@@ -154,7 +156,7 @@ func TestWithoutTheTimelinesFunctions(t *testing.T) {
 	asClient(t, superuser, `REVOKE EXECUTE ON FUNCTION pg_current_wal_lsn(), pg_walfile_name(pg_lsn), pg_control_system() FROM PUBLIC`)
 	writes := func(url string, epochs int64) {
 		t.Helper()
-		db := open(t, url, Options{Readers: 1})
+		db := open(t, url, db.Options{Readers: 1})
 		history{T: t}.writeWith(db)
 		wantNumber(t, db, epochs, `SELECT count(*) FROM epochs`)
 		noError(t, db.Close())

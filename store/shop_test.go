@@ -4,28 +4,31 @@ import (
 	"errors"
 	"testing"
 
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 func shopOf(t *testing.T, db *DB) (name string) {
 	t.Helper()
-	update(t, db, func(tx *Tx) (err error) { name, err = tx.Shop(); return err })
+	update(t, db, func(tx *outbox.Tx) (err error) { name, err = tx.Shop(); return err })
 	return name
 }
 
 func TestShopName(t *testing.T) {
 	testrun.Slow(t, "takes over a second")
-	quick := Options{Synchronous: "OFF", Readers: 1}
+	quick := db.Options{Synchronous: "OFF", Readers: 1}
 	db := open(t, emptyPath(t), quick)
 	if name := shopOf(t, db); name == "" || name == shopOf(t, openNew(t)) {
 		t.Errorf("two new files, and the name %q", name)
 	}
-	update(t, db, func(tx *Tx) error { return tx.NameShop("centro", "test") })
-	put(t, db, TicketIssueRefund, 1)
-	sendRefund(t, db, "k", Happened)
-	for name, want := range map[string]error{"centro": nil, "norte": ErrShopNamed, "": ErrShopNamed} {
-		if err := db.Update(t.Context(), func(tx *Tx) error { return tx.NameShop(name, "test") }); !errors.Is(err, want) {
+	update(t, db, func(tx *outbox.Tx) error { return shop.In(tx).NameShop("centro", "test") })
+	put(t, db, outbox.TicketIssueRefund, 1)
+	sendRefund(t, db, "k", outbox.Happened)
+	for name, want := range map[string]error{"centro": nil, "norte": shop.ErrShopNamed, "": shop.ErrShopNamed} {
+		if err := db.Update(t.Context(), func(tx *outbox.Tx) error { return shop.In(tx).NameShop(name, "test") }); !errors.Is(err, want) {
 			t.Errorf("%q after a send: %v, want %v", name, err, want)
 		}
 	}
@@ -47,12 +50,12 @@ func TestOldFileHasNoShopName(t *testing.T) {
 	path := newPath(t)
 	mustMigrate(t, path, steps(t)[:10])
 	byHand(t, path, insertTicket)
-	db := open(t, path, Options{Synchronous: "OFF", Readers: 1})
+	db := open(t, path, db.Options{Synchronous: "OFF", Readers: 1})
 	if name := shopOf(t, db); name != "" {
 		t.Fatalf("its keys would begin with %q", name)
 	}
-	sendRefund(t, db, "refund:ORD-1", Accepted)
-	update(t, db, func(tx *Tx) error { return tx.NameShop("centro", "test") })
+	sendRefund(t, db, "refund:ORD-1", outbox.Accepted)
+	update(t, db, func(tx *outbox.Tx) error { return shop.In(tx).NameShop("centro", "test") })
 	if key := *ticket(t, db, 1).WireKey; key != "refund:ORD-1" {
 		t.Errorf("a later name has changed a sent key to %q", key)
 	}

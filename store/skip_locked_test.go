@@ -4,7 +4,9 @@ import (
 	"database/sql"
 	"testing"
 
-	"comanda/store/internal/engine"
+	"comanda/store/db"
+
+	"comanda/store/outbox"
 )
 
 // lessonRelay is a relay's open transaction on a server. Its first error stays in err.
@@ -30,7 +32,7 @@ func (r *lessonRelay) claim(lock string) (id int64) {
 	if r.err == nil {
 		r.err = r.QueryRow(`SELECT id FROM outbox WHERE status = 'pending' ORDER BY id LIMIT 1 FOR UPDATE SKIP LOCKED`).Scan(&id)
 	}
-	r.rows(sqlText("outbox.sqlSetClaimed"), engine.IDList([]int64{id}), "token", "holder", 1000, 1, 1)
+	r.rows(sqlText("outbox.sqlSetClaimed"), db.IDList([]int64{id}), "token", "holder", 1000, 1, 1)
 	return id
 }
 
@@ -41,9 +43,9 @@ func TestSkipLockedBesideOneWriter(t *testing.T) {
 		name, lock string
 		releases   int
 	}{{"SKIP LOCKED alone", `SELECT 1`, 0}, {"one writer", `SELECT 1 FROM writer WHERE id = 1 FOR UPDATE`, 1}} {
-		db, url := openOnServer(t)
-		update(t, db, func(tx *Tx) error { return recordShop(tx, "O") })
-		client, err := Client(url)
+		database, url := openOnServer(t)
+		update(t, database, func(tx *outbox.Tx) error { return recordShop(tx, "O") })
+		client, err := db.Client(url)
 		noError(t, err)
 		defer client.Close()
 		var first, second lessonRelay
@@ -53,7 +55,7 @@ func TestSkipLockedBesideOneWriter(t *testing.T) {
 		}
 
 		rejected := first.claim(way.lock)
-		first.rows(sqlText("outbox.sqlBury"), rejected, "token", 1, 1, "out of stock", string(CauseOther), "")
+		first.rows(sqlText("outbox.sqlBury"), rejected, "token", 1, 1, "out of stock", string(outbox.CauseOther), "")
 		first.rows(sqlText("shop.sqlStartCompensating"), "O")
 		releases := first.rows(sqlText("shop.sqlDoneLines"), "O")
 
@@ -61,8 +63,8 @@ func TestSkipLockedBesideOneWriter(t *testing.T) {
 		found := make(chan int, 1)
 		go func() {
 			out = second.claim(way.lock)
-			second.rows(sqlText("outbox.sqlDone"), engine.IDList([]int64{out}), "token", 1, 1)
-			found <- second.rows(sqlText("shop.sqlCompensatingLines"), engine.IDList([]int64{out}))
+			second.rows(sqlText("outbox.sqlDone"), db.IDList([]int64{out}), "token", 1, 1)
+			found <- second.rows(sqlText("shop.sqlCompensatingLines"), db.IDList([]int64{out}))
 		}()
 		for waiting := 0; len(found)+waiting == 0 && first.err == nil; {
 			waiting = first.rows(`SELECT 1 FROM pg_locks WHERE NOT granted AND pg_backend_pid() = ANY (pg_blocking_pids(pid))`)

@@ -11,13 +11,16 @@ import (
 	"testing/synctest"
 	"time"
 
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
-func checkedSnapshot(t *testing.T, path string) *Snapshot {
+func checkedSnapshot(t *testing.T, path string) *backup.Snapshot {
 	t.Helper()
-	s, err := OpenSnapshot(t.Context(), path, Options{})
+	s, err := backup.OpenSnapshot(t.Context(), path, db.Options{})
 	noError(t, err)
 	t.Cleanup(s.Close)
 	m, err := s.Check()
@@ -33,29 +36,29 @@ func checkedSnapshot(t *testing.T, path string) *Snapshot {
 func TestSnapshot(t *testing.T) {
 	testrun.OnlyOn(t, "unix", "a dangling symbolic link as a -shm")
 	pgtest.FileOnly(t, "copies")
-	db := openNew(t)
-	trade := func(tx *Tx) error { return tx.Log("test", "traded", "", "") }
-	update(t, db, func(tx *Tx) error {
-		_, err := tx.exec(`INSERT INTO home (id, machine, inode, used_by) VALUES (1, 'box', 7, 'a relay')`)
+	database := openNew(t)
+	trade := func(tx *outbox.Tx) error { return tx.Log("test", "traded", "", "") }
+	update(t, database, func(tx *outbox.Tx) error {
+		_, err := execIn(tx, `INSERT INTO home (id, machine, inode, used_by) VALUES (1, 'box', 7, 'a relay')`)
 		return errors.Join(err, trade(tx))
 	})
 	killed, locked := filepath.Join(t.TempDir(), "killed.db"), filepath.Join(t.TempDir(), "locked.db")
-	takeAway(t, db.Path(), killed)
-	takeAway(t, db.Path(), locked)
+	takeAway(t, database.Path(), killed)
+	takeAway(t, database.Path(), locked)
 	noError(t, os.Symlink("nowhere/shm", locked+"-shm"))
 	sums := func() [4][32]byte {
 		return [4][32]byte{sumOf(t, killed), sumOf(t, killed+"-wal"), sumOf(t, locked), sumOf(t, locked+"-wal")}
 	}
 	before := sums()
-	for _, from := range []string{db.Path(), killed, locked} {
+	for _, from := range []string{database.Path(), killed, locked} {
 		s := checkedSnapshot(t, from)
-		update(t, db, trade)
+		update(t, database, trade)
 		var file bytes.Buffer
 		noError(t, s.Copy(&file))
 		s.Close()
 		to := filepath.Join(t.TempDir(), "copy.db")
 		noError(t, os.WriteFile(to, file.Bytes(), 0o600))
-		copied := open(t, to, Options{MustExist: true})
+		copied := open(t, to, db.Options{MustExist: true})
 		wantNumber(t, copied, 1, `SELECT count(*) FROM operator_log WHERE action = 'traded'`)
 		wantNumber(t, copied, 1, `SELECT count(*) FROM home WHERE machine = 'box' AND inode = 7 AND used_by = 'backup'`)
 		wantNumber(t, copied, 1, `SELECT integrity_check = 'ok' FROM pragma_integrity_check`)
@@ -72,7 +75,7 @@ func TestSnapshot(t *testing.T) {
 	s.Close()
 
 	noError(t, os.Truncate(killed, 0))
-	if _, err := OpenSnapshot(t.Context(), killed, Options{}); !errors.Is(err, ErrRefused) || sumOf(t, killed+"-wal") != before[1] {
+	if _, err := backup.OpenSnapshot(t.Context(), killed, db.Options{}); !errors.Is(err, db.ErrRefused) || sumOf(t, killed+"-wal") != before[1] {
 		t.Errorf("an empty file beside its -wal: %v", err)
 	}
 }
@@ -82,7 +85,7 @@ func TestAStalledSnapshotLetsGo(t *testing.T) {
 	testrun.Slow(t, "takes over a second")
 	pgtest.FileOnly(t, "copies")
 	synctest.Test(t, func(t *testing.T) {
-		db := open(t, filepath.Join(t.TempDir(), "shop.db"), Options{Synchronous: "OFF"})
+		db := open(t, filepath.Join(t.TempDir(), "shop.db"), db.Options{Synchronous: "OFF"})
 		s := checkedSnapshot(t, db.Path())
 		r, w := io.Pipe()
 		copied := make(chan error, 1)
@@ -91,12 +94,12 @@ func TestAStalledSnapshotLetsGo(t *testing.T) {
 		if _, err := io.CopyN(io.Discard, r, 3*4096); err != nil {
 			t.Fatalf("an idle shop ends a slow copy: %v", err)
 		}
-		update(t, db, func(tx *Tx) error {
-			_, err := tx.exec(`CREATE TABLE bulk AS SELECT zeroblob(17 << 20) AS b`)
+		update(t, db, func(tx *outbox.Tx) error {
+			_, err := execIn(tx, `CREATE TABLE bulk AS SELECT zeroblob(17 << 20) AS b`)
 			return err
 		})
 		time.Sleep(time.Minute)
-		update(t, db, func(tx *Tx) error { return tx.Log("test", "traded", "", "") })
+		update(t, db, func(tx *outbox.Tx) error { return tx.Log("test", "traded", "", "") })
 		time.Sleep(time.Second)
 		if db.WALBytes() >= 16<<20 {
 			t.Errorf("the -wal still has %d bytes", db.WALBytes())

@@ -8,8 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 // A nearly full disk stops optional writes only. They resume once there is room.
@@ -17,7 +19,7 @@ func TestTightDiskStopsWhatCanWait(t *testing.T) {
 	used := 97
 	var passes atomic.Int64 // each comes a second later, since a server is told of one pass a second
 	now := func() time.Time { return time.Now().Add(time.Duration(passes.Load()) * time.Second) }
-	db := open(t, migratedPath(t), Options{Now: now, Space: func(string) (Space, error) { return Space{Used: used}, nil }})
+	db := open(t, migratedPath(t), db.Options{Now: now, Space: func(string) (db.Space, error) { return db.Space{Used: used}, nil }})
 	look := func(percent int, tight bool) {
 		t.Helper()
 		used = percent
@@ -28,14 +30,14 @@ func TestTightDiskStopsWhatCanWait(t *testing.T) {
 	pass := func(want int64) {
 		t.Helper()
 		passes.Add(1)
-		claim(t, db, ClaimRequest{Holder: "h"})
+		claim(t, db, outbox.ClaimRequest{Holder: "h"})
 		wantNumber(t, db, want, `SELECT count(*) FROM relays`)
 	}
 	look(98, true)
 	pass(0)
-	put(t, db, TicketIssueRefund, 1) // orders and tickets are what the disk is for
-	c := claim(t, db, ClaimRequest{Holder: "h"})
-	if ends := settleAll(t, db, c, c.Tickets...); len(ends) != 1 || ends[0] != Done {
+	put(t, db, outbox.TicketIssueRefund, 1) // orders and tickets are what the disk is for
+	c := claim(t, db, outbox.ClaimRequest{Holder: "h"})
+	if ends := settleAll(t, db, c, c.Tickets...); len(ends) != 1 || ends[0] != outbox.Done {
 		t.Errorf("a ticket ended %v", ends)
 	}
 	look(97, false)
@@ -51,11 +53,11 @@ func TestSpaceOfARealDisk(t *testing.T) {
 		t.Skipf("no filesystem can be mounted here: %v: %s", err, out)
 	}
 	t.Cleanup(func() { _ = exec.Command("umount", dir).Run() })
-	db := open(t, filepath.Join(dir, "t.db"), Options{})
+	database := open(t, filepath.Join(dir, "t.db"), db.Options{})
 	filler := filepath.Join(dir, "filler")
-	fill := func(percent int) Space {
+	fill := func(percent int) db.Space {
 		t.Helper()
-		s, err := db.MeasureSpace()
+		s, err := database.MeasureSpace()
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -67,7 +69,7 @@ func TestSpaceOfARealDisk(t *testing.T) {
 		if err := os.WriteFile(filler, make([]byte, body), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		if s, err = db.MeasureSpace(); err != nil {
+		if s, err = database.MeasureSpace(); err != nil {
 			t.Fatal(err)
 		}
 		return s
@@ -78,8 +80,8 @@ func TestSpaceOfARealDisk(t *testing.T) {
 		tight   bool
 	}{{90, false, false}, {96, true, false}, {99, true, true}, {70, false, false}} {
 		s := fill(c.percent)
-		if s.Used < c.percent || s.Used > c.percent+1 || (s.Words() != "") != c.words || db.Tight() != c.tight {
-			t.Errorf("filled to %d %%: %+v %q tight %v", c.percent, s, s.Words(), db.Tight())
+		if s.Used < c.percent || s.Used > c.percent+1 || (s.Words() != "") != c.words || database.Tight() != c.tight {
+			t.Errorf("filled to %d %%: %+v %q tight %v", c.percent, s, s.Words(), database.Tight())
 		}
 	}
 }

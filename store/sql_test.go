@@ -16,11 +16,11 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"comanda/store/internal/outbox"
-	"comanda/store/internal/runs"
-	"comanda/store/internal/shop"
-	"comanda/store/internal/stock"
-	"comanda/store/pgtest"
+	"comanda/store/lab/pgtest"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+	"comanda/store/shop"
+	"comanda/store/stock"
 )
 
 // source is the code of some packages as it is built here.

@@ -7,10 +7,12 @@ import (
 	"testing"
 
 	"comanda/schema"
-	"comanda/store/internal/outbox/outboxtest"
-	"comanda/store/internal/stock"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/outbox/outboxtest"
+	"comanda/store/stock"
 )
 
 // An older release's losses and counts are reported without a cost, and a correction stops where the present cost began.
@@ -29,13 +31,13 @@ func TestUpgradeListsOldLosses(t *testing.T) {
 		(21, 'd', 'A', 'sold', '3', '-3', 15, 'O', '', '', 9), (22, 'e', 'A', 'counted', '3', '3', 15, 'O', '', '', 9)`)
 	noError(t, app.Close())
 
-	db := open(t, path, Options{})
-	differences := view(t, db, func(tx *Tx) ([]stock.StockDifference, error) { return tx.StockDifferences(0, 2) })
+	db := open(t, path, db.Options{})
+	differences := view(t, db, func(tx *outbox.Tx) ([]stock.StockDifference, error) { return stock.In(tx).StockDifferences(0, 2) })
 	if got := fmt.Sprint(differences); got != "[{20 A counted -1 <nil> MXN 1} {12 A lost -2 <nil> MXN 1}]" {
 		t.Errorf("the differences are %s", got)
 	}
-	costs := view(t, db, func(tx *Tx) ([]ArticleCost, error) {
-		costs, _, err := tx.ArticleCosts("A", 0, 9)
+	costs := view(t, db, func(tx *outbox.Tx) ([]stock.ArticleCost, error) {
+		costs, _, err := stock.In(tx).ArticleCosts("A", 0, 9)
 		return costs, err
 	})
 	if len(costs) != 1 || costs[0].Seq != 6 {
@@ -64,10 +66,10 @@ func TestPlansOfStockValue(t *testing.T) {
 func TestCorrectionWithoutItsEntryEndsTheSumming(t *testing.T) {
 	t.Parallel()
 	path := outboxtest.EmptyPath(t)
-	db := open(t, path, Options{})
+	db := open(t, path, db.Options{})
 	mustExec(t, raw(t, path), `INSERT INTO cost_corrections VALUES (3, 'A', 0, '8.50', '85.00', 'typo', 'ana', 1)`)
 	sets := 0
-	noError(t, db.Index(t.Context(), 1, func(int64) {
+	noError(t, db.Views.Index(t.Context(), 1, func(int64) {
 		sets++
 		if sets > 3 {
 			t.Fatal("the sums are still counted, although the journal is empty")

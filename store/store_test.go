@@ -6,11 +6,12 @@ import (
 	"os"
 	"testing"
 
-	"comanda/store/internal/engine"
-	"comanda/store/internal/filetest"
-	"comanda/store/internal/outbox"
-	"comanda/store/internal/outbox/outboxtest"
-	"comanda/store/internal/shop/shoptest"
+	"comanda/store/db"
+	"comanda/store/lab/filetest"
+	"comanda/store/outbox"
+	"comanda/store/outbox/outboxtest"
+	"comanda/store/shop"
+	"comanda/store/shop/shoptest"
 )
 
 var layer = &outboxtest.Layer[*DB]{Opener: Open}
@@ -25,18 +26,17 @@ func TestMain(m *testing.M) {
 		"forget": childForget}.Run(m))
 }
 
-func (tx *Tx) sql() *engine.Tx { return outbox.SQL(tx.outboxTx) }
+func execIn(tx *outbox.Tx, text string, args ...any) (int64, error) {
+	return outbox.SQL(tx).Exec(text, args...)
+}
 
-func (tx *Tx) exec(text string, args ...any) (int64, error) { return tx.sql().Exec(text, args...) }
-
-func (tx *Tx) find(text string, args []any, dest ...any) (bool, error) {
-	return tx.sql().Find(text, args, dest...)
+func findIn(tx *outbox.Tx, text string, args []any, dest ...any) (bool, error) {
+	return outbox.SQL(tx).Find(text, args, dest...)
 }
 
 // The shared fixtures, for this package's Tx.
 var (
-	accept           = shoptest.Accept[*Tx]
-	begin            = outboxtest.Begin[*Tx]
+	begin            = outboxtest.Begin[*outbox.Tx]
 	blob             = outboxtest.Blob
 	byHand           = layer.ByHand
 	claim            = outboxtest.Claim
@@ -45,12 +45,12 @@ var (
 	dump             = outboxtest.Dump
 	emptyPath        = outboxtest.EmptyPath
 	folder           = filetest.Folder
-	hold             = outboxtest.Hold[*Tx]
+	hold             = outboxtest.Hold[*outbox.Tx]
 	idsOf            = outboxtest.IDs
 	inBubble         = layer.InBubble
-	later            = outboxtest.Later[*Tx]
+	later            = outboxtest.Later[*outbox.Tx]
 	lookForVoid      = outboxtest.LookForVoid
-	markRefund       = outboxtest.MarkRefund[*Tx]
+	markRefund       = outboxtest.MarkRefund[*outbox.Tx]
 	migratedPath     = layer.MigratedPath
 	mustExec         = filetest.Exec
 	mustMigrate      = layer.Migrate
@@ -63,21 +63,21 @@ var (
 	openOnServer     = layer.OnServer
 	pesos            = shoptest.Pesos
 	plan             = outboxtest.Plan
-	put              = outboxtest.Put[*Tx]
+	put              = outboxtest.Put[*outbox.Tx]
 	raw              = layer.Client
-	scopeOf          = outboxtest.ScopeOf[*Tx]
-	settle           = outboxtest.Settle[*Tx]
-	settleAll        = outboxtest.SettleAll[*Tx]
+	scopeOf          = outboxtest.ScopeOf[*outbox.Tx]
+	settle           = outboxtest.Settle[*outbox.Tx]
+	settleAll        = outboxtest.SettleAll[*outbox.Tx]
 	spawn            = outboxtest.Spawn
 	startAndClaim    = outboxtest.StartAndClaim
 	steps            = outboxtest.Steps
 	takeOver         = outboxtest.TakeOver
 	targetOf         = outboxtest.TargetOf
-	ticket           = outboxtest.Ticket[*Tx]
-	ticketOf         = outboxtest.TicketOf[*Tx]
-	update           = outboxtest.Update[*Tx]
+	ticket           = outboxtest.Ticket[*outbox.Tx]
+	ticketOf         = outboxtest.TicketOf[*outbox.Tx]
+	update           = outboxtest.Update[*outbox.Tx]
 	void             = outboxtest.Void
-	waitAll          = outboxtest.WaitAll[*Tx]
+	waitAll          = outboxtest.WaitAll[*outbox.Tx]
 	wantEnds         = outboxtest.WantEnds
 	wantError        = outboxtest.WantError
 	wantIDs          = outboxtest.WantIDs
@@ -94,7 +94,7 @@ const gate = outboxtest.Gate
 type machine = outboxtest.Machine
 
 // cell is the first value of an answer as text, or "".
-func cell(a Answer) string {
+func cell(a db.Answer) string {
 	if len(a.Rows) == 0 {
 		return ""
 	}
@@ -102,7 +102,7 @@ func cell(a Answer) string {
 }
 
 // sending is a refund in the hands of a worker, on a machine of its own.
-func sending(t *testing.T) (m *machine, db *DB, c Claim, b Begin) {
+func sending(t *testing.T) (m *machine, db *DB, c outbox.Claim, b outbox.Begin) {
 	t.Helper()
 	m = newMachine()
 	db = open(t, migratedPath(t), m.Options())
@@ -111,7 +111,9 @@ func sending(t *testing.T) (m *machine, db *DB, c Claim, b Begin) {
 }
 
 // view reads one thing in a transaction of its own.
-func view[T any](t testing.TB, db *DB, fn func(*Tx) (T, error)) T {
+func view[T any](t testing.TB, db *DB, fn func(*outbox.Tx) (T, error)) T {
 	t.Helper()
 	return outboxtest.View(t, db, fn)
 }
+
+func accept(tx *outbox.Tx, id string) error { return shoptest.Accept(shop.In(tx), id) }

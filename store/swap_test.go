@@ -9,9 +9,11 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/internal/filetest"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/lab/filetest"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
 )
 
 // crashed copies an open file and its -wal, as a power cut leaves them.
@@ -34,27 +36,27 @@ func TestRestoreKeepsAllRemains(t *testing.T) {
 	testrun.Slow(t, "takes over a second")
 	pgtest.FileOnly(t, "backups")
 	good := backupOf(t, openNew(t)).File
-	db := open(t, bareCopy(t, good, `SELECT 1`), Options{})
-	put(t, db, "test", 3)
+	database := open(t, bareCopy(t, good, `SELECT 1`), db.Options{})
+	put(t, database, "test", 3)
 	for name, accident := range map[string]func(path string) error{
 		"gone":   os.Remove,
 		"empty":  func(path string) error { return os.Truncate(path, 0) },
 		"cut":    func(path string) error { return os.Truncate(path, fileSize(path)/2) },
 		"spoilt": func(path string) error { return os.WriteFile(path, bytes.Repeat([]byte("x"), 50000), 0o600) },
 	} {
-		for _, path := range []string{crashed(t, db), bareCopy(t, good, `SELECT 1`)} {
+		for _, path := range []string{crashed(t, database), bareCopy(t, good, `SELECT 1`)} {
 			noError(t, accident(path))
 			file, wal := contentOf(path), contentOf(path+"-wal")
-			swap, err := SwapAt(path)
+			swap, err := backup.SwapAt(path)
 			noError(t, err)
-			r, err := Restore(t.Context(), RestoreRequest{From: good, To: path}, Options{})
+			r, err := Restore(t.Context(), backup.RestoreRequest{From: good, To: path}, db.Options{})
 			if err != nil {
 				t.Fatalf("%s, with a -wal of %d bytes: %v", name, len(wal), err)
 			}
 			if !bytes.Equal(contentOf(r.Replaced), file) || !bytes.Equal(contentOf(r.ReplacedWAL), wal) {
 				t.Errorf("%s: the remains are not in %q and %q", name, r.Replaced, r.ReplacedWAL)
 			}
-			back := open(t, path, Options{MustExist: true})
+			back := open(t, path, db.Options{MustExist: true})
 			wantNumber(t, back, 0, `SELECT count(*) FROM outbox`)
 			noError(t, back.Close())
 			noError(t, swap.Undo())
@@ -71,7 +73,7 @@ func TestTheLockOfACrashGoesBeforeTheNewFileComes(t *testing.T) {
 	path := crashed(t, openNew(t))
 	lock := path + ".relay-1.lock"
 	noError(t, os.WriteFile(lock, nil, 0o600))
-	swap, err := SwapAt(path)
+	swap, err := backup.SwapAt(path)
 	noError(t, err)
 	if err := swap.Put(t.Context(), path+".missing"); !errors.Is(err, os.ErrNotExist) {
 		t.Fatal(err)
@@ -83,24 +85,24 @@ func TestTheLockOfACrashGoesBeforeTheNewFileComes(t *testing.T) {
 
 func TestWholeFileWithItsWALIsReplacedOnlyOnRequest(t *testing.T) {
 	pgtest.FileOnly(t, "backups")
-	db := openNew(t)
-	good := backupOf(t, db).File
-	put(t, db, "test", 3)
-	path := crashed(t, db)
-	_, err := Restore(t.Context(), RestoreRequest{From: good, To: path}, Options{})
+	database := openNew(t)
+	good := backupOf(t, database).File
+	put(t, database, "test", 3)
+	path := crashed(t, database)
+	_, err := Restore(t.Context(), backup.RestoreRequest{From: good, To: path}, db.Options{})
 	wantError(t, err, "-wal holds")
-	r, err := Restore(t.Context(), RestoreRequest{From: good, To: path, OverWAL: true}, Options{})
+	r, err := Restore(t.Context(), backup.RestoreRequest{From: good, To: path, OverWAL: true}, db.Options{})
 	noError(t, err)
-	wantNumber(t, open(t, r.Replaced, Options{MustExist: true}), 3, `SELECT count(*) FROM outbox`)
+	wantNumber(t, open(t, r.Replaced, db.Options{MustExist: true}), 3, `SELECT count(*) FROM outbox`)
 }
 
 func TestKillWhileRemainsAreSetAside(t *testing.T) {
 	pgtest.FileOnly(t, "backups")
-	db := openNew(t)
-	put(t, db, "test", 3)
+	database := openNew(t)
+	put(t, database, "test", 3)
 	for moved := 1; moved <= 2; moved++ {
-		path := crashed(t, db)
-		swap, err := SwapAt(path)
+		path := crashed(t, database)
+		swap, err := backup.SwapAt(path)
 		noError(t, errors.Join(err, os.Rename(path, swap.Kept)))
 		if moved == 2 {
 			noError(t, os.Rename(path+"-wal", swap.KeptWAL))
@@ -110,7 +112,7 @@ func TestKillWhileRemainsAreSetAside(t *testing.T) {
 		if restored {
 			t.Error("nothing was restored")
 		}
-		wantNumber(t, open(t, path, Options{MustExist: true}), 3, `SELECT count(*) FROM outbox`)
+		wantNumber(t, open(t, path, db.Options{MustExist: true}), 3, `SELECT count(*) FROM outbox`)
 	}
 }
 
@@ -120,10 +122,10 @@ func TestRefusalNamesTheProgram(t *testing.T) {
 	if _, err := exec.LookPath("sqlite3"); err != nil {
 		t.Skip("sqlite3 is not installed")
 	}
-	db := openNew(t)
-	good := backupOf(t, db).File
-	put(t, db, "test", 3)
-	path := crashed(t, db)
+	database := openNew(t)
+	good := backupOf(t, database).File
+	put(t, database, "test", 3)
+	path := crashed(t, database)
 	reader := exec.Command("sqlite3", path)
 	in, errIn := reader.StdinPipe()
 	out, errOut := reader.StdoutPipe()
@@ -134,12 +136,12 @@ func TestRefusalNamesTheProgram(t *testing.T) {
 	_, errOut = bufio.NewReader(out).ReadString('\n')
 	noError(t, errors.Join(errIn, errOut))
 	for _, state := range []string{"there", "gone"} {
-		_, err := Restore(t.Context(), RestoreRequest{From: good, To: path, OverWAL: true}, Options{})
-		held, _ := errors.AsType[*InUseError](err)
-		if held == nil || *held != (InUseError{File: held.File, Program: "sqlite3", PID: reader.Process.Pid}) {
+		_, err := Restore(t.Context(), backup.RestoreRequest{From: good, To: path, OverWAL: true}, db.Options{})
+		held, _ := errors.AsType[*db.InUseError](err)
+		if held == nil || *held != (db.InUseError{File: held.File, Program: "sqlite3", PID: reader.Process.Pid}) {
 			t.Fatalf("the file is %s: %v", state, err)
 		}
-		if !errors.Is(err, ErrRefused) || strings.Contains(err.Error(), " move ") {
+		if !errors.Is(err, db.ErrRefused) || strings.Contains(err.Error(), " move ") {
 			t.Errorf("the file is %s: %v", state, err)
 		}
 		_ = os.Remove(path)

@@ -9,11 +9,14 @@ import (
 
 	"pgregory.net/rapid"
 
-	"comanda/store/internal/doctor"
-	"comanda/store/internal/outbox"
-	"comanda/store/internal/shop"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/doctor"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+
+	"comanda/store/shop"
 )
 
 // A lookup says what the target knew when it was asked. By the time a worker that lost its claim hears that,
@@ -21,12 +24,12 @@ import (
 func TestWindowAnewIsFenced(t *testing.T) {
 	_, db, late, b := sending(t)
 	begin(t, db, b)
-	next := claim(t, db, ClaimRequest{Scope: scopeOf(t, db, LedgerRefund), TargetOf: targetOf, Void: void(late, "late")})
+	next := claim(t, db, outbox.ClaimRequest{Scope: scopeOf(t, db, outbox.LedgerRefund), TargetOf: targetOf, Void: void(late, "late")})
 	b.Token = next.Token
 	begin(t, db, b)
 	anew := func(token string, want bool, open int64) {
 		t.Helper()
-		update(t, db, func(tx *Tx) error {
+		update(t, db, func(tx *outbox.Tx) error {
 			if ok, err := tx.ResetUnknownSends(token, b.Ticket); ok != want || err != nil {
 				return fmt.Errorf("ResetUnknownSends says %t, %w", ok, err)
 			}
@@ -36,7 +39,7 @@ func TestWindowAnewIsFenced(t *testing.T) {
 	}
 	anew(late.Token, false, 2)
 	anew(next.Token, true, 0)
-	if unknown := view(t, db, func(tx *Tx) (bool, error) { return tx.HasUnknown(b.Ticket) }); unknown {
+	if unknown := view(t, db, func(tx *outbox.Tx) (bool, error) { return tx.HasUnknown(b.Ticket) }); unknown {
 		t.Error("what was closed is still unknown")
 	}
 }
@@ -47,8 +50,10 @@ func TestLastByteWithoutABoot(t *testing.T) {
 	m.Boot = ""
 	begin(t, db, b)
 	m.Boot, m.BootMS = "boot 1", 3600_000
-	past := view(t, db, func(tx *Tx) (Past, error) { return tx.Past(c.Tickets[0], LedgerRefund, gate) })
-	if past.Unknown != 1 || past.LastMS != 0 || past.Age != AgeUnproven {
+	past := view(t, db, func(tx *outbox.Tx) (outbox.Past, error) {
+		return tx.Past(c.Tickets[0], outbox.LedgerRefund, gate)
+	})
+	if past.Unknown != 1 || past.LastMS != 0 || past.Age != outbox.AgeUnproven {
 		t.Errorf("the past is %+v", past)
 	}
 }
@@ -59,7 +64,10 @@ func TestPendingLineThatTheLedgerKnows(t *testing.T) {
 	s.bring(1, "pending")
 	s.bring(2, "pending")
 	mustExec(t, raw(t, s.db.Path()), `INSERT INTO ledger (effect_key, order_id, effect_type, status) SELECT idempotency_key, aggregate_id, 'inventory', 'done' FROM outbox WHERE id = $1`, s.ids[1])
-	s.do(func(tx *Tx) error { _, err := tx.BuryLine(s.tokens[0], s.ids[0], "out of stock"); return err })
+	s.do(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).BuryLine(s.tokens[0], s.ids[0], "out of stock")
+		return err
+	})
 	for i, want := range []string{"dead", "pending", "discarded"} {
 		if got := ticket(t, s.db, s.ids[i]); got.Status != want {
 			t.Errorf("line %d is %s, want %s", i, got.Status, want)
@@ -78,24 +86,27 @@ func TestLateSuccessOfABuriedLine(t *testing.T) {
 	both := `SELECT count(*) FROM (` + strings.TrimSuffix(doctor.SQLNoOrderBothWays, ";") + `) AS broken`
 	s.bring(1, "pending")
 	s.bring(2, "pending")
-	s.do(func(tx *Tx) error { _, err := tx.BuryLine(s.tokens[0], s.ids[0], "out of stock"); return err })
-	s.do(func(tx *Tx) error {
-		tickets, err := tx.Tickets(TicketFilter{EffectType: TicketIssueRefund, Limit: 1})
+	s.do(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).BuryLine(s.tokens[0], s.ids[0], "out of stock")
+		return err
+	})
+	s.do(func(tx *outbox.Tx) error {
+		tickets, err := tx.Tickets(outbox.TicketFilter{EffectType: outbox.TicketIssueRefund, Limit: 1})
 		if err == nil {
-			_, err = tx.Remember(tickets[0].ID, LedgerRefund, "remote")
+			_, err = tx.Remember(tickets[0].ID, outbox.LedgerRefund, "remote")
 		}
 		return err
 	})
 	wantNumber(t, s.db, 0, both)
-	s.do(func(tx *Tx) error {
-		if did, err := tx.Remember(s.ids[0], LedgerInventory, "remote"); did != TooLate || err != nil {
+	s.do(func(tx *outbox.Tx) error {
+		if did, err := tx.Remember(s.ids[0], outbox.LedgerInventory, "remote"); did != outbox.TooLate || err != nil {
 			return fmt.Errorf("a late success is %s, %w", did, err)
 		}
 		return nil
 	})
 	wantNumber(t, s.db, 1, both)
-	s.do(func(tx *Tx) error {
-		_, err := tx.Act(s.ids[0], TicketAct{Do: ActResolve, Happened: true, Reason: "r", Who: "me", LedgerType: LedgerInventory})
+	s.do(func(tx *outbox.Tx) error {
+		_, err := shop.Operator(tx).Act(s.ids[0], operator.TicketAct{Do: outbox.ActResolve, Happened: true, Reason: "r", Who: "me", LedgerType: outbox.LedgerInventory})
 		return err
 	})
 	wantNumber(t, s.db, 0, both)
@@ -107,7 +118,7 @@ func TestOnlyCompensationRefunds(t *testing.T) {
 	for _, name := range []string{"bury", "did not", "discard"} {
 		s := newLineShop(t)
 		for i := range s.ids {
-			s.do(func(tx *Tx) error {
+			s.do(func(tx *outbox.Tx) error {
 				var err error
 				switch name {
 				case "bury":
@@ -116,7 +127,7 @@ func TestOnlyCompensationRefunds(t *testing.T) {
 				case "did not":
 					_, err = tx.Park(s.tokens[i], s.ids[i], "ask")
 				case "discard":
-					_, err = tx.Requeue(s.tokens[i], s.ids[i], Requeue{})
+					_, err = tx.Requeue(s.tokens[i], s.ids[i], outbox.Requeue{})
 				}
 				if err != nil {
 					return err
@@ -131,31 +142,34 @@ func TestOnlyCompensationRefunds(t *testing.T) {
 }
 
 // lastActs are the acts that end the last open line of a compensating order: each must write what follows.
-var lastActs = map[string]func(tx *Tx, s *lineShop) error{
-	"remember": func(tx *Tx, s *lineShop) error {
-		_, err := tx.Remember(s.ids[1], LedgerInventory, "remote")
+var lastActs = map[string]func(tx *outbox.Tx, s *lineShop) error{
+	"remember": func(tx *outbox.Tx, s *lineShop) error {
+		_, err := tx.Remember(s.ids[1], outbox.LedgerInventory, "remote")
 		return err
 	},
-	"bury": func(tx *Tx, s *lineShop) error { _, err := tx.BuryLine(s.tokens[1], s.ids[1], "no"); return err },
-	"settle": func(tx *Tx, s *lineShop) error {
+	"bury": func(tx *outbox.Tx, s *lineShop) error {
+		_, err := shop.In(tx).BuryLine(s.tokens[1], s.ids[1], "no")
+		return err
+	},
+	"settle": func(tx *outbox.Tx, s *lineShop) error {
 		one, err := tx.Ticket(s.ids[1])
 		if err == nil {
-			_, err = tx.SettleLocal(s.tokens[1], []Ticket{one}, LedgerInventory)
+			_, err = tx.SettleLocal(s.tokens[1], []outbox.Ticket{one}, outbox.LedgerInventory)
 		}
 		return err
 	},
-	"resolve": func(tx *Tx, s *lineShop) error {
+	"resolve": func(tx *outbox.Tx, s *lineShop) error {
 		if ok, err := tx.Park(s.tokens[1], s.ids[1], "ask"); !ok {
 			return errors.Join(err, errors.New("not parked"))
 		}
-		_, err := tx.Act(s.ids[1], TicketAct{Do: ActResolve, Reason: "r", Who: "me"})
+		_, err := shop.Operator(tx).Act(s.ids[1], operator.TicketAct{Do: outbox.ActResolve, Reason: "r", Who: "me"})
 		return err
 	},
-	"discard": func(tx *Tx, s *lineShop) error {
-		if ok, err := tx.Requeue(s.tokens[1], s.ids[1], Requeue{}); !ok {
+	"discard": func(tx *outbox.Tx, s *lineShop) error {
+		if ok, err := tx.Requeue(s.tokens[1], s.ids[1], outbox.Requeue{}); !ok {
 			return errors.Join(err, errors.New("not requeued"))
 		}
-		_, err := tx.Act(s.ids[1], TicketAct{Do: ActDiscard, Reason: "r", Who: "me"})
+		_, err := shop.Operator(tx).Act(s.ids[1], operator.TicketAct{Do: outbox.ActDiscard, Reason: "r", Who: "me"})
 		return err
 	},
 }
@@ -164,25 +178,28 @@ var lastActs = map[string]func(tx *Tx, s *lineShop) error{
 func TestCompensationIsInTheTransactionOfItsCause(t *testing.T) {
 	testrun.Slow(t, "a file for each case")
 	for name, act := range lastActs {
-		for _, failing := range []string{TicketInventoryRelease, TicketIssueRefund} {
-			if failing == TicketInventoryRelease && name != "remember" && name != "settle" {
+		for _, failing := range []string{outbox.TicketInventoryRelease, outbox.TicketIssueRefund} {
+			if failing == outbox.TicketInventoryRelease && name != "remember" && name != "settle" {
 				continue // the line did not go out
 			}
 			t.Run(name+" "+failing, func(t *testing.T) {
 				s := newLineShop(t)
 				s.bring(2, "pending")
-				s.do(func(tx *Tx) error { _, err := tx.BuryLine(s.tokens[0], s.ids[0], "out of stock"); return err })
+				s.do(func(tx *outbox.Tx) error {
+					_, err := shop.In(tx).BuryLine(s.tokens[0], s.ids[0], "out of stock")
+					return err
+				})
 				other := raw(t, s.db.Path())
 				mustExec(t, other, pgtest.Trigger("oranges", `BEFORE INSERT ON outbox`, `NEW.effect_type = '`+failing+`'`, pgtest.Refuse("oranges")))
 				before := dump(t, s.db)
-				if err := s.db.Update(t.Context(), func(tx *Tx) error { return act(tx, s) }); err == nil || !strings.Contains(err.Error(), "oranges") {
+				if err := s.db.Update(t.Context(), func(tx *outbox.Tx) error { return act(tx, s) }); err == nil || !strings.Contains(err.Error(), "oranges") {
 					t.Errorf("%s with a failing %s: %v", name, failing, err)
 				}
 				if after := dump(t, s.db); after != before {
 					t.Errorf("%s with a failing %s left\n%s\nof\n%s", name, failing, after, before)
 				}
 				mustExec(t, other, pgtest.DropTrigger("oranges"))
-				s.do(func(tx *Tx) error { return act(tx, s) })
+				s.do(func(tx *outbox.Tx) error { return act(tx, s) })
 				s.check(name)
 				wantNumber(t, s.db, 1, `SELECT count(*) FROM outbox WHERE idempotency_key = 'refund:O'`)
 			})
@@ -192,18 +209,21 @@ func TestCompensationIsInTheTransactionOfItsCause(t *testing.T) {
 
 // A burial whose group fails beside it is run again alone, and takes the order back once.
 func TestCompensationInAGroupThatFails(t *testing.T) {
-	inBubble(t, Options{}, func(t *testing.T, db *DB) {
+	inBubble(t, db.Options{}, func(t *testing.T, db *DB) {
 		s := fillShop(t, db)
 		s.bring(1, "done")
 		letGo := hold(db)
 		runs, ok := 0, false
-		bury := later(t.Context(), db, func(tx *Tx) (err error) {
+		bury := later(t.Context(), db, func(tx *outbox.Tx) (err error) {
 			runs++
-			ok, err = tx.BuryLine(s.tokens[0], s.ids[0], "out of stock")
+			ok, err = shop.In(tx).BuryLine(s.tokens[0], s.ids[0], "out of stock")
 			return err
 		})
-		end := later(t.Context(), db, func(tx *Tx) error { _, err := tx.Remember(s.ids[2], LedgerInventory, "remote"); return err })
-		bad := later(t.Context(), db, func(*Tx) error { return errors.New("no") })
+		end := later(t.Context(), db, func(tx *outbox.Tx) error {
+			_, err := tx.Remember(s.ids[2], outbox.LedgerInventory, "remote")
+			return err
+		})
+		bad := later(t.Context(), db, func(*outbox.Tx) error { return errors.New("no") })
 		letGo()
 		synctest.Wait()
 		if err := errors.Join(<-bury, <-end); err != nil || !ok || runs != 2 {
@@ -221,58 +241,74 @@ func TestCompensationInAGroupThatFails(t *testing.T) {
 
 // lineActs are what workers and operators may do to one line, whatever state it is in; what its state does not
 // allow changes nothing.
-var lineActs = map[string]func(tx *Tx, t Ticket, token string) error{
-	"claim": func(tx *Tx, t Ticket, token string) error {
-		_, err := outbox.SetClaimed(tx.outboxTx, []int64{t.ID}, ClaimRequest{Token: token, Holder: "h", Lease: 1e9})
+var lineActs = map[string]func(tx *outbox.Tx, t outbox.Ticket, token string) error{
+	"claim": func(tx *outbox.Tx, t outbox.Ticket, token string) error {
+		_, err := outbox.SetClaimed(tx, []int64{t.ID}, outbox.ClaimRequest{Token: token, Holder: "h", Lease: 1e9})
 		return err
 	},
-	"free": func(tx *Tx, _ Ticket, token string) error {
-		_, _, err := outbox.Free(tx.outboxTx, VoidLease{Token: token})
+	"free": func(tx *outbox.Tx, _ outbox.Ticket, token string) error {
+		_, _, err := outbox.Free(tx, outbox.VoidLease{Token: token})
 		return err
 	},
-	"begin": func(tx *Tx, t Ticket, token string) error {
-		_, err := tx.BeginAttempt(Begin{Ticket: t.ID, Token: token, Kind: "send", Target: LedgerInventory, Address: gate, Letter: Letter{Key: t.Key, Body: []byte("{}")}})
+	"begin": func(tx *outbox.Tx, t outbox.Ticket, token string) error {
+		_, err := tx.BeginAttempt(outbox.Begin{Ticket: t.ID, Token: token, Kind: "send", Target: outbox.LedgerInventory, Address: gate, Letter: outbox.Letter{Key: t.Key, Body: []byte("{}")}})
 		return err
 	},
-	"unknown":  func(tx *Tx, t Ticket, _ string) error { return endAll(tx, t.ID, string(Unknown)) },
-	"not sent": func(tx *Tx, t Ticket, _ string) error { return endAll(tx, t.ID, string(NotSent)) },
-	"requeue":  func(tx *Tx, t Ticket, token string) error { _, err := tx.Requeue(token, t.ID, Requeue{}); return err },
-	"park":     func(tx *Tx, t Ticket, token string) error { _, err := tx.Park(token, t.ID, "ask"); return err },
-	"anew":     func(tx *Tx, t Ticket, token string) error { _, err := tx.ResetUnknownSends(token, t.ID); return err },
-	"bury":     func(tx *Tx, t Ticket, token string) error { _, err := tx.BuryLine(token, t.ID, "no"); return err },
-	"settle": func(tx *Tx, t Ticket, token string) error {
-		_, err := tx.SettleLocal(token, []Ticket{t}, LedgerInventory)
+	"unknown": func(tx *outbox.Tx, t outbox.Ticket, _ string) error {
+		return endAll(tx, t.ID, string(outbox.Unknown))
+	},
+	"not sent": func(tx *outbox.Tx, t outbox.Ticket, _ string) error {
+		return endAll(tx, t.ID, string(outbox.NotSent))
+	},
+	"requeue": func(tx *outbox.Tx, t outbox.Ticket, token string) error {
+		_, err := tx.Requeue(token, t.ID, outbox.Requeue{})
 		return err
 	},
-	"remember": func(tx *Tx, t Ticket, _ string) error {
+	"park": func(tx *outbox.Tx, t outbox.Ticket, token string) error {
+		_, err := tx.Park(token, t.ID, "ask")
+		return err
+	},
+	"anew": func(tx *outbox.Tx, t outbox.Ticket, token string) error {
+		_, err := tx.ResetUnknownSends(token, t.ID)
+		return err
+	},
+	"bury": func(tx *outbox.Tx, t outbox.Ticket, token string) error {
+		_, err := shop.In(tx).BuryLine(token, t.ID, "no")
+		return err
+	},
+	"settle": func(tx *outbox.Tx, t outbox.Ticket, token string) error {
+		_, err := tx.SettleLocal(token, []outbox.Ticket{t}, outbox.LedgerInventory)
+		return err
+	},
+	"remember": func(tx *outbox.Tx, t outbox.Ticket, _ string) error {
 		if t.ProcessedAt != nil {
 			return nil // too late: TestLateSuccessOfABuriedLine
 		}
-		_, err := tx.Remember(t.ID, LedgerInventory, "remote")
+		_, err := tx.Remember(t.ID, outbox.LedgerInventory, "remote")
 		return err
 	},
-	"retry":      byHandOr(TicketAct{Do: ActRetry}),
-	"send again": byHandOr(TicketAct{Do: ActRetry, SendAgain: true}),
-	"discard":    byHandOr(TicketAct{Do: ActDiscard}),
-	"happened":   byHandOr(TicketAct{Do: ActResolve, Happened: true}),
-	"did not":    byHandOr(TicketAct{Do: ActResolve}),
+	"retry":      byHandOr(operator.TicketAct{Do: outbox.ActRetry}),
+	"send again": byHandOr(operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}),
+	"discard":    byHandOr(operator.TicketAct{Do: outbox.ActDiscard}),
+	"happened":   byHandOr(operator.TicketAct{Do: outbox.ActResolve, Happened: true}),
+	"did not":    byHandOr(operator.TicketAct{Do: outbox.ActResolve}),
 }
 
-func byHandOr(a TicketAct) func(*Tx, Ticket, string) error {
-	a.Who, a.Reason, a.LedgerType = "me", "r", LedgerInventory
-	return func(tx *Tx, t Ticket, _ string) error {
-		_, err := tx.Act(t.ID, a)
-		if conflict := (*Conflict)(nil); errors.As(err, &conflict) {
+func byHandOr(a operator.TicketAct) func(*outbox.Tx, outbox.Ticket, string) error {
+	a.Who, a.Reason, a.LedgerType = "me", "r", outbox.LedgerInventory
+	return func(tx *outbox.Tx, t outbox.Ticket, _ string) error {
+		_, err := shop.Operator(tx).Act(t.ID, a)
+		if conflict := (*outbox.Conflict)(nil); errors.As(err, &conflict) {
 			return nil
 		}
 		return err
 	}
 }
 
-func endAll(tx *Tx, id int64, outcome string) error {
+func endAll(tx *outbox.Tx, id int64, outcome string) error {
 	attempts, err := tx.Attempts(id)
 	for _, a := range attempts {
-		err = errors.Join(err, tx.EndAttempt(Ended{ID: a.ID, Outcome: outcome}))
+		err = errors.Join(err, tx.EndAttempt(outbox.Ended{ID: a.ID, Outcome: outcome}))
 	}
 	return err
 }
@@ -281,9 +317,9 @@ func endAll(tx *Tx, id int64, outcome string) error {
 // each line that went out, and the refund as soon as no line is open; before that there is neither.
 func TestCompensationHoldsAlways(t *testing.T) {
 	testrun.Slow(t, "many rows")
-	db := open(t, migratedPath(t), Options{Synchronous: "OFF", Readers: 1})
-	update(t, db, func(tx *Tx) error {
-		_, err := tx.MakeReal([]TargetAddress{{Name: LedgerInventory, URL: gate}}, "tester")
+	db := open(t, migratedPath(t), db.Options{Synchronous: "OFF", Readers: 1})
+	update(t, db, func(tx *outbox.Tx) error {
+		_, err := tx.MakeReal([]outbox.TargetAddress{{Name: outbox.LedgerInventory, URL: gate}}, "tester")
 		return err
 	})
 	type step struct {
@@ -301,11 +337,11 @@ func TestCompensationHoldsAlways(t *testing.T) {
 		}), 10, 60).Draw(r, "steps")
 		orders++
 		order := fmt.Sprintf("O%d", orders)
-		err := db.Update(t.Context(), func(tx *Tx) error {
+		err := db.Update(t.Context(), func(tx *outbox.Tx) error {
 			if err := recordShop(tx, order); err != nil {
 				return err
 			}
-			lines, err := tx.Tickets(TicketFilter{OrderID: order, Limit: 3})
+			lines, err := tx.Tickets(outbox.TicketFilter{OrderID: order, Limit: 3})
 			for i, s := range todo {
 				if err != nil {
 					return err
@@ -339,18 +375,18 @@ func TestCompensationHoldsAlways(t *testing.T) {
 }
 
 // wellTakenBack says what is wrong with an order.
-func wellTakenBack(tx *Tx, order string) error {
-	compensating, err := tx.Compensating(order)
+func wellTakenBack(tx *outbox.Tx, order string) error {
+	compensating, err := shop.In(tx).Compensating(order)
 	if err != nil {
 		return err
 	}
-	tickets, err := tx.Tickets(TicketFilter{OrderID: order, Limit: 100})
+	tickets, err := tx.Tickets(outbox.TicketFilter{OrderID: order, Limit: 100})
 	releases, done, refunds, open := map[string]bool{}, map[string]bool{}, 0, 0
 	for _, t := range tickets {
 		switch {
-		case t.EffectType == TicketInventoryRelease:
+		case t.EffectType == outbox.TicketInventoryRelease:
 			releases[t.Key] = true
-		case t.EffectType == TicketIssueRefund:
+		case t.EffectType == outbox.TicketIssueRefund:
 			refunds++
 		case t.Status == "done":
 			done[shop.ReleaseKey(t.Key)] = true

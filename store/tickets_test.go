@@ -5,10 +5,12 @@ import (
 	"slices"
 	"testing"
 
-	"comanda/store/internal/engine"
-	"comanda/store/internal/outbox"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+
+	"comanda/store/views"
 )
 
 const insertMixed = `INSERT INTO outbox (id, aggregate_id, effect_type, payload, idempotency_key, status, created_at, processed_at, claim_token, lease_holder, lease_ms, detail)
@@ -19,10 +21,10 @@ const insertMixed = `INSERT INTO outbox (id, aggregate_id, effect_type, payload,
 	CASE status WHEN 'processing' THEN 'h' END, CASE status WHEN 'processing' THEN 1 END, '' FROM s`
 
 // chosen are the tickets of a filter as one would choose them without any index.
-func chosen(all []Ticket, f TicketFilter) (ids []int64, c Counts) {
+func chosen(all []outbox.Ticket, f outbox.TicketFilter) (ids []int64, c views.Counts) {
 	of := map[string]*int64{"pending": &c.Pending, "processing": &c.Processing, "done": &c.Done, "dead": &c.Dead, "review": &c.Review, "discarded": &c.Discarded}
 	ids = []int64{}
-	for _, t := range slices.SortedFunc(slices.Values(all), func(a, b Ticket) int { return cmp.Compare(b.ID, a.ID) }) {
+	for _, t := range slices.SortedFunc(slices.Values(all), func(a, b outbox.Ticket) int { return cmp.Compare(b.ID, a.ID) }) {
 		if (f.EffectType != "" && t.EffectType != f.EffectType) || (f.OrderID != "" && t.AggregateID != f.OrderID) {
 			continue
 		}
@@ -38,30 +40,30 @@ func chosen(all []Ticket, f TicketFilter) (ids []int64, c Counts) {
 func TestTicketListsChooseByIndexes(t *testing.T) {
 	testrun.Slow(t, "many rows")
 	pgtest.FileOnly(t, "SQLite's plans")
-	db := openNew(t)
-	mustExec(t, raw(t, db.Path()), insertMixed)
-	all := view(t, db, func(tx *Tx) ([]Ticket, error) {
-		return engine.Collect(tx.sql(), `SELECT `+outbox.TicketColumns+` FROM outbox`, nil, outbox.ScanTicket)
+	database := openNew(t)
+	mustExec(t, raw(t, database.Path()), insertMixed)
+	all := view(t, database, func(tx *outbox.Tx) ([]outbox.Ticket, error) {
+		return db.Collect(outbox.SQL(tx), `SELECT `+outbox.TicketColumns+` FROM outbox`, nil, outbox.ScanTicket)
 	})
 	for status := range outbox.TicketLists {
 		for _, effect := range []string{"", "issue_refund", "rare", "none"} {
 			for _, order := range []string{"", "ORD-5", "ORD-none"} {
 				for _, before := range []int64{0, 300, 1} {
-					f := TicketFilter{Status: status, EffectType: effect, OrderID: order, Before: before, Limit: 7}
+					f := outbox.TicketFilter{Status: status, EffectType: effect, OrderID: order, Before: before, Limit: 7}
 					want, counts := chosen(all, f)
-					got := view(t, db, func(tx *Tx) ([]Ticket, error) { return tx.Tickets(f) })
+					got := view(t, database, func(tx *outbox.Tx) ([]outbox.Ticket, error) { return tx.Tickets(f) })
 					if ids := idsOf(got); !slices.Equal(ids, want) {
 						t.Errorf("%+v: got %v, want %v", f, ids, want)
 					}
-					if got := view(t, db, func(tx *Tx) (Counts, error) { return tx.TicketCounts(f) }); got != counts {
+					if got := view(t, database, func(tx *outbox.Tx) (views.Counts, error) { return views.In(tx).TicketCounts(f) }); got != counts {
 						t.Errorf("%+v: counts %+v, want %+v", f, got, counts)
 					}
 				}
 			}
 		}
 	}
-	_, counts := chosen(all, TicketFilter{})
-	if got := view(t, db, (*Tx).Counts); got != counts {
+	_, counts := chosen(all, outbox.TicketFilter{})
+	if got := view(t, database, func(tx *outbox.Tx) (views.Counts, error) { return views.In(tx).Counts() }); got != counts {
 		t.Errorf("counts %+v, want %+v", got, counts)
 	}
 }

@@ -7,19 +7,20 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/internal/engine"
-	"comanda/store/internal/outbox"
+	"comanda/store/db"
+
+	"comanda/store/outbox"
 )
 
 // Parts that share round trips each get their own answers and sequence numbers, also when they nest or fail.
 func TestPartsKeepTheirOwnResults(t *testing.T) {
-	db, _ := openOnServer(t)
+	database, _ := openOnServer(t)
 	texts := []string{"", "a", "7", "\"\\\n\x01", "ñ"}
-	echo := func(tx *Tx) error {
-		sql := outbox.SQL(tx.outboxTx)
-		got, err := Map(tx, texts, func(text string) (string, error) {
-			both, err := Map(tx, []string{text, text + "!"}, func(text string) (echoed string, err error) {
-				_, err = sql.Find(`SELECT value ->> 0`+engine.InRows, []any{engine.RowList([][]string{{text}})}, &echoed)
+	echo := func(tx *outbox.Tx) error {
+		sql := outbox.SQL(tx)
+		got, err := outbox.Map(tx, texts, func(text string) (string, error) {
+			both, err := outbox.Map(tx, []string{text, text + "!"}, func(text string) (echoed string, err error) {
+				_, err = sql.Find(`SELECT value ->> 0`+db.InRows, []any{db.RowList([][]string{{text}})}, &echoed)
 				return echoed, err
 			})
 			return strings.TrimPrefix(both[1], both[0]) + both[0], err
@@ -31,34 +32,34 @@ func TestPartsKeepTheirOwnResults(t *testing.T) {
 		}
 		return err
 	}
-	noError(t, db.View(t.Context(), func(tx *Tx) error { return errors.Join(echo(tx), echo(tx)) }))
-	noError(t, db.Update(t.Context(), func(tx *Tx) error {
-		seqs, err := Map(tx, texts, func(string) (int64, error) { return outbox.SQL(tx.outboxTx).Seq() })
+	noError(t, database.View(t.Context(), func(tx *outbox.Tx) error { return errors.Join(echo(tx), echo(tx)) }))
+	noError(t, database.Update(t.Context(), func(tx *outbox.Tx) error {
+		seqs, err := outbox.Map(tx, texts, func(string) (int64, error) { return outbox.SQL(tx).Seq() })
 		if len(slices.Compact(slices.Clone(seqs))) != len(texts) {
 			t.Errorf("the sequence numbers are %v", seqs)
 		}
 		return errors.Join(err, echo(tx))
 	}))
-	err := db.Update(t.Context(), func(tx *Tx) error {
-		_ = tx.Together(func() error { return tx.Log("test", "lost", "", "") }, func() error { return outbox.SQL(tx.outboxTx).ExecAll([]string{`SELECT 1 / 0`}) })
+	err := database.Update(t.Context(), func(tx *outbox.Tx) error {
+		_ = tx.Together(func() error { return tx.Log("test", "lost", "", "") }, func() error { return outbox.SQL(tx).ExecAll([]string{`SELECT 1 / 0`}) })
 		return nil
 	})
-	if lost := rowsOf(t, db, `SELECT id FROM operator_log WHERE action = 'lost'`); err == nil || lost != nil {
+	if lost := rowsOf(t, database, `SELECT id FROM operator_log WHERE action = 'lost'`); err == nil || lost != nil {
 		t.Errorf("after a part has failed: %v, and the rows %v", err, lost)
 	}
 }
 
 // A job that fails midway on a server does not claim that nothing was written.
 func TestTurnsTellHowFarTheyCame(t *testing.T) {
-	db, _ := openOnServer(t)
-	err := db.InTurns(t.Context(), 3, func(tx *Tx, i int) error {
+	database, _ := openOnServer(t)
+	err := database.InTurns(t.Context(), 3, func(tx *outbox.Tx, i int) error {
 		if i == 2 {
-			return ErrBusy
+			return db.ErrBusy
 		}
 		return tx.Log("test", "turn", "", fmt.Sprint(i))
 	})
-	done := rowsOf(t, db, `SELECT detail FROM operator_log WHERE action = 'turn'`)
-	if !errors.Is(err, ErrUnknownOutcome) || errors.Is(err, ErrBusy) || !strings.Contains(err.Error(), "2 of its 3") || len(done) != 2 {
+	done := rowsOf(t, database, `SELECT detail FROM operator_log WHERE action = 'turn'`)
+	if !errors.Is(err, db.ErrUnknownOutcome) || errors.Is(err, db.ErrBusy) || !strings.Contains(err.Error(), "2 of its 3") || len(done) != 2 {
 		t.Errorf("%v, with %q done", err, done)
 	}
 }

@@ -11,15 +11,19 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/doctor"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 // childArrive notes that it works on the file, claims the due tickets and says "here CLAIMED". At each line that it reads
 // it commits something and says "answered".
 func childArrive(args []string, in *bufio.Scanner, out io.Writer) error {
 	ctx := context.Background()
-	db, err := Open(ctx, args[0], Options{Readers: 1})
+	db, err := Open(ctx, args[0], db.Options{Readers: 1})
 	if err != nil {
 		return err
 	}
@@ -30,13 +34,13 @@ func childArrive(args []string, in *bufio.Scanner, out io.Writer) error {
 	if _, err := db.Arrive(ctx, h); err != nil {
 		return err
 	}
-	c, err := db.Claim(ctx, ClaimRequest{Limit: 10, Lease: time.Minute, Holder: h.ID})
+	c, err := db.Claim(ctx, outbox.ClaimRequest{Limit: 10, Lease: time.Minute, Holder: h.ID})
 	if err != nil {
 		return err
 	}
 	fmt.Fprintln(out, "here", len(c.Tickets))
 	for in.Scan() {
-		if err := db.Update(ctx, (*Tx).Touch); err != nil {
+		if err := db.Update(ctx, (*outbox.Tx).Touch); err != nil {
 			return err
 		}
 		fmt.Fprintln(out, "answered")
@@ -44,7 +48,7 @@ func childArrive(args []string, in *bufio.Scanner, out io.Writer) error {
 	return nil
 }
 
-func arrive(t *testing.T, db *DB) (*Holder, UncleanStop) {
+func arrive(t *testing.T, db *DB) (*outbox.Holder, outbox.UncleanStop) {
 	t.Helper()
 	h, err := db.NewHolder(t.Context(), 1)
 	if err != nil {
@@ -58,9 +62,9 @@ func arrive(t *testing.T, db *DB) (*Holder, UncleanStop) {
 	return h, stop
 }
 
-func verify(t *testing.T, db *DB) Verified {
+func verify(t *testing.T, db *DB) backup.Verified {
 	t.Helper()
-	v, err := db.Verify(t.Context())
+	v, err := db.Backups.Verify(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -79,7 +83,7 @@ func TestCleanStopLeavesNothingToFindOut(t *testing.T) {
 		}
 	}
 	wantNumber(t, db, 0, `SELECT count(*) FROM processes`)
-	if c := checkNamed(t, db, "unclean stops"); c.Level != LevelOK {
+	if c := checkNamed(t, db, "unclean stops"); c.Level != doctor.LevelOK {
 		t.Errorf("%+v", c)
 	}
 }
@@ -88,8 +92,8 @@ func TestCleanStopLeavesNothingToFindOut(t *testing.T) {
 // had answered. A living one is not taken for dead.
 func TestKilledProcessIsFoundOnce(t *testing.T) {
 	path := migratedPath(t)
-	db := open(t, path, Options{})
-	put(t, db, TicketIssueRefund, 2)
+	db := open(t, path, db.Options{})
+	put(t, db, outbox.TicketIssueRefund, 2)
 	c := spawn(t, "arrive", path)
 	if here := c.Hear(); here[1] != "2" {
 		t.Fatalf("the child claimed %s tickets", here[1])
@@ -100,14 +104,14 @@ func TestKilledProcessIsFoundOnce(t *testing.T) {
 	c.Say("commit")
 	c.Hear()
 	c.Kill()
-	if got := checkNamed(t, db, "processes that ended without a word"); got.Level != LevelWarning || got.Answer != "1" {
+	if got := checkNamed(t, db, "processes that ended without a word"); got.Level != doctor.LevelWarning || got.Answer != "1" {
 		t.Errorf("doctor: %+v", got)
 	}
 	h, stop := arrive(t, db)
 	if stop.ID == 0 || len(stop.InFlight) != 2 || stop.Missing != 0 {
 		t.Fatalf("found %+v, want 2 in flight and nothing missing", stop)
 	}
-	if v := verify(t, db); v != (Verified{}) {
+	if v := verify(t, db); v != (backup.Verified{}) {
 		t.Errorf("a kill lost something: %+v", v)
 	}
 	if _, again := arrive(t, db); again.ID != 0 {
@@ -120,11 +124,13 @@ func TestKilledProcessIsFoundOnce(t *testing.T) {
 	if stop.ID == 0 || len(stop.InFlight) != 2 || stop.Missing != 0 {
 		t.Errorf("what was not found out is not left to the next start: %+v", stop)
 	}
-	if c := checkNamed(t, db, "unclean stops"); c.Level != LevelWarning {
+	if c := checkNamed(t, db, "unclean stops"); c.Level != doctor.LevelWarning {
 		t.Errorf("doctor: %+v", c)
 	}
-	update(t, db, func(tx *Tx) error { return tx.StopChecked(stop.ID, "restarted", Verified{}) })
-	if c := checkNamed(t, db, "unclean stops"); c.Level != LevelOK || c.Answer != "restarted" {
+	update(t, db, func(tx *outbox.Tx) error {
+		return backup.In(tx).StopChecked(stop.ID, "restarted", backup.Verified{})
+	})
+	if c := checkNamed(t, db, "unclean stops"); c.Level != doctor.LevelOK || c.Answer != "restarted" {
 		t.Errorf("doctor: %+v", c)
 	}
 }
@@ -134,7 +140,7 @@ func TestKilledProcessIsFoundOnce(t *testing.T) {
 func TestForgottenCommitsAreSeen(t *testing.T) {
 	pgtest.FileOnly(t, "the -wal")
 	path := migratedPath(t)
-	if err := open(t, path, Options{}).Close(); err != nil {
+	if err := open(t, path, db.Options{}).Close(); err != nil {
 		t.Fatal(err)
 	}
 	c := spawn(t, "arrive", path)
@@ -160,24 +166,26 @@ func TestForgottenCommitsAreSeen(t *testing.T) {
 		}
 	}
 	_ = os.Remove(path + "-shm")
-	db := open(t, path, Options{})
+	db := open(t, path, db.Options{})
 	h, err := db.NewHolder(t.Context(), 1)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer h.Close()
 	for range 3 { // a start records its settings before it arrives
-		update(t, db, func(tx *Tx) error { return tx.Log("start", "changed", "", "") })
+		update(t, db, func(tx *outbox.Tx) error { return tx.Log("start", "changed", "", "") })
 	}
 	stop, err := db.Arrive(t.Context(), h)
 	if err != nil || stop.Missing != 3 || db.Damage() == nil {
 		t.Errorf("three commits were forgotten: %+v, %v; damage: %v", stop, err, db.Damage())
 	}
-	update(t, db, func(tx *Tx) error { return tx.StopChecked(stop.ID, "lost 3", Verified{}) })
+	update(t, db, func(tx *outbox.Tx) error {
+		return backup.In(tx).StopChecked(stop.ID, "lost 3", backup.Verified{})
+	})
 	for range 5 { // what is written since hides nothing
-		update(t, db, func(tx *Tx) error { return tx.Log("test", "later", "", "") })
+		update(t, db, func(tx *outbox.Tx) error { return tx.Log("test", "later", "", "") })
 	}
-	if c := checkNamed(t, db, "unclean stops"); c.Level != LevelWarning || c.Answer != "lost 3" {
+	if c := checkNamed(t, db, "unclean stops"); c.Level != doctor.LevelWarning || c.Answer != "lost 3" {
 		t.Errorf("doctor: %+v", c)
 	}
 }
@@ -194,7 +202,7 @@ func TestLossIsHeardWithoutTheRow(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			path := migratedPath(t)
-			if err := open(t, path, Options{}).Close(); err != nil {
+			if err := open(t, path, db.Options{}).Close(); err != nil {
 				t.Fatal(err)
 			}
 			c := spawn(t, "arrive", path)
@@ -208,7 +216,7 @@ func TestLossIsHeardWithoutTheRow(t *testing.T) {
 				t.Fatal(err)
 			}
 			_ = os.Remove(path + "-shm")
-			db := open(t, path, Options{})
+			db := open(t, path, db.Options{})
 			wantNumber(t, db, 0, `SELECT count(*) FROM processes`)
 			h, err := db.NewHolder(t.Context(), 1)
 			if err != nil {
@@ -222,21 +230,23 @@ func TestLossIsHeardWithoutTheRow(t *testing.T) {
 			if err := h.Close(); err != nil {
 				t.Fatal(err)
 			}
-			if c := checkNamed(t, db, "processes that ended without a word"); c.Level != LevelWarning || c.Answer != "1" || !strings.Contains(c.Detail, "at least 3 places") {
+			if c := checkNamed(t, db, "processes that ended without a word"); c.Level != doctor.LevelWarning || c.Answer != "1" || !strings.Contains(c.Detail, "at least 3 places") {
 				t.Errorf("doctor: %+v", c)
 			}
 			h, stop := arrive(t, db)
 			if stop.ID == 0 || stop.Missing != 3 {
 				t.Fatalf("found %+v, want 3 missing", stop)
 			}
-			update(t, db, func(tx *Tx) error { return tx.StopChecked(stop.ID, "lost 3", Verified{}) })
+			update(t, db, func(tx *outbox.Tx) error {
+				return backup.In(tx).StopChecked(stop.ID, "lost 3", backup.Verified{})
+			})
 			if err := errors.Join(db.Depart(t.Context(), h), h.Close()); err != nil {
 				t.Fatal(err)
 			}
 			if _, again := arrive(t, db); again.ID != 0 {
 				t.Errorf("told again: %+v", again)
 			}
-			if c := checkNamed(t, db, "unclean stops"); c.Level != LevelWarning || c.Answer != "lost 3" {
+			if c := checkNamed(t, db, "unclean stops"); c.Level != doctor.LevelWarning || c.Answer != "lost 3" {
 				t.Errorf("doctor: %+v", c)
 			}
 		})
@@ -247,15 +257,15 @@ func TestLossIsHeardWithoutTheRow(t *testing.T) {
 func TestVerifyCountsWhatIsMissing(t *testing.T) {
 	for name, c := range map[string]struct {
 		text string
-		want Verified
+		want backup.Verified
 	}{
-		"nothing":                       {`SELECT 1`, Verified{}},
-		"an event without a decision":   {`INSERT INTO events (event_id, order_id, body, received_at) VALUES ('E', 'O', ` + blob("") + `, 1)`, Verified{Lost: 1}},
-		"a decision without an event":   {`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('O', 'issue_refund', '{}', 'k'); INSERT INTO orders (order_id, event_id, customer_id, amount, currency, category, priority, credit_ok, decision, decided_at) VALUES ('O', 'E', 'C', '1.00', 'MXN', '', '', 0, 'refund', 1)`, Verified{Lost: 1}},
-		"a decision without a ticket":   {`INSERT INTO events (event_id, order_id, body, received_at) VALUES ('E', 'O', ` + blob("") + `, 1); INSERT INTO orders (order_id, event_id, customer_id, amount, currency, category, priority, credit_ok, decision, decided_at) VALUES ('O', 'E', 'C', '1.00', 'MXN', '', '', 0, 'refund', 1)`, Verified{Lost: 1}},
-		"done and not in the ledger":    {`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status, processed_at) VALUES ('O', 'issue_refund', '{}', 'k', 'done', 1)`, Verified{Contradicts: 1}},
-		"in the ledger and did not act": {`INSERT INTO ledger (effect_key, order_id, effect_type, status, how) VALUES ('a', 'O', 'refund', 'done', 'local'), ('b', 'O', 'refund', 'done', 'by hand')`, Verified{Contradicts: 1}},
-		"an effect twice":               {`INSERT INTO external_effects_log (effect_key, effect_type, order_id) VALUES ('k', 'refund', 'O'), ('k', 'refund', 'O')`, Verified{Contradicts: 1}},
+		"nothing":                       {`SELECT 1`, backup.Verified{}},
+		"an event without a decision":   {`INSERT INTO events (event_id, order_id, body, received_at) VALUES ('E', 'O', ` + blob("") + `, 1)`, backup.Verified{Lost: 1}},
+		"a decision without an event":   {`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('O', 'issue_refund', '{}', 'k'); INSERT INTO orders (order_id, event_id, customer_id, amount, currency, category, priority, credit_ok, decision, decided_at) VALUES ('O', 'E', 'C', '1.00', 'MXN', '', '', 0, 'refund', 1)`, backup.Verified{Lost: 1}},
+		"a decision without a ticket":   {`INSERT INTO events (event_id, order_id, body, received_at) VALUES ('E', 'O', ` + blob("") + `, 1); INSERT INTO orders (order_id, event_id, customer_id, amount, currency, category, priority, credit_ok, decision, decided_at) VALUES ('O', 'E', 'C', '1.00', 'MXN', '', '', 0, 'refund', 1)`, backup.Verified{Lost: 1}},
+		"done and not in the ledger":    {`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status, processed_at) VALUES ('O', 'issue_refund', '{}', 'k', 'done', 1)`, backup.Verified{Contradicts: 1}},
+		"in the ledger and did not act": {`INSERT INTO ledger (effect_key, order_id, effect_type, status, how) VALUES ('a', 'O', 'refund', 'done', 'local'), ('b', 'O', 'refund', 'done', 'by hand')`, backup.Verified{Contradicts: 1}},
+		"an effect twice":               {`INSERT INTO external_effects_log (effect_key, effect_type, order_id) VALUES ('k', 'refund', 'O'), ('k', 'refund', 'O')`, backup.Verified{Contradicts: 1}},
 	} {
 		db := openNew(t)
 		mustExec(t, raw(t, db.Path()), c.text)
@@ -278,7 +288,9 @@ func TestVerifyCountsEachTicket(t *testing.T) {
 	ticket := func(order, kind, key string) string {
 		return fmt.Sprintf(`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('%s', '%s', '{}', '%s');`, order, kind, key)
 	}
-	line := func(sku string) string { return ticket("O:7", TicketInventorySync, Key(LedgerInventory, "O:7", sku)) }
+	line := func(sku string) string {
+		return ticket("O:7", outbox.TicketInventorySync, outbox.Key(outbox.LedgerInventory, "O:7", sku))
+	}
 	for name, c := range map[string]struct {
 		text string
 		lost int64
@@ -287,16 +299,16 @@ func TestVerifyCountsEachTicket(t *testing.T) {
 		"one line gone":              {inventory(lines) + line("A:1"), 1},
 		"both gone":                  {inventory(lines), 1},
 		"one gone, another beside":   {inventory(lines) + line("A:1") + ticket("O:7", "by_hand", "k"), 1},
-		"one in the ledger":          {inventory(lines) + line("A:1") + `INSERT INTO ledger (effect_key, order_id, effect_type, status) VALUES ('` + Key(LedgerInventory, "O:7", "B%") + `', 'O:7', 'inventory', 'done');`, 0},
-		"one there under another id": {inventory(lines) + line("A:1") + ticket("by hand", TicketInventorySync, Key(LedgerInventory, "O:7", "B%")), 0},
-		"keys of another kind":       {inventory(lines) + ticket("O:7", TicketInventorySync, "a") + ticket("O:7", TicketInventorySync, "b"), 0},
-		"compensated":                {inventory(lines) + line("A:1") + line("B%") + `UPDATE outbox SET status = 'discarded', processed_at = 1;` + ticket("O:7", TicketIssueRefund, "r"), 0},
-		"no lines":                   {inventory(`[]`) + ticket("O:7", TicketInventorySync, "a"), 0},
+		"one in the ledger":          {inventory(lines) + line("A:1") + `INSERT INTO ledger (effect_key, order_id, effect_type, status) VALUES ('` + outbox.Key(outbox.LedgerInventory, "O:7", "B%") + `', 'O:7', 'inventory', 'done');`, 0},
+		"one there under another id": {inventory(lines) + line("A:1") + ticket("by hand", outbox.TicketInventorySync, outbox.Key(outbox.LedgerInventory, "O:7", "B%")), 0},
+		"keys of another kind":       {inventory(lines) + ticket("O:7", outbox.TicketInventorySync, "a") + ticket("O:7", outbox.TicketInventorySync, "b"), 0},
+		"compensated":                {inventory(lines) + line("A:1") + line("B%") + `UPDATE outbox SET status = 'discarded', processed_at = 1;` + ticket("O:7", outbox.TicketIssueRefund, "r"), 0},
+		"no lines":                   {inventory(`[]`) + ticket("O:7", outbox.TicketInventorySync, "a"), 0},
 		"lines nobody can read":      {inventory(`[{"sku"`) + line("A:1"), 0},
 		"lines of another kind":      {inventory(`["A", 5, {"sku":null}, {}]`) + line("A"), 0},
-		"a refund":                   {refund + ticket("O:7", TicketIssueRefund, "r"), 0},
+		"a refund":                   {refund + ticket("O:7", outbox.TicketIssueRefund, "r"), 0},
 		"a refund gone":              {refund + ticket("O:7", "by_hand", "k"), 1},
-		"a refund under another id":  {refund + ticket("O:7", "by_hand", "k") + ticket("by hand", TicketIssueRefund, "refund:O%3A7"), 0},
+		"a refund under another id":  {refund + ticket("O:7", "by_hand", "k") + ticket("by hand", outbox.TicketIssueRefund, "refund:O%3A7"), 0},
 	} {
 		t.Run(name, func(t *testing.T) {
 			db := openNew(t)
@@ -304,7 +316,7 @@ func TestVerifyCountsEachTicket(t *testing.T) {
 			if v := verify(t, db); v.Lost != c.lost || v.Damage != "" {
 				t.Errorf("%s: %+v, want %d lost", name, v, c.lost)
 			}
-			if got := checkNamed(t, db, "invariant: a decision has its event and its tickets"); (got.Level == LevelWrong) != (c.lost > 0) {
+			if got := checkNamed(t, db, "invariant: a decision has its event and its tickets"); (got.Level == doctor.LevelWrong) != (c.lost > 0) {
 				t.Errorf("%s: doctor: %+v", name, got)
 			}
 		})
@@ -318,11 +330,11 @@ func TestLossIsLookedForAgain(t *testing.T) {
 	mustExec(t, raw(t, db.Path()), `INSERT INTO events (event_id, order_id, body, received_at) VALUES ('E', 'O', `+blob("")+`, 1)`)
 	h, stop := arrive(t, db)
 	v := verify(t, db)
-	update(t, db, func(tx *Tx) error { return tx.StopChecked(stop.ID, "lost 1", v) })
-	if c := checkNamed(t, db, "unclean stops"); c.Level != LevelWarning {
+	update(t, db, func(tx *outbox.Tx) error { return backup.In(tx).StopChecked(stop.ID, "lost 1", v) })
+	if c := checkNamed(t, db, "unclean stops"); c.Level != doctor.LevelWarning {
 		t.Errorf("doctor: %+v", c)
 	}
-	if c := checkNamed(t, db, "invariant: an event has its decision"); c.Level != LevelWrong {
+	if c := checkNamed(t, db, "invariant: an event has its decision"); c.Level != doctor.LevelWrong {
 		t.Errorf("doctor: %+v", c)
 	}
 	if err := errors.Join(db.Depart(t.Context(), h), h.Close()); err != nil {
@@ -337,10 +349,10 @@ func TestLossIsLookedForAgain(t *testing.T) {
 func TestDamageIsFound(t *testing.T) {
 	pgtest.FileOnly(t, "its pages")
 	path := migratedPath(t)
-	db := open(t, path, Options{})
-	put(t, db, TicketIssueRefund, 500)
-	root := number(t, db, `SELECT rootpage FROM sqlite_schema WHERE name = 'outbox'`)
-	if err := db.Close(); err != nil {
+	database := open(t, path, db.Options{})
+	put(t, database, outbox.TicketIssueRefund, 500)
+	root := number(t, database, `SELECT rootpage FROM sqlite_schema WHERE name = 'outbox'`)
+	if err := database.Close(); err != nil {
 		t.Fatal(err)
 	}
 	f, err := os.OpenFile(path, os.O_RDWR, 0)
@@ -353,18 +365,18 @@ func TestDamageIsFound(t *testing.T) {
 	if err := f.Close(); err != nil {
 		t.Fatal(err)
 	}
-	db = open(t, path, Options{})
-	v := verify(t, db)
+	database = open(t, path, db.Options{})
+	v := verify(t, database)
 	if v.Damage == "" {
 		t.Fatal("the damage was not found")
 	}
 	mustExec(t, raw(t, path), `INSERT INTO processes (holder, pid, started_at) VALUES ('gone', 1, 1)`)
-	h, stop := arrive(t, db)
-	update(t, db, func(tx *Tx) error { return tx.StopChecked(stop.ID, "damaged", v) })
-	if err := errors.Join(db.Depart(t.Context(), h), h.Close()); err != nil {
+	h, stop := arrive(t, database)
+	update(t, database, func(tx *outbox.Tx) error { return backup.In(tx).StopChecked(stop.ID, "damaged", v) })
+	if err := errors.Join(database.Depart(t.Context(), h), h.Close()); err != nil {
 		t.Fatal(err)
 	}
-	if _, stop = arrive(t, db); stop.ID == 0 {
+	if _, stop = arrive(t, database); stop.ID == 0 {
 		t.Error("a damaged file is not looked at again after a clean stop")
 	}
 }
@@ -373,20 +385,20 @@ func TestDamageIsFound(t *testing.T) {
 func TestVerifyKeepsNobody(t *testing.T) {
 	testrun.Slow(t, "large files")
 	db := openNew(t)
-	put(t, db, TicketIssueRefund, 20_000)
+	put(t, db, outbox.TicketIssueRefund, 20_000)
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() {
 		var err error
 		for err == nil {
-			_, err = db.Verify(ctx)
+			_, err = db.Backups.Verify(ctx)
 		}
 		ended <- err
 	}()
 	var longest time.Duration
 	for range 50 {
 		began := time.Now()
-		update(t, db, (*Tx).Touch)
+		update(t, db, (*outbox.Tx).Touch)
 		longest = max(longest, time.Since(began))
 	}
 	cancel()
@@ -404,15 +416,15 @@ func TestVerifyKeepsNobody(t *testing.T) {
 // The look through the file steps from row to row: ids that lie far apart, or below 0, which another client has given
 // out, neither keep it busy for ever nor hide anything.
 func TestVerifyFindsWhateverTheId(t *testing.T) {
-	db := open(t, migratedPath(t), Options{})
-	put(t, db, TicketIssueRefund, 2)
+	db := open(t, migratedPath(t), db.Options{})
+	put(t, db, outbox.TicketIssueRefund, 2)
 	other := raw(t, db.Path())
 	for _, id := range []int64{-7, 1_700_000_000_000, 1<<63 - 10} {
 		mustExec(t, other, `INSERT INTO outbox (id, aggregate_id, effect_type, payload, idempotency_key, status, processed_at) VALUES ($1, 'O', 'other', '{}', $2, 'done', 1)`, id, fmt.Sprint("key", id))
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 	defer cancel()
-	v, err := db.Verify(ctx)
+	v, err := db.Backups.Verify(ctx)
 	if err != nil || v.Contradicts != 3 {
 		t.Errorf("%+v, %v; want 3 that the ledger does not know", v, err)
 	}

@@ -11,18 +11,14 @@ import (
 	"time"
 
 	"comanda/schema"
-	"comanda/store/internal/backup"
-	"comanda/store/internal/engine"
-	"comanda/store/internal/outbox"
-	"comanda/store/internal/upgrade"
-	"comanda/store/internal/views"
-)
+	"comanda/store/backup"
 
-// The types of package upgrade. They are documented there.
-type (
-	ChangedSums  = upgrade.ChangedSums
-	OrderSums    = upgrade.OrderSums
-	UnbookedDebt = upgrade.UnbookedDebt
+	"comanda/store/db"
+
+	"comanda/store/outbox"
+	"comanda/store/upgrade"
+
+	"comanda/store/views"
 )
 
 // Upgrade is what opening a file with this program does to it.
@@ -34,19 +30,19 @@ type Upgrade struct {
 	Findings []string `json:"findings"` // of TryUpgrade: broken invariants, which stop no upgrade
 
 	// Of TryUpgrade, for a database from before the book of money, or before its present reading or reports.
-	Changed  []ChangedSums  `json:"changed_sums"`
-	Unbooked []UnbookedDebt `json:"unbooked_debts"`
+	Changed  []upgrade.ChangedSums  `json:"changed_sums"`
+	Unbooked []upgrade.UnbookedDebt `json:"unbooked_debts"`
 }
 
 func newUpgrade(from, to int) Upgrade {
-	return Upgrade{From: from, To: to, Steps: []string{}, Findings: []string{}, Changed: []ChangedSums{}, Unbooked: []UnbookedDebt{}}
+	return Upgrade{From: from, To: to, Steps: []string{}, Findings: []string{}, Changed: []upgrade.ChangedSums{}, Unbooked: []upgrade.UnbookedDebt{}}
 }
 
 // Migrated returns the version of the schema that Open has found, and the one that it has left. from is 0 if the database
 // was empty.
 func Migrated(db *DB) (from, to int) {
-	from = outbox.FoundSchemaVersion(db.outboxDB)
-	return from, max(from, outbox.SchemaVersion(db.outboxDB)) // a server may have a newer schema that admits this program
+	from = outbox.FoundSchemaVersion(db.DB)
+	return from, max(from, outbox.SchemaVersion(db.DB)) // a server may have a newer schema that admits this program
 }
 
 // unfinishedWork names the interrupted parts of an upgrade that follow its schema steps.
@@ -62,18 +58,18 @@ func unfinishedWork(ctx context.Context, queryRow func(context.Context, string, 
 }
 
 // PlanUpgrade reads a file, which may be in use, and changes nothing. It returns ErrRefused as Open does.
-func PlanUpgrade(ctx context.Context, path string, opt Options) (u Upgrade, err error) {
-	if IsURL(path) {
+func PlanUpgrade(ctx context.Context, path string, opt db.Options) (u Upgrade, err error) {
+	if db.IsURL(path) {
 		return planOnServer(ctx, path, opt, false)
 	}
-	if path, err = engine.Resolve(path, true); err != nil {
+	if path, err = db.Resolve(path, true); err != nil {
 		return u, err
 	}
 	steps, err := opt.WithDefaults().Steps()
 	if err != nil {
 		return u, err
 	}
-	todo, err := engine.Remaining(ctx, path, steps)
+	todo, err := db.Remaining(ctx, path, steps)
 	u = newUpgrade(len(steps)-len(todo), len(steps))
 	for _, step := range todo {
 		u.Steps, u.Backup = append(u.Steps, step.Name), backup.BeforeUpgradeName(path, u.To)
@@ -81,7 +77,7 @@ func PlanUpgrade(ctx context.Context, path string, opt Options) (u Upgrade, err 
 	if err != nil || len(todo) > 0 {
 		return u, err
 	}
-	return u, engine.Inspect(ctx, path, func(c *sql.Conn) error {
+	return u, db.Inspect(ctx, path, func(c *sql.Conn) error {
 		u.Steps = append(u.Steps, unfinishedWork(ctx, c.QueryRowContext)...)
 		return nil
 	})
@@ -90,7 +86,7 @@ func PlanUpgrade(ctx context.Context, path string, opt Options) (u Upgrade, err 
 const sqlLastStep = `SELECT max(version) FROM schema_steps`
 
 // planOnServer compares the sums in the database itself, if it is asked to.
-func planOnServer(ctx context.Context, url string, opt Options, compare bool) (Upgrade, error) {
+func planOnServer(ctx context.Context, url string, opt db.Options, compare bool) (Upgrade, error) {
 	if opt.Steps == nil {
 		opt.Steps = schema.PostgresSteps
 	}
@@ -100,7 +96,7 @@ func planOnServer(ctx context.Context, url string, opt Options, compare bool) (U
 	}
 	u := newUpgrade(0, steps[len(steps)-1].Version)
 	var unfinished []string
-	unread := engine.ReadServerAsItIs(url, func(c *sql.DB) error {
+	unread := db.ReadServerAsItIs(url, func(c *sql.DB) error {
 		unfinished = unfinishedWork(ctx, c.QueryRowContext)
 		return c.QueryRowContext(ctx, sqlLastStep).Scan(&u.From)
 	})
@@ -135,8 +131,8 @@ func (u Upgrade) bringsReading() bool {
 
 // TryUpgrade is PlanUpgrade with a rehearsal: it upgrades and checks a private copy, which needs the backup's room. On a
 // server it tries no step, and only compares the sums.
-func TryUpgrade(ctx context.Context, path string, opt Options) (Upgrade, error) {
-	if IsURL(path) {
+func TryUpgrade(ctx context.Context, path string, opt db.Options) (Upgrade, error) {
+	if db.IsURL(path) {
 		return planOnServer(ctx, path, opt, true)
 	}
 	u, err := PlanUpgrade(ctx, path, opt)
@@ -144,8 +140,8 @@ func TryUpgrade(ctx context.Context, path string, opt Options) (Upgrade, error) 
 		return u, err
 	}
 	opt = opt.WithDefaults()
-	opt.BeforeUpgrade = NoBackup
-	if path, err = engine.Resolve(path, true); err != nil {
+	opt.BeforeUpgrade = backup.NoBackup
+	if path, err = db.Resolve(path, true); err != nil {
 		return u, err
 	}
 	s, err := backup.ScratchFor(path, filepath.Dir(path), opt)
@@ -153,7 +149,7 @@ func TryUpgrade(ctx context.Context, path string, opt Options) (Upgrade, error) 
 		return u, fmt.Errorf("%w. %s", err, backup.UpgradeWithoutRoom)
 	}
 	defer s.Remove()
-	if err := engine.Copy(ctx, path, s.File, opt.Report); err != nil {
+	if err := db.Copy(ctx, path, s.File, opt.Report); err != nil {
 		return u, err
 	}
 	var db *DB
@@ -171,7 +167,7 @@ func TryUpgrade(ctx context.Context, path string, opt Options) (Upgrade, error) 
 }
 
 // compareInCopy brings a private copy up to the schema of the release whose sums it has, and compares the sums there.
-func (u *Upgrade) compareInCopy(ctx context.Context, path string, opt Options) error {
+func (u *Upgrade) compareInCopy(ctx context.Context, path string, opt db.Options) error {
 	steps, err := opt.Steps()
 	if err != nil {
 		return err
@@ -185,22 +181,22 @@ func (u *Upgrade) compareInCopy(ctx context.Context, path string, opt Options) e
 		return nil
 	}
 	opt.ReadFor, opt.Steps = time.Minute, func() ([]schema.Step, error) { return steps, nil }
-	db, err := Open(ctx, path, opt)
-	if u.From == upgrade.BookSchema-1 && errors.Is(err, ErrRefused) { // the step was begun, and has taken the older tables
+	database, err := Open(ctx, path, opt)
+	if u.From == upgrade.BookSchema-1 && errors.Is(err, db.ErrRefused) { // the step was begun, and has taken the older tables
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	return errors.Join(u.compareSums(ctx, db), db.Close())
+	return errors.Join(u.compareSums(ctx, database), database.Close())
 }
 
 // compareSums fills in Changed and Unbooked.
 func (u *Upgrade) compareSums(ctx context.Context, db *DB) error {
 	if u.bringsReading() {
-		return upgrade.CompareReadings(ctx, db.shopDB, func(changed []ChangedSums) { u.Changed = append(u.Changed, changed...) })
+		return upgrade.CompareReadings(ctx, db.Shop, func(changed []upgrade.ChangedSums) { u.Changed = append(u.Changed, changed...) })
 	}
-	return upgrade.CompareSums(ctx, db.shopDB, func(changed []ChangedSums, unbooked []UnbookedDebt) {
+	return upgrade.CompareSums(ctx, db.Shop, func(changed []upgrade.ChangedSums, unbooked []upgrade.UnbookedDebt) {
 		u.Changed, u.Unbooked = append(u.Changed, changed...), append(u.Unbooked, unbooked...)
 	})
 }
@@ -210,13 +206,13 @@ func (u *Upgrade) compareReports(ctx context.Context, db *DB) error {
 	if u.From != upgrade.OldProfitSchema || u.To == u.From {
 		return nil
 	}
-	corrected, err := views.CorrectedReports(ctx, db.viewsDB)
+	corrected, err := views.CorrectedReports(ctx, db.Views)
 	if err != nil {
 		return fmt.Errorf("compare the profit of past orders: %w", err)
 	}
 	for _, c := range corrected {
-		unchanged := OrderSums{Total: c.GivenBack.Total, Left: c.GivenBack.Left, InDoubt: c.GivenBack.InDoubt}
-		u.Changed = append(u.Changed, ChangedSums{
+		unchanged := upgrade.OrderSums{Total: c.GivenBack.Total, Left: c.GivenBack.Left, InDoubt: c.GivenBack.InDoubt}
+		u.Changed = append(u.Changed, upgrade.ChangedSums{
 			OrderID: c.OrderID, Currency: c.Currency, Before: unchanged, After: unchanged,
 			Sales:  upgrade.Correction{Before: c.Before.Sales, After: c.After.Sales},
 			Profit: upgrade.Correction{Before: c.Before.Profit, After: c.After.Profit},

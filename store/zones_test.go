@@ -7,10 +7,13 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store/internal/engine"
-	"comanda/store/internal/outbox/outboxtest"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/outbox/outboxtest"
+	"comanda/store/views"
 )
 
 // Where the machine stands changes nothing.
@@ -30,36 +33,36 @@ func TestTimesInTheFile(t *testing.T) {
 	if zone := os.Getenv("STORE_TEST_ZONE"); zone != "" && time.Local.String() != zone {
 		t.Fatalf("not in %s but in %s", zone, time.Local)
 	}
-	db := open(t, emptyPath(t), Options{})
+	database := open(t, emptyPath(t), db.Options{})
 	before := time.Now().UnixMilli()
-	markRefund(t, db)
-	ids := put(t, db, TicketInventorySync, 5)
-	waitAll(t, db, 0)
-	c := claim(t, db, ClaimRequest{Limit: 3})
+	markRefund(t, database)
+	ids := put(t, database, outbox.TicketInventorySync, 5)
+	waitAll(t, database, 0)
+	c := claim(t, database, outbox.ClaimRequest{Limit: 3})
 	wantIDs(t, "the first", c.Tickets, ids[:3]...)
-	settleAll(t, db, c, c.Tickets...)
-	update(t, db, func(tx *Tx) error {
-		if _, _, err := tx.RaiseAlert(Condition{Cause: "review", Detail: "1"}); err != nil {
+	settleAll(t, database, c, c.Tickets...)
+	update(t, database, func(tx *outbox.Tx) error {
+		if _, _, err := views.In(tx).RaiseAlert(views.Condition{Cause: "review", Detail: "1"}); err != nil {
 			return err
 		}
-		return tx.PauseTarget(LedgerRefund, "me", "stocktaking")
+		return tx.PauseTarget(outbox.LedgerRefund, "me", "stocktaking")
 	})
-	mustExec(t, raw(t, db.Path()), `INSERT INTO ledger (effect_key, order_id, effect_type, status) VALUES ('refund:by-hand', 'O', 'refund', 'done')`)
+	mustExec(t, raw(t, database.Path()), `INSERT INTO ledger (effect_key, order_id, effect_type, status) VALUES ('refund:by-hand', 'O', 'refund', 'done')`)
 	after := time.Now().UnixMilli()
 	filled := 0
-	for _, column := range view(t, db, func(tx *Tx) ([]string, error) {
-		return engine.Collect(tx.sql(), sqlTimeColumns, nil, func(scan func(...any) error, s *string) error { return scan(s) })
+	for _, column := range view(t, database, func(tx *outbox.Tx) ([]string, error) {
+		return db.Collect(outbox.SQL(tx), sqlTimeColumns, nil, func(scan func(...any) error, s *string) error { return scan(s) })
 	}) {
 		table, name, _ := strings.Cut(column, ".")
 		if name == "due_at" || name == "probe_at" || name == "told_at" || name == "backup_at" { // 0 stands for none
 			continue
 		}
-		filled += int(number(t, db, fmt.Sprintf(`SELECT count(%s) > 0 FROM %s`, name, table)))
-		wantNumber(t, db, 0, fmt.Sprintf(`SELECT count(*) FROM %[2]s WHERE %[1]s IS NOT NULL AND (CAST(%[1]s AS TEXT) LIKE '%%.%%' OR %[1]s NOT BETWEEN $1 AND $2)`, name, table),
+		filled += int(number(t, database, fmt.Sprintf(`SELECT count(%s) > 0 FROM %s`, name, table)))
+		wantNumber(t, database, 0, fmt.Sprintf(`SELECT count(*) FROM %[2]s WHERE %[1]s IS NOT NULL AND (CAST(%[1]s AS TEXT) LIKE '%%.%%' OR %[1]s NOT BETWEEN $1 AND $2)`, name, table),
 			before-5_000, after+5_000)
 	}
 	if filled < 10 {
 		t.Errorf("only %d time columns had a value", filled)
 	}
-	wantIDs(t, "the others", claim(t, db, ClaimRequest{Limit: 3}).Tickets, ids[3:]...)
+	wantIDs(t, "the others", claim(t, database, outbox.ClaimRequest{Limit: 3}).Tickets, ids[3:]...)
 }

@@ -16,8 +16,8 @@ import (
 	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/prove"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/views"
 )
 
 // benchServer is a server on a new file, with a sender of orders and another client of the file.
@@ -74,7 +74,7 @@ func awaitDone(b *testing.B, client *harness.Outside, tickets int) {
 
 // awaitIndex waits until every whole set of orders is indexed.
 func (s *benchServer) awaitIndex() {
-	awaitRow(s.b, s.sql, 20*time.Millisecond, `SELECT 1 WHERE (SELECT coalesce(max(last_order), 0) FROM index_cursor) > $1`, s.sent-store.IndexSet)
+	awaitRow(s.b, s.sql, 20*time.Millisecond, `SELECT 1 WHERE (SELECT coalesce(max(last_order), 0) FROM index_cursor) > $1`, s.sent-views.IndexSet)
 }
 
 func (s *benchServer) usedBytes() float64 {

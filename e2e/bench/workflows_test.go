@@ -20,7 +20,7 @@ import (
 	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/prove"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store/pgtest"
+	"comanda/store/lab/pgtest"
 )
 
 const (

@@ -20,6 +20,8 @@ import (
 	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/shoptest"
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/views"
 )
 
 // A shop's file after years: $1 orders up to the time $2, of 20,000 customers. Every twentieth is refunded. The
@@ -46,14 +48,14 @@ var sqlYears = []string{
 }
 
 func fillFile(b *testing.B, path string, orders int, statements []string) {
-	must(0, must(store.Open(b.Context(), path, store.Options{}))(b).Close())(b)
+	must(0, must(store.Open(b.Context(), path, db.Options{}))(b).Close())(b)
 	client, fill := must(harness.OpenOutside(path))(b), strings.NewReplacer("$1", fmt.Sprint(orders), "$2", fmt.Sprint(time.Now().UnixMilli()))
 	for _, text := range statements {
 		must(client.Exec(b.Context(), fill.Replace(text)))(b)
 	}
 	must(0, client.Close())(b)
-	db := must(store.Open(b.Context(), path, store.Options{Synchronous: "OFF"}))(b)
-	must(0, db.Index(b.Context(), store.IndexSet, nil))(b)
+	db := must(store.Open(b.Context(), path, db.Options{Synchronous: "OFF"}))(b)
+	must(0, db.Views.Index(b.Context(), views.IndexSet, nil))(b)
 	must(0, db.Close())(b)
 	syncFile(b, path)
 }

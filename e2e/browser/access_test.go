@@ -13,7 +13,7 @@ import (
 
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // A person logs in from the network, acts, ends another login, loses the own one while a page is open, and leaves, in a

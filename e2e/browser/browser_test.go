@@ -23,7 +23,7 @@ import (
 
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/harness"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // browser is a real one with one tab. It notes what it asked for and what it complained of.

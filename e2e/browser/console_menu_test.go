@@ -14,7 +14,7 @@ import (
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/sample"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // menuScreens are a phone and a laptop, light and dark, in both languages. Four of the eight hold every pair of these, and

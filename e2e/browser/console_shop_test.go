@@ -21,6 +21,10 @@ import (
 	"comanda/e2e/internal/sample"
 	"comanda/e2e/internal/shoptest"
 	"comanda/store"
+	"comanda/store/centre"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 // sampleShop serves the sample week in a zone where it is evening, so that its last hours are all of today.
@@ -90,12 +94,12 @@ func addPaymentAndBox(t *testing.T, shop *prove.Proof) {
 	pay := exec.Command(shop.Exe, "credit", "pay", sample.Account, "10", "MXN", "--id", "R-7", "--db", shop.File)
 	pay.Env = harness.Scrubbed()
 	must(pay.Output())(t)
-	db := must(store.Open(t.Context(), shop.File, store.Options{MustExist: true}))(t)
+	db := must(store.Open(t.Context(), shop.File, db.Options{MustExist: true}))(t)
 	defer db.Close()
-	must(0, db.Update(t.Context(), func(tx *store.Tx) error {
-		_, _ = tx.AddBox("norte", [32]byte{1}, "test") // the report fails without it
-		_, err := tx.RecordReport([32]byte{1}, store.BoxReport{Key: "k", Number: 1, Orders: []store.ReportedOrder{
-			{OrderID: "ORD-1", Amount: "125409.00", Currency: "MXN", DecidedAt: tx.Now(), State: store.OrderDelivered, Accepted: true}}})
+	must(0, db.Update(t.Context(), func(tx *outbox.Tx) error {
+		_, _ = centre.In(tx).AddBox("norte", [32]byte{1}, "test") // the report fails without it
+		_, err := centre.In(tx).RecordReport([32]byte{1}, centre.BoxReport{Key: "k", Number: 1, Orders: []centre.ReportedOrder{
+			{OrderID: "ORD-1", Amount: "125409.00", Currency: "MXN", DecidedAt: tx.Now(), State: views.OrderDelivered, Accepted: true}}})
 		return err
 	}))(t)
 }

@@ -14,34 +14,37 @@ import (
 	"comanda/e2e/internal/prove"
 	"comanda/e2e/internal/shoptest"
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // sourceShop is a server over a file to which a shop's own system has sent messages of every kind that a person meets.
 func sourceShop(t *testing.T) (p *prove.Proof, base string) {
 	p = shoptest.OnFile(t, e2etest.BuiltProgram(t))
-	db := must(store.Open(t.Context(), p.File, store.Options{}))(t)
+	db := must(store.Open(t.Context(), p.File, db.Options{}))(t)
 	payment := "pay_1"
-	err := db.Update(t.Context(), func(tx *store.Tx) error {
+	err := db.Update(t.Context(), func(tx *outbox.Tx) error {
 		live := tx.Now()
-		if err := tx.PutSource(store.Source{Name: "shop", LiveAt: &live, SeenAt: live, PullError: "401 of the shop " + badID}); err != nil {
+		if err := shop.In(tx).PutSource(shop.Source{Name: "shop", LiveAt: &live, SeenAt: live, PullError: "401 of the shop " + badID}); err != nil {
 			return err
 		}
 		for i, cause := range []string{"", "same payment", "same payment", "trial"} {
 			id := fmt.Sprintf("shop/%s%d", badID[:20], i)
 			body := fmt.Sprintf(`{"order":%q,"note":"</pre><script>window.hit=1</script>","long":"%0200d"}`, id, i)
 			digest := sha256.Sum256([]byte(body))
-			if _, err := tx.KeepDelivery(store.Delivery{Source: "shop", CameBy: store.ByWebhook, Headers: store.JSON(`{"x-topic":"orders/paid"}`), Body: store.Text(body), Digest: digest[:]}); err != nil {
+			if _, err := shop.In(tx).KeepDelivery(shop.Delivery{Source: "shop", CameBy: shop.ByWebhook, Headers: shop.JSON(`{"x-topic":"orders/paid"}`), Body: shop.Text(body), Digest: digest[:]}); err != nil {
 				return err
 			}
-			d := store.Delivery{ID: int64(i) + 1, State: store.DeliveryAside, Reason: "the mapping says: " + badID}
+			d := shop.Delivery{ID: int64(i) + 1, State: shop.DeliveryAside, Reason: "the mapping says: " + badID}
 			if cause != "" {
-				d.State, d.Reason, d.OrderID = store.DeliveryHeld, cause, id
+				d.State, d.Reason, d.OrderID = shop.DeliveryHeld, cause, id
 				sale := fmt.Sprintf(`{"order_id":%q,"customer_id":"shop/115310627314723954","amount":"2154.00","currency":"MXN","line_items":[{"sku":"CF-ARA-500","quantity":12}]}`, id)
-				if err := tx.PutSale(store.Sale{OrderID: id, Source: "shop", DeliveryID: d.ID, CameBy: store.ByWebhook, PaymentID: &payment, PaidAt: &live, State: store.SaleHeld, Cause: cause, Sale: store.JSON(sale)}); err != nil {
+				if err := shop.In(tx).PutSale(shop.Sale{OrderID: id, Source: "shop", DeliveryID: d.ID, CameBy: shop.ByWebhook, PaymentID: &payment, PaidAt: &live, State: shop.SaleHeld, Cause: cause, Sale: shop.JSON(sale)}); err != nil {
 					return err
 				}
 			}
-			if _, err := tx.SettleDelivery(d); err != nil {
+			if _, err := shop.In(tx).SettleDelivery(d); err != nil {
 				return err
 			}
 		}

@@ -19,6 +19,9 @@ import (
 	"comanda/e2e/internal/prove"
 	"comanda/e2e/internal/shoptest"
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // badID is an order's id that is a script to a page that forgets to escape it.
@@ -27,26 +30,26 @@ const badID = `"><img src=x onerror="window.hit=1"><script>window.hit=1</script>
 // consoleShop is a server over a file with tickets in every state that a person meets.
 func consoleShop(t *testing.T) (p *prove.Proof, base string) {
 	p = shoptest.OnFile(t, e2etest.BuiltProgram(t))
-	db := must(store.Open(t.Context(), p.File, store.Options{}))(t)
+	db := must(store.Open(t.Context(), p.File, db.Options{}))(t)
 	for i, order := range []string{"ORD-1", "ORD-2", "ORD-3", badID} {
-		update := func(fn func(*store.Tx) error) {
+		update := func(fn func(*outbox.Tx) error) {
 			if err := db.Update(t.Context(), fn); err != nil {
 				t.Fatal(err)
 			}
 		}
-		update(func(tx *store.Tx) error {
-			_, err := tx.Record(store.Decision{
-				Event: store.Event{EventID: "EVT-" + order, OrderID: order, Body: store.Text(`{"amount":9007199254740993.10,"note":"</pre><script>window.hit=1</script>"}`), Digest: make([]byte, 32), Outcome: "decided"},
-				Order: &store.Order{OrderID: order, EventID: "EVT-" + order, CustomerID: order, Amount: "2154.00", Currency: "MXN", Category: "coffee", Priority: "low",
-					Decision: "refund", LineItems: store.JSON("[]"), CreditSource: "book"},
-				Tickets: []store.NewTicket{{OrderID: order, EffectType: store.TicketIssueRefund, Payload: `{"amount":2154.00,"currency":"MXN"}`, Key: fmt.Sprintf("refund:%d", i)}},
+		update(func(tx *outbox.Tx) error {
+			_, err := shop.In(tx).Record(shop.Decision{
+				Event: shop.Event{EventID: "EVT-" + order, OrderID: order, Body: shop.Text(`{"amount":9007199254740993.10,"note":"</pre><script>window.hit=1</script>"}`), Digest: make([]byte, 32), Outcome: "decided"},
+				Order: &shop.Order{OrderID: order, EventID: "EVT-" + order, CustomerID: order, Amount: "2154.00", Currency: "MXN", Category: "coffee", Priority: "low",
+					Decision: "refund", LineItems: shop.JSON("[]"), CreditSource: "book"},
+				Tickets: []outbox.NewTicket{{OrderID: order, EffectType: outbox.TicketIssueRefund, Payload: `{"amount":2154.00,"currency":"MXN"}`, Key: fmt.Sprintf("refund:%d", i)}},
 			})
 			return err
 		})
 		h := must(db.NewHolder(t.Context(), 1))(t)
-		c := must(db.Claim(t.Context(), store.ClaimRequest{Holder: h.ID, Limit: 10, Lease: time.Minute}))(t)
+		c := must(db.Claim(t.Context(), outbox.ClaimRequest{Holder: h.ID, Limit: 10, Lease: time.Minute}))(t)
 		id := c.Tickets[0].ID
-		update(func(tx *store.Tx) (err error) {
+		update(func(tx *outbox.Tx) (err error) {
 			if i == 1 {
 				_, err = tx.Review(c.Token, id, "unknown", "nobody knows what came of it")
 			} else {

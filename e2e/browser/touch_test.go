@@ -13,7 +13,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"comanda/e2e/internal/harness"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // guardTap swallows a tap or click that misses window.aimed, and notes in window.tapState how it has ended.

@@ -6,7 +6,7 @@ import (
 
 	"comanda/e2e/comandatest"
 	"comanda/handlers/app"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 func mailEveryMinute() comandatest.Options {

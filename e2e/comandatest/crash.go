@@ -9,7 +9,7 @@ import (
 	"sync"
 	"testing"
 
-	"comanda/store"
+	"comanda/store/db"
 )
 
 // crashPoints leaves out effect.before_commit, which lies inside a transaction. A crash there leaves the same file as one at
@@ -109,7 +109,7 @@ func (b *Box) recoverFromCrash() (hasCrashed bool) {
 		return false
 	}
 	err := b.closeProgram()
-	if !errors.Is(err, store.ErrClosed) {
+	if !errors.Is(err, db.ErrClosed) {
 		b.check("abandon comanda", err)
 	}
 	b.crashes.restarted()

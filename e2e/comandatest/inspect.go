@@ -9,13 +9,14 @@ import (
 	"strings"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // Ticket returns the ticket with an idempotency key. The test fails if there is none.
-func (b *Box) Ticket(key string) store.Ticket {
+func (b *Box) Ticket(key string) outbox.Ticket {
 	b.t.Helper()
-	found := b.tickets(store.TicketFilter{Key: key, Limit: 1})
+	found := b.tickets(outbox.TicketFilter{Key: key, Limit: 1})
 	if len(found) == 0 {
 		b.t.Fatalf("comandatest: there is no ticket with the key %q%s", key, b.newestKeys())
 	}
@@ -23,16 +24,16 @@ func (b *Box) Ticket(key string) store.Ticket {
 }
 
 // Tickets returns the tickets of an effect or a workflow, oldest first. With "" it returns all.
-func (b *Box) Tickets(effectType string) []store.Ticket {
+func (b *Box) Tickets(effectType string) []outbox.Ticket {
 	b.t.Helper()
-	all := b.tickets(store.TicketFilter{EffectType: effectType, Limit: math.MaxInt32})
+	all := b.tickets(outbox.TicketFilter{EffectType: effectType, Limit: math.MaxInt32})
 	slices.Reverse(all)
 	return all
 }
 
 // Run returns the run that the ticket with this key has started, with its steps and their results. The first key of a chain
 // gives its newest run. The test fails if there is none.
-func (b *Box) Run(key string) store.RunStory {
+func (b *Box) Run(key string) runs.RunStory {
 	b.t.Helper()
 	run, isRun := b.runOf(key)
 	if !isRun {
@@ -70,10 +71,10 @@ func (b *Box) require(key, ofTicket, ofRun string) {
 }
 
 // read runs fn on one snapshot of the file.
-func read[T any](b *Box, what string, fn func(*store.Tx) (T, error)) (result T) {
+func read[T any](b *Box, what string, fn func(*outbox.Tx) (T, error)) (result T) {
 	b.t.Helper()
 	b.mustRun("you read " + what)
-	err := b.driver.DB.View(context.Background(), func(tx *store.Tx) (err error) {
+	err := b.driver.DB.View(context.Background(), func(tx *outbox.Tx) (err error) {
 		result, err = fn(tx)
 		return err
 	})
@@ -81,22 +82,22 @@ func read[T any](b *Box, what string, fn func(*store.Tx) (T, error)) (result T) 
 	return result
 }
 
-func (b *Box) tickets(f store.TicketFilter) []store.Ticket {
+func (b *Box) tickets(f outbox.TicketFilter) []outbox.Ticket {
 	b.t.Helper()
-	return read(b, "tickets", func(tx *store.Tx) ([]store.Ticket, error) { return tx.Tickets(f) })
+	return read(b, "tickets", func(tx *outbox.Tx) ([]outbox.Ticket, error) { return tx.Tickets(f) })
 }
 
-func (b *Box) runOf(key string) (run store.RunStory, isRun bool) {
+func (b *Box) runOf(key string) (run runs.RunStory, isRun bool) {
 	b.t.Helper()
-	run = read(b, "a run", func(tx *store.Tx) (store.RunStory, error) {
-		newest, err := tx.RunByKey(key)
-		if errors.Is(err, store.ErrNotFound) {
-			return store.RunStory{}, nil
+	run = read(b, "a run", func(tx *outbox.Tx) (runs.RunStory, error) {
+		newest, err := runs.In(tx).RunByKey(key)
+		if errors.Is(err, outbox.ErrNotFound) {
+			return runs.RunStory{}, nil
 		}
 		if err != nil {
-			return store.RunStory{}, err
+			return runs.RunStory{}, err
 		}
-		return tx.RunStory(newest.ID)
+		return runs.In(tx).RunStory(newest.ID)
 	})
 	return run, run.ID != 0
 }
@@ -105,7 +106,7 @@ func (b *Box) runOf(key string) (run store.RunStory, isRun bool) {
 func (b *Box) newestKeys() string {
 	b.t.Helper()
 	var keys []string
-	for _, t := range b.tickets(store.TicketFilter{Limit: 10}) {
+	for _, t := range b.tickets(outbox.TicketFilter{Limit: 10}) {
 		keys = append(keys, t.Key)
 	}
 	if len(keys) == 0 {
@@ -115,7 +116,7 @@ func (b *Box) newestKeys() string {
 }
 
 // ticketStory is a ticket with its attempts, a line for each.
-func (b *Box) ticketStory(t store.Ticket) string {
+func (b *Box) ticketStory(t outbox.Ticket) string {
 	b.t.Helper()
 	var s strings.Builder
 	fmt.Fprintf(&s, "ticket %d, %s %.200s: %s", t.ID, t.EffectType, t.Payload, t.Status)
@@ -124,10 +125,10 @@ func (b *Box) ticketStory(t store.Ticket) string {
 	}
 	wait := time.Duration(t.DueAt-b.Now().UnixMilli()) * time.Millisecond
 	isHeld := t.DueAt > b.Now().AddDate(200, 0, 0).UnixMilli() // by another ticket or by its run
-	if t.Status == store.StatusPending && wait > 0 && !isHeld {
+	if t.Status == outbox.StatusPending && wait > 0 && !isHeld {
 		fmt.Fprintf(&s, " (due in %s, see Advance)", wait)
 	}
-	for _, a := range read(b, "attempts", func(tx *store.Tx) ([]store.Attempt, error) { return tx.Attempts(t.ID) }) {
+	for _, a := range read(b, "attempts", func(tx *outbox.Tx) ([]outbox.Attempt, error) { return tx.Attempts(t.ID) }) {
 		outcome := "it has not ended"
 		if a.Outcome != nil {
 			outcome = *a.Outcome
@@ -144,14 +145,14 @@ func (b *Box) ticketStory(t store.Ticket) string {
 const mostStepsTold = 40
 
 // runStory is what a run waits for, and its tickets in the order in which they were planned.
-func (b *Box) runStory(run store.RunStory) string {
+func (b *Box) runStory(run runs.RunStory) string {
 	b.t.Helper()
 	lines := []string{fmt.Sprintf("run %d of %s, with the input %.200s", run.ID, run.Workflow, run.Input)}
 	if run.WaitsFor != "" {
 		lines = append(lines, strings.TrimSpace(fmt.Sprintf("it waits for a person: %s %s %s", run.WaitsFor, run.WaitsStep, run.WaitsDetail)))
 	}
 	steps := slices.Clone(run.Steps)
-	slices.SortStableFunc(steps, func(a, b store.RunStep) int { return int(a.TicketID - b.TicketID) })
+	slices.SortStableFunc(steps, func(a, b runs.RunStep) int { return int(a.TicketID - b.TicketID) })
 	for i, step := range steps {
 		if i == mostStepsTold {
 			lines = append(lines, fmt.Sprintf("and %d more", len(steps)-i))
@@ -162,7 +163,7 @@ func (b *Box) runStory(run store.RunStory) string {
 	return strings.Join(lines, "\n")
 }
 
-func (b *Box) stepStory(step store.RunStep) string {
+func (b *Box) stepStory(step runs.RunStep) string {
 	b.t.Helper()
 	name := "step " + step.Step
 	if step.Item > 0 {
@@ -177,7 +178,7 @@ func (b *Box) stepStory(step store.RunStep) string {
 	if step.ChildID != 0 {
 		return fmt.Sprintf("%s: run %d, %s", name, step.ChildID, step.Child)
 	}
-	t := read(b, "a step", func(tx *store.Tx) (store.Ticket, error) { return tx.Ticket(step.TicketID) })
+	t := read(b, "a step", func(tx *outbox.Tx) (outbox.Ticket, error) { return tx.Ticket(step.TicketID) })
 	story := name + ": " + b.ticketStory(t)
 	if step.Result != "" {
 		story += fmt.Sprintf("\n  result %.200s", step.Result)

@@ -21,7 +21,7 @@ import (
 	"comanda/handlers/cli"
 	"comanda/handlers/endpoint"
 	"comanda/handlers/settings"
-	"comanda/store"
+	"comanda/store/db"
 )
 
 // Lab returns the four commands, and the crash points of the proofs.
@@ -65,7 +65,7 @@ func drill(ctx context.Context, c cli.DrillConfig, env app.Env) error {
 // laboratory serves inside the calling process, for proofs that need a simulated disk below it.
 func laboratory(env app.Env) func(ctx context.Context, file, vfs, synchronous string, opened func(base string) error) error {
 	return func(ctx context.Context, file, vfs, synchronous string, opened func(base string) error) error {
-		lab := app.Env{Effects: env.Effects, Stdout: io.Discard, Stderr: io.Discard, Disk: store.Options{VFS: vfs, Synchronous: synchronous}, NoBallast: true}
+		lab := app.Env{Effects: env.Effects, Stdout: io.Discard, Stderr: io.Discard, Disk: db.Options{VFS: vfs, Synchronous: synchronous}, NoBallast: true}
 		return app.Throwaway(ctx, labConfig(file), lab, cli.Words{}, opened)
 	}
 }

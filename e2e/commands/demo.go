@@ -12,7 +12,7 @@ import (
 	"comanda/handlers/app"
 	"comanda/handlers/cli"
 	"comanda/handlers/endpoint"
-	"comanda/store"
+	"comanda/store/platform"
 )
 
 // demo serves a throw-away file with a sample of each use, and "Break it".
@@ -29,7 +29,7 @@ func demo(ctx context.Context, c cli.DemoConfig, env app.Env) (err error) {
 	if err != nil {
 		return fmt.Errorf("make a directory for the demo: %w", err)
 	}
-	defer func() { err = errors.Join(err, store.RemoveTree(dir)) }()
+	defer func() { err = errors.Join(err, platform.RemoveAll(dir)) }()
 	serve := labConfig(filepath.Join(dir, "demo.db"))
 	serve.Addr, serve.Log = cmp.Or(c.Addr, serve.Addr), c.Log
 	if err := endpoint.CheckFree(serve.Addr); err != nil { // now, because filling the file takes seconds

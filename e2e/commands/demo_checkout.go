@@ -11,6 +11,9 @@ import (
 	"comanda/handlers/app"
 	"comanda/handlers/ticket"
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 	"comanda/store/wake"
 )
 
@@ -69,16 +72,16 @@ func chargeSampleCard(ctx context.Context, t ticket.Ticket) (any, error) {
 
 // addSampleCheckouts adds the tickets of one run that completes, and one that is rolled back.
 func addSampleCheckouts(ctx context.Context, file string) (err error) {
-	db, err := store.Open(ctx, file, store.Options{Readers: 1, Synchronous: "OFF"})
+	db, err := store.Open(ctx, file, db.Options{Readers: 1, Synchronous: "OFF"})
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
-	return db.Update(ctx, func(tx *store.Tx) error {
+	return db.Update(ctx, func(tx *outbox.Tx) error {
 		for i, card := range []string{"good", "declined"} {
 			cart := fmt.Sprint("cart-", i+1)
-			start := store.NewTicket{OrderID: cart, EffectType: "checkout", Payload: fmt.Sprintf(`{"card":%q}`, card), Key: "checkout:" + cart}
-			if _, _, err := tx.AddTicket(start, "demo"); err != nil {
+			start := outbox.NewTicket{OrderID: cart, EffectType: "checkout", Payload: fmt.Sprintf(`{"card":%q}`, card), Key: "checkout:" + cart}
+			if _, _, err := shop.Operator(tx).AddTicket(start, "demo"); err != nil {
 				return fmt.Errorf("write a sample checkout: %w", err)
 			}
 		}

@@ -8,6 +8,9 @@ import (
 	"comanda/handlers/app"
 	"comanda/handlers/ticket"
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // sampleEffects are those of a program that uses the demo as its outbox. The page /demo links to the tickets of the first.
@@ -18,17 +21,17 @@ func sampleEffects() []app.Func {
 
 // addSampleTickets adds tickets of sampleEffects, which the demo's relay carries out at its start.
 func addSampleTickets(ctx context.Context, file string) (err error) {
-	db, err := store.Open(ctx, file, store.Options{Readers: 1, Synchronous: "OFF"})
+	db, err := store.Open(ctx, file, db.Options{Readers: 1, Synchronous: "OFF"})
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
-	return db.Update(ctx, func(tx *store.Tx) error {
+	return db.Update(ctx, func(tx *outbox.Tx) error {
 		for n := 1; n <= 6; n++ {
 			user := fmt.Sprint("user-", n)
 			payload := fmt.Sprintf(`{"user":%q,"email":"%s@example.com"}`, user, user)
 			for _, effect := range sampleEffects() {
-				_, _, err := tx.AddTicket(store.NewTicket{OrderID: user, EffectType: effect.Type, Payload: payload, Key: effect.Type + ":" + user}, "demo")
+				_, _, err := shop.Operator(tx).AddTicket(outbox.NewTicket{OrderID: user, EffectType: effect.Type, Payload: payload, Key: effect.Type + ":" + user}, "demo")
 				if err != nil {
 					return fmt.Errorf("write a sample ticket: %w", err)
 				}

@@ -11,6 +11,9 @@ import (
 	"comanda/schema/money"
 	"comanda/schema/till"
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/journal"
+	"comanda/store/outbox"
 )
 
 // sampleTill is the demo's counter, under a clock that can be set back.
@@ -24,7 +27,7 @@ func sellSampleDays(ctx context.Context, file string) (err error) {
 	var s sampleTill
 	now := time.Now()
 	clock := func() time.Time { return now.Add(-time.Duration(s.ago.Load())) }
-	s.db, err = store.Open(ctx, file, store.Options{Readers: 1, Synchronous: "OFF", Now: clock})
+	s.db, err = store.Open(ctx, file, db.Options{Readers: 1, Synchronous: "OFF", Now: clock})
 	if err != nil {
 		return err
 	}
@@ -66,8 +69,8 @@ func (s *sampleTill) trade(ctx context.Context, daysAgo int) error {
 	}
 	s.ago.Store(int64(end))
 	closing := till.CashAct{Request: till.Request{ID: fmt.Sprint("sample-", daysAgo), Who: "demo"}, Kind: till.Closing, Amount: till.Typed(cash.String())}
-	return s.db.AtTill(ctx, func(tx *store.Tx) error {
-		_, err := tx.MoveCash(closing, false)
+	return s.db.AtTill(ctx, func(tx *outbox.Tx) error {
+		_, err := journal.In(tx).MoveCash(closing, false)
 		return err
 	})
 }
@@ -79,12 +82,12 @@ func (s *sampleTill) sell(ctx context.Context, cart till.Cart) (total money.Amou
 	if err != nil {
 		return total, err
 	}
-	return sale.Total, s.db.Update(ctx, func(tx *store.Tx) error {
-		claim, err := tx.Claim(store.ClaimRequest{Holder: "demo", Limit: len(cart.Lines), Lease: time.Minute})
+	return sale.Total, s.db.Update(ctx, func(tx *outbox.Tx) error {
+		claim, err := tx.Claim(outbox.ClaimRequest{Holder: "demo", Limit: len(cart.Lines), Lease: time.Minute})
 		if err != nil {
 			return err
 		}
-		_, err = tx.SettleLocal(claim.Token, claim.Tickets, store.LedgerInventory)
+		_, err = tx.SettleLocal(claim.Token, claim.Tickets, outbox.LedgerInventory)
 		return err
 	})
 }

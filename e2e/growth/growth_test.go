@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
 )
 
 // The small sizes; the large ones are ten times these. A round has 7 orders and some 17 tickets.

@@ -10,7 +10,8 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/testrun"
 )
 
 // historyTables grow with a shop's work. A table stands after those that it refers to. The orders are last, since the
@@ -84,7 +85,7 @@ func (h *history) read(name string) table {
 func (h *history) growTo(copies int) {
 	before := h.counters()
 	end := before.after(copies-h.copies+1, h.first) // with room for numbers that the server takes meanwhile
-	if store.IsURL(h.db) {
+	if db.IsURL(h.db) {
 		h.exec(fmt.Sprintf(`SELECT FROM writer FOR UPDATE; INSERT INTO commits (id, seq) SELECT max(id) + 1, %d FROM commits;
 			SELECT setval(pg_get_serial_sequence('outbox', 'id'), %d), setval(pg_get_serial_sequence('deliveries', 'id'), %d)`, end.seq, end.ticket, end.delivery))
 	} else {
@@ -180,7 +181,7 @@ func (h *history) insert(table string, columns []string, values []any) {
 		binds := make([]string, len(columns))
 		for i := range binds {
 			binds[i] = "?" // SQLite's driver searches for each numbered one
-			if store.IsURL(h.db) {
+			if db.IsURL(h.db) {
 				binds[i] = fmt.Sprint("$", first+i+1)
 			}
 		}
@@ -191,10 +192,10 @@ func (h *history) insert(table string, columns []string, values []any) {
 
 // awaitIndex has the order index catch up at once, which the server would do in its own time.
 func (s *shop) awaitIndex() {
-	db, err := store.Open(s.t.Context(), s.db, store.Options{Readers: 1, Synchronous: "OFF", MustExist: true, BusyTimeout: time.Minute})
+	db, err := store.Open(s.t.Context(), s.db, db.Options{Readers: 1, Synchronous: "OFF", MustExist: true, BusyTimeout: time.Minute})
 	s.must(err)
 	testrun.Wait{Within: 2 * time.Minute, Every: 50 * time.Millisecond}.Await(s.t, "the order index", func() bool {
-		s.must(db.Index(s.t.Context(), 1, nil))
+		s.must(db.Views.Index(s.t.Context(), 1, nil))
 		return s.number(`SELECT (SELECT max(rowid) FROM orders) - (SELECT coalesce(max(last_order), 0) FROM index_cursor)`) == 0
 	})
 	s.must(db.Close())
@@ -205,7 +206,7 @@ func (s *shop) schedule(from, to int) {
 	s.exec(fmt.Sprintf(`WITH RECURSIVE numbers (n) AS (SELECT %d UNION ALL SELECT n + 1 FROM numbers WHERE n < %d)
 		INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, not_before) SELECT 'later-' || n, 'mail', '{}', 'mail:later-' || n, %d FROM numbers`,
 		from, to, time.Now().AddDate(1, 0, 0).UnixMilli()))
-	if store.IsURL(s.db) {
+	if db.IsURL(s.db) {
 		testrun.Wait{Within: 2 * time.Minute, Every: 50 * time.Millisecond}.Await(s.t, "their admission", func() bool {
 			return s.number(`SELECT count(*) FROM arrivals WHERE seq = 0`) == 0
 		})

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/pgtest"
+	"comanda/store/lab/pgtest"
 )
 
 // rehearsedInVain returns the statements that the engine has named in a piece of its log.

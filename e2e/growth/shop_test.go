@@ -17,9 +17,9 @@ import (
 	"time"
 
 	"comanda/handlers/app"
-	"comanda/store"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
 )
 
 const secret = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"
@@ -101,7 +101,7 @@ func newShop(t *testing.T, db string, hasWarehouse bool) *shop {
 
 // start runs the program until stop is called, or the test ends.
 func (s *shop) start() {
-	env := app.Env{Stdout: io.Discard, Stderr: &s.log, Environ: []string{"COMANDA_REQUIRE_LOGIN=false"}, NoBallast: true, Disk: store.Options{Readers: 2, Synchronous: "OFF"}}
+	env := app.Env{Stdout: io.Discard, Stderr: &s.log, Environ: []string{"COMANDA_REQUIRE_LOGIN=false"}, NoBallast: true, Disk: db.Options{Readers: 2, Synchronous: "OFF"}}
 	a, err := app.Open(s.t.Context(), env, "serve", "--db", s.db, "--config", s.config, "--addr", "127.0.0.1:0",
 		"--refund-limit", "100000 MXN/day", "--log-level", "debug", "--log-format", "json")
 	s.must(err)

@@ -9,7 +9,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"comanda/store"
-	"comanda/store/pglab"
+	"comanda/store/lab/pglab"
 )
 
 const applicationClients = 16

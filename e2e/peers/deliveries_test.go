@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store/pglab"
+	"comanda/store/lab/pglab"
 )
 
 // A request that is doubled, missing or unknown ends the run, and so does a database that tells another story.

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"comanda/store"
-	"comanda/store/pglab"
+	"comanda/store/lab/pglab"
 )
 
 // fill gives a fresh database the plan's done tickets. The program delivers the first, and SQL copies that one with its

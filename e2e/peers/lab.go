@@ -15,7 +15,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"comanda/store/pglab"
+	"comanda/store/lab/pglab"
 )
 
 // roundTrip is the added latency of a database in another building.

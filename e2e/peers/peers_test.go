@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/pglab"
+	"comanda/store/lab/pglab"
 )
 
 // Every peer keeps the promise: a job is stored once, also when it is put twice (where the peer has keys), and is worked

@@ -15,7 +15,7 @@ import (
 	"github.com/riverqueue/river/riverdriver/riversqlite"
 
 	"comanda/store"
-	"comanda/store/pglab"
+	"comanda/store/lab/pglab"
 )
 
 // riverCourier is River at its best: it runs in the application's process, fetches every millisecond, keeps a

@@ -16,8 +16,8 @@ import (
 
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store/pglab"
-	"comanda/store/pgtest"
+	"comanda/store/lab/pglab"
+	"comanda/store/lab/pgtest"
 )
 
 // wantNoStart wants serve to end with advice, and without the password.

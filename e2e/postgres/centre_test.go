@@ -19,7 +19,7 @@ import (
 	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/prove"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store/pgtest"
+	"comanda/store/lab/pgtest"
 )
 
 // site is one comanda of a chain.

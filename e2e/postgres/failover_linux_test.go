@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"comanda/e2e/internal/harness"
-	"comanda/store/pglab"
-	"comanda/store/pgtest"
+	"comanda/store/lab/pglab"
+	"comanda/store/lab/pgtest"
 )
 
 // The standby stops receiving, waits for it are cancelled, and then the primary is killed: nothing acknowledged is lost.

@@ -16,7 +16,7 @@ import (
 
 	"comanda/e2e/internal/histories"
 	"comanda/e2e/internal/prove"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // refundScenes has people and a shop act on orders while their refunds leave.
@@ -110,7 +110,7 @@ func (g *refundScenes) scene(n int, dice *rand.Rand) {
 func (g *refundScenes) act(server int, d histories.Deed) (answered bool) {
 	order, id, key := "/api/orders/"+url.PathEscape(d.Key), fmt.Sprint("R", d.ID), "refund:"+d.Key
 	if d.ID > 0 {
-		key = store.Key(store.LedgerPartRefund, d.Key, id)
+		key = outbox.Key(outbox.LedgerPartRefund, d.Key, id)
 	}
 	post := func(path, body string, a ...any) errand { return byAPI(http.MethodPost, path, fmt.Sprintf(body, a...)) }
 	e := map[string]errand{

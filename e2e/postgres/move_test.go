@@ -17,7 +17,7 @@ import (
 	"comanda/e2e/internal/prove"
 	"comanda/e2e/internal/sample"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store/pgtest"
+	"comanda/store/lab/pgtest"
 )
 
 // thereAndBack lists the two targets of a shop's moves.

@@ -15,9 +15,9 @@ import (
 	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/prove"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store"
-	"comanda/store/pglab"
-	"comanda/store/pgtest"
+	"comanda/store/db"
+	"comanda/store/lab/pglab"
+	"comanda/store/lab/pgtest"
 )
 
 // operated is a shop on a PostgreSQL of its own, with one refunded order. Every text that it shows is searched for the password.
@@ -83,7 +83,7 @@ func (o operated) run(code int, says string, args ...string) {
 
 func TestOperatorsCommandsOnPostgres(t *testing.T) {
 	o := newOperated(t)
-	name := store.Redact(o.database.URL())
+	name := db.Redact(o.database.URL())
 	for path, says := range map[string]string{"/relay": "pg_dump", "/settings": "comanda.toml", "/orders/ORD-1/receipt": "$COMANDA_DB"} {
 		o.awaitPage(path, says)
 	}
@@ -147,7 +147,7 @@ func TestOperatorIsToldOfAnAbsentPostgres(t *testing.T) {
 
 func TestOperatorIsToldOfAHeldOrFullPostgres(t *testing.T) {
 	o := newOperated(t)
-	client := must(store.Client(o.database.URL()))(t)
+	client := must(db.Client(o.database.URL()))(t)
 	defer client.Close()
 	holder := must(client.Begin())(t)
 	must(holder.Exec(`SELECT next_seq()`))(t)

@@ -18,7 +18,7 @@ import (
 	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/prove"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store/pgtest"
+	"comanda/store/lab/pgtest"
 )
 
 // The recipe of effects.md, by a role that has no other right, for an ordered effect whose service refuses the first try.

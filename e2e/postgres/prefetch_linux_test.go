@@ -15,8 +15,8 @@ import (
 
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store/pglab"
-	"comanda/store/pgtest"
+	"comanda/store/lab/pglab"
+	"comanda/store/lab/pgtest"
 )
 
 const newsletterSettings = `[effect.mail]

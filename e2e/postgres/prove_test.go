@@ -11,8 +11,8 @@ import (
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/prove"
-	"comanda/store/pglab"
-	"comanda/store/pgtest"
+	"comanda/store/lab/pglab"
+	"comanda/store/lab/pgtest"
 )
 
 // proveSays runs the command, which must pass and print each of parts.

@@ -20,8 +20,8 @@ import (
 	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/prove"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store/pglab"
-	"comanda/store/pgtest"
+	"comanda/store/lab/pglab"
+	"comanda/store/lab/pgtest"
 )
 
 const tradeSettings = `[[source]]

@@ -12,7 +12,7 @@ import (
 
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/harness"
-	"comanda/store"
+	"comanda/store/db"
 )
 
 //go:embed testdata/4f3bb9bc/payment-guide.toml
@@ -42,7 +42,7 @@ type oldApp struct {
 
 // tradeWithApp is the life of that shop. A cart or a row's key says what it stands for in the recording.
 func (s *oldShop) tradeWithApp() {
-	isOnFile := !store.IsURL(s.File)
+	isOnFile := !db.IsURL(s.File)
 	s.appDB = s.File
 	if isOnFile {
 		s.createAppFile("skipped-1", "skipped-2")

@@ -19,9 +19,10 @@ import (
 	"comanda/e2e/internal/shoptest"
 	"comanda/schema/money"
 	"comanda/store"
-	"comanda/store/pglab"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pglab"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/upgrade"
 )
 
 // bookRelease is a release with a book of money. Its program has run the same shop on SQLite and on PostgreSQL.
@@ -266,8 +267,8 @@ func (s *oldShop) checkReading(was bookAnswers, undoubted []string) {
 	for _, c := range u.Changed {
 		listed = append(listed, c.OrderID)
 		old := was.Refunds[c.OrderID]
-		before := store.OrderSums{Total: old["total"].(string), Left: old["left"].(string), InDoubt: old["in_doubt"].(string)}
-		after := store.OrderSums{Total: before.Total, Left: before.Left, InDoubt: "0.00"}
+		before := upgrade.OrderSums{Total: old["total"].(string), Left: old["left"].(string), InDoubt: old["in_doubt"].(string)}
+		after := upgrade.OrderSums{Total: before.Total, Left: before.Left, InDoubt: "0.00"}
 		if c.Before != before || c.After != after || !strings.Contains(c.Cause, "in doubt") {
 			s.t.Errorf("the check says %+v; the sums were %+v", c, before)
 		}

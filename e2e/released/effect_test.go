@@ -10,7 +10,7 @@ import (
 
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 var byHandText = regexp.MustCompile("`(INSERT INTO outbox .*?)`\\)")

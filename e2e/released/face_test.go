@@ -14,7 +14,7 @@ import (
 	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/prove"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // released is the path of a released program, for making what lies in testdata. Each release has its own tests:

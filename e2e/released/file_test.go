@@ -10,7 +10,7 @@ import (
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/prove"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // Today's program opens the file that the released one left when it was killed: every row is as it was, the tickets go on,

@@ -17,7 +17,7 @@ import (
 
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 const oldShopAnswers = "testdata/e952c3b/answers.json.gz"

@@ -12,8 +12,8 @@ import (
 
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/shoptest"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/views"
 )
 
 const returnsSettings = "[[source]]\nname = 'shopify'\npreset = 'shopify'\nsecret-file = 'secret'\ncredit = false\n"
@@ -69,7 +69,7 @@ func recordReturns(t *testing.T, file, answer string) {
 	s.returnMug("shopify/restocked", "return", 0)
 	s.returnMug("shopify/damaged", "no_restock", 0)
 	s.returnMug("shopify/exchanged", "return", 150)
-	for n := range store.IndexSet - 3 { // the server stores sums only for whole sets; these orders have no known article
+	for n := range views.IndexSet - 3 { // the server stores sums only for whole sets; these orders have no known article
 		s.web(fmt.Sprint("shopify/", n), fields{"total_price_set": priceSet(1), "line_items": []fields{}})
 	}
 	e2etest.Await(t, s.File, `SELECT count(*) FROM sales_of_orders`, "3")

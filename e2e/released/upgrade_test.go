@@ -16,8 +16,10 @@ import (
 	"comanda/e2e/internal/harness"
 	"comanda/schema"
 	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/upgrade"
 )
 
 // corrections are the sums that the released program had wrong, with their right values and a word of the cause.
@@ -63,8 +65,8 @@ func (s *oldShop) checkUpgrade(was oldAnswers) {
 		listed[c.OrderID] = true
 		right := maps.Clone(was.Refunds[c.OrderID])
 		maps.Copy(right, corrections[c.OrderID].sums)
-		sums := func(f fields) store.OrderSums {
-			return store.OrderSums{Total: f["total"].(string), Left: f["left"].(string), InDoubt: f["in_doubt"].(string)}
+		sums := func(f fields) upgrade.OrderSums {
+			return upgrade.OrderSums{Total: f["total"].(string), Left: f["left"].(string), InDoubt: f["in_doubt"].(string)}
 		}
 		if c.Before != sums(was.Refunds[c.OrderID]) || c.After != sums(right) || !strings.Contains(c.Cause, corrections[c.OrderID].cause) {
 			s.t.Errorf("the check says %+v; the sums were %+v, and %+v are right", c, sums(was.Refunds[c.OrderID]), sums(right))
@@ -214,7 +216,7 @@ func onReleasedServer(t *testing.T, file string) string {
 	t.Helper()
 	url := pgtest.URL(t)
 	steps := slices.DeleteFunc(must(schema.PostgresSteps())(t), func(s schema.Step) bool { return s.Version > 32 })
-	if err := must(store.Open(t.Context(), url, store.Options{Steps: func() ([]schema.Step, error) { return steps, nil }}))(t).Close(); err != nil {
+	if err := must(store.Open(t.Context(), url, db.Options{Steps: func() ([]schema.Step, error) { return steps, nil }}))(t).Close(); err != nil {
 		t.Fatal(err)
 	}
 	from, to := must(harness.OpenOutside(file))(t), must(harness.OpenOutside(url))(t)

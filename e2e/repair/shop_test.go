@@ -19,6 +19,11 @@ import (
 	"comanda/handlers/triage"
 	"comanda/schema/till"
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/login"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // Every request goes to the gateway in memory, whatever its address.
@@ -38,8 +43,8 @@ const (
 // isGivenUp says that the order's refund was paid in cash, so the gateway must never make it.
 func isGivenUp(order int) bool { return order >= pausedFrom && order%4 == 1 }
 
-// shop is a box beside a gateway that remembers no key, so that a second send is a second refund.
-type shop struct {
+// testShop is a box beside a gateway that remembers no key, so that a second send is a second refund.
+type testShop struct {
 	*testing.T
 	box         *comandatest.Box
 	options     comandatest.Options
@@ -55,8 +60,8 @@ type state struct {
 }
 
 // newShop returns a stopped shop. The zero state makes an empty one.
-func newShop(t *testing.T, from state) *shop {
-	s := &shop{T: t, gatewayFile: filepath.Join(t.TempDir(), "gateway.db")}
+func newShop(t *testing.T, from state) *testShop {
+	s := &testShop{T: t, gatewayFile: filepath.Join(t.TempDir(), "gateway.db")}
 	s.check(os.WriteFile(s.gatewayFile, from.gateway, 0o600))
 	var err error
 	s.gateway, err = world.Open(t.Context(), world.Options{DB: s.gatewayFile})
@@ -76,14 +81,14 @@ func newShop(t *testing.T, from state) *shop {
 	return s
 }
 
-func (s *shop) check(err error) {
+func (s *testShop) check(err error) {
 	s.Helper()
 	if err != nil {
 		s.Fatal(err)
 	}
 }
 
-func (s *shop) command(args ...string) string {
+func (s *testShop) command(args ...string) string {
 	s.Helper()
 	output, err := s.box.Command(args...)
 	s.check(err)
@@ -91,16 +96,16 @@ func (s *shop) command(args ...string) string {
 }
 
 // serve is the half of a server that takes orders.
-func (s *shop) serve(do func(*triage.Director)) {
+func (s *testShop) serve(do func(*triage.Director)) {
 	s.Helper()
-	db, err := store.Open(s.Context(), s.file, store.Options{Readers: 1, Synchronous: "OFF", Now: s.box.Now})
+	db, err := store.Open(s.Context(), s.file, db.Options{Readers: 1, Synchronous: "OFF", Now: s.box.Now})
 	s.check(err)
 	defer db.Close()
 	do(&triage.Director{DB: db})
 }
 
 // order sends one. Every twentieth has so many lines that its event needs overflow pages.
-func (s *shop) order(d *triage.Director, number int) {
+func (s *testShop) order(d *triage.Director, number int) {
 	s.Helper()
 	customer := "CUS-1"
 	if number%2 == 1 {
@@ -116,7 +121,7 @@ func (s *shop) order(d *triage.Director, number int) {
 	s.check(err)
 }
 
-func (s *shop) sell(d *triage.Director, id string) {
+func (s *testShop) sell(d *triage.Director, id string) {
 	s.Helper()
 	var cart till.Cart
 	s.check(json.Unmarshal(fmt.Appendf(nil, `{"id":%q,"currency":"MXN","line_items":[{"name":"Bread","price":"10"}],"payments":[{"way":"cash"}]}`, id), &cart))
@@ -126,7 +131,7 @@ func (s *shop) sell(d *triage.Director, id string) {
 }
 
 // refundsMade counts the gateway's refunds by their order.
-func (s *shop) refundsMade() map[string]int {
+func (s *testShop) refundsMade() map[string]int {
 	response := httptest.NewRecorder()
 	s.gateway.Handler().ServeHTTP(response, httptest.NewRequest(http.MethodGet, "/effects", nil))
 	var effects []struct {
@@ -145,15 +150,17 @@ func tradedShop(t *testing.T) state {
 	s := newShop(t, state{})
 	s.box.Start(s.options)
 	s.serve(func(d *triage.Director) {
-		update := func(fn func(*store.Tx) error) { s.check(d.DB.Update(t.Context(), fn)) }
-		update(func(tx *store.Tx) error { return tx.SetAccount("ana", store.RoleOperate, "$argon2id$ana", "ana") })
-		update(func(tx *store.Tx) error {
-			return tx.SetCredit(store.Credit{CustomerID: "CUS-1", Currency: "MXN", Limit: "5000.00"}, "ana")
+		update := func(fn func(*outbox.Tx) error) { s.check(d.DB.Update(t.Context(), fn)) }
+		update(func(tx *outbox.Tx) error {
+			return login.In(tx).SetAccount("ana", login.RoleOperate, "$argon2id$ana", "ana")
+		})
+		update(func(tx *outbox.Tx) error {
+			return shop.In(tx).SetCredit(shop.Credit{CustomerID: "CUS-1", Currency: "MXN", Limit: "5000.00"}, "ana")
 		})
 		for number := range orders {
 			if number == pausedFrom {
 				s.box.Drain()
-				update(func(tx *store.Tx) error { return tx.PauseTarget(store.LedgerRefund, "ana", "") })
+				update(func(tx *outbox.Tx) error { return tx.PauseTarget(outbox.LedgerRefund, "ana", "") })
 			}
 			s.order(d, number)
 			if number%4 == 0 {
@@ -161,8 +168,8 @@ func tradedShop(t *testing.T) state {
 			}
 			if isGivenUp(number) {
 				id := s.box.Ticket(fmt.Sprint("refund:ORD-", number)).ID
-				update(func(tx *store.Tx) error {
-					_, err := tx.Act(id, store.TicketAct{Do: store.ActDiscard, Reason: "paid in cash", Who: "ana"})
+				update(func(tx *outbox.Tx) error {
+					_, err := shop.Operator(tx).Act(id, operator.TicketAct{Do: outbox.ActDiscard, Reason: "paid in cash", Who: "ana"})
 					return err
 				})
 			}

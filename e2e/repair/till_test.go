@@ -11,8 +11,10 @@ import (
 	"comanda/handlers/triage"
 	"comanda/schema"
 	"comanda/schema/till"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/journal"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // A sale whose book has lost rows would pass for a web order, or owe its return again.
@@ -38,9 +40,9 @@ func TestRepairBooksTheTillsSalesAgain(t *testing.T) {
 }
 
 // sellAndTakeBack sells three loaves, one of them on account. Two come back, so that one is paid out.
-func (s *shop) sellAndTakeBack(d *triage.Director) {
-	s.check(d.DB.Update(s.Context(), func(tx *store.Tx) error {
-		return tx.SetCredit(store.Credit{CustomerID: "luz", Currency: "MXN", Limit: "100.00"}, "ana")
+func (s *testShop) sellAndTakeBack(d *triage.Director) {
+	s.check(d.DB.Update(s.Context(), func(tx *outbox.Tx) error {
+		return shop.In(tx).SetCredit(shop.Credit{CustomerID: "luz", Currency: "MXN", Limit: "100.00"}, "ana")
 	}))
 	var cart till.Cart
 	s.check(json.Unmarshal([]byte(`{"id":"1","currency":"MXN","customer_id":"luz","line_items":[{"name":"Bread","price":"10","quantity":"3"}],
@@ -52,13 +54,13 @@ func (s *shop) sellAndTakeBack(d *triage.Director) {
 	var back till.Back
 	s.check(json.Unmarshal(fmt.Appendf(nil, `{"id":"2","currency":"MXN","sale":%q,"line_items":[{"line":1,"quantity":"2"}]}`, sale.Number.String()), &back))
 	back.Who = "ana"
-	s.check(d.DB.AtTill(s.Context(), func(tx *store.Tx) error {
-		_, err := tx.BookReturn(back, false)
+	s.check(d.DB.AtTill(s.Context(), func(tx *outbox.Tx) error {
+		_, err := journal.In(tx).BookReturn(back, false)
 		return err
 	}))
 }
 
-func (s *shop) books() (rows string) {
+func (s *testShop) books() (rows string) {
 	s.check(s.box.DB().QueryRow(`SELECT coalesce(group_concat(line, char(10) ORDER BY line), '') FROM (
 		SELECT json_array(order_id, kind, teller, source, way, state, amount, own_id, pays) AS line FROM movements
 		UNION ALL SELECT json_array(order_id, effect_key, return_id, amount, to_account, restock, state) FROM returns)`).Scan(&rows))

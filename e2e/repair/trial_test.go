@@ -15,8 +15,9 @@ import (
 
 	"comanda/handlers/triage"
 	"comanda/schema"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/repair"
 )
 
 // Whichever page is blank, a repair loses no row in silence, doubles no refund, and leaves a shop that sells.
@@ -38,7 +39,7 @@ func TestRepairTrial(t *testing.T) {
 				counts["refused"]++
 				t.Fatal(err) // one page is never too much
 			}
-			var report store.RepairReport
+			var report repair.Report
 			s.check(json.Unmarshal([]byte(output), &report))
 			switch {
 			case report.Whole:
@@ -70,7 +71,7 @@ var (
 )
 
 // rows has the rows of each table of a stopped shop, as text.
-func (s *shop) rows() map[string][]string {
+func (s *testShop) rows() map[string][]string {
 	texts := func(query string, args ...any) (all []string) {
 		rows, err := s.box.DB().Query(query, args...)
 		s.check(err)
@@ -99,8 +100,8 @@ func (s *shop) rows() map[string][]string {
 }
 
 // compare holds each row that is missing or has changed against the report.
-func (s *shop) compare(before map[string][]string, report store.RepairReport) {
-	losses := map[string]store.TableLoss{}
+func (s *testShop) compare(before map[string][]string, report repair.Report) {
+	losses := map[string]repair.Loss{}
 	for _, l := range report.Losses {
 		losses[l.Table] = l
 	}
@@ -127,14 +128,14 @@ func (s *shop) compare(before map[string][]string, report store.RepairReport) {
 }
 
 // goOn is an owner who opens all that the repair has closed, and catches up at once. Every order is sent again before and after that.
-func (s *shop) goOn(report store.RepairReport) {
+func (s *testShop) goOn(report repair.Report) {
 	if report.Held {
 		s.command("restore", "--adopt")
 	}
 	s.box.Start(s.options)
 	s.serve(func(d *triage.Director) {
-		s.check(d.DB.Update(s.Context(), func(tx *store.Tx) error { return tx.ResumeTarget(store.LedgerRefund, "ana") }))
-		s.check(d.DB.Update(s.Context(), func(tx *store.Tx) error { return tx.Pause(false, "ana") }))
+		s.check(d.DB.Update(s.Context(), func(tx *outbox.Tx) error { return tx.ResumeTarget(outbox.LedgerRefund, "ana") }))
+		s.check(d.DB.Update(s.Context(), func(tx *outbox.Tx) error { return tx.Pause(false, "ana") }))
 		for number := 0; number < orders; number += 3 {
 			s.order(d, number)
 		}
@@ -146,7 +147,7 @@ func (s *shop) goOn(report store.RepairReport) {
 		s.order(d, orders+1)
 		s.sell(d, "after the repair")
 		s.box.Advance(time.Minute)
-		_, err := d.DB.CheckFile(s.Context(), false)
+		_, err := d.DB.Backups.CheckFile(s.Context(), false)
 		s.check(err)
 		s.check(d.DB.Damage())
 	})

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 // Each vendor's answers and lookups have the outcome that testdata/answers.txt names.
@@ -84,7 +84,7 @@ func TestLookupOfAnotherShapeIsTriedAgain(t *testing.T) {
 		}
 		asked++
 		got, detail := r.outcome(t, "follow", 200, `{"result":"fine"}`)
-		if got != string(store.CouldNotAsk) {
+		if got != string(outbox.CouldNotAsk) {
 			t.Errorf("%s: %s: %s", preset, got, detail)
 		}
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // A movement finds its article by the ticket's SKU, and else by the article's other names.

@@ -11,8 +11,11 @@ import (
 	"comanda/relay"
 	"comanda/schema/book"
 	"comanda/store"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // presetShop is a file with one order of 1,000, and a relay that sends its refunds by a preset.
@@ -24,31 +27,31 @@ type presetShop struct {
 
 func newPresetShop(t *testing.T, name, payment string, client relay.Client) *presetShop {
 	boot := func() (string, int64) { return "this boot", time.Now().UnixMilli() } // or simulated time would be a clock that was set
-	db := storetest.New(t, store.Options{Synchronous: "OFF", Boot: boot})
+	db := storetest.New(t, db.Options{Synchronous: "OFF", Boot: boot})
 	holder, err := db.NewHolder(t.Context(), 1)
 	check(t, err)
 	t.Cleanup(func() { _ = holder.Close() })
 	c := readPreset(t, "refund", name)
-	check(t, db.Update(t.Context(), func(tx *store.Tx) error {
-		body := store.Text(`{"refs":{"order":"812","payment":"` + payment + `"}}`)
-		_, err := tx.Record(store.Decision{Payment: payment, Event: store.Event{EventID: "E", OrderID: "P", Body: body, Digest: make([]byte, 32), Outcome: "decided"},
-			Order: &store.Order{OrderID: "P", EventID: "E", Amount: "1000.00", Currency: "USD", CreditOK: true, Decision: "inventory"}})
+	check(t, db.Update(t.Context(), func(tx *outbox.Tx) error {
+		body := shop.Text(`{"refs":{"order":"812","payment":"` + payment + `"}}`)
+		_, err := shop.In(tx).Record(shop.Decision{Payment: payment, Event: shop.Event{EventID: "E", OrderID: "P", Body: body, Digest: make([]byte, 32), Outcome: "decided"},
+			Order: &shop.Order{OrderID: "P", EventID: "E", Amount: "1000.00", Currency: "USD", CreditOK: true, Decision: "inventory"}})
 		if err == nil {
-			_, err = tx.MakeReal([]store.TargetAddress{{Name: store.LedgerRefund, URL: c.URL}}, "test")
+			_, err = tx.MakeReal([]outbox.TargetAddress{{Name: outbox.LedgerRefund, URL: c.URL}}, "test")
 		}
 		return err
 	}))
 	failsWithin, err := c.Dialect.Config.CanFailFor()
 	check(t, err)
-	return &presetShop{t, db, relay.NewRunner(relay.Options{DB: db, Holder: holder, Effects: relay.Effects{store.TicketPartRefund: effects.PartRefund{}},
-		SeededJitter: true, RetryBase: time.Millisecond, RetryMax: time.Millisecond, Remotes: []relay.Remote{{Name: store.LedgerRefund, Address: c.URL, Client: client,
+	return &presetShop{t, db, relay.NewRunner(relay.Options{DB: db, Holder: holder, Effects: relay.Effects{outbox.TicketPartRefund: effects.PartRefund{}},
+		SeededJitter: true, RetryBase: time.Millisecond, RetryMax: time.Millisecond, Remotes: []relay.Remote{{Name: outbox.LedgerRefund, Address: c.URL, Client: client,
 			Timeout: c.Timeout, KeyTTL: c.KeyTTL, CanLookup: c.LookupURL != "", CanFollow: c.Dialect.At.Follow != "", Concurrency: 1,
 			FailsWithin: failsWithin, Knows: c.Dialect.Knows}}})}
 }
 
 func (s *presetShop) part(id string) {
-	check(s.T, s.db.Update(s.Context(), func(tx *store.Tx) error {
-		_, err := tx.GiveBack(store.NewPart{OrderID: "P", ID: id, Amount: "300"})
+	check(s.T, s.db.Update(s.Context(), func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).GiveBack(shop.NewPart{OrderID: "P", ID: id, Amount: "300"})
 		return err
 	}))
 }
@@ -64,8 +67,8 @@ func (s *presetShop) ends(want string) {
 	var got string
 	for deadline := time.Now().Add(20 * time.Second); got == "" || (strings.Contains(got, "pending") && time.Now().Before(deadline)); {
 		s.pass()
-		check(s.T, s.db.View(s.Context(), func(tx *store.Tx) error {
-			statement, err := tx.Statement("P")
+		check(s.T, s.db.View(s.Context(), func(tx *outbox.Tx) error {
+			statement, err := shop.In(tx).Statement("P")
 			got = statement.GivenBack.Add(statement.UnderWay).String()
 			for _, r := range statement.Returns {
 				got += " " + r.Status

@@ -20,7 +20,7 @@ import (
 
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/harness"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // djangoShop is all that the manual's "Take a payment" shows: its Django code under gunicorn, and comanda with its settings.

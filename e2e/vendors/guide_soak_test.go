@@ -14,7 +14,7 @@ import (
 
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/harness"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 var checkoutSeed = flag.Uint64("checkout-seed", 1, "the seed of TestPaymentSoak")

@@ -16,12 +16,13 @@ import (
 	"comanda/handlers/mapping"
 	"comanda/handlers/order"
 	"comanda/handlers/source"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // rowsOf is a listing in one line: each row's teller, state, amount, names and payment, and then its trouble.
-func rowsOf(l store.Listing, key string) string {
+func rowsOf(l shop.Listing, key string) string {
 	var all []string
 	for _, row := range l.Rows {
 		m := row.Movements[0]
@@ -49,7 +50,7 @@ type standIn struct {
 	*effects.Target
 	t       *testing.T
 	handler http.Handler
-	ticket  store.Outgoing
+	ticket  outbox.Outgoing
 }
 
 func newStandIn(t *testing.T, name, payment string) *standIn {

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"comanda/effects"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 // Parts of an order of Mercado Pago's Orders API go out, and one that was made by hand is found first.
@@ -28,7 +28,7 @@ func TestAPaymentThatIsTooOld(t *testing.T) {
 	gateway := newStandIn(t, "mercadopago", "1999999999")
 	l, err := gateway.Letter(t.Context(), gateway.ticket)
 	check(t, err)
-	if r := gateway.Send(t.Context(), l); r.Evidence != store.Rejected || r.OwnPlace || !strings.Contains(r.Detail, "too old") {
+	if r := gateway.Send(t.Context(), l); r.Evidence != outbox.Rejected || r.OwnPlace || !strings.Contains(r.Detail, "too old") {
 		t.Errorf("%+v", r)
 	}
 }
@@ -54,7 +54,7 @@ func TestALookupReadsEveryPage(t *testing.T) {
 		gateway, r := newStandIn(t, preset[strings.Index(preset, "/")+1:], "pi_7"), newRig(t, preset)
 		target := effects.NewTarget(effects.TargetConfig{URL: r.config.URL, Timeout: r.config.Timeout, Token: r.config.Token, LookupURL: r.config.LookupURL,
 			KeyHeader: r.config.KeyHeader, UUIDKey: true, Dialect: r.config.Dialect}, gateway)
-		numbered := func(n int) store.Outgoing {
+		numbered := func(n int) outbox.Outgoing {
 			o := r.ticket
 			o.EffectKey, o.CreatedAt, o.SaleRefs = fmt.Sprint(o.EffectKey, n), time.Now().UnixMilli(), gateway.ticket.SaleRefs
 			o.Key = target.Key(o)
@@ -66,7 +66,7 @@ func TestALookupReadsEveryPage(t *testing.T) {
 			target.Send(t.Context(), l)
 		}
 		for _, n := range []int{0, 100, 101} {
-			if f := target.Lookup(t.Context(), numbered(n)); f.Knowledge == store.Unclear || (f.Knowledge == store.Absent) != (n == 101) || (f.Receipt == "") != (n == 101) {
+			if f := target.Lookup(t.Context(), numbered(n)); f.Knowledge == outbox.Unclear || (f.Knowledge == outbox.Absent) != (n == 101) || (f.Receipt == "") != (n == 101) {
 				t.Errorf("%s, number %d: %+v", preset, n, f)
 			}
 		}

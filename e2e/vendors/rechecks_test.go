@@ -7,9 +7,10 @@ import (
 	"time"
 
 	"comanda/schema/book"
-	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // It prints the requests that one refund costs after it is done. Only Stripe, Square and Mercado Pago tell of their own
@@ -53,14 +54,14 @@ func TestCostOfCheckingARefund(t *testing.T) {
 
 // hearsByWebhook has a source that stays in use tell of the order's refund.
 func (s *presetShop) hearsByWebhook() {
-	check(s.T, s.db.Update(s.Context(), func(tx *store.Tx) error {
-		statement, err := tx.Statement("P")
+	check(s.T, s.db.Update(s.Context(), func(tx *outbox.Tx) error {
+		statement, err := shop.In(tx).Statement("P")
 		if err != nil {
 			return err
 		}
-		if err := tx.PutSource(store.Source{Name: "gateway", SeenAt: tx.Now() + (50 * 24 * time.Hour).Milliseconds()}); err != nil {
+		if err := shop.In(tx).PutSource(shop.Source{Name: "gateway", SeenAt: tx.Now() + (50 * 24 * time.Hour).Milliseconds()}); err != nil {
 			return err
 		}
-		return tx.Book("P", "gateway", book.Report{Movements: []book.Movement{{GatewayID: statement.Refunds[0].Reference, Amount: "300.00", State: book.Done}}})
+		return shop.In(tx).Book("P", "gateway", book.Report{Movements: []book.Movement{{GatewayID: statement.Refunds[0].Reference, Amount: "300.00", State: book.Done}}})
 	}))
 }

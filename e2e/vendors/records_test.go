@@ -6,14 +6,15 @@ import (
 	"testing"
 
 	"comanda/handlers/target"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // record makes the rig's ticket one that records a mug which was paid in cash.
 func (r *rig) record(known string) {
 	r.giveBack("38.66", `,"known":[`+known+`]`, article("MUG", 1, ""))
-	r.ticket.LedgerType = store.TicketRecord
-	r.ticket.Payload = `{"amount":38.66,"currency":"USD","record":"hand-1","refs":{"gateway":"` + store.RecordRoute + `shop"}}`
+	r.ticket.LedgerType = outbox.Record
+	r.ticket.Payload = `{"amount":38.66,"currency":"USD","record":"hand-1","refs":{"gateway":"` + shop.RecordRoute + `shop"}}`
 	r.config.Dialect.Recorders = map[string]*target.Dialect{"shop": r.config.Dialect}
 }
 
@@ -60,12 +61,12 @@ func TestWooCommerceRecordsAndPaysNothing(t *testing.T) {
 }
 
 func TestWooCommerceLacksARecordOnlyIfNoneMayBeOurs(t *testing.T) {
-	for listed, want := range map[string]store.Knowledge{
-		`[]`: store.Absent,
-		`[{"id":70,"amount":"38.66","refunded_payment":false}]`:                                                       store.Absent,
-		`[{"id":71,"amount":"38.66","refunded_payment":false}]`:                                                       store.Unclear,
-		`[{"id":71,"amount":"38.66","refunded_payment":false,"meta_data":[{"key":"comanda_record","value":"$KEY"}]}]`: store.Found,
-		`[{"id":71,"amount":"38.66","refunded_payment":true,"meta_data":[{"key":"comanda_record","value":"$KEY"}]}]`:  store.Unclear,
+	for listed, want := range map[string]outbox.Knowledge{
+		`[]`: outbox.Absent,
+		`[{"id":70,"amount":"38.66","refunded_payment":false}]`:                                                       outbox.Absent,
+		`[{"id":71,"amount":"38.66","refunded_payment":false}]`:                                                       outbox.Unclear,
+		`[{"id":71,"amount":"38.66","refunded_payment":false,"meta_data":[{"key":"comanda_record","value":"$KEY"}]}]`: outbox.Found,
+		`[{"id":71,"amount":"38.66","refunded_payment":true,"meta_data":[{"key":"comanda_record","value":"$KEY"}]}]`:  outbox.Unclear,
 	} {
 		r := newRig(t, "refund/woocommerce@3")
 		r.record(`"70"`)

@@ -13,7 +13,7 @@ import (
 
 	"comanda/e2e/internal/e2etest"
 	"comanda/handlers/target"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // vendorPresets are all presets but those that send comanda's own request.

@@ -14,14 +14,14 @@ import (
 
 	"comanda/effects"
 	"comanda/handlers/cli"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // rig is a preset as a start reads it, with a client whose requests end in RoundTrip.
 type rig struct {
 	*effects.Target
 	config cli.TargetConfig
-	ticket store.Outgoing
+	ticket outbox.Outgoing
 	asked  string // the answer to the preset's question
 	also   string // and to its second one
 
@@ -67,8 +67,8 @@ func newRig(t *testing.T, preset string) *rig {
 		settings.Name = c.Name // only an effect of the user's own can be already done
 	}
 	r.Target = effects.NewTarget(settings, r)
-	r.ticket = store.Outgoing{LedgerType: kind, Shop: "centro", CreatedAt: 1793636100000, SaleRefs: `{"order":"812","payment":"P1"}`,
-		Work: store.Work{OrderID: "shop/812", EffectKey: kind + ":shop/812", Payload: `{"amount":19.90,"currency":"USD"}`}}
+	r.ticket = outbox.Outgoing{LedgerType: kind, Shop: "centro", CreatedAt: 1793636100000, SaleRefs: `{"order":"812","payment":"P1"}`,
+		Work: outbox.Work{OrderID: "shop/812", EffectKey: kind + ":shop/812", Payload: `{"amount":19.90,"currency":"USD"}`}}
 	if kind == "refund" && (name == "shopify@2" || name == "woocommerce@2" || name == "woocommerce@3") {
 		r.giveBack("282.00", "", article("MUG", 2, ""))
 	}
@@ -129,7 +129,7 @@ func (r *rig) RoundTrip(req *http.Request) (*http.Response, error) {
 		Body: io.NopCloser(strings.NewReader(strings.ReplaceAll(answer, "$KEY", r.ticket.Key)))}, nil
 }
 
-func (r *rig) letter(t *testing.T) (store.Letter, error) {
+func (r *rig) letter(t *testing.T) (outbox.Letter, error) {
 	r.status, r.answer = http.StatusOK, r.asked
 	return r.Letter(t.Context(), r.ticket)
 }

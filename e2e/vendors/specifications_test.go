@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // installed is the path of something that the script install has fetched.

@@ -10,7 +10,7 @@ import (
 
 	"comanda/effects"
 	"comanda/handlers/target"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // stepPayloads are the usual payloads of the presets for a workflow's steps.
@@ -126,9 +126,9 @@ func TestSlackAnswerOfTheManual(t *testing.T) {
 	const url = "http://127.0.0.1:1/api/chat.postMessage"
 	dialect, err := target.New([]target.Config{{Answer: string(answer)}}, 0, url, "")
 	check(t, err)
-	r := &rig{ticket: store.Outgoing{Work: store.Work{Payload: "{}"}}}
+	r := &rig{ticket: outbox.Outgoing{Work: outbox.Work{Payload: "{}"}}}
 	r.Target = effects.NewTarget(effects.TargetConfig{Name: "slack", URL: url, Timeout: time.Minute, Dialect: dialect}, r)
-	for code, want := range map[string]store.Evidence{"token_revoked": store.NotSent, "channel_not_found": store.Rejected} {
+	for code, want := range map[string]outbox.Evidence{"token_revoked": outbox.NotSent, "channel_not_found": outbox.Rejected} {
 		got, detail := r.outcome(t, "send", http.StatusOK, `{"ok":false,"error":"`+code+`"}`)
 		if got != string(want) {
 			t.Errorf("%s is %s, want %s: %s", code, got, want, detail)

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"comanda/effects"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 const stepKey = "comanda.step:run:session:0"
@@ -36,7 +36,7 @@ func TestOutcomeOfACheckout(t *testing.T) {
 	} {
 		r.answer = `{"id":"cs_1","object":"checkout.session",` + session + `}`
 		got := r.Lookup(t.Context(), r.ticket)
-		if got.Knowledge != store.Found || got.Result != want {
+		if got.Knowledge != outbox.Found || got.Result != want {
 			t.Errorf("%s is %s with %s, want %s: %s", session, got.Knowledge, got.Result, want, got.Detail)
 		}
 	}
@@ -81,7 +81,7 @@ func (l *sessionList) RoundTrip(req *http.Request) (*http.Response, error) {
 	return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader(page))}, nil
 }
 
-func lookUpSession(ctx context.Context, r *rig, list *sessionList, orderedAt any) store.Finding {
+func lookUpSession(ctx context.Context, r *rig, list *sessionList, orderedAt any) outbox.Finding {
 	list.key = r.ticket.Key
 	r.ticket.EffectKey = stepKey
 	r.ticket.Payload = fmt.Sprintf(`{"mode":"payment","metadata":{"ordered_at":%v}}`, orderedAt)
@@ -95,19 +95,19 @@ func TestSessionIsAbsentOnlyAnHourBeforeItsOrder(t *testing.T) {
 	for _, c := range []struct {
 		orderedAt any
 		keyPage   int
-		want      store.Knowledge
+		want      outbox.Knowledge
 		pages     int
 	}{
-		{now - 2*3600, 3, store.Found, 3},
-		{now - 2*3600, 0, store.Absent, 4},
-		{"null", 6, store.Found, 6},
-		{`"yesterday"`, 6, store.Found, 6},
-		{now * 1000, 0, store.Unclear, 50},
+		{now - 2*3600, 3, outbox.Found, 3},
+		{now - 2*3600, 0, outbox.Absent, 4},
+		{"null", 6, outbox.Found, 6},
+		{`"yesterday"`, 6, outbox.Found, 6},
+		{now * 1000, 0, outbox.Unclear, 50},
 	} {
 		list := &sessionList{newest: now, keyPage: c.keyPage}
 		got := lookUpSession(t.Context(), r, list, c.orderedAt)
 		hasResult := strings.Contains(got.Result, fmt.Sprintf(`"id":"cs_%d"`, c.keyPage))
-		if got.Knowledge != c.want || list.pages != c.pages || hasResult != (c.want == store.Found) {
+		if got.Knowledge != c.want || list.pages != c.pages || hasResult != (c.want == outbox.Found) {
 			t.Errorf("%+v: %s after %d pages, with %q: %s", c, got.Knowledge, list.pages, got.Result, got.Detail)
 		}
 	}
@@ -119,7 +119,7 @@ func TestListThatOutlastsTheTimeoutIsNoOutage(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		got := lookUpSession(ctx, r, &sessionList{newest: time.Now().Unix(), hangsAt: 3}, "null")
-		if got.Knowledge != store.CouldNotAsk || got.Unreachable {
+		if got.Knowledge != outbox.CouldNotAsk || got.Unreachable {
 			t.Errorf("%+v", got)
 		}
 	})

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // Only an article whose stock the shop does not manage is done without a request.
@@ -19,7 +19,7 @@ func TestUnmanagedArticleNeedsNoRequest(t *testing.T) {
 	} {
 		r := newRig(t, preset)
 		r.asked = asked
-		if _, err := r.letter(t); !errors.Is(err, store.ErrUnkept) {
+		if _, err := r.letter(t); !errors.Is(err, outbox.ErrUnkept) {
 			t.Errorf("%s gives %v", preset, err)
 		}
 	}
@@ -37,7 +37,7 @@ func TestUncountedLineIsUnkeptOnlyIfItsProductIs(t *testing.T) {
 		r := newRig(t, "release/woocommerce@2")
 		r.ticket.Payload, r.ticket.Goods = `{"sku":"product-5","quantity":1,"refs":{"product":"5"}}`, `{"restock":true}`
 		_, err := r.config.Dialect.LetterAfter(r.ticket, []byte(asked), []byte(order))
-		if err == nil || errors.Is(err, store.ErrUnkept) != unkept {
+		if err == nil || errors.Is(err, outbox.ErrUnkept) != unkept {
 			t.Errorf("%s gives %v", asked, err)
 		}
 	}
@@ -47,8 +47,8 @@ func TestUncountedLineIsUnkeptOnlyIfItsProductIs(t *testing.T) {
 func TestOnlyStockCanBeUnkept(t *testing.T) {
 	r := newRig(t, "inventory/woocommerce")
 	r.asked = `[{"id":61,"type":"simple","sku":"TEA","manage_stock":false}]`
-	r.ticket.LedgerType, r.ticket.Payload = store.LedgerRefund, `{"sku":"TEA","amount":19.90,"currency":"USD"}`
-	if _, err := r.letter(t); err == nil || errors.Is(err, store.ErrUnkept) {
+	r.ticket.LedgerType, r.ticket.Payload = outbox.LedgerRefund, `{"sku":"TEA","amount":19.90,"currency":"USD"}`
+	if _, err := r.letter(t); err == nil || errors.Is(err, outbox.ErrUnkept) {
 		t.Errorf("a refund gives %v", err)
 	}
 }

@@ -10,7 +10,7 @@ import (
 
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/harness"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // call sends a request to a server, wants it to succeed, and returns the body of the response.

@@ -14,7 +14,7 @@ import (
 
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/harness"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // prefix is the folder in which Wine keeps the PC's registry and drives. Like a build, it is made only once.

@@ -9,8 +9,8 @@ import (
 
 	"comanda/e2e/comandatest"
 	"comanda/handlers/ticket"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 // platform is a gateway that ignores idempotency keys, and finds a charge only in the account that a header names.
@@ -75,7 +75,7 @@ func (p *platform) charge(cart, account string) {
 func (p *platform) hasChargedEachOnce(reads ...string) {
 	p.t.Helper()
 	tickets := p.Tickets("charge")
-	isOpen := func(t store.Ticket) bool { return t.Status != store.StatusDone }
+	isOpen := func(t outbox.Ticket) bool { return t.Status != outbox.StatusDone }
 	if len(p.charges) != len(tickets) || slices.ContainsFunc(tickets, isOpen) {
 		p.t.Errorf("the charges are %q for the tickets %+v", p.charges, tickets)
 	}

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // warns requires `config check` to succeed with a warning that has a text, or with none if that text is empty.

@@ -7,12 +7,12 @@ import (
 
 	"comanda/handlers/app"
 	"comanda/schema/workflow"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/runs"
 )
 
-func confirming(doneSteps ...string) store.RunAct {
-	return store.RunAct{Do: store.RunCancel, DoneSteps: append([]string{}, doneSteps...)}
+func confirming(doneSteps ...string) runs.RunAct {
+	return runs.RunAct{Do: runs.RunCancel, DoneSteps: append([]string{}, doneSteps...)}
 }
 
 var doneStepsFlag = regexp.MustCompile(`--done-steps=[\w,:/]*`)
@@ -26,8 +26,8 @@ func TestOnlyTheListOfDoneStepsWaivesTheQuestion(t *testing.T) {
 	t.Parallel()
 	sc := newScene(t, withMail("1h"))
 	sc.begin()
-	requireConflict(t, sc.try(confirming()), store.RunMoreDone)
-	requireConflict(t, sc.try(confirming("reserve", "charge")), store.RunMoreDone)
+	requireConflict(t, sc.try(confirming()), runs.MoreDone)
+	requireConflict(t, sc.try(confirming("reserve", "charge")), runs.MoreDone)
 	sc.act(confirming("reserve", "charge", "ship"))
 	sc.ends("cancelled", "reserve charge ship void free")
 
@@ -44,7 +44,7 @@ func TestConfirmationCountsElementsAndTheStepsOfChildren(t *testing.T) {
 	s.steps[1].Each = "[{}, {}]"
 	sc := newScene(t, s)
 	sc.begin()
-	requireConflict(t, sc.try(confirming("charge", "line/reserve")), store.RunMoreDone)
+	requireConflict(t, sc.try(confirming("charge", "line/reserve")), runs.MoreDone)
 	sc.act(confirming("charge", "line/reserve:2"))
 	sc.ends("cancelled", "charge reserve reserve free free void")
 }
@@ -67,7 +67,7 @@ func TestConfirmationCountsTheRunsOfAChildsChain(t *testing.T) {
 	sc.begin()
 	sc.Advance(150 * time.Minute)
 	sc.did("charge charge")
-	requireConflict(t, sc.try(confirming("bill/+again")), store.RunMoreDone)
+	requireConflict(t, sc.try(confirming("bill/+again")), runs.MoreDone)
 	sc.act(confirming("bill/+again:2"))
 }
 

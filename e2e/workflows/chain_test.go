@@ -7,7 +7,7 @@ import (
 	"comanda/handlers/app"
 	"comanda/handlers/ticket"
 	"comanda/schema/workflow"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 func TestFirstKeyReachesTheNewestRun(t *testing.T) {

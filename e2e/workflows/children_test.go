@@ -8,7 +8,7 @@ import (
 	"comanda/e2e/comandatest"
 	"comanda/handlers/app"
 	"comanda/schema/workflow"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 const childKey = "comanda.step:run:lines:0"

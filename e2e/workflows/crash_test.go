@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"comanda/e2e/comandatest"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 func TestCheckoutSurvivesEveryCrash(t *testing.T) {

@@ -6,20 +6,20 @@ import (
 
 	"comanda/handlers/app"
 	"comanda/schema/workflow"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/runs"
 )
 
 func TestCancellationDuringAnOutageAsksBeforeItVoids(t *testing.T) {
 	t.Parallel()
 	for act, want := range map[string]struct{ state, happened string }{
-		store.RunContinue: {"cancelled", "reserve charge ship void free"},
-		store.RunEnd:      {"failed", "reserve charge ship"},
+		runs.RunContinue: {"cancelled", "reserve charge ship void free"},
+		runs.RunEnd:      {"failed", "reserve charge ship"},
 	} {
 		sc := newScene(t, setup{})
 		sc.will("ship", losesResponse)
 		sc.begin()
-		requireConflict(t, sc.try(store.RunAct{Do: store.RunEnd}), "not_asking")
+		requireConflict(t, sc.try(runs.RunAct{Do: runs.RunEnd}), "not_asking")
 		sc.act(cancel)
 		sc.Advance(time.Hour)
 		sc.waits("rolling_back", workflow.WaitsInDoubt, "ship")
@@ -29,7 +29,7 @@ func TestCancellationDuringAnOutageAsksBeforeItVoids(t *testing.T) {
 		sc.did("reserve charge ship")
 		requireConflict(t, sc.try(cancel), "asks")
 
-		sc.act(store.RunAct{Do: act})
+		sc.act(runs.RunAct{Do: act})
 		sc.ends(want.state, want.happened)
 	}
 }
@@ -42,8 +42,8 @@ func withMail(delay string) setup {
 func TestRejectedMailVoidsNoShippedOrder(t *testing.T) {
 	t.Parallel()
 	for act, want := range map[string]struct{ state, happened string }{
-		store.RunContinue: {"rolled_back", "reserve charge ship void free"},
-		store.RunEnd:      {"failed", "reserve charge ship"},
+		runs.RunContinue: {"rolled_back", "reserve charge ship void free"},
+		runs.RunEnd:      {"failed", "reserve charge ship"},
 	} {
 		sc := newScene(t, withMail(""))
 		sc.will("recall", refuses)
@@ -51,7 +51,7 @@ func TestRejectedMailVoidsNoShippedOrder(t *testing.T) {
 		sc.Advance(day)
 		sc.waits("rolling_back", workflow.WaitsIrreversible, "ship")
 		sc.did("reserve charge ship")
-		sc.act(store.RunAct{Do: act})
+		sc.act(runs.RunAct{Do: act})
 		sc.ends(want.state, want.happened)
 	}
 
@@ -200,7 +200,7 @@ func TestChildThatHasFailedPastItsPivotVoidsNothing(t *testing.T) {
 			sc.waits("rolling_back", workflow.WaitsIrreversible, "box")
 			sc.prints("to be compensated: charge", "runs", "show", "1")
 		}
-		sc.act(store.RunAct{Do: store.RunEnd})
+		sc.act(runs.RunAct{Do: runs.RunEnd})
 		sc.ends("failed", "charge ship")
 		sc.byFilter("runs", "rerun", "1")
 		sc.Drain()

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"comanda/handlers/app"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 func TestQueuedRunKeepsItsSignalAndItsDeadline(t *testing.T) {

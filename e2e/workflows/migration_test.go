@@ -6,7 +6,7 @@ import (
 
 	"comanda/handlers/app"
 	"comanda/schema"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // migrateFrom104 has the rows look as schema 104 left them, and then runs the next migration.

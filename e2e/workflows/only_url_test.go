@@ -11,8 +11,8 @@ import (
 	"comanda/e2e/comandatest"
 	"comanda/handlers/ticket"
 	"comanda/relay/queue"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 // careless charges a card for each request, whatever its key. While it is failing, its proxy then answers 504.
@@ -88,14 +88,14 @@ func TestDayOf504AtAServiceThatIgnoresKeys(t *testing.T) {
 		box := comandatest.Open(t, opt)
 		addCharges(box)
 		const untilOffline, whileDoubling, hourly = 8, 11, 23
-		parked := chargesByStatus(box)[store.StatusReview]
+		parked := chargesByStatus(box)[outbox.StatusReview]
 		if parked < hourly || parked > untilOffline+whileDoubling+hourly {
 			t.Errorf("%d tickets are parked", parked)
 		}
 
 		service.mend()
 		box.Advance(time.Hour)
-		if got := chargesByStatus(box); got[store.StatusReview] != parked || got[store.StatusDone] != cardsInOutage-parked {
+		if got := chargesByStatus(box); got[outbox.StatusReview] != parked || got[outbox.StatusDone] != cardsInOutage-parked {
 			t.Errorf("an hour after the outage the tickets are %v", got)
 		}
 		service.wantOneChargeEach(t, cardsInOutage)
@@ -113,7 +113,7 @@ func TestDayWithoutAConnectionCallsNoOperator(t *testing.T) {
 		box.Stop()
 		box.Start(opt)
 		box.Advance(time.Minute)
-		if got := chargesByStatus(box); got[store.StatusDone] != cardsInOutage {
+		if got := chargesByStatus(box); got[outbox.StatusDone] != cardsInOutage {
 			t.Errorf("a minute after the outage the tickets are %v", got)
 		}
 		service.wantOneChargeEach(t, cardsInOutage)
@@ -129,7 +129,7 @@ func TestStepWithOnlyAURLWaitsInDoubt(t *testing.T) {
 	sc.Advance(time.Minute)
 	charge := sc.Tickets("charge")[0]
 	namesOnlyTheLine := strings.Contains(charge.Detail, "[effect.charge] key-ttl") && !strings.Contains(charge.Detail, "tickets retry")
-	if charge.Status != store.StatusReview || charge.Attempts != 1 || !namesOnlyTheLine {
+	if charge.Status != outbox.StatusReview || charge.Attempts != 1 || !namesOnlyTheLine {
 		t.Errorf("the charge is %s after %d attempts: %s", charge.Status, charge.Attempts, charge.Detail)
 	}
 }

@@ -8,7 +8,7 @@ import (
 
 	"comanda/handlers/app"
 	"comanda/schema/workflow"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 func TestRefreshByFilterLeavesOutAnOvertakenRun(t *testing.T) {

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"comanda/handlers/ticket"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/runs"
 )
 
 const positionWorkflows = `
@@ -48,14 +48,14 @@ func TestListsSayWhereEachRunStands(t *testing.T) {
 	steps["backoff"] = "free"
 	steps["delay"] = "wait" // the child
 
-	list := func(filter ...string) (runs []store.Run) {
+	list := func(filter ...string) (runs []runs.Run) {
 		check(t, json.Unmarshal([]byte(sc.command(append([]string{"runs", "list", "--json"}, filter...)...)), &runs))
 		return runs
 	}
 	for cause, step := range steps {
-		runs := list("--cause", cause, "--step", step)
-		if len(runs) != 1 || runs[0].Workflow != cause || *runs[0].At != (store.RunPosition{Step: step, Cause: cause}) {
-			t.Errorf("the cause %s at %q lists %+v", cause, step, runs)
+		all := list("--cause", cause, "--step", step)
+		if len(all) != 1 || all[0].Workflow != cause || *all[0].At != (runs.RunPosition{Step: step, Cause: cause}) {
+			t.Errorf("the cause %s at %q lists %+v", cause, step, all)
 		}
 	}
 	if runs := list("--step", "wait"); len(runs) != 3 {

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"comanda/schema/workflow"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // An at-least-once effect repeats any other send in doubt. Here the lost database may have freed the stock.

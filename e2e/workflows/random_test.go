@@ -17,7 +17,11 @@ import (
 	"comanda/handlers/app"
 	"comanda/handlers/ticket"
 	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+	"comanda/store/shop"
 )
 
 // TestRandomGraphs plays random workflows with pivots, refusals, lost responses, cancellations and an operator's acts against
@@ -256,20 +260,20 @@ func (g *game) cancelSometimes(m *model, inFlight job) {
 }
 
 // actOnRun fills in the list of a cancellation that has one.
-func (g *game) actOnRun(m *model, act store.RunAct) error {
+func (g *game) actOnRun(m *model, act runs.RunAct) error {
 	act.Who = "test"
-	return g.db.Update(context.Background(), func(tx *store.Tx) error {
-		run, err := tx.RunByKey(m.name)
+	return g.db.Update(context.Background(), func(tx *outbox.Tx) error {
+		run, err := runs.In(tx).RunByKey(m.name)
 		if err != nil {
 			return err
 		}
 		if act.DoneSteps != nil {
-			act.DoneSteps, err = tx.DoneSteps(run)
+			act.DoneSteps, err = runs.In(tx).DoneSteps(run)
 			if err != nil {
 				return err
 			}
 		}
-		_, err = tx.ActOnRun(run.ID, act)
+		_, err = runs.In(tx).ActOnRun(run.ID, act)
 		return err
 	})
 }
@@ -282,7 +286,7 @@ func (g *game) cancel(m *model) {
 	}
 	err := g.actOnRun(m, act)
 	g.note("%s: cancel: %v", m.name, err)
-	var conflict *store.RunConflict
+	var conflict *runs.RunConflict
 	if errors.As(err, &conflict) && conflict.State.Ended() { // judge checks that end
 		return
 	}
@@ -298,7 +302,7 @@ func (g *game) cancel(m *model) {
 func (g *game) decide(m *model) {
 	act := goOn
 	if g.oneIn(2) {
-		act = store.RunAct{Do: store.RunEnd}
+		act = runs.RunAct{Do: runs.RunEnd}
 		m.ending = true
 	} else {
 		m.acceptDoneSteps()
@@ -308,19 +312,19 @@ func (g *game) decide(m *model) {
 }
 
 // actOnTicket reports whether the act was allowed.
-func (g *game) actOnTicket(j job, id int64, act store.TicketAct) bool {
+func (g *game) actOnTicket(j job, id int64, act operator.TicketAct) bool {
 	act.Who = "test"
 	act.Reason = "test"
-	err := g.db.Update(context.Background(), func(tx *store.Tx) error {
+	err := g.db.Update(context.Background(), func(tx *outbox.Tx) error {
 		t, err := tx.Ticket(id)
 		if err != nil {
 			return err
 		}
 		act.LedgerType = t.EffectType
-		_, err = tx.Act(id, act)
+		_, err = shop.Operator(tx).Act(id, act)
 		return err
 	})
-	var conflict *store.Conflict
+	var conflict *outbox.Conflict
 	if err != nil && !errors.As(err, &conflict) {
 		g.t.Fatal(err)
 	}
@@ -353,7 +357,7 @@ func (g *game) play() {
 }
 
 // operate takes one act on a run. The operator never lies, but also tries what is forbidden.
-func (g *game) operate(m *model, run store.RunStory) {
+func (g *game) operate(m *model, run runs.RunStory) {
 	awaited := job{Run: m.name, Step: run.WaitsStep, Item: run.WaitsItem, Undo: run.WaitsUndo}
 	if run.WaitsFor != "" && !m.needsOperator(string(run.WaitsFor), awaited) {
 		m.fault("the wait for %+v is needless: %s", awaited, run.WaitsFor)
@@ -372,7 +376,7 @@ func (g *game) operate(m *model, run store.RunStory) {
 		case isAskedFor && run.WaitsFor == "irreversible":
 			g.decide(m)
 		case isAskedFor && run.WaitsFor == "missing_result":
-			check(g.t, g.actOnRun(m, store.RunAct{Do: store.RunSupply, Step: j.Step, Item: j.Item, Result: j.result()}))
+			check(g.t, g.actOnRun(m, runs.RunAct{Do: runs.RunSupply, Step: j.Step, Item: j.Item, Result: j.result()}))
 		case m.of(j).inDoubt && g.oneIn(5): // allowed or not, it must leave the doubt
 			g.retry(m, j, step.TicketID)
 		case m.of(j).inDoubt && (isAskedFor || g.oneIn(4)):
@@ -382,7 +386,7 @@ func (g *game) operate(m *model, run store.RunStory) {
 				m.fault("%+v waits after its rejection, and can't be retried", j)
 			}
 		case isAskedFor, step.Status == "unsent" && g.oneIn(20):
-			if g.actOnTicket(j, step.TicketID, store.TicketAct{Do: store.ActDiscard}) {
+			if g.actOnTicket(j, step.TicketID, operator.TicketAct{Do: outbox.ActDiscard}) {
 				m.gaveUp(j)
 			}
 		default:
@@ -393,7 +397,7 @@ func (g *game) operate(m *model, run store.RunStory) {
 }
 
 func (g *game) retry(m *model, j job, id int64) (isAllowed bool) {
-	isAllowed = g.actOnTicket(j, id, store.TicketAct{Do: store.ActRetry, SendAgain: true})
+	isAllowed = g.actOnTicket(j, id, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true})
 	if isAllowed {
 		m.retried(j)
 	}
@@ -401,10 +405,10 @@ func (g *game) retry(m *model, j job, id int64) (isAllowed bool) {
 }
 
 func (g *game) resolve(m *model, j job, id int64) {
-	if g.actOnTicket(j, id, store.TicketAct{Do: store.ActDiscard}) {
+	if g.actOnTicket(j, id, operator.TicketAct{Do: outbox.ActDiscard}) {
 		m.fault("%+v was discarded in doubt", j)
 	}
-	if !g.actOnTicket(j, id, store.TicketAct{Do: store.ActResolve, Happened: m.of(j).key != ""}) {
+	if !g.actOnTicket(j, id, operator.TicketAct{Do: outbox.ActResolve, Happened: m.of(j).key != ""}) {
 		m.fault("%+v is in doubt, and can't be resolved", j)
 	}
 	m.of(j).resolved = true
@@ -414,9 +418,9 @@ func (g *game) resolve(m *model, j job, id int64) {
 func (g *game) tryToRevive(m *model) {
 	for _, step := range g.box.Run(m.name).Steps {
 		j := job{Run: m.name, Step: step.Step, Item: step.Item, Undo: step.Undo}
-		act := store.TicketAct{Do: store.ActRetry, SendAgain: true}
+		act := operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}
 		if step.Status == "done" {
-			act = store.TicketAct{Do: store.ActResend}
+			act = operator.TicketAct{Do: outbox.ActResend}
 		}
 		if step.TicketID != 0 && g.actOnTicket(j, step.TicketID, act) {
 			m.fault("%+v was revived after its run's end", j)

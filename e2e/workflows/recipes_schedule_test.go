@@ -11,7 +11,7 @@ import (
 	_ "time/tzdata" // the customers' zones, whatever the machine knows
 
 	"comanda/e2e/comandatest"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 const scheduleRecipe = "Run a schedule for each customer"

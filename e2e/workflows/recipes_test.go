@@ -11,7 +11,7 @@ import (
 
 	"comanda/e2e/comandatest"
 	"comanda/handlers/ticket"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // recipe opens a box with the settings under a heading of the manual's page, and starts the run "run". They must cause no warning.

@@ -6,7 +6,7 @@ import (
 
 	"comanda/handlers/app"
 	"comanda/schema/workflow"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // withVoid is checkout with another undo-payload for the charge.

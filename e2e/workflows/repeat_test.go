@@ -9,7 +9,7 @@ import (
 
 	"comanda/e2e/comandatest"
 	"comanda/schema/workflow"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 const knowsBooked = `success-words = ["booked_ok"]`

@@ -9,8 +9,10 @@ import (
 
 	"comanda/handlers/app"
 	"comanda/schema/workflow"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // confirmedPayout charges, awaits a confirmation for a minute, and ships. It has no undo, so a timeout leaves the charge done.
@@ -378,11 +380,11 @@ func TestAlertLastsUntilTheRerunStarts(t *testing.T) {
 	check(t, err)
 	defer db.Close()
 	start := sc.Ticket(rerunKey)
-	err = db.Update(t.Context(), func(tx *store.Tx) error {
-		_, err := tx.Act(start.ID, store.TicketAct{Do: store.ActUndo, Who: "test", Seen: start.Version()})
+	err = db.Update(t.Context(), func(tx *outbox.Tx) error {
+		_, err := shop.Operator(tx).Act(start.ID, operator.TicketAct{Do: outbox.ActUndo, Who: "test", Seen: start.Version()})
 		return err
 	})
-	if !errors.As(err, new(*store.Conflict)) {
+	if !errors.As(err, new(*outbox.Conflict)) {
 		t.Errorf("undoing the discard after the dismissal gives %v, want a conflict", err)
 	}
 }

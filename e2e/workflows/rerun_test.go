@@ -10,7 +10,7 @@ import (
 
 	"comanda/handlers/app"
 	"comanda/handlers/ticket"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 const rerunKey = "comanda.rerun:run"

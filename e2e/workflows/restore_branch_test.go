@@ -7,7 +7,7 @@ import (
 
 	"comanda/handlers/app"
 	"comanda/schema/workflow"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // escrow pays the seller by ship if the signal comes within an hour, and else refunds the buyer by void. It has no undo.

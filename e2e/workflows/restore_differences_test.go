@@ -8,7 +8,7 @@ import (
 	"comanda/handlers/app"
 	"comanda/handlers/ticket"
 	"comanda/schema/workflow"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // differences requires the subjects of the differences that an operator is shown.

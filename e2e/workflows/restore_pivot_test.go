@@ -8,7 +8,7 @@ import (
 
 	"comanda/handlers/app"
 	"comanda/schema/workflow"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // restoredAtPivot returns a continued run that has charged. Its parcel is paused, and has no doubt but the restore's.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"comanda/schema/workflow"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // sleepingCheckout charges after three days, when no service remembers a key from before the restore.

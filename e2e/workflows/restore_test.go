@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"comanda/schema/workflow"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/runs"
 )
 
 func (sc *scene) backup() (file string) {
@@ -211,7 +211,7 @@ func TestSecondCancelSaysThatAnUnplannableStepWasNotSent(t *testing.T) {
 	sc.waits("rolling_back", workflow.WaitsExpression, "charge")
 	sc.got("")
 
-	sc.act(store.RunAct{Do: store.RunCancel, NotSent: "charge"})
+	sc.act(runs.RunAct{Do: runs.RunCancel, NotSent: "charge"})
 	sc.operate()
 	sc.ends("cancelled", "reserve free")
 }

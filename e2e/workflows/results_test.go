@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"comanda/schema/workflow"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/testrun"
 )
 
 func TestMissingResultWaitsAndCanBeSupplied(t *testing.T) {
@@ -97,7 +97,7 @@ func TestUndoWaitsForAMissingResult(t *testing.T) {
 
 	requireConflict(t, sc.try(supply("charge", `1`)), "not_missing")
 	for _, bad := range []string{``, `{"id":`, `"` + strings.Repeat("x", workflow.MaxResult) + `"`} {
-		if err := sc.try(supply("reserve", bad)); !errors.Is(err, store.ErrRefused) {
+		if err := sc.try(supply("reserve", bad)); !errors.Is(err, db.ErrRefused) {
 			t.Errorf("the result %.20s: %v", bad, err)
 		}
 	}

@@ -9,7 +9,8 @@ import (
 
 	"comanda/e2e/comandatest"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 func TestRollbackIsFinal(t *testing.T) {
@@ -19,7 +20,7 @@ func TestRollbackIsFinal(t *testing.T) {
 	sc.begin()
 	sc.ends("rolled_back", "reserve free")
 	sc.sent("free", `{"reservation":"reserve-1"}`)
-	if status := sc.Tickets("charge")[0].Status; status != store.StatusDiscarded {
+	if status := sc.Tickets("charge")[0].Status; status != outbox.StatusDiscarded {
 		t.Errorf("the refused step is %s, so it asks for attention", status)
 	}
 
@@ -86,7 +87,7 @@ func TestFailedUndoHoldsThoseBehindIt(t *testing.T) {
 
 func requireConflict(t *testing.T, err error, code string) {
 	t.Helper()
-	var conflict *store.RunConflict
+	var conflict *runs.RunConflict
 	if !errors.As(err, &conflict) || conflict.Code != code {
 		t.Fatalf("got %v, want the conflict %s", err, code)
 	}

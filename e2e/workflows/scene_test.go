@@ -16,6 +16,9 @@ import (
 	"comanda/relay"
 	"comanda/schema/workflow"
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 const day = 24 * time.Hour
@@ -196,45 +199,45 @@ func (sc *scene) byFilter(args ...string) {
 
 // openStore is another program's view of a box's file.
 func openStore(file string, box *comandatest.Box) (*store.DB, error) {
-	return store.Open(context.Background(), file, store.Options{MustExist: true, Readers: 1, Synchronous: "OFF", Now: box.Now, Boot: noBootClock, WatchWAL: noWatch})
+	return store.Open(context.Background(), file, db.Options{MustExist: true, Readers: 1, Synchronous: "OFF", Now: box.Now, Boot: noBootClock, WatchWAL: noWatch})
 }
 
 func noBootClock() (string, int64)                    { return "", 0 }
 func noWatch(context.Context, string) <-chan struct{} { return nil }
 
 // try is a person's act on the run. It may be called while a request is in flight.
-func (sc *scene) try(act store.RunAct) error {
+func (sc *scene) try(act runs.RunAct) error {
 	db, err := openStore(sc.file, sc.Box)
 	if err != nil {
 		return err
 	}
 	defer db.Close()
 	act.Who = "test"
-	return db.Update(context.Background(), func(tx *store.Tx) error {
-		run, err := tx.RunByKey("run")
+	return db.Update(context.Background(), func(tx *outbox.Tx) error {
+		run, err := runs.In(tx).RunByKey("run")
 		if err != nil {
 			return err
 		}
-		_, err = tx.ActOnRun(run.ID, act)
+		_, err = runs.In(tx).ActOnRun(run.ID, act)
 		return err
 	})
 }
 
 // act is try for an act that must succeed, and drains.
-func (sc *scene) act(act store.RunAct) {
+func (sc *scene) act(act runs.RunAct) {
 	sc.t.Helper()
 	check(sc.t, sc.try(act))
 	sc.Drain()
 }
 
 var (
-	cancel  = store.RunAct{Do: store.RunCancel}
-	goOn    = store.RunAct{Do: store.RunContinue}
-	refresh = store.RunAct{Do: store.RunRefresh}
+	cancel  = runs.RunAct{Do: runs.RunCancel}
+	goOn    = runs.RunAct{Do: runs.RunContinue}
+	refresh = runs.RunAct{Do: runs.RunRefresh}
 )
 
-func supply(step, result string) store.RunAct {
-	return store.RunAct{Do: store.RunSupply, Step: step, Result: result}
+func supply(step, result string) runs.RunAct {
+	return runs.RunAct{Do: runs.RunSupply, Step: step, Result: result}
 }
 
 // stallPlanner makes every plan fail, so that a test can act between the end of a step and the next plan.
@@ -258,7 +261,7 @@ func (sc *scene) resumePlanner(s setup) {
 func secondRelay(t *testing.T, file string, box *comandatest.Box, opt comandatest.Options, atPoint func(string)) (*relay.Runner, error) {
 	var runner *relay.Runner
 	env := app.Env{Funcs: opt.Funcs, Workflows: opt.Workflows, Periodic: opt.Periodic, Stderr: t.Output(), Environ: []string{},
-		Now: box.Now, Boot: noBootClock, Machine: "comandatest", NoBallast: true, Disk: store.Options{Readers: 1, Synchronous: "OFF", WatchWAL: noWatch}}
+		Now: box.Now, Boot: noBootClock, Machine: "comandatest", NoBallast: true, Disk: db.Options{Readers: 1, Synchronous: "OFF", WatchWAL: noWatch}}
 	env.Dial = refuseConnections
 	env.Lab.Drive = func(_ *store.DB, r *relay.Runner) { runner = r }
 	env.Lab.CrashPoints = func(app.Env, func(func())) (func(string), error) { return atPoint, nil }

@@ -12,7 +12,7 @@ import (
 	"comanda/handlers/app"
 	"comanda/handlers/triage"
 	"comanda/schema/workflow"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 func TestRunKeepsItsDefinition(t *testing.T) {

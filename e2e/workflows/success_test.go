@@ -12,8 +12,8 @@ import (
 	"comanda/handlers/app"
 	"comanda/handlers/ticket"
 	"comanda/schema/workflow"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 var (
@@ -84,7 +84,7 @@ func TestOnlyAChargeThatHasSucceededIsShipped(t *testing.T) {
 func (sc *scene) isInReview(effect, reason string) {
 	sc.t.Helper()
 	story := strings.Join(strings.Fields(sc.command("tickets", "show", sc.id(effect))), " ")
-	if sc.Tickets(effect)[0].Status != store.StatusReview || !strings.Contains(story, reason) {
+	if sc.Tickets(effect)[0].Status != outbox.StatusReview || !strings.Contains(story, reason) {
 		sc.t.Fatalf("want %s in review for %q:\n%s", effect, reason, story)
 	}
 	mayNotBeDone := strings.Contains(story, "may mean that it has failed") || strings.Contains(story, "may not have finished")
@@ -97,10 +97,10 @@ func TestResponsesToAPlainTicket(t *testing.T) {
 	testrun.Slow(t, "a database for each kind of response")
 	t.Parallel()
 	for r, want := range map[response]string{
-		declinedPayment: store.StatusReview,
-		paid:            store.StatusReview, // the ticket may be a refund
-		unknownIn201:    store.StatusDone,
-		merelyAccepted:  store.StatusDone,
+		declinedPayment: outbox.StatusReview,
+		paid:            outbox.StatusReview, // the ticket may be a refund
+		unknownIn201:    outbox.StatusDone,
+		merelyAccepted:  outbox.StatusDone,
 	} {
 		sc := newScene(t, withDefaults(""))
 		sc.willRespond("charge", r)

@@ -7,7 +7,7 @@ import (
 
 	"comanda/handlers/app"
 	"comanda/schema/workflow"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 func failingCapture() setup {

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"comanda/schema/workflow"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 const rejects409 = "reject-statuses = [409]\n"

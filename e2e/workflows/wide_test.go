@@ -7,8 +7,9 @@ import (
 	"testing"
 
 	"comanda/schema/workflow"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // The step has more elements than a window, and than a page of results.
@@ -37,9 +38,9 @@ func TestWideStepIsReadInPages(t *testing.T) {
 	db, err := openStore(sc.file, sc.Box)
 	check(t, err)
 	defer db.Close()
-	var outline store.RunStory
-	check(t, db.View(t.Context(), func(tx *store.Tx) (err error) {
-		outline, err = tx.RunOutline(1)
+	var outline runs.RunStory
+	check(t, db.View(t.Context(), func(tx *outbox.Tx) (err error) {
+		outline, err = runs.In(tx).RunOutline(1)
 		return err
 	}))
 	last := outline.Steps[len(outline.Steps)-1]

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // sample is a refund at a gateway. KEY stands for its key, and its amount is 500.

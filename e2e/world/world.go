@@ -23,7 +23,7 @@ import (
 	_ "modernc.org/sqlite" // the driver named sqlite
 
 	"comanda/e2e/world/standin"
-	"comanda/store"
+	"comanda/store/platform"
 )
 
 // Options are the settings of a World. DB is required.
@@ -133,7 +133,7 @@ func Open(ctx context.Context, o Options) (*World, error) {
 // makePrivate creates an empty file that only its owner can read, unless the file exists. SQLite gives the -wal and -shm the
 // same mode.
 func makePrivate(path string) error {
-	f, err := store.CreatePrivate(path)
+	f, err := platform.CreatePrivate(path)
 	if errors.Is(err, fs.ErrExist) {
 		return nil
 	}

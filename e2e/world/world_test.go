@@ -17,8 +17,8 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/platform"
 )
 
 const refundBody = `{"order_id":"O-1","effect_type":"refund","effect_key":"refund:O-1","amount":2154.00,"currency":"MXN"}`
@@ -290,7 +290,7 @@ func TestWorldsFileIsPrivate(t *testing.T) {
 		if err := w.Close(); err != nil {
 			t.Fatal(err)
 		}
-		if mode, _, err := store.FileExposure(path); err != nil || mode.Perm() != 0o600 {
+		if mode, _, err := platform.Exposure(path); err != nil || mode.Perm() != 0o600 {
 			t.Errorf("%v, %v", mode, err)
 		}
 	}

@@ -19,7 +19,9 @@ import (
 	"comanda/relay/upkeep"
 	"comanda/schema"
 	"comanda/store"
-	"comanda/store/crashdisk"
+	"comanda/store/db"
+	"comanda/store/lab/crashdisk"
+	"comanda/store/outbox"
 )
 
 // gateway honours a key for a day, loses every seventh answer, and counts the refunds that it has made of each order.
@@ -30,15 +32,15 @@ type gateway struct {
 	refunds map[string]int
 }
 
-func (g *gateway) Key(o store.Outgoing) string {
+func (g *gateway) Key(o outbox.Outgoing) string {
 	return fmt.Sprint(o.Shop, o.EffectKey, "#", o.Retired)
 }
 
-func (g *gateway) Letter(_ context.Context, o store.Outgoing) (store.Letter, error) {
-	return store.Letter{Key: g.Key(o), Body: []byte(o.OrderID)}, nil
+func (g *gateway) Letter(_ context.Context, o outbox.Outgoing) (outbox.Letter, error) {
+	return outbox.Letter{Key: g.Key(o), Body: []byte(o.OrderID)}, nil
 }
 
-func (g *gateway) Send(_ context.Context, l store.Letter) store.Reply {
+func (g *gateway) Send(_ context.Context, l outbox.Letter) outbox.Reply {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if time.Since(g.keys[l.Key]) > oneDay {
@@ -47,18 +49,18 @@ func (g *gateway) Send(_ context.Context, l store.Letter) store.Reply {
 	}
 	g.sends++
 	if g.sends%7 == 0 {
-		return store.Reply{Evidence: store.Unknown, Status: 409}
+		return outbox.Reply{Evidence: outbox.Unknown, Status: 409}
 	}
-	return store.Reply{Evidence: store.Happened, Status: 200, Receipt: "re-" + string(l.Body)}
+	return outbox.Reply{Evidence: outbox.Happened, Status: 200, Receipt: "re-" + string(l.Body)}
 }
 
-func (g *gateway) Lookup(_ context.Context, o store.Outgoing) store.Finding {
+func (g *gateway) Lookup(_ context.Context, o outbox.Outgoing) outbox.Finding {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.keys[o.Key].IsZero() {
-		return store.Finding{Knowledge: store.Absent, Status: 404}
+		return outbox.Finding{Knowledge: outbox.Absent, Status: 404}
 	}
-	return store.Finding{Knowledge: store.Found, Status: 200, Receipt: "re-" + o.OrderID}
+	return outbox.Finding{Knowledge: outbox.Found, Status: 200, Receipt: "re-" + o.OrderID}
 }
 
 // box is a shop's computer with the real relay, in simulated time.
@@ -68,15 +70,15 @@ type box struct {
 	steps   []schema.Step
 	gateway *gateway
 	skew    atomic.Int64 // of the wall clock, in nanoseconds
-	holder  *store.Holder
+	holder  *outbox.Holder
 	runner  *relay.Runner
 }
 
 // options are those of a new boot.
-func (b *box) options(vfs string) store.Options {
+func (b *box) options(vfs string) db.Options {
 	time.Sleep(time.Minute)
 	booted := time.Now()
-	opt := store.Options{Readers: 1, VFS: vfs,
+	opt := db.Options{Readers: 1, VFS: vfs,
 		Now:          func() time.Time { return time.Now().Add(time.Duration(b.skew.Load())) },
 		Boot:         func() (string, int64) { return booted.String(), time.Since(booted).Milliseconds() },
 		Synchronised: func() (bool, error) { return b.skew.Load() == 0, nil },
@@ -96,8 +98,8 @@ func (b *box) start(vfs string) {
 	b.holder, err = b.db.NewHolder(ctx, 4)
 	b.must(err)
 	b.runner = relay.NewRunner(relay.Options{DB: b.db, Holder: b.holder, SeededJitter: true,
-		Effects: relay.Effects{store.TicketIssueRefund: effects.IssueRefund{}, store.TicketInventorySync: effects.InventorySync{}},
-		Remotes: []relay.Remote{{Name: store.LedgerRefund, Address: oldGateway, Client: b.gateway, Timeout: time.Second,
+		Effects: relay.Effects{outbox.TicketIssueRefund: effects.IssueRefund{}, outbox.TicketInventorySync: effects.InventorySync{}},
+		Remotes: []relay.Remote{{Name: outbox.LedgerRefund, Address: oldGateway, Client: b.gateway, Timeout: time.Second,
 			KeyTTL: oneDay, CanLookup: true, LookupGrace: time.Minute}}})
 	boot := upkeep.Arrive(ctx, b.db, b.holder, "box", false, slog.New(slog.DiscardHandler))
 	boot.Before(ctx, func(string) {})

@@ -13,7 +13,14 @@ import (
 	"comanda/handlers/source"
 	"comanda/handlers/triage"
 	"comanda/store"
-	"comanda/store/storetest"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/doctor"
+	"comanda/store/lab/storetest"
+	"comanda/store/outbox"
+	"comanda/store/prune"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 const (
@@ -32,7 +39,7 @@ func newOldShop(t *testing.T) *oldShop {
 	s := &oldShop{t: t}
 	s.clock.Store(time.Now().UnixMilli())
 	var err error
-	s.db, err = store.Open(t.Context(), storetest.Path(t), store.Options{Readers: 1, Synchronous: "OFF", Now: s.now})
+	s.db, err = store.Open(t.Context(), storetest.Path(t), db.Options{Readers: 1, Synchronous: "OFF", Now: s.now})
 	s.must(err)
 	t.Cleanup(func() { _ = s.db.Close() })
 	s.setUp()
@@ -41,8 +48,8 @@ func newOldShop(t *testing.T) *oldShop {
 
 // setUp makes refunds real, and gives the customer "rich" credit.
 func (s *oldShop) setUp() {
-	s.update(func(tx *store.Tx) error {
-		_, err := tx.MakeReal([]store.TargetAddress{{Name: store.LedgerRefund, URL: oldGateway}}, "test")
+	s.update(func(tx *outbox.Tx) error {
+		_, err := tx.MakeReal([]outbox.TargetAddress{{Name: outbox.LedgerRefund, URL: oldGateway}}, "test")
 		return err
 	})
 	s.limit("rich", "100.00")
@@ -57,14 +64,14 @@ func (s *oldShop) must(err error) {
 	}
 }
 
-func (s *oldShop) update(fn func(*store.Tx) error) {
+func (s *oldShop) update(fn func(*outbox.Tx) error) {
 	s.t.Helper()
 	s.must(s.db.Update(s.t.Context(), fn))
 }
 
 func (s *oldShop) limit(customer, amount string) {
-	s.update(func(tx *store.Tx) error {
-		return tx.SetCredit(store.Credit{CustomerID: customer, Currency: "USD", Limit: amount}, "test")
+	s.update(func(tx *outbox.Tx) error {
+		return shop.In(tx).SetCredit(shop.Credit{CustomerID: customer, Currency: "USD", Limit: amount}, "test")
 	})
 }
 
@@ -72,7 +79,7 @@ func (s *oldShop) limit(customer, amount string) {
 func (s *oldShop) pass(days int) {
 	for ; days > 0; days -= 5 {
 		s.clock.Add(int64(min(days, 5)) * oneDay.Milliseconds())
-		s.update((*store.Tx).NoteNight)
+		s.update(func(tx *outbox.Tx) error { return prune.In(tx).NoteNight() })
 	}
 }
 
@@ -111,52 +118,52 @@ func onCredit(unknown string) source.Config {
 	return shoptest.Config(func(c *source.Config) { c.Credit, c.Unknown = nil, unknown })
 }
 
-func (s *oldShop) claim(scope store.Scope) store.Claim {
-	c, err := s.db.Claim(s.t.Context(), store.ClaimRequest{Limit: 1000, Lease: time.Hour, Holder: "test", Scope: scope,
-		TargetOf: map[string]string{store.TicketIssueRefund: store.LedgerRefund}})
+func (s *oldShop) claim(scope outbox.Scope) outbox.Claim {
+	c, err := s.db.Claim(s.t.Context(), outbox.ClaimRequest{Limit: 1000, Lease: time.Hour, Holder: "test", Scope: scope,
+		TargetOf: map[string]string{outbox.TicketIssueRefund: outbox.LedgerRefund}})
 	s.must(err)
 	return c
 }
 
 // carry carries every ticket out. A refund goes under the key k-ORDER and gets the receipt re-ORDER.
 func (s *oldShop) carry() {
-	refunds := s.claim(store.RealTarget(store.LedgerRefund, oldGateway))
+	refunds := s.claim(outbox.RealTarget(outbox.LedgerRefund, oldGateway))
 	for _, t := range refunds.Tickets {
-		s.update(func(tx *store.Tx) error {
-			b, err := tx.BeginAttempt(store.Begin{Ticket: t.ID, Token: refunds.Token, Kind: "send", Target: store.LedgerRefund, Address: oldGateway,
-				Letter: store.Letter{Key: "k-" + t.AggregateID, Body: []byte("letter " + t.Payload)}})
+		s.update(func(tx *outbox.Tx) error {
+			b, err := tx.BeginAttempt(outbox.Begin{Ticket: t.ID, Token: refunds.Token, Kind: "send", Target: outbox.LedgerRefund, Address: oldGateway,
+				Letter: outbox.Letter{Key: "k-" + t.AggregateID, Body: []byte("letter " + t.Payload)}})
 			if err == nil {
-				err = tx.EndAttempt(store.Ended{ID: b.ID, Outcome: "done", Receipt: "re-" + t.AggregateID})
+				err = tx.EndAttempt(outbox.Ended{ID: b.ID, Outcome: "done", Receipt: "re-" + t.AggregateID})
 			}
 			if err == nil {
-				_, err = tx.Remember(t.ID, store.LedgerRefund, "remote")
+				_, err = tx.Remember(t.ID, outbox.LedgerRefund, "remote")
 			}
 			return err
 		})
 	}
-	local := s.claim(store.LocalEffects())
+	local := s.claim(outbox.LocalEffects())
 	for _, t := range local.Tickets {
 		s.settle(local.Token, t)
 	}
 }
 
-func (s *oldShop) settle(token string, t store.Ticket) {
-	s.update(func(tx *store.Tx) error {
+func (s *oldShop) settle(token string, t outbox.Ticket) {
+	s.update(func(tx *outbox.Tx) error {
 		kind, _, _ := strings.Cut(t.Key, ":")
-		_, err := tx.SettleLocal(token, []store.Ticket{t}, kind)
+		_, err := tx.SettleLocal(token, []outbox.Ticket{t}, kind)
 		return err
 	})
 }
 
 func (s *oldShop) prune() {
 	s.t.Helper()
-	_, err := s.db.PruneNightly(s.t.Context(), receipt.Seal)
+	_, err := s.db.Retention.PruneNightly(s.t.Context(), receipt.Seal)
 	s.must(err)
 }
 
 func (s *oldShop) receipt(order string) (r receipt.Receipt) {
-	s.must(s.db.View(s.t.Context(), func(tx *store.Tx) error {
-		story, err := tx.Story(order)
+	s.must(s.db.View(s.t.Context(), func(tx *outbox.Tx) error {
+		story, err := views.In(tx).Story(order)
 		r = receipt.Of(story)
 		return err
 	}))
@@ -175,10 +182,10 @@ func (s *oldShop) wants(query, want string) {
 // sound asks the check after a crash and the doctor's invariants.
 func (s *oldShop) sound() {
 	s.t.Helper()
-	if v, err := s.db.Verify(s.t.Context()); err != nil || v != (store.Verified{}) {
+	if v, err := s.db.Backups.Verify(s.t.Context()); err != nil || v != (backup.Verified{}) {
 		s.t.Errorf("%+v, %v", v, err)
 	}
-	for _, query := range store.Invariants() {
+	for _, query := range doctor.Invariants() {
 		s.wants(query, "")
 	}
 	if !s.db.OnServer() {

@@ -15,8 +15,13 @@ import (
 	"comanda/handlers/triage"
 	"comanda/schema"
 	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/retain"
+	"comanda/store/shop"
 )
 
 const (
@@ -27,9 +32,12 @@ const (
 func TestPrunedOrderKeepsItsAnswerAndVerdict(t *testing.T) {
 	s := newOldShop(t)
 	s.order("back", "rich")
-	lines := s.claim(store.LocalEffects())
+	lines := s.claim(outbox.LocalEffects())
 	s.settle(lines.Token, lines.Tickets[0])
-	s.update(func(tx *store.Tx) error { _, err := tx.BuryLine(lines.Token, lines.Tickets[1].ID, "no"); return err })
+	s.update(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).BuryLine(lines.Token, lines.Tickets[1].ID, "no")
+		return err
+	})
 	orders := [][2]string{{"back", "rich"}, {"goods", "rich"}, {"refund", "poor"}, {"control", "poor"}}
 	answers, receipts := map[string]triage.Answer{}, map[string]receipt.Receipt{}
 	for _, o := range orders {
@@ -63,12 +71,12 @@ func TestPrunedOrderKeepsItsAnswerAndVerdict(t *testing.T) {
 		}
 	}
 	s.wants(`SELECT wire_key, receipt, refund FROM pruned_tickets WHERE order_id = 'refund'`, `k-refund re-refund {"amount":21.50,"currency":"USD"}`)
-	s.update(func(tx *store.Tx) error {
-		past, _ := tx.Past(store.Ticket{Key: "refund:refund"}, store.LedgerRefund, oldGateway)
-		if control, _ := tx.ControlTicket(store.Ticket{}, store.LedgerRefund, oldGateway, 0); control == 0 || !past.InLedger {
+	s.update(func(tx *outbox.Tx) error {
+		past, _ := tx.Past(outbox.Ticket{Key: "refund:refund"}, outbox.LedgerRefund, oldGateway)
+		if control, _ := tx.ControlTicket(outbox.Ticket{}, outbox.LedgerRefund, oldGateway, 0); control == 0 || !past.InLedger {
 			t.Errorf("control ticket %d, %+v", control, past)
 		}
-		_, err := tx.InsertTickets(store.NewTicket{OrderID: "goods", EffectType: store.TicketInventorySync, Key: "inventory:goods:A"})
+		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "goods", EffectType: outbox.TicketInventorySync, Key: "inventory:goods:A"})
 		return err
 	})
 	s.carry()
@@ -91,10 +99,10 @@ func TestPrunedFileComesBackFromADump(t *testing.T) {
 	if err != nil {
 		t.Fatalf("this test needs sqlite3: %v: %s", err, out)
 	}
-	db, err := store.Open(t.Context(), path, store.Options{Readers: 1, Synchronous: "OFF"})
+	db, err := store.Open(t.Context(), path, db.Options{Readers: 1, Synchronous: "OFF"})
 	s.must(err)
 	s.db = db
-	_, err = db.CheckFile(t.Context(), true)
+	_, err = db.Backups.CheckFile(t.Context(), true)
 	s.must(errors.Join(err, db.Damage()))
 	s.sound()
 	if s.order("goods", "rich").Status != triage.StatusDuplicate || s.receipt("refund").Text != was {
@@ -111,32 +119,32 @@ func TestPrunedRefundCanStillFail(t *testing.T) {
 		s.carry()
 		s.pass(days)
 		s.prune()
-		hear := func(n store.News) {
-			s.update(func(tx *store.Tx) error {
-				ours, err := tx.Hear(n)
+		hear := func(n shop.News) {
+			s.update(func(tx *outbox.Tx) error {
+				ours, err := shop.In(tx).Hear(n)
 				if !ours {
 					t.Errorf("%+v is taken for the shop's own refund", n)
 				}
 				return err
 			})
 		}
-		hear(store.News{Key: "k-a", Outcome: store.Failed})
-		hear(store.News{Receipt: "re-b", Outcome: store.Failed})
-		hear(store.News{Receipt: "re-c", Outcome: store.Happened})
+		hear(shop.News{Key: "k-a", Outcome: outbox.Failed})
+		hear(shop.News{Receipt: "re-b", Outcome: outbox.Failed})
+		hear(shop.News{Receipt: "re-c", Outcome: outbox.Happened})
 		s.wants(`SELECT status FROM outbox ORDER BY id`, "review review done done")
 		s.sound()
-		s.update(func(tx *store.Tx) error {
-			if o, _ := tx.Outgoing(1, store.LedgerRefund); o.Refs()["payment"] != "pay-a" {
+		s.update(func(tx *outbox.Tx) error {
+			if o, _ := tx.Outgoing(1, outbox.LedgerRefund); o.Refs()["payment"] != "pay-a" {
 				t.Errorf("its payment is lost: %+v", o)
 			}
-			_, retried := tx.Act(1, store.TicketAct{Do: store.ActRetry, SendAgain: true})
-			_, resolved := tx.Act(2, store.TicketAct{Do: store.ActResolve, Happened: true, LedgerType: store.LedgerRefund})
+			_, retried := shop.Operator(tx).Act(1, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true})
+			_, resolved := shop.Operator(tx).Act(2, operator.TicketAct{Do: outbox.ActResolve, Happened: true, LedgerType: outbox.LedgerRefund})
 			return errors.Join(retried, resolved)
 		})
 		s.wants(`SELECT wire_key FROM retired_keys`, "k-a")
 		s.pass(days)
 		s.prune()
-		hear(store.News{Receipt: "re-b", Outcome: store.Failed}) // a repeat must not have it paid by hand twice
+		hear(shop.News{Receipt: "re-b", Outcome: outbox.Failed}) // a repeat must not have it paid by hand twice
 		for order, want := range map[string]string{"a": receipt.InProgress, "b": receipt.RefundedByHand, "c": receipt.RefundedConfirmed} {
 			if r := s.receipt(order); r.Verdict.Code != want {
 				t.Errorf("after %d days, want %s:\n%s", days, want, r.Text)
@@ -198,11 +206,11 @@ func TestFileInUseIsNotPrunedUnasked(t *testing.T) {
 	steps, err := schema.Steps()
 	s.must(err)
 	at := slices.IndexFunc(steps, func(step schema.Step) bool { return strings.Contains(step.SQL, "CREATE TABLE retention") })
-	s.db, err = store.Open(t.Context(), path, store.Options{Readers: 1, Synchronous: "OFF", Steps: func() ([]schema.Step, error) { return steps[:at], nil }})
+	s.db, err = store.Open(t.Context(), path, db.Options{Readers: 1, Synchronous: "OFF", Steps: func() ([]schema.Step, error) { return steps[:at], nil }})
 	s.must(err)
-	s.update((*store.Tx).Touch)
+	s.update((*outbox.Tx).Touch)
 	s.must(s.db.Close())
-	s.db, err = store.Open(t.Context(), path, store.Options{Readers: 1, Synchronous: "OFF", Now: s.now})
+	s.db, err = store.Open(t.Context(), path, db.Options{Readers: 1, Synchronous: "OFF", Now: s.now})
 	s.must(err)
 	defer s.db.Close()
 	s.limit("rich", "100.00")
@@ -215,9 +223,9 @@ func TestFileInUseIsNotPrunedUnasked(t *testing.T) {
 
 func TestForgottenCustomerIsGoneFromTheDisk(t *testing.T) {
 	s := newOldShop(t)
-	s.update(func(tx *store.Tx) error {
-		_, err := tx.SetRules([]store.Rule{{On: "refund.done", Ticket: "mail"}}, "test")
-		return errors.Join(err, tx.KeepRefused(store.Refused{Problem: "invalid-order", Body: []byte(`{"customer_id":"Zoraida",`)}))
+	s.update(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).SetRules([]shop.Rule{{On: "refund.done", Ticket: "mail"}}, "test")
+		return errors.Join(err, shop.In(tx).KeepRefused(shop.Refused{Problem: "invalid-order", Body: []byte(`{"customer_id":"Zoraida",`)}))
 	})
 	s.limit("Zoraida", "1.00")
 	for i := range 30 {
@@ -228,14 +236,14 @@ func TestForgottenCustomerIsGoneFromTheDisk(t *testing.T) {
 	s.deliver(onCredit("review"), `{"id":"3","customer":"Zoraida"}`)
 	forget := func(customer string, want error) {
 		t.Helper()
-		if _, err := s.db.Forget(t.Context(), customer, "test", receipt.Seal); !errors.Is(err, want) {
+		if _, err := s.db.Retention.Forget(t.Context(), customer, "test", receipt.Seal); !errors.Is(err, want) {
 			t.Fatalf("%s: %v, want %v", customer, err, want)
 		}
 	}
-	s.update(func(tx *store.Tx) error { _, err := tx.DismissRefused(1, "test", ""); return err })
-	forget("Zoraida", store.ErrStillOpen)
+	s.update(func(tx *outbox.Tx) error { _, err := shop.In(tx).DismissRefused(1, "test", ""); return err })
+	forget("Zoraida", retain.ErrStillOpen)
 	s.carry()
-	forget("shop/Zoraida", store.ErrStillOpen) // the money of the held order
+	forget("shop/Zoraida", retain.ErrStillOpen) // the money of the held order
 	s.wants(`SELECT count(*) FROM pruned_orders`, "0")
 	_, err := triage.Choice{Orders: []string{"shop/3"}, Do: "nothing", Who: "test", Reason: "Zoraida rang"}.Carry(t.Context(), s.db)
 	s.must(err)

@@ -8,18 +8,19 @@ import (
 	"comanda/handlers/replay"
 	"comanda/handlers/source"
 	"comanda/handlers/triage"
-	"comanda/store"
-	"comanda/store/storetest"
+	"comanda/store/lab/storetest"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 func TestReplayFindsEveryOtherDecision(t *testing.T) {
 	s := newOldShop(t)
-	rules, shop := []store.Rule{{On: "refund.decided", Ticket: "mail"}}, onCredit("review")
-	s.update(func(tx *store.Tx) error { _, err := tx.SetRules(rules, "test"); return err })
+	rules, connected := []shop.Rule{{On: "refund.decided", Ticket: "mail"}}, onCredit("review")
+	s.update(func(tx *outbox.Tx) error { _, err := shop.In(tx).SetRules(rules, "test"); return err })
 	s.limit("shop/c", "6.00")
 	s.order("goods", "rich")
 	s.order("refund", "poor")
-	s.deliver(shop, `[{"id":"1","customer":"c"},{"id":"2","customer":"new"}]`)
+	s.deliver(connected, `[{"id":"1","customer":"c"},{"id":"2","customer":"new"}]`)
 	_, err := triage.Choice{Orders: []string{"shop/2"}, Do: "refund", Who: "test"}.Carry(t.Context(), s.db)
 	s.must(err)
 	s.carry()
@@ -37,19 +38,19 @@ func TestReplayFindsEveryOtherDecision(t *testing.T) {
 			t.Errorf("got\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 		}
 	}
-	same, dearer := replay.Today{Rules: rules}, shop
-	dearer.Map = strings.Replace(shop.Map, "5.00", "7.00", 1)
-	finds(same, shop)
-	finds(replay.Today{}, shop, "refund: it would not get the ticket mail:decided:refund:refund", "shop/2: it would not get the ticket mail:decided:refund:shop/2")
+	same, dearer := replay.Today{Rules: rules}, connected
+	dearer.Map = strings.Replace(connected.Map, "5.00", "7.00", 1)
+	finds(same, connected)
+	finds(replay.Today{}, connected, "refund: it would not get the ticket mail:decided:refund:refund", "shop/2: it would not get the ticket mail:decided:refund:shop/2")
 	finds(same, shoptest.Config(), "shop/2: it was refunded; today its goods would be reserved: no credit is asked for")
 	finds(same, dearer, "shop/1: its goods were reserved; today it would be refunded: 7.00 USD is above shop/c's limit of 6.00",
 		`shop/1: its amount would be "7.00 USD" instead of "5.00 USD"`, `shop/2: its amount would be "7.00 USD" instead of "5.00 USD"`)
 	s.pass(401)
 	s.prune()
-	finds(same, shop)
+	finds(same, connected)
 	s.limit("poor", "21.50")
-	finds(same, shop, "refund: it was refunded; today its goods would be reserved: 21.50 USD is within poor's limit of 21.50")
-	finds(replay.Today{Rules: rules, RemoteCredit: true}, shop)
+	finds(same, connected, "refund: it was refunded; today its goods would be reserved: 21.50 USD is within poor's limit of 21.50")
+	finds(replay.Today{Rules: rules, RemoteCredit: true}, connected)
 }
 
 // An order keeps its whole amount when a part of it had gone back before the decision. Older releases stored the rest.

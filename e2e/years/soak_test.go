@@ -17,6 +17,10 @@ import (
 	"comanda/handlers/triage"
 	"comanda/schema"
 	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/outbox"
+	"comanda/store/prune"
+	"comanda/store/restore"
 )
 
 const ordersADay = 8
@@ -67,8 +71,8 @@ func newYear(t *testing.T) *year {
 	}
 	y.start("")
 	y.setUp()
-	y.update(func(tx *store.Tx) error {
-		return tx.SetRetention(store.Retention{Nightly: true, BodiesDays: 30, TicketsDays: 90}, "test")
+	y.update(func(tx *outbox.Tx) error {
+		return prune.In(tx).SetRetention(prune.Retention{Nightly: true, BodiesDays: 30, TicketsDays: 90}, "test")
 	})
 	return y
 }
@@ -108,7 +112,9 @@ func (y *year) live(day int) {
 	time.Sleep(time.Until(night))
 }
 
-func (y *year) series() store.Series { return store.Series{DB: y.db, Dir: y.backups, Keep: 2} }
+func (y *year) series() backup.Series {
+	return backup.Series{DB: y.db.Backups, Dir: y.backups, Keep: 2}
+}
 
 // orderOfYear is the nth order. Every second one is refunded.
 func orderOfYear(n int) []byte {
@@ -125,7 +131,7 @@ func (y *year) sell(upTo int) error {
 }
 
 func (y *year) care() error {
-	_, err := y.db.PruneNightly(y.t.Context(), receipt.Seal)
+	_, err := y.db.Retention.PruneNightly(y.t.Context(), receipt.Seal)
 	return err
 }
 
@@ -144,13 +150,13 @@ func (y *year) restore() {
 	y.must(err)
 	y.stop()
 	y.must(os.Remove(y.path))
-	_, err = store.Restore(y.t.Context(), store.RestoreRequest{From: latest.File, To: y.path, Machine: "box", Who: "test"}, y.options(""))
+	_, err = store.Restore(y.t.Context(), backup.RestoreRequest{From: latest.File, To: y.path, Machine: "box", Who: "test"}, y.options(""))
 	y.must(err)
 	y.start("")
 	sold := y.answered
 	y.answered = int(latest.Orders)
 	y.must(y.sell(sold))
-	y.update(func(tx *store.Tx) error { _, err := tx.CatchUp("test"); return err })
+	y.update(func(tx *outbox.Tx) error { _, err := restore.In(tx).CatchUp("test"); return err })
 }
 
 // size is in bytes, but for the number of rows that pruning will take.

@@ -18,7 +18,9 @@ import (
 
 	boxuses "comanda/handlers/internal/shop/uses"
 	"comanda/handlers/secret"
-	"comanda/store"
+	"comanda/store/login"
+	"comanda/store/outbox"
+	"comanda/store/platform"
 )
 
 // Setup lets the owner of a shop without an account in from another machine, by a one-time code. Until the shop has an
@@ -67,7 +69,7 @@ func newInvitation(path string) (invitation, error) {
 
 // writePrivate is os.WriteFile for a file that only this user may read, also on Windows. A file that is there keeps its rights.
 func writePrivate(path, text string) error {
-	f, err := store.CreatePrivate(path)
+	f, err := platform.CreatePrivate(path)
 	if errors.Is(err, fs.ErrExist) {
 		return os.WriteFile(path, []byte(text), 0o600)
 	}
@@ -86,8 +88,8 @@ func ReadCode(path string) (string, error) {
 
 // CodeBarred returns ErrCodeUsed or ErrNotEmpty if no code works on this shop, or the store's error. Simulated orders
 // do not bar it.
-func CodeBarred(tx *store.Tx) error {
-	if accounts, err := tx.Accounts(); err != nil || len(accounts) > 0 {
+func CodeBarred(tx *outbox.Tx) error {
+	if accounts, err := login.In(tx).Accounts(); err != nil || len(accounts) > 0 {
 		return cmp.Or(err, ErrCodeUsed)
 	}
 	offered, err := boxuses.OffersSetUp(tx)
@@ -158,7 +160,7 @@ func (g *Gate) beforeAccount(r *http.Request, route Route) (Visitor, error) {
 	case errors.Is(err, ErrCodeUsed):
 		return Visitor{}, nil
 	case (err == nil || errors.Is(err, ErrNotEmpty)) && in.key != "" && same(sessionKey(r), in.key) && route.Level != Webhook:
-		return Visitor{Who: "with the code from " + addressOf(r), Role: store.RoleOperate, ByCode: true}, nil
+		return Visitor{Who: "with the code from " + addressOf(r), Role: login.RoleOperate, ByCode: true}, nil
 	case route.BeforeCode, exempt(r) && (route.Level < View || !g.LoginRequired()):
 		return Visitor{}, nil
 	}
@@ -196,8 +198,8 @@ func (g *Gate) give(r *http.Request, isRight func(invitation) bool) (key string,
 	if !isRight(in) {
 		return "", ErrWrongCode
 	}
-	return in.key, g.db.Update(l.ctx, func(tx *store.Tx) error {
-		return errors.Join(tx.ForgiveLogin(l.debts), tx.Log(l.who(), "code accepted", "set-up", ""))
+	return in.key, g.db.Update(l.ctx, func(tx *outbox.Tx) error {
+		return errors.Join(login.In(tx).ForgiveLogin(l.debts), tx.Log(l.who(), "code accepted", "set-up", ""))
 	})
 }
 

@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"time"
 
-	"comanda/store"
+	"comanda/store/login"
 )
 
 // The session's cookie. Under TLS its name begins so that browsers take it from this very host alone, over TLS alone.
@@ -30,7 +30,7 @@ func cookieFor(r *http.Request, key string, life time.Duration) *http.Cookie {
 }
 
 // Cookie is the browser's cookie for a session.
-func Cookie(r *http.Request, key string) *http.Cookie { return cookieFor(r, key, store.SessionLife) }
+func Cookie(r *http.Request, key string) *http.Cookie { return cookieFor(r, key, login.SessionLife) }
 
 // NoCookie takes it back.
 func NoCookie(r *http.Request) *http.Cookie { return cookieFor(r, "", 0) }

@@ -27,6 +27,6 @@
 //
 // # PINs
 //
-// A PIN is hashed like a password, and within the same bound. Package store/internal/login has the rule that locks it.
+// A PIN is hashed like a password, and within the same bound. Package store/login has the rule that locks it.
 // A thief with a copy of the database can try all PINs within minutes, which is why a PIN is no login.
 package access

@@ -7,7 +7,8 @@ import (
 	"sync"
 	"time"
 
-	"comanda/store"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 // FirstUserPath is the page that makes the first user. It takes the code of FirstUserLink.
@@ -28,9 +29,9 @@ type firstUserLink struct {
 
 // FirstUserLink returns the path and query of a new link, or "" if localhost is open or there is a user.
 func (g *Gate) FirstUserLink(ctx context.Context) (string, error) {
-	var users []store.Account
-	err := g.db.View(ctx, func(tx *store.Tx) (err error) {
-		users, err = tx.Accounts()
+	var users []login.Account
+	err := g.db.View(ctx, func(tx *outbox.Tx) (err error) {
+		users, err = login.In(tx).Accounts()
 		return err
 	})
 	if err != nil {
@@ -47,7 +48,7 @@ func (g *Gate) FirstUserLink(ctx context.Context) (string, error) {
 }
 
 // CheckLink returns ErrLinkEnded unless code is that of the link, the link has not expired, and there is no user.
-func (g *Gate) CheckLink(tx *store.Tx, code string) error {
+func (g *Gate) CheckLink(tx *outbox.Tx, code string) error {
 	link := &g.firstUser
 	link.mu.Lock()
 	isLive := link.code != "" && same(code, link.code) && g.db.Now().Before(link.until)
@@ -55,7 +56,7 @@ func (g *Gate) CheckLink(tx *store.Tx, code string) error {
 	if !isLive {
 		return ErrLinkEnded
 	}
-	users, err := tx.Accounts()
+	users, err := login.In(tx).Accounts()
 	if err != nil {
 		return err
 	}

@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 
 	"comanda/store"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 // Options configure a Gate. DB is needed.
@@ -17,7 +19,7 @@ type Options struct {
 	DB  *store.DB
 	Log *slog.Logger // nil discards
 	// LocalLogin decides, together with the database, whether this machine needs a login too.
-	LocalLogin store.LocalLoginSettings
+	LocalLogin login.LocalLoginSettings
 	// AllowOrigins are the origins of other pages that may use routes of the level Webhook, and no others.
 	AllowOrigins []string
 	// Setup, if it has a file, closes a shop without an account to other machines until one gives its code.
@@ -28,7 +30,7 @@ type Options struct {
 type Gate struct {
 	db           *store.DB
 	log          *slog.Logger
-	localLogin   store.LocalLoginSettings
+	localLogin   login.LocalLoginSettings
 	wasExempt    atomic.Bool // this machine needed no login when the database was last read
 	allowOrigins []string
 	crossOrigin  *http.CrossOriginProtection
@@ -58,27 +60,27 @@ func (g *Gate) Close() { g.uses.under.Wait() }
 // Visitor is the person or program behind a request.
 type Visitor struct {
 	Who     string // for the operator log: "127.0.0.1" at this machine, else "as ana from 192.168.1.7" or "token p from 192.168.1.7"
-	Role    string // such as store.RoleView; "" on a route that asks for no key
+	Role    string // such as login.RoleView; "" on a route that asks for no key
 	Account string // whose session it is, or ""
 	Session int64  // or 0
 	ByCode  bool   // gave the one-time code, and may operate until the shop has an account
 
 	HoldRefunds bool // its token was made so that the real refunds of its orders wait for a person
 
-	Limits *store.Limits // nil unless the role is limited
+	Limits *login.Limits // nil unless the role is limited
 }
 
 // MayOperate reports whether the visitor may change something.
-func (v Visitor) MayOperate() bool { return v.Role == store.RoleOperate }
+func (v Visitor) MayOperate() bool { return v.Role == login.RoleOperate }
 
 // IsCashier reports whether the visitor may use the till and nothing else.
-func (v Visitor) IsCashier() bool { return v.Role == store.RoleCashier }
+func (v Visitor) IsCashier() bool { return v.Role == login.RoleCashier }
 
 // MaySell reports whether the visitor may act at the till.
 func (v Visitor) MaySell() bool { return v.MayOperate() || v.IsCashier() }
 
 // SeesCosts reports whether the visitor may learn what articles cost, and so the profit.
-func (v Visitor) SeesCosts() bool { return v.Role == store.RoleOperate || v.Role == store.RoleView }
+func (v Visitor) SeesCosts() bool { return v.Role == login.RoleOperate || v.Role == login.RoleView }
 
 // Name is the name that the visitor's acts at the till bear: the user's, "token NAME", or "" at this machine without a login.
 func (v Visitor) Name() string {
@@ -141,9 +143,9 @@ func (g *Gate) admit(r *http.Request, route Route) (Visitor, error) {
 		return v, nil
 	case v.IsLimited():
 		return v, v.OverLimits()
-	case v.Role == store.RoleSend:
+	case v.Role == login.RoleSend:
 		return v, sendsOnly
-	case v.Role == store.RoleMetrics && d != Metrics:
+	case v.Role == login.RoleMetrics && d != Metrics:
 		return v, metricsOnly
 	case v.IsCashier() && d != TillView && d != Till:
 		return v, tillOnly
@@ -169,7 +171,7 @@ func (g *Gate) identify(r *http.Request) (Visitor, error) {
 	case hasAuthorization:
 		return Visitor{}, wrongKey
 	case g.NeedsNoLogin(r):
-		return Visitor{Who: peerOf(r), Role: store.RoleOperate}, nil
+		return Visitor{Who: peerOf(r), Role: login.RoleOperate}, nil
 	}
 	return Visitor{}, noKey
 }
@@ -194,10 +196,10 @@ func (g *Gate) byToken(r *http.Request, keys []string) (Visitor, error) {
 	if len(keys) != 1 || !isBearer(keys[0]) || !strings.HasPrefix(key, tokenPrefix) {
 		return Visitor{}, wrongKey
 	}
-	var token store.Token
+	var token login.Token
 	var found bool
-	err := g.db.View(r.Context(), func(tx *store.Tx) (err error) {
-		token, found, err = tx.Token(secretOf(key))
+	err := g.db.View(r.Context(), func(tx *outbox.Tx) (err error) {
+		token, found, err = login.In(tx).Token(secretOf(key))
 		return err
 	})
 	if err != nil {
@@ -208,7 +210,7 @@ func (g *Gate) byToken(r *http.Request, keys []string) (Visitor, error) {
 		return Visitor{}, wrongKey
 	}
 	if token.Stale {
-		g.uses.note(g.db, "token "+token.Name, func(tx *store.Tx) error { return tx.UseToken(token.Name) })
+		g.uses.note(g.db, "token "+token.Name, func(tx *outbox.Tx) error { return login.In(tx).UseToken(token.Name) })
 	}
 	who := "token " + token.Name + " from " + addressOf(r)
 	return Visitor{Who: who, Role: token.Role, HoldRefunds: token.HoldRefunds, Limits: token.Limits}, nil
@@ -219,17 +221,17 @@ func (g *Gate) bySession(r *http.Request) (Visitor, bool, error) {
 	if key == "" {
 		return Visitor{}, false, nil
 	}
-	var s store.Session
+	var s login.Session
 	var found bool
-	err := g.db.View(r.Context(), func(tx *store.Tx) (err error) {
-		s, found, err = tx.Session(secretOf(key))
+	err := g.db.View(r.Context(), func(tx *outbox.Tx) (err error) {
+		s, found, err = login.In(tx).Session(secretOf(key))
 		return err
 	})
 	if err != nil || !found {
 		return Visitor{}, false, err
 	}
 	if s.Stale && !byItself(r) {
-		g.uses.note(g.db, "session", func(tx *store.Tx) error { return tx.UseSession(s.ID) })
+		g.uses.note(g.db, "session", func(tx *outbox.Tx) error { return login.In(tx).UseSession(s.ID) })
 	}
 	who := "as " + s.Account + " from " + addressOf(r)
 	return Visitor{Who: who, Role: s.Role, Account: s.Account, Session: s.ID, Limits: s.Limits}, true, nil
@@ -247,7 +249,7 @@ type uses struct {
 	under sync.WaitGroup
 }
 
-func (u *uses) note(db *store.DB, name string, use func(*store.Tx) error) {
+func (u *uses) note(db *store.DB, name string, use func(*outbox.Tx) error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if u.busy[name] {

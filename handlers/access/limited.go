@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"strings"
 
-	"comanda/store"
+	"comanda/store/login"
 )
 
 // limitedMark begins the key of a limited user's session, and follows tokenPrefix in a limited token.
@@ -25,7 +25,7 @@ func secretOf(key string) [32]byte {
 	return sha256.Sum256([]byte(key))
 }
 
-// NewLimitedToken is NewToken for a token with store.Limits.
+// NewLimitedToken is NewToken for a token with login.Limits.
 func NewLimitedToken() (token string, secret [32]byte) {
 	token = tokenPrefix + limitedMark + rand.Text() + rand.Text()
 	return token, secretOf(token)
@@ -44,4 +44,4 @@ func ForLimited(r Route) Route {
 }
 
 // IsLimited reports whether the visitor may only do what its Limits name.
-func (v Visitor) IsLimited() bool { return v.Role == store.RoleLimited }
+func (v Visitor) IsLimited() bool { return v.Role == login.RoleLimited }

@@ -4,14 +4,17 @@ import (
 	"context"
 	"time"
 
-	"comanda/store"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 // localLoginWait bounds the read of LoginRequired.
 const localLoginWait = 2 * time.Second
 
 // LoginCause says why this machine needs a login, by the server's settings and what was read from its database.
-func (g *Gate) LoginCause(local store.LocalLogin) store.LoginCause { return local.Cause(g.localLogin) }
+func (g *Gate) LoginCause(local login.LocalLogin) login.LoginCause {
+	return local.Cause(g.localLogin)
+}
 
 // LoginRequired reports whether this machine needs a login or a token too. The database is asked each time, since another
 // process may have changed that. While it can't be read its last answer holds, so that the owner still sees the fault.
@@ -21,9 +24,9 @@ func (g *Gate) LoginRequired() bool {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), localLoginWait) // not the request's: a visitor can cancel that
 	defer cancel()
-	var local store.LocalLogin
-	err := g.db.View(ctx, func(tx *store.Tx) (err error) {
-		local, err = tx.LocalLogin()
+	var local login.LocalLogin
+	err := g.db.View(ctx, func(tx *outbox.Tx) (err error) {
+		local, err = login.In(tx).LocalLogin()
 		return err
 	})
 	if err != nil {

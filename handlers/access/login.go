@@ -15,7 +15,8 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	"comanda/store"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 // The cost of tries to log in. An address has fewer tries than an account and regains them more slowly, so one address
@@ -85,11 +86,11 @@ func (g *Gate) Confirm(r *http.Request, name, password string) error {
 	if _, err := l.check(password); err != nil {
 		return err
 	}
-	return g.db.Update(l.ctx, func(tx *store.Tx) error { return tx.ForgiveLogin(l.debts) })
+	return g.db.Update(l.ctx, func(tx *outbox.Tx) error { return login.In(tx).ForgiveLogin(l.debts) })
 }
 
 // check counts the try, and returns the account if the password is its own.
-func (l *login) check(password string) (account store.Account, err error) {
+func (l *loginTry) check(password string) (account login.Account, err error) {
 	if err := l.mayTry(); err != nil {
 		return account, err
 	}
@@ -109,22 +110,22 @@ func (l *login) check(password string) (account store.Account, err error) {
 	return account, nil
 }
 
-// login is one try.
-type login struct {
+// loginTry is one try.
+type loginTry struct {
 	*Gate
 	ctx            context.Context
 	name           string // "" for one that no account can have
 	address, agent string
-	debts          []store.LoginDebt
+	debts          []login.LoginDebt
 }
 
-func (g *Gate) newLogin(r *http.Request, name string) *login {
-	l := &login{Gate: g, ctx: r.Context(), name: strings.ToLower(strings.TrimSpace(name)), address: addressOf(r), agent: shortAgent(r.UserAgent())}
+func (g *Gate) newLogin(r *http.Request, name string) *loginTry {
+	l := &loginTry{Gate: g, ctx: r.Context(), name: strings.ToLower(strings.TrimSpace(name)), address: addressOf(r), agent: shortAgent(r.UserAgent())}
 	subject := l.name
 	if !accountName.MatchString(l.name) {
 		l.name, subject = "", "-"
 	}
-	l.debts = []store.LoginDebt{
+	l.debts = []login.LoginDebt{
 		{Kind: "account", Subject: subject, Cost: accountEvery, Limit: accountTries * accountEvery},
 		{Kind: "address", Subject: networkOf(l.address), Cost: addressEvery, Limit: addressTries * addressEvery},
 	}
@@ -132,14 +133,14 @@ func (g *Gate) newLogin(r *http.Request, name string) *login {
 }
 
 // who names a refused visitor in the operator log.
-func (l *login) who() string { return "console " + l.address }
+func (l *loginTry) who() string { return "console " + l.address }
 
 // mayTry refuses a try that is over its limit before it waits for the hashing.
-func (l *login) mayTry() error {
+func (l *loginTry) mayTry() error {
 	var wait time.Duration
 	var told bool
-	err := l.db.View(l.ctx, func(tx *store.Tx) (err error) {
-		wait, told, err = tx.LoginWait(l.debts)
+	err := l.db.View(l.ctx, func(tx *outbox.Tx) (err error) {
+		wait, told, err = login.In(tx).LoginWait(l.debts)
 		return err
 	})
 	if err == nil && wait > 0 && told {
@@ -149,13 +150,13 @@ func (l *login) mayTry() error {
 }
 
 // charge charges the try before anything is hashed, so that no later failure gives it back.
-func (l *login) charge() (account store.Account, err error) {
+func (l *loginTry) charge() (account login.Account, err error) {
 	var wait time.Duration
-	err = l.db.Update(l.ctx, func(tx *store.Tx) (err error) {
-		if wait, err = tx.ChargeLogin(l.debts, l.who()); err != nil || wait > 0 {
+	err = l.db.Update(l.ctx, func(tx *outbox.Tx) (err error) {
+		if wait, err = login.In(tx).ChargeLogin(l.debts, l.who()); err != nil || wait > 0 {
 			return err
 		}
-		account, _, err = tx.Account(l.name)
+		account, _, err = login.In(tx).Account(l.name)
 		return err
 	})
 	if err == nil && wait > 0 {
@@ -168,22 +169,22 @@ func (l *login) charge() (account store.Account, err error) {
 }
 
 // begin opens the session, and ends the one that the browser had before.
-func (l *login) begin(account store.Account, before Visitor) (key string, err error) {
+func (l *loginTry) begin(account login.Account, before Visitor) (key string, err error) {
 	key = rand.Text() + rand.Text()
 	if account.Limits != nil {
 		key = limitedMark + key
 	}
 	begun := false
-	err = l.db.Update(l.ctx, func(tx *store.Tx) (err error) {
-		begun, err = tx.BeginSession(store.NewSession{Secret: secretOf(key), Account: account.Name, Password: account.Password,
+	err = l.db.Update(l.ctx, func(tx *outbox.Tx) (err error) {
+		begun, err = login.In(tx).BeginSession(login.NewSession{Secret: secretOf(key), Account: account.Name, Password: account.Password,
 			Address: l.address, Agent: l.agent, Who: "console as " + account.Name + " from " + l.address})
 		if err != nil || !begun {
 			return err
 		}
-		if _, err := tx.EndSession(before.Session, before.Account, "console "+before.Who, "logout"); err != nil {
+		if _, err := login.In(tx).EndSession(before.Session, before.Account, "console "+before.Who, "logout"); err != nil {
 			return err
 		}
-		return tx.ForgiveLogin(l.debts)
+		return login.In(tx).ForgiveLogin(l.debts)
 	})
 	if err == nil && !begun {
 		err = ErrWrongLogin // it was changed meanwhile
@@ -196,14 +197,14 @@ func (l *login) begin(account store.Account, before Visitor) (key string, err er
 
 // CarryOver returns a request's login as a user, for a database that will take the place of the gate's. A visitor who has a
 // session as that user keeps its key, and so stays logged in to both; any other is sent a new one.
-func CarryOver(c echo.Context, user store.Account) store.NewSession {
+func CarryOver(c echo.Context, user login.Account) login.NewSession {
 	r, v := c.Request(), VisitorOf(c)
 	key := sessionKey(r)
 	if v.Account != user.Name {
 		key = rand.Text() + rand.Text()
 		c.SetCookie(Cookie(r, key))
 	}
-	return store.NewSession{Secret: sha256.Sum256([]byte(key)), Account: user.Name, Password: user.Password,
+	return login.NewSession{Secret: sha256.Sum256([]byte(key)), Account: user.Name, Password: user.Password,
 		Address: addressOf(r), Agent: shortAgent(r.UserAgent()), Who: "console " + v.Who}
 }
 

@@ -17,8 +17,11 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 const goodPassword = "correct horse battery"
@@ -46,7 +49,7 @@ func newHouse(t *testing.T, accounts ...string) *house {
 func (h *house) open() {
 	h.Helper()
 	var err error
-	h.db, err = storetest.Open(h.T, h.path, store.Options{Now: func() time.Time { return h.wall }, Boot: func() (string, int64) { return "b", h.up.Milliseconds() }})
+	h.db, err = storetest.Open(h.T, h.path, db.Options{Now: func() time.Time { return h.wall }, Boot: func() (string, int64) { return "b", h.up.Milliseconds() }})
 	if err != nil {
 		h.Fatal(err)
 	}
@@ -65,7 +68,7 @@ func (h *house) restart() {
 func (h *house) account(name, password string) {
 	h.Helper()
 	kept := HashPassword(password)
-	if err := h.db.Update(h.Context(), func(tx *store.Tx) error { return tx.SetAccount(name, store.RoleOperate, kept, "test") }); err != nil {
+	if err := h.db.Update(h.Context(), func(tx *outbox.Tx) error { return login.In(tx).SetAccount(name, login.RoleOperate, kept, "test") }); err != nil {
 		h.Fatal(err)
 	}
 }
@@ -144,7 +147,7 @@ func TestRefusedTriesWaitForNothing(t *testing.T) {
 	}
 	held, release := make(chan struct{}), make(chan struct{})
 	go func() {
-		_ = h.db.Update(context.Background(), func(*store.Tx) error { close(held); <-release; return nil })
+		_ = h.db.Update(context.Background(), func(*outbox.Tx) error { close(held); <-release; return nil })
 	}()
 	<-held
 	refused := make(chan error, 1)
@@ -381,12 +384,15 @@ func TestUsesAreNoted(t *testing.T) {
 func TestUsesMayFail(t *testing.T) {
 	h := newHouse(t)
 	token, secret := NewToken()
-	if err := h.db.Update(t.Context(), func(tx *store.Tx) error { _, err := tx.AddToken("p", store.RoleView, secret, "test"); return err }); err != nil {
+	if err := h.db.Update(t.Context(), func(tx *outbox.Tx) error {
+		_, err := login.In(tx).AddToken("p", login.RoleView, secret, "test")
+		return err
+	}); err != nil {
 		t.Fatal(err)
 	}
 	held, release := make(chan struct{}), make(chan struct{})
 	go func() {
-		_ = h.db.Update(context.Background(), func(*store.Tx) error { close(held); <-release; return nil })
+		_ = h.db.Update(context.Background(), func(*outbox.Tx) error { close(held); <-release; return nil })
 	}()
 	<-held
 	defer close(release)

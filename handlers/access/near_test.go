@@ -11,7 +11,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	"comanda/store"
+	"comanda/store/login"
 )
 
 func TestNearPeers(t *testing.T) {
@@ -43,7 +43,7 @@ func TestFarPeerNeedsTLS(t *testing.T) {
 	far.Header.Set("X-Forwarded-For", "192.168.1.7")
 	far.Header.Set("X-Forwarded-Proto", "https")
 	till := echo.New().NewContext(far, httptest.NewRecorder())
-	till.Set(visitorKey, Visitor{Session: 1, Role: store.RoleCashier})
+	till.Set(visitorKey, Visitor{Session: 1, Role: login.RoleCashier})
 	second := func(_ string, err error) error { return err }
 	for what, err := range map[string]error{
 		"a login":        second(h.gate.Login(far, "ana", goodPassword)),
@@ -52,7 +52,7 @@ func TestFarPeerNeedsTLS(t *testing.T) {
 		"the code":       second(h.gate.GiveCode(far, code)),
 		"a recovery key": second(h.gate.GiveProof(far, func() bool { return true })),
 		"a PIN":          h.gate.Switch(till, "ana", "2580"),
-		"an approval":    h.gate.Approve(till, "ana", "2580", store.Approval{}),
+		"an approval":    h.gate.Approve(till, "ana", "2580", login.Approval{}),
 	} {
 		if !errors.Is(err, ErrNeedsTLS) {
 			t.Errorf("%s: %v", what, err)

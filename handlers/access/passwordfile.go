@@ -11,6 +11,8 @@ import (
 	"comanda/handlers/secret"
 	"comanda/schema/trouble"
 	"comanda/store"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 // Admin is the account that is meant where none is named, and whose password may stand in a file.
@@ -61,10 +63,10 @@ func (p *PasswordFile) Use(ctx context.Context, db *store.DB) error {
 }
 
 // Prepare is Use in two steps. It does the slow hashing, and returns the write for a transaction of the caller's.
-func (p *PasswordFile) Prepare(ctx context.Context, db *store.DB) (write func(*store.Tx) error, err error) {
+func (p *PasswordFile) Prepare(ctx context.Context, db *store.DB) (write func(*outbox.Tx) error, err error) {
 	p.db = db
 	if write, err = p.change(ctx); err == nil && write == nil {
-		write = func(*store.Tx) error { return nil }
+		write = func(*outbox.Tx) error { return nil }
 	}
 	return write, err
 }
@@ -89,18 +91,20 @@ func (p *PasswordFile) set(ctx context.Context) error {
 }
 
 // change is nil for an account that has this password already: its sessions go on.
-func (p *PasswordFile) change(ctx context.Context) (write func(*store.Tx) error, err error) {
-	var account store.Account
-	err = p.db.View(ctx, func(tx *store.Tx) (err error) {
-		account, _, err = tx.Account(Admin)
+func (p *PasswordFile) change(ctx context.Context) (write func(*outbox.Tx) error, err error) {
+	var account login.Account
+	err = p.db.View(ctx, func(tx *outbox.Tx) (err error) {
+		account, _, err = login.In(tx).Account(Admin)
 		return err
 	})
 	if err != nil {
 		return nil, err
 	}
-	if same, err := verifyPassword(account.Password, p.password); err == nil && same && account.Role == store.RoleOperate {
+	if same, err := verifyPassword(account.Password, p.password); err == nil && same && account.Role == login.RoleOperate {
 		return nil, nil
 	}
 	kept := HashPassword(p.password)
-	return func(tx *store.Tx) error { return tx.SetAccount(Admin, store.RoleOperate, kept, p.flag) }, nil
+	return func(tx *outbox.Tx) error {
+		return login.In(tx).SetAccount(Admin, login.RoleOperate, kept, p.flag)
+	}, nil
 }

@@ -12,7 +12,8 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 var pinForm = regexp.MustCompile(`^[0-9]{4,8}$`)
@@ -35,8 +36,8 @@ func (g *Gate) Switch(c echo.Context, name, pin string) error {
 	r := c.Request()
 	key := rand.Text() + rand.Text()
 	const ofOwner = false
-	err := g.withPIN(c, name, pin, ofOwner, func(tx *store.Tx, right store.PINTry) (bool, error) {
-		return tx.SwitchSession(sha256.Sum256([]byte(sessionKey(r))), sha256.Sum256([]byte(key)), right, "console "+VisitorOf(c).Who)
+	err := g.withPIN(c, name, pin, ofOwner, func(tx *outbox.Tx, right login.PINTry) (bool, error) {
+		return login.In(tx).SwitchSession(sha256.Sum256([]byte(sessionKey(r))), sha256.Sum256([]byte(key)), right, "console "+VisitorOf(c).Who)
 	})
 	if err != nil {
 		return err
@@ -46,14 +47,14 @@ func (g *Gate) Switch(c echo.Context, name, pin string) error {
 }
 
 // Approve exchanges an owner's PIN for her approval of one act of the visitor. It has Switch's errors.
-func (g *Gate) Approve(c echo.Context, owner, pin string, act store.Approval) error {
+func (g *Gate) Approve(c echo.Context, owner, pin string, act login.Approval) error {
 	act.Cashier = VisitorOf(c).Account
 	const ofOwner = true
-	return g.withPIN(c, owner, pin, ofOwner, func(tx *store.Tx, right store.PINTry) (bool, error) { return tx.Approve(act, right) })
+	return g.withPIN(c, owner, pin, ofOwner, func(tx *outbox.Tx, right login.PINTry) (bool, error) { return login.In(tx).Approve(act, right) })
 }
 
 // withPIN counts a try at a user's PIN, and runs use if it was right.
-func (g *Gate) withPIN(c echo.Context, name, pin string, ofOwner bool, use func(*store.Tx, store.PINTry) (bool, error)) error {
+func (g *Gate) withPIN(c echo.Context, name, pin string, ofOwner bool, use func(*outbox.Tx, login.PINTry) (bool, error)) error {
 	v := VisitorOf(c)
 	if v.Session == 0 || !v.MaySell() {
 		return needsSession
@@ -75,9 +76,9 @@ func (g *Gate) withPIN(c echo.Context, name, pin string, ofOwner bool, use func(
 
 	// A right try must get its charge back, also if the browser has left.
 	ctx := context.WithoutCancel(c.Request().Context())
-	var try store.PINTry
-	err = g.db.Update(ctx, func(tx *store.Tx) (err error) {
-		try, err = tx.ChargePIN(name, ofOwner)
+	var try login.PINTry
+	err = g.db.Update(ctx, func(tx *outbox.Tx) (err error) {
+		try, err = login.In(tx).ChargePIN(name, ofOwner)
 		return err
 	})
 	if err != nil {
@@ -100,7 +101,7 @@ func (g *Gate) withPIN(c echo.Context, name, pin string, ofOwner bool, use func(
 		return g.refuseWrongPIN(ctx, try, v)
 	}
 	var used bool
-	err = g.db.Update(ctx, func(tx *store.Tx) (err error) {
+	err = g.db.Update(ctx, func(tx *outbox.Tx) (err error) {
 		used, err = use(tx, try)
 		return err
 	})
@@ -114,8 +115,8 @@ func (g *Gate) withPIN(c echo.Context, name, pin string, ofOwner bool, use func(
 }
 
 // refuseWrongPIN logs at whose till the try was made, so that the owner can tell who has locked a PIN.
-func (g *Gate) refuseWrongPIN(ctx context.Context, try store.PINTry, v Visitor) error {
-	err := g.db.Update(ctx, func(tx *store.Tx) error { return tx.Log("console "+v.Who, "wrong PIN", "account "+try.User, "") })
+func (g *Gate) refuseWrongPIN(ctx context.Context, try login.PINTry, v Visitor) error {
+	err := g.db.Update(ctx, func(tx *outbox.Tx) error { return tx.Log("console "+v.Who, "wrong PIN", "account "+try.User, "") })
 	if err != nil {
 		return err
 	}

@@ -7,7 +7,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
-	"comanda/store"
+	"comanda/store/login"
 )
 
 // sendersKeys are a request's Authorization headers. A token that is the password of Basic counts as a bearer token, for a
@@ -40,5 +40,5 @@ func (g *Gate) SendToken(c echo.Context) (SendToken, error) {
 		return SendToken{HoldsRefunds: true}, nil
 	}
 	c.Set(visitorKey, v)
-	return SendToken{Sends: v.Role == store.RoleSend, HoldsRefunds: v.HoldRefunds}, err
+	return SendToken{Sends: v.Role == login.RoleSend, HoldsRefunds: v.HoldRefunds}, err
 }

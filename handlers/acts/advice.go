@@ -3,12 +3,12 @@ package acts
 import (
 	"fmt"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // AtLeastOnceAdvice names the setting with which a ticket would not wait for a person. It is "" where that would not help.
-func AtLeastOnceAdvice(tx *store.Tx, t store.Ticket) (string, error) {
-	if t.Status != store.StatusReview {
+func AtLeastOnceAdvice(tx *outbox.Tx, t outbox.Ticket) (string, error) {
+	if t.Status != outbox.StatusReview {
 		return "", nil
 	}
 	target, err := tx.Target(t.EffectType)
@@ -19,7 +19,7 @@ func AtLeastOnceAdvice(tx *store.Tx, t store.Ticket) (string, error) {
 		return "", nil
 	}
 	change := fmt.Sprintf(`add delivery = "at-least-once" to the effect %s in the settings`, target.Name)
-	if target.Address == store.InCode {
+	if target.Address == outbox.InCode {
 		change = `give its function Delivery: app.AtLeastOnce, which is Go for delivery = "at-least-once"`
 	}
 	return "if a repeat does no harm, " + change + ": such tickets are then sent again without a person, this one too", nil

@@ -2,15 +2,15 @@ package acts
 
 import (
 	"comanda/handlers/internal/tickets/compensation"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // compensationOf reads what the act does to the runs whose steps it discards. It reads nothing for other tickets.
-func (a Act) compensationOf(tx *store.Tx, tickets []One) (compensation.Summary, error) {
-	discards := a.Do == store.ActDiscard || (a.Do == store.ActSettle && !a.Happened)
+func (a Act) compensationOf(tx *outbox.Tx, tickets []One) (compensation.Summary, error) {
+	discards := a.Do == outbox.ActDiscard || (a.Do == outbox.ActSettle && !a.Happened)
 	keys := map[int64]string{}
 	for _, t := range tickets {
-		if discards && store.IsStepKey(t.Key) {
+		if discards && outbox.IsStepKey(t.Key) {
 			keys[t.ID] = t.Key
 		}
 	}

@@ -1,6 +1,10 @@
 package acts
 
-import "comanda/store"
+import (
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+)
 
 // Connected says which effects go out for real. The others are only noted in the file.
 type Connected struct {
@@ -12,14 +16,14 @@ type Connected struct {
 func (c Connected) SimulatesRefunds() bool { return !c.Gateway && !c.HoldsRefunds }
 
 // ReadConnected reads the modes of the targets for refunds and for returns to stock.
-func ReadConnected(tx *store.Tx) (Connected, error) {
-	var both []store.Target
+func ReadConnected(tx *outbox.Tx) (Connected, error) {
+	var both []outbox.Target
 	var simulates bool
 	readTargets := func() (err error) {
-		both, err = store.Map(tx, []string{store.LedgerRefund, store.LedgerRelease}, tx.Target)
+		both, err = outbox.Map(tx, []string{outbox.LedgerRefund, outbox.LedgerRelease}, tx.Target)
 		return err
 	}
-	if err := tx.Together(readTargets, store.Into(&simulates, tx.SimulatesRefunds)); err != nil {
+	if err := tx.Together(readTargets, db.Into(&simulates, shop.In(tx).SimulatesRefunds)); err != nil {
 		return Connected{}, err
 	}
 	return Connected{Gateway: both[0].Real(), Warehouse: both[1].Real(), HoldsRefunds: !both[0].Real() && !simulates}, nil
@@ -27,8 +31,8 @@ func ReadConnected(tx *store.Tx) (Connected, error) {
 
 // Restocks reports whether a return to stock of an order's lines is real: the shop's refund makes it, a warehouse hears of
 // it, or this file keeps all their levels.
-func Restocks(tx *store.Tx, orderID string, lines []store.PartLine) (bool, error) {
-	if byRefund, err := tx.RefundRestocks(orderID); err != nil || byRefund {
+func Restocks(tx *outbox.Tx, orderID string, lines []shop.PartLine) (bool, error) {
+	if byRefund, err := shop.In(tx).RefundRestocks(orderID); err != nil || byRefund {
 		return byRefund, err
 	}
 	to, err := ReadConnected(tx)
@@ -39,5 +43,5 @@ func Restocks(tx *store.Tx, orderID string, lines []store.PartLine) (bool, error
 	for i, l := range lines {
 		skus[i] = l.SKU
 	}
-	return tx.KeepsStockOf(orderID, skus)
+	return shop.In(tx).KeepsStockOf(orderID, skus)
 }

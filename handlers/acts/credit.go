@@ -9,14 +9,17 @@ import (
 	"strings"
 
 	"comanda/handlers/order"
-	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // ErrNoCustomer is wrapped by FindCustomer for a text that fits no customer.
 var ErrNoCustomer = errors.New("the credit book has no such customer")
 
 // Doubt is the error for a text that fits several customers.
-type Doubt []store.Customer
+type Doubt []shop.Customer
 
 func (d Doubt) Error() string { return "several customers fit: give one of the ids " + d.IDs() }
 
@@ -33,28 +36,28 @@ func (d Doubt) IDs() string {
 }
 
 // FindCustomer returns the one customer with this id or name. It fails with a Doubt or ErrNoCustomer.
-func FindCustomer(tx *store.Tx, text string) (store.Customer, error) {
-	all, err := tx.FindCustomer(text)
+func FindCustomer(tx *outbox.Tx, text string) (shop.Customer, error) {
+	all, err := shop.In(tx).FindCustomer(text)
 	switch {
 	case err != nil:
-		return store.Customer{}, err
+		return shop.Customer{}, err
 	case len(all) == 1:
 		return all[0], nil
 	case len(all) > 1:
-		return store.Customer{}, Doubt(all)
+		return shop.Customer{}, Doubt(all)
 	}
-	near, err := tx.Customers(store.CustomerQuery{Text: text, Limit: 5})
+	near, err := views.In(tx).Customers(views.CustomerQuery{Text: text, Limit: 5})
 	hint := "see `comanda credit customers`"
 	if len(near) > 0 {
 		hint = "did you mean " + Doubt(near).IDs() + "?"
 	}
-	return store.Customer{}, cmp.Or(err, fmt.Errorf("%w as %q: %s", ErrNoCustomer, text, hint))
+	return shop.Customer{}, cmp.Or(err, fmt.Errorf("%w as %q: %s", ErrNoCustomer, text, hint))
 }
 
 // Namesakes are the other customers whose id or name folds like c's label.
-func Namesakes(tx *store.Tx, c store.Customer) (Doubt, error) {
-	all, err := tx.CustomersCalled(c.Label())
-	return slices.DeleteFunc(all, func(other store.Customer) bool { return other.ID == c.ID }), err
+func Namesakes(tx *outbox.Tx, c shop.Customer) (Doubt, error) {
+	all, err := shop.In(tx).CustomersCalled(c.Label())
+	return slices.DeleteFunc(all, func(other shop.Customer) bool { return other.ID == c.ID }), err
 }
 
 // CustomerChange sets a customer's name, mode or limit. Empty fields are left as they are.
@@ -74,7 +77,7 @@ func (c CustomerChange) Check() error {
 	if _, err := order.ParseAmount(c.Limit, c.Currency); err != nil && c.Limit != "" {
 		fault = "the limit " + err.Error()
 	}
-	if !slices.Contains([]string{"", store.ModeAccount, store.ModeOrder, store.ModeBook}, c.Mode) {
+	if !slices.Contains([]string{"", shop.ModeAccount, shop.ModeOrder, shop.ModeBook}, c.Mode) {
 		fault = fmt.Sprintf("the mode must be account, order or book, not %q", c.Mode)
 	}
 	if fault != "" {
@@ -84,35 +87,35 @@ func (c CustomerChange) Check() error {
 }
 
 // Carry makes the change and returns the customer. It fails with a Problem or a Doubt.
-func (c CustomerChange) Carry(tx *store.Tx, who string) (none store.Customer, err error) {
+func (c CustomerChange) Carry(tx *outbox.Tx, who string) (none shop.Customer, err error) {
 	if err := c.Check(); err != nil {
 		return none, err
 	}
-	terms, err := tx.Terms(c.Customer, c.Currency)
+	terms, err := shop.In(tx).Terms(c.Customer, c.Currency)
 	if terms.Doubt {
 		_, err = FindCustomer(tx, c.Customer)
 	}
 	id := terms.CustomerID
 	if err == nil && c.Limit != "" {
 		limit, _ := order.ParseAmount(c.Limit, c.Currency) // Check has read it
-		err = tx.SetCredit(store.Credit{CustomerID: id, Currency: c.Currency, Limit: limit.String()}, who)
+		err = shop.In(tx).SetCredit(shop.Credit{CustomerID: id, Currency: c.Currency, Limit: limit.String()}, who)
 	}
 	if err == nil && c.Name != nil {
-		err = tx.NameCustomer(id, strings.TrimSpace(*c.Name), who)
+		err = shop.In(tx).NameCustomer(id, strings.TrimSpace(*c.Name), who)
 	}
 	if err == nil && c.Mode != "" {
-		err = tx.SetCustomerMode(id, c.Mode, who)
+		err = shop.In(tx).SetCustomerMode(id, c.Mode, who)
 	}
 	if err != nil {
 		return none, err
 	}
-	customer, _, err := tx.Customer(id)
+	customer, _, err := shop.In(tx).Customer(id)
 	return customer, err
 }
 
 // Posting is a payment or a charge that a person notes on an account.
 type Posting struct {
-	Kind             string // store.EntryPayment or store.EntryCharge
+	Kind             string // shop.EntryPayment or shop.EntryCharge
 	ID               string // it counts once
 	Customer         string // id or name
 	Amount, Currency string
@@ -122,7 +125,7 @@ type Posting struct {
 
 // Posted is the entry of a Posting.
 type Posted struct {
-	store.Entry
+	shop.Entry
 	Duplicate bool `json:"duplicate"` // it was noted before, and nothing changed
 }
 
@@ -140,7 +143,7 @@ func checkOnceID(name, id string) string {
 func (p Posting) Check() error {
 	amount, err := order.ParseAmount(p.Amount, p.Currency)
 	switch fault := checkOnceID("the id", p.ID); {
-	case p.Kind != store.EntryPayment && p.Kind != store.EntryCharge:
+	case p.Kind != shop.EntryPayment && p.Kind != shop.EntryCharge:
 		return Problem("note a payment or a charge")
 	case fault != "":
 		return Problem(fault + ": give a receipt's number, for example")
@@ -150,7 +153,7 @@ func (p Posting) Check() error {
 		return Problem(fmt.Sprintf("the amount %s can be read in two ways: write %s or %s", p.Amount, strings.Replace(p.Amount, ".", "", 1), amount.String()))
 	case amount.IsZero():
 		return Problem("the amount must be more than 0")
-	case p.Order != "" && p.Kind != store.EntryPayment:
+	case p.Order != "" && p.Kind != shop.EntryPayment:
 		return Problem("only a payment can name an order")
 	case p.Order != "" && order.CheckID("", p.Order) != "":
 		return Problem(order.CheckID("the order's id", p.Order))
@@ -158,8 +161,8 @@ func (p Posting) Check() error {
 	return CheckReason(p.Note)
 }
 
-// Carry notes the posting. It fails with a Problem, the errors of FindCustomer, store.ErrEntryReused or store.ErrNotOwed.
-func (p Posting) Carry(tx *store.Tx, who string) (Posted, error) {
+// Carry notes the posting. It fails with a Problem, the errors of FindCustomer, shop.ErrEntryReused or shop.ErrNotOwed.
+func (p Posting) Carry(tx *outbox.Tx, who string) (Posted, error) {
 	if err := p.Check(); err != nil {
 		return Posted{}, err
 	}
@@ -167,24 +170,24 @@ func (p Posting) Carry(tx *store.Tx, who string) (Posted, error) {
 	if err != nil {
 		return Posted{}, err
 	}
-	if uses, err := tx.UsesCurrency(c.ID, p.Currency); err != nil || !uses {
+	if uses, err := shop.In(tx).UsesCurrency(c.ID, p.Currency); err != nil || !uses {
 		return Posted{}, cmp.Or[error](err, Problem(fmt.Sprintf("%q has no credit in %s: check the currency, or set a limit first", c.ID, p.Currency)))
 	}
 	amount, _ := order.ParseAmount(p.Amount, p.Currency) // Check has read it
-	e, added, err := tx.NoteEntry(p.ID, store.Entry{Kind: p.Kind, CustomerID: c.ID, Amount: amount.String(), Currency: p.Currency,
+	e, added, err := shop.In(tx).NoteEntry(p.ID, shop.Entry{Kind: p.Kind, CustomerID: c.ID, Amount: amount.String(), Currency: p.Currency,
 		OrderID: p.Order, Note: p.Note, Who: who})
 	return Posted{e, !added}, err
 }
 
 // customerOfEntry is FindCustomer for an entry that may have been noted before. If a namesake was added since, the entry
 // says which of them is meant.
-func customerOfEntry(tx *store.Tx, text, kind, id string) (store.Customer, error) {
+func customerOfEntry(tx *outbox.Tx, text, kind, id string) (shop.Customer, error) {
 	c, err := FindCustomer(tx, text)
 	namesakes, inDoubt := errors.AsType[Doubt](err)
 	if !inDoubt {
 		return c, err
 	}
-	first, noted, err := tx.NotedEntry(kind, id)
+	first, noted, err := shop.In(tx).NotedEntry(kind, id)
 	if err != nil {
 		return c, err
 	}
@@ -211,15 +214,15 @@ func (u PaymentUndo) Check() error {
 	return CheckReason(u.Note)
 }
 
-// Carry takes the payment back, once. It fails with a Problem, the errors of FindCustomer, or store.ErrNoPayment.
-func (u PaymentUndo) Carry(tx *store.Tx, who string) (Posted, error) {
+// Carry takes the payment back, once. It fails with a Problem, the errors of FindCustomer, or shop.ErrNoPayment.
+func (u PaymentUndo) Carry(tx *outbox.Tx, who string) (Posted, error) {
 	if err := u.Check(); err != nil {
 		return Posted{}, err
 	}
-	c, err := customerOfEntry(tx, u.Customer, store.EntryPayment, u.ID)
+	c, err := customerOfEntry(tx, u.Customer, shop.EntryPayment, u.ID)
 	if err != nil {
 		return Posted{}, err
 	}
-	e, added, err := tx.TakeBackPayment(c.ID, u.ID, u.Note, who)
+	e, added, err := journal.In(tx).TakeBackPayment(c.ID, u.ID, u.Note, who)
 	return Posted{e, !added}, err
 }

@@ -7,6 +7,9 @@ import (
 	"slices"
 
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // DeliveryAct has deliveries of shops' own systems read and decided again: those that were set aside or skipped, after the
@@ -44,7 +47,7 @@ func (a DeliveryAct) Preview(ctx context.Context, db *store.DB) (r DeliveryRepor
 	if err := a.check(); err != nil {
 		return r, err
 	}
-	err = db.View(ctx, func(tx *store.Tx) error {
+	err = db.View(ctx, func(tx *outbox.Tx) error {
 		r = DeliveryReport{Preview: true, closing: a.Close}
 		return a.each(tx, &r, func(*Delivery) error { return nil })
 	})
@@ -57,12 +60,12 @@ func (a DeliveryAct) Carry(ctx context.Context, db *store.DB) (r DeliveryReport,
 	if err := a.check(); err != nil {
 		return r, err
 	}
-	err = db.Update(ctx, func(tx *store.Tx) error {
+	err = db.Update(ctx, func(tx *outbox.Tx) error {
 		r = DeliveryReport{closing: a.Close}
 		return a.each(tx, &r, func(d *Delivery) error {
-			do, state, action := tx.RetryDelivery, store.DeliveryWaiting, "delivery retried"
+			do, state, action := shop.In(tx).RetryDelivery, shop.DeliveryWaiting, "delivery retried"
 			if a.Close {
-				do, state, action = tx.CloseDelivery, store.DeliveryClosed, "delivery closed"
+				do, state, action = shop.In(tx).CloseDelivery, shop.DeliveryClosed, "delivery closed"
 			}
 			if _, err := do(d.ID); err != nil {
 				return err
@@ -85,9 +88,9 @@ func (a DeliveryAct) check() error {
 	return CheckReason(a.Reason)
 }
 
-func (a DeliveryAct) each(tx *store.Tx, r *DeliveryReport, do func(*Delivery) error) error {
+func (a DeliveryAct) each(tx *outbox.Tx, r *DeliveryReport, do func(*Delivery) error) error {
 	act := func(id int64) (Delivery, error) {
-		d, found, err := tx.DeliveryRow(id)
+		d, found, err := shop.In(tx).DeliveryRow(id)
 		one := Delivery{ID: id, Source: d.Source, State: d.State, OrderID: d.OrderID, Why: a.against(d)}
 		if !found {
 			one.State, one.Why = "unknown", fmt.Sprintf("there is no message %d", id)
@@ -98,9 +101,9 @@ func (a DeliveryAct) each(tx *store.Tx, r *DeliveryReport, do func(*Delivery) er
 		return one, err
 	}
 	var all []Delivery
-	var shops []store.Source
-	err := tx.Together(store.Into(&shops, tx.Sources), func() (err error) {
-		all, err = store.Map(tx, slices.Compact(slices.Sorted(slices.Values(a.IDs))), act)
+	var shops []shop.Source
+	err := tx.Together(db.Into(&shops, shop.In(tx).Sources), func() (err error) {
+		all, err = outbox.Map(tx, slices.Compact(slices.Sorted(slices.Values(a.IDs))), act)
 		return err
 	})
 	r.Deliveries, r.Refused = []Delivery{}, []Delivery{}
@@ -118,23 +121,23 @@ func (a DeliveryAct) each(tx *store.Tx, r *DeliveryReport, do func(*Delivery) er
 }
 
 // against is why a delivery is left alone and what to do instead, or "".
-func (a DeliveryAct) against(d store.Delivery) string {
+func (a DeliveryAct) against(d shop.Delivery) string {
 	name := fmt.Sprintf("message %d", d.ID)
 	if a.Close {
-		if d.State != store.DeliveryAside {
+		if d.State != shop.DeliveryAside {
 			return name + " is " + d.State + ": only a message that was set aside can be closed"
 		}
 		return ""
 	}
 	switch d.State {
-	case store.DeliveryHeld:
+	case shop.DeliveryHeld:
 		return name + " was read: its order " + d.OrderID + " waits for a person, who decides it with `comanda order decide`"
-	case store.DeliverySplit:
+	case shop.DeliverySplit:
 		return name + " is a batch: retry those of its parts that were set aside"
-	case store.DeliveryNews:
+	case shop.DeliveryNews:
 		return name + " was read: it tells of a refund, and of no order to decide"
-	case store.DeliveryDecided, store.DeliveryKnown, store.DeliveryGone:
-		if d.OrderID == "" && d.State != store.DeliveryGone {
+	case shop.DeliveryDecided, shop.DeliveryKnown, shop.DeliveryGone:
+		if d.OrderID == "" && d.State != shop.DeliveryGone {
 			return name + " was read: see its tickets " + d.Reason
 		}
 		return name + " was read: see its order " + d.OrderID

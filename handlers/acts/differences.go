@@ -7,7 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+	"comanda/store/shop"
 )
 
 // ErrNoDifference is returned for a number that no open difference has.
@@ -15,7 +17,7 @@ var ErrNoDifference = errors.New("no open difference has this number: it may hav
 
 // Difference is something that the file which a restore has replaced knew better, with the ways to deal with it.
 type Difference struct {
-	store.Difference
+	outbox.Difference
 	Text     string `json:"text"`         // what that file knew, in English
 	At       int64  `json:"at,omitempty"` // when it happened
 	Holds    bool   `json:"holds"`        // what it concerns waits for a person
@@ -36,37 +38,37 @@ func (d Difference) IsHere() bool {
 }
 
 // CheckDifferenceKind returns a Problem for a kind that does not exist. "" stands for all kinds.
-func CheckDifferenceKind(kind store.DifferenceKind) error {
-	if kind == "" || slices.Contains(store.DifferenceKinds, kind) {
+func CheckDifferenceKind(kind outbox.DifferenceKind) error {
+	if kind == "" || slices.Contains(outbox.DifferenceKinds, kind) {
 		return nil
 	}
 	return Problem(fmt.Sprintf("there is no kind %.40q: the kinds are movement, decision, run, rerun, ticket, unread, unfinished, limit and sale", kind))
 }
 
 // Differences lists the open differences after a number, of one kind or with "" of all.
-func Differences(tx *store.Tx, kind store.DifferenceKind, after int64, limit int) ([]Difference, error) {
+func Differences(tx *outbox.Tx, kind outbox.DifferenceKind, after int64, limit int) ([]Difference, error) {
 	rows, err := tx.DifferencesOfKind(kind, after, limit)
 	if err != nil {
 		return nil, err
 	}
-	return store.Map(tx, rows, func(row store.Difference) (Difference, error) { return readDifference(tx, row) })
+	return outbox.Map(tx, rows, func(row outbox.Difference) (Difference, error) { return readDifference(tx, row) })
 }
 
 // LostMoney lists the movements of an order that only the replaced file has, and that are still open.
-func LostMoney(tx *store.Tx, orderID string) ([]Difference, error) {
+func LostMoney(tx *outbox.Tx, orderID string) ([]Difference, error) {
 	rows, err := tx.MovementDifferences(orderID)
 	if err != nil {
 		return nil, err
 	}
-	all, err := store.Map(tx, rows, func(row store.Difference) (Difference, error) { return readDifference(tx, row) })
+	all, err := outbox.Map(tx, rows, func(row outbox.Difference) (Difference, error) { return readDifference(tx, row) })
 	return slices.DeleteFunc(all, Difference.isOfCustomer), err
 }
 
-func readDifference(tx *store.Tx, row store.Difference) (Difference, error) {
+func readDifference(tx *outbox.Tx, row outbox.Difference) (Difference, error) {
 	d := Difference{Difference: row, Holds: !row.Kind.IsOnlyListed(), known: knownOf(row)}
 	var err error
 	switch known := d.known.(type) {
-	case *store.KnownMovement:
+	case *shop.KnownMovement:
 		d.At, d.CanEnter = known.At, known.CanEnter()
 		if known.Entry != nil {
 			d.Holds = false
@@ -74,17 +76,17 @@ func readDifference(tx *store.Tx, row store.Difference) (Difference, error) {
 		} else {
 			err = d.findOrder(tx)
 		}
-	case *store.KnownDecision:
+	case *shop.KnownDecision:
 		d.At, err = known.At, d.findOrder(tx)
-	case *store.KnownSale:
+	case *shop.KnownSale:
 		d.At = known.At
-	case *store.KnownLimit:
+	case *shop.KnownLimit:
 		err = d.findCustomer(tx)
-	case *store.KnownTicket:
+	case *outbox.KnownTicket:
 		d.At, err = known.EndedAt, d.findTicket(tx)
-	case *store.KnownRun:
+	case *outbox.KnownRun:
 		d.At, err = known.EndedAt, d.findRun(tx)
-	case *store.KnownRerun:
+	case *outbox.KnownRerun:
 		d.At, err = known.AddedAt, d.findRun(tx)
 	}
 	d.Text = d.In(English)
@@ -92,11 +94,11 @@ func readDifference(tx *store.Tx, row store.Difference) (Difference, error) {
 }
 
 // knownOf is nil for a row that can't be read. Such a row is still listed, so that a person can dismiss it.
-func knownOf(row store.Difference) any {
-	known := map[store.DifferenceKind]any{
-		store.OfMovement: &store.KnownMovement{}, store.OfDecision: &store.KnownDecision{}, store.OfSale: &store.KnownSale{},
-		store.OfLimit: &store.KnownLimit{}, store.OfTicket: &store.KnownTicket{}, store.OfRun: &store.KnownRun{}, store.OfRerun: &store.KnownRerun{},
-		store.OfUnfinished: &store.KnownTicket{}, store.OfUnread: &store.KnownUnread{},
+func knownOf(row outbox.Difference) any {
+	known := map[outbox.DifferenceKind]any{
+		outbox.OfMovement: &shop.KnownMovement{}, outbox.OfDecision: &shop.KnownDecision{}, outbox.OfSale: &shop.KnownSale{},
+		outbox.OfLimit: &shop.KnownLimit{}, outbox.OfTicket: &outbox.KnownTicket{}, outbox.OfRun: &outbox.KnownRun{}, outbox.OfRerun: &outbox.KnownRerun{},
+		outbox.OfUnfinished: &outbox.KnownTicket{}, outbox.OfUnread: &outbox.KnownUnread{},
 	}[row.Kind]
 	if err := json.Unmarshal(row.Known, known); err != nil {
 		return nil
@@ -104,33 +106,33 @@ func knownOf(row store.Difference) any {
 	return known
 }
 
-func (d *Difference) findOrder(tx *store.Tx) error {
-	_, found, err := tx.Order(d.Subject)
+func (d *Difference) findOrder(tx *outbox.Tx) error {
+	_, found, err := shop.In(tx).Order(d.Subject)
 	if found {
 		d.OrderID = d.Subject
 	}
 	return err
 }
 
-func (d *Difference) findCustomer(tx *store.Tx) error {
-	_, found, err := tx.Customer(d.Subject)
+func (d *Difference) findCustomer(tx *outbox.Tx) error {
+	_, found, err := shop.In(tx).Customer(d.Subject)
 	if found {
 		d.CustomerID = d.Subject
 	}
 	return err
 }
 
-func (d *Difference) findTicket(tx *store.Tx) error {
-	t, found, err := tx.KeyHolder(d.Subject)
+func (d *Difference) findTicket(tx *outbox.Tx) error {
+	t, found, err := shop.Operator(tx).KeyHolder(d.Subject)
 	if found {
 		d.TicketID = t.ID
 	}
 	return err
 }
 
-func (d *Difference) findRun(tx *store.Tx) error {
-	run, err := tx.RunByKey(d.Subject)
-	if errors.Is(err, store.ErrNotFound) { // its ticket may not have started it yet
+func (d *Difference) findRun(tx *outbox.Tx) error {
+	run, err := runs.In(tx).RunByKey(d.Subject)
+	if errors.Is(err, outbox.ErrNotFound) { // its ticket may not have started it yet
 		return d.findTicket(tx)
 	}
 	d.RunID = run.ID
@@ -140,7 +142,7 @@ func (d *Difference) findRun(tx *store.Tx) error {
 // Command is the next step as the arguments of comanda, or nil until the subject has arrived again. It never dismisses a
 // difference that holds something, since advice must be safe to follow unread.
 func (d Difference) Command() []string {
-	limit, isLimit := d.known.(*store.KnownLimit)
+	limit, isLimit := d.known.(*shop.KnownLimit)
 	switch {
 	case d.CanEnter:
 		return []string{"differences", "enter", fmt.Sprint(d.ID)}
@@ -175,7 +177,7 @@ func newDifferenceReport(word string, closed int64) DifferenceReport {
 	return r
 }
 
-func openDifference(tx *store.Tx, id int64) (Difference, error) {
+func openDifference(tx *outbox.Tx, id int64) (Difference, error) {
 	row, isOpen, err := tx.DifferenceByID(id)
 	if err != nil {
 		return Difference{}, err
@@ -186,16 +188,16 @@ func openDifference(tx *store.Tx, id int64) (Difference, error) {
 	return readDifference(tx, row)
 }
 
-// EnterAgain notes the money of a difference once, and sends nothing. It fails with ErrNoDifference or store.ErrCannotEnter.
-func EnterAgain(tx *store.Tx, id int64, who string) (DifferenceReport, error) {
+// EnterAgain notes the money of a difference once, and sends nothing. It fails with ErrNoDifference or shop.ErrCannotEnter.
+func EnterAgain(tx *outbox.Tx, id int64, who string) (DifferenceReport, error) {
 	d, err := openDifference(tx, id)
 	if err != nil {
 		return DifferenceReport{}, err
 	}
 	if !d.CanEnter {
-		return DifferenceReport{}, fmt.Errorf("%w: only a refund, a payment or a charge can be, and a return at the till is dismissed and then booked again there", store.ErrCannotEnter)
+		return DifferenceReport{}, fmt.Errorf("%w: only a refund, a payment or a charge can be, and a return at the till is dismissed and then booked again there", shop.ErrCannotEnter)
 	}
-	entered, err := tx.EnterAgain(id, who)
+	entered, err := shop.In(tx).EnterAgain(id, who)
 	if entered {
 		return newDifferenceReport("entered", 1), err
 	}
@@ -206,7 +208,7 @@ func EnterAgain(tx *store.Tx, id int64, who string) (DifferenceReport, error) {
 const ErrDismissalNeedsReason = Problem("once this difference is dismissed, comanda forgets it and holds nothing back for it: give a reason")
 
 // DismissDifference closes a difference without entering it. It fails with ErrNoDifference or a Problem.
-func DismissDifference(tx *store.Tx, id int64, who, reason string) (DifferenceReport, error) {
+func DismissDifference(tx *outbox.Tx, id int64, who, reason string) (DifferenceReport, error) {
 	if err := CheckReason(reason); err != nil {
 		return DifferenceReport{}, err
 	}
@@ -228,17 +230,17 @@ func DismissDifference(tx *store.Tx, id int64, who, reason string) (DifferenceRe
 }
 
 func (d Difference) isOfCustomer() bool {
-	movement, isMovement := d.known.(*store.KnownMovement)
-	return d.Kind == store.OfLimit || (isMovement && movement.Entry != nil)
+	movement, isMovement := d.known.(*shop.KnownMovement)
+	return d.Kind == outbox.OfLimit || (isMovement && movement.Entry != nil)
 }
 
 // DismissListed closes all differences of a kind that is only listed, or with "" of all such kinds. It may return a Problem.
-func DismissListed(tx *store.Tx, kind store.DifferenceKind, who string) (DifferenceReport, error) {
+func DismissListed(tx *outbox.Tx, kind outbox.DifferenceKind, who string) (DifferenceReport, error) {
 	if kind != "" && !kind.IsOnlyListed() {
 		return DifferenceReport{}, Problem("only the kinds sale, limit, unfinished and unread can be dismissed all at once: dismiss any other difference by its number")
 	}
 	var closed int64
-	for _, one := range store.DifferenceKinds {
+	for _, one := range outbox.DifferenceKinds {
 		isMeant := one == kind || (kind == "" && one.IsOnlyListed())
 		if !isMeant {
 			continue

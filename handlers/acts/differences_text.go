@@ -9,7 +9,9 @@ import (
 
 	"comanda/schema/book"
 	"comanda/schema/translate"
-	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 //go:embed words/*.json
@@ -67,9 +69,9 @@ func (l Locale) amountOr(number, currency, noneID string) string {
 }
 
 // CountDifferences words counts, such as "2 movements of money, 1 lost sale". It is "" for none.
-func (l Locale) CountDifferences(counts store.DifferenceCounts) string {
+func (l Locale) CountDifferences(counts outbox.DifferenceCounts) string {
 	var parts []string
-	for _, kind := range store.DifferenceKinds {
+	for _, kind := range outbox.DifferenceKinds {
 		if counts[kind] > 0 {
 			parts = append(parts, l.count("count."+string(kind), counts[kind]))
 		}
@@ -78,7 +80,7 @@ func (l Locale) CountDifferences(counts store.DifferenceCounts) string {
 }
 
 // Uncompared says what a restore could not compare, or is "".
-func (l Locale) Uncompared(c store.Compared) string {
+func (l Locale) Uncompared(c backup.Compared) string {
 	switch {
 	case c.NoFile != "":
 		return l.say("no_file", "Why", l.say("no_file."+string(c.NoFile)))
@@ -99,34 +101,34 @@ func (r DifferenceReport) In(l Locale) string {
 // In says what the replaced file knew.
 func (d Difference) In(l Locale) string {
 	say := func(id string, pairs ...any) string {
-		return l.say("known."+id, append(pairs, "Subject", store.Shortened(d.Subject))...)
+		return l.say("known."+id, append(pairs, "Subject", outbox.Shortened(d.Subject))...)
 	}
 	switch k := d.known.(type) {
-	case *store.KnownMovement:
+	case *shop.KnownMovement:
 		amount := l.amountOr(k.Amount, k.Currency, "no_amount")
 		if k.Entry != nil {
 			return say("entry", "What", l.term("entry", k.Entry.Kind), "Amount", amount)
 		}
 		return say("movement", "What", l.term("movement", string(k.Kind)), "Amount", amount, "Details", l.detailsOf(k))
-	case *store.KnownDecision:
+	case *shop.KnownDecision:
 		return say("decision", "Amount", l.amountOr(k.Amount, k.Currency, "no_amount"), "State", l.term("state", unlessCancelled(string(k.Standing), k.Cancelled)))
-	case *store.KnownSale:
+	case *shop.KnownSale:
 		return say("sale", "Amount", l.Amount(k.Amount, k.Currency), "Customer", k.CustomerID)
-	case *store.KnownLimit:
+	case *shop.KnownLimit:
 		return say("limit", "Limit", l.amountOr(k.Limit, k.Currency, "no_limit"), "InBackup", l.amountOr(k.InBackup, k.Currency, "no_limit"))
-	case *store.KnownTicket:
-		if d.Kind == store.OfUnfinished {
+	case *outbox.KnownTicket:
+		if d.Kind == outbox.OfUnfinished {
 			return say("unfinished", "Effect", k.EffectType)
 		}
 		return say("ticket", "Effect", k.EffectType, "State", l.term("status", k.Status), "ByHand", k.ByHand)
-	case *store.KnownRun:
+	case *outbox.KnownRun:
 		return say("run", "Workflow", k.Workflow, "State", l.term("run", unlessCancelled(k.State, k.Cancelled)), "Step", k.FailedStep)
-	case *store.KnownUnread:
+	case *outbox.KnownUnread:
 		return l.say("known.unread", "Part", l.term("part", d.Subject), "Error", k.Error)
-	case *store.KnownRerun:
-		return say("rerun", "Workflow", k.Workflow, "Key", store.Shortened(k.Key), "State", l.term("run", cmp.Or(k.State, "not_started")))
+	case *outbox.KnownRerun:
+		return say("rerun", "Workflow", k.Workflow, "Key", outbox.Shortened(k.Key), "State", l.term("run", cmp.Or(k.State, "not_started")))
 	}
-	return say("other", "Known", store.Shortened(string(d.Known)))
+	return say("other", "Known", outbox.Shortened(string(d.Known)))
 }
 
 func unlessCancelled(state string, isCancelled bool) string {
@@ -137,7 +139,7 @@ func unlessCancelled(state string, isCancelled bool) string {
 }
 
 // detailsOf has what tells a movement from another one of the same amount.
-func (l Locale) detailsOf(m *store.KnownMovement) string {
+func (l Locale) detailsOf(m *shop.KnownMovement) string {
 	details := []string{l.term("teller", string(m.Teller))}
 	if m.Way != "" {
 		details = append(details, l.term("way", string(m.Way)))
@@ -149,7 +151,7 @@ func (l Locale) detailsOf(m *store.KnownMovement) string {
 		details = append(details, l.say("struck"))
 	}
 	if id := cmp.Or(m.GatewayID, m.OwnID); id != "" {
-		details = append(details, store.Shortened(id))
+		details = append(details, outbox.Shortened(id))
 	}
 	return strings.Join(details, ", ")
 }

@@ -3,7 +3,9 @@ package acts
 import (
 	"slices"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // Found is the newest orders that fit a search.
@@ -16,17 +18,17 @@ type Found struct {
 // FoundOrder is an order, decided or held, as a search lists it.
 type FoundOrder struct {
 	OrderID string `json:"order_id"`
-	store.OrderName
+	shop.OrderName
 	CustomerID string `json:"customer_id"`
 	Amount     string `json:"amount"`
 	Currency   string `json:"currency"`
 	At         int64  `json:"at"`
-	State      string `json:"state"` // one of store.OrderStates
+	State      string `json:"state"` // one of views.OrderStates
 }
 
 // Find searches orders as the console does. Those that wait for a person's decision come first.
-func Find(tx *store.Tx, text string, limit int) (Found, error) {
-	list, err := tx.ListOrders(store.OrderFilter{Text: text, Limit: limit})
+func Find(tx *outbox.Tx, text string, limit int) (Found, error) {
+	list, err := views.In(tx).ListOrders(views.OrderFilter{Text: text, Limit: limit})
 	rows, cut := slices.Concat(list.Held, list.Rows), len(list.Held)+len(list.Rows) > limit
 	f := Found{Items: []FoundOrder{}, More: cut || list.Older > 0 || list.Namesakes, Ignored: append([]string{}, list.Ignored...)}
 	for _, o := range rows[:min(len(rows), limit)] {

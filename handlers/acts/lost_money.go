@@ -4,22 +4,22 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // mostLostNamed is how many lost movements a report names.
 const mostLostNamed = 10
 
 // lostMoneyOf is LostMoney for a refund that the act may send, or nil.
-func (a Act) lostMoneyOf(tx *store.Tx, id int64) (*[]Difference, error) {
-	if a.Do != store.ActRetry && a.Do != store.ActResolve {
+func (a Act) lostMoneyOf(tx *outbox.Tx, id int64) (*[]Difference, error) {
+	if a.Do != outbox.ActRetry && a.Do != outbox.ActResolve {
 		return nil, nil
 	}
 	t, err := tx.LightTicket(id)
 	if err != nil {
 		return nil, err
 	}
-	if !store.IsRefund(t.EffectType) {
+	if !outbox.IsRefund(t.EffectType) {
 		return nil, nil
 	}
 	lost, err := LostMoney(tx, t.AggregateID)

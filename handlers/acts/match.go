@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
 )
 
 // Match is an act, such as a retry or a discard, on all unfinished tickets under a filter. Its preview returns a mark, and
@@ -33,7 +35,7 @@ const (
 // ErrPreviewOutdated says that the act of a Match would do something that its preview did not show.
 var ErrPreviewOutdated = errors.New("nothing was done: the tickets that match have changed since that preview, or it was of another act; preview it again")
 
-var unfinished = []string{store.StatusPending, store.StatusReview, store.StatusDead}
+var unfinished = []string{outbox.StatusPending, outbox.StatusReview, outbox.StatusDead}
 
 func (m Match) check() error {
 	switch {
@@ -41,7 +43,7 @@ func (m Match) check() error {
 		return Problem(fmt.Sprintf("the act %q takes no filter: name its tickets", m.Do))
 	case m.Status != "" && !slices.Contains(unfinished, m.Status):
 		return Problem("the status to match must be pending, review or dead")
-	case store.IsShortened(m.AggregateID), store.IsShortened(m.EffectType):
+	case outbox.IsShortened(m.AggregateID), outbox.IsShortened(m.EffectType):
 		return Problem("that id was shortened for a list: name the tickets by their numbers")
 	case m.Before < 0:
 		return Problem("before must be the id of a ticket")
@@ -117,15 +119,15 @@ func (m Match) Carry(ctx context.Context, db *store.DB, previewed string) (Repor
 
 // matches are the newest tickets under a filter, at one moment.
 type matches struct {
-	tickets []store.TicketTrace // newest first
-	claimed []store.TicketTrace // those that would match if a relay gave them back
-	older   int64               // not 0: more may match below this id
+	tickets []outbox.TicketTrace // newest first
+	claimed []outbox.TicketTrace // those that would match if a relay gave them back
+	older   int64                // not 0: more may match below this id
 }
 
 func (m Match) find(ctx context.Context, db *store.DB) (found matches, err error) {
-	err = db.View(ctx, func(tx *store.Tx) error {
+	err = db.View(ctx, func(tx *outbox.Tx) error {
 		found = matches{}
-		f := store.TicketFilter{EffectType: m.EffectType, OrderID: m.AggregateID, Before: m.Before, Limit: m.Most + 1}
+		f := outbox.TicketFilter{EffectType: m.EffectType, OrderID: m.AggregateID, Before: m.Before, Limit: m.Most + 1}
 		for _, status := range unfinished {
 			if m.Status != "" && m.Status != status {
 				continue
@@ -137,15 +139,15 @@ func (m Match) find(ctx context.Context, db *store.DB) (found matches, err error
 			}
 			found.tickets = append(found.tickets, some...)
 		}
-		if m.Status != "" && m.Status != store.StatusPending {
+		if m.Status != "" && m.Status != outbox.StatusPending {
 			return nil
 		}
-		f.Status, f.Limit = store.StatusProcessing, math.MaxInt32 // the relays' batches bound these
+		f.Status, f.Limit = outbox.StatusProcessing, math.MaxInt32 // the relays' batches bound these
 		var err error
 		found.claimed, err = tx.TicketTraces(f)
 		return err
 	})
-	slices.SortFunc(found.tickets, func(a, b store.TicketTrace) int { return cmp.Compare(b.ID, a.ID) })
+	slices.SortFunc(found.tickets, func(a, b outbox.TicketTrace) int { return cmp.Compare(b.ID, a.ID) })
 	if len(found.tickets) > m.Most {
 		found.tickets = found.tickets[:m.Most]
 		found.older = found.tickets[m.Most-1].ID
@@ -181,7 +183,7 @@ func (m Match) previewCovered(ctx context.Context, db *store.DB, found matches, 
 }
 
 // carryInTurns acts on the tickets of a plan, each as the plan saw it.
-func (m Match) carryInTurns(ctx context.Context, db *store.DB, plan Report) (Report, error) {
+func (m Match) carryInTurns(ctx context.Context, database *store.DB, plan Report) (Report, error) {
 	r := Report{Tickets: []One{}, Refused: plan.Refused, LeftOut: plan.LeftOut, Changed: plan.Changed}
 	if m.endsTickets() { // the newest first, or discarding the head of a line would let the next one go out
 		slices.Reverse(plan.Tickets)
@@ -193,9 +195,9 @@ func (m Match) carryInTurns(ctx context.Context, db *store.DB, plan Report) (Rep
 			turn.IDs = append(turn.IDs, t.ID)
 			turn.Seen[t.ID] = t.Version
 		}
-		part, err := turn.Carry(ctx, db)
+		part, err := turn.Carry(ctx, database)
 		if err != nil && len(r.Tickets) > 0 {
-			return r, fmt.Errorf("%w: the act is done for %s, so preview it again for the rest: %v", store.ErrUnknownOutcome, count(len(r.Tickets), "ticket"), err)
+			return r, fmt.Errorf("%w: the act is done for %s, so preview it again for the rest: %v", db.ErrUnknownOutcome, count(len(r.Tickets), "ticket"), err)
 		}
 		if err != nil {
 			return r, err

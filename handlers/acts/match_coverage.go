@@ -4,7 +4,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // coverage says which tickets the preview of a Match has covered, in a mark that is short enough to type. Nothing is stored.
@@ -37,8 +37,8 @@ func coverageOf(found matches) coverage {
 	return c
 }
 
-func (c coverage) isUntouched(t store.TicketTrace) bool {
-	triedSince := t.Status == store.StatusPending && t.Claimed > c.claimed
+func (c coverage) isUntouched(t outbox.TicketTrace) bool {
+	triedSince := t.Status == outbox.StatusPending && t.Claimed > c.claimed
 	return t.Changed <= c.changed && !triedSince
 }
 
@@ -48,7 +48,7 @@ func (m Match) digest(tickets []One) string {
 	h := sha256.New()
 	fmt.Fprintf(h, "%s %t %t %q %q %q", m.Do, m.SendAgain, m.IgnoreLaterRuns, m.Status, m.EffectType, m.AggregateID)
 	for _, t := range tickets {
-		if !store.IsOwnEffect(t.Effect) {
+		if !outbox.IsOwnEffect(t.Effect) {
 			fmt.Fprintf(h, " %d %s", t.ID, t.Version)
 		}
 	}

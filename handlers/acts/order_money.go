@@ -9,11 +9,14 @@ import (
 	"comanda/schema/book"
 	"comanda/schema/money"
 	"comanda/store"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // MoneyAct is an act on an order's money.
 type MoneyAct struct {
-	store.MoneyAct
+	shop.MoneyAct
 	Shown *money.Amount // the sum that a preview named; the act is refused if it is about another by now
 }
 
@@ -82,23 +85,27 @@ func (a MoneyAct) checkFields() error {
 	return nil
 }
 
-// Carry does the act, or previews it. Its error may be a Problem, a *store.PartRefusal or store.ErrNotFound.
+// Carry does the act, or previews it. Its error may be a Problem, a *shop.PartRefusal or outbox.ErrNotFound.
 func (a MoneyAct) Carry(ctx context.Context, db *store.DB, preview bool) (MoneyReport, error) {
 	if err := a.check(); err != nil {
 		return MoneyReport{}, err
 	}
-	within, do := db.Update, (*store.Tx).DoMoney
+	within, do := db.Update, func(tx *outbox.Tx, a0 shop.MoneyAct) (shop.MoneyResult, error) {
+		return shop.In(tx).DoMoney(a0)
+	}
 	if preview {
-		within, do = db.View, (*store.Tx).PlanMoney
+		within, do = db.View, func(tx *outbox.Tx, a0 shop.MoneyAct) (shop.MoneyResult, error) {
+			return shop.In(tx).PlanMoney(a0)
+		}
 	}
 	var r MoneyReport
-	err := within(ctx, func(tx *store.Tx) error {
+	err := within(ctx, func(tx *outbox.Tx) error {
 		done, err := do(tx, a.MoneyAct)
 		if err != nil {
 			return err
 		}
 		if a.Shown != nil && !done.Repeat && !a.Shown.Equal(done.Amount) { // the error undoes the act
-			return &store.PartRefusal{Code: "changed", Why: fmt.Sprintf("this is about %s now, not %s: look again", done.Amount, a.Shown)}
+			return &shop.PartRefusal{Code: "changed", Why: fmt.Sprintf("this is about %s now, not %s: look again", done.Amount, a.Shown)}
 		}
 		r = MoneyReport{Preview: preview, Repeat: done.Repeat, Amount: done.Amount, ToAccount: done.ToAccount, Overpays: done.Overpays, Statement: done.Statement}
 		if r.Connected, err = ReadConnected(tx); err == nil && Sends(a.Do) && !r.Repeat {
@@ -114,8 +121,8 @@ func (a MoneyAct) Carry(ctx context.Context, db *store.DB, preview bool) (MoneyR
 }
 
 // refundWaits returns the pauses and outages that a new refund meets.
-func refundWaits(tx *store.Tx) ([]Wait, error) {
-	return Act{TicketAct: store.TicketAct{Do: store.ActRetry}}.waits(tx, []One{{Effect: store.TicketPartRefund}})
+func refundWaits(tx *outbox.Tx) ([]Wait, error) {
+	return Act{TicketAct: operator.TicketAct{Do: outbox.ActRetry}}.waits(tx, []One{{Effect: outbox.TicketPartRefund}})
 }
 
 // outcomes say what each act brings about, with its sum.

@@ -6,17 +6,20 @@ import (
 
 	"comanda/handlers/internal/tickets/ticketact"
 	"comanda/store"
+	"comanda/store/appdb"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // A retry by filter does not set a stuck run going whose customer may have tried again.
 
 // UnreadRows is the objection against such a retry while a later run may be among the application's unread rows.
-const UnreadRows store.Objection = "unread_rows"
+const UnreadRows outbox.Objection = "unread_rows"
 
 // Differs is the objection against a retry by filter of a ticket that a restore's difference holds.
-const Differs store.Objection = "differs"
+const Differs outbox.Objection = "differs"
 
-func (a Act) isRetryByFilter() bool { return a.ByFilter && a.Do == store.ActRetry }
+func (a Act) isRetryByFilter() bool { return a.ByFilter && a.Do == outbox.ActRetry }
 
 // checkAppDB looks for unread rows, once for all turns of an act.
 func (a *Act) checkAppDB(ctx context.Context, db *store.DB) (err error) {
@@ -24,12 +27,12 @@ func (a *Act) checkAppDB(ctx context.Context, db *store.DB) (err error) {
 		return nil
 	}
 	a.hasCheckedAppDB = true
-	a.hasUnreadRows, err = store.AppDBHasUnreadRows(ctx, db)
+	a.hasUnreadRows, err = appdb.HasUnreadRows(ctx, db.DB)
 	return err
 }
 
 // holdBack returns the result for a ticket that a retry by filter must not take, or else the zero value.
-func (a Act) holdBack(tx *store.Tx, id int64) (One, error) {
+func (a Act) holdBack(tx *outbox.Tx, id int64) (One, error) {
 	if !a.isRetryByFilter() {
 		return One{}, nil
 	}
@@ -37,13 +40,13 @@ func (a Act) holdBack(tx *store.Tx, id int64) (One, error) {
 	if err != nil {
 		return One{}, err
 	}
-	if t.Cause.Code == store.CauseDiffers {
+	if t.Cause.Code == outbox.CauseDiffers {
 		one := oneOf(id, t)
 		one.Objection = Differs
 		one.Why = fmt.Sprintf("ticket %d is retried only by its number, since the file that the restore replaced had dealt with it", id)
 		return one, nil
 	}
-	stuck, err := tx.StuckRootOfStep(t)
+	stuck, err := runs.In(tx).StuckRootOfStep(t)
 	if err != nil {
 		return One{}, err
 	}
@@ -51,7 +54,7 @@ func (a Act) holdBack(tx *store.Tx, id int64) (One, error) {
 		return One{}, nil
 	}
 	one := oneOf(id, t)
-	one.OvertakenRun, err = tx.OvertakenRun(t)
+	one.OvertakenRun, err = runs.In(tx).OvertakenRun(t)
 	switch {
 	case err != nil:
 		return One{}, err

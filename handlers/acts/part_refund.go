@@ -9,13 +9,15 @@ import (
 
 	"comanda/schema/book"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // PartReport is the result of giving a part back, of its preview, or of its undo.
 type PartReport struct {
 	Text    string `json:"text"` // one sentence
 	Preview bool   `json:"preview"`
-	store.PartResult
+	shop.PartResult
 
 	Waits     []Wait    `json:"-"`
 	Way       book.Way  `json:"-"` // how a person has paid it; "" if comanda does
@@ -23,9 +25,9 @@ type PartReport struct {
 	Restocks  bool      `json:"-"` // see Restocks
 }
 
-// GiveBack gives a part of an order back, or previews that. Its error may be a Problem, a *store.PartRefusal or
-// store.ErrNotFound.
-func GiveBack(ctx context.Context, db *store.DB, n store.NewPart, preview bool) (r PartReport, err error) {
+// GiveBack gives a part of an order back, or previews that. Its error may be a Problem, a *shop.PartRefusal or
+// outbox.ErrNotFound.
+func GiveBack(ctx context.Context, db *store.DB, n shop.NewPart, preview bool) (r PartReport, err error) {
 	if fault := checkOnceID("id", n.ID); fault != "" {
 		return r, Problem(fault + ": give each refund an id of your own, so that a repeat counts once")
 	}
@@ -36,12 +38,12 @@ func GiveBack(ctx context.Context, db *store.DB, n store.NewPart, preview bool) 
 		return r, Problem("a reference belongs to money that was paid back another way: say which way")
 	}
 	r.Way = n.Way
-	within, do := db.Accept, (*store.Tx).GiveBack
+	within, do := db.Accept, func(tx *outbox.Tx, a0 shop.NewPart) (shop.PartResult, error) { return shop.In(tx).GiveBack(a0) }
 	r.Preview = preview
 	if preview {
-		within, do = db.View, (*store.Tx).PlanPart
+		within, do = db.View, func(tx *outbox.Tx, a0 shop.NewPart) (shop.PartResult, error) { return shop.In(tx).PlanPart(a0) }
 	}
-	err = within(ctx, func(tx *store.Tx) (err error) {
+	err = within(ctx, func(tx *outbox.Tx) (err error) {
 		if r.PartResult, err = do(tx, n); err != nil {
 			return err
 		}
@@ -51,7 +53,7 @@ func GiveBack(ctx context.Context, db *store.DB, n store.NewPart, preview bool) 
 		if r.Connected, err = ReadConnected(tx); err != nil {
 			return err
 		}
-		if r.Part.Status == store.StatusPending && r.Sent() {
+		if r.Part.Status == outbox.StatusPending && r.Sent() {
 			r.Waits, err = refundWaits(tx)
 		}
 		return err
@@ -109,7 +111,7 @@ func (r PartReport) says() string {
 // how says which way the part's money takes.
 func (r PartReport) how() string {
 	simulated := r.Connected.SimulatesRefunds()
-	if g := r.GivenBack.Statement; r.Repeat && r.Part.Status == store.StatusDone {
+	if g := r.GivenBack.Statement; r.Repeat && r.Part.Status == outbox.StatusDone {
 		simulated = slices.ContainsFunc(g.Returns, func(p book.Promised) bool { return p.Key == r.Part.Key && p.Simulated })
 	}
 	s := " back by the gateway"
@@ -120,7 +122,7 @@ func (r PartReport) how() string {
 		s = " back " + wayTexts[r.Way] + ", and nothing is sent"
 	case simulated:
 		s = " back as a simulation, in which no money moves"
-	case r.Connected.HoldsRefunds && r.Part.Status != store.StatusDone:
+	case r.Connected.HoldsRefunds && r.Part.Status != outbox.StatusDone:
 		s = " back once you pay it yourself or connect a gateway"
 	}
 	if r.Part.OnAccount() {
@@ -131,10 +133,10 @@ func (r PartReport) how() string {
 
 var wayTexts = map[book.Way]string{book.ByCash: "in cash", book.ByTransfer: "by transfer", book.ByGateway: "by your own refund at the gateway"}
 
-// UndoPart takes a part refund back of which nothing has left. Its error may be a *store.PartRefusal or store.ErrNotFound.
+// UndoPart takes a part refund back of which nothing has left. Its error may be a *shop.PartRefusal or outbox.ErrNotFound.
 func UndoPart(ctx context.Context, db *store.DB, orderID, id, who string) (r PartReport, err error) {
-	err = db.Update(ctx, func(tx *store.Tx) (err error) {
-		r.PartResult, err = tx.UndoPart(orderID, id, who)
+	err = db.Update(ctx, func(tx *outbox.Tx) (err error) {
+		r.PartResult, err = shop.In(tx).UndoPart(orderID, id, who)
 		return err
 	})
 	r.Text = fmt.Sprintf("undone: nothing is sent for %s %s; %s is left", r.Part.Amount, r.GivenBack.Currency, r.GivenBack.Left)
@@ -142,7 +144,7 @@ func UndoPart(ctx context.Context, db *store.DB, orderID, id, who string) (r Par
 }
 
 // PartRefusal returns the refusal in err, or nil.
-func PartRefusal(err error) (r *store.PartRefusal) {
+func PartRefusal(err error) (r *shop.PartRefusal) {
 	errors.As(err, &r)
 	return r
 }

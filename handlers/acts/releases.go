@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // Released is a pending ticket that waits behind one which an act ends, and then behind no other.
@@ -25,7 +26,7 @@ const mostNamed = 5
 func (a Act) endsTickets() bool { return a.kind().EndsTickets(a.Happened) }
 
 // releasedBy reads which tickets the act on these would release. It must come before the act, which removes the turns.
-func (a Act) releasedBy(tx *store.Tx, ids ...int64) ([]Released, error) {
+func (a Act) releasedBy(tx *outbox.Tx, ids ...int64) ([]Released, error) {
 	if !a.endsTickets() || len(ids) == 0 {
 		return nil, nil
 	}
@@ -33,9 +34,9 @@ func (a Act) releasedBy(tx *store.Tx, ids ...int64) ([]Released, error) {
 	if err != nil {
 		return nil, err
 	}
-	return store.Map(tx, released, func(id int64) (Released, error) {
+	return outbox.Map(tx, released, func(id int64) (Released, error) {
 		t, err := tx.LightTicket(id)
-		return Released{ID: id, Key: store.Shortened(t.Key), Effect: store.Shortened(t.EffectType), AggregateID: store.Shortened(t.AggregateID)}, err
+		return Released{ID: id, Key: outbox.Shortened(t.Key), Effect: outbox.Shortened(t.EffectType), AggregateID: outbox.Shortened(t.AggregateID)}, err
 	})
 }
 
@@ -45,7 +46,7 @@ func (a Act) previewConsequences(ctx context.Context, db *store.DB, r *Report) e
 	if !a.endsTickets() {
 		return nil
 	}
-	return db.View(ctx, func(tx *store.Tx) (err error) {
+	return db.View(ctx, func(tx *outbox.Tx) (err error) {
 		r.Releases, err = a.releasedBy(tx, r.ids()...)
 		if err != nil {
 			return err

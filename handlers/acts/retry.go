@@ -8,7 +8,9 @@ import (
 	"strings"
 
 	"comanda/handlers/internal/tickets/ticketact"
-	"comanda/store"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // Way is how a retried ticket goes out: a key for translations.
@@ -59,12 +61,12 @@ func (o One) NeedsSendAgain() bool {
 	if o.retry.way == readAgain {
 		return o.OvertakenRun != 0 && !o.retry.ignoresLaterRuns
 	}
-	return o.State == store.StatusReview || (o.State == store.StatusDead && o.retry.inDoubt)
+	return o.State == outbox.StatusReview || (o.State == outbox.StatusDead && o.retry.inDoubt)
 }
 
 // planRetry reads how a ticket would go out, if the act is a retry.
-func (a Act) planRetry(tx *store.Tx, id int64) (retry, error) {
-	if a.Do != store.ActRetry {
+func (a Act) planRetry(tx *outbox.Tx, id int64) (retry, error) {
+	if a.Do != outbox.ActRetry {
 		return retry{}, nil
 	}
 	t, err := tx.LightTicket(id)
@@ -75,12 +77,12 @@ func (a Act) planRetry(tx *store.Tx, id int64) (retry, error) {
 	if err != nil {
 		return retry{}, err
 	}
-	if delivery == store.AtLeastOnce {
-		refusal, err := tx.AskGate(t)
+	if delivery == outbox.AtLeastOnce {
+		refusal, err := shop.In(tx).AskGate(t)
 		if err != nil {
 			return retry{}, err
 		}
-		stopped := refusal.Cause.Code != "" && t.Status != store.StatusPending
+		stopped := refusal.Cause.Code != "" && t.Status != outbox.StatusPending
 		return retry{way: sameKey, atLeastOnce: true, stopped: stopped}, nil
 	}
 	if t.AcceptedAt != nil || t.LookupsAreSpent() {
@@ -90,7 +92,7 @@ func (a Act) planRetry(tx *store.Tx, id int64) (retry, error) {
 	if err != nil {
 		return retry{}, err
 	}
-	if inDoubt && store.IsStepKey(t.Key) && t.Status == store.StatusReview { // the store allows no other retry of such a step
+	if inDoubt && outbox.IsStepKey(t.Key) && t.Status == outbox.StatusReview { // the store allows no other retry of such a step
 		repeat, err := planRepeat(tx, id)
 		repeat.ignoresLaterRuns = a.IgnoreLaterRuns
 		return repeat, err
@@ -113,11 +115,11 @@ func (a Act) planRetry(tx *store.Tx, id int64) (retry, error) {
 }
 
 // noReceipt is the store's objection to the unconfirmed repeat of a step whose response had no id.
-const noReceipt store.Objection = "no_receipt"
+const noReceipt outbox.Objection = "no_receipt"
 
-func planRepeat(tx *store.Tx, id int64) (retry, error) {
-	_, err := tx.MayAct(id, store.TicketAct{Do: store.ActRetry})
-	conflict, isRefused := errors.AsType[*store.Conflict](err)
+func planRepeat(tx *outbox.Tx, id int64) (retry, error) {
+	_, err := shop.Operator(tx).MayAct(id, operator.TicketAct{Do: outbox.ActRetry})
+	conflict, isRefused := errors.AsType[*outbox.Conflict](err)
 	if !isRefused {
 		return retry{way: readAgain}, err
 	}
@@ -135,7 +137,7 @@ func (a Act) sumUpRetry(r *Report) {
 			continue
 		}
 		r.Stored, r.InDoubt = r.Stored || t.retry.stored, r.InDoubt || t.retry.inDoubt
-		name := store.TargetOf(a.ledgerType(t.Effect))
+		name := outbox.TargetOf(a.ledgerType(t.Effect))
 		i := slices.IndexFunc(r.Kinds, func(k Kind) bool { return k.Effect == name && k.Way == t.retry.way })
 		if i < 0 {
 			i = len(r.Kinds)

@@ -3,34 +3,35 @@ package acts
 import (
 	"slices"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // Source is a shop's own system as it is shown. Times are Unix milliseconds.
 type Source struct {
-	store.Source
+	shop.Source
 	InSettings   bool             `json:"in_settings"`   // false once its [[source]] is gone: its waiting deliveries go on waiting
 	Counts       map[string]int64 `json:"deliveries"`    // by state; a state without any is left out
 	LastDelivery int64            `json:"last_delivery"` // the id of the newest, or 0
 	LastAt       *int64           `json:"last_at"`       // when that came
 	FoundByPull  int64            `json:"found_by_pull"` // orders that were found in the shop's list before any webhook told of them
 
-	AddsTickets bool `json:"adds_tickets,omitempty"` // it is no shop, and of store.Source it has only the name
+	AddsTickets bool `json:"adds_tickets,omitempty"` // it is no shop, and of shop.Source it has only the name
 }
 
 // Sources is AllSources for settings that have no source with tickets.
-func Sources(tx *store.Tx, inSettings []string) ([]Source, error) {
+func Sources(tx *outbox.Tx, inSettings []string) ([]Source, error) {
 	return AllSources(tx, inSettings, nil)
 }
 
 // AllSources lists the shops' sources that the file knows, and then the sources with tickets. inSettings are the names of all
 // that are read now, and withTickets those of them that have tickets.
-func AllSources(tx *store.Tx, inSettings, withTickets []string) ([]Source, error) {
-	known, err := tx.Sources()
+func AllSources(tx *outbox.Tx, inSettings, withTickets []string) ([]Source, error) {
+	known, err := shop.In(tx).Sources()
 	if err != nil {
 		return nil, err
 	}
-	counts, err := tx.DeliveryCounts()
+	counts, err := shop.In(tx).DeliveryCounts()
 	if err != nil {
 		return nil, err
 	}
@@ -44,10 +45,10 @@ func AllSources(tx *store.Tx, inSettings, withTickets []string) ([]Source, error
 				s.Counts[c.State], s.LastDelivery = c.N, max(s.LastDelivery, c.Last)
 			}
 		}
-		if s.FoundByPull, err = tx.FoundByPull(k.Name); err != nil {
+		if s.FoundByPull, err = shop.In(tx).FoundByPull(k.Name); err != nil {
 			return nil, err
 		}
-		last, found, err := tx.DeliveryRow(s.LastDelivery)
+		last, found, err := shop.In(tx).DeliveryRow(s.LastDelivery)
 		if err != nil {
 			return nil, err
 		}
@@ -60,15 +61,15 @@ func AllSources(tx *store.Tx, inSettings, withTickets []string) ([]Source, error
 }
 
 // ticketSources are those of the settings, and those that have left deliveries. Only a shop's source has a row.
-func ticketSources(shops []store.Source, counts []store.DeliveryCount, inSettings []string) (all []store.Source) {
+func ticketSources(shops []shop.Source, counts []shop.DeliveryCount, inSettings []string) (all []shop.Source) {
 	names := slices.Clone(inSettings)
 	for _, c := range counts {
 		names = append(names, c.Source)
 	}
 	slices.Sort(names)
 	for _, name := range slices.Compact(names) {
-		if !slices.ContainsFunc(shops, func(s store.Source) bool { return s.Name == name }) {
-			all = append(all, store.Source{Name: name})
+		if !slices.ContainsFunc(shops, func(s shop.Source) bool { return s.Name == name }) {
+			all = append(all, shop.Source{Name: name})
 		}
 	}
 	return all

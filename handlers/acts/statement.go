@@ -7,7 +7,8 @@ import (
 	"comanda/schema/book"
 	"comanda/schema/money"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 // Figure is one sum of a statement.
@@ -95,9 +96,9 @@ func unpaidEntries(p *book.Promised) []Entry {
 		e.Amount, e.State = p.Amount, "undone"
 	case p.Promise != book.Stands:
 		e.Amount, e.State = p.Money().Less(p.Paid), "given_up"
-	case p.Status == store.StatusPending || p.Status == store.StatusProcessing:
+	case p.Status == outbox.StatusPending || p.Status == outbox.StatusProcessing:
 		e.State, e.Acts = "waiting", []book.Act{book.ActPaid}
-	case p.Status == store.StatusDead || p.Status == store.StatusReview:
+	case p.Status == outbox.StatusDead || p.Status == outbox.StatusReview:
 		e.State, e.Acts = "stuck", []book.Act{book.ActPaid}
 	default:
 		e.State, e.Acts = "owed", []book.Act{book.ActRest, book.ActPaid}
@@ -150,13 +151,13 @@ func onlyNoted(r *book.Refund) bool {
 // Parks reports whether a question stands for a ticket that needs a person, so that its answer is the way to end it.
 func Parks(q book.Question, ticketID int64, effectType string) bool {
 	if q.Topic == book.AskStopped || (q.Topic == book.AskHeld && q.Return == "") {
-		return effectType == store.TicketInventorySync
+		return effectType == outbox.TicketInventorySync
 	}
 	return q.TicketID == ticketID && q.Topic != book.AskTwice
 }
 
 // PaidAtTill reports whether a till has paid an entry out.
-func PaidAtTill(story store.Story, e Entry) bool {
+func PaidAtTill(story views.Story, e Entry) bool {
 	return e.Refund != nil && slices.ContainsFunc(story.Till, func(paid till.Entry) bool {
 		return (e.Return != nil && e.Return.ID == paid.Number.String()) ||
 			slices.ContainsFunc(e.Refund.Movements, func(m book.Movement) bool { return m.Teller == book.Person && m.OwnID == paid.Number.String() })

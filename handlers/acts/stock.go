@@ -4,7 +4,8 @@ import (
 	"slices"
 
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 // Stock is what became of a return's articles: a key for translations.
@@ -27,11 +28,11 @@ func (s Stock) String() string {
 }
 
 // StockOf tells from the ledger whether a return's articles are in stock again. It is "" if none of them has left it.
-func StockOf(story store.Story, r book.Return, to Connected) Stock {
+func StockOf(story views.Story, r book.Return, to Connected) Stock {
 	worst, order := -1, story.Money.OrderID
 	for _, l := range r.Lines {
-		line := story.ShopKey(store.Key(store.LedgerInventory, order, l.SKU))
-		if !slices.ContainsFunc(story.Ledger, func(l store.LedgerRow) bool { return l.EffectKey == line }) {
+		line := story.ShopKey(outbox.Key(outbox.LedgerInventory, order, l.SKU))
+		if !slices.ContainsFunc(story.Ledger, func(l outbox.LedgerRow) bool { return l.EffectKey == line }) {
 			continue
 		}
 		if r.Restock && l.PutBack.IsZero() { // a change at the shop had put it back before
@@ -39,7 +40,7 @@ func StockOf(story store.Story, r book.Return, to Connected) Stock {
 		}
 		state := stockKept
 		if !l.PutBack.IsZero() {
-			state = releaseState(story, story.ShopKey(store.Key(store.LedgerRelease, order, l.SKU, r.ID)), to.Warehouse || story.Stocked[l.SKU] || story.AwaitsRefund)
+			state = releaseState(story, story.ShopKey(outbox.Key(outbox.LedgerRelease, order, l.SKU, r.ID)), to.Warehouse || story.Stocked[l.SKU] || story.AwaitsRefund)
 		}
 		worst = max(worst, slices.Index(stocks, state))
 	}
@@ -49,8 +50,8 @@ func StockOf(story store.Story, r book.Return, to Connected) Stock {
 	return stocks[worst]
 }
 
-func releaseState(story store.Story, key string, willMove bool) Stock {
-	done := slices.IndexFunc(story.Ledger, func(l store.LedgerRow) bool { return l.EffectKey == key })
+func releaseState(story views.Story, key string, willMove bool) Stock {
+	done := slices.IndexFunc(story.Ledger, func(l outbox.LedgerRow) bool { return l.EffectKey == key })
 	switch {
 	case done >= 0 && story.How(story.Ledger[done]) != "local":
 		return stockBack
@@ -58,9 +59,9 @@ func releaseState(story store.Story, key string, willMove bool) Stock {
 		return stockDue
 	case done >= 0:
 		return stockNoted
-	case slices.ContainsFunc(story.Tickets, func(t store.Ticket) bool { return t.Key == key && t.Status == store.StatusDiscarded }):
+	case slices.ContainsFunc(story.Tickets, func(t outbox.Ticket) bool { return t.Key == key && t.Status == outbox.StatusDiscarded }):
 		return stockKept
-	case !willMove && !slices.ContainsFunc(story.Tickets, func(t store.Ticket) bool { return t.Key == key && t.Status == store.StatusReview }):
+	case !willMove && !slices.ContainsFunc(story.Tickets, func(t outbox.Ticket) bool { return t.Key == key && t.Status == outbox.StatusReview }):
 		return stockNoted
 	}
 	return stockDue

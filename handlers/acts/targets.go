@@ -7,14 +7,18 @@ import (
 	"strings"
 
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+	"comanda/store/shop"
+	"comanda/store/trend"
 )
 
 // Target is a target as it is shown.
 type Target struct {
-	store.Target
+	outbox.Target
 	State string `json:"state"` // "up", "paused", "offline" or "held"
-	Until int64  `json:"-"`     // see store.Target.HoldEnds
+	Until int64  `json:"-"`     // see outbox.Target.HoldEnds
 	Till  bool   `json:"-"`     // the shop uses its till, so a target that is not real is no trial
 	Rate  string `json:"-"`     // the setting of the rate that holds its tickets back, or ""
 
@@ -22,7 +26,7 @@ type Target struct {
 
 	DeliveryName string `json:"delivery,omitempty"` // of a real effect, as the settings spell it; "" for any other target
 
-	Response store.Attempt `json:"-"` // see store.Tx.OutageResponse
+	Response outbox.Attempt `json:"-"` // see outbox.Tx.OutageResponse
 
 	// Only a paused workflow has these. A pause does not stop its runs, but a pause of the effects of their steps does.
 	PauseNote      string   `json:"pause_note,omitempty"`
@@ -30,11 +34,11 @@ type Target struct {
 }
 
 // explainPause sets PauseNote and EffectsToPause.
-func (t *Target) explainPause(tx *store.Tx) error {
-	if t.Paused == nil || t.Address != store.InWorkflow {
+func (t *Target) explainPause(tx *outbox.Tx) error {
+	if t.Paused == nil || t.Address != outbox.InWorkflow {
 		return nil
 	}
-	workflows, err := tx.Workflows()
+	workflows, err := runs.In(tx).Workflows()
 	if err != nil {
 		return err
 	}
@@ -67,8 +71,8 @@ func effectsOfSteps(all []workflow.Definition, name string) (effects []string) {
 	return effects
 }
 
-func deliveryName(t store.Target) string {
-	if !t.Real() || !store.IsOwnEffect(t.Name) || t.Name == store.Centre || t.Address == store.InWorkflow {
+func deliveryName(t outbox.Target) string {
+	if !t.Real() || !outbox.IsOwnEffect(t.Name) || t.Name == outbox.Centre || t.Address == outbox.InWorkflow {
 		return ""
 	}
 	return cmp.Or(string(t.Delivery), "exactly-once")
@@ -87,16 +91,16 @@ func (t Target) NamedItsWait() bool { return t.Until > 0 && t.Until == t.HoldUnt
 
 // OwnStock reports whether this file's levels stand in the target's place.
 func (t Target) OwnStock() bool {
-	return t.Till && !t.Real() && (t.Name == store.LedgerInventory || t.Name == store.LedgerRelease)
+	return t.Till && !t.Real() && (t.Name == outbox.LedgerInventory || t.Name == outbox.LedgerRelease)
 }
 
 // Targets are the program's targets, which names lists, and those of the file, as they stand.
-func Targets(tx *store.Tx, names []string) ([]Target, error) {
+func Targets(tx *outbox.Tx, names []string) ([]Target, error) {
 	known, err := tx.AllTargets(names)
-	till, unread := tx.UsesTill()
+	till, unread := journal.In(tx).UsesTill()
 	all := make([]Target, len(known))
 	for i, t := range known {
-		response, err := tx.OutageResponse(t)
+		response, err := trend.In(tx).OutageResponse(t)
 		if err != nil {
 			return nil, err
 		}
@@ -104,8 +108,8 @@ func Targets(tx *store.Tx, names []string) ([]Target, error) {
 			Target: t, State: t.State(tx.Now()), Until: t.HoldEnds(tx.Now()), Till: till, Rate: t.HeldByRate(tx.Now()),
 			DeliveryName: deliveryName(t), Response: response,
 		}
-		if t.Name == store.LedgerRefund && !t.Real() {
-			simulates, err := tx.SimulatesRefunds()
+		if t.Name == outbox.LedgerRefund && !t.Real() {
+			simulates, err := shop.In(tx).SimulatesRefunds()
 			if err != nil {
 				return nil, err
 			}
@@ -118,8 +122,8 @@ func Targets(tx *store.Tx, names []string) ([]Target, error) {
 	return all, cmp.Or(err, unread)
 }
 
-// FindTarget returns one of Targets, or an error that lists them and is store.ErrNotFound.
-func FindTarget(tx *store.Tx, names []string, name string) (Target, error) {
+// FindTarget returns one of Targets, or an error that lists them and is outbox.ErrNotFound.
+func FindTarget(tx *outbox.Tx, names []string, name string) (Target, error) {
 	all, err := Targets(tx, names)
 	if err != nil {
 		return Target{}, err
@@ -137,4 +141,4 @@ func FindTarget(tx *store.Tx, names []string, name string) (Target, error) {
 type noTarget string
 
 func (e noTarget) Error() string { return string(e) }
-func (noTarget) Unwrap() error   { return store.ErrNotFound }
+func (noTarget) Unwrap() error   { return outbox.ErrNotFound }

@@ -9,7 +9,7 @@ import (
 	"github.com/bojanz/currency"
 
 	"comanda/handlers/internal/tickets/ticketact"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // InDoubtDiscarded is how many of the tickets are discarded although they may have happened.
@@ -17,7 +17,7 @@ func (r Report) InDoubtDiscarded() int { return r.count(func(t One) bool { retur
 
 // NotRetried is how many tickets an act with ThenRetry has not made due.
 func (r Report) NotRetried() int {
-	return r.count(func(t One) bool { return t.State != store.StatusPending })
+	return r.count(func(t One) bool { return t.State != outbox.StatusPending })
 }
 
 // firstHoldText says in brackets why the first ticket that was not retried is held back.
@@ -77,9 +77,9 @@ func (a Act) says(r Report) string {
 	switch {
 	case n == 0:
 		s = "this does nothing"
-	case a.Do == store.ActRetry:
+	case a.Do == outbox.ActRetry:
 		s = r.retryText()
-	case a.Do == store.ActResend:
+	case a.Do == outbox.ActResend:
 		s = r.resendText()
 	default:
 		summary := a.kind().SummaryFor(a.Happened)
@@ -133,7 +133,7 @@ func (a Act) says(r Report) string {
 // amounts sums up the money of refunds, by currency.
 func amounts(tickets []One) (sums []currency.Amount) {
 	for _, t := range tickets {
-		if !store.IsRefund(t.Effect) || t.retry.way == lookedUp {
+		if !outbox.IsRefund(t.Effect) || t.retry.way == lookedUp {
 			continue
 		}
 		money, ok := PayloadMoney(t.Payload)

@@ -21,6 +21,10 @@ import (
 	"comanda/handlers/internal/tickets/compensation"
 	"comanda/handlers/internal/tickets/ticketact"
 	"comanda/store"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+	"comanda/store/shop"
 )
 
 // MostAtOnce is how many tickets one act may name.
@@ -28,7 +32,7 @@ const MostAtOnce = 1000
 
 // Act is one act over several tickets.
 type Act struct {
-	store.TicketAct
+	operator.TicketAct
 	IDs         []int64
 	LedgerTypes map[string]string // the ledger's effect type for each ticket type
 	Seen        map[int64]string  // One.Version by id, as the operator saw it; a changed ticket is left alone
@@ -55,9 +59,9 @@ type One struct {
 	// OvertakenRun is the run that a retry lets go on or leaves out, if its aggregate has a later run of the same workflow.
 	OvertakenRun int64 `json:"overtaken_run,omitempty"`
 
-	OrderID   string          `json:"-"`
-	Objection store.Objection `json:"-"` // the same as Why, as a word; NoTicket, or "" for no refusal
-	Payload   string          `json:"-"` // of a refund or of stock
+	OrderID   string           `json:"-"`
+	Objection outbox.Objection `json:"-"` // the same as Why, as a word; NoTicket, or "" for no refusal
+	Payload   string           `json:"-"` // of a refund or of stock
 	retry     retry
 	isLeftOut bool          // see Report.LeftOut
 	whyHeld   string        // why the retry after a resolve has not made it due
@@ -66,7 +70,7 @@ type One struct {
 }
 
 // NoTicket is the objection against an act on a ticket that does not exist.
-const NoTicket store.Objection = "no_ticket"
+const NoTicket outbox.Objection = "no_ticket"
 
 // Report is the result of an act, or its preview.
 type Report struct {
@@ -136,7 +140,7 @@ func (a Act) checkWords() error {
 		return Problem("the id of a resend may have up to 64 letters, digits, dots, dashes and underscores")
 	case !kind.ReasonOptional && strings.TrimSpace(a.Reason) == "":
 		return Problem("give a reason: it is kept in the operator log")
-	case a.ThenRetry && (a.Happened || a.Do != store.ActResolve):
+	case a.ThenRetry && (a.Happened || a.Do != outbox.ActResolve):
 		return Problem("only what has not happened can be retried")
 	case a.IgnoreLaterRuns && !a.isRetryByFilter():
 		return Problem("later runs are ignored only by a retry with a filter")
@@ -183,8 +187,8 @@ func (a Act) previewEach(ctx context.Context, db *store.DB) (r Report, err error
 	if err != nil {
 		return r, err
 	}
-	err = db.View(ctx, func(tx *store.Tx) error {
-		all, err := store.Map(tx, a.sorted(), func(id int64) (One, error) { return a.try(tx, id, tx.MayAct) })
+	err = db.View(ctx, func(tx *outbox.Tx) error {
+		all, err := outbox.Map(tx, a.sorted(), func(id int64) (One, error) { return a.try(tx, id, shop.Operator(tx).MayAct) })
 		r = reportOf(all)
 		if err == nil {
 			r.Waits, err = a.waits(tx, r.Tickets)
@@ -212,7 +216,7 @@ func (a Act) Carry(ctx context.Context, db *store.DB) (r Report, err error) {
 	if err != nil {
 		return r, err
 	}
-	err = db.InTurns(ctx, len(turns), func(tx *store.Tx, turn int) (err error) {
+	err = db.InTurns(ctx, len(turns), func(tx *outbox.Tx, turn int) (err error) {
 		for _, i := range turns[turn] {
 			releases, err := a.releasedBy(tx, ids[i])
 			if err != nil {
@@ -245,14 +249,14 @@ func (a Act) Carry(ctx context.Context, db *store.DB) (r Report, err error) {
 	return r, nil
 }
 
-func (a Act) carryIn(tx *store.Tx) func(int64, store.TicketAct) (store.Ticket, error) {
-	return func(id int64, act store.TicketAct) (store.Ticket, error) {
+func (a Act) carryIn(tx *outbox.Tx) func(int64, operator.TicketAct) (outbox.Ticket, error) {
+	return func(id int64, act operator.TicketAct) (outbox.Ticket, error) {
 		t, err := tx.LightTicket(id)
 		if err != nil {
 			return t, err
 		}
 		act.LedgerType = a.ledgerType(t.EffectType)
-		return tx.Act(id, act)
+		return shop.Operator(tx).Act(id, act)
 	}
 }
 
@@ -260,13 +264,13 @@ func (a Act) carryIn(tx *store.Tx) func(int64, store.TicketAct) (store.Ticket, e
 func byOrder(ctx context.Context, db *store.DB, ids []int64) (groups [][]int, err error) {
 	orders := make([]string, len(ids))
 	if len(ids) > 1 {
-		err = db.View(ctx, func(tx *store.Tx) (err error) {
-			orders, err = store.Map(tx, ids, func(id int64) (string, error) {
+		err = db.View(ctx, func(tx *outbox.Tx) (err error) {
+			orders, err = outbox.Map(tx, ids, func(id int64) (string, error) {
 				t, err := tx.LightTicket(id)
-				if errors.Is(err, store.ErrNotFound) {
+				if errors.Is(err, outbox.ErrNotFound) {
 					return "", nil
 				}
-				return store.Shortened(t.AggregateID), err
+				return outbox.Shortened(t.AggregateID), err
 			})
 			return err
 		})
@@ -284,14 +288,14 @@ func byOrder(ctx context.Context, db *store.DB, ids []int64) (groups [][]int, er
 func (a Act) sorted() []int64 { return slices.Compact(slices.Sorted(slices.Values(a.IDs))) }
 
 // on is the act on one of the tickets.
-func (a Act) on(id int64) store.TicketAct {
+func (a Act) on(id int64) operator.TicketAct {
 	act := a.TicketAct
 	act.Seen = a.Seen[id]
 	return act
 }
 
 func (a Act) sumUp(r *Report) {
-	if a.Do == store.ActRetry {
+	if a.Do == outbox.ActRetry {
 		a.sumUpRetry(r)
 	}
 	r.Sums = amounts(r.Tickets)
@@ -300,11 +304,11 @@ func (a Act) sumUp(r *Report) {
 }
 
 // try does or previews the act on one ticket. A refusal is no error.
-func (a Act) try(tx *store.Tx, id int64, do func(int64, store.TicketAct) (store.Ticket, error)) (One, error) {
+func (a Act) try(tx *outbox.Tx, id int64, do func(int64, operator.TicketAct) (outbox.Ticket, error)) (One, error) {
 	one, err := a.tryFound(tx, id, do)
-	var conflict *store.Conflict
+	var conflict *outbox.Conflict
 	switch {
-	case errors.Is(err, store.ErrNotFound):
+	case errors.Is(err, outbox.ErrNotFound):
 		return One{ID: id, State: "unknown", Objection: NoTicket, Why: fmt.Sprintf("there is no ticket %d", id)}, nil
 	case errors.As(err, &conflict):
 		return One{ID: id, Key: one.Key, Effect: one.Effect, State: conflict.State, Objection: conflict.Objection, Why: conflict.Why, OrderID: one.OrderID,
@@ -313,7 +317,7 @@ func (a Act) try(tx *store.Tx, id int64, do func(int64, store.TicketAct) (store.
 	return one, err
 }
 
-func (a Act) tryFound(tx *store.Tx, id int64, do func(int64, store.TicketAct) (store.Ticket, error)) (One, error) {
+func (a Act) tryFound(tx *outbox.Tx, id int64, do func(int64, operator.TicketAct) (outbox.Ticket, error)) (One, error) {
 	held, err := a.holdBack(tx, id)
 	if err != nil {
 		return One{}, err
@@ -341,19 +345,19 @@ func (a Act) tryFound(tx *store.Tx, id int64, do func(int64, store.TicketAct) (s
 	if err != nil {
 		return one, err
 	}
-	if store.MovesOrder(t.EffectType) {
+	if outbox.MovesOrder(t.EffectType) {
 		one.Payload = t.Payload
 	}
-	if a.Do == store.ActRetry {
-		one.OvertakenRun, err = tx.OvertakenRun(t)
+	if a.Do == outbox.ActRetry {
+		one.OvertakenRun, err = runs.In(tx).OvertakenRun(t)
 		return one, err
 	}
-	if a.Do == store.ActDiscard && store.IsOwnEffect(t.EffectType) {
+	if a.Do == outbox.ActDiscard && outbox.IsOwnEffect(t.EffectType) {
 		one.MayHaveHappened, err = tx.MayHaveHappened(t)
-		one.MayHaveHappened = one.MayHaveHappened || t.Cause.Code == store.CauseGivenUp
+		one.MayHaveHappened = one.MayHaveHappened || t.Cause.Code == outbox.CauseGivenUp
 		return one, err
 	}
-	if a.ThenRetry && t.Status != store.StatusPending {
+	if a.ThenRetry && t.Status != outbox.StatusPending {
 		one.whyHeld, err = objectionToRetry(tx, id)
 		return one, err
 	}
@@ -362,15 +366,15 @@ func (a Act) tryFound(tx *store.Tx, id int64, do func(int64, store.TicketAct) (s
 }
 
 // oneOf shortens the ticket's ids, since a report lists many. The act itself has read them whole.
-func oneOf(id int64, t store.Ticket) One {
-	return One{ID: id, Key: store.Shortened(t.Key), Effect: store.Shortened(t.EffectType), OrderID: store.Shortened(t.AggregateID),
+func oneOf(id int64, t outbox.Ticket) One {
+	return One{ID: id, Key: outbox.Shortened(t.Key), Effect: outbox.Shortened(t.EffectType), OrderID: outbox.Shortened(t.AggregateID),
 		State: t.Status, Version: t.Version()}
 }
 
 // objectionToRetry returns "" if a retry is allowed.
-func objectionToRetry(tx *store.Tx, id int64) (string, error) {
-	_, err := tx.MayAct(id, store.TicketAct{Do: store.ActRetry})
-	conflict, isRefused := errors.AsType[*store.Conflict](err)
+func objectionToRetry(tx *outbox.Tx, id int64) (string, error) {
+	_, err := shop.Operator(tx).MayAct(id, operator.TicketAct{Do: outbox.ActRetry})
+	conflict, isRefused := errors.AsType[*outbox.Conflict](err)
 	if isRefused {
 		return conflict.Why, nil
 	}
@@ -378,7 +382,7 @@ func objectionToRetry(tx *store.Tx, id int64) (string, error) {
 }
 
 // resentAs returns the ticket that this resend has added for a ticket. It is 0 if there is none, or the act is no resend.
-func (a Act) resentAs(tx *store.Tx, id int64) (int64, error) {
+func (a Act) resentAs(tx *outbox.Tx, id int64) (int64, error) {
 	if !a.kind().AddsCopy() {
 		return 0, nil
 	}

@@ -3,7 +3,7 @@ package acts
 import (
 	"slices"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // Wait is a reason why tickets do not go out now.
@@ -23,7 +23,7 @@ func (w Wait) String() string {
 }
 
 // waits returns the pauses and outages that these tickets meet, if the act sends them.
-func (a Act) waits(tx *store.Tx, tickets []One) ([]Wait, error) {
+func (a Act) waits(tx *outbox.Tx, tickets []One) ([]Wait, error) {
 	if !a.kind().Sends || len(tickets) == 0 {
 		return nil, nil
 	}
@@ -35,7 +35,7 @@ func (a Act) waits(tx *store.Tx, tickets []One) ([]Wait, error) {
 }
 
 // WaitsOf returns the pauses and outages that tickets of these effects meet. The names are the ledger's.
-func WaitsOf(tx *store.Tx, effects ...string) (all []Wait, err error) {
+func WaitsOf(tx *outbox.Tx, effects ...string) (all []Wait, err error) {
 	paused, err := tx.Paused()
 	if err != nil {
 		return nil, err
@@ -45,9 +45,9 @@ func WaitsOf(tx *store.Tx, effects ...string) (all []Wait, err error) {
 	}
 	targets, err := tx.Targets()
 	for _, t := range targets {
-		goesThere := func(effect string) bool { return store.TargetOf(effect) == store.Family(t.Name) }
+		goesThere := func(effect string) bool { return outbox.TargetOf(effect) == outbox.Family(t.Name) }
 		state := t.State(tx.Now())
-		if state != store.TargetUp && slices.ContainsFunc(effects, goesThere) {
+		if state != outbox.TargetUp && slices.ContainsFunc(effects, goesThere) {
 			all = append(all, Wait{t.Name, state})
 		}
 	}

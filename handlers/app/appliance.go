@@ -22,6 +22,10 @@ import (
 	"comanda/relay/node"
 	"comanda/schema/trouble"
 	"comanda/store"
+	"comanda/store/appdb"
+	"comanda/store/db"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 // Appliance is a server or a relay on one open database. Call Run once, or else Close.
@@ -74,7 +78,7 @@ func NewRelay(ctx context.Context, c settings.RelayConfig, env Env) (*Appliance,
 }
 
 func (a *Appliance) start(ctx context.Context) (*Appliance, error) {
-	ctx = store.Starting(ctx)
+	ctx = db.Starting(ctx)
 	a.log, a.network = a.env.logger(a.config.Log), a.env.network()
 	a.versions = &apiversion.Watch{Log: a.log, Now: a.env.Now}
 	a.opened(func() error { a.network.Close(); return nil })
@@ -163,7 +167,7 @@ func (a *Appliance) openNode(ctx context.Context, progress func(string), schedul
 	if err := a.refuseLoss(ctx); err != nil {
 		return err
 	}
-	v := build.Read(store.EngineVersion)
+	v := build.Read(db.EngineVersion)
 	a.metrics = metrics.New(metrics.Options{Targets: a.effects.TargetOf(), Names: a.targets, // first, to count the commits of opening
 		Build: map[string]string{"version": v.Version, "commit": v.Commit, "go": v.Go, "sqlite": v.SQLite}, Backup: a.newestBackup})
 	disk := a.env.Disk
@@ -174,7 +178,7 @@ func (a *Appliance) openNode(ctx context.Context, progress func(string), schedul
 	home := a.config.Home
 	a.node, err = node.Open(ctx, node.Config{
 		Database: a.config.DB, Disk: disk, Log: a.log, Relay: a.relayOptions(remotes), Schedule: schedule, Shared: a.sharedSettings(),
-		Machine: cmp.Or(home.Machine, a.env.Machine), Adopt: home.Adopt, AppDB: store.AppDBOptions{Path: a.config.AppDB},
+		Machine: cmp.Or(home.Machine, a.env.Machine), Adopt: home.Adopt, AppDB: appdb.Options{Path: a.config.AppDB},
 	})
 	if err != nil {
 		return err
@@ -222,7 +226,7 @@ func (a *Appliance) record(ctx context.Context) (err error) {
 	remote := a.config.Remote
 	var warnOfRules func(*slog.Logger)
 	var missing []string
-	write := func(tx *store.Tx) (err error) {
+	write := func(tx *outbox.Tx) (err error) {
 		if err := remote.MakeReal(tx); err != nil {
 			return err
 		}
@@ -237,7 +241,7 @@ func (a *Appliance) record(ctx context.Context) (err error) {
 			return err
 		}
 		if remote.HasSecret() { // another server's settings may lack it
-			if err := tx.CloseLocalhost("start"); err != nil {
+			if err := login.In(tx).CloseLocalhost("start"); err != nil {
 				return err
 			}
 		}

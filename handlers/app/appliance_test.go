@@ -15,7 +15,8 @@ import (
 	"comanda/handlers/app"
 	"comanda/handlers/settings"
 	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 // A goroutine or a connection that an appliance leaves behind fails the bubble.
@@ -139,7 +140,7 @@ func TestLockOutlastsAnOverdueEffect(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r, effect := newRig(t), make(stuck)
 		r.env.Effects = app.StandardEffects()
-		r.env.Effects[store.TicketIssueRefund] = effect
+		r.env.Effects[outbox.TicketIssueRefund] = effect
 		ctx, stop := context.WithCancel(t.Context())
 		var server sync.WaitGroup
 		server.Go(func() { app.Main(ctx, []string{"serve", "--db", r.db}, r.env) })

@@ -5,11 +5,11 @@ import (
 
 	"comanda/handlers/internal/ops/whole"
 	"comanda/handlers/metrics"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // newestBackup is metrics.Options.Backup. Unlike the console, it also counts a backup on the database's own disk.
-func (a *Appliance) newestBackup(tx *store.Tx) (*metrics.Backup, error) {
+func (a *Appliance) newestBackup(tx *outbox.Tx) (*metrics.Backup, error) {
 	s := a.server
 	if s == nil || s.keeper == nil {
 		return nil, nil

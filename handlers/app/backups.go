@@ -5,13 +5,13 @@ import (
 	"path/filepath"
 
 	"comanda/effects"
-	"comanda/store"
+	"comanda/store/backup"
 )
 
 // removeLeftovers removes the unencrypted copies and the unused secrets that a killed process has left.
 func (a *Appliance) removeLeftovers() {
 	if folder := a.db.Folder(); folder != "" {
-		store.RemoveAbandoned(folder)
+		backup.RemoveAbandoned(folder)
 	}
 	if a.server == nil {
 		return
@@ -21,7 +21,7 @@ func (a *Appliance) removeLeftovers() {
 		return
 	}
 	if line.File != nil {
-		store.RemoveAbandoned(filepath.Dir(line.File.Path))
+		backup.RemoveAbandoned(filepath.Dir(line.File.Path))
 	}
 	if editor := a.server.config.Editor(a.db, effects.CheckAddress, a.env.tryAlert); editor != nil {
 		editor.RemoveUnsaved()

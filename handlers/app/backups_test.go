@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
 )
 
 const noBackup = "No backup of the last week"

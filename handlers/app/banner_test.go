@@ -11,9 +11,11 @@ import (
 	"comanda/handlers/cli"
 	"comanda/handlers/settings"
 	"comanda/schema/till"
-	"comanda/store"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 // The banner offers the set-up and the demo only on a new box.
@@ -34,20 +36,20 @@ func TestBannerOfARealShop(t *testing.T) {
 		"articles":        {article: true},
 		"a centre":        {before: "centre add norte"},
 	} {
-		db := filepath.Join(t.TempDir(), "shop.db")
-		env := Env{Stdout: io.Discard, Stderr: io.Discard, Environ: []string{}, NoBallast: true, Disk: store.Options{Readers: 1, Synchronous: "OFF"}}
+		database := filepath.Join(t.TempDir(), "shop.db")
+		env := Env{Stdout: io.Discard, Stderr: io.Discard, Environ: []string{}, NoBallast: true, Disk: db.Options{Readers: 1, Synchronous: "OFF"}}
 		env.Lab.Demo = func(context.Context, cli.DemoConfig, Env) error { return nil }
-		if c.before != "" && Main(t.Context(), append(strings.Fields(c.before), "--db", db), env) != 0 {
+		if c.before != "" && Main(t.Context(), append(strings.Fields(c.before), "--db", database), env) != 0 {
 			t.Fatalf("%s has failed", c.before)
 		}
-		a, err := New(t.Context(), settings.ServeConfig{DB: db, Addr: "127.0.0.1:0", Schedule: "@every 10s", Batch: 1, Lease: time.Minute, Workers: 1,
+		a, err := New(t.Context(), settings.ServeConfig{DB: database, Addr: "127.0.0.1:0", Schedule: "@every 10s", Batch: 1, Lease: time.Minute, Workers: 1,
 			Remote: settings.RemoteConfig{Targets: c.targets}, Credit: settings.CreditConfig{URL: c.creditURL}}, env)
 		if err != nil {
 			t.Fatal(err)
 		}
 		if c.article {
-			err := a.db.AtTill(t.Context(), func(tx *store.Tx) error {
-				_, _, err := tx.PutArticle(till.ArticleForm{SKU: "A", Name: "Coffee", Currency: "MXN"}, "test")
+			err := a.db.AtTill(t.Context(), func(tx *outbox.Tx) error {
+				_, _, err := stock.In(tx).PutArticle(till.ArticleForm{SKU: "A", Name: "Coffee", Currency: "MXN"}, "test")
 				return err
 			})
 			if err != nil {
@@ -63,7 +65,7 @@ func TestBannerOfARealShop(t *testing.T) {
 		}
 		check(c.offers)
 		if c.offers {
-			storetest.Exec(t, db, `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('T-1', 'issue_refund', '{}', 'refund:T-1')`)
+			storetest.Exec(t, database, `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('T-1', 'issue_refund', '{}', 'refund:T-1')`)
 			check(false)
 		}
 		if err := a.Close(); err != nil {

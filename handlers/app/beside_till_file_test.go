@@ -10,9 +10,11 @@ import (
 
 	"comanda/handlers/app"
 	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/doctor"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
 )
 
 // soldFile is the closed file of a shop that has sold for a day.
@@ -28,17 +30,17 @@ func soldFile(t *testing.T) (file string) {
 // tillFaults are the doctor's wrong checks on the book and the till, and the rows that the check after a kill misses.
 func tillFaults(t *testing.T, address string) (wrong string, lost int64) {
 	t.Helper()
-	db, err := store.Open(t.Context(), address, store.Options{Readers: 1, Synchronous: "OFF"})
+	db, err := store.Open(t.Context(), address, db.Options{Readers: 1, Synchronous: "OFF"})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer db.Close()
-	for _, c := range db.CheckBook(t.Context()) {
-		if c.Level != store.LevelOK {
+	for _, c := range db.Doctor.CheckBook(t.Context()) {
+		if c.Level != doctor.LevelOK {
 			wrong += c.Name + ": " + c.Answer + "\n"
 		}
 	}
-	v, err := db.Verify(t.Context())
+	v, err := db.Backups.Verify(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

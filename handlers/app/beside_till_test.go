@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"comanda/handlers/app"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
 )
 
 // tillShop is a running shop with articles. In the texts that its methods take, @ stands for its present series.

@@ -8,6 +8,7 @@ import (
 	"comanda/handlers/app"
 	"comanda/relay"
 	"comanda/store"
+	"comanda/store/db"
 )
 
 // No read fits into a nanosecond, which stands for a machine that is too busy for the usual limit.
@@ -16,13 +17,13 @@ func TestStartOutlastsTheReadTimeout(t *testing.T) {
 		t.Run(command, func(t *testing.T) {
 			r := newRig(t)
 			r.env.Disk.ReadFor = time.Nanosecond
-			var db *store.DB
-			r.env.Lab.Drive = func(opened *store.DB, _ *relay.Runner) { db = opened }
+			var database *store.DB
+			r.env.Lab.Drive = func(opened *store.DB, _ *relay.Runner) { database = opened }
 			a, err := app.Open(t.Context(), r.env, command, "--db", r.db)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if _, err := db.Query(t.Context(), `SELECT 1`); !errors.Is(err, store.ErrTooLong) {
+			if _, err := database.Query(t.Context(), `SELECT 1`); !errors.Is(err, db.ErrTooLong) {
 				t.Errorf("a read after the start ends with %v, want ErrTooLong", err)
 			}
 			if err := a.Close(); err != nil {

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"comanda/schema/book"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 const (

@@ -25,6 +25,10 @@ import (
 	"comanda/relay/upkeep"
 	"comanda/schema/breakit"
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/journal"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 // Lab holds the commands and hooks that need package e2e; e2e/commands has them. Each may be nil.
@@ -230,12 +234,12 @@ func (a *Appliance) showBanner(ctx context.Context, w io.Writer) {
 func (a *Appliance) banner(ctx context.Context) cli.BannerInfo {
 	c, endpoints := a.server.config, a.server.endpoints
 	all, webhooks := endpoints[0], endpoints[len(endpoints)-1]
-	var local store.LocalLogin
+	var local login.LocalLogin
 	var till bool
 	var used uses.Set
 	var to acts.Connected
-	_ = a.db.View(ctx, func(tx *store.Tx) error { // on an error the banner says nothing of the login or the till
-		return tx.Together(store.Into(&local, tx.LocalLogin), store.Into(&till, tx.UsesTill),
+	_ = a.db.View(ctx, func(tx *outbox.Tx) error { // on an error the banner says nothing of the login or the till
+		return tx.Together(db.Into(&local, login.In(tx).LocalLogin), db.Into(&till, journal.In(tx).UsesTill),
 			func() (err error) { to, err = acts.ReadConnected(tx); return err },
 			func() (err error) { used, err = uses.Read(tx, a.effects.LedgerTypes()); return err })
 	})

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 const hookTable = "[effect.hook]\nurl = \"http://127.0.0.1:9000/in\"\n"

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"comanda/handlers/app"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // The mode reaches the client, the relay and the database, from a table and from a function.

@@ -14,7 +14,9 @@ import (
 	"comanda/handlers/internal/text/terminal"
 	"comanda/handlers/settings"
 	"comanda/relay"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/platform"
 )
 
 // Env is everything outside an appliance or a command. The zero value of each field is the real thing.
@@ -32,7 +34,7 @@ type Env struct {
 	Environ        []string  // KEY=value; nil means the process's own, and an empty slice none
 
 	// Disk is how databases are opened. Its clocks are replaced by those below, and its Ballast by NoBallast.
-	Disk store.Options
+	Disk db.Options
 	// NoBallast keeps an appliance from reserving disk space. A command never reserves any.
 	NoBallast bool
 
@@ -43,7 +45,7 @@ type Env struct {
 	Listen func(address string) (net.Listener, error)
 
 	Now          func() time.Time     // the wall clock; waits and timeouts use Go's timers
-	Boot         store.BootClock      // the boot's name, and the time since
+	Boot         db.BootClock         // the boot's name, and the time since
 	Synchronised func() (bool, error) // whether something keeps the wall clock right
 	Machine      string               // this machine's name where --machine gives none
 
@@ -69,10 +71,10 @@ type process struct {
 // too, since that is where an effect is added; TestMainHasTheStandardEffects keeps the two lists equal.
 func StandardEffects() relay.Effects {
 	return relay.Effects{
-		store.TicketIssueRefund:      effects.IssueRefund{},
-		store.TicketPartRefund:       effects.PartRefund{},
-		store.TicketInventorySync:    effects.InventorySync{},
-		store.TicketInventoryRelease: effects.InventoryRelease{},
+		outbox.TicketIssueRefund:      effects.IssueRefund{},
+		outbox.TicketPartRefund:       effects.PartRefund{},
+		outbox.TicketInventorySync:    effects.InventorySync{},
+		outbox.TicketInventoryRelease: effects.InventoryRelease{},
 	}
 }
 
@@ -97,7 +99,7 @@ func (e Env) withDefaults() Env {
 		e.Now = time.Now
 	}
 	if e.Synchronised == nil {
-		e.Synchronised = store.ClockSynchronised
+		e.Synchronised = platform.ClockSynchronised
 	}
 	e.Disk.Now, e.Disk.Boot, e.Disk.Synchronised, e.Disk.Ballast = e.Now, e.Boot, e.Synchronised, false
 	return e

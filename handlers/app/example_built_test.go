@@ -17,8 +17,8 @@ import (
 	"testing"
 
 	"comanda/handlers/manual"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
 )
 
 func read(t *testing.T, path string) string {

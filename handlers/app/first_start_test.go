@@ -7,6 +7,9 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // connectGateway starts the box again with a real gateway, and gives the relay time.
@@ -60,11 +63,11 @@ func TestUnsignedOrdersEndWithTheCommitOfTheSetUp(t *testing.T) {
 		time.Sleep(time.Second)
 		o.stop()
 		o.serve("--no-relay")
-		other, err := store.Open(o.Context(), o.db, store.Options{MustExist: true})
+		other, err := store.Open(o.Context(), o.db, db.Options{MustExist: true})
 		if err != nil {
 			o.Fatal(err)
 		}
-		err = other.Update(o.Context(), func(tx *store.Tx) error { return tx.BeginSetUp("counter", "MXN", "test") })
+		err = other.Update(o.Context(), func(tx *outbox.Tx) error { return shop.In(tx).BeginSetUp("counter", "MXN", "test") })
 		if err := errors.Join(err, other.Close()); err != nil {
 			o.Fatal(err)
 		}

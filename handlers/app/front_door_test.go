@@ -13,16 +13,16 @@ import (
 	"comanda/handlers/app"
 	"comanda/handlers/cli"
 	"comanda/relay"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 func newLessonRig(t *testing.T) *rig {
 	r := newRig(t)
 	r.env.Effects = relay.Effects{
-		store.TicketIssueRefund:      effects.IssueRefund{},
-		store.TicketPartRefund:       effects.PartRefund{},
-		store.TicketInventorySync:    effects.InventorySync{},
-		store.TicketInventoryRelease: effects.InventoryRelease{},
+		outbox.TicketIssueRefund:      effects.IssueRefund{},
+		outbox.TicketPartRefund:       effects.PartRefund{},
+		outbox.TicketInventorySync:    effects.InventorySync{},
+		outbox.TicketInventoryRelease: effects.InventoryRelease{},
 	}
 	return r
 }

@@ -12,7 +12,7 @@ import (
 
 	"comanda/handlers/app"
 	"comanda/handlers/ticket"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 func TestFuncCanWaitOrReportAnOutageWithoutUsingItsBudget(t *testing.T) {

@@ -12,7 +12,8 @@ import (
 	"comanda/handlers/settings"
 	"comanda/handlers/target"
 	"comanda/handlers/ticket"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/outbox/form"
 )
 
 // Func is an effect that is a Go function. Like an effect of the settings it is a real target with workers of its own, so
@@ -31,7 +32,7 @@ type Func struct {
 
 	// Delivery is ExactlyOnce unless it is set. With AtLeastOnce, a call in doubt is always repeated under the same key,
 	// also after a restore, and no act of a person asks what has happened.
-	Delivery store.DeliveryMode
+	Delivery outbox.DeliveryMode
 	// RemembersRefusals promises that the service behind the function stores a rejection under the idempotency key, so that
 	// ticket.ErrPermanent also proves that earlier calls with that key had no effect. It is refused with AtLeastOnce.
 	RemembersRefusals bool
@@ -52,8 +53,8 @@ type Func struct {
 
 // The values of Func.Delivery.
 const (
-	ExactlyOnce = store.ExactlyOnce
-	AtLeastOnce = store.AtLeastOnce
+	ExactlyOnce = outbox.ExactlyOnce
+	AtLeastOnce = outbox.AtLeastOnce
 )
 
 // target writes the function's settings as an [effect.NAME] would have them. From here on both take the same path.
@@ -70,7 +71,7 @@ func (f Func) target() settings.TargetConfig {
 	if f.RetryBudget != 0 {
 		table.RetryBudget = &f.RetryBudget
 	}
-	return settings.TargetConfig{Name: f.Type, URL: store.InCode, Effect: true, Dialect: &target.Dialect{Config: table},
+	return settings.TargetConfig{Name: f.Type, URL: outbox.InCode, Effect: true, Dialect: &target.Dialect{Config: table},
 		Timeout: f.Timeout, Rate: f.Rate, Concurrency: f.Concurrency}
 }
 
@@ -120,7 +121,7 @@ func (e Env) withFuncs(c settings.RelayConfig) ([]settings.TargetConfig, error) 
 // Add adds t inside tx, a *sql.Tx or a pgx.Tx on the appliance's database. It is ticket.Outbox.Add, and also refuses a
 // type that no effect of this appliance carries out. It may be called before, during and after Run.
 func (a *Appliance) Add(ctx context.Context, tx any, t ticket.Ticket) (added bool, err error) {
-	if a.effects[t.Type] == nil && !store.GoesToRun(t.Type) {
+	if a.effects[t.Type] == nil && !form.GoesToRun(t.Type) {
 		return false, fmt.Errorf("%w: there is no effect %.50q: add an app.Func, or an [effect.NAME] to the settings", ticket.ErrInvalid, t.Type)
 	}
 	if err := a.effects.Check(t.Type, cmp.Or(string(t.Payload), "{}")); err != nil {

@@ -21,9 +21,9 @@ import (
 
 	"comanda/handlers/app"
 	"comanda/handlers/ticket"
-	"comanda/store"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/doctor"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
 )
 
 // rows is a query's answer in one line.
@@ -63,12 +63,12 @@ func (r *rig) doctorsFaults() (wrong []string) {
 	env := r.env
 	env.Stdout = &out
 	app.Main(r.Context(), []string{"doctor", "--json", "--db", r.db}, env)
-	var report struct{ Checks []store.Check }
+	var report struct{ Checks []doctor.Check }
 	if err := json.Unmarshal(out.Bytes(), &report); err != nil || len(report.Checks) == 0 {
 		r.Fatalf("%v: %s", err, &out)
 	}
 	for _, c := range report.Checks {
-		if c.Level == store.LevelWrong {
+		if c.Level == doctor.LevelWrong {
 			wrong = append(wrong, c.Name+": "+c.Answer+" "+c.Detail)
 		}
 	}

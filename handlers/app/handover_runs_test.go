@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 func TestRunLeavesNoAddressInTheFile(t *testing.T) {

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 const wooSource = `[[source]]

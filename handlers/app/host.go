@@ -13,7 +13,8 @@ import (
 	"comanda/handlers/endpoint"
 	"comanda/handlers/internal/ops/recovery"
 	"comanda/handlers/settings"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
 )
 
 // errRestart ends an appliance whose host starts the next one.
@@ -81,7 +82,7 @@ func (h *host) start(ctx context.Context, c settings.ServeConfig, before *Applia
 	if err != nil {
 		return nil, err
 	}
-	h.desk.Started(store.DamageOf(a.db))
+	h.desk.Started(outbox.DamageOf(a.db.DB))
 	if !a.loss.OfDisk() {
 		h.diskPause = 0
 	}
@@ -119,7 +120,7 @@ func restarts(c settings.ServeConfig) bool {
 }
 
 // restores reports whether a host can replace the database.
-func restores(c settings.ServeConfig) bool { return restarts(c) && !store.IsURL(c.DB) }
+func restores(c settings.ServeConfig) bool { return restarts(c) && !db.IsURL(c.DB) }
 
 // restart is console.Options.Restart. From its return on, requests wait for the next appliance.
 func (h *host) restart(r console.Restart) {
@@ -163,7 +164,7 @@ func (h *host) startAnew(ctx context.Context, old settings.ServeConfig) (*Applia
 	h.env.logger(old.Log).Error("a change did not start; the old settings go on", "error", failure)
 	a, err := h.start(ctx, old, h.last)
 	if err == nil { // the log has the change already. A file that takes no write is among the warnings.
-		_ = a.db.Update(ctx, func(tx *store.Tx) error { return tx.Log("start", "change not started", "", "") })
+		_ = a.db.Update(ctx, func(tx *outbox.Tx) error { return tx.Log("start", "change not started", "", "") })
 	}
 	return a, err
 }

@@ -6,7 +6,7 @@ import (
 	"comanda/handlers/internal/ops/recovery"
 	"comanda/handlers/internal/shop/uses"
 	"comanda/handlers/settings"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // usesOfLostFile tells from the real settings what a lost file was used for. The box
@@ -17,7 +17,7 @@ func usesOfLostFile(c settings.ServeConfig, hadCashier bool) uses.Set {
 	var own []string
 	var hasShopsTarget bool
 	for _, t := range c.Remote.Targets {
-		if store.IsOwnEffect(t.Name) {
+		if outbox.IsOwnEffect(t.Name) {
 			own = append(own, t.Name)
 		} else {
 			hasShopsTarget = true

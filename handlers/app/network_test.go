@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 const everywhere = "0.0.0.0:8080"

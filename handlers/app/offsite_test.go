@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"comanda/handlers/internal/ops/offsite/buckettest"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 const (

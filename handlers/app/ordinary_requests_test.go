@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"comanda/handlers/app"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 func TestOrdinaryRequestsOnTheWire(t *testing.T) {

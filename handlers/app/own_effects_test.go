@@ -15,9 +15,9 @@ import (
 	"comanda/effects"
 	"comanda/handlers/app"
 	"comanda/relay"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
 )
 
 // application is a running server beside a service, which answers as the path says: /204, or /200/TEXT.

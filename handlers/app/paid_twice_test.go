@@ -11,8 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
 )
 
 // datingStripe makes our refund, and then lists only one that the owner has made. Its clock is decades behind the box's.

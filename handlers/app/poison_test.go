@@ -8,9 +8,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
 )
 
 // mailer is a relay beside a service that takes every ticket but those for which fails has an answer.

@@ -9,7 +9,7 @@ import (
 	"comanda/handlers/endpoint"
 	"comanda/handlers/internal/ops/power"
 	"comanda/handlers/internal/shop/uses"
-	"comanda/store"
+	"comanda/store/outbox"
 	"comanda/store/wake"
 )
 
@@ -67,7 +67,7 @@ func (a *Appliance) keepAwake(ctx context.Context, machine *power.Machine) {
 
 func (a *Appliance) isCounter(ctx context.Context) bool {
 	var used uses.Set
-	_ = a.db.View(ctx, func(tx *store.Tx) (err error) { // the caller asks again
+	_ = a.db.View(ctx, func(tx *outbox.Tx) (err error) { // the caller asks again
 		used, err = uses.Read(tx, a.effects.LedgerTypes())
 		return err
 	})

@@ -8,7 +8,7 @@ import (
 
 	"comanda/handlers/app"
 	"comanda/handlers/internal/ops/power"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 func TestASuspendSavesWhatIsUnsaved(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 func TestASecretPathIsSentToAndNeverShown(t *testing.T) {

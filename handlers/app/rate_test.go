@@ -7,7 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // A relay in another process than the console says when the rate holds tickets back, and takes that back afterwards.

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 const smallDiskBytes = 48 << 20

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"comanda/schema"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
 )
 
 // The rollback of this workflow does not wait for its mail, which is in doubt by then.

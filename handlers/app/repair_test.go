@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/repair"
 )
 
 // aCreditIndex is an index, so its loss costs no row.
@@ -118,7 +120,7 @@ func TestARepairKeepsTheGuards(t *testing.T) {
 			o.exec(`UPDATE relay_state SET paused = 0`)
 			o.spoil("credit_entries")
 			if byCommand {
-				repaired, err := store.Repair(o.Context(), store.RepairRequest{File: o.db, Who: "test"}, o.env.Disk)
+				repaired, err := store.Repair(o.Context(), repair.Request{File: o.db, Who: "test"}, o.env.Disk)
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -246,7 +248,7 @@ func TestARepairWithoutRoomChangesNothing(t *testing.T) {
 		remains := readFile(t, o.db)
 		var free atomic.Uint64
 		free.Store(1 << 30)
-		o.env.Disk.Space = func(string) (store.Space, error) { return store.Space{Total: 1 << 30, Free: free.Load()}, nil }
+		o.env.Disk.Space = func(string) (db.Space, error) { return db.Space{Total: 1 << 30, Free: free.Load()}, nil }
 		o.serve()
 		o.get("/login").has("file is damaged", "nobody can log in").lacks("no user yet")
 		free.Store(1<<20 + 1)

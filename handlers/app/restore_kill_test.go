@@ -16,8 +16,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/testrun"
 )
 
 // Each step of a restore asks the disk for room or reports its progress, and there a process is killed.
@@ -69,11 +69,11 @@ func restoreUntilKilled(b *box) {
 		}
 	}
 	b.env.Disk.Progress = func(string) { step() }
-	b.env.Disk.Space = func(string) (store.Space, error) {
+	b.env.Disk.Space = func(string) (db.Space, error) {
 		if stack := string(debug.Stack()); strings.Contains(stack, "/recovery/") { // not the watchdog's measuring
 			step()
 		}
-		return store.Space{}, nil
+		return db.Space{}, nil
 	}
 	b.env.Machine = "the same"
 	b.serve()

@@ -19,9 +19,9 @@ import (
 	"time"
 
 	"comanda/handlers/access"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
 )
 
 const oldSettings = `managed = true

@@ -11,7 +11,9 @@ import (
 
 	"comanda/handlers/internal/ops/whole"
 	"comanda/store"
-	"comanda/store/storetest"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
 )
 
 func TestRestoreThroughToCaughtUp(t *testing.T) {
@@ -80,7 +82,7 @@ func TestBadBackupsSayWhatToDo(t *testing.T) {
 		}
 
 		o.stop()
-		o.env.Disk.Space = func(string) (store.Space, error) { return store.Space{Total: 1 << 30, Free: 1<<20 + 1}, nil }
+		o.env.Disk.Space = func(string) (db.Space, error) { return db.Space{Total: 1 << 30, Free: 1<<20 + 1}, nil }
 		o.serve()
 		o.upload(saved.whole, saved.key).has("too little room")
 	})
@@ -146,7 +148,7 @@ func TestRestoreInARunningShop(t *testing.T) {
 		o.act(opened, "restore&yours="+url.QueryEscape(theirPhrase)).has("with 1 order", "1 order that the backup lacks", "logged in as ana")
 		o.stop()
 
-		to := store.RestoreRequest{From: o.write("foreign.db", foreign.plain), To: o.db, OverTrials: true}
+		to := backup.RestoreRequest{From: o.write("foreign.db", foreign.plain), To: o.db, OverTrials: true}
 		if _, err := store.Restore(o.Context(), to, o.env.Disk); err == nil {
 			o.Error("the store takes a sale for a trial")
 		}

@@ -11,7 +11,7 @@ import (
 
 	"comanda/handlers/app"
 	"comanda/handlers/ticket"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 func TestEffectHasRetriesOfItsOwn(t *testing.T) {

@@ -16,9 +16,9 @@ import (
 	"time"
 
 	"comanda/handlers/app"
-	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
 )
 
 // rig is a directory, a network in memory and a clock, inside a synctest bubble.
@@ -55,7 +55,7 @@ func newRigOfEitherEngine(t *testing.T) *rig {
 		Now:          func() time.Time { return today.Add(time.Since(began)) },
 		Boot:         func() (string, int64) { return "boot", time.Since(began).Milliseconds() },
 		Synchronised: func() (bool, error) { return true, nil },
-		Disk:         store.Options{Readers: 2, Synchronous: "OFF", WatchWAL: func(context.Context, string) <-chan struct{} { return nil }},
+		Disk:         db.Options{Readers: 2, Synchronous: "OFF", WatchWAL: func(context.Context, string) <-chan struct{} { return nil }},
 	}
 	r.env = app.WithSeededJitter(r.env)
 	return r

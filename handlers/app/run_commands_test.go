@@ -12,7 +12,7 @@ import (
 
 	"comanda/handlers/app"
 	"comanda/handlers/ticket"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // runDesk is a server with workflows, as an operator and a caller see it. The aggregate says how a run's steps go.

@@ -11,10 +11,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
 )
 
 // addressSecret begins every secret of these tests.
@@ -139,7 +139,7 @@ func rigWithReleasedRows(t *testing.T) *rig {
 }
 
 func (r *rig) openAndClose() error {
-	db, err := storetest.Open(r, r.db, store.Options{Synchronous: "OFF"})
+	db, err := storetest.Open(r, r.db, db.Options{Synchronous: "OFF"})
 	if err != nil {
 		return err
 	}

@@ -28,7 +28,9 @@ import (
 	"comanda/relay"
 	"comanda/relay/upkeep"
 	"comanda/schema/trouble"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // server is the deciding half of an appliance.
@@ -91,7 +93,7 @@ func (a *Appliance) buildServer(ctx context.Context) (err error) {
 		}
 	}
 	outline := c.Remote
-	_ = a.db.View(ctx, func(tx *store.Tx) (err error) { // a damaged file must be served too
+	_ = a.db.View(ctx, func(tx *outbox.Tx) (err error) { // a damaged file must be served too
 		outline, err = library.Outline(tx, outline)
 		return err
 	})
@@ -161,9 +163,11 @@ type besideGame struct{ *relay.Loop }
 func (besideGame) Unaddressed() []string { return nil }
 
 // recordServer commits a server's part of the record together with first.
-func (a *Appliance) recordServer(ctx context.Context, first func(*store.Tx) error) error {
-	lapseConfirmations := func(tx *store.Tx) error { return tx.LapseRefunds(paidrefund.Keys(a.server.config.PaidRefunds())) }
-	writes := []func(*store.Tx) error{first, (*store.Tx).Sync, lapseConfirmations, a.server.config.NoteSenders}
+func (a *Appliance) recordServer(ctx context.Context, first func(*outbox.Tx) error) error {
+	lapseConfirmations := func(tx *outbox.Tx) error {
+		return shop.In(tx).LapseRefunds(paidrefund.Keys(a.server.config.PaidRefunds()))
+	}
+	writes := []func(*outbox.Tx) error{first, (*outbox.Tx).Sync, lapseConfirmations, a.server.config.NoteSenders}
 	if admin := a.server.keys.Admin; admin != nil {
 		setPassword, err := admin.Prepare(ctx, a.db)
 		if err != nil {
@@ -171,7 +175,7 @@ func (a *Appliance) recordServer(ctx context.Context, first func(*store.Tx) erro
 		}
 		writes = append(writes, setPassword)
 	}
-	err := a.server.handlers.Inbox().StartAfter(ctx, func(tx *store.Tx) error {
+	err := a.server.handlers.Inbox().StartAfter(ctx, func(tx *outbox.Tx) error {
 		for _, write := range writes {
 			if err := write(tx); err != nil {
 				return err
@@ -193,7 +197,7 @@ func (a *Appliance) handlerOptions(pages *console.Console) handlers.Options {
 		Troubles: a.node.Watchdog.TroubleList, RunRelay: a.runOnce, Hosts: c.Hosts, LocalLogin: c.LocalLogin(), Setup: c.Setup(), Console: pages,
 		Senders: k.Senders, Sources: k.Sources, Marks: a.node.Holder, SignatureWindow: c.Webhooks.Window, SenderRate: c.Webhooks.Rate, SenderConcurrency: c.Webhooks.Concurrency, AllowOrigins: c.Webhooks.AllowOrigins,
 		RefundsBy: c.Remote.RefundsBy(), Insecure: c.Insecure, NoUnsigned: c.Webhooks.Closed, BacksUpHeld: a.loss.OfDisk(),
-		Zone: c.Zone, CheckPayload: a.effects.Check, Verbatim: a.isVerbatim, ClockDoubt: store.NewClockDoubt(a.db, build.Time()).Reason,
+		Zone: c.Zone, CheckPayload: a.effects.Check, Verbatim: a.isVerbatim, ClockDoubt: shop.NewClockDoubt(a.db.Shop, build.Time()).Reason,
 		Now: a.env.Now, Space: a.env.Disk.Space, Printing: pages.Printing(), NoOrders: c.Webhooks.NoOrders,
 	}
 	if len(a.standIn) > 0 {
@@ -225,7 +229,7 @@ func (a *Appliance) runOnce(ctx context.Context) (handlers.RelayRun, error) {
 func (a *Appliance) consoleOptions() console.Options {
 	c := a.server.config
 	opt := console.Options{DB: a.db, Graph: a.server.graph, TargetNames: a.targets, LedgerTypes: a.effects.LedgerTypes(), Zone: c.Zone,
-		Version: build.Read(store.EngineVersion).Line(), Rules: classify.New(c.Classify), Log: a.log, Backups: a.server.backups, Keeper: a.server.keeper, Break: a.env.Lab.Break,
+		Version: build.Read(db.EngineVersion).Line(), Rules: classify.New(c.Classify), Log: a.log, Backups: a.server.backups, Keeper: a.server.keeper, Break: a.env.Lab.Break,
 		Presets: creditlist.Presets(c.Sources), Missing: c.Remote.Missing, NextSlot: relay.NextSlot,
 		Listens: a.server.endpoints[0].Addr().String()}
 	if c.Start != nil && len(a.standIn) == 0 { // settings that were made in code are not read from comanda.toml, so editing it would change nothing
@@ -262,7 +266,7 @@ func (a *Appliance) inUse(ctx context.Context) (used bool) {
 	if c := a.server.config; len(c.Sources) > 0 || c.Credit.URL != "" || c.Webhooks.Closed {
 		return true
 	}
-	err := a.db.View(ctx, func(tx *store.Tx) error {
+	err := a.db.View(ctx, func(tx *outbox.Tx) error {
 		offered, err := uses.OffersSetUp(tx)
 		used = !offered
 		return err

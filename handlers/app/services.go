@@ -121,7 +121,7 @@ func (a *Appliance) nightlyTasks() (tasks []upkeep.Task) {
 	if a.server != nil {
 		tasks = append(tasks, upkeep.Task{Name: "old deliveries", Do: a.server.handlers.Inbox().Forget})
 	}
-	return append(tasks, upkeep.Task{Name: "prune", Do: func(ctx context.Context) (string, error) { return a.db.PruneNightly(ctx, receipt.Seal) }})
+	return append(tasks, upkeep.Task{Name: "prune", Do: func(ctx context.Context) (string, error) { return a.db.Retention.PruneNightly(ctx, receipt.Seal) }})
 }
 
 // report tells the service manager, if there is one, that the appliance is ready, how it fares, and that it stops.

@@ -12,9 +12,9 @@ import (
 	"testing/synctest"
 	"time"
 
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
 )
 
 // shopify is a shop by its list, with one order of 100.00 that has no credit and is refunded through Shopify.

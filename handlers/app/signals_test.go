@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"comanda/handlers/app"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // Windows kills a process 5 seconds after its console window was closed.

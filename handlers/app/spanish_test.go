@@ -9,8 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
 )
 
 // answering serves one status and body at an address, until the test ends.

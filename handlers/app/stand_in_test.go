@@ -14,7 +14,7 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store"
+	"comanda/store/db"
 )
 
 // everyRoute lists the routes of the console and the API as "METHOD PATH". Other tests keep both files complete.
@@ -292,9 +292,9 @@ func TestALongFirstCheckHasAPage(t *testing.T) {
 		o.openShop()
 		o.spoil(aCreditIndex)
 		checked := make(chan struct{})
-		o.env.Disk.Space = func(string) (store.Space, error) { // the check ends by making the stand-in
+		o.env.Disk.Space = func(string) (db.Space, error) { // the check ends by making the stand-in
 			<-checked
-			return store.Space{}, nil
+			return db.Space{}, nil
 		}
 		o.serve()
 		endCheck := sync.OnceFunc(func() { close(checked) })

@@ -11,8 +11,8 @@ import (
 
 	"comanda/handlers/app"
 	"comanda/handlers/settings"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
 )
 
 const (

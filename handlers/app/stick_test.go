@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/platform"
 )
 
 // otherDisk is a folder on another filesystem than the tests' own.
@@ -24,7 +24,7 @@ func otherDisk(t *testing.T) string {
 		t.Skipf("there is no second disk: %v", err)
 	}
 	t.Cleanup(func() { os.RemoveAll(dir) })
-	if store.SameDisk(dir, t.TempDir()) {
+	if platform.SameDisk(dir, t.TempDir()) {
 		t.Skip("there is no second disk")
 	}
 	return dir

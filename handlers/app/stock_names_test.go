@@ -9,7 +9,7 @@ import (
 
 	"comanda/e2e/world/standin"
 	"comanda/handlers/app"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // sellWithoutSKU has the shop sell 2 of a product that has no SKU.

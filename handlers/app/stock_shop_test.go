@@ -15,9 +15,9 @@ import (
 	"time"
 
 	"comanda/e2e/world/standin"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
 )
 
 // wooShop is the stand-in of a WooCommerce shop, with its books in memory.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"comanda/e2e/world/standin"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // withInheritedSKU has a search find the parent product, while its variation 22 shows the same SKU.

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"comanda/handlers/app"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/testrun"
 )
 
 // plugStickIn returns the recovery key's file, and the folder of the backups.
@@ -140,11 +140,11 @@ func TestAHangingStickDelaysAStopOnlyAsLongAsItMay(t *testing.T) {
 		_, folder := s.plugStickIn()
 		var hangs atomic.Bool
 		goesOn := make(chan struct{})
-		s.env.Disk.Space = func(dir string) (store.Space, error) {
+		s.env.Disk.Space = func(dir string) (db.Space, error) {
 			if dir == folder && hangs.Load() {
 				<-goesOn
 			}
-			return store.Space{}, nil
+			return db.Space{}, nil
 		}
 		for _, c := range []struct {
 			cause   error

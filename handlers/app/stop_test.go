@@ -6,7 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 func TestStopWaitsAsLongAsItIsTold(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"testing"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // Four mugs are lowered to two, which are paid on delivery. Day keeps that payment, and the sales follow the lines.

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // trashShop has one order at WooCommerce, of mugs at 100 that are paid on delivery.

@@ -18,7 +18,7 @@ import (
 	"comanda/relay"
 	"comanda/relay/node"
 	"comanda/schema/effect"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // effectsOf are the effects in code, and those of the settings.
@@ -26,9 +26,9 @@ func effectsOf(inCode relay.Effects, targets []settings.TargetConfig) relay.Effe
 	all := maps.Clone(inCode)
 	for _, t := range targets {
 		if t.Records() {
-			all[store.TicketRecord] = effects.Record{}
+			all[outbox.Record] = effects.Record{}
 		}
-		if t.URL == store.InCode {
+		if t.URL == outbox.InCode {
 			all[t.Name] = effects.Configured{Name: t.Name, About: "calls a Go function", Host: "this program", Verbatim: true}
 		} else if t.Effect {
 			all[t.Name] = effects.Configured{Name: t.Name, About: t.Dialect.Config.About, Host: t.Host(), Verbatim: t.Dialect.Config.Verbatim}
@@ -40,7 +40,7 @@ func effectsOf(inCode relay.Effects, targets []settings.TargetConfig) relay.Effe
 // checkNames refuses effects in code that could be taken for a built-in target's.
 func checkNames(inCode relay.Effects) (err error) {
 	for ticketType, effect := range inCode {
-		err = cmp.Or(err, store.CheckEffectName(ticketType), store.CheckEffectName(effect.Kind().KeyPrefix), store.CheckEffectName(effect.Kind().LedgerType))
+		err = cmp.Or(err, outbox.CheckEffectName(ticketType), outbox.CheckEffectName(effect.Kind().KeyPrefix), outbox.CheckEffectName(effect.Kind().LedgerType))
 	}
 	return err
 }
@@ -68,7 +68,7 @@ func (e Env) graph(c settings.RemoteConfig) graph.Graph {
 	}
 	g := graph.New(kinds)
 	for _, t := range c.Targets {
-		if store.Family(t.Name) != t.Name {
+		if outbox.Family(t.Name) != t.Name {
 			g = g.WithGateway(t.Name, t.Host())
 		}
 	}
@@ -151,7 +151,7 @@ func (a *Appliance) addHTTP(e *node.Effect, t settings.TargetConfig) (err error)
 
 // vendorOfArticles is relay.Remote.Vendor.
 func vendorOfArticles(t settings.TargetConfig) string {
-	if t.Name != store.LedgerInventory && t.Name != store.LedgerRelease {
+	if t.Name != outbox.LedgerInventory && t.Name != outbox.LedgerRelease {
 		return ""
 	}
 	return t.Table().Vendor
@@ -178,7 +178,7 @@ func clientOf(t settings.TargetConfig, network *effects.Network) (c effects.Targ
 }
 
 // preview is the request by which a ticket would go to a target. It is not sent.
-func (e Env) preview(ctx context.Context, t settings.TargetConfig, o store.Outgoing) ([]byte, error) {
+func (e Env) preview(ctx context.Context, t settings.TargetConfig, o outbox.Outgoing) ([]byte, error) {
 	network := e.network()
 	defer network.Close()
 	client, err := clientOf(t, network)

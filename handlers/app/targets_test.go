@@ -8,7 +8,7 @@ import (
 	"comanda/handlers/internal/shop/apiversion"
 	"comanda/handlers/settings"
 	"comanda/handlers/target"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // The settings, the relay and the client each have a released struct for a target, which can't share an embedded part
@@ -28,7 +28,7 @@ func TestATargetKeepsItsSettings(t *testing.T) {
 			v.Set(reflect.ValueOf(i + 1).Convert(v.Type()))
 		}
 	}
-	set.Dialect = &target.Dialect{Config: target.Config{Delivery: string(store.AtLeastOnce)}}
+	set.Dialect = &target.Dialect{Config: target.Config{Delivery: string(outbox.AtLeastOnce)}}
 	network := new(effects.Network)
 	defer network.Close()
 	client, err := clientOf(set, network)
@@ -39,7 +39,7 @@ func TestATargetKeepsItsSettings(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if client.Delivery != store.AtLeastOnce || remotes[0].Delivery != store.AtLeastOnce {
+	if client.Delivery != outbox.AtLeastOnce || remotes[0].Delivery != outbox.AtLeastOnce {
 		t.Errorf("the client's delivery mode is %q, and the relay's %q", client.Delivery, remotes[0].Delivery)
 	}
 	set.Credential = set.Presents() // the relay gets it with all else by which a request is let in

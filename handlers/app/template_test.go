@@ -20,8 +20,9 @@ import (
 
 	"comanda/handlers/app"
 	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
 )
 
 // sampleTicket is a row as an application inserts it.
@@ -120,9 +121,9 @@ func deliverSamples(t *testing.T, settings, shop string, tickets []sampleTicket,
 	}
 	url, config := pgtest.URL(t), filepath.Join(t.TempDir(), "comanda.toml")
 	must(nil, os.WriteFile(config, []byte(settings), 0o600))
-	db, err := store.Open(t.Context(), url, store.Options{Synchronous: "OFF"})
+	database, err := store.Open(t.Context(), url, db.Options{Synchronous: "OFF"})
 	must(nil, err)
-	must(nil, db.Close())
+	must(nil, database.Close())
 	address, err := pgx.ParseConfig(url)
 	must(nil, err)
 	client := stdlib.OpenDB(*address)
@@ -134,7 +135,7 @@ func deliverSamples(t *testing.T, settings, shop string, tickets []sampleTicket,
 	}
 
 	var log testrun.Log
-	env := app.Env{Stdout: io.Discard, Stderr: &log, Environ: []string{}, Disk: store.Options{Readers: 2, Synchronous: "OFF"}}
+	env := app.Env{Stdout: io.Discard, Stderr: &log, Environ: []string{}, Disk: db.Options{Readers: 2, Synchronous: "OFF"}}
 	ctx, stop := context.WithCancel(t.Context())
 	var relay sync.WaitGroup
 	relay.Go(func() { app.Main(ctx, []string{"relay", "--db", url, "--config", config}, env) })

@@ -15,8 +15,9 @@ import (
 	"comanda/handlers/app"
 	"comanda/handlers/cli"
 	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 // A file that has lost acknowledged changes is told in the same words by the alerts, /readyz, systemd's status, the doctor
@@ -86,11 +87,11 @@ func (r *rig) spoil() {
 		r.Fatal(err)
 	}
 	defer db.Close()
-	err = db.Update(r.Context(), func(tx *store.Tx) error {
-		if _, err := tx.MakeReal([]store.TargetAddress{{Name: "refund", URL: "http://127.0.0.1:9001/"}}, "test"); err != nil {
+	err = db.Update(r.Context(), func(tx *outbox.Tx) error {
+		if _, err := tx.MakeReal([]outbox.TargetAddress{{Name: "refund", URL: "http://127.0.0.1:9001/"}}, "test"); err != nil {
 			return err
 		}
-		return tx.PauseByAnswer("refund", "401", "", store.Pace{Least: time.Hour, Most: time.Hour})
+		return tx.PauseByAnswer("refund", "401", "", outbox.Pace{Least: time.Hour, Most: time.Hour})
 	})
 	if err != nil {
 		r.Fatal(err)

@@ -7,7 +7,8 @@ import (
 
 	"comanda/handlers/console"
 	"comanda/handlers/internal/ops/recovery"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
 	"comanda/store/wake"
 )
 
@@ -32,7 +33,7 @@ func (a *Appliance) watchFile(ctx context.Context) {
 		if isSound || !recovery.Managed(a.server.config) {
 			return wake.Asleep()
 		}
-		if !h.desk.NeedsStandIn(store.DamageOf(a.db)) && !a.diskTakesNoWrite() {
+		if !h.desk.NeedsStandIn(outbox.DamageOf(a.db.DB)) && !a.diskTakesNoWrite() {
 			return wake.Asleep()
 		}
 		a.leavesFile.Store(true)
@@ -43,7 +44,7 @@ func (a *Appliance) watchFile(ctx context.Context) {
 
 // restoreGuards comes before the relay runs, since a file that has lost its newest changes may have lost a pause.
 func (a *Appliance) restoreGuards(ctx context.Context) {
-	if !a.isHostedFile() || store.DamageOf(a.db) != store.MissingChanges {
+	if !a.isHostedFile() || outbox.DamageOf(a.db.DB) != outbox.MissingChanges {
 		return
 	}
 	if err := recovery.RestoreGuards(ctx, a.db, a.server.config); err != nil {
@@ -53,7 +54,7 @@ func (a *Appliance) restoreGuards(ctx context.Context) {
 
 func (a *Appliance) diskTakesNoWrite() bool {
 	last := a.db.LastCommit()
-	diskRefused := store.IsDiskFault(last) || errors.Is(last, store.ErrFull)
+	diskRefused := db.IsDiskFault(last) || errors.Is(last, db.ErrFull)
 	return diskRefused && recovery.DiskRefuses(a.db.Path()) != ""
 }
 
@@ -63,7 +64,7 @@ func (a *Appliance) closeForRestart() error {
 	if err == nil {
 		return nil
 	}
-	stillOpen := errors.Is(err, store.ErrMoved)
+	stillOpen := errors.Is(err, db.ErrMoved)
 	if stillOpen || !a.leavesFile.Load() {
 		return err
 	}

@@ -15,7 +15,11 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/storetest"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 var newOwner = "do=anew&sure=yes&" + ownerForm
@@ -356,16 +360,16 @@ func TestAShopThatARelayBeginsAnewKeepsTheGuards(t *testing.T) {
 		o.setUp()
 		time.Sleep(time.Minute)
 		o.stop()
-		lost, err := store.GlanceAt(o.Context(), o.db)
+		lost, err := backup.GlanceAt(o.Context(), o.db)
 		if err != nil {
 			t.Fatal(err)
 		}
 		o.remove("shop.db*")
-		db, err := store.Open(o.Context(), o.db, store.Options{})
+		db, err := store.Open(o.Context(), o.db, db.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
-		err = db.Update(o.Context(), func(tx *store.Tx) error { return tx.NameShop(lost.Shop, "start") })
+		err = db.Update(o.Context(), func(tx *outbox.Tx) error { return shop.In(tx).NameShop(lost.Shop, "start") })
 		if err := errors.Join(err, db.Close()); err != nil {
 			t.Fatal(err)
 		}

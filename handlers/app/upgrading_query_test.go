@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"comanda/handlers/manual"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 var queryOfRecords = regexp.MustCompile("```sh needs=vendor\ncomanda sql \"([^\"]+)\"\n```")

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"comanda/handlers/app"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 const hookFromEnv = "[effect.hook]\nurl-env = 'HOOK_URL'\n"

@@ -12,7 +12,8 @@ import (
 	"comanda/relay"
 	"comanda/relay/node"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/deploy"
+	"comanda/store/runs"
 )
 
 type (
@@ -21,7 +22,7 @@ type (
 	// Step is one step of a Workflow.
 	Step = workflow.Step
 	// Periodic is a table [[periodic]] that a Go program gives without a file.
-	Periodic = store.Periodic
+	Periodic = runs.Periodic
 )
 
 // workflowsOf returns the workflows of the settings, followed by the program's own.
@@ -101,9 +102,9 @@ func (a *Appliance) addWorkflows(c settings.RemoteConfig) error {
 	return nil
 }
 
-func (a *Appliance) sharedSettings() store.SharedSettings {
+func (a *Appliance) sharedSettings() deploy.Settings {
 	d := a.env.definitions(a.config.Remote)
-	s := store.SharedSettings{Zone: a.zoneName(), Rules: a.config.Remote.Rules, Workflows: d.Workflows, Periodic: d.Periodic}
+	s := deploy.Settings{Zone: a.zoneName(), Rules: a.config.Remote.Rules, Workflows: d.Workflows, Periodic: d.Periodic}
 	if a.server != nil {
 		s.IsServer, s.LocalLoginSettings = true, a.server.config.LocalLogin()
 	}

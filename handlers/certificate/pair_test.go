@@ -23,7 +23,7 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // files are where a pair lies, in a directory of the test.

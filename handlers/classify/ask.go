@@ -11,7 +11,7 @@ import (
 	"net/http"
 	"strings"
 
-	"comanda/store"
+	"comanda/store/shop"
 )
 
 // failure is why an answer did not count. Its zero value is none.
@@ -27,7 +27,7 @@ const (
 )
 
 // ask sends one question, once, and returns the label that the model chose.
-func (m *Model) ask(ctx context.Context, items store.JSON) (label string, f failure) {
+func (m *Model) ask(ctx context.Context, items shop.JSON) (label string, f failure) {
 	ctx, cancel := context.WithTimeout(ctx, m.opt.Config.timeout())
 	defer cancel()
 	question, err := m.question(items)
@@ -69,7 +69,7 @@ type message struct {
 
 // question is the request's body: https://platform.openai.com/docs/api-reference/chat/create with nothing in it that
 // some models refuse.
-func (m *Model) question(items store.JSON) ([]byte, error) {
+func (m *Model) question(items shop.JSON) ([]byte, error) {
 	var lines []line
 	if err := json.Unmarshal(items, &lines); err != nil {
 		return nil, fmt.Errorf("read the order's lines: %w", err)

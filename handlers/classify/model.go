@@ -13,6 +13,8 @@ import (
 
 	"comanda/handlers/secret"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 	"comanda/store/wake"
 )
 
@@ -121,21 +123,21 @@ func (m *Model) next(ctx context.Context, _ wake.Cause) (wait wake.Next) {
 }
 
 // keep writes the model's label, or that the rules' class stands because of a failure.
-func (m *Model) keep(ctx context.Context, o store.Unclassified, label, failure string) error {
-	c := store.Class{OrderID: o.OrderID, Class: label, ClassifiedBy: "model " + m.opt.Config.Model, Tries: o.Tries + 1}
+func (m *Model) keep(ctx context.Context, o shop.Unclassified, label, failure string) error {
+	c := shop.Class{OrderID: o.OrderID, Class: label, ClassifiedBy: "model " + m.opt.Config.Model, Tries: o.Tries + 1}
 	if failure != "" {
 		c.Class, c.ClassifiedBy, c.Failure = o.Category, "rules", failure
 	}
-	return m.opt.DB.Update(ctx, func(tx *store.Tx) error { return tx.SetClass(c) })
+	return m.opt.DB.Update(ctx, func(tx *outbox.Tx) error { return shop.In(tx).SetClass(c) })
 }
 
 // oldestUnclassified finds the next order. On a nearly full disk there is none: the room that is left is for orders.
-func (m *Model) oldestUnclassified(ctx context.Context) (o store.Unclassified, found bool, err error) {
+func (m *Model) oldestUnclassified(ctx context.Context) (o shop.Unclassified, found bool, err error) {
 	if m.opt.DB.Tight() {
 		return o, false, nil
 	}
-	err = m.opt.DB.View(ctx, func(tx *store.Tx) (err error) {
-		o, found, err = tx.Unclassified(m.from, m.opt.Now().Add(-mostAge).UnixMilli(), mostTries)
+	err = m.opt.DB.View(ctx, func(tx *outbox.Tx) (err error) {
+		o, found, err = shop.In(tx).Unclassified(m.from, m.opt.Now().Add(-mostAge).UnixMilli(), mostTries)
 		return err
 	})
 	if err == nil {

@@ -18,25 +18,28 @@ import (
 	"comanda/handlers/source"
 	"comanda/handlers/triage"
 	"comanda/store"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
-// shop is a real file whose orders are decided and carried out.
-type shop struct {
+// testShop is a real file whose orders are decided and carried out.
+type testShop struct {
 	t         *testing.T
 	db        *store.DB
 	committed chan struct{}
 	clock     atomic.Int64 // Unix milliseconds; it stands still, so that two runs write the same times
 }
 
-func (s *shop) now() time.Time { return time.UnixMilli(s.clock.Load()) }
+func (s *testShop) now() time.Time { return time.UnixMilli(s.clock.Load()) }
 
-func openShop(t *testing.T) *shop {
+func openShop(t *testing.T) *testShop {
 	t.Helper()
-	s := &shop{t: t, committed: make(chan struct{}, 1)}
+	s := &testShop{t: t, committed: make(chan struct{}, 1)}
 	s.clock.Store(1_796_000_000_000)
-	db, err := store.Open(t.Context(), storetest.Path(t), store.Options{Now: s.now, Committed: func(int, time.Duration, error) {
+	db, err := store.Open(t.Context(), storetest.Path(t), db.Options{Now: s.now, Committed: func(int, time.Duration, error) {
 		select {
 		case s.committed <- struct{}{}:
 		default:
@@ -47,13 +50,13 @@ func openShop(t *testing.T) *shop {
 	}
 	t.Cleanup(func() { _ = db.Close() })
 	s.db = db
-	s.update(func(tx *store.Tx) error {
-		return tx.SetCredit(store.Credit{CustomerID: "CUS-0", Currency: "MXN", Limit: "1000.00"}, "tester")
+	s.update(func(tx *outbox.Tx) error {
+		return shop.In(tx).SetCredit(shop.Credit{CustomerID: "CUS-0", Currency: "MXN", Limit: "1000.00"}, "tester")
 	})
 	return s
 }
 
-func (s *shop) update(fn func(*store.Tx) error) {
+func (s *testShop) update(fn func(*outbox.Tx) error) {
 	s.t.Helper()
 	if err := s.db.Update(s.t.Context(), fn); err != nil {
 		s.t.Fatal(err)
@@ -61,7 +64,7 @@ func (s *shop) update(fn func(*store.Tx) error) {
 }
 
 // decide takes the orders from to to-1: every second one has credit.
-func (s *shop) decide(from, to int) {
+func (s *testShop) decide(from, to int) {
 	s.t.Helper()
 	d := triage.Director{DB: s.db}
 	ctx, cancel := context.WithTimeout(s.t.Context(), 30*time.Second)
@@ -76,17 +79,17 @@ func (s *shop) decide(from, to int) {
 }
 
 // carryOut settles every ticket that is due.
-func (s *shop) carryOut() {
+func (s *testShop) carryOut() {
 	s.t.Helper()
-	c, err := s.db.Claim(s.t.Context(), store.ClaimRequest{Limit: 100, Lease: time.Minute, Holder: "tester"})
+	c, err := s.db.Claim(s.t.Context(), outbox.ClaimRequest{Limit: 100, Lease: time.Minute, Holder: "tester"})
 	if err != nil || len(c.Tickets) == 0 {
 		s.t.Fatalf("%d tickets: %v", len(c.Tickets), err)
 	}
-	s.update(func(tx *store.Tx) error { _, err := tx.SettleLocal(c.Token, c.Tickets, "refund"); return err })
+	s.update(func(tx *outbox.Tx) error { _, err := tx.SettleLocal(c.Token, c.Tickets, "refund"); return err })
 }
 
 // rows are all rows of what decides and acts, with every column.
-func (s *shop) rows() string {
+func (s *testShop) rows() string {
 	s.t.Helper()
 	var all strings.Builder
 	for _, table := range []string{"orders", "events", "outbox", "ledger", "external_effects_log", "sequence"} {
@@ -103,12 +106,12 @@ func (s *shop) rows() string {
 }
 
 // class waits until an order's class stands as wanted.
-func (s *shop) class(id string, is func(store.Class) bool) {
+func (s *testShop) class(id string, is func(shop.Class) bool) {
 	s.t.Helper()
 	late := time.After(30 * time.Second)
 	for {
-		var c store.Class
-		err := s.db.View(s.t.Context(), func(tx *store.Tx) (err error) { c, _, err = tx.Class(id); return err })
+		var c shop.Class
+		err := s.db.View(s.t.Context(), func(tx *outbox.Tx) (err error) { c, _, err = shop.In(tx).Class(id); return err })
 		if err != nil {
 			s.t.Fatal(err)
 		}
@@ -188,19 +191,21 @@ func TestModelChangesNoEffect(t *testing.T) {
 	without.carryOut()
 	want := without.rows()
 
-	byRules := func(failure string) func(store.Class) bool {
-		return func(c store.Class) bool {
+	byRules := func(failure string) func(shop.Class) bool {
+		return func(c shop.Class) bool {
 			return c.Tries == 3 && c.Failure == failure && c.ClassifiedBy == "rules" && c.Class == "mixed"
 		}
 	}
-	none := func(c store.Class) bool { return c == store.Class{} }
+	none := func(c shop.Class) bool { return c == shop.Class{} }
 	for name, model := range map[string]struct {
 		answer  http.HandlerFunc
 		base    string // of the address
 		timeout time.Duration
-		class   func(store.Class) bool // of the first order, in the end
+		class   func(shop.Class) bool // of the first order, in the end
 	}{
-		"answers":      {says("Coffee"), "/v1", time.Minute, func(c store.Class) bool { return c.Class == "coffee" && c.ClassifiedBy == "model m" && c.Failure == "" }},
+		"answers": {says("Coffee"), "/v1", time.Minute, func(c shop.Class) bool {
+			return c.Class == "coffee" && c.ClassifiedBy == "model m" && c.Failure == ""
+		}},
 		"lies":         {says("refund"), "/v1", time.Minute, byRules("unknown label")},
 		"echoes":       {echo, "/v1", time.Minute, byRules("unknown label")},
 		"hangs":        {hang, "/v1", time.Minute, none},
@@ -255,8 +260,8 @@ func TestOldOrdersAreLeftAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer run(t, m)()
-	s.class("O-1", func(c store.Class) bool { return c.Class == "tea" })
-	s.class("O-0", func(c store.Class) bool { return c == store.Class{} })
+	s.class("O-1", func(c shop.Class) bool { return c.Class == "tea" })
+	s.class("O-0", func(c shop.Class) bool { return c == shop.Class{} })
 }
 
 // The token is sent, and a file without a good one is refused without a word of it.
@@ -290,5 +295,5 @@ func TestToken(t *testing.T) {
 	}
 	s.decide(0, 1)
 	defer run(t, m)()
-	s.class("O-0", func(c store.Class) bool { return c.Class == "tea" })
+	s.class("O-0", func(c shop.Class) bool { return c.Class == "tea" })
 }

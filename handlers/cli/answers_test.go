@@ -9,8 +9,9 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
 )
 
 // commandsOn returns a function that runs a command on a file and checks its exit code and output.
@@ -60,7 +61,7 @@ func TestShopFlag(t *testing.T) {
 		newBench().failed(t, exitUsage, "--shop", "relay", "--shop", name)
 	}
 	path := deadTickets(t, 1)
-	db, err := store.Open(t.Context(), path, store.Options{})
+	db, err := store.Open(t.Context(), path, db.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 
 	"comanda/store"
+	"comanda/store/appdb"
+	"comanda/store/outbox"
 )
 
 type appDBCmd struct {
@@ -18,9 +20,9 @@ type appDBStatusCmd struct {
 }
 
 func (c *appDBStatusCmd) Run(s *session) error {
-	var status store.AppDBStatus
+	var status appdb.Status
 	err := s.withFile(c.DB, func(db *store.DB) (err error) {
-		status, err = store.StatusOfAppDB(s.ctx, db)
+		status, err = appdb.StatusOf(s.ctx, db.DB)
 		return err
 	})
 	if err != nil {
@@ -64,7 +66,7 @@ type appDBStartCmd struct {
 func (c *appDBStartCmd) Run(s *session) error {
 	var skipped int
 	err := s.withFile(c.DB, func(db *store.DB) (err error) {
-		skipped, err = store.ChooseAppDBRows(s.ctx, db, c.Rows == "all", who())
+		skipped, err = appdb.Choose(s.ctx, db.DB, c.Rows == "all", who())
 		return err
 	})
 	switch {
@@ -87,8 +89,8 @@ type appDBDetachCmd struct {
 
 func (c *appDBDetachCmd) Run(s *session) error {
 	var path string
-	err := s.update(c.DB, func(tx *store.Tx) (err error) {
-		path, err = store.DetachAppDB(tx, who())
+	err := s.update(c.DB, func(tx *outbox.Tx) (err error) {
+		path, err = appdb.Detach(tx, who())
 		return err
 	})
 	switch {
@@ -106,5 +108,5 @@ func (c *appDBDetachCmd) Run(s *session) error {
 
 // refuseUnreadRows precedes a catch-up.
 func refuseUnreadRows(s *session, path string) error {
-	return s.withFile(path, func(db *store.DB) error { return store.RefuseUnreadAppDB(s.ctx, db) })
+	return s.withFile(path, func(db *store.DB) error { return appdb.RefuseUnread(s.ctx, db.DB) })
 }

@@ -11,6 +11,8 @@ import (
 	"comanda/schema/money"
 	"comanda/schema/till"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 type articlesImportCmd struct {
@@ -138,9 +140,9 @@ func (c *articlesListCmd) Run(s *session) error {
 		return []string{a.SKU, a.Name, priceOf(a.Article), tax, stock, amountOr(a.Minimum, ""), strings.Join(a.Barcodes, " ")}
 	})
 	words := strings.Join(c.Words, " ")
-	next := func(tx *store.Tx, last till.Article) ([]till.Article, error) {
+	next := func(tx *outbox.Tx, last till.Article) ([]till.Article, error) {
 		if len(c.Words) == 1 && !c.Low && !c.Archived {
-			coded, err := tx.ArticlesCoded(words)
+			coded, err := stock.In(tx).ArticlesCoded(words)
 			if err != nil {
 				return coded, err
 			}
@@ -152,7 +154,7 @@ func (c *articlesListCmd) Run(s *session) error {
 				return nil, nil
 			}
 		}
-		return tx.Articles(store.ArticleFilter{Words: words, Low: c.Low, Archived: c.Archived, After: last.SKU, Limit: page})
+		return stock.In(tx).Articles(stock.ArticleFilter{Words: words, Low: c.Low, Archived: c.Archived, After: last.SKU, Limit: page})
 	}
 	add := func(a till.Article) error { return out.add(a.Costed()) }
 	if err := s.withFile(c.DB, func(db *store.DB) error { return eachRow(s, db, add, next) }); err != nil {

@@ -5,14 +5,14 @@ import (
 	"testing"
 
 	"comanda/handlers/internal/till/articlelist"
-	"comanda/store"
-	"comanda/store/storetest"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
 )
 
 // The changes of a plan are streamed, and read like a plan that was printed at once.
 func TestArticlesJSONIsStreamed(t *testing.T) {
 	list := articlelist.Read([]byte("sku,name,price\nA,Agua [],5\nB,Pan,8"), articlelist.Options{Currency: "MXN"})
-	plan, err := list.Preview(t.Context(), storetest.New(t, store.Options{}))
+	plan, err := list.Preview(t.Context(), storetest.New(t, db.Options{}))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,6 +7,8 @@ import (
 	"comanda/handlers/internal/text/terminal"
 	"comanda/schema/till"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 type articlesUnmatchedCmd struct {
@@ -17,18 +19,18 @@ type articlesUnmatchedCmd struct {
 
 func (c *articlesUnmatchedCmd) Run(s *session) error {
 	last := "likely article"
-	if c.State != string(store.LineOpen) {
+	if c.State != string(stock.LineOpen) {
 		last = "article"
 	}
-	out := newStream(s, c.JSON, []string{"line", "source", "sku", "name", "sold", "returned", last}, func(u store.UnmatchedLine) []string {
+	out := newStream(s, c.JSON, []string{"line", "source", "sku", "name", "sold", "returned", last}, func(u stock.UnmatchedLine) []string {
 		article := u.Article
-		if u.State == store.LineOpen {
+		if u.State == stock.LineOpen {
 			article = u.Proposed
 		}
 		return []string{u.ID, textOrDash(u.Source), u.SKU, textOrDash(u.Name), u.Sold.String(), u.Returned.String(), codeAndName(article)}
 	})
-	next := func(tx *store.Tx, last store.UnmatchedLine) ([]store.UnmatchedLine, error) {
-		return tx.UnmatchedLines(store.LineState(c.State), last.Seq, 100)
+	next := func(tx *outbox.Tx, last stock.UnmatchedLine) ([]stock.UnmatchedLine, error) {
+		return stock.In(tx).UnmatchedLines(stock.LineState(c.State), last.Seq, 100)
 	}
 	if err := s.withFile(c.DB, func(db *store.DB) error { return eachRow(s, db, out.add, next) }); err != nil {
 		return err
@@ -55,12 +57,12 @@ func (c *articlesMatchCmd) Run(s *session) error {
 	if c.NoStock == (c.Code != "") {
 		return Usage(errors.New("give either the code of the line's article, or --no-stock"))
 	}
-	var matched store.MatchedLine
-	err := s.update(c.DB, func(tx *store.Tx) (err error) {
-		matched, err = tx.MatchLine(c.Line, store.LineMatch{SKU: c.Code, NoStock: c.NoStock}, who())
+	var matched stock.MatchedLine
+	err := s.update(c.DB, func(tx *outbox.Tx) (err error) {
+		matched, err = stock.In(tx).MatchLine(c.Line, stock.LineMatch{SKU: c.Code, NoStock: c.NoStock}, who())
 		return err
 	})
-	if errors.Is(err, store.ErrNotFound) {
+	if errors.Is(err, outbox.ErrNotFound) {
 		return fmt.Errorf("no line has the id %.40q: see `comanda articles unmatched`", c.Line)
 	}
 	if err != nil {

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/storetest"
+	"comanda/store/lab/storetest"
 )
 
 // `tickets show` numbers an attempt as the log does: by its ticket's count of claims.

@@ -12,6 +12,13 @@ import (
 	"comanda/handlers/internal/text/terminal"
 	"comanda/handlers/settings"
 	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/platform"
+	"comanda/store/restore"
+	"comanda/store/runs"
+	"comanda/store/shop"
 )
 
 // The ways in which a PostgreSQL database does the jobs that comanda does for a file.
@@ -42,9 +49,9 @@ func (c *backupCmd) Run(s *session) error {
 	} else if c.NewKey != "" {
 		return Usage(errors.New("--new-key needs --whole: only a whole backup is encrypted"))
 	}
-	m, err := store.Backup(s.ctx, c.DB, c.File, opt)
+	m, err := backup.Backup(s.ctx, c.DB, c.File, opt)
 	switch {
-	case err != nil && !errors.Is(err, store.ErrFindings):
+	case err != nil && !errors.Is(err, backup.ErrFindings):
 	case c.JSON:
 		err = errors.Join(err, s.json(m))
 	case err == nil:
@@ -54,7 +61,7 @@ func (c *backupCmd) Run(s *session) error {
 }
 
 // withProgress returns options that tell of long work on stderr, once a second, until done is called.
-func (s *session) withProgress() (opt store.Options, done func()) {
+func (s *session) withProgress() (opt db.Options, done func()) {
 	work, ended := make(chan string), make(chan struct{})
 	go func() {
 		defer close(ended)
@@ -67,9 +74,9 @@ func (s *session) withProgress() (opt store.Options, done func()) {
 			}
 		}
 	}()
-	opt = s.onDisk(store.Options{Progress: func(doing string) { work <- doing }})
+	opt = s.onDisk(db.Options{Progress: func(doing string) { work <- doing }})
 	if opt.Synchronised == nil {
-		opt.Synchronised = store.ClockSynchronised
+		opt.Synchronised = platform.ClockSynchronised
 	}
 	return opt, func() { close(work); <-ended }
 }
@@ -90,7 +97,7 @@ func (c *restoreCmd) Run(s *session) error {
 		return c.confirmMove(s)
 	case c.CaughtUp && (c.File != "" || c.Adopt):
 		return Usage(errors.New("--caught-up stands alone: give it later, when the senders have repeated their old orders"))
-	case store.IsURL(c.DB) && (c.File != "" || (!c.CaughtUp && !c.Adopt)):
+	case db.IsURL(c.DB) && (c.File != "" || (!c.CaughtUp && !c.Adopt)):
 		return settings.NeedsFile(c.DB, "restore FILE", usePgRestore)
 	case c.File == "" && !c.CaughtUp && !c.Adopt:
 		return Usage(errors.New("name the backup: `comanda restore FILE`"))
@@ -99,7 +106,7 @@ func (c *restoreCmd) Run(s *session) error {
 	}
 	opt, done := s.withProgress()
 	defer done()
-	request := store.RestoreRequest{From: c.File, To: c.DB, Machine: s.machine(c.Machine), Adopt: c.Adopt, Who: who()}
+	request := backup.RestoreRequest{From: c.File, To: c.DB, Machine: s.machine(c.Machine), Adopt: c.Adopt, Who: who()}
 	if isWhole(c.File) {
 		return c.whole(s, request, opt)
 	}
@@ -115,7 +122,7 @@ func (c *restoreCmd) Run(s *session) error {
 }
 
 // report prints a restoration, and further lines among its own.
-func (c *restoreCmd) report(s *session, r store.Restoration, more ...string) {
+func (c *restoreCmd) report(s *session, r backup.Restoration, more ...string) {
 	s.printf("restored %s: %s of the shop %q, checked; epoch %d begins\n", s.show(r.File), plural(int(r.Orders), "order"), r.Shop, r.Epoch.Number)
 	say := func(when bool, text string) {
 		if when {
@@ -126,7 +133,7 @@ func (c *restoreCmd) report(s *session, r store.Restoration, more ...string) {
 	say(r.OnlyTill, "this file does not know what happened from "+inUTC(r.Epoch.KnownAt)+" to "+inUTC(r.Epoch.BeganAt))
 	say(!r.OnlyTill, r.Epoch.Words())
 	holdsUndated := c.holdsUndated(s)
-	say(!r.OnlyTill && !holdsUndated, "wait for the senders: "+store.EarlyCatchUp)
+	say(!r.OnlyTill && !holdsUndated, "wait for the senders: "+outbox.EarlyCatchUp)
 	say(!r.OnlyTill && holdsUndated, undatedRefundsWait)
 	say(r.InDoubt > 0, "perhaps sent since the backup: "+plural(r.InDoubt, "ticket"))
 	lostWebhooks := c.lostWebhooks(s)
@@ -157,9 +164,9 @@ func (c *restoreCmd) report(s *session, r store.Restoration, more ...string) {
 		say(true, line)
 	}
 	say(r.Loss != "", r.Loss)
-	say(r.Held, store.OnHold)
-	say(r.Foreign && !r.Held, store.NotAdopted)
-	say(c.Adopt, store.OldBoxOff)
+	say(r.Held, outbox.OnHold)
+	say(r.Foreign && !r.Held, outbox.NotAdopted)
+	say(c.Adopt, outbox.OldBoxOff)
 }
 
 const undatedRefundsWait = "orders may have been lost without a trace, so the refund of each order that carries no time waits until a person confirms it, " +
@@ -167,8 +174,8 @@ const undatedRefundsWait = "orders may have been lost without a trace, so the re
 
 // holdsUndated reads the restored file, like waitingRuns.
 func (c *restoreCmd) holdsUndated(s *session) (holds bool) {
-	_ = s.view(c.DB, "", func(tx *store.Tx) (err error) {
-		holds, err = tx.HoldsUndatedRefunds()
+	_ = s.view(c.DB, "", func(tx *outbox.Tx) (err error) {
+		holds, err = shop.In(tx).HoldsUndatedRefunds()
 		return err
 	})
 	return holds
@@ -176,8 +183,8 @@ func (c *restoreCmd) holdsUndated(s *session) (holds bool) {
 
 // hasRuns reads the restored file, like waitingRuns.
 func (c *restoreCmd) hasRuns(s *session) (has bool) {
-	_ = s.view(c.DB, "", func(tx *store.Tx) error {
-		counts, err := tx.RunCounts()
+	_ = s.view(c.DB, "", func(tx *outbox.Tx) error {
+		counts, err := runs.In(tx).RunCounts()
 		has = len(counts) > 0
 		return err
 	})
@@ -186,7 +193,7 @@ func (c *restoreCmd) hasRuns(s *session) (has bool) {
 
 // waitingRuns reads the restored file. The restore has succeeded by now, so a failure only leaves the line out.
 func (c *restoreCmd) waitingRuns(s *session) (text string) {
-	_ = s.view(c.DB, "", func(tx *store.Tx) (err error) {
+	_ = s.view(c.DB, "", func(tx *outbox.Tx) (err error) {
 		text, err = restoredRunsText(tx)
 		return err
 	})
@@ -198,7 +205,7 @@ func (c *restoreCmd) waitingRuns(s *session) (text string) {
 func (c *restoreCmd) lostWebhooks(s *session) string {
 	inSettings, withTickets := s.sourceNames(c.fileFlag)
 	var names []string
-	_ = s.view(c.DB, "", func(tx *store.Tx) error { // the restore has succeeded, so a failure only leaves the line out
+	_ = s.view(c.DB, "", func(tx *outbox.Tx) error { // the restore has succeeded, so a failure only leaves the line out
 		sources, err := acts.AllSources(tx, inSettings, withTickets)
 		for _, source := range sources {
 			if source.AddsTickets {
@@ -216,7 +223,7 @@ func (c *restoreCmd) lostWebhooks(s *session) string {
 
 func inUTC(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
 
-func keysOf(refunds store.GapRefunds) (keys []string) {
+func keysOf(refunds backup.GapRefunds) (keys []string) {
 	for _, r := range refunds {
 		keys = append(keys, r.Key)
 	}
@@ -254,11 +261,11 @@ func (c *restoreCmd) confirmMove(s *session) error {
 	if c.File != "" || c.Adopt || c.CaughtUp {
 		return Usage(errors.New("--moved stands alone: it says that nothing was restored"))
 	}
-	if store.IsURL(c.DB) {
+	if db.IsURL(c.DB) {
 		return settings.NeedsFile(c.DB, "restore --moved", "leave it out")
 	}
-	var found store.Arrival
-	err := s.update(c.DB, func(tx *store.Tx) (err error) {
+	var found outbox.Arrival
+	err := s.update(c.DB, func(tx *outbox.Tx) (err error) {
 		found, err = tx.ConfirmMove(s.machine(c.Machine), who())
 		return err
 	})
@@ -268,9 +275,9 @@ func (c *restoreCmd) confirmMove(s *session) error {
 	says := "there was no move to confirm"
 	switch {
 	case found.Held:
-		return Usage(errors.New(store.OnHold))
+		return Usage(errors.New(outbox.OnHold))
 	case found.Foreign:
-		return Usage(errors.New("this file comes from another machine: give --machine as for serve, or run `comanda restore --adopt`; " + store.OldBoxOff))
+		return Usage(errors.New("this file comes from another machine: give --machine as for serve, or run `comanda restore --adopt`; " + outbox.OldBoxOff))
 	case found.Copied:
 		return Usage(errors.New("this file is a backup, an older copy or a copy of a file in use, so it counts as restored: start comanda, and catch up"))
 	case found.Unconfirmed:
@@ -290,45 +297,45 @@ func (c *restoreCmd) afterwards(s *session) error {
 			return err
 		}
 	}
-	if c.Adopt && store.IsURL(c.DB) {
+	if c.Adopt && db.IsURL(c.DB) {
 		if err := c.upgradeDump(s); err != nil {
 			return err
 		}
 	}
 	var says, waitingRuns string
-	sent := store.GapRefunds{}
-	err := s.update(c.DB, func(tx *store.Tx) (err error) {
-		if c.Adopt && store.IsURL(c.DB) {
+	sent := backup.GapRefunds{}
+	err := s.update(c.DB, func(tx *outbox.Tx) (err error) {
+		if c.Adopt && db.IsURL(c.DB) {
 			says = "an epoch begins: start comanda, have the senders repeat the orders that the database lacks, then run `comanda restore --caught-up`; the old database must stay off"
 			return tx.Adopt("", who())
 		}
 		if c.Adopt && c.Machine != "" {
-			says = fmt.Sprintf("the file belongs to the machine %q: restart comanda there; %s", c.Machine, store.OldBoxOff)
+			says = fmt.Sprintf("the file belongs to the machine %q: restart comanda there; %s", c.Machine, outbox.OldBoxOff)
 			return tx.Adopt(s.machine(c.Machine), who())
 		}
 		if c.Adopt {
-			says = "the file belongs to the machine that starts it next: restart comanda here; " + store.OldBoxOff
+			says = "the file belongs to the machine that starts it next: restart comanda here; " + outbox.OldBoxOff
 			return tx.Adopt("", who())
 		}
-		if sent, err = tx.AwaitingCatchUp(); err != nil {
+		if sent, err = restore.In(tx).AwaitingCatchUp(); err != nil {
 			return err
 		}
 		waitingRuns, err = restoredRunsText(tx)
 		if err != nil {
 			return err
 		}
-		holdsUndated, err := tx.HoldsUndatedRefunds()
+		holdsUndated, err := shop.In(tx).HoldsUndatedRefunds()
 		if err != nil {
 			return err
 		}
-		changed, err := tx.CatchUp(who())
+		changed, err := restore.In(tx).CatchUp(who())
 		switch {
 		case !changed:
 			says = "there was nothing to catch up with"
 		case holdsUndated:
 			says = "an application's new tickets that come from now on are carried out as usual; " + undatedRefundsWait
 		default:
-			says = "an application's new tickets and orders without a time that come from now on are carried out as usual; " + store.EarlyCatchUp
+			says = "an application's new tickets and orders without a time that come from now on are carried out as usual; " + outbox.EarlyCatchUp
 		}
 		return err
 	})
@@ -368,17 +375,17 @@ func (c *upgradeCmd) Run(s *session) error {
 	opt, done := s.withProgress()
 	defer done()
 	plan, outcome := store.PlanUpgrade, "was upgraded"
-	if c.Check && store.IsURL(c.DB) {
+	if c.Check && db.IsURL(c.DB) {
 		plan, outcome = store.TryUpgrade, "is unchanged, and no step was tried; it would be upgraded"
 	} else if c.Check {
 		plan, outcome = store.TryUpgrade, "is unchanged; tried on a copy, it can be upgraded"
 	}
 	u, err := plan(s.ctx, c.DB, opt)
 	if c.NoBackup {
-		opt.BeforeUpgrade, u.Backup = store.NoBackup, ""
+		opt.BeforeUpgrade, u.Backup = backup.NoBackup, ""
 	}
 	if err == nil && !c.Check && len(u.Steps) > 0 {
-		if store.IsURL(c.DB) && !c.NoBackup {
+		if db.IsURL(c.DB) && !c.NoBackup {
 			return settings.NeedsFile(c.DB, "the backup before an upgrade", usePgDump+", then add --no-backup")
 		}
 		opt.Log = slog.New(slog.NewTextHandler(s.program.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
@@ -390,10 +397,10 @@ func (c *upgradeCmd) Run(s *session) error {
 	case c.JSON:
 		return s.json(u)
 	case len(u.Steps) == 0:
-		s.printf("%s is up to date (schema %d)\n", s.show(store.Redact(c.DB)), u.To)
+		s.printf("%s is up to date (schema %d)\n", s.show(db.Redact(c.DB)), u.To)
 		return nil
 	}
-	s.printf("%s %s from schema %d to %d\nsteps: %s\n", s.show(store.Redact(c.DB)), outcome, u.From, u.To, strings.Join(u.Steps, ", "))
+	s.printf("%s %s from schema %d to %d\nsteps: %s\n", s.show(db.Redact(c.DB)), outcome, u.From, u.To, strings.Join(u.Steps, ", "))
 	if u.Backup != "" {
 		s.printf("the upgrade's backup: %s\n", s.show(u.Backup))
 	}

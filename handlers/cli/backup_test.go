@@ -6,13 +6,13 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 func TestRestoreCommands(t *testing.T) {
 	testrun.Slow(t, "runs many commands")
-	b, path := shop(t)
+	b, path := newShop(t)
 	t.Chdir(filepath.Dir(path))
 	run := func(args string, code int, want string) string {
 		t.Helper()
@@ -27,7 +27,7 @@ func TestRestoreCommands(t *testing.T) {
 	run("backup b.db", 0, "verified")
 	run("restore . --db n.db", 2, "is a directory")
 	run("restore b.db.manifest.json --db n.db", 2, "name its backup, b.db")
-	run("restore b.db --db n.db", 0, store.EarlyCatchUp)
+	run("restore b.db --db n.db", 0, outbox.EarlyCatchUp)
 	run("restore --caught-up --db n.db", 2, "has not been started")
 
 	const source = "[[source]]\nname = 'stripe'\nsignature = 'stripe'\nsecret-file = 's'\ntickets = ['comanda.signal']\nmap = 'skip(.type)'\n"
@@ -42,7 +42,7 @@ func TestRestoreCommands(t *testing.T) {
 
 	const foreign = "comes from another machine"
 	for _, c := range []struct{ file, owner, other string }{{"b.db", "new", "third"}, {"", "third", "new"}} {
-		run("restore "+c.file+" --db n.db --adopt --machine "+c.owner, 0, store.OldBoxOff)
+		run("restore "+c.file+" --db n.db --adopt --machine "+c.owner, 0, outbox.OldBoxOff)
 		run("doctor --db n.db --machine "+c.other, 0, foreign)
 		if strings.Contains(run("doctor --db n.db --machine "+c.owner, 0, ""), foreign) {
 			t.Errorf("the file is foreign to %s, which has adopted it", c.owner)

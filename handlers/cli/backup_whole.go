@@ -12,6 +12,10 @@ import (
 	"comanda/handlers/secret"
 	"comanda/handlers/settings"
 	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/platform"
 )
 
 // serving is the command line of a server with this command's database, settings file and variables.
@@ -23,7 +27,7 @@ func (s *session) serving(f fileFlag) *settings.CommandLine {
 	return s.commandLine(args)
 }
 
-func (c *backupCmd) whole(s *session, opt store.Options) error {
+func (c *backupCmd) whole(s *session, opt db.Options) error {
 	file, err := settings.Absolute(c.File)
 	if err != nil {
 		return err
@@ -49,7 +53,7 @@ func (c *backupCmd) whole(s *session, opt store.Options) error {
 		return fmt.Errorf("no backup was made, and earlier ones are untouched: %w", err)
 	}
 	backup.Close()
-	if err := s.update(c.DB, func(tx *store.Tx) error { return whole.NoteFile(tx, c.DB, file, who()) }); err != nil {
+	if err := s.update(c.DB, func(tx *outbox.Tx) error { return whole.NoteFile(tx, c.DB, file, who()) }); err != nil {
 		fmt.Fprintln(s.program.Stderr, "the backup is not in the operator log:", s.show(err.Error()))
 	}
 	if flaws := backup.Flaws(); len(flaws) > 0 {
@@ -66,7 +70,7 @@ func (c *backupCmd) whole(s *session, opt store.Options) error {
 
 // recoveryKey returns the public half of the shop's key. A new key counts only once its file is written, and serves this
 // backup even if the shop's disk does not take it.
-func (c *backupCmd) recoveryKey(s *session, opt store.Options) (public string, err error) {
+func (c *backupCmd) recoveryKey(s *session, opt db.Options) (public string, err error) {
 	line := s.serving(c.fileFlag)
 	public, err = whole.KeyOf(s.ctx, c.DB, line)
 	if c.NewKey == "" {
@@ -93,14 +97,14 @@ func (c *backupCmd) recoveryKey(s *session, opt store.Options) (public string, e
 
 // saveKey writes a new file under its own name at once, so that a kill leaves no hidden copy of the key.
 func saveKey(path, text string) error {
-	f, err := store.CreatePrivate(path)
+	f, err := platform.CreatePrivate(path)
 	if err != nil {
 		return err
 	}
-	store.InheritOwner(path, filepath.Dir(path))
+	platform.InheritOwner(path, filepath.Dir(path))
 	_, err = f.WriteString(text)
 	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return errors.Join(err, store.RemoveFile(path))
+		return errors.Join(err, platform.Remove(path))
 	}
 	dir, err := os.Open(filepath.Dir(path))
 	if err != nil {
@@ -124,7 +128,7 @@ func isWhole(path string) bool {
 	return string(head) == whole.Magic
 }
 
-func (c *restoreCmd) whole(s *session, request store.RestoreRequest, opt store.Options) error {
+func (c *restoreCmd) whole(s *session, request backup.RestoreRequest, opt db.Options) error {
 	if c.KeyFile == "" {
 		return Usage(fmt.Errorf("%s is encrypted: name the file with its recovery key by --key-file", c.File))
 	}

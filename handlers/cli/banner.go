@@ -15,6 +15,9 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/internal/text/terminal"
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 // BannerInfo holds the facts for the banner that a terminal shows once the server is up.
@@ -54,7 +57,7 @@ type BannerInfo struct {
 func Banner(w io.Writer, b BannerInfo) {
 	var modes []string
 	for _, name := range slices.Sorted(maps.Keys(b.Targets)) {
-		isIdleBuiltIn := !store.IsOwnEffect(name) && b.Targets[name] != "real"
+		isIdleBuiltIn := !outbox.IsOwnEffect(name) && b.Targets[name] != "real"
 		if b.NoShop && isIdleBuiltIn {
 			continue
 		}
@@ -74,18 +77,18 @@ func Banner(w io.Writer, b BannerInfo) {
 	showsTickets := b.NoShop || webhooks == ""
 	hasOwnWebhooks := webhooks != "" && (b.WebhookURL != "" || !b.Webhooks.Unsigned())
 	_, _ = io.WriteString(w, b.Words.Text("banner", "About", about, "URL", b.named(b.URL), "NoShop", showsTickets, "Webhooks", webhooks,
-		"New", b.isNew(), "File", b.File, "OnServer", store.IsURL(b.File), "Targets", strings.Join(modes, ", "),
+		"New", b.isNew(), "File", b.File, "OnServer", db.IsURL(b.File), "Targets", strings.Join(modes, ", "),
 		"HasOwnWebhooks", hasOwnWebhooks, "Manual", b.readMore(), "Login", login, "Insecure", insecure))
 }
 
 // mode names a target's mode. A till's shop is no trial: it keeps its own stock, and needs no gateway.
 func (b BannerInfo) mode(name string) string {
 	switch {
-	case name == store.LedgerRefund && b.HoldsRefunds:
+	case name == outbox.LedgerRefund && b.HoldsRefunds:
 		return "NOT CONNECTED"
 	case !b.Till || b.Targets[name] == "real":
 		return strings.ToUpper(b.Targets[name])
-	case name == store.LedgerInventory || name == store.LedgerRelease:
+	case name == outbox.LedgerInventory || name == outbox.LedgerRelease:
 		return "OWN STOCK"
 	}
 	return "NOT CONNECTED"
@@ -135,7 +138,7 @@ func (b BannerInfo) named(address string) string {
 
 // readMore names the manual.
 func (b BannerInfo) readMore() string {
-	if store.IsURL(b.File) {
+	if db.IsURL(b.File) {
 		return b.Words.Text("manual-server", "Command", terminal.OwnCommand())
 	}
 	return b.Words.Text("manual", "Command", terminal.OwnCommand())
@@ -145,9 +148,9 @@ func (b BannerInfo) readMore() string {
 func SayWhatWaits(w io.Writer, words Words, db *store.DB) {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	var counts store.Counts
-	err := db.View(ctx, func(tx *store.Tx) (err error) {
-		counts, err = tx.Counts()
+	var counts views.Counts
+	err := db.View(ctx, func(tx *outbox.Tx) (err error) {
+		counts, err = views.In(tx).Counts()
 		return err
 	})
 	if err == nil {

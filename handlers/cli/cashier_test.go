@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // The first cashier needs an owner and switches the login on, and the commands say so.

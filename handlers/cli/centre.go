@@ -11,7 +11,9 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/report"
 	"comanda/handlers/settings"
-	"comanda/store"
+	"comanda/store/centre"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 type centreAddCmd struct {
@@ -25,8 +27,8 @@ func (c *centreAddCmd) Run(s *session) error {
 		return Usage(fmt.Errorf("NAME %s", fault))
 	}
 	token, secret := access.NewToken()
-	file, err := s.makeOrUpdate(c.DB, func(tx *store.Tx) error {
-		added, err := tx.AddBox(c.Name, secret, who())
+	file, err := s.makeOrUpdate(c.DB, func(tx *outbox.Tx) error {
+		added, err := centre.In(tx).AddBox(c.Name, secret, who())
 		if err == nil && !added {
 			err = fmt.Errorf("the box %[1]s has a token already: give another name, or end that token first with `comanda centre revoke %[1]s`", c.Name)
 		}
@@ -50,8 +52,8 @@ type centreRevokeCmd struct {
 }
 
 func (c *centreRevokeCmd) Run(s *session) error {
-	err := s.update(c.DB, func(tx *store.Tx) error {
-		revoked, err := tx.RevokeBox(c.Name, who())
+	err := s.update(c.DB, func(tx *outbox.Tx) error {
+		revoked, err := centre.In(tx).RevokeBox(c.Name, who())
 		if err == nil && !revoked {
 			err = fmt.Errorf("there is no box %s: `comanda centre boxes` lists them", c.Name)
 		}
@@ -69,16 +71,16 @@ type centreBoxesCmd struct {
 }
 
 func (c *centreBoxesCmd) Run(s *session) error {
-	return list[store.Box]{
-		read: (*store.Tx).Boxes,
+	return list[centre.Box]{
+		read: func(tx *outbox.Tx) ([]centre.Box, error) { return centre.In(tx).Boxes() },
 		none: "there is no box: `comanda centre add NAME` lets one report",
 		head: []string{"box", "last heard at", "note"},
-		row:  func(b store.Box) []string { return []string{b.Name, instantOr(b.HeardAt, "never"), boxNote(b)} },
+		row:  func(b centre.Box) []string { return []string{b.Name, instantOr(b.HeardAt, "never"), boxNote(b)} },
 	}.print(s, c.DB, c.JSON)
 }
 
 // boxNote says why a box's figures may be incomplete.
-func boxNote(b store.Box) string {
+func boxNote(b centre.Box) string {
 	switch {
 	case b.Revoked:
 		return "revoked"
@@ -101,25 +103,25 @@ type centreOrdersCmd struct {
 }
 
 func (c *centreOrdersCmd) Run(s *session) error {
-	if c.State != "" && !slices.Contains(store.OrderStates, c.State) {
-		return Usage(errors.New("--state must be one of " + strings.Join(store.OrderStates, ", ")))
+	if c.State != "" && !slices.Contains(views.OrderStates, c.State) {
+		return Usage(errors.New("--state must be one of " + strings.Join(views.OrderStates, ", ")))
 	}
 	if c.Limit < 1 || c.Limit > 10000 {
 		return Usage(errors.New("--limit must be between 1 and 10000"))
 	}
-	return list[store.BoxOrder]{
-		read: func(tx *store.Tx) ([]store.BoxOrder, error) {
-			return tx.BoxOrders(store.BoxFilter{Box: c.Box, State: c.State, ID: c.ID, After: c.After, Limit: c.Limit})
+	return list[centre.BoxOrder]{
+		read: func(tx *outbox.Tx) ([]centre.BoxOrder, error) {
+			return centre.In(tx).BoxOrders(centre.BoxFilter{Box: c.Box, State: c.State, ID: c.ID, After: c.After, Limit: c.Limit})
 		},
 		none: "no box has reported such an order: `comanda centre boxes` says when each was heard",
 		head: []string{"order", "decided at", "amount", "state", "outcomes"},
-		row: func(o store.BoxOrder) []string {
+		row: func(o centre.BoxOrder) []string {
 			return []string{o.OrderID, instant(o.DecidedAt), o.Amount + " " + o.Currency, o.State, boxOutcomes(o)}
 		},
 	}.print(s, c.DB, c.JSON)
 }
 
-func boxOutcomes(o store.BoxOrder) string {
+func boxOutcomes(o centre.BoxOrder) string {
 	var all []string
 	add := func(so bool, text string) {
 		if so {
@@ -163,12 +165,12 @@ func (c *centreReportCmd) Run(s *session) error {
 		return Usage(err)
 	}
 	var r report.Chain
-	if err := s.view(c.DB, "", func(tx *store.Tx) (err error) { r, err = report.ReadChain(tx, period); return err }); err != nil {
+	if err := s.view(c.DB, "", func(tx *outbox.Tx) (err error) { r, err = report.ReadChain(tx, period); return err }); err != nil {
 		return err
 	}
 	text := fmt.Sprintf("%s to %s (%s)", r.FirstDay(), r.LastDay(), r.From.Format("MST"))
 	err = s.told(c.JSON, r, text, func(row func(...string)) {
-		cell := func(t store.Tally) string { return fmt.Sprintf("%s (%d)", t.Amount, t.N) }
+		cell := func(t views.Tally) string { return fmt.Sprintf("%s (%d)", t.Amount, t.N) }
 		row("CURRENCY", "BOX", "SOLD", "RETURNED", "WAITING", "FAILED", "NET", "CANCELLED")
 		for _, t := range r.Totals {
 			row(t.Currency, cmp.Or(t.Box, "(all)"), cell(t.Sold), cell(t.Returned), cell(t.Waiting), cell(t.Failed), t.Net, cell(t.Cancelled))
@@ -194,7 +196,7 @@ type centreResendCmd struct {
 }
 
 func (c *centreResendCmd) Run(s *session) error {
-	if err := s.update(c.DB, func(tx *store.Tx) error { return tx.ForwardPast(who()) }); err != nil {
+	if err := s.update(c.DB, func(tx *outbox.Tx) error { return centre.In(tx).ForwardPast(who()) }); err != nil {
 		return err
 	}
 	return s.told(c.JSON, map[string]bool{"resending": true}, "the running comanda reports all orders again: `comanda doctor` says how many are left", func(func(...string)) {})

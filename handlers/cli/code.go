@@ -9,7 +9,8 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/endpoint"
 	"comanda/handlers/settings"
-	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/db"
 )
 
 // The addresses are those of serve, and so are their twins.
@@ -57,11 +58,11 @@ func (c *codeCmd) check(s *session, code string) (err error) {
 	if harmed && code != "" {
 		return nil
 	}
-	if exists(c.DB) || store.IsURL(c.DB) {
+	if exists(c.DB) || db.IsURL(c.DB) {
 		err = s.view(c.DB, "", access.CodeBarred)
 	}
 	switch {
-	case harmed && errors.Is(err, store.ErrRefused):
+	case harmed && errors.Is(err, db.ErrRefused):
 		return fmt.Errorf("%w; a server that can't write beside that file has the code in its log", err)
 	case errors.Is(err, access.ErrCodeUsed):
 		return fmt.Errorf("%w: log in, or set a new password with `comanda passwd NAME`", err)
@@ -70,19 +71,19 @@ func (c *codeCmd) check(s *session, code string) (err error) {
 	case err != nil:
 		return err
 	case code == "" && runtime.GOOS != "linux":
-		return fmt.Errorf("there is no code for %s: a server makes one when it starts with --setup-addr and without --addr; name another shop with --db", store.Redact(c.DB))
+		return fmt.Errorf("there is no code for %s: a server makes one when it starts with --setup-addr and without --addr; name another shop with --db", db.Redact(c.DB))
 	case code == "":
-		return fmt.Errorf("there is no code for %s: a server makes one when it starts with --setup-addr and without --addr; on an installed box, run `sudo -u comanda comanda code --config /etc/comanda/comanda.toml`", store.Redact(c.DB))
+		return fmt.Errorf("there is no code for %s: a server makes one when it starts with --setup-addr and without --addr; on an installed box, run `sudo -u comanda comanda code --config /etc/comanda/comanda.toml`", db.Redact(c.DB))
 	}
 	return err
 }
 
 // isHarmed reports whether a server would stand in for the database.
 func (c *codeCmd) isHarmed(s *session) bool {
-	at, err := store.SwapAt(c.DB)
+	at, err := backup.SwapAt(c.DB)
 	if err != nil {
 		return false
 	}
-	found := store.ConditionOf(s.ctx, at.File, true)
-	return found != store.FileSound && found != store.FileNotOurs
+	found := db.ConditionOf(s.ctx, at.File, true)
+	return found != db.FileSound && found != db.FileNotOurs
 }

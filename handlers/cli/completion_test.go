@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // scriptFile is a shell's script in a file.

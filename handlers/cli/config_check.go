@@ -6,7 +6,7 @@ import (
 
 	"comanda/handlers/config"
 	"comanda/handlers/settings"
-	"comanda/store"
+	"comanda/store/db"
 )
 
 type configCheckCmd struct {
@@ -46,17 +46,17 @@ func (c *configCheckCmd) read(s *session) (m meaning, err error) {
 		m.Problems = s.program.CheckWorkflows(settings.Remote)
 	}
 	m.tell(settings, s.program.TargetNames)
-	m.Login = settings.WhyLogin(s.ctx, s.onDisk(store.Options{}))
+	m.Login = settings.WhyLogin(s.ctx, s.onDisk(db.Options{}))
 	m.tellAPIs(s, file, settings.DB)
 	return m, err
 }
 
 // tellAPIs makes no connection, so it lacks the vendors' notices on PostgreSQL.
-func (m *meaning) tellAPIs(s *session, file *config.File, db string) {
-	if store.IsURL(db) || !exists(db) {
-		db = ""
+func (m *meaning) tellAPIs(s *session, file *config.File, database string) {
+	if db.IsURL(database) || !exists(database) {
+		database = ""
 	}
-	m.APIs = settings.APIVersions(s.ctx, file, db, s.onDisk(store.Options{}), s.now())
+	m.APIs = settings.APIVersions(s.ctx, file, database, s.onDisk(db.Options{}), s.now())
 	for _, r := range m.APIs {
 		if r.Warning != "" {
 			m.Warnings = append(m.Warnings, r.Sentence())

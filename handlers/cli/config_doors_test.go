@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"comanda/handlers/target"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
 )
 
 func TestASendTokenHoldsRefundsUnlessToldNotTo(t *testing.T) {

@@ -13,7 +13,10 @@ import (
 	"comanda/handlers/target"
 	"comanda/schema/effect"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+	"comanda/store/shop"
 )
 
 // meaning describes the settings as a server would use them.
@@ -23,7 +26,7 @@ type meaning struct {
 	Sources  []sourceMeaning     `json:"sources"`
 	Targets  []targetMeaning     `json:"targets"`
 	Webhook  string              `json:"webhook_refunds_paid,omitempty"` // which paid orders of /webhooks/orders are refunded
-	Rules    []store.Rule        `json:"rules,omitempty"`
+	Rules    []shop.Rule         `json:"rules,omitempty"`
 	APIs     []apiversion.Report `json:"api_versions,omitempty"`
 	Classify string              `json:"classify"`
 	Login    string              `json:"login,omitempty"` // why the machine itself needs one
@@ -33,7 +36,7 @@ type meaning struct {
 	TicketSources []ticketSourceMeaning `json:"ticket_sources,omitempty"`
 
 	Workflows []workflow.Definition `json:"workflows,omitempty"`
-	Periodic  []store.Periodic      `json:"periodic,omitempty"`
+	Periodic  []runs.Periodic       `json:"periodic,omitempty"`
 }
 
 type sourceMeaning struct {
@@ -67,8 +70,8 @@ type targetMeaning struct {
 // tell says what a server would do with its settings.
 func (m *meaning) tell(c ServeConfig, targets []string) {
 	m.Sources, m.Targets = []sourceMeaning{}, []targetMeaning{}
-	if store.IsURL(c.DB) {
-		m.Database = store.Redact(c.DB)
+	if db.IsURL(c.DB) {
+		m.Database = db.Redact(c.DB)
 	}
 	for _, one := range c.Sources {
 		m.Sources = append(m.Sources, meaningOf(one))
@@ -82,13 +85,13 @@ func (m *meaning) tell(c ServeConfig, targets []string) {
 		if i := slices.IndexFunc(c.Remote.Targets, func(t TargetConfig) bool { return t.Name == name }); i >= 0 {
 			t.Mode, t.Address = "real", withoutSecret(name+"-url", c.Remote.Targets[i].URL)
 			t.Notes = append(notesOn(c.Remote.Targets[i]), notesOnStock(c.Remote.Targets[i], c.Remote.ShopStocks)...)
-		} else if name == store.LedgerRefund && len(settings.Gateways(c.Remote.Targets)) > 0 {
-			t.Mode, t.Address = "real", store.SeveralGateways
-		} else if name == store.LedgerRefund && !c.IsLesson() {
+		} else if name == outbox.LedgerRefund && len(settings.Gateways(c.Remote.Targets)) > 0 {
+			t.Mode, t.Address = "real", outbox.SeveralGateways
+		} else if name == outbox.LedgerRefund && !c.IsLesson() {
 			t.Mode = "held"
 		}
 		for _, limit := range c.Remote.RefundLimits {
-			if name == store.LedgerRefund {
+			if name == outbox.LedgerRefund {
 				t.Notes = append(t.Notes, "refunds beyond "+limit.Text+" wait for a person")
 			}
 		}
@@ -115,7 +118,7 @@ func (m *meaning) tell(c ServeConfig, targets []string) {
 func (m *meaning) warnOfMissingKeyTTLs(targets []TargetConfig) {
 	var names []string
 	for _, t := range targets {
-		if !t.StatesKeyTTL && t.LookupURL == "" && t.URL != store.InCode && t.Policy().Delivery != store.AtLeastOnce {
+		if !t.StatesKeyTTL && t.LookupURL == "" && t.URL != outbox.InCode && t.Policy().Delivery != outbox.AtLeastOnce {
 			names = append(names, t.Name)
 		}
 	}
@@ -138,11 +141,11 @@ func (m *meaning) tellPaidRefunds(c ServeConfig) {
 }
 
 // notesOnStock names the sources whose own shop a target is.
-func notesOnStock(t TargetConfig, shops []store.ShopStock) (all []string) {
+func notesOnStock(t TargetConfig, shops []shop.ShopStock) (all []string) {
 	for _, s := range shops {
-		if t.Name == store.LedgerInventory && t.URL == s.Inventory {
+		if t.Name == outbox.LedgerInventory && t.URL == s.Inventory {
 			all = append(all, "the orders of source "+s.Source+" are left to this shop, which takes their stock itself; all others move it")
-		} else if store.Family(t.Name) == store.LedgerRefund && t.URL == s.Refund {
+		} else if outbox.Family(t.Name) == outbox.LedgerRefund && t.URL == s.Refund {
 			all = append(all, "its refunds put back the stock of source "+s.Source)
 		}
 	}
@@ -151,7 +154,7 @@ func notesOnStock(t TargetConfig, shops []store.ShopStock) (all []string) {
 
 func notesOn(t TargetConfig) (all []string) {
 	c := t.Table()
-	kind := store.Family(t.Name)
+	kind := outbox.Family(t.Name)
 	if newest := source.NewestOf(target.Presets(kind), c.Preset); newest != "" && newest != c.Preset {
 		all = append(all, "preset "+c.Preset+"; "+newest+" is newer: `comanda preset "+kind+"/"+newest+"` shows it")
 	} else if c.Preset != "" {
@@ -182,10 +185,10 @@ func notesOn(t TargetConfig) (all []string) {
 	if c.IsRead() {
 		return append(all, "a GET: it is never in doubt, and is repeated until the retry budget is spent")
 	}
-	if c.Mode() == store.AtLeastOnce {
+	if c.Mode() == outbox.AtLeastOnce {
 		return append(all, "delivery at-least-once: any 2xx is done; after a lost answer the same key again, until the retry budget is spent")
 	}
-	if t.Effect && t.Name != store.Centre {
+	if t.Effect && t.Name != outbox.Centre {
 		guarantee := "exactly-once"
 		if t.KeyTTL == 0 {
 			guarantee = "at-most-once"

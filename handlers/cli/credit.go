@@ -10,6 +10,9 @@ import (
 	"comanda/store"
 
 	"github.com/bojanz/currency"
+
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 type creditSetCmd struct {
@@ -46,10 +49,10 @@ func (c *creditSetCmd) Run(s *session) error {
 	if err != nil {
 		return Usage(fmt.Errorf("AMOUNT %w", err))
 	}
-	credit := store.Credit{Currency: c.Currency, Limit: amount.String()}
-	var customer store.Customer
+	credit := shop.Credit{Currency: c.Currency, Limit: amount.String()}
+	var customer shop.Customer
 	var namesakes acts.Doubt
-	_, err = s.makeOrUpdate(c.DB, func(tx *store.Tx) (err error) {
+	_, err = s.makeOrUpdate(c.DB, func(tx *outbox.Tx) (err error) {
 		change := acts.CustomerChange{Customer: c.Customer, Limit: credit.Limit, Currency: c.Currency}
 		if customer, err = change.Carry(tx, who()); err == nil {
 			namesakes, err = acts.Namesakes(tx, customer)
@@ -79,11 +82,11 @@ func (c *creditGetCmd) Run(s *session) error {
 		}
 		in = " in " + c.Currency
 	}
-	var credits []store.Credit
-	err := s.view(c.DB, fmt.Sprintf("the credit book has no limit for %s%s: set one with `comanda credit set`", c.Customer, in), func(tx *store.Tx) error {
+	var credits []shop.Credit
+	err := s.view(c.DB, fmt.Sprintf("the credit book has no limit for %s%s: set one with `comanda credit set`", c.Customer, in), func(tx *outbox.Tx) error {
 		customer, err := acts.FindCustomer(tx, c.Customer)
 		if errors.Is(err, acts.ErrNoCustomer) {
-			return store.ErrNotFound
+			return outbox.ErrNotFound
 		}
 		if err != nil {
 			return err
@@ -98,7 +101,7 @@ func (c *creditGetCmd) Run(s *session) error {
 			}
 		}
 		if len(credits) == 0 {
-			return store.ErrNotFound
+			return outbox.ErrNotFound
 		}
 		return nil
 	})
@@ -115,8 +118,8 @@ func (c *creditGetCmd) Run(s *session) error {
 
 func (c *creditListCmd) Run(s *session) error {
 	out := newStream(s, c.JSON, creditHead(), creditCells)
-	next := func(tx *store.Tx, last store.Credit) ([]store.Credit, error) {
-		return tx.Credits(last.CustomerID, last.Currency, "", page)
+	next := func(tx *outbox.Tx, last shop.Credit) ([]shop.Credit, error) {
+		return shop.In(tx).Credits(last.CustomerID, last.Currency, "", page)
 	}
 	if err := s.withFile(c.DB, func(db *store.DB) error { return eachRow(s, db, out.add, next) }); err != nil {
 		return err
@@ -126,11 +129,11 @@ func (c *creditListCmd) Run(s *session) error {
 
 func creditHead() []string { return []string{"customer", "limit", "currency", "updated at"} }
 
-func creditCells(c store.Credit) []string {
+func creditCells(c shop.Credit) []string {
 	return []string{c.CustomerID, c.Limit, c.Currency, instant(c.UpdatedAt)}
 }
 
-func (s *session) credits(credits []store.Credit) error {
+func (s *session) credits(credits []shop.Credit) error {
 	return s.table(func(row func(...string)) {
 		row(creditHead()...)
 		for _, c := range credits {
@@ -140,11 +143,11 @@ func (s *session) credits(credits []store.Credit) error {
 }
 
 // creditsOf reads a customer's limits page by page.
-func creditsOf(tx *store.Tx, customer string) ([]store.Credit, error) {
-	all := []store.Credit{}
-	var last store.Credit
+func creditsOf(tx *outbox.Tx, customer string) ([]shop.Credit, error) {
+	all := []shop.Credit{}
+	var last shop.Credit
 	for {
-		some, err := tx.Credits(last.CustomerID, last.Currency, customer, page)
+		some, err := shop.In(tx).Credits(last.CustomerID, last.Currency, customer, page)
 		if err != nil {
 			return nil, err
 		}

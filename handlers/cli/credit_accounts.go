@@ -8,6 +8,9 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 type postingArgs struct {
@@ -27,8 +30,8 @@ type creditPayCmd struct {
 
 type creditChargeCmd struct{ postingArgs }
 
-func (c *creditPayCmd) Run(s *session) error    { return c.post(s, store.EntryPayment, c.Order) }
-func (c *creditChargeCmd) Run(s *session) error { return c.post(s, store.EntryCharge, "") }
+func (c *creditPayCmd) Run(s *session) error    { return c.post(s, shop.EntryPayment, c.Order) }
+func (c *creditChargeCmd) Run(s *session) error { return c.post(s, shop.EntryCharge, "") }
 
 func (c *postingArgs) post(s *session, kind, orderID string) error {
 	if c.ID == "" {
@@ -38,8 +41,8 @@ func (c *postingArgs) post(s *session, kind, orderID string) error {
 	if err := p.Check(); err != nil {
 		return Usage(err)
 	}
-	carry := func(tx *store.Tx, who string) (posted acts.Posted, err error) {
-		if p.Order, err = tx.OrderCalled(orderID); err != nil {
+	carry := func(tx *outbox.Tx, who string) (posted acts.Posted, err error) {
+		if p.Order, err = views.In(tx).OrderCalled(orderID); err != nil {
 			return posted, err
 		}
 		return p.Carry(tx, who)
@@ -67,12 +70,12 @@ func (c *creditUndoCmd) Run(s *session) error {
 }
 
 // noteEntry carries out an act on an account, and says that the subject is done, with the balance.
-func (s *session) noteEntry(path string, asJSON bool, carry func(*store.Tx, string) (acts.Posted, error), subject, done string) error {
+func (s *session) noteEntry(path string, asJSON bool, carry func(*outbox.Tx, string) (acts.Posted, error), subject, done string) error {
 	var posted acts.Posted
 	var balance string // now, which is not that of a repeated entry
-	err := s.update(path, func(tx *store.Tx) (err error) {
+	err := s.update(path, func(tx *outbox.Tx) (err error) {
 		if posted, err = carry(tx, who()); err == nil {
-			balance, err = tx.Balance(posted.CustomerID, posted.Currency)
+			balance, err = shop.In(tx).Balance(posted.CustomerID, posted.Currency)
 		}
 		return err
 	})
@@ -90,11 +93,11 @@ func (s *session) noteEntry(path string, asJSON bool, carry func(*store.Tx, stri
 }
 
 func owing(balance, currency string) string {
-	switch store.SignOf(balance) {
+	switch shop.SignOf(balance) {
 	case 0:
 		return "owes nothing in " + currency
 	case -1:
-		return "has " + store.Negated(balance) + " " + currency + " in their favour"
+		return "has " + shop.Negated(balance) + " " + currency + " in their favour"
 	}
 	return "owes " + balance + " " + currency
 }
@@ -121,12 +124,12 @@ func (c *creditModeCmd) Run(s *session) error {
 	var err error
 	switch c.Mode {
 	case "":
-		err = s.view(c.DB, "", func(tx *store.Tx) (err error) {
-			c.Mode, err = tx.BookMode()
+		err = s.view(c.DB, "", func(tx *outbox.Tx) (err error) {
+			c.Mode, err = shop.In(tx).BookMode()
 			return err
 		})
-	case store.ModeAccount, store.ModeOrder:
-		_, err = s.makeOrUpdate(c.DB, func(tx *store.Tx) error { return tx.SetBookMode(c.Mode, who()) })
+	case shop.ModeAccount, shop.ModeOrder:
+		_, err = s.makeOrUpdate(c.DB, func(tx *outbox.Tx) error { return shop.In(tx).SetBookMode(c.Mode, who()) })
 	default:
 		err = Usage(errors.New("MODE must be account or order for the whole shop"))
 	}
@@ -136,7 +139,7 @@ func (c *creditModeCmd) Run(s *session) error {
 	if c.JSON {
 		return s.json(map[string]string{"mode": c.Mode})
 	}
-	s.printf("customers without a mode of their own have credit %s\n", limitMeans(c.Mode == store.ModeAccount))
+	s.printf("customers without a mode of their own have credit %s\n", limitMeans(c.Mode == shop.ModeAccount))
 	return nil
 }
 
@@ -156,9 +159,9 @@ func (s *session) changeCustomer(path string, asJSON bool, change acts.CustomerC
 	if err := change.Check(); err != nil {
 		return Usage(err)
 	}
-	var customer store.Customer
+	var customer shop.Customer
 	var namesakes acts.Doubt
-	err := s.update(path, func(tx *store.Tx) (err error) {
+	err := s.update(path, func(tx *outbox.Tx) (err error) {
 		if change.Name == nil {
 			if customer, err = acts.FindCustomer(tx, change.Customer); err != nil {
 				return err
@@ -201,10 +204,10 @@ func customerHead() []string {
 	return []string{"customer", "name", "mode", "limit", "balance", "available"}
 }
 
-func customerCells(c store.CustomerCredit) []string {
-	cells := []string{c.ID, c.Name, store.ModeOrder, "", "", ""}
+func customerCells(c shop.CustomerCredit) []string {
+	cells := []string{c.ID, c.Name, shop.ModeOrder, "", "", ""}
 	if c.Account {
-		cells[2] = store.ModeAccount
+		cells[2] = shop.ModeAccount
 	}
 	for _, l := range c.Lines {
 		for i, amount := range []string{l.Limit, l.Balance, l.Available} {
@@ -217,8 +220,8 @@ func customerCells(c store.CustomerCredit) []string {
 func (c *creditCustomersCmd) Run(s *session) error {
 	out := newStream(s, c.JSON, customerHead(), customerCells)
 	err := s.withFile(c.DB, func(db *store.DB) error {
-		return eachRow(s, db, out.add, func(tx *store.Tx, last store.CustomerCredit) ([]store.CustomerCredit, error) {
-			return tx.CustomersWithCredit(store.CustomerQuery{Text: strings.Join(c.Words, " "), Open: c.Owing, After: last.ID, Limit: page})
+		return eachRow(s, db, out.add, func(tx *outbox.Tx, last shop.CustomerCredit) ([]shop.CustomerCredit, error) {
+			return views.In(tx).CustomersWithCredit(views.CustomerQuery{Text: strings.Join(c.Words, " "), Open: c.Owing, After: last.ID, Limit: page})
 		})
 	})
 	if err != nil {
@@ -233,7 +236,7 @@ type creditHistoryCmd struct {
 	jsonFlag
 }
 
-func entryCells(e store.Entry) []string {
+func entryCells(e shop.Entry) []string {
 	kind, of := e.Kind, e.Reference()
 	if e.TakesBack != "" {
 		kind = "payment taken back"
@@ -247,12 +250,12 @@ func entryCells(e store.Entry) []string {
 func (c *creditHistoryCmd) Run(s *session) error {
 	out := newStream(s, c.JSON, []string{"at", "kind", "of", "amount", "balance", "currency", "by", "note"}, entryCells)
 	err := s.withFile(c.DB, func(db *store.DB) error {
-		return eachRow(s, db, out.add, func(tx *store.Tx, last store.Entry) ([]store.Entry, error) {
+		return eachRow(s, db, out.add, func(tx *outbox.Tx, last shop.Entry) ([]shop.Entry, error) {
 			customer, err := acts.FindCustomer(tx, cmp.Or(last.CustomerID, c.Customer))
 			if err != nil {
 				return nil, err
 			}
-			return tx.Entries(customer.ID, last.Seq, page)
+			return shop.In(tx).Entries(customer.ID, last.Seq, page)
 		})
 	})
 	if err != nil {

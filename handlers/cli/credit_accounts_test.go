@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
 )
 
 func TestCreditAccounts(t *testing.T) {

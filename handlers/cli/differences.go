@@ -7,6 +7,8 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/store"
+	"comanda/store/doctor"
+	"comanda/store/outbox"
 )
 
 type differencesCmd struct {
@@ -16,7 +18,7 @@ type differencesCmd struct {
 }
 
 type differencesListCmd struct {
-	Kind store.DifferenceKind `env:"-" placeholder:"KIND" help:"List only one kind: movement, decision, run, rerun, ticket, unread, unfinished, limit or sale."`
+	Kind outbox.DifferenceKind `env:"-" placeholder:"KIND" help:"List only one kind: movement, decision, run, rerun, ticket, unread, unfinished, limit or sale."`
 	fileFlag
 	jsonFlag
 }
@@ -32,7 +34,7 @@ func (c *differencesListCmd) Run(s *session) error {
 		}
 		return []string{fmt.Sprint(d.ID), string(d.Kind), at, d.Text, onFile(nextStep(d), c.DB)}
 	})
-	next := func(tx *store.Tx, last acts.Difference) ([]acts.Difference, error) {
+	next := func(tx *outbox.Tx, last acts.Difference) ([]acts.Difference, error) {
 		return acts.Differences(tx, c.Kind, last.ID, page)
 	}
 	if err := s.withFile(c.DB, func(db *store.DB) error { return eachRow(s, db, out.add, next) }); err != nil {
@@ -59,14 +61,14 @@ type differencesEnterCmd struct {
 }
 
 func (c *differencesEnterCmd) Run(s *session) error {
-	return s.actOnDifferences(c.DB, c.JSON, func(tx *store.Tx) (acts.DifferenceReport, error) { return acts.EnterAgain(tx, c.Number, who()) })
+	return s.actOnDifferences(c.DB, c.JSON, func(tx *outbox.Tx) (acts.DifferenceReport, error) { return acts.EnterAgain(tx, c.Number, who()) })
 }
 
 type differencesDismissCmd struct {
-	Number *int64               `arg:"" optional:"" help:"The difference, as differences list has it."`
-	Reason string               `env:"-" placeholder:"TEXT" help:"Why. A difference that holds something back needs one."`
-	All    bool                 `env:"-" help:"Dismiss all that are only listed: the kinds sale, limit, unfinished and unread."`
-	Kind   store.DifferenceKind `env:"-" placeholder:"KIND" help:"With --all: only one of those kinds."`
+	Number *int64                `arg:"" optional:"" help:"The difference, as differences list has it."`
+	Reason string                `env:"-" placeholder:"TEXT" help:"Why. A difference that holds something back needs one."`
+	All    bool                  `env:"-" help:"Dismiss all that are only listed: the kinds sale, limit, unfinished and unread."`
+	Kind   outbox.DifferenceKind `env:"-" placeholder:"KIND" help:"With --all: only one of those kinds."`
 	fileFlag
 	jsonFlag
 }
@@ -80,7 +82,7 @@ func (c *differencesDismissCmd) Run(s *session) error {
 	case c.Reason != "" && c.All:
 		return Usage(errors.New("--reason needs the number of a difference"))
 	}
-	return s.actOnDifferences(c.DB, c.JSON, func(tx *store.Tx) (acts.DifferenceReport, error) {
+	return s.actOnDifferences(c.DB, c.JSON, func(tx *outbox.Tx) (acts.DifferenceReport, error) {
 		if c.All {
 			return acts.DismissListed(tx, c.Kind, who())
 		}
@@ -88,9 +90,9 @@ func (c *differencesDismissCmd) Run(s *session) error {
 	})
 }
 
-func (s *session) actOnDifferences(file string, asJSON bool, act func(*store.Tx) (acts.DifferenceReport, error)) error {
+func (s *session) actOnDifferences(file string, asJSON bool, act func(*outbox.Tx) (acts.DifferenceReport, error)) error {
 	var report acts.DifferenceReport
-	err := s.update(file, func(tx *store.Tx) (err error) {
+	err := s.update(file, func(tx *outbox.Tx) (err error) {
 		report, err = act(tx)
 		return err
 	})
@@ -111,12 +113,12 @@ func (s *session) actOnDifferences(file string, asJSON bool, act func(*store.Tx)
 const mostDifferencesChecked = 10
 
 // checkDifferences has a warning for each kind with open differences.
-func checkDifferences(tx *store.Tx) (all []store.Check, err error) {
+func checkDifferences(tx *outbox.Tx) (all []doctor.Check, err error) {
 	counts, err := tx.CountDifferences()
 	if err != nil {
 		return nil, err
 	}
-	for _, kind := range store.DifferenceKinds {
+	for _, kind := range outbox.DifferenceKinds {
 		if counts[kind] == 0 {
 			continue
 		}
@@ -131,8 +133,8 @@ func checkDifferences(tx *store.Tx) (all []store.Check, err error) {
 		if more := counts[kind] - int64(len(first)); more > 0 {
 			lines = append(lines, fmt.Sprintf("and %d more: `comanda differences list --kind %s`", more, kind))
 		}
-		all = append(all, store.Check{Code: "differences", Name: "the replaced file knew better", Level: store.LevelWarning,
-			Answer: acts.English.CountDifferences(store.DifferenceCounts{kind: counts[kind]}), Detail: strings.Join(lines, "; ")})
+		all = append(all, doctor.Check{Code: "differences", Name: "the replaced file knew better", Level: doctor.LevelWarning,
+			Answer: acts.English.CountDifferences(outbox.DifferenceCounts{kind: counts[kind]}), Detail: strings.Join(lines, "; ")})
 	}
 	return all, nil
 }

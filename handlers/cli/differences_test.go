@@ -6,16 +6,17 @@ import (
 	"testing"
 
 	"comanda/schema/book"
-	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 func TestDifferenceCommands(t *testing.T) {
 	testrun.Slow(t, "runs many commands")
 	pgtest.FileOnly(t, "backups")
-	b, path := shop(t)
+	b, path := newShop(t)
 	backup := filepath.Join(filepath.Dir(path), "b.db")
 	run := func(code int, args string, wants ...string) string {
 		t.Helper()
@@ -77,8 +78,8 @@ func TestRetryOfARefundNamesLostMoney(t *testing.T) {
 
 func TestHeldOrderExplainsItsAnswers(t *testing.T) {
 	path, update := soldOrder(t)
-	update(func(tx *store.Tx) error {
-		return tx.Remark("O", book.Remark{Says: book.Held, Word: string(book.OtherDecision), Names: []string{string(book.Refused)}})
+	update(func(tx *outbox.Tx) error {
+		return shop.In(tx).Remark("O", book.Remark{Says: book.Held, Word: string(book.OtherDecision), Names: []string{string(book.Refused)}})
 	})
 	run := commandsOn(t, path)
 	for _, command := range []string{"show", "money"} {

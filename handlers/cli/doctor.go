@@ -10,6 +10,10 @@ import (
 	"comanda/handlers/settings"
 	"comanda/schema/trouble"
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/doctor"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 type doctorCmd struct {
@@ -29,15 +33,15 @@ func (c *doctorCmd) Run(s *session) error {
 	if err != nil {
 		return err
 	}
-	checks, err := store.Examine(s.ctx, c.DB, s.machine(c.Machine), s.onDisk(store.Options{MustExist: true}))
+	checks, err := store.Examine(s.ctx, c.DB, s.machine(c.Machine), s.onDisk(db.Options{MustExist: true}))
 	if err != nil {
 		return err
 	}
 	var troubles trouble.List // they need a person and say nothing against the database, so they count as no check
-	c.read(s, func(tx *store.Tx) error {
+	c.read(s, func(tx *outbox.Tx) error {
 		differences, differencesErr := checkDifferences(tx)
 		checks = append(checks, differences...)
-		all, err := tx.TroubleList()
+		all, err := views.In(tx).TroubleList()
 		troubles = all.AtLeast(trouble.Warning)
 		return errors.Join(differencesErr, err)
 	})
@@ -46,9 +50,9 @@ func (c *doctorCmd) Run(s *session) error {
 	var wrong []string
 	for _, check := range checks {
 		switch check.Level {
-		case store.LevelWrong:
+		case doctor.LevelWrong:
 			wrong = append(wrong, check.Name)
-		case store.LevelWarning:
+		case doctor.LevelWarning:
 			report.Warnings++
 		}
 	}
@@ -59,15 +63,15 @@ func (c *doctorCmd) Run(s *session) error {
 		c.print(s, report, troubles)
 	}
 	if err == nil && !report.OK {
-		return fmt.Errorf("doctor found something wrong with %s (%s): the report says what to do", store.Redact(c.DB), strings.Join(wrong, "; "))
+		return fmt.Errorf("doctor found something wrong with %s (%s): the report says what to do", db.Redact(c.DB), strings.Join(wrong, "; "))
 	}
 	return err
 }
 
 // acceptLoss also takes an older or a restored file, since a backup may be either.
 func (c *doctorCmd) acceptLoss(s *session) error {
-	return s.open(c.DB, store.Options{MustExist: store.IsURL(c.DB) || !exists(c.DB)}, func(db *store.DB) error {
-		if err := db.AcceptLoss(s.ctx, who()); err != nil {
+	return s.open(c.DB, db.Options{MustExist: db.IsURL(c.DB) || !exists(c.DB)}, func(db *store.DB) error {
+		if err := db.Backups.AcceptLoss(s.ctx, who()); err != nil {
 			return err
 		}
 		if c.JSON {
@@ -79,17 +83,17 @@ func (c *doctorCmd) acceptLoss(s *session) error {
 }
 
 type doctorReport struct {
-	OK       bool          `json:"ok"` // nothing is wrong; warnings may be there
-	Wrong    int           `json:"wrong"`
-	Warnings int           `json:"warnings"`
-	Checks   []store.Check `json:"checks"`
+	OK       bool           `json:"ok"` // nothing is wrong; warnings may be there
+	Wrong    int            `json:"wrong"`
+	Warnings int            `json:"warnings"`
+	Checks   []doctor.Check `json:"checks"`
 }
 
 // print lists each check with its answer and what to do, and then the summary.
 func (c *doctorCmd) print(s *session, r doctorReport, troubles trouble.List) {
 	for _, check := range r.Checks {
 		s.printf("%-8s %s: %s\n", check.Level, s.show(check.Name), s.show(check.Answer))
-		if check.SQL != "" && (c.SQL || check.Level == store.LevelWrong) {
+		if check.SQL != "" && (c.SQL || check.Level == doctor.LevelWrong) {
 			s.printf("         %s\n", s.show(strings.Join(strings.Fields(check.SQL), " ")))
 		}
 		if check.Detail != "" {
@@ -104,37 +108,37 @@ func (c *doctorCmd) print(s *session, r doctorReport, troubles trouble.List) {
 }
 
 // read drops its error, since the checks have reported a database that can't be read.
-func (c *doctorCmd) read(s *session, fn func(*store.Tx) error) {
-	options := store.Options{MustExist: true}
-	if store.IsURL(c.DB) {
+func (c *doctorCmd) read(s *session, fn func(*outbox.Tx) error) {
+	options := db.Options{MustExist: true}
+	if db.IsURL(c.DB) {
 		options.Synchronous = "OFF" // a server that does not sync is a finding of the checks, and no reason to stay out
 	}
 	_ = s.open(c.DB, options, func(db *store.DB) error { return db.View(s.ctx, fn) })
 }
 
 // checkCertificate is doctor's check of the certificate, if there is to be one.
-func (c *doctorCmd) checkCertificate(now time.Time) ([]store.Check, error) {
+func (c *doctorCmd) checkCertificate(now time.Time) ([]doctor.Check, error) {
 	files, err := c.TLSFlags.Files()
 	if err != nil || files.Cert == "" {
 		return nil, err
 	}
 	pair, err := certificate.Open(files.Cert, files.Key)
 	if err != nil {
-		return []store.Check{{Name: "certificate", Level: store.LevelWrong, Answer: err.Error()}}, nil
+		return []doctor.Check{{Name: "certificate", Level: doctor.LevelWrong, Answer: err.Error()}}, nil
 	}
-	check := store.Check{Name: "certificate", Level: store.LevelOK, Answer: "good until " + pair.Until().UTC().Format("2006-01-02 15:04 UTC")}
+	check := doctor.Check{Name: "certificate", Level: doctor.LevelOK, Answer: "good until " + pair.Until().UTC().Format("2006-01-02 15:04 UTC")}
 	if troubles := pair.TroubleList(now); len(troubles) > 0 {
-		check.Level, check.Detail = store.LevelWarning, troubles.String()
+		check.Level, check.Detail = doctor.LevelWarning, troubles.String()
 	}
-	return []store.Check{check}, nil
+	return []doctor.Check{check}, nil
 }
 
 // checkAPIs names the version of each vendor's API, and warns before it ends.
-func (c *doctorCmd) checkAPIs(s *session) (all []store.Check) {
-	for _, r := range settings.APIVersions(s.ctx, s.file, c.DB, s.onDisk(store.Options{}), s.now()) {
-		check := store.Check{Name: "API version of " + r.Of, Level: store.LevelOK, Answer: r.Summary(), Detail: r.Warning}
+func (c *doctorCmd) checkAPIs(s *session) (all []doctor.Check) {
+	for _, r := range settings.APIVersions(s.ctx, s.file, c.DB, s.onDisk(db.Options{}), s.now()) {
+		check := doctor.Check{Name: "API version of " + r.Of, Level: doctor.LevelOK, Answer: r.Summary(), Detail: r.Warning}
 		if r.Warning != "" {
-			check.Level = store.LevelWarning
+			check.Level = doctor.LevelWarning
 		}
 		all = append(all, check)
 	}

@@ -16,13 +16,15 @@ import (
 	"comanda/handlers/internal/ops/recovery"
 	"comanda/handlers/internal/text/terminal"
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
 )
 
 // The commands read one thing after another, so that one reader is enough for most of them.
 const readers = 2
 
 // onDisk adds a command's own options to those of the program.
-func (s *session) onDisk(own store.Options) store.Options {
+func (s *session) onDisk(own db.Options) db.Options {
 	opt := s.program.Disk
 	opt.Readers, opt.ReadFor = cmp.Or(opt.Readers, readers), cmp.Or(own.ReadFor, opt.ReadFor)
 	opt.MustExist, opt.Progress, opt.BeforeUpgrade, opt.Log = own.MustExist, own.Progress, own.BeforeUpgrade, cmp.Or(own.Log, opt.Log)
@@ -39,21 +41,23 @@ func (s *session) now() time.Time {
 }
 
 // machine identifies this machine, by the name of --machine if there is one.
-func (s *session) machine(name string) string { return store.Machine(cmp.Or(name, s.program.Machine)) }
+func (s *session) machine(name string) string {
+	return outbox.Machine(cmp.Or(name, s.program.Machine))
+}
 
 // withFile opens the file that must exist, runs do, and closes the file.
 func (s *session) withFile(path string, do func(*store.DB) error) error {
-	return s.open(path, store.Options{MustExist: true}, do)
+	return s.open(path, db.Options{MustExist: true}, do)
 }
 
 // open upgrades no schema on PostgreSQL, where that would stop the servers of other machines, and without a backup.
-func (s *session) open(path string, opt store.Options, do func(*store.DB) error) error {
-	opt.NoMigrate = store.IsURL(path)
+func (s *session) open(path string, opt db.Options, do func(*store.DB) error) error {
+	opt.NoMigrate = db.IsURL(path)
 	return s.openToUpgrade(path, opt, do)
 }
 
 // openToUpgrade is open for the commands whose job includes an upgrade.
-func (s *session) openToUpgrade(path string, opt store.Options, do func(*store.DB) error) error {
+func (s *session) openToUpgrade(path string, opt db.Options, do func(*store.DB) error) error {
 	if loss := recovery.FindLoss(s.ctx, path, s.backupDir()); loss != nil && !opt.MustExist {
 		return loss
 	}
@@ -77,10 +81,10 @@ func (s *session) backupDir() (dir string) {
 }
 
 // view reads from the file in one transaction. A row that is not there is told by sentence.
-func (s *session) view(path, sentence string, do func(*store.Tx) error) error {
+func (s *session) view(path, sentence string, do func(*outbox.Tx) error) error {
 	return s.withFile(path, func(db *store.DB) error {
 		err := db.View(s.ctx, do)
-		if errors.Is(err, store.ErrNotFound) {
+		if errors.Is(err, outbox.ErrNotFound) {
 			return errors.New(sentence)
 		}
 		return err
@@ -89,8 +93,8 @@ func (s *session) view(path, sentence string, do func(*store.Tx) error) error {
 
 // update writes to the file that must exist, in one transaction. A transaction that has begun is waited for, so Ctrl-C
 // does not leave open whether it was done.
-func (s *session) update(path string, do func(*store.Tx) error) error {
-	return s.write(path, store.Options{MustExist: true}, do)
+func (s *session) update(path string, do func(*outbox.Tx) error) error {
+	return s.write(path, db.Options{MustExist: true}, do)
 }
 
 // changed is the file that a command changed, in its own words.
@@ -107,19 +111,19 @@ func (c changed) String() string {
 }
 
 // makeOrUpdate is update for acts that are allowed before the first start: it makes the file that is not there.
-func (s *session) makeOrUpdate(path string, do func(*store.Tx) error) (changed, error) {
-	if store.IsURL(path) {
-		return changed{path: store.Redact(path)}, s.write(path, store.Options{}, do)
+func (s *session) makeOrUpdate(path string, do func(*outbox.Tx) error) (changed, error) {
+	if db.IsURL(path) {
+		return changed{path: db.Redact(path)}, s.write(path, db.Options{}, do)
 	}
 	_, before := os.Stat(path)
-	err := s.write(path, store.Options{}, do)
+	err := s.write(path, db.Options{}, do)
 	if absolute, err := filepath.Abs(path); err == nil {
 		path = absolute
 	}
 	return changed{path, errors.Is(before, fs.ErrNotExist)}, err
 }
 
-func (s *session) write(path string, opt store.Options, do func(*store.Tx) error) error {
+func (s *session) write(path string, opt db.Options, do func(*outbox.Tx) error) error {
 	return s.open(path, opt, func(db *store.DB) error { return db.Update(context.WithoutCancel(s.ctx), do) })
 }
 
@@ -131,8 +135,8 @@ func who() string {
 	return "cli uid " + strconv.Itoa(os.Getuid())
 }
 
-func noSuchOrder(id, db string) string {
-	text := fmt.Sprintf("there is no order %s in %s: check --db, and the id, which for a shop's order begins with its source, as in shop/1001", id, store.Redact(db))
+func noSuchOrder(id, database string) string {
+	text := fmt.Sprintf("there is no order %s in %s: check --db, and the id, which for a shop's order begins with its source, as in shop/1001", id, db.Redact(database))
 	if strings.Contains(id, ":") {
 		text += "; a box's order is listed by `comanda centre orders`, and has its story at the box"
 	}

@@ -11,35 +11,40 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/doctor"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
-// shop is a file with one decided and carried out order, and a bench whose commands use it.
-func shop(t *testing.T) (*bench, string) {
+// newShop is a file with one decided and carried out order, and a bench whose commands use it.
+func newShop(t *testing.T) (*bench, string) {
 	t.Helper()
 	path := storetest.File(t, "shop.db")
-	db, err := store.Open(t.Context(), path, store.Options{Readers: 1})
+	db, err := store.Open(t.Context(), path, db.Options{Readers: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := store.Order{OrderID: "ORD-1", EventID: "EVT-1", CustomerID: "CUS-7", Amount: "21.00", Currency: "MXN", Category: "retail",
-		Priority: "normal", Decision: "refund", LineItems: store.JSON(`[{"sku":"CF-ARA-500","quantity":12}]`)}
-	err = db.Update(t.Context(), func(tx *store.Tx) error {
-		_, err := tx.Record(store.Decision{
-			Event: store.Event{EventID: "EVT-1", OrderID: "ORD-1", Body: []byte("{\"a\":\"<&>\",\n \"b\":\"\u202e\"}"), Digest: make([]byte, 32), Outcome: "decided"},
-			Order: &o, Tickets: []store.NewTicket{{OrderID: "ORD-1", EffectType: "issue_refund", Payload: `{"amount":21.00}`, Key: "refund:ORD-1"}},
+	o := shop.Order{OrderID: "ORD-1", EventID: "EVT-1", CustomerID: "CUS-7", Amount: "21.00", Currency: "MXN", Category: "retail",
+		Priority: "normal", Decision: "refund", LineItems: shop.JSON(`[{"sku":"CF-ARA-500","quantity":12}]`)}
+	err = db.Update(t.Context(), func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).Record(shop.Decision{
+			Event: shop.Event{EventID: "EVT-1", OrderID: "ORD-1", Body: []byte("{\"a\":\"<&>\",\n \"b\":\"\u202e\"}"), Digest: make([]byte, 32), Outcome: "decided"},
+			Order: &o, Tickets: []outbox.NewTicket{{OrderID: "ORD-1", EffectType: "issue_refund", Payload: `{"amount":21.00}`, Key: "refund:ORD-1"}},
 		})
 		return err
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
-	claim, err := db.Claim(t.Context(), store.ClaimRequest{Limit: 1, Lease: time.Minute, Holder: "0000000000000001"})
+	claim, err := db.Claim(t.Context(), outbox.ClaimRequest{Limit: 1, Lease: time.Minute, Holder: "0000000000000001"})
 	if err != nil || len(claim.Tickets) != 1 {
 		t.Fatalf("claim: %+v, %v", claim, err)
 	}
-	err = db.Update(t.Context(), func(tx *store.Tx) error {
+	err = db.Update(t.Context(), func(tx *outbox.Tx) error {
 		_, err := tx.SettleLocal(claim.Token, claim.Tickets[:1], "refund")
 		return err
 	})
@@ -86,17 +91,17 @@ func TestCreditBook(t *testing.T) {
 	}
 	b.must(t, at("credit", "set", "CUS-7", "5.000", "JPY")...)
 	b.must(t, at("credit", "set", "CUS-7", "4000.50", "MXN")...)
-	set := decode[store.Credit](t, b.must(t, at("credit", "set", "a\u202eb<", "1", "KWD", "--json")...))
+	set := decode[shop.Credit](t, b.must(t, at("credit", "set", "a\u202eb<", "1", "KWD", "--json")...))
 	if set.CustomerID != "a\u202eb<" || set.Limit != "1.000" || set.UpdatedAt == 0 || strings.Contains(b.out.String(), `\u003c`) {
 		t.Errorf("credit set --json: %s", b.out.String())
 	}
-	if got := decode[store.Credit](t, b.must(t, at("credit", "get", "CUS-7", "MXN", "--json")...)); got.Limit != "4000.50" {
+	if got := decode[shop.Credit](t, b.must(t, at("credit", "get", "CUS-7", "MXN", "--json")...)); got.Limit != "4000.50" {
 		t.Errorf("credit get: %+v", got)
 	}
-	if got := decode[[]store.Credit](t, b.must(t, at("credit", "get", "CUS-7", "--json")...)); len(got) != 2 || got[0].Limit != "5" {
+	if got := decode[[]shop.Credit](t, b.must(t, at("credit", "get", "CUS-7", "--json")...)); len(got) != 2 || got[0].Limit != "5" {
 		t.Errorf("credit get: %+v", got)
 	}
-	if got := decode[[]store.Credit](t, b.must(t, at("credit", "list", "--json")...)); len(got) != 3 {
+	if got := decode[[]shop.Credit](t, b.must(t, at("credit", "list", "--json")...)); len(got) != 3 {
 		t.Errorf("credit list: %+v", got)
 	}
 	b.program.Terminal = true
@@ -113,17 +118,17 @@ func TestCreditBook(t *testing.T) {
 
 func TestALongCreditBookIsListedWhole(t *testing.T) {
 	path := storetest.File(t, "long.db")
-	db, err := store.Open(t.Context(), path, store.Options{Readers: 1})
+	db, err := store.Open(t.Context(), path, db.Options{Readers: 1})
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = db.Update(t.Context(), func(tx *store.Tx) error {
+	err = db.Update(t.Context(), func(tx *outbox.Tx) error {
 		for i := range 2*page + 1 {
-			c := store.Credit{CustomerID: "C" + string(rune('0'+i/100%10)) + string(rune('0'+i/10%10)) + string(rune('0'+i%10)), Currency: "MXN", Limit: "1.00"}
+			c := shop.Credit{CustomerID: "C" + string(rune('0'+i/100%10)) + string(rune('0'+i/10%10)) + string(rune('0'+i%10)), Currency: "MXN", Limit: "1.00"}
 			if i >= 1000 {
 				c.Currency = "USD"
 			}
-			if err := tx.SetCredit(c, "test"); err != nil {
+			if err := shop.In(tx).SetCredit(c, "test"); err != nil {
 				return err
 			}
 		}
@@ -135,13 +140,13 @@ func TestALongCreditBookIsListedWhole(t *testing.T) {
 	if err := db.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if got := decode[[]store.Credit](t, newBench().must(t, "credit", "list", "--json", "--db", path)); len(got) != 2*page+1 {
+	if got := decode[[]shop.Credit](t, newBench().must(t, "credit", "list", "--json", "--db", path)); len(got) != 2*page+1 {
 		t.Errorf("%d limits instead of %d", len(got), 2*page+1)
 	}
 }
 
 func TestStories(t *testing.T) {
-	b, _ := shop(t)
+	b, _ := newShop(t)
 	text := b.must(t, "order", "show", "ORD-1")
 	for _, part := range []string{"order ORD-1: refund", "21.00 MXN", "12 × CF-ARA-500", "seq ", "event EVT-1 accepted", "  decided  ", "ledger", "effect", "Z  "} {
 		if !strings.Contains(text, part) {
@@ -152,20 +157,20 @@ func TestStories(t *testing.T) {
 		t.Errorf("the last line is %q", lines[len(lines)-1])
 	}
 	story := decode[struct {
-		Order    *store.Order
+		Order    *shop.Order
 		Decision string
 		Events   []map[string]any
-		Effects  []store.EffectRow
-		Timeline []store.Moment
+		Effects  []outbox.EffectRow
+		Timeline []views.Moment
 	}](t, b.must(t, "order", "show", "ORD-1", "--json"))
 	if story.Order == nil || story.Decision != "refund" || len(story.Timeline) < 5 || len(story.Effects) != 1 || len(story.Events) != 1 {
 		t.Errorf("order show --json: %+v", story)
 	}
 	b.failed(t, exitFailed, "ORD-2", "order", "show", "ORD-2")
 	refund, inventory := "refund", "inventory"
-	for want, story := range map[string]store.Story{
-		"0 effects": {}, "refund: 0 effects": {Decision: &refund}, "inventory: 2 effects": {Decision: &inventory, Effects: []store.EffectRow{{EffectType: inventory}, {EffectType: inventory}}},
-		"refund: 0 effects, inventory: 1 effect": {Decision: &refund, Effects: []store.EffectRow{{EffectType: inventory}}},
+	for want, story := range map[string]views.Story{
+		"0 effects": {}, "refund: 0 effects": {Decision: &refund}, "inventory: 2 effects": {Decision: &inventory, Effects: []outbox.EffectRow{{EffectType: inventory}, {EffectType: inventory}}},
+		"refund: 0 effects, inventory: 1 effect": {Decision: &refund, Effects: []outbox.EffectRow{{EffectType: inventory}}},
 	} {
 		if got := effectCount(story); got != want {
 			t.Errorf("the last line is %q instead of %q", got, want)
@@ -178,7 +183,7 @@ func TestStories(t *testing.T) {
 	}
 	event := decode[struct {
 		Event   map[string]any
-		Order   *store.Order
+		Order   *shop.Order
 		Differs []string
 	}](t, b.must(t, "events", "show", "EVT-1", "--json"))
 	if event.Event["body"] != "{\"a\":\"<&>\",\n \"b\":\"\u202e\"}" || event.Order == nil || !strings.Contains(b.out.String(), "<&>") {
@@ -193,12 +198,12 @@ func TestStories(t *testing.T) {
 
 func TestTickets(t *testing.T) {
 	testrun.Slow(t, "takes over a second")
-	b, path := shop(t)
+	b, path := newShop(t)
 	inserts(t, path, `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('ORD-2', 'inventory_sync', '{}', 'k2'), ('ORD-3', 'inventory_sync', '{}', 'k3')`)
 	for args, ids := range map[string][]int64{
 		"": {3, 2, 1}, "--status done": {1}, "--status dead": {}, "--effect-type inventory_sync": {3, 2}, "--order ORD-2": {2}, "--limit 2": {3, 2}, "--order ORD-2 --status done": {},
 	} {
-		got := decode[[]store.Ticket](t, b.must(t, append([]string{"tickets", "list", "--json"}, strings.Fields(args)...)...))
+		got := decode[[]outbox.Ticket](t, b.must(t, append([]string{"tickets", "list", "--json"}, strings.Fields(args)...)...))
 		if len(got) != len(ids) {
 			t.Errorf("tickets list %s: %d tickets instead of %d", args, len(got), len(ids))
 			continue
@@ -219,8 +224,8 @@ func TestTickets(t *testing.T) {
 		t.Errorf("tickets show:\n%s", text)
 	}
 	shown := decode[struct {
-		Ticket   store.Ticket
-		Attempts []store.Attempt
+		Ticket   outbox.Ticket
+		Attempts []outbox.Attempt
 	}](t, b.must(t, "tickets", "show", "1", "--json"))
 	if shown.Ticket.Key != "refund:ORD-1" || shown.Attempts == nil {
 		t.Errorf("tickets show --json: %+v", shown)
@@ -228,7 +233,7 @@ func TestTickets(t *testing.T) {
 	b.failed(t, exitFailed, "9", "tickets", "show", "9")
 	inserts(t, path, `WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n LIMIT 1001)
 		INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) SELECT 'ORD-4', 'inventory_sync', '{}', 'many' || i FROM n`)
-	if got := decode[[]store.Ticket](t, b.must(t, "tickets", "list", "--json", "--limit", "1003")); len(got) != 1003 || got[1002].ID != 2 {
+	if got := decode[[]outbox.Ticket](t, b.must(t, "tickets", "list", "--json", "--limit", "1003")); len(got) != 1003 || got[1002].ID != 2 {
 		t.Errorf("a long list has %d tickets", len(got))
 	}
 }
@@ -236,8 +241,8 @@ func TestTickets(t *testing.T) {
 func inserts(t *testing.T, path string, statements ...string) {
 	t.Helper()
 	open := func(path string) (*sql.DB, error) { return sql.Open("sqlite", path) }
-	if store.IsURL(path) {
-		open = store.Client
+	if db.IsURL(path) {
+		open = db.Client
 	}
 	db, err := open(path)
 	if err != nil {
@@ -252,7 +257,7 @@ func inserts(t *testing.T, path string, statements ...string) {
 }
 
 func TestSQL(t *testing.T) {
-	b, _ := shop(t)
+	b, _ := newShop(t)
 	text := b.must(t, "sql", `SELECT 'a' || char(9) || char(27) AS "left", NULL AS n, 1.5 AS r, x'ff00' AS b, 7 AS i`)
 	if want := "left     n     r    b        i\na\\t\\x1b  NULL  1.5  X'FF00'  7\n"; text != want {
 		t.Errorf("sql:\n%s\ninstead of\n%s", text, want)
@@ -274,7 +279,7 @@ func TestSQL(t *testing.T) {
 
 func TestSQLOnlyReads(t *testing.T) {
 	testrun.Slow(t, "runs many commands")
-	b, path := shop(t)
+	b, path := newShop(t)
 	attached := filepath.Join(filepath.Dir(path), "attached.db")
 	for _, query := range []string{
 		"INSERT INTO ledger (effect_key, order_id, effect_type, status) VALUES ('k', 'o', 't', 'done')", "DELETE FROM outbox",
@@ -294,7 +299,7 @@ func TestSQLOnlyReads(t *testing.T) {
 }
 
 func TestSQLIsInterrupted(t *testing.T) {
-	b, _ := shop(t)
+	b, _ := newShop(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	b.program.Stdout = cancelOnWrite(cancel)
@@ -314,7 +319,7 @@ func (cancel cancelOnWrite) Write(p []byte) (int, error) {
 
 func TestDoctor(t *testing.T) {
 	testrun.Slow(t, "runs many commands")
-	b, path := shop(t)
+	b, path := newShop(t)
 	if text := b.must(t, "doctor"); strings.Contains(text, "SELECT") || !strings.Contains(text, "ok       invariant: no effect twice") {
 		t.Errorf("a sound file is reported without SQL:\n%s", text)
 	}
@@ -338,7 +343,7 @@ func TestDoctor(t *testing.T) {
 	report := decode[struct {
 		OK              bool
 		Wrong, Warnings int
-		Checks          []store.Check
+		Checks          []doctor.Check
 	}](t, b.out.String())
 	if report.OK || report.Wrong != 1 || report.Warnings == 0 || len(report.Checks) < 25 {
 		t.Errorf("the report: %+v", report)
@@ -361,7 +366,7 @@ func TestDoctorOfADamagedFile(t *testing.T) {
 // another name, and as JSON they stay what they are.
 func TestListingsObeyNobody(t *testing.T) {
 	testrun.Slow(t, "runs many commands")
-	b, path := shop(t)
+	b, path := newShop(t)
 	b.program.Terminal = true
 	quoted := "'" + strings.ReplaceAll(hostile, "'", "''") + "'"
 	inserts(t, path,
@@ -395,7 +400,7 @@ func TestListingsObeyNobody(t *testing.T) {
 			}
 		}
 	}
-	if list := decode[[]store.Ticket](t, b.must(t, "tickets", "list", "--json", "--order", hostile)); len(list) != 1 || list[0].AggregateID != hostile {
+	if list := decode[[]outbox.Ticket](t, b.must(t, "tickets", "list", "--json", "--order", hostile)); len(list) != 1 || list[0].AggregateID != hostile {
 		t.Errorf("as JSON it reads otherwise: %+v", list)
 	}
 }

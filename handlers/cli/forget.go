@@ -10,6 +10,10 @@ import (
 	"comanda/handlers/internal/ops/whole"
 	"comanda/handlers/receipt"
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/retain"
+	"comanda/store/shop"
 )
 
 type forgetCmd struct {
@@ -22,7 +26,7 @@ type forgetCmd struct {
 
 // Run removes one customer's personal data.
 func (c *forgetCmd) Run(s *session) error {
-	if c.Customer == "" || c.Customer == store.Forgotten {
+	if c.Customer == "" || c.Customer == shop.Forgotten {
 		return Usage(errors.New("name a customer's id, as `comanda order show` prints it, or a guest's e-mail address"))
 	}
 	return s.withFile(c.DB, func(db *store.DB) error {
@@ -31,7 +35,7 @@ func (c *forgetCmd) Run(s *session) error {
 				return err
 			}
 		}
-		e, err := db.Erase(s.ctx, c.Customer, who(), receipt.Seal, c.SameAs...)
+		e, err := db.Retention.Erase(s.ctx, c.Customer, who(), receipt.Seal, c.SameAs...)
 		if err != nil {
 			return unfinished(err)
 		}
@@ -42,7 +46,7 @@ func (c *forgetCmd) Run(s *session) error {
 
 // confirm prints the preview, and returns an error unless a person at a terminal agrees to it.
 func (c *forgetCmd) confirm(s *session, db *store.DB) error {
-	shown, err := db.PreviewErase(s.ctx, c.Customer, receipt.Seal, c.SameAs...)
+	shown, err := db.Retention.PreviewErase(s.ctx, c.Customer, receipt.Seal, c.SameAs...)
 	if err != nil {
 		return err
 	}
@@ -59,7 +63,7 @@ func (c *forgetCmd) confirm(s *session, db *store.DB) error {
 	if !s.agrees("Erase this? It can't be undone.") {
 		return errors.New("nothing was done")
 	}
-	now, err := db.PreviewErase(s.ctx, c.Customer, receipt.Seal, c.SameAs...)
+	now, err := db.Retention.PreviewErase(s.ctx, c.Customer, receipt.Seal, c.SameAs...)
 	if err != nil {
 		return err
 	}
@@ -71,17 +75,17 @@ func (c *forgetCmd) confirm(s *session, db *store.DB) error {
 }
 
 // print shows a preview or the result. It returns an error if there is nothing to erase.
-func (c *forgetCmd) print(s *session, db *store.DB, e store.Erasure, isPreview bool) error {
+func (c *forgetCmd) print(s *session, db *store.DB, e retain.Erasure, isPreview bool) error {
 	e.Remnants = slices.Concat(e.Remnants, c.outside(s, db))
-	isEmpty := e.ForgetReport == (store.ForgetReport{})
+	isEmpty := e.ForgetReport == (retain.ForgetReport{})
 	if isEmpty && len(e.Kept) == 0 {
 		return c.unknown(db, e.Remnants)
 	}
 	answer := struct {
-		store.Erasure
+		retain.Erasure
 		Preview      bool     `json:"preview"`
 		EarlierFiles []string `json:"earlier_files"`
-	}{e, isPreview, append([]string{}, db.EarlierFiles()...)}
+	}{e, isPreview, append([]string{}, db.Backups.EarlierFiles()...)}
 	text := forgotten(e, isPreview)
 	err := s.told(c.JSON, answer, text, func(row func(...string)) {
 		if isPreview {
@@ -122,7 +126,7 @@ func listSome[T any](row func(...string), heading string, list []T, cells func(T
 	}
 }
 
-func matchCells(m store.ForgetMatch) []string {
+func matchCells(m retain.Match) []string {
 	const mostIDs = 5
 	kind := "ticket"
 	if m.IsRun {
@@ -135,7 +139,7 @@ func matchCells(m store.ForgetMatch) []string {
 	return cells
 }
 
-func forgotten(r store.Erasure, isPreview bool) string {
+func forgotten(r retain.Erasure, isPreview bool) string {
 	lead, resumed := "forgotten", "; the run that was interrupted is finished"
 	if isPreview {
 		lead, resumed = "would forget "+r.CustomerID, "; it would finish the run that was interrupted"
@@ -153,9 +157,9 @@ func forgotten(r store.Erasure, isPreview bool) string {
 	return text
 }
 
-func (c *forgetCmd) unknown(db *store.DB, remnants []store.Remnant) error {
-	elsewhere := append([]string{"logs and earlier backups"}, db.EarlierFiles()...)
-	if kept := db.BeyondErasing(); kept != "" {
+func (c *forgetCmd) unknown(database *store.DB, remnants []retain.Remnant) error {
+	elsewhere := append([]string{"logs and earlier backups"}, database.Backups.EarlierFiles()...)
+	if kept := database.Retention.BeyondErasing(); kept != "" {
 		elsewhere = append(elsewhere, kept)
 	}
 	for _, one := range remnants {
@@ -164,31 +168,31 @@ func (c *forgetCmd) unknown(db *store.DB, remnants []store.Remnant) error {
 		}
 	}
 	return fmt.Errorf("there is no customer %s in %s, or no longer: check --db, and the id, which for a shop's customer begins with its source, as in shop/207 (`comanda order find` shows it); these were not searched: %s",
-		c.Customer, store.Redact(c.DB), strings.Join(elsewhere, ", "))
+		c.Customer, db.Redact(c.DB), strings.Join(elsewhere, ", "))
 }
 
 const renew = "make a new backup, and delete the older ones"
 
 // outside lists the copies that the store does not know of.
-func (c *forgetCmd) outside(s *session, db *store.DB) (all []store.Remnant) {
-	if !store.IsURL(c.DB) {
+func (c *forgetCmd) outside(s *session, database *store.DB) (all []retain.Remnant) {
+	if !db.IsURL(c.DB) {
 		scheduled := "in --backup-dir, if the server has one, and wherever `comanda backup` has written one"
 		if server, _, _ := s.asServer(c.fileFlag); server.Backup.Dir != "" { // faulty settings are no reason to say nothing
 			scheduled = "in " + server.Backup.Dir + ", and wherever `comanda backup` has written one"
 		}
-		all = append(all, store.Remnant{Kind: "backups", Where: scheduled, Todo: renew})
-		for _, where := range wholeBackups(s, db) {
-			all = append(all, store.Remnant{Kind: "whole backups", Where: where, Todo: renew})
+		all = append(all, retain.Remnant{Kind: "backups", Where: scheduled, Todo: renew})
+		for _, where := range wholeBackups(s, database) {
+			all = append(all, retain.Remnant{Kind: "whole backups", Where: where, Todo: renew})
 		}
 	}
-	return append(all, store.Remnant{Kind: "downloads", Where: "exported lists, saved messages and printed paper", Todo: "delete those that name the customer"},
-		store.Remnant{Kind: "logs", Where: "the server's log, and alerts that were sent", Todo: "they may name the customer's id and orders"})
+	return append(all, retain.Remnant{Kind: "downloads", Where: "exported lists, saved messages and printed paper", Todo: "delete those that name the customer"},
+		retain.Remnant{Kind: "logs", Where: "the server's log, and alerts that were sent", Todo: "they may name the customer's id and orders"})
 }
 
 // wholeBackups says where they went. A restored file does not know of the backup that it came from, or of later ones.
 func wholeBackups(s *session, db *store.DB) (places []string) {
 	var folders, downloads []string
-	_ = db.View(s.ctx, func(tx *store.Tx) (err error) { folders, downloads, err = whole.Copies(tx); return err }) // the last place stands for all
+	_ = db.View(s.ctx, func(tx *outbox.Tx) (err error) { folders, downloads, err = whole.Copies(tx); return err }) // the last place stands for all
 	for _, folder := range folders {
 		places = append(places, "in "+folder)
 	}

@@ -7,7 +7,7 @@ import (
 )
 
 func TestForgetAsksAtATerminal(t *testing.T) {
-	b, path := shop(t)
+	b, path := newShop(t)
 	other := newBench()
 	limit := func(currency string) {
 		if code := other.run("credit", "set", "CUS-8", "1.00", currency, "--db", path); code != 0 {

@@ -8,7 +8,7 @@ import (
 	"comanda/handlers/internal/settings/library"
 	"comanda/handlers/internal/shop/uses"
 	"comanda/handlers/settings"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 type graphCmd struct {
@@ -24,7 +24,7 @@ func (c *graphCmd) Run(s *session) error {
 	}
 	outline := settings.Outline(s.file)
 	var used uses.Set
-	_ = s.view(c.DB, "", func(tx *store.Tx) (err error) { // the graph of the settings needs no database
+	_ = s.view(c.DB, "", func(tx *outbox.Tx) (err error) { // the graph of the settings needs no database
 		outline, err = library.Outline(tx, outline)
 		if err != nil {
 			return err
@@ -36,10 +36,10 @@ func (c *graphCmd) Run(s *session) error {
 	if c.Format == "json" { // programs may rely on the lesson's nodes
 		return s.json(g)
 	}
-	hasOwnEffect := slices.ContainsFunc(g.Nodes(), func(n graph.Node) bool { return n.TicketType != "" && store.IsOwnEffect(n.TicketType) })
+	hasOwnEffect := slices.ContainsFunc(g.Nodes(), func(n graph.Node) bool { return n.TicketType != "" && outbox.IsOwnEffect(n.TicketType) })
 	hasShop := used.Counter || used.WebShop || setsShopUp(s.file)
 	if hasOwnEffect && !hasShop {
-		g = g.OfApplication(store.IsOwnEffect)
+		g = g.OfApplication(outbox.IsOwnEffect)
 	}
 	switch c.Format {
 	case "mermaid":

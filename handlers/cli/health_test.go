@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 
 	"github.com/google/go-cmp/cmp"
 )

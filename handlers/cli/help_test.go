@@ -8,7 +8,7 @@ import (
 	"unicode/utf8"
 
 	"comanda/handlers/settings"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // A server's start reads its own part of the grammar alone: it is the same there.

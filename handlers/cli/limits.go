@@ -7,7 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/store"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 // limitFlags make a user or a token limited.
@@ -20,7 +21,7 @@ type limitFlags struct {
 var limitName = regexp.MustCompile(`^[a-z][a-z0-9._-]{0,99}$`)
 
 // limits is nil without these flags.
-func (f limitFlags) limits(role string) (*store.Limits, error) {
+func (f limitFlags) limits(role string) (*login.Limits, error) {
 	if f.Tickets == nil && f.Signals == nil {
 		return nil, nil
 	}
@@ -34,7 +35,7 @@ func (f limitFlags) limits(role string) (*store.Limits, error) {
 		if strings.HasPrefix(name, "comanda.") {
 			return nil, Usage(fmt.Errorf("--tickets can't take %.50q: name signals with --signals; a workflow's name covers its cancellation", name))
 		}
-		if !store.IsOwnEffect(name) { // refunds and stock have roles of their own
+		if !outbox.IsOwnEffect(name) { // refunds and stock have roles of their own
 			return nil, Usage(fmt.Errorf("--tickets can't take %.50q, which is a shop's effect", name))
 		}
 	}
@@ -44,5 +45,5 @@ func (f limitFlags) limits(role string) (*store.Limits, error) {
 		}
 	}
 	sorted := func(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
-	return &store.Limits{Tickets: sorted(f.Tickets), Signals: sorted(f.Signals)}, nil
+	return &login.Limits{Tickets: sorted(f.Tickets), Signals: sorted(f.Signals)}, nil
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // saysOn returns a function that runs a command on a database, with a password piped in, and wants a text in its output.

@@ -1,10 +1,13 @@
 package cli
 
-import "comanda/store"
+import (
+	"comanda/store"
+	"comanda/store/outbox"
+)
 
 // list is a command's listing of rows.
 type list[T any] struct {
-	read func(*store.Tx) ([]T, error)
+	read func(*outbox.Tx) ([]T, error)
 	none string   // said when there is nothing to list
 	head []string // the columns
 	row  func(T) []string
@@ -13,7 +16,7 @@ type list[T any] struct {
 // print reads the file and prints a table, or the same as JSON.
 func (l list[T]) print(s *session, file string, asJSON bool) error {
 	var all []T
-	err := s.view(file, "", func(tx *store.Tx) (err error) {
+	err := s.view(file, "", func(tx *outbox.Tx) (err error) {
 		all, err = l.read(tx)
 		return err
 	})
@@ -38,11 +41,11 @@ func (l list[T]) print(s *session, file string, asJSON bool) error {
 const page = 500
 
 // eachRow reads a whole list, each page in a transaction of its own.
-func eachRow[T any](s *session, db *store.DB, do func(T) error, next func(tx *store.Tx, last T) ([]T, error)) error {
+func eachRow[T any](s *session, db *store.DB, do func(T) error, next func(tx *outbox.Tx, last T) ([]T, error)) error {
 	var last T
 	for {
 		var some []T
-		err := db.View(s.ctx, func(tx *store.Tx) (err error) {
+		err := db.View(s.ctx, func(tx *outbox.Tx) (err error) {
 			some, err = next(tx, last)
 			return err
 		})

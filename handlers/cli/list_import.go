@@ -10,6 +10,7 @@ import (
 	"comanda/handlers/internal/till/listimport"
 	"comanda/handlers/spreadsheet"
 	"comanda/store"
+	"comanda/store/db"
 )
 
 // importFlags are shared by the commands that import a list.
@@ -37,7 +38,7 @@ func (i listImport[P]) run(ctx context.Context, s *session) error {
 		defer listimport.LimitMemory()()
 	}
 	var result listimport.Result[P]
-	err := s.open(i.db, store.Options{}, func(db *store.DB) (err error) {
+	err := s.open(i.db, db.Options{}, func(db *store.DB) (err error) {
 		result, err = listimport.Run(ctx, db, i.read, listimport.Request{Columns: i.columns, Write: i.Yes, Who: who()})
 		return err
 	})

@@ -5,36 +5,37 @@ import (
 	"fmt"
 	"slices"
 
-	"comanda/store"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 // loginSwitch notes whether a change of users or tokens has made this machine need a login.
 type loginSwitch struct {
-	before, after store.LocalLogin
+	before, after login.LocalLogin
 	hasOwner      bool // afterwards
 }
 
-func (l *loginSwitch) around(change func(*store.Tx) error) func(*store.Tx) error {
-	return func(tx *store.Tx) (err error) {
-		l.before, err = tx.LocalLogin()
+func (l *loginSwitch) around(change func(*outbox.Tx) error) func(*outbox.Tx) error {
+	return func(tx *outbox.Tx) (err error) {
+		l.before, err = login.In(tx).LocalLogin()
 		if err != nil {
 			return err
 		}
 		err = change(tx)
 		switch {
-		case errors.Is(err, store.ErrNoOwner) && l.before.HasCashier:
+		case errors.Is(err, login.ErrNoOwner) && l.before.HasCashier:
 			return fmt.Errorf("%w: make another with `comanda passwd NAME --role operate` first; nothing was changed", err)
-		case errors.Is(err, store.ErrNoOwner):
+		case errors.Is(err, login.ErrNoOwner):
 			return errOwnerFirst
 		case err != nil:
 			return err
 		}
-		l.after, err = tx.LocalLogin()
+		l.after, err = login.In(tx).LocalLogin()
 		if err != nil {
 			return err
 		}
-		users, err := tx.Accounts()
-		l.hasOwner = slices.ContainsFunc(users, func(a store.Account) bool { return a.Role == store.RoleOperate })
+		users, err := login.In(tx).Accounts()
+		l.hasOwner = slices.ContainsFunc(users, func(a login.Account) bool { return a.Role == login.RoleOperate })
 		return err
 	}
 }
@@ -57,7 +58,7 @@ func (l *loginSwitch) tell(s *session) {
 }
 
 // cause leaves out the settings, since a server's flags are not known here.
-func (l *loginSwitch) cause() store.LoginCause { return l.after.Cause(store.LocalLoginSettings{}) }
+func (l *loginSwitch) cause() login.LoginCause { return l.after.Cause(login.LocalLoginSettings{}) }
 
 // tellChoice says what holds after the owner's choice, which a cashier or a limited login overrules.
 func (l *loginSwitch) tellChoice(s *session) {

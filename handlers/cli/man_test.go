@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // The page has every command and flag with its variable and its default, and is the same each time.

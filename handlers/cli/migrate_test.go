@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"comanda/schema"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
 )
 
 // onBothDatabases runs a test on an empty file and on an empty schema of PostgreSQL.

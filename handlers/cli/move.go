@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"strings"
 
-	"comanda/store"
 	"comanda/store/move"
+	"comanda/store/outbox"
 )
 
 type moveCmd struct {
@@ -30,7 +30,7 @@ func (c *moveCmd) Run(s *session) error {
 	defer func() { done() }()
 	request := move.Request{From: c.From, To: c.To, Machine: s.machine(c.Machine), Who: who(), Check: c.Check, Disk: s.program.Disk,
 		Progress: func(doing string) { opt.Progress(doing) },
-		Announce: func(l store.Leaving) {
+		Announce: func(l outbox.Leaving) {
 			done() // one writer of stderr at a time
 			s.announceMove(l)
 			opt, done = s.withProgress()
@@ -51,9 +51,9 @@ func (c *moveCmd) Run(s *session) error {
 	return c.print(s, r)
 }
 
-func (s *session) announceMove(l store.Leaving) {
+func (s *session) announceMove(l outbox.Leaving) {
 	if l.Copy {
-		fmt.Fprintln(s.program.Stderr, "the source is a copy, so its move begins an epoch, as a restore does; "+store.OldBoxOff)
+		fmt.Fprintln(s.program.Stderr, "the source is a copy, so its move begins an epoch, as a restore does; "+outbox.OldBoxOff)
 	}
 	if l.UnknownSends > 0 {
 		fmt.Fprintf(s.program.Stderr, "%s with a send of unknown outcome: after a move its age can't be proven, so it goes to a lookup or to review\n", plural(int(l.UnknownSends), "ticket"))

@@ -16,6 +16,9 @@ import (
 	"comanda/handlers/settings"
 	"comanda/schema/trouble"
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // These types are declared and described in package settings.
@@ -72,9 +75,9 @@ func NameShop(ctx context.Context, db *store.DB, given string) error {
 // SetRules is RemoteConfig.SetRules in a transaction of its own.
 //
 // Deprecated: app.New records a whole start in one transaction.
-func SetRules(ctx context.Context, db *store.DB, rules []store.Rule, log *slog.Logger) error {
+func SetRules(ctx context.Context, db *store.DB, rules []shop.Rule, log *slog.Logger) error {
 	var warn func(*slog.Logger)
-	err := db.Update(ctx, func(tx *store.Tx) (err error) {
+	err := db.Update(ctx, func(tx *outbox.Tx) (err error) {
 		warn, err = RemoteConfig{Rules: rules}.SetRules(tx)
 		return err
 	})
@@ -150,7 +153,7 @@ func ServiceLine(ctx context.Context, db *store.DB, wrong []string) string {
 type Version = build.Version
 
 // ReadVersion reads this program's build information.
-func ReadVersion() Version { return build.Read(store.EngineVersion) }
+func ReadVersion() Version { return build.Read(db.EngineVersion) }
 
 // Built is when the commit was made that this program was built from; the zero time where that is not known.
 func Built() time.Time { return build.Time() }

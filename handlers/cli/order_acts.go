@@ -9,6 +9,8 @@ import (
 	"comanda/handlers/acts"
 	"comanda/schema/book"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // moneyFlags are shared by the acts on an order's money.
@@ -45,7 +47,7 @@ type orderAnswerCmd struct {
 
 // Run answers a question of the statement.
 func (c *orderAnswerCmd) Run(s *session) error {
-	return c.carry(s, store.MoneyAct{Do: c.Answer, Question: c.Question, Refund: c.Refund, Way: c.Way, Reference: c.Reference})
+	return c.carry(s, shop.MoneyAct{Do: c.Answer, Question: c.Question, Refund: c.Refund, Way: c.Way, Reference: c.Reference})
 }
 
 type orderPaidBackCmd struct {
@@ -57,7 +59,7 @@ type orderPaidBackCmd struct {
 
 // Run notes that a return was paid another way.
 func (c *orderPaidBackCmd) Run(s *session) error {
-	return c.carry(s, store.MoneyAct{Do: book.ActPaid, Return: c.Return, Amount: c.Amount, Way: c.Way, Reference: c.Reference})
+	return c.carry(s, shop.MoneyAct{Do: book.ActPaid, Return: c.Return, Amount: c.Amount, Way: c.Way, Reference: c.Reference})
 }
 
 type orderNoteCmd struct {
@@ -73,7 +75,7 @@ func (c *orderNoteCmd) Run(s *session) error {
 	if err != nil {
 		return err
 	}
-	return c.carry(s, store.MoneyAct{Do: book.ActNote, Amount: c.Amount, Lines: lines, Way: c.Way, Reference: c.Reference})
+	return c.carry(s, shop.MoneyAct{Do: book.ActNote, Amount: c.Amount, Lines: lines, Way: c.Way, Reference: c.Reference})
 }
 
 type orderCancelCmd struct {
@@ -88,7 +90,7 @@ func (c *orderCancelCmd) Run(s *session) error {
 	if err != nil {
 		return err
 	}
-	return c.carry(s, store.MoneyAct{Do: book.ActCancel, Amount: c.Amount, Lines: lines})
+	return c.carry(s, shop.MoneyAct{Do: book.ActCancel, Amount: c.Amount, Lines: lines})
 }
 
 type returnAct struct {
@@ -104,17 +106,17 @@ type (
 
 // Run sends what a return lacks.
 func (c *orderRestCmd) Run(s *session) error {
-	return c.carry(s, store.MoneyAct{Do: book.ActRest, Return: c.Return})
+	return c.carry(s, shop.MoneyAct{Do: book.ActRest, Return: c.Return})
 }
 
 // Run gives up what a return lacks.
 func (c *orderGiveUpCmd) Run(s *session) error {
-	return c.carry(s, store.MoneyAct{Do: book.ActGiveUp, Return: c.Return})
+	return c.carry(s, shop.MoneyAct{Do: book.ActGiveUp, Return: c.Return})
 }
 
 // Run sends a return that was simulated.
 func (c *orderRealCmd) Run(s *session) error {
-	return c.carry(s, store.MoneyAct{Do: book.ActReal, Return: c.Return})
+	return c.carry(s, shop.MoneyAct{Do: book.ActReal, Return: c.Return})
 }
 
 type recordAct struct {
@@ -136,21 +138,21 @@ type (
 
 // Run strikes a record or a note.
 func (c *orderStrikeCmd) Run(s *session) error {
-	return c.carry(s, store.MoneyAct{Do: book.ActStrike, Refund: c.Refund})
+	return c.carry(s, shop.MoneyAct{Do: book.ActStrike, Refund: c.Refund})
 }
 
 // Run parts a record from the refund that it was joined with.
 func (c *orderSeparateCmd) Run(s *session) error {
-	return c.carry(s, store.MoneyAct{Do: book.ActPart, Refund: c.Refund, Return: c.Return})
+	return c.carry(s, shop.MoneyAct{Do: book.ActPart, Refund: c.Refund, Return: c.Return})
 }
 
 // Run makes one refund of two.
 func (c *orderJoinCmd) Run(s *session) error {
-	return c.carry(s, store.MoneyAct{Do: book.ActJoin, Refund: c.Refund, With: c.With})
+	return c.carry(s, shop.MoneyAct{Do: book.ActJoin, Refund: c.Refund, With: c.With})
 }
 
 // carry previews or does an act, and prints its sentence. After the act it prints the statement's sums and questions.
-func (f moneyFlags) carry(s *session, a store.MoneyAct) error {
+func (f moneyFlags) carry(s *session, a shop.MoneyAct) error {
 	if f.ID == "" {
 		return Usage(errors.New("name this act with --id, such as a receipt's number, so that a repeat counts once"))
 	}
@@ -161,7 +163,7 @@ func (f moneyFlags) carry(s *session, a store.MoneyAct) error {
 		return err
 	})
 	switch refused := acts.PartRefusal(err); {
-	case errors.Is(err, store.ErrNotFound):
+	case errors.Is(err, outbox.ErrNotFound):
 		return fmt.Errorf("there is no order %s, or it has no such return or refund: see `comanda order money`", f.Order)
 	case refused != nil && refused.Invalid:
 		return Usage(refused)
@@ -183,13 +185,13 @@ func (f moneyFlags) carry(s *session, a store.MoneyAct) error {
 }
 
 // articles reads the values of --article.
-func articles(given []string) (lines []store.PartLine, err error) {
+func articles(given []string) (lines []shop.PartLine, err error) {
 	for _, a := range given {
 		i := strings.LastIndex(a, "=")
 		if i < 0 {
 			return nil, Usage(fmt.Errorf("--article %.100q has no quantity: write it as SKU=2", a))
 		}
-		lines = append(lines, store.PartLine{SKU: a[:i], Quantity: json.Number(a[i+1:])})
+		lines = append(lines, shop.PartLine{SKU: a[:i], Quantity: json.Number(a[i+1:])})
 	}
 	return lines, nil
 }

@@ -8,17 +8,20 @@ import (
 
 	"comanda/schema/book"
 	"comanda/store"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // soldOrder is a file with the accepted order O of 1,000, and a way to change it.
-func soldOrder(t *testing.T) (path string, update func(func(*store.Tx) error)) {
+func soldOrder(t *testing.T) (path string, update func(func(*outbox.Tx) error)) {
 	t.Helper()
 	path = storetest.Path(t)
-	update = func(change func(*store.Tx) error) {
+	update = func(change func(*outbox.Tx) error) {
 		t.Helper()
-		db, err := store.Open(t.Context(), path, store.Options{})
+		db, err := store.Open(t.Context(), path, db.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -27,11 +30,11 @@ func soldOrder(t *testing.T) (path string, update func(func(*store.Tx) error)) {
 			t.Fatal(err)
 		}
 	}
-	update(func(tx *store.Tx) error {
-		_, err := tx.Record(store.Decision{Event: store.Event{EventID: "E", OrderID: "O", Body: store.Text("{}"), Digest: make([]byte, 32), Outcome: "decided"},
-			Order: &store.Order{OrderID: "O", EventID: "E", CustomerID: "C", Amount: "1000.00", Currency: "MXN", CreditOK: true, Decision: "inventory",
-				LineItems: store.JSON(`[{"sku":"MUG","quantity":5}]`)},
-			Tickets: []store.NewTicket{{OrderID: "O", EffectType: store.TicketInventorySync, Payload: `{"sku":"MUG","quantity":5}`, Key: "inventory:O:MUG"}}})
+	update(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).Record(shop.Decision{Event: shop.Event{EventID: "E", OrderID: "O", Body: shop.Text("{}"), Digest: make([]byte, 32), Outcome: "decided"},
+			Order: &shop.Order{OrderID: "O", EventID: "E", CustomerID: "C", Amount: "1000.00", Currency: "MXN", CreditOK: true, Decision: "inventory",
+				LineItems: shop.JSON(`[{"sku":"MUG","quantity":5}]`)},
+			Tickets: []outbox.NewTicket{{OrderID: "O", EffectType: outbox.TicketInventorySync, Payload: `{"sku":"MUG","quantity":5}`, Key: "inventory:O:MUG"}}})
 		return err
 	})
 	return path, update
@@ -74,8 +77,8 @@ func TestThePrintedCommandAnswersTheQuestion(t *testing.T) {
 	path, update := soldOrder(t)
 	run, b := commandsOn(t, path), newBench()
 	run(0, "noted", "order", "refund", "O", "300", "--id", "R-1", "--yes")
-	update(func(tx *store.Tx) error {
-		return tx.Book("O", "pay", book.Report{Movements: []book.Movement{{Kind: book.Refunded, Teller: book.Gateway, State: book.Done, Amount: "100", GatewayID: "re_1"}}})
+	update(func(tx *outbox.Tx) error {
+		return shop.In(tx).Book("O", "pay", book.Report{Movements: []book.Movement{{Kind: book.Refunded, Teller: book.Gateway, State: book.Done, Amount: "100", GatewayID: "re_1"}}})
 	})
 	run(0, "question: a refund of 100.00 MXN", "order", "show", "O")
 	var yes []string
@@ -87,7 +90,7 @@ func TestThePrintedCommandAnswersTheQuestion(t *testing.T) {
 	if yes == nil {
 		t.Fatal("no command says yes")
 	}
-	if store.IsURL(path) {
+	if db.IsURL(path) {
 		yes = append(yes, "--db", path)
 	}
 	if said := b.must(t, yes...); !strings.Contains(said, "100.00 MXN counts as ours") {
@@ -103,7 +106,7 @@ func printed(output, word, path string) (all [][]string) {
 		if !strings.HasPrefix(line, "  comanda ") || !slices.Contains(words, word) {
 			continue
 		}
-		if store.IsURL(path) {
+		if db.IsURL(path) {
 			words = append(words, "--db", path)
 		}
 		all = append(all, append(words[1:], "--yes"))
@@ -116,8 +119,8 @@ func TestCopiesAndReportsHaveTheirOwnCommands(t *testing.T) {
 	path, update := soldOrder(t)
 	run, b := commandsOn(t, path), newBench()
 	run(0, "noted", "order", "refund", "O", "300", "--id", "R-1", "--yes")
-	update(func(tx *store.Tx) error {
-		return tx.Book("O", "shop", book.Report{Movements: []book.Movement{
+	update(func(tx *outbox.Tx) error {
+		return shop.In(tx).Book("O", "shop", book.Report{Movements: []book.Movement{
 			{Teller: book.Gateway, State: book.Done, Amount: "100", GatewayID: "re_1"},
 			{Teller: book.Shop, Amount: "100", OwnID: "7"},
 			{Teller: book.Shop, Amount: "40", OwnID: "8"}}})

@@ -8,6 +8,8 @@ import (
 	"comanda/handlers/classify"
 	"comanda/handlers/triage"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 type orderHeldCmd struct {
@@ -23,7 +25,7 @@ func (c *orderHeldCmd) Run(s *session) error {
 		return err
 	}
 	var rows []triage.Held
-	err := s.view(c.DB, "", func(tx *store.Tx) (err error) {
+	err := s.view(c.DB, "", func(tx *outbox.Tx) (err error) {
 		rows, err = triage.Waiting(tx, c.Cause, 0, c.Limit)
 		return err
 	})
@@ -49,7 +51,7 @@ func (c *orderHeldCmd) Run(s *session) error {
 }
 
 // whyHeld is the reason why an order needs a person.
-func whyHeld(s store.Sale) string {
+func whyHeld(s shop.Sale) string {
 	if s.Notice != "" {
 		return s.Notice
 	}

@@ -7,6 +7,8 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 type orderFindCmd struct {
@@ -26,7 +28,7 @@ func (c *orderFindCmd) Run(s *session) error {
 		return err
 	}
 	var found acts.Found
-	err := s.view(c.DB, "", func(tx *store.Tx) (err error) {
+	err := s.view(c.DB, "", func(tx *outbox.Tx) (err error) {
 		found, err = acts.Find(tx, text, c.Limit)
 		return err
 	})
@@ -64,8 +66,8 @@ func called(id, name string) string {
 
 // byNumber replaces an order's number by the order's id, and says so beside the output.
 func (s *session) byNumber(db *store.DB, typed *string) error {
-	return db.View(s.ctx, func(tx *store.Tx) error {
-		id, err := tx.OrderCalled(*typed)
+	return db.View(s.ctx, func(tx *outbox.Tx) error {
+		id, err := views.In(tx).OrderCalled(*typed)
 		if err == nil && id != *typed {
 			fmt.Fprintf(s.program.Stderr, "%s is the order %s\n", s.show(*typed), s.show(id))
 			*typed = id
@@ -85,9 +87,9 @@ func (s *session) withOrder(path string, order *string, do func(*store.DB) error
 }
 
 // viewOrder is view for such a command.
-func (s *session) viewOrder(path string, order *string, do func(*store.Tx) error) error {
+func (s *session) viewOrder(path string, order *string, do func(*outbox.Tx) error) error {
 	err := s.withOrder(path, order, func(db *store.DB) error { return db.View(s.ctx, do) })
-	if errors.Is(err, store.ErrNotFound) {
+	if errors.Is(err, outbox.ErrNotFound) {
 		return errors.New(noSuchOrder(*order, path))
 	}
 	return err

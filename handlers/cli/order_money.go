@@ -8,7 +8,9 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 type orderMoneyCmd struct {
@@ -19,14 +21,14 @@ type orderMoneyCmd struct {
 
 // Run prints an order's statement.
 func (c *orderMoneyCmd) Run(s *session) error {
-	var story store.Story
+	var story views.Story
 	var to acts.Connected
-	err := s.viewOrder(c.DB, &c.Order, func(tx *store.Tx) error {
-		statement, err := tx.Statement(c.Order)
+	err := s.viewOrder(c.DB, &c.Order, func(tx *outbox.Tx) error {
+		statement, err := shop.In(tx).Statement(c.Order)
 		if err != nil {
 			return err
 		}
-		if story, err = tx.BriefStory(c.Order); err != nil {
+		if story, err = views.In(tx).BriefStory(c.Order); err != nil {
 			return err
 		}
 		story.Money = &statement
@@ -74,7 +76,7 @@ var entryTexts = map[string]string{
 	"off_debt": "taken off the debt", "dispute_pending": "disputed", "dispute_done": "charged back", "dispute_failed": "dispute closed",
 }
 
-func (s *session) entries(story store.Story, to acts.Connected) error {
+func (s *session) entries(story views.Story, to acts.Connected) error {
 	all := acts.Entries(*story.Money)
 	if len(all) == 0 {
 		return nil
@@ -96,7 +98,7 @@ func (s *session) entries(story store.Story, to acts.Connected) error {
 	})
 }
 
-func entryNotes(e acts.Entry, story store.Story, to acts.Connected) (notes []string) {
+func entryNotes(e acts.Entry, story views.Story, to acts.Connected) (notes []string) {
 	if r := e.Refund; r != nil {
 		if r.Reference != "" {
 			notes = append(notes, r.Reference)

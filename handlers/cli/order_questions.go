@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/db"
 )
 
 // questions prints each open question with the commands that answer it. All answers to one question share an id, so only
@@ -92,7 +92,7 @@ type actCommand struct{ name, id, db, orderID string }
 
 func (c actCommand) with(flags []string, args ...string) string {
 	words := append([]string{"comanda order", c.name, "--id", c.id}, flags...)
-	if !store.IsURL(c.db) { // a URL may hold a password
+	if !db.IsURL(c.db) { // a URL may hold a password
 		words = append(words, "--db", shellQuote(c.db))
 	}
 	if strings.HasPrefix(c.orderID, "-") {

@@ -5,6 +5,8 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 type orderRefundCmd struct {
@@ -23,7 +25,7 @@ type orderRefundCmd struct {
 
 // Run gives a part of an order back, or shows what that would do.
 func (c *orderRefundCmd) Run(s *session) (err error) {
-	n := store.NewPart{OrderID: c.Order, ID: c.ID, Amount: c.Amount, Shipping: c.Shipping, Restock: c.Restock, Way: c.Way, Reference: c.Reference, Reason: c.Reason, Who: who()}
+	n := shop.NewPart{OrderID: c.Order, ID: c.ID, Amount: c.Amount, Shipping: c.Shipping, Restock: c.Restock, Way: c.Way, Reference: c.Reference, Reason: c.Reason, Who: who()}
 	if c.ID == "" {
 		return Usage(errors.New("name this refund with --id, such as the till's receipt number, so that a repeat counts once"))
 	}
@@ -53,7 +55,7 @@ func (s *session) tellPart(file string, order *string, asJSON bool, act func(*st
 		return err
 	})
 	switch refused := acts.PartRefusal(err); {
-	case errors.Is(err, store.ErrNotFound):
+	case errors.Is(err, outbox.ErrNotFound):
 		return errors.New("there is no such decided order, or it has no refund with this id: see `comanda order show`")
 	case refused != nil && refused.Invalid:
 		return Usage(refused)

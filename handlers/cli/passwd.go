@@ -12,7 +12,8 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/internal/text/textfile"
 	secretfile "comanda/handlers/secret"
-	"comanda/store"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 type passwdCmd struct {
@@ -66,7 +67,7 @@ func (c *passwdCmd) name() string {
 	return *c.Name
 }
 
-func (c *passwdCmd) setPassword(s *session, limits *store.Limits) error {
+func (c *passwdCmd) setPassword(s *session, limits *login.Limits) error {
 	if err := s.checkOwnerFirst(c.DB, c.Role); err != nil {
 		return err
 	}
@@ -77,82 +78,84 @@ func (c *passwdCmd) setPassword(s *session, limits *store.Limits) error {
 	if fault := access.CheckPassword(password); fault != "" {
 		return Usage(fmt.Errorf("the password %s", fault))
 	}
-	user := store.Account{Name: c.name(), Password: access.HashPassword(password)}
-	var login loginSwitch
-	file, err := s.makeOrUpdate(c.DB, login.around(func(tx *store.Tx) error {
-		before, known, err := tx.Account(user.Name)
+	user := login.Account{Name: c.name(), Password: access.HashPassword(password)}
+	var change loginSwitch
+	file, err := s.makeOrUpdate(c.DB, change.around(func(tx *outbox.Tx) error {
+		before, known, err := login.In(tx).Account(user.Name)
 		if err != nil {
 			return err
 		}
 		switch {
 		case limits != nil:
-			user.Role, user.Limits = store.RoleLimited, limits
+			user.Role, user.Limits = login.RoleLimited, limits
 		case c.Role != "":
 			user.Role = c.Role
 		case known:
 			user.Role, user.Limits = before.Role, before.Limits
 		default:
-			user.Role = store.RoleOperate
+			user.Role = login.RoleOperate
 		}
-		if err := tx.PutAccount(user, who()); err != nil {
+		if err := login.In(tx).PutAccount(user, who()); err != nil {
 			return err
 		}
 		if c.LocalLogin == "" {
 			return nil
 		}
-		return tx.ChooseLocalLogin(c.LocalLogin, who())
+		return login.In(tx).ChooseLocalLogin(c.LocalLogin, who())
 	}))
 	if err != nil {
 		return err
 	}
-	defer login.tell(s)
+	defer change.tell(s)
 	if c.JSON {
 		return s.json(map[string]string{"name": user.Name, "role": user.Role, "file": file.path})
 	}
 	s.printf("%s may log in, with the role %s; earlier logins of %s have ended\n", user.Name, allowedTo(user), user.Name)
 	if c.LocalLogin != "" {
-		login.tellChoice(s)
+		change.tellChoice(s)
 	}
 	s.printf("%s\n", file)
 	return nil
 }
 
 // allowedTo is a user's role, with the limits if there are any.
-func allowedTo(a store.Account) string { return store.Token{Role: a.Role, Limits: a.Limits}.Allowed() }
+func allowedTo(a login.Account) string {
+	return login.Token{Role: a.Role, Limits: a.Limits}.Allowed()
+}
 
 func (c *passwdCmd) chooseLocalLogin(s *session) error {
-	var login loginSwitch
-	err := s.update(c.DB, login.around(func(tx *store.Tx) error {
-		return tx.ChooseLocalLogin(c.LocalLogin, who())
+	var change loginSwitch
+	err := s.update(c.DB, change.around(func(tx *outbox.Tx) error {
+		return login.In(tx).ChooseLocalLogin(c.LocalLogin, who())
 	}))
 	if err != nil {
 		return err
 	}
-	defer login.tell(s)
+	defer change.tell(s)
 	if c.JSON {
-		return s.json(map[string]any{"local_login": c.LocalLogin, "login_required": login.cause() != ""})
+		return s.json(map[string]any{"local_login": c.LocalLogin, "login_required": change.cause() != ""})
 	}
-	login.tellChoice(s)
+	change.tellChoice(s)
 	return nil
 }
 
 func (c *passwdCmd) remove(s *session) error {
-	var left []store.Account
-	var login loginSwitch
-	err := s.update(c.DB, login.around(func(tx *store.Tx) error {
-		removed, err := tx.RemoveAccount(c.name(), who())
+	var left []login.Account
+	var change loginSwitch
+	err := s.update(c.DB, change.around(func(tx *outbox.Tx) error {
+		removed, err := login.In(tx).RemoveAccount(c.name(), who())
 		if err == nil && !removed {
 			err = fmt.Errorf("there is no user %s: `comanda passwd --list` lists them", c.name())
 		}
 		if err == nil {
-			left, err = tx.Accounts()
+			left, err = login.In(tx).Accounts()
 		}
 		return err
 	}))
 	if err != nil {
 		return err
 	}
-	defer login.tell(s)
+	defer change.tell(s)
 	if c.JSON {
 		return s.json(map[string]string{"removed": c.name()})
 	}
@@ -164,11 +167,11 @@ func (c *passwdCmd) remove(s *session) error {
 }
 
 func (c *passwdCmd) list(s *session) error {
-	return list[store.Account]{
-		read: (*store.Tx).Accounts,
+	return list[login.Account]{
+		read: func(tx *outbox.Tx) ([]login.Account, error) { return login.In(tx).Accounts() },
 		none: "there is no user: `comanda passwd` makes one",
 		head: []string{"user", "role", "made at", "password set at"},
-		row: func(a store.Account) []string {
+		row: func(a login.Account) []string {
 			return []string{a.Name, allowedTo(a), instant(a.CreatedAt), instant(a.ChangedAt)}
 		},
 	}.print(s, c.DB, c.JSON)

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"testing"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 
 	"golang.org/x/sys/unix"
 )

@@ -10,7 +10,8 @@ import (
 	"testing"
 
 	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/testrun"
 )
 
 const goodPassword = "correct horse battery"
@@ -114,18 +115,18 @@ func TestToken(t *testing.T) {
 // not there is not made by that question.
 func TestAddressWantsAnAccount(t *testing.T) {
 	testrun.Slow(t, "runs many commands")
-	b, db := newBench(), filepath.Join(t.TempDir(), "c.db")
+	b, database := newBench(), filepath.Join(t.TempDir(), "c.db")
 	for _, addr := range []string{":8080", "0.0.0.0:8080", "[::]:8080", "192.168.1.4:8080", "shop.example:8080"} {
 		for _, way := range []string{"--admin-password-file", "`comanda passwd`", "--insecure"} {
-			b.failed(t, exitUsage, way, "serve", "--addr", addr, "--db", db)
+			b.failed(t, exitUsage, way, "serve", "--addr", addr, "--db", database)
 		}
 	}
-	if _, err := os.Stat(db); err == nil {
+	if _, err := os.Stat(database); err == nil {
 		t.Error("a start that was refused has made a file")
 	}
 	serves := func(args ...string) {
 		t.Helper()
-		if code := b.run(append([]string{"serve", "--addr", ":8080", "--db", db}, args...)...); code != 0 || b.asked == nil {
+		if code := b.run(append([]string{"serve", "--addr", ":8080", "--db", database}, args...)...); code != 0 || b.asked == nil {
 			t.Errorf("%q exits %d: %s", args, code, b.err.String())
 		}
 	}
@@ -134,14 +135,14 @@ func TestAddressWantsAnAccount(t *testing.T) {
 	if got := b.asked.(ServeConfig).AdminPasswordFile; got != "p" {
 		t.Errorf("serve was given the file %q", got)
 	}
-	opened, err := store.Open(context.Background(), db, store.Options{})
+	opened, err := store.Open(context.Background(), database, db.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer opened.Close()
-	b.failed(t, exitUsage, "there is no user", "serve", "--addr", ":8080", "--db", db)
-	b.passwd(goodPassword, "passwd", "--db", db)
+	b.failed(t, exitUsage, "there is no user", "serve", "--addr", ":8080", "--db", database)
+	b.passwd(goodPassword, "passwd", "--db", database)
 	serves()
-	b.run("passwd", "--remove", "--db", db)
-	b.failed(t, exitUsage, "there is no user", "serve", "--addr", ":8080", "--db", db)
+	b.run("passwd", "--remove", "--db", database)
+	b.failed(t, exitUsage, "there is no user", "serve", "--addr", ":8080", "--db", database)
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"comanda/handlers/internal/text/terminal"
-	"comanda/store"
+	"comanda/store/db"
 )
 
 // Commands that are printed for the reader to paste into a shell.
@@ -26,14 +26,14 @@ func shellQuote(s string) string {
 }
 
 // dbArgument is the value of --db in a command to paste. A URL would either show its password or lack it.
-func dbArgument(db string) string {
-	if store.IsURL(db) && runtime.GOOS == "windows" {
+func dbArgument(database string) string {
+	if db.IsURL(database) && runtime.GOOS == "windows" {
 		return "$env:COMANDA_DB"
 	}
-	if store.IsURL(db) {
+	if db.IsURL(database) {
 		return `"$COMANDA_DB"`
 	}
-	return shellQuote(db)
+	return shellQuote(database)
 }
 
 var command = regexp.MustCompile("`comanda [^`]+")

@@ -7,15 +7,16 @@ import (
 
 	"comanda/schema"
 	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
 )
 
 // olderServer returns the URL of a database that lacks the last step of the schema.
 func olderServer(t *testing.T) string {
 	t.Helper()
 	url := pgtest.URL(t)
-	db, err := store.Open(t.Context(), url, store.Options{Readers: 1, Steps: func() ([]schema.Step, error) {
+	db, err := store.Open(t.Context(), url, db.Options{Readers: 1, Steps: func() ([]schema.Step, error) {
 		steps, err := schema.PostgresSteps()
 		return steps[:len(steps)-1], err
 	}})

@@ -11,7 +11,8 @@ import (
 	"comanda/handlers/internal/tickets/contract"
 	"comanda/handlers/source"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
 )
 
 // Program comes from package app: the streams, the environment, and the functions that commands call.
@@ -27,7 +28,7 @@ type Program struct {
 	LedgerTypes    map[string]string // the ledger's effect type for each ticket type
 
 	// Disk is how every command opens its database, and has the clocks. A command adds options of its own.
-	Disk store.Options
+	Disk db.Options
 	// Dial makes the connections to a running server; nil means the system's.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
 	// Machine names this machine where --machine does not; "" means the system's id.
@@ -39,7 +40,7 @@ type Program struct {
 	CheckWorkflows func(RemoteConfig) []config.Problem
 
 	// Preview is the request by which a ticket would go to a target, with the token hidden. It is not sent.
-	Preview func(context.Context, TargetConfig, store.Outgoing) ([]byte, error)
+	Preview func(context.Context, TargetConfig, outbox.Outgoing) ([]byte, error)
 	// Try sends a target one read-only request, and says what that shows. The error says what is wrong.
 	Try func(context.Context, TargetConfig) (string, error)
 	// Connect returns the client with which `targets check` sends an effect's requests. It makes no connection yet.

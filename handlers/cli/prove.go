@@ -11,7 +11,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"comanda/handlers/settings"
-	"comanda/store"
+	"comanda/store/db"
 )
 
 // demoCmd, proveCmd and drillCmd read no environment variable but the language's: their processes must not meet the
@@ -70,7 +70,7 @@ func (c *proveCmd) Run(s *session) error {
 
 func (c *proveCmd) checkPostgres() error {
 	switch {
-	case c.DB != "" && !store.IsURL(c.DB):
+	case c.DB != "" && !db.IsURL(c.DB):
 		return Usage(errors.New("--db of prove takes postgres://USER@HOST:5432/DATABASE: leave it out to prove on temporary files, or try a file with `comanda drill`"))
 	case c.DB != "" && c.OwnPostgres:
 		return Usage(errors.New("prove takes --db or --own-postgres, not both"))

@@ -7,6 +7,9 @@ import (
 
 	"comanda/handlers/receipt"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/prune"
+	"comanda/store/retain"
 )
 
 type pruneCmd struct {
@@ -35,7 +38,7 @@ func (c *pruneCmd) Run(s *session) error {
 			return c.prune(s, db, keep)
 		}
 		keep.Nightly = c.Nightly == "on"
-		if err := db.Update(s.ctx, func(tx *store.Tx) error { return tx.SetRetention(keep, who()) }); err != nil {
+		if err := db.Update(s.ctx, func(tx *outbox.Tx) error { return prune.In(tx).SetRetention(keep, who()) }); err != nil {
 			return err
 		}
 		return s.told(c.JSON, keep, keep.String(), func(func(...string)) {})
@@ -43,9 +46,9 @@ func (c *pruneCmd) Run(s *session) error {
 }
 
 // retention is the file's setting with the days of the flags.
-func (c *pruneCmd) retention(ctx context.Context, db *store.DB) (keep store.Retention, err error) {
-	err = db.View(ctx, func(tx *store.Tx) (err error) {
-		keep, err = tx.Retention()
+func (c *pruneCmd) retention(ctx context.Context, db *store.DB) (keep prune.Retention, err error) {
+	err = db.View(ctx, func(tx *outbox.Tx) (err error) {
+		keep, err = prune.In(tx).Retention()
 		return err
 	})
 	if c.BodiesDays != nil {
@@ -60,15 +63,15 @@ func (c *pruneCmd) retention(ctx context.Context, db *store.DB) (keep store.Rete
 	return keep, err
 }
 
-func (c *pruneCmd) prune(s *session, db *store.DB, keep store.Retention) error {
-	p := store.Pruning{Retention: keep, Seal: receipt.Seal, TrustClock: c.TrustClock, DryRun: c.DryRun || (!keep.Nightly && !c.Yes)}
+func (c *pruneCmd) prune(s *session, db *store.DB, keep prune.Retention) error {
+	p := retain.Pruning{Retention: keep, Seal: receipt.Seal, TrustClock: c.TrustClock, DryRun: c.DryRun || (!keep.Nightly && !c.Yes)}
 	if !c.Hurry && !p.DryRun {
-		p.GiveWay = store.PruneGivesWay
+		p.GiveWay = prune.GivesWay
 	}
-	r, err := db.Prune(s.ctx, p)
+	r, err := db.Retention.Prune(s.ctx, p)
 	tookSome := r.Orders+r.Bodies+r.Tickets > 0
 	if err == nil && !p.DryRun && tookSome {
-		err = db.Update(s.ctx, func(tx *store.Tx) error { return tx.Log(who(), "file pruned", "", r.String()) })
+		err = db.Update(s.ctx, func(tx *outbox.Tx) error { return tx.Log(who(), "file pruned", "", r.String()) })
 	}
 	if err != nil {
 		return unfinished(err)
@@ -78,8 +81,8 @@ func (c *pruneCmd) prune(s *session, db *store.DB, keep store.Retention) error {
 		text = "would prune: "
 	}
 	answer := struct {
-		store.PruneReport
-		store.Retention
+		prune.PruneReport
+		prune.Retention
 		DryRun bool `json:"dry_run"`
 	}{r, keep, p.DryRun}
 	err = s.told(c.JSON, answer, text+r.String(), func(row func(...string)) {
@@ -106,5 +109,5 @@ func unfinished(err error) error {
 //
 // Deprecated: an appliance of package app runs it.
 func PruneNightly(db *store.DB) func(context.Context) (string, error) {
-	return func(ctx context.Context) (string, error) { return db.PruneNightly(ctx, receipt.Seal) }
+	return func(ctx context.Context) (string, error) { return db.Retention.PruneNightly(ctx, receipt.Seal) }
 }

@@ -5,12 +5,12 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 func TestPruneForgetAndReplayCommands(t *testing.T) {
 	testrun.Slow(t, "runs many commands")
-	b, path := shop(t)
+	b, path := newShop(t)
 	t.Chdir(filepath.Dir(path))
 	for _, step := range []struct {
 		args string

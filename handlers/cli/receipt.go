@@ -2,7 +2,8 @@ package cli
 
 import (
 	"comanda/handlers/receipt"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 type receiptCmd struct {
@@ -22,9 +23,9 @@ type receiptAnswer struct {
 
 // Run prints the receipt's text and nothing else, so that its SHA-256 is that of the output.
 func (c *receiptCmd) Run(s *session) error {
-	var story store.Story
-	err := s.viewOrder(c.DB, &c.Order, func(tx *store.Tx) (err error) {
-		story, err = tx.Story(c.Order)
+	var story views.Story
+	err := s.viewOrder(c.DB, &c.Order, func(tx *outbox.Tx) (err error) {
+		story, err = views.In(tx).Story(c.Order)
 		return err
 	})
 	if err != nil {

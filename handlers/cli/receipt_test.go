@@ -11,7 +11,7 @@ import (
 
 // The output is the text and nothing else, on a terminal too: its hash is the one that --json answers.
 func TestReceipt(t *testing.T) {
-	b, _ := shop(t)
+	b, _ := newShop(t)
 	answer := decode[receiptAnswer](t, b.must(t, "receipt", "ORD-1", "--json"))
 	if answer.OrderID != "ORD-1" || answer.Verdict.Code != receipt.RefundedOnce || answer.Verdict.At == 0 || len(answer.SQL) == 0 {
 		t.Errorf("receipt --json: %+v", answer)

@@ -11,6 +11,7 @@ import (
 	"comanda/handlers/settings"
 	"comanda/handlers/spreadsheet"
 	"comanda/store"
+	"comanda/store/views"
 )
 
 type reconcileCmd struct {
@@ -102,7 +103,7 @@ func (s *session) reconciliation(r *reconcile.Report) (err error) {
 		err = errors.Join(err, s.table(func(row func(...string)) {
 			row("order", "number", "customer", "here", "statement", "reference", "where")
 			for _, f := range group {
-				ours, theirs := cmp.Or(f.Ours, &store.Refund{Customer: "-", Amount: "-"}), cmp.Or(f.Theirs, &reconcile.Line{Amount: "-"})
+				ours, theirs := cmp.Or(f.Ours, &views.Refund{Customer: "-", Amount: "-"}), cmp.Or(f.Theirs, &reconcile.Line{Amount: "-"})
 				row(cmp.Or(f.OrderID, "-"), cmp.Or(f.Number, "-"), ours.Customer, ours.Amount+" "+ours.Currency, theirs.Amount+" "+theirs.Currency,
 					cmp.Or(theirs.Reference, ours.Receipt, "-"), cmp.Or(theirs.In("en"), "-"))
 			}

@@ -7,7 +7,7 @@ import (
 
 	"comanda/handlers/internal/ops/recovery"
 	"comanda/handlers/settings"
-	"comanda/store"
+	"comanda/store/repair"
 )
 
 type repairCmd struct {
@@ -50,7 +50,7 @@ func (c *repairCmd) Run(s *session) error {
 	return nil
 }
 
-func (c *repairCmd) report(s *session, words Words, r store.RepairReport) {
+func (c *repairCmd) report(s *session, words Words, r repair.Report) {
 	s.printf("%s\n", s.show(words.Text("repair.found", "File", r.File, "Shop", r.Shop, "Orders", r.Orders, "Pages", r.BrokenPages)))
 	say := func(when bool, text string) {
 		if when {
@@ -78,7 +78,7 @@ func (c *repairCmd) report(s *session, words Words, r store.RepairReport) {
 }
 
 // previewText helps to choose between the repair and a backup, which may be nil.
-func previewText(words Words, r store.RepairReport, backup *recovery.Found) string {
+func previewText(words Words, r repair.Report, backup *recovery.Found) string {
 	switch {
 	case r.Whole:
 		return words.Text("repair.preview-whole")
@@ -89,19 +89,19 @@ func previewText(words Words, r store.RepairReport, backup *recovery.Found) stri
 }
 
 // goneRows is how many rows could be neither read nor made again, at the least.
-func goneRows(l store.TableLoss) int64 { return max(0, l.Rows-l.Rebuilt) }
+func goneRows(l repair.Loss) int64 { return max(0, l.Rows-l.Rebuilt) }
 
-func hasChangedRows(l store.TableLoss) bool { return l.Rebuilt+l.Dropped+l.Suspect > 0 || l.Emptied }
+func hasChangedRows(l repair.Loss) bool { return l.Rebuilt+l.Dropped+l.Suspect > 0 || l.Emptied }
 
 // goneText sums up the rows that are gone for good, before the details of each table.
-func goneText(words Words, losses []store.TableLoss) string {
+func goneText(words Words, losses []repair.Loss) string {
 	var tables []string
 	for _, l := range losses {
 		if goneRows(l) > 0 {
 			tables = append(tables, fmt.Sprintf("%s (%d)", l.Table, goneRows(l)))
 		}
 	}
-	mayBeMore := slices.ContainsFunc(losses, func(l store.TableLoss) bool { return !l.Exact })
+	mayBeMore := slices.ContainsFunc(losses, func(l repair.Loss) bool { return !l.Exact })
 	switch {
 	case len(tables) > 0 && mayBeMore:
 		return words.Text("repair.gone-at-least", "Tables", strings.Join(tables, ", "))
@@ -113,7 +113,7 @@ func goneText(words Words, losses []store.TableLoss) string {
 	return words.Text("repair.gone-none-known")
 }
 
-func lossText(words Words, l store.TableLoss) string {
+func lossText(words Words, l repair.Loss) string {
 	var parts []string
 	add := func(when bool, text string) {
 		if when {

@@ -9,17 +9,18 @@ import (
 	"testing"
 
 	"comanda/handlers/internal/ops/recovery"
-	"comanda/store"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/platform"
+	"comanda/store/repair"
 )
 
 // The first owner, a cashier and a pause were among the commits that the file has lost, so only the guards know of them.
 func TestRepairTakesTheGuardsBesideTheSettings(t *testing.T) {
 	testrun.Slow(t, "repairs a file")
-	b, path := shop(t)
+	b, path := newShop(t)
 	t.Chdir(filepath.Dir(path))
-	real, err := store.RealPath(path)
+	real, err := platform.StoredPath(path)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -43,13 +44,13 @@ func TestRepairTakesTheGuardsBesideTheSettings(t *testing.T) {
 }
 
 func TestRepairSaysFirstWhatIsGone(t *testing.T) {
-	rebuilt := store.TableLoss{Table: "ledger", Rows: 15, Rebuilt: 15}
-	partly := store.TableLoss{Table: "outbox", Rows: 15, Rebuilt: 12, Exact: true}
+	rebuilt := repair.Loss{Table: "ledger", Rows: 15, Rebuilt: 15}
+	partly := repair.Loss{Table: "outbox", Rows: 15, Rebuilt: 12, Exact: true}
 	for _, c := range []struct{ got, want string }{
 		{lossText(Words{}, rebuilt), "ledger: some rows may be gone"},
-		{goneText(Words{}, []store.TableLoss{rebuilt}), "some rows are no longer as they were"},
+		{goneText(Words{}, []repair.Loss{rebuilt}), "some rows are no longer as they were"},
 		{lossText(Words{}, partly), "outbox: rows that are gone: 3;"},
-		{goneText(Words{}, []store.TableLoss{rebuilt, partly}), "rows that are gone for good: outbox (3), and perhaps more"},
+		{goneText(Words{}, []repair.Loss{rebuilt, partly}), "rows that are gone for good: outbox (3), and perhaps more"},
 	} {
 		if !strings.HasPrefix(c.got, c.want) {
 			t.Errorf("%q, want %q", c.got, c.want)
@@ -59,7 +60,7 @@ func TestRepairSaysFirstWhatIsGone(t *testing.T) {
 
 func TestRepairNamesTheNewestBackup(t *testing.T) {
 	testrun.Slow(t, "repairs a file")
-	b, path := shop(t)
+	b, path := newShop(t)
 	t.Chdir(filepath.Dir(path))
 	err := errors.Join(os.Mkdir("copies", 0o700), os.WriteFile("shop.toml", []byte(`backup-dir = "copies"`), 0o600))
 	if err != nil {

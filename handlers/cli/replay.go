@@ -13,6 +13,8 @@ import (
 	"comanda/handlers/classify"
 	"comanda/handlers/replay"
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
 )
 
 type replayCmd struct {
@@ -38,17 +40,17 @@ func (c *replayCmd) Run(s *session) error {
 		return err
 	}
 	today := &replay.Today{Sources: settings.Sources, Classes: classify.New(settings.Classify), Rules: settings.Remote.Rules, RemoteCredit: settings.Credit.URL != ""}
-	return c.open(s, func(db *store.DB) error {
+	return c.open(s, func(database *store.DB) error {
 		if c.All {
-			return c.all(s, today, db, since)
+			return c.all(s, today, database, since)
 		}
-		r, err := today.Event(s.ctx, db, c.Event)
-		if errors.Is(err, store.ErrNotFound) {
-			r, err = today.Order(s.ctx, db, c.Event)
+		r, err := today.Event(s.ctx, database, c.Event)
+		if errors.Is(err, outbox.ErrNotFound) {
+			r, err = today.Order(s.ctx, database, c.Event)
 		}
 		switch {
-		case errors.Is(err, store.ErrNotFound):
-			return fmt.Errorf("there is no event %s in %s, and no decided order of that id: check --db, and the id", c.Event, store.Redact(c.DB))
+		case errors.Is(err, outbox.ErrNotFound):
+			return fmt.Errorf("there is no event %s in %s, and no decided order of that id: check --db, and the id", c.Event, db.Redact(c.DB))
 		case err != nil:
 			return err
 		}
@@ -58,8 +60,8 @@ func (c *replayCmd) Run(s *session) error {
 
 // open gives do a copy of a file. A server is read in place, since a replay writes nothing.
 func (c *replayCmd) open(s *session, do func(*store.DB) error) error {
-	if store.IsURL(c.DB) {
-		return s.open(c.DB, store.Options{MustExist: true, ReadFor: time.Minute}, do)
+	if db.IsURL(c.DB) {
+		return s.open(c.DB, db.Options{MustExist: true, ReadFor: time.Minute}, do)
 	}
 	return store.WithCopyUsing(s.ctx, c.DB, cmp.Or(c.Dir, filepath.Dir(c.DB)), s.program.Disk, do)
 }

@@ -11,6 +11,8 @@ import (
 	"comanda/handlers/settings"
 	"comanda/handlers/spreadsheet"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 type reportCmd struct {
@@ -86,17 +88,17 @@ func (s *session) period(of func(span, date string, now time.Time) (report.Perio
 // read returns a complete report. It brings an index that is far behind up to date, since no server may be running.
 func (c *reportCmd) read(s *session, db *store.DB, period report.Period) (r wholeReport, err error) {
 	if c.Recount {
-		if err := db.Update(s.ctx, (*store.Tx).DropIndex); err != nil {
+		if err := db.Update(s.ctx, func(tx *outbox.Tx) error { return views.In(tx).DropIndex() }); err != nil {
 			return r, err
 		}
 	}
-	onlyDays, index := c.CSV && c.Table == "", db.Index
+	onlyDays, index := c.CSV && c.Table == "", db.Views.Index
 	if onlyDays { // they need not wait until the sales of years are added up
-		index = db.IndexOrders
+		index = db.Views.IndexOrders
 	}
 	for {
 		var complete bool
-		err = db.View(s.ctx, func(tx *store.Tx) (err error) {
+		err = db.View(s.ctx, func(tx *outbox.Tx) (err error) {
 			complete, err = r.read(tx, period, !onlyDays)
 			return err
 		})
@@ -128,8 +130,8 @@ func (s *session) printReport(r report.Report) error {
 		return s.printTill(r)
 	}
 	err := s.table(func(row func(...string)) {
-		cell := func(t store.Tally) string { return fmt.Sprintf("%s (%d)", t.Amount, t.N) }
-		line := func(source string, t store.Total) {
+		cell := func(t views.Tally) string { return fmt.Sprintf("%s (%d)", t.Amount, t.N) }
+		line := func(source string, t views.Total) {
 			row(t.Currency, source, cell(t.Sold), cell(t.Returned), cell(t.Waiting), cell(t.Failed), t.Net, cell(t.Cancelled))
 		}
 		row("CURRENCY", "SOURCE", "SOLD", "RETURNED", "WAITING", "FAILED", "NET", "CANCELLED")
@@ -140,7 +142,7 @@ func (s *session) printReport(r report.Report) error {
 			line(cmp.Or(t.Source, "(direct)"), t.Total)
 		}
 	})
-	if slices.ContainsFunc(r.ByCurrency, func(t store.Total) bool { return t.Failed.N > 0 }) {
+	if slices.ContainsFunc(r.ByCurrency, func(t views.Total) bool { return t.Failed.N > 0 }) {
 		s.printf(failedColumnNote)
 	}
 	for _, t := range r.ByCurrency {

@@ -11,6 +11,7 @@ import (
 	"comanda/handlers/spreadsheet"
 	"comanda/schema/money"
 	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // wholeReport is the money of a period, its sales and losses, and the debts and the stock of today.
@@ -31,7 +32,7 @@ func (r wholeReport) query() sales.Query {
 }
 
 // read reports whether the figures are complete.
-func (r *wholeReport) read(tx *store.Tx, period report.Period, withSales bool) (complete bool, err error) {
+func (r *wholeReport) read(tx *outbox.Tx, period report.Period, withSales bool) (complete bool, err error) {
 	if r.Report, err = report.Read(tx, period); err != nil {
 		return false, err
 	}

@@ -7,13 +7,13 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // A file whose orders no server has indexed. They came at 2024-03-01 03:00 UTC, which in Mexico is still February.
 func TestReportCommand(t *testing.T) {
 	testrun.Slow(t, "runs many commands")
-	b, path := shop(t)
+	b, path := newShop(t)
 	client, err := sql.Open("sqlite", path)
 	if err != nil {
 		t.Fatal(err)

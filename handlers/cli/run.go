@@ -12,7 +12,7 @@ import (
 
 	"comanda/handlers/internal/settings/cmdline"
 	"comanda/handlers/internal/text/terminal"
-	"comanda/store"
+	"comanda/store/db"
 )
 
 // Exit codes.
@@ -71,7 +71,7 @@ func (p Program) print(text []byte) error {
 // fail prints text as one line, and returns the exit code for err.
 func (p Program) fail(text string, err error) int {
 	fmt.Fprintf(p.Stderr, "comanda: %s\n", terminal.Visible(strings.ReplaceAll(text, "\n", "; "), true))
-	if isUsage(err) || errors.Is(err, store.ErrRefused) {
+	if isUsage(err) || errors.Is(err, db.ErrRefused) {
 		return p.usageCode()
 	}
 	return exitFailed
@@ -89,16 +89,16 @@ func (p Program) usageCode() int {
 // advice is the error's text with what to do about it, where the error does not say so itself.
 func advice(err error) string {
 	switch {
-	case store.FromServer(err) && !errors.Is(err, store.ErrUnknownOutcome):
-	case errors.Is(err, store.ErrBusy):
+	case db.FromServer(err) && !errors.Is(err, db.ErrUnknownOutcome):
+	case errors.Is(err, db.ErrBusy):
 		return "another process is writing to the file and did not make room: try again in a moment (" + err.Error() + ")"
-	case errors.Is(err, store.ErrFull):
+	case errors.Is(err, db.ErrFull):
 		return "the disk is full, nothing was written: free some space and try again (" + err.Error() + ")"
-	case store.IsDamage(err):
-		// The same advice as WayOut in store/internal/engine, which this package can't import.
+	case db.IsDamage(err):
+		// The same advice as WayOut in store/db, which this package can't import.
 		return "the file is damaged: stop every comanda on it, then run `comanda repair`, or restore it from a backup, " +
 			"as `comanda help file` shows (" + err.Error() + ")"
-	case errors.Is(err, store.ErrUnknownOutcome):
+	case errors.Is(err, db.ErrUnknownOutcome):
 		return err.Error() + ": look whether it was written before you try again"
 	}
 	return err.Error()

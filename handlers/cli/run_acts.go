@@ -7,6 +7,8 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/internal/tickets/runview"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // chosenRuns are the runs of an act that may take all after a restore.
@@ -17,7 +19,7 @@ type chosenRuns struct {
 	Previewed string `env:"-" placeholder:"MARK" help:"The confirmation token that the preview has printed. With it, the act takes only the runs of that preview."`
 }
 
-func (c chosenRuns) act(what store.RunAct, filter runview.Filter) runview.Act {
+func (c chosenRuns) act(what runs.RunAct, filter runview.Filter) runview.Act {
 	return runview.Act{RunAct: what, IDs: c.IDs, Restored: c.Restored, Filter: filter, Previewed: c.Previewed}
 }
 
@@ -83,7 +85,7 @@ func (c *runSignalCmd) Run(s *session) error {
 	if err != nil {
 		return err
 	}
-	what := store.RunAct{Do: store.RunSignal, Signal: c.Args[len(c.Args)-1], Result: c.Data, Key: c.Key}
+	what := runs.RunAct{Do: runs.RunSignal, Signal: c.Args[len(c.Args)-1], Result: c.Data, Key: c.Key}
 	return s.actOnRuns(runview.Act{RunAct: what, IDs: []int64{id}}, runActFlags{fileFlag: c.fileFlag, jsonFlag: c.jsonFlag})
 }
 
@@ -113,7 +115,7 @@ func (c *runCancelCmd) Run(s *session) error {
 	if c.NotSent != "" && len(c.IDs) != 1 {
 		return Usage(errors.New("--not-sent is for one run: give its number"))
 	}
-	what := store.RunAct{Do: store.RunCancel, NotSent: c.NotSent}
+	what := runs.RunAct{Do: runs.RunCancel, NotSent: c.NotSent}
 	if c.DoneSteps != nil {
 		if len(c.IDs) != 1 || c.Key != "" { // a key may have led to another run of its chain since
 			return Usage(errors.New("--done-steps is for one run: give its number"))
@@ -126,7 +128,7 @@ func (c *runCancelCmd) Run(s *session) error {
 // runWithKey returns the id of the run that takes a signal or a cancellation for a key. It may not have started yet.
 func (s *session) runWithKey(file, key string) (int64, error) {
 	var found runview.Found
-	err := s.view(file, "", func(tx *store.Tx) (err error) {
+	err := s.view(file, "", func(tx *outbox.Tx) (err error) {
 		found, err = runview.FindRecipient(tx, key)
 		return err
 	})
@@ -142,11 +144,11 @@ func (s *session) runWithKey(file, key string) (int64, error) {
 }
 
 func (c *runContinueCmd) Run(s *session) error {
-	return s.actOnRuns(c.act(store.RunAct{Do: store.RunContinue}, runview.Filter{}), c.runActFlags)
+	return s.actOnRuns(c.act(runs.RunAct{Do: runs.RunContinue}, runview.Filter{}), c.runActFlags)
 }
 
 func (c *runEndCmd) Run(s *session) error {
-	return s.actOnRuns(runview.Act{RunAct: store.RunAct{Do: store.RunEnd}, IDs: c.IDs}, c.runActFlags)
+	return s.actOnRuns(runview.Act{RunAct: runs.RunAct{Do: runs.RunEnd}, IDs: c.IDs}, c.runActFlags)
 }
 
 func (c *runDismissCmd) Run(s *session) error {
@@ -155,17 +157,17 @@ func (c *runDismissCmd) Run(s *session) error {
 		return Usage(errors.New("name runs by their numbers, or else by a filter such as --workflow or --waiting"))
 	}
 	chosen := chosenRuns{IDs: c.IDs, Previewed: c.Previewed}
-	return s.actOnRuns(chosen.act(store.RunAct{Do: store.RunDismiss}, filter), c.runActFlags)
+	return s.actOnRuns(chosen.act(runs.RunAct{Do: runs.RunDismiss}, filter), c.runActFlags)
 }
 
 func (c *runRefreshCmd) Run(s *session) error {
-	act := c.act(store.RunAct{Do: store.RunRefresh}, c.filter())
+	act := c.act(runs.RunAct{Do: runs.RunRefresh}, c.filter())
 	act.IgnoreLaterRuns = c.IgnoreLaterRuns
 	return s.actOnRuns(act, c.runActFlags)
 }
 
 func (c *runSupplyCmd) Run(s *session) error {
-	what := store.RunAct{Do: store.RunSupply, Step: c.Step, Item: c.Item, Result: c.Result}
+	what := runs.RunAct{Do: runs.RunSupply, Step: c.Step, Item: c.Item, Result: c.Result}
 	return s.actOnRuns(runview.Act{RunAct: what, IDs: []int64{c.ID}}, runActFlags{fileFlag: c.fileFlag, jsonFlag: c.jsonFlag})
 }
 

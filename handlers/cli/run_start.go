@@ -14,6 +14,9 @@ import (
 	"comanda/handlers/internal/tickets/ticketform"
 	"comanda/schema/workflow"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+	"comanda/store/shop"
 )
 
 type runStartCmd struct {
@@ -35,7 +38,7 @@ func (c *runStartCmd) Run(s *session) error {
 	if err != nil {
 		return err
 	}
-	start := store.NewTicket{
+	start := outbox.NewTicket{
 		EffectType: c.Workflow, Payload: input,
 		OrderID: cmp.Or(string(c.Aggregate), c.Workflow), Key: cmp.Or(string(c.Key), c.Workflow+":"+strings.ToLower(rand.Text())),
 	}
@@ -44,7 +47,7 @@ func (c *runStartCmd) Run(s *session) error {
 	}
 	return s.withFile(c.DB, func(db *store.DB) error {
 		var id int64
-		err := db.Update(s.ctx, func(tx *store.Tx) (err error) {
+		err := db.Update(s.ctx, func(tx *outbox.Tx) (err error) {
 			id, err = addRun(tx, start)
 			return err
 		})
@@ -63,8 +66,8 @@ func (c *runStartCmd) Run(s *session) error {
 }
 
 // addRun also succeeds for a repeat.
-func addRun(tx *store.Tx, start store.NewTicket) (id int64, err error) {
-	known, err := tx.Workflows()
+func addRun(tx *outbox.Tx, start outbox.NewTicket) (id int64, err error) {
+	known, err := runs.In(tx).Workflows()
 	if err != nil {
 		return 0, err
 	}
@@ -78,11 +81,11 @@ func addRun(tx *store.Tx, start store.NewTicket) (id int64, err error) {
 	if pruned != nil {
 		return 0, errors.New("the ticket with this key has ended and was pruned, and the key starts no run again")
 	}
-	t, isNew, err := tx.AddTicket(start, who())
+	t, isNew, err := shop.Operator(tx).AddTicket(start, who())
 	if err != nil {
 		return 0, err
 	}
-	if !isNew && !store.SameTicket(start, t, time.UnixMilli(tx.Now())) {
+	if !isNew && !outbox.SameTicket(start, t, time.UnixMilli(tx.Now())) {
 		return 0, fmt.Errorf("ticket %d has this key and other content: a new run needs a key of its own", t.ID)
 	}
 	return t.ID, nil
@@ -101,7 +104,7 @@ func (c *runStartCmd) await(s *session, db *store.DB, id int64, key string) erro
 		return err
 	}
 	var found runview.Found
-	err := db.View(context.WithoutCancel(ctx), func(tx *store.Tx) (err error) {
+	err := db.View(context.WithoutCancel(ctx), func(tx *outbox.Tx) (err error) {
 		found, err = runview.FindByKey(tx, key)
 		return err
 	})

@@ -13,12 +13,13 @@ import (
 	"time"
 
 	"comanda/handlers/graph"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 
 	"github.com/google/go-cmp/cmp"
 
 	"comanda/handlers/internal/text/terminal"
+	"comanda/store/db"
+	"comanda/store/outbox"
 )
 
 // bench is a program of which nothing is carried out: it notes what it was asked to do.
@@ -50,7 +51,7 @@ func newBench(environ ...string) *bench {
 		World: func(_ context.Context, c WorldConfig) error { b.asked = c; return b.answer },
 
 		TargetNames: []string{"refund", "inventory", "release"},
-		LedgerTypes: map[string]string{store.TicketIssueRefund: store.LedgerRefund, store.TicketInventorySync: store.LedgerInventory},
+		LedgerTypes: map[string]string{outbox.TicketIssueRefund: outbox.LedgerRefund, outbox.TicketInventorySync: outbox.LedgerInventory},
 	}
 	return b
 }
@@ -188,8 +189,8 @@ func TestExitCodesOfWhatMainHandsIn(t *testing.T) {
 		code   int
 	}{
 		{nil, 0}, {errors.New("a proof failed"), 1}, {Usage(errors.New("lease too short")), 2},
-		{fmt.Errorf("open: %w", Usage(errors.New("lease too short"))), 2}, {fmt.Errorf("open: %w", store.ErrRefused), 2},
-		{store.ErrBusy, 1}, {store.ErrFull, 1}, {errors.Join(errors.New("two\nlines"), errors.New("more")), 1},
+		{fmt.Errorf("open: %w", Usage(errors.New("lease too short"))), 2}, {fmt.Errorf("open: %w", db.ErrRefused), 2},
+		{db.ErrBusy, 1}, {db.ErrFull, 1}, {errors.Join(errors.New("two\nlines"), errors.New("more")), 1},
 	} {
 		b.answer = want.answer
 		for _, command := range []string{"serve", "relay", "demo", "prove", "drill"} {
@@ -488,7 +489,7 @@ func TestStoppedStartHasNotFailed(t *testing.T) {
 		ctx  context.Context
 		err  error
 		want int
-	}{{stopped, context.Canceled, 0}, {stopped, store.ErrBusy, 0}, {stopped, store.ErrMoved, 1}, {t.Context(), store.ErrBusy, 1}} {
+	}{{stopped, context.Canceled, 0}, {stopped, db.ErrBusy, 0}, {stopped, db.ErrMoved, 1}, {t.Context(), db.ErrBusy, 1}} {
 		err := fmt.Errorf("open: %w", c.err)
 		p := Program{Stdout: io.Discard, Stderr: io.Discard,
 			Serve: func(context.Context, ServeConfig) error { return err }, Relay: func(context.Context, RelayConfig) error { return err }}

@@ -16,6 +16,9 @@ import (
 	"comanda/handlers/internal/tickets/runview"
 	"comanda/schema/workflow"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+	"comanda/store/shop"
 )
 
 type runsCmd struct {
@@ -52,7 +55,7 @@ func (c *runListCmd) Run(s *session) error {
 		return err
 	}
 	var runs []runview.Listed
-	err := s.view(c.DB, "", func(tx *store.Tx) error {
+	err := s.view(c.DB, "", func(tx *outbox.Tx) error {
 		filter, err := c.filter().ForStore(time.UnixMilli(tx.Now()).UTC())
 		if err != nil {
 			return Usage(err)
@@ -64,7 +67,7 @@ func (c *runListCmd) Run(s *session) error {
 	if err != nil {
 		return err
 	}
-	runs, more := store.Page(runs, c.Limit)
+	runs, more := shop.Page(runs, c.Limit)
 	out := newStream(s, c.JSON, append(runHead(), "took", "error"), listedCells)
 	for _, r := range runs {
 		if err := out.add(r); err != nil {
@@ -77,7 +80,7 @@ func (c *runListCmd) Run(s *session) error {
 	return out.end("no such runs")
 }
 
-func (s *session) runs(runs []store.Run) error {
+func (s *session) runs(runs []runs.Run) error {
 	return s.table(func(row func(...string)) {
 		row(runHead()...)
 		for _, r := range runs {
@@ -98,7 +101,7 @@ func listedCells(r runview.Listed) []string {
 	return append(runCells(r.Run), (time.Duration(r.DurationMS) * time.Millisecond).String(), fault)
 }
 
-func runCells(r store.Run) []string {
+func runCells(r runs.Run) []string {
 	var details []string
 	if r.WaitsUndo {
 		r.WaitsStep = "the undo of " + r.WaitsStep
@@ -141,7 +144,7 @@ func runCells(r store.Run) []string {
 	if r.Incomplete {
 		details = append(details, "an undo was discarded")
 	}
-	return []string{strconv.FormatInt(r.ID, 10), r.Workflow, string(r.State), store.Shortened(r.Key),
+	return []string{strconv.FormatInt(r.ID, 10), r.Workflow, string(r.State), outbox.Shortened(r.Key),
 		instant(r.StartedAt), instantOr(r.EndedAt, "-"), strings.Join(details, "; ")}
 }
 
@@ -155,7 +158,7 @@ func (c *runShowCmd) Run(s *session) error {
 
 func (c *runShowCmd) show(s *session, db *store.DB) error {
 	var found runview.Found
-	err := db.View(s.ctx, func(tx *store.Tx) (err error) {
+	err := db.View(s.ctx, func(tx *outbox.Tx) (err error) {
 		if c.Key != "" {
 			found, err = runview.FindByKey(tx, c.Key)
 		} else {
@@ -247,7 +250,7 @@ func (c *runShowCmd) printRun(s *session, r runview.Run) error {
 		row("  input", shortJSON(r.Input))
 		row("  started at", instant(r.StartedAt))
 		compensates := strings.Join(r.Compensation.Clauses(), "; ")
-		if slices.Contains(r.Offers, store.RunCancel) {
+		if slices.Contains(r.Offers, runs.RunCancel) {
 			row("  if cancelled", compensates)
 			row("  to cancel", onFile(fmt.Sprintf("`comanda runs cancel %d --done-steps=%s`", r.ID, strings.Join(r.DoneSteps, ",")), c.DB))
 		}
@@ -375,17 +378,17 @@ func shortJSON(value []byte) string {
 }
 
 // runOfTicket is the run that a ticket has started or is a step of, and nil for any other ticket.
-func runOfTicket(tx *store.Tx, ticket int64) (*store.Run, error) {
-	r, err := tx.RunOfTicket(ticket)
-	if errors.Is(err, store.ErrNotFound) {
+func runOfTicket(tx *outbox.Tx, ticket int64) (*runs.Run, error) {
+	r, err := runs.In(tx).RunOfTicket(ticket)
+	if errors.Is(err, outbox.ErrNotFound) {
 		return nil, nil
 	}
 	return &r, err
 }
 
 // restoredRunsText tells of the runs that wait after a restore, and is "" without any.
-func restoredRunsText(tx *store.Tx) (string, error) {
-	counts, err := tx.CountWaitingRuns()
+func restoredRunsText(tx *outbox.Tx) (string, error) {
+	counts, err := runs.In(tx).CountWaitingRuns()
 	var n int64
 	for _, c := range counts {
 		if c.Cause == workflow.WaitsRestored {

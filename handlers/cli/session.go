@@ -8,7 +8,7 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/handlers/config"
-	"comanda/store"
+	"comanda/store/db"
 )
 
 // session is one run of one command. Its output is printed when the command has ended, except that of a stream.
@@ -34,7 +34,7 @@ func call[C any](s *session, do func(context.Context, C) error, config C) error 
 // has not failed.
 func callUntilStopped[C any](s *session, run func(context.Context, C) error, config C) error {
 	err := call(s, run, config)
-	if s.ctx.Err() != nil && (errors.Is(err, context.Canceled) || errors.Is(err, store.ErrBusy)) && !errors.Is(err, store.ErrMoved) {
+	if s.ctx.Err() != nil && (errors.Is(err, context.Canceled) || errors.Is(err, db.ErrBusy)) && !errors.Is(err, db.ErrMoved) {
 		return nil
 	}
 	return err

@@ -15,7 +15,9 @@ import (
 	"comanda/handlers/config"
 	"comanda/handlers/internal/settings/cmdline"
 	"comanda/handlers/settings"
-	"comanda/store"
+	"comanda/store/appdb"
+	"comanda/store/db"
+	"comanda/store/outbox"
 )
 
 // settingsOf lists the flags of the command that was parsed, in the order of its help. Secrets come from files, so
@@ -55,11 +57,11 @@ func shownValue(f *kong.Flag) string {
 
 // withoutSecret shortens an address by the parts that may hold a password or a token in it.
 func withoutSecret(flag, value string) string {
-	if flag == "app-db" && store.RefuseAppDBURL(value) != nil {
+	if flag == "app-db" && appdb.RefuseURL(value) != nil {
 		return "…"
 	}
-	if store.IsURL(value) {
-		return store.Redact(value)
+	if db.IsURL(value) {
+		return db.Redact(value)
 	}
 	u, err := url.Parse(value)
 	if err != nil || u.Host == "" {
@@ -72,9 +74,9 @@ func withoutSecret(flag, value string) string {
 	short += strings.NewReplacer("%7B", "{", "%7D", "}").Replace(u.EscapedPath()) // placeholders
 	effect, _, _ := strings.Cut(flag, "-")
 	if effect == "credit" || effect == "classify" || !strings.HasSuffix(flag, "-url") { // an API, as a gateway has one
-		effect = store.LedgerRefund
+		effect = outbox.LedgerRefund
 	}
-	short = store.Veil(effect, short, short)
+	short = outbox.Veil(effect, short, short)
 	if u.RawQuery != "" {
 		short += "?…"
 	}

@@ -12,30 +12,33 @@ import (
 	"comanda/handlers/mapping"
 	"comanda/handlers/order"
 	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // heldShop is a file beside its settings: deliveries 1 to 3 told of orders that wait for a person, 4 to 6 were set aside,
 // the last of a source that is gone.
-func heldShop(t *testing.T) (b *bench, db string) {
+func heldShop(t *testing.T) (b *bench, database string) {
 	t.Helper()
 	dir := folder(t, "shop.toml", testSource)
-	db = filepath.Join(dir, "shop.db")
+	database = filepath.Join(dir, "shop.db")
 	if err := os.WriteFile(filepath.Join(dir, "shop.secret"), []byte("a-secret-of-the-shop"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	file, err := store.Open(t.Context(), db, store.Options{})
+	file, err := store.Open(t.Context(), database, db.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = file.Update(t.Context(), func(tx *store.Tx) error {
+	err = file.Update(t.Context(), func(tx *outbox.Tx) error {
 		for id := 1; id <= 6; id++ {
 			source := map[bool]string{true: "gone", false: "shop"}[id == 6]
 			if err := tell(t.Context(), tx, int64(id), source); err != nil {
 				return err
 			}
 		}
-		return tx.PutSource(store.Source{Name: "shop", SeenAt: 1})
+		return shop.In(tx).PutSource(shop.Source{Name: "shop", SeenAt: 1})
 	})
 	if err := file.Close(); err != nil {
 		t.Fatal(err)
@@ -43,24 +46,24 @@ func heldShop(t *testing.T) (b *bench, db string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return newBench(), db
+	return newBench(), database
 }
 
-func tell(ctx context.Context, tx *store.Tx, id int64, source string) error {
+func tell(ctx context.Context, tx *outbox.Tx, id int64, source string) error {
 	body := fmt.Sprintf(`{"id":"%d"}`, id)
 	sum := sha256.Sum256([]byte(body))
-	d := store.Delivery{ID: id, Source: source, CameBy: store.ByWebhook, Headers: []byte(`{"x-topic":"paid"}`), Body: []byte(body), Digest: sum[:]}
-	if _, err := tx.KeepDelivery(d); err != nil {
+	d := shop.Delivery{ID: id, Source: source, CameBy: shop.ByWebhook, Headers: []byte(`{"x-topic":"paid"}`), Body: []byte(body), Digest: sum[:]}
+	if _, err := shop.In(tx).KeepDelivery(d); err != nil {
 		return err
 	}
-	d.State, d.Reason = store.DeliveryAside, "no id"
+	d.State, d.Reason = shop.DeliveryAside, "no id"
 	if id <= 3 {
-		d.State, d.Reason, d.OrderID = store.DeliveryHeld, "trial", fmt.Sprintf("shop/%d", id)
+		d.State, d.Reason, d.OrderID = shop.DeliveryHeld, "trial", fmt.Sprintf("shop/%d", id)
 	}
 	if id == 5 {
 		d.Asked = []byte(`{"asked":true}`)
 	}
-	if _, err := tx.SettleDelivery(d); err != nil || id > 3 {
+	if _, err := shop.In(tx).SettleDelivery(d); err != nil || id > 3 {
 		return err
 	}
 	m, err := mapping.Compile(mapping.Rules{Map: `{order_id: .id, customer_id: "7", amount: "2.50", currency: "USD", line_items: []}`})
@@ -71,7 +74,7 @@ func tell(ctx context.Context, tx *store.Tx, id int64, source string) error {
 	if err != nil {
 		return err
 	}
-	return tx.PutSale(store.Sale{OrderID: d.OrderID, Source: source, DeliveryID: id, CameBy: d.CameBy, Sale: read.Sale.JSON(), State: store.SaleHeld, Cause: "trial"})
+	return shop.In(tx).PutSale(shop.Sale{OrderID: d.OrderID, Source: source, DeliveryID: id, CameBy: d.CameBy, Sale: read.Sale.JSON(), State: shop.SaleHeld, Cause: "trial"})
 }
 
 func TestSourceAndOrderActs(t *testing.T) {

@@ -9,7 +9,8 @@ import (
 	"strings"
 
 	"comanda/handlers/acts"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 type sourceListCmd struct {
@@ -30,7 +31,7 @@ func (c *sourceListCmd) Run(s *session) error {
 	}
 	var rows []acts.Source
 	names, withTickets := s.sourceNames(c.fileFlag)
-	err := s.view(c.DB, "", func(tx *store.Tx) (err error) {
+	err := s.view(c.DB, "", func(tx *outbox.Tx) (err error) {
 		rows, err = acts.AllSources(tx, names, withTickets)
 		return err
 	})
@@ -52,8 +53,8 @@ func (c *sourceListCmd) Run(s *session) error {
 }
 
 func checkState(state string) error {
-	if state != "" && !slices.Contains(store.DeliveryStates(), state) {
-		return Usage(fmt.Errorf("--state must be one of %s, not %q", strings.Join(store.DeliveryStates(), ", "), state))
+	if state != "" && !slices.Contains(shop.DeliveryStates(), state) {
+		return Usage(fmt.Errorf("--state must be one of %s, not %q", strings.Join(shop.DeliveryStates(), ", "), state))
 	}
 	return nil
 }
@@ -70,7 +71,7 @@ func countsOf(counts map[string]int64) string {
 // remarkOn is the remark beside a source in the list.
 func remarkOn(r acts.Source) string {
 	switch {
-	case !r.InSettings && r.Counts[store.DeliveryWaiting] > 0:
+	case !r.InSettings && r.Counts[shop.DeliveryWaiting] > 0:
 		return "not in the settings, and messages wait: put its [[source]] back"
 	case !r.InSettings:
 		return "not in the settings"
@@ -102,9 +103,9 @@ func (s *session) sourceNames(f fileFlag) (names, withTickets []string) {
 }
 
 func (s *session) deliveryList(c *sourceListCmd) error {
-	var rows []store.Delivery
-	err := s.view(c.DB, "", func(tx *store.Tx) (err error) {
-		rows, err = tx.Deliveries(c.Name, c.State, 0, c.Limit)
+	var rows []shop.Delivery
+	err := s.view(c.DB, "", func(tx *outbox.Tx) (err error) {
+		rows, err = shop.In(tx).Deliveries(c.Name, c.State, 0, c.Limit)
 		return err
 	})
 	switch {
@@ -119,7 +120,7 @@ func (s *session) deliveryList(c *sourceListCmd) error {
 	return s.deliveries(rows)
 }
 
-func (s *session) deliveries(rows []store.Delivery) error {
+func (s *session) deliveries(rows []shop.Delivery) error {
 	return s.table(func(line func(...string)) {
 		line("delivery", "source", "came at", "state", "order", "why")
 		for _, d := range rows {

@@ -9,6 +9,8 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 type sourceRetryCmd struct {
@@ -35,7 +37,7 @@ type sourceCloseCmd struct {
 
 // Run closes deliveries that were set aside.
 func (c *sourceCloseCmd) Run(s *session) error {
-	aside := sourceRetryCmd{IDs: c.IDs, Source: c.Source, State: store.DeliveryAside, Reason: c.Reason, Yes: c.Yes, fileFlag: c.fileFlag, jsonFlag: c.jsonFlag}
+	aside := sourceRetryCmd{IDs: c.IDs, Source: c.Source, State: shop.DeliveryAside, Reason: c.Reason, Yes: c.Yes, fileFlag: c.fileFlag, jsonFlag: c.jsonFlag}
 	return aside.run(s, acts.DeliveryAct{Close: true})
 }
 
@@ -91,9 +93,9 @@ func (c *sourceRetryCmd) ids(ctx context.Context, db *store.DB) (ids []int64, er
 		return c.IDs, nil
 	}
 	for before := int64(0); ; before = ids[len(ids)-1] {
-		var some []store.Delivery
-		err := db.View(ctx, func(tx *store.Tx) (err error) {
-			some, err = tx.Deliveries(c.Source, c.State, before, page)
+		var some []shop.Delivery
+		err := db.View(ctx, func(tx *outbox.Tx) (err error) {
+			some, err = shop.In(tx).Deliveries(c.Source, c.State, before, page)
 			return err
 		})
 		for _, d := range some {

@@ -8,7 +8,10 @@ import (
 	"strings"
 
 	"comanda/handlers/source"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/platform"
+	"comanda/store/shop"
 )
 
 type sourceSaveCmd struct {
@@ -21,12 +24,12 @@ type sourceSaveCmd struct {
 // Run writes a delivery as `comanda source test` reads it. It may hold a customer's name and address, so the files are
 // private.
 func (c *sourceSaveCmd) Run(s *session) error {
-	var d store.Delivery
-	err := s.view(c.DB, fmt.Sprintf("there is no message %d in %s: see `comanda source list NAME`", c.ID, store.Redact(c.DB)), func(tx *store.Tx) (err error) {
-		if d, err = tx.Delivery(c.ID); err != nil || d.Batch == 0 {
+	var d shop.Delivery
+	err := s.view(c.DB, fmt.Sprintf("there is no message %d in %s: see `comanda source list NAME`", c.ID, db.Redact(c.DB)), func(tx *outbox.Tx) (err error) {
+		if d, err = shop.In(tx).Delivery(c.ID); err != nil || d.Batch == 0 {
 			return err
 		}
-		whole, err := tx.Delivery(d.Batch) // its mapping sees a part together with the whole
+		whole, err := shop.In(tx).Delivery(d.Batch) // its mapping sees a part together with the whole
 		if err == nil && !whole.Dropped {
 			whole.Asked, d = d.Asked, whole
 		}
@@ -68,7 +71,7 @@ func (c *sourceSaveCmd) Run(s *session) error {
 
 // writeNew writes a file that only its owner may read, and none over another one.
 func writeNew(path string, text []byte) error {
-	f, err := store.CreatePrivate(path)
+	f, err := platform.CreatePrivate(path)
 	if errors.Is(err, fs.ErrExist) {
 		return fmt.Errorf("%s is there already: take another name, or remove it first", path)
 	}

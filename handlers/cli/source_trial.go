@@ -17,7 +17,7 @@ import (
 	"comanda/handlers/strictjson"
 	"comanda/handlers/triage"
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // trial is one delivery that `comanda source test` tries.
@@ -215,18 +215,18 @@ func (t *trial) outcome(what string, s *mapping.Sale, creditOK bool) error {
 		t.line(what, "nothing goes out: the order has no articles")
 	}
 	for _, ticket := range tickets {
-		t.request(what, store.Outgoing{Work: store.Work{OrderID: ticket.OrderID, Payload: ticket.Payload, EffectKey: ticket.Key},
+		t.request(what, outbox.Outgoing{Work: outbox.Work{OrderID: ticket.OrderID, Payload: ticket.Payload, EffectKey: ticket.Key},
 			LedgerType: t.program.LedgerTypes[ticket.EffectType], SaleRefs: strictjson.Text(s.Refs), CreatedAt: t.now().UnixMilli()})
 	}
 	return nil
 }
 
 // request shows the request that one ticket would send.
-func (t *trial) request(what string, o store.Outgoing) {
+func (t *trial) request(what string, o outbox.Outgoing) {
 	i := slices.IndexFunc(t.targets, func(c TargetConfig) bool {
-		return store.Family(c.Name) == o.LedgerType && (c.Serves() == nil || c.Serves()(o.Refs()["gateway"]))
+		return outbox.Family(c.Name) == o.LedgerType && (c.Serves() == nil || c.Serves()(o.Refs()["gateway"]))
 	})
-	if i < 0 && o.LedgerType == store.LedgerRefund {
+	if i < 0 && o.LedgerType == outbox.LedgerRefund {
 		t.line(what, "nothing goes out: no [refund], so this waits for a person: "+o.Payload)
 		return
 	}

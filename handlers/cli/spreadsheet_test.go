@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
 )
 
 func TestSpreadsheetCommands(t *testing.T) {

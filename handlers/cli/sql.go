@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"comanda/store"
+	"comanda/store/db"
 )
 
 type sqlCmd struct {
@@ -25,12 +26,12 @@ func (c *sqlCmd) Run(s *session) error {
 		return Usage(errors.New("sql needs a query, such as 'SELECT * FROM outbox_v'"))
 	}
 	out := &sqlAnswer{stream: newStream(s, c.JSON, nil, object.cells)}
-	err := s.withFile(c.DB, func(db *store.DB) error {
-		err := db.Peek(s.ctx, c.Query, out)
+	err := s.withFile(c.DB, func(database *store.DB) error {
+		err := database.Peek(s.ctx, c.Query, out)
 		switch {
 		case s.ctx.Err() != nil:
 			return errors.New("the query was interrupted")
-		case errors.Is(err, store.ErrRefused):
+		case errors.Is(err, db.ErrRefused):
 			return errors.New(err.Error()) // the query failed; no setting is wrong
 		case err != nil:
 			return fmt.Errorf("the query failed: %w", err)

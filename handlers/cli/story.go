@@ -11,7 +11,10 @@ import (
 	"comanda/handlers/mapping"
 	"comanda/handlers/order"
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 type orderShowCmd struct {
@@ -27,10 +30,10 @@ type eventShowCmd struct {
 }
 
 func (c *orderShowCmd) Run(s *session) error {
-	var story store.Story
+	var story views.Story
 	var lost []acts.Difference
-	err := s.viewOrder(c.DB, &c.Order, func(tx *store.Tx) (err error) {
-		story, err = tx.BriefStory(c.Order)
+	err := s.viewOrder(c.DB, &c.Order, func(tx *outbox.Tx) (err error) {
+		story, err = views.In(tx).BriefStory(c.Order)
 		if err != nil {
 			return err
 		}
@@ -49,7 +52,7 @@ func (c *orderShowCmd) Run(s *session) error {
 	return s.story(c.Order, story)
 }
 
-func (s *session) story(id string, story store.Story) error {
+func (s *session) story(id string, story views.Story) error {
 	if story.Noun() != "order" {
 		s.printf("%s %s\n", story.Noun(), s.show(id))
 	} else if err := s.order(id, story.Order); err != nil {
@@ -97,7 +100,7 @@ func (s *session) story(id string, story store.Story) error {
 // returnActions reword the operator log, which calls every return a part, also that of a whole order.
 var returnActions = map[string]string{"order part given back": "return entered", "order part undone": "return undone"}
 
-func momentText(m store.Moment) string {
+func momentText(m views.Moment) string {
 	if m.Act == nil {
 		return m.Text
 	}
@@ -126,7 +129,7 @@ func (s *session) storyMoney(m *book.Statement) error {
 }
 
 // sale prints an order as its shop reported it, and the choices that a person has.
-func (s *session) sale(story store.Story) error {
+func (s *session) sale(story views.Story) error {
 	if story.Sale != nil {
 		if err := s.table(func(row func(...string)) { saleRows(*story.Sale, story.Order != nil, row) }); err != nil {
 			return err
@@ -166,7 +169,7 @@ func versionRows(m book.Statement, row func(...string)) {
 	}
 }
 
-func saleRows(sale store.Sale, decided bool, row func(...string)) {
+func saleRows(sale shop.Sale, decided bool, row func(...string)) {
 	read, err := mapping.Read(sale.Sale)
 	if err == nil && !decided { // a decided order has shown them
 		lines := make([]string, len(read.Order.Lines))
@@ -185,17 +188,17 @@ func saleRows(sale store.Sale, decided bool, row func(...string)) {
 	}
 	row("  source    ", sale.Source) // as wide as the rows of a decided order
 	switch {
-	case sale.State == store.SaleHeld:
+	case sale.State == shop.SaleHeld:
 		row("  waits", "for a person: "+sale.Cause+"; decide it with `comanda order decide`")
 	case sale.Notice != "":
 		row("  notice", sale.Notice+"; when that is seen to: `comanda order decide ORDER_ID nothing`")
-	case sale.State != store.SaleDecided:
+	case sale.State != shop.SaleDecided:
 		row("  "+sale.State, sale.Cause)
 	}
 }
 
 // order prints the decision of an order; nil is an order that only tickets put in by hand name.
-func (s *session) order(id string, o *store.Order) error {
+func (s *session) order(id string, o *shop.Order) error {
 	if o == nil {
 		s.printf("order %s: no decision\n", s.show(id))
 		return nil
@@ -222,7 +225,7 @@ func (s *session) order(id string, o *store.Order) error {
 
 // lineItems shortens [{"sku":"A","quantity":2}] to "2 × A"; unreadable text stays as it is.
 func lineItems(text string) string {
-	var lines []store.SoldLine
+	var lines []shop.SoldLine
 	if json.Unmarshal([]byte(text), &lines) != nil || len(lines) == 0 {
 		return text
 	}
@@ -239,7 +242,7 @@ func priced(l order.Sold) string {
 	if l.Total == "" && l.Price != "" {
 		text = strings.TrimSpace(text + " at " + l.Price)
 	}
-	if store.SignOf(l.Tax) > 0 {
+	if shop.SignOf(l.Tax) > 0 {
 		text = strings.TrimPrefix(text+", tax "+l.Tax, ", ")
 	}
 	return text
@@ -247,7 +250,7 @@ func priced(l order.Sold) string {
 
 // effectCount is the last line of a story: "refund: 1 effect". The decided effect comes first, also
 // when it has not happened; others only where there are some.
-func effectCount(story store.Story) string {
+func effectCount(story views.Story) string {
 	counts := map[string]int{}
 	var kinds []string
 	if story.Decision != nil {
@@ -282,18 +285,18 @@ func effectCount(story store.Story) string {
 }
 
 func (c *eventShowCmd) Run(s *session) error {
-	var event store.Event
-	var decided *store.Order
-	err := s.view(c.DB, fmt.Sprintf("there is no event %s in %s: check --db, and the id, which for a shop's order begins with its source, as in shop/1001", c.Event, store.Redact(c.DB)), func(tx *store.Tx) error {
-		e, ok, err := tx.Event(c.Event)
+	var event shop.Event
+	var decided *shop.Order
+	err := s.view(c.DB, fmt.Sprintf("there is no event %s in %s: check --db, and the id, which for a shop's order begins with its source, as in shop/1001", c.Event, db.Redact(c.DB)), func(tx *outbox.Tx) error {
+		e, ok, err := shop.In(tx).Event(c.Event)
 		if err != nil {
 			return err
 		}
 		if !ok {
-			return store.ErrNotFound
+			return outbox.ErrNotFound
 		}
 		event = e
-		o, ok, err := tx.Order(e.OrderID)
+		o, ok, err := shop.In(tx).Order(e.OrderID)
 		if ok {
 			decided = &o
 		}
@@ -309,18 +312,18 @@ func (c *eventShowCmd) Run(s *session) error {
 }
 
 type eventAnswer struct {
-	Event   store.Event  `json:"event"`
-	Differs []string     `json:"differs"` // the fields in which the event contradicts the standing decision
-	Order   *store.Order `json:"order"`
+	Event   shop.Event  `json:"event"`
+	Differs []string    `json:"differs"` // the fields in which the event contradicts the standing decision
+	Order   *shop.Order `json:"order"`
 }
 
-func differs(e store.Event) []string {
+func differs(e shop.Event) []string {
 	names := []string{}
 	_ = json.Unmarshal(e.Differs, &names) // written by this program; a list put in by hand may be anything
 	return names
 }
 
-func (s *session) event(e store.Event, decided *store.Order) error {
+func (s *session) event(e shop.Event, decided *shop.Order) error {
 	s.printf("event %s: %s\n", s.show(e.EventID), s.show(e.Outcome))
 	err := s.table(func(row func(...string)) {
 		row("  order", e.OrderID)

@@ -12,7 +12,7 @@ import (
 	"comanda/handlers/internal/tickets/contract"
 	"comanda/handlers/settings"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 type targetCheckCmd struct {
@@ -76,7 +76,7 @@ func (c *targetCheckCmd) Run(s *session) error {
 
 // httpEffect reads the settings of one effect, so the secrets of the others need not be there.
 func httpEffect(file *config.File, name string) (TargetConfig, error) {
-	if !store.IsOwnEffect(name) {
+	if !outbox.IsOwnEffect(name) {
 		return TargetConfig{}, fmt.Errorf("%q is not an effect of your own, and a check must move none of a shop's money or stock: `comanda targets test` sends only a lookup", name)
 	}
 	var alone config.File
@@ -113,8 +113,8 @@ func (c *targetCheckCmd) options(effect TargetConfig, workflows []workflow.Defin
 		Aggregate:        c.Aggregate,
 		Step:             contract.LongestStep(effect.Name, workflows),
 		HasUUIDKeys:      effect.UUIDKey,
-		IsAtLeastOnce:    policy.Delivery == store.AtLeastOnce,
-		Deduplicates:     policy.Delivery != store.AtLeastOnce && effect.KeyTTL > 0,
+		IsAtLeastOnce:    policy.Delivery == outbox.AtLeastOnce,
+		Deduplicates:     policy.Delivery != outbox.AtLeastOnce && effect.KeyTTL > 0,
 		StoresRejections: policy.RemembersRefusals,
 		HasLookup:        effect.LookupURL != "",
 		LookupGrace:      effect.LookupGrace,

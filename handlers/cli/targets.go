@@ -9,7 +9,7 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/handlers/settings"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 type targetListCmd struct {
@@ -40,7 +40,7 @@ type targetLocalCmd struct {
 
 func (c *targetListCmd) Run(s *session) error {
 	var rows []acts.Target
-	err := s.view(c.DB, "", func(tx *store.Tx) (err error) {
+	err := s.view(c.DB, "", func(tx *outbox.Tx) (err error) {
 		rows, err = acts.Targets(tx, s.targetNames())
 		return err
 	})
@@ -88,11 +88,11 @@ func whyWaiting(t acts.Target) string {
 }
 
 func (c *targetPauseCmd) Run(s *session) error {
-	return s.target(c.targetFlag, c.DB, func(tx *store.Tx) (string, error) { return "paused", tx.PauseTarget(c.Name, who(), c.Reason) })
+	return s.target(c.targetFlag, c.DB, func(tx *outbox.Tx) (string, error) { return "paused", tx.PauseTarget(c.Name, who(), c.Reason) })
 }
 
 func (c *targetResumeCmd) Run(s *session) error {
-	return s.target(c.targetFlag, c.DB, func(tx *store.Tx) (string, error) {
+	return s.target(c.targetFlag, c.DB, func(tx *outbox.Tx) (string, error) {
 		ended, err := tx.EndWaits(c.Name, who())
 		if err != nil {
 			return "", err
@@ -127,7 +127,7 @@ func (c *targetLocalCmd) Run(s *session) error {
 	if err := acts.CheckLocal(c.Name); err != nil {
 		return Usage(err)
 	}
-	if !c.IKnow && c.Name == store.LedgerRefund {
+	if !c.IKnow && c.Name == outbox.LedgerRefund {
 		return Usage(errors.New("targets local refund disconnects the gateway, and needs --i-know. Refunds then wait for a person, " +
 			"or are simulated if there is no source, rule or warehouse. To keep them waiting, use `comanda targets pause refund`"))
 	}
@@ -135,13 +135,13 @@ func (c *targetLocalCmd) Run(s *session) error {
 		return Usage(fmt.Errorf("targets local %[1]s marks the waiting and future tickets of %[1]s as done without sending them, "+
 			"and needs --i-know. To keep them waiting, use `comanda targets pause %[1]s`", c.Name))
 	}
-	return s.target(c.targetFlag, c.DB, func(tx *store.Tx) (string, error) {
+	return s.target(c.targetFlag, c.DB, func(tx *outbox.Tx) (string, error) {
 		before, err := tx.Target(c.Name)
 		if err != nil {
 			return "", err
 		}
 		changed, err := tx.TargetLocal(c.Name, who())
-		if before.Address == store.InWorkflow {
+		if before.Address == outbox.InWorkflow {
 			return "a workflow, and is never simulated: its new tickets start no run until comanda is started with it again", err
 		}
 		if err == nil && !changed {
@@ -152,10 +152,10 @@ func (c *targetLocalCmd) Run(s *session) error {
 }
 
 // target changes a target and prints the state that do returns.
-func (s *session) target(f targetFlag, path string, do func(*store.Tx) (string, error)) error {
+func (s *session) target(f targetFlag, path string, do func(*outbox.Tx) (string, error)) error {
 	var t acts.Target
 	var becomes string
-	err := s.update(path, func(tx *store.Tx) (err error) {
+	err := s.update(path, func(tx *outbox.Tx) (err error) {
 		if _, err = acts.FindTarget(tx, s.targetNames(), f.Name); err == nil {
 			becomes, err = do(tx)
 		}
@@ -165,10 +165,10 @@ func (s *session) target(f targetFlag, path string, do func(*store.Tx) (string, 
 		return err
 	})
 	switch {
-	case errors.Is(err, store.ErrNotFound):
+	case errors.Is(err, outbox.ErrNotFound):
 		return Usage(err)
 	case err == nil && t.Paused == nil && t.State == "paused":
-		s.printf("%s still waits, since all of %[2]s is paused: `comanda targets resume %[2]s` ends that\n", f.Name, store.Family(f.Name))
+		s.printf("%s still waits, since all of %[2]s is paused: `comanda targets resume %[2]s` ends that\n", f.Name, outbox.Family(f.Name))
 	case err == nil && t.PauseNote != "":
 		s.printf("%s is %s: %s\n", f.Name, becomes, t.PauseNote)
 	case err == nil:
@@ -202,7 +202,7 @@ func (c *targetTestCmd) Run(s *session) error {
 	tried := 0
 	var wrong []error
 	for _, t := range targets {
-		if t.Name != c.Name && store.Family(t.Name) != c.Name {
+		if t.Name != c.Name && outbox.Family(t.Name) != c.Name {
 			continue
 		}
 		tried++

@@ -8,6 +8,7 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // actFlags are shared by the acts on tickets.
@@ -77,7 +78,7 @@ func (s *session) report(r acts.Report, rows int) error {
 			row(cells...)
 		}
 		for _, t := range r.Releases[:min(len(r.Releases), rows)] {
-			row("releases "+strconv.FormatInt(t.ID, 10), store.StatusPending, t.Key, t.Effect+" for "+t.AggregateID)
+			row("releases "+strconv.FormatInt(t.ID, 10), outbox.StatusPending, t.Key, t.Effect+" for "+t.AggregateID)
 		}
 		for _, t := range r.Refused[:min(len(r.Refused), rows)] {
 			row("left alone", t.State, t.Why)

@@ -8,15 +8,16 @@ import (
 	"testing"
 
 	"comanda/store"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
 )
 
 // deadTickets is a file with n dead refunds.
 func deadTickets(t *testing.T, n int) string {
 	t.Helper()
 	path := storetest.Path(t)
-	db, err := store.Open(t.Context(), path, store.Options{})
+	db, err := store.Open(t.Context(), path, db.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}

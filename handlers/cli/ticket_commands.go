@@ -11,7 +11,7 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/internal/tickets/ticketact"
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/operator"
 )
 
 // ticketActCommands makes a command of each act in the table. kong takes a command's name and help only from the tag of a
@@ -43,7 +43,7 @@ type ticketActCmd struct {
 }
 
 func (c *ticketActCmd) Run(s *session) error {
-	what := store.TicketAct{Do: c.kind.Name, Reason: c.Reason, Who: who()}
+	what := operator.TicketAct{Do: c.kind.Name, Reason: c.Reason, Who: who()}
 	if err := c.Answer.fill(&what); err != nil {
 		return err
 	}
@@ -73,7 +73,7 @@ func (n *namedTickets) actOn(s *session, f actFlags, a acts.Act) error { return 
 
 // answer is the flags that answer an act's question.
 type answer interface {
-	fill(*store.TicketAct) error
+	fill(*operator.TicketAct) error
 }
 
 func answerFlags(q ticketact.Question) answer {
@@ -92,7 +92,7 @@ func answerFlags(q ticketact.Question) answer {
 
 type noAnswer struct{}
 
-func (*noAnswer) fill(*store.TicketAct) error { return nil }
+func (*noAnswer) fill(*operator.TicketAct) error { return nil }
 
 type sendAgainFlags struct {
 	Confirm string `env:"-" placeholder:"'send again'" help:"Confirm that tickets with an unknown outcome may be sent again."`
@@ -100,7 +100,7 @@ type sendAgainFlags struct {
 	IgnoreLaterRuns bool `env:"-" help:"Have the filter also take the steps of a run whose aggregate has a later run. Both may then complete."`
 }
 
-func (f *sendAgainFlags) fill(a *store.TicketAct) error {
+func (f *sendAgainFlags) fill(a *operator.TicketAct) error {
 	if f.Confirm != "" && f.Confirm != "send again" {
 		return Usage(errors.New("--confirm takes the words 'send again' and no others"))
 	}
@@ -113,7 +113,7 @@ type copyFlags struct {
 	ResendID string `name:"id" env:"-" placeholder:"ID" help:"Your own id for this resend; 1 without it. A repeat with the same id sends nothing, so give another to send once more."`
 }
 
-func (f *copyFlags) fill(a *store.TicketAct) error {
+func (f *copyFlags) fill(a *operator.TicketAct) error {
 	a.ResendID = f.ResendID
 	return nil
 }
@@ -126,7 +126,7 @@ type outcomeFlags struct {
 	Way         book.Way `env:"-" placeholder:"WAY" help:"How you have paid a refund: cash, transfer, or gateway for a refund at its dashboard."`
 }
 
-func (f *outcomeFlags) fill(a *store.TicketAct) error {
+func (f *outcomeFlags) fill(a *operator.TicketAct) error {
 	a.Happened = f.Happened
 	a.ThenRetry = f.Retry
 	a.Reference = f.Reference
@@ -139,7 +139,7 @@ type byHandFlags struct {
 	Way       book.Way `env:"-" placeholder:"WAY" help:"How you have paid a refund: cash, transfer, or gateway for a refund at its dashboard."`
 }
 
-func (f *byHandFlags) fill(a *store.TicketAct) error {
+func (f *byHandFlags) fill(a *operator.TicketAct) error {
 	a.Happened = true
 	a.Reference = f.Reference
 	a.Way = f.Way

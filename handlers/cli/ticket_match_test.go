@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 func TestTicketsThatMatch(t *testing.T) {

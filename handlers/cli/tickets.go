@@ -9,6 +9,10 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+	"comanda/store/shop"
 )
 
 type ticketListCmd struct {
@@ -31,7 +35,7 @@ type ticketShowCmd struct {
 const maxTickets = 1_000_000
 
 func (c *ticketListCmd) Run(s *session) error {
-	if c.Status != "" && !store.IsStatus(c.Status) {
+	if c.Status != "" && !outbox.IsStatus(c.Status) {
 		return Usage(fmt.Errorf("--status must be pending, processing, done, dead, review or discarded, not %q", c.Status))
 	}
 	if c.Limit < 1 || c.Limit > maxTickets {
@@ -41,18 +45,18 @@ func (c *ticketListCmd) Run(s *session) error {
 		return Usage(errors.New("--order and --aggregate are one filter: give one of them"))
 	}
 	out, more := newStream(s, c.JSON, ticketHead(), ticketCells), false
-	f := store.TicketFilter{Status: c.Status, EffectType: c.EffectType, Key: c.Key, Limit: c.Limit + 1, Brief: true}
-	var pruned *store.PrunedKey
+	f := outbox.TicketFilter{Status: c.Status, EffectType: c.EffectType, Key: c.Key, Limit: c.Limit + 1, Brief: true}
+	var pruned *outbox.PrunedKey
 	err := s.withOrder(c.DB, &c.Order, func(db *store.DB) error {
 		f.OrderID = cmp.Or(c.Aggregate, c.Order)
-		err := db.View(s.ctx, func(tx *store.Tx) (err error) {
+		err := db.View(s.ctx, func(tx *outbox.Tx) (err error) {
 			pruned, err = tx.PrunedTicket(c.Key)
 			return err
 		})
 		if err != nil {
 			return err
 		}
-		return db.EachTicket(s.ctx, f, func(t store.Ticket) error {
+		return db.EachTicket(s.ctx, f, func(t outbox.Ticket) error {
 			if more = out.rows == c.Limit; more {
 				return nil
 			}
@@ -76,8 +80,8 @@ func (c *ticketListCmd) Run(s *session) error {
 	return err
 }
 
-func prunedText(p store.PrunedKey) string {
-	if p.Status == store.StatusDiscarded {
+func prunedText(p outbox.PrunedKey) string {
+	if p.Status == outbox.StatusDiscarded {
 		return "the ticket with this key was discarded, and later it was pruned; the key is remembered, so a new ticket under it is ignored"
 	}
 	return fmt.Sprintf("the ticket with this key was pruned; the ledger has it as done at %s, for %s of %s, so the key sends nothing again",
@@ -88,7 +92,7 @@ func ticketHead() []string {
 	return []string{"ticket", "status", "attempts", "key", "created at", "ended at", "detail"}
 }
 
-func ticketCells(t store.Ticket) []string {
+func ticketCells(t outbox.Ticket) []string {
 	if t.Scheduled() {
 		t.Detail = strings.TrimSuffix("not before "+instant(t.NotBefore)+"; "+t.Detail, "; ")
 	}
@@ -96,7 +100,7 @@ func ticketCells(t store.Ticket) []string {
 		instant(t.CreatedAt), instantOr(t.ProcessedAt, "-"), t.Detail}
 }
 
-func (s *session) tickets(tickets []store.Ticket) error {
+func (s *session) tickets(tickets []outbox.Ticket) error {
 	return s.table(func(row func(...string)) {
 		row(ticketHead()...)
 		for _, t := range tickets {
@@ -107,20 +111,20 @@ func (s *session) tickets(tickets []store.Ticket) error {
 
 func (c *ticketShowCmd) Run(s *session) error {
 	var answer struct {
-		Ticket   store.Ticket       `json:"ticket"`
-		Attempts []store.Attempt    `json:"attempts"`
-		Retired  []store.RetiredKey `json:"retired_keys"`
-		Waits    []string           `json:"waits,omitempty"`
-		Advice   string             `json:"advice,omitempty"`
-		RunID    int64              `json:"run_id,omitempty"`
+		Ticket   outbox.Ticket       `json:"ticket"`
+		Attempts []outbox.Attempt    `json:"attempts"`
+		Retired  []outbox.RetiredKey `json:"retired_keys"`
+		Waits    []string            `json:"waits,omitempty"`
+		Advice   string              `json:"advice,omitempty"`
+		RunID    int64               `json:"run_id,omitempty"`
 	}
-	var run *store.Run
+	var run *runs.Run
 	var ofOrder map[int64]bool
-	err := s.view(c.DB, fmt.Sprintf("there is no ticket %d in %s: see `comanda tickets list`", c.ID, store.Redact(c.DB)), func(tx *store.Tx) (err error) {
+	err := s.view(c.DB, fmt.Sprintf("there is no ticket %d in %s: see `comanda tickets list`", c.ID, db.Redact(c.DB)), func(tx *outbox.Tx) (err error) {
 		if answer.Ticket, err = tx.Ticket(c.ID); err != nil {
 			return err
 		}
-		if ofOrder, err = tx.OfOrders(answer.Ticket); err != nil {
+		if ofOrder, err = shop.In(tx).OfOrders(answer.Ticket); err != nil {
 			return err
 		}
 		if answer.Retired, err = tx.RetiredKeys(c.ID); err != nil {
@@ -152,8 +156,8 @@ func (c *ticketShowCmd) Run(s *session) error {
 }
 
 // waitsOf words the pauses and outages that keep a ticket from its next try.
-func (s *session) waitsOf(tx *store.Tx, t store.Ticket) (texts []string, err error) {
-	if t.Status != store.StatusPending && t.Status != store.StatusProcessing {
+func (s *session) waitsOf(tx *outbox.Tx, t outbox.Ticket) (texts []string, err error) {
+	if t.Status != outbox.StatusPending && t.Status != outbox.StatusProcessing {
 		return nil, nil
 	}
 	waits, err := acts.WaitsOf(tx, cmp.Or(s.program.LedgerTypes[t.EffectType], t.EffectType))
@@ -163,7 +167,7 @@ func (s *session) waitsOf(tx *store.Tx, t store.Ticket) (texts []string, err err
 	return texts, err
 }
 
-func (s *session) ticket(t store.Ticket, ofOrder bool, run *store.Run, retired []store.RetiredKey, waits []string, advice string) error {
+func (s *session) ticket(t outbox.Ticket, ofOrder bool, run *runs.Run, retired []outbox.RetiredKey, waits []string, advice string) error {
 	s.printf("ticket %d: %s\n", t.ID, t.State())
 	return s.table(func(row func(...string)) {
 		row(map[bool]string{true: "  order", false: "  aggregate"}[ofOrder], t.AggregateID)
@@ -187,7 +191,7 @@ func (s *session) ticket(t store.Ticket, ofOrder bool, run *store.Run, retired [
 		if t.NotBefore > 0 {
 			row("  not before", instant(t.NotBefore))
 		}
-		if t.Status == store.StatusPending && t.DueAt > 0 && !t.Scheduled() {
+		if t.Status == outbox.StatusPending && t.DueAt > 0 && !t.Scheduled() {
 			row("  due at", instant(t.DueAt))
 		}
 		if t.ProcessedAt != nil {
@@ -211,7 +215,7 @@ func (s *session) ticket(t store.Ticket, ofOrder bool, run *store.Run, retired [
 	})
 }
 
-func (s *session) attempts(attempts []store.Attempt) error {
+func (s *session) attempts(attempts []outbox.Attempt) error {
 	if len(attempts) == 0 {
 		return nil
 	}

@@ -7,6 +7,7 @@ import (
 	"comanda/handlers/report"
 	"comanda/handlers/spreadsheet"
 	"comanda/store"
+	"comanda/store/platform"
 )
 
 type tillCmd struct {
@@ -32,12 +33,12 @@ func (c *tillExportCmd) Run(s *session) error {
 		if c.XLSX == "" {
 			return spreadsheet.StreamCSV(s.data(), receipts)
 		}
-		file, err := store.CreatePrivate(c.XLSX)
+		file, err := platform.CreatePrivate(c.XLSX)
 		if err != nil {
 			return Usage(fmt.Errorf("--xlsx needs the name of a new file: %w", err))
 		}
 		if err := errors.Join(spreadsheet.StreamXLSX(file, receipts, totals), file.Close()); err != nil {
-			return errors.Join(err, store.RemoveFile(c.XLSX))
+			return errors.Join(err, platform.Remove(c.XLSX))
 		}
 		return nil
 	})

@@ -5,7 +5,8 @@ import (
 	"fmt"
 
 	"comanda/handlers/access"
-	"comanda/store"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 type tokenAddCmd struct {
@@ -34,7 +35,7 @@ func (c *tokenAddCmd) Run(s *session) error {
 	if fault := access.CheckName(c.Name); fault != "" {
 		return Usage(fmt.Errorf("NAME %s", fault))
 	}
-	sends := c.Role == store.RoleSend
+	sends := c.Role == login.RoleSend
 	if (c.HoldRefunds || c.NoHoldRefunds) && !sends {
 		return Usage(errors.New("--hold-refunds and --no-hold-refunds are for a token that sends orders: give --role send, or leave them out"))
 	}
@@ -51,12 +52,12 @@ func (c *tokenAddCmd) Run(s *session) error {
 	}
 	role, newToken := c.Role, access.NewToken
 	if limits != nil {
-		role, newToken = store.RoleLimited, access.NewLimitedToken
+		role, newToken = login.RoleLimited, access.NewLimitedToken
 	}
 	token, secret := newToken()
-	var login loginSwitch
-	file, err := s.makeOrUpdate(c.DB, login.around(func(tx *store.Tx) error {
-		added, err := tx.PutToken(store.Token{Name: c.Name, Role: role, HoldRefunds: holdsRefunds, Limits: limits}, secret, who())
+	var change loginSwitch
+	file, err := s.makeOrUpdate(c.DB, change.around(func(tx *outbox.Tx) error {
+		added, err := login.In(tx).PutToken(login.Token{Name: c.Name, Role: role, HoldRefunds: holdsRefunds, Limits: limits}, secret, who())
 		if err == nil && !added {
 			err = fmt.Errorf("there is a token %s already: give another name, or take that one away with `comanda token revoke %s`", c.Name, c.Name)
 		}
@@ -65,7 +66,7 @@ func (c *tokenAddCmd) Run(s *session) error {
 	if err != nil {
 		return err
 	}
-	defer login.tell(s)
+	defer change.tell(s)
 	if c.JSON {
 		return s.json(map[string]string{"name": c.Name, "role": role, "token": token, "file": file.path})
 	}
@@ -78,20 +79,20 @@ func (c *tokenAddCmd) Run(s *session) error {
 }
 
 func (c *tokenListCmd) Run(s *session) error {
-	return list[store.Token]{
-		read: (*store.Tx).Tokens,
+	return list[login.Token]{
+		read: func(tx *outbox.Tx) ([]login.Token, error) { return login.In(tx).Tokens() },
 		none: "there is no token: `comanda token add NAME --role view` makes one",
 		head: []string{"token", "role", "made at", "last used at"},
-		row: func(t store.Token) []string {
+		row: func(t login.Token) []string {
 			return []string{t.Name, t.Allowed(), instant(t.CreatedAt), instantOr(t.UsedAt, "-")}
 		},
 	}.print(s, c.DB, c.JSON)
 }
 
 func (c *tokenRevokeCmd) Run(s *session) error {
-	var login loginSwitch
-	err := s.update(c.DB, login.around(func(tx *store.Tx) error {
-		revoked, err := tx.RevokeToken(c.Name, who())
+	var change loginSwitch
+	err := s.update(c.DB, change.around(func(tx *outbox.Tx) error {
+		revoked, err := login.In(tx).RevokeToken(c.Name, who())
 		if err == nil && !revoked {
 			err = fmt.Errorf("there is no token %s: `comanda token list` lists them", c.Name)
 		}
@@ -100,7 +101,7 @@ func (c *tokenRevokeCmd) Run(s *session) error {
 	if err != nil {
 		return err
 	}
-	defer login.tell(s)
+	defer change.tell(s)
 	if c.JSON {
 		return s.json(map[string]string{"revoked": c.Name})
 	}

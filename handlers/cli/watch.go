@@ -10,6 +10,8 @@ import (
 
 	"comanda/handlers/internal/text/terminal"
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/views"
 	"comanda/store/wake"
 )
 
@@ -46,19 +48,19 @@ func (c *watchCmd) Run(s *session) error {
 	})
 }
 
-func (c *watchCmd) follow(s *session, db *store.DB, since int64) error {
-	_, err := db.Listen(s.ctx, watchEvery) // before the first read, so that nothing comes between
+func (c *watchCmd) follow(s *session, database *store.DB, since int64) error {
+	_, err := database.Listen(s.ctx, watchEvery) // before the first read, so that nothing comes between
 	if err != nil {
 		return err
 	}
-	f, err := db.Follow(s.ctx, since)
+	f, err := database.Views.Follow(s.ctx, since)
 	if err != nil {
 		return err
 	}
-	db.Jobs().Run(s.ctx, wake.Job{Others: wake.AtOnce, Do: func(ctx context.Context, _ wake.Cause) wake.Next {
+	database.Jobs().Run(s.ctx, wake.Job{Others: wake.AtOnce, Do: func(ctx context.Context, _ wake.Cause) wake.Next {
 		began := time.Now()
-		failure := f.Next(ctx, func(changes []store.Change) error { return c.print(s, changes) })
-		if failure != nil && !errors.Is(failure, store.ErrTooLong) && !errors.Is(failure, store.ErrBusy) {
+		failure := f.Next(ctx, func(changes []views.Change) error { return c.print(s, changes) })
+		if failure != nil && !errors.Is(failure, db.ErrTooLong) && !errors.Is(failure, db.ErrBusy) {
 			err = failure
 			return wake.End()
 		}
@@ -69,7 +71,7 @@ func (c *watchCmd) follow(s *session, db *store.DB, since int64) error {
 }
 
 // print writes all lines of a sequence number at once, so that a reader that is cut off can go on after its last line.
-func (c *watchCmd) print(s *session, changes []store.Change) error {
+func (c *watchCmd) print(s *session, changes []views.Change) error {
 	var b bytes.Buffer
 	e := json.NewEncoder(&b)
 	e.SetEscapeHTML(false)

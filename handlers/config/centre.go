@@ -5,7 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/store"
+	"comanda/store/centre"
+	"comanda/store/outbox"
 )
 
 var centreKeys = []string{"url", "token-file", "timeout", "rate", "insecure-http"}
@@ -14,16 +15,16 @@ var centreKeys = []string{"url", "token-file", "timeout", "rate", "insecure-http
 func (d *decoder) centre(value any, flags []Flag, f *File) {
 	table, ok := value.(map[string]any)
 	if !ok {
-		d.problems.add(d.keyLines.line(store.Centre), "write one table [centre], with url and token-file")
+		d.problems.add(d.keyLines.line(outbox.Centre), "write one table [centre], with url and token-file")
 		return
 	}
 	for _, key := range slices.Sorted(maps.Keys(table)) {
 		if !slices.Contains(centreKeys, key) {
-			d.problems.add(d.keyLines.line(at(store.Centre, key)), "[centre] has no key %.50q: it takes %s", key, strings.Join(centreKeys, ", "))
+			d.problems.add(d.keyLines.line(at(outbox.Centre, key)), "[centre] has no key %.50q: it takes %s", key, strings.Join(centreKeys, ", "))
 			delete(table, key)
 		}
 	}
-	t := d.target(store.Centre, "effect", Target{Name: store.Centre, Effect: true, Flags: map[string]Setting{}}, table, flags, f)
-	t.Config.Path, t.Config.Auth, t.Config.Test, t.Config.About = store.ReportsPath, "bearer", "{number: 0}", "reports orders"
+	t := d.target(outbox.Centre, "effect", Target{Name: outbox.Centre, Effect: true, Flags: map[string]Setting{}}, table, flags, f)
+	t.Config.Path, t.Config.Auth, t.Config.Test, t.Config.About = centre.ReportsPath, "bearer", "{number: 0}", "reports orders"
 	f.Targets = append(f.Targets, t)
 }

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"comanda/schema/translate"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 var (
@@ -68,7 +68,7 @@ func (d *decoder) checkDelivery(path, name string, t Target, own, merged map[str
 	if merged["delivery"] == "" {
 		d.problems.add(line, "%s: %s", name, translate.Errorf(`delivery must be "at-least-once" or "exactly-once", not %.50q`, ""))
 	}
-	if t.Config.Mode() != store.AtLeastOnce {
+	if t.Config.Mode() != outbox.AtLeastOnce {
 		return
 	}
 	for _, other := range againstAtLeastOnce {

@@ -11,7 +11,7 @@ import (
 
 	"comanda/handlers/internal/settings/tomldoc"
 	"comanda/handlers/target"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 const defaultsTable = "effect-defaults"
@@ -124,7 +124,7 @@ func inherited(defaults, own map[string]any) map[string]any {
 	if !isSet(effective["client-file"]) {
 		delete(taken, "scope")
 	}
-	if effective["delivery"] == string(store.AtLeastOnce) {
+	if effective["delivery"] == string(outbox.AtLeastOnce) {
 		for _, refused := range againstAtLeastOnce {
 			if refused.isIn(taken) {
 				delete(taken, refused.key)

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // EffectTable is one table below [effect].
@@ -37,7 +37,7 @@ func isValue(v any) bool {
 }
 
 // CheckEffectName refuses a name that neither a table [effect.NAME] nor a Go function may have.
-func CheckEffectName(name string) error { return store.CheckNewEffectName(name) }
+func CheckEffectName(name string) error { return outbox.CheckNewEffectName(name) }
 
 // effects reads the tables [effect.NAME].
 func (d *decoder) effects(value any, defaults map[string]any, flags []Flag, f *File) {

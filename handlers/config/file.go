@@ -17,7 +17,9 @@ import (
 	"comanda/handlers/internal/settings/tomldoc"
 	"comanda/handlers/internal/text/textfile"
 	"comanda/handlers/source"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/platform"
+	"comanda/store/shop"
 )
 
 // MostBytes is how large a file may be.
@@ -29,7 +31,7 @@ type File struct {
 	Text      []byte             // as it was read
 	Sources   []source.Config    // with their presets merged; the files that they name are absolute
 	Targets   []Target           // by line
-	Rules     []store.Rule       // by line
+	Rules     []shop.Rule        // by line
 	Workflows []Workflow         // by line
 	Periodic  []Periodic         // by line
 	Classify  classify.Config    // the file that it names is absolute
@@ -63,7 +65,7 @@ func Read(path string, flags []Flag) (*File, error) {
 		return nil, err
 	}
 	f, err := Parse(path, text, flags)
-	mode, fix, _ := store.FileExposure(path) // unknown rights are no cause for a warning
+	mode, fix, _ := platform.Exposure(path)  // unknown rights are no cause for a warning
 	if mode.Perm()&0o022 != 0 && fix != "" { // by an access list of Windows, which CheckWriters passes
 		f.Warnings = append(f.Warnings, fmt.Sprintf("others may write to %s, and so redirect refunds: %s", path, fix))
 	}
@@ -78,7 +80,7 @@ func Read(path string, flags []Flag) (*File, error) {
 
 // CheckWriters refuses settings that another user may write.
 func CheckWriters(path string) error {
-	if who := store.OtherWriters(path); who != "" {
+	if who := platform.OtherWriters(path); who != "" {
 		return fmt.Errorf("%s may write %s, and so redirect money and secrets: check its text, and run `chmod go-w` on it", who, path)
 	}
 	return nil
@@ -158,7 +160,7 @@ func (f *File) take(flags []Flag, problems *Problems) {
 		case key == "effect":
 			d.effects(value, defaults, flags, f)
 		case key == defaultsTable: // before the effects
-		case key == store.Centre:
+		case key == outbox.Centre:
 			d.centre(value, flags, f)
 		case key == "rule", key == "source": // after the effects that they name
 		case key == "workflow":

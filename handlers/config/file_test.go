@@ -9,7 +9,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 var flags = []Flag{{Name: "addr"}, {Name: "host", List: true}, {Name: "batch"}, {Name: "no-relay"}, {Name: "refund-url"}, {Name: "refund-token-file", File: true},
@@ -27,7 +27,7 @@ func write(t *testing.T, text string) string {
 // root begins an absolute path. On Windows it has a drive.
 var root = filepath.VolumeName(os.TempDir()) + "/"
 
-var shop = `addr = "127.0.0.1:9"
+var shopSettings = `addr = "127.0.0.1:9"
 host = ["a", "b,c"]
 batch = 5
 no-relay = true
@@ -49,7 +49,7 @@ reject-codes = "gone"
 `
 
 func TestRead(t *testing.T) {
-	for name, text := range map[string]string{"plain": shop, "from Windows": "\ufeff" + strings.ReplaceAll(shop, "\n", "\r\n"), "from an old Mac": strings.ReplaceAll(shop, "\n", "\r")} {
+	for name, text := range map[string]string{"plain": shopSettings, "from Windows": "\ufeff" + strings.ReplaceAll(shopSettings, "\n", "\r\n"), "from an old Mac": strings.ReplaceAll(shopSettings, "\n", "\r")} {
 		path := write(t, text)
 		f, err := Read(path, flags)
 		if err != nil {

@@ -8,7 +8,7 @@ import (
 
 // No text makes Read panic, and each problem has a line that is in the file.
 func FuzzRead(f *testing.F) {
-	f.Add(shop)
+	f.Add(shopSettings)
 	f.Add("source = [{name = \"a\", with = {b = 1}}, 5]\n[classify]\nfamilies = {CF = \"\"}\n")
 	f.Add("[[source]]\n[source.pull]\nevry = 1\n[[source.with]]\n\"a b\" = 1979-05-27\n[refund.\"\"]\nurl = inf\n")
 	path := filepath.Join(f.TempDir(), "c.toml")

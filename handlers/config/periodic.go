@@ -3,12 +3,12 @@ package config
 import (
 	"slices"
 
-	"comanda/store"
+	"comanda/store/runs"
 )
 
 // Periodic is one table [[periodic]].
 type Periodic struct {
-	store.Periodic
+	runs.Periodic
 
 	path  string
 	lines keyLines // nil for one that a Go program has given

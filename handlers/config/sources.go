@@ -3,7 +3,8 @@ package config
 import (
 	"comanda/handlers/source"
 	"comanda/schema/translate"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/outbox/form"
 )
 
 // sources reads the [[source]] tables, and notes their faults. isTicketType knows the file's effects and workflows.
@@ -48,8 +49,8 @@ func (d *decoder) checkTicketTypes(path string, c source.Config, isTicketType fu
 	line := d.keyLines.line(at(path, "tickets"))
 	for _, name := range c.Tickets {
 		switch {
-		case store.GoesToRun(name):
-		case !store.IsOwnEffect(name): // refunds and stock have rules that a mapping would go around
+		case form.GoesToRun(name):
+		case !outbox.IsOwnEffect(name): // refunds and stock have rules that a mapping would go around
 			d.problems.add(line, "source %s: a webhook can't add tickets of %.50q, which is a shop's effect", c.Name, name)
 		case !isTicketType(name):
 			d.problems.add(line, "source %s: this file has no effect or workflow %.50q: "+

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"comanda/handlers/target"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // Target is the table of one target, with its preset merged.
@@ -46,7 +46,7 @@ func (d *decoder) targets(kind string, value any, flags []Flag, f *File) {
 	case len(list) == 1:
 		f.Targets = append(f.Targets, d.target(item(kind, 0), kind, Target{Name: kind}, list[0], flags, f))
 		return
-	case kind != store.LedgerRefund:
+	case kind != outbox.LedgerRefund:
 		d.problems.add(d.keyLines.line(item(kind, 1)), "only [[refund]] may stand more than once: write one [%s]", kind)
 		return
 	}
@@ -95,7 +95,7 @@ func (d *decoder) target(path, kind string, t Target, value any, flags []Flag, f
 		d.problems.add(d.keyLines.line(at(path, "preset")), "%s", err)
 	}
 	d.targetValues(path, kind, &t, own, table, flags, f)
-	if kind != store.LedgerRefund && t.Config.ListURL+t.Config.List+t.Config.Listed != "" {
+	if kind != outbox.LedgerRefund && t.Config.ListURL+t.Config.List+t.Config.Listed != "" {
 		d.problems.add(t.Line, "%s: only [refund] has a list of refunds: leave list-url, list and listed out", cmp.Or(t.Name, kind))
 	}
 	if t.Config.Verbatim && !t.Effect {
@@ -109,19 +109,19 @@ func (d *decoder) target(path, kind string, t Target, value any, flags []Flag, f
 			d.problems.add(d.keyLines.line(at(path, key)), "%s: only an [effect.NAME] can have %s", cmp.Or(t.Name, kind), key)
 		}
 	}
-	mayLookUp := t.Effect && t.Config.Mode() == store.ExactlyOnce
+	mayLookUp := t.Effect && t.Config.Mode() == outbox.ExactlyOnce
 	if t.Config.LookupResult != "" && mayLookUp && !hasLookup(table) {
 		d.problems.add(d.keyLines.line(at(path, "lookup-result")), "%s: lookup-result reads the response to a lookup: add lookup-url, or leave it out", t.Name)
 	}
-	if t.Config.Ordered && (!t.Effect || t.Name == store.Centre) {
+	if t.Config.Ordered && (!t.Effect || t.Name == outbox.Centre) {
 		d.problems.add(d.keyLines.line(at(path, "ordered")), "%s: only an [effect.NAME] can be ordered", cmp.Or(t.Name, kind))
 	}
 	for _, key := range []string{"retry-base", "retry-budget", "retry-max"} {
-		if table[key] != nil && (!t.Effect || t.Name == store.Centre) {
+		if table[key] != nil && (!t.Effect || t.Name == outbox.Centre) {
 			d.problems.add(d.keyLines.line(at(path, key)), "%s: only an [effect.NAME] has a %s of its own: write it before the first table, where it counts for all targets", cmp.Or(t.Name, kind), key)
 		}
 	}
-	if table["keep"] != nil && (!t.Effect || t.Name == store.Centre) {
+	if table["keep"] != nil && (!t.Effect || t.Name == outbox.Centre) {
 		d.problems.add(d.keyLines.line(at(path, "keep")), "%s: only an [effect.NAME] has a keep: `comanda prune` sets the days of all others", cmp.Or(t.Name, kind))
 	}
 	for _, key := range []string{"keep", "retry-base", "retry-max"} { // Config can't tell an empty text from a missing key
@@ -163,7 +163,7 @@ func (d *decoder) targetValues(path, kind string, t *Target, own, table map[stri
 			d.table(path, map[string]any{key: table[key]}, &t.Config)
 		case reflect.TypeOf(table[key]).Kind() == reflect.Map && slices.Contains(target.Presets(kind), key+"@1"):
 			d.problems.add(d.keyLines.line(at(path, key)), "write [[%s]] with preset = %q, once for each gateway", kind, key)
-		case key == "limit" && kind == store.LedgerRefund: // one for all gateways
+		case key == "limit" && kind == outbox.LedgerRefund: // one for all gateways
 			d.settings(at(path, key), "refund-limit", table[key], flags, f.Settings)
 		case own[key] != nil:
 			d.settings(at(path, key), name, table[key], known, into)
@@ -184,7 +184,7 @@ func isSet(value any) bool { return value != nil && value != "" && value != fals
 // targetKeys are all keys of a table under a prefix: the flags of its kind, and more. An effect has those of stock.
 func targetKeys(kind, prefix string, flags []Flag, more []string) (known []Flag) {
 	if prefix == "" {
-		kind = store.LedgerInventory
+		kind = outbox.LedgerInventory
 	}
 	for _, f := range flags {
 		if key, ok := strings.CutPrefix(f.Name, kind+"-"); ok {

@@ -9,8 +9,9 @@ import (
 	"testing"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 func TestLastOperatorStays(t *testing.T) {
@@ -88,8 +89,8 @@ func TestLimitedUserKeepsTheLimits(t *testing.T) {
 	s.do("POST", "/settings/accounts", form("add", "ana"))
 	cookie := s.login("ana")
 	ana := func(r *http.Request) { away(r); r.Header.Set("Cookie", cookie) }
-	s.update(func(tx *store.Tx) error {
-		return tx.PutAccount(store.Account{Name: "eva", Password: "$argon2id$old", Limits: &store.Limits{Signals: []string{"approval"}}}, "test")
+	s.update(func(tx *outbox.Tx) error {
+		return login.In(tx).PutAccount(login.Account{Name: "eva", Password: "$argon2id$old", Limits: &login.Limits{Signals: []string{"approval"}}}, "test")
 	})
 	for _, do := range []string{"password", "role"} {
 		s.do("POST", "/settings/accounts", form(do, "eva"), ana).wants(303)

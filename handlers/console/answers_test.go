@@ -8,23 +8,25 @@ import (
 	"time"
 
 	"comanda/handlers/console/internal/tickets"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // pendingRefund is a shop whose ticket 1 the gateway has accepted under the key k-1.
-func pendingRefund(t *testing.T) *shop {
+func pendingRefund(t *testing.T) *testShop {
 	const gate = "https://pay.example/x"
 	s := newShop(t)
-	s.claim(s.decide("ORD-1"), func(tx *store.Tx, token string) (bool, error) {
-		if _, err := tx.MakeReal([]store.TargetAddress{{Name: "refund", URL: gate}}, "test"); err != nil {
+	s.claim(s.decide("ORD-1"), func(tx *outbox.Tx, token string) (bool, error) {
+		if _, err := tx.MakeReal([]outbox.TargetAddress{{Name: "refund", URL: gate}}, "test"); err != nil {
 			return false, err
 		}
-		a, err := tx.BeginAttempt(store.Begin{Ticket: 1, Token: token, Kind: "send", Target: "refund", Address: gate, Letter: store.Letter{Key: "k-1"}})
-		if err = errors.Join(err, tx.EndAttempt(store.Ended{ID: a.ID, Outcome: "pending"}), tx.Accepted(1)); err != nil {
+		a, err := tx.BeginAttempt(outbox.Begin{Ticket: 1, Token: token, Kind: "send", Target: "refund", Address: gate, Letter: outbox.Letter{Key: "k-1"}})
+		if err = errors.Join(err, tx.EndAttempt(outbox.Ended{ID: a.ID, Outcome: "pending"}), tx.Accepted(1)); err != nil {
 			return false, err
 		}
-		return tx.Requeue(token, 1, store.Requeue{})
+		return tx.Requeue(token, 1, outbox.Requeue{})
 	})
 	return s
 }
@@ -34,7 +36,7 @@ func actForm(do string) url.Values {
 }
 
 // confirmed previews an act on ticket 1 and carries it out.
-func (s *shop) confirmed(form url.Values) response {
+func (s *testShop) confirmed(form url.Values) response {
 	_, seen, _ := strings.Cut(s.submit("/rail/confirm", form).body, `name="seen" value="`)
 	seen, _, _ = strings.Cut(seen, `"`)
 	form.Set("seen", seen)
@@ -57,10 +59,13 @@ func TestPendingAtTheTargetIsToldApart(t *testing.T) {
 		s.get(path).wants(200, "pending at the target")
 	}
 	s.submit("/rail/confirm", actForm("retry")).wants(200, "is not sent now").never("This sends")
-	s.claim(1, func(tx *store.Tx, token string) (bool, error) { return tx.Park(token, 1, "too long") })
+	s.claim(1, func(tx *outbox.Tx, token string) (bool, error) { return tx.Park(token, 1, "too long") })
 	s.get("/attention").wants(200, "has not said how it ended")
 	s.submit("/rail/confirm", actForm("retry")).wants(200, "is not sent now").never("This sends")
-	s.update(func(tx *store.Tx) error { _, err := tx.Act(1, store.TicketAct{Do: store.ActResolve}); return err })
+	s.update(func(tx *outbox.Tx) error {
+		_, err := shop.Operator(tx).Act(1, operator.TicketAct{Do: outbox.ActResolve})
+		return err
+	})
 	s.submit("/rail/confirm", actForm("retry")).wants(200, "with the same idempotency key", "stored answer again")
 	s.lang = "es"
 	s.get("/tickets/1").wants(200, "aceptado, sin terminar")
@@ -86,7 +91,7 @@ func TestHoldIsShownAndEnded(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	hold := func(d time.Duration) {
-		s.update(func(tx *store.Tx) error { return tx.HoldTarget("refund", d.Milliseconds()) })
+		s.update(func(tx *outbox.Tx) error { return tx.HoldTarget("refund", d.Milliseconds()) })
 	}
 	hold(10 * time.Minute)
 	s.get("/?try").wants(200, `id="headline">Ready`, "asked to wait until 2")
@@ -100,7 +105,7 @@ func TestHoldIsShownAndEnded(t *testing.T) {
 func TestShopNameIsShown(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	s.update(func(tx *store.Tx) error { return tx.NameShop("centro", "test") })
+	s.update(func(tx *outbox.Tx) error { return shop.In(tx).NameShop("centro", "test") })
 	s.get("/?try").wants(200, "<code>centro</code>")
 	s.get("/relay").wants(200, "centro · Write it down")
 }

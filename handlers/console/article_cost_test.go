@@ -6,13 +6,15 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
-func (s *shop) costs(sku, want string) {
+func (s *testShop) costs(sku, want string) {
 	s.Helper()
-	s.update(func(tx *store.Tx) error {
-		a, _, err := tx.Article(sku)
+	s.update(func(tx *outbox.Tx) error {
+		a, _, err := stock.In(tx).Article(sku)
 		if got := a.Form().Cost; got != till.Typed(want) {
 			s.Errorf("%s costs %q, want %q", sku, got, want)
 		}
@@ -41,7 +43,7 @@ func TestShopSaysOnceHowItTypesCosts(t *testing.T) {
 	s.get(page.ArticlePath("J")).wants(200, "loses money")
 
 	// The shop changes its way. A page from before that is read as it was shown, and does not change the way back.
-	s.update(func(tx *store.Tx) error { return tx.SetCostsWithTax(false, "test") })
+	s.update(func(tx *outbox.Tx) error { return journal.In(tx).SetCostsWithTax(false, "test") })
 	s.do("POST", "/article", form).wants(303)
 	s.get(page.ArticlePath("J")).wants(200, `name="cost" value="20.00"`, `value="without" checked`)
 
@@ -57,12 +59,12 @@ func TestOpenFormUndoesNoNewerChange(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	put := func(price, cost till.Typed, barcodes ...string) {
-		s.update(func(tx *store.Tx) error {
-			_, _, err := tx.PutArticle(till.ArticleForm{SKU: "J", Name: "Jabón", Price: price, Cost: cost, Currency: "MXN", TaxRate: "16", Barcodes: barcodes}, "test")
+		s.update(func(tx *outbox.Tx) error {
+			_, _, err := stock.In(tx).PutArticle(till.ArticleForm{SKU: "J", Name: "Jabón", Price: price, Cost: cost, Currency: "MXN", TaxRate: "16", Barcodes: barcodes}, "test")
 			return err
 		})
 	}
-	s.update(func(tx *store.Tx) error { return tx.SetCostsWithTax(true, "test") })
+	s.update(func(tx *outbox.Tx) error { return journal.In(tx).SetCostsWithTax(true, "test") })
 	put("17.40", "10")
 	form := s.get(page.ArticlePath("J")).filled("name", "Jabón de olor", "price", "17.40", "cost", "11.60", "currency", "MXN", "tax", "16", "costs", "with", "shops-costs", "with")
 	put("20", "12.50", "10001")
@@ -76,8 +78,8 @@ func TestOpenFormUndoesNoNewerChange(t *testing.T) {
 func TestPriceBelowItsCostIsNamed(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	s.update(func(tx *store.Tx) error {
-		_, _, err := tx.PutArticle(till.ArticleForm{SKU: "V", Name: "Vino", Price: "100", Cost: "60", Currency: "MXN"}, "test")
+	s.update(func(tx *outbox.Tx) error {
+		_, _, err := stock.In(tx).PutArticle(till.ArticleForm{SKU: "V", Name: "Vino", Price: "100", Cost: "60", Currency: "MXN"}, "test")
 		return err
 	})
 	saved := s.do("POST", "/articles", url.Values{"sku": {"V"}, "shown": {"100.00"}, "price": {"1"}}).wants(303)
@@ -102,8 +104,8 @@ func TestStockIsKeptAgainWithACount(t *testing.T) {
 func TestPaperHasEachOfTwoTaxes(t *testing.T) {
 	t.Parallel()
 	s := newPaperShop(t)
-	s.update(func(tx *store.Tx) error {
-		_, _, err := tx.PutArticle(till.ArticleForm{SKU: "C", Name: "Cerveza", Price: "146.74", FirstTaxRate: "26.5", TaxRate: "16"}, "test")
+	s.update(func(tx *outbox.Tx) error {
+		_, _, err := stock.In(tx).PutArticle(till.ArticleForm{SKU: "C", Name: "Cerveza", Price: "146.74", FirstTaxRate: "26.5", TaxRate: "16"}, "test")
 		return err
 	})
 	sale := s.sell(`{"id":"1","line_items":[{"sku":"C"},{"sku":"J"}],"payments":[{"way":"card"}]}`)
@@ -113,8 +115,8 @@ func TestPaperHasEachOfTwoTaxes(t *testing.T) {
 func TestProfitOfATaxedArticleIsExplained(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	s.update(func(tx *store.Tx) error {
-		_, _, err := tx.PutArticle(till.ArticleForm{SKU: "C", Name: "Cola", Price: "20", Cost: "12.93", TaxRate: "16", Currency: "MXN"}, "test")
+	s.update(func(tx *outbox.Tx) error {
+		_, _, err := stock.In(tx).PutArticle(till.ArticleForm{SKU: "C", Name: "Cola", Price: "20", Cost: "12.93", TaxRate: "16", Currency: "MXN"}, "test")
 		return err
 	})
 	s.get(page.ArticlePath("C")).wants(200, "$4.31", "The price without tax, less the cost without tax.")

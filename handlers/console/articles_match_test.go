@@ -6,18 +6,18 @@ import (
 
 	"comanda/handlers/console/internal/articles"
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
-func (s *shop) sellUnknown(sku string) {
+func (s *testShop) sellUnknown(sku string) {
 	s.Helper()
-	s.update(func(tx *store.Tx) error {
-		key := store.Key(store.LedgerInventory, "O", sku)
-		_, err := tx.InsertTickets(store.NewTicket{OrderID: "O", EffectType: store.TicketInventorySync, Payload: `{"sku":"` + sku + `","quantity":2}`, Key: key})
+	s.update(func(tx *outbox.Tx) error {
+		key := outbox.Key(outbox.LedgerInventory, "O", sku)
+		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "O", EffectType: outbox.TicketInventorySync, Payload: `{"sku":"` + sku + `","quantity":2}`, Key: key})
 		return err
 	})
 	id := s.count(`SELECT max(id) FROM outbox`)
-	s.update(func(tx *store.Tx) error { _, err := tx.Remember(id, store.LedgerInventory, "local"); return err })
+	s.update(func(tx *outbox.Tx) error { _, err := tx.Remember(id, outbox.LedgerInventory, "local"); return err })
 }
 
 func TestLineIsMatched(t *testing.T) {

@@ -11,16 +11,19 @@ import (
 	"comanda/handlers/console/internal/articles"
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/journal"
+	"comanda/store/lab/testrun"
+	"comanda/store/login"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
-func (s *shop) putArticles(forms ...till.ArticleForm) {
+func (s *testShop) putArticles(forms ...till.ArticleForm) {
 	s.Helper()
-	s.update(func(tx *store.Tx) error {
+	s.update(func(tx *outbox.Tx) error {
 		for _, f := range forms {
 			f.Currency = "MXN"
-			if _, _, err := tx.PutArticle(f, "test"); err != nil {
+			if _, _, err := stock.In(tx).PutArticle(f, "test"); err != nil {
 				return err
 			}
 		}
@@ -28,7 +31,7 @@ func (s *shop) putArticles(forms ...till.ArticleForm) {
 	})
 }
 
-func grocery(t *testing.T) *shop {
+func grocery(t *testing.T) *testShop {
 	s := newShop(t)
 	s.putArticles(
 		till.ArticleForm{SKU: "A", Name: "Agua", Price: "17.40", TaxRate: "16", Cost: "10", Department: "=Bebidas"},
@@ -39,11 +42,11 @@ func grocery(t *testing.T) *shop {
 }
 
 // hasPrices takes the prices of all articles, in the order of their names.
-func (s *shop) hasPrices(want string) {
+func (s *testShop) hasPrices(want string) {
 	s.Helper()
 	var got []string
-	s.update(func(tx *store.Tx) error {
-		all, err := tx.Articles(store.ArticleFilter{Limit: 9})
+	s.update(func(tx *outbox.Tx) error {
+		all, err := stock.In(tx).Articles(stock.ArticleFilter{Limit: 9})
 		got = nil
 		for _, a := range all {
 			got = append(got, fmt.Sprint(a.Price))
@@ -77,12 +80,12 @@ func TestListHasDepartmentsCostsAndMargins(t *testing.T) {
 	s := grocery(t)
 	s.get("/articles?department=%3DBebidas").wants(200, "Agua", "Jugo", "Cost without tax", ">10.00<", "33 %", "5 %").never("Chicle")
 	s.get("/articles?department=%3DBebidas&q=jug").wants(200, "Jugo").never("Agua")
-	s.update(func(tx *store.Tx) error { return tx.SetCostsWithTax(true, "test") })
+	s.update(func(tx *outbox.Tx) error { return journal.In(tx).SetCostsWithTax(true, "test") })
 	s.get("/articles").wants(200, "Chicle", "Cost with tax", ">11.60<", "33 %")
 
-	s.account("ana", store.RoleOperate)
-	s.account("eve", store.RoleView)
-	s.account("cass", store.RoleCashier)
+	s.account("ana", login.RoleOperate)
+	s.account("eve", login.RoleView)
+	s.account("cass", login.RoleCashier)
 	eve, cass := keyed(s.login("eve")), keyed(s.login("cass"))
 	s.do("GET", "/articles", nil, eve).wants(200, "17.40").never(`name="price"`)
 	for _, path := range []string{"/articles", "/articles?show=low", "/articles/export?show=low", "/articles/prices?percent=1", "/articles/tax?rate=1", articles.StockPath + "?kind=received&sku=A"} {
@@ -123,7 +126,7 @@ func TestPricesChangeByAPercentage(t *testing.T) {
 	t.Parallel()
 	const path = "/articles/prices"
 	s := grocery(t)
-	s.update(func(tx *store.Tx) error { return tx.SetCashStep("0.50", "test") })
+	s.update(func(tx *outbox.Tx) error { return journal.In(tx).SetCashStep("0.50", "test") })
 	address := path + "?" + s.get(path+"?department=%3DBebidas").wants(200, "=Bebidas: 2").filled("percent", "10 %").Encode()
 	preview := s.get(address).wants(200, "2 prices go up by 10 %", "17.40", "$19.00", "$22.00")
 	other := s.get(path + "?percent=10&q=agua")
@@ -153,16 +156,16 @@ func TestPricesChangeByAPercentage(t *testing.T) {
 func TestPercentageTakesEveryPage(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	var added []store.ArticleChange
+	var added []stock.ArticleChange
 	for i := range 2100 {
 		a, err := till.ArticleForm{SKU: fmt.Sprint(i), Name: fmt.Sprintf("Sal %04d", i), Price: "10"}.Article("MXN")
 		if err != nil {
 			t.Fatal(err)
 		}
-		added = append(added, store.ArticleChange{Article: a})
+		added = append(added, stock.ArticleChange{Article: a})
 	}
-	s.update(func(tx *store.Tx) error {
-		_, err := tx.ImportArticles(added, 0, "test")
+	s.update(func(tx *outbox.Tx) error {
+		_, err := stock.In(tx).ImportArticles(added, 0, "test")
 		return err
 	})
 	preview := s.get("/articles/prices?percent=5&after=49").wants(200, "2,100 prices go up", "Sal 0000", "The first 200")
@@ -192,8 +195,8 @@ func TestDeliveryTakesCostAndPrice(t *testing.T) {
 	send(form, "14", "19").wants(422, "saved before with other figures")
 	s.hasInStock("A", "10")
 	s.hasPrices("19.00 0.40 20.00 <nil>")
-	s.update(func(tx *store.Tx) error {
-		a, _, err := tx.Article("A")
+	s.update(func(tx *outbox.Tx) error {
+		a, _, err := stock.In(tx).Article("A")
 		if fmt.Sprint(a.Cost) != "12.00" {
 			t.Errorf("13.92 with 16 %% of tax is kept as %v", a.Cost)
 		}

@@ -6,21 +6,22 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 // shopWithPacks has two packs that cost 104.40 and have no rate yet, and has not said how it types costs.
-func shopWithPacks(t *testing.T) *shop {
+func shopWithPacks(t *testing.T) *testShop {
 	s := newShop(t)
 	s.putPack("P", "104.40")
 	s.putPack("Q", "104.40")
 	return s
 }
 
-func (s *shop) putPack(sku string, cost till.Typed) {
+func (s *testShop) putPack(sku string, cost till.Typed) {
 	s.Helper()
-	s.update(func(tx *store.Tx) error {
-		_, _, err := tx.PutArticle(till.ArticleForm{SKU: sku, Name: "<i>Pack " + sku, Price: "126", Cost: cost, Currency: "MXN", Department: sku}, "test")
+	s.update(func(tx *outbox.Tx) error {
+		_, _, err := stock.In(tx).PutArticle(till.ArticleForm{SKU: sku, Name: "<i>Pack " + sku, Price: "126", Cost: cost, Currency: "MXN", Department: sku}, "test")
 		return err
 	})
 }

@@ -10,8 +10,10 @@ import (
 	"comanda/handlers/console/internal/articles"
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
-	"comanda/store"
-	"comanda/store/storetest"
+	"comanda/store/lab/storetest"
+	"comanda/store/login"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 // filled is a page's hidden fields, with names and values on top.
@@ -27,10 +29,10 @@ func (p response) filled(pairs ...string) url.Values {
 	return form
 }
 
-func (s *shop) hasInStock(sku, want string) {
+func (s *testShop) hasInStock(sku, want string) {
 	s.Helper()
-	s.update(func(tx *store.Tx) error {
-		a, known, err := tx.Article(sku)
+	s.update(func(tx *outbox.Tx) error {
+		a, known, err := stock.In(tx).Article(sku)
 		if !known || a.Stock.String() != want {
 			s.Errorf("%s has %v in stock, want %s", sku, a.Stock, want)
 		}
@@ -38,7 +40,7 @@ func (s *shop) hasInStock(sku, want string) {
 	})
 }
 
-func shopWithWater(t *testing.T) *shop {
+func shopWithWater(t *testing.T) *testShop {
 	s := newShop(t)
 	form := s.get("/article?q=012345678905").wants(200, ">012345678905</textarea>").
 		filled("name", "<i>Agua", "price", "12,50", "currency", "mxn", "barcodes", "012345678905\r\n", "sku", "../A", "stock", "1.5", "minimum", "5")
@@ -103,14 +105,14 @@ func TestStockByScanning(t *testing.T) {
 func TestArticlesOfAWarehouseAndAViewer(t *testing.T) {
 	t.Parallel()
 	s := shopWithWater(t)
-	s.account("eve", store.RoleView)
+	s.account("eve", login.RoleView)
 	eve := s.login("eve")
 	s.do("GET", page.ArticlePath("../A"), nil, keyed(eve)).wants(200, `id="level"`)
 	for _, path := range []string{"/article", articles.StockPath, "/articles/import"} {
 		s.do("POST", path, url.Values{"sku": {"B"}}, keyed(eve)).wants(403)
 	}
-	s.update(func(tx *store.Tx) error {
-		_, err := tx.MakeReal([]store.TargetAddress{{Name: store.LedgerInventory, URL: "https://stock.example/x"}}, "test")
+	s.update(func(tx *outbox.Tx) error {
+		_, err := tx.MakeReal([]outbox.TargetAddress{{Name: outbox.LedgerInventory, URL: "https://stock.example/x"}}, "test")
 		return err
 	})
 	for _, path := range []string{"/articles", page.ArticlePath("../A")} {
@@ -134,8 +136,8 @@ func TestUploadOfArticles(t *testing.T) {
 	preview.carryOn(path, save...).wants(303)
 	preview.carryOn(path, save...).wants(303)
 	s.hasInStock("A", "7")
-	s.update(func(tx *store.Tx) error {
-		_, _, err := tx.PutArticle(till.ArticleForm{SKU: "A", Name: "Agua", Price: "14"}, "test")
+	s.update(func(tx *outbox.Tx) error {
+		_, _, err := stock.In(tx).PutArticle(till.ArticleForm{SKU: "A", Name: "Agua", Price: "14"}, "test")
 		return err
 	})
 	preview.carryOn(path, save...).wants(409, "no se guardó nada", "14.00", "12.50")

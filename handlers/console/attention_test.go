@@ -11,8 +11,10 @@ import (
 	"testing"
 
 	"comanda/handlers/acts"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // follow goes where a redirect leads, with its cookies. Any other answer is returned as it is.
@@ -28,7 +30,7 @@ func (p response) follow(change ...func(*http.Request)) response {
 	})...)
 }
 
-func (s *shop) submit(path string, form url.Values) response {
+func (s *testShop) submit(path string, form url.Values) response {
 	s.Helper()
 	return s.do("POST", path, form).follow()
 }
@@ -54,16 +56,16 @@ func (p response) press(action string, typed ...string) response {
 }
 
 // stick adds a dead ticket to an order.
-func (s *shop) stick(order, effect, payload, why string) {
+func (s *testShop) stick(order, effect, payload, why string) {
 	s.Helper()
-	s.update(func(tx *store.Tx) error {
-		_, err := tx.InsertTickets(store.NewTicket{OrderID: order, EffectType: effect, Payload: payload, Key: order + payload})
+	s.update(func(tx *outbox.Tx) error {
+		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: order, EffectType: effect, Payload: payload, Key: order + payload})
 		return err
 	})
 	s.bury(int64(s.count(`SELECT max(id) FROM outbox`)), why)
 }
 
-func (s *shop) settleFirst(happened string) response {
+func (s *testShop) settleFirst(happened string) response {
 	s.Helper()
 	return s.get("/attention").press("/rail/confirm", "do", "settle").press("/rail/act", "reason", "at the till; by Ana", "reference", "R-1", "happened", happened)
 }
@@ -73,11 +75,11 @@ func TestFirstSentence(t *testing.T) {
 	s := newShop(t)
 	s.bury(s.decide("ORD-1"), "402 Payment Required: balance_insufficient")
 	s.bury(s.decide("ORD-2"), "402 Payment Required: balance_insufficient")
-	s.stick("ORD-3", store.TicketPartRefund, `{"amount":0.10,"currency":"USD"}`, "rejected")
-	s.stick("ORD-4", store.TicketInventorySync, `{"sku":"A","quantity":1}`, `409 Conflict: {"code":"out_of_stock"}`)
-	s.stick("ORD-4", store.TicketInventorySync, `{"sku":"B","quantity":2}`, `409 Conflict: {"code":"out_of_stock"}`)
-	s.update(func(tx *store.Tx) error {
-		return tx.KeepRefused(store.Refused{Problem: "invalid-order", OrderID: "ORD-5"})
+	s.stick("ORD-3", outbox.TicketPartRefund, `{"amount":0.10,"currency":"USD"}`, "rejected")
+	s.stick("ORD-4", outbox.TicketInventorySync, `{"sku":"A","quantity":1}`, `409 Conflict: {"code":"out_of_stock"}`)
+	s.stick("ORD-4", outbox.TicketInventorySync, `{"sku":"B","quantity":2}`, `409 Conflict: {"code":"out_of_stock"}`)
+	s.update(func(tx *outbox.Tx) error {
+		return shop.In(tx).KeepRefused(shop.Refused{Problem: "invalid-order", OrderID: "ORD-5"})
 	})
 	const says = "2 customers have not got back MXN 4,308.00 + USD 0.10, 1 order waits for the warehouse and 1 order was refused"
 	first := s.get("/").wants(200, `id="headline">Needs your attention: `+says, "<title>(5) ", "data-needs>5<", "Sold MXN")
@@ -134,7 +136,7 @@ func TestSettledRefundIsNeverSent(t *testing.T) {
 func TestDoubtIsNotSettled(t *testing.T) {
 	t.Parallel()
 	s := pendingRefund(t)
-	s.claim(1, func(tx *store.Tx, token string) (bool, error) { return tx.Park(token, 1, "too long") })
+	s.claim(1, func(tx *outbox.Tx, token string) (bool, error) { return tx.Park(token, 1, "too long") })
 	s.get("/").wants(200, "MXN 2,154.00 of it may have been paid")
 	s.get("/rail/confirm?do=settle&id=1").wants(200, "do=resolve").never("/rail/act")
 	ask := s.get("/attention").press("/rail/confirm", "do", "resolve")
@@ -155,11 +157,14 @@ func TestOneFormResolvesAndSends(t *testing.T) {
 func TestLateNewsOfARefundPaidByHand(t *testing.T) {
 	testrun.Slow(t, "many pages")
 	t.Parallel()
-	for outcome, want := range map[store.Evidence]string{store.Failed: "Nothing needs you.", store.Happened: "may have been paid twice"} {
+	for outcome, want := range map[outbox.Evidence]string{outbox.Failed: "Nothing needs you.", outbox.Happened: "may have been paid twice"} {
 		s := pendingRefund(t)
 		s.get("/rail/confirm?do=resolve&id=1").press("/rail/act", "reason", "r", "happened", "no").never("/rail/undo")
 		s.settleFirst("yes").wants(200, "Nothing needs you.")
-		s.update(func(tx *store.Tx) error { _, err := tx.Hear(store.News{Key: "k-1", Outcome: outcome}); return err })
+		s.update(func(tx *outbox.Tx) error {
+			_, err := shop.In(tx).Hear(shop.News{Key: "k-1", Outcome: outcome})
+			return err
+		})
 		s.get("/attention").wants(200, want).never(`value="retry"`)
 	}
 }
@@ -169,7 +174,7 @@ func TestUndoEndsWhenTheOrderMovesOn(t *testing.T) {
 	s := newShop(t)
 	s.bury(s.decide("ORD-1"), "rejected")
 	done := s.settleFirst("no")
-	s.stick("ORD-1", store.TicketPartRefund, `{"amount":2154.00,"currency":"MXN"}`, "rejected")
+	s.stick("ORD-1", outbox.TicketPartRefund, `{"amount":2154.00,"currency":"MXN"}`, "rejected")
 	done.press("/rail/undo").wants(200, "Too late")
 }
 
@@ -183,7 +188,7 @@ func TestRetryIsUndoneUntilItLeaves(t *testing.T) {
 	retry().press("/rail/undo").wants(200, "Undone", "chip dead")
 	done := retry()
 	paused.press("/relay")
-	s.claim(1, func(tx *store.Tx, token string) (bool, error) { return tx.Requeue(token, 1, store.Requeue{}) })
+	s.claim(1, func(tx *outbox.Tx, token string) (bool, error) { return tx.Requeue(token, 1, outbox.Requeue{}) })
 	done.press("/rail/undo").wants(200, "Too late")
 }
 
@@ -193,9 +198,9 @@ func TestDifferenceIsSettled(t *testing.T) {
 	s := newShop(t)
 	s.decide("ORD-1")
 	again := func(event, differs string) {
-		s.update(func(tx *store.Tx) error {
+		s.update(func(tx *outbox.Tx) error {
 			body := `{"event_id":"E","order_id":"ORD-1","customer_id":"CUS-7","amount":2514,"currency":"MXN","line_items":[{"sku":"A","quantity":2}]}`
-			_, err := tx.Record(store.Decision{Event: store.Event{EventID: event, OrderID: "ORD-1", Body: store.Text(body), Digest: make([]byte, 32), Outcome: "already_decided", Differs: store.JSON(differs)}})
+			_, err := shop.In(tx).Record(shop.Decision{Event: shop.Event{EventID: event, OrderID: "ORD-1", Body: shop.Text(body), Digest: make([]byte, 32), Outcome: "already_decided", Differs: shop.JSON(differs)}})
 			return err
 		})
 	}
@@ -215,8 +220,8 @@ func TestDifferenceIsSettled(t *testing.T) {
 func TestEveryOtherItemIsFinished(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	s.deliver(`{}`, store.DeliveryAside, "no total", "")
-	s.update(func(tx *store.Tx) error { return tx.KeepRefused(store.Refused{Problem: "bad-json"}) })
+	s.deliver(`{}`, shop.DeliveryAside, "no total", "")
+	s.update(func(tx *outbox.Tx) error { return shop.In(tx).KeepRefused(shop.Refused{Problem: "bad-json"}) })
 	s.hold("shop/1", "same payment", "pay_1")
 	for _, kind := range []string{"aside", "refused"} {
 		ask := s.get("/attention/confirm?id=1&kind=" + kind)
@@ -230,16 +235,16 @@ func TestEveryOtherItemIsFinished(t *testing.T) {
 	}
 	done := s.get(ask).press("/waiting/act", "reason", "r").wants(200, "Nothing needs you.")
 	s.get(ask).wants(200).never("/waiting/act") // Back
-	s.deliver(`{"cancelled":true}`, store.DeliveryGone, "refunded", "shop/1")
+	s.deliver(`{"cancelled":true}`, shop.DeliveryGone, "refunded", "shop/1")
 	done.press("/waiting/undo").wants(200, "Too late", "Nothing needs you.")
 }
 
 // queue adds n pending refunds of 1.01 MXN.
-func (s *shop) queue(prefix string, n int) {
-	s.update(func(tx *store.Tx) (failed error) {
+func (s *testShop) queue(prefix string, n int) {
+	s.update(func(tx *outbox.Tx) (failed error) {
 		for i := range n {
 			id := fmt.Sprint(prefix, i)
-			_, err := tx.InsertTickets(store.NewTicket{OrderID: id, EffectType: store.TicketIssueRefund, Payload: store.RefundPayload("1.01", "MXN"), Key: id})
+			_, err := tx.InsertTickets(outbox.NewTicket{OrderID: id, EffectType: outbox.TicketIssueRefund, Payload: shop.RefundPayload("1.01", "MXN"), Key: id})
 			failed = errors.Join(failed, err)
 		}
 		return failed
@@ -249,7 +254,7 @@ func (s *shop) queue(prefix string, n int) {
 func TestAllThatMatchAreThoseShown(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	s.stick("ORD-1", store.TicketInventorySync, `{}`, "rejected")
+	s.stick("ORD-1", outbox.TicketInventorySync, `{}`, "rejected")
 	s.queue("A", 60)
 	ask := s.get("/rail?type=issue_refund").wants(200, "All 60 open").press("/rail/confirm", "all", "1", "do", "discard").wants(200, "60 refunds: MXN 60.60")
 	s.queue("B", 1)
@@ -263,27 +268,27 @@ func TestBacklogIsTakenInParts(t *testing.T) {
 	testrun.Long(t, "a backlog")
 	t.Parallel()
 	s := newShop(t)
-	s.queue("A", store.MostOpen+1)
+	s.queue("A", views.MostOpen+1)
 	s.get("/").wants(200, "at least 1,000 customers wait for MXN 1,010.00")
-	s.get("/rail/confirm?all=1&do=retry").press("/rail/act", "reason", "r").wants(200, "1,000 refunds", fmt.Sprint("before=", store.MostOpen+2-acts.MostAtOnce))
+	s.get("/rail/confirm?all=1&do=retry").press("/rail/act", "reason", "r").wants(200, "1,000 refunds", fmt.Sprint("before=", views.MostOpen+2-acts.MostAtOnce))
 	s.get("/rail/confirm?all=1&do=retry&before=2").wants(200, "1 refund:").never(`name="next"`)
 }
 
 func TestUndonePartCountsAgain(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	s.update(func(tx *store.Tx) error {
-		_, err := tx.Record(store.Decision{Event: store.Event{EventID: "E", OrderID: "O", Body: store.Text("{}"), Digest: make([]byte, 32), Outcome: "decided"},
-			Order: &store.Order{OrderID: "O", EventID: "E", CustomerID: "C", Amount: "9.00", Currency: "MXN", CreditOK: true, Decision: "inventory", LineItems: store.JSON("[]")}})
+	s.update(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).Record(shop.Decision{Event: shop.Event{EventID: "E", OrderID: "O", Body: shop.Text("{}"), Digest: make([]byte, 32), Outcome: "decided"},
+			Order: &shop.Order{OrderID: "O", EventID: "E", CustomerID: "C", Amount: "9.00", Currency: "MXN", CreditOK: true, Decision: "inventory", LineItems: shop.JSON("[]")}})
 		if err == nil {
-			_, err = tx.GiveBack(store.NewPart{OrderID: "O", ID: "p", Amount: "9.00"})
+			_, err = shop.In(tx).GiveBack(shop.NewPart{OrderID: "O", ID: "p", Amount: "9.00"})
 		}
 		return err
 	})
 	s.bury(1, "rejected")
 	s.settleFirst("no").press("/rail/undo").wants(200, "Undone")
-	s.update(func(tx *store.Tx) error {
-		g, err := tx.GivenBackOf("O")
+	s.update(func(tx *outbox.Tx) error {
+		g, err := shop.In(tx).GivenBackOf("O")
 		if g.AnyLeft() {
 			t.Errorf("%s could be given back beside a refund that can be retried", g.Left)
 		}

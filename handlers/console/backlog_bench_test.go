@@ -11,6 +11,8 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/views"
 )
 
 // Refunds and deliveries, a third each pending, dead and in review.
@@ -31,9 +33,9 @@ func BenchmarkBacklog(b *testing.B) {
 	}
 	tickets := 100_000
 	if testing.Short() {
-		tickets = 6 * (store.MostOpen + 1)
+		tickets = 6 * (views.MostOpen + 1)
 	}
-	db, err := store.Open(b.Context(), filepath.Join(b.TempDir(), "shop.db"), store.Options{Synchronous: "OFF"})
+	db, err := store.Open(b.Context(), filepath.Join(b.TempDir(), "shop.db"), db.Options{Synchronous: "OFF"})
 	check(err)
 	defer db.Close()
 	client, err := sql.Open("sqlite", db.Path())
@@ -41,7 +43,7 @@ func BenchmarkBacklog(b *testing.B) {
 	defer client.Close()
 	_, err = client.Exec(sqlBacklog, tickets)
 	check(err)
-	check(db.Index(b.Context(), store.IndexSet, nil))
+	check(db.Views.Index(b.Context(), views.IndexSet, nil))
 	c, e, gate := New(Options{DB: db}), echo.New(), access.New(access.Options{DB: db})
 	defer c.Close()
 	gate.Mount(e, c.Routes(gate, nil))

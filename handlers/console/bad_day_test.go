@@ -6,15 +6,17 @@ import (
 	"testing"
 
 	"comanda/handlers/acts"
-	"comanda/store"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 func TestCounterCountsRefusedOrders(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	refuse := func(order, body string) {
-		s.update(func(tx *store.Tx) error {
-			return tx.KeepRefused(store.Refused{Problem: "invalid-order", OrderID: order, Body: []byte(body), Digest: []byte(body)})
+		s.update(func(tx *outbox.Tx) error {
+			return shop.In(tx).KeepRefused(shop.Refused{Problem: "invalid-order", OrderID: order, Body: []byte(body), Digest: []byte(body)})
 		})
 	}
 	refuse("ORD-1", "a")
@@ -50,18 +52,18 @@ func TestRetrySaysThatItWillWait(t *testing.T) {
 	s := newShop(t)
 	s.bury(s.decide("ORD-1"), "rejected")
 	form := url.Values{"id": {"1"}, "do": {"retry"}, "reason": {"mended"}}
-	s.update(func(tx *store.Tx) error { return tx.PauseTarget("inventory", "test", "") })
+	s.update(func(tx *outbox.Tx) error { return tx.PauseTarget("inventory", "test", "") })
 	if strings.Contains(s.submit("/rail/confirm", form).body, "will wait") {
 		t.Error("a refund is said to wait for another target")
 	}
-	s.update(func(tx *store.Tx) error { return tx.PauseTarget("refund", "test", "") })
+	s.update(func(tx *outbox.Tx) error { return tx.PauseTarget("refund", "test", "") })
 	const waits = "The gateway is paused: this will wait"
 	s.submit("/rail/confirm", form).wants(200, waits)
-	act := acts.Act{TicketAct: store.TicketAct{Do: store.ActRetry}, IDs: []int64{1}, LedgerTypes: s.console.site.LedgerTypes}
+	act := acts.Act{TicketAct: operator.TicketAct{Do: outbox.ActRetry}, IDs: []int64{1}, LedgerTypes: s.console.site.LedgerTypes}
 	if r, err := act.Preview(t.Context(), s.db); err != nil || !strings.Contains(r.Text, "refund is paused: its tickets will wait") {
 		t.Errorf("the command line and the API say %q, %v", r.Text, err)
 	}
-	s.update(func(tx *store.Tx) error { return tx.Pause(true, "test") })
+	s.update(func(tx *outbox.Tx) error { return tx.Pause(true, "test") })
 	form["seen"] = s.shown(form)
 	s.submit("/rail/act", form).wants(200, "tried again", waits, "Everything is paused")
 }

@@ -7,14 +7,17 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
-	"comanda/store"
+
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 func (s paperShop) atDrawer(who string, act till.CashAct) (n till.Number) {
 	s.Helper()
 	act.Request = till.Request{ID: who + string(act.Amount), Who: who}
-	s.update(func(tx *store.Tx) error {
-		out, err := tx.MoveCash(act, false)
+	s.update(func(tx *outbox.Tx) error {
+		out, err := journal.In(tx).MoveCash(act, false)
 		n = out.Number
 		return err
 	})
@@ -30,7 +33,9 @@ func TestOwnerFollowsTheCashAndCorrectsIt(t *testing.T) {
 	left := s.atDrawer("ana", till.CashAct{Kind: till.Closing, Amount: "1000", Stays: "862.50"})
 	float := s.atDrawer("eva", till.CashAct{Kind: till.Float, Amount: "700"})
 	s.sell(`{"id":"a","line_items":[{"sku":"J"}],"payments":[{"way":"cash"}]}`)
-	void := books(s, `{"id":"v","cashier":"eva","cause":"emptied","was_shown":true,"line_items":[{"sku":"Q","quantity":"2"}]}`, (*store.Tx).BookVoid)
+	void := books(s, `{"id":"v","cashier":"eva","cause":"emptied","was_shown":true,"line_items":[{"sku":"Q","quantity":"2"}]}`, func(tx *outbox.Tx, a0 till.VoidNotice, a1 bool) (journal.Outcome, error) {
+		return journal.In(tx).BookVoid(a0, a1)
+	})
 	closing := s.atDrawer("owner", till.CashAct{Kind: till.Closing, Amount: "808.50", Stays: "500"})
 
 	s.get("/").wants(200, "Float short", "Cart emptied")
@@ -43,7 +48,9 @@ func TestOwnerFollowsTheCashAndCorrectsIt(t *testing.T) {
 	s.reads(page.PaperPath(closing), "La atendió eva", "Carrito vaciado (1)")
 	s.get(page.PaperPath(float)).wants(200, `href="/till/drawer?correct=`+float.String())
 
-	correction := books(s, `{"id":"c","entry":"`+float.String()+`","was":"700","amount":"862.50","note":"<i>typo"}`, (*store.Tx).CorrectCash)
+	correction := books(s, `{"id":"c","entry":"`+float.String()+`","was":"700","amount":"862.50","note":"<i>typo"}`, func(tx *outbox.Tx, a0 till.CashCorrection, a1 bool) (journal.Outcome, error) {
+		return journal.In(tx).CorrectCash(a0, a1)
+	})
 	s.get("/").wants(200, "83.00 short").lacks("Float short")
 	s.get("/reports/cashiers?who=:eva").wants(200, "Cash missing", "83.00", "Typing error corrected", "at first", "700.00", "Reason: <i>typo")
 	s.get("/day").wants(200, "83.00 short", "worked by eva", "at first", "729.00")
@@ -56,9 +63,9 @@ func TestOwnerCorrectsAnOldDebt(t *testing.T) {
 	t.Parallel()
 	s := newPaperShop(t)
 	s.lang = "en"
-	var charge store.Entry
-	s.update(func(tx *store.Tx) (err error) {
-		charge, _, err = tx.NoteEntry("notebook", store.Entry{Kind: store.EntryCharge, CustomerID: "C/1", Amount: "2300.00", Currency: "MXN"})
+	var charge shop.Entry
+	s.update(func(tx *outbox.Tx) (err error) {
+		charge, _, err = shop.In(tx).NoteEntry("notebook", shop.Entry{Kind: shop.EntryCharge, CustomerID: "C/1", Amount: "2300.00", Currency: "MXN"})
 		return err
 	})
 	seq := strconv.FormatInt(charge.Seq, 10)
@@ -81,8 +88,8 @@ func TestOwnerCorrectsAnOldDebt(t *testing.T) {
 func TestNewCustomerCanGetAnOldDebt(t *testing.T) {
 	t.Parallel()
 	s := newPaperShop(t)
-	s.update(func(tx *store.Tx) error {
-		return tx.SetCredit(store.Credit{CustomerID: "Rosa", Currency: "MXN", Limit: "500.00"}, "test")
+	s.update(func(tx *outbox.Tx) error {
+		return shop.In(tx).SetCredit(shop.Credit{CustomerID: "Rosa", Currency: "MXN", Limit: "500.00"}, "test")
 	})
 	s.get(page.CustomerPath("Rosa")).wants(200, `name="kind" value="charge"`)
 }

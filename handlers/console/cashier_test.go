@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // The owner makes the first cashier at the machine itself, and the cashier finds nothing but the till.

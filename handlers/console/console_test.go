@@ -22,16 +22,21 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/graph"
 	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/login"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // shopZone is loaded once, so that the tests share their parsed templates (see Library.LanguagesIn).
 var shopZone = sync.OnceValues(func() (*time.Location, error) { return time.LoadLocation("America/Mexico_City") })
 
-// shop is a console over a real file, behind a real server.
-type shop struct {
+// testShop is a console over a real file, behind a real server.
+type testShop struct {
 	*testing.T
 	db      *store.DB
 	console *Console
@@ -39,29 +44,29 @@ type shop struct {
 	lang    string
 }
 
-func newShop(t *testing.T, change ...func(*Options)) *shop {
+func newShop(t *testing.T, change ...func(*Options)) *testShop {
 	t.Helper()
 	return newShopWithin(t, 0, change...)
 }
 
 // newShopWithin is newShop with a server that gives a request, and its answer, so much time; 0 is without a limit.
-func newShopWithin(t *testing.T, within time.Duration, change ...func(*Options)) *shop {
+func newShopWithin(t *testing.T, within time.Duration, change ...func(*Options)) *testShop {
 	t.Helper()
-	db := storetest.New(t, store.Options{Synchronous: "OFF"})
+	db := storetest.New(t, db.Options{Synchronous: "OFF"})
 	zone, err := shopZone()
 	if err != nil {
 		t.Fatal(err)
 	}
-	opt := Options{DB: db, Zone: zone, TargetNames: []string{store.LedgerRefund, store.LedgerInventory}, Version: "comanda test",
-		LedgerTypes: map[string]string{store.TicketIssueRefund: store.LedgerRefund, store.TicketInventorySync: store.LedgerInventory},
-		Graph:       graph.New([]graph.Effect{{Name: "issue-refund", TicketType: store.TicketIssueRefund, Mark: "E", Does: "moves money"}}),
+	opt := Options{DB: db, Zone: zone, TargetNames: []string{outbox.LedgerRefund, outbox.LedgerInventory}, Version: "comanda test",
+		LedgerTypes: map[string]string{outbox.TicketIssueRefund: outbox.LedgerRefund, outbox.TicketInventorySync: outbox.LedgerInventory},
+		Graph:       graph.New([]graph.Effect{{Name: "issue-refund", TicketType: outbox.TicketIssueRefund, Mark: "E", Does: "moves money"}}),
 		Settings:    []page.Setting{{Name: "--batch", Value: "7", Origin: "COMANDA_BATCH"}}}
 	for _, c := range change {
 		c(&opt)
 	}
-	s := &shop{T: t, db: db, console: New(opt)}
+	s := &testShop{T: t, db: db, console: New(opt)}
 	e := echo.New()
-	gate := access.New(access.Options{DB: db, LocalLogin: store.LocalLoginSettings{Optional: true}})
+	gate := access.New(access.Options{DB: db, LocalLogin: login.LocalLoginSettings{Optional: true}})
 	gate.Mount(e, s.console.Routes(gate, nil))
 	s.http = httptest.NewUnstartedServer(e)
 	s.http.Config.ReadTimeout, s.http.Config.WriteTimeout = within, within
@@ -77,13 +82,13 @@ func newShopWithin(t *testing.T, within time.Duration, change ...func(*Options))
 
 // response is an answer.
 type response struct {
-	*shop
+	*testShop
 	status int
 	header http.Header
 	body   string
 }
 
-func (s *shop) do(method, path string, form url.Values, change ...func(*http.Request)) response {
+func (s *testShop) do(method, path string, form url.Values, change ...func(*http.Request)) response {
 	s.Helper()
 	var body io.Reader
 	if form != nil {
@@ -113,7 +118,7 @@ func (s *shop) do(method, path string, form url.Values, change ...func(*http.Req
 	return response{s, res.StatusCode, res.Header, string(text)}
 }
 
-func (s *shop) get(path string) response { s.Helper(); return s.do("GET", path, nil) }
+func (s *testShop) get(path string) response { s.Helper(); return s.do("GET", path, nil) }
 
 var anyTag = regexp.MustCompile(`<[^>]*>`)
 
@@ -133,7 +138,7 @@ func (p response) wants(status int, texts ...string) response {
 	return p
 }
 
-func (s *shop) update(fn func(*store.Tx) error) {
+func (s *testShop) update(fn func(*outbox.Tx) error) {
 	s.Helper()
 	if err := s.db.Update(s.Context(), fn); err != nil {
 		s.Fatal(err)
@@ -141,18 +146,18 @@ func (s *shop) update(fn func(*store.Tx) error) {
 }
 
 // decide puts an order in, with one refund ticket, and returns the ticket's number.
-func (s *shop) decide(order string) (id int64) {
+func (s *testShop) decide(order string) (id int64) {
 	s.Helper()
-	s.update(func(tx *store.Tx) error {
-		_, err := tx.Record(store.Decision{
-			Event:   store.Event{EventID: "EVT-" + order, OrderID: order, Body: store.Text(`{"amount":0.30}`), Digest: make([]byte, 32), Outcome: "decided"},
-			Order:   &store.Order{OrderID: order, EventID: "EVT-" + order, CustomerID: "CUS-7", Amount: "2154.00", Currency: "MXN", Category: "coffee", Priority: "low", Decision: "refund", LineItems: store.JSON("[]"), CreditSource: "book"},
-			Tickets: []store.NewTicket{{OrderID: order, EffectType: store.TicketIssueRefund, Payload: `{"amount":2154.00,"currency":"MXN"}`, Key: "refund:" + order}},
+	s.update(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).Record(shop.Decision{
+			Event:   shop.Event{EventID: "EVT-" + order, OrderID: order, Body: shop.Text(`{"amount":0.30}`), Digest: make([]byte, 32), Outcome: "decided"},
+			Order:   &shop.Order{OrderID: order, EventID: "EVT-" + order, CustomerID: "CUS-7", Amount: "2154.00", Currency: "MXN", Category: "coffee", Priority: "low", Decision: "refund", LineItems: shop.JSON("[]"), CreditSource: "book"},
+			Tickets: []outbox.NewTicket{{OrderID: order, EffectType: outbox.TicketIssueRefund, Payload: `{"amount":2154.00,"currency":"MXN"}`, Key: "refund:" + order}},
 		})
 		if err != nil {
 			return err
 		}
-		story, err := tx.Story(order)
+		story, err := views.In(tx).Story(order)
 		if err == nil {
 			id = story.Tickets[0].ID
 		}
@@ -162,23 +167,23 @@ func (s *shop) decide(order string) (id int64) {
 }
 
 // bury has a ticket die of a cause.
-func (s *shop) bury(id int64, why string) {
+func (s *testShop) bury(id int64, why string) {
 	s.Helper()
-	s.claim(id, func(tx *store.Tx, token string) (bool, error) { return tx.Bury(token, id, why) })
+	s.claim(id, func(tx *outbox.Tx, token string) (bool, error) { return tx.Bury(token, id, why) })
 }
 
-func (s *shop) claim(id int64, then func(*store.Tx, string) (bool, error)) {
+func (s *testShop) claim(id int64, then func(*outbox.Tx, string) (bool, error)) {
 	s.Helper()
 	h, err := s.db.NewHolder(s.Context(), 1)
 	if err != nil {
 		s.Fatal(err)
 	}
 	defer h.Close()
-	c, err := s.db.Claim(s.Context(), store.ClaimRequest{Holder: h.ID, Limit: 100, Lease: time.Minute, Token: store.NewToken()})
+	c, err := s.db.Claim(s.Context(), outbox.ClaimRequest{Holder: h.ID, Limit: 100, Lease: time.Minute, Token: outbox.NewToken()})
 	if err != nil || len(c.Tickets) == 0 {
 		s.Fatalf("claim: %v, %v", c, err)
 	}
-	s.update(func(tx *store.Tx) error {
+	s.update(func(tx *outbox.Tx) error {
 		if ok, err := then(tx, c.Token); err != nil || !ok {
 			return fmt.Errorf("settle %d: %t, %w", id, ok, err)
 		}
@@ -230,14 +235,14 @@ func TestCounterSays(t *testing.T) {
 	s.lang = "es"
 	s.get("/").wants(200, "Requiere su atención: 1 cliente", "SIMULADO")
 	s.lang = "en"
-	s.update(func(tx *store.Tx) error {
-		_, err := tx.MakeReal([]store.TargetAddress{{Name: "refund", URL: "https://pay.example/x"}}, "test")
+	s.update(func(tx *outbox.Tx) error {
+		_, err := tx.MakeReal([]outbox.TargetAddress{{Name: "refund", URL: "https://pay.example/x"}}, "test")
 		return err
 	})
 	s.decide("ORD-2")
-	s.update(func(tx *store.Tx) error { return tx.Offline("refund", true) })
+	s.update(func(tx *outbox.Tx) error { return tx.Offline("refund", true) })
 	s.get("/").wants(200, "The gateway is out of reach since", "nothing lost", "1 customer waits", "REAL")
-	s.update(func(tx *store.Tx) error { return tx.Pause(true, "test") })
+	s.update(func(tx *outbox.Tx) error { return tx.Pause(true, "test") })
 	s.get("/").wants(200, "Everything is paused: 1 customer has not got back MXN 4,308.00")
 }
 
@@ -304,13 +309,13 @@ func TestRailCounts(t *testing.T) {
 	for i := range 120 {
 		s.decide(fmt.Sprintf("ORD-%03d", i))
 	}
-	s.update(func(tx *store.Tx) error {
-		_, err := tx.InsertTickets(store.NewTicket{OrderID: "ORD-000", EffectType: store.TicketInventorySync, Payload: `{}`, Key: "inventory:ORD-000:A"})
+	s.update(func(tx *outbox.Tx) error {
+		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "ORD-000", EffectType: outbox.TicketInventorySync, Payload: `{}`, Key: "inventory:ORD-000:A"})
 		return err
 	})
 	links := regexp.MustCompile(`/tickets/(\d+)"`)
-	for filter, want := range map[string]int{"": 121, "status=pending": 121, "type=" + store.TicketIssueRefund: 120, "type=" + store.TicketInventorySync: 1, "order=ORD-000": 2,
-		"status=done": 0, "order=NONE": 0, "status=pending&type=" + store.TicketIssueRefund + "&order=ORD-119": 1} {
+	for filter, want := range map[string]int{"": 121, "status=pending": 121, "type=" + outbox.TicketIssueRefund: 120, "type=" + outbox.TicketInventorySync: 1, "order=ORD-000": 2,
+		"status=done": 0, "order=NONE": 0, "status=pending&type=" + outbox.TicketIssueRefund + "&order=ORD-119": 1} {
 		seen := map[string]bool{}
 		next := "/rail?" + filter
 		for pages := 0; next != "" && pages < 10; pages++ {
@@ -366,7 +371,7 @@ func TestActs(t *testing.T) {
 }
 
 // shown returns the tickets' versions from the confirm page.
-func (s *shop) shown(chosen url.Values) []string {
+func (s *testShop) shown(chosen url.Values) []string {
 	s.Helper()
 	var versions []string
 	page := s.submit("/rail/confirm", url.Values{"do": {"resolve"}, "id": chosen["id"]}).body + s.submit("/rail/confirm", url.Values{"do": {"retry"}, "id": chosen["id"]}).body

@@ -11,28 +11,29 @@ import (
 	"comanda/handlers/console/internal/home"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/manual"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 // miss has a try of the only ticket fail.
-func (s *shop) miss(id int64) {
+func (s *testShop) miss(id int64) {
 	s.Helper()
-	s.claim(id, func(tx *store.Tx, token string) (bool, error) {
-		return tx.Requeue(token, id, store.Requeue{Failures: 1, Detail: "500"})
+	s.claim(id, func(tx *outbox.Tx, token string) (bool, error) {
+		return tx.Requeue(token, id, outbox.Requeue{Failures: 1, Detail: "500"})
 	})
 }
 
-func (s *shop) addOfType(effectType string) {
+func (s *testShop) addOfType(effectType string) {
 	s.Helper()
-	s.update(func(tx *store.Tx) error {
-		_, err := tx.InsertTickets(store.NewTicket{OrderID: "user-1", EffectType: effectType, Payload: "{}", Key: "key:" + url.QueryEscape(effectType)})
+	s.update(func(tx *outbox.Tx) error {
+		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "user-1", EffectType: effectType, Payload: "{}", Key: "key:" + url.QueryEscape(effectType)})
 		return err
 	})
 }
 
 func TestSecondMissLeadsTheFirstPage(t *testing.T) {
 	t.Parallel()
-	for noun, add := range map[string]func(*shop, string) int64{"ticket": (*shop).addOwn, "refund": (*shop).decide} {
+	for noun, add := range map[string]func(*testShop, string) int64{"ticket": (*testShop).addOwn, "refund": (*testShop).decide} {
 		s := newShop(t)
 		id := add(s, "ORD-1")
 		s.miss(id)
@@ -47,13 +48,13 @@ func TestBacklogHidesNoFailingTicket(t *testing.T) {
 	s := newShop(t)
 	id := s.addOwn("user-0")
 	s.miss(id)
-	s.claim(id, func(tx *store.Tx, token string) (bool, error) {
-		return tx.Requeue(token, id, store.Requeue{Failures: 1, Detail: "500", WaitMS: time.Hour.Milliseconds()})
+	s.claim(id, func(tx *outbox.Tx, token string) (bool, error) {
+		return tx.Requeue(token, id, outbox.Requeue{Failures: 1, Detail: "500", WaitMS: time.Hour.Milliseconds()})
 	})
-	s.update(func(tx *store.Tx) error {
-		var backlog []store.NewTicket
-		for i := range store.MostOpen {
-			backlog = append(backlog, store.NewTicket{OrderID: fmt.Sprint("user-", i+1), EffectType: "user.created", Payload: "{}", Key: fmt.Sprint("backlog:", i)})
+	s.update(func(tx *outbox.Tx) error {
+		var backlog []outbox.NewTicket
+		for i := range views.MostOpen {
+			backlog = append(backlog, outbox.NewTicket{OrderID: fmt.Sprint("user-", i+1), EffectType: "user.created", Payload: "{}", Key: fmt.Sprint("backlog:", i)})
 		}
 		_, err := tx.InsertTickets(backlog...)
 		return err
@@ -63,13 +64,13 @@ func TestBacklogHidesNoFailingTicket(t *testing.T) {
 
 func TestStoppedGatewayDoesNotSpeakForAnother(t *testing.T) {
 	gateway := func(name, state string) acts.Target {
-		return acts.Target{Target: store.Target{Name: name, Mode: "real", Address: "https://pay.example"}, State: state}
+		return acts.Target{Target: outbox.Target{Name: name, Mode: "real", Address: "https://pay.example"}, State: state}
 	}
-	paused, up := gateway("refund.stripe", store.TargetPaused), gateway("refund.paypal", store.TargetUp)
-	if !home.StoppedFamilies([]acts.Target{paused})[store.LedgerRefund] {
+	paused, up := gateway("refund.stripe", outbox.TargetPaused), gateway("refund.paypal", outbox.TargetUp)
+	if !home.StoppedFamilies([]acts.Target{paused})[outbox.LedgerRefund] {
 		t.Error("the only gateway is paused, and refunds do not count as stopped")
 	}
-	if home.StoppedFamilies([]acts.Target{paused, up})[store.LedgerRefund] {
+	if home.StoppedFamilies([]acts.Target{paused, up})[outbox.LedgerRefund] {
 		t.Error("another gateway is up, and refunds count as stopped")
 	}
 }
@@ -117,14 +118,14 @@ func TestHelpOfAnOutbox(t *testing.T) {
 }
 
 // addMails adds tickets of the ordered effect mail for one user. notBefore may be zero.
-func (s *shop) addMails(user string, n int, notBefore time.Time) {
+func (s *testShop) addMails(user string, n int, notBefore time.Time) {
 	s.Helper()
-	s.update(func(tx *store.Tx) error {
-		if _, err := tx.MakeReal([]store.TargetAddress{{Name: "mail", URL: "https://mail.example", Ordered: true}}, "test"); err != nil {
+	s.update(func(tx *outbox.Tx) error {
+		if _, err := tx.MakeReal([]outbox.TargetAddress{{Name: "mail", URL: "https://mail.example", Ordered: true}}, "test"); err != nil {
 			return err
 		}
 		for i := range n {
-			_, err := tx.InsertTickets(store.NewTicket{OrderID: user, EffectType: "mail", Payload: "{}", Key: fmt.Sprint("mail:", user, ":", i), NotBefore: notBefore})
+			_, err := tx.InsertTickets(outbox.NewTicket{OrderID: user, EffectType: "mail", Payload: "{}", Key: fmt.Sprint("mail:", user, ":", i), NotBefore: notBefore})
 			if err != nil {
 				return err
 			}
@@ -138,7 +139,7 @@ func TestFirstPageShowsTicketsThatAreNotYetDue(t *testing.T) {
 	s := newShop(t)
 	s.addMails("later", 1, time.Now().AddDate(0, 0, 7))
 	s.get("/").wants(200, "Scheduled1", "Next scheduled ticket", "waits=time").lacks("It has no ticket", "Behind another")
-	s.addMails("busy", store.MostCounted+5, time.Time{})
+	s.addMails("busy", views.MostCounted+5, time.Time{})
 	s.get("/").wants(200, "Scheduled1", "Behind another100+", "waits=turn")
 
 	s.get("/rail?status=pending&type=mail&waits=time").wants(200, `href="/tickets/1"`).lacks(`href="/tickets/106"`)

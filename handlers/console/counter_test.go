@@ -15,18 +15,24 @@ import (
 	"comanda/handlers/internal/ops/whole"
 	"comanda/handlers/internal/shop/uses"
 	"comanda/schema/till"
-	"comanda/store"
+
+	"comanda/store/centre"
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/stock"
+	"comanda/store/views"
 )
 
 // addOwn puts an application's ticket in, and returns its number.
-func (s *shop) addOwn(aggregate string) (id int64) {
+func (s *testShop) addOwn(aggregate string) (id int64) {
 	s.Helper()
 	key := "user.created:" + aggregate
-	s.update(func(tx *store.Tx) error {
-		if _, err := tx.InsertTickets(store.NewTicket{OrderID: aggregate, EffectType: "user.created", Payload: "{}", Key: key}); err != nil {
+	s.update(func(tx *outbox.Tx) error {
+		if _, err := tx.InsertTickets(outbox.NewTicket{OrderID: aggregate, EffectType: "user.created", Payload: "{}", Key: key}); err != nil {
 			return err
 		}
-		tickets, err := tx.Tickets(store.TicketFilter{Key: key, Limit: 1})
+		tickets, err := tx.Tickets(outbox.TicketFilter{Key: key, Limit: 1})
 		if err != nil {
 			return err
 		}
@@ -96,12 +102,14 @@ func TestFirstPageOfACounterExplainsItsFigures(t *testing.T) {
 	s, _ := newEvening(t)
 	const subtracted = "returns of $17.40 are already subtracted"
 	s.get("/").wants(200, "Sales less returns", "by this time: $0.00</small>", `href="/manual/reports#sales-and-profit"`).lacks("already subtracted")
-	s.update(func(tx *store.Tx) error {
-		_, _, err := tx.PutArticle(till.ArticleForm{SKU: "T", Name: "Jitomate", Unit: till.Kilo, Price: "40", Currency: "MXN"}, "test")
+	s.update(func(tx *outbox.Tx) error {
+		_, _, err := stock.In(tx).PutArticle(till.ArticleForm{SKU: "T", Name: "Jitomate", Unit: till.Kilo, Price: "40", Currency: "MXN"}, "test")
 		return err
 	})
 	sale := s.sell(`{"id":"t","line_items":[{"sku":"A"},{"sku":"T","quantity":"0.75"}],"payments":[{"way":"card"}]}`)
-	books(s, `{"id":"r","sale":"`+sale.String()+`","way":"card","line_items":[{"line":1,"quantity":"1"}]}`, (*store.Tx).BookReturn)
+	books(s, `{"id":"r","sale":"`+sale.String()+`","way":"card","line_items":[{"line":1,"quantity":"1"}]}`, func(tx *outbox.Tx, a0 till.Back, a1 bool) (journal.Outcome, error) {
+		return journal.In(tx).BookReturn(a0, a1)
+	})
 	s.get("/").wants(200, subtracted, "0.75 kg × Jitomate")
 	s.get("/reports").wants(200, subtracted, "0.75 kg", "Sales less returns", "The period before, at this point: $0.00</small>")
 	s.get("/day").wants(200, "before returns")
@@ -110,7 +118,9 @@ func TestFirstPageOfACounterExplainsItsFigures(t *testing.T) {
 func TestFirstPageOfAWebShop(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	s.update(func(tx *store.Tx) error { return tx.PutSource(store.Source{Name: "woo", SeenAt: tx.Now()}) })
+	s.update(func(tx *outbox.Tx) error {
+		return shop.In(tx).PutSource(shop.Source{Name: "woo", SeenAt: tx.Now()})
+	})
 	s.bury(s.decide("ORD-1"), "rejected: 422")
 	s.decide("ORD-2")
 	s.get("/").hasMenu("/ /orders /attention /day").
@@ -122,38 +132,48 @@ func TestAllIsWellStandsAlone(t *testing.T) {
 	const well = "All is well"
 	s := paperShop{newShop(t)}
 	put := func(form till.ArticleForm) {
-		s.update(func(tx *store.Tx) error { _, _, err := tx.PutArticle(form, "test"); return err })
+		s.update(func(tx *outbox.Tx) error { _, _, err := stock.In(tx).PutArticle(form, "test"); return err })
 	}
 	put(till.ArticleForm{SKU: "A", Name: "Coffee", Price: "5", Minimum: "2", Currency: "MXN"})
-	s.update(func(tx *store.Tx) error {
-		_, _, err := tx.MoveStock("A", till.StockAct{ID: "a", Kind: till.Received, Quantity: "10"}, "test")
+	s.update(func(tx *outbox.Tx) error {
+		_, _, err := stock.In(tx).MoveStock("A", till.StockAct{ID: "a", Kind: till.Received, Quantity: "10"}, "test")
 		return err
 	})
-	books(s, `{"id":"a","kind":"float","amount":"30"}`, (*store.Tx).MoveCash)
+	books(s, `{"id":"a","kind":"float","amount":"30"}`, func(tx *outbox.Tx, a0 till.CashAct, a1 bool) (journal.Outcome, error) {
+		return journal.In(tx).MoveCash(a0, a1)
+	})
 	s.get("/").wants(200, well)
 
-	s.update(func(tx *store.Tx) error { return tx.HoldTarget(store.LedgerRefund, time.Minute.Milliseconds()) })
+	s.update(func(tx *outbox.Tx) error { return tx.HoldTarget(outbox.LedgerRefund, time.Minute.Milliseconds()) })
 	s.get("/").wants(200, "asked to wait until").lacks(well)
-	s.update(func(tx *store.Tx) error { return tx.ResumeTarget(store.LedgerRefund, "test") })
+	s.update(func(tx *outbox.Tx) error { return tx.ResumeTarget(outbox.LedgerRefund, "test") })
 	s.get("/").wants(200, well)
 
 	put(till.ArticleForm{SKU: "B", Name: "Tea", Price: "5", Minimum: "2", Currency: "MXN"})
 	s.get("/").wants(200, `id="headline">1 article is running low`, "run out").lacks(well)
 
-	books(s, `{"id":"a","kind":"closing","amount":"18"}`, (*store.Tx).MoveCash)
+	books(s, `{"id":"a","kind":"closing","amount":"18"}`, func(tx *outbox.Tx, a0 till.CashAct, a1 bool) (journal.Outcome, error) {
+		return journal.In(tx).MoveCash(a0, a1)
+	})
 	s.get("/").wants(200, `id="headline">The drawer of the till`, "12.00 short at the closing").lacks(well)
 }
 
 func TestHomeTellsOfCashMissingAtAHandover(t *testing.T) {
 	t.Parallel()
 	s := paperShop{newShop(t)}
-	s.update(func(tx *store.Tx) error {
-		_, _, err := tx.PutArticle(till.ArticleForm{SKU: "A", Name: "Coffee", Price: "5", Currency: "MXN"}, "test")
+	s.update(func(tx *outbox.Tx) error {
+		_, _, err := stock.In(tx).PutArticle(till.ArticleForm{SKU: "A", Name: "Coffee", Price: "5", Currency: "MXN"}, "test")
 		return err
 	})
-	books(s, `{"id":"a","kind":"float","amount":"800","currency":"MXN"}`, (*store.Tx).MoveCash)
-	books(s, `{"id":"a","kind":"closing","amount":"800","stays":"800","currency":"MXN"}`, (*store.Tx).MoveCash)
-	books(s, `{"id":"b","kind":"float","amount":"300","currency":"MXN"}`, (*store.Tx).MoveCash)
+	books(s, `{"id":"a","kind":"float","amount":"800","currency":"MXN"}`, func(tx *outbox.Tx, a0 till.CashAct, a1 bool) (journal.Outcome, error) {
+		return journal.In(tx).MoveCash(a0, a1)
+	})
+	books(s, `{"id":"a","kind":"closing","amount":"800","stays":"800","currency":"MXN"}`, func(tx *outbox.Tx, a0 till.CashAct, a1 bool) (journal.Outcome, error) {
+		return journal.In(tx).MoveCash(a0, a1)
+	})
+	books(s, `{"id":"b","kind":"float","amount":"300","currency":"MXN"}`, func(tx *outbox.Tx, a0 till.CashAct, a1 bool) (journal.Outcome, error) {
+		return journal.In(tx).MoveCash(a0, a1)
+	})
 	s.get("/").wants(200, "500.00 short at the handover").lacks("All is well")
 }
 
@@ -163,7 +183,7 @@ func TestLaterWarningsLead(t *testing.T) {
 	for name, sheet := range map[string]home.CounterSheet{
 		"a missing backup": {Backup: new(whole.Newest)},
 		"no user":          {ByCode: true},
-		"a silent box":     {Boxes: []store.Box{{Silent: true}}},
+		"a silent box":     {Boxes: []centre.Box{{Silent: true}}},
 	} {
 		s := newShop(t)
 		v := &page.Visit{Site: s.console.site, Lang: s.console.site.Languages()["en"]}
@@ -229,7 +249,7 @@ func TestWordsWithoutAShop(t *testing.T) {
 func TestAllIsWellNeedsItsConnections(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	idle := []acts.Target{{Target: store.Target{Name: store.LedgerRefund}, State: store.TargetUp, Till: true}}
+	idle := []acts.Target{{Target: outbox.Target{Name: outbox.LedgerRefund}, State: outbox.TargetUp, Till: true}}
 	both := uses.Set{Counter: true, WebShop: true}
 	for name, c := range map[string]struct {
 		uses  uses.Set
@@ -261,8 +281,8 @@ func TestChartLooksBehindABacklog(t *testing.T) {
 	for _, aggregate := range []string{"user-1", "user-2", "user-3", "user-4", "user-5"} {
 		s.addOwn(aggregate)
 	}
-	s.update(func(tx *store.Tx) error {
-		ends, _, err := tx.EndsSince("user.created", 0, 2)
+	s.update(func(tx *outbox.Tx) error {
+		ends, _, err := views.In(tx).EndsSince("user.created", 0, 2)
 		if len(ends) != 1 || !ends[0].Failed {
 			t.Errorf("the ends are %+v, want the one that failed", ends)
 		}
@@ -277,7 +297,7 @@ func TestAttentionWaitsInACountersMenu(t *testing.T) {
 	s, _ := newEvening(t)
 	s.get("/").wants(200, hidden, "data-needs")
 	s.get("/attention").never(hidden)
-	s.update(func(tx *store.Tx) error { return tx.Pause(true, "test") })
+	s.update(func(tx *outbox.Tx) error { return tx.Pause(true, "test") })
 	s.get("/").hasMenu("/ /till /articles /customers /attention /reports")
 }
 
@@ -299,7 +319,7 @@ func TestLastClosingIsToldUntilTheNext(t *testing.T) {
 func TestCutListsAreNotRanked(t *testing.T) {
 	t.Parallel()
 	for beyond, want := range []int{home.CardRows, 0} {
-		debts := home.OwingMost(make([]store.Balance, home.MostBalances+beyond))
+		debts := home.OwingMost(make([]views.Balance, home.MostBalances+beyond))
 		if len(debts) != want {
 			t.Errorf("%d beyond the cap, %d debts are ranked, want %d", beyond, len(debts), want)
 		}
@@ -311,11 +331,11 @@ func TestCutSearchDoesNotSayThatNothingFits(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	s.addOwn("user-z")
-	s.update(func(tx *store.Tx) error {
-		var refunds []store.NewTicket
+	s.update(func(tx *outbox.Tx) error {
+		var refunds []outbox.NewTicket
 		for i := range page.PageRows {
 			id := fmt.Sprint("user-", i)
-			refunds = append(refunds, store.NewTicket{OrderID: id, EffectType: store.TicketIssueRefund, Payload: `{"amount":1,"currency":"MXN"}`, Key: "refund:" + id})
+			refunds = append(refunds, outbox.NewTicket{OrderID: id, EffectType: outbox.TicketIssueRefund, Payload: `{"amount":1,"currency":"MXN"}`, Key: "refund:" + id})
 		}
 		_, err := tx.InsertTickets(refunds...)
 		return err

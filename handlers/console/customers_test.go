@@ -6,7 +6,8 @@ import (
 	"time"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 func TestCustomerIsAddedAndPays(t *testing.T) {
@@ -74,18 +75,20 @@ func TestLimitIsToldAsTheTillAppliesIt(t *testing.T) {
 	t.Parallel()
 	s := newPaperShop(t)
 	setMode := func(mode string) {
-		s.update(func(tx *store.Tx) error { return tx.SetCustomerMode("C/1", mode, "test") })
+		s.update(func(tx *outbox.Tx) error { return shop.In(tx).SetCustomerMode("C/1", mode, "test") })
 	}
-	setMode(store.ModeBook)
+	setMode(shop.ModeBook)
 	s.sell(`{"id":"a","customer_id":"C/1","line_items":[{"sku":"J"}],"payments":[{"way":"account"}]}`)
 	const left, eachOrder = "$971.00 available of $1,000.00", "$1,000.00 for each order"
 	s.get("/customers").wants(200, left, "at the till a limit covers the whole debt", "unless you choose").lacks(eachOrder)
 	s.get(page.CustomerPath("C/1")).wants(200, left).lacks(eachOrder)
 	s.reads(page.AccountPath("C/1"), "$971.00 disponibles")
 
-	s.update(func(tx *store.Tx) error { return tx.PutSource(store.Source{Name: "woo", SeenAt: tx.Now()}) })
+	s.update(func(tx *outbox.Tx) error {
+		return shop.In(tx).PutSource(shop.Source{Name: "woo", SeenAt: tx.Now()})
+	})
 	s.get("/customers").wants(200, "At the till: "+left, eachOrder)
 
-	setMode(store.ModeOrder)
+	setMode(shop.ModeOrder)
 	s.get("/customers").wants(200, eachOrder).lacks("available")
 }

@@ -3,18 +3,18 @@ package console
 import (
 	"testing"
 
-	"comanda/store"
-	"comanda/store/storetest"
+	"comanda/store/lab/storetest"
+	"comanda/store/outbox"
 )
 
 // parkInDoubt sets an effect up, and leaves a ticket of it in review after a send that may have happened.
-func (s *shop) parkInDoubt(effect store.TargetAddress, why store.Why) {
+func (s *testShop) parkInDoubt(effect outbox.TargetAddress, why outbox.Why) {
 	s.Helper()
 	id := s.addOwn("user-7")
-	s.claim(id, func(tx *store.Tx, token string) (bool, error) { return tx.ParkFor(token, id, why) })
+	s.claim(id, func(tx *outbox.Tx, token string) (bool, error) { return tx.ParkFor(token, id, why) })
 	effect.Name = "user.created"
-	s.update(func(tx *store.Tx) error {
-		_, err := tx.MakeReal([]store.TargetAddress{effect}, "test")
+	s.update(func(tx *outbox.Tx) error {
+		_, err := tx.MakeReal([]outbox.TargetAddress{effect}, "test")
 		return err
 	})
 	storetest.Exec(s.T, s.db.Path(), `INSERT INTO attempts (ticket_id, claim_token, kind, begun_at, ended_at, outcome) VALUES (1, 't', 'send', 1, 2, 'unknown')`)
@@ -23,7 +23,7 @@ func (s *shop) parkInDoubt(effect store.TargetAddress, why store.Why) {
 func TestSpentBudgetOffersRetryAndDiscard(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	s.parkInDoubt(store.TargetAddress{URL: "https://mail.example", EffectPolicy: store.EffectPolicy{Delivery: store.AtLeastOnce}}, store.NewWhy("spent", store.CauseRetriesSpent, "times", "12"))
+	s.parkInDoubt(outbox.TargetAddress{URL: "https://mail.example", EffectPolicy: outbox.EffectPolicy{Delivery: outbox.AtLeastOnce}}, outbox.NewWhy("spent", outbox.CauseRetriesSpent, "times", "12"))
 	for _, path := range []string{"/attention", "/tickets/1", "/rail"} {
 		s.get(path).wants(200, `value="retry"`, `value="discard"`).lacks(`value="resolve"`, `value="settle"`, "happened", "at-least-once")
 	}
@@ -34,16 +34,16 @@ func TestSpentBudgetOffersRetryAndDiscard(t *testing.T) {
 func TestCautionNamesAtLeastOnceWhereItHelps(t *testing.T) {
 	t.Parallel()
 	const url = "https://mail.example"
-	forgotten := store.NewWhy("forgotten", store.CauseUnknown, "kind", "key_forgotten")
+	forgotten := outbox.NewWhy("forgotten", outbox.CauseUnknown, "kind", "key_forgotten")
 	for name, c := range map[string]struct {
-		effect store.TargetAddress
-		why    store.Why
+		effect outbox.TargetAddress
+		why    outbox.Why
 		want   string
 	}{
-		"a forgotten key":           {store.TargetAddress{URL: url}, forgotten, "in the settings"},
-		"a function, after restore": {store.TargetAddress{URL: store.InCode}, store.NewWhy("restored", store.CausePerhapsSent), "app.AtLeastOnce"},
-		"it would be refused":       {store.TargetAddress{URL: url, EffectPolicy: store.EffectPolicy{NeedsExactlyOnce: true}}, forgotten, ""},
-		"its budget is spent":       {store.TargetAddress{URL: url}, store.NewWhy("gave up", store.CauseUnknown, "kind", "answers", "times", "12"), ""},
+		"a forgotten key":           {outbox.TargetAddress{URL: url}, forgotten, "in the settings"},
+		"a function, after restore": {outbox.TargetAddress{URL: outbox.InCode}, outbox.NewWhy("restored", outbox.CausePerhapsSent), "app.AtLeastOnce"},
+		"it would be refused":       {outbox.TargetAddress{URL: url, EffectPolicy: outbox.EffectPolicy{NeedsExactlyOnce: true}}, forgotten, ""},
+		"its budget is spent":       {outbox.TargetAddress{URL: url}, outbox.NewWhy("gave up", outbox.CauseUnknown, "kind", "answers", "times", "12"), ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newShop(t)
@@ -70,14 +70,14 @@ func TestStoppedAtLeastOnceTicketCanBeRetried(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	s.decide("A")
-	s.update(func(tx *store.Tx) error {
-		_, err := tx.InsertTickets(store.NewTicket{OrderID: "A", EffectType: "courier", Payload: "{}", Key: "courier:order.accepted:A"})
+	s.update(func(tx *outbox.Tx) error {
+		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "A", EffectType: "courier", Payload: "{}", Key: "courier:order.accepted:A"})
 		return err
 	})
 	s.bury(2, "stopped")
-	s.update(func(tx *store.Tx) error {
-		courier := store.TargetAddress{Name: "courier", URL: "https://courier.example", EffectPolicy: store.EffectPolicy{Delivery: store.AtLeastOnce}}
-		_, err := tx.MakeReal([]store.TargetAddress{courier}, "test")
+	s.update(func(tx *outbox.Tx) error {
+		courier := outbox.TargetAddress{Name: "courier", URL: "https://courier.example", EffectPolicy: outbox.EffectPolicy{Delivery: outbox.AtLeastOnce}}
+		_, err := tx.MakeReal([]outbox.TargetAddress{courier}, "test")
 		return err
 	})
 	const confirm = "/rail/confirm?do=retry&id=2"
@@ -86,9 +86,9 @@ func TestStoppedAtLeastOnceTicketCanBeRetried(t *testing.T) {
 	// The gate stops the ticket of an order whose address is no longer kept.
 	storetest.Exec(s.T, s.db.Path(), `INSERT INTO handovers (order_id, accepted, buyer_digest) VALUES ('A', 1, 'gone')`)
 	s.get(confirm).wants(200, `name="confirm"`).press("/rail/act", "confirm", "send again", "reason", "phoned")
-	s.update(func(tx *store.Tx) error {
+	s.update(func(tx *outbox.Tx) error {
 		ticket, err := tx.Ticket(2)
-		if ticket.Status != store.StatusPending {
+		if ticket.Status != outbox.StatusPending {
 			t.Errorf("the ticket is %s", ticket.Status)
 		}
 		return err

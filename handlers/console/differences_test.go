@@ -4,8 +4,8 @@ import (
 	"net/url"
 	"testing"
 
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
 )
 
 const differenceOfEachKind = `INSERT INTO comanda_differences (id, subject, kind, item, known, found_at) VALUES

@@ -10,13 +10,15 @@ import (
 	"time"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 // listen opens a stream and passes its lines on; ended is closed when it is over.
-func (s *shop) listen(after string) (lines chan string, ended chan struct{}) {
+func (s *testShop) listen(after string) (lines chan string, ended chan struct{}) {
 	s.Helper()
 	r, err := http.NewRequestWithContext(s.Context(), "GET", s.http.URL+"/events", nil)
 	if err != nil {
@@ -60,7 +62,7 @@ func wait(t *testing.T, lines <-chan string, prefix string) string {
 func TestEvents(t *testing.T) {
 	testrun.Slow(t, "takes over a second")
 	s := newShop(t)
-	other, err := storetest.Open(t, s.db.Path(), store.Options{Synchronous: "OFF"})
+	other, err := storetest.Open(t, s.db.Path(), db.Options{Synchronous: "OFF"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -71,7 +73,7 @@ func TestEvents(t *testing.T) {
 	if got := wait(t, lines, "data: "); !strings.Contains(got, `"ORD-1"`) {
 		t.Errorf("after an order: %s", got)
 	}
-	if err := other.Update(t.Context(), func(tx *store.Tx) error { return tx.Pause(true, "another process") }); err != nil {
+	if err := other.Update(t.Context(), func(tx *outbox.Tx) error { return tx.Pause(true, "another process") }); err != nil {
 		t.Fatal(err)
 	}
 	if got := wait(t, lines, "data: "); !strings.Contains(got, `"more":true`) {
@@ -136,7 +138,7 @@ func TestHelloWaitsForALook(t *testing.T) {
 	case <-opened:
 		t.Error("it is open before anybody has looked")
 	default:
-		h.Tell(store.Summary{Seq: 7, Changed: true}, true)
+		h.Tell(views.Summary{Seq: 7, Changed: true}, true)
 		wait(t, <-opened, ": hello")
 	}
 }

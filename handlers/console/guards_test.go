@@ -11,8 +11,9 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/home"
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 // A form that is too large, or names too many tickets, is refused before anything is done.
@@ -66,10 +67,10 @@ func TestLanguageFromAForm(t *testing.T) {
 func TestCounterWarns(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	var targets []store.TargetAddress
+	var targets []outbox.TargetAddress
 	connect := func(target string) {
-		targets = append(targets, store.TargetAddress{Name: target, URL: "https://pay.example/x"})
-		s.update(func(tx *store.Tx) error {
+		targets = append(targets, outbox.TargetAddress{Name: target, URL: "https://pay.example/x"})
+		s.update(func(tx *outbox.Tx) error {
 			_, err := tx.MakeReal(targets, "test")
 			return err
 		})
@@ -85,12 +86,12 @@ func TestCounterWarns(t *testing.T) {
 		sheet home.CounterSheet
 		says  bool
 	}{
-		"no relay ever":         {home.CounterSheet{Waiting: make([]store.OpenTicket, 2), Oldest: long}, true},
-		"none for long":         {home.CounterSheet{Waiting: make([]store.OpenTicket, 2), Oldest: long, LastPass: &long}, true},
-		"one a moment ago":      {home.CounterSheet{Waiting: make([]store.OpenTicket, 2), Oldest: long, LastPass: &recent}, false},
-		"only just put in":      {home.CounterSheet{Waiting: make([]store.OpenTicket, 2), Oldest: recent}, false},
+		"no relay ever":         {home.CounterSheet{Waiting: make([]views.OpenTicket, 2), Oldest: long}, true},
+		"none for long":         {home.CounterSheet{Waiting: make([]views.OpenTicket, 2), Oldest: long, LastPass: &long}, true},
+		"one a moment ago":      {home.CounterSheet{Waiting: make([]views.OpenTicket, 2), Oldest: long, LastPass: &recent}, false},
+		"only just put in":      {home.CounterSheet{Waiting: make([]views.OpenTicket, 2), Oldest: recent}, false},
 		"nothing waits":         {home.CounterSheet{Oldest: long, LastPass: &long}, false},
-		"paused, which is said": {home.CounterSheet{Waiting: make([]store.OpenTicket, 2), Oldest: long, Paused: true}, false},
+		"paused, which is said": {home.CounterSheet{Waiting: make([]views.OpenTicket, 2), Oldest: long, Paused: true}, false},
 	} {
 		if said := strings.HasPrefix(home.StatusSentences(v, &c.sheet, nil)[0].Text, "Nothing has gone out"); said != c.says {
 			t.Errorf("%s: %t", name, said)
@@ -123,7 +124,7 @@ func TestDoubtAsksForAWordMore(t *testing.T) {
 	sure, doubtful := s.decide("ORD-1"), int64(0)
 	s.bury(sure, "rejected: 422")
 	doubtful = s.decide("ORD-2")
-	s.claim(doubtful, func(tx *store.Tx, token string) (bool, error) { return tx.Park(token, doubtful, "nobody knows") })
+	s.claim(doubtful, func(tx *outbox.Tx, token string) (bool, error) { return tx.Park(token, doubtful, "nobody knows") })
 	ask := func(do string, ids ...int64) response {
 		form := url.Values{"do": {do}}
 		for _, id := range ids {

@@ -6,7 +6,9 @@ import (
 	"testing"
 
 	"comanda/handlers/spreadsheet"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/stock"
 )
 
 func shownOn(p response) string {
@@ -18,7 +20,7 @@ func TestListIsCorrectedInItsPreview(t *testing.T) {
 	const path = "/articles/import"
 	const file = "Código,Nombre,P_VENTA,<i>Público,Existencias\nA,Agua,1,12.50,7\nB,Pan,1,mucho,1\nC,Sal,1,9,1"
 	s := newShop(t)
-	s.update(func(tx *store.Tx) error { return tx.BeginSetUp("counter", "MXN", "test") })
+	s.update(func(tx *outbox.Tx) error { return shop.In(tx).BeginSetUp("counter", "MXN", "test") })
 	asked := s.sendFile(path, "file", file).wants(422, "“<i>Público” fits better", "Columns left out:", "12.50", `id="column_price"`)
 	if strings.Contains(asked.body, "<i>Público") {
 		t.Error("a heading is markup")
@@ -38,7 +40,7 @@ func TestImportAsksOnceWhetherCostsIncludeTax(t *testing.T) {
 	t.Parallel()
 	const path = "/articles/import"
 	s := newShop(t)
-	s.update(func(tx *store.Tx) error { return tx.BeginSetUp("counter", "MXN", "test") })
+	s.update(func(tx *outbox.Tx) error { return shop.In(tx).BeginSetUp("counter", "MXN", "test") })
 	asked := s.sendFile(path, "file", "sku,name,price,cost,iva\nJ,Jabón,17.40,11.60,16").wants(200, "How does this list give its costs?")
 	asked.never(`name="shown"`)
 	asked.carryOn(path, "costs", "perhaps").wants(422, "“perhaps” does not say")
@@ -52,12 +54,12 @@ func TestPagesTellOfAnInterruptedImport(t *testing.T) {
 	t.Parallel()
 	const path, notice = "/articles/import", "700 articles of the last list are not saved"
 	s := shopWithWater(t)
-	s.update(func(tx *store.Tx) error {
-		mark, err := tx.StockMark()
+	s.update(func(tx *outbox.Tx) error {
+		mark, err := stock.In(tx).StockMark()
 		if err != nil {
 			return err
 		}
-		_, _, err = tx.ImportPiece(store.ArticlesPiece{Mark: mark, Left: 700}, "test")
+		_, _, err = stock.In(tx).ImportPiece(stock.ArticlesPiece{Mark: mark, Left: 700}, "test")
 		return err
 	})
 	s.get("/articles").wants(200, notice)

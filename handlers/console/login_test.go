@@ -10,8 +10,9 @@ import (
 	"time"
 
 	"comanda/handlers/access"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 const goodPassword = "correct horse battery"
@@ -24,10 +25,10 @@ func keyed(cookie string) func(*http.Request) {
 	return func(r *http.Request) { away(r); r.Header.Set("Cookie", cookie) }
 }
 
-func (s *shop) account(name, role string) {
+func (s *testShop) account(name, role string) {
 	s.Helper()
 	kept := access.HashPassword(goodPassword)
-	s.update(func(tx *store.Tx) error { return tx.SetAccount(name, role, kept, "test") })
+	s.update(func(tx *outbox.Tx) error { return login.In(tx).SetAccount(name, role, kept, "test") })
 }
 
 func credentials(name, password string) url.Values {
@@ -35,7 +36,7 @@ func credentials(name, password string) url.Values {
 }
 
 // login returns the cookie that a browser would send from then on.
-func (s *shop) login(name string, change ...func(*http.Request)) (cookie string) {
+func (s *testShop) login(name string, change ...func(*http.Request)) (cookie string) {
 	s.Helper()
 	p := s.do("POST", "/login", credentials(name, goodPassword), append([]func(*http.Request){away}, change...)...).wants(303)
 	cookie, _, _ = strings.Cut(p.header.Get("Set-Cookie"), ";")
@@ -45,7 +46,7 @@ func (s *shop) login(name string, change ...func(*http.Request)) (cookie string)
 	return cookie
 }
 
-func (s *shop) count(query string) int64 {
+func (s *testShop) count(query string) int64 {
 	s.Helper()
 	a, err := s.db.Query(s.Context(), query)
 	if err != nil {
@@ -59,7 +60,7 @@ func TestLogin(t *testing.T) {
 	testrun.Slow(t, "hashes many passwords")
 	t.Parallel()
 	s := newShop(t)
-	s.account("ana", store.RoleOperate)
+	s.account("ana", login.RoleOperate)
 	if p := s.do("GET", "/rail?status=dead", nil, away); p.status != 303 || p.header.Get("Location") != "/login?next=%2Frail%3Fstatus%3Ddead" {
 		t.Fatalf("%d to %q", p.status, p.header.Get("Location"))
 	}
@@ -91,7 +92,7 @@ func TestLoginWaits(t *testing.T) {
 	testrun.Slow(t, "hashes many passwords")
 	t.Parallel()
 	s := newShop(t)
-	s.account("ana", store.RoleOperate)
+	s.account("ana", login.RoleOperate)
 	for range 5 {
 		s.do("POST", "/login", credentials("ana", "wrong password"), away).wants(401)
 	}
@@ -108,7 +109,7 @@ func TestNoFixation(t *testing.T) {
 	testrun.Slow(t, "hashes passwords")
 	t.Parallel()
 	s := newShop(t)
-	s.account("ana", store.RoleOperate)
+	s.account("ana", login.RoleOperate)
 	planted := "comanda_session=planted0planted0planted0planted0"
 	first := s.login("ana", keyed(planted))
 	if first == planted {
@@ -128,7 +129,7 @@ func TestNoOpenRedirect(t *testing.T) {
 	testrun.Slow(t, "hashes many passwords")
 	t.Parallel()
 	s := newShop(t)
-	s.account("ana", store.RoleOperate)
+	s.account("ana", login.RoleOperate)
 	for next, want := range map[string]string{
 		"/rail?status=dead": "/rail?status=dead", "": "/", "rail": "/", "//evil.example": "/", "///evil.example": "/", "https://evil.example/": "/", "/\\evil.example": "/",
 		"\\\\evil.example": "/", "javascript:alert(1)": "/", "/\t/evil.example": "/", "/\n/evil.example": "/", " //evil.example": "/", "http:evil.example": "/", "/%2f/evil.example": "/%2f/evil.example",
@@ -146,7 +147,7 @@ func TestNoOpenRedirect(t *testing.T) {
 func TestLoginFromElsewhere(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	s.account("ana", store.RoleOperate)
+	s.account("ana", login.RoleOperate)
 	for name, change := range map[string]func(*http.Request){
 		"another origin": func(r *http.Request) { r.Header.Set("Origin", "http://evil.example") },
 		"another site":   func(r *http.Request) { r.Header.Set("Sec-Fetch-Site", "cross-site") },
@@ -163,16 +164,16 @@ func TestSessionsPage(t *testing.T) {
 	testrun.Slow(t, "hashes passwords")
 	t.Parallel()
 	s := newShop(t)
-	s.account("ana", store.RoleOperate)
-	s.account("eve", store.RoleView)
-	s.update(func(tx *store.Tx) error {
-		_, err := tx.AddToken("prometheus", store.RoleView, [32]byte{1}, "test")
+	s.account("ana", login.RoleOperate)
+	s.account("eve", login.RoleView)
+	s.update(func(tx *outbox.Tx) error {
+		_, err := login.In(tx).AddToken("prometheus", login.RoleView, [32]byte{1}, "test")
 		return err
 	})
 	ana, eve, other := s.login("ana"), s.login("eve"), s.login("eve")
 	id := func(account string, nth int) url.Values {
-		var all []store.Session
-		if err := s.db.View(t.Context(), func(tx *store.Tx) (err error) { all, err = tx.Sessions(); return err }); err != nil {
+		var all []login.Session
+		if err := s.db.View(t.Context(), func(tx *outbox.Tx) (err error) { all, err = login.In(tx).Sessions(); return err }); err != nil {
 			t.Fatal(err)
 		}
 		for _, one := range all {
@@ -213,7 +214,7 @@ func TestViewRole(t *testing.T) {
 	testrun.Slow(t, "hashes passwords")
 	t.Parallel()
 	s := newShop(t)
-	s.account("eve", store.RoleView)
+	s.account("eve", login.RoleView)
 	eve := s.login("eve")
 	s.hold("shop/1", "same payment", "")
 	s.do("POST", "/waiting/act", url.Values{"do": {"refund"}, "order": {"1 shop/1"}, "reason": {"r"}}, keyed(eve)).wants(403)
@@ -253,16 +254,22 @@ func TestStreamEndsWithItsSession(t *testing.T) {
 	testrun.Slow(t, "hashes many passwords")
 	t.Parallel()
 	s := newShop(t)
-	s.account("ana", store.RoleOperate)
-	ends := map[string]func(*store.Tx) error{
-		"the session is ended":   func(tx *store.Tx) error { _, err := tx.EndSession(1, "", "test", "session ended"); return err },
-		"the account is removed": func(tx *store.Tx) error { _, err := tx.RemoveAccount("bea", "test"); return err },
-		"the token is revoked":   func(tx *store.Tx) error { _, err := tx.RevokeToken("p", "test"); return err },
+	s.account("ana", login.RoleOperate)
+	ends := map[string]func(*outbox.Tx) error{
+		"the session is ended": func(tx *outbox.Tx) error {
+			_, err := login.In(tx).EndSession(1, "", "test", "session ended")
+			return err
+		},
+		"the account is removed": func(tx *outbox.Tx) error { _, err := login.In(tx).RemoveAccount("bea", "test"); return err },
+		"the token is revoked":   func(tx *outbox.Tx) error { _, err := login.In(tx).RevokeToken("p", "test"); return err },
 	}
 	first := s.login("ana")
-	s.account("bea", store.RoleView)
+	s.account("bea", login.RoleView)
 	token, secret := access.NewToken()
-	s.update(func(tx *store.Tx) error { _, err := tx.AddToken("p", store.RoleView, secret, "test"); return err })
+	s.update(func(tx *outbox.Tx) error {
+		_, err := login.In(tx).AddToken("p", login.RoleView, secret, "test")
+		return err
+	})
 	changes := map[string]func(*http.Request){
 		"the session is ended": keyed(first), "the account is removed": keyed(s.login("bea")),
 		"the token is revoked": func(r *http.Request) { r.Header.Set("Authorization", "Bearer "+token) },

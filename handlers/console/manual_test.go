@@ -8,7 +8,7 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/manual"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // Every view has a section of the manual, and that section exists in both languages.

@@ -23,35 +23,38 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/book"
 	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // sold is an accepted order of 1,000 with five mugs that have not left.
-func sold(id string) store.Decision {
-	return store.Decision{Event: store.Event{EventID: id, OrderID: id, Body: store.Text("{}"), Digest: make([]byte, 32), Outcome: "decided"},
-		Order: &store.Order{OrderID: id, EventID: id, CustomerID: "Lupe " + id, Amount: "1000.00", Currency: "MXN", CreditOK: true, Decision: "inventory",
-			LineItems: store.JSON(`[{"sku":"MUG","quantity":5}]`)},
-		Tickets: []store.NewTicket{{OrderID: id, EffectType: store.TicketInventorySync, Payload: `{"sku":"MUG","quantity":5}`, Key: store.Key(store.LedgerInventory, id, "MUG")}}}
+func sold(id string) shop.Decision {
+	return shop.Decision{Event: shop.Event{EventID: id, OrderID: id, Body: shop.Text("{}"), Digest: make([]byte, 32), Outcome: "decided"},
+		Order: &shop.Order{OrderID: id, EventID: id, CustomerID: "Lupe " + id, Amount: "1000.00", Currency: "MXN", CreditOK: true, Decision: "inventory",
+			LineItems: shop.JSON(`[{"sku":"MUG","quantity":5}]`)},
+		Tickets: []outbox.NewTicket{{OrderID: id, EffectType: outbox.TicketInventorySync, Payload: `{"sku":"MUG","quantity":5}`, Key: outbox.Key(outbox.LedgerInventory, id, "MUG")}}}
 }
 
-func (s *shop) sell(id string) {
+func (s *testShop) sell(id string) {
 	s.Helper()
-	s.update(func(tx *store.Tx) error { _, err := tx.Record(sold(id)); return err })
+	s.update(func(tx *outbox.Tx) error { _, err := shop.In(tx).Record(sold(id)); return err })
 }
 
-func (s *shop) connect(targets ...string) {
+func (s *testShop) connect(targets ...string) {
 	s.Helper()
-	var all []store.TargetAddress
+	var all []outbox.TargetAddress
 	for _, name := range targets {
-		all = append(all, store.TargetAddress{Name: name, URL: "https://pay.example/" + name})
+		all = append(all, outbox.TargetAddress{Name: name, URL: "https://pay.example/" + name})
 	}
-	s.update(func(tx *store.Tx) error { _, err := tx.MakeReal(all, "test"); return err })
+	s.update(func(tx *outbox.Tx) error { _, err := tx.MakeReal(all, "test"); return err })
 }
 
-func (s *shop) promise(order, id, amount string) {
+func (s *testShop) promise(order, id, amount string) {
 	s.Helper()
-	s.update(func(tx *store.Tx) error {
-		_, err := tx.GiveBack(store.NewPart{OrderID: order, ID: id, Amount: amount, Who: "test"})
+	s.update(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).GiveBack(shop.NewPart{OrderID: order, ID: id, Amount: amount, Who: "test"})
 		return err
 	})
 }
@@ -64,35 +67,35 @@ func atShop(id, amount string) book.Movement {
 	return book.Movement{Kind: book.Refunded, Teller: book.Shop, State: book.Reported, Amount: amount, OwnID: id}
 }
 
-func (s *shop) told(order string, all ...book.Movement) {
+func (s *testShop) told(order string, all ...book.Movement) {
 	s.Helper()
-	s.update(func(tx *store.Tx) error { return tx.Book(order, "vendor", book.Report{Movements: all}) })
+	s.update(func(tx *outbox.Tx) error { return shop.In(tx).Book(order, "vendor", book.Report{Movements: all}) })
 }
 
-func (s *shop) statement(order string) (m book.Statement) {
+func (s *testShop) statement(order string) (m book.Statement) {
 	s.Helper()
-	s.update(func(tx *store.Tx) (err error) { m, err = tx.Statement(order); return err })
+	s.update(func(tx *outbox.Tx) (err error) { m, err = shop.In(tx).Statement(order); return err })
 	return m
 }
 
 // happen carries out all tickets that are due, as a relay does: how is "local" or "remote".
-func (s *shop) happen(how string) {
+func (s *testShop) happen(how string) {
 	s.Helper()
 	h, err := s.db.NewHolder(s.Context(), 1)
 	if err != nil {
 		s.Fatal(err)
 	}
 	defer h.Close()
-	c, err := s.db.Claim(s.Context(), store.ClaimRequest{Holder: h.ID, Limit: 100, Lease: time.Minute, Token: store.NewToken()})
+	c, err := s.db.Claim(s.Context(), outbox.ClaimRequest{Holder: h.ID, Limit: 100, Lease: time.Minute, Token: outbox.NewToken()})
 	if err != nil {
 		s.Fatal(err)
 	}
-	ledger := map[string]string{store.TicketIssueRefund: store.LedgerRefund, store.TicketPartRefund: store.LedgerPartRefund,
-		store.TicketInventorySync: store.LedgerInventory, store.TicketInventoryRelease: store.LedgerRelease}
+	ledger := map[string]string{outbox.TicketIssueRefund: outbox.LedgerRefund, outbox.TicketPartRefund: outbox.LedgerPartRefund,
+		outbox.TicketInventorySync: outbox.LedgerInventory, outbox.TicketInventoryRelease: outbox.LedgerRelease}
 	for _, t := range c.Tickets {
-		s.update(func(tx *store.Tx) (err error) {
+		s.update(func(tx *outbox.Tx) (err error) {
 			if how == "local" {
-				_, err = tx.SettleLocal(c.Token, []store.Ticket{t}, ledger[t.EffectType])
+				_, err = tx.SettleLocal(c.Token, []outbox.Ticket{t}, ledger[t.EffectType])
 			} else {
 				_, err = tx.Remember(t.ID, ledger[t.EffectType], how)
 			}
@@ -231,8 +234,8 @@ func TestARefundInDoubtIsNotCalledUnpaidBesideAnOutsideOne(t *testing.T) {
 	s := newShop(t)
 	s.connect("refund")
 	id := s.decide("A")
-	s.claim(id, func(tx *store.Tx, token string) (bool, error) {
-		if _, err := tx.BeginAttempt(store.Begin{Ticket: id, Token: token, Letter: store.Letter{Key: "refund:A"}, Kind: "send", Target: "refund", Address: "https://pay.example/refund"}); err != nil {
+	s.claim(id, func(tx *outbox.Tx, token string) (bool, error) {
+		if _, err := tx.BeginAttempt(outbox.Begin{Ticket: id, Token: token, Letter: outbox.Letter{Key: "refund:A"}, Kind: "send", Target: "refund", Address: "https://pay.example/refund"}); err != nil {
 			return false, err
 		}
 		return tx.Park(token, id, "no answer")
@@ -250,7 +253,9 @@ func TestAStoppedLineIsToldByTheBook(t *testing.T) {
 	s.sell("A")
 	s.bury(1, "out of stock; nothing was sent: discard it")
 	s.get("/attention").wants(200, "out of stock", "waits for the warehouse").lacks("Stopped")
-	s.update(func(tx *store.Tx) error { return tx.Book("A", "vendor", book.Report{Ends: book.Cancelled}) })
+	s.update(func(tx *outbox.Tx) error {
+		return shop.In(tx).Book("A", "vendor", book.Report{Ends: book.Cancelled})
+	})
 	s.get("/attention").lacks("Try again", "Retry").open("I have seen to it").confirm()
 	s.get("/attention").wants(200, "Stopped, because").lacks("waits for the warehouse")
 	s.get("/orders/A").wants(200, "Stopped, because").lacks("Try again")
@@ -351,8 +356,8 @@ func TestBackIntoStockOnlyWhenItIs(t *testing.T) {
 		}
 		s.sell("A")
 		s.happen(how)
-		s.update(func(tx *store.Tx) error {
-			_, err := tx.GiveBack(store.NewPart{OrderID: "A", ID: "R", Amount: "5", Lines: []store.PartLine{{SKU: "MUG", Quantity: "1"}}, Restock: true})
+		s.update(func(tx *outbox.Tx) error {
+			_, err := shop.In(tx).GiveBack(shop.NewPart{OrderID: "A", ID: "R", Amount: "5", Lines: []shop.PartLine{{SKU: "MUG", Quantity: "1"}}, Restock: true})
 			return err
 		})
 		s.get("/orders/A").wants(200, says[0]).lacks("back into stock")
@@ -407,7 +412,7 @@ func TestTheBookHasWords(t *testing.T) {
 
 // An order with 1,000 movements should open in under 200 ms.
 func BenchmarkOrderWith1000Movements(b *testing.B) {
-	db, err := store.Open(b.Context(), filepath.Join(b.TempDir(), "shop.db"), store.Options{Synchronous: "OFF"})
+	db, err := store.Open(b.Context(), filepath.Join(b.TempDir(), "shop.db"), db.Options{Synchronous: "OFF"})
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -417,11 +422,11 @@ func BenchmarkOrderWith1000Movements(b *testing.B) {
 		amount := fmt.Sprintf("1.%02d", i%100)
 		report.Movements = append(report.Movements, atGateway(fmt.Sprint("re_", i), amount), atShop(fmt.Sprint(i), amount))
 	}
-	err = db.Update(b.Context(), func(tx *store.Tx) error {
-		if _, err := tx.Record(sold("A")); err != nil {
+	err = db.Update(b.Context(), func(tx *outbox.Tx) error {
+		if _, err := shop.In(tx).Record(sold("A")); err != nil {
 			return err
 		}
-		return tx.Book("A", "vendor", report)
+		return shop.In(tx).Book("A", "vendor", report)
 	})
 	if err != nil {
 		b.Fatal(err)

@@ -10,12 +10,14 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/book"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // waitingBesideASentOne is the order A, of which comanda has sent 300, while another refund of 300 waits.
-func waitingBesideASentOne(t *testing.T, change ...func(*Options)) *shop {
+func waitingBesideASentOne(t *testing.T, change ...func(*Options)) *testShop {
 	s := newShop(t, change...)
 	s.connect("refund")
 	s.sell("A")
@@ -93,9 +95,9 @@ func TestADoubtfulDoublePaymentIsNotCalledCertain(t *testing.T) {
 		s.get(path).wants(200, "may have been paid twice").lacks("was paid twice")
 	}
 	s.get("/attention").wants(200, "The gateway refunded MXN 300.00", "re_9")
-	var alerts []store.Condition
-	s.update(func(tx *store.Tx) (err error) { alerts, err = tx.Conditions(); return err })
-	for _, said := range []string{fmt.Sprint(alerts), fmt.Sprint(s.db.CheckBook(t.Context()))} {
+	var alerts []views.Condition
+	s.update(func(tx *outbox.Tx) (err error) { alerts, err = views.In(tx).Conditions(); return err })
+	for _, said := range []string{fmt.Sprint(alerts), fmt.Sprint(s.db.Doctor.CheckBook(t.Context()))} {
 		if !strings.Contains(said, "may have been paid twice") || strings.Contains(said, "was paid twice") {
 			t.Error(said)
 		}
@@ -115,7 +117,9 @@ func TestACopyIsShownAndCanBeParted(t *testing.T) {
 		s := newShop(t)
 		s.sell("A")
 		s.told("A", atGateway("re_1", "200.00"))
-		s.update(func(tx *store.Tx) error { return tx.Book("A", "shop", book.Report{Movements: []book.Movement{report}}) })
+		s.update(func(tx *outbox.Tx) error {
+			return shop.In(tx).Book("A", "shop", book.Report{Movements: []book.Movement{report}})
+		})
 		says := []string{"Taken for copies", "The web shop recorded MXN 200.00", "comanda takes that for the refund of"}
 		if n := strings.Count(s.get("/orders/A").wants(200, says...).body, "These are two refunds"); n != 1 {
 			t.Errorf("%d buttons part one copy", n)
@@ -133,8 +137,8 @@ func TestPartingOffersToCopyNothing(t *testing.T) {
 	parting := func(file string) (*configured, response) {
 		s := newConfigured(t, file, "")
 		s.sell("A")
-		s.update(func(tx *store.Tx) error {
-			return tx.PutSale(store.Sale{OrderID: "A", Source: "shop", CameBy: store.ByWebhook, State: store.SaleDecided})
+		s.update(func(tx *outbox.Tx) error {
+			return shop.In(tx).PutSale(shop.Sale{OrderID: "A", Source: "shop", CameBy: shop.ByWebhook, State: shop.SaleDecided})
 		})
 		s.told("A", atGateway("re_1", "200.00"), atShop("7", "200.00"))
 		return s, s.get("/orders/A").open("These are two refunds")
@@ -171,9 +175,9 @@ func TestFirstPageSaysThatRefundsGoUnread(t *testing.T) {
 	testrun.Slow(t, "many pages")
 	t.Parallel()
 	s := waitingBesideASentOne(t)
-	s.update(func(tx *store.Tx) error { return tx.SetListTrouble("refund", store.ReadDenied, "403") })
+	s.update(func(tx *outbox.Tx) error { return shop.In(tx).SetListTrouble("refund", shop.ReadDenied, "403") })
 	s.get("/").wants(200, "refunds are held", "may not read refunds", "This warning ends with the next refund")
-	s.update(func(tx *store.Tx) error { return tx.SetListTrouble("refund", "", "") })
+	s.update(func(tx *outbox.Tx) error { return shop.In(tx).SetListTrouble("refund", "", "") })
 	s.get("/").lacks("without looking")
 }
 

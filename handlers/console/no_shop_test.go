@@ -18,7 +18,9 @@ import (
 	"comanda/handlers/internal/shop/uses"
 	"comanda/schema/translate"
 	"comanda/schema/trouble"
-	"comanda/store"
+	"comanda/store/doctor"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 var (
@@ -46,7 +48,7 @@ var troublesRetold = map[string]trouble.Code{
 	"backup_open": trouble.BackupOpen, "database_promoted": trouble.DatabasePromoted,
 }
 
-func newOutbox(t *testing.T, troubles trouble.List) *shop {
+func newOutbox(t *testing.T, troubles trouble.List) *testShop {
 	return newShop(t, func(o *Options) {
 		o.Uses = &uses.Set{Outbox: true}
 		o.Troubles = func() trouble.List { return troubles }
@@ -62,10 +64,10 @@ func TestNoTroubleTellsAnOutboxOfShops(t *testing.T) {
 		retold = append(retold, trouble.New(code, "", "Note", note, "Percent", "98"))
 	}
 	s := newOutbox(t, retold)
-	s.console.tickets.Truth.End(tickets.Answers{Doctor: []store.Check{
-		{Code: "damage", Level: store.LevelWrong, Detail: note},
-		{Code: "disk_space", Level: store.LevelWarning, Detail: trouble.New(trouble.DiskTooFull, "", "Percent", "98").String()},
-		{Code: "epoch", Level: store.LevelWarning, Detail: trouble.New(trouble.FileRestored, "").String()},
+	s.console.tickets.Truth.End(tickets.Answers{Doctor: []doctor.Check{
+		{Code: "damage", Level: doctor.LevelWrong, Detail: note},
+		{Code: "disk_space", Level: doctor.LevelWarning, Detail: trouble.New(trouble.DiskTooFull, "", "Percent", "98").String()},
+		{Code: "epoch", Level: doctor.LevelWarning, Detail: trouble.New(trouble.FileRestored, "").String()},
 	}})
 	for _, lang := range translate.Languages {
 		texts, err := translate.Texts(os.DirFS("../../schema/trouble"), lang)
@@ -108,8 +110,8 @@ func TestFirstPageKnowsThereIsNoShop(t *testing.T) {
 	t.Parallel()
 	for path, want := range map[string]string{"/refused": "This box is set up already", "/code": "only on an empty box"} {
 		s := newShop(t)
-		s.update(func(tx *store.Tx) error {
-			_, _, err := tx.AddTicket(store.NewTicket{OrderID: "user-7", EffectType: "mail", Payload: "{}", Key: "mail:7"}, "test")
+		s.update(func(tx *outbox.Tx) error {
+			_, _, err := shop.Operator(tx).AddTicket(outbox.NewTicket{OrderID: "user-7", EffectType: "mail", Payload: "{}", Key: "mail:7"}, "test")
 			return err
 		})
 		refused := s.console.site.Get("/refused", func(*page.Visit) error {

@@ -12,30 +12,34 @@ import (
 	"comanda/handlers/spreadsheet"
 	"comanda/handlers/triage"
 	"comanda/schema/till"
-	"comanda/store"
+
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/stock"
 )
 
 // paperShop is a shop with a letterhead for 58 mm in Spanish, two articles, and a customer with an account.
-type paperShop struct{ *shop }
+type paperShop struct{ *testShop }
 
 func newPaperShop(t *testing.T) paperShop {
 	s := paperShop{newShop(t)}
-	s.update(func(tx *store.Tx) error {
-		_, _, err1 := tx.PutArticle(till.ArticleForm{SKU: "Q", Name: "Queso <b>Oaxaca</b>", Unit: till.Kilo, Price: "150", Currency: "MXN", TaxRate: "0"}, "test")
-		_, _, err2 := tx.PutArticle(till.ArticleForm{SKU: "J", Name: "Jabón", Price: "29.00", Currency: "MXN", TaxRate: "16"}, "test")
-		return errors.Join(err1, err2, tx.SetCashStep("0.50", "test"),
-			tx.SetCredit(store.Credit{CustomerID: "C/1", Currency: "MXN", Limit: "1000.00"}, "test"), tx.NameCustomer("C/1", "Doña Lupe", "test"),
-			tx.SetCustomerMode("C/1", store.ModeAccount, "test"),
-			tx.SetLetterhead(store.Letterhead{Name: "La Esquina", TaxID: "RFC XAXX010101000", Language: "es-MX", Paper: store.PaperNarrowRoll}, "test"))
+	s.update(func(tx *outbox.Tx) error {
+		_, _, err1 := stock.In(tx).PutArticle(till.ArticleForm{SKU: "Q", Name: "Queso <b>Oaxaca</b>", Unit: till.Kilo, Price: "150", Currency: "MXN", TaxRate: "0"}, "test")
+		_, _, err2 := stock.In(tx).PutArticle(till.ArticleForm{SKU: "J", Name: "Jabón", Price: "29.00", Currency: "MXN", TaxRate: "16"}, "test")
+		return errors.Join(err1, err2, journal.In(tx).SetCashStep("0.50", "test"),
+			shop.In(tx).SetCredit(shop.Credit{CustomerID: "C/1", Currency: "MXN", Limit: "1000.00"}, "test"), shop.In(tx).NameCustomer("C/1", "Doña Lupe", "test"),
+			shop.In(tx).SetCustomerMode("C/1", shop.ModeAccount, "test"),
+			shop.In(tx).SetLetterhead(shop.Letterhead{Name: "La Esquina", TaxID: "RFC XAXX010101000", Language: "es-MX", Paper: shop.PaperNarrowRoll}, "test"))
 	})
 	return s
 }
 
 // books reads a request as the API does, and returns its entry's number.
-func books[R any](s paperShop, request string, act func(*store.Tx, R, bool) (store.TillOutcome, error)) (n till.Number) {
+func books[R any](s paperShop, request string, act func(*outbox.Tx, R, bool) (journal.Outcome, error)) (n till.Number) {
 	s.Helper()
 	var asked R
-	s.update(func(tx *store.Tx) error {
+	s.update(func(tx *outbox.Tx) error {
 		if err := json.Unmarshal([]byte(request), &asked); err != nil {
 			return err
 		}
@@ -79,7 +83,9 @@ const mixedCart = `{"id":"a","line_items":[{"sku":"Q","quantity":"0.25"},{"sku":
 func TestPaperOfEveryKind(t *testing.T) {
 	t.Parallel()
 	s := newPaperShop(t)
-	float := books(s, `{"id":"a","kind":"float","amount":"500"}`, (*store.Tx).MoveCash)
+	float := books(s, `{"id":"a","kind":"float","amount":"500"}`, func(tx *outbox.Tx, a0 till.CashAct, a1 bool) (journal.Outcome, error) {
+		return journal.In(tx).MoveCash(a0, a1)
+	})
 	sale := s.sell(mixedCart)
 	first := s.reads(page.PaperPath(sale), "La Esquina RFC XAXX010101000 Recibo de venta Folio "+sale.String(), "Caja 1 Cajero eva",
 		"Queso <b>Oaxaca</b> 0.250 kg × 150.00 37.50", "Jabón 2 × 29.00 58.00 Descuento -5.80",
@@ -94,10 +100,18 @@ func TestPaperOfEveryKind(t *testing.T) {
 	s.reads(page.PaperPath(sale)+"?lang=es-AR", "0,250 kg × 150,00")
 
 	owed := s.sell(`{"id":"b","customer_id":"C/1","line_items":[{"sku":"Q","quantity":"2"}],"payments":[{"way":"account"}]}`)
-	payment := books(s, `{"id":"a","customer_id":"C/1","amount":"50"}`, (*store.Tx).BookPayment)
-	back := books(s, `{"id":"a","sale":"`+sale.String()+`","way":"cash","line_items":[{"line":2,"quantity":"1"}]}`, (*store.Tx).BookReturn)
-	in := books(s, `{"id":"a","kind":"in","amount":"10","note":"monedas"}`, (*store.Tx).MoveCash)
-	out := books(s, `{"id":"a","kind":"out","amount":"40","note":"hielo"}`, (*store.Tx).MoveCash)
+	payment := books(s, `{"id":"a","customer_id":"C/1","amount":"50"}`, func(tx *outbox.Tx, a0 till.DebtPayment, a1 bool) (journal.Outcome, error) {
+		return journal.In(tx).BookPayment(a0, a1)
+	})
+	back := books(s, `{"id":"a","sale":"`+sale.String()+`","way":"cash","line_items":[{"line":2,"quantity":"1"}]}`, func(tx *outbox.Tx, a0 till.Back, a1 bool) (journal.Outcome, error) {
+		return journal.In(tx).BookReturn(a0, a1)
+	})
+	in := books(s, `{"id":"a","kind":"in","amount":"10","note":"monedas"}`, func(tx *outbox.Tx, a0 till.CashAct, a1 bool) (journal.Outcome, error) {
+		return journal.In(tx).MoveCash(a0, a1)
+	})
+	out := books(s, `{"id":"a","kind":"out","amount":"40","note":"hielo"}`, func(tx *outbox.Tx, a0 till.CashAct, a1 bool) (journal.Outcome, error) {
+		return journal.In(tx).MoveCash(a0, a1)
+	})
 	s.reads(page.PaperPath(float), "Fondo de caja", "Total $500.00")
 	if untaxed := s.reads(page.PaperPath(owed), "Cliente Doña Lupe", "Fiado 300.00", "Debe $300.00", "Firma"); strings.Contains(untaxed, "Impuestos") {
 		t.Errorf("a sale without tax has a table of taxes: %s", untaxed)
@@ -108,21 +122,23 @@ func TestPaperOfEveryKind(t *testing.T) {
 	s.reads(page.PaperPath(out), "Salida de efectivo", "hielo")
 	s.reads(page.AccountPath("C/1"), "Cuenta Cliente Doña Lupe", owed.String()+" Compra $300.00 Saldo $300.00", payment.String()+" Abono", "Debe $250.00")
 
-	s.update(func(tx *store.Tx) error {
-		_, _, err := tx.TakeBackPayment("C/1", payment.String(), "", "test")
+	s.update(func(tx *outbox.Tx) error {
+		_, _, err := journal.In(tx).TakeBackPayment("C/1", payment.String(), "", "test")
 		return err
 	})
 	s.reads(page.PaperPath(payment), "Sin valor")
 	s.reads(page.PaperPath(till.Number{Series: sale.Series, Kind: till.Unpayment, N: 1}), "Abono anulado", payment.String(), "Debe $300.00")
-	s.reads(page.PaperPath(books(s, `{"id":"a","kind":"closing","amount":"500"}`, (*store.Tx).MoveCash)), "Corte", "Ventas (2) 389.70 Devoluciones (1) -26.10 Redondeo -0.10",
+	s.reads(page.PaperPath(books(s, `{"id":"a","kind":"closing","amount":"500"}`, func(tx *outbox.Tx, a0 till.CashAct, a1 bool) (journal.Outcome, error) {
+		return journal.In(tx).MoveCash(a0, a1)
+	})), "Corte", "Ventas (2) 389.70 Devoluciones (1) -26.10 Redondeo -0.10",
 		"Tarjeta Ventas (1) 20.00 Total 20.00", "Fiado Ventas (1) 300.00", "Efectivo Fondo (1) 500.00 Ventas (1) 69.50 Devoluciones (1) -26.00",
 		"Esperado $513.50 Contado $500.00 Faltante $13.50", "Devolución (1) -26.10")
 	for _, path := range []string{"/", "/day"} {
 		s.get(path).wants(200, `level-warning">$13.50 short<`)
 	}
 
-	s.update(func(tx *store.Tx) error {
-		_, _, err := tx.PutArticle(till.ArticleForm{SKU: "J", Name: "Otro", Price: "99", TaxRate: "8"}, "test")
+	s.update(func(tx *outbox.Tx) error {
+		_, _, err := stock.In(tx).PutArticle(till.ArticleForm{SKU: "J", Name: "Otro", Price: "99", TaxRate: "8"}, "test")
 		return err
 	})
 	again := s.get(page.SlipPath(sale.OrderID())).wants(303).header.Get("Location")
@@ -137,8 +153,8 @@ func TestPaperOfEveryKind(t *testing.T) {
 func TestSlipOnANarrowRoll(t *testing.T) {
 	t.Parallel()
 	s := newPaperShop(t)
-	s.update(func(tx *store.Tx) error {
-		_, _, err := tx.NoteEntry("R-1", store.Entry{Kind: store.EntryPayment, CustomerID: "C/1", Currency: "MXN", Amount: "5.00", Who: "test"})
+	s.update(func(tx *outbox.Tx) error {
+		_, _, err := shop.In(tx).NoteEntry("R-1", shop.Entry{Kind: shop.EntryPayment, CustomerID: "C/1", Currency: "MXN", Amount: "5.00", Who: "test"})
 		return err
 	})
 	s.get("/credit/slip?id=R-1").wants(200, "paper-58", "RFC XAXX010101000")

@@ -4,17 +4,18 @@ import (
 	"net/url"
 	"testing"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 func TestGivingBackAPart(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	for _, id := range []string{"P-1", "P-2"} {
-		s.update(func(tx *store.Tx) error {
-			_, err := tx.Record(store.Decision{Event: store.Event{EventID: id, OrderID: id, Body: store.Text("{}"), Digest: make([]byte, 32), Outcome: "decided"},
-				Order: &store.Order{OrderID: id, EventID: id, CustomerID: "Lupe", Amount: "5409.00", Currency: "MXN", CreditOK: true, Decision: "inventory",
-					LineItems: store.JSON(`[{"sku":"A","quantity":3}]`)}})
+		s.update(func(tx *outbox.Tx) error {
+			_, err := shop.In(tx).Record(shop.Decision{Event: shop.Event{EventID: id, OrderID: id, Body: shop.Text("{}"), Digest: make([]byte, 32), Outcome: "decided"},
+				Order: &shop.Order{OrderID: id, EventID: id, CustomerID: "Lupe", Amount: "5409.00", Currency: "MXN", CreditOK: true, Decision: "inventory",
+					LineItems: shop.JSON(`[{"sku":"A","quantity":3}]`)}})
 			return err
 		})
 	}
@@ -40,13 +41,13 @@ func TestGivingBackAPart(t *testing.T) {
 }
 
 // newCreditShop has the unpaid orders "loose" and "drawn" of 100.00. Only the second is on an account.
-func newCreditShop(t *testing.T) *shop {
+func newCreditShop(t *testing.T) *testShop {
 	s := newShop(t)
 	for _, id := range []string{"loose", "drawn"} {
-		s.update(func(tx *store.Tx) error {
-			_, err := tx.Record(store.Decision{Event: store.Event{EventID: id, OrderID: id, Body: store.Text("{}"), Digest: make([]byte, 32), Outcome: "decided"},
-				Order: &store.Order{OrderID: id, EventID: id, CustomerID: "Lupe", Amount: "100.00", Currency: "MXN", CreditOK: true, Decision: "inventory",
-					LineItems: store.JSON(`[]`), Unpaid: true}, Draws: id == "drawn"})
+		s.update(func(tx *outbox.Tx) error {
+			_, err := shop.In(tx).Record(shop.Decision{Event: shop.Event{EventID: id, OrderID: id, Body: shop.Text("{}"), Digest: make([]byte, 32), Outcome: "decided"},
+				Order: &shop.Order{OrderID: id, EventID: id, CustomerID: "Lupe", Amount: "100.00", Currency: "MXN", CreditOK: true, Decision: "inventory",
+					LineItems: shop.JSON(`[]`), Unpaid: true}, Draws: id == "drawn"})
 			return err
 		})
 	}

@@ -6,19 +6,24 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
-	"comanda/store"
+
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 // newEvening is a paperShop in which eva has sold a soap for 1.00, sold on account, and taken cash out.
 func newEvening(t *testing.T) (s paperShop, cheap till.Number) {
 	s = newPaperShop(t)
-	s.update(func(tx *store.Tx) error {
-		_, _, err := tx.PutArticle(till.ArticleForm{SKU: "A", Name: "Aceite", Price: "17.40", Cost: "10", TaxRate: "16", Currency: "MXN", Department: "<i>Abarrotes"}, "test")
+	s.update(func(tx *outbox.Tx) error {
+		_, _, err := stock.In(tx).PutArticle(till.ArticleForm{SKU: "A", Name: "Aceite", Price: "17.40", Cost: "10", TaxRate: "16", Currency: "MXN", Department: "<i>Abarrotes"}, "test")
 		return err
 	})
 	cheap = s.sell(`{"id":"a","line_items":[{"sku":"J","price":"1"}],"payments":[{"way":"cash"}]}`)
 	s.sell(`{"id":"b","customer_id":"C/1","line_items":[{"sku":"A","quantity":"3"}],"payments":[{"way":"account"}]}`)
-	books(s, `{"id":"c","kind":"out","amount":"230","note":"el gas"}`, (*store.Tx).MoveCash)
+	books(s, `{"id":"c","kind":"out","amount":"230","note":"el gas"}`, func(tx *outbox.Tx, a0 till.CashAct, a1 bool) (journal.Outcome, error) {
+		return journal.In(tx).MoveCash(a0, a1)
+	})
 	return s, cheap
 }
 
@@ -71,7 +76,9 @@ func TestEveryReportTableDownloads(t *testing.T) {
 func TestClosingShowsWhatTheCashierDid(t *testing.T) {
 	t.Parallel()
 	s, cheap := newEvening(t)
-	closing := books(s, `{"id":"z","kind":"closing","amount":"0"}`, (*store.Tx).MoveCash)
+	closing := books(s, `{"id":"z","kind":"closing","amount":"0"}`, func(tx *outbox.Tx, a0 till.CashAct, a1 bool) (journal.Outcome, error) {
+		return journal.In(tx).MoveCash(a0, a1)
+	})
 	s.sell(`{"id":"next","line_items":[{"name":"Hielo","price":"9"}],"payments":[{"way":"cash"}]}`)
 	s.reads(page.PaperPath(closing), "Precio bajado (1) 28.00", "Salida de efectivo (1) -230.00 · el gas -230.00")
 	s.get(page.PaperPath(closing)).wants(200, `href="/orders/`+cheap.OrderID()).lacks("Hielo")
@@ -80,8 +87,8 @@ func TestClosingShowsWhatTheCashierDid(t *testing.T) {
 func TestDebtFromTheNotebookMayBeOlder(t *testing.T) {
 	t.Parallel()
 	s := shopWithWater(t)
-	s.update(func(tx *store.Tx) error {
-		_, err := tx.AddCustomerAtTill(till.CustomerForm{Name: "Chole", Limit: "500", Debt: "350"}, "test")
+	s.update(func(tx *outbox.Tx) error {
+		_, err := journal.In(tx).AddCustomerAtTill(till.CustomerForm{Name: "Chole", Limit: "500", Debt: "350"}, "test")
 		return err
 	})
 	s.get("/reports/debts").wants(200, "Chole", "or earlier").never(">0 days")

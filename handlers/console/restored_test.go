@@ -10,13 +10,15 @@ import (
 	"time"
 
 	"comanda/handlers/console/internal/home"
-	"comanda/store"
-	"comanda/store/storetest"
+	"comanda/store/lab/storetest"
+	"comanda/store/outbox"
+	"comanda/store/restore"
+	"comanda/store/shop"
 )
 
 // restoredShop has a real gateway that no relay asks, and an epoch that awaits its first start.
 type restoredShop struct {
-	*shop
+	*testShop
 	start func()
 }
 
@@ -33,8 +35,8 @@ func newRestoredShop(t *testing.T) restoredShop {
 		}
 	}
 	start()
-	s.update(func(tx *store.Tx) error {
-		if _, err := tx.MakeReal([]store.TargetAddress{{Name: store.LedgerRefund, URL: "https://gateway.example"}}, "ana"); err != nil {
+	s.update(func(tx *outbox.Tx) error {
+		if _, err := tx.MakeReal([]outbox.TargetAddress{{Name: outbox.LedgerRefund, URL: "https://gateway.example"}}, "ana"); err != nil {
 			return err
 		}
 		return tx.Adopt("", "ana")
@@ -45,8 +47,8 @@ func newRestoredShop(t *testing.T) restoredShop {
 func (s restoredShop) wantWaiting(t *testing.T, want ...string) {
 	t.Helper()
 	var got []string
-	s.update(func(tx *store.Tx) error {
-		all, err := tx.AwaitingCatchUp()
+	s.update(func(tx *outbox.Tx) error {
+		all, err := restore.In(tx).AwaitingCatchUp()
 		got = nil
 		for _, r := range all {
 			got = append(got, r.OrderID)
@@ -69,12 +71,12 @@ func seenOn(body string) url.Values {
 func TestRestoreButtonReleasesOnlyWhatItsPageShowed(t *testing.T) {
 	s := newRestoredShop(t)
 	lookedUp := s.decide("<i>ORD-1")
-	s.claim(lookedUp, func(tx *store.Tx, token string) (bool, error) {
+	s.claim(lookedUp, func(tx *outbox.Tx, token string) (bool, error) {
 		ticket, err := tx.Ticket(lookedUp)
 		if err != nil {
 			return false, err
 		}
-		return tx.Stop(token, ticket, store.AwaitsCatchUp)
+		return shop.In(tx).Stop(token, ticket, shop.AwaitsCatchUp)
 	})
 	s.get("/attention").press("/restore/caught-up").wants(http.StatusConflict, "has not been started")
 	s.start()
@@ -124,11 +126,11 @@ func TestRestoreButtonOfAnEarlierRestoreDoesNothing(t *testing.T) {
 func TestRestoreListLongerThanItsPage(t *testing.T) {
 	s := newRestoredShop(t)
 	s.start()
-	s.update(func(tx *store.Tx) error {
-		var tickets []store.NewTicket
+	s.update(func(tx *outbox.Tx) error {
+		var tickets []outbox.NewTicket
 		for i := range home.MostRestored + 1 {
 			order := fmt.Sprint("ORD-", i)
-			tickets = append(tickets, store.NewTicket{OrderID: order, EffectType: store.TicketIssueRefund, Key: "refund:" + order, Payload: store.RefundPayload("1.00", "MXN")})
+			tickets = append(tickets, outbox.NewTicket{OrderID: order, EffectType: outbox.TicketIssueRefund, Key: "refund:" + order, Payload: shop.RefundPayload("1.00", "MXN")})
 		}
 		_, err := tx.InsertTickets(tickets...)
 		return err

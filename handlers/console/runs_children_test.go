@@ -4,7 +4,8 @@ import (
 	"testing"
 
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 func TestPagesLeadThroughATree(t *testing.T) {
@@ -13,9 +14,9 @@ func TestPagesLeadThroughATree(t *testing.T) {
 	child.Again = `{n: "text"}`
 	f := newFlows(t, child, workflow.Definition{Name: "order", Steps: []workflow.Step{{Name: "tell", Workflow: "notify"}}})
 	f.start("order", "{}", "ana")
-	claim := f.claimAll("notify", store.InWorkflow)
-	f.update(func(tx *store.Tx) error {
-		_, err := tx.StartRuns(claim.Token, "notify", claim.Tickets)
+	claim := f.claimAll("notify", outbox.InWorkflow)
+	f.update(func(tx *outbox.Tx) error {
+		_, err := runs.In(tx).StartRuns(claim.Token, "notify", claim.Tickets)
 		return err
 	})
 	f.plan()

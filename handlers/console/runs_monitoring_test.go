@@ -8,8 +8,9 @@ import (
 
 	"comanda/handlers/console/internal/trends"
 	"comanda/schema/workflow"
-	"comanda/store"
-	"comanda/store/storetest"
+	"comanda/store/lab/storetest"
+	"comanda/store/outbox"
+	"comanda/store/trend"
 )
 
 func TestRejectedUndoIsToldAsSuch(t *testing.T) {
@@ -17,7 +18,9 @@ func TestRejectedUndoIsToldAsSuch(t *testing.T) {
 	f := newFlows(t, checkout())
 	path := f.start("checkout", "{}", "A")
 	f.succeed("seat.reserve", `{"id":1}`)
-	f.end("card.charge", func(tx *store.Tx, token string, id int64) (bool, error) { return tx.Bury(token, id, "402: declined") })
+	f.end("card.charge", func(tx *outbox.Tx, token string, id int64) (bool, error) {
+		return tx.Bury(token, id, "402: declined")
+	})
 	f.get("/").wants(200).lacks("is stuck") // its run is about to roll back by itself
 	f.plan()
 	f.refuse("seat.free")
@@ -99,15 +102,15 @@ func TestRerunShowsWhatItKeeps(t *testing.T) {
 func TestPartialOutageIsASymptomWhileItLasts(t *testing.T) {
 	t.Parallel()
 	english := newShop(t).console.site.Languages()["en"]
-	hour := trends.Hour{Name: "mail", Trend: store.Trend{Points: make([]store.TrendPoint, 60)}}
-	hour.Points[58].Counts[store.SampleOK] = 72
-	hour.Points[58].Counts[store.SampleError] = 28
+	hour := trends.Hour{Name: "mail", Trend: trend.Trend{Points: make([]trend.Point, 60)}}
+	hour.Points[58].Counts[outbox.SampleOK] = 72
+	hour.Points[58].Counts[outbox.SampleError] = 28
 	said := hour.Symptoms().Sentences(english)
 	if len(said) != 1 || said[0].Text != "28 of the last 100 requests of mail got an error or no response" {
 		t.Errorf("during the outage: %v", said)
 	}
-	hour.Points[59].Counts[store.SampleOK] = 30
-	hour.Points[59].Counts[store.SampleRejected] = 10
+	hour.Points[59].Counts[outbox.SampleOK] = 30
+	hour.Points[59].Counts[outbox.SampleRejected] = 10
 	said = hour.Symptoms().Sentences(english)
 	if len(said) > 0 {
 		t.Errorf("after it: %v", said)

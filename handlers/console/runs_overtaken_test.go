@@ -4,13 +4,13 @@ import (
 	"testing"
 
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 func (f flows) tryAgain(name, aggregate string) {
 	f.Helper()
-	f.update(func(tx *store.Tx) error {
-		_, err := tx.InsertTickets(store.NewTicket{OrderID: aggregate, EffectType: name, Payload: "{}", Key: "again:" + aggregate})
+	f.update(func(tx *outbox.Tx) error {
+		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: aggregate, EffectType: name, Payload: "{}", Key: "again:" + aggregate})
 		return err
 	})
 }
@@ -32,7 +32,7 @@ func TestRetryOfAllMatchesChecksForALaterRunAtItsConfirmation(t *testing.T) {
 	t.Parallel()
 	f := newFlows(t, checkout())
 	f.start("checkout", `{}`, "cart")
-	f.end("seat.reserve", func(tx *store.Tx, token string, id int64) (bool, error) { return tx.Park(token, id, "stopped") })
+	f.end("seat.reserve", func(tx *outbox.Tx, token string, id int64) (bool, error) { return tx.Park(token, id, "stopped") })
 	f.plan()
 	const path = "/rail/confirm?do=retry&all=1&type=seat.reserve"
 	confirmation := f.says(path).lacks("is left out")

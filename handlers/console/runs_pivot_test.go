@@ -8,8 +8,10 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/internal/tickets/runview"
 	"comanda/schema/workflow"
-	"comanda/store"
-	"comanda/store/storetest"
+	"comanda/store/lab/storetest"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // chargedCheckout has run 1, whose step print is the pending ticket 4. A mail follows that step.
@@ -34,7 +36,7 @@ func (f flows) resolvePrint(happened string) {
 // actSays checks the sentence that the command line and the API give for an act on run 1.
 func (f flows) actSays(do, want string) {
 	f.Helper()
-	r, err := runview.Act{RunAct: store.RunAct{Do: do, Who: "ana"}, IDs: []int64{1}}.Carry(f.Context(), f.db)
+	r, err := runview.Act{RunAct: runs.RunAct{Do: do, Who: "ana"}, IDs: []int64{1}}.Carry(f.Context(), f.db)
 	if err != nil || !strings.Contains(r.Text, want) {
 		f.Errorf("%s says %q, %v", do, r.Text, err)
 	}
@@ -45,7 +47,7 @@ func TestRollbackAsksAboutAnIrreversibleStep(t *testing.T) {
 	t.Parallel()
 	f := chargedCheckout(t, false, false)
 	f.leaveInDoubt("pass.print")
-	f.actSays(store.RunCancel, "to be compensated: reserve, charge; perhaps done, and can't be compensated: print")
+	f.actSays(runs.RunCancel, "to be compensated: reserve, charge; perhaps done, and can't be compensated: print")
 	f.resolvePrint("yes")
 	question := f.says("/runs/1", "“print” has done something that can't be undone", "Will be undone: reserve, charge.", "Continue the rollback")
 	f.says("/attention", "a step that can't be undone is done").hasBadge("1")
@@ -60,13 +62,13 @@ func TestRollbackAsksAboutAnIrreversibleStep(t *testing.T) {
 func TestLatePivotNamesWhatWasUndone(t *testing.T) {
 	t.Parallel()
 	f := chargedCheckout(t, true, false)
-	f.actSays(store.RunCancel, "it rolls back 1 run")
+	f.actSays(runs.RunCancel, "it rolls back 1 run")
 	f.succeed("card.void", `{}`)
 	storetest.Exec(t, f.db.Path(), `INSERT INTO attempts (ticket_id, claim_token, kind, begun_at, ended_at, outcome) VALUES (4, 't', 'send', 1, 2, 'done')`)
 	storetest.Exec(t, f.db.Path(), `UPDATE runs SET due = 1`)
 	f.plan()
 	f.says("/runs/1", "has turned out done", "Undone already: charge.", "Go forward with", "pivot · pass.print")
-	f.actSays(store.RunContinue, "takes 1 run forward")
+	f.actSays(runs.RunContinue, "takes 1 run forward")
 	f.says("/runs/1/cancel", "The pivot “print” is done").lacks("Will be undone").press("/runs/1/act").
 		wants(200, "ends as failed", "Will never be sent: mail.")
 }
@@ -84,13 +86,13 @@ func TestDiscardSaysWhatIsCompensated(t *testing.T) {
 		f := chargedCheckout(t, c.hasPivot, c.isOptional)
 		f.succeed("pass.print", `{}`)
 		f.says("/rail/confirm?do=discard&id=5", c.page)
-		r, err := acts.Act{TicketAct: store.TicketAct{Do: store.ActDiscard, Reason: "late", Who: "ana"}, IDs: []int64{5}}.Carry(t.Context(), f.db)
+		r, err := acts.Act{TicketAct: operator.TicketAct{Do: outbox.ActDiscard, Reason: "late", Who: "ana"}, IDs: []int64{5}}.Carry(t.Context(), f.db)
 		if err != nil || !strings.HasSuffix(r.Text, "nothing is sent for them"+c.ending) {
 			t.Errorf("%+v: %q, %v", c, r.Text, err)
 		}
 		f.plan()
 		if r.Compensation.RolledBack > 0 {
-			f.actSays(store.RunContinue, "continues the rollback")
+			f.actSays(runs.RunContinue, "continues the rollback")
 		}
 		isVoided := f.count(`SELECT count(*) FROM outbox WHERE effect_type = 'card.void'`) > 0
 		if isVoided != (r.Compensation.RolledBack > 0) {

@@ -6,7 +6,8 @@ import (
 	"time"
 
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 func TestManagerAnswersOnTheRunsPage(t *testing.T) {
@@ -62,14 +63,14 @@ func TestLateCancellationGetsNoAdviceToRefund(t *testing.T) {
 	f := newFlows(t, workflow.Definition{Name: "visit", Steps: []workflow.Step{{Name: "seat", Effect: "seat.reserve"}}})
 	f.start("visit", `{}`, "1")
 	f.succeed("seat.reserve", `{}`)
-	f.update(func(tx *store.Tx) error {
-		_, err := tx.InsertTickets(store.NewTicket{OrderID: "1", EffectType: "comanda.cancel", Key: "stop", Payload: `{"run":"visit:1"}`})
+	f.update(func(tx *outbox.Tx) error {
+		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "1", EffectType: "comanda.cancel", Key: "stop", Payload: `{"run":"visit:1"}`})
 		return err
 	})
-	claim, err := f.db.Claim(f.Context(), store.ClaimRequest{Holder: f.holder.ID, Limit: 1, Lease: time.Hour, Scope: store.Signals()})
+	claim, err := f.db.Claim(f.Context(), outbox.ClaimRequest{Holder: f.holder.ID, Limit: 1, Lease: time.Hour, Scope: outbox.Signals()})
 	if err != nil {
 		t.Fatal(err)
 	}
-	f.update(func(tx *store.Tx) error { return tx.DispatchSignals(claim.Token, claim.Tickets) })
+	f.update(func(tx *outbox.Tx) error { return runs.In(tx).DispatchSignals(claim.Token, claim.Tickets) })
 	f.says("/attention", "the cancellation came too late").lacks("refunding")
 }

@@ -12,11 +12,12 @@ import (
 	"time"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/console/internal/runs"
+	runpages "comanda/handlers/console/internal/runs"
 	"comanda/schema/workflow"
-	"comanda/store"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 func checkout() workflow.Definition {
@@ -35,13 +36,13 @@ func oneStep(step workflow.Step) workflow.Definition {
 
 // flows is a console whose test does a relay's work by the store's own calls, one move at a time.
 type flows struct {
-	*shop
-	holder *store.Holder
+	*testShop
+	holder *outbox.Holder
 }
 
 func newFlows(t *testing.T, all ...workflow.Definition) flows {
 	t.Helper()
-	f := flows{shop: newShop(t)}
+	f := flows{testShop: newShop(t)}
 	var err error
 	f.holder, err = f.db.NewHolder(t.Context(), 1)
 	if err != nil {
@@ -56,23 +57,23 @@ const serviceURL = "https://service.example/in"
 
 func (f flows) setUp(all ...workflow.Definition) {
 	f.Helper()
-	var effects []store.TargetAddress
+	var effects []outbox.TargetAddress
 	for _, name := range strings.Fields("seat.reserve seat.free card.charge card.void pass.print") {
-		effects = append(effects, store.TargetAddress{Name: name, URL: serviceURL})
+		effects = append(effects, outbox.TargetAddress{Name: name, URL: serviceURL})
 	}
-	effects = append(effects, store.TargetAddress{Name: "mail.send", URL: serviceURL, EffectPolicy: store.EffectPolicy{Delivery: store.AtLeastOnce}})
-	f.update(func(tx *store.Tx) error {
+	effects = append(effects, outbox.TargetAddress{Name: "mail.send", URL: serviceURL, EffectPolicy: outbox.EffectPolicy{Delivery: outbox.AtLeastOnce}})
+	f.update(func(tx *outbox.Tx) error {
 		if _, err := tx.MakeReal(effects, "test"); err != nil {
 			return err
 		}
-		return tx.SetWorkflows(all, "test")
+		return runs.In(tx).SetWorkflows(all, "test")
 	})
 }
 
-func (f flows) claimAll(target, address string) store.Claim {
+func (f flows) claimAll(target, address string) outbox.Claim {
 	f.Helper()
-	claim, err := f.db.Claim(f.Context(), store.ClaimRequest{Holder: f.holder.ID, Limit: 200, Lease: time.Hour,
-		Scope: store.RealTarget(target, address), TargetOf: map[string]string{target: target}})
+	claim, err := f.db.Claim(f.Context(), outbox.ClaimRequest{Holder: f.holder.ID, Limit: 200, Lease: time.Hour,
+		Scope: outbox.RealTarget(target, address), TargetOf: map[string]string{target: target}})
 	if err != nil || len(claim.Tickets) == 0 {
 		f.Fatalf("claim the tickets of %s: %d, %v", target, len(claim.Tickets), err)
 	}
@@ -81,11 +82,11 @@ func (f flows) claimAll(target, address string) store.Claim {
 
 func (f flows) add(name, input string, aggregates ...string) {
 	f.Helper()
-	var tickets []store.NewTicket
+	var tickets []outbox.NewTicket
 	for _, aggregate := range aggregates {
-		tickets = append(tickets, store.NewTicket{OrderID: aggregate, EffectType: name, Payload: input, Key: name + ":" + aggregate})
+		tickets = append(tickets, outbox.NewTicket{OrderID: aggregate, EffectType: name, Payload: input, Key: name + ":" + aggregate})
 	}
-	f.update(func(tx *store.Tx) error {
+	f.update(func(tx *outbox.Tx) error {
 		_, err := tx.InsertTickets(tickets...)
 		return err
 	})
@@ -95,9 +96,9 @@ func (f flows) add(name, input string, aggregates ...string) {
 func (f flows) start(name, input string, aggregates ...string) (path string) {
 	f.Helper()
 	f.add(name, input, aggregates...)
-	claim := f.claimAll(name, store.InWorkflow)
-	f.update(func(tx *store.Tx) error {
-		_, err := tx.StartRuns(claim.Token, name, claim.Tickets)
+	claim := f.claimAll(name, outbox.InWorkflow)
+	f.update(func(tx *outbox.Tx) error {
+		_, err := runs.In(tx).StartRuns(claim.Token, name, claim.Tickets)
 		return err
 	})
 	f.plan()
@@ -107,9 +108,9 @@ func (f flows) start(name, input string, aggregates ...string) (path string) {
 // plan plans until no run is due.
 func (f flows) plan() {
 	f.Helper()
-	f.update(func(tx *store.Tx) error {
+	f.update(func(tx *outbox.Tx) error {
 		for range 10 {
-			names, err := tx.DueWorkflows()
+			names, err := runs.In(tx).DueWorkflows()
 			if err != nil || len(names) == 0 {
 				return err
 			}
@@ -121,14 +122,14 @@ func (f flows) plan() {
 	})
 }
 
-func (f flows) planOnce(tx *store.Tx, name string) error {
-	due, err := tx.DueRuns(name, 0, 200)
+func (f flows) planOnce(tx *outbox.Tx, name string) error {
+	due, err := runs.In(tx).DueRuns(name, 0, 200)
 	if err != nil {
 		return err
 	}
-	var plans []store.PlannedRun
+	var plans []runs.PlannedRun
 	for _, run := range due {
-		definition, err := tx.WorkflowDefinition(run.Digest)
+		definition, err := runs.In(tx).WorkflowDefinition(run.Digest)
 		if err != nil {
 			return err
 		}
@@ -136,17 +137,17 @@ func (f flows) planOnce(tx *store.Tx, name string) error {
 		if problems != nil {
 			return fmt.Errorf("%v", problems)
 		}
-		plans = append(plans, store.PlannedRun{DueRun: run, Plan: compiled.Plan(f.Context(), run.Run)})
+		plans = append(plans, runs.PlannedRun{DueRun: run, Plan: compiled.Plan(f.Context(), run.Run)})
 	}
-	_, err = tx.StorePlans(plans)
+	_, err = runs.In(tx).StorePlans(plans)
 	return err
 }
 
 // succeed makes the pending tickets of an effect done. The result "" is missing.
 func (f flows) succeed(effect, result string) {
 	f.Helper()
-	f.update(func(tx *store.Tx) error {
-		tickets, err := tx.Tickets(store.TicketFilter{Status: store.StatusPending, EffectType: effect, Limit: workflow.MaxElements})
+	f.update(func(tx *outbox.Tx) error {
+		tickets, err := tx.Tickets(outbox.TicketFilter{Status: outbox.StatusPending, EffectType: effect, Limit: workflow.MaxElements})
 		if err != nil {
 			return err
 		}
@@ -154,7 +155,7 @@ func (f flows) succeed(effect, result string) {
 			return err
 		}
 		for _, t := range tickets {
-			if err := tx.KeepStepResults(store.StepResult{Ticket: t.ID, JSON: result}); err != nil {
+			if err := runs.In(tx).KeepStepResults(runs.StepResult{Ticket: t.ID, JSON: result}); err != nil {
 				return err
 			}
 		}
@@ -164,10 +165,10 @@ func (f flows) succeed(effect, result string) {
 }
 
 // end claims the tickets of an effect, and ends the claim of the first.
-func (f flows) end(effect string, how func(tx *store.Tx, token string, id int64) (bool, error)) {
+func (f flows) end(effect string, how func(tx *outbox.Tx, token string, id int64) (bool, error)) {
 	f.Helper()
 	claim := f.claimAll(effect, serviceURL)
-	f.update(func(tx *store.Tx) error {
+	f.update(func(tx *outbox.Tx) error {
 		_, err := how(tx, claim.Token, claim.Tickets[0].ID)
 		return err
 	})
@@ -175,14 +176,16 @@ func (f flows) end(effect string, how func(tx *store.Tx, token string, id int64)
 
 func (f flows) refuse(effect string) {
 	f.Helper()
-	f.end(effect, func(tx *store.Tx, token string, id int64) (bool, error) { return tx.Bury(token, id, "402: declined") })
+	f.end(effect, func(tx *outbox.Tx, token string, id int64) (bool, error) {
+		return tx.Bury(token, id, "402: declined")
+	})
 	f.plan()
 }
 
 func (f flows) leaveInDoubt(effect string) {
 	f.Helper()
 	var ticket int64
-	f.end(effect, func(tx *store.Tx, token string, id int64) (bool, error) {
+	f.end(effect, func(tx *outbox.Tx, token string, id int64) (bool, error) {
 		ticket = id
 		return tx.Park(token, id, "no answer")
 	})
@@ -200,7 +203,7 @@ func (f flows) restore() {
 		}
 	}
 	moveIn()
-	f.update(func(tx *store.Tx) error { return tx.Adopt("", "ana") })
+	f.update(func(tx *outbox.Tx) error { return tx.Adopt("", "ana") })
 	moveIn()
 }
 
@@ -277,12 +280,12 @@ func TestRunSaysWhatItWaitsForWithoutAPerson(t *testing.T) {
 	claim := f.claimAll("seat.reserve", serviceURL)
 	ticket := claim.Tickets[0].ID
 	f.says(run, "for the response to the step “reserve”")
-	f.update(func(tx *store.Tx) error {
+	f.update(func(tx *outbox.Tx) error {
 		_, err := tx.Retry(claim.Token, ticket, time.Hour.Milliseconds(), "503")
 		return err
 	})
 	f.says(run, "to try the step “reserve” again", "<title>reserve: in backoff")
-	f.update(func(tx *store.Tx) error {
+	f.update(func(tx *outbox.Tx) error {
 		_, err := tx.Remember(ticket, "seat.reserve", "remote")
 		return err
 	})
@@ -295,16 +298,16 @@ func TestEveryWaitOfARunHasItsWords(t *testing.T) {
 	for _, m := range matches(t, `WaitCause = "(\w+)"`, readFile(t, "../../schema/workflow/run.go")) {
 		ids = append(ids, "run.needs."+m[0], "runs.cause."+m[0])
 	}
-	for _, m := range matches(t, `\n\t"(\w+)": +"`, readFile(t, "../../store/internal/runs/acts.go")) {
+	for _, m := range matches(t, `\n\t"(\w+)": +"`, readFile(t, "../../store/runs/acts.go")) {
 		ids = append(ids, "run.objection."+m[0])
 	}
-	for _, cause := range runs.CausesOfTheRun {
+	for _, cause := range runpages.CausesOfTheRun {
 		ids = append(ids, "runs.n_wait."+string(cause), "runs.advice."+string(cause))
 	}
-	for _, hold := range runs.TicketHolds {
+	for _, hold := range runpages.TicketHolds {
 		ids = append(ids, "run.waits."+hold)
 	}
-	for _, look := range runs.StepLooks {
+	for _, look := range runpages.StepLooks {
 		ids = append(ids, "run.step."+string(look.State))
 	}
 	words := readWords(t, "en")
@@ -453,24 +456,24 @@ func TestLostRowAsksItsOwnQuestion(t *testing.T) {
 	effect := d.Steps[0].Effect
 	f.succeed(effect, "null")
 	stale := f.says(lost + "/cancel")
-	f.update(func(tx *store.Tx) error {
-		tickets, err := tx.Tickets(store.TicketFilter{EffectType: effect, Limit: 2})
+	f.update(func(tx *outbox.Tx) error {
+		tickets, err := tx.Tickets(outbox.TicketFilter{EffectType: effect, Limit: 2})
 		if err != nil {
 			return err
 		}
-		err = tx.ExpectTxRows([]int64{tickets[0].ID, tickets[1].ID})
+		err = runs.In(tx).ExpectTxRows([]int64{tickets[0].ID, tickets[1].ID})
 		if err != nil {
 			return err
 		}
-		ids, err := tx.UnfinishedRuns()
+		ids, err := runs.In(tx).UnfinishedRuns()
 		if err != nil {
 			return err
 		}
-		steps, err := tx.TxSteps(ids, []string{effect})
+		steps, err := runs.In(tx).TxSteps(ids, []string{effect})
 		if err != nil {
 			return err
 		}
-		return tx.RecordTxRows(steps, nil)
+		return runs.In(tx).RecordTxRows(steps, nil)
 	})
 	f.plan()
 	f.says("/attention", "2 runs wait because done steps are missing")
@@ -544,7 +547,7 @@ func TestWorkflowAmongTheTargets(t *testing.T) {
 	testrun.Slow(t, "many pages")
 	t.Parallel()
 	f := newFlows(t, checkout())
-	f.says("/relay", "Its tickets start runs.").lacks("<code>" + store.InWorkflow)
+	f.says("/relay", "Its tickets start runs.").lacks("<code>" + outbox.InWorkflow)
 	f.submit("/targets/checkout", url.Values{"do": {"pause"}}).
 		wants(200, "workflow “checkout” is paused now. The started runs, its chains and its queues go on", "these effects: seat.reserve")
 	f.add("checkout", `{}`, "cart-1")

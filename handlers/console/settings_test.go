@@ -14,13 +14,14 @@ import (
 
 	"comanda/handlers/cli"
 	"comanda/handlers/setup"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/platform"
 )
 
 // configured is a shop that was started with a comanda.toml. Its tests and alerts make no connection.
 type configured struct {
-	*shop
+	*testShop
 	path string
 	sent chan string
 }
@@ -53,7 +54,7 @@ func newConfigured(t *testing.T, text, variable string) *configured {
 		return "all right", nil
 	}
 	p.Serve = func(_ context.Context, c cli.ServeConfig) error {
-		s.shop = newShop(t, func(o *Options) { o.Setup = c.Editor(o.DB, check, alert) })
+		s.testShop = newShop(t, func(o *Options) { o.Setup = c.Editor(o.DB, check, alert) })
 		return nil
 	}
 	if cli.Run(t.Context(), []string{"serve", "--config", s.path, "--lease", "1m"}, p) != 0 {
@@ -137,8 +138,8 @@ func TestSettingsAreCheckedAsAtAStart(t *testing.T) {
 	s.save(editRefund, "url=https://barred.example/r&token=SECRET").wants(422, "barred", `aria-invalid="true"`)
 	s.save(editRefund, "url=https://old.example/r&name=a%0Ab").wants(422, "invisible")
 	s.save(editRefund, "url=https://old.example/r&rate=9/s").wants(303)
-	s.update(func(tx *store.Tx) error {
-		_, err := tx.MakeReal([]store.TargetAddress{{Name: "refund", URL: "https://old.example/r"}}, "test")
+	s.update(func(tx *outbox.Tx) error {
+		_, err := tx.MakeReal([]outbox.TargetAddress{{Name: "refund", URL: "https://old.example/r"}}, "test")
 		return err
 	})
 	s.save(editRefund, "remove=1").wants(422, "nothing may simulate them")
@@ -179,7 +180,7 @@ func TestSecretsOnlyGoIn(t *testing.T) {
 	s.hasSent("https://new.example/r?k=SECRET ", "https://chat.example/SECRET")
 	files, _ := filepath.Glob(filepath.Join(filepath.Dir(s.path), "*"))
 	for _, file := range files {
-		if mode, _, err := store.FileExposure(file); err != nil || mode&0o007 != 0 {
+		if mode, _, err := platform.Exposure(file); err != nil || mode&0o007 != 0 {
 			t.Errorf("other users may read %s", file)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"comanda/handlers/setup"
 	"comanda/handlers/source"
 	"comanda/schema/translate"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // A preset's own words need their Spanish in schema/translate/errors.es.json, and each value that its vendor gives needs a

@@ -14,52 +14,53 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/inbox"
 	"comanda/handlers/triage"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // deliver keeps a delivery of the source "shop", settled as it says, and returns its number.
-func (s *shop) deliver(body, state, reason, order string) (id int64) {
+func (s *testShop) deliver(body, state, reason, order string) (id int64) {
 	s.Helper()
-	s.update(func(tx *store.Tx) error {
-		if _, known, err := tx.Source("shop"); err != nil || !known {
+	s.update(func(tx *outbox.Tx) error {
+		if _, known, err := shop.In(tx).Source("shop"); err != nil || !known {
 			live := tx.Now()
-			if err := tx.PutSource(store.Source{Name: "shop", LiveAt: &live, SeenAt: live}); err != nil {
+			if err := shop.In(tx).PutSource(shop.Source{Name: "shop", LiveAt: &live, SeenAt: live}); err != nil {
 				return err
 			}
 		}
 		digest := sha256.Sum256([]byte(body + order))
-		by := store.ByWebhook
-		if state == store.DeliveryHeld {
-			by = store.ByPull
+		by := shop.ByWebhook
+		if state == shop.DeliveryHeld {
+			by = shop.ByPull
 		}
-		if _, err := tx.KeepDelivery(store.Delivery{Source: "shop", CameBy: by, Headers: store.JSON(`{"x-topic":"orders/paid"}`), Body: store.Text(body), Digest: digest[:]}); err != nil {
+		if _, err := shop.In(tx).KeepDelivery(shop.Delivery{Source: "shop", CameBy: by, Headers: shop.JSON(`{"x-topic":"orders/paid"}`), Body: shop.Text(body), Digest: digest[:]}); err != nil {
 			return err
 		}
-		newest, err := tx.Deliveries("shop", "", 0, 1)
+		newest, err := shop.In(tx).Deliveries("shop", "", 0, 1)
 		if err != nil {
 			return err
 		}
 		id = newest[0].ID
-		if state == store.DeliveryWaiting {
+		if state == shop.DeliveryWaiting {
 			return nil
 		}
-		_, err = tx.SettleDelivery(store.Delivery{ID: id, State: state, Reason: reason, OrderID: order})
+		_, err = shop.In(tx).SettleDelivery(shop.Delivery{ID: id, State: state, Reason: reason, OrderID: order})
 		return err
 	})
 	return id
 }
 
 // hold has an order of 5.00 USD wait for a person.
-func (s *shop) hold(order, cause, payment string) {
+func (s *testShop) hold(order, cause, payment string) {
 	s.Helper()
-	id := s.deliver(`{"id":"`+order+`"}`, store.DeliveryHeld, cause, order)
-	row := store.Sale{OrderID: order, Source: "shop", DeliveryID: id, CameBy: store.ByPull, State: store.SaleHeld, Cause: cause,
-		Sale: store.JSON(fmt.Sprintf(`{"order_id":%q,"customer_id":"shop/7","amount":"5.00","currency":"USD","line_items":[{"sku":"DEMO-1","quantity":1.250}]}`, order))}
+	id := s.deliver(`{"id":"`+order+`"}`, shop.DeliveryHeld, cause, order)
+	row := shop.Sale{OrderID: order, Source: "shop", DeliveryID: id, CameBy: shop.ByPull, State: shop.SaleHeld, Cause: cause,
+		Sale: shop.JSON(fmt.Sprintf(`{"order_id":%q,"customer_id":"shop/7","amount":"5.00","currency":"USD","line_items":[{"sku":"DEMO-1","quantity":1.250}]}`, order))}
 	if payment != "" {
 		row.PaymentID = &payment
 	}
-	s.update(func(tx *store.Tx) error { return tx.PutSale(row) })
+	s.update(func(tx *outbox.Tx) error { return shop.In(tx).PutSale(row) })
 }
 
 func TestSources(t *testing.T) {
@@ -69,8 +70,8 @@ func TestSources(t *testing.T) {
 		t.Error("a file without a source has a page for them in its navigation")
 	}
 	s.get("/sources").wants(200, "No web shop is connected")
-	aside := s.deliver(`{"a":1.10}`, store.DeliveryAside, "amount was reckoned with", "")
-	s.deliver(`x=1`, store.DeliveryAside, "no JSON", "")
+	aside := s.deliver(`{"a":1.10}`, shop.DeliveryAside, "amount was reckoned with", "")
+	s.deliver(`x=1`, shop.DeliveryAside, "no JSON", "")
 	s.hold("shop/1", "trial", "")
 	s.get("/").wants(200, `href="/sources"`, "2 messages from")
 	s.get("/sources").wants(200, "Decides orders paid since", "amount was reckoned with", "Retry these 2", "set aside: 2", "Orders found only in that list1")
@@ -92,8 +93,8 @@ func TestSources(t *testing.T) {
 	s.get("/attention").wants(200, "Nothing needs you.")
 	s.get("/relay").wants(200, "message retried")
 	s.do("POST", "/deliveries/retry", url.Values{}).wants(400)
-	s.update(func(tx *store.Tx) error {
-		return tx.PutSource(store.Source{Name: "tienda", PullError: "401 of the shop"})
+	s.update(func(tx *outbox.Tx) error {
+		return shop.In(tx).PutSource(shop.Source{Name: "tienda", PullError: "401 of the shop"})
 	})
 	s.lang = "es"
 	s.get("/sources").wants(200, "A prueba: sus pedidos", "Ningún servidor atiende este origen", "401 of the shop")
@@ -175,20 +176,20 @@ func TestChoose(t *testing.T) {
 func TestStockNotMoved(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	s.update(func(tx *store.Tx) error {
-		_, err := tx.MakeReal([]store.TargetAddress{{Name: store.LedgerRefund, URL: "https://pay.example/x"}}, "test")
+	s.update(func(tx *outbox.Tx) error {
+		_, err := tx.MakeReal([]outbox.TargetAddress{{Name: outbox.LedgerRefund, URL: "https://pay.example/x"}}, "test")
 		return err
 	})
 	s.hold("shop/1", inbox.CauseUnknownCustomer, "")
 	p := s.submit("/waiting/confirm", url.Values{"all": {inbox.CauseUnknownCustomer}, "do": {"accept"}}).wants(200, "comanda moves no stock")
 	s.submit("/waiting/act", url.Values{"do": {"accept"}, "reason": {"r"}, "order": {shownOrders.FindStringSubmatch(p.body)[1]}}).wants(200, "1 order was accepted")
-	s.claim(1, func(tx *store.Tx, token string) (bool, error) {
+	s.claim(1, func(tx *outbox.Tx, token string) (bool, error) {
 		ticket, err := tx.Ticket(1)
 		if err != nil {
 			return false, err
 		}
-		did, err := tx.SettleLocal(token, []store.Ticket{ticket}, store.LedgerInventory)
-		return did[1] != store.Lost, err
+		did, err := tx.SettleLocal(token, []outbox.Ticket{ticket}, outbox.LedgerInventory)
+		return did[1] != outbox.Lost, err
 	})
 	p = s.get("/orders/shop%2F1").wants(200, "Accepted for 1 article: stock not moved by comanda", "simulated: stock not moved by comanda")
 	if strings.Contains(p.body, "went out") || strings.Contains(p.body, "Stock taken") {
@@ -205,13 +206,13 @@ func TestNotices(t *testing.T) {
 	s := newShop(t)
 	s.decide("shop/1")
 	s.hold("shop/1", inbox.CauseUnknownCustomer, "")
-	s.update(func(tx *store.Tx) error {
-		row, _, err := tx.Sale("shop/1")
+	s.update(func(tx *outbox.Tx) error {
+		row, _, err := shop.In(tx).Sale("shop/1")
 		if err != nil {
 			return err
 		}
-		row.State, row.Notice = store.SaleDecided, "the shop says: cancelled"
-		return tx.PutSale(row)
+		row.State, row.Notice = shop.SaleDecided, "the shop says: cancelled"
+		return shop.In(tx).PutSale(row)
 	})
 	s.get("/").wants(200, "1 change to an order needs checking")
 	s.get("/orders/shop%2F1").wants(200, "the shop says: cancelled")
@@ -226,12 +227,12 @@ func TestNotices(t *testing.T) {
 
 func TestListsSpeakOnTheFirstPage(t *testing.T) {
 	t.Parallel()
-	failing := store.Source{Name: "web", ByList: true, PullFailures: 3, PullError: "401 of the shop"}
+	failing := shop.Source{Name: "web", ByList: true, PullFailures: 3, PullError: "401 of the shop"}
 	s := newShop(t, func(o *Options) { o.Troubles = failing.TroubleList })
-	s.update(func(tx *store.Tx) error {
+	s.update(func(tx *outbox.Tx) error {
 		failing.SeenAt = tx.Now()
-		gone := store.Source{Name: "gone", ByList: true, PullFailures: 3}
-		return errors.Join(tx.PutSource(failing), tx.PutSource(gone), tx.PutSource(store.Source{Name: "till", SeenAt: tx.Now(), MissedWebhooks: 2}))
+		gone := shop.Source{Name: "gone", ByList: true, PullFailures: 3}
+		return errors.Join(shop.In(tx).PutSource(failing), shop.In(tx).PutSource(gone), shop.In(tx).PutSource(shop.Source{Name: "till", SeenAt: tx.Now(), MissedWebhooks: 2}))
 	})
 	s.get("/").wants(200, "Orders from web are not arriving", "The webhook of till is silent").never("Orders from gone")
 	s.get("/sources").wants(200, "without a webhook", "401 of the shop", "that your tunnel runs")
@@ -242,11 +243,11 @@ func TestListsSpeakOnTheFirstPage(t *testing.T) {
 func TestWhatAListLeavesOutIsShown(t *testing.T) {
 	t.Parallel()
 	from := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
-	web := store.Source{Name: "web", ByList: true, PaceMS: 300_000, GapFrom: from.UnixMilli(), GapTo: from.AddDate(0, 0, 10).UnixMilli(), ListDenied: "403 of the shop"}
+	web := shop.Source{Name: "web", ByList: true, PaceMS: 300_000, GapFrom: from.UnixMilli(), GapTo: from.AddDate(0, 0, 10).UnixMilli(), ListDenied: "403 of the shop"}
 	s := newShop(t)
-	s.update(func(tx *store.Tx) error {
+	s.update(func(tx *outbox.Tx) error {
 		web.SeenAt = tx.Now()
-		return errors.Join(tx.PutSource(web), tx.PutSource(store.Source{Name: "hooked", SeenAt: tx.Now(), PaceMS: 900_000}))
+		return errors.Join(shop.In(tx).PutSource(web), shop.In(tx).PutSource(shop.Source{Name: "hooked", SeenAt: tx.Now(), PaceMS: 900_000}))
 	})
 	s.get("/").wants(200, "Orders and refunds of web from", "may be missing")
 	s.get("/sources").wants(200, "within 5 minutes", "within 15 minutes if its webhook is lost", "403 of the shop", "I have seen to those days")
@@ -266,11 +267,11 @@ func TestStoredEnglishOfASourceIsFolded(t *testing.T) {
 	t.Parallel()
 	const stored = "a stored sentence"
 	s := newShop(t)
-	s.deliver(`x=1`, store.DeliveryAside, stored, "")
-	s.deliver(`x=2`, store.DeliverySkipped, stored, "")
-	s.update(func(tx *store.Tx) error {
-		return errors.Join(tx.PutSource(store.Source{Name: "web", PullError: stored, ListDenied: stored}),
-			tx.PutSale(store.Sale{OrderID: "old", Source: "shop", CameBy: store.ByWebhook, State: store.SaleClosed, Notice: stored}))
+	s.deliver(`x=1`, shop.DeliveryAside, stored, "")
+	s.deliver(`x=2`, shop.DeliverySkipped, stored, "")
+	s.update(func(tx *outbox.Tx) error {
+		return errors.Join(shop.In(tx).PutSource(shop.Source{Name: "web", PullError: stored, ListDenied: stored}),
+			shop.In(tx).PutSale(shop.Sale{OrderID: "old", Source: "shop", CameBy: shop.ByWebhook, State: shop.SaleClosed, Notice: stored}))
 	})
 	s.lang = "es"
 	for path, says := range map[string][]string{
@@ -292,16 +293,16 @@ func TestSourceThatHasRefusedItsLatestWebhookIsNotGreen(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	refuse := func(body string) {
-		s.update(func(tx *store.Tx) error {
-			return tx.KeepRefused(store.Refused{Problem: "unsigned", Source: "shop", Digest: []byte(body), Body: []byte(body)})
+		s.update(func(tx *outbox.Tx) error {
+			return shop.In(tx).KeepRefused(shop.Refused{Problem: "unsigned", Source: "shop", Digest: []byte(body), Body: []byte(body)})
 		})
 	}
-	s.deliver(`{"n":1}`, store.DeliveryDecided, "", "")
+	s.deliver(`{"n":1}`, shop.DeliveryDecided, "", "")
 	refuse(`{"n":2}`)
 	s.get("/sources").wants(200, "Its latest webhook was refused", "delivery-refused").lacks("delivery-decided")
 	s.get("/").wants(200, "needs a look")
 
-	s.deliver(`{"n":3}`, store.DeliveryDecided, "", "")
+	s.deliver(`{"n":3}`, shop.DeliveryDecided, "", "")
 	s.get("/sources").wants(200, "delivery-decided").lacks("was refused")
 	s.get("/").wants(200).lacks("needs a look")
 }

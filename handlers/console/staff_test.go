@@ -7,8 +7,9 @@ import (
 	"testing"
 
 	"comanda/handlers/access"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 func TestOwnerSetsPINsAndRights(t *testing.T) {
@@ -16,8 +17,12 @@ func TestOwnerSetsPINsAndRights(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	password := access.HashPassword(goodPassword)
-	s.update(func(tx *store.Tx) error { return tx.SetAccount("ana", store.RoleOperate, password, "test") })
-	s.update(func(tx *store.Tx) error { return tx.SetAccount("eva", store.RoleCashier, password, "test") })
+	s.update(func(tx *outbox.Tx) error {
+		return login.In(tx).SetAccount("ana", login.RoleOperate, password, "test")
+	})
+	s.update(func(tx *outbox.Tx) error {
+		return login.In(tx).SetAccount("eva", login.RoleCashier, password, "test")
+	})
 	session := s.login("ana")
 	asAna := func(cookies ...string) func(*http.Request) {
 		return func(r *http.Request) { r.Header.Set("Cookie", strings.Join(append(cookies, session), "; ")) }
@@ -46,8 +51,8 @@ func TestOwnerSetsPINsAndRights(t *testing.T) {
 	s.do("GET", "/till", nil, asAna()).wants(200, `id="seller"`, "<bdi>ana</bdi>")
 
 	for range 10 {
-		s.update(func(tx *store.Tx) error {
-			_, err := tx.ChargePIN("ana", true)
+		s.update(func(tx *outbox.Tx) error {
+			_, err := login.In(tx).ChargePIN("ana", true)
 			return err
 		})
 	}

@@ -10,24 +10,26 @@ import (
 	"comanda/handlers/console/internal/articles"
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 // stocked adds an article that costs 10.00 without tax, and receives some of it.
-func (s *shop) stocked(sku, name string, quantity till.Typed) {
+func (s *testShop) stocked(sku, name string, quantity till.Typed) {
 	s.Helper()
-	s.update(func(tx *store.Tx) error {
+	s.update(func(tx *outbox.Tx) error {
 		form := till.ArticleForm{SKU: sku, Name: name, Price: "34.80", Cost: "10", TaxRate: "16", Minimum: "4", Currency: "MXN", Department: "Dairy"}
-		if _, _, err := tx.PutArticle(form, "test"); err != nil {
+		if _, _, err := stock.In(tx).PutArticle(form, "test"); err != nil {
 			return err
 		}
-		_, _, err := tx.MoveStock(sku, till.StockAct{ID: "first", Kind: till.Received, Quantity: quantity}, "test")
+		_, _, err := stock.In(tx).MoveStock(sku, till.StockAct{ID: "first", Kind: till.Received, Quantity: quantity}, "test")
 		return err
 	})
 }
 
 // beginStock begins a delivery, a count or a loss, and returns the function that scans an article in it.
-func (s *shop) beginStock(kind string) func(code string) response {
+func (s *testShop) beginStock(kind string) func(code string) response {
 	start := s.get(articles.StockPath + "?kind=" + kind)
 	return func(code string) response {
 		return s.get(articles.StockPath + "?" + start.filled("q", code).Encode()).wants(200)
@@ -35,7 +37,7 @@ func (s *shop) beginStock(kind string) func(code string) response {
 }
 
 // follow opens the first link of a page that matches a pattern.
-func (s *shop) follow(p response, pattern string) response {
+func (s *testShop) follow(p response, pattern string) response {
 	s.Helper()
 	found := regexp.MustCompile(`href="(` + pattern + `[^"]*)"`).FindStringSubmatch(p.body)
 	if found == nil {
@@ -71,18 +73,18 @@ func TestDeliveryShowsItsTotalAndIsCorrected(t *testing.T) {
 	s := newShop(t)
 	s.stocked("M", "Milk", "1")
 	s.stocked("Y", "Yoghurt", "1")
-	s.update(func(tx *store.Tx) error {
-		if _, _, err := tx.PutArticle(till.ArticleForm{SKU: "N", Name: "Napkins", Price: "5", Currency: "MXN"}, "test"); err != nil {
+	s.update(func(tx *outbox.Tx) error {
+		if _, _, err := stock.In(tx).PutArticle(till.ArticleForm{SKU: "N", Name: "Napkins", Price: "5", Currency: "MXN"}, "test"); err != nil {
 			return err
 		}
-		return tx.SetCostsWithTax(true, "test")
+		return journal.In(tx).SetCostsWithTax(true, "test")
 	})
 	scan := s.beginStock("received")
 	s.do("POST", articles.StockPath, scan("M").filled("quantity", "24", "cost", "2.55")).wants(303)
 	s.do("POST", articles.StockPath, scan("Y").filled("quantity", "10")).wants(303)
 	s.do("POST", articles.StockPath, scan("N").filled("quantity", "3")).wants(303)
-	s.update(func(tx *store.Tx) error {
-		_, _, err := tx.MoveStock("Y", till.StockAct{ID: "other", Kind: till.Received, Quantity: "5"}, "another person")
+	s.update(func(tx *outbox.Tx) error {
+		_, _, err := stock.In(tx).MoveStock("Y", till.StockAct{ID: "other", Kind: till.Received, Quantity: "5"}, "another person")
 		return err
 	})
 	scan("").wants(200, "Total of this delivery, with tax", "177.20", "61.20", "1 line has no cost")
@@ -121,8 +123,8 @@ func TestHomeListsWhatRunsOutFirst(t *testing.T) {
 	s.stocked("Z", "Zucchini", "32")
 	sold := func(id, sku string, quantity till.Typed) {
 		s.sell(`{"id":"` + id + `","line_items":[{"sku":"` + sku + `","quantity":"` + string(quantity) + `"}],"payments":[{"way":"card"}]}`)
-		s.update(func(tx *store.Tx) error { // in place of the relay
-			_, _, err := tx.MoveStock(sku, till.StockAct{ID: id, Kind: till.Lost, Quantity: quantity}, "test")
+		s.update(func(tx *outbox.Tx) error { // in place of the relay
+			_, _, err := stock.In(tx).MoveStock(sku, till.StockAct{ID: id, Kind: till.Lost, Quantity: quantity}, "test")
 			return err
 		})
 	}

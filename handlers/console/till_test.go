@@ -7,7 +7,10 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
-	"comanda/store"
+
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 // Every refusal of the till has a sentence in each language, with no placeholder that a refusal can't fill.
@@ -44,8 +47,8 @@ func TestTillBeginsWithAnArticle(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	s.get("/till").wants(200, "The till has no articles yet", `class="button primary" href="/articles"`).never(`id="scan"`)
-	s.update(func(tx *store.Tx) error {
-		_, _, err := tx.PutArticle(till.ArticleForm{SKU: "A", Price: "10", Currency: "MXN"}, "test")
+	s.update(func(tx *outbox.Tx) error {
+		_, _, err := stock.In(tx).PutArticle(till.ArticleForm{SKU: "A", Price: "10", Currency: "MXN"}, "test")
 		return err
 	})
 	s.lang = "es"
@@ -59,10 +62,16 @@ func TestTillBeginsWithAnArticle(t *testing.T) {
 func TestFirstPageTellsOfADrawerBelowZero(t *testing.T) {
 	t.Parallel()
 	s := newPaperShop(t)
-	books(s, `{"id":"a","kind":"float","amount":"30"}`, (*store.Tx).MoveCash)
+	books(s, `{"id":"a","kind":"float","amount":"30"}`, func(tx *outbox.Tx, a0 till.CashAct, a1 bool) (journal.Outcome, error) {
+		return journal.In(tx).MoveCash(a0, a1)
+	})
 	s.get("/").wants(200).never("below zero")
-	books(s, `{"id":"a","kind":"out","amount":"2500","note":"gas"}`, (*store.Tx).MoveCash)
+	books(s, `{"id":"a","kind":"out","amount":"2500","note":"gas"}`, func(tx *outbox.Tx, a0 till.CashAct, a1 bool) (journal.Outcome, error) {
+		return journal.In(tx).MoveCash(a0, a1)
+	})
 	s.get("/").wants(200, "2,470.00 below zero")
-	books(s, `{"id":"a","kind":"closing","amount":"0"}`, (*store.Tx).MoveCash)
+	books(s, `{"id":"a","kind":"closing","amount":"0"}`, func(tx *outbox.Tx, a0 till.CashAct, a1 bool) (journal.Outcome, error) {
+		return journal.In(tx).MoveCash(a0, a1)
+	})
 	s.get("/").wants(200, "2,470.00 below zero")
 }

@@ -9,13 +9,13 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/tickets"
-	"comanda/store"
+	"comanda/store/doctor"
 )
 
 // Most checks appear only on a server or after a fault, so their codes are read from the source.
 func TestEveryCheckHasItsName(t *testing.T) {
 	t.Parallel()
-	files, err := filepath.Glob("../../store/internal/doctor/*.go")
+	files, err := filepath.Glob("../../store/doctor/*.go")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,12 +57,12 @@ func TestTruthNamesChecksInSpanish(t *testing.T) {
 
 func TestOutboxSeesTheFindingsOfAShopsChecks(t *testing.T) {
 	t.Parallel()
-	quiet := store.Check{Code: "balances", Level: store.LevelOK}
-	found := store.Check{Code: "both_ways", Level: store.LevelWrong, Detail: "mend it"}
-	own := store.Check{Code: "effect_twice", Level: store.LevelOK}
-	all := tickets.Answers{Asked: []store.Asked{{Check: quiet}, {Check: found}}, Doctor: []store.Check{quiet, found, own}}
+	quiet := doctor.Check{Code: "balances", Level: doctor.LevelOK}
+	found := doctor.Check{Code: "both_ways", Level: doctor.LevelWrong, Detail: "mend it"}
+	own := doctor.Check{Code: "effect_twice", Level: doctor.LevelOK}
+	all := tickets.Answers{Asked: []doctor.Asked{{Check: quiet}, {Check: found}}, Doctor: []doctor.Check{quiet, found, own}}
 	shown := all.WithoutShop()
-	if !slices.Equal(shown.Asked, []store.Asked{{Check: found}}) || !slices.Equal(shown.Doctor, []store.Check{found, own}) {
+	if !slices.Equal(shown.Asked, []doctor.Asked{{Check: found}}) || !slices.Equal(shown.Doctor, []doctor.Check{found, own}) {
 		t.Errorf("an outbox sees %+v", shown)
 	}
 	if all.Doctor[0] != quiet || all.Asked[0].Check != quiet {

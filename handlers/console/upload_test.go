@@ -13,12 +13,13 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/spreadsheet"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // sendFile posts a multipart form of names and values. The field "file" is a file.
-func (s *shop) sendFile(path string, pairs ...string) response {
+func (s *testShop) sendFile(path string, pairs ...string) response {
 	s.Helper()
 	var body bytes.Buffer
 	w := multipart.NewWriter(&body)
@@ -54,9 +55,9 @@ func TestUploadOfLimits(t *testing.T) {
 	s.lang = "es"
 	has := func(want string, acts int) {
 		t.Helper()
-		s.update(func(tx *store.Tx) error {
+		s.update(func(tx *outbox.Tx) error {
 			log, _ := tx.OperatorLog(0, 10)
-			got, _, err := tx.CreditLimit("<i>Doña", "MXN")
+			got, _, err := shop.In(tx).CreditLimit("<i>Doña", "MXN")
 			if got != want || len(log) != acts {
 				t.Errorf("the limit is %q after %d acts, want %q after %d", got, len(log), want, acts)
 			}
@@ -78,8 +79,8 @@ func TestUploadOfLimits(t *testing.T) {
 	save().wants(303)
 	save().wants(303)
 	has("9000.00", 2)
-	s.update(func(tx *store.Tx) error {
-		return tx.SetCredit(store.Credit{CustomerID: "<i>Doña", Currency: "MXN", Limit: "5.00"}, "test")
+	s.update(func(tx *outbox.Tx) error {
+		return shop.In(tx).SetCredit(shop.Credit{CustomerID: "<i>Doña", Currency: "MXN", Limit: "5.00"}, "test")
 	})
 	save().wants(409, "Los límites cambiaron")
 	has("5.00", 3)
@@ -93,7 +94,7 @@ func TestUploadOfStatement(t *testing.T) {
 	const path, file = "/reconcile", "Pedido,Lana,Fecha\nORD-1,2100.00,\n=1+1,5.00,2026-03-14\n"
 	s := newShop(t)
 	id := s.decide("ORD-1")
-	s.update(func(tx *store.Tx) error { _, err := tx.Remember(id, store.LedgerRefund, "remote"); return err })
+	s.update(func(tx *outbox.Tx) error { _, err := tx.Remember(id, outbox.LedgerRefund, "remote"); return err })
 	s.get(path).wants(200, `type="file"`)
 	result := s.sendFile(path, "file", file).wants(422, "Choose the column of the amount", `<option value="Lana">`).
 		carryOn(path, "column_amount", "Lana").wants(200, "2 differences", "Different amount", "2,154.00", "2100.00", "line 2", `href="/orders/ORD-1"`, `value="Lana" selected`)

@@ -11,18 +11,19 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/tickets"
 	"comanda/handlers/internal/tickets/ticketact"
-	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 // ticketIn adds a ticket in a state, with or without a send in doubt.
-func (s *shop) ticketIn(effect, status string, inDoubt bool) (id int64) {
+func (s *testShop) ticketIn(effect, status string, inDoubt bool) (id int64) {
 	s.Helper()
 	key := fmt.Sprint("k", s.count(`SELECT count(*) FROM outbox`)+1)
-	s.update(func(tx *store.Tx) error {
-		_, err := tx.InsertTickets(store.NewTicket{OrderID: "of-" + key, EffectType: effect, Payload: `{"amount":2,"currency":"MXN"}`, Key: key})
+	s.update(func(tx *outbox.Tx) error {
+		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "of-" + key, EffectType: effect, Payload: `{"amount":2,"currency":"MXN"}`, Key: key})
 		return err
 	})
 	id = int64(s.count(`SELECT max(id) FROM outbox`))
@@ -30,11 +31,11 @@ func (s *shop) ticketIn(effect, status string, inDoubt bool) (id int64) {
 		storetest.Exec(s.T, s.db.Path(), `INSERT INTO attempts (ticket_id, claim_token, begun_at, kind, target, address) VALUES ($1, 't', 1, 'send', 'refund', 'https://g')`, id)
 	}
 	switch status {
-	case store.StatusDone:
-		s.update(func(tx *store.Tx) error { _, err := tx.Remember(id, effect, "remote"); return err })
-	case store.StatusDead:
+	case outbox.StatusDone:
+		s.update(func(tx *outbox.Tx) error { _, err := tx.Remember(id, effect, "remote"); return err })
+	case outbox.StatusDead:
 		storetest.Exec(s.T, s.db.Path(), `UPDATE outbox SET status = 'dead', processed_at = 1 WHERE id = $1`, id)
-	case store.StatusReview:
+	case outbox.StatusReview:
 		storetest.Exec(s.T, s.db.Path(), `UPDATE outbox SET status = 'review' WHERE id = $1`, id)
 	}
 	return id
@@ -47,8 +48,8 @@ func TestOfferedActsAreTaken(t *testing.T) {
 	testrun.Slow(t, "many pages")
 	s := newShop(t)
 	pressed := map[string]bool{}
-	for _, effect := range []string{store.TicketIssueRefund, store.TicketInventorySync, "mail"} {
-		for _, status := range []string{store.StatusPending, store.StatusReview, store.StatusDead, store.StatusDone} {
+	for _, effect := range []string{outbox.TicketIssueRefund, outbox.TicketInventorySync, "mail"} {
+		for _, status := range []string{outbox.StatusPending, outbox.StatusReview, outbox.StatusDead, outbox.StatusDone} {
 			for _, inDoubt := range []bool{false, true} {
 				offers := s.get(fmt.Sprint("/tickets/", s.ticketIn(effect, status, inDoubt))).wants(200)
 				for _, button := range offeredAct.FindAllStringSubmatch(offers.body, -1) {
@@ -82,11 +83,11 @@ func TestRailOffersOnlyWhatIsAllowed(t *testing.T) {
 		inDoubt        bool
 		want           string
 	}{
-		{store.TicketIssueRefund, store.StatusPending, true, "retry"},
-		{store.TicketIssueRefund, store.StatusDead, true, "retry resolve"},
-		{store.TicketIssueRefund, store.StatusDead, false, "retry discard settle"},
-		{"mail", store.StatusReview, true, "retry discard resolve"},
-		{"mail", store.StatusDone, false, ""},
+		{outbox.TicketIssueRefund, outbox.StatusPending, true, "retry"},
+		{outbox.TicketIssueRefund, outbox.StatusDead, true, "retry resolve"},
+		{outbox.TicketIssueRefund, outbox.StatusDead, false, "retry discard settle"},
+		{"mail", outbox.StatusReview, true, "retry discard resolve"},
+		{"mail", outbox.StatusDone, false, ""},
 	} {
 		id := s.ticketIn(c.effect, c.status, c.inDoubt)
 		rail := s.get(fmt.Sprint("/rail?key=k", id)).wants(200)
@@ -99,8 +100,8 @@ func TestRailOffersOnlyWhatIsAllowed(t *testing.T) {
 
 func TestViewerIsOfferedNoAct(t *testing.T) {
 	s := newShop(t)
-	s.ticketIn("mail", store.StatusDead, false)
-	s.account("eve", store.RoleView)
+	s.ticketIn("mail", outbox.StatusDead, false)
+	s.account("eve", login.RoleView)
 	eve := s.login("eve")
 	for _, path := range []string{"/rail", "/tickets/1"} {
 		s.do("GET", path, nil, keyed(eve)).wants(200).never(`name="do"`)
@@ -109,8 +110,8 @@ func TestViewerIsOfferedNoAct(t *testing.T) {
 
 func TestRailOffersForMatchesOffThePage(t *testing.T) {
 	s := newShop(t)
-	s.ticketIn(store.TicketIssueRefund, store.StatusDead, true)
-	s.ticketIn(store.TicketIssueRefund, store.StatusDead, true)
+	s.ticketIn(outbox.TicketIssueRefund, outbox.StatusDead, true)
+	s.ticketIn(outbox.TicketIssueRefund, outbox.StatusDead, true)
 	storetest.Exec(t, s.db.Path(), `WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 50)
 		INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status, processed_at) SELECT 'a', 'mail', '{}', 'm' || i, 'discarded', 1 FROM n`)
 	rail := s.get("/rail").wants(200, `data-acts="retry resolve" name="all"`)
@@ -121,28 +122,28 @@ func TestRailOffersForMatchesOffThePage(t *testing.T) {
 
 func TestTicketSaysWhatItWaitsFor(t *testing.T) {
 	s := newShop(t)
-	s.ticketIn("mail", store.StatusPending, false)
-	s.ticketIn("mail", store.StatusDone, false)
-	s.ticketIn("sms", store.StatusPending, false)
-	s.update(func(tx *store.Tx) error { return tx.PauseTarget("mail", "ana", "") })
+	s.ticketIn("mail", outbox.StatusPending, false)
+	s.ticketIn("mail", outbox.StatusDone, false)
+	s.ticketIn("sms", outbox.StatusPending, false)
+	s.update(func(tx *outbox.Tx) error { return tx.PauseTarget("mail", "ana", "") })
 	s.get("/tickets/1").wants(200, "state-paused", "will wait until it is resumed")
 	s.get("/tickets/2").wants(200).never("will wait")
 	s.get("/tickets/3").wants(200).never("will wait")
 	var now int64
-	s.update(func(tx *store.Tx) error { now = tx.Now(); return nil })
+	s.update(func(tx *outbox.Tx) error { now = tx.Now(); return nil })
 	storetest.Exec(t, s.db.Path(), `UPDATE targets SET paused = NULL, paused_at = NULL, hold_until = $1 WHERE name = 'mail'`, now+600_000)
 	s.get("/tickets/1").wants(200, ">busy<", "will wait until it is back")
 	storetest.Exec(t, s.db.Path(), `UPDATE targets SET hold_until = 0, offline_since = 1 WHERE name = 'mail'`)
 	s.get("/tickets/1").wants(200, "out of reach", "will wait until it is back")
-	s.update(func(tx *store.Tx) error { return tx.Pause(true, "ana") })
+	s.update(func(tx *outbox.Tx) error { return tx.Pause(true, "ana") })
 	s.get("/tickets/3").wants(200, "Everything is paused: this will wait")
 }
 
 func TestRefundWaitsOnlyForItsOwnGateway(t *testing.T) {
 	s := newShop(t)
-	s.ticketIn(store.TicketIssueRefund, store.StatusPending, false)
-	s.ticketIn(store.TicketIssueRefund, store.StatusPending, true)
-	s.update(func(tx *store.Tx) error { return tx.PauseTarget("refund.stripe", "ana", "") })
+	s.ticketIn(outbox.TicketIssueRefund, outbox.StatusPending, false)
+	s.ticketIn(outbox.TicketIssueRefund, outbox.StatusPending, true)
+	s.update(func(tx *outbox.Tx) error { return tx.PauseTarget("refund.stripe", "ana", "") })
 	s.get("/tickets/1").wants(200, "If this refund goes through")
 	storetest.Exec(t, s.db.Path(), `UPDATE attempts SET target = 'refund.stripe'`)
 	s.get("/tickets/2").wants(200, "(stripe) is paused: this will wait")
@@ -153,7 +154,7 @@ func TestRefundWaitsOnlyForItsOwnGateway(t *testing.T) {
 // A hash of a story that lacks a payload would differ from the audit trail's.
 func TestPageOfALongPayloadShowsNoHash(t *testing.T) {
 	s := newShop(t)
-	s.ticketIn("mail", store.StatusPending, false)
+	s.ticketIn("mail", outbox.StatusPending, false)
 	s.get("/orders/of-k1").wants(200, `class="quiet hash"`)
 	storetest.Exec(t, s.db.Path(), `UPDATE outbox SET payload = $1`, `"`+strings.Repeat("x", 70_000)+`"`)
 	s.get("/orders/of-k1").wants(200).never(`class="quiet hash"`)
@@ -162,7 +163,7 @@ func TestPageOfALongPayloadShowsNoHash(t *testing.T) {
 
 func TestOneFormResendsOnce(t *testing.T) {
 	s := newShop(t)
-	s.ticketIn("mail", store.StatusDone, false)
+	s.ticketIn("mail", outbox.StatusDone, false)
 	for want := 2; want <= 3; want++ {
 		form := s.get("/tickets/1").press("/rail/confirm", "do", "resend").wants(200, "with a new idempotency key")
 		for range 2 {
@@ -176,15 +177,15 @@ func TestOneFormResendsOnce(t *testing.T) {
 
 func TestGivingUpSaysItMayHaveHappened(t *testing.T) {
 	s := newShop(t)
-	s.ticketIn("mail", store.StatusPending, true)
+	s.ticketIn("mail", outbox.StatusPending, true)
 	form := s.get("/tickets/1").press("/rail/confirm", "do", "discard").wants(200, "may have arrived")
 	form.press("/rail/act", "reason", "poison").wants(200, "Given up", "it may have happened: ")
 }
 
 func TestRailFindsByKey(t *testing.T) {
 	s := newShop(t)
-	s.ticketIn("mail", store.StatusDone, false)
-	s.ticketIn("mail", store.StatusPending, false)
+	s.ticketIn("mail", outbox.StatusDone, false)
+	s.ticketIn("mail", outbox.StatusPending, false)
 	s.get("/rail?key=k1").wants(200, `href="/tickets/1"`).never(`href="/tickets/2"`)
 	s.get("/rail?key=k2").wants(200, `value="discard"`).never(`value="resolve"`)
 	storetest.Exec(t, s.db.Path(), `DELETE FROM outbox WHERE id = 1`)
@@ -211,7 +212,7 @@ func TestPagesShortenLongIDs(t *testing.T) {
 	pgtest.FileOnly(t, "no index of a server takes such ids")
 	s := newShop(t)
 	for range 3 {
-		s.ticketIn("mail", store.StatusDead, false)
+		s.ticketIn("mail", outbox.StatusDead, false)
 	}
 	long := strings.Repeat("A", 200_000)
 	storetest.Exec(t, s.db.Path(), `UPDATE outbox SET aggregate_id = $1 || id, idempotency_key = $1 || id, detail = $1`, long)
@@ -225,10 +226,10 @@ func TestPagesShortenLongIDs(t *testing.T) {
 
 func TestPageOfALongStorySaysThatItIsCut(t *testing.T) {
 	s := newShop(t)
-	s.update(func(tx *store.Tx) error {
-		tickets := make([]store.NewTicket, 502)
+	s.update(func(tx *outbox.Tx) error {
+		tickets := make([]outbox.NewTicket, 502)
 		for i := range tickets {
-			tickets[i] = store.NewTicket{OrderID: "ana", EffectType: "mail", Payload: "{}", Key: fmt.Sprint("k", i)}
+			tickets[i] = outbox.NewTicket{OrderID: "ana", EffectType: "mail", Payload: "{}", Key: fmt.Sprint("k", i)}
 		}
 		_, err := tx.InsertTickets(tickets...)
 		return err
@@ -241,7 +242,7 @@ func TestPageOfALongStorySaysThatItIsCut(t *testing.T) {
 
 func TestHangingTicketSaysHowToGiveItUp(t *testing.T) {
 	s := newShop(t)
-	s.ticketIn("mail", store.StatusPending, false)
+	s.ticketIn("mail", outbox.StatusPending, false)
 	const advice = "first pause its target"
 	s.get("/tickets/1").wants(200).never(advice)
 	storetest.Exec(t, s.db.Path(), `UPDATE outbox SET status = 'processing', claim_token = 't', lease_holder = 'h', lease_ms = 60000, claimed_at = 1`)
@@ -253,7 +254,7 @@ func TestHangingTicketSaysHowToGiveItUp(t *testing.T) {
 func TestBusyTargetHasAskedForNoTime(t *testing.T) {
 	s := newShop(t)
 	var now int64
-	s.update(func(tx *store.Tx) error { now = tx.Now(); return tx.HoldTarget("refund", 1) })
+	s.update(func(tx *outbox.Tx) error { now = tx.Now(); return tx.HoldTarget("refund", 1) })
 	storetest.Exec(t, s.db.Path(), `UPDATE targets SET hold_until = 0, busy = 1, held_since = 1, probe_at = $1 WHERE name = 'refund'`, now+600_000)
 	s.get("/?try").wants(200, "takes nothing for now, and the next try is at", "next try:").never("to wait until")
 	s.get("/attention").wants(200, "it is busy").never("asked")
@@ -264,8 +265,8 @@ func TestBusyTargetHasAskedForNoTime(t *testing.T) {
 // An aggregate may have many tickets, so its id alone does not say which of them an act is for.
 func TestPreviewNamesEachTicket(t *testing.T) {
 	s := newShop(t)
-	s.ticketIn("mail", store.StatusDead, false)
-	s.ticketIn("mail", store.StatusDead, false)
+	s.ticketIn("mail", outbox.StatusDead, false)
+	s.ticketIn("mail", outbox.StatusDead, false)
 	s.get("/rail/confirm?do=retry&id=1,2").wants(200, "of-k1", ">Ticket 1<", ">Ticket 2<")
 }
 
@@ -276,7 +277,7 @@ func TestEveryTicketActHasItsTexts(t *testing.T) {
 		words := readWords(t, code)
 		for _, kind := range ticketact.All {
 			prefixes := []string{"act.", "confirm.title.", "confirm.do."}
-			if kind.Name != store.ActRetry { // its page lists the calls
+			if kind.Name != outbox.ActRetry { // its page lists the calls
 				prefixes = append(prefixes, "confirm.does.")
 			}
 			if !kind.AsksIfHappened() { // its result is worded by the ticket's new state

@@ -9,13 +9,16 @@ import (
 	"comanda/handlers/console/internal/settings"
 	"comanda/handlers/internal/ops/whole"
 	"comanda/schema/trouble"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 func TestHomeNamesTheVendor(t *testing.T) {
 	t.Parallel()
 	s := newConfigured(t, webShop, "")
-	s.update(func(tx *store.Tx) error { return tx.PutSource(store.Source{Name: "web", SeenAt: tx.Now()}) })
+	s.update(func(tx *outbox.Tx) error {
+		return shop.In(tx).PutSource(shop.Source{Name: "web", SeenAt: tx.Now()})
+	})
 	s.decide("ORD-1")
 	s.get("/").wants(200, "WooCommerce: web")
 }
@@ -37,7 +40,7 @@ func TestOnlyACounterIsAskedForItsPaper(t *testing.T) {
 func TestTheTargetsAnswerComesFirst(t *testing.T) {
 	t.Parallel()
 	l := newShop(t).console.site.Languages()["en"]
-	said := string(l.Why(store.NewWhy("stored", store.CauseUnknown, "kind", "not_said", "answer", "No funds")))
+	said := string(l.Why(outbox.NewWhy("stored", outbox.CauseUnknown, "kind", "not_said", "answer", "No funds")))
 	if !strings.HasPrefix(said, `it was answered with <q lang="">No funds</q>`) {
 		t.Error(said)
 	}
@@ -60,7 +63,7 @@ func TestSlipCallsARefundOfEverythingNoPart(t *testing.T) {
 func TestHomeIsNotReadyBeforeTheWebShopIsConnected(t *testing.T) {
 	t.Parallel()
 	s := newConfigured(t, managedLine, "")
-	s.update(func(tx *store.Tx) error { return tx.BeginSetUp(settings.Online, "MXN", "test") })
+	s.update(func(tx *outbox.Tx) error { return shop.In(tx).BeginSetUp(settings.Online, "MXN", "test") })
 	s.get("/?try").wants(200, "Your web shop is not connected yet").lacks("Ready for the first order")
 }
 
@@ -94,7 +97,7 @@ func TestAnOutageNamesTheGatewayAndWhatWaits(t *testing.T) {
 	s.connect("refund")
 	s.decide("A")
 	s.get("/").wants(200, `state-up">connected<`)
-	s.update(func(tx *store.Tx) error { return tx.Offline("refund", true) })
+	s.update(func(tx *outbox.Tx) error { return tx.Offline("refund", true) })
 	s.lang = "es"
 	s.get("/attention").wants(200, "<h2>Pasarela para reembolsos</h2>", "Los reembolsos esperan").lacks(">reembolso<")
 }

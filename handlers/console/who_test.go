@@ -4,7 +4,9 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 func TestWhoSpeaksSpanish(t *testing.T) {
@@ -22,7 +24,7 @@ func TestWhoSpeaksSpanish(t *testing.T) {
 		{"start", "start", "comanda, al arrancar"}, // beside an article it is a user's name
 		{"eva", "eva", "eva"},
 	} {
-		onPages, inLog := es.Who(c.stored), es.LoggedWho(store.OperatorAct{Who: c.stored})
+		onPages, inLog := es.Who(c.stored), es.LoggedWho(outbox.OperatorAct{Who: c.stored})
 		if onPages != c.onPages || inLog != c.inLog {
 			t.Errorf("%q reads %q and %q, want %q and %q", c.stored, onPages, inLog, c.onPages, c.inLog)
 		}
@@ -32,7 +34,7 @@ func TestWhoSpeaksSpanish(t *testing.T) {
 func TestDoubtOfTheClockSpeaksSpanish(t *testing.T) {
 	t.Parallel()
 	es := library.ReadLanguages(time.UTC)["es"]
-	got := es.Moment(store.Moment{Kind: "clock", Phrase: "clock", Names: []any{"Event", "E-1"}, Detail: store.ClockUnsynchronised})
+	got := es.Moment(views.Moment{Kind: "clock", Phrase: "clock", Names: []any{"Event", "E-1"}, Detail: shop.ClockUnsynchronised})
 	if got != "La hora del equipo no era confiable cuando llegó el evento E-1: no estaba sincronizada" {
 		t.Errorf("the moment reads %q", got)
 	}

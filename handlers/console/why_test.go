@@ -12,8 +12,9 @@ import (
 	"testing"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // productSource is the Go of the product, without its tests.
@@ -49,36 +50,36 @@ func matches(t *testing.T, pattern, text string) (all [][]string) {
 }
 
 // everyCause returns each cause that the product writes, by the id of its text, with the argument that chooses that text.
-func everyCause(t *testing.T) map[string]store.TicketCause {
+func everyCause(t *testing.T) map[string]outbox.Cause {
 	t.Helper()
 	source := productSource(t)
-	codes := map[string]store.CauseCode{}
+	codes := map[string]outbox.CauseCode{}
 	for _, m := range matches(t, `(Cause\w+) +CauseCode = "(\w+)"`, source) {
-		codes[m[0]] = store.CauseCode(m[1])
+		codes[m[0]] = outbox.CauseCode(m[1])
 	}
-	var causes []store.TicketCause
+	var causes []outbox.Cause
 	for _, m := range matches(t, `\b(Cause\w+), "(kind|by)", "(\w+)"`, source) {
-		causes = append(causes, store.NewCause(codes[m[0]], m[1], m[2]))
+		causes = append(causes, outbox.NewCause(codes[m[0]], m[1], m[2]))
 	}
 	for _, m := range matches(t, `Ground = "(\w+)"`, readFile(t, "../../schema/book/gate_goods.go")) {
 		if m[0] != "held" {
-			causes = append(causes, store.NewCause(store.CauseGoodsStopped, "ground", m[0]))
+			causes = append(causes, outbox.NewCause(outbox.CauseGoodsStopped, "ground", m[0]))
 		}
 	}
 	for _, m := range matches(t, `Hold = "(\w+)"`, readFile(t, "../../schema/book/facts.go")) {
-		causes = append(causes, store.NewCause(store.CauseQuestion, "topic", "held", "hold", m[0]))
+		causes = append(causes, outbox.NewCause(outbox.CauseQuestion, "topic", "held", "hold", m[0]))
 	}
 	for _, topic := range []string{"uncollected", "corrected", "dispute", "instead", "uncovered", "doubt"} { // those of book's Gate
-		causes = append(causes, store.NewCause(store.CauseQuestion, "topic", topic))
+		causes = append(causes, outbox.NewCause(outbox.CauseQuestion, "topic", topic))
 	}
 	for _, code := range codes {
-		varies := slices.ContainsFunc(causes, func(c store.TicketCause) bool { return c.Code == code })
-		alsoPlain := code == store.CauseAnswered || code == store.CauseRefusedAlone || code == store.CauseNoRecord || code == store.CauseRunRolledBack
-		if code != store.CauseOther && (!varies || alsoPlain) {
-			causes = append(causes, store.NewCause(code))
+		varies := slices.ContainsFunc(causes, func(c outbox.Cause) bool { return c.Code == code })
+		alsoPlain := code == outbox.CauseAnswered || code == outbox.CauseRefusedAlone || code == outbox.CauseNoRecord || code == outbox.CauseRunRolledBack
+		if code != outbox.CauseOther && (!varies || alsoPlain) {
+			causes = append(causes, outbox.NewCause(code))
 		}
 	}
-	all := map[string]store.TicketCause{}
+	all := map[string]outbox.Cause{}
 	for _, c := range causes {
 		all[page.CauseID(c.Code, c.Args.All())] = c
 	}
@@ -109,7 +110,7 @@ func TestEveryCauseHasItsTexts(t *testing.T) {
 }
 
 // joinedWords are the texts of the operator log whose English the product joins from parts.
-var joinedWords = []string{"action.wrote on this disk", "action.chose on this disk", "action.credit " + store.EntryPayment, "action.credit " + store.EntryCharge,
+var joinedWords = []string{"action.wrote on this disk", "action.chose on this disk", "action.credit " + shop.EntryPayment, "action.credit " + shop.EntryCharge,
 	"subject.refused body"}
 
 // So has each action of the operator log, and each sentence of a detail.
@@ -154,16 +155,16 @@ func TestEveryActHasItsTexts(t *testing.T) {
 var hole = regexp.MustCompile(`{{(?:if )?\.(\w+)}}`)
 
 // filled gives a cause the arguments that its text asks for, and a stored sentence that no page may show.
-func filled(c store.TicketCause, text string) store.Why {
-	why := store.Why{Detail: "STORED SENTENCE", Cause: c}
+func filled(c outbox.Cause, text string) outbox.Why {
+	why := outbox.Why{Detail: "STORED SENTENCE", Cause: c}
 	why.Cause.Args = why.Cause.Args.With("currency", "MXN")
-	if c.Code == store.CauseGoodsStopped {
+	if c.Code == outbox.CauseGoodsStopped {
 		why.Cause.Args = why.Cause.Args.With("unsent", "stopped")
 	}
 	for _, m := range hole.FindAllStringSubmatch(text, -1) {
 		switch m[1] {
 		case "last":
-			why = why.Quoting(store.NewWhy("STORED SENTENCE", store.CauseUnanswered, "kind", "sent", "host", "pay.example", "failure", "no answer in time"))
+			why = why.Quoting(outbox.NewWhy("STORED SENTENCE", outbox.CauseUnanswered, "kind", "sent", "host", "pay.example", "failure", "no answer in time"))
 		case "answer", "reason", "error":
 			why.Cause.Args = why.Cause.Args.With(m[1], "their <b>words")
 		default:
@@ -184,13 +185,13 @@ func TestTicketsOfEveryCauseSpeakSpanish(t *testing.T) {
 	causes, words := everyCause(t), readWords(t, "es")
 	ids := slices.Sorted(maps.Keys(causes))
 	for some := range slices.Chunk(ids, page.PageRows) { // the outbox shows its newest tickets
-		whys := map[int64]store.Why{}
+		whys := map[int64]outbox.Why{}
 		var last int64
 		for _, id := range some {
 			last = s.decide("ORD-" + id)
 			whys[last] = filled(causes[id], words[id])
 		}
-		s.claim(last, func(tx *store.Tx, token string) (bool, error) {
+		s.claim(last, func(tx *outbox.Tx, token string) (bool, error) {
 			for ticket, why := range whys {
 				if ours, err := tx.ParkFor(token, ticket, why); !ours {
 					return false, err
@@ -225,8 +226,8 @@ func TestQuotedWordsStay(t *testing.T) {
 	s.get("/tickets/1").wants(200, `<span lang="en">a sentence of an old file</span>`)
 
 	id := s.decide("ORD-2")
-	why := store.NewWhy("it has failed at the target (402: expired_card)", store.CauseFailed, store.ArgOvertaken, "yes").Quoting(store.Why{Detail: "402: expired_card"})
-	s.claim(id, func(tx *store.Tx, token string) (bool, error) { return tx.BuryFor(token, id, why) })
+	why := outbox.NewWhy("it has failed at the target (402: expired_card)", outbox.CauseFailed, outbox.ArgOvertaken, "yes").Quoting(outbox.Why{Detail: "402: expired_card"})
+	s.claim(id, func(tx *outbox.Tx, token string) (bool, error) { return tx.BuryFor(token, id, why) })
 	const said = `antes que esta; falló en el destino (<q lang="">402: expired_card</q>)`
 	s.get("/rail").wants(200, said)
 
@@ -244,7 +245,7 @@ func TestUnknownCodesShowTheStoredSentence(t *testing.T) {
 	t.Parallel()
 	spanish := newShop(t).console.site.Languages()["es"]
 	for _, name := range []string{"kind", "topic", "ground", "by", "hold", "unsent", "last.cause"} {
-		said := spanish.Why(store.NewWhy("stored", store.CauseAnswered, "answer", "a", name, "<b>"))
+		said := spanish.Why(outbox.NewWhy("stored", outbox.CauseAnswered, "answer", "a", name, "<b>"))
 		if said != `<span lang="en">stored</span>` {
 			t.Errorf("with an unknown %s it says %s", name, said)
 		}

@@ -21,8 +21,9 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/translate"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 func readWords(t *testing.T, code string) map[string]string {
@@ -164,7 +165,7 @@ func literalsOf(t *testing.T, root string) map[string]bool {
 // Why an act is refused is said in the reader's language, whatever the reason.
 func TestRefusalsSpeak(t *testing.T) {
 	t.Parallel()
-	reasons := append(store.Objections(), acts.NoTicket, acts.UnreadRows, acts.Differs)
+	reasons := append(outbox.Objections(), acts.NoTicket, acts.UnreadRows, acts.Differs)
 	for _, code := range page.Languages {
 		words := readWords(t, code)
 		for _, o := range reasons {
@@ -203,14 +204,14 @@ func TestWordsOfOthers(t *testing.T) {
 	s.lang = "es"
 	const gate = "https://pay.example/x"
 	id := s.decide("ORD-1")
-	s.update(func(tx *store.Tx) error {
-		_, err := tx.MakeReal([]store.TargetAddress{{Name: "refund", URL: gate}}, "test")
+	s.update(func(tx *outbox.Tx) error {
+		_, err := tx.MakeReal([]outbox.TargetAddress{{Name: "refund", URL: gate}}, "test")
 		return err
 	})
-	s.claim(id, func(tx *store.Tx, token string) (bool, error) {
-		a, err := tx.BeginAttempt(store.Begin{Ticket: id, Token: token, Kind: "send", Target: "refund", Address: gate})
+	s.claim(id, func(tx *outbox.Tx, token string) (bool, error) {
+		a, err := tx.BeginAttempt(outbox.Begin{Ticket: id, Token: token, Kind: "send", Target: "refund", Address: gate})
 		if err == nil {
-			err = tx.EndAttempt(store.Ended{ID: a.ID, Outcome: "rejected", Status: 422, Detail: "no such card"})
+			err = tx.EndAttempt(outbox.Ended{ID: a.ID, Outcome: "rejected", Status: 422, Detail: "no such card"})
 		}
 		if err != nil {
 			return false, err
@@ -224,11 +225,11 @@ func TestWordsOfOthers(t *testing.T) {
 		t.Error("the page shows where something lies in memory")
 	}
 	s.get("/tickets/1").wants(200, `>rechazado <`)
-	s.update(func(tx *store.Tx) error {
-		return tx.PauseByAnswer("refund", "401 bad token", "", store.Pace{Least: time.Hour, Most: time.Hour})
+	s.update(func(tx *outbox.Tx) error {
+		return tx.PauseByAnswer("refund", "401 bad token", "", outbox.Pace{Least: time.Hour, Most: time.Hour})
 	})
 	s.get("/").wants(200, "La pasarela nos niega el acceso", `<span class="said"><span lang="en">401 bad token</span></span>`)
-	s.update(func(tx *store.Tx) error { return tx.PauseTarget("refund", "me", "inventario anual") })
+	s.update(func(tx *outbox.Tx) error { return tx.PauseTarget("refund", "me", "inventario anual") })
 	s.get("/").wants(200, "La pasarela está en pausa", `<span class="said" lang="">inventario anual</span>`)
 	s.console.home.Ready = func() ([]string, []string) { return []string{"the disk is full"}, []string{"the clock is odd"} }
 	s.get("/").wants(200, `<span lang="en">the disk is full</span>`, `<span lang="en">the clock is odd</span>`)
@@ -270,7 +271,7 @@ func TestOneNameForOneThing(t *testing.T) {
 	t.Parallel()
 	headings := []string{"day.column.on_credit", "day.column.closings", "receipts.column.account"}
 	placeholder := regexp.MustCompile(`{{.*?}}`)
-	for _, files := range []fs.FS{library.Words(), store.TimelineWords(), os.DirFS("../../schema/trouble")} {
+	for _, files := range []fs.FS{library.Words(), views.TimelineWords(), os.DirFS("../../schema/trouble")} {
 		for code, former := range formerNames {
 			texts, err := translate.Texts(files, code)
 			if err != nil {

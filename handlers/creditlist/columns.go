@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"comanda/handlers/spreadsheet"
-	"comanda/store"
+	"comanda/store/shop"
 )
 
 // Fields are the meanings that a person can give a column.
@@ -114,7 +114,7 @@ func nameOf(row spreadsheet.Row, c spreadsheet.Columns) string {
 	for _, i := range c["surname"] {
 		surnames += " " + row.Cell(i).Text
 	}
-	if name == row.Cell(c["first"]...).Text && !strings.HasSuffix(store.Fold(name), " "+store.Fold(surnames)) {
+	if name == row.Cell(c["first"]...).Text && !strings.HasSuffix(shop.Fold(name), " "+shop.Fold(surnames)) {
 		name += surnames
 	}
 	if firm := row.Cell(c["company"]...).Text; firm != "" && (strings.TrimSpace(name) == "" || row.Cell(c["id"]...).Text == "") {

@@ -9,7 +9,10 @@ import (
 
 	"comanda/handlers/spreadsheet"
 	"comanda/store"
-	"comanda/store/storetest"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 type book struct {
@@ -18,11 +21,11 @@ type book struct {
 }
 
 func newBook(t *testing.T) book {
-	db := storetest.New(t, store.Options{Synchronous: "OFF", Readers: 1})
+	db := storetest.New(t, db.Options{Synchronous: "OFF", Readers: 1})
 	return book{t, db}
 }
 
-func (b book) update(fn func(*store.Tx) error) {
+func (b book) update(fn func(*outbox.Tx) error) {
 	b.Helper()
 	if err := b.db.Update(b.Context(), fn); err != nil {
 		b.Fatal(err)
@@ -37,8 +40,8 @@ func (b book) apply(file, want string, says ...string) {
 		b.Fatal(err)
 	}
 	var got []string
-	b.update(func(tx *store.Tx) (err error) {
-		all, err := tx.Credits("", "", "", 100)
+	b.update(func(tx *outbox.Tx) (err error) {
+		all, err := shop.In(tx).Credits("", "", "", 100)
 		for _, c := range all {
 			got = append(got, c.CustomerID+" "+c.Limit+" "+c.Currency)
 		}
@@ -99,8 +102,8 @@ func TestCustomersAreFoundAndDoubtsShown(t *testing.T) {
 func TestSheetsChangeLimitsAndNoBalance(t *testing.T) {
 	b := newBook(t)
 	b.apply("customer,limit\nAna,MXN 5000", "Ana 5000.00 MXN")
-	b.update(func(tx *store.Tx) error {
-		_, _, err := tx.NoteEntry("old", store.Entry{CustomerID: "Ana", Currency: "MXN", Kind: "charge", Amount: "3000.00", Who: "test"})
+	b.update(func(tx *outbox.Tx) error {
+		_, _, err := shop.In(tx).NoteEntry("old", shop.Entry{CustomerID: "Ana", Currency: "MXN", Kind: "charge", Amount: "3000.00", Who: "test"})
 		return err
 	})
 	sheet := func(name, header, row string) spreadsheet.Table {
@@ -115,8 +118,8 @@ func TestSheetsChangeLimitsAndNoBalance(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.apply(file.String(), "Ana 100.10 MXN, Bob 7.00 USD", "sheet Notas: Not read", "“Saldo” is not read", "sheet Norte, line 2")
-	b.update(func(tx *store.Tx) error {
-		balance, err := tx.Balance("Ana", "MXN")
+	b.update(func(tx *outbox.Tx) error {
+		balance, err := shop.In(tx).Balance("Ana", "MXN")
 		if balance != "3000.00" {
 			t.Errorf("the balance is %s", balance)
 		}
@@ -134,14 +137,14 @@ func TestImportWarns(t *testing.T) {
 func TestImportNoticesALimitSetMeanwhile(t *testing.T) {
 	b, list := newBook(t), ReadAs([]byte("Customer ID,Limit,Currency\nC-1,100,MXN\n"), Choices{})
 	var shown Plan
-	b.update(func(tx *store.Tx) (err error) { shown, err = list.Plan(tx); return err })
+	b.update(func(tx *outbox.Tx) (err error) { shown, err = list.Plan(tx); return err })
 	imported := make(chan Plan)
-	b.update(func(tx *store.Tx) error {
+	b.update(func(tx *outbox.Tx) error {
 		go func() { p, _ := list.Import(t.Context(), b.db, shown.Digest(), "test"); imported <- p }()
 		for b.db.Queued() == 0 {
 			runtime.Gosched()
 		}
-		return tx.SetCredit(store.Credit{CustomerID: "C-1", Currency: "MXN", Limit: "7.00"}, "another")
+		return shop.In(tx).SetCredit(shop.Credit{CustomerID: "C-1", Currency: "MXN", Limit: "7.00"}, "another")
 	})
 	if p := <-imported; p.Applied || len(p.Changes) != 1 || p.Changes[0].LimitBefore != "7.00" {
 		t.Errorf("the import has not noticed: %+v", p)

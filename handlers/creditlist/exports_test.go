@@ -6,14 +6,15 @@ import (
 	"testing"
 
 	"comanda/handlers/spreadsheet"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // plans checks a preview's changes, each as "id=name=limit", and its texts.
 func (b book) plans(file string, opt Choices, want string, says ...string) {
 	b.Helper()
 	opt.Currency = "MXN"
-	b.update(func(tx *store.Tx) error {
+	b.update(func(tx *outbox.Tx) error {
 		p, err := ReadAs([]byte(file), opt).Plan(tx)
 		var got []string
 		for _, c := range p.Changes {
@@ -105,16 +106,16 @@ func TestLimitsReachTheShopsCustomers(t *testing.T) {
 	b.plans(shopifyList, shops("", "web:"), web)
 	b.plans(wooList, shops("", "web:"), "", "Choose its source")
 
-	b.update(func(tx *store.Tx) error {
-		_, err := tx.Record(store.Decision{
-			Event: store.Event{EventID: "web/1", OrderID: "web/1", Body: store.Text("{}"), Digest: make([]byte, 32), Outcome: "decided"},
-			Order: &store.Order{OrderID: "web/1", EventID: "web/1", CustomerID: "web/7300000000012", Amount: "1.00", Currency: "MXN", Decision: "inventory", CreditOK: true, LineItems: store.JSON("[]")},
+	b.update(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).Record(shop.Decision{
+			Event: shop.Event{EventID: "web/1", OrderID: "web/1", Body: shop.Text("{}"), Digest: make([]byte, 32), Outcome: "decided"},
+			Order: &shop.Order{OrderID: "web/1", EventID: "web/1", CustomerID: "web/7300000000012", Amount: "1.00", Currency: "MXN", Decision: "inventory", CreditOK: true, LineItems: shop.JSON("[]")},
 		})
 		return err
 	})
 	b.plans(shopifyList, both, web, "has ordered before: 1 of 2")
-	b.update(func(tx *store.Tx) error {
-		return tx.SetCredit(store.Credit{CustomerID: "7501234567890", Currency: "MXN", Limit: "1.00"}, "test")
+	b.update(func(tx *outbox.Tx) error {
+		return shop.In(tx).SetCredit(shop.Credit{CustomerID: "7501234567890", Currency: "MXN", Limit: "1.00"}, "test")
 	})
 	b.plans("Id,Limit\n7501234567890,5", both, "7501234567890==5", "has ordered before: 1 of 1") // the number of a card
 }

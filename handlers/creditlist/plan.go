@@ -15,6 +15,9 @@ import (
 	"comanda/handlers/spreadsheet"
 	"comanda/schema/fold"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // Change is a limit or a name that an import sets.
@@ -90,7 +93,7 @@ func (p *planner) faultDisputed() {
 
 // Preview is Plan in a transaction of its own.
 func (l List) Preview(ctx context.Context, db *store.DB) (p Plan, err error) {
-	err = db.View(ctx, func(tx *store.Tx) (err error) {
+	err = db.View(ctx, func(tx *outbox.Tx) (err error) {
 		p, err = l.Plan(tx)
 		return err
 	})
@@ -98,7 +101,7 @@ func (l List) Preview(ctx context.Context, db *store.DB) (p Plan, err error) {
 }
 
 // Plan compares the list with the book, and notes how many of its customers are known.
-func (l List) Plan(tx *store.Tx) (Plan, error) {
+func (l List) Plan(tx *outbox.Tx) (Plan, error) {
 	p, err := l.plan(tx)
 	if err != nil {
 		return p.Plan, err
@@ -106,12 +109,12 @@ func (l List) Plan(tx *store.Tx) (Plan, error) {
 	if len(p.Faults) > 0 {
 		return p.Plan, nil
 	}
-	ordered, err := tx.CustomersWithOrders(p.strangers)
+	ordered, err := views.In(tx).CustomersWithOrders(p.strangers)
 	p.Notes = append(p.Notes, knownCustomers.With(len(p.listed)-len(p.strangers)+ordered, len(p.listed)))
 	return p.Plan, err
 }
 
-func (l List) plan(tx *store.Tx) (*planner, error) {
+func (l List) plan(tx *outbox.Tx) (*planner, error) {
 	var book wholeBook
 	if err := book.read(tx); err != nil {
 		return &planner{}, err
@@ -151,7 +154,7 @@ func (l List) planRows(book wholeBook, leftOut listimport.Places) *planner {
 	if len(p.Faults) > 0 || p.Changes == nil {
 		p.Changes = []Change{}
 	}
-	if p.mode == store.ModeOrder && len(p.Changes) > 0 {
+	if p.mode == shop.ModeOrder && len(p.Changes) > 0 {
 		p.Notes = append(p.Notes, noAccounts.With())
 	}
 	p.canSkip = listimport.CanSkip(p.Faults, len(rows), NoCurrency)
@@ -163,7 +166,7 @@ func (l List) planRows(book wholeBook, leftOut listimport.Places) *planner {
 // unless the book is changed meanwhile.
 func (l List) Import(ctx context.Context, db *store.DB, shown, who string) (p Plan, err error) {
 	var planned *planner
-	err = db.View(ctx, func(tx *store.Tx) (err error) {
+	err = db.View(ctx, func(tx *outbox.Tx) (err error) {
 		planned, err = l.plan(tx)
 		return err
 	})
@@ -173,8 +176,8 @@ func (l List) Import(ctx context.Context, db *store.DB, shown, who string) (p Pl
 	if !listimport.Confirmed(planned.Plan, shown) {
 		return planned.Plan, nil
 	}
-	err = db.Update(ctx, func(tx *store.Tx) error {
-		stale, err := tx.CreditSetSince(planned.mark)
+	err = db.Update(ctx, func(tx *outbox.Tx) error {
+		stale, err := shop.In(tx).CreditSetSince(planned.mark)
 		if err != nil {
 			return err
 		}
@@ -189,7 +192,7 @@ func (l List) Import(ctx context.Context, db *store.DB, shown, who string) (p Pl
 }
 
 // Apply is Import within one transaction.
-func (l List) Apply(tx *store.Tx, shown, who string) (Plan, error) {
+func (l List) Apply(tx *outbox.Tx, shown, who string) (Plan, error) {
 	p, err := l.plan(tx)
 	if err != nil {
 		return p.Plan, err
@@ -200,26 +203,26 @@ func (l List) Apply(tx *store.Tx, shown, who string) (Plan, error) {
 	return p.write(tx, who)
 }
 
-func (p Plan) write(tx *store.Tx, who string) (Plan, error) {
+func (p Plan) write(tx *outbox.Tx, who string) (Plan, error) {
 	p.Applied = true
 	if len(p.Changes) == 0 {
 		return p, nil
 	}
-	changes := make([]store.CreditChange, len(p.Changes))
+	changes := make([]shop.CreditChange, len(p.Changes))
 	for i, c := range p.Changes {
-		changes[i] = store.CreditChange{CustomerID: c.CustomerID, Currency: c.Currency, Limit: c.Limit, LimitBefore: c.LimitBefore, Name: c.Name, NameBefore: c.NameBefore}
+		changes[i] = shop.CreditChange{CustomerID: c.CustomerID, Currency: c.Currency, Limit: c.Limit, LimitBefore: c.LimitBefore, Name: c.Name, NameBefore: c.NameBefore}
 	}
-	if err := tx.SetCredits(changes, who); err != nil {
+	if err := shop.In(tx).SetCredits(changes, who); err != nil {
 		return p, err
 	}
-	return p, tx.LogAct(store.OperatorAct{Who: who, Action: "credit import", Detail: fmt.Sprintf("%d changed, %d unchanged", len(p.Changes), p.Unchanged),
-		Args: store.Says("limits", "changed", fmt.Sprint(len(p.Changes)), "unchanged", fmt.Sprint(p.Unchanged))})
+	return p, tx.LogAct(outbox.OperatorAct{Who: who, Action: "credit import", Detail: fmt.Sprintf("%d changed, %d unchanged", len(p.Changes), p.Unchanged),
+		Args: outbox.Says("limits", "changed", fmt.Sprint(len(p.Changes)), "unchanged", fmt.Sprint(p.Unchanged))})
 }
 
 // outlineBook looks at maxLimits limits at most. A larger book gives no currency, and fewer doubts.
 func (p *planner) outlineBook() {
 	limits := p.limits[:min(len(p.limits), maxLimits+1)]
-	if 0 < len(limits) && len(limits) <= maxLimits && !slices.ContainsFunc(limits, func(c store.Credit) bool { return c.Currency != limits[0].Currency }) {
+	if 0 < len(limits) && len(limits) <= maxLimits && !slices.ContainsFunc(limits, func(c shop.Credit) bool { return c.Currency != limits[0].Currency }) {
 		p.currency = limits[0].Currency
 	}
 	for _, limit := range limits {
@@ -250,7 +253,7 @@ func (p *planner) add(e entry) {
 	called := cmp.Or(e.id, e.name)
 	found := p.find(called)
 	if p.isAtSource(e.id) { // its orders name it byte for byte
-		found = slices.DeleteFunc(found, func(c store.Customer) bool { return c.ID != e.id })
+		found = slices.DeleteFunc(found, func(c shop.Customer) bool { return c.ID != e.id })
 	}
 	if e.total && len(found) == 0 {
 		p.Notes.Add(e.at, spreadsheet.TotalSkipped.With())
@@ -274,7 +277,7 @@ func (p *planner) add(e entry) {
 	key := [2]string{c.CustomerID, c.Currency}
 	c.LimitBefore = p.limitOf[key]
 	switch first, repeated := p.listed[key]; {
-	case repeated && (first.Limit != c.Limit || store.Fold(first.Name) != store.Fold(c.Name)):
+	case repeated && (first.Limit != c.Limit || shop.Fold(first.Name) != shop.Fold(c.Name)):
 		p.Faults.Add(e.at, contradicts.With(called, first.Place))
 		p.disputed = append(p.disputed, dispute{key, contradicts.With(called, e.at)})
 	case repeated:
@@ -291,7 +294,7 @@ func (p *planner) add(e entry) {
 }
 
 // customer says which customer a row changes. Only a row with an id renames one.
-func (p *planner) customer(e entry, found []store.Customer) Change {
+func (p *planner) customer(e entry, found []shop.Customer) Change {
 	called := cmp.Or(e.id, e.name)
 	if len(found) == 0 {
 		return p.newCustomer(e, called)
@@ -301,7 +304,7 @@ func (p *planner) customer(e entry, found []store.Customer) Change {
 	if len(found) == 1 && called != known.ID && called != known.Name {
 		p.Doubts.Add(e.at, takenAs.With(called, known.Label()))
 	}
-	if e.id != "" && e.name != "" && store.Fold(e.name) != store.Fold(known.Name) {
+	if e.id != "" && e.name != "" && shop.Fold(e.name) != shop.Fold(known.Name) {
 		c.Name = e.name
 		if known.Name != "" {
 			p.Doubts.Add(e.at, renamed.With(known.ID, known.Name, e.name))
@@ -314,7 +317,7 @@ func (p *planner) newCustomer(e entry, called string) Change {
 	folded := called
 	if !p.isAtSource(e.id) { // the id is made of a name, and stands in its place in downloads
 		called = fold.Seen(called)
-		folded = store.Fold(called)
+		folded = shop.Fold(called)
 	}
 	p.added[folded] = cmp.Or(p.added[folded], called)
 	c := Change{Place: e.at, CustomerID: p.added[folded]}

@@ -10,8 +10,9 @@ import (
 
 	"comanda/handlers/source"
 	"comanda/handlers/vendor"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // optionalAsk lets the answer of a look-up name the order's customer.
@@ -92,9 +93,9 @@ func TestRefundWaitsForItsOrdersPostponedDelivery(t *testing.T) {
 	r.exec(`UPDATE deliveries SET received_at = received_at - 3600000, due_at = due_at + 3600000 WHERE state = 'waiting'`)
 	r.exec(`UPDATE sources SET list_state = ''`)
 	for order, waits := range map[string]bool{"shop/1": true, "shop/2": false} {
-		var w store.Wait
-		err := r.db.View(t.Context(), func(tx *store.Tx) (err error) {
-			w, err = tx.RefundWait(store.Waiter{Ticket: store.Ticket{AggregateID: order}, Running: time.Hour})
+		var w shop.Wait
+		err := r.db.View(t.Context(), func(tx *outbox.Tx) (err error) {
+			w, err = shop.In(tx).RefundWait(shop.Waiter{Ticket: outbox.Ticket{AggregateID: order}, Running: time.Hour})
 			return err
 		})
 		if err != nil || !w.HasOrder || (w.Why != "") != waits {

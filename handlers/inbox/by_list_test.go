@@ -13,8 +13,9 @@ import (
 
 	"comanda/handlers/source"
 	"comanda/handlers/vendor"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/testrun"
+	"comanda/store/shop"
 )
 
 // timedList is a shop's list in virtual time. It answers with the orders that changed since the time asked for.
@@ -100,7 +101,7 @@ func run(t *testing.T, b *Inbox) (stop func()) {
 // be woken, as a server's do. Without a listener they would poll the file, up to five times a second.
 func timedShop(t *testing.T, s *Source) *rig {
 	boot := time.Now()
-	r := newRigOn(t, store.Options{Synchronous: "OFF", Boot: func() (string, int64) { return "first", time.Since(boot).Milliseconds() }}, s)
+	r := newRigOn(t, db.Options{Synchronous: "OFF", Boot: func() (string, int64) { return "first", time.Since(boot).Milliseconds() }}, s)
 	t.Cleanup(r.db.Jobs().Listening())
 	return r
 }
@@ -178,7 +179,7 @@ func TestFailingListIsReported(t *testing.T) {
 		r.wantsTrouble("")
 		pass(2 * time.Minute)
 		r.wantsTrouble("list of source shop fails")
-		if checks, err := r.db.Doctor(t.Context()); err != nil || !strings.Contains(fmt.Sprint(checks), "warning no route orders of the source shop do not arrive") {
+		if checks, err := r.db.Doctor.Doctor(t.Context()); err != nil || !strings.Contains(fmt.Sprint(checks), "warning no route orders of the source shop do not arrive") {
 			t.Errorf("the doctor says %v, %v", checks, err)
 		}
 		run(t, r.another(l.source(t, byList)))
@@ -200,11 +201,11 @@ func TestShopIsLeftAlone(t *testing.T) {
 		l.set(func() { l.failed = &vendor.Refused{Status: http.StatusTooManyRequests, RetryAfter: 20 * time.Minute} })
 		pass(time.Minute)
 		l.set(func() { l.failed, l.takes = nil, time.Minute })
-		r.listIs(store.ListWanted)
+		r.listIs(shop.ListWanted)
 		if n := l.readsIn(19 * time.Minute); n != 0 {
 			t.Errorf("%d reads within Retry-After", n)
 		}
-		r.wantsList(store.ListRead)
+		r.wantsList(shop.ListRead)
 		if n := l.readsIn(50 * time.Minute); n != 10 {
 			t.Errorf("a list that takes a minute was read %d times in 50", n)
 		}

@@ -6,23 +6,25 @@ import (
 
 	"comanda/handlers/order"
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/retain"
+	"comanda/store/shop"
 )
 
 // cancel books that the shop has ended an order, or that all its money is back. An undecided sale will not be decided; for
 // a decided one the book stops what has not left.
-func (r reading) cancel(tx *store.Tx) error {
+func (r reading) cancel(tx *outbox.Tx) error {
 	orderID, err := r.endedOrder(tx)
 	if err != nil {
 		return err
 	}
 	d := r.delivery
-	d.State = store.DeliveryGone
+	d.State = shop.DeliveryGone
 	d.Reason = r.result.Why
 	d.OrderID = orderID
 	d.PaymentID = r.result.Payment
 	d.Asked = r.asked
-	first, err := tx.SettleDelivery(d)
+	first, err := shop.In(tx).SettleDelivery(d)
 	if err != nil {
 		return err
 	}
@@ -35,10 +37,10 @@ func (r reading) cancel(tx *store.Tx) error {
 	}
 	report := *r.result.Report
 	if len(sales) == 0 { // it is about a payment that none of the order's sales has
-		return tx.Book("", d.Source, report)
+		return shop.In(tx).Book("", d.Source, report)
 	}
 	if slices.ContainsFunc(sales, isForgotten) {
-		if err := tx.DropBody(d.ID); err != nil {
+		if err := retain.In(tx).DropBody(d.ID); err != nil {
 			return err
 		}
 	}
@@ -46,7 +48,7 @@ func (r reading) cancel(tx *store.Tx) error {
 	saleIsUnknown := sales[0].State == ""
 	paymentIsReleased := d.PaymentID != "" && report.Ends == book.Released
 	if saleIsUnknown && paymentIsReleased {
-		if err := tx.Book("", d.Source, book.Report{Payments: report.Payments, AllBack: true, Original: report.Original}); err != nil {
+		if err := shop.In(tx).Book("", d.Source, book.Report{Payments: report.Payments, AllBack: true, Original: report.Original}); err != nil {
 			return err
 		}
 	}
@@ -59,9 +61,9 @@ func (r reading) cancel(tx *store.Tx) error {
 }
 
 // endSale books the end of one sale.
-func (r reading) endSale(tx *store.Tx, row store.Sale) error {
+func (r reading) endSale(tx *outbox.Tx, row shop.Sale) error {
 	if r.isUndoneBy(row) {
-		return tx.Book(row.OrderID, r.delivery.Source, lateReport(*r.result.Report))
+		return shop.In(tx).Book(row.OrderID, r.delivery.Source, lateReport(*r.result.Report))
 	}
 	endsAgain, err := r.endsAgain(tx, row)
 	if err != nil {
@@ -77,7 +79,7 @@ func (r reading) endSale(tx *store.Tx, row store.Sale) error {
 		return err
 	}
 	if endsAgain {
-		if err := tx.DateSale(row.OrderID, r.result.Report.At); err != nil {
+		if err := shop.In(tx).DateSale(row.OrderID, r.result.Report.At); err != nil {
 			return err
 		}
 	}
@@ -90,24 +92,24 @@ func (r reading) endSale(tx *store.Tx, row store.Sale) error {
 // inferReopening reinstates an order whose new end shows that its last one was undone. No other version follows to say so,
 // and the reports would go on counting it as cancelled. Either the order leaves the trash as refunded, or it goes into
 // the trash with pieces out that its cancellation had restocked.
-func (r reading) inferReopening(tx *store.Tx, row store.Sale) error {
+func (r reading) inferReopening(tx *outbox.Tx, row shop.Sale) error {
 	report := r.result.Report
 	refunded := report.Ends == ""
 	trashedWithPieces := report.Trashed && hasPiecesOut(report.Out)
 	if !refunded && !trashedWithPieces {
 		return nil
 	}
-	if row.State != store.SaleDecided || report.At <= row.AsOf {
+	if row.State != shop.SaleDecided || report.At <= row.AsOf {
 		return nil
 	}
-	cancelled, err := tx.CancelledBefore(row.OrderID, report.At)
+	cancelled, err := shop.In(tx).CancelledBefore(row.OrderID, report.At)
 	if err != nil {
 		return err
 	}
 	if !cancelled {
 		return nil
 	}
-	statement, err := tx.Statement(row.OrderID)
+	statement, err := shop.In(tx).Statement(row.OrderID)
 	if err != nil {
 		return err
 	}
@@ -116,7 +118,7 @@ func (r reading) inferReopening(tx *store.Tx, row store.Sale) error {
 	if !leftTrash && !tookPiecesAgain {
 		return nil
 	}
-	return tx.Remark(row.OrderID, book.Remark{Says: book.Reinstated, With: report.At})
+	return shop.In(tx).Remark(row.OrderID, book.Remark{Says: book.Reinstated, With: report.At})
 }
 
 // hasPiecesOut reports whether a shop says that an order has pieces out of its stock. Without any count, all are out.
@@ -129,16 +131,16 @@ func hasPiecesOut(out *book.StockOut) bool {
 
 // endsAgain reports whether the delivery cancels a decided order that has stood cancelled since before. The book keeps only
 // the first cancellation, so the sale must get this one's time: the message of a reopening between the two may still come.
-func (r reading) endsAgain(tx *store.Tx, row store.Sale) (bool, error) {
+func (r reading) endsAgain(tx *outbox.Tx, row shop.Sale) (bool, error) {
 	report := r.result.Report
-	if row.State != store.SaleDecided || report.Ends != book.Cancelled {
+	if row.State != shop.SaleDecided || report.Ends != book.Cancelled {
 		return false, nil
 	}
-	return tx.CancelledBefore(row.OrderID, report.At)
+	return shop.In(tx).CancelledBefore(row.OrderID, report.At)
 }
 
 // outline gives a book to a sale of which only the end is known.
-func (r reading) outline(tx *store.Tx, row store.Sale) error {
+func (r reading) outline(tx *outbox.Tx, row shop.Sale) error {
 	if len(row.Sale) > 0 {
 		return nil
 	}
@@ -146,11 +148,11 @@ func (r reading) outline(tx *store.Tx, row store.Sale) error {
 	if r.result.Refs != nil {
 		maps.Copy(refs, *r.result.Refs)
 	}
-	return tx.OutlineSale(row.OrderID, r.result.Collected, r.result.Currency, refs)
+	return shop.In(tx).OutlineSale(row.OrderID, r.result.Collected, r.result.Currency, refs)
 }
 
 // noteCollected books the money of an order that was collected and ended between two of its messages.
-func (r reading) noteCollected(tx *store.Tx, row *store.Sale) error {
+func (r reading) noteCollected(tx *outbox.Tx, row *shop.Sale) error {
 	if r.result.Collected == nil {
 		return nil
 	}
@@ -162,7 +164,7 @@ func (r reading) noteCollected(tx *store.Tx, row *store.Sale) error {
 }
 
 // bookCollected books what a sale's end says that the shop had got, if the sale is still to be collected.
-func bookCollected(tx *store.Tx, row *store.Sale, paid order.Amount, currency, payment string) error {
+func bookCollected(tx *outbox.Tx, row *shop.Sale, paid order.Amount, currency, payment string) error {
 	sale, readable := storedSale(*row)
 	if !readable {
 		return nil
@@ -170,7 +172,7 @@ func bookCollected(tx *store.Tx, row *store.Sale, paid order.Amount, currency, p
 	if !sale.Collect || currency != sale.Order.Currency {
 		return nil
 	}
-	paidBy, err := tx.OrdersPaidBy(payment)
+	paidBy, err := shop.In(tx).OrdersPaidBy(payment)
 	if err != nil {
 		return err
 	}
@@ -183,16 +185,16 @@ func bookCollected(tx *store.Tx, row *store.Sale, paid order.Amount, currency, p
 	}
 	sale.Collect = false
 	row.Sale = sale.JSON()
-	if err := tx.PutSale(*row); err != nil {
+	if err := shop.In(tx).PutSale(*row); err != nil {
 		return err
 	}
-	return tx.Remark(row.OrderID, book.Remark{Says: book.Collected, Amount: paid})
+	return shop.In(tx).Remark(row.OrderID, book.Remark{Says: book.Collected, Amount: paid})
 }
 
 // endedOrder is the id of the order that has ended. A vendor may cancel under a reference of its own, so a sale of this
 // source that has the payment comes first.
-func (r reading) endedOrder(tx *store.Tx) (string, error) {
-	paidBy, err := tx.OrdersPaidBy(r.result.Payment)
+func (r reading) endedOrder(tx *outbox.Tx) (string, error) {
+	paidBy, err := shop.In(tx).OrdersPaidBy(r.result.Payment)
 	if err != nil {
 		return "", err
 	}
@@ -200,7 +202,7 @@ func (r reading) endedOrder(tx *store.Tx) (string, error) {
 		return r.result.OrderID, nil
 	}
 	for _, id := range paidBy {
-		row, known, err := tx.Sale(id)
+		row, known, err := shop.In(tx).Sale(id)
 		if err != nil {
 			return "", err
 		}
@@ -213,7 +215,7 @@ func (r reading) endedOrder(tx *store.Tx) (string, error) {
 
 // endedSales lists the sales under an order's id that the delivery ends. News about one payment touches that payment alone.
 // For an unknown order it returns a new row without a state, so that the end is known when the order comes.
-func (r reading) endedSales(tx *store.Tx, orderID string) ([]store.Sale, error) {
+func (r reading) endedSales(tx *outbox.Tx, orderID string) ([]shop.Sale, error) {
 	all, err := salesUnder(tx, orderID)
 	if err != nil {
 		return nil, err
@@ -221,22 +223,22 @@ func (r reading) endedSales(tx *store.Tx, orderID string) ([]store.Sale, error) 
 	payment := r.result.Payment
 	endsOrder := r.result.Report.Ends != ""
 	if len(all) == 0 {
-		row := store.Sale{OrderID: orderID, Source: r.delivery.Source, CameBy: r.delivery.CameBy}
+		row := shop.Sale{OrderID: orderID, Source: r.delivery.Source, CameBy: r.delivery.CameBy}
 		if payment != "" && !endsOrder {
 			row.PaymentID = &payment
 		}
-		return []store.Sale{row}, nil
+		return []shop.Sale{row}, nil
 	}
 	if payment == "" {
 		return all, nil
 	}
-	names, err := tx.PaymentNames(payment)
+	names, err := shop.In(tx).PaymentNames(payment)
 	if err != nil {
 		return nil, err
 	}
 	for _, row := range all {
 		if row.PaymentID != nil && slices.Contains(names, *row.PaymentID) {
-			return []store.Sale{row}, nil
+			return []shop.Sale{row}, nil
 		}
 	}
 	// No sale has this payment. The first is meant all the same if it names none, or if the message is about the order itself.
@@ -248,10 +250,10 @@ func (r reading) endedSales(tx *store.Tx, orderID string) ([]store.Sale, error) 
 }
 
 // salesUnder lists the sales to which a shop has given one id, oldest first. See findByPayment.
-func salesUnder(tx *store.Tx, orderID string) ([]store.Sale, error) {
-	var all []store.Sale
+func salesUnder(tx *outbox.Tx, orderID string) ([]shop.Sale, error) {
+	var all []shop.Sale
 	for n := 1; ; n++ {
-		row, known, err := tx.Sale(idAgain(orderID, n))
+		row, known, err := shop.In(tx).Sale(idAgain(orderID, n))
 		if err != nil {
 			return nil, err
 		}
@@ -268,26 +270,26 @@ func listsRefunds(r book.Report) bool {
 }
 
 // endWaiting keeps an undecided sale from being decided. One that is gone already, or that a person has closed, stays so.
-func (r reading) endWaiting(tx *store.Tx, row store.Sale) error {
-	_, decided, err := tx.Order(row.OrderID)
+func (r reading) endWaiting(tx *outbox.Tx, row shop.Sale) error {
+	_, decided, err := shop.In(tx).Order(row.OrderID)
 	if err != nil {
 		return err
 	}
-	waits := row.State == "" || row.State == store.SaleHeld
-	if row.State == store.SaleGone && r.result.Report.Ends == book.Cancelled { // a reopening before this end may still come
-		return tx.DateSale(row.OrderID, r.result.Report.At)
+	waits := row.State == "" || row.State == shop.SaleHeld
+	if row.State == shop.SaleGone && r.result.Report.Ends == book.Cancelled { // a reopening before this end may still come
+		return shop.In(tx).DateSale(row.OrderID, r.result.Report.At)
 	}
 	if decided || !waits {
 		return nil
 	}
-	row.State = store.SaleGone
+	row.State = shop.SaleGone
 	row.Cause = r.result.Why
 	row.DeliveryID = max(row.DeliveryID, r.delivery.ID)
 	if r.result.Report.Ends == book.Cancelled {
 		row.AsOf = r.result.Report.At
 	}
-	if err := tx.PutSale(row); err != nil {
+	if err := shop.In(tx).PutSale(row); err != nil {
 		return err
 	}
-	return tx.SettleHeld(row.OrderID, store.DeliveryGone, "cancelled before it was decided")
+	return shop.In(tx).SettleHeld(row.OrderID, shop.DeliveryGone, "cancelled before it was decided")
 }

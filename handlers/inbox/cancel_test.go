@@ -6,9 +6,10 @@ import (
 
 	"comanda/handlers/source"
 	"comanda/handlers/triage"
-	"comanda/store"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // The shop cancels a decided order: tickets that have not begun are stopped.
@@ -18,7 +19,7 @@ func TestCancelledAfterItWasDecided(t *testing.T) {
 	r.deliver(`{"id":1,"gone":"cancelled"}`)
 	r.wants("decided shop/1; gone shop/1 cancelled | inventory:shop/1:A dead")
 	var notices int64
-	if err := r.db.View(t.Context(), func(tx *store.Tx) (err error) { notices, err = tx.NoticeCount(); return err }); err != nil || notices != 1 {
+	if err := r.db.View(t.Context(), func(tx *outbox.Tx) (err error) { notices, err = shop.In(tx).NoticeCount(); return err }); err != nil || notices != 1 {
 		t.Errorf("%d notices, %v", notices, err)
 	}
 }
@@ -79,7 +80,10 @@ func TestOwnRefundKeepsItsReceipt(t *testing.T) {
 		r.exec(`INSERT INTO targets (name, mode) VALUES ('receipt', 'real')`)
 		r.deliver(`{"id":1}`)
 		refund := r.value(`SELECT min(id) FROM outbox`).(int64)
-		r.update(func(tx *store.Tx) error { _, err := tx.Remember(refund, store.LedgerRefund, "remote"); return err })
+		r.update(func(tx *outbox.Tx) error {
+			_, err := tx.Remember(refund, outbox.LedgerRefund, "remote")
+			return err
+		})
 		r.deliver(later)
 		if n, notice := r.count(`SELECT count(*) FROM outbox WHERE status = 'pending'`), r.value(`SELECT notice FROM sales_v`); n != 2 || notice != "" {
 			t.Errorf("after %s, %d of 2 receipts are pending, with the notice %q", later, n, notice)
@@ -100,8 +104,8 @@ func TestReinstatedByTheShopsTime(t *testing.T) {
 		{`"at":"2020-01-01T14:00:00Z"`, false}, {`"at":"2020-01-01T13:00:00Z","ended":true`, false},
 	} {
 		r.deliver(`{"id":1,` + step.body + `}`)
-		r.update(func(tx *store.Tx) error {
-			s, err := tx.Statement("shop/1")
+		r.update(func(tx *outbox.Tx) error {
+			s, err := shop.In(tx).Statement("shop/1")
 			if s.Cancelled != step.cancelled {
 				t.Errorf("step %d: cancelled is %t", i, s.Cancelled)
 			}

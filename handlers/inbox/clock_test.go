@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"comanda/handlers/source"
-	"comanda/store"
+	"comanda/store/db"
 )
 
 const month = 30 * 24 * time.Hour
@@ -32,7 +32,7 @@ func newWrongClock(t *testing.T, change ...func(*source.Config)) *wrongClock {
 	w.boot.Store("first")
 	w.source = shopSource(t, append(change, func(c *source.Config) { c.Pull, c.TokenFile = &source.Pull{List: `"x"`}, "x" })...)
 	w.source.API = &w.list
-	w.rig = newRigOn(t, store.Options{
+	w.rig = newRigOn(t, db.Options{
 		Now:          func() time.Time { return time.Now().Add(time.Duration(w.off.Load())) },
 		Boot:         func() (string, int64) { return w.boot.Load().(string), time.Since(began).Milliseconds() },
 		Synchronised: func() (bool, error) { return false, nil },
@@ -215,7 +215,7 @@ func goneLiveInTheFuture(t *testing.T, synchronised bool) (*rig, *Source, *dated
 	list := &datedList{}
 	s := shopSource(t, func(c *source.Config) { c.Pull, c.TokenFile = &source.Pull{List: `"x"`}, "x" })
 	s.API = list
-	r := newRigOn(t, store.Options{Synchronised: func() (bool, error) { return synchronised, nil }}, s)
+	r := newRigOn(t, db.Options{Synchronised: func() (bool, error) { return synchronised, nil }}, s)
 	r.exec(fmt.Sprintf(`UPDATE sources SET live_at = %d`, time.Now().Add(month).UnixMilli()))
 	return r, s, list
 }

@@ -6,10 +6,10 @@ import (
 	"errors"
 	"sync"
 
-	"comanda/store"
+	"comanda/store/shop"
 )
 
-// Marks outlive a process that dies. *store.Holder has them.
+// Marks outlive a process that dies. *outbox.Holder has them.
 type Marks interface {
 	Mark(n int64) (end func(sync bool))
 	LeftMarks() []int64
@@ -75,7 +75,7 @@ func newDeathWatch(marks Marks, sources map[string]*Source) *deathWatch {
 	return w
 }
 
-func (w *deathWatch) key(d store.Delivery) int64 {
+func (w *deathWatch) key(d shop.Delivery) int64 {
 	var digest [8]byte
 	copy(digest[:], d.Digest)
 	salted := binary.BigEndian.Uint64(digest[:]) ^ w.salts[d.Source]
@@ -91,10 +91,10 @@ func (w *deathWatch) deaths(key int64) int64 {
 	return 0
 }
 
-func (w *deathWatch) suspects(d store.Delivery) bool { return w != nil && w.deaths(w.key(d)) > 0 }
+func (w *deathWatch) suspects(d shop.Delivery) bool { return w != nil && w.deaths(w.key(d)) > 0 }
 
 // enter waits until a delivery may be mapped, and marks it until leave is called. The error is errDeadly.
-func (w *deathWatch) enter(d store.Delivery) (leave func(), err error) {
+func (w *deathWatch) enter(d shop.Delivery) (leave func(), err error) {
 	if w == nil {
 		return func() {}, nil
 	}
@@ -120,7 +120,7 @@ func (w *deathWatch) enter(d store.Delivery) (leave func(), err error) {
 
 // release is called when a delivery has been through all of its expressions, or is set aside. The next process does not
 // hear of it. This one would still map a suspect alone, as when a person retries it.
-func (w *deathWatch) release(d store.Delivery) {
+func (w *deathWatch) release(d shop.Delivery) {
 	if w == nil {
 		return
 	}

@@ -14,9 +14,9 @@ import (
 	"comanda/handlers/inbox/shoptest"
 	"comanda/handlers/source"
 	"comanda/handlers/triage"
-	"comanda/store"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
 )
 
 // deadlyMap asks for 8 GB in one instruction that no guard of jq sees, if the body says so.
@@ -50,7 +50,7 @@ func TestOneLife(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	db, err := storetest.Open(t, path, store.Options{})
+	db, err := storetest.Open(t, path, db.Options{})
 	check(err)
 	var marks Marks
 	marks, err = db.NewHolder(t.Context(), 1)

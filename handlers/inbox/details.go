@@ -3,12 +3,13 @@ package inbox
 import (
 	"comanda/handlers/mapping"
 	"comanda/handlers/strictjson"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // details is the sale for the rules that hand orders on. Without such a rule it is not needed, and no address is kept.
-func (s *sale) details(tx *store.Tx) (d store.Details, needed bool, err error) {
-	needed, err = tx.HasOrderRules()
+func (s *sale) details(tx *outbox.Tx) (d shop.Details, needed bool, err error) {
+	needed, err = shop.In(tx).HasOrderRules()
 	if err != nil {
 		return d, false, err
 	}
@@ -19,14 +20,14 @@ func (s *sale) details(tx *store.Tx) (d store.Details, needed bool, err error) {
 	o.EventID = "" // the same order has another id in each message
 	sale := *s.Sale.Sale
 	sale.Order = &o
-	d = store.Details{Source: s.source.Name, At: s.result.Report.At, Sale: string(sale.JSON())}
+	d = shop.Details{Source: s.source.Name, At: s.result.Report.At, Sale: string(sale.JSON())}
 	if s.Buyer != (mapping.Buyer{}) {
 		d.Buyer = strictjson.Text(s.Buyer)
 	}
 	return d, true, nil
 }
 
-func (s *sale) noteDetails(tx *store.Tx) error {
+func (s *sale) noteDetails(tx *outbox.Tx) error {
 	d, needed, err := s.details(tx)
 	if err != nil {
 		return err
@@ -34,11 +35,11 @@ func (s *sale) noteDetails(tx *store.Tx) error {
 	if !needed {
 		return nil
 	}
-	return tx.NoteDetails(s.Order.OrderID, d)
+	return shop.In(tx).NoteDetails(s.Order.OrderID, d)
 }
 
 // hasNewDetails reports whether noteDetails would keep anything.
-func (s *sale) hasNewDetails(tx *store.Tx) (bool, error) {
+func (s *sale) hasNewDetails(tx *outbox.Tx) (bool, error) {
 	d, needed, err := s.details(tx)
 	if err != nil {
 		return false, err
@@ -46,5 +47,5 @@ func (s *sale) hasNewDetails(tx *store.Tx) (bool, error) {
 	if !needed {
 		return false, nil
 	}
-	return tx.WouldNoteDetails(s.Order.OrderID, d)
+	return shop.In(tx).WouldNoteDetails(s.Order.OrderID, d)
 }

@@ -6,7 +6,8 @@ import (
 	"time"
 
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // wantsBack compares the kinds and states of all that has taken money of the order back, each as it stands last.
@@ -79,9 +80,9 @@ func TestHoldThatComesAfterItsEndOpensNoDispute(t *testing.T) {
 func TestALossThatIsBookedStaysOne(t *testing.T) {
 	w := newWooShop(t, "woocommerce")
 	w.change(`"line_items": [], "payment_method": "woocommerce_payments"`)
-	w.update(func(tx *store.Tx) error {
+	w.update(func(tx *outbox.Tx) error {
 		lost := book.Movement{Kind: book.Chargeback, Teller: book.Shop, Way: book.ByGateway, State: book.Done, OwnID: "5", Amount: "40.00", Currency: "MXN"}
-		return tx.Book("shop/1", "shop", book.Report{Movements: []book.Movement{lost}})
+		return shop.In(tx).Book("shop/1", "shop", book.Report{Movements: []book.Movement{lost}})
 	})
 	w.change(`"status": "on-hold", "refunds": [{"id": 5, "total": "-40.00", "reason": "Dispute lost."}]`)
 	w.wantsBack("chargeback done")

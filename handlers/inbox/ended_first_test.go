@@ -6,7 +6,8 @@ import (
 
 	"comanda/handlers/triage"
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 func TestOrderThatHadEndedGetsItsBook(t *testing.T) {
@@ -15,13 +16,13 @@ func TestOrderThatHadEndedGetsItsBook(t *testing.T) {
 		r.deliver(`{"id":1,"status":"` + status + `","currency":"MXN","total":"100.00","date_paid_gmt":"2026-01-01T10:00:00","payment_method":"stripe",
 			"transaction_id":"ch_1","line_items":[],"refunds":[]}`)
 		refund := book.Report{Payments: []string{"ch_1"}, Movements: []book.Movement{{GatewayID: "re_1", Amount: "100.00", Currency: "MXN", State: book.Done}}}
-		r.update(func(tx *store.Tx) error { return tx.Book("shop/1", "stripe", refund) })
+		r.update(func(tx *outbox.Tx) error { return shop.In(tx).Book("shop/1", "stripe", refund) })
 		if n := r.count(`SELECT count(*) FROM questions`); n != 0 {
 			t.Errorf("%s: a needless question: %v", status, r.value(`SELECT text FROM questions`))
 		}
 		r.exec(`UPDATE rechecks SET due_at = 1`)
-		r.update(func(tx *store.Tx) error {
-			check, _, err := tx.DueRecheck()
+		r.update(func(tx *outbox.Tx) error {
+			check, _, err := shop.In(tx).DueRecheck()
 			if len(check.Refunds) == 0 {
 				t.Errorf("%s: its refund is not checked", status)
 				return err
@@ -31,7 +32,7 @@ func TestOrderThatHadEndedGetsItsBook(t *testing.T) {
 				t.Errorf("%s: the gateway is asked by %v", status, o.Refs())
 			}
 			refund.Movements[0].State = book.Failed
-			return tx.BookListing(o, store.LedgerRefund, []book.Report{refund})
+			return shop.In(tx).BookListing(o, outbox.LedgerRefund, []book.Report{refund})
 		})
 		if n := r.count(`SELECT count(*) FROM questions WHERE topic = 'failed'`); n != 1 || r.count(`SELECT count(*) FROM outbox`) > 0 {
 			t.Errorf("%s: %d failures are told\n%s", status, n, r.outcome())

@@ -7,7 +7,9 @@ import (
 	"comanda/handlers/source"
 	"comanda/handlers/triage"
 	"comanda/store"
-	"comanda/store/storetest"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
+	"comanda/store/outbox"
 )
 
 // rig is an inbox on a real file. It decides only when a test tells it to.
@@ -19,10 +21,10 @@ type rig struct {
 
 func newRig(t testing.TB, sources ...*Source) *rig {
 	t.Helper()
-	return newRigOn(t, store.Options{}, sources...)
+	return newRigOn(t, db.Options{}, sources...)
 }
 
-func newRigOn(t testing.TB, opt store.Options, sources ...*Source) *rig {
+func newRigOn(t testing.TB, opt db.Options, sources ...*Source) *rig {
 	t.Helper()
 	db := storetest.New(t, opt)
 	r := &rig{t: t, db: db}
@@ -55,7 +57,7 @@ func (r *rig) deliver(bodies ...string) {
 	r.settle()
 }
 
-func (r *rig) update(fn func(*store.Tx) error) {
+func (r *rig) update(fn func(*outbox.Tx) error) {
 	r.t.Helper()
 	if err := r.db.Update(r.t.Context(), fn); err != nil {
 		r.t.Fatal(err)

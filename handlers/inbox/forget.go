@@ -6,7 +6,8 @@ import (
 	"time"
 
 	"comanda/handlers/acts"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/retain"
 )
 
 const (
@@ -26,7 +27,7 @@ func (b *Inbox) Forget(ctx context.Context) (string, error) {
 // forgetAll goes through the sources that the file knows, also those that have left the settings.
 func (b *Inbox) forgetAll(ctx context.Context) (dropped int, err error) {
 	var known []acts.Source
-	err = b.director.DB.View(ctx, func(tx *store.Tx) (err error) {
+	err = b.director.DB.View(ctx, func(tx *outbox.Tx) (err error) {
 		known, err = acts.Sources(tx, nil)
 		return err
 	})
@@ -49,19 +50,19 @@ func (b *Inbox) forgetSource(ctx context.Context, name string) (dropped int, err
 	if s := b.sources[name]; s != nil {
 		keep = s.KeepBodies.Or(keep)
 	}
-	old, err := b.director.DB.Horizon(ctx, keep)
+	old, err := b.director.DB.Retention.Horizon(ctx, keep)
 	if err != nil {
 		return 0, err
 	}
 	for {
 		time.Sleep(forgetPause)
 		var bodies, addresses int
-		err := b.director.DB.Update(ctx, func(tx *store.Tx) (err error) {
-			bodies, err = tx.DropBodies(name, old.Before(), forgetAtOnce)
+		err := b.director.DB.Update(ctx, func(tx *outbox.Tx) (err error) {
+			bodies, err = retain.In(tx).DropBodies(name, old.Before(), forgetAtOnce)
 			if err != nil {
 				return err
 			}
-			addresses, err = tx.DropAddresses(name, old.Before(), forgetAtOnce)
+			addresses, err = retain.In(tx).DropAddresses(name, old.Before(), forgetAtOnce)
 			return err
 		})
 		if err != nil {

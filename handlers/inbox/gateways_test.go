@@ -12,7 +12,7 @@ import (
 
 	"comanda/handlers/source"
 	"comanda/handlers/triage"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // adyenSays is an event about the payment P, whose order is 1.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"comanda/handlers/vendor"
-	"comanda/store"
+	"comanda/store/shop"
 )
 
 // haul is what a read of a source's lists has left out, although it has ended whole.
@@ -31,7 +31,7 @@ func (s *Source) haulOf(t turn, thorough bool, r vendor.Reading, err error) haul
 }
 
 // noted is a source's row with the haul in it. slowest is the longest time until the next read.
-func (h haul) noted(row store.Source, slowest time.Duration) store.Source {
+func (h haul) noted(row shop.Source, slowest time.Duration) shop.Source {
 	row.PaceMS = slowest.Milliseconds()
 	switch {
 	case h.denied != nil:

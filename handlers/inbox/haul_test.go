@@ -8,7 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 const fortyDays = 40 * 24 * time.Hour
@@ -83,9 +84,9 @@ func TestGapStandsUntilAPersonHasSeenToIt(t *testing.T) {
 	r.pull(s)
 	r.wantsGap("40 to 30")
 	to := r.count(`SELECT gap_to FROM sources`)
-	r.update(func(tx *store.Tx) error { _, err := tx.CloseGap("ana", "shop", to-1); return err })
+	r.update(func(tx *outbox.Tx) error { _, err := shop.In(tx).CloseGap("ana", "shop", to-1); return err })
 	r.wantsGap("40 to 30")
-	r.update(func(tx *store.Tx) error { _, err := tx.CloseGap("ana", "shop", to); return err })
+	r.update(func(tx *outbox.Tx) error { _, err := shop.In(tx).CloseGap("ana", "shop", to); return err })
 	r.pull(s)
 	r.wantsGap("none")
 }
@@ -104,7 +105,7 @@ func TestDeniedDisputesLeaveATrace(t *testing.T) {
 		r.pull(s)
 		r.pull(s) // a quick one, which does not ask for disputes
 		r.wantsTrouble("")
-		checks, err := r.db.Doctor(t.Context())
+		checks, err := r.db.Doctor.Doctor(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -14,7 +14,8 @@ import (
 	"comanda/handlers/triage"
 	"comanda/schema/book"
 	"comanda/schema/trouble"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // Inbox maps and decides the deliveries of shops' systems. Several servers may do so on one file: a delivery is settled in
@@ -90,12 +91,12 @@ func (b *Inbox) Keep(ctx context.Context, s *Source, h http.Header, body []byte)
 	if err != nil {
 		return false, err
 	}
-	d := store.Delivery{Source: s.Name, CameBy: store.ByWebhook, Headers: headers, Body: body, Digest: digestOf(headers, body)}
+	d := shop.Delivery{Source: s.Name, CameBy: shop.ByWebhook, Headers: headers, Body: body, Digest: digestOf(headers, body)}
 	if s.AddsTickets() {
 		return b.keepWithTickets(ctx, s, d)
 	}
-	err = b.director.DB.AcceptDraft(ctx, []string{string(d.Digest)}, func(tx *store.Tx) (err error) {
-		fresh, err = tx.KeepDelivery(d)
+	err = b.director.DB.AcceptDraft(ctx, []string{string(d.Digest)}, func(tx *outbox.Tx) (err error) {
+		fresh, err = shop.In(tx).KeepDelivery(d)
 		return err
 	})
 	if err != nil {

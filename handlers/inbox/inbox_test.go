@@ -7,9 +7,10 @@ import (
 	"testing"
 
 	"comanda/handlers/source"
-	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 func TestInbox(t *testing.T) {
@@ -89,10 +90,10 @@ func TestTwoInboxes(t *testing.T) {
 	const orders = 200
 	r := newRig(t, shopSource(t))
 	other := r.another(shopSource(t))
-	r.update(func(tx *store.Tx) error {
+	r.update(func(tx *outbox.Tx) error {
 		for i := range orders {
 			body := fmt.Appendf(nil, `{"id":%d,%s}`, i, line)
-			if _, err := tx.KeepDelivery(store.Delivery{Source: "shop", CameBy: store.ByWebhook, Headers: []byte("{}"), Body: body, Digest: digestOf(nil, body)}); err != nil {
+			if _, err := shop.In(tx).KeepDelivery(shop.Delivery{Source: "shop", CameBy: shop.ByWebhook, Headers: []byte("{}"), Body: body, Digest: digestOf(nil, body)}); err != nil {
 				return err
 			}
 		}

@@ -8,7 +8,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 	"comanda/store/wake"
 )
 
@@ -115,18 +116,18 @@ func (l *lane) pass(ctx context.Context) (more bool, err error) {
 }
 
 // yieldInBacklog pauses after the mapping of a full page, if an order or a message was accepted since that began.
-func (l *lane) yieldInBacklog(ctx context.Context, page []store.Delivery, began time.Time) {
+func (l *lane) yieldInBacklog(ctx context.Context, page []shop.Delivery, began time.Time) {
 	if len(page) == passPage && l.director.DB.DraftAcceptedSince(began) {
 		_ = wake.Sleep(ctx, yieldFor) // the pass's next transaction fails with ctx
 	}
 }
 
 // waiting reads the next deliveries of the source that are due. Those that it passes over shorten l.soon.
-func (l *lane) waiting(ctx context.Context, after int64) (due []store.Delivery, err error) {
-	err = l.director.DB.View(ctx, func(tx *store.Tx) error {
+func (l *lane) waiting(ctx context.Context, after int64) (due []shop.Delivery, err error) {
+	err = l.director.DB.View(ctx, func(tx *outbox.Tx) error {
 		due = due[:0]
 		for len(due) == 0 {
-			page, err := tx.WaitingDeliveries(l.source.Name, after, passPage)
+			page, err := shop.In(tx).WaitingDeliveries(l.source.Name, after, passPage)
 			if err != nil {
 				return err
 			}
@@ -159,7 +160,7 @@ func (l *lane) readAhead(ctx context.Context, after int64) error {
 			return nil
 		}
 		began := time.Now()
-		readings := readEach(page, func(d store.Delivery) reading {
+		readings := readEach(page, func(d shop.Delivery) reading {
 			r := reading{delivery: d, source: l.source, asked: d.Asked}
 			if l.single(ctx, &r) {
 				r.result, r.err = l.mapOne(ctx, r)

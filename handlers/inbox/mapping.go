@@ -7,7 +7,7 @@ import (
 
 	"comanda/handlers/mapping"
 	"comanda/handlers/vendor"
-	"comanda/store"
+	"comanda/store/shop"
 )
 
 // largeBody is the number of bytes from which deliveries are mapped one after the other: as jq's values a body can take a
@@ -56,7 +56,7 @@ func (b *Inbox) split(ctx context.Context, r reading) (parts [][]byte, err error
 // single reports whether a delivery tells of one thing: alone, or as a batch of one. It sets r.parts of a batch, and r.err
 // of a delivery that can't be read.
 func (b *Inbox) single(ctx context.Context, r *reading) bool {
-	if r.delivery.CameBy == store.ByPull {
+	if r.delivery.CameBy == shop.ByPull {
 		if size := r.mapped().Headers[vendor.TooLarge]; size != "" {
 			r.err = fmt.Errorf("this order of the shop's list has %s, and at most %d MiB are read: find it in the shop by the id in this message, and see to it by hand", size, vendor.MostBytes>>20)
 			return false
@@ -103,7 +103,7 @@ func (b *Inbox) mapOrLookup(ctx context.Context, r reading) (result mapping.Resu
 
 // MapAgain reads a stored delivery as if it came now, and writes nothing. batch is the body that it was a part of, or
 // nil. A source without an API makes no look-up.
-func MapAgain(ctx context.Context, s *Source, d store.Delivery, batch []byte) (mapping.Result, error) {
+func MapAgain(ctx context.Context, s *Source, d shop.Delivery, batch []byte) (mapping.Result, error) {
 	r := New(Options{Sources: []*Source{s}}).read(ctx, d, batch)
 	return r.result, r.err
 }

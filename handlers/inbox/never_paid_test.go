@@ -8,13 +8,17 @@ import (
 	"comanda/handlers/source"
 	"comanda/schema/book"
 	"comanda/store"
-	"comanda/store/pgtest"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 func (w *wooShop) cancelHere() {
 	w.t.Helper()
-	w.update(func(tx *store.Tx) error {
-		_, err := tx.DoMoney(store.MoneyAct{OrderID: "shop/1", ID: "c1", Do: book.ActCancel, Who: "ana"})
+	w.update(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).DoMoney(shop.MoneyAct{OrderID: "shop/1", ID: "c1", Do: book.ActCancel, Who: "ana"})
 		return err
 	})
 }
@@ -97,7 +101,7 @@ func TestAnUpgradeDropsTheRefundOfAnOrderThatWasNeverPaid(t *testing.T) {
 	w.exec(`INSERT INTO remarks (seq, order_id, says, effect_key, refund, other, word, names, amount, carried, at)
 		SELECT seq + 1000, order_id, 'withdrawn', effect_key, refund, other, word, names, amount, carried, at FROM remarks`)
 	w.exec(`INSERT INTO book_cursor (id, pass, last) VALUES (1, 6, '')`)
-	upgraded, err := store.Open(t.Context(), pgtest.Address(t, w.db.Path()), store.Options{})
+	upgraded, err := store.Open(t.Context(), pgtest.Address(t, w.db.Path()), db.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -137,9 +141,9 @@ func TestTheDaysNetHasWhatIsCollectedOfAnEditedOrder(t *testing.T) {
 	w := newWooShop(t, "woocommerce")
 	netIs := func(want string) {
 		t.Helper()
-		var totals store.Totals
-		w.update(func(tx *store.Tx) (err error) {
-			totals, err = tx.Totals(0, tx.Now()+time.Hour.Milliseconds())
+		var totals views.Totals
+		w.update(func(tx *outbox.Tx) (err error) {
+			totals, err = views.In(tx).Totals(0, tx.Now()+time.Hour.Milliseconds())
 			return err
 		})
 		if totals.ByCurrency[0].Net != want {

@@ -5,7 +5,8 @@ import (
 
 	"comanda/schema/book"
 	"comanda/schema/money"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // The article A gets the SKU B after the sale, and the shop's button refunds one. The source and the refund target's list both
@@ -18,8 +19,8 @@ func TestARefundUnderANewSKUCountsForItsArticle(t *testing.T) {
 	byTarget := func(w *wooShop) {
 		listed := book.Movement{Teller: book.Shop, State: book.Done, OwnID: "51", Amount: "50.00", Currency: "MXN",
 			Lines: []book.Line{{SKU: "B", Quantity: money.Whole(1)}}}
-		w.update(func(tx *store.Tx) error {
-			return tx.Book("shop/1", "refund", book.Report{Movements: []book.Movement{listed}})
+		w.update(func(tx *outbox.Tx) error {
+			return shop.In(tx).Book("shop/1", "refund", book.Report{Movements: []book.Movement{listed}})
 		})
 	}
 	for first, reports := range map[string][]func(*wooShop){"source": {bySource, byTarget}, "target": {byTarget, bySource}} {

@@ -7,18 +7,19 @@ import (
 
 	"comanda/handlers/strictjson"
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // tellNews stores a vendor's news of a refund or a dispute, and books it.
-func (r reading) tellNews(tx *store.Tx) error {
+func (r reading) tellNews(tx *outbox.Tx) error {
 	orderID, paidBy, err := r.orderOfNews(tx)
 	if err != nil {
 		return err
 	}
 	news := r.result.News
 	d := r.delivery
-	d.State = store.DeliveryNews
+	d.State = shop.DeliveryNews
 	d.Reason = news.State
 	d.News = strictjson.Text(news)
 	d.PaymentID = news.Payment
@@ -26,14 +27,14 @@ func (r reading) tellNews(tx *store.Tx) error {
 	if d.OrderID == "" && len(paidBy) > 0 {
 		d.OrderID = paidBy[0]
 	}
-	first, err := tx.SettleDelivery(d)
+	first, err := shop.In(tx).SettleDelivery(d)
 	if err != nil {
 		return err
 	}
 	if !first {
 		return nil
 	}
-	return tx.Book(orderID, d.Source, r.newsReport())
+	return shop.In(tx).Book(orderID, d.Source, r.newsReport())
 }
 
 // newsReport names news without an id by its delivery, and adds the vendor's words for the story of our ticket.
@@ -52,10 +53,10 @@ func (r reading) newsReport() book.Report {
 }
 
 // orderOfNews is the order that news names, or "" if its payment decides. paidBy are the orders of that payment.
-func (r reading) orderOfNews(tx *store.Tx) (orderID string, paidBy []string, err error) {
+func (r reading) orderOfNews(tx *outbox.Tx) (orderID string, paidBy []string, err error) {
 	news := r.result.News
 	for _, name := range r.result.Report.Payments {
-		paidBy, err := tx.OrdersPaidBy(name)
+		paidBy, err := shop.In(tx).OrdersPaidBy(name)
 		if err != nil {
 			return "", nil, err
 		}
@@ -66,7 +67,7 @@ func (r reading) orderOfNews(tx *store.Tx) (orderID string, paidBy []string, err
 			return "", paidBy, nil
 		}
 	}
-	row, _, err := tx.Sale(news.OrderID)
+	row, _, err := shop.In(tx).Sale(news.OrderID)
 	if err != nil {
 		return "", nil, err
 	}

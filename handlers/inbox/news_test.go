@@ -7,7 +7,7 @@ import (
 	"comanda/handlers/source"
 	"comanda/handlers/triage"
 	"comanda/handlers/vendor"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 func withUnknown(choice string) func(*source.Config) {

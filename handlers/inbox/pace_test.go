@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"comanda/handlers/source"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/shop"
 )
 
 // vendorAPI answers without a connection, and counts the requests. Unless answer has written something it has no orders,
@@ -177,8 +177,8 @@ func TestSlowListIsQuickWhileOrdersCome(t *testing.T) {
 		wants("after an order", 25*time.Minute, 25)
 		wants("idle again", time.Hour, 12)
 
-		r.listIs(store.ListWanted)
+		r.listIs(shop.ListWanted)
 		wants("for a refund", 2*wantedAfter, 1)
-		r.wantsList(store.ListRead)
+		r.wantsList(shop.ListRead)
 	})
 }

@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"testing"
 
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // An order of 5.00 has a part that has gone out and, if money is left, one of 1.00 that has not.
@@ -31,17 +33,17 @@ func TestPartsAndTheShopsRefunds(t *testing.T) {
 	} {
 		r := newRig(t, shopSource(t))
 		r.deliver(reportOf("0"))
-		var unsent store.PartResult
-		var first store.PartResult
-		r.update(func(tx *store.Tx) (err error) {
-			first, err = tx.GiveBack(store.NewPart{OrderID: "shop/1", ID: "a", Amount: c.sent})
+		var unsent shop.PartResult
+		var first shop.PartResult
+		r.update(func(tx *outbox.Tx) (err error) {
+			first, err = shop.In(tx).GiveBack(shop.NewPart{OrderID: "shop/1", ID: "a", Amount: c.sent})
 			return err
 		})
 		r.exec(`UPDATE outbox SET wire_key = 'ours' WHERE effect_type = 'part_refund'`)
-		r.update(func(tx *store.Tx) error {
-			_, err := tx.Remember(first.Part.TicketID, store.LedgerPartRefund, "remote")
+		r.update(func(tx *outbox.Tx) error {
+			_, err := tx.Remember(first.Part.TicketID, outbox.LedgerPartRefund, "remote")
 			if err == nil && first.GivenBack.AnyLeft() {
-				unsent, err = tx.GiveBack(store.NewPart{OrderID: "shop/1", ID: "b", Amount: "1"})
+				unsent, err = shop.In(tx).GiveBack(shop.NewPart{OrderID: "shop/1", ID: "b", Amount: "1"})
 			}
 			return err
 		})
@@ -49,10 +51,10 @@ func TestPartsAndTheShopsRefunds(t *testing.T) {
 			r.deliver(body)
 		}
 		stopped := r.count(`SELECT count(*) FROM outbox WHERE status IN ('dead', 'review')`)
-		r.update(func(tx *store.Tx) error {
-			back, err := tx.GivenBackOf("shop/1")
+		r.update(func(tx *outbox.Tx) error {
+			back, err := shop.In(tx).GivenBackOf("shop/1")
 			got := fmt.Sprintf("left %s, %d stopped", back.Left, stopped)
-			if _, refused := tx.MayAct(unsent.Part.TicketID, store.TicketAct{Do: store.ActRetry, SendAgain: true}); stopped > 0 && refused != nil {
+			if _, refused := shop.Operator(tx).MayAct(unsent.Part.TicketID, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}); stopped > 0 && refused != nil {
 				got += ", no retry"
 			}
 			if got != c.want {
@@ -67,10 +69,10 @@ func TestPartsAndTheShopsRefunds(t *testing.T) {
 func newPartShop(t *testing.T, how string) *rig {
 	r := newRig(t, shopSource(t))
 	r.deliver(reportOf("0"))
-	r.update(func(tx *store.Tx) error {
-		p, err := tx.GiveBack(store.NewPart{OrderID: "shop/1", ID: "a", Amount: "1.50"})
+	r.update(func(tx *outbox.Tx) error {
+		p, err := shop.In(tx).GiveBack(shop.NewPart{OrderID: "shop/1", ID: "a", Amount: "1.50"})
 		if err == nil {
-			_, err = tx.Remember(p.Part.TicketID, store.LedgerPartRefund, how)
+			_, err = tx.Remember(p.Part.TicketID, outbox.LedgerPartRefund, how)
 		}
 		return err
 	})
@@ -83,9 +85,9 @@ func reportOf(back string) string {
 
 func (r *rig) holdsNewest() (held bool) {
 	id := r.count(`SELECT max(id) FROM outbox`)
-	r.update(func(tx *store.Tx) error {
+	r.update(func(tx *outbox.Tx) error {
 		ticket, err := tx.Ticket(id)
-		why, failed := tx.Gate(ticket)
+		why, failed := shop.In(tx).Gate(ticket)
 		held = why != ""
 		return errors.Join(err, failed)
 	})
@@ -97,7 +99,7 @@ func TestRestIsWeighedAgainstTheShop(t *testing.T) {
 	for body, want := range map[string]string{reportOf("1.50"): "review", reportOf("1.00"): "review", reportOf("3.50"): "review", refundOfP("x", "succeeded", "1"): "review"} {
 		r := newPartShop(t, "remote")
 		r.exec(`UPDATE orders SET compensating = 1`)
-		r.update(func(tx *store.Tx) error { _, err := tx.Remember(1, store.LedgerInventory, "remote"); return err })
+		r.update(func(tx *outbox.Tx) error { _, err := tx.Remember(1, outbox.LedgerInventory, "remote"); return err })
 		r.deliver(body)
 		if got, held := r.value(`SELECT status FROM outbox WHERE effect_type = 'issue_refund'`), r.holdsNewest(); got != want || held != (want == "review") {
 			t.Errorf("%s: the rest is %s, held %t", body, got, held)
@@ -119,13 +121,13 @@ func TestMoneyInDoubtNeedsAPerson(t *testing.T) {
 	} {
 		r := newPartShop(t, c.how)
 		r.deliver(c.body)
-		r.update(func(tx *store.Tx) error {
-			_, err := tx.GiveBack(store.NewPart{OrderID: "shop/1", ID: "b", Amount: c.amount})
+		r.update(func(tx *outbox.Tx) error {
+			_, err := shop.In(tx).GiveBack(shop.NewPart{OrderID: "shop/1", ID: "b", Amount: c.amount})
 			return err
 		})
 		held := r.holdsNewest()
-		r.update(func(tx *store.Tx) error {
-			_, err := tx.Act(3, store.TicketAct{Do: store.ActRetry, SendAgain: true})
+		r.update(func(tx *outbox.Tx) error {
+			_, err := shop.Operator(tx).Act(3, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true})
 			return err
 		})
 		if still := r.holdsNewest(); held != c.held || still {

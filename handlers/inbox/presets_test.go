@@ -8,8 +8,9 @@ import (
 
 	"comanda/handlers/source"
 	"comanda/handlers/triage"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // vendorSays is a webhook, the answer to its look-up, and the money of the order shop/1 after it.
@@ -44,8 +45,8 @@ func tell(t *testing.T, preset string, story ...vendorSays) *rig {
 // moneyOf is what is left of an order, with the topics of its open questions.
 func (r *rig) moneyOf(orderID string) (says string) {
 	r.t.Helper()
-	err := r.db.View(r.t.Context(), func(tx *store.Tx) error {
-		s, err := tx.Statement(orderID)
+	err := r.db.View(r.t.Context(), func(tx *outbox.Tx) error {
+		s, err := shop.In(tx).Statement(orderID)
 		says = s.Left.String()
 		for _, q := range s.Questions {
 			says += " " + string(q.Topic)
@@ -151,8 +152,8 @@ func TestShopifysRefundedArticlesCountOnce(t *testing.T) {
 	}
 	for _, c := range [][2]string{{shopify(3) + " ", "2"}, {shopify(3, 1), "1"}} {
 		r.deliver(c[0])
-		r.update(func(tx *store.Tx) error {
-			s, err := tx.Statement("shop/1")
+		r.update(func(tx *outbox.Tx) error {
+			s, err := shop.In(tx).Statement("shop/1")
 			if len(s.Articles) != 1 || s.Articles[0].Left.String() != c[1] {
 				t.Errorf("articles %+v, want %s left", s.Articles, c[1])
 			}

@@ -12,7 +12,8 @@ import (
 	"comanda/handlers/mapping"
 	"comanda/handlers/vendor"
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 	"comanda/store/wake"
 )
 
@@ -60,8 +61,8 @@ func (s *Source) hasList() bool { return s.API != nil && s.Pulls() }
 
 // listWanted reports whether a refund wants the list read, or a server has released it. Either may be another process.
 func (b *Inbox) listWanted(ctx context.Context, s *Source) (wanted bool) {
-	_ = b.director.DB.View(ctx, func(tx *store.Tx) (err error) { // the lanes warn of a file that can't be read
-		wanted, err = tx.ListIsDue(s.Name)
+	_ = b.director.DB.View(ctx, func(tx *outbox.Tx) (err error) { // the lanes warn of a file that can't be read
+		wanted, err = shop.In(tx).ListIsDue(s.Name)
 		return err
 	})
 	return wanted
@@ -142,7 +143,7 @@ func (s *Source) readList(ctx context.Context, t turn, take func([]byte, map[str
 	if t.start.Before(r.refusedUntil) {
 		return haul{}, r.refusal
 	}
-	noRefundWaits := t.list == store.ListRead
+	noRefundWaits := t.list == shop.ListRead
 	thoroughIsDue := t.start.Sub(r.thorough) >= thoroughEvery
 	quick := t.row.ReliesOnList() && noRefundWaits && !thoroughIsDue
 	overlap := pullOverlap
@@ -191,7 +192,7 @@ func (b *Inbox) keepPulled(ctx context.Context, s *Source, t turn, item []byte, 
 	if err != nil {
 		return nothingNew, fmt.Errorf("keep the headers of a pulled order: %w", err)
 	}
-	d := store.Delivery{Source: s.Name, CameBy: store.ByPull, Headers: kept, Body: item, Digest: digestOf(kept, item)}
+	d := shop.Delivery{Source: s.Name, CameBy: shop.ByPull, Headers: kept, Body: item, Digest: digestOf(kept, item)}
 	digest, err := b.digestToKeep(ctx, d)
 	if err != nil {
 		return nothingNew, err
@@ -210,11 +211,11 @@ func (b *Inbox) keepPulled(ctx context.Context, s *Source, t turn, item []byte, 
 		return nothingNew, nil
 	}
 	var fresh bool
-	err = b.director.DB.Accept(ctx, func(tx *store.Tx) (err error) {
+	err = b.director.DB.Accept(ctx, func(tx *outbox.Tx) (err error) {
 		if err := s.noteLongStop(tx, t); err != nil {
 			return err
 		}
-		fresh, err = tx.KeepDelivery(d)
+		fresh, err = shop.In(tx).KeepDelivery(d)
 		return err
 	})
 	if !fresh {
@@ -225,7 +226,7 @@ func (b *Inbox) keepPulled(ctx context.Context, s *Source, t turn, item []byte, 
 
 // noteLongStop records the end of a long stop, if the last whole read of the list is older than the source's catch-up.
 // The shop has worked by hand meanwhile, so the orders that were paid until then wait for a person (CauseAfterStop).
-func (s *Source) noteLongStop(tx *store.Tx, t turn) error {
+func (s *Source) noteLongStop(tx *outbox.Tx, t turn) error {
 	began, byShop := t.beganAt(s)
 	if t.first && began > t.began { // the go-live is by our clock, so a header that is ahead shows no stop
 		began = t.began
@@ -234,7 +235,7 @@ func (s *Source) noteLongStop(tx *store.Tx, t turn) error {
 	if began-t.from <= s.CatchUp.Or(defaultCatchUp).Milliseconds() {
 		return nil
 	}
-	row, _, err := tx.OpenSource(s.Name)
+	row, _, err := shop.In(tx).OpenSource(s.Name)
 	if err != nil {
 		return err
 	}
@@ -243,21 +244,21 @@ func (s *Source) noteLongStop(tx *store.Tx, t turn) error {
 		return nil
 	}
 	row.BackAt, row.ByShop = began, byShop
-	return tx.PutSource(row)
+	return shop.In(tx).PutSource(row)
 }
 
 // digestToKeep is the digest under which an item of the list would be stored, or nil if it is stored already. A webhook that
 // has come since may be an older version of the same second. So each such webhook gives the item another digest.
-func (b *Inbox) digestToKeep(ctx context.Context, d store.Delivery) (digest []byte, err error) {
-	err = b.director.DB.View(ctx, func(tx *store.Tx) error {
-		webhook, stored, err := tx.WebhookAfter(d.Source, d.Digest)
+func (b *Inbox) digestToKeep(ctx context.Context, d shop.Delivery) (digest []byte, err error) {
+	err = b.director.DB.View(ctx, func(tx *outbox.Tx) error {
+		webhook, stored, err := shop.In(tx).WebhookAfter(d.Source, d.Digest)
 		if err != nil {
 			return err
 		}
 		digest = d.Digest
 		if webhook != 0 {
 			digest = digestOf(d.Digest, strconv.AppendInt(nil, webhook, 10))
-			stored, err = tx.HasDelivery(d.Source, digest)
+			stored, err = shop.In(tx).HasDelivery(d.Source, digest)
 		}
 		if stored {
 			digest = nil
@@ -268,7 +269,7 @@ func (b *Inbox) digestToKeep(ctx context.Context, d store.Delivery) (digest []by
 }
 
 // examine finds nothing new in an item of the list that is unpaid, or would change neither its sale nor the book. It only reads.
-func (b *Inbox) examine(ctx context.Context, s *Source, d store.Delivery) (finding, error) {
+func (b *Inbox) examine(ctx context.Context, s *Source, d shop.Delivery) (finding, error) {
 	if b.deaths.suspects(d) { // its lane finds out
 		return otherNews, nil
 	}
@@ -314,7 +315,7 @@ func (b *Inbox) changesNothing(ctx context.Context, r reading) (known bool, err 
 	if !r.isOrder() { // its digest tells whether it has come before
 		return false, nil
 	}
-	err = b.director.DB.View(ctx, func(tx *store.Tx) (err error) {
+	err = b.director.DB.View(ctx, func(tx *outbox.Tx) (err error) {
 		known, err = b.newSale(r).isKnown(tx)
 		return err
 	})

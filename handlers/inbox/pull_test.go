@@ -11,8 +11,9 @@ import (
 	"comanda/handlers/source"
 	"comanda/handlers/triage"
 	"comanda/handlers/vendor"
-	"comanda/store"
-	"comanda/store/storetest"
+	"comanda/store/lab/storetest"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // orderList is a shop's list of orders, and what it answers look-ups.
@@ -69,7 +70,7 @@ func TestPullFindsWhatNeverCame(t *testing.T) {
 	r.pull(s)
 	r.wants("decided shop/1; decided shop/2; held shop/3 before go-live | ")
 	var found int64
-	if err := r.db.View(t.Context(), func(tx *store.Tx) (err error) { found, err = tx.FoundByPull("shop"); return err }); err != nil || found != 2 {
+	if err := r.db.View(t.Context(), func(tx *outbox.Tx) (err error) { found, err = shop.In(tx).FoundByPull("shop"); return err }); err != nil || found != 2 {
 		t.Errorf("%d found by pull alone, %v", found, err)
 	}
 }

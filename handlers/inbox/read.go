@@ -15,12 +15,13 @@ import (
 	"comanda/handlers/order"
 	"comanda/handlers/triage"
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // reading is a delivery with the result of its mapping.
 type reading struct {
-	delivery store.Delivery
+	delivery shop.Delivery
 	source   *Source
 	result   mapping.Result
 	event    []byte   // the batch that it is a part of, or nil
@@ -30,13 +31,13 @@ type reading struct {
 }
 
 // readAll maps deliveries, with their look-ups.
-func (b *Inbox) readAll(ctx context.Context, page []store.Delivery) []reading {
+func (b *Inbox) readAll(ctx context.Context, page []shop.Delivery) []reading {
 	batches := b.batches(ctx, page)
-	return readEach(page, func(d store.Delivery) reading { return b.read(ctx, d, batches[d.Batch]) })
+	return readEach(page, func(d shop.Delivery) reading { return b.read(ctx, d, batches[d.Batch]) })
 }
 
 // readEach calls read for several deliveries at a time, and keeps their order.
-func readEach(page []store.Delivery, read func(store.Delivery) reading) []reading {
+func readEach(page []shop.Delivery, read func(shop.Delivery) reading) []reading {
 	readings := make([]reading, len(page))
 	var all errgroup.Group
 	all.SetLimit(readWorkers)
@@ -51,14 +52,14 @@ func readEach(page []store.Delivery, read func(store.Delivery) reading) []readin
 }
 
 // batches are the bodies of which some of the deliveries are parts, by id.
-func (b *Inbox) batches(ctx context.Context, page []store.Delivery) map[int64][]byte {
+func (b *Inbox) batches(ctx context.Context, page []shop.Delivery) map[int64][]byte {
 	bodies := map[int64][]byte{}
 	for _, d := range page {
 		if _, have := bodies[d.Batch]; have || d.Batch == 0 {
 			continue
 		}
-		_ = b.director.DB.View(ctx, func(tx *store.Tx) error { // without it the mapping says what it misses
-			whole, err := tx.Delivery(d.Batch)
+		_ = b.director.DB.View(ctx, func(tx *outbox.Tx) error { // without it the mapping says what it misses
+			whole, err := shop.In(tx).Delivery(d.Batch)
 			bodies[d.Batch] = whole.Body
 			return err
 		})
@@ -87,7 +88,7 @@ func (e errNotYet) Unwrap() error { return e.error }
 
 // read makes an order of a delivery, or finds out why it is none. A batch of several is left to settle, which makes
 // deliveries of its parts.
-func (b *Inbox) read(ctx context.Context, d store.Delivery, event []byte) reading {
+func (b *Inbox) read(ctx context.Context, d shop.Delivery, event []byte) reading {
 	r := reading{delivery: d, source: b.sources[d.Source], event: event, asked: d.Asked}
 	if b.single(ctx, &r) {
 		r.result, r.err = b.askAndMap(ctx, &r)
@@ -182,7 +183,7 @@ func (r reading) orderID() string {
 }
 
 // settle writes the new state of a delivery that is no paid order.
-func (r reading) settle(tx *store.Tx) error {
+func (r reading) settle(tx *outbox.Tx) error {
 	if r.err != nil {
 		return r.settleFailed(tx)
 	}
@@ -199,16 +200,16 @@ func (r reading) settle(tx *store.Tx) error {
 		return err
 	}
 	d := r.delivery
-	d.State = store.DeliverySkipped
+	d.State = shop.DeliverySkipped
 	d.Reason = r.result.Why
 	d.OrderID = orderID
 	d.Asked = r.asked
-	_, err = tx.SettleDelivery(d)
+	_, err = shop.In(tx).SettleDelivery(d)
 	return err
 }
 
 // settleFailed has a delivery tried again after a pause if its failure may pass, and otherwise sets it aside for a person.
-func (r reading) settleFailed(tx *store.Tx) error {
+func (r reading) settleFailed(tx *outbox.Tx) error {
 	d := r.delivery
 	d.OrderID = r.orderID()
 	d.Asked = r.asked
@@ -216,20 +217,20 @@ func (r reading) settleFailed(tx *store.Tx) error {
 	if errors.As(r.err, &notYet) {
 		d.DueAt = tx.Now() + pauseAfter(d.Tries).Milliseconds()
 		d.Reason = notYet.Error()
-		return tx.KeepWaiting(d)
+		return shop.In(tx).KeepWaiting(d)
 	}
-	d.State = store.DeliveryAside
+	d.State = shop.DeliveryAside
 	d.Reason = r.err.Error()
-	_, err := tx.SettleDelivery(d)
+	_, err := shop.In(tx).SettleDelivery(d)
 	return err
 }
 
 // split makes deliveries of their own of the parts of a batch, so that a bad one holds up no other.
-func (r reading) split(tx *store.Tx) error {
+func (r reading) split(tx *outbox.Tx) error {
 	d := r.delivery
-	d.State = store.DeliverySplit
+	d.State = shop.DeliverySplit
 	d.Reason = fmt.Sprintf("%d in it", len(r.parts))
-	first, err := tx.SettleDelivery(d)
+	first, err := shop.In(tx).SettleDelivery(d)
 	if err != nil {
 		return err
 	}
@@ -237,8 +238,8 @@ func (r reading) split(tx *store.Tx) error {
 		return nil
 	}
 	for _, part := range r.parts {
-		child := store.Delivery{Source: d.Source, CameBy: d.CameBy, Headers: d.Headers, Body: part, Batch: d.ID, Digest: digestOf(d.Headers, part)}
-		if _, err := tx.KeepDelivery(child); err != nil {
+		child := shop.Delivery{Source: d.Source, CameBy: d.CameBy, Headers: d.Headers, Body: part, Batch: d.ID, Digest: digestOf(d.Headers, part)}
+		if _, err := shop.In(tx).KeepDelivery(child); err != nil {
 			return err
 		}
 	}

@@ -11,7 +11,8 @@ import (
 
 	"comanda/handlers/mapping"
 	"comanda/handlers/vendor"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 	"comanda/store/wake"
 )
 
@@ -27,15 +28,15 @@ type recordsAPI interface {
 }
 
 // records is what this server can learn of one order.
-func (s *Source) records() store.Records {
+func (s *Source) records() shop.Records {
 	_, can := s.API.(recordsAPI)
 	switch {
 	case !can || s.Records == nil:
-		return store.NoRecords
+		return shop.NoRecords
 	case s.Records.Whole:
-		return store.WholeRecords
+		return shop.WholeRecords
 	}
-	return store.RefundRecords
+	return shop.RefundRecords
 }
 
 // mostWishes are taken of one source at a time. Each keeps a relay's worker waiting, so there are rarely more than a few.
@@ -43,14 +44,14 @@ const mostWishes = 64
 
 // serveRecords grants the relays' wishes until ctx ends. No commit of this process wakes it, so orders cost it nothing.
 func (b *Inbox) serveRecords(ctx context.Context) {
-	sources := slices.DeleteFunc(b.Names(), func(name string) bool { return b.sources[name].records() == store.NoRecords })
+	sources := slices.DeleteFunc(b.Names(), func(name string) bool { return b.sources[name].records() == shop.NoRecords })
 	if len(sources) == 0 {
 		return
 	}
 	var reads sync.WaitGroup
 	defer reads.Wait()
 	db := b.director.DB
-	db.Jobs().Run(ctx, wake.Job{Others: wishAfter, Bell: db.RecordWishes(), Do: func(ctx context.Context, _ wake.Cause) wake.Next {
+	db.Jobs().Run(ctx, wake.Job{Others: wishAfter, Bell: db.Shop.RecordWishes(), Do: func(ctx context.Context, _ wake.Cause) wake.Next {
 		next := wake.Asleep()
 		for _, name := range sources {
 			taken, err := b.takeWishes(ctx, name)
@@ -70,10 +71,10 @@ func (b *Inbox) serveRecords(ctx context.Context) {
 }
 
 // takeWishes returns the wishes for a source that this server is to grant. It writes only if there are some.
-func (b *Inbox) takeWishes(ctx context.Context, source string) (taken []store.RecordWish, err error) {
-	var wanted []store.RecordWish
-	err = b.director.DB.View(ctx, func(tx *store.Tx) (err error) {
-		wanted, err = tx.WantedRecords(source, mostWishes)
+func (b *Inbox) takeWishes(ctx context.Context, source string) (taken []shop.RecordWish, err error) {
+	var wanted []shop.RecordWish
+	err = b.director.DB.View(ctx, func(tx *outbox.Tx) (err error) {
+		wanted, err = shop.In(tx).WantedRecords(source, mostWishes)
 		return err
 	})
 	if err != nil {
@@ -82,10 +83,10 @@ func (b *Inbox) takeWishes(ctx context.Context, source string) (taken []store.Re
 	if len(wanted) == 0 {
 		return nil, nil
 	}
-	err = b.director.DB.Update(ctx, func(tx *store.Tx) error {
+	err = b.director.DB.Update(ctx, func(tx *outbox.Tx) error {
 		taken = nil
 		for _, w := range wanted {
-			ours, err := tx.TakeWish(w)
+			ours, err := shop.In(tx).TakeWish(w)
 			if err != nil {
 				return err
 			}
@@ -100,19 +101,19 @@ func (b *Inbox) takeWishes(ctx context.Context, source string) (taken []store.Re
 
 // grant reads an order's records. Its deliveries are kept in the transaction that ends the wish, so the refund finds
 // them unread. Those of a read that has failed halfway count too.
-func (b *Inbox) grant(ctx context.Context, w store.RecordWish) {
+func (b *Inbox) grant(ctx context.Context, w shop.RecordWish) {
 	began := time.Now()
 	answer, failure := b.readRecords(ctx, b.sources[w.Source], w.OrderID)
 	if ctx.Err() != nil { // the next start takes the wish over
 		return
 	}
-	cause := store.ReadFailed
-	if time.Since(began) > store.SlowRecords {
-		cause = store.ReadLate
+	cause := shop.ReadFailed
+	if time.Since(began) > shop.SlowRecords {
+		cause = shop.ReadLate
 	}
-	err := b.director.DB.Update(ctx, func(tx *store.Tx) error {
+	err := b.director.DB.Update(ctx, func(tx *outbox.Tx) error {
 		for _, d := range answer.news {
-			if err := tx.KeepAnswered(d); err != nil {
+			if err := shop.In(tx).KeepAnswered(d); err != nil {
 				return err
 			}
 		}
@@ -121,11 +122,11 @@ func (b *Inbox) grant(ctx context.Context, w store.RecordWish) {
 			if err := noteShopsTime(tx, answer.source, w, began, answer.changedAt); err != nil {
 				return err
 			}
-			return tx.EndWish(w, "", "")
+			return shop.In(tx).EndWish(w, "", "")
 		case errors.Is(failure, vendor.ErrNoRecords):
-			return tx.DropWish(w)
+			return shop.In(tx).DropWish(w)
 		}
-		return tx.EndWish(w, cause, failure.Error())
+		return shop.In(tx).EndWish(w, cause, failure.Error())
 	})
 	if err != nil { // the relay's wait has an end of its own
 		b.log.Warn("an order's records were read, and can't be written down", "source", w.Source, "order_id", w.OrderID, "error", err)
@@ -138,9 +139,9 @@ func (b *Inbox) grant(ctx context.Context, w store.RecordWish) {
 
 // readRecords asks the shop for an order.
 func (b *Inbox) readRecords(ctx context.Context, s *Source, orderID string) (answer recordsAnswer, err error) {
-	var row store.Sale
-	err = b.director.DB.View(ctx, func(tx *store.Tx) (err error) {
-		row, _, err = tx.Sale(orderID)
+	var row shop.Sale
+	err = b.director.DB.View(ctx, func(tx *outbox.Tx) (err error) {
+		row, _, err = shop.In(tx).Sale(orderID)
 		return err
 	})
 	if err != nil {
@@ -164,15 +165,15 @@ func (b *Inbox) readRecords(ctx context.Context, s *Source, orderID string) (ans
 type recordsAnswer struct {
 	source    *Source
 	orderID   string
-	news      []store.Delivery // the items that say something new
-	unusable  error            // the first reason for which an item was not read whole
-	changedAt int64            // the order's last change by the shop's clock, or 0
+	news      []shop.Delivery // the items that say something new
+	unusable  error           // the first reason for which an item was not read whole
+	changedAt int64           // the order's last change by the shop's clock, or 0
 }
 
 // takeRecord adds one item to the answer. An odd item is no error, since it must not hide the others.
 func (b *Inbox) takeRecord(ctx context.Context, answer *recordsAnswer, item []byte, headers map[string]string) error {
 	kept, _ := json.Marshal(headers) // texts always marshal
-	d := store.Delivery{Source: answer.source.Name, CameBy: store.ByPull, Headers: kept, Body: item, Digest: digestOf(kept, item)}
+	d := shop.Delivery{Source: answer.source.Name, CameBy: shop.ByPull, Headers: kept, Body: item, Digest: digestOf(kept, item)}
 	r := reading{source: answer.source, delivery: d}
 	fault := b.mapRecords(ctx, &r)
 	answer.unusable = cmp.Or(answer.unusable, fault)

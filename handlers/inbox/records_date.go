@@ -5,12 +5,13 @@ import (
 	"time"
 
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // noteShopsTime keeps what the shop's clock shows after a read of an order's records, by the Date header of that read. It
 // places the send that follows on the clock that dates the shop's records. changedAt is the order's last change by that clock.
-func noteShopsTime(tx *store.Tx, s *Source, w store.RecordWish, began time.Time, changedAt int64) error {
+func noteShopsTime(tx *outbox.Tx, s *Source, w shop.RecordWish, began time.Time, changedAt int64) error {
 	clock, has := s.API.(datedAPI)
 	if !has {
 		return nil
@@ -25,12 +26,12 @@ func noteShopsTime(tx *store.Tx, s *Source, w store.RecordWish, began time.Time,
 		return nil
 	}
 	ticket, err := tx.Ticket(w.Ticket)
-	if errors.Is(err, store.ErrNotFound) {
+	if errors.Is(err, outbox.ErrNotFound) {
 		return nil
 	}
 	if err != nil {
 		return err
 	}
 	date := book.VendorDate{Return: ticket.Key, Kind: book.DateOfRecords, Clock: book.Shop, Date: now.UnixMilli(), Latency: latency.Milliseconds()}
-	return tx.NoteVendorDates(map[string][]book.VendorDate{w.OrderID: {date}})
+	return shop.In(tx).NoteVendorDates(map[string][]book.VendorDate{w.OrderID: {date}})
 }

@@ -11,7 +11,8 @@ import (
 	"time"
 
 	"comanda/handlers/source"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // answersByPath is a vendor's API. It answers 503 where it has nothing. Under "Date" it has that header.
@@ -45,8 +46,8 @@ func shopWithKey(t *testing.T, preset string, api answersByPath) *rig {
 
 // readRecordsOf grants a relay's wish for an order's records, and reads what that brings.
 func (r *rig) readRecordsOf(order, claim string) {
-	r.update(func(tx *store.Tx) error {
-		_, err := tx.WishRecords(store.RecordWish{Ticket: 1, Token: claim, Source: "shop", OrderID: order}, 0)
+	r.update(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).WishRecords(shop.RecordWish{Ticket: 1, Token: claim, Source: "shop", OrderID: order}, 0)
 		return err
 	})
 	taken, err := r.inbox.takeWishes(r.t.Context(), "shop")

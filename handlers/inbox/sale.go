@@ -12,7 +12,10 @@ import (
 	"comanda/handlers/triage"
 	"comanda/schema/book"
 	"comanda/schema/money"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/retain"
+	"comanda/store/shop"
 )
 
 // decide decides orders that were read: those of one id, or of one payment, in the order in which they came.
@@ -59,7 +62,7 @@ func (b *Inbox) decideOne(ctx context.Context, r reading) error {
 	crashed := false
 	var last *lastVersion // once the transaction has asked for it
 	var wanted int64
-	decide := func(tx *store.Tx) error {
+	decide := func(tx *outbox.Tx) error {
 		s := b.newSale(r) // anew, since the transaction may run more than once
 		s.verdict, s.last = verdict, last
 		err := s.decide(tx)
@@ -100,12 +103,12 @@ func (b *Inbox) decideOne(ctx context.Context, r reading) error {
 
 // orAside sets a delivery aside that the file's rules refuse: it would be tried for ever, and hold up others.
 func (b *Inbox) orAside(ctx context.Context, r reading, err error) error {
-	if !store.AgainstRules(err) {
+	if !db.AgainstRules(err) {
 		return err
 	}
 	b.log.Error("a message was set aside that the file refuses", "source", r.source.Name, "delivery", r.delivery.ID, "error", err)
 	r.err = fmt.Errorf("comanda could not write down what follows from it, which is a fault of comanda: report it, and see to the order by hand (%w)", err)
-	return b.director.DB.Update(ctx, func(tx *store.Tx) error { return r.settle(tx) })
+	return b.director.DB.Update(ctx, func(tx *outbox.Tx) error { return r.settle(tx) })
 }
 
 // askCredit asks the credit source before the deciding transaction. The verdict is nil if nothing was asked: the order
@@ -117,8 +120,8 @@ func (b *Inbox) askCredit(ctx context.Context, s *sale) (triage.Verdict, error) 
 	// The look saves a request to a source outside. The local book is not read until its verdict is used.
 	if b.director.Credit != nil {
 		var known bool
-		err := b.director.DB.View(ctx, func(tx *store.Tx) (err error) {
-			_, known, err = tx.Sale(s.Order.OrderID)
+		err := b.director.DB.View(ctx, func(tx *outbox.Tx) (err error) {
+			_, known, err = shop.In(tx).Sale(s.Order.OrderID)
 			return err
 		})
 		if err != nil {
@@ -134,7 +137,7 @@ func (b *Inbox) askCredit(ctx context.Context, s *sale) (triage.Verdict, error) 
 // postpone has a delivery tried again after a pause.
 func (b *Inbox) postpone(ctx context.Context, r reading, why error) error {
 	r.err = errNotYet{why}
-	return b.director.DB.Update(ctx, func(tx *store.Tx) error { return r.settle(tx) })
+	return b.director.DB.Update(ctx, func(tx *outbox.Tx) error { return r.settle(tx) })
 }
 
 // sale is an order of a shop's own system on its way to a decision.
@@ -184,9 +187,9 @@ func (s *sale) payment() *string {
 }
 
 // row is the sale as the file keeps it.
-func (s *sale) row(state, cause string) store.Sale {
-	row := store.Sale{OrderID: s.Order.OrderID, Source: s.source.Name, PaymentID: s.payment(), DeliveryID: s.delivery.ID, CameBy: s.delivery.CameBy,
-		Sale: s.JSON(), State: state, Cause: cause, AsOf: s.result.Report.At, OrderName: store.OrderName{Number: s.Number}}
+func (s *sale) row(state, cause string) shop.Sale {
+	row := shop.Sale{OrderID: s.Order.OrderID, Source: s.source.Name, PaymentID: s.payment(), DeliveryID: s.delivery.ID, CameBy: s.delivery.CameBy,
+		Sale: s.JSON(), State: state, Cause: cause, AsOf: s.result.Report.At, OrderName: shop.OrderName{Number: s.Number}}
 	if !s.PaidAt.IsZero() {
 		at := s.PaidAt.UnixMilli()
 		row.PaidAt = &at
@@ -195,7 +198,7 @@ func (s *sale) row(state, cause string) store.Sale {
 }
 
 // storedSale reads the content of a row. A sale of which only the end is known has none, and is not readable.
-func storedSale(row store.Sale) (sale *mapping.Sale, readable bool) {
+func storedSale(row shop.Sale) (sale *mapping.Sale, readable bool) {
 	sale, err := mapping.Read(row.Sale)
 	if err != nil {
 		return nil, false
@@ -204,31 +207,31 @@ func storedSale(row store.Sale) (sale *mapping.Sale, readable bool) {
 }
 
 // decide is the deciding transaction.
-func (s *sale) decide(tx *store.Tx) error {
+func (s *sale) decide(tx *outbox.Tx) error {
 	row, known, err := s.matchStored(tx)
 	if err != nil {
 		return err
 	}
-	standing, decided, err := tx.Order(s.Order.OrderID)
+	standing, decided, err := shop.In(tx).Order(s.Order.OrderID)
 	if err != nil {
 		return err
 	}
 	forgottenUndecided := known && !decided && isForgotten(row)
-	if standing.CustomerID == store.Forgotten || forgottenUndecided {
+	if standing.CustomerID == shop.Forgotten || forgottenUndecided {
 		s.forgetCustomer()
 	}
 	overtaken := known && s.isOvertakenBy(row)
 	switch {
 	case s.isOnlyVersion() && (overtaken || !decided):
 		return s.skipVersion(tx, known)
-	case overtaken && row.State == store.SaleGone:
-		return s.outdated(tx, row, store.DeliveryGone, "cancelled before it was decided")
+	case overtaken && row.State == shop.SaleGone:
+		return s.outdated(tx, row, shop.DeliveryGone, "cancelled before it was decided")
 	case overtaken:
-		return s.outdated(tx, row, store.DeliveryKnown, "a later message is known")
+		return s.outdated(tx, row, shop.DeliveryKnown, "a later message is known")
 	case decided:
 		return s.decidedBefore(tx, row, standing)
-	case known && row.State == store.SaleClosed:
-		return s.outdated(tx, row, store.DeliveryKnown, "a person closed the order")
+	case known && row.State == shop.SaleClosed:
+		return s.outdated(tx, row, shop.DeliveryKnown, "a person closed the order")
 	case known:
 		return s.holdAgain(tx, row)
 	}
@@ -237,7 +240,7 @@ func (s *sale) decide(tx *store.Tx) error {
 
 // outdated settles a delivery that changes nothing of its sale. Its refunds count all the same, and a sale of which only the
 // end was known gets its content, so that it can wait again if that refund fails.
-func (s *sale) outdated(tx *store.Tx, row store.Sale, state, reason string) error {
+func (s *sale) outdated(tx *outbox.Tx, row shop.Sale, state, reason string) error {
 	first, err := s.settled(tx, state, reason)
 	if err != nil {
 		return err
@@ -248,23 +251,23 @@ func (s *sale) outdated(tx *store.Tx, row store.Sale, state, reason string) erro
 	if err := s.fillOutline(tx, &row); err != nil {
 		return err
 	}
-	return tx.Book(row.OrderID, s.source.Name, lateReport(s.reportWithoutTotal()))
+	return shop.In(tx).Book(row.OrderID, s.source.Name, lateReport(s.reportWithoutTotal()))
 }
 
 // fillOutline gives this delivery's content to a sale of which only the end was known. The content may be from before the
 // collection of which that end has told, so the collection is booked with it.
-func (s *sale) fillOutline(tx *store.Tx, row *store.Sale) error {
+func (s *sale) fillOutline(tx *outbox.Tx, row *shop.Sale) error {
 	if len(row.Sale) > 0 {
 		return nil
 	}
-	paid, currency, payment, err := tx.OutlinedPayment(row.OrderID)
+	paid, currency, payment, err := shop.In(tx).OutlinedPayment(row.OrderID)
 	if err != nil {
 		return err
 	}
 	whole := s.row(row.State, row.Cause)
 	whole.DeliveryID = row.DeliveryID
 	*row = whole
-	if err := tx.PutSale(whole); err != nil {
+	if err := shop.In(tx).PutSale(whole); err != nil {
 		return err
 	}
 	if paid.IsZero() {
@@ -274,31 +277,31 @@ func (s *sale) fillOutline(tx *store.Tx, row *store.Sale) error {
 }
 
 // holdAgain has an undecided sale wait with this delivery's version of it.
-func (s *sale) holdAgain(tx *store.Tx, row store.Sale) error {
+func (s *sale) holdAgain(tx *outbox.Tx, row shop.Sale) error {
 	s.keepFromHeld(row)
-	if row.State != store.SaleGone {
+	if row.State != shop.SaleGone {
 		return s.hold(tx, row.Cause)
 	}
-	first, err := s.settled(tx, store.DeliveryHeld, CauseCameBack)
+	first, err := s.settled(tx, shop.DeliveryHeld, CauseCameBack)
 	if err != nil {
 		return err
 	}
 	if !first {
 		return nil
 	}
-	if err := tx.Remark(row.OrderID, book.Remark{Says: book.Reinstated}); err != nil {
+	if err := shop.In(tx).Remark(row.OrderID, book.Remark{Says: book.Reinstated}); err != nil {
 		return err
 	}
 	if err := s.fillOutline(tx, &row); err != nil {
 		return err
 	}
 	s.keepFromHeld(row) // an outline's facts can be read only now
-	return s.put(tx, store.SaleHeld, CauseCameBack)
+	return s.put(tx, shop.SaleHeld, CauseCameBack)
 }
 
 // keepFromHeld leaves an undecided sale with the facts that a further message can't take from it. Vendors deliver out of
 // order, so a paid order stays paid; and a lower total is no refund, so it keeps the amount that was paid.
-func (s *sale) keepFromHeld(row store.Sale) {
+func (s *sale) keepFromHeld(row shop.Sale) {
 	before, readable := storedSale(row)
 	if !readable {
 		return
@@ -322,7 +325,7 @@ func (s *sale) keepFromHeld(row store.Sale) {
 func isPaid(s *mapping.Sale) bool { return !s.Order.Unpaid && !s.Collect }
 
 // decideNew decides or holds an order that the file does not know yet.
-func (s *sale) decideNew(tx *store.Tx) error {
+func (s *sale) decideNew(tx *outbox.Tx) error {
 	cause, err := s.cause(tx)
 	if err != nil {
 		return err
@@ -346,7 +349,7 @@ func (s *sale) decideNew(tx *store.Tx) error {
 			return nil
 		}
 	}
-	first, err := s.settled(tx, store.DeliveryDecided, "")
+	first, err := s.settled(tx, shop.DeliveryDecided, "")
 	if err != nil {
 		return err
 	}
@@ -356,12 +359,12 @@ func (s *sale) decideNew(tx *store.Tx) error {
 	if err := s.Record(tx, credit, s.rules); err != nil {
 		return err
 	}
-	return s.put(tx, store.SaleDecided, "")
+	return s.put(tx, shop.SaleDecided, "")
 }
 
 // put stores the sale with its report.
-func (s *sale) put(tx *store.Tx, state, cause string) error {
-	if err := tx.PutSale(s.row(state, cause)); err != nil {
+func (s *sale) put(tx *outbox.Tx, state, cause string) error {
+	if err := shop.In(tx).PutSale(s.row(state, cause)); err != nil {
 		return err
 	}
 	if err := s.noteDetails(tx); err != nil {
@@ -372,13 +375,13 @@ func (s *sale) put(tx *store.Tx, state, cause string) error {
 	if !total.Equal(s.Order.Amount) { // the sale is stored with another amount than the message has
 		r.Total = total
 	}
-	return tx.Book(s.Order.OrderID, s.source.Name, r)
+	return shop.In(tx).Book(s.Order.OrderID, s.source.Name, r)
 }
 
 // waitForUnread postpones a refund while a later delivery of the source waits for its look-up. Its order is not known yet,
 // and it may be the shop's own refund of this one.
-func (s *sale) waitForUnread(tx *store.Tx) (waits bool, err error) {
-	later, err := tx.UnreadAfter(s.source.Name, s.delivery.ID)
+func (s *sale) waitForUnread(tx *outbox.Tx) (waits bool, err error) {
+	later, err := shop.In(tx).UnreadAfter(s.source.Name, s.delivery.ID)
 	if err != nil {
 		return false, err
 	}
@@ -391,31 +394,31 @@ func (s *sale) waitForUnread(tx *store.Tx) (waits bool, err error) {
 }
 
 // settled ends the delivery's waiting. It reports false when another server did before: then nothing else is written.
-func (s *sale) settled(tx *store.Tx, state, reason string) (first bool, err error) {
+func (s *sale) settled(tx *outbox.Tx, state, reason string) (first bool, err error) {
 	d := s.delivery
 	d.State = state
 	d.Reason = reason
 	d.OrderID = s.Order.OrderID
 	d.Asked = s.asked
 	d.Buyer = s.Buyer.Name
-	first, err = tx.SettleDelivery(d)
+	first, err = shop.In(tx).SettleDelivery(d)
 	if err != nil {
 		return false, err
 	}
-	if first && s.Order.CustomerID == store.Forgotten {
-		return true, tx.DropBody(d.ID)
+	if first && s.Order.CustomerID == shop.Forgotten {
+		return true, retain.In(tx).DropBody(d.ID)
 	}
 	return first, nil
 }
 
 // hold leaves the order to a person, with this delivery's version of it.
-func (s *sale) hold(tx *store.Tx, cause string) error {
-	first, err := s.settled(tx, store.DeliveryHeld, cause)
+func (s *sale) hold(tx *outbox.Tx, cause string) error {
+	first, err := s.settled(tx, shop.DeliveryHeld, cause)
 	if err != nil {
 		return err
 	}
 	if !first {
 		return nil
 	}
-	return s.put(tx, store.SaleHeld, cause)
+	return s.put(tx, shop.SaleHeld, cause)
 }

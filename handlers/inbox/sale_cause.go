@@ -9,7 +9,8 @@ import (
 
 	"comanda/handlers/triage"
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // The reasons for which an order of a shop's own system waits for a person, as the file and the API name them.
@@ -38,7 +39,7 @@ const (
 )
 
 // cause is why a person has to decide this order, or "".
-func (s *sale) cause(tx *store.Tx) (string, error) {
+func (s *sale) cause(tx *outbox.Tx) (string, error) {
 	if s.source.Trial {
 		return CauseTrial, nil
 	}
@@ -57,9 +58,9 @@ func (s *sale) cause(tx *store.Tx) (string, error) {
 }
 
 // paymentCause finds out whether another order has this one's payment, or whether money of it has gone back already.
-func (s *sale) paymentCause(tx *store.Tx) (string, error) {
+func (s *sale) paymentCause(tx *outbox.Tx) (string, error) {
 	vendorOrder := cmp.Or(s.Refs["order"], strings.TrimPrefix(s.Order.OrderID, triage.IDPrefix(s.source.Name)))
-	other, err := tx.OrderThatNames(vendorOrder)
+	other, err := shop.In(tx).OrderThatNames(vendorOrder)
 	if err != nil {
 		return "", err
 	}
@@ -69,14 +70,14 @@ func (s *sale) paymentCause(tx *store.Tx) (string, error) {
 	refunded := s.saysGivenBack()
 	payments := append([]string{s.Refs["payment"]}, s.result.Report.Payments...)
 	for _, payment := range slices.Compact(payments) {
-		others, err := tx.OrdersPaidBy(payment)
+		others, err := shop.In(tx).OrdersPaidBy(payment)
 		if err != nil {
 			return "", err
 		}
 		if len(others) > 0 {
 			return CauseSamePayment, nil
 		}
-		booked, err := tx.HasRefunds(s.Order.OrderID, payment)
+		booked, err := shop.In(tx).HasRefunds(s.Order.OrderID, payment)
 		if err != nil {
 			return "", err
 		}
@@ -99,8 +100,8 @@ func (s *sale) saysGivenBack() bool {
 }
 
 // timeCause compares the time of payment with the source's go-live and with the end of the last long stop.
-func (s *sale) timeCause(tx *store.Tx) (string, error) {
-	known, found, err := tx.Source(s.source.Name)
+func (s *sale) timeCause(tx *outbox.Tx) (string, error) {
+	known, found, err := shop.In(tx).Source(s.source.Name)
 	if err != nil {
 		return "", err
 	}
@@ -141,7 +142,7 @@ func (s *sale) timeCause(tx *store.Tx) (string, error) {
 
 // mayOnlySeemOld reports whether an order may be newer than the true go-live. CauseBeforeLive raises no alert and advises doing
 // nothing, which would lose such an order.
-func (s *sale) mayOnlySeemOld(known store.Source, now int64) bool {
+func (s *sale) mayOnlySeemOld(known shop.Source, now int64) bool {
 	t := turn{row: known, began: now, start: time.Now()}
 	atShop, _ := t.beganAt(s.source)
 	isInTheFuture := *known.LiveAt > max(now, atShop)+clocksAgree
@@ -160,7 +161,7 @@ const firstReads = 10 * 60 * 1000
 func (s *sale) isOldByShopsClock(liveAt int64) bool {
 	received := s.delivery.ReceivedAt
 	paid := s.paidAt().UnixMilli()
-	inFirstReads := s.delivery.CameBy != store.ByWebhook && received >= liveAt && received < liveAt+firstReads
+	inFirstReads := s.delivery.CameBy != shop.ByWebhook && received >= liveAt && received < liveAt+firstReads
 	clock, hasClock := s.source.API.(datedAPI)
 	if !inFirstReads || !hasClock || paid <= received+clocksAgree {
 		return false
@@ -176,14 +177,14 @@ func (s *sale) paidAt() time.Time {
 		return s.PaidAt
 	case !s.CreatedAt.IsZero():
 		return s.CreatedAt
-	case s.delivery.CameBy == store.ByWebhook:
+	case s.delivery.CameBy == shop.ByWebhook:
 		return time.UnixMilli(s.delivery.ReceivedAt)
 	}
 	return time.Time{}
 }
 
 // credit is whether the order has credit, or the cause for which a person says so.
-func (s *sale) credit(tx *store.Tx) (c triage.Credit, cause string, err error) {
+func (s *sale) credit(tx *outbox.Tx) (c triage.Credit, cause string, err error) {
 	switch {
 	case s.noCredit():
 		return triage.Credit{OK: true, Source: triage.SourceNobody}, "", nil

@@ -6,15 +6,16 @@ import (
 	"strings"
 
 	"comanda/handlers/order"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // matchStored returns the stored sale of this order, and changes s to agree with it: its order's id, its payment's id and
 // the SKUs under which its articles are known.
-func (s *sale) matchStored(tx *store.Tx) (row store.Sale, known bool, err error) {
+func (s *sale) matchStored(tx *outbox.Tx) (row shop.Sale, known bool, err error) {
 	row, known, err = s.findByPayment(tx)
 	if err != nil {
-		return store.Sale{}, false, err
+		return shop.Sale{}, false, err
 	}
 	if !known {
 		return row, false, nil
@@ -31,14 +32,14 @@ func (s *sale) matchStored(tx *store.Tx) (row store.Sale, known bool, err error)
 
 // findByPayment finds the sale that has this order's id and payment. An order whose id comes back with another payment gets
 // an id of its own, "shop/1001~2", which is then in s.Order.OrderID.
-func (s *sale) findByPayment(tx *store.Tx) (store.Sale, bool, error) {
+func (s *sale) findByPayment(tx *outbox.Tx) (shop.Sale, bool, error) {
 	id := s.Order.OrderID
-	var first store.Sale
+	var first shop.Sale
 	for n := 1; ; n++ {
 		s.Order.OrderID = idAgain(id, n)
-		row, known, err := tx.Sale(s.Order.OrderID)
+		row, known, err := shop.In(tx).Sale(s.Order.OrderID)
 		if err != nil {
-			return store.Sale{}, false, err
+			return shop.Sale{}, false, err
 		}
 		if !known {
 			break
@@ -46,9 +47,9 @@ func (s *sale) findByPayment(tx *store.Tx) (store.Sale, bool, error) {
 		if !otherPayment(row.PaymentID, s.payment()) {
 			return row, true, nil
 		}
-		names, err := tx.PaymentNames(*row.PaymentID)
+		names, err := shop.In(tx).PaymentNames(*row.PaymentID)
 		if err != nil {
-			return store.Sale{}, false, err
+			return shop.Sale{}, false, err
 		}
 		if slices.ContainsFunc(names, s.namesPayment) {
 			s.keepPayment(row)
@@ -66,7 +67,7 @@ func (s *sale) findByPayment(tx *store.Tx) (store.Sale, bool, error) {
 	case s.madeWith(first): // staff can correct it
 		s.corrected = s.Refs["payment"]
 	default:
-		return store.Sale{}, false, nil
+		return shop.Sale{}, false, nil
 	}
 	s.Order.OrderID = id
 	s.keepPayment(first)
@@ -75,7 +76,7 @@ func (s *sale) findByPayment(tx *store.Tx) (store.Sale, bool, error) {
 
 // madeWith reports whether a sale is the same order of the vendor, made at the same moment. A gateway's own ids are
 // never corrected: there a second one is a second payment, however soon it came.
-func (s *sale) madeWith(row store.Sale) bool {
+func (s *sale) madeWith(row shop.Sale) bool {
 	vendor, _, _ := strings.Cut(s.source.Preset, "@")
 	sourceIsGateway := vendor != "" && vendor == s.Refs["gateway"]
 	if sourceIsGateway {
@@ -96,7 +97,7 @@ func (s *sale) namesPayment(name string) bool {
 }
 
 // keepPayment gives the sale the name of its payment that the file knows.
-func (s *sale) keepPayment(row store.Sale) {
+func (s *sale) keepPayment(row shop.Sale) {
 	s.Refs = maps.Clone(s.Refs)
 	s.Refs["payment"] = *row.PaymentID
 }

@@ -10,7 +10,8 @@ import (
 	"comanda/handlers/triage"
 	"comanda/schema/book"
 	"comanda/schema/money"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // change is the difference between a later delivery and its decided order.
@@ -31,8 +32,8 @@ type change struct {
 }
 
 // changeOf compares the delivery with its decided order. First it gives s the facts that a later message can't change.
-func (s *sale) changeOf(tx *store.Tx, row store.Sale, standing store.Order) (c change, err error) {
-	if standing.CustomerID == store.Forgotten {
+func (s *sale) changeOf(tx *outbox.Tx, row shop.Sale, standing shop.Order) (c change, err error) {
+	if standing.CustomerID == shop.Forgotten {
 		s.forgetCustomer()
 	}
 	before := triage.Standing(standing)
@@ -61,7 +62,7 @@ func (s *sale) changeOf(tx *store.Tx, row store.Sale, standing store.Order) (c c
 	c.differs = slices.DeleteFunc(c.differs, func(field string) bool { return field == "deposit" }) // a payment contradicts nothing
 	if row.PaymentID == nil && s.payment() != nil {
 		c.payment = s.payment()
-		paidBy, err := tx.OrdersPaidBy(*c.payment)
+		paidBy, err := shop.In(tx).OrdersPaidBy(*c.payment)
 		if err != nil {
 			return c, err
 		}
@@ -75,24 +76,24 @@ func (s *sale) changeOf(tx *store.Tx, row store.Sale, standing store.Order) (c c
 	if err != nil {
 		return c, err
 	}
-	c.books, err = tx.WouldBook(standing.OrderID, s.source.Name, s.report(standing.Currency))
+	c.books, err = shop.In(tx).WouldBook(standing.OrderID, s.source.Name, s.report(standing.Currency))
 	if err != nil {
 		return c, err
 	}
 	if c.books {
-		c.repriced, err = tx.WouldBook(standing.OrderID, s.source.Name, s.totalAlone(standing.Currency))
+		c.repriced, err = shop.In(tx).WouldBook(standing.OrderID, s.source.Name, s.totalAlone(standing.Currency))
 	}
 	return c, err
 }
 
-func isForgotten(row store.Sale) bool {
+func isForgotten(row shop.Sale) bool {
 	customer, _ := row.Customer()
-	return customer == store.Forgotten
+	return customer == shop.Forgotten
 }
 
 // forgetCustomer takes the personal data out of a delivery whose order's customer was forgotten.
 func (s *sale) forgetCustomer() {
-	s.Order.CustomerID = store.Forgotten
+	s.Order.CustomerID = shop.Forgotten
 	s.Buyer = mapping.Buyer{}
 	s.Order.Lines = slices.Clone(s.Order.Lines)
 	for i := range s.Order.Lines {
@@ -101,7 +102,7 @@ func (s *sale) forgetCustomer() {
 }
 
 // corrects reports whether the delivery calls a sale otherwise. A name that is no longer kept is not asked for again.
-func (s *sale) corrects(row store.Sale) bool {
+func (s *sale) corrects(row shop.Sale) bool {
 	otherNumber := row.OrderID != "" && s.Number != "" && s.Number != row.Number
 	otherBuyer := s.Buyer.Name != "" && row.Buyer != "" && s.Buyer.Name != row.Buyer
 	return otherNumber || otherBuyer
@@ -135,11 +136,11 @@ func (s *sale) keepCustomer(known *mapping.Sale) {
 
 // keepDebt leaves an order unpaid that the shop had marked as paid before its mapping began to follow that mark. The
 // owner has kept that debt in comanda since, and a repeated message must not erase it.
-func (s *sale) keepDebt(tx *store.Tx, standing store.Order) error {
+func (s *sale) keepDebt(tx *outbox.Tx, standing shop.Order) error {
 	if !s.FormerUnpaid || !standing.Unpaid {
 		return nil
 	}
-	source, _, err := tx.Source(s.source.Name)
+	source, _, err := shop.In(tx).Source(s.source.Name)
 	if err != nil {
 		return err
 	}
@@ -233,7 +234,7 @@ func (s *sale) missingPayment(names []string) (paid book.Movement, needed bool) 
 }
 
 // decidedBefore records how a later delivery differs from its decided order, if it does.
-func (s *sale) decidedBefore(tx *store.Tx, row store.Sale, standing store.Order) error {
+func (s *sale) decidedBefore(tx *outbox.Tx, row shop.Sale, standing shop.Order) error {
 	c, err := s.changeOf(tx, row, standing)
 	if err != nil {
 		return err
@@ -245,8 +246,8 @@ func (s *sale) decidedBefore(tx *store.Tx, row store.Sale, standing store.Order)
 }
 
 // followChange settles a later delivery, and makes it the order's newest version.
-func (s *sale) followChange(tx *store.Tx, row store.Sale, standing store.Order, c change) error {
-	first, err := s.settled(tx, store.DeliveryKnown, s.reasonFor(c))
+func (s *sale) followChange(tx *outbox.Tx, row shop.Sale, standing shop.Order, c change) error {
+	first, err := s.settled(tx, shop.DeliveryKnown, s.reasonFor(c))
 	if err != nil {
 		return err
 	}
@@ -270,12 +271,12 @@ func (s *sale) followChange(tx *store.Tx, row store.Sale, standing store.Order, 
 		row.PaymentID = s.payment()
 		row.Number = s.Number
 		row.AsOf = s.result.Report.At
-		if err := tx.PutSale(row); err != nil {
+		if err := shop.In(tx).PutSale(row); err != nil {
 			return err
 		}
 	}
 	if len(c.twice) > 0 {
-		if err := tx.HoldSamePayment(standing.OrderID, c.twice[0]); err != nil {
+		if err := shop.In(tx).HoldSamePayment(standing.OrderID, c.twice[0]); err != nil {
 			return err
 		}
 	}
@@ -284,19 +285,19 @@ func (s *sale) followChange(tx *store.Tx, row store.Sale, standing store.Order, 
 
 // bookChange books a new total before a payment, since that settles what is left, and the refunds after it, since they are
 // money only once the shop has some. The lines come last, since they may be net of those refunds.
-func (s *sale) bookChange(tx *store.Tx, standing store.Order, c change) error {
+func (s *sale) bookChange(tx *outbox.Tx, standing shop.Order, c change) error {
 	if c.reinstated {
-		if err := tx.Remark(standing.OrderID, book.Remark{Says: book.Reinstated, With: s.result.Report.At}); err != nil {
+		if err := shop.In(tx).Remark(standing.OrderID, book.Remark{Says: book.Reinstated, With: s.result.Report.At}); err != nil {
 			return err
 		}
 	}
-	if err := tx.Book(standing.OrderID, s.source.Name, s.totalAlone(standing.Currency)); err != nil {
+	if err := shop.In(tx).Book(standing.OrderID, s.source.Name, s.totalAlone(standing.Currency)); err != nil {
 		return err
 	}
 	if err := s.bookPayment(tx, standing, c); err != nil {
 		return err
 	}
-	if err := tx.Book(standing.OrderID, s.source.Name, s.reportWithoutTotal()); err != nil {
+	if err := shop.In(tx).Book(standing.OrderID, s.source.Name, s.reportWithoutTotal()); err != nil {
 		return err
 	}
 	if err := s.bookVersion(tx, c); err != nil {
@@ -306,26 +307,26 @@ func (s *sale) bookChange(tx *store.Tx, standing store.Order, c change) error {
 }
 
 // bookPayment books the money that the shop has got since the order's last message.
-func (s *sale) bookPayment(tx *store.Tx, standing store.Order, c change) error {
+func (s *sale) bookPayment(tx *outbox.Tx, standing shop.Order, c change) error {
 	if c.collected {
-		if err := tx.Remark(standing.OrderID, book.Remark{Says: book.Collected, Amount: s.Order.Amount}); err != nil {
+		if err := shop.In(tx).Remark(standing.OrderID, book.Remark{Says: book.Collected, Amount: s.Order.Amount}); err != nil {
 			return err
 		}
 	}
 	if c.instalment {
-		if err := tx.OrderPaidInPart(standing.OrderID, s.Order.Deposit); err != nil {
+		if err := shop.In(tx).OrderPaidInPart(standing.OrderID, s.Order.Deposit); err != nil {
 			return err
 		}
 	}
 	if !c.paid {
 		return nil
 	}
-	delivered, err := tx.OrderPaid(standing, "shop")
+	delivered, err := shop.In(tx).OrderPaid(standing, "shop")
 	if err != nil {
 		return err
 	}
 	if s.ByHoldingToken { // it can be refunded from now on
-		if err := tx.Remark(standing.OrderID, book.Remark{Says: book.Held, Word: string(book.Token)}); err != nil {
+		if err := shop.In(tx).Remark(standing.OrderID, book.Remark{Says: book.Held, Word: string(book.Token)}); err != nil {
 			return err
 		}
 	}
@@ -333,7 +334,7 @@ func (s *sale) bookPayment(tx *store.Tx, standing store.Order, c change) error {
 		return nil
 	}
 	// The customer has paid for an order that was declined, cancelled or taken back, so a person is asked.
-	return tx.Remark(standing.OrderID, book.Remark{Says: book.Ask, Word: string(book.AskPaidLate), Amount: s.Order.Amount})
+	return shop.In(tx).Remark(standing.OrderID, book.Remark{Says: book.Ask, Word: string(book.AskPaidLate), Amount: s.Order.Amount})
 }
 
 func bookLines(lines []order.Line) []book.Line {
@@ -347,7 +348,7 @@ func bookLines(lines []order.Line) []book.Line {
 
 // recordDifference keeps a changed order as an event. A change back to the decided order settles the earlier ones. The book
 // follows an edit, and asks about its money. It can't follow another currency, nor a debt that moves to another customer.
-func (s *sale) recordDifference(tx *store.Tx, standing store.Order, differs []string) error {
+func (s *sale) recordDifference(tx *outbox.Tx, standing shop.Order, differs []string) error {
 	fromDecided, err := triage.Differs(tx, *triage.Standing(standing), *s.Order)
 	if err != nil {
 		return err
@@ -359,18 +360,18 @@ func (s *sale) recordDifference(tx *store.Tx, standing store.Order, differs []st
 	if err != nil {
 		return err
 	}
-	if _, err := tx.Record(store.Decision{Event: event}); err != nil {
+	if _, err := shop.In(tx).Record(shop.Decision{Event: event}); err != nil {
 		return err
 	}
 	movesDebt := standing.Unpaid && slices.Contains(differs, "customer_id")
 	if len(differs) == 0 || movesDebt || slices.Contains(differs, "currency") {
 		return nil
 	}
-	return tx.FollowedDifference(event.EventID)
+	return shop.In(tx).FollowedDifference(event.EventID)
 }
 
 // isKnown reports whether the file has this very sale, so that deciding it would change nothing. It only reads.
-func (s *sale) isKnown(tx *store.Tx) (bool, error) {
+func (s *sale) isKnown(tx *outbox.Tx) (bool, error) {
 	row, known, err := s.matchStored(tx)
 	if err != nil {
 		return false, err
@@ -378,7 +379,7 @@ func (s *sale) isKnown(tx *store.Tx) (bool, error) {
 	if !known {
 		return s.isOnlyVersion(), nil
 	}
-	standing, decided, err := tx.Order(row.OrderID)
+	standing, decided, err := shop.In(tx).Order(row.OrderID)
 	if err != nil {
 		return false, err
 	}
@@ -388,14 +389,14 @@ func (s *sale) isKnown(tx *store.Tx) (bool, error) {
 	// A late webhook must find the time of this version, even if the shop has only undone a change that it will tell of.
 	// And an order that was gone has come back, however little it differs from the sale that is stored.
 	isNewer := s.result.Report.At > row.AsOf && row.AsOf != 0
-	if isNewer && (!s.source.ByList() || row.State == store.SaleGone) {
+	if isNewer && (!s.source.ByList() || row.State == shop.SaleGone) {
 		return false, nil
 	}
 	newDetails, err := s.hasNewDetails(tx)
 	if err != nil {
 		return false, err
 	}
-	takesDetails := decided || row.State == store.SaleHeld
+	takesDetails := decided || row.State == shop.SaleHeld
 	if newDetails && takesDetails {
 		return false, nil
 	}
@@ -409,7 +410,7 @@ func (s *sale) isKnown(tx *store.Tx) (bool, error) {
 	if s.changesUndecided(row) {
 		return false, nil
 	}
-	books, err := tx.WouldBook(row.OrderID, s.source.Name, s.reportWithoutTotal())
+	books, err := shop.In(tx).WouldBook(row.OrderID, s.source.Name, s.reportWithoutTotal())
 	if err != nil {
 		return false, err
 	}
@@ -417,7 +418,7 @@ func (s *sale) isKnown(tx *store.Tx) (bool, error) {
 }
 
 // changesUndecided reports whether the delivery tells an undecided sale otherwise than its row does.
-func (s *sale) changesUndecided(row store.Sale) bool {
+func (s *sale) changesUndecided(row shop.Sale) bool {
 	before, readable := storedSale(row)
 	if !readable {
 		return true

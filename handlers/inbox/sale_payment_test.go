@@ -5,7 +5,8 @@ import (
 
 	"comanda/handlers/source"
 	"comanda/handlers/triage"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 func chequesOnCredit(c *source.Config) {
@@ -98,8 +99,8 @@ func TestAPersonsWordEndsADebt(t *testing.T) {
 	w := newWooShop(t, "woocommerce", chequesOnCredit)
 	w.change(byCheque)
 	w.change(w.packed())
-	w.update(func(tx *store.Tx) error {
-		_, _, err := tx.NoteEntry("R-1", store.Entry{Kind: store.EntryPayment, CustomerID: "shop/7", OrderID: "shop/1", Currency: "MXN", Amount: "100.00", Who: "ana"})
+	w.update(func(tx *outbox.Tx) error {
+		_, _, err := shop.In(tx).NoteEntry("R-1", shop.Entry{Kind: shop.EntryPayment, CustomerID: "shop/7", OrderID: "shop/1", Currency: "MXN", Amount: "100.00", Who: "ana"})
 		return err
 	})
 	w.change(`"status": "completed"`)

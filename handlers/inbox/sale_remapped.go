@@ -10,7 +10,8 @@ import (
 	"comanda/handlers/mapping"
 	"comanda/handlers/order"
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // Two versions of an order are compared only under one mapping. If a message differs from the stored sale, and the source
@@ -34,8 +35,8 @@ func (s *sale) mustReadAgain(c change) bool {
 
 // askForReading ends the transaction without a write, so that the sale's own message is read again outside it. An order
 // that has only had today's mapping is followed at once.
-func (s *sale) askForReading(tx *store.Tx, row store.Sale, standing store.Order, c change) error {
-	source, _, err := tx.Source(s.source.Name)
+func (s *sale) askForReading(tx *outbox.Tx, row shop.Sale, standing shop.Order, c change) error {
+	source, _, err := shop.In(tx).Source(s.source.Name)
 	if err != nil {
 		return err
 	}
@@ -70,8 +71,8 @@ func (b *Inbox) readAgain(ctx context.Context, s *Source, id int64) (*lastVersio
 // storedReading is a settled delivery, ready to be mapped again. It has no body once that is erased.
 func (b *Inbox) storedReading(ctx context.Context, s *Source, id int64) (reading, error) {
 	r := reading{source: s}
-	err := b.director.DB.View(ctx, func(tx *store.Tx) (err error) {
-		r.delivery, err = tx.Delivery(id)
+	err := b.director.DB.View(ctx, func(tx *outbox.Tx) (err error) {
+		r.delivery, err = shop.In(tx).Delivery(id)
 		return err
 	})
 	if err != nil {
@@ -81,7 +82,7 @@ func (b *Inbox) storedReading(ctx context.Context, s *Source, id int64) (reading
 		return r, nil
 	}
 	r.asked = r.delivery.Asked
-	r.event = b.batches(ctx, []store.Delivery{r.delivery})[r.delivery.Batch]
+	r.event = b.batches(ctx, []shop.Delivery{r.delivery})[r.delivery.Batch]
 	b.single(ctx, &r) // for r.parts: a batch of one is mapped as its part
 	return r, nil
 }
@@ -99,7 +100,7 @@ func (s *sale) readToday() *mapping.Sale {
 }
 
 // keepUnchanged leaves a sale with the stored values of all that the shop has not changed.
-func (s *sale) keepUnchanged(stored *mapping.Sale, standing store.Order) {
+func (s *sale) keepUnchanged(stored *mapping.Sale, standing shop.Order) {
 	now, was := s.Order, stored.Order
 	decidedWithFormer := !s.FormerAmount.IsZero() && s.FormerAmount.Equal(was.Amount) && now.Currency == was.Currency
 	if decidedWithFormer && !now.Amount.Equal(was.Amount) {
@@ -114,7 +115,7 @@ func (s *sale) keepUnchanged(stored *mapping.Sale, standing store.Order) {
 	if today.Order.Amount.Equal(now.Amount) && today.Order.Currency == now.Currency {
 		now.Amount, now.Currency = was.Amount, was.Currency
 	}
-	if today.Order.CustomerID == now.CustomerID && standing.CustomerID != store.Forgotten {
+	if today.Order.CustomerID == now.CustomerID && standing.CustomerID != shop.Forgotten {
 		now.CustomerID, s.Guest = was.CustomerID, stored.Guest
 	}
 	sameTerms := today.Order.Unpaid == now.Unpaid && today.Collect == s.Collect

@@ -5,11 +5,12 @@ import (
 
 	"comanda/schema/book"
 	"comanda/schema/money"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // settlesRaise reports whether the delivery says that nothing is due for a raised order, and the book does not know that yet.
-func (s *sale) settlesRaise(tx *store.Tx, standing store.Order) (bool, error) {
+func (s *sale) settlesRaise(tx *outbox.Tx, standing shop.Order) (bool, error) {
 	collected := s.result.Collected
 	if collected == nil || s.result.Currency != standing.Currency || !isPaid(s.Sale.Sale) {
 		return false, nil
@@ -21,7 +22,7 @@ func (s *sale) settlesRaise(tx *store.Tx, standing store.Order) (bool, error) {
 	if !totalOf(s.result).Above(decided) {
 		return false, nil
 	}
-	statement, err := tx.Statement(standing.OrderID)
+	statement, err := shop.In(tx).Statement(standing.OrderID)
 	if err != nil {
 		return false, err
 	}
@@ -40,7 +41,7 @@ func (s *sale) settlesRaise(tx *store.Tx, standing store.Order) (bool, error) {
 }
 
 // bookSettlement must follow the delivery's total and lines, since it settles only the edits that are booked before it.
-func (s *sale) bookSettlement(tx *store.Tx, standing store.Order) error {
+func (s *sale) bookSettlement(tx *outbox.Tx, standing shop.Order) error {
 	settles, err := s.settlesRaise(tx, standing)
 	if err != nil {
 		return err
@@ -48,5 +49,5 @@ func (s *sale) bookSettlement(tx *store.Tx, standing store.Order) error {
 	if !settles {
 		return nil
 	}
-	return tx.Remark(standing.OrderID, book.Remark{Says: book.Collected, Amount: *s.result.Collected, With: s.result.Report.At})
+	return shop.In(tx).Remark(standing.OrderID, book.Remark{Says: book.Collected, Amount: *s.result.Collected, With: s.result.Report.At})
 }

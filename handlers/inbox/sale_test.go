@@ -7,7 +7,7 @@ import (
 
 	"comanda/handlers/source"
 	"comanda/handlers/triage"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // A payment that the shop names only later is decided once all the same.

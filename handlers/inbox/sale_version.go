@@ -5,7 +5,8 @@ import (
 
 	"comanda/handlers/mapping"
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // Each message about an order is a version of it, and the newest one counts. Vendors deliver late, twice and out of order,
@@ -20,45 +21,45 @@ func (r reading) isOnlyVersion() bool {
 // skipVersion settles such a delivery for an order that is not decided. It names its order, so that it is read again after
 // the decision. That of an unknown order from before the go-live does not: it would pass for proof that the order was
 // still unpaid (see seenUnpaid), and a hold says nothing of that.
-func (s *sale) skipVersion(tx *store.Tx, known bool) error {
-	source, _, err := tx.Source(s.source.Name)
+func (s *sale) skipVersion(tx *outbox.Tx, known bool) error {
+	source, _, err := shop.In(tx).Source(s.source.Name)
 	if err != nil {
 		return err
 	}
 	if !known && s.paidAt().UnixMilli() < decidesFrom(source) {
 		return s.reading.settle(tx)
 	}
-	_, err = s.settled(tx, store.DeliverySkipped, s.result.Why)
+	_, err = s.settled(tx, shop.DeliverySkipped, s.result.Why)
 	return err
 }
 
 // isOvertakenBy reports whether a stored sale is a newer version than the delivery. A later delivery can overtake one that
 // waits for something, or is set aside.
-func (r reading) isOvertakenBy(row store.Sale) bool {
+func (r reading) isOvertakenBy(row shop.Sale) bool {
 	at := r.result.Report.At
 	cameLater := row.DeliveryID > r.delivery.ID
 	switch {
 	case at == 0, row.AsOf == 0, at == row.AsOf:
 		return cameLater
-	case row.State == store.SaleGone: // its end may have had no time
+	case row.State == shop.SaleGone: // its end may have had no time
 		return cameLater || at < row.AsOf
 	}
 	return at < row.AsOf
 }
 
 // isUndoneBy reports whether a cancellation is older than a version in which the order goes on.
-func (r reading) isUndoneBy(row store.Sale) bool {
+func (r reading) isUndoneBy(row shop.Sale) bool {
 	report := r.result.Report
-	return report.Ends == book.Cancelled && report.At != 0 && report.At < row.AsOf && row.State != store.SaleGone
+	return report.Ends == book.Cancelled && report.At != 0 && report.At < row.AsOf && row.State != shop.SaleGone
 }
 
 // reopens reports whether the delivery is newer than the cancellation under which its order stands.
-func (s *sale) reopens(tx *store.Tx) (bool, error) {
+func (s *sale) reopens(tx *outbox.Tx) (bool, error) {
 	orderID, at := s.Order.OrderID, s.result.Report.At
-	if s.delivery.CameBy != store.ByPull || at == 0 {
-		return tx.CancelledBefore(orderID, at)
+	if s.delivery.CameBy != shop.ByPull || at == 0 {
+		return shop.In(tx).CancelledBefore(orderID, at)
 	}
-	cancelledByThen, err := tx.CancelledBefore(orderID, at+1)
+	cancelledByThen, err := shop.In(tx).CancelledBefore(orderID, at+1)
 	if err != nil {
 		return false, err
 	}
@@ -66,14 +67,14 @@ func (s *sale) reopens(tx *store.Tx) (bool, error) {
 	if !cancelledByThen || isNotKeptYet {
 		return cancelledByThen, nil
 	}
-	last, err := tx.LastDelivery(orderID)
+	last, err := shop.In(tx).LastDelivery(orderID)
 	if err != nil {
 		return false, err
 	}
 	if last <= s.delivery.ID {
 		return true, nil
 	}
-	return tx.CancelledBefore(orderID, at)
+	return shop.In(tx).CancelledBefore(orderID, at)
 }
 
 // lateReport is what an outdated version still tells: the money that has moved, and not how the order stands.
@@ -87,18 +88,18 @@ func lateReport(r book.Report) book.Report {
 
 // dateVersion notes the time of a version that changes nothing. The shop may have made and undone a change before it, whose
 // message is still to come.
-func (s *sale) dateVersion(tx *store.Tx, row store.Sale) error {
+func (s *sale) dateVersion(tx *outbox.Tx, row shop.Sale) error {
 	if s.result.Report.At <= row.AsOf {
 		return nil
 	}
-	return tx.DateSale(row.OrderID, s.result.Report.At)
+	return shop.In(tx).DateSale(row.OrderID, s.result.Report.At)
 }
 
 // bookVersion tells the book of an edit and of a hold.
-func (s *sale) bookVersion(tx *store.Tx, c change) error {
+func (s *sale) bookVersion(tx *outbox.Tx, c change) error {
 	at := s.result.Report.At
 	if c.repriced || slices.Contains(c.differs, "line_items") {
-		if err := tx.Remark(s.Order.OrderID, book.EditedTo(bookLines(s.Order.Lines), s.NetLines, at)); err != nil {
+		if err := shop.In(tx).Remark(s.Order.OrderID, book.EditedTo(bookLines(s.Order.Lines), s.NetLines, at)); err != nil {
 			return err
 		}
 	}
@@ -109,5 +110,5 @@ func (s *sale) bookVersion(tx *store.Tx, c change) error {
 	if s.OnHold {
 		says = book.OnHold
 	}
-	return tx.Remark(s.Order.OrderID, book.Remark{Says: says, With: at})
+	return shop.In(tx).Remark(s.Order.OrderID, book.Remark{Says: says, With: at})
 }

@@ -10,8 +10,11 @@ import (
 
 	"comanda/handlers/source"
 	"comanda/schema/book"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/retain"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // mugs are the members of an order with so many mugs at 100.
@@ -62,15 +65,15 @@ func (w *wooShop) standing() string {
 	return strings.Join(all, "; ")
 }
 
-var oneMug = store.PartLine{SKU: "MUG", Quantity: "1"}
+var oneMug = shop.PartLine{SKU: "MUG", Quantity: "1"}
 
 func TestAnEditAsksOnlyAboutItsMoney(t *testing.T) {
 	w := newWooShop(t, "woocommerce")
 	w.change(mugs(3))
 	w.change(mugs(2))
 	w.reads("MUG 2; cheaper 100.00?")
-	w.update(func(tx *store.Tx) error {
-		back, err := tx.GivenBackOf("shop/1")
+	w.update(func(tx *outbox.Tx) error {
+		back, err := shop.In(tx).GivenBackOf("shop/1")
 		if a := back.Articles[0]; a.Quantity != "2" || a.Total != "200.00" {
 			t.Errorf("a return is offered %+v", a)
 		}
@@ -371,8 +374,8 @@ func TestARaisedOrderWithCashOnDeliveryIsSoldForMore(t *testing.T) {
 	w := newWooShop(t, "woocommerce")
 	hasTotals := func(want string) {
 		t.Helper()
-		w.update(func(tx *store.Tx) error {
-			all, err := tx.Totals(0, time.Now().Add(day).UnixMilli())
+		w.update(func(tx *outbox.Tx) error {
+			all, err := views.In(tx).Totals(0, time.Now().Add(day).UnixMilli())
 			if err != nil {
 				return err
 			}
@@ -420,7 +423,7 @@ func TestAnotherMappingIsNoEdit(t *testing.T) {
 	} {
 		w = &wooShop{rig: newRig(t, mappedBy(`amount: .net, line_items: [{ sku: "old", quantity: .n }]`))}
 		w.deliver(`{"net":"300.00","gross":"348.00","n":3}`)
-		w.update(func(tx *store.Tx) error { return tx.DropBody(1) })
+		w.update(func(tx *outbox.Tx) error { return retain.In(tx).DropBody(1) })
 		w.restart(mappedBy(now))
 		w.deliver(`{"net":"300.00","gross":"348.00","n":3,"again":1}`)
 		w.reads(want)
@@ -440,8 +443,8 @@ func TestOthersHearOfTwoRefundsOnlyOnceTheyAreTwo(t *testing.T) {
 	if got := told(s); got != "100.00 back, 1 to send" {
 		t.Errorf("while it is open: %s", got)
 	}
-	w.update(func(tx *store.Tx) error {
-		_, err := tx.DoMoney(store.MoneyAct{OrderID: "shop/1", ID: "a", Do: book.ActNo, Question: s.Questions[0].ID, Who: "ana"})
+	w.update(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).DoMoney(shop.MoneyAct{OrderID: "shop/1", ID: "a", Do: book.ActNo, Question: s.Questions[0].ID, Who: "ana"})
 		return err
 	})
 	if got := told(w.statement()); got != "200.00 back, 0 to sendrefunded" {
@@ -497,7 +500,7 @@ func TestAReopeningThatComesAfterTheNextCancellation(t *testing.T) {
 	reopened := w.version(`"status": "processing"`)
 	w.change(`"status": "cancelled"`)
 	w.deliver(reopened)
-	if state := w.value(`SELECT state FROM sales`); state != store.SaleGone {
+	if state := w.value(`SELECT state FROM sales`); state != shop.SaleGone {
 		t.Errorf("it is %v", state)
 	}
 }

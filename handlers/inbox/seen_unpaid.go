@@ -9,7 +9,8 @@ import (
 
 	"comanda/handlers/vendor"
 	"comanda/schema/jq"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // Shopify dates an order by its checkout, also if it is paid days later by bank deposit. So an order from before the go-live
@@ -20,7 +21,7 @@ import (
 const unpaidLookBack = 14 * 24 * time.Hour
 
 // decidesFrom is the time of payment from which a source's orders are decided without a person, or 0 on trial.
-func decidesFrom(row store.Source) int64 {
+func decidesFrom(row shop.Source) int64 {
 	if row.LiveAt == nil {
 		return 0
 	}
@@ -28,21 +29,21 @@ func decidesFrom(row store.Source) int64 {
 }
 
 // seenUnpaid reports whether a delivery has shown an order as unpaid since a time.
-func seenUnpaid(tx *store.Tx, orderID string, since int64) (bool, error) {
-	all, err := tx.OrderDeliveries(orderID)
+func seenUnpaid(tx *outbox.Tx, orderID string, since int64) (bool, error) {
+	all, err := shop.In(tx).OrderDeliveries(orderID)
 	if err != nil {
 		return false, err
 	}
-	return slices.ContainsFunc(all, func(d store.Delivery) bool { return d.State == store.DeliverySkipped && d.ReceivedAt >= since }), nil
+	return slices.ContainsFunc(all, func(d shop.Delivery) bool { return d.State == shop.DeliverySkipped && d.ReceivedAt >= since }), nil
 }
 
 // provesUnpaid reports whether a skipped delivery is the first to show that an older order is still unpaid. It only reads.
-func (r reading) provesUnpaid(tx *store.Tx) (bool, error) {
+func (r reading) provesUnpaid(tx *outbox.Tx) (bool, error) {
 	order := r.result.NotPaid
 	if order == nil {
 		return false, nil
 	}
-	row, _, err := tx.Source(r.source.Name)
+	row, _, err := shop.In(tx).Source(r.source.Name)
 	if err != nil {
 		return false, err
 	}
@@ -51,7 +52,7 @@ func (r reading) provesUnpaid(tx *store.Tx) (bool, error) {
 		return false, nil
 	}
 	// A list shows an order as it is now, while a webhook may have been under way for days.
-	if r.delivery.CameBy == store.ByWebhook && order.UpdatedAt.UnixMilli() < from {
+	if r.delivery.CameBy == shop.ByWebhook && order.UpdatedAt.UnixMilli() < from {
 		return false, nil
 	}
 	seen, err := seenUnpaid(tx, order.OrderID, from)
@@ -59,7 +60,7 @@ func (r reading) provesUnpaid(tx *store.Tx) (bool, error) {
 }
 
 // skippedOrder is the order that a skipped delivery is to name, or "".
-func (r reading) skippedOrder(tx *store.Tx) (string, error) {
+func (r reading) skippedOrder(tx *outbox.Tx) (string, error) {
 	proves, err := r.provesUnpaid(tx)
 	if err != nil {
 		return "", err
@@ -75,7 +76,7 @@ func (b *Inbox) isNewProof(ctx context.Context, r reading) (proves bool, err err
 	if r.result.NotPaid == nil {
 		return false, nil
 	}
-	err = b.director.DB.View(ctx, func(tx *store.Tx) (err error) {
+	err = b.director.DB.View(ctx, func(tx *outbox.Tx) (err error) {
 		proves, err = r.provesUnpaid(tx)
 		return err
 	})
@@ -107,7 +108,7 @@ func (b *Inbox) findUnpaid(ctx context.Context, s *Source, t turn) error {
 // isNotPaid reports whether the mapping calls an item of the list so. One that can't be mapped is no news of an old order.
 func (b *Inbox) isNotPaid(ctx context.Context, s *Source, item []byte, headers map[string]string) bool {
 	kept, _ := json.Marshal(headers) // texts always marshal
-	d := store.Delivery{Source: s.Name, CameBy: store.ByPull, Headers: kept, Body: item, Digest: digestOf(kept, item)}
+	d := shop.Delivery{Source: s.Name, CameBy: shop.ByPull, Headers: kept, Body: item, Digest: digestOf(kept, item)}
 	r := reading{delivery: d, source: s}
 	if b.deaths.suspects(d) || !b.single(ctx, &r) {
 		return false

@@ -7,7 +7,8 @@ import (
 	"time"
 
 	"comanda/handlers/source"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // shopifyShop went live an hour ago. Its list has the orders that changed since the time asked for.
@@ -160,8 +161,8 @@ func TestTheOwnerIsToldBeforeADebtLeavesTheList(t *testing.T) {
 
 	s = sell(61 * day)
 	tells(s, told)
-	s.update(func(tx *store.Tx) error {
-		_, _, err := tx.NoteEntry("R-1", store.Entry{Kind: store.EntryPayment, CustomerID: "shop/7", Currency: "MXN", Amount: "100.00", Who: "ana"})
+	s.update(func(tx *outbox.Tx) error {
+		_, _, err := shop.In(tx).NoteEntry("R-1", shop.Entry{Kind: shop.EntryPayment, CustomerID: "shop/7", Currency: "MXN", Amount: "100.00", Who: "ana"})
 		return err
 	})
 	tells(s, "")

@@ -15,6 +15,8 @@ import (
 	"comanda/handlers/triage"
 	"comanda/schema/translate"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 const (
@@ -26,15 +28,15 @@ const (
 // Start records the sources in the file, gives each its go-live at its first start without a trial, and tries a changed
 // mapping on decided deliveries. Its error refuses the start and says what to do.
 func (b *Inbox) Start(ctx context.Context) error {
-	return b.StartAfter(ctx, func(*store.Tx) error { return nil })
+	return b.StartAfter(ctx, func(*outbox.Tx) error { return nil })
 }
 
 // StartAfter is Start in one transaction with first, whose writes the sources must fit. An error undoes both.
-func (b *Inbox) StartAfter(ctx context.Context, first func(*store.Tx) error) error {
+func (b *Inbox) StartAfter(ctx context.Context, first func(*outbox.Tx) error) error {
 	if err := b.checkMappings(ctx); err != nil {
 		return err
 	}
-	err := b.director.DB.Update(ctx, func(tx *store.Tx) error {
+	err := b.director.DB.Update(ctx, func(tx *outbox.Tx) error {
 		if err := first(tx); err != nil {
 			return err
 		}
@@ -56,11 +58,11 @@ func (b *Inbox) StartAfter(ctx context.Context, first func(*store.Tx) error) err
 }
 
 // start writes a source's row. Its list is due at once, and refunds wait for it.
-func (s *Source) start(tx *store.Tx) error {
+func (s *Source) start(tx *outbox.Tx) error {
 	if s.AddsTickets() { // a row would make the database a shop's
 		return nil
 	}
-	err := s.noteAlive(tx, func(row *store.Source, now int64) {
+	err := s.noteAlive(tx, func(row *shop.Source, now int64) {
 		if s.Trial {
 			row.LiveAt = nil // a second trial ends in a go-live of its own
 		} else if row.LiveAt == nil {
@@ -84,13 +86,13 @@ func (s *Source) start(tx *store.Tx) error {
 	if err != nil {
 		return err
 	}
-	if err := tx.ServeRecords(s.Name, s.records()); err != nil {
+	if err := shop.In(tx).ServeRecords(s.Name, s.records()); err != nil {
 		return err
 	}
 	if s.hasList() {
-		return tx.SetListState(s.Name, store.ListWanted)
+		return shop.In(tx).SetListState(s.Name, shop.ListWanted)
 	}
-	return tx.SetListState(s.Name, store.NoList)
+	return shop.In(tx).SetListState(s.Name, shop.NoList)
 }
 
 // CheckSources returns the error with which Start would refuse sources. It writes nothing.
@@ -120,15 +122,15 @@ func (b *Inbox) checkMappings(ctx context.Context) error {
 }
 
 // checkReal applies the stricter rules for sources that hold once a target is real.
-func (b *Inbox) checkReal(tx *store.Tx) error {
+func (b *Inbox) checkReal(tx *outbox.Tx) error {
 	targets, err := tx.Targets()
 	if err != nil {
 		return err
 	}
-	if !slices.ContainsFunc(targets, store.Target.Real) {
+	if !slices.ContainsFunc(targets, outbox.Target.Real) {
 		return nil
 	}
-	refunds := slices.ContainsFunc(targets, func(t store.Target) bool { return t.Real() && t.Name == store.LedgerRefund })
+	refunds := slices.ContainsFunc(targets, func(t outbox.Target) bool { return t.Real() && t.Name == outbox.LedgerRefund })
 	var shops []source.Config
 	for _, s := range b.order {
 		if !s.AddsTickets() {
@@ -150,7 +152,7 @@ func (l *lane) beat(ctx context.Context) error {
 		return nil
 	}
 	if !l.source.AddsTickets() {
-		err := l.director.DB.Update(ctx, func(tx *store.Tx) error { return l.source.noteAlive(tx, func(*store.Source, int64) {}) })
+		err := l.director.DB.Update(ctx, func(tx *outbox.Tx) error { return l.source.noteAlive(tx, func(*shop.Source, int64) {}) })
 		if err != nil {
 			return err
 		}
@@ -160,8 +162,8 @@ func (l *lane) beat(ctx context.Context) error {
 }
 
 // noteAlive writes a source's sign of life. also may change its row further.
-func (s *Source) noteAlive(tx *store.Tx, also func(row *store.Source, now int64)) error {
-	row, found, err := tx.OpenSource(s.Name)
+func (s *Source) noteAlive(tx *outbox.Tx, also func(row *shop.Source, now int64)) error {
+	row, found, err := shop.In(tx).OpenSource(s.Name)
 	if err != nil {
 		return err
 	}
@@ -173,7 +175,7 @@ func (s *Source) noteAlive(tx *store.Tx, also func(row *store.Source, now int64)
 	row.Name = s.Name
 	row.SeenAt = max(row.SeenAt, now)
 	also(&row, now)
-	return tx.PutSource(row)
+	return shop.In(tx).PutSource(row)
 }
 
 // fingerprint changes with every setting that affects how orders are mapped.
@@ -185,10 +187,10 @@ func (s *Source) fingerprint() string {
 // checkMapping refuses a mapping that gives a decided order another id, since its next delivery would be decided as a new
 // order.
 func (b *Inbox) checkMapping(ctx context.Context, s *Source) error {
-	var newest []store.Delivery
-	err := b.director.DB.View(ctx, func(tx *store.Tx) error {
+	var newest []shop.Delivery
+	err := b.director.DB.View(ctx, func(tx *outbox.Tx) error {
 		newest = nil
-		row, found, err := tx.Source(s.Name)
+		row, found, err := shop.In(tx).Source(s.Name)
 		if err != nil {
 			return err
 		}
@@ -214,16 +216,16 @@ func (b *Inbox) checkMapping(ctx context.Context, s *Source) error {
 }
 
 // decidedBy lists the newest deliveries of a source whose orders were decided, or closed by a person.
-func decidedBy(tx *store.Tx, source string) ([]store.Delivery, error) {
-	decided, err := tx.Deliveries(source, store.DeliveryDecided, 0, remapped)
+func decidedBy(tx *outbox.Tx, source string) ([]shop.Delivery, error) {
+	decided, err := shop.In(tx).Deliveries(source, shop.DeliveryDecided, 0, remapped)
 	if err != nil {
 		return nil, err
 	}
-	closed, err := tx.Deliveries(source, store.DeliveryClosed, 0, remapped)
+	closed, err := shop.In(tx).Deliveries(source, shop.DeliveryClosed, 0, remapped)
 	if err != nil {
 		return nil, err
 	}
-	withOrder := slices.DeleteFunc(closed, func(d store.Delivery) bool { return d.OrderID == "" })
+	withOrder := slices.DeleteFunc(closed, func(d shop.Delivery) bool { return d.OrderID == "" })
 	return append(decided, withOrder...), nil
 }
 

@@ -3,7 +3,7 @@ package inbox
 import (
 	"testing"
 
-	"comanda/store"
+	"comanda/store/shop"
 )
 
 // A suspect's mark accuses it alone, so no other mapping may run beside it.
@@ -14,7 +14,7 @@ func TestSuspectIsMappedAlone(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer holder.Close()
-	w, d := newDeathWatch(holder, r.inbox.sources), store.Delivery{Source: "shop", Digest: []byte("a digest")}
+	w, d := newDeathWatch(holder, r.inbox.sources), shop.Delivery{Source: "shop", Digest: []byte("a digest")}
 	w.byKey[w.key(d)] = &suspect{deaths: 1}
 	leave, _ := w.enter(d)
 	defer leave()

@@ -10,23 +10,26 @@ import (
 
 	"comanda/handlers/internal/tickets/ticketform"
 	"comanda/handlers/mapping"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/outbox/form"
+	"comanda/store/shop"
 )
 
 // MapTickets maps a delivery of a source with tickets, and checks each ticket as the API does. It returns at least one, or else the
 // reason why the delivery is skipped. verbatim is Options.Verbatim.
-func (s *Source) MapTickets(ctx context.Context, d mapping.Delivery, verbatim func(string) bool) ([]store.NewTicket, string, error) {
+func (s *Source) MapTickets(ctx context.Context, d mapping.Delivery, verbatim func(string) bool) ([]outbox.NewTicket, string, error) {
 	mapped, skipped, err := s.Mapping.Tickets(ctx, d)
 	if err != nil {
 		return nil, "", err
 	}
-	var tickets []store.NewTicket
+	var tickets []outbox.NewTicket
 	for _, m := range mapped {
 		if !slices.Contains(s.Tickets, m.EffectType) {
 			return nil, "", fmt.Errorf("map gave a ticket of the type %.50q, and this source may add only %s",
 				m.EffectType, strings.Join(s.Tickets, ", "))
 		}
-		t := store.NewTicket{OrderID: m.AggregateID, EffectType: m.EffectType, Key: m.Key, Payload: m.Payload}
+		t := outbox.NewTicket{OrderID: m.AggregateID, EffectType: m.EffectType, Key: m.Key, Payload: m.Payload}
 		if m.NotBefore != "" {
 			t.NotBefore, err = ticketform.ParseNotBefore(m.NotBefore)
 			if err != nil {
@@ -44,14 +47,14 @@ func (s *Source) MapTickets(ctx context.Context, d mapping.Delivery, verbatim fu
 
 // ticketReading is a delivery of a source with tickets, after its mapping.
 type ticketReading struct {
-	delivery store.Delivery // without tickets it has its final State and Reason
-	tickets  []store.NewTicket
+	delivery shop.Delivery // without tickets it has its final State and Reason
+	tickets  []outbox.NewTicket
 	parts    []ticketReading // of a batch
 }
 
 // readTickets maps a delivery, and each part of a batch. event is the batch that d is a part of, or nil. A delivery that can't be
 // mapped is set aside, so the only error is that of ctx.
-func (b *Inbox) readTickets(ctx context.Context, s *Source, d store.Delivery, event []byte) (ticketReading, error) {
+func (b *Inbox) readTickets(ctx context.Context, s *Source, d shop.Delivery, event []byte) (ticketReading, error) {
 	defer b.deaths.release(d)
 	r := reading{delivery: d, source: s, event: event}
 	read := ticketReading{delivery: d}
@@ -77,9 +80,9 @@ func (b *Inbox) readTickets(ctx context.Context, s *Source, d store.Delivery, ev
 	case ctx.Err() != nil:
 		return ticketReading{}, ctx.Err()
 	case failure != nil:
-		read.delivery.State, read.delivery.Reason = store.DeliveryAside, failure.Error()
+		read.delivery.State, read.delivery.Reason = shop.DeliveryAside, failure.Error()
 	case len(read.tickets) == 0:
-		read.delivery.State, read.delivery.Reason = store.DeliverySkipped, skipped
+		read.delivery.State, read.delivery.Reason = shop.DeliverySkipped, skipped
 	}
 	return read, nil
 }
@@ -97,11 +100,11 @@ func (b *Inbox) runWithRetries(r reading, run func() error) error {
 // readParts makes deliveries of their own of the parts of a batch, so that a bad one is set aside alone.
 func (b *Inbox) readParts(ctx context.Context, batch reading) (ticketReading, error) {
 	d := batch.delivery
-	d.State, d.Reason = store.DeliverySplit, fmt.Sprintf("%d in it", len(batch.parts))
+	d.State, d.Reason = shop.DeliverySplit, fmt.Sprintf("%d in it", len(batch.parts))
 	read := ticketReading{delivery: d}
 	for _, body := range batch.parts {
 		digest := digestOf(d.Digest, body) // the mapping may read the batch, so an equal part of another is no repeat
-		part := store.Delivery{Source: d.Source, CameBy: d.CameBy, Headers: d.Headers, Body: body, Digest: digest}
+		part := shop.Delivery{Source: d.Source, CameBy: d.CameBy, Headers: d.Headers, Body: body, Digest: digest}
 		readPart, err := b.readTickets(ctx, batch.source, part, d.Body)
 		if err != nil {
 			return ticketReading{}, err
@@ -112,24 +115,24 @@ func (b *Inbox) readParts(ctx context.Context, batch reading) (ticketReading, er
 }
 
 // keepWithTickets commits a new webhook together with its tickets, and reports whether it is new.
-func (b *Inbox) keepWithTickets(ctx context.Context, s *Source, d store.Delivery) (fresh bool, err error) {
+func (b *Inbox) keepWithTickets(ctx context.Context, s *Source, d shop.Delivery) (fresh bool, err error) {
 	r, err := b.readTickets(ctx, s, d, nil)
 	if err != nil {
 		return false, err
 	}
-	keep := func(tx *store.Tx) (err error) {
-		fresh, err = r.write(tx, tx.KeepSettledDelivery)
+	keep := func(tx *outbox.Tx) (err error) {
+		fresh, err = r.write(tx, shop.In(tx).KeepSettledDelivery)
 		return err
 	}
-	db := b.director.DB
+	database := b.director.DB
 	if len(r.parts) > 0 { // they need the id of their batch, which a draft can't read
-		err = db.Accept(ctx, keep)
+		err = database.Accept(ctx, keep)
 	} else {
-		err = db.AcceptDraft(ctx, r.keys(), keep)
+		err = database.AcceptDraft(ctx, r.keys(), keep)
 	}
-	if store.AgainstRules(err) {
+	if db.AgainstRules(err) {
 		r = b.refusedByDatabase(r, err)
-		err = db.Accept(ctx, keep)
+		err = database.Accept(ctx, keep)
 	}
 	return fresh, err
 }
@@ -146,12 +149,12 @@ func (l *lane) replayTickets(ctx context.Context) (more bool, err error) {
 		if err != nil {
 			return false, err
 		}
-		settle := func(tx *store.Tx) error {
-			_, err := r.write(tx, tx.SettleDelivery)
+		settle := func(tx *outbox.Tx) error {
+			_, err := r.write(tx, shop.In(tx).SettleDelivery)
 			return err
 		}
 		err = l.director.DB.Update(ctx, settle)
-		if store.AgainstRules(err) {
+		if db.AgainstRules(err) {
 			r = l.refusedByDatabase(r, err)
 			err = l.director.DB.Update(ctx, settle)
 		}
@@ -163,7 +166,7 @@ func (l *lane) replayTickets(ctx context.Context) (more bool, err error) {
 }
 
 // readRetried keeps a part from being split again after its batch has lost its body.
-func (l *lane) readRetried(ctx context.Context, d store.Delivery, batch []byte) (ticketReading, error) {
+func (l *lane) readRetried(ctx context.Context, d shop.Delivery, batch []byte) (ticketReading, error) {
 	if d.Batch != 0 && batch == nil {
 		batch = []byte("null")
 	}
@@ -174,7 +177,7 @@ func (l *lane) readRetried(ctx context.Context, d store.Delivery, batch []byte) 
 func (b *Inbox) refusedByDatabase(r ticketReading, err error) ticketReading {
 	d := r.delivery
 	b.log.Error("a message was set aside whose tickets the database refuses", "source", d.Source, "error", err)
-	d.State, d.Reason = store.DeliveryAside, "the database refuses its tickets: "+err.Error()
+	d.State, d.Reason = shop.DeliveryAside, "the database refuses its tickets: "+err.Error()
 	return ticketReading{delivery: d}
 }
 
@@ -192,7 +195,7 @@ func (r ticketReading) ticketKeys() (keys []string) {
 
 // write stores the delivery by settle, and then adds its tickets or its parts. If settle reports false, the delivery was settled before
 // and nothing is added: a person may have closed it.
-func (r ticketReading) write(tx *store.Tx, settle func(store.Delivery) (bool, error)) (first bool, err error) {
+func (r ticketReading) write(tx *outbox.Tx, settle func(shop.Delivery) (bool, error)) (first bool, err error) {
 	d, newTickets, err := r.outcome(tx)
 	if err != nil {
 		return false, err
@@ -213,29 +216,29 @@ func (r ticketReading) write(tx *store.Tx, settle func(store.Delivery) (bool, er
 }
 
 // addTickets logs the source of each signal, since a run shows who has sent it.
-func addTickets(tx *store.Tx, source string, tickets []store.NewTicket) error {
+func addTickets(tx *outbox.Tx, source string, tickets []outbox.NewTicket) error {
 	if _, err := tx.InsertTickets(tickets...); err != nil {
 		return err
 	}
 	for _, t := range tickets {
-		if !store.GoesToRun(t.EffectType) {
+		if !form.GoesToRun(t.EffectType) {
 			continue
 		}
-		if err := tx.LogSender(t.Key, "webhook "+source); err != nil {
+		if err := shop.Operator(tx).LogSender(t.Key, "webhook "+source); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (r ticketReading) writeParts(tx *store.Tx) error {
-	batch, err := tx.DeliveryID(r.delivery.Source, r.delivery.Digest)
+func (r ticketReading) writeParts(tx *outbox.Tx) error {
+	batch, err := shop.In(tx).DeliveryID(r.delivery.Source, r.delivery.Digest)
 	if err != nil {
 		return err
 	}
 	for _, part := range r.parts {
 		part.delivery.Batch = batch
-		if _, err := part.write(tx, tx.KeepSettledDelivery); err != nil {
+		if _, err := part.write(tx, shop.In(tx).KeepSettledDelivery); err != nil {
 			return err
 		}
 	}
@@ -244,14 +247,14 @@ func (r ticketReading) writeParts(tx *store.Tx) error {
 
 // outcome returns the delivery in its final state, and the tickets whose keys are new. If a key belongs to a ticket with other content,
 // the delivery is set aside and none is added.
-func (r ticketReading) outcome(tx *store.Tx) (d store.Delivery, newTickets []store.NewTicket, err error) {
+func (r ticketReading) outcome(tx *outbox.Tx) (d shop.Delivery, newTickets []outbox.NewTicket, err error) {
 	d = r.delivery
 	if len(r.tickets) == 0 {
 		return d, nil, nil
 	}
 	d.TicketKeys = r.ticketKeys()
 	for _, t := range r.tickets {
-		holder, isTaken, err := tx.KeyHolder(t.Key)
+		holder, isTaken, err := shop.Operator(tx).KeyHolder(t.Key)
 		if err != nil {
 			return d, nil, err
 		}
@@ -260,22 +263,22 @@ func (r ticketReading) outcome(tx *store.Tx) (d store.Delivery, newTickets []sto
 			continue
 		}
 		hasOnlyKey := holder.EffectType == "" // it was discarded and pruned, so nothing is left to compare
-		if !hasOnlyKey && !store.SameTicket(t, holder, time.UnixMilli(tx.Now())) {
-			d.State = store.DeliveryAside
+		if !hasOnlyKey && !outbox.SameTicket(t, holder, time.UnixMilli(tx.Now())) {
+			d.State = shop.DeliveryAside
 			d.Reason = fmt.Sprintf("ticket %d has the key %q and other content: a new ticket needs a key of its own", holder.ID, t.Key)
 			return d, nil, nil
 		}
 	}
 	if len(newTickets) == 0 {
-		d.State, d.Reason = store.DeliveryKnown, keyList(r.tickets)
+		d.State, d.Reason = shop.DeliveryKnown, keyList(r.tickets)
 	} else {
-		d.State, d.Reason = store.DeliveryDecided, keyList(newTickets)
+		d.State, d.Reason = shop.DeliveryDecided, keyList(newTickets)
 	}
 	return d, newTickets, nil
 }
 
 // keyList lets a person find the tickets of a delivery.
-func keyList(tickets []store.NewTicket) string {
+func keyList(tickets []outbox.NewTicket) string {
 	const most = 5
 	var keys []string
 	for _, t := range tickets[:min(len(tickets), most)] {

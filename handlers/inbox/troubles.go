@@ -6,7 +6,8 @@ import (
 	"time"
 
 	"comanda/schema/trouble"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 	"comanda/store/wake"
 )
 
@@ -53,8 +54,8 @@ func (s *Source) compareClocks(t turn) (changed bool) {
 }
 
 // listTroubles finds lists that fail, webhooks that are silent and clocks that differ.
-func (b *Inbox) listTroubles(tx *store.Tx) (all trouble.List, err error) {
-	known, err := tx.Sources()
+func (b *Inbox) listTroubles(tx *outbox.Tx) (all trouble.List, err error) {
+	known, err := shop.In(tx).Sources()
 	for _, row := range known {
 		s := b.sources[row.Name]
 		if s == nil {
@@ -76,7 +77,7 @@ func (b *Inbox) findTroubles(ctx context.Context) {
 	b.finding.Lock()
 	defer b.finding.Unlock()
 	var all trouble.List
-	err := b.director.DB.View(ctx, func(tx *store.Tx) error {
+	err := b.director.DB.View(ctx, func(tx *outbox.Tx) error {
 		var err error
 		if all, err = b.listTroubles(tx); err != nil {
 			return err
@@ -86,7 +87,7 @@ func (b *Inbox) findTroubles(ctx context.Context) {
 			return err
 		}
 		all = append(all, debts...)
-		waiting, err := tx.WaitingSources()
+		waiting, err := shop.In(tx).WaitingSources()
 		for _, w := range waiting {
 			if b.sources[w.Source] == nil {
 				all = append(all, trouble.New(trouble.SourceMissing, w.Source, "N", w.N))
@@ -98,7 +99,7 @@ func (b *Inbox) findTroubles(ctx context.Context) {
 		if !b.refundsAll {
 			return nil
 		}
-		known, err := tx.HasCreditLimits()
+		known, err := shop.In(tx).HasCreditLimits()
 		if !known {
 			all = append(all, trouble.New(trouble.NoCreditLimits, ""))
 		}

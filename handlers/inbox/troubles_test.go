@@ -5,7 +5,8 @@ import (
 	"testing"
 
 	"comanda/handlers/source"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // Deliveries of a source that was taken out of the settings wait, and a person hears of it.
@@ -28,8 +29,8 @@ func TestSourceTakenAway(t *testing.T) {
 // While refunds are real a source has to say who has credit, and without any source an empty credit book is told.
 func TestRealRefundsWantToKnow(t *testing.T) {
 	r := newRig(t)
-	r.update(func(tx *store.Tx) error {
-		_, err := tx.MakeReal([]store.TargetAddress{{Name: store.LedgerRefund, URL: "https://gateway.example"}}, "start")
+	r.update(func(tx *outbox.Tx) error {
+		_, err := tx.MakeReal([]outbox.TargetAddress{{Name: outbox.LedgerRefund, URL: "https://gateway.example"}}, "start")
 		return err
 	})
 	start := func(sources ...*Source) (*Inbox, error) {
@@ -46,8 +47,8 @@ func TestRealRefundsWantToKnow(t *testing.T) {
 	if _, details := plain.Troubles(); err != nil || len(details) != 1 || !strings.Contains(details[0], "no customer has a credit limit") {
 		t.Errorf("%v, %v", details, err)
 	}
-	r.update(func(tx *store.Tx) error {
-		return tx.SetCredit(store.Credit{CustomerID: "CUS-7", Currency: "MXN", Limit: "5.00"}, "test")
+	r.update(func(tx *outbox.Tx) error {
+		return shop.In(tx).SetCredit(shop.Credit{CustomerID: "CUS-7", Currency: "MXN", Limit: "5.00"}, "test")
 	})
 	plain.findTroubles(t.Context())
 	if len(*plain.found.Load()) != 0 {

@@ -5,7 +5,8 @@ import (
 	"context"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // One server at a time reads a shop's list: it moves sources.pull_at ahead, and the others wait until then. A list that is
@@ -39,19 +40,19 @@ type reader struct {
 
 // turn is one server's right to read a list.
 type turn struct {
-	wait  time.Duration   // until the next one is due; 0 is now
-	pace  time.Duration   // that its lease allows for
-	began int64           // Unix milliseconds
-	start time.Time       // the same moment, for measuring
-	from  int64           // when the last whole pull began
-	first bool            // there was none, and from is the go-live
-	row   store.Source    // as the turn left it
-	list  store.ListState // as the turn found it
-	epoch int64           // the epoch in which it began; 0 without one, and in the further turns of a reservation
+	wait  time.Duration  // until the next one is due; 0 is now
+	pace  time.Duration  // that its lease allows for
+	began int64          // Unix milliseconds
+	start time.Time      // the same moment, for measuring
+	from  int64          // when the last whole pull began
+	first bool           // there was none, and from is the go-live
+	row   shop.Source    // as the turn left it
+	list  shop.ListState // as the turn found it
+	epoch int64          // the epoch in which it began; 0 without one, and in the further turns of a reservation
 }
 
 // paceNow is the time between two reads. Where the vendor's allowance makes an idle list slow, it is quick while orders come.
-func (s *Source) paceNow(row store.Source) time.Duration {
+func (s *Source) paceNow(row shop.Source) time.Duration {
 	quick, lasts := s.QuickPace()
 	ordersCome := time.Since(s.reader.lastOrder) < lasts
 	if row.ReliesOnList() && ordersCome {
@@ -69,10 +70,10 @@ func (t turn) lease() (d time.Duration, reserves bool) {
 }
 
 // holds reports whether the reservation is still this server's. A step of the clock ends it, as does another server's start.
-func (r *reader) holds(row store.Source) bool { return r.until != 0 && r.until == row.PullAt }
+func (r *reader) holds(row shop.Source) bool { return r.until != 0 && r.until == row.PullAt }
 
 // note puts into the row how far the reads under the reservation have come.
-func (r *reader) note(row *store.Source) {
+func (r *reader) note(row *shop.Source) {
 	if r.holds(*row) && r.from != 0 {
 		row.PulledAt, row.ByShop = r.from, r.byShop
 	}
@@ -82,7 +83,7 @@ func (r *reader) note(row *store.Source) {
 func (b *Inbox) takeTurn(ctx context.Context, s *Source) (t turn, err error) {
 	if s.reader.until != 0 {
 		var reserved bool
-		err = b.director.DB.View(ctx, func(tx *store.Tx) (err error) {
+		err = b.director.DB.View(ctx, func(tx *outbox.Tx) (err error) {
 			t, reserved, err = s.reservedTurn(tx)
 			return err
 		})
@@ -93,7 +94,7 @@ func (b *Inbox) takeTurn(ctx context.Context, s *Source) (t turn, err error) {
 			return t, nil
 		}
 	}
-	err = b.director.DB.Update(ctx, func(tx *store.Tx) (err error) {
+	err = b.director.DB.Update(ctx, func(tx *outbox.Tx) (err error) {
 		t, err = s.newTurn(tx)
 		return err
 	})
@@ -110,13 +111,13 @@ func (b *Inbox) takeTurn(ctx context.Context, s *Source) (t turn, err error) {
 
 // reservedTurn is a further turn under this server's reservation, and only reads. It reports false if the reservation is
 // over, or a refund waits for the list.
-func (s *Source) reservedTurn(tx *store.Tx) (t turn, reserved bool, err error) {
+func (s *Source) reservedTurn(tx *outbox.Tx) (t turn, reserved bool, err error) {
 	t = turn{began: tx.Now(), start: time.Now(), from: s.reader.from, pace: s.reader.pace}
-	t.row, _, err = tx.Source(s.Name)
+	t.row, _, err = shop.In(tx).Source(s.Name)
 	if err != nil {
 		return t, false, err
 	}
-	t.list, err = tx.ListState(s.Name)
+	t.list, err = shop.In(tx).ListState(s.Name)
 	if err != nil {
 		return t, false, err
 	}
@@ -125,33 +126,33 @@ func (s *Source) reservedTurn(tx *store.Tx) (t turn, reserved bool, err error) {
 	spent := lease - left
 	lasts := s.reader.holds(t.row) && spent >= 0 && spent < reserveFor
 	hasReadWhole := t.from != 0
-	noRefundWaits := t.list == store.ListRead
+	noRefundWaits := t.list == shop.ListRead
 	return t, lasts && hasReadWhole && noRefundWaits, nil
 }
 
 // newTurn moves pull_at ahead for this server, unless the list is not due.
-func (s *Source) newTurn(tx *store.Tx) (t turn, err error) {
+func (s *Source) newTurn(tx *outbox.Tx) (t turn, err error) {
 	t = turn{began: tx.Now(), start: time.Now()}
-	if t.row, _, err = tx.OpenSource(s.Name); err != nil {
+	if t.row, _, err = shop.In(tx).OpenSource(s.Name); err != nil {
 		return t, err
 	}
-	if t.list, err = tx.ListState(s.Name); err != nil {
+	if t.list, err = shop.In(tx).ListState(s.Name); err != nil {
 		return t, err
 	}
 	wait := time.Duration(t.row.PullAt-t.began) * time.Millisecond
 	longestWait := max(s.Pace(false), mostRetryAfter) // a pull_at beyond it was written by a wrong clock
 	notDue := wait > 0 && wait <= longestWait
-	refundWaits := t.list == store.ListWanted
+	refundWaits := t.list == shop.ListWanted
 	if notDue && !refundWaits && !s.reader.holds(t.row) {
 		return turn{wait: wait}, nil
 	}
 	if !t.row.ByList {
-		if err := tx.CountMissedWebhooks(&t.row, s.Pace(false)); err != nil {
+		if err := shop.In(tx).CountMissedWebhooks(&t.row, s.Pace(false)); err != nil {
 			return t, err
 		}
 	}
-	if t.list != store.ListRead {
-		if err := tx.SetListState(s.Name, store.ListReading); err != nil {
+	if t.list != shop.ListRead {
+		if err := shop.In(tx).SetListState(s.Name, shop.ListReading); err != nil {
 			return t, err
 		}
 	}
@@ -173,7 +174,7 @@ func (s *Source) newTurn(tx *store.Tx) (t turn, err error) {
 	t.pace = s.paceNow(t.row)
 	lease, _ := t.lease()
 	t.row.PullAt = t.began + lease.Milliseconds()
-	return t, tx.PutSource(t.row)
+	return t, shop.In(tx).PutSource(t.row)
 }
 
 // rest is how long the shop is left alone after a turn.
@@ -204,7 +205,7 @@ func (b *Inbox) endTurn(ctx context.Context, s *Source, t turn, got haul, failur
 	}
 	sameLimits := got.noted(t.row, slowest) == t.row
 	relisted := whole && t.epoch > 0
-	nothingToWrite := staysReserved && t.list == store.ListRead && t.row.PullError == "" && !relisted
+	nothingToWrite := staysReserved && t.list == shop.ListRead && t.row.PullError == "" && !relisted
 	if nothingToWrite && sameLimits {
 		return rest, nil
 	}
@@ -213,9 +214,9 @@ func (b *Inbox) endTurn(ctx context.Context, s *Source, t turn, got haul, failur
 	nextLease, nextReserves := next.lease()
 	hasQuickened := whole && r.until == 0 && nextReserves && rest <= next.pace
 	var reservedUntil int64
-	err := b.director.DB.Update(ctx, func(tx *store.Tx) error {
+	err := b.director.DB.Update(ctx, func(tx *outbox.Tx) error {
 		reservedUntil = 0
-		row, _, err := tx.OpenSource(s.Name)
+		row, _, err := shop.In(tx).OpenSource(s.Name)
 		if err != nil {
 			return err
 		}
@@ -237,14 +238,14 @@ func (b *Inbox) endTurn(ctx context.Context, s *Source, t turn, got haul, failur
 			row.PullAt = tx.Now() + rest.Milliseconds()
 		}
 		if relisted {
-			if err := tx.NoteRelisted(s.Name, t.epoch); err != nil {
+			if err := shop.In(tx).NoteRelisted(s.Name, t.epoch); err != nil {
 				return err
 			}
 		}
 		if err := endListWait(tx, s, t, whole); err != nil {
 			return err
 		}
-		return tx.PutSource(row)
+		return shop.In(tx).PutSource(row)
 	})
 	if err != nil {
 		return rest, cmp.Or(failure, err)
@@ -257,28 +258,28 @@ func (b *Inbox) endTurn(ctx context.Context, s *Source, t turn, got haul, failur
 
 // endListWait lets the refunds go that have waited for this pull, however it has ended. A failure that none has waited
 // for is an outage, after which the next refund wants the list again. A wish that came meanwhile stands.
-func endListWait(tx *store.Tx, s *Source, t turn, whole bool) error {
-	list, err := tx.ListState(s.Name)
+func endListWait(tx *outbox.Tx, s *Source, t turn, whole bool) error {
+	list, err := shop.In(tx).ListState(s.Name)
 	if err != nil {
 		return err
 	}
-	wantedMeanwhile := list == store.ListWanted
+	wantedMeanwhile := list == shop.ListWanted
 	if wantedMeanwhile {
 		return nil
 	}
-	refundHasWaited := t.list == store.ListWanted
+	refundHasWaited := t.list == shop.ListWanted
 	if !whole && !refundHasWaited {
-		return tx.SetListState(s.Name, store.ListBehind)
+		return shop.In(tx).SetListState(s.Name, shop.ListBehind)
 	}
-	if list != store.ListReading {
+	if list != shop.ListReading {
 		return nil
 	}
 	if whole { // the shop answers again
-		if err := tx.RetryUnread(s.Name); err != nil {
+		if err := shop.In(tx).RetryUnread(s.Name); err != nil {
 			return err
 		}
 	}
-	return tx.SetListState(s.Name, store.ListRead)
+	return shop.In(tx).SetListState(s.Name, shop.ListRead)
 }
 
 // releaseList lets another server go on at once. If that fails, the reservation ends by itself.
@@ -288,8 +289,8 @@ func (b *Inbox) releaseList(ctx context.Context, s *Source) {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), releaseIn)
 	defer cancel()
-	_ = b.director.DB.Update(ctx, func(tx *store.Tx) error {
-		row, _, err := tx.OpenSource(s.Name)
+	_ = b.director.DB.Update(ctx, func(tx *outbox.Tx) error {
+		row, _, err := shop.In(tx).OpenSource(s.Name)
 		if err != nil {
 			return err
 		}
@@ -298,6 +299,6 @@ func (b *Inbox) releaseList(ctx context.Context, s *Source) {
 		}
 		s.reader.note(&row)
 		row.PullAt = 0
-		return tx.PutSource(row)
+		return shop.In(tx).PutSource(row)
 	})
 }

@@ -7,7 +7,8 @@ import (
 
 	"comanda/handlers/source"
 	"comanda/handlers/triage"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 const onCredit = `{"id":1,"customer":7,"unpaid":true}` // 5.00
@@ -15,8 +16,8 @@ const onCredit = `{"id":1,"customer":7,"unpaid":true}` // 5.00
 // newAccountShop has an account of 8.00 that onCredit has drawn down.
 func newAccountShop(t *testing.T) *rig {
 	r := newRig(t, shopSource(t, func(c *source.Config) { c.Map = strings.Replace(c.Map, "given_back,", "given_back, unpaid,", 1) }))
-	r.update(func(tx *store.Tx) error {
-		return errors.Join(tx.SetCredit(store.Credit{CustomerID: "shop/7", Currency: "USD", Limit: "8.00"}, "ana"), tx.SetBookMode(store.ModeAccount, "ana"))
+	r.update(func(tx *outbox.Tx) error {
+		return errors.Join(shop.In(tx).SetCredit(shop.Credit{CustomerID: "shop/7", Currency: "USD", Limit: "8.00"}, "ana"), shop.In(tx).SetBookMode(shop.ModeAccount, "ana"))
 	})
 	r.deliver(onCredit)
 	return r
@@ -63,7 +64,7 @@ func TestAccountAboveItsLimitWaitsForAPerson(t *testing.T) {
 
 func TestAnotherSpellingIsNoDifference(t *testing.T) {
 	r := newAccountShop(t)
-	r.update(func(tx *store.Tx) error { return tx.NameCustomer("shop/7", "shop/Lupe", "ana") })
+	r.update(func(tx *outbox.Tx) error { return shop.In(tx).NameCustomer("shop/7", "shop/Lupe", "ana") })
 	for i, rest := range []string{`"lupe"`, `"other"`, `"LUPE"`, `"Lupe"`} {
 		r.deliver(`{"id":2,"unpaid":true,"customer":` + rest + `}`)
 		if i == 0 {

@@ -10,7 +10,8 @@ import (
 
 	"comanda/handlers/source"
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // wooShop has one order at WooCommerce, shop/1, of 100.00 MXN. Each change of it is a minute after the last.
@@ -68,7 +69,7 @@ func (w *wooShop) change(members string) {
 
 func (w *wooShop) statement() (s book.Statement) {
 	w.t.Helper()
-	w.update(func(tx *store.Tx) (err error) { s, err = tx.Statement("shop/1"); return err })
+	w.update(func(tx *outbox.Tx) (err error) { s, err = shop.In(tx).Statement("shop/1"); return err })
 	return s
 }
 
@@ -81,10 +82,10 @@ func (w *wooShop) stands(want string) {
 	}
 }
 
-func (w *wooShop) giveBack(amount string, lines ...store.PartLine) {
+func (w *wooShop) giveBack(amount string, lines ...shop.PartLine) {
 	w.t.Helper()
-	w.update(func(tx *store.Tx) error {
-		_, err := tx.GiveBack(store.NewPart{OrderID: "shop/1", ID: "r" + amount, Amount: amount, Lines: lines, Who: "ana"})
+	w.update(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).GiveBack(shop.NewPart{OrderID: "shop/1", ID: "r" + amount, Amount: amount, Lines: lines, Who: "ana"})
 		return err
 	})
 }
@@ -207,8 +208,8 @@ func TestOrderThatIsCollectedAndCancelledHasItsPaymentsID(t *testing.T) {
 	w := newWooShop(t, "woocommerce")
 	w.change(onDelivery)
 	w.change(`"status": "cancelled", "transaction_id": "ch_1", "date_paid_gmt": "` + w.now() + `"`)
-	w.update(func(tx *store.Tx) error {
-		return tx.Book("", "stripe", book.Report{Payments: []string{"ch_1"}, Movements: []book.Movement{{State: book.Done, GatewayID: "re_1", Amount: "40"}}})
+	w.update(func(tx *outbox.Tx) error {
+		return shop.In(tx).Book("", "stripe", book.Report{Payments: []string{"ch_1"}, Movements: []book.Movement{{State: book.Done, GatewayID: "re_1", Amount: "40"}}})
 	})
 	if back := w.statement().GivenBack.String(); back != "40.00" {
 		t.Errorf("%s have gone back", back)
@@ -219,9 +220,9 @@ func TestARefusedOrderThatIsNeverCollected(t *testing.T) {
 	w := newWooShop(t, "woocommerce", func(c *source.Config) { c.Credit, c.Unknown = nil, UnknownRefund })
 	w.change(onDelivery)
 	refund := w.value(`SELECT min(id) FROM outbox`).(int64)
-	w.update(func(tx *store.Tx) error {
+	w.update(func(tx *outbox.Tx) error {
 		ticket, err := tx.Ticket(refund)
-		if why, _ := tx.Gate(ticket); why == "" {
+		if why, _ := shop.In(tx).Gate(ticket); why == "" {
 			t.Error("the gate lets its refund go")
 		}
 		return err
@@ -298,7 +299,7 @@ func TestAnArticleThatWasAddedCanBeReturned(t *testing.T) {
 	w := newWooShop(t, "woocommerce")
 	w.change(``)
 	w.change(`"line_items": [{"sku": "A", "quantity": 3}, {"sku": "B b", "quantity": 1}]`)
-	w.giveBack("10", store.PartLine{SKU: "B b", Quantity: "1"})
+	w.giveBack("10", shop.PartLine{SKU: "B b", Quantity: "1"})
 	if s := w.statement(); w.articles() != "A 3, B b 0" || !s.Articles[1].PutBack.IsZero() {
 		t.Errorf("%+v", s.Articles)
 	}
@@ -307,7 +308,7 @@ func TestAnArticleThatWasAddedCanBeReturned(t *testing.T) {
 func TestOurReleaseIsNoSecondReturn(t *testing.T) {
 	w := newWooShop(t, "woocommerce")
 	w.change(``)
-	w.giveBack("50", store.PartLine{SKU: "A", Quantity: "1"})
+	w.giveBack("50", shop.PartLine{SKU: "A", Quantity: "1"})
 	const one = `"line_items": [{"sku": "A", "quantity": -1}]`
 	w.answer = `[{"id": 8, ` + one + `}, {"id": 9, ` + one + `, "meta_data": [{"key": "comanda_release", "value": "1"}]}]`
 	for _, c := range [][2]string{{`{"id": 9, "total": "-0.00"}`, "A 1"}, {`{"id": 9, "total": "-0.00"}, {"id": 8, "total": "-0.00"}`, "A 0"}} {
@@ -324,11 +325,11 @@ func TestACorrectedPaymentIsTheSameOrder(t *testing.T) {
 	w.change(`"transaction_id": "ch_2"`)
 	w.change(`"status": "completed"`)
 	w.wants("decided shop/1; known shop/1; known shop/1 | inventory:shop/1:A")
-	w.update(func(tx *store.Tx) error { return tx.SeeNotices("shop/1") })
+	w.update(func(tx *outbox.Tx) error { return shop.In(tx).SeeNotices("shop/1") })
 	w.giveBack("30")
 	w.stands("paid 100.00, left 70.00 corrected, refund review")
-	w.update(func(tx *store.Tx) error {
-		_, err := tx.DoMoney(store.MoneyAct{OrderID: "shop/1", ID: "go", Do: book.ActNo})
+	w.update(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).DoMoney(shop.MoneyAct{OrderID: "shop/1", ID: "go", Do: book.ActNo})
 		return err
 	})
 	w.stands("paid 100.00, left 70.00, refund pending")
@@ -383,8 +384,8 @@ func TestADisputeThatShopAndGatewayTellOfCountsOnce(t *testing.T) {
 	w.answer = disputeNote
 	w.change(``)
 	w.stands("paid 100.00, left 0.00 dispute")
-	w.update(func(tx *store.Tx) error {
-		return tx.Book("", "stripe", book.Report{Payments: []string{"ch_1"}, Movements: []book.Movement{{Kind: book.Chargeback, State: book.Pending, GatewayID: "du_1", Amount: "40"}}})
+	w.update(func(tx *outbox.Tx) error {
+		return shop.In(tx).Book("", "stripe", book.Report{Payments: []string{"ch_1"}, Movements: []book.Movement{{Kind: book.Chargeback, State: book.Pending, GatewayID: "du_1", Amount: "40"}}})
 	})
 	w.stands("paid 100.00, left 60.00 dispute")
 }

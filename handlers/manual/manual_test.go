@@ -16,7 +16,7 @@ import (
 	"comanda/handlers/manual"
 	"comanda/handlers/settings"
 	"comanda/handlers/source"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 var block = regexp.MustCompile("(?s)```([a-z]+)[^\n]*\n(.*?)```\n")

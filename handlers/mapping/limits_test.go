@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"comanda/schema/jq"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // An expression without an end ends all the same, by time or by memory, whichever comes first on this machine.

@@ -9,6 +9,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"comanda/store"
+	"comanda/store/appdb"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 // readWithin is how long a scrape waits for the file and its disk.
@@ -28,9 +31,9 @@ type file struct {
 type reading struct {
 	began   time.Time
 	done    chan struct{}
-	metrics store.Metrics // once it is done
+	metrics views.Metrics // once it is done
 	runs    runCounts
-	appDB   store.AppDBStatus
+	appDB   appdb.Status
 	backup  *Backup
 	err     error
 }
@@ -89,7 +92,7 @@ var metrics = []struct {
 
 // states are those of a ticket and of a target; each has a series, also at 0.
 var (
-	ticketStates = []string{store.StatusPending, store.StatusProcessing, store.StatusDone, store.StatusDead, store.StatusReview, store.StatusDiscarded}
+	ticketStates = []string{outbox.StatusPending, outbox.StatusProcessing, outbox.StatusDone, outbox.StatusDead, outbox.StatusReview, outbox.StatusDiscarded}
 	targetStates = []string{"up", "paused", "offline", "held"}
 )
 
@@ -172,7 +175,7 @@ func (f *file) Collect(ch chan<- prometheus.Metric) {
 	}
 }
 
-func collectAppDB(status store.AppDBStatus, gauge func(name string, value float64, labels ...string)) {
+func collectAppDB(status appdb.Status, gauge func(name string, value float64, labels ...string)) {
 	if status.Path == "" {
 		return
 	}
@@ -183,10 +186,10 @@ func collectAppDB(status store.AppDBStatus, gauge func(name string, value float6
 }
 
 // depths sums up the effect types of each target.
-func (f *file) depths(d store.Metrics, gauge func(name string, value float64, labels ...string)) {
+func (f *file) depths(d views.Metrics, gauge func(name string, value float64, labels ...string)) {
 	counts, oldest := map[string]map[string]int64{}, map[string]int64{}
 	for _, t := range d.Targets {
-		counts[store.Family(t.Name)] = map[string]int64{} // gateways share their family's tickets
+		counts[outbox.Family(t.Name)] = map[string]int64{} // gateways share their family's tickets
 	}
 	for _, depth := range d.Depths {
 		target := f.target(d, depth.EffectType)
@@ -202,17 +205,17 @@ func (f *file) depths(d store.Metrics, gauge func(name string, value float64, la
 		for _, state := range ticketStates {
 			gauge("outbox_tickets", float64(states[state]), target, state)
 		}
-		gauge("outbox_scheduled", float64(states[store.Scheduled]), target)
-		gauge("outbox_pending_at_target", float64(states[store.PendingAtTarget]), target)
+		gauge("outbox_scheduled", float64(states[views.Scheduled]), target)
+		gauge("outbox_pending_at_target", float64(states[outbox.PendingAtTarget]), target)
 		gauge("outbox_oldest_pending_seconds", float64(oldest[target])/1000, target)
 	}
 }
 
-func (f *file) target(d store.Metrics, effectType string) string {
+func (f *file) target(d views.Metrics, effectType string) string {
 	if target := f.opt.Targets[effectType]; target != "" {
 		return target
 	}
-	if slices.ContainsFunc(d.Targets, func(t store.Target) bool { return t.Name == effectType }) && !slices.Contains(f.opt.Names, effectType) {
+	if slices.ContainsFunc(d.Targets, func(t outbox.Target) bool { return t.Name == effectType }) && !slices.Contains(f.opt.Names, effectType) {
 		return effectType // an effect of other settings than this process's
 	}
 	return "other"
@@ -239,7 +242,7 @@ func (f *file) current() (*reading, bool) {
 func (f *file) read(l *reading) {
 	ctx, cancel := context.WithTimeout(context.Background(), readWithin)
 	defer cancel()
-	l.metrics, l.err = f.db.Metrics(ctx, f.opt.Names...)
+	l.metrics, l.err = f.db.Views.Metrics(ctx, f.opt.Names...)
 	if l.err == nil {
 		l.err = f.db.View(ctx, l.runs.read)
 	}
@@ -247,7 +250,7 @@ func (f *file) read(l *reading) {
 		l.backup, l.err = f.readBackup(ctx)
 	}
 	if l.err == nil {
-		l.appDB, l.err = store.StatusOfAppDB(ctx, f.db)
+		l.appDB, l.err = appdb.StatusOf(ctx, f.db.DB)
 	}
 	f.mu.Lock()
 	f.under = nil
@@ -259,7 +262,7 @@ func (f *file) readBackup(ctx context.Context) (backup *Backup, err error) {
 	if f.opt.Backup == nil || f.db.Folder() == "" {
 		return nil, nil
 	}
-	err = f.db.View(ctx, func(tx *store.Tx) (err error) {
+	err = f.db.View(ctx, func(tx *outbox.Tx) (err error) {
 		backup, err = f.opt.Backup(tx)
 		return err
 	})

@@ -14,6 +14,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // Options configure the metrics. All may be zero.
@@ -22,7 +24,7 @@ type Options struct {
 	Names   []string          // the targets whose state is shown
 	Build   prometheus.Labels // of comanda_build_info
 
-	Backup func(*store.Tx) (*Backup, error) // its result is nil in a process that makes no backups
+	Backup func(*outbox.Tx) (*Backup, error) // its result is nil in a process that makes no backups
 }
 
 // Metrics are the instruments of one process, with a registry of their own.
@@ -106,7 +108,7 @@ func (m *Metrics) Sent(target, kind, outcome string, took time.Duration) {
 }
 
 // RunEnded counts a run that this process has ended.
-func (m *Metrics) RunEnded(end store.RunEnding) {
+func (m *Metrics) RunEnded(end runs.RunEnding) {
 	m.runs.WithLabelValues(end.Workflow, string(end.State)).Observe(end.Took.Seconds())
 }
 

@@ -12,14 +12,16 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
 	"comanda/store"
-	"comanda/store/storetest"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
+	"comanda/store/outbox"
 )
 
 func newMetrics(t *testing.T) (*Metrics, *store.DB) {
 	t.Helper()
-	m := New(Options{Targets: map[string]string{store.TicketIssueRefund: "refund"}, Names: []string{"refund"},
+	m := New(Options{Targets: map[string]string{outbox.TicketIssueRefund: "refund"}, Names: []string{"refund"},
 		Build: prometheus.Labels{"version": "test"}})
-	db, err := store.Open(t.Context(), storetest.Path(t), store.Options{Committed: m.Commit})
+	db, err := store.Open(t.Context(), storetest.Path(t), db.Options{Committed: m.Commit})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -40,8 +42,8 @@ func scrape(t *testing.T, m *Metrics) string {
 
 func put(t *testing.T, db *store.DB, effectType, key string) {
 	t.Helper()
-	err := db.Update(t.Context(), func(tx *store.Tx) error {
-		_, err := tx.InsertTickets(store.NewTicket{OrderID: "O", EffectType: effectType, Payload: "{}", Key: key})
+	err := db.Update(t.Context(), func(tx *outbox.Tx) error {
+		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "O", EffectType: effectType, Payload: "{}", Key: key})
 		return err
 	})
 	if err != nil {
@@ -52,7 +54,7 @@ func put(t *testing.T, db *store.DB, effectType, key string) {
 // The names and units are as Prometheus wants them, and no series stands twice.
 func TestLint(t *testing.T) {
 	m, db := newMetrics(t)
-	put(t, db, store.TicketIssueRefund, "k1")
+	put(t, db, outbox.TicketIssueRefund, "k1")
 	put(t, db, "somebody's own", "k2")
 	put(t, db, "another's own", "k3")
 	m.Request("/readyz", "GET", 200, "accepted", time.Millisecond)
@@ -98,7 +100,7 @@ func TestAlertRulesNameRealMetrics(t *testing.T) {
 	m.Request("/readyz", "GET", 200, "accepted", 0)
 	m.Settled("refund", "done", 0)
 	m.Sent("refund", "send", "done", 0)
-	if err := db.Update(t.Context(), (*store.Tx).Touch); err != nil {
+	if err := db.Update(t.Context(), (*outbox.Tx).Touch); err != nil {
 		t.Fatal(err)
 	}
 	page, err := os.ReadFile("../manual/alerts.yml")
@@ -135,7 +137,7 @@ func TestAlertRulesNameRealMetrics(t *testing.T) {
 
 func TestHoldHasItsEnd(t *testing.T) {
 	m, db := newMetrics(t)
-	if err := db.Update(t.Context(), func(tx *store.Tx) error { return tx.HoldTarget("refund", 9_900_000) }); err != nil {
+	if err := db.Update(t.Context(), func(tx *outbox.Tx) error { return tx.HoldTarget("refund", 9_900_000) }); err != nil {
 		t.Fatal(err)
 	}
 	if text := scrape(t, m); !regexp.MustCompile(`comanda_target_hold_seconds{target="refund"} 9\d{3}\b`).MatchString(text) {
@@ -146,11 +148,11 @@ func TestHoldHasItsEnd(t *testing.T) {
 func TestOnlyAPauseByAnswerIsARefusal(t *testing.T) {
 	m, db := newMetrics(t)
 	for _, step := range []struct {
-		change func(*store.Tx) error
+		change func(*outbox.Tx) error
 		want   string
 	}{
-		{func(tx *store.Tx) error { return tx.PauseByAnswer("refund", "401", "token", store.Pace{}) }, "1"},
-		{func(tx *store.Tx) error { return tx.PauseTarget("refund", "ana", "") }, "0"},
+		{func(tx *outbox.Tx) error { return tx.PauseByAnswer("refund", "401", "token", outbox.Pace{}) }, "1"},
+		{func(tx *outbox.Tx) error { return tx.PauseTarget("refund", "ana", "") }, "0"},
 	} {
 		if err := db.Update(t.Context(), step.change); err != nil {
 			t.Fatal(err)

@@ -6,7 +6,11 @@ import (
 	"comanda/handlers/internal/tickets/runview"
 	"comanda/schema/trouble"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+	"comanda/store/trend"
+	"comanda/store/views"
 )
 
 var waitCauses = []workflow.WaitCause{
@@ -20,21 +24,21 @@ var waitCauses = []workflow.WaitCause{
 // runCounts are the figures of the workflows. A database without any has only the series of signals without a run.
 type runCounts struct {
 	workflows      []workflow.Definition
-	byState        []store.RunCount
-	waiting        []store.WaitingRuns
-	awaitingSignal map[string]store.WaitingSteps
+	byState        []runs.RunCount
+	waiting        []runs.WaitingRuns
+	awaitingSignal map[string]runs.WaitingSteps
 	rejected       map[string]int64
 	spikes         trouble.List
 	oldest         map[string]time.Duration
-	queued         map[string]store.QueuedRuns
-	withoutRun     store.SignalsWithoutRun
+	queued         map[string]runs.QueuedRuns
+	withoutRun     runs.SignalsWithoutRun
 }
 
-func (r *runCounts) read(tx *store.Tx) error {
-	return tx.Together(store.Into(&r.workflows, tx.Workflows), store.Into(&r.byState, tx.RunCounts), store.Into(&r.waiting, tx.CountWaitingRuns),
-		store.Into(&r.awaitingSignal, tx.CountWaitingSteps), store.Into(&r.rejected, tx.HandledRejections),
-		store.Into(&r.spikes, tx.Spikes), store.Into(&r.oldest, tx.OldestRunAges), store.Into(&r.withoutRun, tx.CountSignalsWithoutRun),
-		store.Into(&r.queued, tx.CountQueuedRuns))
+func (r *runCounts) read(tx *outbox.Tx) error {
+	return tx.Together(db.Into(&r.workflows, runs.In(tx).Workflows), db.Into(&r.byState, runs.In(tx).RunCounts), db.Into(&r.waiting, runs.In(tx).CountWaitingRuns),
+		db.Into(&r.awaitingSignal, runs.In(tx).CountWaitingSteps), db.Into(&r.rejected, views.In(tx).HandledRejections),
+		db.Into(&r.spikes, trend.In(tx).Spikes), db.Into(&r.oldest, runs.In(tx).OldestRunAges), db.Into(&r.withoutRun, runs.In(tx).CountSignalsWithoutRun),
+		db.Into(&r.queued, runs.In(tx).CountQueuedRuns))
 }
 
 // collect gives each state and each cause a series, also at 0, so that an alert on it ends.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // TestAnOrderDoesNotKeepItsBody: orders may be held on to, bodies of 1 MiB not.

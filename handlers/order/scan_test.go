@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 func TestBadJSON(t *testing.T) {

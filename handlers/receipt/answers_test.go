@@ -4,13 +4,14 @@ import (
 	"regexp"
 	"testing"
 
-	"comanda/store"
+	"comanda/store/operator"
+	"comanda/store/outbox"
 )
 
-var sendAgain = store.TicketAct{Do: store.ActRetry, SendAgain: true}
+var sendAgain = operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}
 
 // refundAnswered is a shop whose refund of ORD-1, ticket 1, was sent once.
-func refundAnswered(t *testing.T, outcome store.Evidence) *shop {
+func refundAnswered(t *testing.T, outcome outbox.Evidence) *testShop {
 	s := newShopAtNoon(t)
 	s.real()
 	s.refund("ORD-1")
@@ -18,7 +19,7 @@ func refundAnswered(t *testing.T, outcome store.Evidence) *shop {
 	return s
 }
 
-func (s *shop) wantReceipt(code, pattern string) {
+func (s *testShop) wantReceipt(code, pattern string) {
 	s.t.Helper()
 	if r := Of(s.story("ORD-1")); r.Verdict.Code != code || !regexp.MustCompile("(?s)"+pattern).MatchString(r.Text) {
 		s.t.Errorf("%s, want %s and %s:\n%s", r.Verdict.Code, code, pattern, r.Text)
@@ -26,29 +27,29 @@ func (s *shop) wantReceipt(code, pattern string) {
 }
 
 func TestPendingIsNotRefunded(t *testing.T) {
-	s := refundAnswered(t, store.Accepted)
+	s := refundAnswered(t, outbox.Accepted)
 	s.wantReceipt(AtTarget, "open: .*verdict: not finished: 1 pending at the target")
-	s.byOperator(1, store.TicketAct{Do: store.ActRetry}) // a pending refund is only looked up, and never sent again
-	s.send("refund", store.Happened, "rf_1")
+	s.byOperator(1, operator.TicketAct{Do: outbox.ActRetry}) // a pending refund is only looked up, and never sent again
+	s.send("refund", outbox.Happened, "rf_1")
 	s.by(`UPDATE attempts SET kind = 'lookup', outcome = 'found' WHERE id = 2`)
 	s.wantReceipt(RefundedConfirmed, "")
 }
 
 func TestUnclearAnswerMayHaveHappened(t *testing.T) {
-	s := refundAnswered(t, store.Doubtful)
+	s := refundAnswered(t, outbox.Doubtful)
 	s.byOperator(1, sendAgain)
-	s.send("refund", store.Happened, "rf_2")
+	s.send("refund", outbox.Happened, "rf_2")
 	s.wantReceipt(RefundedSentAgain, "")
 }
 
 func TestFailedRefundIsNoEvidenceAndNoDouble(t *testing.T) {
-	for _, outcome := range []store.Evidence{store.Happened, store.Accepted} {
+	for _, outcome := range []outbox.Evidence{outbox.Happened, outbox.Accepted} {
 		s := refundAnswered(t, outcome)
-		s.byOperator(1, store.TicketAct{Do: store.ActFail, Reason: "card closed"})
+		s.byOperator(1, operator.TicketAct{Do: outbox.ActFail, Reason: "card closed"})
 		s.wantReceipt(NeedsPerson, `outcome="failed later"`)
 		s.byOperator(1, sendAgain)
 		s.keySuffix = "-b"
-		s.send("refund", store.Happened, "rf_2")
+		s.send("refund", outbox.Happened, "rf_2")
 		s.wantReceipt(RefundedConfirmed, `send 1 ticket=1 key="refund:ORD-1" .*send 3 ticket=1 key="refund:ORD-1-b" .*\(receipt "rf_2"\)`)
 		s.by(`DELETE FROM attempts WHERE id = 3`)
 		s.wantReceipt(Contradiction, "no attempt shows it")
@@ -59,7 +60,9 @@ func TestFailedRefundIsNoEvidenceAndNoDouble(t *testing.T) {
 func TestLateSuccessIsStillADouble(t *testing.T) {
 	s := refundAnswered(t, "")
 	s.byOperator(1, sendAgain)
-	s.send("refund", store.Happened, "rf_2")
-	s.do(func(tx *store.Tx) error { return tx.EndAttempt(store.Ended{ID: 1, Outcome: "done", Receipt: "rf_1"}) })
+	s.send("refund", outbox.Happened, "rf_2")
+	s.do(func(tx *outbox.Tx) error {
+		return tx.EndAttempt(outbox.Ended{ID: 1, Outcome: "done", Receipt: "rf_1"})
+	})
 	s.wantReceipt(Doubled, "2 receipts")
 }

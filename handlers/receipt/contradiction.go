@@ -4,7 +4,8 @@ import (
 	"encoding/json"
 	"fmt"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // doubled: one key twice in the lab's world, two refunds of one order, or two answers of a target that name two deeds.
@@ -14,7 +15,7 @@ func (f facts) doubled() (Verdict, bool) {
 			return Verdict{Code: Doubled, N: n, Text: fmt.Sprintf("effect doubled: %s happened %d times", quote(e.EffectKey), n)}, true
 		}
 	}
-	if n := f.kinds[store.LedgerRefund]; n > 1 {
+	if n := f.kinds[outbox.LedgerRefund]; n > 1 {
 		return Verdict{Code: Doubled, N: n, Text: fmt.Sprintf("effect doubled: refunded under %d keys", n)}, true
 	}
 	for _, t := range f.Tickets {
@@ -56,7 +57,7 @@ func (f facts) ledgerAgainst() string {
 			return key + " was carried out here, and nobody knows what came of a send of it"
 		case l.How == "remote" && !did:
 			return "the ledger says that a target did " + key + ", and no attempt shows it"
-		case l.How == store.ByShop && did:
+		case l.How == shop.ByShop && did:
 			return key + " was left to the shop, and a target says that it did it too"
 		case l.How == "remote" && out > 0:
 			return key + " was done by a target, and carried out here too"
@@ -93,11 +94,11 @@ func (f facts) ticketsAgainst() string {
 	for _, t := range f.Tickets {
 		_, happened := f.ledger[t.Key]
 		switch {
-		case t.Status == store.StatusDone && !happened:
+		case t.Status == outbox.StatusDone && !happened:
 			return quote(t.Key) + " is done, and the ledger does not know of it"
-		case t.Status == store.StatusDiscarded && happened:
+		case t.Status == outbox.StatusDiscarded && happened:
 			return quote(t.Key) + " was discarded, and it happened"
-		case t.Status == store.StatusDead && happened && !WantsPerson(f.Story, t):
+		case t.Status == outbox.StatusDead && happened && !WantsPerson(f.Story, t):
 			return quote(t.Key) + " was rejected, and it happened"
 		}
 	}
@@ -107,7 +108,7 @@ func (f facts) ticketsAgainst() string {
 // decisionAgainst: an order has the effects that were decided for it and, unless it was taken back, no other refund
 // or stock movement.
 func (f facts) decisionAgainst() string {
-	if f.kinds[store.LedgerRefund] > 0 && f.kinds[store.LedgerInventory] > 0 && !f.compensating() {
+	if f.kinds[outbox.LedgerRefund] > 0 && f.kinds[outbox.LedgerInventory] > 0 && !f.compensating() {
 		return "refunded, and inventory taken"
 	}
 	if f.Order == nil || f.compensating() {
@@ -126,7 +127,7 @@ func (f facts) decisionAgainst() string {
 		}
 	}
 	for _, l := range f.Ledger {
-		moves := l.EffectType == store.LedgerRefund || l.EffectType == store.LedgerInventory || l.EffectType == store.LedgerRelease
+		moves := l.EffectType == outbox.LedgerRefund || l.EffectType == outbox.LedgerInventory || l.EffectType == outbox.LedgerRelease
 		if moves && !decided[l.EffectKey] && f.kindOf(l) != followsShop {
 			return quote(l.EffectKey) + " happened, and was not decided"
 		}
@@ -138,8 +139,8 @@ func (f facts) decidedKeys() []string {
 	if f.declined() {
 		return nil
 	}
-	if f.Order.Decision == store.LedgerRefund {
-		return []string{f.ShopKey(store.Key(store.LedgerRefund, f.Order.OrderID))}
+	if f.Order.Decision == outbox.LedgerRefund {
+		return []string{f.ShopKey(outbox.Key(outbox.LedgerRefund, f.Order.OrderID))}
 	}
 	var lines []struct {
 		SKU string `json:"sku"`
@@ -147,7 +148,7 @@ func (f facts) decidedKeys() []string {
 	_ = json.Unmarshal(f.Order.LineItems, &lines) // of an order put in by hand they may be anything: then nothing was decided
 	keys := make([]string, len(lines))
 	for i, l := range lines {
-		keys[i] = f.ShopKey(store.Key(store.LedgerInventory, f.Order.OrderID, l.SKU))
+		keys[i] = f.ShopKey(outbox.Key(outbox.LedgerInventory, f.Order.OrderID, l.SKU))
 	}
 	return keys
 }

@@ -3,7 +3,8 @@ package receipt
 import (
 	"testing"
 
-	"comanda/store"
+	"comanda/store/operator"
+	"comanda/store/outbox"
 )
 
 func TestApplicationsLedgerRowIsNoRefund(t *testing.T) {
@@ -13,7 +14,7 @@ func TestApplicationsLedgerRowIsNoRefund(t *testing.T) {
 	s.refund("ORD-1")
 	s.wantReceipt(NeedsPerson, "")
 
-	s.byOperator(s.story("ORD-1").Tickets[1].ID, store.TicketAct{Do: store.ActRetry, SendAgain: true})
-	s.local(store.LedgerRefund)
+	s.byOperator(s.story("ORD-1").Tickets[1].ID, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true})
+	s.local(outbox.LedgerRefund)
 	s.wantReceipt(RefundedOnce, "")
 }

@@ -11,7 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // seqLine is a line with its sequence number.
@@ -23,7 +25,7 @@ type seqLine struct {
 // rowLines is one line a row. Rows are added in the order of cause and effect, which a stable sort keeps among
 // those that one transaction wrote under one number. Columns that go on changing after the end (claims, leases,
 // due times) are left out.
-func rowLines(s store.Story) []string {
+func rowLines(s views.Story) []string {
 	var all []seqLine
 	add := func(seq int64, at, format string, args ...any) {
 		all = append(all, seqLine{seq, fmt.Sprintf("%d %s ", seq, at) + fmt.Sprintf(format, args...)})
@@ -81,7 +83,7 @@ func rowLines(s store.Story) []string {
 	return lines
 }
 
-func why(o store.Order) string {
+func why(o shop.Order) string {
 	if o.CreditOK {
 		return "credit"
 	}
@@ -89,7 +91,7 @@ func why(o store.Order) string {
 }
 
 // wireKeys are the keys as they go over the wire, which the first send froze.
-func wireKeys(s store.Story) map[int64]*string {
+func wireKeys(s views.Story) map[int64]*string {
 	keys := map[int64]*string{}
 	for _, t := range s.Tickets {
 		keys[t.ID] = t.WireKey
@@ -98,7 +100,7 @@ func wireKeys(s store.Story) map[int64]*string {
 }
 
 // retiredKey is the key of an attempt whose ticket has gone on under another; nil for an attempt under the present key.
-func retiredKey(s store.Story, a store.Attempt) *string {
+func retiredKey(s views.Story, a outbox.Attempt) *string {
 	for _, k := range s.Retired {
 		if k.TicketID == a.TicketID && k.Seq > a.Seq {
 			return &k.WireKey
@@ -116,19 +118,19 @@ func kind(k string) string {
 }
 
 // endDetail is why a ticket ended as it did. An open ticket has one too, which changes with each try.
-func endDetail(t store.Ticket) string {
+func endDetail(t outbox.Ticket) string {
 	if waits(t) {
 		return "-"
 	}
 	return quote(t.Detail)
 }
 
-func waits(t store.Ticket) bool {
-	return t.Status == store.StatusPending || t.Status == store.StatusProcessing
+func waits(t outbox.Ticket) bool {
+	return t.Status == outbox.StatusPending || t.Status == outbox.StatusProcessing
 }
 
 // openLine names the unfinished work, which may still change; "" without any.
-func openLine(s store.Story) string {
+func openLine(s views.Story) string {
 	var tickets, attempts []string
 	for _, t := range s.Tickets {
 		if waits(t) || WantsPerson(s, t) {

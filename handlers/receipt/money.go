@@ -6,7 +6,8 @@ import (
 
 	"comanda/schema/book"
 	"comanda/schema/money"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 // purse is an order's statement as the receipt reads it. It is empty for an order without one.
@@ -20,7 +21,7 @@ type purse struct {
 	recent bool
 }
 
-func purseOf(s store.Story) purse {
+func purseOf(s views.Story) purse {
 	if s.Money == nil {
 		return purse{}
 	}
@@ -139,17 +140,17 @@ func (f facts) owes(amount money.Amount) Verdict {
 }
 
 // givenUp reports whether a ticket was discarded with its purpose unmet.
-func (f facts) givenUp(t store.Ticket) bool {
+func (f facts) givenUp(t outbox.Ticket) bool {
 	r := f.money.returns[t.Key]
 	switch {
-	case t.Status != store.StatusDiscarded || t.Withdrawn() || t.Cancelled() || r.Completes != "": // the return that it completes tells
+	case t.Status != outbox.StatusDiscarded || t.Withdrawn() || t.Cancelled() || r.Completes != "": // the return that it completes tells
 		return false
-	case t.Cause.Code == store.CauseNoRecord, endedByRun(t):
+	case t.Cause.Code == outbox.CauseNoRecord, endedByRun(t):
 		return false
 	case t.Replaced():
 		return r.Promise != book.Stands
 	}
-	return f.money.cancellation().Seq == 0 || store.IsRefund(t.EffectType) || t.EffectType == store.TicketInventoryRelease
+	return f.money.cancellation().Seq == 0 || outbox.IsRefund(t.EffectType) || t.EffectType == outbox.TicketInventoryRelease
 }
 
 func (f facts) linesCancelled() (n int) {
@@ -163,7 +164,7 @@ func (f facts) linesCancelled() (n int) {
 
 // cancelled: the order was ended after it was accepted, or each of its lines was.
 func (f facts) cancelled() (Verdict, bool) {
-	out := f.kinds[store.LedgerInventory]
+	out := f.kinds[outbox.LedgerInventory]
 	someWentOut := out > 0 || f.kinds[followsShop] > 0 // an edit may have replaced all the decided lines
 	switch {
 	case f.money.cancellation().Seq == 0 && (someWentOut || f.linesCancelled() == 0):
@@ -172,7 +173,7 @@ func (f facts) cancelled() (Verdict, bool) {
 		return Verdict{Code: Cancelled, Text: "cancelled: no line had gone out"}, true
 	}
 	return Verdict{Code: Cancelled, N: out, Text: fmt.Sprintf("cancelled: %s, %d released",
-		f.ways(store.LedgerInventory).say("inventory taken", plural(out, "line")), f.linesReleased())}, true
+		f.ways(outbox.LedgerInventory).say("inventory taken", plural(out, "line")), f.linesReleased())}, true
 }
 
 // moneyText ends a verdict with the money that the order's own tickets do not account for.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/views"
 )
 
 // bookLine is a line for a row of one of the book's tables.
@@ -56,7 +56,7 @@ func hasLine(r book.Refund) bool {
 }
 
 // bookQueries list the rows of a receipt's parts and of its other lines from the book.
-func bookQueries(s store.Story) (all []string) {
+func bookQueries(s views.Story) (all []string) {
 	lines, seqs := purseOf(s).lines(), map[string][]string{}
 	for _, p := range partsOf(s) {
 		lines = append(lines, bookLine{table: "returns", seq: p.Seq})

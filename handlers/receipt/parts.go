@@ -7,17 +7,19 @@ import (
 
 	"comanda/schema/book"
 	"comanda/schema/money"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
-func partsOf(s store.Story) []store.Part {
+func partsOf(s views.Story) []shop.Part {
 	if s.Back == nil {
 		return nil
 	}
 	return s.Back.Parts
 }
 
-func articles(p store.Part) string {
+func articles(p shop.Part) string {
 	text, _ := json.Marshal(p.Lines) // they were read from JSON
 	return string(text)
 }
@@ -31,7 +33,7 @@ func (f facts) partKeys() map[string]bool {
 		}
 	}
 	for _, r := range f.money.Returns {
-		if completes(r) || (r.Cause == book.ForTicket && f.ledger[r.Key].EffectType == store.LedgerPartRefund) {
+		if completes(r) || (r.Cause == book.ForTicket && f.ledger[r.Key].EffectType == outbox.LedgerPartRefund) {
 			keys[r.Key] = true
 		}
 	}
@@ -42,7 +44,7 @@ func (f facts) partKeys() map[string]bool {
 func (f facts) partsAgainst() string {
 	asked := f.partKeys()
 	for _, l := range f.Ledger {
-		if l.EffectType == store.LedgerPartRefund && !asked[l.EffectKey] {
+		if l.EffectType == outbox.LedgerPartRefund && !asked[l.EffectKey] {
 			return quote(l.EffectKey) + " happened, and is no part of this order"
 		}
 	}
@@ -51,7 +53,7 @@ func (f facts) partsAgainst() string {
 
 func (f facts) partReleases() (n int) {
 	for key := range f.partKeys() {
-		if f.ledger[key].EffectType == store.LedgerRelease {
+		if f.ledger[key].EffectType == outbox.LedgerRelease {
 			n++
 		}
 	}
@@ -60,7 +62,7 @@ func (f facts) partReleases() (n int) {
 
 // linesReleased counts the lines whose stock is back, by a release of their own or by parts alone.
 func (f facts) linesReleased() int {
-	n := f.kinds[store.LedgerRelease] - f.partReleases()
+	n := f.kinds[outbox.LedgerRelease] - f.partReleases()
 	back := f.followedBack()
 	if f.Back != nil {
 		for _, l := range f.Back.Articles {
@@ -68,7 +70,7 @@ func (f facts) linesReleased() int {
 		}
 	}
 	for sku, isBack := range back {
-		_, out := f.ledger[f.ShopKey(store.Key(store.LedgerInventory, f.Order.OrderID, sku))]
+		_, out := f.ledger[f.ShopKey(outbox.Key(outbox.LedgerInventory, f.Order.OrderID, sku))]
 		if out && isBack {
 			n++
 		}
@@ -106,13 +108,13 @@ func (f facts) noRest() bool {
 
 // partsText ends the verdict on an order with parts.
 func (f facts) partsText() string {
-	var counted []store.Part
+	var counted []shop.Part
 	done := 0
 	for _, p := range partsOf(f.Story) {
-		if p.Counts() && p.Status != store.StatusDiscarded {
+		if p.Counts() && p.Status != outbox.StatusDiscarded {
 			counted = append(counted, p)
 		}
-		if p.Status == store.StatusDone {
+		if p.Status == outbox.StatusDone {
 			done++
 		}
 	}
@@ -124,20 +126,20 @@ func (f facts) partsText() string {
 		noun = "refund"
 	}
 	text := fmt.Sprintf("; %s of %s %s in %s, %d done", f.Back.InParts, f.Back.Paid, f.Back.Currency, plural(len(counted), noun), done)
-	if f.kinds[store.LedgerPartRefund] > 0 {
-		text += ": " + f.ways(store.LedgerPartRefund).say("paid out", "")
+	if f.kinds[outbox.LedgerPartRefund] > 0 {
+		text += ": " + f.ways(outbox.LedgerPartRefund).say("paid out", "")
 	}
 	return text
 }
 
-func (f facts) isWholeOrder(p store.Part) bool {
+func (f facts) isWholeOrder(p shop.Part) bool {
 	return f.money.returns[p.Key].Amount.Equal(f.money.Amount)
 }
 
 // keepsOldWording reports whether an older release may have finished a part, so that its receipt must keep its bytes. Those
 // releases booked no uptime. One such movement is enough, because an echo can come after the upgrade.
-func (f facts) keepsOldWording(p store.Part) bool {
-	if p.Status != store.StatusDone {
+func (f facts) keepsOldWording(p shop.Part) bool {
+	if p.Status != outbox.StatusDone {
 		return false
 	}
 	hasRefund := false

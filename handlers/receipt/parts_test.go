@@ -11,8 +11,15 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/doctor"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/retain"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // partedOrder is an order of 100.00 with 3 each of A and B, and the test's own books of the effects that went out.
@@ -26,37 +33,37 @@ type partedOrder struct {
 	givenUp bool
 }
 
-var ledgerOf = map[string]string{store.TicketIssueRefund: store.LedgerRefund, store.TicketPartRefund: store.LedgerPartRefund,
-	store.TicketInventorySync: store.LedgerInventory, store.TicketInventoryRelease: store.LedgerRelease}
+var ledgerOf = map[string]string{outbox.TicketIssueRefund: outbox.LedgerRefund, outbox.TicketPartRefund: outbox.LedgerPartRefund,
+	outbox.TicketInventorySync: outbox.LedgerInventory, outbox.TicketInventoryRelease: outbox.LedgerRelease}
 
-func (o *partedOrder) do(fn func(*store.Tx) error) {
+func (o *partedOrder) do(fn func(*outbox.Tx) error) {
 	o.t.Helper()
 	err := o.db.Update(o.t.Context(), fn)
-	if err != nil && !errors.As(err, new(*store.PartRefusal)) && !errors.Is(err, store.ErrNotFound) {
+	if err != nil && !errors.As(err, new(*shop.PartRefusal)) && !errors.Is(err, outbox.ErrNotFound) {
 		o.t.Fatalf("%s: %v", o.id, err)
 	}
 }
 
-func (o *partedOrder) sell(tx *store.Tx) error {
-	d := store.Decision{Event: store.Event{EventID: o.id, OrderID: o.id, Body: store.Text("{}"), Digest: make([]byte, 32), Outcome: "decided"},
-		Order: &store.Order{OrderID: o.id, EventID: o.id, CustomerID: "C", Amount: "100.00", Currency: "MXN", CreditOK: true, Decision: "inventory",
-			LineItems: store.JSON(`[{"sku":"A","quantity":3},{"sku":"B","quantity":3}]`)}}
+func (o *partedOrder) sell(tx *outbox.Tx) error {
+	d := shop.Decision{Event: shop.Event{EventID: o.id, OrderID: o.id, Body: shop.Text("{}"), Digest: make([]byte, 32), Outcome: "decided"},
+		Order: &shop.Order{OrderID: o.id, EventID: o.id, CustomerID: "C", Amount: "100.00", Currency: "MXN", CreditOK: true, Decision: "inventory",
+			LineItems: shop.JSON(`[{"sku":"A","quantity":3},{"sku":"B","quantity":3}]`)}}
 	for _, sku := range []string{"A", "B"} {
-		d.Tickets = append(d.Tickets, store.NewTicket{OrderID: o.id, EffectType: store.TicketInventorySync, Payload: `{"sku":"` + sku + `","quantity":3}`, Key: store.Key("inventory", o.id, sku)})
+		d.Tickets = append(d.Tickets, outbox.NewTicket{OrderID: o.id, EffectType: outbox.TicketInventorySync, Payload: `{"sku":"` + sku + `","quantity":3}`, Key: outbox.Key("inventory", o.id, sku)})
 	}
-	_, err := tx.Record(d)
+	_, err := shop.In(tx).Record(d)
 	return err
 }
 
-func (o *partedOrder) step(tx *store.Tx) (err error) {
+func (o *partedOrder) step(tx *outbox.Tx) (err error) {
 	switch id := fmt.Sprint("r:", o.IntN(6)); o.IntN(8) {
 	case 0, 1, 2:
-		_, err = tx.GiveBack(store.NewPart{OrderID: o.id, ID: id, Amount: []string{"50", "50", "33.34", "0.01", "100"}[o.IntN(5)], Restock: o.IntN(4) > 0,
-			Lines: []store.PartLine{{SKU: string("AB"[o.IntN(2)]), Quantity: json.Number(fmt.Sprint(1 + o.IntN(3)))}}})
+		_, err = shop.In(tx).GiveBack(shop.NewPart{OrderID: o.id, ID: id, Amount: []string{"50", "50", "33.34", "0.01", "100"}[o.IntN(5)], Restock: o.IntN(4) > 0,
+			Lines: []shop.PartLine{{SKU: string("AB"[o.IntN(2)]), Quantity: json.Number(fmt.Sprint(1 + o.IntN(3)))}}})
 	case 3:
-		_, err = tx.UndoPart(o.id, id, "test")
+		_, err = shop.In(tx).UndoPart(o.id, id, "test")
 	case 4:
-		err = o.act(tx, []string{store.ActRetry, store.ActDiscard, store.ActUndo}[o.IntN(3)])
+		err = o.act(tx, []string{outbox.ActRetry, outbox.ActDiscard, outbox.ActUndo}[o.IntN(3)])
 	default:
 		err = o.carry(tx, 4)
 	}
@@ -64,15 +71,15 @@ func (o *partedOrder) step(tx *store.Tx) (err error) {
 }
 
 // act tries an operator's act on every part.
-func (o *partedOrder) act(tx *store.Tx, do string) error {
-	s, err := tx.Story(o.id)
+func (o *partedOrder) act(tx *outbox.Tx, do string) error {
+	s, err := views.In(tx).Story(o.id)
 	for _, t := range s.Tickets {
-		if t.EffectType != store.TicketPartRefund {
+		if t.EffectType != outbox.TicketPartRefund {
 			continue
 		}
-		if _, err := tx.Act(t.ID, store.TicketAct{Do: do, Seen: t.Version()}); err == nil {
-			o.givenUp = o.givenUp || (do == store.ActDiscard && s.Order.Compensating)
-		} else if !errors.As(err, new(*store.Conflict)) {
+		if _, err := shop.Operator(tx).Act(t.ID, operator.TicketAct{Do: do, Seen: t.Version()}); err == nil {
+			o.givenUp = o.givenUp || (do == outbox.ActDiscard && s.Order.Compensating)
+		} else if !errors.As(err, new(*outbox.Conflict)) {
 			return err
 		}
 	}
@@ -80,16 +87,16 @@ func (o *partedOrder) act(tx *store.Tx, do string) error {
 }
 
 // carry has each pending ticket succeed with a chance of one in odds. Others are rejected or left.
-func (o *partedOrder) carry(tx *store.Tx, odds int) error {
-	c, err := tx.Claim(store.ClaimRequest{Limit: 100, Lease: time.Hour, Holder: "test"})
+func (o *partedOrder) carry(tx *outbox.Tx, odds int) error {
+	c, err := tx.Claim(outbox.ClaimRequest{Limit: 100, Lease: time.Hour, Holder: "test"})
 	for _, t := range c.Tickets {
 		switch luck := o.IntN(odds); {
 		case err != nil:
 		case luck == 0:
 			o.book(t)
-			_, err = tx.SettleLocal(c.Token, []store.Ticket{t}, ledgerOf[t.EffectType])
-		case luck == 1 && (t.EffectType == store.TicketPartRefund || t.Key == store.Key("inventory", o.id, "B")):
-			_, err = tx.BuryLine(c.Token, t.ID, "rejected")
+			_, err = tx.SettleLocal(c.Token, []outbox.Ticket{t}, ledgerOf[t.EffectType])
+		case luck == 1 && (t.EffectType == outbox.TicketPartRefund || t.Key == outbox.Key("inventory", o.id, "B")):
+			_, err = shop.In(tx).BuryLine(c.Token, t.ID, "rejected")
 		default:
 			_, err = tx.Release(c.Token, []int64{t.ID})
 		}
@@ -97,7 +104,7 @@ func (o *partedOrder) carry(tx *store.Tx, odds int) error {
 	return err
 }
 
-func (o *partedOrder) book(t store.Ticket) {
+func (o *partedOrder) book(t outbox.Ticket) {
 	var p struct {
 		Amount   json.Number
 		SKU      string
@@ -105,7 +112,7 @@ func (o *partedOrder) book(t store.Ticket) {
 	}
 	err := json.Unmarshal([]byte(t.Payload), &p)
 	cents, _ := strconv.Atoi(strings.Replace(p.Amount.String(), ".", "", 1))
-	if t.EffectType == store.TicketInventoryRelease {
+	if t.EffectType == outbox.TicketInventoryRelease {
 		p.Quantity = -p.Quantity
 	}
 	o.cents, o.out[p.SKU] = o.cents+cents, o.out[p.SKU]+p.Quantity
@@ -114,12 +121,12 @@ func (o *partedOrder) book(t store.Ticket) {
 	}
 }
 
-func (o *partedOrder) check(tx *store.Tx) error {
-	s, err := tx.Story(o.id)
+func (o *partedOrder) check(tx *outbox.Tx) error {
+	s, err := views.In(tx).Story(o.id)
 	if err != nil || s.Back == nil {
 		return err
 	}
-	summary, _, err := tx.Summary(o.id)
+	summary, _, err := views.In(tx).Summary(o.id)
 	_, open := Seal(s)
 	paidOut := fmt.Sprintf("%d.%02d", o.cents/100, o.cents%100)
 	wrong := open != "" || (s.Order.Compensating && o.out["A"]+o.out["B"] != 0)
@@ -139,7 +146,7 @@ func TestPartsNeverExceedManyOrders(t *testing.T) {
 }
 
 func partedOrders(t *testing.T, from, to uint64) {
-	db, err := store.Open(t.Context(), storetest.Path(t), store.Options{Synchronous: "OFF"})
+	db, err := store.Open(t.Context(), storetest.Path(t), db.Options{Synchronous: "OFF"})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -156,21 +163,21 @@ func partedOrders(t *testing.T, from, to uint64) {
 			for range steps {
 				o.do(o.step)
 			}
-			o.do(func(tx *store.Tx) error {
-				return errors.Join(o.act(tx, store.ActRetry), o.carry(tx, 1), o.carry(tx, 1), o.check(tx))
+			o.do(func(tx *outbox.Tx) error {
+				return errors.Join(o.act(tx, outbox.ActRetry), o.carry(tx, 1), o.carry(tx, 1), o.check(tx))
 			})
 		}
-		for _, query := range store.Invariants() {
+		for _, query := range doctor.Invariants() {
 			if a, err := db.Query(t.Context(), query); err != nil || len(a.Rows) > 0 {
 				t.Fatalf("%s: %v, %v", query, a.Rows, err)
 			}
 		}
-		for _, c := range db.CheckBook(t.Context()) {
-			if c.Level != store.LevelOK {
+		for _, c := range db.Doctor.CheckBook(t.Context()) {
+			if c.Level != doctor.LevelOK {
 				t.Fatalf("%+v", c)
 			}
 		}
-		if _, err := db.Prune(t.Context(), store.Pruning{Seal: Seal}); err != nil {
+		if _, err := db.Retention.Prune(t.Context(), retain.Pruning{Seal: Seal}); err != nil {
 			t.Fatal(err)
 		}
 	}

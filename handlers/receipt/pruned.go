@@ -5,11 +5,12 @@ import (
 	"fmt"
 	"slices"
 
-	"comanda/store"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
-// Seal is the store.Seal of receipts. An order that is doubled or contradicts itself counts as open: its rows are evidence.
-func Seal(s store.Story) (sum []byte, open string) {
+// Seal is the retain.Seal of receipts. An order that is doubled or contradicts itself counts as open: its rows are evidence.
+func Seal(s views.Story) (sum []byte, open string) {
 	r := Of(s)
 	switch r.Verdict.Code {
 	case InProgress, AtTarget, NeedsPerson, RunsUnfinished, RunsWaiting, Owing, PaidTwice, MaybePaidTwice, Overpaid, Doubled, Contradiction:
@@ -19,7 +20,7 @@ func Seal(s store.Story) (sum []byte, open string) {
 	return hash[:], ""
 }
 
-func prunedLines(p *store.Pruned) []string {
+func prunedLines(p *shop.Pruned) []string {
 	if p == nil {
 		return nil
 	}
@@ -31,7 +32,7 @@ func prunedLines(p *store.Pruned) []string {
 }
 
 // prunedSuccess returns the remains of the attempts by which a target confirmed a key's effect.
-func (f facts) prunedSuccess(key string) (store.PrunedTicket, bool) {
+func (f facts) prunedSuccess(key string) (shop.PrunedTicket, bool) {
 	if f.Pruned != nil && f.ledger[key].How == "remote" {
 		for _, t := range f.Pruned.Tickets {
 			if t.Key == key {
@@ -39,7 +40,7 @@ func (f facts) prunedSuccess(key string) (store.PrunedTicket, bool) {
 			}
 		}
 	}
-	return store.PrunedTicket{}, false
+	return shop.PrunedTicket{}, false
 }
 
 // prunedOwnSuccess reports whether a target confirmed an application's ticket whose attempts are gone. Only the ledger

@@ -9,8 +9,11 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/retain"
+	"comanda/store/shop"
 )
 
 // quotes are comanda's own sentences, and parts of them.
@@ -22,12 +25,12 @@ var quotes = []string{
 	"undone before anything was sent",
 	"withdrawn before it was sent: the refund that it tells of has failed after all",
 	"the gateway has made this refund under an earlier key after all: look there whether it went out twice",
-	store.AwaitsCatchUp,
+	shop.AwaitsCatchUp,
 }
 
 // quoter is a person who writes the same words into every field. It notes what is decided.
 type quoter struct {
-	*shop
+	*testShop
 	reason, reference string
 	decided           []string
 }
@@ -37,20 +40,20 @@ func (q *quoter) note(format string, args ...any) {
 }
 
 // act acts on ticket 1, and notes its state or the objection.
-func (q *quoter) act(a store.TicketAct) {
+func (q *quoter) act(a operator.TicketAct) {
 	q.t.Helper()
-	a.Who, a.LedgerType = "ana", store.LedgerRefund
-	if a.Do != store.ActUndo {
+	a.Who, a.LedgerType = "ana", outbox.LedgerRefund
+	if a.Do != outbox.ActUndo {
 		a.Reason, a.Reference = q.reason, q.reference
 	}
-	q.do(func(tx *store.Tx) error {
+	q.do(func(tx *outbox.Tx) error {
 		t, err := tx.Ticket(1)
 		if err != nil {
 			return err
 		}
 		a.Seen = t.Version()
-		t, err = tx.Act(1, a)
-		var refused *store.Conflict
+		t, err = shop.Operator(tx).Act(1, a)
+		var refused *outbox.Conflict
 		if errors.As(err, &refused) {
 			q.note("%s refused: %s", a.Do, refused.Objection)
 			return nil
@@ -58,10 +61,10 @@ func (q *quoter) act(a store.TicketAct) {
 		if err != nil {
 			return err
 		}
-		if a.Do == store.ActUndo {
+		if a.Do == outbox.ActUndo {
 			q.note("undo: %s: %s", t.Status, t.Detail)
 		}
-		why, err := tx.Gate(t)
+		why, err := shop.In(tx).Gate(t)
 		q.note("%s: %s %s, gate %q, ended %t %t %t", a.Do, t.Status, t.Cause.Code, why, t.Replaced(), t.Cancelled(), t.Withdrawn())
 		return err
 	})
@@ -72,10 +75,10 @@ func (q *quoter) cleanUp() {
 	q.t.Helper()
 	q.note("verdict: %s", Judge(q.story("ORD-1")).Code)
 	q.restart()
-	pruned, err := q.db.Prune(q.t.Context(), store.Pruning{Seal: Seal, TrustClock: true})
+	pruned, err := q.db.Retention.Prune(q.t.Context(), retain.Pruning{Seal: Seal, TrustClock: true})
 	pruned.BytesBefore, pruned.BytesAfter = 0, 0 // a server's size depends on the tests beside this one
 	q.note("pruned: %v, %v", pruned, err)
-	_, err = q.db.Forget(q.t.Context(), "CUS-7", "ana", Seal)
+	_, err = q.db.Retention.Forget(q.t.Context(), "CUS-7", "ana", Seal)
 	q.note("forgotten: %t", err == nil)
 	if err != nil {
 		return
@@ -92,32 +95,32 @@ func (q *quoter) cleanUp() {
 
 func TestReasonsDecideNothing(t *testing.T) {
 	testrun.Slow(t, "a file for each act and each reason")
-	retry, discard, undo := store.TicketAct{Do: store.ActRetry}, store.TicketAct{Do: store.ActDiscard}, store.TicketAct{Do: store.ActUndo}
-	didNot, byHand := store.TicketAct{Do: store.ActResolve}, store.TicketAct{Do: store.ActSettle, Happened: true}
+	retry, discard, undo := operator.TicketAct{Do: outbox.ActRetry}, operator.TicketAct{Do: outbox.ActDiscard}, operator.TicketAct{Do: outbox.ActUndo}
+	didNot, byHand := operator.TicketAct{Do: outbox.ActResolve}, operator.TicketAct{Do: outbox.ActSettle, Happened: true}
 	for name, scene := range map[string]struct {
-		first store.Evidence
-		acts  []store.TicketAct
+		first outbox.Evidence
+		acts  []operator.TicketAct
 		paid  bool   // by a last send
 		shows string // so that the scene is about what its name says
 	}{
-		"retry":             {store.Rejected, []store.TicketAct{retry, undo, retry}, true, "undo: dead: no such SKU"},
-		"send again":        {store.Rejected, []store.TicketAct{sendAgain, undo}, true, "undo refused: past_undoing"},
-		"discard":           {store.Rejected, []store.TicketAct{discard, undo, discard}, false, `left: "(forgotten)" "" ""`},
-		"settle":            {store.Rejected, []store.TicketAct{byHand, undo, byHand}, false, "undo: dead: no such SKU"},
-		"it happened":       {store.Doubtful, []store.TicketAct{retry, {Do: store.ActResolve, Happened: true}, undo}, false, "retry refused: review"},
-		"it did not happen": {store.Doubtful, []store.TicketAct{didNot, retry}, true, "verdict: " + RefundedConfirmed},
-		"confirmed":         {store.Doubtful, []store.TicketAct{sendAgain}, true, `left: "(forgotten) (send again)" "" ""`},
-		"fail":              {store.Happened, []store.TicketAct{{Do: store.ActFail}, retry, {Do: store.ActSettle}}, false, "retry refused: failed"},
+		"retry":             {outbox.Rejected, []operator.TicketAct{retry, undo, retry}, true, "undo: dead: no such SKU"},
+		"send again":        {outbox.Rejected, []operator.TicketAct{sendAgain, undo}, true, "undo refused: past_undoing"},
+		"discard":           {outbox.Rejected, []operator.TicketAct{discard, undo, discard}, false, `left: "(forgotten)" "" ""`},
+		"settle":            {outbox.Rejected, []operator.TicketAct{byHand, undo, byHand}, false, "undo: dead: no such SKU"},
+		"it happened":       {outbox.Doubtful, []operator.TicketAct{retry, {Do: outbox.ActResolve, Happened: true}, undo}, false, "retry refused: review"},
+		"it did not happen": {outbox.Doubtful, []operator.TicketAct{didNot, retry}, true, "verdict: " + RefundedConfirmed},
+		"confirmed":         {outbox.Doubtful, []operator.TicketAct{sendAgain}, true, `left: "(forgotten) (send again)" "" ""`},
+		"fail":              {outbox.Happened, []operator.TicketAct{{Do: outbox.ActFail}, retry, {Do: outbox.ActSettle}}, false, "retry refused: failed"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			play := func(reason, reference string) []string {
-				q := &quoter{shop: refundAnswered(t, scene.first), reason: reason, reference: reference}
+				q := &quoter{testShop: refundAnswered(t, scene.first), reason: reason, reference: reference}
 				for _, a := range scene.acts {
 					q.act(a)
 				}
 				if scene.paid {
-					q.send("refund", store.Happened, "rf_2")
+					q.send("refund", outbox.Happened, "rf_2")
 				}
 				q.cleanUp()
 				return q.decided

@@ -5,11 +5,11 @@ import (
 	"encoding/hex"
 	"strings"
 
-	"comanda/store"
+	"comanda/store/views"
 )
 
-// form is the first line. Another form of the lines, or of a verdict's words, is another version.
-const form = "comanda receipt 1"
+// firstLine is the first line. Another form of the lines, or of a verdict's words, is another version.
+const firstLine = "comanda receipt 1"
 
 // Receipt is the proof receipt of one order.
 type Receipt struct {
@@ -21,10 +21,10 @@ type Receipt struct {
 	Verdict Verdict
 }
 
-// Of makes the receipt of a story that store.Tx.Story told.
-func Of(s store.Story) Receipt {
+// Of makes the receipt of a story that outbox.Tx.Story told.
+func Of(s views.Story) Receipt {
 	r := Receipt{OrderID: orderID(s), Verdict: Judge(s)}
-	r.Lines = append([]string{form, s.Noun() + " " + quote(r.OrderID)}, rowLines(s)...)
+	r.Lines = append([]string{firstLine, s.Noun() + " " + quote(r.OrderID)}, rowLines(s)...)
 	r.Lines = append(r.Lines, prunedLines(s.Pruned)...)
 	if open := openLine(s); open != "" {
 		r.Lines = append(r.Lines, open)
@@ -41,7 +41,7 @@ func Of(s store.Story) Receipt {
 }
 
 // orderID is the order that the rows of a story name, also where no decision does.
-func orderID(s store.Story) string {
+func orderID(s views.Story) string {
 	switch {
 	case s.Order != nil:
 		return s.Order.OrderID

@@ -14,8 +14,11 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 var update = flag.Bool("update", false, "write the golden receipts; then the form is another version")
@@ -25,85 +28,85 @@ var plays = []struct {
 	name, order, code string
 	n                 int
 	open              bool
-	play              func(s *shop)
+	play              func(s *testShop)
 }{
-	{"refund", "ORD-1", RefundedOnce, 1, false, func(s *shop) { s.refund("ORD-1"); s.local(store.LedgerRefund) }},
-	{"waiting", "ORD-1", InProgress, 1, true, func(s *shop) { s.refund("ORD-1") }},
-	{"processing", "ORD-1", InProgress, 3, true, func(s *shop) { s.lines("ORD-1"); s.claim("") }},
-	{"inventory", "ORD-2", InventoryOnce, 3, false, func(s *shop) {
+	{"refund", "ORD-1", RefundedOnce, 1, false, func(s *testShop) { s.refund("ORD-1"); s.local(outbox.LedgerRefund) }},
+	{"waiting", "ORD-1", InProgress, 1, true, func(s *testShop) { s.refund("ORD-1") }},
+	{"processing", "ORD-1", InProgress, 3, true, func(s *testShop) { s.lines("ORD-1"); s.claim("") }},
+	{"inventory", "ORD-2", InventoryOnce, 3, false, func(s *testShop) {
 		s.lines("ORD-2")
 		for range 3 {
-			s.local(store.LedgerInventory)
+			s.local(outbox.LedgerInventory)
 		}
 	}},
-	{"stock not moved", "ORD-2", InventoryNotMoved, 3, false, func(s *shop) {
-		s.do(func(tx *store.Tx) error {
-			_, err := tx.MakeReal([]store.TargetAddress{{Name: store.LedgerRefund, URL: "https://pay.example/refund"}}, "test")
+	{"stock not moved", "ORD-2", InventoryNotMoved, 3, false, func(s *testShop) {
+		s.do(func(tx *outbox.Tx) error {
+			_, err := tx.MakeReal([]outbox.TargetAddress{{Name: outbox.LedgerRefund, URL: "https://pay.example/refund"}}, "test")
 			return err
 		})
 		s.lines("ORD-2")
 		for range 3 {
-			s.local(store.LedgerInventory)
+			s.local(outbox.LedgerInventory)
 		}
 	}},
-	{"remote refund", "ORD-1", RefundedConfirmed, 1, false, func(s *shop) { s.real(); s.refund("ORD-1"); s.send("refund", store.Happened, "rf_1") }},
-	{"remote refund, killed once", "ORD-1", RefundedConfirmed, 1, true, func(s *shop) {
+	{"remote refund", "ORD-1", RefundedConfirmed, 1, false, func(s *testShop) { s.real(); s.refund("ORD-1"); s.send("refund", outbox.Happened, "rf_1") }},
+	{"remote refund, killed once", "ORD-1", RefundedConfirmed, 1, true, func(s *testShop) {
 		s.real()
 		s.refund("ORD-1")
 		s.send("refund", "", "")
-		s.send("refund", store.Happened, "rf_1")
+		s.send("refund", outbox.Happened, "rf_1")
 	}},
-	{"dead", "ORD-1", NeedsPerson, 1, true, func(s *shop) { s.real(); s.refund("ORD-1"); s.send("refund", store.Rejected, "") }},
-	{"review", "ORD-1", NeedsPerson, 1, true, func(s *shop) { s.real(); s.refund("ORD-1"); s.send("refund", store.Unknown, "") }},
-	{"by hand", "ORD-1", RefundedByHand, 1, false, func(s *shop) {
+	{"dead", "ORD-1", NeedsPerson, 1, true, func(s *testShop) { s.real(); s.refund("ORD-1"); s.send("refund", outbox.Rejected, "") }},
+	{"review", "ORD-1", NeedsPerson, 1, true, func(s *testShop) { s.real(); s.refund("ORD-1"); s.send("refund", outbox.Unknown, "") }},
+	{"by hand", "ORD-1", RefundedByHand, 1, false, func(s *testShop) {
 		s.real()
 		s.refund("ORD-1")
-		t := s.send("refund", store.Unknown, "")
-		s.byOperator(t.ID, store.TicketAct{Do: store.ActResolve, Happened: true, Reference: "rf_9", Reason: "asked the bank"})
+		t := s.send("refund", outbox.Unknown, "")
+		s.byOperator(t.ID, operator.TicketAct{Do: outbox.ActResolve, Happened: true, Reference: "rf_9", Reason: "asked the bank"})
 	}},
-	{"sent again", "ORD-1", RefundedSentAgain, 1, false, func(s *shop) {
+	{"sent again", "ORD-1", RefundedSentAgain, 1, false, func(s *testShop) {
 		s.real()
 		s.refund("ORD-1")
-		t := s.send("refund", store.Unknown, "")
-		s.byOperator(t.ID, store.TicketAct{Do: store.ActRetry, SendAgain: true})
-		s.send("refund", store.Happened, "rf_2")
+		t := s.send("refund", outbox.Unknown, "")
+		s.byOperator(t.ID, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true})
+		s.send("refund", outbox.Happened, "rf_2")
 	}},
-	{"discarded", "ORD-1", Discarded, 1, false, func(s *shop) {
+	{"discarded", "ORD-1", Discarded, 1, false, func(s *testShop) {
 		s.refund("ORD-1")
-		s.byOperator(s.story("ORD-1").Tickets[0].ID, store.TicketAct{Do: store.ActDiscard, Reason: "a test order"})
+		s.byOperator(s.story("ORD-1").Tickets[0].ID, operator.TicketAct{Do: outbox.ActDiscard, Reason: "a test order"})
 	}},
-	{"taken back", "ORD-3", TakenBack, 1, false, func(s *shop) {
+	{"taken back", "ORD-3", TakenBack, 1, false, func(s *testShop) {
 		s.real()
 		s.lines("ORD-3")
-		s.send("inventory", store.Happened, "mv_1")
-		s.send("inventory", store.Rejected, "")
-		s.send("release", store.Happened, "rl_1")
-		s.send("refund", store.Happened, "rf_3")
+		s.send("inventory", outbox.Happened, "mv_1")
+		s.send("inventory", outbox.Rejected, "")
+		s.send("release", outbox.Happened, "rl_1")
+		s.send("refund", outbox.Happened, "rf_3")
 	}},
-	{"two events", "ORD-1", RefundedOnce, 1, false, func(s *shop) {
+	{"two events", "ORD-1", RefundedOnce, 1, false, func(s *testShop) {
 		s.refund("ORD-1")
-		s.local(store.LedgerRefund)
-		s.do(func(tx *store.Tx) error {
-			_, err := tx.Record(store.Decision{Event: store.Event{EventID: "EVT-later", OrderID: "ORD-1", Body: store.Text("{ }"), Digest: make([]byte, 32), Outcome: "already_decided", Differs: store.JSON(`["amount"]`)}})
+		s.local(outbox.LedgerRefund)
+		s.do(func(tx *outbox.Tx) error {
+			_, err := shop.In(tx).Record(shop.Decision{Event: shop.Event{EventID: "EVT-later", OrderID: "ORD-1", Body: shop.Text("{ }"), Digest: make([]byte, 32), Outcome: "already_decided", Differs: shop.JSON(`["amount"]`)}})
 			return err
 		})
 	}},
-	{"hand-made ticket", "ORD-4", RefundedOnce, 1, false, func(s *shop) {
-		s.put("ORD-4", store.TicketIssueRefund, "refund:ORD-4")
-		s.local(store.LedgerRefund)
+	{"hand-made ticket", "ORD-4", RefundedOnce, 1, false, func(s *testShop) {
+		s.put("ORD-4", outbox.TicketIssueRefund, "refund:ORD-4")
+		s.local(outbox.LedgerRefund)
 	}},
-	{"hand-made ledger row", "ORD-4", RefundedByHand, 1, false, func(s *shop) {
+	{"hand-made ledger row", "ORD-4", RefundedByHand, 1, false, func(s *testShop) {
 		s.by(`INSERT INTO ledger (effect_key, order_id, effect_type, status, created_at) VALUES ('refund:ORD-4', 'ORD-4', 'refund', 'done', 1796212800000)`)
 	}},
-	{"hand-made extra ticket", "ORD-1", RefundedOnce, 1, false, func(s *shop) {
+	{"hand-made extra ticket", "ORD-1", RefundedOnce, 1, false, func(s *testShop) {
 		s.refund("ORD-1")
-		s.local(store.LedgerRefund)
+		s.local(outbox.LedgerRefund)
 		s.put("ORD-1", "send_receipt", "receipt:ORD-1")
 		s.local("receipt")
 	}},
-	{"doubled", "ORD-1", Doubled, 2, false, func(s *shop) {
+	{"doubled", "ORD-1", Doubled, 2, false, func(s *testShop) {
 		s.refund("ORD-1")
-		s.local(store.LedgerRefund)
+		s.local(outbox.LedgerRefund)
 		s.by(`INSERT INTO external_effects_log (effect_key, effect_type, order_id, occurred_at) VALUES ('refund:ORD-1', 'refund', 'ORD-1', 1796212800000)`)
 	}},
 }
@@ -152,16 +155,16 @@ func TestTheReceiptStays(t *testing.T) {
 			before := Of(s.story(p.order))
 			s.restart()
 			s.refund("ORD-other")
-			s.do(func(tx *store.Tx) error {
-				_, err := tx.MakeReal([]store.TargetAddress{{Name: store.LedgerRefund, URL: "https://pay.example/refund"}, {Name: store.LedgerInventory, URL: "https://stock.example"}, {Name: store.LedgerRelease, URL: "https://stock.example"}}, "test")
+			s.do(func(tx *outbox.Tx) error {
+				_, err := tx.MakeReal([]outbox.TargetAddress{{Name: outbox.LedgerRefund, URL: "https://pay.example/refund"}, {Name: outbox.LedgerInventory, URL: "https://stock.example"}, {Name: outbox.LedgerRelease, URL: "https://stock.example"}}, "test")
 				return err
 			})
-			s.do(func(tx *store.Tx) error {
+			s.do(func(tx *outbox.Tx) error {
 				return tx.Log("ana", "credit set", p.order, "a customer called like the order")
 			})
 			s.put("ORD-other", "send_receipt", "receipt:other")
-			s.do(func(tx *store.Tx) error {
-				return tx.NoteCopies(store.Copies{EventID: "EVT-" + p.order, Copies: 2, FirstAt: 1, LastAt: 2})
+			s.do(func(tx *outbox.Tx) error {
+				return shop.In(tx).NoteCopies(shop.Copies{EventID: "EVT-" + p.order, Copies: 2, FirstAt: 1, LastAt: 2})
 			})
 			s.by(`UPDATE outbox SET due_at = 99, failures = 7, crashes = 2, attempts = attempts + 1, claimed_at = 5, claimed_seq = 7`)
 			if diff := cmp.Diff(before, Of(s.story(p.order))); diff != "" {
@@ -178,8 +181,8 @@ func TestWaitingAgainIsNoNews(t *testing.T) {
 	before := Of(s.story("ORD-1"))
 	for range 2 {
 		ticket, token := s.claim("")
-		s.do(func(tx *store.Tx) error {
-			_, err := tx.Requeue(token, ticket.ID, store.Requeue{Failures: 1, Detail: "the disk was full"})
+		s.do(func(tx *outbox.Tx) error {
+			_, err := tx.Requeue(token, ticket.ID, outbox.Requeue{Failures: 1, Detail: "the disk was full"})
 			return err
 		})
 	}
@@ -195,16 +198,16 @@ func TestQueriesListTheRows(t *testing.T) {
 		t.Run(p.name, func(t *testing.T) {
 			s := newShopAtNoon(t)
 			s.refund("ORD-other")
-			s.local(store.LedgerRefund)
+			s.local(outbox.LedgerRefund)
 			p.play(s)
-			s.do(func(tx *store.Tx) error { return tx.Log("ana", "credit set", p.order, "no act on the order") })
+			s.do(func(tx *outbox.Tx) error { return tx.Log("ana", "credit set", p.order, "no act on the order") })
 			checkQueries(t, s, Of(s.story(p.order)))
 		})
 	}
 }
 
 // checkQueries runs the queries as comanda sql does and looks for each row's line.
-func checkQueries(t *testing.T, s *shop, r Receipt) {
+func checkQueries(t *testing.T, s *testShop, r Receipt) {
 	t.Helper()
 	lines := map[string]int{}
 	for _, line := range r.Lines[2 : len(r.Lines)-1] {
@@ -236,7 +239,7 @@ var forged = []string{
 // No id makes a line, hides one or passes for another id, and its queries still find its rows.
 func TestForgedIDs(t *testing.T) {
 	s := newShopAtNoon(t)
-	s.put("ORD-1", store.TicketIssueRefund, "refund:ORD-1")
+	s.put("ORD-1", outbox.TicketIssueRefund, "refund:ORD-1")
 	texts := map[string]string{}
 	for _, id := range forged {
 		if s.db.OnServer() && !utf8.ValidString(id) { // no client can store it there
@@ -274,11 +277,11 @@ func FuzzQuote(f *testing.F) {
 		if back, err := strconv.Unquote(quote(a)); err != nil || back != a {
 			t.Errorf("%q is read back as %q, %v", a, back, err)
 		}
-		if (a == b) != (quote(a) == quote(b)) || (a == b) != (literal(store.Story{}, a) == literal(store.Story{}, b)) {
+		if (a == b) != (quote(a) == quote(b)) || (a == b) != (literal(views.Story{}, a) == literal(views.Story{}, b)) {
 			t.Errorf("%q and %q have one form", a, b)
 		}
 		story := func(order, key string) Receipt {
-			return Of(store.Story{Tickets: []store.Ticket{{ID: 1, AggregateID: order, Key: key, EffectType: b, Payload: a, Status: "pending"}}})
+			return Of(views.Story{Tickets: []outbox.Ticket{{ID: 1, AggregateID: order, Key: key, EffectType: b, Payload: a, Status: "pending"}}})
 		}
 		x, y := story(a, b), story(b, a)
 		if (a == b) != (x.SHA256 == y.SHA256) || len(x.Lines) != 5 || strings.Count(x.Text, "\n") != 5 {

@@ -6,7 +6,9 @@ import (
 	"slices"
 
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // The states of a refund, as a customer is told them.
@@ -31,7 +33,7 @@ type Refund struct {
 	State     string
 	At        int64  // when it was made, or else asked for; 0 if unknown
 	Reference string // the gateway's id of it, or ""
-	Lines     []store.PartLine
+	Lines     []shop.PartLine
 	Way       string // "cash" or "transfer"; "" for any other
 
 	seq int64
@@ -48,7 +50,9 @@ func (r Refund) Open() bool {
 }
 
 // Refunds is Stated for the statement behind back.
-func Refunds(_ store.Story, back store.GivenBack) []Refund { return Stated(back.Statement, back.Drawn) }
+func Refunds(_ views.Story, back shop.GivenBack) []Refund {
+	return Stated(back.Statement, back.Drawn)
+}
 
 // Stated lists an order's refunds in the order in which they were promised or became known: those that count, whoever made
 // them, the debt that was taken off, and the money that returns still lack. onAccount says that the order has drawn an
@@ -85,9 +89,9 @@ func isWhole(p book.Promised) bool {
 	return p.Cause == book.ForRefusal || p.Cause == book.ForTakingBack
 }
 
-func partLines(lines []book.Line) (all []store.PartLine) {
+func partLines(lines []book.Line) (all []shop.PartLine) {
 	for _, l := range lines {
-		all = append(all, store.PartLine{SKU: l.SKU, Quantity: json.Number(l.Quantity.String())})
+		all = append(all, shop.PartLine{SKU: l.SKU, Quantity: json.Number(l.Quantity.String())})
 		if !l.PutBack.IsZero() {
 			all[len(all)-1].PutBack = json.Number(l.PutBack.String())
 		}
@@ -165,9 +169,9 @@ func (l lister) lacking() (all []Refund) {
 			amount, state = p.Waived, RefundDropped
 		case amount.IsZero():
 			continue
-		case p.Status == store.StatusPending || p.Status == store.StatusProcessing:
+		case p.Status == outbox.StatusPending || p.Status == outbox.StatusProcessing:
 			state = RefundWaiting
-		case p.Status == store.StatusDead && !slices.ContainsFunc(l.Facts().Tickets, inDoubt):
+		case p.Status == outbox.StatusDead && !slices.ContainsFunc(l.Facts().Tickets, inDoubt):
 			state = RefundFailed
 		}
 		r := l.of(p)

@@ -4,40 +4,42 @@ import (
 	"slices"
 
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/outbox/form"
+	"comanda/store/views"
 )
 
 // withoutRunStarts leaves out the ledger rows of the tickets that have started runs. Such a row only keeps the key from
 // starting a second run: no target was asked, and the effects are those of the steps. That of a pruned run is known by the
 // keys of its steps. Signals and cancellations ask no target either.
-func withoutRunStarts(s store.Story) []store.LedgerRow {
+func withoutRunStarts(s views.Story) []outbox.LedgerRow {
 	isRun := prunedRuns(s)
 	for _, r := range s.Runs {
-		isRun[store.StepKeyPrefixOfRun(r.Key)] = true
+		isRun[form.StepKeyPrefix(r.Key)] = true
 	}
-	return slices.DeleteFunc(slices.Clone(s.Ledger), func(l store.LedgerRow) bool {
-		startsRun := len(isRun) > 0 && isRun[store.StepKeyPrefixOfRun(l.EffectKey)]
-		return startsRun || store.GoesToRun(l.EffectType)
+	return slices.DeleteFunc(slices.Clone(s.Ledger), func(l outbox.LedgerRow) bool {
+		startsRun := len(isRun) > 0 && isRun[form.StepKeyPrefix(l.EffectKey)]
+		return startsRun || form.GoesToRun(l.EffectType)
 	})
 }
 
-// prunedRuns has the store.StepKeyPrefix of each run that is gone and has left steps in the ledger.
-func prunedRuns(s store.Story) map[string]bool {
+// prunedRuns has the outbox.StepKeyPrefix of each run that is gone and has left steps in the ledger.
+func prunedRuns(s views.Story) map[string]bool {
 	pruned := map[string]bool{}
 	for _, l := range s.Ledger {
-		if store.IsStepKey(l.EffectKey) {
-			pruned[store.StepKeyPrefix(l.EffectKey)] = true
+		if outbox.IsStepKey(l.EffectKey) {
+			pruned[outbox.StepKeyPrefix(l.EffectKey)] = true
 		}
 	}
 	for _, r := range s.Runs {
-		delete(pruned, store.StepKeyPrefixOfRun(r.Key))
+		delete(pruned, form.StepKeyPrefix(r.Key))
 	}
 	return pruned
 }
 
 // endedByRun reports whether a step was discarded by its run's own rules, and not by a person.
-func endedByRun(t store.Ticket) bool {
-	return t.Cause.Code == store.CauseRunRolledBack || t.Cause.Code == store.CauseOptionalStep || t.Cause.Code == store.CauseRunInDoubt
+func endedByRun(t outbox.Ticket) bool {
+	return t.Cause.Code == outbox.CauseRunRolledBack || t.Cause.Code == outbox.CauseOptionalStep || t.Cause.Code == outbox.CauseRunInDoubt
 }
 
 // openRuns is the verdict on runs that go on although none of their tickets is open, as before a plan or after a jq error.
@@ -61,7 +63,7 @@ func (f facts) openRuns() (Verdict, bool) {
 
 // isOnlyRuns reports whether the aggregate is no order, and its every effect is a step or an undo.
 func (f facts) isOnlyRuns() bool {
-	hasOtherEffect := slices.ContainsFunc(f.Ledger, func(l store.LedgerRow) bool { return !store.IsStepKey(l.EffectKey) })
+	hasOtherEffect := slices.ContainsFunc(f.Ledger, func(l outbox.LedgerRow) bool { return !outbox.IsStepKey(l.EffectKey) })
 	return f.Order == nil && !hasOtherEffect
 }
 
@@ -110,7 +112,7 @@ func (f facts) runsIn(state workflow.State) (n int) {
 // hasSignals reports whether a run has taken a signal or a cancellation of this aggregate, which need not be its own.
 func (f facts) hasSignals() bool {
 	for _, l := range f.ledger {
-		if store.GoesToRun(l.EffectType) {
+		if form.GoesToRun(l.EffectType) {
 			return true
 		}
 	}

@@ -5,19 +5,21 @@ import (
 	"testing"
 
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+	"comanda/store/views"
 )
 
 func TestVerdictsOnRuns(t *testing.T) {
 	undone := []string{"cart:1", "comanda.step:cart%3A1:reserve:0", "comanda.step:cart%3A1:reserve:0:undo"}
 	withPlain := append([]string{"mail"}, undone...)
 	long := strings.Repeat("k", 150)
-	in := func(state workflow.State, waitsFor workflow.WaitCause) []store.Run {
-		return []store.Run{{Key: "cart:1", State: state, WaitsFor: waitsFor}}
+	in := func(state workflow.State, waitsFor workflow.WaitCause) []runs.Run {
+		return []runs.Run{{Key: "cart:1", State: state, WaitsFor: waitsFor}}
 	}
 	for name, c := range map[string]struct {
 		ledger     []string
-		runs       []store.Run
+		runs       []runs.Run
 		code, says string
 		isOpen     bool
 	}{
@@ -25,13 +27,13 @@ func TestVerdictsOnRuns(t *testing.T) {
 		"beside a plain ticket": {withPlain, in(workflow.RolledBack, ""), DoneByHand, "for 3 effects, noted by hand; runs: 1 rolled back", false},
 		"pruned":                {undone, nil, RunsPruned, "ended: 2 effects in all, any undos included; runs: 1 pruned, whose end is not kept", false},
 		"pruned, and a ticket":  {withPlain, nil, DoneByHand, "for 3 effects, noted by hand; runs: 1 pruned", false},
-		"pruned, a hashed key":  {[]string{long, store.StepKeyPrefix(long) + "reserve:0"}, nil, RunsPruned, "ended: 1 effect ", false},
+		"pruned, a hashed key":  {[]string{long, outbox.StepKeyPrefix(long) + "reserve:0"}, nil, RunsPruned, "ended: 1 effect ", false},
 		"unfinished":            {undone[:2], in(workflow.Running, ""), RunsUnfinished, "1 run", true},
 		"waiting":               {undone[:2], in(workflow.Running, workflow.WaitsExpression), RunsWaiting, "1 run waiting", true},
 	} {
-		s := store.Story{Runs: c.runs}
+		s := views.Story{Runs: c.runs}
 		for _, key := range c.ledger {
-			s.Ledger = append(s.Ledger, store.LedgerRow{EffectKey: key, OrderID: "A", EffectType: "own", How: "by hand"})
+			s.Ledger = append(s.Ledger, outbox.LedgerRow{EffectKey: key, OrderID: "A", EffectType: "own", How: "by hand"})
 		}
 		v := Judge(s)
 		_, open := Seal(s)
@@ -42,9 +44,9 @@ func TestVerdictsOnRuns(t *testing.T) {
 }
 
 func TestAbandonedStepIsNotGivenUp(t *testing.T) {
-	abandoned := store.Ticket{ID: 2, Key: "comanda.step:cart:mail:0", EffectType: "own", Status: store.StatusDiscarded}
-	abandoned.Cause.Code = store.CauseRunInDoubt
-	v := Judge(store.Story{Runs: []store.Run{{Key: "cart", State: workflow.RolledBack}}, Tickets: []store.Ticket{abandoned}})
+	abandoned := outbox.Ticket{ID: 2, Key: "comanda.step:cart:mail:0", EffectType: "own", Status: outbox.StatusDiscarded}
+	abandoned.Cause.Code = outbox.CauseRunInDoubt
+	v := Judge(views.Story{Runs: []runs.Run{{Key: "cart", State: workflow.RolledBack}}, Tickets: []outbox.Ticket{abandoned}})
 	if v.Code != RolledBack {
 		t.Errorf("%s: %s", v.Code, v.Text)
 	}

@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"strings"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // The codes of a verdict, for translations. Those that end in Once are said only of local effects that the file shows to
@@ -62,7 +64,7 @@ type Verdict struct {
 
 // Judge concludes from a story: contradictions first, then open tickets, then effects. It knows only the order's own rows.
 // An effect that another client inserted under another order's id is found by the doctor.
-func Judge(s store.Story) Verdict {
+func Judge(s views.Story) Verdict {
 	f := read(s)
 	v, found := f.doubled()
 	for _, judge := range []func() (Verdict, bool){f.undecided, f.paidTooMuch, f.contradiction, f.open, f.openRuns, f.owing, f.takenBack, f.discarded, f.cancelled, f.pruned, f.rolledBack} {
@@ -88,9 +90,9 @@ func (f facts) undecided() (Verdict, bool) {
 	switch {
 	case f.Sale == nil:
 		return Verdict{Code: Discarded, Text: "nothing was decided: no paid order came"}, true
-	case f.Sale.State == store.SaleHeld:
+	case f.Sale.State == shop.SaleHeld:
 		return Verdict{Code: NeedsPerson, N: 1, Text: "needs a person: it waits to be decided (" + f.Sale.Cause + ")"}, true
-	case f.Sale.State == store.SaleClosed:
+	case f.Sale.State == shop.SaleClosed:
 		return Verdict{Code: Discarded, Text: "nothing was decided: a person closed it"}, true
 	}
 	return Verdict{Code: Discarded, Text: "nothing was decided: the shop says " + quote(f.Sale.Cause)}, true
@@ -98,20 +100,20 @@ func (f facts) undecided() (Verdict, bool) {
 
 // facts are a story by key.
 type facts struct {
-	store.Story
-	tickets map[string]store.Ticket
-	ledger  map[string]store.LedgerRow
+	views.Story
+	tickets map[string]outbox.Ticket
+	ledger  map[string]outbox.LedgerRow
 	effects map[string]int
 	kinds   map[string]int // ledger rows by kindOf
 	money   purse
 
-	failedAt map[int64]int64 // by ticket: the sequence number of its last store.FailedLater
+	failedAt map[int64]int64 // by ticket: the sequence number of its last shop.FailedLater
 }
 
-func read(s store.Story) facts {
-	f := facts{s, map[string]store.Ticket{}, map[string]store.LedgerRow{}, map[string]int{}, map[string]int{}, purseOf(s), map[int64]int64{}}
+func read(s views.Story) facts {
+	f := facts{s, map[string]outbox.Ticket{}, map[string]outbox.LedgerRow{}, map[string]int{}, map[string]int{}, purseOf(s), map[int64]int64{}}
 	for _, a := range s.Attempts {
-		if is(a, store.FailedLater) {
+		if is(a, shop.FailedLater) {
 			f.failedAt[a.TicketID] = a.Seq
 		}
 	}
@@ -137,7 +139,7 @@ const restOfWhole = "rest of the refund"
 // followsShop is the kind of the ledger rows that move stock after a change of the order at its shop.
 const followsShop = "follows the shop"
 
-func (f facts) kindOf(l store.LedgerRow) string {
+func (f facts) kindOf(l outbox.LedgerRow) string {
 	if f.money.ofWhole(l.EffectKey) {
 		return restOfWhole
 	}
@@ -155,28 +157,28 @@ func (f facts) unpaid() bool { return f.Order != nil && f.Order.Unpaid && f.mone
 func (f facts) declined() bool { return f.unpaid() && !f.Order.CreditOK }
 
 // unclear is a send whose outcome was unknown or not final, whether or not it was cleared up since.
-func unclear(a store.Attempt) bool {
-	return a.Kind == "send" && (a.Outcome == nil || is(a, store.Unknown) || is(a, store.Accepted) || is(a, store.Doubtful))
+func unclear(a outbox.Attempt) bool {
+	return a.Kind == "send" && (a.Outcome == nil || is(a, outbox.Unknown) || is(a, outbox.Accepted) || is(a, outbox.Doubtful))
 }
 
 // stands reports whether an attempt is a success that has not failed since. ClosedSeq can't tell: a send that was closed
 // while it ran, and then succeeded, has one too.
-func (f facts) stands(a store.Attempt) bool {
-	success := (a.Kind == "send" && is(a, store.Happened)) || (a.Kind == "lookup" && is(a, store.Evidence(store.Found))) || is(a, store.Confirmed)
+func (f facts) stands(a outbox.Attempt) bool {
+	success := (a.Kind == "send" && is(a, outbox.Happened)) || (a.Kind == "lookup" && is(a, outbox.Evidence(outbox.Found))) || is(a, outbox.Confirmed)
 	return success && a.EndedSeq >= f.failedAt[a.TicketID]
 }
 
-func is(a store.Attempt, outcome store.Evidence) bool {
+func is(a outbox.Attempt, outcome outbox.Evidence) bool {
 	return a.Outcome != nil && *a.Outcome == string(outcome)
 }
 
 // WantsPerson reports whether only a person can bring a ticket further: it is in review, or dead. A rejected line of
 // an order that was taken back for its sake is at its end, unless a send of it is unclear.
-func WantsPerson(s store.Story, t store.Ticket) bool {
-	if t.Status != store.StatusDead {
-		return t.Status == store.StatusReview
+func WantsPerson(s views.Story, t outbox.Ticket) bool {
+	if t.Status != outbox.StatusDead {
+		return t.Status == outbox.StatusReview
 	}
-	if s.Order == nil || !s.Order.Compensating || t.EffectType != store.TicketInventorySync {
+	if s.Order == nil || !s.Order.Compensating || t.EffectType != outbox.TicketInventorySync {
 		return true
 	}
 	for _, a := range s.Attempts {
@@ -195,11 +197,11 @@ func (f facts) open() (Verdict, bool) {
 			accepted++
 		case t.Scheduled():
 			scheduled++
-		case t.Status == store.StatusPending:
+		case t.Status == outbox.StatusPending:
 			waiting++
-		case t.Status == store.StatusProcessing:
+		case t.Status == outbox.StatusProcessing:
 			working++
-		case t.Status == store.StatusReview:
+		case t.Status == outbox.StatusReview:
 			review++
 		case WantsPerson(f.Story, t):
 			dead++
@@ -243,22 +245,22 @@ func (f facts) takenBack() (Verdict, bool) {
 		return Verdict{}, false
 	}
 	for _, t := range f.Tickets {
-		if f.givenUp(t) && t.EffectType != store.TicketInventorySync {
+		if f.givenUp(t) && t.EffectType != outbox.TicketInventorySync {
 			return Verdict{Code: Discarded, N: 1, Text: "discarded: the order was to be taken back, and " + quote(t.Key) + " was given up"}, true
 		}
 	}
-	out, back := f.kinds[store.LedgerInventory], f.linesReleased()
+	out, back := f.kinds[outbox.LedgerInventory], f.linesReleased()
 	refunded := f.refundWays()
 	if f.unpaid() && out == back && refunded.none() {
 		return Verdict{Code: TakenBackUnpaid, N: back, Text: "taken back: " + plural(back, "line") + " released; it was not paid"}, true
 	}
 	if out != back || (refunded.none() && !f.noRest()) {
 		return Verdict{Code: Contradiction, N: 1, Text: fmt.Sprintf("contradiction: taken back with %s out, %d released, and %s",
-			plural(out, "line"), back, plural(f.kinds[store.LedgerRefund], "refund"))}, true
+			plural(out, "line"), back, plural(f.kinds[outbox.LedgerRefund], "refund"))}, true
 	}
 	released := "no line had gone out"
 	if back > 0 {
-		released = f.ways(store.LedgerRelease).say("released", plural(back, "line"))
+		released = f.ways(outbox.LedgerRelease).say("released", plural(back, "line"))
 	}
 	if refunded.none() && f.money.recent && !f.money.Left.IsZero() { // that refund has failed since
 		return f.owes(f.money.Left), true
@@ -288,25 +290,25 @@ func (f facts) discarded() (Verdict, bool) {
 
 // happened is the verdict on an order that ended well.
 func (f facts) happened() Verdict {
-	refunds, lines := f.kinds[store.LedgerRefund]+f.kinds[restOfWhole], f.kinds[store.LedgerInventory]
-	others := len(f.Ledger) - refunds - lines - f.kinds[store.LedgerPartRefund] - f.partReleases()
+	refunds, lines := f.kinds[outbox.LedgerRefund]+f.kinds[restOfWhole], f.kinds[outbox.LedgerInventory]
+	others := len(f.Ledger) - refunds - lines - f.kinds[outbox.LedgerPartRefund] - f.partReleases()
 	v := Verdict{N: refunds + lines}
 	switch refunded := f.refundWays(); {
 	case !refunded.none():
-		v.Code, v.Receipt = "refunded_"+refunded.code(), cmp.Or(f.receipt(store.LedgerRefund), f.receipt(restOfWhole))
+		v.Code, v.Receipt = "refunded_"+refunded.code(), cmp.Or(f.receipt(outbox.LedgerRefund), f.receipt(restOfWhole))
 		v.Text = refunded.say("refunded", "")
 	case lines > 0:
-		w := f.ways(store.LedgerInventory)
+		w := f.ways(outbox.LedgerInventory)
 		v.Code, v.Text = "inventory_"+w.code(), w.say("inventory taken", plural(lines, "line"))
 		if lines == 1 {
-			v.Receipt = f.receipt(store.LedgerInventory)
+			v.Receipt = f.receipt(outbox.LedgerInventory)
 		}
 	case f.declined():
 		return Verdict{Code: Declined, Text: "declined: it had no credit, and nothing was paid"}
 	case others > 0:
 		w := f.ways("")
 		return Verdict{Code: "done_" + w.code(), N: others, Text: w.say("done", plural(others, "effect"))}
-	case f.Order != nil && f.Order.Decision == store.LedgerInventory && string(f.Order.LineItems) == "[]":
+	case f.Order != nil && f.Order.Decision == outbox.LedgerInventory && string(f.Order.LineItems) == "[]":
 		return Verdict{Code: InventoryOnce, Text: "accepted: it has no lines, and nothing to move"}
 	case len(f.Runs) > 0:
 		return Verdict{Code: DoneOnce, Text: "done: no step had an effect"}

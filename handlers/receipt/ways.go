@@ -3,7 +3,8 @@ package receipt
 import (
 	"slices"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // ways counts how effects came about.
@@ -14,9 +15,9 @@ func (f facts) ways(kinds ...string) (w ways) {
 	for _, l := range f.Ledger {
 		switch {
 		case (kinds[0] != "" && !slices.Contains(kinds, f.kindOf(l))) || f.money.paidForReal(l.EffectKey):
-		case f.Simulated[l.EffectKey], l.How == store.Unkept:
+		case f.Simulated[l.EffectKey], l.How == outbox.Unkept:
 			w.unmoved++
-		case l.How == store.ByShop:
+		case l.How == shop.ByShop:
 			w.byShop++
 		case l.How == "local" && f.effects[l.EffectKey] == 1 && !f.wasUnclear(f.tickets[l.EffectKey].ID):
 			w.once++
@@ -33,7 +34,7 @@ func (f facts) ways(kinds ...string) (w ways) {
 
 // refundWays counts the shares of the order's own refund. One that was paid otherwise in part has no ledger row.
 func (f facts) refundWays() ways {
-	w := f.ways(store.LedgerRefund, restOfWhole)
+	w := f.ways(outbox.LedgerRefund, restOfWhole)
 	for _, r := range f.money.Returns {
 		if f.tickets[r.Key].Replaced() && !r.Paid.IsZero() && (isWhole(r) || f.money.ofWhole(r.Key)) {
 			w.byOperator++
@@ -48,8 +49,8 @@ func (w ways) none() bool { return w == ways{} }
 func (f facts) sentAgain(key string) bool {
 	t := f.tickets[key]
 	for _, act := range f.Acts {
-		confirmedRetry := act.Code == store.LogRetried && act.Confirmed
-		if act.Subject == store.TicketSubject(t.ID) && confirmedRetry && f.risked(t.ID, act.Seq) {
+		confirmedRetry := act.Code == outbox.LogRetried && act.Confirmed
+		if act.Subject == outbox.TicketSubject(t.ID) && confirmedRetry && f.risked(t.ID, act.Seq) {
 			return true
 		}
 	}
@@ -65,10 +66,10 @@ func (f facts) risked(ticket, retry int64) bool {
 		case a.TicketID != ticket:
 		case a.Seq >= retry:
 			sent = sent || a.Kind == "send"
-		case is(a, store.FailedLater) || (a.Kind == "lookup" && is(a, store.Evidence(store.FoundFailed))):
+		case is(a, shop.FailedLater) || (a.Kind == "lookup" && is(a, outbox.Evidence(outbox.FoundFailed))):
 			doubt, accepted = false, false
 		default:
-			doubt, accepted = doubt || unclear(a), accepted || is(a, store.Accepted)
+			doubt, accepted = doubt || unclear(a), accepted || is(a, outbox.Accepted)
 		}
 	}
 	return doubt && (sent || !accepted)

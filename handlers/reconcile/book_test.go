@@ -6,14 +6,15 @@ import (
 	"testing"
 
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // told books a vendor's report of a refund or a chargeback of the order shop/N, whose payment is also called ch_N.
 func (s *refundingShop) told(n string, m book.Movement) {
 	s.Helper()
-	s.update(func(tx *store.Tx) error {
-		return tx.Book("shop/"+n, "vendor", book.Report{Movements: []book.Movement{m}, Payments: []string{"pi_" + n, "ch_" + n}})
+	s.update(func(tx *outbox.Tx) error {
+		return shop.In(tx).Book("shop/"+n, "vendor", book.Report{Movements: []book.Movement{m}, Payments: []string{"pi_" + n, "ch_" + n}})
 	})
 }
 
@@ -30,8 +31,8 @@ func TestRefundsMadeElsewhere(t *testing.T) {
 	s.told("1", book.Movement{Kind: book.Refunded, Teller: book.Shop, State: book.Reported, Amount: "10", OwnID: "901"})
 	s.told("2", book.Movement{Kind: book.Refunded, Teller: book.Shop, State: book.Reported, Amount: "20", OwnID: "902"})
 	s.told("3", book.Movement{Kind: book.Refunded, Teller: book.Gateway, State: book.Pending, Amount: "30", GatewayID: "re_3"})
-	s.update(func(tx *store.Tx) error {
-		_, err := tx.DoMoney(store.MoneyAct{OrderID: "shop/4", ID: "n", Do: book.ActNote, Amount: "40", Way: book.ByCash, Who: "test"})
+	s.update(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).DoMoney(shop.MoneyAct{OrderID: "shop/4", ID: "n", Do: book.ActNote, Amount: "40", Way: book.ByCash, Who: "test"})
 		return err
 	})
 	const both = "refund,re_1,,-10 refund,,ch_2,-20 "

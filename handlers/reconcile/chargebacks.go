@@ -11,6 +11,9 @@ import (
 	"comanda/schema/book"
 	"comanda/schema/money"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // Types of rows, as spreadsheet.Key writes them.
@@ -53,17 +56,17 @@ func (r sheetReader) readChargeback(row spreadsheet.Row, line *Line, negative, r
 
 // dispute has the rows and the book's records of one order.
 type dispute struct {
-	order       store.NamedOrder
+	order       views.NamedOrder
 	sure        bool    // the rows name no other order
 	rows        []*Line // chargebacks and reversals
 	refundRow   *Line
-	chargebacks []*store.Refund
-	refunds     []*store.Refund
+	chargebacks []*views.Refund
+	refunds     []*views.Refund
 }
 
 // compareChargebacks judges the statement's chargebacks alone: many downloads list none, so an absent one is no finding.
 // They stay out of the totals, which are those of refunds.
-func (r *Report) compareChargebacks(st *statement, known []*store.Refund, p period) {
+func (r *Report) compareChargebacks(st *statement, known []*views.Refund, p period) {
 	var all []*dispute
 	byOrder, left := map[string]*dispute{}, 0
 	followReferences(st.chargebacks)
@@ -103,7 +106,7 @@ func (r *Report) compareChargebacks(st *statement, known []*store.Refund, p peri
 
 // followReferences finds the order of a row that names only another row, as PayPal's release of a hold does.
 func followReferences(rows []*Line) {
-	byReference := map[string][]store.NamedOrder{}
+	byReference := map[string][]views.NamedOrder{}
 	for _, l := range rows {
 		if len(l.orders) > 0 {
 			byReference[l.Reference] = l.orders
@@ -152,9 +155,9 @@ func take[T any](all *[]*T, fits func(*T) bool) *T {
 func (r *Report) judgeDispute(d *dispute) (left int) {
 	taken, back := net(d.rows)
 	free, known, left := slices.Clone(d.chargebacks), len(d.chargebacks), len(d.rows)-len(taken)
-	same := map[*Line]*store.Refund{}
+	same := map[*Line]*views.Refund{}
 	for _, l := range taken { // one that the book has as won is this row only if the row is the older
-		same[l] = take(&free, func(c *store.Refund) bool { return sameMoney(l, c) && (c.WonAt == 0 || l.at <= c.WonAt) })
+		same[l] = take(&free, func(c *views.Refund) bool { return sameMoney(l, c) && (c.WonAt == 0 || l.at <= c.WonAt) })
 	}
 	for _, l := range back {
 		if f := reversal(l, &free); f.Ours != nil {
@@ -166,7 +169,7 @@ func (r *Report) judgeDispute(d *dispute) (left int) {
 	for _, l := range taken {
 		f := Finding{Theirs: l, Ours: same[l]}
 		if f.Ours == nil {
-			f.Kind, f.Ours = Different, take(&free, func(c *store.Refund) bool { return c.WonAt == 0 })
+			f.Kind, f.Ours = Different, take(&free, func(c *views.Refund) bool { return c.WonAt == 0 })
 		}
 		if f.Ours != nil {
 			lost = lost.Add(standing(f.Ours))
@@ -175,7 +178,7 @@ func (r *Report) judgeDispute(d *dispute) (left int) {
 		}
 		if f.Ours == nil && (l.Currency == "" || l.Currency == d.order.Currency) {
 			amount, _ := money.Parse(l.Amount) // the book refuses the 0 of one that is too long
-			f.booking = &store.DisputeNote{Known: known, Amount: amount, State: map[bool]book.Progress{true: book.Pending, false: book.Done}[l.hold]}
+			f.booking = &shop.DisputeNote{Known: known, Amount: amount, State: map[bool]book.Progress{true: book.Pending, false: book.Done}[l.hold]}
 			lost, known = lost.Add(amount), known+1
 		}
 		r.noteDispute(d, f)
@@ -188,21 +191,21 @@ func (r *Report) judgeDispute(d *dispute) (left int) {
 }
 
 // reversal takes the chargeback that a row reverses, if the book has it. One that was lost after the row is another dispute.
-func reversal(l *Line, free *[]*store.Refund) Finding {
-	if won := take(free, func(c *store.Refund) bool { return c.WonAt != 0 && sameMoney(l, c) }); won != nil {
+func reversal(l *Line, free *[]*views.Refund) Finding {
+	if won := take(free, func(c *views.Refund) bool { return c.WonAt != 0 && sameMoney(l, c) }); won != nil {
 		return Finding{Theirs: l, Ours: won}
 	}
-	c := take(free, func(c *store.Refund) bool {
+	c := take(free, func(c *views.Refund) bool {
 		return sameMoney(l, c) && (l.at == 0 || c.DoneAt <= l.at+lead.Milliseconds())
 	})
 	if c == nil {
 		return Finding{}
 	}
-	return Finding{Kind: Won, Theirs: l, Ours: c, booking: &store.DisputeNote{Won: c.BookID}}
+	return Finding{Kind: Won, Theirs: l, Ours: c, booking: &shop.DisputeNote{Won: c.BookID}}
 }
 
 // standing is the amount of a refund, or of a chargeback that was not won.
-func standing(c *store.Refund) money.Amount {
+func standing(c *views.Refund) money.Amount {
 	if c.WonAt != 0 {
 		return money.Amount{}
 	}
@@ -245,8 +248,8 @@ func (r *Report) book(ctx context.Context, db *store.DB, opt Options) (booked in
 		}
 		note, done := *f.booking, false
 		note.Known, note.Who = note.Known-ahead[f.OrderID], opt.Who
-		if err := db.Update(ctx, func(tx *store.Tx) (err error) {
-			done, err = tx.NoteDispute(note)
+		if err := db.Update(ctx, func(tx *outbox.Tx) (err error) {
+			done, err = shop.In(tx).NoteDispute(note)
 			return err
 		}); err != nil {
 			return booked, err

@@ -5,13 +5,14 @@ import (
 	"testing"
 
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 func (s *refundingShop) hasBack(n, want string) {
 	s.Helper()
-	s.update(func(tx *store.Tx) error {
-		st, err := tx.Statement("shop/" + n)
+	s.update(func(tx *outbox.Tx) error {
+		st, err := shop.In(tx).Statement("shop/" + n)
 		if got := st.GivenBack.Add(st.UnderWay).Short().String(); got != want {
 			s.Errorf("%s of order %s have gone back, want %s", got, n, want)
 		}

@@ -8,6 +8,7 @@ import (
 
 	"comanda/handlers/spreadsheet"
 	"comanda/store"
+	"comanda/store/views"
 )
 
 func (r *Report) compare(ctx context.Context, db *store.DB, st *statement, p period, vendor string) error {
@@ -15,7 +16,7 @@ func (r *Report) compare(ctx context.Context, db *store.DB, st *statement, p per
 	if err != nil {
 		return err
 	}
-	refunds := slices.DeleteFunc(slices.Clone(known), func(r *store.Refund) bool { return r.Chargeback })
+	refunds := slices.DeleteFunc(slices.Clone(known), func(r *views.Refund) bool { return r.Chargeback })
 	r.compareChargebacks(st, known, p)
 	made, failed := splitFailed(st.lines)
 	m := newMatcher(refunds)
@@ -33,7 +34,7 @@ func (r *Report) compare(ctx context.Context, db *store.DB, st *statement, p per
 		if refund != nil && refund.How == "local" {
 			r.Notes.Add(l.Place, onlySimulated.With(refund.OrderID))
 		}
-		var order store.NamedOrder
+		var order views.NamedOrder
 		if len(l.orders) > 0 {
 			order = l.orders[0]
 		}
@@ -58,7 +59,7 @@ func (r *Report) compare(ctx context.Context, db *store.DB, st *statement, p per
 	return nil
 }
 
-func absence(refund *store.Refund, p period) Kind {
+func absence(refund *views.Refund, p period) Kind {
 	switch {
 	case refund.DoneAt < p.sureFrom || refund.DoneAt > p.sureTo:
 		return AtEdge
@@ -66,7 +67,7 @@ func absence(refund *store.Refund, p period) Kind {
 		return Simulated
 	case refund.How == "by hand":
 		return ByHand
-	case refund.How == store.HowReported:
+	case refund.How == views.HowReported:
 		return Reported
 	}
 	return Missing
@@ -74,7 +75,7 @@ func absence(refund *store.Refund, p period) Kind {
 
 // expected lists the period's refunds, without those of other gateways. The statement's gateway is the chosen one, or
 // else its vendor and those of the refunds on it. If these lead to no gateway, no refund is left out.
-func (r *Report) expected(refunds []*store.Refund, m *matcher, p period, vendor string) (all []*store.Refund) {
+func (r *Report) expected(refunds []*views.Refund, m *matcher, p period, vendor string) (all []*views.Refund) {
 	name, own := spreadsheet.Key(cmp.Or(r.Layout.Gateway, vendor)), map[string]bool{}
 	for _, refund := range refunds {
 		if refund.Gateway != "" && (m.lineOf[refund] != nil || (name != "" && strings.Contains(spreadsheet.Key(refund.Gateway), name))) {
@@ -85,7 +86,7 @@ func (r *Report) expected(refunds []*store.Refund, m *matcher, p period, vendor 
 	for _, refund := range refunds {
 		switch {
 		case !p.has(refund.DoneAt) || refund.PastGateway():
-		case refund.How == store.HowReported && len(refund.Payments) == 0: // a till's sale, paid at no gateway
+		case refund.How == views.HowReported && len(refund.Payments) == 0: // a till's sale, paid at no gateway
 		case refund.Gateway == "" || own[refund.Gateway] || (len(own) == 0 && r.Layout.Gateway == ""):
 			all = append(all, refund)
 		default:

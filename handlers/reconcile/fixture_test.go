@@ -8,7 +8,10 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/storetest"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 type refundingShop struct {
@@ -20,9 +23,9 @@ type refundingShop struct {
 func newRefundingShop(t testing.TB) *refundingShop {
 	s := &refundingShop{TB: t}
 	s.on(14)
-	s.db = storetest.New(t, store.Options{Synchronous: "OFF", Readers: 1, Now: func() time.Time { return time.UnixMilli(s.now.Load()) }})
-	s.update(func(tx *store.Tx) error {
-		_, err := tx.MakeReal([]store.TargetAddress{{Name: "refund", URL: address}}, "test")
+	s.db = storetest.New(t, db.Options{Synchronous: "OFF", Readers: 1, Now: func() time.Time { return time.UnixMilli(s.now.Load()) }})
+	s.update(func(tx *outbox.Tx) error {
+		_, err := tx.MakeReal([]outbox.TargetAddress{{Name: "refund", URL: address}}, "test")
 		return err
 	})
 	return s
@@ -43,7 +46,7 @@ func (s *refundingShop) check(err error) {
 	}
 }
 
-func (s *refundingShop) update(fn func(*store.Tx) error) {
+func (s *refundingShop) update(fn func(*outbox.Tx) error) {
 	s.Helper()
 	s.check(s.db.Update(s.Context(), fn))
 }
@@ -51,29 +54,29 @@ func (s *refundingShop) update(fn func(*store.Tx) error) {
 // order decides the order shop/N, paid as pi_N. decision is "refund" or "inventory".
 func (s *refundingShop) order(n, amount, decision, gateway string) {
 	id := "shop/" + n
-	d := store.Decision{
-		Event:   store.Event{EventID: id, OrderID: id, Body: store.Text(fmt.Sprintf(`{"refs":{"payment":"pi_%s","gateway":%q}}`, n, gateway)), Digest: make([]byte, 32), Outcome: "decided"},
+	d := shop.Decision{
+		Event:   shop.Event{EventID: id, OrderID: id, Body: shop.Text(fmt.Sprintf(`{"refs":{"payment":"pi_%s","gateway":%q}}`, n, gateway)), Digest: make([]byte, 32), Outcome: "decided"},
 		Payment: "pi_" + n,
-		Order:   &store.Order{OrderID: id, EventID: id, CustomerID: "Lupe", Amount: amount, Currency: "MXN", Decision: decision, CreditOK: decision != "refund", LineItems: store.JSON("[]")},
+		Order:   &shop.Order{OrderID: id, EventID: id, CustomerID: "Lupe", Amount: amount, Currency: "MXN", Decision: decision, CreditOK: decision != "refund", LineItems: shop.JSON("[]")},
 	}
 	if decision == "refund" {
-		d.Tickets = []store.NewTicket{{OrderID: id, EffectType: store.TicketIssueRefund, Payload: `{"amount":` + amount + `,"currency":"MXN"}`, Key: "refund:" + id}}
+		d.Tickets = []outbox.NewTicket{{OrderID: id, EffectType: outbox.TicketIssueRefund, Payload: `{"amount":` + amount + `,"currency":"MXN"}`, Key: "refund:" + id}}
 	}
-	s.update(func(tx *store.Tx) error { _, err := tx.Record(d); return err })
+	s.update(func(tx *outbox.Tx) error { _, err := shop.In(tx).Record(d); return err })
 }
 
 // refund has an order refunded as re_N.
 func (s *refundingShop) refund(n, amount, gateway string) {
 	s.order(n, amount, "refund", gateway)
-	s.send(store.LedgerRefund, "re_"+n)
+	s.send(outbox.LedgerRefund, "re_"+n)
 }
 
 func (s *refundingShop) part(n, amount, receipt string) {
-	s.update(func(tx *store.Tx) error {
-		_, err := tx.GiveBack(store.NewPart{OrderID: "shop/" + n, ID: "id" + receipt, Amount: amount, Who: "test"})
+	s.update(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).GiveBack(shop.NewPart{OrderID: "shop/" + n, ID: "id" + receipt, Amount: amount, Who: "test"})
 		return err
 	})
-	s.send(store.LedgerPartRefund, receipt)
+	s.send(outbox.LedgerPartRefund, receipt)
 }
 
 // send makes the pending refund done: by hand if it has no receipt.
@@ -81,20 +84,20 @@ func (s *refundingShop) send(ledgerType, receipt string) {
 	h, err := s.db.NewHolder(s.Context(), 1)
 	s.check(err)
 	defer h.Close()
-	c, err := s.db.Claim(s.Context(), store.ClaimRequest{Holder: h.ID, Limit: 1, Lease: time.Minute, Token: store.NewToken()})
+	c, err := s.db.Claim(s.Context(), outbox.ClaimRequest{Holder: h.ID, Limit: 1, Lease: time.Minute, Token: outbox.NewToken()})
 	s.check(err)
 	id, how := c.Tickets[0].ID, "by hand"
 	if receipt != "" {
 		how = "remote"
-		s.update(func(tx *store.Tx) error {
-			a, err := tx.BeginAttempt(store.Begin{Ticket: id, Token: c.Token, Kind: "send", Target: "refund", Address: address, Letter: store.Letter{Key: "key-" + receipt, Body: []byte("{}")}})
+		s.update(func(tx *outbox.Tx) error {
+			a, err := tx.BeginAttempt(outbox.Begin{Ticket: id, Token: c.Token, Kind: "send", Target: "refund", Address: address, Letter: outbox.Letter{Key: "key-" + receipt, Body: []byte("{}")}})
 			if err != nil {
 				return err
 			}
-			return tx.EndAttempt(store.Ended{ID: a.ID, Outcome: "done", Status: 200, Receipt: receipt})
+			return tx.EndAttempt(outbox.Ended{ID: a.ID, Outcome: "done", Status: 200, Receipt: receipt})
 		})
 	}
-	s.update(func(tx *store.Tx) error { _, err := tx.Remember(id, ledgerType, how); return err })
+	s.update(func(tx *outbox.Tx) error { _, err := tx.Remember(id, ledgerType, how); return err })
 }
 
 // wants compares a statement. want is the number that agree and each finding, or the beginning of the first fault.
@@ -120,7 +123,7 @@ func (s *refundingShop) wants(file string, opt Options, want string) *Report {
 
 // number gives the order shop/N its number at the shop.
 func (s *refundingShop) number(n, number string) {
-	s.update(func(tx *store.Tx) error {
-		return tx.PutSale(store.Sale{OrderID: "shop/" + n, Source: "shop", CameBy: store.ByWebhook, State: store.SaleDecided, FirstAt: tx.Now(), SettledAt: new(tx.Now()), OrderName: store.OrderName{Number: number}})
+	s.update(func(tx *outbox.Tx) error {
+		return shop.In(tx).PutSale(shop.Sale{OrderID: "shop/" + n, Source: "shop", CameBy: shop.ByWebhook, State: shop.SaleDecided, FirstAt: tx.Now(), SettledAt: new(tx.Now()), OrderName: shop.OrderName{Number: number}})
 	})
 }

@@ -7,7 +7,8 @@ import (
 	"time"
 
 	"comanda/handlers/spreadsheet"
-	"comanda/store"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // The levels of an id, the surest first. A payment and an order may have several refunds.
@@ -26,9 +27,9 @@ const (
 
 // matcher pairs each line with at most one refund, and each refund with at most one line.
 type matcher struct {
-	byID     [levels]map[string][]*store.Refund
-	refundOf map[*Line]*store.Refund
-	lineOf   map[*store.Refund]*Line
+	byID     [levels]map[string][]*views.Refund
+	refundOf map[*Line]*views.Refund
+	lineOf   map[*views.Refund]*Line
 	guessed  map[*Line]bool // paired by amount and date alone
 	receipts map[shape]bool // the shapes of the receipts that the statement shows
 }
@@ -46,11 +47,11 @@ func shapeOf(id string) shape {
 	return shape{length: len(id)}
 }
 
-func plainID(id string) string { return strings.TrimPrefix(store.Fold(id), "#") }
+func plainID(id string) string { return strings.TrimPrefix(shop.Fold(id), "#") }
 
-func newMatcher(refunds []*store.Refund) *matcher {
-	m := &matcher{byID: [levels]map[string][]*store.Refund{{}, {}, {}}, refundOf: map[*Line]*store.Refund{},
-		lineOf: map[*store.Refund]*Line{}, guessed: map[*Line]bool{}, receipts: map[shape]bool{}}
+func newMatcher(refunds []*views.Refund) *matcher {
+	m := &matcher{byID: [levels]map[string][]*views.Refund{{}, {}, {}}, refundOf: map[*Line]*views.Refund{},
+		lineOf: map[*views.Refund]*Line{}, guessed: map[*Line]bool{}, receipts: map[shape]bool{}}
 	for _, r := range refunds {
 		_, number, _ := strings.Cut(r.OrderID, "/")
 		for level, ids := range [levels][]string{append([]string{r.Receipt, r.WireKey, r.Key}, r.Names...), r.Payments, {r.OrderID, number, r.Refs["order"]}} {
@@ -65,13 +66,13 @@ func newMatcher(refunds []*store.Refund) *matcher {
 }
 
 // named lists the refunds that a line's ids of one level lead to.
-func (m *matcher) named(l *Line, level int) (all []*store.Refund) {
+func (m *matcher) named(l *Line, level int) (all []*views.Refund) {
 	if level == ofOrder && len(l.ids[level]) > 0 && len(l.orders) > 0 { // the store has told its number from another shop's
 		for _, o := range l.orders {
 			all = append(all, m.byID[level][plainID(o.ID)]...)
 		}
-		return slices.DeleteFunc(all, func(r *store.Refund) bool {
-			return !slices.ContainsFunc(l.orders, func(o store.NamedOrder) bool { return o.ID == r.OrderID })
+		return slices.DeleteFunc(all, func(r *views.Refund) bool {
+			return !slices.ContainsFunc(l.orders, func(o views.NamedOrder) bool { return o.ID == r.OrderID })
 		})
 	}
 	for _, id := range l.ids[level] {
@@ -80,17 +81,17 @@ func (m *matcher) named(l *Line, level int) (all []*store.Refund) {
 	return all
 }
 
-func (m *matcher) related(l *Line) []*store.Refund {
+func (m *matcher) related(l *Line) []*views.Refund {
 	return slices.Concat(m.named(l, ofRefund), m.named(l, ofPayment), m.named(l, ofOrder))
 }
 
-func sameMoney(l *Line, r *store.Refund) bool {
+func sameMoney(l *Line, r *views.Refund) bool {
 	return (l.Amount == "" || spreadsheet.Shortest(l.Amount) == spreadsheet.Shortest(r.Amount)) && (l.Currency == "" || l.Currency == r.Currency)
 }
 
 // mayBe reports whether a line that lacks a refund's own id can still be that refund. A second refund of the same
 // payment has another id or another date, and must not pass for the first (TestFindings).
-func (m *matcher) mayBe(l *Line, r *store.Refund) bool {
+func (m *matcher) mayBe(l *Line, r *views.Refund) bool {
 	if len(m.named(l, ofRefund)) > 0 || r.PastGateway() {
 		return false
 	}
@@ -110,17 +111,17 @@ func (m *matcher) pair(lines []*Line) {
 			if m.refundOf[l] != nil || (l.failed && pass.level != ofRefund && !pass.same) {
 				continue
 			}
-			free := slices.DeleteFunc(m.named(l, pass.level), func(r *store.Refund) bool {
+			free := slices.DeleteFunc(m.named(l, pass.level), func(r *views.Refund) bool {
 				return m.lineOf[r] != nil || (pass.same && !sameMoney(l, r)) || (pass.level != ofRefund && !m.mayBe(l, r))
 			})
 			if len(free) == 0 {
 				continue
 			}
 			// The nearest in time, and so a done refund before an open one.
-			away := func(r *store.Refund) int64 {
+			away := func(r *views.Refund) int64 {
 				return max(cmp.Or(l.at, r.CreatedAt)-r.DoneAt, r.DoneAt-cmp.Or(l.at, r.CreatedAt))
 			}
-			r := slices.MinFunc(free, func(a, b *store.Refund) int { return cmp.Compare(away(a), away(b)) })
+			r := slices.MinFunc(free, func(a, b *views.Refund) int { return cmp.Compare(away(a), away(b)) })
 			m.refundOf[l], m.lineOf[r] = r, l
 			if slices.Contains(l.ids[ofRefund], r.Receipt) {
 				m.receipts[shapeOf(r.Receipt)] = true
@@ -131,8 +132,8 @@ func (m *matcher) pair(lines []*Line) {
 
 // guess pairs a line with the only refund of its amount and date, where the two have no kind of id in common, as with a
 // refund that went through the shop's platform.
-func (m *matcher) guess(lines []*Line, expected []*store.Refund) {
-	refunds, rows := map[string][]*store.Refund{}, map[string][]*Line{}
+func (m *matcher) guess(lines []*Line, expected []*views.Refund) {
+	refunds, rows := map[string][]*views.Refund{}, map[string][]*Line{}
 	for _, r := range expected {
 		if amount := spreadsheet.Shortest(r.Amount); m.lineOf[r] == nil {
 			refunds[amount] = append(refunds[amount], r)
@@ -160,13 +161,13 @@ func (m *matcher) guess(lines []*Line, expected []*store.Refund) {
 }
 
 // guessByTime pairs lines of one amount that have no id at all, each with the nearest refund.
-func (m *matcher) guessByTime(lines []*Line, free []*store.Refund) {
-	slices.SortFunc(free, func(a, b *store.Refund) int { return cmp.Compare(a.DoneAt, b.DoneAt) })
+func (m *matcher) guessByTime(lines []*Line, free []*views.Refund) {
+	slices.SortFunc(free, func(a, b *views.Refund) int { return cmp.Compare(a.DoneAt, b.DoneAt) })
 	for _, l := range lines {
 		if l.at == 0 || len(free) == 0 {
 			continue
 		}
-		i, _ := slices.BinarySearchFunc(free, l.at, func(r *store.Refund, at int64) int { return cmp.Compare(r.DoneAt, at) })
+		i, _ := slices.BinarySearchFunc(free, l.at, func(r *views.Refund, at int64) int { return cmp.Compare(r.DoneAt, at) })
 		if i == len(free) || (i > 0 && (l.at-free[i-1].DoneAt <= free[i].DoneAt-l.at || !m.mayBe(l, free[i]))) {
 			i--
 		}
@@ -198,7 +199,7 @@ func splitFailed(lines []*Line) (made, failed []*Line) {
 }
 
 // judge returns the kind of a line's finding, or "" if it agrees, and the refund that it is about.
-func (m *matcher) judge(l *Line) (Kind, *store.Refund) {
+func (m *matcher) judge(l *Line) (Kind, *views.Refund) {
 	switch r := m.refundOf[l]; {
 	case r == nil:
 	case !sameMoney(l, r):

@@ -22,6 +22,8 @@ import (
 
 	"comanda/handlers/spreadsheet"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 // Options are a person's choices.
@@ -65,8 +67,8 @@ func run(ctx context.Context, db *store.DB, data []byte, opt Options) (*Report, 
 	}
 	main := mainSheet(sheets)
 	digest, kept := headerDigest(main.Header), ""
-	if err := db.View(ctx, func(tx *store.Tx) (err error) {
-		kept, err = tx.StatementLayout(digest)
+	if err := db.View(ctx, func(tx *outbox.Tx) (err error) {
+		kept, err = views.In(tx).StatementLayout(digest)
 		return err
 	}); err != nil {
 		return nil, err
@@ -83,7 +85,7 @@ func run(ctx context.Context, db *store.DB, data []byte, opt Options) (*Report, 
 	if len(r.Faults) > 0 {
 		return r, nil
 	}
-	if err := r.compare(ctx, db, st, p, vendorOf(main)); errors.Is(err, store.ErrManyRefunds) {
+	if err := r.compare(ctx, db, st, p, vendorOf(main)); errors.Is(err, views.ErrManyRefunds) {
 		r.Faults = append(r.Faults, longPeriod.With(r.From, r.To))
 		return r, nil
 	} else if err != nil {
@@ -96,7 +98,9 @@ func run(ctx context.Context, db *store.DB, data []byte, opt Options) (*Report, 
 	if string(layout) == cmp.Or(kept, "{}") {
 		return r, nil
 	}
-	return r, db.Update(ctx, func(tx *store.Tx) error { return tx.KeepStatementLayout(digest, string(layout), opt.Who) })
+	return r, db.Update(ctx, func(tx *outbox.Tx) error {
+		return views.In(tx).KeepStatementLayout(digest, string(layout), opt.Who)
+	})
 }
 
 // mainSheet is the sheet whose header a layout belongs to: one with known columns, or else the widest.
@@ -170,17 +174,17 @@ func (r *Report) period(st *statement, opt Options) period {
 
 // ours reads the refunds around the period, the open ones, and those of any time that a line names. It gives each
 // line its orders, which may have no refund. Of several, those that were paid at the statement's gateway count.
-func ours(ctx context.Context, db *store.DB, lines []*Line, p period, gateway string) (refunds []*store.Refund, err error) {
+func ours(ctx context.Context, db *store.DB, lines []*Line, p period, gateway string) (refunds []*views.Refund, err error) {
 	var orders []string
-	if err := db.View(ctx, func(tx *store.Tx) (err error) {
-		orders, err = tx.OrdersWithRefunds(p.from-lag.Milliseconds(), p.to+lag.Milliseconds())
+	if err := db.View(ctx, func(tx *outbox.Tx) (err error) {
+		orders, err = views.In(tx).OrdersWithRefunds(p.from-lag.Milliseconds(), p.to+lag.Milliseconds())
 		return err
 	}); err != nil {
 		return nil, err
 	}
-	elsewhere := func(o store.NamedOrder) bool { return !strings.Contains(spreadsheet.Key(o.Gateway), gateway) }
-	if err := inPages(ctx, db, lines, func(tx *store.Tx, l *Line) (err error) {
-		l.orders, err = tx.OrdersOnStatement(l.ids[ofRefund], l.ids[ofPayment], l.ids[ofOrder])
+	elsewhere := func(o views.NamedOrder) bool { return !strings.Contains(spreadsheet.Key(o.Gateway), gateway) }
+	if err := inPages(ctx, db, lines, func(tx *outbox.Tx, l *Line) (err error) {
+		l.orders, err = views.In(tx).OrdersOnStatement(l.ids[ofRefund], l.ids[ofPayment], l.ids[ofOrder])
 		if here := slices.DeleteFunc(slices.Clone(l.orders), elsewhere); len(here) > 0 {
 			l.orders = here
 		}
@@ -192,8 +196,8 @@ func ours(ctx context.Context, db *store.DB, lines []*Line, p period, gateway st
 		return nil, err
 	}
 	slices.Sort(orders)
-	err = inPages(ctx, db, slices.Compact(orders), func(tx *store.Tx, id string) error {
-		some, err := tx.RefundsOf(id)
+	err = inPages(ctx, db, slices.Compact(orders), func(tx *outbox.Tx, id string) error {
+		some, err := views.In(tx).RefundsOf(id)
 		for i := range some {
 			refunds = append(refunds, &some[i])
 		}
@@ -203,9 +207,9 @@ func ours(ctx context.Context, db *store.DB, lines []*Line, p period, gateway st
 }
 
 // inPages keeps each read short.
-func inPages[T any](ctx context.Context, db *store.DB, all []T, do func(*store.Tx, T) error) error {
+func inPages[T any](ctx context.Context, db *store.DB, all []T, do func(*outbox.Tx, T) error) error {
 	for page := range slices.Chunk(all, 500) {
-		if err := db.View(ctx, func(tx *store.Tx) error {
+		if err := db.View(ctx, func(tx *outbox.Tx) error {
 			for _, one := range page {
 				if err := do(tx, one); err != nil {
 					return err

@@ -5,7 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/retain"
+	"comanda/store/views"
 )
 
 // Each statement has a charge, other money that leaves, and the refund of 1,200.50. The rows are made up.
@@ -143,7 +145,7 @@ func TestPartsBeforeAndAfterPruning(t *testing.T) {
 	}
 	compare()
 	s.on(60)
-	_, err := s.db.Prune(t.Context(), store.Pruning{TrustClock: true, Seal: func(store.Story) ([]byte, string) { return make([]byte, 32), "" }})
+	_, err := s.db.Retention.Prune(t.Context(), retain.Pruning{TrustClock: true, Seal: func(views.Story) ([]byte, string) { return make([]byte, 32), "" }})
 	s.check(err)
 	for _, f := range compare().Findings {
 		if f.Ours.TicketID != 0 || !f.Ours.Part {
@@ -183,8 +185,8 @@ func BenchmarkMonth(b *testing.B) {
 func TestCutRowAndSimulatedRefundAreNoted(t *testing.T) {
 	s := newRefundingShop(t)
 	s.order("1", "100.00", "refund", "")
-	s.update(func(tx *store.Tx) error { _, err := tx.TargetLocal("refund", "test"); return err })
-	s.update(func(tx *store.Tx) error { _, err := tx.Remember(1, store.LedgerRefund, "local"); return err })
+	s.update(func(tx *outbox.Tx) error { _, err := tx.TargetLocal("refund", "test"); return err })
+	s.update(func(tx *outbox.Tx) error { _, err := tx.Remember(1, outbox.LedgerRefund, "local"); return err })
 	if r := s.wants(head+"refund,,pi_1,-100", Options{}, "1"); !r.Notes.Has(undated) || !r.Notes.Has(onlySimulated) {
 		t.Errorf("notes: %v", r.Notes)
 	}

@@ -12,7 +12,8 @@ import (
 	"github.com/bojanz/currency"
 
 	"comanda/handlers/spreadsheet"
-	"comanda/store"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // Kind is a way in which a statement and the shop disagree. The folder words says what each means.
@@ -51,12 +52,12 @@ type Finding struct {
 	Kind    Kind          `json:"kind"`
 	OrderID string        `json:"order_id"`               // "" if unknown
 	Number  string        `json:"order_number,omitempty"` // as its shop calls it
-	Ours    *store.Refund `json:"ours"`
+	Ours    *views.Refund `json:"ours"`
 	Theirs  *Line         `json:"statement"`
 	Do      string        `json:"do"` // in English
 	Book    string        `json:"-"`  // for Options.Book; "" unless a person can book it
 
-	booking *store.DisputeNote
+	booking *shop.DisputeNote
 }
 
 // Order is the order as people know it: its number, or else its id.
@@ -169,7 +170,7 @@ func (r *Report) Table(lang string, zone *time.Location) spreadsheet.Table {
 	t := spreadsheet.Table{Name: r.From + " " + r.To, Header: strings.Split(tableHeader.In(lang), ",")}
 	text := spreadsheet.Text
 	for _, f := range r.Findings {
-		ours, theirs := cmp.Or(f.Ours, &store.Refund{}), cmp.Or(f.Theirs, &Line{})
+		ours, theirs := cmp.Or(f.Ours, &views.Refund{}), cmp.Or(f.Theirs, &Line{})
 		var done spreadsheet.Cell
 		if ours.DoneAt != 0 {
 			done = spreadsheet.Time(time.UnixMilli(ours.DoneAt).In(zone))

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"comanda/handlers/spreadsheet"
-	"comanda/store"
+	"comanda/store/views"
 )
 
 // Line is a refund on a statement.
@@ -20,7 +20,7 @@ type Line struct {
 
 	at     int64
 	ids    [levels][]string
-	orders []store.NamedOrder // that its ids lead to
+	orders []views.NamedOrder // that its ids lead to
 	hold   bool               // the money is only set aside for a dispute
 	failed bool               // the refund has failed
 	undoes bool               // this row takes an earlier one back

@@ -10,15 +10,17 @@ import (
 	"comanda/handlers/order"
 	"comanda/handlers/source"
 	"comanda/handlers/triage"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // hearing is one order on its way to today's decision.
 type hearing struct {
 	*Today
-	tx     *store.Tx
-	story  store.Story
-	event  store.Event   // the one that decided
+	tx     *outbox.Tx
+	story  views.Story
+	event  shop.Event    // the one that decided
 	source source.Config // zero for a sender without a [[source]]
 	notes  []string
 	netted bool // an older release stored its amount less what had gone back before the decision
@@ -137,17 +139,17 @@ func (h *hearing) mapAgain(ctx context.Context, then *mapping.Sale) (sale *mappi
 	return sale, "", nil
 }
 
-func (h *hearing) delivery() (d, batch store.Delivery, err error) {
+func (h *hearing) delivery() (d, batch shop.Delivery, err error) {
 	for _, told := range h.story.Told {
-		if told.State == store.DeliveryDecided {
+		if told.State == shop.DeliveryDecided {
 			d = told
 		}
 	}
 	if d.ID != 0 {
-		d, err = h.tx.Delivery(d.ID)
+		d, err = shop.In(h.tx).Delivery(d.ID)
 	}
 	if err == nil && d.Batch != 0 {
-		batch, err = h.tx.Delivery(d.Batch)
+		batch, err = shop.In(h.tx).Delivery(d.Batch)
 	}
 	return d, batch, err
 }
@@ -169,14 +171,14 @@ func (h *hearing) credit(o *order.Order, guest bool) (decision, why string, err 
 		return triage.Inventory, "no credit is asked for", nil
 	case guest:
 		return h.weigh(triage.Credit{Unknown: true}, o), "the customer is a guest", nil
-	case o.CustomerID == store.Forgotten:
+	case o.CustomerID == shop.Forgotten:
 		h.notes = append(h.notes, "its customer was forgotten, so credit is not checked")
 		return h.story.Order.Decision, "credit is taken as it was then", nil
 	case h.RemoteCredit:
 		h.notes = append(h.notes, "the credit source is not asked")
 		return h.story.Order.Decision, "credit is taken as it was then", nil
 	}
-	terms, err := h.tx.Terms(o.CustomerID, o.Currency)
+	terms, err := shop.In(h.tx).Terms(o.CustomerID, o.Currency)
 	credit := triage.Credit{Unknown: terms.Limit == "", Terms: terms}
 	o.CustomerID = terms.CustomerID
 	switch {
@@ -187,7 +189,7 @@ func (h *hearing) credit(o *order.Order, guest bool) (decision, why string, err 
 	}
 	balance, sum := "0", o.Rest().String()+" "+o.Currency
 	if o.Unpaid && terms.Account { // today's balance would hold the order itself, and all later ones
-		if balance, err = h.tx.BalanceBefore(o.CustomerID, o.Currency, h.story.Order.Seq); err != nil {
+		if balance, err = shop.In(h.tx).BalanceBefore(o.CustomerID, o.Currency, h.story.Order.Seq); err != nil {
 			return "", "", err
 		}
 		sum += " with the balance of then, " + balance + ","

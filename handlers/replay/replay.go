@@ -20,13 +20,16 @@ import (
 	"comanda/handlers/source"
 	"comanda/handlers/triage"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // Today holds the settings that decide an order.
 type Today struct {
 	Sources      []source.Config
 	Classes      *classify.Rules
-	Rules        []store.Rule
+	Rules        []shop.Rule
 	RemoteCredit bool
 
 	mappings map[string]*mapping.Mapping // by source, compiled at first use
@@ -61,15 +64,15 @@ type Result struct {
 	Notes       []string `json:"notes"` // the parts that could not be replayed
 }
 
-// Event replays the order of an event, or returns store.ErrNotFound.
+// Event replays the order of an event, or returns outbox.ErrNotFound.
 func (t *Today) Event(ctx context.Context, db *store.DB, eventID string) (r Result, err error) {
-	err = db.View(ctx, func(tx *store.Tx) error {
-		e, found, err := tx.Event(eventID)
+	err = db.View(ctx, func(tx *outbox.Tx) error {
+		e, found, err := shop.In(tx).Event(eventID)
 		if err != nil {
 			return err
 		}
 		if !found {
-			return store.ErrNotFound
+			return outbox.ErrNotFound
 		}
 		r, err = t.order(ctx, tx, e.OrderID)
 		return err
@@ -80,15 +83,15 @@ func (t *Today) Event(ctx context.Context, db *store.DB, eventID string) (r Resu
 	return r, err
 }
 
-// Order replays a decided order. It returns store.ErrNotFound for any other id.
+// Order replays a decided order. It returns outbox.ErrNotFound for any other id.
 func (t *Today) Order(ctx context.Context, db *store.DB, id string) (r Result, err error) {
-	err = db.View(ctx, func(tx *store.Tx) error {
-		_, found, err := tx.Order(id)
+	err = db.View(ctx, func(tx *outbox.Tx) error {
+		_, found, err := shop.In(tx).Order(id)
 		if err != nil {
 			return err
 		}
 		if !found {
-			return store.ErrNotFound
+			return outbox.ErrNotFound
 		}
 		r, err = t.order(ctx, tx, id)
 		return err
@@ -98,9 +101,9 @@ func (t *Today) Order(ctx context.Context, db *store.DB, id string) (r Result, e
 
 // Since replays every order that was decided at or after a time in Unix milliseconds, oldest first.
 func (t *Today) Since(ctx context.Context, db *store.DB, since int64, take func(Result) error) error {
-	return db.OrdersSince(ctx, since, func(id string) error {
+	return db.Shop.OrdersSince(ctx, since, func(id string) error {
 		var r Result
-		err := db.View(ctx, func(tx *store.Tx) (err error) {
+		err := db.View(ctx, func(tx *outbox.Tx) (err error) {
 			r, err = t.order(ctx, tx, id)
 			return err
 		})
@@ -111,8 +114,8 @@ func (t *Today) Since(ctx context.Context, db *store.DB, since int64, take func(
 	})
 }
 
-func (t *Today) order(ctx context.Context, tx *store.Tx, id string) (Result, error) {
-	s, err := tx.Story(id)
+func (t *Today) order(ctx context.Context, tx *outbox.Tx, id string) (Result, error) {
+	s, err := views.In(tx).Story(id)
 	if err != nil {
 		return Result{}, err
 	}
@@ -128,7 +131,7 @@ func (t *Today) order(ctx context.Context, tx *store.Tx, id string) (Result, err
 	return Result{s.Order.EventID, id, s.Order.DecidedAt, then, now, differences(then, now), c.notes}, nil
 }
 
-func outcomeOf(row store.Order, why string, ruleKeys []string) Outcome {
+func outcomeOf(row shop.Order, why string, ruleKeys []string) Outcome {
 	o := triage.Standing(row)
 	keys := append(triage.Decide(o, row.CreditOK).Keys(), ruleKeys...)
 	slices.Sort(keys)
@@ -152,7 +155,7 @@ func linesText(lines []order.Line) string {
 const decidedMark = ":decided:"
 
 // ruleKeys are the keys of the tickets that rules added to a decision. The ledger has those that were pruned.
-func ruleKeys(s store.Story) (keys []string) {
+func ruleKeys(s views.Story) (keys []string) {
 	for _, t := range s.Tickets {
 		keys = append(keys, t.Key)
 	}
@@ -162,7 +165,7 @@ func ruleKeys(s store.Story) (keys []string) {
 	return slices.DeleteFunc(keys, func(key string) bool { return !strings.Contains(key, decidedMark+s.Order.Decision+":") })
 }
 
-func whyThen(o store.Order) string {
+func whyThen(o shop.Order) string {
 	said := "no credit"
 	if o.CreditOK {
 		said = "credit"

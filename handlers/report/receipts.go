@@ -12,6 +12,8 @@ import (
 	"comanda/schema/money"
 	"comanda/schema/till"
 	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
 )
 
 // Year is a span that PeriodOf does not have.
@@ -81,8 +83,8 @@ func entriesOf(ctx context.Context, db *store.DB, p Period, limit int) iter.Seq2
 			last := till.Entry{Kind: kind, At: p.From.UnixMilli()}
 			for more := true; more; {
 				var page []till.Entry
-				err := db.View(ctx, func(tx *store.Tx) (err error) {
-					page, err = tx.TillEntriesAfter(last, p.To.UnixMilli(), limit)
+				err := db.View(ctx, func(tx *outbox.Tx) (err error) {
+					page, err = journal.In(tx).TillEntriesAfter(last, p.To.UnixMilli(), limit)
 					return err
 				})
 				if err != nil {

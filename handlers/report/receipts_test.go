@@ -14,7 +14,11 @@ import (
 	"comanda/handlers/triage"
 	"comanda/schema/till"
 	"comanda/store"
-	"comanda/store/storetest"
+	"comanda/store/db"
+	"comanda/store/journal"
+	"comanda/store/lab/storetest"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 // Sales around the shop's new year, some in one millisecond, are read over several pages and each is listed once.
@@ -29,7 +33,7 @@ func TestReceipts(t *testing.T) {
 	newYear := time.Date(2027, 1, 1, 0, 0, 0, 0, zone)
 	var now atomic.Int64
 	now.Store(newYear.UnixMilli() - 1)
-	db, err := store.Open(t.Context(), storetest.Path(t), store.Options{Synchronous: "OFF", Now: func() time.Time { return time.UnixMilli(now.Load()) }})
+	db, err := store.Open(t.Context(), storetest.Path(t), db.Options{Synchronous: "OFF", Now: func() time.Time { return time.UnixMilli(now.Load()) }})
 	ok(err)
 	defer db.Close()
 	sell := func(id int, lines ...till.CartLine) till.Number {
@@ -45,8 +49,8 @@ func TestReceipts(t *testing.T) {
 	for id := range 4 {
 		sell(2+id, bread)
 	}
-	ok(db.Update(t.Context(), func(tx *store.Tx) error {
-		_, err := tx.BookReturn(till.Back{Request: till.Request{ID: "r"}, Sale: sale.String(), Way: till.Cash, Lines: []till.BackLine{{Line: 1, Quantity: "1"}}}, false)
+	ok(db.Update(t.Context(), func(tx *outbox.Tx) error {
+		_, err := journal.In(tx).BookReturn(till.Back{Request: till.Request{ID: "r"}, Sale: sale.String(), Way: till.Cash, Lines: []till.BackLine{{Line: 1, Quantity: "1"}}}, false)
 		return err
 	}))
 	now.Store(newYear.AddDate(1, 0, 0).UnixMilli())
@@ -93,18 +97,18 @@ func TestReceiptsWithTwoTaxes(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	db, err := store.Open(t.Context(), storetest.Path(t), store.Options{Synchronous: "OFF"})
+	db, err := store.Open(t.Context(), storetest.Path(t), db.Options{Synchronous: "OFF"})
 	ok(err)
 	defer db.Close()
-	ok(db.Update(t.Context(), func(tx *store.Tx) error {
-		_, _, err := tx.PutArticle(till.ArticleForm{SKU: "C", Price: "146.74", Currency: "MXN", FirstTaxRate: "26.5", TaxRate: "16"}, "test")
+	ok(db.Update(t.Context(), func(tx *outbox.Tx) error {
+		_, _, err := stock.In(tx).PutArticle(till.ArticleForm{SKU: "C", Price: "146.74", Currency: "MXN", FirstTaxRate: "26.5", TaxRate: "16"}, "test")
 		return err
 	}))
 	sale, err := (&triage.Director{DB: db}).Sell(t.Context(), till.Cart{Request: till.Request{ID: "1"},
 		Lines: []till.CartLine{{SKU: "C", Quantity: "3"}, {Name: "soap", Price: "116", TaxRate: "16"}}, Payments: []till.Offer{{Way: till.Cash}}}, "")
 	ok(err)
-	ok(db.Update(t.Context(), func(tx *store.Tx) error {
-		_, err := tx.BookReturn(till.Back{Request: till.Request{ID: "r"}, Sale: sale.OrderID, Lines: []till.BackLine{{Line: 1, Quantity: "1"}}}, false)
+	ok(db.Update(t.Context(), func(tx *outbox.Tx) error {
+		_, err := journal.In(tx).BookReturn(till.Back{Request: till.Request{ID: "r"}, Sale: sale.OrderID, Lines: []till.BackLine{{Line: 1, Quantity: "1"}}}, false)
 		return err
 	}))
 	around := Period{From: time.Now().Add(-time.Hour), To: time.Now().Add(time.Hour)}

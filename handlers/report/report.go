@@ -4,13 +4,14 @@ import (
 	"time"
 
 	"comanda/handlers/spreadsheet"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 // Report is the money of a period.
 type Report struct {
 	Period
-	store.Totals
+	views.Totals
 	Steps []Step `json:"steps"`
 
 	Till     []TillMoney `json:"till,omitempty"`
@@ -20,13 +21,13 @@ type Report struct {
 // Step is one of the parts into which Period.Bounds cuts a period.
 type Step struct {
 	From time.Time `json:"from"`
-	store.Totals
+	views.Totals
 }
 
 // Read makes the report of a period. It is incomplete unless Behind is 0.
-func Read(tx *store.Tx, p Period) (Report, error) {
+func Read(tx *outbox.Tx, p Period) (Report, error) {
 	bounds := p.Bounds()
-	whole, steps, err := tx.TotalsBetween(bounds)
+	whole, steps, err := views.In(tx).TotalsBetween(bounds)
 	r := Report{Period: p, Totals: whole}
 	for i, step := range steps {
 		r.Steps = append(r.Steps, Step{time.UnixMilli(bounds[i]).In(p.From.Location()), step})
@@ -53,9 +54,9 @@ func (say Words) headed(name string, columns ...string) spreadsheet.Table {
 	return t
 }
 
-func row(t store.Total, cells ...spreadsheet.Cell) []spreadsheet.Cell {
+func row(t views.Total, cells ...spreadsheet.Cell) []spreadsheet.Cell {
 	cells = append(cells, spreadsheet.Text(t.Currency))
-	for _, tally := range []store.Tally{t.Sold, t.Returned, t.Waiting, t.Failed} {
+	for _, tally := range []views.Tally{t.Sold, t.Returned, t.Waiting, t.Failed} {
 		cells = append(cells, spreadsheet.Number(tally.Amount), spreadsheet.Count(tally.N))
 	}
 	for _, amount := range []string{t.Net, t.OnCredit.Amount, t.OffDebt.Amount, t.Collected.Amount, t.Takings} {

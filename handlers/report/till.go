@@ -10,7 +10,8 @@ import (
 	"comanda/handlers/spreadsheet"
 	"comanda/schema/money"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
 )
 
 // TillMoney is the money of all tills in one currency. Cash counts as it was rounded.
@@ -92,16 +93,16 @@ func (c Closing) laterCells() []spreadsheet.Cell {
 	return cells
 }
 
-func (r *Report) readTill(tx *store.Tx) error {
+func (r *Report) readTill(tx *outbox.Tx) error {
 	from, to := r.From.UnixMilli(), r.To.UnixMilli()
-	totals, err := tx.TillTotals(from, to)
+	totals, err := journal.In(tx).TillTotals(from, to)
 	if err != nil {
 		return err
 	}
 	for _, c := range slices.Sorted(maps.Keys(totals)) {
 		r.Till = append(r.Till, tillMoney(c, totals[c]))
 	}
-	closings, err := tx.TillEntries(store.JournalFilter{Kind: till.Closing, From: from, Until: to, Limit: math.MaxInt32})
+	closings, err := journal.In(tx).TillEntries(journal.JournalFilter{Kind: till.Closing, From: from, Until: to, Limit: math.MaxInt32})
 	for _, e := range slices.Backward(closings) {
 		r.Closings = append(r.Closings, closingOf(e, r.From.Location()))
 	}

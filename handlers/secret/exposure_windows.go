@@ -3,8 +3,10 @@ package secret
 import (
 	"io/fs"
 
-	"comanda/store"
+	"comanda/store/platform"
 )
 
 // exposure derives a mode from the file's access list.
-func exposure(path string) (mode fs.FileMode, fix string, err error) { return store.FileExposure(path) }
+func exposure(path string) (mode fs.FileMode, fix string, err error) {
+	return platform.Exposure(path)
+}

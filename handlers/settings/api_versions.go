@@ -9,11 +9,13 @@ import (
 	"comanda/handlers/internal/shop/apiversion"
 	"comanda/handlers/internal/shop/apiversion/noticelog"
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
 )
 
 // APIVersions reports on the vendors' APIs that a file of settings speaks, which may be nil. The vendors' own notices
 // count if the database at path, which may be "", can be read as it is.
-func APIVersions(ctx context.Context, file *config.File, path string, disk store.Options, now time.Time) (all []apiversion.Report) {
+func APIVersions(ctx context.Context, file *config.File, path string, disk db.Options, now time.Time) (all []apiversion.Report) {
 	if file == nil || len(file.Sources)+len(file.Targets) == 0 {
 		return nil
 	}
@@ -26,7 +28,7 @@ func APIVersions(ctx context.Context, file *config.File, path string, disk store
 	for _, t := range file.Targets {
 		versions = append(versions, t.Config.Version(t.Name))
 	}
-	judge := func(tx *store.Tx) (err error) {
+	judge := func(tx *outbox.Tx) (err error) {
 		all, err = apiversion.Reports(noticelog.Reader(tx), versions, now)
 		return err
 	}
@@ -37,7 +39,7 @@ func APIVersions(ctx context.Context, file *config.File, path string, disk store
 }
 
 // peek reads a database, unless it is missing or would have to be upgraded first.
-func peek(ctx context.Context, path string, disk store.Options, read func(*store.Tx) error) bool {
+func peek(ctx context.Context, path string, disk db.Options, read func(*outbox.Tx) error) bool {
 	plan, err := store.PlanUpgrade(ctx, path, disk)
 	if err != nil {
 		return false

@@ -12,7 +12,7 @@ import (
 	"github.com/robfig/cron/v3"
 
 	"comanda/handlers/access"
-	"comanda/store"
+	"comanda/store/db"
 )
 
 // checkSchedule refuses a spec that can't be parsed or that never comes round. The parser panics on
@@ -81,8 +81,8 @@ func Absolute(path string) (string, error) {
 }
 
 // NeedsFile refuses a command or a flag if db is a PostgreSQL database.
-func NeedsFile(db, what, instead string) error {
-	if !store.IsURL(db) {
+func NeedsFile(database, what, instead string) error {
+	if !db.IsURL(database) {
 		return nil
 	}
 	return Usage(fmt.Errorf("%s is for a file, not for PostgreSQL: %s (see `comanda help postgres`)", what, instead))

@@ -9,7 +9,7 @@ import (
 	"comanda/handlers/classify"
 	"comanda/handlers/config"
 	"comanda/handlers/source"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // ServeConfig are the checked settings of `comanda serve`.
@@ -118,5 +118,5 @@ type CommandLine struct {
 
 // StandardTargets are the targets of the effects that come with comanda.
 func StandardTargets() []string {
-	return []string{store.LedgerRefund, store.LedgerInventory, store.LedgerRelease}
+	return []string{outbox.LedgerRefund, outbox.LedgerInventory, outbox.LedgerRelease}
 }

@@ -7,13 +7,14 @@ import (
 	"testing"
 
 	"comanda/store"
+	"comanda/store/db"
 )
 
 // Settings that were made in code have an editor too: that of `comanda serve --db DB`.
 func TestEditorNeedsNoStart(t *testing.T) {
 	dir := t.TempDir()
 	c := ServeConfig{DB: filepath.Join(dir, "shop.db")}
-	db, err := store.Open(t.Context(), c.DB, store.Options{Readers: 1, Synchronous: "OFF"})
+	db, err := store.Open(t.Context(), c.DB, db.Options{Readers: 1, Synchronous: "OFF"})
 	if err != nil {
 		t.Fatal(err)
 	}

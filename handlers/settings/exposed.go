@@ -11,7 +11,7 @@ import (
 	"comanda/handlers/classify"
 	"comanda/handlers/endpoint"
 	"comanda/schema/trouble"
-	"comanda/store"
+	"comanda/store/login"
 )
 
 // Addresses are where a server listens: the one that serves everything, and that of the webhooks alone.
@@ -91,7 +91,7 @@ func (c ServeConfig) CheckListeners(ctx context.Context) error {
 	if !c.NeedsUser() {
 		return nil
 	}
-	hasUser, err := store.HasAccounts(ctx, c.DB)
+	hasUser, err := login.HasAccounts(ctx, c.DB)
 	if err != nil {
 		return err
 	}

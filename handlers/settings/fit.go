@@ -10,7 +10,8 @@ import (
 	"comanda/handlers/source"
 	"comanda/handlers/target"
 	"comanda/schema/translate"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // The checks in this file ask whether sources and targets, each right in itself, fit each other.
@@ -35,7 +36,7 @@ func (t TargetConfig) needsPayment() bool {
 
 // Gateways are the targets that take refunds.
 func Gateways(targets []TargetConfig) []TargetConfig {
-	return slices.DeleteFunc(slices.Clone(targets), func(t TargetConfig) bool { return store.Family(t.Name) != store.LedgerRefund })
+	return slices.DeleteFunc(slices.Clone(targets), func(t TargetConfig) bool { return outbox.Family(t.Name) != outbox.LedgerRefund })
 }
 
 // misfits are the pairs with which a server does not start.
@@ -43,7 +44,7 @@ func misfits(sources []source.Config, remote RemoteConfig) (all []error) {
 	targets := remote.Targets
 	for _, t := range targets {
 		cancelsOrder := t.Table().Vendor != "" && strings.Contains(t.Table().Preset, "-cancel@") // stripe-cancel has no shop
-		if cancelsOrder && slices.Contains(remote.Rules, store.Rule{On: "refund.decided", Ticket: t.Name}) {
+		if cancelsOrder && slices.Contains(remote.Rules, shop.Rule{On: "refund.decided", Ticket: t.Name}) {
 			all = append(all, fmt.Errorf(`effect %s: an order that is cancelled before its refund is sent stops that refund: write on = "refund.done"`, t.Name))
 		}
 	}
@@ -136,7 +137,7 @@ func (to *ServeConfig) addFile(file *config.File) error {
 		}
 	}
 	if len(to.Remote.Targets) > 0 {
-		refunds := slices.ContainsFunc(to.Remote.Targets, func(t TargetConfig) bool { return store.Family(t.Name) == store.LedgerRefund })
+		refunds := slices.ContainsFunc(to.Remote.Targets, func(t TargetConfig) bool { return outbox.Family(t.Name) == outbox.LedgerRefund })
 		wrong = append(wrong, source.FitReal(to.Sources, refunds))
 	}
 	to.Warnings = append(to.Warnings, StillPacked(to.Sources, to.Remote)...)

@@ -6,7 +6,8 @@ import (
 
 	"comanda/handlers/source"
 	"comanda/handlers/target"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // Stripe's presets for steps share a name with its source, and can't mark an order there as refunded.
@@ -14,8 +15,8 @@ func TestShopTakesNoStepPresetForItsOwn(t *testing.T) {
 	sources := []source.Config{{Name: "shop", Preset: "stripe@1", Map: "."}}
 	release := &target.Dialect{Config: target.Config{Preset: "stripe-cancel@1"}}
 	remote := RemoteConfig{
-		Targets: []TargetConfig{{Name: store.LedgerRefund}, {Name: "release-hold", Effect: true, Dialect: release}},
-		Rules:   []store.Rule{{On: "refund.decided", Ticket: "release-hold"}},
+		Targets: []TargetConfig{{Name: outbox.LedgerRefund}, {Name: "release-hold", Effect: true, Dialect: release}},
+		Rules:   []shop.Rule{{On: "refund.decided", Ticket: "release-hold"}},
 	}
 	warnings := StillPacked(sources, remote)
 	if len(warnings) != 1 || strings.Contains(warnings[0], "stripe-") {

@@ -14,7 +14,7 @@ import (
 	"comanda/handlers/order"
 	"comanda/schema/effect"
 	"comanda/schema/translate"
-	"comanda/store"
+	"comanda/store/shop"
 )
 
 func checkURL(flag, raw string) error { return effect.CheckURL(flag, raw) }
@@ -66,13 +66,13 @@ func ReadSecret(flag, path string) (string, error) {
 var limitForm = regexp.MustCompile(`(?i)^\s*([^\sa-z/]+)\s*([a-z]{3})?\s*/\s*(hour|day|week)\s*$`)
 
 // parseLimit reads "5000 MXN/day" or "20/day". The error continues a sentence about the text.
-func parseLimit(text string) (l store.Limit, err error) {
+func parseLimit(text string) (l shop.Limit, err error) {
 	m := limitForm.FindStringSubmatch(text)
 	if m == nil {
 		return l, translate.Errorf("must be like '5000 MXN/day' or 20/day, by the hour, day or week")
 	}
 	hours := map[string]time.Duration{"hour": 1, "day": 24, "week": 168}[strings.ToLower(m[3])]
-	l = store.Limit{Text: strings.TrimSpace(text), Currency: strings.ToUpper(m[2]), Within: hours * time.Hour}
+	l = shop.Limit{Text: strings.TrimSpace(text), Currency: strings.ToUpper(m[2]), Within: hours * time.Hour}
 	if digits, known := order.Digits(l.Currency); known && strings.Contains(m[1][:max(0, len(m[1])-digits-1)], ".") {
 		err = translate.Errorf("has too many decimals: write thousands without a separator, as in 5000")
 	} else if l.Currency != "" && !known {

@@ -7,7 +7,8 @@ import (
 	"time"
 
 	"comanda/handlers/config"
-	"comanda/store"
+	"comanda/store/appdb"
+	"comanda/store/db"
 )
 
 // FileFlags name the database and the settings file.
@@ -147,17 +148,17 @@ func (f relayFlags) check() error {
 }
 
 // checkDatabase finds the faults of a start's settings for PostgreSQL. It makes no connection.
-func (f relayFlags) checkDatabase(db string, backup BackupConfig) error {
-	wrong := []error{Usage(store.CheckURL(db))}
+func (f relayFlags) checkDatabase(database string, backup BackupConfig) error {
+	wrong := []error{Usage(db.CheckURL(database))}
 	if backup.Dir != "" {
-		wrong = append(wrong, NeedsFile(db, "--backup-dir", "leave it out, and back the database up with pg_dump"))
+		wrong = append(wrong, NeedsFile(database, "--backup-dir", "leave it out, and back the database up with pg_dump"))
 	}
 	if f.AppDB != "" {
-		wrong = append(wrong, NeedsFile(db, "--app-db", "leave it out, and have your application insert into comanda's table outbox"))
+		wrong = append(wrong, NeedsFile(database, "--app-db", "leave it out, and have your application insert into comanda's table outbox"))
 	}
-	wrong = append(wrong, Usage(store.RefuseAppDBURL(f.AppDB)))
+	wrong = append(wrong, Usage(appdb.RefuseURL(f.AppDB)))
 	if f.Adopt {
-		wrong = append(wrong, NeedsFile(db, "--adopt at a start", "leave it out; after a restore, run `comanda restore --adopt` once"))
+		wrong = append(wrong, NeedsFile(database, "--adopt at a start", "leave it out; after a restore, run `comanda restore --adopt` once"))
 	}
 	return errors.Join(wrong...)
 }

@@ -7,7 +7,9 @@ import (
 	"github.com/alecthomas/kong"
 
 	"comanda/schema/effect"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 // LoginFlag is --require-login, which has three states: true, false and not given.
@@ -24,10 +26,10 @@ func (f *LoginFlag) AfterApply(parsed *kong.Context) error {
 }
 
 // LocalLogin is the settings' side of the rule for the login at localhost.
-func (c ServeConfig) LocalLogin() store.LocalLoginSettings {
+func (c ServeConfig) LocalLogin() login.LocalLoginSettings {
 	hasSource := len(c.Sources)+len(c.TicketSources)+len(c.Webhooks.Senders) > 0
 	hasCredential := c.Credit.Token != "" || c.Classify.TokenFile != "" || c.Offsite.SecretFile != ""
-	return store.LocalLoginSettings{Required: c.RequireLogin, Optional: c.LoginOptional, HasSecret: hasSource || hasCredential || c.Remote.HasSecret()}
+	return login.LocalLoginSettings{Required: c.RequireLogin, Optional: c.LoginOptional, HasSecret: hasSource || hasCredential || c.Remote.HasSecret()}
 }
 
 // HasSecret reports whether refunds are real, or a target has a credential, a signing secret or a secret address.
@@ -38,14 +40,14 @@ func (c RemoteConfig) HasSecret() bool {
 	})
 }
 
-// WhyLogin is store.LocalLogin.Describe for these settings. It opens no connection to PostgreSQL.
-func (c ServeConfig) WhyLogin(ctx context.Context, disk store.Options) string {
-	if store.IsURL(c.DB) && !c.RequireLogin {
+// WhyLogin is login.LocalLogin.Describe for these settings. It opens no connection to PostgreSQL.
+func (c ServeConfig) WhyLogin(ctx context.Context, disk db.Options) string {
+	if db.IsURL(c.DB) && !c.RequireLogin {
 		return "whether this machine needs one depends on the database too, and `comanda doctor` tells"
 	}
-	var local store.LocalLogin
-	peek(ctx, c.DB, disk, func(tx *store.Tx) (err error) {
-		local, err = tx.LocalLogin()
+	var local login.LocalLogin
+	peek(ctx, c.DB, disk, func(tx *outbox.Tx) (err error) {
+		local, err = login.In(tx).LocalLogin()
 		return err
 	})
 	local.HadSecret = local.HadSecret || c.AdminPasswordFile != ""

@@ -10,6 +10,8 @@ import (
 
 	"comanda/schema/translate"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // Modes tells where each of the named targets' effects go: "lab", to the lab's table, or "real", to an address.
@@ -19,9 +21,9 @@ func Modes(names []string, targets []TargetConfig) map[string]string {
 		modes[name] = "lab"
 	}
 	for _, t := range targets {
-		modes[t.Name], modes[store.Family(t.Name)] = "real", "real"
-		if t.Name == store.LedgerInventory { // see targetAddresses
-			modes[store.LedgerRelease] = "real"
+		modes[t.Name], modes[outbox.Family(t.Name)] = "real", "real"
+		if t.Name == outbox.LedgerInventory { // see targetAddresses
+			modes[outbox.LedgerRelease] = "real"
 		}
 	}
 	return modes
@@ -29,19 +31,19 @@ func Modes(names []string, targets []TargetConfig) map[string]string {
 
 // targetAddresses are the targets that the file remembers as real. Stock that was really taken is never released in
 // simulation.
-func targetAddresses(targets []TargetConfig) (all []store.TargetAddress) {
+func targetAddresses(targets []TargetConfig) (all []outbox.TargetAddress) {
 	given := map[string]bool{}
 	for _, t := range targets {
 		given[t.Name] = true
-		all = append(all, store.TargetAddress{Name: t.Name, URL: t.URL, Credential: t.Presents(), Ordered: t.Ordered,
+		all = append(all, outbox.TargetAddress{Name: t.Name, URL: t.URL, Credential: t.Presents(), Ordered: t.Ordered,
 			Keep: t.Keep, KeyTTL: t.KeyTTL, LookedUp: t.LookupURL != "", EffectPolicy: t.Policy()})
-		if family := store.Family(t.Name); !given[family] {
+		if family := outbox.Family(t.Name); !given[family] {
 			given[family] = true
-			all = append(all, store.TargetAddress{Name: family, URL: store.SeveralGateways})
+			all = append(all, outbox.TargetAddress{Name: family, URL: outbox.SeveralGateways})
 		}
 	}
-	if given[store.LedgerInventory] && !given[store.LedgerRelease] {
-		all = append(all, store.TargetAddress{Name: store.LedgerRelease})
+	if given[outbox.LedgerInventory] && !given[outbox.LedgerRelease] {
+		all = append(all, outbox.TargetAddress{Name: outbox.LedgerRelease})
 	}
 	return all
 }
@@ -51,7 +53,7 @@ func refuseMissing(missing []string) error {
 	switch {
 	case len(missing) == 0:
 		return nil
-	case !store.MovesOrder(missing[0]):
+	case !outbox.MovesOrder(missing[0]):
 		return Usage(translate.Errorf(
 			"this file sends its %[1]s effects out for real, and nothing may simulate them: give their table with its url in the settings",
 			missing[0]))
@@ -64,7 +66,7 @@ func refuseMissing(missing []string) error {
 // LogShop writes the shop's name into the log, where it outlives a lost file.
 func LogShop(ctx context.Context, db *store.DB, log *slog.Logger) {
 	var name string
-	err := db.View(ctx, func(tx *store.Tx) (err error) {
+	err := db.View(ctx, func(tx *outbox.Tx) (err error) {
 		name, err = tx.Shop()
 		return err
 	})
@@ -76,23 +78,23 @@ func LogShop(ctx context.Context, db *store.DB, log *slog.Logger) {
 }
 
 // CheckReal returns the error with which MakeReal would refuse these targets. It writes nothing.
-func (c RemoteConfig) CheckReal(tx *store.Tx) error {
+func (c RemoteConfig) CheckReal(tx *outbox.Tx) error {
 	if may, err := tx.MayLackSettings(); may || err != nil {
 		return err
 	}
 	missing, err := c.Missing(tx)
-	return cmp.Or(err, refuseMissing(slices.DeleteFunc(missing, store.IsOwnEffect)))
+	return cmp.Or(err, refuseMissing(slices.DeleteFunc(missing, outbox.IsOwnEffect)))
 }
 
 // Missing names the file's real targets for which these settings have no address.
-func (c RemoteConfig) Missing(tx *store.Tx) ([]string, error) {
+func (c RemoteConfig) Missing(tx *outbox.Tx) ([]string, error) {
 	known, err := tx.Targets()
-	return store.MissingAddresses(known, targetAddresses(c.Targets)), err
+	return outbox.MissingAddresses(known, targetAddresses(c.Targets)), err
 }
 
 // MakeReal records the real targets and their shops, and makes sure that a target that once was real is never simulated: if one
 // of the shop's is missing, the error is a *UsageError.
-func (c RemoteConfig) MakeReal(tx *store.Tx) error {
+func (c RemoteConfig) MakeReal(tx *outbox.Tx) error {
 	missing, err := tx.MakeReal(targetAddresses(c.Targets), "start")
 	if err != nil {
 		return fmt.Errorf("mark the targets: %w", err)
@@ -103,16 +105,16 @@ func (c RemoteConfig) MakeReal(tx *store.Tx) error {
 	if lacks, err := tx.LacksSettings(); err != nil || (lacks && len(c.ShopStocks) == 0) {
 		return err
 	}
-	if err := tx.SetShopBooks(c.ShopBooks); err != nil {
+	if err := shop.In(tx).SetShopBooks(c.ShopBooks); err != nil {
 		return err
 	}
-	return tx.SetShopStocks(c.ShopStocks)
+	return shop.In(tx).SetShopStocks(c.ShopStocks)
 }
 
 // NoteSenders records that there is a source in comanda's own format, beside which no refund is simulated.
-func (c ServeConfig) NoteSenders(tx *store.Tx) error {
+func (c ServeConfig) NoteSenders(tx *outbox.Tx) error {
 	if name := c.firstSender(); name != "" {
-		return tx.NoteSender(name)
+		return shop.In(tx).NoteSender(name)
 	}
 	return nil
 }
@@ -132,24 +134,24 @@ func (c ServeConfig) firstSender() string {
 	return ""
 }
 
-// IsLesson reports whether a new database would simulate refunds under these settings. See store.Tx.SimulatesRefunds.
+// IsLesson reports whether a new database would simulate refunds under these settings. See outbox.Tx.SimulatesRefunds.
 func (c ServeConfig) IsLesson() bool {
 	hasSource := len(c.Sources) > 0 || c.firstSender() != ""
-	hasShopTarget := slices.ContainsFunc(c.Remote.Targets, func(t TargetConfig) bool { return !store.IsOwnEffect(t.Name) })
+	hasShopTarget := slices.ContainsFunc(c.Remote.Targets, func(t TargetConfig) bool { return !outbox.IsOwnEffect(t.Name) })
 	return !hasSource && !hasShopTarget && len(c.Remote.Rules) == 0
 }
 
 // SetRules makes the settings' rules those of the file. It follows MakeReal. After the commit, call warn to log the rules that
 // were removed.
-func (c RemoteConfig) SetRules(tx *store.Tx) (warn func(log *slog.Logger), err error) {
-	lacks, err := store.StartedWithoutSettings(tx, len(c.Targets) > 0)
+func (c RemoteConfig) SetRules(tx *outbox.Tx) (warn func(log *slog.Logger), err error) {
+	lacks, err := outbox.StartedWithoutSettings(tx, len(c.Targets) > 0)
 	if err != nil {
 		return nil, err
 	}
 	if lacks && len(c.Rules) == 0 { // the file keeps its own meanwhile
 		return func(*slog.Logger) {}, nil
 	}
-	removed, err := tx.SetRules(c.Rules, "start")
+	removed, err := shop.In(tx).SetRules(c.Rules, "start")
 	if err != nil {
 		return nil, fmt.Errorf("keep the rules: %w", err)
 	}
@@ -161,7 +163,7 @@ func (c RemoteConfig) SetRules(tx *store.Tx) (warn func(log *slog.Logger), err e
 }
 
 // NameShop gives the file the name of --shop, if there is one. The error is a *UsageError if the file must keep another.
-func (c RemoteConfig) NameShop(tx *store.Tx) error {
+func (c RemoteConfig) NameShop(tx *outbox.Tx) error {
 	name := c.Shop
 	switch c.Shop {
 	case "":
@@ -169,8 +171,8 @@ func (c RemoteConfig) NameShop(tx *store.Tx) error {
 	case "none":
 		name = ""
 	}
-	err := tx.NameShop(name, "start")
-	if errors.Is(err, store.ErrShopNamed) {
+	err := shop.In(tx).NameShop(name, "start")
+	if errors.Is(err, shop.ErrShopNamed) {
 		return Usage(fmt.Errorf("--shop %s: %w, and must keep it: leave --shop out", c.Shop, err))
 	}
 	return err

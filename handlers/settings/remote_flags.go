@@ -11,7 +11,8 @@ import (
 	"comanda/handlers/config"
 	"comanda/handlers/target"
 	"comanda/schema/translate"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // remoteFlags are the flags of serve and relay for targets, retries and alerts.
@@ -41,15 +42,15 @@ type RemoteConfig struct {
 	Targets      []TargetConfig // only those with an address
 	Shop         string         // as given: "" leaves the file's name as it is
 	ShopOfFile   bool           // Shop stands in comanda.toml
-	Rules        []store.Rule
+	Rules        []shop.Rule
 	Workflows    []config.Workflow // their effects are not checked yet, since a step may be a Go function
 	Periodic     []config.Periodic // likewise
 	Zone         string            // the shop's time zone, if the file names one
-	ShopStocks   []store.ShopStock
-	ShopBooks    []store.ShopBooks
+	ShopStocks   []shop.ShopStock
+	ShopBooks    []shop.ShopBooks
 	Retry        RetryConfig
 	Compensate   bool
-	RefundLimits []store.Limit
+	RefundLimits []shop.Limit
 	AlertURL     string
 	AlertPlain   bool // the text itself instead of JSON
 
@@ -95,7 +96,7 @@ func (f remoteFlags) config(file *config.File, lease time.Duration) (c RemoteCon
 		return c, Usage(err)
 	}
 	c.Compensate = f.OnLineFailure == "compensate"
-	if c.Compensate && c.hasAddress(store.LedgerInventory) && !c.hasAddress(store.LedgerRelease) {
+	if c.Compensate && c.hasAddress(outbox.LedgerInventory) && !c.hasAddress(outbox.LedgerRelease) {
 		return c, Usage(translate.Errorf("--on-line-failure compensate needs --release-url where there is an --inventory-url: stock that was really taken can't be given back in this file"))
 	}
 	if f.AlertURL != "" {

@@ -3,7 +3,7 @@ package settings
 import (
 	"testing"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 func TestSettingIsNamedWhereItIsWritten(t *testing.T) {
@@ -14,7 +14,7 @@ func TestSettingIsNamedWhereItIsWritten(t *testing.T) {
 		{TargetConfig{Name: "refund"}, "--refund-rate", "--refund-rate 5/s"},
 		{TargetConfig{Name: "refund.stripe"}, "rate in the [[refund]] of stripe", `[[refund]] (stripe) rate = "5/s"`},
 		{TargetConfig{Name: "mail", Effect: true}, "rate in [effect.mail]", `[effect.mail] rate = "5/s"`},
-		{TargetConfig{Name: store.Centre, Effect: true}, "rate in [centre]", `[centre] rate = "5/s"`},
+		{TargetConfig{Name: outbox.Centre, Effect: true}, "rate in [centre]", `[centre] rate = "5/s"`},
 	} {
 		if got := c.target.Setting("rate"); got != c.alone {
 			t.Errorf("got %s, want %s", got, c.alone)

@@ -5,7 +5,8 @@ import (
 
 	"comanda/handlers/source"
 	"comanda/handlers/target"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // keepBooks are the vendors whose shops list an order's refunds, and offer to refund whatever that list leaves.
@@ -13,13 +14,13 @@ var keepBooks = []string{"woocommerce", "shopify"}
 
 // shopBooks lists the sources whose shops are to learn of money that goes back by hand, each with the target that can tell
 // them. It also tells the targets, which route such records by it.
-func shopBooks(sources []source.Config, targets []TargetConfig) (all []store.ShopBooks) {
+func shopBooks(sources []source.Config, targets []TargetConfig) (all []shop.ShopBooks) {
 	recorders := map[string]*target.Dialect{}
 	for _, s := range sources {
 		if !slices.Contains(keepBooks, vendorOf(s)) {
 			continue
 		}
-		books := store.ShopBooks{Source: s.Name}
+		books := shop.ShopBooks{Source: s.Name}
 		i := slices.IndexFunc(targets, func(t TargetConfig) bool { return t.Records() && t.isShopOf(s, sources) })
 		if i >= 0 {
 			books.Recorder = targets[i].URL
@@ -37,7 +38,7 @@ func shopBooks(sources []source.Config, targets []TargetConfig) (all []store.Sho
 
 // Records reports whether the target can have its shop record money that went back by hand.
 func (t TargetConfig) Records() bool {
-	return store.Family(t.Name) == store.LedgerRefund && t.Table().Record != ""
+	return outbox.Family(t.Name) == outbox.LedgerRefund && t.Table().Record != ""
 }
 
 // isShopOf reports whether the target is a source's own shop. One without an address is, if it is its vendor's only source.

@@ -8,20 +8,21 @@ import (
 	"comanda/handlers/source"
 	"comanda/schema/till"
 	"comanda/schema/translate"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // shopStocks says for each source which targets are the very shop that has taken the stock of its orders.
-func shopStocks(sources []source.Config, targets []TargetConfig) (all []store.ShopStock, err error) {
+func shopStocks(sources []source.Config, targets []TargetConfig) (all []shop.ShopStock, err error) {
 	for _, s := range sources {
-		stock := store.ShopStock{Source: s.Name, Vendor: vendorOf(s)}
+		stock := shop.ShopStock{Source: s.Name, Vendor: vendorOf(s)}
 		for _, t := range targets {
-			at := map[string]*string{store.LedgerInventory: &stock.Inventory, store.LedgerRelease: &stock.Release, store.LedgerRefund: &stock.Refund}[store.Family(t.Name)]
+			at := map[string]*string{outbox.LedgerInventory: &stock.Inventory, outbox.LedgerRelease: &stock.Release, outbox.LedgerRefund: &stock.Refund}[outbox.Family(t.Name)]
 			if at == nil || (at == &stock.Refund && t.Table().Restocks == "") || slices.ContainsFunc(targets, t.deniesStock) {
 				continue
 			}
 			own := t.ownSources(sources)
-			if len(own) > 1 && t.Name == store.LedgerInventory && !t.hasLocations() {
+			if len(own) > 1 && t.Name == outbox.LedgerInventory && !t.hasLocations() {
 				return nil, translate.Errorf("sources %s: comanda can't tell which is the shop of [inventory], so a sale might count twice: give each its own url, or write takes-stock = false into those whose sales that shop does not count", strings.Join(own, " and "))
 			}
 			if slices.Contains(own, s.Name) && (len(own) == 1 || s.URL != "") {

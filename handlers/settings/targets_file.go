@@ -20,7 +20,7 @@ import (
 	"comanda/handlers/vendor"
 	"comanda/schema/effect"
 	"comanda/schema/translate"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // AllTargets are the targets that have an address, by flags and by the tables of the file, which may be nil. The error
@@ -37,7 +37,7 @@ func (f TargetSets) AllTargets(file *config.File, lease time.Duration) (all []Ta
 		}
 	}
 	for _, t := range f.targets {
-		family := slices.DeleteFunc(slices.Clone(tables), func(table config.Target) bool { return store.Family(table.Name) != t.name })
+		family := slices.DeleteFunc(slices.Clone(tables), func(table config.Target) bool { return outbox.Family(table.Name) != t.name })
 		switch {
 		case len(family) == 0:
 			add(t.flags.config(t.name, lease, nil))
@@ -120,7 +120,7 @@ func (f targetFlags) ofTable(family []config.Target, i int, lease time.Duration)
 	if table.Config.Verbatim && f.KeyHeader == "body" {
 		return c, errors.New(`key = "body" would change a verbatim payload: name a header for the key`)
 	}
-	impliesKeys := table.Config.RemembersRefusals || table.Name == store.Centre
+	impliesKeys := table.Config.RemembersRefusals || table.Name == outbox.Centre
 	if impliesKeys && f.KeyTTL == nil {
 		f.KeyTTL = new(effect.UsualKeyTTL)
 	}
@@ -165,14 +165,14 @@ func (f targetFlags) ofTable(family []config.Target, i int, lease time.Duration)
 // setDefaultPace gives an effect without a preset the rate and the workers that its table does not name. The shop's targets, the
 // centre and presets keep the defaults of the flags, which suit a vendor's API.
 func (t *TargetConfig) setDefaultPace(table config.Target) {
-	if !table.Effect || table.Name == store.Centre || table.Config.Preset != "" {
+	if !table.Effect || table.Name == outbox.Centre || table.Config.Preset != "" {
 		return
 	}
 	if _, isGiven := table.Flags["rate"]; !isGiven {
 		t.Rate = 0
 	}
 	if _, isGiven := table.Flags["concurrency"]; !isGiven {
-		t.Concurrency = effect.DefaultConcurrency(t.KeyTTL, table.Config.Mode() == store.AtLeastOnce, t.LookupURL != "")
+		t.Concurrency = effect.DefaultConcurrency(t.KeyTTL, table.Config.Mode() == outbox.AtLeastOnce, t.LookupURL != "")
 	}
 }
 
@@ -245,7 +245,7 @@ func (t TargetConfig) TokensAt(rt http.RoundTripper, now func() time.Time) (func
 
 // Serves says which gateways' tickets the target's lane takes; nil for a target that has its tickets to itself.
 func (t TargetConfig) Serves() func(gateway string) bool {
-	if store.Family(t.Name) == t.Name {
+	if outbox.Family(t.Name) == t.Name {
 		return nil
 	}
 	return t.Dialect.Claims

@@ -14,7 +14,7 @@ import (
 	"comanda/handlers/target"
 	"comanda/schema/effect"
 	"comanda/schema/translate"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // targetFlags are the flags of one target, behind its prefix: --refund-url. They are also the keys of its table, which
@@ -69,7 +69,7 @@ func (f *TargetSets) AddTargets(names []string) {
 
 // usualAccept is the default of accept. Money and stock need an answer that says that they have moved.
 func usualAccept(target string) string {
-	if store.IsOwnEffect(target) {
+	if outbox.IsOwnEffect(target) {
 		return "plain"
 	}
 	return "json"
@@ -105,21 +105,21 @@ type TargetConfig struct {
 
 	Dialect    *target.Dialect // of its table in the file; nil without one
 	Effect     bool            // it is an [effect.NAME]
-	Ordered    bool            // see store.TargetAddress
-	Keep       time.Duration   // see store.TargetAddress
+	Ordered    bool            // see outbox.TargetAddress
+	Keep       time.Duration   // see outbox.TargetAddress
 	Credential string          // its token, or its client's id and secret; see Presents
 	Signer     *signature.Ring // nil unless its table has a secret-file
 
 	InsecureHTTP bool // plain http will do for URL and LookupURL
 
-	NeedsExactlyOnce bool // see store.EffectPolicy
+	NeedsExactlyOnce bool // see outbox.EffectPolicy
 
 	Inherited map[string]any // see config.Target
 }
 
-// Policy is the target's store.EffectPolicy. It is made nowhere else.
-func (t TargetConfig) Policy() store.EffectPolicy {
-	return store.EffectPolicy{
+// Policy is the target's outbox.EffectPolicy. It is made nowhere else.
+func (t TargetConfig) Policy() outbox.EffectPolicy {
+	return outbox.EffectPolicy{
 		Delivery:         t.Table().Mode(),
 		NeedsExactlyOnce: t.NeedsExactlyOnce,
 		KeyFormat:        effect.KeyFormat(t.KeyHeader, t.UUIDKey, t.QuoteKey),
@@ -134,11 +134,11 @@ func (t TargetConfig) Policy() store.EffectPolicy {
 // have that heading. A target of the program's code has flags instead, and no heading.
 func (t TargetConfig) table() (heading, gateway string) {
 	switch {
-	case t.Name == store.Centre:
+	case t.Name == outbox.Centre:
 		return "[centre]", ""
 	case t.Effect:
 		return "[effect." + t.Name + "]", ""
-	case store.Family(t.Name) != t.Name:
+	case outbox.Family(t.Name) != t.Name:
 		return "[[refund]]", strings.TrimPrefix(t.Name, "refund.")
 	}
 	return "", ""
@@ -146,7 +146,7 @@ func (t TargetConfig) table() (heading, gateway string) {
 
 // Setting names one of the target's settings as a person writes it, for an English sentence.
 func (t TargetConfig) Setting(key string) string {
-	if t.URL == store.InCode {
+	if t.URL == outbox.InCode {
 		return funcField(key) + " of the function " + t.Name
 	}
 	heading, gateway := t.table()
@@ -182,12 +182,12 @@ func (t TargetConfig) SettingWith(key, value string) string {
 
 // config checks the flags. A value out of bounds is a typing error even for a target without an address.
 func (f targetFlags) config(name string, lease time.Duration, d *target.Dialect) (c TargetConfig, err error) {
-	followed := store.IsOwnEffect(name) && (f.LookupURL != "" || (d != nil && d.At.Follow != ""))
+	followed := outbox.IsOwnEffect(name) && (f.LookupURL != "" || (d != nil && d.At.Follow != ""))
 	c = TargetConfig{Name: name, Dialect: d, AcceptPlain: f.Accept == "plain", URL: f.URL, Timeout: f.Timeout, LookupURL: f.LookupURL, LookupGrace: f.LookupGrace,
 		Concurrency: f.Concurrency, AcceptAny: f.Accept == "any", RejectCodes: f.RejectCodes, QuoteKey: f.QuoteKey, InsecureHTTP: f.InsecureHTTP,
 		KeyHeader: f.KeyHeader, UUIDKey: f.KeyForm == "uuid", SuccessWords: f.SuccessWords, PendingFor: f.PendingFor,
-		Done202: f.On202 == "done" || (f.On202 == "" && store.Family(name) != store.LedgerRefund && !followed)}
-	c.Assumes202 = store.IsOwnEffect(name) && f.On202 == "" && !followed
+		Done202: f.On202 == "done" || (f.On202 == "" && outbox.Family(name) != outbox.LedgerRefund && !followed)}
+	c.Assumes202 = outbox.IsOwnEffect(name) && f.On202 == "" && !followed
 	if f.KeyTTL != nil {
 		c.KeyTTL, c.StatesKeyTTL = *f.KeyTTL, true
 	}
@@ -198,7 +198,7 @@ func (f targetFlags) config(name string, lease time.Duration, d *target.Dialect)
 	if err := f.check(flag); err != nil {
 		return c, err
 	}
-	if c.AcceptPlain && !store.IsOwnEffect(name) {
+	if c.AcceptPlain && !outbox.IsOwnEffect(name) {
 		return c, fmt.Errorf("%s must be json or any: plain is for an effect of your own", flag("accept"))
 	}
 	if f.URL == "" {
@@ -207,7 +207,7 @@ func (f targetFlags) config(name string, lease time.Duration, d *target.Dialect)
 		}
 		return c, nil
 	}
-	if name == store.LedgerInventory && len(f.RejectCodes) == 0 {
+	if name == outbox.LedgerInventory && len(f.RejectCodes) == 0 {
 		c.RejectCodes = []string{"out_of_stock"}
 	}
 	if err := f.checkAddresses(flag, d != nil && d.Config.Found != ""); err != nil {

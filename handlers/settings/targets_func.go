@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // CheckFunc checks the target of a Go function by the rules of an [effect.NAME], and completes it. The function's settings
@@ -19,7 +19,7 @@ func (c RelayConfig) CheckFunc(t TargetConfig) (TargetConfig, error) {
 		return t, fmt.Errorf("the effect %s has a negative Concurrency, Rate or Timeout", t.Name)
 	}
 	t.NeedsExactlyOnce = t.Table().RemembersRefusals
-	if t.NeedsExactlyOnce && t.Table().Mode() == store.AtLeastOnce {
+	if t.NeedsExactlyOnce && t.Table().Mode() == outbox.AtLeastOnce {
 		return t, fmt.Errorf("the effect %s has both RemembersRefusals and Delivery: app.AtLeastOnce: leave one of them out", t.Name)
 	}
 	t.readTable()

@@ -7,7 +7,8 @@ import (
 	"strings"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // webhookFlags are serve's flags about senders, behind the prefix webhook-.
@@ -52,8 +53,8 @@ func (c WebhookConfig) Unsigned() bool {
 }
 
 // CloseIfSetUp sets Closed from the database, so that it holds whatever becomes of the file of settings.
-func (c *WebhookConfig) CloseIfSetUp(tx *store.Tx) error {
-	chosen, err := tx.SetUp()
+func (c *WebhookConfig) CloseIfSetUp(tx *outbox.Tx) error {
+	chosen, err := shop.In(tx).SetUp()
 	c.Closed = chosen.Way != "" && WebhookConfig{Senders: c.Senders}.Unsigned()
 	return err
 }

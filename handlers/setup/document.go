@@ -10,7 +10,7 @@ import (
 
 	"comanda/handlers/config"
 	"comanda/handlers/internal/settings/tomldoc"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // The kinds of tables besides the built-in targets, whose kind is their name.
@@ -77,7 +77,7 @@ func (d document) tables(kind string) (all []table) {
 // find returns a table by name. Without a name it is a further source or gateway.
 func (d document) find(kind, name string) (table, error) {
 	all := d.tables(kind)
-	if name == "" && (kind == Source || (kind == store.LedgerRefund && len(all[0].values) > 0)) {
+	if name == "" && (kind == Source || (kind == outbox.LedgerRefund && len(all[0].values) > 0)) {
 		t := d.table(kind, tomldoc.Item(len(all)))
 		t.name = ""
 		return t, nil
@@ -85,7 +85,7 @@ func (d document) find(kind, name string) (table, error) {
 	if i := slices.IndexFunc(all, func(t table) bool { return t.name == name }); i >= 0 {
 		return all[i], nil
 	}
-	return table{}, store.ErrNotFound
+	return table{}, outbox.ErrNotFound
 }
 
 func (d document) table(path ...string) table {

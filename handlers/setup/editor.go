@@ -123,7 +123,7 @@ func (r Result) Undo(ctx context.Context) error {
 	return r.editor.undo(ctx, r.saved)
 }
 
-// Apply checks a change, and writes it if the file allows that. The error is a *Refusal or store.ErrNotFound.
+// Apply checks a change, and writes it if the file allows that. The error is a *Refusal or outbox.ErrNotFound.
 func (e *Editor) Apply(ctx context.Context, c Change) (Result, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

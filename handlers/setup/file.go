@@ -14,7 +14,7 @@ import (
 
 	"comanda/handlers/config"
 	"comanda/handlers/internal/settings/tomldoc"
-	"comanda/store"
+	"comanda/store/platform"
 )
 
 // The states of the file. Only a Managed one is written.
@@ -78,7 +78,7 @@ func (e *Editor) mayCreate() bool {
 
 // replaceable reports whether this process may replace the file, and put secrets beside its name.
 func replaceable(path string) bool {
-	real, err := store.RealPath(path)
+	real, err := platform.StoredPath(path)
 	if err != nil {
 		return false
 	}
@@ -99,7 +99,7 @@ func (e *Editor) save(ctx context.Context, d *draft) (tested bool, err error) {
 		}
 		defer func() {
 			if err != nil {
-				_ = store.RemoveFile(f.Path) // no setting names it
+				_ = platform.Remove(f.Path) // no setting names it
 			}
 		}()
 	}
@@ -119,7 +119,7 @@ func (e *Editor) undo(ctx context.Context, d *draft) error {
 		return fmt.Errorf("put the old settings back: %w", err)
 	}
 	for _, f := range d.files {
-		_ = store.RemoveFile(f.Path) // no setting names it
+		_ = platform.Remove(f.Path) // no setting names it
 	}
 	return nil
 }
@@ -130,7 +130,7 @@ func (e *Editor) undo(ctx context.Context, d *draft) error {
 func (e *Editor) write(ctx context.Context, d *draft) (err error) {
 	path := e.opt.Path
 	if !e.mayCreate() {
-		if path, err = store.RealPath(path); err != nil {
+		if path, err = platform.StoredPath(path); err != nil {
 			return err
 		}
 	}
@@ -143,15 +143,15 @@ func (e *Editor) write(ctx context.Context, d *draft) (err error) {
 	}
 	defer lock.Close()
 	next := hidden + ".next"
-	_ = store.RemoveFile(next) // a kill leaves one
+	_ = platform.Remove(next) // a kill leaves one
 	if err := create(next, d.after, func(f *os.File) error { return d.inherit(f, path) }); err != nil {
 		return err
 	}
-	defer store.RemoveFile(next)
+	defer platform.Remove(next)
 	if now, _, err := e.read(); err != nil || now.text != d.before {
 		return ErrChanged
 	}
-	return store.RenameFile(next, path)
+	return platform.RenameAndSync(next, path)
 }
 
 // inherit gives a new file the owner and the mode of the one at path, if there is one.
@@ -170,7 +170,7 @@ func (d *draft) inherit(f *os.File, path string) error {
 	if err := f.Chmod(mode); err != nil {
 		return err
 	}
-	if store.OtherWriters(f.Name()) != "" { // the new file could not keep the old one's group
+	if platform.OtherWriters(f.Name()) != "" { // the new file could not keep the old one's group
 		return f.Chmod(mode &^ 0o022)
 	}
 	return nil
@@ -178,7 +178,7 @@ func (d *draft) inherit(f *os.File, path string) error {
 
 // create writes and syncs a new private file, or leaves none. prepare may be nil.
 func create(path, text string, prepare func(*os.File) error) error {
-	f, err := store.CreatePrivate(path)
+	f, err := platform.CreatePrivate(path)
 	if err != nil {
 		return err
 	}
@@ -186,7 +186,7 @@ func create(path, text string, prepare func(*os.File) error) error {
 		err = prepare(f)
 	}
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
-		_ = store.RemoveFile(path)
+		_ = platform.Remove(path)
 	}
 	return err
 }

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // A first file that was made in place could stay empty after a kill, and would then never be written again.

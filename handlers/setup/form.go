@@ -9,7 +9,7 @@ import (
 
 	"comanda/handlers/source"
 	"comanda/handlers/target"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // The types of fields.
@@ -73,14 +73,14 @@ func isForWorkflows(preset string) bool {
 	return table["vendor"] == nil && !slices.Contains(target.Presets("any"), preset)
 }
 
-// Form returns a table's form, store.ErrNotFound, or a *Refusal if the file can't be read.
+// Form returns a table's form, outbox.ErrNotFound, or a *Refusal if the file can't be read.
 func (e *Editor) Form(r Ref) (*Form, error) {
 	file, d, err := e.read()
 	if err != nil {
 		return nil, err
 	}
 	if !slices.Contains(e.kinds(), r.Kind) {
-		return nil, store.ErrNotFound
+		return nil, outbox.ErrNotFound
 	}
 	t, err := d.find(r.Kind, r.Name)
 	if err != nil {
@@ -90,7 +90,7 @@ func (e *Editor) Form(r Ref) (*Form, error) {
 		r.Preset = ""
 	}
 	if (r.Preset != "" || r.Name == "") && !slices.Contains(Presets(r.Kind), r.Preset) {
-		return nil, store.ErrNotFound
+		return nil, outbox.ErrNotFound
 	}
 	f := &Form{Ref: r, File: file, Exists: len(t.values) > 0, Vendor: cmp.Or(r.Preset, t.values["preset"]), table: t}
 	switch r.Kind {
@@ -165,7 +165,7 @@ var hostPlaceholder = regexp.MustCompile(`^https?://[^/]*\{(\w+)\}`)
 func (f *Form) targetFields() {
 	p, _ := target.Merged(f.Kind, map[string]any{"preset": f.Vendor}) // a table may have no preset
 	f.About = plain(p["about"])
-	address, refunds := plain(p["url"]), f.Kind == store.LedgerRefund
+	address, refunds := plain(p["url"]), f.Kind == outbox.LedgerRefund
 	f.add(true, Field{Key: "url", Type: typeAddress, Default: address, Required: address == "", Rare: address != ""})
 	f.add(true, Field{Key: "token", Type: typeSecret, Required: p["auth"] != nil && p["token-url"] == nil})
 	f.add(p["token-url"] != nil, Field{Key: "client", Type: typeSecret})
@@ -176,7 +176,7 @@ func (f *Form) targetFields() {
 	if m := hostPlaceholder.FindStringSubmatch(address); m != nil {
 		f.add(true, Field{Key: "with." + m[1], Type: typeText})
 	}
-	cautious := f.table.values["delivery"] != string(store.AtLeastOnce) // that mode refuses lookup-url and key-ttl
+	cautious := f.table.values["delivery"] != string(outbox.AtLeastOnce) // that mode refuses lookup-url and key-ttl
 	f.add(cautious && p["auth"] == nil, Field{Key: "lookup-url", Type: typeAddress})
 	f.add(refunds, Field{Key: "limit", Type: typeList})
 	f.add(refunds, Field{Key: "name", Type: typeText, Rare: true})
@@ -234,7 +234,7 @@ func (f *Form) Refill(inputs url.Values) {
 
 // holdsSecret reports whether a value is an address with a password or a query, or one whose path is its secret.
 func holdsSecret(kind, key, value string) bool {
-	return strings.HasSuffix(key, "url") && (kind == Alert || (kind != Source && store.Veil(kind, value, value) != value) ||
+	return strings.HasSuffix(key, "url") && (kind == Alert || (kind != Source && outbox.Veil(kind, value, value) != value) ||
 		strings.ContainsAny(keyQuery.ReplaceAllString(value, ""), "?@#"))
 }
 
@@ -247,5 +247,5 @@ func (f *Form) AddsSecret(inputs url.Values) bool {
 		return false
 	}
 	hasSecret := slices.ContainsFunc(f.Fields, func(field Field) bool { return field.Type == typeSecret && inputs.Get(field.Key) != "" })
-	return hasSecret || f.Kind == Source || f.Kind == store.LedgerRefund
+	return hasSecret || f.Kind == Source || f.Kind == outbox.LedgerRefund
 }

@@ -6,10 +6,10 @@ import (
 	"strings"
 
 	"comanda/handlers/internal/settings/tomldoc"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
-// The changes in this file need no form of a whole table. Their error is a *Refusal or store.ErrNotFound.
+// The changes in this file need no form of a whole table. Their error is a *Refusal or outbox.ErrNotFound.
 
 // EndTrial has a source's orders decided from now on.
 func (e *Editor) EndTrial(ctx context.Context, source string) (Result, error) {
@@ -27,7 +27,7 @@ func (e *Editor) LimitADay(ctx context.Context, amount, currency string) (Result
 		return Result{}, &Refusal{Code: "given", Says: []string{by}}
 	}
 	result, err := e.changeTable(ctx, func(doc document) (*draft, error) {
-		gateways, unit := doc.tables(store.LedgerRefund), " "+currency+"/day"
+		gateways, unit := doc.tables(outbox.LedgerRefund), " "+currency+"/day"
 		d := &draft{table: gateways[max(0, slices.IndexFunc(gateways, func(t table) bool { return t.values["limit"] != "" }))]}
 		if len(d.table.values) == 0 {
 			return nil, ErrByHand

@@ -7,12 +7,12 @@ import (
 
 	"comanda/handlers/source"
 	"comanda/handlers/target"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // Who keeps the stock is one answer and two tables: [inventory] and [release] name the shop, or neither is there.
 
-var stockKinds = []string{store.LedgerInventory, store.LedgerRelease}
+var stockKinds = []string{outbox.LedgerInventory, outbox.LedgerRelease}
 
 // Stock says who keeps the stock by the file, and who could.
 type Stock struct {
@@ -41,7 +41,7 @@ func (e *Editor) Stock() (s Stock, err error) {
 	if err != nil {
 		return s, err
 	}
-	inventory := doc.table(store.LedgerInventory)
+	inventory := doc.table(outbox.LedgerInventory)
 	for _, t := range doc.tables(Source) {
 		shop, keeps := stockShop(t)
 		if !keeps {
@@ -60,7 +60,7 @@ func (e *Editor) Stock() (s Stock, err error) {
 }
 
 // KeepsStock reports whether the vendor of a source's preset can keep the stock.
-func KeepsStock(preset string) bool { return presetOf(store.LedgerInventory, preset) != "" }
+func KeepsStock(preset string) bool { return presetOf(outbox.LedgerInventory, preset) != "" }
 
 // presetOf is the newest preset of a kind that has the vendor of another preset, or "".
 func presetOf(kind, other string) string {
@@ -73,8 +73,8 @@ func presetOf(kind, other string) string {
 }
 
 func stockShop(t table) (shop StockShop, keeps bool) {
-	shop = StockShop{Name: t.name, Preset: presetOf(store.LedgerInventory, t.values["preset"]), HasKey: t.lends()}
-	preset, _ := target.Merged(store.LedgerInventory, map[string]any{"preset": shop.Preset}) // it is one of the list, or none
+	shop = StockShop{Name: t.name, Preset: presetOf(outbox.LedgerInventory, t.values["preset"]), HasKey: t.lends()}
+	preset, _ := target.Merged(outbox.LedgerInventory, map[string]any{"preset": shop.Preset}) // it is one of the list, or none
 	needs, _ := preset["needs"].([]any)
 	shop.NeedsLocation = slices.Contains(needs, any("location"))
 	return shop, shop.Preset != ""
@@ -86,7 +86,7 @@ func (t table) isAt(shop table) bool {
 	return sameVendor && strings.TrimRight(t.values["url"], "/") == strings.TrimRight(shop.values["url"], "/")
 }
 
-// KeepStockAt gives both tables the address and the key of a source. The error is a *Refusal or store.ErrNotFound.
+// KeepStockAt gives both tables the address and the key of a source. The error is a *Refusal or outbox.ErrNotFound.
 func (e *Editor) KeepStockAt(ctx context.Context, a StockAnswer) (Result, error) {
 	if err := e.refuseGivenStock(); err != nil {
 		return Result{}, err
@@ -98,7 +98,7 @@ func (e *Editor) KeepStockAt(ctx context.Context, a StockAnswer) (Result, error)
 		}
 		shop, keeps := stockShop(from)
 		if !keeps || !shop.HasKey {
-			return nil, store.ErrNotFound
+			return nil, outbox.ErrNotFound
 		}
 		location := ""
 		if shop.NeedsLocation {

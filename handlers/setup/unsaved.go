@@ -8,7 +8,7 @@ import (
 	"github.com/gofrs/flock"
 
 	"comanda/handlers/config"
-	"comanda/store"
+	"comanda/store/platform"
 )
 
 // A new secret is written before the settings that name it. Meanwhile a locked file beside it has its name, so that a
@@ -26,7 +26,7 @@ func markUnsaved(settings, secret string) (done func(), err error) {
 
 func removeMark(mark *flock.Flock) {
 	_ = mark.Close()
-	_ = store.RemoveFile(mark.Path()) // or the next start does
+	_ = platform.Remove(mark.Path()) // or the next start does
 }
 
 // RemoveUnsaved removes the secrets that a killed editor has left beside the settings, and that those don't name.
@@ -49,7 +49,7 @@ func (e *Editor) RemoveUnsaved() {
 			continue
 		}
 		if !strings.Contains(string(text), secret) {
-			_ = store.RemoveFile(filepath.Join(dir, secret)) // the kill may have come before it
+			_ = platform.Remove(filepath.Join(dir, secret)) // the kill may have come before it
 		}
 		removeMark(mark)
 	}

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"comanda/handlers/secret"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // goodUnder reports whether a message that was signed with a secret is taken.

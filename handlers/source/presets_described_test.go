@@ -11,7 +11,7 @@ import (
 	"comanda/handlers/mapping"
 	"comanda/handlers/order"
 	"comanda/handlers/source"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // describedSales has a body of each gateway and till, the fields that describe its sale, and what is read of them.

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"comanda/store"
+	"comanda/store/shop"
 )
 
 // The orders of a date that a person can choose.
@@ -82,7 +82,7 @@ var clockPattern = sync.OnceValue(func() *regexp.Regexp {
 })
 
 func splitClock(s string) (day string, clock []string) {
-	s = store.Fold(s)
+	s = shop.Fold(s)
 	if clock = clockPattern().FindStringSubmatch(s); clock != nil {
 		s = strings.TrimSuffix(s, clock[0])
 	}

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode"
 
-	"comanda/store"
+	"comanda/store/shop"
 )
 
 // The limits of a file. Rows and cells are counted over all sheets, and a title and a header come on top of the rows.
@@ -91,7 +91,7 @@ func headerKeys(header string) []string {
 
 // Words returns the folded letters and digits of a text, with one space for any other characters between them.
 func Words(s string) string {
-	return strings.Join(strings.FieldsFunc(store.Fold(s), func(r rune) bool {
+	return strings.Join(strings.FieldsFunc(shop.Fold(s), func(r rune) bool {
 		return !unicode.In(r, unicode.L, unicode.M, unicode.N)
 	}), " ")
 }

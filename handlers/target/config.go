@@ -24,7 +24,7 @@ import (
 
 // Config is the part of a target's table that no flag can give. The rest, such as url and key-ttl, are its flags.
 // A new setting of an effect is declared here and checked in Check. An app.Func is turned into a Config too. If the relay
-// or the store must know the setting, it reaches them in store.EffectPolicy.
+// or the store must know the setting, it reaches them in outbox.EffectPolicy.
 //
 // Addresses that begin with / are below the target's base: see Addresses. {name} in one is a value of With, or else of the
 // ticket: key, effect_key, order_id, sku, article_id, article_sku, receipt, or a ref. For an own effect it falls back on the
@@ -32,7 +32,7 @@ import (
 //
 // Ask, Refs, Send and Lookup see the ticket: its payload with key, effect_key, effect_type, order_id, at and refs, and
 // beside an amount and a currency amount_minor and amount_text. None of these replaces a member of an own effect's payload.
-// Answer and Found see {status, headers, body}, and give one of store.Words, or {is, receipt, says}.
+// Answer and Found see {status, headers, body}, and give one of outbox.Words, or {is, receipt, says}.
 // All have $with, $key, $aggregate_id, $receipt, $asked, $also, $goods, $article, $payload, $undo and $ticket, where these are known.
 type Config struct {
 	Name   string `toml:"name"`   // tells several [[refund]] apart; the preset's name unless given
@@ -96,7 +96,7 @@ type Config struct {
 	Delivery string `toml:"delivery"` // of an own effect: at-least-once, or exactly-once, which is the default
 	URLEnv   string `toml:"url-env"`  // of an own effect: the environment variable that holds its url
 
-	RemembersRefusals bool   `toml:"remembers-refusals"` // of an own effect: see store.EffectPolicy
+	RemembersRefusals bool   `toml:"remembers-refusals"` // of an own effect: see outbox.EffectPolicy
 	RejectStatuses    []int  `toml:"reject-statuses"`    // of an own effect: further 4xx that are rejections
 	UnknownStates     string `toml:"unknown-states"`     // of an own effect: done, or review, which is the default
 	LookupResult      string `toml:"lookup-result"`      // of an own effect, jq: a step's result, from what Found sees

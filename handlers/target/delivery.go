@@ -5,24 +5,24 @@ import (
 	"strings"
 
 	"comanda/schema/translate"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
-// exactlyOnce is how a table spells store.ExactlyOnce, which is the empty string.
+// exactlyOnce is how a table spells outbox.ExactlyOnce, which is the empty string.
 const exactlyOnce = "exactly-once"
 
 // Mode is the delivery mode that the table asks for. Check reports an unknown one, which counts as the default here.
 // A GET can always be repeated.
-func (c Config) Mode() store.DeliveryMode {
-	if c.Delivery == string(store.AtLeastOnce) || c.IsRead() {
-		return store.AtLeastOnce
+func (c Config) Mode() outbox.DeliveryMode {
+	if c.Delivery == string(outbox.AtLeastOnce) || c.IsRead() {
+		return outbox.AtLeastOnce
 	}
-	return store.ExactlyOnce
+	return outbox.ExactlyOnce
 }
 
 func (c Config) checkDelivery() error {
 	switch c.Delivery {
-	case "", exactlyOnce, string(store.AtLeastOnce):
+	case "", exactlyOnce, string(outbox.AtLeastOnce):
 		return nil
 	}
 	if lettersOf(c.Delivery) == "atmostonce" {
@@ -40,7 +40,7 @@ func (c Config) checkDelivery() error {
 func meantDelivery(text string) string {
 	switch lettersOf(text) {
 	case "atleastonce":
-		return string(store.AtLeastOnce)
+		return string(outbox.AtLeastOnce)
 	case "exactlyonce":
 		return exactlyOnce
 	}

@@ -13,7 +13,8 @@ import (
 	"comanda/handlers/internal/shop/apiversion"
 	"comanda/handlers/mapping"
 	"comanda/handlers/source"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/outbox/form"
 )
 
 // Dialect is a compiled table. It implements effects.Dialect, where its methods are described, and is safe for concurrent use.
@@ -78,7 +79,7 @@ func (d *Dialect) run(formula string, input any, t ticket) (any, error) {
 	}
 	var isUndo any // null in answer, which has no ticket
 	if t.EffectKey != "" {
-		isUndo = store.IsUndoKey(t.EffectKey)
+		isUndo = form.IsUndoKey(t.EffectKey)
 	}
 	return d.formulas[formula].Run(input, d.with, t.Key, receipt, t.asked, t.fields, t.also, t.goods, t.OrderID, t.article, t.payload, isUndo)
 }
@@ -90,7 +91,7 @@ func (d *Dialect) Plain() bool {
 	return !asks && !hasFormula
 }
 
-// IgnoresGoods reports whether no request depends on store.Outgoing.Goods. jq reaches a variable only by its name.
+// IgnoresGoods reports whether no request depends on outbox.Outgoing.Goods. jq reaches a variable only by its name.
 func (d *Dialect) IgnoresGoods() bool {
 	namesGoods := slices.ContainsFunc(d.Config.formulaTexts(), func(f [2]string) bool { return strings.Contains(f[1], "$goods") })
 	return !namesGoods && d.At.Also == "" && len(d.Recorders) == 0
@@ -104,12 +105,12 @@ func (d *Dialect) Cause(status int, body []byte) string { return d.causes.Of(sta
 func (d *Dialect) Claims(gateway string) bool { return max(0, d.route(gateway)) == d.index }
 
 // Question implements effects.Dialect.
-func (d *Dialect) Question(o store.Outgoing) (none store.Letter, err error) {
+func (d *Dialect) Question(o outbox.Outgoing) (none outbox.Letter, err error) {
 	refs, byHand := o.Refs(), "see to it by hand"
-	if store.TargetOf(o.LedgerType) == store.LedgerRefund {
+	if outbox.TargetOf(o.LedgerType) == outbox.LedgerRefund {
 		byHand = "give it back by hand"
 	}
-	if o.LedgerType == store.TicketRecord {
+	if o.LedgerType == outbox.Record {
 		if d.Config.Record == "" || d.route(refs["gateway"]) != d.index {
 			return none, errNoRecorder
 		}
@@ -134,7 +135,7 @@ func (d *Dialect) Question(o store.Outgoing) (none store.Letter, err error) {
 }
 
 // Also implements effects.TwiceAskingDialect.
-func (d *Dialect) Also(o store.Outgoing) (none store.Letter, _ error) {
+func (d *Dialect) Also(o outbox.Outgoing) (none outbox.Letter, _ error) {
 	if d.At.Also == "" {
 		return none, nil
 	}
@@ -150,7 +151,7 @@ func (d *Dialect) Also(o store.Outgoing) (none store.Letter, _ error) {
 }
 
 // ArticleQuestion implements effects.ArticleAskingDialect.
-func (d *Dialect) ArticleQuestion(o store.Outgoing, asked []byte) (none store.Letter, _ error) {
+func (d *Dialect) ArticleQuestion(o outbox.Outgoing, asked []byte) (none outbox.Letter, _ error) {
 	if d.At.Article == "" {
 		return none, nil
 	}
@@ -176,27 +177,27 @@ func unsent(err error) error {
 }
 
 // Lookup implements effects.Dialect.
-func (d *Dialect) Lookup(o store.Outgoing) (store.Letter, error) {
+func (d *Dialect) Lookup(o outbox.Outgoing) (outbox.Letter, error) {
 	d, err := d.routed(o)
 	if err != nil {
-		return store.Letter{}, err
+		return outbox.Letter{}, err
 	}
 	if d.At.Follow != "" && (o.Receipt != "" || d.At.Lookup == "") {
 		return d.readOnly(d.At.Follow, "", o)
 	}
-	if o.LedgerType == store.LedgerPartRefund && !d.looksUpByKey() {
-		return store.Letter{}, errors.New("the lookup goes by neither key nor reference, so it can't tell one refund of an order from another")
+	if o.LedgerType == outbox.LedgerPartRefund && !d.looksUpByKey() {
+		return outbox.Letter{}, errors.New("the lookup goes by neither key nor reference, so it can't tell one refund of an order from another")
 	}
 	return d.readOnly(d.At.Lookup, "lookup", o)
 }
 
 // Trial implements effects.Dialect.
-func (d *Dialect) Trial() (store.Letter, error) {
-	return d.readOnly(d.At.Test, "test", store.Outgoing{Work: store.Work{Payload: "{}"}})
+func (d *Dialect) Trial() (outbox.Letter, error) {
+	return d.readOnly(d.At.Test, "test", outbox.Outgoing{Work: outbox.Work{Payload: "{}"}})
 }
 
 // readOnly is a GET of an address, or a POST of the formula's result if the table has that formula.
-func (d *Dialect) readOnly(address, formula string, o store.Outgoing) (l store.Letter, err error) {
+func (d *Dialect) readOnly(address, formula string, o outbox.Outgoing) (l outbox.Letter, err error) {
 	if address == "" {
 		return l, nil
 	}
@@ -210,7 +211,7 @@ func (d *Dialect) readOnly(address, formula string, o store.Outgoing) (l store.L
 	return d.request(address, formula, t)
 }
 
-func (d *Dialect) request(address, formula string, t ticket) (l store.Letter, err error) {
+func (d *Dialect) request(address, formula string, t ticket) (l outbox.Letter, err error) {
 	l.Method, l.Header = http.MethodGet, d.headers()
 	if d.formulas[formula] != nil {
 		body, err := d.run(formula, t.fields, t)
@@ -235,12 +236,12 @@ func (d *Dialect) headers() map[string]string {
 }
 
 // Letter implements effects.Dialect.
-func (d *Dialect) Letter(o store.Outgoing, asked []byte) (store.Letter, error) {
+func (d *Dialect) Letter(o outbox.Outgoing, asked []byte) (outbox.Letter, error) {
 	return d.LetterAfter(o, asked, nil)
 }
 
 // LetterAfter implements effects.TwiceAskingDialect.
-func (d *Dialect) LetterAfter(o store.Outgoing, asked, also []byte) (l store.Letter, err error) {
+func (d *Dialect) LetterAfter(o outbox.Outgoing, asked, also []byte) (l outbox.Letter, err error) {
 	defer func() { err = unsent(err) }()
 	if d, err = d.routed(o); err != nil {
 		return l, err
@@ -258,7 +259,7 @@ func (d *Dialect) LetterAfter(o store.Outgoing, asked, also []byte) (l store.Let
 	if err != nil {
 		return l, err
 	}
-	l = store.Letter{Method: strings.ToUpper(d.Config.Method), Header: d.headers(), Mapped: d.Config.Send != "", Own: placeholder.MatchString(d.At.Send)}
+	l = outbox.Letter{Method: strings.ToUpper(d.Config.Method), Header: d.headers(), Mapped: d.Config.Send != "", Own: placeholder.MatchString(d.At.Send)}
 	l.PayloadHeader, err = d.PayloadHeaders(o)
 	if err != nil {
 		return l, err
@@ -267,7 +268,7 @@ func (d *Dialect) LetterAfter(o store.Outgoing, asked, also []byte) (l store.Let
 	if err != nil {
 		return l, err
 	}
-	isOwnEffect := store.IsOwnEffect(o.LedgerType)
+	isOwnEffect := outbox.IsOwnEffect(o.LedgerType)
 	if isOwnEffect && (d.Config.IsRead() || d.Config.sendsNoBody()) {
 		l.Body, l.Mapped = []byte{}, true
 		if d.Config.Encode == "form" && !d.Config.IsRead() { // no body is a form without fields, and Stripe wants its type
@@ -290,10 +291,10 @@ func (d *Dialect) LetterAfter(o store.Outgoing, asked, also []byte) (l store.Let
 		restocks, err = d.run("restocks", body, t)
 		l.Restocks = restocks == true
 	}
-	if err == nil && body != everything && store.TargetOf(o.LedgerType) == store.LedgerRefund {
+	if err == nil && body != everything && outbox.TargetOf(o.LedgerType) == outbox.LedgerRefund {
 		err = leaves("send", body, namesItsMoney)
 	}
-	if err == nil && o.LedgerType == store.LedgerPartRefund {
+	if err == nil && o.LedgerType == outbox.LedgerPartRefund {
 		err = d.checkAmountIsSent(t, body)
 	}
 	switch {
@@ -320,7 +321,7 @@ func (d *Dialect) sendAddress(t ticket) (address, query string, err error) {
 	if err != nil {
 		return "", "", err
 	}
-	if !store.IsOwnEffect(t.LedgerType) {
+	if !outbox.IsOwnEffect(t.LedgerType) {
 		return address, "", nil
 	}
 	query, err = fillPart(varying, values, url.QueryEscape)
@@ -339,25 +340,25 @@ func (d *Dialect) body(t ticket) (any, error) {
 		}
 	}
 	if t.isUnkept(body) {
-		return nil, store.ErrUnkept
+		return nil, outbox.ErrUnkept
 	}
-	if t.LedgerType == store.TicketRecord {
+	if t.LedgerType == outbox.Record {
 		return d.record(body, t)
 	}
 	return body, nil
 }
 
 // Answer implements effects.Dialect.
-func (d *Dialect) Answer(key string, status int, h http.Header, body []byte) (store.Word, error) {
-	return d.word("answer", ticket{Outgoing: store.Outgoing{Key: key}}, status, h, body)
+func (d *Dialect) Answer(key string, status int, h http.Header, body []byte) (outbox.Word, error) {
+	return d.word("answer", ticket{Outgoing: outbox.Outgoing{Key: key}}, status, h, body)
 }
 
 // Found implements effects.Dialect. A table with answer alone follows a pending effect by that.
-func (d *Dialect) Found(o store.Outgoing, status int, h http.Header, body []byte) (store.Word, error) {
+func (d *Dialect) Found(o outbox.Outgoing, status int, h http.Header, body []byte) (outbox.Word, error) {
 	t, err := d.ticket(o)
 	switch {
 	case err != nil:
-		return store.Word{}, err
+		return outbox.Word{}, err
 	case d.Config.Found == "" && status < 300 && o.Receipt != "":
 		return d.word("answer", t, status, h, body)
 	}
@@ -370,7 +371,7 @@ func (d *Dialect) HasAnswer() bool { return d.Config.Answer != "" }
 // asUsual is the word by which a table leaves an answer to comanda's own reading.
 const asUsual = "as usual"
 
-func (d *Dialect) word(formula string, t ticket, status int, h http.Header, body []byte) (w store.Word, err error) {
+func (d *Dialect) word(formula string, t ticket, status int, h http.Header, body []byte) (w outbox.Word, err error) {
 	if d.formulas[formula] == nil {
 		return w, nil
 	}
@@ -380,14 +381,14 @@ func (d *Dialect) word(formula string, t ticket, status int, h http.Header, body
 	}
 	result, err := d.run(formula, answer, t)
 	fields, _ := result.(map[string]any)
-	w = store.Word{Is: cmp.Or(text(result), text(fields["is"])), Receipt: text(fields["receipt"]), Says: text(fields["says"]), Next: text(fields["next"])}
+	w = outbox.Word{Is: cmp.Or(text(result), text(fields["is"])), Receipt: text(fields["receipt"]), Says: text(fields["says"]), Next: text(fields["next"])}
 	w.At = mapping.Millis(fields["at"])
 	if w.Is == asUsual {
 		w.Is = ""
 		return w, nil
 	}
-	if err == nil && !slices.Contains(store.Words, w.Is) {
-		err = fmt.Errorf(`%s gave %.40q: give { is: … } with one of %s, %s`, formula, w.Is, strings.Join(store.Words, ", "), asUsual)
+	if err == nil && !slices.Contains(outbox.Words, w.Is) {
+		err = fmt.Errorf(`%s gave %.40q: give { is: … } with one of %s, %s`, formula, w.Is, strings.Join(outbox.Words, ", "), asUsual)
 	}
 	return w, err
 }

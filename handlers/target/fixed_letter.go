@@ -5,7 +5,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // A plain letter is made under the write lock, and decoding its payload would be most of that work.
@@ -20,8 +20,8 @@ func (d *Dialect) readsNothingOf(payload string) bool {
 }
 
 // fixedLetter is LetterAfter for such a payload.
-func (d *Dialect) fixedLetter(payload string) store.Letter {
-	l := store.Letter{Method: strings.ToUpper(d.Config.Method), URL: d.version.Address(d.At.Send), Header: d.headers()}
+func (d *Dialect) fixedLetter(payload string) outbox.Letter {
+	l := outbox.Letter{Method: strings.ToUpper(d.Config.Method), URL: d.version.Address(d.At.Send), Header: d.headers()}
 	if d.Config.Verbatim {
 		l.Body = []byte(payload)
 		l.Mapped = true

@@ -8,7 +8,8 @@ import (
 
 	"comanda/handlers/mapping"
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // Lists implements effects.ListingDialect.
@@ -17,7 +18,7 @@ func (d *Dialect) Lists() (can, keyless bool) {
 }
 
 // List implements effects.ListingDialect.
-func (d *Dialect) List(o store.Outgoing, next string) (l store.Letter, err error) {
+func (d *Dialect) List(o outbox.Outgoing, next string) (l outbox.Letter, err error) {
 	if d, err = d.routed(o); err != nil {
 		return l, err
 	}
@@ -25,7 +26,7 @@ func (d *Dialect) List(o store.Outgoing, next string) (l store.Letter, err error
 }
 
 // LookupPage implements effects.PagingDialect.
-func (d *Dialect) LookupPage(o store.Outgoing, next string) (l store.Letter, err error) {
+func (d *Dialect) LookupPage(o outbox.Outgoing, next string) (l outbox.Letter, err error) {
 	if d, err = d.routed(o); err != nil {
 		return l, err
 	}
@@ -34,7 +35,7 @@ func (d *Dialect) LookupPage(o store.Outgoing, next string) (l store.Letter, err
 
 // page is the request for one page. A POST gets next in its body. For a GET it is an address below the target's base, or
 // more of the first page's query, so that no answer can lead the token to another host.
-func (d *Dialect) page(address, formula string, o store.Outgoing, next string) (l store.Letter, err error) {
+func (d *Dialect) page(address, formula string, o outbox.Outgoing, next string) (l outbox.Letter, err error) {
 	t, err := d.ticket(o)
 	if err == nil && d.At.Ask == "" {
 		err = d.addAsked(&t, nil)
@@ -61,13 +62,13 @@ func (d *Dialect) page(address, formula string, o store.Outgoing, next string) (
 }
 
 // misses are the words of listed for a 2xx that tells of an outage.
-var misses = map[string]store.Evidence{"not yet": store.NotYet, "offline": store.NotSent}
+var misses = map[string]outbox.Evidence{"not yet": outbox.NotYet, "offline": outbox.NotSent}
 
 // refusals are its words for a 2xx which says clearly that there is no list to be had.
-var refusals = map[string]store.ReadCause{"denied": store.ReadDenied, "no list": store.ReadNoList}
+var refusals = map[string]shop.ReadCause{"denied": shop.ReadDenied, "no list": shop.ReadNoList}
 
 // Listed implements effects.ListingDialect.
-func (d *Dialect) Listed(o store.Outgoing, page, status int, h http.Header, body []byte) (p store.ListPage, err error) {
+func (d *Dialect) Listed(o outbox.Outgoing, page, status int, h http.Header, body []byte) (p shop.ListPage, err error) {
 	t, err := d.ticket(o)
 	if err != nil {
 		return p, err

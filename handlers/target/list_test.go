@@ -6,10 +6,10 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
-var refundTicket = store.Outgoing{LedgerType: store.LedgerRefund, SaleRefs: `{"payment":"P 1"}`, Work: store.Work{Payload: `{"amount":5,"currency":"MXN"}`}}
+var refundTicket = outbox.Outgoing{LedgerType: outbox.LedgerRefund, SaleRefs: `{"payment":"P 1"}`, Work: outbox.Work{Payload: `{"amount":5,"currency":"MXN"}`}}
 
 // No answer can lead a list's next request away from the target.
 func TestPagesOfAList(t *testing.T) {

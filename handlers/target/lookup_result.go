@@ -6,11 +6,11 @@ import (
 
 	"github.com/itchyny/gojq"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // LookupResult runs lookup-result on the response to a lookup, and returns JSON. It returns nil if the table lacks that setting.
-func (d *Dialect) LookupResult(o store.Outgoing, status int, h http.Header, body []byte) ([]byte, error) {
+func (d *Dialect) LookupResult(o outbox.Outgoing, status int, h http.Header, body []byte) ([]byte, error) {
 	if d.Config.LookupResult == "" {
 		return nil, nil
 	}

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 func TestRequestsOfAnOwnEffect(t *testing.T) {
@@ -38,7 +38,7 @@ func TestRequestsOfAnOwnEffect(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		ticket := store.Outgoing{Work: store.Work{OrderID: "17", Payload: c.payload}, LedgerType: "call", SaleRefs: `{"payment":"of-sale"}`}
+		ticket := outbox.Outgoing{Work: outbox.Work{OrderID: "17", Payload: c.payload}, LedgerType: "call", SaleRefs: `{"payment":"of-sale"}`}
 		if strings.Contains(c.payload, "private") {
 			ticket.Private = c.payload
 		}

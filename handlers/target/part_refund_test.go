@@ -7,7 +7,8 @@ import (
 
 	"github.com/pelletier/go-toml/v2"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 func TestTableForWholeRefundsCarriesNoPart(t *testing.T) {
@@ -15,8 +16,8 @@ func TestTableForWholeRefundsCarriesNoPart(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for kind, fits := range map[string]bool{store.LedgerRefund: true, store.LedgerPartRefund: false} {
-		o := store.Outgoing{Work: store.Work{OrderID: "O", Payload: store.RefundPayload("5.00", "MXN")}, Key: "k", LedgerType: kind}
+	for kind, fits := range map[string]bool{outbox.LedgerRefund: true, outbox.LedgerPartRefund: false} {
+		o := outbox.Outgoing{Work: outbox.Work{OrderID: "O", Payload: shop.RefundPayload("5.00", "MXN")}, Key: "k", LedgerType: kind}
 		if _, err := d.Letter(o, nil); (err == nil) != fits {
 			t.Errorf("the letter of a %s: %v", kind, err)
 		}
@@ -28,7 +29,7 @@ func TestTableForWholeRefundsCarriesNoPart(t *testing.T) {
 
 func TestPresetsCarryAPart(t *testing.T) {
 	const asked = `{"currency":"MXN","data":{"order":{"transactions":[{"id":"t","gateway":"g","kind":"SALE","status":"SUCCESS"}]}}}`
-	o := store.Outgoing{Work: store.Work{OrderID: "O", Payload: store.RefundPayload("0.75", "MXN")}, Key: "k", LedgerType: store.LedgerPartRefund, SaleRefs: `{"payment":"p","order":"1"}`}
+	o := outbox.Outgoing{Work: outbox.Work{OrderID: "O", Payload: shop.RefundPayload("0.75", "MXN")}, Key: "k", LedgerType: outbox.LedgerPartRefund, SaleRefs: `{"payment":"p","order":"1"}`}
 	for _, name := range Presets("refund") {
 		text, err := PresetText("refund", name)
 		c := Config{With: map[string]string{"merchant": "m"}}

@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"strings"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // routed is the dialect with the addresses that paths gives for a ticket. They are all below the target's base.
-func (d *Dialect) routed(o store.Outgoing) (*Dialect, error) {
+func (d *Dialect) routed(o outbox.Outgoing) (*Dialect, error) {
 	if d.formulas["paths"] == nil {
 		return d, nil
 	}

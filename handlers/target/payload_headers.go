@@ -13,7 +13,7 @@ import (
 	"golang.org/x/net/http/httpguts"
 
 	"comanda/handlers/mapping"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // The settings name each header, and a payload gives only its value. So no ticket can add a header or change another.
@@ -72,7 +72,7 @@ func (c Config) compilePayloadHeader(name string, taken map[string]bool) (*mappi
 }
 
 // PayloadHeaders returns the headers whose values a ticket's payload has; nil if there are none.
-func (d *Dialect) PayloadHeaders(o store.Outgoing) (map[string]string, error) {
+func (d *Dialect) PayloadHeaders(o outbox.Outgoing) (map[string]string, error) {
 	if len(d.headerFormulas) == 0 {
 		return nil, nil
 	}
@@ -113,7 +113,7 @@ func badHeaderValue(name, fault string) error {
 
 // storedPayload is a payload without the personal data that has joined it on its way out. Headers and addresses are frozen in
 // the ticket's row, where such data never stands.
-func storedPayload(o store.Outgoing) (any, error) {
+func storedPayload(o outbox.Outgoing) (any, error) {
 	payload, err := mapping.Decode([]byte(o.Payload))
 	if err != nil {
 		return nil, err

@@ -4,14 +4,15 @@ import (
 	"errors"
 	"strings"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // A refund's table with the formula record can also have its shop record money that went back by hand.
 
 // route is the index of the table that takes the tickets of a gateway, or the records of a source; -1 if there is none.
 func (d *Dialect) route(gateway string) int {
-	source, isRecord := strings.CutPrefix(gateway, store.RecordRoute)
+	source, isRecord := strings.CutPrefix(gateway, shop.RecordRoute)
 	if !isRecord {
 		return Route(d.family, gateway)
 	}
@@ -45,9 +46,9 @@ func (d *Dialect) record(refund any, t ticket) (any, error) {
 }
 
 // withOrdersGateway gives a record's ticket the gateway of its order, in place of its route.
-func withOrdersGateway(refs map[string]string, o store.Outgoing) {
+func withOrdersGateway(refs map[string]string, o outbox.Outgoing) {
 	delete(refs, "gateway")
-	gateway := store.Outgoing{SaleRefs: o.SaleRefs}.Refs()["gateway"]
+	gateway := outbox.Outgoing{SaleRefs: o.SaleRefs}.Refs()["gateway"]
 	if gateway != "" {
 		refs["gateway"] = gateway
 	}

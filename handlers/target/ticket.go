@@ -13,12 +13,12 @@ import (
 
 	"comanda/handlers/mapping"
 	"comanda/handlers/order"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // ticket is a ticket as formulas see it.
 type ticket struct {
-	store.Outgoing
+	outbox.Outgoing
 	payload     any // as it was written
 	fields      map[string]any
 	refs        map[string]string
@@ -29,16 +29,16 @@ type ticket struct {
 
 // movesGoods reports whether a request may have to name the lines of its order.
 func (t ticket) movesGoods() bool {
-	return t.goods["restock"] == true || store.TargetOf(t.LedgerType) == store.LedgerRefund
+	return t.goods["restock"] == true || outbox.TargetOf(t.LedgerType) == outbox.LedgerRefund
 }
 
 // isUnkept reports whether a formula says that the target keeps no stock of the article. Only stock can do without its request.
 func (t ticket) isUnkept(result any) bool {
-	movesStock := t.LedgerType == store.LedgerInventory || t.LedgerType == store.LedgerRelease
-	return movesStock && result == store.Unkept
+	movesStock := t.LedgerType == outbox.LedgerInventory || t.LedgerType == outbox.LedgerRelease
+	return movesStock && result == outbox.Unkept
 }
 
-func (d *Dialect) ticket(o store.Outgoing) (ticket, error) {
+func (d *Dialect) ticket(o outbox.Outgoing) (ticket, error) {
 	payload, _ := mapping.Decode([]byte(o.Payload))
 	given, isObject := payload.(map[string]any)
 	if !isObject && !d.Config.Verbatim {
@@ -47,7 +47,7 @@ func (d *Dialect) ticket(o store.Outgoing) (ticket, error) {
 	fields := map[string]any{}
 	maps.Copy(fields, given)
 	t := ticket{Outgoing: o, payload: payload, fields: fields, refs: o.Refs()}
-	if o.LedgerType == store.TicketRecord {
+	if o.LedgerType == outbox.Record {
 		withOrdersGateway(t.refs, o)
 	}
 	if o.Goods != "" {
@@ -59,10 +59,10 @@ func (d *Dialect) ticket(o store.Outgoing) (ticket, error) {
 	}
 	fields["key"], fields["effect_key"], fields["effect_type"], fields["order_id"] = o.Key, o.EffectKey, o.LedgerType, o.OrderID
 	fields["at"], fields["refs"] = t.at(), object(t.refs)
-	if err := d.addAmounts(fields); err != nil && d.Config.Send != "" && store.TargetOf(o.LedgerType) == store.LedgerRefund {
+	if err := d.addAmounts(fields); err != nil && d.Config.Send != "" && outbox.TargetOf(o.LedgerType) == outbox.LedgerRefund {
 		return t, err // a refund without an amount is a refund of everything at most gateways
 	}
-	if store.IsOwnEffect(o.LedgerType) {
+	if outbox.IsOwnEffect(o.LedgerType) {
 		maps.Copy(fields, given)
 		if own, isObject := given["refs"].(map[string]any); isObject { // the order's refs stay below them
 			refs := object(t.refs)
@@ -107,7 +107,7 @@ func (d *Dialect) addAsked(t *ticket, asked []byte) (err error) {
 	}
 	result, err := d.run("refs", t.fields, *t)
 	if t.isUnkept(result) {
-		return store.ErrUnkept
+		return outbox.ErrUnkept
 	}
 	more, isObject := result.(map[string]any)
 	if !isObject {
@@ -128,7 +128,7 @@ func (t ticket) values() placeholderValues {
 	maps.Copy(all, map[string]string{"receipt": t.Receipt, "key": t.Key, "effect_key": t.EffectKey, "order_id": t.OrderID, "at": t.at(), "sku": text(t.fields["sku"])})
 	maps.Copy(all, t.otherNames())
 	values := placeholderValues{named: all}
-	if !store.IsOwnEffect(t.LedgerType) {
+	if !outbox.IsOwnEffect(t.LedgerType) {
 		return values
 	}
 	values.payload = t.payload

@@ -16,8 +16,9 @@ import (
 
 	"comanda/handlers/ticket"
 	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
 )
 
 // transaction is one of either driver. It is rolled back at the test's end.
@@ -59,7 +60,7 @@ func onFile(t *testing.T) *application {
 func onServer(t *testing.T, driver string) *application {
 	pgtest.Long(t)
 	url := pgtest.URL(t)
-	must(store.Open(t.Context(), url, store.Options{Readers: 1})).Close()
+	must(store.Open(t.Context(), url, db.Options{Readers: 1})).Close()
 	config := must(pgx.ParseConfig(url))
 	schema := config.RuntimeParams["search_path"]
 	a := &application{T: t, outbox: ticket.Outbox{Schema: schema}, admin: stdlib.OpenDB(*config.Copy())}

@@ -9,6 +9,8 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/classify"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // The choices for an order that waits for a person.
@@ -63,8 +65,8 @@ func (c Choice) Preview(ctx context.Context, db *store.DB) (Report, error) {
 		return Report{}, err
 	}
 	var all []reading
-	err := db.View(ctx, func(tx *store.Tx) (err error) {
-		all, err = store.Map(tx, c.distinct(), func(id string) (reading, error) { return c.consider(tx, id) })
+	err := db.View(ctx, func(tx *outbox.Tx) (err error) {
+		all, err = outbox.Map(tx, c.distinct(), func(id string) (reading, error) { return c.consider(tx, id) })
 		return err
 	})
 	if err != nil {
@@ -86,7 +88,7 @@ func (c Choice) Carry(ctx context.Context, db *store.DB) (r Report, err error) {
 	}
 	ids := c.distinct()
 	all := make([]reading, len(ids))
-	err = db.InTurns(ctx, len(ids), func(tx *store.Tx, i int) error {
+	err = db.InTurns(ctx, len(ids), func(tx *outbox.Tx, i int) error {
 		one, err := c.consider(tx, ids[i])
 		if err != nil {
 			return err
@@ -112,31 +114,31 @@ func (c Choice) distinct() (ids []string) {
 	return ids
 }
 
-func (c Choice) carry(tx *store.Tx, s Sale, row store.Sale) error {
+func (c Choice) carry(tx *outbox.Tx, s Sale, row shop.Sale) error {
 	action := map[string]string{ChooseAccept: "order accepted", ChooseRefund: "order refunded", ChooseNothing: "order closed"}[c.Do]
 	if err := tx.Log(c.Who, action, row.OrderID, c.Reason); err != nil {
 		return err
 	}
 	if c.Do == ChooseNothing {
-		if err := tx.SeeNotices(row.OrderID); err != nil {
+		if err := shop.In(tx).SeeNotices(row.OrderID); err != nil {
 			return err
 		}
-		if row.State != store.SaleHeld { // it had only a notice, and its decision stands
+		if row.State != shop.SaleHeld { // it had only a notice, and its decision stands
 			return nil
 		}
-		return settle(tx, row, store.SaleClosed, store.DeliveryClosed)
+		return settle(tx, row, shop.SaleClosed, shop.DeliveryClosed)
 	}
 	if err := s.Record(tx, Credit{OK: c.Do == ChooseAccept, Source: SourcePerson}, c.Rules); err != nil {
 		return err
 	}
-	return settle(tx, row, store.SaleDecided, store.DeliveryDecided)
+	return settle(tx, row, shop.SaleDecided, shop.DeliveryDecided)
 }
 
 // settle ends the waiting of an order, and that of the deliveries that told of it.
-func settle(tx *store.Tx, row store.Sale, state, delivery string) error {
+func settle(tx *outbox.Tx, row shop.Sale, state, delivery string) error {
 	row.State = state
-	if err := tx.PutSale(row); err != nil {
+	if err := shop.In(tx).PutSale(row); err != nil {
 		return err
 	}
-	return tx.SettleHeld(row.OrderID, delivery, "")
+	return shop.In(tx).SettleHeld(row.OrderID, delivery, "")
 }

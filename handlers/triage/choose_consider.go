@@ -5,7 +5,8 @@ import (
 
 	"comanda/handlers/mapping"
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // The objections against a choice.
@@ -24,16 +25,16 @@ func Objections() []string {
 
 // settled explains, by state, why an order no longer waits.
 var settled = map[string]string{
-	store.SaleDecided: "it was decided; act on its tickets instead",
-	store.SaleClosed:  "a person closed it, and it stays so",
-	store.SaleGone:    "the shop cancelled it before it was decided",
+	shop.SaleDecided: "it was decided; act on its tickets instead",
+	shop.SaleClosed:  "a person closed it, and it stays so",
+	shop.SaleGone:    "the shop cancelled it before it was decided",
 }
 
 // reading is an order as a choice has found it. A refusal is part of it and no error, since the other orders go on.
 type reading struct {
 	Chosen
 	sale Sale
-	row  store.Sale
+	row  shop.Sale
 }
 
 func (r reading) isRefused() bool { return r.Why != "" }
@@ -49,17 +50,17 @@ func (r reading) givenWith(order string) reading {
 }
 
 // consider reads an order, and tells whether the choice is allowed for it.
-func (c Choice) consider(tx *store.Tx, id string) (reading, error) {
+func (c Choice) consider(tx *outbox.Tx, id string) (reading, error) {
 	r := reading{Chosen: Chosen{OrderID: id}}
-	shown, known, err := tx.Notice(id) // its row as the list shows it, with any question of the book
+	shown, known, err := shop.In(tx).Notice(id) // its row as the list shows it, with any question of the book
 	if err != nil {
 		return r, err
 	}
-	if r.row, _, err = tx.Sale(id); err != nil {
+	if r.row, _, err = shop.In(tx).Sale(id); err != nil {
 		return r, err
 	}
 	changed := c.Seen != nil && c.Seen[id] != r.row.Seq && c.Seen[id] != shown.Seq
-	hasOnlyNotice := shown.State != store.SaleHeld && shown.Notice != ""
+	hasOnlyNotice := shown.State != shop.SaleHeld && shown.Notice != ""
 	switch {
 	case !known:
 		return r.refused(ObjectUnknown, "no shop's system told of such an order: look at the list of those that wait"), nil
@@ -67,16 +68,16 @@ func (c Choice) consider(tx *store.Tx, id string) (reading, error) {
 		return r.refused(ObjectChanged, "has changed since you looked: look again"), nil
 	case hasOnlyNotice && c.Do == ChooseNothing:
 		return considerNotice(tx, shown)
-	case r.row.State != store.SaleHeld:
+	case r.row.State != shop.SaleHeld:
 		return r.refused(ObjectSettled, "is not held: "+settled[shown.State]), nil
 	}
 	return c.considerHeld(tx, id, r.row)
 }
 
 // considerNotice reads a decided order whose notice a person has seen to. A question that asks for a choice needs its own answer.
-func considerNotice(tx *store.Tx, shown store.Sale) (reading, error) {
+func considerNotice(tx *outbox.Tx, shown shop.Sale) (reading, error) {
 	r := reading{Chosen: Chosen{OrderID: shown.OrderID, Number: shown.Number, Cause: shown.Notice, Seq: shown.Seq}, row: shown}
-	st, err := tx.Statement(shown.OrderID)
+	st, err := shop.In(tx).Statement(shown.OrderID)
 	if err != nil {
 		return r, err
 	}
@@ -89,7 +90,7 @@ func considerNotice(tx *store.Tx, shown store.Sale) (reading, error) {
 }
 
 // considerHeld reads an order that waits for its decision. Only a refund can be refused for it.
-func (c Choice) considerHeld(tx *store.Tx, id string, row store.Sale) (reading, error) {
+func (c Choice) considerHeld(tx *outbox.Tx, id string, row shop.Sale) (reading, error) {
 	r := reading{Chosen: Chosen{OrderID: id, Number: row.Number, Cause: row.Cause, Seq: row.Seq}, row: row}
 	told, err := mapping.Read(row.Sale)
 	if err != nil {
@@ -113,9 +114,9 @@ func (c Choice) considerHeld(tx *store.Tx, id string, row store.Sale) (reading, 
 }
 
 // considerRefund refuses a refund of money that goes back in another way. unclear is that of CountShopRefunds.
-func considerRefund(tx *store.Tx, r reading, unclear bool) (reading, error) {
+func considerRefund(tx *outbox.Tx, r reading, unclear bool) (reading, error) {
 	for i, other := range r.SamePaid {
-		standing, decided, err := tx.Order(other)
+		standing, decided, err := shop.In(tx).Order(other)
 		if err != nil {
 			return r, err
 		}
@@ -140,11 +141,11 @@ func considerRefund(tx *store.Tx, r reading, unclear bool) (reading, error) {
 }
 
 // samePaid lists the other orders with the same payment.
-func samePaid(tx *store.Tx, row store.Sale) (others []string, err error) {
+func samePaid(tx *outbox.Tx, row shop.Sale) (others []string, err error) {
 	if row.PaymentID == nil {
 		return nil, nil
 	}
-	all, err := tx.OrdersPaidBy(*row.PaymentID)
+	all, err := shop.In(tx).OrdersPaidBy(*row.PaymentID)
 	if err != nil {
 		return nil, err
 	}

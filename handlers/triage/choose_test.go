@@ -10,13 +10,16 @@ import (
 	"comanda/handlers/order"
 	"comanda/schema/book"
 	"comanda/store"
-	"comanda/store/storetest"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // held is a file in which orders wait for a person: each `id payment amount given_back`, in USD.
 func held(t *testing.T, orders ...[4]string) *store.DB {
 	t.Helper()
-	db, err := store.Open(t.Context(), storetest.Path(t), store.Options{})
+	db, err := store.Open(t.Context(), storetest.Path(t), db.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -25,7 +28,7 @@ func held(t *testing.T, orders ...[4]string) *store.DB {
 	if err != nil {
 		t.Fatal(err)
 	}
-	err = db.Update(t.Context(), func(tx *store.Tx) error {
+	err = db.Update(t.Context(), func(tx *outbox.Tx) error {
 		for i, o := range orders {
 			body := fmt.Sprintf(`{"order_id":%q,"refs":{"payment":%q},"amount":%q,"given_back":%q}`, o[0], o[1], o[2], o[3])
 			read, err := m.Map(t.Context(), mapping.Delivery{Body: []byte(body)}, order.Sender{Prefix: "shop/"})
@@ -33,14 +36,14 @@ func held(t *testing.T, orders ...[4]string) *store.DB {
 				return err
 			}
 			digest := read.Sale.Order.Digest()
-			if _, err := tx.KeepDelivery(store.Delivery{Source: "shop", CameBy: store.ByWebhook, Headers: []byte("{}"), Body: []byte(body), Digest: digest[:]}); err != nil {
+			if _, err := shop.In(tx).KeepDelivery(shop.Delivery{Source: "shop", CameBy: shop.ByWebhook, Headers: []byte("{}"), Body: []byte(body), Digest: digest[:]}); err != nil {
 				return err
 			}
-			row := store.Sale{OrderID: read.Sale.Order.OrderID, Source: "shop", DeliveryID: int64(i) + 1, CameBy: store.ByWebhook, Sale: read.Sale.JSON(), State: store.SaleHeld, Cause: "trial"}
+			row := shop.Sale{OrderID: read.Sale.Order.OrderID, Source: "shop", DeliveryID: int64(i) + 1, CameBy: shop.ByWebhook, Sale: read.Sale.JSON(), State: shop.SaleHeld, Cause: "trial"}
 			if o[1] != "" {
 				row.PaymentID = &o[1]
 			}
-			if err := errors.Join(tx.PutSale(row), tx.Book(row.OrderID, "shop", *read.Report)); err != nil {
+			if err := errors.Join(shop.In(tx).PutSale(row), shop.In(tx).Book(row.OrderID, "shop", *read.Report)); err != nil {
 				return err
 			}
 		}
@@ -88,8 +91,8 @@ func TestChoose(t *testing.T) {
 // A refund that the shop has made itself is not made again, whole or in part.
 func TestChooseRefundBesideTheShops(t *testing.T) {
 	db := held(t, [4]string{"1", "", "5.00", "0"})
-	err := db.Update(t.Context(), func(tx *store.Tx) error {
-		return tx.Book("shop/1", "shop", book.Report{Movements: []book.Movement{{GatewayID: "without an amount", State: book.Done}}})
+	err := db.Update(t.Context(), func(tx *outbox.Tx) error {
+		return shop.In(tx).Book("shop/1", "shop", book.Report{Movements: []book.Movement{{GatewayID: "without an amount", State: book.Done}}})
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -104,8 +107,8 @@ func TestChooseRefundBesideTheShops(t *testing.T) {
 
 func TestLowerTotalLeavesTheDepositToRefund(t *testing.T) {
 	db := held(t, [4]string{"1", "", "5.00", "0"})
-	err := db.Update(t.Context(), func(tx *store.Tx) error {
-		row, _, err := tx.Sale("shop/1")
+	err := db.Update(t.Context(), func(tx *outbox.Tx) error {
+		row, _, err := shop.In(tx).Sale("shop/1")
 		if err != nil {
 			return err
 		}
@@ -117,7 +120,7 @@ func TestLowerTotalLeavesTheDepositToRefund(t *testing.T) {
 		sale.Order.Unpaid = true
 		sale.Order.Deposit, _ = order.ParseAmount("1.00", "USD")
 		row.Sale = sale.JSON()
-		return errors.Join(tx.PutSale(row), tx.Book("shop/1", "shop", book.Report{Total: &total}))
+		return errors.Join(shop.In(tx).PutSale(row), shop.In(tx).Book("shop/1", "shop", book.Report{Total: &total}))
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -156,7 +159,7 @@ func TestChoicesThatMakeNoSense(t *testing.T) {
 
 // Package order imports nothing of ours, so it has the word too.
 func TestForgottenCustomerDiffersFromNone(t *testing.T) {
-	if differs := order.Differs(Standing(store.Order{CustomerID: store.Forgotten}), &order.Order{CustomerID: "7"}); differs != nil {
+	if differs := order.Differs(Standing(shop.Order{CustomerID: shop.Forgotten}), &order.Order{CustomerID: "7"}); differs != nil {
 		t.Error(differs)
 	}
 }

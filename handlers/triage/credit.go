@@ -6,7 +6,8 @@ import (
 	"time"
 
 	"comanda/handlers/order"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // CreditQuestion asks whether a customer has credit for an amount.
@@ -29,9 +30,9 @@ type CreditSource interface {
 // Credit is an answer of check-credit.
 type Credit struct {
 	OK      bool
-	Source  string      // one of the Source constants
-	Unknown bool        // the source does not know the customer
-	Terms   store.Terms // zero if the book was not asked
+	Source  string     // one of the Source constants
+	Unknown bool       // the source does not know the customer
+	Terms   shop.Terms // zero if the book was not asked
 }
 
 // MayBeTaken reports whether a sender that accepts unknown customers accepts o. A debt needs a debtor beyond doubt.
@@ -49,11 +50,11 @@ const (
 
 // Verdict says in the deciding transaction whether there is credit. It may be run more than once and
 // waits for nothing but the transaction.
-type Verdict func(tx *store.Tx) (Credit, error)
+type Verdict func(tx *outbox.Tx) (Credit, error)
 
 // Known is the verdict of a source that has its answer already.
 func Known(c Credit) Verdict {
-	return func(*store.Tx) (Credit, error) { return c, nil }
+	return func(*outbox.Tx) (Credit, error) { return c, nil }
 }
 
 // DefaultCreditWait bounds a credit check. The server's read timeout must be longer.
@@ -64,13 +65,13 @@ type localBook struct{ source string }
 
 // Check returns a verdict that compares with the limit as it stands in the deciding transaction.
 func (b localBook) Check(_ context.Context, q CreditQuestion) (Verdict, error) {
-	return func(tx *store.Tx) (Credit, error) { return askBook(tx, q, b.source) }, nil
+	return func(tx *outbox.Tx) (Credit, error) { return askBook(tx, q, b.source) }, nil
 }
 
 // checkCredit is the verdict on an order in comanda's own format, by the settings of its sender.
 func (d *Director) checkCredit(ctx context.Context, in incoming, first firstLook) (Verdict, error) {
 	if first.isDecided { // no question is needed, and the verdict is run only if that decision is gone by then
-		return func(*store.Tx) (Credit, error) { return Credit{}, ErrDecisionGone }, nil
+		return func(*outbox.Tx) (Credit, error) { return Credit{}, ErrDecisionGone }, nil
 	}
 	if in.from.PaidAtOnce && !in.order.Unpaid {
 		return Known(Credit{OK: true, Source: SourceNobody}), nil
@@ -87,7 +88,7 @@ func (d *Director) checkCredit(ctx context.Context, in incoming, first firstLook
 
 // takingUnknown gives credit to a customer whom a verdict does not know.
 func takingUnknown(verdict Verdict, o *order.Order) Verdict {
-	return func(tx *store.Tx) (Credit, error) {
+	return func(tx *outbox.Tx) (Credit, error) {
 		c, err := verdict(tx)
 		if err != nil {
 			return c, err

@@ -6,7 +6,8 @@ import (
 
 	"comanda/handlers/classify"
 	"comanda/handlers/order"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // The two ways an order can be decided.
@@ -18,7 +19,7 @@ const (
 // Decision is the fate of an order, with its tickets.
 type Decision struct {
 	Name    string // Refund or Inventory
-	Tickets []store.NewTicket
+	Tickets []outbox.NewTicket
 }
 
 // Keys are the idempotency keys of the tickets, in their order.
@@ -42,20 +43,20 @@ func Decide(o *order.Order, creditOK bool) Decision {
 				return Decision{Name: Refund}
 			}
 		}
-		return Decision{Refund, []store.NewTicket{{
+		return Decision{Refund, []outbox.NewTicket{{
 			OrderID:    o.OrderID,
-			EffectType: store.TicketIssueRefund,
-			Payload:    store.RefundPayload(paid.String(), o.Currency),
-			Key:        store.Key(store.LedgerRefund, o.OrderID),
+			EffectType: outbox.TicketIssueRefund,
+			Payload:    shop.RefundPayload(paid.String(), o.Currency),
+			Key:        outbox.Key(outbox.LedgerRefund, o.OrderID),
 		}}}
 	}
-	d := Decision{Inventory, make([]store.NewTicket, len(o.Lines))}
+	d := Decision{Inventory, make([]outbox.NewTicket, len(o.Lines))}
 	for i, l := range o.Lines {
-		d.Tickets[i] = store.NewTicket{
+		d.Tickets[i] = outbox.NewTicket{
 			OrderID:    o.OrderID,
-			EffectType: store.TicketInventorySync,
+			EffectType: outbox.TicketInventorySync,
 			Payload:    l.JSON(),
-			Key:        store.Key(store.LedgerInventory, o.OrderID, l.SKU),
+			Key:        outbox.Key(outbox.LedgerInventory, o.OrderID, l.SKU),
 		}
 	}
 	return d
@@ -71,11 +72,11 @@ func classOf(o *order.Order, rules *classify.Rules) class {
 
 // Row is an order with its decision as the file keeps it. creditSource is one of the Source constants. rules give its
 // category and priority; nil means the built-in ones.
-func Row(o *order.Order, d Decision, creditSource string, rules *classify.Rules) *store.Order {
+func Row(o *order.Order, d Decision, creditSource string, rules *classify.Rules) *shop.Order {
 	return classifiedRow(o, d, creditSource, classOf(o, rules))
 }
 
-func classifiedRow(o *order.Order, d Decision, creditSource string, class class) *store.Order {
+func classifiedRow(o *order.Order, d Decision, creditSource string, class class) *shop.Order {
 	lines := make([]string, len(o.Lines))
 	for i, l := range o.Lines {
 		lines[i] = l.Kept()
@@ -84,7 +85,7 @@ func classifiedRow(o *order.Order, d Decision, creditSource string, class class)
 	if !o.Deposit.IsZero() {
 		deposit = o.Deposit.String()
 	}
-	return &store.Order{
+	return &shop.Order{
 		OrderID:    o.OrderID,
 		EventID:    o.EventID,
 		CustomerID: o.CustomerID,
@@ -98,12 +99,12 @@ func classifiedRow(o *order.Order, d Decision, creditSource string, class class)
 
 		Deposit:      deposit,
 		CreditSource: creditSource,
-		LineItems:    store.JSON("[" + strings.Join(lines, ",") + "]"),
+		LineItems:    shop.JSON("[" + strings.Join(lines, ",") + "]"),
 	}
 }
 
 // Standing is the reverse of Row. A field that another client wrote unreadably stays empty, and so differs from any event.
-func Standing(r store.Order) *order.Order {
+func Standing(r shop.Order) *order.Order {
 	o := &order.Order{EventID: r.EventID, OrderID: r.OrderID, CustomerID: r.CustomerID, Currency: r.Currency, Unpaid: r.Unpaid}
 	if a, err := order.ParseAmount(r.Amount, r.Currency); err == nil {
 		o.Amount = a

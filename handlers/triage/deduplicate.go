@@ -8,19 +8,21 @@ import (
 	"fmt"
 
 	"comanda/handlers/order"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // findings are the stored rows of an event and its order.
 type findings struct {
 	isEvent   bool // the event's id was accepted before
-	event     store.Event
+	event     shop.Event
 	isDecided bool // the order has a decision, by this event or by another
-	order     store.Order
+	order     shop.Order
 }
 
 // lookUp finds the event by its id, and then the standing decision on its order.
-func (in incoming) lookUp(tx *store.Tx) (f findings, err error) {
+func (in incoming) lookUp(tx *outbox.Tx) (f findings, err error) {
 	known, err := in.mayBeKnown(tx)
 	if err != nil {
 		return f, err
@@ -28,27 +30,27 @@ func (in incoming) lookUp(tx *store.Tx) (f findings, err error) {
 	if !known {
 		return f, nil
 	}
-	if f.event, f.isEvent, err = tx.Event(in.order.EventID); err != nil {
+	if f.event, f.isEvent, err = shop.In(tx).Event(in.order.EventID); err != nil {
 		return f, err
 	}
-	f.order, f.isDecided, err = tx.Order(in.order.OrderID)
+	f.order, f.isDecided, err = shop.In(tx).Order(in.order.OrderID)
 	return f, err
 }
 
 // mayBeKnown is false for a new event of a new order. It returns ErrUnsigned for an unsigned event in a shop that is set
 // up. The deciding transaction asks that, because the set-up may commit, in any process, while the event is on its way.
-func (in incoming) mayBeKnown(tx *store.Tx) (bool, error) {
+func (in incoming) mayBeKnown(tx *outbox.Tx) (bool, error) {
 	if !in.from.Unsigned {
-		return tx.Known(in.order.EventID, in.order.OrderID)
+		return shop.In(tx).Known(in.order.EventID, in.order.OrderID)
 	}
-	found, err := tx.KnownOrSetUp(in.order.EventID, in.order.OrderID)
+	found, err := shop.In(tx).KnownOrSetUp(in.order.EventID, in.order.OrderID)
 	if err != nil {
 		return false, err
 	}
 	if !found {
 		return false, nil
 	}
-	setUp, err := tx.SetUp()
+	setUp, err := shop.In(tx).SetUp()
 	if err != nil {
 		return false, err
 	}
@@ -89,7 +91,7 @@ func (d *Director) readStanding(ctx context.Context, in incoming) (f findings, e
 	if err := d.DB.Damage(); err != nil { // a duplicate is a promise too, and its tickets may be gone
 		return f, err
 	}
-	err = d.DB.ViewDraft(ctx, func(tx *store.Tx) (err error) {
+	err = d.DB.ViewDraft(ctx, func(tx *outbox.Tx) (err error) {
 		f, err = in.lookUp(tx)
 		return err
 	})
@@ -99,7 +101,7 @@ func (d *Director) readStanding(ctx context.Context, in incoming) (f findings, e
 // decideOnce runs decide in the deciding transaction, unless the event or its order turns out to be known there. If the
 // transaction fails (a full disk, a held file) and the first look was skipped, it makes that look now: an event that was
 // accepted before is still answered as a duplicate.
-func (d *Director) decideOnce(ctx context.Context, in incoming, first firstLook, decide func(*store.Tx) (Answer, error)) (Answer, error) {
+func (d *Director) decideOnce(ctx context.Context, in incoming, first firstLook, decide func(*outbox.Tx) (Answer, error)) (Answer, error) {
 	answer, wasDuplicate, failure := d.commit(ctx, in, decide)
 	if failure == nil {
 		return answer, nil
@@ -109,7 +111,7 @@ func (d *Director) decideOnce(ctx context.Context, in incoming, first firstLook,
 	}
 	refused := errors.As(failure, new(EventReusedError)) || errors.Is(failure, ErrNoCreditAnswer)
 	// After a commit with an unknown outcome, a read may show this very event although the disk does not have it.
-	mayReadOwnRows := errors.Is(failure, store.ErrUnknownOutcome) && !wasDuplicate
+	mayReadOwnRows := errors.Is(failure, db.ErrUnknownOutcome) && !wasDuplicate
 	if refused || mayReadOwnRows {
 		return Answer{}, failure
 	}
@@ -125,10 +127,10 @@ func (d *Director) decideOnce(ctx context.Context, in incoming, first firstLook,
 
 // commit is the deciding transaction. It may run more than once, and only its last run counts. wasDuplicate says that this
 // run found the event, and holds beside an error too.
-func (d *Director) commit(ctx context.Context, in incoming, decide func(*store.Tx) (Answer, error)) (answer Answer, wasDuplicate bool, err error) {
+func (d *Director) commit(ctx context.Context, in incoming, decide func(*outbox.Tx) (Answer, error)) (answer Answer, wasDuplicate bool, err error) {
 	var refusal error // of a duplicate or an unsigned event; as the transaction's error it would make the whole group run again
 	crashed := false  // the crash point counts orders, not runs
-	err = d.DB.AcceptDraft(ctx, []string{in.order.EventID, in.order.OrderID}, func(tx *store.Tx) error {
+	err = d.DB.AcceptDraft(ctx, []string{in.order.EventID, in.order.OrderID}, func(tx *outbox.Tx) error {
 		answer, refusal, wasDuplicate = Answer{}, nil, false
 		f, err := in.lookUp(tx)
 		if errors.Is(err, ErrUnsigned) {
@@ -195,7 +197,7 @@ func (in incoming) answerDuplicate(f findings) (Answer, error) {
 // sameOrder reports whether a stored event has this order. Equal digests say yes. Different ones say no, except in two
 // cases, in which the stored body tells: another client has put the row in without a digest, or the order has a deposit,
 // which older releases left out of the digest.
-func (in incoming) sameOrder(e store.Event) bool {
+func (in incoming) sameOrder(e shop.Event) bool {
 	if bytes.Equal(e.Digest, in.digest) {
 		return true
 	}
@@ -212,7 +214,7 @@ func (in incoming) sameOrder(e store.Event) bool {
 }
 
 // answer tells a standing decision.
-func (in incoming) answer(status string, standing store.Order) Answer {
+func (in incoming) answer(status string, standing shop.Order) Answer {
 	return Answer{
 		Status:   status,
 		EventID:  in.order.EventID,

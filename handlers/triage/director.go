@@ -8,6 +8,7 @@ import (
 	"comanda/handlers/order"
 	"comanda/schema/book"
 	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // The states of an answer and of an event.
@@ -95,7 +96,7 @@ func (d *Director) Triage(ctx context.Context, from Arrival, body []byte) (Answe
 		return Answer{}, err
 	}
 
-	answer, err := d.decideOnce(ctx, in, first, func(tx *store.Tx) (Answer, error) {
+	answer, err := d.decideOnce(ctx, in, first, func(tx *outbox.Tx) (Answer, error) {
 		// 4. If there is credit, decide the inventory discount, and otherwise a refund.
 		credit, err := readCredit(tx)
 		if err != nil {

@@ -7,7 +7,8 @@ import (
 
 	"comanda/handlers/order"
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // Doors are the parts of a shop that use the refs of an order in comanda's own format. With the zero value no ref is a name.
@@ -28,7 +29,7 @@ func (d Doors) claimOf(o *order.Order) (c claim) {
 	if o.Refs == "" || (len(d.Sources) == 0 && d.RefundsBy == nil) {
 		return c
 	}
-	refs := store.Outgoing{SaleRefs: o.Refs}.Refs()
+	refs := outbox.Outgoing{SaleRefs: o.Refs}.Refs()
 	name := func(ref string) string {
 		id := idIn(refs[ref])
 		sourceMayUseIt := len(d.Sources) > 0 && looksGenerated(id)
@@ -71,8 +72,8 @@ func looksGenerated(id string) bool {
 func (c claim) any() bool { return c.payment != "" || c.vendorOrder != "" }
 
 // owners lists the orders that the money belongs to already.
-func (c claim) owners(tx *store.Tx) ([]string, error) {
-	all, err := tx.OrdersPaidBy(c.payment)
+func (c claim) owners(tx *outbox.Tx) ([]string, error) {
+	all, err := shop.In(tx).OrdersPaidBy(c.payment)
 	if err != nil {
 		return nil, err
 	}
@@ -80,13 +81,13 @@ func (c claim) owners(tx *store.Tx) ([]string, error) {
 		return all, nil
 	}
 	for _, source := range c.sources {
-		sale, _, err := tx.Sale(IDPrefix(source) + c.vendorOrder)
+		sale, _, err := shop.In(tx).Sale(IDPrefix(source) + c.vendorOrder)
 		if err != nil {
 			return nil, err
 		}
 		all = withOrder(all, sale.OrderID)
 	}
-	first, err := tx.OrderThatNames(c.vendorOrder)
+	first, err := shop.In(tx).OrderThatNames(c.vendorOrder)
 	if err != nil {
 		return nil, err
 	}
@@ -102,7 +103,7 @@ func withOrder(orders []string, id string) []string {
 }
 
 // remarks are the holds of a new order: that of its door, and one if its money belongs to another order.
-func (in incoming) remarks(tx *store.Tx) (all []book.Remark, err error) {
+func (in incoming) remarks(tx *outbox.Tx) (all []book.Remark, err error) {
 	if in.from.Hold != "" {
 		all = append(all, holdFor(in.from.Hold))
 	}
@@ -129,9 +130,9 @@ func (in incoming) remarks(tx *store.Tx) (all []book.Remark, err error) {
 const mostOwners = 10
 
 // unsharing keeps the orders that have not said that they share their payment.
-func unsharing(tx *store.Tx, orders []string) (rest []string, err error) {
+func unsharing(tx *outbox.Tx, orders []string) (rest []string, err error) {
 	for _, id := range orders {
-		shares, err := tx.SharesPayment(id)
+		shares, err := shop.In(tx).SharesPayment(id)
 		if err != nil {
 			return nil, err
 		}

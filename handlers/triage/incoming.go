@@ -3,7 +3,8 @@ package triage
 import (
 	"comanda/handlers/order"
 	"comanda/handlers/strictjson"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // incoming is an event on its way to a decision.
@@ -26,12 +27,12 @@ func (d *Director) receive(from Arrival, body []byte) (incoming, error) {
 }
 
 // writeTickets writes the event, the decision and the tickets of a new order.
-func (in incoming) writeTickets(tx *store.Tx, class class, credit Credit, d Decision) (Answer, error) {
+func (in incoming) writeTickets(tx *outbox.Tx, class class, credit Credit, d Decision) (Answer, error) {
 	remarks, err := in.remarks(tx)
 	if err != nil {
 		return Answer{}, err
 	}
-	rows := store.Decision{
+	rows := shop.Decision{
 		Event:   in.event(outcomeDecided, nil),
 		Order:   classifiedRow(in.order, d, credit.Source, class),
 		Tickets: d.Tickets,
@@ -42,7 +43,7 @@ func (in incoming) writeTickets(tx *store.Tx, class class, credit Credit, d Deci
 		return Answer{}, err
 	}
 	if in.claim.vendorOrder != "" {
-		if err := tx.NameVendorOrder(in.order.OrderID, in.claim.vendorOrder); err != nil {
+		if err := shop.In(tx).NameVendorOrder(in.order.OrderID, in.claim.vendorOrder); err != nil {
 			return Answer{}, err
 		}
 	}
@@ -50,8 +51,8 @@ func (in incoming) writeTickets(tx *store.Tx, class class, credit Credit, d Deci
 }
 
 // event is the row of this event; the store puts in the time.
-func (in incoming) event(outcome string, differs []string) store.Event {
-	e := store.Event{EventID: in.order.EventID, OrderID: in.order.OrderID, Body: in.body, Digest: in.digest, Outcome: outcome,
+func (in incoming) event(outcome string, differs []string) shop.Event {
+	e := shop.Event{EventID: in.order.EventID, OrderID: in.order.OrderID, Body: in.body, Digest: in.digest, Outcome: outcome,
 		Source: in.from.Source, WebhookID: in.from.WebhookID, ClockUntrusted: in.from.ClockUntrusted}
 	if differs != nil {
 		e.Differs = []byte(strictjson.Text(differs))

@@ -2,22 +2,23 @@ package triage
 
 import (
 	"comanda/handlers/order"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // recordLate keeps a new event that came for an order which has its decision.
-func (in incoming) recordLate(tx *store.Tx, standing store.Order) (Answer, error) {
+func (in incoming) recordLate(tx *outbox.Tx, standing shop.Order) (Answer, error) {
 	differs, err := followLate(tx, standing, *in.order)
 	if err != nil {
 		return Answer{}, err
 	}
 	paidNow := standing.Unpaid && !in.order.Unpaid && len(differs) == 0
 	if paidNow && in.from.Hold != "" { // it can be refunded from now on
-		if err := tx.Remark(standing.OrderID, holdFor(in.from.Hold)); err != nil {
+		if err := shop.In(tx).Remark(standing.OrderID, holdFor(in.from.Hold)); err != nil {
 			return Answer{}, err
 		}
 	}
-	if _, err := tx.Record(store.Decision{Event: in.event(StatusAlreadyDecided, differs)}); err != nil {
+	if _, err := shop.In(tx).Record(shop.Decision{Event: in.event(StatusAlreadyDecided, differs)}); err != nil {
 		return Answer{}, err
 	}
 	a := in.answer(StatusAlreadyDecided, standing)
@@ -27,7 +28,7 @@ func (in incoming) recordLate(tx *store.Tx, standing store.Order) (Answer, error
 
 // followLate returns the differences of a later event. One that only says that the order is paid now makes it so. If that
 // can't be done, "unpaid" is a difference, which a person sees.
-func followLate(tx *store.Tx, standing store.Order, late order.Order) ([]string, error) {
+func followLate(tx *outbox.Tx, standing shop.Order, late order.Order) ([]string, error) {
 	differs, err := Differs(tx, *Standing(standing), late)
 	if err != nil {
 		return nil, err
@@ -37,7 +38,7 @@ func followLate(tx *store.Tx, standing store.Order, late order.Order) ([]string,
 		return differs, nil
 	}
 	if len(differs) == 0 {
-		paid, err := tx.OrderPaid(standing, "shop")
+		paid, err := shop.In(tx).OrderPaid(standing, "shop")
 		if err != nil {
 			return nil, err
 		}
@@ -49,13 +50,13 @@ func followLate(tx *store.Tx, standing store.Order, late order.Order) ([]string,
 }
 
 // Differs is order.Differs, except that two spellings of one customer of the book are no difference.
-func Differs(tx *store.Tx, first, late order.Order) ([]string, error) {
+func Differs(tx *outbox.Tx, first, late order.Order) ([]string, error) {
 	// The first order mostly has the book's id already, so the look-up of the late one is often enough.
 	for _, o := range []*order.Order{&late, &first} {
 		if late.CustomerID == first.CustomerID {
 			break
 		}
-		terms, err := tx.Terms(o.CustomerID, o.Currency)
+		terms, err := shop.In(tx).Terms(o.CustomerID, o.Currency)
 		if err != nil {
 			return nil, err
 		}

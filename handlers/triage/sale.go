@@ -8,7 +8,8 @@ import (
 	"comanda/handlers/order"
 	"comanda/handlers/strictjson"
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // Sale is an order of a shop's own system that is to be decided.
@@ -38,7 +39,7 @@ func (s Sale) Decide(creditOK bool) Decision {
 }
 
 // Record writes the decision with its event and tickets.
-func (s Sale) Record(tx *store.Tx, credit Credit, rules *classify.Rules) error {
+func (s Sale) Record(tx *outbox.Tx, credit Credit, rules *classify.Rules) error {
 	event, err := s.Event(tx, outcomeDecided, nil)
 	if err != nil {
 		return err
@@ -56,22 +57,22 @@ func (s Sale) Record(tx *store.Tx, credit Credit, rules *classify.Rules) error {
 	if s.ByHoldingToken {
 		remarks = append(remarks, holdFor(book.Token))
 	}
-	if err := tx.RetrySkipped(o.OrderID); err != nil {
+	if err := shop.In(tx).RetrySkipped(o.OrderID); err != nil {
 		return err
 	}
-	return credit.record(tx, store.Decision{Event: event, Order: Row(&o, d, credit.Source, rules), Tickets: d.Tickets, Delivered: true, Remarks: remarks})
+	return credit.record(tx, shop.Decision{Event: event, Order: Row(&o, d, credit.Source, rules), Tickets: d.Tickets, Delivered: true, Remarks: remarks})
 }
 
 // Event is the row of the delivery among the accepted events. A vendor's event id that is missing, or was used for
 // something else, gives way to the delivery's number.
-func (s Sale) Event(tx *store.Tx, outcome string, differs []string) (store.Event, error) {
+func (s Sale) Event(tx *outbox.Tx, outcome string, differs []string) (shop.Event, error) {
 	digest := s.Order.Digest()
-	e := store.Event{EventID: s.Order.EventID, OrderID: s.Order.OrderID, Body: s.JSON(), Digest: digest[:], Outcome: outcome, Source: s.Source}
+	e := shop.Event{EventID: s.Order.EventID, OrderID: s.Order.OrderID, Body: s.JSON(), Digest: digest[:], Outcome: outcome, Source: s.Source}
 	if differs != nil {
 		e.Differs = []byte(strictjson.Text(differs))
 	}
 	if e.EventID != "" {
-		_, used, err := tx.Event(e.EventID)
+		_, used, err := shop.In(tx).Event(e.EventID)
 		if err != nil {
 			return e, err
 		}
@@ -85,11 +86,11 @@ func (s Sale) Event(tx *store.Tx, outcome string, differs []string) (store.Event
 
 // addRefs copies the vendor's ids into the tickets: a gateway's refund needs the payment's, and a stock movement those of
 // its line, if that has any.
-func (s Sale) addRefs(tickets []store.NewTicket) {
+func (s Sale) addRefs(tickets []outbox.NewTicket) {
 	for i, t := range tickets {
 		refs := s.Refs
 		lineHasRefs := i < len(s.LineRefs) && len(s.LineRefs[i]) > 0
-		if t.EffectType == store.TicketInventorySync && lineHasRefs {
+		if t.EffectType == outbox.TicketInventorySync && lineHasRefs {
 			refs = s.LineRefs[i]
 		}
 		if len(refs) > 0 {

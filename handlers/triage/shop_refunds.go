@@ -4,14 +4,15 @@ import (
 	"errors"
 
 	"comanda/handlers/order"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // CountShopRefunds sets s.GivenBack to all that the book counts as gone back of a sale that waits, whoever reported it.
 // unclear says that more may have, since a refund was reported without an amount in the order's currency.
-func (s Sale) CountShopRefunds(tx *store.Tx) (unclear bool, err error) {
-	st, err := tx.Statement(s.Order.OrderID)
-	if errors.Is(err, store.ErrNotFound) {
+func (s Sale) CountShopRefunds(tx *outbox.Tx) (unclear bool, err error) {
+	st, err := shop.In(tx).Statement(s.Order.OrderID)
+	if errors.Is(err, outbox.ErrNotFound) {
 		return false, nil
 	}
 	if err != nil {

@@ -9,19 +9,21 @@ import (
 	"comanda/handlers/strictjson"
 	"comanda/schema/book"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // Sell decides a cart of the shop's own till. One transaction books its number, order, money, debt and tickets. Only the
 // part on account needs credit; without it the sale is refused, and nothing is booked or refunded. Its errors are
 // *till.Refusal, ErrNoCreditAnswer and those of store.DB.Accept.
-func (d *Director) Sell(ctx context.Context, cart till.Cart, clockUntrusted string) (store.TillOutcome, error) {
+func (d *Director) Sell(ctx context.Context, cart till.Cart, clockUntrusted string) (journal.Outcome, error) {
 	outside, err := d.creditOfCart(ctx, cart)
 	if err != nil {
-		return store.TillOutcome{}, err
+		return journal.Outcome{}, err
 	}
 	crashed := false // the transaction may run more than once, the crash point counts sales
-	out, err := d.DB.SellAtTill(ctx, func(tx *store.Tx) (store.TillOutcome, error) {
+	out, err := d.DB.SellAtTill(ctx, func(tx *outbox.Tx) (journal.Outcome, error) {
 		out, err := d.bookSale(tx, cart, outside, clockUntrusted)
 		if err != nil {
 			return out, err
@@ -44,8 +46,8 @@ func (d *Director) Sell(ctx context.Context, cart till.Cart, clockUntrusted stri
 }
 
 // bookSale is the transaction of a sale. All that may refuse it comes before its number, so a refusal uses none up.
-func (d *Director) bookSale(tx *store.Tx, cart till.Cart, outside *askedOutside, clockUntrusted string) (store.TillOutcome, error) {
-	sale, err := tx.PriceSale(cart, false)
+func (d *Director) bookSale(tx *outbox.Tx, cart till.Cart, outside *askedOutside, clockUntrusted string) (journal.Outcome, error) {
+	sale, err := journal.In(tx).PriceSale(cart, false)
 	if err != nil {
 		return sale.Outcome, err
 	}
@@ -67,9 +69,9 @@ func (d *Director) bookSale(tx *store.Tx, cart till.Cart, outside *askedOutside,
 }
 
 // PreviewSale prices a cart, and books nothing.
-func (d *Director) PreviewSale(ctx context.Context, cart till.Cart) (out store.TillOutcome, err error) {
-	err = d.DB.View(ctx, func(tx *store.Tx) error {
-		sale, err := tx.PriceSale(cart, true)
+func (d *Director) PreviewSale(ctx context.Context, cart till.Cart) (out journal.Outcome, err error) {
+	err = d.DB.View(ctx, func(tx *outbox.Tx) error {
+		sale, err := journal.In(tx).PriceSale(cart, true)
 		out = sale.Outcome
 		return err
 	})
@@ -95,13 +97,13 @@ func orderOf(sale till.Entry) *order.Order {
 }
 
 // recordSale writes the event, the decision and the tickets of a sale. The body of its event only names its entry in the journal.
-func (d *Director) recordSale(tx *store.Tx, sale till.Entry, credit Credit, clockUntrusted string) error {
+func (d *Director) recordSale(tx *outbox.Tx, sale till.Entry, credit Credit, clockUntrusted string) error {
 	o := orderOf(sale)
 	digest := o.Digest()
 	body := strictjson.Text(map[string]string{"number": sale.Number.String(), "till": sale.Till})
 	in := incoming{order: o, body: []byte(body), digest: digest[:], from: Arrival{Source: book.Till, ClockUntrusted: clockUntrusted}}
 	decision := Decide(o, true) // a sale without credit was refused
-	rows := store.Decision{Event: in.event(outcomeDecided, nil), Order: Row(o, decision, credit.Source, d.Rules), Tickets: decision.Tickets}
+	rows := shop.Decision{Event: in.event(outcomeDecided, nil), Order: Row(o, decision, credit.Source, d.Rules), Tickets: decision.Tickets}
 	if err := credit.record(tx, rows); err != nil {
 		return fmt.Errorf("record the sale: %w", err)
 	}

@@ -5,7 +5,8 @@ import (
 	"slices"
 
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // askedOutside is the verdict of a credit source outside, with the sale for which it was asked.
@@ -46,7 +47,7 @@ func (a *askedOutside) covers(sale till.Entry) bool {
 }
 
 // saleCredit checks the part of a sale that goes on account. Without a source outside, the book answers.
-func saleCredit(tx *store.Tx, sale till.Entry, outside *askedOutside) (c Credit, err error) {
+func saleCredit(tx *outbox.Tx, sale till.Entry, outside *askedOutside) (c Credit, err error) {
 	owed := sale.By(till.Account)
 	if owed.IsZero() {
 		return Credit{OK: true, Source: SourceNobody}, nil
@@ -68,13 +69,13 @@ func saleCredit(tx *store.Tx, sale till.Entry, outside *askedOutside) (c Credit,
 
 // withinAccount refuses a sale without credit. Where the book has a limit, one sum decides and is named in the refusal:
 // the customer's CreditAtTill. The book's own verdict is that on a web order, which may leave the balance out.
-func withinAccount(tx *store.Tx, sale till.Entry, c Credit) error {
-	customer, _, err := tx.Customer(sale.CustomerID)
+func withinAccount(tx *outbox.Tx, sale till.Entry, c Credit) error {
+	customer, _, err := shop.In(tx).Customer(sale.CustomerID)
 	if err != nil {
 		return err
 	}
 	name := customer.Label()
-	limitBindsNoDebt := c.Terms.Limit == "" || customer.Mode == store.ModeOrder
+	limitBindsNoDebt := c.Terms.Limit == "" || customer.Mode == shop.ModeOrder
 	switch {
 	case !c.OK && c.Source == SourceRemote:
 		return till.Refuse(till.NoCredit, name, "", "the credit check has refused %s: take another payment", name)
@@ -83,7 +84,7 @@ func withinAccount(tx *store.Tx, sale till.Entry, c Credit) error {
 	case c.OK && limitBindsNoDebt:
 		return nil
 	}
-	balance, err := tx.Balance(sale.CustomerID, string(sale.Currency))
+	balance, err := shop.In(tx).Balance(sale.CustomerID, string(sale.Currency))
 	if err != nil {
 		return err
 	}

@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
-	"comanda/store"
 	"comanda/store/enqueue"
+	"comanda/store/outbox"
 )
 
 // AddWithin is enqueue.Outbox.Add, and also takes a transaction on the application's own pool. It refuses one on any other file.
@@ -28,9 +28,9 @@ func (n *Node) Add(ctx context.Context, t enqueue.Ticket) (added bool, err error
 	if err := t.Check(); err != nil {
 		return false, err
 	}
-	asked := store.NewTicket{OrderID: t.AggregateID, EffectType: t.Type, Payload: string(t.Payload), Key: t.Key, NotBefore: t.NotBefore, Traceparent: t.Traceparent}
-	var existing []store.Ticket // stays empty for the key of a pruned ticket
-	err = n.DB.AcceptDraft(ctx, []string{t.Key}, func(tx *store.Tx) error {
+	asked := outbox.NewTicket{OrderID: t.AggregateID, EffectType: t.Type, Payload: string(t.Payload), Key: t.Key, NotBefore: t.NotBefore, Traceparent: t.Traceparent}
+	var existing []outbox.Ticket // stays empty for the key of a pruned ticket
+	err = n.DB.AcceptDraft(ctx, []string{t.Key}, func(tx *outbox.Tx) error {
 		existing = nil
 		inserted, err := tx.InsertTickets(asked)
 		if err != nil {
@@ -38,14 +38,14 @@ func (n *Node) Add(ctx context.Context, t enqueue.Ticket) (added bool, err error
 		}
 		added = inserted > 0
 		if !added {
-			existing, err = tx.Tickets(store.TicketFilter{Key: t.Key, Limit: 1})
+			existing, err = tx.Tickets(outbox.TicketFilter{Key: t.Key, Limit: 1})
 		}
 		return err
 	})
 	if err != nil {
 		return false, fmt.Errorf("add the ticket %q: %w", t.Key, err)
 	}
-	if len(existing) > 0 && !store.SameTicket(asked, existing[0], n.DB.Now()) {
+	if len(existing) > 0 && !outbox.SameTicket(asked, existing[0], n.DB.Now()) {
 		return false, fmt.Errorf("add the ticket %q: %w", t.Key, enqueue.ErrKeyTaken)
 	}
 	return added, nil

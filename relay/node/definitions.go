@@ -9,7 +9,8 @@ import (
 	"comanda/relay"
 	"comanda/schema/ident"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // Definitions are all that a ticket's type can name in one program.
@@ -17,7 +18,7 @@ type Definitions struct {
 	BuiltIn   []string        // the effects that are part of the program, and are simulated without an address
 	Ordered   map[string]bool // has a key for each of the application's own effects
 	Workflows []workflow.Definition
-	Periodic  []store.Periodic
+	Periodic  []runs.Periodic
 
 	AtLeastOnce []string // the own effects with that delivery mode
 }
@@ -74,7 +75,7 @@ func (n *names) refuse(p Problem, format string, args ...any) {
 func (n *names) addWorkflow(index int, w workflow.Definition) {
 	_, isEffect := n.Ordered[w.Name]
 	place := inWorkflow(index, -1, "")
-	if err := store.CheckNewEffectName(w.Name); err != nil {
+	if err := outbox.CheckNewEffectName(w.Name); err != nil {
 		n.refuse(place, "a workflow is named like an effect, and %s", err)
 	} else if isEffect || slices.Contains(n.BuiltIn, w.Name) || slices.Contains(n.workflowNames, w.Name) {
 		n.refuse(place, "workflow %s: an effect or another workflow has this name, and a ticket's type must name only one", w.Name)
@@ -142,7 +143,7 @@ func (n *names) faultAsStep(effect string) string {
 		return ""
 	case slices.Contains(n.workflowNames, effect):
 		return fmt.Sprintf("%s is a workflow, and no effect: a step starts it with workflow = %[1]q, and an undo can't", effect)
-	case !store.IsOwnEffect(effect), slices.Contains(n.BuiltIn, effect):
+	case !outbox.IsOwnEffect(effect), slices.Contains(n.BuiltIn, effect):
 		return fmt.Sprintf("%s is built in, and a step must be an effect of your own", effect)
 	}
 	return n.unknownEffect(effect, slices.Sorted(maps.Keys(n.Ordered)))
@@ -157,7 +158,7 @@ func (n *names) unknownEffect(effect string, known []string) string {
 
 var periodicName = regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{0,63}$`)
 
-func (n *names) checkPeriodic(index int, p store.Periodic, earlier []string) {
+func (n *names) checkPeriodic(index int, p runs.Periodic, earlier []string) {
 	if !periodicName.MatchString(p.Name) {
 		n.refuse(inPeriodic(index, "name"), "periodic: name must be in lower case, of at most 64 letters, digits, dots, - and _, not %.50q", p.Name)
 		return

@@ -3,7 +3,7 @@ package node
 import (
 	"comanda/effects"
 	"comanda/relay"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // Effect has the checked settings of one real target, whether they come from comanda.toml or from Go.
@@ -16,7 +16,7 @@ type Effect struct {
 	// RejectionSpendsKey has an operator's retry of a rejected call retire the ticket's key. See RetiredKeys.
 	RejectionSpendsKey bool
 	// Lookup makes Func transactional, as in relay.Remote. It returns what the committed call of a ticket has returned, or an error.
-	// If that has the Evidence store.NotSent, there is no such call, and the key is fenced.
+	// If that has the Evidence outbox.NotSent, there is no such call, and the key is fenced.
 	Lookup Func
 
 	// Request gets its Name, Timeout, EffectPolicy and Keep from Settings.
@@ -43,11 +43,11 @@ func NewRemote(e Effect, network *effects.Network) relay.Remote {
 	r.PlainLetters = !e.UsesFormula && e.Check != ChecksByUserCode
 	r.LettersAskNothing = !e.AsksFirst
 	if e.Func != nil {
-		r.Address = store.InCode
+		r.Address = outbox.InCode
 		r.Client = caller{name: r.Name, call: e.Func, lookup: e.Lookup, rejectionSpendsKey: e.RejectionSpendsKey}
 		r.Transactional = e.Lookup != nil
 		if r.PlainLetters {
-			r.Template = &store.Letter{}
+			r.Template = &outbox.Letter{}
 		}
 		return r
 	}
@@ -57,12 +57,12 @@ func NewRemote(e Effect, network *effects.Network) relay.Remote {
 	request.Timeout = r.Timeout
 	request.EffectPolicy = r.EffectPolicy
 	// A request that fails on a reused connection may have arrived, so only a target that can be sent it again keeps any.
-	if r.KeyTTL != 0 || r.Delivery == store.AtLeastOnce {
+	if r.KeyTTL != 0 || r.Delivery == outbox.AtLeastOnce {
 		request.Keep = r.Concurrency
 	}
 	client := network.Target(request)
 	r.Client = client
-	r.Own = store.IsOwnEffect(r.Name)
+	r.Own = outbox.IsOwnEffect(r.Name)
 	r.CanLookup = request.LookupURL != ""
 	if r.PlainLetters && e.Check == ChecksNothing {
 		r.Template = client.Template()

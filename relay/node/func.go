@@ -13,11 +13,11 @@ import (
 	"comanda/relay"
 	"comanda/schema/effect"
 	"comanda/schema/workflow"
-	"comanda/store"
 	"comanda/store/enqueue"
+	"comanda/store/outbox"
 )
 
-// Func is an effect's Go function. attempt is as in store.Letter.
+// Func is an effect's Go function. attempt is as in outbox.Letter.
 type Func func(ctx context.Context, t enqueue.Ticket, attempt int) (result any, err error)
 
 // WithFunc makes a target call a function.
@@ -66,42 +66,42 @@ type caller struct {
 	rejectionSpendsKey bool
 }
 
-func (caller) Key(o store.Outgoing) string { return o.EffectKey }
+func (caller) Key(o outbox.Outgoing) string { return o.EffectKey }
 
-func (caller) Letter(_ context.Context, o store.Outgoing) (store.Letter, error) {
-	letter := store.Letter{Key: o.EffectKey, Body: []byte(o.Payload)}
+func (caller) Letter(_ context.Context, o outbox.Outgoing) (outbox.Letter, error) {
+	letter := outbox.Letter{Key: o.EffectKey, Body: []byte(o.Payload)}
 	if o.Retired > 0 {
 		letter.Header = map[string]string{"retired": strconv.Itoa(o.Retired)}
 	}
 	return letter, nil
 }
 
-func (c caller) Lookup(ctx context.Context, o store.Outgoing) store.Finding {
+func (c caller) Lookup(ctx context.Context, o outbox.Outgoing) outbox.Finding {
 	if c.lookup == nil {
-		return store.Finding{Knowledge: store.Unclear, Detail: "a function can't be asked"}
+		return outbox.Finding{Knowledge: outbox.Unclear, Detail: "a function can't be asked"}
 	}
 	t := enqueue.Ticket{Type: c.name, Key: o.EffectKey, AggregateID: o.OrderID, Payload: []byte(o.Payload)}
 	result, err := c.lookup(context.WithValue(ctx, retiredKeysKey{}, o.Retired), t, 0)
 	if err == nil {
-		if !store.IsStepKey(t.Key) {
-			return store.Finding{Knowledge: store.Found}
+		if !outbox.IsStepKey(t.Key) {
+			return outbox.Finding{Knowledge: outbox.Found}
 		}
 		reply := replyWith(result, resultLimit(o.TrimsResult))
-		return store.Finding{Knowledge: store.Found, Result: reply.Result, Detail: reply.Detail}
+		return outbox.Finding{Knowledge: outbox.Found, Result: reply.Result, Detail: reply.Detail}
 	}
 	reply := replyOf(err)
 	switch reply.Evidence {
-	case store.NotSent:
-		return store.Finding{Knowledge: store.Absent, Detail: reply.Detail}
-	case store.Rejected:
-		return store.Finding{Knowledge: store.FoundFailed, Detail: reply.Detail}
-	case store.Doubtful:
-		return store.Finding{Knowledge: store.Unclear, Detail: reply.Detail}
+	case outbox.NotSent:
+		return outbox.Finding{Knowledge: outbox.Absent, Detail: reply.Detail}
+	case outbox.Rejected:
+		return outbox.Finding{Knowledge: outbox.FoundFailed, Detail: reply.Detail}
+	case outbox.Doubtful:
+		return outbox.Finding{Knowledge: outbox.Unclear, Detail: reply.Detail}
 	}
-	return store.Finding{Knowledge: store.CouldNotAsk, Detail: reply.Detail, Unreachable: true}
+	return outbox.Finding{Knowledge: outbox.CouldNotAsk, Detail: reply.Detail, Unreachable: true}
 }
 
-func (c caller) Send(ctx context.Context, l store.Letter) store.Reply {
+func (c caller) Send(ctx context.Context, l outbox.Letter) outbox.Reply {
 	t := enqueue.Ticket{Type: c.name, Key: l.Key, AggregateID: l.AggregateID, Payload: l.Body, Traceparent: l.Traceparent}
 	if c.rejectionSpendsKey {
 		retired, _ := strconv.Atoi(l.Header["retired"]) // it is absent for 0
@@ -113,18 +113,18 @@ func (c caller) Send(ctx context.Context, l store.Letter) store.Reply {
 	result, err := c.call(ctx, t, l.Attempt)
 	if err != nil {
 		reply := replyOf(err)
-		reply.Final = c.rejectionSpendsKey && reply.Evidence == store.Rejected
+		reply.Final = c.rejectionSpendsKey && reply.Evidence == outbox.Rejected
 		return reply
 	}
 	if !l.WantsResult {
-		return store.Reply{Evidence: store.Happened}
+		return outbox.Reply{Evidence: outbox.Happened}
 	}
 	return replyWith(result, resultLimit(l.TrimsResult))
 }
 
 // replyWith is the reply of a success. A result that can't be stored is missing, since the effect has happened all the same.
-func replyWith(result any, maxBytes int) store.Reply {
-	lost := store.Reply{Evidence: store.Happened, ResultIsLost: true}
+func replyWith(result any, maxBytes int) outbox.Reply {
+	lost := outbox.Reply{Evidence: outbox.Happened, ResultIsLost: true}
 	text, err := json.Marshal(result)
 	if err != nil {
 		lost.Detail = storable(fmt.Sprintf("its result can't be written as JSON: %.200s", err))
@@ -134,19 +134,19 @@ func replyWith(result any, maxBytes int) store.Reply {
 		lost.Detail = fmt.Sprintf("its result must be JSON in UTF-8, of at most %d KiB", maxBytes>>10)
 		return lost
 	}
-	return store.Reply{Evidence: store.Happened, Result: string(text)}
+	return outbox.Reply{Evidence: outbox.Happened, Result: string(text)}
 }
 
 // replyOf is the meaning of a function's error.
-func replyOf(err error) store.Reply {
-	reply := store.Reply{Evidence: store.Unknown, Detail: storable(fmt.Sprintf("%.500s", err))}
+func replyOf(err error) outbox.Reply {
+	reply := outbox.Reply{Evidence: outbox.Unknown, Detail: storable(fmt.Sprintf("%.500s", err))}
 	var later *effect.LaterError
 	switch {
 	case errors.Is(err, effect.ErrPermanent):
-		reply.Evidence = store.Rejected
+		reply.Evidence = outbox.Rejected
 	case errors.As(err, &later):
-		reply.Evidence = store.NotYet
-		reply.Later = min(later.Wait, store.LongestWait) // a later due time is taken for the work of a wrong clock
+		reply.Evidence = outbox.NotYet
+		reply.Later = min(later.Wait, outbox.LongestWait) // a later due time is taken for the work of a wrong clock
 		if later.Wait <= 0 {
 			reply.Later = time.Second
 		}
@@ -155,15 +155,15 @@ func replyOf(err error) store.Reply {
 		reply.ServiceDown = true
 	}
 	var proof evidenceError
-	if reply.Evidence == store.Unknown && errors.As(err, &proof) {
+	if reply.Evidence == outbox.Unknown && errors.As(err, &proof) {
 		reply.Evidence = proof.Evidence()
-		reply.RolledBack = reply.Evidence == store.NotSent
+		reply.RolledBack = reply.Evidence == outbox.NotSent
 	}
 	return reply
 }
 
 // evidenceError is that of a transaction, which knows more than that its outcome is unknown.
-type evidenceError interface{ Evidence() store.Evidence }
+type evidenceError interface{ Evidence() outbox.Evidence }
 
 // storable makes one line of valid UTF-8, which both databases take.
 func storable(text string) string {

@@ -5,13 +5,13 @@ import (
 	"database/sql"
 
 	"comanda/effects/egress"
-	"comanda/store"
+	"comanda/store/db"
 )
 
 // Harness lets the test kit drive a queue. It reaches queue.Open in the context, so that users' Config has no field for it.
 type Harness struct {
-	Disk   store.Options // with the clocks
-	Dial   egress.Dial   // in memory, without TLS
+	Disk   db.Options  // with the clocks
+	Dial   egress.Dial // in memory, without TLS
 	Crash  func(point string)
 	SQLite *sql.DB // the kit closes it
 	Drain  func()  // does all work that is due

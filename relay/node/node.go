@@ -23,6 +23,11 @@ import (
 	"comanda/relay/upkeep"
 	"comanda/schema/effect"
 	"comanda/store"
+	"comanda/store/appdb"
+	"comanda/store/db"
+	"comanda/store/deploy"
+	"comanda/store/outbox"
+	"comanda/store/outbox/guest"
 )
 
 // DefaultStopWait is how long a stop waits for the sends that are under way.
@@ -31,14 +36,14 @@ const DefaultStopWait = 8 * time.Second
 // Config has the checked settings of a Node.
 type Config struct {
 	Database string
-	Disk     store.Options
+	Disk     db.Options
 	Log      *slog.Logger // required
 
 	// Relay gets its DB, AppDB, Holder, Log, Listen and Periodic from Open, which also adds to its Effects.
 	Relay    relay.Options
 	Schedule cron.Schedule // nil in a process without a relay loop
-	Shared   store.SharedSettings
-	AppDB    store.AppDBOptions
+	Shared   deploy.Settings
+	AppDB    appdb.Options
 
 	Machine string
 	Adopt   bool
@@ -47,16 +52,16 @@ type Config struct {
 // Node is one process on an open database.
 type Node struct {
 	DB         *store.DB
-	AppDB      *store.AppDB
-	Holder     *store.Holder
+	AppDB      *appdb.Reader
+	Holder     *outbox.Holder
 	Runner     *relay.Runner
 	Loop       *relay.Loop // nil without Config.Schedule
 	Watchdog   *upkeep.Watchdog
-	Deployment *store.Deployment  // nil before Record
+	Deployment *deploy.Deployment // nil before Record
 	Boot       *upkeep.BootReport // nil before Arrive
 
 	config Config
-	host   store.Host
+	host   guest.Host
 }
 
 // Open opens, creates or migrates the database, and builds the relay. It records no setting.
@@ -82,11 +87,11 @@ func (n *Node) join(ctx context.Context) (err error) {
 	if err := upkeep.WarnOfClock(ctx, n.DB, n.config.Log); err != nil {
 		return err
 	}
-	n.host, err = store.HostOf(ctx, n.DB)
+	n.host, err = outbox.HostOf(ctx, n.DB.DB)
 	if err != nil {
 		return err
 	}
-	n.AppDB, err = store.NewAppDB(ctx, n.DB, n.config.AppDB)
+	n.AppDB, err = appdb.New(ctx, n.DB.DB, n.config.AppDB)
 	if err != nil {
 		return err
 	}
@@ -98,7 +103,7 @@ func (n *Node) join(ctx context.Context) (err error) {
 }
 
 // addFormerEffects adds the effects of earlier settings, which an operator has made local: their tickets are simulated.
-func (n *Node) addFormerEffects(tx *store.Tx) error {
+func (n *Node) addFormerEffects(tx *outbox.Tx) error {
 	opt := n.config.Relay
 	if opt.RealOnly {
 		return nil
@@ -136,12 +141,12 @@ func (n *Node) buildRelay() {
 }
 
 // Record makes this process's workflows and schedules the current ones. The same transaction has recorded its targets.
-func (n *Node) Record(tx *store.Tx) (err error) {
+func (n *Node) Record(tx *outbox.Tx) (err error) {
 	n.Deployment, err = store.RecordDeployment(n.DB, tx, n.Holder, n.config.Shared)
 	if err != nil {
 		return err
 	}
-	return store.AttachAppDB(n.AppDB, tx)
+	return appdb.Attach(n.AppDB, tx)
 }
 
 // Arrive registers the process, and examines the database after an unclean stop or a restore. What it finds is a warning, or

@@ -7,7 +7,7 @@ import (
 
 	"comanda/relay"
 	"comanda/relay/upkeep"
-	"comanda/store"
+	"comanda/store/trend"
 	"comanda/store/wake"
 )
 
@@ -39,7 +39,7 @@ func (n *Node) keepTrends(ctx context.Context) {
 	jobs := n.DB.Jobs()
 	after := jobs.Stretch(trendsAfter)
 	jobs.Run(ctx, wake.Job{After: after, Own: after, Others: after, Do: func(ctx context.Context, _ wake.Cause) wake.Next {
-		if err := store.RollUpTrends(ctx, n.DB); err != nil { // the samples stay, and the watchdog reports a database that can't be used
+		if err := trend.RollUpAll(ctx, n.DB.DB); err != nil { // the samples stay, and the watchdog reports a database that can't be used
 			return wake.Pause(time.Minute)
 		}
 		return wake.Asleep()

@@ -11,9 +11,12 @@ import (
 
 	"comanda/relay/queue"
 	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/restore"
 )
 
 // withAppDB is the Config of a program that has its own SQLite file, and a pool of one connection.
@@ -236,9 +239,9 @@ func TestStepAndCatchUpWaitForTheProgramsFileAfterARestore(t *testing.T) {
 	command(t, config.Database, "restore", backup)
 	startWithoutPool()
 
-	db := must(store.Open(ctx, config.Database, store.Options{MustExist: true, Readers: 1}))
-	defer db.Close()
-	wantError(t, db.Update(ctx, func(tx *store.Tx) error { return errOf(tx.CatchUp("a test")) }), store.ErrRefused, "unread rows")
+	database := must(store.Open(ctx, config.Database, db.Options{MustExist: true, Readers: 1}))
+	defer database.Close()
+	wantError(t, database.Update(ctx, func(tx *outbox.Tx) error { return errOf(restore.In(tx).CatchUp("a test")) }), db.ErrRefused, "unread rows")
 }
 
 func TestOnlyATaskThatTakesAStringGetsOne(t *testing.T) {

@@ -15,10 +15,10 @@ import (
 
 	"comanda/handlers/app"
 	"comanda/relay/queue"
-	"comanda/store"
+	"comanda/store/db"
 	"comanda/store/enqueue"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
 )
 
 func serve(t *testing.T, database string, flags ...string) (url string, stop func()) {
@@ -84,7 +84,7 @@ func TestServerWithoutSettingsKeepsALibrarys(t *testing.T) {
 	awaitState(t, q, "1", "done")
 	clash := app.Env{Stderr: io.Discard, Environ: []string{"COMANDA_DB=" + database}}
 	clash.Funcs = []app.Func{{Type: "lib.hook", Do: func(context.Context, enqueue.Ticket) error { return nil }}}
-	wantError(t, errOf(app.Open(t.Context(), clash, "relay")), store.ErrRefused, "rename one")
+	wantError(t, errOf(app.Open(t.Context(), clash, "relay")), db.ErrRefused, "rename one")
 	noError(t, q.Close())
 
 	// Only a library removes what a library has set up.
@@ -124,7 +124,7 @@ func TestLibraryLeavesAShopAlone(t *testing.T) {
 	before := settingsOf(t, database, "NOT LIKE 'lib.%'")
 
 	clash := queue.Config{Database: database, Tasks: []queue.Task{nothing[int]("courier")}}
-	wantError(t, errOf(queue.Open(t.Context(), clash)), store.ErrRefused, "rename yours")
+	wantError(t, errOf(queue.Open(t.Context(), clash)), db.ErrRefused, "rename yours")
 
 	var log testrun.Log
 	config := libraryConfig(database, bank.url)

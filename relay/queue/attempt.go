@@ -8,7 +8,7 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"comanda/relay"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // Attempt is one call of a function or one request, as [Config.OnAttempt] gets it.
@@ -26,17 +26,17 @@ type Attempt struct {
 	Took time.Duration
 }
 
-func outcomeOf(reply store.Reply) string {
+func outcomeOf(reply outbox.Reply) string {
 	switch {
 	case reply.Evidence == "":
 		return "panicked"
-	case reply.Evidence == store.Happened:
+	case reply.Evidence == outbox.Happened:
 		return "done"
-	case reply.Evidence == store.Accepted:
+	case reply.Evidence == outbox.Accepted:
 		return "pending"
-	case reply.Evidence == store.Rejected, reply.Evidence == store.Failed:
+	case reply.Evidence == outbox.Rejected, reply.Evidence == outbox.Failed:
 		return "rejected"
-	case reply.Evidence == store.NotYet:
+	case reply.Evidence == outbox.NotYet:
 		return "later"
 	case reply.Unreachable:
 		return "unavailable"
@@ -51,7 +51,7 @@ type observedClient struct {
 	queue *Queue
 }
 
-func (c observedClient) Send(ctx context.Context, l store.Letter) (reply store.Reply) {
+func (c observedClient) Send(ctx context.Context, l outbox.Letter) (reply outbox.Reply) {
 	ctx, span := c.queue.tracer.Start(withTraceparent(ctx, l.Traceparent), "process "+c.name,
 		trace.WithSpanKind(trace.SpanKindConsumer), messageAttributes("process", c.name, l.Key))
 	began := time.Now()
@@ -62,7 +62,7 @@ func (c observedClient) Send(ctx context.Context, l store.Letter) (reply store.R
 		}
 		span.SetAttributes(attribute.Int("comanda.attempt", l.Attempt), attribute.Bool("comanda.undo", l.IsUndo),
 			attribute.String("comanda.outcome", string(reply.Evidence)))
-		if reply.SampleKind(true) != store.SampleOK && reply.Later == 0 {
+		if reply.SampleKind(true) != outbox.SampleOK && reply.Later == 0 {
 			failSpan(span, attempt.Outcome, reply.Detail)
 		}
 		span.End()

@@ -8,13 +8,14 @@ import (
 	"comanda/relay/node"
 	"comanda/relay/queue"
 	"comanda/store"
-	"comanda/store/storetest"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
 )
 
 // No read fits into a nanosecond, which stands for a machine that is too busy for the usual limit.
 func TestOpenOutlastsTheReadTimeout(t *testing.T) {
 	path := storetest.Path(t)
-	busy := store.Options{ReadFor: time.Nanosecond}
+	busy := db.Options{ReadFor: time.Nanosecond}
 
 	db, err := store.Open(t.Context(), path, busy)
 	noError(t, err)

@@ -11,7 +11,7 @@ import (
 
 	"comanda/e2e/comandatest"
 	"comanda/relay/queue"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 func TestManualHasThisCheckout(t *testing.T) {

@@ -11,9 +11,12 @@ import (
 	"comanda/relay/queue"
 	"comanda/schema"
 	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 func TestCallThatIgnoresItsContextIsNotStartedAgain(t *testing.T) {
@@ -52,11 +55,11 @@ func TestCallThatIgnoresItsContextIsNotStartedAgain(t *testing.T) {
 
 // alertsOf is what a server beside the program would send.
 func alertsOf(t *testing.T, database string) string {
-	db := must(store.Open(t.Context(), database, store.Options{MustExist: true, Readers: 1}))
+	db := must(store.Open(t.Context(), database, db.Options{MustExist: true, Readers: 1}))
 	defer db.Close()
-	var all []store.Condition
-	noError(t, db.View(t.Context(), func(tx *store.Tx) (err error) {
-		all, err = tx.Conditions()
+	var all []views.Condition
+	noError(t, db.View(t.Context(), func(tx *outbox.Tx) (err error) {
+		all, err = views.In(tx).Conditions()
 		return err
 	}))
 	return fmt.Sprint(all)
@@ -123,16 +126,16 @@ func TestNoMigrate(t *testing.T) {
 	config := queue.Config{Database: emptyDatabase(), Tasks: []queue.Task{nothing[int]("mail")}, NoMigrate: true}
 	allButLast := func() ([]schema.Step, error) {
 		steps := must(schema.Steps())
-		if store.IsURL(config.Database) {
+		if db.IsURL(config.Database) {
 			steps = must(schema.PostgresSteps())
 		}
 		return steps[:len(steps)-1], nil
 	}
 	openOlder := func() {
-		noError(t, must(store.Open(t.Context(), config.Database, store.Options{Steps: allButLast})).Close())
+		noError(t, must(store.Open(t.Context(), config.Database, db.Options{Steps: allButLast})).Close())
 	}
 	openOlder()
-	wantError(t, errOf(queue.Open(t.Context(), config)), store.ErrRefused, "run `comanda migrate`")
+	wantError(t, errOf(queue.Open(t.Context(), config)), db.ErrRefused, "run `comanda migrate`")
 	openOlder()
 
 	config.Database = emptyDatabase()

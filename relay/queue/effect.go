@@ -13,8 +13,8 @@ import (
 	"comanda/relay"
 	"comanda/relay/node"
 	"comanda/schema/effect"
-	"comanda/store"
 	"comanda/store/enqueue"
+	"comanda/store/outbox"
 )
 
 // Effect is one kind of work with a payload of type P. It has workers, a rate limit and a circuit breaker of its own, so a slow
@@ -158,7 +158,7 @@ func (e *Effect[P]) register(r *registry) string {
 		return e.name
 	}
 	described := node.Effect{Settings: r.remoteOf(e.name, e.options), Func: e.call, Check: payloadCheckOf(e.payloadType())}
-	address := store.InCode
+	address := outbox.InCode
 	level := r.isolationOf(e.name, e.options.Isolation, e.inTx != nil)
 	switch {
 	case e.endpoint != nil:
@@ -177,11 +177,11 @@ func (e *Effect[P]) register(r *registry) string {
 	remote := node.NewRemote(described, r.network)
 	r.effects[e.name] = typedEffect{effects.Configured{Name: e.name, Verbatim: true}, e}
 	r.definitions.Ordered[e.name] = remote.Ordered
-	if remote.Delivery == store.AtLeastOnce {
+	if remote.Delivery == outbox.AtLeastOnce {
 		r.definitions.AtLeastOnce = append(r.definitions.AtLeastOnce, e.name)
 	}
 	r.remotes = append(r.remotes, remote)
-	r.targets = append(r.targets, store.TargetAddress{
+	r.targets = append(r.targets, outbox.TargetAddress{
 		Name: e.name, URL: address, Credential: remote.Credential, Ordered: remote.Ordered, KeyTTL: remote.KeyTTL,
 		LookedUp: remote.CanLookup, EffectPolicy: remote.EffectPolicy, Keep: r.retention("effect "+e.name+": Retention", e.options.Retention),
 	})
@@ -224,7 +224,7 @@ func (r *registry) remoteOf(name string, o EffectOptions) relay.Remote {
 	remote.RejectionSetting = "queue.EffectOptions.RemembersRejections"
 	remote.NeedsExactlyOnce = o.RemembersRejections
 	if o.AtLeastOnce {
-		remote.Delivery = store.AtLeastOnce
+		remote.Delivery = outbox.AtLeastOnce
 	}
 
 	of := "effect " + name + ": "

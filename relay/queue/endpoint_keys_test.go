@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"comanda/relay/queue"
-	"comanda/store/storetest"
+	"comanda/store/lab/storetest"
 )
 
 // fieldOfKey has the field of queue.Endpoint or queue.EffectOptions for a key of [effect.NAME].

@@ -6,8 +6,9 @@ import (
 	"time"
 
 	"comanda/schema/effect"
-	"comanda/store"
+	"comanda/store/db"
 	"comanda/store/enqueue"
+	"comanda/store/outbox"
 )
 
 // ErrPermanent is wrapped by a function's error if the effect has not happened and no retry can succeed, as with a declined
@@ -29,7 +30,7 @@ var ErrConfig = errors.New("invalid queue.Config")
 // ErrDamaged is returned by [Open] if a SQLite file is corrupt, lacks commits that it had acknowledged, or was here and is gone.
 // The message names the command that helps. If damage shows later, or a failover has lost commits, the calls that add something
 // return it, and [Queue.Health] reports it.
-var ErrDamaged = store.ErrDamaged
+var ErrDamaged = db.ErrDamaged
 
 // ErrOtherMachine is returned by [Open] for a SQLite file that another machine has used. Two copies would both send their
 // tickets, so nothing is sent. See [Config.Machine] and [Config.Adopt].
@@ -48,7 +49,7 @@ var ErrInvalid = enqueue.ErrInvalid
 var ErrKeyTaken = enqueue.ErrKeyTaken
 
 // ErrNotFound says that no committed ticket or run has a key, or that a result is not there.
-var ErrNotFound = store.ErrNotFound
+var ErrNotFound = outbox.ErrNotFound
 
 // ErrPruned says that a ticket or a run has ended, and that retention has removed its outcome. Its key still adds nothing.
 var ErrPruned = errors.New("it has ended, and was pruned")
@@ -58,7 +59,7 @@ var ErrPruned = errors.New("it has ended, and was pruned")
 var ErrNeedsOperator = errors.New("it needs an operator")
 
 // ErrClosed says that [Queue.Close] was called. Tickets and runs go on in the next process.
-var ErrClosed = store.ErrClosed
+var ErrClosed = db.ErrClosed
 
 // ErrInterrupted is returned by [Queue.Close] if a call outlasted [Config.StopWait]. The queue is closed all the same. The
 // call's outcome is unknown, so the next process treats its ticket as after a crash.

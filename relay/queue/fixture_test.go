@@ -15,7 +15,8 @@ import (
 	"comanda/handlers/app"
 	"comanda/relay/queue"
 	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/testrun"
 )
 
 func must[T any](value T, err error) T {
@@ -88,7 +89,7 @@ func command(t *testing.T, database string, args ...string) string {
 
 func rows(t *testing.T, database string, queries ...string) (all string) {
 	t.Helper()
-	db := must(store.Open(t.Context(), database, store.Options{MustExist: true, Readers: 1}))
+	db := must(store.Open(t.Context(), database, db.Options{MustExist: true, Readers: 1}))
 	defer db.Close()
 	for _, query := range queries {
 		all += fmt.Sprint(must(db.Query(t.Context(), query)).Rows)

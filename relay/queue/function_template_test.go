@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"comanda/relay/queue"
-	"comanda/store/pgtest"
+	"comanda/store/lab/pgtest"
 )
 
 // On PostgreSQL a function's claim stores its letter and its attempt before the payload is checked.

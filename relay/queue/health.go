@@ -10,6 +10,9 @@ import (
 	"comanda/relay"
 	"comanda/schema/trouble"
 	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/outbox"
 )
 
 // Health returns nil, or why this process can't do its work, such as a full disk, a damaged file, a database that is out of
@@ -50,21 +53,21 @@ func (libraryLoop) Unaddressed() []string { return nil }
 func (q *Queue) troubles() trouble.List {
 	all := slices.Concat(q.node.Boot.TroubleList(), q.node.Deployment.TroubleList(), q.node.AppDB.TroubleList())
 	for _, ticketType := range q.node.Loop.Unaddressed() {
-		all = append(all, trouble.New(trouble.TypeNotInQueue, ticketType, "IsOwn", store.IsOwnEffect(ticketType)))
+		all = append(all, trouble.New(trouble.TypeNotInQueue, ticketType, "IsOwn", outbox.IsOwnEffect(ticketType)))
 	}
 	return all
 }
 
 // refuseLostFile keeps Open from creating a database in the place of one that has sent tickets.
 func refuseLostFile(path string) error {
-	if store.IsURL(path) {
+	if db.IsURL(path) {
 		return nil
 	}
-	at, err := store.SwapAt(path) // it puts back a file that a killed restore has set aside
+	at, err := backup.SwapAt(path) // it puts back a file that a killed restore has set aside
 	if err != nil {
 		return nil // opening says why
 	}
-	_, wasUsed := store.ShopOfBallast(at.File)
+	_, wasUsed := db.ShopOfBallast(at.File)
 	info, err := os.Stat(at.File)
 	isEmpty := err == nil && info.Size() == 0
 	isLost := isEmpty || errors.Is(err, os.ErrNotExist)
@@ -78,17 +81,17 @@ func refuseLostFile(path string) error {
 // explainFailure examines the file after a start has failed.
 func explainFailure(ctx context.Context, path string, failure error) error {
 	isExplained := errors.Is(failure, ErrDamaged) || errors.Is(failure, ErrOtherMachine) || errors.Is(failure, ErrCopied)
-	if isExplained || store.IsURL(path) || ctx.Err() != nil {
+	if isExplained || db.IsURL(path) || ctx.Err() != nil {
 		return failure
 	}
-	at, err := store.SwapAt(path)
+	at, err := backup.SwapAt(path)
 	if err != nil {
 		return failure
 	}
-	condition := store.ConditionOf(ctx, at.File, true)
-	_, wasUsed := store.ShopOfBallast(at.File)
-	lacksHeader := wasUsed && condition == store.FileUnrecognised
-	isBroken := slices.Contains([]store.FileCondition{store.FileOnlyWAL, store.FileCut, store.FileSpoilt}, condition)
+	condition := db.ConditionOf(ctx, at.File, true)
+	_, wasUsed := db.ShopOfBallast(at.File)
+	lacksHeader := wasUsed && condition == db.FileUnrecognised
+	isBroken := slices.Contains([]db.Condition{db.FileOnlyWAL, db.FileCut, db.FileSpoilt}, condition)
 	if !isBroken && !lacksHeader {
 		return failure
 	}
@@ -98,14 +101,14 @@ func explainFailure(ctx context.Context, path string, failure error) error {
 func refuseUnusable(db *store.DB) error {
 	grounding := db.Grounding()
 	switch grounding.Ground {
-	case store.GroundFailover: // the upkeep accepts the loss where that is safe, and Health reports it until then
+	case outbox.GroundFailover: // the upkeep accepts the loss where that is safe, and Health reports it until then
 		return nil
-	case store.GroundForeign, store.GroundHeld:
+	case outbox.GroundForeign, outbox.GroundHeld:
 		return fmt.Errorf("%w: if that one is off for good, open it once with Config.Adopt; in a container, also set Config.Machine", ErrOtherMachine)
-	case store.GroundUnconfirmedCopy:
+	case outbox.GroundUnconfirmedCopy:
 		return fmt.Errorf("%w: if it was only moved, open it once with Config.Moved or run `comanda restore --moved --db %s`; "+
 			"if it is an older copy, or you are not sure, use Config.Adopt or --adopt", ErrCopied, db.Path())
-	case store.NotGrounded:
+	case outbox.NotGrounded:
 		if err := db.Damage(); err != nil {
 			return fmt.Errorf("%w (give each command --db %s)", err, db.Path())
 		}

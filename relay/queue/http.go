@@ -15,7 +15,7 @@ import (
 	"comanda/effects"
 	"comanda/relay/node"
 	"comanda/schema/effect"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // Endpoint is the service behind an HTTP effect. Only URL is required. For any other kind of request, write a function.
@@ -141,12 +141,12 @@ func (e Endpoint) needsExactlyOnce() bool {
 	return e.KeyTTL != 0 || e.IgnoresKeys || e.LookupURL != "" || readsBodies
 }
 
-func (r *registry) checkDelivery(of string, e Endpoint, policy store.EffectPolicy) {
+func (r *registry) checkDelivery(of string, e Endpoint, policy outbox.EffectPolicy) {
 	checkRange(r, of+"LookupGrace", e.LookupGrace, 0, 24*time.Hour)
 	if e.KeyTTL != 0 {
 		checkRange(r, of+"KeyTTL", e.KeyTTL, time.Millisecond, effect.MaxKeyTTL)
 	}
-	if policy.Delivery == store.AtLeastOnce && e.needsExactlyOnce() {
+	if policy.Delivery == outbox.AtLeastOnce && e.needsExactlyOnce() {
 		const fields = "KeyTTL, IgnoresKeys, LookupURL, SuccessWords, UnknownStates and Accept"
 		r.refuse("%sAtLeastOnce repeats every request until it gets a 2xx: leave out %s", of, fields)
 	}

@@ -6,7 +6,7 @@ import (
 	"net/url"
 	"strings"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // dialect is the effects.Dialect of an Endpoint. It sends a payload as it is, and leaves the responses to package effects.
@@ -23,28 +23,30 @@ func newDialect(e Endpoint) dialect {
 	return d
 }
 
-func (d dialect) Letter(o store.Outgoing, _ []byte) (store.Letter, error) {
-	return store.Letter{Method: d.endpoint.Method, Header: maps.Clone(d.header), Body: []byte(o.Payload), Mapped: true}, nil
+func (d dialect) Letter(o outbox.Outgoing, _ []byte) (outbox.Letter, error) {
+	return outbox.Letter{Method: d.endpoint.Method, Header: maps.Clone(d.header), Body: []byte(o.Payload), Mapped: true}, nil
 }
 
-func (d dialect) Lookup(o store.Outgoing) (store.Letter, error) {
+func (d dialect) Lookup(o outbox.Outgoing) (outbox.Letter, error) {
 	address := strings.ReplaceAll(d.endpoint.LookupURL, "{key}", url.QueryEscape(o.Key))
-	return store.Letter{Method: http.MethodGet, URL: address, Header: maps.Clone(d.header)}, nil
+	return outbox.Letter{Method: http.MethodGet, URL: address, Header: maps.Clone(d.header)}, nil
 }
 
-func (d dialect) LookupResult(_ store.Outgoing, _ int, _ http.Header, body []byte) ([]byte, error) {
+func (d dialect) LookupResult(_ outbox.Outgoing, _ int, _ http.Header, body []byte) ([]byte, error) {
 	if !d.endpoint.LookupHasResult {
 		return nil, nil
 	}
 	return body, nil
 }
 
-func (dialect) Question(store.Outgoing) (store.Letter, error) { return store.Letter{}, nil }
+func (dialect) Question(outbox.Outgoing) (outbox.Letter, error) { return outbox.Letter{}, nil }
 
-func (dialect) Trial() (store.Letter, error) { return store.Letter{}, nil }
+func (dialect) Trial() (outbox.Letter, error) { return outbox.Letter{}, nil }
 
-func (dialect) Answer(string, int, http.Header, []byte) (store.Word, error) { return store.Word{}, nil }
+func (dialect) Answer(string, int, http.Header, []byte) (outbox.Word, error) {
+	return outbox.Word{}, nil
+}
 
-func (dialect) Found(store.Outgoing, int, http.Header, []byte) (store.Word, error) {
-	return store.Word{}, nil
+func (dialect) Found(outbox.Outgoing, int, http.Header, []byte) (outbox.Word, error) {
+	return outbox.Word{}, nil
 }

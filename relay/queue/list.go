@@ -8,7 +8,8 @@ import (
 	"time"
 
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // TicketFilter chooses the tickets of [Queue.Tickets]. An empty field chooses all.
@@ -36,16 +37,16 @@ type TicketInfo struct {
 // "done" once its run has started, and a rejected step is "discarded" once its run rolls back. A wrong filter gives [ErrInvalid].
 func (q *Queue) Tickets(ctx context.Context, f TicketFilter) ([]TicketInfo, error) {
 	states := []string{
-		"", store.StatusPending, store.StatusProcessing, store.StatusDone, store.StatusReview, store.StatusDead, store.StatusDiscarded,
+		"", outbox.StatusPending, outbox.StatusProcessing, outbox.StatusDone, outbox.StatusReview, outbox.StatusDead, outbox.StatusDiscarded,
 	}
 	if err := checkFilter(f.Limit, f.State, states, f.Task, f.AggregateID); err != nil {
 		return nil, fmt.Errorf("list tickets: %w", err)
 	}
-	filter := store.TicketFilter{
+	filter := outbox.TicketFilter{
 		EffectType: f.Task, Status: f.State, OrderID: f.AggregateID, Before: f.Before, Limit: cmp.Or(f.Limit, defaultLimit), Brief: true,
 	}
-	var found []store.Ticket
-	err := q.current().DB.View(ctx, func(tx *store.Tx) (err error) {
+	var found []outbox.Ticket
+	err := q.current().DB.View(ctx, func(tx *outbox.Tx) (err error) {
 		found, err = tx.Tickets(filter)
 		return err
 	})
@@ -86,8 +87,8 @@ type RunFilter struct {
 
 func (f RunFilter) check() error {
 	switch {
-	case f.Cause != "" && !slices.Contains(store.RunCauses(), f.Cause):
-		return errorOf(ErrInvalid, "Cause must be one of %q, not %.50q", store.RunCauses(), f.Cause)
+	case f.Cause != "" && !slices.Contains(runs.RunCauses(), f.Cause):
+		return errorOf(ErrInvalid, "Cause must be one of %q, not %.50q", runs.RunCauses(), f.Cause)
 	case f.HTTPStatus != 0 && (f.HTTPStatus < 100 || f.HTTPStatus > 599):
 		return errorOf(ErrInvalid, "HTTPStatus must be between 100 and 599, not %d", f.HTTPStatus)
 	case !f.Until.IsZero() && f.Until.Before(f.Since):
@@ -126,14 +127,14 @@ func (q *Queue) Runs(ctx context.Context, f RunFilter) ([]RunInfo, error) {
 	if err != nil {
 		return nil, fmt.Errorf("list runs: %w", err)
 	}
-	filter := store.RunFilter{
+	filter := runs.RunFilter{
 		Workflow: f.Workflow, State: workflow.State(f.State), AggregateID: f.AggregateID, Waiting: f.NeedsOperator,
 		Step: f.Step, Cause: f.Cause, HTTPStatus: f.HTTPStatus, Since: timeBound(f.Since), Until: timeBound(f.Until),
 		Before: f.Before, Limit: cmp.Or(f.Limit, defaultLimit),
 	}
-	var found []store.Run
-	err = q.current().DB.View(ctx, func(tx *store.Tx) (err error) {
-		found, err = tx.Runs(filter)
+	var found []runs.Run
+	err = q.current().DB.View(ctx, func(tx *outbox.Tx) (err error) {
+		found, err = runs.In(tx).Runs(filter)
 		return err
 	})
 	if err != nil {

@@ -9,8 +9,8 @@ import (
 
 	"comanda/handlers/app"
 	"comanda/relay/queue"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
 )
 
 // loseRollback restores comanda alone to a backup, after the run was refunded. The program is closed afterwards.

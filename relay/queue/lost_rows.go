@@ -14,8 +14,10 @@ import (
 
 	"comanda/relay"
 	"comanda/relay/node"
-	"comanda/store"
 	"comanda/store/enqueue"
+	"comanda/store/outbox"
+	"comanda/store/outbox/form"
+	"comanda/store/runs"
 )
 
 // rowCheck looks in comanda_tx_results for the rows of done steps, since a restore of the application's database takes such
@@ -52,15 +54,15 @@ func (c *rowCheck) checkAll(ctx context.Context) error {
 	if !c.isOpen.Load() {
 		return nil
 	}
-	var runs []int64
-	err := c.queue.current().DB.View(ctx, func(tx *store.Tx) (err error) {
-		runs, err = tx.UnfinishedRuns()
+	var runIDs []int64
+	err := c.queue.current().DB.View(ctx, func(tx *outbox.Tx) (err error) {
+		runIDs, err = runs.In(tx).UnfinishedRuns()
 		return err
 	})
 	if err != nil {
 		return fmt.Errorf("list the unfinished runs: %w", err)
 	}
-	for some := range slices.Chunk(runs, runsPerCheck) {
+	for some := range slices.Chunk(runIDs, runsPerCheck) {
 		err := c.checkRuns(ctx, some)
 		if err != nil {
 			return fmt.Errorf("look for the rows of done steps in comanda_tx_results: %w", err)
@@ -70,15 +72,15 @@ func (c *rowCheck) checkAll(ctx context.Context) error {
 }
 
 // checkRuns reads the steps first. A row commits before its step is done, so a step that ends meanwhile is not taken for lost.
-func (c *rowCheck) checkRuns(ctx context.Context, runs []int64) error {
-	var steps []store.TxStep
+func (c *rowCheck) checkRuns(ctx context.Context, runIDs []int64) error {
+	var steps []runs.TxStep
 	var undos []string
-	err := c.queue.current().DB.View(ctx, func(tx *store.Tx) (err error) {
-		steps, err = tx.TxSteps(runs, c.effects)
+	err := c.queue.current().DB.View(ctx, func(tx *outbox.Tx) (err error) {
+		steps, err = runs.In(tx).TxSteps(runIDs, c.effects)
 		if err != nil {
 			return err
 		}
-		undos, err = tx.UnplannedUndos(runs)
+		undos, err = runs.In(tx).UnplannedUndos(runIDs)
 		return err
 	})
 	if err != nil {
@@ -104,31 +106,31 @@ func (c *rowCheck) resumeRollbacks(ctx context.Context, undos []string) error {
 	if len(undos) == 0 {
 		return nil
 	}
-	var runs []int64
-	err := c.queue.current().DB.Update(ctx, func(tx *store.Tx) (err error) {
-		runs, err = tx.ResumeRollbacks(undos)
+	var runIDs []int64
+	err := c.queue.current().DB.Update(ctx, func(tx *outbox.Tx) (err error) {
+		runIDs, err = runs.In(tx).ResumeRollbacks(undos)
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	for _, run := range runs {
+	for _, run := range runIDs {
 		c.queue.config.Logger.Warn("a run is cancelled, since comanda_tx_results shows that its rollback had begun before comanda's "+
 			"database was restored", "run", run)
 	}
 	return nil
 }
 
-func (c *rowCheck) record(ctx context.Context, steps []store.TxStep, isStored map[string]bool) error {
-	steps = slices.DeleteFunc(steps, func(s store.TxStep) bool { return !s.IsNews(isStored) })
+func (c *rowCheck) record(ctx context.Context, steps []runs.TxStep, isStored map[string]bool) error {
+	steps = slices.DeleteFunc(steps, func(s runs.TxStep) bool { return !s.IsNews(isStored) })
 	if len(steps) == 0 {
 		return nil
 	}
-	err := c.queue.current().DB.Update(ctx, func(tx *store.Tx) error { return tx.RecordTxRows(steps, isStored) })
+	err := c.queue.current().DB.Update(ctx, func(tx *outbox.Tx) error { return runs.In(tx).RecordTxRows(steps, isStored) })
 	if err != nil {
 		return err
 	}
-	lost := slices.DeleteFunc(steps, func(s store.TxStep) bool { return !s.IsLost(isStored) })
+	lost := slices.DeleteFunc(steps, func(s runs.TxStep) bool { return !s.IsLost(isStored) })
 	if len(lost) > 0 {
 		c.queue.config.Logger.Warn("done steps lack their rows in comanda_tx_results, as after a restore of the application's database, "+
 			"so their runs wait: see `comanda runs list --waiting`",
@@ -138,8 +140,8 @@ func (c *rowCheck) record(ctx context.Context, steps []store.TxStep, isStored ma
 }
 
 // findKept is relay.Options.FindKeptRows. If it can't look, the reruns wait as for a lost row.
-func (c *rowCheck) findKept(reruns []store.Ticket) (record func(*store.Tx) error) {
-	recordNothing := func(*store.Tx) error { return nil }
+func (c *rowCheck) findKept(reruns []outbox.Ticket) (record func(*outbox.Tx) error) {
+	recordNothing := func(*outbox.Tx) error { return nil }
 	if !c.isOpen.Load() {
 		return recordNothing
 	}
@@ -152,23 +154,23 @@ func (c *rowCheck) findKept(reruns []store.Ticket) (record func(*store.Tx) error
 	for _, t := range reruns {
 		ids = append(ids, t.ID)
 	}
-	return func(tx *store.Tx) error {
-		steps, err := tx.TxSteps(ids, c.effects)
+	return func(tx *outbox.Tx) error {
+		steps, err := runs.In(tx).TxSteps(ids, c.effects)
 		if err != nil {
 			return err
 		}
-		return tx.RecordTxRows(steps, isStored)
+		return runs.In(tx).RecordTxRows(steps, isStored)
 	}
 }
 
-func (c *rowCheck) findRowsKeptBy(ctx context.Context, reruns []store.Ticket) (isStored map[string]bool, err error) {
-	var steps []store.TxStep
-	err = c.queue.current().DB.View(ctx, func(tx *store.Tx) error {
-		ended, err := tx.RunsKeptBy(reruns)
+func (c *rowCheck) findRowsKeptBy(ctx context.Context, reruns []outbox.Ticket) (isStored map[string]bool, err error) {
+	var steps []runs.TxStep
+	err = c.queue.current().DB.View(ctx, func(tx *outbox.Tx) error {
+		ended, err := runs.In(tx).RunsKeptBy(reruns)
 		if err != nil {
 			return err
 		}
-		steps, err = tx.TxSteps(ended, c.effects)
+		steps, err = runs.In(tx).TxSteps(ended, c.effects)
 		return err
 	})
 	if err != nil {
@@ -177,7 +179,7 @@ func (c *rowCheck) findRowsKeptBy(ctx context.Context, reruns []store.Ticket) (i
 	return findRows(ctx, c.appDB, keysOf(steps))
 }
 
-func keysOf(steps []store.TxStep) (keys []string) {
+func keysOf(steps []runs.TxStep) (keys []string) {
 	for _, s := range steps {
 		keys = append(keys, s.Keys...)
 	}
@@ -243,7 +245,7 @@ func (c *rowCheck) findRowsIn(ctx context.Context, appTx *sql.Tx, keys []string)
 
 // lostRowError ends the transaction of a step or an undo before its function is called.
 type lostRowError struct {
-	steps    []store.TxStep
+	steps    []runs.TxStep
 	isStored map[string]bool
 }
 
@@ -258,9 +260,9 @@ func (undoneError) Error() string {
 	return "comanda_tx_results shows that a step of its run was undone"
 }
 
-// earlierSteps is the answer of store.Tx.TxStepsBefore. A context carries it from watch to guard.
+// earlierSteps is the answer of outbox.Tx.TxStepsBefore. A context carries it from watch to guard.
 type earlierSteps struct {
-	done  []store.TxStep
+	done  []runs.TxStep
 	undos []string
 }
 
@@ -271,7 +273,7 @@ type earlierStepsKey struct{}
 func (c *rowCheck) guard(do txFunc) txFunc {
 	return func(ctx context.Context, tx *sql.Tx, t enqueue.Ticket, attempt int) (_ json.RawMessage, err error) {
 		earlier, _ := ctx.Value(earlierStepsKey{}).(earlierSteps)
-		if store.IsUndoKey(t.Key) {
+		if form.IsUndoKey(t.Key) {
 			err = c.checkUndoneStep(ctx, tx, strings.TrimSuffix(t.Key, ":undo"))
 		} else {
 			err = c.checkEarlierSteps(ctx, tx, earlier)
@@ -285,13 +287,13 @@ func (c *rowCheck) guard(do txFunc) txFunc {
 
 // withEarlierSteps reads comanda's database before the application's transaction begins, so that this holds its locks no longer.
 func (c *rowCheck) withEarlierSteps(ctx context.Context, key string) (context.Context, error) {
-	if !store.IsStepKey(key) || store.IsUndoKey(key) || relay.HasNoTxStepsBefore(ctx) {
+	if !outbox.IsStepKey(key) || form.IsUndoKey(key) || relay.HasNoTxStepsBefore(ctx) {
 		return ctx, nil
 	}
 	var earlier earlierSteps
 	// Calls share their round trips to PostgreSQL only if no context can end them. A view has its own timeout.
-	err := c.queue.current().DB.ViewDraft(context.WithoutCancel(ctx), func(tx *store.Tx) (err error) {
-		earlier.done, earlier.undos, err = tx.TxStepsBefore(key, c.effects)
+	err := c.queue.current().DB.ViewDraft(context.WithoutCancel(ctx), func(tx *outbox.Tx) (err error) {
+		earlier.done, earlier.undos, err = runs.In(tx).TxStepsBefore(key, c.effects)
 		return err
 	})
 	if err != nil {
@@ -339,9 +341,9 @@ func (c *rowCheck) checkUndoneStep(ctx context.Context, appTx *sql.Tx, key strin
 	if isStored[key] {
 		return nil
 	}
-	var steps []store.TxStep
-	err = c.queue.current().DB.View(ctx, func(tx *store.Tx) (err error) {
-		steps, err = tx.TxStepsByKey(key, c.effects)
+	var steps []runs.TxStep
+	err = c.queue.current().DB.View(ctx, func(tx *outbox.Tx) (err error) {
+		steps, err = runs.In(tx).TxStepsByKey(key, c.effects)
 		return err
 	})
 	if err != nil {
@@ -360,18 +362,18 @@ func (c *rowCheck) checkEarlierSteps(ctx context.Context, appTx *sql.Tx, earlier
 	if len(undos) > 0 {
 		return undoneError{undos}
 	}
-	var runs []int64
+	var runIDs []int64
 	for _, s := range earlier.done {
 		if s.IsLost(isStored) {
-			runs = append(runs, s.Run)
+			runIDs = append(runIDs, s.Run)
 		}
 	}
-	if len(runs) == 0 {
+	if len(runIDs) == 0 {
 		return nil
 	}
-	var steps []store.TxStep
-	err = c.queue.current().DB.View(ctx, func(tx *store.Tx) (err error) {
-		steps, err = tx.TxSteps(runs, c.effects)
+	var steps []runs.TxStep
+	err = c.queue.current().DB.View(ctx, func(tx *outbox.Tx) (err error) {
+		steps, err = runs.In(tx).TxSteps(runIDs, c.effects)
 		return err
 	})
 	if err != nil {
@@ -381,12 +383,12 @@ func (c *rowCheck) checkEarlierSteps(ctx context.Context, appTx *sql.Tx, earlier
 }
 
 // requireRows returns a lostRowError if one of the steps has lost a row.
-func (c *rowCheck) requireRows(ctx context.Context, appTx *sql.Tx, steps []store.TxStep) error {
+func (c *rowCheck) requireRows(ctx context.Context, appTx *sql.Tx, steps []runs.TxStep) error {
 	isStored, err := c.findRowsIn(ctx, appTx, keysOf(steps))
 	if err != nil {
 		return fmt.Errorf("look for the rows of its run's done steps: %w", err)
 	}
-	if slices.ContainsFunc(steps, func(s store.TxStep) bool { return s.IsLost(isStored) }) {
+	if slices.ContainsFunc(steps, func(s runs.TxStep) bool { return s.IsLost(isStored) }) {
 		return lostRowError{steps, isStored}
 	}
 	return nil

@@ -12,9 +12,9 @@ import (
 
 	"comanda/handlers/app"
 	"comanda/relay/queue"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
 )
 
 // movement is money or goods of one order.

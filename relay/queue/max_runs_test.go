@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"comanda/relay/queue"
-	"comanda/store/storetest"
+	"comanda/store/lab/storetest"
 )
 
 func limitedBy(expression string) *queue.Workflow[purchase, struct{}] {

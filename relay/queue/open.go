@@ -15,8 +15,13 @@ import (
 	"comanda/relay"
 	"comanda/relay/node"
 	"comanda/relay/upkeep"
-	"comanda/store"
+	"comanda/store/appdb"
+	"comanda/store/db"
+	"comanda/store/deploy"
 	"comanda/store/enqueue"
+	"comanda/store/login"
+	"comanda/store/outbox"
+	"comanda/store/platform"
 )
 
 // Open checks c, creates or migrates the database, and records the effects, workflows and schedules in it. It notices a
@@ -43,7 +48,7 @@ func Open(ctx context.Context, c Config) (*Queue, error) {
 	for i, remote := range r.remotes {
 		r.remotes[i].Client = observedClient{Client: remote.Client, name: remote.Name, queue: q}
 	}
-	if err := q.open(store.Starting(ctx), r); err != nil {
+	if err := q.open(db.Starting(ctx), r); err != nil {
 		return nil, fmt.Errorf("open the queue: %w", err)
 	}
 	return q, nil
@@ -70,14 +75,14 @@ func (q *Queue) nodeConfig(r *registry) node.Config {
 	c := q.config
 	config := node.Config{
 		Database: c.Database,
-		Disk:     store.Options{Ballast: true, Synchronised: store.ClockSynchronised, NoMigrate: c.NoMigrate},
+		Disk:     db.Options{Ballast: true, Synchronised: platform.ClockSynchronised, NoMigrate: c.NoMigrate},
 		Log:      c.Logger,
 		Relay: relay.Options{RealOnly: true, Effects: r.effects, Remotes: r.remotes, Lease: c.Lease, StopWait: c.StopWait,
 			CheckSignal: r.checkSignal, CheckMembers: r.checkRequired, Observe: relay.Observer{Sent: q.noteCall, RunEnded: q.traceRun},
 			FindKeptRows: r.rowCheck.findKept},
 		Schedule: cron.Every(10 * time.Second),
-		Shared:   store.SharedSettings{IsLibrary: true, Workflows: r.definitions.Workflows, Periodic: r.definitions.Periodic, Zone: c.Zone, Keep: r.keep},
-		AppDB:    store.AppDBOptions{Pool: c.AppDB, InApplication: true, WentBack: r.rowCheck.checkAll, TakesString: r.stringTasks()},
+		Shared:   deploy.Settings{IsLibrary: true, Workflows: r.definitions.Workflows, Periodic: r.definitions.Periodic, Zone: c.Zone, Keep: r.keep},
+		AppDB:    appdb.Options{Pool: c.AppDB, InApplication: true, WentBack: r.rowCheck.checkAll, TakesString: r.stringTasks()},
 		Machine:  c.Machine,
 		Adopt:    c.Adopt,
 	}
@@ -97,17 +102,17 @@ func (q *Queue) nodeConfig(r *registry) node.Config {
 // arrive records the start, and refuses a database from which nothing could be sent.
 func (q *Queue) arrive(ctx context.Context, r *registry) (err error) {
 	n := q.node
-	err = n.DB.Update(ctx, func(tx *store.Tx) error {
+	err = n.DB.Update(ctx, func(tx *outbox.Tx) error {
 		if q.config.Moved && !q.config.Adopt {
-			if _, err := tx.ConfirmMove(store.Machine(q.config.Machine), "start"); err != nil {
+			if _, err := tx.ConfirmMove(outbox.Machine(q.config.Machine), "start"); err != nil {
 				return err
 			}
 		}
-		if err := store.RecordLibraryTargets(tx, slices.Collect(maps.Keys(r.tasks)), r.targets); err != nil {
+		if err := deploy.RecordLibraryTargets(tx, slices.Collect(maps.Keys(r.tasks)), r.targets); err != nil {
 			return err
 		}
 		if r.hasSecret { // a server on this database can't see it
-			if err := tx.CloseLocalhost("start"); err != nil {
+			if err := login.In(tx).CloseLocalhost("start"); err != nil {
 				return err
 			}
 		}
@@ -154,8 +159,8 @@ func (q *Queue) connect() (err error) {
 	var listening context.Context
 	listening, q.stopListening = context.WithCancel(q.background)
 	q.node.Listen(listening)
-	if !store.IsURL(q.config.Database) {
-		q.sqlite, err = store.OpenGuarded(enqueue.SQLiteDSN(q.node.DB.Path()), q.config.Logger)
+	if !db.IsURL(q.config.Database) {
+		q.sqlite, err = db.OpenGuarded(enqueue.SQLiteDSN(q.node.DB.Path()), q.config.Logger)
 	}
 	return err
 }

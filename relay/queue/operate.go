@@ -7,7 +7,11 @@ import (
 	"fmt"
 	"strings"
 
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/restore"
+	"comanda/store/shop"
 )
 
 // ErrNotAllowed says that the state of a ticket or of the database does not allow an operator's act. The message says why, and
@@ -29,18 +33,18 @@ type Act struct {
 //
 // It returns [ErrNotAllowed], [ErrNotFound], [ErrPruned], or [ErrInvalid] for a wrong Act.
 func (q *Queue) Retry(ctx context.Context, key string, act Act) error {
-	return q.act(ctx, key, act, store.TicketAct{Do: store.ActRetry, SendAgain: act.Confirm})
+	return q.act(ctx, key, act, operator.TicketAct{Do: outbox.ActRetry, SendAgain: act.Confirm})
 }
 
 // Discard gives a ticket up. If it is a step, that step fails. The errors are those of [Queue.Retry].
 func (q *Queue) Discard(ctx context.Context, key string, act Act) error {
-	return q.act(ctx, key, act, store.TicketAct{Do: store.ActDiscard})
+	return q.act(ctx, key, act, operator.TicketAct{Do: outbox.ActDiscard})
 }
 
 // Resolve records whether the effect of a ticket with an unknown outcome has happened. If so the ticket is done. Otherwise it is
 // dead, and can be retried. The errors are those of [Queue.Retry].
 func (q *Queue) Resolve(ctx context.Context, key string, happened bool, act Act) error {
-	return q.act(ctx, key, act, store.TicketAct{Do: store.ActResolve, Happened: happened})
+	return q.act(ctx, key, act, operator.TicketAct{Do: outbox.ActResolve, Happened: happened})
 }
 
 const longestRemark = 1000
@@ -59,22 +63,22 @@ func (a Act) check(needsReason bool) error {
 
 func (a Act) who() string { return cmp.Or(a.Who, "a Go program") }
 
-func (q *Queue) act(ctx context.Context, key string, by Act, act store.TicketAct) error {
-	if err := by.check(act.Do != store.ActRetry); err != nil {
+func (q *Queue) act(ctx context.Context, key string, by Act, act operator.TicketAct) error {
+	if err := by.check(act.Do != outbox.ActRetry); err != nil {
 		return fmt.Errorf("%s the ticket %.100q: %w", act.Do, key, err)
 	}
 	act.Who = by.who()
 	act.Reason = by.Reason
-	err := q.current().DB.Update(ctx, func(tx *store.Tx) error {
+	err := q.current().DB.Update(ctx, func(tx *outbox.Tx) error {
 		t, err := findTicket(tx, key)
 		if err != nil {
 			return err
 		}
-		if !store.IsOwnEffect(t.EffectType) {
+		if !outbox.IsOwnEffect(t.EffectType) {
 			return errorOf(ErrNotAllowed, "it belongs to comanda's shop: use the console or `comanda tickets`")
 		}
 		act.LedgerType = t.EffectType
-		_, err = tx.Act(t.ID, act)
+		_, err = shop.Operator(tx).Act(t.ID, act)
 		if err == nil {
 			return nil
 		}
@@ -83,7 +87,7 @@ func (q *Queue) act(ctx context.Context, key string, by Act, act store.TicketAct
 		}
 		return err
 	})
-	_, isRefused := errors.AsType[*store.Conflict](err)
+	_, isRefused := errors.AsType[*outbox.Conflict](err)
 	if isRefused {
 		err = errorOf(ErrNotAllowed, "%w", err)
 	}
@@ -93,12 +97,12 @@ func (q *Queue) act(ctx context.Context, key string, by Act, act store.TicketAct
 	return nil
 }
 
-func onlyLacksConfirmation(tx *store.Tx, ticket int64, act store.TicketAct) bool {
-	if act.Do != store.ActRetry || act.SendAgain {
+func onlyLacksConfirmation(tx *outbox.Tx, ticket int64, act operator.TicketAct) bool {
+	if act.Do != outbox.ActRetry || act.SendAgain {
 		return false
 	}
 	act.SendAgain = true
-	_, err := tx.MayAct(ticket, act)
+	_, err := shop.Operator(tx).MayAct(ticket, act)
 	return err == nil
 }
 
@@ -113,18 +117,18 @@ func (q *Queue) CatchUp(ctx context.Context, act Act) error {
 	if _, err := q.current().AppDB.Sync(ctx); err != nil {
 		return errorOf(ErrNotAllowed, "catch up: %w", err)
 	}
-	err := q.current().DB.Update(ctx, func(tx *store.Tx) error {
-		refunds, err := tx.AwaitingCatchUp()
+	err := q.current().DB.Update(ctx, func(tx *outbox.Tx) error {
+		refunds, err := restore.In(tx).AwaitingCatchUp()
 		if err != nil {
 			return err
 		}
 		if len(refunds) > 0 {
 			return errorOf(ErrNotAllowed, "it would send %d refunds of comanda's shop: use `comanda restore --caught-up`", len(refunds))
 		}
-		_, err = tx.CatchUp(act.who())
+		_, err = restore.In(tx).CatchUp(act.who())
 		return err
 	})
-	if errors.Is(err, store.ErrRefused) {
+	if errors.Is(err, db.ErrRefused) {
 		err = errorOf(ErrNotAllowed, "%w", err)
 	}
 	if err != nil {

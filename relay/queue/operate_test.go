@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"comanda/relay/queue"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
 )
 
 func TestOperatorsActs(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 
 	"comanda/relay/queue"
 	"comanda/store/enqueue"
-	"comanda/store/pglab"
-	"comanda/store/pgtest"
+	"comanda/store/lab/pglab"
+	"comanda/store/lab/pgtest"
 )
 
 func enqueueWrite(t *testing.T, db *sql.DB, key string) {

@@ -15,6 +15,7 @@ import (
 	"comanda/relay/node"
 	"comanda/relay/upkeep"
 	"comanda/store"
+	"comanda/store/outbox"
 	"comanda/store/wake"
 )
 
@@ -68,7 +69,7 @@ func (q *Queue) Start() {
 	q.awaitRelay = q.node.RunRelay(ctx)
 
 	// One process runs each nightly task. Under the appliance's name, this one would keep a shop's orders from being pruned.
-	prune := upkeep.Task{Name: "prune tickets", Do: func(ctx context.Context) (string, error) { return q.node.DB.PruneNightly(ctx, nil) }}
+	prune := upkeep.Task{Name: "prune tickets", Do: func(ctx context.Context) (string, error) { return q.node.DB.Retention.PruneNightly(ctx, nil) }}
 	for _, service := range q.node.Services(prune) {
 		q.services.Go(func() { service(ctx) })
 	}
@@ -124,7 +125,7 @@ func (q *Queue) Close() error {
 func (q *Queue) noteCall(_, _, outcome string, _ time.Duration) {
 	cancelAt := q.cancelCallsAt.Load()
 	wasCancelled := cancelAt != nil && !time.Now().Before(*cancelAt)
-	if wasCancelled && outcome == string(store.Unknown) {
+	if wasCancelled && outcome == string(outbox.Unknown) {
 		q.wasInterrupted.Store(true)
 	}
 }

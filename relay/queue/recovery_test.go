@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"comanda/relay/queue"
-	"comanda/store/pglab"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pglab"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
 )
 
 var soon = &queue.EffectOptions{RetryBase: time.Millisecond}

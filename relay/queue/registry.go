@@ -11,7 +11,9 @@ import (
 	"comanda/relay"
 	"comanda/relay/node"
 	"comanda/schema/effect"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // registry checks a Config, and translates it for the relay and the store.
@@ -28,7 +30,7 @@ type registry struct {
 
 	effects     relay.Effects
 	remotes     []relay.Remote
-	targets     []store.TargetAddress
+	targets     []outbox.TargetAddress
 	definitions node.Definitions
 	keep        map[string]time.Duration        // by workflow
 	signals     map[string]map[string]AnySignal // by name, and then by workflow
@@ -55,7 +57,7 @@ func newRegistry(c Config, network *effects.Network) (*registry, error) {
 	if c.Strict {
 		r.faults = append(r.faults, r.missingFields...)
 	}
-	needsAppDB := r.transactions.isUsed && store.IsURL(c.Database)
+	needsAppDB := r.transactions.isUsed && db.IsURL(c.Database)
 	if needsAppDB && c.AppDB == nil {
 		r.refuse("AppDB is nil: on PostgreSQL, NewTxEffect needs your own *sql.DB")
 	}
@@ -147,11 +149,11 @@ func (r *registry) reserve(name string, task Task) bool {
 		return false
 	}
 	r.tasks[name] = task
-	if !store.IsOwnEffect(name) {
+	if !outbox.IsOwnEffect(name) {
 		r.refuse("the name %.50q belongs to comanda's shop, whose tickets a queue leaves alone: put a word in front, such as app.%.50[1]s", name)
 		return false
 	}
-	if err := store.CheckNewEffectName(name); err != nil {
+	if err := outbox.CheckNewEffectName(name); err != nil {
 		r.refuse("%s", err)
 		return false
 	}
@@ -159,7 +161,7 @@ func (r *registry) reserve(name string, task Task) bool {
 }
 
 func (r *registry) addPeriodic(p Periodic) {
-	entry := store.Periodic{Name: p.Name, Cron: p.Cron}
+	entry := runs.Periodic{Name: p.Name, Cron: p.Cron}
 	entry.Ticket = r.addFor("periodic "+p.Name+": Do", p.Do, `{"name":null,"slot":null}`, "queue.Slot or struct{}")
 	if p.SkipOverlap {
 		entry.Overlap = "skip"

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"comanda/effects"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 func idle[P any](name string, options *EffectOptions) *Effect[P] {

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"comanda/relay/queue"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
 )
 
 type pricedLine struct {

@@ -7,7 +7,8 @@ import (
 	"time"
 
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // Run is the handle for the run of a [Workflow] with one key. It holds no state, and is safe for concurrent use.
@@ -153,10 +154,10 @@ func (r Run[I, O]) readAwaited(ctx context.Context, step string) (snapshot, erro
 }
 
 // storyOfOutcome is the outline, or nothing for a run that goes on, or that has completed and needs no output.
-func (r Run[I, O]) storyOfOutcome(tx *store.Tx, run store.Run) (store.RunStory, error) {
+func (r Run[I, O]) storyOfOutcome(tx *outbox.Tx, run runs.Run) (runs.RunStory, error) {
 	needsNoOutput := run.State == workflow.Completed && isEmptyStruct[O]()
 	if !run.State.Ended() || needsNoOutput {
-		return store.RunStory{Run: run}, nil
+		return runs.RunStory{Run: run}, nil
 	}
 	return outline(tx, run)
 }

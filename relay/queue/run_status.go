@@ -9,7 +9,8 @@ import (
 	"strings"
 
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // RunStatus is a snapshot of a run.
@@ -102,8 +103,8 @@ func Result[R any](status RunStatus, step string) (result R, err error) {
 
 // snapshot is what one transaction has read of a run.
 type snapshot struct {
-	status     RunStatus      // without Results
-	story      store.RunStory // empty before the run has started
+	status     RunStatus     // without Results
+	story      runs.RunStory // empty before the run has started
 	workflow   string
 	isAtRest   bool // it has ended, or needs an operator
 	waitDetail string
@@ -116,7 +117,7 @@ func (s snapshot) hasResult(step string) bool {
 		return false
 	}
 	isJudged := slices.ContainsFunc(s.story.Definition.Steps, func(d workflow.Step) bool { return d.Name == step && d.FailWhen != "" })
-	return !isJudged || !slices.ContainsFunc(s.story.Steps, func(row store.RunStep) bool {
+	return !isJudged || !slices.ContainsFunc(s.story.Steps, func(row runs.RunStep) bool {
 		return row.Step == step && !row.Undo && row.Status == workflow.Done && row.Verdict != workflow.Passes
 	})
 }
@@ -128,18 +129,22 @@ func (s snapshot) lacksStep(step string) bool {
 }
 
 // storyReader reads as much of a run's story as its caller needs.
-type storyReader func(tx *store.Tx, run store.Run) (store.RunStory, error)
+type storyReader func(tx *outbox.Tx, run runs.Run) (runs.RunStory, error)
 
-func wholeStory(tx *store.Tx, run store.Run) (store.RunStory, error) { return tx.RunStory(run.ID) }
+func wholeStory(tx *outbox.Tx, run runs.Run) (runs.RunStory, error) {
+	return runs.In(tx).RunStory(run.ID)
+}
 
 // outline leaves out large results.
-func outline(tx *store.Tx, run store.Run) (store.RunStory, error) { return tx.RunOutline(run.ID) }
+func outline(tx *outbox.Tx, run runs.Run) (runs.RunStory, error) {
+	return runs.In(tx).RunOutline(run.ID)
+}
 
 func (r Run[I, O]) read(ctx context.Context, readStory storyReader) (s snapshot, err error) {
 	if !isPossibleKey(r.key) {
 		return s, errUnknownKey
 	}
-	err = r.queue.current().DB.View(ctx, func(tx *store.Tx) (err error) {
+	err = r.queue.current().DB.View(ctx, func(tx *outbox.Tx) (err error) {
 		s, err = readSnapshot(tx, r.key, readStory)
 		return err
 	})
@@ -152,9 +157,9 @@ func (r Run[I, O]) read(ctx context.Context, readStory storyReader) (s snapshot,
 	return s, nil
 }
 
-func readSnapshot(tx *store.Tx, key string, readStory storyReader) (s snapshot, err error) {
-	run, err := tx.RunByKey(key)
-	if errors.Is(err, store.ErrNotFound) {
+func readSnapshot(tx *outbox.Tx, key string, readStory storyReader) (s snapshot, err error) {
+	run, err := runs.In(tx).RunByKey(key)
+	if errors.Is(err, outbox.ErrNotFound) {
 		return readUnstarted(tx, key)
 	}
 	if err != nil {
@@ -164,7 +169,7 @@ func readSnapshot(tx *store.Tx, key string, readStory storyReader) (s snapshot, 
 	var atRest []string
 	err = tx.Together(
 		func() (err error) { s.story, err = readStory(tx, run); return err },
-		func() (err error) { atRest, err = tx.RunsAtRest([]string{key}); return err })
+		func() (err error) { atRest, err = runs.In(tx).RunsAtRest([]string{key}); return err })
 	if err != nil {
 		return s, err
 	}
@@ -174,7 +179,7 @@ func readSnapshot(tx *store.Tx, key string, readStory storyReader) (s snapshot, 
 		s.status.WaitsFor = string(run.WaitsFor)
 		s.waitDetail = joinDetails(run.WaitsStep, s.status.WaitsFor, run.WaitsDetail)
 	}
-	failure, err := tx.RunFailure(s.story)
+	failure, err := runs.In(tx).RunFailure(s.story)
 	if failure != nil {
 		s.status.Err = &RunError{State: s.status.State, Incomplete: run.Incomplete, Step: run.FailedStep,
 			Cause: failure.Cause, Status: failure.Status, Message: failure.Message}
@@ -183,20 +188,20 @@ func readSnapshot(tx *store.Tx, key string, readStory storyReader) (s snapshot, 
 }
 
 // readUnstarted reads the ticket that is to start a run.
-func readUnstarted(tx *store.Tx, key string) (snapshot, error) {
+func readUnstarted(tx *outbox.Tx, key string) (snapshot, error) {
 	t, err := findTicket(tx, key)
 	if err != nil {
 		return snapshot{}, err
 	}
 	s := snapshot{workflow: t.EffectType, status: RunStatus{ID: t.ID, State: "not_started"}, isAtRest: true}
 	switch t.Status {
-	case store.StatusPending, store.StatusProcessing:
+	case outbox.StatusPending, outbox.StatusProcessing:
 		s.isAtRest = false
-	case store.StatusDiscarded:
+	case outbox.StatusDiscarded:
 		s.status.State = string(workflow.Cancelled)
 		s.status.Ended = true
 		s.status.Err = &RunError{State: s.status.State, Cause: "cancelled", Message: t.Detail}
-	case store.StatusDone:
+	case outbox.StatusDone:
 		return s, fmt.Errorf("%w: the key belongs to a ticket of %.64q that has started no run", ErrNotFound, t.EffectType)
 	default:
 		s.status.WaitsFor = string(workflow.WaitsParked)

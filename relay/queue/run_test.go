@@ -14,8 +14,8 @@ import (
 	"comanda/e2e/comandatest"
 	"comanda/relay/queue"
 	"comanda/store/enqueue"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
 )
 
 type (

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"comanda/relay/queue"
-	"comanda/store/pgtest"
+	"comanda/store/lab/pgtest"
 )
 
 // A server on the queue's database can't see the program's endpoints.

@@ -12,8 +12,9 @@ import (
 	"unicode/utf8"
 
 	"comanda/schema/ident"
-	"comanda/store"
+	"comanda/store/db"
 	"comanda/store/enqueue"
+	"comanda/store/outbox"
 )
 
 // Ticket is one piece of work for an [Effect]. The caller gives it to [Effect.Add], and the effect's function gets it.
@@ -82,7 +83,7 @@ func (q *Queue) insert(ctx context.Context, tx Tx, t enqueue.Ticket) (added bool
 	}
 	if tx == nil {
 		added, err = q.current().Add(ctx, t)
-		if errors.Is(err, store.ErrBusy) {
+		if errors.Is(err, db.ErrBusy) {
 			return false, fmt.Errorf("%w; if you hold a transaction yourself, pass it in place of nil", err)
 		}
 		return added, err
@@ -106,7 +107,7 @@ type TicketStatus struct {
 // Ticket reads the ticket of an effect or a signal by its key. It returns [ErrNotFound] or [ErrPruned] if there is none.
 // For an unknown key it needs a connection of [Config.AppDB], so do not call it inside a transaction on that.
 func (q *Queue) Ticket(ctx context.Context, key string) (TicketStatus, error) {
-	t, err := afterAppDB(ctx, q, func() (store.Ticket, error) { return q.readTicket(ctx, key) })
+	t, err := afterAppDB(ctx, q, func() (outbox.Ticket, error) { return q.readTicket(ctx, key) })
 	return TicketStatus{ID: t.ID, State: t.Status, Detail: t.Detail}, err
 }
 
@@ -123,13 +124,13 @@ func afterAppDB[T any](ctx context.Context, q *Queue, read func() (T, error)) (T
 	return read()
 }
 
-func (q *Queue) readTicket(ctx context.Context, key string) (t store.Ticket, err error) {
-	err = q.current().DB.View(ctx, func(tx *store.Tx) (err error) {
+func (q *Queue) readTicket(ctx context.Context, key string) (t outbox.Ticket, err error) {
+	err = q.current().DB.View(ctx, func(tx *outbox.Tx) (err error) {
 		t, err = findTicket(tx, key)
 		return err
 	})
 	if err != nil {
-		return store.Ticket{}, fmt.Errorf("read the ticket %.100q: %w", key, err)
+		return outbox.Ticket{}, fmt.Errorf("read the ticket %.100q: %w", key, err)
 	}
 	return t, nil
 }
@@ -143,23 +144,23 @@ func isPossibleKey(key string) bool {
 
 func isText(s string) bool { return utf8.ValidString(s) && !strings.Contains(s, "\x00") }
 
-func findTicket(tx *store.Tx, key string) (store.Ticket, error) {
+func findTicket(tx *outbox.Tx, key string) (outbox.Ticket, error) {
 	if !isPossibleKey(key) {
-		return store.Ticket{}, errUnknownKey
+		return outbox.Ticket{}, errUnknownKey
 	}
-	found, err := tx.Tickets(store.TicketFilter{Key: key, Brief: true, Limit: 1})
+	found, err := tx.Tickets(outbox.TicketFilter{Key: key, Brief: true, Limit: 1})
 	if err != nil {
-		return store.Ticket{}, err
+		return outbox.Ticket{}, err
 	}
 	if len(found) > 0 {
 		return found[0], nil
 	}
 	pruned, err := tx.PrunedTicket(key)
 	if err != nil {
-		return store.Ticket{}, err
+		return outbox.Ticket{}, err
 	}
 	if pruned != nil {
-		return store.Ticket{}, ErrPruned
+		return outbox.Ticket{}, ErrPruned
 	}
-	return store.Ticket{}, errUnknownKey
+	return outbox.Ticket{}, errUnknownKey
 }

@@ -13,8 +13,8 @@ import (
 	"go.opentelemetry.io/otel/trace"
 
 	"comanda/schema/workflow"
-	"comanda/store"
 	"comanda/store/enqueue"
+	"comanda/store/runs"
 )
 
 func traceparentOf(ctx context.Context) string {
@@ -74,7 +74,7 @@ func errorTypeOf(err error) string {
 }
 
 // traceRun records a run's span at its end, since no process need have lived through all of it.
-func (q *Queue) traceRun(end store.RunEnding) {
+func (q *Queue) traceRun(end runs.RunEnding) {
 	ctx := withTraceparent(context.Background(), end.Traceparent)
 	_, span := q.tracer.Start(ctx, "run "+end.Workflow, trace.WithTimestamp(time.Now().Add(-end.Took)),
 		messageAttributes("run", end.Workflow, end.Key))

@@ -13,8 +13,9 @@ import (
 
 	"comanda/relay"
 	"comanda/relay/node"
-	"comanda/store"
+	"comanda/store/appdb"
 	"comanda/store/enqueue"
+	"comanda/store/outbox"
 )
 
 // NewTxEffect returns an effect whose function writes the program's own tables exactly once, with no deduplication of its own.
@@ -99,7 +100,7 @@ func (t *transactions) open(ctx context.Context, db *sql.DB) error {
 		return nil
 	}
 	t.db = db
-	isSQLite, err := store.IsSQLite(ctx, db)
+	isSQLite, err := appdb.IsSQLite(ctx, db)
 	if err != nil {
 		return fmt.Errorf("reach Config.AppDB: %w", err)
 	}
@@ -121,17 +122,17 @@ func (t *transactions) open(ctx context.Context, db *sql.DB) error {
 // provenError tells the relay what an error proves about the function's writes.
 type provenError struct {
 	error
-	evidence store.Evidence
+	evidence outbox.Evidence
 }
 
-func (e provenError) Unwrap() error            { return e.error }
-func (e provenError) Evidence() store.Evidence { return e.evidence }
+func (e provenError) Unwrap() error             { return e.error }
+func (e provenError) Evidence() outbox.Evidence { return e.evidence }
 
 // rolledBack leaves the ticket in no doubt, so its run can roll back without an operator.
-func rolledBack(err error) error { return provenError{err, store.NotSent} }
+func rolledBack(err error) error { return provenError{err, outbox.NotSent} }
 
 // needsReview sends the ticket to review at once.
-func needsReview(text string) error { return provenError{errors.New(text), store.Doubtful} }
+func needsReview(text string) error { return provenError{errors.New(text), outbox.Doubtful} }
 
 func (t *transactions) wrap(do txFunc, level sql.IsolationLevel, timeout time.Duration) node.Func {
 	t.isUsed = true

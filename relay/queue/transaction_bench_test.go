@@ -11,7 +11,7 @@ import (
 	_ "github.com/jackc/pgx/v5/stdlib"
 
 	"comanda/relay/queue"
-	"comanda/store/pgtest"
+	"comanda/store/lab/pgtest"
 )
 
 // BenchmarkTxStep measures runs of one transactional step, on a pool whose own commits are durable. This file needs no other

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"comanda/relay/queue"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
 )
 
 // meeting holds its first n callers until all of them have come, so that their transactions overlap.

@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"comanda/relay/queue"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
 )
 
 func TestTxEffectCommitsDurably(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"comanda/relay/queue"
-	"comanda/store/pgtest"
+	"comanda/store/lab/pgtest"
 )
 
 func TestProcessThatIsFrozenInsideItsTransaction(t *testing.T) {

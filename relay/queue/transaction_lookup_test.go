@@ -18,9 +18,9 @@ import (
 	"comanda/e2e/comandatest"
 	"comanda/relay/queue"
 	"comanda/store/enqueue"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
 )
 
 func succeeds(context.Context, *sql.Tx, int) error { return nil }

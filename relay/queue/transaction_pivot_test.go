@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"comanda/relay/queue"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
 )
 
 // cancelBetweenElements cancels a run whose pivot has an open element, and then makes the other due, which has asked for an hour.

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"comanda/relay/queue"
-	"comanda/store/pgtest"
+	"comanda/store/lab/pgtest"
 )
 
 // mattnError has the fields of the Error of mattn/go-sqlite3, which needs cgo.

@@ -13,10 +13,10 @@ import (
 	_ "github.com/jackc/pgx/v5/stdlib"
 
 	"comanda/relay/queue"
-	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
 )
 
 const sqlOwnTable = `CREATE TABLE app_rows (n INTEGER PRIMARY KEY)`
@@ -31,7 +31,7 @@ func ownDatabase(t *testing.T) *sql.DB {
 
 func ownAddress(t *testing.T) string {
 	other := storetest.Path(t)
-	if store.IsURL(other) {
+	if db.IsURL(other) {
 		return other
 	}
 	return filepath.Join(t.TempDir(), "own.db") + "?_busy_timeout=60000&_pragma=foreign_keys(1)"
@@ -39,7 +39,7 @@ func ownAddress(t *testing.T) string {
 
 func openOwn(t *testing.T, address string) *sql.DB {
 	driver := "sqlite"
-	if store.IsURL(address) {
+	if db.IsURL(address) {
 		driver = "pgx"
 	}
 	db := must(sql.Open(driver, address))

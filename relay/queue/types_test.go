@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"comanda/effects"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 type cents int64

@@ -16,9 +16,12 @@ import (
 	"comanda/relay/queue"
 	"comanda/schema/workflow"
 	"comanda/store"
-	"comanda/store/pglab"
-	"comanda/store/pgtest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pglab"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 const (
@@ -27,7 +30,7 @@ const (
 )
 
 func openAppDB(address string) *sql.DB {
-	if store.IsURL(address) {
+	if db.IsURL(address) {
 		return must(sql.Open("pgx", address))
 	}
 	return must(sql.Open("sqlite", address+"?_busy_timeout=60000&_journal_mode=WAL"))
@@ -166,7 +169,7 @@ func (s *walletSoak) backUp(database string) {
 	backup := s.backupOf(database)
 	noError(s.t, os.RemoveAll(backup))
 	switch {
-	case store.IsURL(database):
+	case db.IsURL(database):
 		s.run("pg_dump", "--format=custom", "--file", backup, database)
 	case database == s.app:
 		db := openAppDB(database)
@@ -179,7 +182,7 @@ func (s *walletSoak) backUp(database string) {
 
 func (s *walletSoak) restore(database string) {
 	backup := s.backupOf(database)
-	if store.IsURL(database) {
+	if db.IsURL(database) {
 		must(pglab.Ask(s.t.Context(), database, `SET client_min_messages = error; DROP SCHEMA IF EXISTS comanda, public CASCADE; CREATE SCHEMA public`))
 		s.run("pg_restore", "--single-transaction", "--dbname", database, backup)
 		return
@@ -227,11 +230,11 @@ func (s *walletSoak) books() map[string]books {
 	return all
 }
 
-func (s *walletSoak) runs() (all []store.Run) {
-	db := must(store.Open(s.t.Context(), s.database, store.Options{MustExist: true, Readers: 1}))
+func (s *walletSoak) runs() (all []runs.Run) {
+	db := must(store.Open(s.t.Context(), s.database, db.Options{MustExist: true, Readers: 1}))
 	defer db.Close()
-	noError(s.t, db.View(s.t.Context(), func(tx *store.Tx) (err error) {
-		all, err = tx.Runs(store.RunFilter{Limit: 1000})
+	noError(s.t, db.View(s.t.Context(), func(tx *outbox.Tx) (err error) {
+		all, err = runs.In(tx).Runs(runs.RunFilter{Limit: 1000})
 		return err
 	}))
 	return all
@@ -262,7 +265,7 @@ func (s *walletSoak) operate() (allEnded bool) {
 }
 
 // settleChild refunds by hand what a cancelled child has charged, and has its parent go on without it.
-func (s *walletSoak) settleChild(r store.Run) {
+func (s *walletSoak) settleChild(r runs.Run) {
 	db := openAppDB(s.app)
 	defer db.Close()
 	must(db.Exec(`INSERT INTO app_books VALUES ('by hand', $1, $2, 0)`, r.Key, -booksOf(db, r.Key).cents))

@@ -5,20 +5,21 @@ import (
 	"testing/synctest"
 	"time"
 
-	"comanda/store"
-	"comanda/store/storetest"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
+	"comanda/store/outbox"
 )
 
 func TestWriterPausesForItsFunctionsAndNoLonger(t *testing.T) {
 	for functionTakes, want := range map[time.Duration]time.Duration{time.Millisecond: time.Millisecond, time.Hour: longestPause} {
 		synctest.Test(t, func(t *testing.T) {
-			w := &writerPause{db: storetest.New(t, store.Options{})}
+			w := &writerPause{db: storetest.New(t, db.Options{})}
 			began := time.Now()
 			leaveFirst := w.join(t.Context())
 			leaveSecond := w.join(t.Context())
 			leaveFirst()
 			time.AfterFunc(functionTakes, leaveSecond)
-			err := w.db.Update(t.Context(), func(*store.Tx) error { return nil })
+			err := w.db.Update(t.Context(), func(*outbox.Tx) error { return nil })
 			if err != nil {
 				t.Fatal(err)
 			}

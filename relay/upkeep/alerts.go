@@ -15,6 +15,9 @@ import (
 
 	"comanda/schema/trouble"
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/views"
 	"comanda/store/wake"
 )
 
@@ -38,12 +41,12 @@ func (n Notice) Text() string {
 }
 
 // Alerts notifies a person of each condition that needs one: at its onset, ever more rarely while it lasts
-// (store.RemindAfter), and at its end. Sent alerts are recorded in the file. Faults of the file itself and
+// (views.RemindAfter), and at its end. Sent alerts are recorded in the file. Faults of the file itself and
 // the watchdog's findings are tracked in memory.
 type Alerts struct {
 	DB    *store.DB
 	Tell  func(context.Context, Notice) error
-	Watch func() []store.Condition // conditions that are known without the file; may be nil
+	Watch func() []views.Condition // conditions that are known without the file; may be nil
 	Log   *slog.Logger
 	Every time.Duration // from a change to its check, and between the first tries; 0 means 15 s
 
@@ -114,7 +117,7 @@ func (a *Alerts) check(ctx context.Context, _ wake.Cause) wake.Next {
 		in = min(in, a.raise(ctx, c))
 	}
 	for _, k := range known {
-		if !slices.ContainsFunc(conditions, func(c store.Condition) bool { return c.Cause == k.Cause }) && !a.over(ctx, k) {
+		if !slices.ContainsFunc(conditions, func(c views.Condition) bool { return c.Cause == k.Cause }) && !a.over(ctx, k) {
 			in = 0
 		}
 	}
@@ -132,32 +135,32 @@ func (a *Alerts) writes(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, a.Every)
 	defer cancel()
-	return a.DB.Update(ctx, (*store.Tx).Touch)
+	return a.DB.Update(ctx, (*outbox.Tx).Touch)
 }
 
 // read returns the conditions, the alerts that are not over, and the time until the clock alone may change a condition.
-func (a *Alerts) read(ctx context.Context) (all []store.Condition, known []store.Alert, in time.Duration, err error) {
+func (a *Alerts) read(ctx context.Context) (all []views.Condition, known []views.Alert, in time.Duration, err error) {
 	ctx, cancel := context.WithTimeout(ctx, a.Every)
 	defer cancel()
-	err = a.DB.View(ctx, func(tx *store.Tx) (err error) {
-		if all, err = tx.Conditions(); err != nil {
+	err = a.DB.View(ctx, func(tx *outbox.Tx) (err error) {
+		if all, err = views.In(tx).Conditions(); err != nil {
 			return err
 		}
-		if known, err = tx.Alerts(); err != nil {
+		if known, err = views.In(tx).Alerts(); err != nil {
 			return err
 		}
-		in, err = tx.ConditionsChangeIn()
+		in, err = views.In(tx).ConditionsChangeIn()
 		return err
 	})
 	return all, known, cmp.Or(in, nothingDue), err
 }
 
 // raise sends the alert of a condition if one is due, and returns the time until the next; 0 after a failure.
-func (a *Alerts) raise(ctx context.Context, c store.Condition) (in time.Duration) {
-	var alert store.Alert
+func (a *Alerts) raise(ctx context.Context, c views.Condition) (in time.Duration) {
+	var alert views.Alert
 	var due bool
-	err := a.DB.Update(ctx, func(tx *store.Tx) (err error) {
-		alert, due, err = tx.RaiseAlert(c)
+	err := a.DB.Update(ctx, func(tx *outbox.Tx) (err error) {
+		alert, due, err = views.In(tx).RaiseAlert(c)
 		in = alert.DueIn(tx.Now())
 		return err
 	})
@@ -172,7 +175,7 @@ func (a *Alerts) raise(ctx context.Context, c store.Condition) (in time.Duration
 		n.State = "lasts"
 	}
 	if due && !a.tell(ctx, n) {
-		_ = a.DB.Update(context.WithoutCancel(ctx), func(tx *store.Tx) error { return tx.UntellAlert(c.Cause) })
+		_ = a.DB.Update(context.WithoutCancel(ctx), func(tx *outbox.Tx) error { return views.In(tx).UntellAlert(c.Cause) })
 		return 0
 	}
 	return in
@@ -188,10 +191,10 @@ func shortList(names []string) string {
 }
 
 // over ends an alert, and returns false if that must be tried again.
-func (a *Alerts) over(ctx context.Context, k store.Alert) bool {
+func (a *Alerts) over(ctx context.Context, k views.Alert) bool {
 	var ours bool
-	err := a.DB.Update(ctx, func(tx *store.Tx) (err error) {
-		ours, err = tx.EndAlert(k.Cause)
+	err := a.DB.Update(ctx, func(tx *outbox.Tx) (err error) {
+		ours, err = views.In(tx).EndAlert(k.Cause)
 		return err
 	})
 	if err != nil {
@@ -203,7 +206,7 @@ func (a *Alerts) over(ctx context.Context, k store.Alert) bool {
 	if a.tell(ctx, Notice{Cause: k.Cause, State: "over", Since: time.UnixMilli(k.Since)}) {
 		return true
 	}
-	_ = a.DB.Update(context.WithoutCancel(ctx), func(tx *store.Tx) error { return tx.RestoreAlert(k) })
+	_ = a.DB.Update(context.WithoutCancel(ctx), func(tx *outbox.Tx) error { return views.In(tx).RestoreAlert(k) })
 	return false
 }
 
@@ -218,16 +221,16 @@ func (a *Alerts) withoutFile(ctx context.Context, err error) {
 
 // troublesOfError says what a failed use of the database means. Being stopped is not failing.
 func troublesOfError(err error, stopping bool) trouble.List {
-	if errors.Is(err, store.ErrFull) {
+	if errors.Is(err, db.ErrFull) {
 		return trouble.List{trouble.New(trouble.NoRoomForOrders, "")}
 	}
 	if stopping {
 		return nil
 	}
-	if store.FromServer(err) {
+	if db.FromServer(err) {
 		return trouble.List{trouble.New(trouble.DatabaseUnavailable, "")}
 	}
-	if err == nil || errors.Is(err, store.ErrClosed) {
+	if err == nil || errors.Is(err, db.ErrClosed) {
 		return nil
 	}
 	return trouble.List{trouble.New(trouble.FileUnavailable, "")}
@@ -238,7 +241,7 @@ type inMemory struct {
 	known map[string]*memo // by cause
 }
 
-// memo is a store.Alert in memory.
+// memo is a views.Alert in memory.
 type memo struct {
 	Notice
 	told  time.Time
@@ -282,7 +285,7 @@ func (n *memo) dueIn() time.Duration {
 	if n.times == 0 {
 		return 0
 	}
-	return store.RemindAfter(n.times) - time.Since(n.told)
+	return views.RemindAfter(n.times) - time.Since(n.told)
 }
 
 func (a *Alerts) tell(ctx context.Context, n Notice) bool {

@@ -11,7 +11,9 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/pgtest"
+	"comanda/store/lab/pgtest"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 // incident has two processes that check for alerts when the test says so.
@@ -146,12 +148,12 @@ func TestUnchangedAlertIsNotWritten(t *testing.T) {
 		i.fail("crm", "dead")
 		i.check(time.Second)
 		outside(t, i.db, pgtest.Trigger("unchanged", "BEFORE UPDATE ON alerts", "TRUE", pgtest.Refuse("written")))
-		err := i.db.Update(t.Context(), func(tx *store.Tx) error {
-			conditions, err := tx.Conditions()
+		err := i.db.Update(t.Context(), func(tx *outbox.Tx) error {
+			conditions, err := views.In(tx).Conditions()
 			if err != nil {
 				return err
 			}
-			_, _, err = tx.RaiseAlert(conditions[0])
+			_, _, err = views.In(tx).RaiseAlert(conditions[0])
 			return err
 		})
 		if err != nil {

@@ -13,8 +13,11 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 // pager is whom the alerts of the tests are told.
@@ -49,11 +52,11 @@ func (p *pager) take() string {
 
 func watchFor(t *testing.T, db *store.DB, p *pager, stalled *atomic.Bool) (stop func()) {
 	t.Helper()
-	a := &Alerts{DB: db, Tell: p.tell, Log: slog.New(slog.DiscardHandler), Watch: func() []store.Condition {
+	a := &Alerts{DB: db, Tell: p.tell, Log: slog.New(slog.DiscardHandler), Watch: func() []views.Condition {
 		if stalled == nil || !stalled.Load() {
 			return nil
 		}
-		return []store.Condition{{Cause: "relay stalled", Detail: "it does not come round"}}
+		return []views.Condition{{Cause: "relay stalled", Detail: "it does not come round"}}
 	}}
 	ctx, cancel := context.WithCancel(t.Context())
 	var run sync.WaitGroup
@@ -102,7 +105,7 @@ func TestAlertCauses(t *testing.T) {
 		var stalled atomic.Bool
 		put(t, db, 2)
 		defer watchFor(t, db, p, &stalled)()
-		act := func(fn func(*store.Tx) error) {
+		act := func(fn func(*outbox.Tx) error) {
 			t.Helper()
 			if err := db.Update(t.Context(), fn); err != nil {
 				t.Fatal(err)
@@ -117,21 +120,21 @@ func TestAlertCauses(t *testing.T) {
 		}
 		outside(t, db, `UPDATE outbox SET status = 'review' WHERE id = 1`)
 		step(time.Minute, "onset review")
-		act(func(tx *store.Tx) error {
-			return tx.PauseByAnswer("test", "401: no such card 4111", "token", store.Pace{Least: time.Hour, Most: time.Hour})
+		act(func(tx *outbox.Tx) error {
+			return tx.PauseByAnswer("test", "401: no such card 4111", "token", outbox.Pace{Least: time.Hour, Most: time.Hour})
 		})
 		step(time.Minute, "onset target test paused")
-		act(func(tx *store.Tx) error { return tx.ResumeTarget("test", "me") })
+		act(func(tx *outbox.Tx) error { return tx.ResumeTarget("test", "me") })
 		step(time.Minute, "over target test paused")
-		act(func(tx *store.Tx) error { return tx.PauseTarget("test", "me", "stocktaking") })
+		act(func(tx *outbox.Tx) error { return tx.PauseTarget("test", "me", "stocktaking") })
 		step(14*time.Minute, "")
 		step(2*time.Minute, "onset target test paused")
-		act(func(tx *store.Tx) error { return tx.ResumeTarget("test", "me") })
+		act(func(tx *outbox.Tx) error { return tx.ResumeTarget("test", "me") })
 		step(time.Minute, "over target test paused")
-		act(func(tx *store.Tx) error { return tx.Offline("test", true) })
+		act(func(tx *outbox.Tx) error { return tx.Offline("test", true) })
 		step(14*time.Minute, "")
 		step(2*time.Minute, "onset target test offline")
-		act(func(tx *store.Tx) error { return tx.Offline("test", false) })
+		act(func(tx *outbox.Tx) error { return tx.Offline("test", false) })
 		step(time.Minute, "over target test offline")
 		stalled.Store(true)
 		step(time.Minute, "onset relay stalled")
@@ -215,11 +218,11 @@ func TestUndeliveredAlertsSlowDown(t *testing.T) {
 // A full disk and a file that can't be read are told without the file.
 func TestAlertsWithoutTheFile(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		db, p := openRemote(t, "test"), &pager{}
-		a := &Alerts{DB: db, Tell: p.tell, Log: slog.New(slog.DiscardHandler), Every: time.Minute}
+		database, p := openRemote(t, "test"), &pager{}
+		a := &Alerts{DB: database, Tell: p.tell, Log: slog.New(slog.DiscardHandler), Every: time.Minute}
 		a.withoutFile(t.Context(), nil)
 		for range 90 {
-			a.withoutFile(t.Context(), store.ErrFull)
+			a.withoutFile(t.Context(), db.ErrFull)
 			time.Sleep(time.Minute)
 		}
 		if got := p.take(); got != "onset disk full, lasts disk full" {
@@ -241,7 +244,7 @@ func TestRemindersGrowRarer(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		boot := func() (string, int64) { return "this boot", time.Now().UnixMilli() }
-		db, err := storetest.Open(t, storetest.Path(t), store.Options{Now: time.Now, Boot: boot, Synchronous: "OFF", Idle: 1000 * time.Hour})
+		db, err := storetest.Open(t, storetest.Path(t), db.Options{Now: time.Now, Boot: boot, Synchronous: "OFF", Idle: 1000 * time.Hour})
 		if err != nil {
 			t.Fatal(err)
 		}

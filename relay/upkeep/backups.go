@@ -9,20 +9,22 @@ import (
 
 	"comanda/schema/trouble"
 	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/platform"
 	"comanda/store/wake"
 )
 
 // Backups makes a server's backups, on a schedule and on request, one at a time.
 type Backups struct {
-	series   store.Series
-	schedule *store.BackupSchedule
+	series   backup.Series
+	schedule *backup.Schedule
 	every    time.Duration // 0: only on request
 	log      *slog.Logger
 	now      func() time.Time
 	failures int // in a row; only the schedule's turn reads and writes it
 
 	mu    sync.Mutex
-	state store.BackupState
+	state backup.BackupState
 }
 
 const (
@@ -34,18 +36,18 @@ const (
 // For PostgreSQL it makes none.
 func NewBackups(db *store.DB, dir string, every time.Duration, keep int, log *slog.Logger) *Backups {
 	if db.Folder() == "" {
-		return &Backups{now: db.Now, schedule: store.NewBackupSchedule(db, 0)}
+		return &Backups{now: db.Now, schedule: backup.NewSchedule(db.Backups, 0)}
 	}
 	if dir == "" {
 		dir, every = db.Folder(), 0
 	}
-	return &Backups{series: store.Series{DB: db, Dir: dir, Keep: cmp.Or(keep, 1)}, log: log, now: db.Now,
-		every: every, schedule: store.NewBackupSchedule(db, every), state: store.BackupState{Dir: dir, Scheduled: every > 0}}
+	return &Backups{series: backup.Series{DB: db.Backups, Dir: dir, Keep: cmp.Or(keep, 1)}, log: log, now: db.Now,
+		every: every, schedule: backup.NewSchedule(db.Backups, every), state: backup.BackupState{Dir: dir, Scheduled: every > 0}}
 }
 
 // Ask has a backup made now, unless one is being made.
 func (b *Backups) Ask() {
-	b.change(func(s *store.BackupState) {
+	b.change(func(s *backup.BackupState) {
 		if s.Doing != "" {
 			return
 		}
@@ -56,12 +58,12 @@ func (b *Backups) Ask() {
 }
 
 // State does not block, whatever the backups' disk does.
-func (b *Backups) State() (now store.BackupState) {
-	b.change(func(s *store.BackupState) { now = *s })
+func (b *Backups) State() (now backup.BackupState) {
+	b.change(func(s *backup.BackupState) { now = *s })
 	return now
 }
 
-func (b *Backups) change(fn func(*store.BackupState)) {
+func (b *Backups) change(fn func(*backup.BackupState)) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	fn(&b.state)
@@ -97,7 +99,7 @@ func (b *Backups) Run(ctx context.Context) {
 // turn reads the time of the last backup from the directory, so a fresh stick gets one at the next safety look.
 func (b *Backups) turn(ctx context.Context, why wake.Cause) wake.Next {
 	if why.Has(wake.Start) {
-		store.RemoveAbandoned(b.series.Dir) // a kill leaves half a copy
+		backup.RemoveAbandoned(b.series.Dir) // a kill leaves half a copy
 	}
 	last, _ := b.series.Latest(ctx) // Add reports a file that can't be read
 	b.found(last)
@@ -122,16 +124,16 @@ func (b *Backups) turn(ctx context.Context, why wake.Cause) wake.Next {
 }
 
 // found notes the newest backup.
-func (b *Backups) found(last store.Manifest) {
-	elsewhere := !store.SameDisk(b.series.DB.Path(), last.File)
-	b.change(func(s *store.BackupState) { s.Last, s.Elsewhere = last, elsewhere })
+func (b *Backups) found(last backup.Manifest) {
+	elsewhere := !platform.SameDisk(b.series.DB.Path(), last.File)
+	b.change(func(s *backup.BackupState) { s.Last, s.Elsewhere = last, elsewhere })
 }
 
 // make reports whether there is a new backup.
 func (b *Backups) make(ctx context.Context, extra bool) bool {
 	began, told, since := time.Now(), time.Now(), b.now()
 	progress := func(doing string) {
-		b.change(func(s *store.BackupState) { s.Doing, s.Since = doing, since })
+		b.change(func(s *backup.BackupState) { s.Doing, s.Since = doing, since })
 		if time.Since(told) > backupQuiet {
 			told = time.Now()
 			b.log.Info("backup", "doing", doing)
@@ -143,7 +145,7 @@ func (b *Backups) make(ctx context.Context, extra bool) bool {
 	if m.File != "" {
 		b.found(m)
 	}
-	b.change(func(s *store.BackupState) {
+	b.change(func(s *backup.BackupState) {
 		s.Doing, s.Failure = "", ""
 		if hasFailed(ctx, err) {
 			s.Failure = err.Error() // the watchdog logs it

@@ -9,28 +9,30 @@ import (
 
 	"comanda/schema/trouble"
 	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/outbox"
 	"comanda/store/wake"
 )
 
 // BootReport verifies the file after an unclean stop and logs the result in one line.
 type BootReport struct {
 	DB     *store.DB
-	Stop   store.UncleanStop // ID 0 means that the stop was clean, and Run does nothing
-	Copied bool              // the file is a copy, so its losses can't be counted
+	Stop   outbox.UncleanStop // ID 0 means that the stop was clean, and Run does nothing
+	Copied bool               // the file is a copy, so its losses can't be counted
 	Log    *slog.Logger
 	Within time.Duration // how long tickets that were in flight are waited for; 0 means 15 s
 
 	mu       sync.Mutex
-	seen     store.Verified
+	seen     backup.Verified
 	checked  bool
-	epoch    store.Epoch
+	epoch    outbox.Epoch
 	onlyTill bool // of the shop, while the epoch is open
 }
 
 // Before verifies the file ahead of the first order, if it was damaged or restored, or if that is quick. A large file
 // after a mere kill is left to Run, and takes orders meanwhile.
 func (b *BootReport) Before(ctx context.Context, progress func(doing string)) {
-	if b.DB.Damage() != nil || b.DB.Restored() || (b.Stop.ID != 0 && b.DB.Small()) {
+	if b.DB.Damage() != nil || b.DB.Restored() || (b.Stop.ID != 0 && b.DB.Backups.Small()) {
 		progress("verifying the file")
 		b.verify(ctx)
 	}
@@ -75,7 +77,7 @@ func (b *BootReport) Run(ctx context.Context) {
 	}
 	b.Log.Log(ctx, level, report, "in_flight", len(b.Stop.InFlight), "resumed", resumed, "for_a_person", parked,
 		"lost", found.Lost+b.Stop.Missing, "contradictions", found.Contradicts, "damage", found.Damage, "took", time.Since(began))
-	err = b.DB.Update(ctx, func(tx *store.Tx) error { return tx.StopChecked(b.Stop.ID, report, found) })
+	err = b.DB.Update(ctx, func(tx *outbox.Tx) error { return backup.In(tx).StopChecked(b.Stop.ID, report, found) })
 	if hasFailed(ctx, err) {
 		b.Log.Warn("the report of an unclean stop was not recorded; the next start verifies the file again", "error", err)
 	}
@@ -84,7 +86,7 @@ func (b *BootReport) Run(ctx context.Context) {
 // whereabouts waits up to Within for the interrupted tickets to be resumed or parked, and counts them.
 func (b *BootReport) whereabouts(ctx context.Context) (resumed, parked int, err error) {
 	for giveUp := time.Now().Add(b.Within); ; _ = wake.Sleep(ctx, 100*time.Millisecond) {
-		err = b.DB.View(ctx, func(tx *store.Tx) (err error) {
+		err = b.DB.View(ctx, func(tx *outbox.Tx) (err error) {
 			resumed, parked, err = tx.Whereabouts(b.Stop.InFlight)
 			return err
 		})
@@ -102,7 +104,7 @@ func (b *BootReport) whereabouts(ctx context.Context) (resumed, parked int, err 
 }
 
 // words is the report in one line. It claims no more than was checked.
-func (b *BootReport) words(began time.Time, found store.Verified, resumed, parked int) string {
+func (b *BootReport) words(began time.Time, found backup.Verified, resumed, parked int) string {
 	line := fmt.Sprintf("restarted %s after an unclean stop · %s", began.Format("15:04"), inFlight(len(b.Stop.InFlight), resumed, parked))
 	if found.Damage != "" {
 		return line + " · THE FILE IS DAMAGED: " + found.Damage
@@ -143,7 +145,7 @@ func inFlight(n, resumed, parked int) string {
 func (b *BootReport) TroubleList() trouble.List {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	all := b.DB.HomeTroubles(b.epoch, b.onlyTill)
+	all := b.DB.Views.HomeTroubles(b.epoch, b.onlyTill)
 	if lost := b.seen.Lost + b.Stop.Missing; lost > 0 {
 		all = append(all, trouble.New(trouble.ChangesLost, "", "N", lost))
 	}

@@ -10,12 +10,14 @@ import (
 
 	"comanda/relay"
 	"comanda/store"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/backup"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 // killed leaves the file as after a kill with n claimed tickets, and arrives as the next process.
-func killed(t *testing.T, db *store.DB, n int, more ...string) (*store.Holder, store.UncleanStop) {
+func killed(t *testing.T, db *store.DB, n int, more ...string) (*outbox.Holder, outbox.UncleanStop) {
 	t.Helper()
 	put(t, db, n)
 	outside(t, db, `INSERT INTO processes (holder, pid, started_at) VALUES ('00000000deadbeef', 1, 1)`)
@@ -87,9 +89,9 @@ func TestBootReportOfAWorseKind(t *testing.T) {
 
 // Missing sequence numbers are reported even if the remaining rows are consistent.
 func TestBootReportOfMissingPlaces(t *testing.T) {
-	b := &BootReport{DB: openFile(t), Stop: store.UncleanStop{ID: 1, Missing: 7}}
+	b := &BootReport{DB: openFile(t), Stop: outbox.UncleanStop{ID: 1, Missing: 7}}
 	want := "acknowledged lost AT LEAST 7 (checked) · at least 7 acknowledged changes are not in the file"
-	if got := b.words(time.Now(), store.Verified{}, 0, 0); !strings.Contains(got, want) {
+	if got := b.words(time.Now(), backup.Verified{}, 0, 0); !strings.Contains(got, want) {
 		t.Error(got)
 	}
 }

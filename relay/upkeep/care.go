@@ -11,10 +11,13 @@ import (
 	"github.com/robfig/cron/v3"
 
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/retain"
 	"comanda/store/wake"
 )
 
-// Task is one job of the nightly care. Do returns its outcome in a few words; after an error that wraps store.ErrBusy
+// Task is one job of the nightly care. Do returns its outcome in a few words; after an error that wraps db.ErrBusy
 // it is tried again soon.
 type Task struct {
 	Name string
@@ -108,15 +111,17 @@ func (c Care) run(ctx context.Context, t Task, tick time.Time) {
 	began := time.Now()
 	outcome, err := c.try(ctx, t)
 	if wasStopped(ctx, err) { // the next start runs it
-		_ = c.write(ctx, func(tx *store.Tx) error { return tx.ForgetRun(t.Name, tick.UnixMilli()) })
+		_ = c.write(ctx, func(tx *outbox.Tx) error { return retain.In(tx).ForgetRun(t.Name, tick.UnixMilli()) })
 		return
 	}
 	level := slog.LevelInfo
 	if err != nil {
-		level, outcome = slog.LevelWarn, store.TaskFailed+err.Error()
+		level, outcome = slog.LevelWarn, retain.TaskFailed+err.Error()
 	}
 	c.Log.Log(ctx, level, "task", "task", t.Name, "run_at", tick.Format(time.RFC3339), "outcome", outcome, "took", time.Since(began))
-	if err := c.write(ctx, func(tx *store.Tx) error { return tx.EndTask(t.Name, tick.UnixMilli(), c.Now().UnixMilli(), outcome) }); err != nil {
+	if err := c.write(ctx, func(tx *outbox.Tx) error {
+		return retain.In(tx).EndTask(t.Name, tick.UnixMilli(), c.Now().UnixMilli(), outcome)
+	}); err != nil {
 		c.Log.Warn("a task's outcome was not recorded", "task", t.Name, "error", err)
 	}
 }
@@ -124,8 +129,8 @@ func (c Care) run(ctx context.Context, t Task, tick time.Time) {
 // begin reserves a tick for this process. It reads before it writes, since the task is seldom due.
 func (c Care) begin(ctx context.Context, task string, tick, now time.Time) (mine bool, err error) {
 	due := false
-	err = c.DB.View(ctx, func(tx *store.Tx) error {
-		last, found, err := tx.LastRun(task, now.UnixMilli())
+	err = c.DB.View(ctx, func(tx *outbox.Tx) error {
+		last, found, err := retain.In(tx).LastRun(task, now.UnixMilli())
 		due = !found || tick.UnixMilli() > last
 		return err
 	})
@@ -135,8 +140,8 @@ func (c Care) begin(ctx context.Context, task string, tick, now time.Time) (mine
 	if !due {
 		return false, nil
 	}
-	err = c.DB.Update(ctx, func(tx *store.Tx) (err error) {
-		mine, err = tx.BeginTask(task, tick.UnixMilli(), now.UnixMilli())
+	err = c.DB.Update(ctx, func(tx *outbox.Tx) (err error) {
+		mine, err = retain.In(tx).BeginTask(task, tick.UnixMilli(), now.UnixMilli())
 		return err
 	})
 	return mine, err
@@ -147,7 +152,7 @@ func (c Care) try(ctx context.Context, t Task) (outcome string, err error) {
 		if panicked := wake.Guarded(func() { outcome, err = t.Do(ctx) }); panicked != nil {
 			return "", panicked
 		}
-		if !errors.Is(err, store.ErrBusy) || try == c.Tries || ctx.Err() != nil {
+		if !errors.Is(err, db.ErrBusy) || try == c.Tries || ctx.Err() != nil {
 			return outcome, err
 		}
 		_ = wake.Sleep(ctx, c.Again)
@@ -158,7 +163,7 @@ func (c Care) try(ctx context.Context, t Task) (outcome string, err error) {
 const lastWriteWithin = 8 * time.Second
 
 // write commits even while the process is stopping.
-func (c Care) write(ctx context.Context, fn func(*store.Tx) error) error {
+func (c Care) write(ctx context.Context, fn func(*outbox.Tx) error) error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), lastWriteWithin)
 	defer cancel()
 	return c.DB.Update(ctx, fn)

@@ -16,9 +16,12 @@ import (
 
 	"comanda/relay"
 	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/retain"
 )
 
 func calendar(t *testing.T, spec string) cron.Schedule {
@@ -58,10 +61,10 @@ func (k *keptCare) at(t *testing.T, at time.Time, wantRuns int) {
 	}
 }
 
-func taskRuns(t *testing.T, db *store.DB) (runs []store.TaskRun) {
+func taskRuns(t *testing.T, db *store.DB) (runs []retain.TaskRun) {
 	t.Helper()
-	if err := db.View(t.Context(), func(tx *store.Tx) (err error) {
-		runs, err = tx.TaskRuns(1000)
+	if err := db.View(t.Context(), func(tx *outbox.Tx) (err error) {
+		runs, err = retain.In(tx).TaskRuns(1000)
 		return err
 	}); err != nil {
 		t.Fatal(err)
@@ -77,7 +80,7 @@ func TestTaskRunsThoughRestartsAreFrequent(t *testing.T) {
 	path := storetest.Path(t)
 	var runs []time.Time
 	for at := someDay.Add(10 * time.Minute); at.Before(someDay.Add(70 * time.Minute)); at = at.Add(50 * time.Second) {
-		db, err := storetest.Open(t, path, store.Options{Readers: 1})
+		db, err := storetest.Open(t, path, db.Options{Readers: 1})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -173,13 +176,13 @@ func TestNightlyOverAClockChange(t *testing.T) {
 
 // A busy task is retried, then given up; a task that a stop interrupts is left to the next start.
 func TestTaskThatIsBusy(t *testing.T) {
-	db := openFile(t)
-	k := newCare(t, db, "30 3 * * *", someDay)
+	database := openFile(t)
+	k := newCare(t, database, "30 3 * * *", someDay)
 	tries := 0
-	k.Tasks[0].Do = func(context.Context) (string, error) { tries++; return "", fmt.Errorf("later: %w", store.ErrBusy) }
+	k.Tasks[0].Do = func(context.Context) (string, error) { tries++; return "", fmt.Errorf("later: %w", db.ErrBusy) }
 	k.at(t, someDay, 0)
 	k.at(t, someDay.Add(24*time.Hour), 0)
-	runs := taskRuns(t, db)
+	runs := taskRuns(t, database)
 	if tries != 3 || len(runs) != 1 || runs[0].Outcome == nil || !strings.HasPrefix(*runs[0].Outcome, "failed: later") {
 		t.Fatalf("%d tries, %+v", tries, runs)
 	}
@@ -187,19 +190,19 @@ func TestTaskThatIsBusy(t *testing.T) {
 	k.Tasks[0].Do = func(ctx context.Context) (string, error) { cancel(); return "", ctx.Err() }
 	k.now = someDay.Add(48 * time.Hour)
 	k.runIfDue(ctx, k.Tasks[0])
-	if n := len(taskRuns(t, db)); n != 1 {
+	if n := len(taskRuns(t, database)); n != 1 {
 		t.Errorf("%d runs are known, want the first alone", n)
 	}
 	k.Tasks[0].Do = func(context.Context) (string, error) { panic("loose wire") }
 	k.runIfDue(t.Context(), k.Tasks[0])
-	if runs := taskRuns(t, db); len(runs) != 2 || !strings.Contains(*runs[0].Outcome, "loose wire") {
+	if runs := taskRuns(t, database); len(runs) != 2 || !strings.Contains(*runs[0].Outcome, "loose wire") {
 		t.Errorf("a panic is not written down: %+v", runs)
 	}
 }
 
 // childCare runs a task at every second of the clock until its input ends. It prints a line for each run.
 func childCare(path string) int {
-	db, err := store.Open(context.Background(), path, store.Options{Readers: 1})
+	db, err := store.Open(context.Background(), path, db.Options{Readers: 1})
 	if err != nil {
 		fmt.Println(err)
 		return 1

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/backup"
 	"comanda/store/wake"
 )
 
@@ -25,8 +26,8 @@ func WatchDamage(ctx context.Context, db *store.DB, log *slog.Logger) {
 }
 
 // checkFile runs the check and reports whether it came to its end. The watchdog tells of damage.
-func checkFile(ctx context.Context, db *store.DB, log *slog.Logger, suspected bool) (store.Verified, bool) {
-	found, err := db.CheckFile(ctx, suspected)
+func checkFile(ctx context.Context, db *store.DB, log *slog.Logger, suspected bool) (backup.Verified, bool) {
+	found, err := db.Backups.CheckFile(ctx, suspected)
 	if hasFailed(ctx, err) {
 		log.Error("the file could not be verified; run `comanda doctor`", "error", err)
 	}

@@ -2,12 +2,12 @@ package upkeep
 
 import (
 	"comanda/schema/trouble"
-	"comanda/store"
+	"comanda/store/views"
 )
 
 // Trouble is a trouble in English words, as the deprecated methods give and take it.
 type Trouble struct {
-	store.Condition
+	views.Condition
 	// Wedged means that the trouble will not end by itself, and a restart may help.
 	Wedged bool
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/centre"
 	"comanda/store/wake"
 )
 
@@ -16,7 +17,7 @@ const (
 
 // Forward puts a box's reports on the rail until ctx ends. Without a centre it returns after one read.
 func Forward(ctx context.Context, db *store.DB, log *slog.Logger) {
-	var before store.ForwardStep
+	var before centre.ForwardStep
 	wait, failing := forwardAfter, false
 	db.Jobs().Run(ctx, wake.Job{Own: forwardAfter, Others: forwardAfter, Do: func(ctx context.Context, _ wake.Cause) wake.Next {
 		s, err := forwardOnce(ctx, db, before)
@@ -49,16 +50,16 @@ func Forward(ctx context.Context, db *store.DB, log *slog.Logger) {
 }
 
 // forwardOnce first brings the order index up to date, which finds the orders that are due.
-func forwardOnce(ctx context.Context, db *store.DB, before store.ForwardStep) (store.ForwardStep, error) {
+func forwardOnce(ctx context.Context, db *store.DB, before centre.ForwardStep) (centre.ForwardStep, error) {
 	if before.On {
-		if err := db.IndexOrders(ctx, 1, func(int64) { _ = wake.Sleep(ctx, forwardSoon) }); err != nil {
+		if err := db.Views.IndexOrders(ctx, 1, func(int64) { _ = wake.Sleep(ctx, forwardSoon) }); err != nil {
 			return before, err
 		}
 	}
-	return db.Forward(ctx)
+	return db.Centre.Forward(ctx)
 }
 
-func logStep(log *slog.Logger, s store.ForwardStep) {
+func logStep(log *slog.Logger, s centre.ForwardStep) {
 	if s.Anew != "" {
 		log.Warn("all orders are reported to the centre again", "why", s.Anew)
 	}

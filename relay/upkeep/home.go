@@ -6,26 +6,28 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/outbox"
 	"comanda/store/wake"
 )
 
 // Arrive registers this process on the file, and returns the report on how it found the file. machine is the machine's
 // name, or "" for the system's id.
-func Arrive(ctx context.Context, db *store.DB, h *store.Holder, machine string, adopt bool, log *slog.Logger) *BootReport {
+func Arrive(ctx context.Context, db *store.DB, h *outbox.Holder, machine string, adopt bool, log *slog.Logger) *BootReport {
 	stop, err := db.Arrive(ctx, h)
 	if err != nil {
 		log.Warn("it is not known whether the last stop was clean; the next start checks again", "error", err)
 	}
-	found, err := db.MoveIn(ctx, h, store.Machine(machine), adopt)
+	found, err := db.MoveIn(ctx, h, outbox.Machine(machine), adopt)
 	switch {
 	case err != nil:
 		log.Warn("this start could not be recorded in the file", "error", err)
 	case adopt && found.Foreign:
-		log.Warn("this machine has adopted the file; " + store.OldBoxOff)
+		log.Warn("this machine has adopted the file; " + outbox.OldBoxOff)
 	case adopt && found.Unconfirmed:
 		log.Warn("this copy counts as restored: catch up, and leave --adopt out from now on")
 	case adopt:
-		log.Warn("the file belongs to this machine already: leave --adopt out; " + store.OldBoxOff)
+		log.Warn("the file belongs to this machine already: leave --adopt out; " + outbox.OldBoxOff)
 	}
 	b := &BootReport{DB: db, Stop: stop, Copied: found.Copied, Log: log}
 	b.readEpoch(ctx)
@@ -34,15 +36,15 @@ func Arrive(ctx context.Context, db *store.DB, h *store.Holder, machine string, 
 
 // readEpoch refreshes the epoch that TroubleList warns of.
 func (b *BootReport) readEpoch(ctx context.Context) {
-	var e store.Epoch
+	var e outbox.Epoch
 	var onlyTill bool
-	err := b.DB.View(ctx, func(tx *store.Tx) (err error) {
+	err := b.DB.View(ctx, func(tx *outbox.Tx) (err error) {
 		e, err = tx.Epoch()
 		if err != nil {
 			return err
 		}
 		if e.Open() {
-			onlyTill, err = tx.OnlyTill()
+			onlyTill, err = backup.In(tx).OnlyTill()
 		}
 		return err
 	})

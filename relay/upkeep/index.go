@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/views"
 	"comanda/store/wake"
 )
 
@@ -21,7 +22,7 @@ func KeepIndex(ctx context.Context, db *store.DB, log *slog.Logger) {
 	failing, seen := false, time.Now()
 	db.Jobs().Run(ctx, wake.Job{After: indexAfter, Own: indexAfter, Others: indexAfter, Do: func(ctx context.Context, _ wake.Cause) wake.Next {
 		began := time.Now()
-		err := db.Index(ctx, store.IndexSet, func(newest int64) {
+		err := db.Views.Index(ctx, views.IndexSet, func(newest int64) {
 			rest := indexRest(time.Since(began), newest-before, time.Since(seen))
 			before, seen = newest, time.Now()
 			_ = wake.Sleep(ctx, rest)

@@ -8,8 +8,11 @@ import (
 	"testing/synctest"
 	"time"
 
-	"comanda/store"
-	"comanda/store/storetest"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 func TestIndexWaitsForAWholeSet(t *testing.T) {
@@ -20,24 +23,24 @@ func TestIndexWaitsForAWholeSet(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		db, err := storetest.Open(t, path, store.Options{Synchronous: "OFF"})
+		db, err := storetest.Open(t, path, db.Options{Synchronous: "OFF"})
 		check(err)
 		defer db.Close()
-		for n := int64(1); n <= store.IndexSet; n++ {
+		for n := int64(1); n <= views.IndexSet; n++ {
 			id := fmt.Sprint(n)
-			check(db.Update(t.Context(), func(tx *store.Tx) error {
-				_, err := tx.Record(store.Decision{
-					Event: store.Event{EventID: id, OrderID: id, Body: store.Text("{}"), Digest: make([]byte, 32), Outcome: "decided"},
-					Order: &store.Order{OrderID: id, EventID: id, Amount: "1.00", Currency: "MXN", Decision: "refund"},
+			check(db.Update(t.Context(), func(tx *outbox.Tx) error {
+				_, err := shop.In(tx).Record(shop.Decision{
+					Event: shop.Event{EventID: id, OrderID: id, Body: shop.Text("{}"), Digest: make([]byte, 32), Outcome: "decided"},
+					Order: &shop.Order{OrderID: id, EventID: id, Amount: "1.00", Currency: "MXN", Decision: "refund"},
 				})
 				return err
 			}))
 			ctx, cancel := context.WithTimeout(t.Context(), indexAfter+time.Second)
 			KeepIndex(ctx, db, slog.New(slog.DiscardHandler))
 			cancel()
-			check(db.View(t.Context(), func(tx *store.Tx) error {
-				b, err := tx.IndexBacklog()
-				if b.Orders() != n%store.IndexSet {
+			check(db.View(t.Context(), func(tx *outbox.Tx) error {
+				b, err := views.In(tx).IndexBacklog()
+				if b.Orders() != n%views.IndexSet {
 					t.Errorf("a backlog of %d after %d orders", b.Orders(), n)
 				}
 				return err

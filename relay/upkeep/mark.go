@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/outbox"
 	"comanda/store/wake"
 )
 
@@ -16,8 +18,8 @@ func MarkShop(ctx context.Context, db *store.DB) (final bool) {
 	}
 	var matters bool
 	var shop string
-	err := db.View(ctx, func(tx *store.Tx) (err error) {
-		if matters, err = tx.Matters(); err == nil {
+	err := db.View(ctx, func(tx *outbox.Tx) (err error) {
+		if matters, err = backup.In(tx).Matters(); err == nil {
 			shop, err = tx.Shop()
 		}
 		return err

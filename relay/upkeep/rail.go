@@ -10,19 +10,21 @@ import (
 
 	"comanda/schema/trouble"
 	"comanda/store"
+	"comanda/store/outbox"
 	"comanda/store/wake"
 )
 
 // Rail searches for accepted tickets that no claim finds. It rebuilds an index that hides them, and parks impossible rows.
 type Rail struct {
-	check  store.RailCheck
+	db     *store.DB
+	check  outbox.RailCheck
 	log    *slog.Logger
 	hidden atomic.Pointer[string] // the names of the wrong indexes, or nil
 }
 
 // NewRail returns a Rail. It starts nothing.
 func NewRail(db *store.DB, log *slog.Logger) *Rail {
-	return &Rail{check: store.RailCheck{DB: db}, log: log}
+	return &Rail{db: db, check: outbox.RailCheck{DB: db.DB}, log: log}
 }
 
 const (
@@ -35,7 +37,7 @@ const (
 
 // Run checks at once and then after commits, until ctx ends. A lasting error is logged once.
 func (r *Rail) Run(ctx context.Context) {
-	jobs, failed := r.check.DB.Jobs(), false
+	jobs, failed := r.db.Jobs(), false
 	after := jobs.Stretch(railEvery) // the whole check is a safety net
 	jobs.Run(ctx, wake.Job{Own: after, Others: after, Do: func(ctx context.Context, _ wake.Cause) wake.Next {
 		began, next := time.Now(), wake.Asleep()
@@ -46,7 +48,7 @@ func (r *Rail) Run(ctx context.Context) {
 		if hasFailed(ctx, err) && !failed {
 			r.log.Warn("the check of the rail failed; it is tried again", "error", err)
 		}
-		if failed = err != nil; failed || len(r.check.DB.SkippedTickets()) > 0 {
+		if failed = err != nil; failed || len(r.db.SkippedTickets()) > 0 {
 			next = wake.Poll(railEvery)
 		}
 		return next.NotBefore(min(railShare*time.Since(began), railRest))
@@ -80,8 +82,8 @@ func (r *Rail) mendIndexes(ctx context.Context) error {
 		r.hidden.Store(nil)
 		r.log.Error("an index disagreed with the tickets and was rebuilt", "index", names)
 	}
-	if r.check.DB.Damage() == nil { // it may have been the table that lost rows, and other indexes may be wrong too
-		_, _ = checkFile(ctx, r.check.DB, r.log, true)
+	if r.db.Damage() == nil { // it may have been the table that lost rows, and other indexes may be wrong too
+		_, _ = checkFile(ctx, r.db, r.log, true)
 	}
 	return err
 }
@@ -91,12 +93,12 @@ func (r *Rail) TroubleList() (all trouble.List) {
 	if names := r.hidden.Load(); names != nil {
 		all = append(all, trouble.New(trouble.TicketsHidden, "", "Indexes", *names))
 	}
-	if r.check.DB.RebuiltWithin(rebuiltWarnsFor) {
+	if r.db.RebuiltWithin(rebuiltWarnsFor) {
 		all = append(all, trouble.New(trouble.IndexRebuilt, ""))
 	}
-	if skipped := r.check.DB.SkippedTickets(); len(skipped) > 0 {
+	if skipped := r.db.SkippedTickets(); len(skipped) > 0 {
 		unwritable := trouble.New(trouble.TicketsUnwritable, "", "N", len(skipped))
-		if slices.ContainsFunc(skipped, func(s store.Skipped) bool { return s.Lasting }) {
+		if slices.ContainsFunc(skipped, func(s outbox.Skipped) bool { return s.Lasting }) {
 			unwritable.Level = trouble.Fault
 		}
 		all = append(all, unwritable)

@@ -6,8 +6,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"comanda/store"
-	"comanda/store/pgtest"
+	"comanda/store/lab/pgtest"
+	"comanda/store/outbox"
 )
 
 // An index loses its tickets under a running process. That is a fault for as long as it can't be rebuilt, and a warning
@@ -45,7 +45,7 @@ func TestHiddenTicketsAreTold(t *testing.T) {
 			want(rebuiltWarnsFor, "")
 		}
 		outside(t, db, pgtest.Trigger("own", `BEFORE UPDATE ON outbox`, `OLD.id = 1`, pgtest.Refuse("no")))
-		if c, err := db.Claim(t.Context(), store.ClaimRequest{Limit: 9, Lease: time.Minute, Holder: "h"}); err != nil || len(c.Tickets) != 2 {
+		if c, err := db.Claim(t.Context(), outbox.ClaimRequest{Limit: 9, Lease: time.Minute, Holder: "h"}); err != nil || len(c.Tickets) != 2 {
 			t.Errorf("%+v, %v", c, err)
 		}
 		want(railEvery, "wrong: tickets unwritable")

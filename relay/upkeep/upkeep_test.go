@@ -7,7 +7,9 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/storetest"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
+	"comanda/store/outbox"
 )
 
 func TestMain(m *testing.M) {
@@ -19,16 +21,16 @@ func TestMain(m *testing.M) {
 
 func openFile(t *testing.T) *store.DB {
 	t.Helper()
-	return storetest.New(t, store.Options{})
+	return storetest.New(t, db.Options{})
 }
 
 // put puts n tickets of type test on the rail: orders O-1 … O-n.
 func put(t *testing.T, db *store.DB, n int) {
 	t.Helper()
-	err := db.Update(t.Context(), func(tx *store.Tx) error {
+	err := db.Update(t.Context(), func(tx *outbox.Tx) error {
 		for i := 1; i <= n; i++ {
 			order := fmt.Sprintf("O-%d", i)
-			if _, err := tx.InsertTickets(store.NewTicket{OrderID: order, EffectType: "test", Payload: "{}", Key: store.Key("test", order)}); err != nil {
+			if _, err := tx.InsertTickets(outbox.NewTicket{OrderID: order, EffectType: "test", Payload: "{}", Key: outbox.Key("test", order)}); err != nil {
 				return err
 			}
 		}
@@ -58,17 +60,17 @@ func zone(t *testing.T, name string) *time.Location {
 func openRemote(t *testing.T, target string) *store.DB {
 	t.Helper()
 	boot := func() (string, int64) { return "this boot", time.Now().UnixMilli() }
-	db := storetest.New(t, store.Options{Boot: boot, Readers: 4, Synchronous: "OFF"})
+	db := storetest.New(t, db.Options{Boot: boot, Readers: 4, Synchronous: "OFF"})
 	markReal(t, db, target)
 	return db
 }
 
 func markReal(t *testing.T, db *store.DB, targets ...string) {
 	t.Helper()
-	err := db.Update(t.Context(), func(tx *store.Tx) error {
-		var marks []store.TargetAddress
+	err := db.Update(t.Context(), func(tx *outbox.Tx) error {
+		var marks []outbox.TargetAddress
 		for _, name := range targets {
-			marks = append(marks, store.TargetAddress{Name: name, URL: "https://gateway.example/refunds", Credential: "token"})
+			marks = append(marks, outbox.TargetAddress{Name: name, URL: "https://gateway.example/refunds", Credential: "token"})
 		}
 		_, err := tx.MakeReal(marks, "test")
 		return err

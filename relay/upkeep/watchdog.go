@@ -11,6 +11,9 @@ import (
 
 	"comanda/schema/trouble"
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/views"
 	"comanda/store/wake"
 )
 
@@ -32,9 +35,9 @@ type Watchdog struct {
 	Also func() (wrong, warnings []Trouble)
 
 	warners []func() (causes, details []string)
-	space   atomic.Pointer[store.Space] // the disk's last answer
-	damage  atomic.Pointer[error]       // the last answer of DB.Damage, which asks the disk
-	asked   atomic.Pointer[time.Time]   // start of the unanswered question to the disk, or nil
+	space   atomic.Pointer[db.Space]  // the disk's last answer
+	damage  atomic.Pointer[error]     // the last answer of DB.Damage, which asks the disk
+	asked   atomic.Pointer[time.Time] // start of the unanswered question to the disk, or nil
 }
 
 // Loop is the relay's loop as the watchdog sees it. No method may block. A loop that has the method TroubleList, as the
@@ -56,7 +59,7 @@ func (w *Watchdog) TroubleList() trouble.List {
 	lists := []trouble.List{stall, w.diskTroubles(writer, limit), w.DB.FolderTroubles()}
 	if w.Loop != nil {
 		stallPasses := len(stall.Below(trouble.Wedged)) > 0
-		waitsForFile := w.DB.LastCommit() != nil || writer.Doing == store.Locked || stallPasses
+		waitsForFile := w.DB.LastCommit() != nil || writer.Doing == db.Locked || stallPasses
 		lists = append(lists, w.loopTroubles(waitsForFile), w.unaddressed())
 	}
 	if w.Rail != nil {
@@ -69,10 +72,10 @@ func (w *Watchdog) TroubleList() trouble.List {
 }
 
 // diskTroubles are those of the disk's last answers.
-func (w *Watchdog) diskTroubles(writer store.WriterState, limit time.Duration) (all trouble.List) {
+func (w *Watchdog) diskTroubles(writer db.WriterState, limit time.Duration) (all trouble.List) {
 	asked := w.asked.Load()
 	silent := asked != nil && time.Since(*asked) > limit
-	if silent && writer.Doing != store.Syncing { // a writer that syncs tells of the silence itself
+	if silent && writer.Doing != db.Syncing { // a writer that syncs tells of the silence itself
 		all = append(all, trouble.New(trouble.DiskSilent, "", "For", time.Since(*asked).Round(time.Second)))
 	}
 	if space := w.space.Load(); space != nil {
@@ -101,7 +104,7 @@ func (w *Watchdog) loopTroubles(waitsForFile bool) (all trouble.List) {
 func (w *Watchdog) unaddressed() (all trouble.List) {
 	for _, name := range w.Loop.Unaddressed() {
 		flag := "" // other targets have none
-		if store.MovesOrder(name) {
+		if outbox.MovesOrder(name) {
 			flag = fmt.Sprintf("--%s-url", name)
 		}
 		all = append(all, trouble.New(trouble.TargetUnaddressed, name, "Flag", flag))
@@ -110,15 +113,15 @@ func (w *Watchdog) unaddressed() (all trouble.List) {
 }
 
 // Conditions is the alerts' view of TroubleList.
-func (w *Watchdog) Conditions() (all []store.Condition) {
+func (w *Watchdog) Conditions() (all []views.Condition) {
 	for _, t := range w.TroubleList().AtLeast(trouble.Warning) {
 		all = append(all, conditionOf(t))
 	}
 	return all
 }
 
-func conditionOf(t trouble.Trouble) store.Condition {
-	return store.Condition{Cause: t.Cause(), Detail: t.String()}
+func conditionOf(t trouble.Trouble) views.Condition {
+	return views.Condition{Cause: t.Cause(), Detail: t.String()}
 }
 
 // checkAfter is how soon the watchdog checks after a commit.

@@ -12,9 +12,11 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 // causes lists a watchdog's findings: "cause" for a wedged fault, "(cause)" for one that ends by itself, "?cause" for a
@@ -40,7 +42,7 @@ func wedge(t *testing.T, db *store.DB) (release func()) {
 	stuck, over, ended := make(chan struct{}), make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(ended)
-		_ = db.Update(context.Background(), func(*store.Tx) error { close(stuck); <-over; return nil })
+		_ = db.Update(context.Background(), func(*outbox.Tx) error { close(stuck); <-over; return nil })
 	}()
 	<-stuck
 	return sync.OnceFunc(func() { close(over); <-ended })
@@ -83,14 +85,14 @@ func TestWedgedWriterIsSeenAndStarves(t *testing.T) {
 // The watchdog's findings are sent as alerts though the file is stuck.
 func TestAlertThoughTheWriterIsWedged(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		db, p := openFile(t), &pager{}
-		if err := db.Update(t.Context(), func(*store.Tx) error { return store.ErrFull }); !errors.Is(err, store.ErrFull) {
+		database, p := openFile(t), &pager{}
+		if err := database.Update(t.Context(), func(*outbox.Tx) error { return db.ErrFull }); !errors.Is(err, db.ErrFull) {
 			t.Fatal(err) // so that the look at the file tries a commit
 		}
-		release := wedge(t, db)
+		release := wedge(t, database)
 		defer release()
-		w := &Watchdog{DB: db, Log: slog.New(slog.DiscardHandler), WriterLimit: time.Millisecond}
-		a := &Alerts{DB: db, Tell: p.tell, Watch: w.Conditions, Log: slog.New(slog.DiscardHandler), Every: 50 * time.Millisecond}
+		w := &Watchdog{DB: database, Log: slog.New(slog.DiscardHandler), WriterLimit: time.Millisecond}
+		a := &Alerts{DB: database, Tell: p.tell, Watch: w.Conditions, Log: slog.New(slog.DiscardHandler), Every: 50 * time.Millisecond}
 		ctx, cancel := context.WithCancel(t.Context())
 		var run sync.WaitGroup
 		run.Go(func() { a.Run(ctx) })
@@ -115,11 +117,11 @@ func TestFullDiskIsTold(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var used atomic.Int64
 		silent := make(chan struct{})
-		db, err := storetest.Open(t, storetest.Path(t), store.Options{Space: func(string) (store.Space, error) {
+		db, err := storetest.Open(t, storetest.Path(t), db.Options{Space: func(string) (db.Space, error) {
 			if used.Load() < 0 {
 				<-silent
 			}
-			return store.Space{Used: int(used.Load())}, nil
+			return db.Space{Used: int(used.Load())}, nil
 		}})
 		if err != nil {
 			t.Fatal(err)

@@ -45,7 +45,7 @@ func IsFreeHeader(name string) bool {
 	return httpguts.ValidHeaderFieldName(name) && !slices.Contains(ownHeaders, strings.ToLower(name))
 }
 
-// KeyFormat is store.EffectPolicy.KeyFormat. It is stored, and another text counts as a service that knows none of the old keys.
+// KeyFormat is outbox.EffectPolicy.KeyFormat. It is stored, and another text counts as a service that knows none of the old keys.
 func KeyFormat(header string, isUUID, isQuoted bool) string {
 	return fmt.Sprintf("header=%s uuid=%t quoted=%t", strings.ToLower(header), isUUID, isQuoted)
 }

@@ -28,7 +28,7 @@ CREATE TABLE ledger (
 ) STRICT, WITHOUT ROWID;
 
 -- Finds an order's rows whose key does not lead to the order. The usual keys do, so an ordinary order writes nothing here.
--- store/internal/shop/by_order.go has the conditions that find both kinds.
+-- store/shop/by_order.go has the conditions that find both kinds.
 CREATE INDEX ledger_order_id ON ledger (order_id)
   WHERE effect_key NOT BETWEEN 'inventory:' || order_id || ':' AND 'inventory:' || order_id || ':~'
     AND effect_key <> 'refund:' || order_id;
@@ -93,7 +93,7 @@ CREATE TABLE outbox (
   left_place        INTEGER NOT NULL DEFAULT 0,  -- its lines.place when a person ended it, for an undo
   gap_released_seq  INTEGER NOT NULL DEFAULT 0,  -- when a person last released this refund after a restore
   gap_parked_seq    INTEGER NOT NULL DEFAULT 0,  -- when it went to review only to await that release; 0 once it has left
-  cause             TEXT    NOT NULL DEFAULT '', -- detail as a code; store/internal/outbox/causes.go lists them
+  cause             TEXT    NOT NULL DEFAULT '', -- detail as a code; store/outbox/causes.go lists them
   cause_args        TEXT    NOT NULL DEFAULT '', -- JSON object of texts, or ''
   failed_seq        INTEGER NOT NULL DEFAULT 0,  -- its last request that the target did not take, or 0
   fails_alone       INTEGER NOT NULL DEFAULT 0,  -- 1: it has failed both before and after another ticket's success

@@ -42,7 +42,7 @@ CREATE TABLE deliveries (
   received_at  INTEGER NOT NULL,
   digest       BLOB    NOT NULL CONSTRAINT deliveries_digest CHECK (length(digest) = 32), -- the SHA-256 of headers and body
   batch        INTEGER REFERENCES deliveries (id), -- the message that it was split from
-  state        TEXT    NOT NULL DEFAULT 'waiting' -- the Delivery constants in store/internal/shop explain each
+  state        TEXT    NOT NULL DEFAULT 'waiting' -- the Delivery constants in store/shop explain each
                CONSTRAINT deliveries_state CHECK (
                  state = 'waiting'
                  OR state = 'decided'

@@ -1,5 +1,5 @@
 -- Workflows: their definitions, their runs, and the schedules of periodic tickets. schema/workflow has the planner, and
--- store/internal/runs the statements.
+-- store/runs the statements.
 
 -- Every definition that a run may have. A run keeps the one with which it has started.
 CREATE TABLE workflow_definitions (
@@ -78,7 +78,7 @@ CREATE TABLE runs (
   kept_from           INTEGER,                     -- of such a rerun: the run that it repeats
   definition_changed  INTEGER NOT NULL DEFAULT 0,  -- such a rerun has found another definition at its start, and waits
   is_limited          INTEGER NOT NULL DEFAULT 0,  -- it has started under max-runs
-  may_have_branched   INTEGER NOT NULL DEFAULT 0,  -- in a lost database: see store/internal/runs/lost_branch.go
+  may_have_branched   INTEGER NOT NULL DEFAULT 0,  -- in a lost database: see store/runs/lost_branch.go
   CONSTRAINT runs_ended_has_time CHECK ((state = 'running' OR state = 'rolling_back') = (ended_at IS NULL))
 ) STRICT;
 
@@ -118,10 +118,10 @@ CREATE TABLE run_steps (
   child             TEXT    NOT NULL DEFAULT '', -- the outcome of that run
   child_decision    TEXT    NOT NULL DEFAULT '', -- discarded or done, for a child that has ended without completing
   unreached_seq     INTEGER NOT NULL DEFAULT 0,  -- no database that was lost before this can have completed that child
-  known             INTEGER NOT NULL DEFAULT 0,  -- its outcome calls no operator: see store/internal/runs/uncompensated.go
+  known             INTEGER NOT NULL DEFAULT 0,  -- its outcome calls no operator: see store/runs/uncompensated.go
   stale_payload     INTEGER NOT NULL DEFAULT 0,  -- a refresh has changed its expression, and no plan has rebuilt it yet
-  tx_row            TEXT    NOT NULL DEFAULT '', -- of its row in comanda_tx_results: see store/internal/runs/lost_rows.go
-  at_rerun          TEXT    NOT NULL DEFAULT '', -- kept or seen: see store/internal/runs/rerun_keep.go
+  tx_row            TEXT    NOT NULL DEFAULT '', -- of its row in comanda_tx_results: see store/runs/lost_rows.go
+  at_rerun          TEXT    NOT NULL DEFAULT '', -- kept or seen: see store/runs/rerun_keep.go
   kept_from         INTEGER,                     -- the earlier run in which it was done or skipped
   kept_ticket       INTEGER,                     -- its ticket there; passed is done then
   elements          INTEGER NOT NULL DEFAULT 0,  -- with kept_ticket: how many tickets its step had there

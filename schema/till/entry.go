@@ -67,7 +67,7 @@ const (
 // Ways are all that there are. A new one also needs:
 //   - here: its share in pay.go and return.go, and the calls of Way.Check
 //   - the book: a book.Way with ByHand, a step that widens the constraint movements_way in both databases, and its text
-//     in store/internal/views/timeline_money.go
+//     in store/views/timeline_money.go
 //   - handlers: the lists in report/receipts.go and openapi.json
 //   - the console: the lists in closing_document.go, till_return.html, till.pay.js and till.drawer.js, and a twin of each word whose id
 //     ends in ".card" in the files till, paper and sales

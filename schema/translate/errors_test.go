@@ -12,7 +12,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 func TestErrorsInSpanish(t *testing.T) {

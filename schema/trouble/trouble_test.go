@@ -15,7 +15,7 @@ import (
 	"testing"
 
 	"comanda/schema/translate"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // ids returns the id of each code in codes.go, by its name.

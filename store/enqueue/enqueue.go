@@ -16,8 +16,8 @@ import (
 	"unicode/utf8"
 
 	"comanda/schema/ident"
-	"comanda/store/internal/outbox/form"
-	"comanda/store/internal/outbox/guest"
+	"comanda/store/outbox/form"
+	"comanda/store/outbox/guest"
 )
 
 // Ticket is one effect that is to happen.

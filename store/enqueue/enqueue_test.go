@@ -21,7 +21,7 @@ func TestLinksNextToNothing(t *testing.T) {
 	slices.Sort(got)
 	want := []string{
 		"comanda/schema/ident", "comanda/schema/pgschema", "comanda/store/enqueue",
-		"comanda/store/internal/outbox/form", "comanda/store/internal/outbox/guest",
+		"comanda/store/outbox/form", "comanda/store/outbox/guest",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("beside the standard library it links %q, want %q", got, want)

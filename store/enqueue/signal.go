@@ -3,7 +3,7 @@ package enqueue
 import (
 	"encoding/json"
 
-	"comanda/store/internal/outbox/form"
+	"comanda/store/outbox/form"
 )
 
 // Signal is an outside event for which a step of a workflow's run waits, such as a payment. It may come before the run has

@@ -6,12 +6,13 @@ import (
 	"fmt"
 
 	"comanda/store"
-	"comanda/store/internal/engine"
-	"comanda/store/internal/engine/postgres"
+	"comanda/store/db"
+
+	"comanda/store/db/postgres"
 )
 
 // withStore opens a side with all the checks of any command. It skips fn for one that a move has closed.
-func withStore(ctx context.Context, address string, opt store.Options, fn func(*store.DB) error) error {
+func withStore(ctx context.Context, address string, opt db.Options, fn func(*store.DB) error) error {
 	opt.Readers = 1
 	db, err := store.Open(ctx, address, opt)
 	if errors.Is(err, postgres.ErrClosedByMove) {
@@ -26,13 +27,13 @@ func withStore(ctx context.Context, address string, opt store.Options, fn func(*
 func noWork(*store.DB) error { return nil }
 
 func notEmpty(address string) error {
-	return engine.Refuse("%s is not empty, and a move neither merges nor overwrites: give --to a new file, database or ?search_path=NAME", store.Redact(address))
+	return db.Refuse("%s is not empty, and a move neither merges nor overwrites: give --to a new file, database or ?search_path=NAME", db.Redact(address))
 }
 
 // makeTarget makes the target's tables if it has none. It upgrades no other shop.
-func makeTarget(ctx context.Context, address string, opt store.Options) error {
-	opt.BeforeUpgrade = func(context.Context, string, int, int, store.Options) error { return notEmpty(address) }
-	if store.IsURL(address) {
+func makeTarget(ctx context.Context, address string, opt db.Options) error {
+	opt.BeforeUpgrade = func(context.Context, string, int, int, db.Options) error { return notEmpty(address) }
+	if db.IsURL(address) {
 		if s, err := openSide(ctx, address); err == nil { // otherwise store.Open says why
 			opt.MustExist = true
 			_ = s.close()
@@ -73,7 +74,7 @@ func (m *move) checkDetached(ctx context.Context) error {
 	}
 	const refusal = "%s reads an application's SQLite file, which comanda on PostgreSQL can't: " +
 		"let it read the last row, and run `comanda app-db detach`"
-	return engine.Refuse(refusal, m.from.name)
+	return db.Refuse(refusal, m.from.name)
 }
 
 func (m *move) checkUnclaimed(ctx context.Context) error {
@@ -81,7 +82,7 @@ func (m *move) checkUnclaimed(ctx context.Context) error {
 	if err := m.from.scan(ctx, `SELECT count(*) FROM outbox WHERE status = 'processing'`, &n); err != nil || n == 0 {
 		return err
 	}
-	return engine.Refuse("%s has tickets in processing (%d): start comanda on it, let its relay take them up, and stop it with Ctrl-C or SIGTERM", m.from.name, n)
+	return db.Refuse("%s has tickets in processing (%d): start comanda on it, let its relay take them up, and stop it with Ctrl-C or SIGTERM", m.from.name, n)
 }
 
 // listed is the most entries of Report.Obstacles.
@@ -89,7 +90,7 @@ const listed = 100
 
 // checkRows lists the rows of a file that PostgreSQL would refuse. A file can hold every row of a server.
 func (m *move) checkRows(ctx context.Context) error {
-	if store.IsURL(m.From) {
+	if db.IsURL(m.From) {
 		return nil
 	}
 	found := 0
@@ -106,7 +107,7 @@ func (m *move) checkRows(ctx context.Context) error {
 		}
 	}
 	if found > 0 {
-		return engine.Refuse("%s has values that PostgreSQL can't hold (%d), and nothing was moved: mend the listed rows as `comanda help postgres` shows", m.from.name, found)
+		return db.Refuse("%s has values that PostgreSQL can't hold (%d), and nothing was moved: mend the listed rows as `comanda help postgres` shows", m.from.name, found)
 	}
 	return nil
 }

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"sync"
 
-	"comanda/store"
-	"comanda/store/internal/engine"
+	"comanda/store/db"
+	"comanda/store/doctor"
 )
 
 // Digest stands for the contents of a table.
@@ -48,7 +48,7 @@ func (s *side) digest(ctx context.Context, t table) (Digest, error) {
 
 // differs is the refusal to open a target that is not the source's equal.
 func differs(format string, args ...any) error {
-	return engine.Refuse("the two sides differ, so both stay closed: %s. Stop other programs that write to them, run the same command with --give-up, and move again", fmt.Sprintf(format, args...))
+	return db.Refuse("the two sides differ, so both stay closed: %s. Stop other programs that write to them, run the same command with --give-up, and move again", fmt.Sprintf(format, args...))
 }
 
 // compareTables reads both sides anew.
@@ -76,7 +76,7 @@ func (m *move) compareTables(ctx context.Context) error {
 // keep a shop on its box for good.
 func (m *move) compareInvariants(ctx context.Context) error {
 	m.Progress("asking the invariants")
-	for _, invariant := range store.Invariants() {
+	for _, invariant := range doctor.Invariants() {
 		query := `SELECT count(*) FROM (` + strings.TrimSuffix(invariant, ";") + `) AS findings`
 		var got, want int64
 		err := m.to.scan(ctx, query, &got)

@@ -10,7 +10,9 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"comanda/store"
-	"comanda/store/pgtest"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/outbox"
 )
 
 // TestChild is the process of killAt.
@@ -78,7 +80,7 @@ func TestGiveUp(t *testing.T) {
 	r := there(t)
 	for i, r := range []Request{r, r.back(t)} {
 		lost := Request{From: r.From, To: newFile(t)}
-		if store.IsURL(r.To) {
+		if db.IsURL(r.To) {
 			lost.To = pgtest.URL(t)
 		}
 		for _, c := range []struct {
@@ -95,14 +97,14 @@ func TestGiveUp(t *testing.T) {
 			t.Error("a source that had been sealed began no epoch")
 		}
 		for stated, r := range map[bool]Request{true: r, false: lost} {
-			if _, err := GiveUp(t.Context(), r, stated); !errors.Is(err, store.ErrRefused) || serves(t, r.From) {
+			if _, err := GiveUp(t.Context(), r, stated); !errors.Is(err, db.ErrRefused) || serves(t, r.From) {
 				t.Fatalf("a finished move was given up: %v", err)
 			}
 		}
 		_, err := GiveUp(t.Context(), lost, true)
 		ok(t, err)
 		with(t, r.From, func(db *store.DB) {
-			_, err := db.MoveIn(t.Context(), &store.Holder{}, "", false)
+			_, err := db.MoveIn(t.Context(), &outbox.Holder{}, "", false)
 			if got := ask(t, db, `SELECT count(*) FROM epochs`); err != nil || got != fmt.Sprintf("[[%d]]", 3+i) {
 				t.Errorf("epochs after a lost target: %s, %v", got, err)
 			}

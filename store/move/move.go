@@ -8,21 +8,23 @@ import (
 
 	"comanda/schema"
 	"comanda/store"
-	"comanda/store/internal/engine"
-	"comanda/store/internal/engine/postgres"
+	"comanda/store/db"
+
+	"comanda/store/db/postgres"
+	"comanda/store/outbox"
 )
 
 // Request names a move. Of From and To, one is a file and the other a URL, or both name schemas of one database.
 type Request struct {
 	From, To string
-	Machine  string // see store.Machine
+	Machine  string // see outbox.Machine
 	Who      string // for the operator log
 	Check    bool   // stop before either side is closed
 
-	Disk store.Options // how the sides are opened for their checks, and the clock
+	Disk db.Options // how the sides are opened for their checks, and the clock
 
-	Progress func(doing string)  // may be nil
-	Announce func(store.Leaving) // is called before either side is closed; may be nil
+	Progress func(doing string)   // may be nil
+	Announce func(outbox.Leaving) // is called before either side is closed; may be nil
 
 	pageRows int // 0 is the constant
 }
@@ -31,7 +33,7 @@ type Request struct {
 type Report struct {
 	From string `json:"from"` // without a password
 	To   string `json:"to"`
-	store.Leaving
+	outbox.Leaving
 	Already    bool     `json:"already_moved"`
 	InPlace    bool     `json:"in_place,omitempty"` // the tables went to another schema of their database, so none was copied
 	Resumed    int64    `json:"resumed_rows"`       // that an earlier run had copied
@@ -51,7 +53,7 @@ type move struct {
 	report   Report
 }
 
-// Run moves a shop, or finishes the move. The text of store.ErrRefused says what to do.
+// Run moves a shop, or finishes the move. The text of db.ErrRefused says what to do.
 func Run(ctx context.Context, r Request) (Report, error) {
 	m := &move{Request: r}
 	if postgres.SameDatabase(r.From, r.To) {
@@ -59,7 +61,7 @@ func Run(ctx context.Context, r Request) (Report, error) {
 		return m.report, err
 	}
 	err := m.run(ctx)
-	if err != nil && !errors.Is(err, store.ErrRefused) && m.from != nil && m.from.progress.state != open {
+	if err != nil && !errors.Is(err, db.ErrRefused) && m.from != nil && m.from.progress.state != open {
 		err = fmt.Errorf("%w; the source is closed: run the same command again to finish the move, or add --give-up", err)
 	}
 	err = errors.Join(err, m.close())
@@ -69,7 +71,7 @@ func Run(ctx context.Context, r Request) (Report, error) {
 func (m *move) run(ctx context.Context) error {
 	err := m.openSource(ctx, func(db *store.DB) (err error) {
 		m.Progress("checking the source")
-		m.report.Leaving, err = db.PrepareToLeave(ctx, m.Machine, m.Who, m.Check)
+		m.report.Leaving, err = db.Backups.PrepareToLeave(ctx, m.Machine, m.Who, m.Check)
 		return err
 	})
 	if err != nil {
@@ -110,8 +112,8 @@ func (m *move) close() (err error) {
 // openSource runs prepare first, unless the source is closed.
 func (m *move) openSource(ctx context.Context, prepare func(*store.DB) error) (err error) {
 	isFile := func(address string) bool { return address != "" && !strings.Contains(address, "://") }
-	if there, back := isFile(m.From) && store.IsURL(m.To), store.IsURL(m.From) && isFile(m.To); !there && !back {
-		return engine.Refuse("of --from and --to, one must be a file and the other postgres://…, or they must differ only in ?search_path=NAME; between two files use `comanda backup`, between two servers pg_dump")
+	if there, back := isFile(m.From) && db.IsURL(m.To), db.IsURL(m.From) && isFile(m.To); !there && !back {
+		return db.Refuse("of --from and --to, one must be a file and the other postgres://…, or they must differ only in ?search_path=NAME; between two files use `comanda backup`, between two servers pg_dump")
 	}
 	if m.Progress == nil {
 		m.Progress = func(string) {}
@@ -162,7 +164,7 @@ func (m *move) checkVersions(ctx context.Context) error {
 			return err
 		}
 		if version != len(steps) {
-			return engine.Refuse("%s has schema %d, and this comanda %d: use the comanda that wrote it, or --give-up and a new target", s.name, version, len(steps))
+			return db.Refuse("%s has schema %d, and this comanda %d: use the comanda that wrote it, or --give-up and a new target", s.name, version, len(steps))
 		}
 	}
 	return nil
@@ -191,7 +193,7 @@ func (m *move) begin(ctx context.Context) (err error) {
 	if m.Check {
 		return nil
 	}
-	id := store.NewToken()
+	id := outbox.NewToken()
 	m.Progress("closing the target")
 	err = m.to.step(ctx, progress{state: filling, id: id, other: m.from.name, born: m.born}, func() error { return inTurn(ctx, m.checkTarget, m.emptyTarget) })
 	if err != nil {

@@ -16,9 +16,13 @@ import (
 
 	"comanda/e2e"
 	"comanda/store"
-	"comanda/store/internal/engine/postgres"
-	"comanda/store/pglab"
-	"comanda/store/pgtest"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/db/postgres"
+	"comanda/store/lab/pglab"
+	"comanda/store/lab/pgtest"
+	"comanda/store/outbox"
+	"comanda/store/prune"
 )
 
 func ok(t *testing.T, err error) {
@@ -39,7 +43,7 @@ func there(t *testing.T) Request {
 	rows, err := os.ReadFile("testdata/rows.sql")
 	ok(t, err)
 	byHand(t, r.From, string(rows))
-	with(t, r.From, func(db *store.DB) { ok(t, db.Index(t.Context(), 1, func(int64) {})) })
+	with(t, r.From, func(db *store.DB) { ok(t, db.Views.Index(t.Context(), 1, func(int64) {})) })
 	return r
 }
 
@@ -54,7 +58,7 @@ func byHand(t *testing.T, address, text string) {
 
 func with(t *testing.T, address string, fn func(*store.DB)) {
 	t.Helper()
-	db, err := store.Open(t.Context(), address, store.Options{Readers: 1})
+	db, err := store.Open(t.Context(), address, db.Options{Readers: 1})
 	ok(t, err)
 	defer db.Close()
 	fn(db)
@@ -70,13 +74,13 @@ func ask(t *testing.T, db *store.DB, query string) string {
 // serves reports whether a start would find the shop there.
 func serves(t *testing.T, address string) bool {
 	t.Helper()
-	db, err := store.Open(t.Context(), address, store.Options{Readers: 1})
-	if errors.Is(err, postgres.ErrClosedByMove) && errors.Is(err, store.ErrRefused) {
+	database, err := store.Open(t.Context(), address, db.Options{Readers: 1})
+	if errors.Is(err, postgres.ErrClosedByMove) && errors.Is(err, db.ErrRefused) {
 		return false
 	}
 	ok(t, err)
-	defer db.Close()
-	return ask(t, db, `SELECT count(*) FROM outbox`) != "[[0]]"
+	defer database.Close()
+	return ask(t, database, `SELECT count(*) FROM outbox`) != "[[0]]"
 }
 
 func moved(t *testing.T, r Request) Report {
@@ -89,7 +93,7 @@ func moved(t *testing.T, r Request) Report {
 func refused(t *testing.T, r Request, words string) Report {
 	t.Helper()
 	report, err := Run(t.Context(), r)
-	if !errors.Is(err, store.ErrRefused) || !strings.Contains(err.Error(), words) {
+	if !errors.Is(err, db.ErrRefused) || !strings.Contains(err.Error(), words) {
 		t.Fatalf("got %v, want a refusal with %q", err, words)
 	}
 	return report
@@ -121,7 +125,7 @@ func facts(t *testing.T, address string) (all []any) {
 			`* FROM outbox`, `* FROM attempts`, `* FROM ticket_counts`, `seq, wire_body IS NULL FROM retired_keys`} {
 			all = append(all, ask(t, db, `SELECT `+query+` ORDER BY 1, 2`))
 		}
-		m, err := db.Metrics(t.Context())
+		m, err := db.Views.Metrics(t.Context())
 		ok(t, err)
 		all = append(all, m.TicketsEver)
 	})
@@ -132,7 +136,7 @@ func facts(t *testing.T, address string) (all []any) {
 func asOwner(t *testing.T, address string) string {
 	u, err := url.Parse(address)
 	ok(t, err)
-	role, password := u.Query().Get("search_path"), store.NewToken()
+	role, password := u.Query().Get("search_path"), outbox.NewToken()
 	_, err = pglab.Ask(t.Context(), address, fmt.Sprintf(`CREATE ROLE %[1]s LOGIN PASSWORD '%s'; ALTER SCHEMA %[1]s OWNER TO %[1]s`, role, password))
 	if err != nil && strings.Contains(err.Error(), "42501") { // the tests' own role is no superuser
 		return address
@@ -151,13 +155,13 @@ func TestThereAndBack(t *testing.T) {
 	r.To = asOwner(t, r.To)
 	for i, r := range []Request{r, r.back(t)} {
 		byHand(t, r.From, `CREATE TABLE mine (a text)`)
-		before, announced := facts(t, r.From), store.Leaving{}
-		r.Announce = func(l store.Leaving) { announced = l }
+		before, announced := facts(t, r.From), outbox.Leaving{}
+		r.Announce = func(l outbox.Leaving) { announced = l }
 		report := moved(t, r)
 		if diff := cmp.Diff(before, facts(t, r.To)); diff != "" {
 			t.Error(diff)
 		}
-		if announced != (store.Leaving{UnknownSends: 1}) || report.Findings != 1 || !slices.Equal(report.LeftBehind, []string{"mine"}) {
+		if announced != (outbox.Leaving{UnknownSends: 1}) || report.Findings != 1 || !slices.Equal(report.LeftBehind, []string{"mine"}) {
 			t.Errorf("announced %+v, %d findings, left behind %q", announced, report.Findings, report.LeftBehind)
 		}
 		if empty := slices.DeleteFunc(report.Tables, func(d Digest) bool { return d.Rows > 0 }); len(empty) > 0 {
@@ -216,7 +220,7 @@ func TestUnseenProcessIsFenced(t *testing.T) {
 	moved(t, r)
 	with(t, r.To, func(db *store.DB) {
 		moved(t, r.back(t))
-		if err := db.Accept(t.Context(), (*store.Tx).NoteNight); !errors.Is(err, postgres.ErrClosedByMove) {
+		if err := db.Accept(t.Context(), func(tx *outbox.Tx) error { return prune.In(tx).NoteNight() }); !errors.Is(err, postgres.ErrClosedByMove) {
 			t.Errorf("a write after the move: %v", err)
 		}
 	})
@@ -240,7 +244,7 @@ const sqlByApplication = `INSERT INTO outbox (aggregate_id, effect_type, payload
 
 // whileOpen runs a move beside a transaction that has inserted a ticket, and commits that once the move waits for it.
 func whileOpen(t *testing.T, server string, r Request) error {
-	client, err := store.Client(server)
+	client, err := db.Client(server)
 	ok(t, err)
 	defer client.Close()
 	tx, err := client.Begin()
@@ -262,7 +266,7 @@ func TestMoveBesideAnApplication(t *testing.T) {
 	t.Parallel()
 	r := Request{From: pgtest.URL(t), To: newFile(t)}
 	with(t, r.From, func(*store.DB) {})
-	client, err := store.Client(r.From)
+	client, err := db.Client(r.From)
 	ok(t, err)
 	defer client.Close()
 	old, err := client.Begin()
@@ -308,7 +312,7 @@ func TestTargetMustBeEmpty(t *testing.T) {
 	refused(t, Request{From: r.From, To: pgtest.URL(t)}, "has moved to")
 	refused(t, Request{From: r.To, To: other}, "not empty")
 	refused(t, Request{From: r.To, To: r.From}, "not empty")
-	if _, err := store.Restore(t.Context(), store.RestoreRequest{From: other, To: r.From}, store.Options{}); !errors.Is(err, postgres.ErrClosedByMove) {
+	if _, err := store.Restore(t.Context(), backup.RestoreRequest{From: other, To: r.From}, db.Options{}); !errors.Is(err, postgres.ErrClosedByMove) {
 		t.Errorf("a restore over the file that the shop has left: %v", err)
 	}
 }

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"comanda/store/internal/engine"
+	"comanda/store/db"
 )
 
 // The states of a side.
@@ -54,7 +54,7 @@ func (s *side) step(ctx context.Context, next progress, fn func() error) error {
 		case err != nil:
 			return err
 		case now != s.progress:
-			return engine.Refuse("another `comanda move` works on %s: let it end", s.name)
+			return db.Refuse("another `comanda move` works on %s: let it end", s.name)
 		}
 		if err := s.fence(ctx, next.state != open); err != nil {
 			return err
@@ -89,5 +89,5 @@ func (s *side) writeProgress(ctx context.Context, p progress) error {
 
 // closed refuses a side that belongs to another move.
 func (s *side) closed() error {
-	return engine.Refuse("%s is closed: %s", s.name, s.progress.sentence())
+	return db.Refuse("%s is closed: %s", s.name, s.progress.sentence())
 }

@@ -5,8 +5,10 @@ import (
 	"testing"
 
 	"comanda/store"
-	"comanda/store/pglab"
-	"comanda/store/pgtest"
+	"comanda/store/db"
+	"comanda/store/doctor"
+	"comanda/store/lab/pglab"
+	"comanda/store/lab/pgtest"
 )
 
 func TestMoveOutOfPublic(t *testing.T) {
@@ -21,10 +23,10 @@ func TestMoveOutOfPublic(t *testing.T) {
 		}
 	}
 	findings := func(url string) (all string) {
-		checks, err := store.Examine(t.Context(), url, "", store.Options{MustExist: true, Readers: 1})
+		checks, err := store.Examine(t.Context(), url, "", db.Options{MustExist: true, Readers: 1})
 		ok(t, err)
 		for _, c := range checks {
-			if c.Level != store.LevelOK && c.Name != "tickets waiting" {
+			if c.Level != doctor.LevelOK && c.Name != "tickets waiting" {
 				all += c.Name + ": " + c.Answer
 			}
 		}

@@ -7,7 +7,7 @@ import (
 	"errors"
 	"fmt"
 
-	"comanda/store"
+	"comanda/store/db"
 )
 
 // side is the source or the target, on a connection of its own, since store.Open refuses a closed one.
@@ -37,7 +37,7 @@ type dialect interface {
 // openSide reads the progress under the lock, when the last transaction of a killed move has ended.
 func openSide(ctx context.Context, address string) (*side, error) {
 	open := openFile
-	if store.IsURL(address) {
+	if db.IsURL(address) {
 		open = openServer
 	}
 	s, err := open(ctx, address)

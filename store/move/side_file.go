@@ -7,21 +7,21 @@ import (
 	"net/url"
 	"strings"
 
-	"comanda/store/internal/engine"
+	"comanda/store/db"
 )
 
 // file is the dialect of a SQLite file.
 type file struct{ c conn }
 
-var errInUse = engine.Refuse("is in use: stop comanda, Litestream and any other program that has it open")
+var errInUse = db.Refuse("is in use: stop comanda, Litestream and any other program that has it open")
 
 // openFile takes a lock that SQLite grants only while no other program has the file open, and keeps it until close.
 func openFile(ctx context.Context, path string) (*side, error) {
-	path, err := engine.Resolve(path, true)
+	path, err := db.Resolve(path, true)
 	if err != nil {
 		return nil, err
 	}
-	pool, err := sql.Open(engine.DriverName, engine.FileURI(path, url.Values{"mode": {"rw"}, "_pragma": {"locking_mode(EXCLUSIVE)"}}))
+	pool, err := sql.Open(db.DriverName, db.FileURI(path, url.Values{"mode": {"rw"}, "_pragma": {"locking_mode(EXCLUSIVE)"}}))
 	if err != nil {
 		return nil, err
 	}
@@ -31,7 +31,7 @@ func openFile(ctx context.Context, path string) (*side, error) {
 			_ = c.close()
 		}
 	}
-	if engine.IsBusy(err) {
+	if db.IsBusy(err) {
 		err = fmt.Errorf("%s %w", path, errInUse)
 	}
 	return &side{conn: c, dialect: file{c}, name: path}, err

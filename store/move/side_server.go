@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"strings"
 
-	"comanda/store"
-	"comanda/store/internal/engine"
-	"comanda/store/internal/engine/postgres"
+	"comanda/store/db"
+
+	"comanda/store/db/postgres"
 )
 
 // server is the dialect of PostgreSQL. It needs only the rights of the tables' owner.
@@ -19,7 +19,7 @@ const sqlSettings = `SET synchronous_commit = on; SET statement_timeout = 0; SET
 	SET idle_in_transaction_session_timeout = 0; SET idle_session_timeout = 0`
 
 func openServer(ctx context.Context, url string) (*side, error) {
-	pool, err := store.Client(url)
+	pool, err := db.Client(url)
 	if err != nil {
 		return nil, err
 	}
@@ -29,7 +29,7 @@ func openServer(ctx context.Context, url string) (*side, error) {
 			_ = c.close()
 		}
 	}
-	return &side{conn: c, dialect: server{c}, name: store.Redact(url)}, err
+	return &side{conn: c, dialect: server{c}, name: db.Redact(url)}, err
 }
 
 func (s server) lock(ctx context.Context) error {
@@ -53,7 +53,7 @@ func (s server) fence(ctx context.Context, closed bool) error {
 		return s.c.exec(ctx, `DROP TRIGGER IF EXISTS outbox_closed ON outbox`)
 	}
 	if err = s.c.exec(ctx, sqlCloseOutbox); postgres.FaultOf(err) == postgres.Busy {
-		return engine.Refuse("another client has written to outbox in a transaction that stays open: end it, which pg_stat_activity shows, and run the same command again")
+		return db.Refuse("another client has written to outbox in a transaction that stays open: end it, which pg_stat_activity shows, and run the same command again")
 	}
 	for waiting := true; err == nil && waiting; { // a file has no arrivals
 		err = s.c.scan(ctx, `SELECT admit_tickets() > 0`, &waiting)

@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"comanda/schema"
-	"comanda/store/internal/engine"
+	"comanda/store/db"
 )
 
 var (
@@ -43,7 +43,7 @@ func schemaTables(ctx context.Context) (all []table, err error) {
 	if err != nil {
 		return nil, err
 	}
-	pool, err := sql.Open(engine.DriverName, ":memory:")
+	pool, err := sql.Open(db.DriverName, ":memory:")
 	if err != nil {
 		return nil, err
 	}
@@ -52,7 +52,7 @@ func schemaTables(ctx context.Context) (all []table, err error) {
 		return nil, err
 	}
 	defer model.close()
-	if err := engine.CreateSchema(ctx, model.Conn, steps); err != nil {
+	if err := db.CreateSchema(ctx, model.Conn, steps); err != nil {
 		return nil, err
 	}
 	names, err := model.texts(ctx, sqlFileTables)
@@ -107,7 +107,7 @@ func (t *table) fit(ctx context.Context, s *side) error {
 		t.columns, t.keys = append([]string{"rowid"}, t.columns...), 1
 	}
 	if added := without(has, t.columns); len(added) > 0 {
-		return engine.Refuse("%s has a column %s.%s that this comanda does not know: save and drop it first", s.name, t.name, added[0])
+		return db.Refuse("%s has a column %s.%s that this comanda does not know: save and drop it first", s.name, t.name, added[0])
 	}
 	return err
 }

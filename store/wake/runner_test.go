@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // runs records when a job ran, counted from its start.

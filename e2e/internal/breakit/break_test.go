@@ -16,7 +16,7 @@ import (
 	"comanda/e2e/internal/shoptest"
 	"comanda/schema/book"
 	"comanda/schema/breakit"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // player plays "Break it" on a server's file, without its page and faster than a visitor.

@@ -9,7 +9,7 @@ import (
 
 	"comanda/e2e/internal/crash"
 	"comanda/e2e/internal/harness"
-	"comanda/store"
+	"comanda/store/platform"
 	"comanda/store/wake"
 )
 
@@ -35,7 +35,7 @@ func (g *BreakIt) trigger() string { return filepath.Join(filepath.Dir(g.file), 
 // startRelay starts `comanda relay` on the demo's file. It gets SIGKILL after the first send that ends while the trigger exists.
 func (g *BreakIt) startRelay(gateway string) (*harness.Child, error) {
 	dir := filepath.Dir(g.file)
-	if err := store.RemoveFile(g.trigger()); err != nil && !errors.Is(err, os.ErrNotExist) {
+	if err := platform.Remove(g.trigger()); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return nil, err
 	}
 	if err := harness.WriteFiles(dir, map[string]string{"lab.token": harness.LabSecrets["lab.token"], "relay.toml": fmt.Sprintf(breakSettings, gateway)}); err != nil {

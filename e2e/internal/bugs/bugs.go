@@ -40,7 +40,7 @@ type SeenBy struct {
 
 // Test is a test function.
 type Test struct {
-	Package string // from the top, as in "store/internal/outbox"
+	Package string // from the top, as in "store/outbox"
 	Name    string
 }
 

@@ -8,7 +8,8 @@ import (
 	"time"
 
 	"comanda/relay"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // Advance lets time pass. It drains now, at each moment when there may be work, and at the end. While no program runs, it only
@@ -97,9 +98,9 @@ func (d *Driver) nextStop(began time.Time, stops []time.Time) (next time.Time, e
 
 // nextSlots has the next slot of each periodic ticket.
 func (d *Driver) nextSlots(ctx context.Context) (slots []time.Time, err error) {
-	var schedules []store.Schedule
-	err = d.DB.View(ctx, func(tx *store.Tx) (err error) {
-		schedules, err = tx.Schedules()
+	var schedules []runs.Schedule
+	err = d.DB.View(ctx, func(tx *outbox.Tx) (err error) {
+		schedules, err = runs.In(tx).Schedules()
 		return err
 	})
 	if err != nil {

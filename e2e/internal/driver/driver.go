@@ -18,6 +18,7 @@ import (
 	"comanda/handlers/ticket"
 	"comanda/relay"
 	"comanda/store"
+	"comanda/store/db"
 )
 
 // Driver is one database with its clock. Its caller starts a program on it with [Driver.Env], and then sets DB and Runner.
@@ -68,7 +69,7 @@ func (d *Driver) Env(log io.Writer) app.Env {
 		Stderr:  log,
 		Environ: []string{"COMANDA_DB=" + d.Path},
 
-		Disk:      store.Options{Synchronous: "OFF", Readers: 1, WatchWAL: noWatch},
+		Disk:      db.Options{Synchronous: "OFF", Readers: 1, WatchWAL: noWatch},
 		NoBallast: true,
 		Dial:      d.services.dial,
 		Listen:    func(string) (net.Listener, error) { return nil, errors.New("a box of comandatest opens no port") },

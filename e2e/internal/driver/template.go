@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"comanda/store"
+	"comanda/store/db"
 )
 
 // template is a database that has the schema and nothing else. Creating the schema costs several times as much as the
@@ -18,7 +19,7 @@ var template = sync.OnceValues(func() ([]byte, error) {
 	}
 	defer os.RemoveAll(dir)
 	path := filepath.Join(dir, "template.db")
-	db, err := store.Open(context.Background(), path, store.Options{Synchronous: "OFF", Readers: 1})
+	db, err := store.Open(context.Background(), path, db.Options{Synchronous: "OFF", Readers: 1})
 	if err != nil {
 		return nil, err
 	}

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"comanda/e2e/internal/harness"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // Patiently is a wait for another process, which a busy machine may hold up. seen, if any, tells what there was instead.

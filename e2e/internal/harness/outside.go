@@ -8,7 +8,7 @@ import (
 	"net/url"
 	"strings"
 
-	"comanda/store"
+	"comanda/store/db"
 )
 
 // Outside is another SQL client of a database, like a shell with the lesson's statements. It bypasses store on purpose (TestStar
@@ -18,19 +18,19 @@ type Outside struct{ db *sql.DB }
 
 // OpenOutside opens or creates a file, or connects to a URL. It has one connection, which waits up to 10 s for a file's write lock.
 func OpenOutside(path string) (_ *Outside, err error) {
-	var db *sql.DB
-	if store.IsURL(path) {
-		db, err = store.Client(path)
+	var database *sql.DB
+	if db.IsURL(path) {
+		database, err = db.Client(path)
 	} else {
 		q := url.Values{"_pragma": {"busy_timeout(10000)"}}
 		// With every separator escaped, SQLite takes no part of the path, such as a drive letter, for a host.
-		db, err = sql.Open("sqlite", "file:"+url.PathEscape(path)+"?"+q.Encode())
+		database, err = sql.Open("sqlite", "file:"+url.PathEscape(path)+"?"+q.Encode())
 	}
 	if err != nil {
-		return nil, fmt.Errorf("open %s as another client: %w", store.Redact(path), err)
+		return nil, fmt.Errorf("open %s as another client: %w", db.Redact(path), err)
 	}
-	db.SetMaxOpenConns(1)
-	return &Outside{db}, nil
+	database.SetMaxOpenConns(1)
+	return &Outside{database}, nil
 }
 
 // Close closes the connection.

@@ -33,7 +33,7 @@ import (
 )
 
 const (
-	outbox    = "store/internal/outbox/"
+	outbox    = "store/outbox/"
 	coreFiles = outbox + "claim.go " + outbox + "claim_due.go " + outbox + "claim_free.go " + outbox + "claim_outlook.go " + outbox + "claim_scope.go " +
 		outbox + "lease.go " + outbox + "settle.go " + outbox + "setback.go " + outbox + "attempts.go " + outbox + "past.go " + outbox + "evidence.go " +
 		"relay/settle.go relay/lane_rules.go relay/lane_verdict.go"
@@ -41,7 +41,7 @@ const (
 		relay/relay* relay/drain* relay/lane* relay/lookout* relay/setback* relay/guards* relay/repeated* relay/jump*`
 
 	// Every SQL text passes this function of this file.
-	statements = "store/internal/engine/tx.go"
+	statements = "store/db/tx.go"
 	prepares   = "func (tx *Tx) prepare(use postgres.Use, text string, args []any) (*sql.Stmt, error) {"
 )
 
@@ -145,7 +145,7 @@ func (l *lab) build(files []string) {
 		texts[name] = l.rewrite(name)
 	}
 	texts[statements] = strings.ReplaceAll(string(must(os.ReadFile(statements))), prepares, prepares+" text = mutantSQL(text);")
-	for _, dir := range []string{"store/internal/engine", outbox, "relay"} {
+	for _, dir := range []string{"store/db", outbox, "relay"} {
 		texts[filepath.Join(dir, "mutant.go")] = fmt.Sprintf("package %s%s%#v", filepath.Base(dir), switches, l.texts)
 	}
 	path := must(overlay.Add(l.dir, ".", texts))

@@ -11,6 +11,7 @@ import (
 
 	"comanda/e2e/internal/harness"
 	"comanda/store"
+	"comanda/store/doctor"
 )
 
 // AuditReport is the result of comparing a file with the acknowledged orders.
@@ -87,7 +88,7 @@ func among(prefix string) string {
 }
 
 func (a *AuditReport) checkInvariants(ctx context.Context, db *store.DB) error {
-	for _, query := range store.Invariants() {
+	for _, query := range doctor.Invariants() {
 		answer, err := db.Query(ctx, query)
 		if err != nil {
 			return err
@@ -96,8 +97,8 @@ func (a *AuditReport) checkInvariants(ctx context.Context, db *store.DB) error {
 			a.Broken = append(a.Broken, query)
 		}
 	}
-	for _, c := range db.CheckBook(ctx) {
-		if c.Level == store.LevelWrong {
+	for _, c := range db.Doctor.CheckBook(ctx) {
+		if c.Level == doctor.LevelWrong {
 			a.Broken = append(a.Broken, c.Name+": "+c.Answer)
 		}
 	}

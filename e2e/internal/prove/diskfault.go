@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"comanda/e2e/internal/harness"
-	"comanda/store/crashdisk"
+	"comanda/store/lab/crashdisk"
 	"comanda/store/wake"
 )
 

@@ -11,6 +11,11 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/doctor"
+	"comanda/store/outbox"
+	"comanda/store/platform"
 )
 
 // DrillConfig says what a drill runs on and for how long.
@@ -84,7 +89,7 @@ func Drill(ctx context.Context, c DrillConfig) error {
 	if err != nil {
 		return fmt.Errorf("no directory for the copy can be made in %s (%w): give --dir another place", c.Dir, err)
 	}
-	defer store.RemoveTree(dir)
+	defer platform.RemoveAll(dir)
 	d := &drill{DrillConfig: c, dir: dir, copied: filepath.Join(dir, "copy.db"), prefix: fmt.Sprintf("DRILL-%d-", time.Now().Unix()), r: &DrillReport{File: c.DB, KillsAt: map[string]int{}, Found: []string{}, Warnings: []string{}}}
 	for _, step := range []func(context.Context) error{d.copy, d.probeSync, d.powerCuts, d.kills} {
 		if err := step(ctx); err != nil {
@@ -106,7 +111,7 @@ func (d *drill) copy(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if disk, err := store.SpaceUnder(d.dir); err == nil {
+	if disk, err := db.SpaceUnder(d.dir); err == nil {
 		d.r.Filesystem, d.r.Volatile = disk.Filesystem, disk.Volatile()
 		if need := uint64(bytes) + roomFor; disk.Free < need {
 			return fmt.Errorf("the drill needs %d MiB free in %s and finds %d: make room, or give --dir another place", need>>20, d.Dir, disk.Free>>20)
@@ -115,7 +120,7 @@ func (d *drill) copy(ctx context.Context) error {
 	if d.r.Volatile {
 		d.warn("the copy lies on tmpfs, which is kept in memory: what these figures say of syncs and power cuts is not true of a disk")
 	}
-	if where, err := filepath.Abs(d.Dir); err == nil && !store.SameDisk(where, filepath.Dir(d.DB)) {
+	if where, err := filepath.Abs(d.Dir); err == nil && !platform.SameDisk(where, filepath.Dir(d.DB)) {
 		d.warn("the copy lies on another disk than the file: its syncs are not those of the shop's disk")
 	}
 	if err := store.Copy(ctx, d.DB, d.copied); err != nil {
@@ -124,12 +129,12 @@ func (d *drill) copy(ctx context.Context) error {
 	if d.r.Bytes, err = sizeOf(d.copied); err != nil {
 		return err
 	}
-	db, err := store.Open(ctx, d.copied, store.Options{ReadFor: examineFor, BeforeUpgrade: store.NoBackup})
+	db, err := store.Open(ctx, d.copied, db.Options{ReadFor: examineFor, BeforeUpgrade: backup.NoBackup})
 	if err != nil {
 		return err
 	}
 	defer db.Close()
-	if err := db.Update(ctx, func(tx *store.Tx) error { return tx.MakeLab("drill") }); err != nil {
+	if err := db.Update(ctx, func(tx *outbox.Tx) error { return tx.MakeLab("drill") }); err != nil {
 		return fmt.Errorf("mark the copy as the lab's: %w", err)
 	}
 	var before AuditReport
@@ -173,7 +178,7 @@ const (
 func (d *drill) probeSync(context.Context) error {
 	var all []time.Duration
 	for began := time.Now(); len(all) < syncsAtMost && time.Since(began) < syncTimeMost; {
-		times, err := store.TimeSyncs(d.dir, syncsAtOnce)
+		times, err := doctor.TimeSyncs(d.dir, syncsAtOnce)
 		if err != nil {
 			return fmt.Errorf("time a sync: %w", err)
 		}

@@ -5,14 +5,14 @@ import (
 	"slices"
 	"time"
 
-	"comanda/store"
+	"comanda/store/doctor"
 )
 
 // syncReport returns the median and the 99th percentile of at least one sync.
 func syncReport(all []time.Duration) SyncReport {
 	slices.Sort(all)
 	at := func(percent int) time.Duration { return all[(len(all)-1)*percent/100] }
-	return SyncReport{Times: len(all), Median: at(50), P99: at(99), TooFast: store.TooFast(at(50))}
+	return SyncReport{Times: len(all), Median: at(50), P99: at(99), TooFast: doctor.TooFast(at(50))}
 }
 
 // short is a duration in the largest unit that fits, with a decimal below ten: "4.1 ms", "31 ms", "120 µs".

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/db"
 )
 
 // The load under which servers are killed.
@@ -124,7 +125,7 @@ func (k *killing) judge(ctx context.Context) error {
 	if err := k.Proof.EndAll(ctx, k.Server.Load()); err != nil {
 		return err
 	}
-	db, err := store.Open(ctx, k.Proof.File, store.Options{MustExist: true, ReadFor: examineFor})
+	db, err := store.Open(ctx, k.Proof.File, db.Options{MustExist: true, ReadFor: examineFor})
 	if err != nil {
 		return err
 	}

@@ -10,7 +10,7 @@ import (
 
 	"comanda/e2e/internal/bugs"
 	"comanda/e2e/internal/e2etest"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // guardedProofs are the proofs that the seeded bugs name.

@@ -8,8 +8,9 @@ import (
 	"strings"
 
 	"comanda/e2e/internal/harness"
-	"comanda/store"
-	"comanda/store/pglab"
+	"comanda/store/db"
+	"comanda/store/lab/pglab"
+	"comanda/store/outbox"
 )
 
 // postgres is the server on which one run of proofs makes its schemas.
@@ -25,7 +26,7 @@ func openPostgres(ctx context.Context, c Config) (pg *postgres, err error) {
 	if c.DB == "" && !c.OwnPostgres {
 		return nil, nil
 	}
-	pg = &postgres{url: c.DB, name: "comanda_prove_" + store.NewToken()}
+	pg = &postgres{url: c.DB, name: "comanda_prove_" + outbox.NewToken()}
 	if c.OwnPostgres {
 		if pg.own, err = pglab.New(ctx); err != nil {
 			return nil, err
@@ -136,6 +137,6 @@ func (p *Proof) sayWhere() {
 	if p.pg.own != nil {
 		p.announce("postgres.own")
 	} else {
-		p.announce("postgres.given", "URL", store.Redact(p.File))
+		p.announce("postgres.given", "URL", db.Redact(p.File))
 	}
 }

@@ -14,7 +14,9 @@ import (
 
 	"comanda/e2e/internal/harness"
 	"comanda/store"
-	"comanda/store/crashdisk"
+	"comanda/store/db"
+	"comanda/store/lab/crashdisk"
+	"comanda/store/platform"
 	"comanda/store/wake"
 )
 
@@ -76,7 +78,7 @@ func (l laboratory) newDay(name string) (*labDay, error) {
 
 func (w *labDay) end() error {
 	w.client.Close()
-	return store.RemoveTree(filepath.Dir(w.file))
+	return platform.RemoveAll(filepath.Dir(w.file))
 }
 
 // serve runs the appliance on the disk for as long as the work takes.
@@ -182,7 +184,7 @@ func (w *labDay) together(ctx context.Context, base, name string, r *rand.Rand) 
 
 // settle waits until every ticket is carried out. From then on the effects are promised too.
 func (w *labDay) settle(ctx context.Context) error {
-	db, err := store.Open(ctx, w.file, store.Options{MustExist: true, Readers: 1, VFS: w.disk.VFS(), Synchronous: w.synchronous, ReadFor: examineFor})
+	db, err := store.Open(ctx, w.file, db.Options{MustExist: true, Readers: 1, VFS: w.disk.VFS(), Synchronous: w.synchronous, ReadFor: examineFor})
 	if err != nil {
 		return err
 	}
@@ -277,7 +279,7 @@ func (w *labDay) examine(ctx context.Context, t *faultCounts, dir string, im ima
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, store.RemoveTree(dir)) }()
+	defer func() { err = errors.Join(err, platform.RemoveAll(dir)) }()
 	for name, body := range im.files {
 		if err := os.WriteFile(filepath.Join(dir, name), body, 0o600); err != nil {
 			return err
@@ -315,7 +317,7 @@ func (w *labDay) promised(at int) (acknowledged map[string][]string, settled map
 
 // reopenAndAudit opens a file as a start after a power cut would, checks its integrity and audits it.
 func reopenAndAudit(ctx context.Context, file, prefix string, acknowledged map[string][]string, settled map[string]bool) (a AuditReport, damage error) {
-	db, err := store.Open(ctx, file, store.Options{Readers: 1, Synchronous: "OFF", ReadFor: examineFor}) // a scratch copy needs no sync
+	db, err := store.Open(ctx, file, db.Options{Readers: 1, Synchronous: "OFF", ReadFor: examineFor}) // a scratch copy needs no sync
 	if err != nil {
 		return a, err
 	}

@@ -12,6 +12,9 @@ import (
 
 	"comanda/e2e/internal/harness"
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/doctor"
+	"comanda/store/outbox"
 	"comanda/store/wake"
 )
 
@@ -194,7 +197,7 @@ func (p *Proof) OpenFile(ctx context.Context) (*store.DB, error) {
 	if p.db != nil {
 		return p.db, nil
 	}
-	db, err := store.Open(ctx, p.File, store.Options{MustExist: true, Readers: 1, ReadFor: examineFor})
+	db, err := store.Open(ctx, p.File, db.Options{MustExist: true, Readers: 1, ReadFor: examineFor})
 	if err != nil {
 		return nil, err
 	}
@@ -266,18 +269,18 @@ const SQLNotDone = `SELECT count(*) FROM outbox WHERE status <> 'done';`
 
 // MakeLab has the proof's database simulate its refunds beside sources too, so that each is a row that can be counted.
 func (p *Proof) MakeLab(ctx context.Context) error {
-	db, err := store.Open(ctx, p.File, store.Options{Readers: 1})
+	db, err := store.Open(ctx, p.File, db.Options{Readers: 1})
 	if err != nil {
 		return err
 	}
-	err = db.Update(ctx, func(tx *store.Tx) error { return tx.MakeLab("prove") })
+	err = db.Update(ctx, func(tx *outbox.Tx) error { return tx.MakeLab("prove") })
 	return errors.Join(err, db.Close())
 }
 
 // Invariants runs the queries that must never return a row.
 func (p *Proof) Invariants(ctx context.Context) {
 	p.say("proof.invariants")
-	p.measureAll(ctx, store.Invariants(), harness.NoRow)
+	p.measureAll(ctx, doctor.Invariants(), harness.NoRow)
 }
 
 // End kills the remaining children, closes the file and reports whether it was drained.

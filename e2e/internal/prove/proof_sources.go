@@ -10,6 +10,7 @@ import (
 
 	"comanda/e2e/internal/harness"
 	"comanda/store"
+	"comanda/store/db"
 )
 
 const claimSources message = "sources.claim"
@@ -246,7 +247,7 @@ func (s *sourceProof) proveNothingLost(ctx context.Context) error {
 
 // judgeBooks compares the closed file with the orders that the shop's systems sold.
 func (s *sourceProof) judgeBooks(ctx context.Context) error {
-	db, err := store.Open(ctx, s.File, store.Options{MustExist: true, ReadFor: examineFor})
+	db, err := store.Open(ctx, s.File, db.Options{MustExist: true, ReadFor: examineFor})
 	if err != nil {
 		return err
 	}

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"comanda/e2e/internal/harness"
-	"comanda/store"
+	"comanda/store/platform"
 )
 
 // The time-outs of a relay's requests. Only a gateway that hangs needs one that runs out.
@@ -182,7 +182,7 @@ func (t *table) stage(ctx context.Context, key string, c cell, later []cell) err
 	}
 	var killed time.Time
 	if c.crash != "" {
-		if err := errors.Join(t.awaitDeath(ctx), store.RemoveFile(t.trigger())); err != nil {
+		if err := errors.Join(t.awaitDeath(ctx), platform.Remove(t.trigger())); err != nil {
 			return err
 		}
 		killed = time.Now()

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"comanda/store"
+	"comanda/store/platform"
 )
 
 // Config says what to prove and where.
@@ -168,7 +168,7 @@ func prove(ctx context.Context, c Config) (_ []Result, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("make a directory for the proofs' files: %w; --dir names another place", err)
 	}
-	defer store.RemoveTree(dir)
+	defer platform.RemoveAll(dir)
 	if c.pg, err = openPostgres(ctx, c); err != nil {
 		return nil, err
 	}

@@ -16,7 +16,9 @@ import (
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/harness"
 	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/doctor"
+	"comanda/store/lab/testrun"
 )
 
 // The command runs the proofs that are named, keeps their files closed and whole, and leaves nothing
@@ -51,7 +53,7 @@ func TestProveCommand(t *testing.T) {
 
 func askFile(t *testing.T, path, query string) string {
 	t.Helper()
-	db := must(store.Open(t.Context(), path, store.Options{MustExist: true, Readers: 1}))(t)
+	db := must(store.Open(t.Context(), path, db.Options{MustExist: true, Readers: 1}))(t)
 	defer db.Close()
 	return harness.RowsText(must(db.Query(t.Context(), query))(t).Rows)
 }
@@ -99,7 +101,7 @@ func TestProveFails(t *testing.T) {
 func TestRedCheckSaysExpectedAndFound(t *testing.T) {
 	for want, check := range map[string]func(context.Context, *Proof) error{
 		"SELECT 1 UNION SELECT 2 → expected no row, found 1 / 2": func(ctx context.Context, p *Proof) error {
-			db := must(store.Open(ctx, p.File, store.Options{Readers: 1}))(t)
+			db := must(store.Open(ctx, p.File, db.Options{Readers: 1}))(t)
 			p.Ask(ctx, "SELECT 1\nUNION SELECT 2", harness.NoRow)
 			return db.Close()
 		},
@@ -258,14 +260,14 @@ func TestProveShowsSQLOnRequestOrFailure(t *testing.T) {
 		t.Errorf("without --sql:\n%s", short)
 	}
 	full, _, _ := e2etest.Run(t, nil, e2etest.BuiltProgram(t), "prove", "A", "--sql")
-	for _, query := range append(store.Invariants(), SQLNotDone) {
+	for _, query := range append(doctor.Invariants(), SQLNotDone) {
 		if first, _, _ := strings.Cut(query, "\n"); !strings.Contains(full, "✓ "+first) {
 			t.Errorf("--sql does not show %s", query)
 		}
 	}
 	var out bytes.Buffer
 	wrong := Entry{Name: "X", run: func(ctx context.Context, p *Proof) error {
-		db := must(store.Open(ctx, p.File, store.Options{Readers: 1}))(t)
+		db := must(store.Open(ctx, p.File, db.Options{Readers: 1}))(t)
 		p.measure(ctx, "measure.refunds", "SELECT 2", "1")
 		p.measureAll(ctx, []string{"SELECT 0", "SELECT 3"}, "0")
 		return db.Close()

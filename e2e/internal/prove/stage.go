@@ -11,7 +11,7 @@ import (
 
 	"comanda/e2e/internal/crash"
 	"comanda/e2e/internal/harness"
-	"comanda/store"
+	"comanda/store/db"
 )
 
 // Serve starts a server on the proof's file and waits until it listens. crash is a crash plan or "".
@@ -60,7 +60,7 @@ func (p *Proof) Start(name, plan string, args []string) (*harness.Child, error) 
 	return ch, err
 }
 
-func (p *Proof) onServer() bool { return store.IsURL(p.File) }
+func (p *Proof) onServer() bool { return db.IsURL(p.File) }
 
 // Beside is the path of another file of this proof, such as its settings.
 func (p *Proof) Beside(suffix string) string {

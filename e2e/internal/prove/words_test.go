@@ -16,7 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"comanda/e2e/internal/e2etest"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // catalogue is a language's texts by their ids, those with a form for one and for more as two.

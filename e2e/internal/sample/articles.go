@@ -8,6 +8,9 @@ import (
 
 	"comanda/schema/till"
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 // sampleArticles have barcodes of the range that shops number for themselves.
@@ -35,16 +38,16 @@ var sampleArticles = []struct {
 
 // SampleArticles fills Cumbre's shelves, in the file of SampleWeek.
 func SampleArticles(ctx context.Context, file string) (err error) {
-	db, err := store.Open(ctx, file, store.Options{Readers: 1, Synchronous: "OFF"})
+	db, err := store.Open(ctx, file, db.Options{Readers: 1, Synchronous: "OFF"})
 	if err != nil {
 		return err
 	}
 	defer func() { err = errors.Join(err, db.Close()) }()
-	return db.Update(ctx, func(tx *store.Tx) error {
+	return db.Update(ctx, func(tx *outbox.Tx) error {
 		for _, a := range sampleArticles {
-			_, _, err := tx.PutArticle(till.ArticleForm{SKU: a.sku, Name: a.name, Barcodes: strings.Fields(a.barcode), Unit: a.unit, Price: a.price, Cost: a.cost, Currency: "MXN", TaxRate: a.tax, Minimum: a.minimum}, "demo")
+			_, _, err := stock.In(tx).PutArticle(till.ArticleForm{SKU: a.sku, Name: a.name, Barcodes: strings.Fields(a.barcode), Unit: a.unit, Price: a.price, Cost: a.cost, Currency: "MXN", TaxRate: a.tax, Minimum: a.minimum}, "demo")
 			if err == nil {
-				_, _, err = tx.MoveStock(a.sku, till.StockAct{ID: "sample", Kind: till.Counted, Quantity: a.stock, IsOpening: true}, "demo")
+				_, _, err = stock.In(tx).MoveStock(a.sku, till.StockAct{ID: "sample", Kind: till.Counted, Quantity: a.stock, IsOpening: true}, "demo")
 			}
 			if err != nil {
 				return fmt.Errorf("write a sample article: %w", err)

@@ -13,6 +13,9 @@ import (
 
 	"comanda/e2e/internal/harness"
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 var sampleCustomers = []struct{ id, name, limit string }{
@@ -80,7 +83,7 @@ func writeWeek(ctx context.Context, file string, sales []sampleSale) (err error)
 	now := time.Now()
 	var ago atomic.Int64
 	ago.Store(int64(sales[0].ago))
-	db, err := store.Open(ctx, file, store.Options{Readers: 1, Synchronous: "OFF", Now: func() time.Time { return now.Add(-time.Duration(ago.Load())) }})
+	db, err := store.Open(ctx, file, db.Options{Readers: 1, Synchronous: "OFF", Now: func() time.Time { return now.Add(-time.Duration(ago.Load())) }})
 	if err != nil {
 		return err
 	}
@@ -90,58 +93,58 @@ func writeWeek(ctx context.Context, file string, sales []sampleSale) (err error)
 	}
 	for i, s := range sales {
 		ago.Store(int64(s.ago))
-		if err := db.Update(ctx, func(tx *store.Tx) error { return cmp.Or(s.record(tx, 3000+i), s.carryOut(tx)) }); err != nil {
+		if err := db.Update(ctx, func(tx *outbox.Tx) error { return cmp.Or(s.record(tx, 3000+i), s.carryOut(tx)) }); err != nil {
 			return fmt.Errorf("write a sample order: %w", err)
 		}
 	}
 	return nil
 }
 
-func setUpSampleShop(tx *store.Tx) error {
-	err := tx.SetLetterhead(store.Letterhead{Name: "Café Cumbre", Note: "Av. Hidalgo 12, Coatepec", Paper: store.PaperPage}, "demo")
+func setUpSampleShop(tx *outbox.Tx) error {
+	err := shop.In(tx).SetLetterhead(shop.Letterhead{Name: "Café Cumbre", Note: "Av. Hidalgo 12, Coatepec", Paper: shop.PaperPage}, "demo")
 	for _, c := range sampleCustomers {
-		err = cmp.Or(err, tx.NameCustomer(c.id, c.name, "demo"), tx.SetCredit(store.Credit{CustomerID: c.id, Currency: "MXN", Limit: c.limit}, "demo"))
+		err = cmp.Or(err, shop.In(tx).NameCustomer(c.id, c.name, "demo"), shop.In(tx).SetCredit(shop.Credit{CustomerID: c.id, Currency: "MXN", Limit: c.limit}, "demo"))
 	}
-	return cmp.Or(err, tx.SetCustomerMode(Account, store.ModeAccount, "demo"))
+	return cmp.Or(err, shop.In(tx).SetCustomerMode(Account, shop.ModeAccount, "demo"))
 }
 
-func (s sampleSale) record(tx *store.Tx, number int) error {
+func (s sampleSale) record(tx *outbox.Tx, number int) error {
 	lines, err := json.Marshal(s.lines)
 	if err != nil {
 		return err
 	}
 	id, event := fmt.Sprint("ORD-", number), fmt.Sprint("EVT-", number)
-	o := &store.Order{OrderID: id, EventID: event, CustomerID: s.customer, Amount: s.amount, Currency: "MXN", Category: "coffee", Priority: "normal",
-		CreditOK: !s.refund, Decision: "inventory", LineItems: store.JSON(lines), CreditSource: "book", Unpaid: s.customer == Account}
+	o := &shop.Order{OrderID: id, EventID: event, CustomerID: s.customer, Amount: s.amount, Currency: "MXN", Category: "coffee", Priority: "normal",
+		CreditOK: !s.refund, Decision: "inventory", LineItems: shop.JSON(lines), CreditSource: "book", Unpaid: s.customer == Account}
 	body := harness.OrderBody(event, id, s.customer, s.amount, s.lines...)
 	if o.Unpaid {
 		body = strings.TrimSuffix(body, "}") + `,"unpaid":true}`
 	}
 	digest := sha256.Sum256([]byte(body))
-	d := store.Decision{Order: o, Draws: o.Unpaid, Event: store.Event{EventID: event, OrderID: id, Body: store.Text(body), Digest: digest[:], Outcome: "decided"}}
+	d := shop.Decision{Order: o, Draws: o.Unpaid, Event: shop.Event{EventID: event, OrderID: id, Body: shop.Text(body), Digest: digest[:], Outcome: "decided"}}
 	for _, l := range s.lines {
-		d.Tickets = append(d.Tickets, store.NewTicket{OrderID: id, EffectType: store.TicketInventorySync,
-			Payload: fmt.Sprintf(`{"sku":%q,"quantity":%d}`, l.SKU, l.Quantity), Key: store.Key(store.LedgerInventory, id, l.SKU)})
+		d.Tickets = append(d.Tickets, outbox.NewTicket{OrderID: id, EffectType: outbox.TicketInventorySync,
+			Payload: fmt.Sprintf(`{"sku":%q,"quantity":%d}`, l.SKU, l.Quantity), Key: outbox.Key(outbox.LedgerInventory, id, l.SKU)})
 	}
 	if s.refund {
 		o.Decision = "refund"
-		d.Tickets = []store.NewTicket{{OrderID: id, EffectType: store.TicketIssueRefund, Payload: store.RefundPayload(s.amount, "MXN"), Key: store.Key(store.LedgerRefund, id)}}
+		d.Tickets = []outbox.NewTicket{{OrderID: id, EffectType: outbox.TicketIssueRefund, Payload: shop.RefundPayload(s.amount, "MXN"), Key: outbox.Key(outbox.LedgerRefund, id)}}
 	}
-	_, err = tx.Record(d)
+	_, err = shop.In(tx).Record(d)
 	return err
 }
 
 // carryOut plays the relay for the sale's tickets.
-func (s sampleSale) carryOut(tx *store.Tx) error {
-	c, err := tx.Claim(store.ClaimRequest{Holder: "demo", Limit: 10, Lease: time.Minute})
+func (s sampleSale) carryOut(tx *outbox.Tx) error {
+	c, err := tx.Claim(outbox.ClaimRequest{Holder: "demo", Limit: 10, Lease: time.Minute})
 	switch {
 	case err != nil || len(c.Tickets) == 0:
 	case s.refusal != "":
 		_, err = tx.Bury(c.Token, c.Tickets[0].ID, s.refusal)
 	case s.refund:
-		_, err = tx.SettleLocal(c.Token, c.Tickets, store.LedgerRefund)
+		_, err = tx.SettleLocal(c.Token, c.Tickets, outbox.LedgerRefund)
 	default:
-		_, err = tx.SettleLocal(c.Token, c.Tickets, store.LedgerInventory)
+		_, err = tx.SettleLocal(c.Token, c.Tickets, outbox.LedgerInventory)
 	}
 	return err
 }

@@ -6,7 +6,7 @@ import (
 
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/prove"
-	"comanda/store/storetest"
+	"comanda/store/lab/storetest"
 )
 
 // OnFile returns a proof to start children with and to ask a file, outside of Prove. What it started

@@ -15,7 +15,7 @@ import (
 	"comanda/handlers/config"
 	"comanda/schema/jq"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/runs"
 )
 
 // An invented response lacks most members of a real one, so the engine of a play allows absent members. This file applies the engine's
@@ -204,7 +204,7 @@ func (c *memberCheck) checkStep(r *run, w config.Workflow, i int, ofRun map[stri
 		return scope
 	}
 	if len(rows) == 0 {
-		rows = []store.RunStep{{Ref: workflow.Ref{Item: r.WaitsItem}}}
+		rows = []runs.RunStep{{Ref: workflow.Ref{Item: r.WaitsItem}}}
 	}
 	for _, t := range rows {
 		scope := scopeOf(t.Item)

@@ -6,7 +6,7 @@ import (
 
 	"comanda/handlers/config"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/runs"
 )
 
 type mishapKind int
@@ -53,9 +53,9 @@ func mishapsOf(root *run) []mishap {
 // mishaps takes the first and the last element of an each.
 func (r *run) mishaps(hasDeadline bool) (all []mishap) {
 	for _, s := range r.Definition.Steps {
-		rows := slices.DeleteFunc(r.rowsOf(s.Name), func(row store.RunStep) bool { return !hasBegun(row) })
+		rows := slices.DeleteFunc(r.rowsOf(s.Name), func(row runs.RunStep) bool { return !hasBegun(row) })
 		if len(rows) > 2 {
-			rows = []store.RunStep{rows[0], rows[len(rows)-1]}
+			rows = []runs.RunStep{rows[0], rows[len(rows)-1]}
 		}
 		for _, row := range rows {
 			all = append(all, r.mishapsAt(s, row.Ref, hasDeadline || r.Definition.Deadline != "")...)
@@ -67,7 +67,7 @@ func (r *run) mishaps(hasDeadline bool) (all []mishap) {
 	return all
 }
 
-func hasBegun(t store.RunStep) bool {
+func hasBegun(t runs.RunStep) bool {
 	neverSent := []workflow.Status{workflow.Unsent, workflow.Discarded, workflow.Parked}
 	return t.TicketID != 0 && !slices.Contains(neverSent, t.Status)
 }

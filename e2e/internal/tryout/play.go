@@ -16,7 +16,9 @@ import (
 	"comanda/handlers/settings"
 	"comanda/handlers/ticket"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+	"comanda/store/shop"
 )
 
 // The run's key and aggregate, and the name in its idempotency keys.
@@ -47,7 +49,7 @@ type play struct {
 	// As they were last read.
 	root  *run
 	onEnd []*run // the runs that on-end has started
-	stuck []store.Ticket
+	stuck []outbox.Ticket
 }
 
 func (t *trial) play(ctx context.Context, m mishap) (*play, error) {
@@ -125,13 +127,13 @@ func (p *play) toTheEnd() error {
 }
 
 func (p *play) readRoot() error {
-	return p.driver.DB.View(p.ctx, func(tx *store.Tx) error {
-		start, _, err := tx.KeyHolder(rootKey)
+	return p.driver.DB.View(p.ctx, func(tx *outbox.Tx) error {
+		start, _, err := shop.Operator(tx).KeyHolder(rootKey)
 		if err != nil {
 			return err
 		}
 		p.root, err = readRun(tx, start.ID, "")
-		if errors.Is(err, store.ErrNotFound) {
+		if errors.Is(err, outbox.ErrNotFound) {
 			return fmt.Errorf("the run has not started: %s", start.Detail)
 		}
 		if err != nil {
@@ -141,14 +143,14 @@ func (p *play) readRoot() error {
 	})
 }
 
-func (p *play) readOnEnd(tx *store.Tx) error {
+func (p *play) readOnEnd(tx *outbox.Tx) error {
 	p.onEnd = nil
 	for _, w := range p.workflows {
 		isOnEnd := slices.ContainsFunc(p.workflows, func(other config.Workflow) bool { return other.OnEnd == w.Name })
 		if !isOnEnd {
 			continue
 		}
-		runs, err := tx.Runs(store.RunFilter{Workflow: w.Name, Limit: mostRequests})
+		runs, err := runs.In(tx).Runs(runs.RunFilter{Workflow: w.Name, Limit: mostRequests})
 		if err != nil {
 			return err
 		}
@@ -198,7 +200,7 @@ func (p *play) sendSignals() (hasSent bool, err error) {
 func (p *play) isDue(r *run, s workflow.Step) bool {
 	ref := workflow.Ref{Step: s.Name}
 	has := func(status workflow.Status) bool {
-		return slices.ContainsFunc(r.rowsOf(s.Name), func(row store.RunStep) bool { return row.Status == status })
+		return slices.ContainsFunc(r.rowsOf(s.Name), func(row runs.RunStep) bool { return row.Status == status })
 	}
 	switch {
 	case p.mishap.hits(signalIsLate, r.Key, ref):
@@ -215,16 +217,16 @@ func (p *play) atPoint(point string) {
 		return
 	}
 	var isPlanned bool
-	err := p.driver.DB.View(p.ctx, func(tx *store.Tx) error {
-		start, _, err := tx.KeyHolder(p.mishap.runKey)
+	err := p.driver.DB.View(p.ctx, func(tx *outbox.Tx) error {
+		start, _, err := shop.Operator(tx).KeyHolder(p.mishap.runKey)
 		if err != nil {
 			return err
 		}
-		story, err := tx.RunOutline(start.ID)
-		if errors.Is(err, store.ErrNotFound) {
+		story, err := runs.In(tx).RunOutline(start.ID)
+		if errors.Is(err, outbox.ErrNotFound) {
 			return nil
 		}
-		isPlanned = slices.ContainsFunc(story.Steps, func(row store.RunStep) bool { return row.Ref == p.mishap.ref })
+		isPlanned = slices.ContainsFunc(story.Steps, func(row runs.RunStep) bool { return row.Ref == p.mishap.ref })
 		return err
 	})
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/runs"
 )
 
 // report is what --json prints.
@@ -67,7 +67,7 @@ func (r *report) add(p *play) {
 	r.NeverReached = slices.DeleteFunc(r.NeverReached, func(label string) bool { return reached[label] })
 }
 
-func isReached(t store.RunStep) bool {
+func isReached(t runs.RunStep) bool {
 	return t.Status != workflow.Skipped && t.Status != workflow.Empty
 }
 

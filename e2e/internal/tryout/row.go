@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/runs"
 )
 
 // row is how one play has ended.
@@ -132,7 +132,7 @@ func (d *doneSteps) addChain(first *run) {
 	}
 }
 
-func (d *doneSteps) add(r *run, t store.RunStep, staysDone bool) {
+func (d *doneSteps) add(r *run, t runs.RunStep, staysDone bool) {
 	child := r.children[t.Ref]
 	if child != nil && child.last().State != workflow.Completed {
 		d.addChain(child)

@@ -10,7 +10,8 @@ import (
 
 	"comanda/handlers/settings"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // mostRequests bounds the time and the memory of all plays together. A request counts once more for each bytesOfARequest.
@@ -60,9 +61,9 @@ func (p *play) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // inFlight returns the one ticket that the driver is sending, and its run if it is a step. A request need not show its key.
-func (p *play) inFlight() (t store.Ticket, of store.Run, hasAttempt bool, err error) {
-	err = p.driver.DB.View(p.ctx, func(tx *store.Tx) error {
-		claimed, err := tx.Tickets(store.TicketFilter{Status: store.StatusProcessing, Limit: 2, Brief: true})
+func (p *play) inFlight() (t outbox.Ticket, of runs.Run, hasAttempt bool, err error) {
+	err = p.driver.DB.View(p.ctx, func(tx *outbox.Tx) error {
+		claimed, err := tx.Tickets(outbox.TicketFilter{Status: outbox.StatusProcessing, Limit: 2, Brief: true})
 		if err != nil {
 			return err
 		}
@@ -75,8 +76,8 @@ func (p *play) inFlight() (t store.Ticket, of store.Run, hasAttempt bool, err er
 			return err
 		}
 		hasAttempt = len(attempts) > 0
-		of, err = tx.RunOfTicket(t.ID)
-		if errors.Is(err, store.ErrNotFound) {
+		of, err = runs.In(tx).RunOfTicket(t.ID)
+		if errors.Is(err, outbox.ErrNotFound) {
 			return nil
 		}
 		return err
@@ -85,7 +86,7 @@ func (p *play) inFlight() (t store.Ticket, of store.Run, hasAttempt bool, err er
 }
 
 // refOf reads the end of a step's key, which is STEP:ITEM or STEP:ITEM:undo. Any other ticket is named by its effect.
-func refOf(t store.Ticket) workflow.Ref {
+func refOf(t outbox.Ticket) workflow.Ref {
 	key, isUndo := strings.CutSuffix(t.Key, ":undo")
 	parts := strings.Split(key, ":")
 	item, err := strconv.Atoi(parts[len(parts)-1])

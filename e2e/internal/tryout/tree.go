@@ -5,19 +5,20 @@ import (
 	"slices"
 
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // run is a run with the runs that it has started.
 type run struct {
-	store.RunStory
+	runs.RunStory
 	prefix   string                // of its steps' labels, such as "lines[0]/"
 	children map[workflow.Ref]*run // the first run of each child
 	next     *run                  // of its chain
 }
 
-func readRun(tx *store.Tx, id int64, prefix string) (*run, error) {
-	story, err := tx.RunStory(id)
+func readRun(tx *outbox.Tx, id int64, prefix string) (*run, error) {
+	story, err := runs.In(tx).RunStory(id)
 	if err != nil {
 		return nil, err
 	}
@@ -43,7 +44,7 @@ func (r *run) step(name string) workflow.Step {
 }
 
 // rowsOf lists a step's tickets by element, without their undos.
-func (r *run) rowsOf(step string) (rows []store.RunStep) {
+func (r *run) rowsOf(step string) (rows []runs.RunStep) {
 	for _, row := range r.Steps {
 		if row.Step == step && !row.Undo {
 			rows = append(rows, row)
@@ -89,7 +90,7 @@ func (r *run) all() []*run {
 
 // hasStepToCome reports whether a ticket waits for a delay, a backoff or a poll.
 func (r *run) hasStepToCome() bool {
-	return slices.ContainsFunc(r.Steps, func(t store.RunStep) bool { return t.TicketID != 0 && t.DueAt != 0 })
+	return slices.ContainsFunc(r.Steps, func(t runs.RunStep) bool { return t.TicketID != 0 && t.DueAt != 0 })
 }
 
 // needsOperator returns the run that has a cause of its own, or nil.

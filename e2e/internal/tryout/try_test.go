@@ -15,7 +15,7 @@ import (
 	"comanda/e2e/commands"
 	"comanda/e2e/internal/e2etest"
 	"comanda/handlers/app"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 func TestMain(m *testing.M) { os.Exit(e2etest.Main(m)) }

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // unsendable finds the tickets that the engine has parked without a request. Their effect's URL or send can't use the payload, which
@@ -26,7 +26,7 @@ func (p *play) unsendable() (all []finding) {
 	}
 	for _, t := range p.stuck {
 		for _, w := range p.workflows {
-			if w.OnEnd == t.EffectType && !store.IsStepKey(t.Key) {
+			if w.OnEnd == t.EffectType && !outbox.IsStepKey(t.Key) {
 				all = append(all, place{workflow: w, step: -1, key: "on-end"}.finding(levelError, t.Detail))
 			}
 		}
@@ -35,10 +35,10 @@ func (p *play) unsendable() (all []finding) {
 }
 
 // readStuck reads the tickets that wait for an operator.
-func (p *play) readStuck(tx *store.Tx) error {
+func (p *play) readStuck(tx *outbox.Tx) error {
 	p.stuck = nil
-	for _, status := range []string{store.StatusReview, store.StatusDead} {
-		some, err := tx.Tickets(store.TicketFilter{Status: status, Limit: 100, Brief: true})
+	for _, status := range []string{outbox.StatusReview, outbox.StatusDead} {
+		some, err := tx.Tickets(outbox.TicketFilter{Status: status, Limit: 100, Brief: true})
 		if err != nil {
 			return err
 		}

@@ -7,7 +7,8 @@ import (
 	"slices"
 
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // The application may have committed a cancellation in its own file during a run's last request. Two acts of the planner would make
@@ -29,10 +30,10 @@ func (p *Planner) syncAppDB(ctx context.Context) (readFrom int64, err error) {
 	return readFrom, err
 }
 
-func startsChild(t store.Ticket) bool { return store.IsStepKey(t.Key) }
+func startsChild(t outbox.Ticket) bool { return outbox.IsStepKey(t.Key) }
 
 // syncBeforeStarts returns the claimed tickets that may start. While the file can't be read, those of children go back to the queue.
-func (p *Planner) syncBeforeStarts(ctx context.Context, claim store.Claim) ([]store.Ticket, error) {
+func (p *Planner) syncBeforeStarts(ctx context.Context, claim outbox.Claim) ([]outbox.Ticket, error) {
 	if !slices.ContainsFunc(claim.Tickets, startsChild) {
 		return claim.Tickets, nil
 	}
@@ -41,7 +42,7 @@ func (p *Planner) syncBeforeStarts(ctx context.Context, claim store.Claim) ([]st
 		return claim.Tickets, nil
 	}
 	wait := p.relay.WaitForAppDB() // the file's reader reports the error
-	err = p.opt.DB.Update(context.Background(), func(tx *store.Tx) error {
+	err = p.opt.DB.Update(context.Background(), func(tx *outbox.Tx) error {
 		for _, t := range claim.Tickets {
 			if !startsChild(t) {
 				continue
@@ -59,10 +60,10 @@ func (p *Planner) syncBeforeStarts(ctx context.Context, claim store.Claim) ([]st
 	return slices.DeleteFunc(slices.Clone(claim.Tickets), startsChild), nil
 }
 
-func completesRun(r store.PlannedRun) bool { return r.Plan.State == workflow.Completed }
+func completesRun(r runs.PlannedRun) bool { return r.Plan.State == workflow.Completed }
 
 // syncBeforeCompletions returns the plans that may be stored. While the file can't be read, the runs that would complete are set aside.
-func (p *Planner) syncBeforeCompletions(ctx context.Context, planned []store.PlannedRun) []store.PlannedRun {
+func (p *Planner) syncBeforeCompletions(ctx context.Context, planned []runs.PlannedRun) []runs.PlannedRun {
 	if !slices.ContainsFunc(planned, completesRun) {
 		return planned
 	}

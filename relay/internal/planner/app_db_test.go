@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/runs"
 )
 
 // timedOutReads stands for an exhausted pool, on which each real read would take ten seconds.
@@ -22,10 +22,10 @@ func (r *timedOutReads) SyncAppDB(context.Context) (int64, error) {
 func TestPassDoesNotRepeatAFailedRead(t *testing.T) {
 	reads := &timedOutReads{}
 	p := New(Options{}, reads)
-	var completes store.PlannedRun
+	var completes runs.PlannedRun
 	completes.Plan.State = workflow.Completed
 	for range 3 { // as for three workflows
-		stored := p.syncBeforeCompletions(t.Context(), []store.PlannedRun{completes})
+		stored := p.syncBeforeCompletions(t.Context(), []runs.PlannedRun{completes})
 		if len(stored) != 0 {
 			t.Fatal("a run may complete without a read")
 		}

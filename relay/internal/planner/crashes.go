@@ -4,10 +4,11 @@ import (
 	"context"
 	"fmt"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
-// A plan that kills the process is found by a mark that outlives it: see store.Holder.Mark. On PostgreSQL a mark costs two round
+// A plan that kills the process is found by a mark that outlives it: see outbox.Holder.Mark. On PostgreSQL a mark costs two round
 // trips, so only two kinds of plans have one: slow ones, and the first plan of each run that was due when the process started.
 // A run that has killed a process is still due then.
 
@@ -21,7 +22,7 @@ const (
 	planMarkStep = 4
 )
 
-func mustPlanAlone(run store.DueRun) bool {
+func mustPlanAlone(run runs.DueRun) bool {
 	return run.Crashes >= planAloneAfter && run.Crashes < mostPlanCrashes
 }
 
@@ -44,8 +45,8 @@ func (c *planCrashes) countOnce(ctx context.Context) error {
 		return nil
 	}
 	var due []int64
-	err := c.opt.DB.View(ctx, func(tx *store.Tx) (err error) {
-		due, err = runsOf(tx).DueRunIDs()
+	err := c.opt.DB.View(ctx, func(tx *outbox.Tx) (err error) {
+		due, err = runs.In(tx).DueRunIDs()
 		return err
 	})
 	if err != nil {
@@ -59,17 +60,17 @@ func (c *planCrashes) countOnce(ctx context.Context) error {
 }
 
 func (c *planCrashes) count(ctx context.Context) error {
-	var runs []int64
+	var runIDs []int64
 	for _, mark := range c.opt.Holder.LeftMarks() {
 		if mark%planMarkStep == 0 {
-			runs = append(runs, mark/planMarkStep)
+			runIDs = append(runIDs, mark/planMarkStep)
 		}
 	}
-	if len(runs) == 0 {
+	if len(runIDs) == 0 {
 		return nil
 	}
-	c.opt.Log.Warn("a process has died while it planned these runs", "runs", runs)
-	return c.opt.DB.Update(ctx, func(tx *store.Tx) error { return runsOf(tx).CountPlanCrashes(runs) })
+	c.opt.Log.Warn("a process has died while it planned these runs", "runs", runIDs)
+	return c.opt.DB.Update(ctx, func(tx *outbox.Tx) error { return runs.In(tx).CountPlanCrashes(runIDs) })
 }
 
 // takeSuspect reports whether this is the first plan of a run that was due at the start.

@@ -4,20 +4,21 @@ import (
 	"context"
 	"log/slog"
 
-	"comanda/schema/workflow"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // Options are all required, except CheckSignal. Those without a comment are the relay's options of the same name.
 type Options struct {
 	DB          *store.DB
-	Holder      *store.Holder
+	Holder      *outbox.Holder
 	Log         *slog.Logger
 	Batch       int
 	Crash       func(point string)
 	CheckSignal func(workflow, signal string, data []byte) error
 
-	FindKeptRows func(reruns []store.Ticket) (record func(*store.Tx) error) // see relay.Options
+	FindKeptRows func(reruns []outbox.Ticket) (record func(*outbox.Tx) error) // see relay.Options
 
 	Workflows []string          // whose runs this process starts. It plans the runs of any
 	Workers   map[string]int    // by effect
@@ -28,40 +29,19 @@ type Options struct {
 // Relay is all that the planner asks of the relay.
 type Relay interface {
 	// NewRequest asks for up to limit tickets under a new token, which counts as in use until drop.
-	NewRequest(limit int) (want store.ClaimRequest, drop func())
+	NewRequest(limit int) (want outbox.ClaimRequest, drop func())
 	// Claim frees void leases, and claims tickets in a transaction of its own.
-	Claim(ctx context.Context, want store.ClaimRequest) (store.Claim, error)
+	Claim(ctx context.Context, want outbox.ClaimRequest) (outbox.Claim, error)
 	// Admit ends the claim of a ticket that must start no run.
-	Admit(tx *store.Tx, token string, t store.Ticket) (mayStart bool, err error)
+	Admit(tx *outbox.Tx, token string, t outbox.Ticket) (mayStart bool, err error)
 	// CheckPayload accepts any payload for an effect that only another process has.
 	CheckPayload(effect, payload string) error
-	// StorePlans commits plans, and sets their steps going. The errors are those of store.Tx.StorePlans.
-	StorePlans(ctx context.Context, planned ...store.PlannedRun) error
+	// StorePlans commits plans, and sets their steps going. The errors are those of outbox.Tx.StorePlans.
+	StorePlans(ctx context.Context, planned ...runs.PlannedRun) error
 	// HasBacklog reports whether new steps might only queue.
 	HasBacklog() bool
 	// SyncAppDB returns the time, in Unix milliseconds, by which all signals in the application's own table have become tickets.
 	SyncAppDB(ctx context.Context) (readFrom int64, err error)
 	// WaitForAppDB is the backoff of a step after SyncAppDB has failed.
-	WaitForAppDB() store.Requeue
+	WaitForAppDB() outbox.Requeue
 }
-
-// runsSide is all that the planner asks of the store about runs. The methods are documented in store/internal/runs.
-type runsSide interface {
-	// To start and plan runs.
-	StartRuns(token, name string, tickets []store.Ticket) (int, error)
-	Workflows() ([]workflow.Definition, error)
-	WorkflowDefinition(digest string) (workflow.Definition, error)
-	DueWorkflows() ([]string, error)
-	RunsToPlan(store.DueFilter) ([]store.DueRun, error)
-	StepValues(run int64, from workflow.Ref, limit int) ([]workflow.Ticket, error)
-	StepFailure(run int64, step string) (workflow.Failure, error)
-	DueRunIDs() ([]int64, error)
-	CountPlanCrashes(ids []int64) error
-
-	// To give runs their signals, timeouts and deadlines.
-	DispatchSignals(token string, tickets []store.Ticket) error
-	TimerOutlook() (store.Outlook, error)
-	FireTimersDueBy(limit int, dueBy int64) (int, error)
-}
-
-func runsOf(tx *store.Tx) runsSide { return tx }

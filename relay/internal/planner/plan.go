@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/runs"
 )
 
 // The bounds of one batch of plans. Sends and orders wait for its transaction, and other workflows for its jq.
@@ -23,7 +23,7 @@ const (
 func (p *Planner) planRuns(ctx context.Context, name string, result *Result) error {
 	except, backIn := p.slow.excluded()
 	result.comeBackIn(backIn)
-	due, err := p.nextDue(ctx, store.DueFilter{Workflow: name, After: p.after[name], Limit: p.opt.Batch, Except: except})
+	due, err := p.nextDue(ctx, runs.DueFilter{Workflow: name, After: p.after[name], Limit: p.opt.Batch, Except: except})
 	if err != nil {
 		return fmt.Errorf("read the runs of %s: %w", name, err)
 	}
@@ -47,7 +47,7 @@ func (p *Planner) planRuns(ctx context.Context, name string, result *Result) err
 }
 
 // planSome plans runs until one of a batch's bounds is reached. It has tried the first so many, and left the slow ones to p.slow.
-func (p *Planner) planSome(ctx context.Context, name string, due []store.DueRun) (planned []store.PlannedRun, tried int) {
+func (p *Planner) planSome(ctx context.Context, name string, due []runs.DueRun) (planned []runs.PlannedRun, tried int) {
 	began := time.Now()
 	var tickets, bytes int
 	for _, run := range due {
@@ -82,12 +82,12 @@ func (p *Planner) planSome(ctx context.Context, name string, due []store.DueRun)
 }
 
 // planInBatch plans a run within the smallest budget. Without a loop nothing would take a slow plan over, so it has the full one.
-func (p *Planner) planInBatch(ctx context.Context, run store.DueRun) store.PlannedRun {
+func (p *Planner) planInBatch(ctx context.Context, run runs.DueRun) runs.PlannedRun {
 	p.slow.drop(run.ID) // it has changed, so a plan that is under way could not be stored
 	budget := p.slow.fullBudget()
 	if p.slow.isRunning.Load() {
 		if mustPlanAlone(run) {
-			return store.PlannedRun{Plan: workflow.Plan{Err: workflow.ErrOverBudget}}
+			return runs.PlannedRun{Plan: workflow.Plan{Err: workflow.ErrOverBudget}}
 		}
 		budget = BatchBudget
 	}
@@ -99,10 +99,10 @@ func (p *Planner) planInBatch(ctx context.Context, run store.DueRun) store.Plann
 }
 
 // plan plans one run. A panic, as in an effect's check of a payload, makes the run wait like one that kills the process.
-func (p *Planner) plan(ctx context.Context, run store.DueRun, budget workflow.Budget) (planned store.PlannedRun) {
+func (p *Planner) plan(ctx context.Context, run runs.DueRun, budget workflow.Budget) (planned runs.PlannedRun) {
 	run.Run.Budget = budget
 	run.Run.Crashes = run.Crashes >= mostPlanCrashes
-	planned = store.PlannedRun{DueRun: run, Workers: p.opt.Workers}
+	planned = runs.PlannedRun{DueRun: run, Workers: p.opt.Workers}
 
 	input := run.Run // a copy, so that the batch does not keep the loader's page
 	input.Now = p.opt.DB.Now()
@@ -124,13 +124,13 @@ func (p *Planner) plan(ctx context.Context, run store.DueRun, budget workflow.Bu
 }
 
 // setAside leaves a run alone for a while, so that its fault holds up no other.
-func (p *Planner) setAside(run store.DueRun, why error) {
+func (p *Planner) setAside(run runs.DueRun, why error) {
 	p.opt.Log.Error("the plan of a run could not be made or stored, and is tried again", "run", run.ID, "workflow", run.Workflow(), "error", why)
 	p.slow.setAside(run.ID, run.Version)
 }
 
 // storeAll stores plans together, or else one by one, so that a run whose plan the database refuses holds up no other.
-func (p *Planner) storeAll(ctx context.Context, planned []store.PlannedRun) error {
+func (p *Planner) storeAll(ctx context.Context, planned []runs.PlannedRun) error {
 	planned = p.syncBeforeCompletions(ctx, planned)
 	if len(planned) == 0 {
 		return nil
@@ -141,7 +141,7 @@ func (p *Planner) storeAll(ctx context.Context, planned []store.PlannedRun) erro
 	}
 	for _, run := range planned {
 		err := p.relay.StorePlans(ctx, run)
-		if errors.Is(err, store.ErrStepKeyTaken) {
+		if errors.Is(err, runs.ErrStepKeyTaken) {
 			err = p.relay.StorePlans(ctx, withoutNewTickets(run))
 		}
 		if isFaultOfOneRun(err) {
@@ -156,12 +156,12 @@ func (p *Planner) storeAll(ctx context.Context, planned []store.PlannedRun) erro
 }
 
 func isFaultOfOneRun(err error) bool {
-	return errors.Is(err, store.ErrStepKeyTaken) || isFaultOfOneRow(err)
+	return errors.Is(err, runs.ErrStepKeyTaken) || isFaultOfOneRow(err)
 }
 
 // withoutNewTickets is the plan of a run that must wait for a person, since another ticket has the key of one of its steps
 // or of its next run.
-func withoutNewTickets(run store.PlannedRun) store.PlannedRun {
+func withoutNewTickets(run runs.PlannedRun) runs.PlannedRun {
 	run.Plan.Wait = workflow.Wait{Cause: workflow.WaitsKeyTaken}
 	if run.Plan.Next == nil {
 		run.Plan.Wait.Ref = run.Plan.Add[0].Ref

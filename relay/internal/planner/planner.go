@@ -10,7 +10,9 @@ import (
 
 	"comanda/relay/internal/background"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/outbox/form"
+	"comanda/store/runs"
 	"comanda/store/wake"
 )
 
@@ -106,8 +108,8 @@ func (p *Planner) round(ctx context.Context, why wake.Cause) wake.Next {
 // findOutIfInUse spares a database without workflows every further read. After an error it assumes that there are some.
 func (p *Planner) findOutIfInUse(ctx context.Context) {
 	var all []workflow.Definition
-	err := p.opt.DB.View(ctx, func(tx *store.Tx) (err error) {
-		all, err = runsOf(tx).Workflows()
+	err := p.opt.DB.View(ctx, func(tx *outbox.Tx) (err error) {
+		all, err = runs.In(tx).Workflows()
 		return err
 	})
 	if err != nil {
@@ -160,8 +162,8 @@ func (p *Planner) Pass(ctx context.Context) (result Result, err error) {
 	}
 	toPlan := due.toPlan
 	if result.events > 0 {
-		failures = append(failures, p.opt.DB.ViewDraft(ctx, func(tx *store.Tx) (err error) {
-			toPlan, err = runsOf(tx).DueWorkflows()
+		failures = append(failures, p.opt.DB.ViewDraft(ctx, func(tx *outbox.Tx) (err error) {
+			toPlan, err = runs.In(tx).DueWorkflows()
 			return err
 		}))
 	}
@@ -187,14 +189,14 @@ type dueWork struct {
 
 func (p *Planner) look(ctx context.Context, result *Result) (due dueWork, err error) {
 	var withTickets []string
-	var outlooks []store.Outlook // of those workflows, and then that of the signals if there are any
-	var timers store.Outlook
-	err = p.opt.DB.ViewDraft(ctx, func(tx *store.Tx) (err error) {
-		due.toPlan, err = runsOf(tx).DueWorkflows()
+	var outlooks []outbox.Outlook // of those workflows, and then that of the signals if there are any
+	var timers outbox.Outlook
+	err = p.opt.DB.ViewDraft(ctx, func(tx *outbox.Tx) (err error) {
+		due.toPlan, err = runs.In(tx).DueWorkflows()
 		if err != nil {
 			return err
 		}
-		timers, err = runsOf(tx).TimerOutlook()
+		timers, err = runs.In(tx).TimerOutlook()
 		if err != nil {
 			return err
 		}
@@ -203,15 +205,15 @@ func (p *Planner) look(ctx context.Context, result *Result) (due dueWork, err er
 			return err
 		}
 		withTickets = nil
-		var scopes []store.Scope
+		var scopes []outbox.Scope
 		for _, kind := range kinds {
 			if p.Starts(kind) {
 				withTickets = append(withTickets, kind)
-				scopes = append(scopes, store.RealTarget(kind, store.InWorkflow))
+				scopes = append(scopes, outbox.RealTarget(kind, outbox.InWorkflow))
 			}
 		}
-		if slices.ContainsFunc(kinds, store.GoesToRun) {
-			scopes = append(scopes, store.Signals())
+		if slices.ContainsFunc(kinds, form.GoesToRun) {
+			scopes = append(scopes, outbox.Signals())
 		}
 		outlooks, err = tx.Outlooks(scopes, p.opt.TargetOf)
 		return err

@@ -7,12 +7,13 @@ import (
 	"sync"
 
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // nextDue reads the due runs after f.After, and then those from the beginning. So a run that keeps changing takes no other's turn.
-func (p *Planner) nextDue(ctx context.Context, f store.DueFilter) (due []store.DueRun, err error) {
-	err = p.opt.DB.View(ctx, func(tx *store.Tx) (err error) {
+func (p *Planner) nextDue(ctx context.Context, f runs.DueFilter) (due []runs.DueRun, err error) {
+	err = p.opt.DB.View(ctx, func(tx *outbox.Tx) (err error) {
 		due, err = p.readRuns(tx, f)
 		if err != nil {
 			return err
@@ -20,7 +21,7 @@ func (p *Planner) nextDue(ctx context.Context, f store.DueFilter) (due []store.D
 		if f.After == 0 || len(due) == f.Limit {
 			return nil
 		}
-		earlier, err := p.readRuns(tx, store.DueFilter{Workflow: f.Workflow, Through: f.After, Limit: f.Limit - len(due), Except: f.Except})
+		earlier, err := p.readRuns(tx, runs.DueFilter{Workflow: f.Workflow, Through: f.After, Limit: f.Limit - len(due), Except: f.Except})
 		due = append(due, earlier...)
 		return err
 	})
@@ -28,10 +29,10 @@ func (p *Planner) nextDue(ctx context.Context, f store.DueFilter) (due []store.D
 }
 
 // readRuns reads due runs, and compiles their definitions. If one of those names a further effect, it reads them again with that.
-func (p *Planner) readRuns(tx *store.Tx, f store.DueFilter) ([]store.DueRun, error) {
+func (p *Planner) readRuns(tx *outbox.Tx, f runs.DueFilter) ([]runs.DueRun, error) {
 	for {
 		f.Effects = p.definitions.effectsOf(f.Workflow)
-		due, err := runsOf(tx).RunsToPlan(f)
+		due, err := runs.In(tx).RunsToPlan(f)
 		if err != nil {
 			return nil, err
 		}
@@ -55,8 +56,8 @@ func (p *Planner) loader(ctx context.Context, run int64) func(workflow.Ref) (str
 	return func(ref workflow.Ref) (result, element string, err error) {
 		isWanted := func(t workflow.Ticket) bool { return t.Ref == ref }
 		if !slices.ContainsFunc(page, isWanted) {
-			err := p.opt.DB.View(ctx, func(tx *store.Tx) (err error) {
-				page, err = runsOf(tx).StepValues(run, ref, valuesInPage)
+			err := p.opt.DB.View(ctx, func(tx *outbox.Tx) (err error) {
+				page, err = runs.In(tx).StepValues(run, ref, valuesInPage)
 				return err
 			})
 			if err != nil {
@@ -65,7 +66,7 @@ func (p *Planner) loader(ctx context.Context, run int64) func(workflow.Ref) (str
 		}
 		i := slices.IndexFunc(page, isWanted)
 		if i < 0 {
-			return "", "", fmt.Errorf("read the results of step %s: %w", ref.Step, store.ErrNotFound)
+			return "", "", fmt.Errorf("read the results of step %s: %w", ref.Step, outbox.ErrNotFound)
 		}
 		return page[i].Result, page[i].Element, nil
 	}
@@ -74,8 +75,8 @@ func (p *Planner) loader(ctx context.Context, run int64) func(workflow.Ref) (str
 // failureLoader returns the workflow.Run.LoadFailure of a run.
 func (p *Planner) failureLoader(ctx context.Context, run int64) func(string) (workflow.Failure, error) {
 	return func(step string) (failure workflow.Failure, err error) {
-		err = p.opt.DB.View(ctx, func(tx *store.Tx) (err error) {
-			failure, err = runsOf(tx).StepFailure(run, step)
+		err = p.opt.DB.View(ctx, func(tx *outbox.Tx) (err error) {
+			failure, err = runs.In(tx).StepFailure(run, step)
 			return err
 		})
 		if err != nil {
@@ -109,11 +110,11 @@ func (d *definitions) effectsOf(name string) []string {
 	return slices.Clone(d.effects[name])
 }
 
-func (d *definitions) load(tx *store.Tx, digest string) error {
+func (d *definitions) load(tx *outbox.Tx, digest string) error {
 	if d.compiled(digest) != nil {
 		return nil
 	}
-	definition, err := runsOf(tx).WorkflowDefinition(digest)
+	definition, err := runs.In(tx).WorkflowDefinition(digest)
 	if err != nil {
 		return err
 	}

@@ -4,7 +4,9 @@ import (
 	"context"
 	"encoding/json"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/outbox/form"
+	"comanda/store/runs"
 )
 
 // This file asks Options.CheckSignal whether the data of a signal suits its run's workflow.
@@ -15,10 +17,10 @@ type signal struct {
 }
 
 // signalsOf returns them by their tickets' ids. It leaves out cancellations, and the malformed ones that their dispatch refuses.
-func signalsOf(tickets []store.Ticket) (signals map[int64]signal, runKeys []string) {
+func signalsOf(tickets []outbox.Ticket) (signals map[int64]signal, runKeys []string) {
 	signals = map[int64]signal{}
 	for _, t := range tickets {
-		if t.EffectType != store.TicketSignal || store.CheckSignal(t.EffectType, t.Payload) != nil {
+		if t.EffectType != form.TicketSignal || runs.CheckSignal(t.EffectType, t.Payload) != nil {
 			continue
 		}
 		s := signal{Data: []byte("null")}
@@ -32,10 +34,10 @@ func signalsOf(tickets []store.Ticket) (signals map[int64]signal, runKeys []stri
 // verdicts has the complaint about each signal that was checked, or nil, by its ticket's id.
 type verdicts map[int64]error
 
-func (v verdicts) cover(tickets []store.Ticket) bool {
+func (v verdicts) cover(tickets []outbox.Ticket) bool {
 	for _, t := range tickets {
 		_, isChecked := v[t.ID]
-		if t.EffectType == store.TicketSignal && !isChecked {
+		if t.EffectType == form.TicketSignal && !isChecked {
 			return false
 		}
 	}
@@ -43,14 +45,14 @@ func (v verdicts) cover(tickets []store.Ticket) bool {
 }
 
 // checkSignals checks a signal that comes before its run without a workflow.
-func (p *Planner) checkSignals(tickets []store.Ticket) (all verdicts, err error) {
+func (p *Planner) checkSignals(tickets []outbox.Ticket) (all verdicts, err error) {
 	if p.opt.CheckSignal == nil {
 		return nil, nil
 	}
 	signals, runKeys := signalsOf(tickets)
 	var workflows map[string]string
-	err = p.opt.DB.View(context.Background(), func(tx *store.Tx) (err error) {
-		workflows, err = store.TypesOfKeys(tx, runKeys)
+	err = p.opt.DB.View(context.Background(), func(tx *outbox.Tx) (err error) {
+		workflows, err = outbox.TypesOfKeys(tx, runKeys)
 		return err
 	})
 	if err != nil {
@@ -68,9 +70,9 @@ func (p *Planner) checkSignals(tickets []store.Ticket) (all verdicts, err error)
 }
 
 // CanDecodeSignal is false for the workflow of another program, whose types this one does not know. It takes a read transaction.
-func (p *Planner) CanDecodeSignal(tx *store.Tx, t store.Ticket) (bool, error) {
-	signals, runKeys := signalsOf([]store.Ticket{t})
-	workflows, err := store.TypesOfKeys(tx, runKeys)
+func (p *Planner) CanDecodeSignal(tx *outbox.Tx, t outbox.Ticket) (bool, error) {
+	signals, runKeys := signalsOf([]outbox.Ticket{t})
+	workflows, err := outbox.TypesOfKeys(tx, runKeys)
 	if err != nil {
 		return false, err
 	}

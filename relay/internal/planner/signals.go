@@ -6,7 +6,8 @@ import (
 	"fmt"
 
 	"comanda/relay/internal/background"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // mostEvents bounds a transaction of signals or timers. Those of one run have their own statements.
@@ -18,7 +19,7 @@ func (p *Planner) eventBatch() int { return min(p.opt.Batch, mostEvents) }
 func (p *Planner) dispatchSignals(ctx context.Context, result *Result) error {
 	want, drop := p.relay.NewRequest(p.eventBatch())
 	defer drop()
-	want.Scope = store.Signals()
+	want.Scope = outbox.Signals()
 
 	p.opt.Crash("signal.before_write")
 	claimed, err := p.dispatchBatch(ctx, want)
@@ -33,7 +34,7 @@ func (p *Planner) dispatchSignals(ctx context.Context, result *Result) error {
 	return nil
 }
 
-func isFaultOfOneRow(err error) bool { return store.IsRowFault(err) || store.IsRowHeld(err) }
+func isFaultOfOneRow(err error) bool { return outbox.IsRowFault(err) || outbox.IsRowHeld(err) }
 
 var errUnchecked = errors.New("the data of a signal is still to be checked")
 
@@ -42,11 +43,11 @@ const mostClaims = 3
 
 // dispatchBatch claims in the transaction that dispatches, so no other process can overtake a payment with its cancellation. No user's
 // decoder may run under the write lock, so a claim with unchecked data is rolled back, and made again after the check.
-func (p *Planner) dispatchBatch(ctx context.Context, want store.ClaimRequest) (claimed int, err error) {
+func (p *Planner) dispatchBatch(ctx context.Context, want outbox.ClaimRequest) (claimed int, err error) {
 	var verdicts verdicts
 	for range mostClaims {
-		var claim store.Claim
-		err := p.opt.DB.Update(ctx, func(tx *store.Tx) (err error) {
+		var claim outbox.Claim
+		err := p.opt.DB.Update(ctx, func(tx *outbox.Tx) (err error) {
 			claim, err = tx.Claim(want)
 			if err != nil {
 				return err
@@ -68,8 +69,8 @@ func (p *Planner) dispatchBatch(ctx context.Context, want store.ClaimRequest) (c
 	return 0, nil
 }
 
-func dispatch(tx *store.Tx, token string, tickets []store.Ticket, verdicts verdicts) error {
-	var good []store.Ticket
+func dispatch(tx *outbox.Tx, token string, tickets []outbox.Ticket, verdicts verdicts) error {
+	var good []outbox.Ticket
 	for _, t := range tickets {
 		if verdicts[t.ID] == nil {
 			good = append(good, t)
@@ -79,12 +80,12 @@ func dispatch(tx *store.Tx, token string, tickets []store.Ticket, verdicts verdi
 			return err
 		}
 	}
-	return runsOf(tx).DispatchSignals(token, good)
+	return runs.In(tx).DispatchSignals(token, good)
 }
 
 // dispatchOneByOne keeps one bad row from holding up the other signals. It goes on after the relay was asked to stop, so that it
 // leaves no claim behind.
-func (p *Planner) dispatchOneByOne(ctx context.Context, want store.ClaimRequest) (claimed int, err error) {
+func (p *Planner) dispatchOneByOne(ctx context.Context, want outbox.ClaimRequest) (claimed int, err error) {
 	claim, err := p.relay.Claim(ctx, want)
 	if err != nil {
 		return 0, err
@@ -95,10 +96,10 @@ func (p *Planner) dispatchOneByOne(ctx context.Context, want store.ClaimRequest)
 	}
 	var failures []error
 	for _, t := range claim.Tickets {
-		err := p.opt.DB.Update(context.Background(), func(tx *store.Tx) error {
-			return dispatch(tx, claim.Token, []store.Ticket{t}, verdicts)
+		err := p.opt.DB.Update(context.Background(), func(tx *outbox.Tx) error {
+			return dispatch(tx, claim.Token, []outbox.Ticket{t}, verdicts)
 		})
-		if store.IsRowFault(err) {
+		if outbox.IsRowFault(err) {
 			err = p.park(claim.Token, t, err)
 		}
 		failures = append(failures, err)
@@ -115,8 +116,8 @@ func (p *Planner) fireTimers(ctx context.Context, result *Result) error {
 	}
 	p.opt.Crash("timeout.before_write")
 	var handled int
-	err = p.opt.DB.Update(ctx, func(tx *store.Tx) (err error) {
-		handled, err = runsOf(tx).FireTimersDueBy(p.eventBatch(), readFrom)
+	err = p.opt.DB.Update(ctx, func(tx *outbox.Tx) (err error) {
+		handled, err = runs.In(tx).FireTimersDueBy(p.eventBatch(), readFrom)
 		return err
 	})
 	if err != nil {

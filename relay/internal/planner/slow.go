@@ -11,7 +11,8 @@ import (
 
 	"comanda/relay/internal/background"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 	"comanda/store/wake"
 )
 
@@ -88,7 +89,7 @@ func (s *slowPlans) start(ctx context.Context, fell func(error)) (await func()) 
 	}
 }
 
-// excluded returns store.DueFilter.Except, and the time until a run that was set aside is tried again, or 0.
+// excluded returns runs.DueFilter.Except, and the time until a run that was set aside is tried again, or 0.
 func (s *slowPlans) excluded() (versions map[int64]int64, backIn time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -110,7 +111,7 @@ func (s *slowPlans) excluded() (versions map[int64]int64, backIn time.Duration) 
 }
 
 // add takes over a run that its batch could not plan.
-func (s *slowPlans) add(name string, run store.DueRun) {
+func (s *slowPlans) add(name string, run runs.DueRun) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	plan := &slowPlan{workflow: name, run: run.ID, version: run.Version}
@@ -167,7 +168,7 @@ func (s *slowPlans) planNext(ctx context.Context, l *level) wake.Next {
 		return wake.In(0)
 	}
 	if err != nil {
-		s.p.setAside(store.DueRun{ID: plan.run, Version: plan.version}, err)
+		s.p.setAside(runs.DueRun{ID: plan.run, Version: plan.version}, err)
 	}
 	return wake.In(0)
 }
@@ -202,9 +203,9 @@ func (s *slowPlans) finish(plan *slowPlan, isOverBudget bool) {
 // planAndStore does nothing if the run has changed, or another process has planned it.
 func (s *slowPlans) planAndStore(ctx context.Context, plan *slowPlan, budget workflow.Budget) error {
 	p := s.p
-	var due []store.DueRun
-	err := p.opt.DB.View(ctx, func(tx *store.Tx) (err error) {
-		due, err = p.readRuns(tx, store.DueFilter{Workflow: plan.workflow, After: plan.run - 1, Limit: 1})
+	var due []runs.DueRun
+	err := p.opt.DB.View(ctx, func(tx *outbox.Tx) (err error) {
+		due, err = p.readRuns(tx, runs.DueFilter{Workflow: plan.workflow, After: plan.run - 1, Limit: 1})
 		return err
 	})
 	if err != nil {
@@ -223,5 +224,5 @@ func (s *slowPlans) planAndStore(ctx context.Context, plan *slowPlan, budget wor
 	if planned.Plan.Err != nil {
 		return planned.Plan.Err
 	}
-	return p.storeAll(ctx, []store.PlannedRun{planned})
+	return p.storeAll(ctx, []runs.PlannedRun{planned})
 }

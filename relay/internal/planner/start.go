@@ -12,6 +12,9 @@ import (
 	"comanda/schema/jq"
 	"comanda/schema/workflow"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/outbox/form"
+	"comanda/store/runs"
 )
 
 // startRuns claims a batch of a workflow's tickets, and starts their runs.
@@ -20,7 +23,7 @@ func (p *Planner) startRuns(ctx context.Context, name string, result *Result) er
 	defer p.isStarting.Store(false)
 	want, drop := p.relay.NewRequest(p.opt.Batch)
 	defer drop()
-	want.Scope = store.RealTarget(name, store.InWorkflow)
+	want.Scope = outbox.RealTarget(name, outbox.InWorkflow)
 	claim, err := p.relay.Claim(ctx, want)
 	if err != nil {
 		return err
@@ -47,7 +50,7 @@ func (p *Planner) startRuns(ctx context.Context, name string, result *Result) er
 		}
 	}()
 	err = p.StartClaimed(claim.Token, name, claim.Tickets, result)
-	if !store.IsRowFault(err) {
+	if !outbox.IsRowFault(err) {
 		return err
 	}
 	var failures []error
@@ -58,39 +61,39 @@ func (p *Planner) startRuns(ctx context.Context, name string, result *Result) er
 }
 
 // tellWaiters follows starts of which some have failed. No plan will wake the callers that wait for those.
-func (p *Planner) tellWaiters(tickets []store.Ticket) {
+func (p *Planner) tellWaiters(tickets []outbox.Ticket) {
 	for _, t := range tickets {
 		store.TellOfTicket(p.opt.DB, t.Key)
 	}
 }
 
 // startOrPark leaves a ticket to a person if the database refuses its run.
-func (p *Planner) startOrPark(token, name string, t store.Ticket, result *Result) error {
-	refusal := p.StartClaimed(token, name, []store.Ticket{t}, result)
-	if !store.IsRowFault(refusal) {
+func (p *Planner) startOrPark(token, name string, t outbox.Ticket, result *Result) error {
+	refusal := p.StartClaimed(token, name, []outbox.Ticket{t}, result)
+	if !outbox.IsRowFault(refusal) {
 		return refusal
 	}
 	result.Review++
 	return p.park(token, t, refusal)
 }
 
-func (p *Planner) park(token string, t store.Ticket, refusal error) error {
-	why := store.NewWhy(refusal.Error(), store.CauseEffectFailed, "kind", "error", "answer", refusal.Error())
-	return p.opt.DB.Update(context.Background(), func(tx *store.Tx) error {
+func (p *Planner) park(token string, t outbox.Ticket, refusal error) error {
+	why := outbox.NewWhy(refusal.Error(), outbox.CauseEffectFailed, "kind", "error", "answer", refusal.Error())
+	return p.opt.DB.Update(context.Background(), func(tx *outbox.Tx) error {
 		_, err := tx.ReviewFor(token, t.ID, "failed", why)
 		return err
 	})
 }
 
 // StartClaimed goes on after the relay was asked to stop, so that it leaves no claim behind.
-func (p *Planner) StartClaimed(token, name string, tickets []store.Ticket, result *Result) error {
+func (p *Planner) StartClaimed(token, name string, tickets []outbox.Ticket, result *Result) error {
 	badInputs := map[int64]error{}
 	for _, t := range tickets {
 		badInputs[t.ID] = checkInput(t.Payload)
 	}
 	recordKeptRows := p.findKeptRows(tickets)
 	var started int
-	err := p.opt.DB.UpdateDraft(context.Background(), nil, func(tx *store.Tx) error {
+	err := p.opt.DB.UpdateDraft(context.Background(), nil, func(tx *outbox.Tx) error {
 		var err error
 		started, err = p.startAdmitted(tx, token, name, tickets, badInputs)
 		if err != nil {
@@ -106,8 +109,8 @@ func (p *Planner) StartClaimed(token, name string, tickets []store.Ticket, resul
 	return nil
 }
 
-func (p *Planner) startAdmitted(tx *store.Tx, token, name string, tickets []store.Ticket, badInputs map[int64]error) (int, error) {
-	var ready []store.Ticket
+func (p *Planner) startAdmitted(tx *outbox.Tx, token, name string, tickets []outbox.Ticket, badInputs map[int64]error) (int, error) {
+	var ready []outbox.Ticket
 	for _, t := range tickets {
 		mayStart, err := p.admit(tx, token, t, badInputs[t.ID])
 		if err != nil {
@@ -117,13 +120,13 @@ func (p *Planner) startAdmitted(tx *store.Tx, token, name string, tickets []stor
 			ready = append(ready, t)
 		}
 	}
-	return runsOf(tx).StartRuns(token, name, ready)
+	return runs.In(tx).StartRuns(token, name, ready)
 }
 
-func (p *Planner) findKeptRows(tickets []store.Ticket) (record func(*store.Tx) error) {
-	reruns := slices.DeleteFunc(slices.Clone(tickets), func(t store.Ticket) bool { return !store.MayRepeatRun(t.Key) })
+func (p *Planner) findKeptRows(tickets []outbox.Ticket) (record func(*outbox.Tx) error) {
+	reruns := slices.DeleteFunc(slices.Clone(tickets), func(t outbox.Ticket) bool { return !form.MayRepeatRun(t.Key) })
 	if len(reruns) == 0 || p.opt.FindKeptRows == nil {
-		return func(*store.Tx) error { return nil }
+		return func(*outbox.Tx) error { return nil }
 	}
 	return p.opt.FindKeptRows(reruns)
 }
@@ -143,15 +146,15 @@ func checkInput(payload string) error {
 }
 
 // admit ends the claim of a ticket that must start no run.
-func (p *Planner) admit(tx *store.Tx, token string, t store.Ticket, badInput error) (mayStart bool, err error) {
+func (p *Planner) admit(tx *outbox.Tx, token string, t outbox.Ticket, badInput error) (mayStart bool, err error) {
 	if badInput != nil {
 		return false, reviewUndecodable(tx, token, t, badInput)
 	}
 	return p.relay.Admit(tx, token, t)
 }
 
-func reviewUndecodable(tx *store.Tx, token string, t store.Ticket, complaint error) error {
-	why := store.NewWhy(complaint.Error(), store.CauseEffectFailed, "kind", "undecodable", "answer", complaint.Error())
+func reviewUndecodable(tx *outbox.Tx, token string, t outbox.Ticket, complaint error) error {
+	why := outbox.NewWhy(complaint.Error(), outbox.CauseEffectFailed, "kind", "undecodable", "answer", complaint.Error())
 	_, err := tx.ReviewFor(token, t.ID, "undecodable", why)
 	return err
 }

@@ -4,7 +4,8 @@ import (
 	"encoding/json"
 	"unicode/utf8"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/outbox/form"
 )
 
 // largestSharedInput bounds the time for which checking an input holds the write lock.
@@ -13,7 +14,7 @@ const largestSharedInput = 64 << 10
 // StartWithTickets starts each workflow's oldest ticket, at the end of a transaction that has inserted tickets. That spares a lone run
 // two commits, and costs an order that meets a backlog of starts little. It leaves the ticket to a pass on PostgreSQL, where it would
 // hold the write lock across many round trips, and while a pass is starting earlier ones, which it must not overtake.
-func (p *Planner) StartWithTickets(tx *store.Tx, want store.ClaimRequest) error {
+func (p *Planner) StartWithTickets(tx *outbox.Tx, want outbox.ClaimRequest) error {
 	if len(p.opt.Workflows) == 0 || p.opt.DB.Drafts() || p.isStarting.Load() {
 		return nil
 	}
@@ -26,7 +27,7 @@ func (p *Planner) StartWithTickets(tx *store.Tx, want store.ClaimRequest) error 
 		if !p.Starts(name) {
 			continue
 		}
-		want.Scope = store.RealTarget(name, store.InWorkflow)
+		want.Scope = outbox.RealTarget(name, outbox.InWorkflow)
 		err := p.claimAndStart(tx, want, name)
 		if err != nil {
 			return err
@@ -35,7 +36,7 @@ func (p *Planner) StartWithTickets(tx *store.Tx, want store.ClaimRequest) error 
 	return nil
 }
 
-func (p *Planner) claimAndStart(tx *store.Tx, want store.ClaimRequest, name string) error {
+func (p *Planner) claimAndStart(tx *outbox.Tx, want outbox.ClaimRequest, name string) error {
 	claim, err := tx.Claim(want)
 	if err != nil {
 		return err
@@ -53,8 +54,8 @@ func (p *Planner) claimAndStart(tx *store.Tx, want store.ClaimRequest, name stri
 
 // needsAPass reports whether a start takes work that must not be done under the write lock. A rerun and a child need a read
 // of the application's database.
-func needsAPass(t store.Ticket) bool {
-	if store.IsRerunKey(t.Key) || startsChild(t) || len(t.Payload) > largestSharedInput {
+func needsAPass(t outbox.Ticket) bool {
+	if form.IsRerunKey(t.Key) || startsChild(t) || len(t.Payload) > largestSharedInput {
 		return true
 	}
 	return !utf8.ValidString(t.Payload) || !json.Valid([]byte(t.Payload))

@@ -42,7 +42,7 @@ func (c *clocks) StepClock(d time.Duration) {
 	c.ahead += d
 }
 
-// Boot is the box's store.BootClock.
+// Boot is the box's db.BootClock.
 func (c *clocks) Boot() (id string, ms int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

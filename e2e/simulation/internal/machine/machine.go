@@ -7,7 +7,7 @@ import (
 	"slices"
 	"sync"
 
-	"comanda/store/crashdisk"
+	"comanda/store/lab/crashdisk"
 )
 
 // Machine is one box. Its methods may be called from any goroutine of the bubble.

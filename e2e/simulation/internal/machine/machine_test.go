@@ -21,8 +21,12 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"comanda/store"
-	"comanda/store/crashdisk"
-	"comanda/store/testrun"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/lab/crashdisk"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // onBox runs a test in a bubble, with a box whose folder is empty.
@@ -84,8 +88,8 @@ func (b *book) add(db *store.DB) error {
 	b.asked++
 	id := fmt.Sprintf("C%08d", b.asked)
 	b.mu.Unlock()
-	err := db.Accept(context.Background(), func(tx *store.Tx) error {
-		return tx.SetCredit(store.Credit{CustomerID: id, Currency: "MXN", Limit: "1.00"}, "test")
+	err := db.Accept(context.Background(), func(tx *outbox.Tx) error {
+		return shop.In(tx).SetCredit(shop.Credit{CustomerID: id, Currency: "MXN", Limit: "1.00"}, "test")
 	})
 	if err == nil {
 		b.mu.Lock()
@@ -109,11 +113,11 @@ func (b *book) adding(n int) func(*Process, *store.DB) error {
 func (b *book) lost(db *store.DB) (n int, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	err = db.View(context.Background(), func(tx *store.Tx) error {
-		all, err := tx.Credits("", "", "", b.asked+1)
+	err = db.View(context.Background(), func(tx *outbox.Tx) error {
+		all, err := shop.In(tx).Credits("", "", "", b.asked+1)
 		n = len(b.acked)
 		b.acked = slices.DeleteFunc(b.acked, func(id string) bool {
-			_, there := slices.BinarySearchFunc(all, id, func(c store.Credit, id string) int { return strings.Compare(c.CustomerID, id) })
+			_, there := slices.BinarySearchFunc(all, id, func(c shop.Credit, id string) int { return strings.Compare(c.CustomerID, id) })
 			return err == nil && !there
 		})
 		n -= len(b.acked)
@@ -125,7 +129,7 @@ func (b *book) lost(db *store.DB) (n int, err error) {
 // audit fails the test if the file is damaged, and returns how many acknowledged limits it lacks.
 func (b *book) audit() (lost int) {
 	b.run(func(p *Process, db *store.DB) error {
-		v, err := db.Verify(p.Context())
+		v, err := db.Backups.Verify(p.Context())
 		if err != nil || v.Damage != "" {
 			return fmt.Errorf("damage %q: %w", v.Damage, err)
 		}
@@ -250,9 +254,9 @@ func TestDyingLeavesNoTrace(t *testing.T) {
 					}
 					before = contents(t, m.Dir)
 					fmt.Fprint(p.Output(&said), "alive")
-					if db.Update(context.Background(), func(tx *store.Tx) error {
+					if db.Update(context.Background(), func(tx *outbox.Tx) error {
 						end(m, p) // with the write lock held
-						return tx.SetCredit(store.Credit{CustomerID: "A", Currency: "MXN", Limit: "1.00"}, "test")
+						return shop.In(tx).SetCredit(shop.Credit{CustomerID: "A", Currency: "MXN", Limit: "1.00"}, "test")
 					}) == nil {
 						t.Error("a killed process has committed")
 					}
@@ -307,11 +311,11 @@ func TestRestoredFileSurvivesACut(t *testing.T) {
 		b := newBook(t, m, "shop.db")
 		for round := range 8 {
 			b.run(b.adding(1))
-			backup := filepath.Join(m.Dir, fmt.Sprint("backup", round))
-			_, err := store.Backup(t.Context(), b.path, backup, store.Options{})
+			backupFile := filepath.Join(m.Dir, fmt.Sprint("backup", round))
+			_, err := backup.Backup(t.Context(), b.path, backupFile, db.Options{})
 			check(t, err)
 			b.run(b.adding(2))
-			check(t, os.Rename(backup, b.path))
+			check(t, os.Rename(backupFile, b.path))
 			m.CutPower()
 			m.PowerUp()
 			if lost := b.audit(); lost != 2 {
@@ -327,20 +331,20 @@ func TestFullDiskRefusesGrowthUntilItIsFreed(t *testing.T) {
 		b := newBook(t, m, "shop.db")
 		b.ballast = true
 		b.run(b.adding(1))
-		b.run(func(p *Process, db *store.DB) error {
+		b.run(func(p *Process, database *store.DB) error {
 			m.Fill(0)
 			if space, _ := p.Options().Space(m.Dir); space.Used != 100 || space.Free != 0 {
 				t.Errorf("a full disk is measured as %+v", space)
 			}
-			if err := b.adding(100)(p, db); !errors.Is(err, store.ErrFull) {
+			if err := b.adding(100)(p, database); !errors.Is(err, db.ErrFull) {
 				t.Errorf("new work on a full disk: %v", err)
 			}
-			accepted := db.Update(p.Context(), func(tx *store.Tx) error { // in the room of the ballast
-				return tx.SetCredit(store.Credit{CustomerID: "A", Currency: "MXN", Limit: "1.00"}, "test")
+			accepted := database.Update(p.Context(), func(tx *outbox.Tx) error { // in the room of the ballast
+				return shop.In(tx).SetCredit(shop.Credit{CustomerID: "A", Currency: "MXN", Limit: "1.00"}, "test")
 			})
 			m.Free()
 			time.Sleep(time.Minute)
-			return errors.Join(accepted, b.add(db))
+			return errors.Join(accepted, b.add(database))
 		})
 	})
 }

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"comanda/store"
-	"comanda/store/crashdisk"
+	"comanda/store/db"
+	"comanda/store/lab/crashdisk"
 )
 
 // Process is one program that runs on a Machine.
@@ -62,12 +62,12 @@ func (m *Machine) Start(main func(*Process)) *Process {
 func (p *Process) Context() context.Context { return p.ctx }
 
 // Options are the box's disk and clocks as this process sees them.
-func (p *Process) Options() store.Options {
+func (p *Process) Options() db.Options {
 	m := p.machine
-	return store.Options{
+	return db.Options{
 		Readers: 4, // the default follows the real machine's cores
 		VFS:     p.mount.VFS(), Space: m.measure, Allocate: m.allocate, WatchWAL: m.watch,
-		OpenWAL: func(path string) (store.WALFile, error) { return p.mount.Open(path) },
+		OpenWAL: func(path string) (db.WALFile, error) { return p.mount.Open(path) },
 		Now:     m.Now, Boot: m.Boot, Synchronised: m.Synchronised,
 	}
 }

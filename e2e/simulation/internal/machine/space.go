@@ -7,7 +7,7 @@ import (
 	"sync"
 	"syscall"
 
-	"comanda/store"
+	"comanda/store/db"
 )
 
 // diskBytes is the size of a box's disk. Half of it is free until Fill.
@@ -55,9 +55,9 @@ func (s *space) free() int64 {
 	return max(0, s.most-s.used())
 }
 
-func (s *space) measure(string) (store.Space, error) {
+func (s *space) measure(string) (db.Space, error) {
 	free := s.free()
-	return store.Space{Free: uint64(free), Total: diskBytes, Used: 100 - int(100*free/diskBytes), UsedFiles: 1, Filesystem: "ext4"}, nil
+	return db.Space{Free: uint64(free), Total: diskBytes, Used: 100 - int(100*free/diskBytes), UsedFiles: 1, Filesystem: "ext4"}, nil
 }
 
 // allocate takes real blocks, since the store counts them.
@@ -69,7 +69,7 @@ func (s *space) allocate(f *os.File, size int64) error {
 	if size-info.Size() > s.free() {
 		return syscall.ENOSPC
 	}
-	return store.Options{}.WithDefaults().Allocate(f, size)
+	return db.Options{}.WithDefaults().Allocate(f, size)
 }
 
 // walk visits everything below dir, in the order of names. It passes over what is removed meanwhile.

@@ -14,7 +14,7 @@ import (
 	"testing/cryptotest"
 	"time"
 
-	"comanda/store/crashdisk"
+	"comanda/store/lab/crashdisk"
 )
 
 // Reseed fixes crypto/rand and SQLite's generator, and has SQLite wait in the bubble's time and make no real sync. If

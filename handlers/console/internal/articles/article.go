@@ -13,7 +13,10 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/stock"
 )
 
 // articleEdit is the form of a known or a new article, as it is opened or was sent.
@@ -59,40 +62,40 @@ type articleRecord struct {
 	ids           []till.VendorID // that orders name
 	moves         []till.Move     // one more than a page has, if there are older ones
 	orders        page.OrderNames // of those
-	costs         []store.ArticleCost
+	costs         []stock.ArticleCost
 	olderCosts    int64 // where their next page begins, or 0
 }
 
 // read takes "" for a new article. The movements begin below before and the costs below costsBefore, or with 0 at the newest.
-func (r *articleRecord) read(tx *store.Tx, sku string, before, costsBefore int64) (err error) {
-	if r.keepsStock, err = tx.KeepsStock(); err != nil {
+func (r *articleRecord) read(tx *outbox.Tx, sku string, before, costsBefore int64) (err error) {
+	if r.keepsStock, err = stock.In(tx).KeepsStock(); err != nil {
 		return err
 	}
-	if r.departments, err = tx.Departments(); err != nil {
+	if r.departments, err = stock.In(tx).Departments(); err != nil {
 		return err
 	}
-	if r.shop, err = tx.TillShop(); err != nil {
+	if r.shop, err = journal.In(tx).TillShop(); err != nil {
 		return err
 	}
 	if sku == "" {
 		r.usualCurrency, err = page.UsualCurrency(tx)
 		return err
 	}
-	a, known, err := tx.Article(sku)
+	a, known, err := stock.In(tx).Article(sku)
 	if err != nil {
 		return err
 	}
 	if !known {
-		return store.ErrNotFound
+		return outbox.ErrNotFound
 	}
 	r.article = &a
 	if r.ids, err = idsInOrders(tx, a.SKU); err != nil {
 		return err
 	}
-	if r.moves, err = tx.StockMoves(a.SKU, before, articlesOnAPage+1); err != nil {
+	if r.moves, err = stock.In(tx).StockMoves(a.SKU, before, articlesOnAPage+1); err != nil {
 		return err
 	}
-	r.costs, r.olderCosts, err = tx.ArticleCosts(a.SKU, costsBefore, costsOnAPage)
+	r.costs, r.olderCosts, err = stock.In(tx).ArticleCosts(a.SKU, costsBefore, costsOnAPage)
 	if err != nil {
 		return err
 	}
@@ -119,7 +122,7 @@ func (c *Pages) showArticle(v *page.Visit, sku string, s articleEdit) error {
 	before, _ := strconv.ParseInt(v.QueryParam("before"), 10, 64) // 0 begins with the newest
 	costsBefore, _ := strconv.ParseInt(v.QueryParam("costs"), 10, 64)
 	var r articleRecord
-	if err := v.View(func(tx *store.Tx) error { return r.read(tx, sku, before, costsBefore) }); err != nil {
+	if err := v.View(func(tx *outbox.Tx) error { return r.read(tx, sku, before, costsBefore) }); err != nil {
 		return err
 	}
 	status := http.StatusOK
@@ -143,8 +146,8 @@ func (c *Pages) showArticle(v *page.Visit, sku string, s articleEdit) error {
 	return v.Show(status, "article", page.Sheet{Title: view.Title, Path: page.ArticlePath(sku), Body: view})
 }
 
-func idsInOrders(tx *store.Tx, sku string) (ids []till.VendorID, err error) {
-	all, err := tx.ArticleIDs(sku)
+func idsInOrders(tx *outbox.Tx, sku string) (ids []till.VendorID, err error) {
+	all, err := stock.In(tx).ArticleIDs(sku)
 	for _, id := range all {
 		if !id.IsHandle() && !slices.Contains(ids, id.VendorID) {
 			ids = append(ids, id.VendorID)
@@ -166,7 +169,7 @@ func (c *Pages) saveArticle(v *page.Visit) error {
 	if s.ID != "" {
 		sku = ""
 	}
-	err = c.DB.AtTill(v.Request().Context(), func(tx *store.Tx) (err error) {
+	err = c.DB.AtTill(v.Request().Context(), func(tx *outbox.Tx) (err error) {
 		if s.ID != "" {
 			a, err = s.add(tx, who)
 		} else {
@@ -223,7 +226,7 @@ func (s articleEdit) tellReplaced(l *page.Language, replaced formValues) (notes 
 }
 
 // add puts a new article with its first count. It replaces none, and a repeat of its form changes nothing.
-func (s articleEdit) add(tx *store.Tx, who string) (till.Article, error) {
+func (s articleEdit) add(tx *outbox.Tx, who string) (till.Article, error) {
 	firstBarcode, _, _ := strings.Cut(s.Values[till.FieldBarcodes], "\n")
 	sku := cmp.Or(strings.TrimSpace(s.SKU), firstBarcode, "A-"+s.ID[:min(len(s.ID), 8)])
 	patch := s.Values.patch(nil)
@@ -235,7 +238,7 @@ func (s articleEdit) add(tx *store.Tx, who string) (till.Article, error) {
 	if s.Cost.Way == "" && a.Cost != nil && isTaxed(a) {
 		return a, errCostsUnsaid
 	}
-	was, taken, err := tx.Article(a.SKU)
+	was, taken, err := stock.In(tx).Article(a.SKU)
 	switch {
 	case err != nil:
 		return a, err
@@ -249,22 +252,22 @@ func (s articleEdit) add(tx *store.Tx, who string) (till.Article, error) {
 
 // isRepeat reports whether a new article is one that its form has added before. The store may have respelt its department.
 func isRepeat(was, a till.Article) bool {
-	if store.Fold(a.Department) == store.Fold(was.Department) {
+	if shop.Fold(a.Department) == shop.Fold(was.Department) {
 		a.Department = was.Department
 	}
 	return !slices.ContainsFunc(articleFields, func(f till.ArticleField) bool { return f.Text(&was) != f.Text(&a) })
 }
 
 // change saves the form of a known article. It also returns the edits of others that it has replaced.
-func (s articleEdit) change(tx *store.Tx, who string) (a till.Article, replaced formValues, err error) {
-	was, known, err := tx.Article(s.SKU)
+func (s articleEdit) change(tx *outbox.Tx, who string) (a till.Article, replaced formValues, err error) {
+	was, known, err := stock.In(tx).Article(s.SKU)
 	if err != nil {
 		return a, nil, err
 	}
 	if !known && s.Shown != nil { // its edited fields alone would make no article
 		return a, nil, till.Refuse(till.NoArticle, s.SKU, "", "no article has the code %.100q", s.SKU)
 	}
-	shop, err := tx.TillShop()
+	shop, err := journal.In(tx).TillShop()
 	if err != nil {
 		return a, nil, err
 	}
@@ -293,16 +296,16 @@ type lateRefusal struct{ refusal *till.Refusal }
 func (l lateRefusal) Error() string { return l.refusal.Why }
 
 // putCounted saves a form, and then the stock that was typed in it, if that is kept here.
-func (s articleEdit) putCounted(tx *store.Tx, sku string, patch till.ArticlePatch, id, who string) (till.Article, error) {
+func (s articleEdit) putCounted(tx *outbox.Tx, sku string, patch till.ArticlePatch, id, who string) (till.Article, error) {
 	count := till.StockAct{ID: id, Kind: till.Counted, Quantity: till.Typed(s.First), IsOpening: true}
-	a, _, err := tx.PatchArticle(sku, patch, who)
+	a, _, err := stock.In(tx).PatchArticle(sku, patch, who)
 	if err != nil {
 		return a, err
 	}
 	if s.First == "" || a.Stock == nil {
 		return a, nil
 	}
-	_, _, err = tx.MoveStock(a.SKU, count, who)
+	_, _, err = stock.In(tx).MoveStock(a.SKU, count, who)
 	if refusal, is := errors.AsType[*till.Refusal](err); is {
 		return a, lateRefusal{refusal}
 	}

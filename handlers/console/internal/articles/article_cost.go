@@ -7,7 +7,8 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/money"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
 )
 
 // The answers to the question whether costs are typed with tax.
@@ -104,9 +105,9 @@ func (c costField) net(a till.Article) (*money.Amount, error) {
 }
 
 // remember makes an answer that was given in this form the shop's way.
-func (c costField) remember(tx *store.Tx, who string) error {
+func (c costField) remember(tx *outbox.Tx, who string) error {
 	if c.Way == "" || c.Way == c.Shops {
 		return nil
 	}
-	return tx.SetCostsWithTax(c.Way == costsWithTax, who)
+	return journal.In(tx).SetCostsWithTax(c.Way == costsWithTax, who)
 }

@@ -7,7 +7,7 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/shop"
 )
 
 // articleView is the page of an article, or of a new one.
@@ -230,7 +230,7 @@ func viewForm(l *page.Language, r articleRecord, s articleEdit) *articleFormView
 
 func viewMoves(v *page.Visit, r articleRecord) *movesView {
 	view := &movesView{}
-	moves, hasOlder := store.Page(r.moves, articlesOnAPage)
+	moves, hasOlder := shop.Page(r.moves, articlesOnAPage)
 	if hasOlder {
 		view.OlderHref = href("/article", "sku", r.article.SKU, "before", moves[len(moves)-1].Seq) + "#moves"
 	}

@@ -9,21 +9,22 @@ import (
 	"comanda/handlers/internal/till/articlelist"
 	"comanda/handlers/spreadsheet"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 const articlesOnAPage = 50
 
 // findArticles takes the filter's words for a code or a barcode first.
-func findArticles(tx *store.Tx, f store.ArticleFilter) (found []till.Article, coded bool, err error) {
+func findArticles(tx *outbox.Tx, f stock.ArticleFilter) (found []till.Article, coded bool, err error) {
 	if f.Words != "" && !f.Archived {
-		if found, err = tx.ArticlesCoded(f.Words); err != nil || len(found) > 0 {
+		if found, err = stock.In(tx).ArticlesCoded(f.Words); err != nil || len(found) > 0 {
 			return found, true, err
 		}
-	} else if a, known, err := tx.Article(f.Words); err != nil || known {
+	} else if a, known, err := stock.In(tx).Article(f.Words); err != nil || known {
 		return []till.Article{a}, true, err
 	}
-	found, err = tx.Articles(f)
+	found, err = stock.In(tx).Articles(f)
 	return found, false, err
 }
 

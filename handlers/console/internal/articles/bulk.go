@@ -10,6 +10,7 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
 	"comanda/store"
+	"comanda/store/stock"
 )
 
 // A bulk edit changes a selection of articles in three steps: choose, preview, confirm. The preview carries a digest of its
@@ -56,8 +57,8 @@ func (e *bulkEdit) readSelected(v *page.Visit, tooMany string) ([]till.Article, 
 	if err != nil {
 		return nil, err
 	}
-	if len(articles) > store.MostPrices {
-		e.Problem = v.Lang.Say(tooMany, "Most", store.MostPrices)
+	if len(articles) > stock.MostPrices {
+		e.Problem = v.Lang.Say(tooMany, "Most", stock.MostPrices)
 		return nil, nil
 	}
 	e.Selected = len(articles)

@@ -11,7 +11,10 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 const correctionPath = "/articles/correct"
@@ -56,18 +59,18 @@ func readCorrectionForm(f url.Values) (correctionForm, error) {
 type mistyped struct {
 	article till.Article
 	shop    till.Shop
-	cost    *store.ArticleCost
+	cost    *stock.ArticleCost
 	move    *till.Move
 }
 
-func (s correctionForm) read(tx *store.Tx) (m mistyped, err error) {
+func (s correctionForm) read(tx *outbox.Tx) (m mistyped, err error) {
 	var isKnown, isMove bool
-	var costs []store.ArticleCost
+	var costs []stock.ArticleCost
 	var move till.Move
-	err = tx.Together(store.Into(&m.shop, tx.TillShop),
-		func() (err error) { m.article, isKnown, err = tx.Article(s.SKU); return err },
-		func() (err error) { costs, _, err = tx.ArticleCosts(s.SKU, s.Seq+1, 1); return err },
-		func() (err error) { move, isMove, err = tx.CorrectedMove(s.SKU, s.Seq); return err })
+	err = tx.Together(db.Into(&m.shop, journal.In(tx).TillShop),
+		func() (err error) { m.article, isKnown, err = stock.In(tx).Article(s.SKU); return err },
+		func() (err error) { costs, _, err = stock.In(tx).ArticleCosts(s.SKU, s.Seq+1, 1); return err },
+		func() (err error) { move, isMove, err = stock.In(tx).CorrectedMove(s.SKU, s.Seq); return err })
 	if err != nil {
 		return m, err
 	}
@@ -80,7 +83,7 @@ func (s correctionForm) read(tx *store.Tx) (m mistyped, err error) {
 	lacksCost := s.Subject == till.OfCost && m.cost == nil
 	lacksMove := s.Subject == till.OfQuantity && m.move == nil
 	if !isKnown || lacksCost || lacksMove {
-		return m, store.ErrNotFound
+		return m, outbox.ErrNotFound
 	}
 	return m, nil
 }
@@ -97,7 +100,7 @@ func (c *Pages) correctionPage(v *page.Visit) error {
 // showCorrection shows the figure as it stands now, under a new id. A form that was refused has booked nothing.
 func showCorrection(v *page.Visit, s correctionForm) error {
 	var m mistyped
-	err := v.View(func(tx *store.Tx) (err error) {
+	err := v.View(func(tx *outbox.Tx) (err error) {
 		m, err = s.read(tx)
 		return err
 	})
@@ -124,18 +127,18 @@ func (c *Pages) saveCorrection(v *page.Visit) error {
 		return err
 	}
 	var m mistyped
-	err = v.View(func(tx *store.Tx) (err error) {
+	err = v.View(func(tx *outbox.Tx) (err error) {
 		m, err = s.read(tx)
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	var out store.TillOutcome
+	var out journal.Outcome
 	correction, err := s.correction(m, access.VisitorOf(v.Context).Name())
 	if err == nil {
-		err = c.DB.AtTill(v.Request().Context(), func(tx *store.Tx) (err error) {
-			out, err = tx.CorrectStock(s.SKU, correction)
+		err = c.DB.AtTill(v.Request().Context(), func(tx *outbox.Tx) (err error) {
+			out, err = journal.In(tx).CorrectStock(s.SKU, correction)
 			return err
 		})
 	}

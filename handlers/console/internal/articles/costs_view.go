@@ -7,7 +7,7 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/money"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/stock"
 )
 
 const costsOnAPage = 5
@@ -65,7 +65,7 @@ func viewCosts(v *page.Visit, r articleRecord) *costsView {
 	return view
 }
 
-func costSource(l *page.Language, c store.ArticleCost) string {
+func costSource(l *page.Language, c stock.ArticleCost) string {
 	if c.Source == "" {
 		return l.Say("article.cost")
 	}
@@ -73,7 +73,7 @@ func costSource(l *page.Language, c store.ArticleCost) string {
 }
 
 // shownCost writes a figure without tax as the shop types it, with the tax rates of a cost's time.
-func shownCost(l *page.Language, shop till.Shop, of store.ArticleCost, net money.Amount) string {
+func shownCost(l *page.Language, shop till.Shop, of stock.ArticleCost, net money.Amount) string {
 	a := of.Article
 	a.Cost = &net
 	return l.Amount(string(shop.TypedCost(a)), string(a.Currency))

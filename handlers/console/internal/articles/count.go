@@ -8,7 +8,8 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/money"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 // sameCountFor is how long a count is taken to go on for a person who has left its page.
@@ -34,8 +35,8 @@ func readRecountForm(f url.Values) recountForm {
 }
 
 // read finds the earlier count. An answer about another one is dropped.
-func (r *recountForm) read(tx *store.Tx, sku string, since int64) error {
-	earlier, _, err := tx.RecentCount(sku, since, tx.Now()-sameCountFor.Milliseconds())
+func (r *recountForm) read(tx *outbox.Tx, sku string, since int64) error {
+	earlier, _, err := stock.In(tx).RecentCount(sku, since, tx.Now()-sameCountFor.Milliseconds())
 	if earlier.Seq != r.Earlier.Seq {
 		r.Answer = ""
 	}

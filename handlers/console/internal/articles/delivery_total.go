@@ -7,7 +7,10 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/money"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 // deliveryCosts are what gives the lines of a delivery their amounts.
@@ -16,8 +19,8 @@ type deliveryCosts struct {
 	costs map[int64]*money.Amount // by the movement's Seq
 }
 
-func (d *deliveryCosts) read(tx *store.Tx, lines []till.Move) error {
-	return tx.Together(store.Into(&d.shop, tx.TillShop), func() (err error) { d.costs, err = tx.CostsOfMoves(lines); return err })
+func (d *deliveryCosts) read(tx *outbox.Tx, lines []till.Move) error {
+	return tx.Together(db.Into(&d.shop, journal.In(tx).TillShop), func() (err error) { d.costs, err = stock.In(tx).CostsOfMoves(lines); return err })
 }
 
 // line returns the cost of one unit as the shop types it, and the line's amount. A supplier's paper rounds each line too.

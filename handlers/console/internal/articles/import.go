@@ -10,13 +10,14 @@ import (
 	"comanda/handlers/internal/till/articlelist"
 	"comanda/handlers/internal/till/listimport"
 	"comanda/handlers/spreadsheet"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 func (c *Pages) articlesImportPage(v *page.Visit) error {
 	var usual string
 	var unsaved int
-	err := v.View(func(tx *store.Tx) (err error) {
+	err := v.View(func(tx *outbox.Tx) (err error) {
 		usual, err = page.UsualCurrency(tx)
 		if err != nil {
 			return err
@@ -32,9 +33,9 @@ func (c *Pages) articlesImportPage(v *page.Visit) error {
 }
 
 // unsavedArticles is how many articles an interrupted import has left out. A week later the owner has done without them.
-func unsavedArticles(tx *store.Tx) (int, error) {
+func unsavedArticles(tx *outbox.Tx) (int, error) {
 	const week = 7 * 24 * time.Hour
-	left, at, err := tx.ImportLeft()
+	left, at, err := stock.In(tx).ImportLeft()
 	if err != nil {
 		return 0, err
 	}

@@ -9,7 +9,9 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 // articleQuery is what a person has asked of the list of articles.
@@ -23,8 +25,8 @@ func readArticleQuery(q url.Values) articleQuery {
 	return articleQuery{Text: strings.TrimSpace(q.Get("q")), Department: q.Get("department"), Show: q.Get("show"), After: q.Get("after")}
 }
 
-func (q articleQuery) filter(limit int) store.ArticleFilter {
-	return store.ArticleFilter{Words: q.Text, Department: q.Department, Low: q.Show == "low", Archived: q.Show == "archived", After: q.After, Limit: limit}
+func (q articleQuery) filter(limit int) stock.ArticleFilter {
+	return stock.ArticleFilter{Words: q.Text, Department: q.Department, Low: q.Show == "low", Archived: q.Show == "archived", After: q.After, Limit: limit}
 }
 
 // Path is the address of the list's page that begins after a code.
@@ -48,12 +50,12 @@ type listingHead struct {
 	Unsaved     int  // see unsavedArticles
 }
 
-func (h *listingHead) read(tx *store.Tx) error {
+func (h *listingHead) read(tx *outbox.Tx) error {
 	return tx.Together(
-		func() (err error) { h.KeepsStock, err = tx.KeepsStock(); return err },
+		func() (err error) { h.KeepsStock, err = stock.In(tx).KeepsStock(); return err },
 		func() (err error) { h.Unsaved, err = unsavedArticles(tx); return err },
-		func() (err error) { h.Departments, err = tx.Departments(); return err },
-		func() (err error) { h.Shop, err = tx.TillShop(); return err })
+		func() (err error) { h.Departments, err = stock.In(tx).Departments(); return err },
+		func() (err error) { h.Shop, err = journal.In(tx).TillShop(); return err })
 }
 
 // listing is a page of the list as it was read.
@@ -85,7 +87,7 @@ func (c *Pages) articles(v *page.Visit) error {
 func readListing(v *page.Visit, q articleQuery) (s listing, coded bool, err error) {
 	s.articleQuery = q
 	var found []till.Article
-	err = v.View(func(tx *store.Tx) error {
+	err = v.View(func(tx *outbox.Tx) error {
 		return tx.Together(
 			func() error { return s.read(tx) },
 			func() (err error) { found, coded, err = findArticles(tx, q.filter(articlesOnAPage+1)); return err })
@@ -119,8 +121,8 @@ func (c *Pages) savePrices(v *page.Visit) error {
 	q, who := readArticleQuery(f), v.Who()
 	var changed int
 	var atLoss []string
-	err = c.DB.AtTill(v.Request().Context(), func(tx *store.Tx) (err error) {
-		changed, err = tx.SetPrices(typed, who)
+	err = c.DB.AtTill(v.Request().Context(), func(tx *outbox.Tx) (err error) {
+		changed, err = stock.In(tx).SetPrices(typed, who)
 		if err != nil {
 			return err
 		}
@@ -148,12 +150,12 @@ func (c *Pages) savePrices(v *page.Visit) error {
 }
 
 // namesAtLoss names those of the repriced articles that cost more than they sell for.
-func namesAtLoss(tx *store.Tx, typed []store.TypedPrice) (names []string, err error) {
+func namesAtLoss(tx *outbox.Tx, typed []stock.TypedPrice) (names []string, err error) {
 	var skus []string
 	for _, t := range typed {
 		skus = append(skus, t.SKU)
 	}
-	articles, err := tx.ArticlesWith(skus)
+	articles, err := stock.In(tx).ArticlesWith(skus)
 	if err != nil {
 		return nil, err
 	}
@@ -166,24 +168,24 @@ func namesAtLoss(tx *store.Tx, typed []store.TypedPrice) (names []string, err er
 }
 
 // readTypedPrices returns the prices that the person has changed. The others may have been changed by another user since.
-func readTypedPrices(f url.Values) ([]store.TypedPrice, error) {
+func readTypedPrices(f url.Values) ([]stock.TypedPrice, error) {
 	skus, shown, prices := f["sku"], f["shown"], f["price"]
 	isWhole := len(shown) == len(skus) && len(prices) == len(skus)
 	if !isWhole || len(skus) > articlesOnAPage || !page.IsPlainText(f) {
 		return nil, page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
-	var typed []store.TypedPrice
+	var typed []stock.TypedPrice
 	for i, sku := range skus {
 		price := strings.Trim(prices[i], page.MoneySigns)
 		if strings.Replace(price, ",", ".", 1) != shown[i] {
-			typed = append(typed, store.TypedPrice{SKU: sku, Shown: till.Typed(shown[i]), Price: till.Typed(price)})
+			typed = append(typed, stock.TypedPrice{SKU: sku, Shown: till.Typed(shown[i]), Price: till.Typed(price)})
 		}
 	}
 	return typed, nil
 }
 
 // showRefusedPrices shows the page again, with all that was typed.
-func showRefusedPrices(v *page.Visit, q articleQuery, typed []store.TypedPrice, refused *till.Refusal) error {
+func showRefusedPrices(v *page.Visit, q articleQuery, typed []stock.TypedPrice, refused *till.Refusal) error {
 	s, _, err := readListing(v, q)
 	if err != nil {
 		return err
@@ -218,7 +220,7 @@ func readFound(v *page.Visit, q articleQuery, most int) (all []till.Article, err
 	q.After = ""
 	for {
 		var part []till.Article
-		err := v.View(func(tx *store.Tx) (err error) {
+		err := v.View(func(tx *outbox.Tx) (err error) {
 			part, _, err = findArticles(tx, q.filter(partSize))
 			return err
 		})

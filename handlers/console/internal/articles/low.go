@@ -9,7 +9,7 @@ import (
 	"comanda/handlers/internal/till/articlelist"
 	"comanda/handlers/spreadsheet"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // readLow returns all that is low, the most urgent first.
@@ -20,7 +20,7 @@ func readLow(v *page.Visit, q articleQuery) ([]articlelist.Low, error) {
 	}
 	found = slices.DeleteFunc(found, func(a till.Article) bool { return !a.Low }) // a code finds any article
 	var all []articlelist.Low
-	err = v.View(func(tx *store.Tx) (err error) {
+	err = v.View(func(tx *outbox.Tx) (err error) {
 		all, err = articlelist.RankLow(tx, found)
 		return err
 	})

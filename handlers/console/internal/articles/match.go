@@ -9,7 +9,9 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/stock"
 )
 
 // UnmatchedPath is the page of the lines that name no article.
@@ -19,12 +21,12 @@ const linesOnAPage = 25
 
 // unmatchedLines is a page of the lines that name no article, or one of them with a search for its article.
 type unmatchedLines struct {
-	State store.LineState
-	Rows  []store.UnmatchedLine
+	State stock.LineState
+	Rows  []stock.UnmatchedLine
 	Names page.OrderNames // of their newest orders
 	Older int64           // the next page begins below it
 
-	Line  *store.UnmatchedLine
+	Line  *stock.UnmatchedLine
 	Text  string
 	Found []till.Article
 }
@@ -34,12 +36,12 @@ func (c *Pages) unmatchedPage(v *page.Visit) error {
 	if err := plainQuery(v); err != nil {
 		return err
 	}
-	s := unmatchedLines{State: cmp.Or(store.LineState(v.QueryParam("state")), store.LineOpen), Text: strings.TrimSpace(v.QueryParam("q"))}
+	s := unmatchedLines{State: cmp.Or(stock.LineState(v.QueryParam("state")), stock.LineOpen), Text: strings.TrimSpace(v.QueryParam("q"))}
 	if !s.State.Known() {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
 	before, _ := strconv.ParseInt(v.QueryParam("before"), 10, 64) // 0 begins with the newest
-	err := v.View(func(tx *store.Tx) error {
+	err := v.View(func(tx *outbox.Tx) error {
 		if id := v.QueryParam("line"); id != "" {
 			return s.readLine(tx, id)
 		}
@@ -51,22 +53,22 @@ func (c *Pages) unmatchedPage(v *page.Visit) error {
 	return v.Show(http.StatusOK, "articles_unmatched", page.Sheet{Body: s.view(v)})
 }
 
-func (s *unmatchedLines) readList(tx *store.Tx, before int64) error {
-	rows, err := tx.UnmatchedLines(s.State, before, linesOnAPage+1)
+func (s *unmatchedLines) readList(tx *outbox.Tx, before int64) error {
+	rows, err := stock.In(tx).UnmatchedLines(s.State, before, linesOnAPage+1)
 	if err != nil {
 		return err
 	}
-	rows, more := store.Page(rows, linesOnAPage)
+	rows, more := shop.Page(rows, linesOnAPage)
 	if more {
 		s.Older = rows[len(rows)-1].Seq
 	}
 	s.Rows = rows
-	s.Names, err = page.NameOrders(tx, rows, func(u store.UnmatchedLine) string { return u.OrderID })
+	s.Names, err = page.NameOrders(tx, rows, func(u stock.UnmatchedLine) string { return u.OrderID })
 	return err
 }
 
-func (s *unmatchedLines) readLine(tx *store.Tx, id string) error {
-	u, found, err := tx.UnmatchedLine(id)
+func (s *unmatchedLines) readLine(tx *outbox.Tx, id string) error {
+	u, found, err := stock.In(tx).UnmatchedLine(id)
 	if err != nil {
 		return err
 	}
@@ -78,7 +80,7 @@ func (s *unmatchedLines) readLine(tx *store.Tx, id string) error {
 		s.Found = []till.Article{*u.Proposed}
 		return nil
 	}
-	s.Found, _, err = findArticles(tx, store.ArticleFilter{Words: cmp.Or(s.Text, u.Name, u.SKU), Limit: linesOnAPage})
+	s.Found, _, err = findArticles(tx, stock.ArticleFilter{Words: cmp.Or(s.Text, u.Name, u.SKU), Limit: linesOnAPage})
 	return err
 }
 
@@ -88,15 +90,15 @@ func (c *Pages) matchLine(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	match, who := store.LineMatch{SKU: f.Get("sku"), NoStock: f.Has("no-stock")}, v.Who()
-	var m store.MatchedLine
-	err = c.DB.AtTill(v.Request().Context(), func(tx *store.Tx) (err error) {
-		m, err = tx.MatchLine(f.Get("line"), match, who)
+	match, who := stock.LineMatch{SKU: f.Get("sku"), NoStock: f.Has("no-stock")}, v.Who()
+	var m stock.MatchedLine
+	err = c.DB.AtTill(v.Request().Context(), func(tx *outbox.Tx) (err error) {
+		m, err = stock.In(tx).MatchLine(f.Get("line"), match, who)
 		return err
 	})
 	_, refused := articleRefusal(v.Lang, err)
 	switch {
-	case errors.Is(err, store.ErrNotFound):
+	case errors.Is(err, outbox.ErrNotFound):
 		return v.Done(UnmatchedPath, v.Lang.Say("unmatched.gone"))
 	case refused == till.HasWarehouse:
 		return page.Refusal{Status: http.StatusConflict, Word: "articles.warehouse"}

@@ -5,7 +5,7 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/stock"
 )
 
 // unmatchedView has either the list of lines or one line.
@@ -61,7 +61,7 @@ func (s unmatchedLines) view(v *page.Visit) unmatchedView {
 		return unmatchedView{Line: s.lineView(v, *s.Line)}
 	}
 	list := &linesView{}
-	for _, state := range []store.LineState{store.LineOpen, store.LineMatched, store.LineNoStock} {
+	for _, state := range []stock.LineState{stock.LineOpen, stock.LineMatched, stock.LineNoStock} {
 		label := v.Lang.Say("unmatched.state." + string(state))
 		list.Tabs = append(list.Tabs, link{Label: label, Href: href(UnmatchedPath, "state", state), IsCurrent: state == s.State})
 	}
@@ -74,8 +74,8 @@ func (s unmatchedLines) view(v *page.Visit) unmatchedView {
 	return unmatchedView{List: list}
 }
 
-func factsOf(l *page.Language, u store.UnmatchedLine) lineFacts {
-	facts := lineFacts{SKU: u.SKU, IsMissing: u.State != store.LineMatched, Sold: l.Shelf(u.Sold, ""), Returned: l.Shelf(u.Returned, "")}
+func factsOf(l *page.Language, u stock.UnmatchedLine) lineFacts {
+	facts := lineFacts{SKU: u.SKU, IsMissing: u.State != stock.LineMatched, Sold: l.Shelf(u.Sold, ""), Returned: l.Shelf(u.Returned, "")}
 	if u.Source != "" {
 		facts.Source = l.Source(u.Source)
 	}
@@ -90,7 +90,7 @@ func optionalName(a *till.Article) *articleName {
 	return new(nameOf(*a))
 }
 
-func (s unmatchedLines) rowOf(v *page.Visit, u store.UnmatchedLine) lineRow {
+func (s unmatchedLines) rowOf(v *page.Visit, u stock.UnmatchedLine) lineRow {
 	row := lineRow{
 		Name:     cmp.Or(u.Name, u.SKU),
 		Facts:    factsOf(v.Lang, u),
@@ -104,7 +104,7 @@ func (s unmatchedLines) rowOf(v *page.Visit, u store.UnmatchedLine) lineRow {
 	row.Acts = &lineActs{
 		ID:            u.ID,
 		Choose:        link{Label: v.Lang.Say("unmatched.find"), Href: href(UnmatchedPath, "line", u.ID)},
-		CanSayNoStock: u.State == store.LineOpen,
+		CanSayNoStock: u.State == stock.LineOpen,
 	}
 	if u.Proposed != nil {
 		row.Acts.ProposedSKU = u.Proposed.SKU
@@ -115,7 +115,7 @@ func (s unmatchedLines) rowOf(v *page.Visit, u store.UnmatchedLine) lineRow {
 	return row
 }
 
-func (s unmatchedLines) lineView(v *page.Visit, u store.UnmatchedLine) *lineView {
+func (s unmatchedLines) lineView(v *page.Visit, u stock.UnmatchedLine) *lineView {
 	name := cmp.Or(u.Name, u.SKU)
 	view := &lineView{
 		ID:            u.ID,
@@ -123,7 +123,7 @@ func (s unmatchedLines) lineView(v *page.Visit, u store.UnmatchedLine) *lineView
 		Facts:         factsOf(v.Lang, u),
 		Searched:      s.Text,
 		CanMatch:      v.MayOperate(),
-		CanSayNoStock: u.State != store.LineNoStock,
+		CanSayNoStock: u.State != stock.LineNoStock,
 		AddHref:       href("/article", "q", name, "back", href(UnmatchedPath, "line", u.ID)),
 	}
 	if u.Article != nil {

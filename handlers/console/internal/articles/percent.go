@@ -14,6 +14,9 @@ import (
 	"comanda/schema/money"
 	"comanda/schema/till"
 	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 // percentForm is the bulk edit that changes prices by a percentage.
@@ -53,8 +56,8 @@ func readPercentForm(f url.Values) (bulkForm, error) {
 }
 
 // readSteps offers the roundings of the shop's currency. The first choice is the shop's smallest coin.
-func (s *percentForm) readSteps(tx *store.Tx) error {
-	shop, err := tx.TillShop()
+func (s *percentForm) readSteps(tx *outbox.Tx) error {
+	shop, err := journal.In(tx).TillShop()
 	if err != nil {
 		return err
 	}
@@ -87,10 +90,10 @@ func (s *percentForm) repricing() (by till.Repricing, err error) {
 // reckon finds the edit Done if this very act was confirmed before, since a percentage must not apply twice.
 func (s *percentForm) reckon(v *page.Visit) error {
 	var isSaved bool
-	err := v.View(func(tx *store.Tx) error {
+	err := v.View(func(tx *outbox.Tx) error {
 		return tx.Together(
 			func() error { return s.readSteps(tx) },
-			func() (err error) { isSaved, err = tx.Repriced(s.actID()); return err })
+			func() (err error) { isSaved, err = stock.In(tx).Repriced(s.actID()); return err })
 	})
 	if err != nil {
 		return err
@@ -147,8 +150,8 @@ func (s *percentForm) confirm(v *page.Visit, db *store.DB, digest string) error 
 	}
 	var added bool
 	who := v.Who()
-	err := db.AtTill(v.Request().Context(), func(tx *store.Tx) (err error) {
-		added, err = tx.Reprice(s.actID(), s.By, changes, who)
+	err := db.AtTill(v.Request().Context(), func(tx *outbox.Tx) (err error) {
+		added, err = stock.In(tx).Reprice(s.actID(), s.By, changes, who)
 		return err
 	})
 	if _, code := articleRefusal(v.Lang, err); code == till.PriceChanged {

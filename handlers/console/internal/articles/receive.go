@@ -8,7 +8,8 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
 )
 
 // deliveryForm is what the page for a delivery asks beside the quantity. Its fields begin empty, and an empty one leaves
@@ -26,8 +27,8 @@ func readDeliveryForm(f url.Values) deliveryForm {
 func (d deliveryForm) isEmpty() bool { return d.Cost.Typed == "" && d.Price == "" }
 
 // show fills in what the form tells of the shop and the article.
-func (d *deliveryForm) show(tx *store.Tx, a till.Article) error {
-	shop, err := tx.TillShop()
+func (d *deliveryForm) show(tx *outbox.Tx, a till.Article) error {
+	shop, err := journal.In(tx).TillShop()
 	if err != nil {
 		return err
 	}

@@ -10,7 +10,8 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 // selection is the articles of the list that a person wants to change at once.
@@ -28,14 +29,14 @@ func readSelection(f url.Values) (selection, error) {
 	return s, nil
 }
 
-// articles reads those that are meant. It stops once they are more than store.MostPrices.
+// articles reads those that are meant. It stops once they are more than stock.MostPrices.
 func (s selection) articles(v *page.Visit) (all []till.Article, err error) {
 	if len(s.Picked) == 0 {
-		return readFound(v, s.articleQuery, store.MostPrices)
+		return readFound(v, s.articleQuery, stock.MostPrices)
 	}
 	var byCode map[string]till.Article
-	err = v.View(func(tx *store.Tx) (err error) {
-		byCode, err = tx.ArticlesWith(s.Picked)
+	err = v.View(func(tx *outbox.Tx) (err error) {
+		byCode, err = stock.In(tx).ArticlesWith(s.Picked)
 		return err
 	})
 	all = slices.SortedFunc(maps.Values(byCode), func(a, b till.Article) int {

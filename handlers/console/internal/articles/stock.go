@@ -12,7 +12,8 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 // StockPath is the page of a delivery, a count or a loss.
@@ -74,11 +75,11 @@ func (c *Pages) stockPage(v *page.Visit) error {
 
 // showStock gives a form without an ID a new one, and a new mark.
 func (c *Pages) showStock(v *page.Visit, sku string, s stockForm) error {
-	err := v.View(func(tx *store.Tx) error {
-		if keeps, err := tx.KeepsStock(); err != nil || !keeps {
+	err := v.View(func(tx *outbox.Tx) error {
+		if keeps, err := stock.In(tx).KeepsStock(); err != nil || !keeps {
 			return cmp.Or[error](err, page.Refusal{Status: http.StatusConflict, Word: "articles.warehouse"})
 		}
-		mark, err := tx.StockMark()
+		mark, err := stock.In(tx).StockMark()
 		if s.ID == "" {
 			s.ID, s.Mark = rand.Text(), mark
 		}
@@ -119,12 +120,12 @@ const mostLines = 5000
 
 // readDone reads what has been entered since the person began. A delivery has all its lines, for its total, and none that
 // another person receives meanwhile.
-func (s *stockForm) readDone(tx *store.Tx, v *page.Visit) error {
+func (s *stockForm) readDone(tx *outbox.Tx, v *page.Visit) error {
 	limit := articlesOnAPage
 	if s.Kind == till.Received {
 		limit = mostLines
 	}
-	moves, err := tx.StockMovesByHand(s.Kind, s.Since, limit)
+	moves, err := stock.In(tx).StockMovesByHand(s.Kind, s.Since, limit)
 	if err != nil {
 		return err
 	}
@@ -140,7 +141,7 @@ func (s *stockForm) readDone(tx *store.Tx, v *page.Visit) error {
 	for _, m := range s.Done {
 		skus = append(skus, m.SKU)
 	}
-	s.Named, err = tx.ArticlesWith(skus)
+	s.Named, err = stock.In(tx).ArticlesWith(skus)
 	if err != nil {
 		return err
 	}
@@ -151,15 +152,15 @@ func (s *stockForm) readDone(tx *store.Tx, v *page.Visit) error {
 }
 
 // choose finds the article by its code, or else by the text.
-func (s *stockForm) choose(tx *store.Tx, sku string) (err error) {
+func (s *stockForm) choose(tx *outbox.Tx, sku string) (err error) {
 	if sku != "" {
-		a, known, err := tx.Article(sku)
+		a, known, err := stock.In(tx).Article(sku)
 		s.Article = &a
 		if !known {
-			return cmp.Or(err, store.ErrNotFound)
+			return cmp.Or(err, outbox.ErrNotFound)
 		}
 	} else if s.Text != "" {
-		if s.Found, _, err = findArticles(tx, store.ArticleFilter{Words: s.Text, Limit: articlesOnAPage}); len(s.Found) == 1 {
+		if s.Found, _, err = findArticles(tx, stock.ArticleFilter{Words: s.Text, Limit: articlesOnAPage}); len(s.Found) == 1 {
 			s.Article = &s.Found[0]
 		}
 	}
@@ -180,7 +181,7 @@ func (c *Pages) moveStock(v *page.Visit) error {
 	var a till.Article
 	sku, who := strings.ToValidUTF8(strings.ReplaceAll(f.Get("sku"), "\x00", ""), ""), v.Who()
 	var objected objection
-	err = c.DB.AtTill(v.Request().Context(), func(tx *store.Tx) (err error) {
+	err = c.DB.AtTill(v.Request().Context(), func(tx *outbox.Tx) (err error) {
 		m, a, objected, err = s.book(tx, v.Lang, sku, who)
 		return err
 	})
@@ -221,8 +222,8 @@ func (c *Pages) moveStock(v *page.Visit) error {
 }
 
 // book returns the movement and its article afterwards, unless there is an objection.
-func (s stockForm) book(tx *store.Tx, l *page.Language, sku, who string) (m till.Move, a till.Article, objected objection, err error) {
-	a, known, err := tx.Article(sku)
+func (s stockForm) book(tx *outbox.Tx, l *page.Language, sku, who string) (m till.Move, a till.Article, objected objection, err error) {
+	a, known, err := stock.In(tx).Article(sku)
 	if err != nil {
 		return m, a, objected, err
 	}
@@ -237,7 +238,7 @@ func (s stockForm) book(tx *store.Tx, l *page.Language, sku, who string) (m till
 	if objected.sentence != "" {
 		return m, a, objected, nil
 	}
-	m, added, err := tx.MoveStock(sku, act, who)
+	m, added, err := stock.In(tx).MoveStock(sku, act, who)
 	if err != nil {
 		return m, a, objected, err
 	}
@@ -247,7 +248,7 @@ func (s stockForm) book(tx *store.Tx, l *page.Language, sku, who string) (m till
 	if err := s.Delivery.Cost.remember(tx, who); err != nil {
 		return m, a, objected, err
 	}
-	a, _, err = tx.Article(sku)
+	a, _, err = stock.In(tx).Article(sku)
 	return m, a, objected, err
 }
 

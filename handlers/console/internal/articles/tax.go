@@ -11,6 +11,9 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
 	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 // taxForm is the bulk edit that gives articles a tax rate.
@@ -46,8 +49,8 @@ func readTaxForm(f url.Values) (bulkForm, error) {
 }
 
 func (s *taxForm) reckon(v *page.Visit) error {
-	err := v.View(func(tx *store.Tx) (err error) {
-		s.Shop, err = tx.TillShop()
+	err := v.View(func(tx *outbox.Tx) (err error) {
+		s.Shop, err = journal.In(tx).TillShop()
 		return err
 	})
 	if err != nil {
@@ -105,7 +108,7 @@ func (s *taxForm) confirm(v *page.Visit, db *store.DB, digest string) error {
 	}
 	ctx, who := context.WithoutCancel(v.Request().Context()), v.Who()
 	for piece := range slices.Chunk(s.Changes, taxPiece) {
-		if err := db.AtTill(ctx, func(tx *store.Tx) error { return s.save(tx, piece, who) }); err != nil {
+		if err := db.AtTill(ctx, func(tx *outbox.Tx) error { return s.save(tx, piece, who) }); err != nil {
 			return err
 		}
 	}
@@ -113,16 +116,16 @@ func (s *taxForm) confirm(v *page.Visit, db *store.DB, digest string) error {
 	return nil
 }
 
-func (s *taxForm) save(tx *store.Tx, piece []bulkChange, who string) error {
+func (s *taxForm) save(tx *outbox.Tx, piece []bulkChange, who string) error {
 	skus := make([]string, len(piece))
 	for i, c := range piece {
 		skus[i] = c.was.SKU
 	}
-	if _, err := tx.SetTaxRate(skus, till.Typed(s.Rate), s.Shop, who); err != nil {
+	if _, err := stock.In(tx).SetTaxRate(skus, till.Typed(s.Rate), s.Shop, who); err != nil {
 		return err
 	}
 	if !s.AsksWay {
 		return nil
 	}
-	return tx.SetCostsWithTax(s.Shop.CostsWithTax, who)
+	return journal.In(tx).SetCostsWithTax(s.Shop.CostsWithTax, who)
 }

@@ -2,7 +2,7 @@ package backup
 
 import (
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // adopt is POST /restore/adopt: the owner confirms that the old box is off.
@@ -17,7 +17,7 @@ func (c *Pages) adopt(v *page.Visit) error {
 	if _, err := v.ConfirmPerson(f); err != nil {
 		return refuseRestore(v, err)
 	}
-	if err := c.DB.Update(v.Request().Context(), func(tx *store.Tx) error { return tx.Log(v.Who(), "old box off", "", "") }); err != nil {
+	if err := c.DB.Update(v.Request().Context(), func(tx *outbox.Tx) error { return tx.Log(v.Who(), "old box off", "", "") }); err != nil {
 		return err
 	}
 	return v.Restart("/attention", &page.Flash{Text: v.Lang.Say("hold.ended")}, page.Restart{Adopt: true})
@@ -36,7 +36,7 @@ func (c *Pages) confirmCopy(v *page.Visit) error {
 		return refuseRestore(v, err)
 	}
 	isMoved := f.Get("is") == "moved"
-	err = c.DB.Update(v.Request().Context(), func(tx *store.Tx) error {
+	err = c.DB.Update(v.Request().Context(), func(tx *outbox.Tx) error {
 		if !isMoved {
 			return tx.Log(v.Who(), "older copy confirmed", "", "")
 		}

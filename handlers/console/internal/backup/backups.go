@@ -18,13 +18,13 @@ import (
 	"comanda/handlers/internal/ops/drives"
 	"comanda/handlers/internal/ops/offsite"
 	"comanda/handlers/internal/ops/whole"
-	"comanda/store"
+	"comanda/store/outbox"
 	"comanda/store/wake"
 )
 
 // BackupStatus is that of the whole backups, with the bucket's and the plain ones of --backup-dir among the copies. It
 // needs a Keeper.
-func (c *Pages) BackupStatus(tx *store.Tx) (whole.Status, error) {
+func (c *Pages) BackupStatus(tx *outbox.Tx) (whole.Status, error) {
 	status, err := c.Keeper.Status(tx)
 	if err != nil {
 		return status, err
@@ -43,7 +43,7 @@ func (c *Pages) BackupStatus(tx *store.Tx) (whole.Status, error) {
 }
 
 // LacksBackup reports whether no recent backup is on another disk. PostgreSQL has its own.
-func (c *Pages) LacksBackup(tx *store.Tx) (bool, error) {
+func (c *Pages) LacksBackup(tx *outbox.Tx) (bool, error) {
 	if c.Keeper == nil {
 		return false, nil
 	}
@@ -84,7 +84,7 @@ func (c *Pages) backups(v *page.Visit) error {
 	}
 	var status whole.Status
 	var bucket *offsite.Status
-	err := v.View(func(tx *store.Tx) (err error) {
+	err := v.View(func(tx *outbox.Tx) (err error) {
 		status, err = c.BackupStatus(tx)
 		if err != nil {
 			return err

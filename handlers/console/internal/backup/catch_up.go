@@ -10,7 +10,11 @@ import (
 	"strings"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/restore"
+	"comanda/store/shop"
 )
 
 // ShownList is the part of a restore's list that one page has shown. Its form carries it in the field seen.
@@ -20,7 +24,7 @@ type ShownList struct {
 }
 
 // GapName tells the gaps of two restores apart. One backup that is restored twice has the same numbers of epochs and of tickets.
-func GapName(e store.Epoch) string { return fmt.Sprintf("%d.%d", e.Number, e.BeganAt) }
+func GapName(e outbox.Epoch) string { return fmt.Sprintf("%d.%d", e.Number, e.BeganAt) }
 
 func (l ShownList) String() string {
 	words := []string{l.Gap}
@@ -61,9 +65,9 @@ func (c *Pages) catchUp(v *page.Visit) error {
 	if !ok {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
-	var left store.GapRefunds
+	var left backup.GapRefunds
 	var holdsUndated bool
-	err = c.DB.Update(v.Request().Context(), func(tx *store.Tx) error {
+	err = c.DB.Update(v.Request().Context(), func(tx *outbox.Tx) error {
 		epoch, err := tx.Epoch()
 		if err != nil {
 			return err
@@ -76,19 +80,19 @@ func (c *Pages) catchUp(v *page.Visit) error {
 			return err
 		}
 		if epoch.Open() && len(list.Steps) > 0 { // the till's other steps outlast the epoch
-			if err := tx.TickRestoreStep(OldOrders, true, v.Who()); err != nil {
+			if err := restore.In(tx).TickRestoreStep(OldOrders, true, v.Who()); err != nil {
 				return err
 			}
 		}
-		holdsUndated, err = tx.HoldsUndatedRefunds()
+		holdsUndated, err = shop.In(tx).HoldsUndatedRefunds()
 		if err != nil {
 			return err
 		}
-		left, err = tx.CatchUpOnly(v.Who(), shown.Tickets)
+		left, err = restore.In(tx).CatchUpOnly(v.Who(), shown.Tickets)
 		return err
 	})
 	switch {
-	case errors.Is(err, store.ErrRefused):
+	case errors.Is(err, db.ErrRefused):
 		return page.Refusal{Status: http.StatusConflict, Word: "restored.early"}
 	case errors.Is(err, errOtherGap):
 		return v.Tell("/attention", &page.Flash{Text: v.Lang.Say("restored.stale"), Warn: true})

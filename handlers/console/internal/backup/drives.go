@@ -9,7 +9,7 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/ops/drives"
 	"comanda/handlers/internal/ops/recovery"
-	"comanda/store"
+	"comanda/store/platform"
 )
 
 // mounter is that of an installed box.
@@ -75,7 +75,7 @@ func newStickChoice(v *page.Visit, plugged []drives.Drive, mountPoints []string)
 // offerSticks adds the choice of drives to the card, which only an operator sees.
 func (c *Pages) offerSticks(v *page.Visit, card *stickCard) {
 	plugged := pluggedInDrives(v)
-	card.Choice = newStickChoice(v, plugged, store.RemovableDisks(c.Keeper.File()))
+	card.Choice = newStickChoice(v, plugged, platform.RemovableDisks(c.Keeper.File()))
 	chosenID := mounter.IDOf(card.Folder)
 	for _, drive := range plugged {
 		if chosenID != "" && drive.ID == chosenID && drive.Refusal == "" {

@@ -10,7 +10,11 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/outbox"
+	"comanda/store/restore"
+	"comanda/store/shop"
+	"comanda/store/stock"
 )
 
 // InterimPath is the list of a shop's trade between beginning anew and the restore of its older backup.
@@ -19,13 +23,13 @@ const InterimPath = "/restore/interim"
 const actsOfPage = 500
 
 // keptFiles lists the files that such restores have set aside, oldest first.
-func keptFiles(tx *store.Tx) ([]store.ShopFile, error) {
-	lineage, err := tx.Lineage()
-	return slices.DeleteFunc(lineage.Former, func(f store.ShopFile) bool { return f.KeptAs == "" }), err
+func keptFiles(tx *outbox.Tx) ([]backup.ShopFile, error) {
+	lineage, err := backup.In(tx).Lineage()
+	return slices.DeleteFunc(lineage.Former, func(f backup.ShopFile) bool { return f.KeptAs == "" }), err
 }
 
-func readKeptFiles(v *page.Visit) (files []store.ShopFile, err error) {
-	err = v.View(func(tx *store.Tx) (err error) {
+func readKeptFiles(v *page.Visit) (files []backup.ShopFile, err error) {
+	err = v.View(func(tx *outbox.Tx) (err error) {
 		files, err = keptFiles(tx)
 		return err
 	})
@@ -84,18 +88,18 @@ func (c *Pages) interim(v *page.Visit) error {
 	}
 	chosen := len(files) - 1
 	if name := v.QueryParam("file"); name != "" {
-		chosen = slices.IndexFunc(files, func(f store.ShopFile) bool { return f.KeptAs == name })
+		chosen = slices.IndexFunc(files, func(f backup.ShopFile) bool { return f.KeptAs == name })
 	}
 	if chosen < 0 {
-		return store.ErrNotFound
+		return outbox.ErrNotFound
 	}
 	file := files[chosen]
 	skip, _ := strconv.Atoi(v.QueryParam("after")) // anything else is the first page
 	skip = max(skip, 0)
 
 	view := interimView{BeganAt: file.MadeAt, File: file.KeptAs}
-	acts, unread := store.ReadInterim(v.Request().Context(), c.DB.Path(), file, skip, actsOfPage+1)
-	if errors.Is(unread, store.ErrNotFound) {
+	acts, unread := restore.ReadInterim(v.Request().Context(), c.DB.Path(), file, skip, actsOfPage+1)
+	if errors.Is(unread, outbox.ErrNotFound) {
 		view.Warning = v.Lang.Say("interim.gone")
 	} else if unread != nil {
 		view.Warning = v.Lang.Say("interim.unread")
@@ -109,8 +113,8 @@ func (c *Pages) interim(v *page.Visit) error {
 		view.Others = append(view.Others, page.Offer{Label: other.KeptAs, Path: InterimPath + "?" + url.Values{"file": {other.KeptAs}}.Encode()})
 	}
 	var present []bool
-	err = v.View(func(tx *store.Tx) (err error) {
-		present, err = store.Map(tx, acts, func(act store.InterimAct) (bool, error) { return isPresent(tx, act) })
+	err = v.View(func(tx *outbox.Tx) (err error) {
+		present, err = outbox.Map(tx, acts, func(act restore.InterimAct) (bool, error) { return isPresent(tx, act) })
 		return err
 	})
 	if err != nil {
@@ -121,21 +125,21 @@ func (c *Pages) interim(v *page.Visit) error {
 }
 
 // isPresent reports whether today's shop has an article, a customer or a web order of the list.
-func isPresent(tx *store.Tx, act store.InterimAct) (bool, error) {
+func isPresent(tx *outbox.Tx, act restore.InterimAct) (bool, error) {
 	switch act.Part {
 	case "articles":
-		_, found, err := tx.Article(act.SKU)
+		_, found, err := stock.In(tx).Article(act.SKU)
 		return found, err
 	case "customers":
-		return tx.UsesCurrency(act.CustomerID, act.Currency)
+		return shop.In(tx).UsesCurrency(act.CustomerID, act.Currency)
 	case "orders":
-		_, found, err := tx.Order(act.OrderID)
+		_, found, err := shop.In(tx).Order(act.OrderID)
 		return found, err
 	}
 	return false, nil
 }
 
-func newInterimParts(l *page.Language, acts []store.InterimAct, present []bool) (parts []interimPart) {
+func newInterimParts(l *page.Language, acts []restore.InterimAct, present []bool) (parts []interimPart) {
 	for i, act := range acts {
 		if i == 0 || act.Part != acts[i-1].Part {
 			parts = append(parts, interimPart{Title: l.Say("interim.part." + act.Part), How: l.Say("interim.how." + act.Part)})
@@ -150,7 +154,7 @@ func newInterimParts(l *page.Language, acts []store.InterimAct, present []bool) 
 	return parts
 }
 
-func newInterimRow(l *page.Language, act store.InterimAct) interimRow {
+func newInterimRow(l *page.Language, act restore.InterimAct) interimRow {
 	amount := func(number string) string {
 		if number == "" {
 			return ""

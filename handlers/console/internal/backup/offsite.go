@@ -13,7 +13,7 @@ import (
 	"comanda/handlers/console/internal/settings"
 	"comanda/handlers/internal/ops/offsite"
 	"comanda/handlers/setup"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 const offsitePath = "/backups/offsite"
@@ -95,7 +95,7 @@ func (c *Pages) saveOffsite(v *page.Visit, f url.Values, typed config.Offsite) e
 		return err
 	}
 	var hasKey bool
-	err := v.View(func(tx *store.Tx) error {
+	err := v.View(func(tx *outbox.Tx) error {
 		record, err := c.Keeper.Record(tx)
 		hasKey = record.Key.ID != 0
 		return err
@@ -140,7 +140,7 @@ func (c *Pages) stopOffsite(v *page.Visit, f url.Values) error {
 
 // applyOffsite puts saved settings into effect, and then says a message.
 func (c *Pages) applyOffsite(v *page.Visit, result setup.Result, word string) error {
-	err := c.DB.Update(context.WithoutCancel(v.Request().Context()), func(tx *store.Tx) error {
+	err := c.DB.Update(context.WithoutCancel(v.Request().Context()), func(tx *outbox.Tx) error {
 		return tx.Log(v.Who(), "settings changed", "[offsite]", result.Summary)
 	})
 	if err != nil {

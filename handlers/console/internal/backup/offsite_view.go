@@ -8,7 +8,7 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/settings"
 	"comanda/handlers/internal/ops/offsite"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // offsiteView is the page on which a bucket is set up.
@@ -42,7 +42,7 @@ type offsiteCard struct {
 }
 
 // OffsiteStatus is nil without a bucket, and while the file is held, since that uploads nothing.
-func (c *Pages) OffsiteStatus(tx *store.Tx) (*offsite.Status, error) {
+func (c *Pages) OffsiteStatus(tx *outbox.Tx) (*offsite.Status, error) {
 	if !c.Offsite.IsSetUp() || c.DB.Held() {
 		return nil, nil
 	}

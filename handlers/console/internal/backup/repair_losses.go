@@ -7,7 +7,7 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/ops/recovery"
-	"comanda/store"
+	"comanda/store/repair"
 )
 
 // RepairLosses lists the records that a repaired file lacks, in a shopkeeper's words. The template "repairlosses" shows it.
@@ -48,7 +48,7 @@ type lossGroup struct {
 }
 
 // NewRepairLosses lists first the records that a shop would miss.
-func NewRepairLosses(l *page.Language, report *store.RepairReport) *RepairLosses {
+func NewRepairLosses(l *page.Language, report *repair.Report) *RepairLosses {
 	view := &RepairLosses{}
 	if report.NewestLost {
 		view.Lines = append(view.Lines, lossLine{What: l.Say("repair.what.newest"), HowMany: l.Say("repair.count.unknown")})
@@ -79,7 +79,7 @@ func NewRepairLosses(l *page.Language, report *store.RepairReport) *RepairLosses
 	return view
 }
 
-func groupLosses(losses []store.TableLoss) (groups []*lossGroup) {
+func groupLosses(losses []repair.Loss) (groups []*lossGroup) {
 	for _, loss := range losses {
 		word := cmp.Or(tableWords[loss.Table], "repair.topic."+loss.Topic)
 		i := slices.IndexFunc(groups, func(g *lossGroup) bool { return g.word == word })

@@ -5,40 +5,40 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/ops/recovery"
-	"comanda/store"
+	"comanda/store/repair"
 )
 
 // A restore forgets each act whole, so the act is entered again. A repair loses a part of an act, and the sums that the act
 // has moved stay as they are, unless they were damaged too and had to be added up from the remaining rows.
 
-func drawersLackEntries(r store.RepairReport) bool {
+func drawersLackEntries(r repair.Report) bool {
 	wereAddedUp := slices.Contains(r.Recounted, "drawers") || slices.Contains(r.Recounted, "till_totals")
 	return wereAddedUp && recovery.LacksRows(r, "till_journal")
 }
 
-func debtsLackEntries(r store.RepairReport) bool {
+func debtsLackEntries(r repair.Report) bool {
 	return slices.Contains(r.Recounted, "credit_balances") && recovery.LacksRows(r, "credit_entries")
 }
 
 // repairSteps are all that a repair can ask for, in their order. None enters an act again.
 var repairSteps = []struct {
 	RestoredStep
-	isDue func(store.RepairReport) bool // nil for a step that follows every loss
+	isDue func(repair.Report) bool // nil for a step that follows every loss
 }{
 	{RestoredStep{Name: "losses"}, nil},
 	{RestoredStep{Name: "lost_lists", Links: []stepLink{{"/customers", "nav.customers"}, {"/articles", "nav.articles"}}},
-		func(r store.RepairReport) bool {
+		func(r repair.Report) bool {
 			return recovery.LacksRows(r, "articles", "customers", "credit_limits")
 		}},
 	{RestoredStep{Name: "lost_debts", Links: []stepLink{{"/customers", "nav.customers"}}}, debtsLackEntries},
 	{RestoredStep{Name: "lost_cash", Links: []stepLink{{"/till/drawer", "till_drawer.title"}}}, drawersLackEntries},
 	{RestoredStep{Name: OldOrders}, nil},
 	{RestoredStep{Name: "lost_stock", Links: []stepLink{{"/articles/stock?kind=counted", "stock.title.counted"}}},
-		func(r store.RepairReport) bool { return recovery.LacksRows(r, "articles") }},
+		func(r repair.Report) bool { return recovery.LacksRows(r, "articles") }},
 }
 
 // stepsAfterRepair is for a repair that has not lost the newest commits.
-func stepsAfterRepair(r store.RepairReport) (steps []RestoredStep) {
+func stepsAfterRepair(r repair.Report) (steps []RestoredStep) {
 	for _, step := range repairSteps {
 		if step.isDue == nil || step.isDue(r) {
 			steps = append(steps, step.RestoredStep)
@@ -57,7 +57,7 @@ func isTickable(name string) bool {
 }
 
 // stillCounted tells which sums include the lost rows, so that the owner does not enter those again.
-func stillCounted(l *page.Language, r store.RepairReport) (sentences []string) {
+func stillCounted(l *page.Language, r repair.Report) (sentences []string) {
 	switch {
 	case drawersLackEntries(r):
 		sentences = append(sentences, l.Say("repair.counted.till_but_drawer"))

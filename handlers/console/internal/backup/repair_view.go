@@ -7,7 +7,8 @@ import (
 	"comanda/handlers/console/internal/settings"
 	"comanda/handlers/internal/ops/recovery"
 	"comanda/schema/translate"
-	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/repair"
 )
 
 // repairingView is the page of a repair that is under way.
@@ -47,7 +48,7 @@ func newRepairOffer(l *page.Language, last *recovery.Repair, password *settings.
 	offer := &repairOffer{Password: password}
 	switch {
 	case last == nil:
-	case errors.Is(last.Failure, store.ErrNoRoom):
+	case errors.Is(last.Failure, backup.ErrNoRoom):
 		offer.Failure = &page.Flash{Text: l.Say("repair.no_room")}
 	case last.Failure != nil:
 		offer.Failure = &page.Flash{Text: l.Say("repair.failed"), Notes: translate.Lines(last.Failure, l.Code)}
@@ -86,7 +87,7 @@ func newComparisonView(l *page.Language, desk *deskState, password *settings.Pas
 }
 
 // laterTradeLines list the trade that the backup would lose. They count in the repaired file, which may lack some of that itself.
-func laterTradeLines(l *page.Language, c recovery.Comparison, report store.RepairReport) (lines []string) {
+func laterTradeLines(l *page.Language, c recovery.Comparison, report repair.Report) (lines []string) {
 	later := c.Later
 	if later == nil {
 		return []string{l.Say("repair.later.unknown")}

@@ -10,7 +10,8 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/settings"
 	"comanda/handlers/internal/ops/recovery"
-	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/login"
 )
 
 // deskState is what a restore is decided by: the chosen backup, and what the box has now.
@@ -19,13 +20,13 @@ type deskState struct {
 	Found       []recovery.Found
 	Drives      []driveRow // that may hold further backups
 	Backup      *recovery.Backup
-	Here        store.Glance
-	Lineage     store.Lineage // of Here, or of the lost file
-	HereDamaged bool          // so Here may lack its signs of trade
-	NewUser     bool          // going on would lock the visitor out, so the form asks for a user
-	HasKey      bool          // the owner has come in with the recovery key, and need not give it again
+	Here        backup.Glance
+	Lineage     backup.Lineage // of Here, or of the lost file
+	HereDamaged bool           // so Here may lack its signs of trade
+	NewUser     bool           // going on would lock the visitor out, so the form asks for a user
+	HasKey      bool           // the owner has come in with the recovery key, and need not give it again
 
-	Incoming store.Glance // the file that would take this one's place; zero unless a backup is open
+	Incoming backup.Glance // the file that would take this one's place; zero unless a backup is open
 
 	Repair          *recovery.Repair    // nil before the first try
 	Comparison      recovery.Comparison // of a ready one, on its page
@@ -121,7 +122,7 @@ func readDesk(v *page.Visit, b *recovery.Backup) (s deskState, err error) {
 	s.HereDamaged = err != nil // it is replaced too
 	s.Lineage = desk.Lineage(v.Request().Context())
 	users, err := v.Confirmers()
-	closesLocalhost := (s.Loss != nil || !s.HasShop()) && v.Site.Gate.LoginCause(store.LocalLogin{HadSecret: true}) != "" // no file tells that the shop had no user
+	closesLocalhost := (s.Loss != nil || !s.HasShop()) && v.Site.Gate.LoginCause(login.LocalLogin{HadSecret: true}) != "" // no file tells that the shop had no user
 	needsUser := access.VisitorOf(v.Context).ByCode || desk.NeedsUser() || (s.Opened() && closesLocalhost)
 	s.NewUser = len(users) == 0 && needsUser && (!s.Opened() || b.Owner == "")
 	return s, err

@@ -15,7 +15,9 @@ import (
 	"comanda/handlers/internal/ops/recovery"
 	"comanda/handlers/internal/ops/whole"
 	"comanda/schema/translate"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 // actOnBackup is POST /restore/act. All but "discard", "repair" and the search of a drive start the server anew.
@@ -107,11 +109,11 @@ func planLook(v *page.Visit, s deskState, _ url.Values) (step recovery.Step, err
 	if !s.Opened() || s.HasShop() {
 		return step, recovery.ErrChanged
 	}
-	var users []store.Account
-	if err := v.View(func(tx *store.Tx) (err error) { users, err = tx.Accounts(); return err }); err != nil {
+	var users []login.Account
+	if err := v.View(func(tx *outbox.Tx) (err error) { users, err = login.In(tx).Accounts(); return err }); err != nil {
 		return step, err
 	}
-	visitor := store.NewSession{Who: v.Who()}
+	visitor := login.NewSession{Who: v.Who()}
 	for _, u := range users {
 		if u.Name == access.VisitorOf(v.Context).Account {
 			visitor = access.CarryOver(v.Context, u)
@@ -122,23 +124,23 @@ func planLook(v *page.Visit, s deskState, _ url.Values) (step recovery.Step, err
 
 // wayIn asks for the password, and returns the visitor's login for the file that will take this one's place. That is their own
 // user, or a new one, or for a visitor with the code that file's owner. At the machine itself there may be none.
-func (c *Pages) wayIn(v *page.Visit, s deskState, f url.Values) (visitor store.NewSession, err error) {
+func (c *Pages) wayIn(v *page.Visit, s deskState, f url.Values) (visitor login.NewSession, err error) {
 	name, err := v.ConfirmPerson(f)
-	var user store.Account
+	var user login.Account
 	switch {
 	case err != nil:
 	case name != "":
-		err = v.View(func(tx *store.Tx) (err error) { user, _, err = tx.Account(name); return err })
+		err = v.View(func(tx *outbox.Tx) (err error) { user, _, err = login.In(tx).Account(name); return err })
 	case s.NewUser:
 		var change settings.AccountChange
-		f = url.Values{"do": {"add"}, "role": {store.RoleOperate}, "name": f["name"], "password": f["password"], "again": f["again"]}
+		f = url.Values{"do": {"add"}, "role": {login.RoleOperate}, "name": f["name"], "password": f["password"], "again": f["again"]}
 		change, err = c.ReadAccountChange(v, f)
-		user = store.Account{Name: change.Name, Password: change.Password}
+		user = login.Account{Name: change.Name, Password: change.Password}
 	case access.VisitorOf(v.Context).ByCode:
-		user = store.Account{Name: s.Incoming.Owner, Password: s.Incoming.OwnersPassword}
+		user = login.Account{Name: s.Incoming.Owner, Password: s.Incoming.OwnersPassword}
 	}
 	if err != nil || user.Name == "" {
-		return store.NewSession{Who: v.Who()}, err
+		return login.NewSession{Who: v.Who()}, err
 	}
 	return access.CarryOver(v.Context, user), nil
 }
@@ -153,7 +155,7 @@ func tellOutcome(v *page.Visit, o *recovery.Outcome) error {
 		return tellRepaired(v, o)
 	}
 	l := v.Lang
-	if held, is := errors.AsType[*store.InUseError](o.Failure); is {
+	if held, is := errors.AsType[*db.InUseError](o.Failure); is {
 		return v.Tell("/restore", &page.Flash{Text: inUse(l, held), Warn: true})
 	}
 	if fault := page.RestoreFault(o.Failure); fault != "" {
@@ -192,15 +194,15 @@ func tellOutcome(v *page.Visit, o *recovery.Outcome) error {
 
 // refundsArePaused is false if the file can't be read, which the next page tells.
 func refundsArePaused(v *page.Visit) bool {
-	var targets []store.Target
-	_ = v.View(func(tx *store.Tx) (err error) { targets, err = tx.Targets(); return err })
-	return slices.ContainsFunc(targets, func(t store.Target) bool {
-		return t.Name == store.LedgerRefund && t.Paused != nil && *t.Paused == "operator"
+	var targets []outbox.Target
+	_ = v.View(func(tx *outbox.Tx) (err error) { targets, err = tx.Targets(); return err })
+	return slices.ContainsFunc(targets, func(t outbox.Target) bool {
+		return t.Name == outbox.LedgerRefund && t.Paused != nil && *t.Paused == "operator"
 	})
 }
 
 // inUse names the program that holds the file, as far as the system tells it.
-func inUse(l *page.Language, held *store.InUseError) string {
+func inUse(l *page.Language, held *db.InUseError) string {
 	switch {
 	case held.Program != "":
 		return l.Say("restore.in_use.program", "Program", page.Visible(held.Program), "Process", strconv.Itoa(held.PID))

@@ -8,7 +8,7 @@ import (
 	"comanda/handlers/console/internal/settings"
 	"comanda/handlers/internal/ops/recovery"
 	"comanda/schema/translate"
-	"comanda/store"
+	"comanda/store/backup"
 )
 
 // restoreView is the page /restore. With neither Opened nor Choice, it says that a restore takes a command.
@@ -237,7 +237,7 @@ func newBackupContents(b *recovery.Backup, isForShop bool) backupContents {
 	}
 }
 
-func shopNameOf(g store.Glance) shopName { return shopName{Name: g.Name, InKeys: g.Shop} }
+func shopNameOf(g backup.Glance) shopName { return shopName{Name: g.Name, InKeys: g.Shop} }
 
 // missingTargetView asks the owner to connect a target again whose settings the backup lacked.
 type missingTargetView struct {

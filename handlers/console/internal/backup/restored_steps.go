@@ -7,7 +7,12 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/ops/recovery"
-	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/repair"
+	"comanda/store/restore"
 )
 
 // RestoredStep is one thing to do after a restore, in a shop that has a till.
@@ -42,13 +47,13 @@ type Checklist struct {
 	AccessOfBackup bool
 	HasInterim     bool // InterimPath has a list
 
-	Repair      *store.RepairReport // nil unless a repair has begun the epoch, and its note can be read
-	EntersAgain bool                // whole acts are lost, so Steps are those of a restore
+	Repair      *repair.Report // nil unless a repair has begun the epoch, and its note can be read
+	EntersAgain bool           // whole acts are lost, so Steps are those of a restore
 }
 
 // ReadChecklist reads the steps that are done and left since the restore that began an epoch of the database at path.
-func ReadChecklist(tx *store.Tx, path string, epoch store.Epoch) (list Checklist, err error) {
-	progress, err := tx.RestoreProgress(epoch)
+func ReadChecklist(tx *outbox.Tx, path string, epoch outbox.Epoch) (list Checklist, err error) {
+	progress, err := restore.In(tx).RestoreProgress(epoch)
 	if err != nil {
 		return list, err
 	}
@@ -69,7 +74,7 @@ func ReadChecklist(tx *store.Tx, path string, epoch store.Epoch) (list Checklist
 		return list, nil
 	}
 	var usesTill, onlyTill bool
-	if err := tx.Together(store.Into(&usesTill, tx.UsesTill), store.Into(&onlyTill, tx.OnlyTill)); err != nil {
+	if err := tx.Together(db.Into(&usesTill, journal.In(tx).UsesTill), db.Into(&onlyTill, backup.In(tx).OnlyTill)); err != nil {
 		return list, err
 	}
 	if !usesTill {
@@ -117,12 +122,12 @@ func (c *Pages) tickStep(v *page.Visit) error {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
 	var finished bool
-	err = c.DB.Update(v.Request().Context(), func(tx *store.Tx) (err error) {
+	err = c.DB.Update(v.Request().Context(), func(tx *outbox.Tx) (err error) {
 		finished, err = tick(tx, c.DB.Path(), f.Get("gap"), name, done, v.Who())
 		return err
 	})
 	switch {
-	case errors.Is(err, store.ErrRefused):
+	case errors.Is(err, db.ErrRefused):
 		return page.Refusal{Status: http.StatusConflict, Word: "restored.early"}
 	case errors.Is(err, errOtherGap):
 		return v.Tell("/attention", &page.Flash{Text: v.Lang.Say("restored.steps_stale"), Warn: true})
@@ -135,7 +140,7 @@ func (c *Pages) tickStep(v *page.Visit) error {
 }
 
 // tick marks a step. A counter is shown no button for old orders, so its last step ends the epoch. That releases no refund.
-func tick(tx *store.Tx, path, gap, name string, done bool, who string) (finished bool, err error) {
+func tick(tx *outbox.Tx, path, gap, name string, done bool, who string) (finished bool, err error) {
 	epoch, err := tx.Epoch()
 	if err != nil {
 		return false, err
@@ -151,12 +156,12 @@ func tick(tx *store.Tx, path, gap, name string, done bool, who string) (finished
 	if !slices.ContainsFunc(list.Steps, changes) { // another tab was quicker
 		return false, nil
 	}
-	if err := tx.TickRestoreStep(name, done, who); err != nil {
+	if err := restore.In(tx).TickRestoreStep(name, done, who); err != nil {
 		return false, err
 	}
 	if !done || list.Left() > 1 {
 		return false, nil
 	}
-	_, err = tx.CatchUpOnly(who, nil)
+	_, err = restore.In(tx).CatchUpOnly(who, nil)
 	return true, err
 }

@@ -10,7 +10,9 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/order"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // customerForm holds the fields of a customer as they were typed.
@@ -57,9 +59,9 @@ func (c *Pages) saveCustomer(v *page.Visit) error {
 	if f.Wrong != "" {
 		return showWrongForm(v, f)
 	}
-	var saved store.Customer
-	err = c.DB.Update(v.Request().Context(), func(tx *store.Tx) error {
-		alike, err := tx.FindCustomer(change.Customer)
+	var saved shop.Customer
+	err = c.DB.Update(v.Request().Context(), func(tx *outbox.Tx) error {
+		alike, err := shop.In(tx).FindCustomer(change.Customer)
 		if f.New && len(alike) > 0 {
 			return acts.Doubt(alike)
 		}
@@ -80,7 +82,7 @@ func (c *Pages) saveCustomer(v *page.Visit) error {
 func showWrongForm(v *page.Visit, f customerForm) error {
 	// The form depends on the box's uses, which a visit reads in its first transaction. If that fails, the last known
 	// uses serve, so that the visitor keeps what was typed.
-	_ = v.View(func(*store.Tx) error { return nil })
+	_ = v.View(func(*outbox.Tx) error { return nil })
 	view := wrongFormView{Error: v.Lang.Say(f.Wrong), Form: newCustomerFormView(v, f)}
 	return v.Show(http.StatusUnprocessableEntity, "customer_form", page.Sheet{Title: v.Lang.Say("customer.change"), Path: "/customers", Body: view})
 }
@@ -89,10 +91,10 @@ func showWrongForm(v *page.Visit, f customerForm) error {
 func (c *Pages) setBookMode(v *page.Visit) error {
 	form, err := v.Form()
 	mode := form.Get("mode")
-	if err != nil || (mode != store.ModeAccount && mode != store.ModeOrder) {
+	if err != nil || (mode != shop.ModeAccount && mode != shop.ModeOrder) {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
-	if err := c.DB.Update(v.Request().Context(), func(tx *store.Tx) error { return tx.SetBookMode(mode, v.Who()) }); err != nil {
+	if err := c.DB.Update(v.Request().Context(), func(tx *outbox.Tx) error { return shop.In(tx).SetBookMode(mode, v.Who()) }); err != nil {
 		return err
 	}
 	return v.Done("/customers", v.Lang.Say("customers.book."+mode))
@@ -101,11 +103,11 @@ func (c *Pages) setBookMode(v *page.Visit) error {
 // postingSheet is a payment or a charge before it is noted.
 type postingSheet struct {
 	acts.Posting
-	Of            store.CustomerCredit
-	Open          []store.OpenOrder // that a payment may name
-	Before, After string            // balances
-	Wrong         string            // the id of the form's error
-	Noted         bool              // its id was used already
+	Of            shop.CustomerCredit
+	Open          []shop.OpenOrder // that a payment may name
+	Before, After string           // balances
+	Wrong         string           // the id of the form's error
+	Noted         bool             // its id was used already
 }
 
 func postingOf(form url.Values) acts.Posting {
@@ -121,8 +123,8 @@ func (s customerSheet) emptyPosting(kind string) postingSheet {
 // confirmPosting is GET /credit/confirm: the typed amount as it was read, and the balance that it leaves.
 func (c *Pages) confirmPosting(v *page.Visit) error {
 	s := postingSheet{Posting: postingOf(v.QueryParams())}
-	if s.Kind != store.EntryCharge {
-		s.Kind = store.EntryPayment
+	if s.Kind != shop.EntryCharge {
+		s.Kind = shop.EntryPayment
 	}
 	if err := v.View(s.read); err != nil {
 		return postingRefusal(err)
@@ -134,8 +136,8 @@ func (c *Pages) confirmPosting(v *page.Visit) error {
 	if err != nil || read.Check() != nil {
 		s.Wrong = "posting.wrong"
 	} else if s.Order != "" && !s.Noted {
-		err := v.View(func(tx *store.Tx) error { return tx.CheckOwed(s.Of.ID, s.Order, read.Amount, s.Currency) })
-		if errors.Is(err, store.ErrNotOwed) {
+		err := v.View(func(tx *outbox.Tx) error { return shop.In(tx).CheckOwed(s.Of.ID, s.Order, read.Amount, s.Currency) })
+		if errors.Is(err, shop.ErrNotOwed) {
 			s.Wrong = "posting.not_owed"
 		} else if err != nil {
 			return err
@@ -143,31 +145,31 @@ func (c *Pages) confirmPosting(v *page.Visit) error {
 	}
 	if s.Wrong == "" {
 		status, s.Posting = http.StatusOK, read
-		if s.Kind == store.EntryPayment {
-			read.Amount = store.Negated(read.Amount)
+		if s.Kind == shop.EntryPayment {
+			read.Amount = shop.Negated(read.Amount)
 		}
-		if s.After, err = store.AddSigned(s.Before, read.Amount); err != nil {
+		if s.After, err = shop.AddSigned(s.Before, read.Amount); err != nil {
 			return err
 		}
 	}
 	return v.Show(status, "posting", page.Sheet{Title: v.Lang.Say("posting.title." + s.Kind), Body: newPostingView(v.Lang, s)})
 }
 
-func (s *postingSheet) read(tx *store.Tx) error {
+func (s *postingSheet) read(tx *outbox.Tx) error {
 	customer, err := acts.FindCustomer(tx, s.Customer)
 	if err != nil {
 		return err
 	}
-	if s.Of, err = tx.CreditOf(customer); err != nil {
+	if s.Of, err = views.In(tx).CreditOf(customer); err != nil {
 		return err
 	}
-	if _, s.Noted, err = tx.NotedEntry(s.Kind, s.ID); err != nil {
+	if _, s.Noted, err = shop.In(tx).NotedEntry(s.Kind, s.ID); err != nil {
 		return err
 	}
-	if s.Open, err = tx.OpenOrders(s.Of, ordersToPay); err != nil {
+	if s.Open, err = shop.In(tx).OpenOrders(s.Of, ordersToPay); err != nil {
 		return err
 	}
-	s.Before, err = tx.Balance(customer.ID, s.Currency)
+	s.Before, err = shop.In(tx).Balance(customer.ID, s.Currency)
 	return err
 }
 
@@ -179,7 +181,7 @@ func (c *Pages) notePosting(v *page.Visit) error {
 	}
 	p := postingOf(form)
 	var posted acts.Posted
-	err = c.DB.Update(v.Request().Context(), func(tx *store.Tx) (err error) {
+	err = c.DB.Update(v.Request().Context(), func(tx *outbox.Tx) (err error) {
 		posted, err = p.Carry(tx, v.Who())
 		return err
 	})
@@ -191,7 +193,7 @@ func (c *Pages) notePosting(v *page.Visit) error {
 		return v.Done(path, v.Lang.Say("posting.before"))
 	}
 	back := page.Undo{Path: "/credit/undo", Fields: url.Values{"id": {p.ID}, "customer": {posted.CustomerID}}}
-	if p.Kind == store.EntryCharge {
+	if p.Kind == shop.EntryCharge {
 		seq := strconv.FormatInt(posted.Seq, 10)
 		back = page.Undo{Path: "/credit/correct", Fields: url.Values{"id": {"undo-charge-" + seq}, "charge": {seq}, "was": {posted.Amount},
 			"amount": {"0"}, "note": {v.Lang.Say("posting.mistake")}}}
@@ -207,7 +209,7 @@ func (c *Pages) undoPayment(v *page.Visit) error {
 	}
 	u := acts.PaymentUndo{ID: form.Get("id"), Customer: form.Get("customer"), Note: v.Lang.Say("posting.mistake")}
 	var posted acts.Posted
-	err = c.DB.Update(v.Request().Context(), func(tx *store.Tx) (err error) {
+	err = c.DB.Update(v.Request().Context(), func(tx *outbox.Tx) (err error) {
 		posted, err = u.Carry(tx, v.Who())
 		return err
 	})
@@ -219,11 +221,11 @@ func (c *Pages) undoPayment(v *page.Visit) error {
 
 func postingRefusal(err error) error {
 	switch {
-	case errors.Is(err, acts.ErrNoCustomer), errors.Is(err, store.ErrNoPayment):
-		return store.ErrNotFound
-	case errors.Is(err, store.ErrNotOwed):
+	case errors.Is(err, acts.ErrNoCustomer), errors.Is(err, shop.ErrNoPayment):
+		return outbox.ErrNotFound
+	case errors.Is(err, shop.ErrNotOwed):
 		return page.Refusal{Status: http.StatusConflict, Word: "posting.not_owed"}
-	case errors.Is(err, store.ErrEntryReused):
+	case errors.Is(err, shop.ErrEntryReused):
 		return page.Refusal{Status: http.StatusConflict, Word: "posting.used"}
 	case errors.As(err, new(acts.Problem)), errors.As(err, new(acts.Doubt)):
 		return page.Refusal{Status: http.StatusUnprocessableEntity, Word: "error.form", Detail: err.Error()}

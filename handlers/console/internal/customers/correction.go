@@ -10,7 +10,9 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // correctionView is the form that corrects a charge.
@@ -32,24 +34,24 @@ type correctionFormView struct {
 
 // chargeToCorrect is a charge with the name of its customer.
 type chargeToCorrect struct {
-	store.Entry
+	shop.Entry
 	name string
 }
 
 func readCharge(v *page.Visit, seqText string) (charge chargeToCorrect, err error) {
 	seq, err := strconv.ParseInt(seqText, 10, 64)
 	if err != nil {
-		return charge, store.ErrNotFound
+		return charge, outbox.ErrNotFound
 	}
-	err = v.View(func(tx *store.Tx) (err error) {
-		charge.Entry, _, err = tx.AccountEntry(seq)
+	err = v.View(func(tx *outbox.Tx) (err error) {
+		charge.Entry, _, err = shop.In(tx).AccountEntry(seq)
 		if err != nil {
 			return err
 		}
 		if !charge.IsCorrectable() {
-			return store.ErrNotFound
+			return outbox.ErrNotFound
 		}
-		customer, _, err := tx.Customer(charge.CustomerID)
+		customer, _, err := shop.In(tx).Customer(charge.CustomerID)
 		charge.name = cmp.Or(customer.Name, charge.CustomerID)
 		return err
 	})
@@ -120,8 +122,8 @@ func (c *Pages) correctCharge(v *page.Visit) error {
 		Amount:  till.Typed(amount.String()),
 		Note:    typed.Note,
 	}
-	err = c.DB.AtTill(v.Request().Context(), func(tx *store.Tx) error {
-		_, err := tx.CorrectCash(correction, false)
+	err = c.DB.AtTill(v.Request().Context(), func(tx *outbox.Tx) error {
+		_, err := journal.In(tx).CorrectCash(correction, false)
 		return err
 	})
 	refusal, isRefused := errors.AsType[*till.Refusal](err)

@@ -4,7 +4,8 @@ import (
 	"cmp"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // customerView is the page of one customer.
@@ -15,7 +16,7 @@ type customerView struct {
 	Namesakes  []namesake
 	History    *historyView // nil for a customer who has no account and never had an entry
 	OlderHref  string       // "" on the last page of the history
-	Orders     []store.OrderRow
+	Orders     []views.OrderRow
 	OrdersHref string
 
 	// A form is nil unless the visitor may send it.
@@ -54,7 +55,7 @@ type entryRow struct {
 }
 
 func newCustomerView(v *page.Visit, s customerSheet) customerView {
-	mayOweAtTill := page.HasTill(v.Uses) && s.Mode != store.ModeOrder
+	mayOweAtTill := page.HasTill(v.Uses) && s.Mode != shop.ModeOrder
 	hasAccount := s.Account || mayOweAtTill || len(s.Entries) > 0
 	view := customerView{
 		Name:       s.Label(),
@@ -83,8 +84,8 @@ func newCustomerView(v *page.Visit, s customerSheet) customerView {
 	}
 	view.EditForm = newCustomerFormView(v, s.Form)
 	if hasAccount && len(s.Lines) > 0 {
-		view.PaymentForm = newPostingFormView(v.Lang, s.emptyPosting(store.EntryPayment))
-		view.ChargeForm = newPostingFormView(v.Lang, s.emptyPosting(store.EntryCharge))
+		view.PaymentForm = newPostingFormView(v.Lang, s.emptyPosting(shop.EntryPayment))
+		view.ChargeForm = newPostingFormView(v.Lang, s.emptyPosting(shop.EntryCharge))
 		view.WarnsOfDrawer = v.Uses.Sells
 	}
 	return view
@@ -104,7 +105,7 @@ func newHistoryView(v *page.Visit, s customerSheet) *historyView {
 }
 
 // newEntryRow takes the shop's number of the entry's order, which may be "".
-func newEntryRow(l *page.Language, e store.Entry, orderNumber string) entryRow {
+func newEntryRow(l *page.Language, e shop.Entry, orderNumber string) entryRow {
 	row := entryRow{
 		Href:      entryHref(e),
 		Kind:      entryKind(l, e),
@@ -127,8 +128,8 @@ func newEntryRow(l *page.Language, e store.Entry, orderNumber string) entryRow {
 	return row
 }
 
-func entryHref(e store.Entry) string {
-	isAboutPayment := e.Kind == store.EntryPayment || e.TakesBack != ""
+func entryHref(e shop.Entry) string {
+	isAboutPayment := e.Kind == shop.EntryPayment || e.TakesBack != ""
 	switch {
 	case isAboutPayment && e.NotedID() != "":
 		return href("/credit/slip", "id", e.NotedID())
@@ -138,11 +139,11 @@ func entryHref(e store.Entry) string {
 	return ""
 }
 
-func entryKind(l *page.Language, e store.Entry) string {
+func entryKind(l *page.Language, e shop.Entry) string {
 	switch {
 	case e.TakesBack != "":
 		return l.Say("customer.entry.taken_back")
-	case e.Kind == store.EntryOrder && page.IsSale(e.OrderID):
+	case e.Kind == shop.EntryOrder && page.IsSale(e.OrderID):
 		return l.Say("till.kind.sale")
 	}
 	return l.Say("customer.entry." + e.Kind)

@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/shop"
 )
 
 // customersView is the page of all customers.
@@ -77,7 +77,7 @@ func newCustomersView(v *page.Visit, s customersSheet) customersView {
 	return view
 }
 
-func debtsText(l *page.Language, debtors int, debts []store.CreditLine) string {
+func debtsText(l *page.Language, debtors int, debts []shop.CreditLine) string {
 	if debtors == 0 {
 		return ""
 	}
@@ -88,7 +88,7 @@ func debtsText(l *page.Language, debtors int, debts []store.CreditLine) string {
 	return l.Say("customers.debts", "N", debtors, "Sums", strings.Join(sums, " + "))
 }
 
-func newCustomerRow(v *page.Visit, c store.CustomerCredit) customerRow {
+func newCustomerRow(v *page.Visit, c shop.CustomerCredit) customerRow {
 	row := customerRow{Href: page.CustomerPath(c.ID), Name: c.Label(), ID: idBesideName(c.Customer)}
 	var credits []string
 	for _, line := range c.Lines {
@@ -105,7 +105,7 @@ func newCustomerRow(v *page.Visit, c store.CustomerCredit) customerRow {
 }
 
 // idBesideName is a customer's id, or "" if that would repeat the name.
-func idBesideName(c store.Customer) string {
+func idBesideName(c shop.Customer) string {
 	if c.ID == c.Label() {
 		return ""
 	}
@@ -131,16 +131,16 @@ func newPaging(s customersSheet) *paging {
 }
 
 func newRuleView(v *page.Visit, mode string) ruleView {
-	other := store.ModeAccount
-	if mode == store.ModeAccount {
-		other = store.ModeOrder
+	other := shop.ModeAccount
+	if mode == shop.ModeAccount {
+		other = shop.ModeOrder
 	}
 	rule := ruleView{
 		Text:       v.Lang.Say("customers.book." + mode),
 		OtherMode:  other,
 		OtherLabel: v.Lang.Say("customers.book_set." + other),
 	}
-	if mode == store.ModeOrder && page.HasTill(v.Uses) {
+	if mode == shop.ModeOrder && page.HasTill(v.Uses) {
 		rule.Text = v.Lang.Say("customers.till_rule")
 	}
 	return rule

@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/shop"
 )
 
 type option struct {
@@ -35,7 +35,7 @@ func newCustomerFormView(v *page.Visit, f customerForm) *customerFormView {
 		Currency:     f.Currency,
 		ExplainsTill: page.HasTill(v.Uses),
 	}
-	for _, mode := range []string{store.ModeBook, store.ModeAccount, store.ModeOrder} {
+	for _, mode := range []string{shop.ModeBook, shop.ModeAccount, shop.ModeOrder} {
 		form.Modes = append(form.Modes, option{Value: mode, Label: v.Lang.Say("customer.mode." + mode), IsSelected: mode == f.Mode})
 	}
 	return form
@@ -60,7 +60,7 @@ func (s postingSheet) key() postingKey {
 }
 
 func newPostingFormView(l *page.Language, s postingSheet) *postingFormView {
-	isPayment := s.Kind == store.EntryPayment
+	isPayment := s.Kind == shop.EntryPayment
 	form := &postingFormView{
 		Key:       s.key(),
 		Amount:    s.Amount,

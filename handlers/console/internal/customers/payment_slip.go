@@ -5,30 +5,31 @@ import (
 	"net/http"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // paymentSheet is the customer's receipt for a payment on an account.
 type paymentSheet struct {
-	store.Entry
-	Shop      store.Letterhead
-	Customer  store.Customer
+	shop.Entry
+	Shop      shop.Letterhead
+	Customer  shop.Customer
 	TakenBack bool
 }
 
 // paymentSlip is GET /credit/slip?id=R-1.
 func (c *Pages) paymentSlip(v *page.Visit) error {
 	var s paymentSheet
-	err := v.View(func(tx *store.Tx) (err error) {
+	err := v.View(func(tx *outbox.Tx) (err error) {
 		var found bool
-		if s.Entry, found, err = tx.NotedEntry(store.EntryPayment, v.QueryParam("id")); !found || s.CustomerID == store.Forgotten {
-			return cmp.Or(err, store.ErrNotFound)
+		if s.Entry, found, err = shop.In(tx).NotedEntry(shop.EntryPayment, v.QueryParam("id")); !found || s.CustomerID == shop.Forgotten {
+			return cmp.Or(err, outbox.ErrNotFound)
 		}
-		if _, s.TakenBack, err = tx.PaymentTakenBack(s.Entry); err != nil {
+		if _, s.TakenBack, err = shop.In(tx).PaymentTakenBack(s.Entry); err != nil {
 			return err
 		}
-		if s.Customer, _, err = tx.Customer(s.CustomerID); err == nil {
-			s.Shop, err = tx.Letterhead()
+		if s.Customer, _, err = shop.In(tx).Customer(s.CustomerID); err == nil {
+			s.Shop, err = shop.In(tx).Letterhead()
 		}
 		return err
 	})
@@ -40,7 +41,7 @@ func (c *Pages) paymentSlip(v *page.Visit) error {
 
 // paymentView is the printable receipt.
 type paymentView struct {
-	Shop         store.Letterhead
+	Shop         shop.Letterhead
 	Number       string
 	At           int64
 	Customer     string
@@ -62,7 +63,7 @@ func newPaymentView(v *page.Visit, s paymentSheet) paymentView {
 		Customer:     s.Customer.Label(),
 		CustomerHref: page.CustomerPath(s.CustomerID),
 		Order:        page.PaperName(s.OrderID),
-		Paid:         v.Lang.Amount(store.Negated(s.Amount), s.Currency),
+		Paid:         v.Lang.Amount(shop.Negated(s.Amount), s.Currency),
 		Balance:      v.Lang.Owes(s.Balance, s.Currency),
 		IsTakenBack:  s.TakenBack,
 	}

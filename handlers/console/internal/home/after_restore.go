@@ -3,29 +3,31 @@ package home
 import (
 	"slices"
 
-	"comanda/handlers/console/internal/backup"
+	backuppages "comanda/handlers/console/internal/backup"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/settings"
 	"comanda/schema/trouble"
-	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/outbox"
+	"comanda/store/restore"
 )
 
 // afterRestore is the part of the first page that a restore adds.
 type afterRestore struct {
-	epoch   store.Epoch
-	waiting store.GapRefunds
-	list    backup.Checklist
+	epoch   outbox.Epoch
+	waiting backup.GapRefunds
+	list    backuppages.Checklist
 	Missing []settings.MissingTarget
 }
 
-func (a *afterRestore) read(tx *store.Tx, c *Pages) (err error) {
+func (a *afterRestore) read(tx *outbox.Tx, c *Pages) (err error) {
 	if a.epoch, err = tx.Epoch(); err != nil || a.epoch.Number == 0 {
 		return err
 	}
-	if a.waiting, err = tx.AwaitingCatchUp(); err != nil {
+	if a.waiting, err = restore.In(tx).AwaitingCatchUp(); err != nil {
 		return err
 	}
-	a.list, err = backup.ReadChecklist(tx, c.DB.Path(), a.epoch)
+	a.list, err = backuppages.ReadChecklist(tx, c.DB.Path(), a.epoch)
 	if err != nil {
 		return err
 	}

@@ -9,14 +9,18 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/orders"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/console/internal/runs"
+	runpages "comanda/handlers/console/internal/runs"
 	"comanda/handlers/console/internal/settings"
 	"comanda/handlers/console/internal/tickets"
 	"comanda/handlers/internal/ops/recovery"
 	"comanda/schema/till"
 	"comanda/schema/trouble"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // attentionSheet lists the tickets, orders, deliveries and targets that need a person.
@@ -46,7 +50,7 @@ type attentionSheet struct {
 
 // stuckCause is a cause of stuck tickets with its remedy.
 type stuckCause struct {
-	store.Cause
+	views.Cause
 	Advice string             // see remedy
 	Acts   []string           // the most helpful first
 	Lines  []orders.OrderLine // of the newest tickets
@@ -76,8 +80,8 @@ func (c *Pages) attention(v *page.Visit) error {
 		return err
 	}
 	s.ofServer = c.serverTroubles()
-	err = v.View(func(tx *store.Tx) (err error) {
-		return tx.Together(store.Into(&s.Paused, tx.Paused),
+	err = v.View(func(tx *outbox.Tx) (err error) {
+		return tx.Together(db.Into(&s.Paused, tx.Paused),
 			func() error { return s.readTargets(tx, c) },
 			func() error { return s.readAsked(v, tx, below) },
 			func() error { return cmp.Or(s.readStuck(v, tx), s.readRestored(v, c, tx)) },
@@ -85,7 +89,7 @@ func (c *Pages) attention(v *page.Visit) error {
 			func() error { return s.readOrders(v, tx) })
 	})
 	s.Paused = s.Paused && !c.DB.IsGrounded() // that is among the reasons
-	s.Targets = slices.DeleteFunc(s.Targets, func(t acts.Target) bool { return t.State == store.TargetUp })
+	s.Targets = slices.DeleteFunc(s.Targets, func(t acts.Target) bool { return t.State == outbox.TargetUp })
 	if err != nil {
 		return err
 	}
@@ -95,7 +99,7 @@ func (c *Pages) attention(v *page.Visit) error {
 	return v.Show(http.StatusOK, "attention", page.Sheet{Live: true, Every: 30, Needs: s.badge(), Body: newAttentionView(v, &s)})
 }
 
-func (s *attentionSheet) readTargets(tx *store.Tx, c *Pages) (err error) {
+func (s *attentionSheet) readTargets(tx *outbox.Tx, c *Pages) (err error) {
 	s.Targets, err = acts.Targets(tx, c.TargetNames)
 	if err != nil {
 		return err
@@ -114,16 +118,16 @@ func (s *attentionSheet) readTargets(tx *store.Tx, c *Pages) (err error) {
 }
 
 // readStuck reads the causes of stuck tickets, those of refunds first.
-func (s *attentionSheet) readStuck(v *page.Visit, tx *store.Tx) error {
-	causes, err := tx.Causes(page.MostCauses)
-	causes = slices.DeleteFunc(causes, func(c store.Cause) bool { return c.Asked })
-	slices.SortStableFunc(causes, func(a, b store.Cause) int {
-		return orders.Rank(!store.IsRefund(a.EffectType)) - orders.Rank(!store.IsRefund(b.EffectType))
+func (s *attentionSheet) readStuck(v *page.Visit, tx *outbox.Tx) error {
+	causes, err := views.In(tx).Causes(page.MostCauses)
+	causes = slices.DeleteFunc(causes, func(c views.Cause) bool { return c.Asked })
+	slices.SortStableFunc(causes, func(a, b views.Cause) int {
+		return orders.Rank(!outbox.IsRefund(a.EffectType)) - orders.Rank(!outbox.IsRefund(b.EffectType))
 	})
 	if err != nil {
 		return err
 	}
-	s.Causes, err = store.Map(tx, causes, func(c store.Cause) (_ stuckCause, err error) {
+	s.Causes, err = outbox.Map(tx, causes, func(c views.Cause) (_ stuckCause, err error) {
 		one := stuckCause{Cause: c}
 		target, err := tx.Target(c.EffectType)
 		if err != nil {
@@ -135,7 +139,7 @@ func (s *attentionSheet) readStuck(v *page.Visit, tx *store.Tx) error {
 			return one, err
 		}
 		shown := c.Tickets[:min(len(c.Tickets), page.ShownLines)]
-		one.Lines, err = store.Map(tx, shown, func(t store.OpenTicket) (orders.OrderLine, error) {
+		one.Lines, err = outbox.Map(tx, shown, func(t views.OpenTicket) (orders.OrderLine, error) {
 			return stuckLine(v, tx, t)
 		})
 		return one, err
@@ -144,53 +148,53 @@ func (s *attentionSheet) readStuck(v *page.Visit, tx *store.Tx) error {
 }
 
 // stuckLine is the line of a stuck ticket. That of a step leads to its run.
-func stuckLine(v *page.Visit, tx *store.Tx, t store.OpenTicket) (orders.OrderLine, error) {
+func stuckLine(v *page.Visit, tx *outbox.Tx, t views.OpenTicket) (orders.OrderLine, error) {
 	line, err := orders.LineOfTicket(v, tx, t.ID, t.OrderID, t.EffectType, t.Payload)
 	if err != nil {
 		return line, err
 	}
-	if !store.IsOwnEffect(t.EffectType) {
+	if !outbox.IsOwnEffect(t.EffectType) {
 		return line, nil
 	}
-	run, err := tx.RunOfTicket(t.ID)
-	if errors.Is(err, store.ErrNotFound) {
+	run, err := runs.In(tx).RunOfTicket(t.ID)
+	if errors.Is(err, outbox.ErrNotFound) {
 		return line, nil
 	}
 	line.Link = page.RunPath(run.ID)
-	line.Run = runs.RunTitle(v.Lang, run)
+	line.Run = runpages.RunTitle(v.Lang, run)
 	return line, err
 }
 
 // allowedRemedy is remedy without a retry that the order of a single refund would refuse, and without the discarding of a
 // step in doubt, which its run would refuse.
-func allowedRemedy(tx *store.Tx, c store.Cause, delivery store.DeliveryMode) (advice string, offered []string, err error) {
+func allowedRemedy(tx *outbox.Tx, c views.Cause, delivery outbox.DeliveryMode) (advice string, offered []string, err error) {
 	advice, offered = remedy(c, delivery)
-	if c.InDoubt && slices.Contains(offered, store.ActDiscard) {
+	if c.InDoubt && slices.Contains(offered, outbox.ActDiscard) {
 		newest, err := tx.LightTicket(c.ID)
 		if err != nil {
 			return "", nil, err
 		}
-		if store.IsStepKey(newest.Key) {
-			return "in_doubt", []string{store.ActResolve, store.ActRetry}, nil
+		if outbox.IsStepKey(newest.Key) {
+			return "in_doubt", []string{outbox.ActResolve, outbox.ActRetry}, nil
 		}
 	}
-	if !store.IsRefund(c.EffectType) || !slices.Contains(offered, store.ActRetry) {
+	if !outbox.IsRefund(c.EffectType) || !slices.Contains(offered, outbox.ActRetry) {
 		return advice, offered, nil
 	}
 	if len(c.Tickets) > 1 { // the confirmation sorts them
 		return advice, offered, nil
 	}
-	allowed, err := tx.TicketOffers(c.Tickets[0].ID)
-	if slices.Contains(allowed, store.ActRetry) {
+	allowed, err := shop.Operator(tx).TicketOffers(c.Tickets[0].ID)
+	if slices.Contains(allowed, outbox.ActRetry) {
 		return advice, offered, err
 	}
 	if advice != "no_gateway" { // that advice says what makes a retry possible
 		advice = "check"
 	}
-	return advice, []string{store.ActSettle}, err
+	return advice, []string{outbox.ActSettle}, err
 }
 
-func cancellationAdvice(c store.Cause) string {
+func cancellationAdvice(c views.Cause) string {
 	if c.Why().Cause.Args.Get("kind") == string(workflow.UntakenTooFar) {
 		return "late_cancellation"
 	}
@@ -198,43 +202,43 @@ func cancellationAdvice(c store.Cause) string {
 }
 
 // remedy returns the advice for a cause, and the acts that can end it.
-func remedy(c store.Cause, delivery store.DeliveryMode) (advice string, offered []string) {
+func remedy(c views.Cause, delivery outbox.DeliveryMode) (advice string, offered []string) {
 	_, sold := till.NumberOf(c.OrderID)
 	switch word := page.ReasonWord(c.Why(), c.Stopped()); {
-	case word == "unknown_type" && c.EffectState == store.EffectUntaken:
-		return word, []string{store.ActRetry, store.ActDiscard}
+	case word == "unknown_type" && c.EffectState == outbox.EffectUntaken:
+		return word, []string{outbox.ActRetry, outbox.ActDiscard}
 	case word == "untaken" && c.EffectType == "comanda.cancel": // no money has come with it
-		return cancellationAdvice(c), []string{store.ActDiscard}
+		return cancellationAdvice(c), []string{outbox.ActDiscard}
 	case word == "untaken":
-		return word, []string{store.ActDiscard}
-	case delivery == store.AtLeastOnce && !c.Happened:
-		return "at_least_once", []string{store.ActRetry, store.ActDiscard}
-	case c.Happened, c.EffectState == store.EffectInDoubt:
-		return "in_doubt", []string{store.ActResolve}
-	case c.EffectState == store.EffectPending:
-		return "accepted", []string{store.ActResolve}
+		return word, []string{outbox.ActDiscard}
+	case delivery == outbox.AtLeastOnce && !c.Happened:
+		return "at_least_once", []string{outbox.ActRetry, outbox.ActDiscard}
+	case c.Happened, c.EffectState == outbox.EffectInDoubt:
+		return "in_doubt", []string{outbox.ActResolve}
+	case c.EffectState == outbox.EffectPending:
+		return "accepted", []string{outbox.ActResolve}
 	case c.TakenBack:
-		return "taken_back", []string{store.ActSettle}
+		return "taken_back", []string{outbox.ActSettle}
 	case sold && page.PartyOf(c.EffectType) == "warehouse":
-		return "sale", []string{store.ActSettle, store.ActRetry}
-	case store.IsOwnEffect(c.EffectType) && word == "stopped":
-		return "check", []string{store.ActSettle, store.ActRetry, store.ActDiscard}
-	case store.IsOwnEffect(c.EffectType):
-		return "own", []string{store.ActRetry, store.ActDiscard, store.ActSettle}
+		return "sale", []string{outbox.ActSettle, outbox.ActRetry}
+	case outbox.IsOwnEffect(c.EffectType) && word == "stopped":
+		return "check", []string{outbox.ActSettle, outbox.ActRetry, outbox.ActDiscard}
+	case outbox.IsOwnEffect(c.EffectType):
+		return "own", []string{outbox.ActRetry, outbox.ActDiscard, outbox.ActSettle}
 	case slices.Contains([]string{"stopped", "already", "twice", "disputed"}, word):
-		return "check", []string{store.ActSettle, store.ActRetry}
+		return "check", []string{outbox.ActSettle, outbox.ActRetry}
 	case word == "no_gateway":
-		return word, []string{store.ActSettle, store.ActRetry}
+		return word, []string{outbox.ActSettle, outbox.ActRetry}
 	case word == "stock" || word == "limit" || word == "garbled":
-		return word, []string{store.ActRetry, store.ActSettle}
-	case store.IsRefund(c.EffectType):
-		return "refund", []string{store.ActRetry, store.ActSettle}
+		return word, []string{outbox.ActRetry, outbox.ActSettle}
+	case outbox.IsRefund(c.EffectType):
+		return "refund", []string{outbox.ActRetry, outbox.ActSettle}
 	}
-	return "other", []string{store.ActRetry, store.ActSettle}
+	return "other", []string{outbox.ActRetry, outbox.ActSettle}
 }
 
 // readOrders reads the counts, and then held orders, notices and the items of each kind.
-func (s *attentionSheet) readOrders(v *page.Visit, tx *store.Tx) (err error) {
+func (s *attentionSheet) readOrders(v *page.Visit, tx *outbox.Tx) (err error) {
 	if s.Needs, err = readNeeds(tx); err != nil {
 		return err
 	}
@@ -245,7 +249,7 @@ func (s *attentionSheet) readOrders(v *page.Visit, tx *store.Tx) (err error) {
 		func() error { return s.readWaitingRuns(tx) },
 		func() (err error) { s.Notices, err = noticeItems(v, tx); return err },
 		func() (err error) {
-			s.Groups, err = store.Map(tx, groups, func(g itemGroup) (_ itemGroup, err error) {
+			s.Groups, err = outbox.Map(tx, groups, func(g itemGroup) (_ itemGroup, err error) {
 				g.Items, err = readItems(v, tx, itemKinds[g.Kind], "", page.ShownItems)
 				return g, err
 			})
@@ -253,10 +257,10 @@ func (s *attentionSheet) readOrders(v *page.Visit, tx *store.Tx) (err error) {
 		})
 }
 
-func (s *attentionSheet) readHeld(tx *store.Tx) error {
+func (s *attentionSheet) readHeld(tx *outbox.Tx) error {
 	causes, err := orders.ReadCauses(tx)
 	if err == nil {
-		s.Held, err = store.Map(tx, orders.Urgent(causes), func(c orders.CauseSheet) (orders.CauseSheet, error) { err := c.ReadSums(tx); return c, err })
+		s.Held, err = outbox.Map(tx, orders.Urgent(causes), func(c orders.CauseSheet) (orders.CauseSheet, error) { err := c.ReadSums(tx); return c, err })
 	}
 	return err
 }

@@ -13,7 +13,8 @@ import (
 	"comanda/handlers/mapping"
 	"comanda/handlers/order"
 	"comanda/handlers/triage"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // item is a refused body, a differing event, a delivery that was set aside or a notice, in the shop's words.
@@ -25,7 +26,7 @@ type item struct {
 	At      int64
 	Reason  string
 	Said    string // the program's own explanation, in English
-	Body    store.Text
+	Body    shop.Text
 	Sides   []side
 
 	sent func() (*order.Order, error) // reads the order that it carries, or nil; may be nil itself
@@ -39,49 +40,57 @@ func (s side) IsChanged() bool { return s.Decided != s.Later }
 
 // itemKind is a kind of item that is settled by a note alone: nothing is sent, and no order changes.
 type itemKind struct {
-	list   func(l *page.Language, tx *store.Tx, limit int) ([]item, error) // the open ones, newest first
-	settle func(tx *store.Tx, id, who, reason string) (bool, error)
-	reopen func(tx *store.Tx, id, who string) (bool, error)
+	list   func(l *page.Language, tx *outbox.Tx, limit int) ([]item, error) // the open ones, newest first
+	settle func(tx *outbox.Tx, id, who, reason string) (bool, error)
+	reopen func(tx *outbox.Tx, id, who string) (bool, error)
 }
 
 var itemKinds = map[string]itemKind{
-	"differ": {differingItems, (*store.Tx).SettleDifference, (*store.Tx).ReopenDifference},
+	"differ": {differingItems, func(tx *outbox.Tx, a0 string, a1 string, a2 string) (bool, error) {
+		return shop.In(tx).SettleDifference(a0, a1, a2)
+	}, func(tx *outbox.Tx, a0 string, a1 string) (bool, error) {
+		return shop.In(tx).ReopenDifference(a0, a1)
+	}},
 	"refused": {refusedItems,
-		func(tx *store.Tx, id, who, reason string) (bool, error) {
-			return tx.DismissRefused(page.RowID(id), who, reason)
+		func(tx *outbox.Tx, id, who, reason string) (bool, error) {
+			return shop.In(tx).DismissRefused(page.RowID(id), who, reason)
 		},
-		func(tx *store.Tx, id, who string) (bool, error) { return tx.ReopenRefused(page.RowID(id), who) }},
+		func(tx *outbox.Tx, id, who string) (bool, error) {
+			return shop.In(tx).ReopenRefused(page.RowID(id), who)
+		}},
 	"aside": {asideItems, closeAside,
-		func(tx *store.Tx, id, who string) (bool, error) { return tx.ReopenDelivery(page.RowID(id), who) }},
+		func(tx *outbox.Tx, id, who string) (bool, error) {
+			return shop.In(tx).ReopenDelivery(page.RowID(id), who)
+		}},
 }
 
 // readItems lists the newest open items of a kind, or the one with the given id. The first page.ShownItems get their sides.
-func readItems(v *page.Visit, tx *store.Tx, kind itemKind, id string, limit int) ([]item, error) {
+func readItems(v *page.Visit, tx *outbox.Tx, kind itemKind, id string, limit int) ([]item, error) {
 	all, err := kind.list(v.Lang, tx, min(limit, acts.MostAtOnce))
 	all = slices.DeleteFunc(all, func(i item) bool { return id != "" && i.ID != id })
 	return all, cmp.Or(err, compareAll(v, tx, all[:min(len(all), page.ShownItems)]))
 }
 
-func compareAll(v *page.Visit, tx *store.Tx, items []item) error {
-	compared, err := store.Map(tx, items, func(i item) (item, error) { err := i.compare(v.Lang, tx); return i, err })
+func compareAll(v *page.Visit, tx *outbox.Tx, items []item) error {
+	compared, err := outbox.Map(tx, items, func(i item) (item, error) { err := i.compare(v.Lang, tx); return i, err })
 	copy(items, compared)
 	return err
 }
 
-func differingItems(l *page.Language, tx *store.Tx, limit int) (all []item, err error) {
-	events, err := tx.DifferingEvents(0, limit)
+func differingItems(l *page.Language, tx *outbox.Tx, limit int) (all []item, err error) {
+	events, err := shop.In(tx).DifferingEvents(0, limit)
 	reason := l.Say("item.differs")
 	for _, e := range events {
 		all = append(all, item{ID: e.EventID, OrderID: e.OrderID, At: e.ReceivedAt, Reason: reason, sent: func() (*order.Order, error) {
-			whole, _, err := tx.Event(e.EventID)
+			whole, _, err := shop.In(tx).Event(e.EventID)
 			return orderIn(whole.Body), err
 		}})
 	}
 	return all, err
 }
 
-func refusedItems(l *page.Language, tx *store.Tx, limit int) (all []item, err error) {
-	bodies, err := tx.RefusedBodies(0, limit)
+func refusedItems(l *page.Language, tx *outbox.Tx, limit int) (all []item, err error) {
+	bodies, err := shop.In(tx).RefusedBodies(0, limit)
 	unreadable := l.Say("item.unreadable")
 	for _, r := range bodies {
 		all = append(all, item{ID: strconv.FormatInt(r.ID, 10), OrderID: r.OrderID, At: r.ReceivedAt, Reason: l.SayOr("item.problem."+r.Problem, unreadable),
@@ -90,8 +99,8 @@ func refusedItems(l *page.Language, tx *store.Tx, limit int) (all []item, err er
 	return all, err
 }
 
-func asideItems(l *page.Language, tx *store.Tx, limit int) (all []item, err error) {
-	aside, err := tx.Deliveries("", store.DeliveryAside, 0, limit)
+func asideItems(l *page.Language, tx *outbox.Tx, limit int) (all []item, err error) {
+	aside, err := shop.In(tx).Deliveries("", shop.DeliveryAside, 0, limit)
 	for _, d := range aside {
 		id := strconv.FormatInt(d.ID, 10)
 		all = append(all, item{ID: id, OrderID: d.OrderID, Link: "/deliveries/" + id, At: d.ReceivedAt, Reason: l.Say("item.aside", "Source", d.Source), Said: d.Reason})
@@ -99,16 +108,16 @@ func asideItems(l *page.Language, tx *store.Tx, limit int) (all []item, err erro
 	return all, err
 }
 
-func closeAside(tx *store.Tx, id, who, reason string) (bool, error) {
-	if closed, err := tx.CloseDelivery(page.RowID(id)); err != nil || !closed {
+func closeAside(tx *outbox.Tx, id, who, reason string) (bool, error) {
+	if closed, err := shop.In(tx).CloseDelivery(page.RowID(id)); err != nil || !closed {
 		return false, err
 	}
 	return true, tx.Log(who, "delivery closed", fmt.Sprintf("delivery %d", page.RowID(id)), reason)
 }
 
 // noticeItems lists the decided orders that their shop has changed. They are closed like held orders.
-func noticeItems(v *page.Visit, tx *store.Tx) (all []item, err error) {
-	sales, err := tx.SaleNotices(0, page.ShownItems)
+func noticeItems(v *page.Visit, tx *outbox.Tx) (all []item, err error) {
+	sales, err := shop.In(tx).SaleNotices(0, page.ShownItems)
 	for _, s := range sales {
 		one := item{ID: fmt.Sprint(s.Seq, " ", s.OrderID), OrderID: s.OrderID, Link: page.OrderPath(s.OrderID), At: *cmp.Or(s.SettledAt, &s.FirstAt),
 			Reason: v.Lang.Say("item.notice"), Said: s.Notice}
@@ -132,7 +141,7 @@ func orderIn(body []byte) *order.Order {
 }
 
 // compare puts the decided order beside the item's: both amounts, and the other fields where they differ.
-func (i *item) compare(l *page.Language, tx *store.Tx) error {
+func (i *item) compare(l *page.Language, tx *outbox.Tx) error {
 	named, decided, err := page.ReadNamed(tx, i.OrderID)
 	row := named.Order
 	i.Number = row.Number

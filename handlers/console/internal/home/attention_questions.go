@@ -4,7 +4,9 @@ import (
 	"comanda/handlers/console/internal/orders"
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/trouble"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // askedOrder is an order with open questions. Its tickets that need a person are shown here too, and under no cause.
@@ -15,20 +17,20 @@ type askedOrder struct {
 }
 
 // readAsked reads a page of the orders with open questions, newest first.
-func (s *attentionSheet) readAsked(v *page.Visit, tx *store.Tx, below int64) error {
-	rows, err := tx.OpenQuestions(below, page.ShownItems+1)
+func (s *attentionSheet) readAsked(v *page.Visit, tx *outbox.Tx, below int64) error {
+	rows, err := shop.In(tx).OpenQuestions(below, page.ShownItems+1)
 	if err != nil {
 		return err
 	}
 	if len(rows) > page.ShownItems {
 		rows, s.Older = rows[:page.ShownItems], rows[page.ShownItems-1].Seq
 	}
-	s.Questions, err = store.Map(tx, rows, func(row store.Questioned) (askedOrder, error) { return readAskedOrder(v, tx, row.OrderID) })
+	s.Questions, err = outbox.Map(tx, rows, func(row shop.Questioned) (askedOrder, error) { return readAskedOrder(v, tx, row.OrderID) })
 	return err
 }
 
-func readAskedOrder(v *page.Visit, tx *store.Tx, orderID string) (one askedOrder, err error) {
-	story, err := tx.BriefStory(orderID)
+func readAskedOrder(v *page.Visit, tx *outbox.Tx, orderID string) (one askedOrder, err error) {
+	story, err := views.In(tx).BriefStory(orderID)
 	if err != nil {
 		return one, err
 	}

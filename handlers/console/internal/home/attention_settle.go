@@ -8,7 +8,7 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // settleView is the question before items are marked as settled.
@@ -40,7 +40,7 @@ func readToSettle(v *page.Visit, kindName, id string) (items []item, err error) 
 	if !known {
 		return nil, page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
-	err = v.View(func(tx *store.Tx) (err error) {
+	err = v.View(func(tx *outbox.Tx) (err error) {
 		items, err = readItems(v, tx, kind, id, acts.MostAtOnce)
 		return err
 	})
@@ -67,7 +67,7 @@ func (c *Pages) settleItems(v *page.Visit) error {
 		view.Wrong = v.Lang.Say("confirm.needs_reason")
 		return v.Show(http.StatusUnprocessableEntity, "settle", page.Sheet{Path: "/attention", Body: view})
 	}
-	ids, err := changeItems(v, f, func(k itemKind, tx *store.Tx, id string) (bool, error) { return k.settle(tx, id, v.Who(), reason) })
+	ids, err := changeItems(v, f, func(k itemKind, tx *outbox.Tx, id string) (bool, error) { return k.settle(tx, id, v.Who(), reason) })
 	switch {
 	case err != nil:
 		return err
@@ -83,7 +83,7 @@ func (c *Pages) reopenItems(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	ids, err := changeItems(v, f, func(k itemKind, tx *store.Tx, id string) (bool, error) { return k.reopen(tx, id, v.Who()) })
+	ids, err := changeItems(v, f, func(k itemKind, tx *outbox.Tx, id string) (bool, error) { return k.reopen(tx, id, v.Who()) })
 	if err != nil {
 		return err
 	}
@@ -91,13 +91,13 @@ func (c *Pages) reopenItems(v *page.Visit) error {
 }
 
 // changeItems applies change to a form's items, and returns those that it changed.
-func changeItems(v *page.Visit, f url.Values, change func(itemKind, *store.Tx, string) (bool, error)) (ids []string, err error) {
+func changeItems(v *page.Visit, f url.Values, change func(itemKind, *outbox.Tx, string) (bool, error)) (ids []string, err error) {
 	kind, known := itemKinds[f.Get("kind")]
 	if !known || len(f["id"]) > acts.MostAtOnce {
 		return nil, page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
 	changed := make([]bool, len(f["id"]))
-	err = v.Site.DB.InTurns(v.Request().Context(), len(changed), func(tx *store.Tx, i int) (err error) {
+	err = v.Site.DB.InTurns(v.Request().Context(), len(changed), func(tx *outbox.Tx, i int) (err error) {
 		changed[i], err = change(kind, tx, f["id"][i])
 		return err
 	})

@@ -7,10 +7,11 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/orders"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/console/internal/runs"
+	runpages "comanda/handlers/console/internal/runs"
 	"comanda/handlers/console/internal/settings"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // attentionView is the page Attention, from top to bottom. A section with nothing to show is nil.
@@ -49,7 +50,7 @@ type causeView struct {
 	Key          string
 	Acts         []actButton
 	AtLeastOnce  string // how to have such tickets sent again without a person, or ""
-	Why          store.Why
+	Why          outbox.Why
 }
 
 type actButton struct {
@@ -60,7 +61,7 @@ type actButton struct {
 // runGroupView is the card of the runs that wait for one cause.
 type runGroupView struct {
 	Cause, Heading     string
-	Runs               []store.Run
+	Runs               []runs.Run
 	More               int64 // runs without a line
 	AllHref            string
 	Advice             string
@@ -168,7 +169,7 @@ func newRunGroupView(v *page.Visit, g waitingGroup) runGroupView {
 		Heading:            v.Lang.Say("runs.n_wait."+g.Cause, "N", g.N),
 		Runs:               g.Runs,
 		More:               g.More,
-		AllHref:            runs.ListPath("waiting", g.Cause),
+		AllHref:            runpages.ListPath("waiting", g.Cause),
 		Advice:             v.Lang.Say("runs.advice." + g.Cause),
 		OffersRestoredActs: g.Cause == string(workflow.WaitsRestored) && v.MayOperate(),
 		OffersDismissal:    g.Cause == string(workflow.WaitsUncompensated) && v.MayOperate(),
@@ -203,9 +204,9 @@ func newStoppedTargetView(l *page.Language, t acts.Target) stoppedTargetView {
 		Advice:        l.Say("attention.do." + t.State),
 		Action:        "/targets/" + url.PathEscape(t.Name),
 		OffersTryNext: t.Cautious(),
-		OffersResume:  t.State != store.TargetOffline,
+		OffersResume:  t.State != outbox.TargetOffline,
 	}
-	if t.State == store.TargetOffline && t.Response.ID != 0 {
+	if t.State == outbox.TargetOffline && t.Response.ID != 0 {
 		view.Advice = l.Say("attention.do.failing")
 	}
 	if t.Cautious() {

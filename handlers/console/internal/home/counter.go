@@ -18,7 +18,12 @@ import (
 	"comanda/handlers/setup"
 	"comanda/schema/till"
 	"comanda/schema/trouble"
-	"comanda/store"
+	"comanda/store/centre"
+	"comanda/store/db"
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // The chart's span and resolution.
@@ -39,18 +44,18 @@ type CounterSheet struct {
 	Targets  []acts.Target
 	Standing []acts.Target // those that the page lists; an outbox's are on their effects' cards
 	To       acts.Connected
-	Boxes    []store.Box
-	Sources  []store.Source
-	Unread   []store.ReadTrouble
+	Boxes    []centre.Box
+	Sources  []shop.Source
+	Unread   []shop.ReadTrouble
 	Needs    Needs
-	Stuck    []store.OpenTicket
-	Waiting  []store.OpenTicket
+	Stuck    []views.OpenTicket
+	Waiting  []views.OpenTicket
 	AtTarget int64 // of Waiting
 	Shop     string
 	Oldest   int64 // age of the oldest of Waiting, ms; 0 for none
 	Paused   bool
 	LastPass *int64 // ms ago
-	Relays   []store.Relay
+	Relays   []outbox.Relay
 	Now      int64
 	Chart    page.Chart
 	First    bool   // the box waits for its first order
@@ -94,12 +99,12 @@ func (c *Pages) counter(v *page.Visit) error {
 	s.noOrders = c.SettingsPages.RefusesTrialOrder(v)
 	s.Signed = c.NoUnsigned || s.noOrders
 	s.Sample = c.IsDemo
-	readStatus := func(tx *store.Tx) error {
+	readStatus := func(tx *outbox.Tx) error {
 		readSteps := func() (err error) { s.Left, err = c.SettingsPages.StepsLeft(tx); return err }
 		readRest := func() error { return s.read(tx, c) }
 		return tx.Together(readSteps, readRest)
 	}
-	readParts := func(tx *store.Tx) error { return s.readParts(tx, c, v.Uses, you.SeesCosts()) }
+	readParts := func(tx *outbox.Tx) error { return s.readParts(tx, c, v.Uses, you.SeesCosts()) }
 	if err := v.ViewByUses(readStatus, readParts); err != nil {
 		return err
 	}
@@ -116,7 +121,7 @@ func (c *Pages) counter(v *page.Visit) error {
 }
 
 // readParts reads the part of each use.
-func (s *CounterSheet) readParts(tx *store.Tx, c *Pages, u uses.Set, costs bool) error {
+func (s *CounterSheet) readParts(tx *outbox.Tx, c *Pages, u uses.Set, costs bool) error {
 	var reads []func() error
 	if u.Counter {
 		s.Till = new(TillPart)
@@ -188,7 +193,7 @@ func vendorsByName(entries []setup.Entry) map[string]string {
 // isSimplyConnected reports whether a target goes to a vendor, and there is nothing more to say of it.
 func (s *CounterSheet) isSimplyConnected(t acts.Target) bool {
 	isSlowed := t.Rate != "" || t.Cautious()
-	return s.TargetVendors[t.Name] != "" && t.Real() && t.State == store.TargetUp && !isSlowed
+	return s.TargetVendors[t.Name] != "" && t.Real() && t.State == outbox.TargetUp && !isSlowed
 }
 
 // needsGateway reports whether a counter that has taken orders misses a gateway: it has a source, or refunds that are not the till's.
@@ -206,8 +211,8 @@ func (s *CounterSheet) showsUnconnected() bool {
 }
 
 // served lists the sources that some server works for.
-func (s *CounterSheet) served() []store.Source {
-	return slices.DeleteFunc(slices.Clone(s.Sources), func(one store.Source) bool { return !one.Served(s.Now) })
+func (s *CounterSheet) served() []shop.Source {
+	return slices.DeleteFunc(slices.Clone(s.Sources), func(one shop.Source) bool { return !one.Served(s.Now) })
 }
 
 // troubles gathers the server's troubles and those that the sheet has read.
@@ -222,23 +227,25 @@ func (s *CounterSheet) troubles(ofServer trouble.List) trouble.List {
 	return trouble.Gather(ofSources, ofServer, s.Needs.troubles, unread)
 }
 
-func (s *CounterSheet) read(tx *store.Tx, c *Pages) (err error) {
+func (s *CounterSheet) read(tx *outbox.Tx, c *Pages) (err error) {
 	s.Risks = backup.Risks{MakesWholeBackups: c.Keeper != nil}
 	s.Now = tx.Now()
-	var newest []store.Order
-	err = tx.Together(store.Into(&s.empty, tx.IsEmptyShop), store.Into(&s.Stuck, tx.StuckTickets), store.Into(&s.Waiting, tx.WaitingTickets),
-		store.Into(&s.AtTarget, tx.CountAtTarget), store.Into(&s.Boxes, tx.Boxes), store.Into(&s.Sources, tx.Sources), store.Into(&s.Shop, tx.Shop),
-		store.Into(&s.Paused, tx.Paused), store.Into(&s.Relays, tx.Relays), store.Into(&s.Unread, tx.ReadTroubles),
-		store.Into(&s.BelowZero, tx.DrawersBelowZero), store.Into(&s.refusedAt, tx.RefusedLast),
+	var newest []shop.Order
+	err = tx.Together(db.Into(&s.empty, views.In(tx).IsEmptyShop), db.Into(&s.Stuck, views.In(tx).StuckTickets), db.Into(&s.Waiting, views.In(tx).WaitingTickets),
+		db.Into(&s.AtTarget, tx.CountAtTarget), db.Into(&s.Boxes, centre.In(tx).Boxes), db.Into(&s.Sources, shop.In(tx).Sources), db.Into(&s.Shop, tx.Shop),
+		db.Into(&s.Paused, tx.Paused), db.Into(&s.Relays, tx.Relays), db.Into(&s.Unread, shop.In(tx).ReadTroubles),
+		db.Into(&s.BelowZero, journal.In(tx).DrawersBelowZero), db.Into(&s.refusedAt, shop.In(tx).RefusedLast),
 		func() (err error) { s.Needs, err = readNeeds(tx); return err },
 		func() (err error) { s.Targets, err = acts.Targets(tx, c.TargetNames); return err },
 		func() (err error) { s.To, err = acts.ReadConnected(tx); return err },
-		func() (err error) { newest, err = tx.Orders(0, 1); return err },
+		func() (err error) { newest, err = shop.In(tx).Orders(0, 1); return err },
 		func() error { return s.Restore.read(tx, c) },
 		func() (err error) { s.PaidRefunds, err = c.SettingsPages.UnconfirmedRefunds(tx); return err },
 		func() error { return s.readChart(tx) })
 	usesTill := slices.ContainsFunc(s.Targets, func(t acts.Target) bool { return t.Till })
-	s.Real = slices.ContainsFunc(s.Targets, func(t acts.Target) bool { return t.Real() && t.Name != store.Centre && !store.IsOwnEffect(t.Name) })
+	s.Real = slices.ContainsFunc(s.Targets, func(t acts.Target) bool {
+		return t.Real() && t.Name != outbox.Centre && !outbox.IsOwnEffect(t.Name)
+	})
 	s.First = len(newest)+len(s.Sources)+len(s.Boxes) == 0 && !usesTill
 	for _, t := range s.Waiting {
 		s.Oldest = max(s.Oldest, t.Waited(s.Now))
@@ -264,9 +271,9 @@ func (s *CounterSheet) read(tx *store.Tx, c *Pages) (err error) {
 	return nil
 }
 
-func (s *CounterSheet) readChart(tx *store.Tx) error {
+func (s *CounterSheet) readChart(tx *outbox.Tx) error {
 	end := s.Now - s.Now%(chartSpan/chartColumns) + chartSpan/chartColumns // aligned, so that columns don't shift between refreshes
-	buckets, err := tx.Activity(end-chartSpan, end, chartColumns)
+	buckets, err := shop.In(tx).Activity(end-chartSpan, end, chartColumns)
 	s.Chart = page.NewChart(buckets, chartSpan/chartColumns)
 	return err
 }

@@ -7,7 +7,8 @@ import (
 
 	"comanda/handlers/internal/till/articlelist"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 // lowCache keeps the last ranking of the low articles. The first page is refreshed all day, and a ranking reads a month's sums.
@@ -33,8 +34,8 @@ func (r *lowRanking) fits(low []till.Article, now int64) bool {
 }
 
 // readLow ranks the low articles as their own page does. Like OwingMost it gives none of a list that was cut.
-func (p *TillPart) readLow(tx *store.Tx, cache *lowCache) error {
-	low, err := tx.Articles(store.ArticleFilter{Low: true, Limit: MostLow + 1})
+func (p *TillPart) readLow(tx *outbox.Tx, cache *lowCache) error {
+	low, err := stock.In(tx).Articles(stock.ArticleFilter{Low: true, Limit: MostLow + 1})
 	if err != nil {
 		return err
 	}

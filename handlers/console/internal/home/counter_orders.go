@@ -10,12 +10,15 @@ import (
 	"comanda/schema/book"
 	"comanda/schema/money"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // OrdersPart is what is read for the first page of a web shop, and of the lesson.
 type OrdersPart struct {
-	Today     []store.SourceTotal // by currency; beside a counter also by source, and without the till
+	Today     []views.SourceTotal // by currency; beside a counter also by source, and without the till
 	Simulated map[string]bool     // by currency: today's refunds may have been simulated
 	Owed      string              // the sums of the refunds that are on their way, or ""
 	Failed    string              // the sums of those that need a person, or ""
@@ -23,19 +26,19 @@ type OrdersPart struct {
 }
 
 // read takes the totals since the shop's midnight.
-func (p *OrdersPart) read(tx *store.Tx, zone *time.Location, besideCounter bool) error {
+func (p *OrdersPart) read(tx *outbox.Tx, zone *time.Location, besideCounter bool) error {
 	day, err := report.PeriodOf(report.Day, "", time.UnixMilli(tx.Now()).In(zone))
 	if err != nil {
 		return err
 	}
 	from, to := day.From.UnixMilli(), day.To.UnixMilli()
-	var totals store.Totals
+	var totals views.Totals
 	var atTill map[till.Currency]till.Sums
-	var held []store.Sale
+	var held []shop.Sale
 	err = tx.Together(
-		func() (err error) { held, err = tx.HeldSales("", 0, 1); return err },
-		func() (err error) { totals, err = tx.Totals(from, to); return err },
-		func() (err error) { atTill, err = tx.TillTotals(from, to); return err })
+		func() (err error) { held, err = shop.In(tx).HeldSales("", 0, 1); return err },
+		func() (err error) { totals, err = views.In(tx).Totals(from, to); return err },
+		func() (err error) { atTill, err = journal.In(tx).TillTotals(from, to); return err })
 	if err != nil {
 		return err
 	}
@@ -44,10 +47,10 @@ func (p *OrdersPart) read(tx *store.Tx, zone *time.Location, besideCounter bool)
 	for _, t := range totals.ByCurrency {
 		returned, _ := money.Parse(t.Returned.Amount) // the store wrote it
 		p.Simulated[t.Currency] = returned.Above(atTill[till.Currency(t.Currency)].Amount(till.Return, ""))
-		p.Today = append(p.Today, store.SourceTotal{Total: t})
+		p.Today = append(p.Today, views.SourceTotal{Total: t})
 	}
 	if besideCounter {
-		p.Today = slices.DeleteFunc(totals.BySource, func(t store.SourceTotal) bool {
+		p.Today = slices.DeleteFunc(totals.BySource, func(t views.SourceTotal) bool {
 			hasOnlyPaymentsOfDebt := t.Sold.N+t.Returned.N+t.Cancelled.N == 0
 			return t.Source == book.Till || hasOnlyPaymentsOfDebt
 		})
@@ -56,7 +59,7 @@ func (p *OrdersPart) read(tx *store.Tx, zone *time.Location, besideCounter bool)
 }
 
 // owedText is the sums of the refunds among some tickets, of whatever day they are.
-func owedText(l *page.Language, tickets []store.OpenTicket) string {
+func owedText(l *page.Language, tickets []views.OpenTicket) string {
 	o := orders.SumOwed(tickets)
 	if o.Partial && len(o.Sums) > 0 {
 		return "≥\u00a0" + l.SumsText(o.Sums)

@@ -5,7 +5,7 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/shop"
 )
 
 // ordersView is the part of a web shop, and of the lesson.
@@ -117,7 +117,7 @@ func newConnectionsView(l *page.Language, s *CounterSheet) *connectionsView {
 	return view
 }
 
-func newSourceRow(l *page.Language, source store.Source, vendor string, isRefusing bool) sourceRow {
+func newSourceRow(l *page.Language, source shop.Source, vendor string, isRefusing bool) sourceRow {
 	row := sourceRow{Vendor: page.Visible(vendor), Name: source.Name, PulledAt: source.PulledAt}
 	if vendor == "" {
 		row.Vendor = l.Say("settings.kind.source")

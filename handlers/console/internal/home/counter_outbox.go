@@ -7,7 +7,9 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/trends"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 // MostEffects have a card.
@@ -32,7 +34,7 @@ type effectCard struct {
 	Oldest       int64 // how long a ticket has waited for its turn, in milliseconds
 	Done, Failed int64 // that the outbox still has
 	Hour         trends.Hour
-	store.NotYetDue
+	views.NotYetDue
 }
 
 // hasTickets reports whether the card counts any ticket.
@@ -46,12 +48,12 @@ type counted struct {
 
 // countedOf is a count of NotYetDue as a card shows it.
 func countedOf(n int64) counted {
-	return counted{N: min(n, store.MostCounted), IsMore: n > store.MostCounted}
+	return counted{N: min(n, views.MostCounted), IsMore: n > views.MostCounted}
 }
 
-func (p *outboxPart) read(tx *store.Tx, types []string, ledgerTypes map[string]string) (err error) {
+func (p *outboxPart) read(tx *outbox.Tx, types []string, ledgerTypes map[string]string) (err error) {
 	p.types = types
-	p.hours, err = store.Map(tx, types, func(effectType string) (trends.Hour, error) {
+	p.hours, err = outbox.Map(tx, types, func(effectType string) (trends.Hour, error) {
 		return trends.ReadHour(tx, cmp.Or(ledgerTypes[effectType], effectType))
 	})
 	if err != nil {
@@ -62,10 +64,10 @@ func (p *outboxPart) read(tx *store.Tx, types []string, ledgerTypes map[string]s
 		return err
 	}
 	p.More = len(types) - len(shown)
-	var finished []store.Depth
-	err = tx.Together(store.Into(&finished, tx.Finished), func() (err error) {
-		p.Effects, err = store.Map(tx, shown, func(effectType string) (effectCard, error) {
-			later, err := tx.NotYetDue(effectType)
+	var finished []views.Depth
+	err = tx.Together(db.Into(&finished, views.In(tx).Finished), func() (err error) {
+		p.Effects, err = outbox.Map(tx, shown, func(effectType string) (effectCard, error) {
+			later, err := views.In(tx).NotYetDue(effectType)
 			return effectCard{Type: effectType, NotYetDue: later, Hour: p.hours[slices.Index(types, effectType)]}, err
 		})
 		return err
@@ -74,9 +76,9 @@ func (p *outboxPart) read(tx *store.Tx, types []string, ledgerTypes map[string]s
 		card := p.cardOf(d.EffectType)
 		switch {
 		case card == nil:
-		case d.Status == store.StatusDone:
+		case d.Status == outbox.StatusDone:
 			card.Done += d.N
-		case d.Status == store.StatusDead, d.Status == store.StatusReview:
+		case d.Status == outbox.StatusDead, d.Status == outbox.StatusReview:
 			card.Failed += d.N
 		}
 	}
@@ -84,12 +86,12 @@ func (p *outboxPart) read(tx *store.Tx, types []string, ledgerTypes map[string]s
 }
 
 // typesWithCards chooses among too many effects: first those that fail, then those with tickets that wait.
-func typesWithCards(tx *store.Tx, types []string) ([]string, error) {
+func typesWithCards(tx *outbox.Tx, types []string) ([]string, error) {
 	if len(types) <= MostEffects {
 		return types, nil
 	}
-	var stuck, waiting []store.OpenTicket
-	err := tx.Together(store.Into(&stuck, tx.StuckTickets), store.Into(&waiting, tx.WaitingTickets))
+	var stuck, waiting []views.OpenTicket
+	err := tx.Together(db.Into(&stuck, views.In(tx).StuckTickets), db.Into(&waiting, views.In(tx).WaitingTickets))
 	if err != nil {
 		return nil, err
 	}
@@ -136,7 +138,7 @@ func (p *outboxPart) add(s *CounterSheet, ledgerTypes map[string]string) {
 		found := slices.IndexFunc(s.Targets, func(t acts.Target) bool { return t.Name == name })
 		if found >= 0 {
 			p.Effects[i].Service = &s.Targets[found]
-			if s.Targets[found].State != store.TargetUp { // its state says why they wait
+			if s.Targets[found].State != outbox.TargetUp { // its state says why they wait
 				p.Effects[i].Retrying = 0
 			}
 		}
@@ -150,7 +152,7 @@ func (p *outboxPart) shows(target string) bool {
 
 // isQuiet reports whether a target is one of the outbox's effects, and has nothing to report.
 func (p *outboxPart) isQuiet(t acts.Target) bool {
-	return slices.Contains(p.types, t.Name) && t.State == store.TargetUp && t.Rate == ""
+	return slices.Contains(p.types, t.Name) && t.State == outbox.TargetUp && t.Rate == ""
 }
 
 // symptomSentences tell of the effects that get worse, with a card or without. A target that is not up has its own sentence.

@@ -5,7 +5,7 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/runs"
 	"comanda/handlers/console/internal/trends"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // figureView is one number on the card of an effect or a workflow.
@@ -136,7 +136,7 @@ func newWorkflowsView(l *page.Language, p *workflowsPart) *workflowsView {
 			IsRemoved: card.Target == nil,
 			Figures:   workflowFigures(l, card),
 		}
-		if card.Target != nil && card.Target.State != store.TargetUp {
+		if card.Target != nil && card.Target.State != outbox.TargetUp {
 			one.Stopped = card.Target
 		}
 		view.Cards = append(view.Cards, one)

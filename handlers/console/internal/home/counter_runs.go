@@ -3,11 +3,14 @@ package home
 import (
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/console/internal/runs"
+	runpages "comanda/handlers/console/internal/runs"
 	"comanda/handlers/console/internal/trends"
 	"comanda/handlers/internal/tickets/runview"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+	"comanda/store/views"
 )
 
 // workflowsPart is the first page's part about workflows.
@@ -15,36 +18,36 @@ type workflowsPart struct {
 	Cards []workflowCard
 	More  int // workflows without a card
 
-	signals store.SignalsWithoutRun
+	signals runs.SignalsWithoutRun
 }
 
 // workflowCard is how a workflow's runs stand.
 type workflowCard struct {
 	Name       string
 	Target     *acts.Target // nil if no run can start any more
-	States     []store.RunCount
+	States     []runs.RunCount
 	NeedPerson int64
 	Hour       trends.Hour
 	NotStarted counted // tickets that wait to start a run
 }
 
-func (p *workflowsPart) read(tx *store.Tx, names []string) error {
-	var counts runs.RunCounts
-	if err := tx.Together(func() error { return counts.Read(tx) }, store.Into(&p.signals, tx.CountSignalsWithoutRun)); err != nil {
+func (p *workflowsPart) read(tx *outbox.Tx, names []string) error {
+	var counts runpages.RunCounts
+	if err := tx.Together(func() error { return counts.Read(tx) }, db.Into(&p.signals, runs.In(tx).CountSignalsWithoutRun)); err != nil {
 		return err
 	}
 	shown := names[:min(len(names), MostEffects)]
 	p.More = len(names) - len(shown)
 	var err error
-	p.Cards, err = store.Map(tx, shown, func(name string) (workflowCard, error) {
-		card := workflowCard{Name: name, NeedPerson: runs.CountWaiting(counts.Waiting, name)}
+	p.Cards, err = outbox.Map(tx, shown, func(name string) (workflowCard, error) {
+		card := workflowCard{Name: name, NeedPerson: runpages.CountWaiting(counts.Waiting, name)}
 		for _, state := range runview.States {
 			n := counts.InState(name, state)
 			if n > 0 || state == workflow.Running || state == workflow.Completed {
-				card.States = append(card.States, store.RunCount{Workflow: name, State: state, N: n})
+				card.States = append(card.States, runs.RunCount{Workflow: name, State: state, N: n})
 			}
 		}
-		later, err := tx.NotYetDue(name)
+		later, err := views.In(tx).NotYetDue(name)
 		if err != nil {
 			return card, err
 		}
@@ -82,27 +85,27 @@ func (p *workflowsPart) signalSentences(l *page.Language) []page.Sentence {
 	return []page.Sentence{{Level: "warn", Text: text, Link: "/rail?status=pending&type=comanda.signal"}}
 }
 
-// waitingGroup is the newest runs that need a person for one of runs.CausesOfTheRun.
+// waitingGroup is the newest runs that need a person for one of runpages.CausesOfTheRun.
 type waitingGroup struct {
 	Cause string
 	N     int64
-	Runs  []store.Run
+	Runs  []runs.Run
 	More  int64
 }
 
 // readWaitingRuns needs the counts of readNeeds.
-func (s *attentionSheet) readWaitingRuns(tx *store.Tx) error {
-	s.RunsBehindTickets = runs.CountWaiting(s.waitingRuns, "") - s.Runs
+func (s *attentionSheet) readWaitingRuns(tx *outbox.Tx) error {
+	s.RunsBehindTickets = runpages.CountWaiting(s.waitingRuns, "") - s.Runs
 	var groups []waitingGroup
-	for _, cause := range runs.CausesOfTheRun {
-		n := runs.CountWaiting(s.waitingRuns, "", cause)
+	for _, cause := range runpages.CausesOfTheRun {
+		n := runpages.CountWaiting(s.waitingRuns, "", cause)
 		if n > 0 {
 			groups = append(groups, waitingGroup{Cause: string(cause), N: n})
 		}
 	}
 	var err error
-	s.RunGroups, err = store.Map(tx, groups, func(g waitingGroup) (_ waitingGroup, err error) {
-		g.Runs, err = tx.Runs(store.RunFilter{WaitsFor: workflow.WaitCause(g.Cause), Limit: page.ShownLines})
+	s.RunGroups, err = outbox.Map(tx, groups, func(g waitingGroup) (_ waitingGroup, err error) {
+		g.Runs, err = runs.In(tx).Runs(runs.RunFilter{WaitsFor: workflow.WaitCause(g.Cause), Limit: page.ShownLines})
 		g.More = g.N - int64(len(g.Runs))
 		return g, err
 	})

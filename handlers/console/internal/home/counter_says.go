@@ -13,7 +13,9 @@ import (
 	"comanda/handlers/console/internal/settings"
 	"comanda/schema/till"
 	"comanda/schema/trouble"
-	"comanda/store"
+	"comanda/store/centre"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 // patience is how long tickets may wait without a relay pass before the counter warns, in milliseconds.
@@ -63,7 +65,7 @@ func StatusSentences(v *page.Visit, s *CounterSheet, troubles trouble.List) (all
 		all[0].Text = page.Joined(" · ", all[0].Text, waiting)
 	} else if waiting != "" {
 		link := "/orders"
-		if !slices.ContainsFunc(s.Waiting, store.OpenTicket.OfOrder) {
+		if !slices.ContainsFunc(s.Waiting, views.OpenTicket.OfOrder) {
 			link = "/rail"
 		}
 		all = append(all, page.Sentence{Level: "good", Text: l.Say("say.under_way", "Text", waiting), Link: link})
@@ -75,14 +77,14 @@ func StatusSentences(v *page.Visit, s *CounterSheet, troubles trouble.List) (all
 func StoppedFamilies(targets []acts.Target) map[string]bool {
 	isStopped := map[string]bool{}
 	for _, t := range targets {
-		if t.State != store.TargetUp {
-			isStopped[store.Family(t.Name)] = true
+		if t.State != outbox.TargetUp {
+			isStopped[outbox.Family(t.Name)] = true
 		}
 	}
 	for _, t := range targets {
-		sends := t.Real() && t.Address != store.SeveralGateways
-		if sends && t.State == store.TargetUp {
-			delete(isStopped, store.Family(t.Name))
+		sends := t.Real() && t.Address != outbox.SeveralGateways
+		if sends && t.State == outbox.TargetUp {
+			delete(isStopped, outbox.Family(t.Name))
 		}
 	}
 	return isStopped
@@ -91,23 +93,23 @@ func StoppedFamilies(targets []acts.Target) map[string]bool {
 // retryingSentences reports the tickets that fail again and again at a target that is up. A target that is not has its own sentence.
 func retryingSentences(v *page.Visit, s *CounterSheet) (all []page.Sentence) {
 	isStopped := StoppedFamilies(s.Targets)
-	var refunds, others []store.OpenTicket
+	var refunds, others []views.OpenTicket
 	for _, t := range s.Waiting {
 		target := cmp.Or(v.Site.LedgerTypes[t.EffectType], t.EffectType)
 		switch {
 		case !t.Retrying, isStopped[target]:
-		case t.EffectType == store.TicketIssueRefund, t.EffectType == store.TicketPartRefund:
+		case t.EffectType == outbox.TicketIssueRefund, t.EffectType == outbox.TicketPartRefund:
 			refunds = append(refunds, t)
 		default:
 			others = append(others, t)
 		}
 	}
-	tell := func(word string, tickets []store.OpenTicket, link string) {
+	tell := func(word string, tickets []views.OpenTicket, link string) {
 		if len(tickets) == 0 {
 			return
 		}
 		text := v.Lang.Say(word, "N", len(tickets))
-		if slices.ContainsFunc(tickets, func(t store.OpenTicket) bool { return t.Partial }) {
+		if slices.ContainsFunc(tickets, func(t views.OpenTicket) bool { return t.Partial }) {
 			text = page.Capitalized(v.Lang.Say("say.at_least", "Text", text))
 		}
 		all = append(all, page.Sentence{Level: "warn", Text: text, Link: link})
@@ -191,7 +193,7 @@ var vitalSteps = []string{"shop", "gateway", "trial", "backups"}
 
 // CalmSentence leads a page that has no bad news. It says "All is well" only if no card or chip below shows otherwise.
 func CalmSentence(v *page.Visit, s *CounterSheet, warnings trouble.List) page.Sentence {
-	hasBusyTarget := slices.ContainsFunc(s.Targets, func(t acts.Target) bool { return t.State != store.TargetUp || t.Rate != "" })
+	hasBusyTarget := slices.ContainsFunc(s.Targets, func(t acts.Target) bool { return t.State != outbox.TargetUp || t.Rate != "" })
 	hasStepLeft := slices.ContainsFunc(s.Left, func(step string) bool { return slices.Contains(vitalSteps, step) })
 	simulatesOnPurpose := v.Site.IsDemo || v.Uses.Lesson()
 	lacksConnection := s.showsUnconnected() && !simulatesOnPurpose
@@ -211,12 +213,12 @@ func CalmSentence(v *page.Visit, s *CounterSheet, warnings trouble.List) page.Se
 }
 
 // unasked leaves out the tickets whose order has a question, which is told in their place.
-func unasked(tickets []store.OpenTicket) []store.OpenTicket {
-	return slices.DeleteFunc(slices.Clone(tickets), func(t store.OpenTicket) bool { return t.Asked })
+func unasked(tickets []views.OpenTicket) []views.OpenTicket {
+	return slices.DeleteFunc(slices.Clone(tickets), func(t views.OpenTicket) bool { return t.Asked })
 }
 
 // neededClauses lists the people and money behind tickets, and the orders that need a person.
-func neededClauses(v *page.Visit, s *CounterSheet, tickets []store.OpenTicket) []string {
+func neededClauses(v *page.Visit, s *CounterSheet, tickets []views.OpenTicket) []string {
 	all := append(askedClauses(v.Lang, s.Needs), orders.OwedClauses(v.Lang, "say.stuck.", orders.SumOwed(unasked(tickets)))...)
 	for _, c := range []struct {
 		word string
@@ -246,10 +248,10 @@ func targetSentences(v *page.Visit, s *CounterSheet, troubles trouble.List) (all
 	}
 	var since int64
 	for _, t := range s.Targets {
-		if t.Name == store.Centre {
+		if t.Name == outbox.Centre {
 			continue
 		}
-		if t.Real() && t.Address != store.SeveralGateways && !page.IsWorkflow(t) {
+		if t.Real() && t.Address != outbox.SeveralGateways && !page.IsWorkflow(t) {
 			real++
 		}
 		switch first := firstOfTarget(troubles, t.Name); first.Code {
@@ -318,14 +320,14 @@ func unreadSentences(v *page.Visit, s *CounterSheet, troubles trouble.List) (all
 func centreSentences(v *page.Visit, s *CounterSheet) (all []page.Sentence) {
 	for _, t := range s.Targets {
 		switch {
-		case t.Name != store.Centre:
+		case t.Name != outbox.Centre:
 		case t.Paused != nil:
 			all = append(all, page.Sentence{Level: "warn", Text: v.Lang.Say("centre.say_paused"), Link: "/attention"})
 		case t.OfflineSince != nil:
 			all = append(all, page.Sentence{Level: "good", Text: v.Lang.Say("centre.say_offline", "Time", v.Lang.Near(*t.OfflineSince, s.Now)), Link: "/relay"})
 		}
 	}
-	if slices.ContainsFunc(s.Boxes, func(b store.Box) bool { return b.Silent }) {
+	if slices.ContainsFunc(s.Boxes, func(b centre.Box) bool { return b.Silent }) {
 		return append(all, page.Sentence{Level: "warn", Text: v.Lang.Say("centre.say_silent"), Link: "/centre"})
 	}
 	if len(s.Boxes) > 0 {

@@ -12,7 +12,11 @@ import (
 	"comanda/handlers/internal/till/sales"
 	"comanda/schema/money"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/stock"
+	"comanda/store/views"
 )
 
 const (
@@ -49,7 +53,7 @@ type TillPart struct {
 
 // debtor is a balance with its customer's name.
 type debtor struct {
-	store.Balance
+	views.Balance
 	Name string
 }
 
@@ -57,9 +61,9 @@ type debtor struct {
 var weekAgoWords = []string{"home.last_sunday", "home.last_monday", "home.last_tuesday", "home.last_wednesday", "home.last_thursday",
 	"home.last_friday", "home.last_saturday"}
 
-func (p *TillPart) read(tx *store.Tx, zone *time.Location, costs bool, ranked *lowCache) error {
+func (p *TillPart) read(tx *outbox.Tx, zone *time.Location, costs bool, ranked *lowCache) error {
 	p.WeekAgo = weekAgoWords[time.UnixMilli(tx.Now()).In(zone).Weekday()]
-	return tx.Together(store.Into(&p.Behind, tx.SalesBehind), store.Into(&p.Drawers, tx.Drawers), store.Into(&p.KeepsStock, tx.KeepsStock),
+	return tx.Together(db.Into(&p.Behind, views.In(tx).SalesBehind), db.Into(&p.Drawers, journal.In(tx).Drawers), db.Into(&p.KeepsStock, stock.In(tx).KeepsStock),
 		func() (err error) { p.Sales, err = sales.ReadToday(tx, zone, costs, CardRows); return err },
 		func() error { return p.readClosings(tx) },
 		func() error { return p.readHandovers(tx) },
@@ -67,15 +71,15 @@ func (p *TillPart) read(tx *store.Tx, zone *time.Location, costs bool, ranked *l
 		func() error { return p.readLow(tx, ranked) })
 }
 
-func (p *TillPart) readClosings(tx *store.Tx) error {
-	all, err := tx.TillEntries(store.JournalFilter{Kind: till.Closing, From: tx.Now() - lastClosingToldFor.Milliseconds(), Limit: closingsRead})
+func (p *TillPart) readClosings(tx *outbox.Tx) error {
+	all, err := journal.In(tx).TillEntries(journal.JournalFilter{Kind: till.Closing, From: tx.Now() - lastClosingToldFor.Milliseconds(), Limit: closingsRead})
 	p.Closings = ClosingsToTell(all, tx.Now())
 	return err
 }
 
 // readHandovers reads the floats themselves, so that a shortage shows before their shifts are closed.
-func (p *TillPart) readHandovers(tx *store.Tx) error {
-	floats, err := tx.TillEntries(store.JournalFilter{Kind: till.Float, From: tx.Now() - lastClosingToldFor.Milliseconds(), Limit: closingsRead})
+func (p *TillPart) readHandovers(tx *outbox.Tx) error {
+	floats, err := journal.In(tx).TillEntries(journal.JournalFilter{Kind: till.Float, From: tx.Now() - lastClosingToldFor.Milliseconds(), Limit: closingsRead})
 	floats = slices.DeleteFunc(floats, func(e till.Entry) bool { return e.Current().Handover == nil })
 	p.Handovers = ClosingsToTell(floats, tx.Now())
 	return err
@@ -92,8 +96,8 @@ func ClosingsToTell(all []till.Entry, now int64) (told []till.Entry) {
 	return told[:min(len(told), mostClosings)]
 }
 
-func (p *TillPart) readDebts(tx *store.Tx) error {
-	all, err := tx.Balances(MostBalances + 1)
+func (p *TillPart) readDebts(tx *outbox.Tx) error {
+	all, err := views.In(tx).Balances(MostBalances + 1)
 	if err != nil {
 		return err
 	}
@@ -106,7 +110,7 @@ func (p *TillPart) readDebts(tx *store.Tx) error {
 	for _, code := range slices.Sorted(maps.Keys(sums)) {
 		p.Debts = append(p.Debts, sums[code])
 	}
-	p.Debtors, err = store.Map(tx, OwingMost(all), func(b store.Balance) (debtor, error) {
+	p.Debtors, err = outbox.Map(tx, OwingMost(all), func(b views.Balance) (debtor, error) {
 		name, err := page.LabelOf(tx, b.CustomerID, "")
 		return debtor{b, cmp.Or(name, b.CustomerID)}, err
 	})
@@ -114,11 +118,11 @@ func (p *TillPart) readDebts(tx *store.Tx) error {
 }
 
 // OwingMost ranks the debts. It gives none of a list that was cut, since the largest may be missing.
-func OwingMost(all []store.Balance) []store.Balance {
+func OwingMost(all []views.Balance) []views.Balance {
 	if len(all) > MostBalances {
 		return nil
 	}
-	slices.SortFunc(all, func(a, b store.Balance) int {
+	slices.SortFunc(all, func(a, b views.Balance) int {
 		return cmp.Or(b.Owes.Cmp(a.Owes), cmp.Compare(a.CustomerID, b.CustomerID))
 	})
 	return all[:min(len(all), CardRows)]

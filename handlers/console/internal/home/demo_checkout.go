@@ -9,7 +9,9 @@ import (
 	"time"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+	"comanda/store/shop"
 	"comanda/store/wake"
 )
 
@@ -37,12 +39,12 @@ func (c *Pages) startDemoCheckout(v *page.Visit) error {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
 	cart := "cart-" + f.Get("form")
-	start := store.NewTicket{OrderID: cart, EffectType: "checkout", Payload: fmt.Sprintf(`{"card":%q}`, card), Key: "checkout:" + cart + ":" + card}
+	start := outbox.NewTicket{OrderID: cart, EffectType: "checkout", Payload: fmt.Sprintf(`{"card":%q}`, card), Key: "checkout:" + cart + ":" + card}
 
 	ctx := v.Request().Context()
-	var added store.Ticket
-	err = c.DB.Update(ctx, func(tx *store.Tx) (err error) {
-		added, _, err = tx.AddTicket(start, "demo")
+	var added outbox.Ticket
+	err = c.DB.Update(ctx, func(tx *outbox.Tx) (err error) {
+		added, _, err = shop.Operator(tx).AddTicket(start, "demo")
 		return err
 	})
 	if err != nil {
@@ -61,11 +63,11 @@ func (c *Pages) startDemoCheckout(v *page.Visit) error {
 // awaitDemoRun gives the relay three seconds to start a ticket's run.
 func (c *Pages) awaitDemoRun(ctx context.Context, id int64) (hasStarted bool, err error) {
 	for range 150 {
-		err := c.DB.View(ctx, func(tx *store.Tx) error {
-			_, err := tx.Run(id)
+		err := c.DB.View(ctx, func(tx *outbox.Tx) error {
+			_, err := runs.In(tx).Run(id)
 			return err
 		})
-		if !errors.Is(err, store.ErrNotFound) {
+		if !errors.Is(err, outbox.ErrNotFound) {
 			return err == nil, err
 		}
 		if err := wake.Sleep(ctx, 20*time.Millisecond); err != nil {

@@ -10,7 +10,8 @@ import (
 	"comanda/handlers/console/internal/backup"
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/translate"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 const (
@@ -20,7 +21,7 @@ const (
 
 // differenceList is a page of the open differences of one kind.
 type differenceList struct {
-	Kind    store.DifferenceKind
+	Kind    outbox.DifferenceKind
 	N       int64 // listed or not
 	Items   []acts.Difference
 	HasMore bool
@@ -28,38 +29,38 @@ type differenceList struct {
 }
 
 // readDifferenceLists reads the first differences of each kind, so that many lost sales hide no money.
-func readDifferenceLists(tx *store.Tx) (all []differenceList, err error) {
+func readDifferenceLists(tx *outbox.Tx) (all []differenceList, err error) {
 	counts, err := tx.CountDifferences()
 	if err != nil {
 		return nil, err
 	}
-	for _, kind := range store.DifferenceKinds {
+	for _, kind := range outbox.DifferenceKinds {
 		if counts[kind] > 0 {
 			all = append(all, differenceList{Kind: kind, N: counts[kind]})
 		}
 	}
-	return store.Map(tx, all, func(list differenceList) (differenceList, error) {
+	return outbox.Map(tx, all, func(list differenceList) (differenceList, error) {
 		err := list.read(tx, 0, page.ShownItems)
 		return list, err
 	})
 }
 
-func (list *differenceList) read(tx *store.Tx, after int64, limit int) error {
+func (list *differenceList) read(tx *outbox.Tx, after int64, limit int) error {
 	epoch, err := tx.Epoch()
 	if err != nil {
 		return err
 	}
 	list.Gap = backup.GapName(epoch)
 	items, err := acts.Differences(tx, list.Kind, after, limit+1)
-	list.Items, list.HasMore = store.Page(items, limit)
+	list.Items, list.HasMore = shop.Page(items, limit)
 	return err
 }
 
 // differencesPage is GET /attention/differences?kind=sale&after=12: those that Attention has no room for.
 func (c *Pages) differencesPage(v *page.Visit) error {
-	list := differenceList{Kind: store.DifferenceKind(v.QueryParam("kind"))}
+	list := differenceList{Kind: outbox.DifferenceKind(v.QueryParam("kind"))}
 	after, _ := strconv.ParseInt(v.QueryParam("after"), 10, 64) // anything else is the first page
-	err := v.View(func(tx *store.Tx) error {
+	err := v.View(func(tx *outbox.Tx) error {
 		counts, err := tx.CountDifferences()
 		if err != nil {
 			return err
@@ -85,7 +86,7 @@ func (c *Pages) actOnDifferences(v *page.Visit) error {
 		return err
 	}
 	var report acts.DifferenceReport
-	err = c.DB.Update(v.Request().Context(), func(tx *store.Tx) (err error) {
+	err = c.DB.Update(v.Request().Context(), func(tx *outbox.Tx) (err error) {
 		report, err = carryDifferenceAct(tx, f, v.Who())
 		return err
 	})
@@ -97,7 +98,7 @@ func (c *Pages) actOnDifferences(v *page.Visit) error {
 		return refuse("differences.gone")
 	case errors.Is(err, acts.ErrDismissalNeedsReason):
 		return refuse("confirm.needs_reason")
-	case errors.Is(err, store.ErrCannotEnter):
+	case errors.Is(err, shop.ErrCannotEnter):
 		return refuse("differences.cannot_enter", translate.In(err, v.Lang.Code))
 	case err != nil:
 		return page.ActRefusal(err)
@@ -105,7 +106,7 @@ func (c *Pages) actOnDifferences(v *page.Visit) error {
 	return v.Done("/attention", page.AsSentence(report.In(v.Lang.Locale())))
 }
 
-func carryDifferenceAct(tx *store.Tx, f url.Values, who string) (none acts.DifferenceReport, err error) {
+func carryDifferenceAct(tx *outbox.Tx, f url.Values, who string) (none acts.DifferenceReport, err error) {
 	epoch, err := tx.Epoch()
 	if err != nil {
 		return none, err
@@ -120,7 +121,7 @@ func carryDifferenceAct(tx *store.Tx, f url.Values, who string) (none acts.Diffe
 	case "dismiss":
 		return acts.DismissDifference(tx, id, who, f.Get("reason"))
 	case "dismiss_all":
-		return acts.DismissListed(tx, store.DifferenceKind(f.Get("kind")), who)
+		return acts.DismissListed(tx, outbox.DifferenceKind(f.Get("kind")), who)
 	}
 	return none, page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 }

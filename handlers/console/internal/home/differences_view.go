@@ -5,14 +5,14 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // differencesView lists what the file that a restore has replaced knew better.
 type differencesView struct{ Kinds []differenceKindView }
 
 type differenceKindView struct {
-	Kind            store.DifferenceKind
+	Kind            outbox.DifferenceKind
 	Heading, Advice string
 	Gap             string
 	Rows            []differenceRow
@@ -36,7 +36,7 @@ func newDifferencesView(v *page.Visit, lists ...differenceList) *differencesView
 	for _, list := range lists {
 		kind := differenceKindView{
 			Kind:      list.Kind,
-			Heading:   l.Locale().CountDifferences(store.DifferenceCounts{list.Kind: list.N}),
+			Heading:   l.Locale().CountDifferences(outbox.DifferenceCounts{list.Kind: list.N}),
 			Advice:    l.Say("differences.do." + string(list.Kind)),
 			Gap:       list.Gap,
 			OffersAll: list.Kind.IsOnlyListed() && list.N > 1 && v.MayOperate(),

@@ -3,9 +3,12 @@ package home
 import (
 	"strconv"
 
-	"comanda/handlers/console/internal/runs"
+	runpages "comanda/handlers/console/internal/runs"
 	"comanda/schema/trouble"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+	"comanda/store/views"
 )
 
 // mostBadged is the largest number in the tab's title and the navigation.
@@ -22,18 +25,18 @@ type Needs struct {
 	Refused int64 // orders that were refused and have not arrived since
 	Differ  int64 // events that contradict their order's decision
 	Pauses  int64 // of all relays, and of targets
-	Runs    int64 // that wait for one of runs.CausesOfTheRun
+	Runs    int64 // that wait for one of runpages.CausesOfTheRun
 
 	Differences int64 // that a restore has found
 
-	waitingRuns []store.WaitingRuns
+	waitingRuns []runs.WaitingRuns
 
 	troubles trouble.List // of the shop, as the database has them
 }
 
-func readNeeds(tx *store.Tx) (n Needs, err error) {
-	err = tx.Together(store.Into(&n.troubles, tx.ShopTroubles), store.Into(&n.waitingRuns, tx.CountWaitingRuns),
-		func() (err error) { n.Stuck, n.Partial, err = tx.StuckOrders(); return err })
+func readNeeds(tx *outbox.Tx) (n Needs, err error) {
+	err = tx.Together(db.Into(&n.troubles, views.In(tx).ShopTroubles), db.Into(&n.waitingRuns, runs.In(tx).CountWaitingRuns),
+		func() (err error) { n.Stuck, n.Partial, err = views.In(tx).StuckOrders(); return err })
 	stopped := n.number(trouble.TakenBack, "Stopped") // the pages show these as questions
 	n.Asked = n.number(trouble.MoneyQuestions, "N") + stopped
 	n.Noticed = n.number(trouble.TakenBack, "N") - stopped
@@ -43,7 +46,7 @@ func readNeeds(tx *store.Tx) (n Needs, err error) {
 	n.Differ = n.number(trouble.EventsDiffer, "N")
 	n.Differences = n.number(trouble.RestoreDiffers, "N")
 	n.Pauses = int64(len(n.troubles.Only(trouble.TargetRefuses, trouble.TargetPaused, trouble.RelayPaused)))
-	n.Runs = runs.CountWaiting(n.waitingRuns, "", runs.CausesOfTheRun...)
+	n.Runs = runpages.CountWaiting(n.waitingRuns, "", runpages.CausesOfTheRun...)
 	return n, err
 }
 
@@ -68,7 +71,7 @@ func (n Needs) badge() string {
 }
 
 // CountNeeds returns the menu's badge.
-func CountNeeds(tx *store.Tx) (string, error) {
+func CountNeeds(tx *outbox.Tx) (string, error) {
 	n, err := readNeeds(tx)
 	return n.badge(), err
 }

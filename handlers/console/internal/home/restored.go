@@ -5,10 +5,16 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/acts"
-	"comanda/handlers/console/internal/backup"
+	backuppages "comanda/handlers/console/internal/backup"
 	"comanda/handlers/console/internal/orders"
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/login"
+	"comanda/store/outbox"
+	"comanda/store/restore"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // MostRestored is how many waiting refunds the notice of a restore lists.
@@ -16,25 +22,25 @@ const MostRestored = 200
 
 // restoredSheet is what is read for the notice of a restore, with the refunds that wait for its end.
 type restoredSheet struct {
-	store.Epoch
-	backup.Checklist
+	outbox.Epoch
+	backuppages.Checklist
 	Warehouse bool            // a real one keeps the stock
-	Users     []store.Account // who may enter, if the backup has decided that
-	Tokens    []store.Token
+	Users     []login.Account // who may enter, if the backup has decided that
+	Tokens    []login.Token
 
 	N     int
 	Sums  string
 	Lines []restoredLine
 	More  int // refunds without a line
-	Shown backup.ShownList
+	Shown backuppages.ShownList
 
-	Held      store.GapRefunds // after a repair; each needs its own confirmation
-	HeldLines []restoredLine   // of the first of them
+	Held      backup.GapRefunds // after a repair; each needs its own confirmation
+	HeldLines []restoredLine    // of the first of them
 }
 
 // ordersAreAStep reports whether the old orders and their refunds stand among the steps of a till.
 func (r *restoredSheet) ordersAreAStep() bool {
-	return slices.ContainsFunc(r.Steps, func(s backup.RestoredStep) bool { return s.Name == backup.OldOrders })
+	return slices.ContainsFunc(r.Steps, func(s backuppages.RestoredStep) bool { return s.Name == backuppages.OldOrders })
 }
 
 type restoredLine struct {
@@ -44,7 +50,7 @@ type restoredLine struct {
 }
 
 // readRestored reads that notice. It takes the place of the warning, and of the cause of those refunds.
-func (s *attentionSheet) readRestored(v *page.Visit, c *Pages, tx *store.Tx) (err error) {
+func (s *attentionSheet) readRestored(v *page.Visit, c *Pages, tx *outbox.Tx) (err error) {
 	var a afterRestore
 	if err := a.read(tx, c); err != nil {
 		return err
@@ -65,7 +71,7 @@ func (s *attentionSheet) readRestored(v *page.Visit, c *Pages, tx *store.Tx) (er
 	}
 	r.Warehouse = to.Warehouse
 	if r.AccessOfBackup && access.VisitorOf(v.Context).MayOperate() {
-		if err := tx.Together(store.Into(&r.Users, tx.Accounts), store.Into(&r.Tokens, tx.Tokens)); err != nil {
+		if err := tx.Together(db.Into(&r.Users, login.In(tx).Accounts), db.Into(&r.Tokens, login.In(tx).Tokens)); err != nil {
 			return err
 		}
 	}
@@ -74,7 +80,7 @@ func (s *attentionSheet) readRestored(v *page.Visit, c *Pages, tx *store.Tx) (er
 		return err
 	}
 	if a.epoch.FollowsRepair() {
-		r.Held, err = tx.HeldAfterRepair()
+		r.Held, err = restore.In(tx).HeldAfterRepair()
 		if err != nil {
 			return err
 		}
@@ -83,7 +89,7 @@ func (s *attentionSheet) readRestored(v *page.Visit, c *Pages, tx *store.Tx) (er
 			return err
 		}
 	}
-	r.Shown.Gap = backup.GapName(a.epoch)
+	r.Shown.Gap = backuppages.GapName(a.epoch)
 	for _, line := range r.Lines {
 		r.Shown.Tickets = append(r.Shown.Tickets, line.TicketID)
 	}
@@ -92,18 +98,18 @@ func (s *attentionSheet) readRestored(v *page.Visit, c *Pages, tx *store.Tx) (er
 	return nil
 }
 
-func readRestoredLines(v *page.Visit, tx *store.Tx, refunds store.GapRefunds) ([]restoredLine, error) {
-	return store.Map(tx, refunds[:min(len(refunds), MostRestored)], func(w store.GapRefund) (restoredLine, error) {
-		line, err := orders.TicketLine(v, tx, w.OrderID, store.TicketIssueRefund, store.RefundPayload(w.Amount, w.Currency))
+func readRestoredLines(v *page.Visit, tx *outbox.Tx, refunds backup.GapRefunds) ([]restoredLine, error) {
+	return outbox.Map(tx, refunds[:min(len(refunds), MostRestored)], func(w backup.GapRefund) (restoredLine, error) {
+		line, err := orders.TicketLine(v, tx, w.OrderID, outbox.TicketIssueRefund, shop.RefundPayload(w.Amount, w.Currency))
 		return restoredLine{line, w.TicketID, w.NotMade}, err
 	})
 }
 
 // withoutListed returns the tickets that are not among the waiting refunds.
-func (a *afterRestore) withoutListed(tickets []store.OpenTicket) []store.OpenTicket {
+func (a *afterRestore) withoutListed(tickets []views.OpenTicket) []views.OpenTicket {
 	listed := map[int64]bool{}
 	for _, r := range a.waiting {
 		listed[r.TicketID] = true
 	}
-	return slices.DeleteFunc(slices.Clone(tickets), func(t store.OpenTicket) bool { return listed[t.ID] })
+	return slices.DeleteFunc(slices.Clone(tickets), func(t views.OpenTicket) bool { return listed[t.ID] })
 }

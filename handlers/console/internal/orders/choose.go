@@ -11,7 +11,9 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/triage"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // choiceSheet is a choice for orders that wait for a person, before it is carried out or after.
@@ -58,8 +60,8 @@ func showChoice(v *page.Visit, status int, s *choiceSheet) error {
 
 // readTargets finds out whether the choice reaches a real target.
 func (s *choiceSheet) readTargets(v *page.Visit) error {
-	return v.View(func(tx *store.Tx) error {
-		targets, err := acts.Targets(tx, []string{store.LedgerInventory, store.LedgerRefund}) // refund last: its gateways follow it
+	return v.View(func(tx *outbox.Tx) error {
+		targets, err := acts.Targets(tx, []string{outbox.LedgerInventory, outbox.LedgerRefund}) // refund last: its gateways follow it
 		if err != nil {
 			return err
 		}
@@ -89,7 +91,7 @@ func (c *Pages) choose(v *page.Visit) error {
 		return askForChoice(v, http.StatusUnprocessableEntity, s)
 	}
 	switch s.Report, err = s.Carry(v.Request().Context(), c.DB); {
-	case errors.Is(err, store.ErrBusy):
+	case errors.Is(err, db.ErrBusy):
 		s.Wrong = page.TroubleOf(err)
 		return askForChoice(v, http.StatusServiceUnavailable, s)
 	case err != nil:
@@ -119,13 +121,13 @@ func (s *choiceSheet) result(v *page.Visit) *page.Flash {
 // undoForm returns the button that has closed orders wait again, or nil.
 func (s *choiceSheet) undoForm(v *page.Visit) *page.Undo {
 	fields := url.Values{"do": {s.Do}, "back": {s.Back}}
-	err := v.View(func(tx *store.Tx) error {
+	err := v.View(func(tx *outbox.Tx) error {
 		for _, o := range s.Report.Orders {
-			row, _, err := tx.Sale(o.OrderID)
+			row, _, err := shop.In(tx).Sale(o.OrderID)
 			if err != nil {
 				return err
 			}
-			if row.State == store.SaleClosed {
+			if row.State == shop.SaleClosed {
 				fields.Add("order", shownOrder(row.Seq, row.OrderID))
 			}
 		}
@@ -148,10 +150,10 @@ func (c *Pages) undoChoice(v *page.Visit) error {
 		return err
 	}
 	var n int
-	err = c.DB.Update(v.Request().Context(), func(tx *store.Tx) error {
+	err = c.DB.Update(v.Request().Context(), func(tx *outbox.Tx) error {
 		n = 0
 		for _, id := range s.Orders {
-			if reopened, err := tx.ReopenSale(id, s.Seen[id], s.Who); err != nil {
+			if reopened, err := shop.In(tx).ReopenSale(id, s.Seen[id], s.Who); err != nil {
 				return err
 			} else if reopened {
 				n++
@@ -212,12 +214,12 @@ func (s *choiceSheet) takeChosen(v *page.Visit, f url.Values) error {
 	if err != nil {
 		return err
 	}
-	return v.View(func(tx *store.Tx) (err error) {
-		var sales []store.Sale
+	return v.View(func(tx *outbox.Tx) (err error) {
+		var sales []shop.Sale
 		if cause == "notices" {
-			sales, err = tx.Notices(below, acts.MostAtOnce+1)
+			sales, err = shop.In(tx).Notices(below, acts.MostAtOnce+1)
 		} else {
-			sales, err = tx.HeldSales(cause, below, acts.MostAtOnce+1)
+			sales, err = shop.In(tx).HeldSales(cause, below, acts.MostAtOnce+1)
 		}
 		if len(sales) > acts.MostAtOnce {
 			sales, s.Next = sales[:acts.MostAtOnce], v.Continued(sales[acts.MostAtOnce-1].Seq)

@@ -7,7 +7,8 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/setup"
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // copiesOf words the reports that the sums take for another refund. Their buttons part them, and lead back to the page back.
@@ -45,9 +46,9 @@ func (s *moneySheet) readCopy(v *page.Visit, c *Pages) error {
 	if copies[i].Teller != book.Shop {
 		return nil
 	}
-	var sale store.Sale
-	err := v.View(func(tx *store.Tx) (err error) {
-		sale, _, err = tx.Sale(s.OrderID)
+	var sale shop.Sale
+	err := v.View(func(tx *outbox.Tx) (err error) {
+		sale, _, err = shop.In(tx).Sale(s.OrderID)
 		return err
 	})
 	if err != nil {
@@ -66,7 +67,7 @@ func (c *Pages) copySetting(source string) *copySetting {
 		return offered
 	}
 	form, err := c.Setup.Form(setup.Ref{Kind: setup.Source, Name: source})
-	if errors.Is(err, store.ErrNotFound) {
+	if errors.Is(err, outbox.ErrNotFound) {
 		return nil
 	}
 	if err != nil { // a file that can't be read must not keep a person from parting two refunds

@@ -7,7 +7,8 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/mapping"
 	"comanda/handlers/triage"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // ShownBody is the most bytes shown of a delivery's body, and of its lookup's answer.
@@ -15,7 +16,7 @@ const ShownBody = 64 << 10
 
 // deliverySheet is one raw delivery and the order mapped from it.
 type deliverySheet struct {
-	store.Delivery
+	shop.Delivery
 	Sale *mappedSale // nil if the delivery holds no order
 
 	AddsTickets bool // its source is no shop
@@ -23,13 +24,13 @@ type deliverySheet struct {
 
 // mappedSale is an order of a shop's own system as people read it.
 type mappedSale struct {
-	store.Sale
+	shop.Sale
 	Read     *mapping.Sale // nil if no readable order is stored
 	Left     string        // the amount that a refund would give back
 	Currency string
 }
 
-func NewMappedSale(row store.Sale) *mappedSale {
+func NewMappedSale(row shop.Sale) *mappedSale {
 	s := &mappedSale{Sale: row}
 	if read, err := mapping.Read(row.Sale); err == nil { // an order that was cancelled before it arrived has no content
 		left := triage.Sale{Sale: read}.Left()
@@ -41,20 +42,20 @@ func NewMappedSale(row store.Sale) *mappedSale {
 func (c *Pages) delivery(v *page.Visit) error {
 	id, err := strconv.ParseInt(v.ID(), 10, 64)
 	if err != nil {
-		return store.ErrNotFound
+		return outbox.ErrNotFound
 	}
 	var s deliverySheet
-	err = v.View(func(tx *store.Tx) (err error) {
-		s.Delivery, err = tx.Delivery(id)
+	err = v.View(func(tx *outbox.Tx) (err error) {
+		s.Delivery, err = shop.In(tx).Delivery(id)
 		if err != nil {
 			return err
 		}
 		if s.OrderID == "" {
-			_, isShop, err := tx.Source(s.Source)
+			_, isShop, err := shop.In(tx).Source(s.Source)
 			s.AddsTickets = !isShop
 			return err
 		}
-		row, known, err := tx.Sale(s.OrderID)
+		row, known, err := shop.In(tx).Sale(s.OrderID)
 		if known {
 			s.Sale = NewMappedSale(row)
 		}

@@ -10,7 +10,7 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/shop/uses"
-	"comanda/store"
+	"comanda/store/shop"
 )
 
 // deliveriesView is a page of deliveries.
@@ -111,7 +111,7 @@ func newDeliveriesView(l *page.Language, s deliveriesSheet) *deliveriesView {
 }
 
 // newDeliveryTable returns nil without a delivery.
-func newDeliveryTable(l *page.Language, deliveries []store.Delivery, isShop func(source string) bool) *deliveryTable {
+func newDeliveryTable(l *page.Language, deliveries []shop.Delivery, isShop func(source string) bool) *deliveryTable {
 	if len(deliveries) == 0 {
 		return nil
 	}
@@ -123,13 +123,13 @@ func newDeliveryTable(l *page.Language, deliveries []store.Delivery, isShop func
 	return table
 }
 
-func newDeliveryRow(l *page.Language, d store.Delivery, addsTickets bool) deliveryRow {
+func newDeliveryRow(l *page.Language, d shop.Delivery, addsTickets bool) deliveryRow {
 	row := deliveryRow{
 		ID:         d.ID,
 		Href:       deliveryPath(d.ID),
 		ReceivedAt: d.ReceivedAt,
 		Source:     d.Source,
-		IsPulled:   d.CameBy == store.ByPull,
+		IsPulled:   d.CameBy == shop.ByPull,
 		State:      newDeliveryState(l, d.State, addsTickets),
 		Reason:     newDeliveryReason(l, d.Reason),
 	}
@@ -167,14 +167,14 @@ func newDeliveryView(l *page.Language, s deliverySheet) *deliveryView {
 		News:     s.News,
 		Headers:  headerLines(s.Headers),
 	}
-	isAside := s.State == store.DeliveryAside
+	isAside := s.State == shop.DeliveryAside
 	if isAside {
 		view.Aside = &asideNote{Source: s.Source, Reason: s.Reason, Advice: sayOfSource(l, s.AddsTickets, "attention.do.aside")}
 	} else {
 		view.Reason = newDeliveryReason(l, s.Reason)
 	}
-	hasFailed := s.State == store.DeliveryWaiting && s.Tries > 0
-	isUnused := isAside || s.State == store.DeliverySkipped || hasFailed
+	hasFailed := s.State == shop.DeliveryWaiting && s.Tries > 0
+	isUnused := isAside || s.State == shop.DeliverySkipped || hasFailed
 	if isUnused && !s.Dropped {
 		view.RetryForm = &retryForm{ID: s.ID, Back: deliveryPath(s.ID)}
 		if isAside {
@@ -204,13 +204,13 @@ func newDeliveryFacts(l *page.Language, s deliverySheet) deliveryFacts {
 		Batch:      s.Batch,
 		BatchHref:  deliveryPath(s.Batch),
 	}
-	if s.CameBy == store.ByPull {
+	if s.CameBy == shop.ByPull {
 		facts.CameBy = l.Say("delivery.by_pull")
 	}
 	if s.Sale != nil {
 		facts.OrderHref = page.OrderPath(s.OrderID)
 	}
-	if s.State == store.DeliveryWaiting {
+	if s.State == shop.DeliveryWaiting {
 		facts.DueAt = s.DueAt
 	}
 	return facts

@@ -12,7 +12,8 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/book"
 	"comanda/schema/money"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // moneySheet is an act on an order's money: its form if it needs one, and then its confirmation.
@@ -64,8 +65,8 @@ func (c *Pages) readMoneyAct(v *page.Visit, sent url.Values) (*moneySheet, error
 	if !slices.Contains(acts.MoneyActs(), s.Do) {
 		return nil, page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
-	err := v.View(func(tx *store.Tx) (err error) {
-		if s.Statement, err = tx.Statement(sent.Get("order")); err != nil {
+	err := v.View(func(tx *outbox.Tx) (err error) {
+		if s.Statement, err = shop.In(tx).Statement(sent.Get("order")); err != nil {
 			return err
 		}
 		if s.Named, _, err = page.ReadNamed(tx, s.OrderID); err != nil {
@@ -77,12 +78,12 @@ func (c *Pages) readMoneyAct(v *page.Visit, sent url.Values) (*moneySheet, error
 		if s.Lost, err = readLostMoney(v, tx, s.OrderID); err != nil {
 			return err
 		}
-		var lines []store.PartLine
+		var lines []shop.PartLine
 		for _, a := range s.Articles {
-			lines = append(lines, store.PartLine{SKU: a.SKU})
+			lines = append(lines, shop.PartLine{SKU: a.SKU})
 		}
 		if s.restocks, err = acts.Restocks(tx, s.OrderID, lines); s.restocks {
-			s.restocks, err = tx.CanRestockOrder(s.OrderID)
+			s.restocks, err = shop.In(tx).CanRestockOrder(s.OrderID)
 		}
 		return err
 	})
@@ -121,7 +122,7 @@ func keepFields(sent url.Values, known *regexp.Regexp) url.Values {
 
 func (s *moneySheet) act(amount string) acts.MoneyAct {
 	get := s.Fields.Get
-	a := store.MoneyAct{OrderID: s.OrderID, ID: get("id"), Do: s.Do, Question: get("question"), Return: get("return"), Refund: page.RowID(get("refund")),
+	a := shop.MoneyAct{OrderID: s.OrderID, ID: get("id"), Do: s.Do, Question: get("question"), Return: get("return"), Refund: page.RowID(get("refund")),
 		With: page.RowID(get("with")), Amount: amount, Way: book.Way(get("way")), Reference: strings.TrimSpace(get("reference"))}
 	for i, article := range s.Articles {
 		a.Lines = appendTyped(a.Lines, s.Fields, i, article.SKU)
@@ -171,7 +172,7 @@ func (s *moneySheet) preview(v *page.Visit) error {
 	if typed := s.Fields.Get("amount"); typed != "" {
 		amount, err := l.TypedMoney(typed, s.Currency)
 		if err != nil {
-			return &store.PartRefusal{Code: "amount"}
+			return &shop.PartRefusal{Code: "amount"}
 		}
 		a.Amount = amount.String()
 	}

@@ -5,14 +5,15 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/receipt"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 // orderSheet is the story of an order.
 type orderSheet struct {
 	ID      string
 	Number  string // the shop's, or ""
-	Story   store.Story
+	Story   views.Story
 	Verdict receipt.Verdict // none if the story is cut
 	Hash    string          // of the receipt; "" if the story lacks something that the hash covers
 	Begun   bool            // the order has rows besides its source's sale
@@ -30,8 +31,8 @@ func (c *Pages) order(v *page.Visit) error {
 
 func (c *Pages) orderOf(v *page.Visit, id string) error {
 	s := orderSheet{ID: id}
-	err := v.View(func(tx *store.Tx) (err error) {
-		s.Story, err = tx.BriefStory(s.ID)
+	err := v.View(func(tx *outbox.Tx) (err error) {
+		s.Story, err = views.In(tx).BriefStory(s.ID)
 		if err != nil {
 			return err
 		}
@@ -75,9 +76,9 @@ func (c *Pages) orderOf(v *page.Visit, id string) error {
 func (c *Pages) receipt(v *page.Visit) error { return c.receiptOf(v, v.ID()) }
 
 func (c *Pages) receiptOf(v *page.Visit, id string) error {
-	var story store.Story
-	err := v.View(func(tx *store.Tx) (err error) {
-		story, err = tx.Story(id)
+	var story views.Story
+	err := v.View(func(tx *outbox.Tx) (err error) {
+		story, err = views.In(tx).Story(id)
 		return err
 	})
 	if err != nil {

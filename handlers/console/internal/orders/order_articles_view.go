@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/shop"
 )
 
 // articlesView lists an order's articles, and the sums that lead to its amount.
@@ -62,7 +62,7 @@ func newArticleLine(l *page.Language, line orderedLine, currency string) article
 	if discount != "" {
 		add(l.Say("order.line_discount", "Sum", l.Amount(discount, currency)))
 	}
-	if store.SignOf(line.Tax) > 0 {
+	if shop.SignOf(line.Tax) > 0 {
 		add(l.Say("order.line_tax", "Sum", l.Amount(line.Tax, currency)))
 	}
 	if line.Back != "0" {

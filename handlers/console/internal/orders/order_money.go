@@ -6,7 +6,8 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 // shownEntries is how many lines of a statement are shown at first: the newest.
@@ -27,7 +28,7 @@ type entry struct {
 	Undoable string // the id of a part that can be undone, or ""
 }
 
-func readMoney(v *page.Visit, tx *store.Tx, story store.Story, people *orderForPeople) (m *orderMoney, err error) {
+func readMoney(v *page.Visit, tx *outbox.Tx, story views.Story, people *orderForPeople) (m *orderMoney, err error) {
 	m = &orderMoney{Statement: *story.Money}
 	entries := acts.Entries(m.Statement)
 	m.IsPlain = people != nil && len(m.Copies()) == 0 && m.plain(entries)
@@ -41,7 +42,7 @@ func readMoney(v *page.Visit, tx *store.Tx, story store.Story, people *orderForP
 	if err != nil {
 		return nil, err
 	}
-	m.Entries, err = store.Map(tx, entries[m.Earlier:], func(e acts.Entry) (entry, error) {
+	m.Entries, err = outbox.Map(tx, entries[m.Earlier:], func(e acts.Entry) (entry, error) {
 		partID, err := people.undoable(tx, e)
 		return entry{Entry: e, Undoable: partID}, err
 	})

@@ -8,17 +8,19 @@ import (
 	"comanda/handlers/receipt"
 	"comanda/schema/book"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // orderForPeople is the upper half of a decided order's page.
 type orderForPeople struct {
-	store.Order
-	Summary  store.OrderSummary
+	shop.Order
+	Summary  views.OrderSummary
 	Customer string
-	Back     store.GivenBack
+	Back     shop.GivenBack
 	Money    book.Statement
-	Twins    []store.Order
+	Twins    []shop.Order
 	Stuck    []StuckStep
 	Lines    []orderedLine
 	Prices   page.PriceSums
@@ -32,7 +34,7 @@ type orderForPeople struct {
 
 // StuckStep is a ticket that needs a person, with the acts that help.
 type StuckStep struct {
-	store.Ticket
+	outbox.Ticket
 	Why   string
 	Acts  []string // the likeliest first
 	Back  string   // the page that shows it
@@ -42,13 +44,13 @@ type StuckStep struct {
 // mostStuckSteps bounds the cards of one order. The technical story lists all tickets.
 const mostStuckSteps = 5
 
-func readForPeople(v *page.Visit, tx *store.Tx, story store.Story) (p *orderForPeople, err error) {
+func readForPeople(v *page.Visit, tx *outbox.Tx, story views.Story) (p *orderForPeople, err error) {
 	p = &orderForPeople{Order: *story.Order, Money: *story.Money, mayOperate: v.MayOperate()}
 	err = tx.Together(
-		func() (err error) { p.Summary, _, err = tx.Summary(p.OrderID); return err },
+		func() (err error) { p.Summary, _, err = views.In(tx).Summary(p.OrderID); return err },
 		func() (err error) { p.Customer, err = page.LabelOf(tx, p.CustomerID, p.Buyer); return err },
-		func() (err error) { p.Back, err = tx.GivenBack(p.Order); return err },
-		func() (err error) { p.Twins, err = tx.Twins(p.OrderID); return err },
+		func() (err error) { p.Back, err = shop.In(tx).GivenBack(p.Order); return err },
+		func() (err error) { p.Twins, err = views.In(tx).Twins(p.OrderID); return err },
 		func() error { p.Stuck = StuckSteps(v, tx, story, page.OrderPath(p.OrderID)); return nil })
 	if err != nil {
 		return nil, err
@@ -57,13 +59,13 @@ func readForPeople(v *page.Visit, tx *store.Tx, story store.Story) (p *orderForP
 	p.readLines(story)
 	p.TillReturns = slices.DeleteFunc(slices.Clone(story.Till), func(e till.Entry) bool { return e.Kind != till.Return })
 	for _, t := range story.Tickets {
-		p.undelivered = p.undelivered || (t.EffectType == store.TicketInventorySync && t.Status != store.StatusDone && t.Status != store.StatusDiscarded)
+		p.undelivered = p.undelivered || (t.EffectType == outbox.TicketInventorySync && t.Status != outbox.StatusDone && t.Status != outbox.StatusDiscarded)
 	}
 	return p, nil
 }
 
 // undoable returns the id of an entry's part if that can be undone, and otherwise "". p may be nil.
-func (p *orderForPeople) undoable(tx *store.Tx, e acts.Entry) (string, error) {
+func (p *orderForPeople) undoable(tx *outbox.Tx, e acts.Entry) (string, error) {
 	if p == nil || !e.First {
 		return "", nil
 	}
@@ -71,7 +73,7 @@ func (p *orderForPeople) undoable(tx *store.Tx, e acts.Entry) (string, error) {
 	if !found {
 		return "", nil
 	}
-	may, err := tx.MayUndo(p.OrderID, part)
+	may, err := shop.In(tx).MayUndo(p.OrderID, part)
 	if !may {
 		return "", err
 	}
@@ -79,11 +81,11 @@ func (p *orderForPeople) undoable(tx *store.Tx, e acts.Entry) (string, error) {
 }
 
 // StuckSteps lists the tickets that need a person, but for those that a question parks.
-func StuckSteps(v *page.Visit, tx *store.Tx, story store.Story, back string) (all []StuckStep) {
+func StuckSteps(v *page.Visit, tx *outbox.Tx, story views.Story, back string) (all []StuckStep) {
 	for _, t := range story.Tickets {
 		parked := len(Parking(*story.Money, t.ID, t.EffectType).Questions) > 0
 		if receipt.WantsPerson(story, t) && !parked && len(all) < mostStuckSteps {
-			one := stuckStep(v, tx, t, store.StoppedBy(t, *story.Money))
+			one := stuckStep(v, tx, t, shop.StoppedBy(t, *story.Money))
 			one.Back, one.First = back, len(all)+len(story.Money.Questions) == 0
 			all = append(all, one)
 		}
@@ -92,21 +94,21 @@ func StuckSteps(v *page.Visit, tx *store.Tx, story store.Story, back string) (al
 }
 
 // stuckStep offers a retry only where nothing can have happened, and the shop has not seen to it by itself.
-func stuckStep(v *page.Visit, tx *store.Tx, t store.Ticket, stopped bool) StuckStep {
+func stuckStep(v *page.Visit, tx *outbox.Tx, t outbox.Ticket, stopped bool) StuckStep {
 	s := StuckStep{Ticket: t, Why: v.Lang.Reason(t.EffectType, t.Why(), stopped)}
-	offers, _ := tx.TicketOffers(t.ID) // a failed read offers nothing, and fails the transaction
+	offers, _ := shop.Operator(tx).TicketOffers(t.ID) // a failed read offers nothing, and fails the transaction
 	may := func(do string) bool { return slices.Contains(offers, do) }
 	switch {
-	case may(store.ActSettle) && may(store.ActRetry) && !stopped:
-		s.Acts = []string{store.ActRetry, store.ActSettle}
-	case may(store.ActSettle):
-		s.Acts = []string{store.ActSettle}
-	case may(store.ActResolve):
-		s.Acts = []string{store.ActResolve}
-	case may(store.ActRetry) && may(store.ActDiscard) && !stopped: // an at-least-once effect, whose outcome is never asked for
-		s.Acts = []string{store.ActRetry, store.ActDiscard}
-	case may(store.ActDiscard):
-		s.Acts = []string{store.ActDiscard}
+	case may(outbox.ActSettle) && may(outbox.ActRetry) && !stopped:
+		s.Acts = []string{outbox.ActRetry, outbox.ActSettle}
+	case may(outbox.ActSettle):
+		s.Acts = []string{outbox.ActSettle}
+	case may(outbox.ActResolve):
+		s.Acts = []string{outbox.ActResolve}
+	case may(outbox.ActRetry) && may(outbox.ActDiscard) && !stopped: // an at-least-once effect, whose outcome is never asked for
+		s.Acts = []string{outbox.ActRetry, outbox.ActDiscard}
+	case may(outbox.ActDiscard):
+		s.Acts = []string{outbox.ActDiscard}
 	}
 	return s
 }

@@ -9,7 +9,8 @@ import (
 	"comanda/schema/book"
 	"comanda/schema/money"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 // decidedView is the upper half of a decided order's page.
@@ -26,7 +27,7 @@ type decidedView struct {
 type stuckCard struct {
 	Title string
 	Note  string // what stands in the meantime, or ""
-	Why   store.Why
+	Why   outbox.Why
 	Step  StuckStep
 }
 
@@ -59,7 +60,7 @@ func newDecidedView(l *page.Language, p *orderForPeople) *decidedView {
 	view := &decidedView{Facts: newOrderFacts(l, p), Buttons: orderButtons(l, p)}
 	for _, step := range p.Stuck {
 		card := stuckCard{Title: step.Why, Why: step.Ticket.Why(), Step: step}
-		if store.IsRefund(step.EffectType) {
+		if outbox.IsRefund(step.EffectType) {
 			card.Note = l.Say("order.refund_open")
 		} else if p.Sale != nil {
 			card.Note = l.Say("order.sale_stands")
@@ -159,7 +160,7 @@ func (p *orderForPeople) headline(l *page.Language) string {
 // headlineID is the id of the headline's message.
 func (p *orderForPeople) headlineID() string {
 	state := p.Summary.State
-	isDone := state == store.OrderDelivered
+	isDone := state == views.OrderDelivered
 	isSettled := isDone || p.readsRefunded()
 	onAccount := p.Sale == nil && p.Unpaid && p.CreditOK && isSettled
 	switch {
@@ -167,7 +168,7 @@ func (p *orderForPeople) headlineID() string {
 		return "order.is.sold"
 	case p.Sale != nil && p.readsRefunded():
 		return "order.at_till." + state
-	case p.Money.OnHold && (isDone || state == store.OrderPartRefunded):
+	case p.Money.OnHold && (isDone || state == views.OrderPartRefunded):
 		return "order.is.on_hold"
 	case p.Money.Trashed && isDone:
 		return "order.is.trashed"
@@ -206,7 +207,7 @@ func (p *orderForPeople) partlySimulated() bool {
 }
 
 func (p *orderForPeople) readsRefunded() bool {
-	return p.Summary.State == store.OrderRefunded || p.Summary.State == store.OrderPartRefunded
+	return p.Summary.State == views.OrderRefunded || p.Summary.State == views.OrderPartRefunded
 }
 
 // tone is the headline's class.
@@ -214,7 +215,7 @@ func (p *orderForPeople) tone() string {
 	if p.onlySimulated() {
 		return "warn"
 	}
-	return map[string]string{store.OrderNeedsYou: "bad", store.OrderWaitsGateway: "warn", store.OrderWaitsWarehouse: "warn"}[p.Summary.State]
+	return map[string]string{views.OrderNeedsYou: "bad", views.OrderWaitsGateway: "warn", views.OrderWaitsWarehouse: "warn"}[p.Summary.State]
 }
 
 // canGiveBack reports whether a part refund would be taken.

@@ -6,7 +6,9 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/receipt"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/runs"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // orderView is the page of an order, or of another aggregate.
@@ -26,7 +28,7 @@ type orderView struct {
 	Articles   *articlesView  // nil without any
 	Exceptions []till.Entry
 	SamePaid   *samePaidView // nil unless other orders name its payment
-	Runs       []store.Run
+	Runs       []runs.Run
 	RunsHref   string
 
 	IsStoryOpen bool
@@ -66,9 +68,9 @@ type nounWords struct {
 	receiptTitle, receiptHeading, receiptBack string
 }
 
-func isAggregate(story store.Story) bool { return story.Noun() == "aggregate" }
+func isAggregate(story views.Story) bool { return story.Noun() == "aggregate" }
 
-func nounWordsOf(story store.Story) nounWords {
+func nounWordsOf(story views.Story) nounWords {
 	if isAggregate(story) {
 		return nounWords{
 			word:           "aggregate.word",
@@ -162,7 +164,7 @@ func orderHeadline(l *page.Language, s *orderSheet) (headline datedText, class s
 	if s.Sale.SettledAt != nil {
 		headline.At = *s.Sale.SettledAt
 	}
-	if s.Sale.State == store.SaleHeld {
+	if s.Sale.State == shop.SaleHeld {
 		return headline, "verdict warn"
 	}
 	return headline, "verdict"
@@ -175,7 +177,7 @@ func (view *orderView) addSale(l *page.Language, s *orderSheet) {
 	if s.Sale.Notice != "" {
 		view.Notice = &noticeCard{Order: sale.Order, Text: s.Sale.Notice, Shown: shown}
 	}
-	if s.Sale.State == store.SaleHeld {
+	if s.Sale.State == shop.SaleHeld {
 		view.Held = &heldCard{Cause: newCauseText(l, s.Sale.Cause), Back: sale.Order.Href, Shown: shown}
 	}
 	if len(s.SamePaid) > 0 {

@@ -15,7 +15,11 @@ import (
 	"comanda/handlers/console/internal/reports"
 	"comanda/handlers/report"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // directSource stands in a filter for the sender without a name. No source can be called so.
@@ -23,12 +27,12 @@ const directSource = "/"
 
 // ordersSheet is a page of the orders that fit a search and filters.
 type ordersSheet struct {
-	store.OrderList
+	views.OrderList
 	Asked     url.Values // the search and the filters that are set
 	Chosen    []chosenFilter
 	Today     string
-	Customers []store.Customer // of the credit book, if they fit the search
-	Ticket    string           // the search, if it is also a ticket's number
+	Customers []shop.Customer // of the credit book, if they fit the search
+	Ticket    string          // the search, if it is also a ticket's number
 	Cashiers  reports.CashiersFound
 	Found     foundTickets // of an outbox
 }
@@ -59,14 +63,14 @@ func (c *Pages) orders(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	findTickets := func(tx *store.Tx) error {
+	findTickets := func(tx *outbox.Tx) error {
 		if !v.Uses.Outbox || f.Before+f.After != 0 {
 			return nil
 		}
 		return s.Found.read(tx, f.Text)
 	}
-	err = v.ViewByUses(func(tx *store.Tx) (err error) {
-		err = tx.Together(func() error { return s.readBeside(tx, f) }, func() (err error) { s.OrderList, err = tx.ListOrders(f); return err })
+	err = v.ViewByUses(func(tx *outbox.Tx) (err error) {
+		err = tx.Together(func() error { return s.readBeside(tx, f) }, func() (err error) { s.OrderList, err = views.In(tx).ListOrders(f); return err })
 		if f.Customer != "" && len(s.Rows) > 0 {
 			s.Chosen[len(s.Chosen)-1].Label = v.Lang.Buyer(s.Rows[0].CustomerName)
 		}
@@ -87,7 +91,7 @@ func (c *Pages) orders(v *page.Visit) error {
 }
 
 // readFilter reads the query string, and fills Asked and Chosen.
-func (s *ordersSheet) readFilter(v *page.Visit, now time.Time) (f store.OrderFilter, err error) {
+func (s *ordersSheet) readFilter(v *page.Visit, now time.Time) (f views.OrderFilter, err error) {
 	bad := page.Refusal{Status: http.StatusBadRequest, Word: "error.filter"}
 	fields := []string{"q", "state", "source", "from", "to", "name", "customer"}
 	for _, name := range fields {
@@ -98,10 +102,10 @@ func (s *ordersSheet) readFilter(v *page.Visit, now time.Time) (f store.OrderFil
 		}
 	}
 	get := s.Asked.Get
-	f = store.OrderFilter{Text: get("q"), Buyer: get("name"), Customer: get("customer"), State: get("state"), Limit: page.PageRows}
+	f = views.OrderFilter{Text: get("q"), Buyer: get("name"), Customer: get("customer"), State: get("state"), Limit: page.PageRows}
 	from, badFrom := report.PeriodOf(report.Day, get("from"), now)
 	to, badTo := report.PeriodOf(report.Day, get("to"), now)
-	if badFrom != nil || badTo != nil || (f.State != "" && !slices.Contains(store.OrderStates, f.State)) {
+	if badFrom != nil || badTo != nil || (f.State != "" && !slices.Contains(views.OrderStates, f.State)) {
 		return f, bad
 	}
 	for _, name := range fields[1:] {
@@ -127,11 +131,11 @@ func (s *ordersSheet) readFilter(v *page.Visit, now time.Time) (f store.OrderFil
 }
 
 // readBeside finds the customers, the cashiers and the ticket that a search may mean besides orders.
-func (s *ordersSheet) readBeside(tx *store.Tx, f store.OrderFilter) error {
-	if store.Fold(f.Text) == "" || f.Before+f.After != 0 {
+func (s *ordersSheet) readBeside(tx *outbox.Tx, f views.OrderFilter) error {
+	if shop.Fold(f.Text) == "" || f.Before+f.After != 0 {
 		return nil
 	}
-	hit, found, err := tx.Find(f.Text)
+	hit, found, err := views.In(tx).Find(f.Text)
 	if err != nil {
 		return err
 	}
@@ -139,14 +143,14 @@ func (s *ordersSheet) readBeside(tx *store.Tx, f store.OrderFilter) error {
 		s.Ticket = hit.ID
 	}
 	return tx.Together(func() error { return s.Cashiers.Read(tx, f.Text) }, func() (err error) {
-		s.Customers, err = tx.Customers(store.CustomerQuery{Text: f.Text, Limit: 5})
+		s.Customers, err = views.In(tx).Customers(views.CustomerQuery{Text: f.Text, Limit: 5})
 		return err
 	})
 }
 
 // findPruned looks a key up as Find does: as it was typed, and then without the spaces around it.
-func findPruned(tx *store.Tx, q string) (*store.PrunedKey, error) {
-	each, err := store.Map(tx, slices.Compact([]string{q, strings.TrimSpace(q)}), tx.PrunedTicket)
+func findPruned(tx *outbox.Tx, q string) (*outbox.PrunedKey, error) {
+	each, err := outbox.Map(tx, slices.Compact([]string{q, strings.TrimSpace(q)}), tx.PrunedTicket)
 	return cmp.Or(each...), err
 }
 
@@ -157,30 +161,30 @@ func (c *Pages) search(v *page.Visit) error {
 	if q == "" {
 		return v.Back("/orders")
 	}
-	var hit store.Hit
+	var hit views.Hit
 	var found bool
-	var pruned *store.PrunedKey
+	var pruned *outbox.PrunedKey
 	var paper till.Entry // one that belongs to no order, such as a closing
-	var run store.Run
-	err := v.View(func(tx *store.Tx) (err error) {
-		run, err = tx.RunByKey(q)
-		if err != nil && !errors.Is(err, store.ErrNotFound) {
+	var run runs.Run
+	err := v.View(func(tx *outbox.Tx) (err error) {
+		run, err = runs.In(tx).RunByKey(q)
+		if err != nil && !errors.Is(err, outbox.ErrNotFound) {
 			return err
 		}
-		if hit, found, err = tx.Find(q); err == nil && !found {
-			paper, _, err = tx.TillEntry(q)
+		if hit, found, err = views.In(tx).Find(q); err == nil && !found {
+			paper, _, err = journal.In(tx).TillEntry(q)
 		}
 		if err == nil && hit.ID != q { // a pruned ticket's key leads to its aggregate, which may have no page
 			pruned, err = findPruned(tx, q)
 		}
 		if err == nil && found && strings.Trim(q, "#0123456789 ") == "" {
-			var list store.OrderList
-			list, err = tx.ListOrders(store.OrderFilter{Text: q, Limit: 2})
-			found = !slices.ContainsFunc(append(list.Rows, list.Held...), func(o store.OrderRow) bool { return hit != store.Hit{Kind: "order", ID: o.OrderID} })
+			var list views.OrderList
+			list, err = views.In(tx).ListOrders(views.OrderFilter{Text: q, Limit: 2})
+			found = !slices.ContainsFunc(append(list.Rows, list.Held...), func(o views.OrderRow) bool { return hit != views.Hit{Kind: "order", ID: o.OrderID} })
 		}
 		if err == nil && found && hit.Kind == "event" {
-			var e store.Event
-			e, _, err = tx.Event(hit.ID)
+			var e shop.Event
+			e, _, err = shop.In(tx).Event(hit.ID)
 			hit.ID = e.OrderID
 		}
 		return err
@@ -192,7 +196,7 @@ func (c *Pages) search(v *page.Visit) error {
 		return v.Back(page.RunPath(run.ID))
 	case paper.Seq != 0:
 		return v.Back("/till/paper/" + paper.Number.String())
-	case pruned != nil && !store.MovesOrder(pruned.EffectType):
+	case pruned != nil && !outbox.MovesOrder(pruned.EffectType):
 		return v.Back("/rail?" + url.Values{"key": {pruned.Key}}.Encode())
 	case !found:
 		return v.Back("/orders?" + url.Values{"q": {q}}.Encode())

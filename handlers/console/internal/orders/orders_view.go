@@ -9,7 +9,7 @@ import (
 	"comanda/handlers/console/internal/reports"
 	"comanda/schema/book"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/views"
 )
 
 // ordersView is the list of orders, with whatever else a search has found.
@@ -22,11 +22,11 @@ type ordersView struct {
 	Ignored      []string
 	HasNamesakes bool
 	Cashiers     *cashiersView // nil unless the search fits one
-	Held         []store.OrderRow
+	Held         []views.OrderRow
 
 	Totals           []totalView
 	AreTotalsPartial bool
-	Rows             []store.OrderRow
+	Rows             []views.OrderRow
 	EmptyPageText    string      // in place of Rows, if other pages may have some
 	EmptyText        string      // in place of Rows, if nothing at all was found
 	Paging           *pagingView // nil if there is one page
@@ -128,7 +128,7 @@ func newFilterForm(l *page.Language, s *ordersSheet) filterForm {
 			form.Hidden = append(form.Hidden, hiddenField{Name: name, Value: s.Asked.Get(name)})
 		}
 	}
-	for _, state := range store.OrderStates {
+	for _, state := range views.OrderStates {
 		form.States = append(form.States, option{Value: state, Label: l.Say("orders.state." + state), IsChosen: state == s.Asked.Get("state")})
 	}
 	for _, source := range s.Sources {

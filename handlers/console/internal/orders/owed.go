@@ -10,7 +10,8 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/triage"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 // Owed sums open tickets up as people and money.
@@ -24,7 +25,7 @@ type Owed struct {
 	Partial     bool              // there are more tickets than were read
 }
 
-func SumOwed(tickets []store.OpenTicket) (o Owed) {
+func SumOwed(tickets []views.OpenTicket) (o Owed) {
 	customers, warehouse, named := map[string]bool{}, map[string]bool{}, map[string]bool{}
 	orders := map[string]bool{}
 	for _, t := range tickets {
@@ -53,7 +54,7 @@ func SumOwed(tickets []store.OpenTicket) (o Owed) {
 
 // refundMoney reads the amount of a whole or part refund.
 func refundMoney(effectType, payload string) (number, code string, ok bool) {
-	if !store.IsRefund(effectType) {
+	if !outbox.IsRefund(effectType) {
 		return "", "", false
 	}
 	money, ok := acts.PayloadMoney(payload)
@@ -96,7 +97,7 @@ type OrderLine struct {
 }
 
 // TicketLine shows a refund with its own amount, and any other ticket with its article.
-func TicketLine(v *page.Visit, tx *store.Tx, orderID, effectType, payload string) (OrderLine, error) {
+func TicketLine(v *page.Visit, tx *outbox.Tx, orderID, effectType, payload string) (OrderLine, error) {
 	o, _, err := page.ReadNamed(tx, orderID)
 	line := OrderLine{OrderID: orderID, Number: o.Number, Customer: v.Lang.Buyer(o.Customer), Link: page.OrderPath(orderID)}
 	var article struct {
@@ -112,10 +113,10 @@ func TicketLine(v *page.Visit, tx *store.Tx, orderID, effectType, payload string
 }
 
 // LineOfTicket is a TicketLine that knows its ticket. It leads there if the aggregate is shortened, since no page has that id.
-func LineOfTicket(v *page.Visit, tx *store.Tx, id int64, orderID, effectType, payload string) (OrderLine, error) {
+func LineOfTicket(v *page.Visit, tx *outbox.Tx, id int64, orderID, effectType, payload string) (OrderLine, error) {
 	line, err := TicketLine(v, tx, orderID, effectType, payload)
 	line.Ticket = id
-	if store.IsShortened(orderID) {
+	if outbox.IsShortened(orderID) {
 		line.Link = fmt.Sprint("/tickets/", id)
 	}
 	return line, err

@@ -5,7 +5,7 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/receipt"
-	"comanda/store"
+	"comanda/store/views"
 )
 
 // receiptView is the audit trail of an order, to be printed.
@@ -22,7 +22,7 @@ type receiptView struct {
 	SQL           []string
 }
 
-func newReceiptView(l *page.Language, story store.Story, database string) *receiptView {
+func newReceiptView(l *page.Language, story views.Story, database string) *receiptView {
 	trail := receipt.Of(story)
 	verdict := receipt.Judge(story)
 	words := nounWordsOf(story)

@@ -16,7 +16,8 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/book"
 	"comanda/schema/money"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // undoRefundFor is how long a refund from the page waits before it leaves. The relay would be quicker than any undo.
@@ -25,7 +26,7 @@ const undoRefundFor = 15 * time.Second
 // refundSheet is the form for a part refund, or its confirmation.
 type refundSheet struct {
 	Order      page.NamedOrder
-	Back       store.GivenBack
+	Back       shop.GivenBack
 	CanRestock bool
 	Restocks   bool // for all the order's articles; see acts.Restocks
 	To         acts.Connected
@@ -55,23 +56,23 @@ func readRefund(v *page.Visit, sent url.Values) (*refundSheet, error) {
 		s.Fields.Del("way")
 		s.Fields.Del("reference")
 	}
-	err := v.View(func(tx *store.Tx) (err error) {
+	err := v.View(func(tx *outbox.Tx) (err error) {
 		var found bool
 		if s.Order, found, err = page.ReadNamed(tx, sent.Get("order")); err != nil || !found {
-			return cmp.Or(err, store.ErrNotFound)
+			return cmp.Or(err, outbox.ErrNotFound)
 		}
-		if s.Back, err = tx.GivenBackOf(s.Order.OrderID); err != nil {
+		if s.Back, err = shop.In(tx).GivenBackOf(s.Order.OrderID); err != nil {
 			return err
 		}
-		if s.CanRestock, err = tx.CanRestockOrder(s.Order.OrderID); err != nil {
+		if s.CanRestock, err = shop.In(tx).CanRestockOrder(s.Order.OrderID); err != nil {
 			return err
 		}
 		if s.Lost, err = readLostMoney(v, tx, s.Order.OrderID); err != nil {
 			return err
 		}
-		var lines []store.PartLine
+		var lines []shop.PartLine
 		for _, a := range s.Back.Articles {
-			lines = append(lines, store.PartLine{SKU: a.SKU})
+			lines = append(lines, shop.PartLine{SKU: a.SKU})
 		}
 		if s.Restocks, err = acts.Restocks(tx, s.Order.OrderID, lines); err != nil {
 			return err
@@ -95,8 +96,8 @@ func (s *refundSheet) takeAll(l *page.Language) {
 	}
 }
 
-func (s *refundSheet) part(amount string) store.NewPart {
-	n := store.NewPart{OrderID: s.Order.OrderID, ID: s.Fields.Get("id"), Amount: amount, Restock: s.Fields.Has("restock"), Wait: undoRefundFor,
+func (s *refundSheet) part(amount string) shop.NewPart {
+	n := shop.NewPart{OrderID: s.Order.OrderID, ID: s.Fields.Get("id"), Amount: amount, Restock: s.Fields.Has("restock"), Wait: undoRefundFor,
 		Way: book.Way(s.Fields.Get("way")), Reference: strings.TrimSpace(s.Fields.Get("reference"))}
 	for i, a := range s.Back.Articles {
 		n.Lines = appendTyped(n.Lines, s.Fields, i, a.SKU)
@@ -105,7 +106,7 @@ func (s *refundSheet) part(amount string) store.NewPart {
 }
 
 // typedPart is the part that the form asks for. Without an amount it has the order's prices propose one.
-func (s *refundSheet) typedPart(l *page.Language) store.NewPart {
+func (s *refundSheet) typedPart(l *page.Language) shop.NewPart {
 	typed := strings.TrimSpace(s.Fields.Get("amount"))
 	if typed == "" {
 		n := s.part("")
@@ -120,9 +121,9 @@ func (s *refundSheet) typedPart(l *page.Language) store.NewPart {
 func quantityName(i int) string { return "q" + strconv.Itoa(i) }
 
 // appendTyped adds the order's article number i to lines, if the form has a quantity for it.
-func appendTyped(lines []store.PartLine, form url.Values, i int, sku string) []store.PartLine {
+func appendTyped(lines []shop.PartLine, form url.Values, i int, sku string) []shop.PartLine {
 	if typed := strings.TrimSpace(form.Get(quantityName(i))); strings.Trim(typed, "0.") != "" {
-		return append(lines, store.PartLine{SKU: sku, Quantity: json.Number(typed)})
+		return append(lines, shop.PartLine{SKU: sku, Quantity: json.Number(typed)})
 	}
 	return lines
 }
@@ -164,7 +165,7 @@ func (s *refundSheet) describe(l *page.Language, plan acts.PartReport) {
 	if plan.Proposal != nil && !plan.Proposal.Shipping.IsZero() {
 		s.Details = append(s.Details, l.Say("order.shipping")+" "+l.Amount(plan.Proposal.Shipping.String(), s.Back.Currency))
 	}
-	putsBack := slices.ContainsFunc(p.Lines, func(l store.PartLine) bool { return l.PutBack != "" })
+	putsBack := slices.ContainsFunc(p.Lines, func(l shop.PartLine) bool { return l.PutBack != "" })
 	switch {
 	case len(p.Lines) == 0:
 	case !putsBack && p.Restock:
@@ -247,7 +248,7 @@ func (c *Pages) giveBack(v *page.Visit) error {
 
 // formRefusal returns the refusal that a form about money shows, or else the error that ends the request. A form whose id
 // is taken gets a new one.
-func formRefusal(fields url.Values, err error) (*store.PartRefusal, error) {
+func formRefusal(fields url.Values, err error) (*shop.PartRefusal, error) {
 	r := acts.PartRefusal(err)
 	switch {
 	case errors.As(err, new(acts.Problem)):
@@ -304,8 +305,8 @@ func (c *Pages) notePaid(v *page.Visit) error {
 	}
 	paid := !s.Order.Unpaid
 	if !paid && !s.Back.Drawn {
-		err = c.DB.Update(v.Request().Context(), func(tx *store.Tx) (err error) {
-			paid, err = tx.OrderPaid(s.Order.Order, v.Who())
+		err = c.DB.Update(v.Request().Context(), func(tx *outbox.Tx) (err error) {
+			paid, err = shop.In(tx).OrderPaid(s.Order.Order, v.Who())
 			return err
 		})
 	}

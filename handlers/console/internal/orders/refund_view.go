@@ -6,7 +6,7 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/shop"
 )
 
 // refundView is the page of a part refund. It has one of Confirmation, Form and OrderHref.
@@ -121,7 +121,7 @@ func newRefundConfirmation(l *page.Language, s *refundSheet) *refundConfirmation
 
 func newRefundFormView(v *page.Visit, s *refundSheet) *refundFormView {
 	orderID := s.Order.OrderID
-	canPropose := slices.ContainsFunc(s.Back.Articles, func(a store.LeftLine) bool { return a.Left != "0" && a.Total+a.Price != "" })
+	canPropose := slices.ContainsFunc(s.Back.Articles, func(a shop.LeftLine) bool { return a.Left != "0" && a.Total+a.Price != "" })
 	form := &refundFormView{
 		OrderID: orderID,
 		ID:      s.Fields.Get("id"),

@@ -2,7 +2,7 @@ package orders
 
 import (
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/shop"
 )
 
 // saleView is an order as the shop's own system has told of it.
@@ -46,7 +46,7 @@ func newSaleView(l *page.Language, s *mappedSale) *saleView {
 		State:      l.Say("sale." + s.State),
 		Source:     s.Source,
 		SourceHref: pathWith("/deliveries", "source", s.Source),
-		IsPulled:   s.CameBy == store.ByPull,
+		IsPulled:   s.CameBy == shop.ByPull,
 	}
 	if s.Read != nil {
 		view.Content = newSaleContent(l, s)

@@ -15,7 +15,10 @@ import (
 	"comanda/handlers/receipt"
 	"comanda/handlers/triage"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // mostPageLines is how many articles fit one page. A roll takes them all.
@@ -28,7 +31,7 @@ type slipSheet struct {
 	Customer         string // "" for a guest without a name
 	Payment          string // the gateway's id of it, or ""
 	At, Now          int64
-	Lines            []store.SoldLine
+	Lines            []shop.SoldLine
 	Prices           page.PriceSums
 	Articles         page.ArticleNames
 	Omitted          int // articles beyond Lines
@@ -56,7 +59,7 @@ func (c *Pages) slip(v *page.Visit) error {
 		return v.Back(page.PaperPath(s.sale) + "?" + query.Encode())
 	}
 	s.Choose(v, page.SlipPath(s.OrderID), s.locale)
-	if s.Paper == store.PaperPage && len(s.Lines) > mostPageLines {
+	if s.Paper == shop.PaperPage && len(s.Lines) > mostPageLines {
 		s.Lines, s.Omitted = s.Lines[:mostPageLines], len(s.Lines)-mostPageLines
 	}
 	if err := s.Print("slip", newSlipPaper(s)); err != nil {
@@ -65,17 +68,17 @@ func (c *Pages) slip(v *page.Visit) error {
 	return v.Show(http.StatusOK, "slip", page.Sheet{Title: s.Words.Say("slip.heading") + " " + page.Visible(s.Number), Body: newSlipView(v, s)})
 }
 
-func (s *slipSheet) read(tx *store.Tx) error {
-	if sale, _, err := tx.TillEntry(s.OrderID); err != nil || (sale.Kind == till.Sale && sale.OrderID == s.OrderID) {
+func (s *slipSheet) read(tx *outbox.Tx) error {
+	if sale, _, err := journal.In(tx).TillEntry(s.OrderID); err != nil || (sale.Kind == till.Sale && sale.OrderID == s.OrderID) {
 		s.sale = sale.Number
 		return err
 	}
-	story, err := tx.Story(s.OrderID)
+	story, err := views.In(tx).Story(s.OrderID)
 	if err != nil {
 		return err
 	}
 	*s = slipSheet{OrderID: s.OrderID, Number: s.OrderID, Now: tx.Now(), Hash: receipt.Of(story).SHA256}
-	if s.Shop, err = tx.Letterhead(); err != nil {
+	if s.Shop, err = shop.In(tx).Letterhead(); err != nil {
 		return err
 	}
 	sale, err := s.readSale(tx, story.Sale)
@@ -85,8 +88,8 @@ func (s *slipSheet) read(tx *store.Tx) error {
 	case story.Order != nil:
 		o, err = s.readDecided(tx, *story.Order)
 	case o == nil:
-		err = store.ErrNotFound
-	case story.Sale.State == store.SaleHeld:
+		err = outbox.ErrNotFound
+	case story.Sale.State == shop.SaleHeld:
 		s.State = "held"
 	default:
 		s.State = "closed"
@@ -100,7 +103,7 @@ func (s *slipSheet) read(tx *store.Tx) error {
 	}
 	sold := story.Order
 	if sold == nil {
-		sold = &store.Order{}
+		sold = &shop.Order{}
 		_ = json.Unmarshal(story.Sale.Sale, sold) // it was read above
 	}
 	s.Lines, s.Articles = sold.SoldLines(), page.ArticleNamesOf(sold)
@@ -108,23 +111,23 @@ func (s *slipSheet) read(tx *store.Tx) error {
 	if err := s.followEdit(tx, story); err != nil {
 		return err
 	}
-	customer, err := tx.CustomerOf(*sold)
-	if (!sale.Guest || customer.Buyer != "") && o.CustomerID != store.Forgotten {
+	customer, err := shop.In(tx).CustomerOf(*sold)
+	if (!sale.Guest || customer.Buyer != "") && o.CustomerID != shop.Forgotten {
 		s.Customer = customer.Label()
 	}
 	return err
 }
 
 // followEdit gives the receipt the articles of an order that its shop has edited.
-func (s *slipSheet) followEdit(tx *store.Tx, story store.Story) error {
+func (s *slipSheet) followEdit(tx *outbox.Tx, story views.Story) error {
 	if story.Money == nil || story.Money.Edition() == 0 {
 		return nil
 	}
-	back, err := tx.GivenBackOf(s.OrderID)
+	back, err := shop.In(tx).GivenBackOf(s.OrderID)
 	if err != nil {
 		return err
 	}
-	s.Lines = slices.DeleteFunc(newestLines(back), func(l store.SoldLine) bool { return l.Quantity == "0" })
+	s.Lines = slices.DeleteFunc(newestLines(back), func(l shop.SoldLine) bool { return l.Quantity == "0" })
 	for _, l := range s.Lines {
 		s.Articles[l.SKU] = l.Name
 	}
@@ -135,14 +138,14 @@ func (s *slipSheet) followEdit(tx *store.Tx, story store.Story) error {
 }
 
 // readSale adds the facts from the shop's own system. The sale is empty if there is none.
-func (s *slipSheet) readSale(tx *store.Tx, row *store.Sale) (*mapping.Sale, error) {
+func (s *slipSheet) readSale(tx *outbox.Tx, row *shop.Sale) (*mapping.Sale, error) {
 	if row == nil {
 		return &mapping.Sale{}, nil
 	}
 	s.Number, s.At = cmp.Or(row.Number, strings.TrimPrefix(s.OrderID, row.Source+"/")), *cmp.Or(row.PaidAt, &row.FirstAt)
 	s.Payment = *cmp.Or(row.PaymentID, new(string))
-	d, err := tx.Delivery(row.DeliveryID)
-	if err != nil && !errors.Is(err, store.ErrNotFound) {
+	d, err := shop.In(tx).Delivery(row.DeliveryID)
+	if err != nil && !errors.Is(err, outbox.ErrNotFound) {
 		return &mapping.Sale{}, err
 	}
 	var body struct {
@@ -158,8 +161,8 @@ func (s *slipSheet) readSale(tx *store.Tx, row *store.Sale) (*mapping.Sale, erro
 }
 
 // readDecided adds the facts of the decision, and returns the order.
-func (s *slipSheet) readDecided(tx *store.Tx, row store.Order) (*order.Order, error) {
-	summary, _, err := tx.Summary(row.OrderID)
+func (s *slipSheet) readDecided(tx *outbox.Tx, row shop.Order) (*order.Order, error) {
+	summary, _, err := views.In(tx).Summary(row.OrderID)
 	s.At, s.Payment = cmp.Or(s.At, row.DecidedAt), summary.Payment
 	if row.Unpaid && (row.Decision == triage.Refund || row.Compensating) {
 		s.State = "declined"

@@ -7,19 +7,21 @@ import (
 	"comanda/handlers/receipt"
 	"comanda/schema/book"
 	"comanda/schema/money"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // readMoney adds the order's statement, and the balance of the account that it has drawn down.
-func (s *slipSheet) readMoney(tx *store.Tx, story store.Story) (err error) {
+func (s *slipSheet) readMoney(tx *outbox.Tx, story views.Story) (err error) {
 	if story.Money == nil || s.State == "closed" {
 		return nil
 	}
 	st, onAccount := *story.Money, false
 	if row := story.Order; row != nil && (row.Unpaid || len(st.Reduced) > 0) {
-		back, err := tx.GivenBack(*row)
+		back, err := shop.In(tx).GivenBack(*row)
 		if onAccount = back.Drawn; err == nil && onAccount && s.State == "unpaid" {
-			s.Balance, err = tx.Balance(row.CustomerID, row.Currency)
+			s.Balance, err = shop.In(tx).Balance(row.CustomerID, row.Currency)
 		}
 		if err != nil {
 			return err

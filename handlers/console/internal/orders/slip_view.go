@@ -7,7 +7,7 @@ import (
 	"comanda/handlers/console/internal/page"
 	tillpages "comanda/handlers/console/internal/till"
 	"comanda/handlers/receipt"
-	"comanda/store"
+	"comanda/store/shop"
 )
 
 // mostLinesInOneColumn is how many articles a page lists before it sets them in columns.
@@ -25,7 +25,7 @@ type slipPaper struct {
 	Paper  string
 	Lang   string
 	IsLong bool
-	Shop   store.Letterhead
+	Shop   shop.Letterhead
 
 	Number   string
 	At       int64
@@ -135,7 +135,7 @@ func (s *slipSheet) adjustments() []sumRow {
 	)
 }
 
-func newSlipLine(l *page.Language, line store.SoldLine, currency string) slipLine {
+func newSlipLine(l *page.Language, line shop.SoldLine, currency string) slipLine {
 	view := slipLine{Quantity: line.Quantity.String(), Name: cmp.Or(line.Name, line.SKU), Total: optionalAmount(l, line.Total, currency)}
 	discount := page.LineDiscount(line)
 	totalSaysAll := line.Price == line.Total && discount == ""

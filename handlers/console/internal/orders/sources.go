@@ -10,7 +10,8 @@ import (
 	"comanda/handlers/console/internal/page"
 	shopapi "comanda/handlers/vendor"
 	"comanda/schema/trouble"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // shownAside is how many set-aside deliveries are shown for each source.
@@ -18,12 +19,12 @@ const shownAside = 20
 
 // sourceSheet is the state of one source.
 type sourceSheet struct {
-	store.Source
+	shop.Source
 	AddsTickets bool
-	Last        *store.Delivery // nil before the first
-	Counts      []store.DeliveryCount
+	Last        *shop.Delivery // nil before the first
+	Counts      []shop.DeliveryCount
 	Pulled      int64 // orders found by a pull, without a webhook
-	Aside       []store.Delivery
+	Aside       []shop.Delivery
 	AsideN      int64
 	Waiting     int64
 	RefusedAt   int64  // 0 unless its latest webhook was refused
@@ -33,16 +34,16 @@ type sourceSheet struct {
 
 func (c *Pages) sources(v *page.Visit) error {
 	var all []sourceSheet
-	err := v.View(func(tx *store.Tx) error {
+	err := v.View(func(tx *outbox.Tx) error {
 		known, err := acts.AllSources(tx, c.TicketSources, c.TicketSources)
 		if err != nil {
 			return err
 		}
-		refusedAt, err := tx.RefusedLast()
+		refusedAt, err := shop.In(tx).RefusedLast()
 		if err != nil {
 			return err
 		}
-		counts, err := tx.DeliveryCounts()
+		counts, err := shop.In(tx).DeliveryCounts()
 		all = make([]sourceSheet, len(known))
 		for i := 0; i < len(known) && err == nil; i++ {
 			all[i], err = readSource(tx, known[i], counts)
@@ -77,7 +78,7 @@ func (c *Pages) listAdvice(source string) string {
 	return "sources.pull_error.other"
 }
 
-func readSource(tx *store.Tx, known acts.Source, counts []store.DeliveryCount) (s sourceSheet, err error) {
+func readSource(tx *outbox.Tx, known acts.Source, counts []shop.DeliveryCount) (s sourceSheet, err error) {
 	s.Source, s.AddsTickets = known.Source, known.AddsTickets
 	s.Silent = !known.InSettings && !known.Served(tx.Now())
 	last := int64(0)
@@ -87,21 +88,21 @@ func readSource(tx *store.Tx, known acts.Source, counts []store.DeliveryCount) (
 		}
 		s.Counts, last = append(s.Counts, n), max(last, n.Last)
 		switch n.State {
-		case store.DeliveryAside:
+		case shop.DeliveryAside:
 			s.AsideN = n.N
-		case store.DeliveryWaiting:
+		case shop.DeliveryWaiting:
 			s.Waiting = n.N
 		}
 	}
 	if !known.ByList { // else they are all its orders
 		s.Pulled = known.FoundByPull
 	}
-	newest, found, err := tx.DeliveryRow(last)
+	newest, found, err := shop.In(tx).DeliveryRow(last)
 	if err != nil || !found {
 		return s, err
 	}
 	s.Last = &newest
-	s.Aside, err = tx.Deliveries(known.Name, store.DeliveryAside, 0, shownAside)
+	s.Aside, err = shop.In(tx).Deliveries(known.Name, shop.DeliveryAside, 0, shownAside)
 	return s, err
 }
 
@@ -137,8 +138,8 @@ func (c *Pages) closeGap(v *page.Visit) error {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
 	var closed bool
-	err = c.DB.Update(v.Request().Context(), func(tx *store.Tx) (err error) {
-		closed, err = tx.CloseGap(v.Who(), f.Get("source"), to)
+	err = c.DB.Update(v.Request().Context(), func(tx *outbox.Tx) (err error) {
+		closed, err = shop.In(tx).CloseGap(v.Who(), f.Get("source"), to)
 		return err
 	})
 	if err != nil {
@@ -163,7 +164,7 @@ func (c *Pages) retryDeliveries(v *page.Visit) error {
 	if noID != nil && source == "" {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
-	err = v.View(func(tx *store.Tx) (err error) {
+	err = v.View(func(tx *outbox.Tx) (err error) {
 		act.IDs = []int64{id}
 		if noID != nil {
 			if act.IDs, err = asideOf(tx, source); err != nil {
@@ -197,8 +198,8 @@ func (c *Pages) retryDeliveries(v *page.Visit) error {
 }
 
 // asideOf returns a source's newest set-aside deliveries, up to the limit of one act.
-func asideOf(tx *store.Tx, source string) (ids []int64, err error) {
-	aside, err := tx.Deliveries(source, store.DeliveryAside, 0, acts.MostAtOnce)
+func asideOf(tx *outbox.Tx, source string) (ids []int64, err error) {
+	aside, err := shop.In(tx).Deliveries(source, shop.DeliveryAside, 0, acts.MostAtOnce)
 	for _, d := range aside {
 		ids = append(ids, d.ID)
 	}
@@ -206,8 +207,8 @@ func asideOf(tx *store.Tx, source string) (ids []int64, err error) {
 }
 
 // served returns the sources that a running server has.
-func served(tx *store.Tx) (names []string, err error) {
-	known, err := tx.Sources()
+func served(tx *outbox.Tx) (names []string, err error) {
+	known, err := shop.In(tx).Sources()
 	for _, s := range known {
 		if s.Served(tx.Now()) {
 			names = append(names, s.Name)
@@ -217,8 +218,8 @@ func served(tx *store.Tx) (names []string, err error) {
 }
 
 // shopSources are the names of the sources that are shops. The deliveries of any other add tickets.
-func shopSources(tx *store.Tx) (names []string, err error) {
-	known, err := tx.Sources()
+func shopSources(tx *outbox.Tx) (names []string, err error) {
+	known, err := shop.In(tx).Sources()
 	for _, s := range known {
 		names = append(names, s.Name)
 	}
@@ -229,22 +230,22 @@ func shopSources(tx *store.Tx) (names []string, err error) {
 type deliveriesSheet struct {
 	Source     string
 	State      string
-	Deliveries []store.Delivery
+	Deliveries []shop.Delivery
 	Shops      []string // see shopSources
 	Older      int64    // the id that the next page begins below; 0 on the last page
 }
 
 func (c *Pages) deliveries(v *page.Visit) error {
 	s := deliveriesSheet{Source: v.QueryParam("source"), State: v.QueryParam("state")}
-	if s.State != "" && !slices.Contains(store.DeliveryStates(), s.State) {
+	if s.State != "" && !slices.Contains(shop.DeliveryStates(), s.State) {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.filter"}
 	}
 	first, err := page.Before(v)
 	if err != nil {
 		return err
 	}
-	err = v.View(func(tx *store.Tx) (err error) {
-		s.Deliveries, err = tx.Deliveries(s.Source, s.State, first, page.PageRows+1)
+	err = v.View(func(tx *outbox.Tx) (err error) {
+		s.Deliveries, err = shop.In(tx).Deliveries(s.Source, s.State, first, page.PageRows+1)
 		if err != nil {
 			return err
 		}

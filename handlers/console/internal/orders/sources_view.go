@@ -5,7 +5,7 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/shop"
 )
 
 // sourcesView is the page of the connected shops.
@@ -165,7 +165,7 @@ func lastDelivery(l *page.Language, s sourceSheet) *deliveryRow {
 }
 
 // lateness says how long an order of a source's list can take to arrive; "" without a list.
-func lateness(l *page.Language, s store.Source) string {
+func lateness(l *page.Language, s shop.Source) string {
 	if s.PaceMS == 0 {
 		return ""
 	}

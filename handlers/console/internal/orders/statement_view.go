@@ -6,7 +6,7 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/views"
 )
 
 // statementView is an order's money: its figures, and what has gone back.
@@ -47,7 +47,7 @@ var tones = map[string]string{"done": "done", "off_debt": "done", "pending": "pr
 	"struck": "discarded", "replaced": "discarded", "undone": "discarded", "given_up": "discarded"}
 
 // newStatementView returns nil if there is no figure to show.
-func newStatementView(v *page.Visit, m *orderMoney, story store.Story) *statementView {
+func newStatementView(v *page.Visit, m *orderMoney, story views.Story) *statementView {
 	if m.IsPlain {
 		return nil
 	}
@@ -89,7 +89,7 @@ func noteHref(v *page.Visit, s book.Statement) string {
 	return MoneyPath(s.OrderID, book.ActNote)
 }
 
-func newEntryRow(l *page.Language, e acts.Entry, story store.Story, to acts.Connected) entryRow {
+func newEntryRow(l *page.Language, e acts.Entry, story views.Story, to acts.Connected) entryRow {
 	one := entryRow{Amount: l.Amount(e.Amount.String(), story.Money.Currency), At: e.At, Label: l.Say("entry." + e.State), Tone: tones[e.State]}
 	if e.State == "done" && story.AtTill() != nil {
 		one.Label = l.Say("entry.returned")

@@ -6,7 +6,9 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/triage"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // storyView is the technical story of an order.
@@ -22,7 +24,7 @@ type storyView struct {
 	Timeline       []momentRow
 	Tickets        []storyTicketRow
 	NoTicketsText  string
-	Attempts       []store.Attempt
+	Attempts       []outbox.Attempt
 	NoAttemptsText string // in place of Attempts, or ""
 	Rows           []storedRow
 	Events         []eventCard
@@ -51,7 +53,7 @@ type momentRow struct {
 }
 
 type storyTicketRow struct {
-	Ticket  store.Ticket
+	Ticket  outbox.Ticket
 	Href    string
 	State   string
 	Why     template.HTML
@@ -142,7 +144,7 @@ func newStoryFacts(l *page.Language, s *orderSheet) *storyFacts {
 }
 
 // whyDecided gives the reason of a decision, and says who was asked about credit.
-func whyDecided(l *page.Language, o *store.Order) string {
+func whyDecided(l *page.Language, o *shop.Order) string {
 	var text string
 	switch {
 	case o.Unpaid && !o.CreditOK && o.Deposit == "":
@@ -163,16 +165,16 @@ func whyDecided(l *page.Language, o *store.Order) string {
 	return text
 }
 
-func newStoryTicketRow(l *page.Language, t store.Ticket) storyTicketRow {
+func newStoryTicketRow(l *page.Language, t outbox.Ticket) storyTicketRow {
 	row := storyTicketRow{Ticket: t, Href: fmt.Sprint("/tickets/", t.ID), State: t.State(), Why: l.Why(t.Why()), DueText: "–"}
-	if t.Status == store.StatusPending {
+	if t.Status == outbox.StatusPending {
 		row.DueAt = t.DueAt
 		row.DueText = l.Say("ticket.now")
 	}
 	return row
 }
 
-func storedRows(l *page.Language, story store.Story) (all []storedRow) {
+func storedRows(l *page.Language, story views.Story) (all []storedRow) {
 	for _, row := range story.Ledger {
 		how := l.SayOr("how."+story.How(row), row.How)
 		all = append(all, storedRow{Table: "ledger", Key: row.EffectKey, How: how, At: row.CreatedAt})

@@ -10,7 +10,8 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/triage"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // calm are the causes that are not urgent: the orders came before the source's go-live.
@@ -18,15 +19,15 @@ var calm = []string{"trial", "before go-live"}
 
 // CauseSheet is the orders that wait for a person for one cause.
 type CauseSheet struct {
-	store.HeldCause
+	shop.HeldCause
 	Calm bool
 	Sums []currency.Amount
 	Part bool // Sums cover only the newest acts.MostAtOnce orders
 }
 
 // ReadCauses lists why orders wait for a person, the urgent causes first.
-func ReadCauses(tx *store.Tx) ([]CauseSheet, error) {
-	held, err := tx.HeldCauses()
+func ReadCauses(tx *outbox.Tx) ([]CauseSheet, error) {
+	held, err := shop.In(tx).HeldCauses()
 	all := make([]CauseSheet, len(held))
 	for i, h := range held {
 		all[i] = CauseSheet{HeldCause: h, Calm: slices.Contains(calm, h.Cause)}
@@ -43,8 +44,8 @@ func Rank(calm bool) int {
 }
 
 // ReadSums adds up the amounts of a cause's orders.
-func (s *CauseSheet) ReadSums(tx *store.Tx) error {
-	sales, err := tx.HeldSales(s.Cause, 0, acts.MostAtOnce)
+func (s *CauseSheet) ReadSums(tx *outbox.Tx) error {
+	sales, err := shop.In(tx).HeldSales(s.Cause, 0, acts.MostAtOnce)
 	for _, row := range sales {
 		one := NewMappedSale(row)
 		s.Sums = triage.AddTo(s.Sums, one.Left, one.Currency)
@@ -81,7 +82,7 @@ func (c *Pages) waiting(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	err = v.View(func(tx *store.Tx) (err error) {
+	err = v.View(func(tx *outbox.Tx) (err error) {
 		if s.Causes, err = ReadCauses(tx); err != nil {
 			return err
 		}
@@ -108,8 +109,8 @@ func (c *Pages) waiting(v *page.Visit) error {
 	return v.Show(http.StatusOK, "waiting", page.Sheet{Live: first == 0, Every: 30, Body: newWaitingView(v, s)})
 }
 
-func (s *waitingSheet) readOrders(tx *store.Tx, first int64) error {
-	sales, err := tx.HeldSales(s.Cause.Cause, first, page.PageRows+1)
+func (s *waitingSheet) readOrders(tx *outbox.Tx, first int64) error {
+	sales, err := shop.In(tx).HeldSales(s.Cause.Cause, first, page.PageRows+1)
 	if err != nil {
 		return err
 	}
@@ -117,7 +118,7 @@ func (s *waitingSheet) readOrders(tx *store.Tx, first int64) error {
 		sales = sales[:page.PageRows]
 		s.Older = sales[page.PageRows-1].Seq
 	}
-	s.Orders, err = store.Map(tx, sales, func(row store.Sale) (one heldOrder, err error) {
+	s.Orders, err = outbox.Map(tx, sales, func(row shop.Sale) (one heldOrder, err error) {
 		one.mappedSale = NewMappedSale(row)
 		if one.SamePaid, err = samePaid(tx, row); err == nil && one.Read != nil {
 			one.Customer, err = page.LabelOf(tx, one.Read.Order.CustomerID, row.Buyer)
@@ -128,11 +129,11 @@ func (s *waitingSheet) readOrders(tx *store.Tx, first int64) error {
 }
 
 // samePaid lists the other orders that name an order's payment.
-func samePaid(tx *store.Tx, row store.Sale) (others []*mappedSale, err error) {
+func samePaid(tx *outbox.Tx, row shop.Sale) (others []*mappedSale, err error) {
 	if row.PaymentID == nil {
 		return nil, nil
 	}
-	all, err := tx.SalesPaidBy(*row.PaymentID)
+	all, err := shop.In(tx).SalesPaidBy(*row.PaymentID)
 	for _, other := range all {
 		if other.OrderID != row.OrderID {
 			others = append(others, NewMappedSale(other))

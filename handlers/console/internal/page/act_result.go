@@ -10,7 +10,7 @@ import (
 	"strconv"
 
 	"comanda/handlers/acts"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 func ActRefusal(err error) error {
@@ -51,7 +51,7 @@ func (l *Language) WaitText(w acts.Wait) string {
 	word := "waits.away"
 	if w.Target == "" {
 		word = "waits.relays"
-	} else if w.State == store.TargetPaused {
+	} else if w.State == outbox.TargetPaused {
 		word = "waits.paused"
 	}
 	return Capitalized(l.Say(word, "Target", l.Party(w.Target)))

@@ -3,13 +3,13 @@ package page
 import (
 	"cmp"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // countNeeds gives a page its badge, unless it has one. A page whose count can't be read is shown without.
 func (v *Visit) countNeeds(s *Sheet) {
 	if s.Needs == "" {
-		err := v.View(func(tx *store.Tx) (err error) {
+		err := v.View(func(tx *outbox.Tx) (err error) {
 			s.Needs, err = v.Site.CountNeeds(tx)
 			return err
 		})

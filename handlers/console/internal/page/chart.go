@@ -1,6 +1,6 @@
 package page
 
-import "comanda/store"
+import "comanda/store/shop"
 
 // Chart is the last hour as columns, and as a table for screen readers.
 type Chart struct {
@@ -24,7 +24,7 @@ const (
 	chartPitch = 40
 )
 
-func NewChart(buckets []store.Bucket, span int64) Chart {
+func NewChart(buckets []shop.Bucket, span int64) Chart {
 	c := Chart{Empty: true}
 	for _, b := range buckets {
 		c.Most = max(c.Most, b.Orders, b.Effects)

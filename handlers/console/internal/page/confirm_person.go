@@ -7,7 +7,8 @@ import (
 	"slices"
 
 	"comanda/handlers/access"
-	"comanda/store"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 // Some changes decide where money goes, or who may decide that. An open browser or a token is not enough for them: once the
@@ -24,10 +25,10 @@ func (v *Visit) Confirmers() (names []string, err error) {
 	if you := access.VisitorOf(v.Context).Account; you != "" {
 		return []string{you}, nil
 	}
-	err = v.View(func(tx *store.Tx) error {
-		all, err := tx.Accounts()
+	err = v.View(func(tx *outbox.Tx) error {
+		all, err := login.In(tx).Accounts()
 		for _, a := range all {
-			if a.Role == store.RoleOperate {
+			if a.Role == login.RoleOperate {
 				names = append(names, a.Name)
 			}
 		}

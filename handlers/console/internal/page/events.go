@@ -11,6 +11,7 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/store"
+	"comanda/store/views"
 	"comanda/store/wake"
 )
 
@@ -42,7 +43,7 @@ type Hub struct {
 type listener struct {
 	after   string             // the id of the last change it knows of, as its browser says; "" for none
 	greeted chan struct{}      // closed by the first poll after it joined: from then on it misses nothing
-	news    chan store.Summary // holds one
+	news    chan views.Summary // holds one
 }
 
 func NewHub(db *store.DB, closed context.Context) *Hub {
@@ -66,7 +67,7 @@ func (h *Hub) Listen(after string) (*listener, bool) {
 	if len(h.Listeners) >= MostStreams || h.ended.Err() != nil {
 		return nil, false
 	}
-	l := &listener{after: after, greeted: make(chan struct{}), news: make(chan store.Summary, 1)}
+	l := &listener{after: after, greeted: make(chan struct{}), news: make(chan views.Summary, 1)}
 	h.Listeners[l] = struct{}{}
 	if !h.Watching {
 		h.Watching = true
@@ -94,12 +95,12 @@ func (h *Hub) leave(l *listener) {
 
 // watch follows the file until the last stream has left.
 func (h *Hub) watch() {
-	var follower *store.Follower
+	var follower *views.Follower
 	h.db.Jobs().Run(h.ended, wake.Job{Own: pollAfter, Others: pollAfter, Bell: h.bell, Do: func(context.Context, wake.Cause) wake.Next {
-		var changes store.Summary
+		var changes views.Summary
 		var err error
 		if follower == nil {
-			follower, err = h.db.Follow(h.ended, -1)
+			follower, err = h.db.Views.Follow(h.ended, -1)
 		}
 		if err == nil {
 			changes, err = follower.Summarize(h.ended)
@@ -116,7 +117,7 @@ func (h *Hub) watch() {
 
 // Tell passes a poll's changes on, and reports whether any stream is left. A new stream is told whether it has missed
 // changes, and is greeted.
-func (h *Hub) Tell(changes store.Summary, seen bool) bool {
+func (h *Hub) Tell(changes views.Summary, seen bool) bool {
 	h.Mu.Lock()
 	defer h.Mu.Unlock()
 	if len(h.Listeners) == 0 {
@@ -134,7 +135,7 @@ func (h *Hub) Tell(changes store.Summary, seen bool) bool {
 			}
 		default:
 			if l.after != "" && l.after != strconv.FormatInt(changes.Seq, 10) {
-				l.offer(store.Summary{Seq: changes.Seq, Changed: true})
+				l.offer(views.Summary{Seq: changes.Seq, Changed: true})
 			}
 			close(l.greeted)
 		}
@@ -143,10 +144,10 @@ func (h *Hub) Tell(changes store.Summary, seen bool) bool {
 }
 
 // offer gives a change to the stream, merged with one that it has not taken yet.
-func (l *listener) offer(c store.Summary) {
+func (l *listener) offer(c views.Summary) {
 	select {
 	case <-l.news:
-		c = store.Summary{Seq: c.Seq, Changed: true}
+		c = views.Summary{Seq: c.Seq, Changed: true}
 	default:
 	}
 	l.news <- c
@@ -212,7 +213,7 @@ func (c *Site) next(v *Visit, l *listener, alive, still <-chan time.Time) (text 
 	}
 }
 
-func eventText(c store.Summary) string {
+func eventText(c views.Summary) string {
 	if c.Orders == nil {
 		c.Orders = []string{}
 	}

@@ -15,7 +15,9 @@ import (
 	"github.com/bojanz/currency"
 
 	"comanda/handlers/internal/text/terminal"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 // funcs are the formatters that every template may call.
@@ -54,7 +56,7 @@ func (l *Language) funcs() template.FuncMap {
 }
 
 // Moment renders one step of an order's story. Quoted text is not translated.
-func (l *Language) Moment(m store.Moment) template.HTML {
+func (l *Language) Moment(m views.Moment) template.HTML {
 	names := slices.Clone(m.Names)
 	for i := 1; i < len(names); i += 2 {
 		if value, isText := names[i].(string); isText {
@@ -78,7 +80,7 @@ func (l *Language) Moment(m store.Moment) template.HTML {
 	if m.Kind == "clock" {
 		return text + ": " + l.Said("clock."+m.Detail, m.Detail)
 	}
-	return text + ": " + l.Why(store.Why{Detail: m.Detail, Cause: m.Cause})
+	return text + ": " + l.Why(outbox.Why{Detail: m.Detail, Cause: m.Cause})
 }
 
 // momentValue translates a value of a moment if there are words for it. Other pages show outcomes and acts too, so those
@@ -248,14 +250,14 @@ func QueryWith(pairs ...any) template.URL {
 }
 
 // dbArgument is the value of --db in a command to paste. A URL would either show its password or lack it.
-func dbArgument(db string) string {
-	if store.IsURL(db) && runtime.GOOS == "windows" {
+func dbArgument(database string) string {
+	if db.IsURL(database) && runtime.GOOS == "windows" {
 		return "$env:COMANDA_DB"
 	}
-	if store.IsURL(db) {
+	if db.IsURL(database) {
 		return `"$COMANDA_DB"`
 	}
-	return ShellQuoted(db)
+	return ShellQuoted(database)
 }
 
 // Duration is Age with fractions of a second.

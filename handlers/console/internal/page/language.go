@@ -13,7 +13,7 @@ import (
 	"golang.org/x/text/message"
 
 	"comanda/schema/translate"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // Languages are the console's languages. The first is the default.
@@ -97,7 +97,7 @@ func (l *Language) SayOr(id, text string, pairs ...any) string {
 
 // Target returns a target's translated name: "reembolso (stripe)" for refund.stripe. An effect of the settings keeps its own.
 func (l *Language) Target(name string) string {
-	if family, gateway, several := strings.Cut(name, "."); several && store.Family(name) != name {
+	if family, gateway, several := strings.Cut(name, "."); several && outbox.Family(name) != name {
 		return l.Target(family) + " (" + Visible(gateway) + ")"
 	}
 	return l.SayOr("ledger."+name, name)
@@ -105,8 +105,8 @@ func (l *Language) Target(name string) string {
 
 // connection names a target by who answers there, as the settings do: "Gateway for refunds (stripe)".
 func (l *Language) connection(name string) string {
-	family := store.Family(name)
-	if !slices.Contains([]string{store.LedgerRefund, store.LedgerInventory, store.LedgerRelease}, family) {
+	family := outbox.Family(name)
+	if !slices.Contains([]string{outbox.LedgerRefund, outbox.LedgerInventory, outbox.LedgerRelease}, family) {
 		return l.Target(name)
 	}
 	text := l.Say("settings.kind." + family)

@@ -6,27 +6,28 @@ import (
 	"strconv"
 	"strings"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // The pages word a line of the operator log in three parts: its action, its subject and its detail.
 
 // action words the name of an act, which is the end of its text's id.
 func (l *Language) action(name string) string {
-	if do, ofMoney := strings.CutPrefix(name, store.MoneyAction); ofMoney {
+	if do, ofMoney := strings.CutPrefix(name, shop.MoneyAction); ofMoney {
 		return l.Say("money.action", "Act", l.SayOr("money.offer."+do, do))
 	}
 	return l.SayOr("action."+name, name)
 }
 
 // loggedAction is action for a line. The name of a vendor's notice has a version within it, so that one goes by its code.
-func (l *Language) loggedAction(a store.OperatorAct) string {
+func (l *Language) loggedAction(a outbox.OperatorAct) string {
 	return l.SayOr("logged.action."+string(a.Code), l.action(a.Action), "Version", a.Args.Get("version"))
 }
 
 // loggedSubject words a subject such as "delivery 7" or "recovery key". Where the subject is a name that a shop has chosen, it stays.
-func (l *Language) loggedSubject(a store.OperatorAct) string {
-	if slices.Contains([]store.ActCode{store.LogOnOrder, store.LogCreditSet, store.LogArticleSet, store.LogLineMatched, store.LogLineNoStock}, a.Code) {
+func (l *Language) loggedSubject(a outbox.OperatorAct) string {
+	if slices.Contains([]outbox.ActCode{outbox.LogOnOrder, outbox.LogCreditSet, outbox.LogArticleSet, outbox.LogLineMatched, outbox.LogLineNoStock}, a.Code) {
 		return a.Subject
 	}
 	if whole := l.SayOr("subject.is."+a.Subject, ""); whole != "" {
@@ -40,20 +41,20 @@ func (l *Language) loggedSubject(a store.OperatorAct) string {
 
 // loggedDetail words a detail by the sentence that its arguments name. One that names none is a name or a person's words,
 // or was written by an earlier release.
-func (l *Language) loggedDetail(a store.OperatorAct) template.HTML {
-	if strings.HasPrefix(a.Detail, store.Forgotten) { // the mark of a detail that was blotted out
+func (l *Language) loggedDetail(a outbox.OperatorAct) template.HTML {
+	if strings.HasPrefix(a.Detail, shop.Forgotten) { // the mark of a detail that was blotted out
 		return escaped(l.Say("logged.forgotten")) + l.confirmation(a)
 	}
 	args := a.Args.All()
 	pairs := append(l.arguments(args), "id", escaped(a.WordsAt("id")), "why", l.Why(a.WasWhy))
-	quoted := store.TicketCause{Args: a.Args}.Last()
+	quoted := outbox.Cause{Args: a.Args}.Last()
 	if last, worded := l.cause(quoted); worded {
 		pairs = append(pairs, "last", last)
 	}
 	if step, err := strconv.ParseInt(args["step_ms"], 10, 64); err == nil {
 		pairs = append(pairs, "back", step < 0, "step", l.Age(max(step, -step)))
 	}
-	id := "logged." + args[store.ArgSays]
+	id := "logged." + args[outbox.ArgSays]
 	if args["kind"] != "" {
 		id += "." + args["kind"]
 	}
@@ -71,7 +72,7 @@ func (l *Language) loggedDetail(a store.OperatorAct) template.HTML {
 	return text + l.confirmation(a)
 }
 
-func (l *Language) confirmation(a store.OperatorAct) template.HTML {
+func (l *Language) confirmation(a outbox.OperatorAct) template.HTML {
 	if !a.Confirmed {
 		return ""
 	}

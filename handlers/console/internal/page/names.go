@@ -9,7 +9,9 @@ import (
 	"comanda/schema/book"
 	"comanda/schema/money"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/stock"
 )
 
 // ArticlePrice is "MXN 12.50", with "/kg" where that applies.
@@ -28,15 +30,15 @@ func (l *Language) Shelf(n money.Amount, unit till.Unit) string {
 
 // Owes says a balance in words, since its sign would be misread.
 func (l *Language) Owes(balance, code string) string {
-	word := []string{"customer.favour", "customer.even", "customer.owes"}[store.SignOf(balance)+1]
+	word := []string{"customer.favour", "customer.even", "customer.owes"}[shop.SignOf(balance)+1]
 	return l.Say(word, "Sum", l.Amount(strings.TrimPrefix(balance, "-"), code))
 }
 
 // CreditLeft says how much of a limit the next sale or order may take. The two can differ: where the shop's rule is a limit
 // for each order, the till still holds the limit against the whole debt.
-func (l *Language) CreditLeft(line store.CreditLine, c store.Customer, u uses.Set) string {
+func (l *Language) CreditLeft(line shop.CreditLine, c shop.Customer, u uses.Set) string {
 	forOrders := l.limitLeft(line, c.Account)
-	tillDiffers := HasTill(u) && !c.Account && c.Mode != store.ModeOrder
+	tillDiffers := HasTill(u) && !c.Account && c.Mode != shop.ModeOrder
 	if !tillDiffers {
 		return forOrders
 	}
@@ -56,14 +58,14 @@ func (l *Language) CreditLeft(line store.CreditLine, c store.Customer, u uses.Se
 func HasTill(u uses.Set) bool { return u.Counter || u.Sells }
 
 // limitLeft words a line's limit, as one that the debt uses up or as one for each order.
-func (l *Language) limitLeft(line store.CreditLine, account bool) string {
+func (l *Language) limitLeft(line shop.CreditLine, account bool) string {
 	word := "customer.available"
 	switch {
 	case line.Limit == "":
 		word = "customer.no_limit"
 	case !account:
 		word = "customer.each_order"
-	case store.SignOf(line.Available) < 0:
+	case shop.SignOf(line.Available) < 0:
 		word = "customer.above"
 	}
 	return l.Say(word, "Limit", l.Amount(line.Limit, line.Currency), "Sum", l.Amount(strings.TrimPrefix(line.Available, "-"), line.Currency))
@@ -103,11 +105,11 @@ func IsSale(orderID string) bool {
 }
 
 // Papers are those on which a receipt can be printed.
-var Papers = []string{store.PaperPage, store.PaperRoll, store.PaperNarrowRoll}
+var Papers = []string{shop.PaperPage, shop.PaperRoll, shop.PaperNarrowRoll}
 
 func IsPaper(paper string) bool { return slices.Contains(Papers, paper) }
 
-func IsWorkflow(t acts.Target) bool { return t.Address == store.InWorkflow }
+func IsWorkflow(t acts.Target) bool { return t.Address == outbox.InWorkflow }
 
 // PartyAt is party for a caller that has the target, which may be a workflow.
 func (l *Language) PartyAt(t acts.Target) string {
@@ -118,11 +120,11 @@ func (l *Language) PartyAt(t acts.Target) string {
 }
 
 // UsualCurrency is that of the articles, or else the one that the owner chose; "" if there is neither.
-func UsualCurrency(tx *store.Tx) (string, error) {
-	ofArticles, err := tx.ArticlesCurrency()
+func UsualCurrency(tx *outbox.Tx) (string, error) {
+	ofArticles, err := stock.In(tx).ArticlesCurrency()
 	if err != nil || ofArticles != "" {
 		return string(ofArticles), err
 	}
-	chosen, err := tx.SetUp()
+	chosen, err := shop.In(tx).SetUp()
 	return chosen.Currency, err
 }

@@ -5,7 +5,7 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/schema/trouble"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // NoShopPrefix begins the id of a message that an outbox without a shop says in place of another. words/no_shop.*.json has
@@ -22,10 +22,10 @@ var troublesWithoutShop = map[trouble.Code]string{
 
 // IsIdleBuiltIn reports whether a target is one of a shop's, and is neither connected nor stopped.
 func IsIdleBuiltIn(t acts.Target) bool {
-	return !store.IsOwnEffect(t.Name) && !t.Real() && t.State == store.TargetUp
+	return !outbox.IsOwnEffect(t.Name) && !t.Real() && t.State == outbox.TargetUp
 }
 
 // OwnTypes leaves the ticket types of a shop out.
 func OwnTypes(types []string) []string {
-	return slices.DeleteFunc(types, func(ticketType string) bool { return !store.IsOwnEffect(ticketType) })
+	return slices.DeleteFunc(types, func(ticketType string) bool { return !outbox.IsOwnEffect(ticketType) })
 }

@@ -7,7 +7,8 @@ import (
 	"strings"
 
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // orderName shows an order by the shop's number, with its id as the tooltip, or else by its id. A sale goes by its number.
@@ -20,18 +21,18 @@ func orderName(number, id string) template.HTML {
 }
 
 // OrderNames has the names of the orders that a page shows, by id.
-type OrderNames map[string]store.OrderName
+type OrderNames map[string]shop.OrderName
 
 // Of is orderName for an id.
 func (n OrderNames) Of(id string) template.HTML { return orderName(n[id].Number, id) }
 
 // NameOrders reads the names of some rows' orders.
-func NameOrders[T any](tx *store.Tx, rows []T, id func(T) string) (OrderNames, error) {
+func NameOrders[T any](tx *outbox.Tx, rows []T, id func(T) string) (OrderNames, error) {
 	ids := make([]string, len(rows))
 	for i, row := range rows {
 		ids[i] = id(row)
 	}
-	return tx.OrderNames(ids...)
+	return shop.In(tx).OrderNames(ids...)
 }
 
 // Aggregates names what some tickets belong to.
@@ -40,23 +41,23 @@ type Aggregates struct {
 	Word string // the message that heads them: they are called orders only if all are
 }
 
-func NameAggregates(tx *store.Tx, tickets ...store.Ticket) (a Aggregates, err error) {
-	ofOrder, err := tx.OfOrders(tickets...)
+func NameAggregates(tx *outbox.Tx, tickets ...outbox.Ticket) (a Aggregates, err error) {
+	ofOrder, err := shop.In(tx).OfOrders(tickets...)
 	if err != nil {
 		return a, err
 	}
 	a.Word = "rail.order"
-	if slices.ContainsFunc(tickets, func(t store.Ticket) bool { return !ofOrder[t.ID] }) {
+	if slices.ContainsFunc(tickets, func(t outbox.Ticket) bool { return !ofOrder[t.ID] }) {
 		a.Word = "aggregate.word"
 	}
-	a.OrderNames, err = NameOrders(tx, tickets, func(t store.Ticket) string { return t.AggregateID })
+	a.OrderNames, err = NameOrders(tx, tickets, func(t outbox.Ticket) string { return t.AggregateID })
 	return a, err
 }
 
 // ArticleNames has the names that an order gives its articles, by SKU.
 type ArticleNames map[string]string
 
-func ArticleNamesOf(o *store.Order) ArticleNames {
+func ArticleNamesOf(o *shop.Order) ArticleNames {
 	names := ArticleNames{}
 	if o != nil {
 		for _, l := range o.SoldLines() {
@@ -71,16 +72,16 @@ func (n ArticleNames) Of(sku string) string { return Visible(cmp.Or(n[sku], sku)
 
 // NamedOrder is a decided order as a form or a list names it.
 type NamedOrder struct {
-	store.Order
+	shop.Order
 	Customer string // the label; "" if the order is not decided
 	Articles ArticleNames
 }
 
-func ReadNamed(tx *store.Tx, orderID string) (n NamedOrder, decided bool, err error) {
-	var names map[string]store.OrderName
+func ReadNamed(tx *outbox.Tx, orderID string) (n NamedOrder, decided bool, err error) {
+	var names map[string]shop.OrderName
 	err = tx.Together(
-		func() (err error) { n.Order, decided, err = tx.Order(orderID); return err },
-		func() (err error) { names, err = tx.OrderNames(orderID); return err })
+		func() (err error) { n.Order, decided, err = shop.In(tx).Order(orderID); return err },
+		func() (err error) { names, err = shop.In(tx).OrderNames(orderID); return err })
 	n.OrderName, n.Articles = names[orderID], ArticleNamesOf(&n.Order)
 	if err != nil || !decided {
 		return n, false, err
@@ -90,8 +91,8 @@ func ReadNamed(tx *store.Tx, orderID string) (n NamedOrder, decided bool, err er
 }
 
 // LabelOf is a customer's name in the book, or else the buyer's name on an order, or else the id.
-func LabelOf(tx *store.Tx, id, buyer string) (string, error) {
-	c, _, err := tx.Customer(id)
+func LabelOf(tx *outbox.Tx, id, buyer string) (string, error) {
+	c, _, err := shop.In(tx).Customer(id)
 	c.Buyer = buyer
 	return c.Label(), err
 }

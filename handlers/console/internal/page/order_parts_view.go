@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/store"
+	"comanda/store/views"
 )
 
 func (l *Language) orderChip(state string) chip {
@@ -34,7 +34,7 @@ type orderMatch struct {
 	Value     string
 }
 
-func (l *Language) orderRows(orders []store.OrderRow) (rows []orderRow) {
+func (l *Language) orderRows(orders []views.OrderRow) (rows []orderRow) {
 	for _, o := range orders {
 		row := orderRow{
 			Href:      OrderPath(o.OrderID),
@@ -78,7 +78,7 @@ func (l *Language) goodsOfSale(names []string) string {
 }
 
 // listedOrderChip words a state by where the order came from.
-func (l *Language) listedOrderChip(o store.OrderRow) chip {
+func (l *Language) listedOrderChip(o views.OrderRow) chip {
 	state := l.orderChip(o.State)
 	switch {
 	case o.AtTill() && slices.Contains([]string{"delivered", "refunded", "part_refunded"}, o.State):
@@ -91,7 +91,7 @@ func (l *Language) listedOrderChip(o store.OrderRow) chip {
 	return state
 }
 
-func (l *Language) matchedValue(o store.OrderRow, m store.Match) string {
+func (l *Language) matchedValue(o views.OrderRow, m views.Match) string {
 	switch {
 	case m.Field == "amount", m.Field == "refund":
 		return l.Amount(m.Value, o.Currency)

@@ -2,12 +2,12 @@ package page
 
 import (
 	"comanda/schema/money"
-	"comanda/store"
+	"comanda/store/shop"
 )
 
 // PriceSums are the rows below an order's articles that lead to its amount. Each is "" if there is none to show.
 type PriceSums struct {
-	Shipping store.SoldLine
+	Shipping shop.SoldLine
 	Discount string // by which the lines and the shipping exceed the amount
 	Charges  string // by which they fall short of it: fees and tips
 	Tax      string // included in the lines and the shipping
@@ -17,14 +17,14 @@ type PriceSums struct {
 }
 
 // SumPrices gives each line that has a price its total. It tells a sum only if every line has what that needs.
-func SumPrices(lines []store.SoldLine, sale *store.Sale, amount string) (p PriceSums) {
+func SumPrices(lines []shop.SoldLine, sale *shop.Sale, amount string) (p PriceSums) {
 	paid, _ := money.Parse(amount) // an order whose amount can't be read has no page
 	if sale != nil {
 		p.Shipping = sale.Shipping()
 	}
 	var listed, taxes money.Amount
 	priced, taxed := len(lines) > 0, true
-	add := func(l *store.SoldLine) {
+	add := func(l *shop.SoldLine) {
 		total, known := l.Worth(paid.Places())
 		tax, unread := money.Parse(l.Tax)
 		if known {
@@ -49,7 +49,7 @@ func SumPrices(lines []store.SoldLine, sale *store.Sale, amount string) (p Price
 
 // LineDiscount is by how much a line's total is below its price times its quantity, or "". A shop rounds the price of one
 // piece, so a cent a piece is no discount, and neither is the difference of a weighed line.
-func LineDiscount(l store.SoldLine) string {
+func LineDiscount(l shop.SoldLine) string {
 	total, unread := money.Parse(l.Total)
 	quantity, _ := money.Parse(string(l.Quantity))
 	cent, _ := money.Parse("0.01")

@@ -6,15 +6,16 @@ import (
 	"strings"
 
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // PartyOf is the shop's word for the target of a ticket type, or for a target: "gateway", "warehouse" or "other".
 func PartyOf(name string) string {
 	switch {
-	case store.IsRefund(name), store.Family(name) == store.LedgerRefund:
+	case outbox.IsRefund(name), outbox.Family(name) == outbox.LedgerRefund:
 		return "gateway"
-	case slices.Contains([]string{store.TicketInventorySync, store.TicketInventoryRelease, store.LedgerInventory, store.LedgerRelease}, name):
+	case slices.Contains([]string{outbox.TicketInventorySync, outbox.TicketInventoryRelease, outbox.LedgerInventory, outbox.LedgerRelease}, name):
 		return "warehouse"
 	}
 	return "other"
@@ -22,7 +23,7 @@ func PartyOf(name string) string {
 
 // Party names it within a sentence: "the gateway (stripe)".
 func (l *Language) Party(name string) string {
-	if name == store.TicketRecord {
+	if name == outbox.Record {
 		return l.Say("party.shop")
 	}
 	kind := PartyOf(name)
@@ -34,13 +35,13 @@ func (l *Language) Party(name string) string {
 }
 
 // Reason says in the shop's words why a ticket is stuck: "The warehouse says that it is out of stock".
-func (l *Language) Reason(effectType string, why store.Why, stopped bool) string {
+func (l *Language) Reason(effectType string, why outbox.Why, stopped bool) string {
 	word := ReasonWord(why, stopped)
 	// Of a line that is stopped on a doubt, "refunded" would say too much.
 	if stopped && why.Cause.Args.Get("ground") == string(book.ForPerhapsAllBack) {
 		word = "perhaps_all_back"
 	}
-	if store.IsOwnEffect(effectType) {
+	if outbox.IsOwnEffect(effectType) {
 		word = cmp.Or(ownEffectsWords[word], word)
 	}
 	return Capitalized(l.Say("reason."+word, "Party", l.Party(effectType)))
@@ -51,46 +52,46 @@ var ownEffectsWords = map[string]string{"not_found": "not_known", "declined": "r
 	"disputed": "refused", "amount": "refused", "declined_funds": "refused"}
 
 // ReasonWord chooses the sentence for a stuck ticket. A doubt comes before a refusal, which a doubtful ticket may quote.
-func ReasonWord(why store.Why, stopped bool) string {
+func ReasonWord(why outbox.Why, stopped bool) string {
 	code, args := why.Cause.Code, why.Cause.Args.All()
 	switch {
 	case stopped:
 		return "stopped"
-	case code == store.CausePerhapsTwice, code == store.CausePaidBothWays:
+	case code == outbox.CausePerhapsTwice, code == outbox.CausePaidBothWays:
 		return "twice"
-	case args[store.ArgTooLate] != "":
+	case args[outbox.ArgTooLate] != "":
 		return "after_all"
-	case args[store.ArgOvertaken] != "":
+	case args[outbox.ArgOvertaken] != "":
 		return "overtaken"
-	case code == store.CauseDidNotHappen:
+	case code == outbox.CauseDidNotHappen:
 		return "not_happened"
-	case code == store.CauseDiscardUndone:
+	case code == outbox.CauseDiscardUndone:
 		return "undone"
-	case code == store.CauseRetriesSpent:
+	case code == outbox.CauseRetriesSpent:
 		return "retries_spent"
-	case code == store.CauseEffectFailed && args["kind"] == "unknown_type":
+	case code == outbox.CauseEffectFailed && args["kind"] == "unknown_type":
 		return "unknown_type"
-	case code == store.CauseUntaken, code == store.CauseNoRun:
+	case code == outbox.CauseUntaken, code == outbox.CauseNoRun:
 		return "untaken"
-	case code == store.CauseOverLimit:
+	case code == outbox.CauseOverLimit:
 		return "limit"
-	case code == store.CauseNoGateway:
+	case code == outbox.CauseNoGateway:
 		return "no_gateway"
 	case args["topic"] == string(book.AskInstead), args["topic"] == string(book.AskUncovered):
 		return "outside"
-	case code == store.CauseDiffers:
+	case code == outbox.CauseDiffers:
 		return "differs"
-	case code == store.CauseAfterRepair, code == store.CauseRowLost:
+	case code == outbox.CauseAfterRepair, code == outbox.CauseRowLost:
 		return "repaired"
-	case code == store.CauseOfInterim, code == store.CauseUndated:
+	case code == outbox.CauseOfInterim, code == outbox.CauseUndated:
 		return "may_repeat"
-	case args[store.ArgPromoted] != "" && code == store.CauseAwaitsCatchUp:
+	case args[outbox.ArgPromoted] != "" && code == outbox.CauseAwaitsCatchUp:
 		return "failover_list"
-	case args[store.ArgPromoted] != "":
+	case args[outbox.ArgPromoted] != "":
 		return "failed_over"
-	case code == store.CausePerhapsSent, code == store.CausePartAfterGap, args[store.ArgPerhapsSent] != "":
+	case code == outbox.CausePerhapsSent, code == outbox.CausePartAfterGap, args[outbox.ArgPerhapsSent] != "":
 		return "restored"
-	case code == store.CauseAwaitsCatchUp:
+	case code == outbox.CauseAwaitsCatchUp:
 		return "restore_list"
 	case args["topic"] != "":
 		return "held"
@@ -99,11 +100,11 @@ func ReasonWord(why store.Why, stopped bool) string {
 }
 
 // answerIn is the target's own words, or "" if the ticket is stuck for another cause.
-func answerIn(why store.Why) string {
+func answerIn(why outbox.Why) string {
 	if answers := why.Cause.Answers(); len(answers) > 0 {
 		return strings.Join(answers, "; ")
 	}
-	quoting := []store.CauseCode{store.CauseOther, store.CauseUnknown, store.CauseStillPending, store.CauseNoPlace, store.CauseRefusedAlone, store.CauseFailed, store.CauseFailedLater}
+	quoting := []outbox.CauseCode{outbox.CauseOther, outbox.CauseUnknown, outbox.CauseStillPending, outbox.CauseNoPlace, outbox.CauseRefusedAlone, outbox.CauseFailed, outbox.CauseFailedLater}
 	if why.OnlyInWords() && slices.Contains(quoting, why.Cause.Code) { // an older release kept them only within its sentence
 		return why.Detail
 	}
@@ -111,26 +112,26 @@ func answerIn(why store.Why) string {
 }
 
 // wordOfAnswer is ReasonWord for a ticket that is stuck by what its target has said.
-func wordOfAnswer(code store.CauseCode, answer string) string {
+func wordOfAnswer(code outbox.CauseCode, answer string) string {
 	said := phraseIn(answer)
 	switch {
-	case code == store.CauseMadeBefore, said == "already":
+	case code == outbox.CauseMadeBefore, said == "already":
 		return "already"
-	case code == store.CauseStillPending:
+	case code == outbox.CauseStillPending:
 		return "slow"
 	case said == "declined", said == "declined_funds":
 		return said
-	case code == store.CauseUnknown:
+	case code == outbox.CauseUnknown:
 		return "unknown"
-	case code == store.CauseGarbledList:
+	case code == outbox.CauseGarbledList:
 		return "garbled"
-	case code == store.CauseNoPlace:
+	case code == outbox.CauseNoPlace:
 		return "not_found"
 	case said != "" && said != "refused":
 		return said
-	case code == store.CauseFailed, code == store.CauseFailedLater:
+	case code == outbox.CauseFailed, code == outbox.CauseFailedLater:
 		return "failed"
-	case code == store.CauseRefusedAlone, said == "refused":
+	case code == outbox.CauseRefusedAlone, said == "refused":
 		return "refused"
 	}
 	return "other"
@@ -159,7 +160,7 @@ var vendorsPhrases = []struct {
 
 // phraseIn returns the shop's word for an answer, or "".
 func phraseIn(answer string) string {
-	text := store.Fold(strings.NewReplacer("_", " ", "-", " ").Replace(answer))
+	text := shop.Fold(strings.NewReplacer("_", " ", "-", " ").Replace(answer))
 	for _, known := range vendorsPhrases {
 		if slices.ContainsFunc(known.phrases, func(p string) bool { return strings.Contains(text, p) }) {
 			return known.word

@@ -7,7 +7,7 @@ import (
 
 	"github.com/bojanz/currency"
 
-	"comanda/store"
+	"comanda/store/backup"
 )
 
 // Sentence is one line of the counter's status, with its severity.
@@ -62,7 +62,7 @@ func Capitalized(text string) string {
 type Offer struct{ Label, Path string }
 
 // Sums adds refunds up, one sum a currency.
-func (l *Language) Sums(refunds store.GapRefunds) string {
+func (l *Language) Sums(refunds backup.GapRefunds) string {
 	var sums []string
 	for _, sum := range refunds.Sums() {
 		sums = append(sums, l.Amount(sum.Amount.String(), sum.Currency))

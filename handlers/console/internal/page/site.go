@@ -13,6 +13,7 @@ import (
 	"comanda/handlers/internal/ops/recovery"
 	"comanda/handlers/internal/shop/uses"
 	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // Options are what any page may need. console.Options documents those of the same name.
@@ -39,8 +40,8 @@ type Site struct {
 
 	// The console sets these before the first request.
 	Gate       *access.Gate
-	AskToLogin func(*Visit) error              // responds to a visitor without a login
-	CountNeeds func(*store.Tx) (string, error) // returns the menu's badge: how many items need a person, or ""
+	AskToLogin func(*Visit) error               // responds to a visitor without a login
+	CountNeeds func(*outbox.Tx) (string, error) // returns the menu's badge: how many items need a person, or ""
 
 	Languages  func() map[string]*Language // by code and by region: "es", "es-AR"
 	UploadTurn chan struct{}               // is full while an upload is being read
@@ -99,11 +100,11 @@ func (c *Site) Hold() string {
 		return "looks"
 	case loss != nil:
 		return string(loss.Kind)
-	case ground == store.GroundHeld:
+	case ground == outbox.GroundHeld:
 		return "held"
-	case ground == store.GroundForeign:
+	case ground == outbox.GroundForeign:
 		return "foreign"
-	case ground == store.GroundUnconfirmedCopy:
+	case ground == outbox.GroundUnconfirmedCopy:
 		return "copy"
 	}
 	return ""

@@ -8,7 +8,8 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 func (l *Language) statusChip(status string) chip {
@@ -56,7 +57,7 @@ type attemptRow struct {
 	Detail     string
 }
 
-func (l *Language) attemptRows(attempts []store.Attempt) (rows []attemptRow) {
+func (l *Language) attemptRows(attempts []outbox.Attempt) (rows []attemptRow) {
 	for _, a := range attempts {
 		kind := l.SayOr("attempt.kind."+a.Kind, a.Kind)
 		if a.Presumed() {
@@ -77,7 +78,7 @@ func (l *Language) attemptRows(attempts []store.Attempt) (rows []attemptRow) {
 	return rows
 }
 
-func (l *Language) outcomeOf(a store.Attempt) template.HTML {
+func (l *Language) outcomeOf(a outbox.Attempt) template.HTML {
 	switch {
 	case a.Outcome == nil || *a.Outcome == "":
 		return l.Said("outcome.open", "")
@@ -117,11 +118,11 @@ type targetHealthView struct {
 func (l *Language) targetHealth(t acts.Target) targetHealthView {
 	view := targetHealthView{Rate: t.Rate, OthersWait: t.Cautious(), Until: t.Until, UntilLabel: l.Say("target.next_try")}
 	hasService := t.Real() && !IsWorkflow(t)
-	if hasService || t.State != store.TargetUp {
+	if hasService || t.State != outbox.TargetUp {
 		view.State = &chip{Class: "state-" + t.State, Label: l.SayOr("state."+t.State, t.State)}
 	}
 	responds := t.Response.ID != 0
-	if t.State == store.TargetOffline && (responds || store.IsOwnEffect(t.Name)) {
+	if t.State == outbox.TargetOffline && (responds || outbox.IsOwnEffect(t.Name)) {
 		view.State.Label = l.Say("state.breaker_open")
 	}
 	if responds {
@@ -157,7 +158,7 @@ func (l *Language) runChip(state workflow.State) chip {
 }
 
 type runRow struct {
-	store.Run
+	runs.Run
 	Href           string
 	ShortAggregate string
 	ShortKey       string
@@ -165,7 +166,7 @@ type runRow struct {
 	AtCause        string // of its position, if it needs none
 }
 
-func (l *Language) runRows(runs []store.Run) (rows []runRow) {
+func (l *Language) runRows(runs []runs.Run) (rows []runRow) {
 	const mostLetters = 80
 	for _, r := range runs {
 		row := runRow{

@@ -3,7 +3,7 @@ package page
 import (
 	"net/http"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // IsShut reports whether an empty stand-in is served, so that only the pages of a recovery can be shown.
@@ -23,10 +23,10 @@ func (c *Site) Damage() string {
 	if c.DB.Folder() == "" {
 		return ""
 	}
-	switch store.DamageOf(c.DB) {
-	case store.NoDamage:
+	switch outbox.DamageOf(c.DB.DB) {
+	case outbox.NoDamage:
 		return ""
-	case store.MissingChanges:
+	case outbox.MissingChanges:
 		return Incomplete
 	}
 	return Damaged

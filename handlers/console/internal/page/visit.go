@@ -13,7 +13,8 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/internal/shop/uses"
 	"comanda/handlers/internal/tickets/runview"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
 )
 
 // policy lets a page load its own files and send its own forms, and nothing else.
@@ -96,7 +97,7 @@ func (c *Site) handler(page func(*Visit) error) echo.HandlerFunc {
 			return v.refuse(r)
 		case errors.Is(err, runview.ErrOverLimits):
 			return v.turnLimitedAway()
-		case errors.Is(err, store.ErrNotFound):
+		case errors.Is(err, outbox.ErrNotFound):
 			return v.refuse(Refusal{http.StatusNotFound, "error.not_found", ""})
 		}
 		if word := TroubleOf(err); word != "" {
@@ -111,14 +112,14 @@ var troubles = []struct {
 	err  error
 	word string
 }{
-	{store.ErrUnknownOutcome, "error.unknown_outcome"}, // first: the others may be its cause
-	{store.ErrTooLong, "error.too_long"},
-	{store.ErrAway, "error.away"},
-	{store.ErrBusy, "error.busy"},
-	{store.ErrFull, "error.full"},
-	{store.ErrMoved, "error.moved"},
-	{store.ErrOtherSchema, "error.other_schema"},
-	{store.ErrClosed, "error.closed"},
+	{db.ErrUnknownOutcome, "error.unknown_outcome"}, // first: the others may be its cause
+	{db.ErrTooLong, "error.too_long"},
+	{db.ErrAway, "error.away"},
+	{db.ErrBusy, "error.busy"},
+	{db.ErrFull, "error.full"},
+	{db.ErrMoved, "error.moved"},
+	{db.ErrOtherSchema, "error.other_schema"},
+	{db.ErrClosed, "error.closed"},
 }
 
 // TroubleOf is the message of one of the troubles, or "".
@@ -148,14 +149,14 @@ func (v *Visit) ID() string {
 }
 
 // View runs fn in a read transaction.
-func (v *Visit) View(fn func(*store.Tx) error) error {
-	return v.ViewByUses(fn, func(*store.Tx) error { return nil })
+func (v *Visit) View(fn func(*outbox.Tx) error) error {
+	return v.ViewByUses(fn, func(*outbox.Tx) error { return nil })
 }
 
 // ViewByUses runs two functions together in a read transaction. The first transaction of a visit also reads what the box
 // is used for, and only byUses waits for that. Afterwards the visit speaks the words of those uses.
-func (v *Visit) ViewByUses(always, byUses func(*store.Tx) error) error {
-	err := v.Site.DB.View(v.Request().Context(), func(tx *store.Tx) error {
+func (v *Visit) ViewByUses(always, byUses func(*outbox.Tx) error) error {
+	err := v.Site.DB.View(v.Request().Context(), func(tx *outbox.Tx) error {
 		return tx.Together(func() error { return always(tx) }, func() error {
 			if err := v.readUses(tx); err != nil {
 				return err
@@ -167,7 +168,7 @@ func (v *Visit) ViewByUses(always, byUses func(*store.Tx) error) error {
 	return err
 }
 
-func (v *Visit) readUses(tx *store.Tx) error {
+func (v *Visit) readUses(tx *outbox.Tx) error {
 	if v.hasReadUses || v.Site.Uses != nil {
 		return nil
 	}
@@ -188,7 +189,7 @@ func (v *Visit) LearnUses() {
 	if v.Site.Uses != nil || v.Site.hasReadUses.Load() {
 		return
 	}
-	_ = v.View(func(*store.Tx) error { return nil }) // a damaged file must not keep the page from showing
+	_ = v.View(func(*outbox.Tx) error { return nil }) // a damaged file must not keep the page from showing
 }
 
 // Sheet is the data of a template.

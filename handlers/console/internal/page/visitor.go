@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"comanda/handlers/access"
-	"comanda/store"
+	"comanda/store/login"
 )
 
 // turnCashierAway leads a cashier from the console's front page to the till, and refuses any other page.
@@ -28,7 +28,7 @@ func (v *Visit) turnLimitedAway() error {
 }
 
 // Limits is nil unless the visitor is limited.
-func (v *Visit) Limits() *store.Limits { return access.VisitorOf(v.Context).Limits }
+func (v *Visit) Limits() *login.Limits { return access.VisitorOf(v.Context).Limits }
 
 // In reports whether the page belongs to a section of the navigation, such as "till".
 func (s Sheet) In(section string) bool { return strings.HasPrefix(s.Path, "/"+section) }

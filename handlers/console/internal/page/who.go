@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"strings"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // A row keeps who made it as a short English text, which audit trails hash. The pages word that text, and nothing else
@@ -46,7 +46,7 @@ func (l *Language) visitor(door, proof, name string) string {
 }
 
 // LoggedWho is who for a line of the operator log, which also tells a visitor's address and the program's own acts.
-func (l *Language) LoggedWho(a store.OperatorAct) string {
+func (l *Language) LoggedWho(a outbox.OperatorAct) string {
 	if parts := whoVisits.FindStringSubmatch(a.Who); parts != nil {
 		return l.Who(a.Who) + " (" + parts[4] + ")"
 	}

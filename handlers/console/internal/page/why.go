@@ -5,12 +5,13 @@ import (
 	"strings"
 
 	"comanda/schema/translate"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 // Why words a ticket's detail from its cause. The catalogue why.*.json has a text for each code and kind, in which the
 // arguments stand by their own names.
-func (l *Language) Why(w store.Why) template.HTML {
+func (l *Language) Why(w outbox.Why) template.HTML {
 	if w.Detail == "" {
 		return ""
 	}
@@ -18,17 +19,17 @@ func (l *Language) Why(w store.Why) template.HTML {
 	if worded && !w.OnlyInWords() {
 		return text
 	}
-	if w.Cause.Code == store.CauseDiscarded {
+	if w.Cause.Code == outbox.CauseDiscarded {
 		return inWords("", w.Detail) // a person's reason
 	}
 	return inWords("en", w.Detail)
 }
 
 // Warnings are in the order in which they are put before a text, so the last is read first.
-var Warnings = []string{store.ArgPerhapsSent, store.ArgOvertaken, store.ArgTooLate}
+var Warnings = []string{outbox.ArgPerhapsSent, outbox.ArgOvertaken, outbox.ArgTooLate}
 
 // cause returns false if the catalogue lacks a text, as for a cause that a later release has written.
-func (l *Language) cause(c store.TicketCause) (text template.HTML, worded bool) {
+func (l *Language) cause(c outbox.Cause) (text template.HTML, worded bool) {
 	args := c.Args.All()
 	pairs := l.arguments(args)
 	if last := c.Last(); last.Code != "" {
@@ -52,14 +53,14 @@ func (l *Language) cause(c store.TicketCause) (text template.HTML, worded bool) 
 	}
 	for _, name := range Warnings {
 		if args[name] != "" && name != string(c.Code) { // the cause perhaps_sent is its own warning
-			said = l.Say("why.warning."+name, "text", said, store.ArgPromoted, args[store.ArgPromoted])
+			said = l.Say("why.warning."+name, "text", said, outbox.ArgPromoted, args[outbox.ArgPromoted])
 		}
 	}
 	return template.HTML(said), true // the catalogue is ours, and the arguments are escaped
 }
 
 // CauseID is the id of a cause's text. A few arguments are codes, which choose among the texts of one cause.
-func CauseID(code store.CauseCode, args map[string]string) string {
+func CauseID(code outbox.CauseCode, args map[string]string) string {
 	if args["hold"] != "" {
 		return "why.hold." + args["hold"]
 	}
@@ -74,7 +75,7 @@ func CauseID(code store.CauseCode, args map[string]string) string {
 
 // arguments returns stored arguments as the pairs of a text, escaped and in the reader's language.
 func (l *Language) arguments(args map[string]string) (pairs []any) {
-	pairs = []any{"last", "", "answer", "", "error", "", "failure", "", store.ArgPromoted, ""} // an empty argument is not stored
+	pairs = []any{"last", "", "answer", "", "error", "", "failure", "", outbox.ArgPromoted, ""} // an empty argument is not stored
 	for name, value := range args {
 		pairs = append(pairs, name, l.Argument(name, value, args["currency"]))
 	}
@@ -112,7 +113,7 @@ func escaped(text string) template.HTML {
 
 // attemptSays words an attempt's detail from its cause. It is "" where the stored sentence is shown: in English, and for a
 // row that has no cause.
-func (l *Language) attemptSays(a store.Attempt) template.HTML {
+func (l *Language) attemptSays(a outbox.Attempt) template.HTML {
 	why := a.Why()
 	if l.Code == "en" || why.OnlyInWords() {
 		return ""
@@ -121,7 +122,7 @@ func (l *Language) attemptSays(a store.Attempt) template.HTML {
 }
 
 // attemptMoment words the detail of an attempt's result, which ends with the target's reference.
-func (l *Language) attemptMoment(m store.Moment) template.HTML {
+func (l *Language) attemptMoment(m views.Moment) template.HTML {
 	said := l.attemptSays(*m.Attempt)
 	if said == "" {
 		return inWords("en", m.Detail)

@@ -8,7 +8,7 @@ import (
 
 	"comanda/handlers/graph"
 	"comanda/schema/translate"
-	"comanda/store"
+	"comanda/store/views"
 )
 
 // catalogues are the words of one language.
@@ -24,7 +24,7 @@ func (lib *Library) readCatalogues() map[string]catalogues {
 		if err != nil {
 			panic(fmt.Errorf("the words of the console: %w", err))
 		}
-		timeline, err := translate.Load(store.TimelineWords(), code)
+		timeline, err := translate.Load(views.TimelineWords(), code)
 		if err != nil {
 			panic(fmt.Errorf("the words of timelines: %w", err))
 		}

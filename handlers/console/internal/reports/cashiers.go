@@ -9,7 +9,9 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/till/sales"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // cashiersSheet is what the cashiers did in a period.
@@ -37,13 +39,13 @@ func (c *Pages) cashiersReport(v *page.Visit) (err error) {
 	if s.Kind != "" && !slices.Contains(till.ExceptionKinds(), s.Kind) {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.filter"}
 	}
-	err = v.View(func(tx *store.Tx) (err error) {
+	err = v.View(func(tx *outbox.Tx) (err error) {
 		if err := s.read(tx); err != nil {
 			return err
 		}
 		f := s.ExceptionFilter(s.Period, s.Who, s.Kind)
 		f.BeforeAt, f.BeforeSeq, f.Limit = beforeAt, beforeSeq, page.PageRows+1
-		s.Entries, err = tx.TillExceptions(f)
+		s.Entries, err = views.In(tx).TillExceptions(f)
 		return err
 	})
 	if err != nil {
@@ -86,7 +88,7 @@ func (s *cashiersSheet) download(v *page.Visit) error {
 func (s *cashiersSheet) kinds() []till.ExceptionKind {
 	counted := s.ExceptionFilter(s.Period, s.Who, "").Of
 	return slices.DeleteFunc(till.ExceptionKinds(), func(kind till.ExceptionKind) bool {
-		return !slices.ContainsFunc(counted, func(k store.SalesKey) bool { return k.Kind == string(kind) })
+		return !slices.ContainsFunc(counted, func(k views.SalesKey) bool { return k.Kind == string(kind) })
 	})
 }
 
@@ -97,24 +99,24 @@ type CashiersFound struct {
 }
 
 // Read finds the cashiers whose names begin with the search.
-func (found *CashiersFound) Read(tx *store.Tx, search string) error {
-	names, err := tx.TillPeople()
+func (found *CashiersFound) Read(tx *outbox.Tx, search string) error {
+	names, err := views.In(tx).TillPeople()
 	if err != nil {
 		return err
 	}
-	f := store.ExceptionFilter{Until: store.EndOfTime, Limit: 10}
+	f := views.ExceptionFilter{Until: views.EndOfTime, Limit: 10}
 	for _, name := range names {
-		if !strings.HasPrefix(store.Fold(name), store.Fold(search)) {
+		if !strings.HasPrefix(shop.Fold(name), shop.Fold(search)) {
 			continue
 		}
 		found.Names = append(found.Names, name)
 		for _, kind := range till.ExceptionKinds() {
-			f.Of = append(f.Of, store.SalesKey{Name: name, Kind: string(kind)})
+			f.Of = append(f.Of, views.SalesKey{Name: name, Kind: string(kind)})
 		}
 	}
 	if len(found.Names) == 0 {
 		return nil
 	}
-	found.Entries, err = tx.TillExceptions(f)
+	found.Entries, err = views.In(tx).TillExceptions(f)
 	return err
 }

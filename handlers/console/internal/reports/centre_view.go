@@ -6,7 +6,8 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/report"
-	"comanda/store"
+	"comanda/store/centre"
+	"comanda/store/views"
 )
 
 // centreView is the page of a chain's boxes and their money.
@@ -36,7 +37,7 @@ func newCentreView(v *page.Visit, chain report.Chain, now time.Time) centreView 
 		view.Boxes = append(view.Boxes, newBoxRow(l, box))
 	}
 	for _, t := range chain.Totals {
-		total := store.Total{
+		total := views.Total{
 			Currency:  t.Currency,
 			Sold:      t.Sold,
 			Returned:  t.Returned,
@@ -51,7 +52,7 @@ func newCentreView(v *page.Visit, chain report.Chain, now time.Time) centreView 
 	return view
 }
 
-func newBoxRow(l *page.Language, box store.Box) boxRow {
+func newBoxRow(l *page.Language, box centre.Box) boxRow {
 	row := boxRow{Name: box.Name, Href: href("/centre/orders", "box", box.Name)}
 	if box.HeardAt != nil {
 		row.WasHeard = true
@@ -128,13 +129,13 @@ func newBoxFilterView(l *page.Language, s boxOrdersSheet) boxFilterView {
 	for _, box := range s.Boxes {
 		filter.Boxes = append(filter.Boxes, option{Label: box.Name, IsSelected: box.Name == s.Box})
 	}
-	for _, state := range store.OrderStates {
+	for _, state := range views.OrderStates {
 		filter.States = append(filter.States, option{Value: state, Label: l.Say("orders.state." + state), IsSelected: state == s.State})
 	}
 	return filter
 }
 
-func newBoxOrderRow(l *page.Language, o store.BoxOrder) boxOrderRow {
+func newBoxOrderRow(l *page.Language, o centre.BoxOrder) boxOrderRow {
 	row := boxOrderRow{
 		Href:      href("/centre/orders", "id", o.OrderID),
 		Name:      page.PaperName(o.OrderID),
@@ -163,7 +164,7 @@ func newBoxOrderRow(l *page.Language, o store.BoxOrder) boxOrderRow {
 	return row
 }
 
-func boxOrderMarks(l *page.Language, o store.BoxOrder) (marks []string) {
+func boxOrderMarks(l *page.Language, o centre.BoxOrder) (marks []string) {
 	if o.AtTill {
 		marks = append(marks, l.Say("orders.till"))
 	}

@@ -8,24 +8,26 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/report"
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // daySheet is the report of a day, a week or a month.
 type daySheet struct {
 	report.Report
-	Earlier []store.Total // with open refunds from before the period
+	Earlier []views.Total // with open refunds from before the period
 	Held    int64
 }
 
 // hasSales reports whether the period has money of the till.
 func (s *daySheet) hasSales() bool {
-	return slices.ContainsFunc(s.BySource, func(t store.SourceTotal) bool { return t.Source == book.Till })
+	return slices.ContainsFunc(s.BySource, func(t views.SourceTotal) bool { return t.Source == book.Till })
 }
 
 // hasOrders reports whether the period has money of a web shop or a program.
 func (s *daySheet) hasOrders() bool {
-	return slices.ContainsFunc(s.BySource, func(t store.SourceTotal) bool { return t.Source != book.Till })
+	return slices.ContainsFunc(s.BySource, func(t views.SourceTotal) bool { return t.Source != book.Till })
 }
 
 // day is GET /day?span=week&date=2026-11-30, with format=csv or xlsx as a download.
@@ -36,7 +38,7 @@ func (c *Pages) day(v *page.Visit) error {
 	if err != nil {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.filter"}
 	}
-	if err := v.View(func(tx *store.Tx) error { return s.read(tx, period) }); err != nil {
+	if err := v.View(func(tx *outbox.Tx) error { return s.read(tx, period) }); err != nil {
 		return err
 	}
 	if format := v.QueryParam("format"); format != "" {
@@ -47,11 +49,11 @@ func (c *Pages) day(v *page.Visit) error {
 	return v.Show(http.StatusOK, "day", page.Sheet{Title: title, Live: !hasEnded || s.Behind > 0, Every: 60, Body: newDayView(v, &s, now)})
 }
 
-func (s *daySheet) read(tx *store.Tx, period report.Period) (err error) {
+func (s *daySheet) read(tx *outbox.Tx, period report.Period) (err error) {
 	if s.Report, err = report.Read(tx, period); err != nil {
 		return err
 	}
-	earlier, err := tx.Totals(0, period.From.UnixMilli())
+	earlier, err := views.In(tx).Totals(0, period.From.UnixMilli())
 	if err != nil {
 		return err
 	}
@@ -60,7 +62,7 @@ func (s *daySheet) read(tx *store.Tx, period report.Period) (err error) {
 			s.Earlier = append(s.Earlier, t)
 		}
 	}
-	causes, err := tx.HeldCauses()
+	causes, err := shop.In(tx).HeldCauses()
 	for _, cause := range causes {
 		s.Held += cause.N
 	}

@@ -8,7 +8,7 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/report"
-	"comanda/store"
+	"comanda/store/views"
 )
 
 // dayView is the page of the money of a day, a week or a month.
@@ -69,7 +69,7 @@ type totalsRow struct {
 	Sold, Returned, Cancelled, Waiting, Failed, Net string
 }
 
-func newTotalsRow(l *page.Language, label, target string, t store.Total) totalsRow {
+func newTotalsRow(l *page.Language, label, target string, t views.Total) totalsRow {
 	return totalsRow{
 		Label:     label,
 		Href:      target,
@@ -146,7 +146,7 @@ func (s *daySheet) countWords() (sold, returned string) {
 	return "orders.count", "day.refunds"
 }
 
-func newCurrencyDay(l *page.Language, s *daySheet, t store.Total) currencyDay {
+func newCurrencyDay(l *page.Language, s *daySheet, t views.Total) currencyDay {
 	steps := newDaySteps(l.Region, s.Report, t.Currency)
 	view := currencyDay{
 		Currency: t.Currency,
@@ -166,7 +166,7 @@ func newCurrencyDay(l *page.Language, s *daySheet, t store.Total) currencyDay {
 	return view
 }
 
-func newDayFigures(l *page.Language, s *daySheet, t store.Total) []dayFigure {
+func newDayFigures(l *page.Language, s *daySheet, t views.Total) []dayFigure {
 	figure := func(labelWord, amount, note string) dayFigure {
 		return dayFigure{Label: l.Say(labelWord), Sum: l.Amount(amount, t.Currency), Note: note}
 	}
@@ -196,7 +196,7 @@ func newDayFigures(l *page.Language, s *daySheet, t store.Total) []dayFigure {
 
 // dayStep is the money of an hour or a day in one currency.
 type dayStep struct {
-	store.Total
+	views.Total
 	hasMoney bool
 	name     string
 	tick     string // "" unless the chart's axis names it
@@ -266,7 +266,7 @@ func newOutcomesView(l *page.Language, s *daySheet) *outcomesView {
 	}
 	soldWord, _ := s.countWords()
 	var view outcomesView
-	for _, state := range store.OrderStates {
+	for _, state := range views.OrderStates {
 		if s.States[state] == 0 {
 			continue
 		}

@@ -12,7 +12,7 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/till/sales"
 	"comanda/handlers/report"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // reportSheet is what the pages of a period's sales have in common.
@@ -45,7 +45,7 @@ func newReportSheet(v *page.Visit, path string, choices ...string) (reportSheet,
 	return s, nil
 }
 
-func (s *reportSheet) read(tx *store.Tx) (err error) {
+func (s *reportSheet) read(tx *outbox.Tx) (err error) {
 	s.Report, err = sales.Read(tx, s.Query)
 	return err
 }
@@ -163,7 +163,7 @@ func (c *Pages) debtsReport(v *page.Visit) error {
 		return err
 	}
 	var all []sales.Debtor
-	if err := v.View(func(tx *store.Tx) (err error) { all, err = sales.Debtors(tx, c.Zone); return err }); err != nil {
+	if err := v.View(func(tx *outbox.Tx) (err error) { all, err = sales.Debtors(tx, c.Zone); return err }); err != nil {
 		return err
 	}
 	if v.QueryParam("format") != "" {

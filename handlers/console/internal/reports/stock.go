@@ -8,7 +8,9 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/till/sales"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 const (
@@ -40,7 +42,7 @@ func (c *Pages) lossesReport(v *page.Visit) (err error) {
 	}
 	s.WithLosses = true
 	var chosen []sales.Loss
-	err = v.View(func(tx *store.Tx) error {
+	err = v.View(func(tx *outbox.Tx) error {
 		if err := s.read(tx); err != nil {
 			return err
 		}
@@ -68,12 +70,12 @@ type stockSheet struct {
 	named      map[string]till.Article
 }
 
-func (s *stockSheet) read(tx *store.Tx) (err error) {
-	err = tx.Together(store.Into(&s.keepsStock, tx.KeepsStock), func() (err error) { s.StockReport, err = sales.ReadStock(tx); return err })
+func (s *stockSheet) read(tx *outbox.Tx) (err error) {
+	err = tx.Together(db.Into(&s.keepsStock, stock.In(tx).KeepsStock), func() (err error) { s.StockReport, err = sales.ReadStock(tx); return err })
 	if err != nil {
 		return err
 	}
-	s.named, err = tx.ArticlesWith(slices.Concat(s.WithoutCost, s.BelowZero))
+	s.named, err = stock.In(tx).ArticlesWith(slices.Concat(s.WithoutCost, s.BelowZero))
 	return err
 }
 

@@ -9,11 +9,12 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/tickets/runview"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // RunTitle names a run by its workflow and its id.
-func RunTitle(l *page.Language, r store.Run) string {
+func RunTitle(l *page.Language, r runs.Run) string {
 	return l.Say("run.heading", "ID", strconv.FormatInt(r.ID, 10), "Workflow", page.Visible(r.Workflow))
 }
 
@@ -21,16 +22,16 @@ func RunTitle(l *page.Language, r store.Run) string {
 func runID(v *page.Visit) int64 { return page.RowID(v.ID()) }
 
 // outlineOf reads the run in the path, if the visitor may.
-func outlineOf(v *page.Visit, tx *store.Tx) (store.RunStory, error) {
-	story, err := tx.RunOutline(runID(v))
+func outlineOf(v *page.Visit, tx *outbox.Tx) (runs.RunStory, error) {
+	story, err := runs.In(tx).RunOutline(runID(v))
 	if err != nil {
 		return story, err
 	}
 	return story, runview.CheckRead(tx, v.Limits(), story)
 }
 
-func readStory(v *page.Visit) (story store.RunStory, err error) {
-	err = v.View(func(tx *store.Tx) error {
+func readStory(v *page.Visit) (story runs.RunStory, err error) {
+	err = v.View(func(tx *outbox.Tx) error {
 		story, err = outlineOf(v, tx)
 		return err
 	})
@@ -39,13 +40,13 @@ func readStory(v *page.Visit) (story store.RunStory, err error) {
 
 // run is GET /runs/{id}.
 func (c *Pages) run(v *page.Visit) error {
-	var story store.RunStory
+	var story runs.RunStory
 	var steps []StepOfRun
 	var at relayFacts
-	var spans []store.StepSpan
-	var fault *store.RunFault
-	var rerun store.Run
-	err := v.View(func(tx *store.Tx) (err error) {
+	var spans []runs.StepSpan
+	var fault *runs.RunFault
+	var rerun runs.Run
+	err := v.View(func(tx *outbox.Tx) (err error) {
 		story, err = outlineOf(v, tx)
 		if err != nil {
 			return err
@@ -56,8 +57,8 @@ func (c *Pages) run(v *page.Visit) error {
 		}
 		return tx.Together(
 			func() error { return readShownTickets(tx, story, steps) },
-			func() (err error) { spans, err = tx.StepSpans(story.ID); return err },
-			func() (err error) { fault, err = tx.RunFault(story.Run); return err },
+			func() (err error) { spans, err = runs.In(tx).StepSpans(story.ID); return err },
+			func() (err error) { fault, err = runs.In(tx).RunFault(story.Run); return err },
 			func() (err error) { rerun, err = readRerunOf(tx, story.Run); return err },
 			func() error { return at.read(tx, c.TargetNames) })
 	})
@@ -74,7 +75,7 @@ func (c *Pages) run(v *page.Visit) error {
 	return v.Show(http.StatusOK, "run", page.Sheet{Live: true, Every: 15, Title: RunTitle(v.Lang, story.Run), Body: view})
 }
 
-func waitedFor(r store.Run) workflow.Ref {
+func waitedFor(r runs.Run) workflow.Ref {
 	return workflow.Ref{Step: r.WaitsStep, Item: r.WaitsItem, Undo: r.WaitsUndo}
 }
 
@@ -84,16 +85,16 @@ func (c *Pages) runStep(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	var run store.Run
+	var run runs.Run
 	var step StepOfRun
-	err = v.View(func(tx *store.Tx) error {
+	err = v.View(func(tx *outbox.Tx) error {
 		story, err := outlineOf(v, tx)
 		if err != nil {
 			return err
 		}
 		steps := slices.DeleteFunc(stepsOf(story), func(s StepOfRun) bool { return s.Name != v.QueryParam("name") })
 		if len(steps) == 0 || from >= len(steps[0].all) {
-			return store.ErrNotFound
+			return outbox.ErrNotFound
 		}
 		steps[0].Shown = steps[0].all[from:min(from+elementsOnAPage, len(steps[0].all))]
 		run = story.Run
@@ -125,7 +126,7 @@ func indexIn(given string) (int, error) {
 
 // TicketsRun is what a ticket's page says of the run that the ticket has started or belongs to.
 type TicketsRun struct {
-	Run    store.Run
+	Run    runs.Run
 	Step   string // "" for the ticket that has started it
 	Label  string // the step, with the index of the element
 	IsUndo bool
@@ -135,9 +136,9 @@ type TicketsRun struct {
 }
 
 // ReadTicketsRun returns nil for a ticket without a run.
-func ReadTicketsRun(tx *store.Tx, ticket int64) (*TicketsRun, error) {
-	run, err := tx.RunOfTicket(ticket)
-	if errors.Is(err, store.ErrNotFound) {
+func ReadTicketsRun(tx *outbox.Tx, ticket int64) (*TicketsRun, error) {
+	run, err := runs.In(tx).RunOfTicket(ticket)
+	if errors.Is(err, outbox.ErrNotFound) {
 		return nil, nil
 	}
 	if err != nil {
@@ -148,7 +149,7 @@ func ReadTicketsRun(tx *store.Tx, ticket int64) (*TicketsRun, error) {
 		return of, nil
 	}
 	of.isSignal = true
-	story, err := tx.RunOutline(run.ID)
+	story, err := runs.In(tx).RunOutline(run.ID)
 	if err != nil {
 		return nil, err
 	}

@@ -13,7 +13,9 @@ import (
 	"comanda/handlers/internal/tickets/compensation"
 	"comanda/handlers/internal/tickets/runview"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // hasGoneOn is the parameter of a preview that follows a refused confirmation.
@@ -21,10 +23,10 @@ const hasGoneOn = "gone_on"
 
 // confirmCancel is GET /runs/{id}/cancel.
 func (c *Pages) confirmCancel(v *page.Visit) error {
-	var story store.RunStory
+	var story runs.RunStory
 	var tree compensation.Summary
 	var doneSteps []string
-	err := v.View(func(tx *store.Tx) (err error) {
+	err := v.View(func(tx *outbox.Tx) (err error) {
 		story, err = newestOfChain(tx, runID(v))
 		if err != nil {
 			return err
@@ -32,7 +34,7 @@ func (c *Pages) confirmCancel(v *page.Visit) error {
 		if !runview.MayCancel(v.Limits(), story) {
 			return runview.ErrOverLimits
 		}
-		doneSteps, err = tx.DoneSteps(story.Run)
+		doneSteps, err = runs.In(tx).DoneSteps(story.Run)
 		if err != nil {
 			return err
 		}
@@ -42,29 +44,29 @@ func (c *Pages) confirmCancel(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	if !slices.Contains(story.Offers, store.RunCancel) {
+	if !slices.Contains(story.Offers, runs.RunCancel) {
 		return v.Back(page.RunPath(story.ID))
 	}
 	title := v.Lang.Say("run_cancel.heading", "ID", strconv.FormatInt(story.ID, 10))
 	view := newCancelView(v.Lang, story)
 	view.DoneSteps = strings.Join(doneSteps, ",")
 	view.OffersUnseen = v.QueryParam(hasGoneOn) == "1" && view.NotSent == nil
-	if story.ParentID != 0 || slices.ContainsFunc(story.Steps, func(t store.RunStep) bool { return t.ChildID != 0 }) {
+	if story.ParentID != 0 || slices.ContainsFunc(story.Steps, func(t runs.RunStep) bool { return t.ChildID != 0 }) {
 		view.Tree = v.Lang.Compensation(tree)
 	}
 	return v.Show(http.StatusOK, "run_cancel", page.Sheet{Title: title, Body: view})
 }
 
 // newestOfChain is for a run that may have been followed by others since its page was shown.
-func newestOfChain(tx *store.Tx, id int64) (store.RunStory, error) {
-	story, err := tx.RunOutline(id)
+func newestOfChain(tx *outbox.Tx, id int64) (runs.RunStory, error) {
+	story, err := runs.In(tx).RunOutline(id)
 	if err != nil {
 		return story, err
 	}
 	if story.NewestID == 0 {
 		return story, nil
 	}
-	return tx.RunOutline(story.NewestID)
+	return runs.In(tx).RunOutline(story.NewestID)
 }
 
 // actOnRun is POST /runs/{id}/act with do=cancel, continue, end, refresh or dismiss.
@@ -74,15 +76,15 @@ func (c *Pages) actOnRun(v *page.Visit) error {
 		return err
 	}
 	do := f.Get("do")
-	if !slices.Contains([]string{store.RunCancel, store.RunContinue, store.RunEnd, store.RunRefresh, store.RunDismiss}, do) {
+	if !slices.Contains([]string{runs.RunCancel, runs.RunContinue, runs.RunEnd, runs.RunRefresh, runs.RunDismiss}, do) {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
-	act := store.RunAct{Do: do, NotSent: f.Get("not_sent")}
-	if do == store.RunCancel && f.Has("done_steps") {
+	act := runs.RunAct{Do: do, NotSent: f.Get("not_sent")}
+	if do == runs.RunCancel && f.Has("done_steps") {
 		act.DoneSteps = runview.SplitDoneSteps(f.Get("done_steps"))
 	}
 	err = carryOut(v, act, f.Get("question"))
-	if errors.Is(err, store.ErrRefused) {
+	if errors.Is(err, db.ErrRefused) {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
 	return err
@@ -90,7 +92,7 @@ func (c *Pages) actOnRun(v *page.Visit) error {
 
 // questionOf identifies the decision that a run waits for, or is "". A form repeats it, since continue goes on with the
 // rollback after one question, and forward after another.
-func questionOf(r store.Run) string {
+func questionOf(r runs.Run) string {
 	questions := []workflow.WaitCause{workflow.WaitsChildFailed, workflow.WaitsLostRow, workflow.WaitsDefinition, workflow.WaitsLateSuccess}
 	if !runview.AwaitsDecision(r) && !slices.Contains(questions, r.WaitsFor) {
 		return ""
@@ -101,28 +103,28 @@ func questionOf(r store.Run) string {
 var errOtherQuestion = errors.New("the form answers another question than the run's")
 
 // actWord ends the ids of an act's texts.
-func actWord(r store.Run, do string) string {
-	if do == store.RunContinue && questionOf(r) != "" {
+func actWord(r runs.Run, do string) string {
+	if do == runs.RunContinue && questionOf(r) != "" {
 		return "continue_" + string(r.WaitsFor)
 	}
 	return do
 }
 
 // isCancelledAgain reports whether a cancellation would be a person's word that a lost database has not sent a step.
-func isCancelledAgain(r store.Run) bool {
+func isCancelledAgain(r runs.Run) bool {
 	isStopping := r.State == workflow.RollingBack || compensation.IsEnding(r)
 	cannotMakeTickets := r.WaitsFor.IsOfExpression() || r.WaitsFor == workflow.WaitsNoEffect || r.WaitsFor == workflow.WaitsKeyTaken
 	return isStopping && cannotMakeTickets && !r.WaitsUndo
 }
 
 // carryOut does an act on the run in the path, and leads to its page. That says what was done, or why nothing was.
-func carryOut(v *page.Visit, act store.RunAct, question string) error {
+func carryOut(v *page.Visit, act runs.RunAct, question string) error {
 	act.Who = v.Who()
 	id := runID(v)
-	var before, after store.Run
+	var before, after runs.Run
 	var cancelled compensation.Summary
-	err := v.Site.DB.Update(v.Request().Context(), func(tx *store.Tx) (err error) {
-		before, err = tx.Run(id)
+	err := v.Site.DB.Update(v.Request().Context(), func(tx *outbox.Tx) (err error) {
+		before, err = runs.In(tx).Run(id)
 		if err != nil {
 			return err
 		}
@@ -130,15 +132,15 @@ func carryOut(v *page.Visit, act store.RunAct, question string) error {
 		if err != nil {
 			return err
 		}
-		isAnswer := act.Do == store.RunContinue || act.Do == store.RunEnd
+		isAnswer := act.Do == runs.RunContinue || act.Do == runs.RunEnd
 		if isAnswer && question != questionOf(before) {
 			return errOtherQuestion
 		}
-		after, err = tx.ActOnRun(id, act)
+		after, err = runs.In(tx).ActOnRun(id, act)
 		if err != nil {
 			return err
 		}
-		if act.Do == store.RunCancel {
+		if act.Do == runs.RunCancel {
 			cancelled, err = compensation.OfCancel(tx, []int64{after.ID})
 		}
 		return err
@@ -146,9 +148,9 @@ func carryOut(v *page.Visit, act store.RunAct, question string) error {
 	refuse := func(why string) error {
 		return v.Tell(page.RunPath(id), &page.Flash{Text: v.Lang.Say("result.nothing"), Warn: true, Notes: []string{why}})
 	}
-	var conflict *store.RunConflict
+	var conflict *runs.RunConflict
 	switch {
-	case errors.As(err, &conflict) && conflict.Code == store.RunMoreDone:
+	case errors.As(err, &conflict) && conflict.Code == runs.MoreDone:
 		flash := &page.Flash{Text: v.Lang.Say("result.nothing"), Warn: true, Notes: []string{v.Lang.Say("run.objection.more_done")}}
 		return v.Tell(page.RunPath(id)+"/cancel?"+hasGoneOn+"=1", flash)
 	case errors.As(err, &conflict):
@@ -161,14 +163,14 @@ func carryOut(v *page.Visit, act store.RunAct, question string) error {
 		return refuse(v.Lang.Say("run.past_pivot"))
 	}
 	did := v.Lang.Say("run.did." + actWord(before, act.Do))
-	if act.Do == store.RunCancel && before.WaitsFor == workflow.WaitsLostRow {
+	if act.Do == runs.RunCancel && before.WaitsFor == workflow.WaitsLostRow {
 		did = v.Lang.Say("run.did.cancel_lost_row")
 	}
-	if act.Do == store.RunCancel && compensation.IsEnding(after) {
+	if act.Do == runs.RunCancel && compensation.IsEnding(after) {
 		did = v.Lang.Say("run.did.end")
 	}
 	awaitsPivot := after.State == workflow.Running && !after.Cancelled
-	if act.Do == store.RunCancel && awaitsPivot {
+	if act.Do == runs.RunCancel && awaitsPivot {
 		did = v.Lang.Say("run.did.cancel_at_pivot")
 	}
 	if len(cancelled.NeverSent) > 0 {
@@ -204,9 +206,9 @@ func showSupply(v *page.Visit, status int, form supplyForm) error {
 		return err
 	}
 	ref := workflow.Ref{Step: form.Step, Item: form.Item}
-	i := slices.IndexFunc(story.Steps, func(t store.RunStep) bool { return t.Ref == ref })
+	i := slices.IndexFunc(story.Steps, func(t runs.RunStep) bool { return t.Ref == ref })
 	if i < 0 {
-		return store.ErrNotFound
+		return outbox.ErrNotFound
 	}
 	ticket := stepTicket{RunStep: story.Steps[i]}
 	takesResult := ticket.lacksResult() || ticket.AwaitsDecision()
@@ -230,9 +232,9 @@ func (c *Pages) supplyResult(v *page.Visit) error {
 	if !page.IsPlainText(url.Values{"step": f["step"]}) {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
-	act := store.RunAct{Do: store.RunSupply, Step: f.Get("step"), Item: item, Result: f.Get("result")}
+	act := runs.RunAct{Do: runs.RunSupply, Step: f.Get("step"), Item: item, Result: f.Get("result")}
 	err = carryOut(v, act, "")
-	if errors.Is(err, store.ErrRefused) {
+	if errors.Is(err, db.ErrRefused) {
 		return showSupply(v, http.StatusUnprocessableEntity, supplyForm{Step: act.Step, Item: item, Typed: act.Result, IsWrong: true})
 	}
 	return err

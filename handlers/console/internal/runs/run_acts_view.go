@@ -8,7 +8,7 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/tickets/compensation"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/runs"
 )
 
 // cancelView says what a cancellation does to each step.
@@ -19,7 +19,7 @@ type cancelView struct {
 	Tree                              string       // "" for a run without a parent and children
 	IsRestored                        bool         // the run waits after a restore
 	NotSent                           *notSentView // nil for a run's first cancellation
-	DoneSteps                         string       // see store.RunAct
+	DoneSteps                         string       // see runs.RunAct
 	OffersUnseen                      bool         // a cancellation without that list, since the run has outrun an earlier preview
 	Action, BackHref                  string
 }
@@ -34,7 +34,7 @@ type stepTally struct {
 // notSentView asks for a person's word that a lost database has not sent a step, or that a restore has taken one back.
 type notSentView struct{ Step, Warning, Button string }
 
-func newCancelView(l *page.Language, story store.RunStory) cancelView {
+func newCancelView(l *page.Language, story runs.RunStory) cancelView {
 	view := cancelView{
 		Workflow:   story.Workflow,
 		Aggregate:  story.AggregateID,
@@ -91,7 +91,7 @@ type supplyView struct {
 	Action, BackHref string
 }
 
-func newSupplyView(l *page.Language, story store.RunStory, ticket store.RunStep, form supplyForm) supplyView {
+func newSupplyView(l *page.Language, story runs.RunStory, ticket runs.RunStep, form supplyForm) supplyView {
 	label := stepLabel(story.Definition, ticket.Ref)
 	about := "run_supply.about"
 	if ticket.AwaitsDecision() {

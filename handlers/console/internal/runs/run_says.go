@@ -10,7 +10,9 @@ import (
 	"comanda/handlers/internal/tickets/compensation"
 	"comanda/handlers/internal/tickets/runview"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // The one sentence that says what a run waits for, or how it has ended.
@@ -22,16 +24,16 @@ type relayFacts struct {
 	targets []acts.Target
 }
 
-func (f *relayFacts) read(tx *store.Tx, targetNames []string) error {
+func (f *relayFacts) read(tx *outbox.Tx, targetNames []string) error {
 	f.now = tx.Now()
 	readTargets := func() (err error) {
 		f.targets, err = acts.Targets(tx, targetNames)
 		return err
 	}
-	return tx.Together(store.Into(&f.paused, tx.Paused), readTargets)
+	return tx.Together(db.Into(&f.paused, tx.Paused), readTargets)
 }
 
-func runSentence(l *page.Language, story store.RunStory, steps []StepOfRun, at relayFacts) page.Sentence {
+func runSentence(l *page.Language, story runs.RunStory, steps []StepOfRun, at relayFacts) page.Sentence {
 	switch {
 	case story.State.Ended() && story.WaitsFor == "":
 		return endSentence(l, story)
@@ -52,7 +54,7 @@ func runSentence(l *page.Language, story store.RunStory, steps []StepOfRun, at r
 	return page.Sentence{Level: "note", Text: signalSentence(l, steps[waiting], at.now)}
 }
 
-func blockerSentence(l *page.Language, story store.RunStory) page.Sentence {
+func blockerSentence(l *page.Language, story runs.RunStory) page.Sentence {
 	other := RunTitle(l, *story.Blocker)
 	switch {
 	case story.Blocker.Workflow != story.Workflow:
@@ -63,7 +65,7 @@ func blockerSentence(l *page.Language, story store.RunStory) page.Sentence {
 	return page.Sentence{Level: "note", Text: l.Say("run.queued_behind", "Other", other)}
 }
 
-func limitSentence(l *page.Language, story store.RunStory) page.Sentence {
+func limitSentence(l *page.Language, story runs.RunStory) page.Sentence {
 	if story.LimitValue == "" {
 		return page.Sentence{Level: "note", Text: l.Say("run.queued_by_limit")}
 	}
@@ -78,7 +80,7 @@ func signalSentence(l *page.Language, step StepOfRun, now int64) string {
 	return l.Say("run.awaits_signal_until", "Name", step.Signal, "Time", l.Near(timeoutAt, now))
 }
 
-func endSentence(l *page.Language, r store.RunStory) page.Sentence {
+func endSentence(l *page.Language, r runs.RunStory) page.Sentence {
 	text := l.Say("run.ended."+string(r.State), "Step", r.FailedStep)
 	kind := r.FailureKind()
 	if r.State == workflow.Failed && kind != "" {
@@ -109,7 +111,7 @@ func endSentence(l *page.Language, r store.RunStory) page.Sentence {
 	return page.Sentence{Level: "note", Text: text}
 }
 
-func cancelledWord(r store.Run) string {
+func cancelledWord(r runs.Run) string {
 	if r.CancelledWithOrder {
 		return "run.note.with_order"
 	}
@@ -117,7 +119,7 @@ func cancelledWord(r store.Run) string {
 }
 
 // runNotes follow the sentence. They say why the run stops or can't be stopped, and what that leaves behind.
-func runNotes(l *page.Language, story store.RunStory) (notes []string) {
+func runNotes(l *page.Language, story runs.RunStory) (notes []string) {
 	if story.WaitsFor == workflow.WaitsUncompensated {
 		notes = append(notes, endSentence(l, story).Text)
 	}
@@ -163,9 +165,9 @@ func runNotes(l *page.Language, story store.RunStory) (notes []string) {
 }
 
 // keptSteps names the steps of a rerun that are done in an earlier run, wholly or in part.
-func keptSteps(story store.RunStory) (names []string) {
+func keptSteps(story runs.RunStory) (names []string) {
 	for _, step := range story.Definition.Steps {
-		isKept := func(t store.RunStep) bool {
+		isKept := func(t runs.RunStep) bool {
 			return t.Step == step.Name && t.KeptFrom != 0 && runview.HasHappened(t.Status)
 		}
 		if slices.ContainsFunc(story.Steps, isKept) {
@@ -175,7 +177,7 @@ func keptSteps(story store.RunStory) (names []string) {
 	return names
 }
 
-func personSentence(l *page.Language, story store.RunStory) page.Sentence {
+func personSentence(l *page.Language, story runs.RunStory) page.Sentence {
 	ref := waitedFor(story.Run)
 	label := stepLabel(story.Definition, ref)
 	isOfWholeStep := story.WaitsFor == workflow.WaitsNoEffect || story.WaitsFor.IsOfExpression()
@@ -209,7 +211,7 @@ func stepPhrase(l *page.Language, label string, isUndo bool) string {
 var TicketHolds = []string{"effect_paused", "effect_away", "backoff", "response", "accepted", "child", "rate", "sending", "delay"}
 
 // ticketSentence tells of one of the run's open tickets. Each step shows its most urgent ones, so those are enough.
-func ticketSentence(l *page.Language, story store.RunStory, steps []StepOfRun, at relayFacts) page.Sentence {
+func ticketSentence(l *page.Language, story runs.RunStory, steps []StepOfRun, at relayFacts) page.Sentence {
 	var told *stepTicket
 	first := len(TicketHolds)
 	for _, t := range shownTickets(steps) {
@@ -236,7 +238,7 @@ func ticketSentence(l *page.Language, story store.RunStory, steps []StepOfRun, a
 
 // holdOf returns one of TicketHolds.
 func (f relayFacts) holdOf(t *stepTicket) string {
-	target := acts.Target{State: store.TargetUp}
+	target := acts.Target{State: outbox.TargetUp}
 	for _, candidate := range f.targets {
 		if candidate.Name == t.Ticket.EffectType {
 			target = candidate
@@ -247,13 +249,13 @@ func (f relayFacts) holdOf(t *stepTicket) string {
 		return "child"
 	case t.Ticket.AtTarget():
 		return "accepted"
-	case t.Ticket.Status == store.StatusProcessing:
+	case t.Ticket.Status == outbox.StatusProcessing:
 		return "response"
 	case t.DueAt > 0 && t.Ticket.Scheduled():
 		return "delay"
-	case target.State == store.TargetPaused:
+	case target.State == outbox.TargetPaused:
 		return "effect_paused"
-	case target.State != store.TargetUp:
+	case target.State != outbox.TargetUp:
 		return "effect_away"
 	case t.DueAt > 0:
 		return "backoff"

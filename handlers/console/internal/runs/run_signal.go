@@ -9,7 +9,8 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/tickets/runview"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/runs"
 )
 
 // signalView is the form that sends a signal. It has a page of its own, which no live update clears.
@@ -62,13 +63,13 @@ func (c *Pages) sendSignal(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	act := store.RunAct{Do: store.RunSignal, Signal: f.Get("name"), Result: f.Get("data")}
+	act := runs.RunAct{Do: runs.RunSignal, Signal: f.Get("name"), Result: f.Get("data")}
 	if f.Has("approved") {
 		data, _ := json.Marshal(map[string]any{"approved": f.Get("approved") == "true", "by": v.Who()}) // these always can be
 		act.Result = string(data)
 	}
 	err = carryOut(v, act, "")
-	if errors.Is(err, store.ErrRefused) {
+	if errors.Is(err, db.ErrRefused) {
 		return showSignal(v, http.StatusUnprocessableEntity, signalView{Signal: act.Signal, Typed: act.Result, IsWrong: true})
 	}
 	return err

@@ -10,7 +10,8 @@ import (
 	"comanda/handlers/internal/tickets/compensation"
 	"comanda/handlers/internal/tickets/runview"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // These keep a run's page small, however many elements and attempts its steps have. A ticket's own page shows all of it.
@@ -105,9 +106,9 @@ type stepElement struct {
 
 // stepTicket is a ticket of a run. Only one that is shown has the fields after RunStep.
 type stepTicket struct {
-	store.RunStep
-	Ticket store.Ticket
-	Tries  []store.Attempt
+	runs.RunStep
+	Ticket outbox.Ticket
+	Tries  []outbox.Attempt
 	Supply string // the form for its missing result, or ""
 }
 
@@ -121,7 +122,7 @@ func excerptUpTo(text string, mostBytes int) (shown string, isCut bool) {
 }
 
 // stepsOf returns a run's steps, each after those that it depends on.
-func stepsOf(story store.RunStory) []StepOfRun {
+func stepsOf(story runs.RunStory) []StepOfRun {
 	elements := elementsOf(story)
 	var steps []StepOfRun
 	for _, step := range inDependencyOrder(story.Definition.Steps) {
@@ -155,7 +156,7 @@ func inDependencyOrder(steps []workflow.Step) (sorted []workflow.Step) {
 }
 
 // elementsOf pairs each ticket with its undo, by the name of their step.
-func elementsOf(story store.RunStory) map[string][]stepElement {
+func elementsOf(story runs.RunStory) map[string][]stepElement {
 	undos := map[workflow.Ref]*stepTicket{}
 	for _, t := range story.Steps {
 		if t.Undo {
@@ -174,7 +175,7 @@ func elementsOf(story store.RunStory) map[string][]stepElement {
 	return all
 }
 
-func (e stepElement) stateIn(run store.Run) stepState {
+func (e stepElement) stateIn(run runs.Run) stepState {
 	if e.Undo != nil {
 		return stateOfUndo(e.Undo.Status)
 	}
@@ -232,7 +233,7 @@ func stateOfUndo(status workflow.Status) stepState {
 	return stepUndoStuck
 }
 
-func (s StepOfRun) stateIn(run store.Run) stepState {
+func (s StepOfRun) stateIn(run runs.Run) stepState {
 	cannotBePlanned := run.WaitsFor.IsOfExpression() || run.WaitsFor == workflow.WaitsNoEffect
 	switch {
 	case cannotBePlanned && run.WaitsStep == s.Name && run.WaitsUndo:
@@ -304,7 +305,7 @@ func shownTickets(steps []StepOfRun) (all []*stepTicket) {
 	return all
 }
 
-func readShownTickets(tx *store.Tx, run store.RunStory, steps []StepOfRun) error {
+func readShownTickets(tx *outbox.Tx, run runs.RunStory, steps []StepOfRun) error {
 	var reads []func() error
 	for _, t := range shownTickets(steps) {
 		if t.hasTicket() {
@@ -314,7 +315,7 @@ func readShownTickets(tx *store.Tx, run store.RunStory, steps []StepOfRun) error
 	return tx.Together(reads...)
 }
 
-func (t *stepTicket) read(tx *store.Tx, run store.RunStory) (err error) {
+func (t *stepTicket) read(tx *outbox.Tx, run runs.RunStory) (err error) {
 	if t.lacksResult() && !run.State.Ended() {
 		t.Supply = supplyPath(run.ID, t.Ref)
 	}
@@ -326,7 +327,7 @@ func (t *stepTicket) read(tx *store.Tx, run store.RunStory) (err error) {
 		return nil
 	}
 	t.Ticket, err = tx.LightTicket(t.TicketID)
-	if errors.Is(err, store.ErrNotFound) { // another program has deleted it, and the run must still be shown
+	if errors.Is(err, outbox.ErrNotFound) { // another program has deleted it, and the run must still be shown
 		return nil
 	}
 	if err != nil {
@@ -337,11 +338,11 @@ func (t *stepTicket) read(tx *store.Tx, run store.RunStory) (err error) {
 }
 
 // readResult is for a ticket that is shown. A page reads no other large result.
-func readResult(tx *store.Tx, story store.RunStory, t store.RunStep) (string, error) {
+func readResult(tx *outbox.Tx, story runs.RunStory, t runs.RunStep) (string, error) {
 	if !t.Unread {
 		return t.Result, nil
 	}
-	results, err := tx.StepResults(story, t.Ref, 1)
+	results, err := runs.In(tx).StepResults(story, t.Ref, 1)
 	return results[t.Ref], err
 }
 

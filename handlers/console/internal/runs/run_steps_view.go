@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // expressionLetters is how much of a step's `when` and `each` is shown.
@@ -153,7 +153,7 @@ type excerptView struct {
 type attemptsView struct {
 	Count   string
 	Earlier *link // nil if Rows has all
-	Rows    []store.Attempt
+	Rows    []outbox.Attempt
 }
 
 func newTicketView(l *page.Language, t *stepTicket) ticketView {

@@ -8,7 +8,8 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/tickets/runview"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // timelineView has a run's steps on one time axis.
@@ -48,11 +49,11 @@ func (i interval) length() time.Duration {
 type timeline struct {
 	lang  *page.Language
 	axis  interval
-	spans []store.StepSpan
+	spans []runs.StepSpan
 	ends  map[string]int64 // of the steps so far
 }
 
-func newTimelineView(v *page.Visit, run store.Run, steps []StepOfRun, spans []store.StepSpan, now int64) timelineView {
+func newTimelineView(v *page.Visit, run runs.Run, steps []StepOfRun, spans []runs.StepSpan, now int64) timelineView {
 	t := timeline{lang: v.Lang, axis: interval{run.StartedAt, now}, spans: spans, ends: map[string]int64{}}
 	if run.EndedAt != nil {
 		t.axis.to = *run.EndedAt
@@ -67,7 +68,7 @@ func newTimelineView(v *page.Visit, run store.Run, steps []StepOfRun, spans []st
 	return view
 }
 
-func lastActivity(run store.Run, steps []StepOfRun, spans []store.StepSpan) int64 {
+func lastActivity(run runs.Run, steps []StepOfRun, spans []runs.StepSpan) int64 {
 	last := run.StartedAt
 	for _, span := range spans {
 		last = max(last, span.From, span.To)
@@ -80,7 +81,7 @@ func lastActivity(run store.Run, steps []StepOfRun, spans []store.StepSpan) int6
 	return last
 }
 
-func (t timeline) lanesOf(run store.Run, step StepOfRun) []lane {
+func (t timeline) lanesOf(run runs.Run, step StepOfRun) []lane {
 	span, hasBegun := t.spanOfStep(step)
 	t.ends[step.Name] = span.to
 	state, undoState := step.statesApart(run)
@@ -100,7 +101,7 @@ func (t timeline) lanesOf(run store.Run, step StepOfRun) []lane {
 }
 
 // statesApart tells how a step stands without its undos, and how those stand. The second is "" without any.
-func (s StepOfRun) statesApart(run store.Run) (ofStep, ofUndo stepState) {
+func (s StepOfRun) statesApart(run runs.Run) (ofStep, ofUndo stepState) {
 	var forward, undos []stepElement
 	for _, e := range s.all {
 		forward = append(forward, stepElement{State: stepElement{Do: e.Do}.stateIn(run)})
@@ -163,7 +164,7 @@ func (t timeline) draw(into *lane, step StepOfRun, span interval) {
 	}
 }
 
-func (t timeline) attemptBar(a store.Attempt) timeBar {
+func (t timeline) attemptBar(a outbox.Attempt) timeBar {
 	if a.EndedAt == nil || a.Outcome == nil {
 		return t.bar(interval{a.BegunAt, t.axis.to}, "info", t.lang.Say("run.step.in_flight"))
 	}

@@ -11,7 +11,8 @@ import (
 	"comanda/handlers/internal/tickets/compensation"
 	"comanda/handlers/internal/tickets/runview"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/login"
+	"comanda/store/runs"
 )
 
 // link is an address with its text.
@@ -31,7 +32,7 @@ func ListPath(pairs ...any) string { return "/runs?" + string(page.QueryWith(pai
 
 // runView is the page of one run.
 type runView struct {
-	Run             store.Run     // for the part runstate
+	Run             runs.Run      // for the part runstate
 	Says            page.Sentence // what it waits for, or how it has ended
 	ExpressionError string        // in English; "" unless the run waits for that
 	Advice          string        // "" without any
@@ -40,7 +41,7 @@ type runView struct {
 	Offers          []runOffer
 	Drawings        []runDrawing
 	Facts           runFacts
-	Fault           *store.RunFault // in the visitor's words; nil if Says has all
+	Fault           *runs.RunFault // in the visitor's words; nil if Says has all
 	Timeline        timelineView
 }
 
@@ -77,7 +78,7 @@ type onEndTicket struct {
 	Link          link // without Href if it can't be opened
 }
 
-func newOnEndView(v *page.Visit, story store.RunStory) *onEndView {
+func newOnEndView(v *page.Visit, story runs.RunStory) *onEndView {
 	if story.Definition.OnEnd == "" || story.NextID != 0 {
 		return nil
 	}
@@ -93,20 +94,20 @@ func newOnEndView(v *page.Visit, story store.RunStory) *onEndView {
 }
 
 // adviceWord is the run's cause, unless another branch or a rerun that keeps what is done rules out the usual answer.
-func adviceWord(story store.RunStory) string {
+func adviceWord(story runs.RunStory) string {
 	if story.WaitsFor == workflow.WaitsRestored && story.MayHaveBranched {
 		return "branched"
 	}
-	if story.WaitsFor == workflow.WaitsLatePivot && !slices.Contains(story.Offers, store.RunContinue) {
+	if story.WaitsFor == workflow.WaitsLatePivot && !slices.Contains(story.Offers, runs.RunContinue) {
 		return "kept_rerun"
 	}
-	if story.WaitsFor == workflow.WaitsUncompensated && !slices.Contains(story.Offers, store.RunDismiss) {
+	if story.WaitsFor == workflow.WaitsUncompensated && !slices.Contains(story.Offers, runs.RunDismiss) {
 		return "rerun_pending"
 	}
 	return string(story.WaitsFor)
 }
 
-func newRunView(v *page.Visit, story store.RunStory, steps []StepOfRun, at relayFacts) runView {
+func newRunView(v *page.Visit, story runs.RunStory, steps []StepOfRun, at relayFacts) runView {
 	l := v.Lang
 	view := runView{
 		Run:      story.Run,
@@ -145,7 +146,7 @@ func newRunView(v *page.Visit, story store.RunStory, steps []StepOfRun, at relay
 }
 
 // stuckTicket is the ticket that a person must see to before the run goes on, or 0.
-func stuckTicket(story store.RunStory) (id int64) {
+func stuckTicket(story runs.RunStory) (id int64) {
 	isOfTheRun := slices.Contains(CausesOfTheRun, story.WaitsFor) && story.WaitsFor != workflow.WaitsStalled
 	if story.WaitsFor == "" || story.WaitsFor == workflow.WaitsChild || isOfTheRun {
 		return 0
@@ -159,7 +160,7 @@ func stuckTicket(story store.RunStory) (id int64) {
 }
 
 // actOffers are the buttons for a visitor who may operate.
-func actOffers(l *page.Language, story store.RunStory) (offers []runOffer) {
+func actOffers(l *page.Language, story runs.RunStory) (offers []runOffer) {
 	if story.WaitsFor == workflow.WaitsMissingResult || story.WaitsFor == workflow.WaitsChildFailed {
 		href := supplyPath(story.ID, waitedFor(story.Run))
 		offers = append(offers, runOffer{Label: l.Say("run.act.supply"), Href: href, IsPrimary: true})
@@ -168,7 +169,7 @@ func actOffers(l *page.Language, story store.RunStory) (offers []runOffer) {
 	cancelPath := page.RunPath(story.ID) + "/cancel"
 	for _, do := range story.Offers {
 		switch {
-		case do != store.RunCancel:
+		case do != runs.RunCancel:
 			offers = append(offers, runOffer{Label: l.Say("run.act." + actWord(story.Run, do)), Href: actPath(story.ID), Do: do})
 		case story.WaitsFor == workflow.WaitsLostRow:
 			offers = append(offers, runOffer{Label: l.Say("run.act.cancel_lost_row"), Href: cancelPath})
@@ -181,7 +182,7 @@ func actOffers(l *page.Language, story store.RunStory) (offers []runOffer) {
 	return offers
 }
 
-func signalOffers(l *page.Language, limits *store.Limits, story store.RunStory) (offers []runOffer) {
+func signalOffers(l *page.Language, limits *login.Limits, story runs.RunStory) (offers []runOffer) {
 	for _, step := range story.Definition.Steps {
 		if slices.Contains(story.OpenSignals, step.Signal) && limits.AllowsSignal(step.Signal) {
 			offers = append(offers, runOffer{
@@ -195,9 +196,9 @@ func signalOffers(l *page.Language, limits *store.Limits, story store.RunStory) 
 }
 
 // limitedOffers are the buttons for a limited user.
-func limitedOffers(l *page.Language, limits *store.Limits, story store.RunStory) []runOffer {
+func limitedOffers(l *page.Language, limits *login.Limits, story runs.RunStory) []runOffer {
 	offers := signalOffers(l, limits, story)
-	isCancellable := slices.Contains(story.Offers, store.RunCancel) && !isCancelledAgain(story.Run) && compensation.DonePivot(story) == ""
+	isCancellable := slices.Contains(story.Offers, runs.RunCancel) && !isCancelledAgain(story.Run) && compensation.DonePivot(story) == ""
 	if isCancellable && runview.MayCancel(limits, story) {
 		offers = append(offers, runOffer{Label: l.Say("run.act.cancel"), Href: page.RunPath(story.ID) + "/cancel"})
 	}
@@ -205,7 +206,7 @@ func limitedOffers(l *page.Language, limits *store.Limits, story store.RunStory)
 }
 
 // newInputView shows a limited user the whole input, since that user can't open the ticket and may have to approve it.
-func newInputView(v *page.Visit, story store.RunStory) excerptView {
+func newInputView(v *page.Visit, story runs.RunStory) excerptView {
 	if v.Limits() != nil {
 		text, _ := excerptUpTo(story.Input, wholeResultBytes)
 		return excerptView{Text: text}
@@ -213,7 +214,7 @@ func newInputView(v *page.Visit, story store.RunStory) excerptView {
 	return newExcerptView(story.Input, ticketPath(story.ID))
 }
 
-func newRunFacts(v *page.Visit, story store.RunStory) runFacts {
+func newRunFacts(v *page.Visit, story runs.RunStory) runFacts {
 	l := v.Lang
 	facts := runFacts{
 		Workflow:  link{Label: story.Workflow, Href: page.TrendPath(story.Workflow)},
@@ -248,7 +249,7 @@ func runLink(l *page.Language, word string, id int64) link {
 	return link{Label: l.Say(word, "ID", strconv.FormatInt(id, 10)), Href: page.RunPath(id)}
 }
 
-func relativesOf(l *page.Language, story store.RunStory) (links []link) {
+func relativesOf(l *page.Language, story runs.RunStory) (links []link) {
 	add := func(word string, id int64) {
 		if id != 0 {
 			links = append(links, runLink(l, word, id))
@@ -264,14 +265,14 @@ func relativesOf(l *page.Language, story store.RunStory) (links []link) {
 
 // elementsView is a page of one step's elements.
 type elementsView struct {
-	Run                    store.Run // for the part runstate
+	Run                    runs.Run // for the part runstate
 	RunHref                string
 	Step                   stepView
 	PreviousHref, NextHref string // "" on the first page, and on the last
 }
 
 // newElementsView shows a step from the element with the index from.
-func newElementsView(v *page.Visit, run store.Run, step StepOfRun, from int) elementsView {
+func newElementsView(v *page.Visit, run runs.Run, step StepOfRun, from int) elementsView {
 	view := elementsView{Run: run, RunHref: page.RunPath(run.ID) + stepAnchor(step.Name), Step: newStepView(v, step)}
 	if from > 0 {
 		view.PreviousHref = stepPath(run.ID, "name", step.Name, "from", max(0, from-elementsOnAPage))
@@ -286,7 +287,7 @@ func newElementsView(v *page.Visit, run store.Run, step StepOfRun, from int) ele
 type ticketsRunView struct {
 	Role string // what the ticket is to the run
 	Link link
-	Run  store.Run // for the part runstate
+	Run  runs.Run // for the part runstate
 }
 
 func newTicketsRunView(l *page.Language, of *TicketsRun) ticketsRunView {

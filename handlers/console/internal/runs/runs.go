@@ -10,7 +10,9 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/tickets/runview"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/login"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // anyCause is the value of the filter "waiting" for all runs that need a person. Its other values are causes.
@@ -27,7 +29,7 @@ type runsSheet struct {
 	runview.Period
 	Before int64
 
-	Limits    *store.Limits // of the visitor
+	Limits    *login.Limits // of the visitor
 	Workflows []string      // that the filter offers
 
 	Counts RunCounts
@@ -36,7 +38,7 @@ type runsSheet struct {
 	Keyed  int64 // the run whose key is Search, or 0
 
 	// If Search is a key without a run, one of these may say why.
-	Ticket *store.Ticket
+	Ticket *outbox.Ticket
 	Pruned bool
 }
 
@@ -82,7 +84,7 @@ func (c *Pages) runs(v *page.Visit) error {
 	}
 	filter.Before = s.Before
 	filter.Limit = page.PageRows + 1
-	err = v.View(func(tx *store.Tx) error {
+	err = v.View(func(tx *outbox.Tx) error {
 		return tx.Together(
 			func() error { return s.readCounts(tx) },
 			func() error { return s.readRuns(tx, filter) })
@@ -109,7 +111,7 @@ func (s *runsSheet) filter() runview.Filter {
 	return f
 }
 
-func (s *runsSheet) readCounts(tx *store.Tx) (err error) {
+func (s *runsSheet) readCounts(tx *outbox.Tx) (err error) {
 	if err := s.Counts.Read(tx); err != nil {
 		return err
 	}
@@ -121,7 +123,7 @@ func (s *runsSheet) readCounts(tx *store.Tx) (err error) {
 	return err
 }
 
-func (s *runsSheet) readRuns(tx *store.Tx, filter store.RunFilter) (err error) {
+func (s *runsSheet) readRuns(tx *outbox.Tx, filter runs.RunFilter) (err error) {
 	s.Runs, err = runview.ListWithin(tx, s.Limits, filter)
 	if err != nil {
 		return err
@@ -137,16 +139,16 @@ func (s *runsSheet) readRuns(tx *store.Tx, filter store.RunFilter) (err error) {
 }
 
 // findKey puts the run with the searched key first, whatever the other filters say, since a key names one run.
-func (s *runsSheet) findKey(tx *store.Tx) error {
-	run, err := tx.RunByKey(s.Search)
-	if errors.Is(err, store.ErrNotFound) {
+func (s *runsSheet) findKey(tx *outbox.Tx) error {
+	run, err := runs.In(tx).RunByKey(s.Search)
+	if errors.Is(err, outbox.ErrNotFound) {
 		return s.explainKey(tx)
 	}
 	if err != nil {
 		return err
 	}
 	if s.Limits != nil {
-		story, err := tx.RunOutline(run.ID)
+		story, err := runs.In(tx).RunOutline(run.ID)
 		if err != nil {
 			return err
 		}
@@ -162,11 +164,11 @@ func (s *runsSheet) findKey(tx *store.Tx) error {
 }
 
 // explainKey looks for what the database has of a key before its run has started, and after that was pruned.
-func (s *runsSheet) explainKey(tx *store.Tx) error {
+func (s *runsSheet) explainKey(tx *outbox.Tx) error {
 	if s.Limits != nil { // the key may be any ticket's
 		return nil
 	}
-	tickets, err := tx.Tickets(store.TicketFilter{Key: s.Search, Limit: 1, Brief: true})
+	tickets, err := tx.Tickets(outbox.TicketFilter{Key: s.Search, Limit: 1, Brief: true})
 	if err != nil {
 		return err
 	}

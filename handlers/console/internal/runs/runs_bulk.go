@@ -10,7 +10,7 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/tickets/runview"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/runs"
 )
 
 // bulkActView asks before an act on all runs that wait after a restore, or that match a filter.
@@ -56,10 +56,10 @@ var (
 
 // readBulkAct reads the runs of an act from the address, which has the filters of the list.
 func (c *Pages) readBulkAct(v *page.Visit, do string) (bulkAct, error) {
-	act := runview.Act{RunAct: store.RunAct{Do: do, Who: v.Who()}, Zone: c.Zone}
+	act := runview.Act{RunAct: runs.RunAct{Do: do, Who: v.Who()}, Zone: c.Zone}
 	badForm := page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	if v.Path() == restoredPath {
-		if do != store.RunContinue && do != store.RunCancel {
+		if do != runs.RunContinue && do != runs.RunCancel {
 			return bulkAct{}, badForm
 		}
 		act.Restored = true
@@ -70,7 +70,7 @@ func (c *Pages) readBulkAct(v *page.Visit, do string) (bulkAct, error) {
 		return bulkAct{}, err
 	}
 	act.Filter = list.actFilter()
-	if !act.Filter.IsSet() || !slices.Contains([]string{store.RunRefresh, store.RunCancel, store.RunDismiss}, do) {
+	if !act.Filter.IsSet() || !slices.Contains([]string{runs.RunRefresh, runs.RunCancel, runs.RunDismiss}, do) {
 		return bulkAct{}, badForm
 	}
 	action := list.matchingPath()

@@ -4,7 +4,9 @@ import (
 	"slices"
 
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // What the first page and Attention say of runs.
@@ -20,18 +22,18 @@ var CausesOfTheRun = []workflow.WaitCause{
 
 // RunCounts are the numbers of runs by workflow.
 type RunCounts struct {
-	byState []store.RunCount
-	Waiting []store.WaitingRuns
+	byState []runs.RunCount
+	Waiting []runs.WaitingRuns
 }
 
-func (c *RunCounts) Read(tx *store.Tx) error {
-	return tx.Together(store.Into(&c.byState, tx.RunCounts), store.Into(&c.Waiting, tx.CountWaitingRuns))
+func (c *RunCounts) Read(tx *outbox.Tx) error {
+	return tx.Together(db.Into(&c.byState, runs.In(tx).RunCounts), db.Into(&c.Waiting, runs.In(tx).CountWaitingRuns))
 }
 
 // keepOnly forgets the counts of other workflows.
 func (c *RunCounts) keepOnly(names []string) {
-	c.byState = slices.DeleteFunc(c.byState, func(n store.RunCount) bool { return !slices.Contains(names, n.Workflow) })
-	c.Waiting = slices.DeleteFunc(c.Waiting, func(n store.WaitingRuns) bool { return !slices.Contains(names, n.Workflow) })
+	c.byState = slices.DeleteFunc(c.byState, func(n runs.RunCount) bool { return !slices.Contains(names, n.Workflow) })
+	c.Waiting = slices.DeleteFunc(c.Waiting, func(n runs.WaitingRuns) bool { return !slices.Contains(names, n.Workflow) })
 }
 
 // InState counts runs. An empty name or state stands for all.
@@ -47,7 +49,7 @@ func (c RunCounts) InState(name string, state workflow.State) (n int64) {
 }
 
 // CountWaiting counts runs that need a person. An empty name stands for all workflows, and no cause for all causes.
-func CountWaiting(all []store.WaitingRuns, name string, causes ...workflow.WaitCause) (n int64) {
+func CountWaiting(all []runs.WaitingRuns, name string, causes ...workflow.WaitCause) (n int64) {
 	for _, count := range all {
 		isOfWorkflow := name == "" || count.Workflow == name
 		hasCause := len(causes) == 0 || slices.Contains(causes, count.Cause)

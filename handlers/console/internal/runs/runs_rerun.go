@@ -9,22 +9,23 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/tickets/runview"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // rerunPath takes "id" and a run's id, or the filters of the list.
 func rerunPath(pairs ...any) string { return "/runs/rerun?" + string(page.QueryWith(pairs...)) }
 
 // readRerunOf returns the zero value unless a rerun has started.
-func readRerunOf(tx *store.Tx, run store.Run) (store.Run, error) {
-	rerun, err := tx.RunByKey(run.RerunKey())
-	if errors.Is(err, store.ErrNotFound) {
-		return store.Run{}, nil
+func readRerunOf(tx *outbox.Tx, run runs.Run) (runs.Run, error) {
+	rerun, err := runs.In(tx).RunByKey(run.RerunKey())
+	if errors.Is(err, outbox.ErrNotFound) {
+		return runs.Run{}, nil
 	}
 	return rerun, err
 }
 
-func rerunOffers(v *page.Visit, run, rerun store.Run) []runOffer {
+func rerunOffers(v *page.Visit, run, rerun runs.Run) []runOffer {
 	standsAlone := run.ParentID == 0 && run.NextID == 0
 	switch {
 	case rerun.ID != 0:
@@ -37,7 +38,7 @@ func rerunOffers(v *page.Visit, run, rerun store.Run) []runOffer {
 
 // rerunView is the preview of a rerun.
 type rerunView struct {
-	Twice, Again, Signals, Kept  []store.RepeatedStep
+	Twice, Again, Signals, Kept  []runs.RepeatedStep
 	KeepsDone                    bool
 	KeepDoneHref                 string                 // the preview of a rerun that keeps what is done; or ""
 	RepeatDoneHref               string                 // the preview of one that does not; or ""

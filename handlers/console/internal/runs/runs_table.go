@@ -5,7 +5,7 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/tickets/runview"
-	"comanda/store"
+	"comanda/store/runs"
 )
 
 // lettersInRow is how much of a user's text a row shows.
@@ -13,9 +13,9 @@ const lettersInRow = 80
 
 // Row is a run in the part runtable.
 type Row struct {
-	Run                            store.Run
+	Run                            runs.Run
 	Href, Aggregate, Key, Duration string
-	Causes                         []*store.RunFault // where it stands and why it has failed, in the visitor's words
+	Causes                         []*runs.RunFault // where it stands and why it has failed, in the visitor's words
 }
 
 // NewRows keeps the order of the runs.
@@ -33,10 +33,10 @@ func NewRows(l *page.Language, runs []runview.Listed) (rows []Row) {
 	return rows
 }
 
-func wordCauses(l *page.Language, r runview.Listed) (causes []*store.RunFault) {
+func wordCauses(l *page.Language, r runview.Listed) (causes []*runs.RunFault) {
 	faultSaysWhere := r.At != nil && r.Fault != nil && r.Fault.Cause == r.At.Cause
 	if r.At != nil && !faultSaysWhere {
-		position := &store.RunFault{Step: r.At.Step, IsUndo: r.At.IsUndo, Cause: r.At.Cause}
+		position := &runs.RunFault{Step: r.At.Step, IsUndo: r.At.IsUndo, Cause: r.At.Cause}
 		causes = append(causes, wordFault(l, position, lettersInRow))
 	}
 	if r.Fault != nil {
@@ -45,7 +45,7 @@ func wordCauses(l *page.Language, r runview.Listed) (causes []*store.RunFault) {
 	return causes
 }
 
-func wordFault(l *page.Language, fault *store.RunFault, mostLetters int) *store.RunFault {
+func wordFault(l *page.Language, fault *runs.RunFault, mostLetters int) *runs.RunFault {
 	if fault == nil {
 		return nil
 	}

@@ -8,7 +8,7 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/tickets/runview"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/runs"
 )
 
 // runsView is a page of runs.
@@ -90,7 +90,7 @@ func newRunsView(v *page.Visit, s *runsSheet) runsView {
 		return !r.State.Ended() && r.AggregateID == cmp.Or(s.Search, r.AggregateID)
 	} // a key is no filter
 	if v.MayOperate() && s.actFilter().IsSet() && slices.ContainsFunc(s.Runs, isActedOn) {
-		for _, do := range []string{store.RunRefresh, store.RunCancel} {
+		for _, do := range []string{runs.RunRefresh, runs.RunCancel} {
 			view.BulkActs = append(view.BulkActs, link{Label: l.Say("runs_matching.offer." + do), Href: s.matchingPath() + "&do=" + do})
 		}
 	}
@@ -143,7 +143,7 @@ func newRunsTabs(l *page.Language, s *runsSheet) []runsTab {
 func newFilterView(l *page.Language, s *runsSheet, workflows []string) filterView {
 	view := filterView{State: s.State, Waiting: s.Waiting, Search: s.Search, Step: s.Step, Status: s.Status, Period: s.Period,
 		OffersClear: s.filter().IsSet()}
-	for _, cause := range store.RunCauses() {
+	for _, cause := range runs.RunCauses() {
 		view.Causes = append(view.Causes, causeOption{Cause: cause, Label: l.RunCause(cause), IsSelected: cause == s.Cause})
 	}
 	if s.Workflow != "" && !slices.Contains(workflows, s.Workflow) {

@@ -10,12 +10,14 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 // refuseAccess shows a page.AccessFault above the forms of a page, and returns any other error.
 func refuseAccess(v *page.Visit, back string, err error) error {
-	if errors.Is(err, store.ErrNoOwner) {
+	if errors.Is(err, login.ErrNoOwner) {
 		err = page.AccessFault("access.owner_first")
 	}
 	if fault, ok := errors.AsType[page.AccessFault](err); ok {
@@ -36,16 +38,16 @@ func confirmAccessChange(v *page.Visit, account string, f url.Values) (you strin
 	if err != nil || you == "" {
 		return "", err
 	}
-	return you, v.View(func(tx *store.Tx) error {
-		admin, _, err := tx.Account(access.Admin)
-		if admin.Role == store.RoleOperate && you != access.Admin && you != account {
+	return you, v.View(func(tx *outbox.Tx) error {
+		admin, _, err := login.In(tx).Account(access.Admin)
+		if admin.Role == login.RoleOperate && you != access.Admin && you != account {
 			return page.AccessFault("access.only_admin")
 		}
 		return err
 	})
 }
 
-var userRoles = []string{store.RoleOperate, store.RoleView, store.RoleCashier}
+var userRoles = []string{login.RoleOperate, login.RoleView, login.RoleCashier}
 
 // AccountChange is a form about one account.
 type AccountChange struct {
@@ -73,13 +75,13 @@ func (c *Pages) saveAccount(v *page.Visit, f url.Values, back string) error {
 	}
 	var notes []string
 	if err == nil {
-		notes, err = changeAccess(v, func(tx *store.Tx) error { return change.apply(tx, v.Who()) })
+		notes, err = changeAccess(v, func(tx *outbox.Tx) error { return change.apply(tx, v.Who()) })
 	}
 	if err != nil {
 		return refuseAccess(v, back, err)
 	}
 	said := &page.Flash{Text: v.Lang.Say("access.done."+change.do, "Name", change.Name), Notes: notes}
-	if change.do == "add" && change.role == store.RoleOperate && c.Gate.LoginRequired() {
+	if change.do == "add" && change.role == login.RoleOperate && c.Gate.LoginRequired() {
 		c.stayLoggedIn(v, change.Name, f.Get("password"), said)
 	}
 	return v.Tell(back, said)
@@ -113,8 +115,8 @@ func (c *Pages) ReadAccountChange(v *page.Visit, f url.Values) (a AccountChange,
 }
 
 // apply makes the change. Its transaction fails if no account would be left that may act.
-func (a AccountChange) apply(tx *store.Tx, who string) error {
-	was, exists, err := tx.Account(a.Name)
+func (a AccountChange) apply(tx *outbox.Tx, who string) error {
+	was, exists, err := login.In(tx).Account(a.Name)
 	switch {
 	case err != nil:
 	case a.do == "add" && exists:
@@ -124,18 +126,18 @@ func (a AccountChange) apply(tx *store.Tx, who string) error {
 	case !exists || a.seen != strconv.FormatInt(was.ChangedAt, 10):
 		err = page.AccessFault("access.changed")
 	case a.do == "password":
-		err = tx.PutAccount(store.Account{Name: a.Name, Role: was.Role, Password: a.Password, Limits: was.Limits}, who)
+		err = login.In(tx).PutAccount(login.Account{Name: a.Name, Role: was.Role, Password: a.Password, Limits: was.Limits}, who)
 	case a.do == "role" && was.Limits != nil:
 		err = page.AccessFault("access.limited")
 	case a.do == "role":
-		err = tx.SetRole(a.Name, a.role, who)
+		err = login.In(tx).SetRole(a.Name, a.role, who)
 	default:
-		_, err = tx.RemoveAccount(a.Name, who)
+		_, err = login.In(tx).RemoveAccount(a.Name, who)
 	}
 	if err != nil {
 		return err
 	}
-	left, err := tx.Accounts()
+	left, err := login.In(tx).Accounts()
 	if err != nil {
 		return err
 	}
@@ -146,22 +148,22 @@ func (a AccountChange) apply(tx *store.Tx, who string) error {
 }
 
 // add makes the user. Only the first one who may act brings a choice for this machine, since a later form has other guards.
-func (a AccountChange) add(tx *store.Tx, who string) error {
-	before, err := tx.Accounts()
+func (a AccountChange) add(tx *outbox.Tx, who string) error {
+	before, err := login.In(tx).Accounts()
 	if err != nil {
 		return err
 	}
-	if err := tx.SetAccount(a.Name, a.role, a.Password, who); err != nil {
+	if err := login.In(tx).SetAccount(a.Name, a.role, a.Password, who); err != nil {
 		return err
 	}
 	if a.localLogin == "" || hasOwner(before) {
 		return nil
 	}
-	return tx.ChooseLocalLogin(a.localLogin, who)
+	return login.In(tx).ChooseLocalLogin(a.localLogin, who)
 }
 
-func hasOwner(accounts []store.Account) bool {
-	return slices.ContainsFunc(accounts, func(a store.Account) bool { return a.Role == store.RoleOperate })
+func hasOwner(accounts []login.Account) bool {
+	return slices.ContainsFunc(accounts, func(a login.Account) bool { return a.Role == login.RoleOperate })
 }
 
 // addToken is POST /settings/tokens. Only its own answer shows the token, which is kept nowhere.
@@ -171,7 +173,7 @@ func (c *Pages) addToken(v *page.Visit) error {
 		return err
 	}
 	name, role := strings.ToLower(strings.TrimSpace(f.Get("name"))), f.Get("role")
-	if !slices.Contains(userRoles, role) && role != store.RoleSend && role != store.RoleMetrics {
+	if !slices.Contains(userRoles, role) && role != login.RoleSend && role != login.RoleMetrics {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
 	if access.CheckName(name) != "" {
@@ -181,8 +183,8 @@ func (c *Pages) addToken(v *page.Visit) error {
 		return refuseAccess(v, "/sessions", err)
 	}
 	token, secret := access.NewToken()
-	notes, err := changeAccess(v, func(tx *store.Tx) error {
-		added, err := tx.PutToken(store.Token{Name: name, Role: role, HoldRefunds: role == store.RoleSend && !f.Has("no_hold")}, secret, v.Who())
+	notes, err := changeAccess(v, func(tx *outbox.Tx) error {
+		added, err := login.In(tx).PutToken(login.Token{Name: name, Role: role, HoldRefunds: role == login.RoleSend && !f.Has("no_hold")}, secret, v.Who())
 		if err == nil && !added {
 			return page.AccessFault("access.taken")
 		}
@@ -197,10 +199,10 @@ func (c *Pages) addToken(v *page.Visit) error {
 
 // changeAccess runs a change of users or tokens. It refuses one that would close localhost while nobody can log in. The notes
 // say what the first cashier means for the login.
-func changeAccess(v *page.Visit, change func(*store.Tx) error) (notes []string, err error) {
-	var before, after store.LocalLogin
-	err = v.Site.DB.Update(v.Request().Context(), func(tx *store.Tx) (err error) {
-		if before, err = tx.LocalLogin(); err != nil {
+func changeAccess(v *page.Visit, change func(*outbox.Tx) error) (notes []string, err error) {
+	var before, after login.LocalLogin
+	err = v.Site.DB.Update(v.Request().Context(), func(tx *outbox.Tx) (err error) {
+		if before, err = login.In(tx).LocalLogin(); err != nil {
 			return err
 		}
 		if access.VisitorOf(v.Context).ByCode && errors.Is(access.CodeBarred(tx), access.ErrCodeUsed) {
@@ -209,8 +211,8 @@ func changeAccess(v *page.Visit, change func(*store.Tx) error) (notes []string, 
 		if err := change(tx); err != nil {
 			return err
 		}
-		var users []store.Account
-		if err := tx.Together(store.Into(&after, tx.LocalLogin), store.Into(&users, tx.Accounts)); err != nil {
+		var users []login.Account
+		if err := tx.Together(db.Into(&after, login.In(tx).LocalLogin), db.Into(&users, login.In(tx).Accounts)); err != nil {
 			return err
 		}
 		closes := v.Site.Gate.LoginCause(before) == "" && v.Site.Gate.LoginCause(after) != ""

@@ -6,17 +6,19 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 const cashiersPath = "/cashiers"
 
 // cashiers is GET /cashiers.
 func (c *Pages) cashiers(v *page.Visit) error {
-	var accounts []store.Account
-	var sellers []store.Seller
-	err := v.View(func(tx *store.Tx) error {
-		return tx.Together(store.Into(&accounts, tx.Accounts), store.Into(&sellers, tx.Sellers))
+	var accounts []login.Account
+	var sellers []login.Seller
+	err := v.View(func(tx *outbox.Tx) error {
+		return tx.Together(db.Into(&accounts, login.In(tx).Accounts), db.Into(&sellers, login.In(tx).Sellers))
 	})
 	if err != nil {
 		return err
@@ -34,7 +36,7 @@ func (c *Pages) changeCashier(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	f.Set("role", store.RoleCashier)
+	f.Set("role", login.RoleCashier)
 	return c.saveAccount(v, f, cashiersPath)
 }
 
@@ -67,7 +69,7 @@ func (c *Pages) setPIN(v *page.Visit) error {
 	if removes {
 		done = v.Lang.Say("pin.done.removed", "Name", name)
 	}
-	return changeSeller(v, done, func(tx *store.Tx) (bool, error) { return tx.SetPIN(name, hash, v.Who()) })
+	return changeSeller(v, done, func(tx *outbox.Tx) (bool, error) { return login.In(tx).SetPIN(name, hash, v.Who()) })
 }
 
 // setRights is POST /cashiers/rights.
@@ -88,13 +90,13 @@ func (c *Pages) setRights(v *page.Visit) error {
 		return refuseAccess(v, cashiersPath, page.AccessFault("rights.bad"))
 	}
 	done := v.Lang.Say("rights.done", "Name", cashier.Name)
-	return changeSeller(v, done, func(tx *store.Tx) (bool, error) { return tx.SetRights(cashier, rights, v.Who()) })
+	return changeSeller(v, done, func(tx *outbox.Tx) (bool, error) { return login.In(tx).SetRights(cashier, rights, v.Who()) })
 }
 
 // changeSeller runs a change that reports whether its user or token still exists, and leads back to the page.
-func changeSeller(v *page.Visit, done string, change func(*store.Tx) (bool, error)) error {
+func changeSeller(v *page.Visit, done string, change func(*outbox.Tx) (bool, error)) error {
 	var exists bool
-	err := v.Site.DB.Update(v.Request().Context(), func(tx *store.Tx) (err error) {
+	err := v.Site.DB.Update(v.Request().Context(), func(tx *outbox.Tx) (err error) {
 		exists, err = change(tx)
 		return err
 	})

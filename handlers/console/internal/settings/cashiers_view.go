@@ -6,7 +6,7 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/login"
 )
 
 // cashiersView is the owner's page of those who sell: their logins, PINs and rights.
@@ -41,7 +41,7 @@ type rightsForm struct {
 	Choices     []option
 }
 
-func newCashiersView(l *page.Language, accounts []store.Account, sellers []store.Seller, password *PasswordPrompt) cashiersView {
+func newCashiersView(l *page.Language, accounts []login.Account, sellers []login.Seller, password *PasswordPrompt) cashiersView {
 	view := cashiersView{Password: password}
 	changedAt := map[string]int64{}
 	for _, a := range accounts {
@@ -74,7 +74,7 @@ func isLimited(r till.Rights) bool {
 	return usual.MaxDiscount.Above(r.MaxDiscount) || usual.Granted&^r.Granted != 0
 }
 
-func newPINForm(l *page.Language, s store.Seller, password *PasswordPrompt) pinForm {
+func newPINForm(l *page.Language, s login.Seller, password *PasswordPrompt) pinForm {
 	form := pinForm{Name: s.Name, State: l.Say("pin.state.none"), HasPIN: s.HasPIN, IsLocked: s.PINLocked, Password: password}
 	if s.PINLocked {
 		form.State = l.Say("pin.state.locked")
@@ -84,7 +84,7 @@ func newPINForm(l *page.Language, s store.Seller, password *PasswordPrompt) pinF
 	return form
 }
 
-func newRightsForm(l *page.Language, s store.Seller) rightsForm {
+func newRightsForm(l *page.Language, s login.Seller) rightsForm {
 	form := rightsForm{Field: "user", Name: s.Name, MaxDiscount: s.Rights.MaxDiscount.String()}
 	if s.IsToken {
 		form.Field = "token"

@@ -6,7 +6,8 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 // firstUserView is the page of the link that a closed start prints.
@@ -26,7 +27,7 @@ func showFirstUser(v *page.Visit, status int, view firstUserView) error {
 // firstUserForm is GET /first-user?code=CODE.
 func (c *Pages) firstUserForm(v *page.Visit) error {
 	code := v.QueryParam("code")
-	err := v.View(func(tx *store.Tx) error { return c.Gate.CheckLink(tx, code) })
+	err := v.View(func(tx *outbox.Tx) error { return c.Gate.CheckLink(tx, code) })
 	if errors.Is(err, access.ErrLinkEnded) {
 		return showFirstUser(v, http.StatusGone, firstUserView{})
 	}
@@ -43,20 +44,20 @@ func (c *Pages) addFirstUser(v *page.Visit) error {
 		return err
 	}
 	code := f.Get("code")
-	checkLink := func(tx *store.Tx) error { return c.Gate.CheckLink(tx, code) }
+	checkLink := func(tx *outbox.Tx) error { return c.Gate.CheckLink(tx, code) }
 	var user AccountChange
 	err = v.View(checkLink) // before the password is hashed, which a stranger must not cause
 	if err == nil {
 		f.Set("do", "add")
-		f.Set("role", store.RoleOperate)
+		f.Set("role", login.RoleOperate)
 		user, err = c.ReadAccountChange(v, f)
 	}
 	if err == nil {
-		err = c.DB.Update(v.Request().Context(), func(tx *store.Tx) error {
+		err = c.DB.Update(v.Request().Context(), func(tx *outbox.Tx) error {
 			if err := checkLink(tx); err != nil {
 				return err
 			}
-			return tx.SetAccount(user.Name, store.RoleOperate, user.Password, "with the start's link")
+			return login.In(tx).SetAccount(user.Name, login.RoleOperate, user.Password, "with the start's link")
 		})
 	}
 	if errors.Is(err, access.ErrLinkEnded) {

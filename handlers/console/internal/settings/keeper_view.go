@@ -3,7 +3,7 @@ package settings
 import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/setup"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // keeperView is the question of who keeps the stock.
@@ -70,9 +70,9 @@ func (q keeperQuestion) shopAnswer(l *page.Language, shop setup.StockShop) shopA
 	}
 	answer.Value = keptAtShop + shop.Name
 	answer.IsChosen = answer.Value == q.chosen
-	answer.Rights = keyRights(l, store.LedgerInventory, shop.Preset)
+	answer.Rights = keyRights(l, outbox.LedgerInventory, shop.Preset)
 	if shop.NeedsLocation {
-		hint := WhereText(l, WhereWords(store.LedgerInventory, shop.Preset, "with.location"))
+		hint := WhereText(l, WhereWords(outbox.LedgerInventory, shop.Preset, "with.location"))
 		answer.Location = &locationField{Value: shop.Location, Hint: hint}
 	}
 	return answer

@@ -12,7 +12,8 @@ import (
 	"unicode/utf8"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // The limits of a letterhead.
@@ -34,7 +35,7 @@ type letterheadView struct {
 	Papers            []option
 }
 
-func newLetterheadView(v *page.Visit, head store.Letterhead) letterheadView {
+func newLetterheadView(v *page.Visit, head shop.Letterhead) letterheadView {
 	return letterheadView{
 		Name:    head.Name,
 		TaxID:   head.TaxID,
@@ -49,9 +50,9 @@ func newLetterheadView(v *page.Visit, head store.Letterhead) letterheadView {
 func (c *Pages) letterhead(v *page.Visit) error { return showLetterhead(v, http.StatusOK, nil, "") }
 
 // showLetterhead shows what was typed, if anything, and the message with the id wrong, unless that is "".
-func showLetterhead(v *page.Visit, status int, typed *store.Letterhead, wrong string) error {
-	var head store.Letterhead
-	if err := v.View(func(tx *store.Tx) (err error) { head, err = tx.Letterhead(); return err }); err != nil {
+func showLetterhead(v *page.Visit, status int, typed *shop.Letterhead, wrong string) error {
+	var head shop.Letterhead
+	if err := v.View(func(tx *outbox.Tx) (err error) { head, err = shop.In(tx).Letterhead(); return err }); err != nil {
 		return err
 	}
 	if typed != nil {
@@ -73,7 +74,7 @@ func (c *Pages) setLetterhead(v *page.Visit) error {
 		return showLetterhead(v, http.StatusUnprocessableEntity, nil, "letterhead.bad_logo")
 	}
 	text := func(name string) string { return letterheadText(r.PostForm.Get(name)) }
-	l := store.Letterhead{Name: text("name"), Note: text("note"), TaxID: text("tax_id"), Language: text("language"), Paper: text("paper")}
+	l := shop.Letterhead{Name: text("name"), Note: text("note"), TaxID: text("tax_id"), Language: text("language"), Paper: text("paper")}
 	if !page.IsPaper(l.Paper) || (l.Language != "" && c.Languages()[l.Language] == nil) {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
@@ -91,7 +92,7 @@ func (c *Pages) setLetterhead(v *page.Visit) error {
 	} else if r.PostForm.Has("no-logo") {
 		l.Logo = []byte{}
 	}
-	if err := c.DB.Update(r.Context(), func(tx *store.Tx) error { return tx.SetLetterhead(l, v.Who()) }); err != nil {
+	if err := c.DB.Update(r.Context(), func(tx *outbox.Tx) error { return shop.In(tx).SetLetterhead(l, v.Who()) }); err != nil {
 		return err
 	}
 	return v.Done("/settings", v.Lang.Say("letterhead.saved"))
@@ -114,12 +115,12 @@ func isLogo(file []byte) bool {
 
 // logo is GET /settings/logo.
 func (c *Pages) logo(v *page.Visit) error {
-	var l store.Letterhead
-	if err := v.View(func(tx *store.Tx) (err error) { l, err = tx.Letterhead(); return err }); err != nil {
+	var l shop.Letterhead
+	if err := v.View(func(tx *outbox.Tx) (err error) { l, err = shop.In(tx).Letterhead(); return err }); err != nil {
 		return err
 	}
 	if kind := http.DetectContentType(l.Logo); kind == "image/png" || kind == "image/jpeg" {
 		return v.Blob(http.StatusOK, kind, l.Logo)
 	}
-	return store.ErrNotFound
+	return outbox.ErrNotFound
 }

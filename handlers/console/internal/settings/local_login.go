@@ -8,7 +8,8 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/setup"
-	"comanda/store"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 // localLoginCard shows whether this machine needs a login too.
@@ -19,13 +20,13 @@ type localLoginCard struct {
 	Password   *PasswordPrompt
 }
 
-func newLocalLoginCard(v *page.Visit, local store.LocalLogin, password *PasswordPrompt) *localLoginCard {
+func newLocalLoginCard(v *page.Visit, local login.LocalLogin, password *PasswordPrompt) *localLoginCard {
 	cause := v.Site.Gate.LoginCause(local)
 	card := &localLoginCard{State: v.Lang.Say("local_login.is.optional"), IsOptional: cause == "", Password: password}
 	if cause != "" {
 		card.State = v.Lang.Say("local_login.by." + string(cause))
 	}
-	local.Choice = store.LocalLoginOptional
+	local.Choice = login.LocalLoginOptional
 	card.CanChange = v.Site.Gate.LoginCause(local) == ""
 	return card
 }
@@ -33,7 +34,7 @@ func newLocalLoginCard(v *page.Visit, local store.LocalLogin, password *Password
 // readLocalLogin returns a form's choice, or "" if it has no such field.
 func readLocalLogin(f url.Values) (string, error) {
 	choice := f.Get("local_login")
-	if !slices.Contains([]string{"", store.LocalLoginRequired, store.LocalLoginOptional}, choice) {
+	if !slices.Contains([]string{"", login.LocalLoginRequired, login.LocalLoginOptional}, choice) {
 		return "", page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
 	return choice, nil
@@ -56,12 +57,12 @@ func (c *Pages) chooseLocalLogin(v *page.Visit) error {
 	if err != nil {
 		return refuseAccess(v, "/sessions", err)
 	}
-	_, err = changeAccess(v, func(tx *store.Tx) error { return tx.ChooseLocalLogin(choice, v.Who()) })
+	_, err = changeAccess(v, func(tx *outbox.Tx) error { return login.In(tx).ChooseLocalLogin(choice, v.Who()) })
 	if err != nil {
 		return refuseAccess(v, "/sessions", err)
 	}
 	said := &page.Flash{Text: v.Lang.Say("local_login.saved")}
-	if choice == store.LocalLoginRequired {
+	if choice == login.LocalLoginRequired {
 		c.stayLoggedIn(v, you, f.Get("yours"), said)
 	}
 	return v.Tell("/sessions", said)
@@ -81,7 +82,7 @@ func (c *Pages) stayLoggedIn(v *page.Visit, name, password string, said *page.Fl
 }
 
 // closesOnSecret reports whether localhost is open, and would close if comanda got a secret.
-func closesOnSecret(gate *access.Gate, local store.LocalLogin) bool {
+func closesOnSecret(gate *access.Gate, local login.LocalLogin) bool {
 	isOpen := gate.LoginCause(local) == ""
 	local.HadSecret = true
 	return isOpen && gate.LoginCause(local) != ""
@@ -92,8 +93,8 @@ func refuseLockOut(v *page.Visit, form *setup.Form, f url.Values) error {
 	if !form.AddsSecret(f) {
 		return nil
 	}
-	return v.View(func(tx *store.Tx) error {
-		local, err := tx.LocalLogin()
+	return v.View(func(tx *outbox.Tx) error {
+		local, err := login.In(tx).LocalLogin()
 		if err != nil {
 			return err
 		}

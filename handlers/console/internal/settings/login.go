@@ -10,7 +10,9 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/ops/recovery"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 // loginTry is the login form, with what came of sending it.
@@ -87,8 +89,8 @@ func (c *Pages) loginPage(v *page.Visit) error {
 
 func showLogin(v *page.Visit, status int, s loginTry) error {
 	var hasUsers bool
-	err := v.View(func(tx *store.Tx) error {
-		all, err := tx.Accounts()
+	err := v.View(func(tx *outbox.Tx) error {
+		all, err := login.In(tx).Accounts()
 		hasUsers = len(all) > 0
 		return err
 	})
@@ -133,8 +135,8 @@ func (c *Pages) login(v *page.Visit) error {
 // logout is POST /logout.
 func (c *Pages) logout(v *page.Visit) error {
 	you := access.VisitorOf(v.Context)
-	err := c.DB.Update(v.Request().Context(), func(tx *store.Tx) error {
-		_, err := tx.EndSession(you.Session, you.Account, v.Who(), "logout")
+	err := c.DB.Update(v.Request().Context(), func(tx *outbox.Tx) error {
+		_, err := login.In(tx).EndSession(you.Session, you.Account, v.Who(), "logout")
 		return err
 	})
 	if err != nil {
@@ -146,19 +148,19 @@ func (c *Pages) logout(v *page.Visit) error {
 
 // accessLists is what the page of sessions reads.
 type accessLists struct {
-	sessions []store.Session // the visitor's own; all for the role operate
-	accounts []store.Account
-	tokens   []store.Token
+	sessions []login.Session // the visitor's own; all for the role operate
+	accounts []login.Account
+	tokens   []login.Token
 
-	localLogin store.LocalLogin
+	localLogin login.LocalLogin
 }
 
 // sessions is GET /sessions.
 func (c *Pages) sessions(v *page.Visit) error {
 	you := access.VisitorOf(v.Context)
 	var s accessLists
-	err := v.View(func(tx *store.Tx) error {
-		all, err := tx.Sessions()
+	err := v.View(func(tx *outbox.Tx) error {
+		all, err := login.In(tx).Sessions()
 		if err != nil {
 			return err
 		}
@@ -171,10 +173,10 @@ func (c *Pages) sessions(v *page.Visit) error {
 		if !you.MayOperate() {
 			return nil
 		}
-		if s.accounts, err = tx.Accounts(); err != nil {
+		if s.accounts, err = login.In(tx).Accounts(); err != nil {
 			return err
 		}
-		return tx.Together(store.Into(&s.tokens, tx.Tokens), store.Into(&s.localLogin, tx.LocalLogin))
+		return tx.Together(db.Into(&s.tokens, login.In(tx).Tokens), db.Into(&s.localLogin, login.In(tx).LocalLogin))
 	})
 	if err != nil {
 		return err
@@ -210,11 +212,11 @@ func (c *Pages) endSession(v *page.Visit) error {
 	if token != "" && !you.MayOperate() {
 		return page.Refusal{Status: http.StatusForbidden, Word: "error.forbidden"}
 	}
-	notes, err := changeAccess(v, func(tx *store.Tx) (err error) {
+	notes, err := changeAccess(v, func(tx *outbox.Tx) (err error) {
 		if token != "" {
-			_, err = tx.RevokeToken(token, v.Who())
+			_, err = login.In(tx).RevokeToken(token, v.Who())
 		} else {
-			_, err = tx.EndSession(id, of, v.Who(), "session ended")
+			_, err = login.In(tx).EndSession(id, of, v.Who(), "session ended")
 		}
 		return err
 	})
@@ -226,12 +228,12 @@ func (c *Pages) endSession(v *page.Visit) error {
 
 // landingPage is the page to show a user after the login. The browser may have been on an owner's page when a cashier logs in.
 func landingPage(v *page.Visit, name, next string) string {
-	var user store.Account
-	_ = v.View(func(tx *store.Tx) (err error) { // on an error the gate still decides about next
-		user, _, err = tx.Account(strings.ToLower(strings.TrimSpace(name)))
+	var user login.Account
+	_ = v.View(func(tx *outbox.Tx) (err error) { // on an error the gate still decides about next
+		user, _, err = login.In(tx).Account(strings.ToLower(strings.TrimSpace(name)))
 		return err
 	})
-	if user.Role == store.RoleCashier && !strings.HasPrefix(next, page.TillPath) {
+	if user.Role == login.RoleCashier && !strings.HasPrefix(next, page.TillPath) {
 		return page.TillPath
 	}
 	return next

@@ -4,7 +4,7 @@ import (
 	"net/url"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // MissingTarget is a real target of a restored file whose settings were lost.
@@ -14,7 +14,7 @@ type MissingTarget struct {
 }
 
 // ReadMissing lists the targets that the owner has to connect again after a restore.
-func (c *Pages) ReadMissing(tx *store.Tx) (all []MissingTarget, err error) {
+func (c *Pages) ReadMissing(tx *outbox.Tx) (all []MissingTarget, err error) {
 	if lacks, err := tx.LacksSettings(); !lacks || c.Missing == nil {
 		return nil, err
 	}

@@ -13,7 +13,7 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/endpoint"
 	"comanda/handlers/setup"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 const networkPath = "/network"
@@ -93,7 +93,7 @@ func (c *Pages) openToNetwork(v *page.Visit) error {
 	}
 	host, port, _ := net.SplitHostPort(c.Listens)
 	if !c.mayOpen() {
-		return store.ErrNotFound
+		return outbox.ErrNotFound
 	}
 	if !access.IsLoopback(host) {
 		return v.Back(networkPath)

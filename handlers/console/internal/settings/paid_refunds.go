@@ -7,7 +7,8 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/shop/paidrefund"
 	"comanda/handlers/setup"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // PaidRefund is a rule of the settings that the first page asks the owner to confirm.
@@ -17,13 +18,13 @@ type PaidRefund struct {
 }
 
 // UnconfirmedRefunds lists the rules by which paid orders are refunded, and that the owner has not confirmed.
-func (c *Pages) UnconfirmedRefunds(tx *store.Tx) (open []PaidRefund, err error) {
+func (c *Pages) UnconfirmedRefunds(tx *outbox.Tx) (open []PaidRefund, err error) {
 	// Simulated refunds of /webhooks/orders are the lesson itself, which nobody has set up.
 	rules := slices.DeleteFunc(slices.Clone(c.PaidRefunds), func(r paidrefund.Rule) bool { return r.Source == "" && !r.Real })
 	if len(rules) == 0 {
 		return nil, nil
 	}
-	confirmed, err := tx.ConfirmedRefunds()
+	confirmed, err := shop.In(tx).ConfirmedRefunds()
 	if err != nil {
 		return nil, err
 	}
@@ -90,7 +91,7 @@ func (c *Pages) confirmRefunds(v *page.Visit) error {
 	if !slices.Contains(paidrefund.Keys(c.PaidRefunds), rule) {
 		return page.Refusal{Status: http.StatusConflict, Word: "paid_refunds.changed"}
 	}
-	err = c.DB.Update(v.Request().Context(), func(tx *store.Tx) error { return tx.ConfirmRefunds(rule, v.Who()) })
+	err = c.DB.Update(v.Request().Context(), func(tx *outbox.Tx) error { return shop.In(tx).ConfirmRefunds(rule, v.Who()) })
 	if err != nil {
 		return err
 	}

@@ -3,7 +3,7 @@ package settings
 import (
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/login"
 )
 
 // sessionsView is the page of sessions, users and tokens.
@@ -42,7 +42,7 @@ type userRow struct {
 	accountForm
 	Role   string
 	Roles  []option // none for a limited user
-	Limits *store.Limits
+	Limits *login.Limits
 }
 
 type tokensCard struct {
@@ -54,7 +54,7 @@ type tokensCard struct {
 
 type tokenRow struct {
 	Name, Role   string
-	Limits       *store.Limits
+	Limits       *login.Limits
 	HoldsRefunds bool
 	CreatedAt    int64
 	UsedAt       int64 // 0 for never
@@ -63,7 +63,7 @@ type tokenRow struct {
 func newSessionsView(v *page.Visit, s accessLists, password *PasswordPrompt) sessionsView {
 	l := v.Lang
 	you := access.VisitorOf(v.Context)
-	view := sessionsView{Idle: l.Age(store.SessionIdle.Milliseconds()), Life: l.Age(store.SessionLife.Milliseconds())}
+	view := sessionsView{Idle: l.Age(login.SessionIdle.Milliseconds()), Life: l.Age(login.SessionLife.Milliseconds())}
 	for _, one := range s.sessions {
 		view.Sessions = append(view.Sessions, sessionRow{
 			ID:      one.ID,
@@ -87,12 +87,12 @@ func newSessionsView(v *page.Visit, s accessLists, password *PasswordPrompt) ses
 	return view
 }
 
-func newUsersCard(l *page.Language, accounts []store.Account, hasShop bool, password *PasswordPrompt) *usersCard {
+func newUsersCard(l *page.Language, accounts []login.Account, hasShop bool, password *PasswordPrompt) *usersCard {
 	card := &usersCard{ExplainsCashiers: hasShop, Password: password}
 	for _, a := range accounts {
-		roles := []string{store.RoleOperate, store.RoleView}
-		if hasShop || a.Role == store.RoleCashier {
-			roles = append(roles, store.RoleCashier)
+		roles := []string{login.RoleOperate, login.RoleView}
+		if hasShop || a.Role == login.RoleCashier {
+			roles = append(roles, login.RoleCashier)
 		}
 		if a.Limits != nil {
 			roles = nil
@@ -107,21 +107,21 @@ func newUsersCard(l *page.Language, accounts []store.Account, hasShop bool, pass
 	switch {
 	case !hasOwner(accounts): // the first user has to be one who may act
 		card.AsksLocalLogin = true
-		card.NewRoles = roleOptions(l, "", store.RoleOperate)
+		card.NewRoles = roleOptions(l, "", login.RoleOperate)
 	case hasShop:
-		card.NewRoles = roleOptions(l, "", store.RoleCashier, store.RoleView, store.RoleOperate)
+		card.NewRoles = roleOptions(l, "", login.RoleCashier, login.RoleView, login.RoleOperate)
 	default:
-		card.NewRoles = roleOptions(l, "", store.RoleView, store.RoleOperate)
+		card.NewRoles = roleOptions(l, "", login.RoleView, login.RoleOperate)
 	}
 	return card
 }
 
-func newTokensCard(l *page.Language, tokens []store.Token, hasShop bool, password *PasswordPrompt) *tokensCard {
-	roles := []string{store.RoleView, store.RoleOperate}
+func newTokensCard(l *page.Language, tokens []login.Token, hasShop bool, password *PasswordPrompt) *tokensCard {
+	roles := []string{login.RoleView, login.RoleOperate}
 	if hasShop {
-		roles = append(roles, store.RoleSend, store.RoleCashier)
+		roles = append(roles, login.RoleSend, login.RoleCashier)
 	}
-	roles = append(roles, store.RoleMetrics)
+	roles = append(roles, login.RoleMetrics)
 	card := &tokensCard{NewRoles: roleOptions(l, "", roles...), OffersHold: hasShop, Password: password}
 	for _, t := range tokens {
 		row := tokenRow{Name: t.Name, Role: roleLabel(l, t.Role), Limits: t.Limits, HoldsRefunds: t.HoldRefunds, CreatedAt: t.CreatedAt}

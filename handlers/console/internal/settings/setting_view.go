@@ -7,7 +7,7 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/manual"
 	"comanda/handlers/setup"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // settingView is the form of a source, a target or the alerts.
@@ -158,7 +158,7 @@ func newPasteView(l *page.Language, path string, paste *setup.Paste) *pasteView 
 // keyRights says what a source's key must be allowed to do for a kind of target, or is "".
 func keyRights(l *page.Language, kind, preset string) string {
 	switch kind {
-	case store.LedgerRefund:
+	case outbox.LedgerRefund:
 		return l.SayOr("setting.rights.refund", "")
 	case setup.Effect:
 		return ""

@@ -14,7 +14,8 @@ import (
 	"comanda/handlers/setup"
 	"comanda/handlers/source"
 	"comanda/schema/translate"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // vendor is a preset with the name by which a shop knows it.
@@ -44,19 +45,19 @@ func vendors(kind string) (all []vendor) {
 // currentSettings is what the overview reads.
 type currentSettings struct {
 	overview *setup.Overview // nil unless the visitor may operate
-	shop     store.Letterhead
+	shop     shop.Letterhead
 	missing  []MissingTarget
 }
 
 // settings is GET /settings.
 func (c *Pages) settings(v *page.Visit) error {
 	var s currentSettings
-	err := v.View(func(tx *store.Tx) (err error) {
+	err := v.View(func(tx *outbox.Tx) (err error) {
 		s.missing, err = c.ReadMissing(tx)
 		if err != nil {
 			return err
 		}
-		s.shop, err = tx.Letterhead()
+		s.shop, err = shop.In(tx).Letterhead()
 		return err
 	})
 	if err != nil {
@@ -96,7 +97,7 @@ func (c *Pages) setting(v *page.Visit) error {
 // showSetting shows the form that the address names, with the inputs of a form that was sent, if any.
 func (c *Pages) showSetting(v *page.Visit, status int, s settingForm, inputs url.Values) (err error) {
 	if c.Setup == nil {
-		return store.ErrNotFound
+		return outbox.ErrNotFound
 	}
 	if s.Form, err = c.Setup.Form(settingRef(v.QueryParams())); err != nil {
 		return warnOfSettings(v, err)
@@ -143,7 +144,7 @@ func (c *Pages) changeSetting(v *page.Visit) error {
 		return err
 	}
 	if c.Setup == nil {
-		return store.ErrNotFound
+		return outbox.ErrNotFound
 	}
 	ref := settingRef(v.QueryParams())
 	result, err := c.applySetting(v, ref, f)
@@ -223,7 +224,7 @@ func (c *Pages) endTrial(v *page.Visit) error {
 		return err
 	}
 	if c.Setup == nil {
-		return store.ErrNotFound
+		return outbox.ErrNotFound
 	}
 	var result setup.Result
 	ref := setup.Ref{Kind: setup.Source, Name: f.Get("source")}
@@ -243,7 +244,7 @@ func (c *Pages) applySettings(v *page.Visit) error {
 		return err
 	}
 	if c.Setup == nil || c.Restart == nil {
-		return store.ErrNotFound
+		return outbox.ErrNotFound
 	}
 	if err := confirmSetting(v, f); err != nil {
 		return warnOfSettings(v, err)
@@ -255,7 +256,7 @@ func (c *Pages) applySettings(v *page.Visit) error {
 // logOutside logs an act outside the database. The act stands even if the operator log can't be written.
 func logOutside(v *page.Visit, action, subject, detail string) {
 	who := v.Who()
-	err := v.Site.DB.Update(context.WithoutCancel(v.Request().Context()), func(tx *store.Tx) error { return tx.Log(who, action, subject, detail) })
+	err := v.Site.DB.Update(context.WithoutCancel(v.Request().Context()), func(tx *outbox.Tx) error { return tx.Log(who, action, subject, detail) })
 	if err != nil {
 		v.Site.Log.Warn("an act is missing from the operator log", "who", who, "action", action, "subject", subject, "detail", detail, "error", err)
 	}
@@ -268,7 +269,7 @@ func (c *Pages) testSetting(v *page.Visit) error {
 		return err
 	}
 	if c.Setup == nil {
-		return store.ErrNotFound
+		return outbox.ErrNotFound
 	}
 	ctx := translate.WithLanguage(v.Request().Context(), v.Lang.Code)
 	if f.Has("alert") {

@@ -8,7 +8,7 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/setup"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // settingsView is the overview of the settings.
@@ -184,7 +184,7 @@ func newSourcesCard(l *page.Language, o *setup.Overview, takesUnsigned bool) *so
 func newKeeperCard(targets []setup.Entry) *keeperCard {
 	card := &keeperCard{Keeper: "comanda"}
 	for _, e := range targets {
-		if e.Kind == store.LedgerInventory && e.Host != "" {
+		if e.Kind == outbox.LedgerInventory && e.Host != "" {
 			card.Keeper = cmp.Or(VendorName(e.Preset), e.Host)
 		}
 	}
@@ -199,13 +199,13 @@ func newTargetsCard(l *page.Language, targets []setup.Entry, missing []MissingTa
 		if e.Host == "" {
 			row.Connect = NewVendorChoice(l, e.Kind, e.Name, l.Say("settings.connect"))
 			row.IsMissing = slices.ContainsFunc(missing, func(m MissingTarget) bool { return m.Name == e.Name })
-		} else if e.Kind == store.LedgerRefund && len(e.Overrides) == 0 {
+		} else if e.Kind == outbox.LedgerRefund && len(e.Overrides) == 0 {
 			hasGateway = true
 		}
 		card.Rows = append(card.Rows, row)
 	}
 	if hasGateway {
-		card.AddGateway = NewVendorChoice(l, store.LedgerRefund, "", l.Say("settings.add_gateway"))
+		card.AddGateway = NewVendorChoice(l, outbox.LedgerRefund, "", l.Say("settings.add_gateway"))
 	}
 	return card
 }

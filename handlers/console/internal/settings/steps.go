@@ -8,7 +8,9 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/setup"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/stock"
 )
 
 // inStep is the step to which this request belongs, or "".
@@ -28,12 +30,12 @@ func afterSetting(v *page.Visit) string {
 }
 
 // StepsLeft lists the steps that are neither done nor dismissed. A shop that was not set up here has none.
-func (c *Pages) StepsLeft(tx *store.Tx) (left []string, err error) {
-	chosen, err := tx.SetUp()
+func (c *Pages) StepsLeft(tx *outbox.Tx) (left []string, err error) {
+	chosen, err := shop.In(tx).SetUp()
 	if err != nil || chosen.Way == "" {
 		return nil, err
 	}
-	sells, err := tx.ArticlesCurrency()
+	sells, err := stock.In(tx).ArticlesCurrency()
 	if err != nil {
 		return nil, err
 	}
@@ -43,10 +45,10 @@ func (c *Pages) StepsLeft(tx *store.Tx) (left []string, err error) {
 	}
 	if c.Setup != nil {
 		now := c.Setup.Running()
-		gateway := slices.IndexFunc(now.Targets, func(t setup.Entry) bool { return t.Kind == store.LedgerRefund && t.Host != "" })
+		gateway := slices.IndexFunc(now.Targets, func(t setup.Entry) bool { return t.Kind == outbox.LedgerRefund && t.Host != "" })
 		open["shop"] = chosen.Way == Online && now.Sources == nil
 		open["gateway"] = gateway < 0 && now.Sources != nil
-		hasWarehouse := slices.ContainsFunc(now.Targets, func(t setup.Entry) bool { return t.Kind == store.LedgerInventory && t.Host != "" })
+		hasWarehouse := slices.ContainsFunc(now.Targets, func(t setup.Entry) bool { return t.Kind == outbox.LedgerInventory && t.Host != "" })
 		open["stock"] = !hasWarehouse && slices.ContainsFunc(now.Sources, func(s setup.Entry) bool { return setup.KeepsStock(s.Preset) })
 		open["limit"] = gateway >= 0 && !slices.ContainsFunc(now.Targets, func(t setup.Entry) bool { return t.Limited })
 		open["trial"] = slices.ContainsFunc(now.Sources, func(s setup.Entry) bool { return s.Trial })
@@ -59,11 +61,11 @@ func (c *Pages) StepsLeft(tx *store.Tx) (left []string, err error) {
 func (c *Pages) step(v *page.Visit) error {
 	from := slices.Index(page.SetUpSteps, v.ID())
 	if from < 0 {
-		return store.ErrNotFound
+		return outbox.ErrNotFound
 	}
 	var limit limitForm
 	var left []string
-	err := v.View(func(tx *store.Tx) (err error) {
+	err := v.View(func(tx *outbox.Tx) (err error) {
 		if left, err = c.StepsLeft(tx); err == nil {
 			limit.Currency, err = page.UsualCurrency(tx)
 		}
@@ -98,7 +100,7 @@ func (c *Pages) beginStep(v *page.Visit, step string, limit limitForm) error {
 	case "gateway":
 		preset := gatewayOfShop(c.Setup.Running().Sources)
 		if preset != "" && !v.QueryParams().Has("other") {
-			return v.Back(stepFormPath(step, store.LedgerRefund, preset))
+			return v.Back(stepFormPath(step, outbox.LedgerRefund, preset))
 		}
 		view.Vendors = gatewayLinks()
 	case "limit":
@@ -133,7 +135,7 @@ func (c *Pages) setLimit(v *page.Visit) error {
 		return err
 	}
 	if c.Setup == nil {
-		return store.ErrNotFound
+		return outbox.ErrNotFound
 	}
 	s := limitForm{Amount: f.Get("amount"), Currency: strings.ToUpper(strings.TrimSpace(f.Get("currency")))}
 	most, err := v.Lang.TypedMoney(s.Amount, s.Currency)
@@ -147,15 +149,15 @@ func (c *Pages) setLimit(v *page.Visit) error {
 	if err != nil {
 		return warnOfSettings(v, err)
 	}
-	return settingsSaved(v, afterSetting(v), setup.Ref{Kind: store.LedgerRefund}, result, "Sum", v.Lang.Amount(most.String(), s.Currency))
+	return settingsSaved(v, afterSetting(v), setup.Ref{Kind: outbox.LedgerRefund}, result, "Sum", v.Lang.Amount(most.String(), s.Currency))
 }
 
 // dismissStep is POST /settings/dismiss?step=alerts.
 func (c *Pages) dismissStep(v *page.Visit) error {
 	if inStep(v) == "" {
-		return store.ErrNotFound
+		return outbox.ErrNotFound
 	}
-	if err := c.DB.Update(v.Request().Context(), func(tx *store.Tx) error { return tx.DismissStep(inStep(v), v.Who()) }); err != nil {
+	if err := c.DB.Update(v.Request().Context(), func(tx *outbox.Tx) error { return shop.In(tx).DismissStep(inStep(v), v.Who()) }); err != nil {
 		return err
 	}
 	return v.Done("/", v.Lang.Say("step.dismissed"))

@@ -7,7 +7,7 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/setup"
 	"comanda/handlers/source"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // stepView is the page of a step that has no form elsewhere. Each step sets its own fields.
@@ -44,15 +44,15 @@ func shopLinks() (links []vendorLink) {
 }
 
 func gatewayLinks() (links []vendorLink) {
-	for _, one := range vendors(store.LedgerRefund) {
-		links = append(links, vendorLink{Name: one.Name, Href: stepFormPath("gateway", store.LedgerRefund, one.Preset)})
+	for _, one := range vendors(outbox.LedgerRefund) {
+		links = append(links, vendorLink{Name: one.Name, Href: stepFormPath("gateway", outbox.LedgerRefund, one.Preset)})
 	}
 	return links
 }
 
 // gatewayOfShop is the preset of a gateway whose vendor is that of a source, or "".
 func gatewayOfShop(sources []setup.Entry) string {
-	gateways := vendors(store.LedgerRefund)
+	gateways := vendors(outbox.LedgerRefund)
 	for _, shop := range sources {
 		isShops := func(one vendor) bool { return setup.VendorOf(one.Preset) == setup.VendorOf(shop.Preset) }
 		if i := slices.IndexFunc(gateways, isShops); i >= 0 {

@@ -8,7 +8,8 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/setup"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // keeperQuestion is the question of who keeps the stock, with what came of the last answer.
@@ -31,7 +32,7 @@ func (c *Pages) keeper(v *page.Visit) error { return c.showKeeper(v, nil, nil) }
 // showKeeper shows the question, with the inputs of a form that was refused, if any.
 func (c *Pages) showKeeper(v *page.Visit, why *setup.Refusal, inputs url.Values) (err error) {
 	if c.Setup == nil {
-		return store.ErrNotFound
+		return outbox.ErrNotFound
 	}
 	s := keeperQuestion{step: inStep(v), refusal: why}
 	if s.Stock, err = c.Setup.Stock(); err != nil {
@@ -66,7 +67,7 @@ func (c *Pages) setKeeper(v *page.Visit) error {
 		return err
 	}
 	if c.Setup == nil {
-		return store.ErrNotFound
+		return outbox.ErrNotFound
 	}
 	err = c.answerKeeper(v, f)
 	if why, refused := errors.AsType[*setup.Refusal](err); refused {
@@ -108,7 +109,7 @@ func (c *Pages) keepStockHere(v *page.Visit) error {
 	hasLetGo := false
 	result, err := c.Setup.KeepStockHere(ctx, func() error {
 		hasLetGo = true
-		return c.DB.Update(ctx, func(tx *store.Tx) error { return makeStockLocal(tx, v.Who()) })
+		return c.DB.Update(ctx, func(tx *outbox.Tx) error { return makeStockLocal(tx, v.Who()) })
 	})
 	why, refused := errors.AsType[*setup.Refusal](err)
 	if refused && hasLetGo && c.Restart != nil { // only a start connects the warehouse again
@@ -123,17 +124,17 @@ func (c *Pages) keepStockHere(v *page.Visit) error {
 		return settingsSaved(v, afterSetting(v), setup.Ref{Kind: "stock"}, result)
 	}
 	// This answer changes no setting, so the step can't be told from them as done.
-	if err := c.DB.Update(ctx, func(tx *store.Tx) error { return tx.DismissStep("stock", v.Who()) }); err != nil {
+	if err := c.DB.Update(ctx, func(tx *outbox.Tx) error { return shop.In(tx).DismissStep("stock", v.Who()) }); err != nil {
 		return err
 	}
 	return v.Done(afterSetting(v), v.Lang.Say("outlook.stock_here"))
 }
 
-func makeStockLocal(tx *store.Tx, who string) error {
-	for _, name := range []string{store.LedgerInventory, store.LedgerRelease} {
+func makeStockLocal(tx *outbox.Tx, who string) error {
+	for _, name := range []string{outbox.LedgerInventory, outbox.LedgerRelease} {
 		if _, err := tx.TargetLocal(name, who); err != nil {
 			return err
 		}
 	}
-	return tx.DismissStep("stock", who)
+	return shop.In(tx).DismissStep("stock", who)
 }

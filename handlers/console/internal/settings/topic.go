@@ -11,7 +11,7 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/shop/paidrefund"
 	"comanda/handlers/setup"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 //go:embed templates words static
@@ -29,8 +29,8 @@ type Pages struct {
 	NoUnsigned  bool
 	NoOrders    bool
 	PaidRefunds []paidrefund.Rule
-	Missing     func(*store.Tx) ([]string, error)
-	LacksBackup func(*store.Tx) (bool, error)
+	Missing     func(*outbox.Tx) ([]string, error)
+	LacksBackup func(*outbox.Tx) (bool, error)
 
 	testedAlert testedAlert
 	beginning   sync.Mutex // is held while an owner sets the shop up

@@ -18,7 +18,11 @@ import (
 	"comanda/handlers/internal/shop/uses"
 	"comanda/handlers/order"
 	"comanda/handlers/setup"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/login"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // The ways in which an owner begins.
@@ -42,7 +46,7 @@ type ownerView struct {
 
 func newOwnerView(v *page.Visit, s ownerAnswers) ownerView {
 	view := ownerView{Way: s.Way, Name: s.Name, Shop: s.Shop, Zone: s.Zone, Currency: s.Currency}
-	view.IsLoginOptional = s.LocalLogin == store.LocalLoginOptional
+	view.IsLoginOptional = s.LocalLogin == login.LocalLoginOptional
 	view.Regions = regionOptions(v.Site, s.Region)
 	if s.Way != Online {
 		view.Papers = paperOptions(v.Lang, s.Paper)
@@ -62,7 +66,7 @@ var errNotEmpty = page.Refusal{Status: http.StatusConflict, Word: "welcome.taken
 // errTrialsWait keeps a trial order's unfinished refund from going to the gateway that the owner connects next.
 var errTrialsWait = page.Refusal{Status: http.StatusConflict, Word: "welcome.trials_wait"}
 
-func mustOfferSetUp(tx *store.Tx) error {
+func mustOfferSetUp(tx *outbox.Tx) error {
 	offered, err := uses.OffersSetUp(tx)
 	if err != nil {
 		return err
@@ -74,11 +78,11 @@ func mustOfferSetUp(tx *store.Tx) error {
 }
 
 // checkSetUp returns errNotEmpty or errTrialsWait if the shop can't be set up now.
-func checkSetUp(tx *store.Tx) error {
+func checkSetUp(tx *outbox.Tx) error {
 	if err := mustOfferSetUp(tx); err != nil {
 		return err
 	}
-	tickets, err := tx.Counts()
+	tickets, err := views.In(tx).Counts()
 	if err != nil {
 		return err
 	}
@@ -91,8 +95,8 @@ func checkSetUp(tx *store.Tx) error {
 // whileOffered shows a page of the set-up while that is on offer, and otherwise leads to the first page.
 func whileOffered(v *page.Visit, show func(hasTrials bool) error) error {
 	var isEmpty bool
-	err := v.View(func(tx *store.Tx) error {
-		return tx.Together(store.Into(&isEmpty, tx.IsEmptyShop), func() error { return mustOfferSetUp(tx) })
+	err := v.View(func(tx *outbox.Tx) error {
+		return tx.Together(db.Into(&isEmpty, views.In(tx).IsEmptyShop), func() error { return mustOfferSetUp(tx) })
 	})
 	if errors.Is(err, errNotEmpty) {
 		return v.Back("/")
@@ -112,7 +116,7 @@ func (c *Pages) welcome(v *page.Visit) error {
 
 // ownerForm is GET /welcome/account?way=counter. Its script proposes the browser's zone.
 func (c *Pages) ownerForm(v *page.Visit) error {
-	s := ownerAnswers{Way: v.QueryParam("way"), Region: v.Lang.Region.Tag, Currency: likelyCurrency(v), Paper: store.PaperRoll}
+	s := ownerAnswers{Way: v.QueryParam("way"), Region: v.Lang.Region.Tag, Currency: likelyCurrency(v), Paper: shop.PaperRoll}
 	return whileOffered(v, func(hasTrials bool) error {
 		view := newOwnerView(v, s)
 		view.HasTrials = hasTrials
@@ -142,7 +146,7 @@ func (c *Pages) addOwner(v *page.Visit) error {
 		return page.Refusal{Status: http.StatusForbidden, Word: "error.forbidden"}
 	}
 	s := ownerAnswers{Way: f.Get("way"), Name: f.Get("name"), Region: f.Get("region"), Zone: f.Get("zone"), Currency: strings.ToUpper(strings.TrimSpace(f.Get("currency")))}
-	s.Shop, s.Paper = letterheadText(f.Get("shop")), cmp.Or(f.Get("paper"), store.PaperPage)
+	s.Shop, s.Paper = letterheadText(f.Get("shop")), cmp.Or(f.Get("paper"), shop.PaperPage)
 	s.LocalLogin = f.Get("local_login")
 	if s.Way != Online {
 		s.Way = AtCounter
@@ -188,7 +192,7 @@ func (c *Pages) readOwner(v *page.Visit, s ownerAnswers, f url.Values) (AccountC
 		return AccountChange{}, page.AccessFault("owner.bad_zone")
 	}
 	f.Set("do", "add")
-	f.Set("role", store.RoleOperate)
+	f.Set("role", login.RoleOperate)
 	return c.ReadAccountChange(v, f)
 }
 
@@ -213,29 +217,29 @@ func (c *Pages) beginShop(v *page.Visit, s ownerAnswers, user AccountChange, sai
 			said.Notes = append([]string{v.Lang.Say("owner.no_zone") + " " + v.Lang.Say("setting.refused."+why.Code)}, refusalLines(v.Lang, why.Says, why.Why)...)
 		}
 	}
-	err = c.DB.Update(ctx, func(tx *store.Tx) error { return s.write(tx, user, v.Who()) })
+	err = c.DB.Update(ctx, func(tx *outbox.Tx) error { return s.write(tx, user, v.Who()) })
 	if errors.Is(err, errNotEmpty) || errors.Is(err, errTrialsWait) {
 		return cmp.Or(zone.Undo(ctx), err)
 	}
 	return err
 }
 
-func (s ownerAnswers) write(tx *store.Tx, user AccountChange, who string) error {
+func (s ownerAnswers) write(tx *outbox.Tx, user AccountChange, who string) error {
 	if err := checkSetUp(tx); err != nil {
 		return err
 	}
-	paper, err := tx.Letterhead()
+	paper, err := shop.In(tx).Letterhead()
 	if err != nil {
 		return err
 	}
 	paper.Name, paper.Paper, paper.Language = cmp.Or(s.Shop, paper.Name), s.Paper, s.Region
-	if err := tx.SetLetterhead(paper, who); err != nil {
+	if err := shop.In(tx).SetLetterhead(paper, who); err != nil {
 		return err
 	}
 	if err := user.apply(tx, who); err != nil {
 		return err
 	}
-	return tx.BeginSetUp(s.Way, s.Currency, who)
+	return shop.In(tx).BeginSetUp(s.Way, s.Currency, who)
 }
 
 // setZone is POST /settings/zone.
@@ -245,7 +249,7 @@ func (c *Pages) setZone(v *page.Visit) error {
 		return err
 	}
 	if c.Setup == nil {
-		return store.ErrNotFound
+		return outbox.ErrNotFound
 	}
 	if !isZone(f.Get("zone")) {
 		return v.Tell("/settings", &page.Flash{Text: v.Lang.Say("owner.bad_zone"), Warn: true})

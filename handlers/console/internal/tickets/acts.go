@@ -12,7 +12,8 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/tickets/ticketact"
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/operator"
 )
 
 // SendAgain is the value of the checkbox that allows sending a ticket with an unknown outcome.
@@ -58,7 +59,7 @@ func (c *Pages) act(v *page.Visit) error {
 		return askToConfirm(v, http.StatusUnprocessableEntity, a, "confirm.needs_happened")
 	}
 	r, err := a.act(v).Carry(v.Request().Context(), c.DB)
-	if errors.Is(err, store.ErrBusy) {
+	if errors.Is(err, db.ErrBusy) {
 		return askToConfirm(v, http.StatusServiceUnavailable, a, page.TroubleOf(err))
 	}
 	if err != nil {
@@ -71,7 +72,7 @@ func (c *Pages) act(v *page.Visit) error {
 }
 
 func (a *askedAct) act(v *page.Visit) acts.Act {
-	return acts.Act{IDs: a.IDs, Seen: a.Seen, ByFilter: a.ByFilter, LedgerTypes: v.Site.LedgerTypes, TicketAct: store.TicketAct{
+	return acts.Act{IDs: a.IDs, Seen: a.Seen, ByFilter: a.ByFilter, LedgerTypes: v.Site.LedgerTypes, TicketAct: operator.TicketAct{
 		Do:        a.Kind.Name,
 		Reason:    a.Reason,
 		Way:       book.Way(a.Way),

@@ -7,7 +7,8 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 // takeMatching chooses the tickets of a cause (cause=KEY), or those under the rail's filter (all=1). One act takes the
@@ -18,11 +19,11 @@ func (a *askedAct) takeMatching(v *page.Visit, f url.Values) error {
 		return err
 	}
 	more := false
-	err = v.View(func(tx *store.Tx) (err error) {
+	err = v.View(func(tx *outbox.Tx) (err error) {
 		if f.Has("cause") {
 			a.IDs, more, err = ticketsOfCause(tx, f.Get("cause"), below)
 		} else {
-			a.IDs, err = openTickets(tx, store.TicketFilter{Status: f.Get("status"), EffectType: f.Get("type"), OrderID: f.Get("of"), Before: below,
+			a.IDs, err = openTickets(tx, outbox.TicketFilter{Status: f.Get("status"), EffectType: f.Get("type"), OrderID: f.Get("of"), Before: below,
 				Unscheduled: a.Kind.Sends}) // only a ticket that is chosen by itself goes early
 		}
 		return err
@@ -34,9 +35,9 @@ func (a *askedAct) takeMatching(v *page.Visit, f url.Values) error {
 	return err
 }
 
-func ticketsOfCause(tx *store.Tx, key string, below int64) (ids []int64, more bool, err error) {
-	causes, err := tx.Causes(2 * page.MostCauses) // it may have lost its place since it was shown
-	i := slices.IndexFunc(causes, func(c store.Cause) bool { return c.Key() == key })
+func ticketsOfCause(tx *outbox.Tx, key string, below int64) (ids []int64, more bool, err error) {
+	causes, err := views.In(tx).Causes(2 * page.MostCauses) // it may have lost its place since it was shown
+	i := slices.IndexFunc(causes, func(c views.Cause) bool { return c.Key() == key })
 	if i < 0 {
 		return nil, false, err
 	}
@@ -52,9 +53,9 @@ func ticketsOfCause(tx *store.Tx, key string, below int64) (ids []int64, more bo
 var choosable = []string{"pending", "review", "dead"}
 
 // openTickets lists the newest choosable tickets under a filter, newest first: more than one act takes, if there are.
-func openTickets(tx *store.Tx, f store.TicketFilter) (ids []int64, err error) {
+func openTickets(tx *outbox.Tx, f outbox.TicketFilter) (ids []int64, err error) {
 	wanted := f.Status
-	if wanted != "" && !store.IsStatus(wanted) {
+	if wanted != "" && !outbox.IsStatus(wanted) {
 		return nil, page.Refusal{Status: http.StatusBadRequest, Word: "error.filter"}
 	}
 	for _, status := range choosable {

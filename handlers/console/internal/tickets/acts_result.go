@@ -8,14 +8,14 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/tickets/ticketact"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // thingsText names tickets as a shop does: "2 refunds and 1 delivery".
 func thingsText(l *page.Language, tickets []acts.One) string {
 	counts := map[string]int{}
 	for _, t := range tickets {
-		if t.Effect == store.TicketInventoryRelease {
+		if t.Effect == outbox.TicketInventoryRelease {
 			counts["release"]++
 		} else {
 			counts[page.PartyOf(t.Effect)]++

@@ -9,12 +9,15 @@ import (
 	"comanda/handlers/console/internal/orders"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/tickets/ticketact"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/operator"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // actPreview is what is read for the confirmation of an act.
 type actPreview struct {
-	Epoch store.Epoch // read only for resolve
+	Epoch outbox.Epoch // read only for resolve
 
 	Report             acts.Report
 	Lines              []orders.OrderLine // of Report.Tickets
@@ -66,13 +69,13 @@ func (p *actPreview) read(v *page.Visit, a *askedAct) error {
 	if p.Report, err = a.preview(v); err != nil {
 		return page.ActRefusal(err)
 	}
-	return v.View(func(tx *store.Tx) error {
+	return v.View(func(tx *outbox.Tx) error {
 		reads := []func() error{func() error { return p.readLines(v, tx, a) }}
-		if a.Kind.Name == store.ActRetry {
+		if a.Kind.Name == outbox.ActRetry {
 			reads = append(reads, func() error { return p.readQuestions(v, tx) }, func() error { return p.readTargets(v, tx) })
 		}
-		if a.Kind.Name == store.ActResolve {
-			reads = append(reads, store.Into(&p.Epoch, tx.Epoch))
+		if a.Kind.Name == outbox.ActResolve {
+			reads = append(reads, db.Into(&p.Epoch, tx.Epoch))
 		}
 		return tx.Together(reads...)
 	})
@@ -81,7 +84,7 @@ func (p *actPreview) read(v *page.Visit, a *askedAct) error {
 // preview tries the act with the answers that the most tickets allow.
 func (a *askedAct) preview(v *page.Visit) (acts.Report, error) {
 	ctx := v.Request().Context()
-	trial := acts.Act{IDs: a.IDs, ByFilter: a.ByFilter, LedgerTypes: v.Site.LedgerTypes, TicketAct: store.TicketAct{
+	trial := acts.Act{IDs: a.IDs, ByFilter: a.ByFilter, LedgerTypes: v.Site.LedgerTypes, TicketAct: operator.TicketAct{
 		Do:        a.Kind.Name,
 		Reason:    "-",
 		SendAgain: true,
@@ -110,8 +113,8 @@ func (a *askedAct) preview(v *page.Visit) (acts.Report, error) {
 }
 
 // readLines reads each ticket's customer and amount. Among several, a line leads to the same act for itself alone.
-func (p *actPreview) readLines(v *page.Visit, tx *store.Tx, a *askedAct) (err error) {
-	p.Lines, err = store.Map(tx, p.Report.Tickets, func(t acts.One) (orders.OrderLine, error) {
+func (p *actPreview) readLines(v *page.Visit, tx *outbox.Tx, a *askedAct) (err error) {
+	p.Lines, err = outbox.Map(tx, p.Report.Tickets, func(t acts.One) (orders.OrderLine, error) {
 		line, err := orders.LineOfTicket(v, tx, t.ID, t.OrderID, t.Effect, t.Payload)
 		if err != nil {
 			return line, err
@@ -119,12 +122,12 @@ func (p *actPreview) readLines(v *page.Visit, tx *store.Tx, a *askedAct) (err er
 		if len(p.Report.Tickets) > 1 {
 			line.Link = withQuery("/rail/confirm", "do", a.Kind.Name, "id", t.ID, "back", a.Back)
 		}
-		if t.Effect != store.TicketInventorySync && t.Effect != store.TicketPartRefund {
+		if t.Effect != outbox.TicketInventorySync && t.Effect != outbox.TicketPartRefund {
 			return line, nil
 		}
-		isTakenBack, err := tx.Compensating(t.OrderID)
+		isTakenBack, err := shop.In(tx).Compensating(t.OrderID)
 		switch {
-		case isTakenBack && t.Effect == store.TicketPartRefund:
+		case isTakenBack && t.Effect == outbox.TicketPartRefund:
 			p.HasTakenBackRefund = true
 		case isTakenBack:
 			p.TakenBack++
@@ -135,13 +138,13 @@ func (p *actPreview) readLines(v *page.Visit, tx *store.Tx, a *askedAct) (err er
 }
 
 // readQuestions reads the first questions that park the tickets.
-func (p *actPreview) readQuestions(v *page.Visit, tx *store.Tx) error {
+func (p *actPreview) readQuestions(v *page.Visit, tx *outbox.Tx) error {
 	parked := slices.DeleteFunc(slices.Clone(p.Report.Tickets), func(t acts.One) bool {
-		return t.State != store.StatusReview || !store.IsRefund(t.Effect)
+		return t.State != outbox.StatusReview || !outbox.IsRefund(t.Effect)
 	})
-	each, err := store.Map(tx, parked, func(t acts.One) (asked []string, err error) {
-		m, err := tx.Statement(t.OrderID)
-		if errors.Is(err, store.ErrNotFound) { // a ticket needs no order
+	each, err := outbox.Map(tx, parked, func(t acts.One) (asked []string, err error) {
+		m, err := shop.In(tx).Statement(t.OrderID)
+		if errors.Is(err, outbox.ErrNotFound) { // a ticket needs no order
 			return nil, nil
 		}
 		for _, q := range orders.Parking(m, t.ID, t.Effect).Questions {
@@ -159,7 +162,7 @@ func (p *actPreview) readQuestions(v *page.Visit, tx *store.Tx) error {
 	return err
 }
 
-func (p *actPreview) readTargets(v *page.Visit, tx *store.Tx) error {
+func (p *actPreview) readTargets(v *page.Visit, tx *outbox.Tx) error {
 	targets, err := acts.Targets(tx, v.Site.TargetNames)
 	p.Targets = make(map[string]acts.Target, len(targets))
 	for _, t := range targets {

@@ -11,7 +11,7 @@ import (
 	"comanda/handlers/console/internal/orders"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/tickets/ticketact"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // confirmView is the page that previews an act and asks to confirm it.
@@ -123,7 +123,7 @@ func resolveHref(refused []acts.One, back string) string {
 	if len(ids) == 0 {
 		return ""
 	}
-	return withQuery("/rail/confirm", "do", store.ActResolve, "id", strings.Join(ids, ","), "back", back)
+	return withQuery("/rail/confirm", "do", outbox.ActResolve, "id", strings.Join(ids, ","), "back", back)
 }
 
 func newConsequences(l *page.Language, kind ticketact.Act, p *actPreview) consequences {
@@ -148,7 +148,7 @@ func newConsequences(l *page.Language, kind ticketact.Act, p *actPreview) conseq
 	if kind.Ends == ticketact.IfHappened {
 		c.Releases = l.Releases("confirm.releases_if_done", r.Releases)
 	}
-	if kind.Name == store.ActRetry {
+	if kind.Name == outbox.ActRetry {
 		c.describeRetry(l, p)
 	} else {
 		c.Does = l.Say("confirm.does." + kind.Name)
@@ -168,7 +168,7 @@ func (c *consequences) describeRetry(l *page.Language, p *actPreview) {
 		group := callGroup{
 			Count:       int64(k.N),
 			Effect:      l.SayOr("ledger."+k.Effect, k.Effect),
-			Target:      p.Targets[store.TargetOf(k.Effect)],
+			Target:      p.Targets[outbox.TargetOf(k.Effect)],
 			Way:         l.Say("confirm." + string(k.Way)),
 			Punctuation: ", ",
 		}
@@ -218,7 +218,7 @@ func newConfirmForm(v *page.Visit, a *askedAct, p *actPreview) *confirmForm {
 func newOutcomeFields(v *page.Visit, a *askedAct, p *actPreview) *outcomeFields {
 	l := v.Lang
 	byHand := a.Kind.Asks == ticketact.DoneByHand
-	allRefunds := !slices.ContainsFunc(p.Report.Tickets, func(t acts.One) bool { return !store.IsRefund(t.Effect) })
+	allRefunds := !slices.ContainsFunc(p.Report.Tickets, func(t acts.One) bool { return !outbox.IsRefund(t.Effect) })
 	wording := "resolve"
 	switch {
 	case byHand && allRefunds:
@@ -233,7 +233,7 @@ func newOutcomeFields(v *page.Visit, a *askedAct, p *actPreview) *outcomeFields 
 	fields.Answers = []choice{yes, no}
 	if !byHand {
 		retry := choice{Value: "retry", Label: l.Say("confirm.retry.resolve"), IsChosen: a.Happened == "retry"}
-		hasRefund := slices.ContainsFunc(p.Report.Tickets, func(t acts.One) bool { return store.IsRefund(t.Effect) })
+		hasRefund := slices.ContainsFunc(p.Report.Tickets, func(t acts.One) bool { return outbox.IsRefund(t.Effect) })
 		if hasRefund && p.Epoch.Number > 0 { // the retry lifts the hold of a restore, which the gateway's list alone does not justify
 			retry.Label = l.Say("confirm.retry.restored")
 		}

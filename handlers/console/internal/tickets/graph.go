@@ -7,7 +7,8 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/graph"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 // graphView is the dependency graph with current counts, as a picture and as a table.
@@ -28,8 +29,8 @@ type edgeRow struct {
 func (c *Pages) graph(v *page.Visit) error {
 	labels := map[string]string{} // the counts in words, by node or edge
 	links := map[string]string{"order-triage": "/orders", "outbox": "/rail", "outbox-relay": "/relay"}
-	err := v.View(func(tx *store.Tx) error {
-		counts, err := tx.Counts()
+	err := v.View(func(tx *outbox.Tx) error {
+		counts, err := views.In(tx).Counts()
 		if err != nil {
 			return err
 		}
@@ -39,7 +40,7 @@ func (c *Pages) graph(v *page.Visit) error {
 			if node.TicketType == "" {
 				continue
 			}
-			of, err := tx.TicketCounts(store.TicketFilter{EffectType: node.TicketType})
+			of, err := views.In(tx).TicketCounts(outbox.TicketFilter{EffectType: node.TicketType})
 			if err != nil {
 				return err
 			}
@@ -60,7 +61,7 @@ func (c *Pages) graph(v *page.Visit) error {
 	case view.IsLesson:
 		shown = shown.OfLesson()
 	case v.Uses.NoShop():
-		shown = shown.OfApplication(store.IsOwnEffect)
+		shown = shown.OfApplication(outbox.IsOwnEffect)
 	}
 	for _, edge := range shown.Edges() {
 		view.Edges = append(view.Edges, edgeRow{From: edge.From, To: edge.To, Count: labels[edge.To]})

@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // choice is an option of a select, or a radio button.
@@ -33,7 +33,7 @@ type aggregateLink struct {
 
 // aggregateHref is "" for an id that was shortened for a list, since that would lead nowhere.
 func aggregateHref(id string) string {
-	if store.IsShortened(id) {
+	if outbox.IsShortened(id) {
 		return ""
 	}
 	return page.OrderPath(id)
@@ -52,7 +52,7 @@ func withQuery(path string, pairs ...any) string {
 }
 
 // whyOf words a ticket's detail, or is "" without one.
-func whyOf(l *page.Language, t store.Ticket) template.HTML {
+func whyOf(l *page.Language, t outbox.Ticket) template.HTML {
 	if t.Detail == "" {
 		return ""
 	}

@@ -5,7 +5,8 @@ import (
 	"slices"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 // statuses in the order in which the rail shows them.
@@ -14,21 +15,21 @@ var statuses = []string{"pending", "processing", "review", "dead", "done", "disc
 // railData is what is read for a page of tickets.
 type railData struct {
 	Names   page.Aggregates
-	Filter  store.TicketFilter
+	Filter  outbox.TicketFilter
 	Waits   string           // narrows the pending tickets: "time" to the scheduled ones, "turn" to those behind another
 	Counts  map[string]int64 // by status, under the other filters
 	Types   []string         // effect types to choose from
-	Tickets []store.Ticket
-	Pruned  *store.PrunedKey // of the key that was asked for, if its ticket is gone
-	Older   int64            // the id that the next page begins below; 0 on the last page
+	Tickets []outbox.Ticket
+	Pruned  *outbox.PrunedKey // of the key that was asked for, if its ticket is gone
+	Older   int64             // the id that the next page begins below; 0 on the last page
 	Offers  railOffers
 	Rates   []string // the settings of the rates that hold the chosen effect's tickets back
 }
 
 func (c *Pages) rail(v *page.Visit) error {
-	f := store.TicketFilter{Status: v.QueryParam("status"), EffectType: v.QueryParam("type"), OrderID: v.QueryParam("order"),
+	f := outbox.TicketFilter{Status: v.QueryParam("status"), EffectType: v.QueryParam("type"), OrderID: v.QueryParam("order"),
 		Key: v.QueryParam("key"), Limit: page.PageRows + 1, Brief: true}
-	if f.Status != "" && !store.IsStatus(f.Status) {
+	if f.Status != "" && !outbox.IsStatus(f.Status) {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.filter"}
 	}
 	var err error
@@ -38,7 +39,7 @@ func (c *Pages) rail(v *page.Visit) error {
 	waits := v.QueryParam("waits")
 	f.Scheduled = waits == "time"
 	f.HeldBack = waits == "turn"
-	narrowsPending := f.Status == store.StatusPending && (f.Scheduled || f.HeldBack)
+	narrowsPending := f.Status == outbox.StatusPending && (f.Scheduled || f.HeldBack)
 	if waits != "" && !narrowsPending {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.filter"}
 	}
@@ -50,8 +51,8 @@ func (c *Pages) rail(v *page.Visit) error {
 	if f.EffectType != "" && !slices.Contains(d.Types, f.EffectType) {
 		d.Types = append(d.Types, f.EffectType) // of a ticket put in by hand
 	}
-	err = v.View(func(tx *store.Tx) (err error) {
-		counts, err := tx.TicketCounts(f)
+	err = v.View(func(tx *outbox.Tx) (err error) {
+		counts, err := views.In(tx).TicketCounts(f)
 		if err != nil {
 			return err
 		}
@@ -77,13 +78,13 @@ func (c *Pages) rail(v *page.Visit) error {
 	if v.Uses.NoShop() {
 		d.Names.Word = "aggregate.word"
 	}
-	asksForBuiltIn := f.EffectType != "" && !store.IsOwnEffect(f.EffectType)
+	asksForBuiltIn := f.EffectType != "" && !outbox.IsOwnEffect(f.EffectType)
 	if v.Uses.NoShop() && !asksForBuiltIn {
 		d.Types = page.OwnTypes(d.Types)
 	}
 	return v.Show(http.StatusOK, "rail", page.Sheet{Live: f.Before == 0, Every: 30, Body: newRailView(v, &d)})
 }
 
-func byStatus(c store.Counts) map[string]int64 {
+func byStatus(c views.Counts) map[string]int64 {
 	return map[string]int64{"pending": c.Pending, "processing": c.Processing, "review": c.Review, "dead": c.Dead, "done": c.Done, "discarded": c.Discarded}
 }

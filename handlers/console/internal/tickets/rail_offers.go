@@ -7,7 +7,8 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/tickets/ticketact"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // actList is the names of some acts that the rail offers, in the order of its buttons.
@@ -38,12 +39,12 @@ type railOffers struct {
 	Buttons actList
 }
 
-func (d *railData) readOffers(tx *store.Tx) (railOffers, error) {
+func (d *railData) readOffers(tx *outbox.Tx) (railOffers, error) {
 	tickets, err := d.choosableTickets(tx)
 	if err != nil {
 		return railOffers{}, err
 	}
-	each, err := store.Map(tx, tickets, func(t store.TicketTrace) ([]string, error) { return tx.TicketOffers(t.ID) })
+	each, err := outbox.Map(tx, tickets, func(t outbox.TicketTrace) ([]string, error) { return shop.Operator(tx).TicketOffers(t.ID) })
 	if err != nil {
 		return railOffers{}, err
 	}
@@ -69,23 +70,23 @@ func (d *railData) readOffers(tx *store.Tx) (railOffers, error) {
 
 // choosableTickets are those of the page that can be chosen. If finished tickets have pushed others off the page, the newest
 // of those are added to speak for all that match.
-func (d *railData) choosableTickets(tx *store.Tx) (tickets []store.TicketTrace, err error) {
+func (d *railData) choosableTickets(tx *outbox.Tx) (tickets []outbox.TicketTrace, err error) {
 	shown := map[int64]bool{}
 	for _, t := range d.Tickets {
 		if slices.Contains(choosable, t.Status) {
 			shown[t.ID] = true
-			tickets = append(tickets, store.TicketTrace{ID: t.ID, Scheduled: t.Scheduled()})
+			tickets = append(tickets, outbox.TicketTrace{ID: t.ID, Scheduled: t.Scheduled()})
 		}
 	}
 	showsAllItCan := int64(len(tickets)) >= min(d.matching(), page.PageRows)
 	if showsAllItCan || d.Filter.Status != "" {
 		return tickets, nil
 	}
-	each, err := store.Map(tx, choosable, func(status string) ([]store.TicketTrace, error) {
-		return tx.TicketTraces(store.TicketFilter{Status: status, EffectType: d.Filter.EffectType, OrderID: d.Filter.OrderID, Limit: page.PageRows})
+	each, err := outbox.Map(tx, choosable, func(status string) ([]outbox.TicketTrace, error) {
+		return tx.TicketTraces(outbox.TicketFilter{Status: status, EffectType: d.Filter.EffectType, OrderID: d.Filter.OrderID, Limit: page.PageRows})
 	})
-	others := slices.DeleteFunc(slices.Concat(each...), func(t store.TicketTrace) bool { return shown[t.ID] })
-	slices.SortFunc(others, func(a, b store.TicketTrace) int { return cmp.Compare(b.ID, a.ID) })
+	others := slices.DeleteFunc(slices.Concat(each...), func(t outbox.TicketTrace) bool { return shown[t.ID] })
+	slices.SortFunc(others, func(a, b outbox.TicketTrace) int { return cmp.Compare(b.ID, a.ID) })
 	return append(tickets, others[:min(len(others), page.PageRows-len(tickets))]...), err
 }
 

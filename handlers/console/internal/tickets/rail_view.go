@@ -6,7 +6,7 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // railView is the list of tickets. It shows List, or else Pruned, or else EmptyText.
@@ -68,8 +68,8 @@ type railRow struct {
 	Href       string
 	Acts       string // those that it allows; "" leaves its checkbox out
 	Aggregate  aggregateLink
-	Effect     store.Ticket // for the part "effect"
-	LongEffect string       // shown in its place
+	Effect     outbox.Ticket // for the part "effect"
+	LongEffect string        // shown in its place
 	State      string
 	NotBefore  int64 // 0 unless it is scheduled
 	Why        template.HTML
@@ -114,7 +114,7 @@ func newRailView(v *page.Visit, d *railData) railView {
 }
 
 // railHref keeps a filter's status, effect and aggregate, and adds pairs of name and value.
-func railHref(f store.TicketFilter, more ...any) string {
+func railHref(f outbox.TicketFilter, more ...any) string {
 	pairs := []any{"status", f.Status, "type", f.EffectType, "order", f.OrderID}
 	return withQuery("/rail", append(pairs, more...)...)
 }
@@ -148,7 +148,7 @@ func newRailFilter(l *page.Language, d *railData) railFilter {
 	return filter
 }
 
-func newNarrowedNote(l *page.Language, f store.TicketFilter) *narrowedNote {
+func newNarrowedNote(l *page.Language, f outbox.TicketFilter) *narrowedNote {
 	switch {
 	case f.Scheduled:
 		return &narrowedNote{Text: l.Say("rail.only_scheduled"), AllHref: railHref(f)}
@@ -184,7 +184,7 @@ func newRailList(v *page.Visit, d *railData) *railList {
 	return list
 }
 
-func newRailRow(l *page.Language, t store.Ticket, names page.Aggregates, allowed actList) railRow {
+func newRailRow(l *page.Language, t outbox.Ticket, names page.Aggregates, allowed actList) railRow {
 	row := railRow{
 		ID:        strconv.FormatInt(t.ID, 10),
 		Href:      ticketPath(t.ID),
@@ -207,7 +207,7 @@ func newRailRow(l *page.Language, t store.Ticket, names page.Aggregates, allowed
 
 func newPrunedTicket(l *page.Language, d *railData) *prunedTicket {
 	p := d.Pruned
-	if p.Status != store.StatusDone {
+	if p.Status != outbox.StatusDone {
 		return &prunedTicket{Text: l.Say("rail.pruned_discarded"), Status: p.Status}
 	}
 	return &prunedTicket{

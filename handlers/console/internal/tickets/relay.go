@@ -8,28 +8,30 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/outbox"
 )
 
 const logRows = 50
 
 // relayData is what is read for the page of the relays.
 type relayData struct {
-	Relays       []store.Relay
+	Relays       []outbox.Relay
 	Paused       bool
 	Grounded     []page.Sentence // why no resume would help
-	Processing   []store.Ticket  // the newest tickets first, page.PageRows at the most
+	Processing   []outbox.Ticket // the newest tickets first, page.PageRows at the most
 	Names        page.Aggregates // of Processing
 	Targets      []acts.Target
 	Settings     []page.Setting
-	Log          []store.OperatorAct
+	Log          []outbox.OperatorAct
 	HasAdditions bool  // Log also says who has added tickets
 	Older        int64 // the number below which the log's next page begins; 0 on the last
 	Database     string
 	IsOnServer   bool // the database is no file
 	IsHeld       bool
 	Shop         string
-	Backup       store.BackupState
+	Backup       backup.BackupState
 }
 
 func (c *Pages) relay(v *page.Visit) error {
@@ -38,17 +40,17 @@ func (c *Pages) relay(v *page.Visit) error {
 		Database:   c.DB.Path(),
 		IsOnServer: c.DB.Folder() == "",
 		IsHeld:     c.Hold() != "",
-		Grounded:   v.Lang.TroubleSentences(c.DB.GroundTroubles()),
+		Grounded:   v.Lang.TroubleSentences(c.DB.Views.GroundTroubles()),
 	}
 	d.HasAdditions = v.QueryParam("log") == "all"
 	first, err := page.Before(v)
 	if err != nil {
 		return err
 	}
-	err = v.View(func(tx *store.Tx) (err error) {
-		return tx.Together(store.Into(&d.Shop, tx.Shop), store.Into(&d.Relays, tx.Relays), store.Into(&d.Paused, tx.Paused),
+	err = v.View(func(tx *outbox.Tx) (err error) {
+		return tx.Together(db.Into(&d.Shop, tx.Shop), db.Into(&d.Relays, tx.Relays), db.Into(&d.Paused, tx.Paused),
 			func() (err error) {
-				if d.Processing, err = tx.Tickets(store.TicketFilter{Status: store.StatusProcessing, Limit: page.PageRows, Brief: true}); err == nil {
+				if d.Processing, err = tx.Tickets(outbox.TicketFilter{Status: outbox.StatusProcessing, Limit: page.PageRows, Brief: true}); err == nil {
 					d.Names, err = page.NameAggregates(tx, d.Processing...)
 				}
 				return err
@@ -75,7 +77,7 @@ func (c *Pages) relay(v *page.Visit) error {
 	return v.Show(http.StatusOK, "relay", page.Sheet{Live: first == 0, Every: every, Body: newRelayView(v.Lang, &d)})
 }
 
-func (d *relayData) readLog(tx *store.Tx, before int64) (err error) {
+func (d *relayData) readLog(tx *outbox.Tx, before int64) (err error) {
 	read := tx.OperatorLogWithoutAdditions
 	if d.HasAdditions {
 		read = tx.OperatorLog
@@ -93,7 +95,7 @@ func (c *Pages) setRelay(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	err = c.DB.Update(v.Request().Context(), func(tx *store.Tx) error { return tx.Pause(paused, v.Who()) })
+	err = c.DB.Update(v.Request().Context(), func(tx *outbox.Tx) error { return tx.Pause(paused, v.Who()) })
 	if err != nil {
 		return err
 	}
@@ -112,7 +114,7 @@ func (c *Pages) setTarget(v *page.Visit) error {
 		return page.ActRefusal(err)
 	}
 	var was, is acts.Target
-	err = c.DB.Update(v.Request().Context(), func(tx *store.Tx) (err error) {
+	err = c.DB.Update(v.Request().Context(), func(tx *outbox.Tx) (err error) {
 		was, err = acts.FindTarget(tx, c.TargetNames, name)
 		if err != nil {
 			return err
@@ -167,7 +169,7 @@ func readPauses(v *page.Visit) (bool, error) {
 // sendSample is POST /sample, for the demo only: it sends a sample order through the webhook.
 func (c *Pages) sendSample(v *page.Visit) error {
 	if c.Sample == nil {
-		return store.ErrNotFound
+		return outbox.ErrNotFound
 	}
 	id, err := c.Sample(v.Request().Context())
 	if err != nil {

@@ -6,7 +6,8 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/outbox"
 )
 
 // relayView is the page of the relays, the targets, the operator log and this process's settings.
@@ -14,12 +15,12 @@ type relayView struct {
 	Grounded        []page.Sentence // why no resume would help
 	OffersResume    bool
 	OffersPause     bool
-	Relays          []store.Relay
+	Relays          []outbox.Relay
 	Leases          *leaseTable // nil if no ticket is being processed
 	Targets         []targetRow
 	IsOnServer      bool        // the database is no file, so its backups are not ours
 	Backup          *lastBackup // nil without a folder for backups
-	Log             []store.OperatorAct
+	Log             []outbox.OperatorAct
 	OlderHref       string // of the log; "" on its last page
 	OffersAdditions bool   // to the log
 	Settings        processSettings
@@ -133,7 +134,7 @@ func newTargetRow(l *page.Language, t acts.Target) targetRow {
 		row.Delivery = t.Guarantee()
 	}
 	isPaused := t.Paused != nil
-	isUp := t.State == store.TargetUp
+	isUp := t.State == outbox.TargetUp
 	switch {
 	case !isUp && t.Cautious():
 		row.ResumeLabel = l.Say("target.try_next")
@@ -156,7 +157,7 @@ func pauseNote(l *page.Language, t acts.Target) string {
 
 func targetPath(name string) string { return "/targets/" + url.PathEscape(name) }
 
-func newLastBackup(b store.BackupState) *lastBackup {
+func newLastBackup(b backup.BackupState) *lastBackup {
 	if b.Dir == "" {
 		return nil
 	}

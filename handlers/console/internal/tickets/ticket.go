@@ -11,30 +11,31 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/runs"
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // ticketData is what is read for the page of one ticket.
 type ticketData struct {
-	Ticket    store.Ticket
+	Ticket    outbox.Ticket
 	Names     page.Aggregates
-	Retired   []store.RetiredKey
-	Attempts  []store.Attempt
+	Retired   []outbox.RetiredKey
+	Attempts  []outbox.Attempt
 	Questions []orders.Question // that park it
 	Simulated bool              // it is a refund for which no money moved
 	Run       *runs.TicketsRun  // nil if it has none
 	Waits     []acts.Wait
-	Target    store.Target
+	Target    outbox.Target
 	Offers    []string // the acts that its state allows
 }
 
 func (c *Pages) ticket(v *page.Visit) error {
 	id, err := strconv.ParseInt(v.ID(), 10, 64)
 	if err != nil {
-		return store.ErrNotFound
+		return outbox.ErrNotFound
 	}
 	var d ticketData
-	err = v.View(func(tx *store.Tx) (err error) {
+	err = v.View(func(tx *outbox.Tx) (err error) {
 		if d.Ticket, err = tx.Ticket(id); err != nil {
 			return err
 		}
@@ -46,7 +47,7 @@ func (c *Pages) ticket(v *page.Visit) error {
 			func() (err error) { d.Run, err = runs.ReadTicketsRun(tx, id); return err },
 			func() (err error) { d.Waits, err = c.waitsOf(tx, d.Ticket); return err },
 			func() (err error) { d.Target, err = tx.Target(d.Ticket.EffectType); return err },
-			func() (err error) { d.Offers, err = tx.TicketOffers(id); return err })
+			func() (err error) { d.Offers, err = shop.Operator(tx).TicketOffers(id); return err })
 	})
 	if err != nil {
 		return err
@@ -56,16 +57,16 @@ func (c *Pages) ticket(v *page.Visit) error {
 }
 
 // readMoney reads what the order's statement says of the ticket.
-func (d *ticketData) readMoney(v *page.Visit, tx *store.Tx) error {
+func (d *ticketData) readMoney(v *page.Visit, tx *outbox.Tx) error {
 	t := d.Ticket
-	m, err := tx.Statement(t.AggregateID)
-	if errors.Is(err, store.ErrNotFound) { // a ticket needs no order
+	m, err := shop.In(tx).Statement(t.AggregateID)
+	if errors.Is(err, outbox.ErrNotFound) { // a ticket needs no order
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	if t.Status == store.StatusDead || t.Status == store.StatusReview {
+	if t.Status == outbox.StatusDead || t.Status == outbox.StatusReview {
 		d.Questions = orders.QuestionsOf(v, orders.Parking(m, t.ID, t.EffectType), ticketPath(t.ID))
 	}
 	d.Simulated = slices.ContainsFunc(m.Returns, func(p book.Promised) bool { return p.Key == t.Key && p.Simulated })

@@ -7,7 +7,7 @@ import (
 	"comanda/handlers/console/internal/orders"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/runs"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // ticketView is the page of one ticket.
@@ -18,10 +18,10 @@ type ticketView struct {
 
 	AggregateLabel string
 	Aggregate      aggregateLink
-	Effect         store.Ticket // for the part "effect"
+	Effect         outbox.Ticket // for the part "effect"
 	Key            string
 	WireKey        string
-	RetiredKeys    []store.RetiredKey
+	RetiredKeys    []outbox.RetiredKey
 	Payload        string
 	Claims         int64
 	Times          []ticketTime
@@ -35,7 +35,7 @@ type ticketView struct {
 	Acts         *ticketActs // nil if the visitor can do nothing, or has to answer Questions
 
 	Result   string // of its step
-	Attempts []store.Attempt
+	Attempts []outbox.Attempt
 }
 
 type ticketTime struct {
@@ -78,14 +78,14 @@ func newTicketView(v *page.Visit, d *ticketData) ticketView {
 	if !access.VisitorOf(v.Context).MayOperate() {
 		return view
 	}
-	view.AdvisesPause = t.Status == store.StatusProcessing && store.IsOwnEffect(t.EffectType) && t.AcceptedAt == nil
+	view.AdvisesPause = t.Status == outbox.StatusProcessing && outbox.IsOwnEffect(t.EffectType) && t.AcceptedAt == nil
 	if len(d.Offers) > 0 && len(d.Questions) == 0 {
 		view.Acts = newTicketActs(l, t, d.Offers)
 	}
 	return view
 }
 
-func ticketTimes(l *page.Language, t store.Ticket) []ticketTime {
+func ticketTimes(l *page.Language, t outbox.Ticket) []ticketTime {
 	times := []ticketTime{{l.Say("ticket.created"), t.CreatedAt}}
 	if t.AcceptedAt != nil {
 		times = append(times, ticketTime{l.Say("ticket.accepted"), *t.AcceptedAt})
@@ -96,7 +96,7 @@ func ticketTimes(l *page.Language, t store.Ticket) []ticketTime {
 	if t.NotBefore != 0 {
 		times = append(times, ticketTime{l.Say("ticket.not_before"), t.NotBefore})
 	}
-	hasNextTry := t.Status == store.StatusPending && t.DueAt != 0 && !t.Scheduled()
+	hasNextTry := t.Status == outbox.StatusPending && t.DueAt != 0 && !t.Scheduled()
 	switch {
 	case hasNextTry && t.AtTarget():
 		times = append(times, ticketTime{l.Say("ticket.next_check"), t.DueAt})
@@ -106,11 +106,11 @@ func ticketTimes(l *page.Language, t store.Ticket) []ticketTime {
 	return times
 }
 
-func newTicketActs(l *page.Language, t store.Ticket, offers []string) *ticketActs {
+func newTicketActs(l *page.Language, t outbox.Ticket, offers []string) *ticketActs {
 	form := &ticketActs{ID: t.ID, Back: ticketPath(t.ID)}
 	for _, name := range offers {
 		button := newActButton(l, name)
-		if name == store.ActRetry && t.Scheduled() {
+		if name == outbox.ActRetry && t.Scheduled() {
 			button.Label = l.Say("act.send_now")
 		}
 		form.Buttons = append(form.Buttons, button)
@@ -119,11 +119,11 @@ func newTicketActs(l *page.Language, t store.Ticket, offers []string) *ticketAct
 }
 
 // AtLeastOnceAdvice names the setting with which a ticket would not wait for a person. It is "" where that would not help.
-func AtLeastOnceAdvice(l *page.Language, target store.Target, status string, cause store.TicketCause) string {
+func AtLeastOnceAdvice(l *page.Language, target outbox.Target, status string, cause outbox.Cause) string {
 	switch {
-	case status != store.StatusReview || !target.AtLeastOnceWouldSend(cause):
+	case status != outbox.StatusReview || !target.AtLeastOnceWouldSend(cause):
 		return ""
-	case target.Address == store.InCode:
+	case target.Address == outbox.InCode:
 		return l.Say("attention.at_least_once_func", "Name", page.Visible(target.Name))
 	}
 	return l.Say("attention.at_least_once", "Name", page.Visible(target.Name))

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/doctor"
 )
 
 // Truth holds the last check of the invariants. A check reads the whole file, so only one runs at a time.
@@ -21,8 +21,8 @@ type Truth struct {
 type Answers struct {
 	At     time.Time
 	Took   time.Duration
-	Asked  []store.Asked
-	Doctor []store.Check
+	Asked  []doctor.Asked
+	Doctor []doctor.Check
 	Wrong  string // the check's error, or ""
 }
 
@@ -72,8 +72,8 @@ func (c *Pages) askTruth(v *page.Visit) error {
 
 func (c *Pages) ask(ctx context.Context) (a Answers) {
 	var err error
-	if a.Asked, err = c.DB.AskInvariants(ctx); err == nil {
-		a.Doctor, err = c.DB.Doctor(ctx)
+	if a.Asked, err = c.DB.Doctor.AskInvariants(ctx); err == nil {
+		a.Doctor, err = c.DB.Doctor.Doctor(ctx)
 	}
 	if err != nil {
 		c.Log.Warn("the console's questions were not answered", "error", err)

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/doctor"
 )
 
 // ChecksOfAShop are the codes of the checks that every database gets, though only a shop has what they examine.
@@ -13,10 +13,10 @@ var ChecksOfAShop = []string{"both_ways", "balances", "event_decided", "decision
 
 // WithoutShop returns the answers as an outbox without a shop sees them. A check that has found something stays.
 func (a Answers) WithoutShop() *Answers {
-	a.Asked = slices.DeleteFunc(slices.Clone(a.Asked), func(asked store.Asked) bool { return isQuietAmong(ChecksOfAShop, asked.Check) })
-	a.Doctor = slices.DeleteFunc(slices.Clone(a.Doctor), func(c store.Check) bool { return isQuietAmong(ChecksOfAShop, c) })
+	a.Asked = slices.DeleteFunc(slices.Clone(a.Asked), func(asked doctor.Asked) bool { return isQuietAmong(ChecksOfAShop, asked.Check) })
+	a.Doctor = slices.DeleteFunc(slices.Clone(a.Doctor), func(c doctor.Check) bool { return isQuietAmong(ChecksOfAShop, c) })
 	for i, c := range a.Doctor {
-		if c.Code == "disk_space" && c.Level == store.LevelWarning { // its detail is a trouble, which the first page retells
+		if c.Code == "disk_space" && c.Level == doctor.LevelWarning { // its detail is a trouble, which the first page retells
 			a.Doctor[i].Detail = ""
 		}
 	}
@@ -34,6 +34,6 @@ func AdviceWithoutShop(l *page.Language, hold string) map[string]string {
 }
 
 // isQuietAmong reports whether a check has one of the codes, and has found nothing.
-func isQuietAmong(codes []string, c store.Check) bool {
-	return c.Level == store.LevelOK && slices.Contains(codes, c.Code)
+func isQuietAmong(codes []string, c doctor.Check) bool {
+	return c.Level == doctor.LevelOK && slices.Contains(codes, c.Code)
 }

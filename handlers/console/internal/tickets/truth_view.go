@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/doctor"
 )
 
 // truthView is the page of the checks.
@@ -23,7 +23,7 @@ type checkResults struct {
 }
 
 type checkResult struct {
-	Level      store.Level
+	Level      doctor.Level
 	LevelLabel string
 	Name       template.HTML
 	Answer     string
@@ -67,7 +67,7 @@ func newTruthView(l *page.Language, began time.Time, last *Answers, hold string)
 	return view
 }
 
-func newCheckResult(l *page.Language, c store.Check) checkResult {
+func newCheckResult(l *page.Language, c doctor.Check) checkResult {
 	return checkResult{
 		Level:      c.Level,
 		LevelLabel: l.Say("level." + string(c.Level)),

@@ -9,7 +9,9 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/shop/uses"
 	"comanda/handlers/internal/till/paper"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // entriesOnPaper is how many of an account's latest entries are printed.
@@ -17,9 +19,9 @@ const entriesOnPaper = 40
 
 // accountFacts are what the paper of a customer's account shows.
 type accountFacts struct {
-	shop       store.Letterhead
-	credit     store.CustomerCredit
-	entries    []store.Entry // oldest first
+	shop       shop.Letterhead
+	credit     shop.CustomerCredit
+	entries    []shop.Entry // oldest first
 	hasEarlier bool
 	now        int64
 }
@@ -33,7 +35,7 @@ type accountPageView struct {
 // accountPaper is GET /till/account/CUS-7?lang=es&paper=58.
 func (c *Pages) accountPaper(v *page.Visit) error {
 	var facts accountFacts
-	err := v.View(func(tx *store.Tx) error { return facts.read(tx, cmp.Or(v.QueryParam("id"), v.ID())) })
+	err := v.View(func(tx *outbox.Tx) error { return facts.read(tx, cmp.Or(v.QueryParam("id"), v.ID())) })
 	if err != nil {
 		return err
 	}
@@ -54,26 +56,26 @@ func (c *Pages) accountPaper(v *page.Visit) error {
 	return v.Show(http.StatusOK, "account_paper", page.Sheet{Title: title, Body: view})
 }
 
-func (f *accountFacts) read(tx *store.Tx, id string) error {
-	customer, found, err := tx.Customer(id)
+func (f *accountFacts) read(tx *outbox.Tx, id string) error {
+	customer, found, err := shop.In(tx).Customer(id)
 	if err != nil {
 		return err
 	}
-	if !found || id == store.Forgotten {
+	if !found || id == shop.Forgotten {
 		return page.Refusal{Status: http.StatusNotFound, Word: "paper.no_customer"}
 	}
-	f.credit, err = tx.CreditOf(customer)
+	f.credit, err = views.In(tx).CreditOf(customer)
 	if err != nil {
 		return err
 	}
-	latest, err := tx.Entries(id, 0, entriesOnPaper+1)
+	latest, err := shop.In(tx).Entries(id, 0, entriesOnPaper+1)
 	if err != nil {
 		return err
 	}
-	f.entries, f.hasEarlier = store.Page(latest, entriesOnPaper)
+	f.entries, f.hasEarlier = shop.Page(latest, entriesOnPaper)
 	slices.Reverse(f.entries)
 	f.now = tx.Now()
-	f.shop, err = tx.Letterhead()
+	f.shop, err = shop.In(tx).Letterhead()
 	return err
 }
 
@@ -96,7 +98,7 @@ func accountDocument(words *page.Language, f accountFacts, u uses.Set) paper.Doc
 	}
 	for _, e := range f.entries {
 		reference := page.Visible(page.PaperName(e.Reference()))
-		if e.Kind == store.EntryCharge { // its id is random, and is on no other paper
+		if e.Kind == shop.EntryCharge { // its id is random, and is on no other paper
 			reference = ""
 		}
 		b := paper.Block{Pairs: []paper.Pair{
@@ -120,11 +122,11 @@ func accountDocument(words *page.Language, f accountFacts, u uses.Set) paper.Doc
 	return doc
 }
 
-func entryLabel(words *page.Language, e store.Entry) string {
+func entryLabel(words *page.Language, e shop.Entry) string {
 	if e.TakesBack != "" {
 		return words.Say("customer.entry.taken_back")
 	}
-	if e.Kind == store.EntryOrder {
+	if e.Kind == shop.EntryOrder {
 		return words.Say("paper.purchase")
 	}
 	return words.Say("customer.entry." + e.Kind)

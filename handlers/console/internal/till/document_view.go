@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"comanda/handlers/internal/till/paper"
-	"comanda/store"
+	"comanda/store/shop"
 )
 
 // A roll printer has 203 dots an inch, and a browser 96 pixels.
@@ -43,7 +43,7 @@ func (p *Printout) printDocument(doc paper.Document) error {
 // DrawBarcode draws a barcode so that it scans when a browser prints it on a roll. size is one of page.Papers.
 func DrawBarcode(code *paper.Barcode, size string) *BarcodePicture {
 	room := wideDots
-	if size == store.PaperNarrowRoll {
+	if size == shop.PaperNarrowRoll {
 		room = narrowDots
 	}
 	var path strings.Builder

@@ -6,14 +6,16 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // paperFacts are an entry at a till, and what else its paper shows. The figures are those of the entry's time, whenever it
 // is printed, unless the owner has corrected them.
 type paperFacts struct {
 	till.Entry
-	shop           store.Letterhead
+	shop           shop.Letterhead
 	customer       string       // "" without one
 	balance        string       // of the customer's account after this entry, if the entry has changed it
 	isTakenBack    bool         // of a payment
@@ -35,7 +37,7 @@ type link struct{ Label, Href string }
 // paper is GET /till/paper/KDRTV-12?copy=1&lang=es&paper=58.
 func (c *Pages) paper(v *page.Visit) error {
 	var facts paperFacts
-	err := v.View(func(tx *store.Tx) error { return facts.read(tx, v.ID()) })
+	err := v.View(func(tx *outbox.Tx) error { return facts.read(tx, v.ID()) })
 	if err != nil {
 		return err
 	}
@@ -86,8 +88,8 @@ func newPaperPageView(v *page.Visit, f paperFacts) *paperPageView {
 	return view
 }
 
-func (f *paperFacts) read(tx *store.Tx, number string) error {
-	entry, found, err := tx.TillEntry(number)
+func (f *paperFacts) read(tx *outbox.Tx, number string) error {
+	entry, found, err := journal.In(tx).TillEntry(number)
 	if err != nil {
 		return err
 	}
@@ -97,34 +99,34 @@ func (f *paperFacts) read(tx *store.Tx, number string) error {
 	f.Entry = entry
 
 	if f.Kind == till.Closing {
-		f.withExceptions, err = tx.DrawerExceptions(f.Drawer)
+		f.withExceptions, err = journal.In(tx).DrawerExceptions(f.Drawer)
 		if err != nil {
 			return err
 		}
 	}
-	f.shop, err = tx.Letterhead()
+	f.shop, err = shop.In(tx).Letterhead()
 	if err != nil {
 		return err
 	}
-	if f.CustomerID == "" || f.CustomerID == store.Forgotten {
+	if f.CustomerID == "" || f.CustomerID == shop.Forgotten {
 		return nil
 	}
 	return f.readAccount(tx)
 }
 
-func (f *paperFacts) readAccount(tx *store.Tx) error {
-	customer, _, err := tx.Customer(f.CustomerID)
+func (f *paperFacts) readAccount(tx *outbox.Tx) error {
+	customer, _, err := shop.In(tx).Customer(f.CustomerID)
 	if err != nil {
 		return err
 	}
 	f.customer = customer.Label()
 
 	if f.Kind == till.Payment {
-		payment, _, err := tx.NotedEntry(store.EntryPayment, f.Number.String())
+		payment, _, err := shop.In(tx).NotedEntry(shop.EntryPayment, f.Number.String())
 		if err != nil {
 			return err
 		}
-		_, f.isTakenBack, err = tx.PaymentTakenBack(payment)
+		_, f.isTakenBack, err = shop.In(tx).PaymentTakenBack(payment)
 		if err != nil {
 			return err
 		}
@@ -134,11 +136,11 @@ func (f *paperFacts) readAccount(tx *store.Tx) error {
 	if !changesBalance {
 		return nil
 	}
-	f.balance, err = tx.BalanceBefore(f.CustomerID, string(f.Currency), f.Seq)
+	f.balance, err = shop.In(tx).BalanceBefore(f.CustomerID, string(f.Currency), f.Seq)
 	if err != nil {
 		return err
 	}
-	if f.Kind == till.Sale && store.SignOf(f.balance) == 0 { // a limit for each order keeps no balance
+	if f.Kind == till.Sale && shop.SignOf(f.balance) == 0 { // a limit for each order keeps no balance
 		f.balance = ""
 	}
 	return nil

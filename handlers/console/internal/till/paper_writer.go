@@ -8,7 +8,7 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/till/paper"
 	"comanda/schema/money"
-	"comanda/store"
+	"comanda/store/shop"
 )
 
 // paperWriter words the parts of a paper, in the paper's language and the entry's currency.
@@ -17,7 +17,7 @@ type paperWriter struct {
 	currency string
 }
 
-func letterheadOf(shop store.Letterhead) paper.Letterhead {
+func letterheadOf(shop shop.Letterhead) paper.Letterhead {
 	return paper.Letterhead{Logo: shop.Logo, Name: shop.Name, TaxID: shop.TaxID, Note: shop.Note}
 }
 

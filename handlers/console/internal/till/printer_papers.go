@@ -10,22 +10,23 @@ import (
 	"comanda/handlers/internal/till/escpos"
 	"comanda/handlers/internal/till/paper"
 	"comanda/handlers/internal/till/printing"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // Document builds a paper for a receipt printer. It is a printing.Papers.
 func (c *Pages) Document(ctx context.Context, subject printing.Subject) (doc paper.Document, err error) {
-	err = c.DB.View(ctx, func(tx *store.Tx) error {
+	err = c.DB.View(ctx, func(tx *outbox.Tx) error {
 		shopUses, err := uses.Read(tx, c.LedgerTypes)
 		if err != nil {
 			return err
 		}
-		wordsOf := func(shop store.Letterhead) *page.Language {
+		wordsOf := func(shop shop.Letterhead) *page.Language {
 			return printerWords(cmp.Or(c.Languages()[shop.Language], c.LanguageOf(&http.Request{Header: subject.Header})), shopUses)
 		}
 		switch {
 		case subject.IsTest:
-			shop, err := tx.Letterhead()
+			shop, err := shop.In(tx).Letterhead()
 			if err != nil {
 				return err
 			}
@@ -65,7 +66,7 @@ func printerWords(words *page.Language, shopUses uses.Set) *page.Language {
 }
 
 // testDocument shows whether width, accents, logo and barcode come out right.
-func testDocument(words *page.Language, shop store.Letterhead) (paper.Document, error) {
+func testDocument(words *page.Language, shop shop.Letterhead) (paper.Document, error) {
 	const scanned = "COMANDA"
 	barcode, err := paper.NewBarcode(scanned, "")
 	if err != nil {

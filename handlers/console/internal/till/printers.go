@@ -10,7 +10,8 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/till/printing"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
 )
 
 const printersPath = "/settings/printers"
@@ -23,12 +24,12 @@ var (
 
 // printerFacts are what the page of the printers shows.
 type printerFacts struct {
-	printers []store.TillPrinter
+	printers []journal.Printer
 	tills    []string // the names that were in use lately
 	devices  []printing.Device
 
-	refused *store.TillPrinter // as it was typed; nil unless a form is shown again
-	reason  string             // the id of the message that says why
+	refused *journal.Printer // as it was typed; nil unless a form is shown again
+	reason  string           // the id of the message that says why
 }
 
 // printers is GET /settings/printers.
@@ -45,16 +46,16 @@ func (c *Pages) showPrinters(v *page.Visit, status int, facts printerFacts) erro
 	return v.Show(status, "printers", page.Sheet{Path: printersPath, Body: newPrintersView(v.Lang, facts)})
 }
 
-func (f *printerFacts) read(tx *store.Tx) (err error) {
-	f.printers, err = tx.TillPrinters()
+func (f *printerFacts) read(tx *outbox.Tx) (err error) {
+	f.printers, err = journal.In(tx).TillPrinters()
 	if err != nil {
 		return err
 	}
-	drawers, err := tx.Drawers()
+	drawers, err := journal.In(tx).Drawers()
 	if err != nil {
 		return err
 	}
-	closings, err := tx.TillEntries(store.JournalFilter{Kind: till.Closing, Limit: 20})
+	closings, err := journal.In(tx).TillEntries(journal.JournalFilter{Kind: till.Closing, Limit: 20})
 	if err != nil {
 		return err
 	}
@@ -84,7 +85,7 @@ func (c *Pages) setPrinter(v *page.Visit) error {
 	if reason != "" {
 		return c.showPrinters(v, http.StatusUnprocessableEntity, printerFacts{refused: &typed, reason: reason})
 	}
-	err = c.DB.Update(v.Request().Context(), func(tx *store.Tx) error { return tx.SetTillPrinter(printer, v.Who()) })
+	err = c.DB.Update(v.Request().Context(), func(tx *outbox.Tx) error { return journal.In(tx).SetTillPrinter(printer, v.Who()) })
 	if err != nil {
 		return err
 	}
@@ -94,22 +95,22 @@ func (c *Pages) setPrinter(v *page.Visit) error {
 var errPrinterForm = page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 
 // readPrinter reads a form. Its field device has the path of a USB printer, or is empty for the field address.
-func readPrinter(form url.Values) (store.TillPrinter, error) {
+func readPrinter(form url.Values) (journal.Printer, error) {
 	columns, err := strconv.Atoi(form.Get("columns"))
 	if err != nil {
-		return store.TillPrinter{}, errPrinterForm
+		return journal.Printer{}, errPrinterForm
 	}
 	if !slices.Contains(printerColumns, columns) {
-		return store.TillPrinter{}, errPrinterForm
+		return journal.Printer{}, errPrinterForm
 	}
 	pin, err := strconv.Atoi(form.Get("drawer_pin"))
 	if err != nil {
-		return store.TillPrinter{}, errPrinterForm
+		return journal.Printer{}, errPrinterForm
 	}
 	if !slices.Contains(drawerPins, pin) {
-		return store.TillPrinter{}, errPrinterForm
+		return journal.Printer{}, errPrinterForm
 	}
-	printer := store.TillPrinter{Till: form.Get("till"), Address: form.Get("device"), Columns: columns, Cuts: form.Has("cuts"), DrawerPin: pin}
+	printer := journal.Printer{Till: form.Get("till"), Address: form.Get("device"), Columns: columns, Cuts: form.Has("cuts"), DrawerPin: pin}
 	if printer.Address == "" {
 		printer.Address = form.Get("address")
 	}
@@ -117,7 +118,7 @@ func readPrinter(form url.Values) (store.TillPrinter, error) {
 }
 
 // checkPrinter returns a printer as it is stored, or the id of the message that says why it can't be.
-func (c *Pages) checkPrinter(typed store.TillPrinter) (printer store.TillPrinter, reason string) {
+func (c *Pages) checkPrinter(typed journal.Printer) (printer journal.Printer, reason string) {
 	var err error
 	printer = typed
 	printer.Till, err = till.TillName(typed.Till)
@@ -155,7 +156,9 @@ func (c *Pages) removePrinter(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	err = c.DB.Update(v.Request().Context(), func(tx *store.Tx) error { return tx.SetTillPrinter(store.TillPrinter{Till: name}, v.Who()) })
+	err = c.DB.Update(v.Request().Context(), func(tx *outbox.Tx) error {
+		return journal.In(tx).SetTillPrinter(journal.Printer{Till: name}, v.Who())
+	})
 	if err != nil {
 		return err
 	}
@@ -171,7 +174,7 @@ func (c *Pages) testPrinter(v *page.Visit) error {
 	ctx := v.Request().Context()
 	opensDrawer := form.Has("drawer")
 	if opensDrawer { // no drawer opens without a record
-		err = c.DB.Update(ctx, func(tx *store.Tx) error { return tx.Log(v.Who(), "drawer tested", "", name) })
+		err = c.DB.Update(ctx, func(tx *outbox.Tx) error { return tx.Log(v.Who(), "drawer tested", "", name) })
 		if err != nil {
 			return err
 		}

@@ -8,7 +8,7 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/internal/till/printing"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/journal"
 )
 
 // printersView is the page on which the owner gives tills their receipt printers.
@@ -71,19 +71,19 @@ func newPrintersView(l *page.Language, f printerFacts) printersView {
 }
 
 // proposal pairs the first till without a printer with the first USB printer without a till.
-func (f printerFacts) proposal() store.TillPrinter {
-	proposed := store.TillPrinter{Columns: printerColumns[0], Cuts: true}
+func (f printerFacts) proposal() journal.Printer {
+	proposed := journal.Printer{Columns: printerColumns[0], Cuts: true}
 	if len(f.tills) == 0 && len(f.printers) == 0 {
 		proposed.Till = till.FirstTill
 	}
 	for _, name := range f.tills {
-		if !slices.ContainsFunc(f.printers, func(p store.TillPrinter) bool { return p.Till == name }) {
+		if !slices.ContainsFunc(f.printers, func(p journal.Printer) bool { return p.Till == name }) {
 			proposed.Till = name
 			break
 		}
 	}
 	for _, d := range f.devices {
-		if !slices.ContainsFunc(f.printers, func(p store.TillPrinter) bool { return p.Address == d.Path }) {
+		if !slices.ContainsFunc(f.printers, func(p journal.Printer) bool { return p.Address == d.Path }) {
 			proposed.Address = d.Path
 			break
 		}
@@ -106,11 +106,11 @@ func pinLabel(l *page.Language, pin int) string {
 	return l.Say("printers.drawer_on", "Pin", pin)
 }
 
-func printerSummary(l *page.Language, p store.TillPrinter) string {
+func printerSummary(l *page.Language, p journal.Printer) string {
 	return strings.Join([]string{page.Visible(p.Address), columnsLabel(l, p.Columns), pinLabel(l, p.DrawerPin)}, " · ")
 }
 
-func newPrinterForm(l *page.Language, p store.TillPrinter, devices []printing.Device) printerForm {
+func newPrinterForm(l *page.Language, p journal.Printer, devices []printing.Device) printerForm {
 	form := printerForm{Till: p.Till, Cuts: p.Cuts}
 	for _, d := range devices {
 		label := l.Say("printers.usb", "Model", page.Visible(d.Model), "Path", d.Path)

@@ -8,12 +8,12 @@ import (
 	"strings"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/shop"
 )
 
 // Printout is the part that all papers for a customer have. The paper has a language of its own, inside the visitor's page.
 type Printout struct {
-	Shop             store.Letterhead
+	Shop             shop.Letterhead
 	Lang, Tag, Paper string
 	Words            *page.Language // the paper's
 	Choices          paperChoices

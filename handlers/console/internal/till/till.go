@@ -12,7 +12,8 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
 	"comanda/schema/translate"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 // tillView is each of the pages Sell, Return and Drawer. Their scripts read its first fields from data attributes.
@@ -34,8 +35,8 @@ type tillView struct {
 
 func (c *Pages) tillPage(v *page.Visit, name, title string) error {
 	var currency till.Currency
-	err := v.View(func(tx *store.Tx) (err error) {
-		currency, err = tx.ArticlesCurrency()
+	err := v.View(func(tx *outbox.Tx) (err error) {
+		currency, err = stock.In(tx).ArticlesCurrency()
 		return err
 	})
 	if err != nil {

@@ -6,7 +6,8 @@ import (
 	"time"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/trend"
 )
 
 // The templates' viewBox. Its width is a multiple of every span's number of points.
@@ -25,7 +26,7 @@ type chart struct {
 type series struct{ Class, Path, Label, Value string }
 
 // barChart stacks the counts of the kinds from first on.
-func barChart(l *page.Language, t store.Trend, first store.SampleKind) chart {
+func barChart(l *page.Language, t trend.Trend, first outbox.SampleKind) chart {
 	var most int64
 	for _, p := range t.Points {
 		var stacked int64
@@ -80,7 +81,7 @@ func roundUpDuration(d time.Duration) time.Duration {
 	return unit * time.Duration(roundUp(int64((d+unit-1)/unit)))
 }
 
-func latencyChart(l *page.Language, t store.Trend) chart {
+func latencyChart(l *page.Language, t trend.Trend) chart {
 	var most time.Duration
 	for _, p := range t.Points {
 		most = max(most, p.Quantile(0.95))
@@ -94,7 +95,7 @@ func latencyChart(l *page.Language, t store.Trend) chart {
 }
 
 // quantileLine is level over each bar, so a single point shows. It has a gap where there are no samples.
-func quantileLine(t store.Trend, share float64, top time.Duration) string {
+func quantileLine(t trend.Trend, share float64, top time.Duration) string {
 	var path strings.Builder
 	pitch := chartWidth / len(t.Points)
 	command := "M"
@@ -113,7 +114,7 @@ func quantileLine(t store.Trend, share float64, top time.Duration) string {
 // tick is a round time on the axis.
 type tick struct{ X, Label string }
 
-func ticksOf(l *page.Language, t store.Trend, every time.Duration) (ticks []tick) {
+func ticksOf(l *page.Language, t trend.Trend, every time.Duration) (ticks []tick) {
 	layout := l.Region.Hours
 	if every >= 24*time.Hour {
 		layout = strings.Trim(strings.Replace(l.Region.Day, "2006", "", 1), "-/.")

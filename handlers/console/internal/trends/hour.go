@@ -4,18 +4,19 @@ import (
 	"time"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/trend"
 )
 
 // Hour is the last hour of an effect or a workflow, for the pages that show many of them.
 type Hour struct {
 	Name string
-	store.Trend
+	trend.Trend
 }
 
 // ReadHour reads it by minute.
-func ReadHour(tx *store.Tx, name string) (Hour, error) {
-	trend, err := tx.Trend(name, spans[0].step, spans[0].points)
+func ReadHour(tx *outbox.Tx, name string) (Hour, error) {
+	trend, err := trend.In(tx).Trend(name, spans[0].step, spans[0].points)
 	return Hour{Name: name, Trend: trend}, err
 }
 
@@ -39,7 +40,7 @@ type Symptoms struct {
 // Symptoms compares the latest minutes that have enough requests with the first quarter of the hour's requests.
 func (h Hour) Symptoms() Symptoms {
 	s := Symptoms{name: h.Name}
-	var recent store.TrendPoint
+	var recent trend.Point
 	split := len(h.Points)
 	for split > len(h.Points)-recentMinutes && recent.Total() < enoughSamples {
 		split--
@@ -48,7 +49,7 @@ func (h Hour) Symptoms() Symptoms {
 	if recent.Total() < enoughSamples {
 		return s
 	}
-	errors := recent.Counts[store.SampleError] + recent.Counts[store.SampleNoResponse]
+	errors := recent.Counts[outbox.SampleError] + recent.Counts[outbox.SampleNoResponse]
 	if errors >= leastErrors && 100*errors >= errorPercent*recent.Total() {
 		s.errors = errors
 		s.requests = recent.Total()
@@ -63,12 +64,12 @@ func (h Hour) Symptoms() Symptoms {
 }
 
 // baselineOf is the median of the earliest samples, or 0 if there are too few.
-func baselineOf(points []store.TrendPoint) time.Duration {
+func baselineOf(points []trend.Point) time.Duration {
 	var all int64
 	for _, p := range points {
 		all += p.Total()
 	}
-	var early store.TrendPoint
+	var early trend.Point
 	for _, p := range points {
 		early.Add(p)
 		if early.Total() >= max(enoughSamples, all/4) {
@@ -98,7 +99,7 @@ type summary struct {
 	Share, Median, P95 string
 }
 
-func newSummary(l *page.Language, p store.TrendPoint) summary {
+func newSummary(l *page.Language, p trend.Point) summary {
 	if p.Total() == 0 {
 		return summary{Share: "–", Median: "–", P95: "–"}
 	}
@@ -107,7 +108,7 @@ func newSummary(l *page.Language, p store.TrendPoint) summary {
 	return s
 }
 
-func failuresOf(p store.TrendPoint) int64 { return p.Total() - p.Counts[store.SampleOK] }
+func failuresOf(p trend.Point) int64 { return p.Total() - p.Counts[outbox.SampleOK] }
 
 // Sparkline is the view of the part of that name.
 type Sparkline struct {
@@ -122,5 +123,5 @@ func (h Hour) Sparkline(l *page.Language) *Sparkline {
 	if sum.Total() == 0 {
 		return nil
 	}
-	return &Sparkline{Href: page.TrendPath(h.Name), Series: barChart(l, h.Trend, store.SampleOK).Series, P95: l.Duration(sum.Quantile(0.95))}
+	return &Sparkline{Href: page.TrendPath(h.Name), Series: barChart(l, h.Trend, outbox.SampleOK).Series, P95: l.Duration(sum.Quantile(0.95))}
 }

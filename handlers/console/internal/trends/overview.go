@@ -7,7 +7,9 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/trouble"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/trend"
 )
 
 // overviewView has the last hour of all effects and workflows. Those in trouble come first.
@@ -30,16 +32,16 @@ func (c *Pages) overview(v *page.Visit) error {
 	var targets []acts.Target
 	var spikes trouble.List
 	var hours []Hour
-	err := v.View(func(tx *store.Tx) (err error) {
+	err := v.View(func(tx *outbox.Tx) (err error) {
 		targets, err = acts.Targets(tx, c.TargetNames)
 		if err != nil {
 			return err
 		}
-		targets = slices.DeleteFunc(targets, func(t acts.Target) bool { return !t.Real() || t.Address == store.SeveralGateways })
+		targets = slices.DeleteFunc(targets, func(t acts.Target) bool { return !t.Real() || t.Address == outbox.SeveralGateways })
 		readHour := func(t acts.Target) (Hour, error) { return ReadHour(tx, t.Name) }
 		return tx.Together(
-			store.Into(&spikes, tx.Spikes),
-			func() (err error) { hours, err = store.Map(tx, targets, readHour); return err },
+			db.Into(&spikes, trend.In(tx).Spikes),
+			func() (err error) { hours, err = outbox.Map(tx, targets, readHour); return err },
 			func() (err error) { view.Schedules, err = c.readSchedules(tx); return err })
 	})
 	if err != nil {
@@ -60,7 +62,7 @@ func (c *Pages) overview(v *page.Visit) error {
 
 func newOverviewRow(l *page.Language, t acts.Target, hour Hour, spikes trouble.List) overviewRow {
 	row := overviewRow{Name: t.Name, Href: page.TrendPath(t.Name), IsWorkflow: page.IsWorkflow(t), Sum: newSummary(l, hour.Sum(0, len(hour.Points)))}
-	if t.State != store.TargetUp {
+	if t.State != outbox.TargetUp {
 		row.Stopped = &t
 	}
 	for _, spike := range spikes {

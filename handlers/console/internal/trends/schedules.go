@@ -4,18 +4,19 @@ import (
 	"time"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // scheduleRow has its slots in Unix milliseconds. One that is missing is not above 0.
 type scheduleRow struct {
-	store.Periodic
+	runs.Periodic
 	Last, Next          int64
 	TrendHref, LastHref string
 }
 
-func (c *Pages) readSchedules(tx *store.Tx) (rows []scheduleRow, err error) {
-	schedules, err := tx.Schedules()
+func (c *Pages) readSchedules(tx *outbox.Tx) (rows []scheduleRow, err error) {
+	schedules, err := runs.In(tx).Schedules()
 	for _, s := range schedules {
 		row := scheduleRow{Periodic: s.Periodic, TrendHref: page.TrendPath(s.Ticket)}
 		last, key := s.LastSlot()

@@ -6,20 +6,20 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/console/internal/runs"
-	"comanda/store"
+	runpages "comanda/handlers/console/internal/runs"
+	"comanda/store/runs"
 )
 
 //go:embed templates words static
 var files embed.FS
 
 // Topic is the templates, texts and static files of these pages.
-var Topic = &page.Topic{Name: "trends", Files: files, Imports: []*page.Topic{runs.Topic}}
+var Topic = &page.Topic{Name: "trends", Files: files, Imports: []*page.Topic{runpages.Topic}}
 
 // Pages has what these pages need. console.Options documents the fields of the same name.
 type Pages struct {
 	*page.Site
-	NextSlot func(store.Schedule, time.Time) (time.Time, error)
+	NextSlot func(runs.Schedule, time.Time) (time.Time, error)
 }
 
 // Routes lists the pages with their access levels.

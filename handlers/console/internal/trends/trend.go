@@ -8,11 +8,15 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/console/internal/runs"
+	runpages "comanda/handlers/console/internal/runs"
 	"comanda/handlers/internal/tickets/runview"
 	"comanda/schema/trouble"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+	"comanda/store/trend"
+	"comanda/store/views"
 )
 
 // span is how far the charts look back.
@@ -37,15 +41,15 @@ type trendSheet struct {
 
 	target    *acts.Target // nil if it is not set up
 	targets   []acts.Target
-	trend     store.Trend
+	trend     trend.Trend
 	hour      Hour
 	spikes    trouble.List
-	pending   []store.OpenTicket
-	failures  []store.Attempt
+	pending   []views.OpenTicket
+	failures  []outbox.Attempt
 	runs      []runview.Listed
-	runCounts runs.RunCounts
+	runCounts runpages.RunCounts
 	workflow  workflow.Definition
-	queued    store.QueuedRuns
+	queued    runs.QueuedRuns
 	schedules []scheduleRow
 }
 
@@ -56,13 +60,13 @@ func (c *Pages) trend(v *page.Visit) error {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.filter"}
 	}
 	s := trendSheet{name: v.QueryParam("name"), span: spans[chosen]}
-	readTarget := func(tx *store.Tx) error {
+	readTarget := func(tx *outbox.Tx) error {
 		targets, err := acts.Targets(tx, c.TargetNames)
 		s.targets = targets
 		s.target = targetNamed(targets, c.targetOf(s.name))
 		return err
 	}
-	err := v.ViewByUses(readTarget, func(tx *store.Tx) error {
+	err := v.ViewByUses(readTarget, func(tx *outbox.Tx) error {
 		s.isWorkflow = slices.Contains(v.Uses.Workflows, s.name)
 		return s.read(tx, c)
 	})
@@ -71,7 +75,7 @@ func (c *Pages) trend(v *page.Visit) error {
 	}
 	isKnown := s.target != nil || s.isWorkflow || slices.Contains(v.Uses.Effects, s.name)
 	if !isKnown {
-		return store.ErrNotFound
+		return outbox.ErrNotFound
 	}
 	return v.Show(http.StatusOK, "trend", page.Sheet{Live: true, Every: 15, Title: page.Visible(s.name), Body: newTrendView(v.Lang, &s)})
 }
@@ -90,40 +94,43 @@ func targetNamed(targets []acts.Target, name string) *acts.Target {
 	return nil
 }
 
-func (s *trendSheet) read(tx *store.Tx, c *Pages) error {
+func (s *trendSheet) read(tx *outbox.Tx, c *Pages) error {
 	s.now = tx.Now()
 	target := c.targetOf(s.name)
 	return tx.Together(
-		store.Into(&s.spikes, tx.Spikes),
-		func() (err error) { s.trend, err = tx.Trend(target, s.span.step, s.span.points); return err },
+		db.Into(&s.spikes, trend.In(tx).Spikes),
+		func() (err error) {
+			s.trend, err = trend.In(tx).Trend(target, s.span.step, s.span.points)
+			return err
+		},
 		func() (err error) { s.hour, err = ReadHour(tx, target); return err },
-		func() (err error) { s.failures, err = tx.LatestFailures(target); return err },
+		func() (err error) { s.failures, err = trend.In(tx).LatestFailures(target); return err },
 		func() (err error) { s.schedules, err = c.readSchedules(tx); return err },
 		func() error { return s.readPending(tx, c.LedgerTypes) },
 		func() error { return s.readRuns(tx) })
 }
 
 // readPending reads all ticket types of a built-in target. The gateways of a family share theirs.
-func (s *trendSheet) readPending(tx *store.Tx, targetOf map[string]string) error {
+func (s *trendSheet) readPending(tx *outbox.Tx, targetOf map[string]string) error {
 	types := []string{s.name}
 	for effectType, target := range targetOf {
-		if target == store.Family(s.name) && effectType != s.name {
+		if target == outbox.Family(s.name) && effectType != s.name {
 			types = append(types, effectType)
 		}
 	}
-	lists, err := store.Map(tx, types, tx.PendingTickets)
+	lists, err := outbox.Map(tx, types, views.In(tx).PendingTickets)
 	s.pending = slices.Concat(lists...)
 	return err
 }
 
 // readRuns reads a workflow's definition, its counts, and its latest runs that need a person or have not completed.
-func (s *trendSheet) readRuns(tx *store.Tx) error {
+func (s *trendSheet) readRuns(tx *outbox.Tx) error {
 	if !s.isWorkflow {
 		return nil
 	}
 	var definitions []workflow.Definition
-	var queues map[string]store.QueuedRuns
-	err := tx.Together(store.Into(&definitions, tx.Workflows), store.Into(&queues, tx.CountQueuedRuns),
+	var queues map[string]runs.QueuedRuns
+	err := tx.Together(db.Into(&definitions, runs.In(tx).Workflows), db.Into(&queues, runs.In(tx).CountQueuedRuns),
 		func() error { return s.runCounts.Read(tx) })
 	if err != nil {
 		return err
@@ -135,8 +142,8 @@ func (s *trendSheet) readRuns(tx *store.Tx) error {
 		}
 	}
 	const ofEachKind = 5
-	filters := []store.RunFilter{{Waiting: true}, {State: workflow.Failed}, {State: workflow.RolledBack}}
-	lists, err := store.Map(tx, filters, func(f store.RunFilter) ([]runview.Listed, error) {
+	filters := []runs.RunFilter{{Waiting: true}, {State: workflow.Failed}, {State: workflow.RolledBack}}
+	lists, err := outbox.Map(tx, filters, func(f runs.RunFilter) ([]runview.Listed, error) {
 		f.Workflow = s.name
 		f.Limit = ofEachKind
 		return runview.List(tx, f)

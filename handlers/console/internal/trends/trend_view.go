@@ -8,7 +8,9 @@ import (
 	"comanda/handlers/console/internal/runs"
 	"comanda/schema/trouble"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/trend"
+	"comanda/store/views"
 )
 
 // trendView is the page of an effect or a workflow.
@@ -23,7 +25,7 @@ type trendView struct {
 	Ticks   []tick
 	Columns []column
 
-	Failures  []store.Attempt
+	Failures  []outbox.Attempt
 	Runs      []runs.Row
 	Schedules []scheduleRow
 }
@@ -60,7 +62,7 @@ func newTrendView(l *page.Language, s *trendSheet) trendView {
 		view.Says = append(view.Says, s.hour.Symptoms().Sentences(l)...)
 		view.ListLink = tab{Label: l.Say("nav.rail"), Href: "/rail"}
 	}
-	if !s.isWorkflow && store.IsOwnEffect(s.name) {
+	if !s.isWorkflow && outbox.IsOwnEffect(s.name) {
 		view.ListLink.Href += "?" + string(page.QueryWith("type", s.name))
 	}
 	for i := range view.Says {
@@ -70,7 +72,7 @@ func newTrendView(l *page.Language, s *trendSheet) trendView {
 	for _, t := range s.targets {
 		isOwn := s.target != nil && s.target.Name == t.Name
 		isOfStep := slices.ContainsFunc(steps, func(step workflow.Step) bool { return step.Effect == t.Name || step.Undo == t.Name })
-		holdsBack := t.State != store.TargetUp || t.Rate != ""
+		holdsBack := t.State != outbox.TargetUp || t.Rate != ""
 		if holdsBack && (isOwn || isOfStep) {
 			view.Stopped = append(view.Stopped, t)
 		}
@@ -87,7 +89,7 @@ func newTrendView(l *page.Language, s *trendSheet) trendView {
 
 func (s *trendSheet) facts(l *page.Language) []fact {
 	pending := fact{Label: l.Say("trend.pending"), Value: l.Number(int64(len(s.pending)))}
-	if slices.ContainsFunc(s.pending, func(t store.OpenTicket) bool { return t.Partial }) {
+	if slices.ContainsFunc(s.pending, func(t views.OpenTicket) bool { return t.Partial }) {
 		pending.Value += "+"
 	}
 	var oldest int64
@@ -139,9 +141,9 @@ func (s *trendSheet) queueFacts(l *page.Language) (facts []fact) {
 func (s *trendSheet) charts(l *page.Language) []chart {
 	whole := newSummary(l, s.trend.Sum(0, s.span.points))
 	per := l.Say("trend.per." + s.span.name)
-	throughput := barChart(l, s.trend, store.SampleOK)
+	throughput := barChart(l, s.trend, outbox.SampleOK)
 	throughput.Title = l.Say("trend.requests", "Per", per, "All", whole.Total)
-	failures := barChart(l, s.trend, store.SampleOK+1)
+	failures := barChart(l, s.trend, outbox.SampleOK+1)
 	failures.Title = l.Say("trend.failures", "Per", per, "All", whole.Failed, "Share", whole.Share)
 	latency := latencyChart(l, s.trend)
 	latency.Title = l.Say("trend.latency")
@@ -153,7 +155,7 @@ func (s *trendSheet) charts(l *page.Language) []chart {
 }
 
 // columnsOf lists the points that have samples, newest first.
-func columnsOf(l *page.Language, t store.Trend, now int64) (columns []column) {
+func columnsOf(l *page.Language, t trend.Trend, now int64) (columns []column) {
 	pitch := chartWidth / len(t.Points)
 	for i, p := range slices.Backward(t.Points) {
 		if p.Total() > 0 {

@@ -18,7 +18,7 @@ type Version struct {
 	SQLite  string `json:"sqlite"`
 }
 
-// Read reads this program's build information. sqlite is store.EngineVersion, which the caller passes so that this package
+// Read reads this program's build information. sqlite is db.EngineVersion, which the caller passes so that this package
 // links no database.
 func Read(sqlite string) Version {
 	v := Version{Version: "dev", Commit: unknownCommit, Go: runtime.Version(), SQLite: sqlite}

@@ -152,7 +152,7 @@ func TestHostAndRegionFollowTheAddress(t *testing.T) {
 
 // Some buckets let a key add an object, and never replace one.
 func TestNothingIsOverwritten(t *testing.T) {
-	inShop(t, func(s *shop) {
+	inShop(t, func(s *testShop) {
 		var taken sync.Map
 		s.wire.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
 			if r.Method != http.MethodPut {

@@ -20,8 +20,11 @@ import (
 	"comanda/handlers/internal/ops/offsite/buckettest"
 	"comanda/handlers/internal/ops/whole"
 	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/outbox"
 	"comanda/store/wake"
 )
 
@@ -116,8 +119,8 @@ func refuseWith(status int, code string) func(http.ResponseWriter, *http.Request
 	}
 }
 
-// shop is an open database with a recovery key, and an uploader whose turns the test gives.
-type shop struct {
+// testShop is an open database with a recovery key, and an uploader whose turns the test gives.
+type testShop struct {
 	*Uploader
 	t           *testing.T
 	wire        *wire
@@ -126,7 +129,7 @@ type shop struct {
 }
 
 // inShop runs a test in virtual time.
-func inShop(t *testing.T, test func(*shop)) {
+func inShop(t *testing.T, test func(*testShop)) {
 	pgtest.FileOnly(t, "backups")
 	file := storetest.File(t, "shop.db")
 	synctest.Test(t, func(t *testing.T) {
@@ -137,48 +140,48 @@ func inShop(t *testing.T, test func(*shop)) {
 	})
 }
 
-func openShop(t *testing.T, file string, to config.Offsite, network Network, secret string) *shop {
-	s := &shop{t: t}
-	db := must(store.Open(t.Context(), file, store.Options{Readers: 1, Synchronous: "OFF", Now: s.now}))
-	t.Cleanup(func() { db.Close() })
+func openShop(t *testing.T, file string, to config.Offsite, network Network, secret string) *testShop {
+	s := &testShop{t: t}
+	database := must(store.Open(t.Context(), file, db.Options{Readers: 1, Synchronous: "OFF", Now: s.now}))
+	t.Cleanup(func() { database.Close() })
 	to.SecretFile = filepath.Join(t.TempDir(), "secret")
 	check(os.WriteFile(to.SecretFile, []byte(secret+"\r\n"), 0o600))
-	keeper := whole.NewKeeper(db, nil, 1, store.Options{})
-	s.Uploader = NewUploader(Options{DB: db, Keeper: keeper, Settings: to, Network: network, Log: slog.New(slog.DiscardHandler)})
+	keeper := whole.NewKeeper(database, nil, 1, db.Options{})
+	s.Uploader = NewUploader(Options{DB: database, Keeper: keeper, Settings: to, Network: network, Log: slog.New(slog.DiscardHandler)})
 	s.newKey()
 	return s
 }
 
-func (s *shop) now() time.Time { return time.Now().Add(s.ahead) }
+func (s *testShop) now() time.Time { return time.Now().Add(s.ahead) }
 
-func (s *shop) newKey() {
+func (s *testShop) newKey() {
 	secret, public, err := whole.NewKey()
 	check(err)
 	check(s.opt.Keeper.SetKey(s.t.Context(), public, "test"))
 	s.recoveryKey = secret
 }
 
-func (s *shop) restart() { s.Uploader = NewUploader(s.opt) }
+func (s *testShop) restart() { s.Uploader = NewUploader(s.opt) }
 
 // wait gives the schedule its turn after some time.
-func (s *shop) wait(d time.Duration) wake.Next {
+func (s *testShop) wait(d time.Duration) wake.Next {
 	s.ahead += d
 	return s.turn(s.t.Context(), wake.Due)
 }
 
 // trade changes the shop after some time, and gives the schedule its turn.
-func (s *shop) trade(after time.Duration) wake.Next {
+func (s *testShop) trade(after time.Duration) wake.Next {
 	s.ahead += after
-	check(s.opt.DB.Update(s.t.Context(), func(tx *store.Tx) error { return tx.Log("test", "traded", "", "") }))
+	check(s.opt.DB.Update(s.t.Context(), func(tx *outbox.Tx) error { return tx.Log("test", "traded", "", "") }))
 	return s.wait(0)
 }
 
-func (s *shop) status() (status Status) {
-	check(s.opt.DB.View(s.t.Context(), func(tx *store.Tx) (err error) { status, err = s.Status(tx); return err }))
+func (s *testShop) status() (status Status) {
+	check(s.opt.DB.View(s.t.Context(), func(tx *outbox.Tx) (err error) { status, err = s.Status(tx); return err }))
 	return status
 }
 
-func (s *shop) wantBackups(n int, when string) {
+func (s *testShop) wantBackups(n int, when string) {
 	s.t.Helper()
 	if got := len(s.wire.Backups()); got != n {
 		s.t.Fatalf("%s: the bucket has %d backups, want %d; the failure is %v", when, got, n, s.status().Failure)
@@ -186,9 +189,9 @@ func (s *shop) wantBackups(n int, when string) {
 }
 
 // opened is the manifest of a backup, which must be whole.
-func (s *shop) opened(backup []byte) store.Manifest {
+func (s *testShop) opened(backup []byte) backup.Manifest {
 	s.t.Helper()
-	c, err := whole.Open(s.t.Context(), bytes.NewReader(backup), s.recoveryKey, filepath.Join(s.t.TempDir(), "new.db"), store.Options{})
+	c, err := whole.Open(s.t.Context(), bytes.NewReader(backup), s.recoveryKey, filepath.Join(s.t.TempDir(), "new.db"), db.Options{})
 	if err != nil {
 		s.t.Fatal(err)
 	}

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"comanda/handlers/internal/ops/whole"
-	"comanda/store"
+	"comanda/store/outbox"
 	"comanda/store/wake"
 )
 
@@ -62,7 +62,7 @@ func (u *Uploader) turn(ctx context.Context, _ wake.Cause) wake.Next {
 
 // changes may read an application's own tables whole.
 func (u *Uploader) changes(ctx context.Context, s state) (changes whole.Changes, err error) {
-	err = u.opt.DB.View(ctx, func(tx *store.Tx) (err error) {
+	err = u.opt.DB.View(ctx, func(tx *outbox.Tx) (err error) {
 		changes, err = u.opt.Keeper.KnownChanges(tx, s.Last.Origin)
 		return err
 	})

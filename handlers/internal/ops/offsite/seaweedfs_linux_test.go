@@ -22,8 +22,8 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
 	"comanda/handlers/config"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
 )
 
 // weed is where .ci/tools installs SeaweedFS.

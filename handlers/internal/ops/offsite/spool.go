@@ -9,7 +9,9 @@ import (
 	"syscall"
 
 	"comanda/handlers/internal/ops/whole"
-	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/platform"
 )
 
 // spool is an encrypted backup during its upload. With it the database's snapshot is let go before the first byte is sent.
@@ -33,12 +35,12 @@ func spoolInMemory(ctx context.Context, c *whole.Copy, public string) (spool, er
 const mostReserve = 256 << 20
 
 // spoolOnDisk writes into a scratch folder in dir, which the next start removes after a kill.
-func spoolOnDisk(ctx context.Context, c *whole.Copy, public, dir string, disk store.Options) (spool, error) {
-	scratch, err := store.NewScratch(dir, c.StoredBytes()+min(c.StoredBytes(), mostReserve), disk)
+func spoolOnDisk(ctx context.Context, c *whole.Copy, public, dir string, disk db.Options) (spool, error) {
+	scratch, err := backup.NewScratch(dir, c.StoredBytes()+min(c.StoredBytes(), mostReserve), disk)
 	if err != nil {
 		return spool{}, diskFailure(err)
 	}
-	file, err := store.CreatePrivate(scratch.File)
+	file, err := platform.CreatePrivate(scratch.File)
 	if err != nil {
 		scratch.Remove()
 		return spool{}, diskFailure(err)
@@ -61,7 +63,7 @@ func spoolOnDisk(ctx context.Context, c *whole.Copy, public, dir string, disk st
 }
 
 func diskFailure(err error) Failure {
-	if errors.Is(err, store.ErrNoRoom) || store.IsErrno(err, syscall.ENOSPC) {
+	if errors.Is(err, backup.ErrNoRoom) || platform.IsErrno(err, syscall.ENOSPC) {
 		return failure(NoRoom, err)
 	}
 	return failure(NotMade, err)

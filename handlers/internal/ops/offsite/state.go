@@ -10,7 +10,8 @@ import (
 
 	"comanda/handlers/config"
 	"comanda/handlers/internal/ops/whole"
-	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/db"
 )
 
 // state is a box's record of its uploads. Its times are Unix milliseconds. It has no secret and no object's name.
@@ -43,14 +44,14 @@ const stateSuffix = ".offsite.json"
 type stateFile struct {
 	path   string
 	bucket string
-	disk   store.Options
+	disk   db.Options
 
 	current   atomic.Pointer[state] // is read without a lock, so a disk that hangs holds no reader
 	mu        sync.Mutex
 	isUnsaved bool // the disk did not take current
 }
 
-func openState(path string, to config.Offsite, disk store.Options) *stateFile {
+func openState(path string, to config.Offsite, disk db.Options) *stateFile {
 	f := &stateFile{path: path, bucket: to.URL + "/" + to.Bucket, disk: disk}
 	f.current.Store(&state{Bucket: f.bucket})
 	f.reload()
@@ -88,6 +89,6 @@ func (f *stateFile) update(ctx context.Context, change func(*state)) {
 		return
 	}
 	f.current.Store(&s)
-	err := store.WriteFile(context.WithoutCancel(ctx), f.path, 0, f.disk, func(w io.Writer) error { return json.NewEncoder(w).Encode(s) })
+	err := backup.WriteFile(context.WithoutCancel(ctx), f.path, 0, f.disk, func(w io.Writer) error { return json.NewEncoder(w).Encode(s) })
 	f.isUnsaved = err != nil
 }

@@ -5,7 +5,7 @@ import (
 
 	"comanda/handlers/internal/ops/whole"
 	"comanda/schema/trouble"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // Status describes the off-site backups for a page.
@@ -22,7 +22,7 @@ type Status struct {
 const trustedFor = 2 * week
 
 // Status makes no connection.
-func (u *Uploader) Status(tx *store.Tx) (Status, error) {
+func (u *Uploader) Status(tx *outbox.Tx) (Status, error) {
 	s := u.state.get()
 	changes, err := u.opt.Keeper.KnownChanges(tx, s.Last.Origin)
 	if err != nil {

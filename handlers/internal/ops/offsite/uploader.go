@@ -14,6 +14,8 @@ import (
 	"comanda/handlers/internal/ops/whole"
 	"comanda/handlers/secret"
 	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/db"
 )
 
 // Options configure an Uploader. Only Settings and Disk may be zero.
@@ -22,7 +24,7 @@ type Options struct {
 	Keeper   *whole.Keeper
 	Settings config.Offsite
 	Network  Network
-	Disk     store.Options
+	Disk     db.Options
 	Log      *slog.Logger
 }
 
@@ -31,7 +33,7 @@ type Options struct {
 type Uploader struct {
 	opt       Options
 	state     *stateFile
-	schedule  *store.BackupSchedule
+	schedule  *backup.Schedule
 	partBytes int64
 
 	isUploading atomic.Bool
@@ -41,8 +43,8 @@ type Uploader struct {
 
 // NewUploader makes no connection.
 func NewUploader(opt Options) *Uploader {
-	opt.Disk = store.Options{Now: opt.DB.Now, Space: opt.Disk.Space}
-	u := &Uploader{opt: opt, schedule: store.NewBackupSchedule(opt.DB, UsualInterval), partBytes: usualPartBytes}
+	opt.Disk = db.Options{Now: opt.DB.Now, Space: opt.Disk.Space}
+	u := &Uploader{opt: opt, schedule: backup.NewSchedule(opt.DB.Backups, UsualInterval), partBytes: usualPartBytes}
 	u.state = openState(opt.DB.Path()+stateSuffix, opt.Settings, opt.Disk)
 	u.schedule.FollowCommits()
 	return u

@@ -18,15 +18,17 @@ import (
 	"comanda/handlers/internal/ops/offsite/buckettest"
 	"comanda/handlers/internal/ops/whole"
 	"comanda/schema/trouble"
-	"comanda/store"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 	"comanda/store/wake"
 )
 
 func TestUploadsHourlyWhileThereIsTrade(t *testing.T) {
 	testrun.Slow(t, "makes several backups")
-	inShop(t, func(s *shop) {
+	inShop(t, func(s *testShop) {
 		s.wait(0)
 		s.wantBackups(1, "at first")
 		s.trade(59 * time.Minute)
@@ -64,8 +66,8 @@ func TestUploadsHourlyWhileThereIsTrade(t *testing.T) {
 }
 
 func TestNothingUnencryptedLeaves(t *testing.T) {
-	inShop(t, func(s *shop) {
-		check(s.opt.DB.Update(s.t.Context(), func(tx *store.Tx) error { return tx.NameShop("centro", "test") }))
+	inShop(t, func(s *testShop) {
+		check(s.opt.DB.Update(s.t.Context(), func(tx *outbox.Tx) error { return shop.In(tx).NameShop("centro", "test") }))
 		s.wait(0)
 		s.wantBackups(1, "at first")
 		backup := s.wire.Backups()[0]
@@ -88,7 +90,7 @@ func TestNothingUnencryptedLeaves(t *testing.T) {
 }
 
 func TestTheTroubleOfVersioningEndsOnlyWithAnAnswer(t *testing.T) {
-	inShop(t, func(s *shop) {
+	inShop(t, func(s *testShop) {
 		onVersioning := func(answer func(http.ResponseWriter, *http.Request) bool) {
 			s.wire.Intercept(func(w http.ResponseWriter, r *http.Request) bool {
 				return r.URL.Query().Has("versioning") && answer(w, r)
@@ -120,7 +122,7 @@ func onSecondPart(times int64, spoil func(http.ResponseWriter, *http.Request) bo
 	}
 }
 
-func (s *shop) sentBytes() (sum int64) {
+func (s *testShop) sentBytes() (sum int64) {
 	for _, one := range s.state.get().Sent {
 		sum += one.Bytes
 	}
@@ -129,7 +131,7 @@ func (s *shop) sentBytes() (sum int64) {
 
 func TestACutUploadNeverCounts(t *testing.T) {
 	testrun.Slow(t, "makes several backups")
-	inShop(t, func(s *shop) {
+	inShop(t, func(s *testShop) {
 		s.partBytes = 4 << 10
 		for name, intercept := range map[string]func(http.ResponseWriter, *http.Request) bool{
 			"a part is cut": onSecondPart(mostTries, cut),
@@ -141,8 +143,8 @@ func TestACutUploadNeverCounts(t *testing.T) {
 			s.wire.Intercept(intercept)
 			s.wait(time.Hour)
 			s.wantBackups(0, name)
-			if status := s.status(); !isTransient(status.Failure) || !status.Newest.At.IsZero() || len(s.opt.DB.Scratches()) > 0 {
-				s.t.Errorf("%s: %+v, and %q are left", name, status, s.opt.DB.Scratches())
+			if status := s.status(); !isTransient(status.Failure) || !status.Newest.At.IsZero() || len(s.opt.DB.Backups.Scratches()) > 0 {
+				s.t.Errorf("%s: %+v, and %q are left", name, status, s.opt.DB.Backups.Scratches())
 			}
 		}
 
@@ -190,7 +192,7 @@ func TestOnlyAConfirmedUploadCounts(t *testing.T) {
 }
 
 func TestAKeyThatMayNotSendPartsSendsOnePiece(t *testing.T) {
-	inShop(t, func(s *shop) {
+	inShop(t, func(s *testShop) {
 		s.partBytes = 4 << 10
 		s.wire.Intercept(refuseWith(403, "AccessDenied"))
 		s.wait(0)
@@ -207,7 +209,7 @@ func TestAKeyThatMayNotSendPartsSendsOnePiece(t *testing.T) {
 
 func TestDaysWithoutInternet(t *testing.T) {
 	testrun.Slow(t, "makes several backups")
-	inShop(t, func(s *shop) {
+	inShop(t, func(s *testShop) {
 		s.wait(0)
 		s.wire.isOffline.Store(true)
 		for _, minutes := range []time.Duration{1, 2, 4} {
@@ -242,7 +244,7 @@ func TestDaysWithoutInternet(t *testing.T) {
 
 func TestBudgetOutlastsARestart(t *testing.T) {
 	testrun.Slow(t, "makes several backups")
-	inShop(t, func(s *shop) {
+	inShop(t, func(s *testShop) {
 		s.wait(0)
 		size := s.wire.Backups()[0].Size
 		check(s.spend(s.t.Context(), dailyBytes-2*size-size/10, 0, dailyBytes))
@@ -268,7 +270,7 @@ func TestBudgetOutlastsARestart(t *testing.T) {
 }
 
 func TestABucketThatHangsHoldsNoStop(t *testing.T) {
-	inShop(t, func(s *shop) {
+	inShop(t, func(s *testShop) {
 		s.wait(0)
 		s.trade(time.Minute)
 		s.wire.Intercept(hang)
@@ -289,7 +291,7 @@ func TestABucketThatHangsHoldsNoStop(t *testing.T) {
 }
 
 func TestSuspendWaitsForTheRunningUpload(t *testing.T) {
-	inShop(t, func(s *shop) {
+	inShop(t, func(s *testShop) {
 		s.wait(0)
 		s.trade(time.Minute)
 		s.isUploading.Store(true)
@@ -300,9 +302,9 @@ func TestSuspendWaitsForTheRunningUpload(t *testing.T) {
 }
 
 func TestWhatTheBoxLacksIsAFailure(t *testing.T) {
-	inShop(t, func(s *shop) {
+	inShop(t, func(s *testShop) {
 		s.partBytes = 1000
-		s.opt.Disk.Space = func(string) (store.Space, error) { return store.Space{Total: 1 << 30, Free: 1 << 20}, nil }
+		s.opt.Disk.Space = func(string) (db.Space, error) { return db.Space{Total: 1 << 30, Free: 1 << 20}, nil }
 		s.wait(0)
 		if got := s.status().Failure; got.Code != NoRoom {
 			s.t.Errorf("on a full disk: %v", got)

@@ -19,7 +19,7 @@ func (d *Desk) AcceptLoss(who string) Step {
 			if err != nil {
 				return err
 			}
-			err = db.AcceptLoss(ctx, who)
+			err = db.Backups.AcceptLoss(ctx, who)
 			accepted = err == nil
 			return errors.Join(err, db.Close())
 		},

@@ -6,16 +6,21 @@ import (
 	"path/filepath"
 
 	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/login"
+	"comanda/store/outbox"
+	"comanda/store/restore"
 )
 
 // BeginAnew puts an empty database with the guards of the lost one in its place, and lets the visitor in. The remains of the
 // lost one are set aside, and its backups can still be restored. It needs a claim.
-func (d *Desk) BeginAnew(visitor store.NewSession) Step {
-	var made *store.Swap
+func (d *Desk) BeginAnew(visitor login.NewSession) Step {
+	var made *backup.Swap
 	return Step{
 		Do: func(ctx context.Context) (err error) {
 			d.stopLooking()
-			swap, err := store.SwapAt(d.file)
+			swap, err := backup.SwapAt(d.file)
 			if err != nil {
 				return err
 			}
@@ -24,9 +29,9 @@ func (d *Desk) BeginAnew(visitor store.NewSession) Step {
 			}
 			guards := d.GuardsAnew()
 			lost := d.Lineage(ctx)
-			err = putNew(ctx, swap, d.Disk, func(tx *store.Tx) error {
-				line := store.OperatorAct{Who: visitor.Who, Action: "begun anew", Detail: "the file before this one was lost", Args: store.Says("file_lost")}
-				return errors.Join(tx.LogAct(line), tx.LetIn(visitor), guards.apply(tx), tx.InheritLineage(lost, visitor.Who))
+			err = putNew(ctx, swap, d.Disk, func(tx *outbox.Tx) error {
+				line := outbox.OperatorAct{Who: visitor.Who, Action: "begun anew", Detail: "the file before this one was lost", Args: outbox.Says("file_lost")}
+				return errors.Join(tx.LogAct(line), login.In(tx).LetIn(visitor), guards.apply(tx), restore.In(tx).InheritLineage(lost, visitor.Who))
 			})
 			if err == nil {
 				made = &swap
@@ -62,8 +67,8 @@ func (d *Desk) checkStillLost(ctx context.Context) error {
 }
 
 // BeginAnew puts an empty database in the place of one that is Gone, unless another process has just done so.
-func (l *Loss) BeginAnew(ctx context.Context, disk store.Options) error {
-	swap, err := store.SwapAt(l.File)
+func (l *Loss) BeginAnew(ctx context.Context, disk db.Options) error {
+	swap, err := backup.SwapAt(l.File)
 	if err != nil {
 		return err
 	}
@@ -71,11 +76,11 @@ func (l *Loss) BeginAnew(ctx context.Context, disk store.Options) error {
 		return nil
 	}
 	lost := l.lineage(ctx, filepath.Dir(l.Trace))
-	return putNew(ctx, swap, disk, func(tx *store.Tx) error { return tx.InheritLineage(lost, byGuards) })
+	return putNew(ctx, swap, disk, func(tx *outbox.Tx) error { return restore.In(tx).InheritLineage(lost, byGuards) })
 }
 
 // putNew also ends the lock files of a crash, by which the new database would miss the old one's commits.
-func putNew(ctx context.Context, swap store.Swap, disk store.Options, first func(*store.Tx) error) error {
+func putNew(ctx context.Context, swap backup.Swap, disk db.Options, first func(*outbox.Tx) error) error {
 	s, err := newFile(ctx, filepath.Dir(swap.File), disk, first)
 	if err != nil {
 		return err
@@ -85,8 +90,8 @@ func putNew(ctx context.Context, swap store.Swap, disk store.Options, first func
 }
 
 // newFile makes an empty database in a scratch folder.
-func newFile(ctx context.Context, parent string, disk store.Options, first func(*store.Tx) error) (store.Scratch, error) {
-	s, err := store.NewScratch(parent, 0, disk)
+func newFile(ctx context.Context, parent string, disk db.Options, first func(*outbox.Tx) error) (backup.Scratch, error) {
+	s, err := backup.NewScratch(parent, 0, disk)
 	if err != nil {
 		return s, err
 	}
@@ -97,7 +102,7 @@ func newFile(ctx context.Context, parent string, disk store.Options, first func(
 	return s, nil
 }
 
-func edit(ctx context.Context, path string, disk store.Options, change func(*store.Tx) error) error {
+func edit(ctx context.Context, path string, disk db.Options, change func(*outbox.Tx) error) error {
 	db, err := store.Open(ctx, path, disk)
 	if err != nil {
 		return err

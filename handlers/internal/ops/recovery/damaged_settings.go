@@ -16,7 +16,8 @@ import (
 	"comanda/handlers/internal/ops/whole"
 	"comanda/handlers/internal/settings/cmdline"
 	"comanda/handlers/settings"
-	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/db"
 )
 
 // Why PutBack has changed nothing, beside the errors of whole.OriginalSettings.
@@ -111,7 +112,7 @@ func (s *DamagedSettings) PutBack(ctx context.Context, line settings.CommandLine
 	if !s.IsStillDamaged() {
 		return madeAt, ErrBack
 	}
-	if err := whole.ReplaceSettings(ctx, s.File, text, store.Options{}); err != nil {
+	if err := whole.ReplaceSettings(ctx, s.File, text, db.Options{}); err != nil {
 		return madeAt, fmt.Errorf("%w: %v", ErrNotWritten, err)
 	}
 	return madeAt, nil
@@ -129,7 +130,7 @@ func (s *DamagedSettings) checkFit(line settings.CommandLine, text []byte) error
 			return err
 		}
 	}
-	at, err := store.SwapAt(c.DB)
+	at, err := backup.SwapAt(c.DB)
 	if err != nil {
 		return err
 	}

@@ -11,6 +11,11 @@ import (
 	"comanda/handlers/settings"
 	"comanda/schema/trouble"
 	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/login"
+	"comanda/store/outbox"
+	"comanda/store/repair"
 )
 
 // ErrChanged says that the backup which a page has shown is no longer the chosen one.
@@ -19,7 +24,7 @@ var ErrChanged = errors.New("another backup was chosen or restored meanwhile")
 // Desk holds one backup at a time, from its choice to its restore. It outlives the server's starts, and is safe for
 // concurrent use. Close it last.
 type Desk struct {
-	Disk store.Options
+	Disk db.Options
 
 	file string // the database, absolute
 
@@ -29,8 +34,8 @@ type Desk struct {
 	chosen   *Backup
 	expiry   *time.Timer
 	loss     *Loss
-	lastLoss *Loss          // a restore that is taken back removes the ballast, which may be the only trace
-	standIn  *store.Scratch // served in the database's place: empty beside a loss, or a backup that is looked at
+	lastLoss *Loss           // a restore that is taken back removes the ballast, which may be the only trace
+	standIn  *backup.Scratch // served in the database's place: empty beside a loss, or a backup that is looked at
 	looking  bool
 	outcome  *Outcome
 	repair   *Repair
@@ -56,8 +61,8 @@ const (
 // Outcome is the end of a restore, or of another way back.
 type Outcome struct {
 	Way              Way
-	*whole.Installed                    // of a restore; nil after a failure
-	Repaired         store.RepairReport // of a repair
+	*whole.Installed               // of a restore; nil after a failure
+	Repaired         repair.Report // of a repair
 	Failure          error
 }
 
@@ -114,11 +119,11 @@ func (d *Desk) NeedsUser() bool {
 }
 
 // Here is the database that a restore would replace. It is zero if there is none.
-func (d *Desk) Here(ctx context.Context) (store.Glance, error) {
+func (d *Desk) Here(ctx context.Context) (backup.Glance, error) {
 	if loss, _ := d.State(); loss != nil {
-		return store.Glance{}, nil
+		return backup.Glance{}, nil
 	}
-	return store.GlanceAt(ctx, d.file)
+	return backup.GlanceAt(ctx, d.file)
 }
 
 // choose puts a backup on the desk, or nil, and removes the one that was there.
@@ -184,7 +189,7 @@ type Step struct {
 }
 
 // Restore installs a claimed backup with a hold, which the start after it is to end. The visitor is let into the restored file.
-func (d *Desk) Restore(b *Backup, visitor store.NewSession) Step {
+func (d *Desk) Restore(b *Backup, visitor login.NewSession) Step {
 	var done *whole.Installed
 	loss, _ := d.State()
 	return Step{
@@ -195,7 +200,7 @@ func (d *Desk) Restore(b *Backup, visitor store.NewSession) Step {
 					return err
 				}
 			}
-			r := store.RestoreRequest{To: d.file, Hold: true, OverTrials: true, OverWAL: true, Visitor: store.Visitor(visitor), Who: visitor.Who}
+			r := backup.RestoreRequest{To: d.file, Hold: true, OverTrials: true, OverWAL: true, Visitor: backup.Visitor(visitor), Who: visitor.Who}
 			if loss != nil {
 				r.Lost = new(d.Lineage(ctx))
 			}
@@ -232,14 +237,14 @@ func (d *Desk) TakeOutcome() (o *Outcome) {
 
 // Look has a held copy of a claimed backup served until Leave or the end of the process. It has the box's own users instead of
 // the backup's users and tokens, and the box's login at localhost, so that the same people may see it.
-func (d *Desk) Look(b *Backup, users []store.Account, needsLogin bool, visitor store.NewSession) Step {
-	choice := store.LocalLoginOptional
+func (d *Desk) Look(b *Backup, users []login.Account, needsLogin bool, visitor login.NewSession) Step {
+	choice := login.LocalLoginOptional
 	if needsLogin {
-		choice = store.LocalLoginRequired
+		choice = login.LocalLoginRequired
 	}
 	look := func(ctx context.Context) error {
 		d.stopLooking()
-		s, err := store.NewScratch(filepath.Dir(d.file), 0, d.Disk)
+		s, err := backup.NewScratch(filepath.Dir(d.file), 0, d.Disk)
 		if err != nil {
 			return err
 		}
@@ -247,17 +252,17 @@ func (d *Desk) Look(b *Backup, users []store.Account, needsLogin bool, visitor s
 		d.dropStandIn()
 		d.standIn, d.looking = &s, true
 		d.mu.Unlock()
-		if _, err := store.Restore(ctx, store.RestoreRequest{From: b.copy.Database(), To: s.File, Hold: true, Who: visitor.Who}, d.Disk); err != nil {
+		if _, err := store.Restore(ctx, backup.RestoreRequest{From: b.copy.Database(), To: s.File, Hold: true, Who: visitor.Who}, d.Disk); err != nil {
 			return err
 		}
-		return edit(ctx, s.File, d.Disk, func(tx *store.Tx) error {
-			if err := tx.ReplaceUsers(users); err != nil {
+		return edit(ctx, s.File, d.Disk, func(tx *outbox.Tx) error {
+			if err := login.In(tx).ReplaceUsers(users); err != nil {
 				return err
 			}
-			if err := tx.ChooseLocalLogin(choice, visitor.Who); err != nil {
+			if err := login.In(tx).ChooseLocalLogin(choice, visitor.Who); err != nil {
 				return err
 			}
-			return tx.LetIn(visitor)
+			return login.In(tx).LetIn(visitor)
 		})
 	}
 	return Step{look, d.Leave().Do, d.Leave().Ended}

@@ -20,7 +20,7 @@
 //
 // # How a loss is noticed
 //
-// For a Managed shop, a start first asks store.ConditionOf, which reads every page of a file of up to 4 MiB or of one that
+// For a Managed shop, a start first asks db.ConditionOf, which reads every page of a file of up to 4 MiB or of one that
 // is marked as damaged. If the file is harmed, or the start fails on a disk that takes no write, the same appliance is built on
 // a held, empty stand-in (internal/ops/recovery/stand_in.go). A larger file's damage shows when it is read, and the server then
 // restarts into the same state. The stand-in lies in /dev/shm or the temporary directory where the disk takes none.

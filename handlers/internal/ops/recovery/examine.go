@@ -4,7 +4,8 @@ import (
 	"context"
 	"os"
 
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
 )
 
 // Reading every page of a large file takes minutes, in which no page is served. So the desk remembers that a file is broken
@@ -13,10 +14,10 @@ import (
 // examined is a closed file that was found broken.
 type examined struct {
 	file, wal os.FileInfo // nil for one that is missing or empty
-	condition store.FileCondition
+	condition db.Condition
 }
 
-func examinedAs(path string, condition store.FileCondition) *examined {
+func examinedAs(path string, condition db.Condition) *examined {
 	return &examined{file: statUnlessEmpty(path), wal: statUnlessEmpty(path + "-wal"), condition: condition}
 }
 
@@ -47,18 +48,18 @@ func isUnchanged(before, now os.FileInfo) bool {
 	return os.SameFile(before, now) && before.Size() == now.Size() && before.ModTime().Equal(now.ModTime())
 }
 
-// condition is store.ConditionOf for the desk's database. It needs mu.
-func (d *Desk) condition(ctx context.Context, everyPage bool) store.FileCondition {
+// condition is db.ConditionOf for the desk's database. It needs mu.
+func (d *Desk) condition(ctx context.Context, everyPage bool) db.Condition {
 	if d.foundBroken { // by the server that has just closed it, whose check is the more thorough one
 		d.foundBroken = false
-		d.broken = examinedAs(d.file, store.FileSpoilt)
+		d.broken = examinedAs(d.file, db.FileSpoilt)
 	}
 	if d.broken.stillHolds(d.file) {
 		return d.broken.condition
 	}
 	d.broken = nil
-	found := store.ConditionOf(ctx, d.file, everyPage)
-	if found == store.FileSpoilt || found == store.FileCut {
+	found := db.ConditionOf(ctx, d.file, everyPage)
+	if found == db.FileSpoilt || found == db.FileCut {
 		d.broken = examinedAs(d.file, found)
 	}
 	return found
@@ -66,15 +67,15 @@ func (d *Desk) condition(ctx context.Context, everyPage bool) store.FileConditio
 
 // NeedsStandIn reports whether a running server must start anew for the damage of its file, and prepares that start. A file
 // that only lacks changes is served on: its books and users are real, and its owner can accept the loss there.
-func (d *Desk) NeedsStandIn(damage store.DamageKind) bool {
+func (d *Desk) NeedsStandIn(damage outbox.DamageKind) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	switch damage {
-	case store.BrokenPages:
+	case outbox.BrokenPages:
 		d.foundBroken = true
 		d.suspected = true
 		return true
-	case store.UnexaminedDamage: // the start examines it; if that fails, another would fail too
+	case outbox.UnexaminedDamage: // the start examines it; if that fails, another would fail too
 		isFirstTime := !d.suspected
 		d.suspected = true
 		return isFirstTime

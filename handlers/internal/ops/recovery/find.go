@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"comanda/handlers/internal/ops/whole"
-	"comanda/store"
+	"comanda/store/backup"
 )
 
 // Found is a backup that lies on this box.
@@ -78,7 +78,7 @@ func NewestGood(all []Found) *Found {
 }
 
 // NewestOf is NewestGood among the backups that may be of one file. Only such a backup tells what that file has lost.
-func NewestOf(own store.ShopFile, all []Found) *Found {
+func NewestOf(own backup.ShopFile, all []Found) *Found {
 	return NewestGood(slices.DeleteFunc(slices.Clone(all), func(f Found) bool {
 		hasOtherName := f.Shop != "" && own.Shop != "" && f.Shop != own.Shop
 		return hasOtherName || f.Interim != own.Interim
@@ -110,7 +110,7 @@ func backupsIn(db string, folders ...string) (all []Found) {
 			if err != nil || !st.Mode().IsRegular() || strings.HasPrefix(e.Name(), ".") || (live != nil && os.SameFile(st, live)) {
 				continue
 			}
-			_, unlisted := os.Stat(path + store.ManifestSuffix)
+			_, unlisted := os.Stat(path + backup.ManifestSuffix)
 			kept := keptByRestore.ReplaceAllString(path, "") == db
 			if kept || unlisted == nil || strings.HasSuffix(path, whole.Suffix) || (strings.HasSuffix(path, ".db") && folder != filepath.Dir(db)) {
 				all = append(all, foundAt(path, st))

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store"
+	"comanda/store/backup"
 )
 
 func TestACopyOfAnOldBackupIsNotTheNewest(t *testing.T) {
@@ -33,7 +33,7 @@ func TestAFileIsComparedWithItsOwnBackup(t *testing.T) {
 		{Path: "cut", Shop: "centro", Flaw: CutShort},
 		{Path: "own", Shop: "centro"},
 	}
-	if got := NewestOf(store.ShopFile{Shop: "centro"}, all); got == nil || got.Path != "own" {
+	if got := NewestOf(backup.ShopFile{Shop: "centro"}, all); got == nil || got.Path != "own" {
 		t.Errorf("it is compared with %+v", got)
 	}
 }

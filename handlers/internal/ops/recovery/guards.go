@@ -10,7 +10,12 @@ import (
 	"comanda/handlers/internal/settings/cmdline"
 	"comanda/handlers/internal/shop/paidrefund"
 	"comanda/handlers/settings"
-	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/journal"
+	"comanda/store/login"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // Guards are the rules of a database that protect the money which its settings can move. The settings outlive the database,
@@ -21,7 +26,7 @@ type Guards struct {
 	MadeAt int64  `json:"made_at"`         // tells it from a new database that was given that name
 	Epoch  int64  `json:"epoch,omitempty"` // the number of its latest
 
-	Lineage *store.Lineage `json:"lineage,omitempty"` // so that it outlives a second loss
+	Lineage *backup.Lineage `json:"lineage,omitempty"` // so that it outlives a second loss
 
 	Listener *Listener `json:"listener,omitempty"` // nil unless the settings are managed
 
@@ -34,7 +39,7 @@ type Guards struct {
 	// LocalLogin says that it asks for one by the owner's choice, or since a user or a token is limited.
 	LocalLogin    bool `json:"requires_local_login,omitempty"`
 	LoginOptional bool `json:"local_login_optional,omitempty"` // by the owner's choice
-	HadSecret     bool `json:"had_secret,omitempty"`           // see store.LocalLogin
+	HadSecret     bool `json:"had_secret,omitempty"`           // see login.LocalLogin
 
 	RelayPaused bool     `json:"relay_paused"`
 	Paused      []string `json:"paused_targets"` // by a person
@@ -89,23 +94,23 @@ func readGuardsAt(path, db string) *Guards {
 }
 
 // guardsOf reads the guards from the database itself.
-func guardsOf(tx *store.Tx, db string) (Guards, error) {
-	g := Guards{File: db}
-	g.Lineage = new(store.Lineage)
-	var setUp store.SetUp
-	var users []store.Account
-	var targets []store.Target
-	var epoch store.Epoch
-	var local store.LocalLogin
-	err := tx.Together(store.Into(&g.Shop, tx.Shop), store.Into(&g.MadeAt, tx.MadeAt), store.Into(g.Lineage, tx.Lineage), store.Into(&g.Till, tx.UsesTill),
-		store.Into(&epoch, tx.Epoch),
-		store.Into(&setUp, tx.SetUp), store.Into(&users, tx.Accounts), store.Into(&local, tx.LocalLogin),
-		store.Into(&g.RelayPaused, tx.Paused), store.Into(&targets, tx.Targets), store.Into(&g.BookMode, tx.BookMode), store.Into(&g.CreditLimits, tx.HasCreditLimits))
+func guardsOf(tx *outbox.Tx, database string) (Guards, error) {
+	g := Guards{File: database}
+	g.Lineage = new(backup.Lineage)
+	var setUp shop.SetUp
+	var users []login.Account
+	var targets []outbox.Target
+	var epoch outbox.Epoch
+	var local login.LocalLogin
+	err := tx.Together(db.Into(&g.Shop, tx.Shop), db.Into(&g.MadeAt, backup.In(tx).MadeAt), db.Into(g.Lineage, backup.In(tx).Lineage), db.Into(&g.Till, journal.In(tx).UsesTill),
+		db.Into(&epoch, tx.Epoch),
+		db.Into(&setUp, shop.In(tx).SetUp), db.Into(&users, login.In(tx).Accounts), db.Into(&local, login.In(tx).LocalLogin),
+		db.Into(&g.RelayPaused, tx.Paused), db.Into(&targets, tx.Targets), db.Into(&g.BookMode, shop.In(tx).BookMode), db.Into(&g.CreditLimits, shop.In(tx).HasCreditLimits))
 	g.Way, g.Currency = setUp.Way, setUp.Currency
 	g.Epoch = epoch.Number
 	g.Cashier = local.HasCashier
-	g.LocalLogin = local.HasLimited || local.Choice == store.LocalLoginRequired
-	g.LoginOptional, g.HadSecret = local.Choice == store.LocalLoginOptional, local.HadSecret
+	g.LocalLogin = local.HasLimited || local.Choice == login.LocalLoginRequired
+	g.LoginOptional, g.HadSecret = local.Choice == login.LocalLoginOptional, local.HadSecret
 	g.Owner = slices.ContainsFunc(users, isOwner)
 	for _, t := range targets {
 		if t.Paused != nil && *t.Paused == "operator" {
@@ -115,7 +120,7 @@ func guardsOf(tx *store.Tx, db string) (Guards, error) {
 	return g, err
 }
 
-func isOwner(user store.Account) bool { return user.Role == store.RoleOperate }
+func isOwner(user login.Account) bool { return user.Role == login.RoleOperate }
 
 func hasGateway(c settings.ServeConfig) bool { return len(settings.Gateways(c.Remote.Targets)) > 0 }
 
@@ -127,7 +132,7 @@ func (d *Desk) GuardsAnew() Guards {
 		return kept.forNewShop(c)
 	}
 	if hasGateway(c) {
-		return Guards{Paused: []string{store.LedgerRefund}}
+		return Guards{Paused: []string{outbox.LedgerRefund}}
 	}
 	return Guards{}
 }
@@ -135,7 +140,7 @@ func (d *Desk) GuardsAnew() Guards {
 // forNewShop are the guards for a database that has no credit limits.
 func (g Guards) forNewShop(c settings.ServeConfig) Guards {
 	if g.needsLimits(c) {
-		g.Paused = append(slices.Clone(g.Paused), store.LedgerRefund)
+		g.Paused = append(slices.Clone(g.Paused), outbox.LedgerRefund)
 	}
 	return g
 }
@@ -153,14 +158,14 @@ func (g Guards) Pauses() bool { return g.RelayPaused || len(g.Paused) > 0 }
 const byGuards = "start"
 
 // apply gives a database those of the guards that it lacks. A repeat changes nothing.
-func (g Guards) apply(tx *store.Tx) error {
-	setUp, err := tx.SetUp()
+func (g Guards) apply(tx *outbox.Tx) error {
+	setUp, err := shop.In(tx).SetUp()
 	if err != nil {
 		return err
 	}
 	failures := []error{g.keepClosed(tx)}
 	if g.Way != "" && setUp.Way == "" {
-		failures = append(failures, tx.BeginSetUp(g.Way, g.Currency, byGuards))
+		failures = append(failures, shop.In(tx).BeginSetUp(g.Way, g.Currency, byGuards))
 	}
 	if g.RelayPaused {
 		failures = append(failures, tx.Pause(true, byGuards))
@@ -168,8 +173,8 @@ func (g Guards) apply(tx *store.Tx) error {
 	for _, name := range g.Paused {
 		failures = append(failures, tx.PauseTarget(name, byGuards, ""))
 	}
-	if g.BookMode == store.ModeAccount {
-		failures = append(failures, tx.SetBookMode(g.BookMode, byGuards))
+	if g.BookMode == shop.ModeAccount {
+		failures = append(failures, shop.In(tx).SetBookMode(g.BookMode, byGuards))
 	}
 	return errors.Join(failures...)
 }

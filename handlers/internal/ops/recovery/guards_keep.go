@@ -13,23 +13,29 @@ import (
 
 	"comanda/handlers/settings"
 	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/platform"
+	"comanda/store/restore"
+	"comanda/store/shop"
 	"comanda/store/wake"
 )
 
 // InheritGuards gives a new database the guards of the one whose place it has taken, however it was made. A restored one has
 // its own, but may be from before the credit limits that today's settings rely on.
-func InheritGuards(ctx context.Context, db *store.DB, c settings.ServeConfig) error {
-	kept := readGuards(c, db.Path())
+func InheritGuards(ctx context.Context, database *store.DB, c settings.ServeConfig) error {
+	kept := readGuards(c, database.Path())
 	if kept == nil {
 		return nil
 	}
 	var own Guards
-	var epoch store.Epoch
-	var orders []store.Order
-	err := db.View(ctx, func(tx *store.Tx) error {
-		return tx.Together(store.Into(&epoch, tx.Epoch),
-			func() (err error) { own, err = guardsOf(tx, db.Path()); return err },
-			func() (err error) { orders, err = tx.Orders(0, 1); return err })
+	var epoch outbox.Epoch
+	var orders []shop.Order
+	err := database.View(ctx, func(tx *outbox.Tx) error {
+		return tx.Together(db.Into(&epoch, tx.Epoch),
+			func() (err error) { own, err = guardsOf(tx, database.Path()); return err },
+			func() (err error) { orders, err = shop.In(tx).Orders(0, 1); return err })
 	})
 	if err != nil {
 		return err
@@ -38,28 +44,28 @@ func InheritGuards(ctx context.Context, db *store.DB, c settings.ServeConfig) er
 	isUnused := epoch.Number == 0 && len(orders) == 0
 	isNew := isAnother && isUnused
 	if isNew || (epoch.Open() && hasUnknownFile(kept.lineage(), *own.Lineage)) {
-		if err := db.Update(ctx, func(tx *store.Tx) error { return tx.InheritLineage(kept.lineage(), byGuards) }); err != nil {
+		if err := database.Update(ctx, func(tx *outbox.Tx) error { return restore.In(tx).InheritLineage(kept.lineage(), byGuards) }); err != nil {
 			return err
 		}
 	}
 	if isNew {
-		return db.Update(ctx, kept.forNewShop(c).apply)
+		return database.Update(ctx, kept.forNewShop(c).apply)
 	}
 	// A command has repaired it or accepted its loss, and no server has run on it since.
 	if epoch.FollowsDamage() && epoch.Number != kept.Epoch {
-		if err := db.Update(ctx, kept.apply); err != nil {
+		if err := database.Update(ctx, kept.apply); err != nil {
 			return err
 		}
 	}
 	if epoch.Number != kept.Epoch { // the backup may be from before the first user, and the replaced file gone
-		if err := db.Update(ctx, kept.keepClosed); err != nil {
+		if err := database.Update(ctx, kept.keepClosed); err != nil {
 			return err
 		}
 	}
 	lostItsLimits := !isAnother && epoch.Open() && !own.CreditLimits
 	if lostItsLimits && kept.needsLimits(c) {
-		return db.Update(ctx, func(tx *store.Tx) error {
-			return tx.PauseTarget(store.LedgerRefund, byGuards, "the backup has no credit limits")
+		return database.Update(ctx, func(tx *outbox.Tx) error {
+			return tx.PauseTarget(outbox.LedgerRefund, byGuards, "the backup has no credit limits")
 		})
 	}
 	return nil
@@ -112,7 +118,7 @@ func (k *guardKeeper) update(ctx context.Context) {
 		return
 	}
 	var now Guards
-	err := k.db.View(ctx, func(tx *store.Tx) (err error) {
+	err := k.db.View(ctx, func(tx *outbox.Tx) (err error) {
 		now, err = guardsOf(tx, k.db.Path())
 		return err
 	})
@@ -127,7 +133,7 @@ func (k *guardKeeper) update(ctx context.Context) {
 		return
 	}
 	path := guardsFile(k.config)
-	err = store.WriteFile(context.WithoutCancel(ctx), path, 0, store.Options{}, func(w io.Writer) error { return json.NewEncoder(w).Encode(now) })
+	err = backup.WriteFile(context.WithoutCancel(ctx), path, 0, db.Options{}, func(w io.Writer) error { return json.NewEncoder(w).Encode(now) })
 	if err == nil {
 		k.kept = &now
 		return
@@ -156,6 +162,6 @@ func forgetRemovedTill(ctx context.Context, c settings.ServeConfig, db string) {
 	}
 	trace, _ := traceOfShop(ctx, db, c.Backup.Dir)
 	if trace == "" && lockOfCrash(db) == "" {
-		_ = store.RemoveFile(guardsFile(c)) // or the recovery page offers to begin anew
+		_ = platform.Remove(guardsFile(c)) // or the recovery page offers to begin anew
 	}
 }

@@ -8,7 +8,10 @@ import (
 
 	"comanda/handlers/settings"
 	"comanda/store"
-	"comanda/store/storetest"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 func TestAStartDoesNotOpenAShopThatHadAnOwner(t *testing.T) {
@@ -20,22 +23,22 @@ func TestAStartDoesNotOpenAShopThatHadAnOwner(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			db, err := store.Open(t.Context(), storetest.File(t, "shop.db"), store.Options{Readers: 1})
+			db, err := store.Open(t.Context(), storetest.File(t, "shop.db"), db.Options{Readers: 1})
 			must(err)
 			defer db.Close()
 			c := settings.ServeConfig{}
 			c.DB = db.Path()
 			var kept Guards
-			must(db.Update(t.Context(), func(tx *store.Tx) (err error) {
-				set := tx.SetAccount("ana", store.RoleOperate, "$argon2id$ana", "ana")
+			must(db.Update(t.Context(), func(tx *outbox.Tx) (err error) {
+				set := login.In(tx).SetAccount("ana", login.RoleOperate, "$argon2id$ana", "ana")
 				kept, err = guardsOf(tx, db.Path())
 				return errors.Join(set, err)
 			}))
 			text, _ := json.Marshal(kept) // its fields always can be
 			must(os.WriteFile(guardsFile(c), text, 0o600))
 			if isRemoved {
-				must(db.Update(t.Context(), func(tx *store.Tx) error {
-					_, err := tx.RemoveAccount("ana", "ana")
+				must(db.Update(t.Context(), func(tx *outbox.Tx) error {
+					_, err := login.In(tx).RemoveAccount("ana", "ana")
 					return err
 				}))
 			}
@@ -46,7 +49,7 @@ func TestAStartDoesNotOpenAShopThatHadAnOwner(t *testing.T) {
 			}
 			_, err = KeepLogin(t.Context(), db, c)
 			must(err)
-			hasUser, err := store.HasAccounts(t.Context(), db.Path())
+			hasUser, err := login.HasAccounts(t.Context(), db.Path())
 			must(err)
 			if hasUser == isRemoved {
 				t.Errorf("it has a user: %t", hasUser)

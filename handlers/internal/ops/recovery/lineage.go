@@ -6,17 +6,17 @@ import (
 	"slices"
 
 	"comanda/handlers/internal/ops/whole"
-	"comanda/store"
+	"comanda/store/backup"
 )
 
 // Lineage is that of the box's file. That of a lost one is put together from its guards, its remains or its backups.
-func (d *Desk) Lineage(ctx context.Context) store.Lineage {
+func (d *Desk) Lineage(ctx context.Context) backup.Lineage {
 	loss, _ := d.State()
 	if loss == nil {
-		return store.LineageAt(ctx, d.file)
+		return backup.LineageAt(ctx, d.file)
 	}
 	c := d.settings()
-	var l store.Lineage
+	var l backup.Lineage
 	if kept := readGuards(c, d.file); kept != nil {
 		l = kept.lineage()
 	} else {
@@ -32,48 +32,48 @@ func (d *Desk) Lineage(ctx context.Context) store.Lineage {
 }
 
 // lineage has only the marks if an earlier release wrote the guards.
-func (g Guards) lineage() store.Lineage {
+func (g Guards) lineage() backup.Lineage {
 	if g.Lineage != nil {
 		return *g.Lineage
 	}
-	return store.Lineage{Own: store.ShopFile{Shop: g.Shop, MadeAt: g.MadeAt}}
+	return backup.Lineage{Own: backup.ShopFile{Shop: g.Shop, MadeAt: g.MadeAt}}
 }
 
 // lineage is read from the remains, or else from the newest plain backup that has the name of the trace. backups may be "".
-func (l *Loss) lineage(ctx context.Context, backups string) store.Lineage {
-	if remains := store.LineageAt(ctx, l.File); remains.Own.MadeAt != 0 && remains.Own.Shop != "" {
+func (l *Loss) lineage(ctx context.Context, backups string) backup.Lineage {
+	if remains := backup.LineageAt(ctx, l.File); remains.Own.MadeAt != 0 && remains.Own.Shop != "" {
 		return remains
 	}
 	for _, f := range backupsIn(l.File, filepath.Dir(l.File), backups) {
 		if f.Whole() || l.Shop == "" || (f.Shop != "" && f.Shop != l.Shop) {
 			continue
 		}
-		if ofBackup := store.LineageAt(ctx, f.Path); ofBackup.Own.Shop == l.Shop {
+		if ofBackup := backup.LineageAt(ctx, f.Path); ofBackup.Own.Shop == l.Shop {
 			return ofBackup
 		}
 	}
-	return store.Lineage{Own: store.ShopFile{Shop: l.Shop}}
+	return backup.Lineage{Own: backup.ShopFile{Shop: l.Shop}}
 }
 
 // hasUnknownFile reports whether the kept lineage has a file that the database's own lacks.
-func hasUnknownFile(kept, own store.Lineage) bool {
-	return slices.ContainsFunc(append(slices.Clone(kept.Former), kept.Own), func(f store.ShopFile) bool {
+func hasUnknownFile(kept, own backup.Lineage) bool {
+	return slices.ContainsFunc(append(slices.Clone(kept.Former), kept.Own), func(f backup.ShopFile) bool {
 		return !f.Is(own.Own) && !slices.ContainsFunc(own.Former, f.Is)
 	})
 }
 
 // isOfInterim tells by its label whether a backup is of a shop that was begun anew, since a whole one can't be read without its
 // key. It decides only how a list shows the backup. If an older file has the same name in keys, the date tells them apart.
-func (f Found) isOfInterim(l store.Lineage) bool {
+func (f Found) isOfInterim(l backup.Lineage) bool {
 	files := append(slices.Clone(l.Former), l.Own)
-	return slices.ContainsFunc(files, func(file store.ShopFile) bool {
+	return slices.ContainsFunc(files, func(file backup.ShopFile) bool {
 		if !file.Interim {
 			return false
 		}
 		if f.Name() == file.KeptAs {
 			return true
 		}
-		sharesName := slices.ContainsFunc(files, func(other store.ShopFile) bool { return !other.Interim && other.Shop == file.Shop })
+		sharesName := slices.ContainsFunc(files, func(other backup.ShopFile) bool { return !other.Interim && other.Shop == file.Shop })
 		return f.Shop == file.Shop && (!sharesName || f.MadeAt.UnixMilli() >= file.MadeAt)
 	})
 }

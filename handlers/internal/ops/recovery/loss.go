@@ -12,7 +12,9 @@ import (
 	"comanda/handlers/config"
 	"comanda/handlers/settings"
 	"comanda/schema/trouble"
-	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/platform"
 )
 
 // Kind is what has happened to a database.
@@ -66,7 +68,7 @@ func Managed(c settings.ServeConfig) bool {
 	if !lacksSettings(c) {
 		return hasManagedFile(c)
 	}
-	at, err := store.SwapAt(c.DB)
+	at, err := backup.SwapAt(c.DB)
 	if err != nil {
 		return false // opening it says why
 	}
@@ -86,7 +88,7 @@ func hasManagedFile(c settings.ServeConfig) bool {
 // place. The console writes that file only when it saves a setting, and a till needs none.
 func lacksSettings(c settings.ServeConfig) bool {
 	line := c.Line()
-	if line == nil || store.IsURL(c.DB) {
+	if line == nil || db.IsURL(c.DB) {
 		return false
 	}
 	return line.File == nil && len(c.Remote.Targets) == 0
@@ -94,15 +96,15 @@ func lacksSettings(c settings.ServeConfig) bool {
 
 // FindLoss looks for the traces of a database that is Gone, beside it and in the folder of its backups, which may be "". It
 // returns nil if the database exists, or if nothing but a practice file was there.
-func FindLoss(ctx context.Context, db, backups string) *Loss {
-	if store.IsURL(db) {
+func FindLoss(ctx context.Context, database, backups string) *Loss {
+	if db.IsURL(database) {
 		return nil
 	}
-	at, err := store.SwapAt(db) // first, since it puts back a file that a killed restore has set aside
+	at, err := backup.SwapAt(database) // first, since it puts back a file that a killed restore has set aside
 	if err != nil {
 		return nil // opening says why
 	}
-	if _, err := os.Stat(db); !errors.Is(err, os.ErrNotExist) {
+	if _, err := os.Stat(database); !errors.Is(err, os.ErrNotExist) {
 		return nil
 	}
 	if at.KeptWAL != "" { // opening refuses that too
@@ -116,19 +118,19 @@ func FindLoss(ctx context.Context, db, backups string) *Loss {
 }
 
 // traceOfShop returns a file which shows that the database had real effects or a till, or "".
-func traceOfShop(ctx context.Context, db, backups string) (trace, shop string) {
-	if shop, marked := store.ShopOfBallast(db); marked {
-		return db + ballastSuffix, shop
+func traceOfShop(ctx context.Context, database, backups string) (trace, shop string) {
+	if shop, marked := db.ShopOfBallast(database); marked {
+		return database + ballastSuffix, shop
 	}
-	ours := regexp.MustCompile(`^` + regexp.QuoteMeta(strings.TrimSuffix(filepath.Base(db), ".db")) + `(_[a-z0-9-]*_\d{7}_|(\.db)?\.before-)`)
-	for _, f := range backupsIn(db, filepath.Dir(db), backups) {
+	ours := regexp.MustCompile(`^` + regexp.QuoteMeta(strings.TrimSuffix(filepath.Base(database), ".db")) + `(_[a-z0-9-]*_\d{7}_|(\.db)?\.before-)`)
+	for _, f := range backupsIn(database, filepath.Dir(database), backups) {
 		if f.Whole() && f.Folder() == backups { // it can't be read, but a practice file has none there
 			return f.Path, ""
 		}
 		if !ours.MatchString(f.Name()) {
 			continue
 		}
-		if g, _ := store.GlanceAt(ctx, f.Path); g.Matters { // one that can't be read shows nothing
+		if g, _ := backup.GlanceAt(ctx, f.Path); g.Matters { // one that can't be read shows nothing
 			return f.Path, g.Shop
 		}
 	}
@@ -163,24 +165,24 @@ func lockOfCrash(db string) string {
 
 // findHarm is the loss of the closed database of managed settings, or nil. Without a trace of a shop, a file that is
 // missing or empty is a new one, and one without a header is another program's.
-func findHarm(ctx context.Context, c settings.ServeConfig, db string, found store.FileCondition) *Loss {
-	if found == store.FileSound || found == store.FileNotOurs {
+func findHarm(ctx context.Context, c settings.ServeConfig, database string, found db.Condition) *Loss {
+	if found == db.FileSound || found == db.FileNotOurs {
 		return nil
 	}
-	loss := &Loss{File: db}
-	loss.Trace, loss.Shop = traceOfManaged(ctx, c, db)
-	_, err := os.Lstat(db + ballastSuffix)
+	loss := &Loss{File: database}
+	loss.Trace, loss.Shop = traceOfManaged(ctx, c, database)
+	_, err := os.Lstat(database + ballastSuffix)
 	wasUsed := err == nil || loss.Trace != ""
 	switch {
-	case found == store.FileMissing && loss.Trace != "" && !c.Remote.BeginsAnew():
+	case found == db.FileMissing && loss.Trace != "" && !c.Remote.BeginsAnew():
 		loss.Kind = Gone
-	case found == store.FileOnlyWAL:
+	case found == db.FileOnlyWAL:
 		loss.Kind = OnlyWAL
-	case found == store.FileEmpty && wasUsed:
+	case found == db.FileEmpty && wasUsed:
 		loss.Kind = Empty
-	case found == store.FileCut:
+	case found == db.FileCut:
 		loss.Kind = Cut
-	case found == store.FileSpoilt, found == store.FileUnrecognised && wasUsed:
+	case found == db.FileSpoilt, found == db.FileUnrecognised && wasUsed:
 		loss.Kind = Spoilt
 	default:
 		return nil
@@ -196,12 +198,12 @@ func DiskRefuses(path string) Kind {
 	f, err := os.CreateTemp(filepath.Dir(path), ".comanda-probe-")
 	if err == nil {
 		_, err = f.Write(make([]byte, probeBytes))
-		err = errors.Join(err, f.Close(), store.RemoveFile(f.Name()))
+		err = errors.Join(err, f.Close(), platform.Remove(f.Name()))
 	}
 	switch {
-	case store.IsErrno(err, syscall.EROFS):
+	case platform.IsErrno(err, syscall.EROFS):
 		return ReadOnly
-	case store.IsErrno(err, syscall.ENOSPC), store.IsErrno(err, syscall.EDQUOT):
+	case platform.IsErrno(err, syscall.ENOSPC), platform.IsErrno(err, syscall.EDQUOT):
 		return DiskFull
 	}
 	return ""

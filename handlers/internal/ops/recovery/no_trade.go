@@ -3,7 +3,7 @@ package recovery
 import (
 	"context"
 
-	"comanda/store"
+	"comanda/store/backup"
 )
 
 // A new box backs its own empty file up, so that backup is newer than the one which its owner has come to restore.
@@ -13,7 +13,7 @@ const largestGlanced = 32 << 20
 
 // markNoTrade gives the flaw NoTrade to the backups without trade, if any other that can be restored may have some.
 // own is the box's file.
-func (d *Desk) markNoTrade(ctx context.Context, all []Found, own store.ShopFile) {
+func (d *Desk) markNoTrade(ctx context.Context, all []Found, own backup.ShopFile) {
 	ownLacksTrade := d.ownFileLacksTrade(ctx)
 
 	var without []*Found
@@ -54,7 +54,7 @@ func (f Found) isPlainWithoutTrade(ctx context.Context) bool {
 	if f.Whole() || f.Bytes > largestGlanced {
 		return false
 	}
-	glance, err := store.GlanceAt(ctx, f.Path)
+	glance, err := backup.GlanceAt(ctx, f.Path)
 	if err != nil {
 		return false
 	}

@@ -16,6 +16,8 @@ import (
 	"comanda/handlers/internal/ops/drives"
 	"comanda/handlers/internal/ops/whole"
 	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/platform"
 )
 
 // Why a backup is not opened, beside the errors of package whole.
@@ -33,7 +35,7 @@ type Backup struct {
 	ID   string
 	Name string
 
-	store.Glance
+	backup.Glance
 	MadeAt   time.Time      // zero if the backup does not say
 	Settings bool           // it has settings and secrets
 	Zone     *time.Location // its shop's; nil if it names none
@@ -41,16 +43,16 @@ type Backup struct {
 	LacksRows bool     // the shop's file had lost rows, or had rows that contradict others
 	Unread    []string // the settings whose files it lacks
 
-	Identity   store.ShopFile
-	OpenedWith string // see store.Lineage.Had
+	Identity   backup.ShopFile
+	OpenedWith string // see backup.Lineage.Had
 
-	Compared   store.Compared // with the database, when the backup was opened
+	Compared   backup.Compared // with the database, when the backup was opened
 	ComparedAt time.Time
 	CompareErr error // the restore compares again, so this stops nothing
 
 	path   string
-	upload *store.Scratch // nil for one that was found
-	copy   *whole.Copy    // nil while it is sealed
+	upload *backup.Scratch // nil for one that was found
+	copy   *whole.Copy     // nil while it is sealed
 }
 
 // Sealed reports whether the backup still waits for its key.
@@ -77,7 +79,7 @@ func (d *Desk) Find(ctx context.Context) []Found {
 		_ = drives.Client{}.Mount(ctx, kept.Stick)
 		folders = append(folders, kept.Stick)
 	}
-	for _, stick := range store.RemovableDisks(filepath.Dir(d.file)) {
+	for _, stick := range platform.RemovableDisks(filepath.Dir(d.file)) {
 		folders = append(folders, withChildren(stick)...)
 	}
 	all := backupsIn(d.file, folders...)
@@ -85,7 +87,7 @@ func (d *Desk) Find(ctx context.Context) []Found {
 	lineage := d.Lineage(ctx)
 	for i, f := range all {
 		all[i].Interim = f.isOfInterim(lineage)
-		isOfFormer := slices.ContainsFunc(lineage.Former, func(file store.ShopFile) bool { return file.Shop == f.Shop })
+		isOfFormer := slices.ContainsFunc(lineage.Former, func(file backup.ShopFile) bool { return file.Shop == f.Shop })
 		areBothNamed := loss != nil && loss.Shop != "" && f.Shop != ""
 		if areBothNamed && f.Shop != loss.Shop && !isOfFormer {
 			all[i].Flaw = OfOther
@@ -96,7 +98,7 @@ func (d *Desk) Find(ctx context.Context) []Found {
 		if !keptByRestore.MatchString(f.Path) {
 			return false
 		}
-		g, err := store.GlanceAt(ctx, f.Path)
+		g, err := backup.GlanceAt(ctx, f.Path)
 		return err != nil || (!g.Matters && g.Orders+g.Articles == 0)
 	})
 }
@@ -128,11 +130,11 @@ func (d *Desk) Begin() (*Opening, error) {
 // Upload writes a backup of about size bytes to the disk.
 func (o *Opening) Upload(name string, size int64, r io.Reader) error {
 	o.desk.choose(nil)
-	s, err := store.NewScratch(filepath.Dir(o.desk.file), 2*size, o.desk.Disk) // a restore makes a copy of its own
+	s, err := backup.NewScratch(filepath.Dir(o.desk.file), 2*size, o.desk.Disk) // a restore makes a copy of its own
 	if err != nil {
 		return err
 	}
-	f, err := store.CreatePrivate(s.File)
+	f, err := platform.CreatePrivate(s.File)
 	if err == nil {
 		_, err = io.Copy(f, r)
 		err = errors.Join(err, f.Close())
@@ -141,8 +143,8 @@ func (o *Opening) Upload(name string, size int64, r io.Reader) error {
 		s.Remove()
 	}
 	switch {
-	case store.IsErrno(err, syscall.ENOSPC):
-		return fmt.Errorf("%w: %v", store.ErrNoRoom, err)
+	case platform.IsErrno(err, syscall.ENOSPC):
+		return fmt.Errorf("%w: %v", backup.ErrNoRoom, err)
 	case err != nil && !errors.As(err, new(*os.PathError)):
 		return fmt.Errorf("%w: %v", ErrIncomplete, err)
 	case err == nil:
@@ -216,20 +218,20 @@ func (b *Backup) open(ctx context.Context, key string, d *Desk) error {
 	b.MadeAt, b.Settings, b.Zone = b.copy.MadeAt, b.copy.HasSettings(), b.copy.Zone()
 	b.LacksRows = len(b.copy.Findings) > 0
 	b.Unread = b.copy.Unread
-	b.Identity = store.LineageAt(ctx, b.copy.Database()).Own
+	b.Identity = backup.LineageAt(ctx, b.copy.Database()).Own
 	b.OpenedWith = b.copy.OpenedWith
-	switch b.Glance, err = store.GlanceAt(ctx, b.copy.Database()); {
+	switch b.Glance, err = backup.GlanceAt(ctx, b.copy.Database()); {
 	case ctx.Err() != nil:
 		return ctx.Err()
-	case errors.Is(err, store.ErrNotOurs):
+	case errors.Is(err, backup.ErrNotOurs):
 		return whole.ErrNoBackup
-	case !store.KnowsSchema(b.Schema):
+	case !backup.KnowsSchema(b.Schema):
 		return whole.ErrNewer
 	case err != nil:
 		return fmt.Errorf("%w: %v", whole.ErrCutShort, err)
 	}
 	b.ComparedAt = d.Disk.WithDefaults().Now()
-	request := store.RestoreRequest{From: b.copy.Database(), To: d.file, OpenedWith: b.OpenedWith, Who: "comanda"}
+	request := backup.RestoreRequest{From: b.copy.Database(), To: d.file, OpenedWith: b.OpenedWith, Who: "comanda"}
 	b.Compared, b.CompareErr = store.CompareBackup(ctx, request, d.Disk)
 	return ctx.Err()
 }

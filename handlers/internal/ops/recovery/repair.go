@@ -6,6 +6,11 @@ import (
 	"time"
 
 	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/login"
+	"comanda/store/outbox"
+	"comanda/store/repair"
 )
 
 // MayRepair reports whether there is a file whose rows can be read. It is false for nil.
@@ -18,8 +23,8 @@ type Repair struct {
 	IsRunning bool
 	Failure   error
 
-	Report store.RepairReport
-	Glance store.Glance // of the repaired file
+	Report repair.Report
+	Glance backup.Glance // of the repaired file
 
 	built  *store.Repaired // nil while it runs, and after a failure
 	cancel context.CancelFunc
@@ -56,7 +61,7 @@ func (d *Desk) StartRepair(who string, restart func(Step)) (*Repair, error) {
 	case d.busy || d.looking:
 		return nil, ErrBusy
 	}
-	request := store.RepairRequest{File: d.file, Who: who, Shop: d.loss.Shop}
+	request := repair.Request{File: d.file, Who: who, Shop: d.loss.Shop}
 	if kept := readGuards(d.config, d.file); kept != nil {
 		request.Shop = kept.Shop
 		request.MadeAt = kept.MadeAt
@@ -70,7 +75,7 @@ func (d *Desk) StartRepair(who string, restart func(Step)) (*Repair, error) {
 }
 
 // runRepair publishes its result as a new Repair, since pages read the running one without a lock.
-func (d *Desk) runRepair(ctx context.Context, r Repair, request store.RepairRequest, restart func(Step)) {
+func (d *Desk) runRepair(ctx context.Context, r Repair, request repair.Request, restart func(Step)) {
 	defer close(r.ended) // last, so that the request which waited for it is followed by one to the next start
 	defer r.cancel()
 	r.Failure = r.build(ctx, request, d.Disk)
@@ -86,11 +91,11 @@ func (d *Desk) runRepair(ctx context.Context, r Repair, request store.RepairRequ
 	}
 	d.mu.Unlock()
 	if goesOn {
-		restart(d.UseRepair(&r, store.NewSession{}))
+		restart(d.UseRepair(&r, login.NewSession{}))
 	}
 }
 
-func (r *Repair) build(ctx context.Context, request store.RepairRequest, disk store.Options) error {
+func (r *Repair) build(ctx context.Context, request repair.Request, disk db.Options) error {
 	built, err := store.Repair(ctx, request, disk)
 	if err != nil {
 		return err
@@ -101,7 +106,7 @@ func (r *Repair) build(ctx context.Context, request store.RepairRequest, disk st
 		return err
 	}
 	r.built = built
-	r.Report = built.RepairReport
+	r.Report = built.Report
 	return nil
 }
 
@@ -141,10 +146,10 @@ func (d *Desk) closeRepair() {
 
 // UseRepair puts a ready repair in the damaged file's place, and keeps that file. One that may have lost rows gets the guards
 // of the shop, and lets the visitor in. It needs a claim.
-func (d *Desk) UseRepair(r *Repair, visitor store.NewSession) Step {
+func (d *Desk) UseRepair(r *Repair, visitor login.NewSession) Step {
 	var note repairNote
-	keepShop := func(tx *store.Tx) error {
-		if err := tx.LetIn(visitor); err != nil { // first, since a cashier's guard needs an owner
+	keepShop := func(tx *outbox.Tx) error {
+		if err := login.In(tx).LetIn(visitor); err != nil { // first, since a cashier's guard needs an owner
 			return err
 		}
 		if err := d.guardsAfterRepair().apply(tx); err != nil {
@@ -179,7 +184,7 @@ func (d *Desk) UseRepair(r *Repair, visitor store.NewSession) Step {
 			defer d.mu.Unlock()
 			d.dropRepair()
 			d.busy = false
-			d.outcome = &Outcome{Way: ByRepair, Repaired: r.built.RepairReport, Failure: failure}
+			d.outcome = &Outcome{Way: ByRepair, Repaired: r.built.Report, Failure: failure}
 		},
 	}
 }

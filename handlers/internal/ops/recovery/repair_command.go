@@ -7,6 +7,11 @@ import (
 
 	"comanda/handlers/internal/ops/whole"
 	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/platform"
+	"comanda/store/repair"
 )
 
 // RepairCommand is a repair without a server.
@@ -20,23 +25,23 @@ type RepairCommand struct {
 
 // Run gives a file that may have lost rows the guards that lie beside the settings, as the page's repair does. The next start
 // would be too late for a relay that runs alone.
-func (c RepairCommand) Run(ctx context.Context, opt store.Options) (store.RepairReport, error) {
+func (c RepairCommand) Run(ctx context.Context, opt db.Options) (repair.Report, error) {
 	kept := c.guards()
-	request := store.RepairRequest{File: c.DB, Who: c.Who, Shop: kept.Shop, MadeAt: kept.MadeAt, HadOwner: kept.Owner}
+	request := repair.Request{File: c.DB, Who: c.Who, Shop: kept.Shop, MadeAt: kept.MadeAt, HadOwner: kept.Owner}
 	repaired, err := store.Repair(ctx, request, opt)
 	if err != nil {
-		return store.RepairReport{}, err
+		return repair.Report{}, err
 	}
 	defer repaired.Remove()
 	if !c.Install {
-		return repaired.RepairReport, nil
+		return repaired.Report, nil
 	}
 	if repaired.Whole { // its own guards are the newer ones
 		err = repaired.Install(ctx, false, nil)
-		return repaired.RepairReport, err
+		return repaired.Report, err
 	}
-	var epoch store.Epoch
-	err = repaired.Install(ctx, false, func(tx *store.Tx) (err error) {
+	var epoch outbox.Epoch
+	err = repaired.Install(ctx, false, func(tx *outbox.Tx) (err error) {
 		if err := kept.apply(tx); err != nil {
 			return err
 		}
@@ -44,24 +49,24 @@ func (c RepairCommand) Run(ctx context.Context, opt store.Options) (store.Repair
 		return err
 	})
 	if err != nil {
-		return repaired.RepairReport, err
+		return repaired.Report, err
 	}
-	_ = newRepairNote(epoch, repaired.RepairReport).save(ctx, repaired.File, opt) // Attention then lacks the list that the command prints
-	return repaired.RepairReport, nil
+	_ = newRepairNote(epoch, repaired.Report).save(ctx, repaired.File, opt) // Attention then lacks the list that the command prints
+	return repaired.Report, nil
 }
 
 // NewestBackup is the newest good backup of a shop in its folder of backups, on its stick or beside its file, or nil.
 func (c RepairCommand) NewestBackup(shop string) *Found {
 	kept, _ := whole.ReadKept(c.settingsFile()) // without it the other folders are left
 	folders := append(withChildren(c.BackupDir), kept.Stick, filepath.Dir(c.file()))
-	return NewestOf(store.ShopFile{Shop: shop}, backupsIn(c.file(), folders...))
+	return NewestOf(backup.ShopFile{Shop: shop}, backupsIn(c.file(), folders...))
 }
 
 func (c RepairCommand) settingsFile() string { return cmp.Or(c.SettingsFile, settingsBeside(c.DB)) }
 
 func (c RepairCommand) file() string {
 	db, _ := filepath.Abs(c.DB) // the repair reports a path that can't be used
-	if real, err := store.RealPath(db); err == nil {
+	if real, err := platform.StoredPath(db); err == nil {
 		return real
 	}
 	return db

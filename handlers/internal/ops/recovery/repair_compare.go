@@ -6,13 +6,14 @@ import (
 	"time"
 
 	"comanda/handlers/internal/ops/whole"
-	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/repair"
 )
 
 // Comparison sets a ready repair beside the newest good backup.
 type Comparison struct {
-	Backup        *Found       // nil if there is none
-	Later         *store.Trade // the trade that the repaired file has and that backup lacks; nil if it could not be counted
+	Backup        *Found        // nil if there is none
+	Later         *backup.Trade // the trade that the repaired file has and that backup lacks; nil if it could not be counted
 	PrefersBackup bool
 	LosesNoTrade  bool // that is sure, and not merely none was found
 }
@@ -34,21 +35,21 @@ func (r *Repair) Compare(ctx context.Context, backup *Found) Comparison {
 }
 
 // pointOf has the backup's sequence number wherever that can be known without its key.
-func pointOf(db string, backup Found) store.BackupPoint {
-	if point, isKnown := whole.PointOf(db, backup.Path); isKnown {
+func pointOf(db string, found Found) backup.Point {
+	if point, isKnown := whole.PointOf(db, found.Path); isKnown {
 		return point
 	}
 	// A name has only the second, and a sale within it may have come after the backup.
-	point := store.BackupPoint{HasAllUpTo: backup.MadeAt.Truncate(time.Second).Add(-time.Millisecond)}
-	if !backup.Whole() {
-		manifest := whole.Plain(backup.Path).Manifest // zero without one
+	point := backup.Point{HasAllUpTo: found.MadeAt.Truncate(time.Second).Add(-time.Millisecond)}
+	if !found.Whole() {
+		manifest := whole.Plain(found.Path).Manifest // zero without one
 		point.Seq = manifest.Seq
 		point.LastEpochBy = manifest.MadeAt
 	}
 	return point
 }
 
-func losesNoTrade(report store.RepairReport, later store.Trade) bool {
+func losesNoTrade(report repair.Report, later backup.Trade) bool {
 	if later.Total() > 0 || later.ByClock || report.NewestLost {
 		return false
 	}
@@ -56,15 +57,15 @@ func losesNoTrade(report store.RepairReport, later store.Trade) bool {
 }
 
 // LacksRows reports whether a repaired file may lack rows of one of some tables, beside the newest changes.
-func LacksRows(report store.RepairReport, tables ...string) bool {
-	return slices.ContainsFunc(report.Losses, func(loss store.TableLoss) bool {
+func LacksRows(report repair.Report, tables ...string) bool {
+	return slices.ContainsFunc(report.Losses, func(loss repair.Loss) bool {
 		return slices.Contains(tables, loss.Table) && (!loss.Exact || MissingRows(loss) > 0)
 	})
 }
 
 // prefersBackup reports whether the backup loses fewer records than the repair. A tie goes to the repair, which also has the
 // later changes of prices and users that nothing counts.
-func prefersBackup(report store.RepairReport, later store.Trade) bool {
+func prefersBackup(report repair.Report, later backup.Trade) bool {
 	var lost int64
 	for _, loss := range report.Losses {
 		if Matters(loss) {
@@ -78,11 +79,11 @@ func prefersBackup(report store.RepairReport, later store.Trade) bool {
 }
 
 // Matters reports whether a shop would miss the rows. It does not miss its logins, nor the records that only explain the past.
-func Matters(loss store.TableLoss) bool {
+func Matters(loss repair.Loss) bool {
 	isExpendable := loss.Topic == "history" || slices.Contains([]string{"sessions", "login_debts", "approvals"}, loss.Table)
 	isRebuilt := loss.Exact && MissingRows(loss) == 0 && loss.Suspect == 0
 	return loss.Money || (!isExpendable && !isRebuilt)
 }
 
 // MissingRows is how many rows a repaired table lacks at the least.
-func MissingRows(loss store.TableLoss) int64 { return max(0, loss.Rows-loss.Rebuilt) + loss.Dropped }
+func MissingRows(loss repair.Loss) int64 { return max(0, loss.Rows-loss.Rebuilt) + loss.Dropped }

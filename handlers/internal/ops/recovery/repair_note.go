@@ -6,20 +6,23 @@ import (
 	"io"
 	"os"
 
-	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/repair"
 )
 
 // repairNote keeps the list of a repair's losses beside the database, since the owner needs that list for days.
 type repairNote struct {
-	Epoch   int64              `json:"epoch"`
-	KnownAt int64              `json:"known_at"` // tells that epoch from another file's of the same number
-	Report  store.RepairReport `json:"report"`
+	Epoch   int64         `json:"epoch"`
+	KnownAt int64         `json:"known_at"` // tells that epoch from another file's of the same number
+	Report  repair.Report `json:"report"`
 }
 
 const repairNoteSuffix = ".repair.json"
 
 // newRepairNote leaves out the keys that may name a customer, since `comanda forget` does not reach the note.
-func newRepairNote(epoch store.Epoch, report store.RepairReport) repairNote {
+func newRepairNote(epoch outbox.Epoch, report repair.Report) repairNote {
 	note := repairNote{Epoch: epoch.Number, KnownAt: epoch.KnownAt, Report: report}
 	note.Report.Losses = nil
 	for _, loss := range report.Losses {
@@ -33,7 +36,7 @@ func newRepairNote(epoch store.Epoch, report store.RepairReport) repairNote {
 
 // HasReadableKeys reports whether a shopkeeper knows the lost rows by their keys: articles' codes, orders' ids, users'
 // names and the numbers of receipts.
-func HasReadableKeys(loss store.TableLoss) bool {
+func HasReadableKeys(loss repair.Loss) bool {
 	switch loss.Table {
 	case "articles", "orders", "accounts", "tokens", "till_journal":
 		return true
@@ -41,12 +44,12 @@ func HasReadableKeys(loss store.TableLoss) bool {
 	return false
 }
 
-func (n repairNote) save(ctx context.Context, db string, disk store.Options) error {
-	return store.WriteFile(ctx, db+repairNoteSuffix, 0, disk, func(w io.Writer) error { return json.NewEncoder(w).Encode(n) })
+func (n repairNote) save(ctx context.Context, db string, disk db.Options) error {
+	return backup.WriteFile(ctx, db+repairNoteSuffix, 0, disk, func(w io.Writer) error { return json.NewEncoder(w).Encode(n) })
 }
 
 // RepairOf returns the report of the repair that began an epoch. It is nil if none did, or if the note beside db is gone.
-func RepairOf(db string, epoch store.Epoch) *store.RepairReport {
+func RepairOf(db string, epoch outbox.Epoch) *repair.Report {
 	if !epoch.FollowsRepair() {
 		return nil
 	}

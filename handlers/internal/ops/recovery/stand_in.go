@@ -9,7 +9,11 @@ import (
 
 	"comanda/handlers/internal/ops/whole"
 	"comanda/handlers/settings"
-	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/login"
+	"comanda/store/outbox"
+	"comanda/store/platform"
 )
 
 // Prepare notes the settings of a start, and looks for a loss. The database must be closed. StandIn tells the result.
@@ -17,14 +21,14 @@ func (d *Desk) Prepare(ctx context.Context, c settings.ServeConfig) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.config, d.loss = c, nil
-	at, err := store.SwapAt(c.DB)
+	at, err := backup.SwapAt(c.DB)
 	if err != nil {
 		return nil // opening it says why
 	}
 	if d.file == "" {
 		d.file = at.File
 		for _, place := range d.places() { // a kill leaves an opened backup or a stand-in behind
-			store.RemoveAbandoned(place)
+			backup.RemoveAbandoned(place)
 		}
 	}
 	loss := d.findLoss(ctx)
@@ -36,16 +40,16 @@ func (d *Desk) Prepare(ctx context.Context, c settings.ServeConfig) error {
 
 // lossOfRoom is the loss of a file whose disk is full although the ballast was given up. A start may still succeed there,
 // and no login after it.
-func lossOfRoom(ctx context.Context, db string) *Loss {
-	ballast, err := os.Stat(db + ballastSuffix)
+func lossOfRoom(ctx context.Context, database string) *Loss {
+	ballast, err := os.Stat(database + ballastSuffix)
 	hasBallast := err == nil && ballast.Size() > 0
-	if hasBallast || DiskRefuses(db) != DiskFull {
+	if hasBallast || DiskRefuses(database) != DiskFull {
 		return nil
 	}
-	if store.ConditionOf(ctx, db, false) != store.FileSound { // opening says what else is wrong with it
+	if db.ConditionOf(ctx, database, false) != db.FileSound { // opening says what else is wrong with it
 		return nil
 	}
-	return &Loss{Kind: DiskFull, File: db}
+	return &Loss{Kind: DiskFull, File: database}
 }
 
 // places are the folders in which a stand-in may lie, beginning with that of the database. It needs mu.
@@ -98,11 +102,11 @@ func (d *Desk) Explain(ctx context.Context, failure error) bool {
 	if errors.As(failure, new(*settings.UsageError)) {
 		return false
 	}
-	blamesFile := store.IsDamage(failure) || errors.Is(failure, store.ErrDamaged) || errors.Is(failure, store.ErrRefused)
+	blamesFile := db.IsDamage(failure) || errors.Is(failure, db.ErrDamaged) || errors.Is(failure, db.ErrRefused)
 	found := d.condition(ctx, blamesFile)
 	loss := findHarm(ctx, d.config, d.file, found)
 	d.suspected = d.suspected || loss != nil
-	if found == store.FileSound {
+	if found == db.FileSound {
 		loss = lossOfDisk(d.file, failure)
 	}
 	if loss == nil {
@@ -113,16 +117,16 @@ func (d *Desk) Explain(ctx context.Context, failure error) bool {
 }
 
 // lossOfDisk asks the disk itself, since SQLite's error for a file that it can't open does not tell why.
-func lossOfDisk(db string, failure error) *Loss {
-	kind := DiskRefuses(db)
-	lackedRoom := errors.Is(failure, store.ErrFull) || errors.Is(failure, store.ErrNoRoom)
+func lossOfDisk(database string, failure error) *Loss {
+	kind := DiskRefuses(database)
+	lackedRoom := errors.Is(failure, db.ErrFull) || errors.Is(failure, backup.ErrNoRoom)
 	if kind == "" && lackedRoom {
 		kind = DiskFull
 	}
 	if kind == "" {
 		return nil
 	}
-	return &Loss{Kind: kind, File: db}
+	return &Loss{Kind: kind, File: database}
 }
 
 // note makes a loss, or nil, the desk's, and sees that it has a stand-in. One for the same kind of loss stays, with its
@@ -149,16 +153,16 @@ func (d *Desk) note(ctx context.Context, loss *Loss) error {
 
 // newStandIn makes a held, empty database: beside the lost one, or elsewhere if that disk takes no write. For a whole file
 // it has that file's users, so that they log in as always. If they can't be read, the code or the recovery key lets in.
-func (d *Desk) newStandIn(ctx context.Context, loss *Loss) (s store.Scratch, err error) {
+func (d *Desk) newStandIn(ctx context.Context, loss *Loss) (s backup.Scratch, err error) {
 	places := d.places()
-	var users []store.Account
+	var users []login.Account
 	if loss.OfDisk() {
 		places = places[1:]
-		users, _ = store.AccountsAt(ctx, d.file)
+		users, _ = login.AccountsAt(ctx, d.file)
 	}
 	var failures []error
 	for _, place := range places {
-		s, err = newFile(ctx, place, d.Disk, func(tx *store.Tx) error { return errors.Join(tx.Hold(), tx.ReplaceUsers(users)) })
+		s, err = newFile(ctx, place, d.Disk, func(tx *outbox.Tx) error { return errors.Join(tx.Hold(), login.In(tx).ReplaceUsers(users)) })
 		if err == nil {
 			return s, nil
 		}
@@ -197,7 +201,7 @@ func (d *Desk) StandIn() (file string, held settings.ServeConfig) {
 
 // Started follows a start that has succeeded, with the damage that it has found. If it serves the database itself, the desk
 // removes the stand-in and the other leftovers of a loss.
-func (d *Desk) Started(damage store.DamageKind) {
+func (d *Desk) Started(damage outbox.DamageKind) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.loss != nil || d.looking {
@@ -205,14 +209,14 @@ func (d *Desk) Started(damage store.DamageKind) {
 	}
 	d.dropStandIn()
 	d.dropRepair() // none is being built, since the step before this start had the claim
-	if damage != store.UnexaminedDamage {
+	if damage != outbox.UnexaminedDamage {
 		d.suspected = false
 	}
 	if d.lastLoss == nil {
 		return
 	}
 	if d.config.Setup().File == "" { // only the loss had a code
-		_ = store.RemoveFile(settings.CodeFile(d.config.DB))
+		_ = platform.Remove(settings.CodeFile(d.config.DB))
 	}
 	d.lastLoss = nil
 	d.ownersKey = ""

@@ -13,7 +13,7 @@ import (
 	"comanda/handlers/config"
 	"comanda/handlers/internal/ops/whole"
 	"comanda/handlers/internal/settings/tomldoc"
-	"comanda/store"
+	"comanda/store/backup"
 )
 
 // UnreadSettings is a settings file that is missing, empty, unreadable or no TOML, in a shop that makes whole backups.
@@ -71,7 +71,7 @@ func isTOML(text []byte) bool {
 func backupOfSettings(path, stick string) *Found {
 	guards := guardsBeside(path)
 	wholes := slices.DeleteFunc(backupsIn(guards.File, stick, whole.StickOf(guards.File)), func(f Found) bool { return !f.Whole() })
-	return NewestOf(store.ShopFile{Shop: guards.Shop}, wholes)
+	return NewestOf(backup.ShopFile{Shop: guards.Shop}, wholes)
 }
 
 // guardsBeside are those of the settings at path. Without any, they only name the database, by the name of the settings.

@@ -14,6 +14,8 @@ import (
 	"comanda/handlers/internal/text/terminal"
 	"comanda/schema/trouble"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/views"
 	"comanda/store/wake"
 )
 
@@ -116,7 +118,7 @@ func ServiceLine(ctx context.Context, db *store.DB, troubles trouble.List) strin
 	words := wrong
 	ctx, cancel := context.WithTimeout(ctx, time.Second) // of the wait for a reader
 	defer cancel()
-	err := db.View(ctx, func(tx *store.Tx) error {
+	err := db.View(ctx, func(tx *outbox.Tx) error {
 		rail, err := railLine(tx)
 		words = append(words[:len(wrong):len(wrong)], rail...)
 		return err
@@ -127,12 +129,12 @@ func ServiceLine(ctx context.Context, db *store.DB, troubles trouble.List) strin
 	return strings.Join(words, "; ")
 }
 
-func railLine(tx *store.Tx) ([]string, error) {
-	counts, err := tx.Counts()
+func railLine(tx *outbox.Tx) ([]string, error) {
+	counts, err := views.In(tx).Counts()
 	if err != nil {
 		return nil, err
 	}
-	oldest, err := tx.OldestPending()
+	oldest, err := views.In(tx).OldestPending()
 	if err != nil {
 		return nil, err
 	}
@@ -154,7 +156,7 @@ func railLine(tx *store.Tx) ([]string, error) {
 	if paused {
 		words = append(words, cmp.Or(tx.Grounded(), "the relay is paused"))
 	}
-	ofTargets, err := tx.TargetTroubles()
+	ofTargets, err := views.In(tx).TargetTroubles()
 	return append(words, targetWords(ofTargets)...), err
 }
 

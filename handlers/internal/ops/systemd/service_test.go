@@ -13,7 +13,9 @@ import (
 
 	"comanda/schema/trouble"
 	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 // manager is a service manager's socket, and the variables by which it asks to be told.
@@ -110,7 +112,7 @@ func TestBlockedSendDelaysCallersOnce(t *testing.T) {
 
 // The status is one line, told at once and again when it is another one.
 func TestServiceStatus(t *testing.T) {
-	db, err := store.Open(t.Context(), filepath.Join(t.TempDir(), "t.db"), store.Options{})
+	db, err := store.Open(t.Context(), filepath.Join(t.TempDir(), "t.db"), db.Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -122,20 +124,20 @@ func TestServiceStatus(t *testing.T) {
 		}
 	}
 	line("nothing waits")
-	update := func(fn func(*store.Tx) error) {
+	update := func(fn func(*outbox.Tx) error) {
 		t.Helper()
 		if err := db.Update(t.Context(), fn); err != nil {
 			t.Fatal(err)
 		}
 	}
-	update(func(tx *store.Tx) error {
-		_, err := tx.InsertTickets(store.NewTicket{OrderID: "ORD-1", EffectType: store.TicketIssueRefund, Payload: "{}", Key: "refund:ORD-1"})
+	update(func(tx *outbox.Tx) error {
+		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "ORD-1", EffectType: outbox.TicketIssueRefund, Payload: "{}", Key: "refund:ORD-1"})
 		return err
 	})
 	line("1 ticket under way")
-	update(func(tx *store.Tx) error { return tx.PauseTarget("refund", "ana", "") })
-	update(func(tx *store.Tx) error { return tx.Offline("inventory", true) })
-	update(func(tx *store.Tx) error { return tx.Pause(true, "ana") })
+	update(func(tx *outbox.Tx) error { return tx.PauseTarget("refund", "ana", "") })
+	update(func(tx *outbox.Tx) error { return tx.Offline("inventory", true) })
+	update(func(tx *outbox.Tx) error { return tx.Pause(true, "ana") })
 	line("1 ticket under way; the relay is paused; inventory is offline; refund is paused")
 	line("the disk is silent; 1 ticket under way; the relay is paused; inventory is offline; refund is paused", "the disk is silent")
 	for ms, want := range map[int64]string{59_999: "3 tickets under way", 60_000: "3 tickets under way, the oldest for 1 min", 7_200_000: "3 tickets under way, the oldest for 2 h"} {

@@ -4,7 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/outbox"
 )
 
 // Mark identifies the state of the database that a backup holds. Marks compare only within one series and epoch.
@@ -19,7 +20,7 @@ func (c *Copy) Mark() Mark { return Mark{Seq: c.Seq, Tables: c.tables} }
 // ChangedSince reports whether the database has something that a backup lacks: trade, or a change in an application's own
 // tables. The backups' own record and idle upkeep are neither. It may read those tables whole, so no page calls it.
 func (k *Keeper) ChangedSince(ctx context.Context, mark Mark) (changed bool, err error) {
-	err = k.db.View(ctx, func(tx *store.Tx) (err error) {
+	err = k.db.View(ctx, func(tx *outbox.Tx) (err error) {
 		changed, err = k.knownChangeSince(tx, mark)
 		return err
 	})
@@ -29,7 +30,7 @@ func (k *Keeper) ChangedSince(ctx context.Context, mark Mark) (changed bool, err
 	if changed {
 		return true, nil
 	}
-	tables, err := k.db.ApplicationDigest(ctx)
+	tables, err := k.db.Backups.ApplicationDigest(ctx)
 	if err != nil {
 		return false, err
 	}
@@ -38,7 +39,7 @@ func (k *Keeper) ChangedSince(ctx context.Context, mark Mark) (changed bool, err
 }
 
 // knownChangeSince is ChangedSince with the application's tables as they were last read.
-func (k *Keeper) knownChangeSince(tx *store.Tx, mark Mark) (bool, error) {
+func (k *Keeper) knownChangeSince(tx *outbox.Tx, mark Mark) (bool, error) {
 	tables := k.tables.Load()
 	if tables != nil && *tables != mark.Tables {
 		return true, nil
@@ -47,16 +48,16 @@ func (k *Keeper) knownChangeSince(tx *store.Tx, mark Mark) (bool, error) {
 }
 
 // tradedSince reports whether a sequence number after seq was taken by anything but a line about backups or an idle night.
-func tradedSince(tx *store.Tx, seq int64) (bool, error) {
+func tradedSince(tx *outbox.Tx, seq int64) (bool, error) {
 	const mostOwnLines = 100
-	last, err := tx.LastSeq()
+	last, err := backup.In(tx).LastSeq()
 	if err != nil {
 		return false, err
 	}
 	if last == seq {
 		return false, nil
 	}
-	nights, err := tx.NightsSince(seq)
+	nights, err := backup.In(tx).NightsSince(seq)
 	if err != nil {
 		return false, err
 	}
@@ -65,6 +66,6 @@ func tradedSince(tx *store.Tx, seq int64) (bool, error) {
 		return taken != 0, nil
 	}
 	lines, err := tx.OperatorLog(0, int(taken))
-	own := slices.DeleteFunc(lines, func(line store.OperatorAct) bool { return line.Seq <= seq || !isOfBackups(line) })
+	own := slices.DeleteFunc(lines, func(line outbox.OperatorAct) bool { return line.Seq <= seq || !isOfBackups(line) })
 	return int64(len(own)) < taken, err
 }

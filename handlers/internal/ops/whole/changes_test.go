@@ -4,9 +4,9 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 	"comanda/store/wake"
 )
 
@@ -64,7 +64,7 @@ func TestApplicationTablesAreTrade(t *testing.T) {
 	s.asApplication(`INSERT INTO notes VALUES (NULL, x'00')`)
 	s.now = s.now.Add(time.Minute)
 	s.turn(ctx, wake.Others)
-	check(s.Keeper.db.View(ctx, func(tx *store.Tx) error {
+	check(s.Keeper.db.View(ctx, func(tx *outbox.Tx) error {
 		if must(s.Status(tx)).Newest.Current {
 			t.Error("the page says that nothing has changed")
 		}

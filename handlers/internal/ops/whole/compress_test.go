@@ -10,7 +10,9 @@ import (
 	"testing"
 
 	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/lab/testrun"
 )
 
 func TestAutomaticBackupIsCompressed(t *testing.T) {
@@ -31,7 +33,7 @@ func TestAutomaticBackupIsCompressed(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	restored := must(store.Restore(t.Context(), store.RestoreRequest{From: b.db, To: b.path("new.db")}, store.Options{}))
+	restored := must(store.Restore(t.Context(), backup.RestoreRequest{From: b.db, To: b.path("new.db")}, db.Options{}))
 	if restored.Shop != "centro" || !restored.Manifest {
 		t.Errorf("restored %+v", restored)
 	}
@@ -65,7 +67,7 @@ func TestBadCompressedDatabases(t *testing.T) {
 			database.body = c.change(database.body)
 			return all
 		})
-		_, err := Open(t.Context(), bytes.NewReader(backup), secretKey, b.db, store.Options{})
+		_, err := Open(t.Context(), bytes.NewReader(backup), secretKey, b.db, db.Options{})
 		if !errors.Is(err, c.want) || b.names() != nil {
 			t.Errorf("%s: %v, want %v; left: %v", name, err, c.want, b.names())
 		}

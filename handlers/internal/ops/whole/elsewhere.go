@@ -5,7 +5,7 @@ import (
 
 	"filippo.io/age"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // This file is for a destination that keeps its own record, as a bucket does.
@@ -40,7 +40,7 @@ type Changes struct {
 }
 
 // KnownChanges is cheap enough for a page.
-func (k *Keeper) KnownChanges(tx *store.Tx, since Origin) (Changes, error) {
+func (k *Keeper) KnownChanges(tx *outbox.Tx, since Origin) (Changes, error) {
 	s, err := k.standingTo(tx, stickNote{Series: since.Series, Epoch: since.Epoch, Mark: since.Mark})
 	if err != nil {
 		return Changes{}, err

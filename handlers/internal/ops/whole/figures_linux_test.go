@@ -17,8 +17,11 @@ import (
 	"comanda/handlers/triage"
 	"comanda/schema/till"
 	"comanda/store"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/repair"
 )
 
 // The benchmarks have their full sizes with COMANDA_TEST=full.
@@ -33,7 +36,7 @@ var (
 // grownFile is a shop's file of about a size. Its bulk is short rows with an index, which a backup must check.
 func grownFile(b *testing.B, megabytes int) string {
 	path := filepath.Join(b.TempDir(), "comanda.db")
-	check(must(store.Open(b.Context(), path, store.Options{})).Close())
+	check(must(store.Open(b.Context(), path, db.Options{})).Close())
 	client := storetest.Client(b, path)
 	defer client.Close()
 	must(client.Exec(`CREATE TABLE bulk (name TEXT UNIQUE, body BLOB)`))
@@ -46,14 +49,14 @@ func grownFile(b *testing.B, megabytes int) string {
 }
 
 func BenchmarkSaleDuringBackups(b *testing.B) {
-	db := must(store.Open(b.Context(), grownFile(b, testrun.FullSize(5, 50)), store.Options{}))
-	defer db.Close()
-	k := NewKeeper(db, nil, 1, store.Options{})
+	database := must(store.Open(b.Context(), grownFile(b, testrun.FullSize(5, 50)), db.Options{}))
+	defer database.Close()
+	k := NewKeeper(database, nil, 1, db.Options{})
 	check(k.SetKey(b.Context(), publicKey, "test"))
 	stick := must(os.MkdirTemp("/dev/shm", "comanda-stick-")) // on the shop's own disk, a sale would wait for the backup's sync
 	defer os.RemoveAll(stick)
 	check(k.Choose(b.Context(), stick, "test"))
-	sellBeside(b, db, func() { check(k.WriteNow(b.Context(), "test")) })
+	sellBeside(b, database, func() { check(k.WriteNow(b.Context(), "test")) })
 }
 
 // sellBeside reports the latency of sales while one backup follows the other.
@@ -104,7 +107,7 @@ func BenchmarkRepairMemory(b *testing.B) {
 	check(f.Close())
 	for b.Loop() {
 		b.ReportMetric(peakOf(func() {
-			must(store.Repair(b.Context(), store.RepairRequest{File: path, Who: "test"}, store.Options{})).Remove()
+			must(store.Repair(b.Context(), repair.Request{File: path, Who: "test"}, db.Options{})).Remove()
 		}), "repair-MB")
 	}
 }
@@ -112,18 +115,18 @@ func BenchmarkRepairMemory(b *testing.B) {
 func BenchmarkMemory(b *testing.B) {
 	ctx, path := b.Context(), grownFile(b, testrun.FullSize(20, 1000))
 	for b.Loop() {
-		backup, to := filepath.Join(b.TempDir(), "shop"+Suffix), filepath.Join(b.TempDir(), "comanda.db")
+		backupFile, to := filepath.Join(b.TempDir(), "shop"+Suffix), filepath.Join(b.TempDir(), "comanda.db")
 		b.ReportMetric(peakOf(func() {
-			c := must(Take(ctx, path, nil, store.Options{}))
+			c := must(Take(ctx, path, nil, db.Options{}))
 			defer c.Close()
-			check(c.Save(ctx, backup, publicKey, store.Options{}))
+			check(c.Save(ctx, backupFile, publicKey, db.Options{}))
 		}), "backup-MB")
 		b.ReportMetric(peakOf(func() {
-			f := must(os.Open(backup))
+			f := must(os.Open(backupFile))
 			defer f.Close()
-			c := must(Open(ctx, f, secretKey, to, store.Options{}))
+			c := must(Open(ctx, f, secretKey, to, db.Options{}))
 			defer c.Close()
-			must(c.Install(ctx, store.RestoreRequest{To: to, Who: "test"}, nil, store.Options{}))
+			must(c.Install(ctx, backup.RestoreRequest{To: to, Who: "test"}, nil, db.Options{}))
 		}), "restore-MB")
 	}
 }

@@ -14,21 +14,22 @@ import (
 	"comanda/handlers/internal/ops/offsite/buckettest"
 	"comanda/handlers/internal/ops/whole"
 	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/testrun"
 )
 
 // uploading is a shop of some size, and a function that uploads it once. The bucket is in this process, on loopback and
 // behind TLS, and keeps no body.
-func uploading(b *testing.B, megabytes int) (db *store.DB, upload func()) {
+func uploading(b *testing.B, megabytes int) (database *store.DB, upload func()) {
 	check := func(err error) {
 		if err != nil {
 			panic(err)
 		}
 	}
-	db, err := store.Open(b.Context(), whole.GrownFile(b, megabytes), store.Options{})
+	database, err := store.Open(b.Context(), whole.GrownFile(b, megabytes), db.Options{})
 	check(err)
-	b.Cleanup(func() { db.Close() })
-	keeper := whole.NewKeeper(db, nil, 1, store.Options{})
+	b.Cleanup(func() { database.Close() })
+	keeper := whole.NewKeeper(database, nil, 1, db.Options{})
 	_, public, err := whole.NewKey()
 	check(err)
 	check(keeper.SetKey(b.Context(), public, "test"))
@@ -38,10 +39,10 @@ func uploading(b *testing.B, megabytes int) (db *store.DB, upload func()) {
 	to := config.Offsite{URL: server.URL, Bucket: buckettest.Name, KeyID: buckettest.Adder, SecretFile: filepath.Join(b.TempDir(), "secret")}
 	check(os.WriteFile(to.SecretFile, []byte("secret"), 0o600))
 	network := offsite.Network{Check: func(string, bool) error { return nil }, Transport: server.Client().Transport}
-	options := offsite.Options{DB: db, Keeper: keeper, Settings: to, Network: network, Log: slog.New(slog.DiscardHandler)}
+	options := offsite.Options{DB: database, Keeper: keeper, Settings: to, Network: network, Log: slog.New(slog.DiscardHandler)}
 
-	return db, func() {
-		_ = os.Remove(db.Path() + ".offsite.json") // so that an upload is due, and the budget is whole
+	return database, func() {
+		_ = os.Remove(database.Path() + ".offsite.json") // so that an upload is due, and the budget is whole
 		before := len(bucket.Backups())
 		uploader := offsite.NewUploader(options)
 		ctx, stop := context.WithCancel(b.Context())

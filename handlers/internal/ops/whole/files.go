@@ -9,15 +9,17 @@ import (
 	"time"
 
 	"comanda/handlers/config"
-	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/platform"
 )
 
-func put(ctx context.Context, path string, text []byte, opt store.Options) error {
-	return store.WriteFile(ctx, path, 0, opt, func(w io.Writer) error { _, err := w.Write(text); return err })
+func put(ctx context.Context, path string, text []byte, opt db.Options) error {
+	return backup.WriteFile(ctx, path, 0, opt, func(w io.Writer) error { _, err := w.Write(text); return err })
 }
 
 // putDated is put for a text from an earlier time.
-func putDated(ctx context.Context, path string, text []byte, at time.Time, opt store.Options) error {
+func putDated(ctx context.Context, path string, text []byte, at time.Time, opt db.Options) error {
 	if err := put(ctx, path, text, opt); err != nil {
 		return err
 	}
@@ -26,7 +28,7 @@ func putDated(ctx context.Context, path string, text []byte, at time.Time, opt s
 }
 
 // copyText keeps the file's date.
-func copyText(ctx context.Context, from, to string, opt store.Options) error {
+func copyText(ctx context.Context, from, to string, opt db.Options) error {
 	text, _, err := config.ReadText(from)
 	if err != nil {
 		return err
@@ -44,8 +46,8 @@ func sameText(a, b string) bool {
 	return errA == nil && errB == nil && string(x) == string(y)
 }
 
-func writable(dir string, opt store.Options) bool {
-	s, err := store.NewScratch(dir, 0, opt)
+func writable(dir string, opt db.Options) bool {
+	s, err := backup.NewScratch(dir, 0, opt)
 	if err == nil {
 		s.Remove()
 	}
@@ -68,10 +70,10 @@ func exists(path string) bool {
 // realPath is absolute and without links. Its last name need not exist.
 func realPath(path string) string {
 	path, _ = filepath.Abs(path) // without a working directory nothing else works either
-	if real, err := store.RealPath(path); err == nil {
+	if real, err := platform.StoredPath(path); err == nil {
 		return real
 	}
-	if dir, err := store.RealPath(filepath.Dir(path)); err == nil {
+	if dir, err := platform.StoredPath(filepath.Dir(path)); err == nil {
 		return filepath.Join(dir, filepath.Base(path))
 	}
 	return path

@@ -14,6 +14,9 @@ import (
 	"comanda/handlers/config"
 	"comanda/handlers/settings"
 	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/platform"
 )
 
 // The reasons why a database was restored without its settings.
@@ -27,7 +30,7 @@ const (
 
 // Installed is the result of Install.
 type Installed struct {
-	store.Restoration
+	backup.Restoration
 	Settings     string   `json:"settings"`          // the file that has the backup's settings now, or ""
 	Without      string   `json:"without_settings"`  // why they are not in force, or ""
 	Problems     []string `json:"settings_problems"` // in English
@@ -36,13 +39,13 @@ type Installed struct {
 	Senders      []string `json:"senders"`           // NAME=FILE of each --source that must be given again
 
 	plan plan
-	opt  store.Options
+	opt  db.Options
 }
 
 // plan is all that an installation changes. It is saved as a note first. Replacing the database is the one step that
 // decides: after a kill, settle makes the rest agree with it.
 type plan struct {
-	store.Swap
+	backup.Swap
 	Folder   string // new, with the backup's secrets
 	Next     string // new, with its settings
 	Settings string // the file that Next replaces; "" if none does
@@ -53,11 +56,11 @@ const noteSuffix = ".installing"
 
 // Install restores the backup over the closed database r.To, and brings its settings into force for line, which may be
 // nil. r.From is ignored. After an error all is as it was.
-func (c *Copy) Install(ctx context.Context, r store.RestoreRequest, line *settings.CommandLine, opt store.Options) (*Installed, error) {
+func (c *Copy) Install(ctx context.Context, r backup.RestoreRequest, line *settings.CommandLine, opt db.Options) (*Installed, error) {
 	if _, err := Finish(ctx, r.To, opt); err != nil {
 		return nil, err
 	}
-	swap, err := store.SwapAt(r.To)
+	swap, err := backup.SwapAt(r.To)
 	if err != nil {
 		return nil, err
 	}
@@ -96,7 +99,7 @@ func (c *Copy) Install(ctx context.Context, r store.RestoreRequest, line *settin
 	return done, nil
 }
 
-func planFor(swap store.Swap) plan {
+func planFor(swap backup.Swap) plan {
 	for n := 1; ; n++ {
 		folder := restoredName(swap.File, n)
 		if !exists(folder) && !exists(folder+".toml") {
@@ -150,14 +153,14 @@ func (c *Copy) stage(ctx context.Context, done *Installed, line settings.Command
 	return nil
 }
 
-func (c *Copy) stageFiles(ctx context.Context, p plan, text []byte, opt store.Options) error {
+func (c *Copy) stageFiles(ctx context.Context, p plan, text []byte, opt db.Options) error {
 	if err := p.save(ctx, opt); err != nil { // so that a kill leaves no secret behind
 		return err
 	}
 	if err := os.Mkdir(p.Folder, 0o700); err != nil {
 		return err
 	}
-	store.InheritOwner(p.Folder, p.File)
+	platform.InheritOwner(p.Folder, p.File)
 	for name, content := range c.files {
 		if base, ok := strings.CutPrefix(name, secretsDir); ok {
 			if err := putDated(ctx, filepath.Join(p.Folder, base), content, c.MadeAt, opt); err != nil {
@@ -191,11 +194,11 @@ func (done *Installed) undo(ctx context.Context) error {
 
 // Finish completes or takes back an installation at the database at path that a kill has interrupted. If there was one,
 // the settings must be read again.
-func Finish(ctx context.Context, path string, opt store.Options) (found bool, err error) {
+func Finish(ctx context.Context, path string, opt db.Options) (found bool, err error) {
 	if path = realPath(path); !exists(path + noteSuffix) {
 		return false, nil
 	}
-	p := plan{Swap: store.Swap{File: path}}
+	p := plan{Swap: backup.Swap{File: path}}
 	unlock, err := p.lock()
 	if err != nil {
 		return true, err
@@ -225,17 +228,17 @@ func (p plan) lock() (unlock func(), err error) {
 	} else if !free {
 		return nil, fmt.Errorf("another restore of %s is running: wait until it has ended", p.File)
 	}
-	store.InheritOwner(lock.Path(), p.File)
+	platform.InheritOwner(lock.Path(), p.File)
 	return func() { _ = lock.Close() }, nil
 }
 
-func (p plan) save(ctx context.Context, opt store.Options) error {
+func (p plan) save(ctx context.Context, opt db.Options) error {
 	note, _ := json.Marshal(p) // its fields always can be
 	return put(ctx, p.File+noteSuffix, note, opt)
 }
 
 // settle makes the settings those of the database that is in place, and removes the note. It can be repeated.
-func (p plan) settle(ctx context.Context, opt store.Options) (restored bool, err error) {
+func (p plan) settle(ctx context.Context, opt db.Options) (restored bool, err error) {
 	if restored, err = p.Swap.Settle(); err != nil {
 		return false, err
 	}
@@ -245,7 +248,7 @@ func (p plan) settle(ctx context.Context, opt store.Options) (restored bool, err
 		err = copyText(ctx, p.Next, p.Settings, opt)
 	case !sameText(p.Next, p.Settings):
 	case p.Before == "":
-		err = store.RemoveFile(p.Settings)
+		err = platform.Remove(p.Settings)
 	default:
 		err = copyText(ctx, p.Before, p.Settings, opt)
 	}
@@ -253,7 +256,7 @@ func (p plan) settle(ctx context.Context, opt store.Options) (restored bool, err
 	case err != nil:
 		return restored, err
 	case restored:
-		return true, store.RemoveFile(p.File + noteSuffix)
+		return true, platform.Remove(p.File + noteSuffix)
 	}
 	return false, p.discard()
 }
@@ -261,7 +264,7 @@ func (p plan) settle(ctx context.Context, opt store.Options) (restored bool, err
 // discard removes what was staged, and the note last.
 func (p plan) discard() error {
 	for _, name := range []string{p.Next, p.Folder, p.Before, p.File + noteSuffix} {
-		if err := store.RemoveTree(name); err != nil {
+		if err := platform.RemoveAll(name); err != nil {
 			return err
 		}
 	}

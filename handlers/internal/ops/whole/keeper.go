@@ -14,6 +14,9 @@ import (
 	"comanda/handlers/settings"
 	"comanda/schema/trouble"
 	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/outbox"
 )
 
 // ErrBusy says that another backup is being made.
@@ -33,9 +36,9 @@ type Keeper struct {
 	ofFile   func() (Record, error) // nil if that is db
 	line     *settings.CommandLine
 	keep     int
-	disk     store.Options
+	disk     db.Options
 	mounter  drives.Client
-	schedule *store.BackupSchedule
+	schedule *backup.Schedule
 	failures int // in a row; only the schedule's turn reads and writes it
 
 	writing     sync.Mutex   // to the stick
@@ -47,7 +50,7 @@ type Keeper struct {
 	tables atomic.Pointer[string] // the digest of the application's tables when they were last read; nil before that
 
 	logging  sync.Mutex
-	unlogged atomic.Pointer[[]store.OperatorAct] // the latest line of each kind that the database did not take
+	unlogged atomic.Pointer[[]outbox.OperatorAct] // the latest line of each kind that the database did not take
 
 	noting      sync.Mutex
 	note        atomic.Pointer[stickNote]
@@ -55,11 +58,11 @@ type Keeper struct {
 }
 
 // NewKeeper keeps the backups of that many days on a stick, and as many of those that were asked for. line may be nil.
-func NewKeeper(db *store.DB, line *settings.CommandLine, keep int, disk store.Options) *Keeper {
-	k := &Keeper{db: db, file: db.Path(), line: line, keep: max(keep, 1), disk: store.Options{Now: db.Now, Space: disk.Space},
-		schedule: store.NewBackupSchedule(db, MostLost)}
+func NewKeeper(database *store.DB, line *settings.CommandLine, keep int, disk db.Options) *Keeper {
+	k := &Keeper{db: database, file: database.Path(), line: line, keep: max(keep, 1), disk: db.Options{Now: database.Now, Space: disk.Space},
+		schedule: backup.NewSchedule(database.Backups, MostLost)}
 	k.schedule.FollowCommits()
-	k.unlogged.Store(new([]store.OperatorAct))
+	k.unlogged.Store(new([]outbox.OperatorAct))
 	k.note.Store(new(stickNote))
 	k.readNote()
 	return k
@@ -84,7 +87,7 @@ func (k *Keeper) File() string { return k.file }
 func (k *Keeper) Busy() bool { return k.since.Load() != 0 || k.downloading.Load() }
 
 // Record is ReadRecord with the lines that the database did not take.
-func (k *Keeper) Record(tx *store.Tx) (r Record, err error) {
+func (k *Keeper) Record(tx *outbox.Tx) (r Record, err error) {
 	if k.ofFile != nil {
 		r, err = k.ofFile()
 	} else {
@@ -94,25 +97,25 @@ func (k *Keeper) Record(tx *store.Tx) (r Record, err error) {
 }
 
 func (k *Keeper) record(ctx context.Context) (r Record, err error) {
-	err = k.db.View(ctx, func(tx *store.Tx) (err error) { r, err = k.Record(tx); return err })
+	err = k.db.View(ctx, func(tx *outbox.Tx) (err error) { r, err = k.Record(tx); return err })
 	return r, err
 }
 
 // log adds lines to the record. After ErrUnsaved they are in memory, and go into the database with the next ones.
-func (k *Keeper) log(ctx context.Context, lines ...store.OperatorAct) error {
+func (k *Keeper) log(ctx context.Context, lines ...outbox.OperatorAct) error {
 	k.logging.Lock()
 	defer k.logging.Unlock()
 	all := slices.Clone(*k.unlogged.Load())
 	for _, line := range lines {
 		line.At = k.db.Now().UnixMilli()
-		all = slices.DeleteFunc(all, func(old store.OperatorAct) bool { return old.Code == line.Code && old.Subject == line.Subject })
+		all = slices.DeleteFunc(all, func(old outbox.OperatorAct) bool { return old.Code == line.Code && old.Subject == line.Subject })
 		all = append(all, line)
 	}
 	if k.ofFile != nil {
 		k.unlogged.Store(&all)
 		return ErrUnsaved
 	}
-	err := k.db.Update(context.WithoutCancel(ctx), func(tx *store.Tx) error {
+	err := k.db.Update(context.WithoutCancel(ctx), func(tx *outbox.Tx) error {
 		for _, line := range all {
 			if err := tx.LogAct(line); err != nil {
 				return err
@@ -124,7 +127,7 @@ func (k *Keeper) log(ctx context.Context, lines ...store.OperatorAct) error {
 		k.unlogged.Store(&all)
 		return fmt.Errorf("%w: %v", ErrUnsaved, err)
 	}
-	k.unlogged.Store(new([]store.OperatorAct))
+	k.unlogged.Store(new([]outbox.OperatorAct))
 	return nil
 }
 
@@ -178,9 +181,9 @@ func (k *Keeper) take(ctx context.Context, r Record) (*Copy, error) {
 	if err == nil {
 		k.tables.Store(&c.tables)
 	}
-	blamesFile := errors.Is(err, store.ErrDamaged) || store.IsDamage(err)
+	blamesFile := errors.Is(err, db.ErrDamaged) || db.IsDamage(err)
 	if blamesFile && k.ofFile == nil && k.db.Damage() == nil { // or the shop would trade on, and no backup would have it
-		_, _ = k.db.CheckFile(ctx, true) // it marks the file, or mends an index
+		_, _ = k.db.Backups.CheckFile(ctx, true) // it marks the file, or mends an index
 		k.db.Jobs().Changed()
 	}
 	return c, err
@@ -223,7 +226,7 @@ func (k *Keeper) Download(ctx context.Context, who string, atTheBox bool, begin 
 		return err
 	}
 	c.Close()
-	line := store.OperatorAct{Who: who, Code: downloaded, Action: "downloaded", Subject: ofSaved, Detail: c.Name() + Suffix}
+	line := outbox.OperatorAct{Who: who, Code: downloaded, Action: "downloaded", Subject: ofSaved, Detail: c.Name() + Suffix}
 	if atTheBox {
 		line.Code, line.Action = downloadedHere, "downloaded on this box"
 	}

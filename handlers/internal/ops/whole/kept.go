@@ -19,7 +19,9 @@ import (
 
 	"comanda/handlers/config"
 	"comanda/handlers/settings"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/platform"
 )
 
 // Kept is what a shop with managed settings keeps of its backups beside those settings, so that it outlives the database.
@@ -65,7 +67,7 @@ func (k Kept) write(settingsFile string) error {
 	if err != nil {
 		return err
 	}
-	return put(context.Background(), settingsFile+keptSuffix, append(text, '\n'), store.Options{})
+	return put(context.Background(), settingsFile+keptSuffix, append(text, '\n'), db.Options{})
 }
 
 // managedFile is the settings file of a command line, or "" if comanda may not write beside it. line may be nil.
@@ -91,23 +93,23 @@ func keptFor(line *settings.CommandLine) Kept {
 }
 
 // newerIn returns the lines by which the database at db takes the key and the stick that are newer than its own.
-func (r Record) newerIn(kept Kept, db string) (lines []store.OperatorAct) {
+func (r Record) newerIn(kept Kept, db string) (lines []outbox.OperatorAct) {
 	const who = "start"
 	keyIsNewer := r.Key.ID == 0 || kept.hasReplaced(r.Key.Detail)
 	if kept.Key != "" && keyIsNewer {
 		line := madeKey(who, kept.Key)
 		// With a series of its own, a shop that was begun anew thins out no backup of the lost one.
-		line.Args = store.NewArgs(argAt, strconv.FormatInt(kept.KeyAt.UnixMilli(), 10), argSeries, cmp.Or(r.Series, strings.ToLower(rand.Text()[:6])))
+		line.Args = outbox.NewArgs(argAt, strconv.FormatInt(kept.KeyAt.UnixMilli(), 10), argSeries, cmp.Or(r.Series, strings.ToLower(rand.Text()[:6])))
 		lines = append(lines, line)
 	}
 	stickIsNewer := r.Stick.ID == 0 || kept.StickAt.UnixMilli() > r.Stick.At
 	if kept.Stick != r.Stick.Detail && stickIsNewer {
 		line := choseStick(who, kept.Stick)
 		args := []string{argAt, strconv.FormatInt(kept.StickAt.UnixMilli(), 10)}
-		if exists(kept.Stick) && store.SameDisk(db, kept.Stick) {
+		if exists(kept.Stick) && platform.SameDisk(db, kept.Stick) {
 			args = append(args, argHere, "yes")
 		}
-		line.Args = store.NewArgs(args...)
+		line.Args = outbox.NewArgs(args...)
 		lines = append(lines, line)
 	}
 	return lines

@@ -17,7 +17,9 @@ import (
 	"filippo.io/age"
 
 	"comanda/handlers/config"
-	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/platform"
 )
 
 // The faults of a backup that Open returns, beside ErrNoKey.
@@ -27,7 +29,7 @@ var (
 	ErrNewer    = errors.New("the backup was made by a newer comanda: upgrade this one first")
 	ErrNoBackup = errors.New("this is no whole backup of comanda: take a file whose name ends in " + Suffix)
 	ErrOutside  = errors.New("the archive holds a link or a path that no backup of comanda has: take another backup")
-	ErrNoRoom   = store.ErrNoRoom
+	ErrNoRoom   = backup.ErrNoRoom
 )
 
 // Magic is how every whole backup begins.
@@ -43,7 +45,7 @@ var secretName = regexp.MustCompile(`^` + secretsDir + `[A-Za-z0-9_][A-Za-z0-9._
 
 // Open decrypts a backup to its end, into a scratch folder beside the database at path, which need not exist. key is a
 // recovery key as it was saved or typed. The caller closes the Copy; after an error nothing is left.
-func Open(ctx context.Context, r io.Reader, key, path string, opt store.Options) (*Copy, error) {
+func Open(ctx context.Context, r io.Reader, key, path string, opt db.Options) (*Copy, error) {
 	plain, openedWith, err := decrypt(ctx, r, key)
 	if err != nil {
 		return nil, err
@@ -53,7 +55,7 @@ func Open(ctx context.Context, r io.Reader, key, path string, opt store.Options)
 	if err := c.readFacts(archive); err != nil {
 		return nil, err
 	}
-	if c.scratch, err = store.NewScratch(filepath.Dir(path), 2*c.Bytes, opt); err != nil { // a restore makes a copy of its own
+	if c.scratch, err = backup.NewScratch(filepath.Dir(path), 2*c.Bytes, opt); err != nil { // a restore makes a copy of its own
 		return nil, err
 	}
 	if err = c.unpack(archive); err == nil {
@@ -106,7 +108,7 @@ func (k watchedKey) Unwrap(stanzas []*age.Stanza) ([]byte, error) {
 // Plain is a backup that is only a database, for Install. It stays where it is.
 func Plain(path string) *Copy {
 	c := &Copy{plain: path}
-	if text, _, err := config.ReadText(path + store.ManifestSuffix); err == nil {
+	if text, _, err := config.ReadText(path + backup.ManifestSuffix); err == nil {
 		_ = json.Unmarshal(text, &c.Manifest) // a restore refuses a wrong one
 	}
 	return c
@@ -131,7 +133,7 @@ func (a authentic) Read(p []byte) (int, error) {
 
 func classified(err error) error {
 	switch {
-	case store.IsErrno(err, syscall.ENOSPC):
+	case platform.IsErrno(err, syscall.ENOSPC):
 		return fmt.Errorf("%w: %v; free some space", ErrNoRoom, err)
 	case errors.Is(err, tar.ErrInsecurePath):
 		return ErrOutside
@@ -149,7 +151,7 @@ func (c *Copy) readFacts(archive *tar.Reader) error {
 	switch {
 	case errors.Is(err, ErrCutShort), errors.Is(err, context.Canceled):
 		return err
-	case c.Format > compressedFormat || !store.KnowsSchema(c.Schema):
+	case c.Format > compressedFormat || !backup.KnowsSchema(c.Schema):
 		return ErrNewer
 	case err != nil || c.Format < 1 || c.Bytes <= 0 || c.Bytes > 1<<50:
 		return ErrNoBackup
@@ -165,7 +167,7 @@ func (c *Copy) unpack(archive *tar.Reader) error {
 		switch {
 		case err == io.EOF && hasDatabase:
 			facts, _ := json.Marshal(c.Facts) // its fields always can be
-			return os.WriteFile(c.scratch.File+store.ManifestSuffix, facts, 0o600)
+			return os.WriteFile(c.scratch.File+backup.ManifestSuffix, facts, 0o600)
 		case err == io.EOF:
 			return ErrCutShort
 		case err != nil:
@@ -186,7 +188,7 @@ func (c *Copy) unpack(archive *tar.Reader) error {
 }
 
 func (c *Copy) unpackDatabase(from io.Reader) error {
-	f, err := store.CreatePrivate(c.scratch.File)
+	f, err := platform.CreatePrivate(c.scratch.File)
 	if err != nil {
 		return err
 	}

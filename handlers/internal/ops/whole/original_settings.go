@@ -9,7 +9,8 @@ import (
 	"time"
 
 	"comanda/handlers/config"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/platform"
 )
 
 // ErrNoSettings says that a backup was made without a settings file.
@@ -47,7 +48,7 @@ func OriginalSettings(ctx context.Context, r io.Reader, key string) (text []byte
 }
 
 // ReplaceSettings writes a settings file in one synced step, and keeps the one that was there as NAME.damaged-N.
-func ReplaceSettings(ctx context.Context, path string, text []byte, opt store.Options) error {
+func ReplaceSettings(ctx context.Context, path string, text []byte, opt db.Options) error {
 	path = realPath(path)
 	if !exists(path) {
 		return put(ctx, path, text, opt)
@@ -57,7 +58,7 @@ func ReplaceSettings(ctx context.Context, path string, text []byte, opt store.Op
 		return err
 	}
 	if err := put(ctx, path, text, opt); err != nil {
-		return errors.Join(err, store.RemoveFile(kept))
+		return errors.Join(err, platform.Remove(kept))
 	}
 	return nil
 }

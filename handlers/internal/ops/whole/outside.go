@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"comanda/handlers/config"
-	"comanda/store"
+	"comanda/store/backup"
 )
 
 // Label describes a whole backup by its name and its length, without its key.
@@ -54,12 +54,12 @@ func StickOf(db string) string {
 }
 
 // PointOf tells without the key where a whole backup ends, if it is the last that the database at db has written to its stick.
-func PointOf(db, path string) (point store.BackupPoint, isKnown bool) {
+func PointOf(db, path string) (point backup.Point, isKnown bool) {
 	note := noteBeside(db)
 	if filepath.Base(note.File) != filepath.Base(path) { // the stick may be mounted elsewhere now
 		return point, false
 	}
-	return store.BackupPoint{Seq: note.Seq, LastEpochBy: time.UnixMilli(note.Epoch), HasAllUpTo: note.MadeAt}, true
+	return backup.Point{Seq: note.Seq, LastEpochBy: time.UnixMilli(note.Epoch), HasAllUpTo: note.MadeAt}, true
 }
 
 // noteBeside is the zero value if there is no note that can be read.

@@ -8,7 +8,7 @@ import (
 
 	"comanda/handlers/config"
 	"comanda/handlers/settings"
-	"comanda/store"
+	"comanda/store/backup"
 )
 
 // A box that has the backup's own shop has that shop's settings of today: with the secrets that were changed since, and
@@ -18,7 +18,7 @@ import (
 // isOfThisBox reports whether the box's settings are those of the backup's shop. If the database at db is gone with its whole
 // disk, the recovery key beside the settings still tells.
 func (c *Copy) isOfThisBox(ctx context.Context, db, settingsFile string) bool {
-	if store.SameShop(ctx, db, c.Database()) {
+	if backup.SameShop(ctx, db, c.Database()) {
 		return true
 	}
 	kept, _ := ReadKept(settingsFile)   // one that can't be read tells nothing

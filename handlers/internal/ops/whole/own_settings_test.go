@@ -5,7 +5,8 @@ import (
 	"testing"
 
 	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/testrun"
 )
 
 const (
@@ -40,13 +41,13 @@ func TestLaterSettingsStay(t *testing.T) {
 		}, Later, "sk_new"},
 	} {
 		b := newBox(t, "centro", "token", "sk_old", "hook", hookSecret, "comanda.toml", withSender)
-		b.open(func(db *store.DB) {
-			check(NewKeeper(db, nil, 1, store.Options{}).SetKey(t.Context(), publicKey, "test"))
+		b.open(func(database *store.DB) {
+			check(NewKeeper(database, nil, 1, db.Options{}).SetKey(t.Context(), publicKey, "test"))
 		})
 		backup := b.backUp()
 		c.since(b)
 		before := b.text("comanda.toml")
-		done := must(b.restore(backup, store.Options{}))
+		done := must(b.restore(backup, db.Options{}))
 		if done.Without != c.without || b.token() != c.token || (c.without == Later && b.text("comanda.toml") != before) {
 			t.Errorf("%s: %q, with the token %s and\n%s", name, done.Without, b.token(), b.text("comanda.toml"))
 		}
@@ -58,7 +59,7 @@ func TestHandwrittenSettingsStayAsTheyAre(t *testing.T) {
 	for _, firstLine := range []string{"", "managed = true\n"} {
 		text := firstLine + "# renewed each month\n[refund]\nurl = 'https://pay.example/'\ntoken-file = 'token'\n"
 		b := newBox(t, "centro", "token", "sk_old", "comanda.toml", text)
-		done := must(b.restore(b.backUp(), store.Options{}))
+		done := must(b.restore(b.backUp(), db.Options{}))
 		if done.Without != Later || b.text("comanda.toml") != text || b.text("token") != "sk_old" {
 			t.Errorf("%q, with\n%s", done.Without, b.text("comanda.toml"))
 		}
@@ -80,7 +81,7 @@ func TestNewBoxEndsWithTheNewestSettings(t *testing.T) {
 		backup []byte
 		token  string
 	}{{monday, "sk_monday"}, {tuesday, "sk_tuesday"}, {monday, "sk_tuesday"}} {
-		must(b.restore(step.backup, store.Options{}))
+		must(b.restore(step.backup, db.Options{}))
 		if b.token() != step.token {
 			t.Errorf("restore %d leaves the token %s, want %s", i+1, b.token(), step.token)
 		}

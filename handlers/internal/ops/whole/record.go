@@ -9,7 +9,10 @@ import (
 	"strconv"
 	"strings"
 
-	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/platform"
 )
 
 // A shop's recovery key, its stick and its backups are lines of the operator log, so a restore brings them back. These are
@@ -24,16 +27,16 @@ const (
 
 // The codes of those lines. The detail is a public key, a folder or a file.
 const (
-	keyMade        store.ActCode = "backup.key_made"
-	stickChosen    store.ActCode = "backup.stick_chosen"
-	written        store.ActCode = "backup.written"
-	downloaded     store.ActCode = "backup.downloaded"
-	downloadedHere store.ActCode = "backup.downloaded_here" // by a browser on the box
+	keyMade        outbox.ActCode = "backup.key_made"
+	stickChosen    outbox.ActCode = "backup.stick_chosen"
+	written        outbox.ActCode = "backup.written"
+	downloaded     outbox.ActCode = "backup.downloaded"
+	downloadedHere outbox.ActCode = "backup.downloaded_here" // by a browser on the box
 )
 
 // isOfBackups reports whether a line is the backups' own record, and so no trade.
-func isOfBackups(act store.OperatorAct) bool {
-	return slices.Contains([]store.ActCode{keyMade, stickChosen, written, downloaded, downloadedHere}, act.Code)
+func isOfBackups(act outbox.OperatorAct) bool {
+	return slices.Contains([]outbox.ActCode{keyMade, stickChosen, written, downloaded, downloadedHere}, act.Code)
 }
 
 // The arguments of those lines.
@@ -43,41 +46,41 @@ const (
 	argSeries = "series"       // see Record.Series
 )
 
-func isHere(act store.OperatorAct) bool { return act.Args.Get(argHere) != "" }
+func isHere(act outbox.OperatorAct) bool { return act.Args.Get(argHere) != "" }
 
 // placed returns a line with a note if the path is on the disk of the database at db.
-func placed(act store.OperatorAct, db, path string) store.OperatorAct {
-	if store.SameDisk(db, path) {
+func placed(act outbox.OperatorAct, db, path string) outbox.OperatorAct {
+	if platform.SameDisk(db, path) {
 		act.Action += " on this disk"
-		act.Args = store.NewArgs(argHere, "yes")
+		act.Args = outbox.NewArgs(argHere, "yes")
 	}
 	return act
 }
 
-func wrote(who, subject, file string) store.OperatorAct {
-	return store.OperatorAct{Who: who, Code: written, Action: "wrote", Subject: subject, Detail: file}
+func wrote(who, subject, file string) outbox.OperatorAct {
+	return outbox.OperatorAct{Who: who, Code: written, Action: "wrote", Subject: subject, Detail: file}
 }
 
-func madeKey(who, public string) store.OperatorAct {
-	return store.OperatorAct{Who: who, Code: keyMade, Action: "made", Subject: ofKey, Detail: public}
+func madeKey(who, public string) outbox.OperatorAct {
+	return outbox.OperatorAct{Who: who, Code: keyMade, Action: "made", Subject: ofKey, Detail: public}
 }
 
 // choseStick gives the stick up if dir is "".
-func choseStick(who, dir string) store.OperatorAct {
+func choseStick(who, dir string) outbox.OperatorAct {
 	if dir == "" {
-		return store.OperatorAct{Who: who, Code: stickChosen, Action: "chose no", Subject: ofStick}
+		return outbox.OperatorAct{Who: who, Code: stickChosen, Action: "chose no", Subject: ofStick}
 	}
-	return store.OperatorAct{Who: who, Code: stickChosen, Action: "chose", Subject: ofStick, Detail: dir}
+	return outbox.OperatorAct{Who: who, Code: stickChosen, Action: "chose", Subject: ofStick, Detail: dir}
 }
 
 // Record is the latest line of each kind. The ID of a missing one is 0.
 type Record struct {
-	Key      store.OperatorAct // Detail is its public half
-	Stick    store.OperatorAct // Detail is its folder; "" once it is given up
-	Daily    store.OperatorAct // on the stick
-	Written  store.OperatorAct // on the stick, daily or on request
-	Download store.OperatorAct // to another machine
-	Command  store.OperatorAct
+	Key      outbox.OperatorAct // Detail is its public half
+	Stick    outbox.OperatorAct // Detail is its folder; "" once it is given up
+	Daily    outbox.OperatorAct // on the stick
+	Written  outbox.OperatorAct // on the stick, daily or on request
+	Download outbox.OperatorAct // to another machine
+	Command  outbox.OperatorAct
 
 	// Series tells this file's backups from all others, whatever its shop is called. It is the name of its first recovery
 	// key, unless the file has taken that over from a lost one.
@@ -92,14 +95,14 @@ var ErrKeyless = errors.New("this box has no recovery key yet: make one on the c
 
 type lineKind struct {
 	subject string
-	code    store.ActCode
+	code    outbox.ActCode
 }
 
 // recordLines are the kinds of lines in a Record, beside those of keys.
 var recordLines = []lineKind{{ofStick, stickChosen}, {ofDaily, written}, {ofExtra, written}, {ofSaved, downloaded}, {ofSaved, written}}
 
 // ReadRecord reads what the file remembers of its whole backups.
-func ReadRecord(tx *store.Tx) (Record, error) {
+func ReadRecord(tx *outbox.Tx) (Record, error) {
 	lines, err := tx.ActsOf(ofKey, keyMade)
 	if err != nil {
 		return Record{}, err
@@ -116,12 +119,12 @@ func ReadRecord(tx *store.Tx) (Record, error) {
 
 // recordAt is ReadRecord for a database that need not be open, on a disk that need not take a write.
 func recordAt(ctx context.Context, path string) (Record, error) {
-	file, err := store.OpenSnapshot(ctx, path, store.Options{})
+	file, err := backup.OpenSnapshot(ctx, path, db.Options{})
 	if err != nil {
 		return Record{}, err
 	}
 	defer file.Close()
-	var lines []store.OperatorAct
+	var lines []outbox.OperatorAct
 	for _, kind := range append([]lineKind{{ofKey, keyMade}}, recordLines...) {
 		acts, err := file.Acts(kind.subject, kind.code)
 		if err != nil {
@@ -138,13 +141,13 @@ func recordAt(ctx context.Context, path string) (Record, error) {
 	return recordOf(lines), nil
 }
 
-func recordOf(lines []store.OperatorAct) Record {
-	slices.SortFunc(lines, func(a, b store.OperatorAct) int { return cmp.Compare(a.ID, b.ID) })
+func recordOf(lines []outbox.OperatorAct) Record {
+	slices.SortFunc(lines, func(a, b outbox.OperatorAct) int { return cmp.Compare(a.ID, b.ID) })
 	return Record{}.with(lines...)
 }
 
 // with returns the record after further lines, which need not be in the log.
-func (r Record) with(lines ...store.OperatorAct) Record {
+func (r Record) with(lines ...outbox.OperatorAct) Record {
 	for _, line := range lines {
 		line.ID = max(line.ID, r.lastID+1)
 		r.lastID = line.ID
@@ -175,12 +178,12 @@ func (r Record) with(lines ...store.OperatorAct) Record {
 func (r Record) StickIsHere() bool { return isHere(r.Stick) }
 
 // NoteFile records a backup that a command has written from the database at db.
-func NoteFile(tx *store.Tx, db, file, who string) error {
+func NoteFile(tx *outbox.Tx, db, file, who string) error {
 	return tx.LogAct(placed(wrote(who, ofSaved, file), db, file))
 }
 
 // Copies returns the folders to which whole backups were written, and the names of the downloaded ones, oldest first.
-func Copies(tx *store.Tx) (folders, downloads []string, err error) {
+func Copies(tx *outbox.Tx) (folders, downloads []string, err error) {
 	for _, subject := range []string{ofSaved, ofDaily, ofExtra} {
 		acts, err := tx.ActsOf(subject, written, downloaded, downloadedHere)
 		if err != nil {

@@ -12,7 +12,8 @@ import (
 	"strconv"
 	"time"
 
-	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/platform"
 )
 
 // The kinds of backups on a stick, as their names have them.
@@ -131,7 +132,7 @@ func (s *series) worths(next onStick) map[string]worth {
 		worths[name] = w
 	}
 	requests := only(func(b onStick) bool { return b.sound() && b.kind == asked })
-	rotation := store.BackupRotation{Keep: s.keep}
+	rotation := backup.Rotation{Keep: s.keep}
 	for i, b := range requests {
 		worths[b.name] = askedFor
 		if i < len(requests)-1 { // a rotation counts the newest by itself
@@ -190,7 +191,7 @@ func (s *series) roomFor(next onStick, lacking int64) (old []onStick) {
 
 func (s *series) remove(old []onStick) error {
 	for _, b := range old {
-		if err := store.RemoveFile(filepath.Join(s.dir, b.name)); err != nil {
+		if err := platform.Remove(filepath.Join(s.dir, b.name)); err != nil {
 			return err
 		}
 		s.all = slices.DeleteFunc(s.all, func(other onStick) bool { return other.name == b.name })

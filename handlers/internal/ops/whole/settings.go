@@ -15,7 +15,7 @@ import (
 	"comanda/handlers/internal/settings/cmdline"
 	"comanda/handlers/internal/settings/tomldoc"
 	"comanda/handlers/settings"
-	"comanda/store"
+	"comanda/store/appdb"
 )
 
 // ofTheBox are the settings that speak of a machine and not of a shop. A restore leaves them as the box has them.
@@ -36,7 +36,7 @@ func (c *Copy) collect(line settings.CommandLine) error {
 	if err != nil {
 		return err
 	}
-	hasURL := store.RefuseAppDBURL(file.Settings["app-db"].Text()) != nil // its password belongs to the application
+	hasURL := appdb.RefuseURL(file.Settings["app-db"].Text()) != nil // its password belongs to the application
 	if len(file.Text) > 0 && !hasURL {
 		c.files[originalName] = file.Text
 	}
@@ -55,7 +55,7 @@ func (c *Copy) collect(line settings.CommandLine) error {
 		switch {
 		case name == "db":
 			return nil
-		case name == "app-db" && store.RefuseAppDBURL(path) != nil:
+		case name == "app-db" && appdb.RefuseURL(path) != nil:
 			return nil
 		case namesFile(name) && slices.Contains(named, path):
 			return c.addSecret(name, path)

@@ -5,7 +5,8 @@ import (
 	"time"
 
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
 )
 
 // standing is how the database stands to the newest backup on its stick.
@@ -20,15 +21,15 @@ type standing struct {
 }
 
 func (k *Keeper) standing(ctx context.Context) (s standing, err error) {
-	err = k.db.View(ctx, func(tx *store.Tx) (err error) { s, err = k.readStanding(tx); return err })
+	err = k.db.View(ctx, func(tx *outbox.Tx) (err error) { s, err = k.readStanding(tx); return err })
 	return s, err
 }
 
-func (k *Keeper) readStanding(tx *store.Tx) (standing, error) {
+func (k *Keeper) readStanding(tx *outbox.Tx) (standing, error) {
 	return k.standingTo(tx, *k.note.Load())
 }
 
-func (k *Keeper) standingTo(tx *store.Tx, note stickNote) (s standing, err error) {
+func (k *Keeper) standingTo(tx *outbox.Tx, note stickNote) (s standing, err error) {
 	s = standing{note: note, traded: true}
 	s.Record, err = k.Record(tx)
 	if err != nil {
@@ -52,7 +53,7 @@ func (k *Keeper) standingTo(tx *store.Tx, note stickNote) (s standing, err error
 		return s, err
 	}
 	// Closings are listed by their time, and one that a wrong clock has dated ahead must not hide the others.
-	closings, err := tx.TillEntries(store.JournalFilter{Kind: till.Closing, Until: tx.Now() + time.Minute.Milliseconds(), Limit: 1})
+	closings, err := journal.In(tx).TillEntries(journal.JournalFilter{Kind: till.Closing, Until: tx.Now() + time.Minute.Milliseconds(), Limit: 1})
 	s.closed = len(closings) > 0 && closings[0].Seq > s.note.Seq
 	return s, err
 }
@@ -105,7 +106,7 @@ type Status struct {
 }
 
 // Status does not touch the stick.
-func (k *Keeper) Status(tx *store.Tx) (Status, error) {
+func (k *Keeper) Status(tx *outbox.Tx) (Status, error) {
 	s, err := k.readStanding(tx)
 	if err != nil {
 		return Status{}, err
@@ -117,7 +118,7 @@ func (k *Keeper) Status(tx *store.Tx) (Status, error) {
 	if s.noted && s.note.Key == s.Key.Detail && !s.note.Here {
 		status.Newest = Newest{At: s.note.MadeAt, Current: !s.traded}
 	}
-	lines := []store.OperatorAct{s.Command, s.Download}
+	lines := []outbox.OperatorAct{s.Command, s.Download}
 	if status.Newest.At.IsZero() {
 		lines = append(lines, s.Written)
 	}

@@ -14,7 +14,9 @@ import (
 
 	"comanda/handlers/internal/ops/drives"
 	"comanda/schema/translate"
-	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/outbox"
+	"comanda/store/platform"
 )
 
 // The faults of a stick. Its newest backup stays as it is.
@@ -116,7 +118,7 @@ func (k *Keeper) GiveUp(ctx context.Context, who string) error {
 }
 
 // lineOf is the line of the operator log for a backup on the stick.
-func (k *Keeper) lineOf(who, kind, path string) store.OperatorAct {
+func (k *Keeper) lineOf(who, kind, path string) outbox.OperatorAct {
 	subject := ofDaily
 	if kind == asked {
 		subject = ofExtra
@@ -133,7 +135,7 @@ func (k *Keeper) reach(ctx context.Context, r Record) error {
 	if _, err := os.Stat(dir); err != nil {
 		return stickFault(dir, err)
 	}
-	if !r.StickIsHere() && store.SameDisk(k.file, dir) {
+	if !r.StickIsHere() && platform.SameDisk(k.file, dir) {
 		return fmt.Errorf("%w (%s is on the box's own disk now)", ErrStickGone, dir)
 	}
 	return nil
@@ -173,8 +175,8 @@ func (k *Keeper) write(ctx context.Context, s standing, dir, kind string) (path 
 		previous = filepath.Base(s.note.File)
 	}
 	next := series.plan(c.Facts, kind, previous, zone)
-	store.RemoveAbandoned(dir)
-	if err := series.remove(series.roomFor(next, store.RoomLacking(dir, c.StoredBytes(), k.disk))); err != nil {
+	backup.RemoveAbandoned(dir)
+	if err := series.remove(series.roomFor(next, backup.RoomLacking(dir, c.StoredBytes(), k.disk))); err != nil {
 		return "", stickFault(dir, err)
 	}
 	path = filepath.Join(dir, next.name)
@@ -183,7 +185,7 @@ func (k *Keeper) write(ctx context.Context, s standing, dir, kind string) (path 
 	}
 	c.Close()
 	k.changeNote(ctx, func(note *stickNote) {
-		*note = stickNote{File: path, Here: store.SameDisk(k.file, dir), Key: s.Key.Detail, MadeAt: c.MadeAt, Bytes: c.StoredBytes(),
+		*note = stickNote{File: path, Here: platform.SameDisk(k.file, dir), Key: s.Key.Detail, MadeAt: c.MadeAt, Bytes: c.StoredBytes(),
 			Pace: note.Pace.after(c.MadeAt, time.Since(began), c.StoredBytes(), wasAsked), Series: s.Series, Epoch: s.epoch, Mark: c.Mark(), Fault: failureOf(flaws),
 			Stop: note.Stop}
 	})
@@ -193,11 +195,11 @@ func (k *Keeper) write(ctx context.Context, s standing, dir, kind string) (path 
 
 func stickFault(dir string, err error) error {
 	switch {
-	case errors.Is(err, ErrNoRoom), store.IsErrno(err, syscall.ENOSPC), store.IsErrno(err, syscall.EDQUOT):
+	case errors.Is(err, ErrNoRoom), platform.IsErrno(err, syscall.ENOSPC), platform.IsErrno(err, syscall.EDQUOT):
 		return fmt.Errorf("%w (%v)", ErrStickFull, err)
-	case errors.Is(err, fs.ErrPermission), store.IsErrno(err, syscall.EROFS):
+	case errors.Is(err, fs.ErrPermission), platform.IsErrno(err, syscall.EROFS):
 		return fmt.Errorf("%w (%v)", ErrStickLocked, err)
-	case !exists(dir), store.IsErrno(err, syscall.EIO), store.IsErrno(err, syscall.ENODEV):
+	case !exists(dir), platform.IsErrno(err, syscall.EIO), platform.IsErrno(err, syscall.ENODEV):
 		return fmt.Errorf("%w (%v)", ErrStickGone, err)
 	}
 	return err

@@ -16,7 +16,9 @@ import (
 	"time"
 
 	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 	"comanda/store/wake"
 )
 
@@ -41,9 +43,9 @@ func newStickShop(t *testing.T) *stickShop {
 // start opens the database as a server does, after closing it.
 func (s *stickShop) start() {
 	s.stop()
-	db := must(store.Open(s.t.Context(), s.box.db, store.Options{Readers: 1, Synchronous: "OFF", Now: func() time.Time { return s.now }}))
-	s.t.Cleanup(func() { db.Close() })
-	s.Keeper = NewKeeper(db, s.box.line(), 2, store.Options{Space: s.space})
+	database := must(store.Open(s.t.Context(), s.box.db, db.Options{Readers: 1, Synchronous: "OFF", Now: func() time.Time { return s.now }}))
+	s.t.Cleanup(func() { database.Close() })
+	s.Keeper = NewKeeper(database, s.box.line(), 2, db.Options{Space: s.space})
 	check(s.Recall(s.t.Context()))
 }
 
@@ -53,16 +55,16 @@ func (s *stickShop) stop() {
 	}
 }
 
-func (s *stickShop) space(dir string) (store.Space, error) {
+func (s *stickShop) space(dir string) (db.Space, error) {
 	if dir != s.folder {
-		return store.Space{}, nil
+		return db.Space{}, nil
 	}
 	s.onRoom()
 	free := s.size
 	for _, name := range s.files() {
 		free -= must(os.Stat(filepath.Join(dir, name))).Size()
 	}
-	return store.Space{Total: uint64(s.size), Free: uint64(max(free, 0))}, nil
+	return db.Space{Total: uint64(s.size), Free: uint64(max(free, 0))}, nil
 }
 
 func (s *stickShop) withStick() *stickShop {
@@ -84,13 +86,13 @@ func (s *stickShop) newest() string { return s.note.Load().File }
 // trade changes the shop after some time, and gives the schedule its turn.
 func (s *stickShop) trade(after time.Duration) {
 	s.now = s.now.Add(after)
-	check(s.Keeper.db.Update(s.t.Context(), func(tx *store.Tx) error { return tx.Log("test", "traded", "", "") }))
+	check(s.Keeper.db.Update(s.t.Context(), func(tx *outbox.Tx) error { return tx.Log("test", "traded", "", "") }))
 	s.turn(s.t.Context(), wake.Own)
 }
 
 func (s *stickShop) opens(path, key string) {
 	s.t.Helper()
-	c, err := Open(s.t.Context(), bytes.NewReader(must(os.ReadFile(path))), key, filepath.Join(s.t.TempDir(), "new.db"), store.Options{})
+	c, err := Open(s.t.Context(), bytes.NewReader(must(os.ReadFile(path))), key, filepath.Join(s.t.TempDir(), "new.db"), db.Options{})
 	if err != nil {
 		s.t.Fatalf("%s: %v", path, err)
 	}
@@ -308,7 +310,7 @@ func TestTheKeyAndTheStickOutliveTheDatabase(t *testing.T) {
 
 	s.stop()
 	check(os.Remove(s.box.db))
-	if done := must(s.restore(older, store.Options{})); !done.Access.NewerKey {
+	if done := must(s.restore(older, db.Options{})); !done.Access.NewerKey {
 		t.Error("the restore does not tell of the newer key")
 	}
 	if key := must(KeyOf(ctx, s.box.db, s.box.line())); key != nextKey {
@@ -350,7 +352,7 @@ func TestTheKeyOfATrialGivesWayToTheShops(t *testing.T) {
 	check(s.SetKey(t.Context(), trialKey, "test"))
 	s.stop()
 	check(os.Remove(s.box.db))
-	must(s.restore(backup, store.Options{}))
+	must(s.restore(backup, db.Options{}))
 	s.start()
 	if r, kept := must(s.record(t.Context())), must(ReadKept(s.path("comanda.toml"))); r.Key.Detail != publicKey || kept.Key != publicKey || len(kept.Former) > 0 {
 		t.Errorf("the file has the key %s, and %+v is kept", r.Key.Detail, kept)
@@ -378,13 +380,13 @@ func TestAFailingDisk(t *testing.T) {
 	s.stop()
 	check(os.Symlink(s.path("nowhere/shm"), s.box.db+"-shm"))
 	before, text := s.names(), s.text("comanda.db")
-	standIn := must(store.Open(ctx, newBox(t, "").db, store.Options{Readers: 1, Synchronous: "OFF"}))
+	standIn := must(store.Open(ctx, newBox(t, "").db, db.Options{Readers: 1, Synchronous: "OFF"}))
 	defer standIn.Close()
-	s.Keeper = NewKeeper(standIn, s.box.line(), 2, store.Options{Space: func(dir string) (store.Space, error) {
+	s.Keeper = NewKeeper(standIn, s.box.line(), 2, db.Options{Space: func(dir string) (db.Space, error) {
 		if dir == s.dir {
-			return store.Space{Total: 1 << 30}, nil
+			return db.Space{Total: 1 << 30}, nil
 		}
-		return store.Space{}, nil
+		return db.Space{}, nil
 	}})
 	s.InPlaceOf(s.box.db)
 	commits := standIn.Commits()
@@ -403,7 +405,7 @@ func TestAFailingDisk(t *testing.T) {
 		return &download
 	}))
 	b := newBox(t, "")
-	if done := must(b.restore(download.Bytes(), store.Options{})); b.shop() != "centro" || !done.Manifest || announced != int64(download.Len()) {
+	if done := must(b.restore(download.Bytes(), db.Options{})); b.shop() != "centro" || !done.Manifest || announced != int64(download.Len()) {
 		t.Errorf("%d bytes of %d restore as %+v", download.Len(), announced, done)
 	}
 	if s.text("comanda.db") != text || standIn.Commits() != commits || s.Busy() {

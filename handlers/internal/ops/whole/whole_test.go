@@ -19,7 +19,11 @@ import (
 	"comanda/handlers/config"
 	"comanda/handlers/settings"
 	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 func must[T any](v T, err error) T {
@@ -42,15 +46,15 @@ type box struct {
 }
 
 // newBox makes no database for the shop "". files are names and texts in turn.
-func newBox(t *testing.T, shop string, files ...string) *box {
+func newBox(t *testing.T, shopName string, files ...string) *box {
 	b := &box{t: t, dir: realPath(t.TempDir())}
 	b.db = b.path("comanda.db")
 	for pair := range slices.Chunk(files, 2) {
 		check(os.WriteFile(b.path(pair[0]), []byte(pair[1]), 0o600))
 	}
-	if shop != "" {
+	if shopName != "" {
 		b.open(func(db *store.DB) {
-			check(db.Update(t.Context(), func(tx *store.Tx) error { return tx.NameShop(shop, "test") }))
+			check(db.Update(t.Context(), func(tx *outbox.Tx) error { return shop.In(tx).NameShop(shopName, "test") }))
 		})
 	}
 	return b
@@ -59,7 +63,7 @@ func newBox(t *testing.T, shop string, files ...string) *box {
 func (b *box) path(name string) string { return filepath.Join(b.dir, name) }
 
 func (b *box) open(do func(*store.DB)) {
-	db := must(store.Open(b.t.Context(), b.db, store.Options{Readers: 1, Synchronous: "OFF"}))
+	db := must(store.Open(b.t.Context(), b.db, db.Options{Readers: 1, Synchronous: "OFF"}))
 	defer db.Close()
 	do(db)
 }
@@ -67,7 +71,7 @@ func (b *box) open(do func(*store.DB)) {
 func (b *box) shop() (name string) {
 	if exists(b.db) {
 		b.open(func(db *store.DB) {
-			check(db.View(b.t.Context(), func(tx *store.Tx) (err error) { name, err = tx.Shop(); return err }))
+			check(db.View(b.t.Context(), func(tx *outbox.Tx) (err error) { name, err = tx.Shop(); return err }))
 		})
 	}
 	return name
@@ -102,20 +106,20 @@ func (b *box) names() (all []string) {
 var secretKey, publicKey, _ = NewKey()
 
 func (b *box) backUp() []byte {
-	c := must(Take(b.t.Context(), b.db, b.line(), store.Options{}))
+	c := must(Take(b.t.Context(), b.db, b.line(), db.Options{}))
 	defer c.Close()
 	var out bytes.Buffer
 	check(c.Encrypt(b.t.Context(), &out, publicKey))
 	return out.Bytes()
 }
 
-func (b *box) restore(backup []byte, opt store.Options) (*Installed, error) {
-	c, err := Open(b.t.Context(), bytes.NewReader(backup), secretKey, b.db, store.Options{})
+func (b *box) restore(backupBytes []byte, opt db.Options) (*Installed, error) {
+	c, err := Open(b.t.Context(), bytes.NewReader(backupBytes), secretKey, b.db, db.Options{})
 	if err != nil {
 		return nil, err
 	}
 	defer c.Close()
-	return c.Install(b.t.Context(), store.RestoreRequest{To: b.db, Who: "test"}, b.line(), opt)
+	return c.Install(b.t.Context(), backup.RestoreRequest{To: b.db, Who: "test"}, b.line(), opt)
 }
 
 const hookSecret = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"
@@ -139,7 +143,7 @@ func TestTheShopComesBack(t *testing.T) {
 	const before = "managed = true\naddr = \"127.0.0.1:9002\"\n"
 	b := newBox(t, "fresh", "comanda.toml", before)
 	b.environ = []string{"COMANDA_BATCH=9"}
-	done := must(b.restore(backup, store.Options{}))
+	done := must(b.restore(backup, db.Options{}))
 	got := b.config()
 	if b.shop() != "centro" || done.Without != "" || done.Epoch.Number != 1 || !done.Manifest || b.text(filepath.Base(done.KeptSettings)) != before {
 		t.Errorf("shop %q, %+v", b.shop(), done)
@@ -172,7 +176,7 @@ func TestSettingsThatAreNotTaken(t *testing.T) {
 	old := oldBox(t)
 	backup := old.backUp()
 	b := newBox(t, "", "comanda.toml", "batch = 5\n")
-	beside := must(b.restore(backup, store.Options{}))
+	beside := must(b.restore(backup, db.Options{}))
 	if beside.Without != Unmanaged || b.text("comanda.toml") != "batch = 5\n" || b.shop() != "centro" {
 		t.Fatalf("a person's file: %+v", beside)
 	}
@@ -182,7 +186,7 @@ func TestSettingsThatAreNotTaken(t *testing.T) {
 	}
 	check(os.Remove(old.path("refund.token")))
 	b = newBox(t, "")
-	if done := must(b.restore(old.backUp(), store.Options{})); done.Without != NoStart || exists(b.path("comanda.toml")) || b.shop() != "centro" {
+	if done := must(b.restore(old.backUp(), db.Options{})); done.Without != NoStart || exists(b.path("comanda.toml")) || b.shop() != "centro" {
 		t.Errorf("a secret is missing: %+v", done)
 	}
 }
@@ -260,7 +264,7 @@ func TestBadArchives(t *testing.T) {
 		"an absolute":     {with(file(b.path("x"), "x")), secretKey, ErrOutside},
 		"a link":          {with(entry{Header: tar.Header{Name: "secrets/x", Typeflag: tar.TypeSymlink, Linkname: b.db}}), secretKey, ErrOutside},
 	} {
-		if _, err := Open(t.Context(), bytes.NewReader(c.backup), c.key, b.db, store.Options{}); !errors.Is(err, c.want) || b.names() != nil {
+		if _, err := Open(t.Context(), bytes.NewReader(c.backup), c.key, b.db, db.Options{}); !errors.Is(err, c.want) || b.names() != nil {
 			t.Errorf("%s: %v, want %v; left: %v", name, err, c.want, b.names())
 		}
 	}
@@ -289,11 +293,11 @@ func TestSettingsStayInside(t *testing.T) {
 		"[effect.x]\nurl = 'https://pay.example/'\nclient-file = '" + b.path("private") + "'",
 		"[[source]]\nname = 'x'\npreset = 'shopify@1'\nsecret-file = 'private'",
 	} {
-		if _, err := b.restore(with(text), store.Options{}); !errors.Is(err, ErrOutside) || len(b.names()) != 1 {
+		if _, err := b.restore(with(text), db.Options{}); !errors.Is(err, ErrOutside) || len(b.names()) != 1 {
 			t.Errorf("%s: %v, with %v", text, err, b.names())
 		}
 	}
-	must(b.restore(with("db = 'other.db'\naddr = '0.0.0.0:80'\ninsecure = true\n[backup]\ndir = '.'"), store.Options{}))
+	must(b.restore(with("db = 'other.db'\naddr = '0.0.0.0:80'\ninsecure = true\n[backup]\ndir = '.'"), db.Options{}))
 	if c := b.config(); c.DB != b.db || c.Addr != "127.0.0.1:8080" || c.Insecure || c.Backup.Dir != "" {
 		t.Errorf("the box's own settings have changed:\n%s", b.text("comanda.toml"))
 	}
@@ -317,17 +321,17 @@ func TestKillAtEachStep(t *testing.T) {
 						panic(why)
 					}
 				}()
-				done := must(b.restore(backup, store.Options{Space: func(dir string) (store.Space, error) {
+				done := must(b.restore(backup, db.Options{Space: func(dir string) (db.Space, error) {
 					left--
 					if left == 0 {
 						panic("kill")
 					}
-					return store.Space{}, nil
+					return db.Space{}, nil
 				}}))
 				check(done.Undo(t.Context()))
 				killed = false
 			}()
-			must(Finish(t.Context(), b.db, store.Options{}))
+			must(Finish(t.Context(), b.db, db.Options{}))
 			names, now := b.names(), b.shop()
 			outcomes[now] = true
 			if (now == "centro") != (len(b.config().Remote.Targets) == 1) || (now != "centro" && !slices.Equal(names, before)) {
@@ -345,9 +349,9 @@ func TestKillBetweenTheTwoNames(t *testing.T) {
 	testrun.Slow(t, "takes over a second")
 	for _, keep := range []func(string, string) error{os.Link, os.Rename} {
 		b := newBox(t, "fresh")
-		p := planFor(must(store.SwapAt(b.db)))
-		check(errors.Join(p.save(t.Context(), store.Options{}), keep(b.db, p.Kept)))
-		if found := must(Finish(t.Context(), b.db, store.Options{})); !found || len(b.names()) != 1 || b.shop() != "fresh" {
+		p := planFor(must(backup.SwapAt(b.db)))
+		check(errors.Join(p.save(t.Context(), db.Options{}), keep(b.db, p.Kept)))
+		if found := must(Finish(t.Context(), b.db, db.Options{})); !found || len(b.names()) != 1 || b.shop() != "fresh" {
 			t.Errorf("found %v, with %v", found, b.names())
 		}
 	}
@@ -367,7 +371,7 @@ func TestStandardToolsOpenIt(t *testing.T) {
 	if c := b.config(); c.Remote.Targets[0].Token != "sk_refund" || !config.Managed([]byte(b.text("comanda.toml"))) {
 		t.Errorf("the settings are\n%s", b.text("comanda.toml"))
 	}
-	if r := must(store.Restore(t.Context(), store.RestoreRequest{From: b.db, To: b.path("new.db")}, store.Options{})); r.Shop != "centro" || !r.Manifest {
+	if r := must(store.Restore(t.Context(), backup.RestoreRequest{From: b.db, To: b.path("new.db")}, db.Options{})); r.Shop != "centro" || !r.Manifest {
 		t.Errorf("restored %+v", r)
 	}
 	check(filepath.WalkDir(b.path("secrets"), func(path string, e fs.DirEntry, err error) error {

@@ -15,7 +15,9 @@ import (
 
 	"comanda/handlers/internal/ops/build"
 	"comanda/handlers/settings"
-	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/db"
+	"comanda/store/platform"
 )
 
 // Suffix ends the name of a whole backup.
@@ -29,7 +31,7 @@ const (
 
 const (
 	databaseName = "comanda.db"
-	factsName    = databaseName + store.ManifestSuffix
+	factsName    = databaseName + backup.ManifestSuffix
 	settingsName = "comanda.toml"
 	secretsDir   = "secrets/"
 	originalName = secretsDir + "original.toml" // the settings as they were written
@@ -38,7 +40,7 @@ const (
 
 // Facts describe a whole backup. They are also the manifest of its database.
 type Facts struct {
-	store.Manifest
+	backup.Manifest
 	Format  int      `json:"format"`
 	Version string   `json:"version"`           // of the comanda that made it
 	Unread  []string `json:"unread,omitempty"`  // the settings whose files could not be read, and are missing
@@ -51,10 +53,10 @@ type Copy struct {
 	Facts
 	OpenedWith string // of Open: the public half of the key that has decrypted it
 
-	snapshot *store.Snapshot // of Take
-	tables   string          // of Take: see Mark
-	plain    string          // the path of a backup that is only a database, or ""
-	scratch  store.Scratch
+	snapshot *backup.Snapshot // of Take
+	tables   string           // of Take: see Mark
+	plain    string           // the path of a backup that is only a database, or ""
+	scratch  backup.Scratch
 	files    map[string][]byte // all but the facts and the database, by their names in the archive
 
 	compressedBytes int64 // see compress
@@ -63,14 +65,14 @@ type Copy struct {
 // Take holds and checks the database at path as it is now, and collects the settings of line. The database may be in use,
 // and its disk full or read-only. Without a line the backup has no settings. A copy with Findings or Unread files is no
 // error. It can be encrypted until Close or the end of ctx.
-func Take(ctx context.Context, path string, line *settings.CommandLine, opt store.Options) (_ *Copy, err error) {
-	c := &Copy{Facts: Facts{Format: plainFormat, Version: build.Read(store.EngineVersion).Version}, files: map[string][]byte{}}
+func Take(ctx context.Context, path string, line *settings.CommandLine, opt db.Options) (_ *Copy, err error) {
+	c := &Copy{Facts: Facts{Format: plainFormat, Version: build.Read(db.EngineVersion).Version}, files: map[string][]byte{}}
 	if line != nil {
 		if err := c.collect(*line); err != nil {
 			return nil, fmt.Errorf("collect the settings: %w", err)
 		}
 	}
-	c.snapshot, err = store.OpenSnapshot(ctx, path, opt)
+	c.snapshot, err = backup.OpenSnapshot(ctx, path, opt)
 	if err != nil {
 		return nil, err
 	}
@@ -182,12 +184,12 @@ func (f Facts) Flaws() []string {
 }
 
 // Save writes the encrypted backup to a file, which gets its name only when it was read back.
-func (c *Copy) Save(ctx context.Context, path, public string, opt store.Options) error {
-	err := store.WriteFile(ctx, path, c.StoredBytes(), opt, func(w io.Writer) error { return c.Encrypt(ctx, w, public) })
+func (c *Copy) Save(ctx context.Context, path, public string, opt db.Options) error {
+	err := backup.WriteFile(ctx, path, c.StoredBytes(), opt, func(w io.Writer) error { return c.Encrypt(ctx, w, public) })
 	if err != nil {
 		return err
 	}
 	// It is encrypted, and the owner and the service must each reach the other's backups. After a failure it is still a backup.
-	_ = store.InheritACL(path)
+	_ = platform.InheritACL(path)
 	return nil
 }

@@ -11,7 +11,8 @@ import (
 	"golang.org/x/sys/windows"
 
 	"comanda/handlers/internal/text/terminal"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/platform"
 )
 
 // Install makes a shop start at boot from a copy of this program, and returns when it runs. It upgrades an installed service.
@@ -61,7 +62,7 @@ func Install(ctx context.Context, opt InstallOptions) (Result, error) {
 // notesOnFolder tells who else can change the shop, and a program in it that an administrator might run again.
 func notesOnFolder(s service) (notes []string) {
 	folder := s.shop.folder()
-	mode, fix, _ := store.FileExposure(folder) // unknown rights are no cause for a note
+	mode, fix, _ := platform.Exposure(folder) // unknown rights are no cause for a note
 	if mode&0o022 != 0 {
 		notes = append(notes, fmt.Sprintf("Other users of this PC can write to %s. To end that, %s.", folder, fix))
 	}
@@ -86,12 +87,12 @@ func ownProgram() string {
 	return "& " + terminal.QuoteForPowerShell(program)
 }
 
-func chooseShop(db string, installed *service) (shop, error) {
+func chooseShop(database string, installed *service) (shop, error) {
 	switch {
-	case store.IsURL(db):
+	case db.IsURL(database):
 		return shop{}, errors.New("the service runs a shop on a file, not on PostgreSQL")
-	case db != "":
-		path, err := filepath.Abs(db)
+	case database != "":
+		path, err := filepath.Abs(database)
 		return shop{db: path}, err
 	case installed != nil:
 		return installed.shop, nil
@@ -133,7 +134,7 @@ func realShop(s shop) (shop, error) {
 	if err := s.makeFolder(); err != nil {
 		return s, err
 	}
-	folder, err := store.RealPath(s.folder())
+	folder, err := platform.StoredPath(s.folder())
 	if err != nil {
 		return s, err
 	}
@@ -242,7 +243,7 @@ func makeProgramFolder(s service) error {
 // tidyProgramFolder removes what an installation has put beside the program, and the folder if that leaves it empty.
 func tidyProgramFolder(s service) {
 	(&programCopy{to: s.program}).cleanUp()
-	_ = store.RemoveFile(s.addressFile())
+	_ = platform.Remove(s.addressFile())
 	_ = os.Remove(filepath.Dir(s.program))
 }
 
@@ -269,7 +270,7 @@ func Remove(ctx context.Context) (Result, error) {
 	if err := revokeShop(s.shop); err != nil {
 		result.Notes = append(result.Notes, fmt.Sprintf("Some files still name the service's account (%v).", err))
 	}
-	_ = store.RemoveFile(s.program) // it may be the one that runs this command
+	_ = platform.Remove(s.program) // it may be the one that runs this command
 	if mayExist(s.program) {
 		result.Notes = append(result.Notes, fmt.Sprintf("%s is in use, so it stays. You can delete it later.", s.program))
 	}

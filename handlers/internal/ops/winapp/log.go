@@ -7,7 +7,7 @@ import (
 	"runtime/debug"
 	"sync"
 
-	"comanda/store"
+	"comanda/store/platform"
 )
 
 const maxLogBytes = 10 << 20
@@ -47,7 +47,7 @@ func (l *logFile) open() error {
 	if l.file != nil {
 		return nil
 	}
-	f, err := store.CreatePrivate(l.path) // the log has the one-time code
+	f, err := platform.CreatePrivate(l.path) // the log has the one-time code
 	if err != nil {
 		f, err = os.OpenFile(l.path, os.O_WRONLY, 0)
 	}
@@ -66,7 +66,7 @@ func (l *logFile) open() error {
 
 func (l *logFile) rotate() error {
 	l.closeFile()
-	if err := store.RenameFile(l.path, l.path+".1"); err != nil { // a viewer has one of the two open
+	if err := platform.RenameAndSync(l.path, l.path+".1"); err != nil { // a viewer has one of the two open
 		if err := os.Truncate(l.path, 0); err != nil {
 			return err
 		}

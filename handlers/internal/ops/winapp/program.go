@@ -5,7 +5,7 @@ import (
 	"io"
 	"os"
 
-	"comanda/store"
+	"comanda/store/platform"
 )
 
 // programCopy replaces the service's program, and keeps the old one for a rollback.
@@ -37,30 +37,30 @@ func (p *programCopy) prepare() error {
 // swap renames the old program first. Windows allows that while it runs, but not that it is replaced.
 func (p *programCopy) swap() error {
 	if mayExist(p.to) {
-		if err := store.RenameFile(p.to, p.old()); err != nil {
+		if err := platform.RenameAndSync(p.to, p.old()); err != nil {
 			return err
 		}
 		p.keptOld = true
 	}
-	err := store.RenameFile(p.draft(), p.to)
+	err := platform.RenameAndSync(p.draft(), p.to)
 	p.placed = err == nil
 	return err
 }
 
 func (p *programCopy) swapBack() error {
 	if p.placed {
-		if err := store.RenameFile(p.to, p.draft()); err != nil {
+		if err := platform.RenameAndSync(p.to, p.draft()); err != nil {
 			return err
 		}
 	}
 	if p.keptOld {
-		return store.RenameFile(p.old(), p.to)
+		return platform.RenameAndSync(p.old(), p.to)
 	}
 	return nil
 }
 
 // cleanUp leaves a program that still runs to the next installation.
 func (p *programCopy) cleanUp() {
-	_ = store.RemoveFile(p.draft())
-	_ = store.RemoveFile(p.old())
+	_ = platform.Remove(p.draft())
+	_ = platform.Remove(p.old())
 }

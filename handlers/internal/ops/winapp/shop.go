@@ -10,7 +10,7 @@ import (
 
 	"github.com/gofrs/flock"
 
-	"comanda/store"
+	"comanda/store/platform"
 )
 
 const databaseName = "comanda.db"
@@ -78,8 +78,8 @@ func (s shop) makeSettings() error {
 		return nil
 	}
 	draft := s.settings() + ".new"
-	_ = store.RemoveFile(draft) // a kill leaves one
-	f, err := store.CreatePrivate(draft)
+	_ = platform.Remove(draft) // a kill leaves one
+	f, err := platform.CreatePrivate(draft)
 	if err != nil {
 		return fmt.Errorf("make the settings: %w", err)
 	}
@@ -87,5 +87,5 @@ func (s shop) makeSettings() error {
 	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return fmt.Errorf("write the settings: %w", err)
 	}
-	return store.RenameFile(draft, s.settings())
+	return platform.RenameAndSync(draft, s.settings())
 }

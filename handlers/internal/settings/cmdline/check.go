@@ -13,7 +13,7 @@ import (
 
 	"comanda/handlers/config"
 	"comanda/schema/translate"
-	"comanda/store"
+	"comanda/store/db"
 )
 
 // Check refuses a misspelt variable, and a setting with two different values.
@@ -73,7 +73,7 @@ func isSame(f *kong.Flag, setting config.Setting) (bool, error) {
 	if err := f.Mapper.Decode(&kong.DecodeContext{Value: f.Value, Scan: scan}, inFile); err != nil {
 		return false, err
 	}
-	if IsPath(f) && !store.IsURL(inFile.String()) {
+	if IsPath(f) && !db.IsURL(inFile.String()) {
 		given, err := filepath.Abs(f.Target.String())
 		return err == nil && SamePath(given, inFile.String()), nil
 	}

@@ -15,7 +15,7 @@ import (
 
 	"comanda/handlers/config"
 	"comanda/handlers/internal/text/textfile"
-	"comanda/store"
+	"comanda/store/db"
 )
 
 // Environment gives flags their values from variables and from the settings file. It remembers where each value came from.
@@ -93,8 +93,8 @@ func (e *Environment) readFile(k *kong.Context) error {
 		file.Getenv = e.getenv
 	}
 	if file != nil && !named {
-		if db, ok := file.Settings["db"]; ok && !store.IsURL(db.Text()) {
-			err = errors.Join(err, fmt.Errorf("%s line %d: db can't stand here, since this file was found beside the database: leave it out, or name the file by --config", path, db.Line))
+		if database, ok := file.Settings["db"]; ok && !db.IsURL(database.Text()) {
+			err = errors.Join(err, fmt.Errorf("%s line %d: db can't stand here, since this file was found beside the database: leave it out, or name the file by --config", path, database.Line))
 		}
 	}
 	e.File, e.Fault = file, err

@@ -8,7 +8,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"comanda/handlers/config"
-	"comanda/store"
+	"comanda/store/db"
 )
 
 // Twin is the name of a flag's environment variable, or "".
@@ -71,9 +71,9 @@ func takesFile(command *kong.Node) bool {
 
 // BesideFile is the default path of a database's settings: shop.toml for shop.db, and comanda.toml in the working
 // directory for PostgreSQL.
-func BesideFile(db string) string {
-	if db == "" || store.IsURL(db) {
-		db = "comanda.db"
+func BesideFile(database string) string {
+	if database == "" || db.IsURL(database) {
+		database = "comanda.db"
 	}
-	return strings.TrimSuffix(db, filepath.Ext(db)) + ".toml"
+	return strings.TrimSuffix(database, filepath.Ext(database)) + ".toml"
 }

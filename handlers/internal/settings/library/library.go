@@ -8,22 +8,24 @@ import (
 	"comanda/handlers/settings"
 	"comanda/handlers/target"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // Outline adds the library's effects, workflows and schedules to c. Like settings.Outline, the result is only fit to be shown.
-func Outline(tx *store.Tx, c settings.RemoteConfig) (settings.RemoteConfig, error) {
-	var targets []store.Target
+func Outline(tx *outbox.Tx, c settings.RemoteConfig) (settings.RemoteConfig, error) {
+	var targets []outbox.Target
 	var workflows []workflow.Definition
-	var schedules []store.Schedule
-	err := tx.Together(store.Into(&targets, tx.Targets), store.Into(&workflows, tx.Workflows), store.Into(&schedules, tx.Schedules))
+	var schedules []runs.Schedule
+	err := tx.Together(db.Into(&targets, tx.Targets), db.Into(&workflows, runs.In(tx).Workflows), db.Into(&schedules, runs.In(tx).Schedules))
 	if err != nil {
 		return c, err
 	}
 	inLibrary := map[string]bool{}
 	for _, t := range targets {
 		inLibrary[t.Name] = t.InLibrary() && !has(c, t.Name)
-		if inLibrary[t.Name] && t.Address != store.InWorkflow {
+		if inLibrary[t.Name] && t.Address != outbox.InWorkflow {
 			c.Targets = append(slices.Clip(c.Targets), settings.TargetConfig{Name: t.Name, Effect: true, URL: t.Address, Dialect: &target.Dialect{}})
 		}
 	}

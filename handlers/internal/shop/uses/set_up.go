@@ -3,26 +3,31 @@ package uses
 import (
 	"slices"
 
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/journal"
+	"comanda/store/login"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // OffersSetUp reports whether the welcome page may set a shop up: the database is empty, or holds only simulated orders.
 // Its cost does not grow with the number of orders.
-func OffersSetUp(tx *store.Tx) (bool, error) {
+func OffersSetUp(tx *outbox.Tx) (bool, error) {
 	var (
 		isEmpty, usesTill, hasLimits bool
 
-		traces    store.Traces
-		accounts  []store.Account
-		targets   []store.Target
-		customers []store.Customer
+		traces    views.Traces
+		accounts  []login.Account
+		targets   []outbox.Target
+		customers []shop.Customer
 	)
 	readCustomer := func() (err error) {
-		customers, err = tx.Customers(store.CustomerQuery{Limit: 1})
+		customers, err = views.In(tx).Customers(views.CustomerQuery{Limit: 1})
 		return err
 	}
-	err := tx.Together(store.Into(&isEmpty, tx.IsEmptyShop), store.Into(&usesTill, tx.UsesTill), store.Into(&hasLimits, tx.HasCreditLimits),
-		store.Into(&traces, tx.Traces), store.Into(&accounts, tx.Accounts), store.Into(&targets, tx.Targets), readCustomer)
+	err := tx.Together(db.Into(&isEmpty, views.In(tx).IsEmptyShop), db.Into(&usesTill, journal.In(tx).UsesTill), db.Into(&hasLimits, shop.In(tx).HasCreditLimits),
+		db.Into(&traces, views.In(tx).Traces), db.Into(&accounts, login.In(tx).Accounts), db.Into(&targets, tx.Targets), readCustomer)
 	if err != nil {
 		return false, err
 	}
@@ -37,7 +42,7 @@ func OffersSetUp(tx *store.Tx) (bool, error) {
 		return false, nil
 	case traces.SourceAt > 0, traces.HasBoxes:
 		return false, nil
-	case len(traces.Effects) > 0, slices.ContainsFunc(targets, store.Target.Real):
+	case len(traces.Effects) > 0, slices.ContainsFunc(targets, outbox.Target.Real):
 		return false, nil
 	}
 	hasService, err := asksCreditService(tx)
@@ -55,25 +60,25 @@ func OffersSetUp(tx *store.Tx) (bool, error) {
 }
 
 // hasNamedSender reports whether an order has come from a sender of --source, which leaves no row among the sources.
-func hasNamedSender(tx *store.Tx) (bool, error) {
+func hasNamedSender(tx *outbox.Tx) (bool, error) {
 	const quarter = 15 * 60 * 1000 // ms
-	totals, err := tx.Totals(0, (tx.Now()/quarter+1)*quarter)
+	totals, err := views.In(tx).Totals(0, (tx.Now()/quarter+1)*quarter)
 	if err != nil {
 		return false, err
 	}
-	return slices.ContainsFunc(totals.BySource, func(t store.SourceTotal) bool { return t.Source != "" }), nil
+	return slices.ContainsFunc(totals.BySource, func(t views.SourceTotal) bool { return t.Source != "" }), nil
 }
 
 // byCreditService are triage.SourceRemote and triage.SourceSilent, which this package can't import.
 var byCreditService = []string{"remote", "book: remote silent"}
 
 // asksCreditService reports whether the newest order was put to the service of --credit-url, which leaves no other trace.
-func asksCreditService(tx *store.Tx) (bool, error) {
-	newest, err := tx.Orders(0, 1)
+func asksCreditService(tx *outbox.Tx) (bool, error) {
+	newest, err := shop.In(tx).Orders(0, 1)
 	if err != nil {
 		return false, err
 	}
-	return slices.ContainsFunc(newest, func(o store.Order) bool {
+	return slices.ContainsFunc(newest, func(o shop.Order) bool {
 		return slices.Contains(byCreditService, o.CreditSource)
 	}), nil
 }

@@ -8,7 +8,12 @@ import (
 	"slices"
 	"time"
 
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+	"comanda/store/shop"
+	"comanda/store/stock"
+	"comanda/store/views"
 )
 
 // Lapse is how long a box may go on working without a use before that use ends. It is counted back from the box's last
@@ -43,23 +48,23 @@ func (s Set) NoShop() bool { return s.Outbox && !s.Counter && !s.WebShop }
 
 // facts are all that the uses follow from.
 type facts struct {
-	store.Traces
+	views.Traces
 	now         int64
-	setUp       store.SetUp
+	setUp       shop.SetUp
 	sells       bool
 	currency    string // of the articles
-	targets     []store.Target
-	runs        []store.RunCount
+	targets     []outbox.Target
+	runs        []runs.RunCount
 	ledgerTypes map[string]string
 }
 
 // Read finds the uses of a database. ledgerTypes has the target of each ticket type that the program knows.
-func Read(tx *store.Tx, ledgerTypes map[string]string) (Set, error) {
+func Read(tx *outbox.Tx, ledgerTypes map[string]string) (Set, error) {
 	f := facts{now: tx.Now(), ledgerTypes: map[string]string{}}
-	err := tx.Together(store.Into(&f.Traces, tx.Traces), store.Into(&f.setUp, tx.SetUp), store.Into(&f.targets, tx.Targets),
-		store.Into(&f.runs, tx.RunCounts),
+	err := tx.Together(db.Into(&f.Traces, views.In(tx).Traces), db.Into(&f.setUp, shop.In(tx).SetUp), db.Into(&f.targets, tx.Targets),
+		db.Into(&f.runs, runs.In(tx).RunCounts),
 		func() error {
-			currency, err := tx.ArticlesCurrency()
+			currency, err := stock.In(tx).ArticlesCurrency()
 			f.sells = currency != ""
 			f.currency = string(currency)
 			return err
@@ -91,7 +96,7 @@ func (f facts) uses() Set {
 	}
 	hasUnusedEffect := len(s.Effects) > 0
 	s.Counter = isRecent(f.TillAt) || hasChosen(AtCounter)
-	s.WebShop = isRecent(f.SourceAt) || hasChosen(Online) || f.isReal(store.LedgerRefund) || f.HasBoxes
+	s.WebShop = isRecent(f.SourceAt) || hasChosen(Online) || f.isReal(outbox.LedgerRefund) || f.HasBoxes
 	for _, e := range f.Effects {
 		if e.OfOrder {
 			continue
@@ -109,7 +114,7 @@ func (f facts) uses() Set {
 		switch {
 		case f.sells && f.TillAt == 0:
 			s.Counter = true
-		case f.isReal(store.LedgerInventory), f.IsNamed && isRecent(f.OrderAt): // the lesson names no shop
+		case f.isReal(outbox.LedgerInventory), f.IsNamed && isRecent(f.OrderAt): // the lesson names no shop
 			s.WebShop = true
 		case hasUnusedEffect:
 			s.Outbox = true
@@ -134,7 +139,7 @@ func (f facts) lastWork() int64 {
 
 func (f facts) workflows() (names []string) {
 	for _, t := range f.targets {
-		if t.Address == store.InWorkflow {
+		if t.Address == outbox.InWorkflow {
 			names = append(names, t.Name)
 		}
 	}
@@ -146,7 +151,7 @@ func (f facts) workflows() (names []string) {
 }
 
 func (f facts) isReal(target string) bool {
-	return slices.ContainsFunc(f.targets, func(t store.Target) bool { return t.Name == target && t.Real() })
+	return slices.ContainsFunc(f.targets, func(t outbox.Target) bool { return t.Name == target && t.Real() })
 }
 
 func (f facts) isSetUp(ticketType string) bool {
@@ -167,7 +172,7 @@ func (f facts) unusedEffects() []string {
 		}
 	}
 	return slices.DeleteFunc(all, func(name string) bool {
-		hasTicket := slices.ContainsFunc(f.Effects, func(e store.EffectTrace) bool { return e.Type == name })
-		return hasTicket || !store.IsOwnEffect(name)
+		hasTicket := slices.ContainsFunc(f.Effects, func(e views.EffectTrace) bool { return e.Type == name })
+		return hasTicket || !outbox.IsOwnEffect(name)
 	})
 }

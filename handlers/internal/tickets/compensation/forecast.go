@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/runs"
 )
 
 // Outcome is what becomes of a step when its run is stopped.
@@ -27,7 +27,7 @@ var Outcomes = []Outcome{PivotDone, PivotOpen, Undone, UndoneIfDone, Stays, Stay
 
 // Forecast counts a run's tickets by step and by their outcome if the run is stopped now. It leaves out those that were
 // discarded or compensated earlier.
-func Forecast(story store.RunStory) map[string]map[Outcome]int64 {
+func Forecast(story runs.RunStory) map[string]map[Outcome]int64 {
 	steps := map[string]workflow.Step{}
 	counts := map[string]map[Outcome]int64{}
 	for _, step := range story.Definition.Steps {
@@ -81,15 +81,15 @@ func Forecast(story store.RunStory) map[string]map[Outcome]int64 {
 }
 
 // isNamedAsLost reports whether a cancellation must name a ticket's step, and then counts the ticket as not happened.
-func isNamedAsLost(story store.RunStory, t store.RunStep) bool {
+func isNamedAsLost(story runs.RunStory, t runs.RunStep) bool {
 	return t.LacksRow && t.Step == story.WaitsStep
 }
 
 // NeverSent names the steps that do not go out, or not for all their elements, if the run is stopped now.
-func NeverSent(story store.RunStory) (names []string) {
+func NeverSent(story runs.RunStory) (names []string) {
 	forecast := Forecast(story)
 	for _, step := range story.Definition.Steps {
-		hasBegun := slices.ContainsFunc(story.Steps, func(t store.RunStep) bool { return t.Step == step.Name })
+		hasBegun := slices.ContainsFunc(story.Steps, func(t runs.RunStep) bool { return t.Step == step.Name })
 		isUnsent := !hasBegun || forecast[step.Name][Withdrawn] > 0
 		if isUnsent && step.Signal == "" {
 			names = append(names, step.Name)
@@ -99,27 +99,27 @@ func NeverSent(story store.RunStory) (names []string) {
 }
 
 // HasKeptSignal reports whether a step's signal has come, and the step has not taken it yet.
-func HasKeptSignal(story store.RunStory, step workflow.Step) bool {
+func HasKeptSignal(story runs.RunStory, step workflow.Step) bool {
 	return step.Signal != "" && slices.Contains(story.KeptSignals, step.Signal)
 }
 
-func rollsBack(story store.RunStory) bool { return DonePivot(story) == "" && !IsEnding(story.Run) }
+func rollsBack(story runs.RunStory) bool { return DonePivot(story) == "" && !IsEnding(story.Run) }
 
 // ContinueRollsBack reports whether a run waits with a question after which RunContinue compensates its steps.
-func ContinueRollsBack(story store.RunStory) bool {
+func ContinueRollsBack(story runs.RunStory) bool {
 	isOptional := func(s workflow.Step) bool { return s.Name == story.WaitsStep && s.Optional }
 	failsByChild := story.WaitsFor == workflow.WaitsChildFailed && !slices.ContainsFunc(story.Definition.Steps, isOptional)
 	return story.WaitsFor == workflow.WaitsIrreversible || (failsByChild && story.Definition.HasUndo() && rollsBack(story))
 }
 
 // IsEnding reports whether an operator has ended a run without a rollback, and it has not failed yet.
-func IsEnding(r store.Run) bool { return r.State == workflow.Running && r.Cancelled }
+func IsEnding(r runs.Run) bool { return r.State == workflow.Running && r.Cancelled }
 
 // DonePivot names a pivot that the run has passed, or is "".
-func DonePivot(story store.RunStory) string { return pivotIn(story, workflow.Done, workflow.DoneLate) }
+func DonePivot(story runs.RunStory) string { return pivotIn(story, workflow.Done, workflow.DoneLate) }
 
 // BlockingPivot names the pivot in flight or in doubt because of which the run can't be cancelled, or is "".
-func BlockingPivot(story store.RunStory) string {
+func BlockingPivot(story runs.RunStory) string {
 	if story.PivotIsPresumed && story.WaitsFor != workflow.WaitsLostRow {
 		return ""
 	}
@@ -127,16 +127,16 @@ func BlockingPivot(story store.RunStory) string {
 }
 
 // openPivot names the pivot whose outcome decides whether the run can be rolled back, or is "".
-func openPivot(story store.RunStory) string {
+func openPivot(story runs.RunStory) string {
 	if story.State != workflow.Running || !rollsBack(story) || story.PivotIsUnreached {
 		return ""
 	}
 	return pivotIn(story, workflow.InFlight, workflow.InDoubt)
 }
 
-func pivotIn(story store.RunStory, statuses ...workflow.Status) string {
+func pivotIn(story runs.RunStory, statuses ...workflow.Status) string {
 	for _, step := range story.Definition.Steps {
-		matches := func(t store.RunStep) bool {
+		matches := func(t runs.RunStep) bool {
 			return t.Step == step.Name && slices.Contains(statuses, t.Status) && !isNamedAsLost(story, t)
 		}
 		if step.Pivot && slices.ContainsFunc(story.Steps, matches) {

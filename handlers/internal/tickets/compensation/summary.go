@@ -7,7 +7,8 @@ import (
 	"slices"
 
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // A summary reads no further run once it has reached either bound.
@@ -35,13 +36,13 @@ type Step struct {
 }
 
 // OfRun is the summary of cancelling one run.
-func OfRun(story store.RunStory) (s Summary) {
+func OfRun(story runs.RunStory) (s Summary) {
 	s.addRun(story)
 	return s
 }
 
 // OfTree is OfRun with the other runs that the cancellation stops.
-func OfTree(tx *store.Tx, story store.RunStory) (Summary, error) {
+func OfTree(tx *outbox.Tx, story runs.RunStory) (Summary, error) {
 	if len(relatives(story)) == 0 {
 		return OfRun(story), nil
 	}
@@ -49,14 +50,14 @@ func OfTree(tx *store.Tx, story store.RunStory) (Summary, error) {
 }
 
 // OfCancel is the summary of cancelling some runs, and of what that does to their trees.
-func OfCancel(tx *store.Tx, runs []int64) (s Summary, err error) {
+func OfCancel(tx *outbox.Tx, runs []int64) (s Summary, err error) {
 	err = s.examine(tx, runs, s.addRun)
 	return s, err
 }
 
 // OfDismissal names the steps that the first of some ended runs have left done.
-func OfDismissal(tx *store.Tx, runs []int64) (s Summary, err error) {
-	err = s.examine(tx, runs, func(story store.RunStory) []reached {
+func OfDismissal(tx *outbox.Tx, runIDs []int64) (s Summary, err error) {
+	err = s.examine(tx, runIDs, func(story runs.RunStory) []reached {
 		for _, name := range story.StaysDone() {
 			s.Steps = counted(s.Steps, story.Workflow, name, Stays)
 		}
@@ -67,31 +68,31 @@ func OfDismissal(tx *store.Tx, runs []int64) (s Summary, err error) {
 }
 
 // OfDiscard is the summary of discarding some steps and undos. It takes their idempotency keys by their ids.
-func OfDiscard(tx *store.Tx, keys map[int64]string) (s Summary, err error) {
-	var runs []int64
+func OfDiscard(tx *outbox.Tx, keys map[int64]string) (s Summary, err error) {
+	var runIDs []int64
 	isListed := map[string]bool{} // by the prefix that the keys of a run share
 	for _, ticket := range slices.Sorted(maps.Keys(keys)) {
-		prefix := store.StepKeyPrefix(keys[ticket])
+		prefix := outbox.StepKeyPrefix(keys[ticket])
 		if isListed[prefix] {
 			continue
 		}
-		if len(runs) == mostRuns {
+		if len(runIDs) == mostRuns {
 			isListed[prefix] = true
 			s.Unexamined++
 			continue
 		}
-		run, err := tx.RunOfTicket(ticket)
-		if errors.Is(err, store.ErrNotFound) { // another program has given its ticket the key of a step
+		run, err := runs.In(tx).RunOfTicket(ticket)
+		if errors.Is(err, outbox.ErrNotFound) { // another program has given its ticket the key of a step
 			continue
 		}
 		if err != nil {
 			return s, fmt.Errorf("find the run of ticket %d: %w", ticket, err)
 		}
 		isListed[prefix] = true
-		runs = append(runs, run.ID)
+		runIDs = append(runIDs, run.ID)
 	}
-	isDiscarded := func(t store.RunStep) bool { return keys[t.TicketID] != "" }
-	err = s.examine(tx, runs, func(story store.RunStory) []reached { return s.addDiscard(story, isDiscarded) })
+	isDiscarded := func(t runs.RunStep) bool { return keys[t.TicketID] != "" }
+	err = s.examine(tx, runIDs, func(story runs.RunStory) []reached { return s.addDiscard(story, isDiscarded) })
 	s.NeverSent = nil // it would name the discarded steps themselves
 	return s, err
 }
@@ -105,7 +106,7 @@ type reached struct {
 }
 
 // relatives are the unfinished children of a run that stops, and the parent of one that rolls back.
-func relatives(story store.RunStory) (all []reached) {
+func relatives(story runs.RunStory) (all []reached) {
 	compensates := rollsBack(story)
 	if story.ParentID != 0 && compensates {
 		all = append(all, reached{run: story.ParentID, failedChild: story.ID})
@@ -119,7 +120,7 @@ func relatives(story store.RunStory) (all []reached) {
 }
 
 // examine calls add for each run within the bounds, follows the relatives that it returns, and counts the others.
-func (s *Summary) examine(tx *store.Tx, runs []int64, add func(store.RunStory) []reached) error {
+func (s *Summary) examine(tx *outbox.Tx, runIDs []int64, add func(runs.RunStory) []reached) error {
 	var all []reached
 	isListed := map[int64]bool{}
 	list := func(more ...reached) {
@@ -130,7 +131,7 @@ func (s *Summary) examine(tx *store.Tx, runs []int64, add func(store.RunStory) [
 			}
 		}
 	}
-	for _, id := range runs {
+	for _, id := range runIDs {
 		list(reached{run: id})
 	}
 	ticketsRead := 0
@@ -140,7 +141,7 @@ func (s *Summary) examine(tx *store.Tx, runs []int64, add func(store.RunStory) [
 			break
 		}
 		r := all[i]
-		story, err := tx.RunOutline(r.run)
+		story, err := runs.In(tx).RunOutline(r.run)
 		if err != nil {
 			return fmt.Errorf("read run %d: %w", r.run, err)
 		}
@@ -159,16 +160,16 @@ func (s *Summary) examine(tx *store.Tx, runs []int64, add func(store.RunStory) [
 }
 
 // addRejection is for the parent of a child that rolls back.
-func (s *Summary) addRejection(story store.RunStory, child int64) []reached {
-	i := slices.IndexFunc(story.Steps, func(t store.RunStep) bool { return t.ChildID == child })
+func (s *Summary) addRejection(story runs.RunStory, child int64) []reached {
+	i := slices.IndexFunc(story.Steps, func(t runs.RunStep) bool { return t.ChildID == child })
 	if i < 0 || !rollsBack(story) {
 		return nil
 	}
 	story.Steps[i].Status = workflow.Refused
-	return s.addDiscard(story, func(t store.RunStep) bool { return t.ChildID == child })
+	return s.addDiscard(story, func(t runs.RunStep) bool { return t.ChildID == child })
 }
 
-func (s *Summary) addDiscard(story store.RunStory, isLost func(store.RunStep) bool) []reached {
+func (s *Summary) addDiscard(story runs.RunStory, isLost func(runs.RunStep) bool) []reached {
 	losesTicket := map[string]bool{}
 	losesUndo := map[string]bool{}
 	for _, t := range story.Steps {
@@ -193,7 +194,7 @@ func (s *Summary) addDiscard(story store.RunStory, isLost func(store.RunStep) bo
 }
 
 // addChild is for a run whose parent stops. One that has reached its pivot goes on, unless the parent ends without a rollback.
-func (s *Summary) addChild(story store.RunStory) []reached {
+func (s *Summary) addChild(story runs.RunStory) []reached {
 	hasReachedPivot := DonePivot(story) != "" || openPivot(story) != ""
 	if hasReachedPivot && !story.Cancelled {
 		return s.addOutcomes(story)
@@ -201,14 +202,14 @@ func (s *Summary) addChild(story store.RunStory) []reached {
 	return s.addRun(story)
 }
 
-func (s *Summary) addRun(story store.RunStory) []reached {
+func (s *Summary) addRun(story runs.RunStory) []reached {
 	for _, name := range NeverSent(story) {
 		s.NeverSent = counted(s.NeverSent, story.Workflow, name, Withdrawn)
 	}
 	return s.addOutcomes(story)
 }
 
-func (s *Summary) addOutcomes(story store.RunStory) []reached {
+func (s *Summary) addOutcomes(story runs.RunStory) []reached {
 	if rollsBack(story) {
 		s.RolledBack++
 	}

@@ -15,15 +15,15 @@ import (
 	"time"
 
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // Client makes an effect's requests. Its transport must be wrapped by [Observe].
 type Client interface {
-	Letter(context.Context, store.Outgoing) (store.Letter, error)
-	Key(store.Outgoing) string
-	Send(context.Context, store.Letter) store.Reply
-	Lookup(context.Context, store.Outgoing) store.Finding
+	Letter(context.Context, outbox.Outgoing) (outbox.Letter, error)
+	Key(outbox.Outgoing) string
+	Send(context.Context, outbox.Letter) outbox.Reply
+	Lookup(context.Context, outbox.Outgoing) outbox.Finding
 }
 
 // Options say what to send, and what the settings promise.

@@ -6,7 +6,8 @@ import (
 	"time"
 
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // LongestStep returns the ticket with the longest key that some workflows can make for an effect, or nil if they don't use it.
@@ -14,7 +15,7 @@ func LongestStep(effect string, workflows []workflow.Definition) (longest *workf
 	length := 0
 	for _, w := range workflows {
 		for _, ref := range lastTickets(effect, w) {
-			key := store.LongestStepKey("", ref)
+			key := runs.LongestStepKey("", ref)
 			if len(key) > length {
 				length = len(key)
 				longest = &ref
@@ -45,11 +46,11 @@ func lastTickets(effect string, w workflow.Definition) (refs []workflow.Ref) {
 const longestShopName = 40
 
 // ticket gives the same idempotency key for the same name.
-func (c *checker) ticket(name, payload string) store.Outgoing {
-	work := store.Work{OrderID: c.Aggregate, EffectKey: "comanda-check-" + c.id + "-" + name, Payload: payload}
-	o := store.Outgoing{Work: work, LedgerType: c.Effect, CreatedAt: time.Now().UnixMilli()}
+func (c *checker) ticket(name, payload string) outbox.Outgoing {
+	work := outbox.Work{OrderID: c.Aggregate, EffectKey: "comanda-check-" + c.id + "-" + name, Payload: payload}
+	o := outbox.Outgoing{Work: work, LedgerType: c.Effect, CreatedAt: time.Now().UnixMilli()}
 	if c.Step != nil {
-		o.EffectKey = store.LongestStepKey(work.EffectKey+"-", *c.Step)
+		o.EffectKey = runs.LongestStepKey(work.EffectKey+"-", *c.Step)
 		o.Shop = strings.Repeat("x", longestShopName)
 	}
 	o.Key = c.client.Key(o)

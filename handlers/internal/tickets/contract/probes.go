@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
 	"comanda/store/wake"
 )
 
@@ -14,7 +14,7 @@ import (
 func (c *checker) sendFirst(ctx context.Context) finding {
 	c.first = c.sendOnce(ctx, c.newRequest(ctx, "1", c.Payload))
 	switch {
-	case c.first.Evidence == store.Accepted && !c.HasLookup:
+	case c.first.Evidence == outbox.Accepted && !c.HasLookup:
 		return found(Unknown, "The request got %s and is pending, but no lookup-url can tell its end.", c.first)
 	case c.first.isSuccess():
 		return found(Yes, "The request got %s.", c.first)
@@ -110,14 +110,14 @@ func (c *checker) sendRejected(ctx context.Context) finding {
 	}
 	r := c.newRequest(ctx, "5", c.Rejected)
 	rejection := c.send(ctx, r)
-	if rejection.Evidence != store.Rejected {
+	if rejection.Evidence != outbox.Rejected {
 		return found(Unknown, "The payload got %s, which is no rejection.", rejection)
 	}
 	repeat := c.send(ctx, r)
 	if repeat.isSuccess() {
 		return found(No, "The request was rejected, and its repeat got %s.", repeat)
 	}
-	if repeat.Evidence != store.Rejected {
+	if repeat.Evidence != outbox.Rejected {
 		return found(Unknown, "The request was rejected, and its repeat got %s.", repeat)
 	}
 	if repeat.Replayed {
@@ -145,10 +145,10 @@ func (c *checker) lookUp(ctx context.Context) finding {
 	}
 	endOfGrace := time.Now().Add(c.LookupGrace)
 	unused := c.client.Lookup(ctx, c.ticket("unused", c.Payload))
-	if unused.Knowledge == store.CouldNotAsk {
+	if unused.Knowledge == outbox.CouldNotAsk {
 		return found(Unknown, "The lookup failed (%s).", unused.Detail)
 	}
-	if unused.Knowledge != store.Absent {
+	if unused.Knowledge != outbox.Absent {
 		return found(No, "A key that was never sent is %q, where it must be absent (%s).", unused.Knowledge, unused.Detail)
 	}
 	// The key has no receipt here, since a relay looks up the sends whose responses it has lost.
@@ -160,25 +160,25 @@ func (c *checker) lookUp(ctx context.Context) finding {
 		used = c.client.Lookup(ctx, c.first.request.ticket)
 	}
 	haveIDs := used.Receipt != "" && c.first.Receipt != ""
-	if haveIDs && used.Receipt != c.first.Receipt && used.Knowledge == store.Found {
+	if haveIDs && used.Receipt != c.first.Receipt && used.Knowledge == outbox.Found {
 		return found(Unknown, "The first key got the id %q, but its lookup gives %q.", c.first.Receipt, used.Receipt)
 	}
 	switch used.Knowledge {
-	case store.FoundPending:
+	case outbox.FoundPending:
 		if c.lagsBehind(used) {
 			return found(Unknown, "The first key has succeeded, but its lookup stays pending. After a lost response its ticket would not end.")
 		}
 		return found(Yes, "The first key is pending, so its end was not seen. A key that was never sent is absent.")
-	case store.Found:
+	case outbox.Found:
 		return found(Yes, "The first key is found, and a key that was never sent is absent.")
-	case store.CouldNotAsk:
+	case outbox.CouldNotAsk:
 		return found(Unknown, "The lookup of the first key failed (%s).", used.Detail)
 	}
 	return found(No, "The first key has succeeded, but the lookup says %q (%s).", used.Knowledge, used.Detail)
 }
 
 // lagsBehind reports whether a lookup of the first key knows less than its response has said.
-func (c *checker) lagsBehind(f store.Finding) bool {
-	isStillPending := f.Knowledge == store.FoundPending && c.first.Evidence == store.Happened
-	return f.Knowledge == store.Absent || isStillPending
+func (c *checker) lagsBehind(f outbox.Finding) bool {
+	isStillPending := f.Knowledge == outbox.FoundPending && c.first.Evidence == outbox.Happened
+	return f.Knowledge == outbox.Absent || isStillPending
 }

@@ -13,20 +13,21 @@ import (
 	"strings"
 	"time"
 
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/outbox/form"
 	"comanda/store/wake"
 )
 
 // request is a ticket that exists only in memory, with its letter.
 type request struct {
-	ticket store.Outgoing
-	letter store.Letter
+	ticket outbox.Outgoing
+	letter outbox.Letter
 	err    error // why there is no letter
 }
 
 // response is the outcome of a send.
 type response struct {
-	store.Reply
+	outbox.Reply
 	request request
 	took    time.Duration
 
@@ -36,12 +37,12 @@ type response struct {
 }
 
 func (r response) isSuccess() bool {
-	return r.Evidence == store.Happened || r.Evidence == store.Accepted
+	return r.Evidence == outbox.Happened || r.Evidence == outbox.Accepted
 }
 
 // isTransient reports whether the service has responded, and a relay would retry.
 func (r response) isTransient() bool {
-	return r.Status != 0 && (r.Evidence == store.Unknown || r.Evidence == store.NotYet)
+	return r.Status != 0 && (r.Evidence == outbox.Unknown || r.Evidence == outbox.NotYet)
 }
 
 // isLike reports whether two responses speak of the same effect. Beside an id the body may differ, as a timestamp does.
@@ -98,8 +99,8 @@ func (r response) String() string {
 func (c *checker) newRequest(ctx context.Context, name, payload string) request {
 	r := request{ticket: c.ticket(name, payload)}
 	r.letter, r.err = c.client.Letter(ctx, r.ticket)
-	r.letter.WantsResult = store.IsStepKey(r.ticket.EffectKey)
-	r.letter.IsUndo = store.IsUndoKey(r.ticket.EffectKey)
+	r.letter.WantsResult = outbox.IsStepKey(r.ticket.EffectKey)
+	r.letter.IsUndo = form.IsUndoKey(r.ticket.EffectKey)
 	if r.err == nil && !slices.Contains(c.keys, r.ticket.Key) {
 		c.keys = append(c.keys, r.ticket.Key)
 	}
@@ -108,13 +109,13 @@ func (c *checker) newRequest(ctx context.Context, name, payload string) request 
 
 func (c *checker) sendOnce(ctx context.Context, r request) response {
 	if r.err != nil {
-		return response{Reply: store.Reply{Evidence: store.NotSent, Detail: "the request could not be built: " + r.err.Error()}}
+		return response{Reply: outbox.Reply{Evidence: outbox.NotSent, Detail: "the request could not be built: " + r.err.Error()}}
 	}
 	var seen observed
 	began := time.Now()
 	reply := c.client.Send(context.WithValue(ctx, observedKey{}, &seen), r.letter)
-	if reply.NestedFailure != (store.Why{}) { // a check needs a payload that succeeds, also where fail-when would judge it
-		reply.Evidence = store.Doubtful
+	if reply.NestedFailure != (outbox.Why{}) { // a check needs a payload that succeeds, also where fail-when would judge it
+		reply.Evidence = outbox.Doubtful
 		reply = reply.Saying(reply.NestedFailure)
 	}
 	withoutKeys := strings.NewReplacer(r.ticket.Key, "KEY", r.ticket.EffectKey, "KEY")

@@ -13,6 +13,10 @@ import (
 	"comanda/handlers/internal/tickets/compensation"
 	"comanda/schema/workflow"
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/login"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 const (
@@ -22,12 +26,12 @@ const (
 
 // Act is one act on the runs with some ids, on all that wait after a restore, or on all that match a filter.
 type Act struct {
-	store.RunAct
+	runs.RunAct
 	IDs      []int64
 	Restored bool           // in place of IDs
 	Filter   Filter         // in place of both
 	Zone     *time.Location // of the times in Filter; nil means UTC
-	Limits   *store.Limits  // of the login that acts, or nil
+	Limits   *login.Limits  // of the login that acts, or nil
 
 	// IgnoreLaterRuns has a refresh by filter also take the runs of Report.LeftOut.
 	IgnoreLaterRuns bool
@@ -61,7 +65,7 @@ func (a Act) Preview(ctx context.Context, db *store.DB) (Report, error) {
 		return Report{}, err
 	}
 	var compensated compensation.Summary
-	err = db.View(ctx, func(tx *store.Tx) (err error) {
+	err = db.View(ctx, func(tx *outbox.Tx) (err error) {
 		compensated, err = a.compensationOf(tx, all)
 		return err
 	})
@@ -80,7 +84,7 @@ func (a Act) Preview(ctx context.Context, db *store.DB) (Report, error) {
 
 // try finds out which runs refuse the act, in transactions that it rolls back.
 func (a Act) try(ctx context.Context, db *store.DB, chosen []One) (all []One, err error) {
-	if a.Restored && a.Do == store.RunContinue { // each of these can be continued, or is marked already
+	if a.Restored && a.Do == runs.RunContinue { // each of these can be continued, or is marked already
 		return chosen, nil
 	}
 	for some := range slices.Chunk(chosen, runsInTurn) {
@@ -88,7 +92,7 @@ func (a Act) try(ctx context.Context, db *store.DB, chosen []One) (all []One, er
 			time.Sleep(betweenTurns)
 		}
 		var tried []One
-		err := db.Update(ctx, func(tx *store.Tx) (err error) {
+		err := db.Update(ctx, func(tx *outbox.Tx) (err error) {
 			tried, err = a.carryIn(tx, some, true)
 			if err != nil {
 				return err
@@ -103,11 +107,11 @@ func (a Act) try(ctx context.Context, db *store.DB, chosen []One) (all []One, er
 	return all, nil
 }
 
-func (a Act) compensationOf(tx *store.Tx, all []One) (compensation.Summary, error) {
+func (a Act) compensationOf(tx *outbox.Tx, all []One) (compensation.Summary, error) {
 	switch a.Do {
-	case store.RunCancel:
+	case runs.RunCancel:
 		return compensation.OfCancel(tx, allowedIDs(all))
-	case store.RunDismiss:
+	case runs.RunDismiss:
 		return compensation.OfDismissal(tx, allowedIDs(all))
 	}
 	return compensation.Summary{}, nil
@@ -124,18 +128,18 @@ func allowedIDs(all []One) (ids []int64) {
 
 // Carry does the act in short transactions. A run whose state does not allow it is left alone and reported. The error is an
 // acts.Problem for an act that is invalid in itself, or ErrNotAsPreviewed.
-func (a Act) Carry(ctx context.Context, db *store.DB) (Report, error) {
-	a.previewedAt = cmp.Or(readCoverage(a.Previewed).previewedAt, db.Now().UnixMilli())
-	err := a.checkAppDB(ctx, db)
+func (a Act) Carry(ctx context.Context, database *store.DB) (Report, error) {
+	a.previewedAt = cmp.Or(readCoverage(a.Previewed).previewedAt, database.Now().UnixMilli())
+	err := a.checkAppDB(ctx, database)
 	if err != nil {
 		return Report{}, err
 	}
-	chosen, err := a.choose(ctx, db)
+	chosen, err := a.choose(ctx, database)
 	if err != nil {
 		return Report{}, err
 	}
 	if a.Previewed != "" && len(chosen) > 0 {
-		chosen, err = a.asPreviewed(ctx, db, chosen)
+		chosen, err = a.asPreviewed(ctx, database, chosen)
 		if err != nil {
 			return Report{}, err
 		}
@@ -147,7 +151,7 @@ func (a Act) Carry(ctx context.Context, db *store.DB) (Report, error) {
 			time.Sleep(betweenTurns)
 		}
 		var done []One
-		err := db.Update(context.WithoutCancel(ctx), func(tx *store.Tx) (err error) {
+		err := database.Update(context.WithoutCancel(ctx), func(tx *outbox.Tx) (err error) {
 			done, err = a.carryIn(tx, some, false)
 			if err != nil {
 				return err
@@ -162,7 +166,7 @@ func (a Act) Carry(ctx context.Context, db *store.DB) (Report, error) {
 				return Report{}, err
 			}
 			// Earlier batches are committed, so the caller must not take the error to mean that nothing changed.
-			return Report{}, fmt.Errorf("%w: the act has got through %d of %d runs: %v", store.ErrUnknownOutcome, len(all), len(chosen), err)
+			return Report{}, fmt.Errorf("%w: the act has got through %d of %d runs: %v", db.ErrUnknownOutcome, len(all), len(chosen), err)
 		}
 		all = append(all, done...)
 	}
@@ -213,14 +217,14 @@ func (a Act) choose(ctx context.Context, db *store.DB) (chosen []One, err error)
 
 // restoredRuns lists the runs that a restore holds. Continuing also takes those that it has only left with a step in review.
 func (a Act) restoredRuns(ctx context.Context, db *store.DB) ([]One, error) {
-	held, err := a.listAll(ctx, db, store.RunFilter{WaitsFor: workflow.WaitsRestored})
+	held, err := a.listAll(ctx, db, runs.RunFilter{WaitsFor: workflow.WaitsRestored})
 	if err != nil {
 		return nil, err
 	}
-	if a.Do != store.RunContinue {
+	if a.Do != runs.RunContinue {
 		return held, nil
 	}
-	inDoubt, err := a.listAll(ctx, db, store.RunFilter{WaitsFor: workflow.WaitsInDoubt})
+	inDoubt, err := a.listAll(ctx, db, runs.RunFilter{WaitsFor: workflow.WaitsInDoubt})
 	if err != nil {
 		return nil, err
 	}
@@ -234,9 +238,9 @@ func (a Act) restoredRuns(ctx context.Context, db *store.DB) ([]One, error) {
 // withDifferingSteps adds, as skipped, the other runs that have a step in review for a restore's difference.
 func withDifferingSteps(ctx context.Context, db *store.DB, chosen []One) ([]One, error) {
 	var skipped []One
-	err := db.View(ctx, func(tx *store.Tx) error {
+	err := db.View(ctx, func(tx *outbox.Tx) error {
 		skipped = nil
-		steps, err := tx.DifferingSteps()
+		steps, err := runs.In(tx).DifferingSteps()
 		if err != nil {
 			return err
 		}
@@ -249,7 +253,7 @@ func withDifferingSteps(ctx context.Context, db *store.DB, chosen []One) ([]One,
 				continue
 			}
 			isListed[step.RunID] = true
-			r, err := tx.Run(step.RunID)
+			r, err := runs.In(tx).Run(step.RunID)
 			if err != nil {
 				return err
 			}
@@ -264,30 +268,30 @@ func withDifferingSteps(ctx context.Context, db *store.DB, chosen []One) ([]One,
 }
 
 // skipIfHeld marks a run that only its number continues, unless the act names it.
-func (a Act) skipIfHeld(tx *store.Tx, r store.Run) (One, error) {
+func (a Act) skipIfHeld(tx *outbox.Tx, r runs.Run) (One, error) {
 	one := oneOf(r)
-	if !a.Restored || a.Do != store.RunContinue {
+	if !a.Restored || a.Do != runs.RunContinue {
 		return one, nil
 	}
 	var err error
-	one.isSkipped, err = tx.ContinuesOnlyByNumber(r)
+	one.isSkipped, err = runs.In(tx).ContinuesOnlyByNumber(r)
 	if one.isSkipped {
 		one.Why = fmt.Sprintf("only its number continues run %d: `comanda runs show %[1]d` says why", r.ID)
 	}
 	return one, err
 }
 
-func (a Act) listAll(ctx context.Context, db *store.DB, f store.RunFilter) (all []One, err error) {
+func (a Act) listAll(ctx context.Context, db *store.DB, f runs.RunFilter) (all []One, err error) {
 	f.Limit = runsInTurn
 	for {
-		var some []store.Run
+		var some []runs.Run
 		var listed []One
-		err := db.View(ctx, func(tx *store.Tx) (err error) {
-			some, err = tx.Runs(f)
+		err := db.View(ctx, func(tx *outbox.Tx) (err error) {
+			some, err = runs.In(tx).Runs(f)
 			if err != nil {
 				return err
 			}
-			listed, err = store.Map(tx, some, func(r store.Run) (One, error) { return a.skipIfHeld(tx, r) })
+			listed, err = outbox.Map(tx, some, func(r runs.Run) (One, error) { return a.skipIfHeld(tx, r) })
 			return err
 		})
 		if err != nil {
@@ -302,7 +306,7 @@ func (a Act) listAll(ctx context.Context, db *store.DB, f store.RunFilter) (all 
 	}
 }
 
-func (a Act) carryIn(tx *store.Tx, chosen []One, isPreview bool) (all []One, err error) {
+func (a Act) carryIn(tx *outbox.Tx, chosen []One, isPreview bool) (all []One, err error) {
 	for _, c := range chosen {
 		if c.Why != "" { // the preview has promised to leave it alone
 			all = append(all, c)
@@ -317,9 +321,9 @@ func (a Act) carryIn(tx *store.Tx, chosen []One, isPreview bool) (all []One, err
 	return all, nil
 }
 
-func (a Act) carryOne(tx *store.Tx, id int64, isPreview bool) (One, error) {
-	before, err := tx.Run(id)
-	if errors.Is(err, store.ErrNotFound) {
+func (a Act) carryOne(tx *outbox.Tx, id int64, isPreview bool) (One, error) {
+	before, err := runs.In(tx).Run(id)
+	if errors.Is(err, outbox.ErrNotFound) {
 		return a.refuseAbsent(tx, id)
 	}
 	if err != nil {
@@ -332,7 +336,7 @@ func (a Act) carryOne(tx *store.Tx, id int64, isPreview bool) (One, error) {
 	if one.isSkipped {
 		return one, nil
 	}
-	isRepeat := a.Do == store.RunContinue && before.WaitsFor == workflow.WaitsInDoubt
+	isRepeat := a.Do == runs.RunContinue && before.WaitsFor == workflow.WaitsInDoubt
 	if a.Restored && before.WaitsFor != workflow.WaitsRestored && !isRepeat { // another person has decided since it was listed
 		one.Why = fmt.Sprintf("run %d no longer waits after the restore or failover", id)
 		return one, nil
@@ -362,21 +366,21 @@ func (a Act) carryOne(tx *store.Tx, id int64, isPreview bool) (One, error) {
 	if err != nil {
 		return One{}, err
 	}
-	after, err := tx.ActOnRun(id, a.RunAct)
-	var conflict *store.RunConflict
+	after, err := runs.In(tx).ActOnRun(id, a.RunAct)
+	var conflict *runs.RunConflict
 	switch {
 	case errors.As(err, &conflict):
 		one.Why = conflict.Error()
 		one.isCurrent = conflict.Code == "unchanged" || conflict.Code == "not_waiting"
 		return one, nil
-	case errors.Is(err, store.ErrRefused):
+	case errors.Is(err, db.ErrRefused):
 		return One{}, acts.Problem(err.Error())
 	case err != nil:
 		return One{}, err
 	}
 	one.isPastPivot = after.IsSpared
-	if a.Do == store.RunRefresh {
-		one.OvertakenRun, err = tx.OvertakenRoot(before)
+	if a.Do == runs.RunRefresh {
+		one.OvertakenRun, err = runs.In(tx).OvertakenRoot(before)
 		if err != nil {
 			return One{}, err
 		}
@@ -389,7 +393,7 @@ func (a Act) carryOne(tx *store.Tx, id int64, isPreview bool) (One, error) {
 	return one, nil
 }
 
-func (a Act) refuseAbsent(tx *store.Tx, id int64) (One, error) {
+func (a Act) refuseAbsent(tx *outbox.Tx, id int64) (One, error) {
 	found, err := Find(tx, id)
 	if err != nil {
 		return One{}, err
@@ -403,7 +407,7 @@ func (a Act) refuseAbsent(tx *store.Tx, id int64) (One, error) {
 		return One{ID: id, State: "unknown", Why: found.Why}, nil
 	}
 	why := fmt.Sprintf("run %d has not started", id)
-	isToCancel := a.Do == store.RunCancel && p.TicketStatus != store.StatusDiscarded
+	isToCancel := a.Do == runs.RunCancel && p.TicketStatus != outbox.StatusDiscarded
 	switch {
 	case isToCancel && a.Limits != nil:
 		why += ": add a ticket of the type comanda.cancel"

@@ -7,7 +7,8 @@ import (
 	"comanda/handlers/internal/tickets/compensation"
 	"comanda/handlers/internal/tickets/ticketact"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // Report is the result of an act, or its preview.
@@ -53,8 +54,8 @@ type One struct {
 	isHeldBack  bool // it is refused because of unread rows
 }
 
-func oneOf(r store.Run) One {
-	return One{ID: r.ID, Key: store.Shortened(r.Key), Workflow: r.Workflow, State: string(r.State), waitedFor: r.WaitsFor, startedAt: r.StartedAt}
+func oneOf(r runs.Run) One {
+	return One{ID: r.ID, Key: outbox.Shortened(r.Key), Workflow: r.Workflow, State: string(r.State), waitedFor: r.WaitsFor, startedAt: r.StartedAt}
 }
 
 func (a Act) report(all []One, compensated compensation.Summary, isPreview bool) Report {
@@ -114,7 +115,7 @@ func (a Act) says(r Report) string {
 		return "this continues no run"
 	case n == 0 && len(r.LeftOut) > 0:
 		return "this refreshes no run"
-	case n == 0 && a.Do == store.RunDismiss && len(r.Refused) == 0:
+	case n == 0 && a.Do == runs.RunDismiss && len(r.Refused) == 0:
 		return "this does nothing: no run that matches has ended with steps that need a person"
 	case n == 0 && a.Restored && len(r.Refused) == 0:
 		return "this does nothing: no run waits after a restore or a failover"
@@ -126,21 +127,21 @@ func (a Act) says(r Report) string {
 		return "this cancels the run, on your word that a restore has taken back the missing work of step " + a.NotSent
 	case a.NotSent != "":
 		return "this goes on with the rollback, on your word that step " + a.NotSent + " was not sent"
-	case a.Do == store.RunCancel && r.Compensation.Names(compensation.PivotOpen) != "":
+	case a.Do == runs.RunCancel && r.Compensation.Names(compensation.PivotOpen) != "":
 		return "this cancels " + countRuns(n) + ", but a run at a pivot in doubt awaits its outcome, and goes on if that pivot has happened"
-	case a.Do == store.RunCancel && r.Compensation.Names(compensation.StaysIfDone) != "":
+	case a.Do == runs.RunCancel && r.Compensation.Names(compensation.StaysIfDone) != "":
 		return "this cancels " + countRuns(n) + ": unsent steps are withdrawn, but a step in flight or in doubt may still happen"
-	case a.Do == store.RunCancel:
+	case a.Do == runs.RunCancel:
 		return "this cancels " + countRuns(n) + ": unsent steps are withdrawn"
-	case a.Do == store.RunContinue:
+	case a.Do == runs.RunContinue:
 		return continuesText(r.Runs)
-	case a.Do == store.RunEnd:
+	case a.Do == runs.RunEnd:
 		return "this ends " + countRuns(n) + " as failed: done steps stay done, and nothing more is compensated"
-	case a.Do == store.RunDismiss:
+	case a.Do == runs.RunDismiss:
 		return "this dismisses " + countRuns(n) + ", and sends nothing"
-	case a.Do == store.RunSignal:
+	case a.Do == runs.RunSignal:
 		return "this sends the signal " + a.Signal
-	case a.Do == store.RunRefresh:
+	case a.Do == runs.RunRefresh:
 		return "this gives " + countRuns(n) + " today's expressions; a rejected step or undo gets a new payload, and then needs `comanda tickets retry`"
 	}
 	return "this stores the result of step " + a.Step

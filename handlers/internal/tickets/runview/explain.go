@@ -11,14 +11,16 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/internal/tickets/compensation"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+	"comanda/store/shop"
 )
 
 // explain says in one sentence what a run waits for or how it has ended, and names the command that helps, if one does.
-func (r Run) explain(tx *store.Tx) (summary, advice string, err error) {
+func (r Run) explain(tx *outbox.Tx) (summary, advice string, err error) {
 	if r.WaitsFor == workflow.WaitsUncompensated {
 		advice = fmt.Sprintf("finish or undo its work by hand, then `comanda runs dismiss %d`", r.ID)
-		if !slices.Contains(r.story.Offers, store.RunDismiss) {
+		if !slices.Contains(r.story.Offers, runs.RunDismiss) {
 			advice = "undo nothing by hand, since a rerun that keeps what is done is about to start"
 		}
 		return r.ending() + r.whyUncompensated() + r.notes(), advice, nil
@@ -62,8 +64,8 @@ func (r Run) limitQueue() string {
 	return fmt.Sprintf("in the queue of max-runs for %q", r.LimitValue)
 }
 
-func cancellationNote(tx *store.Tx, r store.Run) (string, error) {
-	awaits, err := tx.CancellationAwaits(r)
+func cancellationNote(tx *outbox.Tx, r runs.Run) (string, error) {
+	awaits, err := runs.In(tx).CancellationAwaits(r)
 	if !awaits {
 		return "", err
 	}
@@ -87,7 +89,7 @@ func (r Run) whyUncompensated() string {
 // notes are the last clauses of the summary.
 func (r Run) notes() (text string) {
 	if r.RerunAs != "" {
-		text += "; it was rerun under the key " + store.Shortened(r.RerunAs) + ", and its signals and cancellations go there"
+		text += "; it was rerun under the key " + outbox.Shortened(r.RerunAs) + ", and its signals and cancellations go there"
 	}
 	if r.KeptFrom != 0 {
 		text += fmt.Sprintf("; it keeps what was done in run %d", r.KeptFrom)
@@ -165,7 +167,7 @@ func (r Run) failure(otherwise string) string {
 }
 
 // waitForOtherRun continues "the run waits".
-func (r Run) waitForOtherRun(other store.Run) (cause, advice string) {
+func (r Run) waitForOtherRun(other runs.Run) (cause, advice string) {
 	name := fmt.Sprintf("run %d of %s", other.ID, other.Workflow)
 	show := fmt.Sprintf("`comanda runs show %d`", other.ID)
 	ref := workflow.Ref{Step: r.WaitsStep, Item: r.WaitsItem}
@@ -210,7 +212,7 @@ func (r Run) waitForPerson() (cause, advice string) {
 	case workflow.WaitsInDoubt:
 		cause = fmt.Sprintf("it is not known whether %s has happened", step)
 		advice = fmt.Sprintf("ask its service, then `comanda tickets resolve %d --happened --reason TEXT`, or the same with --not-happened", ticket)
-		if slices.Contains(r.story.Offers, store.RunContinue) {
+		if slices.Contains(r.story.Offers, runs.RunContinue) {
 			advice = fmt.Sprintf("`comanda runs continue %d` repeats it if its service still remembers the key; or else %s", r.ID, advice)
 		}
 	case workflow.WaitsStalled:
@@ -276,7 +278,7 @@ func (r Run) waitForPerson() (cause, advice string) {
 		cause = step + ", its pivot, has turned out done, so the rollback is stopped"
 		advice = fmt.Sprintf("redo by hand what was withdrawn or compensated, then `comanda runs continue %d` goes forward with the remaining steps; "+
 			"`comanda runs end %[1]d` ends the run as it stands, as failed", r.ID)
-		if !slices.Contains(r.story.Offers, store.RunContinue) {
+		if !slices.Contains(r.story.Offers, runs.RunContinue) {
 			advice = fmt.Sprintf("a rerun has taken over its remaining steps, so end it by `comanda runs end %d`, and see to the rerun", r.ID)
 		}
 	case workflow.WaitsDefinition:
@@ -308,16 +310,16 @@ func (r Run) waitForPerson() (cause, advice string) {
 }
 
 // withAdviceToRepeat puts a retry first for a response that was not understood, since that gets the step's result too.
-func (r Run) withAdviceToRepeat(tx *store.Tx, advice string) (string, error) {
+func (r Run) withAdviceToRepeat(tx *outbox.Tx, advice string) (string, error) {
 	ticket := r.ticket(workflow.Ref{Step: r.WaitsStep, Item: r.WaitsItem, Undo: r.WaitsUndo})
 	if r.WaitsFor != workflow.WaitsInDoubt || !ticket.isInReview {
 		return advice, nil
 	}
-	offers, err := tx.TicketOffers(ticket.ID)
-	if errors.Is(err, store.ErrNotFound) { // another program has deleted it
+	offers, err := shop.Operator(tx).TicketOffers(ticket.ID)
+	if errors.Is(err, outbox.ErrNotFound) { // another program has deleted it
 		return advice, nil
 	}
-	if !slices.Contains(offers, store.ActRetry) {
+	if !slices.Contains(offers, outbox.ActRetry) {
 		return advice, err
 	}
 	return fmt.Sprintf("`comanda tickets show %d` says why. If you fix the effect's settings and restart comanda, "+
@@ -326,7 +328,7 @@ func (r Run) withAdviceToRepeat(tx *store.Tx, advice string) (string, error) {
 
 // cancelAdvice is for a run that can't make the tickets of a step. It is "" where a cancellation would be refused.
 func (r Run) cancelAdvice() string {
-	if !slices.Contains(r.Offers, store.RunCancel) {
+	if !slices.Contains(r.Offers, runs.RunCancel) {
 		return ""
 	}
 	if r.WaitsUndo {
@@ -351,7 +353,7 @@ func retryOrDiscard(t Ticket, isUndo bool) string {
 }
 
 // waitForRelay continues "the run waits" for a run that needs no person. It tells of the first open ticket.
-func (r Run) waitForRelay(tx *store.Tx) (cause, advice string, err error) {
+func (r Run) waitForRelay(tx *outbox.Tx) (cause, advice string, err error) {
 	open := r.openTickets()
 	waiting := slices.IndexFunc(r.Steps, func(s Step) bool { return AwaitsSignal(r.story, s.Name) })
 	if waiting >= 0 {
@@ -375,7 +377,7 @@ func (r Run) waitForRelay(tx *store.Tx) (cause, advice string, err error) {
 	cause, advice, err = waitOfTicket(tx, t)
 	cause = "for " + r.name(open[0]) + ", " + cause
 	isStopping := r.State == workflow.RollingBack || r.Cancelled
-	awaitsOutcome := isStopping && !open[0].Undo && t.Status == store.StatusPending
+	awaitsOutcome := isStopping && !open[0].Undo && t.Status == outbox.StatusPending
 	if awaitsOutcome {
 		advice += fmt.Sprintf(". If its service tells you the outcome, `comanda tickets resolve %d --happened --reason TEXT` ends the wait, "+
 			"or the same with --not-happened", t.ID)
@@ -395,15 +397,15 @@ func (r Run) waitForSignal(s Step) (cause, advice string) {
 }
 
 // AwaitsSignal reports whether a step waits, and its signal is still wanted and has not come.
-func AwaitsSignal(story store.RunStory, step string) bool {
-	isWaiting := func(t store.RunStep) bool { return t.Step == step && t.Status == workflow.Waiting }
+func AwaitsSignal(story runs.RunStory, step string) bool {
+	isWaiting := func(t runs.RunStep) bool { return t.Step == step && t.Status == workflow.Waiting }
 	isOpen := func(s workflow.Step) bool { return s.Name == step && slices.Contains(story.OpenSignals, s.Signal) }
 	return slices.ContainsFunc(story.Definition.Steps, isOpen) && slices.ContainsFunc(story.Steps, isWaiting)
 }
 
 // TimersAreHeld reports whether a restore keeps a timeout or the deadline of a run from firing.
-func TimersAreHeld(story store.RunStory) bool {
-	hasTimeout := func(t store.RunStep) bool { return t.Status == workflow.Waiting && t.DueAt != 0 }
+func TimersAreHeld(story runs.RunStory) bool {
+	hasTimeout := func(t runs.RunStep) bool { return t.Status == workflow.Waiting && t.DueAt != 0 }
 	return story.AwaitsCatchUp && (story.DeadlineAt != 0 || slices.ContainsFunc(story.Steps, hasTimeout))
 }
 
@@ -424,7 +426,7 @@ func (r Run) openTickets() (all []workflow.Ref) {
 
 const resumeRelays = "resume the relays in the console, or with POST /api/relay/resume"
 
-func waitForPlan(tx *store.Tx, name string) (cause, advice string, err error) {
+func waitForPlan(tx *outbox.Tx, name string) (cause, advice string, err error) {
 	paused, err := tx.Paused()
 	if paused {
 		return "for its next plan, and all relays are paused", resumeRelays, err
@@ -437,9 +439,9 @@ func needsRelay(name string) string {
 }
 
 // waitOfTicket is a relative clause on a ticket that is pending or processing.
-func waitOfTicket(tx *store.Tx, t store.Ticket) (clause, advice string, err error) {
+func waitOfTicket(tx *outbox.Tx, t outbox.Ticket) (clause, advice string, err error) {
 	show := fmt.Sprintf("`comanda tickets show %d`", t.ID)
-	if t.Status == store.StatusProcessing {
+	if t.Status == outbox.StatusProcessing {
 		return "which is in flight", show + " lists its attempts", nil
 	}
 	if t.Scheduled() && t.NotBefore > tx.Now() {
@@ -454,11 +456,11 @@ func waitOfTicket(tx *store.Tx, t store.Ticket) (clause, advice string, err erro
 		return clause, advice, nil
 	}
 	switch {
-	case t.Cause.Code == store.CauseRunHolds && t.Cause.Args.Get("kind") == "cancellation":
+	case t.Cause.Code == outbox.CauseRunHolds && t.Cause.Args.Get("kind") == "cancellation":
 		return "which is held until a relay has handled the run's cancellation", "that follows by itself, after the earlier signals", nil
 	case t.AtTarget():
 		return "which its service has accepted and not finished", show + " lists its attempts", nil
-	case t.DueAt > tx.Now() && t.Attempts > 0 && t.Cause.Code != store.CauseRunHolds:
+	case t.DueAt > tx.Now() && t.Attempts > 0 && t.Cause.Code != outbox.CauseRunHolds:
 		return "which is tried again at " + instant(t.DueAt), show + " says why", nil
 	}
 	return "which no relay has taken yet", needsRelay(t.EffectType) + ", and that its concurrency and rate suffice", nil
@@ -468,23 +470,23 @@ func waitOfTarget(w acts.Wait) (clause, advice string) {
 	switch {
 	case w.Target == "":
 		return "which can't go on while all relays are paused", resumeRelays
-	case w.State == store.TargetPaused:
+	case w.State == outbox.TargetPaused:
 		return fmt.Sprintf("which can't go on while %s is paused", w.Target), fmt.Sprintf("`comanda targets resume %s`", w.Target)
 	}
 	return fmt.Sprintf("which can't go on while %s is %s", w.Target, w.State), "`comanda targets list` says since when and why"
 }
 
 // explainPending is explain for the ticket of a workflow that has not started its run.
-func explainPending(tx *store.Tx, t store.Ticket) (summary, advice string, err error) {
+func explainPending(tx *outbox.Tx, t outbox.Ticket) (summary, advice string, err error) {
 	switch t.Status {
-	case store.StatusPending, store.StatusProcessing:
+	case outbox.StatusPending, outbox.StatusProcessing:
 		clause, advice, err := waitOfTicket(tx, t)
 		if err != nil {
 			return "", "", err
 		}
-		note, err := cancellationNote(tx, store.Run{Key: t.Key})
+		note, err := cancellationNote(tx, runs.Run{Key: t.Key})
 		return fmt.Sprintf("the run has not started yet: it waits for ticket %d, %s%s", t.ID, clause, note), advice, err
-	case store.StatusReview, store.StatusDead:
+	case outbox.StatusReview, outbox.StatusDead:
 		summary = fmt.Sprintf("the run has not started, and ticket %d waits for a person: %s", t.ID, t.Detail)
 	default:
 		summary = fmt.Sprintf("the run never starts: ticket %d is %s", t.ID, t.Status)

@@ -15,6 +15,8 @@ import (
 	"comanda/handlers/acts"
 	"comanda/schema/workflow"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // Filter chooses runs for a list, an act or a rerun. An empty field chooses all.
@@ -23,7 +25,7 @@ type Filter struct {
 	State       workflow.State
 	AggregateID string
 	Waiting     bool   // only the runs that need an operator
-	Step, Cause string // only those with such a store.RunPosition
+	Step, Cause string // only those with such a runs.RunPosition
 	Status      string // only those that have failed or wait after this HTTP status, in decimal
 	Period
 }
@@ -46,14 +48,14 @@ func (f *Filter) Texts() map[string]*FilterValue {
 }
 
 // ForStore checks the filter, and reads its period in the zone of now. Its error is an acts.Problem.
-func (f Filter) ForStore(now time.Time) (store.RunFilter, error) {
-	filter := store.RunFilter{Workflow: f.Workflow, State: f.State, AggregateID: f.AggregateID, Waiting: f.Waiting, Step: f.Step, Cause: f.Cause}
+func (f Filter) ForStore(now time.Time) (runs.RunFilter, error) {
+	filter := runs.RunFilter{Workflow: f.Workflow, State: f.State, AggregateID: f.AggregateID, Waiting: f.Waiting, Step: f.Step, Cause: f.Cause}
 	isText := func(value string) bool { return utf8.ValidString(value) && !strings.ContainsRune(value, 0) } // as PostgreSQL needs
 	switch {
 	case f.State != "" && !slices.Contains(States, f.State):
 		return filter, acts.Problem(fmt.Sprintf("the state must be %s, not %.50q", StateNames, f.State))
-	case f.Cause != "" && !slices.Contains(store.RunCauses(), f.Cause):
-		return filter, acts.Problem(fmt.Sprintf("there is no cause %.50q; these are: %s", f.Cause, strings.Join(store.RunCauses(), ", ")))
+	case f.Cause != "" && !slices.Contains(runs.RunCauses(), f.Cause):
+		return filter, acts.Problem(fmt.Sprintf("there is no cause %.50q; these are: %s", f.Cause, strings.Join(runs.RunCauses(), ", ")))
 	case !isText(f.Workflow), !isText(f.AggregateID), !isText(f.Step):
 		return filter, acts.Problem("workflow, aggregate_id and step must be text in UTF-8")
 	}
@@ -83,7 +85,7 @@ func (f Filter) httpStatus() (int, error) {
 }
 
 // stillMatches checks the parts of a run that may have changed since it was listed.
-func (f Filter) stillMatches(tx *store.Tx, r store.Run) (bool, error) {
+func (f Filter) stillMatches(tx *outbox.Tx, r runs.Run) (bool, error) {
 	if r.State != cmp.Or(f.State, r.State) || (f.Waiting && r.WaitsFor == "") {
 		return false, nil
 	}
@@ -92,13 +94,13 @@ func (f Filter) stillMatches(tx *store.Tx, r store.Run) (bool, error) {
 		return false, err
 	}
 	if status != 0 {
-		return tx.RunHasStatus(r, store.RunFilter{Step: f.Step, Cause: f.Cause, HTTPStatus: status})
+		return runs.In(tx).RunHasStatus(r, runs.RunFilter{Step: f.Step, Cause: f.Cause, HTTPStatus: status})
 	}
 	if f.Step == "" && f.Cause == "" {
 		return true, nil
 	}
-	positions, err := tx.RunPositions([]store.Run{r})
-	isChosen := func(p store.RunPosition) bool {
+	positions, err := runs.In(tx).RunPositions([]runs.Run{r})
+	isChosen := func(p runs.RunPosition) bool {
 		return p.Step == cmp.Or(f.Step, p.Step) && p.Cause == cmp.Or(f.Cause, p.Cause)
 	}
 	return slices.ContainsFunc(positions[r.ID], isChosen), err
@@ -112,14 +114,14 @@ func (a Act) matching(ctx context.Context, db *store.DB) (all []One, err error) 
 	}
 	states := []workflow.State{workflow.Running, workflow.RollingBack}
 	switch {
-	case a.Do == store.RunDismiss:
+	case a.Do == runs.RunDismiss:
 		states = []workflow.State{f.State}
 		f.WaitsFor = workflow.WaitsUncompensated
 	case slices.Contains(states, f.State):
 		states = []workflow.State{f.State}
 	case f.State != "":
 		return nil, acts.Problem("the state must be running or rolling_back, since any other run has ended")
-	case a.Do == store.RunCancel: // so that an act which was interrupted can be repeated
+	case a.Do == runs.RunCancel: // so that an act which was interrupted can be repeated
 		states = []workflow.State{workflow.Running}
 	}
 	for _, state := range states {
@@ -158,13 +160,13 @@ func (a Act) coverageOf(tried []One) (c coverage) {
 	f := a.Filter
 	c.previewedAt = a.previewedAt
 	filtersByPosition := f.Waiting || f.Step != "" || f.Cause != "" || f.Status != ""
-	olderRunsMayJoin := filtersByPosition || f.State == workflow.RollingBack || a.Do == store.RunDismiss
+	olderRunsMayJoin := filtersByPosition || f.State == workflow.RollingBack || a.Do == runs.RunDismiss
 	hash := sha256.New()
 	fmt.Fprintf(hash, "%s %#v %d %t %t", a.Do, f, a.previewedAt, a.IgnoreLaterRuns, a.hasUnreadRows)
 	for _, one := range tried {
 		c.newest = max(c.newest, one.ID)
 		c.startedAt = max(c.startedAt, one.startedAt)
-		isSpared := a.Do == store.RunCancel && one.Why != "" // and must not be cancelled once its pivot has an outcome
+		isSpared := a.Do == runs.RunCancel && one.Why != "" // and must not be cancelled once its pivot has an outcome
 		if olderRunsMayJoin || isSpared {
 			fmt.Fprintln(hash, one.ID, isSpared)
 		}
@@ -177,7 +179,7 @@ func (a Act) coverageOf(tried []One) (c coverage) {
 func (a Act) covered(ctx context.Context, db *store.DB, chosen []One) (_ []One, err error) {
 	previewed := readCoverage(a.Previewed)
 	chosen = slices.DeleteFunc(chosen, func(one One) bool { return one.ID > previewed.newest || one.startedAt > previewed.startedAt })
-	if a.Do == store.RunCancel {
+	if a.Do == runs.RunCancel {
 		chosen, err = a.try(ctx, db, chosen)
 		if err != nil {
 			return nil, err

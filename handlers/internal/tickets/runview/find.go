@@ -5,14 +5,15 @@ import (
 	"fmt"
 
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // Found is what an id or a key leads to. At most one of its pointers is set.
 type Found struct {
 	Run     *Run
 	Pending *Pending
-	Pruned  *store.PrunedKey
+	Pruned  *outbox.PrunedKey
 	Why     string // why there is no Run, in a sentence
 }
 
@@ -29,7 +30,7 @@ type Pending struct {
 }
 
 // StepNames lists the steps of the run, or those with which it would start now. It lists none if neither is known.
-func (f Found) StepNames(tx *store.Tx) (names []string, err error) {
+func (f Found) StepNames(tx *outbox.Tx) (names []string, err error) {
 	var definition workflow.Definition
 	switch {
 	case f.Run != nil:
@@ -44,9 +45,9 @@ func (f Found) StepNames(tx *store.Tx) (names []string, err error) {
 }
 
 // Find looks for the run with an id.
-func Find(tx *store.Tx, id int64) (Found, error) {
+func Find(tx *outbox.Tx, id int64) (Found, error) {
 	t, err := tx.LightTicket(id)
-	if errors.Is(err, store.ErrNotFound) {
+	if errors.Is(err, outbox.ErrNotFound) {
 		return Found{Why: fmt.Sprintf("there is no run %d; one that was pruned is still known by its key", id)}, nil
 	}
 	if err != nil {
@@ -56,9 +57,9 @@ func Find(tx *store.Tx, id int64) (Found, error) {
 }
 
 // FindByKey looks for the run with an idempotency key. The first key of a chain finds its newest run.
-func FindByKey(tx *store.Tx, key string) (Found, error) {
-	run, err := tx.RunByKey(key)
-	if errors.Is(err, store.ErrNotFound) {
+func FindByKey(tx *outbox.Tx, key string) (Found, error) {
+	run, err := runs.In(tx).RunByKey(key)
+	if errors.Is(err, outbox.ErrNotFound) {
 		return findWithoutRun(tx, key)
 	}
 	if err != nil {
@@ -69,7 +70,7 @@ func FindByKey(tx *store.Tx, key string) (Found, error) {
 }
 
 // FindRecipient is FindByKey for a signal or a cancellation, which goes on to the newest rerun.
-func FindRecipient(tx *store.Tx, key string) (Found, error) {
+func FindRecipient(tx *outbox.Tx, key string) (Found, error) {
 	for {
 		found, err := FindByKey(tx, key)
 		if err != nil {
@@ -82,8 +83,8 @@ func FindRecipient(tx *store.Tx, key string) (Found, error) {
 	}
 }
 
-func findWithoutRun(tx *store.Tx, key string) (Found, error) {
-	tickets, err := tx.Tickets(store.TicketFilter{Key: key, Brief: true})
+func findWithoutRun(tx *outbox.Tx, key string) (Found, error) {
+	tickets, err := tx.Tickets(outbox.TicketFilter{Key: key, Brief: true})
 	if err != nil {
 		return Found{}, err
 	}
@@ -98,7 +99,7 @@ func findWithoutRun(tx *store.Tx, key string) (Found, error) {
 	if pruned == nil {
 		return none, nil
 	}
-	if pruned.Status == store.StatusDiscarded { // its type is not kept
+	if pruned.Status == outbox.StatusDiscarded { // its type is not kept
 		return Found{Pruned: pruned, Why: "the ticket with this key was discarded and pruned: it has started no run, and the key starts none"}, nil
 	}
 	wasRun, err := isWorkflow(tx, pruned.EffectType)
@@ -112,9 +113,9 @@ func findWithoutRun(tx *store.Tx, key string) (Found, error) {
 	return Found{Pruned: pruned, Why: why}, nil
 }
 
-func findByTicket(tx *store.Tx, t store.Ticket) (Found, error) {
-	run, err := tx.RunOfTicket(t.ID)
-	if errors.Is(err, store.ErrNotFound) {
+func findByTicket(tx *outbox.Tx, t outbox.Ticket) (Found, error) {
+	run, err := runs.In(tx).RunOfTicket(t.ID)
+	if errors.Is(err, outbox.ErrNotFound) {
 		return findPending(tx, t)
 	}
 	if err != nil {
@@ -127,7 +128,7 @@ func findByTicket(tx *store.Tx, t store.Ticket) (Found, error) {
 	return Found{Run: &whole}, err
 }
 
-func findPending(tx *store.Tx, t store.Ticket) (Found, error) {
+func findPending(tx *outbox.Tx, t outbox.Ticket) (Found, error) {
 	startsRun, err := isWorkflow(tx, t.EffectType)
 	if err != nil {
 		return Found{}, err
@@ -140,14 +141,14 @@ func findPending(tx *store.Tx, t store.Ticket) (Found, error) {
 	return Found{Pending: &p, Why: p.Summary}, err
 }
 
-func isWorkflow(tx *store.Tx, name string) (bool, error) {
+func isWorkflow(tx *outbox.Tx, name string) (bool, error) {
 	definition, err := currentDefinition(tx, name)
 	return definition.Name != "", err
 }
 
 // currentDefinition returns the zero value if there is no such workflow.
-func currentDefinition(tx *store.Tx, name string) (workflow.Definition, error) {
-	all, err := tx.Workflows()
+func currentDefinition(tx *outbox.Tx, name string) (workflow.Definition, error) {
+	all, err := runs.In(tx).Workflows()
 	if err != nil {
 		return workflow.Definition{}, err
 	}

@@ -6,7 +6,9 @@ import (
 	"slices"
 
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/login"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // What a limited user or token may read of runs and do to them. In this file, nil limits allow everything.
@@ -15,14 +17,14 @@ import (
 var ErrOverLimits = errors.New("the login's limits do not allow this")
 
 // concerns reports whether the login may start a workflow or send one of its signals.
-func concerns(limits *store.Limits, d workflow.Definition) bool {
+func concerns(limits *login.Limits, d workflow.Definition) bool {
 	isAllowedSignal := func(s workflow.Step) bool { return s.Signal != "" && limits.AllowsSignal(s.Signal) }
 	return limits.AllowsTicket(d.Name) || slices.ContainsFunc(d.Steps, isAllowedSignal)
 }
 
 // WorkflowsWithin lists the workflows whose runs a login may list.
-func WorkflowsWithin(tx *store.Tx, limits *store.Limits) (names []string, err error) {
-	all, err := tx.Workflows()
+func WorkflowsWithin(tx *outbox.Tx, limits *login.Limits) (names []string, err error) {
+	all, err := runs.In(tx).Workflows()
 	if err != nil {
 		return nil, err
 	}
@@ -35,7 +37,7 @@ func WorkflowsWithin(tx *store.Tx, limits *store.Limits) (names []string, err er
 }
 
 // ListWithin is List for the workflows of WorkflowsWithin.
-func ListWithin(tx *store.Tx, limits *store.Limits, f store.RunFilter) ([]Listed, error) {
+func ListWithin(tx *outbox.Tx, limits *login.Limits, f runs.RunFilter) ([]Listed, error) {
 	if limits == nil {
 		return List(tx, f)
 	}
@@ -44,27 +46,27 @@ func ListWithin(tx *store.Tx, limits *store.Limits, f store.RunFilter) ([]Listed
 		return nil, err
 	}
 	names = slices.DeleteFunc(names, func(name string) bool { return name != cmp.Or(f.Workflow, name) })
-	lists, err := store.Map(tx, names, func(name string) ([]store.Run, error) {
+	lists, err := outbox.Map(tx, names, func(name string) ([]runs.Run, error) {
 		ofWorkflow := f
 		ofWorkflow.Workflow = name
-		return tx.Runs(ofWorkflow)
+		return runs.In(tx).Runs(ofWorkflow)
 	})
 	if err != nil {
 		return nil, err
 	}
-	runs := slices.Concat(lists...)
-	slices.SortFunc(runs, func(a, b store.Run) int { return cmp.Compare(b.ID, a.ID) })
-	return Describe(tx, runs[:min(len(runs), f.Limit)]...)
+	all := slices.Concat(lists...)
+	slices.SortFunc(all, func(a, b runs.Run) int { return cmp.Compare(b.ID, a.ID) })
+	return Describe(tx, all[:min(len(all), f.Limit)]...)
 }
 
 // CheckRead returns ErrOverLimits unless the login may list the run, signal it, or start one of its ancestors.
-func CheckRead(tx *store.Tx, limits *store.Limits, story store.RunStory) error {
+func CheckRead(tx *outbox.Tx, limits *login.Limits, story runs.RunStory) error {
 	if concerns(limits, story.Definition) { // an unfinished run may wait for a signal that its workflow has lost
 		return nil
 	}
 	for id := story.ParentID; id != 0; {
-		parent, err := tx.Run(id)
-		if errors.Is(err, store.ErrNotFound) { // pruned
+		parent, err := runs.In(tx).Run(id)
+		if errors.Is(err, outbox.ErrNotFound) { // pruned
 			break
 		}
 		if err != nil {
@@ -78,7 +80,7 @@ func CheckRead(tx *store.Tx, limits *store.Limits, story store.RunStory) error {
 	return checkWorkflow(tx, limits, story.Workflow)
 }
 
-func checkWorkflow(tx *store.Tx, limits *store.Limits, name string) error {
+func checkWorkflow(tx *outbox.Tx, limits *login.Limits, name string) error {
 	names, err := WorkflowsWithin(tx, limits)
 	if err != nil {
 		return err
@@ -90,7 +92,7 @@ func checkWorkflow(tx *store.Tx, limits *store.Limits, name string) error {
 }
 
 // Within returns what a login may learn of f, or ErrOverLimits.
-func (f Found) Within(tx *store.Tx, limits *store.Limits) (Found, error) {
+func (f Found) Within(tx *outbox.Tx, limits *login.Limits) (Found, error) {
 	switch {
 	case limits == nil:
 		return f, nil
@@ -98,7 +100,7 @@ func (f Found) Within(tx *store.Tx, limits *store.Limits) (Found, error) {
 		return f, CheckRead(tx, limits, f.Run.story)
 	case f.Pending != nil:
 		return f, checkWorkflow(tx, limits, f.Pending.Workflow)
-	case f.Pruned != nil && f.Pruned.Status != store.StatusDiscarded:
+	case f.Pruned != nil && f.Pruned.Status != outbox.StatusDiscarded:
 		return f, checkWorkflow(tx, limits, f.Pruned.EffectType)
 	}
 	return Found{Why: "there is no such run"}, nil // the usual reason tells of other tickets
@@ -106,18 +108,18 @@ func (f Found) Within(tx *store.Tx, limits *store.Limits) (Found, error) {
 
 // LimitAct returns the act that a login may do in place of a, or ErrOverLimits. Its cancellation is no operator's: it does not
 // end a run past its pivot, vouch for a step, or decide about a run that a restore holds.
-func LimitAct(tx *store.Tx, limits *store.Limits, id int64, a store.RunAct) (store.RunAct, error) {
+func LimitAct(tx *outbox.Tx, limits *login.Limits, id int64, a runs.RunAct) (runs.RunAct, error) {
 	if limits == nil {
 		return a, nil
 	}
-	story, err := tx.RunOutline(id)
+	story, err := runs.In(tx).RunOutline(id)
 	if err != nil {
 		return a, err
 	}
-	if a.Do == store.RunSignal && limits.AllowsSignal(a.Signal) {
+	if a.Do == runs.RunSignal && limits.AllowsSignal(a.Signal) {
 		return a, CheckRead(tx, limits, story)
 	}
-	if a.Do != store.RunCancel || a.NotSent != "" || !MayCancel(limits, story) {
+	if a.Do != runs.RunCancel || a.NotSent != "" || !MayCancel(limits, story) {
 		return a, ErrOverLimits
 	}
 	a.ByFilter = true
@@ -127,7 +129,7 @@ func LimitAct(tx *store.Tx, limits *store.Limits, id int64, a store.RunAct) (sto
 
 // MayCancel reports whether the limits allow a cancellation of the run now. That of a child would stop its parent, which may be
 // of any workflow.
-func MayCancel(limits *store.Limits, story store.RunStory) bool {
+func MayCancel(limits *login.Limits, story runs.RunStory) bool {
 	if limits == nil {
 		return true
 	}
@@ -139,12 +141,12 @@ func MayCancel(limits *store.Limits, story store.RunStory) bool {
 
 // MayCancel is the function of that name for a ticket. A key without a start ticket is refused, since an early cancellation
 // would hit a run of whichever type takes that key.
-func (f Found) MayCancel(limits *store.Limits) bool {
+func (f Found) MayCancel(limits *login.Limits) bool {
 	switch {
 	case f.Run != nil:
 		return MayCancel(limits, f.Run.story)
 	case f.Pending != nil:
-		return limits.AllowsTicket(f.Pending.Workflow) && !store.IsStepKey(f.Pending.Key)
+		return limits.AllowsTicket(f.Pending.Workflow) && !outbox.IsStepKey(f.Pending.Key)
 	case f.Pruned != nil:
 		return limits.AllowsTicket(f.Pruned.EffectType)
 	}

@@ -4,14 +4,15 @@ import (
 	"testing"
 
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/login"
+	"comanda/store/runs"
 )
 
 func TestHeldRunAheadLetsALoginCancelAQueuedRun(t *testing.T) {
-	limits := &store.Limits{Tickets: []string{"notify"}}
+	limits := &login.Limits{Tickets: []string{"notify"}}
 	for _, isQueued := range []bool{true, false} {
-		run := store.Run{Workflow: "notify", Queued: isQueued, IsLimited: true}
-		story := store.RunStory{Run: run, Blocker: &store.Run{WaitsFor: workflow.WaitsRestored}}
+		run := runs.Run{Workflow: "notify", Queued: isQueued, IsLimited: true}
+		story := runs.RunStory{Run: run, Blocker: &runs.Run{WaitsFor: workflow.WaitsRestored}}
 		if MayCancel(limits, story) != isQueued {
 			t.Errorf("with queued = %v, the login may cancel: %v", isQueued, !isQueued)
 		}

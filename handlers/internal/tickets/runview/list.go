@@ -7,19 +7,20 @@ import (
 	"time"
 
 	"comanda/handlers/acts"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // Listed is a run as a list shows it.
 type Listed struct {
-	store.Run
-	DurationMS int64           `json:"duration_ms"` // so far, if it has not ended
-	Fault      *store.RunFault `json:"fault,omitempty"`
+	runs.Run
+	DurationMS int64          `json:"duration_ms"` // so far, if it has not ended
+	Fault      *runs.RunFault `json:"fault,omitempty"`
 }
 
 // List reads runs with their positions, durations and faults, newest first.
-func List(tx *store.Tx, f store.RunFilter) ([]Listed, error) {
-	runs, err := tx.Runs(f)
+func List(tx *outbox.Tx, f runs.RunFilter) ([]Listed, error) {
+	runs, err := runs.In(tx).Runs(f)
 	if err != nil {
 		return nil, err
 	}
@@ -27,16 +28,16 @@ func List(tx *store.Tx, f store.RunFilter) ([]Listed, error) {
 }
 
 // Describe is List for runs that were read already.
-func Describe(tx *store.Tx, runs ...store.Run) ([]Listed, error) {
-	if err := tx.LocateRuns(runs); err != nil {
+func Describe(tx *outbox.Tx, all ...runs.Run) ([]Listed, error) {
+	if err := runs.In(tx).LocateRuns(all); err != nil {
 		return nil, err
 	}
-	return store.Map(tx, runs, func(r store.Run) (Listed, error) {
+	return outbox.Map(tx, all, func(r runs.Run) (Listed, error) {
 		end := tx.Now()
 		if r.EndedAt != nil {
 			end = *r.EndedAt
 		}
-		fault, err := tx.RunFault(r)
+		fault, err := runs.In(tx).RunFault(r)
 		return Listed{Run: r, DurationMS: max(0, end-r.StartedAt), Fault: fault}, err
 	})
 }
@@ -45,7 +46,7 @@ func Describe(tx *store.Tx, runs ...store.Run) ([]Listed, error) {
 type Period struct{ Since, Until string }
 
 // apply sets the bounds of a filter. A time without a zone is in that of now.
-func (p Period) apply(f *store.RunFilter, now time.Time) (err error) {
+func (p Period) apply(f *runs.RunFilter, now time.Time) (err error) {
 	f.Since, err = readBound("since", p.Since, now)
 	if err != nil {
 		return err

@@ -8,17 +8,20 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/internal/tickets/ticketact"
 	"comanda/store"
+	"comanda/store/appdb"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // A refresh by filter does not set a stuck run going whose customer may have tried again.
 
-func (a Act) isRefreshByFilter() bool { return a.Do == store.RunRefresh && a.Filter.IsSet() }
+func (a Act) isRefreshByFilter() bool { return a.Do == runs.RunRefresh && a.Filter.IsSet() }
 
 // checkAppDB looks for unread rows, among which there may be a later run.
 func (a *Act) checkAppDB(ctx context.Context, db *store.DB) (err error) {
 	switch {
 	case a.isRefreshByFilter():
-		a.hasUnreadRows, err = store.AppDBHasUnreadRows(ctx, db)
+		a.hasUnreadRows, err = appdb.HasUnreadRows(ctx, db.DB)
 		return err
 	case a.IgnoreLaterRuns:
 		return acts.Problem("later runs are ignored only by a refresh with a filter")
@@ -27,18 +30,18 @@ func (a *Act) checkAppDB(ctx context.Context, db *store.DB) (err error) {
 }
 
 // holdBack marks the result for a run that a refresh by filter must not take.
-func (a Act) holdBack(tx *store.Tx, run store.Run, one One) (One, error) {
+func (a Act) holdBack(tx *outbox.Tx, run runs.Run, one One) (One, error) {
 	if !a.isRefreshByFilter() {
 		return one, nil
 	}
-	stuck, err := tx.StuckRoot(run)
+	stuck, err := runs.In(tx).StuckRoot(run)
 	if err != nil {
 		return One{}, err
 	}
 	if stuck == 0 {
 		return one, nil
 	}
-	overtaken, err := tx.OvertakenRoot(run)
+	overtaken, err := runs.In(tx).OvertakenRoot(run)
 	switch {
 	case err != nil:
 		return One{}, err

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/runs"
 )
 
 // What a workflow.Ref or a wait points at in a run, and its name in a sentence.
@@ -24,7 +24,7 @@ func (r Run) name(ref workflow.Ref) string {
 
 // AwaitsLimitValue reports whether a run needs an operator because max-runs-by has given no value. Such a wait has no step, like
 // one for output, but a queued run evaluates no other expression.
-func AwaitsLimitValue(r store.Run) bool { return r.Queued && r.WaitsFor.IsOfExpression() }
+func AwaitsLimitValue(r runs.Run) bool { return r.Queued && r.WaitsFor.IsOfExpression() }
 
 // wholeName is name without the element.
 func (r Run) wholeName(ref workflow.Ref) string {

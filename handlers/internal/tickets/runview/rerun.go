@@ -13,6 +13,11 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/internal/tickets/ticketact"
 	"comanda/store"
+	"comanda/store/appdb"
+	"comanda/store/backup"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+	"comanda/store/trend"
 )
 
 // Rerun starts ended runs again under new keys. It names either one run, or a filter with a state.
@@ -33,13 +38,13 @@ type Rerun struct {
 
 // RerunReport says what a Rerun has done, or would do.
 type RerunReport struct {
-	Preview   bool                 `json:"preview"`
-	Previewed string               `json:"previewed"`
-	Runs      []RerunOne           `json:"runs"`
-	Refused   []RerunOne           `json:"refused"`
-	LeftOut   map[string]int       `json:"left_out"` // counts Refused by objection
-	Failures  []FailureGroup       `json:"failures"` // of Runs in a preview, the largest group first
-	Repeats   []store.RepeatedStep `json:"repeats"`  // of all Runs together
+	Preview   bool                `json:"preview"`
+	Previewed string              `json:"previewed"`
+	Runs      []RerunOne          `json:"runs"`
+	Refused   []RerunOne          `json:"refused"`
+	LeftOut   map[string]int      `json:"left_out"` // counts Refused by objection
+	Failures  []FailureGroup      `json:"failures"` // of Runs in a preview, the largest group first
+	Repeats   []runs.RepeatedStep `json:"repeats"`  // of all Runs together
 
 	// ProposesKeepDone says that a preview with Rerun.RepeatDone has found a step that would take effect twice.
 	ProposesKeepDone bool `json:"proposes_keep_done,omitempty"`
@@ -63,7 +68,7 @@ type RerunOne struct {
 // FailureGroup counts the runs of a workflow that have ended in the same way. Its message is masked, since ids would split it up.
 type FailureGroup struct {
 	Workflow string `json:"workflow"`
-	store.RunFault
+	runs.RunFault
 	N int64 `json:"n"`
 }
 
@@ -75,7 +80,7 @@ const (
 	rerunUnread    = "unread_rows"
 )
 
-// RerunObjections words the objections of store.Rerun.
+// RerunObjections words the objections of runs.Rerun.
 var RerunObjections = map[string]string{
 	RerunBefore:    "it was rerun before; to try once more, rerun the new run",
 	RerunLaterRun:  "its aggregate has a later or overlapping run of this workflow",
@@ -121,9 +126,9 @@ func (a Rerun) token(ctx context.Context, db *store.DB) (t rerunToken, err error
 	if a.Previewed == "" {
 		t.takesLaterRun = a.ID != 0 || a.IgnoreLaterRuns
 		t.takesCancelled = a.ID != 0
-		err = db.View(ctx, func(tx *store.Tx) (err error) {
+		err = db.View(ctx, func(tx *outbox.Tx) (err error) {
 			t.at = tx.Now()
-			t.seq, err = tx.LastSeq()
+			t.seq, err = backup.In(tx).LastSeq()
 			return err
 		})
 		return t, err
@@ -138,10 +143,10 @@ func (a Rerun) token(ctx context.Context, db *store.DB) (t rerunToken, err error
 	return t, nil
 }
 
-// Do previews the rerun, or carries it out. It returns an acts.Problem, ErrNotAsPreviewed or store.ErrNotFound. If it is cut off,
+// Do previews the rerun, or carries it out. It returns an acts.Problem, ErrNotAsPreviewed or outbox.ErrNotFound. If it is cut off,
 // the same call does the rest.
 func (a Rerun) Do(ctx context.Context, db *store.DB) (RerunReport, error) {
-	hasUnreadRows, err := store.AppDBHasUnreadRows(ctx, db)
+	hasUnreadRows, err := appdb.HasUnreadRows(ctx, db.DB)
 	if err != nil {
 		return RerunReport{}, err
 	}
@@ -155,7 +160,7 @@ func (a Rerun) Do(ctx context.Context, db *store.DB) (RerunReport, error) {
 		return RerunReport{}, err
 	}
 	report := RerunReport{Preview: a.Previewed == "", Runs: []RerunOne{}, Refused: []RerunOne{}, LeftOut: map[string]int{},
-		Failures: []FailureGroup{}, Repeats: []store.RepeatedStep{}}
+		Failures: []FailureGroup{}, Repeats: []runs.RepeatedStep{}}
 	inTransaction := db.Accept
 	if report.Preview {
 		inTransaction = db.View
@@ -163,8 +168,8 @@ func (a Rerun) Do(ctx context.Context, db *store.DB) (RerunReport, error) {
 	const runsAtOnce = 25 // deliveries wait for them
 	for some := range slices.Chunk(ids, runsAtOnce) {
 		var reruns []checkedRerun
-		err := inTransaction(ctx, func(tx *store.Tx) (err error) {
-			reruns, err = store.Map(tx, some, func(id int64) (checkedRerun, error) { return a.one(tx, id, token) })
+		err := inTransaction(ctx, func(tx *outbox.Tx) (err error) {
+			reruns, err = outbox.Map(tx, some, func(id int64) (checkedRerun, error) { return a.one(tx, id, token) })
 			return err
 		})
 		if err != nil {
@@ -187,13 +192,13 @@ func (a Rerun) Do(ctx context.Context, db *store.DB) (RerunReport, error) {
 }
 
 // takesEffectTwice is false for on-end, which every run has anew.
-func takesEffectTwice(s store.RepeatedStep) bool { return s.Standing > 0 && s.Step != "on-end" }
+func takesEffectTwice(s runs.RepeatedStep) bool { return s.Standing > 0 && s.Step != "on-end" }
 
 // DependsOnKeeping reports whether a step is kept, or a run is refused, that Rerun.RepeatDone would repeat.
 func (r RerunReport) DependsOnKeeping() bool {
 	objections := []string{"nothing_to_do", "incomplete", "dismissed", "step_in_doubt", "twice"}
 	isRefused := slices.ContainsFunc(objections, func(objection string) bool { return r.LeftOut[objection] > 0 })
-	return isRefused || slices.ContainsFunc(r.Repeats, func(s store.RepeatedStep) bool { return s.Kept > 0 })
+	return isRefused || slices.ContainsFunc(r.Repeats, func(s runs.RepeatedStep) bool { return s.Kept > 0 })
 }
 
 // Warnings reports whether any of Runs has a later run, and whether any has a cancellation.
@@ -207,8 +212,8 @@ func (r RerunReport) Warnings() (hasLaterRun, hasCancellation bool) {
 
 // addSignals lists the signals of today's definitions, also those that the first runs have not come to. It leaves out a signal
 // that all of them keep.
-func (r *RerunReport) addSignals(tx *store.Tx) error {
-	definitions, err := tx.Workflows()
+func (r *RerunReport) addSignals(tx *outbox.Tx) error {
+	definitions, err := runs.In(tx).Workflows()
 	for _, d := range definitions {
 		var reruns int64
 		for _, one := range r.Runs {
@@ -217,11 +222,11 @@ func (r *RerunReport) addSignals(tx *store.Tx) error {
 			}
 		}
 		for _, step := range d.Steps {
-			isKeptByAll := slices.ContainsFunc(r.Repeats, func(s store.RepeatedStep) bool {
+			isKeptByAll := slices.ContainsFunc(r.Repeats, func(s runs.RepeatedStep) bool {
 				return s.Workflow == d.Name && s.Step == step.Name && s.Kept == reruns
 			})
 			if reruns > 0 && step.Signal != "" && !isKeptByAll {
-				r.Repeats = append(r.Repeats, store.RepeatedStep{Workflow: d.Name, Step: step.Name, IsSignal: true})
+				r.Repeats = append(r.Repeats, runs.RepeatedStep{Workflow: d.Name, Step: step.Name, IsSignal: true})
 			}
 		}
 	}
@@ -242,15 +247,15 @@ func (a Rerun) choose(ctx context.Context, db *store.DB, now time.Time) (ids []i
 	}
 	f.Limit = MostReruns + 1
 	f.Until = min(cmp.Or(f.Until, math.MaxInt64), now.UnixMilli()+1) // later runs were not previewed
-	var runs []store.Run
-	err = db.View(ctx, func(tx *store.Tx) (err error) {
-		runs, err = tx.Runs(f)
+	var all []runs.Run
+	err = db.View(ctx, func(tx *outbox.Tx) (err error) {
+		all, err = runs.In(tx).Runs(f)
 		return err
 	})
-	if len(runs) > MostReruns {
+	if len(all) > MostReruns {
 		return nil, acts.Problem(fmt.Sprintf("more than %d runs match: narrow the time with since and until", MostReruns))
 	}
-	for _, r := range slices.Backward(runs) {
+	for _, r := range slices.Backward(all) {
 		ids = append(ids, r.ID)
 	}
 	return ids, err
@@ -258,19 +263,19 @@ func (a Rerun) choose(ctx context.Context, db *store.DB, now time.Time) (ids []i
 
 // checkedRerun is a rerun with the reason why its run has ended.
 type checkedRerun struct {
-	store.Rerun
-	fault store.RunFault
+	runs.Rerun
+	fault runs.RunFault
 }
 
-func (a Rerun) one(tx *store.Tx, id int64, token rerunToken) (rerun checkedRerun, err error) {
-	run, err := tx.Run(id)
-	if errors.Is(err, store.ErrNotFound) {
+func (a Rerun) one(tx *outbox.Tx, id int64, token rerunToken) (rerun checkedRerun, err error) {
+	run, err := runs.In(tx).Run(id)
+	if errors.Is(err, outbox.ErrNotFound) {
 		return rerun, fmt.Errorf("run %d: %w", id, err)
 	}
 	if err != nil {
 		return rerun, err
 	}
-	rerun.Rerun, err = tx.PreviewRerun(run, token.seq, a.RepeatDone)
+	rerun.Rerun, err = runs.In(tx).PreviewRerun(run, token.seq, a.RepeatDone)
 	if err != nil {
 		return rerun, err
 	}
@@ -285,29 +290,29 @@ func (a Rerun) one(tx *store.Tx, id int64, token rerunToken) (rerun checkedRerun
 	case a.Previewed == "":
 		rerun.fault, err = whyEnded(tx, run)
 	default:
-		rerun.Rerun, err = tx.Rerun(run, token.seq, a.RepeatDone, a.Who)
+		rerun.Rerun, err = runs.In(tx).Rerun(run, token.seq, a.RepeatDone, a.Who)
 	}
 	return rerun, err
 }
 
 // whyEnded returns the failure of a run, or else its cancellation or its state.
-func whyEnded(tx *store.Tx, run store.Run) (store.RunFault, error) {
+func whyEnded(tx *outbox.Tx, run runs.Run) (runs.RunFault, error) {
 	listed, err := Describe(tx, run)
 	if err != nil {
-		return store.RunFault{}, err
+		return runs.RunFault{}, err
 	}
 	r := listed[0]
 	switch {
 	case r.Fault != nil:
-		r.Fault.Message = store.QuoteResponse(r.Fault.Message)
+		r.Fault.Message = trend.Quote(r.Fault.Message)
 		return *r.Fault, nil
 	case r.At != nil:
-		return store.RunFault{Cause: r.At.Cause}, nil
+		return runs.RunFault{Cause: r.At.Cause}, nil
 	}
-	return store.RunFault{Cause: string(run.State)}, nil
+	return runs.RunFault{Cause: string(run.State)}, nil
 }
 
-func (r *RerunReport) countFailure(workflow string, fault store.RunFault) {
+func (r *RerunReport) countFailure(workflow string, fault runs.RunFault) {
 	for i, group := range r.Failures {
 		if group.Workflow == workflow && group.RunFault == fault {
 			r.Failures[i].N++
@@ -330,7 +335,7 @@ func (r *RerunReport) add(id int64, rerun checkedRerun) {
 		r.countFailure(rerun.Workflow, rerun.fault)
 	}
 	for _, step := range rerun.Repeats {
-		i := slices.IndexFunc(r.Repeats, func(s store.RepeatedStep) bool {
+		i := slices.IndexFunc(r.Repeats, func(s runs.RepeatedStep) bool {
 			return s.Workflow == step.Workflow && s.Step == step.Step
 		})
 		if i < 0 {

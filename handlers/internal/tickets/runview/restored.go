@@ -2,7 +2,7 @@ package runview
 
 import "fmt"
 
-// outcomesThere words each store.RunDifference.Outcome.
+// outcomesThere words each runs.RunDifference.Outcome.
 var outcomesThere = map[string]string{
 	"completed":   "had completed",
 	"failed":      "had ended as failed",

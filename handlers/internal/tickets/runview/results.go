@@ -13,6 +13,8 @@ import (
 
 	"comanda/schema/workflow"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // A run's JSON has each result up to three times, and can be larger than the memory. So it is encoded with a placeholder for each unread
@@ -20,7 +22,7 @@ import (
 // foresee, and the index of a row of the story.
 
 // withPlaceholders returns the rows of a story with their placeholders.
-func (r *Run) withPlaceholders(story store.RunStory) []store.RunStep {
+func (r *Run) withPlaceholders(story runs.RunStory) []runs.RunStep {
 	r.story = story
 	r.marker = `"` + rand.Text()
 	rows := slices.Clone(story.Steps)
@@ -92,8 +94,8 @@ func (r *Run) Expand(ctx context.Context, db *store.DB, w io.Writer, text []byte
 }
 
 func (r *Run) readPage(ctx context.Context, db *store.DB, from workflow.Ref) (page map[workflow.Ref]string, err error) {
-	err = db.View(ctx, func(tx *store.Tx) (err error) {
-		page, err = tx.StepResults(r.story, from, resultsInPage)
+	err = db.View(ctx, func(tx *outbox.Tx) (err error) {
+		page, err = runs.In(tx).StepResults(r.story, from, resultsInPage)
 		return err
 	})
 	if err != nil {

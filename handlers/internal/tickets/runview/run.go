@@ -7,7 +7,8 @@ import (
 
 	"comanda/handlers/internal/tickets/compensation"
 	"comanda/schema/workflow"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // States are the states of a run, in the order in which lists name them.
@@ -20,7 +21,7 @@ const StateNames = "running, rolling_back, completed, failed, rolled_back or can
 
 // Run is a run with its steps and their results. Most results of a large run are placeholders, so its JSON must go through Expand.
 type Run struct {
-	store.Run
+	runs.Run
 	Summary string            `json:"summary"`          // what it waits for, or how it has ended
 	Advice  string            `json:"advice,omitempty"` // the command that helps
 	Input   json.RawMessage   `json:"input"`
@@ -31,8 +32,8 @@ type Run struct {
 
 	// BlockedBy is the descendant that needs an operator or has failed, the ancestor that is held, or a run under way that is
 	// ahead of this queued one.
-	BlockedBy *store.Run `json:"blocked_by,omitempty"`
-	NewestID  int64      `json:"newest_id,omitempty"` // of its chain, unless that is this run
+	BlockedBy *runs.Run `json:"blocked_by,omitempty"`
+	NewestID  int64     `json:"newest_id,omitempty"` // of its chain, unless that is this run
 
 	// Results has a member for each step that has ended and whose whole result is known, so a null in it is a real null.
 	Results map[string]json.RawMessage `json:"results"`
@@ -41,19 +42,19 @@ type Run struct {
 	// StaysDone names the steps that are done and not compensated, once the run has ended without completing.
 	StaysDone []string `json:"stays_done,omitempty"`
 
-	Signals []store.SentSignal `json:"signals,omitempty"` // with their real senders, oldest first
+	Signals []runs.SentSignal `json:"signals,omitempty"` // with their real senders, oldest first
 
 	Steps  []Step   `json:"steps"`  // in the order of the definition
 	Offers []string `json:"offers"` // the acts that it allows now
 
 	// Compensation is what a cancellation would do to the steps, or what a rollback has yet to do.
 	Compensation compensation.Summary `json:"compensation,omitzero"`
-	// DoneSteps is for the confirmation of that cancellation: see store.RunAct. It is nil if the run can't be cancelled.
+	// DoneSteps is for the confirmation of that cancellation: see runs.RunAct. It is nil if the run can't be cancelled.
 	DoneSteps []string `json:"done_steps,omitzero"`
 
 	blockingPivot string
 	undoneSteps   string
-	story         store.RunStory
+	story         runs.RunStory
 	marker        string // of its placeholders
 }
 
@@ -97,27 +98,27 @@ type Ticket struct {
 // ContinueRollsBack reports whether to continue the run sends undos.
 func (r Run) ContinueRollsBack() bool { return compensation.ContinueRollsBack(r.story) }
 
-// Read reads a run, or returns store.ErrNotFound.
-func Read(tx *store.Tx, id int64) (Run, error) {
-	story, err := tx.RunOutline(id)
+// Read reads a run, or returns outbox.ErrNotFound.
+func Read(tx *outbox.Tx, id int64) (Run, error) {
+	story, err := runs.In(tx).RunOutline(id)
 	if err != nil {
 		return Run{}, err
 	}
 	r := fromStory(story)
 	isBeingCancelled := story.Cancelled && !story.State.Ended()
-	if isBeingCancelled || compensation.ContinueRollsBack(story) || slices.Contains(story.Offers, store.RunCancel) {
+	if isBeingCancelled || compensation.ContinueRollsBack(story) || slices.Contains(story.Offers, runs.RunCancel) {
 		r.Compensation, err = compensation.OfTree(tx, story)
 		if err != nil {
 			return Run{}, err
 		}
 	}
-	if slices.Contains(story.Offers, store.RunCancel) {
-		r.DoneSteps, err = tx.DoneSteps(story.Run)
+	if slices.Contains(story.Offers, runs.RunCancel) {
+		r.DoneSteps, err = runs.In(tx).DoneSteps(story.Run)
 		if err != nil {
 			return Run{}, err
 		}
 	}
-	r.Error, err = tx.RunFailure(story)
+	r.Error, err = runs.In(tx).RunFailure(story)
 	if err != nil {
 		return Run{}, err
 	}
@@ -125,7 +126,7 @@ func Read(tx *store.Tx, id int64) (Run, error) {
 	return r, err
 }
 
-func fromStory(story store.RunStory) Run {
+func fromStory(story runs.RunStory) Run {
 	r := Run{
 		Run:            story.Run,
 		Input:          jsonOrNil(story.Input),
@@ -150,10 +151,10 @@ func fromStory(story store.RunStory) Run {
 	}
 	takesResult := len(r.MissingResults) > 0 || r.WaitsFor == workflow.WaitsChildFailed
 	if takesResult && !r.State.Ended() {
-		r.Offers = append(r.Offers, store.RunSupply)
+		r.Offers = append(r.Offers, runs.RunSupply)
 	}
 	if len(story.OpenSignals) > 0 {
-		r.Offers = append(r.Offers, store.RunSignal)
+		r.Offers = append(r.Offers, runs.RunSignal)
 	}
 	story.Steps = rows
 	r.Results, r.Output = story.Results()
@@ -166,7 +167,7 @@ var byUrgency = []workflow.Status{
 	workflow.Discarded, workflow.Done, workflow.Skipped, workflow.Empty, workflow.Waiting, workflow.TimedOut,
 }
 
-func stepOf(defined workflow.Step, rows []store.RunStep) Step {
+func stepOf(defined workflow.Step, rows []runs.RunStep) Step {
 	step := Step{
 		Name: defined.Name, Effect: defined.Effect, Undo: defined.Undo, Each: defined.Each != "", Pivot: defined.Pivot, Signal: defined.Signal,
 		Workflow: defined.Workflow, Status: NotStarted, Tickets: []Ticket{}, Undos: []Ticket{},
@@ -210,7 +211,7 @@ func HasHappened(status workflow.Status) bool {
 
 // UndoneSteps lists the steps with an undo that has happened, or is "" if the run is in an ordinary rollback, where that
 // is no news.
-func UndoneSteps(story store.RunStory) string {
+func UndoneSteps(story runs.RunStory) string {
 	isRollback := story.State == workflow.RollingBack || story.State == workflow.RolledBack || story.State == workflow.Cancelled
 	if isRollback && !AwaitsDecision(story.Run) {
 		return ""
@@ -225,13 +226,13 @@ func UndoneSteps(story store.RunStory) string {
 }
 
 // AwaitsDecision reports whether a step that can't be undone has stopped a run's rollback.
-func AwaitsDecision(r store.Run) bool {
+func AwaitsDecision(r runs.Run) bool {
 	return r.WaitsFor == workflow.WaitsIrreversible || r.WaitsFor == workflow.WaitsLatePivot
 }
 
 // IsAwaited reports whether a run waits for a relay to end a ticket. A run that stops does not wait for an unsent
 // step, since its next plan withdraws that.
-func IsAwaited(r store.Run, status workflow.Status, isUndo bool) bool {
+func IsAwaited(r runs.Run, status workflow.Status, isUndo bool) bool {
 	if status == workflow.Unsent {
 		isWithdrawn := compensation.IsEnding(r) || (r.State == workflow.RollingBack && !isUndo)
 		return !isWithdrawn

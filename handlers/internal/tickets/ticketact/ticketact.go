@@ -7,12 +7,12 @@ package ticketact
 import (
 	"slices"
 
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // Act is one row of the table.
 type Act struct {
-	// Name is store.TicketAct.Do. It is also the command, the last part of the routes and of the ids of the console's texts.
+	// Name is operator.TicketAct.Do. It is also the command, the last part of the routes and of the ids of the console's texts.
 	Name string
 	Help string // of the command
 	Asks Question
@@ -69,7 +69,7 @@ var (
 // All are the acts that a person can choose, in the order of the commands and of the list's buttons.
 var All = []Act{
 	{
-		Name:           store.ActRetry,
+		Name:           outbox.ActRetry,
 		Help:           "Retry dead tickets, or end the wait of pending ones. Tickets in review need --confirm, unless they are steps or their effect is at-least-once.",
 		Asks:           SendAgain,
 		Sends:          true,
@@ -78,7 +78,7 @@ var All = []Act{
 		OnRail:         true,
 	},
 	{
-		Name:        store.ActDiscard,
+		Name:        outbox.ActDiscard,
 		Help:        "Give up on tickets. One of your own effect may be given up although it may have happened.",
 		Ends:        Always,
 		TakesFilter: true,
@@ -86,14 +86,14 @@ var All = []Act{
 		Summary:     discarded,
 	},
 	{
-		Name:           store.ActResend,
+		Name:           outbox.ActResend,
 		Help:           "Send done tickets of your own effects again, as new tickets.",
 		Asks:           CopyID,
 		Sends:          true,
 		ReasonOptional: true,
 	},
 	{
-		Name:              store.ActResolve,
+		Name:              outbox.ActResolve,
 		Help:              "Record whether tickets with an unknown or pending outcome were carried out.",
 		Asks:              Outcome,
 		Ends:              IfHappened,
@@ -102,7 +102,7 @@ var All = []Act{
 		SummaryIfHappened: happened,
 	},
 	{
-		Name:              store.ActSettle,
+		Name:              outbox.ActSettle,
 		Help:              "Record that you have done the work of failed tickets by hand, such as a refund in cash.",
 		Asks:              DoneByHand,
 		Ends:              Always,
@@ -111,7 +111,7 @@ var All = []Act{
 		SummaryIfHappened: happened,
 	},
 	{
-		Name:    store.ActFail,
+		Name:    outbox.ActFail,
 		Help:    "Record that done or pending refunds have failed at the gateway. They go to review.",
 		Summary: Summary{"this notes %s as failed at the gateway; the tickets go to review, and nothing is sent for them", "refund"},
 	},
@@ -119,7 +119,7 @@ var All = []Act{
 
 // Undo takes the last act back. It is not in All, because only the console offers it, and only right after that act.
 var Undo = Act{
-	Name:           store.ActUndo,
+	Name:           outbox.ActUndo,
 	ReasonOptional: true,
 	Summary:        Summary{"this undoes the last act on %s", "ticket"},
 }

@@ -10,7 +10,9 @@ import (
 
 	"comanda/handlers/order"
 	"comanda/handlers/strictjson"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/outbox/form"
+	"comanda/store/runs"
 )
 
 // Effect is what a ticket must fit.
@@ -26,14 +28,14 @@ func ParseNotBefore(text string) (time.Time, error) {
 	if err != nil {
 		return at, errors.New(`not_before must be a time with its zone, such as "2030-01-31T09:00:00-06:00"`)
 	}
-	_, err = store.NewTicket{NotBefore: at}.NotBeforeMS()
+	_, err = outbox.NewTicket{NotBefore: at}.NotBeforeMS()
 	return at, err
 }
 
 // Check refuses a ticket that could only go to review. A signal and a cancellation have no effect, so e does not count for them.
-func Check(t store.NewTicket, e Effect) error {
-	if store.GoesToRun(t.EffectType) {
-		e = Effect{LedgerType: t.EffectType, Verbatim: true, CheckPayload: store.CheckSignal}
+func Check(t outbox.NewTicket, e Effect) error {
+	if form.GoesToRun(t.EffectType) {
+		e = Effect{LedgerType: t.EffectType, Verbatim: true, CheckPayload: runs.CheckSignal}
 	}
 	if fault := order.CheckID("aggregate_id", t.OrderID); fault != "" {
 		return errors.New(fault)
@@ -42,7 +44,7 @@ func Check(t store.NewTicket, e Effect) error {
 	case e.Verbatim && !json.Valid([]byte(t.Payload)):
 		return errors.New(`a payload in a string is read as the text of JSON, and this is none: to send a string, write "\"hello\""`)
 	case e.Verbatim, isObject(t.Payload):
-	case store.IsOwnEffect(t.EffectType):
+	case outbox.IsOwnEffect(t.EffectType):
 		return errors.New("payload must be one JSON object in which no key stands twice, unless the effect's table has verbatim = true")
 	default:
 		return errors.New("payload must be one JSON object in which no key stands twice")
@@ -52,7 +54,7 @@ func Check(t store.NewTicket, e Effect) error {
 			return fmt.Errorf("this is no payload for %s: %.200s", t.EffectType, err)
 		}
 	}
-	return store.CheckTicketKey(t, e.LedgerType)
+	return outbox.CheckTicketKey(t, e.LedgerType)
 }
 
 func isObject(payload string) bool {

@@ -10,6 +10,8 @@ import (
 	"comanda/schema/money"
 	"comanda/schema/till"
 	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
 )
 
 // The values of Options.Costs.
@@ -252,14 +254,14 @@ func (l List) rememberCosts(ctx context.Context, db *store.DB, who string) error
 	if l.opt.Costs == "" {
 		return nil
 	}
-	return db.Update(ctx, func(tx *store.Tx) error {
-		shop, err := tx.TillShop()
+	return db.Update(ctx, func(tx *outbox.Tx) error {
+		shop, err := journal.In(tx).TillShop()
 		if err != nil {
 			return err
 		}
 		if shop.CostsSaid {
 			return nil
 		}
-		return tx.SetCostsWithTax(l.opt.Costs == CostsWithTax, who)
+		return journal.In(tx).SetCostsWithTax(l.opt.Costs == CostsWithTax, who)
 	})
 }

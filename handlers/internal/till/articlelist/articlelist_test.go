@@ -14,8 +14,11 @@ import (
 	"comanda/handlers/spreadsheet"
 	"comanda/schema/till"
 	"comanda/store"
-	"comanda/store/pgtest"
-	"comanda/store/storetest"
+	"comanda/store/db"
+	"comanda/store/lab/pgtest"
+	"comanda/store/lab/storetest"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 type articleShop struct {
@@ -25,11 +28,11 @@ type articleShop struct {
 }
 
 func newArticleShop(t testing.TB) *articleShop {
-	db := storetest.New(t, store.Options{Synchronous: "OFF", Readers: 1})
+	db := storetest.New(t, db.Options{Synchronous: "OFF", Readers: 1})
 	return &articleShop{t, db, Options{Currency: "MXN"}}
 }
 
-func (s *articleShop) update(fn func(*store.Tx) error) {
+func (s *articleShop) update(fn func(*outbox.Tx) error) {
 	s.Helper()
 	if err := s.db.Update(s.Context(), fn); err != nil {
 		s.Fatal(err)
@@ -38,7 +41,7 @@ func (s *articleShop) update(fn func(*store.Tx) error) {
 
 func (s *articleShop) put(f till.ArticleForm) {
 	s.Helper()
-	s.update(func(tx *store.Tx) error { _, _, err := tx.PutArticle(f, "test"); return err })
+	s.update(func(tx *outbox.Tx) error { _, _, err := stock.In(tx).PutArticle(f, "test"); return err })
 }
 
 // apply imports a file, and checks the texts of the plan.
@@ -167,16 +170,16 @@ func TestAllFaultsAndNothingHalf(t *testing.T) {
 func TestSecondImport(t *testing.T) {
 	s := newArticleShop(t)
 	s.apply("sku,name,price,stock,unit,barcode,tax,minimum\n007,Queso,100,10,kg,012345678905,16,2\nB,Pan,5,-3,,22222222,,\n,Sal,9,1,,,,")
-	s.update(func(tx *store.Tx) error {
-		moves, err := tx.StockMoves("B", 0, 9)
+	s.update(func(tx *outbox.Tx) error {
+		moves, err := stock.In(tx).StockMoves("B", 0, 9)
 		if len(moves) != 1 || moves[0].Kind != till.Counted || moves[0].Change.String() != "-3" {
 			t.Errorf("the first stock is %+v", moves)
 		}
-		if _, _, err := tx.MoveStock("B", till.StockAct{ID: "c", Kind: till.Counted, Quantity: "1", Mark: new(int64(1))}, "test"); err == nil {
+		if _, _, err := stock.In(tx).MoveStock("B", till.StockAct{ID: "c", Kind: till.Counted, Quantity: "1", Mark: new(int64(1))}, "test"); err == nil {
 			t.Error("a count from before the import was booked over it")
 		}
 		if err == nil {
-			_, _, err = tx.MoveStock("007", till.StockAct{ID: "l", Kind: till.Lost, Quantity: "4"}, "test")
+			_, _, err = stock.In(tx).MoveStock("007", till.StockAct{ID: "l", Kind: till.Lost, Quantity: "4"}, "test")
 		}
 		return err
 	})
@@ -185,9 +188,9 @@ func TestSecondImport(t *testing.T) {
 	s.has("B,PAN,6.00,-3,,piece,0%,22222222", "'007,Queso,110.00,6,2,kilo,16%,'012345678905", "*,Sal,variable,1,,piece,0%,")
 
 	s.apply("sku,barcode,minimum\n007,22222222,6\nB,012345678905,") // the barcodes change places
-	s.update(func(tx *store.Tx) error {
-		found, err := tx.ArticlesCoded("22222222")
-		low, _ := tx.Articles(store.ArticleFilter{Low: true, Limit: 9})
+	s.update(func(tx *outbox.Tx) error {
+		found, err := stock.In(tx).ArticlesCoded("22222222")
+		low, _ := stock.In(tx).Articles(stock.ArticleFilter{Low: true, Limit: 9})
 		if len(found) != 1 || found[0].SKU != "007" || len(low) != 2 {
 			t.Errorf("the barcode finds %+v, and low are %+v", found, low)
 		}
@@ -247,7 +250,7 @@ func sellDuringImport(t *testing.T) {
 	path := storetest.Path(t)
 	var dbs [2]*store.DB
 	for i := range dbs {
-		db, err := store.Open(t.Context(), path, store.Options{Synchronous: "OFF", Readers: 1, BusyTimeout: timeout})
+		db, err := store.Open(t.Context(), path, db.Options{Synchronous: "OFF", Readers: 1, BusyTimeout: timeout})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -255,9 +258,9 @@ func sellDuringImport(t *testing.T) {
 		dbs[i] = db
 	}
 	sold := make(chan error, 1)
-	err := dbs[0].Update(t.Context(), func(tx *store.Tx) error {
-		_, err := tx.StockMark()
-		go func() { sold <- dbs[1].AtTill(t.Context(), func(*store.Tx) error { return nil }) }()
+	err := dbs[0].Update(t.Context(), func(tx *outbox.Tx) error {
+		_, err := stock.In(tx).StockMark()
+		go func() { sold <- dbs[1].AtTill(t.Context(), func(*outbox.Tx) error { return nil }) }()
 		time.Sleep(timeout * 3 / 2) // the length of the import is the subject
 		return err
 	})

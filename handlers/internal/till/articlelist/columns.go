@@ -18,7 +18,7 @@ const (
 	name
 	price
 	cost
-	stock
+	stockField
 	barcode
 	minimum
 	unit
@@ -65,7 +65,7 @@ var headers = [fields]string{
 	department: `department departamento depto dpto reportingcategory category categoria categories categorias linea familia rubro grupo seccion sector
 		productcategory categoriaproducto categoryname nombrecategoria`,
 	firstTax: `firsttax primerimpuesto ieps tasaieps porcentajeieps`,
-	stock: `stock existencias existencia inventario instock currentquantity cantidadactual variantinventoryqty inventoryquantity inventory onhand qtyonhand quantityonhand
+	stockField: `stock existencias existencia inventario instock currentquantity cantidadactual variantinventoryqty inventoryquantity inventory onhand qtyonhand quantityonhand
 		stockquantity stockqty stocklevel currentstock stockactual existenciaactual inventarioactual inventarioinicial stockinicial cantidadreal cantidadamano
 		quantity qty cantidad cant exist inv`,
 	barcode: `barcode barcodes variantbarcode codigobarras codigosbarras codigobarra codbarras codbarra cbarras barras gtin ean ean13 upc upcean eanupc gtinupceanorisbn gtinupceanoisbn`,
@@ -114,7 +114,7 @@ var columnKinds = []columnKind{
 	{name: "name", of: []field{name}},
 	{name: "price", of: []field{price}},
 	{name: "cost", of: []field{cost, downloadedCost}},
-	{name: "stock", of: []field{stock}},
+	{name: "stock", of: []field{stockField}},
 	{name: "barcode", of: []field{barcode}},
 	{name: "department", of: []field{department}, sets: till.FieldDepartment, read: (*reader).readDepartment},
 	{name: "minimum", of: []field{minimum}, sets: till.FieldMinimum, read: (*reader).readMinimum},
@@ -198,7 +198,7 @@ func findColumns(header []string, shop string) (c columns) {
 	}
 	for f, names := range headers {
 		found := slices.DeleteFunc(common.Find(strings.Fields(names)...), func(i int) bool {
-			return (field(f) == price && notThePrice.MatchString(spreadsheet.Words(header[i]))) || (field(f) == stock && strings.Contains(header[i], "?"))
+			return (field(f) == price && notThePrice.MatchString(spreadsheet.Words(header[i]))) || (field(f) == stockField && strings.Contains(header[i], "?"))
 		})
 		c.named[f] = found
 		if field(f) != barcode {
@@ -254,7 +254,7 @@ func (c *columns) setsAField() bool {
 		}
 	}
 	namesTwice := len(slices.Concat(c.of[code], c.of[name], c.of[barcode])) >= 2
-	return namesTwice || c.has(cost, stock, byWeight)
+	return namesTwice || c.has(cost, stockField, byWeight)
 }
 
 // isExport reports whether the headings are those of a program that is known, so that they mean what they say.

@@ -7,7 +7,7 @@ import (
 
 	"comanda/handlers/internal/till/listimport"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/shop"
 )
 
 // spellDepartments gives each new spelling in the list the one that its department has, so that "bebidas" joins "Bebidas"
@@ -29,11 +29,11 @@ func (p *planner) spellDepartments(leftOut listimport.Places) map[string]string 
 	}
 	byFold := map[string]string{}
 	for _, department := range slices.Concat(p.stayingDepartments(leftOut), unknown) {
-		folded := store.Fold(department)
+		folded := shop.Fold(department)
 		byFold[folded] = cmp.Or(byFold[folded], department)
 	}
 	for _, typed := range unknown {
-		spellings[typed] = byFold[store.Fold(typed)]
+		spellings[typed] = byFold[shop.Fold(typed)]
 	}
 	return spellings
 }

@@ -10,6 +10,9 @@ import (
 	"comanda/schema/money"
 	"comanda/schema/till"
 	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 // pageSize is how many rows one transaction reads.
@@ -18,11 +21,11 @@ const pageSize = 2000
 // each reads the articles for sale and then the archived ones, by name, each page in a transaction of its own.
 func each(ctx context.Context, db *store.DB, do func(till.Article)) error {
 	for _, archived := range []bool{false, true} {
-		f := store.ArticleFilter{Archived: archived, Limit: pageSize}
+		f := stock.ArticleFilter{Archived: archived, Limit: pageSize}
 		for more := true; more; {
 			var page []till.Article
-			if err := db.View(ctx, func(tx *store.Tx) (err error) {
-				page, err = tx.Articles(f)
+			if err := db.View(ctx, func(tx *outbox.Tx) (err error) {
+				page, err = stock.In(tx).Articles(f)
 				return err
 			}); err != nil {
 				return err
@@ -90,8 +93,8 @@ func cellOf(f till.ArticleField, a *till.Article, lang string) spreadsheet.Cell 
 // Export is a table of all articles with their stock, in English or Spanish. Read finds the same articles in it.
 func Export(ctx context.Context, db *store.DB, lang string) (t spreadsheet.Table, err error) {
 	var shop till.Shop
-	err = db.View(ctx, func(tx *store.Tx) (err error) {
-		shop, err = tx.TillShop()
+	err = db.View(ctx, func(tx *outbox.Tx) (err error) {
+		shop, err = journal.In(tx).TillShop()
 		return err
 	})
 	if err != nil {

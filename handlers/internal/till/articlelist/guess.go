@@ -31,7 +31,7 @@ var hints = map[field]hint{
 // weighValues changes the columns whose values contradict their headings, and doubts those that it can't change.
 func (c *columns) weighValues(s spreadsheet.Sheet) {
 	g := guesser{columns: c, header: s.Header, sample: sampleOf(s.Rows)}
-	for _, f := range []field{name, code, price, cost, stock, minimum, barcode, department, currency} {
+	for _, f := range []field{name, code, price, cost, stockField, minimum, barcode, department, currency} {
 		if g.has(f) {
 			g.weigh(f)
 		} else {
@@ -50,7 +50,7 @@ var fits spreadsheet.Phrase
 
 // misfit says what speaks against some values as a field's.
 func misfit(f field, v values) spreadsheet.Phrase {
-	isAmount := slices.Contains([]field{price, cost, stock, minimum}, f)
+	isAmount := slices.Contains([]field{price, cost, stockField, minimum}, f)
 	// One or two odd cells are their rows' faults, and say nothing of the column.
 	isTelling := v.filled >= 3
 	switch {

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/shop"
 )
 
 // meaning says which article a row is.
@@ -175,7 +175,7 @@ func (p *planner) refuseTwoArticles(e entry, owner, coded *knownArticle) {
 
 // withoutCode is the meaning of a row without a code, whose id is no article's.
 func (p *planner) withoutCode(e entry) meaning {
-	identity := cmp.Or(e.identity, store.Fold(e.Name))
+	identity := cmp.Or(e.identity, shop.Fold(e.Name))
 	made := p.withMadeCode(identity)
 	if e.identity != "" && made != nil {
 		return meaning{was: made, sku: made.SKU}
@@ -207,7 +207,7 @@ func (p *planner) withUnknownCode(e entry, claimed map[*knownArticle]bool) meani
 		return meaning{was: once, sku: once.SKU}
 	}
 	// An article has got a code. A made one that is no longer its present code says nothing: the row may be a namesake.
-	made := p.withSKU(till.MadeCode(cmp.Or(e.identity, store.Fold(e.Name))))
+	made := p.withSKU(till.MadeCode(cmp.Or(e.identity, shop.Fold(e.Name))))
 	if isFree(made) && (e.id().IsHandle() || resembles(e, made)) {
 		return meaning{was: made, sku: e.SKU}
 	}
@@ -225,10 +225,10 @@ func (p *planner) named(name string) *knownArticle {
 	if p.byName == nil {
 		p.byName = map[string][]*knownArticle{}
 		for _, a := range p.known {
-			p.byName[store.Fold(a.Name)] = append(p.byName[store.Fold(a.Name)], a)
+			p.byName[shop.Fold(a.Name)] = append(p.byName[shop.Fold(a.Name)], a)
 		}
 	}
-	if all := p.byName[store.Fold(name)]; len(all) == 1 {
+	if all := p.byName[shop.Fold(name)]; len(all) == 1 {
 		return all[0]
 	}
 	return nil

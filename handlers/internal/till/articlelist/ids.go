@@ -7,6 +7,8 @@ import (
 	"comanda/handlers/spreadsheet"
 	"comanda/schema/till"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 // The answers to a list whose ids contradict the shop's articles.
@@ -62,11 +64,11 @@ type knownIDs struct {
 func (p *planner) readIDs(ctx context.Context, db *store.DB, vendors []string) error {
 	p.ids = knownIDs{imported: map[till.VendorID]*knownArticle{}, taught: map[till.VendorID][]*knownArticle{}, sources: map[string][]string{}}
 	for _, vendor := range vendors {
-		last := store.ArticleID{VendorID: till.VendorID{Vendor: vendor}}
+		last := stock.ArticleID{VendorID: till.VendorID{Vendor: vendor}}
 		for more := true; more; {
-			var page []store.ArticleID
-			err := db.View(ctx, func(tx *store.Tx) (err error) {
-				page, err = tx.ArticleIDsAfter(last, pageSize)
+			var page []stock.ArticleID
+			err := db.View(ctx, func(tx *outbox.Tx) (err error) {
+				page, err = stock.In(tx).ArticleIDsAfter(last, pageSize)
 				return err
 			})
 			if err != nil {
@@ -81,7 +83,7 @@ func (p *planner) readIDs(ctx context.Context, db *store.DB, vendors []string) e
 	return nil
 }
 
-func (k knownIDs) add(id store.ArticleID, a *knownArticle) {
+func (k knownIDs) add(id stock.ArticleID, a *knownArticle) {
 	switch {
 	case a == nil: // it was set while the shop was read, so this plan is not written
 	case id.Source == "":

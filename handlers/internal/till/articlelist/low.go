@@ -8,7 +8,9 @@ import (
 	"comanda/handlers/spreadsheet"
 	"comanda/schema/money"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 // RecentDays is the period whose sales tell how urgent an article is.
@@ -25,7 +27,7 @@ type Low struct {
 
 // RankLow gives articles that have a stock their recent sales, and sorts them ByUrgency. It reads the sales' sums of the
 // recent days once, however many the articles are.
-func RankLow(tx *store.Tx, articles []till.Article) ([]Low, error) {
+func RankLow(tx *outbox.Tx, articles []till.Article) ([]Low, error) {
 	if len(articles) == 0 {
 		return nil, nil
 	}
@@ -37,7 +39,7 @@ func RankLow(tx *store.Tx, articles []till.Article) ([]Low, error) {
 	since := now.Add(-RecentDays * 24 * time.Hour).UnixMilli()
 	var sold map[string]money.Amount
 	var firstSale int64
-	err := tx.Together(store.Into(&firstSale, tx.FirstSaleAt), func() (err error) { sold, err = tx.SoldSince(skus, since); return err })
+	err := tx.Together(db.Into(&firstSale, views.In(tx).FirstSaleAt), func() (err error) { sold, err = views.In(tx).SoldSince(skus, since); return err })
 	if err != nil {
 		return nil, err
 	}

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"comanda/handlers/internal/till/listimport"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 func memory() (stats runtime.MemStats) {

@@ -9,7 +9,9 @@ import (
 	"time"
 
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/stock"
 )
 
 const (
@@ -20,8 +22,8 @@ const (
 // newWebShop has a source named after each vendor, and the second WooCommerce "other".
 func newWebShop(t testing.TB) *articleShop {
 	s := newArticleShop(t)
-	s.update(func(tx *store.Tx) error {
-		return tx.SetShopStocks([]store.ShopStock{{Source: "woo", Vendor: till.WooCommerce}, {Source: "other", Vendor: till.WooCommerce},
+	s.update(func(tx *outbox.Tx) error {
+		return shop.In(tx).SetShopStocks([]shop.ShopStock{{Source: "woo", Vendor: till.WooCommerce}, {Source: "other", Vendor: till.WooCommerce},
 			{Source: "square", Vendor: till.Square}, {Source: "shopify", Vendor: "shopify"}, {Source: "own"}})
 	})
 	return s
@@ -45,15 +47,15 @@ func (l sold) payload(order string) string {
 func (s *articleShop) order(id string, lines ...sold) {
 	s.Helper()
 	var payloads []string
-	var tickets []store.NewTicket
+	var tickets []outbox.NewTicket
 	for _, l := range lines {
 		payloads = append(payloads, l.payload(id))
-		tickets = append(tickets, store.NewTicket{OrderID: id, EffectType: store.TicketInventorySync, Payload: l.payload(id), Key: store.Key(store.LedgerInventory, id, l.sku)})
+		tickets = append(tickets, outbox.NewTicket{OrderID: id, EffectType: outbox.TicketInventorySync, Payload: l.payload(id), Key: outbox.Key(outbox.LedgerInventory, id, l.sku)})
 	}
-	s.update(func(tx *store.Tx) error {
+	s.update(func(tx *outbox.Tx) error {
 		source, _, _ := strings.Cut(id, "/")
-		sale := store.Sale{OrderID: id, Source: source, CameBy: store.ByWebhook, State: "held", Cause: "trial", Sale: store.JSON(`{"line_items":[` + strings.Join(payloads, ",") + `]}`)}
-		if err := tx.PutSale(sale); err != nil {
+		sale := shop.Sale{OrderID: id, Source: source, CameBy: shop.ByWebhook, State: "held", Cause: "trial", Sale: shop.JSON(`{"line_items":[` + strings.Join(payloads, ",") + `]}`)}
+		if err := shop.In(tx).PutSale(sale); err != nil {
 			return err
 		}
 		_, err := tx.InsertTickets(tickets...)
@@ -64,17 +66,17 @@ func (s *articleShop) order(id string, lines ...sold) {
 // carryOut settles the waiting tickets, which are of one type, as the relay does. It returns how long that took.
 func (s *articleShop) carryOut() time.Duration {
 	s.Helper()
-	var claim store.Claim
-	s.update(func(tx *store.Tx) (err error) {
-		claim, err = tx.Claim(store.ClaimRequest{Holder: "test", Lease: time.Minute, Limit: 100})
+	var claim outbox.Claim
+	s.update(func(tx *outbox.Tx) (err error) {
+		claim, err = tx.Claim(outbox.ClaimRequest{Holder: "test", Lease: time.Minute, Limit: 100})
 		return err
 	})
-	ledgerType := store.LedgerInventory
-	if claim.Tickets[0].EffectType == store.TicketInventoryRelease {
-		ledgerType = store.LedgerRelease
+	ledgerType := outbox.LedgerInventory
+	if claim.Tickets[0].EffectType == outbox.TicketInventoryRelease {
+		ledgerType = outbox.LedgerRelease
 	}
 	began := time.Now()
-	err := s.db.UpdateDraft(s.Context(), nil, func(tx *store.Tx) error {
+	err := s.db.UpdateDraft(s.Context(), nil, func(tx *outbox.Tx) error {
 		_, err := tx.SettleLocal(claim.Token, claim.Tickets, ledgerType)
 		return err
 	})
@@ -92,8 +94,8 @@ func (s *articleShop) sell(order string, lines ...sold) {
 
 func (s *articleShop) takeBack(order string, l sold) {
 	s.Helper()
-	s.update(func(tx *store.Tx) error {
-		_, err := tx.InsertTickets(store.NewTicket{OrderID: order, EffectType: store.TicketInventoryRelease, Payload: l.payload(order), Key: store.Key(store.LedgerRelease, order, l.sku)})
+	s.update(func(tx *outbox.Tx) error {
+		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: order, EffectType: outbox.TicketInventoryRelease, Payload: l.payload(order), Key: outbox.Key(outbox.LedgerRelease, order, l.sku)})
 		return err
 	})
 	s.carryOut()
@@ -115,9 +117,12 @@ func (s *articleShop) stocks(want string) {
 }
 
 // unmatched compares the open lines, each as "NAME SOLD RETURNED PROPOSAL", and returns them.
-func (s *articleShop) unmatched(want string) (open []store.UnmatchedLine) {
+func (s *articleShop) unmatched(want string) (open []stock.UnmatchedLine) {
 	s.Helper()
-	s.update(func(tx *store.Tx) (err error) { open, err = tx.UnmatchedLines(store.LineOpen, 0, 99); return err })
+	s.update(func(tx *outbox.Tx) (err error) {
+		open, err = stock.In(tx).UnmatchedLines(stock.LineOpen, 0, 99)
+		return err
+	})
 	var got []string
 	for _, u := range open {
 		got = append(got, fmt.Sprint(cmp.Or(u.Name, u.SKU), " ", u.Sold, " ", u.Returned, " ", cmp.Or(u.Proposed, &till.Article{Name: "?"}).Name))
@@ -128,15 +133,15 @@ func (s *articleShop) unmatched(want string) (open []store.UnmatchedLine) {
 	return open
 }
 
-func (s *articleShop) match(u store.UnmatchedLine, m store.LineMatch) {
+func (s *articleShop) match(u stock.UnmatchedLine, m stock.LineMatch) {
 	s.Helper()
-	s.update(func(tx *store.Tx) error { _, err := tx.MatchLine(u.ID, m, "test"); return err })
+	s.update(func(tx *outbox.Tx) error { _, err := stock.In(tx).MatchLine(u.ID, m, "test"); return err })
 }
 
 func (s *articleShop) count(sku string, quantity till.Typed) {
 	s.Helper()
-	s.update(func(tx *store.Tx) error {
-		_, _, err := tx.MoveStock(sku, till.StockAct{ID: string(quantity), Kind: till.Counted, Quantity: quantity}, "test")
+	s.update(func(tx *outbox.Tx) error {
+		_, _, err := stock.In(tx).MoveStock(sku, till.StockAct{ID: string(quantity), Kind: till.Counted, Quantity: quantity}, "test")
 		return err
 	})
 }
@@ -187,10 +192,10 @@ func TestNewSKURenames(t *testing.T) {
 			s.apply("sku,price\n"+old+",6", `"new":0,"changed":1`, `"changed":["price"]`)
 			s.put(till.ArticleForm{SKU: old, Name: "Tea"})
 			s.stocks("NEW Tea 8")
-			s.update(func(tx *store.Tx) error {
-				scanned, _ := tx.ArticlesCoded(old)
-				inCart, _ := tx.ArticlesWith([]string{old})
-				moves, err := tx.StockMoves("NEW", 0, 9)
+			s.update(func(tx *outbox.Tx) error {
+				scanned, _ := stock.In(tx).ArticlesCoded(old)
+				inCart, _ := stock.In(tx).ArticlesWith([]string{old})
+				moves, err := stock.In(tx).StockMoves("NEW", 0, 9)
 				if len(scanned) != 1 || inCart[old].SKU != "NEW" || len(moves) != 2 || moves[1].SKU != "NEW" {
 					t.Errorf("the old code scans as %+v, sells as %+v, and the movements are %+v", scanned, inCart, moves)
 				}
@@ -213,8 +218,8 @@ func TestCodesPassBetweenArticles(t *testing.T) {
 	s.stocks("B Apple 9; OLD Bean 20; A Corn 25")
 
 	s.put(till.ArticleForm{SKU: "B", NewSKU: "C", Name: "Apple"})
-	s.update(func(tx *store.Tx) error {
-		if _, _, err := tx.PutArticle(till.ArticleForm{SKU: "OLD", NewSKU: "b"}, "test"); err == nil {
+	s.update(func(tx *outbox.Tx) error {
+		if _, _, err := stock.In(tx).PutArticle(till.ArticleForm{SKU: "OLD", NewSKU: "b"}, "test"); err == nil {
 			t.Error("an article has taken a code that another still answers to")
 		}
 		return nil
@@ -253,7 +258,7 @@ func TestAnotherShopsIDs(t *testing.T) {
 	s.opt.IDs = IgnoreIDs
 	s.apply(foreign, `"new":2,"changed":0`)
 	hammer := s.unmatched("Hammer 2 0 Hammer")[0]
-	s.match(hammer, store.LineMatch{SKU: hammer.Proposed.SKU})
+	s.match(hammer, stock.LineMatch{SKU: hammer.Proposed.SKU})
 	s.sell("other/2", sold{"product-5", "5", "Hammer", 1})
 	s.sell("woo/2", sold{"product-5", "5", "Té verde", 1})
 	s.stocks("CAP Blue cap 7; MUG Blue mug 10; * Green tea 8; * Hammer 6")
@@ -275,7 +280,7 @@ func TestMatchBooksWhatWasMissed(t *testing.T) {
 	s.unmatched("Tee 1 0 ?; Tee - S 1 0 Tee - S; Tee - M 9 1 Tee - M; Tee - S 4 0 Tee - S")
 	for range 2 {
 		for _, u := range open {
-			s.match(u, store.LineMatch{SKU: u.Proposed.SKU})
+			s.match(u, stock.LineMatch{SKU: u.Proposed.SKU})
 		}
 		s.stocks("* Tee - M 18; * Tee - S 5")
 	}
@@ -301,10 +306,10 @@ func TestLineThatIsNoArticle(t *testing.T) {
 	s.apply("sku,name,price,stock\nBOX,Box,5,10")
 	s.sell("own/1", sold{"WRAP", "", "", 1})
 	wrap := s.unmatched("WRAP 1 0 ?")[0]
-	s.match(wrap, store.LineMatch{NoStock: true})
+	s.match(wrap, stock.LineMatch{NoStock: true})
 	s.sell("own/2", sold{"WRAP", "", "", 2})
 	s.unmatched("")
-	s.match(wrap, store.LineMatch{SKU: "box"})
+	s.match(wrap, stock.LineMatch{SKU: "box"})
 	s.sell("own/3", sold{"WRAP", "", "", 3})
 	s.stocks("BOX Box 4")
 }
@@ -317,7 +322,7 @@ func TestLinesWithoutIDOrName(t *testing.T) {
 		s.sell(fmt.Sprint("woo/", i), sold{"product-0", "0", name, 1})
 	}
 	open := s.unmatched("product-0 1 0 ?; product-0 1 0 ?; Mug 1 0 ?; Tea 1 0 Tea")
-	s.match(open[0], store.LineMatch{SKU: "TEA"})
+	s.match(open[0], stock.LineMatch{SKU: "TEA"})
 	s.sell("woo/9", sold{"product-0", "0", "", 1})
 	s.stocks("TEA Tea 9")
 }

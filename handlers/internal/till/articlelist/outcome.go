@@ -9,7 +9,7 @@ import (
 	"comanda/handlers/spreadsheet"
 	"comanda/schema/money"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/shop"
 )
 
 // outcome is what one row does to its article, and what is to be said of that. It depends on no other row's outcome, so it
@@ -78,7 +78,7 @@ func (b *basis) outcomeOf(index int) *outcome {
 	o.count(codesShared, e.sharesCode)
 	o.count(soldAtLoss, o.SellsAtLoss())
 	o.count(firstTaxTaken, given[till.FieldFirstTaxRate] != "" && !o.FirstTaxRate.IsZero())
-	hasOwnCode := e.SKU != "" || (m.was != nil && m.sku != till.MadeCode(cmp.Or(e.identity, store.Fold(e.Name))))
+	hasOwnCode := e.SKU != "" || (m.was != nil && m.sku != till.MadeCode(cmp.Or(e.identity, shop.Fold(e.Name))))
 	hasOrdersID := e.hasID && !e.id().IsHandle()
 	o.count(needMatch, !hasOwnCode && !hasOrdersID && b.keepsStock)
 	if m.was != nil {

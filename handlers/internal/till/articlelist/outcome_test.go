@@ -7,7 +7,8 @@ import (
 	"testing"
 
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 // shopWithPack types costs with tax, and pays 104.40 for a pack that has no rate yet.
@@ -21,8 +22,8 @@ func shopWithPack(t *testing.T) *articleShop {
 
 func (s *articleShop) pays(want string) {
 	s.Helper()
-	s.update(func(tx *store.Tx) error {
-		a, _, err := tx.Article("P")
+	s.update(func(tx *outbox.Tx) error {
+		a, _, err := stock.In(tx).Article("P")
 		if got := fmt.Sprint(till.Shop{CostsWithTax: true}.TypedCost(a), " at ", a.TaxRate); got != want {
 			s.Errorf("she pays %s, want %s", got, want)
 		}
@@ -251,12 +252,12 @@ func TestFirstStockSurvivesANewPlan(t *testing.T) {
 	for i := range pieceSize {
 		file += fmt.Sprintf("K%d,Cosa %[1]d,5,1\n", i)
 	}
-	p, err := s.afterFirstPiece(t.Context(), Read([]byte(file), s.opt), "", func(tx *store.Tx) error {
-		_, _, err := tx.MoveStock("Z", till.StockAct{ID: "delivery", Kind: till.Received, Quantity: "2"}, "another")
+	p, err := s.afterFirstPiece(t.Context(), Read([]byte(file), s.opt), "", func(tx *outbox.Tx) error {
+		_, _, err := stock.In(tx).MoveStock("Z", till.StockAct{ID: "delivery", Kind: till.Received, Quantity: "2"}, "another")
 		if err != nil {
 			return err
 		}
-		_, _, err = tx.PutArticle(till.ArticleForm{SKU: "OTHER", Price: "1"}, "another")
+		_, _, err = stock.In(tx).PutArticle(till.ArticleForm{SKU: "OTHER", Price: "1"}, "another")
 		return err
 	})
 	if err != nil {
@@ -278,8 +279,8 @@ func TestDepartmentsKeepOneSpelling(t *testing.T) {
 		file := "sku,name,price,department\n" + c.rows
 		s.apply(file)
 		s.apply(file, `"new":0,"changed":0`)
-		s.update(func(tx *store.Tx) error {
-			departments, err := tx.Departments()
+		s.update(func(tx *outbox.Tx) error {
+			departments, err := stock.In(tx).Departments()
 			if got := strings.Join(departments, ", "); got != c.want {
 				t.Errorf("after %q the departments are %q, want %q", c.rows, got, c.want)
 			}

@@ -11,6 +11,10 @@ import (
 	"comanda/handlers/spreadsheet"
 	"comanda/schema/till"
 	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/stock"
 )
 
 // Plan is the difference between a list and the shop's articles. With Faults it has no Changes.
@@ -169,18 +173,18 @@ func (p *planner) sumUp() {
 }
 
 func (p *planner) readShop(ctx context.Context, db *store.DB) error {
-	err := db.View(ctx, func(tx *store.Tx) error {
+	err := db.View(ctx, func(tx *outbox.Tx) error {
 		var faults [3]error
-		p.mark, faults[0] = tx.StockMark()
-		p.shop, faults[1] = tx.TillShop()
-		p.keepsStock, faults[2] = tx.KeepsStock()
+		p.mark, faults[0] = stock.In(tx).StockMark()
+		p.shop, faults[1] = journal.In(tx).TillShop()
+		p.keepsStock, faults[2] = stock.In(tx).KeepsStock()
 		if err := cmp.Or(faults[:]...); err != nil {
 			return err
 		}
 		if p.shop.Currency != "" {
 			return nil
 		}
-		setUp, err := tx.SetUp()
+		setUp, err := shop.In(tx).SetUp()
 		p.shop.Currency = till.Currency(setUp.Currency)
 		return err
 	})
@@ -209,8 +213,8 @@ func (p *planner) readNeverStocked(ctx context.Context, db *store.DB) error {
 	p.neverStocked = map[*knownArticle]bool{}
 	for some := range slices.Chunk(skus, pageSize) {
 		var found []string
-		err := db.View(ctx, func(tx *store.Tx) (err error) {
-			found, err = tx.NeverStocked(some)
+		err := db.View(ctx, func(tx *outbox.Tx) (err error) {
+			found, err = stock.In(tx).NeverStocked(some)
 			return err
 		})
 		if err != nil {

@@ -161,7 +161,7 @@ func (l *List) readSheet(s spreadsheet.Sheet, c columns) {
 	r.numbers[price] = s.Numbers(l.opt.Decimal, slices.Concat(c.of[price], c.of[salePrice])...)
 	mark := r.quantityMark()
 	r.numbers[cost] = s.Numbers(mark, c.of[cost]...)
-	r.numbers[stock], r.numbers[minimum] = s.Numbers(mark, c.of[stock]...), s.Numbers(mark, c.of[minimum]...)
+	r.numbers[stockField], r.numbers[minimum] = s.Numbers(mark, c.of[stockField]...), s.Numbers(mark, c.of[minimum]...)
 	for _, row := range slices.Backward(s.Rows) {
 		if of := r.text(row, handle); of != "" && r.text(row, name) != "" {
 			r.firsts[of] = row
@@ -189,7 +189,7 @@ func (r *reader) sheetFacts() *sheetFacts {
 		codeIsID:      r.codeIsID && r.opt.IDs != IgnoreIDs,
 		hasName:       r.has(name),
 		hasPrice:      r.has(price),
-		hasStock:      r.has(stock),
+		hasStock:      r.has(stockField),
 		questions:     r.ifNew,
 		prices:        r.numbers[price],
 		costs:         r.numbers[cost],

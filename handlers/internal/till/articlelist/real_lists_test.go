@@ -13,6 +13,10 @@ import (
 	"comanda/handlers/spreadsheet"
 	"comanda/schema/till"
 	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/stock"
 )
 
 const (
@@ -141,7 +145,7 @@ func TestOddRowKeepsItsArticlesCode(t *testing.T) {
 func TestPesosWithoutCents(t *testing.T) {
 	s := newArticleShop(t)
 	s.opt = Options{Decimal: spreadsheet.Point}
-	s.update(func(tx *store.Tx) error { return tx.BeginSetUp("counter", "CLP", "test") })
+	s.update(func(tx *outbox.Tx) error { return shop.In(tx).BeginSetUp("counter", "CLP", "test") })
 	s.apply("sku;name;price;cost\nA;Bobina;$45.000;1.250\nB;Hilo;$45,000;\nC;Tela;$300;")
 	s.apply("sku;name;price\nD;Ule;990.000\nE;Vela;1500.000")
 	s.apply("sku;name;price\nF;Yute;3.5", "can't be a price", refused)
@@ -152,7 +156,7 @@ func TestPesosWithoutCents(t *testing.T) {
 
 func TestCostsTaxesAndStockThatIsNotKept(t *testing.T) {
 	s := newArticleShop(t)
-	s.update(func(tx *store.Tx) error { return tx.SetCostsWithTax(true, "test") })
+	s.update(func(tx *outbox.Tx) error { return journal.In(tx).SetCostsWithTax(true, "test") })
 	s.apply("sku,name,price,cost,iva,ieps,stock\nA,Cerveza,200,146.74,16,26.5,4\nB,Copia,2,,16,,\nC,Pan,8,5.80,16,,N/A", "include tax: 2", applied)
 	s.apply("sku,stock,costo sin IVA\nA,,\nB,,1.16") // an empty cell is not the word of N/A
 	s.has("A,Cerveza,200.00,4,,piece,16%, / 100.00,,26.5%,yes", "B,Copia,2.00,,,piece,16%, / 1.16,,0%,no", "C,Pan,8.00,,,piece,16%, / 5.00,,0%,no")
@@ -193,9 +197,9 @@ func longList(rows, shift int) []byte {
 }
 
 // afterFirstPiece imports a list, and calls do in the commit of its first piece or right after it.
-func (s *articleShop) afterFirstPiece(ctx context.Context, list List, shown string, do func(*store.Tx) error) (p Plan, err error) {
+func (s *articleShop) afterFirstPiece(ctx context.Context, list List, shown string, do func(*outbox.Tx) error) (p Plan, err error) {
 	imported, done := make(chan struct{}), make(chan error, 1)
-	s.update(func(*store.Tx) error {
+	s.update(func(*outbox.Tx) error {
 		go func() {
 			defer close(imported)
 			p, err = list.Import(ctx, s.db, shown, "test")
@@ -218,7 +222,7 @@ func TestLongListIsSavedInPieces(t *testing.T) {
 	s.apply(string(longList(0, 0)))
 	file := longList(pieceSize+50, 1) // the first and the last article change barcodes
 	ctx, interrupt := context.WithCancel(t.Context())
-	_, err := s.afterFirstPiece(ctx, Read(file, s.opt), "", func(*store.Tx) error { interrupt(); return nil })
+	_, err := s.afterFirstPiece(ctx, Read(file, s.opt), "", func(*outbox.Tx) error { interrupt(); return nil })
 	var unfinished *Unfinished
 	if !errors.As(err, &unfinished) {
 		t.Fatalf("the interrupted import ends with %v", err)
@@ -269,8 +273,8 @@ func TestArticleThatIsSetBetweenPieces(t *testing.T) {
 			}
 			shown = preview.Digest()
 		}
-		p, err := s.afterFirstPiece(t.Context(), list, shown, func(tx *store.Tx) error {
-			_, _, err := tx.PutArticle(till.ArticleForm{SKU: c.sku, Name: "Suyo", Price: "77", Currency: "MXN"}, "another")
+		p, err := s.afterFirstPiece(t.Context(), list, shown, func(tx *outbox.Tx) error {
+			_, _, err := stock.In(tx).PutArticle(till.ArticleForm{SKU: c.sku, Name: "Suyo", Price: "77", Currency: "MXN"}, "another")
 			return err
 		})
 		if err != nil {

@@ -303,7 +303,7 @@ func (r *reader) readUntracked(row spreadsheet.Row) (string, spreadsheet.Remarks
 	switch flag := r.word(row, tracked); {
 	case slices.Contains(yes, flag):
 		return "false", nil
-	case slices.Contains(no, flag) || slices.Contains(notKept, spreadsheet.Words(r.text(row, stock))):
+	case slices.Contains(no, flag) || slices.Contains(notKept, spreadsheet.Words(r.text(row, stockField))):
 		return "true", nil
 	}
 	return "", nil
@@ -315,12 +315,12 @@ func (r *reader) saysUntracked(row spreadsheet.Row) bool {
 }
 
 func (r *reader) readStock(row spreadsheet.Row, e *entry) {
-	e.blankStock = r.has(stock) && r.text(row, stock) == ""
+	e.blankStock = r.has(stockField) && r.text(row, stockField) == ""
 	e.vendorKeepsNone = r.has(tracker) && r.text(row, tracker) == "" // its quantity is 0 all the same
 	if e.vendorKeepsNone || r.saysUntracked(row) {
 		return
 	}
-	level, faults := r.quantity(row, stock)
+	level, faults := r.quantity(row, stockField)
 	e.stock = level
 	if faults != nil {
 		e.faults = &rowFaults{always: e.ownFaults().always, ofStock: faults}

@@ -93,7 +93,7 @@ var fieldWords = map[field]spreadsheet.Phrase{
 	name:       phrase("the_name"),
 	price:      phrase("the_price"),
 	cost:       phrase("the_cost"),
-	stock:      phrase("the_stock"),
+	stockField: phrase("the_stock"),
 	minimum:    phrase("the_minimum"),
 	byWeight:   phrase("the_weighing"),
 	barcode:    phrase("the_barcode"),

@@ -11,6 +11,10 @@ import (
 	"comanda/handlers/internal/till/listimport"
 	"comanda/schema/till"
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/stock"
 )
 
 const (
@@ -28,21 +32,21 @@ const (
 // Sales would wait for a plan that is made within the write, so the rest is planned again if an article was set meanwhile.
 // If the list would then undo that edit, the import stops and returns the new plan, so that no edit is lost unseen. An
 // import that ends early has saved whole articles, and the same list then makes the remaining changes.
-func (l List) Import(ctx context.Context, db *store.DB, shown, who string) (Plan, error) {
-	confirmed, err := l.Preview(ctx, db)
+func (l List) Import(ctx context.Context, database *store.DB, shown, who string) (Plan, error) {
+	confirmed, err := l.Preview(ctx, database)
 	if err != nil {
 		return confirmed, err
 	}
 	if !listimport.Confirmed(confirmed, shown) {
 		return confirmed, nil
 	}
-	if err := l.rememberCosts(ctx, db, who); err != nil {
+	if err := l.rememberCosts(ctx, database, who); err != nil {
 		return Plan{}, err
 	}
 	rest, saved := confirmed, 0
 	firstMark := confirmed.mark
 	for tries := 1; tries <= mostTries; tries++ {
-		unwritten, err := rest.write(ctx, db, who)
+		unwritten, err := rest.write(ctx, database, who)
 		written := rest.Changes.Len() - len(unwritten)
 		saved += written
 		if err != nil {
@@ -55,7 +59,7 @@ func (l List) Import(ctx context.Context, db *store.DB, shown, who string) (Plan
 		if written > 0 {
 			tries = 0
 		}
-		rest, err = l.preview(ctx, db, rest.Changes.firstStocks(unwritten))
+		rest, err = l.preview(ctx, database, rest.Changes.firstStocks(unwritten))
 		if err != nil {
 			return Plan{}, unfinished(saved, err)
 		}
@@ -68,7 +72,7 @@ func (l List) Import(ctx context.Context, db *store.DB, shown, who string) (Plan
 			confirmed = rest
 		}
 	}
-	return Plan{}, unfinished(saved, fmt.Errorf("articles are being changed all the time, so import the list again later: %w", store.ErrBusy))
+	return Plan{}, unfinished(saved, fmt.Errorf("articles are being changed all the time, so import the list again later: %w", db.ErrBusy))
 }
 
 // Unfinished is the error of an import that has saved a part of its list.
@@ -123,17 +127,17 @@ func (p Plan) write(ctx context.Context, db *store.DB, who string) (unwritten []
 			return slices.Concat(pieces[i:]...), err
 		}
 		left -= len(rows)
-		piece := store.ArticlesPiece{Changes: make([]store.ArticleChange, len(rows)), Mark: mark, Left: left}
+		piece := stock.ArticlesPiece{Changes: make([]stock.ArticleChange, len(rows)), Mark: mark, Left: left}
 		for j, row := range rows {
 			c := p.Changes.of(row)
-			piece.Changes[j] = store.ArticleChange{Article: c.Article, Was: c.Was, VendorID: c.VendorID, TakesID: c.takesID}
+			piece.Changes[j] = stock.ArticleChange{Article: c.Article, Was: c.Was, VendorID: c.VendorID, TakesID: c.takesID}
 			if c.Was != nil && c.Stock != nil {
 				piece.Changes[j].FirstCountMark = max(cmp.Or(p.firstMark, p.mark), 1) // a new database has the mark 0
 			}
 		}
 		var done bool
-		err := db.Accept(context.WithoutCancel(ctx), func(tx *store.Tx) (err error) {
-			mark, done, err = tx.ImportPiece(piece, who)
+		err := db.Accept(context.WithoutCancel(ctx), func(tx *outbox.Tx) (err error) {
+			mark, done, err = stock.In(tx).ImportPiece(piece, who)
 			return err
 		})
 		if err != nil {
@@ -205,7 +209,7 @@ func (b *basis) namesOf(index int) []string {
 	}
 	isFoundByName := e.SKU == "" && e.identity == ""
 	if isFoundByName { // a namesake that is saved first would be taken for it at the next import
-		names = append(names, "name "+store.Fold(b.nameAfter(index)))
+		names = append(names, "name "+shop.Fold(b.nameAfter(index)))
 	}
 	return names
 }

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 // parsed is what testdata/read.cjs prints.

@@ -8,6 +8,8 @@ import (
 
 	"comanda/handlers/spreadsheet"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 // How much of a sheet a preview shows.
@@ -107,8 +109,8 @@ func (f File) recall(ctx context.Context, db *store.DB) (kept spreadsheet.Choice
 		return nil, nil
 	}
 	var text string
-	err = db.ViewDraft(ctx, func(tx *store.Tx) (err error) {
-		text, err = tx.StatementLayout(f.key)
+	err = db.ViewDraft(ctx, func(tx *outbox.Tx) (err error) {
+		text, err = views.In(tx).StatementLayout(f.key)
 		return err
 	})
 	if err != nil {
@@ -136,5 +138,5 @@ func (f File) over(kept spreadsheet.Choice) (all spreadsheet.Choice, recalled bo
 
 func (f File) remember(ctx context.Context, db *store.DB, chosen spreadsheet.Choice) error {
 	text, _ := json.Marshal(chosen) // texts always can be
-	return db.Update(ctx, func(tx *store.Tx) error { return tx.KeepListColumns(f.key, string(text)) })
+	return db.Update(ctx, func(tx *outbox.Tx) error { return views.In(tx).KeepListColumns(f.key, string(text)) })
 }

@@ -6,7 +6,8 @@ import (
 	"time"
 
 	"comanda/handlers/internal/till/escpos"
-	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
 )
 
 // port is a printer's address. Tills that share a printer take turns at it, since it serves one connection at a time.
@@ -26,10 +27,10 @@ func (s *Spooler) portAt(address string) *port {
 }
 
 // PrinterOf returns the printer of a till.
-func (s *Spooler) PrinterOf(ctx context.Context, tillName string) (printer store.TillPrinter, found bool, err error) {
-	var all []store.TillPrinter
-	err = s.opt.DB.View(ctx, func(tx *store.Tx) (err error) {
-		all, err = tx.TillPrinters()
+func (s *Spooler) PrinterOf(ctx context.Context, tillName string) (printer journal.Printer, found bool, err error) {
+	var all []journal.Printer
+	err = s.opt.DB.View(ctx, func(tx *outbox.Tx) (err error) {
+		all, err = journal.In(tx).TillPrinters()
 		return err
 	})
 	if err != nil {
@@ -83,7 +84,7 @@ func (s *Spooler) carryOut(j *job) error {
 
 // send asks for the printer's status, opens the drawer, and prints, in that order: the cashier needs the drawer first, and a
 // kick behind a paper would wait for a new roll.
-func (s *Spooler) send(j *job, printer store.TillPrinter, port *port, kicks bool) error {
+func (s *Spooler) send(j *job, printer journal.Printer, port *port, kicks bool) error {
 	session := &session{ctx: s.ctx, timeouts: s.timeouts, connect: s.connector(printer.Address), support: port.support}
 	defer session.abort()
 	err := session.checkStatus()
@@ -116,7 +117,7 @@ func (s *Spooler) send(j *job, printer store.TillPrinter, port *port, kicks bool
 	return nil
 }
 
-func (s *Spooler) sendPaper(j *job, printer store.TillPrinter, session *session) error {
+func (s *Spooler) sendPaper(j *job, printer journal.Printer, session *session) error {
 	doc, err := s.opt.Papers(s.ctx, *j.subject)
 	if err != nil {
 		return fmt.Errorf("build the paper: %w", err)

@@ -15,9 +15,11 @@ import (
 	"comanda/handlers/internal/till/printing/printertest"
 	"comanda/schema/money"
 	"comanda/schema/till"
-	"comanda/store"
-	"comanda/store/storetest"
-	"comanda/store/testrun"
+	"comanda/store/db"
+	"comanda/store/journal"
+	"comanda/store/lab/storetest"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
 )
 
 const kickPin2 = "\x1b\x70\x00\x19\xfa"
@@ -44,15 +46,15 @@ func newCounter(t *testing.T, address string) *counter {
 		return doc, nil
 	}
 	c := &counter{t: t, Spooler: New(Options{
-		DB:      storetest.New(t, store.Options{Synchronous: "OFF"}),
+		DB:      storetest.New(t, db.Options{Synchronous: "OFF"}),
 		Papers:  papers,
 		Network: Network{Check: func(string) error { return nil }, Dial: new(net.Dialer).DialContext},
 		Log:     slog.New(slog.DiscardHandler),
 	})}
 	c.timeouts = patient
 	t.Cleanup(c.Close)
-	err := c.opt.DB.Update(t.Context(), func(tx *store.Tx) error {
-		return tx.SetTillPrinter(store.TillPrinter{Till: "1", Address: address, Columns: 32, DrawerPin: 2}, "test")
+	err := c.opt.DB.Update(t.Context(), func(tx *outbox.Tx) error {
+		return journal.In(tx).SetTillPrinter(journal.Printer{Till: "1", Address: address, Columns: 32, DrawerPin: 2}, "test")
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -14,7 +14,7 @@ import (
 	"golang.org/x/term"
 
 	"comanda/handlers/internal/till/printing/printertest"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
 )
 
 func noError(t *testing.T, errs ...error) {

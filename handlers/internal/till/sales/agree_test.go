@@ -7,33 +7,34 @@ import (
 	"comanda/handlers/triage"
 	"comanda/schema/book"
 	"comanda/schema/money"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 const threePriced = `{"sku":"A","quantity":3,"price":"17.40"}`
 
 // hear books what the web shop reports of the order W.
-func (s *shop) hear(r book.Report) {
+func (s *testShop) hear(r book.Report) {
 	s.Helper()
-	s.update(func(tx *store.Tx) error { return tx.Book("W", "web", r) })
+	s.update(func(tx *outbox.Tx) error { return shop.In(tx).Book("W", "web", r) })
 }
 
 func piecesOfA(n int64) []book.Line { return []book.Line{{SKU: "A", Quantity: money.Whole(n)}} }
 
 // refundAtShop is the shop's refund, after which it counts so many pieces as out.
-func (s *shop) refundAtShop(amount string, lines []book.Line, out int64) {
+func (s *testShop) refundAtShop(amount string, lines []book.Line, out int64) {
 	s.Helper()
 	refund := book.Movement{Teller: book.Shop, State: book.Done, OwnID: s.request().ID, Amount: amount, Lines: lines}
 	s.hear(book.Report{Movements: []book.Movement{refund}, Out: &book.StockOut{Counted: piecesOfA(out)}})
 }
 
 // agrees checks a period's figures, and that its sales are the net of Day.
-func (s *shop) agrees(span, date, want string) {
+func (s *testShop) agrees(span, date, want string) {
 	s.Helper()
 	figures := s.report(span, date).Figures
 	s.reads(figures, want)
 	var day report.Report
-	s.view(func(tx *store.Tx) (err error) { day, err = report.Read(tx, s.period(span, date)); return err })
+	s.view(func(tx *outbox.Tx) (err error) { day, err = report.Read(tx, s.period(span, date)); return err })
 	s.same(figures.Total, day.ByCurrency[0].Net)
 }
 

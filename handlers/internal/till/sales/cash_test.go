@@ -10,8 +10,14 @@ import (
 
 	"comanda/handlers/report"
 	"comanda/schema/till"
-	"comanda/store"
-	"comanda/store/storetest"
+
+	"comanda/store/db"
+	"comanda/store/doctor"
+	"comanda/store/journal"
+	"comanda/store/lab/storetest"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 func tallied(c Cashier) string {
@@ -27,7 +33,7 @@ func tallied(c Cashier) string {
 }
 
 // did checks a person's exceptions on a day, in the backlog, in the sums, and after a recount.
-func (s *shop) did(who, date, want string) {
+func (s *testShop) did(who, date, want string) {
 	s.Helper()
 	for range 2 {
 		var got string
@@ -37,13 +43,13 @@ func (s *shop) did(who, date, want string) {
 			}
 		}
 		s.same(who+": "+got, who+": "+want)
-		s.update((*store.Tx).DropIndex)
+		s.update(func(tx *outbox.Tx) error { return views.In(tx).DropIndex() })
 	}
 	s.sum()
 }
 
 // try sends the JSON members of a request in a person's name. The id is a new one unless they have it.
-func try[R any](s *shop, who, members string, act func(*store.Tx, R, bool) (store.TillOutcome, error)) (out store.TillOutcome, err error) {
+func try[R any](s *testShop, who, members string, act func(*outbox.Tx, R, bool) (journal.Outcome, error)) (out journal.Outcome, err error) {
 	s.Helper()
 	var asked R
 	s.check(json.Unmarshal([]byte(fmt.Sprintf(`{"id":%q,%s}`, s.request().ID, members)), &asked))
@@ -59,68 +65,75 @@ func try[R any](s *shop, who, members string, act func(*store.Tx, R, bool) (stor
 	case *till.Back:
 		r.Who = who
 	}
-	err = s.db.AtTill(s.Context(), func(tx *store.Tx) (err error) {
+	err = s.db.AtTill(s.Context(), func(tx *outbox.Tx) (err error) {
 		out, err = act(tx, asked, false)
 		return err
 	})
 	return out, err
 }
 
-func (s *shop) booked(out store.TillOutcome, err error) till.Entry {
+func (s *testShop) booked(out journal.Outcome, err error) till.Entry {
 	s.Helper()
 	s.check(err)
 	return out.Entry
 }
 
-func (s *shop) atDrawer(who, members string) till.Entry {
+func (s *testShop) atDrawer(who, members string) till.Entry {
 	s.Helper()
-	return s.booked(try(s, who, members, (*store.Tx).MoveCash))
+	return s.booked(try(s, who, members, func(tx *outbox.Tx, a0 till.CashAct, a1 bool) (journal.Outcome, error) {
+		return journal.In(tx).MoveCash(a0, a1)
+	}))
 }
 
-func (s *shop) sellFor(who, price string) till.Entry {
+func (s *testShop) sellFor(who, price string) till.Entry {
 	s.Helper()
 	s.article("for "+price, till.Typed(price), "", "0")
 	s.who = who
 	return s.sell(till.Cash, `{"sku":"for `+price+`"}`)
 }
 
-func (s *shop) correct(wrong till.Entry, members string) (store.TillOutcome, error) {
+func (s *testShop) correct(wrong till.Entry, members string) (journal.Outcome, error) {
 	s.Helper()
-	return try(s, "owner", fmt.Sprintf(`"entry":%q,"note":"slip",%s`, wrong.Number, members), (*store.Tx).CorrectCash)
+	return try(s, "owner", fmt.Sprintf(`"entry":%q,"note":"slip",%s`, wrong.Number, members), func(tx *outbox.Tx, a0 till.CashCorrection, a1 bool) (journal.Outcome, error) {
+		return journal.In(tx).CorrectCash(a0, a1)
+	})
 }
 
-func (s *shop) reread(e till.Entry) (again till.Entry) {
+func (s *testShop) reread(e till.Entry) (again till.Entry) {
 	s.Helper()
-	s.view(func(tx *store.Tx) (err error) { again, _, err = tx.TillEntry(e.Number.String()); return err })
+	s.view(func(tx *outbox.Tx) (err error) {
+		again, _, err = journal.In(tx).TillEntry(e.Number.String())
+		return err
+	})
 	return again
 }
 
-func (s *shop) holds(want string) {
+func (s *testShop) holds(want string) {
 	s.Helper()
 	var drawers []till.Drawer
-	s.view(func(tx *store.Tx) (err error) { drawers, err = tx.Drawers(); return err })
+	s.view(func(tx *outbox.Tx) (err error) { drawers, err = journal.In(tx).Drawers(); return err })
 	s.same(drawers[0].Cash(), want)
 }
 
-func (s *shop) money(date string) (r report.Report) {
+func (s *testShop) money(date string) (r report.Report) {
 	s.Helper()
-	s.view(func(tx *store.Tx) (err error) { r, err = report.Read(tx, s.period(report.Day, date)); return err })
+	s.view(func(tx *outbox.Tx) (err error) { r, err = report.Read(tx, s.period(report.Day, date)); return err })
 	return r
 }
 
-func (s *shop) doctorPasses() {
+func (s *testShop) doctorPasses() {
 	s.Helper()
-	checks, err := s.db.Doctor(s.Context())
+	checks, err := s.db.Doctor.Doctor(s.Context())
 	s.check(err)
 	for _, c := range checks {
 		isAboutRows := strings.Contains(c.SQL, "SELECT")
-		if isAboutRows && c.Level == store.LevelWrong {
+		if isAboutRows && c.Level == doctor.LevelWrong {
 			s.Errorf("%s: %s", c.Name, c.Answer)
 		}
 	}
 }
 
-func refusalCode(_ store.TillOutcome, err error) any {
+func refusalCode(_ journal.Outcome, err error) any {
 	if refusal, is := errors.AsType[*till.Refusal](err); is {
 		return refusal.Code
 	}
@@ -132,7 +145,9 @@ func TestFloatIsComparedWithWhatStayed(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	s.sellFor("ana", "1000")
-	s.same(refusalCode(try(s, "ana", `"kind":"closing","amount":"1000","stays":"1000.01"`, (*store.Tx).MoveCash)), "bad_stays")
+	s.same(refusalCode(try(s, "ana", `"kind":"closing","amount":"1000","stays":"1000.01"`, func(tx *outbox.Tx, a0 till.CashAct, a1 bool) (journal.Outcome, error) {
+		return journal.In(tx).MoveCash(a0, a1)
+	})), "bad_stays")
 	s.atDrawer("ana", `"kind":"closing","amount":"1000","stays":"862.50"`)
 	float := s.atDrawer("beto", `"kind":"float","amount":"700"`)
 	s.same(fmt.Sprint(float.Handover.LeftBy, " ", float.Handover.Difference), "ana -162.50")
@@ -229,17 +244,23 @@ func TestEveryWayOutOfTheDrawerIsMarked(t *testing.T) {
 	s.sell(till.Transfer, `{"sku":"A"}`)
 	s.sell(till.Account, `{"sku":"bottle"}`)
 	s.takeBack(inCash, true)
-	s.booked(try(s, "beto", `"sale":"`+byCard.OrderID+`","all":true,"way":"cash"`, (*store.Tx).BookReturn))
-	s.booked(try(s, "beto", `"customer_id":"lupe","amount":"90","way":"transfer"`, (*store.Tx).BookPayment))
+	s.booked(try(s, "beto", `"sale":"`+byCard.OrderID+`","all":true,"way":"cash"`, func(tx *outbox.Tx, a0 till.Back, a1 bool) (journal.Outcome, error) {
+		return journal.In(tx).BookReturn(a0, a1)
+	}))
+	s.booked(try(s, "beto", `"customer_id":"lupe","amount":"90","way":"transfer"`, func(tx *outbox.Tx, a0 till.DebtPayment, a1 bool) (journal.Outcome, error) {
+		return journal.In(tx).BookPayment(a0, a1)
+	}))
 	payment := s.pay("40")
-	s.update(func(tx *store.Tx) error {
-		_, _, err := tx.TakeBackPayment("lupe", payment, "", "console owner")
+	s.update(func(tx *outbox.Tx) error {
+		_, _, err := journal.In(tx).TakeBackPayment("lupe", payment, "", "console owner")
 		return err
 	})
 	s.atDrawer("beto", `"kind":"no_sale"`)
 	s.atDrawer("beto", `"kind":"in","amount":"0.01","note":"coins"`)
-	void := func(sender, members string) (store.TillOutcome, error) {
-		return try(s, sender, members, (*store.Tx).BookVoid)
+	void := func(sender, members string) (journal.Outcome, error) {
+		return try(s, sender, members, func(tx *outbox.Tx, a0 till.VoidNotice, a1 bool) (journal.Outcome, error) {
+			return journal.In(tx).BookVoid(a0, a1)
+		})
 	}
 	for range 2 {
 		s.booked(void("beto", `"id":"once","cause":"emptied","was_shown":true,"line_items":[{"sku":"bottle","price":"1","discount":"100%"}]`))
@@ -322,16 +343,18 @@ func TestCorrectionsOfCash(t *testing.T) {
 func TestCorrectionOfAnOldDebt(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	var charge store.Entry
-	s.update(func(tx *store.Tx) (err error) {
-		charge, _, err = tx.NoteEntry("notebook", store.Entry{Kind: store.EntryCharge, CustomerID: "lupe", Amount: "2300.00", Currency: "MXN"})
+	var charge shop.Entry
+	s.update(func(tx *outbox.Tx) (err error) {
+		charge, _, err = shop.In(tx).NoteEntry("notebook", shop.Entry{Kind: shop.EntryCharge, CustomerID: "lupe", Amount: "2300.00", Currency: "MXN"})
 		return err
 	})
 	s.pass(1)
 	sale := s.sell(till.Account, `{"sku":"A"}`)
 	s.pass(1)
-	correct := func(seq int64, members string) (store.TillOutcome, error) {
-		return try(s, "owner", fmt.Sprintf(`"charge":%d,"note":"Lupe says so",%s`, seq, members), (*store.Tx).CorrectCash)
+	correct := func(seq int64, members string) (journal.Outcome, error) {
+		return try(s, "owner", fmt.Sprintf(`"charge":%d,"note":"Lupe says so",%s`, seq, members), func(tx *outbox.Tx, a0 till.CashCorrection, a1 bool) (journal.Outcome, error) {
+			return journal.In(tx).CorrectCash(a0, a1)
+		})
 	}
 	for range 2 {
 		s.booked(correct(charge.Seq, `"id":"once","was":"2300","amount":"23"`))
@@ -340,15 +363,15 @@ func TestCorrectionOfAnOldDebt(t *testing.T) {
 	correction := s.booked(correct(charge.Seq, `"was":"23","amount":"230"`))
 	s.same(s.reread(correction).Note, "")
 
-	var history []store.Entry
-	var debtors []store.Debtor
-	var open []store.OpenOrder
-	s.view(func(tx *store.Tx) (err error) {
-		history, err = tx.Entries("lupe", 0, 10)
+	var history []shop.Entry
+	var debtors []shop.Debtor
+	var open []shop.OpenOrder
+	s.view(func(tx *outbox.Tx) (err error) {
+		history, err = shop.In(tx).Entries("lupe", 0, 10)
 		if err != nil {
 			return err
 		}
-		debtors, err = tx.Debtors()
+		debtors, err = shop.In(tx).Debtors()
 		return err
 	})
 	s.same(fmt.Sprint(len(history), " ", history[0].Balance, " ", history[3].Amount, " ", history[3].Corrected), "4 247.40 2300.00 230.00")
@@ -360,12 +383,12 @@ func TestCorrectionOfAnOldDebt(t *testing.T) {
 
 	// A payment goes to the corrected debt first, and the rest to the sale.
 	s.pay("240")
-	s.view(func(tx *store.Tx) error {
-		credit, err := tx.CreditOf(store.Customer{ID: "lupe", Mode: store.ModeAccount})
+	s.view(func(tx *outbox.Tx) error {
+		credit, err := views.In(tx).CreditOf(shop.Customer{ID: "lupe", Mode: shop.ModeAccount})
 		if err != nil {
 			return err
 		}
-		open, err = tx.OpenOrders(credit, 10)
+		open, err = shop.In(tx).OpenOrders(credit, 10)
 		return err
 	})
 	s.same(len(open) == 1 && open[0].Amount == "7.40", "true")
@@ -374,20 +397,22 @@ func TestCorrectionOfAnOldDebt(t *testing.T) {
 
 func TestCorrectedDebtMakesNoTill(t *testing.T) {
 	t.Parallel()
-	s := &shop{TB: t, db: storetest.New(t, store.Options{Synchronous: "OFF"})}
-	var charge store.Entry
-	s.update(func(tx *store.Tx) error {
-		err := errors.Join(tx.SetCredit(store.Credit{CustomerID: "lupe", Currency: "MXN", Limit: "100.00"}, "test"), tx.SetCustomerMode("lupe", store.ModeAccount, "test"))
+	s := &testShop{TB: t, db: storetest.New(t, db.Options{Synchronous: "OFF"})}
+	var charge shop.Entry
+	s.update(func(tx *outbox.Tx) error {
+		err := errors.Join(shop.In(tx).SetCredit(shop.Credit{CustomerID: "lupe", Currency: "MXN", Limit: "100.00"}, "test"), shop.In(tx).SetCustomerMode("lupe", shop.ModeAccount, "test"))
 		if err != nil {
 			return err
 		}
-		charge, _, err = tx.NoteEntry("notebook", store.Entry{Kind: store.EntryCharge, CustomerID: "lupe", Amount: "2300.00", Currency: "MXN"})
+		charge, _, err = shop.In(tx).NoteEntry("notebook", shop.Entry{Kind: shop.EntryCharge, CustomerID: "lupe", Amount: "2300.00", Currency: "MXN"})
 		return err
 	})
-	s.booked(try(s, "owner", fmt.Sprintf(`"charge":%d,"note":"one zero","was":"2300","amount":"230"`, charge.Seq), (*store.Tx).CorrectCash))
+	s.booked(try(s, "owner", fmt.Sprintf(`"charge":%d,"note":"one zero","was":"2300","amount":"230"`, charge.Seq), func(tx *outbox.Tx, a0 till.CashCorrection, a1 bool) (journal.Outcome, error) {
+		return journal.In(tx).CorrectCash(a0, a1)
+	}))
 	var usesTill bool
-	s.view(func(tx *store.Tx) (err error) {
-		usesTill, err = tx.UsesTill()
+	s.view(func(tx *outbox.Tx) (err error) {
+		usesTill, err = journal.In(tx).UsesTill()
 		return err
 	})
 	s.same(usesTill, "false")

@@ -9,7 +9,7 @@ import (
 	"comanda/handlers/report"
 	"comanda/schema/money"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/views"
 )
 
 // Seller is a person at the till, or the web.
@@ -18,7 +18,7 @@ type Seller struct {
 	Web bool   `json:"web,omitempty"`
 }
 
-func sellerOf(row store.SalesRow) Seller { return Seller{row.Name, row.Kind == store.SoldOnWeb} }
+func sellerOf(row views.SalesRow) Seller { return Seller{row.Name, row.Kind == views.SoldOnWeb} }
 
 // Cashier is a seller's sales, less the returns that the same seller has taken.
 type Cashier struct {
@@ -124,8 +124,8 @@ func (c inCurrency) cashierDays(whole sums) []CashierDay {
 
 // ExceptionFilter chooses the exceptions that the report has counted: of one person unless who is nil, and of one kind
 // unless that is "".
-func (r Report) ExceptionFilter(p report.Period, who *string, kind till.ExceptionKind) store.ExceptionFilter {
-	f := store.ExceptionFilter{From: p.From.UnixMilli(), Until: p.To.UnixMilli()}
+func (r Report) ExceptionFilter(p report.Period, who *string, kind till.ExceptionKind) views.ExceptionFilter {
+	f := views.ExceptionFilter{From: p.From.UnixMilli(), Until: p.To.UnixMilli()}
 	for _, in := range r.Sales {
 		for _, c := range in.Cashiers {
 			if who != nil && c.Who != *who {
@@ -133,7 +133,7 @@ func (r Report) ExceptionFilter(p report.Period, who *string, kind till.Exceptio
 			}
 			for _, t := range c.Exceptions {
 				if kind == "" || t.Kind == kind {
-					f.Of = append(f.Of, store.SalesKey{Name: c.Who, Kind: string(t.Kind)})
+					f.Of = append(f.Of, views.SalesKey{Name: c.Who, Kind: string(t.Kind)})
 				}
 			}
 		}

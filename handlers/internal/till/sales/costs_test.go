@@ -6,12 +6,14 @@ import (
 
 	"comanda/handlers/report"
 	"comanda/schema/till"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/stock"
+	"comanda/store/views"
 )
 
 // profits checks those of the days from Monday on: with the backlog, summed, and after a recount.
-func (s *shop) profits(want string) {
+func (s *testShop) profits(want string) {
 	s.Helper()
 	for range 2 {
 		var all []string
@@ -21,15 +23,15 @@ func (s *shop) profits(want string) {
 			}
 		}
 		s.same(all, want)
-		s.update((*store.Tx).DropIndex)
+		s.update(func(tx *outbox.Tx) error { return views.In(tx).DropIndex() })
 		s.sum()
 	}
 }
 
-func (s *shop) presentCost() (cost store.ArticleCost) {
+func (s *testShop) presentCost() (cost stock.ArticleCost) {
 	s.Helper()
-	s.view(func(tx *store.Tx) error {
-		costs, _, err := tx.ArticleCosts("A", 0, 1)
+	s.view(func(tx *outbox.Tx) error {
+		costs, _, err := stock.In(tx).ArticleCosts("A", 0, 1)
 		cost = costs[0]
 		return err
 	})
@@ -39,18 +41,18 @@ func (s *shop) presentCost() (cost store.ArticleCost) {
 // A piece sells for 15.00 without tax. Each day has a sale at the till and one on the web.
 func TestCorrectedCostChangesExactlyItsSales(t *testing.T) {
 	t.Parallel()
-	for source, mistype := range map[string]func(*shop){
-		"delivery": func(s *shop) { s.receive("10", "1.20") },
-		"edit":     func(s *shop) { s.article("A", "17.40", "1.20", "16") },
-		"import": func(s *shop) {
+	for source, mistype := range map[string]func(*testShop){
+		"delivery": func(s *testShop) { s.receive("10", "1.20") },
+		"edit":     func(s *testShop) { s.article("A", "17.40", "1.20", "16") },
+		"import": func(s *testShop) {
 			was := s.articleA()
 			a := was
 			cost, err := till.Typed("1.20").Cost(a.Currency)
 			s.check(err)
 			a.Cost = &cost
-			s.update(func(tx *store.Tx) error {
-				mark, _ := tx.StockMark()
-				_, err := tx.ImportArticles([]store.ArticleChange{{Article: a, Was: &was}}, mark, "test")
+			s.update(func(tx *outbox.Tx) error {
+				mark, _ := stock.In(tx).StockMark()
+				_, err := stock.In(tx).ImportArticles([]stock.ArticleChange{{Article: a, Was: &was}}, mark, "test")
 				return err
 			})
 		},
@@ -113,7 +115,7 @@ func TestCorrectionOfALongPast(t *testing.T) {
 	s.correctStock(till.OfCost, 0, "10", "12")
 	q := Query{Period: s.period(report.Day, ""), Costs: true}
 	s.same(s.read(q).Behind, "true")
-	s.check(s.db.Index(t.Context(), store.IndexSet, nil)) // as the server's job does
+	s.check(s.db.Views.Index(t.Context(), views.IndexSet, nil)) // as the server's job does
 	r := s.read(q)
 	s.same(fmt.Sprint(r.Behind, r.Sales[0].Profit), "false 1800.00")
 }

@@ -4,7 +4,8 @@ import (
 	"time"
 
 	"comanda/schema/money"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // Debtor is a customer who owes something now.
@@ -24,8 +25,8 @@ type Debtor struct {
 const oldAfter = 30
 
 // Debtors lists who owes, the oldest debt first.
-func Debtors(tx *store.Tx, zone *time.Location) ([]Debtor, error) {
-	owing, err := tx.Debtors()
+func Debtors(tx *outbox.Tx, zone *time.Location) ([]Debtor, error) {
+	owing, err := shop.In(tx).Debtors()
 	if err != nil {
 		return nil, err
 	}

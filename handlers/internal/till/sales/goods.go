@@ -7,7 +7,9 @@ import (
 	"comanda/handlers/report"
 	"comanda/schema/money"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/stock"
+	"comanda/store/views"
 )
 
 // Article is the sales of an article, under its present code and name.
@@ -29,7 +31,7 @@ type Department struct {
 }
 
 // pair is the sums of a period and of the one before.
-type pair [2]store.SalesFigures
+type pair [2]views.SalesFigures
 
 // sold reports whether the period itself has any figure.
 func (p *pair) sold() bool { return !p[0].IsZero() }
@@ -54,8 +56,8 @@ func (x *reading) goodsIn(currency string) *goods {
 	return x.goods[currency]
 }
 
-func (x *reading) readGoods(tx *store.Tx) (err error) {
-	x.labels, err = tx.ArticleLabels()
+func (x *reading) readGoods(tx *outbox.Tx) (err error) {
+	x.labels, err = stock.In(tx).ArticleLabels()
 	if err != nil {
 		return err
 	}
@@ -65,14 +67,14 @@ func (x *reading) readGoods(tx *store.Tx) (err error) {
 	}
 	read := func(period int, p report.Period) func() error {
 		return func() error {
-			return tx.EachArticleSum(p.From.UnixMilli(), p.To.UnixMilli(), func(row store.SalesRow) { x.addRow(period, row, places) })
+			return views.In(tx).EachArticleSum(p.From.UnixMilli(), p.To.UnixMilli(), func(row views.SalesRow) { x.addRow(period, row, places) })
 		}
 	}
 	return tx.Together(read(0, x.Period), read(1, x.Before()))
 }
 
 // addRow adds to one of a pair's periods. places has the index of each article's label.
-func (x *reading) addRow(period int, row store.SalesRow, places map[string]int) {
+func (x *reading) addRow(period int, row views.SalesRow, places map[string]int) {
 	department := row.Department
 	place, isArticle := places[row.Name]
 	if isArticle && department == "" { // a sale from before the article had a department counts for the one that it has now

@@ -7,7 +7,8 @@ import (
 
 	"comanda/schema/money"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 // LossKind is a way in which the stock has changed without a sale or a delivery.
@@ -98,8 +99,8 @@ type Loss struct {
 }
 
 // readLosses lists those of the period, newest first.
-func (q Query) readLosses(tx *store.Tx) ([]Loss, error) {
-	differences, err := tx.StockDifferences(q.From.UnixMilli(), q.To.UnixMilli())
+func (q Query) readLosses(tx *outbox.Tx) ([]Loss, error) {
+	differences, err := stock.In(tx).StockDifferences(q.From.UnixMilli(), q.To.UnixMilli())
 	zeros := zeros{}
 	all := make([]Loss, len(differences))
 	for i, d := range differences {
@@ -179,7 +180,7 @@ func LossesOf(all []Loss, kind LossKind) []Loss {
 }
 
 // DescribeLosses gives some losses their article, their person and their note.
-func DescribeLosses(tx *store.Tx, some []Loss) error {
+func DescribeLosses(tx *outbox.Tx, some []Loss) error {
 	if len(some) == 0 {
 		return nil
 	}
@@ -189,11 +190,11 @@ func DescribeLosses(tx *store.Tx, some []Loss) error {
 		ids = append(ids, l.articleID)
 		seqs = append(seqs, l.Seq)
 	}
-	var labels map[string]store.ArticleLabel
+	var labels map[string]stock.ArticleLabel
 	var moves []till.Move
 	err := tx.Together(
-		func() (err error) { labels, err = tx.ArticleLabelsOf(ids); return err },
-		func() (err error) { moves, err = tx.StockMovesWith(seqs); return err })
+		func() (err error) { labels, err = stock.In(tx).ArticleLabelsOf(ids); return err },
+		func() (err error) { moves, err = stock.In(tx).StockMovesWith(seqs); return err })
 	bySeq := map[int64]till.Move{}
 	for _, m := range moves {
 		bySeq[m.Seq] = m

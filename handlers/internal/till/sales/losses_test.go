@@ -7,46 +7,48 @@ import (
 
 	"comanda/handlers/report"
 	"comanda/schema/till"
-	"comanda/store"
-	"comanda/store/storetest"
+	"comanda/store/journal"
+	"comanda/store/lab/storetest"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
-func (s *shop) move(sku string, act till.StockAct) (m till.Move) {
+func (s *testShop) move(sku string, act till.StockAct) (m till.Move) {
 	s.Helper()
 	act.ID = s.request().ID
-	s.update(func(tx *store.Tx) (err error) { m, _, err = tx.MoveStock(sku, act, s.who); return err })
+	s.update(func(tx *outbox.Tx) (err error) { m, _, err = stock.In(tx).MoveStock(sku, act, s.who); return err })
 	return m
 }
 
-func (s *shop) receive(quantity, cost till.Typed) till.Move {
+func (s *testShop) receive(quantity, cost till.Typed) till.Move {
 	s.Helper()
 	return s.move("A", till.StockAct{Kind: till.Received, Quantity: quantity, Cost: cost})
 }
 
-func (s *shop) lose(quantity till.Typed) till.Move {
+func (s *testShop) lose(quantity till.Typed) till.Move {
 	s.Helper()
 	return s.move("A", till.StockAct{Kind: till.Lost, Quantity: quantity})
 }
 
-func (s *shop) count(quantity till.Typed) till.Move {
+func (s *testShop) count(quantity till.Typed) till.Move {
 	s.Helper()
 	return s.move("A", till.StockAct{Kind: till.Counted, Quantity: quantity})
 }
 
-func (s *shop) correctStock(subject till.Subject, seq int64, was, is till.Typed) {
+func (s *testShop) correctStock(subject till.Subject, seq int64, was, is till.Typed) {
 	s.Helper()
 	c := till.StockCorrection{Request: s.request(), Subject: subject, Seq: &seq, Was: was, Is: is, Reason: "typo"}
-	s.update(func(tx *store.Tx) error { _, err := tx.CorrectStock("A", c); return err })
+	s.update(func(tx *outbox.Tx) error { _, err := journal.In(tx).CorrectStock("A", c); return err })
 }
 
-func (s *shop) articleA() (a till.Article) {
+func (s *testShop) articleA() (a till.Article) {
 	s.Helper()
-	s.view(func(tx *store.Tx) (err error) { a, _, err = tx.Article("A"); return err })
+	s.view(func(tx *outbox.Tx) (err error) { a, _, err = stock.In(tx).Article("A"); return err })
 	return a
 }
 
 // lost checks a day's losses as "kind quantity cost", the newest first.
-func (s *shop) lost(date, want string) Report {
+func (s *testShop) lost(date, want string) Report {
 	s.Helper()
 	r := s.read(Query{Period: s.period(report.Day, date), Costs: true, WithLosses: true})
 	var all []string
@@ -70,7 +72,7 @@ func TestLossesKeepTheCostOfTheirMoment(t *testing.T) {
 	s.count("18")
 	var noCost till.ArticlePatch
 	noCost.Set(till.FieldCost, "")
-	s.update(func(tx *store.Tx) error { _, _, err := tx.PatchArticle("A", noCost, "test"); return err })
+	s.update(func(tx *outbox.Tx) error { _, _, err := stock.In(tx).PatchArticle("A", noCost, "test"); return err })
 	s.lose("1")
 	r := s.lost(monday, "written_off 1 <nil>, surplus 1 13.00, missing 3 36.00, written_off 2 20.00")
 	s.same(text(r.Losses), `[{"currency":"MXN","written_off":{"count":2,"without_cost":1,"cost":"20.00"},"missing":{"count":1,"without_cost":0,"cost":"36.00"},`+
@@ -79,8 +81,8 @@ func TestLossesKeepTheCostOfTheirMoment(t *testing.T) {
 	// A day without sales has its losses, each currency by itself.
 	s.pass(1)
 	s.lose("1")
-	s.update(func(tx *store.Tx) error {
-		_, _, err := tx.PutArticle(till.ArticleForm{SKU: "U", Name: "Cheese", Unit: till.Kilo, Cost: "9.99", Currency: "USD"}, "test")
+	s.update(func(tx *outbox.Tx) error {
+		_, _, err := stock.In(tx).PutArticle(till.ArticleForm{SKU: "U", Name: "Cheese", Unit: till.Kilo, Cost: "9.99", Currency: "USD"}, "test")
 		return err
 	})
 	s.move("U", till.StockAct{Kind: till.Lost, Quantity: "0.25"})
@@ -139,8 +141,8 @@ func TestPartsOfACountMakeOneDifference(t *testing.T) {
 	s.lost(monday, "missing 1 10.00")
 	s.lost(tuesday, "")
 
-	err := s.db.AtTill(t.Context(), func(tx *store.Tx) error {
-		_, _, err := tx.MoveStock("A", till.StockAct{ID: "late", Kind: till.Counted, Quantity: "5", AddsTo: fridge.Seq}, "test")
+	err := s.db.AtTill(t.Context(), func(tx *outbox.Tx) error {
+		_, _, err := stock.In(tx).MoveStock("A", till.StockAct{ID: "late", Kind: till.Counted, Quantity: "5", AddsTo: fridge.Seq}, "test")
 		return err
 	})
 	if err == nil {
@@ -193,7 +195,7 @@ func TestStockValue(t *testing.T) {
 		s.move(a.form.SKU, a.act)
 	}
 	var r StockReport
-	s.view(func(tx *store.Tx) (err error) { r, err = ReadStock(tx); return err })
+	s.view(func(tx *outbox.Tx) (err error) { r, err = ReadStock(tx); return err })
 	s.same(text(r.Values[0].Held), `{"articles":4,"at_cost":"105.39","at_price":"291.80","without_cost":2,"without_price":1,"below_zero":1,"archived":1}`)
 	s.same(fmt.Sprint(r.Values[0].Departments[0].Name, r.Values[0].Departments[0].AtCost, r.BelowZero), "Dairy90.00 [Z]")
 }

@@ -8,7 +8,10 @@ import (
 	"comanda/handlers/report"
 	"comanda/schema/money"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/stock"
+	"comanda/store/views"
 )
 
 // Query says what a report is to have.
@@ -95,7 +98,7 @@ func Percent(part, whole money.Amount) *money.Amount {
 var one = money.Whole(1)
 
 // sums are the store's rows of some time.
-type sums []store.SalesRow
+type sums []views.SalesRow
 
 // reading holds the sums from which a report is made.
 type reading struct {
@@ -105,7 +108,7 @@ type reading struct {
 	before, soFar      sums
 	running            bool
 
-	labels []store.ArticleLabel
+	labels []stock.ArticleLabel
 	goods  map[string]*goods // by currency
 }
 
@@ -113,23 +116,23 @@ type reading struct {
 const quarter = 15 * time.Minute
 
 // Read makes the report of a period.
-func Read(tx *store.Tx, q Query) (Report, error) {
+func Read(tx *outbox.Tx, q Query) (Report, error) {
 	r := Report{Before: q.Before(), Sales: []InCurrency{}}
 	x := reading{Query: q, bounds: q.Bounds(), goods: map[string]*goods{}}
 	now := time.UnixMilli(tx.Now()).In(q.From.Location())
 	x.running = !now.Before(q.From) && now.Before(q.To)
 	from, earlier := q.From.UnixMilli(), r.Before.From.UnixMilli()
-	span := func(into *sums, read func(from, to int64) ([]store.SalesRow, error), from, to int64) func() error {
+	span := func(into *sums, read func(from, to int64) ([]views.SalesRow, error), from, to int64) func() error {
 		return func() (err error) { *into, err = read(from, to); return err }
 	}
 	reads := []func() error{
-		store.Into(&r.Behind, tx.SalesBehind),
-		span(&x.before, tx.SalesByPerson, earlier, from),
+		db.Into(&r.Behind, views.In(tx).SalesBehind),
+		span(&x.before, views.In(tx).SalesByPerson, earlier, from),
 		func() (err error) { x.steps, err = readSteps(tx, x.bounds); return err },
 		func() (err error) { x.stepsBefore, err = readSteps(tx, boundsBefore(q.Period)); return err },
 	}
 	if x.running {
-		reads = append(reads, span(&x.soFar, tx.SalesByPerson, earlier, min(from, q.Earlier(now).Add(quarter).UnixMilli())))
+		reads = append(reads, span(&x.soFar, views.In(tx).SalesByPerson, earlier, min(from, q.Earlier(now).Add(quarter).UnixMilli())))
 	}
 	if q.Goods {
 		reads = append(reads, func() error { return x.readGoods(tx) })
@@ -152,12 +155,12 @@ func Read(tx *store.Tx, q Query) (Report, error) {
 	return r, nil
 }
 
-func readSteps(tx *store.Tx, bounds []int64) ([]sums, error) {
+func readSteps(tx *outbox.Tx, bounds []int64) ([]sums, error) {
 	var spans [][2]int64
 	for i := range len(bounds) - 1 {
 		spans = append(spans, [2]int64{bounds[i], bounds[i+1]})
 	}
-	return store.Map(tx, spans, func(s [2]int64) (sums, error) { return tx.SalesByPerson(s[0], s[1]) })
+	return outbox.Map(tx, spans, func(s [2]int64) (sums, error) { return views.In(tx).SalesByPerson(s[0], s[1]) })
 }
 
 // boundsBefore are those of the steps that stand beside the period's. A range's months are no months of the range before.
@@ -202,9 +205,9 @@ func (c inCurrency) begin(step int) time.Time {
 
 // sold adds up the sales among people's rows.
 func (c inCurrency) sold(rows sums) Figures {
-	var sum store.SalesFigures
+	var sum views.SalesFigures
 	for _, row := range rows {
-		isSale := row.Kind == store.SoldAtTill || row.Kind == store.SoldOnWeb
+		isSale := row.Kind == views.SoldAtTill || row.Kind == views.SoldOnWeb
 		if isSale && row.Currency == c.code {
 			sum = sum.Plus(row.SalesFigures)
 		}
@@ -215,7 +218,7 @@ func (c inCurrency) sold(rows sums) Figures {
 }
 
 // figures rounds the cost, once.
-func (c inCurrency) figures(sum store.SalesFigures) Figures {
+func (c inCurrency) figures(sum views.SalesFigures) Figures {
 	f := Figures{Total: sum.Total.Like(c.zero), Net: sum.Net.Like(c.zero)}
 	if !c.Costs {
 		return f

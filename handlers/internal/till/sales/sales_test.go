@@ -13,8 +13,12 @@ import (
 	"comanda/handlers/spreadsheet"
 	"comanda/schema/book"
 	"comanda/schema/till"
-	"comanda/store"
-	"comanda/store/testrun"
+	"comanda/store/journal"
+	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/stock"
+	"comanda/store/views"
 )
 
 const (
@@ -74,17 +78,17 @@ func TestWebOrderHasItsPriceAndTheCostOfItsMoment(t *testing.T) {
 	s.carryOut()
 
 	s.pass(1)
-	s.giveBack(store.NewPart{OrderID: "W1", Lines: []store.PartLine{{SKU: "A", Quantity: "1"}}, Restock: true})
+	s.giveBack(shop.NewPart{OrderID: "W1", Lines: []shop.PartLine{{SKU: "A", Quantity: "1"}}, Restock: true})
 	s.reads(s.report(report.Day, "").Figures, "-23.20 -20.00 0.00 -10.00")
 	s.pass(1)
-	s.giveBack(store.NewPart{OrderID: "W1", Lines: []store.PartLine{{SKU: "A", Quantity: "1"}}})
+	s.giveBack(shop.NewPart{OrderID: "W1", Lines: []shop.PartLine{{SKU: "A", Quantity: "1"}}})
 	s.reads(s.report(report.Day, "").Figures, "-23.20 -20.00 0.00 -20.00")
 	s.pass(1)
-	s.giveBack(store.NewPart{OrderID: "W2", Amount: "5.80"})
+	s.giveBack(shop.NewPart{OrderID: "W2", Amount: "5.80"})
 	s.reads(s.report(report.Day, "").Figures, "-5.80 -5.00 0.00 -5.00")
 	s.pass(1)
-	s.update(func(tx *store.Tx) error {
-		return tx.Book("W2", "web", book.Report{Ends: book.Cancelled, Out: &book.StockOut{None: true}})
+	s.update(func(tx *outbox.Tx) error {
+		return shop.In(tx).Book("W2", "web", book.Report{Ends: book.Cancelled, Out: &book.StockOut{None: true}})
 	})
 	s.reads(s.report(report.Day, "").Figures, "-17.40 -15.00 0.00 -2.00")
 	s.reads(s.report(report.Day, monday).Figures, "92.80 80.00 0.00 37.00")
@@ -118,7 +122,7 @@ func TestOrderCountsForNoYoungerArticle(t *testing.T) {
 	s.order("summed after", "37.40", lines)
 	s.article("B", "20", "15", "0")
 	s.reads(s.report(report.Day, "").Figures, "34.80 30.00 0.00 10.00")
-	s.update((*store.Tx).DropIndex)
+	s.update(func(tx *outbox.Tx) error { return views.In(tx).DropIndex() })
 	s.reads(s.report(report.Day, "").Figures, "34.80 30.00 0.00 10.00")
 }
 
@@ -129,12 +133,12 @@ func TestMatchedLineCounts(t *testing.T) {
 	s.order("W", "40", `{"sku":"web-b","quantity":2,"price":"20"}`)
 	s.carryOut()
 	s.sum()
-	s.update(func(tx *store.Tx) error {
-		lines, err := tx.UnmatchedLines(store.LineOpen, 0, 1)
+	s.update(func(tx *outbox.Tx) error {
+		lines, err := stock.In(tx).UnmatchedLines(stock.LineOpen, 0, 1)
 		if err != nil {
 			return err
 		}
-		_, err = tx.MatchLine(lines[0].ID, store.LineMatch{SKU: "B"}, "test")
+		_, err = stock.In(tx).MatchLine(lines[0].ID, stock.LineMatch{SKU: "B"}, "test")
 		return err
 	})
 	s.reads(s.report(report.Day, "").Articles[0].Figures, "40.00 40.00 0.00 10.00")
@@ -194,17 +198,17 @@ func TestBestAndWorstSellers(t *testing.T) {
 	s.same(strings.Fields(file.String())[2], "'=1+1,MXN,10.00,10.00,0.00,4.31,5.69,0.00,")
 
 	since := s.now.Load()
-	s.view(func(tx *store.Tx) error {
-		sold, err := tx.SoldSince([]string{"A", "C"}, since)
+	s.view(func(tx *outbox.Tx) error {
+		sold, err := views.In(tx).SoldSince([]string{"A", "C"}, since)
 		s.same(sold, "map[A:4 C:0]")
 		s.check(err)
-		best, err := tx.BestSold(since, 5)
+		best, err := views.In(tx).BestSold(since, 5)
 		s.same(best, "[B A]")
 		return err
 	})
 	s.put(till.ArticleForm{SKU: "B", Name: "B", Archived: true})
-	s.view(func(tx *store.Tx) error {
-		best, err := tx.BestSold(since, 1)
+	s.view(func(tx *outbox.Tx) error {
+		best, err := views.In(tx).BestSold(since, 1)
 		s.same(best, "[A]")
 		return err
 	})
@@ -234,8 +238,8 @@ func TestWhatTheCashiersDid(t *testing.T) {
 		s.same(s.kindsByPage(r.ExceptionFilter(week, new("eva"), "")), "[closing sale]")
 		s.same(s.kindsByPage(r.ExceptionFilter(week, nil, till.CashTakenOut)), "[out]")
 		s.same(s.kindsByPage(r.ExceptionFilter(s.period(report.Day, monday), nil, "")), "[sale]")
-		s.view(func(tx *store.Tx) error {
-			names, err := tx.TillPeople()
+		s.view(func(tx *outbox.Tx) error {
+			names, err := views.In(tx).TillPeople()
 			s.same(names, "[ana eva]")
 			return err
 		})
@@ -244,11 +248,11 @@ func TestWhatTheCashiersDid(t *testing.T) {
 }
 
 // kindsByPage reads pages of one entry.
-func (s *shop) kindsByPage(f store.ExceptionFilter) (kinds []till.Kind) {
+func (s *testShop) kindsByPage(f views.ExceptionFilter) (kinds []till.Kind) {
 	f.Limit = 1
 	for range 10 {
 		var page []till.Entry
-		s.view(func(tx *store.Tx) (err error) { page, err = tx.TillExceptions(f); return err })
+		s.view(func(tx *outbox.Tx) (err error) { page, err = views.In(tx).TillExceptions(f); return err })
 		if len(page) == 0 {
 			break
 		}
@@ -324,7 +328,7 @@ func TestWhoOwesSinceWhen(t *testing.T) {
 	owes := func(want string) {
 		t.Helper()
 		var all []Debtor
-		s.view(func(tx *store.Tx) (err error) { all, err = Debtors(tx, s.zone); return err })
+		s.view(func(tx *outbox.Tx) (err error) { all, err = Debtors(tx, s.zone); return err })
 		s.same(fmt.Sprint(all[0].Owes, " ", all[0].Days, " ", all[0].Old, " ", !all[0].PaidAt.IsZero()), want)
 	}
 	s.sell(till.Account, threeA)
@@ -339,11 +343,14 @@ func TestWhoOwesSinceWhen(t *testing.T) {
 	owes("350.20 40 2.20 true")
 	mistake := s.pay("10")
 	owes("340.20 5 0.00 true")
-	s.update(func(tx *store.Tx) error { _, _, err := tx.TakeBackPayment("lupe", mistake, "", "test"); return err })
+	s.update(func(tx *outbox.Tx) error {
+		_, _, err := journal.In(tx).TakeBackPayment("lupe", mistake, "", "test")
+		return err
+	})
 	owes("350.20 40 2.20 true")
 
 	var day report.Report
-	s.view(func(tx *store.Tx) (err error) { day, err = report.Read(tx, s.period(report.Day, "")); return err })
+	s.view(func(tx *outbox.Tx) (err error) { day, err = report.Read(tx, s.period(report.Day, "")); return err })
 	s.same(fmt.Sprint(len(day.BySource), " ", day.BySource[0].Source, " ", day.BySource[0].Collected), "1 (till) {1 50.00}")
 }
 
@@ -371,19 +378,19 @@ func TestSalesAgreeWhenEverSummed(t *testing.T) {
 			id := fmt.Sprint("W", step)
 			s.order(id, "30", `{"sku":"S1","quantity":3}`)
 			s.sum()
-			s.giveBack(store.NewPart{OrderID: id, Amount: "10", Lines: []store.PartLine{{SKU: "S1", Quantity: "1"}}, Restock: true})
+			s.giveBack(shop.NewPart{OrderID: id, Amount: "10", Lines: []shop.PartLine{{SKU: "S1", Quantity: "1"}}, Restock: true})
 			sold += 2
 		case step%40 == 6:
-			s.update((*store.Tx).DropIndex)
+			s.update(func(tx *outbox.Tx) error { return views.In(tx).DropIndex() })
 		default:
 			done := make(chan error)
-			go func() { done <- s.db.Index(t.Context(), 1, nil) }()
+			go func() { done <- s.db.Views.Index(t.Context(), 1, nil) }()
 			s.sum()
 			s.check(<-done)
 		}
 	}
 	year := s.report(report.Year, "")
 	s.reads(year.Figures, fmt.Sprintf("%d.00 %[1]d.00 0.00 %d.00", 10*sold, 4*sold))
-	s.update((*store.Tx).DropIndex)
+	s.update(func(tx *outbox.Tx) error { return views.In(tx).DropIndex() })
 	s.same(text(s.report(report.Year, "")), text(year))
 }

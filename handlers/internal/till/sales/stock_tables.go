@@ -8,6 +8,7 @@ import (
 	"comanda/handlers/report"
 	"comanda/handlers/spreadsheet"
 	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // The names of the tables on stock.
@@ -22,7 +23,7 @@ func LossTable(ctx context.Context, db *store.DB, all []Loss, say report.Words, 
 	t := newTable(say, TableLosses, []string{"time", "kind", "sku", "article", "department", "quantity", "currency", "unit_cost", "cost", "who", "note"})
 	text := spreadsheet.Text
 	for some := range slices.Chunk(all, 1000) {
-		if err := db.View(ctx, func(tx *store.Tx) error { return DescribeLosses(tx, some) }); err != nil {
+		if err := db.View(ctx, func(tx *outbox.Tx) error { return DescribeLosses(tx, some) }); err != nil {
 			return t, err
 		}
 		for _, l := range some {

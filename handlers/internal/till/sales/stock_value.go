@@ -7,7 +7,8 @@ import (
 
 	"comanda/schema/money"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 // StockValue is what the present stock in one currency is worth.
@@ -54,9 +55,9 @@ type holdings struct {
 }
 
 // ReadStock passes over the articles once, and keeps only sums.
-func ReadStock(tx *store.Tx) (StockReport, error) {
+func ReadStock(tx *outbox.Tx) (StockReport, error) {
 	h := holdings{zeros: zeros{}, byCurrency: map[till.Currency]map[string]*Held{}}
-	if err := tx.EachHolding(h.add); err != nil {
+	if err := stock.In(tx).EachHolding(h.add); err != nil {
 		return StockReport{}, err
 	}
 	h.Values = []StockValue{}
@@ -74,7 +75,7 @@ func ReadStock(tx *store.Tx) (StockReport, error) {
 	return h.StockReport, nil
 }
 
-func (h *holdings) add(a store.Holding) {
+func (h *holdings) add(a stock.Holding) {
 	var own Held
 	switch {
 	case a.Archived:

@@ -11,6 +11,8 @@ import (
 	"comanda/schema/money"
 	"comanda/schema/till"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 // The names of the tables.
@@ -155,14 +157,14 @@ func (x Tables) Table(name string) (spreadsheet.Table, bool) {
 
 // Exceptions has a row for each person's share of an exception that the filter asks for, newest first. It reads a page in
 // each transaction.
-func Exceptions(ctx context.Context, db *store.DB, f store.ExceptionFilter, zone *time.Location, say report.Words) (spreadsheet.Table, error) {
+func Exceptions(ctx context.Context, db *store.DB, f views.ExceptionFilter, zone *time.Location, say report.Words) (spreadsheet.Table, error) {
 	t := newTable(say, TableExceptions, []string{"time", "number", "cashier", "till", "kind", "currency", "amount", "article", "quantity", "list_price", "price", "note",
 		"approver", "shared_with", "booked_by", "as_booked"})
 	f.Limit = 500
 	for {
 		var page []till.Entry
-		err := db.View(ctx, func(tx *store.Tx) (err error) {
-			page, err = tx.TillExceptions(f)
+		err := db.View(ctx, func(tx *outbox.Tx) (err error) {
+			page, err = views.In(tx).TillExceptions(f)
 			return err
 		})
 		if err != nil {
@@ -178,7 +180,7 @@ func Exceptions(ctx context.Context, db *store.DB, f store.ExceptionFilter, zone
 	}
 }
 
-func exceptionRows(e till.Entry, f store.ExceptionFilter, zone *time.Location, say report.Words) (rows []cells) {
+func exceptionRows(e till.Entry, f views.ExceptionFilter, zone *time.Location, say report.Words) (rows []cells) {
 	text := spreadsheet.Text
 	var asBooked *money.Amount
 	if e.WasMistyped() {

@@ -8,7 +8,9 @@ import (
 
 	"comanda/handlers/report"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/stock"
+	"comanda/store/views"
 )
 
 // Today is the present day's sales in one currency. Its figures are those of the day's Report.
@@ -26,7 +28,7 @@ var givenAway = []till.ExceptionKind{till.Discounted, till.PriceLowered, till.Re
 
 // ReadToday is a short report for a page that is opened often. It reads the sums of two days and the names of the best
 // articles, so its cost grows neither with the shop's past nor with its articles.
-func ReadToday(tx *store.Tx, zone *time.Location, costs bool, best int) ([]Today, error) {
+func ReadToday(tx *outbox.Tx, zone *time.Location, costs bool, best int) ([]Today, error) {
 	now := time.UnixMilli(tx.Now()).In(zone)
 	day, err := report.PeriodOf(report.Day, "", now)
 	if err != nil {
@@ -42,11 +44,11 @@ func ReadToday(tx *store.Tx, zone *time.Location, costs bool, best int) ([]Today
 	x := &reading{Query: Query{Period: day, Costs: costs}}
 	err = tx.Together(
 		func() (err error) {
-			today, err = tx.SalesByPerson(day.From.UnixMilli(), day.To.UnixMilli())
+			today, err = views.In(tx).SalesByPerson(day.From.UnixMilli(), day.To.UnixMilli())
 			return err
 		},
 		func() (err error) {
-			weekAgo, err = tx.SalesByPerson(dayThen.From.UnixMilli(), then.Add(quarter).UnixMilli())
+			weekAgo, err = views.In(tx).SalesByPerson(dayThen.From.UnixMilli(), then.Add(quarter).UnixMilli())
 			return err
 		},
 		func() (err error) { sellers, err = x.bestSellers(tx, best); return err })
@@ -76,11 +78,11 @@ func (c inCurrency) givers(rows sums) (all []Cashier) {
 }
 
 // bestSellers lists the n articles of each currency that have sold most in the period.
-func (x *reading) bestSellers(tx *store.Tx, n int) (map[string][]Article, error) {
-	sold := map[string]map[string]store.SalesFigures{} // by currency and the article's id
-	err := tx.EachArticleSum(x.From.UnixMilli(), x.To.UnixMilli(), func(row store.SalesRow) {
+func (x *reading) bestSellers(tx *outbox.Tx, n int) (map[string][]Article, error) {
+	sold := map[string]map[string]views.SalesFigures{} // by currency and the article's id
+	err := views.In(tx).EachArticleSum(x.From.UnixMilli(), x.To.UnixMilli(), func(row views.SalesRow) {
 		if sold[row.Currency] == nil {
-			sold[row.Currency] = map[string]store.SalesFigures{}
+			sold[row.Currency] = map[string]views.SalesFigures{}
 		}
 		sold[row.Currency][row.Name] = sold[row.Currency][row.Name].Plus(row.SalesFigures)
 	})
@@ -89,14 +91,14 @@ func (x *reading) bestSellers(tx *store.Tx, n int) (map[string][]Article, error)
 	}
 	bestIDs := map[string][]string{}
 	for code, byID := range sold {
-		maps.DeleteFunc(byID, func(id string, f store.SalesFigures) bool {
+		maps.DeleteFunc(byID, func(id string, f views.SalesFigures) bool {
 			isFreeLine := id == ""
 			return isFreeLine || f.Total.Sign() <= 0
 		})
 		ids := slices.SortedFunc(maps.Keys(byID), func(a, b string) int { return cmp.Or(byID[b].Total.Cmp(byID[a].Total), cmp.Compare(a, b)) })
 		bestIDs[code] = ids[:min(len(ids), n)]
 	}
-	labels, err := tx.ArticleLabelsOf(slices.Concat(slices.Collect(maps.Values(bestIDs))...))
+	labels, err := stock.In(tx).ArticleLabelsOf(slices.Concat(slices.Collect(maps.Values(bestIDs))...))
 	if err != nil {
 		return nil, err
 	}

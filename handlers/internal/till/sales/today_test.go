@@ -6,7 +6,7 @@ import (
 
 	"comanda/handlers/report"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // Today has the figures of the day's report, beside those of the same weekday up to the same time.
@@ -28,7 +28,7 @@ func TestToday(t *testing.T) {
 
 	for range 2 { // before and after the sums have caught up
 		var all []Today
-		s.view(func(tx *store.Tx) (err error) { all, err = ReadToday(tx, s.zone, true, 1); return err })
+		s.view(func(tx *outbox.Tx) (err error) { all, err = ReadToday(tx, s.zone, true, 1); return err })
 		if len(all) != 1 {
 			t.Fatalf("%d currencies", len(all))
 		}

@@ -13,7 +13,8 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/internal/tickets/ticketact"
 	"comanda/handlers/internal/web/problem"
-	"comanda/store"
+	"comanda/store/operator"
+	"comanda/store/outbox"
 )
 
 // sendAgain is the confirmation for sending a ticket again whose outcome is unknown.
@@ -47,7 +48,7 @@ func (s *Service) actOn(kind ticketact.Act) echo.HandlerFunc {
 			return err
 		}
 		t := ticketStory{Releases: r.Releases, Compensation: r.Compensation}
-		err = s.DB.View(c.Request().Context(), func(tx *store.Tx) error { return t.read(tx, r.Tickets[0].ID) })
+		err = s.DB.View(c.Request().Context(), func(tx *outbox.Tx) error { return t.read(tx, r.Tickets[0].ID) })
 		return ok(c, t, err)
 	}
 }
@@ -61,7 +62,7 @@ func (s *Service) addCopy(kind ticketact.Act) echo.HandlerFunc {
 		}
 		one := r.Tickets[0]
 		var t ticketStory
-		err = s.DB.View(c.Request().Context(), func(tx *store.Tx) error { return t.read(tx, one.ResentAs) })
+		err = s.DB.View(c.Request().Context(), func(tx *outbox.Tx) error { return t.read(tx, one.ResentAs) })
 		return created(c, !one.Repeat, t, err)
 	}
 }
@@ -94,7 +95,7 @@ func (s *Service) actOnMany(kind ticketact.Act) echo.HandlerFunc {
 	if kind.TakesFilter {
 		fields = append(fields, "match", "previewed")
 	}
-	if kind.Name == store.ActRetry {
+	if kind.Name == outbox.ActRetry {
 		fields = append(fields, "ignore_later_runs")
 	}
 	return func(c echo.Context) error {
@@ -185,7 +186,7 @@ type askedAct struct {
 // must not pass for none.
 func (s *Service) readAct(c echo.Context, kind ticketact.Act, more ...string) (act askedAct, err error) {
 	known := append(actFields(kind), more...)
-	act.Act = acts.Act{TicketAct: store.TicketAct{Do: kind.Name, Who: who(c)}, LedgerTypes: s.LedgerTypes}
+	act.Act = acts.Act{TicketAct: operator.TicketAct{Do: kind.Name, Who: who(c)}, LedgerTypes: s.LedgerTypes}
 	var confirm string
 	var happened *bool
 	act.preview, err = s.readFields(c, known, map[string]any{"confirm": &confirm, "reason": &act.Reason, "reference": &act.Reference,

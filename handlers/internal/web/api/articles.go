@@ -13,7 +13,8 @@ import (
 	"comanda/handlers/order"
 	"comanda/schema/money"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 // listArticles is GET /api/articles. ?code= finds a scanned or typed code, and ?q= the words of a name.
@@ -22,7 +23,7 @@ func (s *Service) listArticles(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	f := store.ArticleFilter{Words: l.values.Get("q"), Low: l.values.Get("low") == "1", Archived: l.values.Get("archived") == "1"}
+	f := stock.ArticleFilter{Words: l.values.Get("q"), Low: l.values.Get("low") == "1", Archived: l.values.Get("archived") == "1"}
 	if f.After, err = l.after("articles"); err != nil {
 		return err
 	}
@@ -34,17 +35,17 @@ func (s *Service) listArticles(c echo.Context) error {
 		Meant string `json:"meant_code,omitempty"` // by a scanner whose keyboard layout is not the computer's
 	}
 	p, err := readPage(c.Request().Context(), s.DB, l, "articles", func(a till.Article) string { return a.SKU },
-		func(tx *store.Tx, limit int) ([]till.Article, error) {
+		func(tx *outbox.Tx, limit int) ([]till.Article, error) {
 			f.Limit = limit
 			if !l.values.Has("code") {
-				return tx.Articles(f)
+				return stock.In(tx).Articles(f)
 			}
-			coded, err := tx.ArticlesCoded(l.values.Get("code"))
+			coded, err := stock.In(tx).ArticlesCoded(l.values.Get("code"))
 			if err != nil {
 				return nil, err
 			}
 			if len(coded) == 0 {
-				answer.Meant, err = tx.MeantCode(l.values.Get("code"))
+				answer.Meant, err = stock.In(tx).MeantCode(l.values.Get("code"))
 			}
 			return coded, err
 		})
@@ -79,31 +80,31 @@ func showArticle(c echo.Context, a till.Article) shownArticle {
 type markedArticle struct {
 	shownArticle
 	Mark      int64             `json:"mark"`
-	VendorIDs []store.ArticleID `json:"vendor_ids,omitempty"`
+	VendorIDs []stock.ArticleID `json:"vendor_ids,omitempty"`
 }
 
-func (m *markedArticle) read(c echo.Context, tx *store.Tx) (err error) {
+func (m *markedArticle) read(c echo.Context, tx *outbox.Tx) (err error) {
 	sku := pathID(c)
 	var found bool
 	if order.CheckID("", sku) == "" {
-		m.Article, found, err = tx.Article(sku)
+		m.Article, found, err = stock.In(tx).Article(sku)
 	}
 	if err != nil || !found {
 		return cmp.Or[error](err, problem.NotFound("no article has this code"))
 	}
 	m.shownArticle = showArticle(c, m.Article)
-	m.VendorIDs, err = tx.ArticleIDs(m.SKU)
+	m.VendorIDs, err = stock.In(tx).ArticleIDs(m.SKU)
 	if err != nil {
 		return err
 	}
-	m.Mark, err = tx.StockMark()
+	m.Mark, err = stock.In(tx).StockMark()
 	return err
 }
 
 // getArticle is GET /api/articles/{sku}.
 func (s *Service) getArticle(c echo.Context) error {
 	var a markedArticle
-	err := s.DB.View(c.Request().Context(), func(tx *store.Tx) error { return a.read(c, tx) })
+	err := s.DB.View(c.Request().Context(), func(tx *outbox.Tx) error { return a.read(c, tx) })
 	return ok(c, a, err)
 }
 
@@ -122,13 +123,13 @@ func (s *Service) putArticle(c echo.Context) error {
 	}
 	var a till.Article
 	var added bool
-	err = s.DB.AtTill(c.Request().Context(), func(tx *store.Tx) (err error) {
+	err = s.DB.AtTill(c.Request().Context(), func(tx *outbox.Tx) (err error) {
 		if c.Request().Header.Get("If-None-Match") == "*" {
-			if was, taken, err := tx.Article(sku); err != nil || taken {
+			if was, taken, err := stock.In(tx).Article(sku); err != nil || taken {
 				return cmp.Or[error](err, till.Refuse(till.CodeTaken, was.Name, sku, "%q is the code of %q already", sku, was.Name))
 			}
 		}
-		a, added, err = tx.PatchArticle(sku, patch.Replacing(), who(c))
+		a, added, err = stock.In(tx).PatchArticle(sku, patch.Replacing(), who(c))
 		return err
 	})
 	return created(c, added, showArticle(c, a), err)
@@ -144,12 +145,12 @@ func (s *Service) postStockMove(c echo.Context) error {
 		till.Move
 		Article markedArticle `json:"article"`
 	}
-	if err := s.DB.View(c.Request().Context(), func(tx *store.Tx) error { return answer.Article.read(c, tx) }); err != nil {
+	if err := s.DB.View(c.Request().Context(), func(tx *outbox.Tx) error { return answer.Article.read(c, tx) }); err != nil {
 		return err
 	}
 	var added bool
-	err := s.DB.AtTill(c.Request().Context(), func(tx *store.Tx) (err error) {
-		if answer.Move, added, err = tx.MoveStock(pathID(c), act, access.VisitorOf(c).Name()); err != nil {
+	err := s.DB.AtTill(c.Request().Context(), func(tx *outbox.Tx) (err error) {
+		if answer.Move, added, err = stock.In(tx).MoveStock(pathID(c), act, access.VisitorOf(c).Name()); err != nil {
 			return err
 		}
 		return answer.Article.read(c, tx)
@@ -169,12 +170,12 @@ func (s *Service) listStockMoves(c echo.Context) error {
 		return err
 	}
 	p, err := readPage(c.Request().Context(), s.DB, l, "stock", func(m till.Move) string { return number(m.Seq) },
-		func(tx *store.Tx, limit int) ([]till.Move, error) {
+		func(tx *outbox.Tx, limit int) ([]till.Move, error) {
 			var a markedArticle
 			if err := a.read(c, tx); err != nil {
 				return nil, err
 			}
-			return tx.StockMoves(a.SKU, before, limit)
+			return stock.In(tx).StockMoves(a.SKU, before, limit)
 		})
 	return ok(c, p, err)
 }

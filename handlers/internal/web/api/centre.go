@@ -16,15 +16,17 @@ import (
 	"comanda/handlers/internal/web/httpjson"
 	"comanda/handlers/internal/web/problem"
 	"comanda/handlers/report"
-	"comanda/store"
+	"comanda/store/centre"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 // postReport is POST /webhooks/centre/reports. The token alone says which box reports, at this machine too.
 func (s *Service) postReport(c echo.Context) error {
 	ctx := c.Request().Context()
 	secret := sha256.Sum256([]byte(strings.TrimPrefix(c.Request().Header.Get(echo.HeaderAuthorization), "Bearer ")))
-	err := s.DB.View(ctx, func(tx *store.Tx) error { // so that a stranger gets no turn of the writer
-		_, err := tx.BoxOf(secret)
+	err := s.DB.View(ctx, func(tx *outbox.Tx) error { // so that a stranger gets no turn of the writer
+		_, err := centre.In(tx).BoxOf(secret)
 		return err
 	})
 	if err != nil {
@@ -34,16 +36,16 @@ func (s *Service) postReport(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	var answer store.ReportAnswer
-	err = s.DB.Accept(ctx, func(tx *store.Tx) (err error) {
-		answer, err = tx.RecordReport(secret, r)
+	var answer centre.ReportAnswer
+	err = s.DB.Accept(ctx, func(tx *outbox.Tx) (err error) {
+		answer, err = centre.In(tx).RecordReport(secret, r)
 		return err
 	})
 	return ok(c, answer, boxProblem(err))
 }
 
 // readReport ignores unknown members, which a newer box may send.
-func readReport(req *http.Request) (r store.BoxReport, err error) {
+func readReport(req *http.Request) (r centre.BoxReport, err error) {
 	body, tooLarge, err := httpjson.ReadBody(req)
 	if err = cmp.Or(err, httpjson.Check(req.Header, tooLarge)); err != nil {
 		return r, err
@@ -59,10 +61,10 @@ func readReport(req *http.Request) (r store.BoxReport, err error) {
 
 func boxProblem(err error) error {
 	switch {
-	case errors.Is(err, store.ErrNoBox):
-		return &problem.Problem{Status: http.StatusUnauthorized, Name: access.LoginRequired, Detail: store.ErrNoBox.Error()}
-	case errors.Is(err, store.ErrOtherFile):
-		return &problem.Problem{Status: http.StatusForbidden, Name: access.Forbidden, Detail: store.ErrOtherFile.Error()}
+	case errors.Is(err, centre.ErrNoBox):
+		return &problem.Problem{Status: http.StatusUnauthorized, Name: access.LoginRequired, Detail: centre.ErrNoBox.Error()}
+	case errors.Is(err, centre.ErrOtherFile):
+		return &problem.Problem{Status: http.StatusForbidden, Name: access.Forbidden, Detail: centre.ErrOtherFile.Error()}
 	}
 	return err
 }
@@ -78,7 +80,7 @@ func (s *Service) getChain(c echo.Context) error {
 		return problem.BadRequest(err.Error())
 	}
 	var chain report.Chain
-	err = s.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
+	err = s.DB.View(c.Request().Context(), func(tx *outbox.Tx) (err error) {
 		chain, err = report.ReadChain(tx, period)
 		return err
 	})
@@ -91,17 +93,17 @@ func (s *Service) listBoxOrders(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	f := store.BoxFilter{Box: l.values.Get("box"), State: l.values.Get("state"), ID: l.values.Get("order_id")}
-	if f.State != "" && !slices.Contains(store.OrderStates, f.State) {
-		return problem.BadRequest("state must be one of " + strings.Join(store.OrderStates, ", "))
+	f := centre.BoxFilter{Box: l.values.Get("box"), State: l.values.Get("state"), ID: l.values.Get("order_id")}
+	if f.State != "" && !slices.Contains(views.OrderStates, f.State) {
+		return problem.BadRequest("state must be one of " + strings.Join(views.OrderStates, ", "))
 	}
 	if f.After, err = l.after("centre"); err != nil {
 		return err
 	}
-	p, err := readPage(c.Request().Context(), s.DB, l, "centre", func(o store.BoxOrder) string { return o.OrderID },
-		func(tx *store.Tx, limit int) ([]store.BoxOrder, error) {
+	p, err := readPage(c.Request().Context(), s.DB, l, "centre", func(o centre.BoxOrder) string { return o.OrderID },
+		func(tx *outbox.Tx, limit int) ([]centre.BoxOrder, error) {
 			f.Limit = limit
-			return tx.BoxOrders(f)
+			return centre.In(tx).BoxOrders(f)
 		})
 	return ok(c, p, err)
 }

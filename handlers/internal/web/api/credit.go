@@ -11,7 +11,8 @@ import (
 	"comanda/handlers/internal/web/httpjson"
 	"comanda/handlers/internal/web/problem"
 	"comanda/handlers/order"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // getCredit is GET /api/customers/{id}/credit: the customer's limits by currency, all on one page.
@@ -20,13 +21,13 @@ func (s *Service) getCredit(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	p, err := readPage(c.Request().Context(), s.DB, list{limit: mostLimit}, "credit", func(r store.Credit) string { return r.Currency },
-		func(tx *store.Tx, limit int) ([]store.Credit, error) {
-			terms, err := tx.Terms(id, "") // the customer that a PUT would change
+	p, err := readPage(c.Request().Context(), s.DB, list{limit: mostLimit}, "credit", func(r shop.Credit) string { return r.Currency },
+		func(tx *outbox.Tx, limit int) ([]shop.Credit, error) {
+			terms, err := shop.In(tx).Terms(id, "") // the customer that a PUT would change
 			if err != nil {
 				return nil, err
 			}
-			return tx.Credits(terms.CustomerID, "", terms.CustomerID, limit)
+			return shop.In(tx).Credits(terms.CustomerID, "", terms.CustomerID, limit)
 		})
 	return ok(c, p, err)
 }
@@ -45,10 +46,10 @@ func (s *Service) putCredit(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	var row store.Credit
-	err = s.DB.Update(c.Request().Context(), func(tx *store.Tx) error {
+	var row shop.Credit
+	err = s.DB.Update(c.Request().Context(), func(tx *outbox.Tx) error {
 		customer, err := acts.CustomerChange{Customer: id, Limit: limit.String(), Currency: currency}.Carry(tx, who(c))
-		row = store.Credit{CustomerID: customer.ID, Currency: currency, Limit: limit.String(), UpdatedAt: tx.Now()}
+		row = shop.Credit{CustomerID: customer.ID, Currency: currency, Limit: limit.String(), UpdatedAt: tx.Now()}
 		return err
 	})
 	return ok(c, row, creditProblem(err))

@@ -9,18 +9,20 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/handlers/internal/web/problem"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 func creditProblem(err error) error {
 	switch {
-	case errors.Is(err, acts.ErrNoCustomer), errors.Is(err, store.ErrNoPayment):
+	case errors.Is(err, acts.ErrNoCustomer), errors.Is(err, shop.ErrNoPayment):
 		return problem.NotFound(err.Error())
 	case errors.As(err, new(acts.Doubt)):
 		return &problem.Problem{Status: http.StatusConflict, Name: "conflict", State: "doubt", Detail: err.Error()}
-	case errors.Is(err, store.ErrEntryReused):
+	case errors.Is(err, shop.ErrEntryReused):
 		return &problem.Problem{Status: http.StatusConflict, Name: "conflict", State: "id-reused", Detail: err.Error()}
-	case errors.Is(err, store.ErrNotOwed):
+	case errors.Is(err, shop.ErrNotOwed):
 		return &problem.Problem{Status: http.StatusConflict, Name: "conflict", State: "not-owed", Detail: err.Error()}
 	case errors.As(err, new(acts.Problem)):
 		return &problem.Problem{Status: http.StatusUnprocessableEntity, Name: "invalid-credit", Detail: err.Error()}
@@ -34,28 +36,28 @@ func (s *Service) listCustomers(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	q := store.CustomerQuery{Text: l.values.Get("q"), Open: l.values.Get("balance") == "open"}
+	q := views.CustomerQuery{Text: l.values.Get("q"), Open: l.values.Get("balance") == "open"}
 	if !q.Open && l.values.Has("balance") {
 		return problem.BadRequest("balance must be open, or be left out")
 	}
 	if q.After, err = l.after("customers"); err != nil {
 		return err
 	}
-	p, err := readPage(c.Request().Context(), s.DB, l, "customers", func(r store.CustomerCredit) string { return r.ID },
-		func(tx *store.Tx, limit int) ([]store.CustomerCredit, error) {
+	p, err := readPage(c.Request().Context(), s.DB, l, "customers", func(r shop.CustomerCredit) string { return r.ID },
+		func(tx *outbox.Tx, limit int) ([]shop.CustomerCredit, error) {
 			q.Limit = limit
-			return tx.CustomersWithCredit(q)
+			return views.In(tx).CustomersWithCredit(q)
 		})
 	return ok(c, p, err)
 }
 
 // getAccount is GET /api/customers/{id}/account.
 func (s *Service) getAccount(c echo.Context) error {
-	var credit store.CustomerCredit
-	err := s.DB.View(c.Request().Context(), func(tx *store.Tx) error {
+	var credit shop.CustomerCredit
+	err := s.DB.View(c.Request().Context(), func(tx *outbox.Tx) error {
 		customer, err := acts.FindCustomer(tx, pathID(c))
 		if err == nil {
-			credit, err = tx.CreditOf(customer)
+			credit, err = views.In(tx).CreditOf(customer)
 		}
 		return err
 	})
@@ -71,11 +73,11 @@ func (s *Service) putAccount(c echo.Context) error {
 	if change.Name == nil && change.Mode == "" {
 		return creditProblem(acts.Problem("give name, mode or both"))
 	}
-	var credit store.CustomerCredit
-	err := s.DB.Update(c.Request().Context(), func(tx *store.Tx) error {
+	var credit shop.CustomerCredit
+	err := s.DB.Update(c.Request().Context(), func(tx *outbox.Tx) error {
 		customer, err := change.Carry(tx, who(c))
 		if err == nil {
-			credit, err = tx.CreditOf(customer)
+			credit, err = views.In(tx).CreditOf(customer)
 		}
 		return err
 	})
@@ -92,13 +94,13 @@ func (s *Service) listEntries(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	p, err := readPage(c.Request().Context(), s.DB, l, "history", func(e store.Entry) string { return number(e.Seq) },
-		func(tx *store.Tx, limit int) ([]store.Entry, error) {
+	p, err := readPage(c.Request().Context(), s.DB, l, "history", func(e shop.Entry) string { return number(e.Seq) },
+		func(tx *outbox.Tx, limit int) ([]shop.Entry, error) {
 			customer, err := acts.FindCustomer(tx, pathID(c))
 			if err != nil {
 				return nil, creditProblem(err)
 			}
-			return tx.Entries(customer.ID, before, limit)
+			return shop.In(tx).Entries(customer.ID, before, limit)
 		})
 	return ok(c, p, err)
 }
@@ -113,7 +115,7 @@ func (s *Service) postEntry(kind string) echo.HandlerFunc {
 			return err
 		}
 		var posted acts.Posted
-		err = s.DB.Update(c.Request().Context(), func(tx *store.Tx) (err error) {
+		err = s.DB.Update(c.Request().Context(), func(tx *outbox.Tx) (err error) {
 			posted, err = p.Carry(tx, who(c))
 			return err
 		})
@@ -128,7 +130,7 @@ func (s *Service) undoPayment(c echo.Context) error {
 		return err
 	}
 	var posted acts.Posted
-	err := s.DB.Update(c.Request().Context(), func(tx *store.Tx) (err error) {
+	err := s.DB.Update(c.Request().Context(), func(tx *outbox.Tx) (err error) {
 		posted, err = u.Carry(tx, who(c))
 		return err
 	})
@@ -138,8 +140,8 @@ func (s *Service) undoPayment(c echo.Context) error {
 // getBook is GET /api/credit.
 func (s *Service) getBook(c echo.Context) error {
 	var mode string
-	err := s.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
-		mode, err = tx.BookMode()
+	err := s.DB.View(c.Request().Context(), func(tx *outbox.Tx) (err error) {
+		mode, err = shop.In(tx).BookMode()
 		return err
 	})
 	return ok(c, map[string]string{"mode": mode}, err)
@@ -151,9 +153,9 @@ func (s *Service) putBook(c echo.Context) error {
 	if _, err := s.readFields(c, []string{"mode"}, map[string]any{"mode": &mode}); err != nil {
 		return err
 	}
-	if mode != store.ModeAccount && mode != store.ModeOrder {
+	if mode != shop.ModeAccount && mode != shop.ModeOrder {
 		return creditProblem(acts.Problem("the mode must be account or order"))
 	}
-	err := s.DB.Update(c.Request().Context(), func(tx *store.Tx) error { return tx.SetBookMode(mode, who(c)) })
+	err := s.DB.Update(c.Request().Context(), func(tx *outbox.Tx) error { return shop.In(tx).SetBookMode(mode, who(c)) })
 	return ok(c, map[string]string{"mode": mode}, err)
 }

@@ -10,13 +10,14 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/handlers/internal/web/problem"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // listSources is GET /api/sources: every source that the file knows.
 func (s *Service) listSources(c echo.Context) error {
 	var rows []acts.Source
-	err := s.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
+	err := s.DB.View(c.Request().Context(), func(tx *outbox.Tx) (err error) {
 		rows, err = acts.AllSources(tx, s.Inbox.Names(), s.Inbox.TicketSourceNames())
 		return err
 	})
@@ -30,27 +31,27 @@ func (s *Service) listDeliveries(c echo.Context) error {
 		return err
 	}
 	source, state := l.values.Get("source"), l.values.Get("state")
-	if state != "" && !slices.Contains(store.DeliveryStates(), state) {
-		return problem.BadRequest(fmt.Sprintf("state must be one of %v", store.DeliveryStates()))
+	if state != "" && !slices.Contains(shop.DeliveryStates(), state) {
+		return problem.BadRequest(fmt.Sprintf("state must be one of %v", shop.DeliveryStates()))
 	}
 	before, err := l.before("deliveries")
 	if err != nil {
 		return err
 	}
-	p, err := readPage(c.Request().Context(), s.DB, l, "deliveries", func(d store.Delivery) string { return number(d.ID) },
-		func(tx *store.Tx, limit int) ([]store.Delivery, error) {
-			return tx.Deliveries(source, state, before, limit)
+	p, err := readPage(c.Request().Context(), s.DB, l, "deliveries", func(d shop.Delivery) string { return number(d.ID) },
+		func(tx *outbox.Tx, limit int) ([]shop.Delivery, error) {
+			return shop.In(tx).Deliveries(source, state, before, limit)
 		})
 	return ok(c, p, err)
 }
 
 // deliveryStory is a delivery with its body, its look-up and its order. Missing parts are null.
 type deliveryStory struct {
-	store.Delivery
-	Headers store.JSON  `json:"headers"`
-	Body    *store.Text `json:"body"`
-	Asked   *store.Text `json:"asked"`
-	Sale    *store.Sale `json:"sale"`
+	shop.Delivery
+	Headers shop.JSON  `json:"headers"`
+	Body    *shop.Text `json:"body"`
+	Asked   *shop.Text `json:"asked"`
+	Sale    *shop.Sale `json:"sale"`
 }
 
 // getDelivery is GET /api/deliveries/{id}.
@@ -60,18 +61,18 @@ func (s *Service) getDelivery(c echo.Context) error {
 		return problem.NotFound("a message's id is a whole number")
 	}
 	var d deliveryStory
-	err = s.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
+	err = s.DB.View(c.Request().Context(), func(tx *outbox.Tx) (err error) {
 		d = deliveryStory{}
-		if d.Delivery, err = tx.Delivery(id); err != nil {
+		if d.Delivery, err = shop.In(tx).Delivery(id); err != nil {
 			return err
 		}
-		sale, found, err := tx.Sale(d.OrderID)
+		sale, found, err := shop.In(tx).Sale(d.OrderID)
 		if found {
 			d.Sale = &sale
 		}
 		return err
 	})
-	if errors.Is(err, store.ErrNotFound) {
+	if errors.Is(err, outbox.ErrNotFound) {
 		return problem.NotFound("there is no message with this id")
 	}
 	d.Headers = d.Delivery.Headers

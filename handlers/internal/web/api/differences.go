@@ -8,7 +8,8 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/handlers/internal/web/problem"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // listDifferences is GET /api/differences, by number.
@@ -17,7 +18,7 @@ func (s *Service) listDifferences(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	kind := store.DifferenceKind(l.values.Get("kind"))
+	kind := outbox.DifferenceKind(l.values.Get("kind"))
 	if err := acts.CheckDifferenceKind(kind); err != nil {
 		return actProblem(err)
 	}
@@ -26,7 +27,7 @@ func (s *Service) listDifferences(c echo.Context) error {
 		return err
 	}
 	p, err := readPage(c.Request().Context(), s.DB, l, "differences", func(d acts.Difference) string { return number(d.ID) },
-		func(tx *store.Tx, limit int) ([]acts.Difference, error) {
+		func(tx *outbox.Tx, limit int) ([]acts.Difference, error) {
 			return acts.Differences(tx, kind, last, limit)
 		})
 	return ok(c, p, err)
@@ -34,7 +35,7 @@ func (s *Service) listDifferences(c echo.Context) error {
 
 // enterDifference is POST /api/differences/{id}/enter.
 func (s *Service) enterDifference(c echo.Context) error {
-	return s.actOnDifferences(c, func(tx *store.Tx) (acts.DifferenceReport, error) {
+	return s.actOnDifferences(c, func(tx *outbox.Tx) (acts.DifferenceReport, error) {
 		return acts.EnterAgain(tx, differenceID(c), who(c))
 	})
 }
@@ -47,7 +48,7 @@ func (s *Service) dismissDifference(c echo.Context) error {
 	if err := readRequest(c, &asked); err != nil {
 		return err
 	}
-	return s.actOnDifferences(c, func(tx *store.Tx) (acts.DifferenceReport, error) {
+	return s.actOnDifferences(c, func(tx *outbox.Tx) (acts.DifferenceReport, error) {
 		return acts.DismissDifference(tx, differenceID(c), who(c), asked.Reason)
 	})
 }
@@ -55,12 +56,14 @@ func (s *Service) dismissDifference(c echo.Context) error {
 // dismissListed is POST /api/differences/dismiss-all.
 func (s *Service) dismissListed(c echo.Context) error {
 	var asked struct {
-		Kind store.DifferenceKind `json:"kind"`
+		Kind outbox.DifferenceKind `json:"kind"`
 	}
 	if err := readRequest(c, &asked); err != nil {
 		return err
 	}
-	return s.actOnDifferences(c, func(tx *store.Tx) (acts.DifferenceReport, error) { return acts.DismissListed(tx, asked.Kind, who(c)) })
+	return s.actOnDifferences(c, func(tx *outbox.Tx) (acts.DifferenceReport, error) {
+		return acts.DismissListed(tx, asked.Kind, who(c))
+	})
 }
 
 func differenceID(c echo.Context) int64 {
@@ -68,16 +71,16 @@ func differenceID(c echo.Context) int64 {
 	return id
 }
 
-func (s *Service) actOnDifferences(c echo.Context, act func(*store.Tx) (acts.DifferenceReport, error)) error {
+func (s *Service) actOnDifferences(c echo.Context, act func(*outbox.Tx) (acts.DifferenceReport, error)) error {
 	var report acts.DifferenceReport
-	err := s.DB.Update(c.Request().Context(), func(tx *store.Tx) (err error) {
+	err := s.DB.Update(c.Request().Context(), func(tx *outbox.Tx) (err error) {
 		report, err = act(tx)
 		return err
 	})
 	switch {
 	case errors.Is(err, acts.ErrNoDifference):
 		return problem.NotFound(err.Error())
-	case errors.Is(err, store.ErrCannotEnter):
+	case errors.Is(err, shop.ErrCannotEnter):
 		return refusalProblem("open", err.Error())
 	}
 	return ok(c, report, actProblem(err))

@@ -10,11 +10,15 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/internal/tickets/runview"
 	"comanda/handlers/internal/web/problem"
-	"comanda/store"
+	"comanda/store/login"
+	"comanda/store/outbox"
+	"comanda/store/outbox/form"
+	"comanda/store/runs"
+	"comanda/store/shop"
 )
 
 // limitsOf is nil unless the visitor is limited.
-func limitsOf(c echo.Context) *store.Limits { return access.VisitorOf(c).Limits }
+func limitsOf(c echo.Context) *login.Limits { return access.VisitorOf(c).Limits }
 
 // asRefusal turns runview.ErrOverLimits into a 403, and returns any other error as it is.
 func asRefusal(c echo.Context, err error) error {
@@ -26,7 +30,7 @@ func asRefusal(c echo.Context, err error) error {
 
 // checkTicketLimits refuses a ticket that a limited visitor may not add. It comes before any look at the ticket's key, since a
 // repeat is answered with the stored ticket.
-func (s *Service) checkTicketLimits(c echo.Context, t store.NewTicket) error {
+func (s *Service) checkTicketLimits(c echo.Context, t outbox.NewTicket) error {
 	limits := limitsOf(c)
 	if limits != nil && strings.HasPrefix(t.Key, "comanda.") { // such as that of an operator's signal
 		return problem.BadRequest(`a limited login can't use a key that begins with "comanda."`)
@@ -34,10 +38,10 @@ func (s *Service) checkTicketLimits(c echo.Context, t store.NewTicket) error {
 	if limits.AllowsTicket(t.EffectType) {
 		return nil
 	}
-	if !store.GoesToRun(t.EffectType) {
+	if !form.GoesToRun(t.EffectType) {
 		return access.VisitorOf(c).OverLimits()
 	}
-	runKey, signal, err := store.SignalTarget(t.EffectType, t.Payload)
+	runKey, signal, err := runs.SignalTarget(t.EffectType, t.Payload)
 	if err != nil {
 		return problem.BadRequest(err.Error())
 	}
@@ -57,8 +61,8 @@ func (s *Service) checkKeyLimits(c echo.Context, runKey string) error {
 	if limits == nil {
 		return nil
 	}
-	return s.DB.View(c.Request().Context(), func(tx *store.Tx) error {
-		start, exists, err := tx.KeyHolder(runKey)
+	return s.DB.View(c.Request().Context(), func(tx *outbox.Tx) error {
+		start, exists, err := shop.Operator(tx).KeyHolder(runKey)
 		if err != nil {
 			return err
 		}
@@ -75,7 +79,7 @@ func (s *Service) checkKeyLimits(c echo.Context, runKey string) error {
 }
 
 // keyTaken refuses a ticket whose key another one has. A limited visitor learns nothing else of a ticket of another type.
-func keyTaken(c echo.Context, asked store.NewTicket, holder store.Ticket, verb string) error {
+func keyTaken(c echo.Context, asked outbox.NewTicket, holder outbox.Ticket, verb string) error {
 	if limitsOf(c) != nil && holder.EffectType != asked.EffectType {
 		return problem.BadRequest("a ticket of another type " + verb + " this key: a new ticket needs a key of its own")
 	}
@@ -83,8 +87,8 @@ func keyTaken(c echo.Context, asked store.NewTicket, holder store.Ticket, verb s
 	return refusalProblem(holder.Status, why)
 }
 
-func (s *Service) checkCancelLimits(c echo.Context, limits *store.Limits, runKey string) error {
-	return s.DB.View(c.Request().Context(), func(tx *store.Tx) error {
+func (s *Service) checkCancelLimits(c echo.Context, limits *login.Limits, runKey string) error {
+	return s.DB.View(c.Request().Context(), func(tx *outbox.Tx) error {
 		found, err := runview.FindRecipient(tx, runKey)
 		if err != nil {
 			return err

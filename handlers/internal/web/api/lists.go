@@ -16,6 +16,8 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/internal/web/problem"
 	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // How long a page is.
@@ -94,16 +96,16 @@ func (l list) before(kind string) (int64, error) {
 
 // readPage runs read for one row more than the page holds; that row tells whether there is a next page.
 func readPage[T any](ctx context.Context, db *store.DB, l list, kind string, key func(T) string,
-	read func(tx *store.Tx, limit int) ([]T, error)) (page[T], error) {
+	read func(tx *outbox.Tx, limit int) ([]T, error)) (page[T], error) {
 	var rows []T
-	err := db.View(ctx, func(tx *store.Tx) (err error) {
+	err := db.View(ctx, func(tx *outbox.Tx) (err error) {
 		rows, err = read(tx, l.limit+1)
 		return err
 	})
 	if err != nil {
 		return page[T]{}, fmt.Errorf("read a list: %w", err)
 	}
-	rows, more := store.Page(rows, l.limit)
+	rows, more := shop.Page(rows, l.limit)
 	p := page[T]{Items: rows}
 	if more {
 		next := cursor(kind, key(rows[len(rows)-1]))
@@ -127,16 +129,18 @@ func (s *Service) listOrders(c echo.Context) error {
 		if err != nil {
 			return err
 		}
-		p, err := readPage(ctx, s.DB, l, "search", func(o store.Order) string { return o.OrderID },
-			func(tx *store.Tx, limit int) ([]store.Order, error) { return tx.SearchOrders(q, after, limit) })
+		p, err := readPage(ctx, s.DB, l, "search", func(o shop.Order) string { return o.OrderID },
+			func(tx *outbox.Tx, limit int) ([]shop.Order, error) {
+				return shop.In(tx).SearchOrders(q, after, limit)
+			})
 		return ok(c, p, err)
 	}
 	before, err := l.before("orders")
 	if err != nil {
 		return err
 	}
-	p, err := readPage(ctx, s.DB, l, "orders", func(o store.Order) string { return number(o.Seq) },
-		func(tx *store.Tx, limit int) ([]store.Order, error) { return tx.Orders(before, limit) })
+	p, err := readPage(ctx, s.DB, l, "orders", func(o shop.Order) string { return number(o.Seq) },
+		func(tx *outbox.Tx, limit int) ([]shop.Order, error) { return shop.In(tx).Orders(before, limit) })
 	return ok(c, p, err)
 }
 
@@ -150,7 +154,7 @@ func (s *Service) findOrders(c echo.Context) error {
 		return problem.BadRequest("q must say what to find, such as an order's number or a customer's name")
 	}
 	var found acts.Found
-	err = s.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
+	err = s.DB.View(c.Request().Context(), func(tx *outbox.Tx) (err error) {
 		found, err = acts.Find(tx, text, defaultLimit)
 		return err
 	})
@@ -159,8 +163,8 @@ func (s *Service) findOrders(c echo.Context) error {
 
 // ticketPage is a page of tickets.
 type ticketPage struct {
-	page[store.Ticket]
-	Pruned *store.PrunedKey `json:"pruned,omitempty"` // of the key that was asked for, if its ticket is gone
+	page[outbox.Ticket]
+	Pruned *outbox.PrunedKey `json:"pruned,omitempty"` // of the key that was asked for, if its ticket is gone
 }
 
 // mostPageBytes is how many bytes of tickets a page holds, as JSON. It ends early at that.
@@ -175,9 +179,9 @@ func (s *Service) listTickets(c echo.Context) error {
 	if l.values.Has("aggregate_id") && l.values.Has("order_id") {
 		return problem.BadRequest("aggregate_id and order_id are one filter: give one of them")
 	}
-	f := store.TicketFilter{Status: l.values.Get("status"), EffectType: l.values.Get("effect_type"), Key: l.values.Get("idempotency_key"),
+	f := outbox.TicketFilter{Status: l.values.Get("status"), EffectType: l.values.Get("effect_type"), Key: l.values.Get("idempotency_key"),
 		OrderID: cmp.Or(l.values.Get("aggregate_id"), l.values.Get("order_id")), Brief: true}
-	if f.Status != "" && !store.IsStatus(f.Status) {
+	if f.Status != "" && !outbox.IsStatus(f.Status) {
 		return problem.BadRequest("status must be pending, processing, done, dead, review or discarded")
 	}
 	if l.values.Has("idempotency_key") && f.Key == "" {
@@ -187,8 +191,8 @@ func (s *Service) listTickets(c echo.Context) error {
 		return err
 	}
 	var p ticketPage
-	p.page, err = readPage(c.Request().Context(), s.DB, l, "tickets", func(t store.Ticket) string { return number(t.ID) },
-		func(tx *store.Tx, limit int) (_ []store.Ticket, err error) {
+	p.page, err = readPage(c.Request().Context(), s.DB, l, "tickets", func(t outbox.Ticket) string { return number(t.ID) },
+		func(tx *outbox.Tx, limit int) (_ []outbox.Ticket, err error) {
 			if p.Pruned, err = tx.PrunedTicket(f.Key); err != nil {
 				return nil, err
 			}
@@ -230,8 +234,8 @@ func (s *Service) listLedger(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	p, err := readPage(c.Request().Context(), s.DB, l, "ledger", func(r store.LedgerRow) string { return r.EffectKey },
-		func(tx *store.Tx, limit int) ([]store.LedgerRow, error) { return tx.Ledger(after, limit) })
+	p, err := readPage(c.Request().Context(), s.DB, l, "ledger", func(r outbox.LedgerRow) string { return r.EffectKey },
+		func(tx *outbox.Tx, limit int) ([]outbox.LedgerRow, error) { return tx.Ledger(after, limit) })
 	return ok(c, p, err)
 }
 
@@ -245,7 +249,7 @@ func (s *Service) listEffects(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	p, err := readPage(c.Request().Context(), s.DB, l, "effects", func(r store.EffectRow) string { return number(r.ID) },
-		func(tx *store.Tx, limit int) ([]store.EffectRow, error) { return tx.Effects(before, limit) })
+	p, err := readPage(c.Request().Context(), s.DB, l, "effects", func(r outbox.EffectRow) string { return number(r.ID) },
+		func(tx *outbox.Tx, limit int) ([]outbox.EffectRow, error) { return tx.Effects(before, limit) })
 	return ok(c, p, err)
 }

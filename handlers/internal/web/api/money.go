@@ -11,14 +11,15 @@ import (
 	"comanda/handlers/internal/web/httpjson"
 	"comanda/handlers/internal/web/problem"
 	"comanda/schema/book"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // getStatement is GET /api/orders/{id}/statement.
 func (s *Service) getStatement(c echo.Context) error {
 	var statement book.Statement
-	err := s.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
-		statement, err = tx.Statement(pathID(c))
+	err := s.DB.View(c.Request().Context(), func(tx *outbox.Tx) (err error) {
+		statement, err = shop.In(tx).Statement(pathID(c))
 		return err
 	})
 	return ok(c, statement, moneyProblem(err))
@@ -26,7 +27,7 @@ func (s *Service) getStatement(c echo.Context) error {
 
 // postMoneyAct is POST /api/orders/{id}/acts: 201 with a new act, and 200 with a repeated or previewed one.
 func (s *Service) postMoneyAct(c echo.Context) error {
-	a := acts.MoneyAct{MoneyAct: store.MoneyAct{OrderID: pathID(c), Who: who(c)}}
+	a := acts.MoneyAct{MoneyAct: shop.MoneyAct{OrderID: pathID(c), Who: who(c)}}
 	preview, err := s.readFields(c,
 		[]string{"id", "do", "question", "return", "refund", "with", "amount", "way", "reference", "line_items", "reason", "shown", "preview"},
 		map[string]any{"id": &a.ID, "do": &a.Do, "question": &a.Question, "return": &a.Return, "refund": &a.Refund, "with": &a.With,
@@ -43,7 +44,7 @@ func (s *Service) postMoneyAct(c echo.Context) error {
 }
 
 func moneyProblem(err error) error {
-	if errors.Is(err, store.ErrNotFound) {
+	if errors.Is(err, outbox.ErrNotFound) {
 		return problem.NotFound("there is no such order, or it has no such return or refund")
 	}
 	return partProblem(err)

@@ -10,14 +10,15 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/internal/web/httpjson"
 	"comanda/handlers/internal/web/problem"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // listRefunds is GET /api/orders/{id}/refunds.
 func (s *Service) listRefunds(c echo.Context) error {
-	var back store.GivenBack
-	err := s.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
-		back, err = tx.GivenBackOf(pathID(c))
+	var back shop.GivenBack
+	err := s.DB.View(c.Request().Context(), func(tx *outbox.Tx) (err error) {
+		back, err = shop.In(tx).GivenBackOf(pathID(c))
 		return err
 	})
 	return ok(c, back, partProblem(err))
@@ -25,7 +26,7 @@ func (s *Service) listRefunds(c echo.Context) error {
 
 // postRefund is POST /api/orders/{id}/refunds: 201 with a new part refund, and 200 with a repeated or previewed one.
 func (s *Service) postRefund(c echo.Context) error {
-	n := store.NewPart{OrderID: pathID(c), Who: who(c)}
+	n := shop.NewPart{OrderID: pathID(c), Who: who(c)}
 	preview, err := s.readFields(c, []string{"id", "amount", "line_items", "shipping", "restock", "way", "reference", "reason", "preview"}, map[string]any{
 		"id": &n.ID, "amount": (*json.Number)(&n.Amount), "line_items": &n.Lines, "shipping": &n.Shipping, "restock": &n.Restock,
 		"way": &n.Way, "reference": &n.Reference, "reason": &n.Reason, "preview": new(bool)})
@@ -51,9 +52,9 @@ func (s *Service) undoRefund(c echo.Context) error {
 
 func partProblem(err error) error {
 	switch refused := acts.PartRefusal(err); {
-	case errors.Is(err, store.ErrNotFound):
+	case errors.Is(err, outbox.ErrNotFound):
 		return problem.NotFound("there is no such decided order, or it has no refund with this id")
-	case errors.Is(err, store.ErrUnreadable):
+	case errors.Is(err, shop.ErrUnreadable):
 		return refusalProblem("unreadable", err.Error())
 	case refused == nil:
 		return actProblem(err)

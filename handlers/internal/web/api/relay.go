@@ -9,7 +9,8 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/internal/web/problem"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/views"
 )
 
 // ErrPaused is returned by Service.RunRelay while the relay is paused.
@@ -60,7 +61,7 @@ func (s *Service) setPaused(c echo.Context, paused bool) error {
 		why := s.DB.Grounded()
 		return problem.NotNow("disk", 30, why, nil)
 	}
-	err := s.DB.Update(c.Request().Context(), func(tx *store.Tx) error { return tx.Pause(paused, who(c)) })
+	err := s.DB.Update(c.Request().Context(), func(tx *outbox.Tx) error { return tx.Pause(paused, who(c)) })
 	return ok(c, map[string]bool{"paused": paused}, err)
 }
 
@@ -69,7 +70,7 @@ func who(c echo.Context) string { return "api " + access.VisitorOf(c).Who }
 
 // stats is the state of the file and the relay at one moment.
 type stats struct {
-	Outbox           store.Counts           `json:"outbox"`
+	Outbox           views.Counts           `json:"outbox"`
 	OldestPendingMS  int64                  `json:"oldest_pending_ms"`
 	AtTarget         int64                  `json:"pending_at_target"`
 	Scheduled        int64                  `json:"scheduled"`
@@ -87,7 +88,7 @@ type relayStats struct {
 
 // getStats is GET /api/stats, read from the file in one transaction at each call.
 func (s *Service) getStats(c echo.Context) error {
-	st, err := s.DB.Stats(c.Request().Context(), s.TargetNames...)
+	st, err := s.DB.Views.Stats(c.Request().Context(), s.TargetNames...)
 	targets := map[string]TargetState{}
 	for _, t := range st.Targets {
 		targets[t.Name] = TargetState{Mode: t.Mode, State: t.State(st.At)}

@@ -6,7 +6,9 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/access"
-	"comanda/store"
+	"comanda/store/centre"
+	"comanda/store/runs"
+	"comanda/store/shop"
 )
 
 // Routes lists every route under /api with its access level.
@@ -46,23 +48,23 @@ func (s *Service) Routes() []access.Route {
 		view("/api/centre/orders", s.listBoxOrders),
 
 		access.ForLimited(act(http.MethodPost, "/api/tickets", s.postTicket)),
-		act(http.MethodPost, "/api/runs/cancel", s.actOnManyRuns(store.RunCancel)),
-		act(http.MethodPost, "/api/runs/continue", s.actOnManyRuns(store.RunContinue)),
-		act(http.MethodPost, "/api/runs/dismiss", s.actOnManyRuns(store.RunDismiss)),
-		act(http.MethodPost, "/api/runs/refresh", s.actOnManyRuns(store.RunRefresh)),
+		act(http.MethodPost, "/api/runs/cancel", s.actOnManyRuns(runs.RunCancel)),
+		act(http.MethodPost, "/api/runs/continue", s.actOnManyRuns(runs.RunContinue)),
+		act(http.MethodPost, "/api/runs/dismiss", s.actOnManyRuns(runs.RunDismiss)),
+		act(http.MethodPost, "/api/runs/refresh", s.actOnManyRuns(runs.RunRefresh)),
 		act(http.MethodPost, "/api/runs/rerun", s.rerun),
 		access.ForLimited(act(http.MethodPost, "/api/runs/:id/cancel", s.cancelRun)),
-		act(http.MethodPost, "/api/runs/:id/continue", s.actOnRun(store.RunContinue)),
-		act(http.MethodPost, "/api/runs/:id/dismiss", s.actOnRun(store.RunDismiss)),
-		act(http.MethodPost, "/api/runs/:id/end", s.actOnRun(store.RunEnd)),
-		act(http.MethodPost, "/api/runs/:id/refresh", s.actOnRun(store.RunRefresh)),
+		act(http.MethodPost, "/api/runs/:id/continue", s.actOnRun(runs.RunContinue)),
+		act(http.MethodPost, "/api/runs/:id/dismiss", s.actOnRun(runs.RunDismiss)),
+		act(http.MethodPost, "/api/runs/:id/end", s.actOnRun(runs.RunEnd)),
+		act(http.MethodPost, "/api/runs/:id/refresh", s.actOnRun(runs.RunRefresh)),
 		act(http.MethodPost, "/api/runs/:id/supply", s.supplyResult),
 		access.ForLimited(act(http.MethodPost, "/api/runs/:id/signal", s.signalRun)),
 		act(http.MethodPut, "/api/customers/:id/credit", s.putCredit),
 		act(http.MethodPut, "/api/customers/:id/account", s.putAccount),
-		act(http.MethodPost, "/api/customers/:id/payments", s.postEntry(store.EntryPayment)),
+		act(http.MethodPost, "/api/customers/:id/payments", s.postEntry(shop.EntryPayment)),
 		act(http.MethodPost, "/api/customers/:id/payments/undo", s.undoPayment),
-		act(http.MethodPost, "/api/customers/:id/charges", s.postEntry(store.EntryCharge)),
+		act(http.MethodPost, "/api/customers/:id/charges", s.postEntry(shop.EntryCharge)),
 		act(http.MethodPut, "/api/credit", s.putBook),
 		act(http.MethodPost, "/api/targets/:id/pause", s.pauseTarget),
 		act(http.MethodPost, "/api/targets/:id/resume", s.resumeTarget),
@@ -134,5 +136,5 @@ func (s *Service) tillRoutes() []access.Route {
 
 // ReportRoute is where boxes report to their centre. The server mounts it with the webhooks.
 func (s *Service) ReportRoute() access.Route {
-	return access.Route{Method: http.MethodPost, Path: store.ReportsPath, Level: access.Webhook, Handler: s.postReport}
+	return access.Route{Method: http.MethodPost, Path: centre.ReportsPath, Level: access.Webhook, Handler: s.postReport}
 }

@@ -10,7 +10,9 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/internal/tickets/compensation"
 	"comanda/handlers/internal/web/problem"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+	"comanda/store/views"
 )
 
 // pathID returns the id in a path, percent-decoded exactly once. echo routes on RawPath when there is
@@ -30,14 +32,14 @@ func pathID(c echo.Context) string {
 // getOrder is GET /api/orders/{order_id}: the story of an order.
 func (s *Service) getOrder(c echo.Context) error {
 	var story struct {
-		store.Story
+		views.Story
 		AllTickets string `json:"all_tickets,omitempty"` // the paged list, if the story is cut
 	}
-	err := s.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
-		story.Story, err = tx.BriefStory(pathID(c))
+	err := s.DB.View(c.Request().Context(), func(tx *outbox.Tx) (err error) {
+		story.Story, err = views.In(tx).BriefStory(pathID(c))
 		return err
 	})
-	if errors.Is(err, store.ErrNotFound) {
+	if errors.Is(err, outbox.ErrNotFound) {
 		return problem.NotFound("nothing is known of this order")
 	}
 	if story.IsCut() {
@@ -48,10 +50,10 @@ func (s *Service) getOrder(c echo.Context) error {
 
 // ticketStory is a ticket's row with its attempts; the column attempts is their number.
 type ticketStory struct {
-	store.Ticket
-	History []store.Attempt    `json:"history"`
-	Retired []store.RetiredKey `json:"retired_keys"`
-	Advice  string             `json:"advice,omitempty"`
+	outbox.Ticket
+	History []outbox.Attempt    `json:"history"`
+	Retired []outbox.RetiredKey `json:"retired_keys"`
+	Advice  string              `json:"advice,omitempty"`
 
 	Releases []acts.Released `json:"releases,omitempty"` // only in the answer to an act
 
@@ -59,7 +61,7 @@ type ticketStory struct {
 	RunID        int64                `json:"run_id,omitempty"`      // only in the answer to a GET
 }
 
-func (t *ticketStory) read(tx *store.Tx, id int64) (err error) {
+func (t *ticketStory) read(tx *outbox.Tx, id int64) (err error) {
 	if t.Ticket, err = tx.Ticket(id); err != nil {
 		return err
 	}
@@ -80,15 +82,15 @@ func (s *Service) getTicket(c echo.Context) error {
 		return problem.NotFound("a ticket's id is a whole number")
 	}
 	var t ticketStory
-	err = s.DB.View(c.Request().Context(), func(tx *store.Tx) error {
-		run, err := tx.RunOfTicket(id)
-		if err != nil && !errors.Is(err, store.ErrNotFound) {
+	err = s.DB.View(c.Request().Context(), func(tx *outbox.Tx) error {
+		run, err := runs.In(tx).RunOfTicket(id)
+		if err != nil && !errors.Is(err, outbox.ErrNotFound) {
 			return err
 		}
 		t.RunID = run.ID
 		return t.read(tx, id)
 	})
-	if errors.Is(err, store.ErrNotFound) {
+	if errors.Is(err, outbox.ErrNotFound) {
 		return problem.NotFound("there is no ticket with this id")
 	}
 	return ok(c, t, err)

@@ -18,7 +18,8 @@ import (
 	"comanda/handlers/internal/web/httpjson"
 	"comanda/handlers/internal/web/problem"
 	"comanda/handlers/strictjson"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // listRuns is GET /api/runs, newest first.
@@ -56,7 +57,7 @@ func (s *Service) listRuns(c echo.Context) error {
 		return err
 	}
 	p, err := readPage(c.Request().Context(), s.DB, l, "runs", func(r runview.Listed) string { return number(r.ID) },
-		func(tx *store.Tx, limit int) ([]runview.Listed, error) {
+		func(tx *outbox.Tx, limit int) ([]runview.Listed, error) {
 			f.Limit = limit
 			return runview.ListWithin(tx, limitsOf(c), f)
 		})
@@ -69,9 +70,9 @@ func isText(value string) bool { return utf8.ValidString(value) && !strings.Cont
 // runByKey is the page of GET /api/runs?key=. It has the whole run, so that a caller polls with one request.
 type runByKey struct {
 	page[runview.Run]
-	NotStarted *runview.Pending `json:"not_started,omitempty"`
-	Pruned     *store.PrunedKey `json:"pruned,omitempty"`
-	Detail     string           `json:"detail,omitempty"` // why there is no item
+	NotStarted *runview.Pending  `json:"not_started,omitempty"`
+	Pruned     *outbox.PrunedKey `json:"pruned,omitempty"`
+	Detail     string            `json:"detail,omitempty"` // why there is no item
 }
 
 func (s *Service) findRun(c echo.Context, l list, withResults bool) error {
@@ -101,7 +102,7 @@ func (s *Service) findRun(c echo.Context, l list, withResults bool) error {
 	}
 	wokenAt := time.Now()
 	var found runview.Found
-	err := s.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
+	err := s.DB.View(c.Request().Context(), func(tx *outbox.Tx) (err error) {
 		if time.Since(wokenAt) > time.Second && s.Waiters.IsClosed() { // a thousand reads may outlast the grace period
 			return problem.NotNow("busy", 1, "comanda is stopping: ask again", nil)
 		}
@@ -188,7 +189,7 @@ func runID(c echo.Context) (int64, error) {
 
 func (s *Service) writeRun(c echo.Context, id int64, adjust func(*runview.Run)) error {
 	var found runview.Found
-	err := s.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
+	err := s.DB.View(c.Request().Context(), func(tx *outbox.Tx) (err error) {
 		found, err = runview.Find(tx, id)
 		if err != nil {
 			return err
@@ -210,7 +211,7 @@ func (s *Service) writeRun(c echo.Context, id int64, adjust func(*runview.Run)) 
 
 // cancelRun is POST /api/runs/{id}/cancel.
 func (s *Service) cancelRun(c echo.Context) error {
-	act := store.RunAct{Do: store.RunCancel}
+	act := runs.RunAct{Do: runs.RunCancel}
 	into := map[string]any{"done_steps": &act.DoneSteps, "not_sent": &act.NotSent}
 	if _, err := s.readFields(c, slices.Sorted(maps.Keys(into)), into); err != nil {
 		return err
@@ -224,7 +225,7 @@ func (s *Service) actOnRun(do string) echo.HandlerFunc {
 		if _, err := s.readFields(c, nil, nil); err != nil {
 			return err
 		}
-		return s.carryOnRun(c, store.RunAct{Do: do})
+		return s.carryOnRun(c, runs.RunAct{Do: do})
 	}
 }
 
@@ -256,11 +257,11 @@ func (s *Service) supplyResult(c echo.Context) error {
 	if !isComplete || len(fields) > 0 || c.QueryString() != "" {
 		return wrong
 	}
-	return s.carryOnRun(c, store.RunAct{Do: store.RunSupply, Step: asked.Step, Item: asked.Item, Result: string(asked.Result)})
+	return s.carryOnRun(c, runs.RunAct{Do: runs.RunSupply, Step: asked.Step, Item: asked.Item, Result: string(asked.Result)})
 }
 
 // carryOnRun acts on the run of the path, and responds with the run as it stands then, or with 409.
-func (s *Service) carryOnRun(c echo.Context, what store.RunAct) error {
+func (s *Service) carryOnRun(c echo.Context, what runs.RunAct) error {
 	id, err := runID(c)
 	if err != nil {
 		return err
@@ -277,7 +278,7 @@ func (s *Service) carryOnRun(c echo.Context, what store.RunAct) error {
 		return refusalProblem(r.Refused[0].State, r.Refused[0].Why)
 	}
 	return s.writeRun(c, id, func(run *runview.Run) {
-		if what.Do == store.RunCancel { // a relay may have withdrawn the steps already
+		if what.Do == runs.RunCancel { // a relay may have withdrawn the steps already
 			run.Compensation = r.Compensation
 		}
 	})
@@ -297,22 +298,22 @@ func filterFields(f *runview.Filter) map[string]any {
 // does not act on all.
 func (s *Service) actOnManyRuns(do string) echo.HandlerFunc {
 	return func(c echo.Context) error {
-		a := runview.Act{RunAct: store.RunAct{Do: do, Who: who(c)}}
+		a := runview.Act{RunAct: runs.RunAct{Do: do, Who: who(c)}}
 		into := map[string]any{"restored": &a.Restored, "preview": new(bool), "previewed": &a.Previewed}
-		if do != store.RunContinue {
+		if do != runs.RunContinue {
 			maps.Copy(into, filterFields(&a.Filter))
 		}
-		if do == store.RunRefresh {
+		if do == runs.RunRefresh {
 			into["ignore_later_runs"] = &a.IgnoreLaterRuns
 		}
-		if do == store.RunDismiss {
+		if do == runs.RunDismiss {
 			delete(into, "restored")
 		}
 		preview, err := s.readFields(c, slices.Sorted(maps.Keys(into)), into)
 		if err != nil {
 			return err
 		}
-		if do == store.RunDismiss && !a.Filter.IsSet() {
+		if do == runs.RunDismiss && !a.Filter.IsSet() {
 			return problem.BadRequest(`give a filter such as {"waiting": true}; one run is POST /api/runs/{id}/dismiss`)
 		}
 		if a.Restored == a.Filter.IsSet() {

@@ -14,7 +14,8 @@ import (
 	"comanda/handlers/internal/tickets/runview"
 	"comanda/handlers/internal/web/httpjson"
 	"comanda/handlers/internal/web/problem"
-	"comanda/store"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 const longestWait = time.Minute
@@ -45,7 +46,7 @@ func (s *Service) awaitRun(c echo.Context, key, step string) error {
 }
 
 // checkAwaitedStep refuses a step that the run does not have. It follows the wait, since the start ticket may come during that.
-func checkAwaitedStep(tx *store.Tx, found runview.Found, step string) error {
+func checkAwaitedStep(tx *outbox.Tx, found runview.Found, step string) error {
 	if step == "" {
 		return nil
 	}
@@ -82,5 +83,5 @@ func (s *Service) signalRun(c echo.Context) error {
 	if asked.Signal == "" || len(fields) > 0 || c.QueryString() != "" {
 		return wrong
 	}
-	return s.carryOnRun(c, store.RunAct{Do: store.RunSignal, Signal: asked.Signal, Result: string(asked.Data)})
+	return s.carryOnRun(c, runs.RunAct{Do: runs.RunSignal, Signal: asked.Signal, Result: string(asked.Data)})
 }

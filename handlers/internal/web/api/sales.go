@@ -4,7 +4,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/triage"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // listSales is GET /api/sales, newest first: orders that wait for a person, and decided ones with a notice. ?cause= keeps
@@ -19,7 +19,7 @@ func (s *Service) listSales(c echo.Context) error {
 		return err
 	}
 	p, err := readPage(c.Request().Context(), s.DB, l, "sales", func(h triage.Held) string { return number(h.Seq) },
-		func(tx *store.Tx, limit int) ([]triage.Held, error) {
+		func(tx *outbox.Tx, limit int) ([]triage.Held, error) {
 			return triage.Waiting(tx, l.values.Get("cause"), before, limit)
 		})
 	return ok(c, p, err)

@@ -12,13 +12,15 @@ import (
 	"comanda/handlers/internal/web/problem"
 	"comanda/handlers/report"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 // getStockValue is GET /api/stock/value.
 func (s *Service) getStockValue(c echo.Context) error {
 	var r sales.StockReport
-	err := s.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
+	err := s.DB.View(c.Request().Context(), func(tx *outbox.Tx) (err error) {
 		r, err = sales.ReadStock(tx)
 		return err
 	})
@@ -49,7 +51,7 @@ func (s *Service) listLosses(c echo.Context) error {
 		return problem.BadRequest(err.Error())
 	}
 	answer.page, err = readPage(c.Request().Context(), s.DB, l, "losses", func(loss sales.Loss) string { return number(loss.Seq) },
-		func(tx *store.Tx, limit int) ([]sales.Loss, error) {
+		func(tx *outbox.Tx, limit int) ([]sales.Loss, error) {
 			r, err := sales.Read(tx, sales.Query{Period: answer.Period, Costs: true, WithLosses: true})
 			if err != nil {
 				return nil, err
@@ -84,13 +86,13 @@ func (s *Service) listCosts(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	answer := page[store.ArticleCost]{Items: []store.ArticleCost{}}
-	err = s.DB.View(c.Request().Context(), func(tx *store.Tx) error {
+	answer := page[stock.ArticleCost]{Items: []stock.ArticleCost{}}
+	err = s.DB.View(c.Request().Context(), func(tx *outbox.Tx) error {
 		var a markedArticle
 		if err := a.read(c, tx); err != nil {
 			return err
 		}
-		costs, older, err := tx.ArticleCosts(a.SKU, before, l.limit)
+		costs, older, err := stock.In(tx).ArticleCosts(a.SKU, before, l.limit)
 		answer.Items = append(answer.Items, costs...)
 		if older != 0 {
 			answer.Next = new(cursor("costs", number(older)))
@@ -108,12 +110,12 @@ func (s *Service) postStockCorrection(c echo.Context) error {
 	}
 	correction.Who = access.VisitorOf(c).Name()
 	var a markedArticle
-	if err := s.DB.View(c.Request().Context(), func(tx *store.Tx) error { return a.read(c, tx) }); err != nil {
+	if err := s.DB.View(c.Request().Context(), func(tx *outbox.Tx) error { return a.read(c, tx) }); err != nil {
 		return err
 	}
-	var out store.TillOutcome
-	err := s.DB.AtTill(c.Request().Context(), func(tx *store.Tx) (err error) {
-		out, err = tx.CorrectStock(pathID(c), correction)
+	var out journal.Outcome
+	err := s.DB.AtTill(c.Request().Context(), func(tx *outbox.Tx) (err error) {
+		out, err = journal.In(tx).CorrectStock(pathID(c), correction)
 		return err
 	})
 	return created(c, !out.Repeat, out, err)

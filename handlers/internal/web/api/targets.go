@@ -7,13 +7,13 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/handlers/internal/web/problem"
-	"comanda/store"
+	"comanda/store/outbox"
 )
 
 // listTargets is GET /api/targets: every target of this program and its file with its state.
 func (s *Service) listTargets(c echo.Context) error {
 	var rows []acts.Target
-	err := s.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
+	err := s.DB.View(c.Request().Context(), func(tx *outbox.Tx) (err error) {
 		rows, err = acts.Targets(tx, s.TargetNames)
 		return err
 	})
@@ -40,7 +40,7 @@ func (s *Service) setTarget(c echo.Context, pause bool) error {
 		return actProblem(err)
 	}
 	var t acts.Target
-	err = s.DB.Update(c.Request().Context(), func(tx *store.Tx) (err error) {
+	err = s.DB.Update(c.Request().Context(), func(tx *outbox.Tx) (err error) {
 		if _, err = acts.FindTarget(tx, s.TargetNames, name); err != nil {
 			return err
 		}
@@ -55,7 +55,7 @@ func (s *Service) setTarget(c echo.Context, pause bool) error {
 		t, err = acts.FindTarget(tx, s.TargetNames, name)
 		return err
 	})
-	if errors.Is(err, store.ErrNotFound) {
+	if errors.Is(err, outbox.ErrNotFound) {
 		return problem.NotFound(err.Error())
 	}
 	return ok(c, t, err)

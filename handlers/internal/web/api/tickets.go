@@ -18,7 +18,10 @@ import (
 	"comanda/handlers/internal/tickets/ticketform"
 	"comanda/handlers/internal/web/httpjson"
 	"comanda/handlers/internal/web/problem"
-	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/outbox/form"
+	"comanda/store/shop"
 )
 
 // postTicket is POST /api/tickets: 201 with a new ticket, 200 with the same one as it stands now, and 409 if its key
@@ -42,12 +45,12 @@ func (s *Service) postTicket(c echo.Context) error {
 	var t ticketStory
 	var added, pruned bool
 	var decided string
-	err = s.DB.AcceptDraft(c.Request().Context(), []string{asked.Key, asked.OrderID}, func(tx *store.Tx) (err error) {
+	err = s.DB.AcceptDraft(c.Request().Context(), []string{asked.Key, asked.OrderID}, func(tx *outbox.Tx) (err error) {
 		if decided, err = otherwiseDecided(tx, asked); err != nil || decided != "" {
 			return err
 		}
-		t = ticketStory{History: []store.Attempt{}, Retired: []store.RetiredKey{}}
-		added, err = tx.PutTicket(&t.Ticket, asked, who(c))
+		t = ticketStory{History: []outbox.Attempt{}, Retired: []outbox.RetiredKey{}}
+		added, err = shop.Operator(tx).PutTicket(&t.Ticket, asked, who(c))
 		if err != nil {
 			return err
 		}
@@ -56,7 +59,7 @@ func (s *Service) postTicket(c echo.Context) error {
 		}
 		remains := t
 		err = t.read(tx, t.ID)
-		pruned = errors.Is(err, store.ErrNotFound) || (err == nil && t.Key != asked.Key) // another client may have reused the id
+		pruned = errors.Is(err, outbox.ErrNotFound) || (err == nil && t.Key != asked.Key) // another client may have reused the id
 		if pruned {
 			t = remains
 			return nil
@@ -64,7 +67,7 @@ func (s *Service) postTicket(c echo.Context) error {
 		return err
 	})
 	switch {
-	case errors.Is(err, store.ErrUnpaid), errors.Is(err, store.ErrAtTill), errors.Is(err, store.ErrForwarded), errors.Is(err, store.ErrReport):
+	case errors.Is(err, shop.ErrUnpaid), errors.Is(err, shop.ErrAtTill), errors.Is(err, shop.ErrForwarded), errors.Is(err, shop.ErrReport):
 		return s.refuseUnlessRepeat(c, asked, refusalProblem("done", err.Error()))
 	case err != nil:
 		return err
@@ -75,7 +78,7 @@ func (s *Service) postTicket(c echo.Context) error {
 		return httpjson.Write(c, http.StatusCreated, t)
 	case pruned:
 		return s.answerPruned(c, asked, t)
-	case !store.SameTicket(asked, t.Ticket, s.DB.Now()):
+	case !outbox.SameTicket(asked, t.Ticket, s.DB.Now()):
 		return keyTaken(c, asked, t.Ticket, "has")
 	}
 	return ok(c, t, nil)
@@ -83,14 +86,14 @@ func (s *Service) postTicket(c echo.Context) error {
 
 // refuseUnlessRepeat responds with the ticket if it was taken before. The settings or its order may have changed since, and a
 // refusal would tell its sender that it is not in the outbox.
-func (s *Service) refuseUnlessRepeat(c echo.Context, asked store.NewTicket, refusal error) error {
+func (s *Service) refuseUnlessRepeat(c echo.Context, asked outbox.NewTicket, refusal error) error {
 	if strings.ContainsRune(asked.Key, 0) { // no ticket has such a key, and PostgreSQL can't look for it
 		return refusal
 	}
 	var t ticketStory
 	var repeat bool
-	err := s.DB.View(c.Request().Context(), func(tx *store.Tx) error {
-		holders, err := tx.Tickets(store.TicketFilter{Key: asked.Key, Brief: true})
+	err := s.DB.View(c.Request().Context(), func(tx *outbox.Tx) error {
+		holders, err := tx.Tickets(outbox.TicketFilter{Key: asked.Key, Brief: true})
 		if err != nil {
 			return err
 		}
@@ -100,7 +103,7 @@ func (s *Service) refuseUnlessRepeat(c echo.Context, asked store.NewTicket, refu
 		if err := t.read(tx, holders[0].ID); err != nil {
 			return err
 		}
-		repeat = store.SameTicket(asked, t.Ticket, s.DB.Now())
+		repeat = outbox.SameTicket(asked, t.Ticket, s.DB.Now())
 		return nil
 	})
 	if err != nil {
@@ -114,9 +117,9 @@ func (s *Service) refuseUnlessRepeat(c echo.Context, asked store.NewTicket, refu
 
 // answerPruned answers the repeat of a ticket that was pruned. Its payload can't be compared, but the ledger has the
 // aggregate and the effect of one that was done.
-func (s *Service) answerPruned(c echo.Context, asked store.NewTicket, t ticketStory) error {
+func (s *Service) answerPruned(c echo.Context, asked outbox.NewTicket, t ticketStory) error {
 	differs := t.AggregateID != asked.OrderID || t.EffectType != cmp.Or(s.LedgerTypes[asked.EffectType], asked.EffectType)
-	if t.Status == store.StatusDone && differs {
+	if t.Status == outbox.StatusDone && differs {
 		return keyTaken(c, asked, t.Ticket, "had")
 	}
 	t.AggregateID, t.EffectType = asked.OrderID, asked.EffectType
@@ -127,18 +130,18 @@ func (s *Service) answerPruned(c echo.Context, asked store.NewTicket, t ticketSt
 }
 
 // otherwiseDecided is the decision on a ticket's order if the ticket would contradict it, or "".
-func otherwiseDecided(tx *store.Tx, t store.NewTicket) (string, error) {
-	o, _, err := tx.Order(t.OrderID)
-	against := map[string]string{store.LedgerRefund: store.TicketInventorySync, store.LedgerInventory: store.TicketIssueRefund}
+func otherwiseDecided(tx *outbox.Tx, t outbox.NewTicket) (string, error) {
+	o, _, err := shop.In(tx).Order(t.OrderID)
+	against := map[string]string{outbox.LedgerRefund: outbox.TicketInventorySync, outbox.LedgerInventory: outbox.TicketIssueRefund}
 	if against[o.Decision] != t.EffectType {
 		return "", err
 	}
-	sale, atTill, tillErr := tx.TillEntry(t.OrderID)
+	sale, atTill, tillErr := journal.In(tx).TillEntry(t.OrderID)
 	if tillErr != nil {
 		return "", tillErr
 	}
 	if atTill && sale.OrderID == t.OrderID {
-		return "", store.ErrAtTill
+		return "", shop.ErrAtTill
 	}
 	return o.Decision, err
 }
@@ -147,7 +150,7 @@ func otherwiseDecided(tx *store.Tx, t store.NewTicket) (string, error) {
 var ticketFields = []string{"aggregate_id", "effect_type", "idempotency_key", "payload"}
 
 // readTicket reads a new ticket. Its payload is JSON, or in a string the text of JSON, as the API shows it.
-func (s *Service) readTicket(c echo.Context) (t store.NewTicket, err error) {
+func (s *Service) readTicket(c echo.Context) (t outbox.NewTicket, err error) {
 	body, err := httpjson.Read(c.Request())
 	if err != nil {
 		return t, err
@@ -201,7 +204,7 @@ func (s *Service) isVerbatim(effectType string) bool {
 // typesToOffer lists the own effects, or the built-in ones if there are no others.
 func (s *Service) typesToOffer() []string {
 	all := slices.Sorted(maps.Keys(s.LedgerTypes))
-	own := slices.DeleteFunc(slices.Clone(all), func(name string) bool { return !store.IsOwnEffect(name) })
+	own := slices.DeleteFunc(slices.Clone(all), func(name string) bool { return !outbox.IsOwnEffect(name) })
 	if len(own) == 0 {
 		return all
 	}
@@ -212,32 +215,32 @@ func (s *Service) typesToOffer() []string {
 // settings. The application may still add those tickets while a deploy is rolled back.
 func (s *Service) isServedElsewhere(ctx context.Context, effectType string) (bool, error) {
 	_, isKnown := s.LedgerTypes[effectType]
-	isPossible := store.CheckNewEffectName(effectType) == nil
+	isPossible := outbox.CheckNewEffectName(effectType) == nil
 	if isKnown || !isPossible {
 		return false, nil
 	}
-	var target store.Target
-	err := s.DB.View(ctx, func(tx *store.Tx) (err error) {
+	var target outbox.Target
+	err := s.DB.View(ctx, func(tx *outbox.Tx) (err error) {
 		target, err = tx.Target(effectType)
 		return err
 	})
-	isMissingEffect := len(store.MissingAddresses([]store.Target{target}, nil)) > 0
+	isMissingEffect := len(outbox.MissingAddresses([]outbox.Target{target}, nil)) > 0
 	return target.InLibrary() || isMissingEffect, err
 }
 
 // checkTicket refuses a ticket that could only go to review.
-func (s *Service) checkTicket(t store.NewTicket, isElsewhere bool) error {
-	if t.EffectType == store.TicketPartRefund {
+func (s *Service) checkTicket(t outbox.NewTicket, isElsewhere bool) error {
+	if t.EffectType == outbox.TicketPartRefund {
 		return problem.BadRequest("a part refund is weighed against its order: POST /api/orders/{id}/refunds")
 	}
-	if err := store.CheckEffectName(t.EffectType); err != nil {
+	if err := outbox.CheckEffectName(t.EffectType); err != nil {
 		return problem.BadRequest(err.Error())
 	}
 	effect := ticketform.Effect{LedgerType: s.LedgerTypes[t.EffectType], Verbatim: s.isVerbatim(t.EffectType), CheckPayload: s.CheckPayload}
 	_, isKnown := s.LedgerTypes[t.EffectType]
 	if isElsewhere {
 		effect = ticketform.Effect{LedgerType: t.EffectType, Verbatim: true}
-	} else if !isKnown && !store.GoesToRun(t.EffectType) {
+	} else if !isKnown && !form.GoesToRun(t.EffectType) {
 		return problem.BadRequest(fmt.Sprintf("there is no effect_type %.50q: take one of %s, or add an [effect.NAME] to the settings",
 			t.EffectType, strings.Join(s.typesToOffer(), ", ")))
 	}

@@ -16,7 +16,9 @@ import (
 	"comanda/handlers/internal/web/problem"
 	"comanda/schema/money"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 // readRequest reads a body into a request. An unknown member is an error, so that a mistyped discount is never left out.
@@ -79,14 +81,14 @@ func (s *Service) postSale(c echo.Context) error {
 	}
 	ctx := c.Request().Context()
 	var answer struct {
-		store.TillOutcome
+		journal.Outcome
 		Shortages []shortage `json:"shortages"`
 	}
 	before := s.levelsOf(ctx, cart) // the relay may change them as soon as the sale is booked
 	if preview {
-		answer.TillOutcome, err = s.Director.PreviewSale(ctx, cart)
+		answer.Outcome, err = s.Director.PreviewSale(ctx, cart)
 	} else {
-		answer.TillOutcome, err = s.Director.Sell(ctx, cart, s.ClockDoubt(ctx))
+		answer.Outcome, err = s.Director.Sell(ctx, cart, s.ClockDoubt(ctx))
 	}
 	answer.Shortages = []shortage{}
 	for _, l := range answer.Goods() {
@@ -94,13 +96,13 @@ func (s *Service) postSale(c echo.Context) error {
 			answer.Shortages = append(answer.Shortages, shortage{l.SKU, l.Name, level.Sub(l.Quantity).Short()})
 		}
 	}
-	return s.answerAct(c, preview, answer.TillOutcome, answer, problem.OfTriage(err))
+	return s.answerAct(c, preview, answer.Outcome, answer, problem.OfTriage(err))
 }
 
 // levelsOf reads a cart's articles for their levels. A failure costs only the warnings, and stops no sale.
 func (s *Service) levelsOf(ctx context.Context, cart till.Cart) (articles map[string]till.Article) {
-	_ = s.DB.View(ctx, func(tx *store.Tx) (err error) {
-		articles, err = tx.ArticlesWith(cart.SKUs())
+	_ = s.DB.View(ctx, func(tx *outbox.Tx) (err error) {
+		articles, err = stock.In(tx).ArticlesWith(cart.SKUs())
 		return err
 	})
 	return articles
@@ -113,7 +115,7 @@ func (s *Service) postReturn(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	return s.book(c, preview, func(tx *store.Tx) (store.TillOutcome, error) { return tx.BookReturn(back, preview) })
+	return s.book(c, preview, func(tx *outbox.Tx) (journal.Outcome, error) { return journal.In(tx).BookReturn(back, preview) })
 }
 
 // postDebtPayment is POST /api/till/payments.
@@ -123,7 +125,7 @@ func (s *Service) postDebtPayment(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	return s.book(c, preview, func(tx *store.Tx) (store.TillOutcome, error) { return tx.BookPayment(p, preview) })
+	return s.book(c, preview, func(tx *outbox.Tx) (journal.Outcome, error) { return journal.In(tx).BookPayment(p, preview) })
 }
 
 // postCash is POST /api/till/drawer.
@@ -133,17 +135,17 @@ func (s *Service) postCash(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	return s.book(c, preview, func(tx *store.Tx) (store.TillOutcome, error) { return tx.MoveCash(a, preview) })
+	return s.book(c, preview, func(tx *outbox.Tx) (journal.Outcome, error) { return journal.In(tx).MoveCash(a, preview) })
 }
 
 // book answers an act with its entry: 201 with a new one, and 200 with a repeated or previewed one.
-func (s *Service) book(c echo.Context, preview bool, act func(*store.Tx) (store.TillOutcome, error)) error {
+func (s *Service) book(c echo.Context, preview bool, act func(*outbox.Tx) (journal.Outcome, error)) error {
 	run := s.DB.AtTill
 	if preview {
 		run = s.DB.View
 	}
-	var out store.TillOutcome
-	err := run(c.Request().Context(), func(tx *store.Tx) (err error) {
+	var out journal.Outcome
+	err := run(c.Request().Context(), func(tx *outbox.Tx) (err error) {
 		out, err = act(tx)
 		return err
 	})

@@ -10,7 +10,11 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/internal/web/problem"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/stock"
+	"comanda/store/views"
 )
 
 // tillCustomer is a customer's account in the shop's currency.
@@ -22,9 +26,9 @@ type tillCustomer struct {
 	Available string `json:"available"` // for the next sale; "" without a limit
 }
 
-func tillCustomerOf(c store.CustomerCredit, currency till.Currency) tillCustomer {
+func tillCustomerOf(c shop.CustomerCredit, currency till.Currency) tillCustomer {
 	shown := tillCustomer{ID: c.ID, Name: c.Label(), Balance: currency.Zero().String()}
-	i := slices.IndexFunc(c.Lines, func(l store.CreditLine) bool { return l.Currency == string(currency) })
+	i := slices.IndexFunc(c.Lines, func(l shop.CreditLine) bool { return l.Currency == string(currency) })
 	if i < 0 {
 		return shown
 	}
@@ -41,19 +45,19 @@ func (s *Service) findTillCustomers(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	q := store.CustomerQuery{Text: text, Open: l.values.Get("balance") == "open", Limit: mostFound}
+	q := views.CustomerQuery{Text: text, Open: l.values.Get("balance") == "open", Limit: mostFound}
 	if !q.Open && l.values.Has("balance") {
 		return problem.BadRequest("balance must be open, or be left out")
 	}
 	answer := found[tillCustomer]{[]tillCustomer{}}
-	err = s.DB.View(c.Request().Context(), func(tx *store.Tx) error {
-		currency, err := tx.ArticlesCurrency()
+	err = s.DB.View(c.Request().Context(), func(tx *outbox.Tx) error {
+		currency, err := stock.In(tx).ArticlesCurrency()
 		if err != nil {
 			return err
 		}
-		customers, err := tx.CustomersWithCredit(q)
+		customers, err := views.In(tx).CustomersWithCredit(q)
 		for _, one := range customers {
-			if one.ID != till.WalkIn && one.ID != store.Forgotten {
+			if one.ID != till.WalkIn && one.ID != shop.Forgotten {
 				answer.Items = append(answer.Items, tillCustomerOf(one, currency))
 			}
 		}
@@ -73,8 +77,8 @@ func (s *Service) postTillCustomer(c echo.Context) error {
 		return &problem.Problem{Status: http.StatusForbidden, Name: access.Forbidden, Detail: "only the owner sets a limit or an old debt: send the name alone"}
 	}
 	var added tillCustomer
-	err := s.DB.AtTill(c.Request().Context(), func(tx *store.Tx) error {
-		id, err := tx.AddCustomerAtTill(form, who(c))
+	err := s.DB.AtTill(c.Request().Context(), func(tx *outbox.Tx) error {
+		id, err := journal.In(tx).AddCustomerAtTill(form, who(c))
 		if err != nil {
 			return err
 		}
@@ -84,16 +88,16 @@ func (s *Service) postTillCustomer(c echo.Context) error {
 	return created(c, true, added, err)
 }
 
-func readTillCustomer(tx *store.Tx, id string) (tillCustomer, error) {
-	currency, err := tx.ArticlesCurrency()
+func readTillCustomer(tx *outbox.Tx, id string) (tillCustomer, error) {
+	currency, err := stock.In(tx).ArticlesCurrency()
 	if err != nil {
 		return tillCustomer{}, err
 	}
-	customer, _, err := tx.Customer(id)
+	customer, _, err := shop.In(tx).Customer(id)
 	if err != nil {
 		return tillCustomer{}, err
 	}
-	credit, err := tx.CreditOf(customer)
+	credit, err := views.In(tx).CreditOf(customer)
 	return tillCustomerOf(credit, currency), err
 }
 
@@ -105,7 +109,7 @@ func (s *Service) putNewCustomerLimit(c echo.Context) error {
 	if err := readRequest(c, &asked); err != nil {
 		return err
 	}
-	err := s.DB.AtTill(c.Request().Context(), func(tx *store.Tx) error { return tx.SetNewCustomerLimit(asked.Limit, who(c)) })
+	err := s.DB.AtTill(c.Request().Context(), func(tx *outbox.Tx) error { return journal.In(tx).SetNewCustomerLimit(asked.Limit, who(c)) })
 	if err != nil {
 		return err
 	}

@@ -13,7 +13,11 @@ import (
 	"comanda/schema/book"
 	"comanda/schema/money"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+	"comanda/store/stock"
+	"comanda/store/views"
 )
 
 const (
@@ -79,10 +83,10 @@ func (s *Service) findTillSales(c echo.Context) error {
 		return err
 	}
 	answer := found[returnable]{[]returnable{}}
-	err = s.DB.View(c.Request().Context(), func(tx *store.Tx) error {
+	err = s.DB.View(c.Request().Context(), func(tx *outbox.Tx) error {
 		ids, err := ordersFor(tx, text)
 		if err == nil {
-			answer.Items, err = store.Map(tx, ids, func(id string) (returnable, error) { return readReturnable(tx, id) })
+			answer.Items, err = outbox.Map(tx, ids, func(id string) (returnable, error) { return readReturnable(tx, id) })
 		}
 		return err
 	})
@@ -90,36 +94,36 @@ func (s *Service) findTillSales(c echo.Context) error {
 }
 
 // ordersFor returns the order that a paper's number names, or else those that a text finds, newest first.
-func ordersFor(tx *store.Tx, text string) (ids []string, err error) {
+func ordersFor(tx *outbox.Tx, text string) (ids []string, err error) {
 	if text == "" {
-		sales, err := tx.TillEntries(store.JournalFilter{Kind: till.Sale, Limit: mostFound})
+		sales, err := journal.In(tx).TillEntries(journal.JournalFilter{Kind: till.Sale, Limit: mostFound})
 		for _, e := range sales {
 			ids = append(ids, e.OrderID)
 		}
 		return ids, err
 	}
-	if e, _, err := tx.TillEntry(text); err != nil || e.OrderID != "" {
+	if e, _, err := journal.In(tx).TillEntry(text); err != nil || e.OrderID != "" {
 		return []string{e.OrderID}, err
 	}
 	var searches []string
-	var exact store.Order
+	var exact shop.Order
 	var isID bool
 	err = tx.Together(
 		func() (err error) { searches, err = searchesFor(tx, text); return err },
-		func() (err error) { exact, isID, err = tx.Order(text); return err })
+		func() (err error) { exact, isID, err = shop.In(tx).Order(text); return err })
 	if err != nil {
 		return nil, err
 	}
-	pages, err := store.Map(tx, searches, func(text string) (store.OrderList, error) {
-		return tx.ListOrders(store.OrderFilter{Text: text, Limit: mostFound})
+	pages, err := outbox.Map(tx, searches, func(text string) (views.OrderList, error) {
+		return views.In(tx).ListOrders(views.OrderFilter{Text: text, Limit: mostFound})
 	})
-	var rows []store.OrderRow
+	var rows []views.OrderRow
 	for _, page := range pages {
 		if len(page.Ignored) == 0 {
 			rows = append(rows, page.Rows...)
 		}
 	}
-	slices.SortStableFunc(rows, func(a, b store.OrderRow) int { return cmp.Compare(b.DecidedAt, a.DecidedAt) })
+	slices.SortStableFunc(rows, func(a, b views.OrderRow) int { return cmp.Compare(b.DecidedAt, a.DecidedAt) })
 	if isID {
 		ids = append(ids, exact.OrderID)
 	}
@@ -132,10 +136,10 @@ func ordersFor(tx *store.Tx, text string) (ids []string, err error) {
 }
 
 // searchesFor is a text with the codes of the articles that it may mean. The index of orders knows no barcode and no name.
-func searchesFor(tx *store.Tx, text string) ([]string, error) {
-	articles, err := tx.ArticlesCoded(text)
+func searchesFor(tx *outbox.Tx, text string) ([]string, error) {
+	articles, err := stock.In(tx).ArticlesCoded(text)
 	if err == nil && len(articles) == 0 && strings.ContainsFunc(text, unicode.IsLetter) {
-		articles, err = tx.Articles(store.ArticleFilter{Words: text, Limit: mostNamedArticles})
+		articles, err = stock.In(tx).Articles(stock.ArticleFilter{Words: text, Limit: mostNamedArticles})
 	}
 	searches := []string{text}
 	for _, a := range articles {
@@ -144,16 +148,16 @@ func searchesFor(tx *store.Tx, text string) ([]string, error) {
 	return searches, err
 }
 
-func readReturnable(tx *store.Tx, orderID string) (r returnable, err error) {
-	o, _, err := tx.Order(orderID)
+func readReturnable(tx *outbox.Tx, orderID string) (r returnable, err error) {
+	o, _, err := shop.In(tx).Order(orderID)
 	if err != nil {
 		return r, err
 	}
 	r = returnable{Sale: orderID, At: o.DecidedAt, Lines: []returnableLine{}, Unpaid: []unpaidReturn{}}
-	sale, _, err := tx.TillEntry(orderID)
-	if err == nil && o.CustomerID != till.WalkIn && o.CustomerID != store.Forgotten {
-		var customer store.Customer
-		customer, err = tx.CustomerOf(o)
+	sale, _, err := journal.In(tx).TillEntry(orderID)
+	if err == nil && o.CustomerID != till.WalkIn && o.CustomerID != shop.Forgotten {
+		var customer shop.Customer
+		customer, err = shop.In(tx).CustomerOf(o)
 		r.Customer = customer.Label()
 	}
 	switch {
@@ -167,9 +171,9 @@ func readReturnable(tx *store.Tx, orderID string) (r returnable, err error) {
 	return r, err
 }
 
-func (r *returnable) readSale(tx *store.Tx, sale till.Entry) error {
+func (r *returnable) readSale(tx *outbox.Tx, sale till.Entry) error {
 	r.Sale, r.AtTill, r.At, r.Currency, r.Total, r.Left = sale.Number.String(), true, sale.At, string(sale.Currency), sale.Total, sale.Total
-	returns, err := tx.TillReturns(sale.OrderID)
+	returns, err := journal.In(tx).TillReturns(sale.OrderID)
 	for _, back := range returns {
 		r.Left = r.Left.Sub(back.Total)
 	}
@@ -180,13 +184,13 @@ func (r *returnable) readSale(tx *store.Tx, sale till.Entry) error {
 	return err
 }
 
-func (r *returnable) readOrder(tx *store.Tx, o store.Order) error {
-	names, err := tx.OrderNames(o.OrderID)
+func (r *returnable) readOrder(tx *outbox.Tx, o shop.Order) error {
+	names, err := shop.In(tx).OrderNames(o.OrderID)
 	r.Number = names[o.OrderID].Number
 	if err != nil {
 		return err
 	}
-	its, err := tx.Statement(r.Sale)
+	its, err := shop.In(tx).Statement(r.Sale)
 	if err != nil {
 		return err
 	}
@@ -204,7 +208,7 @@ func (r *returnable) readOrder(tx *store.Tx, o store.Order) error {
 	for _, l := range its.Articles {
 		skus = append(skus, l.SKU)
 	}
-	articles, err := tx.ArticlesWith(skus)
+	articles, err := stock.In(tx).ArticlesWith(skus)
 	if err != nil {
 		return err
 	}
@@ -221,17 +225,17 @@ func (r *returnable) readOrder(tx *store.Tx, o store.Order) error {
 }
 
 // soldBySKU has an order's articles with their names and prices, by its shop's newest version.
-func soldBySKU(tx *store.Tx, o store.Order, its book.Statement) (map[string]store.SoldLine, error) {
-	sold := map[string]store.SoldLine{}
+func soldBySKU(tx *outbox.Tx, o shop.Order, its book.Statement) (map[string]shop.SoldLine, error) {
+	sold := map[string]shop.SoldLine{}
 	for _, l := range o.SoldLines() {
 		sold[l.SKU] = l
 	}
 	if its.Edition() == 0 {
 		return sold, nil
 	}
-	back, err := tx.GivenBackOf(o.OrderID)
+	back, err := shop.In(tx).GivenBackOf(o.OrderID)
 	for _, a := range back.Articles {
-		l := store.SoldLine{Name: a.Name, Price: a.Price, Total: a.Total}
+		l := shop.SoldLine{Name: a.Name, Price: a.Price, Total: a.Total}
 		l.SKU, l.Quantity = a.SKU, a.Quantity
 		sold[a.SKU] = l
 	}

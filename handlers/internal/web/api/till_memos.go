@@ -4,7 +4,8 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
 )
 
 // postVoid is POST /api/till/voids.
@@ -14,7 +15,7 @@ func (s *Service) postVoid(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	return s.book(c, preview, func(tx *store.Tx) (store.TillOutcome, error) { return tx.BookVoid(v, preview) })
+	return s.book(c, preview, func(tx *outbox.Tx) (journal.Outcome, error) { return journal.In(tx).BookVoid(v, preview) })
 }
 
 // postCorrection is POST /api/till/corrections.
@@ -24,5 +25,5 @@ func (s *Service) postCorrection(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	return s.book(c, preview, func(tx *store.Tx) (store.TillOutcome, error) { return tx.CorrectCash(asked, preview) })
+	return s.book(c, preview, func(tx *outbox.Tx) (journal.Outcome, error) { return journal.In(tx).CorrectCash(asked, preview) })
 }

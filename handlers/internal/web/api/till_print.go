@@ -12,7 +12,9 @@ import (
 	"comanda/handlers/internal/web/httpjson"
 	"comanda/handlers/internal/web/problem"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // awaitJobFor is how long a request waits for the end of a print job. The till's page gives a request 8 seconds.
@@ -41,7 +43,7 @@ func notePrintWish(c echo.Context) error {
 
 // answerAct answers an act at a till: 201 with a new entry, and 200 with a repeated or previewed one. Only a new entry goes
 // to the printer, and the store makes each new exactly once.
-func (s *Service) answerAct(c echo.Context, preview bool, out store.TillOutcome, answer any, err error) error {
+func (s *Service) answerAct(c echo.Context, preview bool, out journal.Outcome, answer any, err error) error {
 	isNew := err == nil && !preview && !out.Repeat
 	wish, hasWish := c.Get(printWishKey).(printing.Wish)
 	if isNew && hasWish && s.Printing != nil {
@@ -101,7 +103,7 @@ func (s *Service) postPrintJob(c echo.Context) error {
 	if visitor := access.VisitorOf(c); visitor.IsCashier() {
 		subject.Cashier = visitor.Name()
 	}
-	err = s.DB.View(ctx, func(tx *store.Tx) error { return findSubject(tx, &subject) })
+	err = s.DB.View(ctx, func(tx *outbox.Tx) error { return findSubject(tx, &subject) })
 	if err != nil {
 		return err
 	}
@@ -109,18 +111,18 @@ func (s *Service) postPrintJob(c echo.Context) error {
 }
 
 // findSubject refuses a subject that has no paper, and writes its number as the entry has it.
-func findSubject(tx *store.Tx, subject *printing.Subject) error {
+func findSubject(tx *outbox.Tx, subject *printing.Subject) error {
 	if subject.CustomerID != "" {
-		_, found, err := tx.Customer(subject.CustomerID)
+		_, found, err := shop.In(tx).Customer(subject.CustomerID)
 		if err != nil {
 			return err
 		}
-		if !found || subject.CustomerID == store.Forgotten {
+		if !found || subject.CustomerID == shop.Forgotten {
 			return problem.NotFound("no customer has this id")
 		}
 		return nil
 	}
-	entry, found, err := tx.TillEntry(subject.Number)
+	entry, found, err := journal.In(tx).TillEntry(subject.Number)
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,11 @@ import (
 	"comanda/handlers/internal/web/problem"
 	"comanda/schema/money"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/journal"
+	"comanda/store/login"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 // tillState is the answer of /api/till.
@@ -32,13 +36,13 @@ type openDrawer struct {
 func (s *Service) getTill(c echo.Context) error {
 	state := tillState{Drawers: []openDrawer{}}
 	var drawers []till.Drawer
-	err := s.DB.View(c.Request().Context(), func(tx *store.Tx) error {
-		return tx.Together(store.Into(&state.Shop, tx.TillShop), store.Into(&state.KeepsStock, tx.KeepsStock),
-			store.Into(&state.NewCustomerLimit, tx.NewCustomerLimit), store.Into(&drawers, tx.Drawers))
+	err := s.DB.View(c.Request().Context(), func(tx *outbox.Tx) error {
+		return tx.Together(db.Into(&state.Shop, journal.In(tx).TillShop), db.Into(&state.KeepsStock, stock.In(tx).KeepsStock),
+			db.Into(&state.NewCustomerLimit, journal.In(tx).NewCustomerLimit), db.Into(&drawers, journal.In(tx).Drawers))
 	})
 	for _, d := range drawers {
 		addsFloat := !d.Carried.IsZero() && d.HasMovedCash()
-		if access.VisitorOf(c).Role == store.RoleCashier {
+		if access.VisitorOf(c).Role == login.RoleCashier {
 			d.Sums = nil
 			d.Carried = money.Amount{}
 		}
@@ -56,16 +60,16 @@ func (s *Service) putTill(c echo.Context) error {
 	if err := readRequest(c, &asked); err != nil {
 		return err
 	}
-	err := s.DB.AtTill(c.Request().Context(), func(tx *store.Tx) error {
+	err := s.DB.AtTill(c.Request().Context(), func(tx *outbox.Tx) error {
 		if asked.CostsWithTax == nil {
-			return tx.SetCashStep(asked.CashStep, who(c))
+			return journal.In(tx).SetCashStep(asked.CashStep, who(c))
 		}
 		if asked.CashStep != "" {
-			if err := tx.SetCashStep(asked.CashStep, who(c)); err != nil {
+			if err := journal.In(tx).SetCashStep(asked.CashStep, who(c)); err != nil {
 				return err
 			}
 		}
-		return tx.SetCostsWithTax(*asked.CostsWithTax, who(c))
+		return journal.In(tx).SetCostsWithTax(*asked.CostsWithTax, who(c))
 	})
 	if err != nil {
 		return err
@@ -79,7 +83,7 @@ func (s *Service) listJournal(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	f := store.JournalFilter{Kind: till.Kind(l.values.Get("kind"))}
+	f := journal.JournalFilter{Kind: till.Kind(l.values.Get("kind"))}
 	if f.Before, err = l.before("journal"); err != nil {
 		return err
 	}
@@ -92,9 +96,9 @@ func (s *Service) listJournal(c echo.Context) error {
 		return problem.BadRequest(fmt.Sprintf("name a drawer, or a kind: one of %v", till.Kinds()))
 	}
 	p, err := readPage(c.Request().Context(), s.DB, l, "journal", func(e till.Entry) string { return number(e.Seq) },
-		func(tx *store.Tx, limit int) ([]till.Entry, error) {
+		func(tx *outbox.Tx, limit int) ([]till.Entry, error) {
 			f.Limit = limit
-			entries, err := tx.TillEntries(f)
+			entries, err := journal.In(tx).TillEntries(f)
 			return access.VisitorOf(c).Readable(entries), err
 		})
 	return ok(c, p, err)
@@ -108,9 +112,9 @@ func (s *Service) getJournalEntry(c echo.Context) error {
 		Left    []money.Amount `json:"left,omitempty"`
 	}
 	var found bool
-	err := s.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
-		if answer.Entry, found, err = tx.TillEntry(pathID(c)); found && answer.Kind == till.Sale {
-			answer.Returns, err = tx.TillReturns(answer.OrderID)
+	err := s.DB.View(c.Request().Context(), func(tx *outbox.Tx) (err error) {
+		if answer.Entry, found, err = journal.In(tx).TillEntry(pathID(c)); found && answer.Kind == till.Sale {
+			answer.Returns, err = journal.In(tx).TillReturns(answer.OrderID)
 			answer.Left = answer.Entry.Left(answer.Returns)
 		}
 		return err

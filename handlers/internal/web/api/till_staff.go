@@ -11,7 +11,9 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/internal/web/problem"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/journal"
+	"comanda/store/login"
+	"comanda/store/outbox"
 )
 
 // cashierOf names the visitor whose rights an act is held against. It is the zero value for the role operate.
@@ -25,9 +27,9 @@ func cashierOf(v access.Visitor) till.Cashier {
 	return till.Cashier{Name: v.Account}
 }
 
-func (s *Service) sellers(c echo.Context) (all []store.Seller, err error) {
-	err = s.DB.View(c.Request().Context(), func(tx *store.Tx) (err error) {
-		all, err = tx.Sellers()
+func (s *Service) sellers(c echo.Context) (all []login.Seller, err error) {
+	err = s.DB.View(c.Request().Context(), func(tx *outbox.Tx) (err error) {
+		all, err = login.In(tx).Sellers()
 		return err
 	})
 	return all, err
@@ -90,7 +92,7 @@ func (s *Service) postApproval(c echo.Context) error {
 	if err := (till.Request{ID: asked.ID}).Check(); err != nil {
 		return err
 	}
-	err := s.Gate.Approve(c, asked.Name, asked.PIN, store.Approval{Kind: asked.Kind, ActID: asked.ID, Digest: asked.Digest})
+	err := s.Gate.Approve(c, asked.Name, asked.PIN, login.Approval{Kind: asked.Kind, ActID: asked.ID, Digest: asked.Digest})
 	return ok(c, acceptedPIN{asked.Name}, busyProblem(err))
 }
 
@@ -143,8 +145,8 @@ func (s *Service) putRights(c echo.Context) error {
 		return err
 	}
 	var exists bool
-	err = s.DB.Update(c.Request().Context(), func(tx *store.Tx) (err error) {
-		exists, err = tx.SetRights(cashier, rights, who(c))
+	err = s.DB.Update(c.Request().Context(), func(tx *outbox.Tx) (err error) {
+		exists, err = login.In(tx).SetRights(cashier, rights, who(c))
 		return err
 	})
 	if err != nil {
@@ -163,5 +165,5 @@ func (s *Service) postGoods(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	return s.book(c, preview, func(tx *store.Tx) (store.TillOutcome, error) { return tx.ReceiveGoods(goods, preview) })
+	return s.book(c, preview, func(tx *outbox.Tx) (journal.Outcome, error) { return journal.In(tx).ReceiveGoods(goods, preview) })
 }

@@ -10,7 +10,10 @@ import (
 	"comanda/handlers/internal/web/problem"
 	"comanda/schema/money"
 	"comanda/schema/till"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/stock"
+	"comanda/store/views"
 )
 
 // tile is what the till needs of an article to show it and to put it into a cart.
@@ -33,7 +36,7 @@ func (s *Service) listTiles(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	f := store.ArticleFilter{Department: l.values.Get("department")}
+	f := stock.ArticleFilter{Department: l.values.Get("department")}
 	if f.After, err = l.after("tiles"); err != nil {
 		return err
 	}
@@ -43,14 +46,14 @@ func (s *Service) listTiles(c echo.Context) error {
 	answer := tilePage{page: page[tile]{Items: []tile{}}}
 	var first []till.Article
 	byName, err := readPage(c.Request().Context(), s.DB, l, "tiles", func(a till.Article) string { return a.SKU },
-		func(tx *store.Tx, limit int) (all []till.Article, err error) {
+		func(tx *outbox.Tx, limit int) (all []till.Article, err error) {
 			f.Limit = limit
 			if f.After != "" {
-				return tx.Articles(f)
+				return stock.In(tx).Articles(f)
 			}
-			err = tx.Together(store.Into(&answer.Departments, tx.Departments),
-				func() (err error) { first, err = tx.FirstTiles(f.Department); return err },
-				func() (err error) { all, err = tx.Articles(f); return err })
+			err = tx.Together(db.Into(&answer.Departments, stock.In(tx).Departments),
+				func() (err error) { first, err = views.In(tx).FirstTiles(f.Department); return err },
+				func() (err error) { all, err = stock.In(tx).Articles(f); return err })
 			return all, err
 		})
 	answer.Next = byName.Next

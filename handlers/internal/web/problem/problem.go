@@ -15,7 +15,9 @@ import (
 	"comanda/handlers/triage"
 	"comanda/schema/till"
 	"comanda/schema/trouble"
-	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // Unsigned names the one response to every signature that is missing or wrong.
@@ -109,39 +111,39 @@ func Of(err error) *Problem {
 		return &Problem{Status: refused.Status, Name: refused.Name, Detail: refused.Detail}
 	case errors.As(err, &fromEcho):
 		return echoProblem(fromEcho)
-	case errors.Is(err, store.ErrForwarded):
-		return &Problem{Status: http.StatusUnprocessableEntity, Name: "invalid-order", Detail: store.ErrForwarded.Error(),
+	case errors.Is(err, shop.ErrForwarded):
+		return &Problem{Status: http.StatusUnprocessableEntity, Name: "invalid-order", Detail: shop.ErrForwarded.Error(),
 			Faults: []order.Fault{{Pointer: "/order_id", Detail: "must not begin with the name of a box and a colon"}}}
-	case errors.Is(err, store.ErrTillsID):
-		return &Problem{Status: http.StatusUnprocessableEntity, Name: "invalid-order", Detail: store.ErrTillsID.Error(),
+	case errors.Is(err, shop.ErrTillsID):
+		return &Problem{Status: http.StatusUnprocessableEntity, Name: "invalid-order", Detail: shop.ErrTillsID.Error(),
 			Faults: []order.Fault{{Pointer: "/order_id", Detail: "must not be the id of a sale of comanda's own till, and neither may event_id"}}}
 	case errors.As(err, &atTill):
 		return tillProblem(atTill)
-	case errors.Is(err, store.ErrNotFound):
+	case errors.Is(err, outbox.ErrNotFound):
 		return NotFound("there is no such row")
-	case errors.Is(err, store.ErrUnknownOutcome):
+	case errors.Is(err, db.ErrUnknownOutcome):
 		p = NotNow(diskReason(err), 1, "the commit failed and may have been kept or not; send it again: if it was kept the answer will be duplicate", err)
 		p.MaybeKept = true
 		return p
-	case store.FromServer(err):
+	case db.FromServer(err):
 		return serverProblem(err)
-	case errors.Is(err, store.ErrFull):
+	case errors.Is(err, db.ErrFull):
 		return NotNow("disk-full", 30, "the disk is full; nothing was kept", err)
-	case errors.Is(err, store.ErrDamaged):
+	case errors.Is(err, db.ErrDamaged):
 		return NotNow("disk", 30, "the file is damaged and takes no orders; nothing was kept, and /readyz says what to do", err)
-	case errors.Is(err, store.ErrMoved):
+	case errors.Is(err, db.ErrMoved):
 		return NotNow("disk", 30, "the file was removed, moved or replaced under the running server; nothing was kept", err)
-	case errors.Is(err, store.ErrOtherSchema):
+	case errors.Is(err, db.ErrOtherSchema):
 		return NotNow("schema", 30, "a newer comanda has brought the file up to date under the running server; nothing was kept", err)
-	case errors.Is(err, store.ErrBusy):
+	case errors.Is(err, db.ErrBusy):
 		return NotNow("busy", 1, "another program holds the file; nothing was kept", err)
-	case errors.Is(err, store.ErrTooLong):
+	case errors.Is(err, db.ErrTooLong):
 		return NotNow("busy", 5, "reading took too long and was given up, so that orders are not held up; ask for less at once", err)
-	case errors.Is(err, store.ErrClosed):
+	case errors.Is(err, db.ErrClosed):
 		return NotNow("busy", 5, "the server is stopping; nothing was kept", err)
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
 		return NotNow("busy", 1, "the request ended before its turn came; nothing was kept", err)
-	case store.IsDiskFault(err):
+	case db.IsDiskFault(err):
 		return NotNow("disk", 5, "the disk or the file is at fault; nothing was kept", err)
 	}
 	return &Problem{Status: http.StatusInternalServerError, Name: "internal",
@@ -183,9 +185,9 @@ func tillProblem(r *till.Refusal) *Problem {
 func serverProblem(err error) *Problem {
 	const nothingKept = "; nothing was kept"
 	switch {
-	case errors.Is(err, store.ErrDamaged):
+	case errors.Is(err, db.ErrDamaged):
 		return NotNow("disk", 30, "the database lacks acknowledged changes and takes no orders"+nothingKept+", and /readyz says what to do", err)
-	case errors.Is(err, store.ErrFull):
+	case errors.Is(err, db.ErrFull):
 		return NotNow("disk-full", 30, ServerFault(err).String()+nothingKept, err)
 	}
 	return NotNow(diskReason(err), 1, ServerFault(err).String()+nothingKept, err)
@@ -194,13 +196,13 @@ func serverProblem(err error) *Problem {
 // ServerFault is the trouble behind an error of PostgreSQL.
 func ServerFault(err error) trouble.Trouble {
 	switch {
-	case errors.Is(err, store.ErrFull):
+	case errors.Is(err, db.ErrFull):
 		return trouble.New(trouble.DatabaseFull, "")
-	case errors.Is(err, store.ErrUnknownOutcome):
+	case errors.Is(err, db.ErrUnknownOutcome):
 		return trouble.New(trouble.CommitUnconfirmed, "")
-	case errors.Is(err, store.ErrAway):
+	case errors.Is(err, db.ErrAway):
 		return trouble.New(trouble.DatabaseUnreached, "")
-	case errors.Is(err, store.ErrBusy):
+	case errors.Is(err, db.ErrBusy):
 		return trouble.New(trouble.DatabaseBusy, "")
 	}
 	return trouble.New(trouble.DatabaseRefuses, "")
@@ -209,11 +211,11 @@ func ServerFault(err error) trouble.Trouble {
 // diskReason is the reason behind a write that failed.
 func diskReason(err error) string {
 	switch {
-	case errors.Is(err, store.ErrFull):
+	case errors.Is(err, db.ErrFull):
 		return "disk-full"
-	case errors.Is(err, store.ErrBusy) && !errors.Is(err, store.ErrAway):
+	case errors.Is(err, db.ErrBusy) && !errors.Is(err, db.ErrAway):
 		return "busy"
-	case store.FromServer(err):
+	case db.FromServer(err):
 		return "database"
 	}
 	return "disk"

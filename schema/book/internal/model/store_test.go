@@ -10,7 +10,7 @@ import (
 
 const orderID = "O"
 
-// store writes an order's facts as store/internal/shop does.
+// store writes an order's facts as store/shop does.
 type store struct {
 	facts book.Facts
 	seq   int64

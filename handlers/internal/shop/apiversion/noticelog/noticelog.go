@@ -9,27 +9,28 @@ import (
 
 	"comanda/handlers/internal/shop/apiversion"
 	"comanda/store"
+	"comanda/store/outbox"
 )
 
-func codeOf(kind string) store.ActCode { return store.ActCode("api." + kind) }
+func codeOf(kind string) outbox.ActCode { return outbox.ActCode("api." + kind) }
 
 // Saver returns the function that adds a notice to the log of db.
 func Saver(db *store.DB) func(context.Context, apiversion.Notice) error {
 	return func(ctx context.Context, n apiversion.Notice) error {
-		line := store.OperatorAct{
+		line := outbox.OperatorAct{
 			Who:     "comanda",
 			Code:    codeOf(n.Kind),
 			Action:  strings.Join(strings.Fields("api version "+n.Version+" "+n.Kind), " "), // the version may be ""
 			Subject: n.Of,
 			Detail:  n.Sentence,
-			Args:    store.Says("api_notice", "version", n.Version, "kind", n.Kind, "named", n.Named),
+			Args:    outbox.Says("api_notice", "version", n.Version, "kind", n.Kind, "named", n.Named),
 		}
-		return db.Update(ctx, func(tx *store.Tx) error { return tx.LogAct(line) })
+		return db.Update(ctx, func(tx *outbox.Tx) error { return tx.LogAct(line) })
 	}
 }
 
 // Reader returns the function that reads notices in tx.
-func Reader(tx *store.Tx) apiversion.ReadNotices {
+func Reader(tx *outbox.Tx) apiversion.ReadNotices {
 	return func(of, kind string) ([]apiversion.Notice, error) {
 		lines, err := tx.ActsOf(of, codeOf(kind))
 		if err != nil {

@@ -1,0 +1,282 @@
+package db
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"runtime"
+	"runtime/debug"
+	"sync/atomic"
+	"time"
+)
+
+// member is one caller's part of a group commit.
+type member struct {
+	fn    func(*Tx) error
+	keys  []string     // nil unless it may go as a draft; see UpdateDraft
+	state atomic.Int32 // waiting → started | withdrawn
+	done  chan error
+
+	patient bool // see afterWait
+}
+
+const (
+	waiting int32 = iota
+	started
+	withdrawn
+)
+
+// Update runs fn in a write transaction that it shares with whatever else arrives at the same time,
+// and returns after the commit. fn may be run more than once: it must set its results anew each
+// time, and they count only when Update returns nil. fn must not wait for anything but the
+// transaction.
+//
+// It returns fn's own error (then nothing of fn was written), ErrBusy, ErrFull, ErrMoved or ErrOtherSchema
+// (nothing was written), ErrUnknownOutcome (COMMIT failed, or the file was taken away in the meantime), ctx's
+// error if fn had not been started, or ErrClosed.
+func (db *DB) Update(ctx context.Context, fn func(*Tx) error) error { return db.update(ctx, nil, fn) }
+
+func (db *DB) update(ctx context.Context, keys []string, fn func(*Tx) error) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	m := &member{fn: fn, keys: keys, done: make(chan error, 1)}
+	select {
+	case <-db.closing:
+		return ErrClosed
+	default:
+	}
+	select {
+	case db.queue <- m:
+		db.ring()
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-db.closing:
+		return ErrClosed
+	}
+	select {
+	case err := <-m.done:
+		return err
+	case <-ctx.Done():
+		if m.state.CompareAndSwap(waiting, withdrawn) {
+			return ctx.Err()
+		}
+		return <-m.done // begun: it may be on disk, so its outcome is worth the wait
+	case <-db.stopped:
+		select {
+		case err := <-m.done:
+			return err
+		default:
+			return ErrClosed
+		}
+	}
+}
+
+// Queued is how many calls of Update wait for the next group.
+func (db *DB) Queued() int { return len(db.queue) }
+
+func (db *DB) gather(first *member) []*member {
+	// On one processor no other goroutine may run during a short commit, so every group would have one member.
+	if runtime.GOMAXPROCS(0) == 1 {
+		runtime.Gosched()
+	}
+	group := make([]*member, 0, db.opt.GroupMax)
+	for m := first; ; {
+		if m.state.CompareAndSwap(waiting, started) {
+			group = append(group, m)
+		}
+		if len(group) == db.opt.GroupMax {
+			return group
+		}
+		select {
+		case m = <-db.queue:
+		default:
+			return group
+		}
+	}
+}
+
+// commitGroup runs the members in one transaction, and answers them. A transaction that a server has lost is run again.
+// It returns the answer that they had in common, if any.
+func (db *DB) commitGroup(group []*member) (err error) {
+	defer db.activity.enter(Idle)
+	commits, failure := db.health.groups.Load(), db.health.last.Load()
+	group = db.commitDrafts(group)
+	for try := 0; len(group) > 0 && try < lostTries && (try == 0 || isLost(err)); try++ {
+		group, err = db.tryGroup(group)
+	}
+	answer(group, err)
+	if db.health.groups.Load() != commits || db.health.last.Load() != failure {
+		db.sawCommit()
+		db.jobs.Changed()
+	}
+	return err
+}
+
+// tryGroup returns the members that are still to be answered, and their answer. If one of them fails the whole is rolled
+// back and each runs alone, so that only the failing one gets its error.
+func (db *DB) tryGroup(group []*member) ([]*member, error) {
+	tx := &Tx{conn: db.writer, ctx: context.Background(), patient: len(group) > 0 && group[0].patient}
+	if err := db.begin(tx); err != nil {
+		if db.makeRoom(err) {
+			return db.tryGroup(group)
+		}
+		db.suspect(err)
+		db.health.commit(err, false)
+		return group, err
+	}
+	queued := len(group)
+	group, err := db.runMembers(tx, group)
+	if err != nil {
+		db.seam.rollback(tx.conn)
+		if isLost(tx.err) {
+			return group, tx.err
+		}
+		db.suspect(cmp.Or(tx.err, err))
+		err, again := afterWait(tx, group, err)
+		if again = db.makeRoom(err) || again; len(group) == 1 && !again {
+			db.health.member(err)
+			return group, err
+		}
+		db.commitEach(group)
+		return nil, nil
+	}
+	began := time.Now()
+	err = db.seam.commit(tx)
+	if len(group) > queued && AgainstRules(err) { // the standby may have broken a deferred constraint; nothing was written
+		db.commitEach(group)
+		return nil, nil
+	}
+	if db.opt.Committed != nil && (tx.wrote || err != nil) {
+		db.opt.Committed(len(group), time.Since(began), err)
+	}
+	db.makeRoom(err) // for later groups: this one's outcome is unknown
+	db.suspect(err)
+	db.health.commit(err, tx.wrote)
+	if err == nil {
+		db.announce(tx)
+	}
+	return group, err
+}
+
+// runMembers runs a group up to its first error, and returns it with the standby, if that has joined.
+func (db *DB) runMembers(tx *Tx, group []*member) (_ []*member, err error) {
+	for i := 0; i < len(group) && err == nil; i++ {
+		if err = runMember(tx, group[i]); err == nil {
+			group = db.withStandby(tx, group)
+		}
+	}
+	return group, err
+}
+
+// commitEach runs the members one by one. They share one busy timeout, or a locked table would cost a wait for each.
+func (db *DB) commitEach(group []*member) {
+	giveUp := time.Now().Add(db.opt.BusyTimeout)
+	for i, alone := range group {
+		if err := db.commitGroup([]*member{alone}); errors.Is(err, ErrBusy) && time.Now().After(giveUp) {
+			answer(group[i+1:], err)
+			return
+		}
+	}
+}
+
+// OnSeq has the writer call fn with the last sequence number of each commit, before any of its members returns. nil ends that.
+func (db *DB) OnSeq(fn func(seq int64)) { db.onSeq.Store(&fn) }
+
+// announce calls the functions of OnSeq and OnCommit.
+func (db *DB) announce(tx *Tx) {
+	if fn := db.onSeq.Load(); tx.used && fn != nil && *fn != nil {
+		(*fn)(tx.next)
+	}
+	for _, fn := range tx.onCommit {
+		fn()
+	}
+}
+
+// begin takes the file's write lock. It polls every millisecond or two, because SQLite's own wait backs off and can be
+// starved by a process that writes without a pause.
+func (db *DB) begin(tx *Tx) error {
+	db.activity.enter(Working)
+	began := time.Now()
+	giveUp := began.Add(db.opt.BusyTimeout)
+	for first := true; ; first = false {
+		err := db.seam.tryBegin(tx)
+		busy := errors.Is(err, ErrBusy)
+		if err == nil || !busy || time.Now().After(giveUp) {
+			db.activity.wasLocked(began, busy)
+			if err != nil {
+				return fmt.Errorf("begin to write: %w", err)
+			}
+			db.activity.enter(Working)
+			tx.now = db.readClocks() // under the lock, so that no earlier commit has a later reading
+			if err = db.seam.checkWrite(tx); err != nil {
+				db.seam.rollback(tx.conn)
+			}
+			return err
+		}
+		if first {
+			db.activity.enter(Locked)
+		}
+		time.Sleep(time.Millisecond/2 + rand.N(time.Millisecond))
+	}
+}
+
+// runMember turns a panic into that member's error: the group and the writer live on.
+func runMember(tx *Tx, m *member) (err error) {
+	defer func() {
+		if p := recover(); p != nil {
+			err = fmt.Errorf("panic in a transaction: %v\n%s", p, debug.Stack())
+		}
+	}()
+	if err := m.fn(tx); err != nil {
+		return err
+	}
+	return tx.err // an error that fn swallowed still ends the transaction
+}
+
+func answer(group []*member, err error) {
+	for _, m := range group {
+		m.done <- err
+	}
+}
+
+// health remembers how the last commit ended.
+type health struct {
+	last   atomic.Pointer[error]
+	groups atomic.Int64               // commits that wrote
+	full   atomic.Pointer[lackOfRoom] // see LatelyFull
+}
+
+func (h *health) commit(err error, wrote bool) {
+	if err != nil {
+		h.last.Store(&err)
+		return
+	}
+	if wrote { // an empty transaction proves nothing about the disk
+		h.last.Store(nil)
+		h.groups.Add(1)
+	}
+}
+
+// member notes a member's error only where it is the disk's fault, not the caller's.
+func (h *health) member(err error) {
+	if errors.Is(err, ErrFull) || IsDiskFault(err) {
+		h.last.Store(&err)
+	}
+	if errors.Is(err, ErrFull) {
+		h.full.Store(&lackOfRoom{err, time.Now()})
+	}
+}
+
+// LastCommit returns the error with which the last commit failed, or nil.
+func (db *DB) LastCommit() error {
+	if e := db.health.last.Load(); e != nil {
+		return *e
+	}
+	return nil
+}
+
+// Commits returns how many commits have written since the file was opened: each is one fsync.
+func (db *DB) Commits() int64 { return db.health.groups.Load() }

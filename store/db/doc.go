@@ -1,0 +1,89 @@
+// Package db keeps one SQLite file: it opens and migrates it, commits writes in groups, serves reads from a pool,
+// keeps the -wal short and survives a full disk. Behind seam.go it does the same work on a PostgreSQL server, through
+// package postgres. It knows no orders or tickets. Of a file's tables it uses schema_steps and sequence, and
+// before an upgrade it looks into three more to learn whether the file was ever used. store/DESIGN.md has the reasons for the design.
+//
+// All writes of a process share one connection, which one goroutine at a time uses (turn.go). Calls of [DB.Update] that arrive together are the
+// members of a group: one BEGIN IMMEDIATE, one fsync, and an answer to each after the commit. [DB.View] reads one
+// snapshot for a limited time. Start reading at open.go, commit.go and tx.go.
+//
+// # Invariants, and the tests that hold them
+//
+//   - No member is answered before its commit: TestGroupSharesCommits.
+//   - A failing member fails alone: TestGroupOneFailingMemberAlone.
+//   - After a failed statement the transaction does nothing more: TestNothingGoesOnAfterAnError.
+//   - A failed COMMIT is an unknown outcome for the whole group: TestCommitThatFails.
+//   - A file of another or a newer program is not touched: TestRefusedFilesStayUntouched.
+//   - Every read ends, so the -wal stays under 64 MB, unless another program or the doctor reads on: TestReadsEnd, TestWALStaysShort.
+//
+// The tests of the layers above hold these:
+//
+//   - A full disk refuses new work and leaves room to finish accepted work: TestBallastIsGivenUp.
+//   - An answered commit survives a power cut: TestPowerLoss, TestFailedSyncThenKillThenPowerLoss.
+//   - Nothing is committed to a file that was moved or migrated meanwhile: TestMovedFileTakesNothing,
+//     TestNewerSchemaUnderAnOpenFile.
+//   - Only SQLite opens the database and its -shm, since any close drops the process's locks: TestNothingOpensAnOpenFile.
+//
+// # Long reads
+//
+// Once the -wal has 16 MB a read gets only 1 s, and at 48 MB commits wait for the readers. Another program's endless read can't
+// be cut short: orders then wait up to 12 s now and then, and the doctor warns above 128 MB. In comanda sql, one slow function
+// runs to its end, and a large sort needs room in TMPDIR or /var/tmp.
+//
+// # Round trips
+//
+// On PostgreSQL a statement costs little beside its round trip. Tx.Together and Map run independent parts of a transaction as
+// coroutines, whose statements go out at once (together.go); on a file they are plain loops. A read sends BEGIN with its first
+// statements, answers a repeated question from memory, and does not wait for its ROLLBACK. Many rows of one table are written
+// by one statement (ExecRows). Acts on money can't go together, so DB.InTurns gives each order a transaction of its own on a
+// server. TestRoundTrips bounds every page, and the time for which each long job holds the lock.
+//
+// # A full disk
+//
+// At 98 % the store stops keeping statistics and refused requests. The ballast has up to 8 MiB, which is enough for a small
+// backlog only, and there is none on ZFS.
+//
+// # A start
+//
+// Open refuses a foreign or newer file untouched, and one beside the wrong -wal. It also refuses NFS, SMB, 9P, AFS,
+// Ceph, Lustre, sshfs and virtiofs, and warns of FAT, exFAT, tmpfs and other FUSE filesystems. It rewrites the -wal that a
+// killed process left, takes a dump back, and migrates. Arrive then finds processes that ended uncleanly. Their lock files say
+// which sequence number they had acknowledged, so a disk that lost synced data is noticed. That note is not synced, so a lying
+// disk may lose it too. If another program holds the write lock for the first 5 s, the -wal is only synced, not rewritten.
+//
+// After an unclean stop, "checked" in the log means that quick_check passes, every accepted event has its decision and tickets,
+// ledger and effects agree, and the file reaches the noted number. A file of up to 4 MiB is checked before the first answer,
+// and a larger one in the background.
+//
+// # An upgrade
+//
+// It holds the write lock from its backup on. Every 2 s it tells the log and systemd how far it is, which extends the start's
+// timeout. After a kill it repeats only the index or column that it was adding, and SIGTERM lets that part finish.
+//
+// # Drafts
+//
+// A person's acts and the sets of the customer index run under the lock. So does a refund by the API for a decided order, since
+// its book reads the new ticket's id, and a claim that frees void leases, in a few round trips for each lease.
+//
+// The lock is still held while the server runs a batch and syncs it. Processes share no sync, so more servers make more and
+// smaller commits, and these take turns.
+//
+// A function that goes as a draft must keep to these rules:
+//
+//   - It changes nothing but its own results, since most of its runs see wrong rows.
+//   - Its sequence numbers are stand-ins, which the server replaces in numbers and in texts. It must not hash them or hand them
+//     to its caller. TestPostgresDailyWorkGoesAsDrafts finds a stand-in in answers, requests and rows, but not inside a hash.
+//   - Its reads have the same arguments in each run, and their rows have an order.
+//   - It does not read the id of a row that it inserts, since the rehearsal draws another. It finds the row by its key.
+//   - It reads for many rows before it writes for any, or each row costs a round trip.
+//   - It calls Expect before a write that returns rows, or changes more than one. Otherwise it rehearses the wrong branch,
+//     which is logged at the level debug (TestNothingIsRehearsedInVain).
+//   - It calls AwaitAnswers before work that is of no use with guessed rows, such as reading the tickets that a claim has
+//     chosen.
+//   - It calls Do where the count of a write is of no use, and Glance for a read that may be outdated. The choice of a claim's
+//     tickets or of its probe is such a read, and its UPDATE checks them again. The others draw the id of an attempt, and see
+//     whether the outbox is empty.
+//
+// A draft may still be on its way when its sender has lost the connection. The search for its token therefore also writes a row
+// that stops it (TestLateDraftIsStopped).
+package db

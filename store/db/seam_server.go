@@ -1,0 +1,232 @@
+package db
+
+import (
+	"cmp"
+	"context"
+	"database/sql"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"time"
+
+	"comanda/schema"
+	"comanda/store/db/postgres"
+	"comanda/store/platform"
+)
+
+// onServer is the seam of a PostgreSQL server.
+type onServer struct{ *DB }
+
+// OnServer reports whether the database is PostgreSQL's. It then has no file, -wal, ballast or lock files.
+func (db *DB) OnServer() bool { return db.server != nil }
+
+// Folder is the directory of the file, in which its backups may lie too. A server has none, and "" is returned.
+func (db *DB) Folder() string {
+	if db.OnServer() {
+		return ""
+	}
+	return filepath.Dir(db.Path())
+}
+
+// ReadsAreDurable reports whether a row that can be read may be acknowledged. A server shows a row before its standby
+// has it, and only a commit waits for that.
+func (db *DB) ReadsAreDurable() bool { return !db.OnServer() }
+
+// ServerOf returns a DB's server, or nil. It is no method, since package store passes those on.
+func ServerOf(db *DB) *postgres.Server { return db.server }
+
+// openServer is Open for a URL. The clocks are the database's, unless opt has others.
+func openServer(ctx context.Context, url string, given Options) (*DB, error) {
+	if given.Steps == nil {
+		given.Steps = schema.PostgresSteps
+	}
+	opt := given.WithDefaults()
+	steps, err := opt.Steps()
+	if err != nil {
+		return nil, err
+	}
+	for i := range steps {
+		steps[i].SQL = mutateSchema(steps[i].SQL)
+	}
+	server, err := postgres.Open(ctx, postgres.Config{URL: url, Steps: steps, Serves: !opt.MustExist, Durable: opt.Synchronous == "FULL",
+		NoMigrate: opt.NoMigrate, BusyTimeout: opt.BusyTimeout, Heartbeat: opt.Heartbeat, Uptime: uptime(), Log: opt.Log})
+	if err != nil {
+		return nil, unlessInterrupted(ctx, postgres.Redact(url), translate(err))
+	}
+	if given.Now == nil {
+		opt.Now = server.Now
+	}
+	if given.Boot == nil { // this machine's time service says nothing about that clock
+		opt.sharedClock, opt.Synchronised = true, func() (bool, error) { return false, nil }
+	}
+	if given.Space == nil { // SQL can't tell
+		opt.Space = func(string) (Space, error) { return Space{}, errors.ErrUnsupported }
+	}
+	db := newDB(server.String(), opt)
+	db.server, db.seam, db.version = server, onServer{db}, steps[len(steps)-1].Version
+	db.foundVersion = server.FoundVersion
+	db.writer = db.adopt(server.Writer.Conn)
+	db.readers.inTurns = true
+	for range opt.Readers {
+		db.readers.put(db.adopt(server.Reader()))
+	}
+	go db.commitLoop()
+	if !opt.MustExist {
+		go db.watchServer()
+	}
+	return db, nil
+}
+
+// ReadServerAsItIs is ReadAsItIs for a URL.
+func ReadServerAsItIs(url string, read func(*sql.DB) error) error {
+	client, err := postgres.Client(url)
+	if err != nil {
+		return translate(err)
+	}
+	defer client.Close()
+	return translate(read(client))
+}
+
+// Relocate is postgres.Relocate with this package's errors.
+func Relocate(ctx context.Context, from, to string, onlyCheck bool) error {
+	steps, err := schema.PostgresSteps()
+	if err != nil {
+		return err
+	}
+	return translate(postgres.Relocate(ctx, from, to, steps, onlyCheck))
+}
+
+// uptime returns a monotonic clock in milliseconds, which counts the machine's sleep where it can.
+func uptime() func() int64 {
+	began := time.Now()
+	return func() int64 {
+		if _, ms := platform.BootClock(); ms > 0 {
+			return ms
+		}
+		return time.Since(began).Milliseconds()
+	}
+}
+
+func (db *DB) adopt(session *postgres.Conn) *conn {
+	pool := session.Pool()
+	c := &conn{session: session, prepared: map[string]*sql.Stmt{}}
+	c.sql, _ = pool.Conn(context.Background()) // it connects nothing, so it can't fail
+	db.pools, db.conns = append(db.pools, pool), append(db.conns, c)
+	return c
+}
+
+// admitted ends a transaction that has just begun if a migration has left this program behind.
+func (db onServer) admitted(c *conn, v postgres.Versions, err error) error {
+	if err == nil && (db.version < v.Oldest || db.version > v.Newest) {
+		db.rollback(c)
+		if v.ClosedByMove() {
+			return serverError{postgres.RefuseClosed(db.path, "stop this process"), []error{ErrOtherSchema}}
+		}
+		return fmt.Errorf("%w: it was %d and is %d", ErrOtherSchema, db.version, v.Newest)
+	}
+	return translate(err)
+}
+
+func (db onServer) tryBegin(tx *Tx) error {
+	db.activity.enter(Locked)
+	v, err := db.server.Writer.Begin(tx.ctx)
+	tx.trips.shared = true
+	return db.admitted(tx.conn, v, err)
+}
+
+func (db onServer) beginRead(r *read) error {
+	if r.isView { // see checkRead
+		return nil
+	}
+	_, err := db.readFirst(r.ctx, r.conn)
+	return err
+}
+
+// readFirst begins a read with its first statements.
+func (db onServer) readFirst(ctx context.Context, c *conn, first ...postgres.Statement) ([]postgres.Result, error) {
+	v, results, err := c.session.BeginRead(ctx, first...)
+	if err != nil && ctx.Err() != nil {
+		return nil, context.Cause(ctx)
+	}
+	return results, db.admitted(c, v, err)
+}
+
+// checkRead leaves BEGIN to a view's first statements. If they fail, a migration may be the cause, which BEGIN alone tells.
+func (db onServer) checkRead(tx *Tx) error {
+	tx.trips = trips{shared: true, answers: map[string]postgres.Result{}}
+	tx.trips.begin = func(first []postgres.Statement) ([]postgres.Result, error) {
+		results, err := db.readFirst(tx.ctx, tx.conn, first...)
+		if err != nil && len(first) > 0 && !errors.Is(err, ErrAway) {
+			if _, err = db.readFirst(tx.ctx, tx.conn); err == nil {
+				return tx.conn.session.Send(tx.ctx, first...)
+			}
+		}
+		if err != nil {
+			tx.trips.refused = fmt.Errorf("begin to read: %w", err)
+		}
+		return results, err
+	}
+	return nil
+}
+
+func (db onServer) commit(tx *Tx) error {
+	var seq *int64
+	if tx.used {
+		seq, tx.wrote = &tx.next, true
+	}
+	db.activity.enter(Syncing)
+	return translate(db.server.Writer.Commit(tx.ctx, seq, tx.counts))
+}
+
+func (db onServer) others() (int64, error) {
+	version, err := db.server.Writer.Others(context.Background())
+	if err == nil && !db.opt.MustExist && db.server.Writer.Unsettled() { // an idle server must tell the others what it has seen
+		go func() { _ = db.Update(context.Background(), func(*Tx) error { return nil }) }() // the next poll tries again
+	}
+	return version, err
+}
+
+func (db onServer) checkWrite(tx *Tx) error {
+	if tx.patient {
+		if _, err := tx.Exec(postgres.SQLWaitForTables); err != nil {
+			return err
+		}
+	}
+	db.server.Writer.AllowDrafts()
+	mayLackCommits, err := db.server.Writer.FollowTimeline(tx.ctx)
+	if !mayLackCommits || db.opt.AfterFailover == nil {
+		return translate(err)
+	}
+	return db.opt.AfterFailover(tx)
+}
+
+func (onServer) rollback(c *conn) { c.session.Rollback() }
+
+// cutShort waits for a running statement, which its context cancels on the server.
+func (onServer) cutShort(c *conn) { c.session.Rollback() }
+
+func (onServer) query(ctx context.Context, c *conn, text string, args []any, to RowWriter) error {
+	return c.session.Stream(ctx, postgres.Statement{Text: text, Args: args}, to.Head, to.Row)
+}
+
+func (db onServer) ownReader(ctx context.Context) (*sql.Conn, func() error, error) {
+	session, err := db.server.OwnReader(ctx)
+	if err != nil {
+		return nil, nil, cmp.Or(ctx.Err(), translate(err))
+	}
+	return onlyConn(ctx, session.Pool())
+}
+
+func (db onServer) damageNote() error {
+	switch t := db.server.Trouble(); {
+	case t.LostCommits > 0:
+		return damaged(t.Loss())
+	case t.Note != "":
+		return damaged(t.Note)
+	}
+	return nil
+}
+
+func (db onServer) setDamageNote(sentence string) error {
+	return translate(db.server.SetNote(context.Background(), sentence))
+}

@@ -1,0 +1,19 @@
+package login
+
+import (
+	"comanda/store/db"
+	"comanda/store/outbox"
+)
+
+// The outbox is embedded under an unexported name, which package store does not hand on.
+type outboxTx = outbox.Tx
+
+// Tx is this layer's side of one transaction.
+type Tx struct {
+	*outboxTx
+	sql *db.Tx
+	db  *outbox.DB
+}
+
+// In returns this layer's side of a transaction.
+func In(tx *outbox.Tx) *Tx { return &Tx{outboxTx: tx, sql: outbox.SQL(tx), db: outbox.DBOf(tx)} }

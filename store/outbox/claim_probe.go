@@ -1,0 +1,176 @@
+package outbox
+
+import (
+	"slices"
+	"time"
+
+	"comanda/store/outbox/blame"
+)
+
+// While a target is failing, a claim takes one ticket to probe it: in turns the newest that was never tried, and the one
+// that has waited longest. The turn and the time of the next probe are in the file, so all processes share one pace.
+
+// Probing is what a target's settings say about its probes.
+type Probing struct {
+	RetryBase, RetryMax time.Duration
+	Timeout             time.Duration // of one request
+	KeyTTL              time.Duration // how long the target honours a key
+	ClearsDoubts        bool          // a send in doubt never needs a person there: it is looked up, or a repeat does no harm
+	OwnService          bool          // it is an application's own, which single tickets may crash
+	Stretch             time.Duration // raises the longest gap between two probes, as Options.Idle does for polls
+}
+
+// Probing gives the claims of a real target its settings.
+func (s Scope) Probing(p Probing) Scope {
+	s.probing = p
+	return s
+}
+
+func (p Probing) plan(t Target, now int64) blame.Plan {
+	rule := blame.Probing{RetryBase: p.RetryBase, RetryMax: p.RetryMax, Slowest: max(blame.SlowestGap, p.Stretch)}
+	rule.Repeatable = p.KeyTTL / 2 // as the relay trusts it
+	if p.ClearsDoubts {
+		rule.Repeatable = blame.Forever
+	}
+	const longest = 365 * 24 * time.Hour // a wrong clock must not make it overflow
+	since := t.failingSince(now)
+	lasted := time.Duration(min(max(now-since, since-now), longest.Milliseconds())) * time.Millisecond
+	return rule.Plan(blame.Outage{Lasted: lasted, Swallows: t.OfflineSince != nil && !t.unsent, Misses: t.missed, Risked: t.risked})
+}
+
+// failingSince is the beginning of the target's oldest trouble; now if it has none.
+func (t Target) failingSince(now int64) int64 {
+	var times []int64
+	if t.OfflineSince != nil {
+		times = append(times, *t.OfflineSince)
+	}
+	if t.pausedByAnswer() {
+		times = append(times, *t.PausedAt)
+	}
+	if t.busy && t.heldSince != 0 {
+		times = append(times, t.heldSince)
+	}
+	if len(times) == 0 {
+		return now
+	}
+	return slices.Min(times)
+}
+
+// probeDue says whether one ticket may try a target that is failing. An operator's pause is never tried.
+func (t Target) probeDue(now int64) bool {
+	pausedByPerson := t.Paused != nil && !t.pausedByAnswer()
+	if pausedByPerson || !t.standing().Failing() {
+		return false
+	}
+	byWrongClock := t.ProbeAt > now+LongestProbeWait.Milliseconds()
+	return now >= t.ProbeAt || byWrongClock
+}
+
+// probeTurn is the column targets.probe_turn.
+type probeTurn int64
+
+const (
+	turnOfNewest probeTurn = iota
+	turnOfOldest
+	turnAskedFor // the newest, whatever that risks
+)
+
+// probeSlot is what a probe's claim has written for its target.
+type probeSlot struct {
+	turn, nextTurn probeTurn
+	nextAt         int64
+}
+
+// chooseProbe picks the ticket that probes a target, or 0 if none is due, and notes the next probe in c.slot.
+func (tx *Tx) chooseProbe(c *Claim, s Scope, t Target, kinds []string) (int64, error) {
+	if c.ofOtherAggregate != 0 { // it takes no turn from the regular probes
+		c.slot = probeSlot{turn: t.turn, nextTurn: t.turn, nextAt: t.ProbeAt}
+		return c.ofOtherAggregate, nil
+	}
+	plan := s.probing.plan(t, tx.now)
+	gap := plan.Gap
+	if plan.Costly { // its end sets the time. This covers a read and a send, should its process die
+		gap = max(gap, 2*s.probing.Timeout)
+	}
+	c.slot = probeSlot{turn: t.turn, nextTurn: turnOfOldest, nextAt: tx.now + min(gap, LongestProbeWait).Milliseconds()}
+
+	if t.turn != turnOfOldest {
+		newest, err := tx.newestUntried(s, kinds)
+		if err != nil {
+			return 0, err
+		}
+		isArrival := newest.cameAt >= t.failingSince(tx.now)
+		mayGo := t.turn == turnAskedFor || plan.Newest || (plan.Arrival && isArrival)
+		if newest.id != 0 && mayGo {
+			return newest.id, nil
+		}
+	}
+	c.slot.nextTurn = turnOfNewest
+	return tx.longestWaiting(s, kinds, plan.Oldest)
+}
+
+const (
+	inLineColumns = `SELECT id, max(seq, failed_seq), max(created_at, due_at), ` + queuePosition + ` FROM outbox `
+	// By outbox_pending. Each reads past the tickets that were tried.
+	fromUntried        = inLineColumns + `WHERE status = 'pending' AND effect_type = $1 AND failed_seq = 0` + andAdmitted
+	sqlNewestUntried   = fromUntried + ` AND due_at = 0 AND $2 <> 0 ORDER BY id DESC LIMIT $3`
+	sqlNewestOfDelayed = fromUntried + ` AND due_at > 0 AND due_at <= $2 ORDER BY due_at DESC, id DESC LIMIT $3`
+	sqlOldestUntried   = fromUntried + ` AND due_at <= $2 ORDER BY due_at, id LIMIT $3`
+	// By outbox_failed.
+	sqlLongestTried = inLineColumns + `/*SQLite*/ INDEXED BY outbox_failed /*PostgreSQL*/ WHERE failed_seq > 0 AND status || '' = 'pending'
+	AND effect_type = $1 AND due_at <= $2 ORDER BY failed_seq LIMIT $3`
+)
+
+// newestUntried finds the ticket that has come last and has never failed. One that has waited for its time comes then.
+func (tx *Tx) newestUntried(s Scope, kinds []string) (newest inLine, err error) {
+	found, err := tx.firstOfEach(s, kinds, 1, sqlNewestUntried, sqlNewestOfDelayed)
+	for _, one := range found {
+		cameLater := one.cameAt > newest.cameAt || (one.cameAt == newest.cameAt && one.id > newest.id)
+		if newest.id == 0 || cameLater {
+			newest = one
+		}
+	}
+	return newest, err
+}
+
+// longestWaiting finds the ticket that has waited longest since it was added or has failed. Unless untriedToo, one that
+// has failed comes first.
+func (tx *Tx) longestWaiting(s Scope, kinds []string, untriedToo bool) (int64, error) {
+	queries := []string{sqlLongestTried}
+	if untriedToo {
+		queries = append(queries, sqlOldestUntried)
+	}
+	found, err := tx.firstOfEach(s, kinds, 1, queries...)
+	if err != nil {
+		return 0, err
+	}
+	if len(found) > 0 {
+		return slices.MinFunc(found, byPlace).id, nil
+	}
+	// This also finds a ticket that is due because a wrong clock has written its time.
+	due, err := tx.dueIn(s, kinds, 1)
+	if err != nil {
+		return 0, err
+	}
+	if len(due) == 0 {
+		return 0, nil
+	}
+	return due[0], nil
+}
+
+const (
+	sqlTakeSlot   = `UPDATE targets SET probe_at = $2, probe_turn = $3 WHERE name = $1`
+	sqlReturnSlot = `UPDATE targets SET probe_at = 0, probe_turn = $3 WHERE name = $1 AND probe_at = $2`
+)
+
+func (tx *Tx) takeSlot(target string, slot probeSlot) error {
+	return tx.sql.Do(sqlTakeSlot, target, slot.nextAt, int64(slot.nextTurn))
+}
+
+// ReturnProbe lets the next ticket probe a target at once, in place of a claim's probe that has made no request.
+func (tx *Tx) ReturnProbe(target string, c Claim) error {
+	if c.ofOtherAggregate != 0 {
+		return nil
+	}
+	return tx.sql.Do(sqlReturnSlot, target, c.slot.nextAt, int64(c.slot.turn))
+}

@@ -1,0 +1,230 @@
+package outbox
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"comanda/store/db"
+	"comanda/store/platform"
+)
+
+// file is the engine under an unexported name, so that other packages can't reach its Update and write free SQL.
+type file = db.DB
+
+// DB is the outbox of one open database. It is safe for concurrent use. Its methods about the file itself (Path, Close,
+// Checkpoint, Listen, Query and others) are the engine's.
+type DB struct {
+	*file
+	opt    db.Options
+	hooks  func(*Tx) Hooks
+	runs   RunHooks
+	orders OrderSQL
+	wake   chan struct{}
+
+	mu      sync.Mutex              // guards the two maps
+	passes  map[string]int64        // the last pass of each relay of this process, by holder, in Unix milliseconds
+	targets map[string]*targetState // by name
+
+	floorsChecked atomic.Int64              // see checkFloors
+	contested     atomic.Bool               // another relay took tickets of the last draft of a claim
+	overtakenAt   atomic.Pointer[time.Time] // when that last happened to a ClaimWith
+	floorsLag     atomic.Bool               // the next claim by template raises them
+
+	digests db.DigestCache
+	skipped skipList
+	rebuilt atomic.Pointer[time.Time] // see RebuiltWithin
+
+	synchronised func() (bool, error) // see ClockSynchronised
+
+	alone       bool        // neither a -wal nor a lock file lay beside the file
+	overwritten atomic.Bool // by an older copy, and no epoch has begun for it
+	movedIn     atomic.Bool
+	grounded    atomic.Pointer[Grounding]
+	verdict     atomic.Pointer[verdict] // see DamageOf
+}
+
+// targetState is what a process remembers of a real target from one claim to the next.
+type targetState struct {
+	needsGeneral   atomic.Bool  // its latest tickets did not fit its template
+	halts          atomic.Int64 // see Claim.Interrupted
+	arrivalsToSkip atomic.Int64 // see arrivalBackoff
+}
+
+func (d *DB) stateOf(target string) *targetState {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.targets[target] == nil {
+		d.targets[target] = &targetState{}
+	}
+	return d.targets[target]
+}
+
+// Open is [db.Open], and notes the signs by which MoveIn tells a copy from the original.
+func Open(ctx context.Context, path string, opt db.Options, above Above) (*DB, error) {
+	database := &DB{hooks: above.Hooks, runs: above.Runs.withDefaults(), orders: above.Orders, wake: make(chan struct{}, 1), synchronised: opt.Synchronised}
+	database.passes, database.targets = map[string]int64{}, map[string]*targetState{}
+	if database.hooks == nil {
+		database.hooks = func(*Tx) Hooks { return noHooks{} }
+	}
+	if database.synchronised == nil {
+		database.synchronised = platform.ClockSynchronised
+	}
+	opt.AfterFailover = database.inTx((*Tx).afterFailover)
+	f, err := db.Open(ctx, path, opt)
+	if err != nil {
+		return nil, err
+	}
+	database.file = f
+	database.opt = f.Options()
+	if database.OnServer() {
+		if err := database.noteDump(ctx); err != nil {
+			return nil, errors.Join(err, database.Close())
+		}
+		return database, nil
+	}
+	database.alone = !f.HadWAL() && len(LocksBeside(f.Path())) == 0
+	database.overwritten.Store(database.behindWatermark(ctx))
+	return database, nil
+}
+
+// SchemaVersion is the number of the last step that the database has.
+func SchemaVersion(database *DB) int { return db.VersionOf(database.file) }
+
+// FoundSchemaVersion is the version of the schema before it was opened, or 0 for an empty database.
+func FoundSchemaVersion(database *DB) int { return db.FoundVersionOf(database.file) }
+
+// ApplicationDigest is [db.DigestCache.Of] for a file.
+func ApplicationDigest(ctx context.Context, db *DB) (string, error) {
+	return db.digests.Of(ctx, db.file)
+}
+
+// Update is [db.DB.Update] with the hooks.
+func (d *DB) Update(ctx context.Context, fn func(*Tx) error) error {
+	return d.file.Update(ctx, d.inTx(fn))
+}
+
+// Accept is [db.DB.Accept] with the hooks.
+func (d *DB) Accept(ctx context.Context, fn func(*Tx) error) error {
+	return d.file.Accept(ctx, d.inTx(fn))
+}
+
+// UpdateDraft is [db.DB.UpdateDraft] with the hooks.
+func (d *DB) UpdateDraft(ctx context.Context, keys []string, fn func(*Tx) error) error {
+	return d.file.UpdateDraft(ctx, keys, d.inTx(fn))
+}
+
+// AcceptDraft is [db.DB.AcceptDraft] with the hooks.
+func (d *DB) AcceptDraft(ctx context.Context, keys []string, fn func(*Tx) error) error {
+	return d.file.AcceptDraft(ctx, keys, d.inTx(fn))
+}
+
+// View is [db.DB.View] with the hooks.
+func (d *DB) View(ctx context.Context, fn func(*Tx) error) error {
+	return d.file.View(ctx, d.inView(fn))
+}
+
+// ViewDraft is [db.DB.ViewDraft] with the hooks.
+func (d *DB) ViewDraft(ctx context.Context, fn func(*Tx) error) error {
+	return d.file.ViewDraft(ctx, d.inView(fn))
+}
+
+func (d *DB) inView(fn func(*Tx) error) func(*db.Tx) error {
+	return d.inTx(func(tx *Tx) error {
+		tx.readOnly = true
+		return fn(tx)
+	})
+}
+
+func (d *DB) inTx(fn func(*Tx) error) func(*db.Tx) error {
+	return func(sql *db.Tx) error {
+		tx := &Tx{sql: sql, db: d, now: sql.Now()}
+		tx.hooks = d.hooks(tx)
+		err := tx.run(fn)
+		if tx.wake {
+			sql.OnCommit(d.signal)
+		}
+		return err
+	}
+}
+
+// run calls fn, and then lets the layers above finish their part.
+func (tx *Tx) run(fn func(*Tx) error) error {
+	if err := fn(tx); err != nil {
+		return err
+	}
+	return tx.hooks.BeforeCommit()
+}
+
+// Wake is signalled after a commit that added tickets or made them due. It is a hint: one
+// signal may stand for many commits.
+func (d *DB) Wake() <-chan struct{} { return d.wake }
+
+func (d *DB) signal() {
+	select {
+	case d.wake <- struct{}{}:
+	default:
+	}
+}
+
+// ErrNotFound says that there is no such row.
+var ErrNotFound = errors.New("not found")
+
+// Tx is the outbox's side of one transaction.
+type Tx struct {
+	sql   *db.Tx
+	db    *DB
+	hooks Hooks
+	now   int64
+	wake  bool // a ticket became due
+
+	kept sync.Map // see Kept
+
+	readOnly    bool
+	overwriting bool // see Overwriting
+
+	claiming   *claiming // nil outside ClaimWith
+	oneByOne   bool      // see forTickets
+	claimBegan time.Time // pauses that end after it still count, so that one claim tries a skipped ticket once
+
+	lastTarget db.Memo[string, []Target]
+	lastEpoch  db.Memo[struct{}, Epoch]
+}
+
+// Now is the transaction's one moment in Unix milliseconds.
+func (tx *Tx) Now() int64 { return tx.now }
+
+// Alone has a draft decided after the orders before it, and not in step with them. A decision calls it if it reads what
+// another order may add, such as the order of a payment.
+func (tx *Tx) Alone() { tx.sql.Alone() }
+
+// Together runs functions of which none relies on what another reads or writes. On a server their statements share round
+// trips: see [db.Tx.ForAll].
+func (tx *Tx) Together(fns ...func() error) error { return tx.sql.Together(fns...) }
+
+// WhenSure is [db.Tx.WhenSure].
+func (tx *Tx) WhenSure(fn func()) { tx.sql.WhenSure(fn) }
+
+func (tx *Tx) boot() (boot string, ms int64) { return tx.db.AgeClock() }
+
+// SQL is the engine's transaction, in which a higher layer runs its statements.
+func SQL(tx *Tx) *db.Tx { return tx.sql }
+
+// DBOf is the database of a transaction.
+func DBOf(tx *Tx) *DB { return tx.db }
+
+// HooksOf returns the hooks that Above.Hooks has made for a transaction.
+func HooksOf(tx *Tx) Hooks { return tx.hooks }
+
+// InView reports whether a transaction only reads, so that its answers can't change.
+func InView(tx *Tx) bool { return tx.readOnly }
+
+// MadeDue has the commit signal Wake. A higher layer calls it when a statement of its own has made a ticket due.
+func MadeDue(tx *Tx) { tx.wake = true }
+
+// LogOnCommit writes a line to the process's log if the transaction commits.
+func LogOnCommit(tx *Tx, message string, args ...any) {
+	tx.sql.OnCommit(func() { tx.db.opt.Log.Info(message, args...) })
+}

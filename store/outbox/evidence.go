@@ -1,0 +1,139 @@
+package outbox
+
+import (
+	"slices"
+
+	"comanda/store/db"
+)
+
+// Makes open tickets done, also those of another claim, whose token goes with them.
+const sqlDoneByEvidence = `UPDATE outbox SET status = 'done', processed_at = $2, claim_token = NULL, lease_holder = NULL, lease_ms = NULL, ended_seq = $3, ` + noWhy + `,
+	accepted_at = NULL WHERE ` + isAmong + ` AND status || '' IN ('pending', 'processing', 'review') AND ($4 = 'by hand' OR cause <> '` + string(CausePerhapsTwice) + `')
+	RETURNING id, effect_type`
+
+// Remember is RememberAll for one ticket.
+func (tx *Tx) Remember(ticket int64, ledgerType, how string) (Settled, error) {
+	settled, err := tx.RememberAll([]Ticket{{ID: ticket}}, ledgerType, how)
+	return settled[ticket], err
+}
+
+// RememberAll records that the effects of tickets happened at their target: the ledger rows and, unless a ticket has ended,
+// 'done'. It names no token, because a late success is still a success. how is "remote", "by hand", "shop" or Unkept.
+//
+// It returns by id Done, or AlreadyDone if the ledger had the key. A ticket that had ended is Lost unless its ledger row is
+// new: see doneAfterItsEnd.
+func (tx *Tx) RememberAll(tickets []Ticket, ledgerType, how string) (map[int64]Settled, error) {
+	seq, err := tx.sql.Seq()
+	if err != nil {
+		return nil, err
+	}
+	ids := idsOf(tickets)
+	fresh, err := tx.insertLedger(ids, ledgerType, how, seq)
+	if err != nil {
+		return nil, err
+	}
+	if err := tx.hooks.BeforeDone(); err != nil {
+		return nil, err
+	}
+	tx.expectDone(tickets)
+	done, err := tx.makeDone(sqlDoneByEvidence, db.IDList(ids), tx.now, seq, how)
+	if err != nil {
+		return nil, err
+	}
+	if len(done) > 0 {
+		slices.Sort(done) // RETURNING promises no order
+		if err := tx.hooks.Done(done, ledgerType); err != nil {
+			return nil, err
+		}
+	}
+
+	settled := make(map[int64]Settled, len(ids))
+	for _, id := range ids {
+		isDone, isFresh := slices.Contains(done, id), slices.Contains(fresh, id)
+		switch {
+		case isDone && isFresh:
+			settled[id] = Done
+		case isDone:
+			settled[id] = AlreadyDone
+		case isFresh:
+			settled[id], err = tx.doneAfterItsEnd(id, seq)
+		default:
+			settled[id] = Lost
+		}
+		if err != nil {
+			return nil, err
+		}
+	}
+	return settled, nil
+}
+
+const sqlTooLate = `UPDATE outbox SET detail = '` + tooLate + `' || detail, ` + addWarning + ArgTooLate + endWarning + `
+	WHERE id = $1 AND status IN ('dead', 'discarded')`
+
+const sqlGivenUpDone = `UPDATE outbox SET status = 'done', processed_at = $2, ended_seq = $3, ` + noWhy + `
+	WHERE id = $1 AND status || '' = 'discarded' AND cause IN ('` + string(CauseGivenUp) + `', '` + string(CauseRunRolledBack) + `', '` + string(CauseRunInDoubt) + `')
+	RETURNING id, effect_type`
+
+// doneAfterItsEnd takes the success of a ticket that is dead or discarded. One that was given up in doubt becomes Done,
+// since the person knew that it might have happened. So does a step of a rollback, which its run then compensates. Any other is
+// TooLate, and gets a warning.
+func (tx *Tx) doneAfterItsEnd(ticket, seq int64) (Settled, error) {
+	if err := tx.hooks.DoneTooLate(ticket); err != nil {
+		return "", err
+	}
+	done, err := tx.makeDone(sqlGivenUpDone, ticket, tx.now, seq)
+	if err != nil {
+		return "", err
+	}
+	if len(done) > 0 {
+		return Done, nil
+	}
+	_, err = tx.sql.Exec(sqlTooLate, ticket)
+	return TooLate, err
+}
+
+const sqlResetCharges = `UPDATE outbox SET failures = 0, lookups = 0 WHERE id = $1 AND status = 'processing' AND claim_token = $2`
+
+// ResetUnknownSends closes the unknown sends of a claimed ticket because the target says that none of them happened: the next
+// send goes out as the first, under a new key if the old one is spent. False means that the claim was lost: another worker may have sent the ticket since the
+// target was asked, so nothing is closed.
+func (tx *Tx) ResetUnknownSends(token string, ticket int64) (bool, error) {
+	n, err := tx.sql.Exec(sqlResetCharges, ticket, token)
+	if err != nil {
+		return false, err
+	}
+	if n == 0 {
+		return false, nil
+	}
+	if err := tx.CloseUnknown(ticket); err != nil {
+		return false, err
+	}
+	spent, err := tx.Spent(ticket)
+	if err != nil {
+		return true, err
+	}
+	if !spent {
+		return true, nil
+	}
+	return true, RetireKey(tx, ticket)
+}
+
+const sqlAccepted = `UPDATE outbox SET accepted_at = $2 WHERE id = $1 AND accepted_at IS NULL
+	AND EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + IsUnknown + `)`
+
+// Accepted records that the target has taken a ticket's effect and has not finished it. Like a success, that needs no token.
+func (tx *Tx) Accepted(ticket int64) error {
+	n, err := tx.sql.Exec(sqlAccepted, ticket, tx.now)
+	if err != nil {
+		return err
+	}
+	if n == 0 {
+		return nil
+	}
+	return tx.hooks.Accepted(ticket)
+}
+
+// Confirmed is the outcome of the attempt that news of a success adds to a ticket's story.
+const Confirmed = "confirmed"
+
+const tooLate = "it happened after all, and this ticket had ended otherwise: "

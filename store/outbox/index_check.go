@@ -1,0 +1,225 @@
+package outbox
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"time"
+
+	"comanda/store/db"
+)
+
+// ticketIndex is a partial index through which claims, or a person's lists, find tickets.
+type ticketIndex struct {
+	name    string
+	stale   string // counts the entries that no row bears out
+	missing string // counts the rows of a range of ids that have no entry
+}
+
+// The parts of those queries: i is an entry of the index, t a row of the table. An unqualified column is the innermost's.
+const (
+	inPending    = `outbox AS i /*SQLite*/ INDEXED BY outbox_pending /*PostgreSQL*/ WHERE status = 'pending'`
+	inProcessing = `outbox AS i /*SQLite*/ INDEXED BY outbox_processing /*PostgreSQL*/ WHERE status = 'processing'`
+	inAside      = `outbox AS i /*SQLite*/ INDEXED BY outbox_aside /*PostgreSQL*/ WHERE true` + AndAside
+
+	samePending    = ` AND i.id = t.id AND i.effect_type = t.effect_type AND i.due_at = t.due_at)`
+	sameProcessing = ` AND i.id = t.id AND i.claim_token IS NOT DISTINCT FROM t.claim_token)`
+	sameAside      = ` AND i.id = t.id AND i.status = t.status AND i.effect_type = t.effect_type)`
+
+	lacksRow   = ` AND NOT EXISTS (SELECT 1 FROM outbox AS t /*SQLite*/ NOT INDEXED /*PostgreSQL*/ WHERE `
+	lacksEntry = ` AND NOT EXISTS (SELECT 1 FROM `
+	inRange    = `outbox AS t /*SQLite*/ NOT INDEXED /*PostgreSQL*/ WHERE id > $1 AND id <= $2`
+)
+
+var ticketIndexes = []ticketIndex{
+	{"outbox_pending",
+		`SELECT count(*) FROM ` + inPending + lacksRow + `status = 'pending'` + samePending,
+		`SELECT count(*) FROM ` + inRange + ` AND status = 'pending'` + lacksEntry + inPending + samePending},
+	{"outbox_processing",
+		`SELECT count(*) FROM ` + inProcessing + lacksRow + `status = 'processing'` + sameProcessing,
+		`SELECT count(*) FROM ` + inRange + ` AND status = 'processing'` + lacksEntry + inProcessing + sameProcessing},
+	{"outbox_aside",
+		`SELECT count(*) FROM ` + inAside + lacksRow + `true` + sameAside,
+		`SELECT count(*) FROM ` + inRange + AndAside + lacksEntry + inAside + sameAside},
+}
+
+// The ids that were given out, less the tickets that are done or stand in one of the indexes. Work on tickets leaves this
+// number as it is. It changes when an index loses a ticket, and harmlessly when an id is skipped or a row deleted.
+const sqlUnaccounted = `SELECT (SELECT coalesce(max(id), 0) FROM outbox) - (SELECT coalesce(sum(n), 0) FROM ticket_counts WHERE status = 'done')
+	- (SELECT count(*) FROM ` + inPending + `) - (SELECT count(*) FROM ` + inProcessing + `) - (SELECT count(*) FROM ` + inAside + `)`
+
+// RailCheck compares the tickets in the outbox with those that a claim can see. It is for one goroutine.
+type RailCheck struct {
+	DB       *DB
+	harmless int64 // the answer of sqlUnaccounted when the table was last found to agree with the indexes
+}
+
+// WrongIndexes names the indexes that disagree with the table, or can't be compared with it for a bad page. It reads
+// the tickets that are not done, and the whole table only if these don't add up.
+func (c *RailCheck) WrongIndexes(ctx context.Context) (names []string, err error) {
+	if c.DB.OnServer() { // a query can't name its index there
+		return nil, nil
+	}
+	unaccounted, err := ReadNumber(ctx, c.DB, sqlUnaccounted)
+	addsUp := unaccounted == c.harmless
+	if db.IsDamage(err) {
+		addsUp = false
+	} else if err != nil {
+		return nil, fmt.Errorf("count the tickets: %w", err)
+	}
+	for _, index := range ticketIndexes {
+		// One index's stale entries may make up for those that another lacks, so after a finding the sum proves nothing.
+		readTable := !addsUp || len(names) > 0
+		wrong, err := c.DB.countWrong(ctx, index, readTable)
+		if db.IsDamage(err) {
+			names = append(names, index.name)
+			continue
+		}
+		if err != nil {
+			return nil, fmt.Errorf("compare %s with the tickets: %w", index.name, err)
+		}
+		if wrong > 0 {
+			names = append(names, index.name)
+		}
+	}
+	if len(names) == 0 {
+		c.harmless = unaccounted
+	}
+	return names, nil
+}
+
+// countWrong counts the stale entries of an index. If there are none and readTable is set, it counts missing ones.
+func (d *DB) countWrong(ctx context.Context, index ticketIndex, readTable bool) (int64, error) {
+	stale, err := ReadNumber(ctx, d, index.stale)
+	if err != nil {
+		return 0, err
+	}
+	if stale > 0 || !readTable {
+		return stale, nil
+	}
+	return d.missingIn(ctx, index)
+}
+
+// missingIn reads the table in slices, up to the first one with tickets that the index lacks, and counts these.
+func (d *DB) missingIn(ctx context.Context, index ticketIndex) (missing int64, err error) {
+	from := int64(math.MinInt64)
+	for {
+		last, err := d.inSlice(ctx, SQLTicketSlice, from, SliceRows, func(tx *Tx, last int64) error {
+			_, err := tx.sql.Find(index.missing, []any{from, last}, &missing)
+			return err
+		})
+		if err != nil {
+			return 0, err
+		}
+		if last == nil || missing > 0 {
+			return missing, nil
+		}
+		from = *last
+	}
+}
+
+// Rebuild makes the named indexes anew, and notes each in the operator log. Other writes wait for one index at a time.
+func (c *RailCheck) Rebuild(ctx context.Context, names []string) error {
+	if err := c.DB.pagesAreSound(ctx); err != nil {
+		return err
+	}
+	for _, name := range names {
+		if err := Reindex(ctx, c.DB, name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Reindex makes an index anew, and notes that in the operator log.
+func Reindex(ctx context.Context, database *DB, name string) error {
+	err := database.Update(ctx, func(tx *Tx) error {
+		if _, err := tx.sql.Exec(`REINDEX ` + db.Quote(name)); err != nil {
+			return err
+		}
+		return LogSaying(tx, "relay", "index rebuilt", name, "it disagreed with its table", Says("index_disagreed"))
+	})
+	if err != nil {
+		return fmt.Errorf("rebuild %s: %w", name, err)
+	}
+	for _, s := range database.SkippedTickets() { // the index may have been their trouble
+		database.skipped.forget(s.Ticket)
+	}
+	now := time.Now()
+	database.rebuilt.Store(&now)
+	database.signal()
+	return nil
+}
+
+// RebuiltWithin reports whether this process has rebuilt an index in the last d.
+func (database *DB) RebuiltWithin(d time.Duration) bool {
+	at := database.rebuilt.Load()
+	return at != nil && time.Since(*at) < d
+}
+
+// pagesAreSound returns an error if the trees of the outbox are damaged. REINDEX frees every page that the old index
+// points to, which in a damaged tree may hold another table's rows. Unused bytes or pages do no such harm.
+func (d *DB) pagesAreSound(ctx context.Context) error {
+	a, err := d.QueryWhole(ctx, `PRAGMA quick_check(outbox)`)
+	if err != nil {
+		return fmt.Errorf("check the pages: %w", err)
+	}
+	var found db.Findings
+	for _, row := range a.Rows {
+		found.Add(fmt.Sprint(row[0]))
+	}
+	if len(found.Pages) > 0 {
+		return fmt.Errorf("a page is damaged: %s", found.Pages[0])
+	}
+	return nil
+}
+
+// The impossible rows among the tickets that are not done.
+const sqlImpossibleOpen = `SELECT id FROM ` + inPending + ` AND ` + IsImpossible + `
+	UNION ALL SELECT id FROM ` + inProcessing + ` AND ` + IsImpossible + `
+	UNION ALL SELECT id FROM ` + inAside + ` AND ` + IsImpossible + ` LIMIT 1000`
+
+// ParkImpossible sends the tickets with impossible rows to review, and returns their ids.
+func (c *RailCheck) ParkImpossible(ctx context.Context) (parked []int64, err error) {
+	a, err := c.DB.QueryWhole(ctx, sqlImpossibleOpen)
+	if err != nil {
+		return nil, fmt.Errorf("search for impossible tickets: %w", err)
+	}
+	var ids []int64
+	for _, row := range a.Rows {
+		ids = append(ids, row[0].(int64))
+	}
+	for _, id := range c.DB.skipped.without(ids, time.Now()) {
+		// No ticket has a new token, so a row that was mended meanwhile is left alone.
+		fate, err := c.DB.SetBack(ctx, Setback{id, NewToken(), errImpossible}, Patience{})
+		if err != nil {
+			return parked, err
+		}
+		if fate == FateReview {
+			parked = append(parked, id)
+		}
+	}
+	return parked, nil
+}
+
+const sqlStillOpen = `SELECT 1 FROM outbox WHERE id = $1 AND (status = 'pending' OR status = 'processing' OR ` + IsImpossible + `)`
+
+// ForgetEnded takes tickets off the list of skipped ones that have ended, or have not failed again since their pause.
+func (c *RailCheck) ForgetEnded(ctx context.Context) {
+	for _, s := range c.DB.SkippedTickets() {
+		ended := c.DB.hasEnded(ctx, s.Ticket)
+		recovered := time.Since(s.until) > time.Minute
+		if ended || recovered {
+			c.DB.skipped.forget(s.Ticket)
+		}
+	}
+}
+
+// hasEnded reports whether a ticket is known to need no relay any more.
+func (d *DB) hasEnded(ctx context.Context, ticket int64) bool {
+	open, err := d.Query(ctx, sqlStillOpen, ticket)
+	if err != nil {
+		return false
+	}
+	return len(open.Rows) == 0
+}

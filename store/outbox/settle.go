@@ -1,0 +1,311 @@
+package outbox
+
+import (
+	"maps"
+	"slices"
+
+	"comanda/store/db"
+)
+
+// Settled is how settling one ticket ended.
+type Settled string
+
+const (
+	Done        Settled = "done"         // the effect and its ledger row are new, and so is 'done'
+	AlreadyDone Settled = "already_done" // the ledger knew the key: no second effect, 'done' is new
+	Lost        Settled = "lost"         // the claim was no longer ours: nothing was changed
+	TooLate     Settled = "too_late"     // it happened, and the ticket had ended otherwise: a person must look
+)
+
+// Settling names the token: a worker that lost its lease changes nothing. $1 is a JSON array of ids, so
+// that a whole claim costs one statement.
+const (
+	setDone        = `UPDATE outbox SET status = 'done', processed_at = $3, claim_token = NULL, lease_holder = NULL, lease_ms = NULL, ended_seq = $4, ` + noWhy
+	isStillClaimed = ` WHERE id IN (SELECT value FROM json_each($1)) AND status || '' = 'processing' AND claim_token = $2`
+	sqlDone        = setDone + isStillClaimed + ` RETURNING id, effect_type`
+)
+
+// The same without the fence, for the build that shows why it is needed.
+const sqlDoneUnfenced = setDone + ` WHERE id IN (SELECT value FROM json_each($1)) AND $2 <> '' RETURNING id, effect_type`
+
+// The ledger is the lock of the effect: a row that is there already is not new, and nothing goes out.
+const sqlInsertLedger = `INSERT INTO ledger (effect_key, order_id, effect_type, status, created_at, how, seq)
+	SELECT idempotency_key, aggregate_id, $2, 'done', $3, $5, $4 FROM outbox WHERE ` + isAmong + `
+	ON CONFLICT (effect_key) DO NOTHING`
+
+// The tickets whose ledger row has this sequence number, one for each key.
+const sqlNewInLedger = `SELECT min(id) FROM outbox WHERE id IN (SELECT value FROM json_each($1))
+	AND EXISTS (SELECT 1 FROM ledger WHERE effect_key = idempotency_key AND seq = $2) GROUP BY +idempotency_key`
+
+const sqlInsertEffects = `INSERT INTO external_effects_log (effect_key, effect_type, order_id, occurred_at, seq)
+	SELECT idempotency_key, $2, aggregate_id, $3, $4 FROM outbox WHERE id IN (SELECT value FROM json_each($1)) ORDER BY id`
+
+// SettleLocal carries out the local effects of tickets of one claim and settles them, all in this
+// transaction: for each the ledger row, the effect only if that row was new, and 'done'. ledgerType is
+// the effects' name in the ledger. It returns how each ticket ended, by id.
+func (tx *Tx) SettleLocal(token string, tickets []Ticket, ledgerType string) (map[int64]Settled, error) {
+	settled := make(map[int64]Settled, len(tickets))
+	for _, t := range tickets {
+		settled[t.ID] = Lost
+	}
+	seq, err := tx.sql.Seq()
+	if err != nil {
+		return nil, err
+	}
+	// Mark them done, but only those that this claim still holds. Another relay may have taken the rest over.
+	ours, err := tx.markClaimedDone(tickets, token, seq)
+	if err != nil {
+		return settled, err
+	}
+	if len(ours) == 0 {
+		return settled, nil
+	}
+	// Write their ledger rows. out are the tickets whose key was new there: only their effects go out.
+	out, err := tx.insertLedger(ours, ledgerType, "local", seq)
+	if err != nil {
+		return nil, err
+	}
+	for _, id := range ours {
+		settled[id] = AlreadyDone
+	}
+	for _, id := range out {
+		settled[id] = Done
+	}
+	// WithLedgerCheck is a constant, and true. Only the proof of why the check is needed runs without it.
+	if !db.WithLedgerCheck {
+		out = ours
+	}
+	// Make the effects. A simulated refund or stock movement is its row in external_effects_log.
+	if err = tx.sql.Do(sqlInsertEffects, db.IDList(out), ledgerType, tx.now, seq); err != nil {
+		return nil, err
+	}
+	return settled, tx.hooks.Done(ours, ledgerType)
+}
+
+// insertLedger writes the ledger rows of tickets and returns the tickets whose row is new. Nearly always that is all of
+// them, which the row count tells more cheaply than RETURNING.
+func (tx *Tx) insertLedger(ids []int64, ledgerType, how string, seq int64) ([]int64, error) {
+	tx.sql.Expect(len(ids))
+	n, err := tx.sql.Exec(sqlInsertLedger, db.IDList(ids), ledgerType, tx.now, seq, how)
+	if err != nil {
+		return ids, err
+	}
+	if n == int64(len(ids)) {
+		return ids, nil
+	}
+	return db.Collect(tx.sql, sqlNewInLedger, []any{db.IDList(ids), seq}, db.ScanID)
+}
+
+// markClaimedDone makes done the tickets that are still claimed under token, and returns their ids.
+func (tx *Tx) markClaimedDone(tickets []Ticket, token string, seq int64) ([]int64, error) {
+	if err := tx.hooks.BeforeDone(); err != nil {
+		return nil, err
+	}
+	if db.WithFence && !tx.db.OnServer() && len(tickets) > 0 {
+		return tx.markDoneOnFile(tickets, token, seq)
+	}
+	text := sqlDone
+	if !db.WithFence {
+		text = sqlDoneUnfenced
+	}
+	tx.expectDone(tickets)
+	return tx.makeDone(text, db.IDList(idsOf(tickets)), token, tx.now, seq)
+}
+
+// expectDone tells a draft that the next statement makes all the tickets done, since it goes on before the server has answered.
+func (tx *Tx) expectDone(tickets []Ticket) {
+	if !tx.sql.Drafted() {
+		return
+	}
+	rows := make([][]any, len(tickets))
+	for i, t := range tickets {
+		if t.EffectType == "" { // the caller knows only the id, so the server is asked
+			return
+		}
+		rows[i] = []any{t.ID, t.EffectType}
+	}
+	tx.sql.Expect(len(rows), rows...)
+}
+
+// Tickets that become done with a new sequence number are counted here; the outbox's triggers count all other changes.
+const sqlCountDone = `INSERT INTO ticket_counts (effect_type, status, n) VALUES ($1, 'done', $2)
+	ON CONFLICT (effect_type, status) DO UPDATE SET n = ticket_counts.n + excluded.n`
+
+// makeDone runs a statement that makes tickets done, counts them, and returns their ids. The hook BeforeDone comes first.
+func (tx *Tx) makeDone(text string, args ...any) (ids []int64, err error) {
+	made := map[string]int64{}
+	err = tx.sql.Each(text, args, func(scan func(...any) error) error {
+		var id int64
+		var kind string
+		err := scan(&id, &kind)
+		ids = append(ids, id)
+		made[kind]++
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	for _, kind := range slices.Sorted(maps.Keys(made)) {
+		if err := tx.sql.Do(sqlCountDone, kind, made[kind]); err != nil {
+			return nil, err
+		}
+	}
+	return ids, nil
+}
+
+const sqlRequeue = `UPDATE outbox SET status = 'pending', claim_token = NULL, lease_holder = NULL, lease_ms = NULL,
+	failures = min(failures, 9223372036854775000) + $3, lookups = min(lookups, 9223372036854775000) + $4, due_at = $5, detail = $6, cause = $7, cause_args = $8
+	WHERE id = $1 AND status = 'processing' AND claim_token = $2`
+
+// Requeue is the wait and the charges with which a ticket goes back on the rail.
+type Requeue struct {
+	WaitMS   int64 // 0 makes it due at once
+	Failures int64 // to be charged
+	Lookups  int64 // to be charged
+	Detail   string
+	Cause    Cause // of the detail; CauseOther if there is none
+}
+
+// For returns the same wait and charges with a detail and its cause.
+func (r Requeue) For(why Why) Requeue {
+	r.Detail = why.Detail
+	r.Cause = why.Cause
+	return r
+}
+
+// Requeue puts a claimed ticket back on the rail; false means that the claim was lost.
+func (tx *Tx) Requeue(token string, id int64, r Requeue) (ours bool, err error) {
+	var due int64
+	if r.WaitMS > 0 {
+		if due, err = EndOfWait(tx, r.WaitMS); err != nil {
+			return false, err
+		}
+	}
+	n, err := tx.sql.Exec(sqlRequeue, Why{r.Detail, r.Cause}.after(id, token, r.Failures, r.Lookups, due)...)
+	return n > 0, err
+}
+
+// Retry is RetryFor with CauseOther.
+func (tx *Tx) Retry(token string, id, waitMS int64, detail string) (bool, error) {
+	return tx.RetryFor(token, id, waitMS, Plainly(detail))
+}
+
+// RetryFor puts a ticket back with a wait (milliseconds) after a try that failed; false means the claim was lost.
+func (tx *Tx) RetryFor(token string, id, waitMS int64, why Why) (bool, error) {
+	ours, err := tx.Requeue(token, id, Requeue{WaitMS: waitMS, Failures: 1}.For(why))
+	if err != nil {
+		return false, err
+	}
+	if !ours {
+		return false, nil
+	}
+	return true, tx.noteAttempt(id, token, "failed", why)
+}
+
+const sqlPark = `UPDATE outbox SET status = 'review', claim_token = NULL, lease_holder = NULL, lease_ms = NULL, failures = min(failures, 9223372036854775000) + 1,
+	ended_seq = $3, detail = $4, cause = $5, cause_args = $6 WHERE id = $1 AND status = 'processing' AND claim_token = $2`
+
+// Park is ParkFor with CauseOther.
+func (tx *Tx) Park(token string, id int64, detail string) (bool, error) {
+	return tx.ParkFor(token, id, Plainly(detail))
+}
+
+// ParkFor leaves a claimed ticket to a person; false means that the claim was lost.
+func (tx *Tx) ParkFor(token string, id int64, why Why) (bool, error) {
+	seq, err := tx.sql.Seq()
+	if err != nil {
+		return false, err
+	}
+	n, err := tx.sql.Exec(sqlPark, why.after(id, token, seq)...)
+	if err != nil {
+		return false, err
+	}
+	if n == 0 {
+		return false, nil
+	}
+	return true, tx.hooks.Changed(id)
+}
+
+// ParkFailed is ParkFailedFor with CauseOther.
+func (tx *Tx) ParkFailed(token string, id int64, detail string) (bool, error) {
+	return tx.ParkFailedFor(token, id, Plainly(detail))
+}
+
+// ParkFailedFor is ParkFor for an effect of which the target says that it has failed. That clears up its unknown sends.
+func (tx *Tx) ParkFailedFor(token string, id int64, why Why) (bool, error) {
+	ours, err := tx.ParkFor(token, id, why)
+	if err != nil {
+		return false, err
+	}
+	if !ours {
+		return false, nil
+	}
+	if err := tx.CloseUnknown(id); err != nil {
+		return false, err
+	}
+	return true, tx.hooks.Failed(id)
+}
+
+// Review is ReviewFor with CauseOther.
+func (tx *Tx) Review(token string, id int64, outcome, detail string) (bool, error) {
+	return tx.ReviewFor(token, id, outcome, Plainly(detail))
+}
+
+// ReviewFor parks a ticket that a claim came to nothing with, and notes the outcome of that claim; false
+// means that the claim was lost.
+func (tx *Tx) ReviewFor(token string, id int64, outcome string, why Why) (bool, error) {
+	tried, err := tx.sql.Seq() // the cause before its effect
+	if err != nil {
+		return false, err
+	}
+	ours, err := tx.ParkFor(token, id, why)
+	if err != nil {
+		return false, err
+	}
+	if !ours {
+		return false, nil
+	}
+	_, err = tx.sql.Exec(sqlInsertAttempt, why.after(id, token, tx.now, outcome, tried)...)
+	return true, err
+}
+
+const sqlBury = `UPDATE outbox SET status = 'dead', processed_at = $3, claim_token = NULL, lease_holder = NULL, lease_ms = NULL, failures = min(failures, 9223372036854775000) + 1,
+	ended_seq = $4, detail = $5, cause = $6, cause_args = $7 WHERE id = $1 AND status = 'processing' AND claim_token = $2 RETURNING aggregate_id`
+
+// Bury is BuryFor with CauseOther.
+func (tx *Tx) Bury(token string, id int64, detail string) (bool, error) {
+	return tx.BuryFor(token, id, Plainly(detail))
+}
+
+// BuryFor makes a ticket a dead letter: its effect was rejected for good, as the attempt's own row says. False
+// means the claim was lost.
+func (tx *Tx) BuryFor(token string, id int64, why Why) (bool, error) {
+	seq, err := tx.sql.Seq()
+	if err != nil {
+		return false, err
+	}
+	var orderID string
+	ours, err := tx.sql.Find(sqlBury, why.after(id, token, tx.now, seq), &orderID)
+	if err != nil {
+		return false, err
+	}
+	if !ours {
+		return false, nil
+	}
+	tx.sql.Wrote()
+	return true, tx.hooks.Buried(id, orderID)
+}
+
+const sqlRelease = `UPDATE outbox SET status = 'pending', claim_token = NULL, lease_holder = NULL, lease_ms = NULL, ` + tellsItsRun + `
+	WHERE id IN (SELECT value FROM json_each($1)) AND status = 'processing' AND claim_token = $2`
+
+// Release gives claimed tickets back untouched: being stopped is not failing. It returns how many
+// were still ours.
+func (tx *Tx) Release(token string, ids []int64) (int, error) {
+	if _, err := tx.sql.Seq(); err != nil { // so that followers notice
+		return 0, err
+	}
+	tx.sql.Expect(len(ids))
+	n, err := tx.sql.Exec(sqlRelease, db.IDList(ids), token)
+	return int(n), err
+}

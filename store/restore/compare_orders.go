@@ -1,0 +1,134 @@
+package restore
+
+import (
+	"cmp"
+	"encoding/json"
+
+	"comanda/schema/book"
+	"comanda/schema/till"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/shop"
+)
+
+// pageSize is how many rows of the replaced file are compared by one query of the restored one.
+const pageSize = 500
+
+// inPages streams the rows of a query of the replaced file. Those before an error are compared too.
+func inPages[T any](c *comparison, query string, scanRow func(func(...any) error, *T) error, compare func(page []T) error) error {
+	var page []T
+	err := c.replaced.each(query, nil, func(scan func(...any) error) error {
+		var row T
+		if err := scanRow(scan, &row); err != nil {
+			return err
+		}
+		page = append(page, row)
+		if len(page) < pageSize {
+			return nil
+		}
+		full := page
+		page = nil
+		return compare(full)
+	})
+	if len(page) == 0 {
+		return err
+	}
+	return cmp.Or(err, compare(page))
+}
+
+// listOf is the argument of shop.InTexts for one field of some rows.
+func listOf[T any](rows []T, field func(T) string) []any {
+	texts := make([]string, len(rows))
+	for i, row := range rows {
+		texts[i] = field(row)
+	}
+	return []any{shop.TextList(texts)}
+}
+
+// rowSource runs a query of one of the two files.
+type rowSource func(query string, args []any, row func(scan func(...any) error) error) error
+
+// setOf reads a column of texts. Beside an error it returns those that it had read.
+func setOf(each rowSource, query string, args []any) (map[string]bool, error) {
+	set := map[string]bool{}
+	err := each(query, args, func(scan func(...any) error) error {
+		var text string
+		if err := scan(&text); err != nil {
+			return err
+		}
+		set[text] = true
+		return nil
+	})
+	return set, err
+}
+
+func (c *comparison) addKnown(kind outbox.DifferenceKind, subject, item string, known any) {
+	text, _ := json.Marshal(known) // texts, numbers and amounts always can be
+	c.found = append(c.found, outbox.Difference{Kind: kind, Subject: subject, Item: item, Known: text})
+}
+
+type decidedOrder struct {
+	id string
+	shop.KnownDecision
+}
+
+const (
+	decidedColumns = `order_id, CASE WHEN decision <> '` + outbox.LedgerInventory + `' THEN '` + string(book.Refused) + `'
+		WHEN compensating = 1 THEN '` + string(book.TakenBack) + `' ELSE '` + string(book.Accepted) + `' END, customer_id, amount, currency, decided_at`
+	sqlReplacedOrders = `SELECT ` + decidedColumns + ` FROM orders ORDER BY rowid`
+	sqlRestoredOrders = `SELECT ` + decidedColumns + ` FROM orders WHERE order_id` + shop.InTexts
+	sqlWithdrawn      = `SELECT order_id FROM remarks WHERE says = '` + string(book.Withdrawn) + `'`
+	sqlTillSeries     = `SELECT series FROM till_series`
+)
+
+func scanDecided(scan func(...any) error, o *decidedOrder) error {
+	return scan(&o.id, (*string)(&o.Standing), &o.CustomerID, &o.Amount, &o.Currency, &o.At)
+}
+
+// compareOrders finds the orders and the till's sales that the backup lacks, and the orders that have another outcome in it.
+func (c *comparison) compareOrders() error {
+	cancelledHere, err := setOf(c.tx.sql.Each, sqlWithdrawn, nil)
+	if err != nil {
+		return err
+	}
+	cancelled, cancelledErr := setOf(c.replaced.each, sqlWithdrawn, nil)
+	series, seriesErr := setOf(c.replaced.each, sqlTillSeries, nil)
+	// The replaced file holds these orders itself, so its own decision is not the one that money and goods have followed.
+	inherited := map[string]bool{}
+	for _, d := range c.found {
+		if d.Kind == outbox.OfDecision {
+			inherited[d.Subject] = true
+		}
+	}
+	err = inPages(c, sqlReplacedOrders, scanDecided, func(page []decidedOrder) error {
+		rows, err := db.Collect(c.tx.sql, sqlRestoredOrders, listOf(page, func(o decidedOrder) string { return o.id }), scanDecided)
+		if err != nil {
+			return err
+		}
+		restored := map[string]book.Facts{}
+		for _, o := range rows {
+			restored[o.id] = outcomeFacts(o.Standing, cancelledHere[o.id])
+		}
+		for _, o := range page {
+			o.Cancelled = cancelled[o.id]
+			number, isNumber := till.NumberOf(o.id)
+			switch {
+			case inherited[o.id], restored[o.id].HasOutcome(o.Outcome()):
+			case isNumber && series[number.Series]:
+				c.addKnown(outbox.OfSale, o.id, "", shop.KnownSale{CustomerID: o.CustomerID, Amount: o.Amount, Currency: o.Currency, At: o.At})
+			default:
+				c.addKnown(outbox.OfDecision, o.id, "", o.KnownDecision)
+			}
+		}
+		return nil
+	})
+	return cmp.Or(err, cancelledErr, seriesErr)
+}
+
+func outcomeFacts(standing book.Standing, isCancelled bool) book.Facts {
+	facts := book.Facts{Order: book.Order{Standing: standing}}
+	if isCancelled {
+		facts.Remarks = []book.Remark{{Says: book.Withdrawn}}
+	}
+	return facts
+}

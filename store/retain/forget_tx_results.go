@@ -1,0 +1,79 @@
+package retain
+
+import (
+	"context"
+	"slices"
+
+	"comanda/store/outbox"
+)
+
+// A Go program creates comanda_tx_results beside its own tables, which may be in comanda's file. On PostgreSQL they are the
+// application's alone, and comanda's role may have no right to them.
+
+const (
+	sqlHasTxResults  = `SELECT 1 WHERE /*SQLite*/ EXISTS (SELECT 1 FROM sqlite_schema WHERE name = 'comanda_tx_results') /*PostgreSQL FALSE*/`
+	sqlTxResultSlice = `SELECT max(n) FROM (SELECT rowid AS n FROM comanda_tx_results WHERE rowid > $1 ORDER BY rowid LIMIT $2) AS slice`
+	// The keys whose results name customer $3.
+	sqlTxResultsOf = `SELECT idempotency_key FROM (SELECT idempotency_key, result AS doc, CAST($3 AS TEXT) AS wanted
+		FROM comanda_tx_results WHERE rowid > $1 AND rowid <= $2 AND result IS NOT NULL) AS results WHERE ` + namesWanted
+	sqlTicketOfTxResult = `SELECT id FROM outbox WHERE idempotency_key = $1`
+
+	// A success stays a success, and a rejection a rejection. Without its row or its outcome, the effect could happen again.
+	sqlForgetTxResult = `UPDATE comanda_tx_results SET result = CASE WHEN result IS NOT NULL THEN 'null' END,
+		rejection = CASE WHEN rejection IS NOT NULL THEN 'its reason was erased' END WHERE idempotency_key = $1`
+)
+
+func (tx *Tx) hasTxResults() (bool, error) {
+	return tx.sql.Find(sqlHasTxResults, nil, new(int))
+}
+
+// traceTxResults finds the results that name the customer although their tickets do not, or have been pruned.
+func (d *DB) traceTxResults(ctx context.Context, t *traces) error {
+	var hasTable bool
+	err := d.View(ctx, func(tx *Tx) (err error) {
+		hasTable, err = tx.hasTxResults()
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if !hasTable {
+		return nil
+	}
+	for _, spelling := range t.spellings {
+		err := outbox.BySlice(ctx, d.outboxDB, sqlTxResultSlice, sqlTxResultsOf, []any{spelling}, func(keys []string) error {
+			return d.View(ctx, func(tx *Tx) error { return t.addTxResults(tx, keys) })
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (t *traces) addTxResults(tx *Tx, keys []string) error {
+	for _, key := range keys {
+		var ticket string
+		hasTicket, err := tx.sql.Find(sqlTicketOfTxResult, []any{key}, &ticket)
+		if err != nil {
+			return err
+		}
+		if hasTicket {
+			t.tickets = append(t.tickets, ticket)
+		} else if !slices.Contains(t.prunedKeys, key) {
+			t.prunedKeys = append(t.prunedKeys, key)
+		}
+	}
+	return nil
+}
+
+func (tx *Tx) forgetTxResults(keys ...string) error {
+	hasTable, err := tx.hasTxResults()
+	if err != nil {
+		return err
+	}
+	if !hasTable {
+		return nil
+	}
+	return tx.Together(forEach(tx, keys, sqlForgetTxResult))
+}

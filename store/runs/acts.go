@@ -1,0 +1,277 @@
+package runs
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"unicode/utf8"
+
+	"comanda/schema/workflow"
+	"comanda/store/db"
+	"comanda/store/outbox"
+)
+
+// The acts of a person on a run.
+const (
+	RunCancel   = "cancel"   // withdraw its unsent steps, and roll it back. Past a pivot it is RunEnd
+	RunContinue = "continue" // after a restore, a lost row, a rollback's question, a failed child, or a plan that has failed
+	RunEnd      = "end"      // after a rollback's question or a failed child: compensate nothing more, and end it as failed
+	RunRefresh  = "refresh"  // take today's expressions
+	RunSupply   = "supply"   // a result that is missing, or that of a failed child
+	RunSignal   = "signal"   // to a step that waits for it, or will
+	RunDismiss  = "dismiss"  // an ended run whose steps stay done, so that it no longer needs a person
+)
+
+// RunAct is a person's act on one run.
+type RunAct struct {
+	Do  string // RunCancel or one of its fellows
+	Who string
+
+	// InBulk says that the act takes several runs, so the person may not know which steps of this one are done.
+	InBulk bool
+	// ByFilter makes RunCancel leave out a run past its pivot. That run is returned with IsSpared.
+	ByFilter bool
+	// ByWorkflow says that the filter names the run's workflow, so an ancestor's pivot does not spare it.
+	ByWorkflow bool
+
+	// Of RunCancel, for a rollback that waits since it can't make the tickets of a step which a lost database may have sent:
+	// the name of that step, as the person's word that it was not sent. Likewise for a step that has lost its row.
+	NotSent string
+
+	// Of RunCancel: what Tx.DoneSteps has returned for the person's preview. The act is refused if more is done by now. With nil,
+	// the person has seen nothing, so the run asks and alerts as after a cancellation by a ticket.
+	DoneSteps []string
+	// Of RunCancel for several runs: the time of its preview in Unix milliseconds, or 0. A step that was done since then counts
+	// as done after the cancellation.
+	PreviewedAt int64
+
+	// Of RunSupply.
+	Step   string
+	Item   int
+	Result string // JSON
+
+	// Of RunSignal, whose data is Result.
+	Signal string
+	Key    string // by which the operator has named the run, or "". The first key of a chain has the signal kept for its next run
+}
+
+// RunConflict is the reason why an act on a run is refused.
+type RunConflict struct {
+	Run   int64
+	State workflow.State
+	Code  string // a key of runObjections, for translations
+
+	RerunKey string // of the rerun that stands in the way, or ""
+}
+
+// MoreDone is the Code of the conflict that refuses an outdated RunAct.DoneSteps.
+const MoreDone = "more_done"
+
+var runObjections = map[string]string{
+	"ended":          "has ended",
+	"no_alert":       "has nothing to dismiss: it is dismissed already, or has not ended with steps that need a person",
+	"rolling_back":   "is being rolled back already",
+	"ending":         "is ending already",
+	"pivot_open":     "can't be cancelled while its pivot is in flight or in doubt, since that step can't be undone: wait for its outcome, or ask its service and use `comanda tickets resolve`",
+	MoreDone:         "has done more steps than the preview showed, so it was not cancelled: look at it again with `comanda runs show`",
+	"asks":           "waits for your decision about a step that can't be undone: continue the run, or end it",
+	"not_asking":     "waits for no decision about a step that can't be undone: to stop a run, cancel it",
+	"maybe_sent":     "is being rolled back already, and waits for a step that a lost database may have sent: if it was not, name it as not sent",
+	"other_step":     "is in no rollback that waits to hear whether this step was sent, and has not lost that step's row: `comanda runs show` names the step",
+	"lost_row":       "has a done step without its row in comanda_tx_results: continue it if that was pruned, or name the step as not sent",
+	"not_held":       "does not wait after a restore or a failover, nor for a decision about its rollback, so there is nothing to continue",
+	"not_waiting":    "has started all steps that have changed, and has no payload that can be rebuilt",
+	"unchanged":      "has today's expressions already: fix the workflow in the settings, and start comanda with them",
+	"other_graph":    "has other steps than today's workflow, or another order of them: put those back, or cancel the run",
+	"in_doubt":       "may have started a step in a lost database, so that step must keep its each and its when",
+	"not_missing":    "has no such step that is done and lacks its result",
+	"unknown_signal": "has no step that waits for a signal with this name",
+	"second_signal":  "has this signal already",
+	"compensated":    "is a rerun, and an earlier run has compensated a signal with the same data",
+	repeated:         "has taken a signal with the same data already, or another run of its chain has",
+	hasKeptRerun:     "can't go forward, since a rerun that keeps what is done has taken over its remaining steps: end the run",
+	rerunIsPending:   "has a rerun that is about to start and keeps its steps: undo nothing by hand, or first discard the rerun's ticket",
+	"late_signal":    "does not wait for this signal any more",
+}
+
+func (c *RunConflict) Error() string {
+	text := fmt.Sprintf("run %d %s", c.Run, runObjections[c.Code])
+	if c.RerunKey != "" {
+		text += fmt.Sprintf(" (the rerun has the key %q)", c.RerunKey)
+	}
+	return text
+}
+
+// conflict returns the error for an objection.
+func (tx *Tx) conflict(r Run, objection string) error {
+	c := &RunConflict{Run: r.ID, State: r.State, Code: objection}
+	if objection == hasKeptRerun || objection == rerunIsPending {
+		rerun, err := tx.keptRerunOf(r)
+		if err != nil {
+			return err
+		}
+		c.RerunKey = rerun.key
+	}
+	return c
+}
+
+// ActOnRun carries out a person's act, and returns the run as it stands then. The error is a *RunConflict if its state does
+// not allow that, ErrRefused for a result that can't be one, or ErrNotFound.
+func (tx *Tx) ActOnRun(id int64, a RunAct) (Run, error) {
+	r, err := tx.Run(id)
+	if err != nil {
+		return r, err
+	}
+	if a.DoneSteps != nil && r.NextID != 0 {
+		return r, tx.conflict(r, MoreDone)
+	}
+	if a.Do == RunCancel && r.NextID != 0 { // a quick chain would outrun its operator
+		r, err = tx.RunByKey(r.chainKey())
+		if err != nil {
+			return r, err
+		}
+		id = r.ID
+	}
+	if a.Do == RunCancel && a.ByFilter {
+		isSpared, err := tx.spareIfPastPivot(r, a)
+		if err != nil {
+			return r, err
+		}
+		if isSpared {
+			r.IsSpared = true
+			return r, nil
+		}
+	}
+	objection, err := tx.objectionTo(r, a)
+	if err != nil {
+		return r, err
+	}
+	if objection != "" {
+		return r, tx.conflict(r, objection)
+	}
+	mark := tx.markSeen
+	if a.InBulk {
+		mark = tx.markUnseen
+	}
+	if err := mark(r, a); err != nil {
+		return r, err
+	}
+
+	var code outbox.ActCode
+	detail := a.Step
+	switch a.Do {
+	case RunCancel:
+		code = outbox.LogRunCancelled
+		if a.NotSent != "" {
+			detail = "not sent: " + a.NotSent
+		}
+		err = tx.cancel(r, a)
+	case RunContinue:
+		code = outbox.LogRunContinued
+		err = tx.resume(r)
+	case RunEnd:
+		code = outbox.LogRunEnded
+		err = tx.stop(r, sqlEnd, stopCause{isOperator: true})
+	case RunDismiss:
+		code = outbox.LogRunDismissed
+		err = tx.dismiss(id)
+	case RunRefresh:
+		code = outbox.LogRunRefreshed
+		err = tx.refresh(r)
+	case RunSupply:
+		code = outbox.LogRunSupplied
+		err = tx.supply(id, a)
+	case RunSignal:
+		code = outbox.LogRunSignalled
+		detail = a.Signal
+		err = tx.signal(r, a)
+	default:
+		err = fmt.Errorf("there is no act %q on a run", a.Do)
+	}
+	if err != nil {
+		return r, err
+	}
+	if err := tx.closeDifferences(r); err != nil {
+		return r, err
+	}
+	if err := outbox.LogAs(tx.outbox, a.Who, code, fmt.Sprint("run ", id), detail); err != nil {
+		return r, err
+	}
+	outbox.MadeDue(tx.outbox)
+	return tx.Run(id)
+}
+
+// objectionTo returns a key of runObjections, or "".
+func (tx *Tx) objectionTo(r Run, a RunAct) (string, error) {
+	switch {
+	case a.Do == RunDismiss && r.WaitsFor != workflow.WaitsUncompensated:
+		return "no_alert", nil
+	case a.Do == RunDismiss:
+		return tx.objectionToDismissal(r)
+	case r.State.Ended():
+		return "ended", nil
+	case a.Do == RunCancel:
+		return tx.objectionToConfirmation(r, a)
+	case a.Do == RunContinue && r.WaitsFor == workflow.WaitsLatePivot:
+		return tx.objectionToGoingForward(r)
+	case a.Do == RunContinue && !r.mayContinue():
+		return tx.objectionToRepeat(r)
+	case a.Do == RunEnd && !r.awaitsDecision() && r.WaitsFor != workflow.WaitsChildFailed:
+		return "not_asking", nil
+	case a.Do == RunRefresh:
+		_, objection, err := tx.refreshedDefinition(r)
+		return objection, err
+	case a.Do == RunSupply:
+		return tx.objectionToSupply(r, a)
+	case a.Do == RunSignal:
+		return tx.objectionToNewSignal(r, a)
+	}
+	return "", nil
+}
+
+func (r Run) mayContinue() bool {
+	mayPlanAgain := r.WaitsFor == workflow.WaitsCrashes || r.WaitsFor == workflow.WaitsMemory
+	asks := r.awaitsDecision() || r.waitsAsRerun() || r.WaitsFor == workflow.WaitsChildFailed || r.WaitsFor == workflow.WaitsLostRow
+	return r.held || asks || mayPlanAgain
+}
+
+const (
+	isTheStep      = `run_id = $1 AND step = $2 AND undo = 0 AND item = $3`
+	sqlLacksResult = `SELECT 1 FROM ` + withTickets + ` WHERE ` + isTheStep + ` AND result IS NULL AND (` + hasHappened + ` OR ` + isUndecidedChild + `)`
+	sqlSupply      = `UPDATE run_steps SET result = $4 WHERE ` + isTheStep
+)
+
+func (tx *Tx) objectionToSupply(r Run, a RunAct) (string, error) {
+	lacks, err := tx.sql.Find(sqlLacksResult, []any{r.ID, a.Step, a.Item}, new(int64))
+	if err != nil {
+		return "", err
+	}
+	if !lacks {
+		return "not_missing", nil
+	}
+	return "", nil
+}
+
+func (tx *Tx) supply(id int64, a RunAct) error {
+	var result bytes.Buffer
+	if err := json.Compact(&result, []byte(a.Result)); err != nil {
+		return db.Refuse(`a result must be JSON, such as {"id": "r-17"} or null: %s`, err)
+	}
+	if !utf8.Valid(result.Bytes()) || result.Len() > workflow.MaxResult {
+		return db.Refuse("a result must be JSON in UTF-8, of at most %d KiB", workflow.MaxResult>>10)
+	}
+	if err := tx.sql.Do(sqlSupply, id, a.Step, a.Item, result.String()); err != nil {
+		return err
+	}
+	if err := tx.decideOnChild(id, workflow.Ref{Step: a.Step, Item: a.Item}, workflow.Done); err != nil {
+		return err
+	}
+	return tx.sql.Do(sqlReplan, id)
+}
+
+const (
+	// The next plan finds out whether it still needs a person.
+	replan = `due = 1, version = version + 1, waits_for = CASE WHEN held = 1 OR ` + asksAboutRow + ` THEN waits_for ELSE '' END`
+
+	sqlReplan = `UPDATE runs SET ` + replan + ` WHERE id = $1`
+)

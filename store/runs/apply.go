@@ -1,0 +1,315 @@
+package runs
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"comanda/schema/workflow"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/outbox/form"
+)
+
+// PlannedRun is a due run with its plan.
+type PlannedRun struct {
+	DueRun
+	Plan workflow.Plan
+	// Workers is the concurrency of each effect in the process that has made the plan. It sizes the windows of wide steps.
+	Workers map[string]int
+}
+
+// ErrStepKeyTaken is StorePlans' answer if another program has inserted a ticket with the key of a step.
+var ErrStepKeyTaken = errors.New("another ticket has the key of a step")
+
+// StorePlans carries out the plans of runs that have not changed since they were read, and returns those. The others stay due.
+// It may be part of a draft. The caller wakes the lanes of the new steps: see outbox.InsertSteps.
+func (tx *Tx) StorePlans(all []PlannedRun) (stored []PlannedRun, err error) {
+	if slices.ContainsFunc(all, PlannedRun.readsWhatItWrites) {
+		if err := tx.sql.NoDraft(); err != nil {
+			return nil, err
+		}
+	}
+	current, err := tx.dropOutdated(all)
+	if err != nil {
+		return nil, err
+	}
+	current, err = tx.withinTreeLimit(current)
+	if err != nil {
+		return nil, err
+	}
+	if len(current) == 0 {
+		return nil, nil
+	}
+	// The states come first, since a ticket that is discarded makes its run due again.
+	for _, store := range []func([]PlannedRun) error{tx.storeStates, tx.addSteps, tx.storeSignalSteps, tx.storeTimers, tx.storeEnds, tx.reportToParents} {
+		if err := store(current); err != nil {
+			return nil, err
+		}
+	}
+	if err := tx.endOtherSignals(current); err != nil {
+		return nil, err
+	}
+	if err := tx.forEachRun(current, tx.storeOwnPart); err != nil {
+		return nil, err
+	}
+	if err := tx.passOn(current); err != nil {
+		return nil, err
+	}
+	return current, tx.moveQueues(current)
+}
+
+// storeOwnPart stores what few plans have.
+func (tx *Tx) storeOwnPart(r PlannedRun) error {
+	parts := []func(PlannedRun) error{tx.storeVerdicts, tx.presumeSent, tx.storeRefreshed,
+		tx.discard, tx.parkOutdated, tx.abandon, tx.endDelays}
+	for _, store := range parts {
+		if err := store(r); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// forEachRun lets the runs share round trips, unless one may read what another writes.
+func (tx *Tx) forEachRun(all []PlannedRun, do func(PlannedRun) error) error {
+	if !tx.sql.SharesTrips() {
+		return tx.sql.ForAll(len(all), func(i int) error { return do(all[i]) })
+	}
+	runs := make([]*PlannedRun, len(all))
+	for i := range all {
+		runs[i] = &all[i]
+	}
+	for some := range slices.Chunk(runs, mostCompared) {
+		for _, round := range inRounds(some, (*PlannedRun).conflictsWith) {
+			if err := tx.sql.ForAll(len(round), func(i int) error { return do(*round[i]) }); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// mostCompared bounds the work of inRounds, which compares each run with all before it.
+const mostCompared = 100
+
+// conflictsWith is true for a run in doubt or with a new buyer, since its plan reaches the shop's hooks and the epoch.
+func (r *PlannedRun) conflictsWith(other *PlannedRun) bool {
+	goesAlone := func(r *PlannedRun) bool {
+		return r.doubtedSeq != 0 || len(r.Plan.Refreshed) > 0 || len(r.Plan.Outdated) > 0
+	}
+	return r.root == other.root || r.aggregate == other.aggregate || goesAlone(r) || goesAlone(other)
+}
+
+// readsWhatItWrites reports whether storing the plan reads tickets after it has written some. A draft would rehearse that
+// under the lock, run by run.
+func (r PlannedRun) readsWhatItWrites() bool {
+	endsTickets := len(r.Plan.Discard) > 0 || len(r.Plan.Outdated) > 0 || r.stops()
+	beginsOtherRun := r.Plan.Next != nil || r.movesQueue()
+	return r.doubtedSeq != 0 || endsTickets || beginsOtherRun || len(r.Plan.Refreshed) > 0
+}
+
+// stops reports whether the plan withdraws the run's steps, with or without a rollback.
+func (r PlannedRun) stops() bool { return r.rollsBack() || r.Run.Ending }
+
+func (r PlannedRun) rollsBack() bool {
+	return slices.Contains([]workflow.State{workflow.RollingBack, workflow.RolledBack, workflow.Cancelled}, r.Plan.State)
+}
+
+func (r PlannedRun) beginsRollback() bool { return r.rollsBack() && !r.Run.RollingBack }
+
+const (
+	sqlVersions      = `SELECT id, version FROM runs WHERE id` + inList + ` ORDER BY id`
+	sqlBeginRollback = `UPDATE runs SET state = 'rolling_back', failed_step = $2, cancelled = order_cancelled, due = 1, version = version + 1
+	WHERE id = $1 AND state || '' = 'running' AND held = 0 AND cancelled = 0`
+
+	sqlCancelledByOperator = `UPDATE runs SET due = 1` + byOperator + ` WHERE id = $1`
+)
+
+// dropOutdated returns the plans that still hold. An outdated one still begins its rollback, since a failure is final. Otherwise
+// a run whose elements keep being refused would never be quiet for long enough to be stopped.
+func (tx *Tx) dropOutdated(all []PlannedRun) (current []PlannedRun, err error) {
+	all, err = tx.withOpenSignals(all)
+	if err != nil {
+		return nil, err
+	}
+	all, err = tx.withoutDueCancels(all)
+	if err != nil {
+		return nil, err
+	}
+	var ids []int64
+	for _, r := range all {
+		ids = append(ids, r.ID)
+		tx.sql.Uses(r.aggregate) // as the results of its steps do
+	}
+	versions := map[int64]int64{}
+	err = tx.sql.Each(sqlVersions, []any{db.IDList(ids)}, func(scan func(...any) error) error {
+		var id, version int64
+		err := scan(&id, &version)
+		versions[id] = version
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	if err := tx.sql.AwaitAnswers(); err != nil {
+		return nil, err
+	}
+	isRefused := map[int64]bool{}
+	err = tx.forEachRun(all, func(r PlannedRun) error {
+		if !r.beginsRollback() {
+			return nil
+		}
+		isAllowed, err := tx.beginRollback(r)
+		isRefused[r.ID] = !isAllowed
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	for _, r := range all {
+		version, exists := versions[r.ID]
+		if exists && version == r.Version && !isRefused[r.ID] {
+			current = append(current, r)
+		}
+	}
+	return current, nil
+}
+
+// beginRollback does nothing if a relay has begun to send a pivot since the run was read. The run then stays due.
+func (tx *Tx) beginRollback(r PlannedRun) (isAllowed bool, err error) {
+	pivot, err := tx.pivotState(r.ID)
+	if err != nil {
+		return false, err
+	}
+	if pivot != beforePivot {
+		return false, nil
+	}
+	cause := stopCause{ticket: r.signalIDs[cancellation]}
+	if cause.ticket != 0 { // it may have come before the run
+		if err := tx.sql.Do(sqlRequestCancel, r.ID, byTicket); err != nil {
+			return false, err
+		}
+	}
+	if err := tx.storeVerdicts(r); err != nil { // no later plan would find the cause again
+		return false, err
+	}
+	isByOperator := r.cancelledBy == keptForOperator && cause.ticket == 0
+	if r.Run.CancelRequested && !isByOperator { // the operator's act has marked what they knew
+		if err := tx.markDoneBeforeCancel(r.ID, cause); err != nil {
+			return false, err
+		}
+	}
+	begun, err := tx.sql.Exec(sqlBeginRollback, r.ID, r.Plan.FailedStep)
+	if err != nil {
+		return false, err
+	}
+	if begun == 0 {
+		return true, nil
+	}
+	if isByOperator {
+		if err := tx.sql.Do(sqlCancelledByOperator, r.ID); err != nil {
+			return false, err
+		}
+	}
+	return true, tx.stopChildrenOf(r.ID, cause)
+}
+
+// The plan of a run that is held rebuilds no payload.
+const sqlStoreStates = `UPDATE runs SET version = version + 1,
+	(state, failed_step, incomplete, due, waits_for, waits_step, waits_item, waits_undo, waits_detail, ended_at, ended_seq, plan_crashes, stale_payloads, cancelled, has_ended) = (SELECT
+	value ->> 0, CASE WHEN runs.state = 'running' AND runs.cancelled = 0 THEN value ->> 1 ELSE runs.failed_step END, CAST(value ->> 2 AS BIGINT), CAST(value ->> 3 AS BIGINT),
+	value ->> 4, value ->> 5, CAST(value ->> 6 AS BIGINT), CAST(value ->> 7 AS BIGINT), value ->> 8,
+	CASE value ->> 9 WHEN '1' THEN coalesce(runs.ended_at, $2) END, CASE value ->> 9 WHEN '1' THEN CAST($3 AS BIGINT) ELSE 0 END,
+	CASE value ->> 10 WHEN '1' THEN runs.plan_crashes ELSE 0 END, CASE WHEN runs.held = 1 OR value ->> 11 = '1' THEN runs.stale_payloads ELSE 0 END,
+	CASE value ->> 0 WHEN 'completed' THEN 0 ELSE runs.cancelled END, CASE value ->> 9 WHEN '1' THEN 1 ELSE runs.has_ended END` + db.OfOwnRow
+
+func (tx *Tx) storeStates(all []PlannedRun) error {
+	seq, err := tx.sql.Seq()
+	if err != nil {
+		return err
+	}
+	rows := map[int64][]string{}
+	for _, r := range all {
+		p := r.Plan
+		// A claim, and a backoff before the rollback, have changed tickets without telling the run. The next plan sees them.
+		isStopping := r.stops() && !p.State.Ended()
+		awaitsDispatch := r.awaitsDispatch && p.Wait.Cause == workflow.WaitsCatchUp
+		staysDue := isStopping && (r.beginsRollback() || len(p.Discard) > 0 || awaitsDispatch)
+		rows[r.ID] = []string{string(p.State), p.FailedStep, bit(p.Incomplete), bit(staysDue || p.IsPartial),
+			string(p.Wait.Cause), p.Wait.Step, decimal(p.Wait.Item), bit(p.Wait.Undo), r.private.hide(p.Wait.Detail), bit(p.State.Ended()),
+			bit(r.Run.Crashes), bit(p.RebuildIsOwed)}
+	}
+	if err := tx.sampleEnds(seq, all); err != nil {
+		return err
+	}
+	return tx.sql.Do(sqlStoreStates, db.RowsByID(rows), tx.sql.Now(), seq)
+}
+
+// A step that has passed has an empty key, which no ticket has.
+const sqlAddSteps = `INSERT INTO run_steps (run_id, step, undo, item, ticket_id, passed, refusal_is_final, element, pivot)
+	SELECT CAST(value ->> 0 AS BIGINT), value ->> 1, CAST(value ->> 2 AS BIGINT), CAST(value ->> 3 AS BIGINT),
+	(SELECT id FROM outbox WHERE idempotency_key = value ->> 4), value ->> 5, CAST(value ->> 6 AS BIGINT), value ->> 7, CAST(value ->> 8 AS BIGINT)` + db.InRows
+
+func (tx *Tx) addSteps(all []PlannedRun) error {
+	var tickets []outbox.NewTicket
+	var rows [][]string
+	for _, r := range all {
+		for _, t := range r.Plan.Add {
+			ticket := outbox.NewTicket{OrderID: r.aggregate, EffectType: t.Effect, Payload: r.publicPayload(t), Key: r.keyOf(t.Ref), Traceparent: r.traceparent}
+			if t.Delay > 0 && !r.stops() { // a run that stops adds a step only to have it looked up
+				ticket.NotBefore = tx.timeIn(t.Delay)
+			}
+			if t.NotBefore.After(tx.timeIn(0)) {
+				ticket.NotBefore = t.NotBefore
+			}
+			tickets = append(tickets, ticket)
+			rows = append(rows, []string{decimal(r.ID), t.Step, bit(t.Undo), decimal(t.Item), ticket.Key, "", bit(t.RefusalIsFinal), t.Element, bit(t.Pivot)})
+		}
+		for _, t := range r.Plan.Pass {
+			rows = append(rows, []string{decimal(r.ID), t.Step, "0", "0", "", string(t.Status), "0", "", "0"})
+		}
+	}
+	added, err := outbox.InsertSteps(tx.outbox, tickets)
+	if err != nil {
+		return err
+	}
+	if added < len(tickets) {
+		return ErrStepKeyTaken
+	}
+	if err := tx.setPrivatePayloads(all); err != nil {
+		return err
+	}
+	return tx.linkSteps(all, rows)
+}
+
+// linkSteps ties the new tickets to their runs, and those of wide steps to their windows.
+func (tx *Tx) linkSteps(all []PlannedRun, rows [][]string) error {
+	var windows []window
+	for _, r := range all {
+		held, err := tx.holdWideSteps(r)
+		if err != nil {
+			return err
+		}
+		windows = append(windows, held...)
+	}
+	if err := tx.sql.ExecRows(sqlAddSteps, rows); err != nil {
+		return err
+	}
+	for _, w := range windows {
+		if err := tx.openWindow(w); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// timeIn is the time after a delay. A box that has booted in 1970 shows a time that no ticket can wait for, so its steps
+// wait until the clock is set.
+func (tx *Tx) timeIn(delay time.Duration) time.Time {
+	return time.UnixMilli(max(tx.sql.Now()+delay.Milliseconds(), form.EarliestNotBefore))
+}
+
+func (d DueRun) keyOf(ref workflow.Ref) string {
+	return form.StepKey(d.Run.Key, ref.Step, ref.Item, ref.Undo)
+}

@@ -1,0 +1,324 @@
+package runs
+
+import (
+	"slices"
+
+	"comanda/schema/workflow"
+	"comanda/store/db"
+	"comanda/store/outbox"
+)
+
+// This file has the acts that change a run's direction.
+
+// awaitsDecision reports whether a step that can't be undone has stopped the run's rollback.
+func (r Run) awaitsDecision() bool {
+	return r.WaitsFor == workflow.WaitsIrreversible || r.WaitsFor == workflow.WaitsLatePivot
+}
+
+func (tx *Tx) objectionToConfirmation(r Run, a RunAct) (string, error) {
+	objection, err := tx.objectionToCancel(r, a.NotSent)
+	if err != nil {
+		return "", err
+	}
+	if objection != "" || a.DoneSteps == nil {
+		return objection, nil
+	}
+	hasMoreDone, err := tx.hasMoreDone(r, a.DoneSteps)
+	if hasMoreDone {
+		return MoreDone, err
+	}
+	return "", err
+}
+
+// objectionToCancel keeps a request that is merely repeated from answering a question of the rollback.
+func (tx *Tx) objectionToCancel(r Run, notSent string) (string, error) {
+	doubted := r.doubtedStep()
+	switch {
+	case notSent != "" && notSent != doubted:
+		return "other_step", nil
+	case r.WaitsFor == workflow.WaitsLostRow:
+		return tx.objectionToLoss(r, notSent)
+	case notSent != "":
+		return "", nil
+	case doubted != "":
+		return "maybe_sent", nil
+	case r.awaitsDecision():
+		return "asks", nil
+	case r.State == workflow.RollingBack && r.held:
+		return "", nil
+	case r.State == workflow.RollingBack:
+		return tx.objectionToCallOff(r)
+	case r.Cancelled:
+		return "ending", nil
+	}
+	pivot, err := tx.ownPivotState(r.ID)
+	if err != nil {
+		return "", err
+	}
+	if pivot == atPivot {
+		return "pivot_open", nil
+	}
+	return "", nil
+}
+
+const sqlStepsToRepeat = `SELECT outbox.id FROM ` + withTickets + ` WHERE s.run_id` + inList + ` AND s.undo = 0
+	AND outbox.status || '' IN ('pending', 'processing') AND ` + outbox.StepIsInDoubt + ` ORDER BY outbox.id`
+
+// objectionToCallOff lets an operator cancel a run that a failure or a deadline has stopped, if its rollback would otherwise repeat
+// a step that it can't take back.
+func (tx *Tx) objectionToCallOff(r Run) (string, error) {
+	_, isCalledOff, err := tx.howCancelled(r.ID)
+	if err != nil {
+		return "", err
+	}
+	if isCalledOff {
+		return "rolling_back", nil
+	}
+	tree, err := tx.unfinishedTree(r)
+	if err != nil {
+		return "", err
+	}
+	tickets, err := db.Collect(tx.sql, sqlStepsToRepeat, []any{db.IDList(tree)}, db.ScanID)
+	if err != nil {
+		return "", err
+	}
+	steps, err := db.Map(tx.sql, tickets, tx.stepOf)
+	if !slices.ContainsFunc(steps, ticketStep.isIrreversible) {
+		return "rolling_back", err
+	}
+	return "", err
+}
+
+// doubtedStep returns the step whose tickets a rollback can't make, or "". A rollback makes those only of a step that a lost
+// database may have sent. A step that has lost its row is in doubt too.
+func (r Run) doubtedStep() string {
+	if r.WaitsFor == workflow.WaitsLostRow {
+		return r.WaitsStep
+	}
+	lacksTickets := r.WaitsFor.IsOfExpression() || r.WaitsFor == workflow.WaitsNoEffect || r.WaitsFor == workflow.WaitsKeyTaken
+	cannotPlanStep := lacksTickets && !r.WaitsUndo
+	isStopping := r.State == workflow.RollingBack || r.Cancelled
+	if !isStopping || !cannotPlanStep {
+		return ""
+	}
+	return r.WaitsStep
+}
+
+const (
+	goOn       = `UPDATE runs SET due = 1, version = version + 1, continued = max(continued, held), held = 0, plan_crashes = 0, waits_for = ''`
+	byOperator = `, cancelled = 1, order_cancelled = 0, cancelled_by = ''`
+
+	sqlContinue   = goOn + ` WHERE id = $1`
+	sqlCallOff    = goOn + `, called_off = 1 WHERE id = $1`
+	sqlNotSent    = goOn + `, unplanned_in_doubt = 0 WHERE id = $1`
+	sqlCancel     = goOn + byOperator + `, state = 'rolling_back' WHERE id = $1`
+	sqlEnd        = goOn + byOperator + `, state = 'running' WHERE id = $1`
+	sqlKeepCancel = goOn + `, order_cancelled = 1, cancelled_by = '` + keptForOperator + `' WHERE id = $1`
+	sqlGoForward  = goOn + `, cancelled = 0, called_off = 0, stalled = 0, state = 'running' WHERE id = $1`
+
+	sqlAcknowledge = `UPDATE run_steps AS s SET acknowledged = 1 WHERE run_id` + inList + ` AND undo = 0
+	AND (child IN ('left_steps', 'failed') OR ` + isDoneStep + `)`
+)
+
+func (tx *Tx) cancel(r Run, a RunAct) error {
+	if r.WaitsFor == workflow.WaitsLostRow {
+		return tx.cancelWithoutStep(r)
+	}
+	if a.NotSent != "" {
+		return tx.goOn(r, sqlNotSent)
+	}
+	cause := stopCause{isOperator: true, previewedAt: a.PreviewedAt}
+	hasSeenNothing := a.DoneSteps == nil && a.PreviewedAt == 0
+	if hasSeenNothing && r.State == workflow.Running {
+		cause.previewedAt = longAgo
+	}
+	pivot, err := tx.pivotState(r.ID)
+	if err != nil {
+		return err
+	}
+	if r.State == workflow.Running && pivot == atPivot { // objectionToCancel has found no doubt but a restore's
+		return tx.keepCancel(r, cause)
+	}
+	return tx.cancelAsItStands(r, cause)
+}
+
+// keepCancel has an operator's cancellation await the outcome of a pivot, as that of a ticket does. It ends the hold of the run and
+// its descendants, so that the pivot is looked up. The gate sends nothing meanwhile.
+func (tx *Tx) keepCancel(r Run, cause stopCause) error {
+	if err := tx.markDoneBeforeCancel(r.ID, cause); err != nil {
+		return err
+	}
+	if err := tx.goOn(r, sqlKeepCancel); err != nil {
+		return err
+	}
+	tree, err := tx.unfinishedTree(r)
+	if err != nil {
+		return err
+	}
+	return tx.release(tree)
+}
+
+func (tx *Tx) cancelAsItStands(r Run, cause stopCause) error {
+	if r.State == workflow.RollingBack { // it keeps its cause
+		if err := tx.cancelDuringRollback(r.ID, cause); err != nil {
+			return err
+		}
+		return tx.stop(r, sqlCallOff, cause)
+	}
+	pivot, err := tx.pivotState(r.ID)
+	if err != nil {
+		return err
+	}
+	if pivot == pastPivot {
+		return tx.stop(r, sqlEnd, cause)
+	}
+	return tx.stop(r, sqlCancel, cause)
+}
+
+// stop is goOn for an act that also stops the run's descendants.
+func (tx *Tx) stop(r Run, statement string, cause stopCause) error {
+	if err := tx.markDoneBeforeCancel(r.ID, cause); err != nil {
+		return err
+	}
+	if err := tx.goOn(r, statement); err != nil {
+		return err
+	}
+	if !r.isInTree {
+		return nil
+	}
+	return tx.stopDescendants([]int64{r.ID}, cause)
+}
+
+func (tx *Tx) resume(r Run) (err error) {
+	switch {
+	case r.WaitsFor == workflow.WaitsLostRow: // a hold after a restore is another question, and stays
+		return tx.takeStepAsDone(r)
+	case r.held, r.WaitsFor == workflow.WaitsInDoubt, r.WaitsFor == workflow.WaitsChild:
+		err = tx.continueAfterRestore(r)
+	case r.waitsAsRerun():
+		err = tx.continueRerun(r)
+	case r.WaitsFor == workflow.WaitsLatePivot:
+		return tx.goOn(r, sqlGoForward)
+	case r.WaitsFor == workflow.WaitsIrreversible:
+		err = tx.sql.Do(sqlAcknowledge, db.IDList([]int64{r.ID}))
+	case r.WaitsFor == workflow.WaitsChildFailed:
+		err = tx.decideOnChild(r.ID, workflow.Ref{Step: r.WaitsStep, Item: r.WaitsItem}, workflow.Discarded)
+	}
+	if err != nil {
+		return err
+	}
+	return tx.goOn(r, sqlContinue)
+}
+
+// goOn runs an act's statement, and lets the steps that the run has held back meet the gate again.
+func (tx *Tx) goOn(r Run, statement string) error {
+	if err := tx.sql.Do(statement, r.ID); err != nil {
+		return err
+	}
+	if !r.held && !r.awaitsDecision() {
+		return nil
+	}
+	return tx.releaseSteps([]int64{r.ID})
+}
+
+// The values of runs.cancelled_by.
+const (
+	byOrder     = ""
+	byTicket    = "ticket"
+	byDeadline  = "deadline"
+	byParent    = "parent"
+	byExclusive = "exclusive"
+
+	// An operator's cancellation awaits the outcome of the run's pivot. Or it was by a filter, has found the run past its pivot,
+	// and is kept for the next run of its chain. No cancelled run has this value.
+	keptForOperator = "filter"
+)
+
+// None of these acknowledges a step or ends the hold after a restore, since no operator has looked at the run.
+const (
+	requestCancel    = `UPDATE runs SET ` + replan + `, order_cancelled = 1`
+	ifGoingForward   = ` WHERE id = $1 AND state || '' = 'running' AND cancelled = 0`
+	sqlRequestCancel = requestCancel + `, cancelled_by = $2` + ifGoingForward
+	sqlCancelAtOnce  = requestCancel + `, cancelled_by = $2, cancelled = 1, state = 'rolling_back'` + ifGoingForward
+	// A deadline is left to the next plan, since all steps may have ended.
+	sqlPassDeadlines = requestCancel + `, cancelled_by = '` + byDeadline + `' WHERE id` + inList + ifForward + ` AND order_cancelled = 0`
+
+	// MayBeCancelled selects the rows of runs that CancelWithOrder takes.
+	MayBeCancelled = `runs.state || '' = 'running' AND runs.cancelled = 0 AND (runs.order_cancelled = 0 OR runs.cancelled_by = '` + byDeadline + `')`
+)
+
+// CancelWithOrder cancels a run whose order has ended.
+func CancelWithOrder(tx *Tx, run int64) error {
+	pivot, err := tx.pivotState(run)
+	if err != nil {
+		return err
+	}
+	return tx.requestCancel(run, pivot == beforePivot, byOrder, stopCause{})
+}
+
+// requestCancel is for a sender that can't be asked to try again. So at a pivot in flight or in doubt the planner keeps the
+// request until the outcome is known. A run past its pivot goes on, and hands the request to its next run.
+func (tx *Tx) requestCancel(run int64, atOnce bool, by string, cause stopCause) error {
+	outbox.MadeDue(tx.outbox)
+	if !atOnce {
+		return tx.sql.Do(sqlRequestCancel, run, by)
+	}
+	if err := tx.markDoneBeforeCancel(run, cause); err != nil {
+		return err
+	}
+	if err := tx.sql.Do(sqlCancelAtOnce, run, by); err != nil {
+		return err
+	}
+	return tx.stopChildrenOf(run, cause)
+}
+
+const (
+	sqlAnyPastPivot = `SELECT 1 FROM runs WHERE id` + inList + ` AND state || '' = 'running' AND cancelled = 0 AND ` + isPastPivot + ` LIMIT 1`
+	sqlEndChain     = requestCancel + `, cancelled_by = '` + keptForOperator + `' WHERE id = $1 AND ` + MayBeCancelled + ` AND ` + isPastPivot
+)
+
+// spareIfPastPivot lets a run finish that a cancellation by filter finds past its pivot, and ends its chain. The descendants of such
+// a run are spared too, since it can't finish without them, unless the filter names their own workflow.
+func (tx *Tx) spareIfPastPivot(r Run, a RunAct) (isSpared bool, err error) {
+	if r.State != workflow.Running || r.Cancelled {
+		return false, nil
+	}
+	ancestors, err := tx.lineage(r.ParentID)
+	if err != nil {
+		return false, err
+	}
+	ids := []int64{r.ID}
+	for _, ancestor := range ancestors {
+		if !a.ByWorkflow {
+			ids = append(ids, ancestor.ID)
+		}
+	}
+	isSpared, err = tx.sql.Find(sqlAnyPastPivot, []any{db.IDList(ids)}, new(int64))
+	if err != nil {
+		return false, err
+	}
+	if !isSpared {
+		return false, nil
+	}
+	return true, tx.endChain(r, a.Who)
+}
+
+// endChain has the next run start cancelled, if r is past its own pivot.
+func (tx *Tx) endChain(r Run, who string) error {
+	definition, err := tx.WorkflowDefinition(r.digest)
+	if err != nil {
+		return err
+	}
+	if definition.Again == "" {
+		return nil
+	}
+	ended, err := tx.sql.Exec(sqlEndChain, r.ID)
+	if err != nil {
+		return err
+	}
+	if ended == 0 {
+		return nil
+	}
+	outbox.MadeDue(tx.outbox)
+	return outbox.LogAs(tx.outbox, who, outbox.LogRunCancelled, "run "+decimal(r.ID), "it finishes, and its chain ends")
+}

@@ -1,0 +1,146 @@
+package runs
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+
+	"comanda/schema/workflow"
+	"comanda/store/db"
+	"comanda/store/outbox"
+)
+
+const (
+	sqlAddDefinition = `INSERT INTO workflow_definitions (digest, definition, has_undo, deadline_ms, exclusive) VALUES ($1, $2, $3, $4, $5) ON CONFLICT DO NOTHING`
+	sqlSetWorkflow   = `INSERT INTO workflows (name, digest, max_runs) VALUES ($1, $2, $3)
+	ON CONFLICT (name) DO UPDATE SET digest = excluded.digest, max_runs = excluded.max_runs WHERE workflows.digest <> excluded.digest`
+	// By runs_waiting. This start may have other effects, or more memory.
+	sqlReplanLacking = `UPDATE runs SET due = 1, version = version + 1 WHERE waits_for <> ''
+	AND waits_for IN ('` + string(workflow.WaitsNoEffect) + `', '` + string(workflow.WaitsExpression) + `', '` + string(workflow.WaitsKeyTaken) + `',
+	'` + string(workflow.WaitsMemory) + `')`
+)
+
+// SetWorkflows records the definitions with which new runs start, in every process of the database. It follows MakeReal,
+// and has the runs planned again that could not make a step's tickets. A workflow that is left out keeps its runs, and its
+// new tickets wait.
+func (tx *Tx) SetWorkflows(all []workflow.Definition, who string) error {
+	for _, d := range all {
+		digest, err := tx.addDefinition(d)
+		if err != nil {
+			return err
+		}
+		changed, err := tx.sql.Exec(sqlSetWorkflow, d.Name, digest, d.MaxRuns)
+		if err != nil {
+			return err
+		}
+		if err := tx.makeExclusive(d); err != nil {
+			return err
+		}
+		if changed > 0 {
+			err = tx.applyLimit(d)
+			if err != nil {
+				return err
+			}
+		}
+		if err := tx.markTrimmingEffects(d); err != nil {
+			return err
+		}
+		if err := outbox.MakeOneReal(tx.outbox, outbox.TargetAddress{Name: d.Name, URL: outbox.InWorkflow}, who); err != nil {
+			return err
+		}
+	}
+	return tx.sql.Do(sqlReplanLacking)
+}
+
+const (
+	isRemoved        = `CASE WHEN name IN (SELECT value FROM json_each($1, '$')) THEN 0 ELSE 1 END`
+	sqlMarkRemoved   = `UPDATE workflows SET removed = ` + isRemoved + ` WHERE removed <> ` + isRemoved + ` RETURNING name`
+	sqlReplanCallers = `UPDATE runs SET due = 1, version = version + 1 WHERE id IN (SELECT (SELECT run_id FROM run_steps WHERE ticket_id = outbox.id)
+	FROM outbox WHERE status = 'pending' AND effect_type = $1) AND state || '' = 'running'`
+)
+
+// KeepOnlyWorkflows has the runs wait that would start any other, by a step or by again. It comes before SetWorkflows.
+func KeepOnlyWorkflows(tx *Tx, names []string) error {
+	changed, err := db.Collect(tx.sql, sqlMarkRemoved, []any{db.TextList(names)}, db.ScanText)
+	if err != nil {
+		return err
+	}
+	return tx.sql.ForAll(len(changed), func(i int) error { return tx.sql.Do(sqlReplanCallers, changed[i]) })
+}
+
+// storedDefinition marks the definitions that check their members, since those of earlier releases have no mark and must not.
+type storedDefinition struct {
+	workflow.Definition
+	ChecksMembers bool `json:"checks_members,omitempty"`
+}
+
+func (tx *Tx) addDefinition(d workflow.Definition) (digest string, err error) {
+	text, _ := json.Marshal(storedDefinition{d, !d.AllowsAbsent}) // texts always can be
+	digest = fmt.Sprintf("%.10x", sha256.Sum256(text))
+	return digest, tx.sql.Do(sqlAddDefinition, digest, string(text), d.HasUndo(), d.DeadlineIn().Milliseconds(), d.Exclusive)
+}
+
+const sqlDefinition = `SELECT definition FROM workflow_definitions WHERE digest = $1`
+
+// WorkflowDefinition returns the definition with a digest, or ErrNotFound.
+func (tx *Tx) WorkflowDefinition(digest string) (workflow.Definition, error) {
+	d, found, err := db.First(tx.sql, sqlDefinition, []any{digest}, scanDefinition)
+	if err != nil {
+		return d, err
+	}
+	if !found {
+		return d, outbox.ErrNotFound
+	}
+	return d, nil
+}
+
+const sqlWorkflows = `SELECT (SELECT definition FROM workflow_definitions WHERE digest = w.digest) FROM workflows AS w ORDER BY name`
+
+// Workflows lists the newest definition of every workflow that the database has had, by name.
+func (tx *Tx) Workflows() ([]workflow.Definition, error) {
+	return db.Collect(tx.sql, sqlWorkflows, nil, scanDefinition)
+}
+
+func scanDefinition(scan func(...any) error, d *workflow.Definition) error {
+	var text string
+	if err := scan(&text); err != nil {
+		return err
+	}
+	decoded, err := decodeDefinition(text)
+	*d = decoded
+	return err
+}
+
+func decodeDefinition(text string) (workflow.Definition, error) {
+	var stored storedDefinition
+	if err := json.Unmarshal([]byte(text), &stored); err != nil {
+		return workflow.Definition{}, fmt.Errorf("read a workflow's definition: %w", err)
+	}
+	stored.AllowsAbsent = !stored.ChecksMembers
+	return stored.Definition, nil
+}
+
+// definitionCache decodes each definition once for a batch of runs. Its keys are digests.
+type definitionCache map[string]workflow.Definition
+
+func (c definitionCache) step(tx *Tx, digest, name string) (workflow.Step, error) {
+	_, isCached := c[digest]
+	if !isCached {
+		d, err := tx.WorkflowDefinition(digest)
+		if err != nil {
+			return workflow.Step{}, err
+		}
+		c[digest] = d
+	}
+	return stepNamed(c[digest], name), nil
+}
+
+// stepNamed returns the zero value if there is no such step.
+func stepNamed(d workflow.Definition, name string) workflow.Step {
+	for _, s := range d.Steps {
+		if s.Name == name {
+			return s
+		}
+	}
+	return workflow.Step{}
+}

@@ -1,0 +1,217 @@
+package runs
+
+import (
+	"encoding/json"
+	"slices"
+
+	"comanda/schema/workflow"
+	"comanda/store/db"
+	"comanda/store/outbox"
+)
+
+// A run with an open difference is held with its tree, whether it has an undo or not. Only its number continues it.
+
+// Direction is where a run is heading, or has ended.
+type Direction int
+
+// The directions.
+const (
+	Forward Direction = iota
+	Back
+	Halted // it ends as failed, without a rollback
+)
+
+// DirectionOf takes a run's State and Cancelled.
+func DirectionOf(state workflow.State, isCancelled bool) Direction {
+	switch {
+	case state == workflow.Failed, state == workflow.Running && isCancelled:
+		return Halted
+	case state == workflow.Running, state == workflow.Completed:
+		return Forward
+	}
+	return Back
+}
+
+// RunDifference is what the file that a restore has replaced knew of a run.
+type RunDifference struct {
+	RunID int64
+	// Outcome is the run's end there: completed, failed, rolled_back or cancelled. Otherwise it is begun, or rerun for a rerun that
+	// was made there too.
+	Outcome string
+
+	id          int64
+	isAlike     bool // the run is rolling back here too
+	isStillHeld bool
+}
+
+const (
+	differenceColumns = `r.id, d.id, d.kind, d.known, r.state, r.held = 1 AND r.ended_at IS NULL`
+
+	sqlDifferencesOfRuns = `SELECT ` + differenceColumns + ` FROM runs AS r JOIN outbox AS o ON o.id = r.id
+	JOIN comanda_differences AS d ON d.subject = o.idempotency_key AND d.kind = '` + string(outbox.OfRun) + `' WHERE r.id` + inList + `
+	UNION ALL SELECT ` + differenceColumns + ` FROM runs AS r JOIN outbox AS o ON o.id = r.id
+	JOIN runs AS earlier ON earlier.rerun_key = o.idempotency_key JOIN outbox AS e ON e.id = earlier.id
+	JOIN comanda_differences AS d ON d.subject = e.idempotency_key AND d.kind = '` + string(outbox.OfRerun) + `' WHERE r.id` + inList + `
+	ORDER BY 1, 2`
+)
+
+func scanDifference(scan func(...any) error, d *RunDifference) error {
+	var kind, text, state string
+	err := scan(&d.RunID, &d.id, &kind, &text, &state, &d.isStillHeld)
+	if kind == string(outbox.OfRerun) {
+		d.Outcome = "rerun"
+		return err
+	}
+	var known outbox.KnownRun
+	_ = json.Unmarshal([]byte(text), &known) // a damaged record still holds its run
+	d.Outcome = outcomeOf(known)
+	wentBack := d.Outcome == string(workflow.Cancelled) || d.Outcome == string(workflow.RolledBack)
+	d.isAlike = wentBack && state == string(workflow.RollingBack)
+	return err
+}
+
+func outcomeOf(known outbox.KnownRun) string {
+	state := workflow.State(known.State)
+	switch {
+	case state.Ended():
+		return known.State
+	case state == workflow.RollingBack && known.Cancelled:
+		return string(workflow.Cancelled)
+	case state == workflow.RollingBack:
+		return string(workflow.RolledBack)
+	case known.Cancelled:
+		return string(workflow.Failed)
+	}
+	return "begun"
+}
+
+func (tx *Tx) differencesOf(runs []int64) ([]RunDifference, error) {
+	hasAny, err := outbox.HasDifferences(tx.outbox)
+	if err != nil {
+		return nil, err
+	}
+	if !hasAny {
+		return nil, nil
+	}
+	return db.Collect(tx.sql, sqlDifferencesOfRuns, []any{db.IDList(runs)}, scanDifference)
+}
+
+// differencesOfTree is for a run that is held.
+func (tx *Tx) differencesOfTree(r Run) ([]RunDifference, error) {
+	if !r.held {
+		return nil, nil
+	}
+	if !r.isInTree {
+		return tx.differencesOf([]int64{r.ID})
+	}
+	tree, err := WithDescendants(tx, r.root)
+	if err != nil {
+		return nil, err
+	}
+	return tx.differencesOf(tree)
+}
+
+// holdingDifference returns the first difference that holds a run's tree, or nil.
+func (tx *Tx) holdingDifference(r Run) (*RunDifference, error) {
+	all, err := tx.differencesOfTree(r)
+	i := slices.IndexFunc(all, func(d RunDifference) bool { return d.isStillHeld && !d.isAlike })
+	if i < 0 {
+		return nil, err
+	}
+	return &all[i], err
+}
+
+// ContinuesOnlyByNumber reports whether continuing all restored runs must leave a run out.
+func (tx *Tx) ContinuesOnlyByNumber(r Run) (bool, error) {
+	difference, err := tx.holdingDifference(r)
+	return difference != nil || r.MayHaveBranched, err
+}
+
+// closeDifferences follows an act on a run that was held. A descendant that stays held keeps its difference.
+func (tx *Tx) closeDifferences(before Run) error {
+	all, err := tx.differencesOfTree(before)
+	if err != nil {
+		return err
+	}
+	for _, d := range all {
+		if d.isStillHeld {
+			continue
+		}
+		if _, err := outbox.CloseDifference(tx.outbox, d.id); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+const (
+	// The run may have started after the catch-up. The id of a difference is a sequence number from just after its restore.
+	sqlDoubtDiffering = `UPDATE runs SET unplanned_in_doubt = 1, doubted_seq = (SELECT coalesce(max(seq), 1) FROM epochs WHERE seq < $2)
+	WHERE id = $1 AND doubted_seq = 0 AND ended_at IS NULL`
+	sqlRootsOfUnfinished = `SELECT coalesce(root_id, id) FROM runs WHERE id` + inList + ` AND ended_at IS NULL`
+)
+
+// holdDiffering holds those of some runs that have an open difference, even if an operator has let their trees go on before.
+func (tx *Tx) holdDiffering(runs []int64) error {
+	all, err := tx.differencesOf(runs)
+	if err != nil {
+		return err
+	}
+	if len(all) == 0 {
+		return nil
+	}
+	if err := tx.sql.NoDraft(); err != nil {
+		return err
+	}
+	var differing []int64
+	for _, d := range all {
+		if err := tx.sql.Do(sqlDoubtDiffering, d.RunID, d.id); err != nil {
+			return err
+		}
+		differing = append(differing, d.RunID)
+	}
+	roots, err := db.Collect(tx.sql, sqlRootsOfUnfinished, []any{db.IDList(differing)}, db.ScanID)
+	if err != nil {
+		return err
+	}
+	return tx.holdTrees(roots)
+}
+
+const sqlUnfinishedRuns = `SELECT id FROM runs WHERE ` + isUnfinished
+
+// HoldDifferingRuns is for a restore that has recorded its differences.
+func HoldDifferingRuns(tx *Tx) error {
+	unfinished, err := db.Collect(tx.sql, sqlUnfinishedRuns, nil, db.ScanID)
+	if err != nil {
+		return err
+	}
+	return tx.holdDiffering(unfinished)
+}
+
+// parkDiffering returns the claimed tickets that may start their runs. The replaced file may have discarded one before its start.
+func (tx *Tx) parkDiffering(token string, tickets []outbox.Ticket) (admitted []outbox.Ticket, err error) {
+	hasAny, err := outbox.HasDifferences(tx.outbox)
+	if err != nil {
+		return nil, err
+	}
+	if !hasAny {
+		return tickets, nil
+	}
+	if err := tx.sql.NoDraft(); err != nil {
+		return nil, err
+	}
+	for _, t := range tickets {
+		why, err := outbox.WhyHeld(tx.outbox, t)
+		if err != nil {
+			return nil, err
+		}
+		if why == (outbox.Why{}) {
+			admitted = append(admitted, t)
+			continue
+		}
+		if _, err := tx.outbox.ParkFor(token, t.ID, why); err != nil {
+			return nil, err
+		}
+	}
+	return admitted, nil
+}

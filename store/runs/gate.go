@@ -1,0 +1,240 @@
+package runs
+
+import (
+	"cmp"
+
+	"comanda/schema/workflow"
+	"comanda/store/outbox"
+)
+
+// StepGate is what a run says to a send of one of its tickets. The zero value lets it go.
+type StepGate struct {
+	Held         bool // the run waits for a person after a restore, or its tree does for a lost row or a late success
+	Stopped      bool // the run no longer wants the ticket. A send in doubt may still be repeated, to learn its outcome
+	NoRepeat     bool // with Stopped: not even that
+	PastDeadline bool // so its next plan is likely to withdraw the ticket
+
+	CancelIsDue bool // a cancellation of its run, its chain or an ancestor is committed, and has yet to stop the run
+	// CancelAwaitsPivot is for a ticket of a pivot, or for any ticket if only a lost database may have begun the pivot. A
+	// cancellation is kept until the open tickets of the pivot have ended, and would lapse with the pivot's success.
+	CancelAwaitsPivot bool
+	// Irreversible says that its run is cancelled or past its deadline, and that the step is required, has no undo and is no pivot.
+	Irreversible bool
+	CalledOff    bool // with Irreversible: by a ticket, an operator or an order, and not merely by a deadline or a failure
+
+	PayloadIsStale bool // a refresh has changed its expression, so it may go out only to repeat a send in doubt
+
+	LacksPlace bool // its run or an ancestor has freed its place under max-runs, and has not got one again
+
+	runToPlan int64 // see Tx.ReplanForGate
+}
+
+const (
+	isEnding = `(r.cancelled = 1 AND r.state IN ('running', 'failed'))`
+	// For a list of three SQLite would build a temporary table at every send.
+	isStopped = `(` + isEnding + ` OR s.undo = 0 AND (r.state IN ('rolling_back', 'rolled_back') OR r.state = 'cancelled'))`
+	// A pivot that has a ticket may turn out done, which stops every undo.
+	isUndoAtPivot = `(s.undo = 1 AND (SELECT 1 FROM run_steps AS p WHERE p.run_id = s.run_id AND p.pivot = 1 LIMIT 1) IS NOT NULL)`
+	// The next plan decides on this cancellation. That of a deadline is PastDeadline.
+	keepsCancel   = `(r.order_cancelled = 1 AND r.cancelled = 0 AND r.state = 'running' AND r.cancelled_by <> '` + byDeadline + `')`
+	hasKeptCancel = `(s.undo = 0 AND ` + keepsCancel + `)`
+	lacksPlace    = `(r.queue_place <> 0 AND r.cancelled = 0 AND r.state = 'running')`
+	// deadlineAt is 0 for one that has fired, and NULL without one.
+	deadlineAt   = `CASE r.cancelled_by WHEN '` + byDeadline + `' THEN 0 ELSE (SELECT t.due_at FROM run_timers AS t WHERE t.run_id = r.id AND t.step = '') END`
+	sqlStepFacts = `SELECT r.held = 1 OR ` + treeHasLostRow + `, ` + undoesLostStep + `,
+	` + isStopped + `, ` + isUndoAtPivot + `, CASE s.undo WHEN 0 THEN ` + deadlineAt + ` END,
+	CASE WHEN s.undo = 0 AND r.deadline_above = 1 THEN r.parent_id ELSE 0 END, s.undo = 0 AND ` + outbox.AnyCancellationIsDue + `, r.id,
+	s.stale_payload = 1, ` + hasKeptCancel + `, s.undo = 0 AND ` + treeKeepsDone + `, s.pivot = 1, ` + lacksPlace + `
+	FROM run_steps AS s JOIN runs AS r ON r.id = s.run_id WHERE s.ticket_id = $1`
+
+	// StepIsHeld selects the rows of outbox for which AskStepGate may not return the zero value. $2 is the current time.
+	StepIsHeld = `coalesce((SELECT s.stale_payload = 1 OR ` + outbox.AnyCancellationIsDue + `
+		OR (SELECT r.held = 1 OR r.deadline_above = 1 OR r.queue_place <> 0 OR ` + isStopped + ` OR ` + isUndoAtPivot + ` OR ` + hasKeptCancel + `
+		OR ` + treeHasLostRow + ` OR ` + undoesLostStep + ` OR ` + treeKeepsDone + `
+		OR ` + deadlineAt + ` <= CASE outbox.status WHEN 'processing' THEN outbox.claimed_at ELSE 9223372036854775807 END FROM runs AS r WHERE r.id = s.run_id)
+	FROM run_steps AS s WHERE s.ticket_id = outbox.id), FALSE)`
+)
+
+// AskStepGate is called in the transaction that begins a send. It costs a ticket that is no step nothing.
+func (tx *Tx) AskStepGate(t outbox.Ticket) (gate StepGate, err error) {
+	if !outbox.IsStepKey(t.Key) {
+		return gate, nil
+	}
+	var undoesLoss, undoAtPivot, anyCancelIsDue, cancelIsKept, keepsDone, isPivot bool
+	var deadlineAt *int64
+	var parent int64 // 0 unless an ancestor can hold the step
+	var run int64
+	facts := []any{&gate.Held, &undoesLoss, &gate.Stopped, &undoAtPivot, &deadlineAt, &parent, &anyCancelIsDue, &run,
+		&gate.PayloadIsStale, &cancelIsKept, &keepsDone, &isPivot, &gate.LacksPlace}
+	if _, err := tx.sql.Find(sqlStepFacts, []any{t.ID, tx.sql.Now()}, facts...); err != nil {
+		return gate, err
+	}
+	if undoesLoss {
+		return StepGate{Held: gate.Held, Stopped: true, NoRepeat: true}, nil
+	}
+	if keepsDone && !gate.Stopped {
+		gate.runToPlan, err = tx.rerunWithLateSuccess(run, t.ID)
+		if err != nil {
+			return gate, err
+		}
+		gate.Held = gate.Held || gate.runToPlan != 0
+	}
+	if anyCancelIsDue {
+		gate.CancelIsDue, err = tx.cancelIsDue(run)
+		if err != nil {
+			return gate, err
+		}
+	}
+	if cancelIsKept { // once a pivot's doubt has ended, its next send may be quicker than the planner
+		pivot, err := tx.pivotState(run)
+		if err != nil {
+			return gate, err
+		}
+		ownPivot, err := tx.ownPivotState(run)
+		if err != nil {
+			return gate, err
+		}
+		gate.CancelIsDue = gate.CancelIsDue || pivot < atPivot
+		gate.CancelAwaitsPivot = pivot == atPivot && (isPivot || ownPivot == beforePivot)
+	}
+	above, err := tx.askAncestors(parent)
+	if err != nil {
+		return gate, err
+	}
+	gate.CancelIsDue = gate.CancelIsDue || above.cancels
+	gate.CancelAwaitsPivot = gate.CancelAwaitsPivot || above.awaitsPivot
+	gate.LacksPlace = gate.LacksPlace || above.lacksPlace
+	gate.runToPlan = cmp.Or(gate.runToPlan, above.run)
+	isOverdue := above.isOverdue || (deadlineAt != nil && *deadlineAt <= tx.sql.Now())
+	if !gate.Stopped && !undoAtPivot && !isOverdue {
+		return gate, nil
+	}
+	step, err := tx.stepOf(t.ID)
+	if err != nil {
+		return gate, err
+	}
+	if isOverdue && !gate.Stopped { // after downtime the lanes may be quicker than the planner
+		areHeld, err := tx.timersAreHeld()
+		gate.PastDeadline = !areHeld && !step.runIsPastPivot
+		gate.Irreversible = gate.PastDeadline && step.isIrreversible()
+		return gate, err
+	}
+	if undoAtPivot && step.runIsPastPivot {
+		return StepGate{Held: gate.Held, Stopped: true, NoRepeat: true}, nil
+	}
+	if step.Optional && step.Undo == "" { // the planner abandons it if it is at-least-once
+		delivery, err := tx.outbox.DeliveryOf(t)
+		gate.NoRepeat = delivery == outbox.AtLeastOnce
+		return gate, err
+	}
+	if step.isIrreversible() {
+		gate.Irreversible, gate.CalledOff, err = tx.howCancelled(run)
+	}
+	return gate, err
+}
+
+// ticketStep is the step to which a ticket belongs.
+type ticketStep struct {
+	workflow.Step  // the zero value for a ticket of no run
+	refusalIsFinal bool
+	runIsPastPivot bool
+	definition     workflow.Definition
+}
+
+func (s ticketStep) isIrreversible() bool {
+	staysDone := s.Undo == "" && !s.ReadOnly
+	return staysDone && !s.Optional && !s.Pivot
+}
+
+const sqlStepOfTicket = `SELECT (SELECT definition FROM workflow_definitions WHERE digest = runs.digest), own.step, own.refusal_is_final = 1, ` + isPastPivot + `
+	FROM run_steps AS own JOIN runs ON runs.id = own.run_id WHERE own.ticket_id = $1`
+
+func (tx *Tx) stepOf(ticket int64) (step ticketStep, err error) {
+	var text string
+	found, err := tx.sql.Find(sqlStepOfTicket, []any{ticket}, &text, &step.Name, &step.refusalIsFinal, &step.runIsPastPivot)
+	if err != nil {
+		return step, err
+	}
+	if !found {
+		return step, nil
+	}
+	definition, err := decodeDefinition(text)
+	if err != nil {
+		return step, err
+	}
+	step.Step = stepNamed(definition, step.Name)
+	step.definition = definition
+	return step, nil
+}
+
+const sqlStartedRun = `SELECT 1 FROM runs WHERE id = $1`
+
+// FactsOf reads what a ticket's run has to say to a person's act.
+func FactsOf(tx *Tx, t outbox.Ticket) (f outbox.StepFacts, err error) {
+	if outbox.IsStepKey(t.Key) {
+		f, err = tx.factsOfStep(t)
+		if err != nil {
+			return f, err
+		}
+	}
+	if !f.IsStep && outbox.IsOwnEffect(t.EffectType) && t.Status == outbox.StatusDone {
+		f.StartedRun, err = tx.sql.Find(sqlStartedRun, []any{t.ID}, new(int64))
+	}
+	return f, err
+}
+
+func (tx *Tx) factsOfStep(t outbox.Ticket) (outbox.StepFacts, error) {
+	var gate StepGate
+	var step ticketStep
+	err := tx.sql.Together(
+		func() (err error) { gate, err = tx.AskStepGate(t); return err },
+		func() (err error) { step, err = tx.stepOf(t.ID); return err })
+	awaitsRetry := step.runIsPastPivot && !step.Optional
+	facts := outbox.StepFacts{IsStep: step.Name != "", Held: gate.Held, Stopped: gate.Stopped, RefusalIsFinal: step.refusalIsFinal && !awaitsRetry}
+	facts.ForbidsRepeat = gate.NoRepeat || gate.CalledOff
+	if err != nil {
+		return facts, err
+	}
+	if t.Status != outbox.StatusReview {
+		return facts, nil
+	}
+	overtaken, err := tx.OvertakenRun(t)
+	facts.IsOvertaken = overtaken != 0
+	return facts, err
+}
+
+// cancelDueWaitMS matters only if the cancellation is discarded or deleted, since its dispatch releases the steps. With a shorter
+// wait, held steps would use up their effect's rate.
+const cancelDueWaitMS = 60_000
+
+// ReplanForGate makes the run due whose next plan decides on a held step, since the step's own ticket would not reach that run. It
+// is a rerun that must ask about a late success, or an ancestor that must stop or queue again.
+func (tx *Tx) ReplanForGate(gate StepGate) error {
+	if gate.runToPlan == 0 {
+		return nil
+	}
+	outbox.MadeDue(tx.outbox)
+	return tx.sql.Do(sqlWakeParent, gate.runToPlan)
+}
+
+// HoldStep gives up the claim of a step that its run does not let go. It stays pending until a plan withdraws it, or a
+// person has its run go on. False means that the claim was lost.
+func (tx *Tx) HoldStep(token string, ticket int64, gate StepGate) (bool, error) {
+	if gate.CancelIsDue && !gate.Held {
+		why := outbox.NewWhy("it waits until a relay has handled the cancellation of its run", outbox.CauseRunHolds, "kind", "cancellation")
+		return tx.outbox.Requeue(token, ticket, outbox.Requeue{WaitMS: cancelDueWaitMS}.For(why))
+	}
+	why := outbox.NewWhy("its run no longer wants it", outbox.CauseRunHolds, "kind", "stopped")
+	switch {
+	case gate.Held:
+		why = outbox.NewWhy("its run waits for a person to continue or cancel it", outbox.CauseRunHolds, "kind", "restored")
+	case gate.PayloadIsStale && !gate.Stopped:
+		why = outbox.NewWhy("it waits until its payload is rebuilt after a refresh", outbox.CauseRunHolds, "kind", "refresh")
+		if err := tx.sql.Do(sqlRunIsDue, ticket); err != nil {
+			return false, err
+		}
+	case gate.LacksPlace && !gate.Stopped:
+		why = outbox.NewWhy("its run waits for a place under max-runs", outbox.CauseRunHolds, "kind", "queue")
+	}
+	return outbox.HoldStep(tx.outbox, token, ticket, why)
+}

@@ -1,0 +1,302 @@
+package runs
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"comanda/schema/workflow"
+	"comanda/store/db"
+	"comanda/store/outbox"
+)
+
+// Run is one run of a workflow. Times are Unix milliseconds.
+type Run struct {
+	ID          int64          `json:"id"` // that of the ticket which has started it
+	Key         string         `json:"idempotency_key"`
+	Workflow    string         `json:"workflow"`
+	AggregateID string         `json:"aggregate_id"`
+	State       workflow.State `json:"state"`
+	Cancelled   bool           `json:"cancelled"`   // by a person, with its order, or as CancelledBy says
+	FailedStep  string         `json:"failed_step"` // or ""
+	Incomplete  bool           `json:"incomplete"`  // a person has discarded an undo
+	StartedAt   int64          `json:"started_at"`
+	EndedAt     *int64         `json:"ended_at"`
+
+	// CancelledWithOrder says that a rule has started it for an order, and that order's end has cancelled it.
+	CancelledWithOrder bool `json:"cancelled_with_order,omitempty"`
+	// CancelledBy is "ticket", "deadline", "parent" or "restore" if one of those has cancelled it, and "exclusive" if it was dropped.
+	CancelledBy string `json:"cancelled_by,omitempty"`
+	// IsSpared is set only by ActOnRun: a cancellation has left the run alone, since it is past its pivot.
+	IsSpared bool `json:"-"`
+
+	// WaitsFor is why it needs a person, or "". The next fields say where, as in workflow.Wait.
+	WaitsFor    workflow.WaitCause `json:"waits_for"`
+	WaitsStep   string             `json:"waits_step,omitempty"`
+	WaitsItem   int                `json:"waits_item,omitempty"`
+	WaitsUndo   bool               `json:"waits_undo,omitempty"`
+	WaitsDetail string             `json:"waits_detail,omitempty"`
+	// MayHaveBranched says that it waits after a restore, since a timer may have sent it down another branch in the lost database.
+	MayHaveBranched bool `json:"may_have_branched,omitempty"`
+
+	ParentID int64 `json:"parent_id,omitempty"`
+	Queued   bool  `json:"queued,omitempty"` // it waits for its turn under exclusive or max-runs
+	// LimitValue is what max-runs-by has given for it, or "". A number is written as text.
+	LimitValue string `json:"limit_value,omitempty"`
+	IsLimited  bool   `json:"limited,omitempty"` // it has started under max-runs
+
+	// Its place in a chain. The first run has only NextID. The other runs may have been pruned.
+	FirstKey   string `json:"first_key,omitempty"`
+	Iteration  int64  `json:"iteration,omitempty"`
+	PreviousID int64  `json:"previous_id,omitempty"`
+	NextID     int64  `json:"next_id,omitempty"`
+
+	// RerunAs is the key of its rerun, or "". Signals and cancellations for this run go there.
+	RerunAs string `json:"rerun_key,omitempty"`
+	// KeptFrom is the run that this one repeats, if it has kept what was done there. Otherwise it is 0.
+	KeptFrom int64 `json:"kept_from,omitempty"`
+	// At is set only by Tx.LocateRuns, as for a list.
+	At *RunPosition `json:"at,omitempty"`
+
+	isInTree bool
+	queueKey *string // nil unless it is exclusive, or has a value of max-runs-by
+	root     int64   // of its tree; mostly its own id
+	first    int64   // of its chain; mostly its own id
+	digest   string
+	held     bool
+
+	isDismissed bool
+}
+
+const runColumns = `r.id, o.idempotency_key, r.workflow, o.aggregate_id, r.state, r.cancelled = 1, r.failed_step, r.incomplete = 1, r.started_at, r.ended_at,
+	r.waits_for, r.waits_step, r.waits_item, r.waits_undo = 1, r.waits_detail, r.digest, r.held = 1, r.cancelled = 1 AND r.order_cancelled = 1 AND r.cancelled_by = '',
+	CASE r.cancelled WHEN 1 THEN r.cancelled_by ELSE '' END, coalesce(r.parent_id, 0), r.queue_place > 0 AND r.state = 'running', coalesce(r.first_key, ''),
+	coalesce(nullif(r.iteration, 1), 0), coalesce(r.previous_id, 0), coalesce(r.next_id, 0), r.parent_id IS NOT NULL OR r.descendants > 0,
+	CASE WHEN r.rerun_key IS NULL THEN '' WHEN coalesce((SELECT status FROM outbox WHERE idempotency_key = r.rerun_key), (SELECT status FROM outbox
+		WHERE idempotency_key = (SELECT root.rerun_key FROM runs AS root WHERE root.id = r.root_id))) = 'discarded' THEN '' ELSE r.rerun_key END,
+	coalesce(r.root_id, r.id), coalesce(r.first_id, r.id), coalesce(r.kept_from, 0), r.dismissed = 1, r.exclusive_to, r.is_limited = 1,
+	r.held = 1 AND r.may_have_branched = 1`
+
+func scanRun(scan func(...any) error, r *Run) error {
+	err := scan(&r.ID, &r.Key, &r.Workflow, &r.AggregateID, (*string)(&r.State), &r.Cancelled, &r.FailedStep, &r.Incomplete, &r.StartedAt, &r.EndedAt,
+		(*string)(&r.WaitsFor), &r.WaitsStep, &r.WaitsItem, &r.WaitsUndo, &r.WaitsDetail, &r.digest, &r.held, &r.CancelledWithOrder, &r.CancelledBy,
+		&r.ParentID, &r.Queued, &r.FirstKey, &r.Iteration, &r.PreviousID, &r.NextID, &r.isInTree, &r.RerunAs, &r.root, &r.first,
+		&r.KeptFrom, &r.isDismissed, &r.queueKey, &r.IsLimited, &r.MayHaveBranched)
+	if r.IsLimited && r.queueKey != nil {
+		r.LimitValue = *r.queueKey
+	}
+	if r.WaitsFor == "" { // an act has ended the wait, and the next plan clears the rest
+		r.WaitsStep = ""
+		r.WaitsItem = 0
+		r.WaitsUndo = false
+		r.WaitsDetail = ""
+	}
+	return err
+}
+
+const (
+	selectRuns  = `SELECT ` + runColumns + ` FROM runs AS r JOIN outbox AS o ON o.id = r.id`
+	sqlRun      = selectRuns + ` WHERE r.id = $1`
+	sqlRunByKey = selectRuns + ` WHERE r.id = coalesce((SELECT id FROM runs WHERE first_key = $1 AND next_id IS NULL),
+	(SELECT id FROM outbox WHERE idempotency_key = $1))`
+	sqlRuns = selectRuns + ` WHERE r.id` + inList + ` ORDER BY r.id`
+	// PostgreSQL gets an array, for the reason that postgres.Text gives.
+	sqlRunsByKeys = selectRuns + ` WHERE r.id /*SQLite*/ IN /*PostgreSQL = ANY (ARRAY*/ (SELECT coalesce(
+		(SELECT runs.id FROM runs WHERE first_key = value AND next_id IS NULL),
+		(SELECT outbox.id FROM outbox WHERE idempotency_key = value))
+	FROM json_each($1, '$')) /*SQLite*/ /*PostgreSQL )*/`
+	sqlRunOfOne = selectRuns + ` WHERE r.id = coalesce((SELECT id FROM runs WHERE id = $1), (SELECT run_id FROM run_steps WHERE ticket_id = $1),
+	(SELECT id FROM outbox WHERE idempotency_key = (SELECT run_key FROM run_signals WHERE ticket_id = $1)))`
+)
+
+// Run returns one run, or ErrNotFound.
+func (tx *Tx) Run(id int64) (Run, error) { return tx.oneRun(sqlRun, id) }
+
+// RunByKey returns the run with an idempotency key. It returns ErrNotFound also while that key's ticket waits to start
+// it, and after the run was pruned. The first key of a chain gives its newest run.
+func (tx *Tx) RunByKey(key string) (Run, error) { return tx.oneRun(sqlRunByKey, key) }
+
+// RunOfTicket returns the run that a ticket has started, or is a step or a signal of, or ErrNotFound.
+func (tx *Tx) RunOfTicket(ticket int64) (Run, error) { return tx.oneRun(sqlRunOfOne, ticket) }
+
+func (tx *Tx) oneRun(query string, arg any) (Run, error) {
+	r, found, err := db.First(tx.sql, query, []any{arg}, scanRun)
+	if err != nil {
+		return r, err
+	}
+	if !found {
+		return r, outbox.ErrNotFound
+	}
+	return r, nil
+}
+
+// RunFilter chooses runs; an empty field chooses all.
+type RunFilter struct {
+	Workflow    string
+	State       workflow.State
+	AggregateID string
+	Waiting     bool               // only those that need a person
+	WaitsFor    workflow.WaitCause // only those that need one for this cause
+	Before      int64              // only ids below this one; 0 means from the newest on
+	Limit       int
+
+	Since, Until int64 // only those that started from Since and before Until, in Unix milliseconds; 0 is no bound
+
+	Step, Cause string // only those with such a RunPosition
+	HTTPStatus  int    // only those for which Tx.RunHasStatus holds
+}
+
+func (f RunFilter) hasPosition() bool { return f.Step != "" || f.Cause != "" || f.HTTPStatus != 0 }
+
+// hasOwnCause leaves out the ancestors of a run that waits, so that one cause is listed and counted once.
+const hasOwnCause = `waits_for || '' <> '` + string(workflow.WaitsChild) + `'`
+
+// The lists run newest first. Each chooses its ids in one index. The concatenations keep the planner from the others.
+const (
+	inRange = `id < $1 AND id >= $3 AND started_at + 0 >= $4 AND started_at + 0 < $5`
+	matches = ` AND ` + inRange + ` AND ($6 = '' OR workflow || '' = $6) AND ($7 = '' OR state || '' = $7)
+	AND ($11 = '' OR waits_for || '' = $11) AND ` + standsAt
+	newest = ` ORDER BY id DESC LIMIT $2) ORDER BY r.id DESC`
+
+	sqlAllRuns       = selectRuns + ` WHERE r.id IN (SELECT id FROM runs WHERE ` + inRange + newest
+	sqlWaitingRuns   = selectRuns + ` WHERE r.id IN (SELECT id FROM runs WHERE waits_for <> '' AND ($11 <> '' OR ` + hasOwnCause + `)` + matches + newest
+	sqlRunsInState   = selectRuns + ` WHERE r.id IN (SELECT id FROM runs WHERE state = $7 AND workflow = $6 AND ` + inRange + ` AND ` + standsAt + newest
+	sqlAggregateRuns = selectRuns + ` WHERE r.id IN (SELECT id FROM runs WHERE id IN (SELECT id FROM outbox WHERE aggregate_id = $12)
+	AND (NOT $13 OR waits_for || '' <> '' AND ` + hasOwnCause + `)` + matches + newest
+
+	// By runs_by_start. A run that was scheduled for later has an early id, so ids alone don't tell the time.
+	sqlIDsInTime = `SELECT coalesce(min(id + 0), 1), coalesce(max(id + 0), 0) FROM runs WHERE started_at >= $1 AND started_at < $2`
+)
+
+// rangeOf returns the arguments of inRange and newest.
+func (tx *Tx) rangeOf(f RunFilter) ([]any, error) {
+	since, until := cmp.Or(f.Since, math.MinInt64), cmp.Or(f.Until, math.MaxInt64)
+	first, last := int64(math.MinInt64), int64(math.MaxInt64-1)
+	if f.Since != 0 || f.Until != 0 {
+		if _, err := tx.sql.Find(sqlIDsInTime, []any{since, until}, &first, &last); err != nil {
+			return nil, err
+		}
+	}
+	return []any{min(cmp.Or(f.Before, math.MaxInt64), last+1), f.Limit, first, since, until}, nil
+}
+
+// Runs lists runs, newest first.
+func (tx *Tx) Runs(f RunFilter) ([]Run, error) {
+	if f.HTTPStatus != 0 {
+		return tx.runsWithStatus(f)
+	}
+	return tx.runsOfAnyStatus(f)
+}
+
+func (tx *Tx) runsOfAnyStatus(f RunFilter) ([]Run, error) {
+	bounds, err := tx.rangeOf(f)
+	if err != nil {
+		return nil, err
+	}
+	if f.WaitsFor == "" && slices.Contains(operatorCauses, workflow.WaitCause(f.Cause)) { // that has an index
+		f.WaitsFor = workflow.WaitCause(f.Cause)
+	}
+	args := slices.Concat(bounds, []any{f.Workflow, string(f.State), f.Step, f.Cause, tx.sql.Now(), string(f.WaitsFor)})
+	switch {
+	case f.AggregateID != "":
+		return db.Collect(tx.sql, sqlAggregateRuns, append(args, f.AggregateID, f.Waiting), scanRun)
+	case f.Waiting, f.WaitsFor != "":
+		return db.Collect(tx.sql, sqlWaitingRuns, args, scanRun)
+	case f.Workflow == "" && f.State == "" && !f.hasPosition():
+		return db.Collect(tx.sql, sqlAllRuns, bounds, scanRun)
+	}
+	return tx.mergeRuns(f, bounds)
+}
+
+// mergeRuns reads each matching pair of workflow and state, so that a rare one is not searched for among all others.
+func (tx *Tx) mergeRuns(f RunFilter, bounds []any) ([]Run, error) {
+	counts, err := tx.RunCounts()
+	if err != nil {
+		return nil, err
+	}
+	counts = slices.DeleteFunc(counts, func(c RunCount) bool {
+		standsNowhere := f.hasPosition() && c.State == workflow.Completed
+		return c.Workflow != cmp.Or(f.Workflow, c.Workflow) || c.State != cmp.Or(f.State, c.State) || standsNowhere
+	})
+	lists, err := db.Map(tx.sql, counts, func(c RunCount) ([]Run, error) {
+		args := slices.Concat(bounds, []any{c.Workflow, string(c.State), f.Step, f.Cause, tx.sql.Now()})
+		return db.Collect(tx.sql, sqlRunsInState, args, scanRun)
+	})
+	if err != nil {
+		return nil, err
+	}
+	all := append([]Run{}, slices.Concat(lists...)...)
+	slices.SortFunc(all, func(a, b Run) int { return cmp.Compare(b.ID, a.ID) })
+	return all[:min(len(all), f.Limit)], nil
+}
+
+// RunCount is how many runs of a workflow are in a state.
+type RunCount struct {
+	Workflow string         `json:"workflow"`
+	State    workflow.State `json:"state"`
+	N        int64          `json:"n"`
+}
+
+const sqlRunCounts = `SELECT workflow, state, n FROM run_counts WHERE n > 0 ORDER BY workflow, state`
+
+// RunCounts counts the runs that are not pruned. Its cost does not grow with their number.
+func (tx *Tx) RunCounts() ([]RunCount, error) {
+	return db.Collect(tx.sql, sqlRunCounts, nil, func(scan func(...any) error, c *RunCount) error {
+		return scan(&c.Workflow, (*string)(&c.State), &c.N)
+	})
+}
+
+// WaitingRuns is how many runs of a workflow need a person for one cause.
+type WaitingRuns struct {
+	Workflow string             `json:"workflow"`
+	Cause    workflow.WaitCause `json:"waits_for"`
+	N        int64              `json:"n"`
+}
+
+// By runs_waiting.
+const sqlCountWaiting = `SELECT workflow || '', waits_for, count(*) FROM runs WHERE waits_for <> '' AND ` + hasOwnCause + ` GROUP BY 1, 2 ORDER BY 1, 2`
+
+// CountWaitingRuns counts the runs that need a person.
+func (tx *Tx) CountWaitingRuns() ([]WaitingRuns, error) {
+	return db.Collect(tx.sql, sqlCountWaiting, nil, func(scan func(...any) error, w *WaitingRuns) error {
+		return scan(&w.Workflow, (*string)(&w.Cause), &w.N)
+	})
+}
+
+// WaitingSteps counts a workflow's steps that wait for a signal.
+type WaitingSteps struct {
+	N       int64
+	Overdue int64 // their timeouts have passed and not fired, as after a restore
+}
+
+// By run_steps_waiting and run_timers_due.
+const sqlCountWaitingSteps = `SELECT (SELECT workflow FROM runs WHERE id = run_id), count(*) FILTER (WHERE overdue = 0), count(*) FILTER (WHERE overdue = 1)
+	FROM (SELECT run_id, 0 AS overdue FROM run_steps WHERE passed = '` + string(workflow.Waiting) + `'
+		UNION ALL SELECT run_id, 1 FROM run_timers WHERE due_at < $1 AND step NOT IN ('', '` + lookAgain + `', '` + stall + `')) AS steps GROUP BY 1`
+
+// CountWaitingSteps counts by workflow.
+func (tx *Tx) CountWaitingSteps() (map[string]WaitingSteps, error) {
+	counts := map[string]WaitingSteps{}
+	err := tx.sql.Each(sqlCountWaitingSteps, []any{tx.sql.Now()}, func(scan func(...any) error) error {
+		var name string
+		var steps WaitingSteps
+		err := scan(&name, &steps.N, &steps.Overdue)
+		counts[name] = steps
+		return err
+	})
+	return counts, err
+}
+
+// A run that is due may have lost its cause to wait.
+const (
+	isAtRest      = `r.ended_at IS NOT NULL OR r.waits_for <> '' AND r.due = 0`
+	sqlKeysAtRest = `SELECT value FROM json_each($1, '$') WHERE coalesce(
+	(SELECT ` + isAtRest + ` FROM runs AS r WHERE first_key = value AND next_id IS NULL),
+	(SELECT coalesce((SELECT ` + isAtRest + ` FROM runs AS r WHERE r.id = o.id), o.status NOT IN ('pending', 'processing')) FROM outbox AS o WHERE idempotency_key = value),
+	(SELECT TRUE FROM pruned_keys WHERE effect_key = value), FALSE)`
+)
+
+// RunsAtRest returns those of some keys whose runs have ended, need an operator, or will not start by themselves.
+func (tx *Tx) RunsAtRest(keys []string) ([]string, error) {
+	return db.Collect(tx.sql, sqlKeysAtRest, []any{db.TextList(keys)}, db.ScanText)
+}

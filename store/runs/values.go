@@ -1,0 +1,42 @@
+package runs
+
+import (
+	"math"
+
+	"comanda/schema/workflow"
+	"comanda/store/db"
+)
+
+// A run within the limits can have gigabytes of results. So only a few small ones come with its tickets, which spares an ordinary
+// run a second read. The others are read in pages. A result is never replaced, so the pages need not share a transaction.
+
+// valueChoice says which tickets are read with their results and elements.
+type valueChoice struct {
+	items int64 // the first so many of each step
+	bytes int64 // if they have at most this size
+}
+
+var (
+	fewValues = valueChoice{items: 8, bytes: 4 << 10}
+	allValues = valueChoice{items: math.MaxInt32, bytes: math.MaxInt32}
+)
+
+// These are for a row s of run_steps, with a valueChoice in $2 and $3. Neither database reads a long value to tell its length.
+const (
+	resultBytes  = `coalesce(octet_length(s.result), 0)`
+	isChosen     = `(s.item < $2 AND ` + resultBytes + ` + octet_length(s.element) <= CAST($3 AS BIGINT))`
+	chosenResult = `CASE WHEN ` + isChosen + ` THEN coalesce(s.result, '') ELSE '' END`
+)
+
+const sqlStepValues = `SELECT item, coalesce(result, ''), element FROM run_steps
+	WHERE run_id = $1 AND step = $2 AND undo = $3 AND item >= $4 ORDER BY item LIMIT $5`
+
+// StepValues reads the results and elements of up to limit tickets of one step, from a ticket on. They may hold personal data,
+// so they are for the planner alone.
+func (tx *Tx) StepValues(run int64, from workflow.Ref, limit int) ([]workflow.Ticket, error) {
+	args := []any{run, from.Step, from.Undo, from.Item, limit}
+	return db.Collect(tx.sql, sqlStepValues, args, func(scan func(...any) error, t *workflow.Ticket) error {
+		t.Ref = from
+		return scan(&t.Item, &t.Result, &t.Element)
+	})
+}
