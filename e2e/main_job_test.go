@@ -37,7 +37,7 @@ const bodiesVar = "COMANDA_TEST_BODIES"
 type seller struct {
 	preset    string
 	published string // the pattern of its body's name in the folder
-	invented  string // in handlers/source/testdata
+	invented  string // in handlers/shop/source/testdata
 	asks      bool   // the source asks its API for the lines
 	// paid makes a body that of the nth order, paid just now. It changes ids, statuses, the payment and times alone.
 	paid func(body map[string]any, n int, now time.Time) (order, currency string)

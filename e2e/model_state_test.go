@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"comanda/handlers/triage"
+	"comanda/handlers/shop/triage"
 	"comanda/store/outbox"
 )
 

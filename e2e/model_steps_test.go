@@ -11,7 +11,7 @@ import (
 
 	"comanda/e2e/internal/harness"
 	hands "comanda/handlers/acts"
-	"comanda/handlers/triage"
+	"comanda/handlers/shop/triage"
 	"comanda/store/operator"
 	"comanda/store/outbox"
 	"comanda/store/shop"

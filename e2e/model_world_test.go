@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"comanda/effects"
-	"comanda/handlers/triage"
+	"comanda/handlers/shop/triage"
 	"comanda/relay"
 	"comanda/store"
 	"comanda/store/db"

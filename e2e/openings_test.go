@@ -25,7 +25,7 @@ var opening = map[string][]string{
 }
 
 // besideTheDatabase matches the packages that know the database's path, and derive the names of other files from it.
-var besideTheDatabase = regexp.MustCompile(`^(store|relay|handlers/(app|cli)|handlers/internal/ops/(recovery|whole))(/|$)`)
+var besideTheDatabase = regexp.MustCompile(`^(store|relay|handlers/(app|cli)|handlers/ops/(recovery|whole))(/|$)`)
 
 // notWatched matches the tools of tests, the wrappers whose callers are watched, and the client of PostgreSQL, which gets no path.
 var notWatched = regexp.MustCompile(`^store/(crashdisk|pglab|pgtest|storetest|testrun|internal/(filetest|platform|engine/postgres))$`)
@@ -42,14 +42,14 @@ var mayOpen = map[string]map[string]string{
 		"content":      "a spreadsheet, read and closed before the database is opened",
 		"readJSONFile": "a command reads it before it opens a database",
 	},
-	"handlers/internal/ops/recovery": {
+	"handlers/ops/recovery": {
 		"readGuardsAt":    "the guards, by their ending",
 		"guardsBeside":    "the guards, by their ending",
 		"RepairOf":        "a note, by its ending",
 		"isBeyondEditing": "the settings, before any database is open",
 		"open":            "an upload, or one of backupsIn, which leaves the database out under any name",
 	},
-	"handlers/internal/ops/whole": {
+	"handlers/ops/whole": {
 		"beginsWithMagic": "an encrypted backup, by the form of its name, and no link",
 		"ReadKept":        "a note, by its ending",
 		"unpack":          "a manifest in a private directory",

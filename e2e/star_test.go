@@ -128,7 +128,7 @@ func mayImport(f source, imported string) bool {
 
 // Every package says what it is for, and whether that is an application.
 func TestEveryPackageHasADoc(t *testing.T) {
-	forUsers := strings.Fields("relay/queue store/enqueue e2e/comandatest handlers/app handlers/ticket handlers/order schema/money schema/book")
+	forUsers := strings.Fields("relay/queue store/enqueue e2e/comandatest handlers/app handlers/ticket handlers/shop/order schema/money schema/book")
 	docs := map[string]string{}
 	for _, f := range sources(t) {
 		docs[f.pkg] += f.Doc.Text()

@@ -43,11 +43,11 @@ var waysOut = map[string]map[string]string{
 		"NewPooledTransport: http.Transport": "the same, for questions",
 		"roundTrip: http.Transport":          "asks what kind it was given",
 	},
-	"handlers/triage/credit_http.go": {
+	"handlers/shop/triage/credit_http.go": {
 		"a declaration: http.Client":   "goes by the transport that package app hands in",
 		"NewRemoteCredit: http.Client": "the same",
 	},
-	"handlers/internal/ops/drives/drives.go": {"call: net.Dialer": "to the Unix socket of the box's own mounter"},
+	"handlers/ops/drives/drives.go": {"call: net.Dialer": "to the Unix socket of the box's own mounter"},
 	"handlers/cli/health.go": {
 		"client: http.Client":    "asks the server that a person named on the command line",
 		"client: http.Transport": "the same",

@@ -16,10 +16,10 @@ import (
 	"comanda/e2e"
 	"comanda/e2e/internal/tryout"
 	"comanda/e2e/world"
-	"comanda/handlers"
 	"comanda/handlers/app"
 	"comanda/handlers/cli"
-	"comanda/handlers/endpoint"
+	"comanda/handlers/server"
+	"comanda/handlers/server/endpoint"
 	"comanda/handlers/settings"
 	"comanda/store/db"
 )
@@ -74,7 +74,7 @@ func laboratory(env app.Env) func(ctx context.Context, file, vfs, synchronous st
 func labConfig(file string) settings.ServeConfig {
 	return settings.ServeConfig{
 		DB: file, Addr: "127.0.0.1:0", Schedule: "@every 10s", Batch: 100, Lease: 2 * time.Minute, Workers: 4, LoginOptional: true,
-		Log: settings.LogConfig{Level: "error", Format: "json"}, Webhooks: settings.WebhookConfig{Concurrency: handlers.DefaultSenderConcurrency},
+		Log: settings.LogConfig{Level: "error", Format: "json"}, Webhooks: settings.WebhookConfig{Concurrency: server.DefaultSenderConcurrency},
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 	"comanda/e2e"
 	"comanda/handlers/app"
 	"comanda/handlers/cli"
-	"comanda/handlers/endpoint"
+	"comanda/handlers/server/endpoint"
 	"comanda/store/platform"
 )
 

@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"comanda/handlers/triage"
+	"comanda/handlers/shop/triage"
 	"comanda/schema/money"
 	"comanda/schema/till"
 	"comanda/store"

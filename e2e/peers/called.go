@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"comanda/effects"
-	"comanda/handlers/triage"
+	"comanda/handlers/shop/triage"
 	"comanda/relay"
 	"comanda/store"
 )

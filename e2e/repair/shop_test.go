@@ -16,7 +16,7 @@ import (
 	"comanda/e2e/comandatest"
 	"comanda/e2e/internal/harness"
 	"comanda/e2e/world"
-	"comanda/handlers/triage"
+	"comanda/handlers/shop/triage"
 	"comanda/schema/till"
 	"comanda/store"
 	"comanda/store/db"

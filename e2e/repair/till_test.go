@@ -8,7 +8,7 @@ import (
 	"os"
 	"testing"
 
-	"comanda/handlers/triage"
+	"comanda/handlers/shop/triage"
 	"comanda/schema"
 	"comanda/schema/till"
 	"comanda/store/journal"

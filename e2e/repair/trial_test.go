@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"comanda/handlers/triage"
+	"comanda/handlers/shop/triage"
 	"comanda/schema"
 	"comanda/store/lab/testrun"
 	"comanda/store/outbox"

@@ -13,9 +13,9 @@ import (
 
 	"comanda/e2e/world"
 	"comanda/effects"
-	"comanda/handlers/mapping"
-	"comanda/handlers/order"
-	"comanda/handlers/source"
+	"comanda/handlers/shop/mapping"
+	"comanda/handlers/shop/order"
+	"comanda/handlers/shop/source"
 	"comanda/store/lab/testrun"
 	"comanda/store/outbox"
 	"comanda/store/shop"

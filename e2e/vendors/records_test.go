@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/handlers/target"
+	"comanda/handlers/settings/target"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 )

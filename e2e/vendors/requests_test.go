@@ -12,7 +12,7 @@ import (
 	gocmp "github.com/google/go-cmp/cmp"
 
 	"comanda/e2e/internal/e2etest"
-	"comanda/handlers/target"
+	"comanda/handlers/settings/target"
 	"comanda/store/lab/testrun"
 )
 

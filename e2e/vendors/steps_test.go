@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"comanda/effects"
-	"comanda/handlers/target"
+	"comanda/handlers/settings/target"
 	"comanda/store/outbox"
 )
 

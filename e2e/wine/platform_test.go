@@ -11,7 +11,7 @@ import (
 
 func TestPlatformsOwnTestsPass(t *testing.T) {
 	t.Parallel()
-	for name, path := range map[string]string{"platform": "comanda/store/platform", "power": "comanda/handlers/internal/ops/power"} {
+	for name, path := range map[string]string{"platform": "comanda/store/platform", "power": "comanda/handlers/ops/power"} {
 		exe := e2etest.BuiltForWindows(t, name+".test.exe", "test", "-c", "-vet=off", path)
 		said := start(t, newFolder(t, name), nil, exe, "-test.v").succeeds()
 		mustContain(t, said, "--- PASS")

@@ -10,7 +10,7 @@ import (
 
 	"comanda/e2e/comandatest"
 	"comanda/handlers/app"
-	"comanda/handlers/triage"
+	"comanda/handlers/shop/triage"
 	"comanda/schema/workflow"
 	"comanda/store/lab/testrun"
 )

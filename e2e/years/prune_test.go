@@ -10,9 +10,9 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/handlers/inbox/shoptest"
-	"comanda/handlers/receipt"
-	"comanda/handlers/triage"
+	"comanda/handlers/shop/inbox/shoptest"
+	"comanda/handlers/shop/receipt"
+	"comanda/handlers/shop/triage"
 	"comanda/schema"
 	"comanda/store"
 	"comanda/store/db"

@@ -13,8 +13,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"comanda/handlers/receipt"
-	"comanda/handlers/triage"
+	"comanda/handlers/shop/receipt"
+	"comanda/handlers/shop/triage"
 	"comanda/schema"
 	"comanda/store"
 	"comanda/store/backup"

@@ -16,8 +16,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	boxuses "comanda/handlers/internal/shop/uses"
-	"comanda/handlers/secret"
+	"comanda/handlers/access/secret"
+	boxuses "comanda/handlers/shop/uses"
 	"comanda/store/login"
 	"comanda/store/outbox"
 	"comanda/store/platform"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"comanda/handlers/secret"
+	"comanda/handlers/access/secret"
 	"comanda/schema/trouble"
 	"comanda/store"
 	"comanda/store/login"

@@ -1,7 +1,7 @@
 package acts
 
 import (
-	"comanda/handlers/internal/tickets/compensation"
+	"comanda/handlers/acts/compensation"
 	"comanda/store/outbox"
 )
 

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/handlers/order"
+	"comanda/handlers/shop/order"
 	"comanda/store/journal"
 	"comanda/store/outbox"
 	"comanda/store/shop"

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"comanda/handlers/internal/tickets/ticketact"
+	"comanda/handlers/acts/ticketact"
 	"comanda/store"
 	"comanda/store/appdb"
 	"comanda/store/outbox"

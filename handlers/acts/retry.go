@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/handlers/internal/tickets/ticketact"
+	"comanda/handlers/acts/ticketact"
 	"comanda/store/operator"
 	"comanda/store/outbox"
 	"comanda/store/shop"

@@ -8,7 +8,7 @@ import (
 
 	"github.com/bojanz/currency"
 
-	"comanda/handlers/internal/tickets/ticketact"
+	"comanda/handlers/acts/ticketact"
 	"comanda/store/outbox"
 )
 

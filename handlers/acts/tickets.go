@@ -18,8 +18,8 @@ import (
 
 	"github.com/bojanz/currency"
 
-	"comanda/handlers/internal/tickets/compensation"
-	"comanda/handlers/internal/tickets/ticketact"
+	"comanda/handlers/acts/compensation"
+	"comanda/handlers/acts/ticketact"
 	"comanda/store"
 	"comanda/store/operator"
 	"comanda/store/outbox"

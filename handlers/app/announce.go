@@ -1,8 +1,6 @@
 package app
 
-import (
-	"comanda/handlers/internal/ops/winapp"
-)
+import "comanda/handlers/ops/winapp"
 
 // announce tells the window or the Windows service, if there is one, where a browser finds this server.
 func (a *Appliance) announce() {

@@ -11,13 +11,13 @@ import (
 	"github.com/robfig/cron/v3"
 
 	"comanda/effects"
-	"comanda/handlers/internal/ops/build"
-	"comanda/handlers/internal/ops/recovery"
-	"comanda/handlers/internal/shop/apiversion"
-	"comanda/handlers/internal/shop/apiversion/noticelog"
-	"comanda/handlers/internal/shop/uses"
-	"comanda/handlers/metrics"
+	"comanda/handlers/ops/build"
+	"comanda/handlers/ops/metrics"
+	"comanda/handlers/ops/recovery"
 	"comanda/handlers/settings"
+	"comanda/handlers/shop/apiversion"
+	"comanda/handlers/shop/apiversion/noticelog"
+	"comanda/handlers/shop/uses"
 	"comanda/relay"
 	"comanda/relay/node"
 	"comanda/schema/trouble"
@@ -49,7 +49,7 @@ type Appliance struct {
 	node     *node.Node
 	db       *store.DB // the node's
 	versions *apiversion.Watch
-	server   *server // nil in a relay
+	server   *testServer // nil in a relay
 
 	closers []func() error // each undoes a step of the start, oldest first
 	stop    *orderlyStop   // nil while it runs, and before a restart
@@ -65,7 +65,7 @@ func New(ctx context.Context, c settings.ServeConfig, env Env) (*Appliance, erro
 
 // newServer is an appliance that is yet to start. Without a host it has listeners of its own, and is never restarted.
 func newServer(c settings.ServeConfig, env Env, h *host) *Appliance {
-	return &Appliance{env: env.withDefaults(), server: &server{config: c, host: h}, config: settings.RelayConfig{
+	return &Appliance{env: env.withDefaults(), server: &testServer{config: c, host: h}, config: settings.RelayConfig{
 		DB: c.DB, Schedule: c.Schedule, Batch: c.Batch, Lease: c.Lease, Workers: c.Workers, StopWait: c.StopWait,
 		Remote: c.Remote, Home: c.Home, Log: c.Log, AppDB: c.AppDB,
 	}}

@@ -3,8 +3,8 @@ package app
 import (
 	"time"
 
-	"comanda/handlers/internal/ops/whole"
-	"comanda/handlers/metrics"
+	"comanda/handlers/ops/metrics"
+	"comanda/handlers/ops/whole"
 	"comanda/store/outbox"
 )
 

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"comanda/effects"
-	"comanda/handlers/secret"
+	"comanda/handlers/access/secret"
 	"comanda/handlers/settings"
 	"comanda/schema/trouble"
 )

@@ -5,14 +5,14 @@ import (
 	"log/slog"
 	"net/http"
 
-	"comanda/handlers/config"
-	"comanda/handlers/endpoint"
-	"comanda/handlers/internal/ops/recovery"
-	"comanda/handlers/internal/ops/settingspage"
-	"comanda/handlers/internal/ops/systemd"
-	"comanda/handlers/internal/settings/cmdline"
-	"comanda/handlers/internal/web/httpserver"
+	"comanda/handlers/ops/recovery"
+	"comanda/handlers/ops/settingspage"
+	"comanda/handlers/ops/systemd"
+	"comanda/handlers/server/endpoint"
+	"comanda/handlers/server/httpserver"
 	"comanda/handlers/settings"
+	"comanda/handlers/settings/cmdline"
+	"comanda/handlers/settings/config"
 )
 
 // awaitSettings comes before a command line is run. If that is serve, and its managed settings are damaged, it serves a page

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"comanda/handlers/app"
-	"comanda/handlers/config"
+	"comanda/handlers/settings/config"
 )
 
 type checkedSettings struct {

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"comanda/effects"
-	"comanda/handlers/internal/ops/power"
-	"comanda/handlers/internal/ops/systemd"
-	"comanda/handlers/internal/text/terminal"
+	"comanda/handlers/ops/power"
+	"comanda/handlers/ops/systemd"
 	"comanda/handlers/settings"
+	"comanda/handlers/text/terminal"
 	"comanda/relay"
 	"comanda/store/db"
 	"comanda/store/outbox"

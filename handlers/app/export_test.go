@@ -3,8 +3,8 @@ package app
 import (
 	"syscall"
 
-	"comanda/handlers/internal/ops/power"
-	"comanda/handlers/internal/ops/systemd"
+	"comanda/handlers/ops/power"
+	"comanda/handlers/ops/systemd"
 )
 
 // ErrWindowClosed is the cause of a stop when a console window is closed on Windows.

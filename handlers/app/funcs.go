@@ -8,9 +8,9 @@ import (
 	"slices"
 	"time"
 
-	"comanda/handlers/config"
 	"comanda/handlers/settings"
-	"comanda/handlers/target"
+	"comanda/handlers/settings/config"
+	"comanda/handlers/settings/target"
 	"comanda/handlers/ticket"
 	"comanda/store/outbox"
 	"comanda/store/outbox/form"

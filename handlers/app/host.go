@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"comanda/handlers/console"
-	"comanda/handlers/endpoint"
-	"comanda/handlers/internal/ops/recovery"
+	"comanda/handlers/ops/recovery"
+	"comanda/handlers/server/endpoint"
 	"comanda/handlers/settings"
 	"comanda/store/db"
 	"comanda/store/outbox"

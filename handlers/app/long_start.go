@@ -6,9 +6,9 @@ import (
 	"net/http"
 	"time"
 
-	"comanda/handlers/certificate"
-	"comanda/handlers/internal/ops/recovery"
-	"comanda/handlers/internal/web/httpserver"
+	"comanda/handlers/access/certificate"
+	"comanda/handlers/ops/recovery"
+	"comanda/handlers/server/httpserver"
 	"comanda/handlers/settings"
 )
 

@@ -3,9 +3,9 @@ package app
 import (
 	"slices"
 
-	"comanda/handlers/internal/ops/recovery"
-	"comanda/handlers/internal/shop/uses"
+	"comanda/handlers/ops/recovery"
 	"comanda/handlers/settings"
+	"comanda/handlers/shop/uses"
 	"comanda/store/outbox"
 )
 

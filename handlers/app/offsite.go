@@ -2,7 +2,7 @@ package app
 
 import (
 	"comanda/effects"
-	"comanda/handlers/internal/ops/offsite"
+	"comanda/handlers/ops/offsite"
 )
 
 // newUploader holds the addresses of buckets to the rules of targets. A server has one also without a bucket, since its

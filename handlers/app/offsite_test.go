@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"comanda/handlers/internal/ops/offsite/buckettest"
+	"comanda/handlers/ops/offsite/buckettest"
 	"comanda/store/lab/testrun"
 )
 

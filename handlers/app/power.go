@@ -6,9 +6,9 @@ import (
 	"slices"
 	"time"
 
-	"comanda/handlers/endpoint"
-	"comanda/handlers/internal/ops/power"
-	"comanda/handlers/internal/shop/uses"
+	"comanda/handlers/ops/power"
+	"comanda/handlers/server/endpoint"
+	"comanda/handlers/shop/uses"
 	"comanda/store/outbox"
 	"comanda/store/wake"
 )

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"comanda/handlers/app"
-	"comanda/handlers/internal/ops/power"
+	"comanda/handlers/ops/power"
 	"comanda/store/lab/testrun"
 )
 

@@ -2,7 +2,7 @@ package app
 
 import (
 	"comanda/effects"
-	"comanda/handlers/internal/till/printing"
+	"comanda/handlers/till/printing"
 )
 
 // printerNetwork holds the addresses of receipt printers to the rules of targets, but for TLS, which printers lack.

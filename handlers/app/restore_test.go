@@ -9,7 +9,7 @@ import (
 	"testing/iotest"
 	"time"
 
-	"comanda/handlers/internal/ops/whole"
+	"comanda/handlers/ops/whole"
 	"comanda/store"
 	"comanda/store/backup"
 	"comanda/store/db"

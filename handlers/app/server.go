@@ -8,23 +8,23 @@ import (
 	"strings"
 
 	"comanda/effects"
-	"comanda/handlers"
 	"comanda/handlers/access"
-	"comanda/handlers/classify"
+	"comanda/handlers/access/keys"
+	"comanda/handlers/acts/graph"
 	"comanda/handlers/console"
-	"comanda/handlers/creditlist"
-	"comanda/handlers/endpoint"
-	"comanda/handlers/graph"
-	"comanda/handlers/inbox"
-	"comanda/handlers/internal/ops/build"
-	"comanda/handlers/internal/ops/offsite"
-	"comanda/handlers/internal/ops/whole"
-	"comanda/handlers/internal/settings/library"
-	"comanda/handlers/internal/shop/paidrefund"
-	"comanda/handlers/internal/shop/uses"
-	"comanda/handlers/keys"
+	"comanda/handlers/ops/build"
+	"comanda/handlers/ops/offsite"
+	"comanda/handlers/ops/whole"
+	"comanda/handlers/server"
+	"comanda/handlers/server/endpoint"
 	"comanda/handlers/settings"
-	"comanda/handlers/triage"
+	"comanda/handlers/settings/library"
+	"comanda/handlers/shop/classify"
+	"comanda/handlers/shop/creditlist"
+	"comanda/handlers/shop/inbox"
+	"comanda/handlers/shop/paidrefund"
+	"comanda/handlers/shop/triage"
+	"comanda/handlers/shop/uses"
 	"comanda/relay"
 	"comanda/relay/upkeep"
 	"comanda/schema/trouble"
@@ -33,8 +33,8 @@ import (
 	"comanda/store/shop"
 )
 
-// server is the deciding half of an appliance.
-type server struct {
+// testServer is the deciding half of an appliance.
+type testServer struct {
 	config    settings.ServeConfig
 	host      *host // nil in an appliance that is not restarted
 	board     *endpoint.Board
@@ -46,7 +46,7 @@ type server struct {
 	backups   *upkeep.Backups
 	keeper    *whole.Keeper     // nil on PostgreSQL
 	uploader  *offsite.Uploader // likewise
-	handlers  *handlers.Server
+	handlers  *server.Server
 	running   context.Context // of Run
 
 	firstUserLink string // "" unless this start has printed one
@@ -102,7 +102,7 @@ func (a *Appliance) buildServer(ctx context.Context) (err error) {
 	a.buildBackups()
 	s.pages = console.New(a.consoleOptions())
 	a.opened(s.pages.Close)
-	s.handlers = handlers.New(a.handlerOptions(s.pages))
+	s.handlers = server.New(a.handlerOptions(s.pages))
 	a.opened(s.handlers.Close)
 	if a.env.Lab.Break != nil && a.node.Loop != nil {
 		a.node.Watchdog.Loop = besideGame{a.node.Loop}
@@ -153,7 +153,7 @@ func (a *Appliance) logDoors(ctx context.Context) {
 }
 
 // servers are those of the configured addresses, in their order.
-func (s *server) servers() []*http.Server {
+func (s *testServer) servers() []*http.Server {
 	return []*http.Server{s.handlers.HTTPServer(), s.handlers.WebhookServer()}
 }
 
@@ -189,11 +189,11 @@ func (a *Appliance) recordServer(ctx context.Context, first func(*outbox.Tx) err
 	return err
 }
 
-func (a *Appliance) handlerOptions(pages *console.Console) handlers.Options {
+func (a *Appliance) handlerOptions(pages *console.Console) server.Options {
 	c, k := a.server.config, a.server.keys
-	opt := handlers.Options{
+	opt := server.Options{
 		DB: a.db, Graph: a.server.graph, Rules: classify.New(c.Classify), Crash: a.crash, Log: a.log, TargetNames: a.targets, LedgerTypes: a.effects.LedgerTypes(),
-		Metrics: a.metrics.Handler(), Observe: func(s handlers.Seen) { a.metrics.Request(s.Route, s.Method, s.Status, s.Accept, s.Took) },
+		Metrics: a.metrics.Handler(), Observe: func(s server.Seen) { a.metrics.Request(s.Route, s.Method, s.Status, s.Accept, s.Took) },
 		Troubles: a.node.Watchdog.TroubleList, RunRelay: a.runOnce, Hosts: c.Hosts, LocalLogin: c.LocalLogin(), Setup: c.Setup(), Console: pages,
 		Senders: k.Senders, Sources: k.Sources, Marks: a.node.Holder, SignatureWindow: c.Webhooks.Window, SenderRate: c.Webhooks.Rate, SenderConcurrency: c.Webhooks.Concurrency, AllowOrigins: c.Webhooks.AllowOrigins,
 		RefundsBy: c.Remote.RefundsBy(), Insecure: c.Insecure, NoUnsigned: c.Webhooks.Closed, BacksUpHeld: a.loss.OfDisk(),
@@ -215,15 +215,15 @@ func (a *Appliance) handlerOptions(pages *console.Console) handlers.Options {
 }
 
 // runOnce is the API's request for one pass of the relay. The pass also ends when the server does.
-func (a *Appliance) runOnce(ctx context.Context) (handlers.RelayRun, error) {
+func (a *Appliance) runOnce(ctx context.Context) (server.RelayRun, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(a.server.running, cancel)()
 	tally, err := a.node.Runner.RunOnce(ctx)
 	if errors.Is(err, relay.ErrPaused) {
-		err = handlers.ErrPaused
+		err = server.ErrPaused
 	}
-	return handlers.RelayRun(tally), err
+	return server.RelayRun(tally), err
 }
 
 func (a *Appliance) consoleOptions() console.Options {

@@ -8,10 +8,10 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"comanda/effects"
-	"comanda/handlers/internal/ops/recovery"
-	"comanda/handlers/internal/ops/systemd"
-	"comanda/handlers/receipt"
+	"comanda/handlers/ops/recovery"
+	"comanda/handlers/ops/systemd"
 	"comanda/handlers/settings"
+	"comanda/handlers/shop/receipt"
 	"comanda/relay/upkeep"
 	"comanda/store/wake"
 )

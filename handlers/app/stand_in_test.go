@@ -25,7 +25,7 @@ func everyRoute(t *testing.T) (all []string) {
 	var api struct {
 		Paths map[string]map[string]json.RawMessage
 	}
-	if err := json.Unmarshal([]byte(readFile(t, "../openapi.json")), &api); err != nil {
+	if err := json.Unmarshal([]byte(readFile(t, "../server/openapi.json")), &api); err != nil {
 		t.Fatal(err)
 	}
 	for path, methods := range api.Paths {

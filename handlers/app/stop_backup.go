@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"comanda/handlers/internal/ops/whole"
+	"comanda/handlers/ops/whole"
 	"comanda/store"
 )
 

@@ -12,8 +12,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"comanda/handlers/acts/contract"
 	"comanda/handlers/app"
-	"comanda/handlers/internal/tickets/contract"
 )
 
 // checkedService keeps the contract for services, except for one flaw.

@@ -5,9 +5,9 @@ import (
 	"testing"
 
 	"comanda/effects"
-	"comanda/handlers/internal/shop/apiversion"
 	"comanda/handlers/settings"
-	"comanda/handlers/target"
+	"comanda/handlers/settings/target"
+	"comanda/handlers/shop/apiversion"
 	"comanda/store/outbox"
 )
 

@@ -29,7 +29,7 @@ func (a *Appliance) credentialTroubles() (all trouble.List) {
 }
 
 // troubles are those of the deciding half. A relay has none.
-func (s *server) troubles() (all trouble.List) {
+func (s *testServer) troubles() (all trouble.List) {
 	if s == nil {
 		return nil
 	}

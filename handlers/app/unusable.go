@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"comanda/handlers/console"
-	"comanda/handlers/internal/ops/recovery"
+	"comanda/handlers/ops/recovery"
 	"comanda/store/db"
 	"comanda/store/outbox"
 	"comanda/store/wake"

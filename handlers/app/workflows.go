@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/handlers/config"
 	"comanda/handlers/settings"
+	"comanda/handlers/settings/config"
 	"comanda/relay"
 	"comanda/relay/node"
 	"comanda/schema/workflow"

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"strings"
 
-	"comanda/handlers/internal/till/articlelist"
-	"comanda/handlers/internal/till/listimport"
-	"comanda/handlers/spreadsheet"
+	"comanda/handlers/text/spreadsheet"
+	"comanda/handlers/till/articlelist"
+	"comanda/handlers/till/listimport"
 	"comanda/schema/money"
 	"comanda/schema/till"
 	"comanda/store"

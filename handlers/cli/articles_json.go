@@ -5,7 +5,7 @@ import (
 	"bytes"
 	"fmt"
 
-	"comanda/handlers/internal/till/articlelist"
+	"comanda/handlers/till/articlelist"
 )
 
 // articlesJSON prints a plan as json does, but streams its changes. The document of a long list has over 100 MB, and

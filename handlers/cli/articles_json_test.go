@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"testing"
 
-	"comanda/handlers/internal/till/articlelist"
+	"comanda/handlers/till/articlelist"
 	"comanda/store/db"
 	"comanda/store/lab/storetest"
 )

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 
-	"comanda/handlers/internal/text/terminal"
+	"comanda/handlers/text/terminal"
 	"comanda/schema/till"
 	"comanda/store"
 	"comanda/store/outbox"

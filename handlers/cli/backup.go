@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"comanda/handlers/acts"
-	"comanda/handlers/internal/text/terminal"
 	"comanda/handlers/settings"
+	"comanda/handlers/text/terminal"
 	"comanda/store"
 	"comanda/store/backup"
 	"comanda/store/db"

@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"comanda/handlers/internal/ops/whole"
-	"comanda/handlers/secret"
+	"comanda/handlers/access/secret"
+	"comanda/handlers/ops/whole"
 	"comanda/handlers/settings"
 	"comanda/store"
 	"comanda/store/backup"

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"comanda/handlers/access"
-	"comanda/handlers/internal/text/terminal"
+	"comanda/handlers/text/terminal"
 	"comanda/store"
 	"comanda/store/db"
 	"comanda/store/outbox"

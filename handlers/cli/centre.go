@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"comanda/handlers/access"
-	"comanda/handlers/report"
 	"comanda/handlers/settings"
+	"comanda/handlers/shop/report"
 	"comanda/store/centre"
 	"comanda/store/outbox"
 	"comanda/store/views"

@@ -7,7 +7,7 @@ import (
 	"runtime"
 
 	"comanda/handlers/access"
-	"comanda/handlers/endpoint"
+	"comanda/handlers/server/endpoint"
 	"comanda/handlers/settings"
 	"comanda/store/backup"
 	"comanda/store/db"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"strings"
 
-	"comanda/handlers/internal/settings/cmdline"
+	"comanda/handlers/settings/cmdline"
 
 	"github.com/alecthomas/kong"
 )

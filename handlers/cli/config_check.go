@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 
-	"comanda/handlers/config"
 	"comanda/handlers/settings"
+	"comanda/handlers/settings/config"
 	"comanda/store/db"
 )
 

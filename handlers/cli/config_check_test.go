@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/handlers/config"
-	"comanda/handlers/source"
+	"comanda/handlers/settings/config"
+	"comanda/handlers/shop/source"
 )
 
 func TestConfigCheckOfAShopByList(t *testing.T) {

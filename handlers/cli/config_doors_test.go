@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/handlers/target"
+	"comanda/handlers/settings/target"
 	"comanda/store/lab/storetest"
 	"comanda/store/lab/testrun"
 )

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"comanda/handlers/acts"
-	"comanda/handlers/order"
+	"comanda/handlers/shop/order"
 	"comanda/store"
 
 	"github.com/bojanz/currency"

@@ -5,9 +5,9 @@ import (
 	"context"
 	"fmt"
 
-	"comanda/handlers/creditlist"
-	"comanda/handlers/internal/till/listimport"
-	"comanda/handlers/spreadsheet"
+	"comanda/handlers/shop/creditlist"
+	"comanda/handlers/text/spreadsheet"
+	"comanda/handlers/till/listimport"
 )
 
 type creditImportCmd struct {

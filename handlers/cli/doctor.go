@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"comanda/handlers/certificate"
+	"comanda/handlers/access/certificate"
 	"comanda/handlers/settings"
 	"comanda/schema/trouble"
 	"comanda/store"

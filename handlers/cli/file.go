@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"comanda/handlers/internal/ops/recovery"
-	"comanda/handlers/internal/text/terminal"
+	"comanda/handlers/ops/recovery"
+	"comanda/handlers/text/terminal"
 	"comanda/store"
 	"comanda/store/db"
 	"comanda/store/outbox"

@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/handlers/internal/ops/whole"
-	"comanda/handlers/receipt"
+	"comanda/handlers/ops/whole"
+	"comanda/handlers/shop/receipt"
 	"comanda/store"
 	"comanda/store/db"
 	"comanda/store/outbox"

@@ -3,11 +3,11 @@ package cli
 import (
 	"slices"
 
-	"comanda/handlers/config"
-	"comanda/handlers/graph"
-	"comanda/handlers/internal/settings/library"
-	"comanda/handlers/internal/shop/uses"
+	"comanda/handlers/acts/graph"
 	"comanda/handlers/settings"
+	"comanda/handlers/settings/config"
+	"comanda/handlers/settings/library"
+	"comanda/handlers/shop/uses"
 	"comanda/store/outbox"
 )
 

@@ -20,9 +20,9 @@ import (
 
 	"comanda/store/wake"
 
-	"comanda/handlers/certificate"
-	"comanda/handlers/internal/text/terminal"
+	"comanda/handlers/access/certificate"
 	"comanda/handlers/settings"
+	"comanda/handlers/text/terminal"
 )
 
 // The address is that of serve, and so is its twin: in a container both read the same settings.

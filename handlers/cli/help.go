@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/handlers/internal/settings/cmdline"
+	"comanda/handlers/settings/cmdline"
 
 	"github.com/alecthomas/kong"
 )

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"comanda/handlers/internal/text/textfile"
+	"comanda/handlers/text/textfile"
 	"comanda/schema/workflow"
 )
 

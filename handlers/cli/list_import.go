@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/handlers/internal/till/listimport"
-	"comanda/handlers/spreadsheet"
+	"comanda/handlers/text/spreadsheet"
+	"comanda/handlers/till/listimport"
 	"comanda/store"
 	"comanda/store/db"
 )

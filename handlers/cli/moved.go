@@ -10,9 +10,9 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"comanda/handlers/endpoint"
-	"comanda/handlers/internal/ops/build"
-	"comanda/handlers/internal/ops/systemd"
+	"comanda/handlers/ops/build"
+	"comanda/handlers/ops/systemd"
+	"comanda/handlers/server/endpoint"
 	"comanda/handlers/settings"
 	"comanda/schema/trouble"
 	"comanda/store"

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/handlers/classify"
-	"comanda/handlers/triage"
+	"comanda/handlers/shop/classify"
+	"comanda/handlers/shop/triage"
 	"comanda/store"
 	"comanda/store/outbox"
 	"comanda/store/shop"

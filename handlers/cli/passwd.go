@@ -10,8 +10,8 @@ import (
 	"golang.org/x/term"
 
 	"comanda/handlers/access"
-	"comanda/handlers/internal/text/textfile"
-	secretfile "comanda/handlers/secret"
+	secretfile "comanda/handlers/access/secret"
+	"comanda/handlers/text/textfile"
 	"comanda/store/login"
 	"comanda/store/outbox"
 )

@@ -5,7 +5,7 @@ import (
 	"runtime"
 	"strings"
 
-	"comanda/handlers/internal/text/terminal"
+	"comanda/handlers/text/terminal"
 	"comanda/store/db"
 )
 

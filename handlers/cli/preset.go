@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/handlers/source"
-	"comanda/handlers/target"
+	"comanda/handlers/settings/target"
+	"comanda/handlers/shop/source"
 )
 
 type presetCmd struct {

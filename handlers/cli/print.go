@@ -10,7 +10,7 @@ import (
 	"text/tabwriter"
 	"time"
 
-	"comanda/handlers/internal/text/terminal"
+	"comanda/handlers/text/terminal"
 )
 
 // json prints one document, indented, with no HTML escaping. It reads the same wherever it goes; control characters for a

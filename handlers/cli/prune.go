@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 
-	"comanda/handlers/receipt"
+	"comanda/handlers/shop/receipt"
 	"comanda/store"
 	"comanda/store/outbox"
 	"comanda/store/prune"

@@ -1,7 +1,7 @@
 package cli
 
 import (
-	"comanda/handlers/receipt"
+	"comanda/handlers/shop/receipt"
 	"comanda/store/outbox"
 	"comanda/store/views"
 )

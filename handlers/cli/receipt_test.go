@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/handlers/receipt"
+	"comanda/handlers/shop/receipt"
 )
 
 // The output is the text and nothing else, on a terminal too: its hash is the one that --json answers.

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"comanda/handlers/reconcile"
 	"comanda/handlers/settings"
-	"comanda/handlers/spreadsheet"
+	"comanda/handlers/shop/reconcile"
+	"comanda/handlers/text/spreadsheet"
 	"comanda/store"
 	"comanda/store/views"
 )

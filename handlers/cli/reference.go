@@ -7,8 +7,8 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"comanda/handlers/internal/settings/cmdline"
 	"comanda/handlers/settings"
+	"comanda/handlers/settings/cmdline"
 )
 
 // The grammar as data, for tests that check a document against the program.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/handlers/internal/ops/recovery"
+	"comanda/handlers/ops/recovery"
 	"comanda/handlers/settings"
 	"comanda/store/repair"
 )

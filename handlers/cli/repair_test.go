@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/handlers/internal/ops/recovery"
+	"comanda/handlers/ops/recovery"
 	"comanda/store/lab/storetest"
 	"comanda/store/lab/testrun"
 	"comanda/store/platform"

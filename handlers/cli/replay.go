@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"comanda/handlers/classify"
-	"comanda/handlers/replay"
+	"comanda/handlers/shop/classify"
+	"comanda/handlers/shop/replay"
 	"comanda/store"
 	"comanda/store/db"
 	"comanda/store/outbox"

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"comanda/handlers/report"
 	"comanda/handlers/settings"
-	"comanda/handlers/spreadsheet"
+	"comanda/handlers/shop/report"
+	"comanda/handlers/text/spreadsheet"
 	"comanda/store"
 	"comanda/store/outbox"
 	"comanda/store/views"

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strconv"
 
-	"comanda/handlers/internal/till/sales"
-	"comanda/handlers/report"
-	"comanda/handlers/spreadsheet"
+	"comanda/handlers/shop/report"
+	"comanda/handlers/text/spreadsheet"
+	"comanda/handlers/till/sales"
 	"comanda/schema/money"
 	"comanda/store"
 	"comanda/store/outbox"

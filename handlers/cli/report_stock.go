@@ -5,7 +5,7 @@ import (
 	"strconv"
 	"strings"
 
-	"comanda/handlers/internal/till/sales"
+	"comanda/handlers/till/sales"
 )
 
 // printLosses prints the written-off goods and the differences of counts, and the profit that they leave.

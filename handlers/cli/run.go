@@ -10,8 +10,8 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"comanda/handlers/internal/settings/cmdline"
-	"comanda/handlers/internal/text/terminal"
+	"comanda/handlers/settings/cmdline"
+	"comanda/handlers/text/terminal"
 	"comanda/store/db"
 )
 

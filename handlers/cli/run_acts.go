@@ -5,7 +5,7 @@ import (
 	"strconv"
 
 	"comanda/handlers/acts"
-	"comanda/handlers/internal/tickets/runview"
+	"comanda/handlers/acts/runview"
 	"comanda/store"
 	"comanda/store/outbox"
 	"comanda/store/runs"

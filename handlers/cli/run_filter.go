@@ -1,7 +1,7 @@
 package cli
 
 import (
-	"comanda/handlers/internal/tickets/runview"
+	"comanda/handlers/acts/runview"
 	"comanda/schema/workflow"
 )
 

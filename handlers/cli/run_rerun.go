@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"comanda/handlers/internal/tickets/runview"
+	"comanda/handlers/acts/runview"
 	"comanda/store"
 )
 

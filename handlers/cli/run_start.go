@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"comanda/handlers/internal/tickets/runview"
-	"comanda/handlers/internal/tickets/ticketform"
+	"comanda/handlers/acts/runview"
+	"comanda/handlers/acts/ticketform"
 	"comanda/schema/workflow"
 	"comanda/store"
 	"comanda/store/outbox"

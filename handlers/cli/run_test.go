@@ -12,12 +12,12 @@ import (
 	"testing"
 	"time"
 
-	"comanda/handlers/graph"
+	"comanda/handlers/acts/graph"
 	"comanda/store/lab/testrun"
 
 	"github.com/google/go-cmp/cmp"
 
-	"comanda/handlers/internal/text/terminal"
+	"comanda/handlers/text/terminal"
 	"comanda/store/db"
 	"comanda/store/outbox"
 )

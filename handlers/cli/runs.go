@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
-	"comanda/handlers/internal/tickets/compensation"
-	"comanda/handlers/internal/tickets/runview"
+	"comanda/handlers/acts/compensation"
+	"comanda/handlers/acts/runview"
 	"comanda/schema/workflow"
 	"comanda/store"
 	"comanda/store/outbox"

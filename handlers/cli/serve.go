@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"slices"
 
-	"comanda/handlers/internal/ops/recovery"
-	"comanda/handlers/internal/ops/whole"
-	"comanda/handlers/internal/settings/cmdline"
+	"comanda/handlers/ops/recovery"
+	"comanda/handlers/ops/whole"
 	"comanda/handlers/settings"
+	"comanda/handlers/settings/cmdline"
 )
 
 type serveCmd struct {

@@ -8,10 +8,10 @@ import (
 	"slices"
 
 	"comanda/handlers/access"
-	"comanda/handlers/config"
-	"comanda/handlers/internal/ops/winapp"
-	"comanda/handlers/internal/text/terminal"
+	"comanda/handlers/ops/winapp"
 	"comanda/handlers/settings"
+	"comanda/handlers/settings/config"
+	"comanda/handlers/text/terminal"
 )
 
 type serviceCmd struct {

@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"comanda/handlers/acts"
-	"comanda/handlers/config"
+	"comanda/handlers/settings/config"
 	"comanda/store/db"
 )
 

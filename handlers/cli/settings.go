@@ -12,9 +12,9 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"comanda/handlers/config"
-	"comanda/handlers/internal/settings/cmdline"
 	"comanda/handlers/settings"
+	"comanda/handlers/settings/cmdline"
+	"comanda/handlers/settings/config"
 	"comanda/store/appdb"
 	"comanda/store/db"
 	"comanda/store/outbox"

@@ -8,9 +8,9 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/handlers/internal/text/textfile"
 	"comanda/handlers/settings"
-	"comanda/handlers/source"
+	"comanda/handlers/shop/source"
+	"comanda/handlers/text/textfile"
 )
 
 type sourceTestCmd struct {

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/handlers/mapping"
-	"comanda/handlers/order"
+	"comanda/handlers/shop/mapping"
+	"comanda/handlers/shop/order"
 	"comanda/store"
 	"comanda/store/db"
 	"comanda/store/lab/testrun"

@@ -7,7 +7,7 @@ import (
 	"io/fs"
 	"strings"
 
-	"comanda/handlers/source"
+	"comanda/handlers/shop/source"
 	"comanda/store/db"
 	"comanda/store/outbox"
 	"comanda/store/platform"

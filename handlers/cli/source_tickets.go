@@ -6,9 +6,9 @@ import (
 	"strings"
 	"time"
 
-	"comanda/handlers/config"
-	"comanda/handlers/inbox"
-	"comanda/handlers/mapping"
+	"comanda/handlers/settings/config"
+	"comanda/handlers/shop/inbox"
+	"comanda/handlers/shop/mapping"
 )
 
 // tickets shows the tickets that one part of a delivery would add.

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/handlers/creditlist"
-	"comanda/handlers/internal/till/articlelist"
-	"comanda/handlers/reconcile"
-	"comanda/handlers/spreadsheet"
+	"comanda/handlers/shop/creditlist"
+	"comanda/handlers/shop/reconcile"
+	"comanda/handlers/text/spreadsheet"
+	"comanda/handlers/till/articlelist"
 )
 
 // spreadsheetFlags are shared by the commands that read a spreadsheet.

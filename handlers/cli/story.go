@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"comanda/handlers/acts"
-	"comanda/handlers/mapping"
-	"comanda/handlers/order"
+	"comanda/handlers/shop/mapping"
+	"comanda/handlers/shop/order"
 	"comanda/schema/book"
 	"comanda/store/db"
 	"comanda/store/outbox"

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"time"
 
-	"comanda/handlers/config"
-	"comanda/handlers/internal/tickets/contract"
+	"comanda/handlers/acts/contract"
 	"comanda/handlers/settings"
+	"comanda/handlers/settings/config"
 	"comanda/schema/workflow"
 	"comanda/store/outbox"
 )

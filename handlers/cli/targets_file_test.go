@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/handlers/config"
-	"comanda/handlers/internal/settings/cmdline"
 	"comanda/handlers/settings"
-	"comanda/handlers/target"
+	"comanda/handlers/settings/cmdline"
+	"comanda/handlers/settings/config"
+	"comanda/handlers/settings/target"
 	"comanda/store/lab/testrun"
 	"comanda/store/outbox"
 )

@@ -9,7 +9,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"comanda/handlers/acts"
-	"comanda/handlers/internal/tickets/ticketact"
+	"comanda/handlers/acts/ticketact"
 	"comanda/schema/book"
 	"comanda/store/operator"
 )

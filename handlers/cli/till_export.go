@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 
-	"comanda/handlers/report"
-	"comanda/handlers/spreadsheet"
+	"comanda/handlers/shop/report"
+	"comanda/handlers/text/spreadsheet"
 	"comanda/store"
 	"comanda/store/platform"
 )

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"comanda/handlers/config"
+	"comanda/handlers/settings/config"
 )
 
 // TryConfig says what `comanda try` plays.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"comanda/handlers/config"
-	"comanda/handlers/order"
+	"comanda/handlers/settings/config"
+	"comanda/handlers/shop/order"
 )
 
 // asMeant puts a command line into the order that the grammar wants: --version is a command here, `help serve` is

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"time"
 
-	"comanda/handlers/internal/text/terminal"
+	"comanda/handlers/text/terminal"
 	"comanda/store"
 	"comanda/store/db"
 	"comanda/store/views"

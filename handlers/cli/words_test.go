@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/handlers/graph"
+	"comanda/handlers/acts/graph"
 
 	"github.com/google/go-cmp/cmp"
 )

@@ -10,7 +10,7 @@ import (
 	"testing"
 
 	tillpages "comanda/handlers/console/internal/till"
-	"comanda/handlers/internal/till/paper"
+	"comanda/handlers/till/paper"
 	"comanda/schema/till"
 )
 

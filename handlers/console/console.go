@@ -18,7 +18,7 @@ import (
 	"comanda/handlers/console/internal/tickets"
 	"comanda/handlers/console/internal/till"
 	"comanda/handlers/console/internal/trends"
-	"comanda/handlers/internal/till/printing"
+	"comanda/handlers/till/printing"
 )
 
 var library = page.NewLibrary(

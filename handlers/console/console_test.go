@@ -19,8 +19,8 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/access"
+	"comanda/handlers/acts/graph"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/graph"
 	"comanda/store"
 	"comanda/store/db"
 	"comanda/store/lab/pgtest"

@@ -12,8 +12,8 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/home"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/ops/whole"
-	"comanda/handlers/internal/shop/uses"
+	"comanda/handlers/ops/whole"
+	"comanda/handlers/shop/uses"
 	"comanda/schema/till"
 
 	"comanda/store/centre"

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/handlers/internal/shop/uses"
+	"comanda/handlers/shop/uses"
 	"comanda/schema/till"
 )
 

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/handlers/spreadsheet"
+	"comanda/handlers/text/spreadsheet"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 	"comanda/store/stock"

@@ -15,7 +15,7 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/tickets"
-	"comanda/handlers/internal/shop/uses"
+	"comanda/handlers/shop/uses"
 	"comanda/schema/translate"
 	"comanda/schema/trouble"
 	"comanda/store/doctor"

@@ -9,8 +9,8 @@ import (
 	"testing"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/spreadsheet"
-	"comanda/handlers/triage"
+	"comanda/handlers/shop/triage"
+	"comanda/handlers/text/spreadsheet"
 	"comanda/schema/till"
 
 	"comanda/store/journal"

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"comanda/handlers/acts"
-	"comanda/handlers/internal/tickets/runview"
+	"comanda/handlers/acts/runview"
 	"comanda/schema/workflow"
 	"comanda/store/lab/storetest"
 	"comanda/store/operator"

@@ -13,7 +13,7 @@ import (
 	"testing"
 
 	"comanda/handlers/cli"
-	"comanda/handlers/setup"
+	"comanda/handlers/settings/setup"
 	"comanda/store/lab/testrun"
 	"comanda/store/outbox"
 	"comanda/store/platform"

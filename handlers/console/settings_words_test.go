@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"comanda/handlers/console/internal/settings"
-	"comanda/handlers/setup"
-	"comanda/handlers/source"
+	"comanda/handlers/settings/setup"
+	"comanda/handlers/shop/source"
 	"comanda/schema/translate"
 	"comanda/store/lab/testrun"
 )

@@ -12,8 +12,8 @@ import (
 	"time"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/inbox"
-	"comanda/handlers/triage"
+	"comanda/handlers/shop/inbox"
+	"comanda/handlers/shop/triage"
 	"comanda/store/lab/testrun"
 	"comanda/store/outbox"
 	"comanda/store/shop"

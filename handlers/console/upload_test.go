@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/spreadsheet"
+	"comanda/handlers/text/spreadsheet"
 	"comanda/store/lab/testrun"
 	"comanda/store/outbox"
 	"comanda/store/shop"

@@ -7,10 +7,10 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/handlers/acts/ticketact"
 	"comanda/handlers/console/internal/orders"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/tickets"
-	"comanda/handlers/internal/tickets/ticketact"
 	"comanda/store/lab/pgtest"
 	"comanda/store/lab/storetest"
 	"comanda/store/lab/testrun"

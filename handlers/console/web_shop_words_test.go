@@ -7,7 +7,7 @@ import (
 	"comanda/handlers/console/internal/home"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/settings"
-	"comanda/handlers/internal/ops/whole"
+	"comanda/handlers/ops/whole"
 	"comanda/schema/trouble"
 	"comanda/store/outbox"
 	"comanda/store/shop"

@@ -133,7 +133,7 @@ func TestEveryActHasItsTexts(t *testing.T) {
 			ids = append(ids, "logged."+m[0])
 		}
 	}
-	for _, m := range matches(t, `\n\t\w+ += "(\w+)"`, readFile(t, "../internal/shop/apiversion/notice.go")) {
+	for _, m := range matches(t, `\n\t\w+ += "(\w+)"`, readFile(t, "../shop/apiversion/notice.go")) {
 		ids = append(ids, "logged.action.api."+m[0], "logged.api_notice."+m[0])
 	}
 	for _, code := range page.Languages {

@@ -15,7 +15,7 @@ import (
 	"comanda/handlers/cli"
 	"comanda/handlers/manual"
 	"comanda/handlers/settings"
-	"comanda/handlers/source"
+	"comanda/handlers/shop/source"
 	"comanda/store/lab/testrun"
 )
 

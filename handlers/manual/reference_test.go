@@ -14,10 +14,10 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"comanda/handlers/cli"
-	"comanda/handlers/config"
-	"comanda/handlers/internal/settings/cmdline"
 	"comanda/handlers/manual"
 	"comanda/handlers/settings"
+	"comanda/handlers/settings/cmdline"
+	"comanda/handlers/settings/config"
 )
 
 // These are the headings of reference-settings.md that name no table.

@@ -3,7 +3,7 @@ package settings
 import (
 	"cmp"
 
-	"comanda/handlers/endpoint"
+	"comanda/handlers/server/endpoint"
 )
 
 // AddressCheck refuses an address that the HTTP client would not connect to. effects.CheckAddress is one.

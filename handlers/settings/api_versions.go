@@ -5,9 +5,9 @@ import (
 	"errors"
 	"time"
 
-	"comanda/handlers/config"
-	"comanda/handlers/internal/shop/apiversion"
-	"comanda/handlers/internal/shop/apiversion/noticelog"
+	"comanda/handlers/settings/config"
+	"comanda/handlers/shop/apiversion"
+	"comanda/handlers/shop/apiversion/noticelog"
 	"comanda/store"
 	"comanda/store/db"
 	"comanda/store/outbox"

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"time"
 
-	"comanda/handlers/classify"
-	"comanda/handlers/config"
-	"comanda/handlers/source"
+	"comanda/handlers/settings/config"
+	"comanda/handlers/shop/classify"
+	"comanda/handlers/shop/source"
 	"comanda/store/outbox"
 )
 

@@ -7,10 +7,10 @@ import (
 	"path/filepath"
 	"strings"
 
-	"comanda/handlers/config"
-	"comanda/handlers/inbox"
-	"comanda/handlers/internal/settings/cmdline"
-	"comanda/handlers/setup"
+	"comanda/handlers/settings/cmdline"
+	"comanda/handlers/settings/config"
+	"comanda/handlers/settings/setup"
+	"comanda/handlers/shop/inbox"
 	"comanda/store"
 )
 

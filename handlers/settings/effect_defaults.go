@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"comanda/handlers/config"
-	"comanda/handlers/signature"
+	"comanda/handlers/access/signature"
+	"comanda/handlers/settings/config"
 	"comanda/schema/translate"
 )
 

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/handlers/classify"
-	"comanda/handlers/endpoint"
+	"comanda/handlers/server/endpoint"
+	"comanda/handlers/shop/classify"
 	"comanda/schema/trouble"
 	"comanda/store/login"
 )

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/handlers/config"
-	"comanda/handlers/source"
-	"comanda/handlers/target"
+	"comanda/handlers/settings/config"
+	"comanda/handlers/settings/target"
+	"comanda/handlers/shop/source"
 	"comanda/schema/translate"
 	"comanda/store/outbox"
 	"comanda/store/shop"

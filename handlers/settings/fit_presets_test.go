@@ -4,8 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/handlers/source"
-	"comanda/handlers/target"
+	"comanda/handlers/settings/target"
+	"comanda/handlers/shop/source"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 )

@@ -10,8 +10,8 @@ import (
 	"time"
 	"unicode"
 
-	"comanda/handlers/internal/text/textfile"
-	"comanda/handlers/order"
+	"comanda/handlers/shop/order"
+	"comanda/handlers/text/textfile"
 	"comanda/schema/effect"
 	"comanda/schema/translate"
 	"comanda/store/shop"

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"time"
 
-	"comanda/handlers/config"
+	"comanda/handlers/settings/config"
 	"comanda/store/appdb"
 	"comanda/store/db"
 )

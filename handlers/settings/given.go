@@ -5,8 +5,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"comanda/handlers/config"
-	"comanda/handlers/internal/settings/cmdline"
+	"comanda/handlers/settings/cmdline"
+	"comanda/handlers/settings/config"
 )
 
 // Given is what a command line says beside its comanda.toml.

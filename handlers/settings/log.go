@@ -4,7 +4,7 @@ import (
 	"io"
 	"log/slog"
 
-	"comanda/handlers/internal/text/terminal"
+	"comanda/handlers/text/terminal"
 )
 
 // LogConfig says how the program logs.

@@ -1,8 +1,8 @@
 package settings
 
 import (
-	"comanda/handlers/config"
-	"comanda/handlers/secret"
+	"comanda/handlers/access/secret"
+	"comanda/handlers/settings/config"
 )
 
 // addOffsite only warns of a secret that can't be read: a shop must sell without its off-site backups too.

@@ -1,6 +1,6 @@
 package settings
 
-import "comanda/handlers/source"
+import "comanda/handlers/shop/source"
 
 // tellOfOriginals names the sources that copy nothing to the targets. A shop that is also the gateway lists its records
 // before each send, and that list may bring a record before the source does.

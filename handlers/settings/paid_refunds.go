@@ -1,6 +1,6 @@
 package settings
 
-import "comanda/handlers/internal/shop/paidrefund"
+import "comanda/handlers/shop/paidrefund"
 
 // PaidRefunds lists the ways in by which a paid order can be refunded for a credit limit. /webhooks/orders is among them if
 // the shop's orders come by it: it has a secret, or there is no source.

@@ -7,11 +7,11 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"comanda/handlers/config"
-	"comanda/handlers/internal/settings/cmdline"
-	"comanda/handlers/signature"
-	"comanda/handlers/source"
-	"comanda/handlers/vendor"
+	"comanda/handlers/access/signature"
+	"comanda/handlers/settings/cmdline"
+	"comanda/handlers/settings/config"
+	"comanda/handlers/shop/source"
+	"comanda/handlers/shop/vendor"
 	"comanda/schema/translate"
 )
 

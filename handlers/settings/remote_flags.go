@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"comanda/handlers/config"
-	"comanda/handlers/target"
+	"comanda/handlers/settings/config"
+	"comanda/handlers/settings/target"
 	"comanda/schema/translate"
 	"comanda/store/outbox"
 	"comanda/store/shop"

@@ -6,7 +6,7 @@ import (
 	"github.com/alecthomas/kong"
 
 	"comanda/handlers/access"
-	"comanda/handlers/internal/settings/cmdline"
+	"comanda/handlers/settings/cmdline"
 )
 
 // SetupFlag is the address of a new installation. Any --addr goes before it, even one that equals the default.

@@ -3,8 +3,8 @@ package settings
 import (
 	"slices"
 
-	"comanda/handlers/source"
-	"comanda/handlers/target"
+	"comanda/handlers/settings/target"
+	"comanda/handlers/shop/source"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 )

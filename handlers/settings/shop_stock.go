@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/handlers/source"
+	"comanda/handlers/shop/source"
 	"comanda/schema/till"
 	"comanda/schema/translate"
 	"comanda/store/outbox"

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"comanda/handlers/signature"
+	"comanda/handlers/access/signature"
 )
 
 // Presents stands for everything beside its URL by which a target may let a request in or not: the token or the client,

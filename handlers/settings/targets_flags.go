@@ -10,8 +10,8 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"comanda/handlers/signature"
-	"comanda/handlers/target"
+	"comanda/handlers/access/signature"
+	"comanda/handlers/settings/target"
 	"comanda/schema/effect"
 	"comanda/schema/translate"
 	"comanda/store/outbox"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"comanda/handlers/config"
+	"comanda/handlers/settings/config"
 )
 
 // set puts the settings of a table over the flags. An effect has no flags, so it begins with the defaults.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
-	"comanda/handlers/config"
+	"comanda/handlers/settings/config"
 )
 
 // A key of a table has the default of its flag, takes the same values, and refuses the others in the same words.

@@ -3,7 +3,7 @@
 //
 // Every act goes one way: it is planned unless it is a repeat, takes its number, writes the book or an account if it has
 // to, and enters the journal. Start at BookReturn in returns.go; the shared steps are in journal.go, and the reckoning is
-// in schema/till. A sale is decided by the director in handlers/triage, which calls the steps of sales.go in turn.
+// in schema/till. A sale is decided by the director in handlers/shop/triage, which calls the steps of sales.go in turn.
 //
 // It writes its own tables, and through package shop the book and the customers' accounts. It reads articles from package
 // stock, and moves only those of a delivery: tickets do the rest. It reads rights and approvals from package login.

@@ -47,7 +47,7 @@ type change struct {
 	action, detail string
 }
 
-// How package handlers/internal/ops/whole logs a new recovery key. The detail is its public half.
+// How package handlers/ops/whole logs a new recovery key. The detail is its public half.
 const (
 	keySubject                = "recovery key"
 	keyMade    outbox.ActCode = "backup.key_made"

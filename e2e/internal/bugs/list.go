@@ -61,7 +61,7 @@ var All = []Bug{
 		"OLD; if e.likely.guessed && BUG { return true }", byModel),
 	change("goods that were given back before they left stay out", "store/shop/part_refunds_stock.go", "} else {\n\t\t\tawaits = 1", "} else if !BUG { awaits = 1", bySimulation),
 	change("a payment is decided twice", "schema/book/holds.go", "case SamePayment, OtherDecision:", "OLD if BUG { continue }", byModel),
-	change("an unsigned order causes a real refund", "handlers/admit.go", "from.Hold = book.Unsigned", "if !BUG { OLD }", bySimulation),
+	change("an unsigned order causes a real refund", "handlers/server/admit.go", "from.Hold = book.Unsigned", "if !BUG { OLD }", bySimulation),
 	change("a view adds up refunds in its own way", "store/shop/given_back.go", "atShop := s.Outside", "OLD; if !atShop.IsZero() && BUG { atShop = money.Amount{} }", bySimulation),
 
 	// The till.
@@ -72,7 +72,7 @@ var All = []Bug{
 		`OLD; var n int64; if tx.sql.Find("SELECT count(*) FROM till_series", nil, &n); n > 0 && BUG { letters = []byte{byte(n), 0, 0, 0, 0} }`, bySimulation),
 	change("the till's return forgets earlier ones", "store/journal/returns.go", "earlier, err := tx.TillReturns(sale.OrderID)",
 		"OLD; if len(earlier) > 0 && BUG { earlier = nil }", bySimulation),
-	change("the till sells beyond an account's limit", "handlers/triage/till_credit.go", "!sale.By(till.Account).Above(left)", "OLD || BUG", bySimulation),
+	change("the till sells beyond an account's limit", "handlers/shop/triage/till_credit.go", "!sale.By(till.Account).Above(left)", "OLD || BUG", bySimulation),
 
 	// The file, the relay and the HTTP client.
 	change("an error of COMMIT is taken for success", "store/db/seam_file.go", "tx.conn.exec(tx.ctx, sqlCommit)); err != nil", "OLD && !BUG",
@@ -92,7 +92,7 @@ var All = []Bug{
 		byTests(Test{"relay", "TestEvidenceOutlastsASickDisk"})),
 	change("a full disk keeps its ballast", "store/db/ballast.go", "return b.size > 0 && ballastHeld(b.path) > 0", "OLD && !BUG",
 		byTests(Test{"e2e", "TestDiskFull"})),
-	change("duplicates are looked up before the transaction only", "handlers/triage/deduplicate.go", "f, err := in.lookUp(tx)",
+	change("duplicates are looked up before the transaction only", "handlers/shop/triage/deduplicate.go", "f, err := in.lookUp(tx)",
 		"OLD; if (f.isEvent || f.isDecided) && BUG { f = findings{} }",
 		byTests(Test{"handlers", "TestEventIDReusedInFlight"})),
 	change("a panic ends the relay", "store/wake/routine.go", "if p := recover(); p != nil {\n\t\t\t\terr =", "if p := recover(); p != nil { if BUG { panic(p) }; err =",

@@ -12,7 +12,7 @@ import (
 
 	"github.com/itchyny/gojq"
 
-	"comanda/handlers/config"
+	"comanda/handlers/settings/config"
 	"comanda/schema/jq"
 	"comanda/schema/workflow"
 	"comanda/store/runs"

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"comanda/handlers/config"
+	"comanda/handlers/settings/config"
 	"comanda/schema/workflow"
 	"comanda/store/runs"
 )

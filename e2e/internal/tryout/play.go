@@ -12,8 +12,8 @@ import (
 
 	"comanda/e2e/internal/driver"
 	"comanda/handlers/app"
-	"comanda/handlers/config"
 	"comanda/handlers/settings"
+	"comanda/handlers/settings/config"
 	"comanda/handlers/ticket"
 	"comanda/schema/workflow"
 	"comanda/store/outbox"

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"comanda/handlers/cli"
-	"comanda/handlers/config"
 	"comanda/handlers/settings"
+	"comanda/handlers/settings/config"
 	"comanda/schema/ident"
 )
 

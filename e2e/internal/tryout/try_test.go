@@ -257,7 +257,7 @@ func TestEveryPresetSucceedsWithItsSample(t *testing.T) {
 	testrun.Slow(t, "plays each preset")
 	t.Parallel()
 	const input = `{"session":"cs_1","payment_intent":"pi_1","query":"mutation { m { id } }"}`
-	files := e2etest.Must(filepath.Glob("../../../handlers/target/presets/effect/*.toml"))(t)
+	files := e2etest.Must(filepath.Glob("../../../handlers/settings/target/presets/effect/*.toml"))(t)
 	if len(files) == 0 {
 		t.Fatal("there is no preset")
 	}

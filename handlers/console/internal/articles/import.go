@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/till/articlelist"
-	"comanda/handlers/internal/till/listimport"
-	"comanda/handlers/spreadsheet"
+	"comanda/handlers/text/spreadsheet"
+	"comanda/handlers/till/articlelist"
+	"comanda/handlers/till/listimport"
 	"comanda/store/outbox"
 	"comanda/store/stock"
 )

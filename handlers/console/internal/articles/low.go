@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/till/articlelist"
-	"comanda/handlers/spreadsheet"
+	"comanda/handlers/text/spreadsheet"
+	"comanda/handlers/till/articlelist"
 	"comanda/schema/till"
 	"comanda/store/outbox"
 )

@@ -2,7 +2,7 @@ package articles
 
 import (
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/till/articlelist"
+	"comanda/handlers/till/articlelist"
 )
 
 // lowShown is how many rows the page has. The download has all.

@@ -15,9 +15,9 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/settings"
-	"comanda/handlers/internal/ops/drives"
-	"comanda/handlers/internal/ops/offsite"
-	"comanda/handlers/internal/ops/whole"
+	"comanda/handlers/ops/drives"
+	"comanda/handlers/ops/offsite"
+	"comanda/handlers/ops/whole"
 	"comanda/store/outbox"
 	"comanda/store/wake"
 )

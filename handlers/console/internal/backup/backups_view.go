@@ -7,7 +7,7 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/settings"
-	"comanda/handlers/internal/ops/whole"
+	"comanda/handlers/ops/whole"
 )
 
 // backupsView is the page Backups.

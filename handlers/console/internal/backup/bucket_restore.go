@@ -10,11 +10,11 @@ import (
 	"strings"
 	"time"
 
-	"comanda/handlers/config"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/ops/offsite"
-	"comanda/handlers/internal/ops/recovery"
-	"comanda/handlers/internal/ops/whole"
+	"comanda/handlers/ops/offsite"
+	"comanda/handlers/ops/recovery"
+	"comanda/handlers/ops/whole"
+	"comanda/handlers/settings/config"
 )
 
 const bucketPath = "/restore/bucket"

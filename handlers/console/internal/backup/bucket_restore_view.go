@@ -1,9 +1,9 @@
 package backup
 
 import (
-	"comanda/handlers/config"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/ops/offsite"
+	"comanda/handlers/ops/offsite"
+	"comanda/handlers/settings/config"
 )
 
 // bucketView is the page that restores from a bucket. It has one of Form, List and Progress.

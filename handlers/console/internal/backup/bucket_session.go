@@ -8,9 +8,9 @@ import (
 	"sync/atomic"
 	"time"
 
-	"comanda/handlers/config"
-	"comanda/handlers/internal/ops/offsite"
-	"comanda/handlers/internal/ops/recovery"
+	"comanda/handlers/ops/offsite"
+	"comanda/handlers/ops/recovery"
+	"comanda/handlers/settings/config"
 )
 
 // bucketSession is a restore from a bucket between its requests. Like the desk, a box has one at a time. Its credential and

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/ops/drives"
-	"comanda/handlers/internal/ops/recovery"
+	"comanda/handlers/ops/drives"
+	"comanda/handlers/ops/recovery"
 	"comanda/store/platform"
 )
 

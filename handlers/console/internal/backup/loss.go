@@ -4,8 +4,8 @@ import (
 	"net/http"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/ops/recovery"
 	"comanda/handlers/manual"
+	"comanda/handlers/ops/recovery"
 	"comanda/schema/trouble"
 )
 

@@ -8,11 +8,11 @@ import (
 	"strings"
 	"unicode"
 
-	"comanda/handlers/config"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/settings"
-	"comanda/handlers/internal/ops/offsite"
-	"comanda/handlers/setup"
+	"comanda/handlers/ops/offsite"
+	"comanda/handlers/settings/config"
+	"comanda/handlers/settings/setup"
 	"comanda/store/outbox"
 )
 

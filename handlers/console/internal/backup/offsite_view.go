@@ -4,10 +4,10 @@ import (
 	"net/url"
 	"time"
 
-	"comanda/handlers/config"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/settings"
-	"comanda/handlers/internal/ops/offsite"
+	"comanda/handlers/ops/offsite"
+	"comanda/handlers/settings/config"
 	"comanda/store/outbox"
 )
 

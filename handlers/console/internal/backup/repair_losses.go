@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/ops/recovery"
+	"comanda/handlers/ops/recovery"
 	"comanda/store/repair"
 )
 

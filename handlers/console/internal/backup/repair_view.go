@@ -5,7 +5,7 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/settings"
-	"comanda/handlers/internal/ops/recovery"
+	"comanda/handlers/ops/recovery"
 	"comanda/schema/translate"
 	"comanda/store/backup"
 	"comanda/store/repair"

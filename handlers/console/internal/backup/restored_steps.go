@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/ops/recovery"
+	"comanda/handlers/ops/recovery"
 	"comanda/store/backup"
 	"comanda/store/db"
 	"comanda/store/journal"

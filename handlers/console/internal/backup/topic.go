@@ -11,9 +11,9 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/settings"
-	"comanda/handlers/internal/ops/offsite"
-	"comanda/handlers/internal/ops/whole"
-	"comanda/handlers/setup"
+	"comanda/handlers/ops/offsite"
+	"comanda/handlers/ops/whole"
+	"comanda/handlers/settings/setup"
 )
 
 //go:embed templates words static

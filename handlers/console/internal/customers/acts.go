@@ -9,7 +9,7 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/order"
+	"comanda/handlers/shop/order"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 	"comanda/store/views"

@@ -4,9 +4,9 @@ import (
 	"net/http"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/creditlist"
-	"comanda/handlers/internal/till/listimport"
-	"comanda/handlers/spreadsheet"
+	"comanda/handlers/shop/creditlist"
+	"comanda/handlers/text/spreadsheet"
+	"comanda/handlers/till/listimport"
 )
 
 func (c *Pages) importPage(v *page.Visit) error {

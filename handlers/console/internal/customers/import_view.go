@@ -4,8 +4,8 @@ import (
 	"cmp"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/creditlist"
-	"comanda/handlers/spreadsheet"
+	"comanda/handlers/shop/creditlist"
+	"comanda/handlers/text/spreadsheet"
 )
 
 // sentList is a list of limits as the parts that all imports share take it.

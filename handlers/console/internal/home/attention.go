@@ -12,7 +12,7 @@ import (
 	runpages "comanda/handlers/console/internal/runs"
 	"comanda/handlers/console/internal/settings"
 	"comanda/handlers/console/internal/tickets"
-	"comanda/handlers/internal/ops/recovery"
+	"comanda/handlers/ops/recovery"
 	"comanda/schema/till"
 	"comanda/schema/trouble"
 	"comanda/schema/workflow"

@@ -10,9 +10,9 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/orders"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/mapping"
-	"comanda/handlers/order"
-	"comanda/handlers/triage"
+	"comanda/handlers/shop/mapping"
+	"comanda/handlers/shop/order"
+	"comanda/handlers/shop/triage"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 )

@@ -6,8 +6,8 @@ import (
 	"net/http"
 	"strconv"
 
+	"comanda/handlers/acts/graph"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/graph"
 	"comanda/schema/breakit"
 )
 

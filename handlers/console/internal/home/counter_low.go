@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"comanda/handlers/internal/till/articlelist"
+	"comanda/handlers/till/articlelist"
 	"comanda/schema/till"
 	"comanda/store/outbox"
 	"comanda/store/stock"

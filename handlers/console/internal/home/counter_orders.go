@@ -6,7 +6,7 @@ import (
 
 	"comanda/handlers/console/internal/orders"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/report"
+	"comanda/handlers/shop/report"
 	"comanda/schema/book"
 	"comanda/schema/money"
 	"comanda/schema/till"

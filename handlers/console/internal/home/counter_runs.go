@@ -2,10 +2,10 @@ package home
 
 import (
 	"comanda/handlers/acts"
+	"comanda/handlers/acts/runview"
 	"comanda/handlers/console/internal/page"
 	runpages "comanda/handlers/console/internal/runs"
 	"comanda/handlers/console/internal/trends"
-	"comanda/handlers/internal/tickets/runview"
 	"comanda/schema/workflow"
 	"comanda/store/db"
 	"comanda/store/outbox"

@@ -8,8 +8,8 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/reports"
-	"comanda/handlers/internal/till/articlelist"
-	"comanda/handlers/internal/till/sales"
+	"comanda/handlers/till/articlelist"
+	"comanda/handlers/till/sales"
 	"comanda/schema/money"
 	"comanda/schema/till"
 	"comanda/store/db"

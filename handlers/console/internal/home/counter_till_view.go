@@ -5,7 +5,7 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/till/sales"
+	"comanda/handlers/till/sales"
 	"comanda/schema/money"
 )
 

@@ -5,6 +5,7 @@ import (
 	"embed"
 
 	"comanda/handlers/access"
+	"comanda/handlers/acts/graph"
 	"comanda/handlers/console/internal/backup"
 	"comanda/handlers/console/internal/orders"
 	"comanda/handlers/console/internal/page"
@@ -13,9 +14,8 @@ import (
 	"comanda/handlers/console/internal/settings"
 	"comanda/handlers/console/internal/tickets"
 	"comanda/handlers/console/internal/trends"
-	"comanda/handlers/graph"
-	"comanda/handlers/internal/ops/whole"
-	"comanda/handlers/setup"
+	"comanda/handlers/ops/whole"
+	"comanda/handlers/settings/setup"
 	"comanda/schema/breakit"
 	"comanda/schema/trouble"
 )

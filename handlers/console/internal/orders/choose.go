@@ -10,7 +10,7 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/triage"
+	"comanda/handlers/shop/triage"
 	"comanda/store/db"
 	"comanda/store/outbox"
 	"comanda/store/shop"

@@ -7,7 +7,7 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/triage"
+	"comanda/handlers/shop/triage"
 )
 
 // chooseView is the confirmation of a choice for orders that wait for a person.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/setup"
+	"comanda/handlers/settings/setup"
 	"comanda/schema/book"
 	"comanda/store/outbox"
 	"comanda/store/shop"

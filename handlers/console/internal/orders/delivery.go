@@ -5,8 +5,8 @@ import (
 	"strconv"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/mapping"
-	"comanda/handlers/triage"
+	"comanda/handlers/shop/mapping"
+	"comanda/handlers/shop/triage"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 )

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/shop/uses"
+	"comanda/handlers/shop/uses"
 	"comanda/store/shop"
 )
 

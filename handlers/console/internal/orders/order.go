@@ -4,7 +4,7 @@ import (
 	"net/http"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/receipt"
+	"comanda/handlers/shop/receipt"
 	"comanda/store/outbox"
 	"comanda/store/views"
 )

@@ -5,7 +5,7 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/receipt"
+	"comanda/handlers/shop/receipt"
 	"comanda/schema/book"
 	"comanda/schema/till"
 	"comanda/store/outbox"

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/triage"
+	"comanda/handlers/shop/triage"
 	"comanda/schema/book"
 	"comanda/schema/money"
 	"comanda/schema/till"

@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/receipt"
+	"comanda/handlers/shop/receipt"
 	"comanda/schema/till"
 	"comanda/store/runs"
 	"comanda/store/shop"

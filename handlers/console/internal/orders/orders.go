@@ -13,7 +13,7 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/reports"
-	"comanda/handlers/report"
+	"comanda/handlers/shop/report"
 	"comanda/schema/till"
 	"comanda/store/journal"
 	"comanda/store/outbox"

@@ -9,7 +9,7 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/triage"
+	"comanda/handlers/shop/triage"
 	"comanda/store/outbox"
 	"comanda/store/views"
 )

@@ -4,7 +4,7 @@ import (
 	"errors"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/receipt"
+	"comanda/handlers/shop/receipt"
 	"comanda/schema/book"
 	"comanda/schema/money"
 	"comanda/store/outbox"

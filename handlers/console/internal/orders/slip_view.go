@@ -6,7 +6,7 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	tillpages "comanda/handlers/console/internal/till"
-	"comanda/handlers/receipt"
+	"comanda/handlers/shop/receipt"
 	"comanda/store/shop"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
-	shopapi "comanda/handlers/vendor"
+	shopapi "comanda/handlers/shop/vendor"
 	"comanda/schema/trouble"
 	"comanda/store/outbox"
 	"comanda/store/shop"

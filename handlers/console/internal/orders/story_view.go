@@ -5,7 +5,7 @@ import (
 	"html/template"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/triage"
+	"comanda/handlers/shop/triage"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 	"comanda/store/views"

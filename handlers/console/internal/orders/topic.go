@@ -6,11 +6,11 @@ import (
 	"html/template"
 
 	"comanda/handlers/access"
-	"comanda/handlers/classify"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/reports"
 	"comanda/handlers/console/internal/till"
-	"comanda/handlers/setup"
+	"comanda/handlers/settings/setup"
+	"comanda/handlers/shop/classify"
 )
 
 //go:embed templates words static

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/receipt"
+	"comanda/handlers/shop/receipt"
 )
 
 // This file has the small views that several pages share.

@@ -3,7 +3,7 @@ package page
 import (
 	"strings"
 
-	"comanda/handlers/internal/tickets/compensation"
+	"comanda/handlers/acts/compensation"
 )
 
 // Compensation says what an act does to the steps of runs. It is "" for an act that stops no run.

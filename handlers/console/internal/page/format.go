@@ -14,7 +14,7 @@ import (
 
 	"github.com/bojanz/currency"
 
-	"comanda/handlers/internal/text/terminal"
+	"comanda/handlers/text/terminal"
 	"comanda/store/db"
 	"comanda/store/outbox"
 	"comanda/store/views"

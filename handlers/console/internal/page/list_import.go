@@ -5,8 +5,8 @@ import (
 	"context"
 	"net/http"
 
-	"comanda/handlers/internal/till/listimport"
-	"comanda/handlers/spreadsheet"
+	"comanda/handlers/text/spreadsheet"
+	"comanda/handlers/till/listimport"
 )
 
 // ListView is what the page of any import shows.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/handlers/internal/shop/uses"
+	"comanda/handlers/shop/uses"
 )
 
 // menuLink is a link of the menu.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"comanda/handlers/acts"
-	"comanda/handlers/internal/shop/uses"
+	"comanda/handlers/shop/uses"
 	"comanda/schema/book"
 	"comanda/schema/money"
 	"comanda/schema/till"

@@ -3,8 +3,8 @@ package page
 import (
 	"errors"
 
-	"comanda/handlers/internal/ops/recovery"
-	"comanda/handlers/internal/ops/whole"
+	"comanda/handlers/ops/recovery"
+	"comanda/handlers/ops/whole"
 )
 
 // restoreFaults are the errors after which the page /restore says what to do.

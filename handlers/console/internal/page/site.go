@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"comanda/handlers/access"
-	"comanda/handlers/internal/ops/recovery"
-	"comanda/handlers/internal/shop/uses"
+	"comanda/handlers/ops/recovery"
+	"comanda/handlers/shop/uses"
 	"comanda/store"
 	"comanda/store/outbox"
 )

@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"strings"
 
-	"comanda/handlers/order"
+	"comanda/handlers/shop/order"
 )
 
 func (l *Language) DecimalMark() string { return l.numbers.Sprintf("%.1f", 1.5)[1:2] }

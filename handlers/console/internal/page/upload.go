@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"comanda/handlers/spreadsheet"
+	"comanda/handlers/text/spreadsheet"
 )
 
 const (

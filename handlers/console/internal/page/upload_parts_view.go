@@ -3,7 +3,7 @@ package page
 import (
 	"cmp"
 
-	"comanda/handlers/internal/till/listimport"
+	"comanda/handlers/till/listimport"
 )
 
 func (l *Language) decimalOptions(chosen string) []selectOption {

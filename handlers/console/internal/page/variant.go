@@ -6,7 +6,7 @@ import (
 
 	"github.com/bojanz/currency"
 
-	"comanda/handlers/internal/shop/uses"
+	"comanda/handlers/shop/uses"
 )
 
 // variant is the part of a language that depends on what the box is used for.

@@ -11,8 +11,8 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/access"
-	"comanda/handlers/internal/shop/uses"
-	"comanda/handlers/internal/tickets/runview"
+	"comanda/handlers/acts/runview"
+	"comanda/handlers/shop/uses"
 	"comanda/store/db"
 	"comanda/store/outbox"
 )

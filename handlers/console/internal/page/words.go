@@ -6,7 +6,7 @@ import (
 	"path"
 	"strings"
 
-	"comanda/handlers/graph"
+	"comanda/handlers/acts/graph"
 	"comanda/schema/translate"
 	"comanda/store/views"
 )

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/report"
+	"comanda/handlers/shop/report"
 )
 
 // href is a path with a query of names and values. It leaves out empty values.

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/till/sales"
+	"comanda/handlers/till/sales"
 	"comanda/schema/till"
 	"comanda/store/outbox"
 	"comanda/store/shop"

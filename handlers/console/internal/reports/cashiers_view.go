@@ -4,8 +4,8 @@ import (
 	"cmp"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/till/sales"
-	"comanda/handlers/report"
+	"comanda/handlers/shop/report"
+	"comanda/handlers/till/sales"
 	"comanda/schema/till"
 )
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/report"
+	"comanda/handlers/shop/report"
 	"comanda/store/centre"
 	"comanda/store/outbox"
 	"comanda/store/views"

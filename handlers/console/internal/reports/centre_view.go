@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/report"
+	"comanda/handlers/shop/report"
 	"comanda/store/centre"
 	"comanda/store/views"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/report"
+	"comanda/handlers/shop/report"
 	"comanda/schema/book"
 	"comanda/store/outbox"
 	"comanda/store/shop"

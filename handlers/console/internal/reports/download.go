@@ -6,8 +6,8 @@ import (
 	"net/http"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/till/sales"
-	"comanda/handlers/spreadsheet"
+	"comanda/handlers/text/spreadsheet"
+	"comanda/handlers/till/sales"
 )
 
 // columnNames translates the headings of a table.

@@ -2,7 +2,7 @@ package reports
 
 import (
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/till/sales"
+	"comanda/handlers/till/sales"
 	"comanda/schema/money"
 	"comanda/schema/till"
 )

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/till/sales"
+	"comanda/handlers/till/sales"
 )
 
 // lossFigures are the losses of a period in one currency.

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/report"
+	"comanda/handlers/shop/report"
 	"comanda/schema/book"
 )
 

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/till/sales"
-	"comanda/handlers/report"
+	"comanda/handlers/shop/report"
+	"comanda/handlers/till/sales"
 	"comanda/schema/money"
 )
 

@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/till/sales"
+	"comanda/handlers/till/sales"
 )
 
 // rankingView is a page of all articles by their sales.

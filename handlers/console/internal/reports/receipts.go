@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/report"
-	"comanda/handlers/spreadsheet"
+	"comanda/handlers/shop/report"
+	"comanda/handlers/text/spreadsheet"
 )
 
 // exportTime replaces the server's limits for a download of receipts, since a year of them takes minutes on a small box.

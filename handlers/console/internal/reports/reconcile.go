@@ -6,8 +6,8 @@ import (
 	"net/http"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/reconcile"
-	"comanda/handlers/spreadsheet"
+	"comanda/handlers/shop/reconcile"
+	"comanda/handlers/text/spreadsheet"
 )
 
 func (c *Pages) reconcilePage(v *page.Visit) error {

@@ -4,8 +4,8 @@ import (
 	"time"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/reconcile"
-	"comanda/handlers/spreadsheet"
+	"comanda/handlers/shop/reconcile"
+	"comanda/handlers/text/spreadsheet"
 )
 
 // reconcileView is the page that compares a gateway's statement with the refunds.

@@ -10,8 +10,8 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/till/sales"
-	"comanda/handlers/report"
+	"comanda/handlers/shop/report"
+	"comanda/handlers/till/sales"
 	"comanda/store/outbox"
 )
 

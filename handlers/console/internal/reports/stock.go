@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/till/sales"
+	"comanda/handlers/till/sales"
 	"comanda/schema/till"
 	"comanda/store/db"
 	"comanda/store/outbox"

@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/till/sales"
+	"comanda/handlers/till/sales"
 	"comanda/schema/money"
 )
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strconv"
 
+	"comanda/handlers/acts/runview"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/tickets/runview"
 	"comanda/schema/workflow"
 	"comanda/store/outbox"
 	"comanda/store/runs"

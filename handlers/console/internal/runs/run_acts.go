@@ -9,9 +9,9 @@ import (
 	"strconv"
 	"strings"
 
+	"comanda/handlers/acts/compensation"
+	"comanda/handlers/acts/runview"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/tickets/compensation"
-	"comanda/handlers/internal/tickets/runview"
 	"comanda/schema/workflow"
 	"comanda/store/db"
 	"comanda/store/outbox"

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strconv"
 
+	"comanda/handlers/acts/compensation"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/tickets/compensation"
 	"comanda/schema/workflow"
 	"comanda/store/runs"
 )

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/acts/compensation"
+	"comanda/handlers/acts/runview"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/tickets/compensation"
-	"comanda/handlers/internal/tickets/runview"
 	"comanda/schema/workflow"
 	"comanda/store/db"
 	"comanda/store/outbox"

@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"slices"
 
+	"comanda/handlers/acts/compensation"
+	"comanda/handlers/acts/runview"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/tickets/compensation"
-	"comanda/handlers/internal/tickets/runview"
 	"comanda/schema/workflow"
 	"comanda/store/outbox"
 	"comanda/store/runs"

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"comanda/handlers/acts/runview"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/tickets/runview"
 	"comanda/store/outbox"
 	"comanda/store/runs"
 )

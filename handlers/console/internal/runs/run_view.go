@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strconv"
 
+	"comanda/handlers/acts/compensation"
+	"comanda/handlers/acts/runview"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/tickets/compensation"
-	"comanda/handlers/internal/tickets/runview"
 	"comanda/schema/workflow"
 	"comanda/store/login"
 	"comanda/store/runs"

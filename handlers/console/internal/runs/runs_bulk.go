@@ -7,8 +7,8 @@ import (
 	"net/http"
 	"slices"
 
+	"comanda/handlers/acts/runview"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/tickets/runview"
 	"comanda/schema/workflow"
 	"comanda/store/runs"
 )

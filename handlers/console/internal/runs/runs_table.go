@@ -3,8 +3,8 @@ package runs
 import (
 	"time"
 
+	"comanda/handlers/acts/runview"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/tickets/runview"
 	"comanda/store/runs"
 )
 

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"comanda/handlers/acts/runview"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/tickets/runview"
 	"comanda/schema/workflow"
 	"comanda/store/runs"
 )

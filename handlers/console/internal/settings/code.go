@@ -11,7 +11,7 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/ops/recovery"
+	"comanda/handlers/ops/recovery"
 )
 
 // codeTry is the form for the one-time code, with what came of sending it.

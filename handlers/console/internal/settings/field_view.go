@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/setup"
+	"comanda/handlers/settings/setup"
 )
 
 // fieldView is one field of a settingView. The first of its controls that is set is shown, and a text input if none is.

@@ -2,7 +2,7 @@ package settings
 
 import (
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/setup"
+	"comanda/handlers/settings/setup"
 	"comanda/store/outbox"
 )
 

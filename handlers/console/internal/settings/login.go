@@ -9,7 +9,7 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/ops/recovery"
+	"comanda/handlers/ops/recovery"
 	"comanda/store/db"
 	"comanda/store/login"
 	"comanda/store/outbox"

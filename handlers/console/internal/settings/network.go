@@ -11,8 +11,8 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/endpoint"
-	"comanda/handlers/setup"
+	"comanda/handlers/server/endpoint"
+	"comanda/handlers/settings/setup"
 	"comanda/store/outbox"
 )
 

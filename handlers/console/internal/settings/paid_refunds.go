@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/shop/paidrefund"
-	"comanda/handlers/setup"
+	"comanda/handlers/settings/setup"
+	"comanda/handlers/shop/paidrefund"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 )

@@ -3,7 +3,7 @@ package settings
 import (
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/setup"
+	"comanda/handlers/settings/setup"
 )
 
 // option is one choice of a <select>.

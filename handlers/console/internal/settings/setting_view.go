@@ -6,7 +6,7 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/manual"
-	"comanda/handlers/setup"
+	"comanda/handlers/settings/setup"
 	"comanda/store/outbox"
 )
 

@@ -11,8 +11,8 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/setup"
-	"comanda/handlers/source"
+	"comanda/handlers/settings/setup"
+	"comanda/handlers/shop/source"
 	"comanda/schema/translate"
 	"comanda/store/outbox"
 	"comanda/store/shop"

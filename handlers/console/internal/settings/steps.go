@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/setup"
+	"comanda/handlers/settings/setup"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 	"comanda/store/stock"

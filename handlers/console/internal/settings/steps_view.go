@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/setup"
-	"comanda/handlers/source"
+	"comanda/handlers/settings/setup"
+	"comanda/handlers/shop/source"
 	"comanda/store/outbox"
 )
 

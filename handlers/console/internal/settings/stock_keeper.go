@@ -7,7 +7,7 @@ import (
 	"net/url"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/setup"
+	"comanda/handlers/settings/setup"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 )

@@ -9,8 +9,8 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/shop/paidrefund"
-	"comanda/handlers/setup"
+	"comanda/handlers/settings/setup"
+	"comanda/handlers/shop/paidrefund"
 	"comanda/store/outbox"
 )
 

@@ -15,9 +15,9 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/shop/uses"
-	"comanda/handlers/order"
-	"comanda/handlers/setup"
+	"comanda/handlers/settings/setup"
+	"comanda/handlers/shop/order"
+	"comanda/handlers/shop/uses"
 	"comanda/store/db"
 	"comanda/store/login"
 	"comanda/store/outbox"

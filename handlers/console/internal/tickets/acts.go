@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/acts/ticketact"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/tickets/ticketact"
 	"comanda/schema/book"
 	"comanda/store/db"
 	"comanda/store/operator"

@@ -6,8 +6,8 @@ import (
 	"strconv"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/acts/ticketact"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/tickets/ticketact"
 	"comanda/store/outbox"
 )
 

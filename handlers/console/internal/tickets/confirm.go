@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/acts/ticketact"
 	"comanda/handlers/console/internal/orders"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/tickets/ticketact"
 	"comanda/store/db"
 	"comanda/store/operator"
 	"comanda/store/outbox"

@@ -8,9 +8,9 @@ import (
 	"github.com/bojanz/currency"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/acts/ticketact"
 	"comanda/handlers/console/internal/orders"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/tickets/ticketact"
 	"comanda/store/outbox"
 )
 

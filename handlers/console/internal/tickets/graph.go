@@ -5,8 +5,8 @@ import (
 	"net/http"
 	"strconv"
 
+	"comanda/handlers/acts/graph"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/graph"
 	"comanda/store/outbox"
 	"comanda/store/views"
 )

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"strings"
 
+	"comanda/handlers/acts/ticketact"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/tickets/ticketact"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 )

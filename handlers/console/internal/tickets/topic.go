@@ -7,11 +7,11 @@ import (
 	"html/template"
 
 	"comanda/handlers/access"
+	"comanda/handlers/acts/graph"
 	"comanda/handlers/console/internal/backup"
 	"comanda/handlers/console/internal/orders"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/runs"
-	"comanda/handlers/graph"
 )
 
 //go:embed templates words

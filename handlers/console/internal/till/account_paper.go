@@ -7,8 +7,8 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/shop/uses"
-	"comanda/handlers/internal/till/paper"
+	"comanda/handlers/shop/uses"
+	"comanda/handlers/till/paper"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 	"comanda/store/views"

@@ -2,7 +2,7 @@ package till
 
 import (
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/till/paper"
+	"comanda/handlers/till/paper"
 	"comanda/schema/till"
 )
 

@@ -2,8 +2,8 @@ package till
 
 import (
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/till/paper"
-	"comanda/handlers/internal/till/sales"
+	"comanda/handlers/till/paper"
+	"comanda/handlers/till/sales"
 	"comanda/schema/till"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"comanda/handlers/internal/till/paper"
+	"comanda/handlers/till/paper"
 	"comanda/store/shop"
 )
 

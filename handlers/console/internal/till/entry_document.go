@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/till/paper"
+	"comanda/handlers/till/paper"
 	"comanda/schema/money"
 	"comanda/schema/till"
 )

@@ -6,7 +6,7 @@ import (
 	"github.com/bojanz/currency"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/till/paper"
+	"comanda/handlers/till/paper"
 	"comanda/schema/money"
 	"comanda/store/shop"
 )

@@ -6,10 +6,10 @@ import (
 	"net/http"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/shop/uses"
-	"comanda/handlers/internal/till/escpos"
-	"comanda/handlers/internal/till/paper"
-	"comanda/handlers/internal/till/printing"
+	"comanda/handlers/shop/uses"
+	"comanda/handlers/till/escpos"
+	"comanda/handlers/till/paper"
+	"comanda/handlers/till/printing"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 )

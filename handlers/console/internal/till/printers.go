@@ -8,7 +8,7 @@ import (
 	"strconv"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/till/printing"
+	"comanda/handlers/till/printing"
 	"comanda/schema/till"
 	"comanda/store/journal"
 	"comanda/store/outbox"

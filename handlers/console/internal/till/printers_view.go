@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/till/printing"
+	"comanda/handlers/till/printing"
 	"comanda/schema/till"
 	"comanda/store/journal"
 )

@@ -7,7 +7,7 @@ import (
 
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
-	"comanda/handlers/internal/till/printing"
+	"comanda/handlers/till/printing"
 )
 
 //go:embed templates words static

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/acts/runview"
 	"comanda/handlers/console/internal/page"
 	runpages "comanda/handlers/console/internal/runs"
-	"comanda/handlers/internal/tickets/runview"
 	"comanda/schema/trouble"
 	"comanda/schema/workflow"
 	"comanda/store/db"

@@ -1,0 +1,497 @@
+package runview
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"comanda/handlers/acts"
+	"comanda/handlers/acts/compensation"
+	"comanda/schema/workflow"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+	"comanda/store/shop"
+)
+
+// explain says in one sentence what a run waits for or how it has ended, and names the command that helps, if one does.
+func (r Run) explain(tx *outbox.Tx) (summary, advice string, err error) {
+	if r.WaitsFor == workflow.WaitsUncompensated {
+		advice = fmt.Sprintf("finish or undo its work by hand, then `comanda runs dismiss %d`", r.ID)
+		if !slices.Contains(r.story.Offers, runs.RunDismiss) {
+			advice = "undo nothing by hand, since a rerun that keeps what is done is about to start"
+		}
+		return r.ending() + r.whyUncompensated() + r.notes(), advice, nil
+	}
+	if r.State.Ended() {
+		return r.ending() + r.notes(), "", nil
+	}
+	var cause string
+	switch {
+	case r.BlockedBy != nil:
+		cause, advice = r.waitForOtherRun(*r.BlockedBy)
+	case r.WaitsFor != "":
+		cause, advice = r.waitForPerson()
+		advice, err = r.withAdviceToRepeat(tx, advice)
+	case r.Queued && r.IsLimited:
+		cause = r.limitQueue()
+	default:
+		cause, advice, err = r.waitForRelay(tx)
+	}
+	if err != nil {
+		return "", "", err
+	}
+	cause += r.notes()
+	if compensation.IsEnding(r.Run) {
+		return "the run is ending without a rollback, and waits " + cause, advice, err
+	}
+	if AwaitsDecision(r.Run) {
+		return fmt.Sprintf("the run began to roll back%s, and waits %s", r.whyRolledBack(), cause), advice, err
+	}
+	if r.State == workflow.RollingBack {
+		return fmt.Sprintf("the run is rolling back%s, and waits %s", r.whyRolledBack(), cause), advice, err
+	}
+	note, err := cancellationNote(tx, r.Run)
+	return "the run waits " + cause + note, advice, err
+}
+
+func (r Run) limitQueue() string {
+	if r.LimitValue == "" {
+		return "in the queue of max-runs"
+	}
+	return fmt.Sprintf("in the queue of max-runs for %q", r.LimitValue)
+}
+
+func cancellationNote(tx *outbox.Tx, r runs.Run) (string, error) {
+	awaits, err := runs.In(tx).CancellationAwaits(r)
+	if !awaits {
+		return "", err
+	}
+	return "; its cancellation is committed, so no new step begins unless it has reached its pivot", err
+}
+
+func (r Run) whyUncompensated() string {
+	t := r.ticket(workflow.Ref{Step: r.WaitsStep, Item: r.WaitsItem})
+	var why string
+	switch {
+	case t.ChildID != 0 && !HasHappened(t.Status):
+		why = fmt.Sprintf("its child, run %d, has failed halfway", t.ChildID)
+	case r.step(r.WaitsStep).Pivot:
+		why = "its pivot " + r.WaitsStep + " is done"
+	default:
+		why = "step " + r.WaitsStep + " has happened in spite of the cancellation"
+	}
+	return "; it needs a person, because " + why + "; these steps stay done: " + strings.Join(r.StaysDone, ", ")
+}
+
+// notes are the last clauses of the summary.
+func (r Run) notes() (text string) {
+	if r.RerunAs != "" {
+		text += "; it was rerun under the key " + outbox.Shortened(r.RerunAs) + ", and its signals and cancellations go there"
+	}
+	if r.KeptFrom != 0 {
+		text += fmt.Sprintf("; it keeps what was done in run %d", r.KeptFrom)
+	}
+	if r.undoneSteps != "" {
+		text += "; compensated already: " + r.undoneSteps
+	}
+	if len(r.story.DeadSignals) > 0 {
+		text += fmt.Sprintf("; ticket %d is a signal that no step takes, and needs a person", r.story.DeadSignals[0])
+	}
+	if TimersAreHeld(r.story) {
+		text += "; no timeout or deadline fires before `comanda restore --caught-up`"
+	}
+	if r.blockingPivot != "" {
+		text += fmt.Sprintf("; it can't be cancelled until the outcome of its pivot %s is known", r.blockingPivot)
+	}
+	return text
+}
+
+func (r Run) ending() string {
+	switch r.State {
+	case workflow.Cancelled:
+		if r.CancelledBy == "exclusive" {
+			return "the run was dropped before it began, in favour of another run for its aggregate"
+		}
+	case workflow.Completed:
+		if r.NextID != 0 {
+			return fmt.Sprintf("the run has completed, and run %d has followed it", r.NextID)
+		}
+		return "the run has completed"
+	case workflow.Failed:
+		if r.CancelledBy != "" {
+			return "nothing is compensated, since a lost database may have rolled the run back, or completed it and sent the undo of its parent's step"
+		}
+		if r.Cancelled {
+			return "the run has failed, since a person has ended it as it stood"
+		}
+		return "the run has failed, since " + r.failure("was discarded")
+	}
+	text := "the run was rolled back" + r.whyRolledBack()
+	if r.Incomplete {
+		text += "; the rollback is incomplete, since a person has discarded an undo"
+	}
+	return text
+}
+
+func (r Run) whyRolledBack() string {
+	if r.CancelledWithOrder {
+		return " since its order has ended"
+	}
+	switch r.CancelledBy {
+	case "deadline":
+		return " since its deadline has passed"
+	case "parent":
+		return " since its parent has cancelled it"
+	case "exclusive":
+		return " since it was dropped"
+	case "ticket":
+		return " since a ticket has cancelled it"
+	case "restore":
+		return " since comanda_tx_results shows that a lost database had begun its rollback"
+	}
+	if r.Cancelled {
+		return " since a person has cancelled it"
+	}
+	if r.FailedStep == "" {
+		return ""
+	}
+	return " since " + r.failure("has failed")
+}
+
+func (r Run) failure(otherwise string) string {
+	how := map[string]string{"timeout": "has timed out", "fail_when": "has a result for which its fail-when is true", "": otherwise}
+	return "step " + r.FailedStep + " " + how[r.story.FailureKind()]
+}
+
+// waitForOtherRun continues "the run waits".
+func (r Run) waitForOtherRun(other runs.Run) (cause, advice string) {
+	name := fmt.Sprintf("run %d of %s", other.ID, other.Workflow)
+	show := fmt.Sprintf("`comanda runs show %d`", other.ID)
+	ref := workflow.Ref{Step: r.WaitsStep, Item: r.WaitsItem}
+	switch {
+	case r.WaitsFor == workflow.WaitsChild:
+		return fmt.Sprintf("for %s, where %s needs a person (%s)", r.name(ref), name, cmp.Or(string(other.WaitsFor), "answered just now")), show
+	case r.WaitsFor == workflow.WaitsChildFailed:
+		cause = fmt.Sprintf("for a person: %s is %s, which has ended as %s", r.name(ref), name, other.State)
+		advice = fmt.Sprintf("%s says what it has left done. To do the rest, `comanda runs end %d` and then `comanda runs rerun %[2]d`. "+
+			"Or finish it by hand, then %s counts it as done. `comanda runs continue %[2]d` counts the step as not happened, "+
+			"and the child's work stays done", show, r.ID, r.supplyCommand(ref))
+		return cause, advice
+	case other.Workflow == r.Workflow && r.IsLimited:
+		return r.limitQueue() + ", and " + name + " has one of its places", show
+	case other.Workflow == r.Workflow:
+		return fmt.Sprintf("in the queue behind %s, which holds its aggregate", name), show
+	}
+	return fmt.Sprintf("with its ancestor, %s, which needs a person after a restore or a failover", name), show
+}
+
+func (r Run) supplyCommand(ref workflow.Ref) string {
+	item := ""
+	if r.step(ref.Step).Each {
+		item = fmt.Sprintf(" --item %d", ref.Item)
+	}
+	return fmt.Sprintf("`comanda runs supply %d %s%s --result JSON`", r.ID, ref.Step, item)
+}
+
+// waitForPerson continues "the run waits".
+func (r Run) waitForPerson() (cause, advice string) {
+	ref := workflow.Ref{Step: r.WaitsStep, Item: r.WaitsItem, Undo: r.WaitsUndo}
+	step := r.name(ref)
+	ticket := r.ticket(ref).ID
+	cancel := r.cancelAdvice()
+	orCancel := ""
+	if cancel != "" {
+		orCancel = ", or " + cancel
+	}
+	switch r.WaitsFor {
+	case workflow.WaitsRestored:
+		cause, advice = r.waitAfterRestore()
+	case workflow.WaitsInDoubt:
+		cause = fmt.Sprintf("it is not known whether %s has happened", step)
+		advice = fmt.Sprintf("ask its service, then `comanda tickets resolve %d --happened --reason TEXT`, or the same with --not-happened", ticket)
+		if slices.Contains(r.story.Offers, runs.RunContinue) {
+			advice = fmt.Sprintf("`comanda runs continue %d` repeats it if its service still remembers the key; or else %s", r.ID, advice)
+		}
+	case workflow.WaitsStalled:
+		cause = fmt.Sprintf("the outcome of %s is still open after an hour, and the run can't stop without it", step)
+		advice = fmt.Sprintf("any polling goes on, and `comanda tickets show %d` has the responses. Once its service has a final outcome, "+
+			"`comanda tickets resolve %[1]d --happened --reason TEXT` states it, or the same with --not-happened", ticket)
+	case workflow.WaitsParked:
+		cause = step + " has not happened, and is no longer tried"
+		detail := r.ticket(ref).Detail
+		if detail != "" {
+			cause += " (" + detail + ")"
+		}
+		advice = retryOrDiscard(r.ticket(ref), ref.Undo)
+	case workflow.WaitsRefused:
+		cause = step + " was refused"
+		advice = retryOrDiscard(r.ticket(ref), ref.Undo)
+		advice += fmt.Sprintf(". If its payload is wrong, first fix the expression, restart comanda and run `comanda runs refresh %d`", r.ID)
+	case workflow.WaitsMissingResult:
+		cause = step + " has happened, and its result is missing"
+		advice = r.supplyCommand(ref)
+		if r.ticket(ref).ChildID != 0 {
+			advice += fmt.Sprintf(", with the child's results by step, as far as this run reads them. One was missing, or they exceed %d KiB: see `comanda runs show %d`",
+				workflow.MaxResult>>10, r.ticket(ref).ChildID)
+			break
+		}
+		advice += fmt.Sprintf("; `comanda tickets show %d` says how it was done, and a lookup gives a result only with lookup-result", ticket)
+	case workflow.WaitsExpression:
+		cause = fmt.Sprintf("an expression of %s has failed: %s", r.wholeName(ref), r.WaitsDetail)
+		advice = fmt.Sprintf("fix it in the settings or in your Go program, restart, then `comanda runs refresh %d`%s", r.ID, orCancel)
+		if AwaitsLimitValue(r.Run) {
+			advice += ". An input can't be changed, so give the expression a default, as in .input.account // \"none\""
+		}
+	case workflow.WaitsMemory:
+		cause = fmt.Sprintf("the expressions of %s, with the results that they read, need more memory than the process can spare", r.wholeName(ref))
+		advice = fmt.Sprintf("restart comanda with more memory, or with expressions that need less and then `comanda runs refresh %d`%s", r.ID, orCancel)
+	case workflow.WaitsCrashes:
+		cause = fmt.Sprintf("planning %s crashes the process", r.wholeName(ref))
+		advice = fmt.Sprintf("find the cause in the log, then `comanda runs continue %d` tries again, or `comanda runs refresh %[1]d` with changed expressions%s", r.ID, orCancel)
+	case workflow.WaitsTreeLimit:
+		cause = fmt.Sprintf("%s would give its tree more than %d descendants, which is the limit", r.wholeName(ref), workflow.MaxDescendants)
+		advice = fmt.Sprintf("cancel the tree's topmost run, or restart comanda with a narrower each and then `comanda runs refresh %d`", r.ID)
+	case workflow.WaitsNoEffect:
+		if r.WaitsDetail == r.step(ref.Step).Workflow || r.WaitsDetail == r.Workflow {
+			cause = fmt.Sprintf("%s needs the workflow %s, which is not set up", r.wholeName(ref), r.WaitsDetail)
+			advice = "start comanda with that workflow" + orCancel
+			break
+		}
+		cause = fmt.Sprintf("%s needs the effect %s, which is not set up", r.wholeName(ref), r.WaitsDetail)
+		advice = fmt.Sprintf("start comanda with [effect.%s] or its Go function%s", r.WaitsDetail, orCancel)
+	case workflow.WaitsKeyTaken:
+		cause = "another ticket has the idempotency key of one of its steps"
+		advice = cancel
+	case workflow.WaitsIrreversible:
+		cause = step + " is done and has no undo"
+		if r.step(ref.Step).Workflow != "" {
+			cause = "the child of " + step + " has done a step that can't be undone"
+		}
+		advice = fmt.Sprintf("`comanda runs continue %d` goes on with the rollback all the same; `comanda runs end %[1]d` ends the run as it stands, as failed", r.ID)
+		if r.ParentID == 0 && r.FailedStep != "" && !r.Cancelled {
+			advice += fmt.Sprintf(", and `comanda runs rerun %d` then does the rest", r.ID)
+		}
+	case workflow.WaitsLatePivot:
+		cause = step + ", its pivot, has turned out done, so the rollback is stopped"
+		advice = fmt.Sprintf("redo by hand what was withdrawn or compensated, then `comanda runs continue %d` goes forward with the remaining steps; "+
+			"`comanda runs end %[1]d` ends the run as it stands, as failed", r.ID)
+		if !slices.Contains(r.story.Offers, runs.RunContinue) {
+			advice = fmt.Sprintf("a rerun has taken over its remaining steps, so end it by `comanda runs end %d`, and see to the rerun", r.ID)
+		}
+	case workflow.WaitsDefinition:
+		cause = "its workflow has changed since the rerun was confirmed, and no longer fits the steps that it has kept"
+		advice = fmt.Sprintf("`comanda runs continue %d` goes on with the definition of that time%s", r.ID, orCancel)
+	case workflow.WaitsLateSuccess:
+		cause = "step " + ref.Step + " has turned out done in the run that it repeats, and would take effect twice"
+		advice = fmt.Sprintf("`comanda runs show %d` has that run. Undo its step by hand, then `comanda runs continue %d`%s",
+			r.KeptFrom, r.ID, orCancel)
+	case workflow.WaitsLostRow:
+		cause = step + " is done, but its row is missing in the application's table comanda_tx_results"
+		outcome := "cancels the run, and does not undo that step"
+		if ref.Undo {
+			outcome = "lets the rollback end without that undo, which you then redo by hand"
+		}
+		advice = fmt.Sprintf("look for its work in the application's tables. If a restore has taken that back, "+
+			"`comanda runs cancel %d --not-sent %s` %s. If the row was only pruned, or you have redone the work by hand, "+
+			"`comanda runs continue %[1]d` takes it as done", r.ID, ref.Step, outcome)
+		if r.blockingPivot != "" {
+			advice = "say by `comanda tickets resolve` whether step " + r.blockingPivot + " has happened, and " + advice
+		}
+	case workflow.WaitsCatchUp:
+		cause = fmt.Sprintf("a lost database may have had the signal of %s, and gone on", step)
+		advice = "send the lost signals again, then `comanda restore --caught-up`"
+	default:
+		cause = string(r.WaitsFor)
+	}
+	return "for a person: " + cause, advice
+}
+
+// withAdviceToRepeat puts a retry first for a response that was not understood, since that gets the step's result too.
+func (r Run) withAdviceToRepeat(tx *outbox.Tx, advice string) (string, error) {
+	ticket := r.ticket(workflow.Ref{Step: r.WaitsStep, Item: r.WaitsItem, Undo: r.WaitsUndo})
+	if r.WaitsFor != workflow.WaitsInDoubt || !ticket.isInReview {
+		return advice, nil
+	}
+	offers, err := shop.Operator(tx).TicketOffers(ticket.ID)
+	if errors.Is(err, outbox.ErrNotFound) { // another program has deleted it
+		return advice, nil
+	}
+	if !slices.Contains(offers, outbox.ActRetry) {
+		return advice, err
+	}
+	return fmt.Sprintf("`comanda tickets show %d` says why. If you fix the effect's settings and restart comanda, "+
+		"`comanda tickets retry %[1]d` repeats the request under its key; or else %s", ticket.ID, advice), nil
+}
+
+// cancelAdvice is for a run that can't make the tickets of a step. It is "" where a cancellation would be refused.
+func (r Run) cancelAdvice() string {
+	if !slices.Contains(r.Offers, runs.RunCancel) {
+		return ""
+	}
+	if r.WaitsUndo {
+		return ""
+	}
+	if r.State == workflow.RollingBack || r.Cancelled {
+		return fmt.Sprintf("check that the lost database has not sent step %s, then `comanda runs cancel %d --not-sent %[1]s`", r.WaitsStep, r.ID)
+	}
+	return fmt.Sprintf("`comanda runs cancel %d`", r.ID)
+}
+
+func retryOrDiscard(t Ticket, isUndo bool) string {
+	confirmation := ""
+	if t.isInReview {
+		confirmation = " --confirm 'send again'"
+	}
+	advice := fmt.Sprintf("`comanda tickets retry %d%s`, or `comanda tickets discard %[1]d --reason TEXT`", t.ID, confirmation)
+	if isUndo {
+		advice += ", which leaves the rollback incomplete"
+	}
+	return advice
+}
+
+// waitForRelay continues "the run waits" for a run that needs no person. It tells of the first open ticket.
+func (r Run) waitForRelay(tx *outbox.Tx) (cause, advice string, err error) {
+	open := r.openTickets()
+	waiting := slices.IndexFunc(r.Steps, func(s Step) bool { return AwaitsSignal(r.story, s.Name) })
+	if waiting >= 0 {
+		cause, advice = r.waitForSignal(r.Steps[waiting])
+		if len(open) > 0 {
+			cause += ", and for " + r.name(open[0])
+		}
+		return cause, advice, nil
+	}
+	if len(open) == 0 {
+		return waitForPlan(tx, r.Workflow)
+	}
+	child := r.ticket(open[0]).ChildID
+	if child != 0 {
+		return fmt.Sprintf("for %s, which is run %d", r.name(open[0]), child), fmt.Sprintf("`comanda runs show %d`", child), nil
+	}
+	t, err := tx.LightTicket(r.ticket(open[0]).ID)
+	if err != nil {
+		return "", "", err
+	}
+	cause, advice, err = waitOfTicket(tx, t)
+	cause = "for " + r.name(open[0]) + ", " + cause
+	isStopping := r.State == workflow.RollingBack || r.Cancelled
+	awaitsOutcome := isStopping && !open[0].Undo && t.Status == outbox.StatusPending
+	if awaitsOutcome {
+		advice += fmt.Sprintf(". If its service tells you the outcome, `comanda tickets resolve %d --happened --reason TEXT` ends the wait, "+
+			"or the same with --not-happened", t.ID)
+	}
+	if len(open) > 1 {
+		cause += fmt.Sprintf(" (%d of its tickets are open)", len(open))
+	}
+	return cause, advice, err
+}
+
+func (r Run) waitForSignal(s Step) (cause, advice string) {
+	cause = "for the signal " + s.Signal
+	if s.TimeoutAt != 0 {
+		cause += " until " + instant(s.TimeoutAt)
+	}
+	return cause, fmt.Sprintf("`comanda runs signal %d %s --data JSON` sends it by hand", r.ID, s.Signal)
+}
+
+// AwaitsSignal reports whether a step waits, and its signal is still wanted and has not come.
+func AwaitsSignal(story runs.RunStory, step string) bool {
+	isWaiting := func(t runs.RunStep) bool { return t.Step == step && t.Status == workflow.Waiting }
+	isOpen := func(s workflow.Step) bool { return s.Name == step && slices.Contains(story.OpenSignals, s.Signal) }
+	return slices.ContainsFunc(story.Definition.Steps, isOpen) && slices.ContainsFunc(story.Steps, isWaiting)
+}
+
+// TimersAreHeld reports whether a restore keeps a timeout or the deadline of a run from firing.
+func TimersAreHeld(story runs.RunStory) bool {
+	hasTimeout := func(t runs.RunStep) bool { return t.Status == workflow.Waiting && t.DueAt != 0 }
+	return story.AwaitsCatchUp && (story.DeadlineAt != 0 || slices.ContainsFunc(story.Steps, hasTimeout))
+}
+
+func (r Run) openTickets() (all []workflow.Ref) {
+	add := func(step string, tickets []Ticket, isUndo bool) {
+		for _, t := range tickets {
+			if IsAwaited(r.Run, t.Status, isUndo) {
+				all = append(all, workflow.Ref{Step: step, Item: t.Item, Undo: isUndo})
+			}
+		}
+	}
+	for _, s := range r.Steps {
+		add(s.Name, s.Tickets, false)
+		add(s.Name, s.Undos, true)
+	}
+	return all
+}
+
+const resumeRelays = "resume the relays in the console, or with POST /api/relay/resume"
+
+func waitForPlan(tx *outbox.Tx, name string) (cause, advice string, err error) {
+	paused, err := tx.Paused()
+	if paused {
+		return "for its next plan, and all relays are paused", resumeRelays, err
+	}
+	return "for a relay to plan it", needsRelay(name), err
+}
+
+func needsRelay(name string) string {
+	return fmt.Sprintf("if this lasts, check that `comanda serve` or `comanda relay` is running with %s", name)
+}
+
+// waitOfTicket is a relative clause on a ticket that is pending or processing.
+func waitOfTicket(tx *outbox.Tx, t outbox.Ticket) (clause, advice string, err error) {
+	show := fmt.Sprintf("`comanda tickets show %d`", t.ID)
+	if t.Status == outbox.StatusProcessing {
+		return "which is in flight", show + " lists its attempts", nil
+	}
+	if t.Scheduled() && t.NotBefore > tx.Now() {
+		return "which is delayed until " + instant(t.NotBefore), fmt.Sprintf("`comanda tickets retry %d` ends the delay", t.ID), nil
+	}
+	waits, err := acts.WaitsOf(tx, t.EffectType)
+	if err != nil {
+		return "", "", err
+	}
+	if len(waits) > 0 {
+		clause, advice = waitOfTarget(waits[0])
+		return clause, advice, nil
+	}
+	switch {
+	case t.Cause.Code == outbox.CauseRunHolds && t.Cause.Args.Get("kind") == "cancellation":
+		return "which is held until a relay has handled the run's cancellation", "that follows by itself, after the earlier signals", nil
+	case t.AtTarget():
+		return "which its service has accepted and not finished", show + " lists its attempts", nil
+	case t.DueAt > tx.Now() && t.Attempts > 0 && t.Cause.Code != outbox.CauseRunHolds:
+		return "which is tried again at " + instant(t.DueAt), show + " says why", nil
+	}
+	return "which no relay has taken yet", needsRelay(t.EffectType) + ", and that its concurrency and rate suffice", nil
+}
+
+func waitOfTarget(w acts.Wait) (clause, advice string) {
+	switch {
+	case w.Target == "":
+		return "which can't go on while all relays are paused", resumeRelays
+	case w.State == outbox.TargetPaused:
+		return fmt.Sprintf("which can't go on while %s is paused", w.Target), fmt.Sprintf("`comanda targets resume %s`", w.Target)
+	}
+	return fmt.Sprintf("which can't go on while %s is %s", w.Target, w.State), "`comanda targets list` says since when and why"
+}
+
+// explainPending is explain for the ticket of a workflow that has not started its run.
+func explainPending(tx *outbox.Tx, t outbox.Ticket) (summary, advice string, err error) {
+	switch t.Status {
+	case outbox.StatusPending, outbox.StatusProcessing:
+		clause, advice, err := waitOfTicket(tx, t)
+		if err != nil {
+			return "", "", err
+		}
+		note, err := cancellationNote(tx, runs.Run{Key: t.Key})
+		return fmt.Sprintf("the run has not started yet: it waits for ticket %d, %s%s", t.ID, clause, note), advice, err
+	case outbox.StatusReview, outbox.StatusDead:
+		summary = fmt.Sprintf("the run has not started, and ticket %d waits for a person: %s", t.ID, t.Detail)
+	default:
+		summary = fmt.Sprintf("the run never starts: ticket %d is %s", t.ID, t.Status)
+	}
+	return summary, fmt.Sprintf("`comanda tickets show %d`", t.ID), nil
+}
+
+func instant(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }

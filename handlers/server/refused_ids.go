@@ -1,0 +1,44 @@
+package server
+
+import (
+	"encoding/json"
+	"regexp"
+	"sync"
+
+	"comanda/handlers/shop/order"
+)
+
+// guessWithin is how much of a body is searched for ids that JSON does not yield.
+const guessWithin = 4096
+
+var idMember = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?i)"(?:(event)|order)[_-]?id"\s*:\s*("(?:[^"\\]|\\.)*"|\d+)`)
+})
+
+// guessIDs reads the ids of a refused body as the sender would have them once it is mended; "" for one that can't be read.
+// It forgives broken JSON, misspelt names and numbers, so nothing may be decided by its result.
+func guessIDs(body []byte, from order.Sender) (eventID, orderID string) {
+	var top struct {
+		Event json.RawMessage `json:"event_id"`
+		Order json.RawMessage `json:"order_id"`
+	}
+	_ = json.Unmarshal(body, &top) // on an error both stay nil
+	for _, m := range idMember().FindAllSubmatch(body[:min(len(body), guessWithin)], -1) {
+		id := &top.Order
+		if m[1] != nil {
+			id = &top.Event
+		}
+		if *id == nil {
+			*id = m[2]
+		}
+	}
+	return from.Kept(idText(top.Event)), from.Kept(idText(top.Order))
+}
+
+// idText is a JSON string or number as text; "" for any other value.
+func idText(value []byte) (id string) {
+	if json.Unmarshal(value, &id) != nil {
+		_ = json.Unmarshal(value, (*json.Number)(&id))
+	}
+	return id
+}
