@@ -75,7 +75,7 @@ func (h *hammer) refill(t *testing.T) {
 		}
 		for i := range hammerRefill {
 			order := fmt.Sprintf("ORD-%d", h.tickets+i)
-			if _, err := tx.InsertTickets(outbox.NewTicket{OrderID: order, EffectType: outbox.TicketIssueRefund, Payload: `{"amount":1.00,"currency":"MXN"}`, Key: outbox.Key(outbox.LedgerRefund, order)}); err != nil {
+			if _, err := tx.InsertTickets(outbox.NewTicket{AggregateID: order, EffectType: outbox.TicketIssueRefund, Payload: `{"amount":1.00,"currency":"MXN"}`, Key: outbox.Key(outbox.LedgerRefund, order)}); err != nil {
 				return err
 			}
 		}

@@ -174,7 +174,7 @@ func (w *modelWorld) lookAtTruth() error {
 			return fmt.Errorf("%s\n→ %v, %v", q, a.Rows, err)
 		}
 	}
-	checks, err := w.serve.Doctor.Doctor(w.ctx)
+	checks, err := w.serve.Doctor.Checks(w.ctx)
 	for _, c := range checks {
 		if c.Level == doctor.LevelWrong && !strings.Contains(c.Name, "synchronous") { // off, for speed
 			return fmt.Errorf("doctor: %s: %s", c.Name, c.Answer)

@@ -450,7 +450,7 @@ func (w *modelWorld) byHand(s step) error {
 	if g = w.gates[t.target]; g != nil {
 		did, settled = g.happened(t.key)
 	}
-	act := operator.TicketAct{Do: pick([]string{outbox.ActRetry, outbox.ActDiscard, outbox.ActResolve}, s.b), Reason: "the model says so", Who: "model", Happened: did}
+	act := operator.TicketAction{Do: pick([]string{outbox.ActRetry, outbox.ActDiscard, outbox.ActResolve}, s.b), Reason: "the model says so", Who: "model", Happened: did}
 	act.SendAgain = act.Do == outbox.ActRetry && settled && !did
 	if !settled && act.Do == outbox.ActResolve {
 		return nil // the target itself does not know yet
@@ -459,9 +459,9 @@ func (w *modelWorld) byHand(s step) error {
 }
 
 // act carries an operator's act out and compares.
-func (w *modelWorld) act(t *mTicket, act operator.TicketAct) error {
+func (w *modelWorld) act(t *mTicket, act operator.TicketAction) error {
 	want, may := w.m.mayAct(t, act)
-	a := hands.Act{TicketAct: act, IDs: []int64{t.id}, LedgerTypes: map[string]string{outbox.TicketIssueRefund: outbox.LedgerRefund, outbox.TicketInventorySync: outbox.LedgerInventory}}
+	a := hands.Action{TicketAction: act, IDs: []int64{t.id}, LedgerTypes: map[string]string{outbox.TicketIssueRefund: outbox.LedgerRefund, outbox.TicketInventorySync: outbox.LedgerInventory}}
 	rep, err := a.Carry(w.ctx, w.serve)
 	said, _ := json.Marshal(rep)
 	w.note("%s %s (%s), happened %v, send again %v → %s", act.Do, t.key, t.status, act.Happened, act.SendAgain, said)
@@ -486,7 +486,7 @@ func (w *modelWorld) act(t *mTicket, act operator.TicketAct) error {
 
 // refusedForSpentKey reports whether a retry was refused because the gateway has answered its key for good, as it has.
 // The model does not know whether that answer arrived.
-func (w *modelWorld) refusedForSpentKey(t *mTicket, act operator.TicketAct, rep hands.Report) bool {
+func (w *modelWorld) refusedForSpentKey(t *mTicket, act operator.TicketAction, rep hands.Report) bool {
 	g := w.gates[t.target]
 	if g == nil || act.Do != outbox.ActRetry || len(rep.Refused) != 1 {
 		return false
@@ -497,7 +497,7 @@ func (w *modelWorld) refusedForSpentKey(t *mTicket, act operator.TicketAct, rep 
 }
 
 // mayAct is what the contract says of an operator's act, and what the ticket is then.
-func (m *model) mayAct(t *mTicket, a operator.TicketAct) (status string, may bool) {
+func (m *model) mayAct(t *mTicket, a operator.TicketAction) (status string, may bool) {
 	known := t.ledger != ""
 	switch a.Do {
 	case outbox.ActRetry:

@@ -15,7 +15,7 @@ type payloadHeaderDialect interface {
 }
 
 // withHeadersOfNextSend completes a read with the headers that today's settings take from the ticket's payload.
-func (t *Target) withHeadersOfNextSend(read outbox.Letter, o outbox.Outgoing) (_ outbox.Letter, err error) {
+func (t *Target) withHeadersOfNextSend(read outbox.Request, o outbox.Outgoing) (_ outbox.Request, err error) {
 	if dialect, hasHeaders := t.conf.Dialect.(payloadHeaderDialect); hasHeaders {
 		read.PayloadHeader, err = dialect.PayloadHeaders(o)
 	}
@@ -24,7 +24,7 @@ func (t *Target) withHeadersOfNextSend(read outbox.Letter, o outbox.Outgoing) (_
 
 // withHeadersOfLastSend gives a lookup the headers of the ticket's stored request, whatever the settings say today. No request is
 // stored for a send that a restore only presumes.
-func (t *Target) withHeadersOfLastSend(lookup outbox.Letter, o outbox.Outgoing) (outbox.Letter, error) {
+func (t *Target) withHeadersOfLastSend(lookup outbox.Request, o outbox.Outgoing) (outbox.Request, error) {
 	sent, isStored := o.StoredRequest()
 	if !isStored {
 		return t.withHeadersOfNextSend(lookup, o)

@@ -262,9 +262,9 @@ func (a *answer) reason() error {
 }
 
 // why is the same in English, with its cause.
-func (a *answer) why() outbox.Why {
+func (a *answer) why() outbox.Reason {
 	cause, sentence := a.explain()
-	return outbox.Why{Detail: sentence.Error(), Cause: cause}
+	return outbox.Reason{Detail: sentence.Error(), Cause: cause}
 }
 
 // explain words an answer. The cause is the zero value if all the words are the target's.

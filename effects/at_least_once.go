@@ -19,7 +19,7 @@ func (t *Target) refusesSignature(a *answer) bool {
 
 // weighAtLeastOnce classifies a response by its status. Where the default mode would ask a person, the outcome is unknown
 // here, so the relay sends again within the retry budget.
-func (t *Target) weighAtLeastOnce(a *answer, l outbox.Letter) outbox.Reply {
+func (t *Target) weighAtLeastOnce(a *answer, l outbox.Request) outbox.Reply {
 	r := t.weighStatus(a)
 	var judged bool
 	if t.conf.ReadOnly {
@@ -27,7 +27,7 @@ func (t *Target) weighAtLeastOnce(a *answer, l outbox.Letter) outbox.Reply {
 	}
 	if a.ok() && !judged {
 		if !a.isObject() { // such a body is no fault, so the story does not call it one
-			r = r.Saying(outbox.Why{Detail: a.statusLine()})
+			r = r.Saying(outbox.Reason{Detail: a.statusLine()})
 		}
 		r = t.statement(a, plainTicket).reply(r, outbox.Happened)
 	}
@@ -52,7 +52,7 @@ func (t *Target) weighAtLeastOnce(a *answer, l outbox.Letter) outbox.Reply {
 
 // weighRead corrects the reply r to a GET, and returns false if its status decides. A GET is sent for its body, so one that
 // breaks off is repeated. So is one that the settings call pending.
-func (t *Target) weighRead(a *answer, l outbox.Letter, r outbox.Reply) (outbox.Reply, bool) {
+func (t *Target) weighRead(a *answer, l outbox.Request, r outbox.Reply) (outbox.Reply, bool) {
 	r, judged := t.weighWord(a, l.Key, r)
 	if r.Evidence == outbox.Accepted {
 		r.Evidence = outbox.Unknown

@@ -16,13 +16,13 @@ func TestAtLeastOnceTakesAny2xx(t *testing.T) {
 	for _, body := range []string{``, `{"id":1,"status":"failed"}`, `{"ok":false}`, `{"status":"pending"}`, `{"status":"parked"}`, `{"a":1,"a":2}`,
 		`<html>Log in`, `{"id":`, `{"id":` + breaksOff, strings.Repeat("a", maxAnswer+1)} {
 		for _, status := range []int{200, 201, 202} {
-			r := answered(t, atLeastOnceMail, outbox.Letter{}, status, "", body)
+			r := answered(t, atLeastOnceMail, outbox.Request{}, status, "", body)
 			if r.Evidence != outbox.Happened || r.Unreachable || strings.Contains(r.Detail, "but") {
 				t.Errorf("%d %.40q is %+v", status, body, r)
 			}
 		}
 	}
-	if r := answered(t, atLeastOnceMail, outbox.Letter{}, 200, "", `{"id":"m_1"}`); r.Receipt != "m_1" {
+	if r := answered(t, atLeastOnceMail, outbox.Request{}, 200, "", `{"id":"m_1"}`); r.Receipt != "m_1" {
 		t.Errorf("the receipt is %q", r.Receipt)
 	}
 }
@@ -54,12 +54,12 @@ func TestAtLeastOnceRefusals(t *testing.T) {
 		{refund, 400, `{}`, outbox.Rejected},
 		{refund, 200, `<html>Log in`, outbox.Unknown},
 	} {
-		r := answered(t, c.conf, outbox.Letter{}, c.status, "", c.body)
+		r := answered(t, c.conf, outbox.Request{}, c.status, "", c.body)
 		if r.Evidence != c.want || r.Final != (c.want == outbox.Rejected) {
 			t.Errorf("%d %s is %+v for %+v, want %s", c.status, c.body, r, c.conf, c.want)
 		}
 	}
-	r := answered(t, atLeastOnceMail, outbox.Letter{Own: true}, 404, "", `{}`)
+	r := answered(t, atLeastOnceMail, outbox.Request{Own: true}, 404, "", `{}`)
 	if r.Evidence != outbox.Unknown || r.OwnPlace || r.Unreachable {
 		t.Errorf("a 404 of an address with a placeholder is %+v", r)
 	}

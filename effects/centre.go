@@ -10,7 +10,7 @@ import (
 
 // weighCentre classifies a centre's answer. Only one that names the report's key is a success, and none ends the ticket
 // otherwise: the centre's refusal pauses the target, and anything else counts as being offline.
-func weighCentre(a *answer, l outbox.Letter) outbox.Reply {
+func weighCentre(a *answer, l outbox.Request) outbox.Reply {
 	r := outbox.Reply{Evidence: outbox.Unknown, Status: a.status}.Saying(a.why())
 	receipt := centreReceipt(a, l)
 	switch {
@@ -29,7 +29,7 @@ func weighCentre(a *answer, l outbox.Letter) outbox.Reply {
 }
 
 // centreReceipt is the receipt that a centre has given for this very report, or "".
-func centreReceipt(a *answer, l outbox.Letter) string {
+func centreReceipt(a *answer, l outbox.Request) string {
 	if !a.ok() {
 		return ""
 	}

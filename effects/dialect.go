@@ -12,41 +12,41 @@ import (
 // zero values, and comanda's own format counts. Its errors are sentences for a person.
 type Dialect interface {
 	// Question is the read-only request whose answer Letter needs. It also refuses tickets that the target does not serve.
-	Question(o outbox.Outgoing) (outbox.Letter, error)
+	Question(o outbox.Outgoing) (outbox.Request, error)
 	// Letter is the request for a ticket, whose Key is set. asked is the answer to Question.
-	Letter(o outbox.Outgoing, asked []byte) (outbox.Letter, error)
-	Answer(key string, status int, h http.Header, body []byte) (outbox.Word, error)
-	Lookup(o outbox.Outgoing) (outbox.Letter, error)
-	Found(o outbox.Outgoing, status int, h http.Header, body []byte) (outbox.Word, error)
+	Letter(o outbox.Outgoing, asked []byte) (outbox.Request, error)
+	Answer(key string, status int, h http.Header, body []byte) (outbox.Verdict, error)
+	Lookup(o outbox.Outgoing) (outbox.Request, error)
+	Found(o outbox.Outgoing, status int, h http.Header, body []byte) (outbox.Verdict, error)
 	// Trial is a read-only request that succeeds if address and credential are right.
-	Trial() (outbox.Letter, error)
+	Trial() (outbox.Request, error)
 }
 
 // TwiceAskingDialect is a Dialect whose letters may need the answer to a second question.
 type TwiceAskingDialect interface {
 	Dialect
 	// Also is that read-only request. Without a URL there is nothing to ask.
-	Also(o outbox.Outgoing) (outbox.Letter, error)
+	Also(o outbox.Outgoing) (outbox.Request, error)
 	// LetterAfter is Letter with its answer.
-	LetterAfter(o outbox.Outgoing, asked, also []byte) (outbox.Letter, error)
+	LetterAfter(o outbox.Outgoing, asked, also []byte) (outbox.Request, error)
 }
 
 // ArticleAskingDialect is a Dialect that can ask for an article by another name, if its question has found none.
 type ArticleAskingDialect interface {
 	Dialect
 	// ArticleQuestion is that read-only request, after the answer to Question. Without a URL there is nothing to ask.
-	ArticleQuestion(o outbox.Outgoing, asked []byte) (outbox.Letter, error)
+	ArticleQuestion(o outbox.Outgoing, asked []byte) (outbox.Request, error)
 }
 
 // ownFormat is the Dialect of a target that flags alone describe.
 type ownFormat struct{}
 
-func (ownFormat) Question(outbox.Outgoing) (l outbox.Letter, _ error)              { return l, nil }
-func (ownFormat) Letter(outbox.Outgoing, []byte) (l outbox.Letter, _ error)        { return l, nil }
-func (ownFormat) Lookup(outbox.Outgoing) (l outbox.Letter, _ error)                { return l, nil }
-func (ownFormat) Trial() (l outbox.Letter, _ error)                                { return l, nil }
-func (ownFormat) Answer(string, int, http.Header, []byte) (w outbox.Word, _ error) { return w, nil }
-func (ownFormat) Found(outbox.Outgoing, int, http.Header, []byte) (w outbox.Word, _ error) {
+func (ownFormat) Question(outbox.Outgoing) (l outbox.Request, _ error)                { return l, nil }
+func (ownFormat) Letter(outbox.Outgoing, []byte) (l outbox.Request, _ error)          { return l, nil }
+func (ownFormat) Lookup(outbox.Outgoing) (l outbox.Request, _ error)                  { return l, nil }
+func (ownFormat) Trial() (l outbox.Request, _ error)                                  { return l, nil }
+func (ownFormat) Answer(string, int, http.Header, []byte) (w outbox.Verdict, _ error) { return w, nil }
+func (ownFormat) Found(outbox.Outgoing, int, http.Header, []byte) (w outbox.Verdict, _ error) {
 	return w, nil
 }
 
@@ -56,13 +56,13 @@ func (a *answer) readable() bool {
 }
 
 // told is a word's detail and receipt, fit for a ticket's story. An expression that failed is the word "unknown".
-func (a *answer) told(w outbox.Word, err error) (is string, why outbox.Why, receipt string) {
+func (a *answer) told(w outbox.Verdict, err error) (is string, why outbox.Reason, receipt string) {
 	if err != nil {
-		w = outbox.Word{Is: "unknown", Says: err.Error()}
+		w = outbox.Verdict{Is: "unknown", Says: err.Error()}
 	}
 	why = a.why()
 	if w.Says != "" && a.cause == "" {
-		why = outbox.Why{Detail: a.statusLine() + ": " + clean(a.conceal(w.Says), 300)}
+		why = outbox.Reason{Detail: a.statusLine() + ": " + clean(a.conceal(w.Says), 300)}
 	}
 	return w.Is, why, a.receipt(w.Receipt)
 }
@@ -151,7 +151,7 @@ func (t *Target) tellWord(a *answer, o outbox.Outgoing, f outbox.Finding) (outbo
 	f = f.Saying(before(remarkOfLookup, why))
 	statusAllowsWord := a.ok() || (a.status == http.StatusNotFound && is == "absent")
 	if statusAllowsWord {
-		f.Knowledge = cmp.Or(findings[is], outbox.Unclear)
+		f.Lookup = cmp.Or(findings[is], outbox.Unclear)
 		f.Receipt = receipt
 		f.Dates.Made = word.At
 		f.Unreachable = is == "offline"
@@ -161,6 +161,6 @@ func (t *Target) tellWord(a *answer, o outbox.Outgoing, f outbox.Finding) (outbo
 	return f, true
 }
 
-var findings = map[string]outbox.Knowledge{"done": outbox.Found, "pending": outbox.FoundPending, "failed": outbox.FoundFailed,
+var findings = map[string]outbox.LookupResult{"done": outbox.Found, "pending": outbox.FoundPending, "failed": outbox.FoundFailed,
 	"rejected": outbox.FoundFailed, "absent": outbox.Absent, "unchanged": outbox.Absent,
 	"not yet": outbox.CouldNotAsk, "offline": outbox.CouldNotAsk, "denied": outbox.CouldNotAsk}

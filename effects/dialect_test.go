@@ -20,16 +20,16 @@ type stubborn struct {
 	word string
 }
 
-func (s stubborn) Answer(string, int, http.Header, []byte) (outbox.Word, error) {
-	return outbox.Word{Is: s.word}, nil
+func (s stubborn) Answer(string, int, http.Header, []byte) (outbox.Verdict, error) {
+	return outbox.Verdict{Is: s.word}, nil
 }
 
-func (s stubborn) Found(outbox.Outgoing, int, http.Header, []byte) (outbox.Word, error) {
-	return outbox.Word{Is: s.word}, nil
+func (s stubborn) Found(outbox.Outgoing, int, http.Header, []byte) (outbox.Verdict, error) {
+	return outbox.Verdict{Is: s.word}, nil
 }
 
 func TestWordsWithinTheStatus(t *testing.T) {
-	for _, word := range outbox.Words {
+	for _, word := range outbox.Verdicts {
 		conf := TargetConfig{Dialect: stubborn{word: word}}
 		for status := 200; status < 600; status++ {
 			text, ok := strconv.Itoa(status)+" {}", status < 300
@@ -41,7 +41,7 @@ func TestWordsWithinTheStatus(t *testing.T) {
 			}
 			f := NewTarget(conf, failing{}).tell(&answer{status: status, json: true}, outbox.Outgoing{})
 			isAbsent := (ok || status == 404) && word == "absent" || ok && word == "unchanged"
-			if (f.Knowledge == outbox.Found) != (ok && word == "done") || (f.Knowledge == outbox.Absent) != isAbsent {
+			if (f.Lookup == outbox.Found) != (ok && word == "done") || (f.Lookup == outbox.Absent) != isAbsent {
 				t.Errorf("%q makes %+v of a lookup's %d", word, f, status)
 			}
 		}

@@ -25,7 +25,7 @@ var wrapperNames = strings.Fields(`data payload attributes properties fields rec
 
 func isWrapper(name string) bool { return slices.Contains(wrapperNames, bare(name)) }
 
-func recordsOf(l outbox.Letter) []sentRecord {
+func recordsOf(l outbox.Request) []sentRecord {
 	if l.Header["Content-Type"] == "application/x-www-form-urlencoded" {
 		return recordsOfForm(string(l.Body))
 	}
@@ -85,7 +85,7 @@ func (r sentRecord) has(m member) bool {
 
 // withoutRepeated drops the members of an answer that repeat a record of the letter. One member in common with another record
 // than the main one, such as an entry of a history, may be chance. So {"ok": false} then counts as a failure.
-func withoutRepeated(members []member, l outbox.Letter) []member {
+func withoutRepeated(members []member, l outbox.Request) []member {
 	rest := slices.Clone(members)
 	for _, record := range recordsOf(l) {
 		shared := 0
@@ -102,7 +102,7 @@ func withoutRepeated(members []member, l outbox.Letter) []member {
 }
 
 // repeats reports whether a whole answer is the letter's body, or one of its texts.
-func (a *answer) repeats(l outbox.Letter) bool {
+func (a *answer) repeats(l outbox.Request) bool {
 	body := bytes.TrimSpace(a.body)
 	if bytes.Equal(body, bytes.TrimSpace(l.Body)) {
 		return true

@@ -19,12 +19,12 @@ func TestRefusedConnectionIsNotSent(t *testing.T) {
 	at := strings.Replace(own.URL, "127.0.0.1", "0.0.0.0", 1)
 	const why = ": refused to connect to 0.0.0.0, which is no address of a machine"
 	target := NewTarget(TargetConfig{URL: at + "/refunds?key=s3cret", LookupURL: at + "/{key}", Timeout: neverReached, Token: "t0k3n"}, nil)
-	r := target.Send(t.Context(), outbox.Letter{Key: "k", Body: []byte("{}")})
+	r := target.Send(t.Context(), outbox.Request{Key: "k", Body: []byte("{}")})
 	if want := "not sent to " + at + why; r.Evidence != outbox.NotSent || !r.Unreachable || r.Detail != want {
 		t.Errorf("%+v", r)
 	}
 	f := target.Lookup(t.Context(), outbox.Outgoing{Key: "k"})
-	if want := "asked " + at + why; f.Knowledge != outbox.CouldNotAsk || !f.Unreachable || f.Detail != want {
+	if want := "asked " + at + why; f.Lookup != outbox.CouldNotAsk || !f.Unreachable || f.Detail != want {
 		t.Errorf("%+v", f)
 	}
 	if err := NewNotifier(at+"/hook", false, nil).Notify(t.Context(), "review", "onset", "text", time.Now()); err == nil || !strings.Contains(err.Error(), why[2:]) {
@@ -52,10 +52,10 @@ func TestTokenGoesToOneHost(t *testing.T) {
 		for _, to := range []string{elsewhere, other.URL, "//" + other.Listener.Addr().String() + "/", "http://t0k3n@127.0.0.1:1/"} {
 			e := rawGateway(t, answers(status, "{}", "Location: "+to, "Refresh: 0; url="+to))
 			target := NewTarget(TargetConfig{URL: e.url, LookupURL: e.url + "?key={key}", Timeout: neverReached, Token: "t0k3n"}, nil)
-			if r := target.Send(t.Context(), outbox.Letter{Key: "k", Body: []byte("{}")}); r.Evidence != outbox.Unknown || r.Status != status || strings.Contains(r.Detail, "t0k3n") {
+			if r := target.Send(t.Context(), outbox.Request{Key: "k", Body: []byte("{}")}); r.Evidence != outbox.Unknown || r.Status != status || strings.Contains(r.Detail, "t0k3n") {
 				t.Errorf("%d to %s: %+v", status, to, r)
 			}
-			if f := target.Lookup(t.Context(), outbox.Outgoing{Key: "k"}); f.Knowledge != outbox.CouldNotAsk || f.Status != status {
+			if f := target.Lookup(t.Context(), outbox.Outgoing{Key: "k"}); f.Lookup != outbox.CouldNotAsk || f.Status != status {
 				t.Errorf("%d to %s: %+v", status, to, f)
 			}
 			if e.requests.Load() != 2 {

@@ -22,20 +22,20 @@ func (f fixedResponse) RoundTrip(*http.Request) (*http.Response, error) {
 
 var (
 	chargeEffect = TargetConfig{Name: "charge", URL: "https://a.example/", LookupURL: "https://a.example/{key}", Timeout: time.Hour, AcceptPlain: true}
-	stepLetter   = outbox.Letter{Key: "k", Body: []byte(`{}`), WantsResult: true}
+	stepLetter   = outbox.Request{Key: "k", Body: []byte(`{}`), WantsResult: true}
 )
 
 // wantReading checks a body as the response to a send and to a lookup, with accept = "plain" and "json".
 func wantReading(t *testing.T, c TargetConfig, body string, want outbox.Evidence) {
 	t.Helper()
-	wantFound := map[outbox.Evidence]outbox.Knowledge{outbox.Happened: outbox.Found, outbox.Accepted: outbox.FoundPending,
+	wantFound := map[outbox.Evidence]outbox.LookupResult{outbox.Happened: outbox.Found, outbox.Accepted: outbox.FoundPending,
 		outbox.Failed: outbox.FoundFailed, outbox.Doubtful: outbox.Unclear, outbox.Unknown: outbox.Unclear}[want]
 	for _, c.AcceptPlain = range []bool{true, false} {
 		target := NewTarget(c, fixedResponse{body: body})
 		r := target.Send(t.Context(), stepLetter)
 		f := target.Lookup(t.Context(), outbox.Outgoing{})
-		if r.Evidence != want || r.Final != (want == outbox.Failed) || f.Knowledge != wantFound {
-			t.Errorf("%s, plain %t: %s (final %t) and %s, want %s", body, c.AcceptPlain, r.Evidence, r.Final, f.Knowledge, want)
+		if r.Evidence != want || r.Final != (want == outbox.Failed) || f.Lookup != wantFound {
+			t.Errorf("%s, plain %t: %s (final %t) and %s, want %s", body, c.AcceptPlain, r.Evidence, r.Final, f.Lookup, want)
 		}
 	}
 }
@@ -55,8 +55,8 @@ func TestOnlyADocumentedStateProvesAFailure(t *testing.T) {
 		}
 	}
 	nested := NewTarget(chargeEffect, fixedResponse{body: `{"id":1,"attempts":[{"status":"failed"}]}`}).Lookup(t.Context(), outbox.Outgoing{})
-	if nested.Knowledge != outbox.Unclear {
-		t.Errorf("a nested failure is %s", nested.Knowledge)
+	if nested.Lookup != outbox.Unclear {
+		t.Errorf("a nested failure is %s", nested.Lookup)
 	}
 	both := weighed(t, chargeEffect, `200 {"status":"failed","paid":true}`, nil)
 	if both.Final || !strings.Contains(both.Detail, "its status is failed, and paid is true") {
@@ -89,8 +89,8 @@ func TestUnknownStatesDone(t *testing.T) {
 		wantReading(t, c, `{"id":1,`+members+`}`, want)
 	}
 	f := NewTarget(c, fixedResponse{body: `{"reference":"k","status":"not_found"}`}).Lookup(t.Context(), outbox.Outgoing{})
-	if f.Knowledge != outbox.Unclear {
-		t.Errorf("not_found is %s", f.Knowledge)
+	if f.Lookup != outbox.Unclear {
+		t.Errorf("not_found is %s", f.Lookup)
 	}
 	undo := stepLetter
 	undo.IsUndo = true

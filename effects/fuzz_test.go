@@ -117,7 +117,7 @@ func FuzzAnswer(f *testing.F) {
 		target := NewTarget(TargetConfig{Name: "refund", URL: "http://127.0.0.1:1/", Token: token, Timeout: neverReached}, nil)
 		a := target.read(t.Context(), &http.Response{StatusCode: status, Body: io.NopCloser(strings.NewReader(body)),
 			Header: http.Header{"Retry-After": {after}, "Location": {location}}}, maxAnswer)
-		reply, found := target.weigh(a, outbox.Letter{}), target.tell(a, outbox.Outgoing{})
+		reply, found := target.weigh(a, outbox.Request{}), target.tell(a, outbox.Outgoing{})
 		for _, text := range []string{reply.Detail, reply.Receipt, found.Detail, found.Receipt} {
 			if strings.Contains(text, token) || !utf8.ValidString(text) || len(text) > 4096 {
 				t.Fatalf("%d %q says %q", status, body, text)
@@ -126,11 +126,11 @@ func FuzzAnswer(f *testing.F) {
 		if reply.Evidence == outbox.Happened && (status < 200 || status > 299 || a.statement(readingRules{}, nil).state > stateDone) {
 			t.Fatalf("%d %q is a success", status, body)
 		}
-		if found.Knowledge == outbox.Found && (status < 200 || status > 299 || found.Receipt == "") {
+		if found.Lookup == outbox.Found && (status < 200 || status > 299 || found.Receipt == "") {
 			t.Fatalf("%d %q is found", status, body)
 		}
-		if (found.Knowledge == outbox.Found || found.Knowledge == outbox.Absent) && !json.Valid([]byte(body)) {
-			t.Fatalf("%d %q is %s", status, body, found.Knowledge)
+		if (found.Lookup == outbox.Found || found.Lookup == outbox.Absent) && !json.Valid([]byte(body)) {
+			t.Fatalf("%d %q is %s", status, body, found.Lookup)
 		}
 	})
 }

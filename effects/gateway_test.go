@@ -223,7 +223,7 @@ func TestEvilGateway(t *testing.T) {
 			if c.change != nil {
 				c.change(&conf)
 			}
-			r := NewTarget(conf, nil).Send(t.Context(), outbox.Letter{Key: "refund:ORD-1", Body: []byte(`{"amount":1}`)})
+			r := NewTarget(conf, nil).Send(t.Context(), outbox.Request{Key: "refund:ORD-1", Body: []byte(`{"amount":1}`)})
 			if got := (want{r.Evidence, r.Status, r.Unreachable}); got != c.want {
 				t.Errorf("%+v, want %+v (%s)", got, c.want, r.Detail)
 			}
@@ -299,7 +299,7 @@ func TestNotSent(t *testing.T) {
 		"TLS to a port without it":  strings.Replace(plainText.url, "http:", "https:", 1),
 	} {
 		t.Run(name, func(t *testing.T) {
-			r := NewTarget(TargetConfig{URL: address, Timeout: neverReached}, nil).Send(t.Context(), outbox.Letter{Key: "k", Body: []byte("{}")})
+			r := NewTarget(TargetConfig{URL: address, Timeout: neverReached}, nil).Send(t.Context(), outbox.Request{Key: "k", Body: []byte("{}")})
 			if r.Evidence != outbox.NotSent || !r.Unreachable || r.Status != 0 || r.Detail == "" {
 				t.Errorf("%+v", r)
 			}
@@ -311,7 +311,7 @@ func TestNotSent(t *testing.T) {
 	over, cancel := context.WithCancel(t.Context())
 	cancel()
 	e := rawGateway(t, answers(200, "{}"))
-	if r := NewTarget(TargetConfig{URL: e.url, Timeout: neverReached}, nil).Send(over, outbox.Letter{}); r.Evidence != outbox.NotSent || e.requests.Load() != 0 {
+	if r := NewTarget(TargetConfig{URL: e.url, Timeout: neverReached}, nil).Send(over, outbox.Request{}); r.Evidence != outbox.NotSent || e.requests.Load() != 0 {
 		t.Errorf("after its time: %+v", r)
 	}
 }
@@ -328,7 +328,7 @@ func TestOtherTransport(t *testing.T) {
 		{io.ErrUnexpectedEOF, outbox.Unknown},
 		{context.DeadlineExceeded, outbox.Unknown},
 	} {
-		r := NewTarget(TargetConfig{URL: "http://x.example", Timeout: neverReached}, failing{c.err}).Send(t.Context(), outbox.Letter{})
+		r := NewTarget(TargetConfig{URL: "http://x.example", Timeout: neverReached}, failing{c.err}).Send(t.Context(), outbox.Request{})
 		if r.Evidence != c.want {
 			t.Errorf("%v: %+v, want %s", c.err, r, c.want)
 		}
@@ -360,8 +360,8 @@ func TestNothingIsSentTwice(t *testing.T) {
 	for name, rt := range map[string]http.RoundTripper{"kept": NewTransport(1), "own": nil} {
 		requests.Store(0)
 		target := NewTarget(TargetConfig{URL: e.url, Timeout: neverReached}, rt)
-		first := target.Send(t.Context(), outbox.Letter{Key: "a", Body: []byte("{}")})
-		second := target.Send(t.Context(), outbox.Letter{Key: "b", Body: []byte("{}")})
+		first := target.Send(t.Context(), outbox.Request{Key: "a", Body: []byte("{}")})
+		second := target.Send(t.Context(), outbox.Request{Key: "b", Body: []byte("{}")})
 		if first.Evidence != outbox.Happened || second.Evidence != outbox.Unknown || requests.Load() != 2 {
 			t.Errorf("%s: %+v, then %+v; %d requests on the wire, want 2", name, first, second, requests.Load())
 		}
@@ -374,7 +374,7 @@ func TestRequest(t *testing.T) {
 	for _, quote := range []bool{false, true} {
 		e := rawGateway(t, answers(200, `{"id":"rf_1"}`))
 		target := NewTarget(TargetConfig{URL: e.url + "?a=b", Timeout: neverReached, Token: "t0k3n", QuoteKey: quote}, nil)
-		r := target.Send(t.Context(), outbox.Letter{Key: WireKey("refund:ORD 1"), Body: []byte(`{"amount":2154.00}`)})
+		r := target.Send(t.Context(), outbox.Request{Key: WireKey("refund:ORD 1"), Body: []byte(`{"amount":2154.00}`)})
 		want := "refund:ORD%201"
 		if quote {
 			want = `"` + want + `"`
@@ -391,7 +391,7 @@ func TestLookup(t *testing.T) {
 	for _, c := range []struct {
 		name        string
 		do          func(net.Conn, *evil)
-		want        outbox.Knowledge
+		want        outbox.LookupResult
 		unreachable bool
 	}{
 		{"found by id", answers(200, `{"id":"rf_1"}`), outbox.Found, false},
@@ -422,7 +422,7 @@ func TestLookup(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			e := rawGateway(t, c.do)
 			f := NewTarget(TargetConfig{URL: e.url, LookupURL: e.url + "/{key}?key={key}", Timeout: neverReached, Token: "t"}, nil).Lookup(t.Context(), outbox.Outgoing{Key: "refund:A%20B&c"})
-			if f.Knowledge != c.want || f.Unreachable != c.unreachable {
+			if f.Lookup != c.want || f.Unreachable != c.unreachable {
 				t.Errorf("%+v, want %s", f, c.want)
 			}
 			e.mu.Lock()
@@ -430,12 +430,12 @@ func TestLookup(t *testing.T) {
 			if e.requests.Load() != 1 || e.last.Method != "GET" || e.last.RequestURI != "/refunds/refund:A%2520B&c?key=refund%3AA%2520B%26c" || e.last.Header.Get("Authorization") != "Bearer t" {
 				t.Errorf("%d requests, the last %s %s", e.requests.Load(), e.last.Method, e.last.RequestURI)
 			}
-			if f.Knowledge == outbox.Found && f.Receipt == "" {
+			if f.Lookup == outbox.Found && f.Receipt == "" {
 				t.Error("found without a receipt")
 			}
 		})
 	}
-	if f := NewTarget(TargetConfig{Timeout: neverReached}, nil).Lookup(t.Context(), outbox.Outgoing{Key: "k"}); f.Knowledge != outbox.Unclear {
+	if f := NewTarget(TargetConfig{Timeout: neverReached}, nil).Lookup(t.Context(), outbox.Outgoing{Key: "k"}); f.Lookup != outbox.Unclear {
 		t.Errorf("without an address: %+v", f)
 	}
 }

@@ -26,7 +26,7 @@ func TestAnotherProtocolEndsInTime(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 		defer cancel()
 		ended := make(chan outbox.Reply, 1)
-		go func() { ended <- target.Send(ctx, outbox.Letter{Key: "k", Body: []byte("{}")}) }()
+		go func() { ended <- target.Send(ctx, outbox.Request{Key: "k", Body: []byte("{}")}) }()
 		select {
 		case r := <-ended:
 			if r.Evidence != outbox.Unknown || r.Status != 101 || !r.Unreachable {
@@ -54,7 +54,7 @@ func TestTokenIsNotRepeated(t *testing.T) {
 			"replaced": {Token: "the-old-one", CurrentToken: func() string { return token }},
 		} {
 			c.URL, c.Timeout = rawGateway(t, do).url, neverReached
-			r := NewTarget(c, nil).Send(t.Context(), outbox.Letter{Key: "k", Body: []byte("{}")})
+			r := NewTarget(c, nil).Send(t.Context(), outbox.Request{Key: "k", Body: []byte("{}")})
 			kept := r.Detail + r.Receipt + string(r.Cause.Args)
 			if r.Status == 0 || strings.Contains(kept, "tok/") || strings.Contains(kept, "3f9c") {
 				t.Errorf("%s, with a %s token: %+v", name, kind, r)

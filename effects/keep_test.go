@@ -66,7 +66,7 @@ func whole(status int, body string, header ...string) string {
 
 func done(int64, *http.Request) string { return whole(200, `{"id":"rf_1"}`) }
 
-func letter(key string) outbox.Letter { return outbox.Letter{Key: key, Body: []byte("{}")} }
+func letter(key string) outbox.Request { return outbox.Request{Key: key, Body: []byte("{}")} }
 
 // Letters share connections only if that is configured; a lookup never does.
 func TestConnectionsAreKept(t *testing.T) {
@@ -83,7 +83,7 @@ func TestConnectionsAreKept(t *testing.T) {
 				t.Errorf("keep %d: %d connections, want %d", keep, n, want)
 			}
 			for range 2 {
-				if f := target.Lookup(t.Context(), outbox.Outgoing{Key: "a"}); f.Knowledge != outbox.Found {
+				if f := target.Lookup(t.Context(), outbox.Outgoing{Key: "a"}); f.Lookup != outbox.Found {
 					t.Errorf("%+v", f)
 				}
 			}
@@ -226,7 +226,7 @@ func TestRequestWithoutABodyIsSentOnce(t *testing.T) {
 		})
 		target := k.target(1)
 		target.Send(t.Context(), letter("a"))
-		reply := target.Send(t.Context(), outbox.Letter{Key: "b", Body: []byte{}, Mapped: true})
+		reply := target.Send(t.Context(), outbox.Request{Key: "b", Body: []byte{}, Mapped: true})
 		if reply.Evidence != outbox.Unknown || k.requests.Load() != 2 {
 			t.Errorf("%d requests, and the reply %+v", k.requests.Load(), reply)
 		}

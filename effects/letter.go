@@ -18,7 +18,7 @@ const KeyInBody = "body"
 
 // Letter builds a ticket's request, after the dialect's question if there is one. Its error is a *outbox.Unprepared, or
 // says why a person must see to the ticket.
-func (t *Target) Letter(ctx context.Context, o outbox.Outgoing) (outbox.Letter, error) {
+func (t *Target) Letter(ctx context.Context, o outbox.Outgoing) (outbox.Request, error) {
 	o.Key = t.Key(o)
 	l, err := t.letterWithBody(ctx, o)
 	l.Key = o.Key
@@ -26,13 +26,13 @@ func (t *Target) Letter(ctx context.Context, o outbox.Outgoing) (outbox.Letter, 
 }
 
 // letterWithBody is the dialect's letter, with comanda's own body where the dialect has written none.
-func (t *Target) letterWithBody(ctx context.Context, o outbox.Outgoing) (outbox.Letter, error) {
+func (t *Target) letterWithBody(ctx context.Context, o outbox.Outgoing) (outbox.Request, error) {
 	l, err := t.askedLetter(ctx, o)
 	if err != nil {
 		return l, err
 	}
 	if !l.Mapped {
-		l.Body, err = Body(o.Payload, o.OrderID, o.LedgerType, o.EffectKey)
+		l.Body, err = Body(o.Payload, o.AggregateID, o.LedgerType, o.EffectKey)
 		if err != nil {
 			return l, err
 		}
@@ -61,7 +61,7 @@ func (t *Target) Key(o outbox.Outgoing) string {
 }
 
 // addressed completes a letter's method, address and headers. A wire key holds no quote and no backslash.
-func (t *Target) addressed(l outbox.Letter) outbox.Letter {
+func (t *Target) addressed(l outbox.Request) outbox.Request {
 	l.Method = cmp.Or(l.Method, http.MethodPost)
 	l.URL, _, _ = strings.Cut(cmp.Or(l.URL, t.conf.URL), "?")
 	header := map[string]string{}

@@ -19,7 +19,7 @@ type ListingDialect interface {
 	// Lists reports whether it does, and whether the rows never have our key.
 	Lists() (can, keyless bool)
 	// List is the read-only request for one page; next is "" for the first. Without a URL there is nothing to read.
-	List(o outbox.Outgoing, next string) (outbox.Letter, error)
+	List(o outbox.Outgoing, next string) (outbox.Request, error)
 	// Listed reads a 2xx in JSON. Pages count from 1.
 	Listed(o outbox.Outgoing, page, status int, h http.Header, body []byte) (shop.ListPage, error)
 }
@@ -45,7 +45,7 @@ func (t *Target) List(ctx context.Context, o outbox.Outgoing) (l shop.Listing) {
 	begun := false        // a page of the list itself has been read
 	for i := 0; i < len(pages) && l.Outage == nil && l.Understood(); i++ {
 		if i == mostPages {
-			unusable(&l, outbox.NewWhy(fmt.Sprintf("it has more than %d pages", mostPages), outbox.CauseAnswered, "kind", "many_pages", "pages", fmt.Sprint(mostPages)))
+			unusable(&l, outbox.NewReason(fmt.Sprintf("it has more than %d pages", mostPages), outbox.CauseAnswered, "kind", "many_pages", "pages", fmt.Sprint(mostPages)))
 			break
 		}
 		page := t.readPage(ctx, d, o, i+1, pages[i], &l)
@@ -55,7 +55,7 @@ func (t *Target) List(ctx context.Context, o outbox.Outgoing) (l shop.Listing) {
 		begun = begun || !page.Leads
 		for _, next := range page.Next {
 			if slices.Contains(pages, next) {
-				unusable(&l, outbox.NewWhy("listed gave the same next twice", outbox.CauseAnswered, "kind", "same_page"))
+				unusable(&l, outbox.NewReason("listed gave the same next twice", outbox.CauseAnswered, "kind", "same_page"))
 			} else if len(pages) <= mostPages {
 				pages = append(pages, next)
 			}
@@ -64,7 +64,7 @@ func (t *Target) List(ctx context.Context, o outbox.Outgoing) (l shop.Listing) {
 	return l
 }
 
-func unusable(l *shop.Listing, why outbox.Why) { *l = l.Saying(why) }
+func unusable(l *shop.Listing, why outbox.Reason) { *l = l.Saying(why) }
 
 // readPage adds one page to l. It returns the zero value if there was none to understand.
 func (t *Target) readPage(ctx context.Context, d ListingDialect, o outbox.Outgoing, number int, at string, l *shop.Listing) (none shop.ListPage) {

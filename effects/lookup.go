@@ -42,17 +42,17 @@ func (t *Target) search(ctx context.Context, o outbox.Outgoing) outbox.Finding {
 
 // unwritten is the finding of a lookup whose request could not be written.
 func unwritten(err error) outbox.Finding {
-	return outbox.Finding{Knowledge: outbox.Unclear, Detail: clean(err.Error(), 300)}
+	return outbox.Finding{Lookup: outbox.Unclear, Detail: clean(err.Error(), 300)}
 }
 
 // PagingDialect is a Dialect whose lookups may search a list of several pages.
 type PagingDialect interface {
 	// LookupPage is the request for the page that a Word has named as Next.
-	LookupPage(o outbox.Outgoing, next string) (outbox.Letter, error)
+	LookupPage(o outbox.Outgoing, next string) (outbox.Request, error)
 }
 
 // lookAt makes one request of a lookup.
-func (t *Target) lookAt(ctx context.Context, o outbox.Outgoing, q outbox.Letter) outbox.Finding {
+func (t *Target) lookAt(ctx context.Context, o outbox.Outgoing, q outbox.Request) outbox.Finding {
 	q, err := t.withHeadersOfLastSend(q, o)
 	if err != nil {
 		return unwritten(err)
@@ -60,18 +60,18 @@ func (t *Target) lookAt(ctx context.Context, o outbox.Outgoing, q outbox.Letter)
 	x := t.request(ctx, t.lookups.forResult(o.TrimsResult), q)
 	if x.answer == nil {
 		r := x.unanswered(q.URL)
-		return outbox.Finding{Knowledge: outbox.CouldNotAsk, Status: r.Status, Unreachable: r.Unreachable}.Saying(x.askedInVain(q.URL))
+		return outbox.Finding{Lookup: outbox.CouldNotAsk, Status: r.Status, Unreachable: r.Unreachable}.Saying(x.askedInVain(q.URL))
 	}
 	f := t.tell(x.answer, o)
 	f.Dates.Header = t.dateHeader(x.answer)
-	if f.Knowledge == outbox.Found && outbox.IsStepKey(o.EffectKey) {
+	if f.Lookup == outbox.Found && outbox.IsStepKey(o.EffectKey) {
 		return t.withLookupResult(x.answer, o, f)
 	}
 	return f
 }
 
 // lookupRequest is the dialect's lookup, or else a GET of LookupURL.
-func (t *Target) lookupRequest(o outbox.Outgoing) (outbox.Letter, error) {
+func (t *Target) lookupRequest(o outbox.Outgoing) (outbox.Request, error) {
 	q, err := t.conf.Dialect.Lookup(o)
 	if err != nil {
 		return q, err
@@ -82,7 +82,7 @@ func (t *Target) lookupRequest(o outbox.Outgoing) (outbox.Letter, error) {
 	if t.conf.LookupURL == "" {
 		return q, errors.New("no lookup is configured")
 	}
-	return outbox.Letter{Method: http.MethodGet, URL: lookupAddress(t.conf.LookupURL, o)}, nil
+	return outbox.Request{Method: http.MethodGet, URL: lookupAddress(t.conf.LookupURL, o)}, nil
 }
 
 // lookupAddress fills in {key} and {effect_key}, escaped for the path or the query.
@@ -100,11 +100,11 @@ func lookupAddress(pattern string, o outbox.Outgoing) string {
 // tell interprets the answer to a lookup. Absent can let the ticket be sent again, so only the target's own word counts
 // as that. An answer that fits no rule stays Unclear.
 func (t *Target) tell(a *answer, o outbox.Outgoing) outbox.Finding {
-	f := outbox.Finding{Knowledge: outbox.Unclear, Status: a.status, RetryAfter: a.retryAfter}.Saying(before(remarkOfLookup, a.why()))
+	f := outbox.Finding{Lookup: outbox.Unclear, Status: a.status, RetryAfter: a.retryAfter}.Saying(before(remarkOfLookup, a.why()))
 	outage := a.miss()
 	denied := a.status == http.StatusUnauthorized || a.status == http.StatusForbidden
 	if outage != "" || denied {
-		f.Knowledge = outbox.CouldNotAsk
+		f.Lookup = outbox.CouldNotAsk
 		f.Unreachable = outage == outbox.NotSent
 		return f
 	}
@@ -117,7 +117,7 @@ func (t *Target) tell(a *answer, o outbox.Outgoing) outbox.Finding {
 		return t.tellPlain(a, roleOfTicket(o), f)
 	}
 	if a.isRedirect() || !a.json { // a proxy or a login may have answered in the target's place
-		f.Knowledge = outbox.CouldNotAsk
+		f.Lookup = outbox.CouldNotAsk
 		f.Unreachable = true
 		return f
 	}
@@ -130,7 +130,7 @@ func (t *Target) tell(a *answer, o outbox.Outgoing) outbox.Finding {
 	case a.ok() && t.conf.AcceptPlain:
 		return t.tellPlain(a, roleOfTicket(o), f)
 	case notFound:
-		f.Knowledge = outbox.Absent
+		f.Lookup = outbox.Absent
 	}
 	return f
 }
@@ -156,20 +156,20 @@ func (t *Target) tellFound(a *answer, o outbox.Outgoing, f outbox.Finding) outbo
 	case s.isUnprovenFailure():
 		return f
 	case s.state == stateFailed:
-		f.Knowledge = outbox.FoundFailed
+		f.Lookup = outbox.FoundFailed
 	case t.conf.AcceptAny, s.taught:
-		f.Knowledge = outbox.Found
+		f.Lookup = outbox.Found
 	case s.skipsUnknownWords && a.saysOneOf(absentWords):
 		return f.Saying(after(f.Why(), remarkBeginning(a.beginning())))
 	case s.state == stateStrange:
 		f = f.Saying(after(f.Why(), t.strangeWord(s)))
 	case s.state > stateDone, t.onlyAccepts(a):
-		f.Knowledge = outbox.FoundPending
+		f.Lookup = outbox.FoundPending
 	default:
-		f.Knowledge = outbox.Found
+		f.Lookup = outbox.Found
 	}
-	if f.Knowledge == outbox.Found { // the payload stands in for the request, whose echoes don't count
-		f.NestedFailure = t.nestedFailure(a, outbox.Letter{Body: []byte(o.Payload)}, of)
+	if f.Lookup == outbox.Found { // the payload stands in for the request, whose echoes don't count
+		f.NestedFailure = t.nestedFailure(a, outbox.Request{Body: []byte(o.Payload)}, of)
 	}
 	return f
 }

@@ -17,13 +17,13 @@ import (
 // a failure in a 2xx whose top level counts as a success.
 
 // nestedFailure is outbox.Reply.NestedFailure for a response that counts as a success, or the zero value.
-func (t *Target) nestedFailure(a *answer, request outbox.Letter, of role) outbox.Why {
+func (t *Target) nestedFailure(a *answer, request outbox.Request, of role) outbox.Reason {
 	if t.statusDecides() || !a.json {
-		return outbox.Why{}
+		return outbox.Reason{}
 	}
 	nested := nestedMembers(decoded(a.body))
 	if nested == nil {
-		return outbox.Why{}
+		return outbox.Reason{}
 	}
 	s := statement{readingRules: readingRules{ownEffect: true, knownOnly: true, readsCompounds: true}}
 	successWords := t.conf.SuccessWords
@@ -33,7 +33,7 @@ func (t *Target) nestedFailure(a *answer, request outbox.Letter, of role) outbox
 	}
 	path := s.readEveryMember(requestLeaves(request).remove(nested, "", "", ""), "", successWords)
 	if s.state < stateStrange { // by these rules, only a compound failure is strange
-		return outbox.Why{}
+		return outbox.Reason{}
 	}
 	s.because = a.shown(s.because)
 	return after(a.why(), s.but(), t.remarkNestedFailure(clean(a.hide(jqPath(path)), 150))).Hiding(t.veil)
@@ -146,7 +146,7 @@ func idOf(object map[string]any) string {
 // leaves counts those of a request. The leaves of its main record have no parent, since a response may wrap that under any name.
 type leaves map[leaf]int
 
-func requestLeaves(l outbox.Letter) leaves {
+func requestLeaves(l outbox.Request) leaves {
 	all := leaves{}
 	if l.Header["Content-Type"] != "application/x-www-form-urlencoded" {
 		all.add(decoded(l.Body), nil, "")

@@ -16,12 +16,12 @@ type reading struct {
 	url string
 }
 
-func (r reading) Question(outbox.Outgoing) (outbox.Letter, error) {
-	return outbox.Letter{Method: http.MethodGet, URL: r.url}, nil
+func (r reading) Question(outbox.Outgoing) (outbox.Request, error) {
+	return outbox.Request{Method: http.MethodGet, URL: r.url}, nil
 }
-func (r reading) Lookup(o outbox.Outgoing) (outbox.Letter, error)         { return r.Question(o) }
-func (r reading) List(o outbox.Outgoing, _ string) (outbox.Letter, error) { return r.Question(o) }
-func (reading) Lists() (can, keyless bool)                                { return true, false }
+func (r reading) Lookup(o outbox.Outgoing) (outbox.Request, error)         { return r.Question(o) }
+func (r reading) List(o outbox.Outgoing, _ string) (outbox.Request, error) { return r.Question(o) }
+func (reading) Lists() (can, keyless bool)                                 { return true, false }
 func (reading) Listed(outbox.Outgoing, int, int, http.Header, []byte) (p shop.ListPage, _ error) {
 	return p, nil
 }
@@ -52,7 +52,7 @@ func TestEveryReadWaitsThroughAnOutage(t *testing.T) {
 		if l := target.List(t.Context(), ticket); (l.Outage != nil) != (c.want != "") || (l.Outage != nil && l.Outage.Evidence != c.want) {
 			t.Errorf("%d %s to a list: %+v", c.status, c.body, l)
 		}
-		if f := target.Lookup(t.Context(), ticket); (f.Knowledge == outbox.CouldNotAsk) != (c.want != "") || f.Unreachable != offline {
+		if f := target.Lookup(t.Context(), ticket); (f.Lookup == outbox.CouldNotAsk) != (c.want != "") || f.Unreachable != offline {
 			t.Errorf("%d %s to a lookup: %+v", c.status, c.body, f)
 		}
 	}

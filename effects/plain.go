@@ -54,7 +54,7 @@ func (t *Target) isOwnEffect() bool {
 
 // statementOnSend reads the answer to a letter. In the plain reading only its top level counts, without the members that
 // repeat the letter: below that, a service shows its own records, in which nestedFailure looks only for a failure.
-func (t *Target) statementOnSend(a *answer, l outbox.Letter) statement {
+func (t *Target) statementOnSend(a *answer, l outbox.Request) statement {
 	of := roleOfLetter(l)
 	whole := t.statement(a, of)
 	if !t.conf.AcceptPlain || whole.state <= stateDone {
@@ -138,34 +138,34 @@ func (a *answer) isPage() bool {
 
 // doubt says why a whole 2xx that names no state may not be a success, or returns the zero value. Such an answer would come again, so the
 // request is not repeated.
-func (a *answer) doubt() outbox.Why {
+func (a *answer) doubt() outbox.Reason {
 	badObject := a.object == nil && a.beginsAsObject()
 	badList := listOfObjects.Match(a.body) && !json.Valid(a.body)
 	switch {
 	case a.tooLong:
-		return outbox.NewWhy(", but it is too long to be read", outbox.CauseAnswered, "kind", "too_long")
+		return outbox.NewReason(", but it is too long to be read", outbox.CauseAnswered, "kind", "too_long")
 	case a.isPage():
-		return outbox.NewWhy(", but it is a web page, which may come from a login or a proxy", outbox.CauseAnswered, "kind", "web_page")
+		return outbox.NewReason(", but it is a web page, which may come from a login or a proxy", outbox.CauseAnswered, "kind", "web_page")
 	case badObject, badList, a.undecoded:
-		return outbox.NewWhy(", but its JSON can't be read for certain", outbox.CauseAnswered, "kind", "bad_json")
+		return outbox.NewReason(", but its JSON can't be read for certain", outbox.CauseAnswered, "kind", "bad_json")
 	case stateOf(bare(a.firstWord()), nil) >= stateError:
 		word := clean(a.hide(a.firstWord()), 30)
-		return outbox.NewWhy(", but it says "+word, outbox.CauseAnswered, "kind", "word", "answer", word)
+		return outbox.NewReason(", but it says "+word, outbox.CauseAnswered, "kind", "word", "answer", word)
 	}
-	return outbox.Why{}
+	return outbox.Reason{}
 }
 
 // weighPlain classifies a 2xx that names no failure.
-func (t *Target) weighPlain(a *answer, l outbox.Letter, s statement) (_ outbox.Evidence, but []outbox.Why) {
+func (t *Target) weighPlain(a *answer, l outbox.Request, s statement) (_ outbox.Evidence, but []outbox.Reason) {
 	switch {
 	case s.taught:
 		return outbox.Happened, nil
 	case a.doubt().Cause.Code != "" && (a.tooLong || !a.repeats(l)):
-		return outbox.Doubtful, []outbox.Why{a.doubt(), t.askOrAccept()}
+		return outbox.Doubtful, []outbox.Reason{a.doubt(), t.askOrAccept()}
 	case s.state == stateStrange:
-		return outbox.Doubtful, []outbox.Why{s.but(), t.strangeWord(s)}
+		return outbox.Doubtful, []outbox.Reason{s.but(), t.strangeWord(s)}
 	case t.isUnfinished(s):
-		return outbox.Accepted, []outbox.Why{s.but(), t.ifSuccess()}
+		return outbox.Accepted, []outbox.Reason{s.but(), t.ifSuccess()}
 	case t.onlyAccepts(a):
 		return outbox.Accepted, nil
 	}
@@ -178,11 +178,11 @@ func (t *Target) tellPlain(a *answer, of role, f outbox.Finding) outbox.Finding 
 	is := stateOf(word, t.successWords(of))
 	switch {
 	case a.status == http.StatusNotFound:
-		f.Knowledge = outbox.Absent
+		f.Lookup = outbox.Absent
 	case is == stateDone && !isAmong(word, envelopeWords):
-		f.Knowledge = outbox.Found
+		f.Lookup = outbox.Found
 	case is == stateReceived, is == statePending, a.status == http.StatusAccepted:
-		f.Knowledge = outbox.FoundPending
+		f.Lookup = outbox.FoundPending
 	}
 	return f
 }

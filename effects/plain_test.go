@@ -53,7 +53,7 @@ func TestPlainSuccess(t *testing.T) {
 }
 
 func TestPlainLookup(t *testing.T) {
-	for want, answers := range map[outbox.Knowledge][]string{
+	for want, answers := range map[outbox.LookupResult][]string{
 		outbox.Found:        {`200 {"id":1}`, `200 {"status":"delivered"}`, `200 sent`, `200 "done"`},
 		outbox.FoundPending: {`202`, `202 {}`, `200 {"status":"queued"}`, `200 pending`},
 		outbox.FoundFailed:  {`200 {"status":"failed"}`},
@@ -66,7 +66,7 @@ func TestPlainLookup(t *testing.T) {
 			code, _ := strconv.Atoi(status)
 			target := NewTarget(followed, failing{})
 			a := target.read(t.Context(), &http.Response{StatusCode: code, Body: io.NopCloser(strings.NewReader(body))}, maxAnswer)
-			if f := target.tell(a, outbox.Outgoing{}); f.Knowledge != want {
+			if f := target.tell(a, outbox.Outgoing{}); f.Lookup != want {
 				t.Errorf("%s is %+v, want %s", text, f, want)
 			}
 		}

@@ -12,7 +12,7 @@ import (
 func TestPreview(t *testing.T) {
 	c := TargetConfig{Name: "refund", URL: "https://gateway.invalid/refunds?shop=1", Timeout: time.Second, Token: "HUSH"}
 	c.CurrentToken = func() string { return "HUSH-2" }
-	w := outbox.Work{OrderID: "shop/1", Payload: `{"amount":5.00,"currency":"USD"}`, EffectKey: "refund:shop/1"}
+	w := outbox.Work{AggregateID: "shop/1", Payload: `{"amount":5.00,"currency":"USD"}`, EffectKey: "refund:shop/1"}
 	text, err := Preview(t.Context(), c, outbox.Outgoing{Work: w, LedgerType: outbox.LedgerRefund})
 	if err != nil {
 		t.Fatal(err)

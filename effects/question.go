@@ -10,7 +10,7 @@ import (
 )
 
 // askedLetter is the dialect's letter after its questions.
-func (t *Target) askedLetter(ctx context.Context, o outbox.Outgoing) (none outbox.Letter, _ error) {
+func (t *Target) askedLetter(ctx context.Context, o outbox.Outgoing) (none outbox.Request, _ error) {
 	asked, err := t.ask(ctx, o, t.conf.Dialect.Question)
 	if err != nil {
 		return none, err
@@ -37,7 +37,7 @@ func (t *Target) askForArticle(ctx context.Context, o outbox.Outgoing, asked []b
 	if !asks {
 		return asked, nil
 	}
-	found, err := t.ask(ctx, o, func(o outbox.Outgoing) (outbox.Letter, error) { return d.ArticleQuestion(o, asked) })
+	found, err := t.ask(ctx, o, func(o outbox.Outgoing) (outbox.Request, error) { return d.ArticleQuestion(o, asked) })
 	if _, mayPass := errors.AsType[*outbox.Unprepared](err); mayPass {
 		return nil, err
 	}
@@ -49,7 +49,7 @@ func (t *Target) askForArticle(ctx context.Context, o outbox.Outgoing, asked []b
 
 // ask puts a question of the dialect, if it has one, and returns the answer. The error is a *outbox.Unprepared if another
 // try may help.
-func (t *Target) ask(ctx context.Context, o outbox.Outgoing, question func(outbox.Outgoing) (outbox.Letter, error)) ([]byte, error) {
+func (t *Target) ask(ctx context.Context, o outbox.Outgoing, question func(outbox.Outgoing) (outbox.Request, error)) ([]byte, error) {
 	q, err := question(o)
 	if err != nil {
 		return nil, err
@@ -66,7 +66,7 @@ func (t *Target) ask(ctx context.Context, o outbox.Outgoing, question func(outbo
 	if a == nil {
 		r := x.unanswered(q.URL)
 		if r.Evidence == outbox.Unknown { // only the question has left, so the story must not say "sent"
-			r = r.Saying(x.failedAt(q.URL, outbox.NewWhy("", outbox.CauseUnanswered, "kind", "question")))
+			r = r.Saying(x.failedAt(q.URL, outbox.NewReason("", outbox.CauseUnanswered, "kind", "question")))
 		}
 		return nil, unprepared(r)
 	}

@@ -23,7 +23,7 @@ type Tokens func(ctx context.Context, refused string) (string, error)
 
 // request makes one request with the target's credential, within its timeout. A 401 has done nothing, so a token that
 // expires is then renewed and the request made once more.
-func (t *Target) request(ctx context.Context, by channel, l outbox.Letter) exchange {
+func (t *Target) request(ctx context.Context, by channel, l outbox.Request) exchange {
 	ctx, cancel := context.WithTimeout(ctx, t.conf.Timeout)
 	defer cancel()
 	if t.conf.CurrentToken != nil {
@@ -49,7 +49,7 @@ func (t *Target) request(ctx context.Context, by channel, l outbox.Letter) excha
 }
 
 // requestWith makes one request. The token and the signature go only to the host of the target's own address.
-func (t *Target) requestWith(ctx context.Context, by channel, l outbox.Letter, token string) exchange {
+func (t *Target) requestWith(ctx context.Context, by channel, l outbox.Request, token string) exchange {
 	req, err := http.NewRequestWithContext(ctx, l.Method, l.URL, bytes.NewReader(l.Body))
 	if err != nil {
 		return exchange{err: errors.New("its address can't be read")}
@@ -125,24 +125,24 @@ func sameHost(u *url.URL, address string) bool {
 // unanswered is the reply of an exchange that has no answer.
 func (x exchange) unanswered(address string) outbox.Reply {
 	if isWrongCredential(x.err) {
-		why := outbox.NewWhy(plain(x.err), outbox.CauseUnanswered, "kind", "no_token", "answer", plain(x.err))
+		why := outbox.NewReason(plain(x.err), outbox.CauseUnanswered, "kind", "no_token", "answer", plain(x.err))
 		return outbox.Reply{Evidence: outbox.Denied, Status: http.StatusUnauthorized}.Saying(why)
 	}
 	if !x.sent {
-		why := x.failedAt(address, outbox.NewWhy("not sent to ", outbox.CauseUnanswered, "kind", "not_sent"))
+		why := x.failedAt(address, outbox.NewReason("not sent to ", outbox.CauseUnanswered, "kind", "not_sent"))
 		return outbox.Reply{Evidence: outbox.NotSent, Unreachable: true}.Saying(why)
 	}
-	why := x.failedAt(address, outbox.NewWhy("sent to ", outbox.CauseUnanswered, "kind", "sent"))
+	why := x.failedAt(address, outbox.NewReason("sent to ", outbox.CauseUnanswered, "kind", "sent"))
 	return outbox.Reply{Evidence: outbox.Unknown, Unreachable: true}.Saying(why)
 }
 
 // askedInVain is the reason of a read that has no answer.
-func (x exchange) askedInVain(address string) outbox.Why {
-	return x.failedAt(address, outbox.NewWhy("asked ", outbox.CauseUnanswered, "kind", "asked"))
+func (x exchange) askedInVain(address string) outbox.Reason {
+	return x.failedAt(address, outbox.NewReason("asked ", outbox.CauseUnanswered, "kind", "asked"))
 }
 
 // failedAt ends a reason with the host and the error of an exchange that has no answer.
-func (x exchange) failedAt(address string, why outbox.Why) outbox.Why {
+func (x exchange) failedAt(address string, why outbox.Reason) outbox.Reason {
 	why.Detail += host(address) + ": " + plain(x.err)
 	why.Cause.Args = why.Cause.Args.With("host", host(address)).With("failure", plain(x.err))
 	return why

@@ -20,7 +20,7 @@ func (c channel) forResult(isTrimmed bool) channel {
 
 // withResult adds the response's JSON to the reply of a success, for the next steps of a workflow.
 func (a *answer) withResult(r outbox.Reply, isTrimmed bool) outbox.Reply {
-	var whyMissing outbox.Why
+	var whyMissing outbox.Reason
 	switch {
 	case a.tooLong:
 		whyMissing = remarkResultTooLarge
@@ -47,7 +47,7 @@ func (a *answer) claimsJSON() bool {
 }
 
 // asResult returns JSON without its white space, and otherwise unchanged. If it can't be stored, the result is "".
-func (a *answer) asResult(value []byte, isTrimmed bool) (result string, whyMissing outbox.Why) {
+func (a *answer) asResult(value []byte, isTrimmed bool) (result string, whyMissing outbox.Reason) {
 	var compact bytes.Buffer
 	if err := json.Compact(&compact, value); err != nil {
 		return "", remarkResultUnreadable
@@ -58,7 +58,7 @@ func (a *answer) asResult(value []byte, isTrimmed bool) (result string, whyMissi
 	if a.hasCredential(compact.Bytes()) { // pages and the API show results
 		return "", remarkResultCredential
 	}
-	return compact.String(), outbox.Why{}
+	return compact.String(), outbox.Reason{}
 }
 
 // resultDialect is a Dialect that can take a step's result from the response to a lookup.

@@ -9,7 +9,7 @@ import (
 )
 
 // Send sends a letter once and classifies the outcome.
-func (t *Target) Send(ctx context.Context, l outbox.Letter) outbox.Reply {
+func (t *Target) Send(ctx context.Context, l outbox.Request) outbox.Reply {
 	r := t.send(ctx, l)
 	if r.Evidence != outbox.Happened && r.Evidence != outbox.Accepted {
 		t.startAfresh()
@@ -20,18 +20,18 @@ func (t *Target) Send(ctx context.Context, l outbox.Letter) outbox.Reply {
 // veil takes the secret paths of the target's addresses out of a text, since answers repeat them.
 func (t *Target) veil(text string) string {
 	if t.conf.LookupURL != "" {
-		text = outbox.Veil(t.conf.Name, t.conf.LookupURL, text)
+		text = outbox.Redact(t.conf.Name, t.conf.LookupURL, text)
 	}
-	return outbox.Veil(t.conf.Name, t.conf.URL, text)
+	return outbox.Redact(t.conf.Name, t.conf.URL, text)
 }
 
-func (t *Target) send(ctx context.Context, l outbox.Letter) outbox.Reply {
+func (t *Target) send(ctx context.Context, l outbox.Request) outbox.Reply {
 	x := t.request(ctx, t.letters.forResult(l.TrimsResult), t.posted(l))
 	switch {
 	case x.answer == nil:
 		return x.unanswered(t.conf.URL)
 	case x.kept && x.answer.isToAnother(l.Key):
-		why := outbox.NewWhy("what came back is the answer to another key", outbox.CauseUnanswered, "kind", "other_key")
+		why := outbox.NewReason("what came back is the answer to another key", outbox.CauseUnanswered, "kind", "other_key")
 		return outbox.Reply{Evidence: outbox.Unknown, Status: x.answer.status, Unreachable: true}.Saying(why)
 	}
 	reply := t.obeyShouldRetry(x.answer, t.weigh(x.answer, l))
@@ -46,7 +46,7 @@ func (t *Target) send(ctx context.Context, l outbox.Letter) outbox.Reply {
 }
 
 // posted is a frozen letter with its key filled in, and with the query of the target's address.
-func (t *Target) posted(l outbox.Letter) outbox.Letter {
+func (t *Target) posted(l outbox.Request) outbox.Request {
 	if l.URL == "" {
 		l = t.addressed(l)
 	}

@@ -22,7 +22,7 @@ func weighed(t *testing.T, c TargetConfig, text string, h http.Header) outbox.Re
 	code, _ := strconv.Atoi(status)
 	target := NewTarget(c, failing{})
 	a := target.read(t.Context(), &http.Response{StatusCode: code, Header: h, Body: io.NopCloser(strings.NewReader(body))}, maxAnswer)
-	return target.weigh(a, outbox.Letter{Body: []byte(`{"amount":21.50}`)})
+	return target.weigh(a, outbox.Request{Body: []byte(`{"amount":21.50}`)})
 }
 
 func TestStatesInASuccess(t *testing.T) {
@@ -130,7 +130,7 @@ func TestKeysOnTheWire(t *testing.T) {
 		}
 	}
 	e := rawGateway(t, answers(200, `{}`))
-	NewTarget(TargetConfig{URL: e.url, Timeout: time.Minute, KeyHeader: "PayPal-Request-Id"}, nil).Send(t.Context(), outbox.Letter{Key: "k"})
+	NewTarget(TargetConfig{URL: e.url, Timeout: time.Minute, KeyHeader: "PayPal-Request-Id"}, nil).Send(t.Context(), outbox.Request{Key: "k"})
 	if h := e.last.Header; h.Get("PayPal-Request-Id") != "k" || h.Get("Idempotency-Key") != "" {
 		t.Errorf("with a header of its own: %v", h)
 	}

@@ -15,7 +15,7 @@ import (
 const breaksOff = "\x01"
 
 // answered is the reply to a letter that a target answers with a status and a body.
-func answered(t *testing.T, c TargetConfig, l outbox.Letter, status int, contentType, body string) outbox.Reply {
+func answered(t *testing.T, c TargetConfig, l outbox.Request, status int, contentType, body string) outbox.Reply {
 	body, cut := strings.CutSuffix(body, breaksOff)
 	var from io.Reader = strings.NewReader(body)
 	if cut {
@@ -35,7 +35,7 @@ func TestStatusDecides(t *testing.T) {
 	takesAny := TargetConfig{Name: "mail", AcceptAny: true}
 	for _, body := range []string{`{"id":1,"status":"failed"}`, `{"ok":false}`, `{"error":"no"}`, `{"status":"pending"}`, `{"status":"parked"}`,
 		`{"a":1,"a":2}`, `<html>Log in`, `Error: no`, `{"id":` + breaksOff, strings.Repeat("a", maxAnswer+1)} {
-		r := answered(t, takesAny, outbox.Letter{}, 200, "", body)
+		r := answered(t, takesAny, outbox.Request{}, 200, "", body)
 		if r.Evidence != outbox.Happened || r.Unreachable || strings.Contains(r.Detail, "but") {
 			t.Errorf("%.40q is %+v", body, r)
 		}
@@ -54,7 +54,7 @@ func TestStatusDecides(t *testing.T) {
 		{plainService, 422, strings.Repeat("a", maxAnswer+1), outbox.Rejected},
 		{plainService, 422, "<html>" + strings.Repeat("a", maxAnswer), outbox.Unknown},
 	} {
-		if r := answered(t, c.conf, outbox.Letter{}, c.status, "", c.body); r.Evidence != c.want {
+		if r := answered(t, c.conf, outbox.Request{}, c.status, "", c.body); r.Evidence != c.want {
 			t.Errorf("%d %.40s is %s for %+v, want %s", c.status, c.body, r.Evidence, c.conf, c.want)
 		}
 	}
@@ -83,11 +83,11 @@ func TestRepeatedPayloadIsNoFailure(t *testing.T) {
 		{`{"urgent":false}`, `{"ok":false}`, outbox.Unknown},
 		{`{"urgent":false}`, `false`, outbox.Doubtful},
 	} {
-		l := outbox.Letter{Body: []byte(c.sent)}
+		l := outbox.Request{Body: []byte(c.sent)}
 		if strings.Contains(c.sent, "=") {
 			l.Header = map[string]string{"Content-Type": "application/x-www-form-urlencoded"}
 		}
-		if r := answered(t, plainService, l, 200, "", c.answer); r.Evidence != c.want || r.NestedFailure != (outbox.Why{}) {
+		if r := answered(t, plainService, l, 200, "", c.answer); r.Evidence != c.want || r.NestedFailure != (outbox.Reason{}) {
 			t.Errorf("%s is %+v after %s, want %s", c.answer, r, c.sent, c.want)
 		}
 	}
@@ -116,7 +116,7 @@ func TestBeginningOfARefusal(t *testing.T) {
 	} {
 		for _, conf := range []TargetConfig{{Name: "refund"}, {Name: outbox.Centre}, {Name: "mail", AcceptPlain: true}} {
 			for _, status := range []int{403, 422, 500} {
-				r := answered(t, conf, outbox.Letter{}, status, c.contentType, c.body)
+				r := answered(t, conf, outbox.Request{}, status, c.contentType, c.body)
 				bounded := utf8.RuneCountInString(r.Detail) < 2*shownRunes
 				if !strings.Contains(r.Detail, c.want) || !bounded {
 					t.Errorf("%s shows %d %.60q as %.200q, want %q in it", conf.Name, status, c.body, r.Detail, c.want)
@@ -125,11 +125,11 @@ func TestBeginningOfARefusal(t *testing.T) {
 		}
 	}
 	for _, body := range []string{"Error: " + why, `{"ok":false,"why":"` + why + `"}`} {
-		if r := answered(t, plainService, outbox.Letter{}, 200, "", body); r.Why().Cause.Args.Get("text") != body {
+		if r := answered(t, plainService, outbox.Request{}, 200, "", body); r.Why().Cause.Args.Get("text") != body {
 			t.Errorf("200 %s is shown as %+v", body, r)
 		}
 	}
-	if r := answered(t, TargetConfig{}, outbox.Letter{}, 422, "", `{"status":422,"message":"`+why+`"}`); r.Detail != "422 Unprocessable Entity: "+why {
+	if r := answered(t, TargetConfig{}, outbox.Request{}, 422, "", `{"status":422,"message":"`+why+`"}`); r.Detail != "422 Unprocessable Entity: "+why {
 		t.Errorf("a message that says all is shown as %q", r.Detail)
 	}
 }
@@ -145,7 +145,7 @@ func TestBeginningHoldsNoSecret(t *testing.T) {
 			bodies = append(bodies, `["`+secret[:n]+breaksOff)
 		}
 		for _, body := range bodies {
-			r := answered(t, conf, outbox.Letter{}, 422, "", body).Hiding(private.Hide)
+			r := answered(t, conf, outbox.Request{}, 422, "", body).Hiding(private.Hide)
 			if kept := r.Detail + string(r.Cause.Args); strings.Contains(strings.ToUpper(kept), "QZX") {
 				t.Errorf("%s is kept as %s", strings.ReplaceAll(body, "..", ""), strings.ReplaceAll(kept, "..", ""))
 			}

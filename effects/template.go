@@ -8,12 +8,12 @@ import (
 
 // Template returns the part that the letters of all tickets of an own effect share, for relay.Remote.Template. It is nil if
 // they differ in more than a plain key and the body. The dialect must make its letters without a formula or a request.
-func (t *Target) Template() *outbox.Letter {
+func (t *Target) Template() *outbox.Request {
 	keyIsPlain := !t.conf.UUIDKey && t.conf.KeyHeader != KeyInBody
 	if !keyIsPlain || !outbox.IsOwnEffect(t.conf.Name) {
 		return nil
 	}
-	sample := outbox.Outgoing{Work: outbox.Work{OrderID: "sample", Payload: "{}", EffectKey: "sample"}, LedgerType: t.conf.Name}
+	sample := outbox.Outgoing{Work: outbox.Work{AggregateID: "sample", Payload: "{}", EffectKey: "sample"}, LedgerType: t.conf.Name}
 	letter, err := t.Letter(context.Background(), sample)
 	if err != nil { // its address needs a member of the payload
 		return nil

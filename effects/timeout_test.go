@@ -55,7 +55,7 @@ func TestLookupTimesOut(t *testing.T) {
 		e := pipedGateway(t, hang)
 		target := e.network.Target(TargetConfig{URL: e.url, LookupURL: e.url + "/{key}", Timeout: time.Second})
 		f := target.Lookup(t.Context(), outbox.Outgoing{Key: "k"})
-		if f.Knowledge != outbox.CouldNotAsk || !f.Unreachable {
+		if f.Lookup != outbox.CouldNotAsk || !f.Unreachable {
 			t.Errorf("%+v", f)
 		}
 		if n := e.requests.Load(); n != 1 {

@@ -33,7 +33,7 @@ func (v veiled) Error() string { return v.In("en") }
 func (v veiled) In(lang string) string { return v.target.veil(translate.In(v.err, lang)) }
 
 // trialRequest is the dialect's trial, or else the lookup of a key that is made up.
-func (t *Target) trialRequest() (q outbox.Letter, madeUp bool, err error) {
+func (t *Target) trialRequest() (q outbox.Request, madeUp bool, err error) {
 	q, err = t.conf.Dialect.Trial()
 	if err != nil {
 		return q, false, err
@@ -45,7 +45,7 @@ func (t *Target) trialRequest() (q outbox.Letter, madeUp bool, err error) {
 		return q, false, translate.Errorf("it has no lookup-url and no test-url, so it can't be tried without an effect: give one of them")
 	}
 	q, err = t.lookupRequest(outbox.Outgoing{Key: "comanda-test", SaleRefs: `{"payment":"comanda-test","order":"comanda-test"}`,
-		Work: outbox.Work{OrderID: "comanda-test", EffectKey: "comanda-test", Payload: "{}"}})
+		Work: outbox.Work{AggregateID: "comanda-test", EffectKey: "comanda-test", Payload: "{}"}})
 	return q, true, err
 }
 

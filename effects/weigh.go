@@ -10,7 +10,7 @@ import (
 )
 
 // weigh classifies the answer to a letter, without regard to earlier sends.
-func (t *Target) weigh(a *answer, l outbox.Letter) outbox.Reply {
+func (t *Target) weigh(a *answer, l outbox.Request) outbox.Reply {
 	if t.conf.Name == outbox.Centre {
 		return a.withBeginning(weighCentre(a, l))
 	}
@@ -92,14 +92,14 @@ func asStored(r outbox.Reply) outbox.Reply {
 }
 
 // weighSuccess completes the reply r for a 2xx by s, the reading of its body. Where r is returned as it came, the outcome is unknown.
-func (t *Target) weighSuccess(a *answer, l outbox.Letter, s statement, r outbox.Reply) outbox.Reply {
+func (t *Target) weighSuccess(a *answer, l outbox.Request, s statement, r outbox.Reply) outbox.Reply {
 	if l.IsUndo {
 		s = s.forUndo(a)
 	}
 	byStatus := t.statusDecides()
 	anyBodyWillDo := byStatus || (t.conf.AcceptPlain && a.isWhole())
 	if anyBodyWillDo && !a.isObject() && !a.worded { // such a body is no fault there, so the story does not call it one
-		r = r.Saying(outbox.Why{Detail: a.statusLine()})
+		r = r.Saying(outbox.Reason{Detail: a.statusLine()})
 	}
 	if byStatus {
 		return s.reply(r, outbox.Happened)
@@ -168,13 +168,13 @@ func (t *Target) onlyAccepts(a *answer) bool {
 }
 
 // onlyAccepted is outbox.Reply.OnlyAccepted for a response that counts as a success, or the zero value.
-func (t *Target) onlyAccepted(a *answer, s statement) outbox.Why {
+func (t *Target) onlyAccepted(a *answer, s statement) outbox.Reason {
 	settingsDecide := !t.conf.Assumes202 || t.statusDecides() || s.taught
 	saysQueued := s.state == stateReceived && bare(s.because.word) != "created"
 	if settingsDecide || (a.status != http.StatusAccepted && !saysQueued) {
-		return outbox.Why{}
+		return outbox.Reason{}
 	}
-	response := outbox.Why{Detail: a.statusLine()}
+	response := outbox.Reason{Detail: a.statusLine()}
 	if saysQueued {
 		response = after(response, s.but())
 	}
@@ -182,7 +182,7 @@ func (t *Target) onlyAccepted(a *answer, s statement) outbox.Why {
 }
 
 // reply completes r with the evidence that the statement gives. but says what keeps it from being a success.
-func (s statement) reply(r outbox.Reply, e outbox.Evidence, but ...outbox.Why) outbox.Reply {
+func (s statement) reply(r outbox.Reply, e outbox.Evidence, but ...outbox.Reason) outbox.Reply {
 	r.Evidence = e
 	r.Receipt = cmp.Or(r.Receipt, s.receipt)
 	r.Unreachable = false
@@ -201,7 +201,7 @@ func (t *Target) setting(key string) string {
 }
 
 // otherAmount reports whether an answer names an amount that is not the letter's, in major or minor units.
-func otherAmount(amount string, l outbox.Letter) bool {
+func otherAmount(amount string, l outbox.Request) bool {
 	ours := scalar(object(l.Body)["amount"])
 	if amount == "" || ours == "" {
 		return false

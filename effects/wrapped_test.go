@@ -10,11 +10,11 @@ import (
 
 // Another program's client may wrap a Target and rewrite its sentences. It knows nothing of their causes.
 func TestRewrittenDetailLosesItsCause(t *testing.T) {
-	ours := before(remarkOfLookup, outbox.Why{Detail: "402: card 4242 is closed"})
+	ours := before(remarkOfLookup, outbox.Reason{Detail: "402: card 4242 is closed"})
 	reply, finding, list := outbox.Reply{}.Saying(ours), outbox.Finding{}.Saying(ours), shop.Listing{}.Saying(ours)
 	hide := strings.NewReplacer("closed", "…").Replace
-	all := func() []outbox.Why {
-		return []outbox.Why{reply.Hiding(hide).Why(), finding.Hiding(hide).Why(), list.Why().Hiding(hide)}
+	all := func() []outbox.Reason {
+		return []outbox.Reason{reply.Hiding(hide).Why(), finding.Hiding(hide).Why(), list.Why().Hiding(hide)}
 	}
 	for i, why := range all() {
 		if why != ours.Hiding(hide) {
@@ -23,7 +23,7 @@ func TestRewrittenDetailLosesItsCause(t *testing.T) {
 	}
 	reply.Detail, finding.Detail, list.Unusable = "declined", "declined", "declined"
 	for i, why := range all() {
-		if why != outbox.NewWhy("declined", outbox.CauseAnswered, "answer", "declined") {
+		if why != outbox.NewReason("declined", outbox.CauseAnswered, "answer", "declined") {
 			t.Errorf("%d, rewritten: %+v", i, why)
 		}
 	}

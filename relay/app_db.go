@@ -60,6 +60,6 @@ func (l *lane) readAppDB(ctx context.Context, j *job) *end {
 func (r *Runner) waitForAppDB() outbox.Requeue {
 	backoff := min(max(r.opt.AppDB.FailingFor()/4, time.Second), time.Minute)
 	const sentence = "waits until the application's database can be read, which may have the cancellation of its run"
-	why := outbox.NewWhy(sentence, outbox.CauseWaits, "kind", "app_db")
+	why := outbox.NewReason(sentence, outbox.CauseWaits, "kind", "app_db")
 	return outbox.Requeue{WaitMS: backoff.Milliseconds()}.For(why)
 }

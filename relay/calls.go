@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/db"
 	"comanda/store/outbox"
 )
@@ -24,7 +24,7 @@ type calls struct {
 }
 
 // call sends a letter. If that calls a function, the job keeps its lease until the function returns.
-func (l *lane) call(ctx context.Context, j *job, letter outbox.Letter) outbox.Reply {
+func (l *lane) call(ctx context.Context, j *job, letter outbox.Request) outbox.Reply {
 	if !l.remote.inCode() {
 		return l.remote.Client.Send(ctx, letter)
 	}
@@ -101,13 +101,13 @@ func (c *calls) holds(lease outbox.VoidLease) bool {
 }
 
 // troubles names the overdue calls, oldest ticket first.
-func (c *calls) troubles() (all trouble.List) {
+func (c *calls) troubles() (all health.List) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	byTicket := func(a, b *job) int { return cmp.Compare(a.ticket.ID, b.ticket.ID) }
 	for _, j := range slices.SortedFunc(maps.Keys(c.isOverdue), byTicket) {
 		if c.isOverdue[j] {
-			all = append(all, trouble.New(trouble.CallOverdue, j.ticket.EffectType, "Ticket", j.ticket.ID))
+			all = append(all, health.New(health.CallOverdue, j.ticket.EffectType, "Ticket", j.ticket.ID))
 		}
 	}
 	return all

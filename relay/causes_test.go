@@ -11,11 +11,11 @@ import (
 // A page says why the gateway has declined a refund, although the last thing that it said was the answer to a lookup.
 func TestCauseKeepsTheAnswerToTheSend(t *testing.T) {
 	s := newRestoredShop(t, "refund")
-	s.g.answer = func(context.Context, outbox.Letter) outbox.Reply {
+	s.g.answer = func(context.Context, outbox.Request) outbox.Reply {
 		return outbox.Reply{Evidence: outbox.Unknown, Status: 500, MadeBefore: true, Detail: "declined: no funds"}
 	}
 	s.g.lookup = func(context.Context, string) outbox.Finding {
-		return outbox.Finding{Knowledge: outbox.Unclear, Status: 200, Detail: "lists 0 refunds"}
+		return outbox.Finding{Lookup: outbox.Unclear, Status: 200, Detail: "lists 0 refunds"}
 	}
 	s.refuse("O")
 	s.drain()

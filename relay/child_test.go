@@ -53,7 +53,7 @@ func childRelay(path string) int {
 		return 1
 	}
 	r := NewRunner(Options{DB: db, Holder: holder, Workers: 4, Effects: map[string]Effect{"test": effect{"test", func(_ context.Context, w outbox.Work) error {
-		if w.OrderID == "O-7" {
+		if w.AggregateID == "O-7" {
 			deaths[os.Getenv("RELAY_TEST_DEATH")]()
 		}
 		return nil

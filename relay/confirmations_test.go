@@ -32,7 +32,7 @@ type storingGateway struct {
 	answered map[string]outbox.Reply
 }
 
-func (g *storingGateway) Send(_ context.Context, l outbox.Letter) outbox.Reply {
+func (g *storingGateway) Send(_ context.Context, l outbox.Request) outbox.Reply {
 	g.sent = append(g.sent, l.Key)
 	if stored, known := g.answered[l.Key]; known && g.kind.keys {
 		stored.Replayed = true
@@ -53,13 +53,13 @@ func (g *storingGateway) Send(_ context.Context, l outbox.Letter) outbox.Reply {
 
 func (g *storingGateway) Lookup(ctx context.Context, o outbox.Outgoing) outbox.Finding {
 	if g.kind.lookup == "id" && o.Receipt == "" {
-		return outbox.Finding{Knowledge: outbox.Unclear, Status: 200, Detail: "its refunds carry no key"}
+		return outbox.Finding{Lookup: outbox.Unclear, Status: 200, Detail: "its refunds carry no key"}
 	}
 	switch stored := g.answered[o.Key]; stored.Evidence {
 	case outbox.Accepted:
-		return outbox.Finding{Knowledge: outbox.FoundPending, Receipt: stored.Receipt}
+		return outbox.Finding{Lookup: outbox.FoundPending, Receipt: stored.Receipt}
 	case outbox.Failed:
-		return outbox.Finding{Knowledge: outbox.FoundFailed, Receipt: stored.Receipt}
+		return outbox.Finding{Lookup: outbox.FoundFailed, Receipt: stored.Receipt}
 	}
 	return g.gateway.Lookup(ctx, o)
 }
@@ -111,12 +111,12 @@ func (s *stuckRefund) answer(reply outbox.Reply) {
 	s.gw.next = nil
 }
 
-func (s *stuckRefund) try(a operator.TicketAct) error {
+func (s *stuckRefund) try(a operator.TicketAction) error {
 	id := s.ticketOf("O")
 	return s.db.Update(s.Context(), func(tx *outbox.Tx) error { _, err := shop.Operator(tx).Act(id, a); return err })
 }
 
-func (s *stuckRefund) must(a operator.TicketAct) {
+func (s *stuckRefund) must(a operator.TicketAction) {
 	s.Helper()
 	if err := s.try(a); err != nil {
 		s.Fatal(err)
@@ -139,9 +139,9 @@ func (s *stuckRefund) moveGateway() {
 }
 
 var (
-	confirmation = operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}
+	confirmation = operator.TicketAction{Do: outbox.ActRetry, SendAgain: true}
 	// adviceOf is the act that each refusal names.
-	adviceOf = map[outbox.Objection]operator.TicketAct{
+	adviceOf = map[outbox.Refusal]operator.TicketAction{
 		"key_spent":      {Do: outbox.ActResolve, Reason: "the gateway has not made it"},
 		"not_sent_again": {Do: outbox.ActFail, Reason: "the gateway shows it as failed"},
 	}
@@ -184,7 +184,7 @@ var stuckStates = map[string]func(s *stuckRefund){
 	},
 	"failed in the gap": func(s *stuckRefund) {
 		s.answer(pendingThere)
-		s.must(operator.TicketAct{Do: outbox.ActRetry})
+		s.must(operator.TicketAction{Do: outbox.ActRetry})
 		s.restore()
 		s.failPending()
 		s.run()
@@ -290,8 +290,8 @@ func TestRetryThatFollowsANoLeavesTheRefundInTheList(t *testing.T) {
 	s.part("O", "R", "")
 	s.restore()
 	s.drain()
-	s.money(shop.MoneyAct{OrderID: "O", Do: book.ActNote, Amount: "100", Way: book.ByTransfer})
-	s.money(shop.MoneyAct{OrderID: "O", Do: book.ActNo})
+	s.money(shop.MoneyAction{OrderID: "O", Do: book.ActNote, Amount: "100", Way: book.ByTransfer})
+	s.money(shop.MoneyAction{OrderID: "O", Do: book.ActNo})
 	s.drain()
 	s.sent()
 	s.awaiting("1 refund, 300.00 MXN in all")
@@ -317,7 +317,7 @@ func TestNoReleasesNoRefundOfTheGap(t *testing.T) {
 		}
 		return nil
 	})
-	s.money(shop.MoneyAct{OrderID: "O", Do: book.ActNo})
+	s.money(shop.MoneyAction{OrderID: "O", Do: book.ActNo})
 	s.drain()
 	s.sent()
 	s.awaiting("2 refunds, 2000.00 MXN in all")

@@ -35,7 +35,7 @@ func (r *Runner) drain(ctx context.Context, beat func()) (rest time.Duration, er
 // passIfEmpty is the pass over an empty outbox, in one transaction that seldom writes. A fault of single rows is left to
 // the whole pass.
 func (r *Runner) passIfEmpty(ctx context.Context) (empty bool, err error) {
-	err = r.opt.DB.UpdateDraft(ctx, nil, func(tx *outbox.Tx) (err error) {
+	err = r.opt.DB.UpdateOptimistic(ctx, nil, func(tx *outbox.Tx) (err error) {
 		empty, err = tx.PassIfEmpty(r.opt.Holder.ID)
 		return err
 	})

@@ -28,7 +28,7 @@ func TestDrainClaimsWithTheSettlement(t *testing.T) {
 	var claims, unclaimed int
 	r := newRunner(t, db, func(_ context.Context, w outbox.Work) error {
 		err := db.View(t.Context(), func(tx *outbox.Tx) error {
-			all, err := tx.Tickets(outbox.TicketFilter{OrderID: w.OrderID, Limit: 1})
+			all, err := tx.Tickets(outbox.TicketFilter{AggregateID: w.AggregateID, Limit: 1})
 			if err == nil && all[0].Status != "processing" {
 				mu.Lock()
 				defer mu.Unlock()
@@ -110,7 +110,7 @@ func claimsAtWork(ctx context.Context, db *store.DB) (n int, err error) {
 func TestDrainGoesOnAfterAFailedTicket(t *testing.T) {
 	db := openFile(t)
 	r := newRunner(t, db, func(_ context.Context, w outbox.Work) error {
-		if w.OrderID == "O-5" {
+		if w.AggregateID == "O-5" {
 			return errors.New("not now")
 		}
 		return nil
@@ -166,7 +166,7 @@ func TestStopGivesBackTheNextClaim(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
 	var carried []string
-	r := newRunner(t, db, func(_ context.Context, w outbox.Work) error { carried = append(carried, w.OrderID); return nil }, func(o *Options) {
+	r := newRunner(t, db, func(_ context.Context, w outbox.Work) error { carried = append(carried, w.AggregateID); return nil }, func(o *Options) {
 		o.Batch, o.Workers = 2, 1
 		o.Crash = func(point string) {
 			if point == "effect.after_commit" {
@@ -208,7 +208,7 @@ func TestDrainHandsOver(t *testing.T) {
 		var r *Runner
 		left := make(chan int64, 1)
 		r = newRunner(t, db, func(_ context.Context, w outbox.Work) error {
-			if w.OrderID != "O-1" {
+			if w.AggregateID != "O-1" {
 				time.Sleep(time.Millisecond) // so the drain stands still while the caller of RunOnce counts
 				return nil
 			}
@@ -245,7 +245,7 @@ func TestDrainFreesTheDead(t *testing.T) {
 		}
 		var left atomic.Int64
 		r := newRunner(t, db, func(_ context.Context, w outbox.Work) error {
-			if w.OrderID == "O-1" {
+			if w.AggregateID == "O-1" {
 				left.Store(counts(t, db).Pending)
 			}
 			time.Sleep(voidEvery / 20)

@@ -74,7 +74,7 @@ func (all Effects) LedgerTypes() map[string]string {
 }
 
 func workOf(t *outbox.Ticket) outbox.Work {
-	return outbox.Work{OrderID: t.AggregateID, Payload: t.Payload, EffectKey: t.Key}
+	return outbox.Work{AggregateID: t.AggregateID, Payload: t.Payload, EffectKey: t.Key}
 }
 
 // Check validates the payload of a ticket type, if its effect is a Checker.

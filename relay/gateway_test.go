@@ -18,7 +18,7 @@ import (
 // gateway is the far side of a Client: what it was sent, what it did, and how it answers.
 type gateway struct {
 	mu     sync.Mutex
-	answer func(ctx context.Context, l outbox.Letter) outbox.Reply  // nil does it and says so
+	answer func(ctx context.Context, l outbox.Request) outbox.Reply // nil does it and says so
 	lookup func(ctx context.Context, key string) (f outbox.Finding) // nil tells the truth
 	check  func(outbox.Outgoing) error                              // nil makes every letter
 
@@ -31,23 +31,23 @@ type gateway struct {
 
 func newGateway() *gateway { return &gateway{did: map[string]int{}, body: map[string]string{}} }
 
-func (g *gateway) Letter(_ context.Context, o outbox.Outgoing) (outbox.Letter, error) {
+func (g *gateway) Letter(_ context.Context, o outbox.Outgoing) (outbox.Request, error) {
 	if o.Payload == "poison" {
-		return outbox.Letter{}, store.ErrUndecodable
+		return outbox.Request{}, store.ErrUndecodable
 	}
 	if g.check != nil {
 		if err := g.check(o); err != nil {
-			return outbox.Letter{}, err
+			return outbox.Request{}, err
 		}
 	}
-	return outbox.Letter{Key: g.Key(o), Body: []byte(o.LedgerType + " " + o.Payload)}, nil
+	return outbox.Request{Key: g.Key(o), Body: []byte(o.LedgerType + " " + o.Payload)}, nil
 }
 
 func (g *gateway) Key(o outbox.Outgoing) string {
 	return o.EffectKey + strings.Repeat("'", o.Retired)
 }
 
-func (g *gateway) Send(ctx context.Context, l outbox.Letter) outbox.Reply {
+func (g *gateway) Send(ctx context.Context, l outbox.Request) outbox.Reply {
 	g.mu.Lock()
 	answer := g.answer
 	g.sent, g.at = append(g.sent, l.Key), append(g.at, time.Now())
@@ -63,7 +63,7 @@ func (g *gateway) Send(ctx context.Context, l outbox.Letter) outbox.Reply {
 }
 
 // perform does the effect, once a key, as a target that honours keys.
-func (g *gateway) perform(l outbox.Letter) outbox.Reply {
+func (g *gateway) perform(l outbox.Request) outbox.Reply {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.did[l.Key] == 0 {
@@ -85,12 +85,12 @@ func (g *gateway) Lookup(ctx context.Context, o outbox.Outgoing) outbox.Finding 
 	case lookup != nil:
 		return lookup(ctx, key)
 	case did > 0:
-		return outbox.Finding{Knowledge: outbox.Found, Status: 200, Receipt: "rf_" + key, Detail: "found"}
+		return outbox.Finding{Lookup: outbox.Found, Status: 200, Receipt: "rf_" + key, Detail: "found"}
 	}
-	return outbox.Finding{Knowledge: outbox.Absent, Status: 404, Detail: "not found"}
+	return outbox.Finding{Lookup: outbox.Absent, Status: 404, Detail: "not found"}
 }
 
-func (g *gateway) set(answer func(context.Context, outbox.Letter) outbox.Reply) {
+func (g *gateway) set(answer func(context.Context, outbox.Request) outbox.Reply) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.answer = answer
@@ -118,8 +118,8 @@ var (
 	noPlace  = outbox.Reply{Evidence: outbox.NoPlace, Status: 404, Detail: "404"}
 )
 
-func always(r outbox.Reply) func(context.Context, outbox.Letter) outbox.Reply {
-	return func(context.Context, outbox.Letter) outbox.Reply { return r }
+func always(r outbox.Reply) func(context.Context, outbox.Request) outbox.Reply {
+	return func(context.Context, outbox.Request) outbox.Reply { return r }
 }
 
 const gatewayAddress = "https://gateway.example/refunds"

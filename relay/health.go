@@ -7,38 +7,38 @@ import (
 
 	"github.com/robfig/cron/v3"
 
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 )
 
-// TroubleList has the loop and each lane that has not finished a pass within its limit, a recent restart of one of them
+// Problems has the loop and each lane that has not finished a pass within its limit, a recent restart of one of them
 // after a panic, and the overdue calls of functions. It does not block.
-func (l *Loop) TroubleList() (all trouble.List) {
-	over := func(code trouble.Code, target string, since, limit time.Duration) {
+func (l *Loop) Problems() (all health.List) {
+	over := func(code health.Code, target string, since, limit time.Duration) {
 		if since > limit {
-			all = append(all, trouble.New(code, target, "For", since.Round(time.Second), "Limit", limit.Round(time.Second)))
+			all = append(all, health.New(code, target, "For", since.Round(time.Second), "Limit", limit.Round(time.Second)))
 		}
 	}
-	over(trouble.LoopStalled, "", l.pulse.since(), l.limit())
+	over(health.LoopStalled, "", l.pulse.since(), l.limit())
 	for _, lane := range l.runner.lanes {
-		over(trouble.LaneStalled, lane.remote.Name, lane.pulse.since(), lane.limit())
+		over(health.LaneStalled, lane.remote.Name, lane.pulse.since(), lane.limit())
 	}
 	times, ago := l.restarts.recent(restartWarnsFor)
 	if times > 0 {
-		all = append(all, trouble.New(trouble.RelayPanicked, "", "Ago", ago.Round(time.Second), "N", times))
+		all = append(all, health.New(health.RelayPanicked, "", "Ago", ago.Round(time.Second), "N", times))
 	}
 	return append(all, l.runner.calls.troubles()...)
 }
 
-// Late is the sentences of TroubleList about the loop and the lanes that are overdue.
+// Late is the sentences of Problems about the loop and the lanes that are overdue.
 func (l *Loop) Late() []string {
-	return l.TroubleList().Only(trouble.LoopStalled, trouble.LaneStalled).Sentences()
+	return l.Problems().Only(health.LoopStalled, health.LaneStalled).Sentences()
 }
 
 // restartWarnsFor is how long a restart after a panic stays a warning.
 const restartWarnsFor = 10 * time.Minute
 
-// Restarted is the sentence of TroubleList about a restart, or "".
-func (l *Loop) Restarted() string { return l.TroubleList().Only(trouble.RelayPanicked).String() }
+// Restarted is the sentence of Problems about a restart, or "".
+func (l *Loop) Restarted() string { return l.Problems().Only(health.RelayPanicked).String() }
 
 // limit is the longest healthy time between two rounds of the loop.
 func (l *Loop) limit() time.Duration { return max(3*l.period, leastLimit) }

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"comanda/relay/upkeep"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/db"
 	"comanda/store/lab/pgtest"
 	"comanda/store/lab/storetest"
@@ -25,11 +25,11 @@ import (
 // warning.
 func causes(w *upkeep.Watchdog) string {
 	var all []string
-	for _, t := range w.TroubleList() {
+	for _, t := range w.Problems() {
 		switch t.Level {
-		case trouble.Wedged:
+		case health.Wedged:
 			all = append(all, t.Cause())
-		case trouble.Fault:
+		case health.Fault:
 			all = append(all, "("+t.Cause()+")")
 		default:
 			all = append(all, "?"+t.Cause())

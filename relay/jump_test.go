@@ -36,7 +36,7 @@ func setUnderTwoRelays(t *testing.T, step time.Duration) {
 	path := storetest.Path(t)
 	g := newGateway()
 	var sends atomic.Int32
-	g.answer = func(_ context.Context, l outbox.Letter) outbox.Reply {
+	g.answer = func(_ context.Context, l outbox.Request) outbox.Reply {
 		switch sends.Add(1) {
 		case 1, 2:
 			return vague

@@ -248,7 +248,7 @@ func (l *lane) outlook(ctx context.Context, scope outbox.Scope) (outlook outbox.
 	if l.foundDue.Swap(false) {
 		return outbox.Outlook{Due: true}, nil
 	}
-	err = l.r.opt.DB.ViewDraft(ctx, func(tx *outbox.Tx) (err error) {
+	err = l.r.opt.DB.ViewOptimistic(ctx, func(tx *outbox.Tx) (err error) {
 		outlook, err = tx.Outlook(scope, l.r.targetOf)
 		return err
 	})
@@ -263,11 +263,11 @@ func (l *lane) logHalt(why outbox.Halt) {
 	}
 	switch why {
 	case outbox.HaltOtherAddress:
-		l.log.Error("another process was started with another address for this target; this one sends nothing there any more", "address", outbox.Veil(l.remote.Name, l.remote.Address, l.remote.Address))
+		l.log.Error("another process was started with another address for this target; this one sends nothing there any more", "address", outbox.Redact(l.remote.Name, l.remote.Address, l.remote.Address))
 	case outbox.HaltNotReal:
 		l.log.Error("this target was made local; its effects are simulated in this file from now on")
 	}
 }
 
 // veil is a text for the log, without the secret path of the target's address.
-func (l *lane) veil(text string) string { return outbox.Veil(l.remote.Name, l.url, text) }
+func (l *lane) veil(text string) string { return outbox.Redact(l.remote.Name, l.url, text) }

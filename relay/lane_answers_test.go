@@ -20,14 +20,14 @@ var (
 	keptFailure  = outbox.Reply{Evidence: outbox.Unknown, Status: 500, Detail: "500", Replayed: true, Final: true}
 	keptSuccess  = outbox.Reply{Evidence: outbox.Happened, Status: 200, Detail: "200", Replayed: true}
 	forbidden    = outbox.Reply{Evidence: outbox.Denied, Status: 403, Detail: "403"}
-	retry        = operator.TicketAct{Do: outbox.ActRetry}
-	sendAgain    = operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}
-	didNotHappen = operator.TicketAct{Do: outbox.ActResolve}
+	retry        = operator.TicketAction{Do: outbox.ActRetry}
+	sendAgain    = operator.TicketAction{Do: outbox.ActRetry, SendAgain: true}
+	didNotHappen = operator.TicketAction{Do: outbox.ActResolve}
 )
 
 func TestPendingIsNeverSentAgain(t *testing.T) {
 	testrun.Slow(t, "a long simulated time")
-	for end, want := range map[outbox.Knowledge]string{outbox.Found: "done", outbox.FoundFailed: "review", outbox.Unclear: "review", outbox.Absent: "pending", outbox.CouldNotAsk: "pending"} {
+	for end, want := range map[outbox.LookupResult]string{outbox.Found: "done", outbox.FoundFailed: "review", outbox.Unclear: "review", outbox.Absent: "pending", outbox.CouldNotAsk: "pending"} {
 		inShop(t, string(end), func(s *testShop) {
 			s.answers(accepted)
 			s.finds(outbox.FoundPending)
@@ -55,7 +55,7 @@ func TestPendingIsNeverSentAgain(t *testing.T) {
 		s.answers(accepted)
 		s.remote.CanLookup = true
 		s.g.lookup = func(context.Context, string) outbox.Finding {
-			return outbox.Finding{Knowledge: outbox.CouldNotAsk, Status: 401}
+			return outbox.Finding{Lookup: outbox.CouldNotAsk, Status: 401}
 		}
 		s.remote.RetryBudget = 5
 		s.passes(6, time.Minute)
@@ -79,7 +79,7 @@ func TestPendingIsNeverSentAgain(t *testing.T) {
 		s.finds(outbox.Absent)
 		s.passes(2, time.Hour)
 		s.want("pending", "2")
-		s.act(operator.TicketAct{Do: outbox.ActResolve, Happened: true})
+		s.act(operator.TicketAction{Do: outbox.ActResolve, Happened: true})
 		s.want("done", "2")
 	})
 	inShop(t, "an unknown word, even if its ticket is put back", func(s *testShop) {
@@ -130,7 +130,7 @@ func TestNewKeyOnlyAfterAFinalAnswer(t *testing.T) {
 		s.passes(1, 0)
 		s.want("done", "2 2 2'")
 	})
-	for found, sent := range map[outbox.Knowledge]string{outbox.Absent: "2 2 2'", outbox.Found: "2 2"} {
+	for found, sent := range map[outbox.LookupResult]string{outbox.Absent: "2 2 2'", outbox.Found: "2 2"} {
 		inShop(t, "a stored failure that is "+string(found), func(s *testShop) {
 			s.answers(broken, keptFailure)
 			s.finds(found)
@@ -155,7 +155,7 @@ func TestNewKeyOnlyAfterAFinalAnswer(t *testing.T) {
 		s.answers(outbox.Reply{Evidence: outbox.Failed, Receipt: "re_1", Final: true})
 		s.remote.CanLookup, s.remote.KeyTTL = true, 0
 		s.g.lookup = func(context.Context, string) outbox.Finding {
-			return outbox.Finding{Knowledge: outbox.FoundFailed, Receipt: "re_1"}
+			return outbox.Finding{Lookup: outbox.FoundFailed, Receipt: "re_1"}
 		}
 		s.passes(1, 0)
 		s.g.set(always(timedOut))
@@ -174,7 +174,7 @@ func TestNewKeyOnlyAfterAFinalAnswer(t *testing.T) {
 	})
 	inShop(t, "not for ever", func(s *testShop) {
 		s.finds(outbox.Absent)
-		s.g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
+		s.g.set(func(_ context.Context, l outbox.Request) outbox.Reply {
 			if slices.Index(s.g.sent, l.Key) < len(s.g.sent)-1 {
 				return keptFailure
 			}
@@ -191,7 +191,7 @@ func TestProbesPreferTicketsNeverSent(t *testing.T) {
 	testrun.Slow(t, "a long simulated time")
 	inShop(t, "each key keeps its 500", func(s *testShop) {
 		put(s.T, s.db, 9)
-		s.g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
+		s.g.set(func(_ context.Context, l outbox.Request) outbox.Reply {
 			if l.Key < "test:O-9" {
 				return broken
 			}
@@ -314,7 +314,7 @@ func TestOutageUsesUpNoBudget(t *testing.T) {
 
 func TestPausedProcessIsNoOutage(t *testing.T) {
 	inShop(t, "six sends wake up late", func(s *testShop) {
-		s.g.set(func(context.Context, outbox.Letter) outbox.Reply {
+		s.g.set(func(context.Context, outbox.Request) outbox.Reply {
 			time.Sleep(2 * s.remote.Timeout)
 			return timedOut
 		})

@@ -126,8 +126,8 @@ func TestClaimDoesNotAwaitAHeldArrival(t *testing.T) {
 	if _, err := holder.Exec(t.Context(), `BEGIN; UPDATE outbox SET payload = '"new"'`); err != nil {
 		t.Fatal(err)
 	}
-	if begun := a.announced(1); begun != "[]" || a.db.DraftCounts().Refused != 0 {
-		t.Errorf("%s was begun, and %d batches were refused", begun, a.db.DraftCounts().Refused)
+	if begun := a.announced(1); begun != "[]" || a.db.OptimisticCounts().Refused != 0 {
+		t.Errorf("%s was begun, and %d batches were refused", begun, a.db.OptimisticCounts().Refused)
 	}
 	if _, err := holder.Exec(t.Context(), `COMMIT`); err != nil {
 		t.Fatal(err)

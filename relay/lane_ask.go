@@ -24,6 +24,6 @@ func (l *lane) lookup(ctx context.Context, o outbox.Outgoing) lookupResult {
 	defer cancel()
 	f := l.remote.Client.Lookup(ctx, o)
 	f = f.Hiding(o.Hide)
-	l.r.opt.Observe.Sent(l.remote.Name, "lookup", string(f.Knowledge), time.Since(began))
-	return lookupResult{Finding: f, arrived: l.arrivedNow(askedAt), interrupted: f.Knowledge == outbox.CouldNotAsk && interrupted()}
+	l.r.opt.Observe.Sent(l.remote.Name, "lookup", string(f.Lookup), time.Since(began))
+	return lookupResult{Finding: f, arrived: l.arrivedNow(askedAt), interrupted: f.Lookup == outbox.CouldNotAsk && interrupted()}
 }

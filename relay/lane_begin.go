@@ -90,7 +90,7 @@ func (l *lane) nextStep(tx *outbox.Tx, j *job, past outbox.Past) (step, error) {
 	if err != nil {
 		return step{}, err
 	}
-	if why != (outbox.Why{}) {
+	if why != (outbox.Reason{}) {
 		return parks(why), nil
 	}
 	next := l.remote.plan(j.ticket, past, int64(l.remote.RetryBudget))
@@ -110,7 +110,7 @@ func (l *lane) beginLookup(j *job) (outbox.Begun, error) {
 	row := l.attempt(j, "lookup")
 	freezesLetter := l.remote.mayRepeatPresumed(j.next.past) && j.letter.Key != ""
 	if !freezesLetter {
-		row.Letter = outbox.Letter{Key: l.remote.Client.Key(j.outgoing)} // for a ticket that has none yet
+		row.Letter = outbox.Request{Key: l.remote.Client.Key(j.outgoing)} // for a ticket that has none yet
 	}
 	var begun outbox.Begun
 	err := l.update(j, func(tx *outbox.Tx) (err error) {

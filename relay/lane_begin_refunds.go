@@ -70,7 +70,7 @@ func (l *lane) holdOverLimit(tx *outbox.Tx, jobs []*job) error {
 			continue
 		}
 		why := "nothing was sent: it would exceed the refund limit of " + limit.Text + ". If it is right, retry it with --confirm 'send again', or in the console"
-		j.next.step = parks(outbox.NewWhy(why, outbox.CauseOverLimit, "limit", limit.Text))
+		j.next.step = parks(outbox.NewReason(why, outbox.CauseOverLimit, "limit", limit.Text))
 	}
 	return nil
 }

@@ -64,8 +64,8 @@ func TestRefundsOfOneOrderInASet(t *testing.T) {
 	atTill(t, "the payment covers only one", func(s *till) {
 		write(s.T, s.db, func(tx *outbox.Tx) error {
 			payload := shop.RefundPayload("600.00", "MXN")
-			_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "P", EffectType: outbox.TicketIssueRefund, Payload: payload, Key: "refund:first"},
-				outbox.NewTicket{OrderID: "P", EffectType: outbox.TicketIssueRefund, Payload: payload, Key: "refund:second"})
+			_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "P", EffectType: outbox.TicketIssueRefund, Payload: payload, Key: "refund:first"},
+				outbox.NewTicket{AggregateID: "P", EffectType: outbox.TicketIssueRefund, Payload: payload, Key: "refund:second"})
 			return err
 		})
 		s.refundOrders("O", 2)
@@ -164,7 +164,7 @@ func TestGateStopsOneRefundOfASet(t *testing.T) {
 func TestEachRefundOfASetIsFollowed(t *testing.T) {
 	atTill(t, "its checks are planned, and its dates kept", func(s *till) {
 		s.refundOrders("O", 3)
-		s.g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
+		s.g.set(func(_ context.Context, l outbox.Request) outbox.Reply {
 			reply := s.g.perform(l)
 			reply.Dates = outbox.ResponseDates{Header: 1000, Made: 2000}
 			return reply
@@ -289,11 +289,11 @@ func TestRefundByHandOvertakesASet(t *testing.T) {
 		}
 		return false
 	})
-	before := s.db.DraftCounts()
+	before := s.db.OptimisticCounts()
 	s.passInFullSets(3, 2)
 	s.want(2, outbox.StatusReview, "re_9", 2)
 	s.wantRefunds(2, 2, 1)
-	if now := s.db.DraftCounts(); now.Refused == before.Refused || now.Locked != before.Locked {
+	if now := s.db.OptimisticCounts(); now.Refused == before.Refused || now.Locked != before.Locked {
 		t.Errorf("the drafts went from %+v to %+v; want a refusal, and none under the lock", before, now)
 	}
 }
@@ -307,7 +307,7 @@ func TestCostOfRefundsInASet(t *testing.T) {
 	s := tillOn(t, db, refunds+1, shop.Limit{Text: "100/h", Most: big.NewRat(100, 1), Within: time.Hour})
 	s.refundOrders("O", refunds)
 
-	locked := s.db.DraftCounts().Locked
+	locked := s.db.OptimisticCounts().Locked
 	pass := line.CountOf(func() { s.passInFullSets(refunds, refunds) })
 	each := float64(pass.Statements) / refunds
 	t.Logf("%.1f statements a refund", each)
@@ -316,7 +316,7 @@ func TestCostOfRefundsInASet(t *testing.T) {
 	if each < 1 || each > mostStatements {
 		t.Errorf("a refund costs %.1f statements, want at most %d", each, mostStatements)
 	}
-	if now := s.db.DraftCounts().Locked; now != locked {
+	if now := s.db.OptimisticCounts().Locked; now != locked {
 		t.Errorf("%d transactions ran under the lock", now-locked)
 	}
 }

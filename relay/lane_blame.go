@@ -84,7 +84,7 @@ func (l *lane) returnUnusedProbe(j *job) {
 		l.pace.giveBack(1, time.Now())
 	}
 	// If this fails, the next probe only comes at its time.
-	_ = l.r.opt.DB.UpdateDraft(context.Background(), nil, func(tx *outbox.Tx) error { return tx.ReturnProbe(l.remote.Name, j.claim) })
+	_ = l.r.opt.DB.UpdateOptimistic(context.Background(), nil, func(tx *outbox.Tx) error { return tx.ReturnProbe(l.remote.Name, j.claim) })
 }
 
 // backoffAfter is the wait of a ticket that has failed so often. While nothing shows that the trouble is its own, the wait

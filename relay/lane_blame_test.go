@@ -56,7 +56,7 @@ func besidePicky(t *testing.T, name string, reply outbox.Reply, change func(*Rem
 	})
 }
 
-func (p *picky) answer(ctx context.Context, l outbox.Letter) outbox.Reply {
+func (p *picky) answer(ctx context.Context, l outbox.Request) outbox.Reply {
 	p.mu.Lock()
 	reply, takes := p.reply, p.healthyTakes
 	p.now++
@@ -92,7 +92,7 @@ func (p *picky) add(n int, kind string, notBefore time.Time) {
 	write(p.T, p.db, func(tx *outbox.Tx) error {
 		for id := first; id <= p.added; id++ {
 			name := fmt.Sprint(kind, id)
-			_, err := tx.InsertTickets(outbox.NewTicket{OrderID: name, EffectType: "test", Payload: "{}", Key: "test:" + name, NotBefore: notBefore})
+			_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: name, EffectType: "test", Payload: "{}", Key: "test:" + name, NotBefore: notBefore})
 			if err != nil {
 				return err
 			}
@@ -350,7 +350,7 @@ func TestOwnServiceNamesItsWaitWithA401(t *testing.T) {
 func TestLookupKeepsThePaceOfAWrongCredential(t *testing.T) {
 	besidePicky(t, "401", denied, func(r *Remote) { r.CanLookup, r.KeyTTL = true, 0 }, func(p *picky) {
 		p.g.lookup = func(context.Context, string) outbox.Finding {
-			return outbox.Finding{Knowledge: outbox.CouldNotAsk, Status: 401}
+			return outbox.Finding{Lookup: outbox.CouldNotAsk, Status: 401}
 		}
 		p.set(func() { p.reply = broken })
 		p.add(1, "bad", atOnce)

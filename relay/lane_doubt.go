@@ -13,7 +13,7 @@ import (
 // doubtReply leaves a success in doubt if it reports a nested failure, or if a step's dependents would rest on a mere 202.
 func (l *lane) doubtReply(j *job, reply outbox.Reply) outbox.Reply {
 	why := l.reasonForDoubt(j, reply.NestedFailure, reply.OnlyAccepted)
-	if why == (outbox.Why{}) {
+	if why == (outbox.Reason{}) {
 		return reply
 	}
 	reply.Evidence = outbox.Doubtful
@@ -22,17 +22,17 @@ func (l *lane) doubtReply(j *job, reply outbox.Reply) outbox.Reply {
 
 // doubtFinding is doubtReply for a lookup.
 func (l *lane) doubtFinding(j *job, f outbox.Finding) outbox.Finding {
-	why := l.reasonForDoubt(j, f.NestedFailure, outbox.Why{})
-	if why == (outbox.Why{}) {
+	why := l.reasonForDoubt(j, f.NestedFailure, outbox.Reason{})
+	if why == (outbox.Reason{}) {
 		return f
 	}
-	f.Knowledge = outbox.Unclear
+	f.Lookup = outbox.Unclear
 	f.Result = ""
 	return f.Saying(why).Hiding(j.outgoing.Hide)
 }
 
 // reasonForDoubt returns the one of two reasons that counts for a job's ticket, or the zero value.
-func (l *lane) reasonForDoubt(j *job, nestedFailure, onlyAccepted outbox.Why) (none outbox.Why) {
+func (l *lane) reasonForDoubt(j *job, nestedFailure, onlyAccepted outbox.Reason) (none outbox.Reason) {
 	isForwardStep := outbox.IsStepKey(j.ticket.Key) && !form.IsUndoKey(j.ticket.Key)
 	if !isForwardStep || (nestedFailure == none && onlyAccepted == none) {
 		return nestedFailure

@@ -100,30 +100,30 @@ const slowestFollowUp = time.Hour
 
 // awaitIn has a ticket whose effect is pending at the target wait for its next lookup, or for the end of PendingFor.
 // After that a person is asked. last is the target's last word, or the zero value.
-func (l *lane) awaitIn(tx *outbox.Tx, j *job, past outbox.Past, last outbox.Why) (end, error) {
+func (l *lane) awaitIn(tx *outbox.Tx, j *job, past outbox.Past, last outbox.Reason) (end, error) {
 	if err := tx.Accepted(j.ticket.ID); err != nil {
 		return end{}, err
 	}
 	wait := l.remote.PendingFor.Milliseconds() - past.AcceptedMS
 	if wait <= 0 {
 		why := fmt.Sprintf("still pending at the target after %s: ask it how this has ended, and resolve it", l.remote.PendingFor)
-		return parkIn(tx, j, withLast(outbox.NewWhy(why, outbox.CauseStillPending, "after", l.remote.PendingFor.String()), last))
+		return parkIn(tx, j, withLast(outbox.NewReason(why, outbox.CauseStillPending, "after", l.remote.PendingFor.String()), last))
 	}
 	if l.remote.CanLookup || l.remote.CanFollow {
 		pace := outbox.Pace{Least: l.remote.RetryBase, Most: min(l.remote.RetryMax, slowestFollowUp)}
 		wait = min(wait, pace.After(past.AcceptedMS).Milliseconds())
 	}
-	accepted := outbox.NewWhy("accepted there, and not finished", outbox.CauseWaits, "kind", "accepted")
+	accepted := outbox.NewReason("accepted there, and not finished", outbox.CauseWaits, "kind", "accepted")
 	again := outbox.Requeue{WaitMS: max(1, wait)}.For(withLast(accepted, last))
 	return requeueIn(tx, j, outcomePending, again)
 }
 
 // park sends the ticket to review when the rows of its attempts already tell the cause.
-func (l *lane) park(j *job, why outbox.Why) *end {
+func (l *lane) park(j *job, why outbox.Reason) *end {
 	return l.toReview(j, func(tx *outbox.Tx) (end, error) { return parkIn(tx, j, why) })
 }
 
-func parkIn(tx *outbox.Tx, j *job, why outbox.Why) (end, error) {
+func parkIn(tx *outbox.Tx, j *job, why outbox.Reason) (end, error) {
 	ours, err := tx.ParkFor(j.claim.Token, j.ticket.ID, why)
 	e := end{outcome: orLost(ours, outcomeReview), detail: why.Detail}
 	if err != nil {
@@ -136,7 +136,7 @@ func parkIn(tx *outbox.Tx, j *job, why outbox.Why) (end, error) {
 }
 
 // parkAs sends the ticket to review and adds an attempt with the given outcome to its story.
-func (l *lane) parkAs(j *job, attemptOutcome string, why outbox.Why) *end {
+func (l *lane) parkAs(j *job, attemptOutcome string, why outbox.Reason) *end {
 	return l.toReview(j, func(tx *outbox.Tx) (end, error) {
 		ours, err := tx.ReviewFor(j.claim.Token, j.ticket.ID, attemptOutcome, why)
 		return end{outcome: orLost(ours, outcomeReview), detail: why.Detail}, err
@@ -144,7 +144,7 @@ func (l *lane) parkAs(j *job, attemptOutcome string, why outbox.Why) *end {
 }
 
 // askOfList parks a refund so that a person's confirmation sends it without its list.
-func (l *lane) askOfList(j *job, why outbox.Why) *end {
+func (l *lane) askOfList(j *job, why outbox.Reason) *end {
 	return l.toReview(j, func(tx *outbox.Tx) (end, error) {
 		ours, err := shop.In(tx).AskOfListFor(j.claim.Token, j.ticket.ID, why)
 		return end{outcome: orLost(ours, outcomeReview), detail: why.Detail}, err
@@ -162,13 +162,13 @@ func (l *lane) toReview(j *job, park func(*outbox.Tx) (end, error)) *end {
 }
 
 // parkFailedIn parks a ticket of which the target says that its effect has failed, so it is known not to have happened.
-func parkFailedIn(tx *outbox.Tx, j *job, why outbox.Why) (end, error) {
+func parkFailedIn(tx *outbox.Tx, j *job, why outbox.Reason) (end, error) {
 	ours, err := tx.ParkFailedFor(j.claim.Token, j.ticket.ID, why)
 	return end{outcome: orLost(ours, outcomeReview), detail: why.Detail}, err
 }
 
 // stop ends a ticket that the gate has refused, and that has no unknown send. A refund goes to review, and a line is dead.
-func (l *lane) stop(j *job, why outbox.Why) *end {
+func (l *lane) stop(j *job, why outbox.Reason) *end {
 	outcome := outcomeDead
 	if outbox.IsRefund(j.ticket.EffectType) {
 		outcome = outcomeReview
@@ -190,9 +190,9 @@ func (l *lane) buryIn(tx *outbox.Tx, j *job, v verdict) (end, error) {
 		outcome = outcomeReview
 		ours, err = tx.ParkFor(j.claim.Token, j.ticket.ID, why)
 	case l.r.opt.Compensate:
-		ours, err = shop.In(tx).BuryLineFor(j.claim.Token, j.ticket.ID, why)
+		ours, err = shop.In(tx).MarkLineDeadFor(j.claim.Token, j.ticket.ID, why)
 	default:
-		ours, err = tx.BuryFor(j.claim.Token, j.ticket.ID, why)
+		ours, err = tx.MarkDeadFor(j.claim.Token, j.ticket.ID, why)
 	}
 	e := end{outcome: orLost(ours, outcome), detail: why.Detail}
 	if err != nil {

@@ -53,7 +53,7 @@ func HasNoTxStepsBefore(ctx context.Context) bool {
 
 // applyFencedLookup is applyLookup for a transactional function. Its table also knows what a lost database has done.
 func (l *lane) applyFencedLookup(tx *outbox.Tx, j *job, past outbox.Past, a lookupResult, blame outbox.Blame) (end, error) {
-	switch a.Knowledge {
+	switch a.Lookup {
 	case outbox.Absent:
 		return l.applyFence(tx, j, past)
 	case outbox.FoundFailed:
@@ -68,7 +68,7 @@ func (l *lane) applyFencedLookup(tx *outbox.Tx, j *job, past outbox.Past, a look
 // always fails to commit, or kills its process.
 func (l *lane) applyFence(tx *outbox.Tx, j *job, past outbox.Past) (end, error) {
 	tries := l.remote.failedTries(j.ticket, past)
-	last := outbox.Why{Detail: past.LastAnswer, Cause: past.LastCause}
+	last := outbox.Reason{Detail: past.LastAnswer, Cause: past.LastCause}
 	ours, err := tx.ResetUnknownSends(j.claim.Token, j.ticket.ID)
 	if err != nil {
 		return end{}, err

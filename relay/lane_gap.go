@@ -32,7 +32,7 @@ func (r Remote) sendsIfAbsent(p outbox.Past) bool {
 
 // mindGap gives a job's ticket its presumed send if it is due one, and loads it again.
 func (l *lane) mindGap(tx *outbox.Tx, j *job) error {
-	if err := tx.MindGap(j.ticket.ID, l.remote.CanLookup); err != nil {
+	if err := tx.PresumeSent(j.ticket.ID, l.remote.CanLookup); err != nil {
 		return err
 	}
 	if err := l.readTickets(tx, []*job{j}); err != nil {

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store"
 	"comanda/store/backup"
 	"comanda/store/lab/pgtest"
@@ -224,7 +224,7 @@ func TestGapOfAnApplication(t *testing.T) {
 	inRestoredApp(t, "a scheduled ticket falls due after the service's memory", func(a restoredApp) {
 		a.restoreAfter(time.Hour)
 		write(a.T, a.db, func(tx *outbox.Tx) error {
-			later := outbox.NewTicket{OrderID: "O-1", EffectType: "test", Payload: "{}", Key: "test:new", NotBefore: time.Now().Add(12 * time.Hour)}
+			later := outbox.NewTicket{AggregateID: "O-1", EffectType: "test", Payload: "{}", Key: "test:new", NotBefore: time.Now().Add(12 * time.Hour)}
 			_, err := tx.InsertTickets(later)
 			return err
 		})
@@ -236,7 +236,7 @@ func TestGapOfAnApplication(t *testing.T) {
 		a.restoreAfter(time.Minute)
 		a.remote.CanLookup = true
 		a.remote.LookupGrace = time.Hour
-		a.g.lookup = func(context.Context, string) outbox.Finding { return outbox.Finding{Knowledge: outbox.Absent} }
+		a.g.lookup = func(context.Context, string) outbox.Finding { return outbox.Finding{Lookup: outbox.Absent} }
 		a.add("new")
 		a.ends("done", "new")
 		if len(a.g.asked) != 1+keyBudget || a.g.body["test:new"] == "" {
@@ -284,12 +284,12 @@ func TestAlertAsksForTheCatchUpInTime(t *testing.T) {
 	pgtest.FileOnly(t, "its backups")
 	testrun.Slow(t, "restores a backup")
 	inRestoredApp(t, "by the clock", func(a restoredApp) {
-		expect := func(changesIn time.Duration, want ...trouble.Code) {
+		expect := func(changesIn time.Duration, want ...health.Code) {
 			a.Helper()
-			var troubles trouble.List
+			var troubles health.List
 			var in time.Duration
 			write(a.T, a.db, func(tx *outbox.Tx) (err error) {
-				troubles, err = views.In(tx).TroubleList()
+				troubles, err = views.In(tx).Problems()
 				if err != nil {
 					return err
 				}
@@ -303,13 +303,13 @@ func TestAlertAsksForTheCatchUpInTime(t *testing.T) {
 		a.restoreAfter(time.Hour)
 		expect(5 * time.Hour)
 		time.Sleep(6 * time.Hour)
-		expect(5*time.Hour, trouble.CatchUpDue)
+		expect(5*time.Hour, health.CatchUpDue)
 		time.Sleep(6 * time.Hour)
-		expect(0, trouble.CatchUpOverdue)
+		expect(0, health.CatchUpOverdue)
 		a.configure(outbox.TargetAddress{KeyTTL: 24 * time.Hour, EffectPolicy: outbox.EffectPolicy{Delivery: outbox.AtLeastOnce}})
 		expect(0)
 		a.configure(outbox.TargetAddress{KeyTTL: 24 * time.Hour})
-		expect(0, trouble.CatchUpOverdue)
+		expect(0, health.CatchUpOverdue)
 		a.catchUp()
 		expect(0)
 	})

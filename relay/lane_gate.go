@@ -21,7 +21,7 @@ func (l *lane) atTheGate(tx *outbox.Tx, j *job, past outbox.Past) (step, error) 
 	if err != nil {
 		return step{}, err
 	}
-	isRefused := why != outbox.Why{} // also without a cause, so that a forgotten one lets nothing go
+	isRefused := why != outbox.Reason{} // also without a cause, so that a forgotten one lets nothing go
 	// A ticket with an unknown send may have happened, so it can't simply be stopped.
 	switch {
 	case isRefused && past.Unknown > 0 && l.remote.policy(past) == repeatAlways:
@@ -29,7 +29,7 @@ func (l *lane) atTheGate(tx *outbox.Tx, j *job, past outbox.Past) (step, error) 
 	case isRefused && past.Unknown > 0 && l.remote.CanLookup:
 		return step{do: stepLookup}, nil
 	case isRefused && past.Unknown > 0:
-		return parks(followedBy(outbox.NewWhy(notSentAgain, outbox.CauseUnknown, "kind", "held_back"), why)), nil
+		return parks(followedBy(outbox.NewReason(notSentAgain, outbox.CauseUnknown, "kind", "held_back"), why)), nil
 	case isRefused:
 		return stepFor(stepStop, why), nil
 	}
@@ -76,9 +76,9 @@ func (l *lane) withoutList(j *job, past outbox.Past) step {
 		"To send it without looking, retry it with --confirm 'send again', or in the console; last: "
 	switch {
 	case past.Unknown == 0:
-		return stepFor(stepAskOfList, followedBy(outbox.NewWhy("nothing was sent: "+why, outbox.CauseGarbledList), j.reads.whyGarbled))
+		return stepFor(stepAskOfList, followedBy(outbox.NewReason("nothing was sent: "+why, outbox.CauseGarbledList), j.reads.whyGarbled))
 	case l.remote.CanLookup:
 		return step{do: stepLookup}
 	}
-	return stepFor(stepAskOfList, followedBy(outbox.NewWhy(notSentAgain+why, outbox.CauseUnknown, "kind", "garbled_list"), j.reads.whyGarbled))
+	return stepFor(stepAskOfList, followedBy(outbox.NewReason(notSentAgain+why, outbox.CauseUnknown, "kind", "garbled_list"), j.reads.whyGarbled))
 }

@@ -22,7 +22,7 @@ func TestGateRefusesARepeat(t *testing.T) {
 	goods := func(s *till) func() {
 		s.remote.Name = outbox.LedgerInventory
 		write(s.T, s.db, func(tx *outbox.Tx) error {
-			_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "P", EffectType: outbox.TicketInventorySync, Payload: `{"sku":"A","quantity":1}`, Key: "inventory:P:A"})
+			_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "P", EffectType: outbox.TicketInventorySync, Payload: `{"sku":"A","quantity":1}`, Key: "inventory:P:A"})
 			return err
 		})
 		return func() {
@@ -32,7 +32,7 @@ func TestGateRefusesARepeat(t *testing.T) {
 	for _, c := range []struct {
 		name           string
 		ticket         func(*till) (news func())
-		finds          outbox.Knowledge // "" without a lookup
+		finds          outbox.LookupResult // "" without a lookup
 		status, detail string
 	}{
 		{"a refund without a lookup", money, "", "review", "may have gone out"},
@@ -47,16 +47,16 @@ func TestGateRefusesARepeat(t *testing.T) {
 			s.remote.CanLookup = c.finds != ""
 			s.g.lookup = func(_ context.Context, key string) outbox.Finding {
 				if key == "control" {
-					return outbox.Finding{Knowledge: outbox.Found}
+					return outbox.Finding{Lookup: outbox.Found}
 				}
-				return outbox.Finding{Knowledge: c.finds}
+				return outbox.Finding{Lookup: c.finds}
 			}
 			write(s.T, s.db, func(tx *outbox.Tx) error {
 				kind := map[string]string{outbox.LedgerRefund: outbox.TicketIssueRefund, outbox.LedgerInventory: outbox.TicketInventorySync}[s.remote.Name]
-				_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "X", EffectType: kind, Payload: "{}", Key: "control"})
+				_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "X", EffectType: kind, Payload: "{}", Key: "control"})
 				return err
 			})
-			s.g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
+			s.g.set(func(_ context.Context, l outbox.Request) outbox.Reply {
 				if l.Key == "control" {
 					return s.g.perform(l)
 				}

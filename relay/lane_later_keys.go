@@ -16,21 +16,21 @@ func (l *lane) laterKeys(ctx context.Context, j *job, present lookupResult) (a l
 	o.Receipt = ""
 	for range keyBudget {
 		if l.noTimeLeft(ctx, j.claim) {
-			why := outbox.NewWhy("no time was left to ask for later keys", outbox.CauseLookup, "kind", "no_time_for_later_keys")
-			unasked := outbox.Finding{Knowledge: outbox.CouldNotAsk}.Saying(why)
+			why := outbox.NewReason("no time was left to ask for later keys", outbox.CauseLookup, "kind", "no_time_for_later_keys")
+			unasked := outbox.Finding{Lookup: outbox.CouldNotAsk}.Saying(why)
 			return lookupResult{Finding: unasked, interrupted: ctx.Err() != nil}, nil
 		}
 		o.Retired++
 		o.Key = l.remote.Client.Key(o)
 		keys = append(keys, o.Key)
 		a = l.lookup(ctx, o)
-		ignoresKey := a.Knowledge == present.Knowledge && a.Receipt == present.Receipt // it gives every key the same answer
+		ignoresKey := a.Lookup == present.Lookup && a.Receipt == present.Receipt // it gives every key the same answer
 		switch {
-		case a.Knowledge == outbox.Absent, ignoresKey:
+		case a.Lookup == outbox.Absent, ignoresKey:
 			continue
-		case a.Knowledge == outbox.Unclear && present.Knowledge == outbox.FoundFailed:
+		case a.Lookup == outbox.Unclear && present.Lookup == outbox.FoundFailed:
 			return present, keys[:1]
-		case a.Knowledge == outbox.CouldNotAsk, a.Knowledge == outbox.Unclear:
+		case a.Lookup == outbox.CouldNotAsk, a.Lookup == outbox.Unclear:
 			return a, nil
 		default:
 			return present, keys
@@ -43,14 +43,14 @@ func (l *lane) laterKeys(ctx context.Context, j *job, present lookupResult) (a l
 func (l *lane) skipKeys(j *job, attempt int64, a lookupResult, keys []string) *end {
 	last := len(keys) - 1
 	detail := a.Detail + "; the original may have gone on with the later key " + keys[last]
-	why := outbox.NewWhy(detail, outbox.CauseLookup, "kind", "later_key", "key", keys[last]).Quoting(a.Why())
+	why := outbox.NewReason(detail, outbox.CauseLookup, "kind", "later_key", "key", keys[last]).Quoting(a.Why())
 	var ours bool
 	err := l.write(j, func(tx *outbox.Tx) (err error) {
-		row := outbox.Ended{ID: attempt, Outcome: string(a.Knowledge), Status: a.Status, Receipt: a.Receipt, Detail: detail, Cause: why.Cause}
+		row := outbox.Ended{ID: attempt, Outcome: string(a.Lookup), Status: a.Status, Receipt: a.Receipt, Detail: detail, Cause: why.Cause}
 		if err := tx.EndAttempt(row); err != nil {
 			return err
 		}
-		if a.Knowledge == outbox.FoundFailed {
+		if a.Lookup == outbox.FoundFailed {
 			if err := noteFailedKey(tx, j, a.Receipt); err != nil {
 				return err
 			}

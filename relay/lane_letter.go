@@ -49,7 +49,7 @@ func (l *lane) makeLetter(ctx context.Context, j *job) *end {
 
 // endWithoutLetter parks a ticket whose letter can't be made. For a refund the gate's question comes first, since it may end
 // without a person: an order that is paid on delivery gets its payment id only with its money.
-func (l *lane) endWithoutLetter(j *job, why outbox.Why) *end {
+func (l *lane) endWithoutLetter(j *job, why outbox.Reason) *end {
 	if !outbox.IsRefund(j.ticket.EffectType) {
 		return l.parkAs(j, "undecodable", why)
 	}
@@ -77,7 +77,7 @@ func (l *lane) endWithoutLetter(j *job, why outbox.Why) *end {
 // checkFrozenPayload ends a job whose function must not get its payload. A claim by template freezes a letter unchecked, and the
 // process may die after that claim. So the check comes before each call whose letter the job has not made itself.
 func (l *lane) checkFrozenPayload(j *job) *end {
-	mayBeUnchecked := l.remote.inCode() && l.remote.Template != nil && l.r.opt.DB.Drafts()
+	mayBeUnchecked := l.remote.inCode() && l.remote.Template != nil && l.r.opt.DB.HasOptimisticTx()
 	if !mayBeUnchecked || j.letter.Key != "" {
 		return nil
 	}
@@ -97,7 +97,7 @@ func (l *lane) checkFrozenPayload(j *job) *end {
 }
 
 // checkedLetter has the effect check the payload, and the client build the letter.
-func (l *lane) checkedLetter(ctx context.Context, j *job) (outbox.Letter, error) {
+func (l *lane) checkedLetter(ctx context.Context, j *job) (outbox.Request, error) {
 	var err error
 	switch effect := j.effect.(type) {
 	case Checker:
@@ -106,7 +106,7 @@ func (l *lane) checkedLetter(ctx context.Context, j *job) (outbox.Letter, error)
 		_, err = effect.Carry(ctx, store.Work(j.outgoing.Work))
 	}
 	if err != nil {
-		return outbox.Letter{}, err
+		return outbox.Request{}, err
 	}
 	return l.remote.Client.Letter(ctx, j.outgoing)
 }

@@ -70,7 +70,7 @@ const waitsForList = "waits for the list of the payment's refunds: "
 
 // endByMissedList puts a refund back whose list the gateway has not given.
 func (l *lane) endByMissedList(j *job, reply outbox.Reply, interrupted bool) *end {
-	why := followedBy(outbox.NewWhy(waitsForList, outbox.CauseWaits, "kind", "list"), reply.Why())
+	why := followedBy(outbox.NewReason(waitsForList, outbox.CauseWaits, "kind", "list"), reply.Why())
 	return l.endByMissedRead(j, missedRead{reply: reply.Saying(why), interrupted: interrupted})
 }
 
@@ -138,11 +138,11 @@ func (l *lane) endOldTrouble(j *job) error {
 // tryListAgain puts a refund back whose list could not be understood. The gateway has answered, so this is no outage, and
 // the ticket is charged nothing. Its pauses grow with the time for which that has lasted. Its next try goes before
 // new tickets, so a slow read is followed by a long pause, which leaves the workers to those.
-func (l *lane) tryListAgain(j *job, garbled outbox.Why, took time.Duration) *end {
+func (l *lane) tryListAgain(j *job, garbled outbox.Reason, took time.Duration) *end {
 	l.noteListed(j)
 	pace := outbox.Pace{Least: max(soonestLook, l.remote.RetryBase), Most: max(soonestLook, min(latestList, l.remote.RetryMax))}
 	pause := max(pace.After(j.reads.garbled.For.Milliseconds()/4), min(pauseForSlowRead*took, latestList))
-	why := outbox.NewWhy(waitsForList+"it can't be understood: ", outbox.CauseWaits, "kind", "garbled_list")
+	why := outbox.NewReason(waitsForList+"it can't be understood: ", outbox.CauseWaits, "kind", "garbled_list")
 	again := outbox.Requeue{WaitMS: pause.Milliseconds()}.For(followedBy(why, garbled))
 	return l.requeue(j, outcomeWaiting, again)
 }

@@ -69,7 +69,7 @@ func TestListIsReadBeforeEverySend(t *testing.T) {
 	})
 	atTill(t, "a ticket without an order goes unread", func(s *till) {
 		write(s.T, s.db, func(tx *outbox.Tx) error {
-			_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "X", EffectType: outbox.TicketIssueRefund, Payload: shop.RefundPayload("9.00", "MXN"), Key: "x"})
+			_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "X", EffectType: outbox.TicketIssueRefund, Payload: shop.RefundPayload("9.00", "MXN"), Key: "x"})
 			return err
 		})
 		s.g.trouble = &shop.Listing{Outage: &notSent}
@@ -111,7 +111,7 @@ var garbage = &shop.Listing{Status: 200, Unusable: "it was answered 200 OK, and 
 
 func (s *till) retry(id int64, confirmed bool) {
 	write(s.T, s.db, func(tx *outbox.Tx) error {
-		_, err := shop.Operator(tx).Act(id, operator.TicketAct{Do: outbox.ActRetry, SendAgain: confirmed, Who: "ana"})
+		_, err := shop.Operator(tx).Act(id, operator.TicketAction{Do: outbox.ActRetry, SendAgain: confirmed, Who: "ana"})
 		return err
 	})
 }
@@ -175,7 +175,7 @@ func TestGarbledListIsNoRead(t *testing.T) {
 		s.passes(2, time.Hour)
 		write(s.T, s.db, func(tx *outbox.Tx) error { return shop.In(tx).Book("", "stripe", listedRefund("re_9", "pi_1")) })
 		write(s.T, s.db, func(tx *outbox.Tx) error {
-			_, err := shop.In(tx).DoMoney(shop.MoneyAct{OrderID: "P", ID: "1", Do: book.ActNo, Who: "ana"})
+			_, err := shop.In(tx).DoMoney(shop.MoneyAction{OrderID: "P", ID: "1", Do: book.ActNo, Who: "ana"})
 			return err
 		})
 		s.passes(1, 0)
@@ -207,7 +207,7 @@ func TestNoWithoutAQuestionAnswersOneReport(t *testing.T) {
 		s.passes(1, 0)
 		for i, status := range []string{"review", "done"} {
 			write(s.T, s.db, func(tx *outbox.Tx) error {
-				_, err := shop.In(tx).DoMoney(shop.MoneyAct{OrderID: "P", ID: status, Do: book.ActNo, Who: "ana"})
+				_, err := shop.In(tx).DoMoney(shop.MoneyAction{OrderID: "P", ID: status, Do: book.ActNo, Who: "ana"})
 				return err
 			})
 			s.passes(1, 0)
@@ -288,7 +288,7 @@ func TestKeylessGateway(t *testing.T) {
 		write(s.T, s.db, func(tx *outbox.Tx) error {
 			statement, err := shop.In(tx).Statement("P")
 			if err == nil {
-				_, err = shop.In(tx).DoMoney(shop.MoneyAct{OrderID: "P", ID: "1", Do: book.ActYes, Question: statement.Questions[0].ID, Who: "ana"})
+				_, err = shop.In(tx).DoMoney(shop.MoneyAction{OrderID: "P", ID: "1", Do: book.ActYes, Question: statement.Questions[0].ID, Who: "ana"})
 			}
 			return err
 		})
@@ -315,7 +315,7 @@ func TestKeylessGateway(t *testing.T) {
 		s.g.keyless, s.remote.Concurrency = true, 4
 		s.part("P", "a")
 		s.part("P", "b")
-		s.g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
+		s.g.set(func(_ context.Context, l outbox.Request) outbox.Reply {
 			time.Sleep(5 * time.Second)
 			return s.g.perform(l)
 		})

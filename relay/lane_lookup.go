@@ -28,7 +28,7 @@ func (l *lane) findOut(ctx context.Context, j *job, past outbox.Past) *end {
 	sendsIfAbsent := l.remote.sendsIfAbsent(past)
 	// This lookup may be the only one before a repeat, also if that must first wait for the clock.
 	mayPrecedeRepeat := l.remote.mayRepeatPresumed(past) && !past.LookedUp
-	keyHadNoEffect := (a.Knowledge == outbox.Absent && (graceOver || mayPrecedeRepeat)) || a.Knowledge == outbox.FoundFailed
+	keyHadNoEffect := (a.Lookup == outbox.Absent && (graceOver || mayPrecedeRepeat)) || a.Lookup == outbox.FoundFailed
 	if past.Presumed && l.remote.CanLookup && keyHadNoEffect {
 		var keys []string
 		a, keys = l.laterKeys(ctx, j, a)
@@ -39,7 +39,7 @@ func (l *lane) findOut(ctx context.Context, j *job, past outbox.Past) *end {
 	// A person's confirmation needs no proof from the lookup, which only gets the chance to contradict it.
 	needsNoProof := past.Accepted || past.MadeBefore || past.Confirmed || sendsIfAbsent
 	provesItself := l.remote.Transactional || a.IsUnchanged // by its fence, or by showing the object
-	if a.Knowledge == outbox.Absent && graceOver && !needsNoProof && !provesItself {
+	if a.Lookup == outbox.Absent && graceOver && !needsNoProof && !provesItself {
 		a = l.control(ctx, j, a)
 	}
 	a.graceLeft = graceLeft
@@ -50,33 +50,33 @@ func (l *lane) findOut(ctx context.Context, j *job, past outbox.Past) *end {
 // control tests a "not found" by asking for a key that is known to be done: a mistyped lookup address finds no key at
 // all.
 func (l *lane) control(ctx context.Context, j *job, a lookupResult) lookupResult {
-	instead := func(k outbox.Knowledge, why outbox.Why) lookupResult {
-		return lookupResult{Finding: outbox.Finding{Knowledge: k, Status: a.Status}.Saying(why), interrupted: ctx.Err() != nil}
+	instead := func(k outbox.LookupResult, why outbox.Reason) lookupResult {
+		return lookupResult{Finding: outbox.Finding{Lookup: k, Status: a.Status}.Saying(why), interrupted: ctx.Err() != nil}
 	}
 	done, err := l.controlTicket(j)
 	if errors.Is(err, outbox.ErrNotFound) {
 		const why = "the lookup says that it never happened, and there is no finished one to test the lookup with"
-		return instead(outbox.Unclear, outbox.NewWhy(why, outbox.CauseLookup, "kind", "no_control"))
+		return instead(outbox.Unclear, outbox.NewReason(why, outbox.CauseLookup, "kind", "no_control"))
 	}
 	if err != nil {
-		return instead(outbox.CouldNotAsk, outbox.NewWhy("no key to test the lookup with could be read from the file", outbox.CauseLookup, "kind", "control_unread"))
+		return instead(outbox.CouldNotAsk, outbox.NewReason("no key to test the lookup with could be read from the file", outbox.CauseLookup, "kind", "control_unread"))
 	}
 	if l.noTimeLeft(ctx, j.claim) {
-		return instead(outbox.CouldNotAsk, outbox.NewWhy("no time was left to test the lookup", outbox.CauseLookup, "kind", "no_time_to_test"))
+		return instead(outbox.CouldNotAsk, outbox.NewReason("no time was left to test the lookup", outbox.CauseLookup, "kind", "no_time_to_test"))
 	}
 	receipt := done.Receipt
 	done.Receipt = "" // it must be found in the same way, by its key
 	test := l.lookup(ctx, done)
 	// A payment that was refunded since is no longer done, and the lookup has found it all the same.
-	hasChangedSince := test.Knowledge != outbox.Absent && receipt != "" && test.Receipt == receipt
+	hasChangedSince := test.Lookup != outbox.Absent && receipt != "" && test.Receipt == receipt
 	switch {
-	case test.Knowledge == outbox.CouldNotAsk:
+	case test.Lookup == outbox.CouldNotAsk:
 		return test
-	case test.Knowledge == outbox.Found, test.Knowledge == outbox.FoundPending, hasChangedSince:
+	case test.Lookup == outbox.Found, test.Lookup == outbox.FoundPending, hasChangedSince:
 		return a
 	}
 	why := "the lookup says that it never happened, but it does not find " + done.Key + " either, which is done"
-	return instead(outbox.Unclear, outbox.NewWhy(why, outbox.CauseLookup, "kind", "control_missing", "key", done.Key))
+	return instead(outbox.Unclear, outbox.NewReason(why, outbox.CauseLookup, "kind", "control_missing", "key", done.Key))
 }
 
 func (l *lane) controlTicket(j *job) (done outbox.Outgoing, err error) {

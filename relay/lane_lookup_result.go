@@ -40,8 +40,8 @@ func (l *lane) recordLookup(j *job, past outbox.Past, attempt int64, asked looku
 		if err := l.noteDates(tx, j, a.Dates, a.Receipt, a.arrived); err != nil {
 			return err
 		}
-		row := outbox.Ended{ID: attempt, Outcome: string(a.Knowledge), Status: a.Status, Receipt: a.Receipt, Detail: a.Detail, Cause: a.Why().Cause,
-			Final: a.Knowledge == outbox.FoundFailed}
+		row := outbox.Ended{ID: attempt, Outcome: string(a.Lookup), Status: a.Status, Receipt: a.Receipt, Detail: a.Detail, Cause: a.Why().Cause,
+			Final: a.Lookup == outbox.FoundFailed}
 		if err := tx.EndAttempt(row); err != nil {
 			return err
 		}
@@ -49,7 +49,7 @@ func (l *lane) recordLookup(j *job, past outbox.Past, attempt int64, asked looku
 			e, err = l.applyFencedLookup(tx, j, past, a, blame)
 			return err
 		}
-		if a.Knowledge == outbox.Absent && l.remote.sendsIfAbsent(past) { // its presumed send stays in doubt
+		if a.Lookup == outbox.Absent && l.remote.sendsIfAbsent(past) { // its presumed send stays in doubt
 			sendAnew = true
 			return nil
 		}
@@ -84,14 +84,14 @@ func (l *lane) recordLookup(j *job, past outbox.Past, attempt int64, asked looku
 // ownFinding returns a finding, or an unclear one in its place if what it names is not this send's effect. A lookup that
 // does not go by the wire key can find such a one.
 func ownFinding(tx *outbox.Tx, j *job, past outbox.Past, f outbox.Finding) (outbox.Finding, error) {
-	isFound := f.Knowledge == outbox.Found || f.Knowledge == outbox.FoundPending
+	isFound := f.Lookup == outbox.Found || f.Lookup == outbox.FoundPending
 	if isFound && past.Presumed {
 		spent, err := shop.In(tx).WhyKeyIsSpent(j.ticket)
 		if err != nil {
 			return f, err
 		}
 		if spent.Cause.Code != "" {
-			return outbox.Finding{Knowledge: outbox.Unclear, Status: f.Status}.Saying(spent), nil
+			return outbox.Finding{Lookup: outbox.Unclear, Status: f.Status}.Saying(spent), nil
 		}
 	}
 	ofEarlierKey, err := tx.OfRetiredKey(j.ticket.ID, f.Receipt)
@@ -99,16 +99,16 @@ func ownFinding(tx *outbox.Tx, j *job, past outbox.Past, f outbox.Finding) (outb
 		return f, err
 	}
 	if ofEarlierKey {
-		why := outbox.NewWhy("the lookup finds "+f.Receipt+", which is of an earlier key", outbox.CauseLookup, "kind", "earlier_key", "receipt", f.Receipt)
-		f = outbox.Finding{Knowledge: outbox.Unclear, Status: f.Status}.Saying(why)
+		why := outbox.NewReason("the lookup finds "+f.Receipt+", which is of an earlier key", outbox.CauseLookup, "kind", "earlier_key", "receipt", f.Receipt)
+		f = outbox.Finding{Lookup: outbox.Unclear, Status: f.Status}.Saying(why)
 	}
 	ofAnotherRefund, err := shop.In(tx).OfAnotherRefund(j.ticket, f.Receipt)
 	if err != nil {
 		return f, err
 	}
 	if ofAnotherRefund {
-		why := outbox.NewWhy("the lookup finds "+f.Receipt+", which is another refund of this order", outbox.CauseLookup, "kind", "other_refund", "receipt", f.Receipt)
-		f = outbox.Finding{Knowledge: outbox.Unclear, Status: f.Status}.Saying(why)
+		why := outbox.NewReason("the lookup finds "+f.Receipt+", which is another refund of this order", outbox.CauseLookup, "kind", "other_refund", "receipt", f.Receipt)
+		f = outbox.Finding{Lookup: outbox.Unclear, Status: f.Status}.Saying(why)
 	}
 	return f, nil
 }
@@ -122,17 +122,17 @@ func (l *lane) maySendAnew(j *job, past outbox.Past, a lookupResult) bool {
 		// Sending anew begins the count of failures anew, so a ticket that fails alone would spend its budget many times.
 		spentAlone := j.claim.FailsAlone(j.ticket.ID) && j.ticket.Failures >= int64(l.remote.RetryBudget)
 		withinBudget := j.outgoing.Retired < keyBudget && past.Restarts < restartBudget && !spentAlone
-		return a.Knowledge == outbox.Absent && withinBudget
+		return a.Lookup == outbox.Absent && withinBudget
 	}
 	// The budgets bound only what the relay does by itself. An answer that names no refund is no news for the person who
 	// has confirmed, if the payment's list is read before the send: the gate asks about each refund in it.
 	listWillTell := l.remote.canList() && j.reads.hasOrder && a.Receipt == ""
-	return a.Knowledge == outbox.Absent || (a.Knowledge == outbox.Unclear && listWillTell)
+	return a.Lookup == outbox.Absent || (a.Lookup == outbox.Unclear && listWillTell)
 }
 
 // applyLookup settles a ticket that is not to be sent now.
 func (l *lane) applyLookup(tx *outbox.Tx, j *job, past outbox.Past, a lookupResult, blame outbox.Blame) (end, error) {
-	switch a.Knowledge {
+	switch a.Lookup {
 	case outbox.Found:
 		err := l.expectTxRows(tx, j)
 		if err != nil {
@@ -154,10 +154,10 @@ func (l *lane) applyLookup(tx *outbox.Tx, j *job, past outbox.Past, a lookupResu
 	// An accepted effect stays pending until the target says otherwise. But a lookup that is denied would never learn that.
 	denied := a.Status == http.StatusUnauthorized || a.Status == http.StatusForbidden
 	stillAccepted := past.Accepted && !denied
-	if a.Knowledge == outbox.FoundPending || stillAccepted {
+	if a.Lookup == outbox.FoundPending || stillAccepted {
 		return l.awaitIn(tx, j, past, a.Why())
 	}
-	if a.Knowledge == outbox.Absent {
+	if a.Lookup == outbox.Absent {
 		return applyAbsent(tx, j, past, a)
 	}
 	return l.applyFailedLookup(tx, j, a, blame)
@@ -180,10 +180,10 @@ func applyFound(tx *outbox.Tx, j *job, result string) (end, error) {
 func (l *lane) applyUnclear(tx *outbox.Tx, j *job, past outbox.Past, a lookupResult) (end, error) {
 	if a.graceLeft > 0 && l.remote.mayBeAtWork(past) {
 		pace := outbox.Pace{Least: l.remote.RetryBase, Most: a.graceLeft}
-		why := followedBy(outbox.NewWhy("the target may still be working on it, and is asked again; ", outbox.CauseWaits, "kind", "at_work"), a.Why())
+		why := followedBy(outbox.NewReason("the target may still be working on it, and is asked again; ", outbox.CauseWaits, "kind", "at_work"), a.Why())
 		return requeueIn(tx, j, outcomeRetried, outbox.Requeue{WaitMS: pace.After(past.FirstMS).Milliseconds() + 1}.For(why))
 	}
-	why := followedBy(outbox.NewWhy("the target was asked whether it happened and did not say: ", outbox.CauseUnknown, "kind", "not_said"), a.Why())
+	why := followedBy(outbox.NewReason("the target was asked whether it happened and did not say: ", outbox.CauseUnknown, "kind", "not_said"), a.Why())
 	sendWasAnswered := past.LastStatus != 0
 	if sendWasAnswered && !past.Accepted {
 		why.Detail += ". It had answered " + past.LastAnswer
@@ -211,14 +211,14 @@ func (r Remote) mayBeAtWork(p outbox.Past) bool {
 // applyAbsent settles a ticket that the target does not know, and that may not be sent anew all the same.
 func applyAbsent(tx *outbox.Tx, j *job, past outbox.Past, a lookupResult) (end, error) {
 	if a.graceLeft > 0 {
-		why := outbox.NewWhy("the target does not know it yet; asked again after the grace", outbox.CauseWaits, "kind", "grace")
+		why := outbox.NewReason("the target does not know it yet; asked again after the grace", outbox.CauseWaits, "kind", "grace")
 		again := outbox.Requeue{WaitMS: a.graceLeft.Milliseconds() + 1}.For(why)
 		return requeueIn(tx, j, outcomeRetried, again)
 	}
 	if past.MadeBefore {
 		return parkIn(tx, j, madeBefore(a.Why()))
 	}
-	return parkIn(tx, j, outbox.NewWhy("it was sent again and again, and the target does not know it: ask there why", outbox.CauseNeverArrives))
+	return parkIn(tx, j, outbox.NewReason("it was sent again and again, and the target does not know it: ask there why", outbox.CauseNeverArrives))
 }
 
 // applyFailedLookup settles a ticket whose target could not be asked, though the trouble is not known to be the target's.
@@ -231,7 +231,7 @@ func (l *lane) applyFailedLookup(tx *outbox.Tx, j *job, a lookupResult, blame ou
 	budget := int64(max(leastLookupBudget, l.remote.RetryBudget))
 	if j.ticket.Lookups+again.Lookups >= budget {
 		why := fmt.Sprintf("could not ask the target %d times whether it happened: a retry asks it again; last: %s", budget, a.Detail)
-		return parkIn(tx, j, outbox.NewWhy(why, outbox.CauseUnknown, "kind", "not_asked", "times", fmt.Sprint(budget)).Quoting(a.Why()))
+		return parkIn(tx, j, outbox.NewReason(why, outbox.CauseUnknown, "kind", "not_asked", "times", fmt.Sprint(budget)).Quoting(a.Why()))
 	}
 	return requeueIn(tx, j, outcomeRetried, again)
 }

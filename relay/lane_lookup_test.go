@@ -42,7 +42,7 @@ func TestKeyExpires(t *testing.T) {
 				} else {
 					setTicket(t, db, `status = 'discarded', processed_at = 1`, 1)
 				}
-				g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
+				g.set(func(_ context.Context, l outbox.Request) outbox.Reply {
 					if c.did {
 						g.perform(l)
 					}
@@ -73,12 +73,12 @@ func TestMistypedLookupIsFoundOut(t *testing.T) {
 		remote := remoteOf(g)
 		remote.CanLookup, remote.KeyTTL = true, 0
 		g.lookup = func(context.Context, string) outbox.Finding {
-			return outbox.Finding{Knowledge: outbox.Absent, Status: 404}
+			return outbox.Finding{Lookup: outbox.Absent, Status: 404}
 		}
 		r := remoteRunner(t, db, remote)
 		put(t, db, 2)
 		runOnce(t, r)
-		g.set(func(_ context.Context, l outbox.Letter) outbox.Reply { g.perform(l); return timedOut })
+		g.set(func(_ context.Context, l outbox.Request) outbox.Reply { g.perform(l); return timedOut })
 		runOnce(t, r)
 		time.Sleep(time.Hour)
 		runOnce(t, r)
@@ -124,7 +124,7 @@ func (s *testShop) refusesLookups() {
 	s.answers(vague)
 	s.remote.CanLookup = true
 	s.g.lookup = func(context.Context, string) outbox.Finding {
-		return outbox.Finding{Knowledge: outbox.CouldNotAsk, Status: 403, Detail: "403"}
+		return outbox.Finding{Lookup: outbox.CouldNotAsk, Status: 403, Detail: "403"}
 	}
 }
 
@@ -145,7 +145,7 @@ func TestFailedLookupsHaveTheLargerOfFiveAndTheRetryBudget(t *testing.T) {
 
 // The key is still good, so a new retry budget would have the send repeated.
 func TestRetryAfterFailedLookupsOnlyLooksUp(t *testing.T) {
-	for name, act := range map[string]operator.TicketAct{"plain": retry, "confirmed": sendAgain} {
+	for name, act := range map[string]operator.TicketAction{"plain": retry, "confirmed": sendAgain} {
 		inShop(t, name, func(s *testShop) {
 			s.refusesLookups()
 			s.remote.RetryBudget = 1
@@ -171,9 +171,9 @@ func TestControlThatHasChangedSinceStillProvesTheLookup(t *testing.T) {
 			s.passes(1, time.Hour)
 			s.g.lookup = func(_ context.Context, key string) outbox.Finding {
 				if key == "test:O-2" {
-					return outbox.Finding{Knowledge: outbox.FoundFailed, Receipt: receipt}
+					return outbox.Finding{Lookup: outbox.FoundFailed, Receipt: receipt}
 				}
-				return outbox.Finding{Knowledge: outbox.Absent}
+				return outbox.Finding{Lookup: outbox.Absent}
 			}
 			put(s.T, s.db, 3)
 			s.g.set(always(vague))
@@ -206,9 +206,9 @@ func TestAnUnclearLookupIsRepeatedThroughTheGrace(t *testing.T) {
 			remote.CanLookup, remote.KeyTTL, remote.LookupGrace = true, 0, 10*time.Minute
 			g.lookup = func(context.Context, string) outbox.Finding {
 				if time.Since(began) < c.bankTakes {
-					return outbox.Finding{Knowledge: outbox.Unclear, Status: 200, Detail: "not paid out"}
+					return outbox.Finding{Lookup: outbox.Unclear, Status: 200, Detail: "not paid out"}
 				}
-				return outbox.Finding{Knowledge: outbox.Found, Status: 200, Receipt: "7"}
+				return outbox.Finding{Lookup: outbox.Found, Status: 200, Receipt: "7"}
 			}
 			r := remoteRunner(t, db, remote)
 			put(t, db, 1)
@@ -229,7 +229,7 @@ func TestUnchangedObjectNeedsNoControl(t *testing.T) {
 	inShop(t, "an open session", func(s *testShop) {
 		s.remote.CanLookup, s.remote.KeyTTL = true, 0
 		s.g.lookup = func(context.Context, string) outbox.Finding { // it would fail the control
-			return outbox.Finding{Knowledge: outbox.Absent, IsUnchanged: true}
+			return outbox.Finding{Lookup: outbox.Absent, IsUnchanged: true}
 		}
 		s.answers(vague, outbox.Reply{Evidence: outbox.Happened, Status: 200})
 		s.passes(2, time.Hour)

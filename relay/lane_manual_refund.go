@@ -11,11 +11,11 @@ import (
 // now. So they run before each send of such a ticket, even though the request that goes out is the frozen one.
 
 var (
-	whyRecordMayPay = outbox.NewWhy("not recorded at the shop, because the order's payment plug-in may pay a record out",
+	whyRecordMayPay = outbox.NewReason("not recorded at the shop, because the order's payment plug-in may pay a record out",
 		outbox.CauseNoRecord, "kind", "may_pay")
-	whyReleaseMayPay = outbox.NewWhy("not sent, because the order's payment plug-in may pay out on a refund of 0. Retry it to change the product's stock alone. "+
+	whyReleaseMayPay = outbox.NewReason("not sent, because the order's payment plug-in may pay out on a refund of 0. Retry it to change the product's stock alone. "+
 		"If it is held again, correct that stock by hand, without a refund, and settle it", outbox.CauseEffectFailed, "kind", "may_pay")
-	whyNotRepeated = outbox.NewWhy(notSentAgain+"a payment plug-in may pay out a manual refund", outbox.CauseUnknown, "kind", "may_pay")
+	whyNotRepeated = outbox.NewReason(notSentAgain+"a payment plug-in may pay out a manual refund", outbox.CauseUnknown, "kind", "may_pay")
 )
 
 // isManualRefund reports whether the ticket is a record, or a release whose frozen request goes through the order.

@@ -31,7 +31,7 @@ func (l *lane) endWithoutRequest(j *job, next step, past outbox.Past) *end {
 		j.wait.through = next.through
 		return l.keepWaiting(j, next.reason())
 	case stepAwait:
-		return l.finish(j, func(tx *outbox.Tx) (end, error) { return l.awaitIn(tx, j, past, outbox.Why{}) })
+		return l.finish(j, func(tx *outbox.Tx) (end, error) { return l.awaitIn(tx, j, past, outbox.Reason{}) })
 	case stepCanary:
 		return l.requeue(j, outcomeReleased, outbox.Requeue{WaitMS: next.waitMS}.For(next.reason()))
 	case stepClock:

@@ -30,7 +30,7 @@ func TestThreeDaysOffline(t *testing.T) {
 				remote.Rate, remote.Concurrency, remote.CanLookup = 20, 4, true
 				g.set(always(reply))
 				g.lookup = func(context.Context, string) outbox.Finding {
-					return outbox.Finding{Knowledge: outbox.CouldNotAsk, Detail: "no route", Unreachable: true}
+					return outbox.Finding{Lookup: outbox.CouldNotAsk, Detail: "no route", Unreachable: true}
 				}
 				r := remoteRunner(t, db, remote, func(o *Options) { o.Backoff = nil })
 				schedule, err := ParseSchedule("@every 10m")
@@ -119,7 +119,7 @@ func checkOrder(t *testing.T, g *gateway, knocked []string) {
 func TestTargetsAreApart(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, dead, fine := openRemote(t, "test", "other"), newGateway(), newGateway()
-		dead.set(func(ctx context.Context, _ outbox.Letter) outbox.Reply { <-ctx.Done(); return timedOut })
+		dead.set(func(ctx context.Context, _ outbox.Request) outbox.Reply { <-ctx.Done(); return timedOut })
 		other := remoteOf(fine)
 		other.Name = "other"
 		r := remoteRunner(t, db, remoteOf(dead), func(o *Options) {
@@ -130,7 +130,7 @@ func TestTargetsAreApart(t *testing.T) {
 		err := db.Update(t.Context(), func(tx *outbox.Tx) error {
 			for i := range 100 {
 				order := fmt.Sprintf("W-%d", i)
-				if _, err := tx.InsertTickets(outbox.NewTicket{OrderID: order, EffectType: "other", Payload: "{}", Key: "other:" + order}); err != nil {
+				if _, err := tx.InsertTickets(outbox.NewTicket{AggregateID: order, EffectType: "other", Payload: "{}", Key: "other:" + order}); err != nil {
 					return err
 				}
 			}
@@ -160,7 +160,7 @@ func TestConcurrency(t *testing.T) {
 		remote.Concurrency = 3
 		var mu sync.Mutex
 		now, most := 0, 0
-		g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
+		g.set(func(_ context.Context, l outbox.Request) outbox.Reply {
 			mu.Lock()
 			now++
 			most = max(most, now)
@@ -197,7 +197,7 @@ func TestPoisonTicketDoesNotHoldTheTarget(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, g := openRemote(t, "test"), newGateway()
 		put(t, db, 10)
-		g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
+		g.set(func(_ context.Context, l outbox.Request) outbox.Reply {
 			if l.Key == "test:O-1" {
 				return outbox.Reply{Evidence: outbox.Unknown, Status: 500, Detail: "500", Unreachable: true}
 			}
@@ -232,7 +232,7 @@ func TestOutageKeepsFewAttempts(t *testing.T) {
 				remote.CanLookup, remote.KeyTTL = true, time.Hour
 				g.set(always(c.reply))
 				g.lookup = func(context.Context, string) outbox.Finding {
-					return outbox.Finding{Knowledge: outbox.CouldNotAsk, Detail: "no route", Unreachable: true}
+					return outbox.Finding{Lookup: outbox.CouldNotAsk, Detail: "no route", Unreachable: true}
 				}
 				_, stop := startLoop(t, remoteRunner(t, db, remote, func(o *Options) { o.Backoff = nil }))
 				put(t, db, 1)

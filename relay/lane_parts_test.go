@@ -16,7 +16,7 @@ func TestPartIsNeitherMistakenNorUnweighed(t *testing.T) {
 	lookupNamesAnotherPart(t, outbox.Absent) // which a draft's first run believes
 }
 
-func lookupNamesAnotherPart(t *testing.T, says outbox.Knowledge) {
+func lookupNamesAnotherPart(t *testing.T, says outbox.LookupResult) {
 	inShop(t, "the lookup names the first part as "+string(says)+", and a third was inserted", func(s *testShop) {
 		s.change = append(s.change, func(o *Options) { o.Effects[outbox.TicketPartRefund] = o.Effects["test"] })
 		write(s.T, s.db, func(tx *outbox.Tx) error {
@@ -24,10 +24,10 @@ func lookupNamesAnotherPart(t *testing.T, says outbox.Knowledge) {
 				Order: &shop.Order{OrderID: "P", EventID: "E", Amount: "9.00", Currency: "MXN", CreditOK: true, Decision: "inventory"}})
 			_, a := shop.In(tx).GiveBack(shop.NewPart{OrderID: "P", ID: "a", Amount: "1"})
 			_, b := shop.In(tx).GiveBack(shop.NewPart{OrderID: "P", ID: "b", Amount: "1"})
-			_, c := tx.InsertTickets(outbox.NewTicket{OrderID: "P", EffectType: outbox.TicketPartRefund, Payload: shop.RefundPayload("90.00", "MXN"), Key: "c"})
+			_, c := tx.InsertTickets(outbox.NewTicket{AggregateID: "P", EffectType: outbox.TicketPartRefund, Payload: shop.RefundPayload("90.00", "MXN"), Key: "c"})
 			return errors.Join(sold, a, b, c)
 		})
-		s.g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
+		s.g.set(func(_ context.Context, l outbox.Request) outbox.Reply {
 			if l.Key == "part_refund:P:b" {
 				return vague
 			}
@@ -36,9 +36,9 @@ func lookupNamesAnotherPart(t *testing.T, says outbox.Knowledge) {
 		s.remote.CanLookup, s.remote.KeyTTL = true, 0
 		s.g.lookup = func(_ context.Context, key string) outbox.Finding {
 			if key != "part_refund:P:b" {
-				return outbox.Finding{Knowledge: outbox.Found}
+				return outbox.Finding{Lookup: outbox.Found}
 			}
-			return outbox.Finding{Knowledge: says, Receipt: "rf_part_refund:P:a"}
+			return outbox.Finding{Lookup: says, Receipt: "rf_part_refund:P:a"}
 		}
 		r, parked := remoteRunner(s.T, s.db, s.remote, s.change...), 0
 		for range 6 {

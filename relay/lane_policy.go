@@ -79,7 +79,7 @@ func isProxyPage(p outbox.Past, reply outbox.Reply) bool {
 	return reply.Evidence == outbox.NoPlace && p.Proven && reply.Unreachable
 }
 
-func retriesSpent(tries int64, last outbox.Why) outbox.Why {
+func retriesSpent(tries int64, last outbox.Reason) outbox.Reason {
 	sentence := fmt.Sprintf("its retry budget is spent after %d failed tries", tries)
-	return withLast(outbox.NewWhy(sentence, outbox.CauseRetriesSpent, "times", fmt.Sprint(tries)), last)
+	return withLast(outbox.NewReason(sentence, outbox.CauseRetriesSpent, "times", fmt.Sprint(tries)), last)
 }

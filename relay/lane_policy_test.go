@@ -23,11 +23,11 @@ type service struct {
 	attempts []int
 }
 
-func (s *service) Letter(_ context.Context, o outbox.Outgoing) (outbox.Letter, error) {
-	return outbox.Letter{Key: s.Key(o), Body: []byte(s.body), Mapped: true}, nil
+func (s *service) Letter(_ context.Context, o outbox.Outgoing) (outbox.Request, error) {
+	return outbox.Request{Key: s.Key(o), Body: []byte(s.body), Mapped: true}, nil
 }
 
-func (s *service) Send(_ context.Context, l outbox.Letter) outbox.Reply {
+func (s *service) Send(_ context.Context, l outbox.Request) outbox.Reply {
 	s.requests = append(s.requests, strings.TrimPrefix(l.Key, "test:O-")+" "+string(l.Body))
 	s.attempts = append(s.attempts, l.Attempt)
 	if len(s.replies) == 0 {
@@ -103,9 +103,9 @@ func (a application) expectOffers(want ...string) {
 }
 
 var (
-	plainRetry     = operator.TicketAct{Do: outbox.ActRetry}
-	confirmedRetry = operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}
-	sayNotHappened = operator.TicketAct{Do: outbox.ActResolve, Reason: "its log shows a crash"}
+	plainRetry     = operator.TicketAction{Do: outbox.ActRetry}
+	confirmedRetry = operator.TicketAction{Do: outbox.ActRetry, SendAgain: true}
+	sayNotHappened = operator.TicketAction{Do: outbox.ActResolve, Reason: "its log shows a crash"}
 )
 
 const otherAddress = "https://other.example/mail"

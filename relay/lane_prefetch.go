@@ -267,7 +267,7 @@ func (l *lane) giveBack(j *job) *end {
 }
 
 func giveBackIn(tx *outbox.Tx, jobs []*job) error {
-	why := outbox.NewWhy("it was claimed ahead of a worker, and given back unsent", outbox.CauseUnanswered, "kind", "prefetched")
+	why := outbox.NewReason("it was claimed ahead of a worker, and given back unsent", outbox.CauseUnanswered, "kind", "prefetched")
 	var attempts []outbox.Ended
 	var tokens []string
 	byToken := map[string][]int64{}

@@ -48,7 +48,7 @@ func TestFailoverWithAFullPrefetch(t *testing.T) {
 	write(t, db, func(tx *outbox.Tx) error {
 		for i := range lost {
 			aggregate := fmt.Sprint("N-", i+1)
-			if _, err := tx.InsertTickets(outbox.NewTicket{OrderID: aggregate, EffectType: "test", Payload: "{}", Key: outbox.Key("test", aggregate)}); err != nil {
+			if _, err := tx.InsertTickets(outbox.NewTicket{AggregateID: aggregate, EffectType: "test", Payload: "{}", Key: outbox.Key("test", aggregate)}); err != nil {
 				return err
 			}
 		}

@@ -48,7 +48,7 @@ func callUntilKilled(path string) error {
 		return err
 	}
 	g := newGateway()
-	g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
+	g.set(func(_ context.Context, l outbox.Request) outbox.Reply {
 		if string(l.Body) != `test "kills"` {
 			return g.perform(l)
 		}

@@ -90,7 +90,7 @@ func TestPrefetchKeepsConcurrencyAndOrder(t *testing.T) {
 				const tickets = 60
 				db, g := openAtLeastOnce(t, false), newGateway()
 				var sending, mostWaiting atomic.Int64
-				g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
+				g.set(func(_ context.Context, l outbox.Request) outbox.Reply {
 					defer sending.Add(-1)
 					if sending.Add(1) > 1 {
 						t.Error("two requests at once, with one worker")
@@ -136,7 +136,7 @@ func TestLaneThatMustNotPrefetch(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				db, g := openAtLeastOnce(t, false), newGateway()
-				g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
+				g.set(func(_ context.Context, l outbox.Request) outbox.Reply {
 					time.Sleep(c.latency)
 					if claimed := counts(t, db).Processing; claimed > 1 {
 						t.Errorf("%d tickets are claimed for one worker", claimed)
@@ -159,7 +159,7 @@ func TestLaneThatMustNotPrefetch(t *testing.T) {
 func TestTicketOfAnOrderIsNotPrefetched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, g := openAtLeastOnce(t, false), newGateway()
-		g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
+		g.set(func(_ context.Context, l outbox.Request) outbox.Reply {
 			time.Sleep(quickly)
 			if l.Key != "test:O-38" {
 				return g.perform(l)
@@ -186,7 +186,7 @@ func saleOf(order string) string {
 // largeLetters makes requests of 40 KiB from ticket 21 on.
 type largeLetters struct{ *gateway }
 
-func (g largeLetters) Letter(ctx context.Context, o outbox.Outgoing) (outbox.Letter, error) {
+func (g largeLetters) Letter(ctx context.Context, o outbox.Outgoing) (outbox.Request, error) {
 	letter, err := g.gateway.Letter(ctx, o)
 	if o.Payload != "{}" {
 		letter.Body = make([]byte, 40<<10)
@@ -197,7 +197,7 @@ func (g largeLetters) Letter(ctx context.Context, o outbox.Outgoing) (outbox.Let
 func TestLargeRequestsAreNotPrefetched(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, g := openAtLeastOnce(t, false), newGateway()
-		g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
+		g.set(func(_ context.Context, l outbox.Request) outbox.Reply {
 			time.Sleep(quickly)
 			if n := numberOf(t, db, `SELECT count(*) FROM attempts WHERE ticket_id > 20 AND outcome IS NULL`); n > 1 {
 				t.Errorf("%d large requests are begun for one worker", n)
@@ -306,7 +306,7 @@ func TestPrefetchStartsSlowlyAfterAStall(t *testing.T) {
 		const tickets = 600
 		db, g := openAtLeastOnce(t, false), newGateway()
 		var requests atomic.Int64
-		g.set(func(ctx context.Context, l outbox.Letter) outbox.Reply {
+		g.set(func(ctx context.Context, l outbox.Request) outbox.Reply {
 			if requests.Add(1)%100 >= 98 {
 				return after(2*longestQueued, g)(ctx, l)
 			}
@@ -383,7 +383,7 @@ func TestRateHoldsWithPrefetch(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				const rate, tickets = 40, 200
 				db, g := openAtLeastOnce(t, false), newGateway()
-				g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
+				g.set(func(_ context.Context, l outbox.Request) outbox.Reply {
 					if sentOf(g) <= rate { // so the first second's requests wait longer than those of the next
 						time.Sleep(quickly)
 					}
@@ -419,7 +419,7 @@ func TestOrderHoldsWithPrefetch(t *testing.T) {
 		var mu sync.Mutex
 		ended := map[int][]int{}
 		var mostWaiting int
-		g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
+		g.set(func(_ context.Context, l outbox.Request) outbox.Reply {
 			var aggregate, n int
 			if _, err := fmt.Sscanf(l.Key, "test:%d:%d", &aggregate, &n); err != nil {
 				t.Error(err)
@@ -435,7 +435,7 @@ func TestOrderHoldsWithPrefetch(t *testing.T) {
 		var tickets []outbox.NewTicket
 		for i := range aggregates * each {
 			aggregate, n := i/each, i%each
-			tickets = append(tickets, outbox.NewTicket{OrderID: fmt.Sprint(aggregate), EffectType: "test", Payload: "{}", Key: fmt.Sprintf("test:%d:%d", aggregate, n)})
+			tickets = append(tickets, outbox.NewTicket{AggregateID: fmt.Sprint(aggregate), EffectType: "test", Payload: "{}", Key: fmt.Sprintf("test:%d:%d", aggregate, n)})
 		}
 		write(t, db, func(tx *outbox.Tx) error {
 			_, err := tx.InsertTickets(tickets...)

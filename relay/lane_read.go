@@ -22,7 +22,7 @@ type reads struct {
 	listed         bool // the gateway has answered the request for its list, and has not refused the key
 	understood     bool // and that list could be used
 	garbledTooLong bool // it could not, for so long that a person is asked
-	whyGarbled     outbox.Why
+	whyGarbled     outbox.Reason
 
 	sawShop bool // the wait for the shop's records has ended, however it has
 }

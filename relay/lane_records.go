@@ -58,7 +58,7 @@ func (l *lane) awaitRecords(j *job, wish shop.RecordWish) (state shop.RecordStat
 			return shop.RecordsWanted, nil
 		case <-time.After(pause):
 		}
-		err = l.r.opt.DB.ViewDraft(context.Background(), func(tx *outbox.Tx) (err error) {
+		err = l.r.opt.DB.ViewOptimistic(context.Background(), func(tx *outbox.Tx) (err error) {
 			state, err = shop.In(tx).RecordState(wish)
 			return err
 		})

@@ -63,7 +63,7 @@ func (r Remote) isRejectedAgain(p outbox.Past, reply outbox.Reply) bool {
 
 // rejectedInDoubt is the reason of a ticket that stays in doubt after its last rejection. It names the setting only if that
 // would have ended the doubt.
-func (r Remote) rejectedInDoubt(p outbox.Past, rejection outbox.Why) outbox.Why {
+func (r Remote) rejectedInDoubt(p outbox.Past, rejection outbox.Reason) outbox.Reason {
 	sentence := "it was rejected after a send in doubt: ask its service whether that send took effect, and resolve it"
 	setting := ""
 	if !r.RemembersRefusals && r.keyCoversEverySend(p) {
@@ -74,5 +74,5 @@ func (r Remote) rejectedInDoubt(p outbox.Past, rejection outbox.Why) outbox.Why 
 		setting = cmp.Or(r.RejectionSetting, setting)
 		sentence += ". If the service stores rejections under the idempotency key, set " + setting
 	}
-	return withLast(outbox.NewWhy(sentence, outbox.CauseUnknown, "kind", "rejected", "setting", setting), rejection)
+	return withLast(outbox.NewReason(sentence, outbox.CauseUnknown, "kind", "rejected", "setting", setting), rejection)
 }

@@ -52,8 +52,8 @@ func TestRestoredTicketIsFoundUnderALaterKey(t *testing.T) {
 		s.passes(1, time.Minute)
 		s.want("done", "")
 		write(s.T, s.db, func(tx *outbox.Tx) error {
-			_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "O-3", EffectType: "test", Payload: "{}", Key: "test:O-3"},
-				outbox.NewTicket{OrderID: "O-4", EffectType: "test", Payload: "{}", Key: "test:O-4"})
+			_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "O-3", EffectType: "test", Payload: "{}", Key: "test:O-3"},
+				outbox.NewTicket{AggregateID: "O-4", EffectType: "test", Payload: "{}", Key: "test:O-4"})
 			return err
 		})
 		s.g.did["test:O-4"] = 1
@@ -66,7 +66,7 @@ func TestRestoredTicketIsNeverSentBlindly(t *testing.T) {
 	if !pgtest.On() {
 		testrun.Long(t, "copies and checks many files")
 	}
-	sendAgain := operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}
+	sendAgain := operator.TicketAction{Do: outbox.ActRetry, SendAgain: true}
 	inShop(t, "no lookup, though its own send is young", func(s *testShop) {
 		s.answers(vague)
 		s.passes(1, 2*time.Minute)
@@ -103,15 +103,15 @@ func TestRestoredTicketIsNeverSentBlindly(t *testing.T) {
 			s.want("done", sent)
 		})
 	}
-	for later, want := range map[outbox.Knowledge]string{outbox.Found: "done", outbox.FoundPending: "pending", outbox.FoundFailed: "review", outbox.Unclear: "review"} {
+	for later, want := range map[outbox.LookupResult]string{outbox.Found: "done", outbox.FoundPending: "pending", outbox.FoundFailed: "review", outbox.Unclear: "review"} {
 		inShop(t, "failed, and later keys are "+string(later), func(s *testShop) {
 			s.restore()
 			s.remote.CanLookup = true
 			s.g.lookup = func(_ context.Context, key string) outbox.Finding {
 				if key == "test:O-2" {
-					return outbox.Finding{Knowledge: outbox.FoundFailed}
+					return outbox.Finding{Lookup: outbox.FoundFailed}
 				}
-				return outbox.Finding{Knowledge: later}
+				return outbox.Finding{Lookup: later}
 			}
 			s.passes(3, time.Hour)
 			s.want(want, "")
@@ -132,7 +132,7 @@ func TestReplyFromBeforeAFailover(t *testing.T) {
 		t.Cleanup(func() { _ = db.Close() })
 		markReal(t, db, "test")
 		put(t, db, 1)
-		g.set(func(ctx context.Context, l outbox.Letter) outbox.Reply {
+		g.set(func(ctx context.Context, l outbox.Request) outbox.Reply {
 			if _, err := pglab.Ask(ctx, url, `CREATE OR REPLACE FUNCTION timeline() RETURNS text RETURN 'next alone'; `+meanwhile); err != nil {
 				t.Error(err)
 			}

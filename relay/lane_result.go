@@ -150,7 +150,7 @@ func (l *lane) weigh(j *job, blame outbox.Blame) {
 	reply := j.result.reply
 	v := l.remote.judge(j.ticket, j.next.past, reply, l.backoffAfter(j.ticket.ID, j.ticket.Failures, blame), blame)
 	if j.result.cutShort { // being stopped is not failing
-		v.requeue = outbox.Requeue{}.For(outbox.NewWhy("the process was stopped before an answer came", outbox.CauseUnanswered, "kind", "stopped"))
+		v.requeue = outbox.Requeue{}.For(outbox.NewReason("the process was stopped before an answer came", outbox.CauseUnanswered, "kind", "stopped"))
 	}
 	j.result.verdict = v
 	j.result.row = outbox.Ended{ID: j.next.attempt.ID, Outcome: string(v.outcome), Status: reply.Status, Receipt: reply.Receipt, Detail: v.detail, Cause: v.cause,

@@ -18,13 +18,13 @@ type step struct {
 }
 
 // parks is the step that sends a ticket to review.
-func parks(why outbox.Why) step { return stepFor(stepPark, why) }
+func parks(why outbox.Reason) step { return stepFor(stepPark, why) }
 
-func stepFor(do stepKind, why outbox.Why) step {
+func stepFor(do stepKind, why outbox.Reason) step {
 	return step{do: do, why: why.Detail, cause: why.Cause}
 }
 
-func (s step) reason() outbox.Why { return outbox.Why{Detail: s.why, Cause: s.cause} }
+func (s step) reason() outbox.Reason { return outbox.Reason{Detail: s.why, Cause: s.cause} }
 
 type stepKind string
 
@@ -60,35 +60,35 @@ func (r Remote) plan(t outbox.Ticket, p outbox.Past, budget int64) step {
 		return step{do: stepSend}
 	case p.Elsewhere != "":
 		why := fmt.Sprintf("sent to an address that is no longer configured (%s): ask there whether it happened", p.Elsewhere)
-		return parks(outbox.NewWhy(why, outbox.CauseUnknown, "kind", "elsewhere", "address", p.Elsewhere))
+		return parks(outbox.NewReason(why, outbox.CauseUnknown, "kind", "elsewhere", "address", p.Elsewhere))
 	case p.Renamed:
-		return parks(outbox.WordedFor(p.Promoted, outbox.NewWhy(p.Doubtful, outbox.CauseUnknown, "kind", "renamed")))
+		return parks(outbox.WordedFor(p.Promoted, outbox.NewReason(p.Doubtful, outbox.CauseUnknown, "kind", "renamed")))
 	case p.Unclear.MayRepeat && r.remembers(p) && t.Failures < budget:
 		return step{do: stepSend}
 	case p.Unclear.MayRepeat && t.Failures >= budget:
 		return parks(retriesSpent(t.Failures, t.Why()))
 	case p.NeedsPerson:
-		return parks(unclear(outbox.Why{Detail: p.Doubtful, Cause: p.DoubtCause}))
+		return parks(unclear(outbox.Reason{Detail: p.Doubtful, Cause: p.DoubtCause}))
 	case r.Transactional, r.prefersLookup(p):
 		return step{do: stepLookup}
 	case p.Accepted:
 		return step{do: stepAwait}
 	case p.Presumed && !r.mayRepeatPresumed(p):
-		return parks(outbox.WordedFor(p.Promoted, outbox.NewWhy(outbox.PerhapsSent, outbox.CausePerhapsSent)))
+		return parks(outbox.WordedFor(p.Promoted, outbox.NewReason(outbox.PerhapsSent, outbox.CausePerhapsSent)))
 	case policy == repeatOwnCalls && tries >= budget:
 		sentence := fmt.Sprintf("gave up after %d calls that failed or did not end", tries)
-		why := outbox.NewWhy(sentence, outbox.CauseUnknown, "kind", "calls", "times", fmt.Sprint(tries))
-		return parks(withLast(why, outbox.Why{Detail: p.LastAnswer, Cause: p.LastCause}))
+		why := outbox.NewReason(sentence, outbox.CauseUnknown, "kind", "calls", "times", fmt.Sprint(tries))
+		return parks(withLast(why, outbox.Reason{Detail: p.LastAnswer, Cause: p.LastCause}))
 	case policy == repeatOwnCalls:
 		return step{do: stepSend}
 	case p.MadeBefore:
 		return parks(madeBefore(t.Why()))
 	case p.LastReplayed:
 		why := "the target repeats a stored failure for this key: ask it whether it happened. If not, resolve it so, and a retry gets a new key; last: " + t.Detail
-		return parks(outbox.NewWhy(why, outbox.CauseUnknown, "kind", "stored_failure").Quoting(t.Why()))
+		return parks(outbox.NewReason(why, outbox.CauseUnknown, "kind", "stored_failure").Quoting(t.Why()))
 	case p.Age == outbox.AgeAwaitsClock && r.KeyTTL > 0:
 		const why = "sent before the machine restarted; waits for the clock to be synchronised, to prove that its key is still good"
-		return stepFor(stepClock, outbox.NewWhy(why, outbox.CauseWaits, "kind", "clock"))
+		return stepFor(stepClock, outbox.NewReason(why, outbox.CauseWaits, "kind", "clock"))
 	case r.remembers(p) && t.Failures < budget:
 		return step{do: stepSend}
 	case r.CanLookup:
@@ -108,33 +108,33 @@ func (r Remote) prefersLookup(p outbox.Past) bool {
 }
 
 // unclear is the reason of a ticket whose answer needs a person.
-func unclear(answer outbox.Why) outbox.Why {
-	return outbox.NewWhy(answer.Detail, outbox.CauseUnknown, "kind", "unclear").Quoting(answer)
+func unclear(answer outbox.Reason) outbox.Reason {
+	return outbox.NewReason(answer.Detail, outbox.CauseUnknown, "kind", "unclear").Quoting(answer)
 }
 
-func madeBefore(last outbox.Why) outbox.Why {
+func madeBefore(last outbox.Reason) outbox.Reason {
 	why := "the target says that this was done before, and it is not known to be ours: look there, and resolve it; last: " + last.Detail
-	return outbox.NewWhy(why, outbox.CauseMadeBefore).Quoting(last)
+	return outbox.NewReason(why, outbox.CauseMadeBefore).Quoting(last)
 }
 
 // whyPark tells the operator why the ticket is not sent again.
-func (r Remote) whyPark(t outbox.Ticket, budget int64) outbox.Why {
+func (r Remote) whyPark(t outbox.Ticket, budget int64) outbox.Reason {
 	switch {
 	case r.KeyTTL == 0:
 		return r.whyNoKeys(t, t.Why())
 	case t.Failures >= budget:
 		why := fmt.Sprintf("gave up after %d answers that tell nothing: ask the target whether it happened", t.Failures)
-		return withLast(outbox.NewWhy(why, outbox.CauseUnknown, "kind", "answers", "times", fmt.Sprint(t.Failures)), t.Why())
+		return withLast(outbox.NewReason(why, outbox.CauseUnknown, "kind", "answers", "times", fmt.Sprint(t.Failures)), t.Why())
 	}
 	const why = "it is not known whether it happened, and by now the target may have forgotten the key: ask it before it is sent again"
-	return withLast(outbox.NewWhy(why, outbox.CauseUnknown, "kind", "key_forgotten"), t.Why())
+	return withLast(outbox.NewReason(why, outbox.CauseUnknown, "kind", "key_forgotten"), t.Why())
 }
 
 // whyNoKeys is the reason of a send in doubt at a target without a key-ttl. Where the settings are only silent, it says what to add.
-func (r Remote) whyNoKeys(t outbox.Ticket, last outbox.Why) outbox.Why {
+func (r Remote) whyNoKeys(t outbox.Ticket, last outbox.Reason) outbox.Reason {
 	if !r.LacksKeyTTL() {
 		const why = "it is not known whether it happened, and the target honours no keys: ask it before it is sent again"
-		return withLast(outbox.NewWhy(why, outbox.CauseUnknown, "kind", "no_keys"), last)
+		return withLast(outbox.NewReason(why, outbox.CauseUnknown, "kind", "no_keys"), last)
 	}
 	why := "It may have happened: ask the target, then use `comanda tickets resolve`. " +
 		"For later sends, set " + r.KeyTTLSetting + " if it keeps keys that long"
@@ -152,11 +152,11 @@ func (r Remote) whyNoKeys(t outbox.Ticket, last outbox.Why) outbox.Why {
 		retry = "comanda tickets retry --status review --effect-type " + r.Name + " --confirm 'send again'"
 		why += ". If it still has the keys of all tickets in review, run `" + retry + "`"
 	}
-	return outbox.NewWhy(why, outbox.CauseUnknown, "kind", "no_key_ttl", "setting", r.KeyTTLSetting, "check", check, "retry", retry).Quoting(last)
+	return outbox.NewReason(why, outbox.CauseUnknown, "kind", "no_key_ttl", "setting", r.KeyTTLSetting, "check", check, "retry", retry).Quoting(last)
 }
 
 // withLast adds the target's last answer to a reason, if there is one.
-func withLast(why, last outbox.Why) outbox.Why {
+func withLast(why, last outbox.Reason) outbox.Reason {
 	if last.Detail == "" {
 		return why
 	}
@@ -165,7 +165,7 @@ func withLast(why, last outbox.Why) outbox.Why {
 }
 
 // followedBy ends a reason with the one that it quotes.
-func followedBy(why, last outbox.Why) outbox.Why {
+func followedBy(why, last outbox.Reason) outbox.Reason {
 	why.Detail += last.Detail
 	return why.Quoting(last)
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"comanda/relay/upkeep"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/db"
 	"comanda/store/lab/pgtest"
 	"comanda/store/lab/storetest"
@@ -102,7 +102,7 @@ func TestJudge(t *testing.T) {
 		if got.detail != "" && got.cause.Code == "" {
 			t.Errorf("%s: %q has no cause", c.name, got.detail)
 		}
-		got.requeue = got.requeue.For(outbox.Why{})
+		got.requeue = got.requeue.For(outbox.Reason{})
 		got.cause = outbox.Cause{}
 		got.detail = ""
 		if diff := cmp.Diff(c.want, got, cmp.AllowUnexported(verdict{})); diff != "" {
@@ -174,7 +174,7 @@ func TestRealTargetIsNotSimulated(t *testing.T) {
 		t.Fatal(err)
 	}
 	dog := &upkeep.Watchdog{DB: db, Loop: NewLoop(r, schedule)}
-	if all := dog.TroubleList(); len(all) != 1 || all[0].Level != trouble.Warning || all[0].Cause() != "target test without address" {
+	if all := dog.Problems(); len(all) != 1 || all[0].Level != health.Warning || all[0].Cause() != "target test without address" {
 		t.Errorf("the watchdog sees %q", all.Causes())
 	}
 	if n := effectsOf(t, db, "1=1"); n != 0 || counts(t, db).Pending != 2 {
@@ -200,7 +200,7 @@ func TestRejectedAfterAnUnknownTryIsUnknown(t *testing.T) {
 		db, g := openRemote(t, "test"), newGateway()
 		put(t, db, 1)
 		r := remoteRunner(t, db, remoteOf(g))
-		g.set(func(_ context.Context, l outbox.Letter) outbox.Reply { g.perform(l); return timedOut })
+		g.set(func(_ context.Context, l outbox.Request) outbox.Reply { g.perform(l); return timedOut })
 		runOnce(t, r)
 		g.set(always(rejected))
 		time.Sleep(2 * time.Minute)
@@ -330,7 +330,7 @@ func TestLateSuccessAfterALostLease(t *testing.T) {
 		db, g := openRemote(t, "test"), newGateway()
 		put(t, db, 1)
 		hang := make(chan struct{})
-		g.set(func(_ context.Context, l outbox.Letter) outbox.Reply { <-hang; return g.perform(l) })
+		g.set(func(_ context.Context, l outbox.Request) outbox.Reply { <-hang; return g.perform(l) })
 		one := remoteRunner(t, db, remoteOf(g))
 		var under sync.WaitGroup
 		under.Go(func() { runOnce(t, one) })
@@ -371,7 +371,7 @@ func TestRemotePoisonIsParked(t *testing.T) {
 	if got, want := runOnce(t, r), (Tally{Claimed: 1, Done: 1}); got != want {
 		t.Errorf("%+v, want %+v", got, want)
 	}
-	g.set(func(context.Context, outbox.Letter) outbox.Reply { panic("a defect") })
+	g.set(func(context.Context, outbox.Request) outbox.Reply { panic("a defect") })
 	put(t, db, 3)
 	if got, want := runOnce(t, r), (Tally{Claimed: 1, Review: 1}); got != want {
 		t.Errorf("a panic: %+v, want %+v", got, want)
@@ -383,7 +383,7 @@ func TestStopWhileSending(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, g := openRemote(t, "test"), newGateway()
 		put(t, db, 1)
-		g.set(func(ctx context.Context, _ outbox.Letter) outbox.Reply { <-ctx.Done(); return timedOut })
+		g.set(func(ctx context.Context, _ outbox.Request) outbox.Reply { <-ctx.Done(); return timedOut })
 		ctx, stop := context.WithCancel(t.Context())
 		r := remoteRunner(t, db, remoteOf(g))
 		var under sync.WaitGroup
@@ -420,7 +420,7 @@ func TestMadeLocalAfterAnUnknownSend(t *testing.T) {
 			t.Errorf("%+v, want %+v", got, want)
 		}
 		err = db.Update(t.Context(), func(tx *outbox.Tx) error {
-			_, err := shop.Operator(tx).Act(1, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true, Who: "me"})
+			_, err := shop.Operator(tx).Act(1, operator.TicketAction{Do: outbox.ActRetry, SendAgain: true, Who: "me"})
 			return err
 		})
 		if err != nil {
@@ -487,7 +487,7 @@ func TestEvidenceOutlastsAHeldFile(t *testing.T) {
 		remote := remoteOf(g)
 		remote.KeyTTL = 0 // what is not written down would be left to a person
 		var free sync.WaitGroup
-		g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
+		g.set(func(_ context.Context, l outbox.Request) outbox.Reply {
 			release := pgtest.HoldWriteLock(t, other)
 			free.Go(func() {
 				time.Sleep(time.Minute)

@@ -169,7 +169,7 @@ func (g *gathering) sealNext() {
 // viewInSet reads for a job, with other jobs if it can.
 func (l *lane) viewInSet(g *gathering, j *job, read func(*outbox.Tx, []*job) error) error {
 	view := func(jobs []*job) error {
-		return l.r.opt.DB.ViewDraft(context.Background(), func(tx *outbox.Tx) error { return read(tx, jobs) })
+		return l.r.opt.DB.ViewOptimistic(context.Background(), func(tx *outbox.Tx) error { return read(tx, jobs) })
 	}
 	err := g.join(j, 0, unforeseen, view)
 	if err == nil {
@@ -202,7 +202,7 @@ func eachJob(jobs []*job, fn func(*job) error) error {
 
 // updateSet is update for a set. After a failover it only fails, and leaves the rest to each job's own update.
 func (l *lane) updateSet(jobs []*job, fn func(*outbox.Tx) error) error {
-	return l.r.opt.DB.UpdateDraft(context.Background(), aggregatesOf(jobs), func(tx *outbox.Tx) error {
+	return l.r.opt.DB.UpdateOptimistic(context.Background(), aggregatesOf(jobs), func(tx *outbox.Tx) error {
 		if anyOutlived(tx, jobs) {
 			return errOutlived
 		}

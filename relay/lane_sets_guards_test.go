@@ -57,7 +57,7 @@ func TestRefusedTicketOfASet(t *testing.T) {
 			s.sell("Q", "pi_2")
 			for _, order := range []string{"O", "P", "Q"} {
 				write(s.T, s.db, func(tx *outbox.Tx) error {
-					_, err := tx.InsertTickets(outbox.NewTicket{OrderID: order, EffectType: outbox.TicketInventorySync,
+					_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: order, EffectType: outbox.TicketInventorySync,
 						Payload: `{"sku":"A","quantity":1}`, Key: "inventory:" + order + ":A"})
 					return err
 				})

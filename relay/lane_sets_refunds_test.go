@@ -54,7 +54,7 @@ func TestManyRefundsAreRecordedAsDrafts(t *testing.T) {
 	s.passes(0, 0)
 	results := s.runner.lanes[0].results.serving
 	results.Lock()
-	before := s.db.DraftCounts().Locked
+	before := s.db.OptimisticCounts().Locked
 	passed := make(chan error, 1)
 	go func() {
 		_, err := s.runner.RunOnce(t.Context())
@@ -68,7 +68,7 @@ func TestManyRefundsAreRecordedAsDrafts(t *testing.T) {
 	if err := <-passed; err != nil {
 		t.Fatal(err)
 	}
-	locked := s.db.DraftCounts().Locked - before
+	locked := s.db.OptimisticCounts().Locked - before
 	if done := counts(t, s.db).Done; done != refunds || locked != 0 {
 		t.Errorf("%d refunds are done, and %d transactions ran under the lock", done, locked)
 	}

@@ -63,7 +63,7 @@ func TestHeldTicketOfASet(t *testing.T) {
 	}
 	defer func() { _ = holder.Close(context.Background()) }()
 	var once sync.Once
-	g.set(func(ctx context.Context, l outbox.Letter) outbox.Reply {
+	g.set(func(ctx context.Context, l outbox.Request) outbox.Reply {
 		once.Do(func() { // the first is being sent, and the other waits
 			if _, err := holder.Exec(ctx, `BEGIN; SELECT FROM outbox WHERE id IN (1, 30) FOR UPDATE`); err != nil {
 				t.Error(err)
@@ -92,7 +92,7 @@ func TestHeldTicketsKeepNoWorker(t *testing.T) {
 	defer func() { _ = holder.Close(context.Background()) }()
 	var arrived atomic.Int64
 	held := make(chan struct{})
-	g.set(func(ctx context.Context, l outbox.Letter) outbox.Reply {
+	g.set(func(ctx context.Context, l outbox.Request) outbox.Reply {
 		if arrived.Add(1) == setWorkers {
 			if _, err := holder.Exec(ctx, `BEGIN; SELECT FROM outbox WHERE status = 'processing' FOR UPDATE`); err != nil {
 				t.Error(err)

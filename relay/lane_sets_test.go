@@ -27,8 +27,8 @@ func inBacklog(t *testing.T, db *store.DB, g *gateway, n int) {
 }
 
 // after answers every request well, when d has passed.
-func after(d time.Duration, g *gateway) func(context.Context, outbox.Letter) outbox.Reply {
-	return func(_ context.Context, l outbox.Letter) outbox.Reply {
+func after(d time.Duration, g *gateway) func(context.Context, outbox.Request) outbox.Reply {
+	return func(_ context.Context, l outbox.Request) outbox.Reply {
 		time.Sleep(d)
 		return g.perform(l)
 	}
@@ -76,7 +76,7 @@ func TestKillFindsEverySendAndFewDoubts(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, g := openRemote(t, "test"), newGateway()
 		const open = `SELECT count(*) FROM attempts JOIN outbox ON outbox.id = ticket_id WHERE outcome IS NULL AND status = 'processing'`
-		g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
+		g.set(func(_ context.Context, l outbox.Request) outbox.Reply {
 			if numberOf(t, db, open+` AND wire_key = '`+l.Key+`' AND number = 1`) != 1 {
 				t.Errorf("%s is sent without its attempt", l.Key)
 			}
@@ -118,7 +118,7 @@ func TestEachTicketOfASetKeepsItsOwn(t *testing.T) {
 func TestSlowRequestHoldsUpNoOtherResult(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, g := openRemote(t, "test"), newGateway()
-		g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
+		g.set(func(_ context.Context, l outbox.Request) outbox.Reply {
 			if l.Key == "test:O-3" {
 				time.Sleep(10 * time.Second)
 			}
@@ -137,7 +137,7 @@ func TestSlowRequestHoldsUpNoOtherResult(t *testing.T) {
 func TestNoTicketIsBegunWithAFailure(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, g := openRemote(t, "test"), newGateway()
-		g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
+		g.set(func(_ context.Context, l outbox.Request) outbox.Reply {
 			time.Sleep(10 * time.Millisecond)
 			if l.Key == "test:O-5" {
 				return outbox.Reply{Evidence: outbox.NotYet, Status: 429, RetryAfter: time.Minute}
@@ -191,7 +191,7 @@ func TestTimeoutCountsFromTheAttempt(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db, g := openRemote(t, "test"), newGateway()
 		var left atomic.Int64
-		g.set(func(ctx context.Context, l outbox.Letter) outbox.Reply {
+		g.set(func(ctx context.Context, l outbox.Request) outbox.Reply {
 			deadline, _ := ctx.Deadline()
 			left.Store(int64(time.Until(deadline)))
 			return g.perform(l)

@@ -40,7 +40,7 @@ func (l *lane) atTheRunsGate(tx *outbox.Tx, j *job, past outbox.Past) (instead s
 	case l.remote.CanLookup:
 		return step{do: stepLookup}, true, nil
 	}
-	return parks(outbox.NewWhy(notSentAgain+"its run no longer wants it", outbox.CauseRunInDoubt, "kind", "stopped")), true, nil
+	return parks(outbox.NewReason(notSentAgain+"its run no longer wants it", outbox.CauseRunInDoubt, "kind", "stopped")), true, nil
 }
 
 // askStepGate also finds out whether a transactional step has earlier rows to look for. That saves one without any a transaction.
@@ -89,13 +89,13 @@ func afterCanary(tx *outbox.Tx, j *job, past outbox.Past) (step, error) {
 	switch {
 	case canary.HasFailed:
 		why := "it is not repeated, since the repeat of ticket " + id + " has shown that its service ignores keys: ask the service, and resolve it"
-		return parks(outbox.NewWhy(why, outbox.CauseUnknown, "kind", "keys_ignored", "ticket", id)), nil
+		return parks(outbox.NewReason(why, outbox.CauseUnknown, "kind", "keys_ignored", "ticket", id)), nil
 	case canary.IsStuck:
 		why := "it is not repeated, since the repeat of ticket " + id + " went first and is back in review: see to that one, and retry this one again"
-		return parks(outbox.NewWhy(why, outbox.CauseUnknown, "kind", "canary_stuck", "ticket", id)), nil
+		return parks(outbox.NewReason(why, outbox.CauseUnknown, "kind", "canary_stuck", "ticket", id)), nil
 	case canary.WaitMS > 0:
 		why := "waits until the repeat of ticket " + id + " has shown that its service honours keys"
-		next := stepFor(stepCanary, outbox.NewWhy(why, outbox.CauseWaits, "kind", "canary", "ticket", id))
+		next := stepFor(stepCanary, outbox.NewReason(why, outbox.CauseWaits, "kind", "canary", "ticket", id))
 		next.waitMS = canary.WaitMS
 		return next, nil
 	}
@@ -131,7 +131,7 @@ func (l *lane) hold(j *job) *end {
 }
 
 // giveUpIn follows the end e of an at-least-once ticket, and replaces it if the ticket's step has give-up.
-func giveUpIn(tx *outbox.Tx, j *job, why outbox.Why, e end) (end, error) {
+func giveUpIn(tx *outbox.Tx, j *job, why outbox.Reason, e end) (end, error) {
 	isGivenUp, err := runs.In(tx).GiveUpStep(j.ticket, why)
 	if isGivenUp {
 		e = end{outcome: outcomeDead, detail: "its step gives up: " + why.Detail}

@@ -16,7 +16,7 @@ func (p *picky) addFailingAggregate(n int) {
 	var tickets []outbox.NewTicket
 	for range n {
 		p.added++
-		tickets = append(tickets, outbox.NewTicket{OrderID: "large", EffectType: "test", Payload: "{}", Key: fmt.Sprint("test:bad", p.added)})
+		tickets = append(tickets, outbox.NewTicket{AggregateID: "large", EffectType: "test", Payload: "{}", Key: fmt.Sprint("test:bad", p.added)})
 	}
 	write(p.T, p.db, func(tx *outbox.Tx) error {
 		_, err := tx.InsertTickets(tickets...)

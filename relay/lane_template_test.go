@@ -27,7 +27,7 @@ import (
 // verbatimGateway makes the letters that a verbatim template gives in a shop without a name.
 type verbatimGateway struct{ *gateway }
 
-func (g verbatimGateway) Letter(ctx context.Context, o outbox.Outgoing) (outbox.Letter, error) {
+func (g verbatimGateway) Letter(ctx context.Context, o outbox.Outgoing) (outbox.Request, error) {
 	letter, err := g.gateway.Letter(ctx, o)
 	letter.Body = []byte(o.Payload)
 	letter.Mapped = true
@@ -69,7 +69,7 @@ func newTemplated(t *testing.T) *templated {
 		CREATE TRIGGER note_claim AFTER INSERT ON attempts FOR EACH ROW WHEN (NEW.kind = 'send') EXECUTE FUNCTION note_claim()`)
 	s.remote = remoteOf(s.g)
 	s.remote.Client = verbatimGateway{s.g}
-	s.remote.Template = &outbox.Letter{Mapped: true}
+	s.remote.Template = &outbox.Request{Mapped: true}
 	s.remote.KeyTTL = 0
 	s.remote.Concurrency = setWorkers
 	return s
@@ -235,7 +235,7 @@ func TestTemplateClaimLeavesDecisionsToTheRelay(t *testing.T) {
 			testrun.Await(t, "a later ticket to go by the template", func() bool {
 				added++
 				write(t, s.db, func(tx *outbox.Tx) error {
-					_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "O", EffectType: "test", Payload: "{}", Key: fmt.Sprint("test:later-", added)})
+					_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "O", EffectType: "test", Payload: "{}", Key: fmt.Sprint("test:later-", added)})
 					return err
 				})
 				s.awaitEnds(added)
@@ -332,7 +332,7 @@ func TestTemplateClaimPassesAHeldRow(t *testing.T) {
 func TestTwoRelaysClaimByTemplate(t *testing.T) {
 	s := newTemplated(t)
 	const tickets = 300
-	s.g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
+	s.g.set(func(_ context.Context, l outbox.Request) outbox.Reply {
 		const most = `SELECT max(n) FROM (SELECT count(*) AS n FROM outbox WHERE status = 'processing' GROUP BY lease_holder) AS each_relay`
 		if !strings.HasSuffix(l.Key, "0") {
 			return s.g.perform(l)

@@ -118,7 +118,7 @@ func (l *lane) trimFinding(j *job, f outbox.Finding) outbox.Finding {
 	return f
 }
 
-func withMissingResult(response outbox.Why, err error) outbox.Why {
+func withMissingResult(response outbox.Reason, err error) outbox.Reason {
 	detail := response.Detail + "; the step's result is missing: " + err.Error()
-	return outbox.NewWhy(detail, outbox.CauseAnswered, "kind", "result_failed", "text", err.Error()).Quoting(response)
+	return outbox.NewReason(detail, outbox.CauseAnswered, "kind", "result_failed", "text", err.Error()).Quoting(response)
 }

@@ -21,7 +21,7 @@ type verdict struct {
 	endsDoubt bool // of doBury: no earlier send has taken effect either
 }
 
-func (v verdict) reason() outbox.Why { return outbox.Why{Detail: v.detail, Cause: v.cause} }
+func (v verdict) reason() outbox.Reason { return outbox.Reason{Detail: v.detail, Cause: v.cause} }
 
 type verdictKind string
 
@@ -104,7 +104,7 @@ func (r Remote) notTaken(v verdict, t outbox.Ticket, p outbox.Past) verdict {
 		return v
 	}
 	why := fmt.Sprintf("the target takes other tickets, and has not taken this one in %d tries: ", failures)
-	return v.parked(followedBy(outbox.NewWhy(why, outbox.CauseRefusedAlone, "kind", "budget", "times", fmt.Sprint(failures)), v.reason()))
+	return v.parked(followedBy(outbox.NewReason(why, outbox.CauseRefusedAlone, "kind", "budget", "times", fmt.Sprint(failures)), v.reason()))
 }
 
 // withinBudget sends a ticket that has no doubt to mind to review with the failure that spends its retry budget.
@@ -122,26 +122,26 @@ func (r Remote) turnedAway(v verdict, reply outbox.Reply, blame outbox.Blame) ve
 	switch {
 	case reply.OwnPlace && outbox.IsOwnEffect(r.Name):
 		const why = "the target does not know what the address names: check it there, and the target's url: "
-		return v.parked(followedBy(outbox.NewWhy(why, outbox.CauseNoPlace, "kind", "own_effect"), reply.Why()))
+		return v.parked(followedBy(outbox.NewReason(why, outbox.CauseNoPlace, "kind", "own_effect"), reply.Why()))
 	case reply.OwnPlace:
 		const why = "the target does not know the payment or article in the address: check the order there, and the target's url: "
-		return v.parked(followedBy(outbox.NewWhy(why, outbox.CauseNoPlace, "kind", "order"), reply.Why()))
+		return v.parked(followedBy(outbox.NewReason(why, outbox.CauseNoPlace, "kind", "order"), reply.Why()))
 	case blame.ToPerson:
-		return v.parked(followedBy(outbox.NewWhy("the target takes other tickets and refuses this one: ", outbox.CauseRefusedAlone), reply.Why()))
+		return v.parked(followedBy(outbox.NewReason("the target takes other tickets and refuses this one: ", outbox.CauseRefusedAlone), reply.Why()))
 	}
 	return v
 }
 
 // parked sends the ticket to review.
-func (v verdict) parked(why outbox.Why) verdict {
+func (v verdict) parked(why outbox.Reason) verdict {
 	v.do = doPark
 	v.detail = why.Detail
 	v.cause = why.Cause
 	return v
 }
 
-func hasFailed(answer outbox.Why) outbox.Why {
-	return outbox.NewWhy("it has failed at the target ("+answer.Detail+"): "+outbox.AdviceAfterFailure, outbox.CauseFailed).Quoting(answer)
+func hasFailed(answer outbox.Reason) outbox.Reason {
+	return outbox.NewReason("it has failed at the target ("+answer.Detail+"): "+outbox.AdviceAfterFailure, outbox.CauseFailed).Quoting(answer)
 }
 
 // inLightOf corrects the evidence of a reply by the ticket's earlier sends.
@@ -152,19 +152,19 @@ func (r Remote) inLightOf(p outbox.Past, reply outbox.Reply) outbox.Reply {
 		reply.Evidence = outbox.Doubtful
 		why := fmt.Sprintf("it has probably happened twice, as %s and as %s, since its service ignores keys: undo one there, and resolve it. It answered ",
 			p.Unclear.Receipt, reply.Receipt)
-		twice := outbox.NewWhy(why, outbox.CauseAnswered, "kind", "second_receipt", "first", p.Unclear.Receipt, "second", reply.Receipt)
+		twice := outbox.NewReason(why, outbox.CauseAnswered, "kind", "second_receipt", "first", p.Unclear.Receipt, "second", reply.Receipt)
 		return reply.Saying(followedBy(twice, reply.Why()))
 	case reply.Replayed && !p.MayBeStored && !refusal:
 		// A look-up by this key would find the same effect, so only a person can tell whose it is.
 		reply.Evidence = outbox.Doubtful
 		reply.Final = true
 		const why = "the target knew this key before this file sent it, from another shop or a lost file: look there whether that effect is this ticket's. It answered "
-		return reply.Saying(followedBy(outbox.NewWhy(why, outbox.CauseAnswered, "kind", "key_known"), reply.Why()))
+		return reply.Saying(followedBy(outbox.NewReason(why, outbox.CauseAnswered, "kind", "key_known"), reply.Why()))
 	case refusal && p.Unknown > 0 && !r.rejectionEndsDoubt(p, reply):
 		reply.Evidence = outbox.Unknown
 		reply.Final = reply.Final && !reply.Inconclusive
 		const why = "refused, but an earlier try may have been carried out: "
-		return reply.Saying(followedBy(outbox.NewWhy(why, outbox.CauseAnswered, "kind", "refused_repeat"), reply.Why()))
+		return reply.Saying(followedBy(outbox.NewReason(why, outbox.CauseAnswered, "kind", "refused_repeat"), reply.Why()))
 	case reply.Evidence == outbox.Happened && reply.Inconclusive && p.Unknown > 0: // "already done" may be the first request, still running
 		reply.Evidence = outbox.Unknown
 	case isProxyPage(p, reply):

@@ -102,7 +102,7 @@ func (l *lane) awaitNews(ctx context.Context, j *job, linger time.Duration) *end
 		}
 		stopped := ctx.Err() != nil
 		if stopped || !time.Now().Before(giveUp) {
-			return l.keepWaiting(j, outbox.Why{Detail: w.Why, Cause: w.Cause})
+			return l.keepWaiting(j, outbox.Reason{Detail: w.Why, Cause: w.Cause})
 		}
 		time.Sleep(lingerEvery)
 	}
@@ -159,7 +159,7 @@ func (l *lane) lookAheadIn(tx *outbox.Tx, jobs []*job) error {
 }
 
 // keepWaiting puts a refund back, with no charge, until its next look. Its pauses grow with the time that it has waited.
-func (l *lane) keepWaiting(j *job, why outbox.Why) *end {
+func (l *lane) keepWaiting(j *job, why outbox.Reason) *end {
 	if j.wait.since.IsZero() {
 		j.wait.since = time.Now()
 	}

@@ -19,7 +19,7 @@ func TestLaneKeepsToItsConcurrency(t *testing.T) {
 		remote := remoteOf(g)
 		remote.Concurrency = 4
 		var now, most, down atomic.Int64
-		g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
+		g.set(func(_ context.Context, l outbox.Request) outbox.Reply {
 			most.Store(max(most.Load(), now.Add(1)))
 			defer now.Add(-1)
 			time.Sleep(10 * time.Millisecond)
@@ -60,7 +60,7 @@ func TestRunnerAndLaneStopTogether(t *testing.T) {
 		db, g, answer := openRemote(t, "test"), newGateway(), make(chan struct{})
 		remote := remoteOf(g)
 		remote.Concurrency = 4
-		g.set(func(_ context.Context, l outbox.Letter) outbox.Reply { <-answer; return g.perform(l) })
+		g.set(func(_ context.Context, l outbox.Request) outbox.Reply { <-answer; return g.perform(l) })
 		put(t, db, 4)
 		r := remoteRunner(t, db, remote)
 		schedule, _ := ParseSchedule("@every 10s")

@@ -43,7 +43,7 @@ var errOutlived = errors.New("the database has failed over since the claim, so n
 // to another order's ticket. The job then only gives its claim back, and the epoch has the ticket looked up.
 func (l *lane) update(j *job, fn func(*outbox.Tx) error) error {
 	var outlived bool
-	err := l.r.opt.DB.UpdateDraft(context.Background(), []string{j.ticket.AggregateID}, func(tx *outbox.Tx) error {
+	err := l.r.opt.DB.UpdateOptimistic(context.Background(), []string{j.ticket.AggregateID}, func(tx *outbox.Tx) error {
 		outlived = tx.Outlived(j.claim)
 		if !outlived {
 			return fn(tx)

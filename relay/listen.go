@@ -16,7 +16,7 @@ func (r *Runner) localDue(ctx context.Context) (due bool, err error) {
 	if r.opt.RealOnly {
 		return false, nil
 	}
-	err = r.opt.DB.ViewDraft(ctx, func(tx *outbox.Tx) error {
+	err = r.opt.DB.ViewOptimistic(ctx, func(tx *outbox.Tx) error {
 		outlook, err := tx.Outlook(r.opt.localScope(), r.targetOf)
 		due = outlook.Due
 		return err

@@ -121,7 +121,7 @@ func (p *localPass) mayGoOn(ctx context.Context, b *batch) bool {
 	if r.opt.Batch <= 1 { // each step then keeps a commit of its own, to be watched
 		return false
 	}
-	if r.opt.DB.Drafts() { // a draft's claim would not see what its settling has made due
+	if r.opt.DB.HasOptimisticTx() { // a draft's claim would not see what its settling has made due
 		return false
 	}
 	full := len(b.results) == r.opt.Batch

@@ -91,6 +91,6 @@ func countSteps(tickets []outbox.Ticket, run runs.PlannedRun) (n int) {
 // mayClaimWithPlan reports whether the lane sleeps with no trouble. On PostgreSQL only a claim by template can follow a plan without
 // holding the write lock across a round trip.
 func (l *lane) mayClaimWithPlan() bool {
-	fitsOneTrip := !l.r.opt.DB.Drafts() || l.template() != nil
+	fitsOneTrip := !l.r.opt.DB.HasOptimisticTx() || l.template() != nil
 	return l.readyNap() != nil && fitsOneTrip && l.pace.isResumed() && !l.r.closed.Load()
 }

@@ -150,7 +150,7 @@ func TestCancellationHoldsAStepThatWouldShareItsPlansCommit(t *testing.T) {
 			plans++
 			if plans == 2 {
 				write(t, db, func(tx *outbox.Tx) error {
-					cancel := outbox.NewTicket{OrderID: "run", EffectType: "comanda.cancel", Payload: `{"run":"run"}`, Key: "stop"}
+					cancel := outbox.NewTicket{AggregateID: "run", EffectType: "comanda.cancel", Payload: `{"run":"run"}`, Key: "stop"}
 					_, err := tx.InsertTickets(cancel)
 					return err
 				})

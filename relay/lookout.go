@@ -102,7 +102,7 @@ func (o lookout) look(ctx context.Context, _ wake.Cause) wake.Next {
 
 // read returns the sleepers whose targets have pending tickets, and their outlooks. It reads nothing for the others.
 func (o lookout) read(ctx context.Context, sleepers []sleeper) (withTickets []sleeper, outlooks []outbox.Outlook, err error) {
-	err = o.r.opt.DB.ViewDraft(ctx, func(tx *outbox.Tx) error {
+	err = o.r.opt.DB.ViewOptimistic(ctx, func(tx *outbox.Tx) error {
 		hasTickets, err := o.r.targetsWithTickets(tx)
 		if err != nil {
 			return err

@@ -55,7 +55,7 @@ func (m *manyGateways) add(gateway string, n int) {
 			m.tickets++
 			order := fmt.Sprint("O-", m.tickets)
 			payload := fmt.Sprintf(`{"refs":{"gateway":%q}}`, gateway)
-			if _, err := tx.InsertTickets(outbox.NewTicket{OrderID: order, EffectType: "refund", Payload: payload, Key: outbox.Key("refund", order)}); err != nil {
+			if _, err := tx.InsertTickets(outbox.NewTicket{AggregateID: order, EffectType: "refund", Payload: payload, Key: outbox.Key("refund", order)}); err != nil {
 				return err
 			}
 		}

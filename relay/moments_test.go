@@ -15,11 +15,11 @@ import (
 func TestMomentsOfARefund(t *testing.T) {
 	testrun.Slow(t, "a file for each case")
 	failed := outbox.Reply{Evidence: outbox.Failed, Status: 200, Final: true}
-	happened := operator.TicketAct{Do: outbox.ActResolve, Happened: true}
+	happened := operator.TicketAction{Do: outbox.ActResolve, Happened: true}
 	for name, c := range map[string]struct {
 		replies []outbox.Reply
-		found   outbox.Knowledge
-		act     *operator.TicketAct
+		found   outbox.LookupResult
+		act     *operator.TicketAction
 		want    string
 	}{
 		"done at the second try":      {[]outbox.Reply{timedOut, keptSuccess}, outbox.Unclear, nil, "done"},

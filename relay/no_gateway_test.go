@@ -50,13 +50,13 @@ func TestRefundWithoutGatewayWaits(t *testing.T) {
 		s.passes(1, 0)
 		write(s.T, s.db, func(tx *outbox.Tx) error { return shop.In(tx).Book("", "stripe", listedRefund("re_9", "pi_1")) })
 		s.asks(book.AskInstead, book.AskInstead)
-		for _, do := range []book.Act{book.ActNo, book.ActYes} {
+		for _, do := range []book.Action{book.ActNo, book.ActYes} {
 			write(s.T, s.db, func(tx *outbox.Tx) error {
 				statement, err := shop.In(tx).Statement("P")
 				if err != nil {
 					return err
 				}
-				_, err = shop.In(tx).DoMoney(shop.MoneyAct{OrderID: "P", ID: string(do), Do: do, Question: statement.Questions[0].ID, Who: "ana"})
+				_, err = shop.In(tx).DoMoney(shop.MoneyAction{OrderID: "P", ID: string(do), Do: do, Question: statement.Questions[0].ID, Who: "ana"})
 				return err
 			})
 		}

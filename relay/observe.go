@@ -13,7 +13,7 @@ type Observer struct {
 	// is done, already_done, too_late, pending, retried, offline, dead, review, released, lost, or unsettled if the commit failed.
 	Settled func(target, outcome string, took time.Duration)
 	// Sent is one request to a target outside. Kind is "send", with an outcome that is a outbox.Evidence, or "lookup",
-	// with one that is a outbox.Knowledge.
+	// with one that is a outbox.LookupResult.
 	Sent func(target, kind, outcome string, took time.Duration)
 	// RunEnded reports the first end of a run, after its commit.
 	RunEnded func(runs.RunEnding)

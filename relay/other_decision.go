@@ -75,22 +75,22 @@ func (r *Runner) compare(ctx context.Context, claim outbox.Claim, t outbox.Ticke
 	if at == nil {
 		return comparison{}, nil
 	}
-	later := func(after time.Duration, last outbox.Why) comparison {
+	later := func(after time.Duration, last outbox.Reason) comparison {
 		detail := "this file was restored: waits until " + at.remote.Name + " has said whether this order was decided the other way before; "
-		waits := outbox.NewWhy(detail, outbox.CauseWaits, "kind", "other_decision", "target", at.remote.Name)
+		waits := outbox.NewReason(detail, outbox.CauseWaits, "kind", "other_decision", "target", at.remote.Name)
 		why := followedBy(outbox.WordedFor(other.promoted, waits), last)
 		return comparison{waits: true, wait: outbox.Requeue{WaitMS: min(after, r.opt.RetryMax).Milliseconds()}.For(why)}
 	}
 	if other.targetState == outbox.TargetPaused || other.targetState == outbox.TargetHeld {
-		return later(compareAgain(t), outbox.NewWhy("it is "+other.targetState, outbox.CauseLookup, "kind", "target_halted", "state", other.targetState)), nil
+		return later(compareAgain(t), outbox.NewReason("it is "+other.targetState, outbox.CauseLookup, "kind", "target_halted", "state", other.targetState)), nil
 	}
 	for _, o := range withLaterKeys(other.tickets) {
 		if at.noTimeLeft(ctx, claim) {
-			return later(time.Second, outbox.NewWhy("no time was left to ask", outbox.CauseLookup, "kind", "no_time")), nil
+			return later(time.Second, outbox.NewReason("no time was left to ask", outbox.CauseLookup, "kind", "no_time")), nil
 		}
 		o.Key = at.remote.Client.Key(o)
 		a := at.lookup(ctx, o)
-		switch a.Knowledge {
+		switch a.Lookup {
 		case outbox.Found, outbox.FoundPending:
 			return comparison{asked: true, found: true}, nil
 		case outbox.CouldNotAsk:

@@ -63,7 +63,7 @@ func (plannersRelay) Admit(tx *outbox.Tx, token string, t outbox.Ticket) (maySta
 	if err != nil {
 		return false, err
 	}
-	if why == (outbox.Why{}) {
+	if why == (outbox.Reason{}) {
 		return true, nil
 	}
 	_, err = shop.In(tx).StopFor(token, t, why)
@@ -85,7 +85,7 @@ func (p plannersRelay) StorePlans(ctx context.Context, planned ...runs.PlannedRu
 		return err
 	}
 	if !shared.isStored {
-		err = p.r.opt.DB.UpdateDraft(ctx, nil, storePlans)
+		err = p.r.opt.DB.UpdateOptimistic(ctx, nil, storePlans)
 		if err != nil {
 			return err
 		}

@@ -48,7 +48,7 @@ func withFlow(t *testing.T, steps []workflow.Step, change func(*testing.T, *Opti
 
 func (f flows) begin(key string, input any) {
 	write(f.T, f.db, func(tx *outbox.Tx) error {
-		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: key, EffectType: "flow", Payload: fmt.Sprint(input), Key: key})
+		_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: key, EffectType: "flow", Payload: fmt.Sprint(input), Key: key})
 		return err
 	})
 }
@@ -73,7 +73,7 @@ func (f flows) wantAfter(wait time.Duration, key, want string) {
 
 func (f flows) actOnFirstRun(do string) {
 	write(f.T, f.db, func(tx *outbox.Tx) error {
-		_, err := runs.In(tx).ActOnRun(1, runs.RunAct{Do: do, Who: "test"})
+		_, err := runs.In(tx).ActOnRun(1, runs.RunAction{Do: do, Who: "test"})
 		return err
 	})
 }
@@ -93,7 +93,7 @@ func (f flows) wantSentOnce(want int) {
 
 // failFirst gives the first n requests a reply.
 func (f flows) failFirst(n int, reply outbox.Reply) {
-	f.g.set(func(ctx context.Context, l outbox.Letter) outbox.Reply {
+	f.g.set(func(ctx context.Context, l outbox.Request) outbox.Reply {
 		sent, _ := f.sends()
 		if len(sent) <= n {
 			return reply
@@ -156,7 +156,7 @@ func TestRetriedElementsKeepToParallel(t *testing.T) {
 		f.wantAfter(time.Second+halfASecond, "run", "running refused")
 		for id := int64(2); id <= 4; id++ {
 			write(f.T, f.db, func(tx *outbox.Tx) error {
-				_, err := shop.Operator(tx).Act(id, operator.TicketAct{Do: outbox.ActRetry, Who: "test"})
+				_, err := shop.Operator(tx).Act(id, operator.TicketAction{Do: outbox.ActRetry, Who: "test"})
 				return err
 			})
 		}

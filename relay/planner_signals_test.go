@@ -32,7 +32,7 @@ func TestSignalDataIsCheckedOutsideTheWriteLock(t *testing.T) {
 	})
 	signal := func(key, data string) outbox.NewTicket {
 		payload := `{"run":"flow:1","signal":"paid","data":` + data + `}`
-		return outbox.NewTicket{OrderID: "A", EffectType: form.TicketSignal, Key: key, Payload: payload}
+		return outbox.NewTicket{AggregateID: "A", EffectType: form.TicketSignal, Key: key, Payload: payload}
 	}
 	write(t, db, func(tx *outbox.Tx) error {
 		_, err := tx.InsertTickets(signal("bad", `"one"`), signal("good", "1"))

@@ -35,7 +35,7 @@ func putRuns(t *testing.T, db *store.DB, prefix string, n int) {
 	var tickets []outbox.NewTicket
 	for i := range n {
 		name := fmt.Sprint(prefix, i)
-		tickets = append(tickets, outbox.NewTicket{OrderID: name, EffectType: "flow", Payload: "{}", Key: "flow:" + name})
+		tickets = append(tickets, outbox.NewTicket{AggregateID: name, EffectType: "flow", Payload: "{}", Key: "flow:" + name})
 	}
 	err := db.Update(t.Context(), func(tx *outbox.Tx) error {
 		_, err := tx.InsertTickets(tickets...)
@@ -84,9 +84,9 @@ const sqlWatchWrites = `CREATE TABLE writes (what text);
 func (s *templated) wantDraft(what, wantWrites string, work func()) {
 	s.Helper()
 	s.ask(`DELETE FROM writes`)
-	before := s.db.DraftCounts()
+	before := s.db.OptimisticCounts()
 	work()
-	after := s.db.DraftCounts()
+	after := s.db.OptimisticCounts()
 	before.Committed++
 	if after != before {
 		s.Errorf("%s: the drafts count %+v, want %+v", what, after, before)

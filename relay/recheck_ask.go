@@ -31,7 +31,7 @@ type answer struct {
 	denied     bool // the token may not read refunds
 	listed     bool // the gateway's list was read whole
 
-	found outbox.Knowledge // by a lookup
+	found outbox.LookupResult // by a lookup
 }
 
 func (a ask) request(ctx context.Context) answer {
@@ -81,14 +81,14 @@ func (a ask) lookUp(ctx context.Context) answer {
 	found := a.gateway.lookup(ctx, o)
 	another := found.Receipt != "" && o.Receipt != "" && found.Receipt != o.Receipt
 	switch {
-	case found.Knowledge == outbox.CouldNotAsk:
+	case found.Lookup == outbox.CouldNotAsk:
 		return answer{incomplete: true, trouble: "the lookup failed: " + found.Detail, away: true, retryAfter: found.RetryAfter}
-	case found.Knowledge == outbox.Unclear:
+	case found.Lookup == outbox.Unclear:
 		return answer{incomplete: true, trouble: "the lookup does not say: " + found.Detail}
 	case another:
 		return answer{incomplete: true, trouble: "the lookup finds " + found.Receipt + ", which is another refund"}
-	case found.Knowledge != outbox.FoundFailed:
-		return answer{found: found.Knowledge}
+	case found.Lookup != outbox.FoundFailed:
+		return answer{found: found.Lookup}
 	}
 	failure := book.Movement{Kind: book.Refunded, Teller: book.Gateway, State: book.Failed, Amount: a.refund.Amount, Key: o.Key, GatewayID: o.Receipt,
 		Says: "failed: " + found.Detail}
@@ -101,5 +101,5 @@ func (a ask) warn(ctx context.Context, misses int64, got answer) {
 		return
 	}
 	a.gateway.log.Warn("the gateway did not say whether this order's refunds still stand, and is asked again later",
-		"order_id", a.refund.Outgoing.OrderID, "why", a.gateway.veil(got.trouble))
+		"order_id", a.refund.Outgoing.AggregateID, "why", a.gateway.veil(got.trouble))
 }

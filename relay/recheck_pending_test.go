@@ -65,7 +65,7 @@ func TestPendingRefundIsFollowedUntilItEnds(t *testing.T) {
 		s.remote.PendingFor = day
 		s.refunded()
 		s.g.lookup = func(context.Context, string) outbox.Finding {
-			return outbox.Finding{Knowledge: outbox.FoundPending}
+			return outbox.Finding{Lookup: outbox.FoundPending}
 		}
 		s.checks(5)
 		s.asks("unfinished")

@@ -126,7 +126,7 @@ func TestRefundIsCheckedWhileItCanFail(t *testing.T) {
 		s.passAfter(5 * time.Minute)
 		s.want(1, "done", "", 1)
 		s.g.lookup = func(context.Context, string) outbox.Finding {
-			return outbox.Finding{Knowledge: outbox.FoundFailed}
+			return outbox.Finding{Lookup: outbox.FoundFailed}
 		}
 		s.passAfter(6 * time.Hour)
 		s.want(1, "review", "it has failed after all", 1)

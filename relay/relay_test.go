@@ -82,7 +82,7 @@ func put(t *testing.T, db *store.DB, n int) {
 	err := db.Update(t.Context(), func(tx *outbox.Tx) error {
 		for i := 1; i <= n; i++ {
 			order := fmt.Sprintf("O-%d", i)
-			if _, err := tx.InsertTickets(outbox.NewTicket{OrderID: order, EffectType: "test", Payload: "{}", Key: outbox.Key("test", order)}); err != nil {
+			if _, err := tx.InsertTickets(outbox.NewTicket{AggregateID: order, EffectType: "test", Payload: "{}", Key: outbox.Key("test", order)}); err != nil {
 				return err
 			}
 		}
@@ -183,7 +183,7 @@ func TestPoisonParksOneTicket(t *testing.T) {
 	put(t, db, 5)
 	setTicket(t, db, `effect_type = 'nobody'`, 4)
 	r := newRunner(t, db, func(_ context.Context, w outbox.Work) error {
-		switch w.OrderID {
+		switch w.AggregateID {
 		case "O-2":
 			panic("poison")
 		case "O-3":

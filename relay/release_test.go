@@ -33,7 +33,7 @@ func duringDeployment(t *testing.T, story func(d deployment)) {
 func (d deployment) add(aggregate, name string, notBefore time.Time) {
 	d.Helper()
 	write(d.T, d.db, func(tx *outbox.Tx) error {
-		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: aggregate, EffectType: "test", Payload: "{}", Key: "test:" + name, NotBefore: notBefore})
+		_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: aggregate, EffectType: "test", Payload: "{}", Key: "test:" + name, NotBefore: notBefore})
 		return err
 	})
 }
@@ -71,7 +71,7 @@ func (d deployment) act(id int64, do string) {
 		if err != nil {
 			return err
 		}
-		_, err = shop.Operator(tx).Act(id, operator.TicketAct{Do: do, Reason: "a test", Who: "ana", Seen: t.Version()})
+		_, err = shop.Operator(tx).Act(id, operator.TicketAction{Do: do, Reason: "a test", Who: "ana", Seen: t.Version()})
 		return err
 	})
 }

@@ -14,10 +14,10 @@ import (
 type Client interface {
 	// Letter builds a ticket's request. After a *outbox.Unprepared it is tried again; any other error sends the
 	// ticket to review.
-	Letter(ctx context.Context, o outbox.Outgoing) (outbox.Letter, error)
+	Letter(ctx context.Context, o outbox.Outgoing) (outbox.Request, error)
 	// Key is the key that Letter would give the ticket. It makes no request.
 	Key(o outbox.Outgoing) string
-	Send(ctx context.Context, l outbox.Letter) outbox.Reply
+	Send(ctx context.Context, l outbox.Request) outbox.Reply
 	// Lookup asks what has become of a ticket's key.
 	Lookup(ctx context.Context, o outbox.Outgoing) outbox.Finding
 }
@@ -73,7 +73,7 @@ type Remote struct {
 	// Template is nil unless the client's letters differ only in a plain key and the body, and the effect's Check accepts any
 	// JSON that such a body can be made of. On PostgreSQL the claim then stores them by itself, which saves two round trips.
 	// A function's Check may refuse more, since it then runs before the call.
-	Template *outbox.Letter
+	Template *outbox.Request
 
 	// LettersAskNothing says that the client's Letter makes no request. It may then run before its ticket has a worker, so
 	// the tickets of an at-least-once effect can be prefetched.

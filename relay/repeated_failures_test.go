@@ -81,7 +81,7 @@ func failForAMinute(t *testing.T, ill map[crashdisk.Kind]int32) {
 		})
 		put(t, db, 3)
 		if err := db.Update(t.Context(), func(tx *outbox.Tx) error {
-			_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "L", EffectType: "lab", Payload: "{}", Key: outbox.Key("lab", "L")})
+			_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "L", EffectType: "lab", Payload: "{}", Key: outbox.Key("lab", "L")})
 			return err
 		}); err != nil {
 			t.Fatal(err)
@@ -135,7 +135,7 @@ func TestEvidenceOutlastsASickDisk(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer other.Close()
-		g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
+		g.set(func(_ context.Context, l outbox.Request) outbox.Reply {
 			if err := other.Update(t.Context(), (*outbox.Tx).Touch); err != nil { // what db has read so far counts no more
 				t.Error(err)
 			}

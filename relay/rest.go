@@ -15,11 +15,11 @@ const (
 // restAfter is how long the loop should rest after a local pass that began at the given time.
 func (r *Runner) restAfter(began time.Time, pass Tally) time.Duration {
 	hasBacklog := pass.Claimed == r.opt.Batch
-	if hasBacklog || !r.opt.DB.DraftAcceptedSince(began) {
+	if hasBacklog || !r.opt.DB.OptimisticAcceptSince(began) {
 		return 0
 	}
 	longest := longestRestOnFile
-	if r.opt.DB.Drafts() {
+	if r.opt.DB.HasOptimisticTx() {
 		longest = longestRest
 	}
 	return min(restPerWork*time.Since(began), longest)

@@ -17,7 +17,7 @@ import (
 // ordersDuringFirst is an effect during whose first ticket another one is accepted, as an order's would be.
 func ordersDuringFirst(db *store.DB) func(context.Context, outbox.Work) error {
 	return func(ctx context.Context, w outbox.Work) error {
-		if w.OrderID != "O-1" {
+		if w.AggregateID != "O-1" {
 			return nil
 		}
 		return acceptOrder(ctx, db, "later")
@@ -25,8 +25,8 @@ func ordersDuringFirst(db *store.DB) func(context.Context, outbox.Work) error {
 }
 
 func acceptOrder(ctx context.Context, db *store.DB, id string) error {
-	return db.AcceptDraft(ctx, nil, func(tx *outbox.Tx) error {
-		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: id, EffectType: "test", Payload: "{}", Key: outbox.Key("test", id)})
+	return db.AcceptOptimistic(ctx, nil, func(tx *outbox.Tx) error {
+		_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: id, EffectType: "test", Payload: "{}", Key: outbox.Key("test", id)})
 		return err
 	})
 }
@@ -38,9 +38,9 @@ func TestStreamIsBatchedAndIsolatedOrderIsNot(t *testing.T) {
 		db := openFile(t)
 		var acceptedAt sync.Map
 		slowEffect := func(_ context.Context, w outbox.Work) error {
-			at, _ := acceptedAt.Load(w.OrderID)
+			at, _ := acceptedAt.Load(w.AggregateID)
 			if waited := time.Since(at.(time.Time)); waited > longestRestOnFile+effectTakes {
-				t.Errorf("%s has waited %v, longer than a pass and a rest", w.OrderID, waited)
+				t.Errorf("%s has waited %v, longer than a pass and a rest", w.AggregateID, waited)
 			}
 			time.Sleep(effectTakes)
 			return nil

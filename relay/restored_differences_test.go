@@ -91,7 +91,7 @@ func (s *restoredShop) enterAll(subject string, want int) {
 func (s *restoredShop) noteCash(order, id, amount string) {
 	s.Helper()
 	s.do(func(tx *outbox.Tx) error {
-		_, err := shop.In(tx).DoMoney(shop.MoneyAct{OrderID: order, ID: id, Do: book.ActNote, Amount: amount, Way: book.ByCash})
+		_, err := shop.In(tx).DoMoney(shop.MoneyAction{OrderID: order, ID: id, Do: book.ActNote, Amount: amount, Way: book.ByCash})
 		return err
 	})
 }
@@ -118,7 +118,7 @@ func (s *restoredShop) lastTicketSays(order, want string) int64 {
 func (s *restoredShop) release(ticket int64) {
 	s.Helper()
 	s.do(func(tx *outbox.Tx) error {
-		_, err := shop.Operator(tx).Act(ticket, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true, Who: "ana"})
+		_, err := shop.Operator(tx).Act(ticket, operator.TicketAction{Do: outbox.ActRetry, SendAgain: true, Who: "ana"})
 		return err
 	})
 }
@@ -160,17 +160,17 @@ func TestRestoreKeepsRefundsFromPayingNotedCashAgain(t *testing.T) {
 func TestRetryForAnotherReasonReleasesNoDifference(t *testing.T) {
 	s := newComparedShop(t)
 	s.refuse("O")
-	s.g.set(func(context.Context, outbox.Letter) outbox.Reply { return rejected })
+	s.g.set(func(context.Context, outbox.Request) outbox.Reply { return rejected })
 	s.drain()
 	backup := s.backUp()
 	s.noteCash("O", "cash", "730")
 	s.goBackTo(backup)
-	s.g.set(func(_ context.Context, l outbox.Letter) outbox.Reply { return s.g.perform(l) })
+	s.g.set(func(_ context.Context, l outbox.Request) outbox.Reply { return s.g.perform(l) })
 	s.g.forget()
 	s.catchUp()
 	ticket := s.ticketOf("O")
 	s.do(func(tx *outbox.Tx) error {
-		_, err := shop.Operator(tx).Act(ticket, operator.TicketAct{Do: outbox.ActResolve, Reason: "not made", ThenRetry: true})
+		_, err := shop.Operator(tx).Act(ticket, operator.TicketAction{Do: outbox.ActResolve, Reason: "not made", ThenRetry: true})
 		return err
 	})
 	s.drain()
@@ -186,7 +186,7 @@ func TestRestoreHoldsAnOrderThatIsDecidedOtherwise(t *testing.T) {
 	s.accept("alike")
 	s.refuse("refused")
 	s.refuse("refused alike")
-	s.money(shop.MoneyAct{OrderID: "cancelled", Do: book.ActCancel, Wait: 1 << 50})
+	s.money(shop.MoneyAction{OrderID: "cancelled", Do: book.ActCancel, Wait: 1 << 50})
 	s.goBackTo(backup)
 	s.refuse("accepted")
 	s.goBackTo(backup) // the file in between has refused it, and that does not count
@@ -205,9 +205,9 @@ func TestRestoreHoldsAnOrderThatIsDecidedOtherwise(t *testing.T) {
 	s.lastTicketSays("refused", "this order was refused")
 	s.lastTicketSays("cancelled", "this order was cancelled")
 
-	s.money(shop.MoneyAct{OrderID: "cancelled", Do: book.ActCancel, Wait: 1 << 50})
+	s.money(shop.MoneyAction{OrderID: "cancelled", Do: book.ActCancel, Wait: 1 << 50})
 	s.has("cancelled", "discarded, pending, back 0.00, 2 A")
-	s.money(shop.MoneyAct{OrderID: "refused", Do: book.ActNo})
+	s.money(shop.MoneyAction{OrderID: "refused", Do: book.ActNo})
 	s.release(s.lastTicketSays("accepted", "this order was accepted"))
 	s.drain()
 	s.sent("refund:accepted", "refund:refused alike")
@@ -229,7 +229,7 @@ func TestMoneyThatArrivesAgainIsEnteredOnce(t *testing.T) {
 	s.refuse("succeeds")
 	s.refuse("paid in cash")
 	backup := s.backUp()
-	s.money(shop.MoneyAct{OrderID: "paid in cash", Do: book.ActPaid, Return: "refund:paid in cash", Way: book.ByCash})
+	s.money(shop.MoneyAction{OrderID: "paid in cash", Do: book.ActPaid, Return: "refund:paid in cash", Way: book.ByCash})
 	for _, order := range orders[:3] {
 		s.noteCash(order, "first", "100")
 	}
@@ -238,7 +238,7 @@ func TestMoneyThatArrivesAgainIsEnteredOnce(t *testing.T) {
 	s.do(func(tx *outbox.Tx) error {
 		m, err := shop.In(tx).Statement("struck")
 		if err == nil {
-			_, err = shop.In(tx).DoMoney(shop.MoneyAct{OrderID: "struck", ID: "strike", Do: book.ActStrike, Refund: m.Refunds[0].ID})
+			_, err = shop.In(tx).DoMoney(shop.MoneyAction{OrderID: "struck", ID: "strike", Do: book.ActStrike, Refund: m.Refunds[0].ID})
 		}
 		return err
 	})
@@ -394,7 +394,7 @@ func TestNothingIsPaidByHandBesideLostMoney(t *testing.T) {
 			return err
 		},
 		"a return that waits": func(tx *outbox.Tx) error {
-			_, err := shop.In(tx).DoMoney(shop.MoneyAct{OrderID: "refused", ID: "again", Do: book.ActPaid, Return: "refund:refused", Amount: "270", Way: book.ByTransfer})
+			_, err := shop.In(tx).DoMoney(shop.MoneyAction{OrderID: "refused", ID: "again", Do: book.ActPaid, Return: "refund:refused", Amount: "270", Way: book.ByTransfer})
 			return err
 		},
 	}
@@ -416,7 +416,7 @@ func TestStrikeAfterTheBackupIsEnteredAgain(t *testing.T) {
 			if err != nil {
 				return err
 			}
-			_, err = shop.In(tx).DoMoney(shop.MoneyAct{OrderID: order, ID: "strike", Do: book.ActStrike, Refund: its.Refunds[0].ID})
+			_, err = shop.In(tx).DoMoney(shop.MoneyAction{OrderID: order, ID: "strike", Do: book.ActStrike, Refund: its.Refunds[0].ID})
 			return err
 		})
 	}
@@ -469,7 +469,7 @@ func lostPart(t *testing.T) *restoredShop {
 func TestIDOfALostRefundIsRefusedForAnotherAmount(t *testing.T) {
 	s := lostPart(t)
 	cancellation := s.db.Update(s.Context(), func(tx *outbox.Tx) error {
-		_, err := shop.In(tx).DoMoney(shop.MoneyAct{OrderID: "order", ID: "8", Do: book.ActCancel})
+		_, err := shop.In(tx).DoMoney(shop.MoneyAction{OrderID: "order", ID: "8", Do: book.ActCancel})
 		return err
 	})
 	for _, err := range []error{cancellation, s.tryPart("8", "50")} {
@@ -500,16 +500,16 @@ func TestLookupOfALostRefundFinishesNoOtherAmount(t *testing.T) {
 	s.has("order", "done, review, back 730.00")
 	ticket := s.lastTicketSays("order", "730.00 MXN")
 
-	act := func(a operator.TicketAct) error {
+	act := func(a operator.TicketAction) error {
 		return s.db.Update(s.Context(), func(tx *outbox.Tx) error { _, err := shop.Operator(tx).Act(ticket, a); return err })
 	}
-	if err := act(operator.TicketAct{Do: outbox.ActResolve, Reason: "another refund"}); err != nil {
+	if err := act(operator.TicketAction{Do: outbox.ActResolve, Reason: "another refund"}); err != nil {
 		t.Fatal(err)
 	}
-	if err := act(operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}); err == nil || !strings.Contains(err.Error(), "another id") {
+	if err := act(operator.TicketAction{Do: outbox.ActRetry, SendAgain: true}); err == nil || !strings.Contains(err.Error(), "another id") {
 		t.Errorf("a confirmed retry under the spent key has the error %v", err)
 	}
-	if err := errors.Join(act(operator.TicketAct{Do: outbox.ActDiscard, Reason: "another refund"}), s.tryPart("9", "50")); err != nil {
+	if err := errors.Join(act(operator.TicketAction{Do: outbox.ActDiscard, Reason: "another refund"}), s.tryPart("9", "50")); err != nil {
 		t.Fatal(err)
 	}
 	s.drain()

@@ -73,11 +73,11 @@ func (s *restoredShop) decide(id, decision string, t outbox.NewTicket) {
 }
 
 func (s *restoredShop) refuse(id string) {
-	s.decide(id, outbox.LedgerRefund, outbox.NewTicket{OrderID: id, EffectType: outbox.TicketIssueRefund, Payload: shop.RefundPayload("1000.00", "MXN"), Key: "refund:" + id})
+	s.decide(id, outbox.LedgerRefund, outbox.NewTicket{AggregateID: id, EffectType: outbox.TicketIssueRefund, Payload: shop.RefundPayload("1000.00", "MXN"), Key: "refund:" + id})
 }
 
 func (s *restoredShop) accept(id string) {
-	s.decide(id, outbox.LedgerInventory, outbox.NewTicket{OrderID: id, EffectType: outbox.TicketInventorySync, Payload: `{"sku":"A","quantity":2}`, Key: "inventory:" + id + ":A"})
+	s.decide(id, outbox.LedgerInventory, outbox.NewTicket{AggregateID: id, EffectType: outbox.TicketInventorySync, Payload: `{"sku":"A","quantity":2}`, Key: "inventory:" + id + ":A"})
 }
 
 func (s *restoredShop) part(order, id string, way book.Way) {
@@ -87,7 +87,7 @@ func (s *restoredShop) part(order, id string, way book.Way) {
 	})
 }
 
-func (s *restoredShop) money(a shop.MoneyAct) {
+func (s *restoredShop) money(a shop.MoneyAction) {
 	s.Helper()
 	a.ID = string(a.Do)
 	s.do(func(tx *outbox.Tx) error { _, err := shop.In(tx).DoMoney(a); return err })
@@ -211,12 +211,12 @@ func TestRefundsOfTheGapWaitForTheCatchUp(t *testing.T) {
 	s.has("made", "done, back 1000.00")
 	s.awaiting("5 refunds, 5000.00 MXN in all")
 
-	s.money(shop.MoneyAct{OrderID: "cash", Do: book.ActPaid, Return: "refund:cash", Way: book.ByCash})
-	s.money(shop.MoneyAct{OrderID: "outside", Do: book.ActNote, Amount: "1000", Way: book.ByTransfer})
+	s.money(shop.MoneyAction{OrderID: "cash", Do: book.ActPaid, Return: "refund:cash", Way: book.ByCash})
+	s.money(shop.MoneyAction{OrderID: "outside", Do: book.ActNote, Amount: "1000", Way: book.ByTransfer})
 	s.do(func(tx *outbox.Tx) error {
 		m, err := shop.In(tx).Statement("urgent")
 		if err == nil {
-			_, err = shop.Operator(tx).Act(m.Returns[0].TicketID, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true})
+			_, err = shop.Operator(tx).Act(m.Returns[0].TicketID, operator.TicketAction{Do: outbox.ActRetry, SendAgain: true})
 		}
 		return err
 	})
@@ -287,7 +287,7 @@ func TestRefundWithAQuestionIsLookedUpAfterARestore(t *testing.T) {
 	s := newRestoredShop(t, "refund")
 	for _, order := range []string{"made", "open"} {
 		s.refuse(order)
-		s.money(shop.MoneyAct{OrderID: order, Do: book.ActNote, Amount: "100", Way: book.ByTransfer})
+		s.money(shop.MoneyAction{OrderID: order, Do: book.ActNote, Amount: "100", Way: book.ByTransfer})
 	}
 	s.has("open", "review, back 100.00, instead?")
 	s.restore()
@@ -313,7 +313,7 @@ func TestUncollectedRefundWaitsForItsPaymentAfterARestore(t *testing.T) {
 		if o.Refs()["payment"] != "" {
 			return nil
 		}
-		if o.OrderID == "meanwhile" {
+		if o.AggregateID == "meanwhile" {
 			report("meanwhile", `{"payment":"pi_1"}`, collected)
 		}
 		return errors.New("its order names no payment id")
@@ -369,7 +369,7 @@ func TestRefundOfAnOldOrderThatIsTakenBackAfterTheCatchUpIsHeld(t *testing.T) {
 	s.accept("sold out")
 	s.restore()
 	s.catchUp()
-	s.g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
+	s.g.set(func(_ context.Context, l outbox.Request) outbox.Reply {
 		if strings.HasPrefix(l.Key, "inventory:") {
 			return rejected
 		}
@@ -415,7 +415,7 @@ func TestRefundThatWasNotMadeMeetsTheLimitAgain(t *testing.T) {
 	testrun.Slow(t, "restores a backup")
 	s := newRestoredShop(t, "refund")
 	s.limits = []shop.Limit{{Text: "500 MXN/hour", Most: big.NewRat(500, 1), Currency: "MXN", Within: time.Hour}}
-	act := func(a operator.TicketAct) {
+	act := func(a operator.TicketAction) {
 		s.do(func(tx *outbox.Tx) error {
 			m, err := shop.In(tx).Statement("big")
 			if err == nil {
@@ -429,9 +429,9 @@ func TestRefundThatWasNotMadeMeetsTheLimitAgain(t *testing.T) {
 	s.drain()
 	s.restore()
 	s.catchUp()
-	act(operator.TicketAct{Do: outbox.ActResolve, Reason: "not made", ThenRetry: true})
+	act(operator.TicketAction{Do: outbox.ActResolve, Reason: "not made", ThenRetry: true})
 	s.sent()
-	act(operator.TicketAct{Do: outbox.ActRetry, SendAgain: true})
+	act(operator.TicketAction{Do: outbox.ActRetry, SendAgain: true})
 	s.sent("refund:big")
 }
 
@@ -459,7 +459,7 @@ func TestOrderOfTheGapThatWasDecidedTheOtherWay(t *testing.T) {
 			s.accept("refunded")
 			s.accept("same")
 			s.g.lookup = func(context.Context, string) outbox.Finding {
-				return outbox.Finding{Knowledge: outbox.CouldNotAsk}
+				return outbox.Finding{Lookup: outbox.CouldNotAsk}
 			}
 			if len(real) == 1 {
 				s.drain()
@@ -477,7 +477,7 @@ func TestOrderOfTheGapThatWasDecidedTheOtherWay(t *testing.T) {
 			}
 			s.has("delivered", "review, back 0.00, heldother_decision?")
 			s.sent("inventory:same:A")
-			s.money(shop.MoneyAct{OrderID: "delivered", Do: book.ActNo})
+			s.money(shop.MoneyAction{OrderID: "delivered", Do: book.ActNo})
 			s.drain()
 			s.sent("inventory:same:A", "refund:delivered")
 		})
@@ -491,7 +491,7 @@ func TestLookUpOfTheOtherDecisionSlowsDown(t *testing.T) {
 	s.restore()
 	s.accept("O")
 	s.g.lookup = func(context.Context, string) outbox.Finding {
-		return outbox.Finding{Knowledge: outbox.CouldNotAsk}
+		return outbox.Finding{Lookup: outbox.CouldNotAsk}
 	}
 	remote := remoteOf(s.g)
 	remote.Name, remote.CanLookup = "refund", true
@@ -525,7 +525,7 @@ func TestLineThatWaitsForTheOtherDecisionBlocksNoOther(t *testing.T) {
 	s.catchUp()
 	s.accept("new")
 	s.g.lookup = func(context.Context, string) outbox.Finding {
-		return outbox.Finding{Knowledge: outbox.CouldNotAsk}
+		return outbox.Finding{Lookup: outbox.CouldNotAsk}
 	}
 	remote := remoteOf(s.g)
 	remote.Name = "refund"
@@ -587,18 +587,18 @@ func TestRefundsThatTheReplacedFileClosedStayClosed(t *testing.T) {
 
 	s.refuse("repeated")
 	s.refuse("repeated late")
-	s.money(shop.MoneyAct{OrderID: "repeated late", Do: book.ActGiveUp, Return: "refund:repeated late"})
+	s.money(shop.MoneyAction{OrderID: "repeated late", Do: book.ActGiveUp, Return: "refund:repeated late"})
 	s.part("younger", "R", book.ByCash)
 	s.do(func(tx *outbox.Tx) error { _, err := shop.In(tx).UndoPart("undone", "R", "ana"); return err })
-	s.money(shop.MoneyAct{OrderID: "given up", Do: book.ActGiveUp, Return: "R"})
-	s.money(shop.MoneyAct{OrderID: "cash", Do: book.ActPaid, Return: "refund:cash", Way: book.ByCash})
-	s.money(shop.MoneyAct{OrderID: "repeated", Do: book.ActPaid, Return: "refund:repeated", Way: book.ByCash})
-	s.money(shop.MoneyAct{OrderID: "partly", Do: book.ActPaid, Return: "refund:partly", Way: book.ByCash, Amount: "400"})
+	s.money(shop.MoneyAction{OrderID: "given up", Do: book.ActGiveUp, Return: "R"})
+	s.money(shop.MoneyAction{OrderID: "cash", Do: book.ActPaid, Return: "refund:cash", Way: book.ByCash})
+	s.money(shop.MoneyAction{OrderID: "repeated", Do: book.ActPaid, Return: "refund:repeated", Way: book.ByCash})
+	s.money(shop.MoneyAction{OrderID: "partly", Do: book.ActPaid, Return: "refund:partly", Way: book.ByCash, Amount: "400"})
 	atDashboard := func(tx *outbox.Tx) error {
 		return shop.In(tx).Book("instead", "gateway", book.Report{Movements: []book.Movement{{Kind: book.Refunded, Teller: book.Gateway, State: book.Done, Amount: "1000.00", GatewayID: "re_1"}}})
 	}
 	s.do(atDashboard)
-	s.money(shop.MoneyAct{OrderID: "instead", Do: book.ActYes})
+	s.money(shop.MoneyAction{OrderID: "instead", Do: book.ActYes})
 
 	for range 2 { // the second restore replaces a file that still waits for the repeated order
 		if done := s.replaceBy(backup, func(string) {}); len(done.Closed) != 8 || done.Unread != "" {
@@ -629,7 +629,7 @@ func TestRefundsWaitIfTheReplacedFileCannotBeRead(t *testing.T) {
 	s := newRestoredShop(t, "refund")
 	s.refuse("cash")
 	backup := s.backUp()
-	s.money(shop.MoneyAct{OrderID: "cash", Do: book.ActPaid, Return: "refund:cash", Way: book.ByCash})
+	s.money(shop.MoneyAction{OrderID: "cash", Do: book.ActPaid, Return: "refund:cash", Way: book.ByCash})
 	done := s.replaceBy(backup, func(path string) {
 		if err := os.Truncate(path, 8192); err != nil {
 			t.Fatal(err)

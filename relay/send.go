@@ -46,7 +46,7 @@ type job struct {
 	resultOfNull     string // what that keeps of a response without JSON
 
 	// Set by readFirst.
-	letter outbox.Letter // empty if an earlier try has frozen one
+	letter outbox.Request // empty if an earlier try has frozen one
 	wait   wait
 	reads  reads
 
@@ -159,7 +159,7 @@ func (l *lane) carry(ctx context.Context, j *job) (sum Tally) {
 	defer func() {
 		if p := recover(); p != nil {
 			l.log.Error("sending panicked", "id", j.ticket.ID, "panic", p, "stack", string(debug.Stack()))
-			why := outbox.NewWhy(fmt.Sprintf("sending it panicked: %v", p), outbox.CauseEffectFailed, "kind", "send_panicked", "error", fmt.Sprint(p))
+			why := outbox.NewReason(fmt.Sprintf("sending it panicked: %v", p), outbox.CauseEffectFailed, "kind", "send_panicked", "error", fmt.Sprint(p))
 			parked := l.parkAs(j, "panicked", why)
 			sum = l.report(j, parked, began)
 		}

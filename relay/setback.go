@@ -10,18 +10,18 @@ import (
 
 // patience is for tickets whose write the file refuses: pauses of 1, 2, 4, 8 and 16 s, then review. Unlike a target's
 // outage such a fault seldom ends by itself, so the retry settings can only shorten this.
-func (o Options) patience() outbox.Patience {
-	return outbox.Patience{First: min(time.Second, o.RetryBase), Tries: int64(min(6, o.RetryBudget))}
+func (o Options) patience() outbox.RetryPolicy {
+	return outbox.RetryPolicy{First: min(time.Second, o.RetryBase), Tries: int64(min(6, o.RetryBudget))}
 }
 
 // setBack gives a claimed ticket whose write has failed a pause, or parks it, and returns its outcome.
 func (r *Runner) setBack(token string, id int64, cause error) (outcome string, err error) {
-	fate, err := r.opt.DB.SetBack(context.Background(), outbox.Setback{Ticket: id, Token: token, Cause: cause}, r.opt.patience())
+	fate, err := r.opt.DB.SetBack(context.Background(), outbox.WriteFailure{Ticket: id, Token: token, Cause: cause}, r.opt.patience())
 	return string(fate), err
 }
 
 // logSetback logs a ticket that a claim could not take or free.
-func (r *Runner) logSetback(s outbox.Setback, fate outbox.Fate) {
+func (r *Runner) logSetback(s outbox.WriteFailure, fate outbox.Outcome) {
 	r.opt.Log.Error("ticket not claimed", "id", s.Ticket, "outcome", string(fate), "error", s.Cause)
 }
 

@@ -153,7 +153,7 @@ func TestRowThatTakesNoWrite(t *testing.T) {
 			}
 			outside(t, db, pgtest.DropTrigger("own"))
 			time.Sleep(time.Minute)
-			(&outbox.RailCheck{DB: db.DB}).ForgetEnded(t.Context())
+			(&outbox.IndexCheck{DB: db.DB}).ForgetEnded(t.Context())
 			if c := counts(t, db); c.Done != 3 || len(db.SkippedTickets()) > 0 {
 				t.Errorf("%s: %+v, skipped %+v after the trigger was dropped", state, c, db.SkippedTickets())
 			}

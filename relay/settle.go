@@ -94,7 +94,7 @@ func (r *Runner) settleSome(b *batch, results []result) error {
 	giveUp := time.Now().Add(settleFor)
 	for {
 		var settled []settlement
-		err := r.opt.DB.UpdateDraft(context.Background(), nil, func(tx *outbox.Tx) (err error) {
+		err := r.opt.DB.UpdateOptimistic(context.Background(), nil, func(tx *outbox.Tx) (err error) {
 			settled, err = r.write(tx, b, results)
 			return err
 		})
@@ -227,7 +227,7 @@ func (r *Runner) writeOne(tx *outbox.Tx, token string, res result, did map[int64
 	}
 	budgetSpent := res.ticket.Failures+1 >= int64(r.opt.RetryBudget)
 	if budgetSpent {
-		why := outbox.NewWhy(fmt.Sprintf("failed %d times, last: ", r.opt.RetryBudget), outbox.CauseEffectFailed, "kind", "gave_up", "times", fmt.Sprint(r.opt.RetryBudget))
+		why := outbox.NewReason(fmt.Sprintf("failed %d times, last: ", r.opt.RetryBudget), outbox.CauseEffectFailed, "kind", "gave_up", "times", fmt.Sprint(r.opt.RetryBudget))
 		ours, err := tx.ReviewFor(token, res.ticket.ID, "gave up", followedBy(why, whyOf(res.err)))
 		return orLost(ours, outcomeReview), err
 	}

@@ -70,7 +70,7 @@ func (s *testShop) want(status, sent string) {
 	}
 }
 
-func (s *testShop) act(a operator.TicketAct) {
+func (s *testShop) act(a operator.TicketAction) {
 	s.Helper()
 	a.Who, a.LedgerType = "ana", "test"
 	write(s.T, s.db, func(tx *outbox.Tx) error { _, err := shop.Operator(tx).Act(2, a); return err })
@@ -78,7 +78,7 @@ func (s *testShop) act(a operator.TicketAct) {
 
 // answers has the gateway give these replies to ticket 2's first key, the last one for ever. It performs any other key.
 func (s *testShop) answers(replies ...outbox.Reply) {
-	s.g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
+	s.g.set(func(_ context.Context, l outbox.Request) outbox.Reply {
 		if l.Key != "test:O-2" {
 			return s.g.perform(l)
 		}
@@ -89,13 +89,13 @@ func (s *testShop) answers(replies ...outbox.Reply) {
 }
 
 // finds gives the target a lookup with this finding for ticket 2.
-func (s *testShop) finds(k outbox.Knowledge) {
+func (s *testShop) finds(k outbox.LookupResult) {
 	s.remote.CanLookup = true
 	s.g.lookup = func(_ context.Context, key string) outbox.Finding {
 		if key == "test:O-1" {
-			return outbox.Finding{Knowledge: outbox.Found}
+			return outbox.Finding{Lookup: outbox.Found}
 		}
-		return outbox.Finding{Knowledge: k, Unreachable: k == outbox.CouldNotAsk, Detail: string(k)}
+		return outbox.Finding{Lookup: k, Unreachable: k == outbox.CouldNotAsk, Detail: string(k)}
 	}
 }
 

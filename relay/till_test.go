@@ -39,7 +39,7 @@ func (g *listingGateway) List(_ context.Context, o outbox.Outgoing) shop.Listing
 	}
 	rows := slices.Clone(g.byHand)
 	for key := range g.did {
-		if !strings.Contains(key, ":"+o.OrderID+":") {
+		if !strings.Contains(key, ":"+o.AggregateID+":") {
 			continue
 		}
 		row := listedRefund("rf_"+key, o.Refs()["payment"])
@@ -169,7 +169,7 @@ func (s *till) offline() bool {
 
 // losesAnswers has the gateway carry out each send without an answer.
 func (s *till) losesAnswers() {
-	s.g.set(func(_ context.Context, l outbox.Letter) outbox.Reply {
+	s.g.set(func(_ context.Context, l outbox.Request) outbox.Reply {
 		s.g.perform(l)
 		return timedOut
 	})

@@ -25,7 +25,7 @@ func TestSleepInTheMiddleOfASend(t *testing.T) {
 		db, g := openRemoteBy(t, boot, "test"), newGateway()
 		put(t, db, 1)
 		var why error
-		g.set(func(ctx context.Context, _ outbox.Letter) outbox.Reply {
+		g.set(func(ctx context.Context, _ outbox.Request) outbox.Reply {
 			<-ctx.Done()
 			why = context.Cause(ctx)
 			return timedOut

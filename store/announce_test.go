@@ -35,7 +35,7 @@ func TestActsNotifyOtherProcesses(t *testing.T) {
 	var ticket outbox.Ticket
 	onTicket := func(do string) func(*outbox.Tx) error {
 		return func(tx *outbox.Tx) error {
-			_, err := shop.Operator(tx).Act(ticket.ID, operator.TicketAct{Do: do, Who: "ana", Reason: "a test"})
+			_, err := shop.Operator(tx).Act(ticket.ID, operator.TicketAction{Do: do, Who: "ana", Reason: "a test"})
 			return err
 		}
 	}
@@ -44,7 +44,7 @@ func TestActsNotifyOtherProcesses(t *testing.T) {
 		act          func(*outbox.Tx) error
 	}{
 		{name: "a new ticket", act: func(tx *outbox.Tx) (err error) {
-			ticket, _, err = shop.Operator(tx).AddTicket(outbox.NewTicket{OrderID: "A", EffectType: "mail", Payload: "{}", Key: "mail:A"}, "ana")
+			ticket, _, err = shop.Operator(tx).AddTicket(outbox.NewTicket{AggregateID: "A", EffectType: "mail", Payload: "{}", Key: "mail:A"}, "ana")
 			return err
 		}},
 		{name: "a retry", before: `UPDATE outbox SET status = 'dead', processed_at = now_ms()`, act: onTicket(outbox.ActRetry)},

@@ -37,7 +37,7 @@ func TestYesOverrulesACopy(t *testing.T) {
 			c.part("b", "300")
 			c.shopSays(report)
 			c.wants("back 300, owed 300, left 400 | inventory:A pending; part_refund:a done 300; part_refund:b review 300; instead?")
-			c.act(shop.MoneyAct{Do: book.ActYes})
+			c.act(shop.MoneyAction{Do: book.ActYes})
 			c.wants("back 600, owed 0, left 400 | inventory:A pending; part_refund:a done 300; part_refund:b done 300;")
 		})
 	}
@@ -48,7 +48,7 @@ func TestTillPaysNoRestThatAReportMayHavePaid(t *testing.T) {
 	c := newCounter(t, "A")
 	c.part("a", "600")
 	c.gateway("re_1", "300", book.Done)
-	c.act(shop.MoneyAct{Do: book.ActYes})
+	c.act(shop.MoneyAction{Do: book.ActYes})
 	previewCash := func(keyOrID string) error {
 		back := till.Back{Request: till.Request{ID: "cash"}, Sale: "O", Pays: keyOrID}
 		return c.db.Update(t.Context(), func(tx *outbox.Tx) error {
@@ -77,7 +77,7 @@ func TestTillPaysNoRestThatAReportMayHavePaid(t *testing.T) {
 	c.do(func(tx *outbox.Tx) error {
 		return shop.In(tx).Book("", "stripe", book.Report{Payments: []string{"pi_1"}, Movements: []book.Movement{dispute}})
 	})
-	c.act(shop.MoneyAct{Do: book.ActSeen})
+	c.act(shop.MoneyAction{Do: book.ActSeen})
 	wantsRefusal()
 }
 
@@ -96,7 +96,7 @@ func TestSumThatFallsAndRisesIsNews(t *testing.T) {
 // The sums 200, 0 and 300 are 100 in cash if the 0 is a late webhook, and 300 if the shop has deleted its record of the 200.
 func TestYesAfterAFallPaysOnlyTheCertainShare(t *testing.T) {
 	const tickets = " | inventory:A pending; part_refund:a discarded 200;"
-	endings := map[book.Act]string{
+	endings := map[book.Action]string{
 		book.ActNo:  "back 300, owed 100, left 600" + tickets + " part_refund:rest pending 100;",
 		book.ActYes: "back 400, owed 0, left 600" + tickets + " part_refund:rest done 100;",
 	}
@@ -117,13 +117,13 @@ func TestYesAfterAFallPaysOnlyTheCertainShare(t *testing.T) {
 			c.shopSays(shopsSum("0"))
 			c.shopSays(shopsSum("300"))
 			asksAbout("300") // a No would be about all of the rise
-			c.act(shop.MoneyAct{Do: book.ActYes})
+			c.act(shop.MoneyAction{Do: book.ActYes})
 			c.wants("back 300, owed 100, left 600" + tickets + " rest?")
 
-			c.act(shop.MoneyAct{Do: book.ActRest, ID: "rest", Return: "a"})
+			c.act(shop.MoneyAction{Do: book.ActRest, ID: "rest", Return: "a"})
 			c.wants("back 300, owed 100, left 600" + tickets + " part_refund:rest review 100; instead?")
 			asksAbout("200")
-			c.act(shop.MoneyAct{Do: answer})
+			c.act(shop.MoneyAction{Do: answer})
 			c.wants(ending)
 		})
 	}
@@ -139,7 +139,7 @@ func TestShareOfASumCanBeParted(t *testing.T) {
 	if len(copies) != 1 || copies[0].Amount.Short().String() != "300" {
 		t.Fatalf("the copies are %+v", copies)
 	}
-	c.act(shop.MoneyAct{Do: book.ActPart, Refund: copies[0].Refund})
+	c.act(shop.MoneyAction{Do: book.ActPart, Refund: copies[0].Refund})
 	if back := c.statement().GivenBack; back.Short().String() != "800" {
 		t.Errorf("%s have gone back, want 800", back)
 	}

@@ -59,7 +59,7 @@ func (c *counter) statement() book.Statement {
 }
 
 // try does an act, and returns the code of its refusal.
-func (c *counter) try(a shop.MoneyAct) string {
+func (c *counter) try(a shop.MoneyAction) string {
 	c.Helper()
 	c.acts++
 	if a.ID == "" {
@@ -74,7 +74,7 @@ func (c *counter) try(a shop.MoneyAct) string {
 	return ""
 }
 
-func (c *counter) act(a shop.MoneyAct) {
+func (c *counter) act(a shop.MoneyAction) {
 	c.Helper()
 	if code := c.try(a); code != "" {
 		c.Fatalf("%+v is refused: %s", a, code)
@@ -118,22 +118,22 @@ func TestOutsideRefundInPlaceOfOurs(t *testing.T) {
 	c.gateway("re_1", "300.00", book.Done)
 	c.wants("back 300, owed 500, left 200 | inventory:A done; part_refund:a review 500; instead?")
 	if err := c.db.Update(t.Context(), func(tx *outbox.Tx) error {
-		_, err := shop.Operator(tx).Act(2, operator.TicketAct{Do: outbox.ActRetry})
+		_, err := shop.Operator(tx).Act(2, operator.TicketAction{Do: outbox.ActRetry})
 		return err
 	}); err == nil || !strings.Contains(err.Error(), "re_1") {
 		t.Errorf("a retry without confirmation: %v", err)
 	}
-	if code := c.try(shop.MoneyAct{Do: book.ActRest, Return: "a"}); code != "has_ticket" {
+	if code := c.try(shop.MoneyAction{Do: book.ActRest, Return: "a"}); code != "has_ticket" {
 		t.Errorf("the rest before an answer: %q", code)
 	}
-	c.act(shop.MoneyAct{Do: book.ActYes})
+	c.act(shop.MoneyAction{Do: book.ActYes})
 	c.wants("back 300, owed 200, left 500 | inventory:A done; part_refund:a discarded 500; rest?")
-	c.act(shop.MoneyAct{Do: book.ActRest, Return: "a", ID: "r"})
+	c.act(shop.MoneyAction{Do: book.ActRest, Return: "a", ID: "r"})
 	c.settle("part_refund:O:r", "remote")
 	c.wants("back 500, owed 0, left 500 | inventory:A done; part_refund:a discarded 500; part_refund:r done 200;")
 	c.gateway("re_1", "300", book.Failed)
 	c.wants("back 200, owed 300, left 500 | inventory:A done; part_refund:a discarded 500; part_refund:r done 200; rest?")
-	c.act(shop.MoneyAct{Do: book.ActPaid, Return: "a", Way: book.ByCash})
+	c.act(shop.MoneyAction{Do: book.ActPaid, Return: "a", Way: book.ByCash})
 	c.wants("back 500, owed 0, left 500 | inventory:A done; part_refund:a discarded 500; part_refund:r done 200;")
 	if day := c.totals(0, 2*tillOpens).ByCurrency[0]; day.Returned.Amount != "500.00" || day.Waiting.N+day.Failed.N != 0 {
 		t.Errorf("the day: %+v", day)
@@ -145,7 +145,7 @@ func TestRetryAfterResolveAnswersNoQuestion(t *testing.T) {
 	c.part("a", "500")
 	c.gateway("re_1", "300", book.Done)
 	c.do(func(tx *outbox.Tx) error {
-		_, err := shop.Operator(tx).Act(2, operator.TicketAct{Do: outbox.ActResolve, ThenRetry: true})
+		_, err := shop.Operator(tx).Act(2, operator.TicketAction{Do: outbox.ActResolve, ThenRetry: true})
 		return err
 	})
 	c.wants("back 300, owed 500, left 200 | inventory:A pending; part_refund:a review 500; instead?")
@@ -154,7 +154,7 @@ func TestRetryAfterResolveAnswersNoQuestion(t *testing.T) {
 }
 
 func TestSecondManualRefundIsAskedAboutBeforeTheRest(t *testing.T) {
-	for answer, want := range map[book.Act]string{
+	for answer, want := range map[book.Action]string{
 		book.ActYes: "back 500, owed 0, left 500 | inventory:A pending; part_refund:a discarded 500;",
 		book.ActNo:  "back 500, owed 200, left 300 | inventory:A pending; part_refund:a discarded 500; rest?",
 	} {
@@ -162,10 +162,10 @@ func TestSecondManualRefundIsAskedAboutBeforeTheRest(t *testing.T) {
 			c := newCounter(t, "A")
 			c.part("a", "500")
 			c.gateway("re_1", "300", book.Done)
-			c.act(shop.MoneyAct{Do: book.ActYes})
+			c.act(shop.MoneyAction{Do: book.ActYes})
 			c.gateway("re_2", "200", book.Done)
 			c.wants("back 500, owed 200, left 300 | inventory:A pending; part_refund:a discarded 500; instead?")
-			c.act(shop.MoneyAct{Do: answer})
+			c.act(shop.MoneyAction{Do: answer})
 			c.wants(want)
 		})
 	}
@@ -175,7 +175,7 @@ func TestRepeatOfAFailedManualRefundIsAskedAbout(t *testing.T) {
 	c := newCounter(t, "A")
 	c.part("a", "500")
 	c.gateway("re_1", "300", book.Done)
-	c.act(shop.MoneyAct{Do: book.ActYes})
+	c.act(shop.MoneyAction{Do: book.ActYes})
 	c.gateway("re_1", "300", book.Failed)
 	c.gateway("re_2", "300", book.Done)
 	c.wants("back 300, owed 500, left 200 | inventory:A pending; part_refund:a discarded 500; instead? rest?")
@@ -186,14 +186,14 @@ func TestNoSendsOnlyWhatIsCovered(t *testing.T) {
 	c.gateway("re_1", "400", book.Done)
 	c.wants("back 400, owed 1000, left 0 | refund review 1000; instead?")
 	if err := c.db.Update(t.Context(), func(tx *outbox.Tx) error {
-		_, err := shop.Operator(tx).Act(1, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true})
+		_, err := shop.Operator(tx).Act(1, operator.TicketAction{Do: outbox.ActRetry, SendAgain: true})
 		return err
 	}); !errors.As(err, new(*outbox.Conflict)) {
 		t.Errorf("a confirmed retry of more than was paid: %v", err)
 	}
-	c.act(shop.MoneyAct{Do: book.ActNo})
+	c.act(shop.MoneyAction{Do: book.ActNo})
 	c.wants("back 400, owed 1000, left 0 | refund review 1000; uncovered?")
-	c.act(shop.MoneyAct{Do: book.ActRest, Question: c.statement().Questions[0].ID, ID: "r"})
+	c.act(shop.MoneyAction{Do: book.ActRest, Question: c.statement().Questions[0].ID, ID: "r"})
 	c.wants("back 400, owed 600, left 0 | refund discarded 1000; part_refund:r pending 600;")
 }
 
@@ -202,24 +202,24 @@ func TestNoteThatFitsTwoRefunds(t *testing.T) {
 	c := newCounter(t, "A")
 	c.part("a", "100")
 	c.part("b", "100")
-	c.act(shop.MoneyAct{Do: book.ActPaid, Return: "b", Way: book.ByGateway})
+	c.act(shop.MoneyAction{Do: book.ActPaid, Return: "b", Way: book.ByGateway})
 	c.gateway("re_for_a", "100", book.Done)
 	c.gateway("re_for_b", "100", book.Done)
 	c.wants("back 200, owed 100, left 700 | inventory:A pending; part_refund:a review 100; part_refund:b done 100; instead?")
 	if q := c.statement().Questions[0]; !strings.Contains(q.Text, "re_for_a") {
 		t.Fatalf("the question is %q", q.Text)
 	}
-	c.act(shop.MoneyAct{Do: book.ActYes})
+	c.act(shop.MoneyAction{Do: book.ActYes})
 	c.wants("back 200, owed 0, left 800 | inventory:A pending; part_refund:a done 100; part_refund:b done 100;")
 }
 
 // The question shows the first two refunds. The third comes after the answer, and was made in place of ours.
 func TestNoIsAboutWhatWasShown(t *testing.T) {
 	for name, no := range map[string]func(*counter){
-		"an answer": func(c *counter) { c.act(shop.MoneyAct{Do: book.ActNo, Question: c.statement().Questions[0].ID}) },
+		"an answer": func(c *counter) { c.act(shop.MoneyAction{Do: book.ActNo, Question: c.statement().Questions[0].ID}) },
 		"a confirmed retry": func(c *counter) {
 			c.do(func(tx *outbox.Tx) error {
-				_, err := shop.Operator(tx).Act(2, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true})
+				_, err := shop.Operator(tx).Act(2, operator.TicketAction{Do: outbox.ActRetry, SendAgain: true})
 				return err
 			})
 		},
@@ -233,7 +233,7 @@ func TestNoIsAboutWhatWasShown(t *testing.T) {
 			c.wants("back 400, owed 300, left 300 | inventory:A pending; part_refund:a pending 300;")
 			c.gateway("re_3", "300", book.Done)
 			c.wants("back 700, owed 300, left 0 | inventory:A pending; part_refund:a review 300; instead?")
-			c.act(shop.MoneyAct{Do: book.ActYes})
+			c.act(shop.MoneyAction{Do: book.ActYes})
 			c.wants("back 700, owed 0, left 300 | inventory:A pending; part_refund:a done 300;")
 		})
 	}
@@ -275,7 +275,7 @@ func TestParkedRefundComesBack(t *testing.T) {
 	c := newCounter(t, "A")
 	c.part("a", "300")
 	c.gateway("re_1", "100", book.Done)
-	c.act(shop.MoneyAct{Do: book.ActNo, Return: "a"})
+	c.act(shop.MoneyAction{Do: book.ActNo, Return: "a"})
 	c.wants("back 100, owed 300, left 600 | inventory:A pending; part_refund:a pending 300;")
 	c.gateway("re_2", "100", book.Pending)
 	c.wants("back 100, owed 300, left 500 | inventory:A pending; part_refund:a review 300; instead?")
@@ -321,7 +321,7 @@ func TestPaymentUnderTwoNames(t *testing.T) {
 	c.order("O", "ch_1", "A")
 	c.gateway("re_1", "1", book.Done)
 	c.wants("back 1, owed 0, left 999 | inventory:A dead; held?")
-	c.act(shop.MoneyAct{Do: book.ActNo})
+	c.act(shop.MoneyAction{Do: book.ActNo})
 	c.wants("back 1, owed 0, left 999 | inventory:A pending;")
 	if day := c.totals(0, 2*tillOpens).ByCurrency[0]; day.Returned.Amount != "1.00" {
 		t.Errorf("the day: %+v", day)
@@ -331,11 +331,11 @@ func TestPaymentUnderTwoNames(t *testing.T) {
 func TestCancelling(t *testing.T) {
 	c := newCounter(t, "A", "B", "C")
 	c.settle("inventory:O:A", "remote")
-	c.act(shop.MoneyAct{Do: book.ActCancel, ID: "b", Amount: "100", Lines: []shop.PartLine{{SKU: "B"}}})
+	c.act(shop.MoneyAction{Do: book.ActCancel, ID: "b", Amount: "100", Lines: []shop.PartLine{{SKU: "B"}}})
 	c.wants("back 0, owed 100, left 900 | inventory:A done; inventory:B discarded; inventory:C pending; part_refund:b pending 100;")
-	c.act(shop.MoneyAct{Do: book.ActCancel, ID: "all"})
+	c.act(shop.MoneyAction{Do: book.ActCancel, ID: "all"})
 	c.wants("back 0, owed 1000, left 0 | inventory:A done; inventory:B discarded; inventory:C discarded; part_refund:b pending 100; part_refund:all pending 900; release:A:all pending;")
-	if code := c.try(shop.MoneyAct{Do: book.ActCancel}); code != "nothing" {
+	if code := c.try(shop.MoneyAction{Do: book.ActCancel}); code != "nothing" {
 		t.Errorf("a second cancellation: %q", code)
 	}
 }
@@ -343,18 +343,18 @@ func TestCancelling(t *testing.T) {
 func TestSimulatedReturnIsPaidForReal(t *testing.T) {
 	c := newCounter(t)
 	c.settle("refund:O", "local")
-	if code := c.try(shop.MoneyAct{Do: book.ActReal}); code != "no_gateway" || !c.statement().Returns[0].Simulated {
+	if code := c.try(shop.MoneyAction{Do: book.ActReal}); code != "no_gateway" || !c.statement().Returns[0].Simulated {
 		t.Errorf("without a gateway: %q", code)
 	}
 	c.do(func(tx *outbox.Tx) error {
 		_, err := tx.MakeReal([]outbox.TargetAddress{{Name: outbox.LedgerRefund, URL: "https://g.example"}}, "test")
 		return err
 	})
-	c.act(shop.MoneyAct{Do: book.ActReal, ID: "r"})
+	c.act(shop.MoneyAction{Do: book.ActReal, ID: "r"})
 	c.wants("back 0, owed 1000, left 0 | refund done 1000; part_refund:r pending 1000;")
 	c.settle("part_refund:O:r", "remote")
 	c.wants("back 1000, owed 0, left 0 | refund done 1000; part_refund:r done 1000;")
-	if code, day := c.try(shop.MoneyAct{Do: book.ActReal}), c.totals(0, 2*tillOpens).ByCurrency[0]; code != "not_simulated" || day.Returned.Amount != "1000.00" {
+	if code, day := c.try(shop.MoneyAction{Do: book.ActReal}), c.totals(0, 2*tillOpens).ByCurrency[0]; code != "not_simulated" || day.Returned.Amount != "1000.00" {
 		t.Errorf("a second time: %q; the day: %+v", code, day)
 	}
 }
@@ -366,12 +366,12 @@ func TestTakenBackOrderIsOwedAll(t *testing.T) {
 	claimed := claim(c, c.db, outbox.ClaimRequest{Limit: 1})
 	c.gateway("re_1", "300", book.Done)
 	c.do(func(tx *outbox.Tx) error {
-		_, err := shop.In(tx).BuryLine(claimed.Token, 1, "sold out")
+		_, err := shop.In(tx).MarkLineDead(claimed.Token, 1, "sold out")
 		return err
 	})
-	c.act(shop.MoneyAct{Do: book.ActYes})
+	c.act(shop.MoneyAction{Do: book.ActYes})
 	c.wants("back 300, owed 400, left 300 | inventory:A dead; part_refund:a done 300; refund pending 400; rest?")
-	c.act(shop.MoneyAct{Do: book.ActRest, ID: "r"})
+	c.act(shop.MoneyAction{Do: book.ActRest, ID: "r"})
 	c.wants("back 300, owed 700, left 0 | inventory:A dead; part_refund:a done 300; refund pending 400; part_refund:r pending 300;")
 }
 
@@ -383,7 +383,7 @@ func TestActCountsOnce(t *testing.T) {
 	for i := range 8 { // two people, who each press four times
 		all.Go(func() {
 			err := []*DB{c.db, other}[i%2].Update(t.Context(), func(tx *outbox.Tx) error {
-				_, err := shop.In(tx).DoMoney(shop.MoneyAct{OrderID: "O", ID: fmt.Sprint(i % 2), Do: book.ActPaid, Return: "a", Way: book.ByCash})
+				_, err := shop.In(tx).DoMoney(shop.MoneyAction{OrderID: "O", ID: fmt.Sprint(i % 2), Do: book.ActPaid, Return: "a", Way: book.ByCash})
 				return err
 			})
 			if r := new(shop.PartRefusal); err != nil && (!errors.As(err, &r) || r.Code != "nothing") {
@@ -392,36 +392,36 @@ func TestActCountsOnce(t *testing.T) {
 		})
 	}
 	all.Wait()
-	c.act(shop.MoneyAct{Do: book.ActNote, ID: "n", Amount: "50", Way: book.ByCash})
-	c.act(shop.MoneyAct{Do: book.ActNote, ID: "n", Amount: "50.00", Way: book.ByCash})
+	c.act(shop.MoneyAction{Do: book.ActNote, ID: "n", Amount: "50", Way: book.ByCash})
+	c.act(shop.MoneyAction{Do: book.ActNote, ID: "n", Amount: "50.00", Way: book.ByCash})
 	c.wants("back 350, owed 0, left 650 | inventory:A pending; part_refund:a done 300;")
 }
 
 func TestBadActsChangeNothing(t *testing.T) {
 	c := newCounter(t, "A")
 	c.part("a", "300")
-	c.act(shop.MoneyAct{Do: book.ActNote, ID: "n", Amount: "50"})
+	c.act(shop.MoneyAction{Do: book.ActNote, ID: "n", Amount: "50"})
 	c.gateway("re_1", "70", book.Done)
 	proven := c.statement().Refunds[1].ID
 	for _, bad := range []struct {
-		act  shop.MoneyAct
+		act  shop.MoneyAction
 		code string
 	}{
-		{shop.MoneyAct{Do: "pay"}, "act"},
-		{shop.MoneyAct{Do: book.ActNote, ID: "n", Amount: "51"}, "id_taken"},
-		{shop.MoneyAct{Do: book.ActNote, ID: "a", Amount: "1"}, "id_taken"},
-		{shop.MoneyAct{Do: book.ActNote, Amount: "0"}, "amount"},
-		{shop.MoneyAct{Do: book.ActNote, Amount: "1,5"}, "amount"},
-		{shop.MoneyAct{Do: book.ActNote, Amount: "1.001"}, "amount"},
-		{shop.MoneyAct{Do: book.ActNote, Amount: "1000.01"}, "too_much"},
-		{shop.MoneyAct{Do: book.ActNote, Amount: "1", Way: book.Simulated}, "way"},
-		{shop.MoneyAct{Do: book.ActPaid, Return: "b"}, "no_return"},
-		{shop.MoneyAct{Do: book.ActPaid, Return: "a", Amount: "300.01"}, "too_much"},
-		{shop.MoneyAct{Do: book.ActYes, Question: "instead:1:1"}, "lapsed"},
-		{shop.MoneyAct{Do: book.ActSeen, Question: c.statement().Questions[0].ID}, "answer"},
-		{shop.MoneyAct{Do: book.ActStrike, Refund: proven}, "proven"},
-		{shop.MoneyAct{Do: book.ActStrike, Refund: -1}, "no_refund"},
-		{shop.MoneyAct{Do: book.ActCancel, Amount: "1", Lines: []shop.PartLine{{SKU: "Z"}}}, "article"},
+		{shop.MoneyAction{Do: "pay"}, "act"},
+		{shop.MoneyAction{Do: book.ActNote, ID: "n", Amount: "51"}, "id_taken"},
+		{shop.MoneyAction{Do: book.ActNote, ID: "a", Amount: "1"}, "id_taken"},
+		{shop.MoneyAction{Do: book.ActNote, Amount: "0"}, "amount"},
+		{shop.MoneyAction{Do: book.ActNote, Amount: "1,5"}, "amount"},
+		{shop.MoneyAction{Do: book.ActNote, Amount: "1.001"}, "amount"},
+		{shop.MoneyAction{Do: book.ActNote, Amount: "1000.01"}, "too_much"},
+		{shop.MoneyAction{Do: book.ActNote, Amount: "1", Way: book.Simulated}, "way"},
+		{shop.MoneyAction{Do: book.ActPaid, Return: "b"}, "no_return"},
+		{shop.MoneyAction{Do: book.ActPaid, Return: "a", Amount: "300.01"}, "too_much"},
+		{shop.MoneyAction{Do: book.ActYes, Question: "instead:1:1"}, "lapsed"},
+		{shop.MoneyAction{Do: book.ActSeen, Question: c.statement().Questions[0].ID}, "answer"},
+		{shop.MoneyAction{Do: book.ActStrike, Refund: proven}, "proven"},
+		{shop.MoneyAction{Do: book.ActStrike, Refund: -1}, "no_refund"},
+		{shop.MoneyAction{Do: book.ActCancel, Amount: "1", Lines: []shop.PartLine{{SKU: "Z"}}}, "article"},
 	} {
 		if code := c.try(bad.act); code != bad.code {
 			t.Errorf("%+v: %q, want %q", bad.act, code, bad.code)
@@ -514,7 +514,7 @@ func TestListKnowsPaymentsOnAccount(t *testing.T) {
 		_, _, err := shop.In(tx).NoteEntry("1", shop.Entry{Kind: shop.EntryPayment, CustomerID: "C", Amount: "1000.00", Currency: "MXN"})
 		return err
 	})
-	c.act(shop.MoneyAct{Do: book.ActNote, Amount: "300", Way: book.ByCash})
+	c.act(shop.MoneyAction{Do: book.ActNote, Amount: "300", Way: book.ByCash})
 	c.wants("back 300, owed 0, left 700 | inventory:A done;")
 	if s := view(t, c.db, func(tx *outbox.Tx) (views.OrderSummary, error) {
 		s, _, err := views.In(tx).Summary("O")
@@ -534,7 +534,7 @@ func TestWhatCanNotHavePaidAReturn(t *testing.T) {
 	c.gateway("re_small", "100", book.Done)
 	c.part("a", "300")
 	for _, id := range []string{"re_other", "re_failed", "re_small"} {
-		if code := c.try(shop.MoneyAct{Do: book.ActPaid, Return: "a", Reference: id}); code != "reference" {
+		if code := c.try(shop.MoneyAction{Do: book.ActPaid, Return: "a", Reference: id}); code != "reference" {
 			t.Errorf("%s: %q", id, code)
 		}
 	}
@@ -555,10 +555,10 @@ func TestPaidWhileItsTicketIsClaimed(t *testing.T) {
 		_, err := tx.MakeReal([]outbox.TargetAddress{{Name: outbox.LedgerRefund, URL: "https://g.example"}}, "test")
 		return err
 	})
-	c.act(shop.MoneyAct{Do: book.ActPaid, Return: "refund:O", Way: book.ByCash, Amount: "400"})
+	c.act(shop.MoneyAction{Do: book.ActPaid, Return: "refund:O", Way: book.ByCash, Amount: "400"})
 	c.wants("back 400, owed 600, left 0 | refund discarded 1000; rest?")
 	c.do(func(tx *outbox.Tx) error {
-		begun, err := tx.BeginAttempt(outbox.Begin{Ticket: 1, Token: claimed.Token, Kind: "send", Target: outbox.LedgerRefund, Address: "https://g.example", Letter: outbox.Letter{Key: "k"}})
+		begun, err := tx.BeginAttempt(outbox.Begin{Ticket: 1, Token: claimed.Token, Kind: "send", Target: outbox.LedgerRefund, Address: "https://g.example", Letter: outbox.Request{Key: "k"}})
 		if !begun.Lost {
 			t.Errorf("the worker may send: %+v", begun)
 		}
@@ -577,7 +577,7 @@ func TestOtherProgramsTicketsMeetTheGate(t *testing.T) {
 		`{"amount":1001,"currency":"MXN"}`:                        "can still be given back",
 	} {
 		c.do(func(tx *outbox.Tx) error {
-			ticket, _, err := shop.Operator(tx).AddTicket(outbox.NewTicket{OrderID: "O", EffectType: outbox.TicketPartRefund, Payload: payload, Key: fmt.Sprintf("%x", payload)}, "test")
+			ticket, _, err := shop.Operator(tx).AddTicket(outbox.NewTicket{AggregateID: "O", EffectType: outbox.TicketPartRefund, Payload: payload, Key: fmt.Sprintf("%x", payload)}, "test")
 			if why, _ := shop.In(tx).Gate(ticket); !strings.Contains(why, want) || (why == "") != (want == "") {
 				t.Errorf("%s: %q", payload, why)
 			}
@@ -594,7 +594,7 @@ func TestQuestionsAboutMoneyHaveTheirOwnAlert(t *testing.T) {
 	c.order("P", "ch_2", "A")
 	c.do(func(tx *outbox.Tx) error { return shop.In(tx).Book("P", "shop", book.Report{Ends: book.Cancelled}) })
 	wantCauses(t, c.db, "with a cancellation too", "dead letters", "review", "cancelled after a decision", "questions about money")
-	c.act(shop.MoneyAct{Do: book.ActYes})
+	c.act(shop.MoneyAction{Do: book.ActYes})
 	wantCauses(t, c.db, "after the answer", "dead letters", "cancelled after a decision")
 }
 
@@ -618,7 +618,7 @@ func TestSumFromBeforeARestoreIsNoEcho(t *testing.T) {
 // begin writes down a send of a claimed ticket, whose outcome is unknown from then on.
 func (c *counter) begin(token string, ticket int64) (attempt int64) {
 	c.do(func(tx *outbox.Tx) error {
-		begun, err := tx.BeginAttempt(outbox.Begin{Ticket: ticket, Token: token, Kind: "send", Target: outbox.LedgerRefund, Address: "https://a.example", Letter: outbox.Letter{Key: fmt.Sprint("k", ticket), Body: []byte("{}")}})
+		begun, err := tx.BeginAttempt(outbox.Begin{Ticket: ticket, Token: token, Kind: "send", Target: outbox.LedgerRefund, Address: "https://a.example", Letter: outbox.Request{Key: fmt.Sprint("k", ticket), Body: []byte("{}")}})
 		attempt = begun.ID
 		return err
 	})
@@ -651,15 +651,15 @@ func TestRefundWaitsForAnothersAnswer(t *testing.T) {
 	c.part("a", "600")
 	c.part("b", "400")
 	c.gateway("re_1", "300", book.Done)
-	c.act(shop.MoneyAct{Do: book.ActNo, Question: c.statement().Questions[0].ID})
-	c.act(shop.MoneyAct{Do: book.ActNo, Question: c.statement().Questions[0].ID})
+	c.act(shop.MoneyAction{Do: book.ActNo, Question: c.statement().Questions[0].ID})
+	c.act(shop.MoneyAction{Do: book.ActNo, Question: c.statement().Questions[0].ID})
 	claimed := c.claimReal()
 	attempt := c.begin(claimed.Token, 2)
 	c.gateway("re_2", "10", book.Failed)
-	c.act(shop.MoneyAct{Do: book.ActSeen})
+	c.act(shop.MoneyAction{Do: book.ActSeen})
 	c.wants("back 300, owed 1000, left 0 | inventory:A pending; part_refund:a processing 600; part_refund:b review 400;")
 	err := c.db.Update(t.Context(), func(tx *outbox.Tx) error {
-		_, err := shop.Operator(tx).Act(3, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true})
+		_, err := shop.Operator(tx).Act(3, operator.TicketAction{Do: outbox.ActRetry, SendAgain: true})
 		return err
 	})
 	if err == nil || !strings.Contains(err.Error(), "see to that one first") {
@@ -669,7 +669,7 @@ func TestRefundWaitsForAnothersAnswer(t *testing.T) {
 		if err := tx.EndAttempt(outbox.Ended{ID: attempt, Outcome: string(outbox.Rejected), Final: true}); err != nil {
 			return err
 		}
-		_, err := tx.Bury(claimed.Token, 2, "declined")
+		_, err := tx.MarkDead(claimed.Token, 2, "declined")
 		return err
 	})
 	c.wants("back 300, owed 1000, left 0 | inventory:A pending; part_refund:a dead 600; part_refund:b pending 400;")

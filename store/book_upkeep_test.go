@@ -25,11 +25,11 @@ func TestStoryTellsTheBook(t *testing.T) {
 	s.vendorSays("A", book.Report{Movements: []book.Movement{{Kind: book.Refunded, Teller: book.Shop, State: book.Reported, Amount: "30", OwnID: "{Sum}"}}})
 	s.vendorSays("A", gatewayRefund("re_1", "30", book.Pending))
 	s.vendorSays("A", gatewayRefund("re_1", "30", book.Done))
-	s.personDoes("A", shop.MoneyAct{Do: book.ActNote, Amount: "5", Way: book.ByCash})
+	s.personDoes("A", shop.MoneyAction{Do: book.ActNote, Amount: "5", Way: book.ByCash})
 	story := func() views.Story {
 		return view(t, s.db, func(tx *outbox.Tx) (views.Story, error) { return views.In(tx).Story("A") })
 	}
-	s.personDoes("A", shop.MoneyAct{Do: book.ActStrike, Refund: story().Money.Refunds[1].ID})
+	s.personDoes("A", shop.MoneyAction{Do: book.ActStrike, Refund: story().Money.Refunds[1].ID})
 	s.vendorSays("A", book.Report{Ends: book.Cancelled})
 	var got []string
 	for _, m := range story().Timeline {
@@ -67,7 +67,7 @@ func TestOpenQuestionStopsPruningAndForgetting(t *testing.T) {
 	if r := s.pruneAll(); r.Open != 1 || r.Orders != 0 || !errors.Is(err, retain.ErrStillOpen) {
 		t.Errorf("%v; %v", r, err)
 	}
-	s.personDoes("A", shop.MoneyAct{Do: book.ActSeen})
+	s.personDoes("A", shop.MoneyAction{Do: book.ActSeen})
 	if r := s.pruneAll(); r.Tickets != 1 || len(s.rows(`SELECT known_at FROM movements_v`)) != 2 {
 		t.Errorf("%v leaves %v", r, s.rows(`SELECT * FROM movements_v`))
 	}
@@ -92,8 +92,8 @@ func TestForgetBlotsTypedReferences(t *testing.T) {
 	s := newTill(t)
 	s.deliver("A", "100.00")
 	s.vendorSays("A", gatewayRefund("re_1", "30", book.Done))
-	s.personDoes("A", shop.MoneyAct{Do: book.ActNote, Amount: "30", Reference: "re_1"})
-	s.personDoes("A", shop.MoneyAct{Do: book.ActNote, Amount: "5", Reference: "lupe.perez_5550100"})
+	s.personDoes("A", shop.MoneyAction{Do: book.ActNote, Amount: "30", Reference: "re_1"})
+	s.personDoes("A", shop.MoneyAction{Do: book.ActNote, Amount: "5", Reference: "lupe.perez_5550100"})
 	_, err := s.db.Retention.Forget(t.Context(), "C", "test", sealFinished)
 	s.check(err)
 	st := view(t, s.db, func(tx *outbox.Tx) (book.Statement, error) { return shop.In(tx).Statement("A") })

@@ -35,7 +35,7 @@ func TestOrdinaryOrderIsInNoIndexOnItsID(t *testing.T) {
 	pgtest.FileOnly(t, "its pages")
 	db := openNew(t)
 	update(t, db, func(tx *outbox.Tx) error {
-		if _, err := tx.InsertTickets(outbox.NewTicket{OrderID: "shop/2", EffectType: outbox.TicketInventorySync, Payload: "{}", Key: outbox.Key(outbox.LedgerInventory, "shop/2", "SKU")}); err != nil {
+		if _, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "shop/2", EffectType: outbox.TicketInventorySync, Payload: "{}", Key: outbox.Key(outbox.LedgerInventory, "shop/2", "SKU")}); err != nil {
 			return err
 		}
 		return accept(tx, "1")

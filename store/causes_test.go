@@ -114,7 +114,7 @@ func checkOldRows(t *testing.T, path string, allSteps func() ([]schema.Step, err
 			t.Errorf("%q is now %q, with the cause %q; want %q", row.detail, got.Detail, cause, row.want)
 		}
 	}
-	acts := view(t, db, func(tx *outbox.Tx) ([]outbox.OperatorAct, error) { return tx.ActsOn("old", "") })
+	acts := view(t, db, func(tx *outbox.Tx) ([]outbox.OperatorAction, error) { return tx.ActsOn("old", "") })
 	for i, row := range oldActs {
 		a := acts[i]
 		got := said(string(a.Code), a.Args)
@@ -160,7 +160,7 @@ func TestReasonReleasesNothingAfterARestore(t *testing.T) {
 	refund := s.giveBack("before", "1")
 	markRefund(t, s.db)
 	s.do(func(tx *outbox.Tx) error { _, err := outbox.BeginEpoch(tx, outbox.ByRestore, 0, "test"); return err })
-	retry := operator.TicketAct{Do: outbox.ActRetry, Reason: "customer called (send again)"}
+	retry := operator.TicketAction{Do: outbox.ActRetry, Reason: "customer called (send again)"}
 	s.do(func(tx *outbox.Tx) error { _, err := shop.Operator(tx).Act(refund.ID, retry); return err })
 	if why := s.hold(refund); why != shop.AwaitsCatchUp {
 		t.Errorf("after a reason the gate says %q", why)
@@ -179,7 +179,7 @@ func TestArgumentsAreVeiled(t *testing.T) {
 	const answer = "404 from https://chat.example/hooks/s3cr3t-s3cr3t"
 	c := startAndClaim(t, db)
 	update(t, db, func(tx *outbox.Tx) error {
-		_, err := tx.BuryFor(c.Token, id, outbox.NewWhy(answer, outbox.CauseNoPlace, "answer", answer))
+		_, err := tx.MarkDeadFor(c.Token, id, outbox.NewReason(answer, outbox.CauseNoPlace, "answer", answer))
 		return err
 	})
 	got := ticket(t, db, id)
@@ -194,8 +194,8 @@ func TestDamagedArgumentsDoNotStopARestore(t *testing.T) {
 		id := put(t, db, "refund", 1)[0]
 		c := startAndClaim(t, db)
 		update(t, db, func(tx *outbox.Tx) error {
-			why := outbox.Why{Detail: "refused", Cause: outbox.Cause{Code: outbox.CauseAnswered, Args: outbox.Args(damaged)}}
-			_, err := tx.BuryFor(c.Token, id, why)
+			why := outbox.Reason{Detail: "refused", Cause: outbox.Cause{Code: outbox.CauseAnswered, Args: outbox.Args(damaged)}}
+			_, err := tx.MarkDeadFor(c.Token, id, why)
 			return err
 		})
 		markRefund(t, db)
@@ -210,7 +210,7 @@ func TestDamagedArgumentsDoNotStopARestore(t *testing.T) {
 func TestLineOfAPartKnowsItsWords(t *testing.T) {
 	for _, reason := range []string{"taza rota: ñ", ""} {
 		s := soldShop(t)
-		var lines []outbox.OperatorAct
+		var lines []outbox.OperatorAction
 		s.do(func(tx *outbox.Tx) error {
 			_, err := shop.In(tx).GiveBack(shop.NewPart{OrderID: "O", ID: "R-1", Amount: "1", Reason: reason, Reference: "T-7"})
 			if err != nil {

@@ -52,7 +52,7 @@ func recordShop(tx *outbox.Tx, order string) error {
 	d := shop.Decision{Event: shop.Event{EventID: "E" + order, OrderID: order, Body: shop.Text("{}"), Digest: make([]byte, 32), Outcome: "decided"},
 		Order: &shop.Order{OrderID: order, EventID: "E" + order, CustomerID: "C", Amount: "2154.00", Currency: "MXN", Category: "c", Priority: "p", CreditOK: true, Decision: "inventory", LineItems: shop.JSON("[]")}}
 	for _, sku := range []string{"A", "B", "C:%"} {
-		d.Tickets = append(d.Tickets, outbox.NewTicket{OrderID: order, EffectType: outbox.TicketInventorySync, Payload: `{"sku":"` + sku + `","quantity":2}`, Key: outbox.Key(outbox.LedgerInventory, order, sku)})
+		d.Tickets = append(d.Tickets, outbox.NewTicket{AggregateID: order, EffectType: outbox.TicketInventorySync, Payload: `{"sku":"` + sku + `","quantity":2}`, Key: outbox.Key(outbox.LedgerInventory, order, sku)})
 	}
 	_, err := shop.In(tx).Record(d)
 	return err
@@ -103,13 +103,13 @@ func (s *lineShop) end(i int, how string) {
 			if _, err := execIn(tx, `UPDATE outbox SET status = 'pending', claim_token = NULL, lease_holder = NULL, lease_ms = NULL WHERE id = $1`, s.ids[i]); err != nil {
 				return err
 			}
-			_, err := shop.Operator(tx).Act(s.ids[i], operator.TicketAct{Do: outbox.ActDiscard, Reason: "r", Who: "me"})
+			_, err := shop.Operator(tx).Act(s.ids[i], operator.TicketAction{Do: outbox.ActDiscard, Reason: "r", Who: "me"})
 			return err
 		}
 		if _, err := execIn(tx, `UPDATE outbox SET status = 'processing', claim_token = 'x', lease_holder = 'h', lease_ms = 1 WHERE id = $1`, s.ids[i]); err != nil {
 			return err
 		}
-		ok, err := shop.In(tx).BuryLine("x", s.ids[i], "rejected too")
+		ok, err := shop.In(tx).MarkLineDead("x", s.ids[i], "rejected too")
 		if !ok {
 			err = errors.Join(err, errors.New("not buried"))
 		}
@@ -153,7 +153,7 @@ func TestCompensationMatrix(t *testing.T) {
 						s.bring(1, b)
 						s.bring(2, c)
 						s.do(func(tx *outbox.Tx) error {
-							ok, err := shop.In(tx).BuryLine(s.tokens[0], s.ids[0], "out of stock")
+							ok, err := shop.In(tx).MarkLineDead(s.tokens[0], s.ids[0], "out of stock")
 							if !ok {
 								err = errors.Join(err, errors.New("not buried"))
 							}
@@ -215,7 +215,7 @@ func TestBuryLineElsewhere(t *testing.T) {
 	for range 2 {
 		c := claim(t, db, outbox.ClaimRequest{Limit: 1})
 		update(t, db, func(tx *outbox.Tx) error {
-			ok, err := shop.In(tx).BuryLine(c.Token, c.Tickets[0].ID, "no")
+			ok, err := shop.In(tx).MarkLineDead(c.Token, c.Tickets[0].ID, "no")
 			if !ok {
 				err = errors.Join(err, errors.New("not buried"))
 			}
@@ -230,7 +230,7 @@ func TestBuryLineElsewhere(t *testing.T) {
 func TestLocalLineInACompensatingOrder(t *testing.T) {
 	s := newLineShop(t)
 	s.do(func(tx *outbox.Tx) error {
-		_, err := shop.In(tx).BuryLine(s.tokens[0], s.ids[0], "out of stock")
+		_, err := shop.In(tx).MarkLineDead(s.tokens[0], s.ids[0], "out of stock")
 		return err
 	})
 	for i := 1; i < 3; i++ {
@@ -256,7 +256,7 @@ func TestLateWorkerTakesNothingBack(t *testing.T) {
 	s := newLineShop(t)
 	line, before := ticket(t, s.db, 1), dump(t, s.db)
 	s.do(func(tx *outbox.Tx) error {
-		ours, err := shop.In(tx).BuryLine("another claim", line.ID, "late")
+		ours, err := shop.In(tx).MarkLineDead("another claim", line.ID, "late")
 		if ours {
 			t.Error("the line was buried under another claim's token")
 		}

@@ -68,8 +68,8 @@ func openBig(b *testing.B) *DB {
 func asks() (names []string, all []func(*outbox.Tx) error) {
 	add := func(name string, ask func(*outbox.Tx) error) { names, all = append(names, name), append(all, ask) }
 	add("counts", func(tx *outbox.Tx) error { _, err := views.In(tx).Counts(); return err })
-	for _, f := range []outbox.TicketFilter{{EffectType: "issue_refund"}, {EffectType: "rare"}, {OrderID: "ORD-1500000"}} {
-		add("counts/"+f.EffectType+f.OrderID, func(tx *outbox.Tx) error { _, err := views.In(tx).TicketCounts(f); return err })
+	for _, f := range []outbox.TicketFilter{{EffectType: "issue_refund"}, {EffectType: "rare"}, {AggregateID: "ORD-1500000"}} {
+		add("counts/"+f.EffectType+f.AggregateID, func(tx *outbox.Tx) error { _, err := views.In(tx).TicketCounts(f); return err })
 	}
 	for _, status := range []string{"", "pending", "processing", "done", "dead", "review", "discarded"} {
 		for _, effect := range []string{"", "issue_refund", "rare"} {
@@ -80,7 +80,7 @@ func asks() (names []string, all []func(*outbox.Tx) error) {
 		}
 	}
 	add("tickets/order", func(tx *outbox.Tx) error {
-		_, err := tx.Tickets(outbox.TicketFilter{OrderID: "ORD-1500000", Status: "done", Limit: 50})
+		_, err := tx.Tickets(outbox.TicketFilter{AggregateID: "ORD-1500000", Status: "done", Limit: 50})
 		return err
 	})
 	const at, hour = 1700000000000, 3600 * 1000

@@ -22,7 +22,7 @@ func drawnOrder(t *testing.T) (*DB, shop.Order) {
 		LineItems: shop.JSON(`[{"sku":"A","quantity":2}]`), Unpaid: true}
 	update(t, db, func(tx *outbox.Tx) error {
 		_, err := shop.In(tx).Record(shop.Decision{Event: shop.Event{EventID: "E", OrderID: "O", Body: shop.Text("{}"), Digest: make([]byte, 32), Outcome: "decided"}, Order: &o, Draws: true,
-			Tickets: []outbox.NewTicket{{OrderID: "O", EffectType: outbox.TicketInventorySync, Payload: `{"sku":"A","quantity":2}`, Key: outbox.Key(outbox.LedgerInventory, "O", "A")}}})
+			Tickets: []outbox.NewTicket{{AggregateID: "O", EffectType: outbox.TicketInventorySync, Payload: `{"sku":"A","quantity":2}`, Key: outbox.Key(outbox.LedgerInventory, "O", "A")}}})
 		return err
 	})
 	return db, o
@@ -108,7 +108,7 @@ func TestShareOfAnOrderTakenBack(t *testing.T) {
 	db, _ := drawnOrder(t)
 	c := claim(t, db, outbox.ClaimRequest{Limit: 1, Lease: time.Hour})
 	update(t, db, func(tx *outbox.Tx) error {
-		_, err := shop.In(tx).BuryLine(c.Token, c.Tickets[0].ID, "no stock")
+		_, err := shop.In(tx).MarkLineDead(c.Token, c.Tickets[0].ID, "no stock")
 		return err
 	})
 	wantDebt(t, db, 0)

@@ -28,7 +28,7 @@ type DB struct {
 	Retention *retain.DB
 	Doctor    *doctor.DB
 
-	acceptedAt *atomic.Pointer[time.Time] // see DraftAcceptedSince
+	acceptedAt *atomic.Pointer[time.Time] // see OptimisticAcceptSince
 	runNews    *runNews
 }
 
@@ -63,15 +63,15 @@ func Open(ctx context.Context, path string, opt db.Options) (*DB, error) {
 	return db, nil
 }
 
-// AcceptDraft is Accept as UpdateDraft is Update.
-func (d *DB) AcceptDraft(ctx context.Context, keys []string, fn func(*outbox.Tx) error) error {
+// AcceptOptimistic is Accept as UpdateOptimistic is Update.
+func (d *DB) AcceptOptimistic(ctx context.Context, keys []string, fn func(*outbox.Tx) error) error {
 	now := time.Now()
 	d.acceptedAt.Store(&now)
-	return d.DB.AcceptDraft(ctx, keys, fn)
+	return d.DB.AcceptOptimistic(ctx, keys, fn)
 }
 
-// DraftAcceptedSince reports whether AcceptDraft was called after t, on a file too.
-func (d *DB) DraftAcceptedSince(t time.Time) bool {
+// OptimisticAcceptSince reports whether AcceptOptimistic was called after t, on a file too.
+func (d *DB) OptimisticAcceptSince(t time.Time) bool {
 	last := d.acceptedAt.Load()
 	return last != nil && last.After(t)
 }

@@ -29,7 +29,7 @@ func credit(customer string) func(*outbox.Tx) error {
 // Only a commit that makes tickets due signals the relay.
 func TestWakeOnlyForTickets(t *testing.T) {
 	db := openNew(t)
-	one := outbox.NewTicket{OrderID: "O", EffectType: outbox.TicketIssueRefund, Payload: `{}`, Key: "refund:O"}
+	one := outbox.NewTicket{AggregateID: "O", EffectType: outbox.TicketIssueRefund, Payload: `{}`, Key: "refund:O"}
 	insert := func(tx *outbox.Tx) error { _, err := tx.InsertTickets(one); return err }
 	var c outbox.Claim
 	for _, step := range []struct {
@@ -48,7 +48,7 @@ func TestWakeOnlyForTickets(t *testing.T) {
 		{"a release of nothing", func(tx *outbox.Tx) error { _, err := tx.Release("token", idsOf(c.Tickets)); return err }, false},
 		{"resumed", func(tx *outbox.Tx) error { return errors.Join(tx.Pause(true, "t"), tx.Pause(false, "t")) }, true},
 		{"a ticket that is rolled back", func(tx *outbox.Tx) error {
-			_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "P", EffectType: "x", Payload: `{}`, Key: "p"})
+			_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "P", EffectType: "x", Payload: `{}`, Key: "p"})
 			return errors.Join(err, errors.New("no"))
 		}, false},
 	} {

@@ -91,7 +91,7 @@ func TestWhatStandsStays(t *testing.T) {
 		}
 	}
 	update(t, db, func(tx *outbox.Tx) error {
-		if added, err := tx.InsertTickets(outbox.NewTicket{OrderID: "X", EffectType: "x", Payload: "x", Key: "refund:ORD-1"}); added > 0 || err != nil {
+		if added, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "X", EffectType: "x", Payload: "x", Key: "refund:ORD-1"}); added > 0 || err != nil {
 			return fmt.Errorf("a second ticket of one key: %d, %w", added, err)
 		}
 		return nil

@@ -114,7 +114,7 @@ func TestStopUnbegun(t *testing.T) {
 	update(t, db, func(tx *outbox.Tx) error {
 		var tickets []outbox.NewTicket
 		for i := range 3 {
-			tickets = append(tickets, outbox.NewTicket{OrderID: "O", EffectType: outbox.TicketInventorySync, Payload: "{}", Key: fmt.Sprint(i)})
+			tickets = append(tickets, outbox.NewTicket{AggregateID: "O", EffectType: outbox.TicketInventorySync, Payload: "{}", Key: fmt.Sprint(i)})
 		}
 		_, err := tx.InsertTickets(tickets...)
 		return err

@@ -51,11 +51,11 @@ func TestSettingsOfTheRunningProcessesApply(t *testing.T) {
 	go current.Watch(t.Context(), slog.New(slog.DiscardHandler))
 	wait := testrun.Wait{Within: time.Minute, Every: 10 * time.Millisecond}
 	wait.Await(t, "the notice", func() bool {
-		return strings.Contains(current.TroubleList().String(), "periodic.new, periodic.old, rule, workflow.welcome")
+		return strings.Contains(current.Problems().String(), "periodic.new, periodic.old, rule, workflow.welcome")
 	})
 
 	stopOld()
-	wait.Await(t, "the notice's end", func() bool { return len(current.TroubleList()) == 0 })
+	wait.Await(t, "the notice's end", func() bool { return len(current.Problems()) == 0 })
 	effect := view(t, db, func(tx *outbox.Tx) ([]workflow.Definition, error) { return runs.In(tx).Workflows() })[0].Steps[0].Effect
 	schedules := view(t, db, func(tx *outbox.Tx) ([]runs.Schedule, error) { return runs.In(tx).Schedules() })
 	if effect != "new" || len(schedules) != 1 || schedules[0].Name != "new" {

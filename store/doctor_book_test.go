@@ -31,7 +31,7 @@ func (s *testShop) vendorSays(orderID string, r book.Report) {
 	update(s, s.db, func(tx *outbox.Tx) error { return shop.In(tx).Book(orderID, "vendor", r) })
 }
 
-func (s *testShop) personDoes(orderID string, a shop.MoneyAct) {
+func (s *testShop) personDoes(orderID string, a shop.MoneyAction) {
 	a.OrderID, a.ID, a.Who = orderID, fmt.Sprint(a.Do, a.Amount), "test"
 	update(s, s.db, func(tx *outbox.Tx) error { _, err := shop.In(tx).DoMoney(a); return err })
 }
@@ -68,14 +68,14 @@ func TestDoctorFindsOverpaymentUntilItIsSeenTo(t *testing.T) {
 	}
 	s.vendorSays("A", many)
 	s.wantBookFaults("")
-	s.personDoes("B", shop.MoneyAct{Do: book.ActNote, Amount: "0.01", Way: book.ByCash})
+	s.personDoes("B", shop.MoneyAction{Do: book.ActNote, Amount: "0.01", Way: book.ByCash})
 	s.wantBookFaults("no more is given back than was paid: 1 row: B by 0.01 MXN")
-	s.personDoes("B", shop.MoneyAct{Do: book.ActSeen})
+	s.personDoes("B", shop.MoneyAction{Do: book.ActSeen})
 	s.wantBookFaults("")
 	if got := s.db.Doctor.CheckBook(t.Context())[0].Answer; got != "no row, apart from 1 row that a person has seen to" {
 		t.Error(got)
 	}
-	s.personDoes("B", shop.MoneyAct{Do: book.ActNote, Amount: "5", Way: book.ByCash})
+	s.personDoes("B", shop.MoneyAction{Do: book.ActNote, Amount: "5", Way: book.ByCash})
 	s.wantBookFaults("no more is given back than was paid: 1 row: B by 5.01 MXN")
 }
 

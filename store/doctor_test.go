@@ -20,7 +20,7 @@ import (
 
 func doctored(t *testing.T, db *DB) map[string]doctor.Check {
 	t.Helper()
-	checks, err := db.Doctor.Doctor(t.Context())
+	checks, err := db.Doctor.Checks(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -297,7 +297,7 @@ func TestDoctorLeavesNothingBehindAndStopsWhenAsked(t *testing.T) {
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
-	if _, err := db.Doctor.Doctor(ctx); !errors.Is(err, context.Canceled) {
+	if _, err := db.Doctor.Checks(ctx); !errors.Is(err, context.Canceled) {
 		t.Errorf("interrupted: %v", err)
 	}
 }
@@ -318,7 +318,7 @@ func TestDoctorSeesAMissingTable(t *testing.T) {
 
 func checkNamed(t *testing.T, db *DB, name string) doctor.Check {
 	t.Helper()
-	checks, err := db.Doctor.Doctor(t.Context())
+	checks, err := db.Doctor.Checks(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,7 @@ func TestEmptyShop(t *testing.T) {
 		"nothing":  func(tx *outbox.Tx) error { return shop.In(tx).BeginSetUp("counter", "MXN", "test") },
 		"a source": func(tx *outbox.Tx) error { return shop.In(tx).PutSource(shop.Source{Name: "shop"}) },
 		"a ticket": func(tx *outbox.Tx) error {
-			_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "O", EffectType: "mail", Payload: "{}", Key: "mail:O"})
+			_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "O", EffectType: "mail", Payload: "{}", Key: "mail:O"})
 			return err
 		},
 		"a real target": func(tx *outbox.Tx) error {

@@ -28,7 +28,7 @@ func BenchmarkBeginEpoch(b *testing.B) {
 		var tickets []outbox.NewTicket
 		for i := range 1000 {
 			key := fmt.Sprint("mail:", batch, "-", i)
-			tickets = append(tickets, outbox.NewTicket{OrderID: key, EffectType: "mail", Payload: "{}", Key: key})
+			tickets = append(tickets, outbox.NewTicket{AggregateID: key, EffectType: "mail", Payload: "{}", Key: key})
 		}
 		write(func(tx *outbox.Tx) error {
 			_, err := tx.InsertTickets(tickets...)

@@ -64,7 +64,7 @@ func (s *gapShop) doubts(order string, want bool) {
 	id := s.insert(order)
 	var p outbox.Past
 	update(s.T, s.db, func(tx *outbox.Tx) error {
-		minded := tx.MindGap(id, false)
+		minded := tx.PresumeSent(id, false)
 		var err error
 		p, err = tx.Past(outbox.Ticket{ID: id}, "refund", "https://b.example")
 		return cmp.Or(minded, err)
@@ -91,7 +91,7 @@ func TestWhichOrdersFallIntoTheGap(t *testing.T) {
 
 	id := s.insert("cancelled")
 	update(t, s.db, func(tx *outbox.Tx) error {
-		if _, err := shop.Operator(tx).MayAct(id, operator.TicketAct{Do: outbox.ActDiscard}); err == nil {
+		if _, err := shop.Operator(tx).MayAct(id, operator.TicketAction{Do: outbox.ActDiscard}); err == nil {
 			t.Error("a ticket in doubt may be discarded")
 		}
 		_, err := shop.In(tx).StopUnbegun("cancelled", "by the shop")
@@ -162,7 +162,7 @@ func TestRenamedCopyAsksAPersonOnce(t *testing.T) {
 		}
 		for _, want := range []string{outbox.RenamedSince, ""} {
 			update(t, s.db, func(tx *outbox.Tx) error {
-				before := errors.Join(shop.In(tx).NameShop("x", "start"), tx.MindGap(id, true))
+				before := errors.Join(shop.In(tx).NameShop("x", "start"), tx.PresumeSent(id, true))
 				p, err := tx.Past(outbox.Ticket{ID: id}, "refund", "https://a.example")
 				if !p.Presumed || p.Doubtful != want {
 					t.Errorf("by hand %v: want %q: %+v", byHand, want, p)

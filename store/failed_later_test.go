@@ -22,7 +22,7 @@ func sendRefund(t *testing.T, db *DB, key string, outcome outbox.Evidence) (sent
 	c := claim(t, db, outbox.ClaimRequest{Scope: outbox.RealTarget(outbox.LedgerRefund, gate), TargetOf: targetOf})
 	id := c.Tickets[0].ID
 	update(t, db, func(tx *outbox.Tx) error {
-		b, err := tx.BeginAttempt(outbox.Begin{Ticket: id, Token: c.Token, Kind: "send", Target: outbox.LedgerRefund, Address: gate, Letter: outbox.Letter{Key: key, Body: []byte("{}")}})
+		b, err := tx.BeginAttempt(outbox.Begin{Ticket: id, Token: c.Token, Kind: "send", Target: outbox.LedgerRefund, Address: gate, Letter: outbox.Request{Key: key, Body: []byte("{}")}})
 		if err = errors.Join(err, tx.EndAttempt(outbox.Ended{ID: b.ID, Outcome: string(outcome)})); err != nil {
 			return err
 		}
@@ -38,7 +38,7 @@ func sendRefund(t *testing.T, db *DB, key string, outcome outbox.Evidence) (sent
 }
 
 // wantAct tries an act on ticket 1; "" means that it is allowed.
-func wantAct(t *testing.T, db *DB, a operator.TicketAct, want outbox.Objection) {
+func wantAct(t *testing.T, db *DB, a operator.TicketAction, want outbox.Refusal) {
 	t.Helper()
 	_, err := byHand1(t, db, 1, a)
 	conflict := &outbox.Conflict{}
@@ -65,7 +65,7 @@ func wantSoundWith(t *testing.T, db *DB, want views.Counts) {
 }
 
 func TestRefundFailsLater(t *testing.T) {
-	fail := operator.TicketAct{Do: outbox.ActFail, Reason: "card closed"}
+	fail := operator.TicketAction{Do: outbox.ActFail, Reason: "card closed"}
 	for _, outcome := range []outbox.Evidence{outbox.Happened, outbox.Accepted} {
 		db := openNew(t)
 		put(t, db, outbox.TicketIssueRefund, 1)
@@ -74,13 +74,13 @@ func TestRefundFailsLater(t *testing.T) {
 		wantAct(t, db, fail, "")
 		wantSoundWith(t, db, views.Counts{Review: 1})
 		wantAct(t, db, fail, "failed")
-		wantAct(t, db, operator.TicketAct{Do: outbox.ActRetry}, "failed")
-		wantAct(t, db, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}, "")
+		wantAct(t, db, operator.TicketAction{Do: outbox.ActRetry}, "failed")
+		wantAct(t, db, operator.TicketAction{Do: outbox.ActRetry, SendAgain: true}, "")
 		if key := sendRefund(t, db, "second", outbox.Happened); key != "second" {
 			t.Errorf("after %s it went out again under the %s key", outcome, key)
 		}
 		wantAct(t, db, fail, "")
-		wantAct(t, db, operator.TicketAct{Do: outbox.ActResolve, Happened: true}, "")
+		wantAct(t, db, operator.TicketAction{Do: outbox.ActResolve, Happened: true}, "")
 		wantSoundWith(t, db, views.Counts{Done: 1})
 	}
 }
@@ -90,7 +90,7 @@ func TestSimulatedRefundCannotFail(t *testing.T) {
 	put(t, db, outbox.TicketIssueRefund, 1)
 	c := claim(t, db, outbox.ClaimRequest{})
 	update(t, db, func(tx *outbox.Tx) error { _, err := settle(tx, c.Token, c.Tickets[0]); return err })
-	wantAct(t, db, operator.TicketAct{Do: outbox.ActFail}, "not_confirmed")
+	wantAct(t, db, operator.TicketAction{Do: outbox.ActFail}, "not_confirmed")
 }
 
 func TestFollowerSeesADoneTicketReopened(t *testing.T) {
@@ -109,11 +109,11 @@ func TestFollowerSeesADoneTicketReopened(t *testing.T) {
 			t.Errorf("no %q in %+v, %v", want, all, err)
 		}
 	}
-	wantAct(t, db, operator.TicketAct{Do: outbox.ActFail}, "")
+	wantAct(t, db, operator.TicketAction{Do: outbox.ActFail}, "")
 	next("ticket 1 is in review")
-	wantAct(t, db, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}, "")
+	wantAct(t, db, operator.TicketAction{Do: outbox.ActRetry, SendAgain: true}, "")
 	sendRefund(t, db, "second", outbox.Accepted)
 	next("ticket 1: pending")
-	wantAct(t, db, operator.TicketAct{Do: outbox.ActResolve, Happened: true}, "")
+	wantAct(t, db, operator.TicketAction{Do: outbox.ActResolve, Happened: true}, "")
 	next("ticket 1 is done")
 }

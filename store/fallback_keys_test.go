@@ -55,7 +55,7 @@ func ticketWithKey(t *testing.T, db *DB, key string) outbox.Ticket {
 
 func recordAsDraft(t *testing.T, db *DB, d shop.Decision) {
 	t.Helper()
-	err := db.AcceptDraft(t.Context(), []string{d.Order.OrderID}, func(tx *outbox.Tx) error { _, err := shop.In(tx).Record(d); return err })
+	err := db.AcceptOptimistic(t.Context(), []string{d.Order.OrderID}, func(tx *outbox.Tx) error { _, err := shop.In(tx).Record(d); return err })
 	if err != nil {
 		t.Error(err)
 	}
@@ -103,7 +103,7 @@ func TestCompensationUnderFallbackKeys(t *testing.T) {
 	s.bring(1, "done")
 	s.bring(2, "done")
 	s.do(func(tx *outbox.Tx) error {
-		_, err := shop.In(tx).BuryLine(s.tokens[0], s.ids[0], "sold out")
+		_, err := shop.In(tx).MarkLineDead(s.tokens[0], s.ids[0], "sold out")
 		return err
 	})
 	ticketWithKey(t, db, "release:O:B%comanda")
@@ -113,7 +113,7 @@ func TestCompensationUnderFallbackKeys(t *testing.T) {
 		t.Errorf("the refund is %s", refund.Status)
 	}
 	s.do(func(tx *outbox.Tx) error {
-		_, err := shop.Operator(tx).Act(s.ids[0], operator.TicketAct{Do: outbox.ActDiscard, Who: "ana", Reason: "sold out"})
+		_, err := shop.Operator(tx).Act(s.ids[0], operator.TicketAction{Do: outbox.ActDiscard, Who: "ana", Reason: "sold out"})
 		return err
 	})
 	wantNumber(t, db, 1, `SELECT count(*) FROM returns`)

@@ -39,7 +39,7 @@ func BenchmarkFindTicket(b *testing.B) {
 		return len(found), err
 	})
 	measure("aggregate", 10, func(tx *outbox.Tx, i int) (int, error) {
-		found, err := tx.Tickets(outbox.TicketFilter{OrderID: fmt.Sprint("user-", i), Limit: 51, Brief: true})
+		found, err := tx.Tickets(outbox.TicketFilter{AggregateID: fmt.Sprint("user-", i), Limit: 51, Brief: true})
 		return len(found), err
 	})
 	measure("matches", 20_000, func(tx *outbox.Tx, _ int) (int, error) {

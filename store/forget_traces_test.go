@@ -26,7 +26,7 @@ import (
 // mailed adds a ticket of another program with a frozen request. Its key is "mail:" and the subject.
 func mailed(t *testing.T, db *DB, subject, payload string) {
 	update(t, db, func(tx *outbox.Tx) error {
-		ticket, _, err := shop.Operator(tx).AddTicket(outbox.NewTicket{OrderID: subject, EffectType: "mail", Key: "mail:" + subject, Payload: payload}, "ana")
+		ticket, _, err := shop.Operator(tx).AddTicket(outbox.NewTicket{AggregateID: subject, EffectType: "mail", Key: "mail:" + subject, Payload: payload}, "ana")
 		if err == nil {
 			_, err = execIn(tx, `UPDATE outbox SET wire_key = idempotency_key, wire_body = $2, wire_head = '{"method":"POST","for":"x"}' WHERE id = $1`, ticket.ID, []byte(payload))
 		}

@@ -146,7 +146,7 @@ func TestDiscardedReportLosesNothing(t *testing.T) {
 			t.Errorf("only the refund keeps a customer waiting, not %v (%v)", waiting, err)
 		}
 		ticket, _, _ := outbox.TicketByKey(tx, openKey)
-		_, err := shop.Operator(tx).Act(ticket.ID, operator.TicketAct{Do: outbox.ActDiscard, Who: "test", Reason: "a slip"})
+		_, err := shop.Operator(tx).Act(ticket.ID, operator.TicketAction{Do: outbox.ActDiscard, Who: "test", Reason: "a slip"})
 		return err
 	})
 	box.reportTo(centre)

@@ -34,7 +34,7 @@ func TestTicketInsertedJustBeforeTheCatchUpStaysInDoubt(t *testing.T) {
 	command := open(t, url, db.Options{MustExist: true})
 	update(t, command, func(tx *outbox.Tx) error { _, err := restore.In(tx).CatchUp("ana"); return err })
 	asClient(t, url, `SELECT admit_tickets()`)
-	update(t, command, func(tx *outbox.Tx) error { return tx.MindGap(1, false) })
+	update(t, command, func(tx *outbox.Tx) error { return tx.PresumeSent(1, false) })
 	wantNumber(t, command, 1, `SELECT count(*) FROM attempts WHERE added_in_gap = 1 AND `+outbox.IsUnknown)
 }
 

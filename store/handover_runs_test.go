@@ -54,8 +54,8 @@ func (f orderFlow) send(effect string) outbox.Ticket {
 	f.planAll()
 	c := f.claim(effect, gate, 1)
 	ticket := c.Tickets[0]
-	why := view(f, f.db, func(tx *outbox.Tx) (outbox.Why, error) { return shop.In(tx).AskGate(ticket) })
-	if why == (outbox.Why{}) {
+	why := view(f, f.db, func(tx *outbox.Tx) (outbox.Reason, error) { return shop.In(tx).AskGate(ticket) })
+	if why == (outbox.Reason{}) {
 		ticket.Payload = view(f, f.db, func(tx *outbox.Tx) (outbox.Outgoing, error) { return tx.Outgoing(ticket.ID, effect) }).Payload
 		f.succeed(ticket)
 	} else {
@@ -99,7 +99,7 @@ func TestStepsMeetTheGateOfTheirOrder(t *testing.T) {
 		stopped := f.send("pack")
 		f.is("running pack:parked")
 		update(t, f.db, func(tx *outbox.Tx) error {
-			_, err := shop.Operator(tx).Act(stopped.ID, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true, Who: "ana"})
+			_, err := shop.Operator(tx).Act(stopped.ID, operator.TicketAction{Do: outbox.ActRetry, SendAgain: true, Who: "ana"})
 			return err
 		})
 		f.send("pack")
@@ -172,7 +172,7 @@ func TestStepDoesNotFollowTheNewsThatShouldStopIt(t *testing.T) {
 		f.is(want)
 	}
 	f.shopSays(book.Cancelled)
-	why := view(t, f.db, func(tx *outbox.Tx) (outbox.Why, error) { return shop.In(tx).AskGate(stopped) })
+	why := view(t, f.db, func(tx *outbox.Tx) (outbox.Reason, error) { return shop.In(tx).AskGate(stopped) })
 	if !strings.HasPrefix(why.Detail, "this order was cancelled") {
 		t.Errorf("after the cancellation the gate says %q", why.Detail)
 	}
@@ -187,7 +187,7 @@ func TestStepThatNoLongerFitsTheBuyerAsksOnce(t *testing.T) {
 	f.is("running pack:done ship:parked")
 	ship := number(t, f.db, `SELECT id FROM outbox WHERE effect_type = 'ship'`)
 	update(t, f.db, func(tx *outbox.Tx) error {
-		_, err := shop.Operator(tx).Act(ship, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true, Who: "ana"})
+		_, err := shop.Operator(tx).Act(ship, operator.TicketAction{Do: outbox.ActRetry, SendAgain: true, Who: "ana"})
 		return err
 	})
 	f.send("ship")

@@ -55,7 +55,7 @@ func TestHandoverInTheStore(t *testing.T) {
 			for _, body := range []string{o.Payload, "the frozen one counts"} {
 				var begun outbox.Begun
 				if err == nil {
-					begun, err = tx.BeginAttempt(outbox.Begin{Ticket: c.Tickets[0].ID, Token: c.Token, Kind: "send", Target: "note", Address: gate, Letter: outbox.Letter{Key: moment, Body: []byte(body)}})
+					begun, err = tx.BeginAttempt(outbox.Begin{Ticket: c.Tickets[0].ID, Token: c.Token, Kind: "send", Target: "note", Address: gate, Letter: outbox.Request{Key: moment, Body: []byte(body)}})
 				}
 				if err == nil && !strings.HasPrefix(string(begun.Letter.Body), `{"street":"Porfirio","`) {
 					t.Errorf("the letter is %s", begun.Letter.Body)
@@ -88,9 +88,9 @@ func TestUndoneDiscardOfAHandoverKeepsItsTurn(t *testing.T) {
 	}
 	second := number(t, db, `SELECT min(id) + 1 FROM outbox WHERE effect_type = 'note'`)
 	update(t, db, func(tx *outbox.Tx) error {
-		was, err := shop.Operator(tx).Act(second, operator.TicketAct{Do: outbox.ActDiscard})
+		was, err := shop.Operator(tx).Act(second, operator.TicketAction{Do: outbox.ActDiscard})
 		if err == nil {
-			_, err = shop.Operator(tx).Act(second, operator.TicketAct{Do: outbox.ActUndo, Seen: was.Version()})
+			_, err = shop.Operator(tx).Act(second, operator.TicketAction{Do: outbox.ActUndo, Seen: was.Version()})
 		}
 		return err
 	})

@@ -63,7 +63,7 @@ func TestImpossibleTicket(t *testing.T) {
 		t.Errorf("taken for damage: %+v, %v", v, err)
 	}
 	wantIDs(t, "the claim", startAndClaim(t, db).Tickets, ids[len(impossibleRows)])
-	check := outbox.RailCheck{DB: db.DB}
+	check := outbox.IndexCheck{DB: db.DB}
 	wantWrongIndexes(t, &check)
 	for _, some := range []bool{true, false} {
 		if parked, err := check.ParkImpossible(t.Context()); err != nil || len(parked) > 0 != some {

@@ -50,7 +50,7 @@ func TestIndexGoesAsADraft(t *testing.T) {
 	})
 	s.index()
 	waiting := s.totals(0, 2*tillOpens*1000).ByCurrency[0].Waiting
-	if c := s.db.DraftCounts(); c != (db.DraftCounts{Committed: 1, Refused: 1}) || waiting != (views.Tally{N: 11, Amount: "107.25"}) {
+	if c := s.db.OptimisticCounts(); c != (db.OptimisticCounts{Committed: 1, Refused: 1}) || waiting != (views.Tally{N: 11, Amount: "107.25"}) {
 		t.Errorf("%+v, and %v wait", c, waiting)
 	}
 }

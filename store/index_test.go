@@ -111,7 +111,7 @@ func (s *testShop) happen(r *rand.Rand, step int) {
 			return err
 		})
 	case n < 14:
-		act := operator.TicketAct{Do: []string{outbox.ActRetry, outbox.ActDiscard, outbox.ActResolve, outbox.ActFail}[r.IntN(4)], SendAgain: true, Who: "test"}
+		act := operator.TicketAction{Do: []string{outbox.ActRetry, outbox.ActDiscard, outbox.ActResolve, outbox.ActFail}[r.IntN(4)], SendAgain: true, Who: "test"}
 		which := map[bool]string{true: `status = 'done'`, false: `status IN ('pending', 'dead', 'review')`}[act.Do == outbox.ActFail]
 		pick(`SELECT id FROM outbox WHERE effect_type LIKE '%refund' AND `+which, func(tx *outbox.Tx, row []any) error {
 			_, err := shop.Operator(tx).Act(row[0].(int64), act)
@@ -139,7 +139,7 @@ func (s *testShop) carry(r *rand.Rand) {
 		update(s, s.db, func(tx *outbox.Tx) (err error) {
 			switch n {
 			case 0, 1:
-				_, err = shop.In(tx).BuryLine(c.Token, t.ID, "no")
+				_, err = shop.In(tx).MarkLineDead(c.Token, t.ID, "no")
 			case 2:
 				_, err = tx.SettleLocal(c.Token, []outbox.Ticket{t}, ledgerTypeOf[t.EffectType])
 			default:
@@ -245,7 +245,7 @@ func TestTotalsOfUnpaidOrders(t *testing.T) {
 	want(views.OrderWaitsWarehouse, "100.00", "90.00")
 	c := claim(t, s.db, outbox.ClaimRequest{})
 	update(t, s.db, func(tx *outbox.Tx) error {
-		_, err := shop.In(tx).BuryLine(c.Token, c.Tickets[0].ID, "no")
+		_, err := shop.In(tx).MarkLineDead(c.Token, c.Tickets[0].ID, "no")
 		return err
 	})
 	want(views.OrderTakenBack, "100.00", "0.00")
@@ -313,7 +313,7 @@ func TestTicketsOfSeveralOrdersMakeThemStale(t *testing.T) {
 	s.index()
 	var tickets []outbox.NewTicket
 	for i, id := range []string{"web/1", "no order", "web/3", "web/1"} {
-		tickets = append(tickets, outbox.NewTicket{OrderID: id, EffectType: "hook", Payload: "{}", Key: fmt.Sprint("hook:", i)})
+		tickets = append(tickets, outbox.NewTicket{AggregateID: id, EffectType: "hook", Payload: "{}", Key: fmt.Sprint("hook:", i)})
 	}
 	update(t, s.db, func(tx *outbox.Tx) error { _, err := tx.InsertTickets(tickets...); return err })
 	const countStale = `SELECT count(*) FROM index_open WHERE ticket_id = 0`

@@ -106,7 +106,7 @@ func TestNothingOpensAnOpenFile(t *testing.T) {
 	ctx := t.Context()
 	put(t, database, outbox.TicketIssueRefund, 3)
 	uses := map[string]func() error{
-		"a doctor": func() error { _, err := database.Doctor.Doctor(ctx); return err },
+		"a doctor": func() error { _, err := database.Doctor.Checks(ctx); return err },
 		"a query":  func() error { _, err := database.Query(ctx, `SELECT * FROM outbox`); return err },
 		"a peek":   func() error { return database.Peek(ctx, `PRAGMA integrity_check`, &db.Answer{}) },
 		"a claim": func() error {

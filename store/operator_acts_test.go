@@ -39,7 +39,7 @@ func bring1(t *testing.T, state string, unknown bool) (*DB, int64) {
 }
 
 // byHand1 tries an act in a transaction of its own.
-func byHand1(t *testing.T, db *DB, id int64, a operator.TicketAct) (got outbox.Ticket, err error) {
+func byHand1(t *testing.T, db *DB, id int64, a operator.TicketAction) (got outbox.Ticket, err error) {
 	t.Helper()
 	a.Who, a.LedgerType = "me", outbox.LedgerRefund
 	err = db.Update(t.Context(), func(tx *outbox.Tx) error {
@@ -56,15 +56,15 @@ func TestByHandInEveryState(t *testing.T) {
 	testrun.Slow(t, "a file for each case")
 	acts := []struct {
 		name    string
-		act     operator.TicketAct
+		act     operator.TicketAction
 		closes  bool // the unknown sends are cleared up
 		allowed string
 	}{
-		{"retry", operator.TicketAct{Do: outbox.ActRetry}, false, "pending>pending pending?>pending dead>pending"},
-		{"send again", operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}, true, "pending>pending pending?>pending dead>pending dead?>pending review>pending review?>pending"},
-		{"discard", operator.TicketAct{Do: outbox.ActDiscard, Reason: "r"}, false, "pending>discarded dead>discarded"},
-		{"happened", operator.TicketAct{Do: outbox.ActResolve, Happened: true, Reference: "rf_1", Reason: "r"}, true, "review>done review?>done dead?>done"},
-		{"did not", operator.TicketAct{Do: outbox.ActResolve, Reason: "r"}, true, "review>dead review?>dead dead?>dead"},
+		{"retry", operator.TicketAction{Do: outbox.ActRetry}, false, "pending>pending pending?>pending dead>pending"},
+		{"send again", operator.TicketAction{Do: outbox.ActRetry, SendAgain: true}, true, "pending>pending pending?>pending dead>pending dead?>pending review>pending review?>pending"},
+		{"discard", operator.TicketAction{Do: outbox.ActDiscard, Reason: "r"}, false, "pending>discarded dead>discarded"},
+		{"happened", operator.TicketAction{Do: outbox.ActResolve, Happened: true, Reference: "rf_1", Reason: "r"}, true, "review>done review?>done dead?>done"},
+		{"did not", operator.TicketAction{Do: outbox.ActResolve, Reason: "r"}, true, "review>dead review?>dead dead?>dead"},
 	}
 	for _, c := range acts {
 		for state := range handStates {
@@ -132,20 +132,20 @@ func TestByHandAgainstTheLedger(t *testing.T) {
 	for _, c := range []struct {
 		state   string
 		unknown bool
-		act     operator.TicketAct
+		act     operator.TicketAction
 		why     string // "" is allowed
 	}{
-		{"pending", false, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}, "the relay notes it as done"},
-		{"pending", true, operator.TicketAct{Do: outbox.ActDiscard, Reason: "r"}, "the relay notes it as done"},
-		{"dead", false, operator.TicketAct{Do: outbox.ActRetry}, "resolve it as that"},
-		{"dead", false, operator.TicketAct{Do: outbox.ActDiscard, Reason: "r"}, "resolve it as that"},
-		{"dead", true, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}, "resolve it as that"},
-		{"dead", true, operator.TicketAct{Do: outbox.ActResolve, Reason: "r"}, "resolve it as that"},
-		{"review", false, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}, "resolve it as that"},
-		{"review", true, operator.TicketAct{Do: outbox.ActResolve, Reason: "r"}, "resolve it as that"},
-		{"dead", true, operator.TicketAct{Do: outbox.ActResolve, Happened: true, Reason: "r"}, ""},
-		{"review", false, operator.TicketAct{Do: outbox.ActResolve, Happened: true, Reason: "r"}, ""},
-		{"dead", false, operator.TicketAct{Do: outbox.ActResolve, Happened: true, Reason: "r"}, ""}, // a success that came late
+		{"pending", false, operator.TicketAction{Do: outbox.ActRetry, SendAgain: true}, "the relay notes it as done"},
+		{"pending", true, operator.TicketAction{Do: outbox.ActDiscard, Reason: "r"}, "the relay notes it as done"},
+		{"dead", false, operator.TicketAction{Do: outbox.ActRetry}, "resolve it as that"},
+		{"dead", false, operator.TicketAction{Do: outbox.ActDiscard, Reason: "r"}, "resolve it as that"},
+		{"dead", true, operator.TicketAction{Do: outbox.ActRetry, SendAgain: true}, "resolve it as that"},
+		{"dead", true, operator.TicketAction{Do: outbox.ActResolve, Reason: "r"}, "resolve it as that"},
+		{"review", false, operator.TicketAction{Do: outbox.ActRetry, SendAgain: true}, "resolve it as that"},
+		{"review", true, operator.TicketAction{Do: outbox.ActResolve, Reason: "r"}, "resolve it as that"},
+		{"dead", true, operator.TicketAction{Do: outbox.ActResolve, Happened: true, Reason: "r"}, ""},
+		{"review", false, operator.TicketAction{Do: outbox.ActResolve, Happened: true, Reason: "r"}, ""},
+		{"dead", false, operator.TicketAction{Do: outbox.ActResolve, Happened: true, Reason: "r"}, ""}, // a success that came late
 	} {
 		t.Run(c.state, func(t *testing.T) {
 			db, id := bring1(t, c.state, c.unknown)
@@ -176,13 +176,13 @@ func TestConflictsLeadSomewhere(t *testing.T) {
 					if ledger {
 						mustExec(t, raw(t, db.Path()), `INSERT INTO ledger (effect_key, order_id, effect_type, status) SELECT idempotency_key, aggregate_id, 'refund', 'done' FROM outbox`)
 					}
-					for _, a := range []operator.TicketAct{{Do: outbox.ActRetry}, {Do: outbox.ActDiscard, Reason: "r"}} {
+					for _, a := range []operator.TicketAction{{Do: outbox.ActRetry}, {Do: outbox.ActDiscard, Reason: "r"}} {
 						err := db.View(t.Context(), func(tx *outbox.Tx) error { _, err := shop.Operator(tx).MayAct(id, a); return err })
 						if err == nil || !strings.Contains(err.Error(), "resolve") {
 							continue
 						}
 						err = db.View(t.Context(), func(tx *outbox.Tx) error {
-							_, err := shop.Operator(tx).MayAct(id, operator.TicketAct{Do: outbox.ActResolve, Happened: true, Reason: "r"})
+							_, err := shop.Operator(tx).MayAct(id, operator.TicketAction{Do: outbox.ActResolve, Happened: true, Reason: "r"})
 							return err
 						})
 						if err != nil {
@@ -200,20 +200,20 @@ func TestConflictsLeadSomewhere(t *testing.T) {
 func TestByHandInACompensatingOrder(t *testing.T) {
 	for _, c := range []struct {
 		state    lineState
-		act      operator.TicketAct
+		act      operator.TicketAction
 		after    string
 		releases int64
 	}{
-		{"review", operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}, "", 0},
-		{"unknown", operator.TicketAct{Do: outbox.ActRetry}, "", 0},
-		{"unknown", operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}, "", 0},
-		{"review", operator.TicketAct{Do: outbox.ActResolve, Happened: true, Reason: "r"}, "done", 1},
-		{"review", operator.TicketAct{Do: outbox.ActResolve, Reason: "r"}, "dead", 0},
+		{"review", operator.TicketAction{Do: outbox.ActRetry, SendAgain: true}, "", 0},
+		{"unknown", operator.TicketAction{Do: outbox.ActRetry}, "", 0},
+		{"unknown", operator.TicketAction{Do: outbox.ActRetry, SendAgain: true}, "", 0},
+		{"review", operator.TicketAction{Do: outbox.ActResolve, Happened: true, Reason: "r"}, "done", 1},
+		{"review", operator.TicketAction{Do: outbox.ActResolve, Reason: "r"}, "dead", 0},
 	} {
 		s := newLineShop(t)
 		s.bring(1, c.state)
 		s.do(func(tx *outbox.Tx) error {
-			_, err := shop.In(tx).BuryLine(s.tokens[0], s.ids[0], "out of stock")
+			_, err := shop.In(tx).MarkLineDead(s.tokens[0], s.ids[0], "out of stock")
 			return err
 		})
 		s.bring(2, "done")
@@ -241,13 +241,13 @@ func TestCompensationsMayBeRetried(t *testing.T) {
 	s.bring(1, "done")
 	s.bring(2, "done")
 	s.do(func(tx *outbox.Tx) error {
-		_, err := shop.In(tx).BuryLine(s.tokens[0], s.ids[0], "out of stock")
+		_, err := shop.In(tx).MarkLineDead(s.tokens[0], s.ids[0], "out of stock")
 		return err
 	})
 	mustExec(t, raw(t, s.db.Path()), `UPDATE outbox SET status = 'review' WHERE status = 'pending'`)
 	wantNumber(t, s.db, 3, `SELECT count(*) FROM outbox WHERE status = 'review'`)
 	for id := s.ids[2] + 1; id <= s.ids[2]+3; id++ {
-		if got, err := byHand1(t, s.db, id, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}); err != nil || got.Status != "pending" {
+		if got, err := byHand1(t, s.db, id, operator.TicketAction{Do: outbox.ActRetry, SendAgain: true}); err != nil || got.Status != "pending" {
 			t.Errorf("ticket %d: %s, %v", id, got.Status, err)
 		}
 	}
@@ -263,10 +263,10 @@ func TestStoryTellsActs(t *testing.T) {
 		}
 		return tx.PauseTarget(one.AggregateID, "me", "")
 	})
-	if _, err := byHand1(t, db, id, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}); err != nil {
+	if _, err := byHand1(t, db, id, operator.TicketAction{Do: outbox.ActRetry, SendAgain: true}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := byHand1(t, db, id, operator.TicketAct{Do: outbox.ActDiscard, Reason: "closed"}); err != nil {
+	if _, err := byHand1(t, db, id, operator.TicketAction{Do: outbox.ActDiscard, Reason: "closed"}); err != nil {
 		t.Fatal(err)
 	}
 	var s views.Story
@@ -284,7 +284,7 @@ func TestStoryTellsActs(t *testing.T) {
 	if err := db.View(t.Context(), func(tx *outbox.Tx) error { _, err := tx.Ticket(id + 1); return err }); !errors.Is(err, outbox.ErrNotFound) {
 		t.Error(err)
 	}
-	if _, err := byHand1(t, db, id+1, operator.TicketAct{Do: outbox.ActRetry}); !errors.Is(err, outbox.ErrNotFound) {
+	if _, err := byHand1(t, db, id+1, operator.TicketAction{Do: outbox.ActRetry}); !errors.Is(err, outbox.ErrNotFound) {
 		t.Error(err)
 	}
 }

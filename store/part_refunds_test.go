@@ -134,15 +134,15 @@ func TestPartAfterARestore(t *testing.T) {
 	if s.undoPart("before") == nil || s.undoPart("after") == nil {
 		t.Error("a part that the original may have sent was undone")
 	}
-	s.do(func(tx *outbox.Tx) error { return tx.MindGap(after.ID, true) })
+	s.do(func(tx *outbox.Tx) error { return tx.PresumeSent(after.ID, true) })
 	if s.hold(before) != shop.AwaitsCatchUp || !strings.Contains(s.hold(after), "forgotten other parts") {
 		t.Errorf("held: %q and %q", s.hold(before), s.hold(after))
 	}
 	s.do(func(tx *outbox.Tx) error {
-		_, err := shop.Operator(tx).Act(after.ID, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true})
+		_, err := shop.Operator(tx).Act(after.ID, operator.TicketAction{Do: outbox.ActRetry, SendAgain: true})
 		return err
 	})
-	s.do(func(tx *outbox.Tx) error { return tx.MindGap(after.ID, true) })
+	s.do(func(tx *outbox.Tx) error { return tx.PresumeSent(after.ID, true) })
 	if why := s.hold(after); why != "" {
 		t.Errorf("held after a person's word: %s", why)
 	}
@@ -167,7 +167,7 @@ func TestPartThenTakenBack(t *testing.T) {
 	s.giveBack("1", "154", shop.PartLine{SKU: "A", Quantity: "1"}, shop.PartLine{SKU: "B", Quantity: "1"})
 	s.bring(2, "done")
 	s.do(func(tx *outbox.Tx) error {
-		_, err := shop.In(tx).BuryLine(s.tokens[1], s.ids[1], "out")
+		_, err := shop.In(tx).MarkLineDead(s.tokens[1], s.ids[1], "out")
 		return err
 	})
 	const released = `SELECT coalesce(sum(CAST(json_extract(payload, '$.quantity') AS BIGINT)), 0) FROM outbox WHERE idempotency_key LIKE `
@@ -222,11 +222,11 @@ func TestPartGivenUpIsNotGivenBack(t *testing.T) {
 	s.bring(2, "done")
 	part := s.giveBack("1", "154")
 	s.do(func(tx *outbox.Tx) error {
-		_, err := shop.In(tx).BuryLine(s.tokens[1], s.ids[1], "out")
+		_, err := shop.In(tx).MarkLineDead(s.tokens[1], s.ids[1], "out")
 		return err
 	})
 	s.do(func(tx *outbox.Tx) error {
-		_, err := shop.Operator(tx).Act(part.ID, operator.TicketAct{Do: outbox.ActDiscard, Reason: "no"})
+		_, err := shop.Operator(tx).Act(part.ID, operator.TicketAction{Do: outbox.ActDiscard, Reason: "no"})
 		return err
 	})
 	g := view(t, s.db, func(tx *outbox.Tx) (shop.GivenBack, error) { return shop.In(tx).GivenBackOf("O") })

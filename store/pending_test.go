@@ -17,7 +17,7 @@ func TestPendingAtTargetIsNoBacklog(t *testing.T) {
 	db := open(t, migratedPath(t), m.Options())
 	put(t, db, outbox.TicketIssueRefund, 1)
 	sendRefund(t, db, "k", outbox.Accepted)
-	wantAct(t, db, operator.TicketAct{Do: outbox.ActDiscard}, "at_target")
+	wantAct(t, db, operator.TicketAction{Do: outbox.ActDiscard}, "at_target")
 	for _, c := range doctor.CheckTickets(t.Context(), db.Doctor) {
 		if c.Level != doctor.LevelOK || (c.Answer == "1") != (c.SQL == outbox.SQLAtTarget) {
 			t.Errorf("%+v", c)

@@ -105,7 +105,7 @@ func (l *lab) take(id string) (status string, err error) {
 		d := shop.Decision{Event: shop.Event{EventID: "E-" + id, OrderID: id, Body: shop.Text(`{"event_id":"E-` + id + `"}`), Digest: make([]byte, 32), Outcome: "decided"},
 			Order: &shop.Order{OrderID: id, EventID: "E-" + id, CustomerID: "C", Amount: "2154.00", Currency: "MXN", Category: "c", Priority: "p", CreditOK: true, Decision: "inventory", LineItems: shop.JSON("[]")}}
 		for _, sku := range []string{"A", "B"} {
-			d.Tickets = append(d.Tickets, outbox.NewTicket{OrderID: id, EffectType: outbox.TicketInventorySync, Payload: `{"sku":"` + sku + `","quantity":1}`, Key: outbox.Key(outbox.LedgerInventory, id, sku)})
+			d.Tickets = append(d.Tickets, outbox.NewTicket{AggregateID: id, EffectType: outbox.TicketInventorySync, Payload: `{"sku":"` + sku + `","quantity":1}`, Key: outbox.Key(outbox.LedgerInventory, id, sku)})
 		}
 		_, err = shop.In(tx).Record(d)
 		return err

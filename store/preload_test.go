@@ -47,7 +47,7 @@ func TestPreloadedBookFollowsChanges(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			c := newCounter(t, "A")
 			tickets := c.twoRefunds("ch_1")
-			var before, after outbox.Why
+			var before, after outbox.Reason
 			c.do(func(tx *outbox.Tx) error {
 				return shop.In(tx).Preload(tickets, func() (err error) {
 					before, err = shop.In(tx).AskGate(tickets[0])
@@ -61,7 +61,7 @@ func TestPreloadedBookFollowsChanges(t *testing.T) {
 					return err
 				})
 			})
-			if before != (outbox.Why{}) || after.Cause.Code != outbox.CauseQuestion {
+			if before != (outbox.Reason{}) || after.Cause.Code != outbox.CauseQuestion {
 				t.Errorf("the gate says %q before the change, and %q after it", before.Detail, after.Detail)
 			}
 		})
@@ -71,7 +71,7 @@ func TestPreloadedBookFollowsChanges(t *testing.T) {
 func TestPreloadedBookIsHandedOutOnce(t *testing.T) {
 	c := newCounter(t, "A")
 	tickets := c.twoRefunds("ch_2")
-	var why outbox.Why
+	var why outbox.Reason
 	c.do(func(tx *outbox.Tx) error {
 		return shop.In(tx).Preload(tickets, func() (err error) {
 			if _, err := shop.In(tx).AskGate(tickets[0]); err != nil {
@@ -84,7 +84,7 @@ func TestPreloadedBookIsHandedOutOnce(t *testing.T) {
 			return err
 		})
 	})
-	if why == (outbox.Why{}) {
+	if why == (outbox.Reason{}) {
 		t.Error("the gate lets an undone return go")
 	}
 }

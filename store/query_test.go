@@ -108,7 +108,7 @@ func TestStats(t *testing.T) {
 	c := claim(t, db, outbox.ClaimRequest{Limit: 5})
 	settleAll(t, db, c, c.Tickets[:1]...)
 	update(t, db, func(tx *outbox.Tx) error {
-		_, err := tx.Bury(c.Token, c.Tickets[1].ID, "rejected")
+		_, err := tx.MarkDead(c.Token, c.Tickets[1].ID, "rejected")
 		_, err2 := tx.Review(c.Token, c.Tickets[2].ID, "unknown", "")
 		_, err3 := execIn(tx, `UPDATE outbox SET status = 'discarded', processed_at = 1, claim_token = NULL, lease_holder = NULL, lease_ms = NULL WHERE id = $1`, c.Tickets[3].ID)
 		_, err4 := execIn(tx, `UPDATE outbox SET created_at = created_at - 5000 WHERE status = 'pending'`)
@@ -140,8 +140,8 @@ func TestTicketLists(t *testing.T) {
 		{outbox.TicketFilter{Limit: 2, Before: a[4]}, []int64{a[3], a[2]}},
 		{outbox.TicketFilter{Limit: 9, Status: "processing"}, []int64{a[1], a[0]}},
 		{outbox.TicketFilter{Limit: 9, Status: "pending", EffectType: outbox.TicketInventorySync}, b},
-		{outbox.TicketFilter{Limit: 9, OrderID: order}, b},
-		{outbox.TicketFilter{Limit: 9, OrderID: order, Status: "done"}, []int64{}},
+		{outbox.TicketFilter{Limit: 9, AggregateID: order}, b},
+		{outbox.TicketFilter{Limit: 9, AggregateID: order, Status: "done"}, []int64{}},
 	} {
 		err := db.View(t.Context(), func(tx *outbox.Tx) error {
 			got, err := tx.Tickets(c.f)

@@ -36,7 +36,7 @@ func TestRefundLimits(t *testing.T) {
 	weigh("a fourth", 4, "1", "USD", "count")
 	weigh("held, after a kill", 1, "0.21", "MXN", "count")
 	update(t, db, func(tx *outbox.Tx) error {
-		_, err := shop.Operator(tx).Act(ids[1], operator.TicketAct{Do: outbox.ActRetry})
+		_, err := shop.Operator(tx).Act(ids[1], operator.TicketAction{Do: outbox.ActRetry})
 		return err
 	})
 	weigh("let out by a person", 1, "0.21", "MXN", "")

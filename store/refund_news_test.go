@@ -56,9 +56,9 @@ func newsStep(tx *outbox.Tx, b outbox.Begin, attempt int64, step string) (err er
 		n.Outcome = outbox.Evidence(outcome)
 		_, err = shop.In(tx).Hear(n)
 	case step == "by-hand":
-		_, err = shop.Operator(tx).Act(b.Ticket, operator.TicketAct{Do: outbox.ActResolve, Happened: true, LedgerType: outbox.LedgerRefund})
+		_, err = shop.Operator(tx).Act(b.Ticket, operator.TicketAction{Do: outbox.ActResolve, Happened: true, LedgerType: outbox.LedgerRefund})
 	case step == "again":
-		_, err = shop.Operator(tx).Act(b.Ticket, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true})
+		_, err = shop.Operator(tx).Act(b.Ticket, operator.TicketAction{Do: outbox.ActRetry, SendAgain: true})
 	case step == "confirmed":
 		_, err = tx.Remember(b.Ticket, outbox.LedgerRefund, "remote")
 	case step == "absent":

@@ -30,9 +30,9 @@ func Repair(ctx context.Context, r repair.Request, opt db.Options) (*Repaired, e
 	return &Repaired{Report: built.Report, copy: built}, nil
 }
 
-// Glance describes the new file, before Install.
-func (r *Repaired) Glance(ctx context.Context) (backup.Glance, error) {
-	return backup.GlanceAt(ctx, r.copy.Path())
+// Summary describes the new file, before Install.
+func (r *Repaired) Summary(ctx context.Context) (backup.Summary, error) {
+	return backup.SummaryAt(ctx, r.copy.Path())
 }
 
 // TradeAfter counts the trade that the new file shows and a backup lacks, before Install.

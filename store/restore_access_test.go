@@ -32,7 +32,7 @@ func secretOf(name string) (secret [32]byte) {
 func errOf(_ bool, err error) error { return err }
 
 func newKey(tx *outbox.Tx, public string) error {
-	return tx.LogAct(outbox.OperatorAct{Who: "ana", Code: "backup.key_made", Action: "made", Subject: "recovery key", Detail: public})
+	return tx.LogAct(outbox.OperatorAction{Who: "ana", Code: "backup.key_made", Action: "made", Subject: "recovery key", Detail: public})
 }
 
 func logIn(tx *outbox.Tx, name, secret string) error {
@@ -200,7 +200,7 @@ func TestRealShopIsNoTrial(t *testing.T) {
 	withDebt := bareCopy(t, empty, `INSERT INTO credit_entries (seq, entry_key, customer_id, currency, kind, order_id, amount, balance, note, who, at)
 		VALUES (1, 'k', 'c', 'MXN', 'charge', '', '9', '9', '', '', 1)`)
 	for path, traded := range map[string]bool{bareCopy(t, empty, order): false, withGateway.Path(): true, withDebt: true} {
-		g, err := backup.GlanceAt(t.Context(), path)
+		g, err := backup.SummaryAt(t.Context(), path)
 		noError(t, err)
 		if g.Traded != traded {
 			t.Errorf("%+v, want Traded to be %t", g, traded)

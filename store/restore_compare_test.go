@@ -173,7 +173,7 @@ func TestLostTicketIsListedUntilItIsAddedAgain(t *testing.T) {
 	database, request := withLostSales(t, 0)
 	add := func(db *DB) {
 		noError(t, db.Update(t.Context(), func(tx *outbox.Tx) error {
-			_, _, err := shop.Operator(tx).AddTicket(outbox.NewTicket{EffectType: "mail", OrderID: "7", Key: "mail:7", Payload: `{}`}, "ana")
+			_, _, err := shop.Operator(tx).AddTicket(outbox.NewTicket{EffectType: "mail", AggregateID: "7", Key: "mail:7", Payload: `{}`}, "ana")
 			return err
 		}))
 	}

@@ -40,7 +40,7 @@ func wantNotes(t *testing.T, db *DB, status, want string) {
 }
 
 func addRefund(tx *outbox.Tx) error {
-	_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "O", EffectType: outbox.TicketIssueRefund, Key: "refund:O", Payload: `{"amount":5.10,"currency":"MXN","refs":{"payment":"p"}}`})
+	_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "O", EffectType: outbox.TicketIssueRefund, Key: "refund:O", Payload: `{"amount":5.10,"currency":"MXN","refs":{"payment":"p"}}`})
 	return err
 }
 
@@ -51,7 +51,7 @@ func TestRulesThroughACompensation(t *testing.T) {
 	s.bring(1, "done")
 	s.bring(2, "pending")
 	s.do(func(tx *outbox.Tx) error {
-		_, err := shop.In(tx).BuryLine(s.tokens[0], s.ids[0], "sold out")
+		_, err := shop.In(tx).MarkLineDead(s.tokens[0], s.ids[0], "sold out")
 		return err
 	})
 	s.do(func(tx *outbox.Tx) error { return recordShop(tx, "P") })
@@ -100,7 +100,7 @@ func TestRulesFollowNews(t *testing.T) {
 	hear(outbox.Failed, outbox.Failed)
 	wantNotes(t, db, "discarded", "done:refund:O")
 	update(t, db, func(tx *outbox.Tx) error {
-		_, err := shop.Operator(tx).Act(1, operator.TicketAct{Do: outbox.ActResolve, Happened: true, LedgerType: outbox.LedgerRefund, Reference: "cash"})
+		_, err := shop.Operator(tx).Act(1, operator.TicketAction{Do: outbox.ActResolve, Happened: true, LedgerType: outbox.LedgerRefund, Reference: "cash"})
 		return err
 	})
 	wantNotes(t, db, "pending", "failed:refund:O done.2:refund:O")
@@ -154,7 +154,7 @@ func TestRefundThatIsRetriedAtOnceIsNotAnnouncedAsFailed(t *testing.T) {
 			if _, err := execIn(tx, `UPDATE outbox SET status = 'review'`); err != nil {
 				return err
 			}
-			_, err := shop.Operator(tx).Act(1, operator.TicketAct{Do: outbox.ActResolve, Reason: "not there", ThenRetry: thenRetry})
+			_, err := shop.Operator(tx).Act(1, operator.TicketAction{Do: outbox.ActResolve, Reason: "not there", ThenRetry: thenRetry})
 			return err
 		})
 		wantNotes(t, db, "pending", want)

@@ -22,7 +22,7 @@ func waitingRuns(t *testing.T, n int) family {
 	update(t, f.db, func(tx *outbox.Tx) error {
 		var starts []outbox.NewTicket
 		for i := 1; i <= n; i++ {
-			starts = append(starts, outbox.NewTicket{OrderID: fmt.Sprint(i), EffectType: "flow", Payload: "{}", Key: fmt.Sprint("flow:", i)})
+			starts = append(starts, outbox.NewTicket{AggregateID: fmt.Sprint(i), EffectType: "flow", Payload: "{}", Key: fmt.Sprint("flow:", i)})
 		}
 		if _, err := tx.InsertTickets(starts...); err != nil {
 			return err
@@ -40,7 +40,7 @@ type event struct{ run, signal string }
 func (f family) claimEvents(events []event) outbox.Claim {
 	var tickets []outbox.NewTicket
 	for i, e := range events {
-		t := outbox.NewTicket{OrderID: "ana", EffectType: "comanda.cancel", Key: fmt.Sprint("event:", i)}
+		t := outbox.NewTicket{AggregateID: "ana", EffectType: "comanda.cancel", Key: fmt.Sprint("event:", i)}
 		t.Payload = fmt.Sprintf(`{"run":%q}`, e.run)
 		if e.signal != "" {
 			t.EffectType = "comanda.signal"

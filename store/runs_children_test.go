@@ -120,7 +120,7 @@ func TestExclusiveRunDoesNotOvertakeAnotherRelaysClaim(t *testing.T) {
 		f := family{newFlow(t, workflow.Definition{Name: "flow", Exclusive: mode, Steps: packLine.Steps})}
 		for i := range 3 {
 			update(t, f.db, func(tx *outbox.Tx) error {
-				_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "ana", EffectType: "flow", Payload: fmt.Sprint(i), Key: fmt.Sprint("flow:", i)})
+				_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "ana", EffectType: "flow", Payload: fmt.Sprint(i), Key: fmt.Sprint("flow:", i)})
 				return err
 			})
 		}

@@ -33,7 +33,7 @@ func newLimited(t *testing.T, d workflow.Definition) limited {
 
 func (l limited) add(key string, notBefore time.Time) {
 	update(l, l.db, func(tx *outbox.Tx) error {
-		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "ana", EffectType: "flow", Payload: `"` + key + `"`, Key: key, NotBefore: notBefore})
+		_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "ana", EffectType: "flow", Payload: `"` + key + `"`, Key: key, NotBefore: notBefore})
 		return err
 	})
 }
@@ -228,7 +228,7 @@ func TestQueuedChildNamesNoRunOfAnotherTree(t *testing.T) {
 		t.Error("it does not name its sibling")
 	}
 	update(t, l.db, func(tx *outbox.Tx) error {
-		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "bob", EffectType: "line", Payload: `"alone"`, Key: "alone"})
+		_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "bob", EffectType: "line", Payload: `"alone"`, Key: "alone"})
 		return err
 	})
 	l.succeed(l.open["x"])

@@ -46,7 +46,7 @@ func TestCancellationAndSendOfAPivotCannotBothWin(t *testing.T) {
 	c := f.claim("ship", gate, 1)
 	f.beginSend(c)
 	err := f.db.Update(t.Context(), func(tx *outbox.Tx) error {
-		_, err := runs.In(tx).ActOnRun(f.id, runs.RunAct{Do: runs.RunCancel, Who: "ana"})
+		_, err := runs.In(tx).ActOnRun(f.id, runs.RunAction{Do: runs.RunCancel, Who: "ana"})
 		return err
 	})
 	var conflict *runs.RunConflict
@@ -74,7 +74,7 @@ func TestPlanFromBeforeAPivotsSendBeginsNoRollback(t *testing.T) {
 
 	f.succeed(other.Tickets[0])
 	update(t, f.db, func(tx *outbox.Tx) error {
-		_, err := shop.Operator(tx).Act(rejected.Tickets[0].ID, operator.TicketAct{Do: outbox.ActRetry, Who: "ana"})
+		_, err := shop.Operator(tx).Act(rejected.Tickets[0].ID, operator.TicketAction{Do: outbox.ActRetry, Who: "ana"})
 		return err
 	})
 	f.planAll()

@@ -14,7 +14,7 @@ import (
 func (f flow) sendWithoutResponse(c outbox.Claim) {
 	id := c.Tickets[0].ID
 	update(f, f.db, func(tx *outbox.Tx) error {
-		if _, err := tx.BeginAttempt(outbox.Begin{Ticket: id, Token: c.Token, Kind: "send", Target: "pack", Address: gate, Letter: outbox.Letter{Key: "k"}}); err != nil {
+		if _, err := tx.BeginAttempt(outbox.Begin{Ticket: id, Token: c.Token, Kind: "send", Target: "pack", Address: gate, Letter: outbox.Request{Key: "k"}}); err != nil {
 			return err
 		}
 		_, err := tx.Requeue(c.Token, id, outbox.Requeue{})
@@ -29,7 +29,7 @@ func TestNewRollbackWithdrawsAStepThatWasReleasedMeanwhile(t *testing.T) {
 	c := f.claim("pack", gate, 2)
 	f.refuse(c, 1)
 	update(t, f.db, func(tx *outbox.Tx) error { // if the plan discarded it, that alone would make the run due
-		_, err := shop.Operator(tx).Act(c.Tickets[1].ID, operator.TicketAct{Do: outbox.ActDiscard, Who: "ana", Reason: "test"})
+		_, err := shop.Operator(tx).Act(c.Tickets[1].ID, operator.TicketAction{Do: outbox.ActDiscard, Who: "ana", Reason: "test"})
 		return err
 	})
 	rollback := f.plans()

@@ -12,7 +12,7 @@ import (
 
 func (f flow) payByHand() {
 	update(f, f.db, func(tx *outbox.Tx) error {
-		_, err := runs.In(tx).ActOnRun(f.id, runs.RunAct{Do: runs.RunSignal, Signal: "payment", Result: `{"id":"p1","sum":8}`, Who: "ana"})
+		_, err := runs.In(tx).ActOnRun(f.id, runs.RunAction{Do: runs.RunSignal, Signal: "payment", Result: `{"id":"p1","sum":8}`, Who: "ana"})
 		return err
 	})
 }
@@ -61,7 +61,7 @@ func TestDiscardedSignalOfAnOperatorAbsorbsNothing(t *testing.T) {
 	c := f.claimSignals()
 	f.dispatch(c)
 	update(t, f.db, func(tx *outbox.Tx) error {
-		_, err := shop.Operator(tx).Act(c.Tickets[0].ID, operator.TicketAct{Do: outbox.ActDiscard, Reason: "not sure", Who: "ana"})
+		_, err := shop.Operator(tx).Act(c.Tickets[0].ID, operator.TicketAction{Do: outbox.ActDiscard, Reason: "not sure", Who: "ana"})
 		return err
 	})
 	f.repeatPayment("w1", "flow:1")

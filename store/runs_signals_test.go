@@ -25,7 +25,7 @@ func waitingFlow(t *testing.T) flow {
 
 func (f flow) add(effectType, key, payload string) {
 	update(f, f.db, func(tx *outbox.Tx) error {
-		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "ana", EffectType: effectType, Payload: payload, Key: key})
+		_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "ana", EffectType: effectType, Payload: payload, Key: key})
 		return err
 	})
 }
@@ -119,7 +119,7 @@ func TestDiscardedSignalIsNotTaken(t *testing.T) {
 	f.dispatch(c)
 	plans := f.plans()
 	update(t, f.db, func(tx *outbox.Tx) error {
-		_, err := shop.Operator(tx).Act(c.Tickets[0].ID, operator.TicketAct{Do: outbox.ActDiscard, Reason: "refunded", Who: "ana"})
+		_, err := shop.Operator(tx).Act(c.Tickets[0].ID, operator.TicketAction{Do: outbox.ActDiscard, Reason: "refunded", Who: "ana"})
 		return err
 	})
 	f.store(plans)
@@ -127,7 +127,7 @@ func TestDiscardedSignalIsNotTaken(t *testing.T) {
 	f.is("running paid:waiting")
 
 	update(t, f.db, func(tx *outbox.Tx) error {
-		_, err := runs.In(tx).ActOnRun(f.id, runs.RunAct{Do: runs.RunSignal, Signal: "payment", Who: "ana"})
+		_, err := runs.In(tx).ActOnRun(f.id, runs.RunAction{Do: runs.RunSignal, Signal: "payment", Who: "ana"})
 		return err
 	})
 	f.planAll()
@@ -191,7 +191,7 @@ func TestCommittedSignalIsNotOvertaken(t *testing.T) {
 	f.planAll()
 	f.pay("p1")
 	err := f.db.Update(t.Context(), func(tx *outbox.Tx) error {
-		_, err := runs.In(tx).ActOnRun(f.id, runs.RunAct{Do: runs.RunSignal, Signal: "payment", Who: "ana"})
+		_, err := runs.In(tx).ActOnRun(f.id, runs.RunAction{Do: runs.RunSignal, Signal: "payment", Who: "ana"})
 		return err
 	})
 	if !errors.As(err, new(*runs.RunConflict)) {

@@ -36,7 +36,7 @@ func startFlow(t *testing.T, input string) flow { return startFlowOf(t, packAndS
 func startFlowOf(t *testing.T, d workflow.Definition, input string) flow {
 	f := newFlow(t, d)
 	update(t, f.db, func(tx *outbox.Tx) error {
-		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "ana", EffectType: "flow", Payload: input, Key: "flow:1"})
+		_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "ana", EffectType: "flow", Payload: input, Key: "flow:1"})
 		return err
 	})
 	f.start()
@@ -102,12 +102,12 @@ func (f flow) succeed(t outbox.Ticket) {
 }
 
 func (f flow) refuse(c outbox.Claim, i int) {
-	update(f, f.db, func(tx *outbox.Tx) error { _, err := tx.Bury(c.Token, c.Tickets[i].ID, "no"); return err })
+	update(f, f.db, func(tx *outbox.Tx) error { _, err := tx.MarkDead(c.Token, c.Tickets[i].ID, "no"); return err })
 }
 
 func (f flow) act(do string) {
 	update(f, f.db, func(tx *outbox.Tx) error {
-		_, err := runs.In(tx).ActOnRun(f.id, runs.RunAct{Do: do, Who: "ana"})
+		_, err := runs.In(tx).ActOnRun(f.id, runs.RunAction{Do: do, Who: "ana"})
 		return err
 	})
 }
@@ -258,13 +258,13 @@ func TestConfirmationClosesNoDoubtOfAStep(t *testing.T) {
 	c := f.claim("pack", gate, 1)
 	id := c.Tickets[0].ID
 	update(t, f.db, func(tx *outbox.Tx) error {
-		if _, err := tx.BeginAttempt(outbox.Begin{Ticket: id, Token: c.Token, Kind: "send", Target: "pack", Address: gate, Letter: outbox.Letter{Key: "k"}}); err != nil {
+		if _, err := tx.BeginAttempt(outbox.Begin{Ticket: id, Token: c.Token, Kind: "send", Target: "pack", Address: gate, Letter: outbox.Request{Key: "k"}}); err != nil {
 			return err
 		}
 		_, err := tx.Park(c.Token, id, "no response")
 		return err
 	})
-	for ticket, act := range map[int64]operator.TicketAct{id: {Do: outbox.ActRetry, SendAgain: true}, f.id: {Do: outbox.ActResend}} {
+	for ticket, act := range map[int64]operator.TicketAction{id: {Do: outbox.ActRetry, SendAgain: true}, f.id: {Do: outbox.ActResend}} {
 		err := f.db.View(t.Context(), func(tx *outbox.Tx) error { _, err := shop.Operator(tx).MayAct(ticket, act); return err })
 		if !errors.As(err, new(*outbox.Conflict)) {
 			t.Errorf("%s gives %v", act.Do, err)
@@ -309,7 +309,7 @@ func TestSecondCancellationGivesUpAStepThatCannotBePlanned(t *testing.T) {
 	}
 	for _, c := range []struct{ notSent, objection string }{{"", "maybe_sent"}, {"another", "other_step"}, {story.WaitsStep, ""}} {
 		err := f.db.Update(t.Context(), func(tx *outbox.Tx) error {
-			_, err := runs.In(tx).ActOnRun(f.id, runs.RunAct{Do: runs.RunCancel, NotSent: c.notSent})
+			_, err := runs.In(tx).ActOnRun(f.id, runs.RunAction{Do: runs.RunCancel, NotSent: c.notSent})
 			return err
 		})
 		conflict := &runs.RunConflict{}

@@ -39,7 +39,7 @@ func newScheduledRail(t *testing.T) scheduledRail {
 
 func (r scheduledRail) add(kind, key string, in time.Duration) (id int64) {
 	update(r, r.db, func(tx *outbox.Tx) error {
-		t, _, err := shop.Operator(tx).AddTicket(outbox.NewTicket{OrderID: key, EffectType: kind, Payload: "{}", Key: key, NotBefore: r.m.Wall.Add(in)}, "test")
+		t, _, err := shop.Operator(tx).AddTicket(outbox.NewTicket{AggregateID: key, EffectType: kind, Payload: "{}", Key: key, NotBefore: r.m.Wall.Add(in)}, "test")
 		id = t.ID
 		return err
 	})
@@ -67,8 +67,8 @@ func TestScheduledTicketWaitsForItsTime(t *testing.T) {
 	r := newScheduledRail(t)
 	past, soon, far := r.add("mail", "past", -time.Hour), r.add("mail", "soon", time.Hour), r.add("mail", "far", aMonth)
 	update(t, r.db, func(tx *outbox.Tx) error {
-		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "far", EffectType: "mail", Payload: "{}", Key: "far", NotBefore: r.m.Wall.Add(time.Minute)},
-			outbox.NewTicket{OrderID: "never", EffectType: "other", Payload: "{}", Key: "never", NotBefore: time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)})
+		_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "far", EffectType: "mail", Payload: "{}", Key: "far", NotBefore: r.m.Wall.Add(time.Minute)},
+			outbox.NewTicket{AggregateID: "never", EffectType: "other", Payload: "{}", Key: "never", NotBefore: time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)})
 		return err
 	})
 	mustExec(t, raw(t, r.db.Path()), fmt.Sprintf(`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, not_before)
@@ -91,7 +91,7 @@ func TestScheduledTicketWaitsForItsTime(t *testing.T) {
 	r.m.Pass(aMonth)
 	r.claims("after a month", far, hand)
 	err := r.db.Update(t.Context(), func(tx *outbox.Tx) error {
-		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "x", EffectType: "mail", Payload: "{}", Key: "x", NotBefore: time.UnixMilli(time.Now().Unix())})
+		_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "x", EffectType: "mail", Payload: "{}", Key: "x", NotBefore: time.UnixMilli(time.Now().Unix())})
 		return err
 	})
 	if !errors.Is(err, db.ErrRefused) {
@@ -123,12 +123,12 @@ func TestScheduledTimeIsNoBackoff(t *testing.T) {
 		wantIDs(t, "far ahead", claim(t, r.db, outbox.ClaimRequest{Scope: limit}).Tickets)
 	}
 	update(t, r.db, func(tx *outbox.Tx) error {
-		_, err := shop.Operator(tx).Act(refund, operator.TicketAct{Do: outbox.ActRetry})
+		_, err := shop.Operator(tx).Act(refund, operator.TicketAction{Do: outbox.ActRetry})
 		return err
 	})
 	r.claims("sent now", refund)
 	update(t, r.db, func(tx *outbox.Tx) error {
-		_, err := shop.Operator(tx).Act(id, operator.TicketAct{Do: outbox.ActDiscard, Reason: "no"})
+		_, err := shop.Operator(tx).Act(id, operator.TicketAction{Do: outbox.ActDiscard, Reason: "no"})
 		return err
 	})
 	r.m.Pass(12 * aMonth)
@@ -198,7 +198,7 @@ func TestScheduledTicketAfterARestore(t *testing.T) {
 	update(t, r.db, func(tx *outbox.Tx) error { _, err := outbox.BeginEpoch(tx, "restored", 0, "test"); return err })
 	r.m.Pass(aMonth)
 	for id, want := range map[int64]int64{come: 1, ahead: 0, refund: 1, withoutKeys: 1} {
-		update(t, r.db, func(tx *outbox.Tx) error { return tx.MindGap(id, false) })
+		update(t, r.db, func(tx *outbox.Tx) error { return tx.PresumeSent(id, false) })
 		wantNumber(t, r.db, want, `SELECT count(*) FROM attempts WHERE ticket_id = $1`, id)
 	}
 }
@@ -273,7 +273,7 @@ func TestAddTicketRefusesABuiltInPrefix(t *testing.T) {
 	db := open(t, newPath(t), db.Options{})
 	for kind, fits := range map[string]bool{"refund.done": false, "inventory.low": false, "issue_refund.x": false, "app.refund": true, "refunds.done": true} {
 		err := db.Update(t.Context(), func(tx *outbox.Tx) error {
-			_, _, err := shop.Operator(tx).AddTicket(outbox.NewTicket{OrderID: "U", EffectType: kind, Payload: "{}", Key: kind}, "test")
+			_, _, err := shop.Operator(tx).AddTicket(outbox.NewTicket{AggregateID: "U", EffectType: kind, Payload: "{}", Key: kind}, "test")
 			return err
 		})
 		if (err == nil) != fits {

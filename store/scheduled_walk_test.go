@@ -66,18 +66,18 @@ func (w *walk) later() time.Time {
 }
 
 func (w *walk) addOne(key string, byHand func(string, ...any)) {
-	n := outbox.NewTicket{OrderID: fmt.Sprint("a", w.rnd.IntN(4)), EffectType: []string{"mail", "push", "free"}[w.rnd.IntN(3)], Payload: "{}", Key: key}
+	n := outbox.NewTicket{AggregateID: fmt.Sprint("a", w.rnd.IntN(4)), EffectType: []string{"mail", "push", "free"}[w.rnd.IntN(3)], Payload: "{}", Key: key}
 	if w.rnd.IntN(4) == 0 {
 		n.NotBefore = w.later()
 	}
 	if at, _ := n.NotBeforeMS(); w.rnd.IntN(2) == 0 {
-		byHand(`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, not_before) VALUES ('%s', '%s', '{}', '%s', %d)`, n.OrderID, n.EffectType, key, at)
+		byHand(`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, not_before) VALUES ('%s', '%s', '{}', '%s', %d)`, n.AggregateID, n.EffectType, key, at)
 	} else {
 		update(w, w.db, func(tx *outbox.Tx) error { _, _, err := shop.Operator(tx).AddTicket(n, "test"); return err })
 	}
 	id := number(w, w.db, `SELECT id FROM outbox WHERE idempotency_key = $1`, key)
-	w.ended = slices.DeleteFunc(w.ended, func(t *walked) bool { return t.aggregate == n.OrderID })
-	w.tickets = append(w.tickets, &walked{id: id, aggregate: n.OrderID, ordered: n.EffectType != "free", notBefore: n.NotBefore})
+	w.ended = slices.DeleteFunc(w.ended, func(t *walked) bool { return t.aggregate == n.AggregateID })
+	w.tickets = append(w.tickets, &walked{id: id, aggregate: n.AggregateID, ordered: n.EffectType != "free", notBefore: n.NotBefore})
 }
 
 func (w *walk) end(t *walked) {
@@ -87,7 +87,7 @@ func (w *walk) end(t *walked) {
 func (w *walk) meddle(t *walked, byHand func(string, ...any)) {
 	act := func(do string) {
 		update(w, w.db, func(tx *outbox.Tx) error {
-			_, err := shop.Operator(tx).Act(t.id, operator.TicketAct{Do: do, Reason: "test"})
+			_, err := shop.Operator(tx).Act(t.id, operator.TicketAction{Do: do, Reason: "test"})
 			return err
 		})
 	}
@@ -116,7 +116,7 @@ func (w *walk) undo(t *walked) {
 	update(w, w.db, func(tx *outbox.Tx) error {
 		was, err := tx.Ticket(t.id)
 		if err == nil {
-			_, err = shop.Operator(tx).Act(t.id, operator.TicketAct{Do: outbox.ActUndo, Reason: "test", Seen: was.Version()})
+			_, err = shop.Operator(tx).Act(t.id, operator.TicketAction{Do: outbox.ActUndo, Reason: "test", Seen: was.Version()})
 		}
 		return err
 	})
@@ -162,7 +162,7 @@ func (w *walk) claimAll(what string) {
 		switch w.rnd.IntN(6) {
 		case 0:
 			t.dead = true
-			update(w, w.db, func(tx *outbox.Tx) error { _, err := tx.Bury(c.Token, t.id, "no"); return err })
+			update(w, w.db, func(tx *outbox.Tx) error { _, err := tx.MarkDead(c.Token, t.id, "no"); return err })
 		case 1:
 			t.until = w.m.Wall.Add(30 * time.Minute)
 			update(w, w.db, func(tx *outbox.Tx) error { _, err := tx.Retry(c.Token, t.id, 30*60_000, "later"); return err })
@@ -176,9 +176,9 @@ func (w *walk) claimAll(what string) {
 // An undo that comes while the next ticket is being sent says so, and the two never go out side by side.
 func TestUndoWhileTheNextTicketIsSent(t *testing.T) {
 	testrun.Slow(t, "takes over a second")
-	for _, a := range []operator.TicketAct{{Do: outbox.ActDiscard}, {Do: outbox.ActSettle, Happened: true, LedgerType: "mail"}} {
+	for _, a := range []operator.TicketAction{{Do: outbox.ActDiscard}, {Do: outbox.ActSettle, Happened: true, LedgerType: "mail"}} {
 		r := newScheduledRail(t)
-		act := func(a operator.TicketAct) (after outbox.Ticket) {
+		act := func(a operator.TicketAction) (after outbox.Ticket) {
 			update(t, r.db, func(tx *outbox.Tx) (err error) { after, err = shop.Operator(tx).Act(1, a); return err })
 			return after
 		}
@@ -186,19 +186,19 @@ func TestUndoWhileTheNextTicketIsSent(t *testing.T) {
 			_, err := tx.MakeReal([]outbox.TargetAddress{{Name: "mail", Ordered: true}}, "test")
 			_, _ = outbox.SQL(tx).Exec(`DELETE FROM targets`)
 			for _, key := range []string{"1", "2", "3"} {
-				_, _ = tx.InsertTickets(outbox.NewTicket{OrderID: "a", EffectType: "mail", Payload: "{}", Key: key}) // the transaction repeats an error
+				_, _ = tx.InsertTickets(outbox.NewTicket{AggregateID: "a", EffectType: "mail", Payload: "{}", Key: key}) // the transaction repeats an error
 			}
 			return err
 		})
 		c := claim(t, r.db, outbox.ClaimRequest{})
-		update(t, r.db, func(tx *outbox.Tx) error { _, err := tx.Bury(c.Token, 1, "no"); return err })
+		update(t, r.db, func(tx *outbox.Tx) error { _, err := tx.MarkDead(c.Token, 1, "no"); return err })
 		seen := act(a).Version()
 		c = claim(t, r.db, outbox.ClaimRequest{})
 		wantIDs(t, "after the act", c.Tickets, 2)
-		if got := act(operator.TicketAct{Do: outbox.ActUndo, Seen: seen}).Detail; got != "a later ticket may have gone out before this one; no" {
+		if got := act(operator.TicketAction{Do: outbox.ActUndo, Seen: seen}).Detail; got != "a later ticket may have gone out before this one; no" {
 			t.Errorf("after %s it says %q", a.Do, got)
 		}
-		act(operator.TicketAct{Do: outbox.ActRetry})
+		act(operator.TicketAction{Do: outbox.ActRetry})
 		wantIDs(t, "beside the second", claim(t, r.db, outbox.ClaimRequest{}).Tickets)
 		settleAll(t, r.db, c, c.Tickets...)
 		r.m.Pass(time.Hour)

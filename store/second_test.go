@@ -133,7 +133,7 @@ func TestUpkeepOnServer(t *testing.T) {
 	ctx := t.Context()
 	for _, key := range []string{"a", "a", "b"} {
 		update(t, db, func(tx *outbox.Tx) error {
-			_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "o", EffectType: "test", Payload: "{}", Key: key})
+			_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "o", EffectType: "test", Payload: "{}", Key: key})
 			return err
 		})
 	}
@@ -154,7 +154,7 @@ func TestUpkeepOnServer(t *testing.T) {
 	noError(t, db.TrimCommits(ctx))
 	_, err = db.Backups.CheckFile(ctx, true)
 	noError(t, err)
-	_, err = (&outbox.RailCheck{DB: db.DB}).ParkImpossible(ctx)
+	_, err = (&outbox.IndexCheck{DB: db.DB}).ParkImpossible(ctx)
 	noError(t, err)
 	update(t, db, func(tx *outbox.Tx) error {
 		_, err := execIn(tx, sqlText("login.sqlSetAccount"), "ana", "view", "$argon2id$", 1, "")

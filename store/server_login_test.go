@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/db"
 	"comanda/store/lab/pglab"
 	"comanda/store/lab/pgtest"
@@ -59,7 +59,7 @@ func TestServerCredentialsAreReadAgain(t *testing.T) {
 		t.Helper()
 		restart()
 		err := db.Update(t.Context(), func(tx *outbox.Tx) error { return tx.Log("ana", "wrote", "", "") })
-		isReported := len(db.Writer().TroubleList(time.Hour).Only(trouble.DatabaseLogin)) > 0
+		isReported := len(db.Writer().Problems(time.Hour).Only(health.DatabaseLogin)) > 0
 		if (err == nil) != works || isReported == works {
 			t.Fatalf("%s: a write gives %v, and the refusal is reported: %t", when, err, isReported)
 		}

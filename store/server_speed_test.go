@@ -21,7 +21,7 @@ func inOneGroup(t *testing.T, db *DB, n int, id func(int) string, decide func(tx
 	db.BetweenWrites(func() {
 		for i := range n {
 			all.Go(func() {
-				errs[i] = db.AcceptDraft(t.Context(), []string{id(i)}, func(tx *outbox.Tx) error { return decide(tx, id(i)) })
+				errs[i] = db.AcceptOptimistic(t.Context(), []string{id(i)}, func(tx *outbox.Tx) error { return decide(tx, id(i)) })
 			})
 		}
 		testrun.Await(t, "the queue", func() bool { return db.Queued() == n })
@@ -37,7 +37,7 @@ func decideOnce(tx *outbox.Tx, id string) error {
 	_, err := shop.In(tx).Record(shop.Decision{
 		Event:   shop.Event{EventID: "E" + id, OrderID: id, Body: shop.Text("{}"), Digest: []byte{}, Outcome: "decided"},
 		Order:   &shop.Order{OrderID: id, EventID: "E" + id, Amount: "1.00", Currency: "MXN", Decision: "refund"},
-		Tickets: []outbox.NewTicket{{OrderID: id, EffectType: outbox.TicketIssueRefund, Payload: "{}", Key: outbox.Key(outbox.LedgerRefund, id)}},
+		Tickets: []outbox.NewTicket{{AggregateID: id, EffectType: outbox.TicketIssueRefund, Payload: "{}", Key: outbox.Key(outbox.LedgerRefund, id)}},
 	})
 	return err
 }
@@ -47,7 +47,7 @@ func TestOrdersInStep(t *testing.T) {
 	t.Run("copies wait for the next commit", func(t *testing.T) {
 		commits := database.Commits()
 		noError(t, errors.Join(inOneGroup(t, database, 40, func(i int) string { return strconv.Itoa(i % 20) }, decideOnce)...))
-		if c := database.DraftCounts(); database.Commits() != commits+1 || c != (db.DraftCounts{Committed: 40}) {
+		if c := database.OptimisticCounts(); database.Commits() != commits+1 || c != (db.OptimisticCounts{Committed: 40}) {
 			t.Errorf("%d commits, %+v", database.Commits()-commits, c)
 		}
 		wantNumber(t, database, 60, `SELECT count(*) FROM (SELECT seq FROM events UNION SELECT seq FROM orders UNION SELECT seq FROM outbox) AS taken`)
@@ -87,7 +87,7 @@ func TestInsertsInStep(t *testing.T) {
 	for _, name := range []string{"new", "taken", "dropped"} {
 		added := map[string]int{}
 		noError(t, errors.Join(inOneGroup(t, db, 20, func(i int) string { return name + strconv.Itoa(i) }, func(tx *outbox.Tx, id string) (err error) {
-			added[id], err = outbox.InsertFirstTickets(tx, []outbox.NewTicket{{OrderID: id, EffectType: "test", Payload: name, Key: id}, {OrderID: id, EffectType: "test", Payload: name, Key: id + "+"}})
+			added[id], err = outbox.InsertFirstTickets(tx, []outbox.NewTicket{{AggregateID: id, EffectType: "test", Payload: name, Key: id}, {AggregateID: id, EffectType: "test", Payload: name, Key: id + "+"}})
 			return err
 		})...))
 		for id, n := range added {
@@ -111,7 +111,7 @@ func TestPassIsNotOvertaken(t *testing.T) {
 		}
 		return pass(tx)
 	})...))
-	if c := database.DraftCounts(); c != (db.DraftCounts{Committed: 20}) {
+	if c := database.OptimisticCounts(); c != (db.OptimisticCounts{Committed: 20}) {
 		t.Errorf("%+v", c)
 	}
 }

@@ -65,7 +65,7 @@ func TestPendingLineThatTheLedgerKnows(t *testing.T) {
 	s.bring(2, "pending")
 	mustExec(t, raw(t, s.db.Path()), `INSERT INTO ledger (effect_key, order_id, effect_type, status) SELECT idempotency_key, aggregate_id, 'inventory', 'done' FROM outbox WHERE id = $1`, s.ids[1])
 	s.do(func(tx *outbox.Tx) error {
-		_, err := shop.In(tx).BuryLine(s.tokens[0], s.ids[0], "out of stock")
+		_, err := shop.In(tx).MarkLineDead(s.tokens[0], s.ids[0], "out of stock")
 		return err
 	})
 	for i, want := range []string{"dead", "pending", "discarded"} {
@@ -87,7 +87,7 @@ func TestLateSuccessOfABuriedLine(t *testing.T) {
 	s.bring(1, "pending")
 	s.bring(2, "pending")
 	s.do(func(tx *outbox.Tx) error {
-		_, err := shop.In(tx).BuryLine(s.tokens[0], s.ids[0], "out of stock")
+		_, err := shop.In(tx).MarkLineDead(s.tokens[0], s.ids[0], "out of stock")
 		return err
 	})
 	s.do(func(tx *outbox.Tx) error {
@@ -106,7 +106,7 @@ func TestLateSuccessOfABuriedLine(t *testing.T) {
 	})
 	wantNumber(t, s.db, 1, both)
 	s.do(func(tx *outbox.Tx) error {
-		_, err := shop.Operator(tx).Act(s.ids[0], operator.TicketAct{Do: outbox.ActResolve, Happened: true, Reason: "r", Who: "me", LedgerType: outbox.LedgerInventory})
+		_, err := shop.Operator(tx).Act(s.ids[0], operator.TicketAction{Do: outbox.ActResolve, Happened: true, Reason: "r", Who: "me", LedgerType: outbox.LedgerInventory})
 		return err
 	})
 	wantNumber(t, s.db, 0, both)
@@ -122,7 +122,7 @@ func TestOnlyCompensationRefunds(t *testing.T) {
 				var err error
 				switch name {
 				case "bury":
-					_, err = tx.Bury(s.tokens[i], s.ids[i], "no")
+					_, err = tx.MarkDead(s.tokens[i], s.ids[i], "no")
 					return err
 				case "did not":
 					_, err = tx.Park(s.tokens[i], s.ids[i], "ask")
@@ -148,7 +148,7 @@ var lastActs = map[string]func(tx *outbox.Tx, s *lineShop) error{
 		return err
 	},
 	"bury": func(tx *outbox.Tx, s *lineShop) error {
-		_, err := shop.In(tx).BuryLine(s.tokens[1], s.ids[1], "no")
+		_, err := shop.In(tx).MarkLineDead(s.tokens[1], s.ids[1], "no")
 		return err
 	},
 	"settle": func(tx *outbox.Tx, s *lineShop) error {
@@ -162,14 +162,14 @@ var lastActs = map[string]func(tx *outbox.Tx, s *lineShop) error{
 		if ok, err := tx.Park(s.tokens[1], s.ids[1], "ask"); !ok {
 			return errors.Join(err, errors.New("not parked"))
 		}
-		_, err := shop.Operator(tx).Act(s.ids[1], operator.TicketAct{Do: outbox.ActResolve, Reason: "r", Who: "me"})
+		_, err := shop.Operator(tx).Act(s.ids[1], operator.TicketAction{Do: outbox.ActResolve, Reason: "r", Who: "me"})
 		return err
 	},
 	"discard": func(tx *outbox.Tx, s *lineShop) error {
 		if ok, err := tx.Requeue(s.tokens[1], s.ids[1], outbox.Requeue{}); !ok {
 			return errors.Join(err, errors.New("not requeued"))
 		}
-		_, err := shop.Operator(tx).Act(s.ids[1], operator.TicketAct{Do: outbox.ActDiscard, Reason: "r", Who: "me"})
+		_, err := shop.Operator(tx).Act(s.ids[1], operator.TicketAction{Do: outbox.ActDiscard, Reason: "r", Who: "me"})
 		return err
 	},
 }
@@ -186,7 +186,7 @@ func TestCompensationIsInTheTransactionOfItsCause(t *testing.T) {
 				s := newLineShop(t)
 				s.bring(2, "pending")
 				s.do(func(tx *outbox.Tx) error {
-					_, err := shop.In(tx).BuryLine(s.tokens[0], s.ids[0], "out of stock")
+					_, err := shop.In(tx).MarkLineDead(s.tokens[0], s.ids[0], "out of stock")
 					return err
 				})
 				other := raw(t, s.db.Path())
@@ -216,7 +216,7 @@ func TestCompensationInAGroupThatFails(t *testing.T) {
 		runs, ok := 0, false
 		bury := later(t.Context(), db, func(tx *outbox.Tx) (err error) {
 			runs++
-			ok, err = shop.In(tx).BuryLine(s.tokens[0], s.ids[0], "out of stock")
+			ok, err = shop.In(tx).MarkLineDead(s.tokens[0], s.ids[0], "out of stock")
 			return err
 		})
 		end := later(t.Context(), db, func(tx *outbox.Tx) error {
@@ -251,7 +251,7 @@ var lineActs = map[string]func(tx *outbox.Tx, t outbox.Ticket, token string) err
 		return err
 	},
 	"begin": func(tx *outbox.Tx, t outbox.Ticket, token string) error {
-		_, err := tx.BeginAttempt(outbox.Begin{Ticket: t.ID, Token: token, Kind: "send", Target: outbox.LedgerInventory, Address: gate, Letter: outbox.Letter{Key: t.Key, Body: []byte("{}")}})
+		_, err := tx.BeginAttempt(outbox.Begin{Ticket: t.ID, Token: token, Kind: "send", Target: outbox.LedgerInventory, Address: gate, Letter: outbox.Request{Key: t.Key, Body: []byte("{}")}})
 		return err
 	},
 	"unknown": func(tx *outbox.Tx, t outbox.Ticket, _ string) error {
@@ -273,7 +273,7 @@ var lineActs = map[string]func(tx *outbox.Tx, t outbox.Ticket, token string) err
 		return err
 	},
 	"bury": func(tx *outbox.Tx, t outbox.Ticket, token string) error {
-		_, err := shop.In(tx).BuryLine(token, t.ID, "no")
+		_, err := shop.In(tx).MarkLineDead(token, t.ID, "no")
 		return err
 	},
 	"settle": func(tx *outbox.Tx, t outbox.Ticket, token string) error {
@@ -287,14 +287,14 @@ var lineActs = map[string]func(tx *outbox.Tx, t outbox.Ticket, token string) err
 		_, err := tx.Remember(t.ID, outbox.LedgerInventory, "remote")
 		return err
 	},
-	"retry":      byHandOr(operator.TicketAct{Do: outbox.ActRetry}),
-	"send again": byHandOr(operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}),
-	"discard":    byHandOr(operator.TicketAct{Do: outbox.ActDiscard}),
-	"happened":   byHandOr(operator.TicketAct{Do: outbox.ActResolve, Happened: true}),
-	"did not":    byHandOr(operator.TicketAct{Do: outbox.ActResolve}),
+	"retry":      byHandOr(operator.TicketAction{Do: outbox.ActRetry}),
+	"send again": byHandOr(operator.TicketAction{Do: outbox.ActRetry, SendAgain: true}),
+	"discard":    byHandOr(operator.TicketAction{Do: outbox.ActDiscard}),
+	"happened":   byHandOr(operator.TicketAction{Do: outbox.ActResolve, Happened: true}),
+	"did not":    byHandOr(operator.TicketAction{Do: outbox.ActResolve}),
 }
 
-func byHandOr(a operator.TicketAct) func(*outbox.Tx, outbox.Ticket, string) error {
+func byHandOr(a operator.TicketAction) func(*outbox.Tx, outbox.Ticket, string) error {
 	a.Who, a.Reason, a.LedgerType = "me", "r", outbox.LedgerInventory
 	return func(tx *outbox.Tx, t outbox.Ticket, _ string) error {
 		_, err := shop.Operator(tx).Act(t.ID, a)
@@ -341,7 +341,7 @@ func TestCompensationHoldsAlways(t *testing.T) {
 			if err := recordShop(tx, order); err != nil {
 				return err
 			}
-			lines, err := tx.Tickets(outbox.TicketFilter{OrderID: order, Limit: 3})
+			lines, err := tx.Tickets(outbox.TicketFilter{AggregateID: order, Limit: 3})
 			for i, s := range todo {
 				if err != nil {
 					return err
@@ -380,7 +380,7 @@ func wellTakenBack(tx *outbox.Tx, order string) error {
 	if err != nil {
 		return err
 	}
-	tickets, err := tx.Tickets(outbox.TicketFilter{OrderID: order, Limit: 100})
+	tickets, err := tx.Tickets(outbox.TicketFilter{AggregateID: order, Limit: 100})
 	releases, done, refunds, open := map[string]bool{}, map[string]bool{}, 0, 0
 	for _, t := range tickets {
 		switch {

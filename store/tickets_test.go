@@ -25,7 +25,7 @@ func chosen(all []outbox.Ticket, f outbox.TicketFilter) (ids []int64, c views.Co
 	of := map[string]*int64{"pending": &c.Pending, "processing": &c.Processing, "done": &c.Done, "dead": &c.Dead, "review": &c.Review, "discarded": &c.Discarded}
 	ids = []int64{}
 	for _, t := range slices.SortedFunc(slices.Values(all), func(a, b outbox.Ticket) int { return cmp.Compare(b.ID, a.ID) }) {
-		if (f.EffectType != "" && t.EffectType != f.EffectType) || (f.OrderID != "" && t.AggregateID != f.OrderID) {
+		if (f.EffectType != "" && t.EffectType != f.EffectType) || (f.AggregateID != "" && t.AggregateID != f.AggregateID) {
 			continue
 		}
 		*of[t.Status]++
@@ -49,7 +49,7 @@ func TestTicketListsChooseByIndexes(t *testing.T) {
 		for _, effect := range []string{"", "issue_refund", "rare", "none"} {
 			for _, order := range []string{"", "ORD-5", "ORD-none"} {
 				for _, before := range []int64{0, 300, 1} {
-					f := outbox.TicketFilter{Status: status, EffectType: effect, OrderID: order, Before: before, Limit: 7}
+					f := outbox.TicketFilter{Status: status, EffectType: effect, AggregateID: order, Before: before, Limit: 7}
 					want, counts := chosen(all, f)
 					got := view(t, database, func(tx *outbox.Tx) ([]outbox.Ticket, error) { return tx.Tickets(f) })
 					if ids := idsOf(got); !slices.Equal(ids, want) {

@@ -25,15 +25,15 @@ func (d *DB) AtTill(ctx context.Context, act func(*outbox.Tx) error) error {
 // SellAtTill is AtTill for a sale, which a server gets as a draft.
 func (d *DB) SellAtTill(ctx context.Context, sell func(*outbox.Tx) (journal.Outcome, error)) (out journal.Outcome, err error) {
 	accept := func(ctx context.Context, fn func(*outbox.Tx) error) error {
-		return d.AcceptDraft(ctx, []string{"the next sale"}, fn)
+		return d.AcceptOptimistic(ctx, []string{"the next sale"}, fn)
 	}
 	err = d.atTill(ctx, accept, func(tx *outbox.Tx) (err error) { out, err = sell(tx); return err })
-	if err != nil || out.Repeat || !d.Drafts() {
+	if err != nil || out.Repeat || !d.HasOptimisticTx() {
 		return out, err
 	}
 	kind, id := out.Kind, out.ID // a draft does not know its sequence numbers
 	var found bool
-	if err := d.ViewDraft(ctx, func(tx *outbox.Tx) (err error) {
+	if err := d.ViewOptimistic(ctx, func(tx *outbox.Tx) (err error) {
 		out.Entry, found, err = journal.In(tx).TillEntryByID(kind, id)
 		return err
 	}); err != nil {

@@ -42,7 +42,7 @@ func consoleShop(t *testing.T) (p *prove.Proof, base string) {
 				Event: shop.Event{EventID: "EVT-" + order, OrderID: order, Body: shop.Text(`{"amount":9007199254740993.10,"note":"</pre><script>window.hit=1</script>"}`), Digest: make([]byte, 32), Outcome: "decided"},
 				Order: &shop.Order{OrderID: order, EventID: "EVT-" + order, CustomerID: order, Amount: "2154.00", Currency: "MXN", Category: "coffee", Priority: "low",
 					Decision: "refund", LineItems: shop.JSON("[]"), CreditSource: "book"},
-				Tickets: []outbox.NewTicket{{OrderID: order, EffectType: outbox.TicketIssueRefund, Payload: `{"amount":2154.00,"currency":"MXN"}`, Key: fmt.Sprintf("refund:%d", i)}},
+				Tickets: []outbox.NewTicket{{AggregateID: order, EffectType: outbox.TicketIssueRefund, Payload: `{"amount":2154.00,"currency":"MXN"}`, Key: fmt.Sprintf("refund:%d", i)}},
 			})
 			return err
 		})
@@ -53,7 +53,7 @@ func consoleShop(t *testing.T) (p *prove.Proof, base string) {
 			if i == 1 {
 				_, err = tx.Review(c.Token, id, "unknown", "nobody knows what came of it")
 			} else {
-				_, err = tx.Bury(c.Token, id, "rejected: 422 "+badID)
+				_, err = tx.MarkDead(c.Token, id, "rejected: 422 "+badID)
 			}
 			return err
 		})

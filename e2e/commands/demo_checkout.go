@@ -80,7 +80,7 @@ func addSampleCheckouts(ctx context.Context, file string) (err error) {
 	return db.Update(ctx, func(tx *outbox.Tx) error {
 		for i, card := range []string{"good", "declined"} {
 			cart := fmt.Sprint("cart-", i+1)
-			start := outbox.NewTicket{OrderID: cart, EffectType: "checkout", Payload: fmt.Sprintf(`{"card":%q}`, card), Key: "checkout:" + cart}
+			start := outbox.NewTicket{AggregateID: cart, EffectType: "checkout", Payload: fmt.Sprintf(`{"card":%q}`, card), Key: "checkout:" + cart}
 			if _, _, err := shop.Operator(tx).AddTicket(start, "demo"); err != nil {
 				return fmt.Errorf("write a sample checkout: %w", err)
 			}

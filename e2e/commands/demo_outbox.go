@@ -31,7 +31,7 @@ func addSampleTickets(ctx context.Context, file string) (err error) {
 			user := fmt.Sprint("user-", n)
 			payload := fmt.Sprintf(`{"user":%q,"email":"%s@example.com"}`, user, user)
 			for _, effect := range sampleEffects() {
-				_, _, err := shop.Operator(tx).AddTicket(outbox.NewTicket{OrderID: user, EffectType: effect.Type, Payload: payload, Key: effect.Type + ":" + user}, "demo")
+				_, _, err := shop.Operator(tx).AddTicket(outbox.NewTicket{AggregateID: user, EffectType: effect.Type, Payload: payload, Key: effect.Type + ":" + user}, "demo")
 				if err != nil {
 					return fmt.Errorf("write a sample ticket: %w", err)
 				}

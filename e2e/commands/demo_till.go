@@ -68,7 +68,7 @@ func (s *sampleTill) trade(ctx context.Context, daysAgo int) error {
 		return nil
 	}
 	s.ago.Store(int64(end))
-	closing := till.CashAct{Request: till.Request{ID: fmt.Sprint("sample-", daysAgo), Who: "demo"}, Kind: till.Closing, Amount: till.Typed(cash.String())}
+	closing := till.CashAction{Request: till.Request{ID: fmt.Sprint("sample-", daysAgo), Who: "demo"}, Kind: till.Closing, Amount: till.Typed(cash.String())}
 	return s.db.AtTill(ctx, func(tx *outbox.Tx) error {
 		_, err := journal.In(tx).MoveCash(closing, false)
 		return err

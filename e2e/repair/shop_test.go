@@ -169,7 +169,7 @@ func tradedShop(t *testing.T) state {
 			if isGivenUp(number) {
 				id := s.box.Ticket(fmt.Sprint("refund:ORD-", number)).ID
 				update(func(tx *outbox.Tx) error {
-					_, err := shop.Operator(tx).Act(id, operator.TicketAct{Do: outbox.ActDiscard, Reason: "paid in cash", Who: "ana"})
+					_, err := shop.Operator(tx).Act(id, operator.TicketAction{Do: outbox.ActDiscard, Reason: "paid in cash", Who: "ana"})
 					return err
 				})
 			}

@@ -66,7 +66,7 @@ func TestALookupReadsEveryPage(t *testing.T) {
 			target.Send(t.Context(), l)
 		}
 		for _, n := range []int{0, 100, 101} {
-			if f := target.Lookup(t.Context(), numbered(n)); f.Knowledge == outbox.Unclear || (f.Knowledge == outbox.Absent) != (n == 101) || (f.Receipt == "") != (n == 101) {
+			if f := target.Lookup(t.Context(), numbered(n)); f.Lookup == outbox.Unclear || (f.Lookup == outbox.Absent) != (n == 101) || (f.Receipt == "") != (n == 101) {
 				t.Errorf("%s, number %d: %+v", preset, n, f)
 			}
 		}

@@ -61,7 +61,7 @@ func TestWooCommerceRecordsAndPaysNothing(t *testing.T) {
 }
 
 func TestWooCommerceLacksARecordOnlyIfNoneMayBeOurs(t *testing.T) {
-	for listed, want := range map[string]outbox.Knowledge{
+	for listed, want := range map[string]outbox.LookupResult{
 		`[]`: outbox.Absent,
 		`[{"id":70,"amount":"38.66","refunded_payment":false}]`:                                                       outbox.Absent,
 		`[{"id":71,"amount":"38.66","refunded_payment":false}]`:                                                       outbox.Unclear,
@@ -71,7 +71,7 @@ func TestWooCommerceLacksARecordOnlyIfNoneMayBeOurs(t *testing.T) {
 		r := newRig(t, "refund/woocommerce@3")
 		r.record(`"70"`)
 		r.status, r.answer = 200, strings.ReplaceAll(listed, "$KEY", r.ticket.Key)
-		if got := r.Lookup(t.Context(), r.ticket); got.Knowledge != want {
+		if got := r.Lookup(t.Context(), r.ticket); got.Lookup != want {
 			t.Errorf("%s: %+v, want %s", listed, got, want)
 		}
 	}

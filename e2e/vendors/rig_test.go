@@ -68,7 +68,7 @@ func newRig(t *testing.T, preset string) *rig {
 	}
 	r.Target = effects.NewTarget(settings, r)
 	r.ticket = outbox.Outgoing{LedgerType: kind, Shop: "centro", CreatedAt: 1793636100000, SaleRefs: `{"order":"812","payment":"P1"}`,
-		Work: outbox.Work{OrderID: "shop/812", EffectKey: kind + ":shop/812", Payload: `{"amount":19.90,"currency":"USD"}`}}
+		Work: outbox.Work{AggregateID: "shop/812", EffectKey: kind + ":shop/812", Payload: `{"amount":19.90,"currency":"USD"}`}}
 	if kind == "refund" && (name == "shopify@2" || name == "woocommerce@2" || name == "woocommerce@3") {
 		r.giveBack("282.00", "", article("MUG", 2, ""))
 	}
@@ -129,7 +129,7 @@ func (r *rig) RoundTrip(req *http.Request) (*http.Response, error) {
 		Body: io.NopCloser(strings.NewReader(strings.ReplaceAll(answer, "$KEY", r.ticket.Key)))}, nil
 }
 
-func (r *rig) letter(t *testing.T) (outbox.Letter, error) {
+func (r *rig) letter(t *testing.T) (outbox.Request, error) {
 	r.status, r.answer = http.StatusOK, r.asked
 	return r.Letter(t.Context(), r.ticket)
 }
@@ -188,7 +188,7 @@ func (r *rig) outcome(t *testing.T, step string, status int, answer string) (out
 		o.EffectKey = "comanda.step:run:session:0:undo"
 	}
 	f := r.Lookup(t.Context(), o)
-	return strings.TrimSpace(string(f.Knowledge) + " " + f.Receipt), f.Detail
+	return strings.TrimSpace(string(f.Lookup) + " " + f.Receipt), f.Detail
 }
 
 func check(t *testing.T, err error) {

@@ -36,8 +36,8 @@ func TestOutcomeOfACheckout(t *testing.T) {
 	} {
 		r.answer = `{"id":"cs_1","object":"checkout.session",` + session + `}`
 		got := r.Lookup(t.Context(), r.ticket)
-		if got.Knowledge != outbox.Found || got.Result != want {
-			t.Errorf("%s is %s with %s, want %s: %s", session, got.Knowledge, got.Result, want, got.Detail)
+		if got.Lookup != outbox.Found || got.Result != want {
+			t.Errorf("%s is %s with %s, want %s: %s", session, got.Lookup, got.Result, want, got.Detail)
 		}
 	}
 }
@@ -95,7 +95,7 @@ func TestSessionIsAbsentOnlyAnHourBeforeItsOrder(t *testing.T) {
 	for _, c := range []struct {
 		orderedAt any
 		keyPage   int
-		want      outbox.Knowledge
+		want      outbox.LookupResult
 		pages     int
 	}{
 		{now - 2*3600, 3, outbox.Found, 3},
@@ -107,8 +107,8 @@ func TestSessionIsAbsentOnlyAnHourBeforeItsOrder(t *testing.T) {
 		list := &sessionList{newest: now, keyPage: c.keyPage}
 		got := lookUpSession(t.Context(), r, list, c.orderedAt)
 		hasResult := strings.Contains(got.Result, fmt.Sprintf(`"id":"cs_%d"`, c.keyPage))
-		if got.Knowledge != c.want || list.pages != c.pages || hasResult != (c.want == outbox.Found) {
-			t.Errorf("%+v: %s after %d pages, with %q: %s", c, got.Knowledge, list.pages, got.Result, got.Detail)
+		if got.Lookup != c.want || list.pages != c.pages || hasResult != (c.want == outbox.Found) {
+			t.Errorf("%+v: %s after %d pages, with %q: %s", c, got.Lookup, list.pages, got.Result, got.Detail)
 		}
 	}
 }
@@ -119,7 +119,7 @@ func TestListThatOutlastsTheTimeoutIsNoOutage(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		got := lookUpSession(ctx, r, &sessionList{newest: time.Now().Unix(), hangsAt: 3}, "null")
-		if got.Knowledge != outbox.CouldNotAsk || got.Unreachable {
+		if got.Lookup != outbox.CouldNotAsk || got.Unreachable {
 			t.Errorf("%+v", got)
 		}
 	})

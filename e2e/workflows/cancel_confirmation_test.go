@@ -11,8 +11,8 @@ import (
 	"comanda/store/runs"
 )
 
-func confirming(doneSteps ...string) runs.RunAct {
-	return runs.RunAct{Do: runs.RunCancel, DoneSteps: append([]string{}, doneSteps...)}
+func confirming(doneSteps ...string) runs.RunAction {
+	return runs.RunAction{Do: runs.RunCancel, DoneSteps: append([]string{}, doneSteps...)}
 }
 
 var doneStepsFlag = regexp.MustCompile(`--done-steps=[\w,:/]*`)

@@ -19,7 +19,7 @@ func TestCancellationDuringAnOutageAsksBeforeItVoids(t *testing.T) {
 		sc := newScene(t, setup{})
 		sc.will("ship", losesResponse)
 		sc.begin()
-		requireConflict(t, sc.try(runs.RunAct{Do: runs.RunEnd}), "not_asking")
+		requireConflict(t, sc.try(runs.RunAction{Do: runs.RunEnd}), "not_asking")
 		sc.act(cancel)
 		sc.Advance(time.Hour)
 		sc.waits("rolling_back", workflow.WaitsInDoubt, "ship")
@@ -29,7 +29,7 @@ func TestCancellationDuringAnOutageAsksBeforeItVoids(t *testing.T) {
 		sc.did("reserve charge ship")
 		requireConflict(t, sc.try(cancel), "asks")
 
-		sc.act(runs.RunAct{Do: act})
+		sc.act(runs.RunAction{Do: act})
 		sc.ends(want.state, want.happened)
 	}
 }
@@ -51,7 +51,7 @@ func TestRejectedMailVoidsNoShippedOrder(t *testing.T) {
 		sc.Advance(day)
 		sc.waits("rolling_back", workflow.WaitsIrreversible, "ship")
 		sc.did("reserve charge ship")
-		sc.act(runs.RunAct{Do: act})
+		sc.act(runs.RunAction{Do: act})
 		sc.ends(want.state, want.happened)
 	}
 
@@ -200,7 +200,7 @@ func TestChildThatHasFailedPastItsPivotVoidsNothing(t *testing.T) {
 			sc.waits("rolling_back", workflow.WaitsIrreversible, "box")
 			sc.prints("to be compensated: charge", "runs", "show", "1")
 		}
-		sc.act(runs.RunAct{Do: runs.RunEnd})
+		sc.act(runs.RunAction{Do: runs.RunEnd})
 		sc.ends("failed", "charge ship")
 		sc.byFilter("runs", "rerun", "1")
 		sc.Drain()

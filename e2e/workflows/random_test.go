@@ -260,7 +260,7 @@ func (g *game) cancelSometimes(m *model, inFlight job) {
 }
 
 // actOnRun fills in the list of a cancellation that has one.
-func (g *game) actOnRun(m *model, act runs.RunAct) error {
+func (g *game) actOnRun(m *model, act runs.RunAction) error {
 	act.Who = "test"
 	return g.db.Update(context.Background(), func(tx *outbox.Tx) error {
 		run, err := runs.In(tx).RunByKey(m.name)
@@ -302,7 +302,7 @@ func (g *game) cancel(m *model) {
 func (g *game) decide(m *model) {
 	act := goOn
 	if g.oneIn(2) {
-		act = runs.RunAct{Do: runs.RunEnd}
+		act = runs.RunAction{Do: runs.RunEnd}
 		m.ending = true
 	} else {
 		m.acceptDoneSteps()
@@ -312,7 +312,7 @@ func (g *game) decide(m *model) {
 }
 
 // actOnTicket reports whether the act was allowed.
-func (g *game) actOnTicket(j job, id int64, act operator.TicketAct) bool {
+func (g *game) actOnTicket(j job, id int64, act operator.TicketAction) bool {
 	act.Who = "test"
 	act.Reason = "test"
 	err := g.db.Update(context.Background(), func(tx *outbox.Tx) error {
@@ -376,7 +376,7 @@ func (g *game) operate(m *model, run runs.RunStory) {
 		case isAskedFor && run.WaitsFor == "irreversible":
 			g.decide(m)
 		case isAskedFor && run.WaitsFor == "missing_result":
-			check(g.t, g.actOnRun(m, runs.RunAct{Do: runs.RunSupply, Step: j.Step, Item: j.Item, Result: j.result()}))
+			check(g.t, g.actOnRun(m, runs.RunAction{Do: runs.RunSupply, Step: j.Step, Item: j.Item, Result: j.result()}))
 		case m.of(j).inDoubt && g.oneIn(5): // allowed or not, it must leave the doubt
 			g.retry(m, j, step.TicketID)
 		case m.of(j).inDoubt && (isAskedFor || g.oneIn(4)):
@@ -386,7 +386,7 @@ func (g *game) operate(m *model, run runs.RunStory) {
 				m.fault("%+v waits after its rejection, and can't be retried", j)
 			}
 		case isAskedFor, step.Status == "unsent" && g.oneIn(20):
-			if g.actOnTicket(j, step.TicketID, operator.TicketAct{Do: outbox.ActDiscard}) {
+			if g.actOnTicket(j, step.TicketID, operator.TicketAction{Do: outbox.ActDiscard}) {
 				m.gaveUp(j)
 			}
 		default:
@@ -397,7 +397,7 @@ func (g *game) operate(m *model, run runs.RunStory) {
 }
 
 func (g *game) retry(m *model, j job, id int64) (isAllowed bool) {
-	isAllowed = g.actOnTicket(j, id, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true})
+	isAllowed = g.actOnTicket(j, id, operator.TicketAction{Do: outbox.ActRetry, SendAgain: true})
 	if isAllowed {
 		m.retried(j)
 	}
@@ -405,10 +405,10 @@ func (g *game) retry(m *model, j job, id int64) (isAllowed bool) {
 }
 
 func (g *game) resolve(m *model, j job, id int64) {
-	if g.actOnTicket(j, id, operator.TicketAct{Do: outbox.ActDiscard}) {
+	if g.actOnTicket(j, id, operator.TicketAction{Do: outbox.ActDiscard}) {
 		m.fault("%+v was discarded in doubt", j)
 	}
-	if !g.actOnTicket(j, id, operator.TicketAct{Do: outbox.ActResolve, Happened: m.of(j).key != ""}) {
+	if !g.actOnTicket(j, id, operator.TicketAction{Do: outbox.ActResolve, Happened: m.of(j).key != ""}) {
 		m.fault("%+v is in doubt, and can't be resolved", j)
 	}
 	m.of(j).resolved = true
@@ -418,9 +418,9 @@ func (g *game) resolve(m *model, j job, id int64) {
 func (g *game) tryToRevive(m *model) {
 	for _, step := range g.box.Run(m.name).Steps {
 		j := job{Run: m.name, Step: step.Step, Item: step.Item, Undo: step.Undo}
-		act := operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}
+		act := operator.TicketAction{Do: outbox.ActRetry, SendAgain: true}
 		if step.Status == "done" {
-			act = operator.TicketAct{Do: outbox.ActResend}
+			act = operator.TicketAction{Do: outbox.ActResend}
 		}
 		if step.TicketID != 0 && g.actOnTicket(j, step.TicketID, act) {
 			m.fault("%+v was revived after its run's end", j)

@@ -381,7 +381,7 @@ func TestAlertLastsUntilTheRerunStarts(t *testing.T) {
 	defer db.Close()
 	start := sc.Ticket(rerunKey)
 	err = db.Update(t.Context(), func(tx *outbox.Tx) error {
-		_, err := shop.Operator(tx).Act(start.ID, operator.TicketAct{Do: outbox.ActUndo, Who: "test", Seen: start.Version()})
+		_, err := shop.Operator(tx).Act(start.ID, operator.TicketAction{Do: outbox.ActUndo, Who: "test", Seen: start.Version()})
 		return err
 	})
 	if !errors.As(err, new(*outbox.Conflict)) {

@@ -211,7 +211,7 @@ func TestSecondCancelSaysThatAnUnplannableStepWasNotSent(t *testing.T) {
 	sc.waits("rolling_back", workflow.WaitsExpression, "charge")
 	sc.got("")
 
-	sc.act(runs.RunAct{Do: runs.RunCancel, NotSent: "charge"})
+	sc.act(runs.RunAction{Do: runs.RunCancel, NotSent: "charge"})
 	sc.operate()
 	sc.ends("cancelled", "reserve free")
 }

@@ -206,7 +206,7 @@ func noBootClock() (string, int64)                    { return "", 0 }
 func noWatch(context.Context, string) <-chan struct{} { return nil }
 
 // try is a person's act on the run. It may be called while a request is in flight.
-func (sc *scene) try(act runs.RunAct) error {
+func (sc *scene) try(act runs.RunAction) error {
 	db, err := openStore(sc.file, sc.Box)
 	if err != nil {
 		return err
@@ -224,20 +224,20 @@ func (sc *scene) try(act runs.RunAct) error {
 }
 
 // act is try for an act that must succeed, and drains.
-func (sc *scene) act(act runs.RunAct) {
+func (sc *scene) act(act runs.RunAction) {
 	sc.t.Helper()
 	check(sc.t, sc.try(act))
 	sc.Drain()
 }
 
 var (
-	cancel  = runs.RunAct{Do: runs.RunCancel}
-	goOn    = runs.RunAct{Do: runs.RunContinue}
-	refresh = runs.RunAct{Do: runs.RunRefresh}
+	cancel  = runs.RunAction{Do: runs.RunCancel}
+	goOn    = runs.RunAction{Do: runs.RunContinue}
+	refresh = runs.RunAction{Do: runs.RunRefresh}
 )
 
-func supply(step, result string) runs.RunAct {
-	return runs.RunAct{Do: runs.RunSupply, Step: step, Result: result}
+func supply(step, result string) runs.RunAction {
+	return runs.RunAction{Do: runs.RunSupply, Step: step, Result: result}
 }
 
 // stallPlanner makes every plan fail, so that a test can act between the end of a step and the next plan.

@@ -36,11 +36,11 @@ func (g *gateway) Key(o outbox.Outgoing) string {
 	return fmt.Sprint(o.Shop, o.EffectKey, "#", o.Retired)
 }
 
-func (g *gateway) Letter(_ context.Context, o outbox.Outgoing) (outbox.Letter, error) {
-	return outbox.Letter{Key: g.Key(o), Body: []byte(o.OrderID)}, nil
+func (g *gateway) Letter(_ context.Context, o outbox.Outgoing) (outbox.Request, error) {
+	return outbox.Request{Key: g.Key(o), Body: []byte(o.AggregateID)}, nil
 }
 
-func (g *gateway) Send(_ context.Context, l outbox.Letter) outbox.Reply {
+func (g *gateway) Send(_ context.Context, l outbox.Request) outbox.Reply {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if time.Since(g.keys[l.Key]) > oneDay {
@@ -58,9 +58,9 @@ func (g *gateway) Lookup(_ context.Context, o outbox.Outgoing) outbox.Finding {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.keys[o.Key].IsZero() {
-		return outbox.Finding{Knowledge: outbox.Absent, Status: 404}
+		return outbox.Finding{Lookup: outbox.Absent, Status: 404}
 	}
-	return outbox.Finding{Knowledge: outbox.Found, Status: 200, Receipt: "re-" + o.OrderID}
+	return outbox.Finding{Lookup: outbox.Found, Status: 200, Receipt: "re-" + o.AggregateID}
 }
 
 // box is a shop's computer with the real relay, in simulated time.

@@ -35,7 +35,7 @@ func TestPrunedOrderKeepsItsAnswerAndVerdict(t *testing.T) {
 	lines := s.claim(outbox.LocalEffects())
 	s.settle(lines.Token, lines.Tickets[0])
 	s.update(func(tx *outbox.Tx) error {
-		_, err := shop.In(tx).BuryLine(lines.Token, lines.Tickets[1].ID, "no")
+		_, err := shop.In(tx).MarkLineDead(lines.Token, lines.Tickets[1].ID, "no")
 		return err
 	})
 	orders := [][2]string{{"back", "rich"}, {"goods", "rich"}, {"refund", "poor"}, {"control", "poor"}}
@@ -76,7 +76,7 @@ func TestPrunedOrderKeepsItsAnswerAndVerdict(t *testing.T) {
 		if control, _ := tx.ControlTicket(outbox.Ticket{}, outbox.LedgerRefund, oldGateway, 0); control == 0 || !past.InLedger {
 			t.Errorf("control ticket %d, %+v", control, past)
 		}
-		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "goods", EffectType: outbox.TicketInventorySync, Key: "inventory:goods:A"})
+		_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "goods", EffectType: outbox.TicketInventorySync, Key: "inventory:goods:A"})
 		return err
 	})
 	s.carry()
@@ -137,8 +137,8 @@ func TestPrunedRefundCanStillFail(t *testing.T) {
 			if o, _ := tx.Outgoing(1, outbox.LedgerRefund); o.Refs()["payment"] != "pay-a" {
 				t.Errorf("its payment is lost: %+v", o)
 			}
-			_, retried := shop.Operator(tx).Act(1, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true})
-			_, resolved := shop.Operator(tx).Act(2, operator.TicketAct{Do: outbox.ActResolve, Happened: true, LedgerType: outbox.LedgerRefund})
+			_, retried := shop.Operator(tx).Act(1, operator.TicketAction{Do: outbox.ActRetry, SendAgain: true})
+			_, resolved := shop.Operator(tx).Act(2, operator.TicketAction{Do: outbox.ActResolve, Happened: true, LedgerType: outbox.LedgerRefund})
 			return errors.Join(retried, resolved)
 		})
 		s.wants(`SELECT wire_key FROM retired_keys`, "k-a")

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"comanda/handlers/access/secret"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store"
 	"comanda/store/login"
 	"comanda/store/outbox"
@@ -71,13 +71,13 @@ func (p *PasswordFile) Prepare(ctx context.Context, db *store.DB) (write func(*o
 	return write, err
 }
 
-// TroubleList says why the file's content is not in force. It is empty if it is.
-func (p *PasswordFile) TroubleList() trouble.List { return p.file.TroubleList() }
+// Problems says why the file's content is not in force. It is empty if it is.
+func (p *PasswordFile) Problems() health.List { return p.file.Problems() }
 
-// Trouble is the sentence of TroubleList, or "".
+// Trouble is the sentence of Problems, or "".
 //
-// Deprecated: use TroubleList.
-func (p *PasswordFile) Trouble() string { return p.TroubleList().String() }
+// Deprecated: use Problems.
+func (p *PasswordFile) Trouble() string { return p.Problems().String() }
 
 // Watch does so whenever the file changes, until ctx ends.
 func (p *PasswordFile) Watch(ctx context.Context, log *slog.Logger) { p.file.Watch(ctx, log) }

@@ -6,7 +6,7 @@ import (
 )
 
 // compensationOf reads what the act does to the runs whose steps it discards. It reads nothing for other tickets.
-func (a Act) compensationOf(tx *outbox.Tx, tickets []One) (compensation.Summary, error) {
+func (a Action) compensationOf(tx *outbox.Tx, tickets []One) (compensation.Summary, error) {
 	discards := a.Do == outbox.ActDiscard || (a.Do == outbox.ActSettle && !a.Happened)
 	keys := map[int64]string{}
 	for _, t := range tickets {

@@ -12,9 +12,9 @@ import (
 	"comanda/store/shop"
 )
 
-// DeliveryAct has deliveries of shops' own systems read and decided again: those that were set aside or skipped, after the
+// DeliveryAction has deliveries of shops' own systems read and decided again: those that were set aside or skipped, after the
 // settings were mended, and at once those that wait.
-type DeliveryAct struct {
+type DeliveryAction struct {
 	IDs     []int64
 	Close   bool // instead: deliveries that were set aside need no person any more, and no order follows from them
 	Who     string
@@ -31,7 +31,7 @@ type Delivery struct {
 	Why     string `json:"reason,omitempty"` // of a refusal
 }
 
-// DeliveryReport is the result of a DeliveryAct, or its preview.
+// DeliveryReport is the result of a DeliveryAction, or its preview.
 type DeliveryReport struct {
 	Text       string     `json:"text"` // one sentence
 	Preview    bool       `json:"preview"`
@@ -43,7 +43,7 @@ type DeliveryReport struct {
 }
 
 // Preview reports the act without doing it. It returns a Problem for an act that is invalid in itself.
-func (a DeliveryAct) Preview(ctx context.Context, db *store.DB) (r DeliveryReport, err error) {
+func (a DeliveryAction) Preview(ctx context.Context, db *store.DB) (r DeliveryReport, err error) {
 	if err := a.check(); err != nil {
 		return r, err
 	}
@@ -56,7 +56,7 @@ func (a DeliveryAct) Preview(ctx context.Context, db *store.DB) (r DeliveryRepor
 }
 
 // Carry does the act in one transaction. A server notices retried deliveries within 2 s, unless the caller wakes it.
-func (a DeliveryAct) Carry(ctx context.Context, db *store.DB) (r DeliveryReport, err error) {
+func (a DeliveryAction) Carry(ctx context.Context, db *store.DB) (r DeliveryReport, err error) {
 	if err := a.check(); err != nil {
 		return r, err
 	}
@@ -78,7 +78,7 @@ func (a DeliveryAct) Carry(ctx context.Context, db *store.DB) (r DeliveryReport,
 	return r, err
 }
 
-func (a DeliveryAct) check() error {
+func (a DeliveryAction) check() error {
 	switch {
 	case len(a.IDs) == 0:
 		return Problem("name at least one message")
@@ -88,7 +88,7 @@ func (a DeliveryAct) check() error {
 	return CheckReason(a.Reason)
 }
 
-func (a DeliveryAct) each(tx *outbox.Tx, r *DeliveryReport, do func(*Delivery) error) error {
+func (a DeliveryAction) each(tx *outbox.Tx, r *DeliveryReport, do func(*Delivery) error) error {
 	act := func(id int64) (Delivery, error) {
 		d, found, err := shop.In(tx).DeliveryRow(id)
 		one := Delivery{ID: id, Source: d.Source, State: d.State, OrderID: d.OrderID, Why: a.against(d)}
@@ -121,7 +121,7 @@ func (a DeliveryAct) each(tx *outbox.Tx, r *DeliveryReport, do func(*Delivery) e
 }
 
 // against is why a delivery is left alone and what to do instead, or "".
-func (a DeliveryAct) against(d shop.Delivery) string {
+func (a DeliveryAction) against(d shop.Delivery) string {
 	name := fmt.Sprintf("message %d", d.ID)
 	if a.Close {
 		if d.State != shop.DeliveryAside {

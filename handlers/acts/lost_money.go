@@ -11,7 +11,7 @@ import (
 const mostLostNamed = 10
 
 // lostMoneyOf is LostMoney for a refund that the act may send, or nil.
-func (a Act) lostMoneyOf(tx *outbox.Tx, id int64) (*[]Difference, error) {
+func (a Action) lostMoneyOf(tx *outbox.Tx, id int64) (*[]Difference, error) {
 	if a.Do != outbox.ActRetry && a.Do != outbox.ActResolve {
 		return nil, nil
 	}

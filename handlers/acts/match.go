@@ -17,7 +17,7 @@ import (
 // Match is an act, such as a retry or a discard, on all unfinished tickets under a filter. Its preview returns a mark, and
 // the act needs that mark: see coverage.
 type Match struct {
-	Act         // without IDs and Seen
+	Action      // without IDs and Seen
 	Status      string
 	EffectType  string
 	AggregateID string
@@ -127,7 +127,7 @@ type matches struct {
 func (m Match) find(ctx context.Context, db *store.DB) (found matches, err error) {
 	err = db.View(ctx, func(tx *outbox.Tx) error {
 		found = matches{}
-		f := outbox.TicketFilter{EffectType: m.EffectType, OrderID: m.AggregateID, Before: m.Before, Limit: m.Most + 1}
+		f := outbox.TicketFilter{EffectType: m.EffectType, AggregateID: m.AggregateID, Before: m.Before, Limit: m.Most + 1}
 		for _, status := range unfinished {
 			if m.Status != "" && m.Status != status {
 				continue
@@ -171,7 +171,7 @@ func (m Match) previewCovered(ctx context.Context, db *store.DB, found matches, 
 		}
 	}
 	for some := range slices.Chunk(ids, ticketsInTurn) {
-		turn := m.Act
+		turn := m.Action
 		turn.IDs = some
 		part, err := turn.previewEach(ctx, db)
 		if err != nil {
@@ -189,7 +189,7 @@ func (m Match) carryInTurns(ctx context.Context, database *store.DB, plan Report
 		slices.Reverse(plan.Tickets)
 	}
 	for some := range slices.Chunk(plan.Tickets, ticketsInTurn) {
-		turn := m.Act
+		turn := m.Action
 		turn.Seen = make(map[int64]string, len(some))
 		for _, t := range some {
 			turn.IDs = append(turn.IDs, t.ID)

@@ -14,13 +14,13 @@ import (
 	"comanda/store/shop"
 )
 
-// MoneyAct is an act on an order's money.
-type MoneyAct struct {
-	shop.MoneyAct
+// MoneyAction is an act on an order's money.
+type MoneyAction struct {
+	shop.MoneyAction
 	Shown *money.Amount // the sum that a preview named; the act is refused if it is about another by now
 }
 
-// MoneyReport is the result of a MoneyAct, or its preview.
+// MoneyReport is the result of a MoneyAction, or its preview.
 type MoneyReport struct {
 	Text      string         `json:"text"` // one sentence
 	Preview   bool           `json:"preview"`
@@ -35,8 +35,8 @@ type MoneyReport struct {
 }
 
 // MoneyActs are all that a person can do about an order's money.
-func MoneyActs() []book.Act {
-	return []book.Act{book.ActYes, book.ActNo, book.ActSeen, book.ActPaid, book.ActNote, book.ActRest, book.ActGiveUp,
+func MoneyActs() []book.Action {
+	return []book.Action{book.ActYes, book.ActNo, book.ActSeen, book.ActPaid, book.ActNote, book.ActRest, book.ActGiveUp,
 		book.ActCancel, book.ActStrike, book.ActPart, book.ActJoin, book.ActReal}
 }
 
@@ -51,11 +51,11 @@ func checkWay(way book.Way) error {
 }
 
 // Sends reports whether an act may have a refund go out.
-func Sends(do book.Act) bool {
+func Sends(do book.Action) bool {
 	return do == book.ActNo || do == book.ActRest || do == book.ActCancel || do == book.ActReal
 }
 
-func (a MoneyAct) check() error {
+func (a MoneyAction) check() error {
 	if fault := checkOnceID("id", a.ID); fault != "" {
 		return Problem(fault + ": give each act an id of your own, so that a repeat counts once")
 	}
@@ -66,17 +66,17 @@ func (a MoneyAct) check() error {
 }
 
 // checkFields refuses a field that the act would pass over: an amount beside "strike" must not look as if it had counted.
-func (a MoneyAct) checkFields() error {
+func (a MoneyAction) checkFields() error {
 	for _, f := range []struct {
 		name  string
 		given bool
-		of    []book.Act
+		of    []book.Action
 	}{
-		{"amount", a.Amount != "", []book.Act{book.ActPaid, book.ActNote, book.ActCancel}},
-		{"way", a.Way != "", []book.Act{book.ActPaid, book.ActNote}},
-		{"reference", a.Reference != "", []book.Act{book.ActPaid, book.ActNote}},
-		{"articles", len(a.Lines) > 0, []book.Act{book.ActNote, book.ActCancel}},
-		{"second refund", a.With != 0, []book.Act{book.ActJoin}},
+		{"amount", a.Amount != "", []book.Action{book.ActPaid, book.ActNote, book.ActCancel}},
+		{"way", a.Way != "", []book.Action{book.ActPaid, book.ActNote}},
+		{"reference", a.Reference != "", []book.Action{book.ActPaid, book.ActNote}},
+		{"articles", len(a.Lines) > 0, []book.Action{book.ActNote, book.ActCancel}},
+		{"second refund", a.With != 0, []book.Action{book.ActJoin}},
 	} {
 		if f.given && !slices.Contains(f.of, a.Do) {
 			return Problem(fmt.Sprintf("the act %q takes no %s", a.Do, f.name))
@@ -86,21 +86,21 @@ func (a MoneyAct) checkFields() error {
 }
 
 // Carry does the act, or previews it. Its error may be a Problem, a *shop.PartRefusal or outbox.ErrNotFound.
-func (a MoneyAct) Carry(ctx context.Context, db *store.DB, preview bool) (MoneyReport, error) {
+func (a MoneyAction) Carry(ctx context.Context, db *store.DB, preview bool) (MoneyReport, error) {
 	if err := a.check(); err != nil {
 		return MoneyReport{}, err
 	}
-	within, do := db.Update, func(tx *outbox.Tx, a0 shop.MoneyAct) (shop.MoneyResult, error) {
+	within, do := db.Update, func(tx *outbox.Tx, a0 shop.MoneyAction) (shop.MoneyResult, error) {
 		return shop.In(tx).DoMoney(a0)
 	}
 	if preview {
-		within, do = db.View, func(tx *outbox.Tx, a0 shop.MoneyAct) (shop.MoneyResult, error) {
+		within, do = db.View, func(tx *outbox.Tx, a0 shop.MoneyAction) (shop.MoneyResult, error) {
 			return shop.In(tx).PlanMoney(a0)
 		}
 	}
 	var r MoneyReport
 	err := within(ctx, func(tx *outbox.Tx) error {
-		done, err := do(tx, a.MoneyAct)
+		done, err := do(tx, a.MoneyAction)
 		if err != nil {
 			return err
 		}
@@ -122,11 +122,11 @@ func (a MoneyAct) Carry(ctx context.Context, db *store.DB, preview bool) (MoneyR
 
 // refundWaits returns the pauses and outages that a new refund meets.
 func refundWaits(tx *outbox.Tx) ([]Wait, error) {
-	return Act{TicketAct: operator.TicketAct{Do: outbox.ActRetry}}.waits(tx, []One{{Effect: outbox.TicketPartRefund}})
+	return Action{TicketAction: operator.TicketAction{Do: outbox.ActRetry}}.waits(tx, []One{{Effect: outbox.TicketPartRefund}})
 }
 
 // outcomes say what each act brings about, with its sum.
-var outcomes = map[book.Act]string{
+var outcomes = map[book.Action]string{
 	book.ActYes:    "the refund of %s counts as ours, and that money is not sent again",
 	book.ActNo:     "the question about %s is closed, and what waited for it goes out if the payment covers it and nothing else holds it",
 	book.ActSeen:   "the question about %s is closed, and no money moves",
@@ -141,7 +141,7 @@ var outcomes = map[book.Act]string{
 	book.ActReal:   "the simulated %s is sent to the customer for real",
 }
 
-func (a MoneyAct) says(r MoneyReport) string {
+func (a MoneyAction) says(r MoneyReport) string {
 	if r.Repeat {
 		return "known already: an act with this id was done before, and nothing has changed"
 	}

@@ -14,15 +14,15 @@ import (
 // A retry by filter does not set a stuck run going whose customer may have tried again.
 
 // UnreadRows is the objection against such a retry while a later run may be among the application's unread rows.
-const UnreadRows outbox.Objection = "unread_rows"
+const UnreadRows outbox.Refusal = "unread_rows"
 
 // Differs is the objection against a retry by filter of a ticket that a restore's difference holds.
-const Differs outbox.Objection = "differs"
+const Differs outbox.Refusal = "differs"
 
-func (a Act) isRetryByFilter() bool { return a.ByFilter && a.Do == outbox.ActRetry }
+func (a Action) isRetryByFilter() bool { return a.ByFilter && a.Do == outbox.ActRetry }
 
 // checkAppDB looks for unread rows, once for all turns of an act.
-func (a *Act) checkAppDB(ctx context.Context, db *store.DB) (err error) {
+func (a *Action) checkAppDB(ctx context.Context, db *store.DB) (err error) {
 	if !a.isRetryByFilter() || a.hasCheckedAppDB {
 		return nil
 	}
@@ -32,7 +32,7 @@ func (a *Act) checkAppDB(ctx context.Context, db *store.DB) (err error) {
 }
 
 // holdBack returns the result for a ticket that a retry by filter must not take, or else the zero value.
-func (a Act) holdBack(tx *outbox.Tx, id int64) (One, error) {
+func (a Action) holdBack(tx *outbox.Tx, id int64) (One, error) {
 	if !a.isRetryByFilter() {
 		return One{}, nil
 	}

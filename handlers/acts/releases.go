@@ -23,10 +23,10 @@ type Released struct {
 const mostNamed = 5
 
 // endsTickets reports whether the act leaves its tickets discarded or done.
-func (a Act) endsTickets() bool { return a.kind().EndsTickets(a.Happened) }
+func (a Action) endsTickets() bool { return a.kind().EndsTickets(a.Happened) }
 
 // releasedBy reads which tickets the act on these would release. It must come before the act, which removes the turns.
-func (a Act) releasedBy(tx *outbox.Tx, ids ...int64) ([]Released, error) {
+func (a Action) releasedBy(tx *outbox.Tx, ids ...int64) ([]Released, error) {
 	if !a.endsTickets() || len(ids) == 0 {
 		return nil, nil
 	}
@@ -42,7 +42,7 @@ func (a Act) releasedBy(tx *outbox.Tx, ids ...int64) ([]Released, error) {
 
 // previewConsequences fills in r.Releases and r.Compensation for all of r.Tickets together: two tickets may release one
 // that neither does alone, or be steps of one run.
-func (a Act) previewConsequences(ctx context.Context, db *store.DB, r *Report) error {
+func (a Action) previewConsequences(ctx context.Context, db *store.DB, r *Report) error {
 	if !a.endsTickets() {
 		return nil
 	}

@@ -65,7 +65,7 @@ func (o One) NeedsSendAgain() bool {
 }
 
 // planRetry reads how a ticket would go out, if the act is a retry.
-func (a Act) planRetry(tx *outbox.Tx, id int64) (retry, error) {
+func (a Action) planRetry(tx *outbox.Tx, id int64) (retry, error) {
 	if a.Do != outbox.ActRetry {
 		return retry{}, nil
 	}
@@ -115,10 +115,10 @@ func (a Act) planRetry(tx *outbox.Tx, id int64) (retry, error) {
 }
 
 // noReceipt is the store's objection to the unconfirmed repeat of a step whose response had no id.
-const noReceipt outbox.Objection = "no_receipt"
+const noReceipt outbox.Refusal = "no_receipt"
 
 func planRepeat(tx *outbox.Tx, id int64) (retry, error) {
-	_, err := shop.Operator(tx).MayAct(id, operator.TicketAct{Do: outbox.ActRetry})
+	_, err := shop.Operator(tx).MayAct(id, operator.TicketAction{Do: outbox.ActRetry})
 	conflict, isRefused := errors.AsType[*outbox.Conflict](err)
 	if !isRefused {
 		return retry{way: readAgain}, err
@@ -130,7 +130,7 @@ func planRepeat(tx *outbox.Tx, id int64) (retry, error) {
 }
 
 // sumUpRetry counts the calls by effect and way.
-func (a Act) sumUpRetry(r *Report) {
+func (a Action) sumUpRetry(r *Report) {
 	for _, t := range r.Tickets {
 		if t.retry.way == lookedUp {
 			r.LookedUp++

@@ -47,7 +47,7 @@ type Entry struct {
 	Return *book.Promised // the one that it belongs to, or nil
 	State  string         // a key for translations
 	First  bool           // it is the first entry of Return, and so shows its articles
-	Acts   []book.Act     // that may help with it; the store has the last word
+	Acts   []book.Action  // that may help with it; the store has the last word
 }
 
 // Entries lists the lines of a statement, oldest first. An entry that an open question is about offers no act, since the
@@ -70,7 +70,7 @@ func Entries(s book.Statement) (all []Entry) {
 	for i := range all {
 		e := &all[i]
 		e.First, shown[e.Return] = !shown[e.Return], true
-		e.Acts = slices.DeleteFunc(e.Acts, func(do book.Act) bool { return s.AtTill || e.asked(s.Questions, do) })
+		e.Acts = slices.DeleteFunc(e.Acts, func(do book.Action) bool { return s.AtTill || e.asked(s.Questions, do) })
 		if s.AtTill && e.State == "owed" && e.Amount.IsZero() { // a gift has come back
 			e.State = "done"
 		}
@@ -79,7 +79,7 @@ func Entries(s book.Statement) (all []Entry) {
 }
 
 // asked reports whether a question is about the entry, and must be answered in place of the act.
-func (e Entry) asked(questions []book.Question, do book.Act) bool {
+func (e Entry) asked(questions []book.Question, do book.Action) bool {
 	return slices.ContainsFunc(questions, func(q book.Question) bool {
 		if e.Refund != nil {
 			return q.Refund == e.Refund.ID && slices.Contains(q.Answers, do)
@@ -97,11 +97,11 @@ func unpaidEntries(p *book.Promised) []Entry {
 	case p.Promise != book.Stands:
 		e.Amount, e.State = p.Money().Less(p.Paid), "given_up"
 	case p.Status == outbox.StatusPending || p.Status == outbox.StatusProcessing:
-		e.State, e.Acts = "waiting", []book.Act{book.ActPaid}
+		e.State, e.Acts = "waiting", []book.Action{book.ActPaid}
 	case p.Status == outbox.StatusDead || p.Status == outbox.StatusReview:
-		e.State, e.Acts = "stuck", []book.Act{book.ActPaid}
+		e.State, e.Acts = "stuck", []book.Action{book.ActPaid}
 	default:
-		e.State, e.Acts = "owed", []book.Act{book.ActRest, book.ActPaid}
+		e.State, e.Acts = "owed", []book.Action{book.ActRest, book.ActPaid}
 	}
 	if p.InDoubt() { // paid another way, it might be paid twice
 		e.Acts = nil
@@ -125,15 +125,15 @@ func refundEntry(r *book.Refund, returns map[string]*book.Promised) Entry {
 	case r.Way == book.Simulated:
 		e.State = "simulated"
 		if e.Return != nil && e.Return.Simulated {
-			e.Acts = []book.Act{book.ActReal}
+			e.Acts = []book.Action{book.ActReal}
 		}
 	case r.Kind == book.Chargeback:
 		e.State = "dispute_" + e.State
 		if r.Counts && r.Movements[0].Teller == book.Person {
-			e.Acts = []book.Act{book.ActStrike}
+			e.Acts = []book.Action{book.ActStrike}
 		}
 	case r.Counts && onlyNoted(r):
-		e.Acts = []book.Act{book.ActStrike, book.ActJoin}
+		e.Acts = []book.Action{book.ActStrike, book.ActJoin}
 	}
 	return e
 }

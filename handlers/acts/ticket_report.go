@@ -71,7 +71,7 @@ func reportOf(all []One) Report {
 }
 
 // says tells the report in a sentence: "this sends 3 calls: 1 refund with the same key, 2 never sent".
-func (a Act) says(r Report) string {
+func (a Action) says(r Report) string {
 	n := len(r.Tickets)
 	var s string
 	switch {

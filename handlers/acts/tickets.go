@@ -30,9 +30,9 @@ import (
 // MostAtOnce is how many tickets one act may name.
 const MostAtOnce = 1000
 
-// Act is one act over several tickets.
-type Act struct {
-	operator.TicketAct
+// Action is one act over several tickets.
+type Action struct {
+	operator.TicketAction
 	IDs         []int64
 	LedgerTypes map[string]string // the ledger's effect type for each ticket type
 	Seen        map[int64]string  // One.Version by id, as the operator saw it; a changed ticket is left alone
@@ -59,9 +59,9 @@ type One struct {
 	// OvertakenRun is the run that a retry lets go on or leaves out, if its aggregate has a later run of the same workflow.
 	OvertakenRun int64 `json:"overtaken_run,omitempty"`
 
-	OrderID   string           `json:"-"`
-	Objection outbox.Objection `json:"-"` // the same as Why, as a word; NoTicket, or "" for no refusal
-	Payload   string           `json:"-"` // of a refund or of stock
+	OrderID   string         `json:"-"`
+	Objection outbox.Refusal `json:"-"` // the same as Why, as a word; NoTicket, or "" for no refusal
+	Payload   string         `json:"-"` // of a refund or of stock
 	retry     retry
 	isLeftOut bool          // see Report.LeftOut
 	whyHeld   string        // why the retry after a resolve has not made it due
@@ -70,7 +70,7 @@ type One struct {
 }
 
 // NoTicket is the objection against an act on a ticket that does not exist.
-const NoTicket outbox.Objection = "no_ticket"
+const NoTicket outbox.Refusal = "no_ticket"
 
 // Report is the result of an act, or its preview.
 type Report struct {
@@ -108,7 +108,7 @@ type Problem string
 func (p Problem) Error() string { return string(p) }
 
 // kind is the act's row in the table of acts. It is zero for an act that does not exist.
-func (a Act) kind() ticketact.Act {
+func (a Action) kind() ticketact.Action {
 	if a.Do == ticketact.Undo.Name {
 		return ticketact.Undo
 	}
@@ -120,7 +120,7 @@ func (a Act) kind() ticketact.Act {
 }
 
 // check refuses incomplete acts.
-func (a Act) check() error {
+func (a Action) check() error {
 	switch {
 	case len(a.IDs) == 0:
 		return Problem("name at least one ticket")
@@ -131,7 +131,7 @@ func (a Act) check() error {
 }
 
 // checkWords refuses what a person has said with an act, whichever tickets it is for.
-func (a Act) checkWords() error {
+func (a Action) checkWords() error {
 	kind := a.kind()
 	switch {
 	case kind.Name == "":
@@ -167,7 +167,7 @@ func CheckReason(text string) error {
 }
 
 // Preview tells what the act would do, and does nothing.
-func (a Act) Preview(ctx context.Context, db *store.DB) (Report, error) {
+func (a Action) Preview(ctx context.Context, db *store.DB) (Report, error) {
 	r, err := a.previewEach(ctx, db)
 	if err != nil {
 		return r, err
@@ -179,7 +179,7 @@ func (a Act) Preview(ctx context.Context, db *store.DB) (Report, error) {
 }
 
 // previewEach is the part of a preview that concerns each ticket by itself.
-func (a Act) previewEach(ctx context.Context, db *store.DB) (r Report, err error) {
+func (a Action) previewEach(ctx context.Context, db *store.DB) (r Report, err error) {
 	if err := a.check(); err != nil {
 		return r, err
 	}
@@ -200,7 +200,7 @@ func (a Act) previewEach(ctx context.Context, db *store.DB) (r Report, err error
 
 // Carry does the act; a ticket whose state no longer allows it is left alone and told. The tickets of one order share a
 // transaction, so that none goes out because another was ended first. On a file all do: see store.DB.InTurns.
-func (a Act) Carry(ctx context.Context, db *store.DB) (r Report, err error) {
+func (a Action) Carry(ctx context.Context, db *store.DB) (r Report, err error) {
 	if err := a.check(); err != nil {
 		return r, err
 	}
@@ -249,8 +249,8 @@ func (a Act) Carry(ctx context.Context, db *store.DB) (r Report, err error) {
 	return r, nil
 }
 
-func (a Act) carryIn(tx *outbox.Tx) func(int64, operator.TicketAct) (outbox.Ticket, error) {
-	return func(id int64, act operator.TicketAct) (outbox.Ticket, error) {
+func (a Action) carryIn(tx *outbox.Tx) func(int64, operator.TicketAction) (outbox.Ticket, error) {
+	return func(id int64, act operator.TicketAction) (outbox.Ticket, error) {
 		t, err := tx.LightTicket(id)
 		if err != nil {
 			return t, err
@@ -285,16 +285,16 @@ func byOrder(ctx context.Context, db *store.DB, ids []int64) (groups [][]int, er
 	return groups, err
 }
 
-func (a Act) sorted() []int64 { return slices.Compact(slices.Sorted(slices.Values(a.IDs))) }
+func (a Action) sorted() []int64 { return slices.Compact(slices.Sorted(slices.Values(a.IDs))) }
 
 // on is the act on one of the tickets.
-func (a Act) on(id int64) operator.TicketAct {
-	act := a.TicketAct
+func (a Action) on(id int64) operator.TicketAction {
+	act := a.TicketAction
 	act.Seen = a.Seen[id]
 	return act
 }
 
-func (a Act) sumUp(r *Report) {
+func (a Action) sumUp(r *Report) {
 	if a.Do == outbox.ActRetry {
 		a.sumUpRetry(r)
 	}
@@ -304,7 +304,7 @@ func (a Act) sumUp(r *Report) {
 }
 
 // try does or previews the act on one ticket. A refusal is no error.
-func (a Act) try(tx *outbox.Tx, id int64, do func(int64, operator.TicketAct) (outbox.Ticket, error)) (One, error) {
+func (a Action) try(tx *outbox.Tx, id int64, do func(int64, operator.TicketAction) (outbox.Ticket, error)) (One, error) {
 	one, err := a.tryFound(tx, id, do)
 	var conflict *outbox.Conflict
 	switch {
@@ -317,7 +317,7 @@ func (a Act) try(tx *outbox.Tx, id int64, do func(int64, operator.TicketAct) (ou
 	return one, err
 }
 
-func (a Act) tryFound(tx *outbox.Tx, id int64, do func(int64, operator.TicketAct) (outbox.Ticket, error)) (One, error) {
+func (a Action) tryFound(tx *outbox.Tx, id int64, do func(int64, operator.TicketAction) (outbox.Ticket, error)) (One, error) {
 	held, err := a.holdBack(tx, id)
 	if err != nil {
 		return One{}, err
@@ -373,7 +373,7 @@ func oneOf(id int64, t outbox.Ticket) One {
 
 // objectionToRetry returns "" if a retry is allowed.
 func objectionToRetry(tx *outbox.Tx, id int64) (string, error) {
-	_, err := shop.Operator(tx).MayAct(id, operator.TicketAct{Do: outbox.ActRetry})
+	_, err := shop.Operator(tx).MayAct(id, operator.TicketAction{Do: outbox.ActRetry})
 	conflict, isRefused := errors.AsType[*outbox.Conflict](err)
 	if isRefused {
 		return conflict.Why, nil
@@ -382,7 +382,7 @@ func objectionToRetry(tx *outbox.Tx, id int64) (string, error) {
 }
 
 // resentAs returns the ticket that this resend has added for a ticket. It is 0 if there is none, or the act is no resend.
-func (a Act) resentAs(tx *outbox.Tx, id int64) (int64, error) {
+func (a Action) resentAs(tx *outbox.Tx, id int64) (int64, error) {
 	if !a.kind().AddsCopy() {
 		return 0, nil
 	}
@@ -394,6 +394,6 @@ func (a Act) resentAs(tx *outbox.Tx, id int64) (int64, error) {
 }
 
 // ledgerType is the ledger's name for a ticket type. An unknown type keeps its own.
-func (a Act) ledgerType(effectType string) string {
+func (a Action) ledgerType(effectType string) string {
 	return cmp.Or(a.LedgerTypes[effectType], effectType)
 }

@@ -23,7 +23,7 @@ func (w Wait) String() string {
 }
 
 // waits returns the pauses and outages that these tickets meet, if the act sends them.
-func (a Act) waits(tx *outbox.Tx, tickets []One) ([]Wait, error) {
+func (a Action) waits(tx *outbox.Tx, tickets []One) ([]Wait, error) {
 	if !a.kind().Sends || len(tickets) == 0 {
 		return nil, nil
 	}

@@ -20,7 +20,7 @@ import (
 	"comanda/handlers/shop/uses"
 	"comanda/relay"
 	"comanda/relay/node"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store"
 	"comanda/store/appdb"
 	"comanda/store/db"
@@ -41,7 +41,7 @@ type Appliance struct {
 
 	credentials []*credential // of the targets whose secrets are read again
 
-	standIn    trouble.List   // why config.DB is a held file in the database's place; empty if it is not
+	standIn    health.List    // why config.DB is a held file in the database's place; empty if it is not
 	loss       *recovery.Loss // for which it stands in, or nil
 	lostUses   *uses.Set      // of the file that was lost, or nil
 	leavesFile atomic.Bool    // it stops because its file can't be used, so closing that may fail

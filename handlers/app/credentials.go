@@ -12,7 +12,7 @@ import (
 	"comanda/effects"
 	"comanda/handlers/access/secret"
 	"comanda/handlers/settings"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 )
 
 // credential keeps a target's token, client and signing secrets as their files have them. It is a relay.Renewable.
@@ -122,17 +122,17 @@ func (c *credential) watch(ctx context.Context, log *slog.Logger) {
 }
 
 // troubles has the files that could not be read again.
-func (c *credential) troubles() (all trouble.List) {
+func (c *credential) troubles() (all health.List) {
 	if c.file != nil {
-		all = c.file.TroubleList()
+		all = c.file.Problems()
 	}
 	t := c.inForce.Load().target
 	if t.Signer == nil {
 		return all
 	}
-	stale := t.Signer.TroubleList()
+	stale := t.Signer.Problems()
 	if len(stale) > 0 {
-		all = append(all, trouble.New(trouble.SignerStale, t.Name, "Secrets", stale))
+		all = append(all, health.New(health.SignerStale, t.Name, "Secrets", stale))
 	}
 	return all
 }

@@ -102,7 +102,7 @@ func (h *host) next(c settings.ServeConfig, before *Appliance) *Appliance {
 	a := newServer(c, h.env, h)
 	if file, held := h.desk.StandIn(); file != "" {
 		a = newServer(held, h.env, h)
-		a.config.DB, a.standIn, a.env.NoBallast = file, h.desk.TroubleList(), true
+		a.config.DB, a.standIn, a.env.NoBallast = file, h.desk.Problems(), true
 		a.loss, _ = h.desk.State()
 		if a.loss != nil {
 			a.lostUses = new(usesOfLostFile(c, h.desk.GuardsAnew().Cashier))

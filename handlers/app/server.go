@@ -27,7 +27,7 @@ import (
 	"comanda/handlers/shop/uses"
 	"comanda/relay"
 	"comanda/relay/upkeep"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/db"
 	"comanda/store/outbox"
 	"comanda/store/shop"
@@ -194,7 +194,7 @@ func (a *Appliance) handlerOptions(pages *console.Console) server.Options {
 	opt := server.Options{
 		DB: a.db, Graph: a.server.graph, Rules: classify.New(c.Classify), Crash: a.crash, Log: a.log, TargetNames: a.targets, LedgerTypes: a.effects.LedgerTypes(),
 		Metrics: a.metrics.Handler(), Observe: func(s server.Seen) { a.metrics.Request(s.Route, s.Method, s.Status, s.Accept, s.Took) },
-		Troubles: a.node.Watchdog.TroubleList, RunRelay: a.runOnce, Hosts: c.Hosts, LocalLogin: c.LocalLogin(), Setup: c.Setup(), Console: pages,
+		Troubles: a.node.Watchdog.Problems, RunRelay: a.runOnce, Hosts: c.Hosts, LocalLogin: c.LocalLogin(), Setup: c.Setup(), Console: pages,
 		Senders: k.Senders, Sources: k.Sources, Marks: a.node.Holder, SignatureWindow: c.Webhooks.Window, SenderRate: c.Webhooks.Rate, SenderConcurrency: c.Webhooks.Concurrency, AllowOrigins: c.Webhooks.AllowOrigins,
 		RefundsBy: c.Remote.RefundsBy(), Insecure: c.Insecure, NoUnsigned: c.Webhooks.Closed, BacksUpHeld: a.loss.OfDisk(),
 		Zone: c.Zone, CheckPayload: a.effects.Check, Verbatim: a.isVerbatim, ClockDoubt: shop.NewClockDoubt(a.db.Shop, build.Time()).Reason,
@@ -241,7 +241,7 @@ func (a *Appliance) consoleOptions() console.Options {
 			opt.Recovery = h.desk
 		}
 	}
-	opt.Troubles = func() trouble.List { return a.server.handlers.TroubleList() } // the handlers are built after the console
+	opt.Troubles = func() health.List { return a.server.handlers.Problems() } // the handlers are built after the console
 	opt.ListFailure = func(source string) error { return a.server.handlers.Inbox().ListFailure(source) }
 	for _, s := range c.TicketSources {
 		opt.TicketSources = append(opt.TicketSources, s.Name)

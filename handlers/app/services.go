@@ -130,7 +130,7 @@ func (a *Appliance) report(ctx context.Context) {
 	manager.Tell(systemd.ServiceReady)
 	a.announce()
 	manager.Report(ctx, func(ctx context.Context) string {
-		return systemd.ServiceLine(ctx, a.db, a.node.Watchdog.TroubleList())
+		return systemd.ServiceLine(ctx, a.db, a.node.Watchdog.Problems())
 	})
 	<-ctx.Done()
 	if !errors.Is(context.Cause(ctx), errRestart) {

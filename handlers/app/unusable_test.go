@@ -360,7 +360,7 @@ func TestAShopThatARelayBeginsAnewKeepsTheGuards(t *testing.T) {
 		o.setUp()
 		time.Sleep(time.Minute)
 		o.stop()
-		lost, err := backup.GlanceAt(o.Context(), o.db)
+		lost, err := backup.SummaryAt(o.Context(), o.db)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -8,7 +8,7 @@ import (
 
 	"comanda/handlers/access/certificate"
 	"comanda/handlers/settings"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store"
 	"comanda/store/db"
 	"comanda/store/doctor"
@@ -37,12 +37,12 @@ func (c *doctorCmd) Run(s *session) error {
 	if err != nil {
 		return err
 	}
-	var troubles trouble.List // they need a person and say nothing against the database, so they count as no check
+	var troubles health.List // they need a person and say nothing against the database, so they count as no check
 	c.read(s, func(tx *outbox.Tx) error {
 		differences, differencesErr := checkDifferences(tx)
 		checks = append(checks, differences...)
-		all, err := views.In(tx).TroubleList()
-		troubles = all.AtLeast(trouble.Warning)
+		all, err := views.In(tx).Problems()
+		troubles = all.AtLeast(health.Warning)
 		return errors.Join(differencesErr, err)
 	})
 	checks = append(checks, c.checkAPIs(s)...)
@@ -90,7 +90,7 @@ type doctorReport struct {
 }
 
 // print lists each check with its answer and what to do, and then the summary.
-func (c *doctorCmd) print(s *session, r doctorReport, troubles trouble.List) {
+func (c *doctorCmd) print(s *session, r doctorReport, troubles health.List) {
 	for _, check := range r.Checks {
 		s.printf("%-8s %s: %s\n", check.Level, s.show(check.Name), s.show(check.Answer))
 		if check.SQL != "" && (c.SQL || check.Level == doctor.LevelWrong) {
@@ -127,7 +127,7 @@ func (c *doctorCmd) checkCertificate(now time.Time) ([]doctor.Check, error) {
 		return []doctor.Check{{Name: "certificate", Level: doctor.LevelWrong, Answer: err.Error()}}, nil
 	}
 	check := doctor.Check{Name: "certificate", Level: doctor.LevelOK, Answer: "good until " + pair.Until().UTC().Format("2006-01-02 15:04 UTC")}
-	if troubles := pair.TroubleList(now); len(troubles) > 0 {
+	if troubles := pair.Problems(now); len(troubles) > 0 {
 		check.Level, check.Detail = doctor.LevelWarning, troubles.String()
 	}
 	return []doctor.Check{check}, nil

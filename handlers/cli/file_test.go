@@ -33,7 +33,7 @@ func newShop(t *testing.T) (*bench, string) {
 	err = db.Update(t.Context(), func(tx *outbox.Tx) error {
 		_, err := shop.In(tx).Record(shop.Decision{
 			Event: shop.Event{EventID: "EVT-1", OrderID: "ORD-1", Body: []byte("{\"a\":\"<&>\",\n \"b\":\"\u202e\"}"), Digest: make([]byte, 32), Outcome: "decided"},
-			Order: &o, Tickets: []outbox.NewTicket{{OrderID: "ORD-1", EffectType: "issue_refund", Payload: `{"amount":21.00}`, Key: "refund:ORD-1"}},
+			Order: &o, Tickets: []outbox.NewTicket{{AggregateID: "ORD-1", EffectType: "issue_refund", Payload: `{"amount":21.00}`, Key: "refund:ORD-1"}},
 		})
 		return err
 	})

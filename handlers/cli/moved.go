@@ -14,7 +14,7 @@ import (
 	"comanda/handlers/ops/systemd"
 	"comanda/handlers/server/endpoint"
 	"comanda/handlers/settings"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store"
 	"comanda/store/db"
 	"comanda/store/outbox"
@@ -146,7 +146,7 @@ func NewService() *Service { return systemd.NewService() }
 //
 // Deprecated: an appliance that app.Process runs tells the service manager.
 func ServiceLine(ctx context.Context, db *store.DB, wrong []string) string {
-	return systemd.ServiceLine(ctx, db, trouble.QuoteAll(wrong, nil))
+	return systemd.ServiceLine(ctx, db, health.QuoteAll(wrong, nil))
 }
 
 // Version is the output of `comanda version`.

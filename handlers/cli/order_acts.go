@@ -39,15 +39,15 @@ type refundArg struct {
 
 type orderAnswerCmd struct {
 	moneyFlags
-	Question string   `arg:"" help:"The question's id."`
-	Answer   book.Act `arg:"" help:"One of its answers, such as yes, no or seen."`
-	Refund   int64    `env:"-" placeholder:"N" help:"With yes: the report that was paid in place of ours, as 'comanda order money' numbers it."`
+	Question string      `arg:"" help:"The question's id."`
+	Answer   book.Action `arg:"" help:"One of its answers, such as yes, no or seen."`
+	Refund   int64       `env:"-" placeholder:"N" help:"With yes: the report that was paid in place of ours, as 'comanda order money' numbers it."`
 	wayFlags
 }
 
 // Run answers a question of the statement.
 func (c *orderAnswerCmd) Run(s *session) error {
-	return c.carry(s, shop.MoneyAct{Do: c.Answer, Question: c.Question, Refund: c.Refund, Way: c.Way, Reference: c.Reference})
+	return c.carry(s, shop.MoneyAction{Do: c.Answer, Question: c.Question, Refund: c.Refund, Way: c.Way, Reference: c.Reference})
 }
 
 type orderPaidBackCmd struct {
@@ -59,7 +59,7 @@ type orderPaidBackCmd struct {
 
 // Run notes that a return was paid another way.
 func (c *orderPaidBackCmd) Run(s *session) error {
-	return c.carry(s, shop.MoneyAct{Do: book.ActPaid, Return: c.Return, Amount: c.Amount, Way: c.Way, Reference: c.Reference})
+	return c.carry(s, shop.MoneyAction{Do: book.ActPaid, Return: c.Return, Amount: c.Amount, Way: c.Way, Reference: c.Reference})
 }
 
 type orderNoteCmd struct {
@@ -75,7 +75,7 @@ func (c *orderNoteCmd) Run(s *session) error {
 	if err != nil {
 		return err
 	}
-	return c.carry(s, shop.MoneyAct{Do: book.ActNote, Amount: c.Amount, Lines: lines, Way: c.Way, Reference: c.Reference})
+	return c.carry(s, shop.MoneyAction{Do: book.ActNote, Amount: c.Amount, Lines: lines, Way: c.Way, Reference: c.Reference})
 }
 
 type orderCancelCmd struct {
@@ -90,7 +90,7 @@ func (c *orderCancelCmd) Run(s *session) error {
 	if err != nil {
 		return err
 	}
-	return c.carry(s, shop.MoneyAct{Do: book.ActCancel, Amount: c.Amount, Lines: lines})
+	return c.carry(s, shop.MoneyAction{Do: book.ActCancel, Amount: c.Amount, Lines: lines})
 }
 
 type returnAct struct {
@@ -106,17 +106,17 @@ type (
 
 // Run sends what a return lacks.
 func (c *orderRestCmd) Run(s *session) error {
-	return c.carry(s, shop.MoneyAct{Do: book.ActRest, Return: c.Return})
+	return c.carry(s, shop.MoneyAction{Do: book.ActRest, Return: c.Return})
 }
 
 // Run gives up what a return lacks.
 func (c *orderGiveUpCmd) Run(s *session) error {
-	return c.carry(s, shop.MoneyAct{Do: book.ActGiveUp, Return: c.Return})
+	return c.carry(s, shop.MoneyAction{Do: book.ActGiveUp, Return: c.Return})
 }
 
 // Run sends a return that was simulated.
 func (c *orderRealCmd) Run(s *session) error {
-	return c.carry(s, shop.MoneyAct{Do: book.ActReal, Return: c.Return})
+	return c.carry(s, shop.MoneyAction{Do: book.ActReal, Return: c.Return})
 }
 
 type recordAct struct {
@@ -138,28 +138,28 @@ type (
 
 // Run strikes a record or a note.
 func (c *orderStrikeCmd) Run(s *session) error {
-	return c.carry(s, shop.MoneyAct{Do: book.ActStrike, Refund: c.Refund})
+	return c.carry(s, shop.MoneyAction{Do: book.ActStrike, Refund: c.Refund})
 }
 
 // Run parts a record from the refund that it was joined with.
 func (c *orderSeparateCmd) Run(s *session) error {
-	return c.carry(s, shop.MoneyAct{Do: book.ActPart, Refund: c.Refund, Return: c.Return})
+	return c.carry(s, shop.MoneyAction{Do: book.ActPart, Refund: c.Refund, Return: c.Return})
 }
 
 // Run makes one refund of two.
 func (c *orderJoinCmd) Run(s *session) error {
-	return c.carry(s, shop.MoneyAct{Do: book.ActJoin, Refund: c.Refund, With: c.With})
+	return c.carry(s, shop.MoneyAction{Do: book.ActJoin, Refund: c.Refund, With: c.With})
 }
 
 // carry previews or does an act, and prints its sentence. After the act it prints the statement's sums and questions.
-func (f moneyFlags) carry(s *session, a shop.MoneyAct) error {
+func (f moneyFlags) carry(s *session, a shop.MoneyAction) error {
 	if f.ID == "" {
 		return Usage(errors.New("name this act with --id, such as a receipt's number, so that a repeat counts once"))
 	}
 	a.OrderID, a.ID, a.Reason, a.Who = f.Order, f.ID, f.Reason, who()
 	var r acts.MoneyReport
 	err := s.withOrder(f.DB, &a.OrderID, func(db *store.DB) (err error) {
-		r, err = acts.MoneyAct{MoneyAct: a}.Carry(s.ctx, db, !f.Yes)
+		r, err = acts.MoneyAction{MoneyAction: a}.Carry(s.ctx, db, !f.Yes)
 		return err
 	})
 	switch refused := acts.PartRefusal(err); {

@@ -34,7 +34,7 @@ func soldOrder(t *testing.T) (path string, update func(func(*outbox.Tx) error)) 
 		_, err := shop.In(tx).Record(shop.Decision{Event: shop.Event{EventID: "E", OrderID: "O", Body: shop.Text("{}"), Digest: make([]byte, 32), Outcome: "decided"},
 			Order: &shop.Order{OrderID: "O", EventID: "E", CustomerID: "C", Amount: "1000.00", Currency: "MXN", CreditOK: true, Decision: "inventory",
 				LineItems: shop.JSON(`[{"sku":"MUG","quantity":5}]`)},
-			Tickets: []outbox.NewTicket{{OrderID: "O", EffectType: outbox.TicketInventorySync, Payload: `{"sku":"MUG","quantity":5}`, Key: "inventory:O:MUG"}}})
+			Tickets: []outbox.NewTicket{{AggregateID: "O", EffectType: outbox.TicketInventorySync, Payload: `{"sku":"MUG","quantity":5}`, Key: "inventory:O:MUG"}}})
 		return err
 	})
 	return path, update

@@ -19,8 +19,8 @@ type chosenRuns struct {
 	Previewed string `env:"-" placeholder:"MARK" help:"The confirmation token that the preview has printed. With it, the act takes only the runs of that preview."`
 }
 
-func (c chosenRuns) act(what runs.RunAct, filter runview.Filter) runview.Act {
-	return runview.Act{RunAct: what, IDs: c.IDs, Restored: c.Restored, Filter: filter, Previewed: c.Previewed}
+func (c chosenRuns) act(what runs.RunAction, filter runview.Filter) runview.Action {
+	return runview.Action{RunAction: what, IDs: c.IDs, Restored: c.Restored, Filter: filter, Previewed: c.Previewed}
 }
 
 // runActFlags are shared by the acts on several runs.
@@ -85,8 +85,8 @@ func (c *runSignalCmd) Run(s *session) error {
 	if err != nil {
 		return err
 	}
-	what := runs.RunAct{Do: runs.RunSignal, Signal: c.Args[len(c.Args)-1], Result: c.Data, Key: c.Key}
-	return s.actOnRuns(runview.Act{RunAct: what, IDs: []int64{id}}, runActFlags{fileFlag: c.fileFlag, jsonFlag: c.jsonFlag})
+	what := runs.RunAction{Do: runs.RunSignal, Signal: c.Args[len(c.Args)-1], Result: c.Data, Key: c.Key}
+	return s.actOnRuns(runview.Action{RunAction: what, IDs: []int64{id}}, runActFlags{fileFlag: c.fileFlag, jsonFlag: c.jsonFlag})
 }
 
 func (c *runSignalCmd) runID(s *session) (int64, error) {
@@ -115,7 +115,7 @@ func (c *runCancelCmd) Run(s *session) error {
 	if c.NotSent != "" && len(c.IDs) != 1 {
 		return Usage(errors.New("--not-sent is for one run: give its number"))
 	}
-	what := runs.RunAct{Do: runs.RunCancel, NotSent: c.NotSent}
+	what := runs.RunAction{Do: runs.RunCancel, NotSent: c.NotSent}
 	if c.DoneSteps != nil {
 		if len(c.IDs) != 1 || c.Key != "" { // a key may have led to another run of its chain since
 			return Usage(errors.New("--done-steps is for one run: give its number"))
@@ -144,11 +144,11 @@ func (s *session) runWithKey(file, key string) (int64, error) {
 }
 
 func (c *runContinueCmd) Run(s *session) error {
-	return s.actOnRuns(c.act(runs.RunAct{Do: runs.RunContinue}, runview.Filter{}), c.runActFlags)
+	return s.actOnRuns(c.act(runs.RunAction{Do: runs.RunContinue}, runview.Filter{}), c.runActFlags)
 }
 
 func (c *runEndCmd) Run(s *session) error {
-	return s.actOnRuns(runview.Act{RunAct: runs.RunAct{Do: runs.RunEnd}, IDs: c.IDs}, c.runActFlags)
+	return s.actOnRuns(runview.Action{RunAction: runs.RunAction{Do: runs.RunEnd}, IDs: c.IDs}, c.runActFlags)
 }
 
 func (c *runDismissCmd) Run(s *session) error {
@@ -157,22 +157,22 @@ func (c *runDismissCmd) Run(s *session) error {
 		return Usage(errors.New("name runs by their numbers, or else by a filter such as --workflow or --waiting"))
 	}
 	chosen := chosenRuns{IDs: c.IDs, Previewed: c.Previewed}
-	return s.actOnRuns(chosen.act(runs.RunAct{Do: runs.RunDismiss}, filter), c.runActFlags)
+	return s.actOnRuns(chosen.act(runs.RunAction{Do: runs.RunDismiss}, filter), c.runActFlags)
 }
 
 func (c *runRefreshCmd) Run(s *session) error {
-	act := c.act(runs.RunAct{Do: runs.RunRefresh}, c.filter())
+	act := c.act(runs.RunAction{Do: runs.RunRefresh}, c.filter())
 	act.IgnoreLaterRuns = c.IgnoreLaterRuns
 	return s.actOnRuns(act, c.runActFlags)
 }
 
 func (c *runSupplyCmd) Run(s *session) error {
-	what := runs.RunAct{Do: runs.RunSupply, Step: c.Step, Item: c.Item, Result: c.Result}
-	return s.actOnRuns(runview.Act{RunAct: what, IDs: []int64{c.ID}}, runActFlags{fileFlag: c.fileFlag, jsonFlag: c.jsonFlag})
+	what := runs.RunAction{Do: runs.RunSupply, Step: c.Step, Item: c.Item, Result: c.Result}
+	return s.actOnRuns(runview.Action{RunAction: what, IDs: []int64{c.ID}}, runActFlags{fileFlag: c.fileFlag, jsonFlag: c.jsonFlag})
 }
 
 // actOnRuns previews or carries out an act, and prints the result for each run.
-func (s *session) actOnRuns(a runview.Act, f runActFlags) error {
+func (s *session) actOnRuns(a runview.Action, f runActFlags) error {
 	isBulk := a.Restored || a.Filter.IsSet()
 	if isBulk == (len(a.IDs) > 0) || (a.Restored && a.Filter.IsSet()) {
 		return Usage(errors.New("choose the runs in one way: by their numbers, by --restored, or for cancel and refresh by a filter such as --workflow"))

@@ -40,7 +40,7 @@ func (c *runStartCmd) Run(s *session) error {
 	}
 	start := outbox.NewTicket{
 		EffectType: c.Workflow, Payload: input,
-		OrderID: cmp.Or(string(c.Aggregate), c.Workflow), Key: cmp.Or(string(c.Key), c.Workflow+":"+strings.ToLower(rand.Text())),
+		AggregateID: cmp.Or(string(c.Aggregate), c.Workflow), Key: cmp.Or(string(c.Key), c.Workflow+":"+strings.ToLower(rand.Text())),
 	}
 	if err := ticketform.Check(start, ticketform.Effect{LedgerType: c.Workflow, Verbatim: true}); err != nil {
 		return Usage(err)

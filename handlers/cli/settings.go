@@ -76,7 +76,7 @@ func withoutSecret(flag, value string) string {
 	if effect == "credit" || effect == "classify" || !strings.HasSuffix(flag, "-url") { // an API, as a gateway has one
 		effect = outbox.LedgerRefund
 	}
-	short = outbox.Veil(effect, short, short)
+	short = outbox.Redact(effect, short, short)
 	if u.RawQuery != "" {
 		short += "?…"
 	}

@@ -24,7 +24,7 @@ type sourceRetryCmd struct {
 }
 
 // Run has deliveries read again. A running server notices within 2 s.
-func (c *sourceRetryCmd) Run(s *session) error { return c.run(s, acts.DeliveryAct{}) }
+func (c *sourceRetryCmd) Run(s *session) error { return c.run(s, acts.DeliveryAction{}) }
 
 type sourceCloseCmd struct {
 	IDs    []int64 `arg:"" optional:"" name:"id" help:"The messages' numbers, as source list shows them."`
@@ -38,10 +38,10 @@ type sourceCloseCmd struct {
 // Run closes deliveries that were set aside.
 func (c *sourceCloseCmd) Run(s *session) error {
 	aside := sourceRetryCmd{IDs: c.IDs, Source: c.Source, State: shop.DeliveryAside, Reason: c.Reason, Yes: c.Yes, fileFlag: c.fileFlag, jsonFlag: c.jsonFlag}
-	return aside.run(s, acts.DeliveryAct{Close: true})
+	return aside.run(s, acts.DeliveryAction{Close: true})
 }
 
-func (c *sourceRetryCmd) run(s *session, act acts.DeliveryAct) error {
+func (c *sourceRetryCmd) run(s *session, act acts.DeliveryAction) error {
 	if (len(c.IDs) > 0) == (c.Source != "") {
 		return Usage(errors.New("name the messages by their numbers, or all of a source by --source NAME: `comanda source list` shows both"))
 	}

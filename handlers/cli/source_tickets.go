@@ -24,7 +24,7 @@ func (t *trial) tickets(m *mapping.Mapping, d mapping.Delivery) error {
 	for _, ticket := range tickets {
 		t.line("ticket", ticket.EffectType)
 		t.line("key", ticket.Key)
-		t.line("aggregate", ticket.OrderID)
+		t.line("aggregate", ticket.AggregateID)
 		t.line("payload", ticket.Payload)
 		if !ticket.NotBefore.IsZero() {
 			t.line("not before", ticket.NotBefore.Format(time.RFC3339))

@@ -215,7 +215,7 @@ func (t *trial) outcome(what string, s *mapping.Sale, creditOK bool) error {
 		t.line(what, "nothing goes out: the order has no articles")
 	}
 	for _, ticket := range tickets {
-		t.request(what, outbox.Outgoing{Work: outbox.Work{OrderID: ticket.OrderID, Payload: ticket.Payload, EffectKey: ticket.Key},
+		t.request(what, outbox.Outgoing{Work: outbox.Work{AggregateID: ticket.AggregateID, Payload: ticket.Payload, EffectKey: ticket.Key},
 			LedgerType: t.program.LedgerTypes[ticket.EffectType], SaleRefs: strictjson.Text(s.Refs), CreatedAt: t.now().UnixMilli()})
 	}
 	return nil

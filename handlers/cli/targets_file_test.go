@@ -129,7 +129,7 @@ func TestATargetsListKnowsWhichSourceCopiesNothing(t *testing.T) {
 	}
 	dialect := b.asked.(ServeConfig).Remote.Targets[0].Dialect
 	for order, want := range map[string]bool{"shop/1": true, "shop-2/1": false, "1": false} {
-		ticket := outbox.Outgoing{LedgerType: outbox.LedgerRefund, Work: outbox.Work{OrderID: order, Payload: `{"amount":5,"currency":"MXN"}`}}
+		ticket := outbox.Outgoing{LedgerType: outbox.LedgerRefund, Work: outbox.Work{AggregateID: order, Payload: `{"amount":5,"currency":"MXN"}`}}
 		page, err := dialect.Listed(ticket, 1, http.StatusOK, nil, []byte(`[{"id": 7, "amount": "5.00"}]`))
 		if err != nil {
 			t.Fatal(err)

@@ -20,7 +20,7 @@ type actFlags struct {
 }
 
 // act previews or carries out an act, and prints the result for each ticket.
-func (s *session) act(ids []int64, f actFlags, a acts.Act) error {
+func (s *session) act(ids []int64, f actFlags, a acts.Action) error {
 	a.IDs = ids
 	do := a.Carry
 	preview := len(ids) > 1 && !f.Yes

@@ -36,14 +36,14 @@ func ticketActCommands() (commands kong.Plugins) {
 
 // ticketActCmd is `comanda tickets ACT`.
 type ticketActCmd struct {
-	kind    ticketact.Act
+	kind    ticketact.Action
 	Tickets ticketChoice `embed:""`
 	actFlags
 	Answer answer `embed:""`
 }
 
 func (c *ticketActCmd) Run(s *session) error {
-	what := operator.TicketAct{Do: c.kind.Name, Reason: c.Reason, Who: who()}
+	what := operator.TicketAction{Do: c.kind.Name, Reason: c.Reason, Who: who()}
 	if err := c.Answer.fill(&what); err != nil {
 		return err
 	}
@@ -53,13 +53,13 @@ func (c *ticketActCmd) Run(s *session) error {
 	if !c.kind.ReasonOptional && strings.TrimSpace(c.Reason) == "" {
 		return Usage(errors.New("say why with --reason TEXT: it is kept in the operator log"))
 	}
-	return c.Tickets.actOn(s, c.actFlags, acts.Act{TicketAct: what, LedgerTypes: s.program.LedgerTypes})
+	return c.Tickets.actOn(s, c.actFlags, acts.Action{TicketAction: what, LedgerTypes: s.program.LedgerTypes})
 }
 
 // ticketChoice is the arguments and flags that choose the tickets of an act.
 type ticketChoice interface {
 	check() error
-	actOn(s *session, f actFlags, a acts.Act) error
+	actOn(s *session, f actFlags, a acts.Action) error
 }
 
 // namedTickets are the tickets of an act that takes no filter.
@@ -69,11 +69,11 @@ type namedTickets struct {
 
 func (*namedTickets) check() error { return nil } // kong requires the argument
 
-func (n *namedTickets) actOn(s *session, f actFlags, a acts.Act) error { return s.act(n.IDs, f, a) }
+func (n *namedTickets) actOn(s *session, f actFlags, a acts.Action) error { return s.act(n.IDs, f, a) }
 
 // answer is the flags that answer an act's question.
 type answer interface {
-	fill(*operator.TicketAct) error
+	fill(*operator.TicketAction) error
 }
 
 func answerFlags(q ticketact.Question) answer {
@@ -92,7 +92,7 @@ func answerFlags(q ticketact.Question) answer {
 
 type noAnswer struct{}
 
-func (*noAnswer) fill(*operator.TicketAct) error { return nil }
+func (*noAnswer) fill(*operator.TicketAction) error { return nil }
 
 type sendAgainFlags struct {
 	Confirm string `env:"-" placeholder:"'send again'" help:"Confirm that tickets with an unknown outcome may be sent again."`
@@ -100,7 +100,7 @@ type sendAgainFlags struct {
 	IgnoreLaterRuns bool `env:"-" help:"Have the filter also take the steps of a run whose aggregate has a later run. Both may then complete."`
 }
 
-func (f *sendAgainFlags) fill(a *operator.TicketAct) error {
+func (f *sendAgainFlags) fill(a *operator.TicketAction) error {
 	if f.Confirm != "" && f.Confirm != "send again" {
 		return Usage(errors.New("--confirm takes the words 'send again' and no others"))
 	}
@@ -113,7 +113,7 @@ type copyFlags struct {
 	ResendID string `name:"id" env:"-" placeholder:"ID" help:"Your own id for this resend; 1 without it. A repeat with the same id sends nothing, so give another to send once more."`
 }
 
-func (f *copyFlags) fill(a *operator.TicketAct) error {
+func (f *copyFlags) fill(a *operator.TicketAction) error {
 	a.ResendID = f.ResendID
 	return nil
 }
@@ -126,7 +126,7 @@ type outcomeFlags struct {
 	Way         book.Way `env:"-" placeholder:"WAY" help:"How you have paid a refund: cash, transfer, or gateway for a refund at its dashboard."`
 }
 
-func (f *outcomeFlags) fill(a *operator.TicketAct) error {
+func (f *outcomeFlags) fill(a *operator.TicketAction) error {
 	a.Happened = f.Happened
 	a.ThenRetry = f.Retry
 	a.Reference = f.Reference
@@ -139,7 +139,7 @@ type byHandFlags struct {
 	Way       book.Way `env:"-" placeholder:"WAY" help:"How you have paid a refund: cash, transfer, or gateway for a refund at its dashboard."`
 }
 
-func (f *byHandFlags) fill(a *operator.TicketAct) error {
+func (f *byHandFlags) fill(a *operator.TicketAction) error {
 	a.Happened = true
 	a.Reference = f.Reference
 	a.Way = f.Way

@@ -38,11 +38,11 @@ func (c *chosenTickets) check() error {
 	return nil
 }
 
-func (c *chosenTickets) actOn(s *session, f actFlags, a acts.Act) error {
+func (c *chosenTickets) actOn(s *session, f actFlags, a acts.Action) error {
 	if len(c.IDs) > 0 {
 		return s.act(c.IDs, f, a)
 	}
-	m := acts.Match{Act: a, Status: c.Status, EffectType: c.EffectType, AggregateID: c.Aggregate, Before: c.Before, Most: mostMatching}
+	m := acts.Match{Action: a, Status: c.Status, EffectType: c.EffectType, AggregateID: c.Aggregate, Before: c.Before, Most: mostMatching}
 	if c.Previewed == "" {
 		return s.previewMatch(m, f)
 	}

@@ -48,7 +48,7 @@ func (c *ticketListCmd) Run(s *session) error {
 	f := outbox.TicketFilter{Status: c.Status, EffectType: c.EffectType, Key: c.Key, Limit: c.Limit + 1, Brief: true}
 	var pruned *outbox.PrunedKey
 	err := s.withOrder(c.DB, &c.Order, func(db *store.DB) error {
-		f.OrderID = cmp.Or(c.Aggregate, c.Order)
+		f.AggregateID = cmp.Or(c.Aggregate, c.Order)
 		err := db.View(s.ctx, func(tx *outbox.Tx) (err error) {
 			pruned, err = tx.PrunedTicket(c.Key)
 			return err

@@ -22,7 +22,7 @@ func pendingRefund(t *testing.T) *testShop {
 		if _, err := tx.MakeReal([]outbox.TargetAddress{{Name: "refund", URL: gate}}, "test"); err != nil {
 			return false, err
 		}
-		a, err := tx.BeginAttempt(outbox.Begin{Ticket: 1, Token: token, Kind: "send", Target: "refund", Address: gate, Letter: outbox.Letter{Key: "k-1"}})
+		a, err := tx.BeginAttempt(outbox.Begin{Ticket: 1, Token: token, Kind: "send", Target: "refund", Address: gate, Letter: outbox.Request{Key: "k-1"}})
 		if err = errors.Join(err, tx.EndAttempt(outbox.Ended{ID: a.ID, Outcome: "pending"}), tx.Accepted(1)); err != nil {
 			return false, err
 		}
@@ -63,7 +63,7 @@ func TestPendingAtTheTargetIsToldApart(t *testing.T) {
 	s.get("/attention").wants(200, "has not said how it ended")
 	s.submit("/rail/confirm", actForm("retry")).wants(200, "is not sent now").never("This sends")
 	s.update(func(tx *outbox.Tx) error {
-		_, err := shop.Operator(tx).Act(1, operator.TicketAct{Do: outbox.ActResolve})
+		_, err := shop.Operator(tx).Act(1, operator.TicketAction{Do: outbox.ActResolve})
 		return err
 	})
 	s.submit("/rail/confirm", actForm("retry")).wants(200, "with the same idempotency key", "stored answer again")

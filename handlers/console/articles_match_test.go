@@ -13,7 +13,7 @@ func (s *testShop) sellUnknown(sku string) {
 	s.Helper()
 	s.update(func(tx *outbox.Tx) error {
 		key := outbox.Key(outbox.LedgerInventory, "O", sku)
-		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "O", EffectType: outbox.TicketInventorySync, Payload: `{"sku":"` + sku + `","quantity":2}`, Key: key})
+		_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "O", EffectType: outbox.TicketInventorySync, Payload: `{"sku":"` + sku + `","quantity":2}`, Key: key})
 		return err
 	})
 	id := s.count(`SELECT max(id) FROM outbox`)

@@ -59,7 +59,7 @@ func (p response) press(action string, typed ...string) response {
 func (s *testShop) stick(order, effect, payload, why string) {
 	s.Helper()
 	s.update(func(tx *outbox.Tx) error {
-		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: order, EffectType: effect, Payload: payload, Key: order + payload})
+		_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: order, EffectType: effect, Payload: payload, Key: order + payload})
 		return err
 	})
 	s.bury(int64(s.count(`SELECT max(id) FROM outbox`)), why)
@@ -244,7 +244,7 @@ func (s *testShop) queue(prefix string, n int) {
 	s.update(func(tx *outbox.Tx) (failed error) {
 		for i := range n {
 			id := fmt.Sprint(prefix, i)
-			_, err := tx.InsertTickets(outbox.NewTicket{OrderID: id, EffectType: outbox.TicketIssueRefund, Payload: shop.RefundPayload("1.01", "MXN"), Key: id})
+			_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: id, EffectType: outbox.TicketIssueRefund, Payload: shop.RefundPayload("1.01", "MXN"), Key: id})
 			failed = errors.Join(failed, err)
 		}
 		return failed

@@ -59,7 +59,7 @@ func TestRetrySaysThatItWillWait(t *testing.T) {
 	s.update(func(tx *outbox.Tx) error { return tx.PauseTarget("refund", "test", "") })
 	const waits = "The gateway is paused: this will wait"
 	s.submit("/rail/confirm", form).wants(200, waits)
-	act := acts.Act{TicketAct: operator.TicketAct{Do: outbox.ActRetry}, IDs: []int64{1}, LedgerTypes: s.console.site.LedgerTypes}
+	act := acts.Action{TicketAction: operator.TicketAction{Do: outbox.ActRetry}, IDs: []int64{1}, LedgerTypes: s.console.site.LedgerTypes}
 	if r, err := act.Preview(t.Context(), s.db); err != nil || !strings.Contains(r.Text, "refund is paused: its tickets will wait") {
 		t.Errorf("the command line and the API say %q, %v", r.Text, err)
 	}

@@ -13,7 +13,7 @@ import (
 	"comanda/store/shop"
 )
 
-func (s paperShop) atDrawer(who string, act till.CashAct) (n till.Number) {
+func (s paperShop) atDrawer(who string, act till.CashAction) (n till.Number) {
 	s.Helper()
 	act.Request = till.Request{ID: who + string(act.Amount), Who: who}
 	s.update(func(tx *outbox.Tx) error {
@@ -29,14 +29,14 @@ func TestOwnerFollowsTheCashAndCorrectsIt(t *testing.T) {
 	t.Parallel()
 	s := newPaperShop(t)
 	s.lang = "en"
-	s.atDrawer("ana", till.CashAct{Kind: till.Float, Amount: "1000"})
-	left := s.atDrawer("ana", till.CashAct{Kind: till.Closing, Amount: "1000", Stays: "862.50"})
-	float := s.atDrawer("eva", till.CashAct{Kind: till.Float, Amount: "700"})
+	s.atDrawer("ana", till.CashAction{Kind: till.Float, Amount: "1000"})
+	left := s.atDrawer("ana", till.CashAction{Kind: till.Closing, Amount: "1000", Stays: "862.50"})
+	float := s.atDrawer("eva", till.CashAction{Kind: till.Float, Amount: "700"})
 	s.sell(`{"id":"a","line_items":[{"sku":"J"}],"payments":[{"way":"cash"}]}`)
 	void := books(s, `{"id":"v","cashier":"eva","cause":"emptied","was_shown":true,"line_items":[{"sku":"Q","quantity":"2"}]}`, func(tx *outbox.Tx, a0 till.VoidNotice, a1 bool) (journal.Outcome, error) {
 		return journal.In(tx).BookVoid(a0, a1)
 	})
-	closing := s.atDrawer("owner", till.CashAct{Kind: till.Closing, Amount: "808.50", Stays: "500"})
+	closing := s.atDrawer("owner", till.CashAction{Kind: till.Closing, Amount: "808.50", Stays: "500"})
 
 	s.get("/").wants(200, "Float short", "Cart emptied")
 	s.get("/reports/cashiers?who=:eva").wants(200, "ana left", "862.50", "and eva counted", "Shared in equal parts by ana, eva.", "their share",

@@ -152,7 +152,7 @@ func (s *testShop) decide(order string) (id int64) {
 		_, err := shop.In(tx).Record(shop.Decision{
 			Event:   shop.Event{EventID: "EVT-" + order, OrderID: order, Body: shop.Text(`{"amount":0.30}`), Digest: make([]byte, 32), Outcome: "decided"},
 			Order:   &shop.Order{OrderID: order, EventID: "EVT-" + order, CustomerID: "CUS-7", Amount: "2154.00", Currency: "MXN", Category: "coffee", Priority: "low", Decision: "refund", LineItems: shop.JSON("[]"), CreditSource: "book"},
-			Tickets: []outbox.NewTicket{{OrderID: order, EffectType: outbox.TicketIssueRefund, Payload: `{"amount":2154.00,"currency":"MXN"}`, Key: "refund:" + order}},
+			Tickets: []outbox.NewTicket{{AggregateID: order, EffectType: outbox.TicketIssueRefund, Payload: `{"amount":2154.00,"currency":"MXN"}`, Key: "refund:" + order}},
 		})
 		if err != nil {
 			return err
@@ -169,7 +169,7 @@ func (s *testShop) decide(order string) (id int64) {
 // bury has a ticket die of a cause.
 func (s *testShop) bury(id int64, why string) {
 	s.Helper()
-	s.claim(id, func(tx *outbox.Tx, token string) (bool, error) { return tx.Bury(token, id, why) })
+	s.claim(id, func(tx *outbox.Tx, token string) (bool, error) { return tx.MarkDead(token, id, why) })
 }
 
 func (s *testShop) claim(id int64, then func(*outbox.Tx, string) (bool, error)) {
@@ -310,7 +310,7 @@ func TestRailCounts(t *testing.T) {
 		s.decide(fmt.Sprintf("ORD-%03d", i))
 	}
 	s.update(func(tx *outbox.Tx) error {
-		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "ORD-000", EffectType: outbox.TicketInventorySync, Payload: `{}`, Key: "inventory:ORD-000:A"})
+		_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "ORD-000", EffectType: outbox.TicketInventorySync, Payload: `{}`, Key: "inventory:ORD-000:A"})
 		return err
 	})
 	links := regexp.MustCompile(`/tickets/(\d+)"`)

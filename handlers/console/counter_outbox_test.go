@@ -26,7 +26,7 @@ func (s *testShop) miss(id int64) {
 func (s *testShop) addOfType(effectType string) {
 	s.Helper()
 	s.update(func(tx *outbox.Tx) error {
-		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "user-1", EffectType: effectType, Payload: "{}", Key: "key:" + url.QueryEscape(effectType)})
+		_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "user-1", EffectType: effectType, Payload: "{}", Key: "key:" + url.QueryEscape(effectType)})
 		return err
 	})
 }
@@ -54,7 +54,7 @@ func TestBacklogHidesNoFailingTicket(t *testing.T) {
 	s.update(func(tx *outbox.Tx) error {
 		var backlog []outbox.NewTicket
 		for i := range views.MostOpen {
-			backlog = append(backlog, outbox.NewTicket{OrderID: fmt.Sprint("user-", i+1), EffectType: "user.created", Payload: "{}", Key: fmt.Sprint("backlog:", i)})
+			backlog = append(backlog, outbox.NewTicket{AggregateID: fmt.Sprint("user-", i+1), EffectType: "user.created", Payload: "{}", Key: fmt.Sprint("backlog:", i)})
 		}
 		_, err := tx.InsertTickets(backlog...)
 		return err
@@ -125,7 +125,7 @@ func (s *testShop) addMails(user string, n int, notBefore time.Time) {
 			return err
 		}
 		for i := range n {
-			_, err := tx.InsertTickets(outbox.NewTicket{OrderID: user, EffectType: "mail", Payload: "{}", Key: fmt.Sprint("mail:", user, ":", i), NotBefore: notBefore})
+			_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: user, EffectType: "mail", Payload: "{}", Key: fmt.Sprint("mail:", user, ":", i), NotBefore: notBefore})
 			if err != nil {
 				return err
 			}

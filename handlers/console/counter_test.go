@@ -29,7 +29,7 @@ func (s *testShop) addOwn(aggregate string) (id int64) {
 	s.Helper()
 	key := "user.created:" + aggregate
 	s.update(func(tx *outbox.Tx) error {
-		if _, err := tx.InsertTickets(outbox.NewTicket{OrderID: aggregate, EffectType: "user.created", Payload: "{}", Key: key}); err != nil {
+		if _, err := tx.InsertTickets(outbox.NewTicket{AggregateID: aggregate, EffectType: "user.created", Payload: "{}", Key: key}); err != nil {
 			return err
 		}
 		tickets, err := tx.Tickets(outbox.TicketFilter{Key: key, Limit: 1})
@@ -136,10 +136,10 @@ func TestAllIsWellStandsAlone(t *testing.T) {
 	}
 	put(till.ArticleForm{SKU: "A", Name: "Coffee", Price: "5", Minimum: "2", Currency: "MXN"})
 	s.update(func(tx *outbox.Tx) error {
-		_, _, err := stock.In(tx).MoveStock("A", till.StockAct{ID: "a", Kind: till.Received, Quantity: "10"}, "test")
+		_, _, err := stock.In(tx).MoveStock("A", till.StockAction{ID: "a", Kind: till.Received, Quantity: "10"}, "test")
 		return err
 	})
-	books(s, `{"id":"a","kind":"float","amount":"30"}`, func(tx *outbox.Tx, a0 till.CashAct, a1 bool) (journal.Outcome, error) {
+	books(s, `{"id":"a","kind":"float","amount":"30"}`, func(tx *outbox.Tx, a0 till.CashAction, a1 bool) (journal.Outcome, error) {
 		return journal.In(tx).MoveCash(a0, a1)
 	})
 	s.get("/").wants(200, well)
@@ -152,7 +152,7 @@ func TestAllIsWellStandsAlone(t *testing.T) {
 	put(till.ArticleForm{SKU: "B", Name: "Tea", Price: "5", Minimum: "2", Currency: "MXN"})
 	s.get("/").wants(200, `id="headline">1 article is running low`, "run out").lacks(well)
 
-	books(s, `{"id":"a","kind":"closing","amount":"18"}`, func(tx *outbox.Tx, a0 till.CashAct, a1 bool) (journal.Outcome, error) {
+	books(s, `{"id":"a","kind":"closing","amount":"18"}`, func(tx *outbox.Tx, a0 till.CashAction, a1 bool) (journal.Outcome, error) {
 		return journal.In(tx).MoveCash(a0, a1)
 	})
 	s.get("/").wants(200, `id="headline">The drawer of the till`, "12.00 short at the closing").lacks(well)
@@ -165,13 +165,13 @@ func TestHomeTellsOfCashMissingAtAHandover(t *testing.T) {
 		_, _, err := stock.In(tx).PutArticle(till.ArticleForm{SKU: "A", Name: "Coffee", Price: "5", Currency: "MXN"}, "test")
 		return err
 	})
-	books(s, `{"id":"a","kind":"float","amount":"800","currency":"MXN"}`, func(tx *outbox.Tx, a0 till.CashAct, a1 bool) (journal.Outcome, error) {
+	books(s, `{"id":"a","kind":"float","amount":"800","currency":"MXN"}`, func(tx *outbox.Tx, a0 till.CashAction, a1 bool) (journal.Outcome, error) {
 		return journal.In(tx).MoveCash(a0, a1)
 	})
-	books(s, `{"id":"a","kind":"closing","amount":"800","stays":"800","currency":"MXN"}`, func(tx *outbox.Tx, a0 till.CashAct, a1 bool) (journal.Outcome, error) {
+	books(s, `{"id":"a","kind":"closing","amount":"800","stays":"800","currency":"MXN"}`, func(tx *outbox.Tx, a0 till.CashAction, a1 bool) (journal.Outcome, error) {
 		return journal.In(tx).MoveCash(a0, a1)
 	})
-	books(s, `{"id":"b","kind":"float","amount":"300","currency":"MXN"}`, func(tx *outbox.Tx, a0 till.CashAct, a1 bool) (journal.Outcome, error) {
+	books(s, `{"id":"b","kind":"float","amount":"300","currency":"MXN"}`, func(tx *outbox.Tx, a0 till.CashAction, a1 bool) (journal.Outcome, error) {
 		return journal.In(tx).MoveCash(a0, a1)
 	})
 	s.get("/").wants(200, "500.00 short at the handover").lacks("All is well")
@@ -335,7 +335,7 @@ func TestCutSearchDoesNotSayThatNothingFits(t *testing.T) {
 		var refunds []outbox.NewTicket
 		for i := range page.PageRows {
 			id := fmt.Sprint("user-", i)
-			refunds = append(refunds, outbox.NewTicket{OrderID: id, EffectType: outbox.TicketIssueRefund, Payload: `{"amount":1,"currency":"MXN"}`, Key: "refund:" + id})
+			refunds = append(refunds, outbox.NewTicket{AggregateID: id, EffectType: outbox.TicketIssueRefund, Payload: `{"amount":1,"currency":"MXN"}`, Key: "refund:" + id})
 		}
 		_, err := tx.InsertTickets(refunds...)
 		return err

@@ -8,7 +8,7 @@ import (
 )
 
 // parkInDoubt sets an effect up, and leaves a ticket of it in review after a send that may have happened.
-func (s *testShop) parkInDoubt(effect outbox.TargetAddress, why outbox.Why) {
+func (s *testShop) parkInDoubt(effect outbox.TargetAddress, why outbox.Reason) {
 	s.Helper()
 	id := s.addOwn("user-7")
 	s.claim(id, func(tx *outbox.Tx, token string) (bool, error) { return tx.ParkFor(token, id, why) })
@@ -23,7 +23,7 @@ func (s *testShop) parkInDoubt(effect outbox.TargetAddress, why outbox.Why) {
 func TestSpentBudgetOffersRetryAndDiscard(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
-	s.parkInDoubt(outbox.TargetAddress{URL: "https://mail.example", EffectPolicy: outbox.EffectPolicy{Delivery: outbox.AtLeastOnce}}, outbox.NewWhy("spent", outbox.CauseRetriesSpent, "times", "12"))
+	s.parkInDoubt(outbox.TargetAddress{URL: "https://mail.example", EffectPolicy: outbox.EffectPolicy{Delivery: outbox.AtLeastOnce}}, outbox.NewReason("spent", outbox.CauseRetriesSpent, "times", "12"))
 	for _, path := range []string{"/attention", "/tickets/1", "/rail"} {
 		s.get(path).wants(200, `value="retry"`, `value="discard"`).lacks(`value="resolve"`, `value="settle"`, "happened", "at-least-once")
 	}
@@ -34,16 +34,16 @@ func TestSpentBudgetOffersRetryAndDiscard(t *testing.T) {
 func TestCautionNamesAtLeastOnceWhereItHelps(t *testing.T) {
 	t.Parallel()
 	const url = "https://mail.example"
-	forgotten := outbox.NewWhy("forgotten", outbox.CauseUnknown, "kind", "key_forgotten")
+	forgotten := outbox.NewReason("forgotten", outbox.CauseUnknown, "kind", "key_forgotten")
 	for name, c := range map[string]struct {
 		effect outbox.TargetAddress
-		why    outbox.Why
+		why    outbox.Reason
 		want   string
 	}{
 		"a forgotten key":           {outbox.TargetAddress{URL: url}, forgotten, "in the settings"},
-		"a function, after restore": {outbox.TargetAddress{URL: outbox.InCode}, outbox.NewWhy("restored", outbox.CausePerhapsSent), "app.AtLeastOnce"},
+		"a function, after restore": {outbox.TargetAddress{URL: outbox.InCode}, outbox.NewReason("restored", outbox.CausePerhapsSent), "app.AtLeastOnce"},
 		"it would be refused":       {outbox.TargetAddress{URL: url, EffectPolicy: outbox.EffectPolicy{NeedsExactlyOnce: true}}, forgotten, ""},
-		"its budget is spent":       {outbox.TargetAddress{URL: url}, outbox.NewWhy("gave up", outbox.CauseUnknown, "kind", "answers", "times", "12"), ""},
+		"its budget is spent":       {outbox.TargetAddress{URL: url}, outbox.NewReason("gave up", outbox.CauseUnknown, "kind", "answers", "times", "12"), ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := newShop(t)
@@ -71,7 +71,7 @@ func TestStoppedAtLeastOnceTicketCanBeRetried(t *testing.T) {
 	s := newShop(t)
 	s.decide("A")
 	s.update(func(tx *outbox.Tx) error {
-		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "A", EffectType: "courier", Payload: "{}", Key: "courier:order.accepted:A"})
+		_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "A", EffectType: "courier", Payload: "{}", Key: "courier:order.accepted:A"})
 		return err
 	})
 	s.bury(2, "stopped")

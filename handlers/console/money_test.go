@@ -34,7 +34,7 @@ func sold(id string) shop.Decision {
 	return shop.Decision{Event: shop.Event{EventID: id, OrderID: id, Body: shop.Text("{}"), Digest: make([]byte, 32), Outcome: "decided"},
 		Order: &shop.Order{OrderID: id, EventID: id, CustomerID: "Lupe " + id, Amount: "1000.00", Currency: "MXN", CreditOK: true, Decision: "inventory",
 			LineItems: shop.JSON(`[{"sku":"MUG","quantity":5}]`)},
-		Tickets: []outbox.NewTicket{{OrderID: id, EffectType: outbox.TicketInventorySync, Payload: `{"sku":"MUG","quantity":5}`, Key: outbox.Key(outbox.LedgerInventory, id, "MUG")}}}
+		Tickets: []outbox.NewTicket{{AggregateID: id, EffectType: outbox.TicketInventorySync, Payload: `{"sku":"MUG","quantity":5}`, Key: outbox.Key(outbox.LedgerInventory, id, "MUG")}}}
 }
 
 func (s *testShop) sell(id string) {
@@ -235,7 +235,7 @@ func TestARefundInDoubtIsNotCalledUnpaidBesideAnOutsideOne(t *testing.T) {
 	s.connect("refund")
 	id := s.decide("A")
 	s.claim(id, func(tx *outbox.Tx, token string) (bool, error) {
-		if _, err := tx.BeginAttempt(outbox.Begin{Ticket: id, Token: token, Letter: outbox.Letter{Key: "refund:A"}, Kind: "send", Target: "refund", Address: "https://pay.example/refund"}); err != nil {
+		if _, err := tx.BeginAttempt(outbox.Begin{Ticket: id, Token: token, Letter: outbox.Request{Key: "refund:A"}, Kind: "send", Target: "refund", Address: "https://pay.example/refund"}); err != nil {
 			return false, err
 		}
 		return tx.Park(token, id, "no answer")

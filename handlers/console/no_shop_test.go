@@ -16,8 +16,8 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/tickets"
 	"comanda/handlers/shop/uses"
+	"comanda/schema/health"
 	"comanda/schema/translate"
-	"comanda/schema/trouble"
 	"comanda/store/doctor"
 	"comanda/store/outbox"
 	"comanda/store/shop"
@@ -42,16 +42,16 @@ var troublesOfAShop = strings.Fields(`orders_refused taken_back money_questions 
 	list_fails list_gap webhook_silent refunds_unread source_clock no_credit_limits debts_leave_list`)
 
 // troublesRetold are those that any box can get, and whose texts speak of a shop. The pages have other words for them.
-var troublesRetold = map[string]trouble.Code{
-	"not_adopted": trouble.NotAdopted, "on_hold": trouble.OnHold, "file_restored": trouble.FileRestored, "file_damaged": trouble.FileDamaged,
-	"disk_too_full": trouble.DiskTooFull, "no_room_for_orders": trouble.NoRoomForOrders, "database_unavailable": trouble.DatabaseUnavailable,
-	"backup_open": trouble.BackupOpen, "database_promoted": trouble.DatabasePromoted,
+var troublesRetold = map[string]health.Code{
+	"not_adopted": health.NotAdopted, "on_hold": health.OnHold, "file_restored": health.FileRestored, "file_damaged": health.FileDamaged,
+	"disk_too_full": health.DiskTooFull, "no_room_for_orders": health.NoRoomForOrders, "database_unavailable": health.DatabaseUnavailable,
+	"backup_open": health.BackupOpen, "database_promoted": health.DatabasePromoted,
 }
 
-func newOutbox(t *testing.T, troubles trouble.List) *testShop {
+func newOutbox(t *testing.T, troubles health.List) *testShop {
 	return newShop(t, func(o *Options) {
 		o.Uses = &uses.Set{Outbox: true}
-		o.Troubles = func() trouble.List { return troubles }
+		o.Troubles = func() health.List { return troubles }
 	})
 }
 
@@ -59,18 +59,18 @@ func newOutbox(t *testing.T, troubles trouble.List) *testShop {
 func TestNoTroubleTellsAnOutboxOfShops(t *testing.T) {
 	t.Parallel()
 	const note = "the file is damaged and takes no orders"
-	var retold trouble.List
+	var retold health.List
 	for _, code := range troublesRetold {
-		retold = append(retold, trouble.New(code, "", "Note", note, "Percent", "98"))
+		retold = append(retold, health.New(code, "", "Note", note, "Percent", "98"))
 	}
 	s := newOutbox(t, retold)
 	s.console.tickets.Truth.End(tickets.Answers{Doctor: []doctor.Check{
 		{Code: "damage", Level: doctor.LevelWrong, Detail: note},
-		{Code: "disk_space", Level: doctor.LevelWarning, Detail: trouble.New(trouble.DiskTooFull, "", "Percent", "98").String()},
-		{Code: "epoch", Level: doctor.LevelWarning, Detail: trouble.New(trouble.FileRestored, "").String()},
+		{Code: "disk_space", Level: doctor.LevelWarning, Detail: health.New(health.DiskTooFull, "", "Percent", "98").String()},
+		{Code: "epoch", Level: doctor.LevelWarning, Detail: health.New(health.FileRestored, "").String()},
 	}})
 	for _, lang := range translate.Languages {
-		texts, err := translate.Texts(os.DirFS("../../schema/trouble"), lang)
+		texts, err := translate.Texts(os.DirFS("../../schema/health"), lang)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -111,7 +111,7 @@ func TestFirstPageKnowsThereIsNoShop(t *testing.T) {
 	for path, want := range map[string]string{"/refused": "This box is set up already", "/code": "only on an empty box"} {
 		s := newShop(t)
 		s.update(func(tx *outbox.Tx) error {
-			_, _, err := shop.Operator(tx).AddTicket(outbox.NewTicket{OrderID: "user-7", EffectType: "mail", Payload: "{}", Key: "mail:7"}, "test")
+			_, _, err := shop.Operator(tx).AddTicket(outbox.NewTicket{AggregateID: "user-7", EffectType: "mail", Payload: "{}", Key: "mail:7"}, "test")
 			return err
 		})
 		refused := s.console.site.Get("/refused", func(*page.Visit) error {

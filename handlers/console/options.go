@@ -17,7 +17,7 @@ import (
 	"comanda/handlers/shop/uses"
 	"comanda/handlers/till/printing"
 	"comanda/schema/breakit"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store"
 	"comanda/store/outbox"
 	"comanda/store/runs"
@@ -26,7 +26,7 @@ import (
 // Options configure the console. Only DB is required.
 type Options struct {
 	// Troubles returns the troubles of the server. If it is nil, the pages quote the English sentences that Routes is given.
-	Troubles    func() trouble.List
+	Troubles    func() health.List
 	DB          *store.DB
 	Graph       graph.Graph
 	NextSlot    func(s runs.Schedule, after time.Time) (time.Time, error) // relay.NextSlot; without it no next slot is shown

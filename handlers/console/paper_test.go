@@ -83,7 +83,7 @@ const mixedCart = `{"id":"a","line_items":[{"sku":"Q","quantity":"0.25"},{"sku":
 func TestPaperOfEveryKind(t *testing.T) {
 	t.Parallel()
 	s := newPaperShop(t)
-	float := books(s, `{"id":"a","kind":"float","amount":"500"}`, func(tx *outbox.Tx, a0 till.CashAct, a1 bool) (journal.Outcome, error) {
+	float := books(s, `{"id":"a","kind":"float","amount":"500"}`, func(tx *outbox.Tx, a0 till.CashAction, a1 bool) (journal.Outcome, error) {
 		return journal.In(tx).MoveCash(a0, a1)
 	})
 	sale := s.sell(mixedCart)
@@ -106,10 +106,10 @@ func TestPaperOfEveryKind(t *testing.T) {
 	back := books(s, `{"id":"a","sale":"`+sale.String()+`","way":"cash","line_items":[{"line":2,"quantity":"1"}]}`, func(tx *outbox.Tx, a0 till.Back, a1 bool) (journal.Outcome, error) {
 		return journal.In(tx).BookReturn(a0, a1)
 	})
-	in := books(s, `{"id":"a","kind":"in","amount":"10","note":"monedas"}`, func(tx *outbox.Tx, a0 till.CashAct, a1 bool) (journal.Outcome, error) {
+	in := books(s, `{"id":"a","kind":"in","amount":"10","note":"monedas"}`, func(tx *outbox.Tx, a0 till.CashAction, a1 bool) (journal.Outcome, error) {
 		return journal.In(tx).MoveCash(a0, a1)
 	})
-	out := books(s, `{"id":"a","kind":"out","amount":"40","note":"hielo"}`, func(tx *outbox.Tx, a0 till.CashAct, a1 bool) (journal.Outcome, error) {
+	out := books(s, `{"id":"a","kind":"out","amount":"40","note":"hielo"}`, func(tx *outbox.Tx, a0 till.CashAction, a1 bool) (journal.Outcome, error) {
 		return journal.In(tx).MoveCash(a0, a1)
 	})
 	s.reads(page.PaperPath(float), "Fondo de caja", "Total $500.00")
@@ -128,7 +128,7 @@ func TestPaperOfEveryKind(t *testing.T) {
 	})
 	s.reads(page.PaperPath(payment), "Sin valor")
 	s.reads(page.PaperPath(till.Number{Series: sale.Series, Kind: till.Unpayment, N: 1}), "Abono anulado", payment.String(), "Debe $300.00")
-	s.reads(page.PaperPath(books(s, `{"id":"a","kind":"closing","amount":"500"}`, func(tx *outbox.Tx, a0 till.CashAct, a1 bool) (journal.Outcome, error) {
+	s.reads(page.PaperPath(books(s, `{"id":"a","kind":"closing","amount":"500"}`, func(tx *outbox.Tx, a0 till.CashAction, a1 bool) (journal.Outcome, error) {
 		return journal.In(tx).MoveCash(a0, a1)
 	})), "Corte", "Ventas (2) 389.70 Devoluciones (1) -26.10 Redondeo -0.10",
 		"Tarjeta Ventas (1) 20.00 Total 20.00", "Fiado Ventas (1) 300.00", "Efectivo Fondo (1) 500.00 Ventas (1) 69.50 Devoluciones (1) -26.00",

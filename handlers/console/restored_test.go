@@ -130,7 +130,7 @@ func TestRestoreListLongerThanItsPage(t *testing.T) {
 		var tickets []outbox.NewTicket
 		for i := range home.MostRestored + 1 {
 			order := fmt.Sprint("ORD-", i)
-			tickets = append(tickets, outbox.NewTicket{OrderID: order, EffectType: outbox.TicketIssueRefund, Key: "refund:" + order, Payload: shop.RefundPayload("1.00", "MXN")})
+			tickets = append(tickets, outbox.NewTicket{AggregateID: order, EffectType: outbox.TicketIssueRefund, Key: "refund:" + order, Payload: shop.RefundPayload("1.00", "MXN")})
 		}
 		_, err := tx.InsertTickets(tickets...)
 		return err

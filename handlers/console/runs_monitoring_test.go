@@ -19,7 +19,7 @@ func TestRejectedUndoIsToldAsSuch(t *testing.T) {
 	path := f.start("checkout", "{}", "A")
 	f.succeed("seat.reserve", `{"id":1}`)
 	f.end("card.charge", func(tx *outbox.Tx, token string, id int64) (bool, error) {
-		return tx.Bury(token, id, "402: declined")
+		return tx.MarkDead(token, id, "402: declined")
 	})
 	f.get("/").wants(200).lacks("is stuck") // its run is about to roll back by itself
 	f.plan()

@@ -10,7 +10,7 @@ import (
 func (f flows) tryAgain(name, aggregate string) {
 	f.Helper()
 	f.update(func(tx *outbox.Tx) error {
-		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: aggregate, EffectType: name, Payload: "{}", Key: "again:" + aggregate})
+		_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: aggregate, EffectType: name, Payload: "{}", Key: "again:" + aggregate})
 		return err
 	})
 }

@@ -36,7 +36,7 @@ func (f flows) resolvePrint(happened string) {
 // actSays checks the sentence that the command line and the API give for an act on run 1.
 func (f flows) actSays(do, want string) {
 	f.Helper()
-	r, err := runview.Act{RunAct: runs.RunAct{Do: do, Who: "ana"}, IDs: []int64{1}}.Carry(f.Context(), f.db)
+	r, err := runview.Action{RunAction: runs.RunAction{Do: do, Who: "ana"}, IDs: []int64{1}}.Carry(f.Context(), f.db)
 	if err != nil || !strings.Contains(r.Text, want) {
 		f.Errorf("%s says %q, %v", do, r.Text, err)
 	}
@@ -86,7 +86,7 @@ func TestDiscardSaysWhatIsCompensated(t *testing.T) {
 		f := chargedCheckout(t, c.hasPivot, c.isOptional)
 		f.succeed("pass.print", `{}`)
 		f.says("/rail/confirm?do=discard&id=5", c.page)
-		r, err := acts.Act{TicketAct: operator.TicketAct{Do: outbox.ActDiscard, Reason: "late", Who: "ana"}, IDs: []int64{5}}.Carry(t.Context(), f.db)
+		r, err := acts.Action{TicketAction: operator.TicketAction{Do: outbox.ActDiscard, Reason: "late", Who: "ana"}, IDs: []int64{5}}.Carry(t.Context(), f.db)
 		if err != nil || !strings.HasSuffix(r.Text, "nothing is sent for them"+c.ending) {
 			t.Errorf("%+v: %q, %v", c, r.Text, err)
 		}

@@ -64,7 +64,7 @@ func TestLateCancellationGetsNoAdviceToRefund(t *testing.T) {
 	f.start("visit", `{}`, "1")
 	f.succeed("seat.reserve", `{}`)
 	f.update(func(tx *outbox.Tx) error {
-		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "1", EffectType: "comanda.cancel", Key: "stop", Payload: `{"run":"visit:1"}`})
+		_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "1", EffectType: "comanda.cancel", Key: "stop", Payload: `{"run":"visit:1"}`})
 		return err
 	})
 	claim, err := f.db.Claim(f.Context(), outbox.ClaimRequest{Holder: f.holder.ID, Limit: 1, Lease: time.Hour, Scope: outbox.Signals()})

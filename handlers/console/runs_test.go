@@ -84,7 +84,7 @@ func (f flows) add(name, input string, aggregates ...string) {
 	f.Helper()
 	var tickets []outbox.NewTicket
 	for _, aggregate := range aggregates {
-		tickets = append(tickets, outbox.NewTicket{OrderID: aggregate, EffectType: name, Payload: input, Key: name + ":" + aggregate})
+		tickets = append(tickets, outbox.NewTicket{AggregateID: aggregate, EffectType: name, Payload: input, Key: name + ":" + aggregate})
 	}
 	f.update(func(tx *outbox.Tx) error {
 		_, err := tx.InsertTickets(tickets...)
@@ -177,7 +177,7 @@ func (f flows) end(effect string, how func(tx *outbox.Tx, token string, id int64
 func (f flows) refuse(effect string) {
 	f.Helper()
 	f.end(effect, func(tx *outbox.Tx, token string, id int64) (bool, error) {
-		return tx.Bury(token, id, "402: declined")
+		return tx.MarkDead(token, id, "402: declined")
 	})
 	f.plan()
 }

@@ -30,7 +30,7 @@ func (s *testShop) gatewayConfirms(ticket int64, ledgerType, reference string) {
 	s.claim(ticket, func(tx *outbox.Tx, token string) (bool, error) {
 		const gate = "https://pay.example/x"
 		_, marked := tx.MakeReal([]outbox.TargetAddress{{Name: "refund", URL: gate}}, "test")
-		a, begun := tx.BeginAttempt(outbox.Begin{Ticket: ticket, Token: token, Kind: "send", Target: "refund", Address: gate, Letter: outbox.Letter{Key: "k-1"}})
+		a, begun := tx.BeginAttempt(outbox.Begin{Ticket: ticket, Token: token, Kind: "send", Target: "refund", Address: gate, Letter: outbox.Request{Key: "k-1"}})
 		ended := tx.EndAttempt(outbox.Ended{ID: a.ID, Outcome: string(outbox.Happened), Receipt: reference})
 		_, err := tx.Remember(ticket, ledgerType, "remote")
 		return true, errors.Join(marked, begun, ended, err)
@@ -93,7 +93,7 @@ func TestSlipListsRefundsMadeElsewhere(t *testing.T) {
 	})
 	s.get(slipOfFirst).wants(200, "not refunded yetMXN 60.00").never("refund as made")
 	s.update(func(tx *outbox.Tx) error {
-		_, err := shop.In(tx).DoMoney(shop.MoneyAct{OrderID: "ORD-1", ID: "n", Do: book.ActNote, Amount: "5", Way: book.ByCash, Who: "test"})
+		_, err := shop.In(tx).DoMoney(shop.MoneyAction{OrderID: "ORD-1", ID: "n", Do: book.ActNote, Amount: "5", Way: book.ByCash, Who: "test"})
 		return errors.Join(err, shop.In(tx).Book("ORD-1", "shop", book.Report{Movements: []book.Movement{
 			{Kind: book.Refunded, Teller: book.Gateway, State: book.Done, Amount: "30", GatewayID: "re_1"},
 			{Kind: book.Refunded, Teller: book.Shop, State: book.Reported, Amount: "30", OwnID: "7"},

@@ -228,7 +228,7 @@ func TestNotices(t *testing.T) {
 func TestListsSpeakOnTheFirstPage(t *testing.T) {
 	t.Parallel()
 	failing := shop.Source{Name: "web", ByList: true, PullFailures: 3, PullError: "401 of the shop"}
-	s := newShop(t, func(o *Options) { o.Troubles = failing.TroubleList })
+	s := newShop(t, func(o *Options) { o.Troubles = failing.Problems })
 	s.update(func(tx *outbox.Tx) error {
 		failing.SeenAt = tx.Now()
 		gone := shop.Source{Name: "gone", ByList: true, PullFailures: 3}

@@ -23,7 +23,7 @@ func (s *testShop) stocked(sku, name string, quantity till.Typed) {
 		if _, _, err := stock.In(tx).PutArticle(form, "test"); err != nil {
 			return err
 		}
-		_, _, err := stock.In(tx).MoveStock(sku, till.StockAct{ID: "first", Kind: till.Received, Quantity: quantity}, "test")
+		_, _, err := stock.In(tx).MoveStock(sku, till.StockAction{ID: "first", Kind: till.Received, Quantity: quantity}, "test")
 		return err
 	})
 }
@@ -84,7 +84,7 @@ func TestDeliveryShowsItsTotalAndIsCorrected(t *testing.T) {
 	s.do("POST", articles.StockPath, scan("Y").filled("quantity", "10")).wants(303)
 	s.do("POST", articles.StockPath, scan("N").filled("quantity", "3")).wants(303)
 	s.update(func(tx *outbox.Tx) error {
-		_, _, err := stock.In(tx).MoveStock("Y", till.StockAct{ID: "other", Kind: till.Received, Quantity: "5"}, "another person")
+		_, _, err := stock.In(tx).MoveStock("Y", till.StockAction{ID: "other", Kind: till.Received, Quantity: "5"}, "another person")
 		return err
 	})
 	scan("").wants(200, "Total of this delivery, with tax", "177.20", "61.20", "1 line has no cost")
@@ -124,7 +124,7 @@ func TestHomeListsWhatRunsOutFirst(t *testing.T) {
 	sold := func(id, sku string, quantity till.Typed) {
 		s.sell(`{"id":"` + id + `","line_items":[{"sku":"` + sku + `","quantity":"` + string(quantity) + `"}],"payments":[{"way":"card"}]}`)
 		s.update(func(tx *outbox.Tx) error { // in place of the relay
-			_, _, err := stock.In(tx).MoveStock(sku, till.StockAct{ID: id, Kind: till.Lost, Quantity: quantity}, "test")
+			_, _, err := stock.In(tx).MoveStock(sku, till.StockAction{ID: id, Kind: till.Lost, Quantity: quantity}, "test")
 			return err
 		})
 	}

@@ -15,7 +15,7 @@ func TestTargetsOfTheSettings(t *testing.T) {
 	s.update(func(tx *outbox.Tx) error {
 		_, err := tx.MakeReal([]outbox.TargetAddress{{Name: "refund", URL: outbox.SeveralGateways}, {Name: "refund.stripe", URL: "http://127.0.0.1/a"}, {Name: "receipt", URL: "http://127.0.0.1/b"}}, "test")
 		if err == nil {
-			_, err = tx.InsertTickets(outbox.NewTicket{OrderID: "ORD-2", EffectType: "receipt", Payload: "{}", Key: "receipt:ORD-2"})
+			_, err = tx.InsertTickets(outbox.NewTicket{AggregateID: "ORD-2", EffectType: "receipt", Payload: "{}", Key: "receipt:ORD-2"})
 		}
 		return err
 	})

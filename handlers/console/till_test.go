@@ -62,15 +62,15 @@ func TestTillBeginsWithAnArticle(t *testing.T) {
 func TestFirstPageTellsOfADrawerBelowZero(t *testing.T) {
 	t.Parallel()
 	s := newPaperShop(t)
-	books(s, `{"id":"a","kind":"float","amount":"30"}`, func(tx *outbox.Tx, a0 till.CashAct, a1 bool) (journal.Outcome, error) {
+	books(s, `{"id":"a","kind":"float","amount":"30"}`, func(tx *outbox.Tx, a0 till.CashAction, a1 bool) (journal.Outcome, error) {
 		return journal.In(tx).MoveCash(a0, a1)
 	})
 	s.get("/").wants(200).never("below zero")
-	books(s, `{"id":"a","kind":"out","amount":"2500","note":"gas"}`, func(tx *outbox.Tx, a0 till.CashAct, a1 bool) (journal.Outcome, error) {
+	books(s, `{"id":"a","kind":"out","amount":"2500","note":"gas"}`, func(tx *outbox.Tx, a0 till.CashAction, a1 bool) (journal.Outcome, error) {
 		return journal.In(tx).MoveCash(a0, a1)
 	})
 	s.get("/").wants(200, "2,470.00 below zero")
-	books(s, `{"id":"a","kind":"closing","amount":"0"}`, func(tx *outbox.Tx, a0 till.CashAct, a1 bool) (journal.Outcome, error) {
+	books(s, `{"id":"a","kind":"closing","amount":"0"}`, func(tx *outbox.Tx, a0 till.CashAction, a1 bool) (journal.Outcome, error) {
 		return journal.In(tx).MoveCash(a0, a1)
 	})
 	s.get("/").wants(200, "2,470.00 below zero")

@@ -23,7 +23,7 @@ func (s *testShop) ticketIn(effect, status string, inDoubt bool) (id int64) {
 	s.Helper()
 	key := fmt.Sprint("k", s.count(`SELECT count(*) FROM outbox`)+1)
 	s.update(func(tx *outbox.Tx) error {
-		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "of-" + key, EffectType: effect, Payload: `{"amount":2,"currency":"MXN"}`, Key: key})
+		_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "of-" + key, EffectType: effect, Payload: `{"amount":2,"currency":"MXN"}`, Key: key})
 		return err
 	})
 	id = int64(s.count(`SELECT max(id) FROM outbox`))
@@ -229,7 +229,7 @@ func TestPageOfALongStorySaysThatItIsCut(t *testing.T) {
 	s.update(func(tx *outbox.Tx) error {
 		tickets := make([]outbox.NewTicket, 502)
 		for i := range tickets {
-			tickets[i] = outbox.NewTicket{OrderID: "ana", EffectType: "mail", Payload: "{}", Key: fmt.Sprint("k", i)}
+			tickets[i] = outbox.NewTicket{AggregateID: "ana", EffectType: "mail", Payload: "{}", Key: fmt.Sprint("k", i)}
 		}
 		_, err := tx.InsertTickets(tickets...)
 		return err

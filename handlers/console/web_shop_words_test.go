@@ -8,7 +8,7 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/settings"
 	"comanda/handlers/ops/whole"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 )
@@ -40,7 +40,7 @@ func TestOnlyACounterIsAskedForItsPaper(t *testing.T) {
 func TestTheTargetsAnswerComesFirst(t *testing.T) {
 	t.Parallel()
 	l := newShop(t).console.site.Languages()["en"]
-	said := string(l.Why(outbox.NewWhy("stored", outbox.CauseUnknown, "kind", "not_said", "answer", "No funds")))
+	said := string(l.Why(outbox.NewReason("stored", outbox.CauseUnknown, "kind", "not_said", "answer", "No funds")))
 	if !strings.HasPrefix(said, `it was answered with <q lang="">No funds</q>`) {
 		t.Error(said)
 	}
@@ -69,8 +69,8 @@ func TestHomeIsNotReadyBeforeTheWebShopIsConnected(t *testing.T) {
 
 func TestMissingCreditLimitsLeadToTheCustomers(t *testing.T) {
 	t.Parallel()
-	troubles := trouble.List{trouble.New(trouble.NoCreditLimits, ""), trouble.New(trouble.BackupFailed, "", "Error", "no `<b>` in `comanda <i>`")}
-	s := newShop(t, func(o *Options) { o.Troubles = func() trouble.List { return troubles } })
+	troubles := health.List{health.New(health.NoCreditLimits, ""), health.New(health.BackupFailed, "", "Error", "no `<b>` in `comanda <i>`")}
+	s := newShop(t, func(o *Options) { o.Troubles = func() health.List { return troubles } })
 	for _, s.lang = range []string{"en", "es"} {
 		for _, path := range []string{"/?try", "/attention"} {
 			p := s.get(path).wants(200, "<code>comanda credit set</code>", `class="more" href="/customers"`).
@@ -85,7 +85,7 @@ func TestMissingCreditLimitsLeadToTheCustomers(t *testing.T) {
 func TestAWarningStandsAboveTheReminderOfBackups(t *testing.T) {
 	t.Parallel()
 	v := &page.Visit{Lang: newShop(t).console.site.Languages()["en"]}
-	all := home.LaterSentences(v, &home.CounterSheet{Backup: &whole.Newest{}}, trouble.List{trouble.New(trouble.NoCreditLimits, "")})
+	all := home.LaterSentences(v, &home.CounterSheet{Backup: &whole.Newest{}}, health.List{health.New(health.NoCreditLimits, "")})
 	if len(all) != 2 || all[1].Link != page.BackupsPath {
 		t.Error(all)
 	}

@@ -24,7 +24,7 @@ func TestWhoSpeaksSpanish(t *testing.T) {
 		{"start", "start", "comanda, al arrancar"}, // beside an article it is a user's name
 		{"eva", "eva", "eva"},
 	} {
-		onPages, inLog := es.Who(c.stored), es.LoggedWho(outbox.OperatorAct{Who: c.stored})
+		onPages, inLog := es.Who(c.stored), es.LoggedWho(outbox.OperatorAction{Who: c.stored})
 		if onPages != c.onPages || inLog != c.inLog {
 			t.Errorf("%q reads %q and %q, want %q and %q", c.stored, onPages, inLog, c.onPages, c.inLog)
 		}

@@ -155,8 +155,8 @@ func TestEveryActHasItsTexts(t *testing.T) {
 var hole = regexp.MustCompile(`{{(?:if )?\.(\w+)}}`)
 
 // filled gives a cause the arguments that its text asks for, and a stored sentence that no page may show.
-func filled(c outbox.Cause, text string) outbox.Why {
-	why := outbox.Why{Detail: "STORED SENTENCE", Cause: c}
+func filled(c outbox.Cause, text string) outbox.Reason {
+	why := outbox.Reason{Detail: "STORED SENTENCE", Cause: c}
 	why.Cause.Args = why.Cause.Args.With("currency", "MXN")
 	if c.Code == outbox.CauseGoodsStopped {
 		why.Cause.Args = why.Cause.Args.With("unsent", "stopped")
@@ -164,7 +164,7 @@ func filled(c outbox.Cause, text string) outbox.Why {
 	for _, m := range hole.FindAllStringSubmatch(text, -1) {
 		switch m[1] {
 		case "last":
-			why = why.Quoting(outbox.NewWhy("STORED SENTENCE", outbox.CauseUnanswered, "kind", "sent", "host", "pay.example", "failure", "no answer in time"))
+			why = why.Quoting(outbox.NewReason("STORED SENTENCE", outbox.CauseUnanswered, "kind", "sent", "host", "pay.example", "failure", "no answer in time"))
 		case "answer", "reason", "error":
 			why.Cause.Args = why.Cause.Args.With(m[1], "their <b>words")
 		default:
@@ -185,7 +185,7 @@ func TestTicketsOfEveryCauseSpeakSpanish(t *testing.T) {
 	causes, words := everyCause(t), readWords(t, "es")
 	ids := slices.Sorted(maps.Keys(causes))
 	for some := range slices.Chunk(ids, page.PageRows) { // the outbox shows its newest tickets
-		whys := map[int64]outbox.Why{}
+		whys := map[int64]outbox.Reason{}
 		var last int64
 		for _, id := range some {
 			last = s.decide("ORD-" + id)
@@ -226,8 +226,8 @@ func TestQuotedWordsStay(t *testing.T) {
 	s.get("/tickets/1").wants(200, `<span lang="en">a sentence of an old file</span>`)
 
 	id := s.decide("ORD-2")
-	why := outbox.NewWhy("it has failed at the target (402: expired_card)", outbox.CauseFailed, outbox.ArgOvertaken, "yes").Quoting(outbox.Why{Detail: "402: expired_card"})
-	s.claim(id, func(tx *outbox.Tx, token string) (bool, error) { return tx.BuryFor(token, id, why) })
+	why := outbox.NewReason("it has failed at the target (402: expired_card)", outbox.CauseFailed, outbox.ArgOvertaken, "yes").Quoting(outbox.Reason{Detail: "402: expired_card"})
+	s.claim(id, func(tx *outbox.Tx, token string) (bool, error) { return tx.MarkDeadFor(token, id, why) })
 	const said = `antes que esta; falló en el destino (<q lang="">402: expired_card</q>)`
 	s.get("/rail").wants(200, said)
 
@@ -245,7 +245,7 @@ func TestUnknownCodesShowTheStoredSentence(t *testing.T) {
 	t.Parallel()
 	spanish := newShop(t).console.site.Languages()["es"]
 	for _, name := range []string{"kind", "topic", "ground", "by", "hold", "unsent", "last.cause"} {
-		said := spanish.Why(outbox.NewWhy("stored", outbox.CauseAnswered, "answer", "a", name, "<b>"))
+		said := spanish.Why(outbox.NewReason("stored", outbox.CauseAnswered, "answer", "a", name, "<b>"))
 		if said != `<span lang="en">stored</span>` {
 			t.Errorf("with an unknown %s it says %s", name, said)
 		}

@@ -165,7 +165,7 @@ func literalsOf(t *testing.T, root string) map[string]bool {
 // Why an act is refused is said in the reader's language, whatever the reason.
 func TestRefusalsSpeak(t *testing.T) {
 	t.Parallel()
-	reasons := append(outbox.Objections(), acts.NoTicket, acts.UnreadRows, acts.Differs)
+	reasons := append(outbox.Refusals(), acts.NoTicket, acts.UnreadRows, acts.Differs)
 	for _, code := range page.Languages {
 		words := readWords(t, code)
 		for _, o := range reasons {
@@ -216,7 +216,7 @@ func TestWordsOfOthers(t *testing.T) {
 		if err != nil {
 			return false, err
 		}
-		return tx.Bury(token, id, "rejected: 422")
+		return tx.MarkDead(token, id, "rejected: 422")
 	})
 	chosen := url.Values{"id": {fmt.Sprint(id)}}
 	s.submit("/rail/act", url.Values{"id": chosen["id"], "seen": s.shown(chosen), "do": {"discard"}, "reason": {"lo pidió el banco"}}).wants(200)
@@ -271,7 +271,7 @@ func TestOneNameForOneThing(t *testing.T) {
 	t.Parallel()
 	headings := []string{"day.column.on_credit", "day.column.closings", "receipts.column.account"}
 	placeholder := regexp.MustCompile(`{{.*?}}`)
-	for _, files := range []fs.FS{library.Words(), views.TimelineWords(), os.DirFS("../../schema/trouble")} {
+	for _, files := range []fs.FS{library.Words(), views.TimelineWords(), os.DirFS("../../schema/health")} {
 		for code, former := range formerNames {
 			texts, err := translate.Texts(files, code)
 			if err != nil {

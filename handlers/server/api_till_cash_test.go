@@ -9,7 +9,7 @@ import (
 
 func TestReleasedClosingKeepsItsDigest(t *testing.T) {
 	t.Parallel()
-	closing := till.CashAct{Request: till.Request{ID: "z"}, Kind: till.Closing, Amount: "570.00"}
+	closing := till.CashAction{Request: till.Request{ID: "z"}, Kind: till.Closing, Amount: "570.00"}
 	reads(t, closing.Digest(), "c10c5eb362afc25ad2b0f155f80c6146")
 }
 

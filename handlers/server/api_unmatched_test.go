@@ -9,7 +9,7 @@ import (
 // unmatchedLines asks for each answer about the lines that name no article. The shop has the article A.
 func (a answered) unmatchedLines() {
 	a.r.update(func(tx *outbox.Tx) error {
-		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "U", EffectType: outbox.TicketInventorySync, Payload: `{"sku":"aceite","quantity":2}`, Key: "inventory:U:aceite"})
+		_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "U", EffectType: outbox.TicketInventorySync, Payload: `{"sku":"aceite","quantity":2}`, Key: "inventory:U:aceite"})
 		return err
 	})
 	(&counter{rig: a.r}).carryOut()

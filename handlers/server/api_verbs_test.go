@@ -21,7 +21,7 @@ func (r *rig) mails(aggregate string, n int, payload string) {
 	r.t.Helper()
 	tickets := make([]outbox.NewTicket, n)
 	for i := range tickets {
-		tickets[i] = outbox.NewTicket{OrderID: aggregate, EffectType: "mail", Payload: payload, Key: fmt.Sprint(aggregate, "-", i)}
+		tickets[i] = outbox.NewTicket{AggregateID: aggregate, EffectType: "mail", Payload: payload, Key: fmt.Sprint(aggregate, "-", i)}
 	}
 	r.write(func(tx *outbox.Tx) error { _, err := tx.InsertTickets(tickets...); return err })
 }
@@ -136,7 +136,7 @@ func TestResendAndKeysOfTheApplication(t *testing.T) {
 	r.succeeds(1)
 	adds := func(key string) (added int) {
 		r.write(func(tx *outbox.Tx) (err error) {
-			added, err = tx.InsertTickets(outbox.NewTicket{OrderID: "ana", EffectType: "mail", Payload: "{}", Key: key})
+			added, err = tx.InsertTickets(outbox.NewTicket{AggregateID: "ana", EffectType: "mail", Payload: "{}", Key: key})
 			return err
 		})
 		return added
@@ -202,7 +202,7 @@ func TestOnlyListsOmitALongPayload(t *testing.T) {
 		if read := len(stuck[0].Payload) + len(waiting[0].Payload); read > 0 {
 			t.Errorf("%d bytes of payloads were read", read)
 		}
-		retry := operator.TicketAct{Do: outbox.ActRetry, Who: "ana"}
+		retry := operator.TicketAction{Do: outbox.ActRetry, Who: "ana"}
 		checked, err := shop.Operator(tx).MayAct(1, retry)
 		if err != nil {
 			return err
@@ -218,7 +218,7 @@ func TestOnlyListsOmitALongPayload(t *testing.T) {
 	r.succeeds(2)
 	r.act("/api/tickets/2/resend", `{}`).wants(201, strings.Repeat("x", 70_000))
 	r.write(func(tx *outbox.Tx) error {
-		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "A", EffectType: outbox.TicketIssueRefund, Payload: long, Key: "refund:A"})
+		_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "A", EffectType: outbox.TicketIssueRefund, Payload: long, Key: "refund:A"})
 		return err
 	})
 	r.act("/api/tickets/discard?preview=1", `{"ids":[4],"reason":"r"}`).wants(200, "MXN in all")
@@ -300,11 +300,11 @@ func TestListsShortenLongIDs(t *testing.T) {
 	longest := long[:4096]
 	r.write(func(tx *outbox.Tx) error {
 		_, err := tx.InsertTickets(
-			outbox.NewTicket{OrderID: long + "1", EffectType: "mail", Payload: "{}", Key: "1"},
-			outbox.NewTicket{OrderID: long + "2", EffectType: "mail", Payload: "{}", Key: "2"},
-			outbox.NewTicket{OrderID: "ana", EffectType: "mail", Payload: "{}", Key: long},
-			outbox.NewTicket{OrderID: "ana", EffectType: long, Payload: "{}", Key: "4"},
-			outbox.NewTicket{OrderID: longest, EffectType: "mail", Payload: "{}", Key: longest})
+			outbox.NewTicket{AggregateID: long + "1", EffectType: "mail", Payload: "{}", Key: "1"},
+			outbox.NewTicket{AggregateID: long + "2", EffectType: "mail", Payload: "{}", Key: "2"},
+			outbox.NewTicket{AggregateID: "ana", EffectType: "mail", Payload: "{}", Key: long},
+			outbox.NewTicket{AggregateID: "ana", EffectType: long, Payload: "{}", Key: "4"},
+			outbox.NewTicket{AggregateID: longest, EffectType: "mail", Payload: "{}", Key: longest})
 		return err
 	})
 	r.succeeds(3)

@@ -186,7 +186,7 @@ func TestMendedMappingAddsTicketsOnlyForRetriedWebhooks(t *testing.T) {
 	closed, retried := paymentEvent("evt_1", "pi_1", 5), paymentEvent("evt_2", "pi_2", 5)
 	for _, body := range []string{closed, retried} {
 		broken.webhook(body).wants(200)
-		act := acts.DeliveryAct{Close: body == closed, Who: "ana", Sources: []string{"stripe"}}
+		act := acts.DeliveryAction{Close: body == closed, Who: "ana", Sources: []string{"stripe"}}
 		act.IDs = []int64{broken.lastDelivery(shop.DeliveryAside, "not yet", 0).ID}
 		if _, err := act.Carry(t.Context(), broken.db); err != nil {
 			t.Fatal(err)

@@ -12,7 +12,7 @@ import (
 
 	"comanda/handlers/server/httpjson"
 	"comanda/handlers/server/problem"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/db"
 	"comanda/store/doctor"
 	"comanda/store/outbox"
@@ -50,54 +50,54 @@ func (s *Server) getReady(c echo.Context) error {
 	return httpjson.Write(c, http.StatusOK, readiness{Ready: true, Warnings: warnings})
 }
 
-// notReady is TroubleList in English: the reasons why the server is not ready, and warnings.
+// notReady is Problems in English: the reasons why the server is not ready, and warnings.
 func (s *Server) notReady() (reasons, warnings []string) {
-	all := s.TroubleList()
-	return all.AtLeast(trouble.Fault).Sentences(), all.Below(trouble.Fault).Sentences()
+	all := s.Problems()
+	return all.AtLeast(health.Fault).Sentences(), all.Below(health.Fault).Sentences()
 }
 
-// TroubleList is the troubles of the process, with what a check of the file finds now. It answers even if the file hangs.
-func (s *Server) TroubleList() trouble.List {
+// Problems is the troubles of the process, with what a check of the file finds now. It answers even if the file hangs.
+func (s *Server) Problems() health.List {
 	ofFile := s.fileChecks.ask(s.checkFile, s.opt.DB.Writer) // first: a commit that it tries may put things right
-	var known, quoted trouble.List
+	var known, quoted health.List
 	if s.opt.Troubles != nil {
 		known = s.opt.Troubles()
 	}
 	if s.opt.Watch != nil {
 		faults, warnings := s.opt.Watch()
-		quoted = trouble.QuoteAll(faults, warnings)
+		quoted = health.QuoteAll(faults, warnings)
 		// A sentence has no code by which its repeat could be known.
-		ofFile = slices.DeleteFunc(slices.Clone(ofFile), func(t trouble.Trouble) bool { return slices.Contains(faults, t.String()) })
+		ofFile = slices.DeleteFunc(slices.Clone(ofFile), func(t health.Problem) bool { return slices.Contains(faults, t.String()) })
 	}
-	return trouble.Gather(known, quoted, ofFile)
+	return health.Gather(known, quoted, ofFile)
 }
 
 // checkFile has the reason why no order can be taken, if there is one. It may hang with the disk.
-func (s *Server) checkFile() trouble.List {
+func (s *Server) checkFile() health.List {
 	if err := s.opt.DB.Damage(); err != nil {
-		return trouble.List{trouble.New(trouble.FileDamaged, "", "Note", err)}
+		return health.List{health.New(health.FileDamaged, "", "Note", err)}
 	}
 	if err := s.opt.DB.Probe(probeWait); err != nil {
 		return s.whyProbeFailed(err)
 	}
 	if s.diskIsFull() {
-		return trouble.List{trouble.New(trouble.DiskFull, "")}
+		return health.List{health.New(health.DiskFull, "")}
 	}
 	return nil
 }
 
-func (s *Server) whyProbeFailed(err error) trouble.List {
+func (s *Server) whyProbeFailed(err error) health.List {
 	switch {
 	case errors.Is(err, db.ErrMoved):
-		return trouble.List{trouble.New(trouble.FileMoved, "")}
+		return health.List{health.New(health.FileMoved, "")}
 	case errors.Is(err, db.ErrOtherSchema):
-		return trouble.List{trouble.New(trouble.FileUpgraded, "")}
+		return health.List{health.New(health.FileUpgraded, "")}
 	case db.FromServer(err):
-		return trouble.List{problem.ServerFault(err)}
+		return health.List{problem.ServerFault(err)}
 	case errors.As(err, new(outbox.NoAnswer)):
 		return s.opt.DB.Writer().TimedOut(probeWait)
 	}
-	return trouble.List{trouble.New(trouble.CommitFailed, "", "Reason", problem.Of(err).Reason)}
+	return health.List{health.New(health.CommitFailed, "", "Reason", problem.Of(err).Reason)}
 }
 
 // diskIsFull is false for a disk whose space can't be measured.
@@ -127,11 +127,11 @@ type fileChecks struct {
 type fileCheck struct {
 	began time.Time
 	done  chan struct{}
-	found trouble.List // once it is done
+	found health.List // once it is done
 }
 
 // ask returns the result of a check. If that takes too long it returns the writer's state instead.
-func (l *fileChecks) ask(find func() trouble.List, writer func() db.WriterState) trouble.List {
+func (l *fileChecks) ask(find func() health.List, writer func() db.WriterState) health.List {
 	l.mu.Lock()
 	under := l.under
 	if under == nil {

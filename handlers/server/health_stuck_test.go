@@ -8,7 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/db"
 	"comanda/store/lab/testrun"
 	"comanda/store/outbox"
@@ -46,7 +46,7 @@ func TestLookThatNeverEnds(t *testing.T) {
 		defer close(release)
 		state := db.WriterState{Doing: db.Syncing, For: 12 * time.Second}
 		for range 3 {
-			if got := l.ask(func() trouble.List { looked <- struct{}{}; <-release; return nil }, func() db.WriterState { return state }).String(); got != "the disk has not answered a write for 12s" {
+			if got := l.ask(func() health.List { looked <- struct{}{}; <-release; return nil }, func() db.WriterState { return state }).String(); got != "the disk has not answered a write for 12s" {
 				t.Errorf("said %q", got)
 			}
 		}

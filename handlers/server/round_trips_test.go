@@ -135,7 +135,7 @@ func farShop(t *testing.T) (*counter, *trips) {
 	must(t, db.Views.Index(t.Context(), 1, nil))
 	c.claim(func(tx *outbox.Tx, token string, tickets []outbox.Ticket) (err error) { // so the index has stale orders
 		for _, ticket := range tickets {
-			_, err = tx.Bury(token, ticket.ID, "rejected: 422")
+			_, err = tx.MarkDead(token, ticket.ID, "rejected: 422")
 		}
 		return err
 	})
@@ -159,7 +159,7 @@ func startWideRun(tx *outbox.Tx) error {
 	if err := runs.In(tx).SetWorkflows([]workflow.Definition{definition}, "test"); err != nil {
 		return err
 	}
-	if _, err := tx.InsertTickets(outbox.NewTicket{OrderID: "cart", EffectType: "flow", Payload: "{}", Key: "flow:1"}); err != nil {
+	if _, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "cart", EffectType: "flow", Payload: "{}", Key: "flow:1"}); err != nil {
 		return err
 	}
 	claim, err := tx.Claim(outbox.ClaimRequest{Limit: 1, Lease: time.Minute, Holder: "test", Scope: outbox.RealTarget("flow", outbox.InWorkflow),

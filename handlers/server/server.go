@@ -19,7 +19,7 @@ import (
 	"comanda/handlers/shop/inbox"
 	"comanda/handlers/shop/triage"
 	"comanda/handlers/till/printing"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store"
 	"comanda/store/db"
 	"comanda/store/login"
@@ -38,7 +38,7 @@ type Options struct {
 	// RunRelay makes one claim, carries it out and settles it; nil answers 404.
 	RunRelay func(context.Context) (RelayRun, error)
 	// Troubles returns the troubles of the process, without asking the file. It may be nil.
-	Troubles func() trouble.List
+	Troubles func() health.List
 	// Watch returns further reasons why the server is not ready, and warnings. It may be nil.
 	//
 	// Deprecated: use Troubles.
@@ -79,7 +79,7 @@ type Options struct {
 	NoOrders bool
 	// StandIn says why DB is served in the place of the shop's own database. It is zero if DB is the shop's. Otherwise all but
 	// the health and the console's pages of a recovery get 503.
-	StandIn trouble.Code
+	StandIn health.Code
 	// BacksUpHeld lets the console make backups although DB is held: it stands in for a whole file.
 	BacksUpHeld bool
 	// AllowOrigins are the pages on other origins that may send orders from a browser, as browsers write an origin:

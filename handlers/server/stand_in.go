@@ -6,7 +6,7 @@ import (
 	"github.com/labstack/echo/v4"
 
 	"comanda/handlers/server/problem"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 )
 
 // A stand-in has neither the shop's books nor its tokens, so every read of it would be untrue: no customer would owe
@@ -32,12 +32,12 @@ func (s *Server) guardStandIn(next echo.HandlerFunc) echo.HandlerFunc {
 	}
 }
 
-func (s *Server) hasStandIn() bool { return s.opt.StandIn != trouble.Code{} }
+func (s *Server) hasStandIn() bool { return s.opt.StandIn != health.Code{} }
 
 // standInShows reports whether a person may ask the stand-in for a path.
 func (s *Server) standInShows(path string) bool {
 	section, _, _ := strings.Cut(strings.TrimPrefix(path, "/"), "/")
-	if s.opt.StandIn == trouble.BackupOpen { // each page says that it shows a backup, and no program would notice that
+	if s.opt.StandIn == health.BackupOpen { // each page says that it shows a backup, and no program would notice that
 		return section != "api" && section != "metrics"
 	}
 	switch section {
@@ -49,14 +49,14 @@ func (s *Server) standInShows(path string) bool {
 	return false
 }
 
-func standInProblem(why trouble.Code) *Problem {
+func standInProblem(why health.Code) *Problem {
 	const nothing = ", so nothing can be read or kept now"
 	switch why {
-	case trouble.BackupOpen:
+	case health.BackupOpen:
 		return problem.NotNow(reasonRestore, 60, "comanda only shows a backup to a person"+nothing, nil)
-	case trouble.FileOnFullDisk:
+	case health.FileOnFullDisk:
 		return problem.NotNow(reasonDiskFull, 30, "the disk is full"+nothing, nil)
-	case trouble.FileReadOnly:
+	case health.FileReadOnly:
 		return problem.NotNow(reasonDisk, 30, "the disk is read-only"+nothing, nil)
 	}
 	return problem.NotNow(reasonRestore, 60, "the file is lost or damaged"+nothing+"; the console says what to do", nil)

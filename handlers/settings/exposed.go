@@ -10,7 +10,7 @@ import (
 
 	"comanda/handlers/server/endpoint"
 	"comanda/handlers/shop/classify"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/login"
 )
 
@@ -25,7 +25,7 @@ func (c ServeConfig) Addresses() []string {
 // Exposed reports whether --insecure was needed to listen where other machines reach it.
 func (c ServeConfig) Exposed() bool { return c.Insecure && !onlyHere(c.Addr) }
 
-var exposed = trouble.New(trouble.Exposed, "")
+var exposed = health.New(health.Exposed, "")
 
 // WarnOfExposure adds the server's exposure to the warnings of watch.
 //

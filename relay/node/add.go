@@ -28,9 +28,9 @@ func (n *Node) Add(ctx context.Context, t enqueue.Ticket) (added bool, err error
 	if err := t.Check(); err != nil {
 		return false, err
 	}
-	asked := outbox.NewTicket{OrderID: t.AggregateID, EffectType: t.Type, Payload: string(t.Payload), Key: t.Key, NotBefore: t.NotBefore, Traceparent: t.Traceparent}
+	asked := outbox.NewTicket{AggregateID: t.AggregateID, EffectType: t.Type, Payload: string(t.Payload), Key: t.Key, NotBefore: t.NotBefore, Traceparent: t.Traceparent}
 	var existing []outbox.Ticket // stays empty for the key of a pruned ticket
-	err = n.DB.AcceptDraft(ctx, []string{t.Key}, func(tx *outbox.Tx) error {
+	err = n.DB.AcceptOptimistic(ctx, []string{t.Key}, func(tx *outbox.Tx) error {
 		existing = nil
 		inserted, err := tx.InsertTickets(asked)
 		if err != nil {

@@ -47,7 +47,7 @@ func NewRemote(e Effect, network *effects.Network) relay.Remote {
 		r.Client = caller{name: r.Name, call: e.Func, lookup: e.Lookup, rejectionSpendsKey: e.RejectionSpendsKey}
 		r.Transactional = e.Lookup != nil
 		if r.PlainLetters {
-			r.Template = &outbox.Letter{}
+			r.Template = &outbox.Request{}
 		}
 		return r
 	}

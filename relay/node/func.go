@@ -17,7 +17,7 @@ import (
 	"comanda/store/outbox"
 )
 
-// Func is an effect's Go function. attempt is as in outbox.Letter.
+// Func is an effect's Go function. attempt is as in outbox.Request.
 type Func func(ctx context.Context, t enqueue.Ticket, attempt int) (result any, err error)
 
 // WithFunc makes a target call a function.
@@ -68,8 +68,8 @@ type caller struct {
 
 func (caller) Key(o outbox.Outgoing) string { return o.EffectKey }
 
-func (caller) Letter(_ context.Context, o outbox.Outgoing) (outbox.Letter, error) {
-	letter := outbox.Letter{Key: o.EffectKey, Body: []byte(o.Payload)}
+func (caller) Letter(_ context.Context, o outbox.Outgoing) (outbox.Request, error) {
+	letter := outbox.Request{Key: o.EffectKey, Body: []byte(o.Payload)}
 	if o.Retired > 0 {
 		letter.Header = map[string]string{"retired": strconv.Itoa(o.Retired)}
 	}
@@ -78,30 +78,30 @@ func (caller) Letter(_ context.Context, o outbox.Outgoing) (outbox.Letter, error
 
 func (c caller) Lookup(ctx context.Context, o outbox.Outgoing) outbox.Finding {
 	if c.lookup == nil {
-		return outbox.Finding{Knowledge: outbox.Unclear, Detail: "a function can't be asked"}
+		return outbox.Finding{Lookup: outbox.Unclear, Detail: "a function can't be asked"}
 	}
-	t := enqueue.Ticket{Type: c.name, Key: o.EffectKey, AggregateID: o.OrderID, Payload: []byte(o.Payload)}
+	t := enqueue.Ticket{Type: c.name, Key: o.EffectKey, AggregateID: o.AggregateID, Payload: []byte(o.Payload)}
 	result, err := c.lookup(context.WithValue(ctx, retiredKeysKey{}, o.Retired), t, 0)
 	if err == nil {
 		if !outbox.IsStepKey(t.Key) {
-			return outbox.Finding{Knowledge: outbox.Found}
+			return outbox.Finding{Lookup: outbox.Found}
 		}
 		reply := replyWith(result, resultLimit(o.TrimsResult))
-		return outbox.Finding{Knowledge: outbox.Found, Result: reply.Result, Detail: reply.Detail}
+		return outbox.Finding{Lookup: outbox.Found, Result: reply.Result, Detail: reply.Detail}
 	}
 	reply := replyOf(err)
 	switch reply.Evidence {
 	case outbox.NotSent:
-		return outbox.Finding{Knowledge: outbox.Absent, Detail: reply.Detail}
+		return outbox.Finding{Lookup: outbox.Absent, Detail: reply.Detail}
 	case outbox.Rejected:
-		return outbox.Finding{Knowledge: outbox.FoundFailed, Detail: reply.Detail}
+		return outbox.Finding{Lookup: outbox.FoundFailed, Detail: reply.Detail}
 	case outbox.Doubtful:
-		return outbox.Finding{Knowledge: outbox.Unclear, Detail: reply.Detail}
+		return outbox.Finding{Lookup: outbox.Unclear, Detail: reply.Detail}
 	}
-	return outbox.Finding{Knowledge: outbox.CouldNotAsk, Detail: reply.Detail, Unreachable: true}
+	return outbox.Finding{Lookup: outbox.CouldNotAsk, Detail: reply.Detail, Unreachable: true}
 }
 
-func (c caller) Send(ctx context.Context, l outbox.Letter) outbox.Reply {
+func (c caller) Send(ctx context.Context, l outbox.Request) outbox.Reply {
 	t := enqueue.Ticket{Type: c.name, Key: l.Key, AggregateID: l.AggregateID, Payload: l.Body, Traceparent: l.Traceparent}
 	if c.rejectionSpendsKey {
 		retired, _ := strconv.Atoi(l.Header["retired"]) // it is absent for 0

@@ -51,7 +51,7 @@ type observedClient struct {
 	queue *Queue
 }
 
-func (c observedClient) Send(ctx context.Context, l outbox.Letter) (reply outbox.Reply) {
+func (c observedClient) Send(ctx context.Context, l outbox.Request) (reply outbox.Reply) {
 	ctx, span := c.queue.tracer.Start(withTraceparent(ctx, l.Traceparent), "process "+c.name,
 		trace.WithSpanKind(trace.SpanKindConsumer), messageAttributes("process", c.name, l.Key))
 	began := time.Now()

@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"comanda/relay"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store"
 	"comanda/store/backup"
 	"comanda/store/db"
@@ -22,10 +22,10 @@ func (q *Queue) Health() error {
 	if err := q.checkFile(); err != nil {
 		return err
 	}
-	troubles := q.current().Watchdog.TroubleList()
-	faults := append(troubles.AtLeast(trouble.Fault), troubles.Only(trouble.CallOverdue, trouble.AppDBUnreadable, trouble.AppDBUndecided)...)
+	troubles := q.current().Watchdog.Problems()
+	faults := append(troubles.AtLeast(health.Fault), troubles.Only(health.CallOverdue, health.AppDBUnreadable, health.AppDBUndecided)...)
 	if !q.isStarted.Load() {
-		faults = faults.Without(trouble.LoopStalled, trouble.LaneStalled)
+		faults = faults.Without(health.LoopStalled, health.LaneStalled)
 	}
 	if len(faults) == 0 {
 		return nil
@@ -50,10 +50,10 @@ type libraryLoop struct{ *relay.Loop }
 
 func (libraryLoop) Unaddressed() []string { return nil }
 
-func (q *Queue) troubles() trouble.List {
-	all := slices.Concat(q.node.Boot.TroubleList(), q.node.Deployment.TroubleList(), q.node.AppDB.TroubleList())
+func (q *Queue) troubles() health.List {
+	all := slices.Concat(q.node.Boot.Problems(), q.node.Deployment.Problems(), q.node.AppDB.Problems())
 	for _, ticketType := range q.node.Loop.Unaddressed() {
-		all = append(all, trouble.New(trouble.TypeNotInQueue, ticketType, "IsOwn", outbox.IsOwnEffect(ticketType)))
+		all = append(all, health.New(health.TypeNotInQueue, ticketType, "IsOwn", outbox.IsOwnEffect(ticketType)))
 	}
 	return all
 }

@@ -23,13 +23,13 @@ func newDialect(e Endpoint) dialect {
 	return d
 }
 
-func (d dialect) Letter(o outbox.Outgoing, _ []byte) (outbox.Letter, error) {
-	return outbox.Letter{Method: d.endpoint.Method, Header: maps.Clone(d.header), Body: []byte(o.Payload), Mapped: true}, nil
+func (d dialect) Letter(o outbox.Outgoing, _ []byte) (outbox.Request, error) {
+	return outbox.Request{Method: d.endpoint.Method, Header: maps.Clone(d.header), Body: []byte(o.Payload), Mapped: true}, nil
 }
 
-func (d dialect) Lookup(o outbox.Outgoing) (outbox.Letter, error) {
+func (d dialect) Lookup(o outbox.Outgoing) (outbox.Request, error) {
 	address := strings.ReplaceAll(d.endpoint.LookupURL, "{key}", url.QueryEscape(o.Key))
-	return outbox.Letter{Method: http.MethodGet, URL: address, Header: maps.Clone(d.header)}, nil
+	return outbox.Request{Method: http.MethodGet, URL: address, Header: maps.Clone(d.header)}, nil
 }
 
 func (d dialect) LookupResult(_ outbox.Outgoing, _ int, _ http.Header, body []byte) ([]byte, error) {
@@ -39,14 +39,14 @@ func (d dialect) LookupResult(_ outbox.Outgoing, _ int, _ http.Header, body []by
 	return body, nil
 }
 
-func (dialect) Question(outbox.Outgoing) (outbox.Letter, error) { return outbox.Letter{}, nil }
+func (dialect) Question(outbox.Outgoing) (outbox.Request, error) { return outbox.Request{}, nil }
 
-func (dialect) Trial() (outbox.Letter, error) { return outbox.Letter{}, nil }
+func (dialect) Trial() (outbox.Request, error) { return outbox.Request{}, nil }
 
-func (dialect) Answer(string, int, http.Header, []byte) (outbox.Word, error) {
-	return outbox.Word{}, nil
+func (dialect) Answer(string, int, http.Header, []byte) (outbox.Verdict, error) {
+	return outbox.Verdict{}, nil
 }
 
-func (dialect) Found(outbox.Outgoing, int, http.Header, []byte) (outbox.Word, error) {
-	return outbox.Word{}, nil
+func (dialect) Found(outbox.Outgoing, int, http.Header, []byte) (outbox.Verdict, error) {
+	return outbox.Verdict{}, nil
 }

@@ -43,7 +43,7 @@ func (q *Queue) Tickets(ctx context.Context, f TicketFilter) ([]TicketInfo, erro
 		return nil, fmt.Errorf("list tickets: %w", err)
 	}
 	filter := outbox.TicketFilter{
-		EffectType: f.Task, Status: f.State, OrderID: f.AggregateID, Before: f.Before, Limit: cmp.Or(f.Limit, defaultLimit), Brief: true,
+		EffectType: f.Task, Status: f.State, AggregateID: f.AggregateID, Before: f.Before, Limit: cmp.Or(f.Limit, defaultLimit), Brief: true,
 	}
 	var found []outbox.Ticket
 	err := q.current().DB.View(ctx, func(tx *outbox.Tx) (err error) {

@@ -292,7 +292,7 @@ func (c *rowCheck) withEarlierSteps(ctx context.Context, key string) (context.Co
 	}
 	var earlier earlierSteps
 	// Calls share their round trips to PostgreSQL only if no context can end them. A view has its own timeout.
-	err := c.queue.current().DB.ViewDraft(context.WithoutCancel(ctx), func(tx *outbox.Tx) (err error) {
+	err := c.queue.current().DB.ViewOptimistic(context.WithoutCancel(ctx), func(tx *outbox.Tx) (err error) {
 		earlier.done, earlier.undos, err = runs.In(tx).TxStepsBefore(key, c.effects)
 		return err
 	})

@@ -33,18 +33,18 @@ type Act struct {
 //
 // It returns [ErrNotAllowed], [ErrNotFound], [ErrPruned], or [ErrInvalid] for a wrong Act.
 func (q *Queue) Retry(ctx context.Context, key string, act Act) error {
-	return q.act(ctx, key, act, operator.TicketAct{Do: outbox.ActRetry, SendAgain: act.Confirm})
+	return q.act(ctx, key, act, operator.TicketAction{Do: outbox.ActRetry, SendAgain: act.Confirm})
 }
 
 // Discard gives a ticket up. If it is a step, that step fails. The errors are those of [Queue.Retry].
 func (q *Queue) Discard(ctx context.Context, key string, act Act) error {
-	return q.act(ctx, key, act, operator.TicketAct{Do: outbox.ActDiscard})
+	return q.act(ctx, key, act, operator.TicketAction{Do: outbox.ActDiscard})
 }
 
 // Resolve records whether the effect of a ticket with an unknown outcome has happened. If so the ticket is done. Otherwise it is
 // dead, and can be retried. The errors are those of [Queue.Retry].
 func (q *Queue) Resolve(ctx context.Context, key string, happened bool, act Act) error {
-	return q.act(ctx, key, act, operator.TicketAct{Do: outbox.ActResolve, Happened: happened})
+	return q.act(ctx, key, act, operator.TicketAction{Do: outbox.ActResolve, Happened: happened})
 }
 
 const longestRemark = 1000
@@ -63,7 +63,7 @@ func (a Act) check(needsReason bool) error {
 
 func (a Act) who() string { return cmp.Or(a.Who, "a Go program") }
 
-func (q *Queue) act(ctx context.Context, key string, by Act, act operator.TicketAct) error {
+func (q *Queue) act(ctx context.Context, key string, by Act, act operator.TicketAction) error {
 	if err := by.check(act.Do != outbox.ActRetry); err != nil {
 		return fmt.Errorf("%s the ticket %.100q: %w", act.Do, key, err)
 	}
@@ -97,7 +97,7 @@ func (q *Queue) act(ctx context.Context, key string, by Act, act operator.Ticket
 	return nil
 }
 
-func onlyLacksConfirmation(tx *outbox.Tx, ticket int64, act operator.TicketAct) bool {
+func onlyLacksConfirmation(tx *outbox.Tx, ticket int64, act operator.TicketAction) bool {
 	if act.Do != outbox.ActRetry || act.SendAgain {
 		return false
 	}

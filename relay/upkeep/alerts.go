@@ -13,7 +13,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store"
 	"comanda/store/db"
 	"comanda/store/outbox"
@@ -220,20 +220,20 @@ func (a *Alerts) withoutFile(ctx context.Context, err error) {
 }
 
 // troublesOfError says what a failed use of the database means. Being stopped is not failing.
-func troublesOfError(err error, stopping bool) trouble.List {
+func troublesOfError(err error, stopping bool) health.List {
 	if errors.Is(err, db.ErrFull) {
-		return trouble.List{trouble.New(trouble.NoRoomForOrders, "")}
+		return health.List{health.New(health.NoRoomForOrders, "")}
 	}
 	if stopping {
 		return nil
 	}
 	if db.FromServer(err) {
-		return trouble.List{trouble.New(trouble.DatabaseUnavailable, "")}
+		return health.List{health.New(health.DatabaseUnavailable, "")}
 	}
 	if err == nil || errors.Is(err, db.ErrClosed) {
 		return nil
 	}
-	return trouble.List{trouble.New(trouble.FileUnavailable, "")}
+	return health.List{health.New(health.FileUnavailable, "")}
 }
 
 // inMemory tracks sent alerts in memory.

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store"
 	"comanda/store/backup"
 	"comanda/store/platform"
@@ -69,22 +69,22 @@ func (b *Backups) change(fn func(*backup.BackupState)) {
 	fn(&b.state)
 }
 
-// TroubleList has a backup that failed or hangs. It does not block.
-func (b *Backups) TroubleList() trouble.List {
+// Problems has a backup that failed or hangs. It does not block.
+func (b *Backups) Problems() health.List {
 	switch s := b.State(); {
 	case s.Failure != "":
-		return trouble.List{trouble.New(trouble.BackupFailed, "", "Error", s.Failure)}
+		return health.List{health.New(health.BackupFailed, "", "Error", s.Failure)}
 	case s.Doing != "" && b.schedule.Stuck(s.Since):
-		return trouble.List{trouble.New(trouble.BackupStuck, "", "Dir", s.Dir)}
+		return health.List{health.New(health.BackupStuck, "", "Dir", s.Dir)}
 	}
 	return nil
 }
 
 // Troubles returns the cause and the sentence of each trouble.
 //
-// Deprecated: use TroubleList.
+// Deprecated: use Problems.
 func (b *Backups) Troubles() (causes, details []string) {
-	all := b.TroubleList()
+	all := b.Problems()
 	return all.Causes(), all.Sentences()
 }
 

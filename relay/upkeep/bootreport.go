@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store"
 	"comanda/store/backup"
 	"comanda/store/outbox"
@@ -141,16 +141,16 @@ func inFlight(n, resumed, parked int) string {
 	return line
 }
 
-// TroubleList has how the start found the file. Damage is left out, since the watchdog learns of it from the file.
-func (b *BootReport) TroubleList() trouble.List {
+// Problems has how the start found the file. Damage is left out, since the watchdog learns of it from the file.
+func (b *BootReport) Problems() health.List {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	all := b.DB.Views.HomeTroubles(b.epoch, b.onlyTill)
 	if lost := b.seen.Lost + b.Stop.Missing; lost > 0 {
-		all = append(all, trouble.New(trouble.ChangesLost, "", "N", lost))
+		all = append(all, health.New(health.ChangesLost, "", "N", lost))
 	}
 	if b.seen.Contradicts > 0 {
-		all = append(all, trouble.New(trouble.RowsContradict, "", "N", b.seen.Contradicts))
+		all = append(all, health.New(health.RowsContradict, "", "N", b.seen.Contradicts))
 	}
 	return all
 }

@@ -1,7 +1,7 @@
 package upkeep
 
 import (
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/views"
 )
 
@@ -12,26 +12,26 @@ type Trouble struct {
 	Wedged bool
 }
 
-// Troubles returns the faults and the warnings of TroubleList.
+// Troubles returns the faults and the warnings of Problems.
 //
-// Deprecated: use TroubleList.
-func (w *Watchdog) Troubles() (wrong, warnings []Trouble) { return inWords(w.TroubleList()) }
+// Deprecated: use Problems.
+func (w *Watchdog) Troubles() (wrong, warnings []Trouble) { return inWords(w.Problems()) }
 
-// Troubles returns the faults and the warnings of TroubleList.
+// Troubles returns the faults and the warnings of Problems.
 //
-// Deprecated: use TroubleList.
-func (r *Rail) Troubles() (wrong, warnings []Trouble) { return inWords(r.TroubleList()) }
+// Deprecated: use Problems.
+func (r *Rail) Troubles() (wrong, warnings []Trouble) { return inWords(r.Problems()) }
 
-// Troubles returns the faults and the warnings of TroubleList.
+// Troubles returns the faults and the warnings of Problems.
 //
-// Deprecated: use TroubleList.
-func (b *BootReport) Troubles() (wrong, warnings []Trouble) { return inWords(b.TroubleList()) }
+// Deprecated: use Problems.
+func (b *BootReport) Troubles() (wrong, warnings []Trouble) { return inWords(b.Problems()) }
 
-func inWords(troubles trouble.List) (wrong, warnings []Trouble) {
-	for _, t := range troubles.AtLeast(trouble.Fault) {
-		wrong = append(wrong, Trouble{conditionOf(t), t.Level == trouble.Wedged})
+func inWords(troubles health.List) (wrong, warnings []Trouble) {
+	for _, t := range troubles.AtLeast(health.Fault) {
+		wrong = append(wrong, Trouble{conditionOf(t), t.Level == health.Wedged})
 	}
-	for _, t := range troubles.Below(trouble.Fault) {
+	for _, t := range troubles.Below(health.Fault) {
 		warnings = append(warnings, Trouble{Condition: conditionOf(t)})
 	}
 	return wrong, warnings
@@ -39,10 +39,10 @@ func inWords(troubles trouble.List) (wrong, warnings []Trouble) {
 
 // Details is Troubles as sentences.
 //
-// Deprecated: use TroubleList.
+// Deprecated: use Problems.
 func (w *Watchdog) Details() (wrong, warnings []string) {
-	all := w.TroubleList()
-	return all.AtLeast(trouble.Fault).Sentences(), all.Below(trouble.Fault).Sentences()
+	all := w.Problems()
+	return all.AtLeast(health.Fault).Sentences(), all.Below(health.Fault).Sentences()
 }
 
 // WarnOf adds a source of warnings, which returns one detail for each cause. Call it before the watchdog is in use.
@@ -53,39 +53,39 @@ func (w *Watchdog) WarnOf(source func() (causes, details []string)) {
 }
 
 // quoted returns the findings of Also and WarnOf.
-func (w *Watchdog) quoted() (all trouble.List) {
+func (w *Watchdog) quoted() (all health.List) {
 	if w.Also != nil {
 		wrong, warnings := w.Also()
 		for _, t := range wrong {
-			level := trouble.Fault
+			level := health.Fault
 			if t.Wedged {
-				level = trouble.Wedged
+				level = health.Wedged
 			}
-			all = append(all, trouble.Quote(level, t.Cause, t.Detail))
+			all = append(all, health.Quote(level, t.Cause, t.Detail))
 		}
 		for _, t := range warnings {
-			all = append(all, trouble.Quote(trouble.Warning, t.Cause, t.Detail))
+			all = append(all, health.Quote(health.Warning, t.Cause, t.Detail))
 		}
 	}
 	for _, warner := range w.warners {
 		causes, details := warner()
 		for i := range causes {
-			all = append(all, trouble.Quote(trouble.Warning, causes[i], details[i]))
+			all = append(all, health.Quote(health.Warning, causes[i], details[i]))
 		}
 	}
 	return all
 }
 
 // listOfLoop quotes the sentences of a loop that has no list.
-func listOfLoop(loop Loop) (all trouble.List) {
-	if typed, has := loop.(interface{ TroubleList() trouble.List }); has {
-		return typed.TroubleList()
+func listOfLoop(loop Loop) (all health.List) {
+	if typed, has := loop.(interface{ Problems() health.List }); has {
+		return typed.Problems()
 	}
 	for _, late := range loop.Late() {
-		all = append(all, trouble.Quote(trouble.Wedged, "relay stalled", late))
+		all = append(all, health.Quote(health.Wedged, "relay stalled", late))
 	}
 	if again := loop.Restarted(); again != "" {
-		all = append(all, trouble.Quote(trouble.Warning, "relay panicked", again))
+		all = append(all, health.Quote(health.Warning, "relay panicked", again))
 	}
 	return all
 }

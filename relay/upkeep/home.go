@@ -34,7 +34,7 @@ func Arrive(ctx context.Context, db *store.DB, h *outbox.Holder, machine string,
 	return b
 }
 
-// readEpoch refreshes the epoch that TroubleList warns of.
+// readEpoch refreshes the epoch that Problems warns of.
 func (b *BootReport) readEpoch(ctx context.Context) {
 	var e outbox.Epoch
 	var onlyTill bool

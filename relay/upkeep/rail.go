@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store"
 	"comanda/store/outbox"
 	"comanda/store/wake"
@@ -17,14 +17,14 @@ import (
 // Rail searches for accepted tickets that no claim finds. It rebuilds an index that hides them, and parks impossible rows.
 type Rail struct {
 	db     *store.DB
-	check  outbox.RailCheck
+	check  outbox.IndexCheck
 	log    *slog.Logger
 	hidden atomic.Pointer[string] // the names of the wrong indexes, or nil
 }
 
 // NewRail returns a Rail. It starts nothing.
 func NewRail(db *store.DB, log *slog.Logger) *Rail {
-	return &Rail{db: db, check: outbox.RailCheck{DB: db.DB}, log: log}
+	return &Rail{db: db, check: outbox.IndexCheck{DB: db.DB}, log: log}
 }
 
 const (
@@ -88,18 +88,18 @@ func (r *Rail) mendIndexes(ctx context.Context) error {
 	return err
 }
 
-// TroubleList has the findings of the last check. A restart mends none of them.
-func (r *Rail) TroubleList() (all trouble.List) {
+// Problems has the findings of the last check. A restart mends none of them.
+func (r *Rail) Problems() (all health.List) {
 	if names := r.hidden.Load(); names != nil {
-		all = append(all, trouble.New(trouble.TicketsHidden, "", "Indexes", *names))
+		all = append(all, health.New(health.TicketsHidden, "", "Indexes", *names))
 	}
 	if r.db.RebuiltWithin(rebuiltWarnsFor) {
-		all = append(all, trouble.New(trouble.IndexRebuilt, ""))
+		all = append(all, health.New(health.IndexRebuilt, ""))
 	}
 	if skipped := r.db.SkippedTickets(); len(skipped) > 0 {
-		unwritable := trouble.New(trouble.TicketsUnwritable, "", "N", len(skipped))
+		unwritable := health.New(health.TicketsUnwritable, "", "N", len(skipped))
 		if slices.ContainsFunc(skipped, func(s outbox.Skipped) bool { return s.Lasting }) {
-			unwritable.Level = trouble.Fault
+			unwritable.Level = health.Fault
 		}
 		all = append(all, unwritable)
 	}

@@ -30,7 +30,7 @@ func put(t *testing.T, db *store.DB, n int) {
 	err := db.Update(t.Context(), func(tx *outbox.Tx) error {
 		for i := 1; i <= n; i++ {
 			order := fmt.Sprintf("O-%d", i)
-			if _, err := tx.InsertTickets(outbox.NewTicket{OrderID: order, EffectType: "test", Payload: "{}", Key: outbox.Key("test", order)}); err != nil {
+			if _, err := tx.InsertTickets(outbox.NewTicket{AggregateID: order, EffectType: "test", Payload: "{}", Key: outbox.Key("test", order)}); err != nil {
 				return err
 			}
 		}

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store"
 	"comanda/store/db"
 	"comanda/store/outbox"
@@ -26,9 +26,9 @@ type Watchdog struct {
 	Log  *slog.Logger
 	// Feed pings the service manager's watchdog. It is called at every check that finds nothing wedged, and may be nil.
 	Feed        func()
-	WriterLimit time.Duration       // how long one step of the writer may take; 0 means 10 s
-	Every       time.Duration       // the longest time between two checks; 0 leaves them to wake.GlanceEvery
-	Others      func() trouble.List // the troubles that other parts of the process know; it must not block, and may be nil
+	WriterLimit time.Duration      // how long one step of the writer may take; 0 means 10 s
+	Every       time.Duration      // the longest time between two checks; 0 leaves them to wake.GlanceEvery
+	Others      func() health.List // the troubles that other parts of the process know; it must not block, and may be nil
 	// Also returns further findings, and may be nil.
 	//
 	// Deprecated: use Others.
@@ -40,7 +40,7 @@ type Watchdog struct {
 	asked   atomic.Pointer[time.Time] // start of the unanswered question to the disk, or nil
 }
 
-// Loop is the relay's loop as the watchdog sees it. No method may block. A loop that has the method TroubleList, as the
+// Loop is the relay's loop as the watchdog sees it. No method may block. A loop that has the method Problems, as the
 // relay's has, is asked for that in place of Late and Restarted.
 type Loop interface {
 	Late() []string        // one sentence for the loop, and for each lane, that is overdue
@@ -51,76 +51,76 @@ type Loop interface {
 // writerLimit is longer than an SD card's pause for garbage collection, and than a wait for the write lock.
 const writerLimit = 10 * time.Second
 
-// TroubleList gathers the troubles of this process. It asks neither the file nor the disk.
-func (w *Watchdog) TroubleList() trouble.List {
+// Problems gathers the troubles of this process. It asks neither the file nor the disk.
+func (w *Watchdog) Problems() health.List {
 	limit := cmp.Or(w.WriterLimit, writerLimit)
 	writer := w.DB.Writer()
-	stall := writer.TroubleList(limit)
-	lists := []trouble.List{stall, w.diskTroubles(writer, limit), w.DB.FolderTroubles()}
+	stall := writer.Problems(limit)
+	lists := []health.List{stall, w.diskTroubles(writer, limit), w.DB.FolderTroubles()}
 	if w.Loop != nil {
-		stallPasses := len(stall.Below(trouble.Wedged)) > 0
+		stallPasses := len(stall.Below(health.Wedged)) > 0
 		waitsForFile := w.DB.LastCommit() != nil || writer.Doing == db.Locked || stallPasses
 		lists = append(lists, w.loopTroubles(waitsForFile), w.unaddressed())
 	}
 	if w.Rail != nil {
-		lists = append(lists, w.Rail.TroubleList())
+		lists = append(lists, w.Rail.Problems())
 	}
 	if w.Others != nil {
 		lists = append(lists, w.Others())
 	}
-	return trouble.Gather(append(lists, w.quoted())...)
+	return health.Gather(append(lists, w.quoted())...)
 }
 
 // diskTroubles are those of the disk's last answers.
-func (w *Watchdog) diskTroubles(writer db.WriterState, limit time.Duration) (all trouble.List) {
+func (w *Watchdog) diskTroubles(writer db.WriterState, limit time.Duration) (all health.List) {
 	asked := w.asked.Load()
 	silent := asked != nil && time.Since(*asked) > limit
 	if silent && writer.Doing != db.Syncing { // a writer that syncs tells of the silence itself
-		all = append(all, trouble.New(trouble.DiskSilent, "", "For", time.Since(*asked).Round(time.Second)))
+		all = append(all, health.New(health.DiskSilent, "", "For", time.Since(*asked).Round(time.Second)))
 	}
 	if space := w.space.Load(); space != nil {
-		all = append(all, space.TroubleList()...)
+		all = append(all, space.Problems()...)
 	}
 	if damage := w.damage.Load(); damage != nil && *damage != nil {
-		all = append(all, trouble.New(trouble.FileDamaged, "", "Note", *damage))
+		all = append(all, health.New(health.FileDamaged, "", "Note", *damage))
 	}
 	if err := w.DB.NoBallast(); err != nil {
-		all = append(all, trouble.New(trouble.NoBallast, "", "Error", err))
+		all = append(all, health.New(health.NoBallast, "", "Error", err))
 	}
 	return all
 }
 
 // loopTroubles are the loop's own. One that is late because it waits for the file recovers by itself; a restart would not help.
-func (w *Watchdog) loopTroubles(waitsForFile bool) (all trouble.List) {
+func (w *Watchdog) loopTroubles(waitsForFile bool) (all health.List) {
 	for _, t := range listOfLoop(w.Loop) {
 		if waitsForFile {
-			t.Level = min(t.Level, trouble.Fault)
+			t.Level = min(t.Level, health.Fault)
 		}
 		all = append(all, t)
 	}
 	return all
 }
 
-func (w *Watchdog) unaddressed() (all trouble.List) {
+func (w *Watchdog) unaddressed() (all health.List) {
 	for _, name := range w.Loop.Unaddressed() {
 		flag := "" // other targets have none
 		if outbox.MovesOrder(name) {
 			flag = fmt.Sprintf("--%s-url", name)
 		}
-		all = append(all, trouble.New(trouble.TargetUnaddressed, name, "Flag", flag))
+		all = append(all, health.New(health.TargetUnaddressed, name, "Flag", flag))
 	}
 	return all
 }
 
-// Conditions is the alerts' view of TroubleList.
+// Conditions is the alerts' view of Problems.
 func (w *Watchdog) Conditions() (all []views.Condition) {
-	for _, t := range w.TroubleList().AtLeast(trouble.Warning) {
+	for _, t := range w.Problems().AtLeast(health.Warning) {
 		all = append(all, conditionOf(t))
 	}
 	return all
 }
 
-func conditionOf(t trouble.Trouble) views.Condition {
+func conditionOf(t health.Problem) views.Condition {
 	return views.Condition{Cause: t.Cause(), Detail: t.String()}
 }
 
@@ -133,9 +133,9 @@ func (w *Watchdog) Run(ctx context.Context) {
 	w.DB.WatchReach(ctx, min(cmp.Or(w.Every, checkAfter), checkAfter))
 	told := map[string]bool{}
 	w.watch(ctx, func() (changed bool) {
-		troubles := w.TroubleList().AtLeast(trouble.Warning)
+		troubles := w.Problems().AtLeast(health.Warning)
 		changed = w.logChanges(told, troubles)
-		if w.Feed != nil && len(troubles.AtLeast(trouble.Wedged)) == 0 {
+		if w.Feed != nil && len(troubles.AtLeast(health.Wedged)) == 0 {
 			w.Feed()
 		}
 		return changed
@@ -169,9 +169,9 @@ func (w *Watchdog) measure() (changed bool) {
 }
 
 // logChanges logs each cause once at its onset and once at its end.
-func (w *Watchdog) logChanges(told map[string]bool, troubles trouble.List) (changed bool) {
+func (w *Watchdog) logChanges(told map[string]bool, troubles health.List) (changed bool) {
 	now := map[string]bool{}
-	say := func(level slog.Level, all trouble.List) {
+	say := func(level slog.Level, all health.List) {
 		for _, t := range all {
 			now[t.Cause()] = true
 			if !told[t.Cause()] {
@@ -179,8 +179,8 @@ func (w *Watchdog) logChanges(told map[string]bool, troubles trouble.List) (chan
 			}
 		}
 	}
-	say(slog.LevelError, troubles.AtLeast(trouble.Fault))
-	say(slog.LevelWarn, troubles.Below(trouble.Fault))
+	say(slog.LevelError, troubles.AtLeast(health.Fault))
+	say(slog.LevelWarn, troubles.Below(health.Fault))
 	changed = !maps.Equal(told, now)
 	for cause := range told {
 		if !now[cause] {

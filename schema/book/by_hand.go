@@ -108,7 +108,7 @@ func (w *work) wasAskedFor(record, note *entry) bool {
 // themselves, when the shop shows that it was done. A record that the plug-in pays out leaves a warning instead.
 func (w *work) askOfHandPayment(e *entry) []Question {
 	ask := func(t Topic, text string) []Question {
-		return []Question{{ID: questionID(t, e.ID), Topic: t, Text: text, Amount: e.Amount, Refund: e.ID, Answers: []Act{ActSeen}}}
+		return []Question{{ID: questionID(t, e.ID), Topic: t, Text: text, Amount: e.Amount, Refund: e.ID, Answers: []Action{ActSeen}}}
 	}
 	method := w.methodFor(e.ID)
 	if w.askedToRecord(e) != 0 && w.shopLacks(e) {
@@ -149,7 +149,7 @@ func recordAdvice(method string) string {
 // warnOfPaidRecord says "may", because the shop does not show whether Openpay has accepted the plug-in's refund.
 func (w *work) warnOfPaidRecord(note *entry, method string) Question {
 	return Question{ID: fmt.Sprintf("%s%s:%d", maybeTwicePrefix, AskRecord, note.ID), Topic: AskTwice, Maybe: true,
-		Amount: note.Amount, Refund: note.ID, Answers: []Act{ActSeen},
+		Amount: note.Amount, Refund: note.ID, Answers: []Action{ActSeen},
 		Text: fmt.Sprintf("the customer may have been paid twice: %s went back by hand and were then recorded in WooCommerce, "+
 			"where the plug-in of %q sends every manual refund to the card. If Openpay's dashboard shows that refund, note it in comanda, and ask the customer for it",
 			w.say(note.Amount), method)}

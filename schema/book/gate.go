@@ -92,7 +92,7 @@ func (w *work) askUncollected(p *Promised) *Question {
 	if !w.uncollected || w.room(p).IsZero() {
 		return nil
 	}
-	return &Question{Topic: AskUncollected, Amount: p.Money(), Answers: []Act{ActGiveUp},
+	return &Question{Topic: AskUncollected, Amount: p.Money(), Answers: []Action{ActGiveUp},
 		Text: "the money of this order is still to be collected: its refund goes out once the shop reports it as paid"}
 }
 
@@ -101,7 +101,7 @@ func (w *work) askCorrected(p *Promised) *Question {
 	confirmed := w.confirmed(p.Key, AskCorrected)
 	for _, r := range w.Remarks {
 		if r.Says == Ask && Topic(r.Word) == AskCorrected && r.Seq > confirmed {
-			return &Question{Topic: AskCorrected, Amount: p.Money(), Answers: []Act{ActNo, ActGiveUp}, Text: askTexts[AskCorrected]}
+			return &Question{Topic: AskCorrected, Amount: p.Money(), Answers: []Action{ActNo, ActGiveUp}, Text: askTexts[AskCorrected]}
 		}
 	}
 	return nil
@@ -119,9 +119,9 @@ func (w *work) askUncovered(p *Promised) *Question {
 	if !p.Money().Above(butForDoubts) {
 		return &Question{Waits: true, Text: "it waits until it is known whether another refund of this order was made: the payment does not cover both"}
 	}
-	answers := []Act{ActRest, ActGiveUp}
+	answers := []Action{ActRest, ActGiveUp}
 	if most.IsZero() {
-		answers = []Act{ActGiveUp}
+		answers = []Action{ActGiveUp}
 	}
 	return &Question{Topic: AskUncovered, Amount: most, Answers: answers,
 		Text: fmt.Sprintf("only %s of this refund of %s can still be given back", w.say(most), w.say(p.Money()))}
@@ -141,7 +141,7 @@ func (w *work) askDoubt(p *Promised) *Question {
 	if w.cancellation().Seq != 0 {
 		cause = "the shop has cancelled or refunded this order"
 	}
-	return &Question{Topic: AskDoubt, Amount: inDoubt, Answers: []Act{ActPaid, ActNo},
+	return &Question{Topic: AskDoubt, Amount: inDoubt, Answers: []Action{ActPaid, ActNo},
 		Text: fmt.Sprintf("%s, so %s may have gone back outside comanda: check the payment's refunds at the gateway", cause, w.say(inDoubt))}
 }
 

@@ -63,7 +63,7 @@ func (w *work) askAbout(news []*entry, p *Promised) *Question {
 		return 0
 	}
 	slices.SortStableFunc(news, func(a, b *entry) int { return cmp.Compare(weight(a), weight(b)) })
-	q := &Question{Topic: AskInstead, Refund: news[0].ID, Amount: news[0].askedAmount(), Answers: []Act{ActYes, ActNo}}
+	q := &Question{Topic: AskInstead, Refund: news[0].ID, Amount: news[0].askedAmount(), Answers: []Action{ActYes, ActNo}}
 	for _, e := range news {
 		q.News = append(q.News, w.news(e))
 	}
@@ -107,7 +107,7 @@ func (w *work) askDisputed(p *Promised) *Question {
 			continue
 		}
 		if e.State == Pending || e.ID > made {
-			return &Question{Topic: AskDispute, Refund: e.ID, Amount: e.Amount, Answers: []Act{ActNo, ActGiveUp}, Text: w.disputeText(e)}
+			return &Question{Topic: AskDispute, Refund: e.ID, Amount: e.Amount, Answers: []Action{ActNo, ActGiveUp}, Text: w.disputeText(e)}
 		}
 	}
 	return nil

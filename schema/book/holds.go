@@ -11,7 +11,7 @@ func (w *work) askHeld(p *Promised) *Question {
 	if h.Seq == 0 {
 		return nil
 	}
-	return &Question{Topic: AskHeld, Hold: Hold(h.Word), Outcome: outcomeOf(h), Amount: p.Money(), Answers: []Act{ActNo, ActGiveUp}, Text: holdText(h)}
+	return &Question{Topic: AskHeld, Hold: Hold(h.Word), Outcome: outcomeOf(h), Amount: p.Money(), Answers: []Action{ActNo, ActGiveUp}, Text: holdText(h)}
 }
 
 // hold returns the remark for which a ticket waits, or an empty one. p is its return, or nil for goods.

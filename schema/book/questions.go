@@ -85,7 +85,7 @@ func (w *work) askOfLack(p *Promised) []Question {
 
 // askRest asks about what a return lacks, when no ticket will pay it.
 func (w *work) askRest(p *Promised) Question {
-	q := Question{ID: questionID(AskRest, p.Seq), Topic: AskRest, Return: p.Key, TicketID: p.TicketID, Amount: p.Lacks, Answers: []Act{ActRest, ActGiveUp},
+	q := Question{ID: questionID(AskRest, p.Seq), Topic: AskRest, Return: p.Key, TicketID: p.TicketID, Amount: p.Lacks, Answers: []Action{ActRest, ActGiveUp},
 		Text: fmt.Sprintf("%s of a refund of %s have not gone back, and nothing is on its way", w.say(p.Lacks), w.say(p.Money()))}
 	for _, e := range w.certain {
 		if slices.Contains(e.Pays, p.Key) {
@@ -126,7 +126,7 @@ func (w *work) askOurs(p *Promised) []Question {
 		fits := !e.echoed.IsZero() && e.Free.Equal(p.Money()) && e.known > p.ticket.SentSeq
 		if e.isKeyless() && fits {
 			return []Question{{ID: fmt.Sprintf("%s:%d:%d", AskOurs, p.Seq, e.ID), Topic: AskOurs, Return: p.Key, TicketID: p.TicketID, Refund: e.ID,
-				Amount: e.Amount, Answers: []Act{ActYes, ActSeen},
+				Amount: e.Amount, Answers: []Action{ActYes, ActSeen},
 				Text: fmt.Sprintf("the answer to a refund of %s was lost, and the gateway has a new one of that amount%s: is it ours?", w.say(e.Amount), e.called())}}
 		}
 	}
@@ -145,7 +145,7 @@ func (w *work) askOfRefund(e *entry) []Question {
 	if e.Struck || e.OrderID != w.Order.ID {
 		return nil
 	}
-	ask := func(t Topic, text string, answers ...Act) []Question {
+	ask := func(t Topic, text string, answers ...Action) []Question {
 		return []Question{{ID: questionID(t, e.ID), Topic: t, Text: text, Amount: e.Amount, Refund: e.ID, Answers: answers}}
 	}
 	failure, failed := e.firstIn(Failed)
@@ -228,12 +228,12 @@ func (w *work) isUnlisted(first Movement) bool {
 // askOfOrder lists the questions that are about no single return or refund.
 func (w *work) askOfOrder() (all []Question) {
 	s := w.statement
-	ask := func(t Topic, seq int64, amount money.Amount, text string, answers ...Act) Question {
+	ask := func(t Topic, seq int64, amount money.Amount, text string, answers ...Action) Question {
 		return Question{ID: questionID(t, seq), Topic: t, Text: text, Amount: amount, Answers: answers}
 	}
 	hasOwnRefund := slices.ContainsFunc(w.counted, func(e *entry) bool { return e.OrderID == w.Order.ID })
 	if !s.Overpaid.IsZero() && hasOwnRefund {
-		all = append(all, Question{ID: fmt.Sprintf("%s:%s", AskOverpaid, s.Overpaid.Short()), Topic: AskOverpaid, Amount: s.Overpaid, Answers: []Act{ActSeen},
+		all = append(all, Question{ID: fmt.Sprintf("%s:%s", AskOverpaid, s.Overpaid.Short()), Topic: AskOverpaid, Amount: s.Overpaid, Answers: []Action{ActSeen},
 			Text: fmt.Sprintf("%s more have gone back than the %s that were paid", w.say(s.Overpaid), w.say(s.Paid))})
 	}
 	rest := s.Left.Less(w.debt)

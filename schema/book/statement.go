@@ -176,7 +176,7 @@ type Question struct {
 	Hold     Hold         `json:"hold,omitempty"`
 	Outcome  string       `json:"-"`             // as Stop.Outcome
 	SKU      string       `json:"sku,omitempty"` // of AskTwice: the article that was paid back more often than it was sold
-	Answers  []Act        `json:"answers"`       // the acts that end it, two at most
+	Answers  []Action     `json:"answers"`       // the acts that end it, two at most
 	Waits    bool         `json:"-"`             // the gate only waits for the outcome of another send, and asks nothing
 
 	// News are the reports that AskInstead or AskTwice is about. Yes names one of them, and No answers them all.
@@ -197,21 +197,21 @@ type News struct {
 	CopyOfAt  int64        `json:"copy_of_at,omitempty"` // the time of that refund
 }
 
-// Act is something that a person does about an order's money.
-type Act string
+// Action is something that a person does about an order's money.
+type Action string
 
 // The acts.
 const (
-	ActYes    Act = "yes"     // the refund was made in place of the return, or is ours
-	ActNo     Act = "no"      // it was not: ours is to go out
-	ActSeen   Act = "seen"    // a person has seen to the question
-	ActPaid   Act = "paid"    // a return was paid another way
-	ActNote   Act = "note"    // money went back elsewhere, without a return
-	ActRest   Act = "rest"    // send what a return lacks, as far as the payment covers it
-	ActGiveUp Act = "give_up" // what a return lacks is not paid
-	ActCancel Act = "cancel"  // the order, or some of its lines
-	ActStrike Act = "strike"  // a record or a note was wrong
-	ActPart   Act = "part"    // a record that was joined is a refund of its own
-	ActJoin   Act = "join"    // two records are one refund
-	ActReal   Act = "real"    // pay a simulated return for real
+	ActYes    Action = "yes"     // the refund was made in place of the return, or is ours
+	ActNo     Action = "no"      // it was not: ours is to go out
+	ActSeen   Action = "seen"    // a person has seen to the question
+	ActPaid   Action = "paid"    // a return was paid another way
+	ActNote   Action = "note"    // money went back elsewhere, without a return
+	ActRest   Action = "rest"    // send what a return lacks, as far as the payment covers it
+	ActGiveUp Action = "give_up" // what a return lacks is not paid
+	ActCancel Action = "cancel"  // the order, or some of its lines
+	ActStrike Action = "strike"  // a record or a note was wrong
+	ActPart   Action = "part"    // a record that was joined is a refund of its own
+	ActJoin   Action = "join"    // two records are one refund
+	ActReal   Action = "real"    // pay a simulated return for real
 )

@@ -25,7 +25,7 @@ func (w *work) askPaidTwice(p *Promised) []Question {
 		return nil
 	}
 	return []Question{{ID: fmt.Sprintf("%s:%d:%s", AskTwice, p.Seq, twice.Short()), Topic: AskTwice, Return: p.Key, TicketID: p.TicketID,
-		Amount: twice, Answers: []Act{ActSeen},
+		Amount: twice, Answers: []Action{ActSeen},
 		Text: fmt.Sprintf("the customer was paid twice: %s went back by comanda and in another way too", w.say(twice))}}
 }
 
@@ -99,7 +99,7 @@ func (r Remark) SeenQuestion() (topic Topic, maybe bool) {
 
 func (w *work) maybeTwice(p *Promised, e *entry) Question {
 	q := Question{ID: maybeTwiceID(e), Topic: AskTwice, Maybe: true, Return: p.Key, TicketID: p.TicketID,
-		Refund: e.ID, News: []News{w.news(e)}, Amount: money.Min(e.Free, p.Money()), Answers: []Act{ActSeen},
+		Refund: e.ID, News: []News{w.news(e)}, Amount: money.Min(e.Free, p.Money()), Answers: []Action{ActSeen},
 		Text: fmt.Sprintf("the customer may have been paid twice: %s went back for a return, and a refund of %s was reported outside comanda%s",
 			w.say(p.Money()), w.say(e.Free), e.called())}
 	var others []string

@@ -146,7 +146,7 @@ func (w *work) askOfArticle(a Article, all []payback) []Question {
 		return nil
 	}
 
-	q := Question{Topic: AskTwice, SKU: a.SKU, Answers: []Act{ActSeen}}
+	q := Question{Topic: AskTwice, SKU: a.SKU, Answers: []Action{ActSeen}}
 	var paid money.Amount
 	var newest int64
 	for _, b := range naming {

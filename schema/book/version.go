@@ -213,7 +213,7 @@ func (w *work) askOfEdit() []Question {
 		return nil
 	}
 	ask := func(t Topic, amount money.Amount, text string) []Question {
-		return []Question{{ID: questionID(t, total.Seq), Topic: t, Amount: amount, Answers: []Act{ActSeen}, Text: fmt.Sprintf(text, w.say(amount))}}
+		return []Question{{ID: questionID(t, total.Seq), Topic: t, Amount: amount, Answers: []Action{ActSeen}, Text: fmt.Sprintf(text, w.say(amount))}}
 	}
 	if !s.Beyond.IsZero() && !w.uncollected {
 		return ask(AskCheaper, s.Beyond, "the shop has lowered this order, and %s were paid beyond its new total: give them back, unless the customer has got them")

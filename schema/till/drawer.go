@@ -16,7 +16,7 @@ type Drawer struct {
 	Sums     Sums     `json:"sums,omitzero"`
 
 	Carried  money.Amount `json:"carried,omitzero"` // left by the last closing, and not counted by a float
-	Handover *Handover    `json:"-"`                // for CashAct.Reckon; nil unless the last closing has said what stays
+	Handover *Handover    `json:"-"`                // for CashAction.Reckon; nil unless the last closing has said what stays
 }
 
 // Sum is the money of one kind of entry that was paid in one way. The way "" has their totals.
@@ -105,8 +105,8 @@ type Count struct {
 	isBlind bool // both were removed for a cashier
 }
 
-// CashAct asks for a float, for cash to go in or out, for a closing, or for the drawer to open without a sale.
-type CashAct struct {
+// CashAction asks for a float, for cash to go in or out, for a closing, or for the drawer to open without a sale.
+type CashAction struct {
 	Request
 	Kind   Kind   `json:"kind"`   // Float, CashIn, CashOut, Closing or DrawerOpened
 	Amount Typed  `json:"amount"` // of a closing: the cash that was counted
@@ -118,14 +118,14 @@ type CashAct struct {
 }
 
 // Digest is the same for requests that ask for the same act.
-func (c CashAct) Digest() string {
+func (c CashAction) Digest() string {
 	c.Request, c.Amount = c.canonical(), c.Amount.canonical()
 	c.Stays = c.Stays.canonical()
 	return digestOf(c)
 }
 
 // Reckon works out the act at a drawer. One that is not open has its currency alone.
-func (c CashAct) Reckon(d Drawer) (e Entry, err error) {
+func (c CashAction) Reckon(d Drawer) (e Entry, err error) {
 	if e, err = c.Entry(c.Kind, d.Currency); err != nil {
 		return e, err
 	}

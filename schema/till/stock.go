@@ -40,8 +40,8 @@ type Move struct {
 	Corrects int64 `json:"corrects,omitzero"`
 }
 
-// StockAct is a person's word on an article's stock.
-type StockAct struct {
+// StockAction is a person's word on an article's stock.
+type StockAction struct {
 	ID       string   `json:"id"`
 	Kind     MoveKind `json:"kind"` // Received, Counted or Lost
 	Quantity Typed    `json:"quantity"`
@@ -65,7 +65,7 @@ type StockAct struct {
 }
 
 // Move checks the act, and returns its movement. That of a count still lacks its change.
-func (s StockAct) Move(a Article) (m Move, err error) {
+func (s StockAction) Move(a Article) (m Move, err error) {
 	m = Move{SKU: a.SKU, Kind: s.Kind, AddsTo: s.AddsTo}
 	var noted error
 	m.Note, noted = plainText("a note", s.Note, mostNote)

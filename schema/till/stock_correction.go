@@ -58,7 +58,7 @@ func (c StockCorrection) figure(a Article) (money.Amount, error) {
 	if c.Subject == OfCost {
 		return c.Is.Cost(a.Currency)
 	}
-	m, err := StockAct{ID: c.ID, Kind: Counted, Quantity: c.Is}.Move(a)
+	m, err := StockAction{ID: c.ID, Kind: Counted, Quantity: c.Is}.Move(a)
 	return m.Quantity, err
 }
 

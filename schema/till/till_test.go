@@ -148,7 +148,7 @@ func TestInvisibleCharactersAreNotKept(t *testing.T) {
 			t.Errorf("%+q: %+q, want %+q", form, got, want)
 		}
 	}
-	_, err := CashAct{Request: Request{ID: "1"}, Kind: CashOut, Amount: "1", Note: "\u200b"}.Reckon(Drawer{Currency: "MXN"})
+	_, err := CashAction{Request: Request{ID: "1"}, Kind: CashOut, Amount: "1", Note: "\u200b"}.Reckon(Drawer{Currency: "MXN"})
 	if got := said(err); got != string(NoReason) {
 		t.Errorf("an invisible reason: %s", got)
 	}

@@ -85,7 +85,7 @@ func TestManyCorrectionsAreNoHistory(t *testing.T) {
 
 func TestRowThatWasGivenUpStaysUnsent(t *testing.T) {
 	discard := func(tx *outbox.Tx) error {
-		why := outbox.NewWhy("sent by hand", outbox.CauseDiscarded, "reason", "sent by hand")
+		why := outbox.NewReason("sent by hand", outbox.CauseDiscarded, "reason", "sent by hand")
 		return outbox.Discard(tx, outbox.Ticket{ID: 1, Status: outbox.StatusDead}, why)
 	}
 	const insertWithoutKey = `INSERT INTO comanda_outbox VALUES (NULL, 'A', 'mail', '{}', '');`
@@ -139,7 +139,7 @@ func TestObjectInAStringIsUnwrapped(t *testing.T) {
 		ID: 2, AggregateID: value("A"), EffectType: value("comanda.signal"), Payload: value(signal), Key: value("refused"),
 	}
 	outboxtest.Update(t, s.db, func(tx *outbox.Tx) error {
-		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "A", EffectType: "mail", Payload: wrapped, Key: "old"})
+		_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "A", EffectType: "mail", Payload: wrapped, Key: "old"})
 		noError(t, err)
 		return addDeadLetter(tx, entry{row: refused, fault: errWasRefused})
 	})
@@ -171,7 +171,7 @@ func TestCorrectedRowIsNotSkippedWithAHistory(t *testing.T) {
 func TestConflictStaysOpenWhenItsOtherTicketIsPruned(t *testing.T) {
 	s := newScene(t, createTable)
 	outboxtest.Update(t, s.db, func(tx *outbox.Tx) error {
-		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "B", EffectType: "mail", Payload: "{}", Key: "a"})
+		_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "B", EffectType: "mail", Payload: "{}", Key: "a"})
 		return err
 	})
 	s.exec(insert("a"))

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/platform"
 	"comanda/store/wake"
 )
@@ -103,26 +103,26 @@ type backlog struct {
 	since time.Duration // an uptime
 }
 
-// TroubleList has what the last read has found. It does not block.
-func (r *Reader) TroubleList() trouble.List {
+// Problems has what the last read has found. It does not block.
+func (r *Reader) Problems() health.List {
 	behind, o := r.backlog.Load(), r.last.Load()
 	switch {
 	case behind != nil:
-		t := trouble.New(trouble.AppDBBehind, "", "Path", behind.path, "N", behind.rows)
+		t := health.New(health.AppDBBehind, "", "Path", behind.path, "N", behind.rows)
 		if r.db.Jobs().Uptime()-behind.since > time.Minute {
-			t.Level = trouble.Warning
+			t.Level = health.Warning
 		}
-		return trouble.List{t}
+		return health.List{t}
 	case o == nil, o.path == "", errors.Is(o.err, errGrounded):
 		return nil
 	case errors.Is(o.err, errUndecided):
-		return trouble.List{trouble.New(trouble.AppDBUndecided, "", "Path", o.path)}
+		return health.List{health.New(health.AppDBUndecided, "", "Path", o.path)}
 	case o.err != nil:
-		return trouble.List{trouble.New(trouble.AppDBUnreadable, "", "Path", o.path, "Error", o.err)}
+		return health.List{health.New(health.AppDBUnreadable, "", "Path", o.path, "Error", o.err)}
 	case r.lacksTable.Load():
-		return trouble.List{trouble.New(trouble.AppDBNoTable, "", "Path", o.path)}
+		return health.List{health.New(health.AppDBNoTable, "", "Path", o.path)}
 	case r.isMountedAlone.Load():
-		return trouble.List{trouble.New(trouble.AppDBMountedAlone, "", "Path", o.path)}
+		return health.List{health.New(health.AppDBMountedAlone, "", "Path", o.path)}
 	}
 	return nil
 }

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/db"
 	"comanda/store/lab/testrun"
 	"comanda/store/platform"
@@ -24,10 +24,10 @@ func contentOfFile(t *testing.T, path string) []byte {
 	return content
 }
 
-func (s *scene) wantTrouble(code trouble.Code) {
+func (s *scene) wantTrouble(code health.Code) {
 	s.t.Helper()
-	if len(s.TroubleList().Only(code)) != 1 {
-		s.t.Fatalf("the troubles are %v, want %v", s.TroubleList(), code)
+	if len(s.Problems().Only(code)) != 1 {
+		s.t.Fatalf("the troubles are %v, want %v", s.Problems(), code)
 	}
 }
 
@@ -291,10 +291,10 @@ func TestFileMountedAlone(t *testing.T) {
 	noError(t, unix.Mount(outside, s.app, "", unix.MS_BIND, ""))
 	defer func() { noError(t, unix.Unmount(s.app, unix.MNT_DETACH)) }()
 	s.wantKeys("a")
-	s.wantTrouble(trouble.AppDBMountedAlone)
+	s.wantTrouble(health.AppDBMountedAlone)
 
 	app.do(`PRAGMA journal_mode = WAL;` + insert("b"))
 	app.Kill() // so no lock tells of the WAL
 	wantError(t, s.sync(), "mount its directory")
-	s.wantTrouble(trouble.AppDBUnreadable)
+	s.wantTrouble(health.AppDBUnreadable)
 }

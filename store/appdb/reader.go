@@ -207,7 +207,7 @@ func (r *Reader) Sync(ctx context.Context) (readFrom int64, err error) {
 	return o.began, nil
 }
 
-// FirstLook decides whether the table needs a choice, and reads one page. So a start does not wait for a backlog. TroubleList has
+// FirstLook decides whether the table needs a choice, and reads one page. So a start does not wait for a backlog. Problems has
 // what it finds.
 func (r *Reader) FirstLook(ctx context.Context) { _, _ = r.read(ctx, 1) }
 

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/lab/testrun"
 	"comanda/store/outbox"
 	"comanda/store/outbox/outboxtest"
@@ -67,8 +67,8 @@ func TestRowsOfTheFirstLookWaitForAChoice(t *testing.T) {
 		wantError(t, err, "is gone")
 		s.exec(`ALTER TABLE rebuilt RENAME TO comanda_outbox`)
 		wantError(t, s.sync(), "comanda app-db start")
-		if s.keys() != "" || s.TroubleList()[0].Code != trouble.AppDBUndecided {
-			t.Fatalf("before the choice: the tickets %q, and %v", s.keys(), s.TroubleList())
+		if s.keys() != "" || s.Problems()[0].Code != health.AppDBUndecided {
+			t.Fatalf("before the choice: the tickets %q, and %v", s.keys(), s.Problems())
 		}
 		_, err = Choose(t.Context(), s.db, sendsAll, "a test")
 		noError(t, err)
@@ -127,8 +127,8 @@ func TestUnreadableFileSettlesNothing(t *testing.T) {
 	wantError(t, s.sync(), "lacks the column payload")
 	s.exec(`DROP TABLE comanda_outbox;` + strings.Replace(createTable, "INTEGER PRIMARY KEY AUTOINCREMENT", "BIGINT PRIMARY KEY", 1))
 	wantError(t, s.sync(), "INTEGER PRIMARY KEY")
-	if s.TroubleList()[0].Code != trouble.AppDBUnreadable {
-		t.Errorf("the troubles are %v", s.TroubleList())
+	if s.Problems()[0].Code != health.AppDBUnreadable {
+		t.Errorf("the troubles are %v", s.Problems())
 	}
 
 	s.exec(`DROP TABLE comanda_outbox;` + createTable + insert("a"))
@@ -218,10 +218,10 @@ func TestStepNeedsAFreshRead(t *testing.T) {
 	outboxtest.Update(t, s.db, func(tx *outbox.Tx) error {
 		read.began = tx.Now() + 1
 		inAMinute := time.UnixMilli(read.began + 60_000)
-		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "A", EffectType: "mail", Payload: "{}", Key: "at once"},
-			outbox.NewTicket{OrderID: "A", EffectType: "mail", Payload: "{}", Key: "delayed", NotBefore: inAMinute},
-			outbox.NewTicket{OrderID: "A", EffectType: "mail", Payload: "{}", Key: "comanda.step:A:mail:0:undo"},
-			outbox.NewTicket{OrderID: "A", EffectType: "mail", Payload: "{}", Key: "comanda.step:A:mail:1"})
+		_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "A", EffectType: "mail", Payload: "{}", Key: "at once"},
+			outbox.NewTicket{AggregateID: "A", EffectType: "mail", Payload: "{}", Key: "delayed", NotBefore: inAMinute},
+			outbox.NewTicket{AggregateID: "A", EffectType: "mail", Payload: "{}", Key: "comanda.step:A:mail:0:undo"},
+			outbox.NewTicket{AggregateID: "A", EffectType: "mail", Payload: "{}", Key: "comanda.step:A:mail:1"})
 		if err != nil {
 			return err
 		}

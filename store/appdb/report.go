@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"os"
 
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/db"
 	"comanda/store/outbox"
 	"comanda/store/platform"
@@ -47,7 +47,7 @@ func (r *Reader) publish(ctx context.Context, o *outcome) {
 	if isUnreadable {
 		next.Error = o.err.Error()
 	}
-	warnings := r.TroubleList().AtLeast(trouble.Warning)
+	warnings := r.Problems().AtLeast(health.Warning)
 	if o.err == nil && len(warnings) > 0 {
 		next.Warning = warnings[0].String()
 	}

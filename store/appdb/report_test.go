@@ -102,13 +102,13 @@ func TestStoredURLIsHidden(t *testing.T) {
 		}
 		return outbox.SQL(tx).Do(`UPDATE comanda_app_db SET path = $1`, stored)
 	})
-	shown := []any{s.sync(), s.TroubleList()[0].String(), s.statusNow()}
+	shown := []any{s.sync(), s.Problems()[0].String(), s.statusNow()}
 	outboxtest.Update(t, s.db, func(tx *outbox.Tx) error {
 		path, err := Detach(tx, "ana")
 		shown = append(shown, path)
 		return err
 	})
-	shown = append(shown, outboxtest.View(t, s.db, func(tx *outbox.Tx) ([]outbox.OperatorAct, error) { return tx.OperatorLog(0, 10) }))
+	shown = append(shown, outboxtest.View(t, s.db, func(tx *outbox.Tx) ([]outbox.OperatorAction, error) { return tx.OperatorLog(0, 10) }))
 	for _, one := range shown {
 		text := fmt.Sprint(one)
 		if strings.Contains(text, "secret") || !strings.Contains(text, db.HiddenURL) {

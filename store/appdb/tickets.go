@@ -80,7 +80,7 @@ func ticketOf(row apptable.Row) (t enqueue.Ticket, fault error) {
 func newTicket(t enqueue.Ticket) outbox.NewTicket {
 	payload := cmp.Or(string(t.Payload), "{}")
 	return outbox.NewTicket{
-		OrderID: t.AggregateID, EffectType: t.Type, Payload: payload, Key: t.Key, NotBefore: t.NotBefore, Traceparent: t.Traceparent,
+		AggregateID: t.AggregateID, EffectType: t.Type, Payload: payload, Key: t.Key, NotBefore: t.NotBefore, Traceparent: t.Traceparent,
 	}
 }
 
@@ -88,7 +88,7 @@ func newTicket(t enqueue.Ticket) outbox.NewTicket {
 func contentOf(t outbox.NewTicket) form.Ticket {
 	notBefore, _ := t.NotBeforeMS()
 	return form.Ticket{
-		AggregateID: t.OrderID, EffectType: t.EffectType, Payload: t.Payload, Key: t.Key,
+		AggregateID: t.AggregateID, EffectType: t.EffectType, Payload: t.Payload, Key: t.Key,
 		NotBefore: notBefore, Traceparent: form.Traceparent(t.Traceparent),
 	}
 }
@@ -236,8 +236,8 @@ func addEntries(tx *outbox.Tx, unknown []entry) (deadLetters []entry, err error)
 func addDeadLetter(tx *outbox.Tx, e entry) error {
 	payload, _ := json.Marshal(nameOf(e.row)) // texts always can be
 	complaint := strings.ToValidUTF8(e.complaint(), "?")
-	why := outbox.NewWhy(complaint, outbox.CauseEffectFailed, "kind", "undecodable", "answer", complaint)
-	deadLetter := outbox.NewTicket{OrderID: "comanda_outbox", EffectType: badRowType, Payload: string(payload), Key: e.key()}
+	why := outbox.NewReason(complaint, outbox.CauseEffectFailed, "kind", "undecodable", "answer", complaint)
+	deadLetter := outbox.NewTicket{AggregateID: "comanda_outbox", EffectType: badRowType, Payload: string(payload), Key: e.key()}
 	return outbox.InsertDeadLetter(tx, deadLetter, why)
 }
 

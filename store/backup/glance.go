@@ -10,8 +10,8 @@ import (
 	"comanda/store/db"
 )
 
-// Glance tells a person which shop a file holds, and how much of it.
-type Glance struct {
+// Summary tells a person which shop a file holds, and how much of it.
+type Summary struct {
 	Manifest           // only Shop, Schema, Seq and Orders
 	Name        string // of the letterhead, or ""
 	Articles    int64
@@ -42,8 +42,8 @@ const (
 
 var signsOfTrade = []string{sqlHasBooked, sqlHasAccounts, sqlHasRealOrder, sqlHasPruned, sqlHasPrunedKeys, sqlSendsForReal, sqlHasNamedOrder}
 
-// GlanceAt reads a file of any schema, which may be in use, and changes nothing.
-func GlanceAt(ctx context.Context, path string) (g Glance, err error) {
+// SummaryAt reads a file of any schema, which may be in use, and changes nothing.
+func SummaryAt(ctx context.Context, path string) (g Summary, err error) {
 	err = db.Inspect(ctx, path, func(c *sql.Conn) error {
 		var app int
 		if err := c.QueryRowContext(ctx, `PRAGMA application_id`).Scan(&app); err != nil {
@@ -71,7 +71,7 @@ func GlanceAt(ctx context.Context, path string) (g Glance, err error) {
 
 // onlyTrials reports whether the file at path is of another shop than the copy, and has never traded.
 func onlyTrials(ctx context.Context, path, copy string) bool {
-	old, unread := GlanceAt(ctx, path)
+	old, unread := SummaryAt(ctx, path)
 	now, err := describeFile(ctx, copy)
 	return unread == nil && err == nil && !old.Traded && old.Shop != now.Shop
 }

@@ -73,9 +73,9 @@ func AsLost(l Lineage) Lineage {
 
 // The latest line of this kind has the Lineage as JSON. Of its own file, only Interim counts.
 const (
-	LineageSubject                = "restore"
-	LogLineage     outbox.ActCode = "restore.lineage"
-	ArgLineage                    = "lineage"
+	LineageSubject                   = "restore"
+	LogLineage     outbox.ActionCode = "restore.lineage"
+	ArgLineage                       = "lineage"
 )
 
 const (

@@ -27,7 +27,7 @@ type RestoreRequest struct {
 	Hold    bool // unless Adopt is set, the file does nothing on any machine until it is adopted: see outbox.DB.Held
 	Who     string
 
-	OverTrials bool    // another shop's file is replaced too, unless it has Glance.Traded
+	OverTrials bool    // another shop's file is replaced too, unless it has Summary.Traded
 	OverWAL    bool    // a whole file is replaced even if a crash has left commits in its -wal
 	Visitor    Visitor // is logged in to the restored file; the zero value is nobody
 

@@ -125,7 +125,7 @@ const (
 // makeDir makes the directory the first time only. If it is missing later its disk is, and a new one would lie on the
 // shop's own disk unnoticed.
 func (s Series) makeDir(ctx context.Context) error {
-	var before []outbox.OperatorAct
+	var before []outbox.OperatorAction
 	err := s.DB.View(ctx, func(tx *Tx) (err error) {
 		before, err = outbox.OperatorActs(tx.outboxTx, seriesBegun, s.Dir)
 		return err

@@ -92,7 +92,7 @@ const (
 
 // Acts lists the lines of the operator log that have a subject and a code, oldest first. A file from before the log had
 // codes gives all lines of the subject, with only their ID, At, Subject and Detail.
-func (s *Snapshot) Acts(subject string, code outbox.ActCode) (acts []outbox.OperatorAct, err error) {
+func (s *Snapshot) Acts(subject string, code outbox.ActionCode) (acts []outbox.OperatorAction, err error) {
 	err = s.file.Query(func(ctx context.Context, c *sql.Conn) error {
 		scan := outbox.ScanAct
 		rows, err := c.QueryContext(ctx, sqlActsOfCode, subject, string(code))
@@ -108,7 +108,7 @@ func (s *Snapshot) Acts(subject string, code outbox.ActCode) (acts []outbox.Oper
 		}
 		defer rows.Close()
 		for rows.Next() {
-			var act outbox.OperatorAct
+			var act outbox.OperatorAction
 			if err := scan(rows.Scan, &act); err != nil {
 				return err
 			}
@@ -119,7 +119,7 @@ func (s *Snapshot) Acts(subject string, code outbox.ActCode) (acts []outbox.Oper
 	return acts, err
 }
 
-func scanUncodedAct(scan func(...any) error, act *outbox.OperatorAct) error {
+func scanUncodedAct(scan func(...any) error, act *outbox.OperatorAction) error {
 	return scan(&act.ID, &act.At, &act.Subject, &act.Detail)
 }
 

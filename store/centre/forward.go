@@ -174,7 +174,7 @@ func (tx *Tx) addReport(s *ForwardStep) (err error) {
 		return err
 	}
 	s.last, s.MadeAt, s.UnderWay, s.openKey = r.Number, tx.Now(), true, outbox.Key(outbox.Centre, fmt.Sprint(r.Number), rand.Text())
-	_, err = outbox.InsertFirstTickets(tx.outboxTx, []outbox.NewTicket{{OrderID: reportSubject, EffectType: outbox.Centre, Payload: string(payload), Key: s.openKey}})
+	_, err = outbox.InsertFirstTickets(tx.outboxTx, []outbox.NewTicket{{AggregateID: reportSubject, EffectType: outbox.Centre, Payload: string(payload), Key: s.openKey}})
 	return err
 }
 

@@ -15,7 +15,7 @@ import (
 // member is one caller's part of a group commit.
 type member struct {
 	fn    func(*Tx) error
-	keys  []string     // nil unless it may go as a draft; see UpdateDraft
+	keys  []string     // nil unless it may go as a draft; see UpdateOptimistic
 	state atomic.Int32 // waiting → started | withdrawn
 	done  chan error
 
@@ -242,14 +242,14 @@ func answer(group []*member, err error) {
 	}
 }
 
-// health remembers how the last commit ended.
-type health struct {
+// healthState remembers how the last commit ended.
+type healthState struct {
 	last   atomic.Pointer[error]
 	groups atomic.Int64               // commits that wrote
 	full   atomic.Pointer[lackOfRoom] // see LatelyFull
 }
 
-func (h *health) commit(err error, wrote bool) {
+func (h *healthState) commit(err error, wrote bool) {
 	if err != nil {
 		h.last.Store(&err)
 		return
@@ -261,7 +261,7 @@ func (h *health) commit(err error, wrote bool) {
 }
 
 // member notes a member's error only where it is the disk's fault, not the caller's.
-func (h *health) member(err error) {
+func (h *healthState) member(err error) {
 	if errors.Is(err, ErrFull) || IsDiskFault(err) {
 		h.last.Store(&err)
 	}

@@ -14,30 +14,30 @@ import (
 // transactions go as drafts: they run against guesses and rehearsals until their statements are known, and then take the
 // lock for one batch. postgres/draft.go says why the result is the same.
 
-// UpdateDraft is Update for a transaction that a server gets as a draft. fn is then also run with wrong results, mostly
+// UpdateOptimistic is Update for a transaction that a server gets as a draft. fn is then also run with wrong results, mostly
 // with none, so it changes nothing but its own results. Those must hold no sequence number and no id that it has made.
 // keys name the things that fn reads and then changes: drafts that share one are committed in turn.
-func (db *DB) UpdateDraft(ctx context.Context, keys []string, fn func(*Tx) error) error {
+func (db *DB) UpdateOptimistic(ctx context.Context, keys []string, fn func(*Tx) error) error {
 	return db.update(ctx, db.draftKeys(keys), fn)
 }
 
-// AcceptDraft is Accept as UpdateDraft is Update.
-func (db *DB) AcceptDraft(ctx context.Context, keys []string, fn func(*Tx) error) error {
+// AcceptOptimistic is Accept as UpdateOptimistic is Update.
+func (db *DB) AcceptOptimistic(ctx context.Context, keys []string, fn func(*Tx) error) error {
 	return db.accept(ctx, db.draftKeys(keys), fn)
 }
 
 // AcceptInStep is Accept.
 //
-// Deprecated: use Accept, or AcceptDraft.
+// Deprecated: use Accept, or AcceptOptimistic.
 func (db *DB) AcceptInStep(ctx context.Context, _ []string, fn func(*Tx) error) error {
 	return db.Accept(ctx, fn)
 }
 
-// Drafts reports whether UpdateDraft differs from Update.
-func (db *DB) Drafts() bool { return db.OnServer() }
+// HasOptimisticTx reports whether UpdateOptimistic differs from Update.
+func (db *DB) HasOptimisticTx() bool { return db.OnServer() }
 
 func (db *DB) draftKeys(keys []string) []string {
-	if !db.Drafts() {
+	if !db.HasOptimisticTx() {
 		return nil
 	}
 	return slices.DeleteFunc(append([]string{}, keys...), func(key string) bool { return key == "" })
@@ -61,7 +61,7 @@ func (db *DB) commitDrafts(group []*member) []*member {
 		if m.keys == nil {
 			r.locked = append(r.locked, m)
 		} else {
-			r.open = append(r.open, &drafting{member: m, Draft: postgres.NewDraft(&db.writer.guesses), used: m.keys})
+			r.open = append(r.open, &drafting{member: m, OptimisticTx: postgres.NewOptimisticTx(&db.writer.guesses), used: m.keys})
 		}
 	}
 	for failures := 0; len(r.open) > 0 && failures < mostRefusals; {
@@ -194,7 +194,7 @@ func (r *round) commit(all []*drafting) error {
 // refuse has the drafts of a failed statement go again. Only a transaction under the lock can tell a member's own error.
 func (r *round) refuse(refusal postgres.Refusal) {
 	for _, d := range slices.Clone(r.open) {
-		if !slices.Contains(refusal.Drafts, d.Draft) {
+		if !slices.Contains(refusal.Drafts, d.OptimisticTx) {
 			continue
 		}
 		d.refusals++
@@ -229,8 +229,8 @@ func (r *round) lockAll() {
 	}
 }
 
-// DraftCounts tell how this process's drafts have ended.
-type DraftCounts struct {
+// OptimisticCounts tell how this process's drafts have ended.
+type OptimisticCounts struct {
 	Committed int64 // members
 	Locked    int64 // members that had to run under the lock after all
 	Refused   int64 // batches
@@ -238,7 +238,7 @@ type DraftCounts struct {
 
 type draftCounts struct{ committed, locked, refused atomic.Int64 }
 
-// DraftCounts returns the counts since the database was opened.
-func (db *DB) DraftCounts() DraftCounts {
-	return DraftCounts{db.drafts.committed.Load(), db.drafts.locked.Load(), db.drafts.refused.Load()}
+// OptimisticCounts returns the counts since the database was opened.
+func (db *DB) OptimisticCounts() OptimisticCounts {
+	return OptimisticCounts{db.drafts.committed.Load(), db.drafts.locked.Load(), db.drafts.refused.Load()}
 }

@@ -13,7 +13,7 @@ import (
 // drafting is a member with its draft and the outcome of its last run.
 type drafting struct {
 	*member
-	*postgres.Draft
+	*postgres.OptimisticTx
 	used     []string // its keys, and those of Tx.Uses
 	now      moment   // the same for all runs, so that they ask the same
 	runs     int
@@ -31,10 +31,10 @@ type drafting struct {
 
 var errNoDraft = errors.New("this can't be done in a draft")
 
-func draftsOf(all []*drafting) []*postgres.Draft {
-	drafts := make([]*postgres.Draft, len(all))
+func draftsOf(all []*drafting) []*postgres.OptimisticTx {
+	drafts := make([]*postgres.OptimisticTx, len(all))
 	for i, d := range all {
-		drafts[i] = d.Draft
+		drafts[i] = d.OptimisticTx
 	}
 	return drafts
 }
@@ -134,18 +134,18 @@ func (tx *Tx) AwaitAnswers() error {
 // Guessing reports whether this is a run of a draft that has guessed a result so far.
 func (tx *Tx) Guessing() bool { return tx.draft != nil && !tx.draft.Sure() }
 
-// Drafted reports whether this is a run of a draft.
-func (tx *Tx) Drafted() bool { return tx.draft != nil }
+// IsOptimistic reports whether this is a run of a draft.
+func (tx *Tx) IsOptimistic() bool { return tx.draft != nil }
 
-// NoDraft ends a draft, so that its member runs under the lock. Elsewhere it returns nil.
-func (tx *Tx) NoDraft() error {
+// NeedLock ends a draft, so that its member runs under the lock. Elsewhere it returns nil.
+func (tx *Tx) NeedLock() error {
 	if tx.draft == nil {
 		return nil
 	}
 	return tx.fail(errNoDraft)
 }
 
-// Uses adds a key to those of UpdateDraft. Without it the server refuses the later of two drafts, which costs time.
+// Uses adds a key to those of UpdateOptimistic. Without it the server refuses the later of two drafts, which costs time.
 func (tx *Tx) Uses(key string) {
 	if d := tx.draft; d != nil && !slices.Contains(d.used, key) {
 		d.used = append(slices.Clip(d.used), key)
@@ -189,7 +189,7 @@ func (tx *Tx) Glance(read func() error) error {
 	return read()
 }
 
-// Later is Each for a statement whose rows only the caller of UpdateDraft needs. A draft calls row after its commit, so the
+// Later is Each for a statement whose rows only the caller of UpdateOptimistic needs. A draft calls row after its commit, so the
 // statement may have any result. If the rows are lost on their way, the caller gets ErrUnknownOutcome.
 func (tx *Tx) Later(text string, args []any, row func(scan func(...any) error) error) error {
 	d := tx.draft

@@ -20,7 +20,7 @@ import (
 
 func draft(t *testing.T, db *DB, fn func(*Tx) error) {
 	t.Helper()
-	if err := db.UpdateDraft(t.Context(), nil, fn); err != nil {
+	if err := db.UpdateOptimistic(t.Context(), nil, fn); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -57,7 +57,7 @@ func TestDraftsAreSerial(t *testing.T) {
 		random := rand.New(rand.NewPCG(1, uint64(caller)))
 		all.Go(func() {
 			for range 20 {
-				if err := dbs[caller%3].UpdateDraft(t.Context(), nil, move(random.Int64N(8), random.Int64N(8), random.IntN(2) == 0)); err != nil {
+				if err := dbs[caller%3].UpdateOptimistic(t.Context(), nil, move(random.Int64N(8), random.Int64N(8), random.IntN(2) == 0)); err != nil {
 					t.Error(err)
 				}
 			}
@@ -76,7 +76,7 @@ func TestDraftsAreSerial(t *testing.T) {
 		}
 		cells[target] = saw + 1
 	}
-	if c := dbs[0].DraftCounts(); c.Committed == 0 || c.Refused == 0 {
+	if c := dbs[0].OptimisticCounts(); c.Committed == 0 || c.Refused == 0 {
 		t.Errorf("the drafts never met: %+v", c)
 	}
 }
@@ -118,7 +118,7 @@ func TestDraftChecksAnyValue(t *testing.T) {
 				&got, new([]byte), new(any), new(bool), new(string), new(float64))
 			return err
 		})
-		if c := db.DraftCounts(); got != text || c.Refused+c.Locked > 0 {
+		if c := db.OptimisticCounts(); got != text || c.Refused+c.Locked > 0 {
 			t.Fatalf("%q came back as %q: %+v", text, got, c)
 		}
 	}
@@ -134,7 +134,7 @@ func TestDraftTrustsNoOldAnswer(t *testing.T) {
 	for _, c := range []struct {
 		name string
 		run  func(context.Context, func(*Tx) error) error
-	}{{"a write", func(ctx context.Context, fn func(*Tx) error) error { return db.UpdateDraft(ctx, nil, fn) }}, {"a read", db.ViewDraft}} {
+	}{{"a write", func(ctx context.Context, fn func(*Tx) error) error { return db.UpdateOptimistic(ctx, nil, fn) }}, {"a read", db.ViewOptimistic}} {
 		for range 100 {
 			_ = c.run(t.Context(), read)
 		}
@@ -143,7 +143,7 @@ func TestDraftTrustsNoOldAnswer(t *testing.T) {
 			t.Errorf("%s saw %d, want %s: %v", c.name, n, want, err)
 		}
 	}
-	if c := db.DraftCounts(); c.Refused != 1 || c.Locked != 0 {
+	if c := db.OptimisticCounts(); c.Refused != 1 || c.Locked != 0 {
 		t.Errorf("%+v", c)
 	}
 }
@@ -188,7 +188,7 @@ func TestDraftWithoutAnswer(t *testing.T) {
 	wantNumber(t, db, 1, sqlNotes)
 
 	loseAnswer()
-	err := db.UpdateDraft(t.Context(), nil, func(tx *Tx) error {
+	err := db.UpdateOptimistic(t.Context(), nil, func(tx *Tx) error {
 		return tx.Later(`INSERT INTO notes VALUES (1) RETURNING n`, nil, func(func(...any) error) error { return nil })
 	})
 	wantSentence(t, err, ErrUnknownOutcome, "was lost")
@@ -201,10 +201,10 @@ func TestDraftMeetsAnotherStanding(t *testing.T) {
 	db := openWithNotes(t, url, Options{Heartbeat: time.Hour})
 	draft(t, db, addNote)
 	askServer(t, url, `UPDATE server_state SET damage = 'torn'`)
-	wantSentence(t, db.AcceptDraft(t.Context(), nil, addNote), ErrDamaged, "torn")
+	wantSentence(t, db.AcceptOptimistic(t.Context(), nil, addNote), ErrDamaged, "torn")
 	askServer(t, url, `UPDATE writer SET oldest = 1000, version = 1000`)
 	for range 2 {
-		wantSentence(t, db.UpdateDraft(t.Context(), nil, addNote), ErrOtherSchema, "1000")
+		wantSentence(t, db.UpdateOptimistic(t.Context(), nil, addNote), ErrOtherSchema, "1000")
 	}
 	if n := askServer(t, url, sqlNotes); n != "1" {
 		t.Errorf("%s notes", n)
@@ -228,12 +228,12 @@ func TestViewDraftIsAView(t *testing.T) {
 	}
 	for _, before := range []func(){func() {}, func() { number(t, db, `SELECT 1`) }, p.Cut} {
 		before()
-		if err := db.ViewDraft(t.Context(), read); err != nil || first != second {
+		if err := db.ViewOptimistic(t.Context(), read); err != nil || first != second {
 			t.Errorf("it saw %d and %d: %v", first, second, err)
 		}
 	}
 	askServer(t, url, `UPDATE writer SET oldest = 1000, version = 1000`)
-	wantSentence(t, db.ViewDraft(t.Context(), read), ErrOtherSchema, "1000")
+	wantSentence(t, db.ViewOptimistic(t.Context(), read), ErrOtherSchema, "1000")
 }
 
 // By its guesses alone, this loop would never end.
@@ -266,7 +266,7 @@ func TestDraftsMeetALockedTable(t *testing.T) {
 		}
 		return false
 	})
-	err := db.UpdateDraft(t.Context(), nil, addNote)
+	err := db.UpdateOptimistic(t.Context(), nil, addNote)
 	if !errors.Is(err, ErrBusy) {
 		t.Errorf("got %v, want ErrBusy", err)
 	}
@@ -286,7 +286,7 @@ func TestHalfSentDraftLosesTheLock(t *testing.T) {
 	p.SwallowWhen(func(toServer bool, data []byte) bool { return toServer && bytes.Contains(data, []byte("the end")) })
 	done := make(chan error, 1)
 	go func() {
-		done <- stalled.UpdateDraft(t.Context(), nil, func(tx *Tx) error {
+		done <- stalled.UpdateOptimistic(t.Context(), nil, func(tx *Tx) error {
 			return tx.Do(`INSERT INTO notes VALUES (length($1))`, strings.Repeat(".", 100_000)+"the end, the end")
 		})
 	}()
@@ -294,7 +294,7 @@ func TestHalfSentDraftLosesTheLock(t *testing.T) {
 		return askServer(t, url, `SELECT count(*) FROM pg_stat_activity WHERE backend_xid IS NOT NULL AND state = 'active' AND wait_event = 'ClientRead'
 			AND query_start < now() - interval '50ms'`) == "1"
 	})
-	if err := other.UpdateDraft(t.Context(), nil, addNote); err != nil {
+	if err := other.UpdateOptimistic(t.Context(), nil, addNote); err != nil {
 		t.Errorf("the other process: %v", err)
 	}
 	p.Cut()

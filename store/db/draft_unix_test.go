@@ -26,7 +26,7 @@ func TestLateDraftIsStopped(t *testing.T) {
 		t.Fatal(err)
 	}
 	flights, done := p.Flights(), make(chan error, 1)
-	go func() { done <- db.UpdateDraft(t.Context(), nil, addNote) }()
+	go func() { done <- db.UpdateOptimistic(t.Context(), nil, addNote) }()
 	testrun.Await(t, "the draft", func() bool { return p.Flights() > flights })
 	time.Sleep(100 * time.Millisecond) // the proxy does not tell when it has passed the bytes on
 	p.Cut()

@@ -8,10 +8,10 @@ import (
 	"comanda/store/db/postgres"
 )
 
-// ViewDraft is View in fewer round trips to a server: fn is run with guessed results, as by UpdateDraft, until all its
+// ViewOptimistic is View in fewer round trips to a server: fn is run with guessed results, as by UpdateOptimistic, until all its
 // reads were made. Calls that come together share those round trips and their snapshot, if no context can end them.
-func (db *DB) ViewDraft(ctx context.Context, fn func(*Tx) error) error {
-	if !db.Drafts() {
+func (db *DB) ViewOptimistic(ctx context.Context, fn func(*Tx) error) error {
+	if !db.HasOptimisticTx() {
 		return db.View(ctx, fn)
 	}
 	d := &drafting{member: &member{fn: fn}}
@@ -31,7 +31,7 @@ func (db *DB) viewDrafts(ctx context.Context, all []*drafting) {
 	err := db.View(ctx, func(tx *Tx) error {
 		tx.conn.guesses.Wary = true
 		for _, d := range all {
-			d.Draft = postgres.NewDraft(&tx.conn.guesses)
+			d.OptimisticTx = postgres.NewOptimisticTx(&tx.conn.guesses)
 		}
 		for open := slices.Clone(all); ; {
 			open = slices.DeleteFunc(open, func(d *drafting) bool {

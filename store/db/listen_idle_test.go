@@ -146,7 +146,7 @@ func TestWorkIsAnnounced(t *testing.T) {
 		"a transaction": func(db *DB) error { return db.Update(context.Background(), work) },
 		"a draft": func(db *DB) error {
 			update(t, db, housekeeping) // a session's first write is never a draft
-			return db.UpdateDraft(context.Background(), nil, work)
+			return db.UpdateOptimistic(context.Background(), nil, work)
 		},
 	} {
 		command := open(t, url, Options{MustExist: true})

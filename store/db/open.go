@@ -40,7 +40,7 @@ type DB struct {
 
 	queue    chan *member
 	standby  atomic.Pointer[member]       // see Standby
-	views    postgres.Together[*drafting] // see ViewDraft
+	views    postgres.Together[*drafting] // see ViewOptimistic
 	drafts   draftCounts
 	turn     chan struct{} // full while a goroutine is the writer
 	bell     chan struct{} // wakes commitLoop
@@ -50,7 +50,7 @@ type DB struct {
 	once     sync.Once // closes closing
 	closing  chan struct{}
 	stopped  chan struct{}
-	health   health
+	health   healthState
 	activity activity
 	onSeq    atomic.Pointer[func(int64)]
 	tight    atomic.Bool // the disk is TooFull

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/platform"
 )
 
@@ -58,27 +58,27 @@ func (db *DB) MeasureSpace() (Space, error) {
 // Tight reports whether MeasureSpace last found the disk TooFull.
 func (db *DB) Tight() bool { return db.tight.Load() }
 
-// TroubleList has the warning for a nearly full disk.
-func (s Space) TroubleList() trouble.List {
+// Problems has the warning for a nearly full disk.
+func (s Space) Problems() health.List {
 	switch {
 	case s.Used >= TooFull:
-		return trouble.List{trouble.New(trouble.DiskTooFull, "", "Percent", s.Used)}
+		return health.List{health.New(health.DiskTooFull, "", "Percent", s.Used)}
 	case s.Used >= NearlyFull:
-		return trouble.List{trouble.New(trouble.DiskNearlyFull, "", "Percent", s.Used)}
+		return health.List{health.New(health.DiskNearlyFull, "", "Percent", s.Used)}
 	case s.UsedFiles >= NearlyFull:
-		return trouble.List{trouble.New(trouble.TooManyFiles, "", "Percent", s.UsedFiles)}
+		return health.List{health.New(health.TooManyFiles, "", "Percent", s.UsedFiles)}
 	}
 	return nil
 }
 
-// Words is the sentence of TroubleList, or "".
-func (s Space) Words() string { return s.TroubleList().String() }
+// Words is the sentence of Problems, or "".
+func (s Space) Words() string { return s.Problems().String() }
 
 // FolderTroubles has the warning for a file in a folder that a cloud service syncs. It does not touch the disk.
-func (db *DB) FolderTroubles() trouble.List {
+func (db *DB) FolderTroubles() health.List {
 	service := platform.SyncedBy(filepath.Dir(db.path))
 	if service == "" || db.OnServer() {
 		return nil
 	}
-	return trouble.List{trouble.New(trouble.SyncedFolder, "", "Service", service)}
+	return health.List{health.New(health.SyncedFolder, "", "Service", service)}
 }

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"time"
 
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/wake"
 )
 
@@ -25,14 +25,14 @@ func (db *DB) WatchReach(ctx context.Context, every time.Duration) {
 	}})
 }
 
-// TroubleList has the wait that has lasted longer than limit, if there is one. A wait for a server is never Wedged: a restart
+// Problems has the wait that has lasted longer than limit, if there is one. A wait for a server is never Wedged: a restart
 // would not bring the server back, and would forget the acknowledged commits by which a failover's loss is counted.
-func (w WriterState) TroubleList(limit time.Duration) trouble.List {
+func (w WriterState) Problems(limit time.Duration) health.List {
 	switch {
 	case w.loginIsRefused:
-		return trouble.List{trouble.New(trouble.DatabaseLogin, "")}
+		return health.List{health.New(health.DatabaseLogin, "")}
 	case w.Unreached > limit:
-		return trouble.List{waitOf(trouble.DatabaseAway, w.Unreached)}
+		return health.List{waitOf(health.DatabaseAway, w.Unreached)}
 	case w.For <= limit || w.Away: // WatchReach knows whether it still is
 		return nil
 	}
@@ -40,57 +40,57 @@ func (w WriterState) TroubleList(limit time.Duration) trouble.List {
 }
 
 // wait says what the writer waits for, however briefly. It is empty while the writer is idle.
-func (w WriterState) wait() trouble.List {
-	var code trouble.Code
+func (w WriterState) wait() health.List {
+	var code health.Code
 	switch {
 	case w.Away:
-		code = trouble.WriterCutOff
+		code = health.WriterCutOff
 	case w.Doing == Locked && w.OnServer:
-		code = trouble.DatabaseHeld
+		code = health.DatabaseHeld
 	case w.Doing == Syncing && w.OnServer:
-		code = trouble.CommitUnanswered
+		code = health.CommitUnanswered
 	case w.Doing == Locked:
-		code = trouble.FileLocked
+		code = health.FileLocked
 	case w.Doing == Working:
-		code = trouble.WriterWedged
+		code = health.WriterWedged
 	case w.Doing == Syncing:
-		code = trouble.WriteUnanswered
+		code = health.WriteUnanswered
 	default:
 		return nil
 	}
-	return trouble.List{waitOf(code, w.For)}
+	return health.List{waitOf(code, w.For)}
 }
 
-func waitOf(code trouble.Code, took time.Duration) trouble.Trouble {
-	return trouble.New(code, "", "For", took.Round(time.Second))
+func waitOf(code health.Code, took time.Duration) health.Problem {
+	return health.New(code, "", "For", took.Round(time.Second))
 }
 
-// Stall is TroubleList in words; without a trouble the cause is "". wedged says that a restart may help.
+// Stall is Problems in words; without a trouble the cause is "". wedged says that a restart may help.
 //
-// Deprecated: use TroubleList.
+// Deprecated: use Problems.
 func (w WriterState) Stall(limit time.Duration) (cause, detail string, wedged bool) {
-	all := w.TroubleList(limit)
+	all := w.Problems(limit)
 	if len(all) == 0 {
 		return "", "", false
 	}
-	return all[0].Cause(), all[0].String(), all[0].Level == trouble.Wedged
+	return all[0].Cause(), all[0].String(), all[0].Level == health.Wedged
 }
 
 // Unanswered says why a read or a write has had no answer for so long.
-func (w WriterState) Unanswered(took time.Duration) trouble.List {
+func (w WriterState) Unanswered(took time.Duration) health.List {
 	switch {
 	case w.Doing != Idle:
 		return w.wait()
 	case w.OnServer:
-		return trouble.List{waitOf(trouble.DatabaseSilent, took)}
+		return health.List{waitOf(health.DatabaseSilent, took)}
 	}
-	return trouble.List{waitOf(trouble.DiskSilent, took)}
+	return health.List{waitOf(health.DiskSilent, took)}
 }
 
 // TimedOut says why a read or a write gave up after so long. Since it came back, the disk under an idle writer is not silent.
-func (w WriterState) TimedOut(within time.Duration) trouble.List {
+func (w WriterState) TimedOut(within time.Duration) health.List {
 	if w.Doing == Idle && !w.OnServer {
-		return trouble.List{trouble.New(trouble.FileBusy, "", "For", within)}
+		return health.List{health.New(health.FileBusy, "", "For", within)}
 	}
 	return w.Unanswered(within)
 }

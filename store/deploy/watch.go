@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/db"
 	"comanda/store/outbox"
 	"comanda/store/wake"
@@ -118,8 +118,8 @@ func (d *Deployment) reapply(tx *outbox.Tx) error {
 	return applyRules(tx, running)
 }
 
-// TroubleList has a notice while the running processes differ. It does not block.
-func (d *Deployment) TroubleList() trouble.List {
+// Problems has a notice while the running processes differ. It does not block.
+func (d *Deployment) Problems() health.List {
 	if d == nil {
 		return nil
 	}
@@ -127,5 +127,5 @@ func (d *Deployment) TroubleList() trouble.List {
 	if names == "" {
 		return nil
 	}
-	return trouble.List{trouble.New(trouble.VersionsDiffer, "", "Names", names)}
+	return health.List{health.New(health.VersionsDiffer, "", "Names", names)}
 }

@@ -47,7 +47,7 @@ func (c Check) of(subject string) Check {
 // running servers know of damage.
 func Examine(ctx context.Context, db *DB, machine string) ([]Check, error) {
 	outbox.GroundAsAtStart(ctx, db.outboxDB, machine)
-	checks, err := db.Doctor(ctx)
+	checks, err := db.Checks(ctx)
 	if err == nil {
 		checks = db.shareVerdict(ctx, append(checks, checkMachineID(db, machine)...))
 	}
@@ -62,9 +62,9 @@ func WhyClosed(ctx context.Context, path string, cause error) ([]Check, error) {
 	return []Check{{Code: "open", Name: "open", Level: LevelWrong, Answer: cause.Error(), Detail: "if it was a file of comanda, restore it from a backup"}}, nil
 }
 
-// Doctor checks the file, the disk under it, the clock, the leases and the invariants. It takes no write lock and removes
+// Checks checks the file, the disk under it, the clock, the leases and the invariants. It takes no write lock and removes
 // nothing. An error means that it could not go on, not that something is wrong.
-func (d *DB) Doctor(ctx context.Context) ([]Check, error) {
+func (d *DB) Checks(ctx context.Context) ([]Check, error) {
 	if d.OnServer() {
 		return d.doctorOnServer(ctx)
 	}

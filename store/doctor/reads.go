@@ -9,7 +9,7 @@ import (
 
 // checkReads has a line for each target and source at which the read before a refund fails.
 func checkReads(ctx context.Context, db *DB) (all []Check) {
-	var troubles []shop.ReadTrouble
+	var troubles []shop.ReadProblem
 	err := db.View(ctx, func(tx *Tx) (err error) {
 		troubles, err = tx.shop.ReadTroubles()
 		return err

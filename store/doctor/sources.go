@@ -21,7 +21,7 @@ func checkSources(ctx context.Context, db *DB) (all []Check) {
 			if s.ListDenied != "" { // no warning by itself, since a shop may have no use for that list
 				c.Detail = "refunds or disputes are not read: " + s.ListDenied
 			}
-			if troubles := s.TroubleList(); len(troubles) > 0 {
+			if troubles := s.Problems(); len(troubles) > 0 {
 				c.Level, c.Detail = LevelWarning, troubles[0].String()
 			}
 			all = append(all, c)

@@ -23,7 +23,7 @@ func (tx *Tx) ReceiveGoods(g till.Goods, preview bool) (Outcome, error) {
 		return p.Outcome, err
 	}
 	for i, l := range g.Lines {
-		act := till.StockAct{ID: fmt.Sprintf("%s/%d", p.Number, i+1), Kind: till.Received, Quantity: l.Quantity, Note: movementNote(p.Entry)}
+		act := till.StockAction{ID: fmt.Sprintf("%s/%d", p.Number, i+1), Kind: till.Received, Quantity: l.Quantity, Note: movementNote(p.Entry)}
 		if _, _, err := tx.stock.MoveStock(l.SKU, act, p.Who); err != nil {
 			// Not wrapped: a caller commits after a *till.Refusal, and the lines before this one are written.
 			if refusal, is := errors.AsType[*till.Refusal](err); is {
@@ -86,7 +86,7 @@ func (tx *Tx) receivedLine(asked till.GoodsLine, articles map[string]till.Articl
 	case a.Stock == nil:
 		return till.Line{}, till.Refuse(till.HasWarehouse, "", "", "your warehouse keeps the stock, so change it there")
 	}
-	move, err := till.StockAct{ID: "planned", Kind: till.Received, Quantity: asked.Quantity}.Move(a)
+	move, err := till.StockAction{ID: "planned", Kind: till.Received, Quantity: asked.Quantity}.Move(a)
 	if err != nil {
 		return till.Line{}, err
 	}

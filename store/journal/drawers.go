@@ -102,7 +102,7 @@ func (tx *Tx) moveDrawer(e *till.Entry) error {
 
 // MoveCash books a float, cash that goes in or out, or a closing. A preview tells nothing of the drawer, so
 // that the count comes first.
-func (tx *Tx) MoveCash(c till.CashAct, preview bool) (Outcome, error) {
+func (tx *Tx) MoveCash(c till.CashAction, preview bool) (Outcome, error) {
 	r := request{c.Kind, c.Request, c.Digest()}
 	p, err := tx.planUnlessRepeat(r, func() (plan, error) { return tx.planCash(c, preview) })
 	if err != nil {
@@ -118,7 +118,7 @@ func (tx *Tx) MoveCash(c till.CashAct, preview bool) (Outcome, error) {
 	return p.Outcome, err
 }
 
-func (tx *Tx) planCash(c till.CashAct, preview bool) (p plan, err error) {
+func (tx *Tx) planCash(c till.CashAction, preview bool) (p plan, err error) {
 	d, err := tx.drawer(c.Till, c.Currency)
 	if err != nil {
 		return p, err

@@ -37,9 +37,9 @@ func (tx *Tx) BookReturn(b till.Back, preview bool) (Outcome, error) {
 
 // givenBack is what a return at the till writes into its order's book. One of its fields is set.
 type givenBack struct {
-	ofSale *book.Return   // a return of a sale of the till
-	paying *shop.MoneyAct // the payment of a return that another order has already
-	part   *shop.NewPart  // a new return of another order
+	ofSale *book.Return      // a return of a sale of the till
+	paying *shop.MoneyAction // the payment of a return that another order has already
+	part   *shop.NewPart     // a new return of another order
 }
 
 // writeReturn puts a return into its order's book, where its id is its number.
@@ -153,7 +153,7 @@ func (tx *Tx) planPaying(p *plan, b till.Back) error {
 	if len(b.Lines) > 0 || b.All {
 		return till.Refuse(till.BadRequest, "", "", "a return that exists has its lines already: name none")
 	}
-	act := shop.MoneyAct{OrderID: p.OrderID, ID: plannedID, Do: book.ActPaid, Return: b.Pays, Way: book.ByCash, Who: whoAt(p.Entry), Reason: p.Note}
+	act := shop.MoneyAction{OrderID: p.OrderID, ID: plannedID, Do: book.ActPaid, Return: b.Pays, Way: book.ByCash, Who: whoAt(p.Entry), Reason: p.Note}
 	if b.Total != "" {
 		amount, err := b.Total.Money(p.Currency)
 		if err != nil {

@@ -32,5 +32,5 @@ func (tx *Tx) logChange(who, action, subject, role string) error {
 	if role == "" {
 		return tx.Log(who, action, subject, "")
 	}
-	return tx.LogAct(outbox.OperatorAct{Who: who, Action: action, Subject: subject, Detail: "role " + role, Args: outbox.Says("role", "role", role)})
+	return tx.LogAct(outbox.OperatorAction{Who: who, Action: action, Subject: subject, Detail: "role " + role, Args: outbox.Says("role", "role", role)})
 }

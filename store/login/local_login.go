@@ -139,7 +139,7 @@ func (tx *Tx) CloseLocalhost(who string) error {
 	if local.HadSecret {
 		return nil
 	}
-	return tx.LogAct(outbox.OperatorAct{Who: who, Action: "secret noted", Subject: ClosedSubject})
+	return tx.LogAct(outbox.OperatorAction{Who: who, Action: "secret noted", Subject: ClosedSubject})
 }
 
 // changeLogin runs a statement that may remove the last cashier or limited login, and returns its count of rows. Localhost then

@@ -8,8 +8,8 @@ import (
 	"comanda/store/runs"
 )
 
-// TicketAct is an operator's act on one ticket.
-type TicketAct struct {
+// TicketAction is an operator's act on one ticket.
+type TicketAction struct {
 	Do         string   // ActRetry or one of its fellows
 	SendAgain  bool     // retry: the operator has confirmed that it may go out a second time
 	Happened   bool     // resolve, settle
@@ -26,15 +26,15 @@ type TicketAct struct {
 }
 
 // FactsOf reads the facts that an act on a ticket is checked against.
-func FactsOf(tx *Tx, id int64) (outbox.ActFacts, error) {
+func FactsOf(tx *Tx, id int64) (outbox.ActionFacts, error) {
 	t, err := tx.outbox.Ticket(id)
 	if err != nil {
-		return outbox.ActFacts{}, err
+		return outbox.ActionFacts{}, err
 	}
 	return tx.factsOf(t)
 }
 
-func (tx *Tx) factsOf(t outbox.Ticket) (outbox.ActFacts, error) {
+func (tx *Tx) factsOf(t outbox.Ticket) (outbox.ActionFacts, error) {
 	var order OrderFacts
 	var step outbox.StepFacts
 	facts, err := outbox.ReadActFacts(tx.outbox, t,
@@ -48,7 +48,7 @@ func (tx *Tx) factsOf(t outbox.Ticket) (outbox.ActFacts, error) {
 }
 
 // MayAct returns the ticket if the act is allowed now, a *Conflict if it is not, and ErrNotFound.
-func (tx *Tx) MayAct(id int64, a TicketAct) (outbox.Ticket, error) {
+func (tx *Tx) MayAct(id int64, a TicketAction) (outbox.Ticket, error) {
 	t, _, err := tx.checkAct(id, a)
 	return t, err
 }
@@ -67,7 +67,7 @@ func (tx *Tx) TicketOffers(id int64) ([]string, error) {
 }
 
 // checkAct is MayAct. For an undo it also returns the act that is taken back.
-func (tx *Tx) checkAct(id int64, a TicketAct) (t outbox.Ticket, last outbox.OperatorAct, err error) {
+func (tx *Tx) checkAct(id int64, a TicketAction) (t outbox.Ticket, last outbox.OperatorAction, err error) {
 	s, err := FactsOf(tx, id)
 	t = s.Ticket
 	if err != nil {
@@ -103,7 +103,7 @@ func (tx *Tx) checkAct(id int64, a TicketAct) (t outbox.Ticket, last outbox.Oper
 
 // Act carries out an operator's act on one ticket and returns the ticket as it stands then. It returns a
 // *Conflict if the state does not allow it, or ErrNotFound.
-func (tx *Tx) Act(id int64, a TicketAct) (outbox.Ticket, error) {
+func (tx *Tx) Act(id int64, a TicketAction) (outbox.Ticket, error) {
 	t, last, err := tx.checkAct(id, a)
 	if err != nil {
 		return t, err
@@ -134,8 +134,8 @@ func (tx *Tx) Act(id int64, a TicketAct) (outbox.Ticket, error) {
 
 // retryResolved confirms nothing. A refund that the gate holds back is queued all the same, so that the gate parks it like any
 // other and releases it when the question ends. If the retry is refused for another reason, the operator's statement stands alone.
-func (tx *Tx) retryResolved(id int64, resolve TicketAct) (outbox.Ticket, error) {
-	retry := TicketAct{Do: outbox.ActRetry, Reason: resolve.Reason, Who: resolve.Who, LedgerType: resolve.LedgerType}
+func (tx *Tx) retryResolved(id int64, resolve TicketAction) (outbox.Ticket, error) {
+	retry := TicketAction{Do: outbox.ActRetry, Reason: resolve.Reason, Who: resolve.Who, LedgerType: resolve.LedgerType}
 	facts, err := FactsOf(tx, id)
 	if err != nil {
 		return outbox.Ticket{}, err
@@ -155,14 +155,14 @@ func (tx *Tx) retryResolved(id int64, resolve TicketAct) (outbox.Ticket, error) 
 }
 
 // afterAct draws an act's consequences, and returns the ticket as it stands then.
-func (tx *Tx) afterAct(t outbox.Ticket, a TicketAct) (outbox.Ticket, error) {
+func (tx *Tx) afterAct(t outbox.Ticket, a TicketAction) (outbox.Ticket, error) {
 	if err := tx.hooks.AfterAct(t, a); err != nil {
 		return t, err
 	}
 	return tx.outbox.Ticket(t.ID)
 }
 
-func (tx *Tx) logAndDo(t outbox.Ticket, a TicketAct) error {
+func (tx *Tx) logAndDo(t outbox.Ticket, a TicketAction) error {
 	code, do := tx.act(t, a)
 	if do == nil {
 		return fmt.Errorf("there is no act %q", a.Do)
@@ -186,7 +186,7 @@ func (tx *Tx) logAndDo(t outbox.Ticket, a TicketAct) error {
 }
 
 // move runs the function of an act between its hooks.
-func (tx *Tx) move(code outbox.ActCode, t outbox.Ticket, a TicketAct, do func() error) error {
+func (tx *Tx) move(code outbox.ActionCode, t outbox.Ticket, a TicketAction, do func() error) error {
 	if err := tx.hooks.BeforeMove(code, t, a); err != nil {
 		return err
 	}
@@ -197,7 +197,7 @@ func (tx *Tx) move(code outbox.ActCode, t outbox.Ticket, a TicketAct, do func() 
 }
 
 // act returns an act's code in the operator log and its function; nil for an unknown act.
-func (tx *Tx) act(t outbox.Ticket, a TicketAct) (code outbox.ActCode, do func() error) {
+func (tx *Tx) act(t outbox.Ticket, a TicketAction) (code outbox.ActionCode, do func() error) {
 	switch {
 	case a.Do == outbox.ActRetry:
 		return outbox.LogRetried, func() error { return tx.retry(t, a) }
@@ -206,7 +206,7 @@ func (tx *Tx) act(t outbox.Ticket, a TicketAct) (code outbox.ActCode, do func() 
 	case a.Do == outbox.ActDiscard, a.Do == outbox.ActSettle:
 		return outbox.LogDiscarded, func() error { return tx.discard(t, a.Reason) }
 	case a.Do == outbox.ActFail:
-		failure := outbox.Failure{Ticket: t.ID, Says: outbox.NewWhy(a.Reason, outbox.CauseNoted, "kind", "by_person", "reason", a.Reason)}
+		failure := outbox.Failure{Ticket: t.ID, Says: outbox.NewReason(a.Reason, outbox.CauseNoted, "kind", "by_person", "reason", a.Reason)}
 		return outbox.LogFailed, func() error { return tx.hooks.Fail(failure) }
 	case a.Do == outbox.ActResolve && a.Happened:
 		return outbox.LogHappened, func() error { return outbox.DoneByHand(tx.outbox, t.ID, a.LedgerType) }
@@ -216,7 +216,7 @@ func (tx *Tx) act(t outbox.Ticket, a TicketAct) (code outbox.ActCode, do func() 
 	return "", nil
 }
 
-func (tx *Tx) retry(t outbox.Ticket, a TicketAct) error {
+func (tx *Tx) retry(t outbox.Ticket, a TicketAction) error {
 	if t.LookupsAreSpent() {
 		return outbox.RetryLookup(tx.outbox, t)
 	}
@@ -234,8 +234,8 @@ func (tx *Tx) resolveAsNotHappened(t outbox.Ticket, reason string) error {
 }
 
 // WhyDiscarded has a person's own words as its detail.
-func WhyDiscarded(reason string) outbox.Why {
-	return outbox.NewWhy(reason, outbox.CauseDiscarded, "reason", reason)
+func WhyDiscarded(reason string) outbox.Reason {
+	return outbox.NewReason(reason, outbox.CauseDiscarded, "reason", reason)
 }
 
 // discard notes a send that is in doubt, which only a ticket of an own effect can have here. The doubt stays
@@ -253,7 +253,7 @@ func (tx *Tx) discard(t outbox.Ticket, reason string) error {
 
 // resend adds the copy of a done ticket, unless the same resend has done so before. The refusals of AddTicket are for new
 // promises, and do not apply to one that this outbox has carried out before.
-func (tx *Tx) resend(t outbox.Ticket, a TicketAct) error {
+func (tx *Tx) resend(t outbox.Ticket, a TicketAction) error {
 	copyID, err := tx.outbox.ResentAs(t, a.ResendID)
 	if err != nil {
 		return err

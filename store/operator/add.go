@@ -5,7 +5,7 @@ import "comanda/store/outbox"
 // AddTicket puts an operator's ticket on the rail unless its key is taken, and returns the ticket that has the key.
 // Of a ticket that was pruned, that is no more than its remains: see [outbox.PrunedByKey].
 func (tx *Tx) AddTicket(n outbox.NewTicket, who string) (t outbox.Ticket, added bool, err error) {
-	if err := tx.sql.NoDraft(); err != nil {
+	if err := tx.sql.NeedLock(); err != nil {
 		return t, false, err
 	}
 	added, err = tx.PutTicket(&t, n, who)

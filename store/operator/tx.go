@@ -29,24 +29,24 @@ type Hooks interface {
 	// Facts reads what a ticket's order says against an act.
 	Facts(outbox.Ticket) (OrderFacts, error)
 	// Check has the last word on an act. conflict is nil if the facts allow it, and its reason may be extended.
-	Check(t outbox.Ticket, a TicketAct, conflict *outbox.Conflict) error
+	Check(t outbox.Ticket, a TicketAction, conflict *outbox.Conflict) error
 	// IsOfRule is outbox.OfRule for one ticket.
 	IsOfRule(outbox.Ticket) bool
 	// ChangedSince reports a change of an aggregate after which no act may be undone.
 	ChangedSince(aggregateID string, seq int64) (bool, error)
 
 	// BeforeMove and AfterMove surround the change of a ticket's state. The act is logged already, with this code.
-	BeforeMove(code outbox.ActCode, t outbox.Ticket, a TicketAct) error
-	AfterMove(code outbox.ActCode, t outbox.Ticket) error
+	BeforeMove(code outbox.ActionCode, t outbox.Ticket, a TicketAction) error
+	AfterMove(code outbox.ActionCode, t outbox.Ticket) error
 	// Fail records that a refund has failed at its gateway. No other ticket allows that act.
 	Fail(outbox.Failure) error
 	// BeforeResend returns the tickets for which the copy must wait.
 	BeforeResend(outbox.Ticket) ([]int64, error)
 	// AfterAct ends every act.
-	AfterAct(outbox.Ticket, TicketAct) error
+	AfterAct(outbox.Ticket, TicketAction) error
 }
 
-// OrderFacts are the fields of outbox.ActFacts that only a shop knows.
+// OrderFacts are the fields of outbox.ActionFacts that only a shop knows.
 type OrderFacts struct {
 	Gate      outbox.GateFacts
 	TakenBack bool

@@ -29,7 +29,7 @@ func MovedOn(tx *Tx, aggregateID string, seq, at int64) (bool, error) {
 }
 
 // actToUndo returns a ticket's last act, and whether neither the ticket nor its aggregate has moved on since.
-func (tx *Tx) actToUndo(s outbox.ActFacts, seen string) (last outbox.OperatorAct, undoable bool, err error) {
+func (tx *Tx) actToUndo(s outbox.ActionFacts, seen string) (last outbox.OperatorAction, undoable bool, err error) {
 	last, err = outbox.LastOnTicket(tx.outbox, s.Ticket.ID)
 	if err != nil {
 		return last, false, err
@@ -48,8 +48,8 @@ func (tx *Tx) actToUndo(s outbox.ActFacts, seen string) (last outbox.OperatorAct
 	return last, !moved && !pruned && !isDismissed, err
 }
 
-func (tx *Tx) undo(t outbox.Ticket, last outbox.OperatorAct, a TicketAct) error {
-	line := outbox.OperatorAct{Who: a.Who, Code: outbox.LogUndone, Subject: outbox.TicketSubject(t.ID), Detail: "was " + t.Status, Args: outbox.Says("was", "status", t.Status)}
+func (tx *Tx) undo(t outbox.Ticket, last outbox.OperatorAction, a TicketAction) error {
+	line := outbox.OperatorAction{Who: a.Who, Code: outbox.LogUndone, Subject: outbox.TicketSubject(t.ID), Detail: "was " + t.Status, Args: outbox.Says("was", "status", t.Status)}
 	if err := tx.outbox.LogAct(line); err != nil {
 		return err
 	}
@@ -64,7 +64,7 @@ const sqlOvertaken = `UPDATE outbox SET ` + outbox.SetOvertaken + ` WHERE id = $
 	AND (outbox.left_place > 0 AND +effect_type IN (SELECT effect_type FROM ordered_types) OR $3 AND ` + outbox.OfRule + `))`
 
 // putBack gives a ticket the state and the place in line that it had before its last act.
-func (tx *Tx) putBack(t outbox.Ticket, last outbox.OperatorAct) error {
+func (tx *Tx) putBack(t outbox.Ticket, last outbox.OperatorAction) error {
 	if err := outbox.Undo(tx.outbox, t, last); err != nil {
 		return err
 	}

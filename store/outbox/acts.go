@@ -42,13 +42,13 @@ func (r Remarks) String() (s string) {
 }
 
 // LogOnTicket logs an act with the state in which it found the ticket, which the act wipes from the ticket itself.
-func LogOnTicket(tx *Tx, who string, code ActCode, was Ticket, r Remarks) error {
+func LogOnTicket(tx *Tx, who string, code ActionCode, was Ticket, r Remarks) error {
 	return tx.LogAct(lineOnTicket(who, code, was, r))
 }
 
-func lineOnTicket(who string, code ActCode, was Ticket, r Remarks) OperatorAct {
+func lineOnTicket(who string, code ActionCode, was Ticket, r Remarks) OperatorAction {
 	detail := wasSentence(was.Status, was.Detail)
-	return OperatorAct{Who: who, Code: code, Subject: TicketSubject(was.ID), Detail: detail + r.String(),
+	return OperatorAction{Who: who, Code: code, Subject: TicketSubject(was.ID), Detail: detail + r.String(),
 		Args: r.Places(Says("was", "status", was.Status), detail), Confirmed: r.SendAgain, WasStatus: was.Status, WasWhy: was.Why()}
 }
 
@@ -75,7 +75,7 @@ func (r Remarks) Places(args Args, before string) Args {
 const sqlActsOnTicket = `SELECT ` + ActColumns + ` FROM operator_log WHERE subject = $1 AND ` + IsOnTicket + ` ORDER BY id DESC LIMIT 1`
 
 // LastOnTicket returns the newest line of the operator log about a ticket, or an empty one.
-func LastOnTicket(tx *Tx, ticket int64) (OperatorAct, error) {
+func LastOnTicket(tx *Tx, ticket int64) (OperatorAction, error) {
 	last, _, err := db.First(tx.sql, sqlActsOnTicket, []any{TicketSubject(ticket)}, ScanAct)
 	return last, err
 }
@@ -172,7 +172,7 @@ const (
 )
 
 // endByPerson takes nil as the time of a ticket that has not ended.
-func (tx *Tx) endByPerson(text string, t Ticket, endedAt any, why Why) error {
+func (tx *Tx) endByPerson(text string, t Ticket, endedAt any, why Reason) error {
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return err
@@ -182,16 +182,16 @@ func (tx *Tx) endByPerson(text string, t Ticket, endedAt any, why Why) error {
 }
 
 // Discard ends a ticket that is no longer wanted.
-func Discard(tx *Tx, t Ticket, why Why) error { return tx.endByPerson(sqlDiscard, t, tx.now, why) }
+func Discard(tx *Tx, t Ticket, why Reason) error { return tx.endByPerson(sqlDiscard, t, tx.now, why) }
 
 // WhyGivenUp is the cause of a ticket that is discarded while a send of it is in doubt.
-func WhyGivenUp(reason string) Why {
-	return NewWhy("given up, and it may have happened: "+reason, CauseGivenUp, "reason", reason)
+func WhyGivenUp(reason string) Reason {
+	return NewReason("given up, and it may have happened: "+reason, CauseGivenUp, "reason", reason)
 }
 
 // DidNotHappen makes a ticket dead by a person's word.
 func DidNotHappen(tx *Tx, t Ticket, reason string) error {
-	return tx.endByPerson(sqlDidNotHappen, t, tx.now, NewWhy("it did not happen: "+reason, CauseDidNotHappen, "reason", reason))
+	return tx.endByPerson(sqlDidNotHappen, t, tx.now, NewReason("it did not happen: "+reason, CauseDidNotHappen, "reason", reason))
 }
 
 // Remember would take the success of a dead ticket for one that came too late.

@@ -7,12 +7,12 @@ import (
 )
 
 // everyFacts returns each state that a ticket can be in, as acts see it.
-func everyFacts() (all []ActFacts) {
+func everyFacts() (all []ActionFacts) {
 	gates := []GateFacts{{}, {Refuses: true}, {Refuses: true, Beyond: true}, {Refuses: true, Beyond: true, Waits: true}, {Refuses: true, Deaf: true}}
 	for _, status := range anyState {
-		sends := []ActFacts{{effect: EffectUntaken}, {effect: EffectFailed}, {effect: EffectInDoubt, Unknown: true}, {effect: EffectInDoubt, Unknown: true, keySpent: true}}
+		sends := []ActionFacts{{effect: EffectUntaken}, {effect: EffectFailed}, {effect: EffectInDoubt, Unknown: true}, {effect: EffectInDoubt, Unknown: true, keySpent: true}}
 		if slices.Contains([]string{StatusPending, StatusProcessing, StatusReview}, status) {
-			sends = append(sends, ActFacts{effect: EffectPending, Unknown: true, Ticket: Ticket{AcceptedAt: new(int64)}})
+			sends = append(sends, ActionFacts{effect: EffectPending, Unknown: true, Ticket: Ticket{AcceptedAt: new(int64)}})
 		}
 		for _, f := range sends {
 			f.Ticket.Status = status

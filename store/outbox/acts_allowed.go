@@ -14,8 +14,8 @@ type Wish struct {
 	Seen      string // the ticket's Version as the person saw it; "" accepts any
 }
 
-// ActFacts are the facts that an act is checked against.
-type ActFacts struct {
+// ActionFacts are the facts that an act is checked against.
+type ActionFacts struct {
 	Ticket   Ticket
 	Unknown  bool // a send of it may have had its effect
 	InLedger bool
@@ -25,8 +25,8 @@ type ActFacts struct {
 	simulated bool // its ledger row is of an effect in this file
 	keySpent  bool // a send of its own is in doubt, and the target only repeats its answer to that key
 
-	isUnclearStep bool      // a retry would repeat its request, to read the response again
-	againstRepeat Objection // of such a step
+	isUnclearStep bool    // a retry would repeat its request, to read the response again
+	againstRepeat Refusal // of such a step
 
 	// The layer above fills in the rest.
 	TakenBack bool // it is a line of an order that is being taken back
@@ -56,8 +56,8 @@ const sqlSpentInDoubt = `SELECT ` + isLastingAnswer + ` OR final = 1 AND outcome
 	WHERE ticket_id = $1 AND ` + IsUnknown + ` AND NOT ` + IsPresumed + ` ORDER BY id DESC LIMIT 1`
 
 // ReadActFacts reads what the outbox knows of a ticket. The caller's own reads share its round trips.
-func ReadActFacts(tx *Tx, t Ticket, more ...func() error) (ActFacts, error) {
-	f := ActFacts{Ticket: t}
+func ReadActFacts(tx *Tx, t Ticket, more ...func() error) (ActionFacts, error) {
+	f := ActionFacts{Ticket: t}
 	reads := []func() error{
 		func() (err error) { f.Unknown, err = tx.MayHaveHappened(t); return err },
 		func() (err error) { f.delivery, err = tx.DeliveryOf(t); return err },
@@ -90,7 +90,7 @@ func (tx *Tx) MayHaveHappened(t Ticket) (bool, error) {
 }
 
 // Object returns the reason why an act is refused, or nil.
-func (f ActFacts) Object(w Wish) *Conflict {
+func (f ActionFacts) Object(w Wish) *Conflict {
 	o, state := f.against(w)
 	if o == "" {
 		return nil
@@ -106,7 +106,7 @@ func (f ActFacts) Object(w Wish) *Conflict {
 }
 
 // against returns the objection to an act, or "".
-func (f ActFacts) against(w Wish) (o Objection, state string) {
+func (f ActionFacts) against(w Wish) (o Refusal, state string) {
 	state = f.Ticket.Status
 	if w.Do == ActUndo {
 		return f.againstUndo(), state
@@ -162,18 +162,18 @@ func (f ActFacts) against(w Wish) (o Objection, state string) {
 	return f.againstResolve(), state
 }
 
-func (f ActFacts) isOwn() bool { return IsOwnEffect(f.Ticket.EffectType) }
+func (f ActionFacts) isOwn() bool { return IsOwnEffect(f.Ticket.EffectType) }
 
 // isGivenUpAfterPause reports whether only the send under way keeps a ticket from being discarded. One that hangs is nearly
 // always being sent, unless its target is paused.
-func (f ActFacts) isGivenUpAfterPause() bool {
+func (f ActionFacts) isGivenUpAfterPause() bool {
 	unconfirmed := f.Ticket.AcceptedAt == nil && !f.InLedger
 	return f.Ticket.Status == StatusProcessing && f.isOwn() && unconfirmed
 }
 
 // hasChanged reports whether the ticket is another than the person saw. Further tries don't count against giving up an own
 // effect's ticket, or one that is retried every few seconds would always change while the reason is typed.
-func (f ActFacts) hasChanged(w Wish) bool {
+func (f ActionFacts) hasChanged(w Wish) bool {
 	if w.Seen == "" || w.Seen == f.Ticket.Version() {
 		return false
 	}
@@ -183,7 +183,7 @@ func (f ActFacts) hasChanged(w Wish) bool {
 }
 
 // againstResend keeps refunds and stock from moving twice.
-func (f ActFacts) againstResend() Objection {
+func (f ActionFacts) againstResend() Refusal {
 	switch {
 	case !f.isOwn():
 		return notOwn
@@ -197,7 +197,7 @@ func (f ActFacts) againstResend() Objection {
 	return ""
 }
 
-func (f ActFacts) againstUndo() Objection {
+func (f ActionFacts) againstUndo() Refusal {
 	if !f.Undoable || f.Step.IsStep { // its run has gone on from the act
 		return pastUndoing
 	}
@@ -205,7 +205,7 @@ func (f ActFacts) againstUndo() Objection {
 }
 
 // happened returns the objection for a ticket whose effect is in the ledger.
-func (f ActFacts) happened() Objection {
+func (f ActionFacts) happened() Refusal {
 	if f.mayResolve() {
 		return didHappen
 	}
@@ -213,7 +213,7 @@ func (f ActFacts) happened() Objection {
 }
 
 // againstRetry refuses a confirmation that could not be carried out, and a retry that lacks one.
-func (f ActFacts) againstRetry(w Wish) Objection {
+func (f ActionFacts) againstRetry(w Wish) Refusal {
 	if f.delivery == AtLeastOnce {
 		return f.againstRetryAtLeastOnce(w)
 	}
@@ -240,7 +240,7 @@ func (f ActFacts) againstRetry(w Wish) Objection {
 
 // againstRetryAtLeastOnce asks nothing about earlier sends, since another does no harm. The gate still holds back what a
 // rule has made of an order that is held or cancelled.
-func (f ActFacts) againstRetryAtLeastOnce(w Wish) Objection {
+func (f ActionFacts) againstRetryAtLeastOnce(w Wish) Refusal {
 	isStopped := f.Gate.Refuses && f.Ticket.Status != StatusPending
 	switch {
 	case f.Gate.Deaf:
@@ -252,7 +252,7 @@ func (f ActFacts) againstRetryAtLeastOnce(w Wish) Objection {
 }
 
 // barredByGate returns the objection to a retry that no confirmation lets go. Its advice depends on how the ticket can be ended.
-func (f ActFacts) barredByGate() Objection {
+func (f ActionFacts) barredByGate() Refusal {
 	switch {
 	case f.Unknown && f.mayResolve(): // only then can its rest be sent
 		return resolveFirst
@@ -270,7 +270,7 @@ func (f ActFacts) barredByGate() Objection {
 	return orderUnreadable
 }
 
-func (f ActFacts) needsConfirmation() Objection {
+func (f ActionFacts) needsConfirmation() Refusal {
 	switch {
 	case f.Gate.Refuses && f.Ticket.Status != StatusPending:
 		return HasQuestion
@@ -285,11 +285,11 @@ func (f ActFacts) needsConfirmation() Objection {
 }
 
 // Failed reports whether the ticket is in review because its effect has failed at the target.
-func (f ActFacts) Failed() bool {
+func (f ActionFacts) Failed() bool {
 	return f.Ticket.Status == StatusReview && f.effect == EffectFailed
 }
 
-func (f ActFacts) againstFail() Objection {
+func (f ActionFacts) againstFail() Refusal {
 	if f.Failed() { // hasFailed advises a retry, so an objection to that comes first
 		toRetry, _ := f.against(Wish{Do: ActRetry, SendAgain: true})
 		return cmp.Or(toRetry, hasFailed)
@@ -304,7 +304,7 @@ func (f ActFacts) againstFail() Objection {
 
 // againstSettle refuses a ticket that the target may yet carry out: paid by hand, or given up and refunded anew, it would
 // happen twice.
-func (f ActFacts) againstSettle(w Wish) Objection {
+func (f ActionFacts) againstSettle(w Wish) Refusal {
 	switch {
 	case f.Ticket.Status == StatusPending: // onItsWay advises a discard, so an objection to that comes first
 		return cmp.Or(f.againstDiscard(), onItsWay)
@@ -317,7 +317,7 @@ func (f ActFacts) againstSettle(w Wish) Objection {
 }
 
 // againstDiscard lets a person give up an own effect whose outcome is unknown. For money and stock the outcome must be stated.
-func (f ActFacts) againstDiscard() Objection {
+func (f ActionFacts) againstDiscard() Refusal {
 	switch {
 	case f.delivery == AtLeastOnce:
 		return ""
@@ -335,7 +335,7 @@ func (f ActFacts) againstDiscard() Objection {
 	return ""
 }
 
-func (f ActFacts) againstResolve() Objection {
+func (f ActionFacts) againstResolve() Refusal {
 	switch {
 	case f.mayResolve():
 		return ""
@@ -348,14 +348,14 @@ func (f ActFacts) againstResolve() Objection {
 }
 
 // mayResolve reports whether a person may state the ticket's outcome.
-func (f ActFacts) mayResolve() bool {
+func (f ActionFacts) mayResolve() bool {
 	deadInDoubt := f.Ticket.Status == StatusDead && (f.Unknown || f.InLedger)
 	stepInDoubt := f.Step.IsStep && f.Ticket.Status == StatusPending && f.Unknown // it can't be discarded in any other way
 	return f.Ticket.Status == StatusReview || f.Ticket.AcceptedAt != nil || deadInDoubt || stepInDoubt
 }
 
 // Offers lists the acts that a person can take on the ticket now, with the right answer or confirmation.
-func (f ActFacts) Offers() (acts []string) {
+func (f ActionFacts) Offers() (acts []string) {
 	for _, do := range []string{ActRetry, ActDiscard, ActResolve, ActSettle, ActFail, ActResend} {
 		// At-least-once never asks what happened. The acts stay allowed, for scripts that are older than the effect's mode.
 		statesOutcome := do == ActResolve || do == ActSettle

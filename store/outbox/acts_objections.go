@@ -8,64 +8,64 @@ import (
 // Conflict is the reason why an operator's act is refused: the ticket's state, or a word for more than that.
 type Conflict struct {
 	State     string
-	Objection Objection
+	Objection Refusal
 	Why       string // its sentence
 }
 
-// Objection is one reason for which an act is refused: a key for translations.
-type Objection string
+// Refusal is one reason for which an act is refused: a key for translations.
+type Refusal string
 
 // The objections.
 const (
-	alreadyDone      Objection = "done"
-	alreadyDiscarded Objection = "discarded"
-	beingCarried     Objection = "in_hand"
-	pauseFirst       Objection = "pause_first"    // against a discard
-	didHappen        Objection = "happened"       // a person may say so
-	willBeDone       Objection = "happened_alone" // the relay will
-	beingTakenBack   Objection = "taken_back"
-	underReview      Objection = "review"  // against a retry
-	unclearSend      Objection = "unknown" // against a retry
-	findingOut       Objection = "finding_out"
-	stillPending     Objection = "at_target"
-	hasFailed        Objection = "failed"
-	resolveFirst     Objection = "resolve_first"
-	resolveIt        Objection = "resolve"
-	nothingOpen      Objection = "nothing_open"
-	notConfirmed     Objection = "not_confirmed" // against a later failure
-	moreThanPaid     Objection = "more_than_paid"
-	awaitsOther      Objection = "awaits_other"   // against a retry
-	HasQuestion      Objection = "question"       // against a retry
-	notSentAgain     Objection = "not_sent_again" // against a confirmation
-	keyIsSpent       Objection = "key_spent"      // against a retry
-	orderUnreadable  Objection = "unreadable"     // against a retry
-	onItsWay         Objection = "on_its_way"     // against settling
-	noGateway        Objection = "no_gateway"     // against a retry
-	pastUndoing      Objection = "past_undoing"
-	changedSince     Objection = "changed" // since the operator saw it
-	doneAndOwn       Objection = "done_own"
-	beingRetried     Objection = "being_retried"         // against resolving
-	parkedBeyond     Objection = "more_than_paid_review" // against a retry
-	notOwn           Objection = "not_own"               // against a resend
-	notDone          Objection = "not_done"              // against a resend
-	calledOff        Objection = "called_off"            // against a resend
-	resentAndPruned  Objection = "resent"
-	copyKeyTaken     Objection = "key_taken"    // against a resend
-	stepIsStopped    Objection = "step_stopped" // against a retry
-	stepWasRefused   Objection = "step_refused" // against a retry
-	stepNotResent    Objection = "step_resend"  // against a resend
+	alreadyDone      Refusal = "done"
+	alreadyDiscarded Refusal = "discarded"
+	beingCarried     Refusal = "in_hand"
+	pauseFirst       Refusal = "pause_first"    // against a discard
+	didHappen        Refusal = "happened"       // a person may say so
+	willBeDone       Refusal = "happened_alone" // the relay will
+	beingTakenBack   Refusal = "taken_back"
+	underReview      Refusal = "review"  // against a retry
+	unclearSend      Refusal = "unknown" // against a retry
+	findingOut       Refusal = "finding_out"
+	stillPending     Refusal = "at_target"
+	hasFailed        Refusal = "failed"
+	resolveFirst     Refusal = "resolve_first"
+	resolveIt        Refusal = "resolve"
+	nothingOpen      Refusal = "nothing_open"
+	notConfirmed     Refusal = "not_confirmed" // against a later failure
+	moreThanPaid     Refusal = "more_than_paid"
+	awaitsOther      Refusal = "awaits_other"   // against a retry
+	HasQuestion      Refusal = "question"       // against a retry
+	notSentAgain     Refusal = "not_sent_again" // against a confirmation
+	keyIsSpent       Refusal = "key_spent"      // against a retry
+	orderUnreadable  Refusal = "unreadable"     // against a retry
+	onItsWay         Refusal = "on_its_way"     // against settling
+	noGateway        Refusal = "no_gateway"     // against a retry
+	pastUndoing      Refusal = "past_undoing"
+	changedSince     Refusal = "changed" // since the operator saw it
+	doneAndOwn       Refusal = "done_own"
+	beingRetried     Refusal = "being_retried"         // against resolving
+	parkedBeyond     Refusal = "more_than_paid_review" // against a retry
+	notOwn           Refusal = "not_own"               // against a resend
+	notDone          Refusal = "not_done"              // against a resend
+	calledOff        Refusal = "called_off"            // against a resend
+	resentAndPruned  Refusal = "resent"
+	copyKeyTaken     Refusal = "key_taken"    // against a resend
+	stepIsStopped    Refusal = "step_stopped" // against a retry
+	stepWasRefused   Refusal = "step_refused" // against a retry
+	stepNotResent    Refusal = "step_resend"  // against a resend
 
 	// Against the retry of a step whose response was not understood.
-	repeatTooLate      Objection = "repeat_too_late"
-	repeatAfterRestore Objection = "repeat_after_restore"
-	repeatElsewhere    Objection = "repeat_elsewhere"
-	keysIgnored        Objection = "keys_ignored"
-	runIsOvertaken     Objection = "run_overtaken"
-	noReceipt          Objection = "no_receipt"
+	repeatTooLate      Refusal = "repeat_too_late"
+	repeatAfterRestore Refusal = "repeat_after_restore"
+	repeatElsewhere    Refusal = "repeat_elsewhere"
+	keysIgnored        Refusal = "keys_ignored"
+	runIsOvertaken     Refusal = "run_overtaken"
+	noReceipt          Refusal = "no_receipt"
 )
 
 // sentences say each objection of a ticket. A step that one names is allowed wherever it is given (TestAdviceCanBeFollowed).
-var sentences = map[Objection]string{
+var sentences = map[Refusal]string{
 	alreadyDone:      "is done, and a done ticket is never run again",
 	alreadyDiscarded: "was discarded, and stays so",
 	beingCarried:     "is being carried out; look again when that has ended",
@@ -117,12 +117,12 @@ var sentences = map[Objection]string{
 }
 
 // AsksToResolve reports whether the ticket has to be resolved instead.
-func (o Objection) AsksToResolve() bool {
-	return slices.Contains([]Objection{resolveFirst, resolveIt, didHappen, notSentAgain, keyIsSpent,
+func (o Refusal) AsksToResolve() bool {
+	return slices.Contains([]Refusal{resolveFirst, resolveIt, didHappen, notSentAgain, keyIsSpent,
 		repeatTooLate, repeatAfterRestore, repeatElsewhere, keysIgnored}, o)
 }
 
-// Objections are all that there are, by their word.
-func Objections() []Objection { return slices.Sorted(maps.Keys(sentences)) }
+// Refusals are all that there are, by their word.
+func Refusals() []Refusal { return slices.Sorted(maps.Keys(sentences)) }
 
 func (c *Conflict) Error() string { return c.Why }

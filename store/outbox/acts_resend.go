@@ -30,7 +30,7 @@ func keyOfCopy(t Ticket, resendID string) string {
 
 // CopyOf is the ticket that a resend adds. t must have its payload.
 func CopyOf(t Ticket, resendID string) NewTicket {
-	return NewTicket{OrderID: t.AggregateID, EffectType: t.EffectType, Payload: t.Payload, Key: keyOfCopy(t, resendID)}
+	return NewTicket{AggregateID: t.AggregateID, EffectType: t.EffectType, Payload: t.Payload, Key: keyOfCopy(t, resendID)}
 }
 
 // LogResend logs a resend with its id, by which a repeat is known.
@@ -44,7 +44,7 @@ func LogResend(tx *Tx, who string, t Ticket, resendID, reason string) error {
 // if the copy was pruned, or if its key belongs to a ticket that is no copy. Only the operator log tells those two apart.
 func (tx *Tx) ResentAs(t Ticket, resendID string) (int64, error) {
 	key := keyOfCopy(t, resendID)
-	var resends []OperatorAct
+	var resends []OperatorAction
 	var holders []Ticket
 	var remembered, pruned bool
 	err := tx.Together(
@@ -55,8 +55,8 @@ func (tx *Tx) ResentAs(t Ticket, resendID string) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	made := slices.ContainsFunc(resends, func(a OperatorAct) bool { return a.Args.Get(argResendID) == cmp.Or(resendID, firstResend) })
-	var objection Objection
+	made := slices.ContainsFunc(resends, func(a OperatorAction) bool { return a.Args.Get(argResendID) == cmp.Or(resendID, firstResend) })
+	var objection Refusal
 	switch {
 	case made && len(holders) > 0:
 		return holders[0].ID, nil

@@ -5,13 +5,13 @@ import "strings"
 // An undo never sends anything: it puts a ticket back among those that need a person.
 
 // leftBy maps the acts that can be undone to the state that they leave a ticket in.
-var leftBy = map[ActCode]string{LogRetried: StatusPending, LogDiscarded: StatusDiscarded, LogDoneByHand: StatusDone}
+var leftBy = map[ActionCode]string{LogRetried: StatusPending, LogDiscarded: StatusDiscarded, LogDoneByHand: StatusDone}
 
 // CanBeUndone reports whether there is an undo for acts of a kind.
-func CanBeUndone(code ActCode) bool { return leftBy[code] != "" }
+func CanBeUndone(code ActionCode) bool { return leftBy[code] != "" }
 
 // MayUndo reports whether a ticket is still as its last act has left it. seen is the Version that the act returned.
-func (f ActFacts) MayUndo(last OperatorAct, seen string) bool {
+func (f ActionFacts) MayUndo(last OperatorAction, seen string) bool {
 	t := f.Ticket
 	untouched := seen == t.Version() && t.ClaimedSeq <= last.Seq && leftBy[last.Code] == t.Status
 	if !untouched || f.TakenBack {
@@ -36,13 +36,13 @@ const (
 )
 
 // Undo gives a ticket the state and the cause that it had before its last act. One that was pending becomes dead.
-func Undo(tx *Tx, t Ticket, last OperatorAct) error {
+func Undo(tx *Tx, t Ticket, last OperatorAction) error {
 	if _, err := tx.sql.Exec(SQLUnledger, t.ID); err != nil {
 		return err
 	}
 	switch last.WasStatus {
 	case StatusPending:
-		why := NewWhy("a person discarded it and undid that: retry it to have it go out", CauseDiscardUndone)
+		why := NewReason("a person discarded it and undid that: retry it to have it go out", CauseDiscardUndone)
 		return tx.endByPerson(sqlUndoToDead, t, tx.now, why)
 	case StatusDead:
 		return tx.endByPerson(sqlUndoToDead, t, tx.now, last.whyBefore())
@@ -52,7 +52,7 @@ func Undo(tx *Tx, t Ticket, last OperatorAct) error {
 
 // whyBefore is the detail and the cause that an act has found. Schema step 53 gave an older line no arguments, so the
 // warnings of such a line are read from its sentence, as the step reads those of a ticket.
-func (a OperatorAct) whyBefore() Why {
+func (a OperatorAction) whyBefore() Reason {
 	why := a.WasWhy
 	if a.Args != "" {
 		return why

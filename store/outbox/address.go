@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// Address is how a target's URL is stored and compared: its query, and its path if Veil calls that secret, are replaced by
+// Address is how a target's URL is stored and compared: its query, and its path if Redact calls that secret, are replaced by
 // digests. An address that has this form already stays as it is.
 func Address(target, raw string) string {
 	address := withQueryDigest(raw)
@@ -58,12 +58,12 @@ var (
 // shortestSecret is how long a segment of a path must be to be looked for on its own. Shorter ones would blank out numbers.
 const shortestSecret = 8
 
-// Veil writes /… for the secret paths in a text about an effect: in the effect's address, in others at its host, and where
+// Redact writes /… for the secret paths in a text about an effect: in the effect's address, in others at its host, and where
 // an answer repeats the path. effect is a target's name or a ticket's type, and address is "" if it is not known.
 //
 // The path of a shop's own effect is always secret, since that of a chat or a workflow is its only key. That of a refund or a
 // warehouse is secret if it names a hook, or has more than plain words.
-func Veil(effect, address, text string) string {
+func Redact(effect, address, text string) string {
 	if text == "" {
 		return ""
 	}

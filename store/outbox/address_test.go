@@ -49,13 +49,13 @@ func TestVeil(t *testing.T) {
 		{"issue_refund", "https://a.example/x/9fK2", "moved to https://b.example/x/9fK2", "moved to https://b.example/…"},
 		{"issue_refund", "https://a.example/v1", "see https://docs.example/e/Ab12", "see https://docs.example/e/Ab12"},
 	} {
-		if got := Veil(c[0], c[1], c[2]); got != c[3] || Veil(c[0], c[1], got) != got {
-			t.Errorf("%q: %q, and then %q", c[:3], got, Veil(c[0], c[1], got))
+		if got := Redact(c[0], c[1], c[2]); got != c[3] || Redact(c[0], c[1], got) != got {
+			t.Errorf("%q: %q, and then %q", c[:3], got, Redact(c[0], c[1], got))
 		}
 	}
 	for _, public := range []string{"https://api.stripe.com/v1/refunds", "https://s.example/admin/api/2025-01/graphql.json?…0a1b2c3d",
 		"https://s.example/wp-json/wc/v3/orders/{order}/refunds", "https://a.example/v71/payments/%7Bpayment%7D/refunds", SeveralGateways} {
-		if got := Veil("refund.a", public, public); got != public {
+		if got := Redact("refund.a", public, public); got != public {
 			t.Errorf("a vendor's address became %s, which changes old receipts", got)
 		}
 	}

@@ -60,12 +60,12 @@ func TestPersonsActsOnUnadmittedTicket(t *testing.T) {
 			return fn(tx, ticket)
 		})
 	}
-	var before outbox.OperatorAct
+	var before outbox.OperatorAction
 	act(func(tx *outbox.Tx, ticket outbox.Ticket) error {
 		if ticket.Cause.Code != outbox.CauseNotAdmitted || !strings.Contains(ticket.Cause.Args.Get("error"), `"lines_pkey"`) {
 			t.Errorf("its cause is %v", ticket.Cause)
 		}
-		before = outbox.OperatorAct{WasStatus: ticket.Status, WasWhy: outbox.Why{Detail: ticket.Detail, Cause: ticket.Cause}}
+		before = outbox.OperatorAction{WasStatus: ticket.Status, WasWhy: outbox.Reason{Detail: ticket.Detail, Cause: ticket.Cause}}
 		noError(t, outbox.KeepPlace(tx, ticket.ID))
 		return outbox.Discard(tx, ticket, outbox.Plainly("too long"))
 	})

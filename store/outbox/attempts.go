@@ -14,21 +14,21 @@ type Begin struct {
 	Token   string // of the claim
 	Kind    string // "send" or "lookup"
 	Target  string
-	Address string // as Address makes it
-	URL     string // the address in full, which is never stored
-	Letter  Letter // frozen now unless an earlier attempt froze another
-	KeyTTL  int64  // how long the target is said to honour a key, in milliseconds
-	Timeout int64  // how long after its row bytes of it can leave at the most, in milliseconds
-	Probe   bool   // as Claim.Probe
-	Early   bool   // has no effect
+	Address string  // as Address makes it
+	URL     string  // the address in full, which is never stored
+	Letter  Request // frozen now unless an earlier attempt froze another
+	KeyTTL  int64   // how long the target is said to honour a key, in milliseconds
+	Timeout int64   // how long after its row bytes of it can leave at the most, in milliseconds
+	Probe   bool    // as Claim.Probe
+	Early   bool    // has no effect
 }
 
 // Begun is an attempt whose row is on disk when the transaction has committed.
 type Begun struct {
 	ID     int64
-	Letter Letter // as it was frozen: this goes over the wire and nothing else
-	Lost   bool   // the claim is no longer ours: nothing may be sent
-	Halted bool   // the target was paused, held or lost meanwhile, is real no more, or has another address: nothing may be sent
+	Letter Request // as it was frozen: this goes over the wire and nothing else
+	Lost   bool    // the claim is no longer ours: nothing may be sent
+	Halted bool    // the target was paused, held or lost meanwhile, is real no more, or has another address: nothing may be sent
 
 	Rekeyed bool // the ticket's key was retired, since its body has changed: nothing may be sent before the letter is made again
 }
@@ -132,7 +132,7 @@ const sqlDrawAttempts = `SELECT /*SQLite*/ $2 /*PostgreSQL nextval('attempts_id_
 
 // drawAttempts gives a draft the ids of its attempts by ticket, since its caller needs them. Elsewhere the INSERT draws them.
 func (tx *Tx) drawAttempts(token string, tickets []int64) (map[int64]int64, error) {
-	if !tx.sql.Drafted() {
+	if !tx.sql.IsOptimistic() {
 		return nil, nil
 	}
 	var ids []int64
@@ -188,7 +188,7 @@ func (tx *Tx) insertAttempts(all []Begin, drawn map[int64]int64) (map[int64]int6
 // Ended is the result of an attempt.
 type Ended struct {
 	ID      int64  // the attempt's
-	Outcome string // an Evidence or a Knowledge
+	Outcome string // an Evidence or a LookupResult
 	Status  int
 	Receipt string
 	Detail  string

@@ -8,24 +8,24 @@ import (
 // A ticket's detail is an English sentence for people and for audit trails. Beside it stands its cause, and only the cause
 // is read: by rules, and by pages that say it in another language. Every statement that writes one writes the other.
 
-// Why is a ticket's detail with its cause.
-type Why struct {
+// Reason is a ticket's detail with its cause.
+type Reason struct {
 	Detail string
 	Cause  Cause
 }
 
-// NewWhy is a sentence with the code of its cause. args are names and values in turn.
-func NewWhy(detail string, code CauseCode, args ...string) Why {
-	return Why{Detail: detail, Cause: NewCause(code, args...)}
+// NewReason is a sentence with the code of its cause. args are names and values in turn.
+func NewReason(detail string, code CauseCode, args ...string) Reason {
+	return Reason{Detail: detail, Cause: NewCause(code, args...)}
 }
 
-// NewCause is the cause of NewWhy alone.
+// NewCause is the cause of NewReason alone.
 func NewCause(code CauseCode, args ...string) Cause { return Cause{Code: code, Args: NewArgs(args...)} }
 
 // Plainly is a sentence of which no cause is known.
-func Plainly(detail string) Why { return Why{Detail: detail}.orOther() }
+func Plainly(detail string) Reason { return Reason{Detail: detail}.orOther() }
 
-func (w Why) orOther() Why {
+func (w Reason) orOther() Reason {
 	if w.Cause.Code == "" && w.Detail != "" {
 		w.Cause.Code = CauseOther
 	}
@@ -33,7 +33,7 @@ func (w Why) orOther() Why {
 }
 
 // after returns a statement's first arguments, followed by the values of the columns detail, cause and cause_args.
-func (w Why) after(first ...any) []any {
+func (w Reason) after(first ...any) []any {
 	w = w.orOther()
 	return append(first, w.Detail, string(w.Cause.Code), string(w.Cause.Args))
 }
@@ -80,9 +80,9 @@ func (a Args) All() map[string]string {
 // Get returns one argument, or "".
 func (a Args) Get(name string) string { return a.All()[name] }
 
-// VeilArgs takes secret paths out, since a target's answer may repeat its address.
-func VeilArgs(effect, address string, a Args) Args {
-	return a.Hiding(func(text string) string { return Veil(effect, address, text) })
+// RedactArgs takes secret paths out, since a target's answer may repeat its address.
+func RedactArgs(effect, address string, a Args) Args {
+	return a.Hiding(func(text string) string { return Redact(effect, address, text) })
 }
 
 // With returns the arguments with one more.
@@ -171,7 +171,7 @@ const (
 	CauseNoRelease     CauseCode = "no_release"     // the settings have no way to put stock back
 )
 
-// The causes for which a relay leaves a ticket to a person. Most quote the target's last word: see Why.Quoting.
+// The causes for which a relay leaves a ticket to a person. Most quote the target's last word: see Reason.Quoting.
 const (
 	CauseOverLimit    CauseCode = "over_limit"    // limit
 	CauseNoGateway    CauseCode = "no_gateway"    // for a refund that may not be simulated

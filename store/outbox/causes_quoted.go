@@ -13,7 +13,7 @@ const (
 )
 
 // Quoting returns w with the cause of a sentence that it quotes. One without a cause counts as a target's own words.
-func (w Why) Quoting(last Why) Why {
+func (w Reason) Quoting(last Reason) Reason {
 	if last.Detail == "" {
 		return w
 	}
@@ -27,12 +27,12 @@ func (w Why) Quoting(last Why) Why {
 	return w
 }
 
-func (w Why) orAnswer() Why {
+func (w Reason) orAnswer() Reason {
 	hasCause := w.Cause.Code != "" && !w.OnlyInWords()
 	if hasCause || w.Detail == "" {
 		return w
 	}
-	return NewWhy(w.Detail, CauseAnswered, "answer", w.Detail)
+	return NewReason(w.Detail, CauseAnswered, "answer", w.Detail)
 }
 
 // Last is the cause that Quoting has added, or the zero value.
@@ -105,7 +105,7 @@ var neededArgs = map[CauseCode][]string{
 
 // OnlyInWords reports whether the sentence tells what its cause does not. That is so if another program has written it, or
 // a release before schema step 53, which kept the arguments nowhere else.
-func (w Why) OnlyInWords() bool {
+func (w Reason) OnlyInWords() bool {
 	if w.Cause.Code == "" || w.Cause.Code == CauseOther {
 		return true
 	}
@@ -118,10 +118,10 @@ func (w Why) OnlyInWords() bool {
 }
 
 // Why is the ticket's detail with its cause.
-func (t Ticket) Why() Why { return Why{t.Detail, t.Cause} }
+func (t Ticket) Why() Reason { return Reason{t.Detail, t.Cause} }
 
 // Caused is the sentence that w's cause stands for, or "" if it has no cause.
-func Caused(w Why) string {
+func Caused(w Reason) string {
 	if w.Cause.Code == "" {
 		return ""
 	}
@@ -130,27 +130,27 @@ func Caused(w Why) string {
 
 // UnlessRewritten drops a cause that stands for another sentence than w's. Another program's client may wrap ours and rewrite
 // a detail, perhaps to take a secret out. The cause would keep the old words, and pages would show those.
-func UnlessRewritten(w Why, caused string) Why {
+func UnlessRewritten(w Reason, caused string) Reason {
 	if caused != "" && caused != w.Detail {
-		return Why{Detail: w.Detail}
+		return Reason{Detail: w.Detail}
 	}
 	return w
 }
 
 // Hiding returns w after hide has taken secrets out of its detail and its cause.
-func (w Why) Hiding(hide func(string) string) Why {
+func (w Reason) Hiding(hide func(string) string) Reason {
 	w.Detail = hide(w.Detail)
 	w.Cause.Args = w.Cause.Args.Hiding(hide)
 	return w
 }
 
-func (r Reply) said() Why { return UnlessRewritten(Why{r.Detail, r.Cause}, r.caused) }
+func (r Reply) said() Reason { return UnlessRewritten(Reason{r.Detail, r.Cause}, r.caused) }
 
 // Why is the reply's detail with its cause.
-func (r Reply) Why() Why { return r.said().orAnswer() }
+func (r Reply) Why() Reason { return r.said().orAnswer() }
 
 // Saying returns the reply with another detail and cause.
-func (r Reply) Saying(why Why) Reply {
+func (r Reply) Saying(why Reason) Reply {
 	r.Detail = why.Detail
 	r.Cause = why.Cause
 	r.caused = Caused(why)
@@ -160,13 +160,13 @@ func (r Reply) Saying(why Why) Reply {
 // Hiding returns the reply after hide has taken secrets out of its detail and its cause.
 func (r Reply) Hiding(hide func(string) string) Reply { return r.Saying(r.said().Hiding(hide)) }
 
-func (f Finding) said() Why { return UnlessRewritten(Why{f.Detail, f.Cause}, f.caused) }
+func (f Finding) said() Reason { return UnlessRewritten(Reason{f.Detail, f.Cause}, f.caused) }
 
 // Why is the finding's detail with its cause.
-func (f Finding) Why() Why { return f.said().orAnswer() }
+func (f Finding) Why() Reason { return f.said().orAnswer() }
 
 // Saying returns the finding with another detail and cause.
-func (f Finding) Saying(why Why) Finding {
+func (f Finding) Saying(why Reason) Finding {
 	f.Detail = why.Detail
 	f.Cause = why.Cause
 	f.caused = Caused(why)

@@ -7,8 +7,8 @@ import (
 )
 
 func TestSecretsAreHiddenInQuotedCauses(t *testing.T) {
-	answer := NewWhy("404 at Calle answered", CauseAnswered, "kind", "not_json", "answer", "404 at Calle answered")
-	why := NewWhy("the lookup answered …", CauseLookup, "kind", "answered").Quoting(answer)
+	answer := NewReason("404 at Calle answered", CauseAnswered, "kind", "not_json", "answer", "404 at Calle answered")
+	why := NewReason("the lookup answered …", CauseLookup, "kind", "answered").Quoting(answer)
 	r := Reply{}.Saying(why).Hiding(strings.NewReplacer("Calle", "…", "answered", "…").Replace)
 	if r.Cause.Args.Get("kind") != "answered" || r.Cause.Last().Code != CauseAnswered || !slices.Equal(r.Cause.Answers(), []string{"404 at … …"}) {
 		t.Errorf("%+v", r)
@@ -17,7 +17,7 @@ func TestSecretsAreHiddenInQuotedCauses(t *testing.T) {
 
 // A line from before schema step 53 has its ticket's warnings in its sentence alone. In a later one that may be a quotation.
 func TestUndoOfAnOldActKeepsItsWarnings(t *testing.T) {
-	act := OperatorAct{WasWhy: Plainly(overtaken + PerhapsSent + "; last: 409")}
+	act := OperatorAction{WasWhy: Plainly(overtaken + PerhapsSent + "; last: 409")}
 	if got, want := act.whyBefore().Cause, NewCause(CauseOther, ArgOvertaken, "yes", ArgPerhapsSent, "yes"); got != want {
 		t.Errorf("of an old line: %+v", got)
 	}

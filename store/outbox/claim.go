@@ -43,8 +43,8 @@ type ClaimRequest struct {
 	// Announced says that a notification has told of a ticket for this claim: see db.DB.OnArrival.
 	Announced bool
 
-	Patience  Patience            // with tickets that can't be claimed or freed
-	OnSetback func(Setback, Fate) // is told of each; may be nil
+	Patience  RetryPolicy                 // with tickets that can't be claimed or freed
+	OnSetback func(WriteFailure, Outcome) // is told of each; may be nil
 }
 
 // Claim is a set of tickets that belong to one holder until its lease is void.
@@ -114,7 +114,7 @@ func mayBeOneRow(err error) bool { return IsRowFault(err) || IsRowHeld(err) }
 func (d *DB) claimOneByOne(ctx context.Context, r ClaimRequest, began time.Time) (c Claim, err error) {
 	for range mostSkipped + 1 {
 		c, err = d.tryClaim(ctx, r, began, true)
-		var s *Setback
+		var s *WriteFailure
 		if !mayBeOneRow(err) || !errors.As(err, &s) {
 			return c, err
 		}
@@ -128,7 +128,7 @@ func (d *DB) claimOneByOne(ctx context.Context, r ClaimRequest, began time.Time)
 		if err != nil {
 			return Claim{}, err
 		}
-		if fate == FateLost { // only an index shows the ticket in that state, and would offer it again
+		if fate == OutcomeLost { // only an index shows the ticket in that state, and would offer it again
 			d.skipped.add(*s, r.Patience)
 		}
 		if r.OnSetback != nil {
@@ -145,7 +145,7 @@ func (d *DB) tryClaim(ctx context.Context, r ClaimRequest, began time.Time, oneB
 		tx.claimBegan, tx.oneByOne = began, oneByOne
 		return tx.claimSince(&c, r, made)
 	}
-	if oneByOne || len(r.Void) > 0 || !d.Drafts() {
+	if oneByOne || len(r.Void) > 0 || !d.HasOptimisticTx() {
 		err = d.Update(ctx, claim)
 	} else {
 		err = d.draftClaim(ctx, &c, claim)
@@ -156,7 +156,7 @@ func (d *DB) tryClaim(ctx context.Context, r ClaimRequest, began time.Time, oneB
 // Claim is DB.Claim as a part of a transaction, such as the one that settles the claim before: 'processing' is on
 // disk with its commit, and nothing of the claim may be begun before that.
 func (tx *Tx) Claim(r ClaimRequest) (c Claim, err error) {
-	if err := tx.sql.NoDraft(); err != nil { // a draft learns its tickets only after the commit
+	if err := tx.sql.NeedLock(); err != nil { // a draft learns its tickets only after the commit
 		return c, err
 	}
 	err = tx.claimSince(&c, r, readClocks(tx.db.opt.Boot))
@@ -183,7 +183,7 @@ func (tx *Tx) claimSince(c *Claim, r ClaimRequest, made reading) error {
 	if len(ids) == 0 {
 		return nil
 	}
-	if tx.sql.Drafted() {
+	if tx.sql.IsOptimistic() {
 		return tx.claimAmong(c, ids, r)
 	}
 	slices.Sort(ids)
@@ -291,7 +291,7 @@ func (tx *Tx) choose(c *Claim, r ClaimRequest, all overview, kinds []string) ([]
 	prefetch := r.prefetchFor(all.targets[r.Scope.target].Delivery)
 	c.most = r.Limit + prefetch
 	limit := c.most
-	if tx.sql.Drafted() && tx.claiming == nil && tx.db.contested.Load() && prefetch == 0 {
+	if tx.sql.IsOptimistic() && tx.claiming == nil && tx.db.contested.Load() && prefetch == 0 {
 		limit *= spareTimes
 	}
 	due, err := tx.dueIn(r.Scope, kinds, limit)

@@ -22,13 +22,13 @@ const sqlClaimAmong = `UPDATE outbox ` + setClaimed + ` WHERE id IN (SELECT id F
 // draftClaim has claim fill c. A claim that other relays keep overtaking comes back empty, since they do the work.
 func (d *DB) draftClaim(ctx context.Context, c *Claim, claim func(*Tx) error) error {
 	if d.floorsInDoubt(d.Now().UnixMilli()) { // first, since a glance does not see the claim's own writes
-		if err := d.UpdateDraft(ctx, nil, (*Tx).checkFloors); err != nil {
+		if err := d.UpdateOptimistic(ctx, nil, (*Tx).checkFloors); err != nil {
 			return err
 		}
 	}
 	var missed int64
 	for range claimsInVain {
-		if err := d.UpdateDraft(ctx, nil, claim); err != nil {
+		if err := d.UpdateOptimistic(ctx, nil, claim); err != nil {
 			return err
 		}
 		if len(c.chosen) == 0 {

@@ -80,7 +80,7 @@ func (tx *Tx) chargeCrash(id int64, token string) (parked bool, err error) {
 	if charged == 0 {
 		return false, nil
 	}
-	died := NewWhy("the process died while it carried this ticket out", CauseNoted, "kind", "crashed")
+	died := NewReason("the process died while it carried this ticket out", CauseNoted, "kind", "crashed")
 	if err := tx.noteAttempt(id, token, "crashed", died); err != nil {
 		return false, err
 	}
@@ -89,7 +89,7 @@ func (tx *Tx) chargeCrash(id int64, token string) (parked bool, err error) {
 		return false, err
 	}
 	detail := fmt.Sprintf("crashes the process: it died %d times while carrying this ticket out", reviewAfter)
-	why := NewWhy(detail, CauseCrashes, "times", strconv.Itoa(reviewAfter))
+	why := NewReason(detail, CauseCrashes, "times", strconv.Itoa(reviewAfter))
 	n, err := tx.sql.Exec(sqlParkCrashing, why.after(id, token, reviewAfter, seq)...)
 	return n > 0, err
 }

@@ -17,7 +17,7 @@ func TestVoidLeaseIsFreedInFewTrips(t *testing.T) {
 	db := layer.Open(t, p.URL(), db.Options{Heartbeat: time.Hour})
 	update(t, db, func(tx *outbox.Tx) (err error) {
 		for i := 0; i < 100 && err == nil; i++ {
-			_, err = tx.InsertTickets(outbox.NewTicket{OrderID: "O", EffectType: "mail", Payload: "{}", Key: fmt.Sprint(i)})
+			_, err = tx.InsertTickets(outbox.NewTicket{AggregateID: "O", EffectType: "mail", Payload: "{}", Key: fmt.Sprint(i)})
 		}
 		return err
 	})

@@ -21,7 +21,7 @@ const sqlHeldBeside = `SELECT id FROM (SELECT id FROM outbox WHERE status = 'pen
 
 // skipHeld passes over a ticket that another client's open transaction holds, and charges it nothing. That transaction may
 // hold many more. They are found at once, since meeting each would cost a wait under the write lock.
-func (d *DB) skipHeld(ctx context.Context, met Setback) error {
+func (d *DB) skipHeld(ctx context.Context, met WriteFailure) error {
 	var others []int64
 	err := d.Update(ctx, func(tx *Tx) (err error) {
 		others, err = db.Collect(tx.sql, sqlHeldBeside, []any{met.Ticket, tx.now, mostSkipped}, db.ScanID)
@@ -30,14 +30,14 @@ func (d *DB) skipHeld(ctx context.Context, met Setback) error {
 	if err != nil {
 		return err
 	}
-	patience := Patience{First: time.Second, Tries: math.MaxInt64}
+	patience := RetryPolicy{First: time.Second, Tries: math.MaxInt64}
 	pause, hasRoom := d.skipped.add(met, patience)
 	if !hasRoom {
 		return fmt.Errorf("more than %d tickets can't be written: %w", mostSkipped, met.Cause)
 	}
 	pauses := []time.Duration{pause}
 	for _, id := range d.skipped.without(others, time.Now()) {
-		pause, hasRoom = d.skipped.add(Setback{Ticket: id, Cause: met.Cause}, patience)
+		pause, hasRoom = d.skipped.add(WriteFailure{Ticket: id, Cause: met.Cause}, patience)
 		if hasRoom && !slices.Contains(pauses, pause) {
 			pauses = append(pauses, pause)
 		}

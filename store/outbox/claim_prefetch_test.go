@@ -44,7 +44,7 @@ func TestPrefetchTakesOnlyWhatMayWait(t *testing.T) {
 					}
 					var tickets []outbox.NewTicket
 					for i := range 6 {
-						tickets = append(tickets, outbox.NewTicket{OrderID: "user", EffectType: "hook", Payload: "{}", Key: fmt.Sprint("hook:", i)})
+						tickets = append(tickets, outbox.NewTicket{AggregateID: "user", EffectType: "hook", Payload: "{}", Key: fmt.Sprint("hook:", i)})
 					}
 					if _, err := tx.InsertTickets(tickets...); err != nil {
 						return err

@@ -190,7 +190,7 @@ func (tx *Tx) templateArgs(r ClaimRequest, delivery DeliveryMode) ([]any, error)
 }
 
 // letterFor fills in a template. key is nil for the part that all tickets share.
-func (b *Begin) letterFor(key *string, body []byte) Letter {
+func (b *Begin) letterFor(key *string, body []byte) Request {
 	letter := b.Letter
 	letter.For = b.Address
 	letter.Body = body

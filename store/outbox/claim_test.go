@@ -55,7 +55,7 @@ func TestClaimIsBoundedByBytes(t *testing.T) {
 		outboxtest.Update(t, db, func(tx *outbox.Tx) error {
 			for i, bytes := range []int{third, 1, third, third, third, 1, outbox.ClaimBytes + 1, 1, 1} {
 				key := fmt.Sprint("document:", i)
-				ticket := outbox.NewTicket{OrderID: key, EffectType: "document", Key: key, Payload: strings.Repeat("7", bytes)}
+				ticket := outbox.NewTicket{AggregateID: key, EffectType: "document", Key: key, Payload: strings.Repeat("7", bytes)}
 				if _, err := tx.InsertTickets(ticket); err != nil {
 					return err
 				}

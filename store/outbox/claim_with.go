@@ -88,7 +88,7 @@ func ClaimAfter(
 	j := joinedClaim{request: r, first: first, with: with, made: readClocks(database.opt.Boot), began: time.Now(), byTemplate: byTemplate}
 	j.template.request = r
 	j.template.ofArrival = byTemplate && database.mayClaimArrival(r)
-	err := database.UpdateDraft(ctx, keys, j.run)
+	err := database.UpdateOptimistic(ctx, keys, j.run)
 	rowsWereLost := err != nil && j.template.committed
 	if rowsWereLost && j.template.readAgain(ctx, database, j.claim) == nil {
 		err = nil
@@ -125,7 +125,7 @@ func (j *joinedClaim) run(tx *Tx) error {
 	}
 	tx.claimBegan = j.began
 	// A draft whose statement has failed runs under the lock, and there the general claim does better.
-	if !j.byTemplate || !tx.sql.Drafted() {
+	if !j.byTemplate || !tx.sql.IsOptimistic() {
 		return j.runGeneral(tx)
 	}
 	mayGo, err := j.template.open(tx, &j.claim, j.made)
@@ -142,7 +142,7 @@ func (j *joinedClaim) run(tx *Tx) error {
 }
 
 func (j *joinedClaim) runGeneral(tx *Tx) error {
-	if j.first != nil && tx.sql.Drafted() {
+	if j.first != nil && tx.sql.IsOptimistic() {
 		j.claim = tx.emptyClaim(j.request, j.made)
 		return j.with(tx, j.claim)
 	}
@@ -158,7 +158,7 @@ func (j *joinedClaim) runGeneral(tx *Tx) error {
 }
 
 func (j *joinedClaim) readOrGiveWay(tx *Tx) error {
-	wasRefused := j.wasSure && tx.sql.Drafted()
+	wasRefused := j.wasSure && tx.sql.IsOptimistic()
 	if !wasRefused {
 		return tx.readClaim(&j.claim, j.made)
 	}
@@ -206,7 +206,7 @@ func (tx *Tx) readClaim(c *Claim, made reading) error {
 	if err := tx.sql.AwaitAnswers(); err != nil {
 		return err
 	}
-	if len(c.Tickets) < len(ids) && tx.sql.Drafted() && !c.Probe {
+	if len(c.Tickets) < len(ids) && tx.sql.IsOptimistic() && !c.Probe {
 		tx.giveWay(c, made)
 		return nil
 	}
@@ -228,7 +228,7 @@ func (c *claiming) scan(scan func(...any) error, t *Ticket) error {
 	if err := scan(slices.Concat(claimedFields(t), o.fields(), h.fields(), f.fields())...); err != nil {
 		return err
 	}
-	o.Work = Work{OrderID: t.AggregateID, Payload: t.Payload, EffectKey: t.Key}
+	o.Work = Work{AggregateID: t.AggregateID, Payload: t.Payload, EffectKey: t.Key}
 	c.outgoing[t.ID] = o
 	c.happened[t.ID] = h
 	c.frozen[t.ID] = f

@@ -111,14 +111,14 @@ func (d *DB) Accept(ctx context.Context, fn func(*Tx) error) error {
 	return d.file.Accept(ctx, d.inTx(fn))
 }
 
-// UpdateDraft is [db.DB.UpdateDraft] with the hooks.
-func (d *DB) UpdateDraft(ctx context.Context, keys []string, fn func(*Tx) error) error {
-	return d.file.UpdateDraft(ctx, keys, d.inTx(fn))
+// UpdateOptimistic is [db.DB.UpdateOptimistic] with the hooks.
+func (d *DB) UpdateOptimistic(ctx context.Context, keys []string, fn func(*Tx) error) error {
+	return d.file.UpdateOptimistic(ctx, keys, d.inTx(fn))
 }
 
-// AcceptDraft is [db.DB.AcceptDraft] with the hooks.
-func (d *DB) AcceptDraft(ctx context.Context, keys []string, fn func(*Tx) error) error {
-	return d.file.AcceptDraft(ctx, keys, d.inTx(fn))
+// AcceptOptimistic is [db.DB.AcceptOptimistic] with the hooks.
+func (d *DB) AcceptOptimistic(ctx context.Context, keys []string, fn func(*Tx) error) error {
+	return d.file.AcceptOptimistic(ctx, keys, d.inTx(fn))
 }
 
 // View is [db.DB.View] with the hooks.
@@ -126,9 +126,9 @@ func (d *DB) View(ctx context.Context, fn func(*Tx) error) error {
 	return d.file.View(ctx, d.inView(fn))
 }
 
-// ViewDraft is [db.DB.ViewDraft] with the hooks.
-func (d *DB) ViewDraft(ctx context.Context, fn func(*Tx) error) error {
-	return d.file.ViewDraft(ctx, d.inView(fn))
+// ViewOptimistic is [db.DB.ViewOptimistic] with the hooks.
+func (d *DB) ViewOptimistic(ctx context.Context, fn func(*Tx) error) error {
+	return d.file.ViewOptimistic(ctx, d.inView(fn))
 }
 
 func (d *DB) inView(fn func(*Tx) error) func(*db.Tx) error {

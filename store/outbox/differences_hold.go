@@ -44,20 +44,20 @@ const (
 
 // WhyHeld returns the cause for which a claimed ticket must go to review, or the zero value. Only a caller that has found
 // HasDifferences need ask.
-func WhyHeld(tx *Tx, t Ticket) (Why, error) {
+func WhyHeld(tx *Tx, t Ticket) (Reason, error) {
 	if _, err := tx.sql.Exec(sqlSentBecomesDifference, t.ID, t.Key); err != nil {
-		return Why{}, err
+		return Reason{}, err
 	}
 	if err := tx.sql.Do(sqlCloseUnfinished, t.Key); err != nil {
-		return Why{}, err
+		return Reason{}, err
 	}
 	var text string
 	isHeld, err := tx.sql.Find(sqlKnownTicket, []any{t.Key}, &text)
 	if err != nil {
-		return Why{}, err
+		return Reason{}, err
 	}
 	if !isHeld {
-		return Why{}, nil
+		return Reason{}, nil
 	}
 	var known KnownTicket
 	_ = json.Unmarshal([]byte(text), &known) // a damaged record still holds its ticket
@@ -79,19 +79,19 @@ func (tx *Tx) doubtIfSent(ticket int64, known KnownTicket) error {
 	return PresumeSend(tx, ticket)
 }
 
-func (k KnownTicket) why() Why {
+func (k KnownTicket) why() Reason {
 	const before = "in the file that the restore replaced, this ticket "
 	switch {
 	case k.Status == StatusDiscarded:
-		return NewWhy(before+"was discarded: discard it again, unless it should go out after all", CauseDiffers, "kind", "discarded")
+		return NewReason(before+"was discarded: discard it again, unless it should go out after all", CauseDiffers, "kind", "discarded")
 	case k.Status == StatusDead:
-		return NewWhy(before+"had ended as a dead letter: discard it, unless it should go out after all", CauseDiffers, "kind", "dead")
+		return NewReason(before+"had ended as a dead letter: discard it, unless it should go out after all", CauseDiffers, "kind", "dead")
 	case k.ByHand:
-		return NewWhy(before+"was done by an operator's word: resolve it as happened, since a send could make it happen twice", CauseDiffers, "kind", "by_hand")
+		return NewReason(before+"was done by an operator's word: resolve it as happened, since a send could make it happen twice", CauseDiffers, "kind", "by_hand")
 	case k.Status == StatusDone:
-		return NewWhy(before+"was done: resolve it as happened, since a send could make it happen twice", CauseDiffers, "kind", "done")
+		return NewReason(before+"was done: resolve it as happened, since a send could make it happen twice", CauseDiffers, "kind", "done")
 	}
-	return NewWhy(before+"was sent and had not ended: ask its target whether it happened", CauseDiffers, "kind", "sent")
+	return NewReason(before+"was sent and had not ended: ask its target whether it happened", CauseDiffers, "kind", "sent")
 }
 
 const (
@@ -135,7 +135,7 @@ const sqlCloseOfTicket = `DELETE FROM comanda_differences WHERE subject = $1
 	AND (kind = '` + string(OfTicket) + `' OR kind = '` + string(OfSent) + `' AND item = '` + string(OfTicket) + `')`
 
 // CloseDifferenceOf goes with an operator's act on a ticket. A retry releases only a ticket that has shown its difference.
-func CloseDifferenceOf(tx *Tx, was Ticket, act ActCode) error {
+func CloseDifferenceOf(tx *Tx, was Ticket, act ActionCode) error {
 	if act == LogRetried && was.Cause.Code != CauseDiffers {
 		return nil
 	}

@@ -17,8 +17,8 @@
 // # Sentences and facts
 //
 // A line of the log has the code of its act, a person's confirmation, and the ticket as the act found it, which an undo brings
-// back. Park, Bury, Log and the other methods that take a plain sentence give it no code that a rule looks for. ParkFor and its
-// fellows take a Why, and LogAct takes a code.
+// back. Park, MarkDead, Log and the other methods that take a plain sentence give it no code that a rule looks for. ParkFor and its
+// fellows take a Reason, and LogAct takes a code.
 //
 // Pages word a detail from its cause, in the console's page/why.go. A cause that quotes another, such as a target's last answer,
 // holds that one among its arguments (Why.Quoting). A line of the log whose detail comanda has worded names that sentence with

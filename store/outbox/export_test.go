@@ -31,7 +31,7 @@ func (h *Holder) Path() string             { return h.path }
 func (h *Holder) File() *os.File           { return h.file }
 func (h *Holder) Lock() platform.Lock      { return h.lock }
 func (t Target) Credential() []byte        { return t.credential }
-func (c *RailCheck) Harmless() int64       { return c.harmless }
+func (c *IndexCheck) Harmless() int64      { return c.harmless }
 func (d *DB) FloorsChecked() *atomic.Int64 { return &d.floorsChecked }
 func (d *DB) Unground()                    { d.grounded.Store(nil) }
 

@@ -41,7 +41,7 @@ func ShopKey(tx *Tx, ticketType, usual string) (string, error) {
 		if !taken {
 			return key, nil
 		}
-		if err := tx.sql.NoDraft(); err != nil { // with guessed results, this loop might not end
+		if err := tx.sql.NeedLock(); err != nil { // with guessed results, this loop might not end
 			return "", err
 		}
 	}
@@ -127,6 +127,6 @@ func (tx *Tx) parkFallbackRefund(key string) error {
 	}
 	usual := UsualKey(key)
 	detail := fmt.Sprintf("a ticket of another effect has the key %s; retry this refund with a confirmation, or resolve it as happened if that ticket has paid the customer", usual)
-	_, err = ParkUnbegun(tx, t.ID, NewWhy(detail, CauseKeyTaken, "key", usual))
+	_, err = ParkUnbegun(tx, t.ID, NewReason(detail, CauseKeyTaken, "key", usual))
 	return err
 }

@@ -95,7 +95,7 @@ func AllowRepeats(tx *Tx, tickets []int64, sinceSeq int64) error {
 
 const sqlStepsAwaitingPresumed = `SELECT id FROM outbox WHERE ` + isAmong + ` AND status || '' = 'pending' AND not_before <= $2 AND ` + awaitsPresumed
 
-// mindGapOfSteps is MindGap for those of some tickets whose delay ends by a time.
+// mindGapOfSteps is PresumeSent for those of some tickets whose delay ends by a time.
 func (tx *Tx) mindGapOfSteps(tickets []int64, dueBy int64) error {
 	inGap, err := db.Collect(tx.sql, tx.db.orders.Fill(sqlStepsAwaitingPresumed), []any{db.IDList(tickets), dueBy}, db.ScanID)
 	if err != nil {

@@ -29,7 +29,7 @@ const sqlPastEveryGap = `SELECT id FROM outbox WHERE ` + isAmong + ` AND ` + ofA
 	AND outbox.seq > (SELECT max(caught_up_seq) FROM epochs) AND NOT EXISTS (SELECT 1 FROM epochs WHERE caught_up_seq IS NULL)
 	AND (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + IsPresumed + ` LIMIT 1) IS NULL ORDER BY id`
 
-// PastEveryGap returns those of the tickets that an application has added since the last catch-up. They need no MindGap.
+// PastEveryGap returns those of the tickets that an application has added since the last catch-up. They need no PresumeSent.
 func PastEveryGap(tx *Tx, tickets []int64) ([]int64, error) {
 	return db.Collect(tx.sql, tx.db.orders.Fill(sqlPastEveryGap), []any{db.IDList(tickets)}, db.ScanID)
 }

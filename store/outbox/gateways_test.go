@@ -34,7 +34,7 @@ func TestClaimOfOneGatewayInABacklog(t *testing.T) {
 	if n := claimOf("busy"); n != 4 || received.Load() > 100_000 {
 		t.Errorf("%d tickets of the busy gateway, for %d bytes", n, received.Load())
 	}
-	if n := claimOf("last"); n != 1 || db.DraftCounts().Locked > 0 {
-		t.Errorf("%d tickets behind the backlog, by %+v", n, db.DraftCounts())
+	if n := claimOf("last"); n != 1 || db.OptimisticCounts().Locked > 0 {
+		t.Errorf("%d tickets behind the backlog, by %+v", n, db.OptimisticCounts())
 	}
 }

@@ -48,15 +48,15 @@ var ticketIndexes = []ticketIndex{
 const sqlUnaccounted = `SELECT (SELECT coalesce(max(id), 0) FROM outbox) - (SELECT coalesce(sum(n), 0) FROM ticket_counts WHERE status = 'done')
 	- (SELECT count(*) FROM ` + inPending + `) - (SELECT count(*) FROM ` + inProcessing + `) - (SELECT count(*) FROM ` + inAside + `)`
 
-// RailCheck compares the tickets in the outbox with those that a claim can see. It is for one goroutine.
-type RailCheck struct {
+// IndexCheck compares the tickets in the outbox with those that a claim can see. It is for one goroutine.
+type IndexCheck struct {
 	DB       *DB
 	harmless int64 // the answer of sqlUnaccounted when the table was last found to agree with the indexes
 }
 
 // WrongIndexes names the indexes that disagree with the table, or can't be compared with it for a bad page. It reads
 // the tickets that are not done, and the whole table only if these don't add up.
-func (c *RailCheck) WrongIndexes(ctx context.Context) (names []string, err error) {
+func (c *IndexCheck) WrongIndexes(ctx context.Context) (names []string, err error) {
 	if c.DB.OnServer() { // a query can't name its index there
 		return nil, nil
 	}
@@ -119,7 +119,7 @@ func (d *DB) missingIn(ctx context.Context, index ticketIndex) (missing int64, e
 }
 
 // Rebuild makes the named indexes anew, and notes each in the operator log. Other writes wait for one index at a time.
-func (c *RailCheck) Rebuild(ctx context.Context, names []string) error {
+func (c *IndexCheck) Rebuild(ctx context.Context, names []string) error {
 	if err := c.DB.pagesAreSound(ctx); err != nil {
 		return err
 	}
@@ -180,7 +180,7 @@ const sqlImpossibleOpen = `SELECT id FROM ` + inPending + ` AND ` + IsImpossible
 	UNION ALL SELECT id FROM ` + inAside + ` AND ` + IsImpossible + ` LIMIT 1000`
 
 // ParkImpossible sends the tickets with impossible rows to review, and returns their ids.
-func (c *RailCheck) ParkImpossible(ctx context.Context) (parked []int64, err error) {
+func (c *IndexCheck) ParkImpossible(ctx context.Context) (parked []int64, err error) {
 	a, err := c.DB.QueryWhole(ctx, sqlImpossibleOpen)
 	if err != nil {
 		return nil, fmt.Errorf("search for impossible tickets: %w", err)
@@ -191,11 +191,11 @@ func (c *RailCheck) ParkImpossible(ctx context.Context) (parked []int64, err err
 	}
 	for _, id := range c.DB.skipped.without(ids, time.Now()) {
 		// No ticket has a new token, so a row that was mended meanwhile is left alone.
-		fate, err := c.DB.SetBack(ctx, Setback{id, NewToken(), errImpossible}, Patience{})
+		fate, err := c.DB.SetBack(ctx, WriteFailure{id, NewToken(), errImpossible}, RetryPolicy{})
 		if err != nil {
 			return parked, err
 		}
-		if fate == FateReview {
+		if fate == OutcomeReview {
 			parked = append(parked, id)
 		}
 	}
@@ -205,7 +205,7 @@ func (c *RailCheck) ParkImpossible(ctx context.Context) (parked []int64, err err
 const sqlStillOpen = `SELECT 1 FROM outbox WHERE id = $1 AND (status = 'pending' OR status = 'processing' OR ` + IsImpossible + `)`
 
 // ForgetEnded takes tickets off the list of skipped ones that have ended, or have not failed again since their pause.
-func (c *RailCheck) ForgetEnded(ctx context.Context) {
+func (c *IndexCheck) ForgetEnded(ctx context.Context) {
 	for _, s := range c.DB.SkippedTickets() {
 		ended := c.DB.hasEnded(ctx, s.Ticket)
 		recovered := time.Since(s.until) > time.Minute

@@ -52,7 +52,7 @@ func TestIndexThatHidesTickets(t *testing.T) {
 			claim(t, db, outbox.ClaimRequest{})
 			put(t, db, "refund", c.after)
 			db = withBytes(t, db, func(file []byte) { copy(root(file), old) })
-			check := &outbox.RailCheck{DB: db}
+			check := &outbox.IndexCheck{DB: db}
 			wantWrongIndexes(t, check, c.index)
 			wantWrongIndexes(t, check, c.index) // not taken for harmless
 			if err := check.Rebuild(t.Context(), []string{c.index}); err != nil {
@@ -78,7 +78,7 @@ func TestStaleEntryHoldsUpNoOther(t *testing.T) {
 	first := claim(t, db, outbox.ClaimRequest{Limit: 1})
 	db = withBytes(t, db, func(file []byte) { copy(root(file), old) })
 	told := 0
-	wantIDs(t, "the claim", claim(t, db, outbox.ClaimRequest{Limit: 1, OnSetback: func(outbox.Setback, outbox.Fate) { told++ }}).Tickets, 2)
+	wantIDs(t, "the claim", claim(t, db, outbox.ClaimRequest{Limit: 1, OnSetback: func(outbox.WriteFailure, outbox.Outcome) { told++ }}).Tickets, 2)
 	wantNumber(t, db, 1, `SELECT count(*) FROM outbox WHERE claim_token = $1`, first.Token)
 	if told != 1 {
 		t.Errorf("told of %d setbacks, want 1", told)
@@ -93,7 +93,7 @@ func TestFlippedState(t *testing.T) {
 	root := rootOf(t, db, "outbox")
 	db = withBytes(t, db, func(file []byte) { root(file)[bytes.LastIndex(root(file), []byte("pending"))] ^= 1 })
 	wantIDs(t, "the claim", startAndClaim(t, db).Tickets, 2)
-	check, wrong := &outbox.RailCheck{DB: db}, []string{"outbox_pending", "outbox_aside"}
+	check, wrong := &outbox.IndexCheck{DB: db}, []string{"outbox_pending", "outbox_aside"}
 	wantWrongIndexes(t, check, wrong...)
 	if err := check.Rebuild(t.Context(), wrong); err != nil {
 		t.Fatal(err)
@@ -109,7 +109,7 @@ func TestSoundRailAddsUp(t *testing.T) {
 	db := openNew(t)
 	put(t, db, "refund", 6)
 	mustExec(t, raw(t, db.Path()), `DELETE FROM outbox WHERE id = 2`)
-	check := &outbox.RailCheck{DB: db}
+	check := &outbox.IndexCheck{DB: db}
 	wantWrongIndexes(t, check)
 	c := claim(t, db, outbox.ClaimRequest{Limit: 3})
 	update(t, db, func(tx *outbox.Tx) error {
@@ -128,7 +128,7 @@ func TestCrossedIndexIsNotRebuilt(t *testing.T) {
 	put(t, db, "refund", 400)
 	pending, other := rootOf(t, db, "outbox_pending"), rootOf(t, db, "outbox_order_id")
 	db = withBytes(t, db, func(file []byte) { copy(pending(file), other(file)) })
-	if err := (&outbox.RailCheck{DB: db}).Rebuild(t.Context(), []string{"outbox_pending"}); err == nil {
+	if err := (&outbox.IndexCheck{DB: db}).Rebuild(t.Context(), []string{"outbox_pending"}); err == nil {
 		t.Error("it was rebuilt")
 	}
 }
@@ -153,7 +153,7 @@ func TestBadPageHoldsUpNoOther(t *testing.T) {
 			}
 		})
 		wantIDs(t, fmt.Sprint("claimed before: ", claimed), startAndClaim(t, db).Tickets, 1, 2, 4, 5, 6, 7, 8, 9)
-		if wrong, err := (&outbox.RailCheck{DB: db}).WrongIndexes(t.Context()); err != nil || len(wrong) == 0 {
+		if wrong, err := (&outbox.IndexCheck{DB: db}).WrongIndexes(t.Context()); err != nil || len(wrong) == 0 {
 			t.Errorf("the page is not reported: %v", err)
 		}
 	}

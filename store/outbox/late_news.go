@@ -11,7 +11,7 @@ const AdviceAfterFailure = "mend the cause and send it again, or do it by hand a
 // Failure says that an effect has failed which its target had accepted or confirmed.
 type Failure struct {
 	Ticket int64
-	Says   Why // for the ticket's story, with the argument reason or answer
+	Says   Reason // for the ticket's story, with the argument reason or answer
 }
 
 const sqlNoteFailure = `INSERT INTO attempts (ticket_id, claim_token, begun_at, ended_at, outcome, seq, ended_seq, final, detail, cause, cause_args)
@@ -47,7 +47,7 @@ func ReopenFailed(tx *Tx, f Failure, seq int64) error {
 		return err
 	}
 	said := f.Says.Cause.Args
-	why := NewWhy("it has failed after all ("+f.Says.Detail+"): "+AdviceAfterFailure, CauseFailedLater, "reason", said.Get("reason"), "answer", said.Get("answer"))
+	why := NewReason("it has failed after all ("+f.Says.Detail+"): "+AdviceAfterFailure, CauseFailedLater, "reason", said.Get("reason"), "answer", said.Get("answer"))
 	if err := Reopen(tx, f.Ticket, why, seq); err != nil {
 		return err
 	}
@@ -58,7 +58,7 @@ const sqlReopen = `UPDATE outbox SET status = 'review', processed_at = NULL, cla
 	ended_seq = $2, detail = $3, cause = $4, cause_args = $5 WHERE id = $1`
 
 // Reopen sends a ticket in any state to review, for news that was noted at seq.
-func Reopen(tx *Tx, ticket int64, why Why, seq int64) error {
+func Reopen(tx *Tx, ticket int64, why Reason, seq int64) error {
 	_, err := tx.sql.Exec(sqlReopen, why.after(ticket, seq)...)
 	return err
 }

@@ -94,7 +94,7 @@ func (w *Watch) Drop(token string) {
 }
 
 // SQLLeases runs at every pass of a relay; the partial index holds only claimed tickets. A row without a whole lease is left to
-// RailCheck.
+// IndexCheck.
 const SQLLeases = `SELECT claim_token, lease_holder, max(lease_ms), coalesce(max(claimed_at), 0) FROM outbox
 	WHERE status = 'processing' AND ` + hasLease + ` GROUP BY claim_token, lease_holder`
 
@@ -122,10 +122,10 @@ const (
 )
 
 // readLeases returns the leases that can be read. After a bad page it reads ticket by ticket, and leaves the unreadable
-// ones for RailCheck to report.
+// ones for IndexCheck to report.
 func (d *DB) readLeases(ctx context.Context) (leases []Lease, err error) {
 	var ids []int64
-	err = d.ViewDraft(ctx, func(tx *Tx) (err error) {
+	err = d.ViewOptimistic(ctx, func(tx *Tx) (err error) {
 		ids, err = db.Collect(tx.sql, sqlClaimedIDs, nil, db.ScanID)
 		if err != nil {
 			return err

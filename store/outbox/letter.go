@@ -9,9 +9,9 @@ import (
 	"comanda/store/db"
 )
 
-// Letter is the request to a target, as it was frozen with the ticket's first attempt. The same letter goes out at every
+// Request is the request to a target, as it was frozen with the ticket's first attempt. The same letter goes out at every
 // try. It holds no credential.
-type Letter struct {
+type Request struct {
 	Key  string `json:"-"` // the idempotency key in its form for the wire
 	Body []byte `json:"-"`
 
@@ -78,7 +78,7 @@ type Outgoing struct {
 }
 
 // StoredRequest returns the frozen letter without its key and body, and false if the ticket has none or has lost it to pruning.
-func (o Outgoing) StoredRequest() (l Letter, isStored bool) {
+func (o Outgoing) StoredRequest() (l Request, isStored bool) {
 	err := json.Unmarshal([]byte(o.wireHead), &l)
 	return l, err == nil && l.Method != ""
 }
@@ -157,7 +157,7 @@ func (tx *Tx) readOutgoings(tickets []int64) (map[int64]Outgoing, error) {
 		return only(tickets, tx.claiming.outgoing), nil
 	}
 	return readByID(tx, sqlOutgoing, tickets, func(o *Outgoing) []any {
-		return append([]any{&o.OrderID, &o.Payload, &o.EffectKey}, o.fields()...)
+		return append([]any{&o.AggregateID, &o.Payload, &o.EffectKey}, o.fields()...)
 	})
 }
 

@@ -39,14 +39,14 @@ func (tx *Tx) readFrozen(tickets []int64) (map[int64]frozen, error) {
 
 // frozenHead is the column wire_head.
 type frozenHead struct {
-	Letter
+	Request
 	Stale string `json:"stale"` // set by markStale, and gone with the next letter
 }
 
 // freezing is the letter that an attempt must send, and how much of it the ticket's row still lacks.
 type freezing struct {
 	ticket      int64
-	letter      Letter
+	letter      Request
 	target, url string // as in Begin
 	lacks       lack
 	private     bool
@@ -81,11 +81,11 @@ func (tx *Tx) letterOf(b Begin, row frozen, delivery DeliveryMode) (freezing, er
 	if b.Kind != "lookup" && (row.key == "" || atMostKey) { // no letter is frozen yet
 		return fresh, nil
 	}
-	head := frozenHead{Letter: Letter{Key: row.key, Body: row.body}}
+	head := frozenHead{Request: Request{Key: row.key, Body: row.body}}
 	if err := json.Unmarshal(row.head, &head); err != nil {
 		return freezing{}, err
 	}
-	was := head.Letter
+	was := head.Request
 	if was.For == b.Address {
 		var err error
 		was.URL, err = decryptURL(was.URL, b.URL)

@@ -20,7 +20,7 @@ const encryptedMark = "/…"
 var errLetterURL = errors.New("the stored request's URL does not belong to its target's address")
 
 // storedHead is the column wire_head of a letter to a target at targetURL.
-func storedHead(l Letter, target, targetURL string) string {
+func storedHead(l Request, target, targetURL string) string {
 	l.URL = EncryptURL(l.URL, target, targetURL)
 	head, _ := json.Marshal(l) // texts always can be
 	return string(head)

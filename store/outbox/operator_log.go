@@ -11,8 +11,8 @@ import (
 	"comanda/store/db"
 )
 
-// OperatorAct is one line of the operator log.
-type OperatorAct struct {
+// OperatorAction is one line of the operator log.
+type OperatorAction struct {
 	ID      int64
 	Seq     int64
 	At      int64 // Unix milliseconds
@@ -22,11 +22,11 @@ type OperatorAct struct {
 	Detail  string
 
 	// Action and Detail are for people. Rules read the rest.
-	Code      ActCode
+	Code      ActionCode
 	Args      Args   // never personal, since they outlive the forgetting of a customer
 	Confirmed bool   // the person has said "send again"
 	WasStatus string // the state in which an act found its ticket
-	WasWhy    Why    // that ticket's detail and cause
+	WasWhy    Reason // that ticket's detail and cause
 }
 
 // ActColumns are those that ScanAct reads.
@@ -34,7 +34,7 @@ const ActColumns = `id, seq, at, who, action, subject, detail, act, act_args, co
 	coalesce((SELECT url FROM targets WHERE name = subject), '')`
 
 // ScanAct reads a row of ActColumns.
-func ScanAct(scan func(...any) error, a *OperatorAct) error {
+func ScanAct(scan func(...any) error, a *OperatorAction) error {
 	var address string
 	was := &a.WasWhy
 	err := scan(&a.ID, &a.Seq, &a.At, &a.Who, &a.Action, &a.Subject, &a.Detail, (*string)(&a.Code), (*string)(&a.Args), &a.Confirmed,
@@ -43,8 +43,8 @@ func ScanAct(scan func(...any) error, a *OperatorAct) error {
 		address = a.Detail
 	}
 	if strings.HasPrefix(a.Action, "target ") { // with or without a code: a secret is hidden whoever wrote the line
-		a.Detail = Veil(a.Subject, address, a.Detail)
-		a.Args = VeilArgs(a.Subject, address, a.Args)
+		a.Detail = Redact(a.Subject, address, a.Detail)
+		a.Args = RedactArgs(a.Subject, address, a.Args)
 	}
 	if a.Action == "app db detached" { // an earlier release took a URL for a path
 		a.Detail = db.HideURL(a.Detail)
@@ -56,7 +56,7 @@ func ScanAct(scan func(...any) error, a *OperatorAct) error {
 const sqlActsOfCodes = `SELECT ` + ActColumns + ` FROM operator_log WHERE subject = $1 AND act IN (SELECT value FROM json_each($2, '$')) ORDER BY id`
 
 // ActsOf lists the lines of the operator log about a subject that have one of some codes, oldest first.
-func (tx *Tx) ActsOf(subject string, codes ...ActCode) ([]OperatorAct, error) {
+func (tx *Tx) ActsOf(subject string, codes ...ActionCode) ([]OperatorAction, error) {
 	list, _ := json.Marshal(codes) // strings always can be
 	return db.Collect(tx.sql, sqlActsOfCodes, []any{subject, string(list)}, ScanAct)
 }
@@ -65,7 +65,7 @@ func (tx *Tx) ActsOf(subject string, codes ...ActCode) ([]OperatorAct, error) {
 const sqlLastOfCode = `SELECT ` + ActColumns + ` FROM operator_log WHERE subject = $1 AND act = $2 ORDER BY id DESC LIMIT 1`
 
 // LastActOf is the newest of ActsOf; its ID is 0 if there is none.
-func (tx *Tx) LastActOf(subject string, code ActCode) (OperatorAct, error) {
+func (tx *Tx) LastActOf(subject string, code ActionCode) (OperatorAction, error) {
 	last, _, err := db.First(tx.sql, sqlLastOfCode, []any{subject, string(code)}, ScanAct)
 	return last, err
 }
@@ -74,7 +74,7 @@ func (tx *Tx) LastActOf(subject string, code ActCode) (OperatorAct, error) {
 const sqlActsOnOrder = `SELECT ` + ActColumns + ` FROM operator_log WHERE subject = $1 AND ` + IsOnOrder + ` ORDER BY id`
 
 // ActsOnOrder lists the lines of the operator log about an order, oldest first.
-func ActsOnOrder(tx *Tx, order string) ([]OperatorAct, error) {
+func ActsOnOrder(tx *Tx, order string) ([]OperatorAction, error) {
 	return db.Collect(tx.sql, sqlActsOnOrder, []any{order}, ScanAct)
 }
 
@@ -82,7 +82,7 @@ func ActsOnOrder(tx *Tx, order string) ([]OperatorAct, error) {
 const sqlAllOnTicket = `SELECT ` + ActColumns + ` FROM operator_log WHERE subject = $1 AND ` + IsOnTicket + ` ORDER BY id`
 
 // ActsOnTicket lists those about a ticket.
-func ActsOnTicket(tx *Tx, ticket int64) ([]OperatorAct, error) {
+func ActsOnTicket(tx *Tx, ticket int64) ([]OperatorAction, error) {
 	return db.Collect(tx.sql, sqlAllOnTicket, []any{TicketSubject(ticket)}, ScanAct)
 }
 
@@ -91,12 +91,12 @@ const sqlActs = `SELECT ` + ActColumns + ` FROM operator_log WHERE subject = $1 
 
 // OperatorActs lists the lines of the operator log about a subject whose action begins with kind, oldest first. It
 // is for showing them. A rule asks ActsOf.
-func OperatorActs(tx *Tx, kind, subject string) ([]OperatorAct, error) {
+func OperatorActs(tx *Tx, kind, subject string) ([]OperatorAction, error) {
 	return db.Collect(tx.sql, sqlActs, []any{subject, kind}, ScanAct)
 }
 
 // ActsOn is OperatorActs for the layers above the store.
-func (tx *Tx) ActsOn(subject, kind string) ([]OperatorAct, error) {
+func (tx *Tx) ActsOn(subject, kind string) ([]OperatorAction, error) {
 	return OperatorActs(tx, kind, subject)
 }
 
@@ -104,7 +104,7 @@ func (tx *Tx) ActsOn(subject, kind string) ([]OperatorAct, error) {
 const sqlLastAct = `SELECT ` + ActColumns + ` FROM operator_log WHERE subject = $1 AND substr(action, 1, length($2)) = $2 ORDER BY id DESC LIMIT 1`
 
 // LastActOn is the newest of ActsOn; its ID is 0 if there is none.
-func (tx *Tx) LastActOn(subject, kind string) (a OperatorAct, err error) {
+func (tx *Tx) LastActOn(subject, kind string) (a OperatorAction, err error) {
 	found, err := db.Collect(tx.sql, sqlLastAct, []any{subject, kind}, ScanAct)
 	if len(found) > 0 {
 		a = found[0]
@@ -115,7 +115,7 @@ func (tx *Tx) LastActOn(subject, kind string) (a OperatorAct, err error) {
 const sqlActsPage = `SELECT ` + ActColumns + ` FROM operator_log WHERE id < $1 ORDER BY id DESC LIMIT $2`
 
 // OperatorLog lists the acts of operators and of the relay, newest first, below the given id; 0 means all.
-func (tx *Tx) OperatorLog(before int64, limit int) ([]OperatorAct, error) {
+func (tx *Tx) OperatorLog(before int64, limit int) ([]OperatorAction, error) {
 	if before == 0 {
 		before = math.MaxInt64
 	}
@@ -127,7 +127,7 @@ const sqlActsWithoutAdditions = `SELECT ` + ActColumns + ` FROM operator_log /*S
 	WHERE act <> '` + string(logOnTicket) + `' AND id < $1 ORDER BY id DESC LIMIT $2`
 
 // OperatorLogWithoutAdditions is OperatorLog without the lines that say who has added a ticket.
-func (tx *Tx) OperatorLogWithoutAdditions(before int64, limit int) ([]OperatorAct, error) {
+func (tx *Tx) OperatorLogWithoutAdditions(before int64, limit int) ([]OperatorAction, error) {
 	return db.Collect(tx.sql, sqlActsWithoutAdditions, []any{cmp.Or(before, math.MaxInt64), limit}, ScanAct)
 }
 
@@ -138,19 +138,19 @@ func (tx *Tx) Log(who, action, subject, detail string) error {
 
 // LogSaying is Log for a detail that comanda has worded. says comes from Says.
 func LogSaying(tx *Tx, who, action, subject, detail string, says Args) error {
-	return tx.LogAct(OperatorAct{Who: who, Code: codeOfPlain(action), Action: action, Subject: subject, Detail: detail, Args: says})
+	return tx.LogAct(OperatorAction{Who: who, Code: codeOfPlain(action), Action: action, Subject: subject, Detail: detail, Args: says})
 }
 
 // LogAs appends a line with one of the store's own codes.
-func LogAs(tx *Tx, who string, code ActCode, subject, detail string) error {
-	return tx.LogAct(OperatorAct{Who: who, Code: code, Subject: subject, Detail: detail})
+func LogAs(tx *Tx, who string, code ActionCode, subject, detail string) error {
+	return tx.LogAct(OperatorAction{Who: who, Code: code, Subject: subject, Detail: detail})
 }
 
 const sqlLog = `INSERT INTO operator_log (at, seq, who, action, subject, detail, act, act_args, confirmed, was_status, was_detail, was_cause, was_cause_args)
 	VALUES ($1, $2, $3, $4, $5, $6, $7, $8, CASE WHEN $9 THEN 1 ELSE 0 END, $10, $11, $12, $13)`
 
 // LogAct appends a line to the operator log, which gives it its ID, Seq and At. A code of the store's own needs no Action.
-func (tx *Tx) LogAct(a OperatorAct) error {
+func (tx *Tx) LogAct(a OperatorAction) error {
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return err
@@ -177,7 +177,7 @@ const sqlLogAll = `INSERT INTO operator_log (at, who, action, act, subject, deta
 	SELECT $2, $3, $4, $5, value ->> 0, value ->> 1, CAST(value ->> 2 AS BIGINT)` + db.InRows
 
 // LogAll is LogAs for many acts, each a subject and a detail.
-func LogAll(tx *Tx, who string, code ActCode, acts [][2]string) error {
+func LogAll(tx *Tx, who string, code ActionCode, acts [][2]string) error {
 	first, err := tx.sql.Seqs(int64(len(acts)))
 	if err != nil {
 		return err

@@ -2,82 +2,82 @@ package outbox
 
 import "strings"
 
-// ActCode says what a line of the operator log records. Rules read it, and never the line's wording. The codes are stored,
+// ActionCode says what a line of the operator log records. Rules read it, and never the line's wording. The codes are stored,
 // so none is ever changed.
-type ActCode string
+type ActionCode string
 
 // The codes of lines for which no rule looks. An order may be called like a ticket or a customer, so the code tells what
 // the subject is.
 const (
-	LogOther    ActCode = ""
-	LogOnOrder  ActCode = "order"
-	logOnTicket ActCode = "ticket"
+	LogOther    ActionCode = ""
+	LogOnOrder  ActionCode = "order"
+	logOnTicket ActionCode = "ticket"
 )
 
 // The acts on a ticket.
 const (
-	LogRetried       ActCode = "ticket.retried"
-	LogDiscarded     ActCode = "ticket.discarded"
-	LogFailed        ActCode = "ticket.failed"
-	LogHappened      ActCode = "ticket.happened"
-	LogDidNotHappen  ActCode = "ticket.did_not_happen"
-	LogDoneByHand    ActCode = "ticket.done_by_hand"
-	LogPaidOtherwise ActCode = "ticket.paid_otherwise"
-	LogClosedAgain   ActCode = "ticket.closed_again"
-	LogUndone        ActCode = "ticket.undone"
-	LogResent        ActCode = "ticket.resent"
+	LogRetried       ActionCode = "ticket.retried"
+	LogDiscarded     ActionCode = "ticket.discarded"
+	LogFailed        ActionCode = "ticket.failed"
+	LogHappened      ActionCode = "ticket.happened"
+	LogDidNotHappen  ActionCode = "ticket.did_not_happen"
+	LogDoneByHand    ActionCode = "ticket.done_by_hand"
+	LogPaidOtherwise ActionCode = "ticket.paid_otherwise"
+	LogClosedAgain   ActionCode = "ticket.closed_again"
+	LogUndone        ActionCode = "ticket.undone"
+	LogResent        ActionCode = "ticket.resent"
 )
 
 // The acts on a run. Their subject is "run 12".
 const (
-	LogRunCancelled ActCode = "run.cancelled"
-	LogRunContinued ActCode = "run.continued"
-	LogRunDismissed ActCode = "run.dismissed"
-	LogRunEnded     ActCode = "run.ended"
-	LogRunRefreshed ActCode = "run.refreshed"
-	LogRunSupplied  ActCode = "run.supplied"  // its detail is the step
-	LogRunSignalled ActCode = "run.signalled" // its detail is the signal
+	LogRunCancelled ActionCode = "run.cancelled"
+	LogRunContinued ActionCode = "run.continued"
+	LogRunDismissed ActionCode = "run.dismissed"
+	LogRunEnded     ActionCode = "run.ended"
+	LogRunRefreshed ActionCode = "run.refreshed"
+	LogRunSupplied  ActionCode = "run.supplied"  // its detail is the step
+	LogRunSignalled ActionCode = "run.signalled" // its detail is the signal
 
-	LogSignalRepeated ActCode = "signal.repeated" // its subject is the ticket of an operator's signal, and its detail the repeat's key
+	LogSignalRepeated ActionCode = "signal.repeated" // its subject is the ticket of an operator's signal, and its detail the repeat's key
 )
 
 // The other lines that the store reads.
 const (
-	LogSettingsMissing   ActCode = "settings.missing"
-	LogSettingsComplete  ActCode = "settings.complete"
-	LogTookOver          ActCode = "copy.took_over"
-	LogShopNamed         ActCode = "shop.named"
-	LogSenderNamed       ActCode = "source.named"
-	LogMadeLab           ActCode = "lab.made"
-	LogOrderLost         ActCode = "repair.order_lost"        // its subject is the order
-	LogOrdersUnnamed     ActCode = "repair.orders_unnamed"    // see NoteUnnamedOrders
-	LogLoginLost         ActCode = "repair.login_lost"        // its subject is the user or the token
-	LogOrderOfInterim    ActCode = "restore.order_of_interim" // its subject is the order
-	LogEnteredAgain      ActCode = "restore.entered_again"    // its subject is the order, or the entry of an account
-	LogTargetReal        ActCode = "target.real"
-	LogTargetLocal       ActCode = "target.local"
-	LogTargetRemoved     ActCode = "target.removed"
-	LogTargetOrdered     ActCode = "target.ordered"
-	LogTargetUnordered   ActCode = "target.unordered"
-	LogTargetAtLeastOnce ActCode = "target.at_least_once"
-	LogTargetExactlyOnce ActCode = "target.exactly_once"
-	LogCreditSet         ActCode = "credit.set"
-	LogCustomerForgotten ActCode = "customer.forgotten"
-	LogArticleSet        ActCode = "article.set"
-	LogArticlesImported  ActCode = "article.imported"
-	LogRepriced          ActCode = "article.repriced" // its subject has the id of the act
-	LogTaxRateSet        ActCode = "article.tax_rate_set"
-	LogLineMatched       ActCode = "article.line_matched" // its subject is the line's SKU, and its detail the article's code
-	LogLineNoStock       ActCode = "article.line_no_stock"
-	LogSetUpBegun        ActCode = "set_up.begun"     // way, currency
-	LogStepDismissed     ActCode = "set_up.dismissed" // its detail is the step
+	LogSettingsMissing   ActionCode = "settings.missing"
+	LogSettingsComplete  ActionCode = "settings.complete"
+	LogTookOver          ActionCode = "copy.took_over"
+	LogShopNamed         ActionCode = "shop.named"
+	LogSenderNamed       ActionCode = "source.named"
+	LogMadeLab           ActionCode = "lab.made"
+	LogOrderLost         ActionCode = "repair.order_lost"        // its subject is the order
+	LogOrdersUnnamed     ActionCode = "repair.orders_unnamed"    // see NoteUnnamedOrders
+	LogLoginLost         ActionCode = "repair.login_lost"        // its subject is the user or the token
+	LogOrderOfInterim    ActionCode = "restore.order_of_interim" // its subject is the order
+	LogEnteredAgain      ActionCode = "restore.entered_again"    // its subject is the order, or the entry of an account
+	LogTargetReal        ActionCode = "target.real"
+	LogTargetLocal       ActionCode = "target.local"
+	LogTargetRemoved     ActionCode = "target.removed"
+	LogTargetOrdered     ActionCode = "target.ordered"
+	LogTargetUnordered   ActionCode = "target.unordered"
+	LogTargetAtLeastOnce ActionCode = "target.at_least_once"
+	LogTargetExactlyOnce ActionCode = "target.exactly_once"
+	LogCreditSet         ActionCode = "credit.set"
+	LogCustomerForgotten ActionCode = "customer.forgotten"
+	LogArticleSet        ActionCode = "article.set"
+	LogArticlesImported  ActionCode = "article.imported"
+	LogRepriced          ActionCode = "article.repriced" // its subject has the id of the act
+	LogTaxRateSet        ActionCode = "article.tax_rate_set"
+	LogLineMatched       ActionCode = "article.line_matched" // its subject is the line's SKU, and its detail the article's code
+	LogLineNoStock       ActionCode = "article.line_no_stock"
+	LogSetUpBegun        ActionCode = "set_up.begun"     // way, currency
+	LogStepDismissed     ActionCode = "set_up.dismissed" // its detail is the step
 
-	LogRefundsConfirmed ActCode = "paid_refunds.confirmed" // rule
-	LogRefundsLapsed    ActCode = "paid_refunds.lapsed"    // rule
+	LogRefundsConfirmed ActionCode = "paid_refunds.confirmed" // rule
+	LogRefundsLapsed    ActionCode = "paid_refunds.lapsed"    // rule
 )
 
 // actions are the words of those codes. Audit trails hash them.
-var actions = map[ActCode]string{
+var actions = map[ActionCode]string{
 	LogRetried:           "ticket retried",
 	LogDiscarded:         "ticket discarded",
 	LogFailed:            "ticket failed at the target",
@@ -130,7 +130,7 @@ var actions = map[ActCode]string{
 
 // codeOfPlain is the code of a line that came without one. The first word of an action names the kind of its subject, and
 // forgetting a customer must find the lines about their orders and tickets.
-func codeOfPlain(action string) ActCode {
+func codeOfPlain(action string) ActionCode {
 	if action == "credit set" { // its subject is a customer, whom forget must find
 		return LogCreditSet
 	}

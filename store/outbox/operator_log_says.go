@@ -15,7 +15,7 @@ func WithPlace(args Args, name, before, words string) Args {
 }
 
 // WordsAt returns the words at a place that WithPlace has noted, or "".
-func (a OperatorAct) WordsAt(name string) string {
+func (a OperatorAction) WordsAt(name string) string {
 	var start, end int
 	if _, err := fmt.Sscan(a.Args.Get(name+"_at"), &start, &end); err != nil {
 		return ""

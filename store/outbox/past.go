@@ -184,7 +184,7 @@ func (tx *Tx) sumUnknown(p *Past, ticket int64, target, address string) error {
 		p.KeyTTL = min(p.KeyTTL, u.keyTTL)
 		p.LastMS = min(p.LastMS, last)
 		if u.address != address {
-			p.Elsewhere = Veil(target, u.address, u.address)
+			p.Elsewhere = Redact(target, u.address, u.address)
 		}
 		if p.LastCause.Args.Get("kind") == "refused_repeat" {
 			p.RejectedStatus = p.LastStatus

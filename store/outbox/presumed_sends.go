@@ -42,9 +42,9 @@ const (
 	coalesce((SELECT attempts FROM outbox WHERE id = $1), 0))`
 )
 
-// MindGap gives a ticket of a real target its presumed send, if it is due one. A target with a look-up is asked once
+// PresumeSent gives a ticket of a real target its presumed send, if it is due one. A target with a look-up is asked once
 // even after a person's "send again", which is also the everyday answer to other troubles.
-func (tx *Tx) MindGap(ticket int64, canLookup bool) error {
+func (tx *Tx) PresumeSent(ticket int64, canLookup bool) error {
 	if err := tx.dateEpochs(); err != nil {
 		return err
 	}
@@ -66,8 +66,8 @@ func DuePresumed(tx *Tx, ticket int64) (bool, error) {
 
 const sqlOrderAwaitsPresumed = `SELECT id FROM outbox WHERE aggregate_id = $1 AND +status = 'pending' AND ` + awaitsPresumed
 
-// MindGapOf is MindGap for an order's pending tickets, before any of them is ended as never sent.
-func MindGapOf(tx *Tx, order string) error {
+// PresumeSentOf is PresumeSent for an order's pending tickets, before any of them is ended as never sent.
+func PresumeSentOf(tx *Tx, order string) error {
 	tickets, err := db.Collect(tx.sql, tx.db.orders.Fill(sqlOrderAwaitsPresumed), []any{order}, db.ScanID)
 	if err != nil {
 		return err
@@ -159,7 +159,7 @@ func (tx *Tx) addPresumed(p *Past, ticket int64, target, address string) (err er
 		p.Doubtful = RenamedSince
 	}
 	if u.address != "" && u.address != address {
-		p.Elsewhere = Veil(target, u.address, u.address)
+		p.Elsewhere = Redact(target, u.address, u.address)
 	}
 	if !IsOwnEffect(target) {
 		return nil

@@ -107,9 +107,9 @@ func (tx *Tx) freezeApart(ticket int64, body []byte) error {
 const sqlPrivateLetters = `SELECT id, status = 'discarded' AND effect_type NOT IN (` + atLeastOnceEffects + `)
 	FROM outbox WHERE aggregate_id = $1 AND EXISTS (SELECT 1 FROM private_letters WHERE ticket_id = outbox.id)`
 
-// DropPrivateLetters deletes the personal requests of an order whose tickets are finished. A discarded ticket can be
+// DropPrivateRequests deletes the personal requests of an order whose tickets are finished. A discarded ticket can be
 // brought back, so its key is retired: it would need another request. An at-least-once effect keeps its key even then.
-func DropPrivateLetters(tx *Tx, orderID string) error {
+func DropPrivateRequests(tx *Tx, orderID string) error {
 	type letter struct {
 		ticket   int64
 		losesKey bool

@@ -27,7 +27,7 @@ var failoverWords = strings.NewReplacer(
 )
 
 // WordedFor returns a reason that speaks of a restore, or its counterpart if the gap began with a failover.
-func WordedFor(promoted bool, why Why) Why {
+func WordedFor(promoted bool, why Reason) Reason {
 	if !promoted {
 		return why
 	}

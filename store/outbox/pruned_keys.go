@@ -54,7 +54,7 @@ func (tx *Tx) PrunedTicket(key string) (*PrunedKey, error) {
 	case len(kept) > 0:
 		return nil, nil
 	case done: // a refund or a change of stock is in the ledger alone
-		return &PrunedKey{Key: key, Status: StatusDone, AggregateID: row.OrderID, EffectType: row.EffectType, ProcessedAt: row.CreatedAt}, nil
+		return &PrunedKey{Key: key, Status: StatusDone, AggregateID: row.AggregateID, EffectType: row.EffectType, ProcessedAt: row.CreatedAt}, nil
 	case pruned:
 		return &PrunedKey{Key: key, Status: StatusDiscarded}, nil
 	}

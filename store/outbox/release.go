@@ -62,17 +62,17 @@ func (tx *Tx) releaseRuleOf(effectType string, mode DeliveryMode) (releaseRule, 
 }
 
 // noteFor returns the line for the story of a ticket that is released, or false for one that stays.
-func (r releaseRule) noteFor(t inReview) (Why, bool) {
+func (r releaseRule) noteFor(t inReview) (Reason, bool) {
 	wasUnknownType := t.cause.Code == CauseEffectFailed && t.cause.Args.Get("kind") == "unknown_type"
 	switch {
 	case wasUnknownType && r.isYoung(t):
-		return NewWhy("its effect has been set up, and the ticket is less than a day old, so it goes out", CauseNoted, "kind", "set_up"), true
+		return NewReason("its effect has been set up, and the ticket is less than a day old, so it goes out", CauseNoted, "kind", "set_up"), true
 	case r.mayDecode(t) && slices.Contains(r.decodable, t.id):
-		return NewWhy("a running process can decode its payload, so it goes out", CauseNoted, "kind", "decodable"), true
+		return NewReason("a running process can decode its payload, so it goes out", CauseNoted, "kind", "decodable"), true
 	case r.atLeastOnce && t.cause.asksWhatHappened():
-		return NewWhy("its effect is at-least-once now, so a send in doubt needs no person", CauseNoted, "kind", "at_least_once"), true
+		return NewReason("its effect is at-least-once now, so a send in doubt needs no person", CauseNoted, "kind", "at_least_once"), true
 	}
-	return Why{}, false
+	return Reason{}, false
 }
 
 // mayDecode reports whether a ticket is released if the relay can decode its payload.
@@ -166,7 +166,7 @@ type reviewPage struct {
 
 type release struct {
 	id   int64
-	note Why
+	note Reason
 }
 
 // By outbox_aside.
@@ -242,10 +242,10 @@ func (tx *Tx) releaseAll(all []release) error {
 		if err := tx.noteAttempt(r.id, token, "released", r.note); err != nil {
 			return err
 		}
-		var why Why
+		var why Reason
 		if waitsFor != 0 { // as the trigger turns_hold words it for a pending ticket
 			other := strconv.FormatInt(waitsFor, 10)
-			why = NewWhy("it goes out after ticket "+other, CauseAfterTicket, "ticket", other)
+			why = NewReason("it goes out after ticket "+other, CauseAfterTicket, "ticket", other)
 		}
 		if _, err := tx.changeTicket(sqlReleaseParked, r.id, why); err != nil {
 			return err

@@ -13,7 +13,7 @@ import (
 func parkAsUnknown(t *testing.T, db *outbox.DB, limit int) {
 	t.Helper()
 	c := claim(t, db, outbox.ClaimRequest{Limit: limit})
-	why := outbox.NewWhy("unknown", outbox.CauseEffectFailed, "kind", "unknown_type")
+	why := outbox.NewReason("unknown", outbox.CauseEffectFailed, "kind", "unknown_type")
 	update(t, db, func(tx *outbox.Tx) error {
 		for _, one := range c.Tickets {
 			if _, err := tx.ReviewFor(c.Token, one.ID, "unknown type", why); err != nil {
@@ -69,7 +69,7 @@ func TestTicketReleasedAfterARestoreIsInDoubt(t *testing.T) {
 		return err
 	})
 	wantReleased(t, db, 1, "mail")
-	update(t, db, func(tx *outbox.Tx) error { return tx.MindGap(1, false) })
+	update(t, db, func(tx *outbox.Tx) error { return tx.PresumeSent(1, false) })
 	wantNumber(t, db, 1, `SELECT count(*) FROM attempts WHERE `+outbox.IsPresumed)
 }
 

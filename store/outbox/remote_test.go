@@ -206,7 +206,7 @@ func TestBeginAttempt(t *testing.T) {
 	}
 	_, db, _, b := sending(t)
 	first := begin(t, db, b)
-	b.Letter = outbox.Letter{Key: "another", Body: []byte("second")}
+	b.Letter = outbox.Request{Key: "another", Body: []byte("second")}
 	second := begin(t, db, b)
 	if string(second.Letter.Body) != "first" || second.Letter.Key != "k" || second.ID == first.ID {
 		t.Errorf("the letter is not frozen: %+v", second)
@@ -284,7 +284,7 @@ func TestControlKey(t *testing.T) {
 	c := claim(t, db, outbox.ClaimRequest{Limit: 6, Scope: scopeOf(t, db, outbox.LedgerRefund), TargetOf: targetOf})
 	for i, address := range []string{gate, gate, gate + "/old", gate} {
 		mustExec(t, raw(t, db.Path()), `UPDATE targets SET url = $1`, address)
-		a := begin(t, db, outbox.Begin{Ticket: ids[i], Token: c.Token, Kind: "send", Target: outbox.LedgerRefund, Address: address, Letter: outbox.Letter{Key: fmt.Sprint("k", i)}})
+		a := begin(t, db, outbox.Begin{Ticket: ids[i], Token: c.Token, Kind: "send", Target: outbox.LedgerRefund, Address: address, Letter: outbox.Request{Key: fmt.Sprint("k", i)}})
 		if i == 3 {
 			m.Pass(time.Hour) // what follows is younger than the grace
 		}
@@ -368,7 +368,7 @@ func TestRemember(t *testing.T) {
 				for name, act := range map[string]func(tx *outbox.Tx) (bool, error){
 					"requeue": func(tx *outbox.Tx) (bool, error) { return tx.Requeue(c.Token, id, outbox.Requeue{}) },
 					"park":    func(tx *outbox.Tx) (bool, error) { return tx.Park(c.Token, id, "late") },
-					"bury":    func(tx *outbox.Tx) (bool, error) { return tx.Bury(c.Token, id, "late") },
+					"bury":    func(tx *outbox.Tx) (bool, error) { return tx.MarkDead(c.Token, id, "late") },
 					"anew":    func(tx *outbox.Tx) (bool, error) { return tx.ResetUnknownSends(c.Token, id) },
 				} {
 					update(t, db, func(tx *outbox.Tx) error {

@@ -9,7 +9,7 @@ import (
 )
 
 // WhyRowLost is the cause of a ticket that a repair has left to a person.
-var WhyRowLost = NewWhy("the file was repaired, and a part of this ticket was lost: ask its target whether it happened. If it did not, do it by hand and settle it", CauseRowLost)
+var WhyRowLost = NewReason("the file was repaired, and a part of this ticket was lost: ask its target whether it happened. If it did not, do it by hand and settle it", CauseRowLost)
 
 // Acknowledged is the last sequence number that the closed file at path is known to have committed, by the lock files of dead
 // processes and by its watermark. It is 0 if there is no such evidence.
@@ -51,7 +51,7 @@ func NoteUnnamedOrders(tx *Tx, who string) error {
 }
 
 // LogEach writes one line about each subject, however often the list has it.
-func LogEach(tx *Tx, who string, code ActCode, subjects []string) error {
+func LogEach(tx *Tx, who string, code ActionCode, subjects []string) error {
 	distinct := slices.Compact(slices.Sorted(slices.Values(subjects)))
 	for some := range slices.Chunk(distinct, db.RowsAtOnce) {
 		lines := make([][2]string, len(some))

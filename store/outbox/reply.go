@@ -42,8 +42,8 @@ type Reply struct {
 	Inconclusive bool
 
 	// Of Happened: reasons for a doubt that only the ticket's run can decide on. Each may be the zero value.
-	NestedFailure Why // the response reports a failure below its top level. That counts unless a step's fail-when judges it
-	OnlyAccepted  Why // the service may not have finished. That counts if other steps depend on the ticket
+	NestedFailure Reason // the response reports a failure below its top level. That counts unless a step's fail-when judges it
+	OnlyAccepted  Reason // the service may not have finished. That counts if other steps depend on the ticket
 
 	// A Go function can say whose trouble it is. Neither of these uses up the ticket's retry budget.
 	Later       time.Duration // of NotYet: this ticket alone is to wait so long, and the target is fine
@@ -77,38 +77,38 @@ var ErrUnkept = errors.New("the target keeps no stock of this article")
 // Unkept is the ledger's word for the ticket of such a letter.
 const Unkept = "unkept"
 
-// Word is the meaning of a target's answer, as the target's own settings read it.
-type Word struct {
-	Is      string // one of Words
+// Verdict is the meaning of a target's answer, as the target's own settings read it.
+type Verdict struct {
+	Is      string // one of Verdicts
 	Receipt string
 	Says    string
 	Next    string // of an unclear lookup: its next page
 	At      int64  // when the target says that it made the effect, in Unix milliseconds; or 0
 }
 
-// Words are the meanings that settings can give to an answer. Only that of a lookup can be "absent". "refused" is "rejected" in
+// Verdicts are the meanings that settings can give to an answer. Only that of a lookup can be "absent". "refused" is "rejected" in
 // words that only the gateway itself has, so it holds with a 404 too. "already done" is "done" that holds with a 4xx too.
 // "unchanged" is "absent" by the very object that the request would have changed. "denied" counts as a 403.
-var Words = []string{"done", "pending", "failed", "rejected", "refused", "not yet", "offline", "unknown", "unclear", "ask", "absent",
+var Verdicts = []string{"done", "pending", "failed", "rejected", "refused", "not yet", "offline", "unknown", "unclear", "ask", "absent",
 	"already done", "unchanged", "denied"}
 
-// Knowledge is the finding of a look-up: whether the target knows a key.
-type Knowledge string
+// LookupResult is the finding of a look-up: whether the target knows a key.
+type LookupResult string
 
 // The answers to a lookup.
 const (
-	Found        Knowledge = "found"         // it did it
-	FoundPending Knowledge = "pending"       // it has it, and has not finished
-	FoundFailed  Knowledge = "failed"        // it has it, and it has failed
-	Absent       Knowledge = "absent"        // it says that it never did
-	CouldNotAsk  Knowledge = "could not ask" // no answer that means anything: asked again later
-	Unclear      Knowledge = "unclear"       // an answer that is neither
+	Found        LookupResult = "found"         // it did it
+	FoundPending LookupResult = "pending"       // it has it, and has not finished
+	FoundFailed  LookupResult = "failed"        // it has it, and it has failed
+	Absent       LookupResult = "absent"        // it says that it never did
+	CouldNotAsk  LookupResult = "could not ask" // no answer that means anything: asked again later
+	Unclear      LookupResult = "unclear"       // an answer that is neither
 )
 
 // Finding is the outcome of one lookup.
 type Finding struct {
 	Next        string // of Unclear: the next page of the lookup
-	Knowledge   Knowledge
+	Lookup      LookupResult
 	Status      int
 	Receipt     string
 	Detail      string
@@ -119,7 +119,7 @@ type Finding struct {
 
 	Result string // of Found, for a step of a workflow: JSON, or "" if the result is missing
 
-	NestedFailure Why // of Found: as in Reply
+	NestedFailure Reason // of Found: as in Reply
 
 	IsRejection bool // of FoundFailed: the settings call it a rejection
 	IsUnchanged bool // of Absent: the target has shown the object, so the lookup's address is right

@@ -25,33 +25,33 @@ func IsRowFault(err error) bool {
 	return !db.IsDiskFault(err) && !slices.ContainsFunc(ofAllRows, func(e error) bool { return errors.Is(err, e) })
 }
 
-// Setback is a write for one ticket that the file has refused.
-type Setback struct {
+// WriteFailure is a write for one ticket that the file has refused.
+type WriteFailure struct {
 	Ticket int64
 	Token  string // of the claim that holds the ticket; "" if none does
 	Cause  error
 }
 
-func (s *Setback) Error() string { return fmt.Sprintf("ticket %d: %v", s.Ticket, s.Cause) }
+func (s *WriteFailure) Error() string { return fmt.Sprintf("ticket %d: %v", s.Ticket, s.Cause) }
 
-func (s *Setback) Unwrap() error { return s.Cause }
+func (s *WriteFailure) Unwrap() error { return s.Cause }
 
 // forTickets calls fn with all ids at once. A transaction that searches for a faulty ticket calls it for each id, and
-// returns the first error as a *Setback.
+// returns the first error as a *WriteFailure.
 func (tx *Tx) forTickets(ids []int64, token string, fn func(ids []int64) error) error {
 	if !tx.oneByOne && len(ids) > 0 {
 		return fn(ids)
 	}
 	for _, id := range ids {
 		if err := fn([]int64{id}); err != nil {
-			return &Setback{id, token, err}
+			return &WriteFailure{id, token, err}
 		}
 	}
 	return nil
 }
 
-// Patience says how a ticket is tried again after a Setback. The zero value parks it at once.
-type Patience struct {
+// RetryPolicy says how a ticket is tried again after a WriteFailure. The zero value parks it at once.
+type RetryPolicy struct {
 	First time.Duration // the first pause; each further one is twice as long
 	Tries int64         // failures before the ticket is parked
 }
@@ -59,32 +59,32 @@ type Patience struct {
 // longestPause bounds the pause of a ticket that can't even be parked.
 const longestPause = 5 * time.Minute
 
-func (p Patience) pause(failures int64) time.Duration {
+func (p RetryPolicy) pause(failures int64) time.Duration {
 	if p.First == 0 {
 		return longestPause
 	}
 	return min(p.First<<min(failures, 20), longestPause)
 }
 
-// Fate is the result of SetBack.
-type Fate string
+// Outcome is the result of SetBack.
+type Outcome string
 
 // The fates.
 const (
-	FateRetried Fate = "retried"   // pending, after a pause
-	FateReview  Fate = "review"    // parked with the reason
-	FateLost    Fate = "lost"      // the ticket was no longer in that claim, or pending
-	FateSkipped Fate = "unsettled" // its row takes no write, so this process skips it for a pause
+	OutcomeRetried Outcome = "retried"   // pending, after a pause
+	OutcomeReview  Outcome = "review"    // parked with the reason
+	OutcomeLost    Outcome = "lost"      // the ticket was no longer in that claim, or pending
+	FateSkipped    Outcome = "unsettled" // its row takes no write, so this process skips it for a pause
 )
 
-// setbackForm is one way to record a Setback.
+// setbackForm is one way to record a WriteFailure.
 type setbackForm struct{ park, inStory bool }
 
 // SetBack takes a ticket out of the way of the others: it gets a growing pause, and in the end goes to review with the
 // cause. The file may refuse that too, so ever smaller writes are tried, and last the pause is kept in memory.
-func (d *DB) SetBack(ctx context.Context, s Setback, p Patience) (Fate, error) {
+func (d *DB) SetBack(ctx context.Context, s WriteFailure, p RetryPolicy) (Outcome, error) {
 	for _, way := range []setbackForm{{inStory: true}, {}, {park: true}} {
-		var fate Fate
+		var fate Outcome
 		err := d.Update(ctx, func(tx *Tx) (err error) {
 			fate, err = tx.setBack(s, p, way)
 			return err
@@ -117,13 +117,13 @@ const (
 	sqlSetAside = `UPDATE outbox SET status = 'review', due_at = 0, ended_seq = $2, ` + setBack
 )
 
-func (tx *Tx) setBack(s Setback, p Patience, way setbackForm) (Fate, error) {
+func (tx *Tx) setBack(s WriteFailure, p RetryPolicy, way setbackForm) (Outcome, error) {
 	impossible, err := tx.parkImpossible(s.Ticket)
 	if err != nil {
-		return FateReview, err
+		return OutcomeReview, err
 	}
 	if impossible {
-		return FateReview, nil
+		return OutcomeReview, nil
 	}
 	var failures int64
 	found, err := tx.sql.Find(sqlSetbackFailures, []any{s.Ticket, s.Token}, &failures)
@@ -131,14 +131,14 @@ func (tx *Tx) setBack(s Setback, p Patience, way setbackForm) (Fate, error) {
 		return "", err
 	}
 	if !found {
-		return FateLost, nil
+		return OutcomeLost, nil
 	}
 	tryAgain := !way.park && failures < p.Tries-1
 	sentence := "the file refuses a write for this ticket; mend the cause, then retry it: "
 	if tryAgain {
 		sentence = "the file refuses a write for this ticket: "
 	}
-	why := NewWhy(sentence+s.Cause.Error(), CauseWriteRefused, "error", s.Cause.Error())
+	why := NewReason(sentence+s.Cause.Error(), CauseWriteRefused, "error", s.Cause.Error())
 	if way.inStory && s.Token != "" {
 		if err := tx.noteAttempt(s.Ticket, s.Token, "failed", why); err != nil {
 			return "", err
@@ -149,11 +149,11 @@ func (tx *Tx) setBack(s Setback, p Patience, way setbackForm) (Fate, error) {
 		return "", err
 	}
 	if !tryAgain {
-		return FateReview, tx.change(1, sqlSetAside, why.after(s.Ticket, seq)...)
+		return OutcomeReview, tx.change(1, sqlSetAside, why.after(s.Ticket, seq)...)
 	}
 	pause := p.pause(failures)
 	tx.sql.OnCommit(func() { tx.db.wakeAfter(pause) })
-	return FateRetried, tx.change(1, sqlSetBack, why.after(s.Ticket, tx.now+pause.Milliseconds())...)
+	return OutcomeRetried, tx.change(1, sqlSetBack, why.after(s.Ticket, tx.now+pause.Milliseconds())...)
 }
 
 // change runs a statement that must change so many rows.

@@ -114,7 +114,7 @@ func (tx *Tx) markClaimedDone(tickets []Ticket, token string, seq int64) ([]int6
 
 // expectDone tells a draft that the next statement makes all the tickets done, since it goes on before the server has answered.
 func (tx *Tx) expectDone(tickets []Ticket) {
-	if !tx.sql.Drafted() {
+	if !tx.sql.IsOptimistic() {
 		return
 	}
 	rows := make([][]any, len(tickets))
@@ -167,7 +167,7 @@ type Requeue struct {
 }
 
 // For returns the same wait and charges with a detail and its cause.
-func (r Requeue) For(why Why) Requeue {
+func (r Requeue) For(why Reason) Requeue {
 	r.Detail = why.Detail
 	r.Cause = why.Cause
 	return r
@@ -181,7 +181,7 @@ func (tx *Tx) Requeue(token string, id int64, r Requeue) (ours bool, err error) 
 			return false, err
 		}
 	}
-	n, err := tx.sql.Exec(sqlRequeue, Why{r.Detail, r.Cause}.after(id, token, r.Failures, r.Lookups, due)...)
+	n, err := tx.sql.Exec(sqlRequeue, Reason{r.Detail, r.Cause}.after(id, token, r.Failures, r.Lookups, due)...)
 	return n > 0, err
 }
 
@@ -191,7 +191,7 @@ func (tx *Tx) Retry(token string, id, waitMS int64, detail string) (bool, error)
 }
 
 // RetryFor puts a ticket back with a wait (milliseconds) after a try that failed; false means the claim was lost.
-func (tx *Tx) RetryFor(token string, id, waitMS int64, why Why) (bool, error) {
+func (tx *Tx) RetryFor(token string, id, waitMS int64, why Reason) (bool, error) {
 	ours, err := tx.Requeue(token, id, Requeue{WaitMS: waitMS, Failures: 1}.For(why))
 	if err != nil {
 		return false, err
@@ -211,7 +211,7 @@ func (tx *Tx) Park(token string, id int64, detail string) (bool, error) {
 }
 
 // ParkFor leaves a claimed ticket to a person; false means that the claim was lost.
-func (tx *Tx) ParkFor(token string, id int64, why Why) (bool, error) {
+func (tx *Tx) ParkFor(token string, id int64, why Reason) (bool, error) {
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return false, err
@@ -232,7 +232,7 @@ func (tx *Tx) ParkFailed(token string, id int64, detail string) (bool, error) {
 }
 
 // ParkFailedFor is ParkFor for an effect of which the target says that it has failed. That clears up its unknown sends.
-func (tx *Tx) ParkFailedFor(token string, id int64, why Why) (bool, error) {
+func (tx *Tx) ParkFailedFor(token string, id int64, why Reason) (bool, error) {
 	ours, err := tx.ParkFor(token, id, why)
 	if err != nil {
 		return false, err
@@ -253,7 +253,7 @@ func (tx *Tx) Review(token string, id int64, outcome, detail string) (bool, erro
 
 // ReviewFor parks a ticket that a claim came to nothing with, and notes the outcome of that claim; false
 // means that the claim was lost.
-func (tx *Tx) ReviewFor(token string, id int64, outcome string, why Why) (bool, error) {
+func (tx *Tx) ReviewFor(token string, id int64, outcome string, why Reason) (bool, error) {
 	tried, err := tx.sql.Seq() // the cause before its effect
 	if err != nil {
 		return false, err
@@ -272,14 +272,14 @@ func (tx *Tx) ReviewFor(token string, id int64, outcome string, why Why) (bool, 
 const sqlBury = `UPDATE outbox SET status = 'dead', processed_at = $3, claim_token = NULL, lease_holder = NULL, lease_ms = NULL, failures = min(failures, 9223372036854775000) + 1,
 	ended_seq = $4, detail = $5, cause = $6, cause_args = $7 WHERE id = $1 AND status = 'processing' AND claim_token = $2 RETURNING aggregate_id`
 
-// Bury is BuryFor with CauseOther.
-func (tx *Tx) Bury(token string, id int64, detail string) (bool, error) {
-	return tx.BuryFor(token, id, Plainly(detail))
+// MarkDead is MarkDeadFor with CauseOther.
+func (tx *Tx) MarkDead(token string, id int64, detail string) (bool, error) {
+	return tx.MarkDeadFor(token, id, Plainly(detail))
 }
 
-// BuryFor makes a ticket a dead letter: its effect was rejected for good, as the attempt's own row says. False
+// MarkDeadFor makes a ticket a dead letter: its effect was rejected for good, as the attempt's own row says. False
 // means the claim was lost.
-func (tx *Tx) BuryFor(token string, id int64, why Why) (bool, error) {
+func (tx *Tx) MarkDeadFor(token string, id int64, why Reason) (bool, error) {
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return false, err

@@ -86,7 +86,7 @@ var tries = map[string]func(tx *outbox.Tx, token string, one outbox.Ticket) (boo
 	"review": func(tx *outbox.Tx, k string, o outbox.Ticket) (bool, error) {
 		return tx.Review(k, o.ID, "undecodable", "late")
 	},
-	"bury": func(tx *outbox.Tx, k string, o outbox.Ticket) (bool, error) { return tx.Bury(k, o.ID, "late") },
+	"bury": func(tx *outbox.Tx, k string, o outbox.Ticket) (bool, error) { return tx.MarkDead(k, o.ID, "late") },
 	"release": func(tx *outbox.Tx, k string, o outbox.Ticket) (bool, error) {
 		n, err := tx.Release(k, []int64{o.ID})
 		return n > 0, err
@@ -115,7 +115,10 @@ func TestLateWorkerChangesNothing(t *testing.T) {
 			wantEnds(t, "done", settleAll(t, db, c, c.Tickets...), outbox.Done)
 		},
 		"dead": func(t *testing.T, db *outbox.DB, late outbox.Claim) {
-			update(t, db, func(tx *outbox.Tx) error { _, err := tx.Bury(late.Token, late.Tickets[0].ID, "rejected"); return err })
+			update(t, db, func(tx *outbox.Tx) error {
+				_, err := tx.MarkDead(late.Token, late.Tickets[0].ID, "rejected")
+				return err
+			})
 		},
 		"in review": func(t *testing.T, db *outbox.DB, late outbox.Claim) {
 			update(t, db, func(tx *outbox.Tx) error {

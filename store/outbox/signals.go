@@ -22,8 +22,8 @@ func GoesToRun(effectType string) bool { return form.GoesToRun(effectType) }
 const sqlBurySignal = `UPDATE outbox SET status = 'dead', processed_at = $2, ended_seq = $3, claim_token = NULL, lease_holder = NULL, lease_ms = NULL,
 	detail = $4, cause = $5, cause_args = $6 WHERE id = $1 AND status || '' IN ('pending', 'processing')`
 
-// BurySignal makes a signal a dead letter, whether or not it is claimed.
-func BurySignal(tx *Tx, ticket int64, why Why) error {
+// MarkSignalDead makes a signal a dead letter, whether or not it is claimed.
+func MarkSignalDead(tx *Tx, ticket int64, why Reason) error {
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return err
@@ -40,7 +40,7 @@ const sqlKeepSignals = `UPDATE outbox SET status = 'pending', claim_token = NULL
 // KeepSignals ends the claims of signals that wait for their runs. They are due again after backIn. It must follow FollowClock.
 func KeepSignals(tx *Tx, token string, tickets []int64, backIn time.Duration) error {
 	due := tx.now + min(backIn, LongestWait).Milliseconds()
-	why := NewWhy("it is kept until its run can take it", CauseSignalKept)
+	why := NewReason("it is kept until its run can take it", CauseSignalKept)
 	return tx.sql.Do(sqlKeepSignals, why.after(db.IDList(tickets), token, due)...)
 }
 

@@ -9,7 +9,7 @@ import (
 
 // Skipped is a ticket whose row takes no write. Its pause can't be kept in the file, so each process keeps its own.
 type Skipped struct {
-	Setback
+	WriteFailure
 	Lasting bool // it has failed often enough to be parked
 
 	failures int64
@@ -26,7 +26,7 @@ type skipList struct {
 }
 
 // add begins a ticket's next pause. It returns false if the list is full.
-func (l *skipList) add(s Setback, p Patience) (pause time.Duration, ok bool) {
+func (l *skipList) add(s WriteFailure, p RetryPolicy) (pause time.Duration, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	before, known := l.tickets[s.Ticket]
@@ -38,7 +38,7 @@ func (l *skipList) add(s Setback, p Patience) (pause time.Duration, ok bool) {
 	}
 	pause = p.pause(before.failures)
 	failures := before.failures + 1
-	l.tickets[s.Ticket] = Skipped{Setback: s, Lasting: failures >= p.Tries, failures: failures, until: time.Now().Add(pause)}
+	l.tickets[s.Ticket] = Skipped{WriteFailure: s, Lasting: failures >= p.Tries, failures: failures, until: time.Now().Add(pause)}
 	return pause, true
 }
 

@@ -45,7 +45,7 @@ func IsRefusal(status string, cause CauseCode) bool {
 const sqlDiscardSteps = `UPDATE outbox SET status = 'discarded', processed_at = $2, ended_seq = $3, detail = $4, cause = $5, cause_args = $6
 	WHERE ` + isAmong + ` AND status || '' IN ('pending', 'review', 'dead') AND NOT ` + StepIsInDoubt + ` AND NOT ` + StepHasHappened
 
-func (tx *Tx) discardSteps(tickets []int64, why Why) error {
+func (tx *Tx) discardSteps(tickets []int64, why Reason) error {
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return err
@@ -54,7 +54,7 @@ func (tx *Tx) discardSteps(tickets []int64, why Why) error {
 }
 
 // WithdrawSteps discards those tickets of a run that can't have had an effect.
-func WithdrawSteps(tx *Tx, tickets []int64, why Why) error {
+func WithdrawSteps(tx *Tx, tickets []int64, why Reason) error {
 	if err := tx.mindGapOfSteps(tickets, math.MaxInt64); err != nil { // the original of a restored database may have sent them
 		return err
 	}
@@ -65,7 +65,7 @@ const sqlAbandonSteps = `UPDATE outbox SET status = 'discarded', processed_at = 
 	WHERE ` + isAmong + ` AND status || '' IN ('pending', 'review', 'dead') AND NOT ` + StepHasHappened
 
 // AbandonSteps discards steps whose outcome their run does not need, unless a relay has them. Their sends stay in doubt.
-func AbandonSteps(tx *Tx, tickets []int64, why Why) error {
+func AbandonSteps(tx *Tx, tickets []int64, why Reason) error {
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return err
@@ -88,7 +88,7 @@ func EndDelays(tx *Tx, tickets []int64) error {
 }
 
 // DiscardRefusedStep ends a refused step for good. The refusal is appended to why.
-func DiscardRefusedStep(tx *Tx, ticket int64, why Why) error {
+func DiscardRefusedStep(tx *Tx, ticket int64, why Reason) error {
 	t, err := tx.LightTicket(ticket)
 	if err != nil {
 		return err
@@ -117,7 +117,7 @@ func ReplacePayload(tx *Tx, ticket int64, payload string) (isReplaced bool, err 
 }
 
 // HoldStep makes a claimed step pending with a due time that never comes. False means that the claim was lost.
-func HoldStep(tx *Tx, token string, ticket int64, why Why) (bool, error) {
+func HoldStep(tx *Tx, token string, ticket int64, why Reason) (bool, error) {
 	n, err := tx.sql.Exec(sqlRequeue, why.after(ticket, token, 0, 0, int64(heldDue))...)
 	return n > 0, err
 }
@@ -149,7 +149,7 @@ type StepFacts struct {
 }
 
 // againstStep returns the objections that a step has beside those of any ticket.
-func (f ActFacts) againstStep(w Wish) Objection {
+func (f ActionFacts) againstStep(w Wish) Refusal {
 	if !f.Step.IsStep {
 		return ""
 	}

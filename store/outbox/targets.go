@@ -13,7 +13,7 @@ import (
 type Target struct {
 	Name         string  `json:"name"`
 	Mode         string  `json:"mode"`    // "lab": a row in this file; "real": a request to an address
-	Address      string  `json:"address"` // without a secret path: see Veil, and compare with IsAt
+	Address      string  `json:"address"` // without a secret path: see Redact, and compare with IsAt
 	Paused       *string `json:"paused"`  // "operator" or "answer"; nil when it is not
 	PausedAt     *int64  `json:"paused_at"`
 	PausedWhy    string  `json:"paused_why"`
@@ -51,7 +51,7 @@ func (t Target) Real() bool { return t.Mode == "real" }
 func (t Target) AtMostOnce() bool { return t.honoursNoKeys && IsOwnEffect(t.Name) }
 
 // WhyPaused is PausedWhy with its cause.
-func (t Target) WhyPaused() Why { return Why{t.PausedWhy, t.pausedCause} }
+func (t Target) WhyPaused() Reason { return Reason{t.PausedWhy, t.pausedCause} }
 
 // IsAt reports whether the target has an address, which is given as [Address] makes it.
 func (t Target) IsAt(address string) bool { return t.url == address }
@@ -96,13 +96,13 @@ func scanTarget(scan func(...any) error, t *Target) error {
 	if err != nil {
 		return err
 	}
-	t.Address = Veil(t.Name, t.url, t.url)
+	t.Address = Redact(t.Name, t.url, t.url)
 	t.Proven = t.Address
 	if t.provenURL != t.url {
-		t.Proven = Veil(t.Name, t.provenURL, t.provenURL)
+		t.Proven = Redact(t.Name, t.provenURL, t.provenURL)
 	}
-	t.PausedWhy = Veil(t.Name, t.url, t.PausedWhy)
-	t.pausedCause.Args = VeilArgs(t.Name, t.url, t.pausedCause.Args)
+	t.PausedWhy = Redact(t.Name, t.url, t.PausedWhy)
+	t.pausedCause.Args = RedactArgs(t.Name, t.url, t.pausedCause.Args)
 	// An impossible row is read the safe way: nothing is simulated, and a pause stands.
 	if t.Mode != "lab" {
 		t.Mode = "real"
@@ -359,7 +359,7 @@ func (tx *Tx) TargetLocal(name, who string) (bool, error) {
 		return false, err
 	}
 	tx.wake = true
-	return true, tx.LogAct(OperatorAct{Who: who, Code: LogTargetLocal, Subject: name,
+	return true, tx.LogAct(OperatorAction{Who: who, Code: LogTargetLocal, Subject: name,
 		Detail: "from now on its effects are simulated in this file", Args: Says("simulated")})
 }
 

@@ -58,7 +58,7 @@ func (tx *Tx) PauseByAnswer(name, why, credential string, pace Pace) error {
 
 // PauseByAnswerFor pauses a target as a refusal does. The next probe waits as long as the pause has lasted, within the bounds
 // of pace.
-func (tx *Tx) PauseByAnswerFor(name string, why Why, credential string, pace Pace) error {
+func (tx *Tx) PauseByAnswerFor(name string, why Reason, credential string, pace Pace) error {
 	if err := tx.pauseByAnswer(name, why, credential); err != nil {
 		return err
 	}

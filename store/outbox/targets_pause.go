@@ -9,7 +9,7 @@ const sqlPauseTarget = `INSERT INTO targets (name, paused, paused_at, paused_cre
 	WHERE targets.paused IS NULL OR (targets.paused = 'answer' AND excluded.paused = 'operator')`
 
 // pause follows the clock first, or a step since the last claim would move the new pause's beginning.
-func (tx *Tx) pause(name, by string, why Why, credential any) (int64, error) {
+func (tx *Tx) pause(name, by string, why Reason, credential any) (int64, error) {
 	if err := FollowClock(tx); err != nil {
 		return 0, err
 	}
@@ -46,7 +46,7 @@ func (tx *Tx) resume(name, who, why string, says Args) error {
 
 // pauseByAnswer pauses a target that does not let us in, until it is resumed by hand, by another credential, or by a probe
 // that is let in.
-func (tx *Tx) pauseByAnswer(name string, why Why, credential string) error {
+func (tx *Tx) pauseByAnswer(name string, why Reason, credential string) error {
 	n, err := tx.pause(name, "answer", why, fingerprint(credential))
 	if err != nil {
 		return err
@@ -54,7 +54,7 @@ func (tx *Tx) pauseByAnswer(name string, why Why, credential string) error {
 	if n == 0 { // it was paused already
 		return nil
 	}
-	says := Why{Cause: Cause{Args: Says("refused")}}.Quoting(why)
+	says := Reason{Cause: Cause{Args: Says("refused")}}.Quoting(why)
 	return LogSaying(tx, "relay", "target paused", name, why.Detail, says.Cause.Args)
 }
 

@@ -61,19 +61,19 @@ func ScanTicket(scan func(...any) error, t *Ticket) error {
 		&t.WireKey, &t.Lookups, &t.AcceptedAt, &t.Seq, &t.ClaimedSeq, &t.EndedSeq, &t.NotBefore,
 		(*string)(&t.Cause.Code), (*string)(&t.Cause.Args), &address)
 	t.DueAt = t.ownDue()
-	t.Detail = Veil(t.EffectType, address, t.Detail)
-	t.Cause.Args = VeilArgs(t.EffectType, address, t.Cause.Args)
-	t.Cause = Why{t.Detail, t.Cause}.orOther().Cause // another program may have written the detail
+	t.Detail = Redact(t.EffectType, address, t.Detail)
+	t.Cause.Args = RedactArgs(t.EffectType, address, t.Cause.Args)
+	t.Cause = Reason{t.Detail, t.Cause}.orOther().Cause // another program may have written the detail
 	return err
 }
 
 // TicketFilter chooses tickets; an empty field chooses all.
 type TicketFilter struct {
-	Status     string
-	EffectType string
-	OrderID    string
-	Before     int64 // only ids below this one; 0 means from the newest on
-	Limit      int
+	Status      string
+	EffectType  string
+	AggregateID string
+	Before      int64 // only ids below this one; 0 means from the newest on
+	Limit       int
 	// Unscheduled leaves the tickets that are scheduled for later out of a list of pending ones.
 	Unscheduled bool
 	// Scheduled keeps only those in a list of pending ones, and HeldBack only the ones that wait for another ticket.
@@ -156,7 +156,7 @@ func (tx *Tx) Tickets(f TicketFilter) ([]Ticket, error) {
 	if f.Status != "" && !IsStatus(f.Status) {
 		return []Ticket{}, nil
 	}
-	walksBack := f.Status == StatusDone && f.OrderID == "" && f.Key == ""
+	walksBack := f.Status == StatusDone && f.AggregateID == "" && f.Key == ""
 	if walksBack { // not past two million for nothing
 		n, err := tx.doneOf(f.EffectType)
 		if err != nil {
@@ -175,15 +175,15 @@ func (f TicketFilter) query(now int64) (text string, args []any) {
 	before := cmp.Or(f.Before, math.MaxInt64)
 	switch {
 	case f.Key != "":
-		return sqlTicketsKey, []any{f.Key, before, f.EffectType, f.OrderID, f.Status}
+		return sqlTicketsKey, []any{f.Key, before, f.EffectType, f.AggregateID, f.Status}
 	case f.Unscheduled && f.Status == StatusPending:
-		return sqlUnscheduled, []any{before, f.EffectType, f.Limit, f.OrderID, now}
+		return sqlUnscheduled, []any{before, f.EffectType, f.Limit, f.AggregateID, now}
 	case f.Scheduled && f.Status == StatusPending:
-		return sqlOnlyScheduled, []any{before, f.EffectType, f.Limit, f.OrderID, now}
+		return sqlOnlyScheduled, []any{before, f.EffectType, f.Limit, f.AggregateID, now}
 	case f.HeldBack && f.Status == StatusPending:
-		return sqlOnlyHeldBack, []any{before, f.EffectType, f.Limit, f.OrderID}
-	case f.OrderID != "":
-		return sqlTicketsOrder, []any{before, f.EffectType, f.Limit, f.OrderID, f.Status}
+		return sqlOnlyHeldBack, []any{before, f.EffectType, f.Limit, f.AggregateID}
+	case f.AggregateID != "":
+		return sqlTicketsOrder, []any{before, f.EffectType, f.Limit, f.AggregateID, f.Status}
 	case f.EffectType != "":
 		return TicketLists[f.Status].OfType, []any{before, f.EffectType, f.Limit}
 	}
@@ -235,18 +235,18 @@ type Attempt struct {
 }
 
 // Why is the attempt's detail with its cause. Some outcomes are their own cause.
-func (a Attempt) Why() Why {
+func (a Attempt) Why() Reason {
 	switch {
 	case a.cause.Code != "" || a.Outcome == nil:
-		return Why{a.Detail, a.cause}
+		return Reason{a.Detail, a.cause}
 	case a.Presumed():
-		return NewWhy(a.Detail, CausePerhapsSent)
+		return NewReason(a.Detail, CausePerhapsSent)
 	case *a.Outcome == "crashed":
-		return NewWhy(a.Detail, CauseNoted, "kind", "crashed")
+		return NewReason(a.Detail, CauseNoted, "kind", "crashed")
 	case *a.Outcome == "interrupted":
-		return NewWhy(a.Detail, CauseNoted, "kind", "interrupted")
+		return NewReason(a.Detail, CauseNoted, "kind", "interrupted")
 	}
-	return Why{Detail: a.Detail}
+	return Reason{Detail: a.Detail}
 }
 
 const (
@@ -264,9 +264,9 @@ func ScanAttempt(scan func(...any) error, a *Attempt) error {
 	err := scan(&a.ID, &a.TicketID, &a.Number, &a.Kind, &a.ClaimToken, &a.Target, &a.Address, &a.BegunAt, &a.EndedAt, &a.Outcome,
 		&a.HTTPStatus, &a.Receipt, &a.Detail, &a.Seq, &a.EndedSeq, &a.ClosedSeq, (*string)(&a.cause.Code), (*string)(&a.cause.Args))
 	target := cmp.Or(a.Target, LedgerRefund) // a claim names no target
-	a.Detail = Veil(target, a.Address, a.Detail)
-	a.cause.Args = VeilArgs(target, a.Address, a.cause.Args)
-	a.Address = Veil(a.Target, a.Address, a.Address)
+	a.Detail = Redact(target, a.Address, a.Detail)
+	a.cause.Args = RedactArgs(target, a.Address, a.cause.Args)
+	a.Address = Redact(a.Target, a.Address, a.Address)
 	return err
 }
 
@@ -289,7 +289,7 @@ const sqlInsertAttempt = `INSERT INTO attempts (ticket_id, claim_token, begun_at
 	VALUES ($1, $2, $3, $3, $4, $5, $5, $6, $7, $8)`
 
 // noteAttempt writes down a try that has ended.
-func (tx *Tx) noteAttempt(ticketID int64, token, outcome string, why Why) error {
+func (tx *Tx) noteAttempt(ticketID int64, token, outcome string, why Reason) error {
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return err
@@ -300,13 +300,13 @@ func (tx *Tx) noteAttempt(ticketID int64, token, outcome string, why Why) error 
 
 // LedgerRow is one effect that happened.
 type LedgerRow struct {
-	EffectKey  string `json:"effect_key"`
-	OrderID    string `json:"order_id"`
-	EffectType string `json:"effect_type"`
-	Status     string `json:"status"`
-	CreatedAt  int64  `json:"created_at"`
-	How        string `json:"how"`
-	Seq        int64  `json:"seq"`
+	EffectKey   string `json:"effect_key"`
+	AggregateID string `json:"order_id"`
+	EffectType  string `json:"effect_type"`
+	Status      string `json:"status"`
+	CreatedAt   int64  `json:"created_at"`
+	How         string `json:"how"`
+	Seq         int64  `json:"seq"`
 }
 
 // LedgerColumns are those that ScanLedger reads.
@@ -314,7 +314,7 @@ const LedgerColumns = `effect_key, order_id, effect_type, status, created_at, ho
 
 // ScanLedger reads a row of LedgerColumns.
 func ScanLedger(scan func(...any) error, l *LedgerRow) error {
-	return scan(&l.EffectKey, &l.OrderID, &l.EffectType, &l.Status, &l.CreatedAt, &l.How, &l.Seq)
+	return scan(&l.EffectKey, &l.AggregateID, &l.EffectType, &l.Status, &l.CreatedAt, &l.How, &l.Seq)
 }
 
 // By key, since the ledger is clustered by it and a key never changes.
@@ -334,12 +334,12 @@ func (tx *Tx) LedgerOfKey(key string) (LedgerRow, bool, error) {
 
 // EffectRow is one effect that went out into the lab's world.
 type EffectRow struct {
-	ID         int64  `json:"id"`
-	EffectKey  string `json:"effect_key"`
-	EffectType string `json:"effect_type"`
-	OrderID    string `json:"order_id"`
-	OccurredAt int64  `json:"occurred_at"`
-	Seq        int64  `json:"seq"`
+	ID          int64  `json:"id"`
+	EffectKey   string `json:"effect_key"`
+	EffectType  string `json:"effect_type"`
+	AggregateID string `json:"order_id"`
+	OccurredAt  int64  `json:"occurred_at"`
+	Seq         int64  `json:"seq"`
 }
 
 // EffectColumns are those that ScanEffect reads.
@@ -347,7 +347,7 @@ const EffectColumns = `id, effect_key, effect_type, order_id, occurred_at, seq`
 
 // ScanEffect reads a row of EffectColumns.
 func ScanEffect(scan func(...any) error, e *EffectRow) error {
-	return scan(&e.ID, &e.EffectKey, &e.EffectType, &e.OrderID, &e.OccurredAt, &e.Seq)
+	return scan(&e.ID, &e.EffectKey, &e.EffectType, &e.AggregateID, &e.OccurredAt, &e.Seq)
 }
 
 const sqlEffectsPage = `SELECT ` + EffectColumns + ` FROM external_effects_log WHERE $1 = 0 OR id < $1 ORDER BY id DESC LIMIT $2`

@@ -14,7 +14,7 @@ const ticketsAtOnce = 500
 // outside any transaction, so the list may be long and do slow.
 func (d *DB) EachTicket(ctx context.Context, f TicketFilter, do func(Ticket) error) error {
 	next := pagesByID(f)
-	byState := f.OrderID == "" && f.Key == "" && !f.Unscheduled
+	byState := f.AggregateID == "" && f.Key == "" && !f.Unscheduled
 	if f.Status == StatusPending && byState && f.Limit > ticketsAtOnce {
 		next = pendingPages(f)
 	}

@@ -10,11 +10,11 @@ import (
 
 // NewTicket is a ticket as the director writes it.
 type NewTicket struct {
-	OrderID    string
-	EffectType string
-	Payload    string // JSON text
-	Key        string
-	NotBefore  time.Time // it waits until then; the zero time or a past one means at once
+	AggregateID string
+	EffectType  string
+	Payload     string // JSON text
+	Key         string
+	NotBefore   time.Time // it waits until then; the zero time or a past one means at once
 
 	Traceparent string // of W3C Trace Context; a malformed one is left out
 }
@@ -99,7 +99,7 @@ func (tx *Tx) insertRows(text string, tickets []NewTicket) (int64, error) {
 	args := make([]any, 0, 2+4*len(tickets))
 	args = append(args, tx.now, first)
 	for _, t := range tickets {
-		args = append(args, t.OrderID, t.EffectType, t.Payload, t.Key)
+		args = append(args, t.AggregateID, t.EffectType, t.Payload, t.Key)
 	}
 	n, err := tx.sql.Insert(text, args...)
 	if err != nil {

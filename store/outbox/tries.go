@@ -253,14 +253,14 @@ func (tx *Tx) changePause(was Target, is blame.Target, try Try) error {
 
 // whyPaused is the refusal as the target's row and the operator log keep it. An application's service may refuse one ticket
 // in words about its customer, and forget clears those only on the ticket. So there the status stands alone.
-func (t Try) whyPaused() Why {
+func (t Try) whyPaused() Reason {
 	status := t.Reply.Status
 	mayConcernTicket := status != http.StatusUnauthorized && status >= http.StatusBadRequest
 	if !t.Scope.probing.OwnService || !mayConcernTicket {
 		return t.Reply.Why()
 	}
 	line := fmt.Sprintf("%d %s", status, http.StatusText(status))
-	return NewWhy(line, CauseAnswered, "answer", line)
+	return NewReason(line, CauseAnswered, "answer", line)
 }
 
 const sqlNoProbes = `UPDATE targets SET probe_at = 0 WHERE name = $1`

@@ -26,7 +26,7 @@ func byHand(keys ...string) string {
 
 func newTicket(key string) outbox.NewTicket {
 	part := strings.Split(key, "/")
-	return outbox.NewTicket{OrderID: part[0], EffectType: part[1], Payload: "{}", Key: key}
+	return outbox.NewTicket{AggregateID: part[0], EffectType: part[1], Payload: "{}", Key: key}
 }
 
 func add(t *testing.T, db *outbox.DB, tickets ...outbox.NewTicket) {
@@ -87,7 +87,7 @@ func TestOrderWithinAnAggregate(t *testing.T) {
 
 	mustExec(t, other, `UPDATE outbox SET due_at = 0`)
 	c = wantClaim(t, db, "a/push/1")
-	update(t, db, func(tx *outbox.Tx) error { _, err := tx.Bury(c.Token, first, "no"); return err })
+	update(t, db, func(tx *outbox.Tx) error { _, err := tx.MarkDead(c.Token, first, "no"); return err })
 	mustExec(t, other, sqlDiscard, "a/mail/2")
 	mustExec(t, other, `DELETE FROM outbox WHERE idempotency_key = 'a/mail/4'`)
 	mustExec(t, other, sqlDiscard, "a/push/6")

@@ -9,7 +9,7 @@ const IsUnbegun = `status = 'pending' AND NOT EXISTS (SELECT 1 FROM attempts WHE
 
 // changeTicket runs a statement with a ticket as $1, a new sequence number as $2, and why from $3 on. It reports whether the
 // ticket was changed.
-func (tx *Tx) changeTicket(text string, ticket int64, why Why) (bool, error) {
+func (tx *Tx) changeTicket(text string, ticket int64, why Reason) (bool, error) {
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return false, err
@@ -21,7 +21,7 @@ func (tx *Tx) changeTicket(text string, ticket int64, why Why) (bool, error) {
 const sqlParkUnbegun = `UPDATE outbox SET status = 'review', ended_seq = $2, detail = $3, cause = $4, cause_args = $5 WHERE id = $1 AND ` + IsUnbegun
 
 // ParkUnbegun sends a ticket to review, unless it has begun.
-func ParkUnbegun(tx *Tx, ticket int64, why Why) (parked bool, err error) {
+func ParkUnbegun(tx *Tx, ticket int64, why Reason) (parked bool, err error) {
 	return tx.changeTicket(sqlParkUnbegun, ticket, why)
 }
 
@@ -29,7 +29,7 @@ func ParkUnbegun(tx *Tx, ticket int64, why Why) (parked bool, err error) {
 const sqlReword = `UPDATE outbox SET ended_seq = $2, detail = $3, cause = $4, cause_args = $5 WHERE id = $1 AND status = 'review' AND detail <> $3`
 
 // Reword gives a ticket in review another cause.
-func Reword(tx *Tx, ticket int64, why Why) error {
+func Reword(tx *Tx, ticket int64, why Reason) error {
 	_, err := tx.changeTicket(sqlReword, ticket, why)
 	return err
 }
@@ -65,8 +65,8 @@ const (
 
 // StopUnbegun makes a ticket dead unless it has begun, and with it the tickets that announce it at a stage. Their keys are
 // TYPE:STAGE:KEY.
-func StopUnbegun(tx *Tx, t Ticket, stage string, why Why) (stopped bool, err error) {
-	if err := MindGapOf(tx, t.AggregateID); err != nil {
+func StopUnbegun(tx *Tx, t Ticket, stage string, why Reason) (stopped bool, err error) {
+	if err := PresumeSentOf(tx, t.AggregateID); err != nil {
 		return false, err
 	}
 	seq, err := tx.sql.Seq()
@@ -92,10 +92,10 @@ const sqlWithdraw = `UPDATE outbox SET status = 'discarded', processed_at = $3, 
 // Withdraw discards the unbegun tickets that announce a refund at a stage, since it has failed at seq. Their keys are
 // TYPE:STAGE:KEY, or TYPE:STAGE.2:KEY for a repeat.
 func Withdraw(tx *Tx, refund Ticket, stage string, seq int64) error {
-	if err := MindGapOf(tx, refund.AggregateID); err != nil {
+	if err := PresumeSentOf(tx, refund.AggregateID); err != nil {
 		return err
 	}
-	why := NewWhy("withdrawn before it was sent: the refund that it tells of has failed after all", CauseWithdrawn)
+	why := NewReason("withdrawn before it was sent: the refund that it tells of has failed after all", CauseWithdrawn)
 	_, err := tx.sql.Exec(sqlWithdraw, why.after(refund.AggregateID, ":"+UsualKey(refund.Key), tx.now, seq, stage)...)
 	return err
 }
@@ -111,7 +111,7 @@ func DiscardLines(tx *Tx, orderID string) error {
 	if err != nil {
 		return err
 	}
-	why := NewWhy("another line of its order was rejected", CauseLineRejected)
+	why := NewReason("another line of its order was rejected", CauseLineRejected)
 	_, err = tx.sql.Exec(sqlDiscardLines, why.after(orderID, tx.now, seq)...)
 	return err
 }

@@ -118,7 +118,7 @@ const (
 
 // AskCanary is the last check before the repeat of a claimed step. If there is no canary, that step becomes it.
 func (tx *Tx) AskCanary(t Ticket, first UnclearResponse) (Canary, error) {
-	if err := tx.sql.NoDraft(); err != nil { // the next ticket of this transaction must see the choice
+	if err := tx.sql.NeedLock(); err != nil { // the next ticket of this transaction must see the choice
 		return Canary{}, err
 	}
 	c, err := tx.readCanary(t, first.Receipt != "")
@@ -148,7 +148,7 @@ func (tx *Tx) isUnclearStep(t Ticket) (bool, error) {
 }
 
 // objectionToRepeat tells an operator at once what the relay would find before the send.
-func (tx *Tx) objectionToRepeat(t Ticket) (Objection, error) {
+func (tx *Tx) objectionToRepeat(t Ticket) (Refusal, error) {
 	var target Target
 	var lifetime keyLifetime
 	var hasTwoReceipts, isAnyDoubled, isInGap bool
@@ -188,7 +188,7 @@ func (tx *Tx) objectionToRepeat(t Ticket) (Objection, error) {
 
 // againstRetryOfUnclear asks for a confirmation where the repeat may double the work unnoticed: the canary has no receipt to compare,
 // or the customer may have checked out again.
-func (f ActFacts) againstRetryOfUnclear(w Wish) Objection {
+func (f ActionFacts) againstRetryOfUnclear(w Wish) Refusal {
 	switch {
 	case f.againstRepeat == noReceipt && w.SendAgain:
 		return ""

@@ -5,7 +5,7 @@ const sqlUnfreezeUnsent = sqlUnfreeze + ` AND (SELECT 1 FROM attempts
 
 // WithdrawSend ends an attempt whose request has not left. If no other has left either, the ticket's letter is dropped too, so that a
 // corrected payload gets a new one.
-func WithdrawSend(tx *Tx, ticket, attempt int64, why Why) error {
+func WithdrawSend(tx *Tx, ticket, attempt int64, why Reason) error {
 	err := tx.EndAttempt(Ended{ID: attempt, Outcome: string(NotSent), Detail: why.Detail, Cause: why.Cause})
 	if err != nil {
 		return err

@@ -49,5 +49,5 @@ func SameTicket(n NewTicket, t Ticket, now time.Time) bool {
 
 func formOf(n NewTicket) (form.Ticket, error) {
 	notBefore, err := n.NotBeforeMS()
-	return form.Ticket{AggregateID: n.OrderID, EffectType: n.EffectType, Payload: n.Payload, Key: n.Key, NotBefore: notBefore}, err
+	return form.Ticket{AggregateID: n.AggregateID, EffectType: n.EffectType, Payload: n.Payload, Key: n.Key, NotBefore: notBefore}, err
 }

@@ -101,7 +101,7 @@ func fillShop(tx *outbox.Tx) error {
 		second(login.In(tx).AddToken("kiosk", login.RoleView, [32]byte{1}, "ana")),
 		third(shop.In(tx).NoteEntry("c1", shop.Entry{Kind: shop.EntryCharge, CustomerID: "luz", Currency: "MXN", Amount: "900.00", Who: "ana"})),
 		third(shop.In(tx).NoteEntry("p1", shop.Entry{Kind: shop.EntryPayment, CustomerID: "luz", Currency: "MXN", Amount: "100.00", Who: "ana"})),
-		second(journal.In(tx).MoveCash(till.CashAct{Request: till.Request{ID: "f1", Currency: "MXN", Who: "ana"}, Kind: till.Float, Amount: "500"}, false)),
+		second(journal.In(tx).MoveCash(till.CashAction{Request: till.Request{ID: "f1", Currency: "MXN", Who: "ana"}, Kind: till.Float, Amount: "500"}, false)),
 	}
 	for i := 1; i <= fixtureOrders; i++ {
 		failures = append(failures, shoptest.Accept(shop.In(tx), fmt.Sprint(i)))

@@ -73,7 +73,7 @@ func TestRefundsWaitAfterRepair(t *testing.T) {
 		}
 		s.wantGate("ORD-200", outbox.CauseAfterRepair)
 		s.update(func(tx *outbox.Tx) error {
-			confirmed := operator.TicketAct{Do: outbox.ActRetry, SendAgain: true, Who: "ana"}
+			confirmed := operator.TicketAction{Do: outbox.ActRetry, SendAgain: true, Who: "ana"}
 			return errors.Join(second(shop.Operator(tx).Act(s.refundOf(tx, "ORD-200").ID, confirmed)), shoptest.Accept(shop.In(tx), "new"))
 		})
 		s.wantGate("ORD-200", "")

@@ -41,7 +41,7 @@ func TestUndatedRefundsAfterRepair(t *testing.T) {
 			t.Errorf("%d refunds were let go", n)
 		}
 		s.update(func(tx *outbox.Tx) error {
-			return second(shop.Operator(tx).Act(s.refundOf(tx, "ORD-200").ID, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true, Who: "ana"}))
+			return second(shop.Operator(tx).Act(s.refundOf(tx, "ORD-200").ID, operator.TicketAction{Do: outbox.ActRetry, SendAgain: true, Who: "ana"}))
 		})
 		s.wantGate("ORD-200", "")
 

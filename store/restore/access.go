@@ -209,7 +209,7 @@ func (k *accessKeeper) keepKey() error {
 		return nil
 	}
 	k.kept.NewerKey = true
-	return k.tx.LogAct(outbox.OperatorAct{Who: k.who, Code: keyMade, Action: key.action, Subject: keySubject, Detail: key.detail})
+	return k.tx.LogAct(outbox.OperatorAction{Who: k.who, Code: keyMade, Action: key.action, Subject: keySubject, Detail: key.detail})
 }
 
 // keepLocalLogin goes on with the newer choice, or an old backup would let a proxy's visitors in without a login.

@@ -17,8 +17,8 @@ import (
 	"comanda/store/shop"
 )
 
-// InterimAct is one thing that an interim shop did, for a person to enter again.
-type InterimAct struct {
+// InterimAction is one thing that an interim shop did, for a person to enter again.
+type InterimAction struct {
 	// Part is "articles", "customers", "till", "accounts", "orders" or "refunds". The list has them in that order.
 	Part string
 	// Kind is, by part: "article"; "customer"; a till.Kind; the kind of an entry in an account, or "unpayment"; the decision "inventory" or
@@ -88,7 +88,7 @@ var interimParts = []struct{ name, query string }{
 
 // ReadInterim lists at most limit acts of a former file that is kept beside the database at path, after skip of them. It
 // returns ErrNotFound if that file is gone. Beside any other error it returns the acts that it could read.
-func ReadInterim(ctx context.Context, path string, file backup.ShopFile, skip, limit int) (acts []InterimAct, err error) {
+func ReadInterim(ctx context.Context, path string, file backup.ShopFile, skip, limit int) (acts []InterimAction, err error) {
 	kept := filepath.Join(filepath.Dir(path), filepath.Base(file.KeptAs))
 	if !backup.LineageAt(ctx, kept).Own.Is(file) { // a later restore may have given its name to another
 		return nil, outbox.ErrNotFound
@@ -126,8 +126,8 @@ func ReadInterim(ctx context.Context, path string, file backup.ShopFile, skip, l
 	return acts, err
 }
 
-func scanInterimAct(scan func(...any) error, part string) (InterimAct, error) {
-	act := InterimAct{Part: part}
+func scanInterimAct(scan func(...any) error, part string) (InterimAction, error) {
+	act := InterimAction{Part: part}
 	var number till.Number
 	var lines, payments string
 	err := scan(&act.Kind, &number.Series, &number.N, &act.OrderID, &act.CustomerID, &act.At, &act.Amount, &act.Currency, &lines, &payments, &act.Note)
@@ -135,7 +135,7 @@ func scanInterimAct(scan func(...any) error, part string) (InterimAct, error) {
 		return act, err
 	}
 	if part == "articles" {
-		return InterimAct{Part: part, Kind: act.Kind, SKU: act.OrderID, Name: act.Note, Amount: act.Amount, Currency: act.Currency}, nil
+		return InterimAction{Part: part, Kind: act.Kind, SKU: act.OrderID, Name: act.Note, Amount: act.Amount, Currency: act.Currency}, nil
 	}
 	if number.Series != "" {
 		number.Kind = till.Kind(act.Kind)

@@ -49,8 +49,8 @@ type change struct {
 
 // How package handlers/ops/whole logs a new recovery key. The detail is its public half.
 const (
-	keySubject                = "recovery key"
-	keyMade    outbox.ActCode = "backup.key_made"
+	keySubject                   = "recovery key"
+	keyMade    outbox.ActionCode = "backup.key_made"
 )
 
 // The lines of package login have no codes of their own, in this release or an earlier one. Their actions never change.

@@ -80,7 +80,7 @@ func (tx *Tx) addFormer(before backup.Lineage, files []backup.ShopFile, isNew bo
 		return nil
 	}
 	text, _ := json.Marshal(backup.Lineage{Own: backup.ShopFile{Interim: isNew || before.Own.Interim}, Former: former}) // its fields always can be
-	err := tx.LogAct(outbox.OperatorAct{Who: who, Code: backup.LogLineage, Action: "former files noted", Subject: backup.LineageSubject,
+	err := tx.LogAct(outbox.OperatorAction{Who: who, Code: backup.LogLineage, Action: "former files noted", Subject: backup.LineageSubject,
 		Args: outbox.NewArgs(backup.ArgLineage, string(text))})
 	if err != nil {
 		return err

@@ -112,7 +112,7 @@ func (tx *Tx) doubtQueuedRefunds() error {
 		return err
 	}
 	for _, id := range tickets {
-		if err := tx.MindGap(id, false); err != nil {
+		if err := tx.PresumeSent(id, false); err != nil {
 			return err
 		}
 	}

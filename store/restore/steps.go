@@ -12,9 +12,9 @@ const (
 	stepsSubject = "restore"
 	argEpoch     = "epoch"
 
-	logAccessOfBackup outbox.ActCode = "restore.access_of_backup"
-	logStepDone       outbox.ActCode = "restore.step_done" // the detail names the step
-	logStepReopened   outbox.ActCode = "restore.step_reopened"
+	logAccessOfBackup outbox.ActionCode = "restore.access_of_backup"
+	logStepDone       outbox.ActionCode = "restore.step_done" // the detail names the step
+	logStepReopened   outbox.ActionCode = "restore.step_reopened"
 )
 
 // Progress is how far a person has come after the latest restore.
@@ -65,11 +65,11 @@ func (tx *Tx) TickRestoreStep(step string, done bool, who string) error {
 	return tx.noteInEpoch(who, logStepReopened, "restore step reopened", step)
 }
 
-func (tx *Tx) noteInEpoch(who string, code outbox.ActCode, action, detail string) error {
+func (tx *Tx) noteInEpoch(who string, code outbox.ActionCode, action, detail string) error {
 	epoch, err := tx.Epoch()
 	if err != nil {
 		return err
 	}
 	args := outbox.NewArgs(argEpoch, strconv.FormatInt(epoch.Number, 10))
-	return tx.LogAct(outbox.OperatorAct{Who: who, Code: code, Action: action, Subject: stepsSubject, Detail: detail, Args: args})
+	return tx.LogAct(outbox.OperatorAction{Who: who, Code: code, Action: action, Subject: stepsSubject, Detail: detail, Args: args})
 }

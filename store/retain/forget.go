@@ -317,6 +317,6 @@ func (f *forgetting) rest(tx *Tx) error {
 	if _, err := tx.sql.Exec(sqlBeginForgetting, f.digest); err != nil {
 		return err
 	}
-	return tx.LogAct(outbox.OperatorAct{Who: f.who, Code: outbox.LogCustomerForgotten, Detail: fmt.Sprintf("orders: %d", f.report.Orders),
+	return tx.LogAct(outbox.OperatorAction{Who: f.who, Code: outbox.LogCustomerForgotten, Detail: fmt.Sprintf("orders: %d", f.report.Orders),
 		Args: outbox.Says("orders", "orders", fmt.Sprint(f.report.Orders))})
 }

@@ -100,7 +100,7 @@ func sendUntil(ctx context.Context, b *testing.B, db *DB) (longest time.Duration
 		began := time.Now()
 		var t outbox.Ticket
 		err := db.Update(b.Context(), func(tx *Tx) (err error) {
-			t, _, err = shop.Operator(tx.outboxTx).AddTicket(outbox.NewTicket{OrderID: "user", EffectType: "push", Key: fmt.Sprint("push:", i), Payload: "{}"}, "api")
+			t, _, err = shop.Operator(tx.outboxTx).AddTicket(outbox.NewTicket{AggregateID: "user", EffectType: "push", Key: fmt.Sprint("push:", i), Payload: "{}"}, "api")
 			return err
 		})
 		if err == nil {

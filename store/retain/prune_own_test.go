@@ -55,7 +55,7 @@ func (a *application) sent(key, status string) (id int64) {
 	a.Helper()
 	effect, _, _ := strings.Cut(key, ":")
 	a.update(func(tx *Tx) error {
-		t, _, err := shop.Operator(tx.outboxTx).AddTicket(outbox.NewTicket{OrderID: "user of " + key, EffectType: effect, Key: key, Payload: `{"to":"ana"}`}, "api")
+		t, _, err := shop.Operator(tx.outboxTx).AddTicket(outbox.NewTicket{AggregateID: "user of " + key, EffectType: effect, Key: key, Payload: `{"to":"ana"}`}, "api")
 		if err != nil {
 			return err
 		}
@@ -108,7 +108,7 @@ func TestOwnTicketsGoByTheirEnd(t *testing.T) {
 	happened := a.sent("mail:happened after all", "discarded")
 	a.update(func(tx *Tx) error { _, err := tx.Remember(happened, "mail", "remote"); return err })
 	a.update(func(tx *Tx) error {
-		return tx.LogAct(outbox.OperatorAct{Who: "olga", Code: outbox.LogDiscarded, Subject: "ticket 6", Detail: "ana has left"})
+		return tx.LogAct(outbox.OperatorAction{Who: "olga", Code: outbox.LogDiscarded, Subject: "ticket 6", Detail: "ana has left"})
 	})
 
 	a.Pass(29 * day)
@@ -180,7 +180,7 @@ func TestPrunedKeyAddsNoTicket(t *testing.T) {
 			}
 		}
 		a.update(func(tx *Tx) error {
-			n := outbox.NewTicket{OrderID: "user", EffectType: "mail", Key: key, Payload: "{}", NotBefore: a.Wall.Add(day)}
+			n := outbox.NewTicket{AggregateID: "user", EffectType: "mail", Key: key, Payload: "{}", NotBefore: a.Wall.Add(day)}
 			had, added, err := shop.Operator(tx.outboxTx).AddTicket(n, "api")
 			if added || had.Status != status {
 				t.Errorf("%s: added %v, status %q", key, added, had.Status)
@@ -236,7 +236,7 @@ func TestRuleKnowsItsPrunedTickets(t *testing.T) {
 		noError(t, err)
 		a.prune(Pruning{}, 1, 1, 1)
 		a.update(func(tx *Tx) error {
-			refund, _, err := shop.Operator(tx.outboxTx).AddTicket(outbox.NewTicket{OrderID: "O", EffectType: outbox.TicketIssueRefund, Key: "refund:O", Payload: `{"amount":1,"currency":"MXN"}`}, "api")
+			refund, _, err := shop.Operator(tx.outboxTx).AddTicket(outbox.NewTicket{AggregateID: "O", EffectType: outbox.TicketIssueRefund, Key: "refund:O", Payload: `{"amount":1,"currency":"MXN"}`}, "api")
 			if err != nil {
 				return err
 			}

@@ -22,8 +22,8 @@ const (
 	RunDismiss  = "dismiss"  // an ended run whose steps stay done, so that it no longer needs a person
 )
 
-// RunAct is a person's act on one run.
-type RunAct struct {
+// RunAction is a person's act on one run.
+type RunAction struct {
 	Do  string // RunCancel or one of its fellows
 	Who string
 
@@ -64,7 +64,7 @@ type RunConflict struct {
 	RerunKey string // of the rerun that stands in the way, or ""
 }
 
-// MoreDone is the Code of the conflict that refuses an outdated RunAct.DoneSteps.
+// MoreDone is the Code of the conflict that refuses an outdated RunAction.DoneSteps.
 const MoreDone = "more_done"
 
 var runObjections = map[string]string{
@@ -117,7 +117,7 @@ func (tx *Tx) conflict(r Run, objection string) error {
 
 // ActOnRun carries out a person's act, and returns the run as it stands then. The error is a *RunConflict if its state does
 // not allow that, ErrRefused for a result that can't be one, or ErrNotFound.
-func (tx *Tx) ActOnRun(id int64, a RunAct) (Run, error) {
+func (tx *Tx) ActOnRun(id int64, a RunAction) (Run, error) {
 	r, err := tx.Run(id)
 	if err != nil {
 		return r, err
@@ -157,7 +157,7 @@ func (tx *Tx) ActOnRun(id int64, a RunAct) (Run, error) {
 		return r, err
 	}
 
-	var code outbox.ActCode
+	var code outbox.ActionCode
 	detail := a.Step
 	switch a.Do {
 	case RunCancel:
@@ -202,7 +202,7 @@ func (tx *Tx) ActOnRun(id int64, a RunAct) (Run, error) {
 }
 
 // objectionTo returns a key of runObjections, or "".
-func (tx *Tx) objectionTo(r Run, a RunAct) (string, error) {
+func (tx *Tx) objectionTo(r Run, a RunAction) (string, error) {
 	switch {
 	case a.Do == RunDismiss && r.WaitsFor != workflow.WaitsUncompensated:
 		return "no_alert", nil
@@ -241,7 +241,7 @@ const (
 	sqlSupply      = `UPDATE run_steps SET result = $4 WHERE ` + isTheStep
 )
 
-func (tx *Tx) objectionToSupply(r Run, a RunAct) (string, error) {
+func (tx *Tx) objectionToSupply(r Run, a RunAction) (string, error) {
 	lacks, err := tx.sql.Find(sqlLacksResult, []any{r.ID, a.Step, a.Item}, new(int64))
 	if err != nil {
 		return "", err
@@ -252,7 +252,7 @@ func (tx *Tx) objectionToSupply(r Run, a RunAct) (string, error) {
 	return "", nil
 }
 
-func (tx *Tx) supply(id int64, a RunAct) error {
+func (tx *Tx) supply(id int64, a RunAction) error {
 	var result bytes.Buffer
 	if err := json.Compact(&result, []byte(a.Result)); err != nil {
 		return db.Refuse(`a result must be JSON, such as {"id": "r-17"} or null: %s`, err)

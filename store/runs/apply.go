@@ -26,7 +26,7 @@ var ErrStepKeyTaken = errors.New("another ticket has the key of a step")
 // It may be part of a draft. The caller wakes the lanes of the new steps: see outbox.InsertSteps.
 func (tx *Tx) StorePlans(all []PlannedRun) (stored []PlannedRun, err error) {
 	if slices.ContainsFunc(all, PlannedRun.readsWhatItWrites) {
-		if err := tx.sql.NoDraft(); err != nil {
+		if err := tx.sql.NeedLock(); err != nil {
 			return nil, err
 		}
 	}
@@ -256,7 +256,7 @@ func (tx *Tx) addSteps(all []PlannedRun) error {
 	var rows [][]string
 	for _, r := range all {
 		for _, t := range r.Plan.Add {
-			ticket := outbox.NewTicket{OrderID: r.aggregate, EffectType: t.Effect, Payload: r.publicPayload(t), Key: r.keyOf(t.Ref), Traceparent: r.traceparent}
+			ticket := outbox.NewTicket{AggregateID: r.aggregate, EffectType: t.Effect, Payload: r.publicPayload(t), Key: r.keyOf(t.Ref), Traceparent: r.traceparent}
 			if t.Delay > 0 && !r.stops() { // a run that stops adds a step only to have it looked up
 				ticket.NotBefore = tx.timeIn(t.Delay)
 			}

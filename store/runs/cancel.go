@@ -15,7 +15,7 @@ func (r Run) awaitsDecision() bool {
 	return r.WaitsFor == workflow.WaitsIrreversible || r.WaitsFor == workflow.WaitsLatePivot
 }
 
-func (tx *Tx) objectionToConfirmation(r Run, a RunAct) (string, error) {
+func (tx *Tx) objectionToConfirmation(r Run, a RunAction) (string, error) {
 	objection, err := tx.objectionToCancel(r, a.NotSent)
 	if err != nil {
 		return "", err
@@ -120,7 +120,7 @@ const (
 	AND (child IN ('left_steps', 'failed') OR ` + isDoneStep + `)`
 )
 
-func (tx *Tx) cancel(r Run, a RunAct) error {
+func (tx *Tx) cancel(r Run, a RunAction) error {
 	if r.WaitsFor == workflow.WaitsLostRow {
 		return tx.cancelWithoutStep(r)
 	}
@@ -279,7 +279,7 @@ const (
 
 // spareIfPastPivot lets a run finish that a cancellation by filter finds past its pivot, and ends its chain. The descendants of such
 // a run are spared too, since it can't finish without them, unless the filter names their own workflow.
-func (tx *Tx) spareIfPastPivot(r Run, a RunAct) (isSpared bool, err error) {
+func (tx *Tx) spareIfPastPivot(r Run, a RunAction) (isSpared bool, err error) {
 	if r.State != workflow.Running || r.Cancelled {
 		return false, nil
 	}

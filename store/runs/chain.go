@@ -160,7 +160,7 @@ func (tx *Tx) addNextTickets(all []nextRun) error {
 	for _, next := range all {
 		r, planned := next.previous, next.previous.Plan.Next
 		key := form.NextRunKey(r.firstKey(), r.iteration+1)
-		t := outbox.NewTicket{OrderID: r.aggregate, EffectType: planned.Effect, Payload: planned.Payload, Key: key}
+		t := outbox.NewTicket{AggregateID: r.aggregate, EffectType: planned.Effect, Payload: planned.Payload, Key: key}
 		t.Traceparent = r.traceparent
 		if r.Run.InputIsPrivate {
 			t.Payload = hiddenPayload

@@ -33,7 +33,7 @@ func (tx *Tx) admitChildren(token string, tickets []outbox.Ticket) (admitted []o
 	if len(steps) == 0 {
 		return tickets, nil, nil
 	}
-	if err := tx.sql.NoDraft(); err != nil {
+	if err := tx.sql.NeedLock(); err != nil {
 		return nil, nil, err
 	}
 	args := []any{db.IDList(steps), tx.sql.Now(), token}
@@ -88,7 +88,7 @@ func (tx *Tx) admitChild(token string, c childStart, misfit error) (mayStart boo
 	case c.gate.PastDeadline && !isInDoubt:
 		_, err = tx.outbox.Requeue(token, c.ticket, outbox.Requeue{WaitMS: lookAgainMS})
 	case misfit != nil:
-		why := outbox.NewWhy("its workflow has changed, and no longer fits this step: "+misfit.Error(), outbox.CauseRunHolds, "kind", "misfit", "error", misfit.Error())
+		why := outbox.NewReason("its workflow has changed, and no longer fits this step: "+misfit.Error(), outbox.CauseRunHolds, "kind", "misfit", "error", misfit.Error())
 		_, err = tx.outbox.ParkFor(token, c.ticket, why)
 	default:
 		return true, nil

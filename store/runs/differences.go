@@ -160,7 +160,7 @@ func (tx *Tx) holdDiffering(runs []int64) error {
 	if len(all) == 0 {
 		return nil
 	}
-	if err := tx.sql.NoDraft(); err != nil {
+	if err := tx.sql.NeedLock(); err != nil {
 		return err
 	}
 	var differing []int64
@@ -197,7 +197,7 @@ func (tx *Tx) parkDiffering(token string, tickets []outbox.Ticket) (admitted []o
 	if !hasAny {
 		return tickets, nil
 	}
-	if err := tx.sql.NoDraft(); err != nil {
+	if err := tx.sql.NeedLock(); err != nil {
 		return nil, err
 	}
 	for _, t := range tickets {
@@ -205,7 +205,7 @@ func (tx *Tx) parkDiffering(token string, tickets []outbox.Ticket) (admitted []o
 		if err != nil {
 			return nil, err
 		}
-		if why == (outbox.Why{}) {
+		if why == (outbox.Reason{}) {
 			admitted = append(admitted, t)
 			continue
 		}

@@ -39,7 +39,7 @@ func (tx *Tx) doneSteps(r Run) ([]doneStep, error) {
 	})
 }
 
-// DoneSteps lists the done steps of a run for RunAct.DoneSteps, and never returns nil for them. An entry is like "charge", or
+// DoneSteps lists the done steps of a run for RunAction.DoneSteps, and never returns nil for them. An entry is like "charge", or
 // "pack:3" for three elements. The step of an unfinished descendant has its workflow in front, as in "fulfil/pack",
 // and "bill/+again:2" stands for two ended runs of its chain.
 func (tx *Tx) DoneSteps(r Run) ([]string, error) {

@@ -60,7 +60,7 @@ func (tx *Tx) storeEnds(all []PlannedRun) error {
 		if r.Plan.OnEnd == nil {
 			continue
 		}
-		t := outbox.NewTicket{OrderID: r.aggregate, EffectType: r.Plan.OnEnd.Type, Payload: r.Plan.OnEnd.Payload, Key: form.EndKey(r.firstKey(), string(r.Plan.State))}
+		t := outbox.NewTicket{AggregateID: r.aggregate, EffectType: r.Plan.OnEnd.Type, Payload: r.Plan.OnEnd.Payload, Key: form.EndKey(r.firstKey(), string(r.Plan.State))}
 		t.Traceparent = r.traceparent
 		if r.doubtedSeq == 0 {
 			tickets = append(tickets, t)

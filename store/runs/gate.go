@@ -221,20 +221,20 @@ func (tx *Tx) ReplanForGate(gate StepGate) error {
 // person has its run go on. False means that the claim was lost.
 func (tx *Tx) HoldStep(token string, ticket int64, gate StepGate) (bool, error) {
 	if gate.CancelIsDue && !gate.Held {
-		why := outbox.NewWhy("it waits until a relay has handled the cancellation of its run", outbox.CauseRunHolds, "kind", "cancellation")
+		why := outbox.NewReason("it waits until a relay has handled the cancellation of its run", outbox.CauseRunHolds, "kind", "cancellation")
 		return tx.outbox.Requeue(token, ticket, outbox.Requeue{WaitMS: cancelDueWaitMS}.For(why))
 	}
-	why := outbox.NewWhy("its run no longer wants it", outbox.CauseRunHolds, "kind", "stopped")
+	why := outbox.NewReason("its run no longer wants it", outbox.CauseRunHolds, "kind", "stopped")
 	switch {
 	case gate.Held:
-		why = outbox.NewWhy("its run waits for a person to continue or cancel it", outbox.CauseRunHolds, "kind", "restored")
+		why = outbox.NewReason("its run waits for a person to continue or cancel it", outbox.CauseRunHolds, "kind", "restored")
 	case gate.PayloadIsStale && !gate.Stopped:
-		why = outbox.NewWhy("it waits until its payload is rebuilt after a refresh", outbox.CauseRunHolds, "kind", "refresh")
+		why = outbox.NewReason("it waits until its payload is rebuilt after a refresh", outbox.CauseRunHolds, "kind", "refresh")
 		if err := tx.sql.Do(sqlRunIsDue, ticket); err != nil {
 			return false, err
 		}
 	case gate.LacksPlace && !gate.Stopped:
-		why = outbox.NewWhy("its run waits for a place under max-runs", outbox.CauseRunHolds, "kind", "queue")
+		why = outbox.NewReason("its run waits for a place under max-runs", outbox.CauseRunHolds, "kind", "queue")
 	}
 	return outbox.HoldStep(tx.outbox, token, ticket, why)
 }

@@ -99,7 +99,7 @@ const sqlSetLastKey = `UPDATE periodic SET last_key = $2 WHERE name = $1`
 func (tx *Tx) addSlot(s Schedule, slot time.Time) error {
 	key := form.PeriodicKey(s.Name, slot)
 	payload, _ := json.Marshal(map[string]string{"name": s.Name, "slot": slot.Format(time.RFC3339)}) // texts always can be
-	tickets, err := tx.outbox.InsertTickets(outbox.NewTicket{OrderID: s.Name, EffectType: s.Ticket, Payload: string(payload), Key: key})
+	tickets, err := tx.outbox.InsertTickets(outbox.NewTicket{AggregateID: s.Name, EffectType: s.Ticket, Payload: string(payload), Key: key})
 	if err != nil {
 		return err
 	}

@@ -146,7 +146,7 @@ const sqlNeverParked = `SELECT 1 FROM outbox WHERE id = $1 AND ended_seq = 0`
 
 // parkOutdated keeps steps from going to an address that the buyer has replaced.
 func (tx *Tx) parkOutdated(r PlannedRun) error {
-	why := outbox.NewWhy("the buyer's data has changed, and this step's expressions now fail or decide otherwise: discard it, or retry it to send its earlier payload",
+	why := outbox.NewReason("the buyer's data has changed, and this step's expressions now fail or decide otherwise: discard it, or retry it to send its earlier payload",
 		outbox.CauseRunHolds, "kind", "outdated")
 	for _, t := range r.Plan.Outdated {
 		id := r.ticketIDs[t.Ref]

@@ -196,7 +196,7 @@ func (tx *Tx) hasCancellation(r Run) (bool, error) {
 }
 
 func (tx *Tx) checkRerun(r Run, asOf int64) (Rerun, error) {
-	t := outbox.NewTicket{OrderID: r.AggregateID, EffectType: r.Workflow, Key: form.RerunKey(r.Key)}
+	t := outbox.NewTicket{AggregateID: r.AggregateID, EffectType: r.Workflow, Key: form.RerunKey(r.Key)}
 	var hasChanged, isOfOrder, isDeployed, isErased, hasLaterRun, dropsRuns, isTaken bool
 	var gapSeq int64
 	var cancelledBy string

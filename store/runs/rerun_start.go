@@ -34,7 +34,7 @@ func (tx *Tx) takeOverKept(started []outbox.Ticket) error {
 		if !form.MayRepeatRun(t.Key) {
 			continue
 		}
-		err := tx.sql.NoDraft()
+		err := tx.sql.NeedLock()
 		if err != nil {
 			return err
 		}

@@ -79,7 +79,7 @@ func (tx *Tx) doubtNewRuns(ids []int64) error {
 	}
 	// Closing a doubt reads what it has written, so a draft would need a rehearsal under the lock for each run.
 	if slices.Contains(inDoubt, true) || epoch.Open() {
-		if err := tx.sql.NoDraft(); err != nil {
+		if err := tx.sql.NeedLock(); err != nil {
 			return err
 		}
 	}

@@ -13,7 +13,7 @@ import (
 )
 
 // objectionToSignal refuses what would be a dead letter or be compensated or ignored, since an operator is there to hear that.
-func (tx *Tx) objectionToSignal(r Run, a RunAct) (string, error) {
+func (tx *Tx) objectionToSignal(r Run, a RunAction) (string, error) {
 	signal := a.Signal
 	steps, err := tx.stepsFor([]signalOfRun{{run: r, name: signal}})
 	if err != nil {
@@ -36,10 +36,12 @@ func (tx *Tx) objectionToSignal(r Run, a RunAct) (string, error) {
 	return string(prospects.WhyUntaken(step.Step, step.status)), nil
 }
 
-func (a RunAct) namesChainOf(r Run) bool { return a.Key != "" && (r.FirstKey == "" || a.Key != r.Key) }
+func (a RunAction) namesChainOf(r Run) bool {
+	return a.Key != "" && (r.FirstKey == "" || a.Key != r.Key)
+}
 
 // objectionToNewSignal also keeps an operator from overtaking the application's own signal while no relay runs.
-func (tx *Tx) objectionToNewSignal(r Run, a RunAct) (string, error) {
+func (tx *Tx) objectionToNewSignal(r Run, a RunAction) (string, error) {
 	due, _, err := outbox.RunsWithDueSignals(tx.outbox)
 	if err != nil {
 		return "", err
@@ -89,7 +91,7 @@ func (tx *Tx) objectionToData(r Run, s form.Signal) (string, error) {
 }
 
 // signal adds an operator's signal. It is kept at once, so that a second operator is refused.
-func (tx *Tx) signal(r Run, a RunAct) error {
+func (tx *Tx) signal(r Run, a RunAction) error {
 	runKey := r.Key
 	if a.namesChainOf(r) {
 		runKey = r.chainKey()
@@ -106,7 +108,7 @@ func (tx *Tx) signal(r Run, a RunAct) error {
 		return err
 	}
 	key := operatorKeyPrefix(r, a.Signal) + decimal(seq)
-	added, err := tx.outbox.InsertTickets(outbox.NewTicket{OrderID: r.AggregateID, EffectType: form.TicketSignal, Payload: payload, Key: key})
+	added, err := tx.outbox.InsertTickets(outbox.NewTicket{AggregateID: r.AggregateID, EffectType: form.TicketSignal, Payload: payload, Key: key})
 	if err != nil {
 		return err
 	}

@@ -253,7 +253,7 @@ func (tx *Tx) endTickets(token string, all []*dispatch) error {
 		if all[i].fate.status != outbox.StatusDead {
 			return nil
 		}
-		return outbox.BurySignal(tx.outbox, all[i].ticket.ID, all[i].fate.why)
+		return outbox.MarkSignalDead(tx.outbox, all[i].ticket.ID, all[i].fate.why)
 	})
 	if err != nil {
 		return err

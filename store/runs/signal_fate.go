@@ -11,7 +11,7 @@ import (
 // fate is what becomes of the ticket of a signal or a cancellation at its dispatch.
 type fate struct {
 	status string        // pending if it is kept for a plan
-	why    outbox.Why    // if it is dead or in review
+	why    outbox.Reason // if it is dead or in review
 	backIn time.Duration // until its next dispatch, if it is kept
 }
 
@@ -19,7 +19,7 @@ func (f fate) isKept() bool { return f.status == outbox.StatusPending }
 
 var fulfilled = fate{status: outbox.StatusDone}
 
-func deadLetter(why outbox.Why) fate { return fate{status: outbox.StatusDead, why: why} }
+func deadLetter(why outbox.Reason) fate { return fate{status: outbox.StatusDead, why: why} }
 
 func untaken(why workflow.Untaken) fate { return deadLetter(whyUntaken[why]) }
 
@@ -40,14 +40,14 @@ const tooMany workflow.Untaken = "too_many"
 // compensatedBefore is for the repeat of a signal that a rerun must not take. See wasCompensated.
 const compensatedBefore workflow.Untaken = "compensated"
 
-var whyUntaken = map[workflow.Untaken]outbox.Why{
-	workflow.UntakenUnknown:   outbox.NewWhy("no step of its run waits for a signal with this name", outbox.CauseUntaken, "kind", "unknown_signal"),
-	workflow.UntakenSecond:    outbox.NewWhy("its step has a signal already: if this is a second payment, refund it yourself, and then discard this ticket", outbox.CauseUntaken, "kind", "second_signal"),
-	workflow.UntakenLate:      outbox.NewWhy("its run does not wait for it any more, and no undo compensates it", outbox.CauseUntaken, "kind", "late_signal"),
-	workflow.UntakenNoPayload: outbox.NewWhy("its run is rolled back, and the payload of its step's undo can't be built", outbox.CauseUntaken, "kind", "no_undo_payload"),
-	workflow.UntakenTooFar:    outbox.NewWhy("its run has ended or passed its pivot, and can't be cancelled", outbox.CauseUntaken, "kind", "too_far"),
-	tooMany:                   outbox.NewWhy("its run has more early signals than a workflow can have steps", outbox.CauseUntaken, "kind", "too_many"),
-	compensatedBefore: outbox.NewWhy("before the rerun, an undo has compensated a signal with the same data: if this is its repeat, discard this ticket",
+var whyUntaken = map[workflow.Untaken]outbox.Reason{
+	workflow.UntakenUnknown:   outbox.NewReason("no step of its run waits for a signal with this name", outbox.CauseUntaken, "kind", "unknown_signal"),
+	workflow.UntakenSecond:    outbox.NewReason("its step has a signal already: if this is a second payment, refund it yourself, and then discard this ticket", outbox.CauseUntaken, "kind", "second_signal"),
+	workflow.UntakenLate:      outbox.NewReason("its run does not wait for it any more, and no undo compensates it", outbox.CauseUntaken, "kind", "late_signal"),
+	workflow.UntakenNoPayload: outbox.NewReason("its run is rolled back, and the payload of its step's undo can't be built", outbox.CauseUntaken, "kind", "no_undo_payload"),
+	workflow.UntakenTooFar:    outbox.NewReason("its run has ended or passed its pivot, and can't be cancelled", outbox.CauseUntaken, "kind", "too_far"),
+	tooMany:                   outbox.NewReason("its run has more early signals than a workflow can have steps", outbox.CauseUntaken, "kind", "too_many"),
+	compensatedBefore: outbox.NewReason("before the rerun, an undo has compensated a signal with the same data: if this is its repeat, discard this ticket",
 		outbox.CauseUntaken, "kind", "compensated"),
 }
 
@@ -55,7 +55,7 @@ var whyUntaken = map[workflow.Untaken]outbox.Why{
 // it needs one statement if the data has an id, and otherwise none.
 func (tx *Tx) judgeAndCancel(d *dispatch) (fate, error) {
 	if d.malformed != nil {
-		return deadLetter(outbox.NewWhy(d.malformed.Error(), outbox.CauseUntaken, "kind", "malformed", "error", d.malformed.Error())), nil
+		return deadLetter(outbox.NewReason(d.malformed.Error(), outbox.CauseUntaken, "kind", "malformed", "error", d.malformed.Error())), nil
 	}
 	if !d.isCancel() {
 		ofRepeat, isRepeat, err := tx.judgeRepeat(d)
@@ -148,7 +148,7 @@ func (tx *Tx) decideBeforeStart(d *dispatch) (fate, error) {
 	case wakes == surelyWakes:
 		return fulfilled, nil
 	case isPruned:
-		return deadLetter(outbox.NewWhy("its run has ended, and was pruned", outbox.CauseNoRun, "kind", "pruned")), nil
+		return deadLetter(outbox.NewReason("its run has ended, and was pruned", outbox.CauseNoRun, "kind", "pruned")), nil
 	case isSecond && wakes == mayWake: // it is kept too, and the run's first plan ends it
 	case isSecond:
 		return untaken(workflow.UntakenSecond), nil
@@ -159,7 +159,7 @@ func (tx *Tx) decideBeforeStart(d *dispatch) (fate, error) {
 		return d.keptFor(keepWithoutRun - d.age), nil
 	}
 	const advice = "no run with its key has started within a day: start the run and retry this ticket, or discard it"
-	return fate{status: outbox.StatusReview, why: outbox.NewWhy(advice, outbox.CauseNoRun, "kind", "unknown")}, nil
+	return fate{status: outbox.StatusReview, why: outbox.NewReason(advice, outbox.CauseNoRun, "kind", "unknown")}, nil
 }
 
 // waking is whether the step of a signal has only-wakes, as far as that can be told without its run.

@@ -160,7 +160,7 @@ func (tx *Tx) endOtherSignals(all []PlannedRun) error {
 			done = append(done, outbox.Ticket{ID: id, EffectType: form.TicketSignal})
 		}
 	}
-	err := tx.sql.ForAll(len(dead), func(i int) error { return outbox.BurySignal(tx.outbox, dead[i], fates[dead[i]].why) })
+	err := tx.sql.ForAll(len(dead), func(i int) error { return outbox.MarkSignalDead(tx.outbox, dead[i], fates[dead[i]].why) })
 	if err != nil {
 		return err
 	}

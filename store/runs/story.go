@@ -121,7 +121,7 @@ func (tx *Tx) readStory(id int64, values valueChoice) (s RunStory, err error) {
 		s.Steps[i].Result = mask(s.Steps[i].Result)
 	}
 	for _, do := range []string{RunContinue, RunRefresh, RunCancel, RunEnd, RunDismiss} {
-		objection, err := tx.objectionTo(s.Run, RunAct{Do: do, NotSent: s.doubtedStep()})
+		objection, err := tx.objectionTo(s.Run, RunAction{Do: do, NotSent: s.doubtedStep()})
 		if err != nil {
 			return s, err
 		}
@@ -159,7 +159,7 @@ func (tx *Tx) openSignals(s RunStory) (names []string, err error) {
 	}
 	steps := slices.DeleteFunc(slices.Clone(s.Definition.Steps), func(step workflow.Step) bool { return step.Signal == "" })
 	objections, err := db.Map(tx.sql, steps, func(step workflow.Step) (string, error) {
-		return tx.objectionToSignal(s.Run, RunAct{Signal: step.Signal})
+		return tx.objectionToSignal(s.Run, RunAction{Signal: step.Signal})
 	})
 	if err != nil {
 		return nil, err

@@ -107,7 +107,7 @@ const (
 type stopCause struct {
 	isOperator  bool
 	ticket      int64 // of a cancellation
-	previewedAt int64 // see RunAct
+	previewedAt int64 // see RunAction
 }
 
 // stopDescendants passes a rollback or an end on, in the transaction that begins it. Otherwise a relay could send a child's step
@@ -162,7 +162,7 @@ func (tx *Tx) stopChildrenOf(run int64, cause stopCause) error {
 	if !hasChild {
 		return nil
 	}
-	if err := tx.sql.NoDraft(); err != nil {
+	if err := tx.sql.NeedLock(); err != nil {
 		return err
 	}
 	return tx.stopDescendants([]int64{run}, cause)

@@ -88,7 +88,7 @@ const sqlAlertForChild = `UPDATE runs SET version = version + 1, waits_for = '` 
 
 // markUnseen is markSeen for an act on several runs. A child that has failed past its pivot has left the question to its parent, and
 // must ask by itself if that was answered in bulk.
-func (tx *Tx) markUnseen(r Run, a RunAct) error {
+func (tx *Tx) markUnseen(r Run, a RunAction) error {
 	if a.Do != RunContinue || r.WaitsFor != workflow.WaitsChildFailed {
 		return nil
 	}
@@ -96,7 +96,7 @@ func (tx *Tx) markUnseen(r Run, a RunAct) error {
 }
 
 // markSeen precedes an operator's act on a single run. It marks the steps that the run's question or the act's preview has named.
-func (tx *Tx) markSeen(r Run, a RunAct) error {
+func (tx *Tx) markSeen(r Run, a RunAction) error {
 	isAnswer := a.Do == RunContinue || a.Do == RunEnd
 	switch {
 	case a.DoneSteps != nil && r.State == workflow.Running && !r.Cancelled:

@@ -35,17 +35,17 @@ func (tx *Tx) discard(r PlannedRun) error {
 	return nil
 }
 
-func (r PlannedRun) discardReasons() (unsent, refused outbox.Why) {
+func (r PlannedRun) discardReasons() (unsent, refused outbox.Reason) {
 	withdrawsUndos := slices.ContainsFunc(r.Plan.Discard, func(t workflow.Ticket) bool { return t.Undo })
 	switch {
 	case r.Run.Ending, withdrawsUndos:
-		unsent = outbox.NewWhy("withdrawn, since its run was stopped", outbox.CauseRunRolledBack, "kind", "stopped")
+		unsent = outbox.NewReason("withdrawn, since its run was stopped", outbox.CauseRunRolledBack, "kind", "stopped")
 		refused = unsent
 	case r.rollsBack():
-		unsent = outbox.NewWhy("withdrawn, since its run is rolled back", outbox.CauseRunRolledBack)
-		refused = outbox.NewWhy("refused, and its run is rolled back", outbox.CauseRunRolledBack, "kind", "refused")
+		unsent = outbox.NewReason("withdrawn, since its run is rolled back", outbox.CauseRunRolledBack)
+		refused = outbox.NewReason("refused, and its run is rolled back", outbox.CauseRunRolledBack, "kind", "refused")
 	default:
-		refused = outbox.NewWhy("refused, and its run goes on without it", outbox.CauseOptionalStep)
+		refused = outbox.NewReason("refused, and its run goes on without it", outbox.CauseOptionalStep)
 	}
 	return unsent, refused
 }
@@ -59,12 +59,12 @@ func (tx *Tx) abandon(r PlannedRun) error {
 		return nil
 	}
 	const detail = "it may have happened, and is not sent again, since it is optional and its run has stopped"
-	return outbox.AbandonSteps(tx.outbox, tickets, outbox.NewWhy(detail, outbox.CauseRunInDoubt, "kind", "abandoned"))
+	return outbox.AbandonSteps(tx.outbox, tickets, outbox.NewReason(detail, outbox.CauseRunInDoubt, "kind", "abandoned"))
 }
 
 // GiveUpStep discards an at-least-once ticket that this transaction has made a dead letter, if its step has give-up. So no operator
 // ever sees it. last is why it gets no further attempt.
-func (tx *Tx) GiveUpStep(t outbox.Ticket, last outbox.Why) (isGivenUp bool, err error) {
+func (tx *Tx) GiveUpStep(t outbox.Ticket, last outbox.Reason) (isGivenUp bool, err error) {
 	if !outbox.IsStepKey(t.Key) {
 		return false, nil
 	}
@@ -75,7 +75,7 @@ func (tx *Tx) GiveUpStep(t outbox.Ticket, last outbox.Why) (isGivenUp bool, err 
 	if !step.GiveUp {
 		return false, nil
 	}
-	why := outbox.NewWhy("it may have happened, and its step gives up: "+last.Detail, outbox.CauseRunInDoubt, "kind", "gave_up")
+	why := outbox.NewReason("it may have happened, and its step gives up: "+last.Detail, outbox.CauseRunInDoubt, "kind", "gave_up")
 	return true, outbox.AbandonSteps(tx.outbox, []int64{t.ID}, why.Quoting(last))
 }
 

@@ -14,11 +14,11 @@ import (
 	"comanda/store/outbox"
 )
 
-// MoneyAct is a person's act on an order's money.
-type MoneyAct struct {
+// MoneyAction is a person's act on an order's money.
+type MoneyAction struct {
 	OrderID  string
 	ID       string // the caller's, unique in the order: a repeat counts once
-	Do       book.Act
+	Do       book.Action
 	Question string // the id of the question that it answers, which gives Return and Refund; may be ""
 	Return   string // a return's key or id
 	Refund   int64  // a refund's id, or the Seq of one of its movements
@@ -33,8 +33,8 @@ type MoneyAct struct {
 	Reason    string
 }
 
-// MoneyAction begins the action of a MoneyAct in the operator log. Its Do follows.
-const MoneyAction = "order money: "
+// MoneyLogPrefix begins the action of a MoneyAction in the operator log. Its Do follows.
+const MoneyLogPrefix = "order money: "
 
 // MoneyResult is the outcome of an act, or of its preview.
 type MoneyResult struct {
@@ -52,7 +52,7 @@ type plannedAct struct {
 }
 
 // digest tells the repeat of an act from another one with its id.
-func (a MoneyAct) digest() string {
+func (a MoneyAction) digest() string {
 	if amount, err := money.Parse(a.Amount); err == nil {
 		a.Amount = amount.Short().String()
 	}
@@ -62,7 +62,7 @@ func (a MoneyAct) digest() string {
 }
 
 // PlanMoney tells what DoMoney would do, with the statement before it. It returns a *PartRefusal or ErrNotFound.
-func (tx *Tx) PlanMoney(a MoneyAct) (MoneyResult, error) {
+func (tx *Tx) PlanMoney(a MoneyAction) (MoneyResult, error) {
 	b, err := ReadBook(tx, a.OrderID)
 	if err != nil {
 		return MoneyResult{}, err
@@ -72,7 +72,7 @@ func (tx *Tx) PlanMoney(a MoneyAct) (MoneyResult, error) {
 }
 
 // DoMoney carries an act out, and returns the statement after it. It fails as PlanMoney does.
-func (tx *Tx) DoMoney(a MoneyAct) (MoneyResult, error) {
+func (tx *Tx) DoMoney(a MoneyAction) (MoneyResult, error) {
 	b, err := OpenBook(tx, a.OrderID)
 	if err != nil {
 		return MoneyResult{}, err
@@ -86,7 +86,7 @@ func (tx *Tx) DoMoney(a MoneyAct) (MoneyResult, error) {
 	}
 	detail, says := moneyLine(r.Amount.String(), b.Currency, a.ID)
 	remarks := outbox.Remarks{Reason: a.Reason, Reference: a.Reference}
-	if err := outbox.LogSaying(tx.outboxTx, a.Who, MoneyAction+string(a.Do), a.OrderID, detail+remarks.String(), remarks.Places(says, detail)); err != nil {
+	if err := outbox.LogSaying(tx.outboxTx, a.Who, MoneyLogPrefix+string(a.Do), a.OrderID, detail+remarks.String(), remarks.Places(says, detail)); err != nil {
 		return r, err
 	}
 	if err := tx.Remark(a.OrderID, book.Remark{Says: book.Acted, Word: a.ID, Names: []string{a.digest()}, Amount: r.Amount}); err != nil {
@@ -102,7 +102,7 @@ func (tx *Tx) DoMoney(a MoneyAct) (MoneyResult, error) {
 	return r, err
 }
 
-func (tx *Tx) planMoney(b *OrderBook, a MoneyAct) (r MoneyResult, do func() error, err error) {
+func (tx *Tx) planMoney(b *OrderBook, a MoneyAction) (r MoneyResult, do func() error, err error) {
 	r.Statement = b.Statement
 	for _, said := range b.Rows.Remarks {
 		if said.Says != book.Acted || said.Word != a.ID {
@@ -115,7 +115,7 @@ func (tx *Tx) planMoney(b *OrderBook, a MoneyAct) (r MoneyResult, do func() erro
 		}
 		return r, nil, nil
 	}
-	plan := map[book.Act]func(*OrderBook, MoneyAct, book.Question) (plannedAct, error){
+	plan := map[book.Action]func(*OrderBook, MoneyAction, book.Question) (plannedAct, error){
 		book.ActYes: tx.planYes, book.ActNo: tx.planNo, book.ActSeen: tx.planSeen, book.ActPaid: tx.planPaid, book.ActNote: tx.planNote,
 		book.ActRest: tx.planRest, book.ActGiveUp: tx.planGiveUp, book.ActCancel: tx.planCancel, book.ActReal: tx.planReal,
 		book.ActStrike: tx.planStrike, book.ActPart: tx.planParting, book.ActJoin: tx.planJoin,
@@ -149,7 +149,7 @@ var errLapsed = &PartRefusal{Code: "lapsed", Why: "this question is not open: it
 
 // questionOf finds the open question that an act answers, and fills in the act from it. An act that is only an answer may
 // name the question by its return or refund.
-func (b *OrderBook) questionOf(a *MoneyAct) (book.Question, error) {
+func (b *OrderBook) questionOf(a *MoneyAction) (book.Question, error) {
 	if r, found := b.Return(a.Return); found {
 		a.Return = r.Key
 	}
@@ -175,7 +175,7 @@ func (b *OrderBook) questionOf(a *MoneyAct) (book.Question, error) {
 }
 
 // mayMean reports whether an act names a question, by its id or else by all that it says.
-func (a MoneyAct) mayMean(q book.Question) bool {
+func (a MoneyAction) mayMean(q book.Question) bool {
 	if a.Question != "" {
 		return q.ID == a.Question
 	}
@@ -189,7 +189,7 @@ func (tx *Tx) remarking(b *OrderBook, amount money.Amount, r book.Remark) (plann
 	return plannedAct{amount, func() error { return tx.Remark(b.OrderID, r) }}, nil
 }
 
-func (tx *Tx) planSeen(b *OrderBook, _ MoneyAct, q book.Question) (plannedAct, error) {
+func (tx *Tx) planSeen(b *OrderBook, _ MoneyAction, q book.Question) (plannedAct, error) {
 	return tx.remarking(b, q.Amount, book.Remark{Says: book.Seen, Word: q.ID})
 }
 
@@ -241,7 +241,7 @@ func (tx *Tx) checkProof(b *OrderBook, way book.Way, reference string, amount mo
 var likeAnID = regexp.MustCompile(`^[A-Za-z0-9_.:/#-]*[0-9_][A-Za-z0-9_.:/#-]*$`)
 
 // noteOf is a person's word that money went back.
-func (b *OrderBook) noteOf(a MoneyAct, amount money.Amount) book.Movement {
+func (b *OrderBook) noteOf(a MoneyAction, amount money.Amount) book.Movement {
 	m := book.Movement{OrderID: b.OrderID, Payment: b.payment, Kind: book.Refunded, Teller: book.Person, Way: a.Way, State: book.Done,
 		Amount: amount.Like(b.Amount).String(), Currency: b.Currency, OwnID: a.ID}
 	namesRefund := likeAnID.MatchString(a.Reference) || !b.knownRefund(a.Reference).IsZero()
@@ -251,7 +251,7 @@ func (b *OrderBook) noteOf(a MoneyAct, amount money.Amount) book.Movement {
 	return m
 }
 
-func (tx *Tx) planNote(b *OrderBook, a MoneyAct, _ book.Question) (p plannedAct, err error) {
+func (tx *Tx) planNote(b *OrderBook, a MoneyAction, _ book.Question) (p plannedAct, err error) {
 	if p.amount, err = b.typedAmount(a.Amount); err != nil {
 		return p, err
 	}
@@ -296,7 +296,7 @@ func isWord(r book.Refund, m book.Movement) bool {
 
 var errProven = &PartRefusal{Code: "proven", Why: "a gateway has reported this refund, so only the gateway can take it back: correct a shop's record or a person's note"}
 
-func (tx *Tx) planStrike(b *OrderBook, a MoneyAct, _ book.Question) (plannedAct, error) {
+func (tx *Tx) planStrike(b *OrderBook, a MoneyAction, _ book.Question) (plannedAct, error) {
 	r, m, err := b.record(a.Refund)
 	if err != nil {
 		return plannedAct{}, err
@@ -311,7 +311,7 @@ func (tx *Tx) planStrike(b *OrderBook, a MoneyAct, _ book.Question) (plannedAct,
 }
 
 // planParting parts a record from the refund that it was joined with, or a refund from the return that it was said to pay.
-func (tx *Tx) planParting(b *OrderBook, a MoneyAct, _ book.Question) (plannedAct, error) {
+func (tx *Tx) planParting(b *OrderBook, a MoneyAction, _ book.Question) (plannedAct, error) {
 	r, m, err := b.record(a.Refund)
 	if err != nil {
 		return plannedAct{}, err
@@ -347,7 +347,7 @@ func (tx *Tx) unpay(orderID string, r book.Refund, key string) error {
 	return nil
 }
 
-func (tx *Tx) planJoin(b *OrderBook, a MoneyAct, _ book.Question) (plannedAct, error) {
+func (tx *Tx) planJoin(b *OrderBook, a MoneyAction, _ book.Question) (plannedAct, error) {
 	r, m, err := b.record(a.Refund)
 	if err != nil {
 		return plannedAct{}, err

@@ -86,14 +86,14 @@ func (tx *Tx) endTicketOf(orderID, key, who string) error {
 }
 
 // clearUpAndDiscard discards a ticket of which it is known by now that no send has had its effect.
-func (tx *Tx) clearUpAndDiscard(t outbox.Ticket, why outbox.Why) error {
+func (tx *Tx) clearUpAndDiscard(t outbox.Ticket, why outbox.Reason) error {
 	if err := tx.CloseUnknown(t.ID); err != nil {
 		return err
 	}
 	return tx.discard(t, why)
 }
 
-func (tx *Tx) payAnotherWay(orderID, key string, amount money.Amount, a MoneyAct) error {
+func (tx *Tx) payAnotherWay(orderID, key string, amount money.Amount, a MoneyAction) error {
 	b, err := ReadBook(tx, orderID)
 	if err != nil {
 		return err
@@ -107,7 +107,7 @@ func (tx *Tx) payAnotherWay(orderID, key string, amount money.Amount, a MoneyAct
 	return tx.endTicketOf(orderID, key, a.Who)
 }
 
-func (tx *Tx) planPaid(b *OrderBook, a MoneyAct, _ book.Question) (p plannedAct, err error) {
+func (tx *Tx) planPaid(b *OrderBook, a MoneyAction, _ book.Question) (p plannedAct, err error) {
 	if err := checkWay(a.Way, a.Reference); err != nil {
 		return p, err
 	}
@@ -134,7 +134,7 @@ func (tx *Tx) planPaid(b *OrderBook, a MoneyAct, _ book.Question) (p plannedAct,
 }
 
 // planYes has an outside refund pay a return, or takes it for ours whose answer was lost.
-func (tx *Tx) planYes(b *OrderBook, a MoneyAct, q book.Question) (p plannedAct, err error) {
+func (tx *Tx) planYes(b *OrderBook, a MoneyAction, q book.Question) (p plannedAct, err error) {
 	r, _ := b.Return(a.Return)
 	if q.Topic != book.AskOurs {
 		r, err = tx.unpaidReturn(b, a.Return)
@@ -176,7 +176,7 @@ func (tx *Tx) planYes(b *OrderBook, a MoneyAct, q book.Question) (p plannedAct, 
 }
 
 // planNo lets a ticket go in spite of its question, or all tickets of an order that is held.
-func (tx *Tx) planNo(b *OrderBook, a MoneyAct, q book.Question) (p plannedAct, err error) {
+func (tx *Tx) planNo(b *OrderBook, a MoneyAction, q book.Question) (p plannedAct, err error) {
 	r, _ := b.Return(q.Return)
 	p.amount = r.Money()
 	if q.Return == "" {
@@ -220,7 +220,7 @@ func (b *OrderBook) wasStopped(t outbox.Ticket) bool {
 }
 
 // retryIfLetGo retries a ticket unless the gate still refuses it.
-func (tx *Tx) retryIfLetGo(t outbox.Ticket, a MoneyAct) error {
+func (tx *Tx) retryIfLetGo(t outbox.Ticket, a MoneyAction) error {
 	v, err := tx.gate(t)
 	if err != nil {
 		return err
@@ -234,7 +234,7 @@ func (tx *Tx) retryIfLetGo(t outbox.Ticket, a MoneyAct) error {
 		return nil
 	}
 	acts := operator.In(tx.outboxTx, actHooks{tx: tx, onlyAnswersBook: true})
-	_, err = acts.Act(t.ID, operator.TicketAct{Do: outbox.ActRetry, SendAgain: outbox.IsRefund(t.EffectType), Who: a.Who, Reason: a.Reason})
+	_, err = acts.Act(t.ID, operator.TicketAction{Do: outbox.ActRetry, SendAgain: outbox.IsRefund(t.EffectType), Who: a.Who, Reason: a.Reason})
 	if conflict, refused := err.(*outbox.Conflict); refused {
 		return &PartRefusal{Code: "in_doubt", Why: conflict.Why}
 	}
@@ -242,7 +242,7 @@ func (tx *Tx) retryIfLetGo(t outbox.Ticket, a MoneyAct) error {
 }
 
 // completion is a new return that pays what another lacks.
-func completion(b *OrderBook, a MoneyAct, cause book.Cause, of book.Promised, amount money.Amount) book.Return {
+func completion(b *OrderBook, a MoneyAction, cause book.Cause, of book.Promised, amount money.Amount) book.Return {
 	return book.Return{Key: outbox.Key(outbox.LedgerPartRefund, b.OrderID, a.ID), ID: a.ID, Cause: cause, Completes: of.Key, Amount: amount.Like(b.Amount), Promise: book.Stands}
 }
 
@@ -254,7 +254,7 @@ func (b *OrderBook) orderLacks() (money.Amount, error) {
 	return money.Amount{}, &PartRefusal{Code: "no_return", Invalid: true, Why: "name a return that lacks money: the order's statement lists them"}
 }
 
-func (tx *Tx) planRest(b *OrderBook, a MoneyAct, _ book.Question) (p plannedAct, err error) {
+func (tx *Tx) planRest(b *OrderBook, a MoneyAction, _ book.Question) (p plannedAct, err error) {
 	var r book.Promised
 	if a.Return == "" {
 		p.amount, err = b.orderLacks()
@@ -286,7 +286,7 @@ func (tx *Tx) planRest(b *OrderBook, a MoneyAct, _ book.Question) (p plannedAct,
 	return p, nil
 }
 
-func (tx *Tx) planReal(b *OrderBook, a MoneyAct, _ book.Question) (p plannedAct, err error) {
+func (tx *Tx) planReal(b *OrderBook, a MoneyAction, _ book.Question) (p plannedAct, err error) {
 	r, _ := b.Return(a.Return)
 	if i := slices.IndexFunc(b.Returns, func(r book.Promised) bool { return r.Simulated }); a.Return == "" && i >= 0 {
 		r = b.Returns[i]
@@ -309,7 +309,7 @@ func (tx *Tx) planReal(b *OrderBook, a MoneyAct, _ book.Question) (p plannedAct,
 	return p, nil
 }
 
-func (tx *Tx) planGiveUp(b *OrderBook, a MoneyAct, q book.Question) (p plannedAct, err error) {
+func (tx *Tx) planGiveUp(b *OrderBook, a MoneyAction, q book.Question) (p plannedAct, err error) {
 	if a.Return == "" && q.Topic == book.AskHeld {
 		return plannedAct{q.Amount, func() error { return tx.discardHeld(b, a, q) }}, nil
 	}
@@ -339,7 +339,7 @@ func (b *OrderBook) afterDiscard(r book.Return) book.Promise {
 	return promiseAfterDiscard(ordersOwn && owedAll)
 }
 
-func (tx *Tx) discardWithLog(id int64, a MoneyAct) error {
+func (tx *Tx) discardWithLog(id int64, a MoneyAction) error {
 	t, err := tx.unclaimed(id)
 	if err != nil {
 		return err
@@ -352,7 +352,7 @@ func (tx *Tx) discardWithLog(id int64, a MoneyAct) error {
 }
 
 // discardHeld gives up the tickets that a hold has stopped.
-func (tx *Tx) discardHeld(b *OrderBook, a MoneyAct, q book.Question) error {
+func (tx *Tx) discardHeld(b *OrderBook, a MoneyAction, q book.Question) error {
 	tickets, err := db.Collect(tx.sql, outbox.SQLOrderTickets, []any{b.OrderID}, outbox.ScanTicket)
 	if err != nil {
 		return err

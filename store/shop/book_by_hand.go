@@ -134,7 +134,7 @@ func (tx *Tx) tellShop(b *OrderBook, note book.Movement) error {
 		key = recordKeyOf(p.Pays)
 	}
 	payload, _ := json.Marshal(p) // a note's amount is a number
-	key, _, err = outbox.InsertShopTicket(tx.outboxTx, outbox.NewTicket{OrderID: b.OrderID, EffectType: outbox.Record, Payload: string(payload), Key: key})
+	key, _, err = outbox.InsertShopTicket(tx.outboxTx, outbox.NewTicket{AggregateID: b.OrderID, EffectType: outbox.Record, Payload: string(payload), Key: key})
 	if err != nil {
 		return err
 	}

@@ -10,7 +10,7 @@ import (
 
 // planCancel cancels an order, or some of its lines for an amount or their prices. A line that has not gone out is discarded; one that has
 // is put back, where the warehouse takes stock back.
-func (tx *Tx) planCancel(b *OrderBook, a MoneyAct, _ book.Question) (p plannedAct, err error) {
+func (tx *Tx) planCancel(b *OrderBook, a MoneyAction, _ book.Question) (p plannedAct, err error) {
 	p.amount, err = tx.cancelledAmount(b, a)
 	if err != nil {
 		return p, err
@@ -49,7 +49,7 @@ func (tx *Tx) planCancel(b *OrderBook, a MoneyAct, _ book.Question) (p plannedAc
 }
 
 // cancelledAmount is the money that a cancellation gives back. A refusal comes with the amount to show beside it.
-func (tx *Tx) cancelledAmount(b *OrderBook, a MoneyAct) (money.Amount, error) {
+func (tx *Tx) cancelledAmount(b *OrderBook, a MoneyAction) (money.Amount, error) {
 	if len(a.Lines) == 0 {
 		if a.Amount != "" && !sameNumber(a.Amount, b.Left.String()) {
 			return b.Left, &PartRefusal{Code: "amount", Invalid: true, Why: "cancelling a whole order gives back all that is left, " + b.Left.String() + ": leave the amount out, or name the articles"}
@@ -108,7 +108,7 @@ func (tx *Tx) unsentLines(b *OrderBook, cancelled []book.Line, whole bool) (all 
 	return all, nil
 }
 
-func (tx *Tx) cancel(b *OrderBook, a MoneyAct, r book.Return, unsent []outbox.Ticket) error {
+func (tx *Tx) cancel(b *OrderBook, a MoneyAction, r book.Return, unsent []outbox.Ticket) error {
 	if len(a.Lines) == 0 {
 		if err := tx.Remark(b.OrderID, book.Remark{Says: book.Withdrawn}); err != nil {
 			return err

@@ -96,7 +96,7 @@ func (tx *Tx) follow(orderID string, done *followed) error {
 		}
 	}
 	if slices.ContainsFunc(b.Returns, func(r book.Promised) bool { return r.Status == outbox.StatusPending && b.Gate(r.Key) != nil }) {
-		if err := outbox.MindGapOf(tx.outboxTx, orderID); err != nil { // before any ticket is taken for unsent
+		if err := outbox.PresumeSentOf(tx.outboxTx, orderID); err != nil { // before any ticket is taken for unsent
 			return err
 		}
 		if b, err = ReadBook(tx, orderID); err != nil {
@@ -247,6 +247,6 @@ func (tx *Tx) goodsStopped(b *OrderBook) error {
 }
 
 // stopTicket makes a ticket dead if it can't have had an effect, and its announcements with it.
-func (tx *Tx) stopTicket(t outbox.Ticket, why outbox.Why) (bool, error) {
+func (tx *Tx) stopTicket(t outbox.Ticket, why outbox.Reason) (bool, error) {
 	return outbox.StopUnbegun(tx.outboxTx, t, stageDecided, why)
 }

@@ -12,7 +12,7 @@ import (
 
 // verdict is the gate's answer for a ticket. The zero value lets it go.
 type verdict struct {
-	why    outbox.Why
+	why    outbox.Reason
 	beyond bool          // no confirmation lets it go
 	asked  book.Question // the zero value unless a refund has a question
 	book   *OrderBook
@@ -28,10 +28,10 @@ func (tx *Tx) Gate(t outbox.Ticket) (why string, err error) {
 
 // AskGate is called in the transaction that begins a send, of money or of goods. It says why the ticket needs a person
 // first, or returns the zero value.
-func (tx *Tx) AskGate(t outbox.Ticket) (outbox.Why, error) {
+func (tx *Tx) AskGate(t outbox.Ticket) (outbox.Reason, error) {
 	v, err := tx.gate(t)
 	if err != nil {
-		return outbox.Why{}, err
+		return outbox.Reason{}, err
 	}
 	if v.refuses() {
 		return tx.wordRefusal(t, v.why)
@@ -40,12 +40,12 @@ func (tx *Tx) AskGate(t outbox.Ticket) (outbox.Why, error) {
 	if outbox.IsRefund(t.EffectType) {
 		return tx.gateOfGap(t)
 	}
-	return outbox.Why{}, nil
+	return outbox.Reason{}, nil
 }
 
 // wordRefusal adds to the gate's reason that nothing was sent, if that is certain. StopFor then leaves a refund in
 // review and makes goods dead, so each has its own words.
-func (tx *Tx) wordRefusal(t outbox.Ticket, why outbox.Why) (outbox.Why, error) {
+func (tx *Tx) wordRefusal(t outbox.Ticket, why outbox.Reason) (outbox.Reason, error) {
 	mayHaveGoneOut, err := tx.HasUnknown(t.ID)
 	if err != nil {
 		return why, err
@@ -89,7 +89,7 @@ func (tx *Tx) gate(t outbox.Ticket) (verdict, error) {
 	refund := outbox.IsRefund(t.EffectType)
 	b, err := ReadBook(tx, t.AggregateID)
 	if errors.Is(err, ErrUnreadable) {
-		return verdict{why: outbox.NewWhy(err.Error(), outbox.CauseUnreadable, "error", err.Error()), beyond: refund}, nil
+		return verdict{why: outbox.NewReason(err.Error(), outbox.CauseUnreadable, "error", err.Error()), beyond: refund}, nil
 	}
 	if errors.Is(err, outbox.ErrNotFound) {
 		return withoutOrder(t), nil
@@ -136,18 +136,18 @@ func (tx *Tx) stopOfGoods(b *OrderBook, t outbox.Ticket) (book.Stop, error) {
 // withoutOrder lets another program's ticket go, but for a part, which has nothing to be a part of.
 func withoutOrder(t outbox.Ticket) verdict {
 	if t.EffectType == outbox.TicketPartRefund || t.EffectType == outbox.Record {
-		return verdict{why: outbox.NewWhy("it is a part of no known order", outbox.CauseNoOrder), beyond: true}
+		return verdict{why: outbox.NewReason("it is a part of no known order", outbox.CauseNoOrder), beyond: true}
 	}
 	return verdict{}
 }
 
 func (tx *Tx) gateRefund(b *OrderBook, t outbox.Ticket) (verdict, error) {
 	if b.AtTill {
-		return verdict{why: outbox.NewWhy(ErrAtTill.Error(), outbox.CauseAtTill), beyond: true}, nil
+		return verdict{why: outbox.NewReason(ErrAtTill.Error(), outbox.CauseAtTill), beyond: true}, nil
 	}
 	r, isReturn := b.Return(t.Key)
 	if !isReturn {
-		why := outbox.NewWhy("its amount is not a number above 0 in the currency of its order, "+b.Currency, outbox.CauseBadAmount, "currency", b.Currency)
+		why := outbox.NewReason("its amount is not a number above 0 in the currency of its order, "+b.Currency, outbox.CauseBadAmount, "currency", b.Currency)
 		return verdict{why: why, beyond: true, book: b}, nil
 	}
 	if r.Cause == book.ForTicket {
@@ -156,7 +156,7 @@ func (tx *Tx) gateRefund(b *OrderBook, t outbox.Ticket) (verdict, error) {
 			return verdict{}, err
 		}
 		if other != "" {
-			return verdict{why: outbox.NewWhy("its payment is that of the order "+other, outbox.CauseOtherPayment, "order", other), beyond: true}, nil
+			return verdict{why: outbox.NewReason("its payment is that of the order "+other, outbox.CauseOtherPayment, "order", other), beyond: true}, nil
 		}
 	}
 	spent, err := tx.WhyKeyIsSpent(t)
@@ -209,7 +209,7 @@ func (tx *Tx) Stop(token string, t outbox.Ticket, why string) (bool, error) {
 
 // StopFor ends the claim of a ticket that AskGate has refused; false means that the claim was lost. A refund goes to review,
 // and comes back by itself if its question lapses. Goods become dead. A ticket that may have gone out stays with a person.
-func (tx *Tx) StopFor(token string, t outbox.Ticket, why outbox.Why) (bool, error) {
+func (tx *Tx) StopFor(token string, t outbox.Ticket, why outbox.Reason) (bool, error) {
 	unknown, err := tx.HasUnknown(t.ID)
 	if err != nil {
 		return false, err

@@ -29,7 +29,7 @@ func (tx *Tx) BookListing(o outbox.Outgoing, target string, rows []book.Report) 
 		if len(r.Movements) == 0 {
 			continue
 		}
-		if err := tx.Book(o.OrderID, target, r); err != nil {
+		if err := tx.Book(o.AggregateID, target, r); err != nil {
 			return err
 		}
 	}

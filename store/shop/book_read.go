@@ -199,7 +199,7 @@ func (tx *Tx) askAhead(q bookQueries, orderIDs []string) error {
 
 // noteRefunded tells askAhead of an order that has a stored return.
 func (tx *Tx) noteRefunded(orderID, payment string) {
-	if !tx.sql.Drafted() {
+	if !tx.sql.IsOptimistic() {
 		return
 	}
 	if tx.refunded == nil {

@@ -20,19 +20,19 @@ const sqlStartCompensating = `UPDATE orders SET compensating = 1 WHERE order_id 
 // Lines that went out already.
 const sqlDoneLines = `SELECT ` + outbox.TicketColumns + ` FROM outbox WHERE aggregate_id = $1 AND effect_type = '` + outbox.TicketInventorySync + `' AND status = 'done' ORDER BY id`
 
-// BuryLine is BuryLineFor with CauseOther.
-func (tx *Tx) BuryLine(token string, id int64, detail string) (bool, error) {
-	return tx.BuryLineFor(token, id, outbox.Plainly(detail))
+// MarkLineDead is MarkLineDeadFor with CauseOther.
+func (tx *Tx) MarkLineDead(token string, id int64, detail string) (bool, error) {
+	return tx.MarkLineDeadFor(token, id, outbox.Plainly(detail))
 }
 
-// BuryLineFor is BuryFor for a line of an order that is to be taken back for its sake. An order that this file
+// MarkLineDeadFor is MarkDeadFor for a line of an order that is to be taken back for its sake. An order that this file
 // does not know, that was refunded, that was sold at the till or whose stock has followed its shop is left as it is.
-func (tx *Tx) BuryLineFor(token string, id int64, why outbox.Why) (bool, error) {
+func (tx *Tx) MarkLineDeadFor(token string, id int64, why outbox.Reason) (bool, error) {
 	t, err := tx.Ticket(id)
 	if err != nil {
 		return false, err
 	}
-	ours, err := tx.BuryFor(token, id, why)
+	ours, err := tx.MarkDeadFor(token, id, why)
 	if err != nil {
 		return ours, err
 	}
@@ -43,7 +43,7 @@ func (tx *Tx) BuryLineFor(token string, id int64, why outbox.Why) (bool, error) 
 }
 
 // takeBack begins the compensation of a rejected line's order.
-func (tx *Tx) takeBack(rejected outbox.Ticket, why outbox.Why) error {
+func (tx *Tx) takeBack(rejected outbox.Ticket, why outbox.Reason) error {
 	orderID := rejected.AggregateID
 	sold, err := tx.soldAtTill(orderID)
 	if err != nil {
@@ -66,10 +66,10 @@ func (tx *Tx) takeBack(rejected outbox.Ticket, why outbox.Why) error {
 	if begun == 0 {
 		return nil
 	}
-	if err := outbox.MindGapOf(tx.outboxTx, orderID); err != nil {
+	if err := outbox.PresumeSentOf(tx.outboxTx, orderID); err != nil {
 		return err
 	}
-	line := outbox.OperatorAct{Who: "relay", Code: outbox.LogOnOrder, Action: "order compensating", Subject: orderID,
+	line := outbox.OperatorAction{Who: "relay", Code: outbox.LogOnOrder, Action: "order compensating", Subject: orderID,
 		Detail: rejected.Key + " was rejected: " + why.Detail, Args: outbox.Says("line_rejected", "ticket", Digits(rejected.ID)), WasWhy: why}
 	if err := tx.LogAct(line); err != nil {
 		return err
@@ -106,7 +106,7 @@ func (tx *Tx) release(line outbox.Ticket) error {
 		return nil
 	}
 	_, _, err = outbox.InsertShopTicket(tx.outboxTx, outbox.NewTicket{
-		OrderID: line.AggregateID, EffectType: outbox.TicketInventoryRelease, Payload: payload, Key: ReleaseKey(line.Key),
+		AggregateID: line.AggregateID, EffectType: outbox.TicketInventoryRelease, Payload: payload, Key: ReleaseKey(line.Key),
 	})
 	return err
 }
@@ -196,7 +196,7 @@ func (tx *Tx) lineEnded(orderID string) error {
 		return nil
 	}
 	if !r.Money().IsZero() {
-		r.Key, _, err = outbox.InsertShopTicket(tx.outboxTx, outbox.NewTicket{OrderID: orderID, EffectType: outbox.TicketIssueRefund, Payload: RefundPayload(r.Money().String(), b.Currency), Key: r.Key})
+		r.Key, _, err = outbox.InsertShopTicket(tx.outboxTx, outbox.NewTicket{AggregateID: orderID, EffectType: outbox.TicketIssueRefund, Payload: RefundPayload(r.Money().String(), b.Currency), Key: r.Key})
 		if err != nil {
 			return err
 		}

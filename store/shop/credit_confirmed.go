@@ -54,6 +54,6 @@ func (tx *Tx) LapseRefunds(inForce []string) error {
 	return nil
 }
 
-func (tx *Tx) logRule(code outbox.ActCode, rule, who string) error {
-	return tx.LogAct(outbox.OperatorAct{Who: who, Code: code, Subject: setUpSubject, Detail: rule, Args: outbox.NewArgs("rule", rule)})
+func (tx *Tx) logRule(code outbox.ActionCode, rule, who string) error {
+	return tx.LogAct(outbox.OperatorAction{Who: who, Code: code, Subject: setUpSubject, Detail: rule, Args: outbox.NewArgs("rule", rule)})
 }

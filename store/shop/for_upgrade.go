@@ -69,7 +69,7 @@ func GateWaiting(tx *Tx, orderID string) (*OrderBook, error) {
 	}
 	parks := slices.ContainsFunc(b.Returns, func(r book.Promised) bool { return r.Status == outbox.StatusPending && b.Gate(r.Key) != nil })
 	if parks {
-		if err := outbox.MindGapOf(tx.outboxTx, orderID); err != nil { // before any ticket is taken for unsent
+		if err := outbox.PresumeSentOf(tx.outboxTx, orderID); err != nil { // before any ticket is taken for unsent
 			return nil, err
 		}
 		b, err = ReadBook(tx, orderID)

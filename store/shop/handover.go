@@ -263,7 +263,7 @@ func (tx *Tx) addHandovers(orderID, moment, name string, whole wholeOrder) error
 		if r.On != moment {
 			continue
 		}
-		t := outbox.NewTicket{OrderID: orderID, EffectType: r.Ticket, Payload: string(payload), Key: r.Ticket + ":" + name + ":" + orderID}
+		t := outbox.NewTicket{AggregateID: orderID, EffectType: r.Ticket, Payload: string(payload), Key: r.Ticket + ":" + name + ":" + orderID}
 		if err := operator.AddInTurn(tx.outboxTx, t, rules.before(r.Ticket, open)); err != nil {
 			return err
 		}

@@ -100,6 +100,6 @@ func DropDetails(tx *Tx, orderID string) error {
 		if err := runs.DropPrivateData(runs.In(tx.outboxTx), orderID); err != nil {
 			return err
 		}
-		return outbox.DropPrivateLetters(tx.outboxTx, orderID)
+		return outbox.DropPrivateRequests(tx.outboxTx, orderID)
 	})
 }

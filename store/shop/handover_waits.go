@@ -28,7 +28,7 @@ func (tx *Tx) StepWait(r Waiter) (w Wait, err error) {
 		return w, err
 	}
 	if isStale {
-		w.await(outbox.NewWhy("waits until its payload has the buyer's new data", outbox.CauseWaits, "kind", "new_buyer"))
+		w.await(outbox.NewReason("waits until its payload has the buyer's new data", outbox.CauseWaits, "kind", "new_buyer"))
 		return w, nil
 	}
 	if source.name == "" {
@@ -38,7 +38,7 @@ func (tx *Tx) StepWait(r Waiter) (w Wait, err error) {
 	return w, err
 }
 
-func stepAwaitsMessage(id int64, source string) outbox.Why {
+func stepAwaitsMessage(id int64, source string) outbox.Reason {
 	sentence := fmt.Sprintf("waits until message %d of the source %s has been read, which may change its order", id, source)
-	return outbox.NewWhy(sentence, outbox.CauseWaits, "kind", "order_message", "message", Digits(id), "source", source)
+	return outbox.NewReason(sentence, outbox.CauseWaits, "kind", "order_message", "message", Digits(id), "source", source)
 }

@@ -17,7 +17,7 @@ func (db *DB) newHooks(tx *outbox.Tx) outbox.Hooks {
 func (h hooks) BeforeInsert(tickets []outbox.NewTicket) error {
 	var orderIDs []string
 	for _, t := range tickets {
-		orderIDs = append(orderIDs, t.OrderID)
+		orderIDs = append(orderIDs, t.AggregateID)
 	}
 	return h.tx.ordersChanged(slices.Compact(orderIDs))
 }

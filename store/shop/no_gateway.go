@@ -5,7 +5,7 @@ import "comanda/store/outbox"
 // A refund without a gateway is simulated only in the lesson. Where a source, or a real target that hears of orders, shows that
 // the customers are real, it waits in review: a person pays it another way, or connects a gateway and retries it.
 
-var whyNoGateway = outbox.NewWhy(nothingSent+"no gateway is connected. Pay the customer yourself and mark it as settled, or connect a gateway and retry it",
+var whyNoGateway = outbox.NewReason(nothingSent+"no gateway is connected. Pay the customer yourself and mark it as settled, or connect a gateway and retry it",
 	outbox.CauseNoGateway)
 
 // By operator_log_subject. The other tables have a row for each source, target or rule.

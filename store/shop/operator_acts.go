@@ -19,7 +19,7 @@ type actHooks struct {
 // Operator returns the layer of acts with the shop's hooks.
 func Operator(tx *outbox.Tx) *operator.Tx { return operator.In(tx, actHooks{tx: In(tx)}) }
 
-func (tx *Tx) ticketFacts(id int64) (outbox.ActFacts, error) {
+func (tx *Tx) ticketFacts(id int64) (outbox.ActionFacts, error) {
 	return operator.FactsOf(Operator(tx.outboxTx), id)
 }
 
@@ -39,7 +39,7 @@ func (h actHooks) Facts(t outbox.Ticket) (facts operator.OrderFacts, err error) 
 	return facts, err
 }
 
-func (h actHooks) Check(t outbox.Ticket, a operator.TicketAct, conflict *outbox.Conflict) error {
+func (h actHooks) Check(t outbox.Ticket, a operator.TicketAction, conflict *outbox.Conflict) error {
 	if conflict == nil {
 		return checkWay(a.Way, "")
 	}
@@ -58,7 +58,7 @@ func (h actHooks) Check(t outbox.Ticket, a operator.TicketAct, conflict *outbox.
 	return err
 }
 
-func (h actHooks) BeforeMove(code outbox.ActCode, t outbox.Ticket, a operator.TicketAct) error {
+func (h actHooks) BeforeMove(code outbox.ActionCode, t outbox.Ticket, a operator.TicketAction) error {
 	switch code {
 	case outbox.LogRetried:
 		return h.liftHolds(t, a)
@@ -74,7 +74,7 @@ func (h actHooks) BeforeMove(code outbox.ActCode, t outbox.Ticket, a operator.Ti
 	return nil
 }
 
-func (h actHooks) AfterMove(code outbox.ActCode, t outbox.Ticket) error {
+func (h actHooks) AfterMove(code outbox.ActionCode, t outbox.Ticket) error {
 	if code == outbox.LogUndone {
 		return h.tx.backInTurn(t)
 	}
@@ -90,7 +90,7 @@ func (h actHooks) Fail(f outbox.Failure) error { return h.tx.recordLateFailure(f
 
 func (h actHooks) BeforeResend(t outbox.Ticket) ([]int64, error) { return h.tx.handoversBeforeCopy(t) }
 
-func (h actHooks) AfterAct(t outbox.Ticket, a operator.TicketAct) error {
+func (h actHooks) AfterAct(t outbox.Ticket, a operator.TicketAction) error {
 	if a.Do == outbox.ActResend {
 		h.tx.touch(t.AggregateID)
 	}
@@ -108,7 +108,7 @@ func (h actHooks) AfterAct(t outbox.Ticket, a operator.TicketAct) error {
 
 // liftHolds lifts each hold that the person has decided on, or a retried ticket would only be stopped again: the gate's
 // question, the gap after a restore, a refund limit, and a garbled list of refunds.
-func (h actHooks) liftHolds(t outbox.Ticket, a operator.TicketAct) error {
+func (h actHooks) liftHolds(t outbox.Ticket, a operator.TicketAction) error {
 	tx := h.tx
 	if err := tx.confirm(t, a); err != nil {
 		return err
@@ -133,7 +133,7 @@ func (h actHooks) liftHolds(t outbox.Ticket, a operator.TicketAct) error {
 }
 
 // confirm notes that a person wants a ticket to go out in spite of the gate's question.
-func (tx *Tx) confirm(t outbox.Ticket, a operator.TicketAct) error {
+func (tx *Tx) confirm(t outbox.Ticket, a operator.TicketAction) error {
 	v, err := tx.gate(t)
 	if err != nil {
 		return err
@@ -146,7 +146,7 @@ func (tx *Tx) confirm(t outbox.Ticket, a operator.TicketAct) error {
 }
 
 // giveUp discards a ticket, and gives a refund's return up with it.
-func (tx *Tx) giveUp(t outbox.Ticket, why outbox.Why) error {
+func (tx *Tx) giveUp(t outbox.Ticket, why outbox.Reason) error {
 	if err := tx.giveUpReturn(t); err != nil {
 		return err
 	}
@@ -169,7 +169,7 @@ func (tx *Tx) giveUpReturn(t outbox.Ticket) error {
 }
 
 // discard leaves the book as it is.
-func (tx *Tx) discard(t outbox.Ticket, why outbox.Why) error {
+func (tx *Tx) discard(t outbox.Ticket, why outbox.Reason) error {
 	if err := outbox.Discard(tx.outboxTx, t, why); err != nil {
 		return err
 	}

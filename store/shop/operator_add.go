@@ -12,7 +12,7 @@ var ErrUnpaid = errors.New("this order was never paid, so no money is refunded f
 func (h actHooks) BeforeAdd(n outbox.NewTicket) error { return h.tx.mayAddTicket(n) }
 
 func (h actHooks) AfterAdd(n outbox.NewTicket) error {
-	h.tx.touch(n.OrderID)
+	h.tx.touch(n.AggregateID)
 	return h.tx.followTouched()
 }
 
@@ -20,26 +20,26 @@ func (tx *Tx) mayAddTicket(n outbox.NewTicket) error {
 	if n.EffectType == outbox.Centre {
 		return ErrReport
 	}
-	if err := tx.refuseForwarded(n.OrderID); err != nil {
+	if err := tx.refuseForwarded(n.AggregateID); err != nil {
 		return err
 	}
 	refund := outbox.IsRefund(n.EffectType)
-	sold, err := tx.soldAtTill(n.OrderID)
+	sold, err := tx.soldAtTill(n.AggregateID)
 	if err != nil {
 		return err
 	}
 	if refund && sold {
 		return ErrAtTill
 	}
-	o, decided, err := tx.Order(n.OrderID)
+	o, decided, err := tx.Order(n.AggregateID)
 	if err != nil {
 		return err
 	}
 	if refund && o.Unpaid && o.Deposit == "" {
 		return ErrUnpaid
 	}
-	if refund && decided && tx.sql.Drafted() { // the order's book reads the ticket's id
-		return tx.sql.NoDraft()
+	if refund && decided && tx.sql.IsOptimistic() { // the order's book reads the ticket's id
+		return tx.sql.NeedLock()
 	}
 	return nil
 }

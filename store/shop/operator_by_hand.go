@@ -7,7 +7,7 @@ import (
 )
 
 // bookAsPaid books a person's word that a refund was paid.
-func (tx *Tx) bookAsPaid(t outbox.Ticket, a operator.TicketAct) error {
+func (tx *Tx) bookAsPaid(t outbox.Ticket, a operator.TicketAction) error {
 	b, err := tx.bookOfRefund(t)
 	if err != nil {
 		return err
@@ -19,7 +19,7 @@ func (tx *Tx) bookAsPaid(t outbox.Ticket, a operator.TicketAct) error {
 }
 
 // noteByHand books a refund that a person vouches for. If a send of ours is in doubt, it may be that very one.
-func (tx *Tx) noteByHand(b *OrderBook, t outbox.Ticket, a operator.TicketAct) error {
+func (tx *Tx) noteByHand(b *OrderBook, t outbox.Ticket, a operator.TicketAction) error {
 	r, is := b.Return(t.Key)
 	if !is || !r.Money().Above(b.Settled(t.Key)) {
 		return nil
@@ -28,7 +28,7 @@ func (tx *Tx) noteByHand(b *OrderBook, t outbox.Ticket, a operator.TicketAct) er
 	if err != nil {
 		return err
 	}
-	note := b.noteOf(MoneyAct{ID: "ticket " + Digits(seq), Way: a.Way, Reference: a.Reference}, r.Money())
+	note := b.noteOf(MoneyAction{ID: "ticket " + Digits(seq), Way: a.Way, Reference: a.Reference}, r.Money())
 	note.Pays = t.Key
 	if b.inDoubt(t.Key) && t.WireKey != nil && a.Way != book.ByCash && a.Way != book.ByTransfer {
 		note.Key = *t.WireKey

@@ -44,7 +44,7 @@ func (tx *Tx) OtherDecision(t outbox.Ticket) (others []outbox.Outgoing, err erro
 		return nil, err
 	}
 	add := func(ledgerType, payload string, sku ...string) {
-		work := outbox.Work{OrderID: o.OrderID, Payload: payload, EffectKey: outbox.Key(ledgerType, append([]string{o.OrderID}, sku...)...)}
+		work := outbox.Work{AggregateID: o.OrderID, Payload: payload, EffectKey: outbox.Key(ledgerType, append([]string{o.OrderID}, sku...)...)}
 		others = append(others, outbox.Outgoing{Work: work, LedgerType: ledgerType, CreatedAt: min(since, own.CreatedAt), SaleRefs: own.SaleRefs, Shop: own.Shop})
 	}
 	if o.Decision == outbox.LedgerInventory {

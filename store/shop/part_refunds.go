@@ -230,7 +230,7 @@ func (tx *Tx) GiveBack(n NewPart) (PartResult, error) {
 		return r, err
 	}
 	if n.paidAlready() && !promised.Money().IsZero() {
-		if err := tx.payAnotherWay(n.OrderID, promised.Key, promised.Money(), MoneyAct{ID: n.ID, Way: n.Way, Reference: n.Reference, Who: n.Who}); err != nil {
+		if err := tx.payAnotherWay(n.OrderID, promised.Key, promised.Money(), MoneyAction{ID: n.ID, Way: n.Way, Reference: n.Reference, Who: n.Who}); err != nil {
 			return r, err
 		}
 	}
@@ -300,7 +300,7 @@ func (tx *Tx) payByGateway(b *OrderBook, r book.Return) error {
 		Currency string            `json:"currency"`
 		Refs     map[string]string `json:"refs,omitempty"`
 	}{json.Number(r.Money().Like(b.Amount).String()), b.Currency, sale.Refs})
-	added, err := tx.InsertTickets(outbox.NewTicket{OrderID: b.OrderID, EffectType: outbox.TicketPartRefund, Payload: string(payload), Key: r.Key})
+	added, err := tx.InsertTickets(outbox.NewTicket{AggregateID: b.OrderID, EffectType: outbox.TicketPartRefund, Payload: string(payload), Key: r.Key})
 	if err != nil {
 		return err
 	}

@@ -138,7 +138,7 @@ func (tx *Tx) restock(orderID string, r book.Return) error {
 		}
 		if wentOut && !way.waits {
 			key := outbox.Key(outbox.LedgerRelease, orderID, l.SKU, r.ID)
-			release := outbox.NewTicket{OrderID: orderID, EffectType: outbox.TicketInventoryRelease, Payload: sale.releasePayload(l), Key: key}
+			release := outbox.NewTicket{AggregateID: orderID, EffectType: outbox.TicketInventoryRelease, Payload: sale.releasePayload(l), Key: key}
 			if err := tx.addRelease(release, way); err != nil {
 				return err
 			}

@@ -3,7 +3,7 @@ package shop
 import (
 	"time"
 
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/db"
 )
 
@@ -18,9 +18,9 @@ const (
 	ReadLate   ReadCause = "late"    // the shop, or the server that asks it, took too long
 )
 
-// ReadTrouble says that a gateway's list or a shop's records can't be read. With ReadDenied refunds are held, and otherwise
+// ReadProblem says that a gateway's list or a shop's records can't be read. With ReadDenied refunds are held, and otherwise
 // they go out without looking. It stands until a read there works.
-type ReadTrouble struct {
+type ReadProblem struct {
 	Name   string // of the target or the source
 	Cause  ReadCause
 	Detail string // the last answer, without secrets
@@ -34,15 +34,15 @@ const (
 )
 
 // OfSource reports whether Name is a source's.
-func (t ReadTrouble) OfSource() bool { return t.Cause == ReadFailed || t.Cause == ReadLate }
+func (t ReadProblem) OfSource() bool { return t.Cause == ReadFailed || t.Cause == ReadLate }
 
-var readCodes = map[ReadCause]trouble.Code{
-	ReadDenied: trouble.ReadDenied, ReadNoList: trouble.ReadNoList, ReadFailed: trouble.ReadFailed, ReadLate: trouble.ReadLate,
+var readCodes = map[ReadCause]health.Code{
+	ReadDenied: health.ReadDenied, ReadNoList: health.ReadNoList, ReadFailed: health.ReadFailed, ReadLate: health.ReadLate,
 }
 
 // Trouble is its entry in the list of troubles.
-func (t ReadTrouble) Trouble() trouble.Trouble {
-	return trouble.New(readCodes[t.Cause], t.Name, "Since", t.Since)
+func (t ReadProblem) Trouble() health.Problem {
+	return health.New(readCodes[t.Cause], t.Name, "Since", t.Since)
 }
 
 const (
@@ -83,9 +83,9 @@ const sqlReadTroubles = `SELECT name, cause, detail, since FROM read_troubles AS
 	OR kind = 'source' AND (last_at >= $1 OR EXISTS (SELECT 1 FROM sources WHERE name = r.name AND seen_at >= $2)) ORDER BY kind, name`
 
 // ReadTroubles lists the standing troubles of the targets and sources that are in use.
-func (tx *Tx) ReadTroubles() ([]ReadTrouble, error) {
+func (tx *Tx) ReadTroubles() ([]ReadProblem, error) {
 	args := []any{tx.Now() - unservedShownFor.Milliseconds(), tx.Now() - servedWithin.Milliseconds()}
-	return db.Collect(tx.sql, sqlReadTroubles, args, func(scan func(...any) error, t *ReadTrouble) error {
+	return db.Collect(tx.sql, sqlReadTroubles, args, func(scan func(...any) error, t *ReadProblem) error {
 		return scan(&t.Name, (*string)(&t.Cause), &t.Detail, &t.Since)
 	})
 }

@@ -66,7 +66,7 @@ func (tx *Tx) standingRefunds(orderID string) (all []StandingRefund, err error) 
 		}
 		s := StandingRefund{Amount: r.Amount.String(), Reference: r.Reference, Pending: r.State == book.Pending}
 		s.Outgoing = outbox.Outgoing{LedgerType: outbox.LedgerRefund, CreatedAt: r.At, SaleRefs: refs, WentOut: true,
-			Work: outbox.Work{OrderID: orderID, Payload: RefundPayload(s.Amount, b.Currency)}}
+			Work: outbox.Work{AggregateID: orderID, Payload: RefundPayload(s.Amount, b.Currency)}}
 		if err := tx.addOurNames(&s.Outgoing, r); err != nil {
 			return nil, err
 		}
@@ -93,7 +93,7 @@ func (tx *Tx) addOurNames(o *outbox.Outgoing, r book.Refund) error {
 	if o.EffectKey == "" {
 		return nil
 	}
-	_, err := tx.sql.Find(sqlSentAs, []any{o.OrderID, o.EffectKey, o.Payload, o.LedgerType}, &o.Payload, &o.LedgerType)
+	_, err := tx.sql.Find(sqlSentAs, []any{o.AggregateID, o.EffectKey, o.Payload, o.LedgerType}, &o.Payload, &o.LedgerType)
 	return err
 }
 

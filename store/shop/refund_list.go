@@ -35,13 +35,13 @@ type Listing struct {
 func (l Listing) Understood() bool { return l.Unusable == "" }
 
 // Why is Unusable with its cause.
-func (l Listing) Why() outbox.Why {
-	said := outbox.UnlessRewritten(outbox.Why{Detail: l.Unusable, Cause: l.Cause}, l.caused)
+func (l Listing) Why() outbox.Reason {
+	said := outbox.UnlessRewritten(outbox.Reason{Detail: l.Unusable, Cause: l.Cause}, l.caused)
 	return outbox.Reply{}.Saying(said).Why()
 }
 
 // Saying returns the listing with another Unusable and cause.
-func (l Listing) Saying(why outbox.Why) Listing {
+func (l Listing) Saying(why outbox.Reason) Listing {
 	l.Unusable = why.Detail
 	l.Cause = why.Cause
 	l.caused = outbox.Caused(why)
@@ -98,11 +98,11 @@ func (tx *Tx) EndGarbled(ticket int64) error { return tx.sql.Do(sqlEndGarbled, t
 
 // AskOfList is AskOfListFor for a sentence without arguments.
 func (tx *Tx) AskOfList(token string, ticket int64, detail string) (bool, error) {
-	return tx.AskOfListFor(token, ticket, outbox.NewWhy(detail, outbox.CauseGarbledList))
+	return tx.AskOfListFor(token, ticket, outbox.NewReason(detail, outbox.CauseGarbledList))
 }
 
 // AskOfListFor parks a claimed refund with the question whether to send it without looking. false means that the claim was lost.
-func (tx *Tx) AskOfListFor(token string, ticket int64, why outbox.Why) (bool, error) {
+func (tx *Tx) AskOfListFor(token string, ticket int64, why outbox.Reason) (bool, error) {
 	mayHaveGoneOut, err := tx.HasUnknown(ticket)
 	if err != nil {
 		return false, err

@@ -17,11 +17,11 @@ type News struct {
 }
 
 // why is the news in a ticket's story.
-func (n News) why() outbox.Why {
+func (n News) why() outbox.Reason {
 	if n.Asked {
-		return outbox.NewWhy("the gateway was asked and says "+n.Says, outbox.CauseNoted, "kind", "asked", "answer", n.Says)
+		return outbox.NewReason("the gateway was asked and says "+n.Says, outbox.CauseNoted, "kind", "asked", "answer", n.Says)
 	}
-	return outbox.NewWhy("the gateway's webhook says "+n.Says, outbox.CauseNoted, "kind", "by_webhook", "answer", n.Says)
+	return outbox.NewReason("the gateway's webhook says "+n.Says, outbox.CauseNoted, "kind", "by_webhook", "answer", n.Says)
 }
 
 const (
@@ -227,7 +227,7 @@ func (tx *Tx) hearOfSettled(ticket int64, n News) error {
 }
 
 // askIfTwice sends a refund to review of which the news says that it may have gone out twice.
-func (tx *Tx) askIfTwice(ticket int64, n News, why outbox.Why) error {
+func (tx *Tx) askIfTwice(ticket int64, n News, why outbox.Reason) error {
 	if err := tx.endedTicketChanged(ticket); err != nil {
 		return err
 	}

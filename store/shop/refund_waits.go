@@ -42,7 +42,7 @@ type Wait struct {
 // Waits reports whether there is anything to wait for.
 func (w Wait) Waits() bool { return w.Cause.Code != "" }
 
-func (w *Wait) await(why outbox.Why) {
+func (w *Wait) await(why outbox.Reason) {
 	w.Why = why.Detail
 	w.Cause = why.Cause
 }
@@ -181,9 +181,9 @@ func (tx *Tx) within(at int64, d time.Duration) bool {
 	return outbox.Since(tx.outboxTx, at) < d.Milliseconds()
 }
 
-func awaitsList(source string) outbox.Why {
+func awaitsList(source string) outbox.Reason {
 	sentence := "waits until the list of the source " + source + " has been read, which may tell of another refund"
-	return outbox.NewWhy(sentence, outbox.CauseWaits, "kind", "list_of_source", "source", source)
+	return outbox.NewReason(sentence, outbox.CauseWaits, "kind", "list_of_source", "source", source)
 }
 
 // awaitLists has a refund wait for a list that is about to be read, and notes the lists that should be.
@@ -226,12 +226,12 @@ const (
 	AND (received_at BETWEEN $4 AND $5 OR due_at <= $6 AND (due_at >= $4 OR $7) OR order_id || '' = $2 AND due_at >= $4) LIMIT 1`
 )
 
-func refundAwaitsMessage(id int64, source string) outbox.Why {
+func refundAwaitsMessage(id int64, source string) outbox.Reason {
 	sentence := fmt.Sprintf("waits until message %d of the source %s has been read, which may tell of another refund", id, source)
-	return outbox.NewWhy(sentence, outbox.CauseWaits, "kind", "message", "message", Digits(id), "source", source)
+	return outbox.NewReason(sentence, outbox.CauseWaits, "kind", "message", "message", Digits(id), "source", source)
 }
 
-func (tx *Tx) awaitDeliveries(w *Wait, sources []listener, r Waiter, why func(id int64, source string) outbox.Why) error {
+func (tx *Tx) awaitDeliveries(w *Wait, sources []listener, r Waiter, why func(id int64, source string) outbox.Reason) error {
 	w.Through = r.Through
 	if w.Through == 0 {
 		if _, err := tx.sql.Find(sqlNewestDelivery, nil, &w.Through); err != nil {
@@ -271,7 +271,7 @@ func (tx *Tx) awaitSetAside(w *Wait, t outbox.Ticket) error {
 		return nil
 	}
 	sentence := fmt.Sprintf("waits for message %d of the source %s, which was set aside and may tell of another refund: have it read again, or close it", id, source)
-	w.await(outbox.NewWhy(sentence, outbox.CauseWaits, "kind", "set_aside", "message", Digits(id), "source", source))
+	w.await(outbox.NewReason(sentence, outbox.CauseWaits, "kind", "set_aside", "message", Digits(id), "source", source))
 	return nil
 }
 
@@ -299,7 +299,7 @@ func (tx *Tx) awaitOtherWithoutID(w *Wait, r Waiter) (err error) {
 		}
 		if found {
 			sentence := fmt.Sprintf("waits until it is known how ticket %d has ended: this gateway's refunds of one payment can't be told apart", other)
-			w.await(outbox.NewWhy(sentence, outbox.CauseWaits, "kind", "other_refund", "ticket", Digits(other)))
+			w.await(outbox.NewReason(sentence, outbox.CauseWaits, "kind", "other_refund", "ticket", Digits(other)))
 			return nil
 		}
 	}

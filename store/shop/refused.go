@@ -3,7 +3,7 @@ package shop
 import (
 	"fmt"
 
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/db"
 )
 
@@ -129,19 +129,19 @@ const sqlRefusedTooLarge = `SELECT source, max(body_bytes) FROM refused_bodies
 	WHERE problem = 'too-large' AND source IS NOT NULL AND id IN (` + SQLOpenRefusals + `) GROUP BY source ORDER BY source`
 
 // BodiesTooLarge has a clause for each source with an open refusal of a body that was too large.
-func BodiesTooLarge(tx *Tx) (trouble.List, error) {
-	return db.Collect(tx.sql, sqlRefusedTooLarge, nil, func(scan func(...any) error, clause *trouble.Trouble) error {
+func BodiesTooLarge(tx *Tx) (health.List, error) {
+	return db.Collect(tx.sql, sqlRefusedTooLarge, nil, func(scan func(...any) error, clause *health.Problem) error {
 		var source string
 		var size int64
 		err := scan(&source, &size)
-		*clause = trouble.New(trouble.BodyTooLarge, source, "KiB", (size+1023)>>10)
+		*clause = health.New(health.BodyTooLarge, source, "KiB", (size+1023)>>10)
 		return err
 	})
 }
 
 // RefusedTooLarge has a sentence for each source with an open refusal of a body that was too large.
 //
-// Deprecated: the trouble OrdersRefused of TroubleList has them.
+// Deprecated: the trouble OrdersRefused of Problems has them.
 func (tx *Tx) RefusedTooLarge() ([]string, error) {
 	all, err := BodiesTooLarge(tx)
 	return all.Sentences(), err

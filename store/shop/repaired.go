@@ -39,10 +39,10 @@ const (
 const checkItIsOwed = "check the payment's refunds at the gateway and in your own books, and send it only if it is still owed"
 
 var (
-	whyAfterRepair = outbox.NewWhy("the file was repaired, and may have lost the record that this money has gone back: "+checkItIsOwed, outbox.CauseAfterRepair)
-	whyOfInterim   = outbox.NewWhy("the shop that was begun anew had this order, and its file may have lost the record that this money has gone back: "+
+	whyAfterRepair = outbox.NewReason("the file was repaired, and may have lost the record that this money has gone back: "+checkItIsOwed, outbox.CauseAfterRepair)
+	whyOfInterim   = outbox.NewReason("the shop that was begun anew had this order, and its file may have lost the record that this money has gone back: "+
 		checkItIsOwed, outbox.CauseOfInterim)
-	whyUndated = outbox.NewWhy("orders were lost without a trace, and this order carries no time, so it may be one of them and have been refunded already: "+
+	whyUndated = outbox.NewReason("orders were lost without a trace, and this order carries no time, so it may be one of them and have been refunded already: "+
 		checkItIsOwed+". New orders that carry their time are not held", outbox.CauseUndated)
 )
 
@@ -50,12 +50,12 @@ const sqlHeldAfterRepair = `SELECT ` + ofEarlierOrder + ` OR ` + ofLostOrder + `
 	FROM outbox WHERE id = $1 AND ` + refundsAreReal
 
 // gateOfDamage says why a refund is among those of IsHeldAfterRepair, or returns the zero value.
-func (tx *Tx) gateOfDamage(ticket int64) (outbox.Why, error) {
+func (tx *Tx) gateOfDamage(ticket int64) (outbox.Reason, error) {
 	var isEarlier, isOfInterim, isUndated bool
 	_, err := tx.sql.Find(sqlHeldAfterRepair, []any{ticket}, &isEarlier, &isOfInterim, &isUndated)
 	switch {
 	case err != nil:
-		return outbox.Why{}, err
+		return outbox.Reason{}, err
 	case isEarlier:
 		return whyAfterRepair, nil
 	case isOfInterim:
@@ -63,7 +63,7 @@ func (tx *Tx) gateOfDamage(ticket int64) (outbox.Why, error) {
 	case isUndated:
 		return whyUndated, nil
 	}
-	return outbox.Why{}, nil
+	return outbox.Reason{}, nil
 }
 
 const sqlHasUnnamedOrders = `SELECT 1` + outbox.FromUnnamedOrders + untilHoldEnds + `$1) LIMIT 1`

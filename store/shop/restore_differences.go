@@ -44,20 +44,20 @@ func KnownOf[T any](d outbox.Difference) (known T, err error) {
 }
 
 // gateOfDifferences says why a refund is among those of IsHeldByDifference, or returns the zero value.
-func (tx *Tx) gateOfDifferences(t outbox.Ticket) (outbox.Why, error) {
+func (tx *Tx) gateOfDifferences(t outbox.Ticket) (outbox.Reason, error) {
 	isHeld, err := tx.sql.Find(sqlHeldByDifference, []any{t.ID}, new(int64))
 	if err != nil {
-		return outbox.Why{}, err
+		return outbox.Reason{}, err
 	}
 	if !isHeld {
-		return outbox.Why{}, nil
+		return outbox.Reason{}, nil
 	}
 	open, err := tx.orderDifferences(t.AggregateID)
 	return whyDiffers(open), err
 }
 
 // whyDiffers names the money that the replaced file knew of, or else its decision. Unreadable knowledge holds all the same.
-func whyDiffers(open []outbox.Difference) outbox.Why {
+func whyDiffers(open []outbox.Difference) outbox.Reason {
 	var decision KnownDecision
 	var movements []KnownMovement
 	var told []string
@@ -70,14 +70,14 @@ func whyDiffers(open []outbox.Difference) outbox.Why {
 		movements, told = append(movements, m), append(told, m.text())
 	}
 	if len(movements) == 0 {
-		return outbox.NewWhy(book.OutcomeText(decision.Outcome()), outbox.CauseDiffers, "kind", "decision", "outcome", decision.Outcome())
+		return outbox.NewReason(book.OutcomeText(decision.Outcome()), outbox.CauseDiffers, "kind", "decision", "outcome", decision.Outcome())
 	}
 	var more string
 	if len(movements) > 1 {
 		more = fmt.Sprint(len(movements) - 1)
 	}
 	detail := "the file that a restore has replaced knew of " + strings.Join(told, " and ") + " for this order: enter that again, or send this only if it is still owed"
-	return outbox.NewWhy(detail, outbox.CauseDiffers, "kind", "movement", "amount", movements[0].Amount, "currency", movements[0].Currency, "more", more)
+	return outbox.NewReason(detail, outbox.CauseDiffers, "kind", "movement", "amount", movements[0].Amount, "currency", movements[0].Currency, "more", more)
 }
 
 func (m KnownMovement) text() string {

@@ -82,7 +82,7 @@ func (tx *Tx) strikeAgain(b *OrderBook, d outbox.Difference, known KnownMovement
 	if !found {
 		return fmt.Errorf("%w yet: the record that was struck has not arrived again", ErrCannotEnter)
 	}
-	_, err := tx.DoMoney(MoneyAct{OrderID: b.OrderID, ID: "restored " + Digits(d.ID), Do: book.ActStrike, Refund: r.ID, Who: who})
+	_, err := tx.DoMoney(MoneyAction{OrderID: b.OrderID, ID: "restored " + Digits(d.ID), Do: book.ActStrike, Refund: r.ID, Who: who})
 	if refusal, isRefused := errors.AsType[*PartRefusal](err); isRefused {
 		return fmt.Errorf("%w: %s", ErrCannotEnter, refusal.Why)
 	}

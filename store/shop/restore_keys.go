@@ -35,20 +35,20 @@ func (tx *Tx) checkLostID(orderID string, r book.Return) error {
 
 // WhyKeyIsSpent says that a refund of another amount had a ticket's key before a restore, or returns the zero value. That refund
 // may be a difference still, or may have been entered again or reported since.
-func (tx *Tx) WhyKeyIsSpent(t outbox.Ticket) (outbox.Why, error) {
+func (tx *Tx) WhyKeyIsSpent(t outbox.Ticket) (outbox.Reason, error) {
 	epoch, err := tx.Epoch()
 	if err != nil {
-		return outbox.Why{}, err
+		return outbox.Reason{}, err
 	}
 	if epoch.Number == 0 || !outbox.IsRefund(t.EffectType) {
-		return outbox.Why{}, nil
+		return outbox.Reason{}, nil
 	}
 	sum, err := tx.otherAmountUnderKey(t)
 	if sum == "" {
-		return outbox.Why{}, err
+		return outbox.Reason{}, err
 	}
 	detail := "a refund of " + sum + " had this key before the restore: resolve this ticket as not happened, discard it, and give its amount back under another id"
-	return outbox.NewWhy(detail, outbox.CauseLookup, "kind", "other_amount", "sum", sum), err
+	return outbox.NewReason(detail, outbox.CauseLookup, "kind", "other_amount", "sum", sum), err
 }
 
 const sqlWireKey = `SELECT wire_key FROM outbox WHERE id = $1 AND wire_key IS NOT NULL`

@@ -33,50 +33,50 @@ const (
 )
 
 // gateOfGap says why a refund that its order's book lets go must wait all the same, or returns the zero value.
-func (tx *Tx) gateOfGap(t outbox.Ticket) (outbox.Why, error) {
+func (tx *Tx) gateOfGap(t outbox.Ticket) (outbox.Reason, error) {
 	epoch, err := tx.Epoch()
 	if err != nil {
-		return outbox.Why{}, err
+		return outbox.Reason{}, err
 	}
 	if epoch.Number == 0 {
-		return outbox.Why{}, nil
+		return outbox.Reason{}, nil
 	}
 	closed, err := tx.closedBefore(t.AggregateID)
 	if err != nil {
-		return outbox.Why{}, err
+		return outbox.Reason{}, err
 	}
 	if len(closed[outbox.UsualKey(t.Key)]) > 0 {
 		return whyClosedBefore, nil
 	}
 	differs, err := tx.gateOfDifferences(t)
 	if err != nil {
-		return outbox.Why{}, err
+		return outbox.Reason{}, err
 	}
 	if differs.Cause.Code != "" {
 		return differs, nil
 	}
 	afterDamage, err := tx.gateOfDamage(t.ID)
 	if err != nil {
-		return outbox.Why{}, err
+		return outbox.Reason{}, err
 	}
 	if afterDamage.Cause.Code != "" {
 		return afterDamage, nil
 	}
 	mayRepeatPart, err := tx.sql.Find(sqlPartAfterGap, []any{t.ID}, new(int64))
 	if err != nil {
-		return outbox.Why{}, err
+		return outbox.Reason{}, err
 	}
 	if mayRepeatPart {
 		return outbox.WordedFor(epoch.Promoted, whyPartAfterGap), nil
 	}
 	held, err := tx.sql.Find(sqlHeld, []any{t.ID}, new(int64))
 	if err != nil {
-		return outbox.Why{}, err
+		return outbox.Reason{}, err
 	}
 	if held {
 		return outbox.WordedFor(epoch.Promoted, whyAwaitsCatchUp), nil
 	}
-	return outbox.Why{}, nil
+	return outbox.Reason{}, nil
 }
 
 // warningOfGap is a sentence for a person who is asked to confirm a refund for another reason, or "". That confirmation
@@ -96,7 +96,7 @@ func (tx *Tx) warningOfGap(t outbox.Ticket) (string, error) {
 	case outbox.CauseAfterRepair, outbox.CauseOfInterim, outbox.CauseUndated, outbox.CauseDiffers:
 		return " (" + why.Detail + ")", nil
 	}
-	warning := outbox.Why{Detail: " (this file was restored: check too that the refund was not paid another way or given up since the backup)"}
+	warning := outbox.Reason{Detail: " (this file was restored: check too that the refund was not paid another way or given up since the backup)"}
 	promoted := why.Cause.Args.Get(outbox.ArgPromoted) != ""
 	return outbox.WordedFor(promoted, warning).Detail, nil
 }
@@ -122,7 +122,7 @@ func (tx *Tx) stopForGap(token string, t outbox.Ticket) (bool, error) {
 
 const sqlParkedForGap = `UPDATE outbox SET gap_parked_seq = ended_seq WHERE id = $1`
 
-func (tx *Tx) parkForGap(token string, ticket int64, why outbox.Why) (bool, error) {
+func (tx *Tx) parkForGap(token string, ticket int64, why outbox.Reason) (bool, error) {
 	ours, err := tx.ParkFor(token, ticket, why)
 	if err != nil {
 		return false, err

@@ -35,7 +35,7 @@ func (tx *Tx) rulesOnDecided(tickets []outbox.NewTicket, first int64) error {
 	}
 	var causes []outbox.Ticket
 	for _, t := range tickets {
-		cause := outbox.Ticket{AggregateID: t.OrderID, EffectType: t.EffectType, Payload: t.Payload, Key: t.Key}
+		cause := outbox.Ticket{AggregateID: t.AggregateID, EffectType: t.EffectType, Payload: t.Payload, Key: t.Key}
 		if !slices.ContainsFunc(rules, func(r Rule) bool { return r.follows(cause, stageDecided) }) {
 			continue
 		}
@@ -102,7 +102,7 @@ func (tx *Tx) addRuleTickets(rules []Rule, stage string, causes []outbox.Ticket)
 			if err != nil {
 				return err
 			}
-			tickets = append(tickets, outbox.NewTicket{OrderID: cause.AggregateID, EffectType: r.Ticket, Key: key, Payload: payload})
+			tickets = append(tickets, outbox.NewTicket{AggregateID: cause.AggregateID, EffectType: r.Ticket, Key: key, Payload: payload})
 		}
 	}
 	_, err := outbox.InsertShopTickets(tx.outboxTx, tickets)

@@ -35,7 +35,7 @@ func (tx *Tx) SetUp() (s SetUp, err error) {
 
 // BeginSetUp notes that an owner has set the shop up. way is one word.
 func (tx *Tx) BeginSetUp(way, currency, who string) error {
-	return tx.LogAct(outbox.OperatorAct{Who: who, Code: outbox.LogSetUpBegun, Subject: setUpSubject, Detail: way + " " + currency,
+	return tx.LogAct(outbox.OperatorAction{Who: who, Code: outbox.LogSetUpBegun, Subject: setUpSubject, Detail: way + " " + currency,
 		Args: outbox.NewArgs("way", way, "currency", currency)})
 }
 

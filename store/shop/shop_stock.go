@@ -120,16 +120,16 @@ func isOwnLine(t outbox.Ticket) bool {
 // touchShopLines has the new lines of a shop that keeps the stock settled before their transaction ends.
 func (tx *Tx) touchShopLines(tickets []outbox.NewTicket) error {
 	for i, t := range tickets {
-		likeTheLast := i > 0 && t.OrderID == tickets[i-1].OrderID && t.EffectType == tickets[i-1].EffectType
+		likeTheLast := i > 0 && t.AggregateID == tickets[i-1].AggregateID && t.EffectType == tickets[i-1].EffectType
 		if t.EffectType != outbox.TicketInventorySync || likeTheLast {
 			continue
 		}
-		s, _, err := tx.shopStockOf(t.OrderID)
+		s, _, err := tx.shopStockOf(t.AggregateID)
 		if err != nil {
 			return err
 		}
 		if s.Inventory != "" {
-			tx.touch(t.OrderID)
+			tx.touch(t.AggregateID)
 		}
 	}
 	return nil

@@ -55,9 +55,9 @@ func (tx *Tx) takenTwice(orderID string, r book.Return, at stockPlaces) (bool, e
 
 // refundSent is what a refund's ticket has told its target so far.
 type refundSent struct {
-	letter   outbox.Letter // the frozen one
-	recorded bool          // the target has given it an id, under any key
-	presumed bool          // the original of a restored file may have sent it, or released its goods
+	letter   outbox.Request // the frozen one
+	recorded bool           // the target has given it an id, under any key
+	presumed bool           // the original of a restored file may have sent it, or released its goods
 }
 
 // By the primary key and attempts_ticket_id.
@@ -73,10 +73,10 @@ func (tx *Tx) refundSent(ticket int64) (s refundSent, err error) {
 
 // wayBack is how a return's goods get back into stock. The zero value is by releases that go out.
 type wayBack struct {
-	waits    bool       // for the end of the refund
-	byRefund bool       // they are back
-	ask      outbox.Why // why a person must look before a release goes out
-	unfreeze int64      // the ticket whose letter would restock again if it were retried
+	waits    bool          // for the end of the refund
+	byRefund bool          // they are back
+	ask      outbox.Reason // why a person must look before a release goes out
+	unfreeze int64         // the ticket whose letter would restock again if it were retried
 }
 
 // wayBackOf chooses between a return's refund and its releases, so that only one of them puts the goods back.
@@ -107,7 +107,7 @@ func (tx *Tx) wayBackOf(orderID string, r book.Return) (wayBack, error) {
 		return byReleases, nil
 	}
 
-	var facts outbox.ActFacts
+	var facts outbox.ActionFacts
 	if refund.ID != 0 {
 		facts, err = tx.ticketFacts(refund.ID)
 		if err != nil {
@@ -154,7 +154,7 @@ func (tx *Tx) wayBackOf(orderID string, r book.Return) (wayBack, error) {
 }
 
 // mayYetBeMade reports whether a refund is still on its way, or may turn out to have been made.
-func mayYetBeMade(refund outbox.Ticket, facts outbox.ActFacts) bool {
+func mayYetBeMade(refund outbox.Ticket, facts outbox.ActionFacts) bool {
 	switch refund.Status {
 	case outbox.StatusPending, outbox.StatusProcessing:
 		return true

@@ -3,7 +3,7 @@ package shop
 import (
 	"time"
 
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 )
 
 const (
@@ -32,17 +32,17 @@ func (s Source) WebhookSilent() bool { return s.MissedWebhooks >= silentFrom }
 // HasGap reports that orders may be missing, because the vendor's list did not go back far enough.
 func (s Source) HasGap() bool { return s.GapTo != 0 }
 
-// TroubleList has ListFails, WebhookSilent and HasGap. It quotes nothing of the vendor's, since /readyz is open to all.
-func (s Source) TroubleList() (all trouble.List) {
+// Problems has ListFails, WebhookSilent and HasGap. It quotes nothing of the vendor's, since /readyz is open to all.
+func (s Source) Problems() (all health.List) {
 	if s.ListFails() {
-		all = append(all, trouble.New(trouble.ListFails, s.Name))
+		all = append(all, health.New(health.ListFails, s.Name))
 	}
 	if s.WebhookSilent() {
-		all = append(all, trouble.New(trouble.WebhookSilent, s.Name))
+		all = append(all, health.New(health.WebhookSilent, s.Name))
 	}
 	if s.HasGap() {
 		at := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
-		all = append(all, trouble.New(trouble.ListGap, s.Name, "From", at(s.GapFrom), "To", at(s.GapTo), "FromMS", s.GapFrom, "ToMS", s.GapTo))
+		all = append(all, health.New(health.ListGap, s.Name, "From", at(s.GapFrom), "To", at(s.GapTo), "FromMS", s.GapFrom, "ToMS", s.GapTo))
 	}
 	return all
 }
@@ -67,9 +67,9 @@ func (tx *Tx) CloseGap(who, source string, to int64) (bool, error) {
 
 // Troubles returns the cause and the sentence of each trouble.
 //
-// Deprecated: use TroubleList.
+// Deprecated: use Problems.
 func (s Source) Troubles() (causes, details []string) {
-	all := s.TroubleList()
+	all := s.Problems()
 	return all.Causes(), all.Sentences()
 }
 

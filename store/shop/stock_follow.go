@@ -144,7 +144,7 @@ func (f *follower) awaitLine(a *articleStock) error {
 	if !found || line.Status == outbox.StatusDiscarded {
 		return nil
 	}
-	if err := outbox.MindGapOf(f.tx.outboxTx, f.b.OrderID); err != nil { // before the line is taken for unsent
+	if err := outbox.PresumeSentOf(f.tx.outboxTx, f.b.OrderID); err != nil { // before the line is taken for unsent
 		return err
 	}
 	left, err := f.tx.mayHaveLeft(line.Key)
@@ -249,7 +249,7 @@ func (f *follower) putRetakenBack(a *articleStock) error {
 
 // leaveReleases marks releases done whose pieces the shop has put back, and has the order followed again.
 func (f *follower) leaveReleases(releases []outbox.Ticket) error {
-	if err := outbox.MindGapOf(f.tx.outboxTx, f.b.OrderID); err != nil { // before any is taken for unsent
+	if err := outbox.PresumeSentOf(f.tx.outboxTx, f.b.OrderID); err != nil { // before any is taken for unsent
 		return err
 	}
 	for _, t := range releases {
@@ -281,7 +281,7 @@ func (f *follower) move(m book.StockMove) error {
 	if err != nil {
 		return err
 	}
-	t := outbox.NewTicket{OrderID: f.b.OrderID, EffectType: outbox.TicketInventorySync}
+	t := outbox.NewTicket{AggregateID: f.b.OrderID, EffectType: outbox.TicketInventorySync}
 	ledger, quantity := outbox.LedgerInventory, m.More
 	comesBack := m.More.Sign() < 0
 	if comesBack {

@@ -18,57 +18,57 @@ const AwaitsCatchUp = nothingSent + "this file was restored, and the gateway doe
 	"otherwise it goes out with `comanda restore --caught-up`"
 
 var (
-	whyReplaced     = outbox.NewWhy("it was not sent: its return is paid in another way, or under another key", outbox.CauseReplaced)
-	whyCancelled    = outbox.NewWhy("cancelled before it went out", outbox.CauseCancelled)
-	whyUndone       = outbox.NewWhy("undone before anything was sent", outbox.CauseUndone)
-	whyPerhapsTwice = outbox.NewWhy("the gateway has made this refund under an earlier key after all: look there whether it went out twice", outbox.CausePerhapsTwice)
-	whyPaidBothWays = outbox.NewWhy("this refund was paid by hand, and the gateway has made it after all: look there whether it went out twice", outbox.CausePaidBothWays)
+	whyReplaced     = outbox.NewReason("it was not sent: its return is paid in another way, or under another key", outbox.CauseReplaced)
+	whyCancelled    = outbox.NewReason("cancelled before it went out", outbox.CauseCancelled)
+	whyUndone       = outbox.NewReason("undone before anything was sent", outbox.CauseUndone)
+	whyPerhapsTwice = outbox.NewReason("the gateway has made this refund under an earlier key after all: look there whether it went out twice", outbox.CausePerhapsTwice)
+	whyPaidBothWays = outbox.NewReason("this refund was paid by hand, and the gateway has made it after all: look there whether it went out twice", outbox.CausePaidBothWays)
 
-	whyAwaitsCatchUp = outbox.NewWhy(AwaitsCatchUp, outbox.CauseAwaitsCatchUp)
-	whyClosedBefore  = outbox.NewWhy("it was not sent: it had been closed in the file that a restore has replaced", outbox.CauseClosedBefore)
-	whyPartAfterGap  = outbox.NewWhy(nothingSent+"this file was restored or copied, and may have forgotten other parts of this order: "+
+	whyAwaitsCatchUp = outbox.NewReason(AwaitsCatchUp, outbox.CauseAwaitsCatchUp)
+	whyClosedBefore  = outbox.NewReason("it was not sent: it had been closed in the file that a restore has replaced", outbox.CauseClosedBefore)
+	whyPartAfterGap  = outbox.NewReason(nothingSent+"this file was restored or copied, and may have forgotten other parts of this order: "+
 		"check the payment's refunds at the gateway, then send it again", outbox.CausePartAfterGap)
 
-	whyNoRecordNeeded = outbox.NewWhy("the shop needs no record of this money: it has one, or the money does not count", outbox.CauseNoRecord)
+	whyNoRecordNeeded = outbox.NewReason("the shop needs no record of this money: it has one, or the money does not count", outbox.CauseNoRecord)
 
-	whyRestockedByCancel = outbox.NewWhy("the shop has cancelled this order, and may have put its stock back"+lookFirst, outbox.CauseShopRestocked, "by", "cancellation")
-	whyRestockedByRefund = outbox.NewWhy("a refund at the shop may have put these articles back"+lookFirst, outbox.CauseShopRestocked, "by", "refund")
-	whyNoRelease         = outbox.NewWhy("no refund has put these articles back, and the settings have no [release]: put them back by hand, then settle this ticket as done", outbox.CauseNoRelease)
+	whyRestockedByCancel = outbox.NewReason("the shop has cancelled this order, and may have put its stock back"+lookFirst, outbox.CauseShopRestocked, "by", "cancellation")
+	whyRestockedByRefund = outbox.NewReason("a refund at the shop may have put these articles back"+lookFirst, outbox.CauseShopRestocked, "by", "refund")
+	whyNoRelease         = outbox.NewReason("no refund has put these articles back, and the settings have no [release]: put them back by hand, then settle this ticket as done", outbox.CauseNoRelease)
 )
 
 // whyAsked is the gate's objection to the refund of a return.
-func (b *OrderBook) whyAsked(r book.Promised, q book.Question) outbox.Why {
+func (b *OrderBook) whyAsked(r book.Promised, q book.Question) outbox.Reason {
 	switch {
 	case q.Topic != "":
-		return outbox.NewWhy(q.Text, outbox.CauseQuestion, "topic", string(q.Topic), "hold", string(q.Hold), "outcome", q.Outcome,
+		return outbox.NewReason(q.Text, outbox.CauseQuestion, "topic", string(q.Topic), "hold", string(q.Hold), "outcome", q.Outcome,
 			"amount", q.Amount.String(), "of", r.Money().Like(b.Amount).String(), "currency", b.Currency)
 	case q.Waits && q.Refund != 0:
-		return outbox.NewWhy(q.Text, outbox.CauseAwaitsOther, "report", Digits(q.Refund))
+		return outbox.NewReason(q.Text, outbox.CauseAwaitsOther, "report", Digits(q.Refund))
 	case q.Waits:
-		return outbox.NewWhy(q.Text, outbox.CauseAwaitsOther)
+		return outbox.NewReason(q.Text, outbox.CauseAwaitsOther)
 	case r.Promise != book.Stands:
-		return outbox.NewWhy(q.Text, outbox.CauseNotOwed)
+		return outbox.NewReason(q.Text, outbox.CauseNotOwed)
 	}
-	return outbox.NewWhy(q.Text, outbox.CausePaidAlready)
+	return outbox.NewReason(q.Text, outbox.CausePaidAlready)
 }
 
 // whyStopped is the gate's objection to goods, or the zero value.
-func whyStopped(s book.Stop) outbox.Why {
+func whyStopped(s book.Stop) outbox.Reason {
 	if s.Ground == "" {
-		return outbox.Why{}
+		return outbox.Reason{}
 	}
-	return outbox.NewWhy(s.Text, outbox.CauseGoodsStopped, "ground", string(s.Ground), "hold", string(s.Hold), "outcome", s.Outcome, "order", s.Order, "quantity", s.Quantity)
+	return outbox.NewReason(s.Text, outbox.CauseGoodsStopped, "ground", string(s.Ground), "hold", string(s.Hold), "outcome", s.Outcome, "order", s.Order, "quantity", s.Quantity)
 }
 
 // asParked words an objection for a ticket that goes to review unsent.
-func asParked(why outbox.Why) outbox.Why {
+func asParked(why outbox.Reason) outbox.Reason {
 	why.Detail = nothingSent + why.Detail
 	why.Cause.Args = why.Cause.Args.With("unsent", "parked")
 	return why
 }
 
 // asStopped words an objection for a ticket that becomes dead unsent.
-func asStopped(why outbox.Why) outbox.Why {
+func asStopped(why outbox.Reason) outbox.Reason {
 	why.Detail += stoppedAdvice
 	why.Cause.Args = why.Cause.Args.With("unsent", "stopped")
 	return why

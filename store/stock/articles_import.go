@@ -64,8 +64,8 @@ func (tx *Tx) ImportArticles(changes []ArticleChange, mark int64, who string) (d
 // holds, so an import that leaves nothing writes one more if the count is above 0.
 const ofLongList = "long list"
 
-func (p ArticlesPiece) logLine(leftBefore int, who string) outbox.OperatorAct {
-	line := outbox.OperatorAct{Who: who, Code: outbox.LogArticlesImported, Detail: fmt.Sprintf("%d new or changed", len(p.Changes)),
+func (p ArticlesPiece) logLine(leftBefore int, who string) outbox.OperatorAction {
+	line := outbox.OperatorAction{Who: who, Code: outbox.LogArticlesImported, Detail: fmt.Sprintf("%d new or changed", len(p.Changes)),
 		Args: outbox.Says("articles", "changed", fmt.Sprint(len(p.Changes)))}
 	if p.Left > 0 || leftBefore > 0 {
 		line.Subject, line.Args = ofLongList, line.Args.With("left", strconv.Itoa(p.Left))

@@ -9,7 +9,7 @@ import (
 )
 
 // bookCount books a count, or a further part of one, with its difference.
-func (tx *Tx) bookCount(s *shelf, m *till.Move, key string, act till.StockAct) error {
+func (tx *Tx) bookCount(s *shelf, m *till.Move, key string, act till.StockAction) error {
 	if err := tx.checkLastCount(*s, act); err != nil {
 		return err
 	}
@@ -57,7 +57,7 @@ func (s shelf) countedSince() error {
 }
 
 // checkLastCount refuses a count whose person has taken another count for the article's last one.
-func (tx *Tx) checkLastCount(s shelf, act till.StockAct) error {
+func (tx *Tx) checkLastCount(s shelf, act till.StockAction) error {
 	named := cmp.Or(act.AddsTo, act.Replaces)
 	isAlone := act.IsAlone && act.Mark != nil
 	if named == 0 && !isAlone {

@@ -60,7 +60,7 @@ func (tx *Tx) StockMoved(key string) (till.Move, bool, error) {
 
 // MoveStock books a person's word on an article's stock, once for its id. It returns the movement that stands, or a
 // *till.Refusal before anything is written.
-func (tx *Tx) MoveStock(sku string, act till.StockAct, who string) (m till.Move, added bool, err error) {
+func (tx *Tx) MoveStock(sku string, act till.StockAction, who string) (m till.Move, added bool, err error) {
 	s, known, err := tx.shelf(sku)
 	if err != nil {
 		return m, false, err
@@ -133,7 +133,7 @@ func (s shelf) checkKept() error {
 
 // repeatedMove returns the movement that an act has made before, and refuses another act with its id. The article may have
 // changed since, so the act is read as for one that takes any quantity.
-func (tx *Tx) repeatedMove(key string, act till.StockAct, a till.Article) (first till.Move, repeat bool, err error) {
+func (tx *Tx) repeatedMove(key string, act till.StockAction, a till.Article) (first till.Move, repeat bool, err error) {
 	a.Unit = till.Kilo
 	asked, malformed := act.Move(a)
 	if malformed != nil { // it was never booked, and the caller refuses it

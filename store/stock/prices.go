@@ -119,7 +119,7 @@ func (tx *Tx) Reprice(id string, by till.Repricing, changes []till.PriceChange, 
 		return false, err
 	}
 	count, percent := strconv.Itoa(len(changes)), by.Percent.String()
-	return true, tx.LogAct(outbox.OperatorAct{Who: who, Code: outbox.LogRepriced, Subject: repricingSubject(id), Detail: count + " by " + percent + " %",
+	return true, tx.LogAct(outbox.OperatorAction{Who: who, Code: outbox.LogRepriced, Subject: repricingSubject(id), Detail: count + " by " + percent + " %",
 		Args: outbox.Says("repriced", "changed", count, "percent", percent)})
 }
 

@@ -42,7 +42,7 @@ func (tx *Tx) SetTaxRate(skus []string, rate till.Typed, shop till.Shop, who str
 		return 0, err
 	}
 	percent := changes[0].TaxRate.String()
-	return len(changes), tx.LogAct(outbox.OperatorAct{
+	return len(changes), tx.LogAct(outbox.OperatorAction{
 		Who:    who,
 		Code:   outbox.LogTaxRateSet,
 		Detail: fmt.Sprintf("%d to %s %%", len(changes), percent),

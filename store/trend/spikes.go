@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/db"
 	"comanda/store/outbox"
 	"comanda/store/runs"
@@ -29,7 +29,7 @@ const sqlSpikes = `SELECT name FROM trend_states WHERE spike_at <> 0 AND abs(spi
 
 // Spikes has a warning for each effect whose rejections have suddenly risen or that has had nothing but rejections, and for each
 // workflow whose rollbacks have risen.
-func (tx *Tx) Spikes() (trouble.List, error) {
+func (tx *Tx) Spikes() (health.List, error) {
 	names, err := db.Collect(tx.sql, sqlSpikes, []any{tx.sql.Now(), NeverSucceededLapsesAfter.Milliseconds()}, db.ScanText)
 	if err != nil {
 		return nil, err
@@ -39,7 +39,7 @@ func (tx *Tx) Spikes() (trouble.List, error) {
 }
 
 // warningOf returns one warning or none.
-func (tx *Tx) warningOf(name string) (trouble.List, error) {
+func (tx *Tx) warningOf(name string) (health.List, error) {
 	s, err := tx.stateOf(name)
 	if err != nil {
 		return nil, err
@@ -63,13 +63,13 @@ func (tx *Tx) warningOf(name string) (trouble.List, error) {
 	default:
 		return nil, nil
 	}
-	code, readResponse := trouble.RejectionsSpike, tx.responseOfAttempt
+	code, readResponse := health.RejectionsSpike, tx.responseOfAttempt
 	if s.IsWorkflow {
-		code, readResponse = trouble.RollbacksSpike, tx.faultOfRun
+		code, readResponse = health.RollbacksSpike, tx.faultOfRun
 	}
 	response, err := readResponse(s.LastBad)
 	args = append(args, "NeverSucceeded", neverSucceeded, "Response", Quote(response), "At", d.LastBadAt)
-	return trouble.List{trouble.New(code, name, args...)}, err
+	return health.List{health.New(code, name, args...)}, err
 }
 
 const sqlCountAtUnprovenAddress = `SELECT count(*) FROM attempts JOIN targets ON targets.name = attempts.target

@@ -96,7 +96,7 @@ func (c smallColumn) set() string {
 // scrubHead rewrites a frozen letter's two addresses, and keeps its other members as they are.
 func scrubHead(target, head string) string {
 	var members map[string]json.RawMessage
-	var letter outbox.Letter
+	var letter outbox.Request
 	if err := errors.Join(json.Unmarshal([]byte(head), &members), json.Unmarshal([]byte(head), &letter)); err != nil {
 		return head
 	}
@@ -118,7 +118,7 @@ func scrubHead(target, head string) string {
 func (s secretAddresses) scrubText(target, text string) string {
 	for _, a := range s {
 		if a.target == target || mentionsPath(text, a.value) {
-			text = outbox.Veil(a.target, a.value, text)
+			text = outbox.Redact(a.target, a.value, text)
 		}
 	}
 	return text

@@ -45,7 +45,7 @@ type oldOrder struct {
 	parts          []book.Return
 	refunds        []oldRefund
 	told           []shop.Delivery // of its id or its payment, oldest first
-	acts           []outbox.OperatorAct
+	acts           []outbox.OperatorAction
 }
 
 // oldSale is the money in a stored sale. GivenBack is the highest sum of refunds that was ever reported.
@@ -215,8 +215,8 @@ func (tx *transaction) readOldTries(r *oldRefund) (err error) {
 const sqlOldActs = `SELECT seq, at, who, action, detail FROM operator_log WHERE subject = $1 AND substr(action, 1, length($2)) = $2 ORDER BY id`
 
 // oldActs lists the lines of the operator log about a subject whose action begins with kind, oldest first.
-func (tx *transaction) oldActs(kind, subject string) ([]outbox.OperatorAct, error) {
-	return db.Collect(tx.sql, sqlOldActs, []any{subject, kind}, func(scan func(...any) error, a *outbox.OperatorAct) error {
+func (tx *transaction) oldActs(kind, subject string) ([]outbox.OperatorAction, error) {
+	return db.Collect(tx.sql, sqlOldActs, []any{subject, kind}, func(scan func(...any) error, a *outbox.OperatorAction) error {
 		return scan(&a.Seq, &a.At, &a.Who, &a.Action, &a.Detail)
 	})
 }
@@ -246,10 +246,10 @@ func (tx *transaction) readOldWords(o *oldOrder) (err error) {
 }
 
 // act returns the first line of the log with an action.
-func (o *oldOrder) act(action string) (outbox.OperatorAct, bool) {
-	i := slices.IndexFunc(o.acts, func(a outbox.OperatorAct) bool { return a.Action == action })
+func (o *oldOrder) act(action string) (outbox.OperatorAction, bool) {
+	i := slices.IndexFunc(o.acts, func(a outbox.OperatorAction) bool { return a.Action == action })
 	if i < 0 {
-		return outbox.OperatorAct{}, false
+		return outbox.OperatorAction{}, false
 	}
 	return o.acts[i], true
 }
@@ -290,7 +290,7 @@ func (o *oldOrder) stillAsked() money.Amount {
 }
 
 // loweredDebt reads the amount that the shop still asked, if a line of the log says that.
-func loweredDebt(a outbox.OperatorAct) (asked money.Amount, is bool) {
+func loweredDebt(a outbox.OperatorAction) (asked money.Amount, is bool) {
 	if a.Action != oldDebtLowered {
 		return asked, false
 	}

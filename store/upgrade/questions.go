@@ -70,7 +70,7 @@ func (tx *transaction) carryAnswers(orderID string) error {
 		return err
 	}
 	var rows carried
-	var last outbox.OperatorAct
+	var last outbox.OperatorAction
 	err = tx.sql.Each(sqlOldAnswers, []any{orderID}, func(scan func(...any) error) error {
 		var key, status string
 		err := scan(&last.Seq, &last.At, &last.Action, &key, &status)

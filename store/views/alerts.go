@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/db"
 	"comanda/store/outbox"
 	"comanda/store/trend"
@@ -22,11 +22,11 @@ type Condition struct {
 	subjects string // the effects or workflows that have it, one a line; a slice would make the type incomparable
 }
 
-// Conditions is the alerts' view of TroubleList.
+// Conditions is the alerts' view of Problems.
 func (tx *Tx) Conditions() ([]Condition, error) {
-	troubles, err := tx.TroubleList()
+	troubles, err := tx.Problems()
 	var all []Condition
-	for _, t := range troubles.AtLeast(trouble.Warning) {
+	for _, t := range troubles.AtLeast(health.Warning) {
 		names, _ := t.Args["Subjects"].([]string)
 		names = slices.Compact(slices.Sorted(slices.Values(names)))
 		subjects := strings.ToValidUTF8(strings.Join(names, "\n"), "?") // or else JSON would store other names

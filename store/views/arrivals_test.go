@@ -64,7 +64,7 @@ func TestLateAttemptIsFollowed(t *testing.T) {
 	_, late := outboxtest.Sending[*Tx](t, database)
 	_, early := outboxtest.Sending[*Tx](t, other)
 	f, overtaken := follow(t, database, -1), false
-	noError(t, database.outboxDB.UpdateDraft(t.Context(), nil, func(tx *outbox.Tx) error {
+	noError(t, database.outboxDB.UpdateOptimistic(t.Context(), nil, func(tx *outbox.Tx) error {
 		begun, err := tx.BeginAttempt(late)
 		if begun.ID != 0 && !overtaken {
 			overtaken = true

@@ -4,13 +4,13 @@ import (
 	"strings"
 	"time"
 
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/outbox"
 )
 
 // catchUpTroubles asks for the catch-up before the own effects' services forget the keys of the gap, and says so once they may
 // have. It is one trouble for all effects, since one command ends it.
-func (tx *Tx) catchUpTroubles() (trouble.List, error) {
+func (tx *Tx) catchUpTroubles() (health.List, error) {
 	memories, err := outbox.KeyMemories(tx.outboxTx)
 	if err != nil {
 		return nil, err
@@ -29,13 +29,13 @@ func (tx *Tx) catchUpTroubles() (trouble.List, error) {
 		}
 	}
 	if len(overdue) > 0 {
-		return trouble.List{trouble.New(trouble.CatchUpOverdue, "", "Effects", strings.Join(overdue, ", "))}, nil
+		return health.List{health.New(health.CatchUpOverdue, "", "Effects", strings.Join(overdue, ", "))}, nil
 	}
 	if len(due) == 0 {
 		return nil, nil
 	}
 	until := time.UnixMilli(tx.Now()).Add(left).UTC().Format("2006-01-02 15:04 UTC")
-	return trouble.List{trouble.New(trouble.CatchUpDue, "", "Effects", strings.Join(due, ", "), "Until", until)}, nil
+	return health.List{health.New(health.CatchUpDue, "", "Effects", strings.Join(due, ", "), "Until", until)}, nil
 }
 
 // catchUpChanges lists the times at which catchUpTroubles changes by the clock alone, in Unix milliseconds.

@@ -60,7 +60,7 @@ func (t OpenTicket) alike() OpenTicket {
 
 // commonWords is what tells two tickets of one cause apart, such as a target's answer. Where there are no arguments to
 // hold that, the sentence does.
-func commonWords(why outbox.Why) string {
+func commonWords(why outbox.Reason) string {
 	if why.OnlyInWords() {
 		return common(why.Detail)
 	}

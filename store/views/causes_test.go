@@ -45,13 +45,13 @@ func TestCauses(t *testing.T) {
 
 // Where a ticket has a cause, that and its arguments group it, whatever its sentence says.
 func TestCausesGoByCodeAndArguments(t *testing.T) {
-	failed := func(sentence, answer string) outbox.Why {
-		return outbox.NewWhy(sentence, outbox.CauseFailed).Quoting(outbox.Why{Detail: answer})
+	failed := func(sentence, answer string) outbox.Reason {
+		return outbox.NewReason(sentence, outbox.CauseFailed).Quoting(outbox.Reason{Detail: answer})
 	}
 	var tickets []OpenTicket
-	for _, why := range []outbox.Why{
+	for _, why := range []outbox.Reason{
 		failed("one wording", "card 12 expired"), failed("another wording", "card 34 expired"), failed("one wording", "no funds"),
-		outbox.NewWhy("one wording", outbox.CauseNotOwed), outbox.NewWhy("one wording", outbox.CausePaidAlready),
+		outbox.NewReason("one wording", outbox.CauseNotOwed), outbox.NewReason("one wording", outbox.CausePaidAlready),
 	} {
 		tickets = append(tickets, OpenTicket{Detail: why.Detail, cause: why.Cause})
 	}

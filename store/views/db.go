@@ -25,9 +25,9 @@ func (d *DB) Update(ctx context.Context, fn func(*Tx) error) error {
 	return d.outboxDB.Update(ctx, func(tx *outbox.Tx) error { return fn(In(tx)) })
 }
 
-// AcceptDraft is the outbox's, with this layer's Tx.
-func (d *DB) AcceptDraft(ctx context.Context, keys []string, fn func(*Tx) error) error {
-	return d.outboxDB.AcceptDraft(ctx, keys, func(tx *outbox.Tx) error { return fn(In(tx)) })
+// AcceptOptimistic is the outbox's, with this layer's Tx.
+func (d *DB) AcceptOptimistic(ctx context.Context, keys []string, fn func(*Tx) error) error {
+	return d.outboxDB.AcceptOptimistic(ctx, keys, func(tx *outbox.Tx) error { return fn(In(tx)) })
 }
 
 // View is the outbox's, with this layer's Tx.

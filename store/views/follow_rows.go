@@ -63,7 +63,7 @@ const sqlAttemptsSince = `SELECT id, seq FROM attempts WHERE ticket_id IN (SELEC
 func (f *Follower) addedAttempts(ctx context.Context) (map[int64]int64, error) {
 	seqs := map[int64]int64{}
 	err := f.scanBack(ctx, sqlAttemptsBack, func(id, seq int64, _ bool) { seqs[id] = seq })
-	if err != nil || !f.db.Drafts() {
+	if err != nil || !f.db.HasOptimisticTx() {
 		return seqs, err
 	}
 	for page := range slices.Chunk(slices.Collect(maps.Keys(f.open)), followRows) {

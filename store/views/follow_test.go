@@ -70,13 +70,13 @@ func TestFollow(t *testing.T) {
 		}, "claimed ORD-1, attempt ORD-1, review ORD-1"},
 		{"what a person does", func() {
 			update(t, db, func(tx *Tx) error {
-				_, err := shop.Operator(tx.outboxTx).Act(c.Tickets[0].ID, operator.TicketAct{Do: outbox.ActResolve, Reason: "r", Who: "ana"})
+				_, err := shop.Operator(tx.outboxTx).Act(c.Tickets[0].ID, operator.TicketAction{Do: outbox.ActResolve, Reason: "r", Who: "ana"})
 				return err
 			})
 		}, "operator ORD-1, dead ORD-1"},
 		{"given up", func() {
 			update(t, db, func(tx *Tx) error {
-				_, err := shop.Operator(tx.outboxTx).Act(c.Tickets[0].ID, operator.TicketAct{Do: outbox.ActDiscard, Reason: "r", Who: "ana"})
+				_, err := shop.Operator(tx.outboxTx).Act(c.Tickets[0].ID, operator.TicketAction{Do: outbox.ActDiscard, Reason: "r", Who: "ana"})
 				return err
 			})
 		}, "operator ORD-1, discarded ORD-1"},

@@ -93,7 +93,7 @@ func (d *DB) IndexOrders(ctx context.Context, least int64, rest func(newest int6
 		if err = d.View(ctx, func(tx *Tx) error { return next.read(tx, b) }); err != nil || (next.taken && least >= IndexSet) {
 			return err
 		}
-		err = d.AcceptDraft(ctx, []string{"the order index"}, func(tx *Tx) (err error) { left, err = tx.indexSet(b, next.set); return err })
+		err = d.AcceptOptimistic(ctx, []string{"the order index"}, func(tx *Tx) (err error) { left, err = tx.indexSet(b, next.set); return err })
 		b.cursor, b.stale = left.cursor, left.stale
 		if err == nil && rest != nil {
 			rest(next.newest)
@@ -160,7 +160,7 @@ func (tx *Tx) indexSet(from IndexBacklog, set []int64) (b IndexBacklog, err erro
 	default:
 		b.cursor = slices.Max(set)
 	}
-	if !tx.sql.SharesTrips() && !tx.sql.Drafted() { // the sequence links a -wal to its file
+	if !tx.sql.SharesTrips() && !tx.sql.IsOptimistic() { // the sequence links a -wal to its file
 		if _, err = tx.sql.Seq(); err != nil {
 			return b, err
 		}

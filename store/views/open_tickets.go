@@ -51,7 +51,7 @@ func (t OpenTicket) OfOrder() bool { return t.decided || !outbox.IsOwnEffect(t.E
 func (t OpenTicket) Stopped() bool { return t.stopped }
 
 // Why is the detail of a ticket that is dead or in review, with its cause.
-func (t OpenTicket) Why() outbox.Why { return outbox.Why{Detail: t.Detail, Cause: t.cause} }
+func (t OpenTicket) Why() outbox.Reason { return outbox.Reason{Detail: t.Detail, Cause: t.cause} }
 
 // MostOpen is how many tickets of one type and state are read, so that a page's cost does not grow with a backlog.
 const MostOpen = 1000
@@ -174,8 +174,8 @@ func (tx *Tx) readOpen(text string, args ...any) ([]OpenTicket, error) {
 		var compensating int64
 		var address string
 		err := scan(&t.ID, &t.Status, &t.EffectType, &t.OrderID, &t.Customer, &t.Payload, &t.CreatedAt, &t.dueSince, &t.Retrying, &compensating, &t.decided, &address, &t.Detail, (*string)(&t.cause.Code), (*string)(&t.cause.Args), &t.InDoubt, &t.Happened, &t.Asked, &t.Outside)
-		t.Detail = outbox.Shortened(outbox.Veil(t.EffectType, address, t.Detail))
-		t.cause.Args = outbox.ShortenedArgs(outbox.VeilArgs(t.EffectType, address, t.cause.Args))
+		t.Detail = outbox.Shortened(outbox.Redact(t.EffectType, address, t.Detail))
+		t.cause.Args = outbox.ShortenedArgs(outbox.RedactArgs(t.EffectType, address, t.cause.Args))
 		t.EffectType = outbox.Shortened(t.EffectType)
 		t.OrderID = outbox.Shortened(t.OrderID)
 		if t.cause.Code == "" && t.Detail != "" { // another program has written the detail

@@ -61,15 +61,15 @@ func (tx *Tx) Counts() (Counts, error) { return tx.TicketCounts(outbox.TicketFil
 // TicketCounts counts the tickets of the filter's order and effect type by state. It ignores the filter's other fields.
 func (tx *Tx) TicketCounts(f outbox.TicketFilter) (c Counts, err error) {
 	switch {
-	case f.OrderID != "":
-		err = tx.count(&c, []string{sqlOrderCounts}, f.OrderID, f.EffectType)
+	case f.AggregateID != "":
+		err = tx.count(&c, []string{sqlOrderCounts}, f.AggregateID, f.EffectType)
 	case f.EffectType != "":
 		err = tx.count(&c, []string{sqlTypeOpen, sqlTypeRest}, f.EffectType)
 	default:
 		err = tx.count(&c, []string{sqlCountsOpen, sqlCountsRest})
 	}
 	if err == nil && c.Pending > 0 {
-		_, err = tx.sql.Find(sqlCountScheduled, []any{tx.Now(), f.EffectType, f.OrderID}, &c.Scheduled)
+		_, err = tx.sql.Find(sqlCountScheduled, []any{tx.Now(), f.EffectType, f.AggregateID}, &c.Scheduled)
 	}
 	return c, err
 }

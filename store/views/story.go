@@ -16,22 +16,22 @@ import (
 
 // Story is everything that the file knows about one order.
 type Story struct {
-	Order    *shop.Order          `json:"order"` // nil when it was not decided, or only tickets put in by hand name the order
-	Decision *string              `json:"decision"`
-	Events   []shop.Event         `json:"events"`
-	Tickets  []outbox.Ticket      `json:"tickets"`
-	Attempts []outbox.Attempt     `json:"attempts"`
-	Retired  []outbox.RetiredKey  `json:"retired_keys"`
-	Ledger   []outbox.LedgerRow   `json:"ledger"`
-	Effects  []outbox.EffectRow   `json:"effects"`
-	Sale     *shop.Sale           `json:"sale"`       // as the shop's own system told of it; nil for other senders
-	Told     []shop.Delivery      `json:"deliveries"` // that told of it, without their bodies
-	Acts     []outbox.OperatorAct `json:"-"`          // of operators, on the order and its tickets: lines of the timeline
-	Copies   []shop.Copies        `json:"-"`          // of its events, that came after them: lines of the timeline
-	Refused  []shop.RefusedBody   `json:"-"`          // that name one of its events: lines of the timeline
-	Timeline []Moment             `json:"timeline"`
-	Pruned   *shop.Pruned         `json:"pruned,omitempty"`     // nil while the order is whole
-	Back     *shop.GivenBack      `json:"given_back,omitempty"` // nil unless the order has parts or is taken back
+	Order    *shop.Order             `json:"order"` // nil when it was not decided, or only tickets put in by hand name the order
+	Decision *string                 `json:"decision"`
+	Events   []shop.Event            `json:"events"`
+	Tickets  []outbox.Ticket         `json:"tickets"`
+	Attempts []outbox.Attempt        `json:"attempts"`
+	Retired  []outbox.RetiredKey     `json:"retired_keys"`
+	Ledger   []outbox.LedgerRow      `json:"ledger"`
+	Effects  []outbox.EffectRow      `json:"effects"`
+	Sale     *shop.Sale              `json:"sale"`       // as the shop's own system told of it; nil for other senders
+	Told     []shop.Delivery         `json:"deliveries"` // that told of it, without their bodies
+	Acts     []outbox.OperatorAction `json:"-"`          // of operators, on the order and its tickets: lines of the timeline
+	Copies   []shop.Copies           `json:"-"`          // of its events, that came after them: lines of the timeline
+	Refused  []shop.RefusedBody      `json:"-"`          // that name one of its events: lines of the timeline
+	Timeline []Moment                `json:"timeline"`
+	Pruned   *shop.Pruned            `json:"pruned,omitempty"`     // nil while the order is whole
+	Back     *shop.GivenBack         `json:"given_back,omitempty"` // nil unless the order has parts or is taken back
 
 	// These count the older rows that BriefStory has left out.
 	TicketsOmitted int64 `json:"tickets_omitted,omitempty"`
@@ -203,7 +203,7 @@ func (tx *Tx) moneyStory(s *Story, orderID string) (*shop.OrderBook, error) {
 // targets do.
 func (tx *Tx) simulated(s *Story) error {
 	s.Simulated = map[string]bool{}
-	var modes []outbox.OperatorAct
+	var modes []outbox.OperatorAction
 	for _, l := range s.Ledger {
 		if l.How != "local" || s.Moved[l.EffectKey] || (l.EffectType != outbox.LedgerInventory && l.EffectType != outbox.LedgerRelease) {
 			continue

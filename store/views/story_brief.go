@@ -59,11 +59,11 @@ func (tx *Tx) briefRows(s *Story, orderID string) error {
 	err := tx.Together(
 		db.CollectInto(&s.Tickets, tx.sql, sqlBriefTickets, args, outbox.ScanListed),
 		db.CollectInto(&s.Ledger, tx.sql, sqlBriefLedger, args, func(scan func(...any) error, l *outbox.LedgerRow) error {
-			defer s.shorten(&l.EffectKey, &l.OrderID, &l.EffectType)
+			defer s.shorten(&l.EffectKey, &l.AggregateID, &l.EffectType)
 			return outbox.ScanLedger(scan, l)
 		}),
 		db.CollectInto(&s.Effects, tx.sql, sqlBriefEffects, args, func(scan func(...any) error, e *outbox.EffectRow) error {
-			defer s.shorten(&e.EffectKey, &e.OrderID, &e.EffectType)
+			defer s.shorten(&e.EffectKey, &e.AggregateID, &e.EffectType)
 			return outbox.ScanEffect(scan, e)
 		}),
 		db.CollectInto(&s.PrunedKeys, tx.sql, sqlBriefPrunedKeys, args, func(scan func(...any) error, key *string) error {

@@ -23,9 +23,9 @@ type Moment struct {
 	Names  []any  `json:"-"`
 	Detail string `json:"-"`
 	// From these a page words Detail in its own language.
-	Cause   outbox.Cause        `json:"-"` // of a ticket's end
-	Act     *outbox.OperatorAct `json:"-"` // of a line of the operator log
-	Attempt *outbox.Attempt     `json:"-"` // of an attempt's result
+	Cause   outbox.Cause           `json:"-"` // of a ticket's end
+	Act     *outbox.OperatorAction `json:"-"` // of a line of the operator log
+	Attempt *outbox.Attempt        `json:"-"` // of an attempt's result
 }
 
 // saying returns the moment with a phrase of the catalogue. Its text is that phrase in English, and then its detail.
@@ -225,7 +225,7 @@ func (s *Story) ledgerMoment(l outbox.LedgerRow) Moment {
 	return m
 }
 
-func actMoment(a outbox.OperatorAct) Moment {
+func actMoment(a outbox.OperatorAction) Moment {
 	return Moment{Seq: a.Seq, At: a.At, Kind: "operator", Detail: a.Detail, Act: &a}.saying("operator", "Action", a.Action, "Who", a.Who)
 }
 

@@ -78,7 +78,7 @@ func storyOfEveryRow() Story {
 		},
 		Moved:     map[string]bool{"moved": true},
 		Simulated: map[string]bool{"simulated": true},
-		Acts:      []outbox.OperatorAct{{Action: "Retry", Who: "ana", Detail: "customer called"}},
+		Acts:      []outbox.OperatorAction{{Action: "Retry", Who: "ana", Detail: "customer called"}},
 		Pruned:    &shop.Pruned{ReceiptSHA256: "0a"},
 	}
 }

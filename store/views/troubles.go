@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"comanda/schema/book"
+	"comanda/schema/health"
 	"comanda/schema/translate"
-	"comanda/schema/trouble"
 	"comanda/schema/workflow"
 	"comanda/store/db"
 	"comanda/store/login"
@@ -18,9 +18,9 @@ import (
 	"comanda/store/trend"
 )
 
-// TroubleList reads the troubles that stand in the database, which are the same for every process. A grounded one counts
+// Problems reads the troubles that stand in the database, which are the same for every process. A grounded one counts
 // its own relay as paused.
-func (tx *Tx) TroubleList() (trouble.List, error) {
+func (tx *Tx) Problems() (health.List, error) {
 	ofTickets, err := tx.ticketTroubles()
 	if err != nil {
 		return nil, err
@@ -30,25 +30,25 @@ func (tx *Tx) TroubleList() (trouble.List, error) {
 		return nil, err
 	}
 	ofShop, err := tx.ShopTroubles()
-	return trouble.Gather(ofTickets, ofRuns, ofShop), err
+	return health.Gather(ofTickets, ofRuns, ofShop), err
 }
 
-// ShopTroubles is TroubleList without the counts of tickets and runs, for a page that tells those as customers and money.
+// ShopTroubles is Problems without the counts of tickets and runs, for a page that tells those as customers and money.
 // Every page reads it, so each of its finders must be quick.
-func (tx *Tx) ShopTroubles() (trouble.List, error) {
-	finders := []func() (trouble.List, error){tx.asideTroubles, tx.refusedTroubles, tx.noticeTroubles, tx.heldTroubles, tx.TargetTroubles,
+func (tx *Tx) ShopTroubles() (health.List, error) {
+	finders := []func() (health.List, error){tx.asideTroubles, tx.refusedTroubles, tx.noticeTroubles, tx.heldTroubles, tx.TargetTroubles,
 		tx.differingTroubles, tx.unmatchedTroubles, tx.pinTroubles, tx.pauseTroubles, tx.catchUpTroubles, tx.restoreTroubles,
 		trend.In(tx.outboxTx).Spikes}
-	found, err := db.Map(tx.sql, finders, func(find func() (trouble.List, error)) (trouble.List, error) { return find() })
-	return trouble.Gather(found...), err
+	found, err := db.Map(tx.sql, finders, func(find func() (health.List, error)) (health.List, error) { return find() })
+	return health.Gather(found...), err
 }
 
 // counted returns the trouble of n things, or none for 0.
-func counted(code trouble.Code, n int64, pairs ...any) trouble.List {
+func counted(code health.Code, n int64, pairs ...any) health.List {
 	if n <= 0 {
 		return nil
 	}
-	return trouble.List{trouble.New(code, "", append(pairs, "N", n)...)}
+	return health.List{health.New(code, "", append(pairs, "N", n)...)}
 }
 
 // Tickets that ended otherwise and whose effect is in the ledger, by outbox_dead and outbox_discarded.
@@ -73,7 +73,7 @@ func (tx *Tx) HandledRejections() (map[string]int64, error) {
 	return counts, err
 }
 
-func (tx *Tx) ticketTroubles() (trouble.List, error) {
+func (tx *Tx) ticketTroubles() (health.List, error) {
 	finished, err := tx.Finished()
 	if err != nil {
 		return nil, err
@@ -102,9 +102,9 @@ func (tx *Tx) ticketTroubles() (trouble.List, error) {
 		}
 	}
 	return slices.Concat(
-		counted(trouble.DeadLetters, counts[outbox.StatusDead], "Subjects", effects[outbox.StatusDead]),
-		counted(trouble.InReview, counts[outbox.StatusReview], "Subjects", effects[outbox.StatusReview]),
-		counted(trouble.HappenedAfterAll, late),
+		counted(health.DeadLetters, counts[outbox.StatusDead], "Subjects", effects[outbox.StatusDead]),
+		counted(health.InReview, counts[outbox.StatusReview], "Subjects", effects[outbox.StatusReview]),
+		counted(health.HappenedAfterAll, late),
 		overdue,
 	), nil
 }
@@ -115,18 +115,18 @@ const sqlOverdueCalls = `SELECT effect_type, id FROM outbox WHERE status = 'proc
 		AND a.address = '` + outbox.InCode + `' AND a.begun_at + a.timeout_ms < outbox.claimed_at LIMIT 1) = 1 ORDER BY +id`
 
 // overdueCalls has a trouble for each call of a function that has renewed its lease after its timeout.
-func (tx *Tx) overdueCalls() (trouble.List, error) {
-	return db.Collect(tx.sql, sqlOverdueCalls, nil, func(scan func(...any) error, t *trouble.Trouble) error {
+func (tx *Tx) overdueCalls() (health.List, error) {
+	return db.Collect(tx.sql, sqlOverdueCalls, nil, func(scan func(...any) error, t *health.Problem) error {
 		var effectType string
 		var ticket int64
 		err := scan(&effectType, &ticket)
-		*t = trouble.New(trouble.CallOverdue, effectType, "Ticket", ticket)
+		*t = health.New(health.CallOverdue, effectType, "Ticket", ticket)
 		return err
 	})
 }
 
 // runTroubles counts the runs that need a person.
-func (tx *Tx) runTroubles() (trouble.List, error) {
+func (tx *Tx) runTroubles() (health.List, error) {
 	counts, err := runs.In(tx.outboxTx).CountWaitingRuns()
 	var waiting, restored, irreversible, uncompensated int64
 	var workflows []string
@@ -147,26 +147,26 @@ func (tx *Tx) runTroubles() (trouble.List, error) {
 			uncompensated += c.N
 		}
 	}
-	return counted(trouble.RunsWait, waiting, "Restored", restored, "Irreversible", irreversible, "Uncompensated", uncompensated,
+	return counted(health.RunsWait, waiting, "Restored", restored, "Irreversible", irreversible, "Uncompensated", uncompensated,
 		"Subjects", workflows), err
 }
 
-func (tx *Tx) asideTroubles() (trouble.List, error) {
+func (tx *Tx) asideTroubles() (health.List, error) {
 	aside, err := tx.shop.AsideCount()
-	return counted(trouble.DeliveriesAside, aside), err
+	return counted(health.DeliveriesAside, aside), err
 }
 
-func (tx *Tx) refusedTroubles() (trouble.List, error) {
+func (tx *Tx) refusedTroubles() (health.List, error) {
 	var refused int64
-	var tooLarge trouble.List
+	var tooLarge health.List
 	err := tx.Together(db.Into(&refused, tx.shop.RefusedCount),
 		func() (err error) { tooLarge, err = shop.BodiesTooLarge(tx.shop); return err })
-	return counted(trouble.OrdersRefused, refused, "TooLarge", tooLarge), err
+	return counted(health.OrdersRefused, refused, "TooLarge", tooLarge), err
 }
 
 // noticeTroubles divides the decided orders with a notice. An order whose only question is about a stopped refund counts as
 // taken back, and the argument Stopped says how many those are.
-func (tx *Tx) noticeTroubles() (trouble.List, error) {
+func (tx *Tx) noticeTroubles() (health.List, error) {
 	var notices int64
 	var topics map[book.Topic]int64
 	if err := tx.Together(db.Into(&notices, tx.shop.NoticeCount), db.Into(&topics, tx.shop.QuestionCounts)); err != nil {
@@ -179,46 +179,46 @@ func (tx *Tx) noticeTroubles() (trouble.List, error) {
 		}
 	}
 	return slices.Concat(
-		counted(trouble.TakenBack, notices-asked, "Stopped", topics[book.AskStopped]),
-		counted(trouble.MoneyQuestions, asked, "Twice", topics[book.AskTwice], "MaybeTwice", topics[shop.MaybeTwice], "Overpaid", topics[book.AskOverpaid]),
+		counted(health.TakenBack, notices-asked, "Stopped", topics[book.AskStopped]),
+		counted(health.MoneyQuestions, asked, "Twice", topics[book.AskTwice], "MaybeTwice", topics[shop.MaybeTwice], "Overpaid", topics[book.AskOverpaid]),
 	), nil
 }
 
-func (tx *Tx) differingTroubles() (trouble.List, error) {
+func (tx *Tx) differingTroubles() (health.List, error) {
 	differing, err := tx.shop.DifferingCount()
-	return counted(trouble.EventsDiffer, differing), err
+	return counted(health.EventsDiffer, differing), err
 }
 
-func (tx *Tx) restoreTroubles() (trouble.List, error) {
+func (tx *Tx) restoreTroubles() (health.List, error) {
 	counts, err := tx.CountDifferences()
-	return counted(trouble.RestoreDiffers, counts.Total()), err
+	return counted(health.RestoreDiffers, counts.Total()), err
 }
 
-func (tx *Tx) unmatchedTroubles() (trouble.List, error) {
+func (tx *Tx) unmatchedTroubles() (health.List, error) {
 	open, err := stock.OpenLines(stock.In(tx.outboxTx))
-	return counted(trouble.LinesUnmatched, open), err
+	return counted(health.LinesUnmatched, open), err
 }
 
-func (tx *Tx) pinTroubles() (all trouble.List, err error) {
+func (tx *Tx) pinTroubles() (all health.List, err error) {
 	locked, err := login.LockedPINs(login.In(tx.outboxTx))
 	for _, user := range locked {
-		all = append(all, trouble.New(trouble.PINLocked, user))
+		all = append(all, health.New(health.PINLocked, user))
 	}
 	return all, err
 }
 
-func (tx *Tx) pauseTroubles() (trouble.List, error) {
+func (tx *Tx) pauseTroubles() (health.List, error) {
 	paused, err := tx.Paused()
 	if !paused {
 		return nil, err
 	}
-	return trouble.List{trouble.New(trouble.RelayPaused, "")}, err
+	return health.List{health.New(health.RelayPaused, "")}, err
 }
 
 // quietCauses are those for which orders wait for a person without urgency.
 var quietCauses = []string{"trial", "before go-live"}
 
-func (tx *Tx) heldTroubles() (trouble.List, error) {
+func (tx *Tx) heldTroubles() (health.List, error) {
 	held, err := tx.shop.HeldCauses()
 	var urgent int64
 	for _, h := range held {
@@ -226,12 +226,12 @@ func (tx *Tx) heldTroubles() (trouble.List, error) {
 			urgent += h.N
 		}
 	}
-	return counted(trouble.OrdersHeld, urgent), err
+	return counted(health.OrdersHeld, urgent), err
 }
 
-// TargetTroubles is the part of TroubleList that says which targets are not sent to. A target may have several troubles; the
+// TargetTroubles is the part of Problems that says which targets are not sent to. A target may have several troubles; the
 // first says most.
-func (tx *Tx) TargetTroubles() (all trouble.List, err error) {
+func (tx *Tx) TargetTroubles() (all health.List, err error) {
 	targets, err := tx.Targets()
 	for _, t := range targets {
 		response, err := trend.In(tx.outboxTx).OutageResponse(t)
@@ -245,71 +245,71 @@ func (tx *Tx) TargetTroubles() (all trouble.List, err error) {
 
 // troublesOf makes a warning of one trouble at most, so that a target raises one alert. The others are notices, and so is one
 // that may yet pass by itself. A target that refuses us is a warning at once, since nothing goes out until a person acts.
-func (tx *Tx) troublesOf(t outbox.Target, response outbox.Attempt) (all trouble.List) {
-	add := func(one trouble.Trouble, worthAnAlert bool) {
-		alerted := len(all.AtLeast(trouble.Warning)) > 0
+func (tx *Tx) troublesOf(t outbox.Target, response outbox.Attempt) (all health.List) {
+	add := func(one health.Problem, worthAnAlert bool) {
+		alerted := len(all.AtLeast(health.Warning)) > 0
 		if alerted || !worthAnAlert {
-			one.Level = trouble.Notice
+			one.Level = health.Notice
 		}
 		all = append(all, one)
 	}
 	longAgo := func(at int64) bool { return outbox.Since(tx.outboxTx, at) > outbox.LongUnreachable.Milliseconds() }
 	switch {
 	case t.Paused != nil && *t.Paused == "answer":
-		add(trouble.New(trouble.TargetRefuses, t.Name), true)
+		add(health.New(health.TargetRefuses, t.Name), true)
 	case t.Paused != nil:
-		add(trouble.New(trouble.TargetPaused, t.Name), longAgo(*t.PausedAt))
+		add(health.New(health.TargetPaused, t.Name), longAgo(*t.PausedAt))
 	case t.State(tx.Now()) == outbox.TargetPaused:
-		add(trouble.New(trouble.FamilyPaused, t.Name), false)
+		add(health.New(health.FamilyPaused, t.Name), false)
 	}
 	if t.OfflineSince != nil {
 		var status string // and not the body, which may name a buyer
 		if response.HTTPStatus != 0 {
 			status = fmt.Sprint("HTTP ", response.HTTPStatus)
 		}
-		add(trouble.New(trouble.TargetOffline, t.Name, "Since", *t.OfflineSince, "Response", status), longAgo(*t.OfflineSince))
+		add(health.New(health.TargetOffline, t.Name, "Since", *t.OfflineSince, "Response", status), longAgo(*t.OfflineSince))
 	}
 	if t.HeldLong(tx.Now()) { // Until is 0 in the gap between two holds
-		add(trouble.New(trouble.TargetHeld, t.Name, "Until", t.HoldEnds(tx.Now())), true)
+		add(health.New(health.TargetHeld, t.Name, "Until", t.HoldEnds(tx.Now())), true)
 	}
 	return all
 }
 
 // HomeTroubles has what a move or a restore has left: a relay that is off, and an epoch that is open. It does not block.
-func (d *DB) HomeTroubles(e outbox.Epoch, onlyTill bool) trouble.List {
+func (d *DB) HomeTroubles(e outbox.Epoch, onlyTill bool) health.List {
 	return slices.Concat(RelayOff(outbox.UnadoptedFor(d.outboxDB)), Restored(e, onlyTill))
 }
 
 // RelayOff is the trouble of a process that claims no ticket. The outbox has no troubles, since it imports nothing of schema.
-func RelayOff(g outbox.Grounding) trouble.List {
+func RelayOff(g outbox.Grounding) health.List {
 	switch g.Ground {
 	case outbox.GroundForeign:
-		return trouble.List{trouble.New(trouble.NotAdopted, "")}
+		return health.List{health.New(health.NotAdopted, "")}
 	case outbox.GroundHeld:
-		return trouble.List{trouble.New(trouble.OnHold, "")}
+		return health.List{health.New(health.OnHold, "")}
 	case outbox.GroundUnconfirmedCopy:
-		return trouble.List{trouble.New(trouble.CopyUnconfirmed, "")}
+		return health.List{health.New(health.CopyUnconfirmed, "")}
 	case outbox.GroundUnrecordedCopy:
-		return trouble.List{trouble.New(trouble.CopyUnrecorded, "", "Error", g.Err)}
+		return health.List{health.New(health.CopyUnrecorded, "", "Error", g.Err)}
 	case outbox.GroundUnrecordedDump:
-		return trouble.List{trouble.New(trouble.DumpUnrecorded, "")}
+		return health.List{health.New(health.DumpUnrecorded, "")}
 	case outbox.GroundFailover:
-		return trouble.List{trouble.New(trouble.FileDamaged, "", "Note", g.Err)}
+		return health.List{health.New(health.FileDamaged, "", "Note", g.Err)}
 	}
 	return nil
 }
 
 // GroundTroubles is RelayOff for this process. It does not block.
-func (d *DB) GroundTroubles() trouble.List { return RelayOff(d.Grounding()) }
+func (d *DB) GroundTroubles() health.List { return RelayOff(d.Grounding()) }
 
 // Restored is the trouble of an epoch that is open. A shop that has only its till waits for no sender.
-func Restored(e outbox.Epoch, onlyTill bool) trouble.List {
+func Restored(e outbox.Epoch, onlyTill bool) health.List {
 	if !e.Open() {
 		return nil
 	}
 	at := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
 	if e.Promoted {
-		return trouble.List{trouble.New(trouble.DatabasePromoted, "", "From", at(e.KnownAt), "To", at(e.BeganAt))}
+		return health.List{health.New(health.DatabasePromoted, "", "From", at(e.KnownAt), "To", at(e.BeganAt))}
 	}
-	return trouble.List{trouble.New(trouble.FileRestored, "", "How", translate.Phrase(e.Cause), "From", at(e.KnownAt), "To", at(e.BeganAt), "OnlyTill", onlyTill)}
+	return health.List{health.New(health.FileRestored, "", "How", translate.Phrase(e.Cause), "From", at(e.KnownAt), "To", at(e.BeganAt), "OnlyTill", onlyTill)}
 }

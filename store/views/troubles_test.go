@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/outbox"
 )
 
@@ -14,7 +14,7 @@ func TestHomeTroublesKeepTheOutboxsWords(t *testing.T) {
 	for ground := outbox.NotGrounded; ground <= outbox.GroundFailover; ground++ {
 		why := outbox.Grounding{Ground: ground, Err: errors.New(outbox.OnHold)}
 		got := RelayOff(why)
-		if got.String() != why.String() || got.Has(trouble.OnHold, "") != (ground == outbox.GroundHeld) {
+		if got.String() != why.String() || got.Has(health.OnHold, "") != (ground == outbox.GroundHeld) {
 			t.Errorf("%q, want %q", got, why)
 		}
 	}

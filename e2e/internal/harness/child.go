@@ -284,7 +284,7 @@ func (c *Child) EndGently(ctx context.Context) error {
 	return nil
 }
 
-// Patience limits every wait of a proof. It is far more than any wait takes, on a busy machine too.
+// RetryPolicy limits every wait of a proof. It is far more than any wait takes, on a busy machine too.
 const Patience = 60 * time.Second
 
 // Quick are the flags of every server and relay that a proof starts.

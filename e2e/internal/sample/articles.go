@@ -47,7 +47,7 @@ func SampleArticles(ctx context.Context, file string) (err error) {
 		for _, a := range sampleArticles {
 			_, _, err := stock.In(tx).PutArticle(till.ArticleForm{SKU: a.sku, Name: a.name, Barcodes: strings.Fields(a.barcode), Unit: a.unit, Price: a.price, Cost: a.cost, Currency: "MXN", TaxRate: a.tax, Minimum: a.minimum}, "demo")
 			if err == nil {
-				_, _, err = stock.In(tx).MoveStock(a.sku, till.StockAct{ID: "sample", Kind: till.Counted, Quantity: a.stock, IsOpening: true}, "demo")
+				_, _, err = stock.In(tx).MoveStock(a.sku, till.StockAction{ID: "sample", Kind: till.Counted, Quantity: a.stock, IsOpening: true}, "demo")
 			}
 			if err != nil {
 				return fmt.Errorf("write a sample article: %w", err)

@@ -123,12 +123,12 @@ func (s sampleSale) record(tx *outbox.Tx, number int) error {
 	digest := sha256.Sum256([]byte(body))
 	d := shop.Decision{Order: o, Draws: o.Unpaid, Event: shop.Event{EventID: event, OrderID: id, Body: shop.Text(body), Digest: digest[:], Outcome: "decided"}}
 	for _, l := range s.lines {
-		d.Tickets = append(d.Tickets, outbox.NewTicket{OrderID: id, EffectType: outbox.TicketInventorySync,
+		d.Tickets = append(d.Tickets, outbox.NewTicket{AggregateID: id, EffectType: outbox.TicketInventorySync,
 			Payload: fmt.Sprintf(`{"sku":%q,"quantity":%d}`, l.SKU, l.Quantity), Key: outbox.Key(outbox.LedgerInventory, id, l.SKU)})
 	}
 	if s.refund {
 		o.Decision = "refund"
-		d.Tickets = []outbox.NewTicket{{OrderID: id, EffectType: outbox.TicketIssueRefund, Payload: shop.RefundPayload(s.amount, "MXN"), Key: outbox.Key(outbox.LedgerRefund, id)}}
+		d.Tickets = []outbox.NewTicket{{AggregateID: id, EffectType: outbox.TicketIssueRefund, Payload: shop.RefundPayload(s.amount, "MXN"), Key: outbox.Key(outbox.LedgerRefund, id)}}
 	}
 	_, err = shop.In(tx).Record(d)
 	return err
@@ -140,7 +140,7 @@ func (s sampleSale) carryOut(tx *outbox.Tx) error {
 	switch {
 	case err != nil || len(c.Tickets) == 0:
 	case s.refusal != "":
-		_, err = tx.Bury(c.Token, c.Tickets[0].ID, s.refusal)
+		_, err = tx.MarkDead(c.Token, c.Tickets[0].ID, s.refusal)
 	case s.refund:
 		_, err = tx.SettleLocal(c.Token, c.Tickets, outbox.LedgerRefund)
 	default:

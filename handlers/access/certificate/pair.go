@@ -14,8 +14,8 @@ import (
 
 	"comanda/handlers/access/secret"
 	"comanda/handlers/text/textfile"
+	"comanda/schema/health"
 	"comanda/schema/translate"
-	"comanda/schema/trouble"
 )
 
 // mostBytes is how large a file with a certificate and its chain, or a key, may be.
@@ -123,30 +123,30 @@ func (p *Pair) NameFor(at net.Addr) string {
 	return p.Name()
 }
 
-// TroubleList has files that could not be read again, and a certificate that is not valid or soon won't be. None of these
+// Problems has files that could not be read again, and a certificate that is not valid or soon won't be. None of these
 // stops the server.
-func (p *Pair) TroubleList(now time.Time) (all trouble.List) {
+func (p *Pair) Problems(now time.Time) (all health.List) {
 	if err := p.Err(); err != nil {
-		all = append(all, trouble.New(trouble.CertificateStale, "", "Error", err))
+		all = append(all, health.New(health.CertificateStale, "", "Error", err))
 	}
 	minute := func(t time.Time) string { return t.UTC().Format("2006-01-02 15:04 UTC") }
 	leaf := p.current.Load().Leaf
 	switch {
 	case now.After(leaf.NotAfter):
-		all = append(all, trouble.New(trouble.CertificateExpired, "", "Until", minute(leaf.NotAfter)))
+		all = append(all, health.New(health.CertificateExpired, "", "Until", minute(leaf.NotAfter)))
 	case now.Add(soon).After(leaf.NotAfter):
-		all = append(all, trouble.New(trouble.CertificateExpires, "", "Until", minute(leaf.NotAfter)))
+		all = append(all, health.New(health.CertificateExpires, "", "Until", minute(leaf.NotAfter)))
 	case now.Before(leaf.NotBefore):
-		all = append(all, trouble.New(trouble.CertificateEarly, "", "From", minute(leaf.NotBefore)))
+		all = append(all, health.New(health.CertificateEarly, "", "From", minute(leaf.NotBefore)))
 	}
 	return all
 }
 
 // Warnings returns the cause and the sentence of each trouble.
 //
-// Deprecated: use TroubleList.
+// Deprecated: use Problems.
 func (p *Pair) Warnings(now time.Time) (causes, details []string) {
-	all := p.TroubleList(now)
+	all := p.Problems(now)
 	return all.Causes(), all.Sentences()
 }
 

@@ -18,7 +18,7 @@ import (
 	"comanda/handlers/server"
 	"comanda/handlers/settings"
 	"comanda/handlers/shop/inbox"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 )
 
 // Set is the credentials of one server.
@@ -92,31 +92,31 @@ func (k Set) Watch(ctx context.Context, log *slog.Logger) (ended func()) {
 	return all.Wait
 }
 
-// TroubleList has the files that could not be reloaded, and a certificate that expires soon.
-func (k Set) TroubleList() (all trouble.List) {
+// Problems has the files that could not be reloaded, and a certificate that expires soon.
+func (k Set) Problems() (all health.List) {
 	if k.Pair != nil {
 		now := time.Now
 		if k.now != nil {
 			now = k.now
 		}
-		all = k.Pair.TroubleList(now())
+		all = k.Pair.Problems(now())
 	}
 	if k.Admin != nil {
-		all = append(all, k.Admin.TroubleList()...)
+		all = append(all, k.Admin.Problems()...)
 	}
 	for _, s := range k.Senders {
-		all = append(all, s.Secrets.TroubleList()...)
+		all = append(all, s.Secrets.Problems()...)
 	}
 	for _, s := range k.Sources {
-		all = append(all, s.TroubleList()...)
+		all = append(all, s.Problems()...)
 	}
 	return all
 }
 
 // Troubles returns the cause and the sentence of each trouble.
 //
-// Deprecated: use TroubleList.
+// Deprecated: use Problems.
 func (k Set) Troubles() (causes, details []string) {
-	all := k.TroubleList()
+	all := k.Problems()
 	return all.Causes(), all.Sentences()
 }

@@ -7,8 +7,8 @@ import (
 	"os"
 
 	"comanda/handlers/text/textfile"
+	"comanda/schema/health"
 	"comanda/schema/translate"
-	"comanda/schema/trouble"
 )
 
 // MostBytes is how large a file may be.
@@ -74,17 +74,17 @@ func Unread(err error) error {
 	return translate.Errorf("the file of secrets can't be read (%w): it must name a file that holds the secret and that this user may read", textfile.Cause(err))
 }
 
-// TroubleList says why the file's content is not in force. It is empty if it is.
-func (f *File) TroubleList() trouble.List {
+// Problems says why the file's content is not in force. It is empty if it is.
+func (f *File) Problems() health.List {
 	err := f.Err()
 	if err == nil {
 		return nil
 	}
 	subject := f.Setting + " " + f.Private // one setting may name a file for each sender
-	return trouble.List{trouble.New(trouble.SecretsStale, subject, "Setting", f.Setting, "Error", err)}
+	return health.List{health.New(health.SecretsStale, subject, "Setting", f.Setting, "Error", err)}
 }
 
-// Trouble is the sentence of TroubleList, or "".
+// Trouble is the sentence of Problems, or "".
 //
-// Deprecated: use TroubleList.
-func (f *File) Trouble() string { return f.TroubleList().String() }
+// Deprecated: use Problems.
+func (f *File) Trouble() string { return f.Problems().String() }

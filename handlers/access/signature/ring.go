@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 
 	"comanda/handlers/access/secret"
+	"comanda/schema/health"
 	"comanda/schema/translate"
-	"comanda/schema/trouble"
 )
 
 // The bounds of a file of secrets. Each secret costs every request one hash of its body. The specification wants 24 to 64
@@ -44,13 +44,13 @@ func (r *Ring) take(text []byte) error {
 	return err
 }
 
-// TroubleList says why the file's content is not in force. It is empty if it is.
-func (r *Ring) TroubleList() trouble.List { return r.file.TroubleList() }
+// Problems says why the file's content is not in force. It is empty if it is.
+func (r *Ring) Problems() health.List { return r.file.Problems() }
 
-// Trouble is the sentence of TroubleList, or "".
+// Trouble is the sentence of Problems, or "".
 //
-// Deprecated: use TroubleList.
-func (r *Ring) Trouble() string { return r.TroubleList().String() }
+// Deprecated: use Problems.
+func (r *Ring) Trouble() string { return r.Problems().String() }
 
 // Watch reads the file again when it changes, until ctx ends, so that secrets are rotated without a restart. A file that can't
 // be read, or holds no good secrets, changes nothing and is said once.

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 )
 
 // Verifier checks the signatures of one sender.
@@ -77,18 +77,18 @@ func (v *Verifier) Verify(r Request) error {
 // this machine alone.
 func (v *Verifier) Open() bool { return v.ring == nil }
 
-// TroubleList says why the file's content is not in force. It is empty if it is.
-func (v *Verifier) TroubleList() trouble.List {
+// Problems says why the file's content is not in force. It is empty if it is.
+func (v *Verifier) Problems() health.List {
 	if v.Open() {
 		return nil
 	}
-	return v.ring.TroubleList()
+	return v.ring.Problems()
 }
 
-// Trouble is the sentence of TroubleList, or "".
+// Trouble is the sentence of Problems, or "".
 //
-// Deprecated: use TroubleList.
-func (v *Verifier) Trouble() string { return v.TroubleList().String() }
+// Deprecated: use Problems.
+func (v *Verifier) Trouble() string { return v.Problems().String() }
 
 // Watch reads the file again when it changes, until ctx ends, as Ring's does.
 func (v *Verifier) Watch(ctx context.Context, log *slog.Logger) {
@@ -104,13 +104,13 @@ func (v *Verifier) Warning() string { return v.Mistakes("").String() }
 //
 // Stripe's endpoint secrets are "whsec_" and 32 letters and digits. Standard Webhooks would take these for base64 of 24
 // bytes, and refuse every order.
-func (v *Verifier) Mistakes(source string) trouble.List {
+func (v *Verifier) Mistakes(source string) health.List {
 	if v.scheme.name != "standard-webhooks" {
 		return nil
 	}
 	for _, secret := range *v.ring.secrets.Load() {
 		if text := base64.StdEncoding.EncodeToString(secret); len(text) == 32 && !strings.ContainsAny(text, "+/=") {
-			return trouble.List{trouble.New(trouble.SecretOfStripe, source, "Setting", v.flag)}
+			return health.List{health.New(health.SecretOfStripe, source, "Setting", v.flag)}
 		}
 	}
 	return nil

@@ -20,9 +20,9 @@ import (
 
 // Client makes an effect's requests. Its transport must be wrapped by [Observe].
 type Client interface {
-	Letter(context.Context, outbox.Outgoing) (outbox.Letter, error)
+	Letter(context.Context, outbox.Outgoing) (outbox.Request, error)
 	Key(outbox.Outgoing) string
-	Send(context.Context, outbox.Letter) outbox.Reply
+	Send(context.Context, outbox.Request) outbox.Reply
 	Lookup(context.Context, outbox.Outgoing) outbox.Finding
 }
 

@@ -47,7 +47,7 @@ const longestShopName = 40
 
 // ticket gives the same idempotency key for the same name.
 func (c *checker) ticket(name, payload string) outbox.Outgoing {
-	work := outbox.Work{OrderID: c.Aggregate, EffectKey: "comanda-check-" + c.id + "-" + name, Payload: payload}
+	work := outbox.Work{AggregateID: c.Aggregate, EffectKey: "comanda-check-" + c.id + "-" + name, Payload: payload}
 	o := outbox.Outgoing{Work: work, LedgerType: c.Effect, CreatedAt: time.Now().UnixMilli()}
 	if c.Step != nil {
 		o.EffectKey = runs.LongestStepKey(work.EffectKey+"-", *c.Step)

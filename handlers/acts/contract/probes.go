@@ -145,25 +145,25 @@ func (c *checker) lookUp(ctx context.Context) finding {
 	}
 	endOfGrace := time.Now().Add(c.LookupGrace)
 	unused := c.client.Lookup(ctx, c.ticket("unused", c.Payload))
-	if unused.Knowledge == outbox.CouldNotAsk {
+	if unused.Lookup == outbox.CouldNotAsk {
 		return found(Unknown, "The lookup failed (%s).", unused.Detail)
 	}
-	if unused.Knowledge != outbox.Absent {
-		return found(No, "A key that was never sent is %q, where it must be absent (%s).", unused.Knowledge, unused.Detail)
+	if unused.Lookup != outbox.Absent {
+		return found(No, "A key that was never sent is %q, where it must be absent (%s).", unused.Lookup, unused.Detail)
 	}
 	// The key has no receipt here, since a relay looks up the sends whose responses it has lost.
 	used := c.client.Lookup(ctx, c.first.request.ticket)
 	for c.lagsBehind(used) && time.Now().Before(endOfGrace) {
 		if err := wake.Sleep(ctx, time.Second); err != nil {
-			return found(Unknown, "The first key was still %q when the time was over. lookup-grace allows %s.", used.Knowledge, c.LookupGrace)
+			return found(Unknown, "The first key was still %q when the time was over. lookup-grace allows %s.", used.Lookup, c.LookupGrace)
 		}
 		used = c.client.Lookup(ctx, c.first.request.ticket)
 	}
 	haveIDs := used.Receipt != "" && c.first.Receipt != ""
-	if haveIDs && used.Receipt != c.first.Receipt && used.Knowledge == outbox.Found {
+	if haveIDs && used.Receipt != c.first.Receipt && used.Lookup == outbox.Found {
 		return found(Unknown, "The first key got the id %q, but its lookup gives %q.", c.first.Receipt, used.Receipt)
 	}
-	switch used.Knowledge {
+	switch used.Lookup {
 	case outbox.FoundPending:
 		if c.lagsBehind(used) {
 			return found(Unknown, "The first key has succeeded, but its lookup stays pending. After a lost response its ticket would not end.")
@@ -174,11 +174,11 @@ func (c *checker) lookUp(ctx context.Context) finding {
 	case outbox.CouldNotAsk:
 		return found(Unknown, "The lookup of the first key failed (%s).", used.Detail)
 	}
-	return found(No, "The first key has succeeded, but the lookup says %q (%s).", used.Knowledge, used.Detail)
+	return found(No, "The first key has succeeded, but the lookup says %q (%s).", used.Lookup, used.Detail)
 }
 
 // lagsBehind reports whether a lookup of the first key knows less than its response has said.
 func (c *checker) lagsBehind(f outbox.Finding) bool {
-	isStillPending := f.Knowledge == outbox.FoundPending && c.first.Evidence == outbox.Happened
-	return f.Knowledge == outbox.Absent || isStillPending
+	isStillPending := f.Lookup == outbox.FoundPending && c.first.Evidence == outbox.Happened
+	return f.Lookup == outbox.Absent || isStillPending
 }

@@ -21,7 +21,7 @@ import (
 // request is a ticket that exists only in memory, with its letter.
 type request struct {
 	ticket outbox.Outgoing
-	letter outbox.Letter
+	letter outbox.Request
 	err    error // why there is no letter
 }
 
@@ -114,7 +114,7 @@ func (c *checker) sendOnce(ctx context.Context, r request) response {
 	var seen observed
 	began := time.Now()
 	reply := c.client.Send(context.WithValue(ctx, observedKey{}, &seen), r.letter)
-	if reply.NestedFailure != (outbox.Why{}) { // a check needs a payload that succeeds, also where fail-when would judge it
+	if reply.NestedFailure != (outbox.Reason{}) { // a check needs a payload that succeeds, also where fail-when would judge it
 		reply.Evidence = outbox.Doubtful
 		reply = reply.Saying(reply.NestedFailure)
 	}

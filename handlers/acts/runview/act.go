@@ -24,9 +24,9 @@ const (
 	betweenTurns = 20 * time.Millisecond // lets another process's writer have the file
 )
 
-// Act is one act on the runs with some ids, on all that wait after a restore, or on all that match a filter.
-type Act struct {
-	runs.RunAct
+// Action is one act on the runs with some ids, on all that wait after a restore, or on all that match a filter.
+type Action struct {
+	runs.RunAction
 	IDs      []int64
 	Restored bool           // in place of IDs
 	Filter   Filter         // in place of both
@@ -50,7 +50,7 @@ var ErrNotAsPreviewed = errors.New("nothing was done, since the runs are no long
 var errOnlyTried = errors.New("the act was only previewed")
 
 // Preview tells what the act would do, and does nothing.
-func (a Act) Preview(ctx context.Context, db *store.DB) (Report, error) {
+func (a Action) Preview(ctx context.Context, db *store.DB) (Report, error) {
 	a.previewedAt = db.Now().UnixMilli()
 	err := a.checkAppDB(ctx, db)
 	if err != nil {
@@ -83,7 +83,7 @@ func (a Act) Preview(ctx context.Context, db *store.DB) (Report, error) {
 }
 
 // try finds out which runs refuse the act, in transactions that it rolls back.
-func (a Act) try(ctx context.Context, db *store.DB, chosen []One) (all []One, err error) {
+func (a Action) try(ctx context.Context, db *store.DB, chosen []One) (all []One, err error) {
 	if a.Restored && a.Do == runs.RunContinue { // each of these can be continued, or is marked already
 		return chosen, nil
 	}
@@ -107,7 +107,7 @@ func (a Act) try(ctx context.Context, db *store.DB, chosen []One) (all []One, er
 	return all, nil
 }
 
-func (a Act) compensationOf(tx *outbox.Tx, all []One) (compensation.Summary, error) {
+func (a Action) compensationOf(tx *outbox.Tx, all []One) (compensation.Summary, error) {
 	switch a.Do {
 	case runs.RunCancel:
 		return compensation.OfCancel(tx, allowedIDs(all))
@@ -128,7 +128,7 @@ func allowedIDs(all []One) (ids []int64) {
 
 // Carry does the act in short transactions. A run whose state does not allow it is left alone and reported. The error is an
 // acts.Problem for an act that is invalid in itself, or ErrNotAsPreviewed.
-func (a Act) Carry(ctx context.Context, database *store.DB) (Report, error) {
+func (a Action) Carry(ctx context.Context, database *store.DB) (Report, error) {
 	a.previewedAt = cmp.Or(readCoverage(a.Previewed).previewedAt, database.Now().UnixMilli())
 	err := a.checkAppDB(ctx, database)
 	if err != nil {
@@ -174,7 +174,7 @@ func (a Act) Carry(ctx context.Context, database *store.DB) (Report, error) {
 }
 
 // asPreviewed returns those of the chosen runs that the preview has shown, or ErrNotAsPreviewed.
-func (a Act) asPreviewed(ctx context.Context, db *store.DB, chosen []One) ([]One, error) {
+func (a Action) asPreviewed(ctx context.Context, db *store.DB, chosen []One) ([]One, error) {
 	if a.Filter.IsSet() {
 		return a.covered(ctx, db, chosen)
 	}
@@ -199,7 +199,7 @@ func markOf(runs []int64) string {
 }
 
 // choose returns the runs of the act, oldest first. Of those that are named, it knows only the ids.
-func (a Act) choose(ctx context.Context, db *store.DB) (chosen []One, err error) {
+func (a Action) choose(ctx context.Context, db *store.DB) (chosen []One, err error) {
 	if a.Restored {
 		return a.restoredRuns(ctx, db)
 	}
@@ -216,7 +216,7 @@ func (a Act) choose(ctx context.Context, db *store.DB) (chosen []One, err error)
 }
 
 // restoredRuns lists the runs that a restore holds. Continuing also takes those that it has only left with a step in review.
-func (a Act) restoredRuns(ctx context.Context, db *store.DB) ([]One, error) {
+func (a Action) restoredRuns(ctx context.Context, db *store.DB) ([]One, error) {
 	held, err := a.listAll(ctx, db, runs.RunFilter{WaitsFor: workflow.WaitsRestored})
 	if err != nil {
 		return nil, err
@@ -228,7 +228,7 @@ func (a Act) restoredRuns(ctx context.Context, db *store.DB) ([]One, error) {
 	if err != nil {
 		return nil, err
 	}
-	tried, err := Act{RunAct: a.RunAct}.try(ctx, db, inDoubt)
+	tried, err := Action{RunAction: a.RunAction}.try(ctx, db, inDoubt)
 	if err != nil {
 		return nil, err
 	}
@@ -268,7 +268,7 @@ func withDifferingSteps(ctx context.Context, db *store.DB, chosen []One) ([]One,
 }
 
 // skipIfHeld marks a run that only its number continues, unless the act names it.
-func (a Act) skipIfHeld(tx *outbox.Tx, r runs.Run) (One, error) {
+func (a Action) skipIfHeld(tx *outbox.Tx, r runs.Run) (One, error) {
 	one := oneOf(r)
 	if !a.Restored || a.Do != runs.RunContinue {
 		return one, nil
@@ -281,7 +281,7 @@ func (a Act) skipIfHeld(tx *outbox.Tx, r runs.Run) (One, error) {
 	return one, err
 }
 
-func (a Act) listAll(ctx context.Context, db *store.DB, f runs.RunFilter) (all []One, err error) {
+func (a Action) listAll(ctx context.Context, db *store.DB, f runs.RunFilter) (all []One, err error) {
 	f.Limit = runsInTurn
 	for {
 		var some []runs.Run
@@ -306,7 +306,7 @@ func (a Act) listAll(ctx context.Context, db *store.DB, f runs.RunFilter) (all [
 	}
 }
 
-func (a Act) carryIn(tx *outbox.Tx, chosen []One, isPreview bool) (all []One, err error) {
+func (a Action) carryIn(tx *outbox.Tx, chosen []One, isPreview bool) (all []One, err error) {
 	for _, c := range chosen {
 		if c.Why != "" { // the preview has promised to leave it alone
 			all = append(all, c)
@@ -321,7 +321,7 @@ func (a Act) carryIn(tx *outbox.Tx, chosen []One, isPreview bool) (all []One, er
 	return all, nil
 }
 
-func (a Act) carryOne(tx *outbox.Tx, id int64, isPreview bool) (One, error) {
+func (a Action) carryOne(tx *outbox.Tx, id int64, isPreview bool) (One, error) {
 	before, err := runs.In(tx).Run(id)
 	if errors.Is(err, outbox.ErrNotFound) {
 		return a.refuseAbsent(tx, id)
@@ -360,13 +360,13 @@ func (a Act) carryOne(tx *outbox.Tx, id int64, isPreview bool) (One, error) {
 	a.ByWorkflow = a.Filter.Workflow != ""
 	a.InBulk = len(a.IDs) != 1
 	if a.Previewed != "" {
-		a.RunAct.PreviewedAt = a.previewedAt
+		a.RunAction.PreviewedAt = a.previewedAt
 	}
-	a.RunAct, err = LimitAct(tx, a.Limits, id, a.RunAct)
+	a.RunAction, err = LimitAct(tx, a.Limits, id, a.RunAction)
 	if err != nil {
 		return One{}, err
 	}
-	after, err := runs.In(tx).ActOnRun(id, a.RunAct)
+	after, err := runs.In(tx).ActOnRun(id, a.RunAction)
 	var conflict *runs.RunConflict
 	switch {
 	case errors.As(err, &conflict):
@@ -393,7 +393,7 @@ func (a Act) carryOne(tx *outbox.Tx, id int64, isPreview bool) (One, error) {
 	return one, nil
 }
 
-func (a Act) refuseAbsent(tx *outbox.Tx, id int64) (One, error) {
+func (a Action) refuseAbsent(tx *outbox.Tx, id int64) (One, error) {
 	found, err := Find(tx, id)
 	if err != nil {
 		return One{}, err

@@ -58,7 +58,7 @@ func oneOf(r runs.Run) One {
 	return One{ID: r.ID, Key: outbox.Shortened(r.Key), Workflow: r.Workflow, State: string(r.State), waitedFor: r.WaitsFor, startedAt: r.StartedAt}
 }
 
-func (a Act) report(all []One, compensated compensation.Summary, isPreview bool) Report {
+func (a Action) report(all []One, compensated compensation.Summary, isPreview bool) Report {
 	r := Report{Preview: isPreview, Runs: []One{}, Refused: []One{}, Compensation: compensated}
 	for _, one := range all {
 		switch {
@@ -106,7 +106,7 @@ func (r Report) OvertakenRuns() string {
 	return ticketact.ListRuns(ids)
 }
 
-func (a Act) says(r Report) string {
+func (a Action) says(r Report) string {
 	n := len(r.Runs)
 	switch {
 	case n == 0 && len(r.PastPivot) > 0:

@@ -107,7 +107,7 @@ func (f Filter) stillMatches(tx *outbox.Tx, r runs.Run) (bool, error) {
 }
 
 // matching lists the runs of the act's filter, oldest first. Only a dismissal takes runs that have ended.
-func (a Act) matching(ctx context.Context, db *store.DB) (all []One, err error) {
+func (a Action) matching(ctx context.Context, db *store.DB) (all []One, err error) {
 	f, err := a.Filter.ForStore(time.UnixMilli(a.previewedAt).In(cmp.Or(a.Zone, time.UTC)))
 	if err != nil {
 		return nil, err
@@ -156,7 +156,7 @@ func readCoverage(text string) (c coverage) {
 	return c
 }
 
-func (a Act) coverageOf(tried []One) (c coverage) {
+func (a Action) coverageOf(tried []One) (c coverage) {
 	f := a.Filter
 	c.previewedAt = a.previewedAt
 	filtersByPosition := f.Waiting || f.Step != "" || f.Cause != "" || f.Status != ""
@@ -176,7 +176,7 @@ func (a Act) coverageOf(tried []One) (c coverage) {
 }
 
 // covered is asPreviewed for a filter.
-func (a Act) covered(ctx context.Context, db *store.DB, chosen []One) (_ []One, err error) {
+func (a Action) covered(ctx context.Context, db *store.DB, chosen []One) (_ []One, err error) {
 	previewed := readCoverage(a.Previewed)
 	chosen = slices.DeleteFunc(chosen, func(one One) bool { return one.ID > previewed.newest || one.startedAt > previewed.startedAt })
 	if a.Do == runs.RunCancel {

@@ -108,7 +108,7 @@ func (f Found) Within(tx *outbox.Tx, limits *login.Limits) (Found, error) {
 
 // LimitAct returns the act that a login may do in place of a, or ErrOverLimits. Its cancellation is no operator's: it does not
 // end a run past its pivot, vouch for a step, or decide about a run that a restore holds.
-func LimitAct(tx *outbox.Tx, limits *login.Limits, id int64, a runs.RunAct) (runs.RunAct, error) {
+func LimitAct(tx *outbox.Tx, limits *login.Limits, id int64, a runs.RunAction) (runs.RunAction, error) {
 	if limits == nil {
 		return a, nil
 	}

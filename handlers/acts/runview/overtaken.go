@@ -15,10 +15,10 @@ import (
 
 // A refresh by filter does not set a stuck run going whose customer may have tried again.
 
-func (a Act) isRefreshByFilter() bool { return a.Do == runs.RunRefresh && a.Filter.IsSet() }
+func (a Action) isRefreshByFilter() bool { return a.Do == runs.RunRefresh && a.Filter.IsSet() }
 
 // checkAppDB looks for unread rows, among which there may be a later run.
-func (a *Act) checkAppDB(ctx context.Context, db *store.DB) (err error) {
+func (a *Action) checkAppDB(ctx context.Context, db *store.DB) (err error) {
 	switch {
 	case a.isRefreshByFilter():
 		a.hasUnreadRows, err = appdb.HasUnreadRows(ctx, db.DB)
@@ -30,7 +30,7 @@ func (a *Act) checkAppDB(ctx context.Context, db *store.DB) (err error) {
 }
 
 // holdBack marks the result for a run that a refresh by filter must not take.
-func (a Act) holdBack(tx *outbox.Tx, run runs.Run, one One) (One, error) {
+func (a Action) holdBack(tx *outbox.Tx, run runs.Run, one One) (One, error) {
 	if !a.isRefreshByFilter() {
 		return one, nil
 	}

@@ -49,7 +49,7 @@ type Run struct {
 
 	// Compensation is what a cancellation would do to the steps, or what a rollback has yet to do.
 	Compensation compensation.Summary `json:"compensation,omitzero"`
-	// DoneSteps is for the confirmation of that cancellation: see runs.RunAct. It is nil if the run can't be cancelled.
+	// DoneSteps is for the confirmation of that cancellation: see runs.RunAction. It is nil if the run can't be cancelled.
 	DoneSteps []string `json:"done_steps,omitzero"`
 
 	blockingPivot string

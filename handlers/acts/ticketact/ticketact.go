@@ -10,9 +10,9 @@ import (
 	"comanda/store/outbox"
 )
 
-// Act is one row of the table.
-type Act struct {
-	// Name is operator.TicketAct.Do. It is also the command, the last part of the routes and of the ids of the console's texts.
+// Action is one row of the table.
+type Action struct {
+	// Name is operator.TicketAction.Do. It is also the command, the last part of the routes and of the ids of the console's texts.
 	Name string
 	Help string // of the command
 	Asks Question
@@ -67,7 +67,7 @@ var (
 )
 
 // All are the acts that a person can choose, in the order of the commands and of the list's buttons.
-var All = []Act{
+var All = []Action{
 	{
 		Name:           outbox.ActRetry,
 		Help:           "Retry dead tickets, or end the wait of pending ones. Tickets in review need --confirm, unless they are steps or their effect is at-least-once.",
@@ -118,41 +118,41 @@ var All = []Act{
 }
 
 // Undo takes the last act back. It is not in All, because only the console offers it, and only right after that act.
-var Undo = Act{
+var Undo = Action{
 	Name:           outbox.ActUndo,
 	ReasonOptional: true,
 	Summary:        Summary{"this undoes the last act on %s", "ticket"},
 }
 
 // Find returns the act of All that has this name.
-func Find(name string) (act Act, found bool) {
-	i := slices.IndexFunc(All, func(a Act) bool { return a.Name == name })
+func Find(name string) (act Action, found bool) {
+	i := slices.IndexFunc(All, func(a Action) bool { return a.Name == name })
 	if i < 0 {
-		return Act{}, false
+		return Action{}, false
 	}
 	return All[i], true
 }
 
 // WithRetry is the act resolve when a retry follows it.
-func (a Act) WithRetry() Act {
+func (a Action) WithRetry() Action {
 	a.Sends = true
 	a.Summary = Summary{"this notes %s as not happened, and retries each unless something else holds it", "effect"}
 	return a
 }
 
 // AddsCopy reports whether the act adds a new ticket and leaves the named one as it is.
-func (a Act) AddsCopy() bool { return a.Asks == CopyID }
+func (a Action) AddsCopy() bool { return a.Asks == CopyID }
 
 // AsksIfHappened reports whether the act needs a yes or a no.
-func (a Act) AsksIfHappened() bool { return a.Asks == Outcome || a.Asks == DoneByHand }
+func (a Action) AsksIfHappened() bool { return a.Asks == Outcome || a.Asks == DoneByHand }
 
 // EndsTickets reports whether the act, with this answer, leaves its tickets done or discarded.
-func (a Act) EndsTickets(happened bool) bool {
+func (a Action) EndsTickets(happened bool) bool {
 	return a.Ends == Always || (a.Ends == IfHappened && happened)
 }
 
 // SummaryFor returns the summary that fits the person's answer.
-func (a Act) SummaryFor(happened bool) Summary {
+func (a Action) SummaryFor(happened bool) Summary {
 	if a.AsksIfHappened() && happened {
 		return a.SummaryIfHappened
 	}

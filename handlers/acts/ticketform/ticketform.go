@@ -37,7 +37,7 @@ func Check(t outbox.NewTicket, e Effect) error {
 	if form.GoesToRun(t.EffectType) {
 		e = Effect{LedgerType: t.EffectType, Verbatim: true, CheckPayload: runs.CheckSignal}
 	}
-	if fault := order.CheckID("aggregate_id", t.OrderID); fault != "" {
+	if fault := order.CheckID("aggregate_id", t.AggregateID); fault != "" {
 		return errors.New(fault)
 	}
 	switch {

@@ -151,7 +151,7 @@ func (f *file) Collect(ch chan<- prometheus.Metric) {
 		gauge("postgres_synchronous", truth(s.Synchronous))
 		gauge("postgres_oldest_snapshot_transactions", float64(s.OldestSnapshot))
 		gauge("postgres_lost_orders", float64(s.LostOrders))
-		drafts := f.db.DraftCounts()
+		drafts := f.db.OptimisticCounts()
 		for outcome, n := range map[string]int64{"committed": drafts.Committed, "locked": drafts.Locked, "refused": drafts.Refused} {
 			send(prometheus.CounterValue, "postgres_drafts_total", float64(n), outcome)
 		}

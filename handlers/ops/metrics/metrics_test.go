@@ -43,7 +43,7 @@ func scrape(t *testing.T, m *Metrics) string {
 func put(t *testing.T, db *store.DB, effectType, key string) {
 	t.Helper()
 	err := db.Update(t.Context(), func(tx *outbox.Tx) error {
-		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "O", EffectType: effectType, Payload: "{}", Key: key})
+		_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "O", EffectType: effectType, Payload: "{}", Key: key})
 		return err
 	})
 	if err != nil {

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"comanda/handlers/acts/runview"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/schema/workflow"
 	"comanda/store/db"
 	"comanda/store/outbox"
@@ -28,7 +28,7 @@ type runCounts struct {
 	waiting        []runs.WaitingRuns
 	awaitingSignal map[string]runs.WaitingSteps
 	rejected       map[string]int64
-	spikes         trouble.List
+	spikes         health.List
 	oldest         map[string]time.Duration
 	queued         map[string]runs.QueuedRuns
 	withoutRun     runs.SignalsWithoutRun

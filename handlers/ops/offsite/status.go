@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"comanda/handlers/ops/whole"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/outbox"
 )
 
@@ -44,17 +44,17 @@ func (u *Uploader) Status(tx *outbox.Tx) (Status, error) {
 // lastsFor is the time after which a failure is a trouble. A router that restarts raises no alert.
 const lastsFor = 3 * time.Hour
 
-// TroubleList has a failure that lasts, and a bucket that says that it keeps no versions. It does not block.
-func (u *Uploader) TroubleList() (all trouble.List) {
+// Problems has a failure that lasts, and a bucket that says that it keeps no versions. It does not block.
+func (u *Uploader) Problems() (all health.List) {
 	if !u.IsSetUp() || u.opt.DB.IsGrounded() {
 		return nil
 	}
 	s := u.state.get()
 	if s.Failure.Code != "" && u.opt.DB.Now().Sub(time.UnixMilli(s.FailingSince)) >= lastsFor {
-		all = append(all, trouble.New(trouble.OffsiteFailed, "", "Code", string(s.Failure.Code)))
+		all = append(all, health.New(health.OffsiteFailed, "", "Code", string(s.Failure.Code)))
 	}
 	if s.Versioning == VersioningOff {
-		all = append(all, trouble.New(trouble.OffsiteUnversioned, ""))
+		all = append(all, health.New(health.OffsiteUnversioned, ""))
 	}
 	return all
 }

@@ -17,7 +17,7 @@ import (
 
 	"comanda/handlers/ops/offsite/buckettest"
 	"comanda/handlers/ops/whole"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/db"
 	"comanda/store/lab/storetest"
 	"comanda/store/lab/testrun"
@@ -97,7 +97,7 @@ func TestTheTroubleOfVersioningEndsOnlyWithAnAnswer(t *testing.T) {
 			})
 		}
 		wantTroubles := func(n int, when string) {
-			if got := s.TroubleList().Only(trouble.OffsiteUnversioned); len(got) != n {
+			if got := s.Problems().Only(health.OffsiteUnversioned); len(got) != n {
 				s.t.Errorf("%s: the troubles are %v", when, got)
 			}
 		}
@@ -213,14 +213,14 @@ func TestDaysWithoutInternet(t *testing.T) {
 		s.wait(0)
 		s.wire.isOffline.Store(true)
 		for _, minutes := range []time.Duration{1, 2, 4} {
-			if next := s.trade(time.Hour); next != wake.Pause(minutes*time.Minute) || s.TroubleList() != nil {
-				s.t.Errorf("the pause is %+v, want %d minutes; the troubles are %v", next, minutes, s.TroubleList())
+			if next := s.trade(time.Hour); next != wake.Pause(minutes*time.Minute) || s.Problems() != nil {
+				s.t.Errorf("the pause is %+v, want %d minutes; the troubles are %v", next, minutes, s.Problems())
 			}
 		}
 		spent := s.state.get().Sent
 		s.restart()
 		s.ahead += time.Hour
-		if got := s.TroubleList(); len(got.Only(trouble.OffsiteFailed)) != 1 || s.status().Failure.Code != Offline {
+		if got := s.Problems(); len(got.Only(health.OffsiteFailed)) != 1 || s.status().Failure.Code != Offline {
 			s.t.Errorf("after three hours the troubles are %v", got)
 		}
 		var next wake.Next
@@ -236,8 +236,8 @@ func TestDaysWithoutInternet(t *testing.T) {
 		s.wait(longestBackoff)
 		s.wait(0)
 		s.wantBackups(2, "after the outage")
-		if made := s.opened(s.wire.Backups()[1].Body).MadeAt; made.Before(back) || s.TroubleList() != nil {
-			s.t.Errorf("the backup is of %v, and the troubles are %v", made, s.TroubleList())
+		if made := s.opened(s.wire.Backups()[1].Body).MadeAt; made.Before(back) || s.Problems() != nil {
+			s.t.Errorf("the backup is of %v, and the troubles are %v", made, s.Problems())
 		}
 	})
 }

@@ -30,7 +30,7 @@ func (d *Desk) BeginAnew(visitor login.NewSession) Step {
 			guards := d.GuardsAnew()
 			lost := d.Lineage(ctx)
 			err = putNew(ctx, swap, d.Disk, func(tx *outbox.Tx) error {
-				line := outbox.OperatorAct{Who: visitor.Who, Action: "begun anew", Detail: "the file before this one was lost", Args: outbox.Says("file_lost")}
+				line := outbox.OperatorAction{Who: visitor.Who, Action: "begun anew", Detail: "the file before this one was lost", Args: outbox.Says("file_lost")}
 				return errors.Join(tx.LogAct(line), login.In(tx).LetIn(visitor), guards.apply(tx), restore.In(tx).InheritLineage(lost, visitor.Who))
 			})
 			if err == nil {

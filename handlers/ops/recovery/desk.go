@@ -9,7 +9,7 @@ import (
 
 	"comanda/handlers/ops/whole"
 	"comanda/handlers/settings"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store"
 	"comanda/store/backup"
 	"comanda/store/db"
@@ -92,13 +92,13 @@ func (d *Desk) State() (loss *Loss, looking bool) {
 	return d.loss, d.looking
 }
 
-// TroubleList is State as a fault.
-func (d *Desk) TroubleList() trouble.List {
+// Problems is State as a fault.
+func (d *Desk) Problems() health.List {
 	switch loss, looking := d.State(); {
 	case looking:
-		return trouble.List{trouble.New(trouble.BackupOpen, "")}
+		return health.List{health.New(health.BackupOpen, "")}
 	case loss != nil:
-		return trouble.List{loss.trouble()}
+		return health.List{loss.trouble()}
 	}
 	return nil
 }
@@ -119,11 +119,11 @@ func (d *Desk) NeedsUser() bool {
 }
 
 // Here is the database that a restore would replace. It is zero if there is none.
-func (d *Desk) Here(ctx context.Context) (backup.Glance, error) {
+func (d *Desk) Here(ctx context.Context) (backup.Summary, error) {
 	if loss, _ := d.State(); loss != nil {
-		return backup.Glance{}, nil
+		return backup.Summary{}, nil
 	}
-	return backup.GlanceAt(ctx, d.file)
+	return backup.SummaryAt(ctx, d.file)
 }
 
 // choose puts a backup on the desk, or nil, and removes the one that was there.

@@ -11,7 +11,7 @@ import (
 
 	"comanda/handlers/settings"
 	"comanda/handlers/settings/config"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/backup"
 	"comanda/store/db"
 	"comanda/store/platform"
@@ -44,22 +44,22 @@ func (l *Loss) OfDisk() bool { return l != nil && (l.Kind == DiskFull || l.Kind 
 
 func (l *Loss) Error() string { return l.trouble().String() }
 
-func (l *Loss) trouble() trouble.Trouble {
+func (l *Loss) trouble() health.Problem {
 	switch l.Kind {
 	case OnlyWAL:
-		return trouble.New(trouble.FileOnlyWAL, "", "File", l.File)
+		return health.New(health.FileOnlyWAL, "", "File", l.File)
 	case Empty:
-		return trouble.New(trouble.FileEmpty, "", "File", l.File)
+		return health.New(health.FileEmpty, "", "File", l.File)
 	case Cut:
-		return trouble.New(trouble.FileCut, "", "File", l.File)
+		return health.New(health.FileCut, "", "File", l.File)
 	case Spoilt:
-		return trouble.New(trouble.FileSpoilt, "", "File", l.File)
+		return health.New(health.FileSpoilt, "", "File", l.File)
 	case DiskFull:
-		return trouble.New(trouble.FileOnFullDisk, "", "File", l.File)
+		return health.New(health.FileOnFullDisk, "", "File", l.File)
 	case ReadOnly:
-		return trouble.New(trouble.FileReadOnly, "", "File", l.File)
+		return health.New(health.FileReadOnly, "", "File", l.File)
 	}
-	return trouble.New(trouble.FileGone, "", "File", l.File, "Trace", l.Trace)
+	return health.New(health.FileGone, "", "File", l.File, "Trace", l.Trace)
 }
 
 // Managed reports whether the shop is run from the console, so that its owner may have no terminal. Either its settings
@@ -130,7 +130,7 @@ func traceOfShop(ctx context.Context, database, backups string) (trace, shop str
 		if !ours.MatchString(f.Name()) {
 			continue
 		}
-		if g, _ := backup.GlanceAt(ctx, f.Path); g.Matters { // one that can't be read shows nothing
+		if g, _ := backup.SummaryAt(ctx, f.Path); g.Matters { // one that can't be read shows nothing
 			return f.Path, g.Shop
 		}
 	}

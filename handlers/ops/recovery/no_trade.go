@@ -54,7 +54,7 @@ func (f Found) isPlainWithoutTrade(ctx context.Context) bool {
 	if f.Whole() || f.Bytes > largestGlanced {
 		return false
 	}
-	glance, err := backup.GlanceAt(ctx, f.Path)
+	glance, err := backup.SummaryAt(ctx, f.Path)
 	if err != nil {
 		return false
 	}

@@ -35,7 +35,7 @@ type Backup struct {
 	ID   string
 	Name string
 
-	backup.Glance
+	backup.Summary
 	MadeAt   time.Time      // zero if the backup does not say
 	Settings bool           // it has settings and secrets
 	Zone     *time.Location // its shop's; nil if it names none
@@ -98,7 +98,7 @@ func (d *Desk) Find(ctx context.Context) []Found {
 		if !keptByRestore.MatchString(f.Path) {
 			return false
 		}
-		g, err := backup.GlanceAt(ctx, f.Path)
+		g, err := backup.SummaryAt(ctx, f.Path)
 		return err != nil || (!g.Matters && g.Orders+g.Articles == 0)
 	})
 }
@@ -220,7 +220,7 @@ func (b *Backup) open(ctx context.Context, key string, d *Desk) error {
 	b.Unread = b.copy.Unread
 	b.Identity = backup.LineageAt(ctx, b.copy.Database()).Own
 	b.OpenedWith = b.copy.OpenedWith
-	switch b.Glance, err = backup.GlanceAt(ctx, b.copy.Database()); {
+	switch b.Summary, err = backup.SummaryAt(ctx, b.copy.Database()); {
 	case ctx.Err() != nil:
 		return ctx.Err()
 	case errors.Is(err, backup.ErrNotOurs):

@@ -12,6 +12,6 @@ func IsPausedByGuards(tx *outbox.Tx, target outbox.Target) (bool, error) {
 		return false, nil
 	}
 	lines, err := tx.ActsOf(target.Name, "") // the line of a pause has no code, but it has the pause's time
-	isThatPause := func(line outbox.OperatorAct) bool { return line.Who == byGuards && line.At == *target.PausedAt }
+	isThatPause := func(line outbox.OperatorAction) bool { return line.Who == byGuards && line.At == *target.PausedAt }
 	return slices.ContainsFunc(lines, isThatPause), err
 }

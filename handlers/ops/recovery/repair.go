@@ -24,7 +24,7 @@ type Repair struct {
 	Failure   error
 
 	Report repair.Report
-	Glance backup.Glance // of the repaired file
+	Glance backup.Summary // of the repaired file
 
 	built  *store.Repaired // nil while it runs, and after a failure
 	cancel context.CancelFunc
@@ -100,7 +100,7 @@ func (r *Repair) build(ctx context.Context, request repair.Request, disk db.Opti
 	if err != nil {
 		return err
 	}
-	r.Glance, err = built.Glance(ctx)
+	r.Glance, err = built.Summary(ctx)
 	if err != nil {
 		built.Remove()
 		return err

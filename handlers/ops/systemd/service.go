@@ -12,7 +12,7 @@ import (
 	"github.com/coreos/go-systemd/v22/daemon"
 
 	"comanda/handlers/text/terminal"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store"
 	"comanda/store/outbox"
 	"comanda/store/views"
@@ -113,8 +113,8 @@ func (s *Service) report(ctx context.Context, after time.Duration, line func(con
 
 // ServiceLine is one line about the faults among the troubles of a process, and about the rail:
 // "3 tickets under way, the oldest for 2 min; refund is offline".
-func ServiceLine(ctx context.Context, db *store.DB, troubles trouble.List) string {
-	wrong := troubles.AtLeast(trouble.Fault).Sentences()
+func ServiceLine(ctx context.Context, db *store.DB, troubles health.List) string {
+	wrong := troubles.AtLeast(health.Fault).Sentences()
 	words := wrong
 	ctx, cancel := context.WithTimeout(ctx, time.Second) // of the wait for a reader
 	defer cancel()
@@ -161,16 +161,16 @@ func railLine(tx *outbox.Tx) ([]string, error) {
 }
 
 // targetStates has one word for each trouble of a target.
-var targetStates = map[trouble.Code]string{
-	trouble.TargetRefuses: "paused", trouble.TargetPaused: "paused", trouble.FamilyPaused: "paused",
-	trouble.TargetOffline: "offline", trouble.TargetHeld: "held",
+var targetStates = map[health.Code]string{
+	health.TargetRefuses: "paused", health.TargetPaused: "paused", health.FamilyPaused: "paused",
+	health.TargetOffline: "offline", health.TargetHeld: "held",
 }
 
 // targetWords tells the first trouble of each target.
-func targetWords(troubles trouble.List) (words []string) {
+func targetWords(troubles health.List) (words []string) {
 	told := map[string]bool{}
 	for _, t := range troubles {
-		betweenHolds := t.Code == trouble.TargetHeld && t.Number("Until") == 0
+		betweenHolds := t.Code == health.TargetHeld && t.Number("Until") == 0
 		if told[t.Subject] || betweenHolds {
 			continue
 		}

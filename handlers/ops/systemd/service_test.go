@@ -11,7 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store"
 	"comanda/store/db"
 	"comanda/store/lab/testrun"
@@ -119,7 +119,7 @@ func TestServiceStatus(t *testing.T) {
 	defer db.Close()
 	line := func(want string, wrong ...string) {
 		t.Helper()
-		if got := ServiceLine(t.Context(), db, trouble.QuoteAll(wrong, nil)); got != want {
+		if got := ServiceLine(t.Context(), db, health.QuoteAll(wrong, nil)); got != want {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}
@@ -131,7 +131,7 @@ func TestServiceStatus(t *testing.T) {
 		}
 	}
 	update(func(tx *outbox.Tx) error {
-		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "ORD-1", EffectType: outbox.TicketIssueRefund, Payload: "{}", Key: "refund:ORD-1"})
+		_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "ORD-1", EffectType: outbox.TicketIssueRefund, Payload: "{}", Key: "refund:ORD-1"})
 		return err
 	})
 	line("1 ticket under way")

@@ -66,6 +66,6 @@ func tradedSince(tx *outbox.Tx, seq int64) (bool, error) {
 		return taken != 0, nil
 	}
 	lines, err := tx.OperatorLog(0, int(taken))
-	own := slices.DeleteFunc(lines, func(line outbox.OperatorAct) bool { return line.Seq <= seq || !isOfBackups(line) })
+	own := slices.DeleteFunc(lines, func(line outbox.OperatorAction) bool { return line.Seq <= seq || !isOfBackups(line) })
 	return int64(len(own)) < taken, err
 }

@@ -12,7 +12,7 @@ import (
 
 	"comanda/handlers/ops/drives"
 	"comanda/handlers/settings"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store"
 	"comanda/store/backup"
 	"comanda/store/db"
@@ -50,7 +50,7 @@ type Keeper struct {
 	tables atomic.Pointer[string] // the digest of the application's tables when they were last read; nil before that
 
 	logging  sync.Mutex
-	unlogged atomic.Pointer[[]outbox.OperatorAct] // the latest line of each kind that the database did not take
+	unlogged atomic.Pointer[[]outbox.OperatorAction] // the latest line of each kind that the database did not take
 
 	noting      sync.Mutex
 	note        atomic.Pointer[stickNote]
@@ -62,7 +62,7 @@ func NewKeeper(database *store.DB, line *settings.CommandLine, keep int, disk db
 	k := &Keeper{db: database, file: database.Path(), line: line, keep: max(keep, 1), disk: db.Options{Now: database.Now, Space: disk.Space},
 		schedule: backup.NewSchedule(database.Backups, MostLost)}
 	k.schedule.FollowCommits()
-	k.unlogged.Store(new([]outbox.OperatorAct))
+	k.unlogged.Store(new([]outbox.OperatorAction))
 	k.note.Store(new(stickNote))
 	k.readNote()
 	return k
@@ -102,13 +102,13 @@ func (k *Keeper) record(ctx context.Context) (r Record, err error) {
 }
 
 // log adds lines to the record. After ErrUnsaved they are in memory, and go into the database with the next ones.
-func (k *Keeper) log(ctx context.Context, lines ...outbox.OperatorAct) error {
+func (k *Keeper) log(ctx context.Context, lines ...outbox.OperatorAction) error {
 	k.logging.Lock()
 	defer k.logging.Unlock()
 	all := slices.Clone(*k.unlogged.Load())
 	for _, line := range lines {
 		line.At = k.db.Now().UnixMilli()
-		all = slices.DeleteFunc(all, func(old outbox.OperatorAct) bool { return old.Code == line.Code && old.Subject == line.Subject })
+		all = slices.DeleteFunc(all, func(old outbox.OperatorAction) bool { return old.Code == line.Code && old.Subject == line.Subject })
 		all = append(all, line)
 	}
 	if k.ofFile != nil {
@@ -127,7 +127,7 @@ func (k *Keeper) log(ctx context.Context, lines ...outbox.OperatorAct) error {
 		k.unlogged.Store(&all)
 		return fmt.Errorf("%w: %v", ErrUnsaved, err)
 	}
-	k.unlogged.Store(new([]outbox.OperatorAct))
+	k.unlogged.Store(new([]outbox.OperatorAction))
 	return nil
 }
 
@@ -226,7 +226,7 @@ func (k *Keeper) Download(ctx context.Context, who string, atTheBox bool, begin 
 		return err
 	}
 	c.Close()
-	line := outbox.OperatorAct{Who: who, Code: downloaded, Action: "downloaded", Subject: ofSaved, Detail: c.Name() + Suffix}
+	line := outbox.OperatorAction{Who: who, Code: downloaded, Action: "downloaded", Subject: ofSaved, Detail: c.Name() + Suffix}
 	if atTheBox {
 		line.Code, line.Action = downloadedHere, "downloaded on this box"
 	}
@@ -264,14 +264,14 @@ func (k *Keeper) isStuck() bool {
 
 var errStuck = errors.New("a backup has not ended for hours: pull the stick, and take another")
 
-// TroubleList has a backup to the stick that failed or hangs. It does not block.
-func (k *Keeper) TroubleList() trouble.List {
+// Problems has a backup to the stick that failed or hangs. It does not block.
+func (k *Keeper) Problems() health.List {
 	err := k.Failure()
 	if err == nil {
 		return nil
 	}
 	if errors.Is(err, errStuck) {
-		return trouble.List{trouble.New(trouble.StickStuck, "")}
+		return health.List{health.New(health.StickStuck, "")}
 	}
-	return trouble.List{trouble.New(trouble.StickFailed, "", "Error", err)}
+	return health.List{health.New(health.StickFailed, "", "Error", err)}
 }

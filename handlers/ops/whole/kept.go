@@ -93,7 +93,7 @@ func keptFor(line *settings.CommandLine) Kept {
 }
 
 // newerIn returns the lines by which the database at db takes the key and the stick that are newer than its own.
-func (r Record) newerIn(kept Kept, db string) (lines []outbox.OperatorAct) {
+func (r Record) newerIn(kept Kept, db string) (lines []outbox.OperatorAction) {
 	const who = "start"
 	keyIsNewer := r.Key.ID == 0 || kept.hasReplaced(r.Key.Detail)
 	if kept.Key != "" && keyIsNewer {

@@ -104,7 +104,7 @@ func TestADriveIsMountedWhileItIsChosen(t *testing.T) {
 	}
 	wantAlert := func(english, spanish string) {
 		t.Helper()
-		alert := s.TroubleList()[0]
+		alert := s.Problems()[0]
 		if !strings.Contains(alert.In("en"), english) || !strings.Contains(alert.In("es"), spanish) {
 			t.Errorf("the alert says %q and %q, want %q and %q", alert.In("en"), alert.In("es"), english, spanish)
 		}

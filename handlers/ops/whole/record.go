@@ -27,16 +27,16 @@ const (
 
 // The codes of those lines. The detail is a public key, a folder or a file.
 const (
-	keyMade        outbox.ActCode = "backup.key_made"
-	stickChosen    outbox.ActCode = "backup.stick_chosen"
-	written        outbox.ActCode = "backup.written"
-	downloaded     outbox.ActCode = "backup.downloaded"
-	downloadedHere outbox.ActCode = "backup.downloaded_here" // by a browser on the box
+	keyMade        outbox.ActionCode = "backup.key_made"
+	stickChosen    outbox.ActionCode = "backup.stick_chosen"
+	written        outbox.ActionCode = "backup.written"
+	downloaded     outbox.ActionCode = "backup.downloaded"
+	downloadedHere outbox.ActionCode = "backup.downloaded_here" // by a browser on the box
 )
 
 // isOfBackups reports whether a line is the backups' own record, and so no trade.
-func isOfBackups(act outbox.OperatorAct) bool {
-	return slices.Contains([]outbox.ActCode{keyMade, stickChosen, written, downloaded, downloadedHere}, act.Code)
+func isOfBackups(act outbox.OperatorAction) bool {
+	return slices.Contains([]outbox.ActionCode{keyMade, stickChosen, written, downloaded, downloadedHere}, act.Code)
 }
 
 // The arguments of those lines.
@@ -46,10 +46,10 @@ const (
 	argSeries = "series"       // see Record.Series
 )
 
-func isHere(act outbox.OperatorAct) bool { return act.Args.Get(argHere) != "" }
+func isHere(act outbox.OperatorAction) bool { return act.Args.Get(argHere) != "" }
 
 // placed returns a line with a note if the path is on the disk of the database at db.
-func placed(act outbox.OperatorAct, db, path string) outbox.OperatorAct {
+func placed(act outbox.OperatorAction, db, path string) outbox.OperatorAction {
 	if platform.SameDisk(db, path) {
 		act.Action += " on this disk"
 		act.Args = outbox.NewArgs(argHere, "yes")
@@ -57,30 +57,30 @@ func placed(act outbox.OperatorAct, db, path string) outbox.OperatorAct {
 	return act
 }
 
-func wrote(who, subject, file string) outbox.OperatorAct {
-	return outbox.OperatorAct{Who: who, Code: written, Action: "wrote", Subject: subject, Detail: file}
+func wrote(who, subject, file string) outbox.OperatorAction {
+	return outbox.OperatorAction{Who: who, Code: written, Action: "wrote", Subject: subject, Detail: file}
 }
 
-func madeKey(who, public string) outbox.OperatorAct {
-	return outbox.OperatorAct{Who: who, Code: keyMade, Action: "made", Subject: ofKey, Detail: public}
+func madeKey(who, public string) outbox.OperatorAction {
+	return outbox.OperatorAction{Who: who, Code: keyMade, Action: "made", Subject: ofKey, Detail: public}
 }
 
 // choseStick gives the stick up if dir is "".
-func choseStick(who, dir string) outbox.OperatorAct {
+func choseStick(who, dir string) outbox.OperatorAction {
 	if dir == "" {
-		return outbox.OperatorAct{Who: who, Code: stickChosen, Action: "chose no", Subject: ofStick}
+		return outbox.OperatorAction{Who: who, Code: stickChosen, Action: "chose no", Subject: ofStick}
 	}
-	return outbox.OperatorAct{Who: who, Code: stickChosen, Action: "chose", Subject: ofStick, Detail: dir}
+	return outbox.OperatorAction{Who: who, Code: stickChosen, Action: "chose", Subject: ofStick, Detail: dir}
 }
 
 // Record is the latest line of each kind. The ID of a missing one is 0.
 type Record struct {
-	Key      outbox.OperatorAct // Detail is its public half
-	Stick    outbox.OperatorAct // Detail is its folder; "" once it is given up
-	Daily    outbox.OperatorAct // on the stick
-	Written  outbox.OperatorAct // on the stick, daily or on request
-	Download outbox.OperatorAct // to another machine
-	Command  outbox.OperatorAct
+	Key      outbox.OperatorAction // Detail is its public half
+	Stick    outbox.OperatorAction // Detail is its folder; "" once it is given up
+	Daily    outbox.OperatorAction // on the stick
+	Written  outbox.OperatorAction // on the stick, daily or on request
+	Download outbox.OperatorAction // to another machine
+	Command  outbox.OperatorAction
 
 	// Series tells this file's backups from all others, whatever its shop is called. It is the name of its first recovery
 	// key, unless the file has taken that over from a lost one.
@@ -95,7 +95,7 @@ var ErrKeyless = errors.New("this box has no recovery key yet: make one on the c
 
 type lineKind struct {
 	subject string
-	code    outbox.ActCode
+	code    outbox.ActionCode
 }
 
 // recordLines are the kinds of lines in a Record, beside those of keys.
@@ -124,7 +124,7 @@ func recordAt(ctx context.Context, path string) (Record, error) {
 		return Record{}, err
 	}
 	defer file.Close()
-	var lines []outbox.OperatorAct
+	var lines []outbox.OperatorAction
 	for _, kind := range append([]lineKind{{ofKey, keyMade}}, recordLines...) {
 		acts, err := file.Acts(kind.subject, kind.code)
 		if err != nil {
@@ -141,13 +141,13 @@ func recordAt(ctx context.Context, path string) (Record, error) {
 	return recordOf(lines), nil
 }
 
-func recordOf(lines []outbox.OperatorAct) Record {
-	slices.SortFunc(lines, func(a, b outbox.OperatorAct) int { return cmp.Compare(a.ID, b.ID) })
+func recordOf(lines []outbox.OperatorAction) Record {
+	slices.SortFunc(lines, func(a, b outbox.OperatorAction) int { return cmp.Compare(a.ID, b.ID) })
 	return Record{}.with(lines...)
 }
 
 // with returns the record after further lines, which need not be in the log.
-func (r Record) with(lines ...outbox.OperatorAct) Record {
+func (r Record) with(lines ...outbox.OperatorAction) Record {
 	for _, line := range lines {
 		line.ID = max(line.ID, r.lastID+1)
 		r.lastID = line.ID

@@ -118,7 +118,7 @@ func (k *Keeper) Status(tx *outbox.Tx) (Status, error) {
 	if s.noted && s.note.Key == s.Key.Detail && !s.note.Here {
 		status.Newest = Newest{At: s.note.MadeAt, Current: !s.traded}
 	}
-	lines := []outbox.OperatorAct{s.Command, s.Download}
+	lines := []outbox.OperatorAction{s.Command, s.Download}
 	if status.Newest.At.IsZero() {
 		lines = append(lines, s.Written)
 	}

@@ -118,7 +118,7 @@ func (k *Keeper) GiveUp(ctx context.Context, who string) error {
 }
 
 // lineOf is the line of the operator log for a backup on the stick.
-func (k *Keeper) lineOf(who, kind, path string) outbox.OperatorAct {
+func (k *Keeper) lineOf(who, kind, path string) outbox.OperatorAction {
 	subject := ofDaily
 	if kind == asked {
 		subject = ofExtra

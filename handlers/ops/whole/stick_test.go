@@ -189,7 +189,7 @@ func TestAPulledStick(t *testing.T) {
 	s.fails(ErrStickGone)
 	s.start()
 	s.fails(ErrStickGone)
-	if said := s.TroubleList()[0].In("es"); !strings.HasSuffix(said, "conéctela") {
+	if said := s.Problems()[0].In("es"); !strings.HasSuffix(said, "conéctela") {
 		t.Errorf("in Spanish: %s", said)
 	}
 	s.turn(t.Context(), wake.Start)

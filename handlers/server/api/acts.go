@@ -38,7 +38,7 @@ func (s *Service) ticketActRoutes() (all []access.Route) {
 }
 
 // actOn is POST /api/tickets/{id}/ACT: it answers the ticket as it stands then, or 409.
-func (s *Service) actOn(kind ticketact.Act) echo.HandlerFunc {
+func (s *Service) actOn(kind ticketact.Action) echo.HandlerFunc {
 	return func(c echo.Context) error {
 		if c.QueryParams().Has("preview") {
 			return problem.BadRequest("one ticket is not previewed here: POST /api/tickets/" + kind.Name + "?preview=1 with its id in ids")
@@ -54,7 +54,7 @@ func (s *Service) actOn(kind ticketact.Act) echo.HandlerFunc {
 }
 
 // addCopy is POST /api/tickets/{id}/resend: 201 with the new ticket, and 200 with the same one for a repeat.
-func (s *Service) addCopy(kind ticketact.Act) echo.HandlerFunc {
+func (s *Service) addCopy(kind ticketact.Action) echo.HandlerFunc {
 	return func(c echo.Context) error {
 		r, err := s.actOnOne(c, kind)
 		if err != nil {
@@ -68,7 +68,7 @@ func (s *Service) addCopy(kind ticketact.Act) echo.HandlerFunc {
 }
 
 // actOnOne carries an act out on the ticket of the path. Without an error, the report has that one ticket.
-func (s *Service) actOnOne(c echo.Context, kind ticketact.Act) (acts.Report, error) {
+func (s *Service) actOnOne(c echo.Context, kind ticketact.Action) (acts.Report, error) {
 	id, err := strconv.ParseInt(pathID(c), 10, 64)
 	if err != nil {
 		return acts.Report{}, problem.NotFound("a ticket's id is a whole number")
@@ -90,7 +90,7 @@ func (s *Service) actOnOne(c echo.Context, kind ticketact.Act) (acts.Report, err
 
 // actOnMany is POST /api/tickets/ACT {"ids":[…]}: over exactly these tickets, each of which may be refused for itself;
 // with "preview":true or ?preview=1 it only tells what it would do. Some acts take "match" in place of the ids.
-func (s *Service) actOnMany(kind ticketact.Act) echo.HandlerFunc {
+func (s *Service) actOnMany(kind ticketact.Action) echo.HandlerFunc {
 	fields := []string{"ids", "preview"}
 	if kind.TakesFilter {
 		fields = append(fields, "match", "previewed")
@@ -122,7 +122,7 @@ func (s *Service) actOnMatching(c echo.Context, asked askedAct) (acts.Report, er
 	if asked.IDs != nil || asked.Seen != nil {
 		return acts.Report{}, problem.BadRequest(`give "match", or "ids" and "seen", and not both`)
 	}
-	m := acts.Match{Act: asked.Act, Most: acts.MostAtOnce}
+	m := acts.Match{Action: asked.Action, Most: acts.MostAtOnce}
 	into := map[string]any{"status": &m.Status, "effect_type": &m.EffectType, "aggregate_id": &m.AggregateID, "before": &m.Before}
 	for name, value := range asked.match {
 		if into[name] == nil { // a filter that is passed over would match too much
@@ -160,7 +160,7 @@ func refusalProblem(state, why string) error {
 }
 
 // actFields returns the fields that the body of an act may hold.
-func actFields(kind ticketact.Act) []string {
+func actFields(kind ticketact.Action) []string {
 	switch kind.Asks {
 	case ticketact.SendAgain:
 		return []string{"confirm", "reason", "seen"}
@@ -176,7 +176,7 @@ func actFields(kind ticketact.Act) []string {
 
 // askedAct is the body of an act.
 type askedAct struct {
-	acts.Act
+	acts.Action
 	preview   bool
 	match     map[string]json.RawMessage
 	previewed string
@@ -184,9 +184,9 @@ type askedAct struct {
 
 // readAct reads the body of an act. Nothing but the fields of that act may stand in it: a mistyped "confirm"
 // must not pass for none.
-func (s *Service) readAct(c echo.Context, kind ticketact.Act, more ...string) (act askedAct, err error) {
+func (s *Service) readAct(c echo.Context, kind ticketact.Action, more ...string) (act askedAct, err error) {
 	known := append(actFields(kind), more...)
-	act.Act = acts.Act{TicketAct: operator.TicketAct{Do: kind.Name, Who: who(c)}, LedgerTypes: s.LedgerTypes}
+	act.Action = acts.Action{TicketAction: operator.TicketAction{Do: kind.Name, Who: who(c)}, LedgerTypes: s.LedgerTypes}
 	var confirm string
 	var happened *bool
 	act.preview, err = s.readFields(c, known, map[string]any{"confirm": &confirm, "reason": &act.Reason, "reference": &act.Reference,

@@ -137,7 +137,7 @@ func (s *Service) putArticle(c echo.Context) error {
 
 // postStockMove is POST /api/articles/{sku}/stock: goods were received, counted or lost.
 func (s *Service) postStockMove(c echo.Context) error {
-	var act till.StockAct
+	var act till.StockAction
 	if err := readRequest(c, &act); err != nil {
 		return err
 	}

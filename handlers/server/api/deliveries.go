@@ -110,15 +110,15 @@ func (s *Service) retryDelivery(c echo.Context) error {
 // retryDeliveries is POST /api/deliveries/retry {"ids":[…]}: over exactly these, each of which may be refused for
 // itself; with "preview":true or ?preview=1 it only tells what it would do.
 func (s *Service) retryDeliveries(c echo.Context) error {
-	return s.actOnDeliveries(c, acts.DeliveryAct{})
+	return s.actOnDeliveries(c, acts.DeliveryAction{})
 }
 
 // closeDeliveries is POST /api/deliveries/close, with the same body.
 func (s *Service) closeDeliveries(c echo.Context) error {
-	return s.actOnDeliveries(c, acts.DeliveryAct{Close: true})
+	return s.actOnDeliveries(c, acts.DeliveryAction{Close: true})
 }
 
-func (s *Service) actOnDeliveries(c echo.Context, kind acts.DeliveryAct) error {
+func (s *Service) actOnDeliveries(c echo.Context, kind acts.DeliveryAction) error {
 	act, preview, err := s.readDeliveryAct(c, "ids", "reason", "preview")
 	if err != nil {
 		return err
@@ -135,8 +135,8 @@ func (s *Service) actOnDeliveries(c echo.Context, kind acts.DeliveryAct) error {
 	return ok(c, r, actProblem(err))
 }
 
-func (s *Service) readDeliveryAct(c echo.Context, known ...string) (act acts.DeliveryAct, preview bool, err error) {
-	act = acts.DeliveryAct{Who: who(c), Sources: s.Inbox.Names()}
+func (s *Service) readDeliveryAct(c echo.Context, known ...string) (act acts.DeliveryAction, preview bool, err error) {
+	act = acts.DeliveryAction{Who: who(c), Sources: s.Inbox.Names()}
 	preview, err = s.readFields(c, known, map[string]any{"ids": &act.IDs, "reason": &act.Reason, "preview": new(bool)})
 	return act, preview, err
 }

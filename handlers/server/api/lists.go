@@ -180,7 +180,7 @@ func (s *Service) listTickets(c echo.Context) error {
 		return problem.BadRequest("aggregate_id and order_id are one filter: give one of them")
 	}
 	f := outbox.TicketFilter{Status: l.values.Get("status"), EffectType: l.values.Get("effect_type"), Key: l.values.Get("idempotency_key"),
-		OrderID: cmp.Or(l.values.Get("aggregate_id"), l.values.Get("order_id")), Brief: true}
+		AggregateID: cmp.Or(l.values.Get("aggregate_id"), l.values.Get("order_id")), Brief: true}
 	if f.Status != "" && !outbox.IsStatus(f.Status) {
 		return problem.BadRequest("status must be pending, processing, done, dead, review or discarded")
 	}

@@ -27,7 +27,7 @@ func (s *Service) getStatement(c echo.Context) error {
 
 // postMoneyAct is POST /api/orders/{id}/acts: 201 with a new act, and 200 with a repeated or previewed one.
 func (s *Service) postMoneyAct(c echo.Context) error {
-	a := acts.MoneyAct{MoneyAct: shop.MoneyAct{OrderID: pathID(c), Who: who(c)}}
+	a := acts.MoneyAction{MoneyAction: shop.MoneyAction{OrderID: pathID(c), Who: who(c)}}
 	preview, err := s.readFields(c,
 		[]string{"id", "do", "question", "return", "refund", "with", "amount", "way", "reference", "line_items", "reason", "shown", "preview"},
 		map[string]any{"id": &a.ID, "do": &a.Do, "question": &a.Question, "return": &a.Return, "refund": &a.Refund, "with": &a.With,

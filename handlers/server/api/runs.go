@@ -211,7 +211,7 @@ func (s *Service) writeRun(c echo.Context, id int64, adjust func(*runview.Run)) 
 
 // cancelRun is POST /api/runs/{id}/cancel.
 func (s *Service) cancelRun(c echo.Context) error {
-	act := runs.RunAct{Do: runs.RunCancel}
+	act := runs.RunAction{Do: runs.RunCancel}
 	into := map[string]any{"done_steps": &act.DoneSteps, "not_sent": &act.NotSent}
 	if _, err := s.readFields(c, slices.Sorted(maps.Keys(into)), into); err != nil {
 		return err
@@ -225,7 +225,7 @@ func (s *Service) actOnRun(do string) echo.HandlerFunc {
 		if _, err := s.readFields(c, nil, nil); err != nil {
 			return err
 		}
-		return s.carryOnRun(c, runs.RunAct{Do: do})
+		return s.carryOnRun(c, runs.RunAction{Do: do})
 	}
 }
 
@@ -257,17 +257,17 @@ func (s *Service) supplyResult(c echo.Context) error {
 	if !isComplete || len(fields) > 0 || c.QueryString() != "" {
 		return wrong
 	}
-	return s.carryOnRun(c, runs.RunAct{Do: runs.RunSupply, Step: asked.Step, Item: asked.Item, Result: string(asked.Result)})
+	return s.carryOnRun(c, runs.RunAction{Do: runs.RunSupply, Step: asked.Step, Item: asked.Item, Result: string(asked.Result)})
 }
 
 // carryOnRun acts on the run of the path, and responds with the run as it stands then, or with 409.
-func (s *Service) carryOnRun(c echo.Context, what runs.RunAct) error {
+func (s *Service) carryOnRun(c echo.Context, what runs.RunAction) error {
 	id, err := runID(c)
 	if err != nil {
 		return err
 	}
 	what.Who = who(c)
-	r, err := runview.Act{RunAct: what, IDs: []int64{id}, Limits: limitsOf(c)}.Carry(c.Request().Context(), s.DB)
+	r, err := runview.Action{RunAction: what, IDs: []int64{id}, Limits: limitsOf(c)}.Carry(c.Request().Context(), s.DB)
 	if err != nil {
 		return actProblem(asRefusal(c, err))
 	}
@@ -298,7 +298,7 @@ func filterFields(f *runview.Filter) map[string]any {
 // does not act on all.
 func (s *Service) actOnManyRuns(do string) echo.HandlerFunc {
 	return func(c echo.Context) error {
-		a := runview.Act{RunAct: runs.RunAct{Do: do, Who: who(c)}}
+		a := runview.Action{RunAction: runs.RunAction{Do: do, Who: who(c)}}
 		into := map[string]any{"restored": &a.Restored, "preview": new(bool), "previewed": &a.Previewed}
 		if do != runs.RunContinue {
 			maps.Copy(into, filterFields(&a.Filter))

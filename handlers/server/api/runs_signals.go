@@ -83,5 +83,5 @@ func (s *Service) signalRun(c echo.Context) error {
 	if asked.Signal == "" || len(fields) > 0 || c.QueryString() != "" {
 		return wrong
 	}
-	return s.carryOnRun(c, runs.RunAct{Do: runs.RunSignal, Signal: asked.Signal, Result: string(asked.Data)})
+	return s.carryOnRun(c, runs.RunAction{Do: runs.RunSignal, Signal: asked.Signal, Result: string(asked.Data)})
 }

@@ -45,7 +45,7 @@ func (s *Service) postTicket(c echo.Context) error {
 	var t ticketStory
 	var added, pruned bool
 	var decided string
-	err = s.DB.AcceptDraft(c.Request().Context(), []string{asked.Key, asked.OrderID}, func(tx *outbox.Tx) (err error) {
+	err = s.DB.AcceptOptimistic(c.Request().Context(), []string{asked.Key, asked.AggregateID}, func(tx *outbox.Tx) (err error) {
 		if decided, err = otherwiseDecided(tx, asked); err != nil || decided != "" {
 			return err
 		}
@@ -118,11 +118,11 @@ func (s *Service) refuseUnlessRepeat(c echo.Context, asked outbox.NewTicket, ref
 // answerPruned answers the repeat of a ticket that was pruned. Its payload can't be compared, but the ledger has the
 // aggregate and the effect of one that was done.
 func (s *Service) answerPruned(c echo.Context, asked outbox.NewTicket, t ticketStory) error {
-	differs := t.AggregateID != asked.OrderID || t.EffectType != cmp.Or(s.LedgerTypes[asked.EffectType], asked.EffectType)
+	differs := t.AggregateID != asked.AggregateID || t.EffectType != cmp.Or(s.LedgerTypes[asked.EffectType], asked.EffectType)
 	if t.Status == outbox.StatusDone && differs {
 		return keyTaken(c, asked, t.Ticket, "had")
 	}
-	t.AggregateID, t.EffectType = asked.OrderID, asked.EffectType
+	t.AggregateID, t.EffectType = asked.AggregateID, asked.EffectType
 	return ok(c, struct {
 		ticketStory
 		Pruned bool `json:"pruned"`
@@ -131,16 +131,16 @@ func (s *Service) answerPruned(c echo.Context, asked outbox.NewTicket, t ticketS
 
 // otherwiseDecided is the decision on a ticket's order if the ticket would contradict it, or "".
 func otherwiseDecided(tx *outbox.Tx, t outbox.NewTicket) (string, error) {
-	o, _, err := shop.In(tx).Order(t.OrderID)
+	o, _, err := shop.In(tx).Order(t.AggregateID)
 	against := map[string]string{outbox.LedgerRefund: outbox.TicketInventorySync, outbox.LedgerInventory: outbox.TicketIssueRefund}
 	if against[o.Decision] != t.EffectType {
 		return "", err
 	}
-	sale, atTill, tillErr := journal.In(tx).TillEntry(t.OrderID)
+	sale, atTill, tillErr := journal.In(tx).TillEntry(t.AggregateID)
 	if tillErr != nil {
 		return "", tillErr
 	}
-	if atTill && sale.OrderID == t.OrderID {
+	if atTill && sale.OrderID == t.AggregateID {
 		return "", shop.ErrAtTill
 	}
 	return o.Decision, err
@@ -176,7 +176,7 @@ func (s *Service) readTicket(c echo.Context) (t outbox.NewTicket, err error) {
 			fields["payload"] = string(raw.Payload)
 		}
 	}
-	for i, into := range []*string{&t.OrderID, &t.EffectType, &t.Key, &t.Payload} {
+	for i, into := range []*string{&t.AggregateID, &t.EffectType, &t.Key, &t.Payload} {
 		if *into, _ = fields[ticketFields[i]].(string); *into == "" {
 			return t, problem.BadRequest(fmt.Sprintf("%q must be a string that is not empty", ticketFields[i]))
 		}

@@ -130,7 +130,7 @@ func (s *Service) postDebtPayment(c echo.Context) error {
 
 // postCash is POST /api/till/drawer.
 func (s *Service) postCash(c echo.Context) error {
-	var a till.CashAct
+	var a till.CashAction
 	preview, err := readTillAct(c, &a, &a.Request)
 	if err != nil {
 		return err

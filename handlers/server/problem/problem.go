@@ -13,8 +13,8 @@ import (
 	"comanda/handlers/shop/order"
 	"comanda/handlers/shop/triage"
 	"comanda/handlers/text/strictjson"
+	"comanda/schema/health"
 	"comanda/schema/till"
-	"comanda/schema/trouble"
 	"comanda/store/db"
 	"comanda/store/outbox"
 	"comanda/store/shop"
@@ -194,18 +194,18 @@ func serverProblem(err error) *Problem {
 }
 
 // ServerFault is the trouble behind an error of PostgreSQL.
-func ServerFault(err error) trouble.Trouble {
+func ServerFault(err error) health.Problem {
 	switch {
 	case errors.Is(err, db.ErrFull):
-		return trouble.New(trouble.DatabaseFull, "")
+		return health.New(health.DatabaseFull, "")
 	case errors.Is(err, db.ErrUnknownOutcome):
-		return trouble.New(trouble.CommitUnconfirmed, "")
+		return health.New(health.CommitUnconfirmed, "")
 	case errors.Is(err, db.ErrAway):
-		return trouble.New(trouble.DatabaseUnreached, "")
+		return health.New(health.DatabaseUnreached, "")
 	case errors.Is(err, db.ErrBusy):
-		return trouble.New(trouble.DatabaseBusy, "")
+		return health.New(health.DatabaseBusy, "")
 	}
-	return trouble.New(trouble.DatabaseRefuses, "")
+	return health.New(health.DatabaseRefuses, "")
 }
 
 // diskReason is the reason behind a write that failed.

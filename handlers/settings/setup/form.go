@@ -234,7 +234,7 @@ func (f *Form) Refill(inputs url.Values) {
 
 // holdsSecret reports whether a value is an address with a password or a query, or one whose path is its secret.
 func holdsSecret(kind, key, value string) bool {
-	return strings.HasSuffix(key, "url") && (kind == Alert || (kind != Source && outbox.Veil(kind, value, value) != value) ||
+	return strings.HasSuffix(key, "url") && (kind == Alert || (kind != Source && outbox.Redact(kind, value, value) != value) ||
 		strings.ContainsAny(keyQuery.ReplaceAllString(value, ""), "?@#"))
 }
 

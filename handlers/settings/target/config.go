@@ -32,7 +32,7 @@ import (
 //
 // Ask, Refs, Send and Lookup see the ticket: its payload with key, effect_key, effect_type, order_id, at and refs, and
 // beside an amount and a currency amount_minor and amount_text. None of these replaces a member of an own effect's payload.
-// Answer and Found see {status, headers, body}, and give one of outbox.Words, or {is, receipt, says}.
+// Answer and Found see {status, headers, body}, and give one of outbox.Verdicts, or {is, receipt, says}.
 // All have $with, $key, $aggregate_id, $receipt, $asked, $also, $goods, $article, $payload, $undo and $ticket, where these are known.
 type Config struct {
 	Name   string `toml:"name"`   // tells several [[refund]] apart; the preset's name unless given

@@ -81,7 +81,7 @@ func (d *Dialect) run(formula string, input any, t ticket) (any, error) {
 	if t.EffectKey != "" {
 		isUndo = form.IsUndoKey(t.EffectKey)
 	}
-	return d.formulas[formula].Run(input, d.with, t.Key, receipt, t.asked, t.fields, t.also, t.goods, t.OrderID, t.article, t.payload, isUndo)
+	return d.formulas[formula].Run(input, d.with, t.Key, receipt, t.asked, t.fields, t.also, t.goods, t.AggregateID, t.article, t.payload, isUndo)
 }
 
 // Plain reports whether a letter is made without a request and without a formula, which may run for long.
@@ -105,7 +105,7 @@ func (d *Dialect) Cause(status int, body []byte) string { return d.causes.Of(sta
 func (d *Dialect) Claims(gateway string) bool { return max(0, d.route(gateway)) == d.index }
 
 // Question implements effects.Dialect.
-func (d *Dialect) Question(o outbox.Outgoing) (none outbox.Letter, err error) {
+func (d *Dialect) Question(o outbox.Outgoing) (none outbox.Request, err error) {
 	refs, byHand := o.Refs(), "see to it by hand"
 	if outbox.TargetOf(o.LedgerType) == outbox.LedgerRefund {
 		byHand = "give it back by hand"
@@ -135,7 +135,7 @@ func (d *Dialect) Question(o outbox.Outgoing) (none outbox.Letter, err error) {
 }
 
 // Also implements effects.TwiceAskingDialect.
-func (d *Dialect) Also(o outbox.Outgoing) (none outbox.Letter, _ error) {
+func (d *Dialect) Also(o outbox.Outgoing) (none outbox.Request, _ error) {
 	if d.At.Also == "" {
 		return none, nil
 	}
@@ -151,7 +151,7 @@ func (d *Dialect) Also(o outbox.Outgoing) (none outbox.Letter, _ error) {
 }
 
 // ArticleQuestion implements effects.ArticleAskingDialect.
-func (d *Dialect) ArticleQuestion(o outbox.Outgoing, asked []byte) (none outbox.Letter, _ error) {
+func (d *Dialect) ArticleQuestion(o outbox.Outgoing, asked []byte) (none outbox.Request, _ error) {
 	if d.At.Article == "" {
 		return none, nil
 	}
@@ -177,27 +177,27 @@ func unsent(err error) error {
 }
 
 // Lookup implements effects.Dialect.
-func (d *Dialect) Lookup(o outbox.Outgoing) (outbox.Letter, error) {
+func (d *Dialect) Lookup(o outbox.Outgoing) (outbox.Request, error) {
 	d, err := d.routed(o)
 	if err != nil {
-		return outbox.Letter{}, err
+		return outbox.Request{}, err
 	}
 	if d.At.Follow != "" && (o.Receipt != "" || d.At.Lookup == "") {
 		return d.readOnly(d.At.Follow, "", o)
 	}
 	if o.LedgerType == outbox.LedgerPartRefund && !d.looksUpByKey() {
-		return outbox.Letter{}, errors.New("the lookup goes by neither key nor reference, so it can't tell one refund of an order from another")
+		return outbox.Request{}, errors.New("the lookup goes by neither key nor reference, so it can't tell one refund of an order from another")
 	}
 	return d.readOnly(d.At.Lookup, "lookup", o)
 }
 
 // Trial implements effects.Dialect.
-func (d *Dialect) Trial() (outbox.Letter, error) {
+func (d *Dialect) Trial() (outbox.Request, error) {
 	return d.readOnly(d.At.Test, "test", outbox.Outgoing{Work: outbox.Work{Payload: "{}"}})
 }
 
 // readOnly is a GET of an address, or a POST of the formula's result if the table has that formula.
-func (d *Dialect) readOnly(address, formula string, o outbox.Outgoing) (l outbox.Letter, err error) {
+func (d *Dialect) readOnly(address, formula string, o outbox.Outgoing) (l outbox.Request, err error) {
 	if address == "" {
 		return l, nil
 	}
@@ -211,7 +211,7 @@ func (d *Dialect) readOnly(address, formula string, o outbox.Outgoing) (l outbox
 	return d.request(address, formula, t)
 }
 
-func (d *Dialect) request(address, formula string, t ticket) (l outbox.Letter, err error) {
+func (d *Dialect) request(address, formula string, t ticket) (l outbox.Request, err error) {
 	l.Method, l.Header = http.MethodGet, d.headers()
 	if d.formulas[formula] != nil {
 		body, err := d.run(formula, t.fields, t)
@@ -236,12 +236,12 @@ func (d *Dialect) headers() map[string]string {
 }
 
 // Letter implements effects.Dialect.
-func (d *Dialect) Letter(o outbox.Outgoing, asked []byte) (outbox.Letter, error) {
+func (d *Dialect) Letter(o outbox.Outgoing, asked []byte) (outbox.Request, error) {
 	return d.LetterAfter(o, asked, nil)
 }
 
 // LetterAfter implements effects.TwiceAskingDialect.
-func (d *Dialect) LetterAfter(o outbox.Outgoing, asked, also []byte) (l outbox.Letter, err error) {
+func (d *Dialect) LetterAfter(o outbox.Outgoing, asked, also []byte) (l outbox.Request, err error) {
 	defer func() { err = unsent(err) }()
 	if d, err = d.routed(o); err != nil {
 		return l, err
@@ -259,7 +259,7 @@ func (d *Dialect) LetterAfter(o outbox.Outgoing, asked, also []byte) (l outbox.L
 	if err != nil {
 		return l, err
 	}
-	l = outbox.Letter{Method: strings.ToUpper(d.Config.Method), Header: d.headers(), Mapped: d.Config.Send != "", Own: placeholder.MatchString(d.At.Send)}
+	l = outbox.Request{Method: strings.ToUpper(d.Config.Method), Header: d.headers(), Mapped: d.Config.Send != "", Own: placeholder.MatchString(d.At.Send)}
 	l.PayloadHeader, err = d.PayloadHeaders(o)
 	if err != nil {
 		return l, err
@@ -349,16 +349,16 @@ func (d *Dialect) body(t ticket) (any, error) {
 }
 
 // Answer implements effects.Dialect.
-func (d *Dialect) Answer(key string, status int, h http.Header, body []byte) (outbox.Word, error) {
+func (d *Dialect) Answer(key string, status int, h http.Header, body []byte) (outbox.Verdict, error) {
 	return d.word("answer", ticket{Outgoing: outbox.Outgoing{Key: key}}, status, h, body)
 }
 
 // Found implements effects.Dialect. A table with answer alone follows a pending effect by that.
-func (d *Dialect) Found(o outbox.Outgoing, status int, h http.Header, body []byte) (outbox.Word, error) {
+func (d *Dialect) Found(o outbox.Outgoing, status int, h http.Header, body []byte) (outbox.Verdict, error) {
 	t, err := d.ticket(o)
 	switch {
 	case err != nil:
-		return outbox.Word{}, err
+		return outbox.Verdict{}, err
 	case d.Config.Found == "" && status < 300 && o.Receipt != "":
 		return d.word("answer", t, status, h, body)
 	}
@@ -371,7 +371,7 @@ func (d *Dialect) HasAnswer() bool { return d.Config.Answer != "" }
 // asUsual is the word by which a table leaves an answer to comanda's own reading.
 const asUsual = "as usual"
 
-func (d *Dialect) word(formula string, t ticket, status int, h http.Header, body []byte) (w outbox.Word, err error) {
+func (d *Dialect) word(formula string, t ticket, status int, h http.Header, body []byte) (w outbox.Verdict, err error) {
 	if d.formulas[formula] == nil {
 		return w, nil
 	}
@@ -381,14 +381,14 @@ func (d *Dialect) word(formula string, t ticket, status int, h http.Header, body
 	}
 	result, err := d.run(formula, answer, t)
 	fields, _ := result.(map[string]any)
-	w = outbox.Word{Is: cmp.Or(text(result), text(fields["is"])), Receipt: text(fields["receipt"]), Says: text(fields["says"]), Next: text(fields["next"])}
+	w = outbox.Verdict{Is: cmp.Or(text(result), text(fields["is"])), Receipt: text(fields["receipt"]), Says: text(fields["says"]), Next: text(fields["next"])}
 	w.At = mapping.Millis(fields["at"])
 	if w.Is == asUsual {
 		w.Is = ""
 		return w, nil
 	}
-	if err == nil && !slices.Contains(outbox.Words, w.Is) {
-		err = fmt.Errorf(`%s gave %.40q: give { is: … } with one of %s, %s`, formula, w.Is, strings.Join(outbox.Words, ", "), asUsual)
+	if err == nil && !slices.Contains(outbox.Verdicts, w.Is) {
+		err = fmt.Errorf(`%s gave %.40q: give { is: … } with one of %s, %s`, formula, w.Is, strings.Join(outbox.Verdicts, ", "), asUsual)
 	}
 	return w, err
 }

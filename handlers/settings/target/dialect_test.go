@@ -40,7 +40,7 @@ func TestLettersAndTheirFaults(t *testing.T) {
 			t.Fatal(err)
 		}
 		payload := strings.TrimSuffix(`{"amount":5,"currency":"MXN",`+c.payload, ",") + "}"
-		l, err := d.Letter(outbox.Outgoing{Work: outbox.Work{OrderID: "A&B", Payload: payload}, Key: "k", LedgerType: "refund", SaleRefs: `{"payment":"of-sale"}`}, nil)
+		l, err := d.Letter(outbox.Outgoing{Work: outbox.Work{AggregateID: "A&B", Payload: payload}, Key: "k", LedgerType: "refund", SaleRefs: `{"payment":"of-sale"}`}, nil)
 		if got := strings.TrimPrefix(l.URL, "http://127.0.0.1") + " " + string(l.Body); (err == nil && got != c.want) || (err != nil && !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%s%s of %s: %q, %v; want %q", c.Path, c.Send, payload, got, err, c.want)
 		}
@@ -83,7 +83,7 @@ func BenchmarkStripeTicket(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
-	o := outbox.Outgoing{Work: outbox.Work{OrderID: "1", Payload: `{"amount":21.54,"currency":"MXN","refs":{"payment":"pi_1","gateway":"stripe"}}`}, Key: "k"}
+	o := outbox.Outgoing{Work: outbox.Work{AggregateID: "1", Payload: `{"amount":21.54,"currency":"MXN","refs":{"payment":"pi_1","gateway":"stripe"}}`}, Key: "k"}
 	answer := []byte(`{"id":"re_1","object":"refund","amount":2154,"balance_transaction":"txn_1","charge":"ch_1","created":1798160000,"currency":"mxn",
 		"destination_details":{"card":{"reference_status":"pending","type":"refund"},"type":"card"},"metadata":{"comanda":"k"},"payment_intent":"pi_1","reason":null,"status":"succeeded"}`)
 	for b.Loop() {

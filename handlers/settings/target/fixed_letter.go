@@ -20,8 +20,8 @@ func (d *Dialect) readsNothingOf(payload string) bool {
 }
 
 // fixedLetter is LetterAfter for such a payload.
-func (d *Dialect) fixedLetter(payload string) outbox.Letter {
-	l := outbox.Letter{Method: strings.ToUpper(d.Config.Method), URL: d.version.Address(d.At.Send), Header: d.headers()}
+func (d *Dialect) fixedLetter(payload string) outbox.Request {
+	l := outbox.Request{Method: strings.ToUpper(d.Config.Method), URL: d.version.Address(d.At.Send), Header: d.headers()}
 	if d.Config.Verbatim {
 		l.Body = []byte(payload)
 		l.Mapped = true

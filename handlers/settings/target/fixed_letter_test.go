@@ -16,8 +16,8 @@ func TestFixedLetterEqualsTheGeneralOne(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			letterOf := func(payload string) (outbox.Letter, error) {
-				return d.Letter(outbox.Outgoing{Work: outbox.Work{OrderID: "7", Payload: payload}, LedgerType: "mail"}, nil)
+			letterOf := func(payload string) (outbox.Request, error) {
+				return d.Letter(outbox.Outgoing{Work: outbox.Work{AggregateID: "7", Payload: payload}, LedgerType: "mail"}, nil)
 			}
 			for _, payload := range []string{`{"a":1}`, `{"a":`, `[1]`, "{\"a\":\"\xff\"}"} {
 				got, gotErr := letterOf(payload)

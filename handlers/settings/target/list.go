@@ -18,7 +18,7 @@ func (d *Dialect) Lists() (can, keyless bool) {
 }
 
 // List implements effects.ListingDialect.
-func (d *Dialect) List(o outbox.Outgoing, next string) (l outbox.Letter, err error) {
+func (d *Dialect) List(o outbox.Outgoing, next string) (l outbox.Request, err error) {
 	if d, err = d.routed(o); err != nil {
 		return l, err
 	}
@@ -26,7 +26,7 @@ func (d *Dialect) List(o outbox.Outgoing, next string) (l outbox.Letter, err err
 }
 
 // LookupPage implements effects.PagingDialect.
-func (d *Dialect) LookupPage(o outbox.Outgoing, next string) (l outbox.Letter, err error) {
+func (d *Dialect) LookupPage(o outbox.Outgoing, next string) (l outbox.Request, err error) {
 	if d, err = d.routed(o); err != nil {
 		return l, err
 	}
@@ -35,7 +35,7 @@ func (d *Dialect) LookupPage(o outbox.Outgoing, next string) (l outbox.Letter, e
 
 // page is the request for one page. A POST gets next in its body. For a GET it is an address below the target's base, or
 // more of the first page's query, so that no answer can lead the token to another host.
-func (d *Dialect) page(address, formula string, o outbox.Outgoing, next string) (l outbox.Letter, err error) {
+func (d *Dialect) page(address, formula string, o outbox.Outgoing, next string) (l outbox.Request, err error) {
 	t, err := d.ticket(o)
 	if err == nil && d.At.Ask == "" {
 		err = d.addAsked(&t, nil)
@@ -89,7 +89,7 @@ func (d *Dialect) Listed(o outbox.Outgoing, page, status int, h http.Header, bod
 	fields, _ := result.(map[string]any)
 	p.Leads = fields["refunds"] == nil
 	p.Rows, p.Next, err = mapping.RefundPage(result, d.Config.MinorUnits, strings.ToUpper(text(t.fields["currency"])))
-	original := d.copiesNothing(o.OrderID)
+	original := d.copiesNothing(o.AggregateID)
 	for _, row := range p.Rows {
 		m := &row.Movements[0]
 		m.Keyless = m.Keyless || d.Config.Keyless

@@ -38,7 +38,7 @@ func TestRequestsOfAnOwnEffect(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		ticket := outbox.Outgoing{Work: outbox.Work{OrderID: "17", Payload: c.payload}, LedgerType: "call", SaleRefs: `{"payment":"of-sale"}`}
+		ticket := outbox.Outgoing{Work: outbox.Work{AggregateID: "17", Payload: c.payload}, LedgerType: "call", SaleRefs: `{"payment":"of-sale"}`}
 		if strings.Contains(c.payload, "private") {
 			ticket.Private = c.payload
 		}

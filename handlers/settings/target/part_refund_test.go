@@ -17,7 +17,7 @@ func TestTableForWholeRefundsCarriesNoPart(t *testing.T) {
 		t.Fatal(err)
 	}
 	for kind, fits := range map[string]bool{outbox.LedgerRefund: true, outbox.LedgerPartRefund: false} {
-		o := outbox.Outgoing{Work: outbox.Work{OrderID: "O", Payload: shop.RefundPayload("5.00", "MXN")}, Key: "k", LedgerType: kind}
+		o := outbox.Outgoing{Work: outbox.Work{AggregateID: "O", Payload: shop.RefundPayload("5.00", "MXN")}, Key: "k", LedgerType: kind}
 		if _, err := d.Letter(o, nil); (err == nil) != fits {
 			t.Errorf("the letter of a %s: %v", kind, err)
 		}
@@ -29,7 +29,7 @@ func TestTableForWholeRefundsCarriesNoPart(t *testing.T) {
 
 func TestPresetsCarryAPart(t *testing.T) {
 	const asked = `{"currency":"MXN","data":{"order":{"transactions":[{"id":"t","gateway":"g","kind":"SALE","status":"SUCCESS"}]}}}`
-	o := outbox.Outgoing{Work: outbox.Work{OrderID: "O", Payload: shop.RefundPayload("0.75", "MXN")}, Key: "k", LedgerType: outbox.LedgerPartRefund, SaleRefs: `{"payment":"p","order":"1"}`}
+	o := outbox.Outgoing{Work: outbox.Work{AggregateID: "O", Payload: shop.RefundPayload("0.75", "MXN")}, Key: "k", LedgerType: outbox.LedgerPartRefund, SaleRefs: `{"payment":"p","order":"1"}`}
 	for _, name := range Presets("refund") {
 		text, err := PresetText("refund", name)
 		c := Config{With: map[string]string{"merchant": "m"}}

@@ -83,7 +83,7 @@ func (d *Dialect) PayloadHeaders(o outbox.Outgoing) (map[string]string, error) {
 	headers := map[string]string{}
 	size := 0
 	for _, name := range slices.Sorted(maps.Keys(d.headerFormulas)) {
-		result, err := d.headerFormulas[name].Run(payload, o.Key, o.OrderID)
+		result, err := d.headerFormulas[name].Run(payload, o.Key, o.AggregateID)
 		if err != nil {
 			return nil, err
 		}

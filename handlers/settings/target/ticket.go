@@ -57,7 +57,7 @@ func (d *Dialect) ticket(o outbox.Outgoing) (ticket, error) {
 	if o.Article != "" {
 		t.article, _ = mapping.Decode([]byte(o.Article))
 	}
-	fields["key"], fields["effect_key"], fields["effect_type"], fields["order_id"] = o.Key, o.EffectKey, o.LedgerType, o.OrderID
+	fields["key"], fields["effect_key"], fields["effect_type"], fields["order_id"] = o.Key, o.EffectKey, o.LedgerType, o.AggregateID
 	fields["at"], fields["refs"] = t.at(), object(t.refs)
 	if err := d.addAmounts(fields); err != nil && d.Config.Send != "" && outbox.TargetOf(o.LedgerType) == outbox.LedgerRefund {
 		return t, err // a refund without an amount is a refund of everything at most gateways
@@ -125,7 +125,7 @@ func (d *Dialect) addAsked(t *ticket, asked []byte) (err error) {
 // values are those of a ticket's placeholders.
 func (t ticket) values() placeholderValues {
 	all := maps.Clone(t.refs)
-	maps.Copy(all, map[string]string{"receipt": t.Receipt, "key": t.Key, "effect_key": t.EffectKey, "order_id": t.OrderID, "at": t.at(), "sku": text(t.fields["sku"])})
+	maps.Copy(all, map[string]string{"receipt": t.Receipt, "key": t.Key, "effect_key": t.EffectKey, "order_id": t.AggregateID, "at": t.at(), "sku": text(t.fields["sku"])})
 	maps.Copy(all, t.otherNames())
 	values := placeholderValues{named: all}
 	if !outbox.IsOwnEffect(t.LedgerType) {

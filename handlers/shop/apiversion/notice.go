@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"comanda/handlers/shop/order"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 )
 
 // Heard is given a request and the headers of its answer.
@@ -27,9 +27,9 @@ const (
 
 // clauses has the trouble of each kind, and the name of its one argument.
 var clauses = map[string]struct {
-	code     trouble.Code
+	code     health.Code
 	argument string
-}{replaced: {trouble.APIReplaced, "Served"}, sunset: {trouble.APISunset, "Day"}, deprecated: {trouble.APIDeprecated, "Why"}}
+}{replaced: {health.APIReplaced, "Served"}, sunset: {health.APISunset, "Day"}, deprecated: {health.APIDeprecated, "Why"}}
 
 // Notice is what a vendor has said about a version, as it is stored. Package noticelog stores it, so that the packages which
 // only read settings link no database.
@@ -42,25 +42,25 @@ type Notice struct {
 	At       time.Time // set when it is read back
 }
 
-func (n Notice) clause() trouble.Trouble {
+func (n Notice) clause() health.Problem {
 	if n.Named == "" {
-		return trouble.Quote(trouble.Notice, "", n.Sentence)
+		return health.Quote(health.Notice, "", n.Sentence)
 	}
-	return trouble.New(clauses[n.Kind].code, "", clauses[n.Kind].argument, n.Named)
+	return health.New(clauses[n.Kind].code, "", clauses[n.Kind].argument, n.Named)
 }
 
 // notices reads an answer's headers: Shopify's own, Sunset (RFC 8594) and Deprecation (RFC 9745). It gives a clause for
 // each kind.
-func notices(req *http.Request, h http.Header) map[string]trouble.Trouble {
-	all := map[string]trouble.Trouble{}
+func notices(req *http.Request, h http.Header) map[string]health.Problem {
+	all := map[string]health.Problem{}
 	if served := h.Get("X-Shopify-API-Version"); served != "" && strings.Contains(req.URL.Path, "/api/") && !strings.Contains(req.URL.Path, "/"+served+"/") {
-		all[replaced] = trouble.New(trouble.APIReplaced, "", "Served", order.Name(served))
+		all[replaced] = health.New(health.APIReplaced, "", "Served", order.Name(served))
 	}
 	if when := h.Get("Sunset"); when != "" {
-		all[sunset] = trouble.New(trouble.APISunset, "", "Day", day(when))
+		all[sunset] = health.New(health.APISunset, "", "Day", day(when))
 	}
 	if why := cmp.Or(h.Get("X-Shopify-API-Deprecated-Reason"), h.Get("Deprecation")); why != "" && why != "false" {
-		all[deprecated] = trouble.New(trouble.APIDeprecated, "", "Why", day(why))
+		all[deprecated] = health.New(health.APIDeprecated, "", "Why", day(why))
 	}
 	return all
 }
@@ -98,7 +98,7 @@ type watched struct {
 }
 
 type note struct {
-	says trouble.Trouble
+	says health.Problem
 	at   time.Time
 }
 
@@ -127,7 +127,7 @@ func (v Version) isLeftBehind(req *http.Request) bool {
 	return v.Address(req.URL.Path) != req.URL.Path
 }
 
-func (w *Watch) isNew(one watched, kind string, says trouble.Trouble) bool {
+func (w *Watch) isNew(one watched, kind string, says health.Problem) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if last, had := one.notes[kind]; had && w.Now().Sub(last.at).Abs() < noteEvery {
@@ -137,7 +137,7 @@ func (w *Watch) isNew(one watched, kind string, says trouble.Trouble) bool {
 	return true
 }
 
-func (w *Watch) keep(ctx context.Context, v Version, kind string, notice trouble.Trouble) {
+func (w *Watch) keep(ctx context.Context, v Version, kind string, notice health.Problem) {
 	says := notice.String()
 	named := fmt.Sprint(notice.Args[clauses[kind].argument])
 	w.Log.Warn("a vendor gives notice about its API", "of", v.Of, "version", v.Name(), "says", says)
@@ -147,19 +147,19 @@ func (w *Watch) keep(ctx context.Context, v Version, kind string, notice trouble
 	}
 }
 
-// TroubleList has the versions that end or have ended. A mere deprecation is left to the doctor.
-func (w *Watch) TroubleList() (all trouble.List) {
+// Problems has the versions that end or have ended. A mere deprecation is left to the doctor.
+func (w *Watch) Problems() (all health.List) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, one := range w.watched {
-		var heard trouble.List
+		var heard health.List
 		for _, kind := range []string{replaced, sunset} {
 			if n, had := one.notes[kind]; had && w.Now().Sub(n.at) < noteLasts {
 				heard = append(heard, n.says)
 			}
 		}
 		if advice := one.advice(w.Now(), heard); len(advice) > 0 {
-			all = append(all, trouble.New(trouble.APIVersion, one.Of, "Version", one.Name(), "Advice", advice))
+			all = append(all, health.New(health.APIVersion, one.Of, "Version", one.Name(), "Advice", advice))
 		}
 	}
 	return all

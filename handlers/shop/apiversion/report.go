@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 )
 
 // warnBefore is a quarter, in which Shopify releases one more version.
@@ -29,7 +29,7 @@ func (r Report) Summary() string {
 
 // Sentence is the warning with its subject.
 func (r Report) Sentence() string {
-	return trouble.New(trouble.APIVersion, r.Of, "Version", r.Version, "Advice", r.Warning).String()
+	return health.New(health.APIVersion, r.Of, "Version", r.Version, "Advice", r.Warning).String()
 }
 
 // ReadNotices returns the stored notices of one kind about a source or a target, oldest first.
@@ -38,7 +38,7 @@ type ReadNotices func(of, kind string) ([]Notice, error)
 // Reports judges the versions that have a name, an end or a notice. If read is nil, it goes by the settings alone.
 func Reports(read ReadNotices, versions []Version, now time.Time) (all []Report, err error) {
 	for _, v := range versions {
-		var heard trouble.List
+		var heard health.List
 		if read != nil {
 			if heard, err = v.heard(read, now); err != nil {
 				return nil, err
@@ -52,7 +52,7 @@ func Reports(read ReadNotices, versions []Version, now time.Time) (all []Report,
 }
 
 // heard is the newest notice of each kind that still counts.
-func (v Version) heard(read ReadNotices, now time.Time) (all trouble.List, err error) {
+func (v Version) heard(read ReadNotices, now time.Time) (all health.List, err error) {
 	for _, kind := range []string{replaced, sunset, deprecated} {
 		stored, err := read(v.Of, kind)
 		if err != nil {
@@ -70,7 +70,7 @@ func (v Version) heard(read ReadNotices, now time.Time) (all trouble.List, err e
 	return all, nil
 }
 
-func (v Version) judge(now time.Time, heard trouble.List) Report {
+func (v Version) judge(now time.Time, heard health.List) Report {
 	r := Report{Of: v.Of, Version: v.Name(), Warning: v.advice(now, heard).String()}
 	if end, known := v.knownEnd(); known {
 		r.Ends = end.Format(time.DateOnly)
@@ -87,22 +87,22 @@ func (v Version) knownEnd() (time.Time, bool) {
 }
 
 // advice is one clause that says why a person should act, and how. It is empty without a reason.
-func (v Version) advice(now time.Time, heard trouble.List) trouble.List {
+func (v Version) advice(now time.Time, heard health.List) health.List {
 	reasons := heard
 	if end, known := v.knownEnd(); known {
 		day := end.Format(time.DateOnly)
 		switch {
 		case !now.Before(end):
-			reasons = append(reasons, trouble.New(trouble.APIEnded, "", "Day", day))
+			reasons = append(reasons, health.New(health.APIEnded, "", "Day", day))
 		case end.Sub(now) <= warnBefore:
-			reasons = append(reasons, trouble.New(trouble.APIEnds, "", "Day", day))
+			reasons = append(reasons, health.New(health.APIEnds, "", "Day", day))
 		}
 	}
 	switch {
 	case len(reasons) == 0:
 		return nil
 	case v.WrittenFor == "":
-		return trouble.List{trouble.New(trouble.APIAskVendor, "", "Reasons", reasons)}
+		return health.List{health.New(health.APIAskVendor, "", "Reasons", reasons)}
 	}
-	return trouble.List{trouble.New(trouble.APIUpgrade, "", "Reasons", reasons)}
+	return health.List{health.New(health.APIUpgrade, "", "Reasons", reasons)}
 }

@@ -215,7 +215,7 @@ func (p Plan) write(tx *outbox.Tx, who string) (Plan, error) {
 	if err := shop.In(tx).SetCredits(changes, who); err != nil {
 		return p, err
 	}
-	return p, tx.LogAct(outbox.OperatorAct{Who: who, Action: "credit import", Detail: fmt.Sprintf("%d changed, %d unchanged", len(p.Changes), p.Unchanged),
+	return p, tx.LogAct(outbox.OperatorAction{Who: who, Action: "credit import", Detail: fmt.Sprintf("%d changed, %d unchanged", len(p.Changes), p.Unchanged),
 		Args: outbox.Says("limits", "changed", fmt.Sprint(len(p.Changes)), "unchanged", fmt.Sprint(p.Unchanged))})
 }
 

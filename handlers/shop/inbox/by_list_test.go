@@ -179,7 +179,7 @@ func TestFailingListIsReported(t *testing.T) {
 		r.wantsTrouble("")
 		pass(2 * time.Minute)
 		r.wantsTrouble("list of source shop fails")
-		if checks, err := r.db.Doctor.Doctor(t.Context()); err != nil || !strings.Contains(fmt.Sprint(checks), "warning no route orders of the source shop do not arrive") {
+		if checks, err := r.db.Doctor.Checks(t.Context()); err != nil || !strings.Contains(fmt.Sprint(checks), "warning no route orders of the source shop do not arrive") {
 			t.Errorf("the doctor says %v, %v", checks, err)
 		}
 		run(t, r.another(l.source(t, byList)))

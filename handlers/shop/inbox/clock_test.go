@@ -290,7 +290,7 @@ func TestClocksThatAreFarApartAreATrouble(t *testing.T) {
 	} {
 		w.source.API = &proxiedList{off: c.off}
 		w.pull(w.source)
-		got, _, _ := strings.Cut(strings.Join(w.inbox.TroubleList().Sentences(), "; "), ",")
+		got, _, _ := strings.Cut(strings.Join(w.inbox.Problems().Sentences(), "; "), ",")
 		if got != c.want {
 			t.Errorf("with a header that is %v off, the trouble is %q, want %q", c.off, got, c.want)
 		}

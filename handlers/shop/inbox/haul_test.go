@@ -105,7 +105,7 @@ func TestDeniedDisputesLeaveATrace(t *testing.T) {
 		r.pull(s)
 		r.pull(s) // a quick one, which does not ask for disputes
 		r.wantsTrouble("")
-		checks, err := r.db.Doctor.Doctor(t.Context())
+		checks, err := r.db.Doctor.Checks(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -13,7 +13,7 @@ import (
 
 	"comanda/handlers/shop/triage"
 	"comanda/schema/book"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 )
@@ -30,7 +30,7 @@ type Inbox struct {
 	bells    map[string]chan struct{} // of the lanes, by source
 
 	refundsAll bool // real refunds follow from the local credit book alone, which nothing else limits
-	found      atomic.Pointer[trouble.List]
+	found      atomic.Pointer[health.List]
 	finding    sync.Mutex // so that an older check does not replace a newer one
 	large      sync.Mutex // held while a large body is mapped
 	deaths     *deathWatch
@@ -95,7 +95,7 @@ func (b *Inbox) Keep(ctx context.Context, s *Source, h http.Header, body []byte)
 	if s.AddsTickets() {
 		return b.keepWithTickets(ctx, s, d)
 	}
-	err = b.director.DB.AcceptDraft(ctx, []string{string(d.Digest)}, func(tx *outbox.Tx) (err error) {
+	err = b.director.DB.AcceptOptimistic(ctx, []string{string(d.Digest)}, func(tx *outbox.Tx) (err error) {
 		fresh, err = shop.In(tx).KeepDelivery(d)
 		return err
 	})

@@ -117,7 +117,7 @@ func (l *lane) pass(ctx context.Context) (more bool, err error) {
 
 // yieldInBacklog pauses after the mapping of a full page, if an order or a message was accepted since that began.
 func (l *lane) yieldInBacklog(ctx context.Context, page []shop.Delivery, began time.Time) {
-	if len(page) == passPage && l.director.DB.DraftAcceptedSince(began) {
+	if len(page) == passPage && l.director.DB.OptimisticAcceptSince(began) {
 		_ = wake.Sleep(ctx, yieldFor) // the pass's next transaction fails with ctx
 	}
 }

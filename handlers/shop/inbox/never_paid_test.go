@@ -18,7 +18,7 @@ import (
 func (w *wooShop) cancelHere() {
 	w.t.Helper()
 	w.update(func(tx *outbox.Tx) error {
-		_, err := shop.In(tx).DoMoney(shop.MoneyAct{OrderID: "shop/1", ID: "c1", Do: book.ActCancel, Who: "ana"})
+		_, err := shop.In(tx).DoMoney(shop.MoneyAction{OrderID: "shop/1", ID: "c1", Do: book.ActCancel, Who: "ana"})
 		return err
 	})
 }

@@ -54,7 +54,7 @@ func TestPartsAndTheShopsRefunds(t *testing.T) {
 		r.update(func(tx *outbox.Tx) error {
 			back, err := shop.In(tx).GivenBackOf("shop/1")
 			got := fmt.Sprintf("left %s, %d stopped", back.Left, stopped)
-			if _, refused := shop.Operator(tx).MayAct(unsent.Part.TicketID, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}); stopped > 0 && refused != nil {
+			if _, refused := shop.Operator(tx).MayAct(unsent.Part.TicketID, operator.TicketAction{Do: outbox.ActRetry, SendAgain: true}); stopped > 0 && refused != nil {
 				got += ", no retry"
 			}
 			if got != c.want {
@@ -127,7 +127,7 @@ func TestMoneyInDoubtNeedsAPerson(t *testing.T) {
 		})
 		held := r.holdsNewest()
 		r.update(func(tx *outbox.Tx) error {
-			_, err := shop.Operator(tx).Act(3, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true})
+			_, err := shop.Operator(tx).Act(3, operator.TicketAction{Do: outbox.ActRetry, SendAgain: true})
 			return err
 		})
 		if still := r.holdsNewest(); held != c.held || still {

@@ -163,7 +163,7 @@ func (b *Inbox) settleFirst(ctx context.Context, readings []reading) (paid []rea
 
 // settleOne commits the new state of a delivery that is no order.
 func (b *Inbox) settleOne(ctx context.Context, r reading) error {
-	err := b.director.DB.UpdateDraft(ctx, []string{r.result.OrderID}, r.settle)
+	err := b.director.DB.UpdateOptimistic(ctx, []string{r.result.OrderID}, r.settle)
 	if err != nil {
 		return b.orAside(ctx, r, err)
 	}

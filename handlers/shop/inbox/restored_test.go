@@ -35,7 +35,7 @@ func TestFirstWholeListAfterARestoreEndsTheGap(t *testing.T) {
 
 	for id, want := range map[string]int64{"shop/1": 1, "shop/2": 1, "shop/3": 0, "shop/4": 0} {
 		ticket := r.count(`SELECT id FROM outbox WHERE aggregate_id = '` + id + `'`)
-		r.update(func(tx *outbox.Tx) error { return tx.MindGap(ticket, true) })
+		r.update(func(tx *outbox.Tx) error { return tx.PresumeSent(ticket, true) })
 		got := r.count(fmt.Sprint(`SELECT count(*) FROM attempts WHERE ticket_id = `, ticket))
 		if got != want {
 			t.Errorf("%s has %d presumed sends, want %d", id, got, want)

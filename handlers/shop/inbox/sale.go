@@ -79,7 +79,7 @@ func (b *Inbox) decideOne(ctx context.Context, r reading) error {
 		return nil
 	}
 	for {
-		err = b.director.DB.AcceptDraft(ctx, nil, decide)
+		err = b.director.DB.AcceptOptimistic(ctx, nil, decide)
 		if err != nil {
 			break
 		}

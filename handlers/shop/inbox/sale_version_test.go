@@ -444,7 +444,7 @@ func TestOthersHearOfTwoRefundsOnlyOnceTheyAreTwo(t *testing.T) {
 		t.Errorf("while it is open: %s", got)
 	}
 	w.update(func(tx *outbox.Tx) error {
-		_, err := shop.In(tx).DoMoney(shop.MoneyAct{OrderID: "shop/1", ID: "a", Do: book.ActNo, Question: s.Questions[0].ID, Who: "ana"})
+		_, err := shop.In(tx).DoMoney(shop.MoneyAction{OrderID: "shop/1", ID: "a", Do: book.ActNo, Question: s.Questions[0].ID, Who: "ana"})
 		return err
 	})
 	if got := told(w.statement()); got != "200.00 back, 0 to sendrefunded" {

@@ -16,8 +16,8 @@ import (
 	"comanda/handlers/shop/source"
 	"comanda/handlers/shop/triage"
 	"comanda/handlers/shop/vendor"
+	"comanda/schema/health"
 	"comanda/schema/translate"
-	"comanda/schema/trouble"
 )
 
 // Source is a shop's own system. Its deliveries are kept as they come, and read and decided after the answer. A source with
@@ -102,26 +102,26 @@ type apiKey interface {
 	Watch(ctx context.Context, log *slog.Logger)
 }
 
-// TroubleList says why a changed secret file of the source is not in force: the webhook's, or else the key's.
-func (s *Source) TroubleList() trouble.List {
+// Problems says why a changed secret file of the source is not in force: the webhook's, or else the key's.
+func (s *Source) Problems() health.List {
 	if s.Signed != nil {
-		if stale := s.Signed.TroubleList(); len(stale) > 0 {
+		if stale := s.Signed.Problems(); len(stale) > 0 {
 			return stale
 		}
 	}
-	if key, has := s.API.(interface{ TroubleList() trouble.List }); has {
-		return key.TroubleList()
+	if key, has := s.API.(interface{ Problems() health.List }); has {
+		return key.Problems()
 	}
 	if key, has := s.API.(apiKey); has && key.Trouble() != "" { // another program's API has only the sentence
-		return trouble.List{trouble.Quote(trouble.Warning, "secrets not replaced", key.Trouble())}
+		return health.List{health.Quote(health.Warning, "secrets not replaced", key.Trouble())}
 	}
 	return nil
 }
 
-// Trouble is the sentence of TroubleList, or "".
+// Trouble is the sentence of Problems, or "".
 //
-// Deprecated: use TroubleList.
-func (s *Source) Trouble() string { return s.TroubleList().String() }
+// Deprecated: use Problems.
+func (s *Source) Trouble() string { return s.Problems().String() }
 
 // Watch reads the source's files of secrets again when they change, until ctx ends.
 func (s *Source) Watch(ctx context.Context, log *slog.Logger) {

@@ -23,7 +23,7 @@ func TestKeyOfAnotherProgramsAPIIsWatched(t *testing.T) {
 	if !api.watched {
 		t.Error("its key is not read again")
 	}
-	if got := s.TroubleList().String(); got != api.Trouble() {
+	if got := s.Problems().String(); got != api.Trouble() {
 		t.Errorf("its trouble is %q", got)
 	}
 }

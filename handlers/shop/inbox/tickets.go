@@ -29,7 +29,7 @@ func (s *Source) MapTickets(ctx context.Context, d mapping.Delivery, verbatim fu
 			return nil, "", fmt.Errorf("map gave a ticket of the type %.50q, and this source may add only %s",
 				m.EffectType, strings.Join(s.Tickets, ", "))
 		}
-		t := outbox.NewTicket{OrderID: m.AggregateID, EffectType: m.EffectType, Key: m.Key, Payload: m.Payload}
+		t := outbox.NewTicket{AggregateID: m.AggregateID, EffectType: m.EffectType, Key: m.Key, Payload: m.Payload}
 		if m.NotBefore != "" {
 			t.NotBefore, err = ticketform.ParseNotBefore(m.NotBefore)
 			if err != nil {
@@ -128,7 +128,7 @@ func (b *Inbox) keepWithTickets(ctx context.Context, s *Source, d shop.Delivery)
 	if len(r.parts) > 0 { // they need the id of their batch, which a draft can't read
 		err = database.Accept(ctx, keep)
 	} else {
-		err = database.AcceptDraft(ctx, r.keys(), keep)
+		err = database.AcceptOptimistic(ctx, r.keys(), keep)
 	}
 	if db.AgainstRules(err) {
 		r = b.refusedByDatabase(r, err)

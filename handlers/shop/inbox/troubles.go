@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 	"comanda/store/wake"
@@ -14,8 +14,8 @@ import (
 // troublesAfter is how soon after a commit the inbox checks for troubles.
 const troublesAfter = time.Minute
 
-// TroubleList returns the result of the last check, without asking the file.
-func (b *Inbox) TroubleList() trouble.List {
+// Problems returns the result of the last check, without asking the file.
+func (b *Inbox) Problems() health.List {
 	found := b.found.Load()
 	if found == nil {
 		return nil
@@ -25,9 +25,9 @@ func (b *Inbox) TroubleList() trouble.List {
 
 // Troubles returns the cause and the sentence of each trouble.
 //
-// Deprecated: use TroubleList.
+// Deprecated: use Problems.
 func (b *Inbox) Troubles() (causes, details []string) {
-	all := b.TroubleList()
+	all := b.Problems()
 	return all.Causes(), all.Sentences()
 }
 
@@ -54,20 +54,20 @@ func (s *Source) compareClocks(t turn) (changed bool) {
 }
 
 // listTroubles finds lists that fail, webhooks that are silent and clocks that differ.
-func (b *Inbox) listTroubles(tx *outbox.Tx) (all trouble.List, err error) {
+func (b *Inbox) listTroubles(tx *outbox.Tx) (all health.List, err error) {
 	known, err := shop.In(tx).Sources()
 	for _, row := range known {
 		s := b.sources[row.Name]
 		if s == nil {
 			continue
 		}
-		all = append(all, row.TroubleList()...)
+		all = append(all, row.Problems()...)
 		if row.ReliesOnList() && s.refundListFails.Load() {
-			all = append(all, trouble.New(trouble.RefundsUnread, s.Name))
+			all = append(all, health.New(health.RefundsUnread, s.Name))
 		}
 		ahead := s.minutesAhead.Load()
 		if ahead != 0 {
-			all = append(all, trouble.New(trouble.SourceClock, s.Name, "Minutes", max(ahead, -ahead), "Ahead", ahead > 0))
+			all = append(all, health.New(health.SourceClock, s.Name, "Minutes", max(ahead, -ahead), "Ahead", ahead > 0))
 		}
 	}
 	return all, err
@@ -76,7 +76,7 @@ func (b *Inbox) listTroubles(tx *outbox.Tx) (all trouble.List, err error) {
 func (b *Inbox) findTroubles(ctx context.Context) {
 	b.finding.Lock()
 	defer b.finding.Unlock()
-	var all trouble.List
+	var all health.List
 	err := b.director.DB.View(ctx, func(tx *outbox.Tx) error {
 		var err error
 		if all, err = b.listTroubles(tx); err != nil {
@@ -90,7 +90,7 @@ func (b *Inbox) findTroubles(ctx context.Context) {
 		waiting, err := shop.In(tx).WaitingSources()
 		for _, w := range waiting {
 			if b.sources[w.Source] == nil {
-				all = append(all, trouble.New(trouble.SourceMissing, w.Source, "N", w.N))
+				all = append(all, health.New(health.SourceMissing, w.Source, "N", w.N))
 			}
 		}
 		if err != nil {
@@ -101,7 +101,7 @@ func (b *Inbox) findTroubles(ctx context.Context) {
 		}
 		known, err := shop.In(tx).HasCreditLimits()
 		if !known {
-			all = append(all, trouble.New(trouble.NoCreditLimits, ""))
+			all = append(all, health.New(health.NoCreditLimits, ""))
 		}
 		return err
 	})

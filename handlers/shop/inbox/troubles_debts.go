@@ -3,7 +3,7 @@ package inbox
 import (
 	"time"
 
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 )
@@ -12,7 +12,7 @@ import (
 const reachNotice = 10 * 24 * time.Hour
 
 // debtTroubles finds the unpaid orders whose payment the vendor's list will not show, since they are too old for it.
-func (b *Inbox) debtTroubles(tx *outbox.Tx) (all trouble.List, err error) {
+func (b *Inbox) debtTroubles(tx *outbox.Tx) (all health.List, err error) {
 	for _, s := range b.order {
 		if !s.hasList() || s.Pull.Reach.Duration == 0 {
 			continue
@@ -26,7 +26,7 @@ func (b *Inbox) debtTroubles(tx *outbox.Tx) (all trouble.List, err error) {
 			continue
 		}
 		days := int64(s.Pull.Reach.Duration / (24 * time.Hour))
-		all = append(all, trouble.New(trouble.DebtsLeaveList, s.Name, "N", owed, "Days", days))
+		all = append(all, health.New(health.DebtsLeaveList, s.Name, "N", owed, "Days", days))
 	}
 	return all, nil
 }

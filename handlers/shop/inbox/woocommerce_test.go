@@ -329,7 +329,7 @@ func TestACorrectedPaymentIsTheSameOrder(t *testing.T) {
 	w.giveBack("30")
 	w.stands("paid 100.00, left 70.00 corrected, refund review")
 	w.update(func(tx *outbox.Tx) error {
-		_, err := shop.In(tx).DoMoney(shop.MoneyAct{OrderID: "shop/1", ID: "go", Do: book.ActNo})
+		_, err := shop.In(tx).DoMoney(shop.MoneyAction{OrderID: "shop/1", ID: "go", Do: book.ActNo})
 		return err
 	})
 	w.stands("paid 100.00, left 70.00, refund pending")

@@ -8,7 +8,7 @@ import (
 	"comanda/store/outbox"
 )
 
-var sendAgain = operator.TicketAct{Do: outbox.ActRetry, SendAgain: true}
+var sendAgain = operator.TicketAction{Do: outbox.ActRetry, SendAgain: true}
 
 // refundAnswered is a shop whose refund of ORD-1, ticket 1, was sent once.
 func refundAnswered(t *testing.T, outcome outbox.Evidence) *testShop {
@@ -29,7 +29,7 @@ func (s *testShop) wantReceipt(code, pattern string) {
 func TestPendingIsNotRefunded(t *testing.T) {
 	s := refundAnswered(t, outbox.Accepted)
 	s.wantReceipt(AtTarget, "open: .*verdict: not finished: 1 pending at the target")
-	s.byOperator(1, operator.TicketAct{Do: outbox.ActRetry}) // a pending refund is only looked up, and never sent again
+	s.byOperator(1, operator.TicketAction{Do: outbox.ActRetry}) // a pending refund is only looked up, and never sent again
 	s.send("refund", outbox.Happened, "rf_1")
 	s.by(`UPDATE attempts SET kind = 'lookup', outcome = 'found' WHERE id = 2`)
 	s.wantReceipt(RefundedConfirmed, "")
@@ -45,7 +45,7 @@ func TestUnclearAnswerMayHaveHappened(t *testing.T) {
 func TestFailedRefundIsNoEvidenceAndNoDouble(t *testing.T) {
 	for _, outcome := range []outbox.Evidence{outbox.Happened, outbox.Accepted} {
 		s := refundAnswered(t, outcome)
-		s.byOperator(1, operator.TicketAct{Do: outbox.ActFail, Reason: "card closed"})
+		s.byOperator(1, operator.TicketAction{Do: outbox.ActFail, Reason: "card closed"})
 		s.wantReceipt(NeedsPerson, `outcome="failed later"`)
 		s.byOperator(1, sendAgain)
 		s.keySuffix = "-b"

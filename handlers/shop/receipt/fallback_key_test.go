@@ -14,7 +14,7 @@ func TestApplicationsLedgerRowIsNoRefund(t *testing.T) {
 	s.refund("ORD-1")
 	s.wantReceipt(NeedsPerson, "")
 
-	s.byOperator(s.story("ORD-1").Tickets[1].ID, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true})
+	s.byOperator(s.story("ORD-1").Tickets[1].ID, operator.TicketAction{Do: outbox.ActRetry, SendAgain: true})
 	s.local(outbox.LedgerRefund)
 	s.wantReceipt(RefundedOnce, "")
 }

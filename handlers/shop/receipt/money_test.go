@@ -41,7 +41,7 @@ func (s *testShop) atShop(id, amount string) {
 	s.report(book.Report{Movements: []book.Movement{{Kind: book.Refunded, Teller: book.Shop, State: book.Reported, Amount: amount, OwnID: id}}})
 }
 
-func (s *testShop) act(a shop.MoneyAct) {
+func (s *testShop) act(a shop.MoneyAction) {
 	s.t.Helper()
 	a.OrderID, a.ID, a.Who = theOrder, fmt.Sprint(a.Do, s.now.Second()), "ana"
 	s.do(func(tx *outbox.Tx) error { _, err := shop.In(tx).DoMoney(a); return err })
@@ -88,7 +88,7 @@ var moneyPlays = []struct {
 	{"a part paid at the dashboard", InventoryOnce, taken + "; 600.00 of 2154.00 MXN in 1 part refund, 1 done: paid out, noted by hand", "part 600.00 confirmed re_1", func(s *testShop) {
 		s.delivered()
 		s.part("600")
-		s.act(shop.MoneyAct{Do: book.ActPaid, Return: "R-1", Way: book.ByGateway, Reference: "re_1"})
+		s.act(shop.MoneyAction{Do: book.ActPaid, Return: "R-1", Way: book.ByGateway, Reference: "re_1"})
 		s.atGateway("re_1", "600", book.Done)
 	}},
 	{"a simulated part", InventoryOnce, taken + "; 30.00 of 2154.00 MXN in 1 part refund, 1 done: paid out exactly once; no money moved for 30.00 MXN, which was simulated",
@@ -97,50 +97,50 @@ var moneyPlays = []struct {
 		s.refund(theOrder)
 		s.local(outbox.LedgerRefund)
 		s.real()
-		s.act(shop.MoneyAct{Do: book.ActReal})
+		s.act(shop.MoneyAction{Do: book.ActReal})
 		s.pay("re_1")
 	}},
 	{"some in cash", Owing, "needs a person: 2000.00 MXN have not gone back", "whole 154.00 noted cash, whole 2000.00 unclear", func(s *testShop) {
 		s.refund(theOrder)
-		s.act(shop.MoneyAct{Do: book.ActPaid, Return: ownRefund, Way: book.ByCash, Amount: "154"})
+		s.act(shop.MoneyAction{Do: book.ActPaid, Return: ownRefund, Way: book.ByCash, Amount: "154"})
 	}},
 	{"some in cash, and an unexplained refund", Owing, "needs a person: 1990.00 MXN may not have gone back; 10.00 MXN went back outside comanda",
 		"whole 154.00 noted cash, whole 1990.00 unclear, whole 10.00 confirmed re_1", func(s *testShop) {
 			s.refund(theOrder)
-			s.act(shop.MoneyAct{Do: book.ActPaid, Return: ownRefund, Way: book.ByCash, Amount: "154"})
+			s.act(shop.MoneyAction{Do: book.ActPaid, Return: ownRefund, Way: book.ByCash, Amount: "154"})
 			s.atGateway("re_1", "10", book.Done)
 		}},
 	{"some in cash, and the rest sent", RefundedMixed, `refunded: 1 confirmed by the target, 1 noted by hand (receipt "re_1"); 2000.00 MXN sent as a rest`,
 		"whole 154.00 noted cash, whole 2000.00 confirmed re_1", func(s *testShop) {
 			s.real()
 			s.refund(theOrder)
-			s.act(shop.MoneyAct{Do: book.ActPaid, Return: ownRefund, Way: book.ByCash, Amount: "154"})
-			s.act(shop.MoneyAct{Do: book.ActRest, Return: ownRefund})
+			s.act(shop.MoneyAction{Do: book.ActPaid, Return: ownRefund, Way: book.ByCash, Amount: "154"})
+			s.act(shop.MoneyAction{Do: book.ActRest, Return: ownRefund})
 			s.pay("re_1")
 		}},
 	{"some in cash, and the rest given up", Discarded, "discarded: 1 of 1 ticket not carried out", "whole 154.00 noted cash, whole 2000.00 dropped", func(s *testShop) {
 		s.refund(theOrder)
-		s.act(shop.MoneyAct{Do: book.ActPaid, Return: ownRefund, Way: book.ByCash, Amount: "154"})
-		s.act(shop.MoneyAct{Do: book.ActGiveUp, Return: ownRefund})
+		s.act(shop.MoneyAction{Do: book.ActPaid, Return: ownRefund, Way: book.ByCash, Amount: "154"})
+		s.act(shop.MoneyAction{Do: book.ActGiveUp, Return: ownRefund})
 	}},
 	{"cancelled", Cancelled, "cancelled: no line had gone out; 2154.00 of 2154.00 MXN in 1 refund, 1 done: paid out " + confirmed, "whole 2154.00 confirmed re_1", func(s *testShop) {
 		s.real()
 		s.lines(theOrder)
-		s.act(shop.MoneyAct{Do: book.ActCancel})
+		s.act(shop.MoneyAction{Do: book.ActCancel})
 		s.pay("re_1")
 	}},
 	{"a line cancelled", InventoryOnce, "inventory taken exactly once for 2 lines; 1 line cancelled; 54.00 of 2154.00 MXN in 1 part refund, 1 done: paid out, noted by hand",
 		"part 54.00 noted cash", func(s *testShop) {
 			s.lines(theOrder)
-			s.act(shop.MoneyAct{Do: book.ActCancel, Amount: "54", Lines: []shop.PartLine{{SKU: "B"}}})
-			s.act(shop.MoneyAct{Do: book.ActPaid, Return: s.story(theOrder).Money.Returns[0].Key, Way: book.ByCash})
+			s.act(shop.MoneyAction{Do: book.ActCancel, Amount: "54", Lines: []shop.PartLine{{SKU: "B"}}})
+			s.act(shop.MoneyAction{Do: book.ActPaid, Return: s.story(theOrder).Money.Returns[0].Key, Way: book.ByCash})
 			s.local(outbox.LedgerInventory)
 			s.local(outbox.LedgerInventory)
 		}},
 	{"cancelled by the shop", Cancelled, "cancelled: " + taken + ", 0 released", "", func(s *testShop) { s.delivered(); s.report(book.Report{Ends: book.Cancelled}) }},
 	{"a deposit without credit", RefundedOnce, "refunded exactly once", "whole 500.00 simulated", func(s *testShop) {
 		s.record(shop.Order{OrderID: theOrder, Decision: outbox.LedgerRefund, Unpaid: true, Deposit: "500.00", LineItems: shop.JSON(`[]`)},
-			outbox.NewTicket{OrderID: theOrder, EffectType: outbox.TicketIssueRefund, Payload: shop.RefundPayload("500.00", "MXN"), Key: ownRefund})
+			outbox.NewTicket{AggregateID: theOrder, EffectType: outbox.TicketIssueRefund, Payload: shop.RefundPayload("500.00", "MXN"), Key: ownRefund})
 		s.local(outbox.LedgerRefund)
 	}},
 	{"perhaps paid twice", MaybePaidTwice, "may have been paid twice: comanda sent 300.00 MXN, and the gateway refunded 300.00 MXN (re_2); " +
@@ -168,14 +168,14 @@ var moneyPlays = []struct {
 		}},
 	{"overpaid", Overpaid, "overpaid: 100.00 MXN more went back than was paid; 100.00 MXN went back outside comanda", "whole 2154.00 confirmed re_1, whole 100.00 noted cash", overpay},
 	{"overpaid, and seen to", RefundedConfirmed, "refunded " + confirmed + ` (receipt "re_1"); 100.00 MXN went back outside comanda; more went back than was owed, and a person has seen to it`,
-		"whole 2154.00 confirmed re_1, whole 100.00 noted cash", func(s *testShop) { overpay(s); s.act(shop.MoneyAct{Do: book.ActSeen}) }},
+		"whole 2154.00 confirmed re_1, whole 100.00 noted cash", func(s *testShop) { overpay(s); s.act(shop.MoneyAction{Do: book.ActSeen}) }},
 }
 
 func overpay(s *testShop) {
 	s.real()
 	s.refund(theOrder)
 	s.pay("re_1")
-	s.act(shop.MoneyAct{Do: book.ActNote, Amount: "100", Way: book.ByCash})
+	s.act(shop.MoneyAction{Do: book.ActNote, Amount: "100", Way: book.ByCash})
 }
 
 func listOf(s views.Story) string {
@@ -274,7 +274,7 @@ func TestWholeRefundIsNoPartUnlessAnOlderReleaseFinishedIt(t *testing.T) {
 			case book.Simulated:
 				s.local(outbox.LedgerPartRefund)
 			default:
-				s.act(shop.MoneyAct{Do: book.ActPaid, Return: "R-1", Way: way})
+				s.act(shop.MoneyAction{Do: book.ActPaid, Return: "R-1", Way: way})
 			}
 			says("1 refund, 1 done")
 

@@ -49,7 +49,7 @@ func (o *partedOrder) sell(tx *outbox.Tx) error {
 		Order: &shop.Order{OrderID: o.id, EventID: o.id, CustomerID: "C", Amount: "100.00", Currency: "MXN", CreditOK: true, Decision: "inventory",
 			LineItems: shop.JSON(`[{"sku":"A","quantity":3},{"sku":"B","quantity":3}]`)}}
 	for _, sku := range []string{"A", "B"} {
-		d.Tickets = append(d.Tickets, outbox.NewTicket{OrderID: o.id, EffectType: outbox.TicketInventorySync, Payload: `{"sku":"` + sku + `","quantity":3}`, Key: outbox.Key("inventory", o.id, sku)})
+		d.Tickets = append(d.Tickets, outbox.NewTicket{AggregateID: o.id, EffectType: outbox.TicketInventorySync, Payload: `{"sku":"` + sku + `","quantity":3}`, Key: outbox.Key("inventory", o.id, sku)})
 	}
 	_, err := shop.In(tx).Record(d)
 	return err
@@ -77,7 +77,7 @@ func (o *partedOrder) act(tx *outbox.Tx, do string) error {
 		if t.EffectType != outbox.TicketPartRefund {
 			continue
 		}
-		if _, err := shop.Operator(tx).Act(t.ID, operator.TicketAct{Do: do, Seen: t.Version()}); err == nil {
+		if _, err := shop.Operator(tx).Act(t.ID, operator.TicketAction{Do: do, Seen: t.Version()}); err == nil {
 			o.givenUp = o.givenUp || (do == outbox.ActDiscard && s.Order.Compensating)
 		} else if !errors.As(err, new(*outbox.Conflict)) {
 			return err
@@ -96,7 +96,7 @@ func (o *partedOrder) carry(tx *outbox.Tx, odds int) error {
 			o.book(t)
 			_, err = tx.SettleLocal(c.Token, []outbox.Ticket{t}, ledgerOf[t.EffectType])
 		case luck == 1 && (t.EffectType == outbox.TicketPartRefund || t.Key == outbox.Key("inventory", o.id, "B")):
-			_, err = shop.In(tx).BuryLine(c.Token, t.ID, "rejected")
+			_, err = shop.In(tx).MarkLineDead(c.Token, t.ID, "rejected")
 		default:
 			_, err = tx.Release(c.Token, []int64{t.ID})
 		}

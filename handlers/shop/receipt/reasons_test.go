@@ -40,7 +40,7 @@ func (q *quoter) note(format string, args ...any) {
 }
 
 // act acts on ticket 1, and notes its state or the objection.
-func (q *quoter) act(a operator.TicketAct) {
+func (q *quoter) act(a operator.TicketAction) {
 	q.t.Helper()
 	a.Who, a.LedgerType = "ana", outbox.LedgerRefund
 	if a.Do != outbox.ActUndo {
@@ -95,22 +95,22 @@ func (q *quoter) cleanUp() {
 
 func TestReasonsDecideNothing(t *testing.T) {
 	testrun.Slow(t, "a file for each act and each reason")
-	retry, discard, undo := operator.TicketAct{Do: outbox.ActRetry}, operator.TicketAct{Do: outbox.ActDiscard}, operator.TicketAct{Do: outbox.ActUndo}
-	didNot, byHand := operator.TicketAct{Do: outbox.ActResolve}, operator.TicketAct{Do: outbox.ActSettle, Happened: true}
+	retry, discard, undo := operator.TicketAction{Do: outbox.ActRetry}, operator.TicketAction{Do: outbox.ActDiscard}, operator.TicketAction{Do: outbox.ActUndo}
+	didNot, byHand := operator.TicketAction{Do: outbox.ActResolve}, operator.TicketAction{Do: outbox.ActSettle, Happened: true}
 	for name, scene := range map[string]struct {
 		first outbox.Evidence
-		acts  []operator.TicketAct
+		acts  []operator.TicketAction
 		paid  bool   // by a last send
 		shows string // so that the scene is about what its name says
 	}{
-		"retry":             {outbox.Rejected, []operator.TicketAct{retry, undo, retry}, true, "undo: dead: no such SKU"},
-		"send again":        {outbox.Rejected, []operator.TicketAct{sendAgain, undo}, true, "undo refused: past_undoing"},
-		"discard":           {outbox.Rejected, []operator.TicketAct{discard, undo, discard}, false, `left: "(forgotten)" "" ""`},
-		"settle":            {outbox.Rejected, []operator.TicketAct{byHand, undo, byHand}, false, "undo: dead: no such SKU"},
-		"it happened":       {outbox.Doubtful, []operator.TicketAct{retry, {Do: outbox.ActResolve, Happened: true}, undo}, false, "retry refused: review"},
-		"it did not happen": {outbox.Doubtful, []operator.TicketAct{didNot, retry}, true, "verdict: " + RefundedConfirmed},
-		"confirmed":         {outbox.Doubtful, []operator.TicketAct{sendAgain}, true, `left: "(forgotten) (send again)" "" ""`},
-		"fail":              {outbox.Happened, []operator.TicketAct{{Do: outbox.ActFail}, retry, {Do: outbox.ActSettle}}, false, "retry refused: failed"},
+		"retry":             {outbox.Rejected, []operator.TicketAction{retry, undo, retry}, true, "undo: dead: no such SKU"},
+		"send again":        {outbox.Rejected, []operator.TicketAction{sendAgain, undo}, true, "undo refused: past_undoing"},
+		"discard":           {outbox.Rejected, []operator.TicketAction{discard, undo, discard}, false, `left: "(forgotten)" "" ""`},
+		"settle":            {outbox.Rejected, []operator.TicketAction{byHand, undo, byHand}, false, "undo: dead: no such SKU"},
+		"it happened":       {outbox.Doubtful, []operator.TicketAction{retry, {Do: outbox.ActResolve, Happened: true}, undo}, false, "retry refused: review"},
+		"it did not happen": {outbox.Doubtful, []operator.TicketAction{didNot, retry}, true, "verdict: " + RefundedConfirmed},
+		"confirmed":         {outbox.Doubtful, []operator.TicketAction{sendAgain}, true, `left: "(forgotten) (send again)" "" ""`},
+		"fail":              {outbox.Happened, []operator.TicketAction{{Do: outbox.ActFail}, retry, {Do: outbox.ActSettle}}, false, "retry refused: failed"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

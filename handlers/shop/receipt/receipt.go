@@ -50,9 +50,9 @@ func orderID(s views.Story) string {
 	case len(s.Tickets) > 0:
 		return s.Tickets[0].AggregateID
 	case len(s.Ledger) > 0:
-		return s.Ledger[0].OrderID
+		return s.Ledger[0].AggregateID
 	case len(s.Effects) > 0:
-		return s.Effects[0].OrderID
+		return s.Effects[0].AggregateID
 	case s.Sale != nil:
 		return s.Sale.OrderID
 	case len(s.Told) > 0:

@@ -62,18 +62,18 @@ var plays = []struct {
 		s.real()
 		s.refund("ORD-1")
 		t := s.send("refund", outbox.Unknown, "")
-		s.byOperator(t.ID, operator.TicketAct{Do: outbox.ActResolve, Happened: true, Reference: "rf_9", Reason: "asked the bank"})
+		s.byOperator(t.ID, operator.TicketAction{Do: outbox.ActResolve, Happened: true, Reference: "rf_9", Reason: "asked the bank"})
 	}},
 	{"sent again", "ORD-1", RefundedSentAgain, 1, false, func(s *testShop) {
 		s.real()
 		s.refund("ORD-1")
 		t := s.send("refund", outbox.Unknown, "")
-		s.byOperator(t.ID, operator.TicketAct{Do: outbox.ActRetry, SendAgain: true})
+		s.byOperator(t.ID, operator.TicketAction{Do: outbox.ActRetry, SendAgain: true})
 		s.send("refund", outbox.Happened, "rf_2")
 	}},
 	{"discarded", "ORD-1", Discarded, 1, false, func(s *testShop) {
 		s.refund("ORD-1")
-		s.byOperator(s.story("ORD-1").Tickets[0].ID, operator.TicketAct{Do: outbox.ActDiscard, Reason: "a test order"})
+		s.byOperator(s.story("ORD-1").Tickets[0].ID, operator.TicketAction{Do: outbox.ActDiscard, Reason: "a test order"})
 	}},
 	{"taken back", "ORD-3", TakenBack, 1, false, func(s *testShop) {
 		s.real()

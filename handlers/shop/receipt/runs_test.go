@@ -33,7 +33,7 @@ func TestVerdictsOnRuns(t *testing.T) {
 	} {
 		s := views.Story{Runs: c.runs}
 		for _, key := range c.ledger {
-			s.Ledger = append(s.Ledger, outbox.LedgerRow{EffectKey: key, OrderID: "A", EffectType: "own", How: "by hand"})
+			s.Ledger = append(s.Ledger, outbox.LedgerRow{EffectKey: key, AggregateID: "A", EffectType: "own", How: "by hand"})
 		}
 		v := Judge(s)
 		_, open := Seal(s)

@@ -84,7 +84,7 @@ func (s *testShop) story(order string) (story views.Story) {
 func (s *testShop) refund(order string) {
 	s.t.Helper()
 	s.record(shop.Order{OrderID: order, Decision: outbox.LedgerRefund, LineItems: shop.JSON(`[{"sku":"CF-ARA-500","quantity":12}]`)},
-		outbox.NewTicket{OrderID: order, EffectType: outbox.TicketIssueRefund, Payload: shop.RefundPayload("2154.00", "MXN"), Key: outbox.Key(outbox.LedgerRefund, order)})
+		outbox.NewTicket{AggregateID: order, EffectType: outbox.TicketIssueRefund, Payload: shop.RefundPayload("2154.00", "MXN"), Key: outbox.Key(outbox.LedgerRefund, order)})
 }
 
 // lines records an order with credit, of three lines.
@@ -92,7 +92,7 @@ func (s *testShop) lines(order string) {
 	s.t.Helper()
 	var tickets []outbox.NewTicket
 	for _, sku := range []string{"A", "B", "C:%"} {
-		tickets = append(tickets, outbox.NewTicket{OrderID: order, EffectType: outbox.TicketInventorySync, Payload: fmt.Sprintf(`{"sku":%q,"quantity":2}`, sku), Key: outbox.Key(outbox.LedgerInventory, order, sku)})
+		tickets = append(tickets, outbox.NewTicket{AggregateID: order, EffectType: outbox.TicketInventorySync, Payload: fmt.Sprintf(`{"sku":%q,"quantity":2}`, sku), Key: outbox.Key(outbox.LedgerInventory, order, sku)})
 	}
 	s.record(shop.Order{OrderID: order, Decision: outbox.LedgerInventory, CreditOK: true,
 		LineItems: shop.JSON(`[{"sku":"A","quantity":2},{"sku":"B","quantity":2},{"sku":"C:%","quantity":2}]`)}, tickets...)
@@ -113,7 +113,7 @@ func (s *testShop) record(o shop.Order, tickets ...outbox.NewTicket) {
 func (s *testShop) put(order, effect, key string) {
 	s.t.Helper()
 	s.do(func(tx *outbox.Tx) error {
-		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: order, EffectType: effect, Payload: "{}", Key: key})
+		_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: order, EffectType: effect, Payload: "{}", Key: key})
 		return err
 	})
 }
@@ -168,7 +168,7 @@ func (s *testShop) send(target string, outcome outbox.Evidence, receipt string) 
 	t, token := s.claim(target)
 	var b outbox.Begun
 	s.do(func(tx *outbox.Tx) (err error) {
-		b, err = tx.BeginAttempt(outbox.Begin{Ticket: t.ID, Token: token, Kind: "send", Target: target, Address: warehouse, Letter: outbox.Letter{Key: t.Key + s.keySuffix, Body: []byte("{}")}})
+		b, err = tx.BeginAttempt(outbox.Begin{Ticket: t.ID, Token: token, Kind: "send", Target: target, Address: warehouse, Letter: outbox.Request{Key: t.Key + s.keySuffix, Body: []byte("{}")}})
 		if err == nil && (b.Lost || b.Halted) {
 			err = fmt.Errorf("not begun: %+v", b)
 		}
@@ -190,7 +190,7 @@ func (s *testShop) send(target string, outcome outbox.Evidence, receipt string) 
 			_, err = tx.Requeue(token, t.ID, outbox.Requeue{})
 			err = errors.Join(err, tx.Accepted(t.ID))
 		case outbox.Rejected:
-			_, err = shop.In(tx).BuryLine(token, t.ID, "no such SKU")
+			_, err = shop.In(tx).MarkLineDead(token, t.ID, "no such SKU")
 		default:
 			_, err = tx.Park(token, t.ID, "ask the target")
 		}
@@ -200,7 +200,7 @@ func (s *testShop) send(target string, outcome outbox.Evidence, receipt string) 
 }
 
 // byOperator is an operator's act.
-func (s *testShop) byOperator(id int64, a operator.TicketAct) {
+func (s *testShop) byOperator(id int64, a operator.TicketAction) {
 	s.t.Helper()
 	a.Who, a.LedgerType = "ana", outbox.LedgerRefund
 	s.do(func(tx *outbox.Tx) error { _, err := shop.Operator(tx).Act(id, a); return err })

@@ -32,7 +32,7 @@ func TestRefundsMadeElsewhere(t *testing.T) {
 	s.told("2", book.Movement{Kind: book.Refunded, Teller: book.Shop, State: book.Reported, Amount: "20", OwnID: "902"})
 	s.told("3", book.Movement{Kind: book.Refunded, Teller: book.Gateway, State: book.Pending, Amount: "30", GatewayID: "re_3"})
 	s.update(func(tx *outbox.Tx) error {
-		_, err := shop.In(tx).DoMoney(shop.MoneyAct{OrderID: "shop/4", ID: "n", Do: book.ActNote, Amount: "40", Way: book.ByCash, Who: "test"})
+		_, err := shop.In(tx).DoMoney(shop.MoneyAction{OrderID: "shop/4", ID: "n", Do: book.ActNote, Amount: "40", Way: book.ByCash, Who: "test"})
 		return err
 	})
 	const both = "refund,re_1,,-10 refund,,ch_2,-20 "

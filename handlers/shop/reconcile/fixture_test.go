@@ -60,7 +60,7 @@ func (s *refundingShop) order(n, amount, decision, gateway string) {
 		Order:   &shop.Order{OrderID: id, EventID: id, CustomerID: "Lupe", Amount: amount, Currency: "MXN", Decision: decision, CreditOK: decision != "refund", LineItems: shop.JSON("[]")},
 	}
 	if decision == "refund" {
-		d.Tickets = []outbox.NewTicket{{OrderID: id, EffectType: outbox.TicketIssueRefund, Payload: `{"amount":` + amount + `,"currency":"MXN"}`, Key: "refund:" + id}}
+		d.Tickets = []outbox.NewTicket{{AggregateID: id, EffectType: outbox.TicketIssueRefund, Payload: `{"amount":` + amount + `,"currency":"MXN"}`, Key: "refund:" + id}}
 	}
 	s.update(func(tx *outbox.Tx) error { _, err := shop.In(tx).Record(d); return err })
 }
@@ -90,7 +90,7 @@ func (s *refundingShop) send(ledgerType, receipt string) {
 	if receipt != "" {
 		how = "remote"
 		s.update(func(tx *outbox.Tx) error {
-			a, err := tx.BeginAttempt(outbox.Begin{Ticket: id, Token: c.Token, Kind: "send", Target: "refund", Address: address, Letter: outbox.Letter{Key: "key-" + receipt, Body: []byte("{}")}})
+			a, err := tx.BeginAttempt(outbox.Begin{Ticket: id, Token: c.Token, Kind: "send", Target: "refund", Address: address, Letter: outbox.Request{Key: "key-" + receipt, Body: []byte("{}")}})
 			if err != nil {
 				return err
 			}

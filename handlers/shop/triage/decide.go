@@ -44,19 +44,19 @@ func Decide(o *order.Order, creditOK bool) Decision {
 			}
 		}
 		return Decision{Refund, []outbox.NewTicket{{
-			OrderID:    o.OrderID,
-			EffectType: outbox.TicketIssueRefund,
-			Payload:    shop.RefundPayload(paid.String(), o.Currency),
-			Key:        outbox.Key(outbox.LedgerRefund, o.OrderID),
+			AggregateID: o.OrderID,
+			EffectType:  outbox.TicketIssueRefund,
+			Payload:     shop.RefundPayload(paid.String(), o.Currency),
+			Key:         outbox.Key(outbox.LedgerRefund, o.OrderID),
 		}}}
 	}
 	d := Decision{Inventory, make([]outbox.NewTicket, len(o.Lines))}
 	for i, l := range o.Lines {
 		d.Tickets[i] = outbox.NewTicket{
-			OrderID:    o.OrderID,
-			EffectType: outbox.TicketInventorySync,
-			Payload:    l.JSON(),
-			Key:        outbox.Key(outbox.LedgerInventory, o.OrderID, l.SKU),
+			AggregateID: o.OrderID,
+			EffectType:  outbox.TicketInventorySync,
+			Payload:     l.JSON(),
+			Key:         outbox.Key(outbox.LedgerInventory, o.OrderID, l.SKU),
 		}
 	}
 	return d

@@ -22,13 +22,13 @@ func mustDecode(t testing.TB, body string) *order.Order {
 func TestDecide(t *testing.T) {
 	o := mustDecode(t, `{"event_id":"E","order_id":"O:1","customer_id":"C","amount":5,"currency":"JPY",
 		"line_items":[{"sku":"A","quantity":2},{"sku":"B\"<","quantity":1},{"sku":"A","quantity":3}]}`)
-	refund := Decision{"refund", []outbox.NewTicket{{OrderID: "O:1", EffectType: "issue_refund", Payload: `{"amount":5,"currency":"JPY"}`, Key: "refund:O%3A1"}}}
+	refund := Decision{"refund", []outbox.NewTicket{{AggregateID: "O:1", EffectType: "issue_refund", Payload: `{"amount":5,"currency":"JPY"}`, Key: "refund:O%3A1"}}}
 	if diff := cmp.Diff(refund, Decide(o, false)); diff != "" {
 		t.Error(diff)
 	}
 	inventory := Decision{"inventory", []outbox.NewTicket{
-		{OrderID: "O:1", EffectType: "inventory_sync", Payload: `{"sku":"A","quantity":5}`, Key: "inventory:O%3A1:A"},
-		{OrderID: "O:1", EffectType: "inventory_sync", Payload: `{"sku":"B\"<","quantity":1}`, Key: `inventory:O%3A1:B"<`},
+		{AggregateID: "O:1", EffectType: "inventory_sync", Payload: `{"sku":"A","quantity":5}`, Key: "inventory:O%3A1:A"},
+		{AggregateID: "O:1", EffectType: "inventory_sync", Payload: `{"sku":"B\"<","quantity":1}`, Key: `inventory:O%3A1:B"<`},
 	}}
 	if diff := cmp.Diff(inventory, Decide(o, true)); diff != "" {
 		t.Error(diff)

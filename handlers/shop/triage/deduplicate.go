@@ -91,7 +91,7 @@ func (d *Director) readStanding(ctx context.Context, in incoming) (f findings, e
 	if err := d.DB.Damage(); err != nil { // a duplicate is a promise too, and its tickets may be gone
 		return f, err
 	}
-	err = d.DB.ViewDraft(ctx, func(tx *outbox.Tx) (err error) {
+	err = d.DB.ViewOptimistic(ctx, func(tx *outbox.Tx) (err error) {
 		f, err = in.lookUp(tx)
 		return err
 	})
@@ -130,7 +130,7 @@ func (d *Director) decideOnce(ctx context.Context, in incoming, first firstLook,
 func (d *Director) commit(ctx context.Context, in incoming, decide func(*outbox.Tx) (Answer, error)) (answer Answer, wasDuplicate bool, err error) {
 	var refusal error // of a duplicate or an unsigned event; as the transaction's error it would make the whole group run again
 	crashed := false  // the crash point counts orders, not runs
-	err = d.DB.AcceptDraft(ctx, []string{in.order.EventID, in.order.OrderID}, func(tx *outbox.Tx) error {
+	err = d.DB.AcceptOptimistic(ctx, []string{in.order.EventID, in.order.OrderID}, func(tx *outbox.Tx) error {
 		answer, refusal, wasDuplicate = Answer{}, nil, false
 		f, err := in.lookUp(tx)
 		if errors.Is(err, ErrUnsigned) {

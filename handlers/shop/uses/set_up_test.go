@@ -58,7 +58,7 @@ func TestWhatEndsTheOfferOfASetUp(t *testing.T) {
 			return err
 		},
 		"an own ticket": update(func(tx *outbox.Tx) error {
-			_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "O", EffectType: "mail", Payload: "{}", Key: "mail:O"})
+			_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "O", EffectType: "mail", Payload: "{}", Key: "mail:O"})
 			return err
 		}),
 		"a real target": update(func(tx *outbox.Tx) error {

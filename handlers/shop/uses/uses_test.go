@@ -93,13 +93,13 @@ func TestUseLapses(t *testing.T) {
 	}
 	float := func(id string) func(*outbox.Tx) error {
 		return func(tx *outbox.Tx) error {
-			_, err := journal.In(tx).MoveCash(till.CashAct{Request: till.Request{ID: id}, Kind: till.Float, Amount: "30"}, false)
+			_, err := journal.In(tx).MoveCash(till.CashAction{Request: till.Request{ID: id}, Kind: till.Float, Amount: "30"}, false)
 			return err
 		}
 	}
 	ticket := func(key string) func(*outbox.Tx) error {
 		return func(tx *outbox.Tx) error {
-			_, err := tx.InsertTickets(outbox.NewTicket{OrderID: "user-1", EffectType: "mail", Payload: "{}", Key: key})
+			_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "user-1", EffectType: "mail", Payload: "{}", Key: key})
 			return err
 		}
 	}

@@ -175,11 +175,11 @@ func TestSecondImport(t *testing.T) {
 		if len(moves) != 1 || moves[0].Kind != till.Counted || moves[0].Change.String() != "-3" {
 			t.Errorf("the first stock is %+v", moves)
 		}
-		if _, _, err := stock.In(tx).MoveStock("B", till.StockAct{ID: "c", Kind: till.Counted, Quantity: "1", Mark: new(int64(1))}, "test"); err == nil {
+		if _, _, err := stock.In(tx).MoveStock("B", till.StockAction{ID: "c", Kind: till.Counted, Quantity: "1", Mark: new(int64(1))}, "test"); err == nil {
 			t.Error("a count from before the import was booked over it")
 		}
 		if err == nil {
-			_, _, err = stock.In(tx).MoveStock("007", till.StockAct{ID: "l", Kind: till.Lost, Quantity: "4"}, "test")
+			_, _, err = stock.In(tx).MoveStock("007", till.StockAction{ID: "l", Kind: till.Lost, Quantity: "4"}, "test")
 		}
 		return err
 	})

@@ -50,7 +50,7 @@ func (s *articleShop) order(id string, lines ...sold) {
 	var tickets []outbox.NewTicket
 	for _, l := range lines {
 		payloads = append(payloads, l.payload(id))
-		tickets = append(tickets, outbox.NewTicket{OrderID: id, EffectType: outbox.TicketInventorySync, Payload: l.payload(id), Key: outbox.Key(outbox.LedgerInventory, id, l.sku)})
+		tickets = append(tickets, outbox.NewTicket{AggregateID: id, EffectType: outbox.TicketInventorySync, Payload: l.payload(id), Key: outbox.Key(outbox.LedgerInventory, id, l.sku)})
 	}
 	s.update(func(tx *outbox.Tx) error {
 		source, _, _ := strings.Cut(id, "/")
@@ -76,7 +76,7 @@ func (s *articleShop) carryOut() time.Duration {
 		ledgerType = outbox.LedgerRelease
 	}
 	began := time.Now()
-	err := s.db.UpdateDraft(s.Context(), nil, func(tx *outbox.Tx) error {
+	err := s.db.UpdateOptimistic(s.Context(), nil, func(tx *outbox.Tx) error {
 		_, err := tx.SettleLocal(claim.Token, claim.Tickets, ledgerType)
 		return err
 	})
@@ -95,7 +95,7 @@ func (s *articleShop) sell(order string, lines ...sold) {
 func (s *articleShop) takeBack(order string, l sold) {
 	s.Helper()
 	s.update(func(tx *outbox.Tx) error {
-		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: order, EffectType: outbox.TicketInventoryRelease, Payload: l.payload(order), Key: outbox.Key(outbox.LedgerRelease, order, l.sku)})
+		_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: order, EffectType: outbox.TicketInventoryRelease, Payload: l.payload(order), Key: outbox.Key(outbox.LedgerRelease, order, l.sku)})
 		return err
 	})
 	s.carryOut()
@@ -141,7 +141,7 @@ func (s *articleShop) match(u stock.UnmatchedLine, m stock.LineMatch) {
 func (s *articleShop) count(sku string, quantity till.Typed) {
 	s.Helper()
 	s.update(func(tx *outbox.Tx) error {
-		_, _, err := stock.In(tx).MoveStock(sku, till.StockAct{ID: string(quantity), Kind: till.Counted, Quantity: quantity}, "test")
+		_, _, err := stock.In(tx).MoveStock(sku, till.StockAction{ID: string(quantity), Kind: till.Counted, Quantity: quantity}, "test")
 		return err
 	})
 }

@@ -253,7 +253,7 @@ func TestFirstStockSurvivesANewPlan(t *testing.T) {
 		file += fmt.Sprintf("K%d,Cosa %[1]d,5,1\n", i)
 	}
 	p, err := s.afterFirstPiece(t.Context(), Read([]byte(file), s.opt), "", func(tx *outbox.Tx) error {
-		_, _, err := stock.In(tx).MoveStock("Z", till.StockAct{ID: "delivery", Kind: till.Received, Quantity: "2"}, "another")
+		_, _, err := stock.In(tx).MoveStock("Z", till.StockAction{ID: "delivery", Kind: till.Received, Quantity: "2"}, "another")
 		if err != nil {
 			return err
 		}

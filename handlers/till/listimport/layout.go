@@ -109,7 +109,7 @@ func (f File) recall(ctx context.Context, db *store.DB) (kept spreadsheet.Choice
 		return nil, nil
 	}
 	var text string
-	err = db.ViewDraft(ctx, func(tx *outbox.Tx) (err error) {
+	err = db.ViewOptimistic(ctx, func(tx *outbox.Tx) (err error) {
 		text, err = views.In(tx).StatementLayout(f.key)
 		return err
 	})

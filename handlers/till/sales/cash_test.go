@@ -54,7 +54,7 @@ func try[R any](s *testShop, who, members string, act func(*outbox.Tx, R, bool) 
 	var asked R
 	s.check(json.Unmarshal([]byte(fmt.Sprintf(`{"id":%q,%s}`, s.request().ID, members)), &asked))
 	switch r := any(&asked).(type) {
-	case *till.CashAct:
+	case *till.CashAction:
 		r.Who = who
 	case *till.CashCorrection:
 		r.Who = who
@@ -80,7 +80,7 @@ func (s *testShop) booked(out journal.Outcome, err error) till.Entry {
 
 func (s *testShop) atDrawer(who, members string) till.Entry {
 	s.Helper()
-	return s.booked(try(s, who, members, func(tx *outbox.Tx, a0 till.CashAct, a1 bool) (journal.Outcome, error) {
+	return s.booked(try(s, who, members, func(tx *outbox.Tx, a0 till.CashAction, a1 bool) (journal.Outcome, error) {
 		return journal.In(tx).MoveCash(a0, a1)
 	}))
 }
@@ -123,7 +123,7 @@ func (s *testShop) money(date string) (r report.Report) {
 
 func (s *testShop) doctorPasses() {
 	s.Helper()
-	checks, err := s.db.Doctor.Doctor(s.Context())
+	checks, err := s.db.Doctor.Checks(s.Context())
 	s.check(err)
 	for _, c := range checks {
 		isAboutRows := strings.Contains(c.SQL, "SELECT")
@@ -145,7 +145,7 @@ func TestFloatIsComparedWithWhatStayed(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	s.sellFor("ana", "1000")
-	s.same(refusalCode(try(s, "ana", `"kind":"closing","amount":"1000","stays":"1000.01"`, func(tx *outbox.Tx, a0 till.CashAct, a1 bool) (journal.Outcome, error) {
+	s.same(refusalCode(try(s, "ana", `"kind":"closing","amount":"1000","stays":"1000.01"`, func(tx *outbox.Tx, a0 till.CashAction, a1 bool) (journal.Outcome, error) {
 		return journal.In(tx).MoveCash(a0, a1)
 	})), "bad_stays")
 	s.atDrawer("ana", `"kind":"closing","amount":"1000","stays":"862.50"`)

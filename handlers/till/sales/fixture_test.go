@@ -108,7 +108,7 @@ func (s *testShop) takeBack(sale till.Entry, restock bool) {
 
 func (s *testShop) cash(kind till.Kind, amount till.Typed, note string) {
 	s.Helper()
-	act := till.CashAct{Request: s.request(), Kind: kind, Amount: amount, Note: note}
+	act := till.CashAction{Request: s.request(), Kind: kind, Amount: amount, Note: note}
 	s.update(func(tx *outbox.Tx) error { _, err := journal.In(tx).MoveCash(act, false); return err })
 }
 

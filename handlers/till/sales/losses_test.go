@@ -13,7 +13,7 @@ import (
 	"comanda/store/stock"
 )
 
-func (s *testShop) move(sku string, act till.StockAct) (m till.Move) {
+func (s *testShop) move(sku string, act till.StockAction) (m till.Move) {
 	s.Helper()
 	act.ID = s.request().ID
 	s.update(func(tx *outbox.Tx) (err error) { m, _, err = stock.In(tx).MoveStock(sku, act, s.who); return err })
@@ -22,17 +22,17 @@ func (s *testShop) move(sku string, act till.StockAct) (m till.Move) {
 
 func (s *testShop) receive(quantity, cost till.Typed) till.Move {
 	s.Helper()
-	return s.move("A", till.StockAct{Kind: till.Received, Quantity: quantity, Cost: cost})
+	return s.move("A", till.StockAction{Kind: till.Received, Quantity: quantity, Cost: cost})
 }
 
 func (s *testShop) lose(quantity till.Typed) till.Move {
 	s.Helper()
-	return s.move("A", till.StockAct{Kind: till.Lost, Quantity: quantity})
+	return s.move("A", till.StockAction{Kind: till.Lost, Quantity: quantity})
 }
 
 func (s *testShop) count(quantity till.Typed) till.Move {
 	s.Helper()
-	return s.move("A", till.StockAct{Kind: till.Counted, Quantity: quantity})
+	return s.move("A", till.StockAction{Kind: till.Counted, Quantity: quantity})
 }
 
 func (s *testShop) correctStock(subject till.Subject, seq int64, was, is till.Typed) {
@@ -85,7 +85,7 @@ func TestLossesKeepTheCostOfTheirMoment(t *testing.T) {
 		_, _, err := stock.In(tx).PutArticle(till.ArticleForm{SKU: "U", Name: "Cheese", Unit: till.Kilo, Cost: "9.99", Currency: "USD"}, "test")
 		return err
 	})
-	s.move("U", till.StockAct{Kind: till.Lost, Quantity: "0.25"})
+	s.move("U", till.StockAction{Kind: till.Lost, Quantity: "0.25"})
 	r = s.lost(tuesday, "written_off 0.25 2.50, written_off 1 <nil>")
 	s.same(fmt.Sprint(r.Losses[0].WrittenOff.Cost, r.Losses[1].WrittenOff.Cost), "<nil> 2.50")
 	s.same(len(s.read(Query{Period: s.period(report.Day, ""), WithLosses: true}).Losses), "0")
@@ -105,7 +105,7 @@ func TestOpeningStockIsNoGain(t *testing.T) {
 	s.carryOut()
 	storetest.Exec(t, s.db.Path(), `UPDATE articles SET untracked = 0`)
 	s.count("57")
-	s.move("A", till.StockAct{Kind: till.Counted, Quantity: "70", IsOpening: true})
+	s.move("A", till.StockAction{Kind: till.Counted, Quantity: "70", IsOpening: true})
 	s.lost(monday, "")
 	s.count("71")
 	s.lost(monday, "surplus 1 10.00")
@@ -134,15 +134,15 @@ func TestPartsOfACountMakeOneDifference(t *testing.T) {
 	s.sell(till.Cash, `{"sku":"A"}`)
 	s.carryOut()
 	s.pass(1)
-	s.move("A", till.StockAct{Kind: till.Counted, Quantity: "24", AddsTo: fridge.Seq})
+	s.move("A", till.StockAction{Kind: till.Counted, Quantity: "24", AddsTo: fridge.Seq})
 	s.same(s.articleA().Stock, "66")
 	s.lost(monday, "missing 3 30.00")
-	s.move("A", till.StockAct{Kind: till.Counted, Quantity: "68", Replaces: fridge.Seq})
+	s.move("A", till.StockAction{Kind: till.Counted, Quantity: "68", Replaces: fridge.Seq})
 	s.lost(monday, "missing 1 10.00")
 	s.lost(tuesday, "")
 
 	err := s.db.AtTill(t.Context(), func(tx *outbox.Tx) error {
-		_, _, err := stock.In(tx).MoveStock("A", till.StockAct{ID: "late", Kind: till.Counted, Quantity: "5", AddsTo: fridge.Seq}, "test")
+		_, _, err := stock.In(tx).MoveStock("A", till.StockAction{ID: "late", Kind: till.Counted, Quantity: "5", AddsTo: fridge.Seq}, "test")
 		return err
 	})
 	if err == nil {
@@ -182,13 +182,13 @@ func TestStockValue(t *testing.T) {
 	s.receive("7", "2.1983")
 	for _, a := range []struct {
 		form till.ArticleForm
-		act  till.StockAct
+		act  till.StockAction
 	}{
-		{till.ArticleForm{SKU: "K", Unit: till.Kilo, Price: "100", Cost: "60", Department: "Dairy"}, till.StockAct{Kind: till.Counted, Quantity: "1.5"}},
-		{till.ArticleForm{SKU: "N", Price: "5", Department: "Dairy"}, till.StockAct{Kind: till.Counted, Quantity: "4"}},
-		{till.ArticleForm{SKU: "Z", Price: "5", Cost: "4"}, till.StockAct{Kind: till.Lost, Quantity: "4"}},
-		{till.ArticleForm{SKU: "O", Price: "5", Cost: "4", Archived: true}, till.StockAct{Kind: till.Counted, Quantity: "4"}},
-		{till.ArticleForm{SKU: "H", Cost: "9999999999", Department: "Typos"}, till.StockAct{Kind: till.Counted, Quantity: "9999999"}},
+		{till.ArticleForm{SKU: "K", Unit: till.Kilo, Price: "100", Cost: "60", Department: "Dairy"}, till.StockAction{Kind: till.Counted, Quantity: "1.5"}},
+		{till.ArticleForm{SKU: "N", Price: "5", Department: "Dairy"}, till.StockAction{Kind: till.Counted, Quantity: "4"}},
+		{till.ArticleForm{SKU: "Z", Price: "5", Cost: "4"}, till.StockAction{Kind: till.Lost, Quantity: "4"}},
+		{till.ArticleForm{SKU: "O", Price: "5", Cost: "4", Archived: true}, till.StockAction{Kind: till.Counted, Quantity: "4"}},
+		{till.ArticleForm{SKU: "H", Cost: "9999999999", Department: "Typos"}, till.StockAction{Kind: till.Counted, Quantity: "9999999"}},
 	} {
 		a.form.Name = a.form.SKU
 		s.put(a.form)

@@ -162,7 +162,7 @@ func (p *Planner) Pass(ctx context.Context) (result Result, err error) {
 	}
 	toPlan := due.toPlan
 	if result.events > 0 {
-		failures = append(failures, p.opt.DB.ViewDraft(ctx, func(tx *outbox.Tx) (err error) {
+		failures = append(failures, p.opt.DB.ViewOptimistic(ctx, func(tx *outbox.Tx) (err error) {
 			toPlan, err = runs.In(tx).DueWorkflows()
 			return err
 		}))
@@ -191,7 +191,7 @@ func (p *Planner) look(ctx context.Context, result *Result) (due dueWork, err er
 	var withTickets []string
 	var outlooks []outbox.Outlook // of those workflows, and then that of the signals if there are any
 	var timers outbox.Outlook
-	err = p.opt.DB.ViewDraft(ctx, func(tx *outbox.Tx) (err error) {
+	err = p.opt.DB.ViewOptimistic(ctx, func(tx *outbox.Tx) (err error) {
 		due.toPlan, err = runs.In(tx).DueWorkflows()
 		if err != nil {
 			return err

@@ -78,7 +78,7 @@ func (p *Planner) startOrPark(token, name string, t outbox.Ticket, result *Resul
 }
 
 func (p *Planner) park(token string, t outbox.Ticket, refusal error) error {
-	why := outbox.NewWhy(refusal.Error(), outbox.CauseEffectFailed, "kind", "error", "answer", refusal.Error())
+	why := outbox.NewReason(refusal.Error(), outbox.CauseEffectFailed, "kind", "error", "answer", refusal.Error())
 	return p.opt.DB.Update(context.Background(), func(tx *outbox.Tx) error {
 		_, err := tx.ReviewFor(token, t.ID, "failed", why)
 		return err
@@ -93,7 +93,7 @@ func (p *Planner) StartClaimed(token, name string, tickets []outbox.Ticket, resu
 	}
 	recordKeptRows := p.findKeptRows(tickets)
 	var started int
-	err := p.opt.DB.UpdateDraft(context.Background(), nil, func(tx *outbox.Tx) error {
+	err := p.opt.DB.UpdateOptimistic(context.Background(), nil, func(tx *outbox.Tx) error {
 		var err error
 		started, err = p.startAdmitted(tx, token, name, tickets, badInputs)
 		if err != nil {
@@ -154,7 +154,7 @@ func (p *Planner) admit(tx *outbox.Tx, token string, t outbox.Ticket, badInput e
 }
 
 func reviewUndecodable(tx *outbox.Tx, token string, t outbox.Ticket, complaint error) error {
-	why := outbox.NewWhy(complaint.Error(), outbox.CauseEffectFailed, "kind", "undecodable", "answer", complaint.Error())
+	why := outbox.NewReason(complaint.Error(), outbox.CauseEffectFailed, "kind", "undecodable", "answer", complaint.Error())
 	_, err := tx.ReviewFor(token, t.ID, "undecodable", why)
 	return err
 }

@@ -15,7 +15,7 @@ const largestSharedInput = 64 << 10
 // two commits, and costs an order that meets a backlog of starts little. It leaves the ticket to a pass on PostgreSQL, where it would
 // hold the write lock across many round trips, and while a pass is starting earlier ones, which it must not overtake.
 func (p *Planner) StartWithTickets(tx *outbox.Tx, want outbox.ClaimRequest) error {
-	if len(p.opt.Workflows) == 0 || p.opt.DB.Drafts() || p.isStarting.Load() {
+	if len(p.opt.Workflows) == 0 || p.opt.DB.HasOptimisticTx() || p.isStarting.Load() {
 		return nil
 	}
 	kinds, err := tx.PendingTypes()

@@ -26,8 +26,8 @@ const (
 	Late              // its rows are read after the commit
 )
 
-// Draft is one caller's statements, as its last run has made them.
-type Draft struct {
+// OptimisticTx is one caller's statements, as its last run has made them.
+type OptimisticTx struct {
 	Numbers
 	Alone    bool // its statements are not mixed with those of other drafts
 	Admits   bool // its commit admits the arrivals first
@@ -62,41 +62,41 @@ type stepKey struct {
 	after      int // so many writes must run for its result
 }
 
-// NewDraft begins a draft.
-func NewDraft(g *Guesses) *Draft {
-	return &Draft{Numbers: newNumbers(), guesses: g, known: map[stepKey]Result{}}
+// NewOptimisticTx begins a draft.
+func NewOptimisticTx(g *Guesses) *OptimisticTx {
+	return &OptimisticTx{Numbers: newNumbers(), guesses: g, known: map[stepKey]Result{}}
 }
 
 // Restart forgets the last run, and keeps the answers of the rehearsals.
-func (d *Draft) Restart() {
+func (d *OptimisticTx) Restart() {
 	d.steps, d.writes, d.settled, d.open, d.hint, d.Alone = d.steps[:0], d.writes[:0], 0, 0, nil, false
 	d.openWrite = false
 	d.Admits = false
 }
 
 // Outdate drops the answers too.
-func (d *Draft) Outdate() {
+func (d *OptimisticTx) Outdate() {
 	clear(d.known)
 	d.tried = nil
 	d.Restart()
 }
 
 // Distrust has later drafts rehearse the reads of the last run.
-func (d *Draft) Distrust() {
+func (d *OptimisticTx) Distrust() {
 	for _, s := range d.steps {
 		d.guesses.distrustRead(s.key)
 	}
 }
 
 // Writes reports whether the last run has a statement that writes.
-func (d *Draft) Writes() bool { return len(d.writes) > 0 }
+func (d *OptimisticTx) Writes() bool { return len(d.writes) > 0 }
 
 // Sure reports whether the last run needs no further rehearsal.
-func (d *Draft) Sure() bool { return d.open == 0 }
+func (d *OptimisticTx) Sure() bool { return d.open == 0 }
 
 // InVain returns the costly statements that were rehearsed, and that the last run has not made with any arguments. Other
 // reads are left out: they take no lock, and asking them on a guess is how a draft saves round trips.
-func (d *Draft) InVain() (texts []string) {
+func (d *OptimisticTx) InVain() (texts []string) {
 	for _, text := range d.tried {
 		made := slices.ContainsFunc(d.steps, func(s step) bool { return s.Text == text })
 		if !made && !slices.Contains(texts, text) {
@@ -107,7 +107,7 @@ func (d *Draft) InVain() (texts []string) {
 }
 
 // Size is about how many bytes the draft sends.
-func (d *Draft) Size() (bytes int) {
+func (d *OptimisticTx) Size() (bytes int) {
 	for _, s := range d.steps {
 		for _, arg := range s.Args {
 			switch v := arg.(type) {
@@ -137,7 +137,7 @@ func (r Result) size() (bytes int) {
 func (s step) byDigest() bool { return s.key.after == 0 && s.result.size() > 4<<10 }
 
 // Expect replaces the guess for the next write: it changes so many rows, and returns these if it has RETURNING.
-func (d *Draft) Expect(changed int, rows ...[]any) {
+func (d *OptimisticTx) Expect(changed int, rows ...[]any) {
 	r := Result{Changed: int64(changed)}
 	for _, row := range rows {
 		values, texts := make([]driver.Value, len(row)), make([][]byte, len(row))
@@ -150,7 +150,7 @@ func (d *Draft) Expect(changed int, rows ...[]any) {
 }
 
 // Answer notes a statement, and returns the result with which the run goes on.
-func (d *Draft) Answer(use Use, text string, args []any) (_ Result, err error) {
+func (d *OptimisticTx) Answer(use Use, text string, args []any) (_ Result, err error) {
 	s := step{Statement: Statement{text, make([]any, len(args))}, form: formOf(text), use: use}
 	for i, arg := range args {
 		if s.Args[i], err = driver.DefaultParameterConverter.ConvertValue(arg); err != nil {
@@ -188,7 +188,7 @@ func (d *Draft) Answer(use Use, text string, args []any) (_ Result, err error) {
 }
 
 // repeats reports whether a read was made since the last write, and is checked there.
-func (d *Draft) repeats(s step) bool {
+func (d *OptimisticTx) repeats(s step) bool {
 	for i := len(d.steps) - 1; i >= 0 && !s.open && !s.writes() && !d.steps[i].writes(); i-- {
 		if d.steps[i].key == s.key && d.steps[i].use == s.use {
 			return true
@@ -199,7 +199,7 @@ func (d *Draft) repeats(s step) bool {
 
 func (s step) writes() bool { return s.table != "" || s.use == Blind || s.use == Late }
 
-func (d *Draft) guessWrite(s step) (r Result, trusted bool) {
+func (d *OptimisticTx) guessWrite(s step) (r Result, trusted bool) {
 	hint := d.hint
 	d.hint = nil
 	switch {
@@ -217,7 +217,7 @@ func (d *Draft) guessWrite(s step) (r Result, trusted bool) {
 
 // writesBefore is how many of the draft's writes must run before a read, as far as the names of tables tell. If they
 // tell too little, the server refuses the draft.
-func (d *Draft) writesBefore(s step) int {
+func (d *OptimisticTx) writesBefore(s step) int {
 	for n := len(d.writes); n > 0 && s.use != Glance; n-- {
 		if d.Thorough || s.words[d.steps[d.writes[n-1]].table] {
 			return n
@@ -227,7 +227,7 @@ func (d *Draft) writesBefore(s step) int {
 }
 
 // LateResults are those of the Late statements, in their order, once the draft is committed.
-func (d *Draft) LateResults() (all []Result) {
+func (d *OptimisticTx) LateResults() (all []Result) {
 	for _, s := range d.steps {
 		if s.use == Late {
 			all = append(all, s.result)

@@ -27,7 +27,7 @@ type wording struct {
 type composer struct {
 	batch
 	texts  map[wording]string
-	before map[*Draft]int64 // how many numbers the drafts before it take
+	before map[*OptimisticTx]int64 // how many numbers the drafts before it take
 	taken  int64
 	notes  bool // only the server can tell whether the drafts change anything
 }
@@ -35,8 +35,8 @@ type composer struct {
 var errInBlob = errors.New("a draft has put a sequence number into a blob")
 
 // addDrafts adds the drafts' statements with their checks.
-func (c *composer) addDrafts(drafts []*Draft) error {
-	c.notes = !slices.ContainsFunc(drafts, (*Draft).surelyWrites)
+func (c *composer) addDrafts(drafts []*OptimisticTx) error {
+	c.notes = !slices.ContainsFunc(drafts, (*OptimisticTx).surelyWrites)
 	for _, alike := range inSteps(drafts) {
 		for _, d := range alike {
 			c.before[d], c.taken = c.taken, c.taken+d.Taken
@@ -58,27 +58,27 @@ func (c *composer) addDrafts(drafts []*Draft) error {
 	return nil
 }
 
-func (d *Draft) surelyWrites() bool {
+func (d *OptimisticTx) surelyWrites() bool {
 	return d.Taken > 0 || slices.ContainsFunc(d.steps, func(s step) bool { return s.result.Changed > 0 || s.use == Late })
 }
 
 // inSteps puts the drafts together that only insert rows of their own, by the same statements. They go step by step, since
 // PostgreSQL reads a table's checks anew for each INSERT, which costs more than its row. Any other draft runs as a whole.
-func inSteps(drafts []*Draft) (all [][]*Draft) {
+func inSteps(drafts []*OptimisticTx) (all [][]*OptimisticTx) {
 	for _, d := range drafts {
-		i := slices.IndexFunc(all, func(alike []*Draft) bool {
+		i := slices.IndexFunc(all, func(alike []*OptimisticTx) bool {
 			return slices.EqualFunc(alike[0].steps, d.steps, func(a, b step) bool { return a.form == b.form && a.use == b.use }) && !alike[0].Alone
 		})
 		if i >= 0 && d.onlyInserts() {
 			all[i] = append(all[i], d)
 		} else {
-			all = append(all, []*Draft{d})
+			all = append(all, []*OptimisticTx{d})
 		}
 	}
 	return all
 }
 
-func (d *Draft) onlyInserts() bool {
+func (d *OptimisticTx) onlyInserts() bool {
 	return !d.Alone && slices.ContainsFunc(d.steps, func(s step) bool { return s.use == Insert }) &&
 		!slices.ContainsFunc(d.steps, func(s step) bool { return s.writes() && s.use != Insert && s.use != Blind })
 }
@@ -116,7 +116,7 @@ func (c *composer) addChecked(parts []part) error {
 	}
 	var args []any
 	var hows []byte
-	put := func(d *Draft, arg any) {
+	put := func(d *OptimisticTx, arg any) {
 		arg, how := d.place(arg, c.before[d])
 		args, hows = append(args, arg), append(hows, how)
 	}

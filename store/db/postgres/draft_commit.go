@@ -70,10 +70,10 @@ type Committed struct {
 
 // CommitDrafts sends the lock, sure drafts and COMMIT in one round trip. After an error nothing was written, unless its
 // kind is Unknown. It is a Refusal if some of the drafts are at fault.
-func (w *Writer) CommitDrafts(ctx context.Context, drafts []*Draft, counts Counts) (done Committed, err error) {
+func (w *Writer) CommitDrafts(ctx context.Context, drafts []*OptimisticTx, counts Counts) (done Committed, err error) {
 	own := commit{token: rand.Int64(), Counts: counts}
-	c := composer{texts: w.wordings, before: map[*Draft]int64{}}
-	admits := slices.ContainsFunc(drafts, func(d *Draft) bool { return d.Admits })
+	c := composer{texts: w.wordings, before: map[*OptimisticTx]int64{}}
+	admits := slices.ContainsFunc(drafts, func(d *OptimisticTx) bool { return d.Admits })
 	head := w.addLock(&c.batch, own.token, admits)
 	if err := c.addDrafts(drafts); err != nil {
 		return done, err

@@ -11,7 +11,7 @@ import (
 // Refusal says that a statement of some drafts has failed, or had another result than they were given. Nothing was written.
 type Refusal struct {
 	error
-	Drafts []*Draft
+	Drafts []*OptimisticTx
 }
 
 func (r Refusal) Unwrap() error { return r.error }
@@ -21,7 +21,7 @@ func (r Refusal) Overtaken() bool { return sqlState(r.error) == stateOvertaken }
 
 // part is a step in a batch.
 type part struct {
-	draft *Draft
+	draft *OptimisticTx
 	*step
 }
 
@@ -51,7 +51,7 @@ func (b *batch) blame(results int, err error) error {
 }
 
 // Rehearse answers the open guesses of drafts that only read, in one call of send, which uses c.
-func (c *Conn) Rehearse(drafts []*Draft, send func([]Statement) ([]Result, error)) error {
+func (c *Conn) Rehearse(drafts []*OptimisticTx, send func([]Statement) ([]Result, error)) error {
 	var b batch
 	b.addReads(drafts)
 	return c.rehearse(&b, send)
@@ -59,7 +59,7 @@ func (c *Conn) Rehearse(drafts []*Draft, send func([]Statement) ([]Result, error
 
 // Rehearse answers open guesses in one round trip, and commits nothing. Where a draft reads what it has written, its writes
 // run under the lock and are rolled back within that same round trip.
-func (w *Writer) Rehearse(ctx context.Context, drafts []*Draft) error {
+func (w *Writer) Rehearse(ctx context.Context, drafts []*OptimisticTx) error {
 	var b batch
 	b.addReads(drafts)
 	reads := len(b.statements)
@@ -88,7 +88,7 @@ func (w *Writer) Rehearse(ctx context.Context, drafts []*Draft) error {
 }
 
 // addReads adds the open reads that need no write before them. Equal ones are asked once.
-func (b *batch) addReads(drafts []*Draft) {
+func (b *batch) addReads(drafts []*OptimisticTx) {
 	at := map[stepKey]int{}
 	for _, d := range drafts {
 		for i := range d.steps {

@@ -88,14 +88,14 @@ func (w *Writer) compareAtLast() {
 	w.server.followUpgrade(ctx)
 }
 
-// Trouble is the known damage of the database. Its zero value is none.
-type Trouble struct {
+// Damage is the known damage of the database. Its zero value is none.
+type Damage struct {
 	Note                                    string // of SetNote
 	LostCommits, LostOrders, LostDeliveries int64  // acknowledged by any process, and missing
 }
 
 // Loss is the sentence about the lost commits.
-func (t Trouble) Loss() string {
+func (t Damage) Loss() string {
 	deliveries := ""
 	if t.LostDeliveries > 0 {
 		deliveries = fmt.Sprintf(", and %d acknowledged messages of mapped sources", t.LostDeliveries)
@@ -118,10 +118,10 @@ func (s *Server) logLoss() {
 
 const sqlTrouble = `SELECT (SELECT damage FROM server_state WHERE id = 1), sum(commits), sum(orders), sum(deliveries) FROM lost_commits`
 
-func troubleIn(r Result) *Trouble { return &Trouble{r.text(0), r.number(1), r.number(2), r.number(3)} }
+func troubleIn(r Result) *Damage { return &Damage{r.text(0), r.number(1), r.number(2), r.number(3)} }
 
 // Trouble is as of this process's last write or heartbeat. It does not block.
-func (s *Server) Trouble() Trouble { return *s.trouble.Load() }
+func (s *Server) Trouble() Damage { return *s.trouble.Load() }
 
 // SetNote tells every process of damage; "" ends that.
 func (s *Server) SetNote(ctx context.Context, sentence string) error {

@@ -41,7 +41,7 @@ type Server struct {
 	clock   clock
 	hearts  hearts
 	plans   plans
-	trouble atomic.Pointer[Trouble]
+	trouble atomic.Pointer[Damage]
 	stop    context.CancelFunc
 	running sync.WaitGroup
 

@@ -80,7 +80,7 @@ func Put[T Tx](t testing.TB, db DB[T], effect string, n int) []int64 {
 	Update(t, db, func(tx T) error {
 		for i := range n {
 			order := fmt.Sprintf("ORD-%s-%d", effect, first+int64(i)+1)
-			if _, err := tx.InsertTickets(outbox.NewTicket{OrderID: order, EffectType: effect, Payload: `{}`, Key: outbox.Key(effect, order)}); err != nil {
+			if _, err := tx.InsertTickets(outbox.NewTicket{AggregateID: order, EffectType: effect, Payload: `{}`, Key: outbox.Key(effect, order)}); err != nil {
 				return err
 			}
 		}
@@ -96,7 +96,7 @@ func Put[T Tx](t testing.TB, db DB[T], effect string, n int) []int64 {
 // TicketOf puts one ticket of an order into the outbox.
 func TicketOf[T Tx](order string) func(T) error {
 	return func(tx T) error {
-		_, err := tx.InsertTickets(outbox.NewTicket{OrderID: order, EffectType: "test", Payload: "{}", Key: order})
+		_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: order, EffectType: "test", Payload: "{}", Key: order})
 		return err
 	}
 }
@@ -229,7 +229,7 @@ func WaitAll[T Tx](t *testing.T, db DB[T], d time.Duration) {
 	})
 }
 
-// WantWrongIndexes compares the findings of a RailCheck.
+// WantWrongIndexes compares the findings of an IndexCheck.
 func WantWrongIndexes(t *testing.T, c interface {
 	WrongIndexes(context.Context) ([]string, error)
 }, want ...string) {
@@ -277,7 +277,7 @@ func Sending[T Tx](t *testing.T, db DB[T]) (outbox.Claim, outbox.Begin) {
 	Put(t, db, outbox.TicketIssueRefund, 1)
 	c := Claim(t, db, outbox.ClaimRequest{Limit: 1, Scope: ScopeOf(t, db, outbox.LedgerRefund), TargetOf: TargetOf})
 	return c, outbox.Begin{Ticket: c.Tickets[0].ID, Token: c.Token, Kind: "send", Target: outbox.LedgerRefund, Address: Gate,
-		Letter: outbox.Letter{Key: "k", Body: []byte("first")}}
+		Letter: outbox.Request{Key: "k", Body: []byte("first")}}
 }
 
 // Begin writes the row of an attempt.

@@ -22,7 +22,7 @@ func DecisionOf(o shop.Order, skus ...string) shop.Decision {
 		d.Event.Source = source
 	}
 	add := func(ticketType, payload, key string) {
-		d.Tickets = append(d.Tickets, outbox.NewTicket{OrderID: o.OrderID, EffectType: ticketType, Payload: payload, Key: key})
+		d.Tickets = append(d.Tickets, outbox.NewTicket{AggregateID: o.OrderID, EffectType: ticketType, Payload: payload, Key: key})
 	}
 	var lines []string
 	for _, sku := range skus {
@@ -47,7 +47,7 @@ func Refunded(id string) shop.Decision {
 		Event: shop.Event{EventID: "EVT-" + id, OrderID: "ORD-" + id, Body: shop.Text("{\"ñ\":\x00\xff}"), Digest: digest[:], Outcome: "decided"},
 		Order: &shop.Order{OrderID: "ORD-" + id, EventID: "EVT-" + id, CustomerID: "CUS-7", Amount: "2154.00", Currency: "MXN", Category: "deposit",
 			Priority: "normal", Decision: "refund", LineItems: shop.JSON(`[{"sku":"CF-ARA-500","quantity":12}]`)},
-		Tickets: []outbox.NewTicket{{OrderID: "ORD-" + id, EffectType: outbox.TicketIssueRefund, Payload: `{"amount":2154.00,"currency":"MXN"}`, Key: outbox.Key("refund", "ORD-"+id)}},
+		Tickets: []outbox.NewTicket{{AggregateID: "ORD-" + id, EffectType: outbox.TicketIssueRefund, Payload: `{"amount":2154.00,"currency":"MXN"}`, Key: outbox.Key("refund", "ORD-"+id)}},
 	}
 }
 

@@ -297,7 +297,7 @@ func (l lateRefusal) Error() string { return l.refusal.Why }
 
 // putCounted saves a form, and then the stock that was typed in it, if that is kept here.
 func (s articleEdit) putCounted(tx *outbox.Tx, sku string, patch till.ArticlePatch, id, who string) (till.Article, error) {
-	count := till.StockAct{ID: id, Kind: till.Counted, Quantity: till.Typed(s.First), IsOpening: true}
+	count := till.StockAction{ID: id, Kind: till.Counted, Quantity: till.Typed(s.First), IsOpening: true}
 	a, _, err := stock.In(tx).PatchArticle(sku, patch, who)
 	if err != nil {
 		return a, err

@@ -45,7 +45,7 @@ func (r *recountForm) read(tx *outbox.Tx, sku string, since int64) error {
 }
 
 // addTo gives a count the answer. Without one it replaces the level, as it always has.
-func (r recountForm) addTo(act *till.StockAct) {
+func (r recountForm) addTo(act *till.StockAction) {
 	act.IsAlone = r.CanAsk
 	switch r.Answer {
 	case addToCount:

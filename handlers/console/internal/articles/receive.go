@@ -46,7 +46,7 @@ type objection struct {
 
 // addTo gives an act the cost without tax, and the price. A cost above the price is often that of a whole box, and sales
 // would keep it for good. So the person is asked first.
-func (d deliveryForm) addTo(act *till.StockAct, l *page.Language, a till.Article) (objection, error) {
+func (d deliveryForm) addTo(act *till.StockAction, l *page.Language, a till.Article) (objection, error) {
 	if d.isEmpty() {
 		return objection{}, nil
 	}

@@ -227,7 +227,7 @@ func (s stockForm) book(tx *outbox.Tx, l *page.Language, sku, who string) (m til
 	if err != nil {
 		return m, a, objected, err
 	}
-	act := till.StockAct{ID: s.ID, Kind: s.Kind, Quantity: s.Quantity, Mark: &s.Mark, Note: s.Note}
+	act := till.StockAction{ID: s.ID, Kind: s.Kind, Quantity: s.Quantity, Mark: &s.Mark, Note: s.Note}
 	s.Recount.addTo(&act)
 	if known { // MoveStock refuses any other
 		objected, err = s.Delivery.addTo(&act, l, a)

@@ -114,7 +114,7 @@ func (c *Pages) interim(v *page.Visit) error {
 	}
 	var present []bool
 	err = v.View(func(tx *outbox.Tx) (err error) {
-		present, err = outbox.Map(tx, acts, func(act restore.InterimAct) (bool, error) { return isPresent(tx, act) })
+		present, err = outbox.Map(tx, acts, func(act restore.InterimAction) (bool, error) { return isPresent(tx, act) })
 		return err
 	})
 	if err != nil {
@@ -125,7 +125,7 @@ func (c *Pages) interim(v *page.Visit) error {
 }
 
 // isPresent reports whether today's shop has an article, a customer or a web order of the list.
-func isPresent(tx *outbox.Tx, act restore.InterimAct) (bool, error) {
+func isPresent(tx *outbox.Tx, act restore.InterimAction) (bool, error) {
 	switch act.Part {
 	case "articles":
 		_, found, err := stock.In(tx).Article(act.SKU)
@@ -139,7 +139,7 @@ func isPresent(tx *outbox.Tx, act restore.InterimAct) (bool, error) {
 	return false, nil
 }
 
-func newInterimParts(l *page.Language, acts []restore.InterimAct, present []bool) (parts []interimPart) {
+func newInterimParts(l *page.Language, acts []restore.InterimAction, present []bool) (parts []interimPart) {
 	for i, act := range acts {
 		if i == 0 || act.Part != acts[i-1].Part {
 			parts = append(parts, interimPart{Title: l.Say("interim.part." + act.Part), How: l.Say("interim.how." + act.Part)})
@@ -154,7 +154,7 @@ func newInterimParts(l *page.Language, acts []restore.InterimAct, present []bool
 	return parts
 }
 
-func newInterimRow(l *page.Language, act restore.InterimAct) interimRow {
+func newInterimRow(l *page.Language, act restore.InterimAction) interimRow {
 	amount := func(number string) string {
 		if number == "" {
 			return ""

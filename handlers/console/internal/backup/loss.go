@@ -6,7 +6,7 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/manual"
 	"comanda/handlers/ops/recovery"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 )
 
 // diskView says why the disk takes no write.
@@ -55,8 +55,8 @@ type Risks struct {
 }
 
 // Sentences tell of a disk that takes no write.
-func (r Risks) Sentences(l *page.Language, troubles trouble.List) (all []page.Sentence) {
-	if r.MakesWholeBackups && len(troubles.Only(trouble.DiskFull, trouble.CommitFailed)) > 0 {
+func (r Risks) Sentences(l *page.Language, troubles health.List) (all []page.Sentence) {
+	if r.MakesWholeBackups && len(troubles.Only(health.DiskFull, health.CommitFailed)) > 0 {
 		all = append(all, page.Sentence{Level: "warn", Text: l.Say("loss.back_up"), Link: page.BackupsPath})
 	}
 	return all

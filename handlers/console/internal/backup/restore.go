@@ -20,13 +20,13 @@ type deskState struct {
 	Found       []recovery.Found
 	Drives      []driveRow // that may hold further backups
 	Backup      *recovery.Backup
-	Here        backup.Glance
+	Here        backup.Summary
 	Lineage     backup.Lineage // of Here, or of the lost file
 	HereDamaged bool           // so Here may lack its signs of trade
 	NewUser     bool           // going on would lock the visitor out, so the form asks for a user
 	HasKey      bool           // the owner has come in with the recovery key, and need not give it again
 
-	Incoming backup.Glance // the file that would take this one's place; zero unless a backup is open
+	Incoming backup.Summary // the file that would take this one's place; zero unless a backup is open
 
 	Repair          *recovery.Repair    // nil before the first try
 	Comparison      recovery.Comparison // of a ready one, on its page
@@ -116,7 +116,7 @@ func readDesk(v *page.Visit, b *recovery.Backup) (s deskState, err error) {
 	s.Loss, _ = desk.State()
 	s.Repair = desk.Repair()
 	if s.Opened() {
-		s.Incoming = b.Glance
+		s.Incoming = b.Summary
 	}
 	s.Here, err = desk.Here(v.Request().Context())
 	s.HereDamaged = err != nil // it is replaced too

@@ -223,7 +223,7 @@ func newRestoreConfirmation(l *page.Language, desk *deskState, wayIn *wayInView)
 
 func newBackupContents(b *recovery.Backup, isForShop bool) backupContents {
 	return backupContents{
-		Shop:        shopNameOf(b.Glance),
+		Shop:        shopNameOf(b.Summary),
 		Zone:        b.Zone,
 		IsDated:     !b.MadeAt.IsZero(),
 		MadeAt:      b.MadeAt.UnixMilli(),
@@ -237,7 +237,7 @@ func newBackupContents(b *recovery.Backup, isForShop bool) backupContents {
 	}
 }
 
-func shopNameOf(g backup.Glance) shopName { return shopName{Name: g.Name, InKeys: g.Shop} }
+func shopNameOf(g backup.Summary) shopName { return shopName{Name: g.Name, InKeys: g.Shop} }
 
 // missingTargetView asks the owner to connect a target again whose settings the backup lacked.
 type missingTargetView struct {

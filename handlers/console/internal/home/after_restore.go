@@ -6,7 +6,7 @@ import (
 	backuppages "comanda/handlers/console/internal/backup"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/settings"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/backup"
 	"comanda/store/outbox"
 	"comanda/store/restore"
@@ -63,12 +63,12 @@ func (a *afterRestore) nextStep(l *page.Language) string {
 
 // untold leaves out of the server's troubles each target that the page asks for by a form. While the file is held it leaves
 // out every warning, since nothing can be mended yet.
-func (a *afterRestore) untold(ofServer trouble.List, held bool) trouble.List {
+func (a *afterRestore) untold(ofServer health.List, held bool) health.List {
 	if held {
-		return ofServer.AtLeast(trouble.Fault)
+		return ofServer.AtLeast(health.Fault)
 	}
-	return slices.DeleteFunc(slices.Clone(ofServer), func(t trouble.Trouble) bool {
+	return slices.DeleteFunc(slices.Clone(ofServer), func(t health.Problem) bool {
 		isMissing := slices.ContainsFunc(a.Missing, func(m settings.MissingTarget) bool { return m.Name == t.Subject })
-		return t.Code == trouble.TargetUnaddressed && isMissing
+		return t.Code == health.TargetUnaddressed && isMissing
 	})
 }

@@ -13,8 +13,8 @@ import (
 	"comanda/handlers/console/internal/settings"
 	"comanda/handlers/console/internal/tickets"
 	"comanda/handlers/ops/recovery"
+	"comanda/schema/health"
 	"comanda/schema/till"
-	"comanda/schema/trouble"
 	"comanda/schema/workflow"
 	"comanda/store/db"
 	"comanda/store/outbox"
@@ -44,7 +44,7 @@ type attentionSheet struct {
 	RunGroups         []waitingGroup
 	RunsBehindTickets int64 // runs that wait for one of the tickets of Causes
 
-	ofServer       trouble.List
+	ofServer       health.List
 	pausedByGuards []string // the names of such Targets
 }
 
@@ -93,9 +93,9 @@ func (c *Pages) attention(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	others := trouble.Gather(s.ofServer, s.troubles).Without(page.InOwnWords...)
-	s.Reasons = v.Lang.TroubleSentences(others.AtLeast(trouble.Fault))
-	s.Warnings = v.Lang.TroubleSentences(others.Below(trouble.Fault))
+	others := health.Gather(s.ofServer, s.troubles).Without(page.InOwnWords...)
+	s.Reasons = v.Lang.TroubleSentences(others.AtLeast(health.Fault))
+	s.Warnings = v.Lang.TroubleSentences(others.Below(health.Fault))
 	return v.Show(http.StatusOK, "attention", page.Sheet{Live: true, Every: 30, Needs: s.badge(), Body: newAttentionView(v, &s)})
 }
 

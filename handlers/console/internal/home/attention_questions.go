@@ -3,7 +3,7 @@ package home
 import (
 	"comanda/handlers/console/internal/orders"
 	"comanda/handlers/console/internal/page"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 	"comanda/store/views"
@@ -49,9 +49,9 @@ func readAskedOrder(v *page.Visit, tx *outbox.Tx, orderID string) (one askedOrde
 
 // askedClauses says how many orders wait for an answer. Those of which too much has gone back come first, by themselves.
 func askedClauses(l *page.Language, n Needs) (all []string) {
-	twice := n.number(trouble.MoneyQuestions, "Twice")
-	maybe := n.number(trouble.MoneyQuestions, "MaybeTwice")
-	overpaid := n.number(trouble.MoneyQuestions, "Overpaid")
+	twice := n.number(health.MoneyQuestions, "Twice")
+	maybe := n.number(health.MoneyQuestions, "MaybeTwice")
+	overpaid := n.number(health.MoneyQuestions, "Overpaid")
 	for _, c := range []struct {
 		word string
 		n    int64

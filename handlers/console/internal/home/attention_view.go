@@ -50,7 +50,7 @@ type causeView struct {
 	Key          string
 	Acts         []actButton
 	AtLeastOnce  string // how to have such tickets sent again without a person, or ""
-	Why          outbox.Why
+	Why          outbox.Reason
 }
 
 type actButton struct {

@@ -16,8 +16,8 @@ import (
 	"comanda/handlers/ops/whole"
 	"comanda/handlers/settings/setup"
 	"comanda/handlers/shop/uses"
+	"comanda/schema/health"
 	"comanda/schema/till"
-	"comanda/schema/trouble"
 	"comanda/store/centre"
 	"comanda/store/db"
 	"comanda/store/journal"
@@ -46,7 +46,7 @@ type CounterSheet struct {
 	To       acts.Connected
 	Boxes    []centre.Box
 	Sources  []shop.Source
-	Unread   []shop.ReadTrouble
+	Unread   []shop.ReadProblem
 	Needs    Needs
 	Stuck    []views.OpenTicket
 	Waiting  []views.OpenTicket
@@ -109,7 +109,7 @@ func (c *Pages) counter(v *page.Visit) error {
 		return err
 	}
 	troubles := s.troubles(s.Restore.untold(ofServer, c.DB.Held()))
-	untouched := s.empty && len(troubles.AtLeast(trouble.Fault)) == 0 && s.Needs.badge() == ""
+	untouched := s.empty && len(troubles.AtLeast(health.Fault)) == 0 && s.Needs.badge() == ""
 	if untouched && !v.QueryParams().Has("try") {
 		view := settings.WelcomeView{NoOrders: s.noOrders}
 		return v.Show(http.StatusOK, "welcome", page.Sheet{Live: true, Body: view}) // the first order turns it into the shop's status
@@ -216,15 +216,15 @@ func (s *CounterSheet) served() []shop.Source {
 }
 
 // troubles gathers the server's troubles and those that the sheet has read.
-func (s *CounterSheet) troubles(ofServer trouble.List) trouble.List {
-	var ofSources, unread trouble.List
+func (s *CounterSheet) troubles(ofServer health.List) health.List {
+	var ofSources, unread health.List
 	for _, one := range s.served() {
-		ofSources = append(ofSources, one.TroubleList()...)
+		ofSources = append(ofSources, one.Problems()...)
 	}
 	for _, t := range s.Unread {
 		unread = append(unread, t.Trouble())
 	}
-	return trouble.Gather(ofSources, ofServer, s.Needs.troubles, unread)
+	return health.Gather(ofSources, ofServer, s.Needs.troubles, unread)
 }
 
 func (s *CounterSheet) read(tx *outbox.Tx, c *Pages) (err error) {

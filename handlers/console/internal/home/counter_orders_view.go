@@ -123,7 +123,7 @@ func newSourceRow(l *page.Language, source shop.Source, vendor string, isRefusin
 		row.Vendor = l.Say("settings.kind.source")
 	}
 	switch {
-	case isRefusing, len(source.TroubleList()) > 0:
+	case isRefusing, len(source.Problems()) > 0:
 		row.State = l.Say("home.source_troubled")
 		row.Level = "warning"
 	case source.LiveAt != nil:

@@ -11,8 +11,8 @@ import (
 	"comanda/handlers/console/internal/orders"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/settings"
+	"comanda/schema/health"
 	"comanda/schema/till"
-	"comanda/schema/trouble"
 	"comanda/store/centre"
 	"comanda/store/outbox"
 	"comanda/store/views"
@@ -23,12 +23,12 @@ const patience = int64(60 * 1000)
 
 // StatusSentences returns the status lines. The first holds a stop of everything and all that needs a person; without those,
 // the worst other news and the customers that it keeps waiting.
-func StatusSentences(v *page.Visit, s *CounterSheet, troubles trouble.List) (all []page.Sentence) {
+func StatusSentences(v *page.Visit, s *CounterSheet, troubles health.List) (all []page.Sentence) {
 	l := v.Lang
-	others := troubles.Without(page.InOwnWords...).Without(trouble.ListFails, trouble.ListGap, trouble.WebhookSilent)
-	faults, warnings := others.AtLeast(trouble.Fault), others.Below(trouble.Fault)
-	spikes := warnings.Only(trouble.RejectionsSpike, trouble.RollbacksSpike)
-	warnings = warnings.Without(trouble.RejectionsSpike, trouble.RollbacksSpike)
+	others := troubles.Without(page.InOwnWords...).Without(health.ListFails, health.ListGap, health.WebhookSilent)
+	faults, warnings := others.AtLeast(health.Fault), others.Below(health.Fault)
+	spikes := warnings.Only(health.RejectionsSpike, health.RollbacksSpike)
+	warnings = warnings.Without(health.RejectionsSpike, health.RollbacksSpike)
 	stop := stopSentence(v, s, faults)
 	waiting := l.Series(orders.OwedClauses(l, "say.waiting.", orders.SumOwed(s.Waiting)))
 	needed := neededClauses(v, s, s.Stuck)
@@ -120,7 +120,7 @@ func retryingSentences(v *page.Visit, s *CounterSheet) (all []page.Sentence) {
 }
 
 // LaterSentences are the lines that keep no customer waiting. The first warning among them leads the page if nothing else does.
-func LaterSentences(v *page.Visit, s *CounterSheet, warnings trouble.List) (all []page.Sentence) {
+func LaterSentences(v *page.Visit, s *CounterSheet, warnings health.List) (all []page.Sentence) {
 	l := v.Lang
 	if s.AtTarget > 0 {
 		link := "/orders?state=waits_gateway"
@@ -135,7 +135,7 @@ func LaterSentences(v *page.Visit, s *CounterSheet, warnings trouble.List) (all 
 	if s.ByCode {
 		all = append(all, page.Sentence{Level: "warn", Text: l.Say("code.no_user"), Link: "/sessions#accounts"})
 	}
-	if n := s.Needs.number(trouble.LinesUnmatched, "N"); n > 0 {
+	if n := s.Needs.number(health.LinesUnmatched, "N"); n > 0 {
 		all = append(all, page.Sentence{Level: "warn", Text: l.Say("unmatched.waiting", "N", n), Link: articles.UnmatchedPath})
 	}
 	all = append(all, l.TroubleSentences(warnings)...)
@@ -176,7 +176,7 @@ func subjects(n Needs, o orders.Owed) int {
 }
 
 // stopSentence says that no ticket moves at all; its text is "" if they do.
-func stopSentence(v *page.Visit, s *CounterSheet, faults trouble.List) page.Sentence {
+func stopSentence(v *page.Visit, s *CounterSheet, faults health.List) page.Sentence {
 	switch {
 	case s.Paused:
 		return page.Sentence{Level: "warn", Text: v.Lang.Say("say.paused"), Link: "/attention"}
@@ -192,7 +192,7 @@ func stopSentence(v *page.Visit, s *CounterSheet, faults trouble.List) page.Sent
 var vitalSteps = []string{"shop", "gateway", "trial", "backups"}
 
 // CalmSentence leads a page that has no bad news. It says "All is well" only if no card or chip below shows otherwise.
-func CalmSentence(v *page.Visit, s *CounterSheet, warnings trouble.List) page.Sentence {
+func CalmSentence(v *page.Visit, s *CounterSheet, warnings health.List) page.Sentence {
 	hasBusyTarget := slices.ContainsFunc(s.Targets, func(t acts.Target) bool { return t.State != outbox.TargetUp || t.Rate != "" })
 	hasStepLeft := slices.ContainsFunc(s.Left, func(step string) bool { return slices.Contains(vitalSteps, step) })
 	simulatesOnPurpose := v.Site.IsDemo || v.Uses.Lesson()
@@ -240,7 +240,7 @@ func neededClauses(v *page.Visit, s *CounterSheet, tickets []views.OpenTicket) [
 
 // targetSentences reports targets that are not being sent to. Several real targets that are all offline share one
 // sentence. It names no cause, since they may as well be one stopped service as a broken network.
-func targetSentences(v *page.Visit, s *CounterSheet, troubles trouble.List) (all []page.Sentence) {
+func targetSentences(v *page.Visit, s *CounterSheet, troubles health.List) (all []page.Sentence) {
 	l, real := v.Lang, 0
 	var offline []page.Sentence
 	line := func(level, word string, t acts.Target, at int64) page.Sentence {
@@ -255,11 +255,11 @@ func targetSentences(v *page.Visit, s *CounterSheet, troubles trouble.List) (all
 			real++
 		}
 		switch first := firstOfTarget(troubles, t.Name); first.Code {
-		case trouble.TargetRefuses:
+		case health.TargetRefuses:
 			all = append(all, line("bad", "say.target_refuses", t, 0))
-		case trouble.TargetPaused:
+		case health.TargetPaused:
 			all = append(all, line("warn", "say.target_paused", t, 0))
-		case trouble.TargetOffline:
+		case health.TargetOffline:
 			if t.Response.ID != 0 {
 				text := l.Say("say.target_fails", "Target", l.PartyAt(t), "Time", l.Near(first.Number("Since"), s.Now), "Status", t.Response.HTTPStatus)
 				all = append(all, page.Sentence{Level: "warn", Text: page.Capitalized(text), Link: "/attention"})
@@ -267,7 +267,7 @@ func targetSentences(v *page.Visit, s *CounterSheet, troubles trouble.List) (all
 			}
 			offline = append(offline, line("warn", "say.target_offline", t, first.Number("Since")))
 			since = max(since, first.Number("Since"))
-		case trouble.TargetHeld:
+		case health.TargetHeld:
 			until := first.Number("Until")
 			switch {
 			case until > 0 && t.NamedItsWait():
@@ -284,28 +284,28 @@ func targetSentences(v *page.Visit, s *CounterSheet, troubles trouble.List) (all
 }
 
 // firstOfTarget is the trouble that says most about a target, or the zero value. A paused family is told once, by its own name.
-func firstOfTarget(troubles trouble.List, name string) trouble.Trouble {
-	for _, t := range troubles.Only(trouble.TargetRefuses, trouble.TargetPaused, trouble.TargetOffline, trouble.TargetHeld) {
+func firstOfTarget(troubles health.List, name string) health.Problem {
+	for _, t := range troubles.Only(health.TargetRefuses, health.TargetPaused, health.TargetOffline, health.TargetHeld) {
 		if t.Subject == name {
 			return t
 		}
 	}
-	return trouble.Trouble{}
+	return health.Problem{}
 }
 
 // unreadSentences reports the gateways and shops whose refunds can't be read before a send.
-func unreadSentences(v *page.Visit, s *CounterSheet, troubles trouble.List) (all []page.Sentence) {
+func unreadSentences(v *page.Visit, s *CounterSheet, troubles health.List) (all []page.Sentence) {
 	l := v.Lang
 	for _, t := range troubles {
 		var word, name string
 		switch t.Code {
-		case trouble.ReadDenied:
+		case health.ReadDenied:
 			word, name = "say.unread_denied", l.Party(t.Subject)
-		case trouble.ReadNoList:
+		case health.ReadNoList:
 			word, name = "say.unread_no_list", l.Party(t.Subject)
-		case trouble.ReadFailed:
+		case health.ReadFailed:
 			word, name = "say.unread_failed", t.Subject
-		case trouble.ReadLate:
+		case health.ReadLate:
 			word, name = "say.unread_late", t.Subject
 		default:
 			continue
@@ -337,7 +337,7 @@ func centreSentences(v *page.Visit, s *CounterSheet) (all []page.Sentence) {
 }
 
 // sentencesAfterRestore is sentences, led by the owner's next steps after a restore.
-func sentencesAfterRestore(v *page.Visit, s *CounterSheet, troubles trouble.List) (all []page.Sentence) {
+func sentencesAfterRestore(v *page.Visit, s *CounterSheet, troubles health.List) (all []page.Sentence) {
 	l, a, hold := v.Lang, &s.Restore, v.Site.Hold()
 	if hold != "" {
 		s.Paused, s.Oldest = false, 0 // no relay is to blame

@@ -39,7 +39,7 @@ func (c *Pages) startDemoCheckout(v *page.Visit) error {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
 	cart := "cart-" + f.Get("form")
-	start := outbox.NewTicket{OrderID: cart, EffectType: "checkout", Payload: fmt.Sprintf(`{"card":%q}`, card), Key: "checkout:" + cart + ":" + card}
+	start := outbox.NewTicket{AggregateID: cart, EffectType: "checkout", Payload: fmt.Sprintf(`{"card":%q}`, card), Key: "checkout:" + cart + ":" + card}
 
 	ctx := v.Request().Context()
 	var added outbox.Ticket

@@ -4,7 +4,7 @@ import (
 	"strconv"
 
 	runpages "comanda/handlers/console/internal/runs"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/db"
 	"comanda/store/outbox"
 	"comanda/store/runs"
@@ -31,27 +31,27 @@ type Needs struct {
 
 	waitingRuns []runs.WaitingRuns
 
-	troubles trouble.List // of the shop, as the database has them
+	troubles health.List // of the shop, as the database has them
 }
 
 func readNeeds(tx *outbox.Tx) (n Needs, err error) {
 	err = tx.Together(db.Into(&n.troubles, views.In(tx).ShopTroubles), db.Into(&n.waitingRuns, runs.In(tx).CountWaitingRuns),
 		func() (err error) { n.Stuck, n.Partial, err = views.In(tx).StuckOrders(); return err })
-	stopped := n.number(trouble.TakenBack, "Stopped") // the pages show these as questions
-	n.Asked = n.number(trouble.MoneyQuestions, "N") + stopped
-	n.Noticed = n.number(trouble.TakenBack, "N") - stopped
-	n.Held = n.number(trouble.OrdersHeld, "N")
-	n.Aside = n.number(trouble.DeliveriesAside, "N")
-	n.Refused = n.number(trouble.OrdersRefused, "N")
-	n.Differ = n.number(trouble.EventsDiffer, "N")
-	n.Differences = n.number(trouble.RestoreDiffers, "N")
-	n.Pauses = int64(len(n.troubles.Only(trouble.TargetRefuses, trouble.TargetPaused, trouble.RelayPaused)))
+	stopped := n.number(health.TakenBack, "Stopped") // the pages show these as questions
+	n.Asked = n.number(health.MoneyQuestions, "N") + stopped
+	n.Noticed = n.number(health.TakenBack, "N") - stopped
+	n.Held = n.number(health.OrdersHeld, "N")
+	n.Aside = n.number(health.DeliveriesAside, "N")
+	n.Refused = n.number(health.OrdersRefused, "N")
+	n.Differ = n.number(health.EventsDiffer, "N")
+	n.Differences = n.number(health.RestoreDiffers, "N")
+	n.Pauses = int64(len(n.troubles.Only(health.TargetRefuses, health.TargetPaused, health.RelayPaused)))
 	n.Runs = runpages.CountWaiting(n.waitingRuns, "", runpages.CausesOfTheRun...)
 	return n, err
 }
 
 // number is an argument of the trouble with that code, or 0 without the trouble.
-func (n Needs) number(code trouble.Code, argument string) (sum int64) {
+func (n Needs) number(code health.Code, argument string) (sum int64) {
 	for _, t := range n.troubles.Only(code) {
 		sum += t.Number(argument)
 	}

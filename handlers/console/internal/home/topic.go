@@ -17,7 +17,7 @@ import (
 	"comanda/handlers/ops/whole"
 	"comanda/handlers/settings/setup"
 	"comanda/schema/breakit"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 )
 
 //go:embed templates words static
@@ -32,7 +32,7 @@ type Pages struct {
 	SettingsPages *settings.Pages
 	BackupPages   *backup.Pages
 
-	Troubles   func() trouble.List
+	Troubles   func() health.List
 	Ready      func() (reasons, warnings []string) // of /readyz
 	Graph      graph.Graph
 	Setup      *setup.Editor

@@ -20,7 +20,7 @@ import (
 type moneySheet struct {
 	book.Statement
 	Named    page.NamedOrder
-	Do       book.Act
+	Do       book.Action
 	Fields   url.Values // as typed
 	Asked    *Question  // that the act answers, or nil
 	Copy     string     // says which copy the act parts, or ""
@@ -43,7 +43,7 @@ type moneySheet struct {
 }
 
 // MoneyPath is the address of an act's page. pairs are further names and values.
-func MoneyPath(orderID string, do book.Act, pairs ...any) string {
+func MoneyPath(orderID string, do book.Action, pairs ...any) string {
 	return "/money?" + string(page.QueryWith(append([]any{"order", orderID, "do", do}, pairs...)...))
 }
 
@@ -54,14 +54,14 @@ func (s *moneySheet) hasForm() bool {
 	if s.barred {
 		return false
 	}
-	return slices.Contains([]book.Act{book.ActPaid, book.ActNote, book.ActJoin}, s.Do) || (s.Do == book.ActCancel && s.topic == "")
+	return slices.Contains([]book.Action{book.ActPaid, book.ActNote, book.ActJoin}, s.Do) || (s.Do == book.ActCancel && s.topic == "")
 }
 
 // changePath leads from the confirmation back to the filled form.
 func (s *moneySheet) changePath() string { return "/money?" + s.Fields.Encode() }
 
 func (c *Pages) readMoneyAct(v *page.Visit, sent url.Values) (*moneySheet, error) {
-	s := &moneySheet{Do: book.Act(sent.Get("do")), Fields: keepFields(sent, moneyField), Back: page.OwnPath(sent.Get("back"))}
+	s := &moneySheet{Do: book.Action(sent.Get("do")), Fields: keepFields(sent, moneyField), Back: page.OwnPath(sent.Get("back"))}
 	if !slices.Contains(acts.MoneyActs(), s.Do) {
 		return nil, page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
@@ -120,14 +120,14 @@ func keepFields(sent url.Values, known *regexp.Regexp) url.Values {
 	return kept
 }
 
-func (s *moneySheet) act(amount string) acts.MoneyAct {
+func (s *moneySheet) act(amount string) acts.MoneyAction {
 	get := s.Fields.Get
-	a := shop.MoneyAct{OrderID: s.OrderID, ID: get("id"), Do: s.Do, Question: get("question"), Return: get("return"), Refund: page.RowID(get("refund")),
+	a := shop.MoneyAction{OrderID: s.OrderID, ID: get("id"), Do: s.Do, Question: get("question"), Return: get("return"), Refund: page.RowID(get("refund")),
 		With: page.RowID(get("with")), Amount: amount, Way: book.Way(get("way")), Reference: strings.TrimSpace(get("reference"))}
 	for i, article := range s.Articles {
 		a.Lines = appendTyped(a.Lines, s.Fields, i, article.SKU)
 	}
-	return acts.MoneyAct{MoneyAct: a}
+	return acts.MoneyAction{MoneyAction: a}
 }
 
 // moneyForm is GET /money. The act's id stands in the address from the first step on, so that Back, a reload and a second

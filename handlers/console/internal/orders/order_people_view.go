@@ -27,7 +27,7 @@ type decidedView struct {
 type stuckCard struct {
 	Title string
 	Note  string // what stands in the meantime, or ""
-	Why   outbox.Why
+	Why   outbox.Reason
 	Step  StuckStep
 }
 

@@ -21,7 +21,7 @@ type Question struct {
 }
 
 // topicAnswers are the labels of buttons that read differently under one topic.
-var topicAnswers = map[book.Topic]map[book.Act]string{
+var topicAnswers = map[book.Topic]map[book.Action]string{
 	book.AskInstead:   {book.ActYes: "answer.instead.yes", book.ActNo: "answer.instead.no"},
 	book.AskDoubt:     {book.ActPaid: "answer.doubt.yes", book.ActNo: "answer.doubt.no"},
 	book.AskHeld:      {book.ActNo: "answer.held.no", book.ActGiveUp: "answer.held.give_up"},
@@ -47,7 +47,7 @@ func QuestionsOf(v *page.Visit, s book.Statement, back string) (all []Question) 
 // offerAnswers adds the buttons. Each report has its own Yes, and one No answers them all. The question's id changes when
 // a report is added, so the button of an older page is refused.
 func (one *Question) offerAnswers(l *page.Language, orderID string, q book.Question, back string) {
-	button := func(do book.Act, refund int64) page.Offer {
+	button := func(do book.Action, refund int64) page.Offer {
 		return page.Offer{Label: one.answerText(l, q.Topic, do), Path: MoneyPath(orderID, do, "question", q.ID, "refund", refund, "back", back)}
 	}
 	if q.Topic == book.AskCheaper {
@@ -161,7 +161,7 @@ func (one *Question) askAlone(n book.News) {
 	one.Refund, one.News = &book.Refund{At: n.At, Reference: n.Reference}, nil
 }
 
-func (one *Question) answerText(l *page.Language, topic book.Topic, do book.Act) string {
+func (one *Question) answerText(l *page.Language, topic book.Topic, do book.Action) string {
 	if one.isOfRest && do == book.ActNo {
 		return l.Say("answer.instead.still_owed")
 	}

@@ -9,7 +9,7 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
 	shopapi "comanda/handlers/shop/vendor"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 )
@@ -108,14 +108,14 @@ func readSource(tx *outbox.Tx, known acts.Source, counts []shop.DeliveryCount) (
 
 // SourceSentences reports failing lists, their gaps and silent webhooks. A failing list hides the silent webhook of its
 // source, since no order arrives.
-func SourceSentences(v *page.Visit, troubles trouble.List) (all []page.Sentence) {
+func SourceSentences(v *page.Visit, troubles health.List) (all []page.Sentence) {
 	for _, t := range troubles {
 		switch {
-		case t.Code == trouble.ListFails:
+		case t.Code == health.ListFails:
 			all = append(all, page.Sentence{Level: "bad", Text: v.Lang.Say("say.list_fails", "Name", t.Subject), Link: "/sources"})
-		case t.Code == trouble.ListGap:
+		case t.Code == health.ListGap:
 			all = append(all, page.Sentence{Level: "warn", Text: gapText(v.Lang, t.Subject, t.Number("FromMS"), t.Number("ToMS")), Link: "/sources"})
-		case t.Code == trouble.WebhookSilent && !troubles.Has(trouble.ListFails, t.Subject):
+		case t.Code == health.WebhookSilent && !troubles.Has(health.ListFails, t.Subject):
 			all = append(all, page.Sentence{Level: "warn", Text: v.Lang.Say("say.webhook_silent", "Name", t.Subject), Link: "/sources"})
 		}
 	}
@@ -158,7 +158,7 @@ func (c *Pages) retryDeliveries(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	act := acts.DeliveryAct{Who: v.Who(), Close: f.Has("close")}
+	act := acts.DeliveryAction{Who: v.Who(), Close: f.Has("close")}
 	id, noID := strconv.ParseInt(f.Get("id"), 10, 64)
 	source := f.Get("source")
 	if noID != nil && source == "" {

@@ -150,7 +150,7 @@ func inPlace(r book.Refund) bool {
 
 // offersFor are the buttons of an entry.
 func offersFor(l *page.Language, s book.Statement, e acts.Entry, to acts.Connected) (all []page.Offer) {
-	add := func(do book.Act, pairs ...any) {
+	add := func(do book.Action, pairs ...any) {
 		all = append(all, page.Offer{Label: l.Say("money.offer." + string(do)), Path: MoneyPath(s.OrderID, do, pairs...)})
 	}
 	for _, do := range e.Acts {

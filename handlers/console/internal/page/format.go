@@ -80,7 +80,7 @@ func (l *Language) Moment(m views.Moment) template.HTML {
 	if m.Kind == "clock" {
 		return text + ": " + l.Said("clock."+m.Detail, m.Detail)
 	}
-	return text + ": " + l.Why(outbox.Why{Detail: m.Detail, Cause: m.Cause})
+	return text + ": " + l.Why(outbox.Reason{Detail: m.Detail, Cause: m.Cause})
 }
 
 // momentValue translates a value of a moment if there are words for it. Other pages show outcomes and acts too, so those

@@ -14,20 +14,20 @@ import (
 
 // action words the name of an act, which is the end of its text's id.
 func (l *Language) action(name string) string {
-	if do, ofMoney := strings.CutPrefix(name, shop.MoneyAction); ofMoney {
+	if do, ofMoney := strings.CutPrefix(name, shop.MoneyLogPrefix); ofMoney {
 		return l.Say("money.action", "Act", l.SayOr("money.offer."+do, do))
 	}
 	return l.SayOr("action."+name, name)
 }
 
 // loggedAction is action for a line. The name of a vendor's notice has a version within it, so that one goes by its code.
-func (l *Language) loggedAction(a outbox.OperatorAct) string {
+func (l *Language) loggedAction(a outbox.OperatorAction) string {
 	return l.SayOr("logged.action."+string(a.Code), l.action(a.Action), "Version", a.Args.Get("version"))
 }
 
 // loggedSubject words a subject such as "delivery 7" or "recovery key". Where the subject is a name that a shop has chosen, it stays.
-func (l *Language) loggedSubject(a outbox.OperatorAct) string {
-	if slices.Contains([]outbox.ActCode{outbox.LogOnOrder, outbox.LogCreditSet, outbox.LogArticleSet, outbox.LogLineMatched, outbox.LogLineNoStock}, a.Code) {
+func (l *Language) loggedSubject(a outbox.OperatorAction) string {
+	if slices.Contains([]outbox.ActionCode{outbox.LogOnOrder, outbox.LogCreditSet, outbox.LogArticleSet, outbox.LogLineMatched, outbox.LogLineNoStock}, a.Code) {
 		return a.Subject
 	}
 	if whole := l.SayOr("subject.is."+a.Subject, ""); whole != "" {
@@ -41,7 +41,7 @@ func (l *Language) loggedSubject(a outbox.OperatorAct) string {
 
 // loggedDetail words a detail by the sentence that its arguments name. One that names none is a name or a person's words,
 // or was written by an earlier release.
-func (l *Language) loggedDetail(a outbox.OperatorAct) template.HTML {
+func (l *Language) loggedDetail(a outbox.OperatorAction) template.HTML {
 	if strings.HasPrefix(a.Detail, shop.Forgotten) { // the mark of a detail that was blotted out
 		return escaped(l.Say("logged.forgotten")) + l.confirmation(a)
 	}
@@ -72,7 +72,7 @@ func (l *Language) loggedDetail(a outbox.OperatorAct) template.HTML {
 	return text + l.confirmation(a)
 }
 
-func (l *Language) confirmation(a outbox.OperatorAct) template.HTML {
+func (l *Language) confirmation(a outbox.OperatorAction) template.HTML {
 	if !a.Confirmed {
 		return ""
 	}

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"comanda/handlers/acts"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/outbox"
 )
 
@@ -13,11 +13,11 @@ import (
 const NoShopPrefix = "no_shop."
 
 // troublesWithoutShop have the words for the troubles whose own texts, which are released, speak of orders.
-var troublesWithoutShop = map[trouble.Code]string{
-	trouble.DiskTooFull:         "outbox_trouble.disk_too_full",
-	trouble.NoRoomForOrders:     "outbox_trouble.no_room",
-	trouble.DatabaseUnavailable: "outbox_trouble.database_unavailable",
-	trouble.FileDamaged:         "outbox_trouble.damaged",
+var troublesWithoutShop = map[health.Code]string{
+	health.DiskTooFull:         "outbox_trouble.disk_too_full",
+	health.NoRoomForOrders:     "outbox_trouble.no_room",
+	health.DatabaseUnavailable: "outbox_trouble.database_unavailable",
+	health.FileDamaged:         "outbox_trouble.damaged",
 }
 
 // IsIdleBuiltIn reports whether a target is one of a shop's, and is neither connected nor stopped.

@@ -35,7 +35,7 @@ func (l *Language) Party(name string) string {
 }
 
 // Reason says in the shop's words why a ticket is stuck: "The warehouse says that it is out of stock".
-func (l *Language) Reason(effectType string, why outbox.Why, stopped bool) string {
+func (l *Language) Reason(effectType string, why outbox.Reason, stopped bool) string {
 	word := ReasonWord(why, stopped)
 	// Of a line that is stopped on a doubt, "refunded" would say too much.
 	if stopped && why.Cause.Args.Get("ground") == string(book.ForPerhapsAllBack) {
@@ -52,7 +52,7 @@ var ownEffectsWords = map[string]string{"not_found": "not_known", "declined": "r
 	"disputed": "refused", "amount": "refused", "declined_funds": "refused"}
 
 // ReasonWord chooses the sentence for a stuck ticket. A doubt comes before a refusal, which a doubtful ticket may quote.
-func ReasonWord(why outbox.Why, stopped bool) string {
+func ReasonWord(why outbox.Reason, stopped bool) string {
 	code, args := why.Cause.Code, why.Cause.Args.All()
 	switch {
 	case stopped:
@@ -100,7 +100,7 @@ func ReasonWord(why outbox.Why, stopped bool) string {
 }
 
 // answerIn is the target's own words, or "" if the ticket is stuck for another cause.
-func answerIn(why outbox.Why) string {
+func answerIn(why outbox.Reason) string {
 	if answers := why.Cause.Answers(); len(answers) > 0 {
 		return strings.Join(answers, "; ")
 	}

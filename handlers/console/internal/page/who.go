@@ -46,7 +46,7 @@ func (l *Language) visitor(door, proof, name string) string {
 }
 
 // LoggedWho is who for a line of the operator log, which also tells a visitor's address and the program's own acts.
-func (l *Language) LoggedWho(a outbox.OperatorAct) string {
+func (l *Language) LoggedWho(a outbox.OperatorAction) string {
 	if parts := whoVisits.FindStringSubmatch(a.Who); parts != nil {
 		return l.Who(a.Who) + " (" + parts[4] + ")"
 	}

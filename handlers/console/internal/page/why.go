@@ -11,7 +11,7 @@ import (
 
 // Why words a ticket's detail from its cause. The catalogue why.*.json has a text for each code and kind, in which the
 // arguments stand by their own names.
-func (l *Language) Why(w outbox.Why) template.HTML {
+func (l *Language) Why(w outbox.Reason) template.HTML {
 	if w.Detail == "" {
 		return ""
 	}

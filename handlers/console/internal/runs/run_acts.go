@@ -79,7 +79,7 @@ func (c *Pages) actOnRun(v *page.Visit) error {
 	if !slices.Contains([]string{runs.RunCancel, runs.RunContinue, runs.RunEnd, runs.RunRefresh, runs.RunDismiss}, do) {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
-	act := runs.RunAct{Do: do, NotSent: f.Get("not_sent")}
+	act := runs.RunAction{Do: do, NotSent: f.Get("not_sent")}
 	if do == runs.RunCancel && f.Has("done_steps") {
 		act.DoneSteps = runview.SplitDoneSteps(f.Get("done_steps"))
 	}
@@ -118,7 +118,7 @@ func isCancelledAgain(r runs.Run) bool {
 }
 
 // carryOut does an act on the run in the path, and leads to its page. That says what was done, or why nothing was.
-func carryOut(v *page.Visit, act runs.RunAct, question string) error {
+func carryOut(v *page.Visit, act runs.RunAction, question string) error {
 	act.Who = v.Who()
 	id := runID(v)
 	var before, after runs.Run
@@ -232,7 +232,7 @@ func (c *Pages) supplyResult(v *page.Visit) error {
 	if !page.IsPlainText(url.Values{"step": f["step"]}) {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
-	act := runs.RunAct{Do: runs.RunSupply, Step: f.Get("step"), Item: item, Result: f.Get("result")}
+	act := runs.RunAction{Do: runs.RunSupply, Step: f.Get("step"), Item: item, Result: f.Get("result")}
 	err = carryOut(v, act, "")
 	if errors.Is(err, db.ErrRefused) {
 		return showSupply(v, http.StatusUnprocessableEntity, supplyForm{Step: act.Step, Item: item, Typed: act.Result, IsWrong: true})

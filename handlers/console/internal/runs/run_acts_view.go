@@ -19,7 +19,7 @@ type cancelView struct {
 	Tree                              string       // "" for a run without a parent and children
 	IsRestored                        bool         // the run waits after a restore
 	NotSent                           *notSentView // nil for a run's first cancellation
-	DoneSteps                         string       // see runs.RunAct
+	DoneSteps                         string       // see runs.RunAction
 	OffersUnseen                      bool         // a cancellation without that list, since the run has outrun an earlier preview
 	Action, BackHref                  string
 }

@@ -63,7 +63,7 @@ func (c *Pages) sendSignal(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	act := runs.RunAct{Do: runs.RunSignal, Signal: f.Get("name"), Result: f.Get("data")}
+	act := runs.RunAction{Do: runs.RunSignal, Signal: f.Get("name"), Result: f.Get("data")}
 	if f.Has("approved") {
 		data, _ := json.Marshal(map[string]any{"approved": f.Get("approved") == "true", "by": v.Who()}) // these always can be
 		act.Result = string(data)

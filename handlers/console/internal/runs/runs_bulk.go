@@ -40,7 +40,7 @@ type workflowCount struct {
 
 // bulkAct is an act with the list of its runs.
 type bulkAct struct {
-	runview.Act
+	runview.Action
 	list   runsSheet
 	action string
 	words  bulkWords
@@ -56,14 +56,14 @@ var (
 
 // readBulkAct reads the runs of an act from the address, which has the filters of the list.
 func (c *Pages) readBulkAct(v *page.Visit, do string) (bulkAct, error) {
-	act := runview.Act{RunAct: runs.RunAct{Do: do, Who: v.Who()}, Zone: c.Zone}
+	act := runview.Action{RunAction: runs.RunAction{Do: do, Who: v.Who()}, Zone: c.Zone}
 	badForm := page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	if v.Path() == restoredPath {
 		if do != runs.RunContinue && do != runs.RunCancel {
 			return bulkAct{}, badForm
 		}
 		act.Restored = true
-		return bulkAct{Act: act, list: runsSheet{Waiting: string(workflow.WaitsRestored)}, action: restoredPath, words: restoredWords}, nil
+		return bulkAct{Action: act, list: runsSheet{Waiting: string(workflow.WaitsRestored)}, action: restoredPath, words: restoredWords}, nil
 	}
 	list, err := readFilters(v)
 	if err != nil {
@@ -78,7 +78,7 @@ func (c *Pages) readBulkAct(v *page.Visit, do string) (bulkAct, error) {
 		act.IgnoreLaterRuns = true
 		action += "&" + ignoreLaterRuns + "=1"
 	}
-	return bulkAct{Act: act, list: list, action: action, words: matchingWords}, nil
+	return bulkAct{Action: act, list: list, action: action, words: matchingWords}, nil
 }
 
 const restoredPath = "/runs/restored"

@@ -21,12 +21,12 @@ const SendAgain = "send again"
 
 // askedAct is an act over tickets, as a link or a form asks for it.
 type askedAct struct {
-	Kind ticketact.Act
+	Kind ticketact.Action
 	IDs  []int64
 	Back string // where the visitor came from
 	Next string // the confirmation of further matches, or ""
 
-	ByFilter, IgnoreLaterRuns bool   // as in acts.Act
+	ByFilter, IgnoreLaterRuns bool   // as in acts.Action
 	IncludeHref               string // the same confirmation with IgnoreLaterRuns, or ""
 
 	Seen      map[int64]string // each ticket's version when it was shown
@@ -71,8 +71,8 @@ func (c *Pages) act(v *page.Visit) error {
 	return v.Tell(a.Back, a.result(v, r))
 }
 
-func (a *askedAct) act(v *page.Visit) acts.Act {
-	return acts.Act{IDs: a.IDs, Seen: a.Seen, ByFilter: a.ByFilter, LedgerTypes: v.Site.LedgerTypes, TicketAct: operator.TicketAct{
+func (a *askedAct) act(v *page.Visit) acts.Action {
+	return acts.Action{IDs: a.IDs, Seen: a.Seen, ByFilter: a.ByFilter, LedgerTypes: v.Site.LedgerTypes, TicketAction: operator.TicketAction{
 		Do:        a.Kind.Name,
 		Reason:    a.Reason,
 		Way:       book.Way(a.Way),

@@ -23,7 +23,7 @@ func (a *askedAct) takeMatching(v *page.Visit, f url.Values) error {
 		if f.Has("cause") {
 			a.IDs, more, err = ticketsOfCause(tx, f.Get("cause"), below)
 		} else {
-			a.IDs, err = openTickets(tx, outbox.TicketFilter{Status: f.Get("status"), EffectType: f.Get("type"), OrderID: f.Get("of"), Before: below,
+			a.IDs, err = openTickets(tx, outbox.TicketFilter{Status: f.Get("status"), EffectType: f.Get("type"), AggregateID: f.Get("of"), Before: below,
 				Unscheduled: a.Kind.Sends}) // only a ticket that is chosen by itself goes early
 		}
 		return err

@@ -84,7 +84,7 @@ func (p *actPreview) read(v *page.Visit, a *askedAct) error {
 // preview tries the act with the answers that the most tickets allow.
 func (a *askedAct) preview(v *page.Visit) (acts.Report, error) {
 	ctx := v.Request().Context()
-	trial := acts.Act{IDs: a.IDs, ByFilter: a.ByFilter, LedgerTypes: v.Site.LedgerTypes, TicketAct: operator.TicketAct{
+	trial := acts.Action{IDs: a.IDs, ByFilter: a.ByFilter, LedgerTypes: v.Site.LedgerTypes, TicketAction: operator.TicketAction{
 		Do:        a.Kind.Name,
 		Reason:    "-",
 		SendAgain: true,

@@ -126,7 +126,7 @@ func resolveHref(refused []acts.One, back string) string {
 	return withQuery("/rail/confirm", "do", outbox.ActResolve, "id", strings.Join(ids, ","), "back", back)
 }
 
-func newConsequences(l *page.Language, kind ticketact.Act, p *actPreview) consequences {
+func newConsequences(l *page.Language, kind ticketact.Action, p *actPreview) consequences {
 	r := p.Report
 	c := consequences{
 		Things:          thingsText(l, r.Tickets),

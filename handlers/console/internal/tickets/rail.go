@@ -27,7 +27,7 @@ type railData struct {
 }
 
 func (c *Pages) rail(v *page.Visit) error {
-	f := outbox.TicketFilter{Status: v.QueryParam("status"), EffectType: v.QueryParam("type"), OrderID: v.QueryParam("order"),
+	f := outbox.TicketFilter{Status: v.QueryParam("status"), EffectType: v.QueryParam("type"), AggregateID: v.QueryParam("order"),
 		Key: v.QueryParam("key"), Limit: page.PageRows + 1, Brief: true}
 	if f.Status != "" && !outbox.IsStatus(f.Status) {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.filter"}

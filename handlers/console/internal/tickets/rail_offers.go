@@ -83,7 +83,7 @@ func (d *railData) choosableTickets(tx *outbox.Tx) (tickets []outbox.TicketTrace
 		return tickets, nil
 	}
 	each, err := outbox.Map(tx, choosable, func(status string) ([]outbox.TicketTrace, error) {
-		return tx.TicketTraces(outbox.TicketFilter{Status: status, EffectType: d.Filter.EffectType, OrderID: d.Filter.OrderID, Limit: page.PageRows})
+		return tx.TicketTraces(outbox.TicketFilter{Status: status, EffectType: d.Filter.EffectType, AggregateID: d.Filter.AggregateID, Limit: page.PageRows})
 	})
 	others := slices.DeleteFunc(slices.Concat(each...), func(t outbox.TicketTrace) bool { return shown[t.ID] })
 	slices.SortFunc(others, func(a, b outbox.TicketTrace) int { return cmp.Compare(b.ID, a.ID) })

@@ -115,7 +115,7 @@ func newRailView(v *page.Visit, d *railData) railView {
 
 // railHref keeps a filter's status, effect and aggregate, and adds pairs of name and value.
 func railHref(f outbox.TicketFilter, more ...any) string {
-	pairs := []any{"status", f.Status, "type", f.EffectType, "order", f.OrderID}
+	pairs := []any{"status", f.Status, "type", f.EffectType, "order", f.AggregateID}
 	return withQuery("/rail", append(pairs, more...)...)
 }
 
@@ -135,14 +135,14 @@ func statusTabs(l *page.Language, d *railData) []statusTab {
 
 func newRailFilter(l *page.Language, d *railData) railFilter {
 	f := d.Filter
-	filter := railFilter{Status: f.Status, AggregateLabel: l.Say(d.Names.Word), AggregateID: f.OrderID, Key: f.Key}
+	filter := railFilter{Status: f.Status, AggregateLabel: l.Say(d.Names.Word), AggregateID: f.AggregateID, Key: f.Key}
 	if f.EffectType != "" {
 		filter.Effect = l.SayOr("effect."+f.EffectType, f.EffectType)
 	}
 	for _, name := range d.Types {
 		filter.Effects = append(filter.Effects, choice{Value: name, Label: l.SayOr("effect."+name, name), IsChosen: name == f.EffectType})
 	}
-	if f.EffectType != "" || f.OrderID != "" || f.Key != "" {
+	if f.EffectType != "" || f.AggregateID != "" || f.Key != "" {
 		filter.ClearHref = withQuery("/rail", "status", f.Status)
 	}
 	return filter
@@ -167,7 +167,7 @@ func newRailList(v *page.Visit, d *railData) *railList {
 	}
 	list := &railList{Back: v.Request().URL.RequestURI(), AggregateLabel: l.Say(d.Names.Word)}
 	if len(offers.OfAll) > 0 {
-		list.All = &allMatching{Status: f.Status, EffectType: f.EffectType, AggregateID: f.OrderID, Acts: offers.OfAll.String(), Count: d.matching()}
+		list.All = &allMatching{Status: f.Status, EffectType: f.EffectType, AggregateID: f.AggregateID, Acts: offers.OfAll.String(), Count: d.matching()}
 	}
 	for _, t := range d.Tickets {
 		list.Rows = append(list.Rows, newRailRow(l, t, d.Names, offers.Of[t.ID]))

@@ -24,7 +24,7 @@ type relayData struct {
 	Names        page.Aggregates // of Processing
 	Targets      []acts.Target
 	Settings     []page.Setting
-	Log          []outbox.OperatorAct
+	Log          []outbox.OperatorAction
 	HasAdditions bool  // Log also says who has added tickets
 	Older        int64 // the number below which the log's next page begins; 0 on the last
 	Database     string

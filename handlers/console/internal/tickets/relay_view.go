@@ -20,7 +20,7 @@ type relayView struct {
 	Targets         []targetRow
 	IsOnServer      bool        // the database is no file, so its backups are not ours
 	Backup          *lastBackup // nil without a folder for backups
-	Log             []outbox.OperatorAct
+	Log             []outbox.OperatorAction
 	OlderHref       string // of the log; "" on its last page
 	OffersAdditions bool   // to the log
 	Settings        processSettings

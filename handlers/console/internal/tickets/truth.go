@@ -73,7 +73,7 @@ func (c *Pages) askTruth(v *page.Visit) error {
 func (c *Pages) ask(ctx context.Context) (a Answers) {
 	var err error
 	if a.Asked, err = c.DB.Doctor.AskInvariants(ctx); err == nil {
-		a.Doctor, err = c.DB.Doctor.Doctor(ctx)
+		a.Doctor, err = c.DB.Doctor.Checks(ctx)
 	}
 	if err != nil {
 		c.Log.Warn("the console's questions were not answered", "error", err)

@@ -6,7 +6,7 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/store/db"
 	"comanda/store/outbox"
 	"comanda/store/trend"
@@ -30,7 +30,7 @@ type overviewRow struct {
 func (c *Pages) overview(v *page.Visit) error {
 	var view overviewView
 	var targets []acts.Target
-	var spikes trouble.List
+	var spikes health.List
 	var hours []Hour
 	err := v.View(func(tx *outbox.Tx) (err error) {
 		targets, err = acts.Targets(tx, c.TargetNames)
@@ -60,14 +60,14 @@ func (c *Pages) overview(v *page.Visit) error {
 	return v.Show(http.StatusOK, "trends", page.Sheet{Live: true, Every: 15, Body: view})
 }
 
-func newOverviewRow(l *page.Language, t acts.Target, hour Hour, spikes trouble.List) overviewRow {
+func newOverviewRow(l *page.Language, t acts.Target, hour Hour, spikes health.List) overviewRow {
 	row := overviewRow{Name: t.Name, Href: page.TrendPath(t.Name), IsWorkflow: page.IsWorkflow(t), Sum: newSummary(l, hour.Sum(0, len(hour.Points)))}
 	if t.State != outbox.TargetUp {
 		row.Stopped = &t
 	}
 	for _, spike := range spikes {
 		if spike.Subject == t.Name {
-			row.Says = l.TroubleSentences(trouble.List{spike})
+			row.Says = l.TroubleSentences(health.List{spike})
 		}
 	}
 	if !row.IsWorkflow {

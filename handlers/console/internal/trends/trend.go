@@ -10,7 +10,7 @@ import (
 	"comanda/handlers/acts/runview"
 	"comanda/handlers/console/internal/page"
 	runpages "comanda/handlers/console/internal/runs"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/schema/workflow"
 	"comanda/store/db"
 	"comanda/store/outbox"
@@ -43,7 +43,7 @@ type trendSheet struct {
 	targets   []acts.Target
 	trend     trend.Trend
 	hour      Hour
-	spikes    trouble.List
+	spikes    health.List
 	pending   []views.OpenTicket
 	failures  []outbox.Attempt
 	runs      []runview.Listed

@@ -6,7 +6,7 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/runs"
-	"comanda/schema/trouble"
+	"comanda/schema/health"
 	"comanda/schema/workflow"
 	"comanda/store/outbox"
 	"comanda/store/trend"
@@ -49,7 +49,7 @@ type column struct {
 
 func newTrendView(l *page.Language, s *trendSheet) trendView {
 	view := trendView{
-		Says:      l.TroubleSentences(slices.DeleteFunc(s.spikes, func(t trouble.Trouble) bool { return t.Subject != s.name })),
+		Says:      l.TroubleSentences(slices.DeleteFunc(s.spikes, func(t health.Problem) bool { return t.Subject != s.name })),
 		Facts:     s.facts(l),
 		ListLink:  tab{Label: l.Say("nav.runs"), Href: runs.ListPath("workflow", s.name)},
 		Ticks:     ticksOf(l, s.trend, s.span.tick),

@@ -12,12 +12,12 @@ import (
 	"comanda/store/outbox"
 )
 
-func codeOf(kind string) outbox.ActCode { return outbox.ActCode("api." + kind) }
+func codeOf(kind string) outbox.ActionCode { return outbox.ActionCode("api." + kind) }
 
 // Saver returns the function that adds a notice to the log of db.
 func Saver(db *store.DB) func(context.Context, apiversion.Notice) error {
 	return func(ctx context.Context, n apiversion.Notice) error {
-		line := outbox.OperatorAct{
+		line := outbox.OperatorAction{
 			Who:     "comanda",
 			Code:    codeOf(n.Kind),
 			Action:  strings.Join(strings.Fields("api version "+n.Version+" "+n.Kind), " "), // the version may be ""

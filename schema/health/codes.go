@@ -1,4 +1,4 @@
-package trouble
+package health
 
 // Each code has the id of its texts, its level, and its cause. One that is never logged or alerted needs no cause.
 

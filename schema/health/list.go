@@ -1,4 +1,4 @@
-package trouble
+package health
 
 import (
 	"slices"
@@ -6,7 +6,7 @@ import (
 )
 
 // List is troubles in the order in which they are told.
-type List []Trouble
+type List []Problem
 
 // Gather joins lists. Of several troubles with one code and subject it keeps the first.
 func Gather(lists ...List) (all List) {
@@ -20,30 +20,30 @@ func Gather(lists ...List) (all List) {
 
 // Has reports whether the list holds a trouble with that code and subject.
 func (l List) Has(code Code, subject string) bool {
-	return slices.ContainsFunc(l, func(t Trouble) bool { return t.Code == code && t.Subject == subject })
+	return slices.ContainsFunc(l, func(t Problem) bool { return t.Code == code && t.Subject == subject })
 }
 
 // AtLeast returns the troubles of a level and of the graver ones.
 func (l List) AtLeast(level Level) List {
-	return l.where(func(t Trouble) bool { return t.Level >= level })
+	return l.where(func(t Problem) bool { return t.Level >= level })
 }
 
 // Below returns the troubles that are less grave than a level.
 func (l List) Below(level Level) List {
-	return l.where(func(t Trouble) bool { return t.Level < level })
+	return l.where(func(t Problem) bool { return t.Level < level })
 }
 
 // Only returns the troubles that have one of the codes.
 func (l List) Only(codes ...Code) List {
-	return l.where(func(t Trouble) bool { return slices.Contains(codes, t.Code) })
+	return l.where(func(t Problem) bool { return slices.Contains(codes, t.Code) })
 }
 
 // Without returns the troubles that have none of the codes.
 func (l List) Without(codes ...Code) List {
-	return l.where(func(t Trouble) bool { return !slices.Contains(codes, t.Code) })
+	return l.where(func(t Problem) bool { return !slices.Contains(codes, t.Code) })
 }
 
-func (l List) where(keep func(Trouble) bool) (kept List) {
+func (l List) where(keep func(Problem) bool) (kept List) {
 	for _, t := range l {
 		if keep(t) {
 			kept = append(kept, t)

@@ -1,4 +1,4 @@
-package trouble
+package health
 
 import (
 	"regexp"

@@ -1,4 +1,4 @@
-// Package trouble is the list of what is wrong now. Alerts, /readyz, systemd's status, the doctor and the console read it.
+// Package health is the list of what is wrong now. Alerts, /readyz, systemd's status, the doctor and the console read it.
 // Code decides by a trouble's code, subject, level and arguments; its cause and its sentences are views of those.
 //
 // This package serves comanda itself; applications use [comanda/relay/queue].
@@ -6,7 +6,7 @@
 // To add a trouble, give it a line in codes.go and a text in words/en.json and words/es.json. TestEveryCodeHasBothTexts and
 // TestEveryCallFillsItsText hold the three together. The English texts and the causes are released, and keep their words.
 //
-// The part that finds the trouble returns it from its TroubleList, and no reader needs a change. The console shows a trouble by
+// The part that finds the trouble returns it from its Problems, and no reader needs a change. The console shows a trouble by
 // its own text, unless the console's page/troubles.go names it among those that the pages tell in a shop's words. The error text
 // of an operating system or a vendor is an argument, and stays as it is. So does the stored note about a damaged file.
 //
@@ -14,7 +14,7 @@
 // both halves. /readyz reads the first, and adds a check of the file. systemd's status has the faults of the first and the
 // targets of the second. The doctor is another process: its summary lists the second half, and its checks of the disk, the
 // machine, the sources and the certificate use the same codes. TestTroubleShowsAlikeEverywhere follows one trouble to all five.
-package trouble
+package health
 
 import (
 	"fmt"
@@ -41,8 +41,8 @@ type Code struct {
 	cause string // with * for the subject; several codes may share one
 }
 
-// Trouble is one thing that is wrong now. Since /readyz is open to all, it holds nothing of an order and no secret.
-type Trouble struct {
+// Problem is one thing that is wrong now. Since /readyz is open to all, it holds nothing of an order and no secret.
+type Problem struct {
 	Code    Code
 	Subject string // the target, source or setting; "" where there is only one of its kind
 	Level   Level
@@ -51,29 +51,29 @@ type Trouble struct {
 
 // New returns a trouble at its code's level. pairs are the names and values of its arguments. An error, another trouble or
 // a List among them is said in the reader's language too.
-func New(code Code, subject string, pairs ...any) Trouble {
+func New(code Code, subject string, pairs ...any) Problem {
 	args := map[string]any{}
 	for i := 0; i+1 < len(pairs); i += 2 {
 		args[fmt.Sprint(pairs[i])] = pairs[i+1]
 	}
-	return Trouble{Code: code, Subject: subject, Level: code.level, Args: args}
+	return Problem{Code: code, Subject: subject, Level: code.level, Args: args}
 }
 
 // Quote returns a trouble that is known by its English sentence alone, such as one of another Go program.
-func Quote(level Level, cause, sentence string) Trouble {
+func Quote(level Level, cause, sentence string) Problem {
 	t := New(Quoted, cause+": "+sentence, "Said", sentence, "Cause", cause)
 	t.Level = level
 	return t
 }
 
 // Number is an argument of the type int64, or 0 without one.
-func (t Trouble) Number(name string) int64 {
+func (t Problem) Number(name string) int64 {
 	n, _ := t.Args[name].(int64)
 	return n
 }
 
 // Cause is the name under which the log and the alerts follow the trouble from its onset to its end.
-func (t Trouble) Cause() string {
+func (t Problem) Cause() string {
 	if t.Code == Quoted {
 		return fmt.Sprint(t.Args["Cause"])
 	}
@@ -81,10 +81,10 @@ func (t Trouble) Cause() string {
 }
 
 // String is the English sentence.
-func (t Trouble) String() string { return t.In("en") }
+func (t Problem) String() string { return t.In("en") }
 
 // In is the sentence in one of translate.Languages.
-func (t Trouble) In(lang string) string {
+func (t Problem) In(lang string) string {
 	values := map[string]any{"Subject": t.Subject}
 	for name, value := range t.Args {
 		values[name] = argumentIn(lang, value)

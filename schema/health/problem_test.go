@@ -1,4 +1,4 @@
-package trouble
+package health
 
 import (
 	"errors"
@@ -112,7 +112,7 @@ func TestEveryCallFillsItsText(t *testing.T) {
 	}
 }
 
-// nameOfOurs is X for the expression trouble.X, and otherwise "".
+// nameOfOurs is X for the expression health.X, and otherwise "".
 func nameOfOurs(n ast.Node) string {
 	selector, is := n.(*ast.SelectorExpr)
 	if !is {
@@ -125,7 +125,7 @@ func nameOfOurs(n ast.Node) string {
 }
 
 func TestRepeatsGoByCodeAndSubject(t *testing.T) {
-	stalled := func(target, took string) Trouble { return New(LaneStalled, target, "For", took, "Limit", "30s") }
+	stalled := func(target, took string) Problem { return New(LaneStalled, target, "For", took, "Limit", "30s") }
 	sameWords := List{New(TargetPaused, "refund"), New(TargetPaused, "inventory")}
 	all := Gather(List{stalled("refund", "40s")}, sameWords, List{stalled("refund", "41s"), stalled("mail", "41s")})
 	want := []string{"relay stalled", "target refund paused", "target inventory paused", "relay stalled"}
@@ -138,7 +138,7 @@ func TestArgumentsAreSaidInTheReadersLanguage(t *testing.T) {
 	unread := translate.Errorf("%s can't be read: %w", "--tls-key", errors.New("permission denied"))
 	tooLarge := List{New(BodyTooLarge, "web", "KiB", 2048)}
 	for _, c := range []struct {
-		trouble          Trouble
+		trouble          Problem
 		english, spanish string
 	}{
 		{New(CertificateStale, "", "Error", unread),
