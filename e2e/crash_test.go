@@ -30,7 +30,7 @@ func TestCrashPointPlans(t *testing.T) {
 		}
 	}
 	for _, plan := range []string{"nowhere", "relay.claimed:0", "relay.claimed:-1", "relay.claimed:x", "relay.claimed:1:2", "relay.claimed:stop:2", "relay.claimed:", ":", "RELAY.CLAIMED"} {
-		if _, err := CrashPoints(plan, &bytes.Buffer{}, nil); err == nil || !strings.Contains(err.Error(), plan) {
+		if _, err := crash.CrashPoints(plan, &bytes.Buffer{}, nil); err == nil || !strings.Contains(err.Error(), plan) {
 			t.Errorf("plan %q: %v", plan, err)
 		}
 	}
@@ -40,7 +40,7 @@ func TestCrashPointPlans(t *testing.T) {
 // points don't count.
 func TestCrashPointsAreLoud(t *testing.T) {
 	var warn bytes.Buffer
-	pass, err := CrashPoints("", &warn, nil)
+	pass, err := crash.CrashPoints("", &warn, nil)
 	if err != nil || pass != nil || warn.Len() > 0 {
 		t.Fatalf("%v, %q", err, warn.String())
 	}
@@ -48,7 +48,7 @@ func TestCrashPointsAreLoud(t *testing.T) {
 	if runtime.GOOS == "windows" {
 		killer = "TerminateProcess"
 	}
-	pass, err = CrashPoints("relay.claimed:2", &warn, nil)
+	pass, err = crash.CrashPoints("relay.claimed:2", &warn, nil)
 	if err != nil || !strings.Contains(warn.String(), "!!!") || !strings.Contains(warn.String(), killer) {
 		t.Fatalf("%v, %q", err, warn.String())
 	}
@@ -60,7 +60,7 @@ func TestCrashPointsAreLoud(t *testing.T) {
 // A plan with a trigger counts no pass until the trigger's file exists.
 func TestCrashPointWaitsForItsTrigger(t *testing.T) {
 	trigger, stops := filepath.Join(t.TempDir(), "armed"), 0
-	pass := must(CrashPoints("relay.claimed:stop@"+trigger, &bytes.Buffer{}, func(func()) { stops++ }))(t)
+	pass := must(crash.CrashPoints("relay.claimed:stop@"+trigger, &bytes.Buffer{}, func(func()) { stops++ }))(t)
 	pass("relay.claimed")
 	if stops != 0 {
 		t.Fatal("stopped before the file was there")
@@ -77,7 +77,7 @@ func TestCrashPointWaitsForItsTrigger(t *testing.T) {
 // A program started with a plan that names nothing refuses to start.
 func TestMisspeltPlanIsRefused(t *testing.T) {
 	t.Parallel()
-	_, stderr, code := e2etest.Run(t, []string{CrashVar + "=relay.claim"}, e2etest.BuiltProgram(t), "relay", "--db", "x.db")
+	_, stderr, code := e2etest.Run(t, []string{crash.CrashVar + "=relay.claim"}, e2etest.BuiltProgram(t), "relay", "--db", "x.db")
 	if code != 2 || !strings.Contains(stderr, "relay.claimed") {
 		t.Errorf("exit code %d, stderr %q", code, stderr)
 	}

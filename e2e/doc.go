@@ -6,7 +6,7 @@
 //
 // `comanda prove` and `go test ./e2e` run the same proofs.
 //
-// The code is in internal/prove, internal/crash, internal/sample and internal/breakit, and this package exports it.
+// The code is in sample, internal/prove, internal/crash and internal/breakit.
 //
 // The tests in browser, released, postgres, bench and internal/breakit are all long. They need the build tag integration, so
 // that `go test ./...` does not link them:

@@ -17,6 +17,7 @@ import (
 
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/harness"
+	"comanda/e2e/internal/prove"
 	"comanda/e2e/internal/shoptest"
 	"comanda/store/lab/testrun"
 )
@@ -97,7 +98,7 @@ func TestDrillBesideAShop(t *testing.T) {
 	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
 	s := must(p.Serve(""))(t)
 	done := make(chan error, 1)
-	var report DrillReport
+	var report prove.DrillReport
 	go func() {
 		out, err := drillOn(t, p.Exe, p.File, nil, "--time", "3s", "--json")
 		if err == nil {
@@ -158,7 +159,7 @@ func TestDrillFindsALoss(t *testing.T) {
 		t.Fatal(err)
 	}
 	out, err := drillOn(t, p.Exe, p.File, []string{harness.BugVar + "=full-sync"}, "--time", "4s", "--json")
-	var report DrillReport
+	var report prove.DrillReport
 	if e := json.NewDecoder(strings.NewReader(out)).Decode(&report); e != nil {
 		t.Fatalf("%v: %s", e, out)
 	}

@@ -55,7 +55,7 @@ func smallDisk(t *testing.T, mib int) string {
 // serverOn serves a file in dir without a relay; CUS-7 has credit.
 func serverOn(t *testing.T, dir string) (*prove.Proof, *harness.Child) {
 	t.Helper()
-	p := prove.NewProof(Config{Exe: e2etest.BuiltProgram(t), JSON: true}, prove.Entry{Name: "test"}, dir)
+	p := prove.NewProof(prove.Config{Exe: e2etest.BuiltProgram(t), JSON: true}, prove.Entry{Name: "test"}, dir)
 	t.Cleanup(func() { p.End(context.Background()) })
 	s := must(p.Serve("", "--no-relay"))(t)
 	if err := p.Client.Credit(t.Context(), s.URL, "CUS-7", "100.00"); err != nil {

@@ -181,7 +181,7 @@ type mainJob struct {
 const squareAddress = "https://shop.example/webhooks"
 
 func openMainJob(t *testing.T, v seller) *mainJob {
-	j := &mainJob{MoneyProof: &prove.MoneyProof{Proof: prove.NewProof(Config{Exe: e2etest.BuiltProgram(t)}, prove.Entry{Name: v.preset}, t.TempDir())}, t: t, seller: v}
+	j := &mainJob{MoneyProof: &prove.MoneyProof{Proof: prove.NewProof(prove.Config{Exe: e2etest.BuiltProgram(t)}, prove.Entry{Name: v.preset}, t.TempDir())}, t: t, seller: v}
 	t.Cleanup(func() { j.End(t.Context()) })
 	var behind string
 	if v.preset == "stripe" {

@@ -29,11 +29,11 @@ func TestProofs(t *testing.T) {
 				return
 			}
 			var out bytes.Buffer
-			c := Config{Exe: e2etest.BuiltProgram(t), Names: []string{e.Name}, Dir: t.TempDir(), Verbose: true, Stdout: &out}
+			c := prove.Config{Exe: e2etest.BuiltProgram(t), Names: []string{e.Name}, Dir: t.TempDir(), Verbose: true, Stdout: &out}
 			if testrun.All() { // a second build, for the negative control of proof B
 				c.Mutant = e2etest.BuiltMutant(t)
 			}
-			err := Prove(t.Context(), c)
+			err := prove.Prove(t.Context(), c)
 			t.Logf("%s", &out)
 			if err != nil {
 				t.Error(err)

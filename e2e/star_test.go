@@ -54,7 +54,7 @@ func isOtherModule(dir string) bool {
 // isProofCode reports whether pkg is package e2e or a part of it. These are linked into the program.
 func isProofCode(pkg string) bool {
 	switch pkg {
-	case "e2e", "e2e/internal/breakit", "e2e/internal/crash", "e2e/internal/harness", "e2e/internal/prove", "e2e/internal/sample":
+	case "e2e", "e2e/internal/breakit", "e2e/internal/crash", "e2e/internal/harness", "e2e/internal/prove", "e2e/sample":
 		return true
 	}
 	return false

@@ -329,8 +329,3 @@ func (a *answer) message() string {
 	}
 	return clean(a.conceal(inner.Message), 200)
 }
-
-// RetryAfter reads the header of that name.
-//
-// Deprecated: use [retryafter.Read].
-func RetryAfter(h http.Header, now time.Time) time.Duration { return retryafter.Read(h, now) }

@@ -5,9 +5,9 @@ import (
 	"time"
 	_ "time/tzdata" // the zones of the tests, whatever the machine knows
 
-	"comanda/store/lab/testrun"
-
 	"github.com/robfig/cron/v3"
+
+	"comanda/store/lab/testrun"
 )
 
 func zone(t *testing.T, name string) *time.Location {

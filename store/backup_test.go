@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"comanda/store/backup"
-
 	"comanda/store/db"
 	"comanda/store/lab/filetest"
 	"comanda/store/lab/pgtest"

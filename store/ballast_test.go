@@ -11,9 +11,7 @@ import (
 	"testing/synctest"
 
 	"comanda/store/db"
-
 	"comanda/store/doctor"
-
 	"comanda/store/lab/crashdisk"
 	"comanda/store/lab/pgtest"
 	"comanda/store/lab/testrun"

@@ -12,7 +12,6 @@ import (
 	"comanda/store/db"
 	"comanda/store/operator"
 	"comanda/store/outbox"
-
 	"comanda/store/shop"
 	"comanda/store/views"
 )

@@ -9,7 +9,6 @@ import (
 	"testing/synctest"
 
 	"comanda/store/db"
-
 	"comanda/store/doctor"
 	"comanda/store/lab/pgtest"
 	"comanda/store/lab/testrun"

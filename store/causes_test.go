@@ -10,13 +10,11 @@ import (
 	"comanda/schema"
 	"comanda/schema/book"
 	"comanda/store/db"
-
 	"comanda/store/lab/filetest"
 	"comanda/store/lab/pgtest"
 	"comanda/store/lab/testrun"
 	"comanda/store/operator"
 	"comanda/store/outbox"
-
 	"comanda/store/shop"
 )
 

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"comanda/store/outbox"
-
 	"comanda/store/views"
 )
 

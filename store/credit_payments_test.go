@@ -11,9 +11,7 @@ import (
 	"comanda/store/journal"
 	"comanda/store/outbox"
 	"comanda/store/retain"
-
 	"comanda/store/shop"
-
 	"comanda/store/views"
 )
 

@@ -11,7 +11,6 @@ import (
 	"comanda/store/outbox"
 	"comanda/store/retain"
 	"comanda/store/shop"
-
 	"comanda/store/views"
 )
 

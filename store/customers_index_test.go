@@ -8,7 +8,6 @@ import (
 	"comanda/store/lab/pgtest"
 	"comanda/store/outbox"
 	"comanda/store/retain"
-
 	"comanda/store/shop"
 	"comanda/store/views"
 )

@@ -15,7 +15,6 @@ import (
 	"comanda/store/lab/testrun"
 	"comanda/store/outbox"
 	"comanda/store/shop"
-
 	"comanda/store/views"
 )
 

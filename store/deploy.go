@@ -2,7 +2,6 @@ package store
 
 import (
 	"comanda/store/deploy"
-
 	"comanda/store/outbox"
 )
 

@@ -8,14 +8,11 @@ import (
 	"time"
 
 	"comanda/schema/workflow"
-
 	"comanda/store/db"
 	"comanda/store/deploy"
 	"comanda/store/lab/testrun"
 	"comanda/store/outbox"
-
 	"comanda/store/runs"
-
 	"comanda/store/shop"
 )
 

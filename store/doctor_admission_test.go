@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"comanda/store/doctor"
-
 	"comanda/store/lab/pgtest"
 )
 

@@ -7,7 +7,6 @@ import (
 
 	"comanda/schema/book"
 	"comanda/store/doctor"
-
 	"comanda/store/lab/pgtest"
 	"comanda/store/outbox"
 	"comanda/store/shop"

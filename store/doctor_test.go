@@ -14,7 +14,6 @@ import (
 	"comanda/store/lab/pgtest"
 	"comanda/store/lab/testrun"
 	"comanda/store/outbox"
-
 	"comanda/store/platform"
 )
 

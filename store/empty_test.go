@@ -1,10 +1,11 @@
 package store
 
 import (
+	"testing"
+
 	"comanda/store/outbox"
 	"comanda/store/shop"
 	"comanda/store/views"
-	"testing"
 )
 
 func TestEmptyShop(t *testing.T) {

@@ -11,7 +11,6 @@ import (
 	"comanda/store/lab/pgtest"
 	"comanda/store/operator"
 	"comanda/store/outbox"
-
 	"comanda/store/restore"
 	"comanda/store/shop"
 )

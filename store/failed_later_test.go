@@ -9,7 +9,6 @@ import (
 
 	"comanda/store/backup"
 	"comanda/store/doctor"
-
 	"comanda/store/operator"
 	"comanda/store/outbox"
 	"comanda/store/views"

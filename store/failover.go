@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"comanda/store/outbox"
-
 	"comanda/store/shop"
 )
 

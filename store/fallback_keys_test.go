@@ -10,12 +10,9 @@ import (
 	"comanda/schema/money"
 	"comanda/store/db"
 	"comanda/store/doctor"
-
 	"comanda/store/operator"
 	"comanda/store/outbox"
-
 	"comanda/store/shop"
-
 	"comanda/store/shop/shoptest"
 )
 

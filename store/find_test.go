@@ -6,7 +6,6 @@ import (
 	"comanda/store/db"
 	"comanda/store/outbox"
 	"comanda/store/shop"
-
 	"comanda/store/views"
 )
 

@@ -12,13 +12,10 @@ import (
 
 	"comanda/schema/book"
 	"comanda/store/centre"
-
 	"comanda/store/lab/testrun"
 	"comanda/store/operator"
 	"comanda/store/outbox"
-
 	"comanda/store/shop"
-
 	"comanda/store/views"
 )
 

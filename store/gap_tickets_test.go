@@ -9,7 +9,6 @@ import (
 	"comanda/store/lab/pglab"
 	"comanda/store/lab/pgtest"
 	"comanda/store/outbox"
-
 	"comanda/store/restore"
 )
 

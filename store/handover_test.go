@@ -8,7 +8,6 @@ import (
 
 	"comanda/store/operator"
 	"comanda/store/outbox"
-
 	"comanda/store/outbox/outboxtest"
 	"comanda/store/retain"
 	"comanda/store/shop"

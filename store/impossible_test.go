@@ -7,10 +7,8 @@ import (
 	"testing"
 
 	"comanda/store/doctor"
-
 	"comanda/store/lab/pgtest"
 	"comanda/store/outbox"
-
 	"comanda/store/shop"
 	"comanda/store/views"
 )

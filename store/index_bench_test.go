@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"comanda/store/outbox"
-
 	"comanda/store/shop"
 	"comanda/store/views"
 )

@@ -20,7 +20,6 @@ import (
 	"comanda/store/outbox"
 	"comanda/store/retain"
 	"comanda/store/shop"
-
 	"comanda/store/views"
 )
 

@@ -17,7 +17,6 @@ import (
 	"modernc.org/sqlite"
 
 	"comanda/store/db"
-
 	"comanda/store/lab/crashdisk"
 	"comanda/store/lab/pgtest"
 	"comanda/store/lab/testrun"

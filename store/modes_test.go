@@ -14,12 +14,10 @@ import (
 	"testing"
 
 	"comanda/store/db"
-
 	"comanda/store/doctor"
 	"comanda/store/lab/pgtest"
 	"comanda/store/lab/testrun"
 	"comanda/store/outbox"
-
 	"comanda/store/outbox/outboxtest"
 )
 

@@ -14,9 +14,7 @@ import (
 	"comanda/store/lab/pgtest"
 	"comanda/store/operator"
 	"comanda/store/outbox"
-
 	"comanda/store/retain"
-
 	"comanda/store/shop"
 )
 

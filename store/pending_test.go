@@ -5,10 +5,8 @@ import (
 	"time"
 
 	"comanda/store/doctor"
-
 	"comanda/store/operator"
 	"comanda/store/outbox"
-
 	"comanda/store/views"
 )
 

@@ -6,11 +6,9 @@ import (
 	"testing"
 
 	"comanda/store/db"
-
 	"comanda/store/lab/pgtest"
 	"comanda/store/lab/testrun"
 	"comanda/store/outbox"
-
 	"comanda/store/outbox/outboxtest"
 	"comanda/store/shop"
 )

@@ -14,13 +14,11 @@ import (
 	"time"
 
 	"comanda/store/db"
-
 	"comanda/store/doctor"
 	"comanda/store/lab/crashdisk"
 	"comanda/store/lab/pgtest"
 	"comanda/store/lab/testrun"
 	"comanda/store/outbox"
-
 	"comanda/store/shop"
 )
 

@@ -5,7 +5,6 @@ import (
 
 	"comanda/schema/book"
 	"comanda/store/outbox"
-
 	"comanda/store/shop"
 )
 

@@ -5,15 +5,8 @@ import (
 	"time"
 
 	"comanda/store/backup"
-
 	"comanda/store/db"
 )
-
-// WithCopy runs do on a private copy of the file at path, which may be in use or of an older schema. The copy lies in
-// dir meanwhile.
-func WithCopy(ctx context.Context, path, dir string, do func(*DB) error) error {
-	return WithCopyUsing(ctx, path, dir, db.Options{}, do)
-}
 
 // WithCopyUsing is WithCopy with the clocks and the disk of opt.
 func WithCopyUsing(ctx context.Context, path, dir string, opt db.Options, do func(*DB) error) error {

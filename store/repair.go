@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"comanda/store/backup"
-
 	"comanda/store/db"
 	"comanda/store/outbox"
 	"comanda/store/repair"

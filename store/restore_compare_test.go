@@ -10,14 +10,11 @@ import (
 	"testing"
 
 	"comanda/store/backup"
-
 	"comanda/store/db"
-
 	"comanda/store/lab/filetest"
 	"comanda/store/lab/pgtest"
 	"comanda/store/lab/testrun"
 	"comanda/store/outbox"
-
 	"comanda/store/shop"
 )
 

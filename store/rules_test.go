@@ -8,7 +8,6 @@ import (
 	"comanda/store/db"
 	"comanda/store/operator"
 	"comanda/store/outbox"
-
 	"comanda/store/shop"
 )
 

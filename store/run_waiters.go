@@ -10,7 +10,6 @@ import (
 
 	"comanda/store/outbox"
 	"comanda/store/runs"
-
 	"comanda/store/wake"
 )
 

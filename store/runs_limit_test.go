@@ -8,7 +8,6 @@ import (
 
 	"comanda/schema/workflow"
 	"comanda/store/outbox"
-
 	"comanda/store/outbox/form"
 	"comanda/store/runs"
 )

@@ -9,7 +9,6 @@ import (
 	"comanda/store/outbox"
 	"comanda/store/outbox/outboxtest"
 	"comanda/store/runs"
-
 	"comanda/store/shop"
 )
 

@@ -5,7 +5,6 @@ import (
 
 	"comanda/store/operator"
 	"comanda/store/outbox"
-
 	"comanda/store/runs"
 	"comanda/store/shop"
 )

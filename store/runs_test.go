@@ -13,7 +13,6 @@ import (
 	"comanda/store/lab/testrun"
 	"comanda/store/operator"
 	"comanda/store/outbox"
-
 	"comanda/store/runs"
 	"comanda/store/shop"
 )

@@ -9,13 +9,11 @@ import (
 
 	"comanda/store/db"
 	"comanda/store/doctor"
-
 	"comanda/store/lab/crashdisk"
 	"comanda/store/lab/pgtest"
 	"comanda/store/lab/testrun"
 	"comanda/store/operator"
 	"comanda/store/outbox"
-
 	"comanda/store/shop"
 	"comanda/store/views"
 )

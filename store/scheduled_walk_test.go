@@ -10,7 +10,6 @@ import (
 	"comanda/store/lab/testrun"
 	"comanda/store/operator"
 	"comanda/store/outbox"
-
 	"comanda/store/shop"
 )
 

@@ -8,19 +8,16 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/db/postgres"
-	"comanda/store/outbox"
-	"comanda/store/runs"
-
 	"comanda/store/db"
+	"comanda/store/db/postgres"
 	"comanda/store/doctor"
 	"comanda/store/lab/pgtest"
 	"comanda/store/lab/testrun"
 	"comanda/store/login"
-
+	"comanda/store/outbox"
 	"comanda/store/retain"
+	"comanda/store/runs"
 	"comanda/store/shop"
-
 	"comanda/store/views"
 )
 

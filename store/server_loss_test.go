@@ -11,7 +11,6 @@ import (
 	"comanda/store/lab/pglab"
 	"comanda/store/lab/pgtest"
 	"comanda/store/outbox"
-
 	"comanda/store/restore"
 )
 

@@ -5,7 +5,6 @@ import (
 	"testing"
 
 	"comanda/store/db"
-
 	"comanda/store/outbox"
 )
 

@@ -4,9 +4,8 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/store/db/postgres"
-
 	"comanda/store/db"
+	"comanda/store/db/postgres"
 	"comanda/store/doctor"
 	"comanda/store/lab/pgtest"
 	"comanda/store/outbox"

@@ -9,7 +9,6 @@ import (
 	"comanda/store/lab/pgtest"
 	"comanda/store/lab/testrun"
 	"comanda/store/outbox"
-
 	"comanda/store/views"
 )
 

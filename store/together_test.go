@@ -8,7 +8,6 @@ import (
 	"testing"
 
 	"comanda/store/db"
-
 	"comanda/store/outbox"
 )
 

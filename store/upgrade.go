@@ -12,12 +12,9 @@ import (
 
 	"comanda/schema"
 	"comanda/store/backup"
-
 	"comanda/store/db"
-
 	"comanda/store/outbox"
 	"comanda/store/upgrade"
-
 	"comanda/store/views"
 )
 

@@ -1,9 +1,10 @@
 package store
 
 import (
+	"testing"
+
 	"comanda/store/outbox"
 	"comanda/store/shop"
-	"testing"
 )
 
 // A payment link's order has no lines, and so no ticket. Counting it as lost would stop the shop after a crash.

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"comanda/store/db"
-
 	"comanda/store/lab/pgtest"
 	"comanda/store/lab/testrun"
 	"comanda/store/outbox"

@@ -8,7 +8,7 @@ import (
 	"github.com/chromedp/cdproto/emulation"
 	"github.com/chromedp/chromedp"
 
-	"comanda/e2e/internal/sample"
+	"comanda/e2e/sample"
 )
 
 // An owner with a phone and a scanner receives a delivery without touching the screen, and imports a list.

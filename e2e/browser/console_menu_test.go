@@ -12,8 +12,8 @@ import (
 	"testing"
 
 	"comanda/e2e/internal/e2etest"
-	"comanda/e2e/internal/sample"
 	"comanda/e2e/internal/shoptest"
+	"comanda/e2e/sample"
 	"comanda/store/lab/testrun"
 )
 

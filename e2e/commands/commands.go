@@ -13,7 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"comanda/e2e"
+	"comanda/e2e/internal/crash"
+	"comanda/e2e/internal/prove"
 	"comanda/e2e/internal/tryout"
 	"comanda/e2e/world"
 	"comanda/handlers/app"
@@ -26,26 +27,26 @@ import (
 
 // Lab returns the four commands, and the crash points of the proofs.
 func Lab() app.Lab {
-	return app.Lab{Demo: demo, Prove: prove, Drill: drill, World: runWorld, Try: try, CrashPoints: crashPoints}
+	return app.Lab{Demo: demo, Prove: runProofs, Drill: drill, World: runWorld, Try: try, CrashPoints: crashPoints}
 }
 
 // crashPoints follows the plan in the environment, if there is one.
 func crashPoints(env app.Env, still func(func())) (func(string), error) {
 	for _, entry := range env.Environ {
-		if plan, ok := strings.CutPrefix(entry, e2e.CrashVar+"="); ok {
-			return e2e.CrashPoints(plan, env.Stderr, still)
+		if plan, ok := strings.CutPrefix(entry, crash.CrashVar+"="); ok {
+			return crash.CrashPoints(plan, env.Stderr, still)
 		}
 	}
 	return nil, nil
 }
 
-// prove runs the proofs against this very program.
-func prove(ctx context.Context, c cli.ProveConfig, env app.Env) error {
+// runProofs runs the proofs against this very program.
+func runProofs(ctx context.Context, c cli.ProveConfig, env app.Env) error {
 	exe, err := os.Executable()
 	if err != nil {
 		return fmt.Errorf("find this program's own file: %w", err)
 	}
-	return e2e.Prove(ctx, e2e.Config{
+	return prove.Prove(ctx, prove.Config{
 		DB: c.DB, OwnPostgres: c.OwnPostgres,
 		Exe: exe, Names: c.Names, As: c.As, All: c.All, Dir: c.Dir, Keep: c.Keep, Verbose: c.Verbose, SQL: c.SQL, JSON: c.JSON, Lang: c.Lang, Stdout: env.Stdout, Appliance: laboratory(env),
 	})
@@ -57,7 +58,7 @@ func drill(ctx context.Context, c cli.DrillConfig, env app.Env) error {
 	if err != nil {
 		return fmt.Errorf("find this program's own file: %w", err)
 	}
-	return e2e.Drill(ctx, e2e.DrillConfig{
+	return prove.Drill(ctx, prove.DrillConfig{
 		Exe: exe, DB: c.DB, Dir: c.Dir, Time: c.Time, JSON: c.JSON, Stdout: env.Stdout, Appliance: laboratory(env),
 	})
 }

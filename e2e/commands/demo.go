@@ -8,7 +8,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"comanda/e2e"
+	"comanda/e2e/internal/breakit"
+	"comanda/e2e/sample"
 	"comanda/handlers/app"
 	"comanda/handlers/cli"
 	"comanda/handlers/server/endpoint"
@@ -36,7 +37,7 @@ func demo(ctx context.Context, c cli.DemoConfig, env app.Env) (err error) {
 		return err
 	}
 	fmt.Fprintln(env.Stderr, words.Text("demo-filling"))
-	for _, fill := range []func(context.Context, string) error{e2e.SampleQuietWeek, e2e.SampleArticles, sellSampleDays, addSampleTickets, addSampleCheckouts} {
+	for _, fill := range []func(context.Context, string) error{sample.SampleQuietWeek, sample.SampleArticles, sellSampleDays, addSampleTickets, addSampleCheckouts} {
 		if err := fill(ctx, serve.DB); err != nil {
 			return err
 		}
@@ -45,12 +46,12 @@ func demo(ctx context.Context, c cli.DemoConfig, env app.Env) (err error) {
 	env.Funcs = append(sampleEffects(), checkoutEffects()...)
 	env.Workflows = []app.Workflow{sampleCheckout()}
 	env.Periodic = nil
-	game := e2e.NewBreakIt(ctx, exe, serve.DB)
+	game := breakit.NewBreakIt(ctx, exe, serve.DB)
 	defer func() { err = errors.Join(err, game.Close()) }()
-	env.Lab = app.Lab{Sample: e2e.SampleOrder, Break: game.Game()} // and no crash point
+	env.Lab = app.Lab{Sample: sample.SampleOrder, Break: game.Game()} // and no crash point
 	return app.Throwaway(ctx, serve, env, words, func(base string) error {
 		game.Opened(base)
-		if err := e2e.Sample(ctx, base); err != nil {
+		if err := sample.Sample(ctx, base); err != nil {
 			return err
 		}
 		fmt.Fprintln(env.Stdout, words.Text("demo", "About", words.Text("about"), "URL", base))

@@ -15,8 +15,8 @@ import (
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/prove"
-	"comanda/e2e/internal/sample"
 	"comanda/e2e/internal/shoptest"
+	"comanda/e2e/sample"
 	"comanda/store/lab/pgtest"
 )
 

@@ -14,13 +14,14 @@ import (
 
 	"comanda/effects"
 	"comanda/handlers/cli"
+	"comanda/handlers/settings"
 	"comanda/store/outbox"
 )
 
 // rig is a preset as a start reads it, with a client whose requests end in RoundTrip.
 type rig struct {
 	*effects.Target
-	config cli.TargetConfig
+	config settings.TargetConfig
 	ticket outbox.Outgoing
 	asked  string // the answer to the preset's question
 	also   string // and to its second one
@@ -85,7 +86,7 @@ func newRig(t *testing.T, preset string) *rig {
 	return r
 }
 
-func readPreset(t *testing.T, kind, name string) (c cli.TargetConfig) {
+func readPreset(t *testing.T, kind, name string) (c settings.TargetConfig) {
 	t.Helper()
 	dir, token := t.TempDir(), "sk_test_123"
 	if strings.HasPrefix(name, "woocommerce") {
@@ -101,7 +102,7 @@ func readPreset(t *testing.T, kind, name string) (c cli.TargetConfig) {
 	check(t, os.WriteFile(filepath.Join(dir, "token"), []byte(token), 0o600))
 	var said strings.Builder
 	program := cli.Program{Stdout: &said, Stderr: &said, TargetNames: []string{"refund", "inventory", "release"},
-		Relay: func(_ context.Context, given cli.RelayConfig) error {
+		Relay: func(_ context.Context, given settings.RelayConfig) error {
 			c = given.Remote.Targets[len(given.Remote.Targets)-1]
 			return nil
 		}}

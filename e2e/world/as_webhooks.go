@@ -11,9 +11,8 @@ import (
 	"net/url"
 	"time"
 
-	"comanda/store/wake"
-
 	"comanda/e2e/world/standin"
+	"comanda/store/wake"
 )
 
 func (as As) endpoint() standin.Endpoint {

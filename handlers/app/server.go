@@ -16,6 +16,7 @@ import (
 	"comanda/handlers/ops/offsite"
 	"comanda/handlers/ops/whole"
 	"comanda/handlers/server"
+	"comanda/handlers/server/api"
 	"comanda/handlers/server/endpoint"
 	"comanda/handlers/settings"
 	"comanda/handlers/settings/library"
@@ -215,15 +216,15 @@ func (a *Appliance) handlerOptions(pages *console.Console) server.Options {
 }
 
 // runOnce is the API's request for one pass of the relay. The pass also ends when the server does.
-func (a *Appliance) runOnce(ctx context.Context) (server.RelayRun, error) {
+func (a *Appliance) runOnce(ctx context.Context) (api.RelayRun, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(a.server.running, cancel)()
 	tally, err := a.node.Runner.RunOnce(ctx)
 	if errors.Is(err, relay.ErrPaused) {
-		err = server.ErrPaused
+		err = api.ErrPaused
 	}
-	return server.RelayRun(tally), err
+	return api.RelayRun(tally), err
 }
 
 func (a *Appliance) consoleOptions() console.Options {

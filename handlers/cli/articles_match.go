@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"comanda/handlers/settings"
 	"comanda/handlers/text/terminal"
 	"comanda/schema/till"
 	"comanda/store"
@@ -55,7 +56,7 @@ type articlesMatchCmd struct {
 
 func (c *articlesMatchCmd) Run(s *session) error {
 	if c.NoStock == (c.Code != "") {
-		return Usage(errors.New("give either the code of the line's article, or --no-stock"))
+		return settings.Usage(errors.New("give either the code of the line's article, or --no-stock"))
 	}
 	var matched stock.MatchedLine
 	err := s.update(c.DB, func(tx *outbox.Tx) (err error) {

@@ -40,14 +40,14 @@ func (c *backupCmd) Run(s *session) error {
 		return err
 	}
 	if st, err := os.Stat(c.File); err == nil && st.IsDir() {
-		return Usage(fmt.Errorf("%s is a directory: name a new file in it", c.File))
+		return settings.Usage(fmt.Errorf("%s is a directory: name a new file in it", c.File))
 	}
 	opt, done := s.withProgress()
 	defer done()
 	if c.Whole {
 		return c.whole(s, opt)
 	} else if c.NewKey != "" {
-		return Usage(errors.New("--new-key needs --whole: only a whole backup is encrypted"))
+		return settings.Usage(errors.New("--new-key needs --whole: only a whole backup is encrypted"))
 	}
 	m, err := backup.Backup(s.ctx, c.DB, c.File, opt)
 	switch {
@@ -86,7 +86,7 @@ type restoreCmd struct {
 	CaughtUp bool   `env:"-" help:"Without FILE: end a restore or a failover, once your shops and applications have sent again what was lost. This sends the refunds that have waited, so first settle those that you no longer owe. New tickets, and new orders without a time, are then carried out as usual."`
 	Moved    bool   `env:"-" help:"Without FILE: confirm that the database was only moved, as to another disk or volume, and that the original has not run since. For an older copy, give --adopt."`
 	KeyFile  string `placeholder:"FILE" help:"The file with the recovery key, for a whole backup."`
-	HomeConfig
+	settings.HomeConfig
 	fileFlag
 	jsonFlag
 }
@@ -96,11 +96,11 @@ func (c *restoreCmd) Run(s *session) error {
 	case c.Moved:
 		return c.confirmMove(s)
 	case c.CaughtUp && (c.File != "" || c.Adopt):
-		return Usage(errors.New("--caught-up stands alone: give it later, when the senders have repeated their old orders"))
+		return settings.Usage(errors.New("--caught-up stands alone: give it later, when the senders have repeated their old orders"))
 	case db.IsURL(c.DB) && (c.File != "" || (!c.CaughtUp && !c.Adopt)):
 		return settings.NeedsFile(c.DB, "restore FILE", usePgRestore)
 	case c.File == "" && !c.CaughtUp && !c.Adopt:
-		return Usage(errors.New("name the backup: `comanda restore FILE`"))
+		return settings.Usage(errors.New("name the backup: `comanda restore FILE`"))
 	case c.File == "":
 		return c.afterwards(s)
 	}
@@ -259,7 +259,7 @@ func (c *restoreCmd) upgradeDump(s *session) error {
 // confirmMove is restore --moved.
 func (c *restoreCmd) confirmMove(s *session) error {
 	if c.File != "" || c.Adopt || c.CaughtUp {
-		return Usage(errors.New("--moved stands alone: it says that nothing was restored"))
+		return settings.Usage(errors.New("--moved stands alone: it says that nothing was restored"))
 	}
 	if db.IsURL(c.DB) {
 		return settings.NeedsFile(c.DB, "restore --moved", "leave it out")
@@ -275,11 +275,11 @@ func (c *restoreCmd) confirmMove(s *session) error {
 	says := "there was no move to confirm"
 	switch {
 	case found.Held:
-		return Usage(errors.New(outbox.OnHold))
+		return settings.Usage(errors.New(outbox.OnHold))
 	case found.Foreign:
-		return Usage(errors.New("this file comes from another machine: give --machine as for serve, or run `comanda restore --adopt`; " + outbox.OldBoxOff))
+		return settings.Usage(errors.New("this file comes from another machine: give --machine as for serve, or run `comanda restore --adopt`; " + outbox.OldBoxOff))
 	case found.Copied:
-		return Usage(errors.New("this file is a backup, an older copy or a copy of a file in use, so it counts as restored: start comanda, and catch up"))
+		return settings.Usage(errors.New("this file is a backup, an older copy or a copy of a file in use, so it counts as restored: start comanda, and catch up"))
 	case found.Unconfirmed:
 		says = "the file counts as moved: restart comanda, and never start the original again"
 	}

@@ -34,11 +34,11 @@ func (c *backupCmd) whole(s *session, opt db.Options) error {
 	}
 	for _, name := range []string{file, c.NewKey} {
 		if name != "" && (exists(name) || !exists(filepath.Dir(name))) {
-			return Usage(fmt.Errorf("%s is taken, or its directory is missing: name a new file, and plug its disk in", name))
+			return settings.Usage(fmt.Errorf("%s is taken, or its directory is missing: name a new file, and plug its disk in", name))
 		}
 	}
 	if key, _ := settings.Absolute(c.NewKey); key == file {
-		return Usage(errors.New("the key and the backup need a file each: name another for --new-key"))
+		return settings.Usage(errors.New("the key and the backup need a file each: name another for --new-key"))
 	}
 	public, err := c.recoveryKey(s, opt)
 	if err != nil {
@@ -130,7 +130,7 @@ func isWhole(path string) bool {
 
 func (c *restoreCmd) whole(s *session, request backup.RestoreRequest, opt db.Options) error {
 	if c.KeyFile == "" {
-		return Usage(fmt.Errorf("%s is encrypted: name the file with its recovery key by --key-file", c.File))
+		return settings.Usage(fmt.Errorf("%s is encrypted: name the file with its recovery key by --key-file", c.File))
 	}
 	key, err := secret.Read(c.KeyFile)
 	if err != nil {

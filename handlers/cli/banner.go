@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"comanda/handlers/access"
+	"comanda/handlers/settings"
 	"comanda/handlers/text/terminal"
 	"comanda/store"
 	"comanda/store/db"
@@ -29,7 +30,7 @@ type BannerInfo struct {
 	Name string
 	// WebhookURL is that of the address for webhooks alone, or "".
 	WebhookURL string
-	Webhooks   WebhookConfig
+	Webhooks   settings.WebhookConfig
 	File       string            // absolute path, or a URL without its secrets
 	Targets    map[string]string // name → "lab" or "real"
 	Words      Words

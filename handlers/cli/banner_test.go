@@ -3,6 +3,8 @@ package cli
 import (
 	"strings"
 	"testing"
+
+	"comanda/handlers/settings"
 )
 
 // Over TLS the banner names the host that the certificate is for.
@@ -19,7 +21,7 @@ func TestBannerOverTLS(t *testing.T) {
 func TestBannerNamesNoClosedWebhook(t *testing.T) {
 	for _, inUse := range []bool{false, true} {
 		var text strings.Builder
-		Banner(&text, BannerInfo{URL: "http://127.0.0.1:8080", InUse: inUse, Webhooks: WebhookConfig{NoOrders: true}})
+		Banner(&text, BannerInfo{URL: "http://127.0.0.1:8080", InUse: inUse, Webhooks: settings.WebhookConfig{NoOrders: true}})
 		if strings.Contains(text.String(), "webhook ") {
 			t.Errorf("it says\n%s", &text)
 		}

@@ -24,7 +24,7 @@ type centreAddCmd struct {
 
 func (c *centreAddCmd) Run(s *session) error {
 	if fault := access.CheckName(c.Name); fault != "" {
-		return Usage(fmt.Errorf("NAME %s", fault))
+		return settings.Usage(fmt.Errorf("NAME %s", fault))
 	}
 	token, secret := access.NewToken()
 	file, err := s.makeOrUpdate(c.DB, func(tx *outbox.Tx) error {
@@ -104,10 +104,10 @@ type centreOrdersCmd struct {
 
 func (c *centreOrdersCmd) Run(s *session) error {
 	if c.State != "" && !slices.Contains(views.OrderStates, c.State) {
-		return Usage(errors.New("--state must be one of " + strings.Join(views.OrderStates, ", ")))
+		return settings.Usage(errors.New("--state must be one of " + strings.Join(views.OrderStates, ", ")))
 	}
 	if c.Limit < 1 || c.Limit > 10000 {
-		return Usage(errors.New("--limit must be between 1 and 10000"))
+		return settings.Usage(errors.New("--limit must be between 1 and 10000"))
 	}
 	return list[centre.BoxOrder]{
 		read: func(tx *outbox.Tx) ([]centre.BoxOrder, error) {
@@ -162,7 +162,7 @@ func (c *centreReportCmd) Run(s *session) error {
 	}
 	period, err := report.PeriodOf(c.Period, c.Date, s.now().In(cmp.Or(zone, time.Local)))
 	if err != nil {
-		return Usage(err)
+		return settings.Usage(err)
 	}
 	var r report.Chain
 	if err := s.view(c.DB, "", func(tx *outbox.Tx) (err error) { r, err = report.ReadChain(tx, period); return err }); err != nil {

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"strings"
 
-	"comanda/handlers/settings/cmdline"
-
 	"github.com/alecthomas/kong"
+
+	"comanda/handlers/settings/cmdline"
 )
 
 type completionCmd struct {

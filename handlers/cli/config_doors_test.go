@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/handlers/settings"
 	"comanda/handlers/settings/target"
 	"comanda/store/lab/storetest"
 	"comanda/store/lab/testrun"
@@ -33,10 +34,10 @@ func TestASendTokenHoldsRefundsUnlessToldNotTo(t *testing.T) {
 }
 
 func TestRefundsByTheRefsThatAGatewayUses(t *testing.T) {
-	gateway := func(name, url string, c target.Config) TargetConfig {
-		return TargetConfig{Name: name, URL: url, Dialect: &target.Dialect{Config: c}}
+	gateway := func(name, url string, c target.Config) settings.TargetConfig {
+		return settings.TargetConfig{Name: name, URL: url, Dialect: &target.Dialect{Config: c}}
 	}
-	by := RemoteConfig{Targets: []TargetConfig{
+	by := settings.RemoteConfig{Targets: []settings.TargetConfig{
 		gateway("refund.stripe", "", target.Config{Serves: []string{"stripe"}, NeedsRefs: []string{"payment"}}),
 		gateway("refund.shop", "https://shop.example/orders/{order}/refunds", target.Config{Serves: []string{"*", "!cash"}}),
 	}}.RefundsBy()
@@ -45,7 +46,7 @@ func TestRefundsByTheRefsThatAGatewayUses(t *testing.T) {
 			t.Errorf("a refund at %s uses refs.%s: %v", c[1], c[0], !want)
 		}
 	}
-	if (RemoteConfig{Targets: []TargetConfig{{Name: "inventory"}}}).RefundsBy() != nil {
+	if (settings.RemoteConfig{Targets: []settings.TargetConfig{{Name: "inventory"}}}).RefundsBy() != nil {
 		t.Error("simulated refunds use refs")
 	}
 }

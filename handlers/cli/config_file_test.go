@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"comanda/handlers/settings"
 )
 
 // folder is a new directory with a file of settings in it.
@@ -38,7 +40,7 @@ func TestSettingsFile(t *testing.T) {
 		if code := b.run(args...); code != 0 {
 			t.Fatalf("%q exits %d: %s", args, code, b.err.String())
 		}
-		c := b.asked.(ServeConfig)
+		c := b.asked.(settings.ServeConfig)
 		if c.Batch != 7 || c.Lease != 2*time.Minute || len(c.Hosts) != 2 || len(c.Remote.Targets) != 1 || len(c.Sources) != 1 || c.Sources[0].Name != "shop" {
 			t.Errorf("%q: %+v", args, c)
 		}
@@ -50,7 +52,7 @@ func TestSettingsFile(t *testing.T) {
 	}
 	b := newBench("COMANDA_CONFIG="+named, "COMANDA_BATCH=7")
 	b.run("relay")
-	if b.asked == nil || b.asked.(RelayConfig).Batch != 7 || len(b.asked.(RelayConfig).Remote.Targets) != 1 {
+	if b.asked == nil || b.asked.(settings.RelayConfig).Batch != 7 || len(b.asked.(settings.RelayConfig).Remote.Targets) != 1 {
 		t.Errorf("%+v %s", b.asked, b.err.String())
 	}
 }
@@ -72,7 +74,7 @@ func TestFilesOfSettingsWithFaults(t *testing.T) {
 	newBench().failed(t, exitUsage, "line 1: db can't stand here", "serve", "--db", db)
 	b := newBench()
 	b.run("serve", "--config", named)
-	if b.asked == nil || b.asked.(ServeConfig).DB != filepath.Join(dir, "x.db") {
+	if b.asked == nil || b.asked.(settings.ServeConfig).DB != filepath.Join(dir, "x.db") {
 		t.Errorf("%+v %s", b.asked, b.err.String())
 	}
 	wrong := filepath.Join(folder(t, "w.toml", "batch = 0\nbach = 1\n"), "w.toml")

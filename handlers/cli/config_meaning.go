@@ -68,7 +68,7 @@ type targetMeaning struct {
 }
 
 // tell says what a server would do with its settings.
-func (m *meaning) tell(c ServeConfig, targets []string) {
+func (m *meaning) tell(c settings.ServeConfig, targets []string) {
 	m.Sources, m.Targets = []sourceMeaning{}, []targetMeaning{}
 	if db.IsURL(c.DB) {
 		m.Database = db.Redact(c.DB)
@@ -80,9 +80,9 @@ func (m *meaning) tell(c ServeConfig, targets []string) {
 		m.TicketSources = append(m.TicketSources, ticketSourceMeaning{one.Name, "/webhooks/" + one.Name, one.Signature, one.Tickets})
 	}
 	m.tellPaidRefunds(c)
-	for _, name := range TargetNames(targets, c.Remote.Targets) {
+	for _, name := range settings.TargetNames(targets, c.Remote.Targets) {
 		t := targetMeaning{Name: name, Mode: "simulated"}
-		if i := slices.IndexFunc(c.Remote.Targets, func(t TargetConfig) bool { return t.Name == name }); i >= 0 {
+		if i := slices.IndexFunc(c.Remote.Targets, func(t settings.TargetConfig) bool { return t.Name == name }); i >= 0 {
 			t.Mode, t.Address = "real", withoutSecret(name+"-url", c.Remote.Targets[i].URL)
 			t.Notes = append(notesOn(c.Remote.Targets[i]), notesOnStock(c.Remote.Targets[i], c.Remote.ShopStocks)...)
 		} else if name == outbox.LedgerRefund && len(settings.Gateways(c.Remote.Targets)) > 0 {
@@ -115,7 +115,7 @@ func (m *meaning) tell(c ServeConfig, targets []string) {
 }
 
 // warnOfMissingKeyTTLs adds the warning that a start would log.
-func (m *meaning) warnOfMissingKeyTTLs(targets []TargetConfig) {
+func (m *meaning) warnOfMissingKeyTTLs(targets []settings.TargetConfig) {
 	var names []string
 	for _, t := range targets {
 		if !t.StatesKeyTTL && t.LookupURL == "" && t.URL != outbox.InCode && t.Policy().Delivery != outbox.AtLeastOnce {
@@ -129,7 +129,7 @@ func (m *meaning) warnOfMissingKeyTTLs(targets []TargetConfig) {
 }
 
 // tellPaidRefunds says of each way in which paid orders it refunds for a credit limit.
-func (m *meaning) tellPaidRefunds(c ServeConfig) {
+func (m *meaning) tellPaidRefunds(c settings.ServeConfig) {
 	for _, rule := range c.PaidRefunds() {
 		i := slices.IndexFunc(m.Sources, func(s sourceMeaning) bool { return s.Name == rule.Source })
 		if i < 0 {
@@ -141,7 +141,7 @@ func (m *meaning) tellPaidRefunds(c ServeConfig) {
 }
 
 // notesOnStock names the sources whose own shop a target is.
-func notesOnStock(t TargetConfig, shops []shop.ShopStock) (all []string) {
+func notesOnStock(t settings.TargetConfig, shops []shop.ShopStock) (all []string) {
 	for _, s := range shops {
 		if t.Name == outbox.LedgerInventory && t.URL == s.Inventory {
 			all = append(all, "the orders of source "+s.Source+" are left to this shop, which takes their stock itself; all others move it")
@@ -152,7 +152,7 @@ func notesOnStock(t TargetConfig, shops []shop.ShopStock) (all []string) {
 	return all
 }
 
-func notesOn(t TargetConfig) (all []string) {
+func notesOn(t settings.TargetConfig) (all []string) {
 	c := t.Table()
 	kind := outbox.Family(t.Name)
 	if newest := source.NewestOf(target.Presets(kind), c.Preset); newest != "" && newest != c.Preset {

@@ -5,11 +5,12 @@ import (
 	"slices"
 	"strings"
 
+	"comanda/handlers/settings"
 	"comanda/schema/workflow"
 )
 
 // tellWorkflows lists the workflows and the periodic tickets of the settings.
-func (m *meaning) tellWorkflows(c RemoteConfig) {
+func (m *meaning) tellWorkflows(c settings.RemoteConfig) {
 	for _, w := range c.Workflows {
 		m.Workflows = append(m.Workflows, w.WithReadOnly(c.ReadOnlyEffects()))
 	}

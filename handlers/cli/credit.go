@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"strings"
 
-	"comanda/handlers/acts"
-	"comanda/handlers/shop/order"
-	"comanda/store"
-
 	"github.com/bojanz/currency"
 
+	"comanda/handlers/acts"
+	"comanda/handlers/settings"
+	"comanda/handlers/shop/order"
+	"comanda/store"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 )
@@ -44,10 +44,10 @@ func (c *creditSetCmd) Run(s *session) error {
 	}
 	amount, err := order.ParseAmount(c.Amount, c.Currency)
 	if strings.HasPrefix(c.Amount, "-") {
-		return Usage(negativeLimit(c.Amount))
+		return settings.Usage(negativeLimit(c.Amount))
 	}
 	if err != nil {
-		return Usage(fmt.Errorf("AMOUNT %w", err))
+		return settings.Usage(fmt.Errorf("AMOUNT %w", err))
 	}
 	credit := shop.Credit{Currency: c.Currency, Limit: amount.String()}
 	var customer shop.Customer
@@ -161,14 +161,14 @@ func creditsOf(tx *outbox.Tx, customer string) ([]shop.Credit, error) {
 
 func checkID(name, id string) error {
 	if fault := order.CheckID(name, id); fault != "" {
-		return Usage(fmt.Errorf("%s", fault))
+		return settings.Usage(fmt.Errorf("%s", fault))
 	}
 	return nil
 }
 
 func checkCurrency(code string) error {
 	if !currency.IsValid(code) {
-		return Usage(fmt.Errorf("CURRENCY must be an ISO 4217 code in upper case such as MXN, not %q", code))
+		return settings.Usage(fmt.Errorf("CURRENCY must be an ISO 4217 code in upper case such as MXN, not %q", code))
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/settings"
 	"comanda/store"
 	"comanda/store/outbox"
 	"comanda/store/shop"
@@ -35,11 +36,11 @@ func (c *creditChargeCmd) Run(s *session) error { return c.post(s, shop.EntryCha
 
 func (c *postingArgs) post(s *session, kind, orderID string) error {
 	if c.ID == "" {
-		return Usage(fmt.Errorf("give --id, such as a receipt's number: a %s with the same id counts once", kind))
+		return settings.Usage(fmt.Errorf("give --id, such as a receipt's number: a %s with the same id counts once", kind))
 	}
 	p := acts.Posting{Kind: kind, ID: c.ID, Customer: c.Customer, Amount: c.Amount, Currency: c.Currency, Note: c.Note, Order: orderID}
 	if err := p.Check(); err != nil {
-		return Usage(err)
+		return settings.Usage(err)
 	}
 	carry := func(tx *outbox.Tx, who string) (posted acts.Posted, err error) {
 		if p.Order, err = views.In(tx).OrderCalled(orderID); err != nil {
@@ -60,11 +61,11 @@ type creditUndoCmd struct {
 
 func (c *creditUndoCmd) Run(s *session) error {
 	if c.ID == "" {
-		return Usage(errors.New("give --id, the id under which the payment was noted: `comanda credit history` shows it"))
+		return settings.Usage(errors.New("give --id, the id under which the payment was noted: `comanda credit history` shows it"))
 	}
 	u := acts.PaymentUndo{ID: c.ID, Customer: c.Customer, Note: c.Note}
 	if err := u.Check(); err != nil {
-		return Usage(err)
+		return settings.Usage(err)
 	}
 	return s.noteEntry(c.DB, c.JSON, u.Carry, "payment "+s.show(c.ID), "taken back")
 }
@@ -131,7 +132,7 @@ func (c *creditModeCmd) Run(s *session) error {
 	case shop.ModeAccount, shop.ModeOrder:
 		_, err = s.makeOrUpdate(c.DB, func(tx *outbox.Tx) error { return shop.In(tx).SetBookMode(c.Mode, who()) })
 	default:
-		err = Usage(errors.New("MODE must be account or order for the whole shop"))
+		err = settings.Usage(errors.New("MODE must be account or order for the whole shop"))
 	}
 	if err != nil {
 		return err
@@ -157,7 +158,7 @@ func (c *creditNameCmd) Run(s *session) error {
 // changeCustomer sets a name, which may add the customer, or the mode of a customer of the book.
 func (s *session) changeCustomer(path string, asJSON bool, change acts.CustomerChange) error {
 	if err := change.Check(); err != nil {
-		return Usage(err)
+		return settings.Usage(err)
 	}
 	var customer shop.Customer
 	var namesakes acts.Doubt

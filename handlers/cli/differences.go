@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/settings"
 	"comanda/store"
 	"comanda/store/doctor"
 	"comanda/store/outbox"
@@ -25,7 +26,7 @@ type differencesListCmd struct {
 
 func (c *differencesListCmd) Run(s *session) error {
 	if err := acts.CheckDifferenceKind(c.Kind); err != nil {
-		return Usage(err)
+		return settings.Usage(err)
 	}
 	out := newStream(s, c.JSON, []string{"NUMBER", "KIND", "AT", "IN THE REPLACED FILE", "NEXT"}, func(d acts.Difference) []string {
 		at := "-"
@@ -76,11 +77,11 @@ type differencesDismissCmd struct {
 func (c *differencesDismissCmd) Run(s *session) error {
 	switch {
 	case c.All == (c.Number != nil):
-		return Usage(errors.New("give either the number of a difference, or --all"))
+		return settings.Usage(errors.New("give either the number of a difference, or --all"))
 	case c.Kind != "" && !c.All:
-		return Usage(errors.New("--kind needs --all"))
+		return settings.Usage(errors.New("--kind needs --all"))
 	case c.Reason != "" && c.All:
-		return Usage(errors.New("--reason needs the number of a difference"))
+		return settings.Usage(errors.New("--reason needs the number of a difference"))
 	}
 	return s.actOnDifferences(c.DB, c.JSON, func(tx *outbox.Tx) (acts.DifferenceReport, error) {
 		if c.All {
@@ -97,7 +98,7 @@ func (s *session) actOnDifferences(file string, asJSON bool, act func(*outbox.Tx
 		return err
 	})
 	if _, isProblem := errors.AsType[acts.Problem](err); isProblem {
-		return Usage(err)
+		return settings.Usage(err)
 	}
 	if err != nil {
 		return err

@@ -32,7 +32,7 @@ type rowLimit struct {
 
 func (l rowLimit) check() error {
 	if l.Limit < 1 || l.Limit > maxRows {
-		return Usage(fmt.Errorf("--limit must be between 1 and %d, not %d", maxRows, l.Limit))
+		return settings.Usage(fmt.Errorf("--limit must be between 1 and %d, not %d", maxRows, l.Limit))
 	}
 	return nil
 }

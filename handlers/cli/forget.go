@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"comanda/handlers/ops/whole"
+	"comanda/handlers/settings"
 	"comanda/handlers/shop/receipt"
 	"comanda/store"
 	"comanda/store/db"
@@ -27,7 +28,7 @@ type forgetCmd struct {
 // Run removes one customer's personal data.
 func (c *forgetCmd) Run(s *session) error {
 	if c.Customer == "" || c.Customer == shop.Forgotten {
-		return Usage(errors.New("name a customer's id, as `comanda order show` prints it, or a guest's e-mail address"))
+		return settings.Usage(errors.New("name a customer's id, as `comanda order show` prints it, or a guest's e-mail address"))
 	}
 	return s.withFile(c.DB, func(db *store.DB) error {
 		if !c.Yes {

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/handlers/settings/cmdline"
-
 	"github.com/alecthomas/kong"
+
+	"comanda/handlers/settings/cmdline"
 )
 
 // grammar is every command and flag that there is. Flags get their environment twins by name

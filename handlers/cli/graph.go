@@ -20,7 +20,7 @@ type graphCmd struct {
 func (c *graphCmd) Run(s *session) error {
 	words, err := graph.Words(c.Lang)
 	if err != nil {
-		return Usage(err)
+		return settings.Usage(err)
 	}
 	outline := settings.Outline(s.file)
 	var used uses.Set

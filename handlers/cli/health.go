@@ -18,11 +18,10 @@ import (
 	"strings"
 	"time"
 
-	"comanda/store/wake"
-
 	"comanda/handlers/access/certificate"
 	"comanda/handlers/settings"
 	"comanda/handlers/text/terminal"
+	"comanda/store/wake"
 )
 
 // The address is that of serve, and so is its twin: in a container both read the same settings.
@@ -60,7 +59,7 @@ func (c *healthCmd) Run(s *session) error {
 		return err
 	}
 	if c.Wait < 0 || c.Wait > maxHealthWait {
-		return Usage(fmt.Errorf("--wait must be between 0 and 1h, not %s", c.Wait))
+		return settings.Usage(fmt.Errorf("--wait must be between 0 and 1h, not %s", c.Wait))
 	}
 	client, err := c.client(s)
 	if err != nil {
@@ -90,7 +89,7 @@ func (c *healthCmd) Run(s *session) error {
 // base is the address to ask at, without a slash at its end. A server that listens everywhere listens here too.
 func (c *healthCmd) base() (string, error) {
 	if c.URL != "" {
-		noBase := Usage(errors.New("--url must be the server's base address such as https://shop.example:8443"))
+		noBase := settings.Usage(errors.New("--url must be the server's base address such as https://shop.example:8443"))
 		u, err := url.Parse(c.URL)
 		if err != nil {
 			return "", noBase
@@ -128,7 +127,7 @@ func (c *healthCmd) client(s *session) (*http.Client, error) {
 	case c.CA != "":
 		roots, err := readCA(c.CA)
 		if err != nil {
-			return nil, Usage(err)
+			return nil, settings.Usage(err)
 		}
 		t.TLSClientConfig.RootCAs = roots
 	case c.URL == "" && c.Cert != "":

@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store/lab/testrun"
-
 	"github.com/google/go-cmp/cmp"
+
+	"comanda/store/lab/testrun"
 )
 
 // says answers every question with one status and body.

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/handlers/settings/cmdline"
-
 	"github.com/alecthomas/kong"
+
+	"comanda/handlers/settings/cmdline"
 )
 
 // aboutComanda is the description in English, on one line.

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"comanda/handlers/settings"
 	"comanda/handlers/text/textfile"
 	"comanda/schema/workflow"
 )
@@ -22,17 +23,17 @@ func (f inputFlag) input() (string, error) {
 	if isFile {
 		text, err := readJSONFile(path, workflow.MaxPayload)
 		if err != nil {
-			return "", Usage(fmt.Errorf("--input: %w", err))
+			return "", settings.Usage(fmt.Errorf("--input: %w", err))
 		}
 		return text, nil
 	}
 	const example = `--input must be JSON of at most 1 MiB, such as '{"total": 80}', or @FILE`
 	text := strings.TrimPrefix(f.Input, textfile.BOM)
 	if len(text) > workflow.MaxPayload {
-		return "", Usage(errors.New(example))
+		return "", settings.Usage(errors.New(example))
 	}
 	if err := checkJSON(text); err != nil {
-		return "", Usage(fmt.Errorf("%s; it %w", example, err))
+		return "", settings.Usage(fmt.Errorf("%s; it %w", example, err))
 	}
 	return text, nil
 }

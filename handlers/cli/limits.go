@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"comanda/handlers/settings"
 	"comanda/store/login"
 	"comanda/store/outbox"
 )
@@ -26,22 +27,22 @@ func (f limitFlags) limits(role string) (*login.Limits, error) {
 		return nil, nil
 	}
 	if role != "" {
-		return nil, Usage(errors.New("--tickets and --signals stand in place of a role: leave out --role"))
+		return nil, settings.Usage(errors.New("--tickets and --signals stand in place of a role: leave out --role"))
 	}
 	if len(f.Tickets)+len(f.Signals) == 0 {
-		return nil, Usage(errors.New("--tickets and --signals need a name each"))
+		return nil, settings.Usage(errors.New("--tickets and --signals need a name each"))
 	}
 	for _, name := range f.Tickets {
 		if strings.HasPrefix(name, "comanda.") {
-			return nil, Usage(fmt.Errorf("--tickets can't take %.50q: name signals with --signals; a workflow's name covers its cancellation", name))
+			return nil, settings.Usage(fmt.Errorf("--tickets can't take %.50q: name signals with --signals; a workflow's name covers its cancellation", name))
 		}
 		if !outbox.IsOwnEffect(name) { // refunds and stock have roles of their own
-			return nil, Usage(fmt.Errorf("--tickets can't take %.50q, which is a shop's effect", name))
+			return nil, settings.Usage(fmt.Errorf("--tickets can't take %.50q, which is a shop's effect", name))
 		}
 	}
 	for _, name := range slices.Concat(f.Tickets, f.Signals) {
 		if !limitName.MatchString(name) {
-			return nil, Usage(fmt.Errorf("%.50q is no name of a ticket type or a signal: write them in lower case, between commas", name))
+			return nil, settings.Usage(fmt.Errorf("%.50q is no name of a ticket type or a signal: write them in lower case, between commas", name))
 		}
 	}
 	sorted := func(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"unicode"
+
+	"comanda/handlers/settings"
 )
 
 // hostile is a text with what breaks a line, acts on a terminal, or hides and turns what stands beside it.
@@ -25,7 +27,7 @@ func betrayed(text string) (found []rune) {
 func TestLogCannotBeForged(t *testing.T) {
 	for _, format := range []string{"text", "json"} {
 		var out bytes.Buffer
-		LogConfig{Format: format, Level: "info"}.Logger(&out).Info("request", "order_id", hostile, "error", hostile)
+		settings.LogConfig{Format: format, Level: "info"}.Logger(&out).Info("request", "order_id", hostile, "error", hostile)
 		if strings.Count(out.String(), "\n") != 1 || !strings.Contains(out.String(), "ñ日") {
 			t.Errorf("%s: not one line, or more was spelled out than need be: %q", format, &out)
 		}

@@ -4,9 +4,10 @@ import (
 	"fmt"
 	"strings"
 
-	"comanda/handlers/settings/cmdline"
-
 	"github.com/alecthomas/kong"
+
+	"comanda/handlers/ops/build"
+	"comanda/handlers/settings/cmdline"
 )
 
 type manCmd struct{}
@@ -57,7 +58,7 @@ In the file's directory: one for each relay that lives.
 In the file's directory, with the file's name before it: room for a full disk.
 `
 
-func manPage(root *kong.Node, v Version) string {
+func manPage(root *kong.Node, v build.Version) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, ".TH COMANDA 1 \"\" \"comanda %s\" \"User Commands\"\n", roff(v.Version))
 	b.WriteString(".nh\n.ad l\n.SH NAME\ncomanda \\- workflow engine and transactional outbox\n")

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"comanda/handlers/manual"
+	"comanda/handlers/settings"
 )
 
 type manualCmd struct {
@@ -29,7 +30,7 @@ func (c *manualCmd) Run(s *session) error {
 	}
 	p, found := manual.Find(topic, c.Lang)
 	if !found {
-		return Usage(fmt.Errorf("the manual has no page %q: `comanda help` lists its pages, and `comanda COMMAND --help` tells of a command", c.Topic))
+		return settings.Usage(fmt.Errorf("the manual has no page %q: `comanda help` lists its pages, and `comanda COMMAND --help` tells of a command", c.Topic))
 	}
 	if c.Lang == "es" && p.Lang != "es" {
 		s.printf("%s\n\n", manual.OnlyInEnglish)

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"comanda/handlers/settings"
 	"comanda/store/move"
 	"comanda/store/outbox"
 )
@@ -22,9 +23,9 @@ type moveCmd struct {
 func (c *moveCmd) Run(s *session) error {
 	switch {
 	case c.Check && c.GiveUp:
-		return Usage(errors.New("give --check or --give-up, not both"))
+		return settings.Usage(errors.New("give --check or --give-up, not both"))
 	case c.TargetLost && !c.GiveUp:
-		return Usage(errors.New("--target-lost needs --give-up"))
+		return settings.Usage(errors.New("--target-lost needs --give-up"))
 	}
 	opt, done := s.withProgress()
 	defer func() { done() }()

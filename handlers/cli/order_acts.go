@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/settings"
 	"comanda/schema/book"
 	"comanda/store"
 	"comanda/store/outbox"
@@ -154,7 +155,7 @@ func (c *orderJoinCmd) Run(s *session) error {
 // carry previews or does an act, and prints its sentence. After the act it prints the statement's sums and questions.
 func (f moneyFlags) carry(s *session, a shop.MoneyAction) error {
 	if f.ID == "" {
-		return Usage(errors.New("name this act with --id, such as a receipt's number, so that a repeat counts once"))
+		return settings.Usage(errors.New("name this act with --id, such as a receipt's number, so that a repeat counts once"))
 	}
 	a.OrderID, a.ID, a.Reason, a.Who = f.Order, f.ID, f.Reason, who()
 	var r acts.MoneyReport
@@ -166,7 +167,7 @@ func (f moneyFlags) carry(s *session, a shop.MoneyAction) error {
 	case errors.Is(err, outbox.ErrNotFound):
 		return fmt.Errorf("there is no order %s, or it has no such return or refund: see `comanda order money`", f.Order)
 	case refused != nil && refused.Invalid:
-		return Usage(refused)
+		return settings.Usage(refused)
 	case err != nil:
 		return usageOf(err)
 	case f.JSON:
@@ -189,7 +190,7 @@ func articles(given []string) (lines []shop.PartLine, err error) {
 	for _, a := range given {
 		i := strings.LastIndex(a, "=")
 		if i < 0 {
-			return nil, Usage(fmt.Errorf("--article %.100q has no quantity: write it as SKU=2", a))
+			return nil, settings.Usage(fmt.Errorf("--article %.100q has no quantity: write it as SKU=2", a))
 		}
 		lines = append(lines, shop.PartLine{SKU: a[:i], Quantity: json.Number(a[i+1:])})
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"comanda/handlers/settings"
 	"comanda/handlers/shop/classify"
 	"comanda/handlers/shop/triage"
 	"comanda/store"
@@ -70,7 +71,7 @@ type orderDecideCmd struct {
 func (c *orderDecideCmd) Run(s *session) error {
 	orders, do := c.Words[:len(c.Words)-1], c.Words[len(c.Words)-1]
 	if len(orders) == 0 || !slices.Contains(triage.Choices(), do) {
-		return Usage(fmt.Errorf("name the orders and then %s: comanda order decide shop/1001 refund", strings.Join(triage.Choices(), ", ")))
+		return settings.Usage(fmt.Errorf("name the orders and then %s: comanda order decide shop/1001 refund", strings.Join(triage.Choices(), ", ")))
 	}
 	choice := triage.Choice{Orders: orders, Do: do, Who: who(), Reason: c.Reason, Rules: s.rules(c.fileFlag)}
 	carry, preview := choice.Carry, len(orders) > 1 && !c.Yes

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/settings"
 	"comanda/store"
 	"comanda/store/outbox"
 	"comanda/store/views"
@@ -22,7 +23,7 @@ type orderFindCmd struct {
 func (c *orderFindCmd) Run(s *session) error {
 	text := strings.TrimSpace(strings.Join(c.Words, " "))
 	if text == "" {
-		return Usage(errors.New("say what to find, such as an order's number or a customer's name"))
+		return settings.Usage(errors.New("say what to find, such as an order's number or a customer's name"))
 	}
 	if err := c.check(); err != nil {
 		return err

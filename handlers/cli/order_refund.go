@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/settings"
 	"comanda/store"
 	"comanda/store/outbox"
 	"comanda/store/shop"
@@ -27,7 +28,7 @@ type orderRefundCmd struct {
 func (c *orderRefundCmd) Run(s *session) (err error) {
 	n := shop.NewPart{OrderID: c.Order, ID: c.ID, Amount: c.Amount, Shipping: c.Shipping, Restock: c.Restock, Way: c.Way, Reference: c.Reference, Reason: c.Reason, Who: who()}
 	if c.ID == "" {
-		return Usage(errors.New("name this refund with --id, such as the till's receipt number, so that a repeat counts once"))
+		return settings.Usage(errors.New("name this refund with --id, such as the till's receipt number, so that a repeat counts once"))
 	}
 	if n.Lines, err = articles(c.Article); err != nil {
 		return err
@@ -58,7 +59,7 @@ func (s *session) tellPart(file string, order *string, asJSON bool, act func(*st
 	case errors.Is(err, outbox.ErrNotFound):
 		return errors.New("there is no such decided order, or it has no refund with this id: see `comanda order show`")
 	case refused != nil && refused.Invalid:
-		return Usage(refused)
+		return settings.Usage(refused)
 	case err != nil:
 		return usageOf(err)
 	}

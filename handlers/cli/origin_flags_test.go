@@ -3,6 +3,8 @@ package cli
 import (
 	"slices"
 	"testing"
+
+	"comanda/handlers/settings"
 )
 
 func TestAllowOrigin(t *testing.T) {
@@ -11,7 +13,7 @@ func TestAllowOrigin(t *testing.T) {
 		t.Fatal(b.err.String())
 	}
 	want := []string{"https://till.example", "http://127.0.0.1:5173", "http://[fd12::1]", "http://localhost:8081"}
-	if got := b.asked.(ServeConfig).Webhooks.AllowOrigins; !slices.Equal(got, want) {
+	if got := b.asked.(settings.ServeConfig).Webhooks.AllowOrigins; !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
 	}
 	for wrong, says := range map[string]string{

@@ -11,6 +11,7 @@ import (
 
 	"comanda/handlers/access"
 	secretfile "comanda/handlers/access/secret"
+	"comanda/handlers/settings"
 	"comanda/handlers/text/textfile"
 	"comanda/store/login"
 	"comanda/store/outbox"
@@ -33,7 +34,7 @@ const passwordBytes = 8 << 10
 
 func (c *passwdCmd) Run(s *session, line *kong.Context) error {
 	if c.LocalLogin == "" && anyFlagGiven(line, "local-login") { // as from a script's variable that is not set
-		return Usage(errors.New("--local-login must be required or optional"))
+		return settings.Usage(errors.New("--local-login must be required or optional"))
 	}
 	limits, err := c.limits(c.Role)
 	if err != nil {
@@ -41,7 +42,7 @@ func (c *passwdCmd) Run(s *session, line *kong.Context) error {
 	}
 	setsPassword := !c.List && !c.Remove
 	if !setsPassword && (c.LocalLogin != "" || limits != nil) {
-		return Usage(errors.New("--list and --remove take no --local-login, --tickets or --signals"))
+		return settings.Usage(errors.New("--list and --remove take no --local-login, --tickets or --signals"))
 	}
 	if c.List {
 		return c.list(s)
@@ -52,7 +53,7 @@ func (c *passwdCmd) Run(s *session, line *kong.Context) error {
 	}
 	fault := access.CheckName(c.name())
 	if fault != "" {
-		return Usage(fmt.Errorf("NAME %s", fault))
+		return settings.Usage(fmt.Errorf("NAME %s", fault))
 	}
 	if c.Remove {
 		return c.remove(s)
@@ -76,7 +77,7 @@ func (c *passwdCmd) setPassword(s *session, limits *login.Limits) error {
 		return err
 	}
 	if fault := access.CheckPassword(password); fault != "" {
-		return Usage(fmt.Errorf("the password %s", fault))
+		return settings.Usage(fmt.Errorf("the password %s", fault))
 	}
 	user := login.Account{Name: c.name(), Password: access.HashPassword(password)}
 	var change loginSwitch
@@ -182,7 +183,7 @@ func (c *passwdCmd) password(s *session) (string, error) {
 	if c.PasswordFile != "" {
 		text, err := secretfile.Read(c.PasswordFile)
 		if err != nil {
-			return "", Usage(fmt.Errorf("--password-file: %w", err))
+			return "", settings.Usage(fmt.Errorf("--password-file: %w", err))
 		}
 		return access.PasswordIn(text), nil
 	}
@@ -190,7 +191,7 @@ func (c *passwdCmd) password(s *session) (string, error) {
 		return c.askAtTerminal(s, f)
 	}
 	if s.program.Stdin == nil {
-		return "", Usage(errors.New("there is nowhere to read the password from: give --password-file"))
+		return "", settings.Usage(errors.New("there is nowhere to read the password from: give --password-file"))
 	}
 	return readPassword(s.program.Stdin)
 }
@@ -228,11 +229,11 @@ func (s *session) askPassword(asked *term.Terminal, name string) (string, error)
 		return "", err
 	}
 	if fault := access.CheckPassword(first); fault != "" {
-		return "", Usage(fmt.Errorf("the password %s", fault))
+		return "", settings.Usage(fmt.Errorf("the password %s", fault))
 	}
 	second, err := s.awaitLine(func() (string, error) { return asked.ReadPassword("The same again: ") })
 	if err == nil && first != second {
-		err = Usage(errors.New("the two passwords differ: nothing was changed"))
+		err = settings.Usage(errors.New("the two passwords differ: nothing was changed"))
 	}
 	return first, err
 }

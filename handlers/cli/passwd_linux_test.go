@@ -11,9 +11,9 @@ import (
 	"sync"
 	"testing"
 
-	"comanda/store/lab/testrun"
-
 	"golang.org/x/sys/unix"
+
+	"comanda/store/lab/testrun"
 )
 
 // newTerminal is the two ends of one: ours, and the program's.

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/handlers/settings"
 	"comanda/store"
 	"comanda/store/db"
 	"comanda/store/lab/testrun"
@@ -132,7 +133,7 @@ func TestAddressWantsAnAccount(t *testing.T) {
 	}
 	serves("--insecure")
 	serves("--admin-password-file", "p")
-	if got := b.asked.(ServeConfig).AdminPasswordFile; got != "p" {
+	if got := b.asked.(settings.ServeConfig).AdminPasswordFile; got != "p" {
 		t.Errorf("serve was given the file %q", got)
 	}
 	opened, err := store.Open(context.Background(), database, db.Options{})

@@ -6,6 +6,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"comanda/handlers/settings"
 )
 
 // absentServer is an address with a password, in an empty working directory.
@@ -60,7 +62,7 @@ func TestAddressByFlagVariableAndFile(t *testing.T) {
 		}
 		b := newBench("COMANDA_DB=" + way.variable)
 		b.must(t, strings.Fields("serve "+way.flags)...)
-		if c := b.asked.(ServeConfig); c.DB != url || c.Batch != 7 {
+		if c := b.asked.(settings.ServeConfig); c.DB != url || c.Batch != 7 {
 			t.Errorf("%+v: serves %s with a batch of %d", way, c.DB, c.Batch)
 		}
 		meaning := b.must(t, strings.Fields("config check "+way.flags)...)

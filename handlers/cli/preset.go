@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"comanda/handlers/settings"
 	"comanda/handlers/settings/target"
 	"comanda/handlers/shop/source"
 )
@@ -38,13 +39,13 @@ var presetKinds = []string{"refund", "inventory", "release", "effect"}
 // targetPreset prints refund/stripe, or the first target's preset of a name. notSource is the error if there is none.
 func (s *session) targetPreset(given string, notSource error) error {
 	if source.Newest(given) != "" { // a source's name, in a version that only its targets may have
-		return Usage(fmt.Errorf("%w; for a target write its kind too, as in refund/%s", notSource, given))
+		return settings.Usage(fmt.Errorf("%w; for a target write its kind too, as in refund/%s", notSource, given))
 	}
 	for _, kind := range presetKinds {
 		name, named := strings.CutPrefix(given, kind+"/")
 		text, err := target.PresetText(kind, name)
 		if err != nil && named {
-			return Usage(err)
+			return settings.Usage(err)
 		}
 		if err != nil {
 			continue
@@ -55,7 +56,7 @@ func (s *session) targetPreset(given string, notSource error) error {
 		s.printf("[%s]\n%s", kind, headers.ReplaceAllString(text, "["+kind+".$1]"))
 		return nil
 	}
-	return Usage(fmt.Errorf("%w; `comanda preset` lists those for targets too", notSource))
+	return settings.Usage(fmt.Errorf("%w; `comanda preset` lists those for targets too", notSource))
 }
 
 func (s *session) listPresets() error {

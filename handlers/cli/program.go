@@ -8,6 +8,8 @@ import (
 
 	"comanda/handlers/acts/contract"
 	"comanda/handlers/acts/graph"
+	"comanda/handlers/ops/build"
+	"comanda/handlers/settings"
 	"comanda/handlers/settings/config"
 	"comanda/handlers/shop/source"
 	"comanda/schema/workflow"
@@ -22,8 +24,8 @@ type Program struct {
 	Environ        []string // KEY=value, looked up by the flags' twins; an empty value is no value
 	Terminal       bool     // Stdout is a terminal: invisible characters are spelled out
 	OwnsProcess    bool     // no other program runs in this process, so a command may tune its memory
-	Version        Version
-	Graph          func(RemoteConfig) graph.Graph
+	Version        build.Version
+	Graph          func(settings.RemoteConfig) graph.Graph
 	TargetNames    []string          // in the order in which they are listed
 	LedgerTypes    map[string]string // the ledger's effect type for each ticket type
 
@@ -37,19 +39,19 @@ type Program struct {
 	// Workflows are those that the program defines in Go.
 	Workflows []workflow.Definition
 	// CheckWorkflows checks the workflows and periodic tickets of the settings against the program's effects. It may be nil.
-	CheckWorkflows func(RemoteConfig) []config.Problem
+	CheckWorkflows func(settings.RemoteConfig) []config.Problem
 
 	// Preview is the request by which a ticket would go to a target, with the token hidden. It is not sent.
-	Preview func(context.Context, TargetConfig, outbox.Outgoing) ([]byte, error)
+	Preview func(context.Context, settings.TargetConfig, outbox.Outgoing) ([]byte, error)
 	// Try sends a target one read-only request, and says what that shows. The error says what is wrong.
-	Try func(context.Context, TargetConfig) (string, error)
+	Try func(context.Context, settings.TargetConfig) (string, error)
 	// Connect returns the client with which `targets check` sends an effect's requests. It makes no connection yet.
-	Connect func(TargetConfig) (contract.Client, error)
+	Connect func(settings.TargetConfig) (contract.Client, error)
 	// TrySource reads a source's list, and keeps nothing of it. It may be nil.
 	TrySource func(context.Context, source.Config) error
 
-	Serve func(context.Context, ServeConfig) error
-	Relay func(context.Context, RelayConfig) error
+	Serve func(context.Context, settings.ServeConfig) error
+	Relay func(context.Context, settings.RelayConfig) error
 	Demo  func(context.Context, DemoConfig) error
 	Prove func(context.Context, ProveConfig) error
 	Drill func(context.Context, DrillConfig) error
@@ -60,7 +62,7 @@ type Program struct {
 
 // DemoConfig are the settings of `comanda demo`.
 type DemoConfig struct {
-	Log  LogConfig
+	Log  settings.LogConfig
 	Lang string // "en" or "es"
 	Addr string // HOST:PORT on loopback; "" is a free port
 }

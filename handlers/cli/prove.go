@@ -27,7 +27,7 @@ func (c *demoCmd) Run(s *session, line *kong.Context) error {
 	if err := checkLoopback(c.Addr, "the demo"); err != nil {
 		return err
 	}
-	log := LogConfig{Format: c.LogFormat, Level: c.LogLevel}
+	log := settings.LogConfig{Format: c.LogFormat, Level: c.LogLevel}
 	if !anyFlagGiven(line, "log-format", "log-level") {
 		log.Level = "error" // log lines would bury the address
 	}
@@ -71,11 +71,11 @@ func (c *proveCmd) Run(s *session) error {
 func (c *proveCmd) checkPostgres() error {
 	switch {
 	case c.DB != "" && !db.IsURL(c.DB):
-		return Usage(errors.New("--db of prove takes postgres://USER@HOST:5432/DATABASE: leave it out to prove on temporary files, or try a file with `comanda drill`"))
+		return settings.Usage(errors.New("--db of prove takes postgres://USER@HOST:5432/DATABASE: leave it out to prove on temporary files, or try a file with `comanda drill`"))
 	case c.DB != "" && c.OwnPostgres:
-		return Usage(errors.New("prove takes --db or --own-postgres, not both"))
+		return settings.Usage(errors.New("prove takes --db or --own-postgres, not both"))
 	case c.Keep != "" && (c.DB != "" || c.OwnPostgres):
-		return Usage(errors.New("--keep keeps files, and proofs on PostgreSQL have none: leave it out"))
+		return settings.Usage(errors.New("--keep keeps files, and proofs on PostgreSQL have none: leave it out"))
 	}
 	return nil
 }
@@ -85,13 +85,13 @@ var proofs = []string{"A", "B", "C", "D", "relays", "world", "sources", "money",
 // checkProofs returns the named proofs as they are spelled, each once, in the order of their naming.
 func checkProofs(names []string, all bool) ([]string, error) {
 	if all && len(names) > 0 {
-		return nil, Usage(fmt.Errorf("prove takes names or --all, not both: --all runs every proof there is"))
+		return nil, settings.Usage(fmt.Errorf("prove takes names or --all, not both: --all runs every proof there is"))
 	}
 	var known []string
 	for _, name := range names {
 		i := slices.IndexFunc(proofs, func(p string) bool { return strings.EqualFold(p, name) })
 		if i < 0 {
-			return nil, Usage(fmt.Errorf("there is no proof %q: the proofs are %s", name, strings.Join(proofs, ", ")))
+			return nil, settings.Usage(fmt.Errorf("there is no proof %q: the proofs are %s", name, strings.Join(proofs, ", ")))
 		}
 		if !slices.Contains(known, proofs[i]) {
 			known = append(known, proofs[i])
@@ -106,10 +106,10 @@ var standIns = []string{"stripe", "square", "mercadopago", "paypal", "adyen", "s
 func (c *proveCmd) checkAs(proofs []string) error {
 	for _, name := range c.As {
 		if name != "all" && !slices.Contains(standIns, name) {
-			return Usage(fmt.Errorf("--as %q is no gateway that the world knows: take all, or some of %s", name, strings.Join(standIns, ", ")))
+			return settings.Usage(fmt.Errorf("--as %q is no gateway that the world knows: take all, or some of %s", name, strings.Join(standIns, ", ")))
 		}
 		if !slices.Contains(proofs, "world") {
-			return Usage(fmt.Errorf("--as belongs to one proof: write comanda prove world --as %s", name))
+			return settings.Usage(fmt.Errorf("--as belongs to one proof: write comanda prove world --as %s", name))
 		}
 	}
 	return nil
@@ -124,7 +124,7 @@ type drillCmd struct {
 
 func (c *drillCmd) Run(s *session) error {
 	if c.Time < 2*time.Second || c.Time > 24*time.Hour {
-		return Usage(fmt.Errorf("--time %s is not between 2s and 24h", c.Time))
+		return settings.Usage(fmt.Errorf("--time %s is not between 2s and 24h", c.Time))
 	}
 	if err := settings.NeedsFile(c.DB, "drill", "run `comanda doctor`, and rehearse a restore with pg_dump and pg_restore"); err != nil {
 		return err

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"comanda/handlers/settings"
 	"comanda/handlers/shop/receipt"
 	"comanda/store"
 	"comanda/store/outbox"
@@ -27,7 +28,7 @@ type pruneCmd struct {
 // Run prunes the file, or changes its setting.
 func (c *pruneCmd) Run(s *session) error {
 	if c.Nightly != "" && ((c.Nightly != "on" && c.Nightly != "off") || c.DryRun || c.TrustClock) {
-		return Usage(errors.New("--nightly takes on or off, and goes with neither --dry-run nor --trust-clock"))
+		return settings.Usage(errors.New("--nightly takes on or off, and goes with neither --dry-run nor --trust-clock"))
 	}
 	return s.withFile(c.DB, func(db *store.DB) error {
 		keep, err := c.retention(s.ctx, db)
@@ -58,7 +59,7 @@ func (c *pruneCmd) retention(ctx context.Context, db *store.DB) (keep prune.Rete
 		keep.TicketsDays = *c.TicketsDays
 	}
 	if err == nil && (keep.BodiesDays < 0 || keep.BodiesDays > keep.TicketsDays || keep.TicketsDays > 36500) {
-		err = Usage(fmt.Errorf("--bodies-days (%d) and --tickets-days (%d) must be from 0 to 36500, and the first no more than the second", keep.BodiesDays, keep.TicketsDays))
+		err = settings.Usage(fmt.Errorf("--bodies-days (%d) and --tickets-days (%d) must be from 0 to 36500, and the first no more than the second", keep.BodiesDays, keep.TicketsDays))
 	}
 	return keep, err
 }
@@ -103,11 +104,4 @@ func unfinished(err error) error {
 		return errors.New("stopped before the end: run it again to finish")
 	}
 	return err
-}
-
-// PruneNightly is the nightly task that prunes a file by its own setting.
-//
-// Deprecated: an appliance of package app runs it.
-func PruneNightly(db *store.DB) func(context.Context) (string, error) {
-	return func(ctx context.Context) (string, error) { return db.Retention.PruneNightly(ctx, receipt.Seal) }
 }

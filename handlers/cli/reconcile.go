@@ -40,10 +40,10 @@ func (c *reconcileCmd) options() (reconcile.Options, error) {
 		opt.Book = reconcile.All
 	}
 	if c.Dates != "" && c.Dates != spreadsheet.DayFirst && c.Dates != spreadsheet.MonthFirst {
-		return opt, Usage(fmt.Errorf("--dates must be dmy or mdy, not %q", c.Dates))
+		return opt, settings.Usage(fmt.Errorf("--dates must be dmy or mdy, not %q", c.Dates))
 	}
 	if c.CSV && c.JSON {
-		return opt, Usage(errors.New("--csv and --json exclude each other: give one"))
+		return opt, settings.Usage(errors.New("--csv and --json exclude each other: give one"))
 	}
 	return opt, err
 }
@@ -75,7 +75,7 @@ func (c *reconcileCmd) Run(s *session) error {
 		err = s.reconciliation(r)
 	}
 	if len(r.Faults) > 0 {
-		return Usage(fmt.Errorf("%s has %s, so nothing was compared", c.File, plural(len(r.Faults), "fault")))
+		return settings.Usage(fmt.Errorf("%s has %s, so nothing was compared", c.File, plural(len(r.Faults), "fault")))
 	}
 	if err == nil && len(r.Findings) > 0 {
 		err = fmt.Errorf("%s to look at", plural(len(r.Findings), "difference"))

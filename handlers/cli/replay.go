@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"comanda/handlers/settings"
 	"comanda/handlers/shop/classify"
 	"comanda/handlers/shop/replay"
 	"comanda/store"
@@ -29,17 +30,17 @@ type replayCmd struct {
 // Run compares past decisions with those of today's settings.
 func (c *replayCmd) Run(s *session) error {
 	if c.All == (c.Event != "") || (c.Since != "" && !c.All) {
-		return Usage(errors.New("name one event or order, or give --all, perhaps with --since"))
+		return settings.Usage(errors.New("name one event or order, or give --all, perhaps with --since"))
 	}
-	settings, _, err := s.asServer(c.fileFlag)
+	chosen, _, err := s.asServer(c.fileFlag)
 	if err != nil {
-		return Usage(fmt.Errorf("today's settings can't be used: %w", err))
+		return settings.Usage(fmt.Errorf("today's settings can't be used: %w", err))
 	}
-	since, err := sinceMS(c.Since, s.now().In(cmp.Or(settings.Zone, time.Local)))
+	since, err := sinceMS(c.Since, s.now().In(cmp.Or(chosen.Zone, time.Local)))
 	if err != nil {
 		return err
 	}
-	today := &replay.Today{Sources: settings.Sources, Classes: classify.New(settings.Classify), Rules: settings.Remote.Rules, RemoteCredit: settings.Credit.URL != ""}
+	today := &replay.Today{Sources: chosen.Sources, Classes: classify.New(chosen.Classify), Rules: chosen.Remote.Rules, RemoteCredit: chosen.Credit.URL != ""}
 	return c.open(s, func(database *store.DB) error {
 		if c.All {
 			return c.all(s, today, database, since)
@@ -130,5 +131,5 @@ func sinceMS(text string, now time.Time) (int64, error) {
 	if ago, err := time.ParseDuration(text); err == nil && ago > 0 {
 		return now.Add(-ago).UnixMilli(), nil
 	}
-	return 0, Usage(fmt.Errorf("--since must be like 2026-11-30, 2026-11-30T09:00:00Z, 30d or 12h, not %q", text))
+	return 0, settings.Usage(fmt.Errorf("--since must be like 2026-11-30, 2026-11-30T09:00:00Z, 30d or 12h, not %q", text))
 }

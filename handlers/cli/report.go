@@ -30,10 +30,10 @@ type reportCmd struct {
 // Run prints the totals of a period.
 func (c *reportCmd) Run(s *session) error {
 	if c.CSV && c.JSON {
-		return Usage(errors.New("give --csv or --json, not both"))
+		return settings.Usage(errors.New("give --csv or --json, not both"))
 	}
 	if c.Table != "" && c.JSON {
-		return Usage(errors.New("give --table or --json, not both"))
+		return settings.Usage(errors.New("give --table or --json, not both"))
 	}
 	period, err := s.period(c.periodOf, c.Period, c.Date, c.Zone)
 	if err != nil {
@@ -77,7 +77,7 @@ func (s *session) period(of func(span, date string, now time.Time) (report.Perio
 		return p, err
 	}
 	if p, err = of(span, date, s.now().In(cmp.Or(zone, time.Local))); err != nil {
-		return p, Usage(err)
+		return p, settings.Usage(err)
 	}
 	if zoneName == "" {
 		fmt.Fprintln(s.program.Stderr, "these are the machine's days: if serve has --zone, give it here too, or set zone in the settings file for both")

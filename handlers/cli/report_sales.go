@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 
+	"comanda/handlers/settings"
 	"comanda/handlers/shop/report"
 	"comanda/handlers/text/spreadsheet"
 	"comanda/handlers/till/sales"
@@ -72,7 +73,7 @@ func (s *session) printTable(db *store.DB, r wholeReport, name string) (err erro
 	case name == sales.TableExceptions:
 		t, err = sales.Exceptions(s.ctx, db, x.ExceptionFilter(r.Period, nil, ""), r.From.Location(), inEnglish)
 	default:
-		err = Usage(fmt.Errorf("%q is no table: say sales, articles, departments, cashiers, cashier_days, exceptions, debts, losses or stock", name))
+		err = settings.Usage(fmt.Errorf("%q is no table: say sales, articles, departments, cashiers, cashier_days, exceptions, debts, losses or stock", name))
 	}
 	if err != nil {
 		return err

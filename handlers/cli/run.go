@@ -10,6 +10,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"comanda/handlers/settings"
 	"comanda/handlers/settings/cmdline"
 	"comanda/handlers/text/terminal"
 	"comanda/store/db"
@@ -46,12 +47,12 @@ func (p Program) run(ctx context.Context, k *kong.Kong, env *cmdline.Environment
 	case errors.Is(err, errHelpAll):
 		return p.print([]byte(helpFor(commandMeant(err, k, args))))
 	case env.Fault != nil:
-		return Usage(withBackupOfSettings(env.Fault, env.Path))
+		return settings.Usage(withBackupOfSettings(env.Fault, env.Path))
 	case err != nil:
-		return Usage(misunderstood(err, args, k))
+		return settings.Usage(misunderstood(err, args, k))
 	}
 	if err := env.Check(parsed); err != nil {
-		return Usage(err)
+		return settings.Usage(err)
 	}
 	s := &session{ctx: ctx, program: p, args: args, settings: settingsOf(parsed, env), file: env.File, fileProblems: env.Problems}
 	err = s.withClickedShop(parsed.Run(s))
@@ -105,6 +106,6 @@ func advice(err error) string {
 }
 
 func isUsage(err error) bool {
-	var u *UsageError
+	var u *settings.UsageError
 	return errors.As(err, &u)
 }

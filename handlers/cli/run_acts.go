@@ -6,6 +6,7 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/handlers/acts/runview"
+	"comanda/handlers/settings"
 	"comanda/store"
 	"comanda/store/outbox"
 	"comanda/store/runs"
@@ -93,7 +94,7 @@ func (c *runSignalCmd) runID(s *session) (int64, error) {
 	if c.Key != "" && len(c.Args) == 1 {
 		return s.runWithKey(c.DB, c.Key)
 	}
-	wrong := Usage(errors.New("name the run and the signal, as in `comanda runs signal 12 approval` or `comanda runs signal --key expense:7 approval`"))
+	wrong := settings.Usage(errors.New("name the run and the signal, as in `comanda runs signal 12 approval` or `comanda runs signal --key expense:7 approval`"))
 	if c.Key != "" || len(c.Args) != 2 {
 		return 0, wrong
 	}
@@ -113,12 +114,12 @@ func (c *runCancelCmd) Run(s *session) error {
 		c.IDs = append(c.IDs, id)
 	}
 	if c.NotSent != "" && len(c.IDs) != 1 {
-		return Usage(errors.New("--not-sent is for one run: give its number"))
+		return settings.Usage(errors.New("--not-sent is for one run: give its number"))
 	}
 	what := runs.RunAction{Do: runs.RunCancel, NotSent: c.NotSent}
 	if c.DoneSteps != nil {
 		if len(c.IDs) != 1 || c.Key != "" { // a key may have led to another run of its chain since
-			return Usage(errors.New("--done-steps is for one run: give its number"))
+			return settings.Usage(errors.New("--done-steps is for one run: give its number"))
 		}
 		what.DoneSteps = runview.SplitDoneSteps(*c.DoneSteps)
 	}
@@ -154,7 +155,7 @@ func (c *runEndCmd) Run(s *session) error {
 func (c *runDismissCmd) Run(s *session) error {
 	filter := c.filter()
 	if filter.IsSet() == (len(c.IDs) > 0) {
-		return Usage(errors.New("name runs by their numbers, or else by a filter such as --workflow or --waiting"))
+		return settings.Usage(errors.New("name runs by their numbers, or else by a filter such as --workflow or --waiting"))
 	}
 	chosen := chosenRuns{IDs: c.IDs, Previewed: c.Previewed}
 	return s.actOnRuns(chosen.act(runs.RunAction{Do: runs.RunDismiss}, filter), c.runActFlags)
@@ -175,10 +176,10 @@ func (c *runSupplyCmd) Run(s *session) error {
 func (s *session) actOnRuns(a runview.Action, f runActFlags) error {
 	isBulk := a.Restored || a.Filter.IsSet()
 	if isBulk == (len(a.IDs) > 0) || (a.Restored && a.Filter.IsSet()) {
-		return Usage(errors.New("choose the runs in one way: by their numbers, by --restored, or for cancel and refresh by a filter such as --workflow"))
+		return settings.Usage(errors.New("choose the runs in one way: by their numbers, by --restored, or for cancel and refresh by a filter such as --workflow"))
 	}
 	if a.Previewed != "" && !isBulk {
-		return Usage(errors.New("--previewed belongs to --restored, or to a filter"))
+		return settings.Usage(errors.New("--previewed belongs to --restored, or to a filter"))
 	}
 	a.Who = who()
 	do := a.Carry

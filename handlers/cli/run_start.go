@@ -12,6 +12,7 @@ import (
 
 	"comanda/handlers/acts/runview"
 	"comanda/handlers/acts/ticketform"
+	"comanda/handlers/settings"
 	"comanda/schema/workflow"
 	"comanda/store"
 	"comanda/store/outbox"
@@ -32,7 +33,7 @@ type runStartCmd struct {
 
 func (c *runStartCmd) Run(s *session) error {
 	if c.Timeout < 0 || (c.Timeout > 0 && !c.Wait) {
-		return Usage(errors.New("--timeout takes a time such as 30s, and needs --wait"))
+		return settings.Usage(errors.New("--timeout takes a time such as 30s, and needs --wait"))
 	}
 	input, err := c.input()
 	if err != nil {
@@ -43,7 +44,7 @@ func (c *runStartCmd) Run(s *session) error {
 		AggregateID: cmp.Or(string(c.Aggregate), c.Workflow), Key: cmp.Or(string(c.Key), c.Workflow+":"+strings.ToLower(rand.Text())),
 	}
 	if err := ticketform.Check(start, ticketform.Effect{LedgerType: c.Workflow, Verbatim: true}); err != nil {
-		return Usage(err)
+		return settings.Usage(err)
 	}
 	return s.withFile(c.DB, func(db *store.DB) error {
 		var id int64

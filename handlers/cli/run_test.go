@@ -12,13 +12,14 @@ import (
 	"testing"
 	"time"
 
-	"comanda/handlers/acts/graph"
-	"comanda/store/lab/testrun"
-
 	"github.com/google/go-cmp/cmp"
 
+	"comanda/handlers/acts/graph"
+	"comanda/handlers/ops/build"
+	"comanda/handlers/settings"
 	"comanda/handlers/text/terminal"
 	"comanda/store/db"
+	"comanda/store/lab/testrun"
 	"comanda/store/outbox"
 )
 
@@ -27,7 +28,7 @@ type bench struct {
 	program  Program
 	out, err bytes.Buffer
 	asked    any
-	settings []Setting // of serve
+	settings []settings.Setting // of serve
 	answer   error
 }
 
@@ -35,16 +36,16 @@ func newBench(environ ...string) *bench {
 	b := &bench{}
 	b.program = Program{
 		Stdout: &b.out, Stderr: &b.err, Environ: environ,
-		Version: Version{Version: "1.2.3", Commit: "unknown", Go: "go1.26", SQLite: "3.54.1"},
-		Graph: func(RemoteConfig) graph.Graph {
+		Version: build.Version{Version: "1.2.3", Commit: "unknown", Go: "go1.26", SQLite: "3.54.1"},
+		Graph: func(settings.RemoteConfig) graph.Graph {
 			return graph.New([]graph.Effect{{Name: "issue-refund", Mark: "E", Does: "moves money", Resource: "payment gateway"}})
 		},
-		Serve: func(_ context.Context, c ServeConfig) error {
+		Serve: func(_ context.Context, c settings.ServeConfig) error {
 			b.settings, c.Settings, c.Start = c.Settings, nil, nil
 			b.asked = c
 			return b.answer
 		},
-		Relay: func(_ context.Context, c RelayConfig) error { b.asked = c; return b.answer },
+		Relay: func(_ context.Context, c settings.RelayConfig) error { b.asked = c; return b.answer },
 		Demo:  func(_ context.Context, c DemoConfig) error { b.asked = c; return b.answer },
 		Prove: func(_ context.Context, c ProveConfig) error { b.asked = c; return b.answer },
 		Drill: func(_ context.Context, c DrillConfig) error { b.asked = c; return b.answer },
@@ -78,16 +79,16 @@ func (b *bench) failed(t *testing.T, code int, what string, args ...string) {
 	}
 }
 
-var backupDefaults = BackupConfig{Every: 24 * time.Hour, Keep: 7}
+var backupDefaults = settings.BackupConfig{Every: 24 * time.Hour, Keep: 7}
 
-var serveDefaults = ServeConfig{
+var serveDefaults = settings.ServeConfig{
 	DB: "comanda.db", Addr: "127.0.0.1:8080", Schedule: "@every 10s", Batch: 100, Lease: 2 * time.Minute, Workers: 4, StopWait: 8 * time.Second,
-	Remote: RemoteConfig{Retry: retryDefaults}, Webhooks: webhookDefaults, Backup: backupDefaults, Log: LogConfig{Format: "text", Level: "info"},
+	Remote: settings.RemoteConfig{Retry: retryDefaults}, Webhooks: webhookDefaults, Backup: backupDefaults, Log: settings.LogConfig{Format: "text", Level: "info"},
 }
 
-var webhookDefaults = WebhookConfig{Window: 5 * time.Minute, Concurrency: 768}
+var webhookDefaults = settings.WebhookConfig{Window: 5 * time.Minute, Concurrency: 768}
 
-var retryDefaults = RetryConfig{Base: 5 * time.Second, Max: 6 * time.Hour, Budget: 12}
+var retryDefaults = settings.RetryConfig{Base: 5 * time.Second, Max: 6 * time.Hour, Budget: 12}
 
 func TestAloneMeansServe(t *testing.T) {
 	b := newBench()
@@ -100,7 +101,7 @@ func TestAloneMeansServe(t *testing.T) {
 		}
 	}
 	b.run("--db", "x.db", "--no-relay")
-	if b.asked == nil || b.asked.(ServeConfig).DB != "x.db" || !b.asked.(ServeConfig).NoRelay {
+	if b.asked == nil || b.asked.(settings.ServeConfig).DB != "x.db" || !b.asked.(settings.ServeConfig).NoRelay {
 		t.Errorf("flags without a command: %+v", b.asked)
 	}
 }
@@ -119,11 +120,11 @@ func TestFlagsReachTheCommands(t *testing.T) {
 		asks any
 	}{
 		{"serve --db a.db --addr [::1]:0 --host Shop.LAN --host 192.168.1.5 --tls-cert c.pem --tls-key k.pem --schedule @daily --batch 1 --lease 100ms --workers 256 --stop-wait 24h --no-relay --insecure --log-format json --log-level debug",
-			ServeConfig{DB: "a.db", Addr: "[::1]:0", Hosts: []string{"shop.lan", "192.168.1.5"}, TLS: TLSConfig{Cert: "c.pem", Key: "k.pem"}, Schedule: "@daily", Batch: 1, Lease: 100 * time.Millisecond, Workers: 256, StopWait: 24 * time.Hour, NoRelay: true, Insecure: true,
-				Remote: RemoteConfig{Retry: retryDefaults}, Webhooks: webhookDefaults, Backup: backupDefaults, Log: LogConfig{Format: "json", Level: "debug"}}},
-		{"relay --db a.db --batch 10000 --lease 24h", RelayConfig{DB: "a.db", Schedule: "@every 10s", Batch: 10000, Lease: 24 * time.Hour, Workers: 4, StopWait: 8 * time.Second, Remote: RemoteConfig{Retry: retryDefaults}, Home: HomeConfig{}, Log: LogConfig{Format: "text", Level: "info"}}},
-		{"demo --log-level warn --lang es", DemoConfig{LogConfig{Format: "text", Level: "warn"}, "es", "127.0.0.1:0"}},
-		{"demo --addr [::1]:8081 --log-format json", DemoConfig{LogConfig{Format: "json", Level: "info"}, "en", "[::1]:8081"}},
+			settings.ServeConfig{DB: "a.db", Addr: "[::1]:0", Hosts: []string{"shop.lan", "192.168.1.5"}, TLS: settings.TLSConfig{Cert: "c.pem", Key: "k.pem"}, Schedule: "@daily", Batch: 1, Lease: 100 * time.Millisecond, Workers: 256, StopWait: 24 * time.Hour, NoRelay: true, Insecure: true,
+				Remote: settings.RemoteConfig{Retry: retryDefaults}, Webhooks: webhookDefaults, Backup: backupDefaults, Log: settings.LogConfig{Format: "json", Level: "debug"}}},
+		{"relay --db a.db --batch 10000 --lease 24h", settings.RelayConfig{DB: "a.db", Schedule: "@every 10s", Batch: 10000, Lease: 24 * time.Hour, Workers: 4, StopWait: 8 * time.Second, Remote: settings.RemoteConfig{Retry: retryDefaults}, Home: settings.HomeConfig{}, Log: settings.LogConfig{Format: "text", Level: "info"}}},
+		{"demo --log-level warn --lang es", DemoConfig{settings.LogConfig{Format: "text", Level: "warn"}, "es", "127.0.0.1:0"}},
+		{"demo --addr [::1]:8081 --log-format json", DemoConfig{settings.LogConfig{Format: "json", Level: "info"}, "en", "[::1]:8081"}},
 		{"prove", ProveConfig{Lang: "en"}},
 		{"prove c RELAYS A C --json --dir /d --keep /k", ProveConfig{Names: []string{"C", "relays", "A"}, JSON: true, Dir: abs("/d"), Keep: abs("/k"), Lang: "en"}},
 		{"prove --all --sql --lang es", ProveConfig{All: true, SQL: true, Lang: "es"}},
@@ -188,8 +189,8 @@ func TestExitCodesOfWhatMainHandsIn(t *testing.T) {
 		answer error
 		code   int
 	}{
-		{nil, 0}, {errors.New("a proof failed"), 1}, {Usage(errors.New("lease too short")), 2},
-		{fmt.Errorf("open: %w", Usage(errors.New("lease too short"))), 2}, {fmt.Errorf("open: %w", db.ErrRefused), 2},
+		{nil, 0}, {errors.New("a proof failed"), 1}, {settings.Usage(errors.New("lease too short")), 2},
+		{fmt.Errorf("open: %w", settings.Usage(errors.New("lease too short"))), 2}, {fmt.Errorf("open: %w", db.ErrRefused), 2},
 		{db.ErrBusy, 1}, {db.ErrFull, 1}, {errors.Join(errors.New("two\nlines"), errors.New("more")), 1},
 	} {
 		b.answer = want.answer
@@ -202,7 +203,7 @@ func TestExitCodesOfWhatMainHandsIn(t *testing.T) {
 			}
 		}
 	}
-	if Usage(nil) != nil {
+	if settings.Usage(nil) != nil {
 		t.Error("Usage(nil) is an error")
 	}
 	b.program.Serve = nil
@@ -263,8 +264,8 @@ func TestTwins(t *testing.T) {
 	b := newBench("COMANDA_DB=t.db", "COMANDA_ADDR=127.0.0.1:9", "COMANDA_SCHEDULE=@every 1m", "COMANDA_BATCH=7", "COMANDA_LEASE=3s",
 		"COMANDA_WORKERS=2", "COMANDA_NO_RELAY=1", "COMANDA_INSECURE=true", "COMANDA_LOG_FORMAT=json", "COMANDA_LOG_LEVEL=error", "DB=other",
 		"COMANDA_HOST=shop.lan,fd12::1", "COMANDA_TLS_CERT=c.pem", "COMANDA_TLS_KEY=k.pem")
-	want := ServeConfig{DB: "t.db", Addr: "127.0.0.1:9", Hosts: []string{"shop.lan", "fd12::1"}, TLS: TLSConfig{Cert: "c.pem", Key: "k.pem"}, Schedule: "@every 1m", Batch: 7, Lease: 3 * time.Second, Workers: 2, StopWait: 8 * time.Second, NoRelay: true, Insecure: true,
-		Remote: RemoteConfig{Retry: retryDefaults}, Webhooks: webhookDefaults, Backup: backupDefaults, Log: LogConfig{Format: "json", Level: "error"}}
+	want := settings.ServeConfig{DB: "t.db", Addr: "127.0.0.1:9", Hosts: []string{"shop.lan", "fd12::1"}, TLS: settings.TLSConfig{Cert: "c.pem", Key: "k.pem"}, Schedule: "@every 1m", Batch: 7, Lease: 3 * time.Second, Workers: 2, StopWait: 8 * time.Second, NoRelay: true, Insecure: true,
+		Remote: settings.RemoteConfig{Retry: retryDefaults}, Webhooks: webhookDefaults, Backup: backupDefaults, Log: settings.LogConfig{Format: "json", Level: "error"}}
 	b.run()
 	if !cmp.Equal(any(want), b.asked) {
 		t.Errorf("from the environment: %s", cmp.Diff(any(want), b.asked))
@@ -331,7 +332,7 @@ func TestProveAndDemoReadOnlyTheLanguage(t *testing.T) {
 	if code := b.run("prove"); code != 0 || !cmp.Equal(any(ProveConfig{Lang: "es"}), b.asked) {
 		t.Errorf("prove exits %d and was asked for %+v: %s", code, b.asked, b.err.String())
 	}
-	if code := b.run("demo"); code != 0 || !cmp.Equal(any(DemoConfig{LogConfig{Format: "text", Level: "error"}, "es", "127.0.0.1:0"}), b.asked) {
+	if code := b.run("demo"); code != 0 || !cmp.Equal(any(DemoConfig{settings.LogConfig{Format: "text", Level: "error"}, "es", "127.0.0.1:0"}), b.asked) {
 		t.Errorf("demo exits %d and was asked for %+v: %s", code, b.asked, b.err.String())
 	}
 	world := WorldConfig{Addr: "127.0.0.1:8090", DB: "world.db", KeyTTL: 24 * time.Hour}
@@ -464,11 +465,11 @@ func TestValuesAreMadeVisible(t *testing.T) {
 func TestSettingsNameTheirOrigin(t *testing.T) {
 	b := newBench("COMANDA_BATCH=7", "COMANDA_ALERT_URL=https://hooks.example/T0/secret")
 	b.run("serve", "--workers", "3", "--zone", "America/Mexico_City", "--refund-url", "https://pay.example/refunds?key=secret")
-	got := map[string]Setting{}
+	got := map[string]settings.Setting{}
 	for _, s := range b.settings {
 		got[s.Name] = s
 	}
-	for _, want := range []Setting{
+	for _, want := range []settings.Setting{
 		{Name: "--batch", Value: "7", Origin: "COMANDA_BATCH"}, {Name: "--workers", Value: "3", Origin: "--workers"}, {Name: "--lease", Value: "2m0s", Origin: "default"}, {Name: "--zone", Value: "America/Mexico_City", Origin: "--zone"},
 		{Name: "--alert-url", Value: "https://hooks.example/…", Origin: "COMANDA_ALERT_URL"}, {Name: "--refund-url", Value: "https://pay.example/refunds?…", Origin: "--refund-url"},
 	} {
@@ -492,7 +493,7 @@ func TestStoppedStartHasNotFailed(t *testing.T) {
 	}{{stopped, context.Canceled, 0}, {stopped, db.ErrBusy, 0}, {stopped, db.ErrMoved, 1}, {t.Context(), db.ErrBusy, 1}} {
 		err := fmt.Errorf("open: %w", c.err)
 		p := Program{Stdout: io.Discard, Stderr: io.Discard,
-			Serve: func(context.Context, ServeConfig) error { return err }, Relay: func(context.Context, RelayConfig) error { return err }}
+			Serve: func(context.Context, settings.ServeConfig) error { return err }, Relay: func(context.Context, settings.RelayConfig) error { return err }}
 		for _, command := range []string{"serve", "relay"} {
 			if got := Run(c.ctx, []string{command}, p); got != c.want {
 				t.Errorf("%s, %v: exit code %d, want %d", command, err, got, c.want)

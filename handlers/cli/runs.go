@@ -14,6 +14,7 @@ import (
 
 	"comanda/handlers/acts/compensation"
 	"comanda/handlers/acts/runview"
+	"comanda/handlers/settings"
 	"comanda/schema/workflow"
 	"comanda/store"
 	"comanda/store/outbox"
@@ -58,7 +59,7 @@ func (c *runListCmd) Run(s *session) error {
 	err := s.view(c.DB, "", func(tx *outbox.Tx) error {
 		filter, err := c.filter().ForStore(time.UnixMilli(tx.Now()).UTC())
 		if err != nil {
-			return Usage(err)
+			return settings.Usage(err)
 		}
 		filter.Limit = c.Limit + 1
 		runs, err = runview.List(tx, filter)
@@ -151,7 +152,7 @@ func runCells(r runs.Run) []string {
 // Run exits with 0 for a run that has not started yet too, and with 1 for one that was pruned.
 func (c *runShowCmd) Run(s *session) error {
 	if (c.ID == 0) == (c.Key == "") {
-		return Usage(errors.New("name the run by its number or by --key, and not by both"))
+		return settings.Usage(errors.New("name the run by its number or by --key, and not by both"))
 	}
 	return s.withFile(c.DB, func(db *store.DB) error { return c.show(s, db) })
 }

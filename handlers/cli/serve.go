@@ -26,7 +26,7 @@ func (c *serveCmd) Run(s *session) error {
 	} else if interrupted {
 		config, err := s.readAgain(s.ctx)
 		if err != nil {
-			return Usage(err)
+			return settings.Usage(err)
 		}
 		return callUntilStopped(s, s.program.Serve, config)
 	}
@@ -35,7 +35,7 @@ func (c *serveCmd) Run(s *session) error {
 		return err
 	}
 	config.Remote.ShopOfFile = s.shopOfFile()
-	config.Settings, config.Start = s.settings, &Start{Line: s.commandLine(s.args)}
+	config.Settings, config.Start = s.settings, &settings.Start{Line: s.commandLine(s.args)}
 	if err := s.checkListeners(config); err != nil {
 		return err
 	}
@@ -63,7 +63,7 @@ func withBackupOfSettings(err error, path string) error {
 }
 
 // checkListeners leaves the check to the server where that may have a page for a loss, which takes the users along.
-func (s *session) checkListeners(config ServeConfig) error {
+func (s *session) checkListeners(config settings.ServeConfig) error {
 	err := config.CheckListeners(s.ctx)
 	if err == nil {
 		return nil

@@ -46,10 +46,10 @@ func (s *session) readServiceSettings(db string) (named []string, err error) {
 	line := settings.CommandLine{Args: []string{"serve", "--db", db}, TargetNames: s.program.TargetNames}
 	_, file, err := line.Read(nil)
 	if refusal := refuseURLEnv(file); refusal != nil { // first: err would call the variable unset, even if it is set here
-		return nil, Usage(refusal)
+		return nil, settings.Usage(refusal)
 	}
 	if err != nil {
-		return nil, Usage(err)
+		return nil, settings.Usage(err)
 	}
 	if file == nil {
 		return nil, nil
@@ -95,7 +95,7 @@ func (s *session) printServiceNotes(done winapp.Result) {
 // withClickedShop names the shop of a double click in the error of a command that has found no database of its own. Without
 // that, its owner would follow the advice to start a new one.
 func (s *session) withClickedShop(failure error) error {
-	at := slices.IndexFunc(s.settings, func(one Setting) bool { return one.Name == "--db" && one.Origin == "default" })
+	at := slices.IndexFunc(s.settings, func(one settings.Setting) bool { return one.Name == "--db" && one.Origin == "default" })
 	if failure == nil || at < 0 || s.settings[at].Value == "" {
 		return failure
 	}

@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/settings"
 	"comanda/handlers/settings/config"
 	"comanda/store/db"
 )
@@ -16,8 +17,8 @@ type session struct {
 	ctx      context.Context
 	program  Program
 	args     []string
-	settings []Setting    // of the command
-	file     *config.File // comanda.toml, or nil
+	settings []settings.Setting // of the command
+	file     *config.File         // comanda.toml, or nil
 
 	fileProblems []config.Problem // of the parts that file lacks
 	out          bytes.Buffer
@@ -44,7 +45,7 @@ func callUntilStopped[C any](s *session, run func(context.Context, C) error, con
 func usageOf(err error) error {
 	var wrong acts.Problem
 	if errors.As(err, &wrong) {
-		return Usage(wrong)
+		return settings.Usage(wrong)
 	}
 	return err
 }

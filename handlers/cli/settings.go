@@ -22,7 +22,7 @@ import (
 
 // settingsOf lists the flags of the command that was parsed, in the order of its help. Secrets come from files, so
 // that a flag holds none but in an address.
-func settingsOf(parsed *kong.Context, env *cmdline.Environment) (all []Setting) {
+func settingsOf(parsed *kong.Context, env *cmdline.Environment) (all []settings.Setting) {
 	node := parsed.Selected()
 	if node == nil {
 		return nil
@@ -32,7 +32,7 @@ func settingsOf(parsed *kong.Context, env *cmdline.Environment) (all []Setting) 
 		if f.Name == "help" || f.Hidden {
 			continue
 		}
-		all = append(all, Setting{Name: "--" + f.Name, Value: shownValue(f), Origin: cmp.Or(origins[f.Name], "default")})
+		all = append(all, settings.Setting{Name: "--" + f.Name, Value: shownValue(f), Origin: cmp.Or(origins[f.Name], "default")})
 	}
 	return all
 }
@@ -84,7 +84,7 @@ func withoutSecret(flag, value string) string {
 }
 
 // asServer reads the settings as a server would, for a command that sends nothing: see settings.CommandLine.ReadOffline.
-func (s *session) asServer(f fileFlag) (ServeConfig, *config.File, error) {
+func (s *session) asServer(f fileFlag) (settings.ServeConfig, *config.File, error) {
 	return s.serverLine(f, "").ReadOffline()
 }
 
@@ -102,11 +102,11 @@ func (s *session) commandLine(args []string) *settings.CommandLine {
 }
 
 // readAgain takes the way of any start, up to the call that would serve.
-func (s *session) readAgain(ctx context.Context) (c ServeConfig, err error) {
+func (s *session) readAgain(ctx context.Context) (c settings.ServeConfig, err error) {
 	var said strings.Builder
 	p := s.program
 	p.Stdout, p.Stderr = &said, &said
-	p.Serve = func(_ context.Context, config ServeConfig) error { c = config; return nil }
+	p.Serve = func(_ context.Context, config settings.ServeConfig) error { c = config; return nil }
 	Run(ctx, s.args, p)
 	if c.Start == nil {
 		return c, errors.New(strings.TrimPrefix(strings.TrimSpace(said.String()), "comanda: "))

@@ -29,12 +29,12 @@ func (c *sourceTestCmd) Run(s *session) error {
 	sources := serve.AllSources()
 	if err != nil {
 		if len(sources) == 0 { // a problem elsewhere in the settings does not keep a valid source from being tested
-			return Usage(err)
+			return settings.Usage(err)
 		}
 	}
 	i := slices.IndexFunc(sources, func(one source.Config) bool { return one.Name == c.Name })
 	if i < 0 {
-		return Usage(noSource(c.Name, sources))
+		return settings.Usage(noSource(c.Name, sources))
 	}
 	t := trial{session: s, source: sources[i], targets: serve.Remote.Targets, workflows: serve.Remote.Workflows}
 	if err := t.read(c); err != nil {
@@ -67,19 +67,19 @@ func noSource(name string, sources []source.Config) error {
 // read takes the delivery from the standard input, and the answer to its look-up from a file.
 func (t *trial) read(c *sourceTestCmd) error {
 	if t.program.Stdin == nil {
-		return Usage(errors.New("give a message's body on the standard input: comanda source test " + c.Name + " < body.json"))
+		return settings.Usage(errors.New("give a message's body on the standard input: comanda source test " + c.Name + " < body.json"))
 	}
 	text, err := readAtMost(t.program.Stdin, "the message")
 	if err != nil {
 		return err
 	}
 	if t.header, t.body, err = source.ReadSaved(text); err != nil {
-		return Usage(err)
+		return settings.Usage(err)
 	}
 	for _, line := range c.Header {
 		name, value, ok := strings.Cut(line, ":")
 		if !ok {
-			return Usage(fmt.Errorf("--header takes a name and a value, such as 'X-Shopify-Topic: orders/paid', not %q", line))
+			return settings.Usage(fmt.Errorf("--header takes a name and a value, such as 'X-Shopify-Topic: orders/paid', not %q", line))
 		}
 		t.header.Set(strings.TrimSpace(name), strings.TrimSpace(value))
 	}
@@ -88,7 +88,7 @@ func (t *trial) read(c *sourceTestCmd) error {
 	}
 	f, err := os.Open(c.Asked)
 	if err != nil {
-		return Usage(fmt.Errorf("--asked: %w", err))
+		return settings.Usage(fmt.Errorf("--asked: %w", err))
 	}
 	defer f.Close()
 	t.asked, err = readAtMost(f, "the answer in "+c.Asked)
@@ -98,7 +98,7 @@ func (t *trial) read(c *sourceTestCmd) error {
 func readAtMost(r io.Reader, what string) ([]byte, error) {
 	text, err := io.ReadAll(io.LimitReader(r, mostBody+1))
 	if err == nil && len(text) > mostBody {
-		err = Usage(fmt.Errorf("%s is larger than 1 MiB, and a server refuses it", what))
+		err = settings.Usage(fmt.Errorf("%s is larger than 1 MiB, and a server refuses it", what))
 	}
 	return textfile.Decode(text), err
 }

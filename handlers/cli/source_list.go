@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/settings"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 )
@@ -54,7 +55,7 @@ func (c *sourceListCmd) Run(s *session) error {
 
 func checkState(state string) error {
 	if state != "" && !slices.Contains(shop.DeliveryStates(), state) {
-		return Usage(fmt.Errorf("--state must be one of %s, not %q", strings.Join(shop.DeliveryStates(), ", "), state))
+		return settings.Usage(fmt.Errorf("--state must be one of %s, not %q", strings.Join(shop.DeliveryStates(), ", "), state))
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"strconv"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/settings"
 	"comanda/store"
 	"comanda/store/outbox"
 	"comanda/store/shop"
@@ -43,7 +44,7 @@ func (c *sourceCloseCmd) Run(s *session) error {
 
 func (c *sourceRetryCmd) run(s *session, act acts.DeliveryAction) error {
 	if (len(c.IDs) > 0) == (c.Source != "") {
-		return Usage(errors.New("name the messages by their numbers, or all of a source by --source NAME: `comanda source list` shows both"))
+		return settings.Usage(errors.New("name the messages by their numbers, or all of a source by --source NAME: `comanda source list` shows both"))
 	}
 	act.Who, act.Reason = who(), c.Reason
 	act.Sources, _ = s.sourceNames(c.fileFlag)

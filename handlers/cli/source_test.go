@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/handlers/settings"
 	"comanda/store/outbox"
 )
 
@@ -47,7 +48,7 @@ func testBench(t *testing.T) (b *bench, args func(string, ...string) []string) {
 		t.Fatal(err)
 	}
 	b = newBench()
-	b.program.Preview = func(_ context.Context, to TargetConfig, _ outbox.Outgoing) ([]byte, error) {
+	b.program.Preview = func(_ context.Context, to settings.TargetConfig, _ outbox.Outgoing) ([]byte, error) {
 		return []byte("POST " + to.URL + " HTTP/1.1\r\nA: b\r\n\r\n{}"), nil
 	}
 	return b, func(name string, more ...string) []string {

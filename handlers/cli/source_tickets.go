@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"comanda/handlers/settings"
 	"comanda/handlers/settings/config"
 	"comanda/handlers/shop/inbox"
 	"comanda/handlers/shop/mapping"
@@ -36,7 +37,7 @@ func (t *trial) tickets(m *mapping.Mapping, d mapping.Delivery) error {
 // isVerbatim reports whether a ticket type takes any JSON value as its payload.
 func (t *trial) isVerbatim(ticketType string) bool {
 	isWorkflow := slices.ContainsFunc(t.workflows, func(w config.Workflow) bool { return w.Name == ticketType })
-	return isWorkflow || slices.ContainsFunc(t.targets, func(c TargetConfig) bool { return c.Name == ticketType && c.Table().Verbatim })
+	return isWorkflow || slices.ContainsFunc(t.targets, func(c settings.TargetConfig) bool { return c.Name == ticketType && c.Table().Verbatim })
 }
 
 type ticketSourceMeaning struct {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"comanda/handlers/access/signature"
+	"comanda/handlers/settings"
 	"comanda/handlers/settings/config"
 	"comanda/handlers/shop/mapping"
 	"comanda/handlers/shop/order"
@@ -24,7 +25,7 @@ import (
 type trial struct {
 	*session
 	source    source.Config
-	targets   []TargetConfig
+	targets   []settings.TargetConfig
 	workflows []config.Workflow
 	header    http.Header
 	body      []byte
@@ -223,7 +224,7 @@ func (t *trial) outcome(what string, s *mapping.Sale, creditOK bool) error {
 
 // request shows the request that one ticket would send.
 func (t *trial) request(what string, o outbox.Outgoing) {
-	i := slices.IndexFunc(t.targets, func(c TargetConfig) bool {
+	i := slices.IndexFunc(t.targets, func(c settings.TargetConfig) bool {
 		return outbox.Family(c.Name) == o.LedgerType && (c.Serves() == nil || c.Serves()(o.Refs()["gateway"]))
 	})
 	if i < 0 && o.LedgerType == outbox.LedgerRefund {

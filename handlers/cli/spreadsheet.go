@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"comanda/handlers/settings"
 	"comanda/handlers/shop/creditlist"
 	"comanda/handlers/shop/reconcile"
 	"comanda/handlers/text/spreadsheet"
@@ -22,11 +23,11 @@ type spreadsheetFlags struct {
 // content reads one byte beyond the limit, so that a larger file is refused without being read.
 func (f spreadsheetFlags) content() ([]byte, error) {
 	if f.Decimal != "" && f.Decimal != spreadsheet.Point && f.Decimal != spreadsheet.Comma {
-		return nil, Usage(fmt.Errorf("--decimal must be point or comma, not %q", f.Decimal))
+		return nil, settings.Usage(fmt.Errorf("--decimal must be point or comma, not %q", f.Decimal))
 	}
 	in, err := os.Open(f.File)
 	if err != nil {
-		return nil, Usage(fmt.Errorf("name a CSV or xlsx file: %w", err))
+		return nil, settings.Usage(fmt.Errorf("name a CSV or xlsx file: %w", err))
 	}
 	defer in.Close()
 	return io.ReadAll(io.LimitReader(in, spreadsheet.MaxBytes+1))
@@ -38,10 +39,10 @@ func chosenColumns(flags, fields []string) (spreadsheet.Choice, error) {
 	for _, choice := range flags {
 		field, name, ok := strings.Cut(choice, "=")
 		if !ok || !slices.Contains(fields, field) {
-			return nil, Usage(fmt.Errorf("--column must be FIELD=NAME with one of %s, not %q", strings.Join(fields, ", "), choice))
+			return nil, settings.Usage(fmt.Errorf("--column must be FIELD=NAME with one of %s, not %q", strings.Join(fields, ", "), choice))
 		}
 		if earlier, twice := chosen[field]; twice && earlier != name {
-			return nil, Usage(fmt.Errorf("--column gives %s both %q and %q: keep one", field, earlier, name))
+			return nil, settings.Usage(fmt.Errorf("--column gives %s both %q and %q: keep one", field, earlier, name))
 		}
 		chosen[field] = name
 	}

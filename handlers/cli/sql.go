@@ -11,6 +11,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"comanda/handlers/settings"
 	"comanda/store"
 	"comanda/store/db"
 )
@@ -23,7 +24,7 @@ type sqlCmd struct {
 
 func (c *sqlCmd) Run(s *session) error {
 	if strings.TrimSpace(c.Query) == "" {
-		return Usage(errors.New("sql needs a query, such as 'SELECT * FROM outbox_v'"))
+		return settings.Usage(errors.New("sql needs a query, such as 'SELECT * FROM outbox_v'"))
 	}
 	out := &sqlAnswer{stream: newStream(s, c.JSON, nil, object.cells)}
 	err := s.withFile(c.DB, func(database *store.DB) error {

@@ -29,18 +29,18 @@ type targetCheckCmd struct {
 // Run exits with 0 only if the responses show all that the effect's settings rely on.
 func (c *targetCheckCmd) Run(s *session) error {
 	if c.Time < time.Second || c.Time > time.Hour {
-		return Usage(fmt.Errorf("--time %s is not between 1s and 1h", c.Time))
+		return settings.Usage(fmt.Errorf("--time %s is not between 1s and 1h", c.Time))
 	}
 	effect, err := httpEffect(s.file, c.Effect)
 	if err != nil {
-		return Usage(err)
+		return settings.Usage(err)
 	}
 	if effect.Table().IsRead() {
 		return c.printNothingToCheck(s)
 	}
 	options, err := c.options(effect, s.workflows())
 	if err != nil {
-		return Usage(err)
+		return settings.Usage(err)
 	}
 	if s.program.Connect == nil {
 		return errors.New("this build of comanda can't do that: use a complete one")
@@ -75,9 +75,9 @@ func (c *targetCheckCmd) Run(s *session) error {
 }
 
 // httpEffect reads the settings of one effect, so the secrets of the others need not be there.
-func httpEffect(file *config.File, name string) (TargetConfig, error) {
+func httpEffect(file *config.File, name string) (settings.TargetConfig, error) {
 	if !outbox.IsOwnEffect(name) {
-		return TargetConfig{}, fmt.Errorf("%q is not an effect of your own, and a check must move none of a shop's money or stock: `comanda targets test` sends only a lookup", name)
+		return settings.TargetConfig{}, fmt.Errorf("%q is not an effect of your own, and a check must move none of a shop's money or stock: `comanda targets test` sends only a lookup", name)
 	}
 	var alone config.File
 	if file != nil {
@@ -86,10 +86,10 @@ func httpEffect(file *config.File, name string) (TargetConfig, error) {
 	alone.Targets = slices.DeleteFunc(slices.Clone(alone.Targets), func(t config.Target) bool { return t.Name != name })
 	found, err := settings.TargetSets{}.AllTargets(&alone, 24*time.Hour) // no claim is made, so any lease will do
 	if err != nil {
-		return TargetConfig{}, err
+		return settings.TargetConfig{}, err
 	}
 	if len(found) == 0 {
-		return TargetConfig{}, fmt.Errorf("the settings have no effect %q with a url, and --config names another file. A Go function or a workflow can't be checked: `comanda help testing` shows how to test those", name)
+		return settings.TargetConfig{}, fmt.Errorf("the settings have no effect %q with a url, and --config names another file. A Go function or a workflow can't be checked: `comanda help testing` shows how to test those", name)
 	}
 	return found[0], nil
 }
@@ -106,7 +106,7 @@ func (s *session) workflows() []workflow.Definition {
 	return all
 }
 
-func (c *targetCheckCmd) options(effect TargetConfig, workflows []workflow.Definition) (o contract.Options, err error) {
+func (c *targetCheckCmd) options(effect settings.TargetConfig, workflows []workflow.Definition) (o contract.Options, err error) {
 	policy := effect.Policy()
 	o = contract.Options{
 		Effect:           effect.Name,
@@ -133,7 +133,7 @@ func (c *targetCheckCmd) options(effect TargetConfig, workflows []workflow.Defin
 	return o, nil
 }
 
-func readPayloadFile(path string, effect TargetConfig) (string, error) {
+func readPayloadFile(path string, effect settings.TargetConfig) (string, error) {
 	payload, err := readJSONFile(path, workflow.MaxPayload)
 	if err != nil {
 		return "", err
@@ -147,7 +147,7 @@ func readPayloadFile(path string, effect TargetConfig) (string, error) {
 // askToSend returns an error unless a person at a terminal agrees.
 func (s *session) askToSend(warning string) error {
 	if !s.canAsk() {
-		return Usage(fmt.Errorf("nothing was sent, since %s. Add --yes to go on", warning))
+		return settings.Usage(fmt.Errorf("nothing was sent, since %s. Add --yes to go on", warning))
 	}
 	if !s.agrees("Use a sandbox if you can, since " + warning + ".\nSend the requests?") {
 		return errors.New("nothing was sent")

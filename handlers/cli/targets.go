@@ -125,14 +125,14 @@ func modeOf(t acts.Target) string {
 
 func (c *targetLocalCmd) Run(s *session) error {
 	if err := acts.CheckLocal(c.Name); err != nil {
-		return Usage(err)
+		return settings.Usage(err)
 	}
 	if !c.IKnow && c.Name == outbox.LedgerRefund {
-		return Usage(errors.New("targets local refund disconnects the gateway, and needs --i-know. Refunds then wait for a person, " +
+		return settings.Usage(errors.New("targets local refund disconnects the gateway, and needs --i-know. Refunds then wait for a person, " +
 			"or are simulated if there is no source, rule or warehouse. To keep them waiting, use `comanda targets pause refund`"))
 	}
 	if !c.IKnow {
-		return Usage(fmt.Errorf("targets local %[1]s marks the waiting and future tickets of %[1]s as done without sending them, "+
+		return settings.Usage(fmt.Errorf("targets local %[1]s marks the waiting and future tickets of %[1]s as done without sending them, "+
 			"and needs --i-know. To keep them waiting, use `comanda targets pause %[1]s`", c.Name))
 	}
 	return s.target(c.targetFlag, c.DB, func(tx *outbox.Tx) (string, error) {
@@ -166,7 +166,7 @@ func (s *session) target(f targetFlag, path string, do func(*outbox.Tx) (string,
 	})
 	switch {
 	case errors.Is(err, outbox.ErrNotFound):
-		return Usage(err)
+		return settings.Usage(err)
 	case err == nil && t.Paused == nil && t.State == "paused":
 		s.printf("%s still waits, since all of %[2]s is paused: `comanda targets resume %[2]s` ends that\n", f.Name, outbox.Family(f.Name))
 	case err == nil && t.PauseNote != "":
@@ -180,7 +180,7 @@ func (s *session) target(f targetFlag, path string, do func(*outbox.Tx) (string,
 // targetNames includes the effects and workflows of the settings, so that one can be paused before its first start.
 func (s *session) targetNames() []string {
 	outline := settings.Outline(s.file)
-	names := slices.Clone(TargetNames(s.program.TargetNames, outline.Targets))
+	names := slices.Clone(settings.TargetNames(s.program.TargetNames, outline.Targets))
 	for _, w := range outline.Workflows {
 		names = append(names, w.Name)
 	}
@@ -197,7 +197,7 @@ type targetTestCmd struct {
 func (c *targetTestCmd) Run(s *session) error {
 	targets, err := c.AllTargets(s.file, 24*time.Hour) // no claim is made, so any lease will do
 	if err != nil {
-		return Usage(err)
+		return settings.Usage(err)
 	}
 	tried := 0
 	var wrong []error
@@ -213,7 +213,7 @@ func (c *targetTestCmd) Run(s *session) error {
 		}
 	}
 	if tried == 0 {
-		return Usage(fmt.Errorf("the settings give no address to a target %q: `comanda config check` lists the targets, and --config names another file", c.Name))
+		return settings.Usage(fmt.Errorf("the settings give no address to a target %q: `comanda config check` lists the targets, and --config names another file", c.Name))
 	}
 	if wrong == nil {
 		s.printf("nothing was sent but a lookup\n")

@@ -42,7 +42,7 @@ func TestTablesOfTargets(t *testing.T) {
 			t.Fatalf("%s: %s", text, &b.err)
 		}
 		var got []string
-		for _, c := range b.asked.(RelayConfig).Remote.Targets {
+		for _, c := range b.asked.(settings.RelayConfig).Remote.Targets {
 			got = append(got, c.Name, c.KeyTTL.String(), c.Timeout.String())
 		}
 		if strings.Join(got, " ") != want {
@@ -127,7 +127,7 @@ func TestATargetsListKnowsWhichSourceCopiesNothing(t *testing.T) {
 	if b.run("serve", "--config", file) != 0 {
 		t.Fatal(b.err.String())
 	}
-	dialect := b.asked.(ServeConfig).Remote.Targets[0].Dialect
+	dialect := b.asked.(settings.ServeConfig).Remote.Targets[0].Dialect
 	for order, want := range map[string]bool{"shop/1": true, "shop-2/1": false, "1": false} {
 		ticket := outbox.Outgoing{LedgerType: outbox.LedgerRefund, Work: outbox.Work{AggregateID: order, Payload: `{"amount":5,"currency":"MXN"}`}}
 		page, err := dialect.Listed(ticket, 1, http.StatusOK, nil, []byte(`[{"id": 7, "amount": "5.00"}]`))

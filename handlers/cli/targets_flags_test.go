@@ -8,9 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"comanda/store/lab/testrun"
-
 	"github.com/google/go-cmp/cmp"
+
+	"comanda/handlers/settings"
+	"comanda/store/lab/testrun"
 )
 
 // outside sets every flag of the world outside to something that is not its default, token files aside.
@@ -27,9 +28,9 @@ const outside = `--refund-url https://g.example/refunds --refund-timeout 7s --re
 
 const creditOutside = ` --credit-url https://c.example/credit --credit-timeout 15s --credit-fallback book --credit-insecure-http`
 
-func outsideConfig(tokens [3]string) RemoteConfig {
-	return RemoteConfig{
-		Targets: []TargetConfig{
+func outsideConfig(tokens [3]string) settings.RemoteConfig {
+	return settings.RemoteConfig{
+		Targets: []settings.TargetConfig{
 			{Name: "refund", URL: "https://g.example/refunds", Timeout: 7 * time.Second, Token: tokens[0], Credential: tokens[0], KeyTTL: 0, StatesKeyTTL: true, LookupURL: "https://g.example/refunds?key={key}",
 				LookupGrace: 3 * time.Second, Rate: 0.5, Concurrency: 9, AcceptAny: true, RejectCodes: []string{"gone", "closed"}, QuoteKey: true, InsecureHTTP: true,
 				KeyHeader: "X-refund", UUIDKey: true, SuccessWords: []string{"paid", "sent"}, Done202: true, PendingFor: time.Hour},
@@ -40,7 +41,7 @@ func outsideConfig(tokens [3]string) RemoteConfig {
 				LookupGrace: 24 * time.Hour, Rate: 2, Concurrency: 1, AcceptAny: true, RejectCodes: []string{"shut"}, QuoteKey: true, InsecureHTTP: true,
 				KeyHeader: "X-release", UUIDKey: true, SuccessWords: []string{"paid", "sent"}, Done202: false, PendingFor: time.Hour},
 		},
-		Shop: "centro-2", Retry: RetryConfig{Base: time.Millisecond, Max: 24 * time.Hour, Budget: 1000}, Compensate: true, AlertURL: "https://ntfy.example/shop", AlertPlain: true, AlertInsecureHTTP: true,
+		Shop: "centro-2", Retry: settings.RetryConfig{Base: time.Millisecond, Max: 24 * time.Hour, Budget: 1000}, Compensate: true, AlertURL: "https://ntfy.example/shop", AlertPlain: true, AlertInsecureHTTP: true,
 	}
 }
 
@@ -80,12 +81,12 @@ func TestOutsideReachesServeAndRelay(t *testing.T) {
 	tokens := tokenFlags(t)
 	relayArgs := append(strings.Fields(outside), tokens[:6]...)
 	serveArgs := append(strings.Fields(outside+creditOutside), tokens...)
-	serve, relay := serveDefaults, RelayConfig{DB: "comanda.db", Schedule: "@every 10s", Batch: 100, Lease: 2 * time.Minute, Workers: 4, StopWait: 8 * time.Second, Remote: RemoteConfig{}, Home: HomeConfig{}, Log: LogConfig{Format: "text", Level: "info"}}
+	serve, relay := serveDefaults, settings.RelayConfig{DB: "comanda.db", Schedule: "@every 10s", Batch: 100, Lease: 2 * time.Minute, Workers: 4, StopWait: 8 * time.Second, Remote: settings.RemoteConfig{}, Home: settings.HomeConfig{}, Log: settings.LogConfig{Format: "text", Level: "info"}}
 	serve.Remote = outsideConfig([3]string{"token-of-refund", "token-of-inventory", "token-of-release"})
 	for i := range serve.Remote.Targets {
 		serve.Remote.Targets[i].TokenFile = tokens[2*i+1]
 	}
-	serve.Credit = CreditConfig{URL: "https://c.example/credit", Timeout: 15 * time.Second, Token: "token-of-credit", FallbackToBook: true, InsecureHTTP: true}
+	serve.Credit = settings.CreditConfig{URL: "https://c.example/credit", Timeout: 15 * time.Second, Token: "token-of-credit", FallbackToBook: true, InsecureHTTP: true}
 	relay.Remote = serve.Remote
 	twins := twinsOf(serveArgs)
 	for _, try := range []struct {
@@ -110,7 +111,7 @@ func TestOutsideDoesNotReachTheLab(t *testing.T) {
 		t.Fatal(err)
 	}
 	for command, want := range map[string]any{
-		"prove": ProveConfig{Lang: "en"}, "drill": DrillConfig{DB: here, Time: time.Minute}, "demo": DemoConfig{LogConfig{Format: "text", Level: "error"}, "en", "127.0.0.1:0"}, "world": WorldConfig{Addr: "127.0.0.1:8090", DB: "world.db", KeyTTL: 24 * time.Hour},
+		"prove": ProveConfig{Lang: "en"}, "drill": DrillConfig{DB: here, Time: time.Minute}, "demo": DemoConfig{settings.LogConfig{Format: "text", Level: "error"}, "en", "127.0.0.1:0"}, "world": WorldConfig{Addr: "127.0.0.1:8090", DB: "world.db", KeyTTL: 24 * time.Hour},
 	} {
 		if code := b.run(command); code != 0 || !cmp.Equal(want, b.asked) {
 			t.Errorf("%s exits %d: %s%s", command, code, b.err.String(), cmp.Diff(want, b.asked))
@@ -124,12 +125,12 @@ func TestTargetDefaults(t *testing.T) {
 	if code := b.run("relay", "--release-url", "http://w/r", "--inventory-url", "http://w/i", "--refund-url", "http://g/"); code != 0 {
 		t.Fatal(b.err.String())
 	}
-	plain := func(name, url string, codes ...string) TargetConfig {
-		return TargetConfig{Name: name, URL: url, Timeout: 20 * time.Second, LookupGrace: time.Minute, Rate: 20, Concurrency: 4, RejectCodes: codes,
+	plain := func(name, url string, codes ...string) settings.TargetConfig {
+		return settings.TargetConfig{Name: name, URL: url, Timeout: 20 * time.Second, LookupGrace: time.Minute, Rate: 20, Concurrency: 4, RejectCodes: codes,
 			KeyHeader: "Idempotency-Key", Done202: name != "refund", PendingFor: 72 * time.Hour}
 	}
-	want := []TargetConfig{plain("refund", "http://g/"), plain("inventory", "http://w/i", "out_of_stock"), plain("release", "http://w/r")}
-	if diff := cmp.Diff(want, b.asked.(RelayConfig).Remote.Targets); diff != "" {
+	want := []settings.TargetConfig{plain("refund", "http://g/"), plain("inventory", "http://w/i", "out_of_stock"), plain("release", "http://w/r")}
+	if diff := cmp.Diff(want, b.asked.(settings.RelayConfig).Remote.Targets); diff != "" {
 		t.Error(diff)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"strconv"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/settings"
 	"comanda/store"
 	"comanda/store/outbox"
 )
@@ -47,7 +48,7 @@ func (s *session) runAct(f actFlags, rows int, do func(context.Context, *store.D
 	var wrong acts.Problem
 	switch {
 	case errors.As(err, &wrong):
-		return r, Usage(wrong)
+		return r, settings.Usage(wrong)
 	case err != nil:
 		return r, err
 	case f.JSON:

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/handlers/settings"
 	"comanda/store"
 	"comanda/store/db"
 	"comanda/store/lab/storetest"
@@ -78,7 +79,7 @@ func TestTargetSettings(t *testing.T) {
 	if code := b.run("serve", "--inventory-url", "http://w.example/moves", "--release-url", "http://w.example/releases", "--on-line-failure", "compensate", "--refund-key-ttl", "0", "--credit-url", "http://c.example/", "--credit-fallback", "book"); code != 0 {
 		t.Fatal(b.err.String())
 	}
-	c := b.asked.(ServeConfig)
+	c := b.asked.(settings.ServeConfig)
 	if len(c.Remote.Targets) != 3 || c.Remote.Targets[0].URL != "https://g.example/refunds" || c.Remote.Targets[0].KeyTTL != 0 || c.Remote.Targets[0].Rate != 20 ||
 		c.Remote.Targets[1].Rate != 0.5 || c.Remote.Targets[1].RejectCodes[0] != "out_of_stock" || !c.Remote.Compensate || !c.Credit.FallbackToBook {
 		t.Errorf("%+v", c.Remote)
@@ -110,7 +111,7 @@ func TestTokenFiles(t *testing.T) {
 		if (code == 0) != ok || (strings.Contains(b.err.String(), strings.TrimSpace(text)+":") && text != "" && !ok && strings.TrimSpace(text) != "") {
 			t.Errorf("%q: exit code %d, %s", text, code, b.err.String())
 		}
-		if ok && b.asked.(RelayConfig).Remote.Targets[0].Token != "t0k3n" {
+		if ok && b.asked.(settings.RelayConfig).Remote.Targets[0].Token != "t0k3n" {
 			t.Errorf("%+v", b.asked)
 		}
 	}

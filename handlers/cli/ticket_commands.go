@@ -10,6 +10,7 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/handlers/acts/ticketact"
+	"comanda/handlers/settings"
 	"comanda/schema/book"
 	"comanda/store/operator"
 )
@@ -51,7 +52,7 @@ func (c *ticketActCmd) Run(s *session) error {
 		return err
 	}
 	if !c.kind.ReasonOptional && strings.TrimSpace(c.Reason) == "" {
-		return Usage(errors.New("say why with --reason TEXT: it is kept in the operator log"))
+		return settings.Usage(errors.New("say why with --reason TEXT: it is kept in the operator log"))
 	}
 	return c.Tickets.actOn(s, c.actFlags, acts.Action{TicketAction: what, LedgerTypes: s.program.LedgerTypes})
 }
@@ -102,7 +103,7 @@ type sendAgainFlags struct {
 
 func (f *sendAgainFlags) fill(a *operator.TicketAction) error {
 	if f.Confirm != "" && f.Confirm != "send again" {
-		return Usage(errors.New("--confirm takes the words 'send again' and no others"))
+		return settings.Usage(errors.New("--confirm takes the words 'send again' and no others"))
 	}
 	a.SendAgain = f.Confirm != ""
 	a.IgnoreLaterRuns = f.IgnoreLaterRuns

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/settings"
 	"comanda/store"
 )
 
@@ -31,9 +32,9 @@ func (c *chosenTickets) check() error {
 	needsFilter := c.Before != 0 || c.Previewed != ""
 	switch {
 	case len(c.IDs) > 0 && (byFilter || needsFilter):
-		return Usage(errors.New("name tickets by their numbers or by a filter, and not by both"))
+		return settings.Usage(errors.New("name tickets by their numbers or by a filter, and not by both"))
 	case len(c.IDs) == 0 && !byFilter:
-		return Usage(errors.New("name tickets by their numbers, or choose them with --status, --effect-type, --aggregate or --all"))
+		return settings.Usage(errors.New("name tickets by their numbers, or choose them with --status, --effect-type, --aggregate or --all"))
 	}
 	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"comanda/handlers/acts"
+	"comanda/handlers/settings"
 	"comanda/store"
 	"comanda/store/db"
 	"comanda/store/outbox"
@@ -36,13 +37,13 @@ const maxTickets = 1_000_000
 
 func (c *ticketListCmd) Run(s *session) error {
 	if c.Status != "" && !outbox.IsStatus(c.Status) {
-		return Usage(fmt.Errorf("--status must be pending, processing, done, dead, review or discarded, not %q", c.Status))
+		return settings.Usage(fmt.Errorf("--status must be pending, processing, done, dead, review or discarded, not %q", c.Status))
 	}
 	if c.Limit < 1 || c.Limit > maxTickets {
-		return Usage(fmt.Errorf("--limit must be between 1 and %d, not %d", maxTickets, c.Limit))
+		return settings.Usage(fmt.Errorf("--limit must be between 1 and %d, not %d", maxTickets, c.Limit))
 	}
 	if c.Order != "" && c.Aggregate != "" {
-		return Usage(errors.New("--order and --aggregate are one filter: give one of them"))
+		return settings.Usage(errors.New("--order and --aggregate are one filter: give one of them"))
 	}
 	out, more := newStream(s, c.JSON, ticketHead(), ticketCells), false
 	f := outbox.TicketFilter{Status: c.Status, EffectType: c.EffectType, Key: c.Key, Limit: c.Limit + 1, Brief: true}

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"comanda/handlers/settings"
 	"comanda/handlers/shop/report"
 	"comanda/handlers/text/spreadsheet"
 	"comanda/store"
@@ -35,7 +36,7 @@ func (c *tillExportCmd) Run(s *session) error {
 		}
 		file, err := platform.CreatePrivate(c.XLSX)
 		if err != nil {
-			return Usage(fmt.Errorf("--xlsx needs the name of a new file: %w", err))
+			return settings.Usage(fmt.Errorf("--xlsx needs the name of a new file: %w", err))
 		}
 		if err := errors.Join(spreadsheet.StreamXLSX(file, receipts, totals), file.Close()); err != nil {
 			return errors.Join(err, platform.Remove(c.XLSX))

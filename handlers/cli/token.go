@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"comanda/handlers/access"
+	"comanda/handlers/settings"
 	"comanda/store/login"
 	"comanda/store/outbox"
 )
@@ -33,11 +34,11 @@ type tokenRevokeCmd struct {
 
 func (c *tokenAddCmd) Run(s *session) error {
 	if fault := access.CheckName(c.Name); fault != "" {
-		return Usage(fmt.Errorf("NAME %s", fault))
+		return settings.Usage(fmt.Errorf("NAME %s", fault))
 	}
 	sends := c.Role == login.RoleSend
 	if (c.HoldRefunds || c.NoHoldRefunds) && !sends {
-		return Usage(errors.New("--hold-refunds and --no-hold-refunds are for a token that sends orders: give --role send, or leave them out"))
+		return settings.Usage(errors.New("--hold-refunds and --no-hold-refunds are for a token that sends orders: give --role send, or leave them out"))
 	}
 	holdsRefunds := sends && !c.NoHoldRefunds
 	limits, err := c.limits(c.Role)
@@ -45,7 +46,7 @@ func (c *tokenAddCmd) Run(s *session) error {
 		return err
 	}
 	if c.Role == "" && limits == nil {
-		return Usage(errors.New("give --role, or limit the token with --tickets or --signals"))
+		return settings.Usage(errors.New("give --role, or limit the token with --tickets or --signals"))
 	}
 	if err := s.checkOwnerFirst(c.DB, c.Role); err != nil {
 		return err

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"comanda/handlers/settings"
 	"comanda/handlers/settings/config"
 )
 
@@ -32,7 +33,7 @@ const mostResponseBytes = 8 << 20
 
 func (c *tryCmd) Run(s *session) error {
 	if len(s.fileProblems) > 0 { // a part with a problem is left out, so another workflow would be tried than the user has written
-		return Usage(&config.Problems{Path: s.file.Path, List: s.fileProblems})
+		return settings.Usage(&config.Problems{Path: s.file.Path, List: s.fileProblems})
 	}
 	input, err := c.input()
 	if err != nil {
@@ -40,7 +41,7 @@ func (c *tryCmd) Run(s *session) error {
 	}
 	responses, err := c.responses()
 	if err != nil {
-		return Usage(fmt.Errorf("--responses: %w", err))
+		return settings.Usage(fmt.Errorf("--responses: %w", err))
 	}
 	try := TryConfig{File: s.file, Workflow: c.Workflow, Input: input, Responses: responses, Show: c.Show, JSON: c.JSON}
 	return call(s, s.program.TryWorkflow, try)

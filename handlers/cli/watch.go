@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"time"
 
+	"comanda/handlers/settings"
 	"comanda/handlers/text/terminal"
 	"comanda/store"
 	"comanda/store/db"
@@ -35,7 +36,7 @@ func (c *watchCmd) Run(s *session) error {
 	since := int64(-1)
 	if c.Since != nil {
 		if since = *c.Since; since < 0 {
-			return Usage(fmt.Errorf("--since must be 0 or the seq of a line, not %d", since))
+			return settings.Usage(fmt.Errorf("--since must be 0 or the seq of a line, not %d", since))
 		}
 	}
 	OutliveReaders()

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"comanda/handlers/settings"
 )
 
 func TestHostNames(t *testing.T) {
@@ -11,7 +13,7 @@ func TestHostNames(t *testing.T) {
 	if code := b.run("serve", "--host", "Shop.Lan.,xn--caf-dma.example", "--host", "[FD12:0::1]", "--host", "::ffff:192.168.1.5,_x.box-1"); code != 0 {
 		t.Fatal(b.err.String())
 	}
-	if got, want := b.asked.(ServeConfig).Hosts, []string{"shop.lan", "xn--caf-dma.example", "fd12::1", "192.168.1.5", "_x.box-1"}; !slices.Equal(got, want) {
+	if got, want := b.asked.(settings.ServeConfig).Hosts, []string{"shop.lan", "xn--caf-dma.example", "fd12::1", "192.168.1.5", "_x.box-1"}; !slices.Equal(got, want) {
 		t.Errorf("%q, want %q", got, want)
 	}
 	for _, wrong := range []string{"http://shop.lan", "shop.lan:8080", "*.shop.lan", "*", "0.0.0.0", "::", "fe80::1%eth0", "café.example", "a..b", ".", "shop lan", "-x", strings.Repeat("a", 64), strings.Repeat("a.", 130) + "a"} {

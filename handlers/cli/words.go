@@ -4,6 +4,7 @@ import (
 	"embed"
 	"sync"
 
+	"comanda/handlers/settings"
 	"comanda/schema/translate"
 )
 
@@ -26,7 +27,7 @@ var english = sync.OnceValue(func() Words {
 func Speak(lang string) (Words, error) {
 	c, err := translate.Load(catalogues, lang)
 	if err != nil {
-		return Words{}, Usage(err)
+		return Words{}, settings.Usage(err)
 	}
 	return Words{c}, nil
 }

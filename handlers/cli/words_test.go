@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/handlers/acts/graph"
-
 	"github.com/google/go-cmp/cmp"
+
+	"comanda/schema/translate"
 )
 
 // The flag takes the languages that there are; each has every message, with the same things to fill in.
@@ -32,7 +32,7 @@ func TestCataloguesAgree(t *testing.T) {
 		return names
 	}
 	texts := read("en")
-	for _, lang := range graph.Languages[1:] {
+	for _, lang := range translate.Languages[1:] {
 		other := read(lang)
 		for id, text := range texts {
 			if diff := cmp.Diff(filled(text), filled(other[id])); diff != "" || other[id] == "" || other[id] == text {
@@ -45,9 +45,9 @@ func TestCataloguesAgree(t *testing.T) {
 	}
 	flags, err := Flags()
 	if err != nil || !slices.ContainsFunc(flags, func(f Flag) bool {
-		return f.Name == "--lang" && strings.Contains(f.Help, strings.Join(graph.Languages, " or "))
+		return f.Name == "--lang" && strings.Contains(f.Help, strings.Join(translate.Languages, " or "))
 	}) {
-		t.Errorf("--lang does not name %q: %v", graph.Languages, err)
+		t.Errorf("--lang does not name %q: %v", translate.Languages, err)
 	}
 }
 

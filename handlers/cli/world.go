@@ -41,7 +41,7 @@ func checkLoopback(addr, server string) error {
 		return err
 	}
 	if !access.IsLoopback(host) {
-		return Usage(fmt.Errorf("--addr %s can be reached from other machines, and %s is for this one only: use 127.0.0.1", addr, server))
+		return settings.Usage(fmt.Errorf("--addr %s can be reached from other machines, and %s is for this one only: use 127.0.0.1", addr, server))
 	}
 	return nil
 }
@@ -68,11 +68,11 @@ func (c *worldCmd) Run(s *session, line *kong.Context) error {
 		return err
 	}
 	if c.KeyTTL < 0 {
-		return Usage(fmt.Errorf("--key-ttl must not be negative: %s", c.KeyTTL))
+		return settings.Usage(fmt.Errorf("--key-ttl must not be negative: %s", c.KeyTTL))
 	}
 	as, err := c.gateway(line)
 	if err != nil {
-		return Usage(err)
+		return settings.Usage(err)
 	}
 	if err := settings.NeedsFile(c.DB, "the world's --db", "give it a path, or leave it out"); err != nil {
 		return err

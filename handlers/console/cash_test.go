@@ -7,7 +7,6 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
-
 	"comanda/store/journal"
 	"comanda/store/outbox"
 	"comanda/store/shop"

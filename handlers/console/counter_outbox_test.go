@@ -11,6 +11,7 @@ import (
 	"comanda/handlers/console/internal/home"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/manual"
+	"comanda/schema/translate"
 	"comanda/store/outbox"
 	"comanda/store/views"
 )
@@ -107,7 +108,7 @@ func TestHelpOfAnOutbox(t *testing.T) {
 	for _, path := range []string{"/", "/rail", "/attention"} {
 		s.get(path).wants(200, `rel="help" href="/manual/effects`)
 	}
-	for _, s.lang = range page.Languages {
+	for _, s.lang = range translate.Languages {
 		for view, section := range page.OutboxHelpSections {
 			path, anchor, within := strings.Cut(manual.Address(section, s.lang), "#")
 			if within && !strings.Contains(s.get(path).body, `id="`+anchor+`"`) {

@@ -15,7 +15,6 @@ import (
 	"comanda/handlers/ops/whole"
 	"comanda/handlers/shop/uses"
 	"comanda/schema/till"
-
 	"comanda/store/centre"
 	"comanda/store/journal"
 	"comanda/store/outbox"

@@ -8,6 +8,7 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/manual"
+	"comanda/schema/translate"
 	"comanda/store/lab/testrun"
 )
 
@@ -16,7 +17,7 @@ func TestEveryViewLinksToTheManual(t *testing.T) {
 	testrun.Slow(t, "many pages")
 	t.Parallel()
 	s := newShop(t)
-	for _, s.lang = range page.Languages {
+	for _, s.lang = range translate.Languages {
 		for _, name := range library.PageNames() {
 			section, has := page.HelpSections[name]
 			if !has {
@@ -86,7 +87,7 @@ func TestReferenceSaysThatItIsInEnglish(t *testing.T) {
 func TestManualPicturesAreServed(t *testing.T) {
 	t.Parallel()
 	s, image, shown := newShop(t), regexp.MustCompile(`<img src="([^"]*)"`), 0
-	for _, lang := range page.Languages {
+	for _, lang := range translate.Languages {
 		for _, p := range manual.Pages(lang) {
 			html, err := p.HTML()
 			if err != nil {

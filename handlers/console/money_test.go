@@ -22,6 +22,7 @@ import (
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
 	"comanda/schema/book"
+	"comanda/schema/translate"
 	"comanda/store"
 	"comanda/store/db"
 	"comanda/store/lab/testrun"
@@ -397,7 +398,7 @@ func TestTheBookHasWords(t *testing.T) {
 	if known, all := fmt.Sprint(acts.MoneyActs()), fmt.Sprint(constantsOf(t, "Act")); known != all {
 		t.Errorf("the acts are %s, and the book has %s", known, all)
 	}
-	for _, code := range page.Languages {
+	for _, code := range translate.Languages {
 		words := readWords(t, code)
 		for prefix, typeName := range map[string]string{"ask.": "Topic", "hold.": "Hold", "flaw.": "Flaw", "entry.": "Progress",
 			"money.offer.": "Act", "money.will.": "Act", "money.done.": "Act"} {

@@ -12,7 +12,6 @@ import (
 	"comanda/handlers/shop/triage"
 	"comanda/handlers/text/spreadsheet"
 	"comanda/schema/till"
-
 	"comanda/store/journal"
 	"comanda/store/outbox"
 	"comanda/store/shop"

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"comanda/handlers/cli"
+	"comanda/handlers/settings"
 	"comanda/handlers/settings/setup"
 	"comanda/store/lab/testrun"
 	"comanda/store/outbox"
@@ -46,14 +47,14 @@ func newConfigured(t *testing.T, text, variable string) *configured {
 		}
 		return nil
 	}
-	alert := func(_ context.Context, c cli.RemoteConfig, _ string) error { s.sent <- c.AlertURL; return nil }
+	alert := func(_ context.Context, c settings.RemoteConfig, _ string) error { s.sent <- c.AlertURL; return nil }
 	var said strings.Builder
 	p := cli.Program{Stderr: &said, Environ: []string{strings.ReplaceAll(variable, "DIR", dir)}, TargetNames: []string{"refund", "inventory", "release"}}
-	p.Try = func(_ context.Context, t cli.TargetConfig) (string, error) {
+	p.Try = func(_ context.Context, t settings.TargetConfig) (string, error) {
 		s.sent <- t.URL + " " + t.Token
 		return "all right", nil
 	}
-	p.Serve = func(_ context.Context, c cli.ServeConfig) error {
+	p.Serve = func(_ context.Context, c settings.ServeConfig) error {
 		s.testShop = newShop(t, func(o *Options) { o.Setup = c.Editor(o.DB, check, alert) })
 		return nil
 	}

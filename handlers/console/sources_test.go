@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"comanda/handlers/console/internal/page"
 	"comanda/handlers/shop/inbox"
 	"comanda/handlers/shop/triage"
+	"comanda/schema/translate"
 	"comanda/store/lab/testrun"
 	"comanda/store/outbox"
 	"comanda/store/shop"
@@ -120,7 +120,7 @@ func TestCausesSpeak(t *testing.T) {
 	causes := []string{inbox.CauseTrial, inbox.CauseBeforeLive, inbox.CauseAfterStop, inbox.CauseNoTime, inbox.CauseUnknownCustomer,
 		inbox.CauseSamePayment, inbox.CauseOtherPayment, inbox.CauseGivenBack, inbox.CauseCameBack, inbox.CauseOverLimit, inbox.CauseNameInDoubt,
 		"clock in doubt"}
-	for _, code := range page.Languages {
+	for _, code := range translate.Languages {
 		words := readWords(t, code)
 		for _, cause := range causes {
 			if words["cause."+cause] == "" || words["cause.why."+cause] == "" || words["cause.do."+cause] == "" {

@@ -5,9 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/handlers/console/internal/page"
 	"comanda/schema/till"
-
+	"comanda/schema/translate"
 	"comanda/store/journal"
 	"comanda/store/outbox"
 	"comanda/store/stock"
@@ -16,7 +15,7 @@ import (
 // Every refusal of the till has a sentence in each language, with no placeholder that a refusal can't fill.
 func TestTillRefusalsSpeak(t *testing.T) {
 	t.Parallel()
-	for _, lang := range page.Languages {
+	for _, lang := range translate.Languages {
 		words := readWords(t, lang)
 		for _, code := range till.Codes() {
 			text := strings.NewReplacer("{{.Name}}", "", "{{.Amount}}", "").Replace(words["till.refused."+string(code)])

@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/tickets"
+	"comanda/schema/translate"
 	"comanda/store/doctor"
 )
 
@@ -34,7 +34,7 @@ func TestEveryCheckHasItsName(t *testing.T) {
 			codes = append(codes, m[0])
 		}
 	}
-	for _, lang := range page.Languages {
+	for _, lang := range translate.Languages {
 		words := readWords(t, lang)
 		for _, code := range codes {
 			if words["check."+code] == "" {

@@ -9,8 +9,8 @@ import (
 
 	"comanda/handlers/acts/ticketact"
 	"comanda/handlers/console/internal/orders"
-	"comanda/handlers/console/internal/page"
 	"comanda/handlers/console/internal/tickets"
+	"comanda/schema/translate"
 	"comanda/store/lab/pgtest"
 	"comanda/store/lab/storetest"
 	"comanda/store/lab/testrun"
@@ -273,7 +273,7 @@ func TestPreviewNamesEachTicket(t *testing.T) {
 // The ids of an act's texts are made of its name, so no other test would miss one.
 func TestEveryTicketActHasItsTexts(t *testing.T) {
 	t.Parallel()
-	for _, code := range page.Languages {
+	for _, code := range translate.Languages {
 		words := readWords(t, code)
 		for _, kind := range ticketact.All {
 			prefixes := []string{"act.", "confirm.title.", "confirm.do."}

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"comanda/handlers/console/internal/page"
+	"comanda/schema/translate"
 	"comanda/store/lab/testrun"
 	"comanda/store/outbox"
 	"comanda/store/shop"
@@ -94,7 +95,7 @@ func TestEveryCauseHasItsTexts(t *testing.T) {
 	for _, name := range page.Warnings {
 		ids = append(ids, "why.warning."+name)
 	}
-	for _, code := range page.Languages {
+	for _, code := range translate.Languages {
 		words := readWords(t, code)
 		for _, id := range ids {
 			if words[id] == "" {
@@ -136,7 +137,7 @@ func TestEveryActHasItsTexts(t *testing.T) {
 	for _, m := range matches(t, `\n\t\w+ += "(\w+)"`, readFile(t, "../shop/apiversion/notice.go")) {
 		ids = append(ids, "logged.action.api."+m[0], "logged.api_notice."+m[0])
 	}
-	for _, code := range page.Languages {
+	for _, code := range translate.Languages {
 		words := readWords(t, code)
 		for _, id := range ids {
 			if words[id] == "" {

@@ -166,7 +166,7 @@ func literalsOf(t *testing.T, root string) map[string]bool {
 func TestRefusalsSpeak(t *testing.T) {
 	t.Parallel()
 	reasons := append(outbox.Refusals(), acts.NoTicket, acts.UnreadRows, acts.Differs)
-	for _, code := range page.Languages {
+	for _, code := range translate.Languages {
 		words := readWords(t, code)
 		for _, o := range reasons {
 			if words["refused."+string(o)] == "" {
@@ -250,7 +250,7 @@ func TestEveryPageCanBeRead(t *testing.T) {
 	testrun.Slow(t, "parses every template")
 	t.Parallel()
 	all := library.ReadLanguages(time.UTC)
-	for _, code := range page.Languages {
+	for _, code := range translate.Languages {
 		l := all[code]
 		for _, name := range library.PageNames() {
 			if l.Pages[name]().Lookup("page") == nil {

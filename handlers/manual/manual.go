@@ -93,9 +93,3 @@ func Picture(name string) (png []byte, found bool) {
 	png, err := files.ReadFile("pictures/" + name)
 	return png, err == nil
 }
-
-// Script is till.js, which a till's own page loads.
-func Script() []byte {
-	text, _ := File("till.js") // it is part of the program
-	return text
-}

@@ -13,6 +13,7 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/acts/graph"
 	"comanda/handlers/console"
+	"comanda/handlers/server/api"
 	"comanda/store/centre"
 	"comanda/store/lab/testrun"
 	"comanda/store/login"
@@ -104,7 +105,7 @@ func accessRig(t *testing.T) *rig {
 		o.Console, o.Metrics = shown, http.NotFoundHandler()
 		o.TargetNames = []string{"refund"}
 		o.Hosts = []string{"192.168.1.5", "fe80::1"}
-		o.RunRelay = func(context.Context) (RelayRun, error) { return RelayRun{}, nil }
+		o.RunRelay = func(context.Context) (api.RelayRun, error) { return api.RelayRun{}, nil }
 	})
 	t.Cleanup(func() { _ = shown.Close() })
 	for role, token := range map[string]string{login.RoleView: viewToken, login.RoleOperate: operateToken} {

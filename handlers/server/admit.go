@@ -68,7 +68,7 @@ func (s *Server) verify(r *http.Request, g *intake, body []byte, from triage.Arr
 const sendTokenAdvice = "a token of `comanda token add NAME --role send` as Authorization: Bearer"
 
 // unsigned is the refusal at this address, in the same words for every cause.
-func (g *intake) unsigned(cause error) *Problem {
+func (g *intake) unsigned(cause error) *problem.Problem {
 	detail := "the signature is missing or wrong"
 	switch {
 	case !g.sender.asksForSignature():
@@ -76,12 +76,12 @@ func (g *intake) unsigned(cause error) *Problem {
 	case g.takesTokens():
 		detail += ": sign the order, or send " + sendTokenAdvice
 	}
-	return problem.WithCause(&Problem{Status: http.StatusUnauthorized, Name: problem.Unsigned, Detail: detail}, cause)
+	return problem.WithCause(&problem.Problem{Status: http.StatusUnauthorized, Name: problem.Unsigned, Detail: detail}, cause)
 }
 
 // refusalOfSetUpShop answers an order that comes unsigned after the welcome page. At this machine that is most likely the
 // README's order, so the answer says where that still works. Other machines learn no more than of any missing token.
-func (g *intake) refusalOfSetUpShop(r *http.Request) *Problem {
+func (g *intake) refusalOfSetUpShop(r *http.Request) *problem.Problem {
 	p := g.unsigned(errNoSecret)
 	if access.FromHere(r) {
 		p.Detail = "this shop is set up, so " + p.Detail + ". To try an order without one, stop comanda, begin again in an empty directory, and leave the welcome page alone"

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/handlers/server/api"
 	"comanda/store/db"
 	"comanda/store/shop"
 )
@@ -160,11 +161,11 @@ func TestTicket(t *testing.T) {
 func TestRelay(t *testing.T) {
 	var paused bool
 	r := newRig(t, func(o *Options) {
-		o.RunRelay = func(context.Context) (RelayRun, error) {
+		o.RunRelay = func(context.Context) (api.RelayRun, error) {
 			if paused {
-				return RelayRun{}, fmt.Errorf("run: %w", ErrPaused)
+				return api.RelayRun{}, fmt.Errorf("run: %w", api.ErrPaused)
 			}
-			return RelayRun{Claimed: 2, Done: 2}, nil
+			return api.RelayRun{Claimed: 2, Done: 2}, nil
 		}
 	})
 	r.do("POST", "/api/relay/run", "").is(200, `{"claimed":2,"done":2,"retried":0,"dead":0,"review":0,"offline":0}`)

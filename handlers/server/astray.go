@@ -23,7 +23,7 @@ func (s *Server) getProblem(c echo.Context) error {
 var guesses = []string{"", "/order", "/orders", "/webhook", "/webhooks", "/api", "/api/orders", "/api/order"}
 
 // whereOrdersGo adds the right path to the answer for an order that was sent to a wrong one.
-func (s *Server) whereOrdersGo(r *http.Request, p *Problem) *Problem {
+func (s *Server) whereOrdersGo(r *http.Request, p *problem.Problem) *problem.Problem {
 	if r.Method != http.MethodPost || (p.Name != "not-found" && p.Name != "method-not-allowed") {
 		return p
 	}

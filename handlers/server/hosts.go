@@ -84,9 +84,9 @@ func fromBrowser(r *http.Request) bool {
 	return len(r.Header["Origin"]) > 0 || len(r.Header["Sec-Fetch-Site"]) > 0
 }
 
-func foreignHost(r *http.Request) *Problem {
+func foreignHost(r *http.Request) *problem.Problem {
 	const most = 100
-	p := &Problem{Status: http.StatusMisdirectedRequest, Name: "foreign-host",
+	p := &problem.Problem{Status: http.StatusMisdirectedRequest, Name: "foreign-host",
 		Detail: "this server is not asked for by that name: use its address, or start it with --host"}
 	return problem.WithCause(p, fmt.Errorf("the Host header is %.*q", most, r.Host))
 }

@@ -58,7 +58,7 @@ func (s *Server) observe(next echo.HandlerFunc) echo.HandlerFunc {
 		h.Set(echo.HeaderXContentTypeOptions, "nosniff")
 		h.Set(echo.HeaderCacheControl, "no-store")
 		h.Set(echo.HeaderReferrerPolicy, "no-referrer")
-		var p *Problem
+		var p *problem.Problem
 		if err := next(c); err != nil {
 			p = s.whereOrdersGo(c.Request(), problem.Of(err))
 			c.Error(p) // through echo's hook to problem.Write
@@ -71,7 +71,7 @@ func (s *Server) observe(next echo.HandlerFunc) echo.HandlerFunc {
 }
 
 // logRequest writes the one line of a request. Its fields are the same for every request of a kind.
-func (s *Server) logRequest(c echo.Context, p *Problem, took time.Duration) {
+func (s *Server) logRequest(c echo.Context, p *problem.Problem, took time.Duration) {
 	r := c.Request()
 	fields := []slog.Attr{
 		slog.String("request_id", requestID(c)),

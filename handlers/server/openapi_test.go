@@ -23,6 +23,7 @@ import (
 	"comanda/handlers/acts/graph"
 	"comanda/handlers/console"
 	"comanda/handlers/ops/metrics"
+	"comanda/handlers/server/api"
 	"comanda/handlers/server/httpjson"
 	"comanda/handlers/server/problem"
 	"comanda/handlers/shop/inbox"
@@ -86,7 +87,7 @@ func fullRig(t *testing.T) *rig {
 		o.TargetNames = []string{"refund"}
 		o.LedgerTypes = map[string]string{"issue_refund": "refund"}
 		o.Graph = graph.New([]graph.Effect{{Name: "issue-refund", TicketType: "issue_refund", LedgerType: "refund", KeyPrefix: "refund", Mark: "E"}})
-		o.RunRelay = func(context.Context) (RelayRun, error) { return RelayRun{Claimed: 1, Done: 1}, nil }
+		o.RunRelay = func(context.Context) (api.RelayRun, error) { return api.RelayRun{Claimed: 1, Done: 1}, nil }
 		o.Senders = []Sender{{}, {Name: "shop2"}}
 		o.Sources = []*inbox.Source{ticketSource(t, `skip("a test")`)}
 		o.Metrics = metrics.New(metrics.Options{}).Handler()
@@ -371,7 +372,7 @@ func (a answered) others() {
 	a.do("POST", "/api/relay/pause", "", 200)
 	a.do("POST", "/api/relay/resume", "", 200)
 	a.do("POST", "/api/relay/run", "", 200)
-	a.r.srv.api.RunRelay = func(context.Context) (RelayRun, error) { return RelayRun{}, ErrPaused }
+	a.r.srv.api.RunRelay = func(context.Context) (api.RelayRun, error) { return api.RelayRun{}, api.ErrPaused }
 	a.do("POST", "/api/relay/run", "", 409)
 	a.r.srv.api.RunRelay, a.r.srv.api.Graph = nil, nil
 	a.do("POST", "/api/relay/run", "", 404)

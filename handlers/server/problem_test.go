@@ -10,6 +10,7 @@ import (
 
 	"github.com/labstack/echo/v4"
 
+	"comanda/handlers/server/api"
 	"comanda/handlers/server/problem"
 	"comanda/store/db"
 	"comanda/store/outbox"
@@ -78,7 +79,7 @@ func TestStoreErrors(t *testing.T) {
 
 func TestPanicIsAProblem(t *testing.T) {
 	r := newClosedRig(t, func(o *Options) {
-		o.RunRelay = func(context.Context) (RelayRun, error) { panic("the secret word") }
+		o.RunRelay = func(context.Context) (api.RelayRun, error) { panic("the secret word") }
 	})
 	open := newRigOn(t, r)
 	a := open.do("POST", "/api/relay/run", "")

@@ -5,9 +5,9 @@ import (
 	"strings"
 	"time"
 
-	"comanda/handlers/shop/triage"
-
 	"github.com/labstack/echo/v4"
+
+	"comanda/handlers/shop/triage"
 )
 
 // Seen describes an answered request for the metrics. No field holds a sender's own text, so the number of label values is

@@ -25,9 +25,6 @@ import (
 	"comanda/store/login"
 )
 
-// ErrPaused is returned by Options.RunRelay while the relay is paused: 409 for the client.
-var ErrPaused = api.ErrPaused
-
 // Options configure a Server. DB is needed, the rest may be zero.
 type Options struct {
 	DB *store.DB
@@ -36,7 +33,7 @@ type Options struct {
 	// Rules name an order's category and priority; nil are those that are built in.
 	Rules *classify.Rules
 	// RunRelay makes one claim, carries it out and settles it; nil answers 404.
-	RunRelay func(context.Context) (RelayRun, error)
+	RunRelay func(context.Context) (api.RelayRun, error)
 	// Troubles returns the troubles of the process, without asking the file. It may be nil.
 	Troubles func() health.List
 	// Watch returns further reasons why the server is not ready, and warnings. It may be nil.
@@ -139,15 +136,6 @@ func (o Options) withDefaults() Options {
 	}
 	return o
 }
-
-// Problem is an error as the client is told it, RFC 9457. The cause goes to the log and nowhere else.
-type Problem = problem.Problem
-
-// RelayRun counts the tickets of one run of the relay.
-type RelayRun = api.RelayRun
-
-// TargetState tells where an effect goes ("lab", "real") and how it fares ("up", "paused", "offline", "held").
-type TargetState = api.TargetState
 
 // maxInFlight bounds the requests that are answered at once. Package httpserver has the other limits.
 const maxInFlight = 1024

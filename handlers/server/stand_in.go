@@ -49,7 +49,7 @@ func (s *Server) standInShows(path string) bool {
 	return false
 }
 
-func standInProblem(why health.Code) *Problem {
+func standInProblem(why health.Code) *problem.Problem {
 	const nothing = ", so nothing can be read or kept now"
 	switch why {
 	case health.BackupOpen:

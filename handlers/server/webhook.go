@@ -30,7 +30,7 @@ func (s *Server) postOrder(g *intake) echo.HandlerFunc {
 
 // refuseOrder is POST /webhooks/orders under Options.NoOrders. It keeps no refused body, which would ask for an operator.
 func refuseOrder(echo.Context) error {
-	return &Problem{Status: http.StatusForbidden, Name: access.Forbidden, Detail: "this address is closed: the server runs with --no-orders"}
+	return &problem.Problem{Status: http.StatusForbidden, Name: access.Forbidden, Detail: "this address is closed: the server runs with --no-orders"}
 }
 
 // takeOrder checks the signature before it parses the body.

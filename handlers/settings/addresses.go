@@ -1,10 +1,6 @@
 package settings
 
-import (
-	"cmp"
-
-	"comanda/handlers/server/endpoint"
-)
+import "cmp"
 
 // AddressCheck refuses an address that the HTTP client would not connect to. effects.CheckAddress is one.
 type AddressCheck func(setting, address, insecureFlag string, plainHTTP bool) error
@@ -19,16 +15,6 @@ func (c RemoteConfig) CheckAddresses(check AddressCheck) error {
 		}
 	}
 	return Usage(check("--alert-url", c.AlertURL, "--alert-insecure-http", c.AlertInsecureHTTP))
-}
-
-// CheckAddresses checks the addresses that only a server has: its listeners, the credit source and the classifier.
-func (c ServeConfig) CheckAddresses(check AddressCheck) error {
-	for _, addr := range c.Addresses() {
-		if err := endpoint.CheckFree(addr); err != nil {
-			return err
-		}
-	}
-	return c.CheckServices(check)
 }
 
 // CheckServices checks the addresses of the credit source, the classifier and the bucket.

@@ -27,19 +27,6 @@ func (c ServeConfig) Exposed() bool { return c.Insecure && !onlyHere(c.Addr) }
 
 var exposed = health.New(health.Exposed, "")
 
-// WarnOfExposure adds the server's exposure to the warnings of watch.
-//
-// Deprecated: an appliance has the exposure in its list of troubles.
-func (c ServeConfig) WarnOfExposure(watch func() (reasons, warnings []string)) func() (reasons, warnings []string) {
-	if !c.Exposed() {
-		return watch
-	}
-	return func() (reasons, warnings []string) {
-		reasons, warnings = watch()
-		return reasons, append(warnings, exposed.String())
-	}
-}
-
 // LogListening names the endpoints of the server on a file and where its targets' effects go, lab or real, and warns of
 // one through which passwords are seen.
 func (c ServeConfig) LogListening(log *slog.Logger, all []endpoint.Endpoint, file string, targets map[string]string) {

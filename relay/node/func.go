@@ -10,7 +10,6 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"comanda/relay"
 	"comanda/schema/effect"
 	"comanda/schema/workflow"
 	"comanda/store/enqueue"
@@ -19,13 +18,6 @@ import (
 
 // Func is an effect's Go function. attempt is as in outbox.Request.
 type Func func(ctx context.Context, t enqueue.Ticket, attempt int) (result any, err error)
-
-// WithFunc makes a target call a function.
-//
-// Deprecated: use NewRemote.
-func WithFunc(r relay.Remote, call Func) relay.Remote {
-	return NewRemote(Effect{Settings: r, Func: call, Check: ChecksByUserCode}, nil)
-}
 
 type retiredKeysKey struct{}
 

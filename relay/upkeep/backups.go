@@ -80,14 +80,6 @@ func (b *Backups) Problems() health.List {
 	return nil
 }
 
-// Troubles returns the cause and the sentence of each trouble.
-//
-// Deprecated: use Problems.
-func (b *Backups) Troubles() (causes, details []string) {
-	all := b.Problems()
-	return all.Causes(), all.Sentences()
-}
-
 // Run works until ctx ends. It does not wait for a disk that hangs: an unfinished backup harms nothing.
 func (b *Backups) Run(ctx context.Context) {
 	if b.series.DB == nil {

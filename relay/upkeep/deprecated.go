@@ -20,11 +20,6 @@ func (w *Watchdog) Troubles() (wrong, warnings []Trouble) { return inWords(w.Pro
 // Troubles returns the faults and the warnings of Problems.
 //
 // Deprecated: use Problems.
-func (r *Rail) Troubles() (wrong, warnings []Trouble) { return inWords(r.Problems()) }
-
-// Troubles returns the faults and the warnings of Problems.
-//
-// Deprecated: use Problems.
 func (b *BootReport) Troubles() (wrong, warnings []Trouble) { return inWords(b.Problems()) }
 
 func inWords(troubles health.List) (wrong, warnings []Trouble) {
@@ -35,21 +30,6 @@ func inWords(troubles health.List) (wrong, warnings []Trouble) {
 		warnings = append(warnings, Trouble{Condition: conditionOf(t)})
 	}
 	return wrong, warnings
-}
-
-// Details is Troubles as sentences.
-//
-// Deprecated: use Problems.
-func (w *Watchdog) Details() (wrong, warnings []string) {
-	all := w.Problems()
-	return all.AtLeast(health.Fault).Sentences(), all.Below(health.Fault).Sentences()
-}
-
-// WarnOf adds a source of warnings, which returns one detail for each cause. Call it before the watchdog is in use.
-//
-// Deprecated: set Others.
-func (w *Watchdog) WarnOf(source func() (causes, details []string)) {
-	w.warners = append(w.warners, source)
 }
 
 // quoted returns the findings of Also and WarnOf.

@@ -1,11 +1,8 @@
 package upkeep
 
 import (
-	"context"
 	"os"
 	"runtime/debug"
-
-	"comanda/store"
 )
 
 // softLimit leaves room on a box of 128 MB for SQLite, for some 40 MiB of the program's own pages, and for a collector that
@@ -19,8 +16,3 @@ func LimitMemory() {
 		debug.SetMemoryLimit(softLimit)
 	}
 }
-
-// FreeMemory returns at once.
-//
-// Deprecated: Go's runtime returns unused memory to the system by itself.
-func FreeMemory(context.Context, *store.DB) {}

@@ -6,24 +6,6 @@ import (
 	"comanda/schema/money"
 )
 
-// AddedBeyond is the remark which says what an edited order has beyond its decided lines.
-//
-// Deprecated: use EditedTo, which also says what the order has lost.
-func AddedBeyond(decided, now []Line) Remark {
-	had := make(map[string]money.Amount, len(decided))
-	for _, l := range decided {
-		had[l.SKU] = l.Quantity
-	}
-	r := Remark{Says: Added}
-	for _, l := range now {
-		more := l.Quantity.Less(had[l.SKU])
-		if !more.IsZero() {
-			r.Names = append(r.Names, more.String()+" "+l.SKU)
-		}
-	}
-	return r
-}
-
 // articles are the order's lines with their decided quantities, and those that the shop has added since with none.
 func (w *work) articles() []Article {
 	all := make([]Article, len(w.Order.Lines))

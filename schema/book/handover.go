@@ -114,12 +114,6 @@ func (s Statement) Ended() string {
 	return "refunded"
 }
 
-// GateHandover says why a ticket that hands the order on must not leave, or returns "": the order is held, or the caller
-// has an objection that no person has overruled.
-func (s Statement) GateHandover(key, objection string) string {
-	return s.StopOfHandover(key, Stop{Text: objection}).Text
-}
-
 // StopOfHandover is GateHandover with the ground.
 func (s Statement) StopOfHandover(key string, objection Stop) Stop {
 	h := s.work.hold(key, nil)

@@ -77,16 +77,5 @@ func (f ArticleForm) Patch() ArticlePatch {
 	return p
 }
 
-// Over checks the form of a known article, which keeps what the form says nothing of.
-func (f ArticleForm) Over(was Article) (Article, error) {
-	p := f.Patch()
-	p.Set(FieldSKU, f.SKU)
-	a, err := p.Apply(was)
-	a.FormerCodes = nil
-	a.Stock = nil
-	a.Low = false
-	return a, err
-}
-
 // Article checks a form. shop is the currency of the shop's articles, or "".
 func (f ArticleForm) Article(shop Currency) (Article, error) { return f.Patch().New(f.SKU, shop) }

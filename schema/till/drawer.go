@@ -77,9 +77,6 @@ func (s Sums) Net(w Way) (net money.Amount) {
 	return net
 }
 
-// BelowZero reports whether more cash has left a drawer than was booked into it. A float is missing, or an amount is wrong.
-func (s Sums) BelowZero() bool { return s.Net(Cash).Sign() < 0 }
-
 // Rounding is what the shop has gained by the rounding of cash.
 func (s Sums) Rounding() money.Amount {
 	gained := s.Net("").Neg()

@@ -1,9 +1,8 @@
 package workflow
 
 import (
-	"comanda/schema/jq"
-
 	"comanda/schema/internal/jsonsize"
+	"comanda/schema/jq"
 )
 
 // A plan reads and decodes only the values that its expressions name, and keeps the results for one step at a time.

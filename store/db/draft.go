@@ -26,13 +26,6 @@ func (db *DB) AcceptOptimistic(ctx context.Context, keys []string, fn func(*Tx) 
 	return db.accept(ctx, db.draftKeys(keys), fn)
 }
 
-// AcceptInStep is Accept.
-//
-// Deprecated: use Accept, or AcceptOptimistic.
-func (db *DB) AcceptInStep(ctx context.Context, _ []string, fn func(*Tx) error) error {
-	return db.Accept(ctx, fn)
-}
-
 // HasOptimisticTx reports whether UpdateOptimistic differs from Update.
 func (db *DB) HasOptimisticTx() bool { return db.OnServer() }
 

@@ -4,11 +4,11 @@ import (
 	"errors"
 	"fmt"
 
-	"comanda/store/db/postgres"
-	"comanda/store/platform"
-
 	"modernc.org/sqlite"
 	sqlitelib "modernc.org/sqlite/lib"
+
+	"comanda/store/db/postgres"
+	"comanda/store/platform"
 )
 
 // Errors that callers tell apart with errors.Is. Anything else that a method returns is a fault of

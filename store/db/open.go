@@ -14,13 +14,13 @@ import (
 	"sync/atomic"
 	"time"
 
+	"modernc.org/sqlite"
+	sqlitelib "modernc.org/sqlite/lib"
+
 	"comanda/schema"
 	"comanda/store/db/postgres"
 	"comanda/store/platform"
 	"comanda/store/wake"
-
-	"modernc.org/sqlite"
-	sqlitelib "modernc.org/sqlite/lib"
 )
 
 // DriverName is database/sql's name for SQLite.

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"time"
 
-	"comanda/store/db/postgres"
-
 	sqlitelib "modernc.org/sqlite/lib"
+
+	"comanda/store/db/postgres"
 )
 
 // Answer is the result of a query: column names and rows of nil, int64, float64, string or []byte.

@@ -94,8 +94,3 @@ func (w WriterState) TimedOut(within time.Duration) health.List {
 	}
 	return w.Unanswered(within)
 }
-
-// Silence is the sentence of Unanswered.
-//
-// Deprecated: use Unanswered.
-func (w WriterState) Silence(took time.Duration) string { return w.Unanswered(took).String() }

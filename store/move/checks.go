@@ -7,7 +7,6 @@ import (
 
 	"comanda/store"
 	"comanda/store/db"
-
 	"comanda/store/db/postgres"
 )
 

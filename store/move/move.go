@@ -9,7 +9,6 @@ import (
 	"comanda/schema"
 	"comanda/store"
 	"comanda/store/db"
-
 	"comanda/store/db/postgres"
 	"comanda/store/outbox"
 )

@@ -14,7 +14,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"comanda/e2e"
+	"comanda/e2e/sample"
 	"comanda/store"
 	"comanda/store/backup"
 	"comanda/store/db"
@@ -39,7 +39,7 @@ func there(t *testing.T) Request {
 	pgtest.Long(t)
 	t.Parallel()
 	r := Request{From: newFile(t), To: pgtest.URL(t), Who: "test"}
-	ok(t, e2e.SampleWeek(t.Context(), r.From))
+	ok(t, sample.SampleWeek(t.Context(), r.From))
 	rows, err := os.ReadFile("testdata/rows.sql")
 	ok(t, err)
 	byHand(t, r.From, string(rows))

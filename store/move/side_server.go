@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"comanda/store/db"
-
 	"comanda/store/db/postgres"
 )
 

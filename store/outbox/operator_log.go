@@ -100,18 +100,6 @@ func (tx *Tx) ActsOn(subject, kind string) ([]OperatorAction, error) {
 	return OperatorActs(tx, kind, subject)
 }
 
-// By operator_log_subject.
-const sqlLastAct = `SELECT ` + ActColumns + ` FROM operator_log WHERE subject = $1 AND substr(action, 1, length($2)) = $2 ORDER BY id DESC LIMIT 1`
-
-// LastActOn is the newest of ActsOn; its ID is 0 if there is none.
-func (tx *Tx) LastActOn(subject, kind string) (a OperatorAction, err error) {
-	found, err := db.Collect(tx.sql, sqlLastAct, []any{subject, kind}, ScanAct)
-	if len(found) > 0 {
-		a = found[0]
-	}
-	return a, err
-}
-
 const sqlActsPage = `SELECT ` + ActColumns + ` FROM operator_log WHERE id < $1 ORDER BY id DESC LIMIT $2`
 
 // OperatorLog lists the acts of operators and of the relay, newest first, below the given id; 0 means all.

@@ -226,11 +226,6 @@ func (tx *Tx) ParkFor(token string, id int64, why Reason) (bool, error) {
 	return true, tx.hooks.Changed(id)
 }
 
-// ParkFailed is ParkFailedFor with CauseOther.
-func (tx *Tx) ParkFailed(token string, id int64, detail string) (bool, error) {
-	return tx.ParkFailedFor(token, id, Plainly(detail))
-}
-
 // ParkFailedFor is ParkFor for an effect of which the target says that it has failed. That clears up its unknown sends.
 func (tx *Tx) ParkFailedFor(token string, id int64, why Reason) (bool, error) {
 	ours, err := tx.ParkFor(token, id, why)

@@ -93,13 +93,3 @@ func (tx *Tx) Answered(name string, took bool) error {
 	}
 	return tx.sql.Do(sqlTaken, name, seq)
 }
-
-// ProbingEarly returns the scope as it is.
-//
-// Deprecated: every other probe takes the newest ticket now.
-func (s Scope) ProbingEarly(bool) Scope { return s }
-
-// Early is false.
-//
-// Deprecated: no probe goes before its time.
-func (c Claim) Early() bool { return false }

@@ -19,16 +19,6 @@ func HostOf(ctx context.Context, db *DB) (guest.Host, error) {
 	})
 }
 
-// InsertWithin is the SQL of package enqueue, which applications call instead.
-func InsertWithin(ctx context.Context, tx any, schema string, n NewTicket) (has Ticket, added bool, err error) {
-	asked, err := formOf(n)
-	if err != nil {
-		return has, false, err
-	}
-	found, added, err := guest.Insert(ctx, tx, schema, asked)
-	return Ticket{AggregateID: found.AggregateID, EffectType: found.EffectType, Payload: found.Payload, NotBefore: found.NotBefore}, added, err
-}
-
 // CheckTicketKey refuses a key by which an effect would be lost or doubled. ledgerType is the ledger's name for n's effect.
 func CheckTicketKey(n NewTicket, ledgerType string) error {
 	asked, err := formOf(n)

@@ -11,7 +11,6 @@ import (
 	"comanda/store/login"
 	"comanda/store/operator"
 	"comanda/store/outbox"
-
 	"comanda/store/restore"
 	"comanda/store/shop"
 	"comanda/store/shop/shoptest"

@@ -16,7 +16,6 @@ import (
 
 	"comanda/store"
 	"comanda/store/db"
-
 	"comanda/store/lab/testrun"
 	"comanda/store/outbox/outboxtest"
 	"comanda/store/repair"

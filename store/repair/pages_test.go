@@ -18,7 +18,6 @@ import (
 	"comanda/store"
 	"comanda/store/backup"
 	"comanda/store/db"
-
 	"comanda/store/lab/filetest"
 	"comanda/store/lab/storetest"
 	"comanda/store/lab/testrun"

@@ -215,13 +215,6 @@ func (tx *Tx) KeepWaiting(d Delivery) error {
 	return tx.sql.Do(sqlPostponeDelivery, d.ID, d.Digest, d.DueAt, d.Reason, d.OrderID)
 }
 
-// PostponeDelivery is KeepWaiting for whichever delivery has the id.
-//
-// Deprecated: use KeepWaiting, since a failover can give an id to another delivery.
-func (tx *Tx) PostponeDelivery(id, until int64, why, orderID string) error {
-	return tx.KeepWaiting(Delivery{ID: id, DueAt: until, Reason: why, OrderID: orderID})
-}
-
 const (
 	sqlRetryDelivery = `UPDATE deliveries SET state = 'waiting', settled_at = NULL, reason = '', tries = 0, due_at = 0, seq = $2
 	WHERE id = $1 AND (state = 'aside' OR state = 'closed' OR state = 'skipped' OR state = 'waiting') AND has_body = 1`

@@ -109,15 +109,6 @@ func (g GivenBack) Doubtful(amount string) bool {
 	return SignOf(over) > 0
 }
 
-// TooMuch reports whether Total is above Paid.
-func (g GivenBack) TooMuch() bool {
-	over, err := AddSigned(g.Total, Negated(g.Paid))
-	if err != nil {
-		return false
-	}
-	return SignOf(over) > 0
-}
-
 // Part returns the part with a caller's id.
 func (g GivenBack) Part(id string) (Part, bool) {
 	i := slices.IndexFunc(g.Parts, func(p Part) bool { return p.ID == id })
@@ -244,11 +235,4 @@ func partOf(r book.Promised, receipt string) Part {
 		p.Status = outbox.StatusDone
 	}
 	return p
-}
-
-const sqlHasParts = `SELECT 1 FROM returns WHERE order_id = $1 AND cause IN ('part', 'cancelled') LIMIT 1`
-
-// HasParts reports whether a part of an order was ever given back.
-func (tx *Tx) HasParts(orderID string) (bool, error) {
-	return tx.sql.Find(sqlHasParts, []any{orderID}, new(int64))
 }

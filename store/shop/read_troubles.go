@@ -33,9 +33,6 @@ const (
 	troubleOfSource = "source"
 )
 
-// OfSource reports whether Name is a source's.
-func (t ReadProblem) OfSource() bool { return t.Cause == ReadFailed || t.Cause == ReadLate }
-
 var readCodes = map[ReadCause]health.Code{
 	ReadDenied: health.ReadDenied, ReadNoList: health.ReadNoList, ReadFailed: health.ReadFailed, ReadLate: health.ReadLate,
 }

@@ -96,11 +96,6 @@ func (tx *Tx) NoteGarbled(ticket int64) error {
 // EndGarbled forgets that, and a person's word on it, since the gateway has given a clear answer.
 func (tx *Tx) EndGarbled(ticket int64) error { return tx.sql.Do(sqlEndGarbled, ticket) }
 
-// AskOfList is AskOfListFor for a sentence without arguments.
-func (tx *Tx) AskOfList(token string, ticket int64, detail string) (bool, error) {
-	return tx.AskOfListFor(token, ticket, outbox.NewReason(detail, outbox.CauseGarbledList))
-}
-
 // AskOfListFor parks a claimed refund with the question whether to send it without looking. false means that the claim was lost.
 func (tx *Tx) AskOfListFor(token string, ticket int64, why outbox.Reason) (bool, error) {
 	mayHaveGoneOut, err := tx.HasUnknown(ticket)

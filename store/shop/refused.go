@@ -139,14 +139,6 @@ func BodiesTooLarge(tx *Tx) (health.List, error) {
 	})
 }
 
-// RefusedTooLarge has a sentence for each source with an open refusal of a body that was too large.
-//
-// Deprecated: the trouble OrdersRefused of Problems has them.
-func (tx *Tx) RefusedTooLarge() ([]string, error) {
-	all, err := BodiesTooLarge(tx)
-	return all.Sentences(), err
-}
-
 const sqlDismissRefused = `UPDATE refused_bodies AS r SET dismissed = 1 FROM (SELECT order_id, event_id FROM refused_bodies WHERE id = $1) AS shown
 	WHERE r.dismissed = 0 AND r.id <= $1
 	AND (r.id = $1 OR r.order_id = shown.order_id OR coalesce(r.order_id, shown.order_id) IS NULL AND r.event_id = shown.event_id)`

@@ -65,14 +65,6 @@ func (tx *Tx) CloseGap(who, source string, to int64) (bool, error) {
 	return true, tx.Log(who, "unread days seen", "source "+source, days)
 }
 
-// Troubles returns the cause and the sentence of each trouble.
-//
-// Deprecated: use Problems.
-func (s Source) Troubles() (causes, details []string) {
-	all := s.Problems()
-	return all.Causes(), all.Sentences()
-}
-
 // All by ranges of the deliveries' primary key.
 const (
 	sqlNewestWebhook = `SELECT coalesce(max(id), 0) FROM deliveries WHERE id >= $2 AND source || '' = $1 AND came_by = 'webhook'`

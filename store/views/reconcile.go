@@ -114,12 +114,6 @@ func (tx *Tx) OrdersOnStatement(receipts, payments, orders []string) (all []Name
 	return all, err
 }
 
-// OrderOnStatement returns the first id of OrdersOnStatement, or "".
-func (tx *Tx) OrderOnStatement(receipts, payments, orders []string) (orderID string, err error) {
-	ids, err := tx.idsOnStatement(receipts, payments, orders)
-	return cmp.Or(ids...), err
-}
-
 func (tx *Tx) idsOnStatement(receipts, payments, orders []string) (ids []string, err error) {
 	for _, id := range receipts {
 		if ids, err = db.Collect(tx.sql, sqlOrderByReceipt, []any{id}, db.ScanText); len(ids) > 0 || err != nil {

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	"comanda/schema/translate"
 	"comanda/store/platform"
 )
 
@@ -103,7 +104,7 @@ func Prove(ctx context.Context, c Config) error {
 	}
 	lang := c.Lang
 	if c.JSON {
-		lang = Languages[0]
+		lang = translate.Languages[0]
 	}
 	var err error
 	if c.words, err = speak(lang); err != nil {

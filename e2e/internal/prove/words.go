@@ -10,9 +10,6 @@ import (
 	"comanda/schema/translate"
 )
 
-// Languages are those that the proofs speak; the first is spoken where none is asked for.
-var Languages = translate.Languages
-
 //go:embed words/*.json
 var catalogues embed.FS
 
@@ -24,7 +21,7 @@ type words struct{ speaker *translate.Catalogue }
 
 // english backs the zero words. Its catalogue is embedded and tested, so loading it can't fail at run time.
 var english = sync.OnceValue(func() words {
-	w, err := speak(Languages[0])
+	w, err := speak(translate.Languages[0])
 	if err != nil {
 		panic(err)
 	}
@@ -33,7 +30,7 @@ var english = sync.OnceValue(func() words {
 
 // speak returns the words of a language; SQL, keys, ids and statuses are the same in each, and so are errors.
 func speak(lang string) (words, error) {
-	c, err := translate.Load(catalogues, cmp.Or(lang, Languages[0]))
+	c, err := translate.Load(catalogues, cmp.Or(lang, translate.Languages[0]))
 	return words{c}, err
 }
 

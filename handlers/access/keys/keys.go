@@ -31,11 +31,6 @@ type Set struct {
 	now func() time.Time
 }
 
-// Open reads the files that c names. transport makes the HTTP transport of each source. Errors are settings.Usage errors.
-func Open(c settings.ServeConfig, transport func(connections int) http.RoundTripper) (Set, error) {
-	return OpenAt(c, transport, time.Now)
-}
-
 // OpenAt is Open with the wall clock by which the certificate and the sources' tokens expire.
 func OpenAt(c settings.ServeConfig, transport func(connections int) http.RoundTripper, now func() time.Time) (k Set, err error) {
 	k.now = now
@@ -111,12 +106,4 @@ func (k Set) Problems() (all health.List) {
 		all = append(all, s.Problems()...)
 	}
 	return all
-}
-
-// Troubles returns the cause and the sentence of each trouble.
-//
-// Deprecated: use Problems.
-func (k Set) Troubles() (causes, details []string) {
-	all := k.Problems()
-	return all.Causes(), all.Sentences()
 }

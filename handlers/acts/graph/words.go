@@ -29,16 +29,13 @@ const (
 	periodicHeading = "Periodic tickets:"
 )
 
-// Languages are those that the graph speaks; the first is the one it is written in.
-var Languages = translate.Languages
-
 //go:embed words/*.json
 var catalogues embed.FS
 
 // Words translates the labels of New and of the shipped effects. Others, such as those of an added effect, stay as they
 // are.
 func Words(lang string) (func(string) string, error) {
-	english, err := translate.Texts(catalogues, Languages[0])
+	english, err := translate.Texts(catalogues, translate.Languages[0])
 	if err != nil {
 		return nil, err
 	}

@@ -29,7 +29,6 @@ var (
 	ErrNewer    = errors.New("the backup was made by a newer comanda: upgrade this one first")
 	ErrNoBackup = errors.New("this is no whole backup of comanda: take a file whose name ends in " + Suffix)
 	ErrOutside  = errors.New("the archive holds a link or a path that no backup of comanda has: take another backup")
-	ErrNoRoom   = backup.ErrNoRoom
 )
 
 // Magic is how every whole backup begins.
@@ -134,7 +133,7 @@ func (a authentic) Read(p []byte) (int, error) {
 func classified(err error) error {
 	switch {
 	case platform.IsErrno(err, syscall.ENOSPC):
-		return fmt.Errorf("%w: %v; free some space", ErrNoRoom, err)
+		return fmt.Errorf("%w: %v; free some space", backup.ErrNoRoom, err)
 	case errors.Is(err, tar.ErrInsecurePath):
 		return ErrOutside
 	case errors.Is(err, tar.ErrHeader), errors.Is(err, io.ErrUnexpectedEOF):

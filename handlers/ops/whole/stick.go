@@ -195,7 +195,7 @@ func (k *Keeper) write(ctx context.Context, s standing, dir, kind string) (path 
 
 func stickFault(dir string, err error) error {
 	switch {
-	case errors.Is(err, ErrNoRoom), platform.IsErrno(err, syscall.ENOSPC), platform.IsErrno(err, syscall.EDQUOT):
+	case errors.Is(err, backup.ErrNoRoom), platform.IsErrno(err, syscall.ENOSPC), platform.IsErrno(err, syscall.EDQUOT):
 		return fmt.Errorf("%w (%v)", ErrStickFull, err)
 	case errors.Is(err, fs.ErrPermission), platform.IsErrno(err, syscall.EROFS):
 		return fmt.Errorf("%w (%v)", ErrStickLocked, err)

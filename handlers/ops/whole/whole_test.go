@@ -257,7 +257,7 @@ func TestBadArchives(t *testing.T) {
 		"no database":     {forged(good, func(all []entry) []entry { return all[:len(all)-1] }), secretKey, ErrCutShort},
 		"a newer schema":  {claims(func(f *Facts) { f.Schema++ }), secretKey, ErrNewer},
 		"a newer format":  {claims(func(f *Facts) { f.Format = compressedFormat + 1 }), secretKey, ErrNewer},
-		"a huge database": {claims(func(f *Facts) { f.Bytes = 1 << 49 }), secretKey, ErrNoRoom},
+		"a huge database": {claims(func(f *Facts) { f.Bytes = 1 << 49 }), secretKey, backup.ErrNoRoom},
 		"a false size":    {claims(func(f *Facts) { f.Bytes = 5 }), secretKey, ErrNoBackup},
 		"a huge secret":   {with(file("secrets/big", strings.Repeat("x", mostSmall+1))), secretKey, ErrNoBackup},
 		"a parent":        {with(file("secrets/../../x", "x")), secretKey, ErrOutside},

@@ -11,6 +11,7 @@ import (
 	"comanda/handlers/server/httpjson"
 	"comanda/handlers/server/problem"
 	"comanda/handlers/shop/order"
+	"comanda/schema/money"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 )
@@ -65,17 +66,17 @@ func customerID(c echo.Context) (string, error) {
 
 // decodeLimit reads {"limit":"5000.00","currency":"MXN"}. The limit may be a number too, written
 // without an exponent; either way it is read digit by digit.
-func decodeLimit(body []byte) (order.Amount, string, error) {
+func decodeLimit(body []byte) (money.Amount, string, error) {
 	fields, err := readObject(body, "limit", "currency")
 	if err != nil {
-		return order.Amount{}, "", err
+		return money.Amount{}, "", err
 	}
 	var faults []order.Fault
 	currency, isText := fields["currency"].(string)
 	if _, err := order.ParseAmount("0", currency); err != nil || !isText {
 		faults = append(faults, order.Fault{Pointer: "/currency", Detail: "must be a currency that ISO 4217 knows, in upper case, such as MXN"})
 	}
-	var limit order.Amount
+	var limit money.Amount
 	switch given := fields["limit"].(type) {
 	case string:
 		limit, err = order.ParseAmount(given, currency)
@@ -88,7 +89,7 @@ func decodeLimit(body []byte) (order.Amount, string, error) {
 		faults = append(faults, order.Fault{Pointer: "/limit", Detail: err.Error()})
 	}
 	if len(faults) > 0 {
-		return order.Amount{}, "", &problem.Problem{Status: http.StatusUnprocessableEntity, Name: "invalid-credit",
+		return money.Amount{}, "", &problem.Problem{Status: http.StatusUnprocessableEntity, Name: "invalid-credit",
 			Detail: faults[0].Pointer + " " + faults[0].Detail, Faults: faults}
 	}
 	return limit, currency, nil

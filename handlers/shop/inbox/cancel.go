@@ -4,8 +4,8 @@ import (
 	"maps"
 	"slices"
 
-	"comanda/handlers/shop/order"
 	"comanda/schema/book"
+	"comanda/schema/money"
 	"comanda/store/outbox"
 	"comanda/store/retain"
 	"comanda/store/shop"
@@ -164,7 +164,7 @@ func (r reading) noteCollected(tx *outbox.Tx, row *shop.Sale) error {
 }
 
 // bookCollected books what a sale's end says that the shop had got, if the sale is still to be collected.
-func bookCollected(tx *outbox.Tx, row *shop.Sale, paid order.Amount, currency, payment string) error {
+func bookCollected(tx *outbox.Tx, row *shop.Sale, paid money.Amount, currency, payment string) error {
 	sale, readable := storedSale(*row)
 	if !readable {
 		return nil

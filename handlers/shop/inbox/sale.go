@@ -153,7 +153,7 @@ type sale struct {
 	last      *lastVersion      // nil unless it was read again
 	wantsRead int64             // the delivery that must be read again before anything is written, or 0
 	sameTotal bool              // the shop has not changed the total, whatever it reads as now
-	taken     order.Amount      // what was paid, if the order was decided with a former reading of its amount
+	taken     money.Amount    // what was paid, if the order was decided with a former reading of its amount
 	knownSKUs map[string]string // by which the order knows the articles that this delivery calls otherwise
 
 	namesRefund bool   // the shop names a refund in the place of the payment
@@ -315,7 +315,7 @@ func (s *sale) keepFromHeld(row shop.Sale) {
 	s.keepPaid(before)
 	s.Collect = false
 	s.Order.Unpaid = false
-	s.Order.Deposit = order.Amount{}
+	s.Order.Deposit = money.Amount{}
 	if before.Order.Currency == s.Order.Currency {
 		s.Order.Amount = money.Max(s.Order.Amount, before.Order.Amount)
 	}

@@ -10,6 +10,7 @@ import (
 	"comanda/handlers/shop/mapping"
 	"comanda/handlers/shop/order"
 	"comanda/schema/book"
+	"comanda/schema/money"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 )
@@ -24,7 +25,7 @@ import (
 type lastVersion struct {
 	delivery int64
 	sale     *mapping.Sale // nil if the message is erased, or is no order by now
-	total    order.Amount
+	total    money.Amount
 }
 
 // mustReadAgain reports whether a change may be the mapping's, and nothing was done yet to find that out.
@@ -87,7 +88,7 @@ func (b *Inbox) storedReading(ctx context.Context, s *Source, id int64) (reading
 	return r, nil
 }
 
-func totalOf(r mapping.Result) order.Amount {
+func totalOf(r mapping.Result) money.Amount {
 	return *cmp.Or(r.Report.Total, &r.Sale.Order.Amount)
 }
 

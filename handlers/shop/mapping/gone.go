@@ -5,6 +5,7 @@ import (
 
 	"comanda/handlers/shop/order"
 	"comanda/schema/book"
+	"comanda/schema/money"
 )
 
 const goneFields = "order_id why is payment currency collected refs line_items total " + reportFields
@@ -38,7 +39,7 @@ func goneResult(v any, from order.Sender, u units) (Result, error) {
 	if fields["currency"] != nil {
 		code = r.currency()
 	}
-	result.Report, _ = r.report(result.Payment, code, order.Amount{})
+	result.Report, _ = r.report(result.Payment, code, money.Amount{})
 	r.collected(&result, code)
 	lenient := reader{} // odd refs must not cost the cancellation
 	refs := lenient.refs(fields["refs"], "refs")

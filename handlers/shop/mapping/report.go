@@ -8,6 +8,7 @@ import (
 
 	"comanda/handlers/shop/order"
 	"comanda/schema/book"
+	"comanda/schema/money"
 )
 
 // The fields in which an order and gone tell of money.
@@ -17,11 +18,11 @@ const maxPaymentNames = 20
 
 // report reads what an order or gone says of its money. code is the currency of refunds that name none, and givenBack the
 // vendor's own sum of them. counted is all that has gone back or is on its way, in that currency.
-func (r *reader) report(payment, code string, givenBack order.Amount) (report *book.Report, counted order.Amount) {
+func (r *reader) report(payment, code string, givenBack money.Amount) (report *book.Report, counted money.Amount) {
 	report = &book.Report{Payments: r.paymentNames(payment), At: r.millis("updated_at")}
 	report.Complete = r.flag("refunds_complete", true) && r.fields["refunds"] != nil
 	report.Dispute = r.dispute(code)
-	var named, nameless order.Amount
+	var named, nameless money.Amount
 	var unclear []book.Movement
 	var refunds []book.Movement
 	refunds, report.EndDispute = r.refunds(code)
@@ -81,7 +82,7 @@ func (r *reader) paymentNames(payment string) (names []string) {
 }
 
 // optionalMoney reads an amount that may be missing, in major or in minor units.
-func (r *reader) optionalMoney(field, code string) (a order.Amount, given bool) {
+func (r *reader) optionalMoney(field, code string) (a money.Amount, given bool) {
 	if r.fields[field] != nil && r.fields[field+"_minor"] != nil {
 		r.note(fmt.Errorf("%s and %[1]s_minor are both there: give the one that the vendor sends", field))
 	}

@@ -11,6 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"comanda/handlers/shop/order"
+	"comanda/schema/money"
 )
 
 // drawSale draws a sale as Map makes them.
@@ -26,7 +27,7 @@ func drawSale(t *rapid.T) *Sale {
 	s.Order.EventID = rapid.OneOf(rapid.Just(""), id).Draw(t, "event")
 	s.Order.Currency = rapid.SampledFrom([]string{"JPY", "MXN", "KWD"}).Draw(t, "currency")
 	digits := map[string]int{"MXN": 2, "KWD": 3}[s.Order.Currency]
-	amount := func(name string) order.Amount {
+	amount := func(name string) money.Amount {
 		a, err := order.AmountOfMinor(fmt.Sprint(rapid.Uint32().Draw(t, name)), digits, s.Order.Currency)
 		if err != nil {
 			t.Fatal(err)
@@ -57,7 +58,7 @@ func TestReadIsTheWayBack(t *testing.T) {
 		if err != nil {
 			t.Fatalf("%s: %v", text, err)
 		}
-		if diff := cmp.Diff(s, back, cmp.AllowUnexported(order.Amount{}), cmpopts.EquateEmpty()); diff != "" {
+		if diff := cmp.Diff(s, back, cmp.AllowUnexported(money.Amount{}), cmpopts.EquateEmpty()); diff != "" {
 			t.Fatalf("%s (-want +got):\n%s", text, diff)
 		}
 		if again := back.JSON(); string(again) != string(text) {

@@ -12,6 +12,7 @@ import (
 	"unicode"
 
 	"comanda/handlers/shop/order"
+	"comanda/schema/money"
 )
 
 // digits reads an id, which may be a text or a whole number: large ones keep every digit.
@@ -58,15 +59,15 @@ func isReckoned(v any) bool {
 }
 
 // amount reads the order's total, in major or in minor units.
-func (r *reader) amount(code string) order.Amount {
+func (r *reader) amount(code string) money.Amount {
 	major, minor := r.fields["amount"], r.fields["amount_minor"]
 	if major != nil && minor != nil {
 		r.note(errors.New("amount and amount_minor are both there: give the one that the vendor sends"))
-		return order.Amount{}
+		return money.Amount{}
 	}
 	if major == nil && minor == nil {
 		r.note(errors.New("amount is missing or null: give amount (19.99), or amount_minor (1999)"))
-		return order.Amount{}
+		return money.Amount{}
 	}
 	if major != nil {
 		return r.money("amount", major, code)
@@ -76,8 +77,8 @@ func (r *reader) amount(code string) order.Amount {
 
 // givenBack sums the vendor's own refunds: one value or an array of them. A minus sign before such a value says the same
 // once more (WooCommerce writes refunds so) and is left out.
-func (r *reader) givenBack(code string) order.Amount {
-	var sum order.Amount
+func (r *reader) givenBack(code string) money.Amount {
+	var sum money.Amount
 	for _, field := range []string{"given_back", "given_back_minor"} {
 		parts, isArray := r.fields[field].([]any)
 		if v := r.fields[field]; !isArray && v != nil {
@@ -111,7 +112,7 @@ func positive(v any) any {
 
 // money reads an amount in an order's currency; "" stands for one that is wrong itself. A list is the sum of its parts,
 // of which all but the first may be null.
-func (r *reader) money(field string, v any, code string) (a order.Amount) {
+func (r *reader) money(field string, v any, code string) (a money.Amount) {
 	if parts, _ := v.([]any); len(parts) > 0 {
 		for i, part := range parts {
 			if i == 0 || part != nil {
@@ -126,7 +127,7 @@ func (r *reader) money(field string, v any, code string) (a order.Amount) {
 	return r.number(field, v, code)
 }
 
-func (r *reader) number(field string, v any, code string) (a order.Amount) {
+func (r *reader) number(field string, v any, code string) (a money.Amount) {
 	text, err := exact(v)
 	if err != nil || code == "" {
 		r.wrong(field, err)

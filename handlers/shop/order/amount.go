@@ -14,29 +14,26 @@ import (
 // point.
 const maxWholeDigits = 15
 
-// Amount is an exact amount. One that this package has read is not negative, and has exactly the decimals of its currency.
-type Amount = money.Amount
-
 // ParseAmount reads an amount from its string form, at most 15 digits before
 // the decimal point: "2154", "2154.00", "0.30". Zeros beyond the currency's
 // decimals are dropped; other digits there, signs, exponents, spaces and
 // leading zeros are errors. The error's text goes on where the field's name
 // stops: "must not be negative".
-func ParseAmount(text, code string) (Amount, error) {
+func ParseAmount(text, code string) (money.Amount, error) {
 	a, fault := amountFromText(text, code)
 	if fault == "" && !isCurrency(code) {
 		fault = fmt.Sprintf("needs a currency that ISO 4217 knows, in upper case such as MXN, not %q", shorten(code))
 	}
 	if fault != "" {
-		return Amount{}, errors.New(fault)
+		return money.Amount{}, errors.New(fault)
 	}
 	return a, nil
 }
 
 // amountFromText reads the string form. See newAmount for the results.
-func amountFromText(text, code string) (Amount, string) {
+func amountFromText(text, code string) (money.Amount, string) {
 	if !isPlainDecimal(text) {
-		return Amount{}, "must be a plain decimal number such as 2154.00: no sign, space, exponent or leading zero" + amountSlip(text)
+		return money.Amount{}, "must be a plain decimal number such as 2154.00: no sign, space, exponent or leading zero" + amountSlip(text)
 	}
 	return newAmount(parseDecimal(text), code)
 }
@@ -44,17 +41,17 @@ func amountFromText(text, code string) (Amount, string) {
 // newAmount checks that d is an amount in the currency. The second result
 // says what is wrong with it, or is empty. An unknown currency is not the
 // amount's fault: the range is checked all the same, the decimals can't be.
-func newAmount(d decimal, code string) (Amount, string) {
+func newAmount(d decimal, code string) (money.Amount, string) {
 	decimals, known := currency.GetDigits(code)
 	switch {
 	case d.negative:
-		return Amount{}, "must not be negative, not even -0"
+		return money.Amount{}, "must not be negative, not even -0"
 	case d.point > maxWholeDigits:
-		return Amount{}, fmt.Sprintf("must have at most %d digits before the decimal point", maxWholeDigits)
+		return money.Amount{}, fmt.Sprintf("must have at most %d digits before the decimal point", maxWholeDigits)
 	case !known:
-		return Amount{}, ""
+		return money.Amount{}, ""
 	case d.decimals() > int64(decimals):
-		return Amount{}, fmt.Sprintf("must have no digits beyond the %d decimals of %s", decimals, code)
+		return money.Amount{}, fmt.Sprintf("must have no digits beyond the %d decimals of %s", decimals, code)
 	}
 	a, _ := money.Parse(d.fixed(int(decimals))) // its digits were counted
 	return a, ""

@@ -78,7 +78,7 @@ func TestParseAmount(t *testing.T) {
 		{"5", "mxn", "needs a currency"},
 	} {
 		a, err := ParseAmount(c.text, c.code)
-		if err == nil || !strings.HasPrefix(err.Error(), c.want) || a != (Amount{}) {
+		if err == nil || !strings.HasPrefix(err.Error(), c.want) || a != (money.Amount{}) {
 			t.Errorf("ParseAmount(%q, %q) = %q, %v; want %q", c.text, c.code, a, err, c.want)
 		}
 	}
@@ -87,12 +87,12 @@ func TestParseAmount(t *testing.T) {
 func TestZeroAmounts(t *testing.T) {
 	for _, text := range []string{"0", "0.00", "0.000"} {
 		a, err := ParseAmount(text, "MXN")
-		if err != nil || !a.IsZero() || a.Cmp(Amount{}) != 0 {
+		if err != nil || !a.IsZero() || a.Cmp(money.Amount{}) != 0 {
 			t.Errorf("%s: %q, %v", text, a, err)
 		}
 	}
 	a, _ := ParseAmount("0.01", "MXN")
-	if a.IsZero() || (Amount{}).String() != "0" || !(Amount{}).IsZero() {
+	if a.IsZero() || (money.Amount{}).String() != "0" || !(money.Amount{}).IsZero() {
 		t.Error("0.01 is zero or the zero value is not")
 	}
 }
@@ -133,7 +133,7 @@ func TestAmountFormIsTheContracts(t *testing.T) {
 // TestCmpIsByValue compares with big.Rat, which is exact as well.
 func TestCmpIsByValue(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		draw := func(name string) (Amount, *big.Rat) {
+		draw := func(name string) (money.Amount, *big.Rat) {
 			text := rapid.StringMatching(`(0|[1-9][0-9]{0,2}|9007199254740[0-9]{2})\.[0-9]{2}0?[1-3]?`).Draw(t, name)
 			a, err := ParseAmount(text, "CLF")
 			if err != nil {
@@ -184,7 +184,7 @@ func FuzzAmount(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text, code string) {
 		a, err := ParseAmount(text, code)
 		if err != nil {
-			if err.Error() == "" || a != (Amount{}) {
+			if err.Error() == "" || a != (money.Amount{}) {
 				t.Fatalf("ParseAmount(%q, %q) = %q, %q", text, code, a, err)
 			}
 			return
@@ -201,7 +201,7 @@ func FuzzAmount(f *testing.F) {
 	})
 }
 
-func amountOf(text string) Amount {
+func amountOf(text string) money.Amount {
 	a, err := money.Parse(text)
 	if err != nil {
 		panic(err)

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"comanda/schema/ident"
+	"comanda/schema/money"
 )
 
 // The bounds of an order's lines.
@@ -81,7 +82,7 @@ func (c *checker) flag(t token, name string) bool {
 }
 
 // deposit puts the rest of an order on credit. A deposit of the whole amount makes a paid order.
-func (c *checker) deposit(o *Order, deposit Amount, saidPaid bool) {
+func (c *checker) deposit(o *Order, deposit money.Amount, saidPaid bool) {
 	switch {
 	case deposit.Above(o.Amount):
 		c.fault(fmt.Sprintf("must not be more than the amount of %s", o.Amount), "deposit")
@@ -131,7 +132,7 @@ func (c *checker) code(t token) (code, fault string) {
 
 // amount reads an amount, a JSON string or a JSON number. An empty code
 // stands for a currency that has a fault of its own.
-func (c *checker) amount(t token, code, name string) Amount {
+func (c *checker) amount(t token, code, name string) money.Amount {
 	a, detail := readAmount(t, c.src, code)
 	if detail != "" {
 		c.fault(detail, name)
@@ -140,14 +141,14 @@ func (c *checker) amount(t token, code, name string) Amount {
 }
 
 // readAmount returns an amount, or says what is wrong with it.
-func readAmount(t token, src, code string) (Amount, string) {
+func readAmount(t token, src, code string) (money.Amount, string) {
 	switch t.kind {
 	case kindString:
 		return amountFromText(t.text(src), code)
 	case kindNumber:
 		return newAmount(parseDecimal(t.text(src)), code)
 	}
-	return Amount{}, wrongKind(t, kindNumber, "must be a number, or a string with a decimal number")
+	return money.Amount{}, wrongKind(t, kindNumber, "must be a number, or a string with a decimal number")
 }
 
 // lines reads the line items and sums the quantities of each SKU.

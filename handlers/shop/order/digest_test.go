@@ -8,6 +8,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
+
+	"comanda/schema/money"
 )
 
 // drawOrder draws an order that is fine.
@@ -70,7 +72,7 @@ func spellString(t *rapid.T, text string) string {
 	return `"` + b.String() + `"`
 }
 
-func spellAmount(t *rapid.T, a Amount) string {
+func spellAmount(t *rapid.T, a money.Amount) string {
 	text := rapid.SampledFrom([]string{a.String(), a.Short().String()}).Draw(t, "decimals")
 	if zeros := rapid.SampledFrom([]string{"", "0", "000"}).Draw(t, "zeros"); strings.Contains(text, ".") {
 		text += zeros

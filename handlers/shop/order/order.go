@@ -5,6 +5,8 @@ import (
 	"encoding/binary"
 	"slices"
 	"strings"
+
+	"comanda/schema/money"
 )
 
 // Order is one decoded and checked order. Decode makes it; code that builds one keeps to the same rules, above all one
@@ -13,12 +15,12 @@ type Order struct {
 	EventID    string // 1 to 100 code points, as CheckID wants them; so OrderID and CustomerID
 	OrderID    string
 	CustomerID string
-	Amount     Amount // the order's total
-	Currency   string // ISO 4217, upper case
-	Lines      []Line // one per SKU, quantities summed, in order of the SKU's first appearance
-	Unpaid     bool   // all of the amount but Deposit is on credit, and is never refunded in money
-	Deposit    Amount // of an unpaid order: the part that is paid, less than Amount
-	RawLines   int    // lines as they were sent, before summing: 1 to 1,000; 0 too for an order that a mapping made
+	Amount     money.Amount // the order's total
+	Currency   string         // ISO 4217, upper case
+	Lines      []Line         // one per SKU, quantities summed, in order of the SKU's first appearance
+	Unpaid     bool           // all of the amount but Deposit is on credit, and is never refunded in money
+	Deposit    money.Amount // of an unpaid order: the part that is paid, less than Amount
+	RawLines   int            // lines as they were sent, before summing: 1 to 1,000; 0 too for an order that a mapping made
 
 	// Decode alone fills these. They are no part of the digest.
 	Refs          string // the JSON of refs, unchecked; "" without any
@@ -26,7 +28,7 @@ type Order struct {
 }
 
 // Rest is the amount less the deposit. The credit check weighs it, and an unpaid order owes it.
-func (o *Order) Rest() Amount { return o.Amount.Less(o.Deposit) }
+func (o *Order) Rest() money.Amount { return o.Amount.Less(o.Deposit) }
 
 // Forgotten stands for a customer whose id was erased. It differs from no customer.
 const Forgotten = "(forgotten)"

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+
+	"comanda/schema/money"
 )
 
 // contractBody is the example of the contract, byte for byte.
@@ -104,7 +106,7 @@ func TestContractExample(t *testing.T) {
 		RawLines: 1,
 	}
 	got := mustDecode(t, contractBody)
-	if diff := cmp.Diff(want, got, cmp.AllowUnexported(Amount{})); diff != "" {
+	if diff := cmp.Diff(want, got, cmp.AllowUnexported(money.Amount{})); diff != "" {
 		t.Errorf("order (-want +got):\n%s", diff)
 	}
 }
@@ -313,7 +315,7 @@ func TestCurrencies(t *testing.T) {
 func TestUnknownFieldsAreIgnored(t *testing.T) {
 	body := strings.Replace(contractBody, "{", `{"note":{"SKU":1,"Amount":"x","deep":[[{"Event_ID":null}]],"line_items":[{"sku":"X","quantity":1}]},"sku":"\ud800","":[],`, 1)
 	body = strings.Replace(body, `"sku":"CF`, `"Amount":"\ud800","EVENT_ID":[],"sku":"CF`, 1)
-	if diff := cmp.Diff(mustDecode(t, contractBody), mustDecode(t, body), cmp.AllowUnexported(Amount{})); diff != "" {
+	if diff := cmp.Diff(mustDecode(t, contractBody), mustDecode(t, body), cmp.AllowUnexported(money.Amount{})); diff != "" {
 		t.Errorf("unknown fields changed the order (-without +with):\n%s", diff)
 	}
 }

@@ -5,6 +5,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"comanda/schema/money"
 )
 
 func TestAmountsFromNumbers(t *testing.T) {
@@ -22,9 +24,9 @@ func TestAmountsFromNumbers(t *testing.T) {
 		{"-1", 2, "MXN", "must not be negative, not even -0"}, {"1e999999999999", -1, "MXN", "must have at most 15 digits before the decimal point"},
 		{"1", 2, "XXY", `needs a currency that ISO 4217 knows, in upper case such as MXN, not "XXY"`},
 	} {
-		read := func() (Amount, error) { return AmountOfMinor(c.literal, c.digits, c.code) }
+		read := func() (money.Amount, error) { return AmountOfMinor(c.literal, c.digits, c.code) }
 		if c.digits < 0 {
-			read = func() (Amount, error) { return AmountOfNumber(c.literal, c.code) }
+			read = func() (money.Amount, error) { return AmountOfNumber(c.literal, c.code) }
 		}
 		a, err := read()
 		got := a.String()
@@ -42,10 +44,10 @@ func TestAmountsAddAndLeaveExactly(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		code := rapid.SampledFrom([]string{"JPY", "MXN", "KWD"}).Draw(t, "currency")
 		digits, _ := Digits(code)
-		draw := func(name string) Amount {
+		draw := func(name string) money.Amount {
 			minor := rapid.Uint64Range(0, 1e14).Draw(t, name)
 			if minor == 0 {
-				return Amount{}
+				return money.Amount{}
 			}
 			a, err := AmountOfMinor(big.NewInt(int64(minor)).String(), digits, code)
 			if err != nil {
@@ -60,7 +62,7 @@ func TestAmountsAddAndLeaveExactly(t *testing.T) {
 		if left.Sign() < 0 {
 			left = new(big.Rat)
 		}
-		for got, want := range map[Amount]*big.Rat{a.Add(b): new(big.Rat).Add(x, y), a.Less(b): left} {
+		for got, want := range map[money.Amount]*big.Rat{a.Add(b): new(big.Rat).Add(x, y), a.Less(b): left} {
 			if got.String() != want.FloatString(got.Places()) || (got.Places() != digits && !(a.Places() == 0 && b.Places() == 0)) {
 				t.Fatalf("%s and %s give %s, want %s", a, b, got, want)
 			}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"comanda/handlers/shop/order"
+	"comanda/schema/money"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 )
@@ -15,7 +16,7 @@ type CreditQuestion struct {
 	EventID    string
 	OrderID    string
 	CustomerID string
-	Amount     order.Amount // the order's, less its deposit
+	Amount     money.Amount // the order's, less its deposit
 	Currency   string
 	Unpaid     bool
 }

@@ -4,12 +4,13 @@ import (
 	"fmt"
 
 	"comanda/handlers/shop/order"
+	"comanda/schema/money"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 )
 
 // WithinLimit compares an amount, on top of a balance, with a limit of the book.
-func WithinLimit(terms shop.Terms, balance string, amount order.Amount, currency string) (bool, error) {
+func WithinLimit(terms shop.Terms, balance string, amount money.Amount, currency string) (bool, error) {
 	most, err := order.ParseAmount(terms.Limit, currency)
 	if err != nil { // written by another client
 		return false, noCreditAnswer(fmt.Errorf("the limit of %q in %s %w", terms.CustomerID, currency, err))

@@ -3,7 +3,7 @@ package triage
 import (
 	"errors"
 
-	"comanda/handlers/shop/order"
+	"comanda/schema/money"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 )
@@ -16,7 +16,7 @@ func (s Sale) CountShopRefunds(tx *outbox.Tx) (unclear bool, err error) {
 		return false, nil
 	}
 	if err != nil {
-		s.GivenBack = order.Amount{} // Waiting shows a sale whose book is unreadable with its whole amount
+		s.GivenBack = money.Amount{} // Waiting shows a sale whose book is unreadable with its whole amount
 		return false, err
 	}
 	s.GivenBack = st.GivenBack.Add(st.UnderWay)

@@ -10,7 +10,6 @@ import (
 
 	"comanda/handlers/shop/report"
 	"comanda/schema/till"
-
 	"comanda/store/db"
 	"comanda/store/doctor"
 	"comanda/store/journal"

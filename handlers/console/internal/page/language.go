@@ -16,9 +16,6 @@ import (
 	"comanda/store/outbox"
 )
 
-// Languages are the console's languages. The first is the default.
-var Languages = translate.Languages
-
 const LanguageCookie = "comanda_lang"
 
 // Language is one that the console speaks, as one region writes it, with its pages.

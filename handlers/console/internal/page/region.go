@@ -7,6 +7,8 @@ import (
 	"time"
 
 	textlanguage "golang.org/x/text/language"
+
+	"comanda/schema/translate"
 )
 
 // Region is a way to write numbers and dates in one of the console's languages.
@@ -75,5 +77,5 @@ func (c *Site) LanguageOf(r *http.Request) *Language {
 			return cmp.Or(known[code+"-"+country.String()], known[code])
 		}
 	}
-	return known[cmp.Or(chosen, Languages[0])]
+	return known[cmp.Or(chosen, translate.Languages[0])]
 }

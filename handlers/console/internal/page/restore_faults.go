@@ -5,6 +5,7 @@ import (
 
 	"comanda/handlers/ops/recovery"
 	"comanda/handlers/ops/whole"
+	"comanda/store/backup"
 )
 
 // restoreFaults are the errors after which the page /restore says what to do.
@@ -18,7 +19,7 @@ var restoreFaults = []struct {
 	{whole.ErrNewer, "restore.fault.newer"},
 	{whole.ErrNoBackup, "restore.fault.no_backup"},
 	{whole.ErrOutside, "restore.fault.outside"},
-	{whole.ErrNoRoom, "restore.fault.no_room"},
+	{backup.ErrNoRoom, "restore.fault.no_room"},
 	{recovery.ErrBusy, "restore.fault.busy"},
 	{recovery.ErrChanged, "restore.fault.changed"},
 	{recovery.ErrBack, "restore.fault.back"},

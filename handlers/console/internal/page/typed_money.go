@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"comanda/handlers/shop/order"
+	"comanda/schema/money"
 )
 
 func (l *Language) DecimalMark() string { return l.numbers.Sprintf("%.1f", 1.5)[1:2] }
@@ -21,7 +22,7 @@ var inThousands = map[string]*regexp.Regexp{
 
 // TypedMoney reads an amount as the visitor's region writes it: "$ 1,500.50" or "1.500,50". A phone's keypad may offer only
 // the other decimal mark, so that is taken too wherever it can't separate thousands.
-func (l *Language) TypedMoney(text, code string) (order.Amount, error) {
+func (l *Language) TypedMoney(text, code string) (money.Amount, error) {
 	text = strings.Trim(text, MoneySigns)
 	if grouped := inThousands[l.DecimalMark()].FindStringSubmatch(text); grouped != nil {
 		text = strings.ReplaceAll(text, grouped[1], "")
@@ -29,7 +30,7 @@ func (l *Language) TypedMoney(text, code string) (order.Amount, error) {
 	text = strings.Replace(text, ",", ".", 1)
 	_, fraction, _ := strings.Cut(text, ".")
 	if decimals, _ := order.Digits(code); len(fraction) == 3 && decimals < 3 {
-		return order.Amount{}, errors.New("may be thousands as another region writes them")
+		return money.Amount{}, errors.New("may be thousands as another region writes them")
 	}
 	return order.ParseAmount(text, code)
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/bojanz/currency"
 
 	"comanda/handlers/shop/uses"
+	"comanda/schema/translate"
 )
 
 // variant is the part of a language that depends on what the box is used for.
@@ -50,7 +51,7 @@ func localSymbol(code string) string {
 	}
 	country := code[:2] // by ISO 4217
 	shortest := code
-	for _, language := range Languages {
+	for _, language := range translate.Languages {
 		symbol, _ := currency.GetSymbol(code, currency.NewLocale(language+"-"+country))
 		if utf8.RuneCountInString(symbol) < utf8.RuneCountInString(shortest) {
 			shortest = symbol

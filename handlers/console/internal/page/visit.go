@@ -13,6 +13,7 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/acts/runview"
 	"comanda/handlers/shop/uses"
+	"comanda/schema/translate"
 	"comanda/store/db"
 	"comanda/store/outbox"
 )
@@ -236,7 +237,7 @@ func (v *Visit) Show(status int, name string, s Sheet) error {
 	}
 	s.Uses = v.Uses
 	s.hasTicketSources = len(v.Site.TicketSources) > 0
-	for _, code := range Languages {
+	for _, code := range translate.Languages {
 		s.Languages = append(s.Languages, otherLanguage{code, v.Site.Languages()[code].name})
 	}
 	switch {

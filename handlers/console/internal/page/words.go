@@ -19,7 +19,7 @@ type catalogues struct {
 
 func (lib *Library) readCatalogues() map[string]catalogues {
 	all := map[string]catalogues{}
-	for _, code := range Languages {
+	for _, code := range translate.Languages {
 		local, err := translate.Load(lib.Words(), code)
 		if err != nil {
 			panic(fmt.Errorf("the words of the console: %w", err))

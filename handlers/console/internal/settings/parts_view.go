@@ -4,6 +4,7 @@ import (
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/settings/setup"
+	"comanda/schema/translate"
 )
 
 // option is one choice of a <select>.
@@ -98,7 +99,7 @@ type regionOption struct {
 }
 
 func regionOptions(site *page.Site, chosen string) (all []regionOption) {
-	for _, code := range page.Languages {
+	for _, code := range translate.Languages {
 		language := site.Languages()[code].Say("language")
 		for _, region := range page.RegionsOf(code) {
 			choice := option{Value: region.Tag, Label: language + " (" + region.Name + ")", IsSelected: region.Tag == chosen}

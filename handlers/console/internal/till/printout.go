@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"comanda/handlers/console/internal/page"
+	"comanda/schema/translate"
 	"comanda/store/shop"
 )
 
@@ -48,7 +49,7 @@ func (p *Printout) Choose(v *page.Visit, path, locale string) {
 }
 
 func (p *Printout) choices(v *page.Visit, path string) (all paperChoices) {
-	for _, code := range page.Languages {
+	for _, code := range translate.Languages {
 		all.Languages = append(all.Languages, paperChoice{
 			Label:     v.Site.Languages()[code].Say("language"),
 			Lang:      code,

@@ -77,7 +77,7 @@ func (c *Pages) zoneForScripts() (name string, offsetMillis int) {
 // tillWords has the till's messages by language, with their placeholders, which the scripts fill in.
 var tillWords = sync.OnceValue(func() map[string]string {
 	all := map[string]string{}
-	for _, code := range page.Languages {
+	for _, code := range translate.Languages {
 		texts, _ := translate.Texts(files, code) // the library has read the same files
 		maps.DeleteFunc(texts, func(id, _ string) bool { return !strings.HasPrefix(id, "till.") })
 		text, _ := json.Marshal(texts) // texts always can be

@@ -179,13 +179,6 @@ func (p *Printer) Received() string {
 	return string(p.received)
 }
 
-// Served counts the connections that have ended.
-func (p *Printer) Served() int {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	return p.served
-}
-
 // Kicks counts the commands that open a drawer.
 func (p *Printer) Kicks() int { return bytes.Count([]byte(p.Received()), []byte("\x1bp")) }
 
