@@ -53,7 +53,7 @@ func (l *Loop) Run(ctx context.Context) error {
 	if len(l.runner.lanes) > 0 {
 		lanes.Go(func() { l.runner.lookout.run(ctx, l.fell(l.log, "relay begins again")) })
 	}
-	lanes.Go(func() { l.runner.rechecker.run(ctx, l.fell(l.log, "checks of refunds begin again")) })
+	lanes.Go(func() { l.runner.rechecker.Run(ctx, l.fell(l.log, "checks of refunds begin again")) })
 	lanes.Go(func() { l.runner.keepReleasing(ctx, l.fell(l.log, "relay begins again")) })
 	lanes.Go(func() { l.runner.planner.Run(inLoop(ctx, &lanes), l.fell(l.log, "planner begins again")) })
 	if len(l.runner.opt.Periodic) > 0 {

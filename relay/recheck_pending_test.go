@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"comanda/relay/recheck"
 	"comanda/schema/book"
 	"comanda/store/outbox"
 	"comanda/store/shop"
@@ -85,7 +86,7 @@ func TestCheckThatGivesUpTellsAPerson(t *testing.T) {
 	atTill(t, "its budget is spent", func(s *till) {
 		s.refunded()
 		s.g.trouble = &shop.Listing{Status: 200, Unusable: "HTML"}
-		s.checks(recheckBudget)
+		s.checks(recheck.Budget)
 		s.asks()
 		if made := s.checks(2); made != 1 || s.value(`SELECT coalesce(max(topic), '') FROM questions`) != "unchecked" {
 			s.Errorf("the round has not ended with a question, after %d more checks", made)

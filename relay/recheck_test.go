@@ -2,11 +2,13 @@ package relay
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"strconv"
 	"testing"
 	"time"
 
+	"comanda/relay/recheck"
 	"comanda/schema/book"
 	"comanda/store/lab/pgtest"
 	"comanda/store/lab/testrun"
@@ -14,6 +16,8 @@ import (
 	"comanda/store/shop"
 	"comanda/store/wake"
 )
+
+const day = 24 * time.Hour
 
 // refunded has the part a of P go out, at a gateway whose refunds can fail for 35 days. It returns the refund's id there.
 func (s *till) refunded() string {
@@ -196,7 +200,7 @@ func TestCheckGivesWay(t *testing.T) {
 		s.refunded()
 		time.Sleep(5 * time.Minute)
 		s.part("P", "b")
-		if _, err := s.runner.rechecker.pass(s.Context(), false); err != nil {
+		if _, err := s.runner.rechecker.Pass(s.Context(), false); err != nil {
 			s.Fatal(err)
 		}
 		s.wantListed(0)
@@ -208,10 +212,15 @@ func TestCheckGivesWay(t *testing.T) {
 		atTill(t, "its gateway rests for "+rest.String()+" beside an idle one", func(s *till) {
 			s.refunded()
 			time.Sleep(5 * time.Minute)
-			k := s.runner.rechecker
-			k.gateways = append(k.gateways, &recheckedGateway{lane: k.gateways[0].lane})
-			k.gateways[0].restsUntil = time.Now().Add(rest)
-			next, err := k.pass(s.Context(), false)
+			resting := s.runner.gateways()[0]
+			resting.Rate = 0.1 // so it rests for 10 s after a check
+			k := recheck.New(s.db, s.runner.opt.Log, resting, resting)
+			if _, err := k.Pass(s.Context(), false); err != nil {
+				s.Fatal(err)
+			}
+			time.Sleep(10*time.Second - rest)
+			outside(s.T, s.db, `UPDATE rechecks SET due_at = `+strconv.FormatInt(time.Now().UnixMilli(), 10))
+			next, err := k.Pass(s.Context(), false)
 			if err != nil {
 				s.Fatal(err)
 			}
@@ -219,13 +228,18 @@ func TestCheckGivesWay(t *testing.T) {
 			if got := s.value(`SELECT due_at FROM rechecks`); next != wake.In(want.sleep) || got != dueAt {
 				s.Errorf("the next pass is %v, and the check is due at %s, not at %s", next, got, dueAt)
 			}
-			s.wantListed(0)
+			s.wantListed(1)
 		})
 	}
 	atTill(t, "another relay does not take the same check", func(s *till) {
 		s.refunded()
 		time.Sleep(5 * time.Minute)
-		write(s.T, s.db, func(tx *outbox.Tx) error { _, err := s.runner.rechecker.take(tx); return err })
+		ctx, die := context.WithCancel(s.Context())
+		dying := s.runner.gateways()[0]
+		dying.List = func(context.Context, outbox.Outgoing) shop.Listing { die(); return shop.Listing{Status: 200} }
+		if _, err := recheck.New(s.db, s.runner.opt.Log, dying).Pass(ctx, false); !errors.Is(err, context.Canceled) {
+			s.Fatalf("the check has ended with %v", err)
+		}
 		s.runner = nil
 		s.passes(1, 5*time.Minute)
 		s.wantListed(0)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"comanda/relay/internal/planner"
+	"comanda/relay/recheck"
 	"comanda/store/outbox"
 	"comanda/store/outbox/form"
 )
@@ -28,7 +29,7 @@ type Runner struct {
 	calls      calls
 	targetOf   map[string]string        // the target of each effect type
 	elsewhere  atomic.Pointer[[]string] // see Loop.Unaddressed
-	rechecker  *rechecker
+	rechecker  *recheck.Checker
 	planner    *planner.Planner
 	planMemory int64 // bytes
 	trimmers   trimmers
@@ -48,7 +49,7 @@ func NewRunner(opt Options) *Runner {
 	for _, remote := range opt.Remotes {
 		r.lanes = append(r.lanes, newLane(r, remote))
 	}
-	r.rechecker = newRechecker(r)
+	r.rechecker = recheck.New(r.opt.DB, r.opt.Log, r.gateways()...)
 	r.planMemory = planMemory()
 	r.trimmers = newTrimmers(r.planMemory)
 	r.planner = newPlanner(r)
@@ -87,7 +88,7 @@ func (r *Runner) RunOnce(ctx context.Context) (Tally, error) {
 		return sum.total(), err
 	}
 	if sum.total().Claimed == 0 {
-		_, err = r.rechecker.pass(ctx, false)
+		_, err = r.rechecker.Pass(ctx, false)
 	}
 	return sum.total(), err
 }

@@ -1,4 +1,4 @@
-package relay
+package recheck
 
 import (
 	"context"
@@ -12,13 +12,13 @@ import (
 
 // ask is one question of a check: for the list of a refund's payment, or else for the refund itself.
 type ask struct {
-	gateway *recheckedGateway
+	gateway *restingGateway
 	refund  shop.StandingRefund
 }
 
 // sharesList reports whether one list answers both questions.
 func (a ask) sharesList(other ask) bool {
-	return a.gateway.remote.canList() && a.gateway == other.gateway && maps.Equal(a.refund.Outgoing.Refs(), other.refund.Outgoing.Refs())
+	return a.gateway.List != nil && a.gateway == other.gateway && maps.Equal(a.refund.Outgoing.Refs(), other.refund.Outgoing.Refs())
 }
 
 // answer is what a question has brought.
@@ -35,17 +35,14 @@ type answer struct {
 }
 
 func (a ask) request(ctx context.Context) answer {
-	if a.gateway.remote.canList() {
+	if a.gateway.List != nil {
 		return a.readList(ctx)
 	}
 	return a.lookUp(ctx)
 }
 
 func (a ask) readList(ctx context.Context) answer {
-	remote := a.gateway.remote
-	ctx, cancel := context.WithTimeout(ctx, remote.Timeout)
-	defer cancel()
-	list := remote.Client.(Lister).List(ctx, a.refund.Outgoing)
+	list := a.gateway.List(ctx, a.refund.Outgoing)
 	if list.Outage != nil {
 		return answer{rows: list.Rows, incomplete: true, trouble: "no list came: " + list.Outage.Detail, away: true, retryAfter: list.Outage.RetryAfter}
 	}
@@ -61,11 +58,11 @@ func (a ask) readList(ctx context.Context) answer {
 // book stores what an answer has brought. A token that may not read refunds is a standing trouble, as before a send: a
 // shop that refunds only at the dashboard would otherwise never learn that its checks fail.
 func (a ask) book(tx *outbox.Tx, got answer) error {
-	target := a.gateway.remote.Name
+	target := a.gateway.Name
 	var err error
 	switch {
 	case got.denied:
-		err = shop.In(tx).SetListTrouble(target, shop.ReadDenied, a.gateway.veil(got.trouble))
+		err = shop.In(tx).SetListTrouble(target, shop.ReadDenied, a.gateway.Redact(got.trouble))
 	case got.listed:
 		err = shop.In(tx).SetListTrouble(target, "", "")
 	}
@@ -78,7 +75,7 @@ func (a ask) book(tx *outbox.Tx, got answer) error {
 // lookUp asks for a refund of ours. A gateway that no longer knows its key has forgotten it, which is no failure.
 func (a ask) lookUp(ctx context.Context) answer {
 	o := a.refund.Outgoing
-	found := a.gateway.lookup(ctx, o)
+	found := a.gateway.Lookup(ctx, o)
 	another := found.Receipt != "" && o.Receipt != "" && found.Receipt != o.Receipt
 	switch {
 	case found.Lookup == outbox.CouldNotAsk:
@@ -100,6 +97,6 @@ func (a ask) warn(ctx context.Context, misses int64, got answer) {
 	if misses > 1 || ctx.Err() != nil {
 		return
 	}
-	a.gateway.log.Warn("the gateway did not say whether this order's refunds still stand, and is asked again later",
-		"order_id", a.refund.Outgoing.AggregateID, "why", a.gateway.veil(got.trouble))
+	a.gateway.Log.Warn("the gateway did not say whether this order's refunds still stand, and is asked again later",
+		"order_id", a.refund.Outgoing.AggregateID, "why", a.gateway.Redact(got.trouble))
 }

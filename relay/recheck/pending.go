@@ -1,4 +1,4 @@
-package relay
+package recheck
 
 import (
 	"time"
@@ -19,7 +19,7 @@ const (
 
 // findsPending reports whether a refund is pending by the responses to a check. One that was pending has not ended merely
 // because the gateway shows no refund any more.
-func (c recheck) findsPending(answers []answer) bool {
+func (c check) findsPending(answers []answer) bool {
 	someShown := false
 	for _, got := range answers {
 		if got.found == outbox.FoundPending {
@@ -53,7 +53,7 @@ func (got answer) stateOf(refund shop.StandingRefund) (state book.Progress, show
 }
 
 // followPending plans the next check of a pending refund, and tells a person once it has taken too long.
-func (c recheck) followPending(tx *outbox.Tx) error {
+func (c check) followPending(tx *outbox.Tx) error {
 	if c.Pending > c.pendingFor {
 		const stillPending = true
 		if err := shop.In(tx).AskOfRecheck(c.Recheck, stillPending); err != nil {

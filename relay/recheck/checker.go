@@ -1,40 +1,36 @@
-package relay
+// Package recheck asks the gateways again about refunds that count, since those can still fail.
+//
+// It gives way to sends. It takes no worker and no turn of a target's rate, and begins a check only while the target's lane is
+// idle. A check that fails never makes a target offline or paused.
+package recheck
 
 import (
 	"context"
+	"log/slog"
 	"slices"
 	"sync"
 	"time"
 
 	"comanda/relay/internal/background"
+	"comanda/store"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 	"comanda/store/wake"
 )
 
-// rechecker asks the gateways again about refunds that count, since those can still fail. The store has the schedule.
-//
-// It gives way to sends. It takes no worker and no turn of a target's pace, and begins a check only while the target's
-// lane is idle. A check that fails never makes a target offline or paused.
-type rechecker struct {
-	r        *Runner
-	gateways []*recheckedGateway
+// Checker makes the checks of one relay. The store has the schedule.
+type Checker struct {
+	db       *store.DB
+	log      *slog.Logger
+	gateways []*restingGateway
 	running  sync.Mutex // held during a pass; it guards the gateways' rests
 }
 
-// recheckedGateway is a target of refunds.
-type recheckedGateway struct {
-	*lane
-	restsUntil time.Time // no check begins before
-	outages    int64     // checks in a row that it has not answered
-}
-
-func newRechecker(r *Runner) *rechecker {
-	k := &rechecker{r: r}
-	for _, l := range r.lanes {
-		if outbox.Family(l.remote.Name) == outbox.LedgerRefund {
-			k.gateways = append(k.gateways, &recheckedGateway{lane: l})
-		}
+// New returns a Checker for some gateways. It starts nothing.
+func New(db *store.DB, log *slog.Logger, gateways ...Gateway) *Checker {
+	k := &Checker{db: db, log: log}
+	for _, g := range gateways {
+		k.gateways = append(k.gateways, &restingGateway{Gateway: g})
 	}
 	return k
 }
@@ -50,14 +46,14 @@ const (
 	closedGatewayWait = 15 * time.Minute
 )
 
-// run makes passes until ctx ends. fell is told of a panic.
-func (k *rechecker) run(ctx context.Context, fell func(error)) {
+// Run makes passes until ctx ends. fell is told of a panic.
+func (k *Checker) Run(ctx context.Context, fell func(error)) {
 	if len(k.gateways) == 0 {
 		return
 	}
-	failedPasses := background.Failures{Log: k.r.opt.Log}
+	failedPasses := background.Failures{Log: k.log}
 	do := func(ctx context.Context, why wake.Cause) wake.Next {
-		next, err := k.pass(ctx, why.Has(wake.Clock))
+		next, err := k.Pass(ctx, why.Has(wake.Clock))
 		if ctx.Err() != nil {
 			return wake.End()
 		}
@@ -68,19 +64,19 @@ func (k *rechecker) run(ctx context.Context, fell func(error)) {
 		failedPasses.Passed()
 		return next
 	}
-	k.r.opt.DB.Jobs().Run(ctx, wake.Job{Own: noticeRoundsWithin, Others: noticeRoundsWithin, Recover: fell, Do: do})
+	k.db.Jobs().Run(ctx, wake.Job{Own: noticeRoundsWithin, Others: noticeRoundsWithin, Recover: fell, Do: do})
 }
 
-// pass makes one check if one is due, and says when to come again. After the clock was set it opens a transaction in any
+// Pass makes one check if one is due, and says when to come again. After the clock was set it opens a transaction in any
 // case, in which the waits follow the clock.
-func (k *rechecker) pass(ctx context.Context, clockWasSet bool) (wake.Next, error) {
+func (k *Checker) Pass(ctx context.Context, clockWasSet bool) (wake.Next, error) {
 	if len(k.gateways) == 0 || !k.running.TryLock() {
 		return wake.In(busyGatewayWait), nil
 	}
 	defer k.running.Unlock()
 	var next wake.Next
 	var due bool
-	err := k.r.opt.DB.View(ctx, func(tx *outbox.Tx) (err error) {
+	err := k.db.View(ctx, func(tx *outbox.Tx) (err error) {
 		next, due, err = k.outlook(tx, clockWasSet)
 		return err
 	})
@@ -90,8 +86,8 @@ func (k *rechecker) pass(ctx context.Context, clockWasSet bool) (wake.Next, erro
 	if !due {
 		return next, nil
 	}
-	var c recheck
-	err = k.r.opt.DB.Update(ctx, func(tx *outbox.Tx) (err error) {
+	var c check
+	err = k.db.Update(ctx, func(tx *outbox.Tx) (err error) {
 		c, err = k.take(tx)
 		return err
 	})
@@ -99,7 +95,7 @@ func (k *rechecker) pass(ctx context.Context, clockWasSet bool) (wake.Next, erro
 		return next, err
 	}
 	if c.givenUp {
-		k.r.opt.Log.Warn("the gateway does not say whether this order's refunds still stand, and is not asked again", "order_id", c.OrderID)
+		k.log.Warn("the gateway does not say whether this order's refunds still stand, and is not asked again", "order_id", c.OrderID)
 	}
 	if len(c.asks) == 0 {
 		return wake.In(c.startsIn), nil
@@ -108,7 +104,7 @@ func (k *rechecker) pass(ctx context.Context, clockWasSet bool) (wake.Next, erro
 }
 
 // outlook reports whether a check is due and some gateway takes one, or else when that may be so. It only reads.
-func (k *rechecker) outlook(tx *outbox.Tx, clockWasSet bool) (next wake.Next, due bool, err error) {
+func (k *Checker) outlook(tx *outbox.Tx, clockWasSet bool) (next wake.Next, due bool, err error) {
 	wait, planned, err := shop.In(tx).NextRecheckIn()
 	if err != nil {
 		return next, false, err
@@ -133,36 +129,8 @@ func (k *rechecker) outlook(tx *outbox.Tx, clockWasSet bool) (next wake.Next, du
 	return wake.In(soonest), soonest == 0, nil
 }
 
-// closedFor is how long the gateway takes no check, or 0. A pause ends by a commit, which wakes the rechecker.
-func (g *recheckedGateway) closedFor(tx *outbox.Tx) (time.Duration, error) {
-	allPaused, err := tx.Paused()
-	if err != nil {
-		return 0, err
-	}
-	target, err := tx.Target(g.remote.Name)
-	if err != nil {
-		return 0, err
-	}
-	if allPaused || target.Paused != nil { // not even as a probe: a wrong credential may lock an account
-		return time.Hour, nil
-	}
-	tickets, err := tx.Outlook(g.scope(), g.r.targetOf)
-	if err != nil {
-		return 0, err
-	}
-	if tickets.Halted != outbox.NotHalted {
-		return max(tickets.NextIn, closedGatewayWait), nil
-	}
-	sending := tickets.Due || len(g.workers) > 0
-	rateIsSpent := g.pace.next() > 0
-	if sending || rateIsSpent {
-		return busyGatewayWait, nil
-	}
-	return max(0, time.Until(g.restsUntil)), nil
-}
-
-// recheck is a check that this relay has taken.
-type recheck struct {
+// check is a check that this relay has taken.
+type check struct {
 	shop.Recheck
 	asks       []ask         // none if it needs no request
 	canFailFor time.Duration // the age at which its round ends
@@ -173,7 +141,7 @@ type recheck struct {
 
 // take takes the check that is due, if there is one, and returns the requests that it needs. The check counts as missed
 // from here on. So no other relay makes it meanwhile, and it is made again if this process dies.
-func (k *rechecker) take(tx *outbox.Tx) (c recheck, err error) {
+func (k *Checker) take(tx *outbox.Tx) (c check, err error) {
 	stored, due, err := shop.In(tx).DueRecheck()
 	if err != nil {
 		return c, err
@@ -183,9 +151,9 @@ func (k *rechecker) take(tx *outbox.Tx) (c recheck, err error) {
 	}
 	c = k.plan(stored)
 	cannotFollow := c.Pending > 0 && len(c.Refunds) > 0 && len(c.asks) == 0 // its gateway has left the settings
-	budgetIsSpent := len(c.asks) > 0 && c.Misses >= recheckBudget
+	budgetIsSpent := len(c.asks) > 0 && c.Misses >= Budget
 	if cannotFollow || budgetIsSpent {
-		return recheck{Recheck: stored, givenUp: true}, c.giveUp(tx)
+		return check{Recheck: stored, givenUp: true}, c.giveUp(tx)
 	}
 	if len(c.asks) == 0 {
 		return c, c.advance(tx)
@@ -196,10 +164,10 @@ func (k *rechecker) take(tx *outbox.Tx) (c recheck, err error) {
 			return c, err
 		}
 		if closed >= busyGatewayWait {
-			return recheck{}, shop.In(tx).MoveRecheck(stored, min(max(closed, shortestAside), closedGatewayWait))
+			return check{}, shop.In(tx).MoveRecheck(stored, min(max(closed, shortestAside), closedGatewayWait))
 		}
 		if closed > 0 {
-			return recheck{startsIn: closed}, nil
+			return check{startsIn: closed}, nil
 		}
 	}
 	c.Misses++
@@ -208,15 +176,15 @@ func (k *rechecker) take(tx *outbox.Tx) (c recheck, err error) {
 
 // plan chooses the requests of a check. A refund whose failure a webhook would tell is asked about only at the end, in
 // case that one webhook was lost.
-func (k *rechecker) plan(stored shop.Recheck) recheck {
-	c := recheck{Recheck: stored}
+func (k *Checker) plan(stored shop.Recheck) check {
+	c := check{Recheck: stored}
 	var possible []ask
 	for _, refund := range stored.Refunds {
 		g := k.gatewayOf(refund.Outgoing.Refs())
-		if g != nil && g.remote.canRecheck(refund) {
+		if g != nil && g.canRecheck(refund) {
 			possible = append(possible, ask{g, refund})
-			c.canFailFor = max(c.canFailFor, g.remote.canFailFor(refund))
-			c.pendingFor = max(c.pendingFor, g.remote.PendingFor)
+			c.canFailFor = max(c.canFailFor, g.canFailFor(refund))
+			c.pendingFor = max(c.pendingFor, g.PendingFor)
 		}
 	}
 	for _, a := range possible {
@@ -229,9 +197,9 @@ func (k *rechecker) plan(stored shop.Recheck) recheck {
 }
 
 // gatewayOf returns the gateway that has the payment with these ids, or nil.
-func (k *rechecker) gatewayOf(refs map[string]string) *recheckedGateway {
+func (k *Checker) gatewayOf(refs map[string]string) *restingGateway {
 	for _, g := range k.gateways {
-		if g.remote.Knows == nil || g.remote.Knows(refs) {
+		if g.Knows == nil || g.Knows(refs) {
 			return g
 		}
 	}
@@ -239,7 +207,7 @@ func (k *rechecker) gatewayOf(refs map[string]string) *recheckedGateway {
 }
 
 // giveUp ends a round whose refunds may have failed unnoticed, and tells a person.
-func (c recheck) giveUp(tx *outbox.Tx) error {
+func (c check) giveUp(tx *outbox.Tx) error {
 	const stillPending = false
 	if err := shop.In(tx).AskOfRecheck(c.Recheck, stillPending); err != nil {
 		return err
@@ -248,7 +216,7 @@ func (c recheck) giveUp(tx *outbox.Tx) error {
 }
 
 // advance plans the next check after one that is complete and has found nothing pending, or ends the round.
-func (c recheck) advance(tx *outbox.Tx) error {
+func (c check) advance(tx *outbox.Tx) error {
 	next := c.Recheck
 	next.Misses = 0
 	switch {
@@ -256,24 +224,24 @@ func (c recheck) advance(tx *outbox.Tx) error {
 		return shop.In(tx).EndRechecks(next)
 	case c.Pending > 0: // a refund has just ended, and can fail for as long as a new one
 		next.Pending = 0
-		next.Age = nextRecheckAge(0, c.canFailFor)
+		next.Age = nextAge(0, c.canFailFor)
 		return shop.In(tx).MoveRecheck(next, next.Age)
 	case c.Untimely: // its wait may not have passed, so it is made once more
 		return shop.In(tx).MoveRecheck(next, min(c.Age, shop.LongestRecheckWait))
 	case c.Age >= c.canFailFor:
 		return shop.In(tx).EndRechecks(next)
 	}
-	next.Age = nextRecheckAge(c.Age, c.canFailFor)
+	next.Age = nextAge(c.Age, c.canFailFor)
 	return shop.In(tx).MoveRecheck(next, next.Age-c.Age)
 }
 
 // carryOut makes a check's requests, and books what they bring. The check stays a miss unless each got a usable answer.
-func (k *rechecker) carryOut(ctx context.Context, c recheck) error {
+func (k *Checker) carryOut(ctx context.Context, c check) error {
 	var answers []answer
 	complete := true
 	for i, a := range c.asks {
 		if i > 0 {
-			if err := wake.Sleep(ctx, a.gateway.remote.recheckGap()); err != nil {
+			if err := wake.Sleep(ctx, a.gateway.gap()); err != nil {
 				return ctx.Err()
 			}
 		}
@@ -286,7 +254,7 @@ func (k *rechecker) carryOut(ctx context.Context, c recheck) error {
 			break
 		}
 	}
-	return k.r.opt.DB.Update(ctx, func(tx *outbox.Tx) error {
+	return k.db.Update(ctx, func(tx *outbox.Tx) error {
 		for i, got := range answers {
 			if err := c.asks[i].book(tx, got); err != nil {
 				return err
@@ -300,18 +268,4 @@ func (k *rechecker) carryOut(ctx context.Context, c recheck) error {
 		}
 		return c.advance(tx)
 	})
-}
-
-// rest has the gateway rest after a request. If it is away, the checks of all its orders wait, for a minute at first and an
-// hour at most, or for as long as it asks.
-func (g *recheckedGateway) rest(got answer) {
-	wait := g.remote.recheckGap()
-	if got.away {
-		g.outages++
-		backoff := min(time.Minute<<min(g.outages-1, 6), time.Hour)
-		wait = max(wait, backoff, got.retryAfter)
-	} else {
-		g.outages = 0
-	}
-	g.restsUntil = time.Now().Add(wait)
 }
