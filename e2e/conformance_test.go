@@ -19,7 +19,7 @@ import (
 	"comanda/store/lab/testrun"
 )
 
-// storeLayers is the front door and the layers above the engine, whose own tests choose their database themselves.
+// storeLayers is package store and the layers above db, whose own tests choose their database themselves.
 const storeLayers = `comanda/store comanda/store/outbox comanda/store/login comanda/store/backup comanda/store/shop
 	comanda/store/views comanda/store/centre comanda/store/retain comanda/store/doctor`
 

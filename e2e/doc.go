@@ -2,8 +2,6 @@
 // real and ask the file what is true; the crash points that they need; the drill; and the demo's sample orders and its
 // game, "Break it".
 //
-// This package serves comanda itself; applications use [comanda/relay/queue].
-//
 // `comanda prove` and `go test ./e2e` run the same proofs.
 //
 // The code is in sample, internal/prove, internal/crash and internal/breakit.

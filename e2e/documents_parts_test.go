@@ -57,7 +57,7 @@ func listedParts(t *testing.T) map[string]string {
 func partOf(parts map[string]string, file string) string {
 	for prefix := file; prefix != "."; prefix = path.Dir(prefix) {
 		// These folders mix several parts, so a new package below them gets none by default.
-		isMixed := slices.Contains([]string{"handlers", "schema", "store"}, prefix)
+		isMixed := slices.Contains([]string{"schema", "store"}, prefix)
 		if isMixed && prefix != path.Dir(file) {
 			return ""
 		}

@@ -1,12 +1,13 @@
 package e2e
 
 import (
+	"os"
 	"strconv"
 	"strings"
 	"testing"
 )
 
-// Importing store links both database drivers, which makes a test binary take several times as long to link.
+// Importing store/db links both database drivers, which makes a test binary take several times as long to link.
 func TestSmallPackagesLinkNoStore(t *testing.T) {
 	imports := map[string][]string{}
 	for _, f := range sources(t) {
@@ -23,7 +24,7 @@ func TestSmallPackagesLinkNoStore(t *testing.T) {
 	}
 	var follow func(chain, pkg string)
 	follow = func(chain, pkg string) {
-		if pkg == "store" {
+		if pkg == "store/db" {
 			t.Errorf("%s links the store", chain)
 			return
 		}
@@ -32,7 +33,8 @@ func TestSmallPackagesLinkNoStore(t *testing.T) {
 		}
 		delete(imports, pkg) // one report is enough
 	}
-	for _, name := range []string{"certificate", "internal/shop/apiversion", "internal/ops/build", "mapping", "secret", "signature", "source", "vendor"} {
+	for _, name := range []string{"access/certificate", "access/secret", "access/signature", "ops/build", "shop/apiversion", "shop/mapping", "shop/source", "shop/vendor"} {
+		must(os.Stat("../handlers/" + name))(t)
 		follow("handlers/"+name, "handlers/"+name)
 	}
 }

@@ -82,7 +82,7 @@ var sellers = []seller{
 }
 
 func (v seller) body(t *testing.T) (body map[string]any) {
-	path := filepath.Join("..", "handlers", "source", "testdata", v.invented)
+	path := filepath.Join("..", "handlers", "shop", "source", "testdata", v.invented)
 	if dir := os.Getenv(bodiesVar); dir != "" {
 		found := must(filepath.Glob(filepath.Join(dir, v.published)))(t)
 		if len(found) != 1 {

@@ -28,7 +28,7 @@ var opening = map[string][]string{
 var besideTheDatabase = regexp.MustCompile(`^(store|relay|handlers/(app|cli)|handlers/ops/(recovery|whole))(/|$)`)
 
 // notWatched matches the tools of tests, the wrappers whose callers are watched, and the client of PostgreSQL, which gets no path.
-var notWatched = regexp.MustCompile(`^store/(crashdisk|pglab|pgtest|storetest|testrun|internal/(filetest|platform|engine/postgres))$`)
+var notWatched = regexp.MustCompile(`^store/(lab/.*|platform|db/postgres)$`)
 
 // mayOpen has the functions of each package that open a file, with the reason why it is not the live database or its -shm.
 // Closing any descriptor of these drops every lock that the process has on them (https://sqlite.org/howtocorrupt.html, 2.2),

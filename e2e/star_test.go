@@ -107,7 +107,7 @@ func mayImport(f source, imported string) bool {
 	case strings.HasPrefix(imported, "schema/"): // amounts and the book
 		return true
 	case f.pkg == "": // the map of effects, and one call
-		return acting || slices.Contains([]string{"store", "handlers/app", "e2e/commands"}, imported)
+		return acting || slices.Contains([]string{"store/outbox", "handlers/app", "e2e/commands"}, imported)
 	case imported == "handlers/app":
 		return from == "e2e" && !isProofCode(f.pkg)
 	case f.pkg == "handlers/app" && imported == "handlers/cli": // the appliance needs no command line
@@ -115,9 +115,9 @@ func mayImport(f source, imported string) bool {
 	case f.pkg == "handlers/app" && acting, f.pkg == "e2e/commands" && to == "handlers":
 		return true
 	case f.pkg == "e2e/internal/tryout": // a command, on the driver of the test kit
-		return to == "handlers" || imported == "store" || imported == "e2e/internal/driver"
+		return to == "handlers" || to == "store" || imported == "e2e/internal/driver"
 	case isTestKit(f.pkg): // it is an application's test, and also makes the relay's passes
-		return slices.Contains([]string{"handlers/ticket", "relay", "store", "e2e/internal/driver"}, imported) || isLibrary(imported)
+		return to == "store" || slices.Contains([]string{"handlers/ticket", "relay", "e2e/internal/driver"}, imported) || isLibrary(imported)
 	case isLibrary(f.pkg) && to == "effects":
 		return true
 	case from == "store":
@@ -126,9 +126,8 @@ func mayImport(f source, imported string) bool {
 	return to == from || (to == "store" && from != "schema")
 }
 
-// Every package says what it is for, and whether that is an application.
+// Every package says what it is for.
 func TestEveryPackageHasADoc(t *testing.T) {
-	forUsers := strings.Fields("relay/queue store/enqueue e2e/comandatest handlers/app handlers/ticket handlers/shop/order schema/money schema/book")
 	docs := map[string]string{}
 	for _, f := range sources(t) {
 		docs[f.pkg] += f.Doc.Text()
@@ -136,10 +135,6 @@ func TestEveryPackageHasADoc(t *testing.T) {
 	for pkg, doc := range docs {
 		if len(strings.Fields(doc)) < 5 {
 			t.Errorf("package %q has no doc comment", pkg)
-		}
-		isImportable := strings.HasPrefix(doc, "Package ") && !strings.Contains(pkg, "/internal/")
-		if isImportable && !slices.Contains(forUsers, pkg) && !strings.Contains(doc, "applications use [comanda/relay/queue]") {
-			t.Errorf("package %q does not point applications to relay/queue", pkg)
 		}
 	}
 }

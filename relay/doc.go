@@ -1,7 +1,5 @@
 // Package relay is the execution half: it claims tickets, carries them out and settles them. It never decides an order.
 //
-// This package serves comanda itself; applications use [comanda/relay/queue].
-//
 // Read these two functions first:
 //
 //   - Runner.runLocal in relay.go is the relay's four steps: pick up, mark, carry out, mark done.
@@ -11,7 +9,7 @@
 // (lane.go). It calls down into the files lane_*.go, and its rules are two pure functions: Remote.plan before a send,
 // Remote.judge after it. Loop drives both, on a schedule and after each commit of new tickets.
 //
-// Of store the relay calls the outbox, and the shop only through shopSide (shop.go). DESIGN.md has the flow and the reasons,
+// Of store the relay calls the layers outbox, runs, appdb and shop. DESIGN.md has the flow and the reasons,
 // and the manual's reference has what users see. This comment adds only the details of the code.
 //
 // # Invariants, and the tests that hold them

@@ -1,7 +1,5 @@
 // Package schema holds comanda's tables as SQL, which package store runs.
 //
-// This package serves comanda itself; applications use [comanda/relay/queue].
-//
 //   - sqlite/ is the current schema, with a file for each topic. Start reading there. New SQLite files are created from it.
 //   - steps/ has the migrations that bring an older SQLite file up to date. A file keeps their checksums, so that a
 //     changed one is noticed (TestMigrateRefusesAChangedStep).

@@ -37,7 +37,7 @@ func TestCopy(t *testing.T) {
 	}
 	for i, from := range []string{database.Path(), left} {
 		to, before := filepath.Join(dir, fmt.Sprint("copy", i)), beside(from)
-		if err := Copy(t.Context(), from, to); err != nil {
+		if err := copyInUse(t.Context(), from, to); err != nil {
 			t.Fatal(err)
 		}
 		if st, err := os.Stat(to); err != nil || st.Mode().Perm() != 0o600 {
@@ -67,10 +67,10 @@ func TestCopy(t *testing.T) {
 		}
 	}
 	update(t, database, tx) // the locks are still ours
-	if err := Copy(t.Context(), database.Path(), left); err == nil || !strings.Contains(err.Error(), "can't be made") {
+	if err := copyInUse(t.Context(), database.Path(), left); err == nil || !strings.Contains(err.Error(), "can't be made") {
 		t.Errorf("a copy over another file: %v", err)
 	}
-	if err := Copy(t.Context(), filepath.Join(dir, "none"), filepath.Join(dir, "new")); err == nil {
+	if err := copyInUse(t.Context(), filepath.Join(dir, "none"), filepath.Join(dir, "new")); err == nil {
 		t.Error("a copy of nothing")
 	}
 }
@@ -102,7 +102,7 @@ func TestCopyOfAFileThatWakesUp(t *testing.T) {
 			}
 		})
 		to := filepath.Join(dir, fmt.Sprint(i))
-		err := Copy(t.Context(), database.Path(), to)
+		err := copyInUse(t.Context(), database.Path(), to)
 		stop()
 		writing.Wait()
 		if err != nil {
@@ -157,4 +157,8 @@ func TestMarkLab(t *testing.T) {
 	if view(t, db, (*outbox.Tx).Paused) {
 		t.Error("the relays are paused")
 	}
+}
+
+func copyInUse(ctx context.Context, from, to string) error {
+	return db.Copy(ctx, from, to, func(string) {})
 }

@@ -28,7 +28,7 @@ func deployOn(t *testing.T, db *DB, s deploy.Settings) (d *deploy.Deployment, st
 	holder, err := db.NewHolder(t.Context(), 1)
 	noError(t, err)
 	update(t, db, func(tx *outbox.Tx) (err error) {
-		d, err = RecordDeployment(db, tx, holder, s)
+		d, err = deploy.Record(db.DB, tx, holder.ID, s)
 		if err != nil {
 			return err
 		}

@@ -1,16 +1,15 @@
 // Package store keeps a comanda database. In a running shop, only it and the packages below it run SQL.
 //
-// This package serves comanda itself; applications use [comanda/relay/queue].
-//
 // Writes go through DB.Update and reads through DB.View; no commit or rollback can be reached from inside either.
 //
-// This package is the front door: Open, DB and Tx are in db.go, and each file with a layer's name hands that layer's names
-// on; till.go does so for journal and stock. The work is done in the layers under internal, and the outbox itself is
-// internal/outbox. DESIGN.md has the ten rules with their tests, the layers, the flow, and how to add a column.
+// The work is done in the layers, which are the packages below this one. A transaction is an outbox.Tx, and each layer's In
+// returns its own side of it, as in shop.In(tx).Order(id). This package has Open, and what needs several layers: a restore, a
+// repair, the check of an upgrade, a sale's commit and the wait for a run. DESIGN.md has the ten rules with their tests, the
+// layers, the flow, and how to add a column.
 //
 // # Tests
 //
-// TestLayers holds the table of imports, the outbox's tables and the relay's calls. A test of one layer stands beside it, and
+// TestLayers holds the table of imports, the outbox's tables and the names that stay inside store. A test of one layer stands beside it, and
 // the outbox's tests run without a shop. Tests that cross layers stand in store. They share the fixtures in
 // store/outbox/outboxtest.
 //

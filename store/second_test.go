@@ -21,7 +21,7 @@ import (
 	"comanda/store/views"
 )
 
-// filesOwn are the statements that never run on a server, besides those of the engine and of a repair.
+// filesOwn are the statements that never run on a server, besides those of package db and of a repair.
 func filesOwn() []string {
 	return append([]string{sqlText("backup.sqlTables"), sqlText("backup.sqlIndexesOf"), sqlText("doctor.sqlSchema"), sqlText("backup.sqlOrphans"),
 		sqlText("backup.sqlDescribe"), sqlText("backup.sqlHomeTable"), sqlText("backup.sqlInsertHome"), sqlText("backup.sqlSecondPage"),
@@ -33,7 +33,7 @@ func filesOwn() []string {
 // commonStatements are those that run on both databases.
 func commonStatements() []string {
 	s, own, forms := readSource(), filesOwn(), scrubForms()
-	s.files = slices.DeleteFunc(slices.Clone(s.files), func(f *ast.File) bool { return f.Name.Name == "engine" || f.Name.Name == "repair" })
+	s.files = slices.DeleteFunc(slices.Clone(s.files), func(f *ast.File) bool { return f.Name.Name == "db" || f.Name.Name == "repair" })
 	beginnings := []string{sqlText("outbox.sqlInsertTickets"), sqlText("shop.insertForm"), sqlText("retain.forgetReasons"), sqlText("stock.putArticlesForm"),
 		sqlText("upgrade.sqlOldAtShop")} // the last is for an older schema
 	return slices.DeleteFunc(slices.Concat(s.texts(statement), variants(), doctor.Invariants()), func(text string) bool {

@@ -35,7 +35,7 @@ func TestOlderSendTokensHoldRefunds(t *testing.T) {
 func TestRestoreOverAnOlderFileHoldsRefunds(t *testing.T) {
 	older := beforeHoldByDefault(t)
 	upgraded := outboxtest.EmptyPath(t)
-	noError(t, Copy(t.Context(), older, upgraded))
+	noError(t, copyInUse(t.Context(), older, upgraded))
 	db := open(t, upgraded, db.Options{})
 	backupFile := backupOf(t, db).File
 	noError(t, db.Update(t.Context(), func(tx *outbox.Tx) error {

@@ -36,7 +36,7 @@ func TestShopName(t *testing.T) {
 		return
 	}
 	backup := newPath(t)
-	if err := Copy(t.Context(), db.Path(), backup); err != nil {
+	if err := copyInUse(t.Context(), db.Path(), backup); err != nil {
 		t.Fatal(err)
 	}
 	if name := shopOf(t, open(t, backup, quick)); name != "centro" {

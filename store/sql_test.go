@@ -32,7 +32,7 @@ type source struct {
 // readSource is the code of this package and all its layers. It leaves out package salvage, which copies rows of any schema
 // into a file that is not open yet, by statements that it builds from that schema.
 var readSource = sync.OnceValue(func() source {
-	dirs := slices.DeleteFunc(layerDirs(), func(dir string) bool { return dir == "internal/repair/salvage" })
+	dirs := slices.DeleteFunc(layerDirs(), func(dir string) bool { return dir == "repair/salvage" })
 	s := readDirs(append(dirs, ".")...)
 	maps.Copy(s.consts, readDirs("../schema/book", "../schema/till", "../schema/workflow").consts) // statements name their words
 	return s

@@ -1,7 +1,5 @@
 // Package commands has the commands that try comanda out: demo, prove, drill and world. They need both the appliance and
 // package e2e, so main hands them to package app.
-//
-// This package serves comanda itself; applications use [comanda/relay/queue].
 package commands
 
 import (

@@ -1,4 +1,2 @@
 // Package repair has only tests. They damage the file of a shop with real refunds, run `comanda repair`, and go on trading.
-//
-// This package serves comanda itself; applications use [comanda/relay/queue].
 package repair

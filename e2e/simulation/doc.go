@@ -1,8 +1,6 @@
 // Package simulation holds tests alone: the whole appliance lives through a shop's days in simulated time, and a judge
 // holds it against the books of the outside world. e2e/SIMULATION.md says what is simulated and how to run it.
 //
-// This package serves comanda itself; applications use [comanda/relay/queue].
-//
 // Only box_test.go knows the program, as a command line with an Env: TestJudgeSharesNoCode.
 //
 //   - The world keeps its own books: world, gateway, vendors, stripe, shop, warehouse, pager.

@@ -3,8 +3,6 @@
 // 409 while the first is under way), forget keys after a while, and go wrong on demand.
 // With Options.As the world speaks the API of a real gateway instead: see package standin.
 //
-// This package serves comanda itself; applications use [comanda/relay/queue].
-//
 // It knows nothing of comanda's file or rules, and borrows only a sleep from package wake. It records its effects in its
 // own external_effects_log.
 package world

@@ -1,4 +1,2 @@
 // Package years holds tests alone: of a file that grows old, on a clock whose days pass at once.
-//
-// This package serves comanda itself; applications use [comanda/relay/queue].
 package years

@@ -1,8 +1,6 @@
 // Package egress is the way out: every request that comanda makes by itself goes through its Transport, to a target, a
 // lookup, a credit source or the address for alerts.
 //
-// This package serves comanda itself; applications use [comanda/relay/queue].
-//
 // Invariants, and the tests that hold them:
 //
 //   - a name is judged at connection time, by the address that it resolves to: TestNamesThatLeadAstray

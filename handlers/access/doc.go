@@ -1,7 +1,5 @@
 // Package access decides who may use an address: each route has a level, and the Gate checks visitors against it.
 //
-// This package serves comanda itself; applications use [comanda/relay/queue].
-//
 // Invariants, and the tests that hold them:
 //
 //   - every route names its level, and no other spelling of its path or method avoids it: TestEveryRouteAtItsDoor

@@ -1,8 +1,6 @@
 // Package acts has an operator's acts for the API, the command line and the console alike: on tickets, deliveries, an
 // order's money and a customer's credit. It also reads what they show beside these, such as targets and sources.
 //
-// This package serves comanda itself; applications use [comanda/relay/queue].
-//
 // An act on tickets is first a preview of the result, and then the act over exactly the tickets that were shown.
 package acts
 

@@ -2,8 +2,6 @@
 // function of its Program (serve, relay, demo, prove, drill, world) or answers from the file. Package settings has the flags
 // of serve and relay, and the rules that keep a start safe. Package acts has those for an operator's actions.
 //
-// This package serves comanda itself; applications use [comanda/relay/queue].
-//
 // run.go parses a line by grammar.go, which lists the commands. Each command stands in the file of its topic with its
 // flags, and works through a session: file.go opens the database, and print.go prints.
 //

@@ -1,8 +1,6 @@
 // Package console serves the operator's web pages. They load nothing from other servers, and all but the till's work
 // without JavaScript.
 //
-// This package serves comanda itself; applications use [comanda/relay/queue].
-//
 // Each topic is a package under internal, with its routes, templates, texts and scripts; handlers/DESIGN.md has the map.
 // The server renders a page inside the layout of package page. With JavaScript, one stream per
 // browser (GET /events) reports changes, and the page reloads its <main> (live.js). The console decides nothing:

@@ -1,8 +1,6 @@
 // Package manual holds the manual, one topic a page, in English and Spanish. The console shows it at /manual, and
 // `comanda help TOPIC` prints a page. contents.go groups the pages by reader, and glossary.md fixes their words.
 //
-// This package serves comanda itself; applications use [comanda/relay/queue].
-//
 // A guide is TOPIC.md, and its translation TOPIC.es.md. A reference page is reference-TOPIC.md, in English only. No page
 // sends its reader to the source code.
 //

@@ -3,10 +3,8 @@
 // settings). Package app wires them to the relay. It is the only one of them that imports the acting half, so no other can
 // carry a ticket out.
 //
-// This package serves comanda itself; applications use [comanda/relay/queue].
-//
 // This package itself is the HTTP server: the webhooks that take orders, and the health checks. It mounts the routes of
-// internal/web/api and of the console. An order becomes tickets in Director.Triage of package triage.
+// package api and of the console. An order becomes tickets in Director.Triage of package triage.
 //
 // A request's walk: observe (request id, log line) → guard (panics) → limit → host check → cross-origin check →
 // echo's router → a handler, which is a thin shell over a plain function → the store. A handler

@@ -1,8 +1,6 @@
 // Package node wires the engine of one process: its database, its relay and their upkeep. Package queue and the appliance both
 // run on it.
 //
-// This package serves comanda itself; applications use [comanda/relay/queue].
-//
 // A start calls Open, then Record inside a transaction of the caller, and then Arrive. After that the caller runs Services, and
 // RunRelay or Listen. A stop waits for those, calls Depart, and closes the database.
 package node
@@ -142,7 +140,7 @@ func (n *Node) buildRelay() {
 
 // Record makes this process's workflows and schedules the current ones. The same transaction has recorded its targets.
 func (n *Node) Record(tx *outbox.Tx) (err error) {
-	n.Deployment, err = store.RecordDeployment(n.DB, tx, n.Holder, n.config.Shared)
+	n.Deployment, err = deploy.Record(n.DB.DB, tx, n.Holder.ID, n.config.Shared)
 	if err != nil {
 		return err
 	}

@@ -1,7 +1,5 @@
 // Package upkeep keeps a running appliance healthy. It claims and settles no tickets.
 //
-// This package serves comanda itself; applications use [comanda/relay/queue].
-//
 //   - Watchdog notices a stuck writer, loop or disk, and stops feeding the service manager: TestWedgedWriterIsSeenAndStarves.
 //   - Alerts notifies a person once for each cause, even when the file can't be read: TestAlertsWithoutTheFile.
 //   - A further effect or workflow with the same cause gets an onset of its own: TestEachEffectHasItsOnset.

@@ -1,7 +1,5 @@
 // Package breakit holds the terms of "Break it" in `comanda demo`. Package e2e plays the game and the console shows it, and
 // neither may import the other.
-//
-// This package serves comanda itself; applications use [comanda/relay/queue].
 package breakit
 
 import (

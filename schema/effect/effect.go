@@ -1,7 +1,5 @@
 // Package effect has what the settings and Go programs agree on about an effect: the errors of a function, and the bounds of its
 // options.
-//
-// This package serves comanda itself; applications use [comanda/relay/queue].
 package effect
 
 import (

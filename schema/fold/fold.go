@@ -1,6 +1,4 @@
 // Package fold gives the forms in which the names of customers and articles are kept and compared.
-//
-// This package serves comanda itself; applications use [comanda/relay/queue].
 package fold
 
 import (

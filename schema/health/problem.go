@@ -1,8 +1,6 @@
 // Package health is the list of what is wrong now. Alerts, /readyz, systemd's status, the doctor and the console read it.
 // Code decides by a trouble's code, subject, level and arguments; its cause and its sentences are views of those.
 //
-// This package serves comanda itself; applications use [comanda/relay/queue].
-//
 // To add a trouble, give it a line in codes.go and a text in words/en.json and words/es.json. TestEveryCodeHasBothTexts and
 // TestEveryCallFillsItsText hold the three together. The English texts and the causes are released, and keep their words.
 //

@@ -1,6 +1,4 @@
 // Package ident has the one rule for the ids of events, orders, customers and aggregates, and for SKUs.
-//
-// This package serves comanda itself; applications use [comanda/relay/queue].
 package ident
 
 import (

@@ -1,7 +1,5 @@
 // Package jq compiles the jq expressions of the settings and runs them within bounds. An expression has no environment,
 // files, modules or further input. Callers word the errors, since they know the setting and what its reader can do.
-//
-// This package serves comanda itself; applications use [comanda/relay/queue].
 package jq
 
 import (

@@ -1,7 +1,5 @@
 // Package pgschema says which schema of a PostgreSQL database has comanda's tables, if nobody has named one. comanda's own
 // sessions and an application's transactions follow the same rule.
-//
-// This package serves comanda itself; applications use [comanda/relay/queue].
 package pgschema
 
 // Default is the schema of a new database.

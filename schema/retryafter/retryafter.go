@@ -1,6 +1,4 @@
 // Package retryafter reads how long another system's answer asks comanda to wait.
-//
-// This package serves comanda itself; applications use [comanda/relay/queue].
 package retryafter
 
 import (

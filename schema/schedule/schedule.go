@@ -1,6 +1,4 @@
 // Package schedule reads cron expressions and finds their slots, also across changes of daylight saving time.
-//
-// This package serves comanda itself; applications use [comanda/relay/queue].
 package schedule
 
 import (

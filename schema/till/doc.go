@@ -1,8 +1,6 @@
 // Package till reckons what happens at a shop's counter: the price of a cart, its payments and its change, a return, and
 // the sums of a drawer. It knows no SQL and no clock. Its types are also the members of the till's API.
 //
-// This package serves comanda itself; applications use [comanda/relay/queue].
-//
 // Start at [Cart.Price]. Every act ends as an [Entry] of the journal, or as a [*Refusal] that a cashier can act on.
 // An article is changed by an [ArticlePatch], over the table of its fields in article.go.
 //

@@ -1,8 +1,6 @@
 // Package translate reads the texts that a package shows to people. They stand in its folder words, in go-i18n's JSON:
 // en.json and es.json, and TOPIC.en.json and TOPIC.es.json where there are many. TestCataloguesAgree checks every such
 // folder of the tree. Errors that an owner may meet are made by Errorf, and said in Spanish by In.
-//
-// This package serves comanda itself; applications use [comanda/relay/queue].
 package translate
 
 import (

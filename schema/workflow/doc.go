@@ -1,7 +1,5 @@
 // Package workflow has the definition of a workflow, and the planner that decides what a run of it does next.
 //
-// This package serves comanda itself; applications use [comanda/relay/queue].
-//
 // The planner is one pure function, [Workflow.Plan]. It gets a run's input and the state of its tickets, and returns the
 // tickets to add or discard. It reads no database and sends nothing: the relay stores its plan, and sends the steps like
 // any other ticket. Planning a run again adds nothing, so a crash at any point loses no step and doubles none.

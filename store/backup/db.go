@@ -7,7 +7,7 @@ import (
 	"comanda/store/outbox"
 )
 
-// Lower layers are embedded under unexported names, which package store does not hand on.
+// Lower layers are embedded under unexported names, so that callers get only the methods.
 type (
 	outboxDB = outbox.DB
 	outboxTx = outbox.Tx

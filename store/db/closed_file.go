@@ -96,7 +96,7 @@ func Remaining(ctx context.Context, path string, steps []schema.Step) (todo []sc
 // Unprepared reports whether SQLite could not compile a statement, as for a missing table.
 func Unprepared(err error) bool { return code(err) == sqlitelib.SQLITE_ERROR }
 
-// Companions are the names beside a file that SQLite and the engine use.
+// Companions are the names beside a file that SQLite and this package use.
 func Companions(path string) []string {
 	fixed := []string{path + "-journal", path + "-wal", path + "-shm", path + damagedNote, path + restoredNote, path + copyingNote, BallastPath(path)}
 	return append(fixed, platform.Sidecars(path)...)

@@ -283,7 +283,7 @@ func currentVersion(ctx context.Context, conn *sql.Conn) (int, error) {
 	return h.version, h.check("the file")
 }
 
-// VersionOf is the version of the schema that a DB was opened with. It is no method, since package store passes those on.
+// VersionOf is the version of the schema that a DB was opened with. It is no method, since the layers pass those on.
 func VersionOf(db *DB) int { return db.version }
 
 // FoundVersionOf is the version of the schema before Open migrated it, or 0 if the database was empty.

@@ -5,7 +5,7 @@ import (
 	"database/sql"
 )
 
-// seam is the part of the engine that differs between a SQLite file and a PostgreSQL server. Groups, readers and Tx lie
+// seam is the part of this package that differs between a SQLite file and a PostgreSQL server. Groups, readers and Tx lie
 // above it. Its errors are translated.
 type seam interface {
 	tryBegin(*Tx) error   // takes the write lock, or returns ErrBusy

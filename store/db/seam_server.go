@@ -32,7 +32,7 @@ func (db *DB) Folder() string {
 // has it, and only a commit waits for that.
 func (db *DB) ReadsAreDurable() bool { return !db.OnServer() }
 
-// ServerOf returns a DB's server, or nil. It is no method, since package store passes those on.
+// ServerOf returns a DB's server, or nil. It is no method, since the layers pass those on.
 func ServerOf(db *DB) *postgres.Server { return db.server }
 
 // openServer is Open for a URL. The clocks are the database's, unless opt has others.

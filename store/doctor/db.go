@@ -12,7 +12,7 @@ import (
 	"comanda/store/shop"
 )
 
-// Lower layers are embedded under unexported names, which package store does not hand on.
+// Lower layers are embedded under unexported names, so that callers get only the methods.
 type (
 	outboxDB = outbox.DB
 	backupDB = backup.DB

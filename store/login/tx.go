@@ -5,7 +5,7 @@ import (
 	"comanda/store/outbox"
 )
 
-// The outbox is embedded under an unexported name, which package store does not hand on.
+// The outbox is embedded under an unexported name, so that callers get only the methods.
 type outboxTx = outbox.Tx
 
 // Tx is this layer's side of one transaction.

@@ -1,8 +1,6 @@
 // Package move takes a shop from a file to PostgreSQL, or back. The target gets the same rows, ids, sequence numbers and
 // bytes, or no comanda opens it.
 //
-// This package serves comanda itself; applications use [comanda/relay/queue].
-//
 // A side with the table move_progress is closed. The steps, each committed before the next:
 //
 //	                                    source    target

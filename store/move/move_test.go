@@ -304,7 +304,7 @@ func TestTargetMustBeEmpty(t *testing.T) {
 	byHand(t, r.To, `INSERT INTO credit_limits VALUES ('c', 'MXN', '1.00', 1)`)
 	refused(t, r, "not empty")
 	byHand(t, r.To, `DELETE FROM credit_limits`)
-	ok(t, store.Copy(t.Context(), r.From, other))
+	ok(t, db.Copy(t.Context(), r.From, other, func(string) {}))
 	interrupt(t, r, "comparing")
 	refused(t, Request{From: other, To: r.To}, "is not finished")
 	refused(t, r.back(t), "is not finished")

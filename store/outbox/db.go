@@ -11,11 +11,11 @@ import (
 	"comanda/store/platform"
 )
 
-// file is the engine under an unexported name, so that other packages can't reach its Update and write free SQL.
+// file is a db.DB under an unexported name, so that other packages can't reach its Update and write free SQL.
 type file = db.DB
 
 // DB is the outbox of one open database. It is safe for concurrent use. Its methods about the file itself (Path, Close,
-// Checkpoint, Listen, Query and others) are the engine's.
+// Checkpoint, Listen, Query and others) are those of db.DB.
 type DB struct {
 	*file
 	opt    db.Options
@@ -180,7 +180,7 @@ type Tx struct {
 	now   int64
 	wake  bool // a ticket became due
 
-	kept sync.Map // see Kept
+	kept []any // see Kept
 
 	readOnly    bool
 	overwriting bool // see Overwriting
@@ -209,7 +209,7 @@ func (tx *Tx) WhenSure(fn func()) { tx.sql.WhenSure(fn) }
 
 func (tx *Tx) boot() (boot string, ms int64) { return tx.db.AgeClock() }
 
-// SQL is the engine's transaction, in which a higher layer runs its statements.
+// SQL returns the transaction in which a higher layer runs its statements. Only store may call it (TestLayers).
 func SQL(tx *Tx) *db.Tx { return tx.sql }
 
 // DBOf is the database of a transaction.

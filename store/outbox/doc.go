@@ -7,7 +7,7 @@
 //
 // It knows tickets, claims, leases, attempts, the ledger, targets, epochs and the operator log. Of a shop it knows only
 // words: an order's id, the built-in ticket types (keys.go), and the causes of tickets (causes.go). Its SQL names no
-// table of a shop but "shop", which holds only the name used in keys, and it imports only the engine and package form. The layers
+// table of a shop but "shop", which holds only the name used in keys, and it imports only db and its own subpackages. The layers
 // above hear of tickets through [Hooks], which run in the same transaction, and answer two questions about an order through
 // [OrderSQL]. TestLayers in package store holds this.
 //

@@ -9,7 +9,7 @@ import (
 
 type outboxDB = outbox.DB
 
-// DB is this layer's side of one open database. Package store does not embed it.
+// DB is this layer's side of one open database.
 type DB struct {
 	*outboxDB
 	shop Shop

@@ -10,7 +10,7 @@ import (
 	"comanda/store/runs"
 )
 
-// The outbox is embedded under unexported names, which package store does not hand on.
+// The outbox is embedded under unexported names, so that callers get only the methods.
 type (
 	outboxDB = outbox.DB
 	outboxTx = outbox.Tx

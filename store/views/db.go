@@ -8,7 +8,7 @@ import (
 	"comanda/store/shop"
 )
 
-// The outbox is embedded under an unexported name, which package store does not hand on.
+// The outbox is embedded under an unexported name, so that callers get only the methods.
 type (
 	outboxDB = outbox.DB
 	outboxTx = outbox.Tx

@@ -1,7 +1,5 @@
 // Package wake runs a process's background work. A Job says what wakes it and, after each run, when it is next due. In
-// between it sleeps. The package knows no database: the engine tells its Runner of commits.
-//
-// This package serves comanda itself; applications use [comanda/relay/queue].
+// between it sleeps. The package knows no database: package db tells its Runner of commits.
 //
 //   - A commit wakes a job after the job's own delay, so one run serves a rush: TestCommitsAreGathered.
 //   - A wake-up during a run is not lost: TestCommitDuringARun.

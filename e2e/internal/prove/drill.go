@@ -123,7 +123,7 @@ func (d *drill) copy(ctx context.Context) error {
 	if where, err := filepath.Abs(d.Dir); err == nil && !platform.SameDisk(where, filepath.Dir(d.DB)) {
 		d.warn("the copy lies on another disk than the file: its syncs are not those of the shop's disk")
 	}
-	if err := store.Copy(ctx, d.DB, d.copied); err != nil {
+	if err := db.Copy(ctx, d.DB, d.copied, func(string) {}); err != nil {
 		return err
 	}
 	if d.r.Bytes, err = sizeOf(d.copied); err != nil {

@@ -1,8 +1,6 @@
 // Package standin has the paths, words and rules of real gateways, one file each, for `comanda world --as`. They follow the
 // vendors' documents and share nothing with comanda's presets, so that each is a check on the other.
 //
-// This package serves comanda itself; applications use [comanda/relay/queue].
-//
 // Every payment and article exists, and no payment has a balance: a second refund under another key is made. A gateway that
 // refused it would hide a double (TestSecondRefundIsMade).
 package standin

@@ -1,8 +1,6 @@
 // Package certificate holds the certificate and the key by which the server speaks TLS, and takes up new ones while it
 // runs.
 //
-// This package serves comanda itself; applications use [comanda/relay/queue].
-//
 // Invariants, and the tests that hold them:
 //
 //   - a pair that does not fit, or can't be read, is refused at the start and changes nothing later: TestOpen, TestRotation

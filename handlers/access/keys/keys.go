@@ -1,7 +1,5 @@
 // Package keys opens the secrets, the password and the certificate that a server reads from files, and reloads them
 // when the files change.
-//
-// This package serves comanda itself; applications use [comanda/relay/queue].
 package keys
 
 import (

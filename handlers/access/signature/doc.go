@@ -3,8 +3,6 @@
 // "ID.TIMESTAMP.BODY" with HMAC-SHA256 under a secret that both know, and sends the three headers webhook-id,
 // webhook-timestamp (Unix seconds) and webhook-signature ("v1,BASE64", several with spaces between).
 //
-// This package serves comanda itself; applications use [comanda/relay/queue].
-//
 // The project's own Go library would do but for two things: it reads time.Now, where we may have to leave the age out,
 // and it copies the body twice for each secret, of which the server may hold many of a megabyte. FuzzVerify holds
 // both against each other.

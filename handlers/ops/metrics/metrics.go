@@ -1,7 +1,5 @@
 // Package metrics serves Prometheus: this process's counts since its start, and the file's state at each scrape. No label
 // holds an id: there are as many series as the program has targets, states and routes.
-//
-// This package serves comanda itself; applications use [comanda/relay/queue].
 package metrics
 
 import (

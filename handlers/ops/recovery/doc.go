@@ -22,7 +22,7 @@
 //
 // For a Managed shop, a start first asks db.ConditionOf, which reads every page of a file of up to 4 MiB or of one that
 // is marked as damaged. If the file is harmed, or the start fails on a disk that takes no write, the same appliance is built on
-// a held, empty stand-in (internal/ops/recovery/stand_in.go). A larger file's damage shows when it is read, and the server then
+// a held, empty stand-in (stand_in.go). A larger file's damage shows when it is read, and the server then
 // restarts into the same state. The stand-in lies in /dev/shm or the temporary directory where the disk takes none.
 //
 // A file whose pages are whole, and that only lacks acknowledged changes, gets no stand-in. It is served without taking

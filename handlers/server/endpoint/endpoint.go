@@ -1,6 +1,4 @@
 // Package endpoint opens the listeners of a server, bounds their connections, and serves HTTP on them until a stop.
-//
-// This package serves comanda itself; applications use [comanda/relay/queue].
 package endpoint
 
 import (

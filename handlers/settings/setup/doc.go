@@ -1,8 +1,6 @@
 // Package setup changes comanda.toml for the console: its sources, targets and alerts, one table at a time, and single
 // settings such as the time zone and the address to listen on.
 //
-// This package serves comanda itself; applications use [comanda/relay/queue].
-//
 // Invariants, and the tests that hold them, here and in package console:
 //
 //   - only a file whose first line is managed = true is written, or a missing one made so: TestOnlyAManagedFileIsWritten

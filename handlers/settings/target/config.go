@@ -1,8 +1,6 @@
 // Package target holds the settings by which a target speaks a vendor's own API: the tables [refund], [inventory],
 // [release] and [effect.NAME] of comanda.toml, and the presets, which are such tables too. A Dialect makes requests from
 // them and reads answers; package effects sends the requests and bounds what an answer may mean.
-//
-// This package serves comanda itself; applications use [comanda/relay/queue].
 package target
 
 import (

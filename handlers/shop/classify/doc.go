@@ -1,8 +1,6 @@
 // Package classify names the class of an order: its category, told by the families of its SKUs, and its priority, told by
 // its size. Both are recorded and shown; no effect follows from either.
 //
-// This package serves comanda itself; applications use [comanda/relay/queue].
-//
 // Rules decide by data alone, as part of the decision. A Model is asked after it, if the shop names one: it sees SKUs
 // and quantities, and no customer, id or amount. Its answer counts only if it is one of the allowed labels. A SKU may
 // hold text that the model takes for an instruction; the worst that follows is a wrong one of these labels.

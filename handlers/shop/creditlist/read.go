@@ -1,7 +1,5 @@
 // Package creditlist imports a shop's list of credit limits from a spreadsheet.
 //
-// This package serves comanda itself; applications use [comanda/relay/queue].
-//
 // ReadAs needs only the file, Preview compares it with the book, and Import writes the plan in one transaction, in the
 // frame of package listimport. A list with a fault changes nothing (TestAllFaultsAndNothingHalf) unless its odd rows are
 // left out, and no import touches a balance.

@@ -1,8 +1,6 @@
 // Package inbox decides the orders of shops' own systems. Their webhooks are committed as deliveries and answered at once,
 // because vendors wait only seconds and switch a subscription off after a few refusals.
 //
-// This package serves comanda itself; applications use [comanda/relay/queue].
-//
 // A delivery's walk: Keep, or a pull of the shop's list (pull.go) → the lane of its source (lane.go) → look-up and mapping
 // (read.go) → one transaction with the delivery's new state and either a decision (sale.go, by package triage), a cause to
 // wait for a person (sale_cause.go), or a cancellation (cancel.go). Whatever it says of money goes into the

@@ -1,7 +1,5 @@
 // Package mapping turns a vendor's delivery into an order, by jq expressions.
 //
-// This package serves comanda itself; applications use [comanda/relay/queue].
-//
 // An expression sees the body as `.`, and $event (the whole body), $headers (by lower-case name), $asked (the answer of
 // a look-up, or null), $with (the source's own settings) and $url (its API). It has no environment, input, modules, files
 // or network. Map's expression gives exactly one result: an order, skip("why"), gone({…}), news({…}) or error("why").

@@ -1,8 +1,6 @@
 // Package receipt makes the proof receipt of an order: plain lines from the event's hash to the effect and a
 // verdict, whose SHA-256 anybody can check, since the text is a function of the order's rows and of nothing else.
 //
-// This package serves comanda itself; applications use [comanda/relay/queue].
-//
 // The form, version 1: the first line names it, the second the order. Then comes one line for each row that the file holds
 // of the order, in the order of the one sequence over all tables; rows with the same number stand in the order of cause
 // and effect. Copies of its events and bodies refused under their ids have none: they go on coming for an order that is

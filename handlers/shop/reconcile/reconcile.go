@@ -1,7 +1,5 @@
 // Package reconcile compares a gateway's statement with the shop's refunds.
 //
-// This package serves comanda itself; applications use [comanda/relay/queue].
-//
 // It finds the columns (columns.go), picks the refunds out of charges and fees (statement.go), pairs them with those
 // in the book (match.go, chargebacks.go) and reports the rest (report.go). It changes no refund, and keeps nothing of a statement
 // but a person's choice of columns and the disputes that a person books.

@@ -1,8 +1,6 @@
 // Package replay decides stored orders again by today's settings and credit book, and tells the difference. It only
 // reads, and has no client: neither a target, a shop nor a credit source is asked.
 //
-// This package serves comanda itself; applications use [comanda/relay/queue].
-//
 // A customer's account counts with the balance that it had before the order. If another system answers for credit, its old
 // answer is used. Messages that never led to a decision are not replayed. On PostgreSQL, a replay reads the database itself
 // instead of a copy.

@@ -1,8 +1,6 @@
 // Package report sums up a period in the shop's time zone, for the console and for `comanda report`: of
 // one shop, or of a centre's boxes. It also lists the till's receipts of a period for the accountant.
 //
-// This package serves comanda itself; applications use [comanda/relay/queue].
-//
 // # Where net and sales less returns differ
 //
 //   - Only net counts shipping, fees, and lines without a price or a known article. A refund that names no article comes off shipping

@@ -1,7 +1,5 @@
 // Package source holds the settings of a shop's order sources: the [[source]] tables of comanda.toml, and the presets for
 // known vendors, which are such tables too.
-//
-// This package serves comanda itself; applications use [comanda/relay/queue].
 package source
 
 // Config is one [[source]]. Texts that are empty, and nil, are not given: the preset's then count.

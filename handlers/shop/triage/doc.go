@@ -3,8 +3,6 @@
 // The decision and its tickets are written in one transaction, and only the look-up inside that transaction counts
 // (deduplicate.go).
 //
-// This package serves comanda itself; applications use [comanda/relay/queue].
-//
 // A sale at the shop's own till is booked by Director.Sell (till.go). Orders of shops' own systems that can't be decided
 // by themselves wait for a person, who chooses here (choose.go).
 //

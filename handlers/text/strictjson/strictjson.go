@@ -1,7 +1,5 @@
 // Package strictjson reads and writes small JSON documents without two habits of encoding/json: escaping for HTML, and
 // taking the last of two keys in any letter case.
-//
-// This package serves comanda itself; applications use [comanda/relay/queue].
 package strictjson
 
 import (

@@ -8,7 +8,7 @@ import (
 	"io"
 )
 
-// This file puts a Conn behind database/sql, through which the engine scans the rows of both databases. pgx's own
+// This file puts a Conn behind database/sql, through which package db scans the rows of both databases. pgx's own
 // adapter would add 5 MB to every shop's program, and can't send the statements of several callers at once.
 
 // Pool returns database/sql's view of c.

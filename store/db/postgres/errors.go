@@ -10,7 +10,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 )
 
-// Fault is the kind of an error, as far as the engine acts on it.
+// Fault is the kind of an error, as far as package db acts on it.
 type Fault int
 
 // The kinds of errors.

@@ -3,8 +3,6 @@
 // the possible contents of the disk after any of them. The idea is that of SQLite's own crash and I/O-error tests
 // (https://sqlite.org/testing.html, 3.2 and 3.3).
 //
-// This package serves comanda itself; applications use [comanda/relay/queue].
-//
 // A Volume is the same disk for runs of any length. It keeps no log, only what is not synced yet, and a power cut changes
 // the real files. Several processes share it, each through a Mount that can be killed.
 //

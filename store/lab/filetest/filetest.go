@@ -1,4 +1,4 @@
-// Package filetest has the helpers that tests share below the front door of store: new files, and another
+// Package filetest has the helpers that the tests of the layers share: new files, and another
 // program's view of them. Tests elsewhere get them through package storetest.
 package filetest
 

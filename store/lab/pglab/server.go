@@ -1,7 +1,5 @@
 // Package pglab runs throw-away PostgreSQL servers for proofs and tests, from the programs on this machine. A server
 // listens on the loopback only, and it and its files go when this process ends, however that happens.
-//
-// This package serves comanda itself; applications use [comanda/relay/queue].
 package pglab
 
 import (

@@ -1,7 +1,5 @@
 // Package pgtest gives tests a PostgreSQL. It does not import store, so the store's own tests can use it. A test
 // that needs one begins with Long.
-//
-// This package serves comanda itself; applications use [comanda/relay/queue].
 package pgtest
 
 import (

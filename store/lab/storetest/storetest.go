@@ -1,7 +1,5 @@
 // Package storetest gives tests new databases, and reads and writes them as another client would. New files are copies of
 // one, since applying the schema costs more than most tests do.
-//
-// This package serves comanda itself; applications use [comanda/relay/queue].
 package storetest
 
 import (

@@ -2,8 +2,6 @@
 // of the whole one with COMANDA_TEST=all. COMANDA_TEST=full is the whole run with the largest sizes. The package also holds
 // what tests of several packages need to watch other goroutines. It stands under store because every package may import
 // from there.
-//
-// This package serves comanda itself; applications use [comanda/relay/queue].
 package testrun
 
 import (

@@ -22,7 +22,7 @@ import (
 	"comanda/store/outbox"
 )
 
-// File is the DB of any layer, as far as the engine has its methods.
+// File is the DB of any layer, as far as db.DB has its methods.
 type File interface {
 	io.Closer
 	Path() string

@@ -1,6 +1,4 @@
 // Package shoptest is a small shop for the tests of the inbox and of its routes.
-//
-// This package serves comanda itself; applications use [comanda/relay/queue].
 package shoptest
 
 import (

@@ -35,6 +35,12 @@ func (d *DB) InTurns(ctx context.Context, n int, step func(tx *Tx, i int) error)
 
 // Kept returns a transaction's one value of a layer's type. The layer keeps there what must outlast a call of its In.
 func Kept[T any](tx *Tx) *T {
-	kept, _ := tx.kept.LoadOrStore((*T)(nil), new(T))
-	return kept.(*T)
+	for _, value := range tx.kept {
+		if kept, is := value.(*T); is {
+			return kept
+		}
+	}
+	kept := new(T)
+	tx.kept = append(tx.kept, kept)
+	return kept
 }
