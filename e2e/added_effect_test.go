@@ -49,7 +49,7 @@ func settleAdded(t *testing.T, exe, insert, how string, flags ...string) {
 
 // The page has a command that runs the tests of both its examples, and skips neither.
 func TestEffectsPageRunsItsTests(t *testing.T) {
-	declared := declaredTests(t, "added_effect_test.go")
+	declared := declaredTests(t, "../e2e/added_effect_test.go")
 	var run []string
 	for _, command := range testCommands(e2etest.ReadText(t, effectsPagePath)) {
 		for _, test := range command.selects(declared) {

@@ -8,8 +8,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"comanda/store"
 	"comanda/store/lab/pglab"
+	"comanda/store/outbox"
 )
 
 const applicationClients = 16
@@ -53,7 +53,7 @@ func sell(ctx context.Context, tx pgx.Tx, table string, o order) error {
 	_, err := tx.Exec(ctx, `INSERT INTO my_orders VALUES ($1, $2)`, o.id, o.caller)
 	if err == nil {
 		_, err = tx.Exec(ctx, `INSERT INTO `+table+` (aggregate_id, effect_type, payload, idempotency_key) VALUES ($1, $2, $3, $4)
-			ON CONFLICT (idempotency_key) DO NOTHING`, o.id, store.TicketInventorySync, string(t.Payload), t.Key)
+			ON CONFLICT (idempotency_key) DO NOTHING`, o.id, outbox.TicketInventorySync, string(t.Payload), t.Key)
 	}
 	if err == nil {
 		_, err = tx.Exec(ctx, `INSERT INTO my_clients VALUES ($1, 1) ON CONFLICT (client) DO UPDATE SET orders = my_clients.orders + 1`, o.caller)

@@ -9,6 +9,9 @@ import (
 	"comanda/handlers/shop/triage"
 	"comanda/relay"
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // calledKinds are comanda as a library would be: with the whole of an order, and with what a queue alone is given.
@@ -30,12 +33,12 @@ func calledKinds(tickets int) []kind {
 
 type called struct {
 	db       *store.DB
-	holder   *store.Holder
+	holder   *outbox.Holder
 	director *triage.Director
 }
 
 func openCalled(ctx context.Context, path string) (*called, error) {
-	db, err := store.Open(ctx, path, store.Options{})
+	db, err := store.Open(ctx, path, db.Options{})
 	if err != nil {
 		return nil, err
 	}
@@ -44,8 +47,8 @@ func openCalled(ctx context.Context, path string) (*called, error) {
 		return nil, errors.Join(err, db.Close())
 	}
 	c := &called{db, holder, &triage.Director{DB: db}}
-	err = db.Update(ctx, func(tx *store.Tx) error {
-		return tx.SetCredit(store.Credit{CustomerID: "CUS-7", Currency: "MXN", Limit: "1000000.00"}, "peers")
+	err = db.Update(ctx, func(tx *outbox.Tx) error {
+		return shop.In(tx).SetCredit(shop.Credit{CustomerID: "CUS-7", Currency: "MXN", Limit: "1000000.00"}, "peers")
 	})
 	if err != nil {
 		return nil, errors.Join(err, c.close())
@@ -64,11 +67,11 @@ func (c *called) put(ctx context.Context, o order) error {
 type ticketsAlone struct{ *called }
 
 func (c ticketsAlone) put(ctx context.Context, o order) error {
-	tickets := make([]store.NewTicket, 0, perOrder)
+	tickets := make([]outbox.NewTicket, 0, perOrder)
 	for _, t := range o.tickets() {
-		tickets = append(tickets, store.NewTicket{OrderID: t.Order, EffectType: store.TicketInventorySync, Payload: string(t.Payload), Key: t.Key})
+		tickets = append(tickets, outbox.NewTicket{AggregateID: t.Order, EffectType: outbox.TicketInventorySync, Payload: string(t.Payload), Key: t.Key})
 	}
-	return c.db.Update(ctx, func(tx *store.Tx) error {
+	return c.db.Update(ctx, func(tx *outbox.Tx) error {
 		_, err := tx.InsertTickets(tickets...)
 		return err
 	})
@@ -81,7 +84,7 @@ func (c *called) work(ctx context.Context, _ int) error {
 	}
 	ctx, end := context.WithCancel(ctx)
 	ended := make(chan error, 1)
-	loop := relay.NewLoop(relay.NewRunner(relay.Options{DB: c.db, Holder: c.holder, Effects: map[string]relay.Effect{store.TicketInventorySync: effects.InventorySync{}}}), schedule)
+	loop := relay.NewLoop(relay.NewRunner(relay.Options{DB: c.db, Holder: c.holder, Effects: map[string]relay.Effect{outbox.TicketInventorySync: effects.InventorySync{}}}), schedule)
 	go func() { ended <- loop.Run(ctx) }()
 	err = withDB(c.db.Path(), untilWorked(ctx))
 	end()

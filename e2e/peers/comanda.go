@@ -15,7 +15,7 @@ import (
 	"strings"
 	"time"
 
-	"comanda/store"
+	"comanda/store/db"
 	"comanda/store/wake"
 )
 
@@ -163,8 +163,8 @@ func withDB(path string, fn func(*sql.DB) error) error {
 }
 
 func openOthers(path string) (*sql.DB, error) {
-	if store.IsURL(path) {
-		return store.Client(path + "&enable_seqscan=off&enable_bitmapscan=off") // so that polling takes little from the measured
+	if db.IsURL(path) {
+		return db.Client(path + "&enable_seqscan=off&enable_bitmapscan=off") // so that polling takes little from the measured
 	}
 	q := url.Values{"mode": {"ro"}, "_pragma": {"busy_timeout(5000)"}}
 	return sql.Open("sqlite", "file:"+(&url.URL{Path: path}).EscapedPath()+"?"+q.Encode())

@@ -15,7 +15,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/stdlib"
 
-	"comanda/store"
+	"comanda/store/db"
 	"comanda/store/enqueue"
 )
 
@@ -64,7 +64,7 @@ func openComandaCourier(ctx context.Context, b bench, d delivery, address string
 
 // openAsApplication opens comanda's database as the manual tells another program to.
 func openAsApplication(path string) (*sql.DB, error) {
-	if !store.IsURL(path) {
+	if !db.IsURL(path) {
 		return sql.Open("sqlite", enqueue.SQLiteDSN(path))
 	}
 	config, err := pgx.ParseConfig(path)

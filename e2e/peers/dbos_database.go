@@ -10,7 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"comanda/store"
+	"comanda/store/db"
 )
 
 // dbosDatabase is the pool that DBOS shares with its application.
@@ -29,7 +29,7 @@ func (d dbosDatabase) newContext(ctx context.Context) (dbos.Context, error) {
 // openDBOSDatabase gives a file the pragmas of all others. By itself DBOS takes synchronous=NORMAL, which loses commits at a
 // power cut. It is faster with one connection than with its own eight.
 func openDBOSDatabase(ctx context.Context, s site) (dbosDatabase, error) {
-	if !store.IsURL(s.path) {
+	if !db.IsURL(s.path) {
 		db, err := openFile(ctx, s.path)
 		if err != nil {
 			return dbosDatabase{}, err

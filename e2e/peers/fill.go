@@ -9,7 +9,7 @@ import (
 	"os"
 	"strings"
 
-	"comanda/store"
+	"comanda/store/db"
 	"comanda/store/lab/pglab"
 )
 
@@ -23,7 +23,7 @@ func fill(ctx context.Context, b bench) error {
 	if b.done == 1 {
 		return nil
 	}
-	if store.IsURL(b.direct) {
+	if db.IsURL(b.direct) {
 		return fillServer(ctx, b.direct, b.done-1)
 	}
 	return fillFile(ctx, b.direct, b.done-1)

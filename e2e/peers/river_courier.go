@@ -14,7 +14,7 @@ import (
 	"github.com/riverqueue/river/riverdriver/riverpgxv5"
 	"github.com/riverqueue/river/riverdriver/riversqlite"
 
-	"comanda/store"
+	"comanda/store/db"
 	"comanda/store/lab/pglab"
 )
 
@@ -29,7 +29,7 @@ type riverCourier[Tx any] struct {
 }
 
 func openRiverCourier(ctx context.Context, b bench, d delivery, address string) (courier, error) {
-	if !store.IsURL(b.direct) {
+	if !db.IsURL(b.direct) {
 		db, err := openFile(ctx, b.direct)
 		if err != nil {
 			return nil, err

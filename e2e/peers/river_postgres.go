@@ -14,6 +14,9 @@ import (
 	"github.com/riverqueue/river/riverdriver/riverpgxv5"
 
 	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // riverOnServer does comanda's work in comanda's tables, with River's jobs in place of the outbox. It is called in this
@@ -38,12 +41,12 @@ const (
 )
 
 func openRiverOnServer(ctx context.Context, at site) (*riverOnServer, error) {
-	db, err := store.Open(ctx, at.direct, store.Options{})
+	db, err := store.Open(ctx, at.direct, db.Options{})
 	if err != nil {
 		return nil, err
 	}
-	limit := store.Credit{CustomerID: "CUS-7", Currency: "MXN", Limit: "1000000.00"}
-	if err := errors.Join(db.Update(ctx, func(tx *store.Tx) error { return tx.SetCredit(limit, "peers") }), db.Close()); err != nil {
+	limit := shop.Credit{CustomerID: "CUS-7", Currency: "MXN", Limit: "1000000.00"}
+	if err := errors.Join(db.Update(ctx, func(tx *outbox.Tx) error { return shop.In(tx).SetCredit(limit, "peers") }), db.Close()); err != nil {
 		return nil, err
 	}
 	p := &riverOnServer{url: at.direct}

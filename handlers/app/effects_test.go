@@ -14,7 +14,7 @@ import (
 // The tests and the simulation run StandardEffects, and the program runs the map in main.go. An effect that a shop adds
 // there has a ticket type of its own, and does not count.
 func TestMainHasTheStandardEffects(t *testing.T) {
-	entry := regexp.MustCompile(`(?m)^\s*(store\.Ticket\w+):(.*)$`)
+	entry := regexp.MustCompile(`(?m)^\s*(outbox\.Ticket\w+):(.*)$`)
 	entries := func(path string) map[string]string {
 		text, err := os.ReadFile(path)
 		if err != nil {

@@ -11,10 +11,12 @@ import (
 	"fmt"
 	"log"
 	"os"
+	"strings"
 	"time"
 
+	_ "github.com/jackc/pgx/v5/stdlib"
+
 	"comanda/relay/queue"
-	"comanda/store"
 )
 
 type Credit struct {
@@ -51,8 +53,8 @@ func main() {
 }
 
 func openAppDB(name string) (*sql.DB, error) {
-	if store.IsURL(name) {
-		return store.Client(name)
+	if strings.HasPrefix(name, "postgres") {
+		return sql.Open("pgx", name)
 	}
 	return sql.Open("sqlite", name+"?_pragma=busy_timeout(10000)")
 }
