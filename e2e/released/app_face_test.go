@@ -6,20 +6,17 @@ import (
 	"slices"
 	"testing"
 
-	"comanda/e2e/internal/harness"
-	"comanda/e2e/internal/prove"
 	"comanda/e2e/internal/shoptest"
 )
 
-// appFace is signalFace, and what a program has for an application's table and for limited tokens.
-func appFace(t *testing.T, p *prove.Proof, server *harness.Child) []string {
+// appFace is what a program has for an application's table and for limited tokens.
+func appFace(t *testing.T, exe string) []string {
 	t.Helper()
-	face := signalFace(t, p, server)
-	s := newOldShop(t, shoptest.OnFile(t, p.Exe), &oldVendors{})
+	s := newOldShop(t, shoptest.OnFile(t, exe), &oldVendors{})
 	s.settings = appSettings()
 	s.createAppFile("skipped")
 	s.open(oldGateway)
-	return slices.Concat(face, metricFace(t, s.server), pageFace(t, s.server, appBookmarks),
+	return slices.Concat(metricFace(t, s.server), pageFace(t, s.server, appBookmarks),
 		jsonFace(t, s.Proof, appJSON), exitFace(t, s.Proof, s.server, appExitCodes))
 }
 

@@ -22,19 +22,10 @@ var (
 	twinLine    = regexp.MustCompile(`^ +(COMANDA_[A-Z_]+)?(?:; )?(?:default (.*))?$`)
 )
 
-// fullHelp is the flag by which a program lists everything. The first releases have only --help.
-func fullHelp(t *testing.T, exe string) string {
-	t.Helper()
-	if _, _, code := e2etest.Run(t, nil, exe, "--help-all"); code != 0 {
-		return "--help"
-	}
-	return "--help-all"
-}
-
 // commandsIn are the commands that a program lists.
 func commandsIn(t *testing.T, exe string) (commands []string) {
 	t.Helper()
-	help, _, _ := e2etest.Run(t, nil, exe, fullHelp(t, exe))
+	help, _, _ := e2etest.Run(t, nil, exe, "--help-all")
 	_, list, _ := strings.Cut(help, "\nCommands:\n")
 	list, _, _ = strings.Cut(list, "\n\n")
 	for _, m := range commandLine.FindAllStringSubmatch(list, -1) {
@@ -43,23 +34,14 @@ func commandsIn(t *testing.T, exe string) (commands []string) {
 	return commands
 }
 
-// commandsOf are the commands in a description.
-func commandsOf(face []string) (commands []string) {
-	for _, line := range face {
-		if rest, ok := strings.CutPrefix(line, "commands\t"); ok && !strings.Contains(rest, "\t") {
-			commands = append(commands, rest)
-		}
-	}
-	return commands
-}
-
 // helpFace asks each command for its help.
-func helpFace(t *testing.T, exe string, commands []string) (face []string) {
+func helpFace(t *testing.T, exe string) (face []string) {
 	t.Helper()
-	helps, flag := make([]string, len(commands)), fullHelp(t, exe)
+	commands := commandsIn(t, exe)
+	helps := make([]string, len(commands))
 	var asking sync.WaitGroup
 	for i, command := range commands {
-		asking.Go(func() { helps[i], _, _ = e2etest.Run(t, nil, exe, append(strings.Fields(command), flag)...) })
+		asking.Go(func() { helps[i], _, _ = e2etest.Run(t, nil, exe, append(strings.Fields(command), "--help-all")...) })
 	}
 	asking.Wait()
 	for i, command := range commands {

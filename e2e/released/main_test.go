@@ -1,6 +1,6 @@
 //go:build integration
 
-// Package released tests the built program against the interfaces and databases of every release.
+// Package released tests the built program against its recorded interfaces, and the databases of every release.
 package released
 
 import (

@@ -5,6 +5,7 @@ package released
 import (
 	"bytes"
 	"compress/gzip"
+	"flag"
 	"os"
 	"testing"
 
@@ -12,6 +13,17 @@ import (
 	"comanda/e2e/internal/prove"
 	"comanda/e2e/internal/shoptest"
 )
+
+// released is the path of a released program, for making the files and answers in testdata. Each release has its own tests:
+//
+//	git worktree add --detach /tmp/released e952c3b
+//	(cd /tmp/released && go build -o comanda .)
+//	go test -tags integration ./e2e/released -run 'TestReleasedMoney$' -released /tmp/released/comanda
+//
+// That of 6c96126 is TestReleasedFile. A release in bookReleases is recorded with
+// -run 'TestReleased(Book|BookOnPostgreSQL)$/COMMIT' and COMANDA_TEST=all. Use the oldest PostgreSQL that is supported,
+// since a newer one reads its dump. A recording of 4f3bb9bc also needs the release's source, for testdata/wallet.
+var released = flag.String("released", "", "write testdata with this program, built from a released commit")
 
 // makeReleasedFile has the released program trade until its file holds a ticket in each state, and kills it twice: while
 // a refund is on its way, and after orders that only the -wal has.

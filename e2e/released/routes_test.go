@@ -115,6 +115,10 @@ func schemaFace(before string, s *openapi3.Schema, taken bool) (face []string) {
 var bookmarks = []string{
 	"/", "/rail", "/rail?status=dead", "/tickets/1", "/orders", "/orders/ORD-1", "/orders/ORD-1/receipt", "/attention", "/graph", "/truth",
 	"/relay", "/search?q=ORD-1", "/login", "/sessions", "/schemas/order.json",
+	"/day", "/customers", "/customers/CUS-8", "/orders/ORD-2/slip", "/sources", "/deliveries", "/waiting", "/centre", "/reconcile", "/credit/import",
+	"/settings", "/manual", "/manual/returns",
+	"/till", "/till/drawer", "/till/return", "/articles", "/articles/import", "/articles/export", "/restore", "/manual/sell",
+	"/reports", "/reports/articles", "/reports/cashiers", "/reports/debts", "/articles/prices", "/settings/stock", "/technical", "/manual/effects",
 }
 
 // pageFace are the console's pages, which people have bookmarks of, and the receipt, which scripts fetch.
@@ -137,6 +141,9 @@ func metricFace(t *testing.T, server *harness.Child) (face []string) {
 	}
 	return face
 }
+
+const morePublicTables = `'task_runs', 'returns', 'returns_v', 'movements', 'movements_v', 'part_refunds', 'articles_v', 'stock_moves_v',
+	'till_journal_v', 'runs_v', 'run_steps_v'`
 
 // columnFace are the public columns, with what an INSERT has to know of them.
 func columnFace(t *testing.T, p *prove.Proof, tables string) (face []string) {

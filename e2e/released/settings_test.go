@@ -6,23 +6,12 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
 	"comanda/e2e/internal/e2etest"
-	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/prove"
 )
-
-// shopFace is what a program has for connected shops, parts, accounts, reports and the care of its file.
-func shopFace(t *testing.T, p *prove.Proof, server *harness.Child) []string {
-	t.Helper()
-	return slices.Concat(settingFace(t, p.Exe, shopTables), presetFace(t, p.Exe), jsonFace(t, p, shopJSON), exitFace(t, p, server, shopExitCodes),
-		pageFace(t, server, shopBookmarks), columnFace(t, p, `'task_runs'`))
-}
-
-var shopTables = []string{"[refund]", "[inventory]", "[release]", "[[rule]]", "[[source]]", "[[source]]\n[source.pull]", "[classify]", "[centre]"}
 
 var shopJSON = []string{
 	"order refund ORD-2 10.00 --id R-1 --article A=1 --yes --db FILE", "credit mode account CUS-8 --db FILE",
@@ -40,20 +29,6 @@ var shopExitCodes = []string{
 	"reconcile missing.csv --db FILE", "source retry 9 --db FILE", "config check missing.toml", "preset stripe", "preset odd", "help returns", "help odd",
 }
 
-var shopBookmarks = []string{
-	"/day", "/customers", "/customers/CUS-8", "/orders/ORD-2/slip", "/sources", "/deliveries", "/waiting", "/centre", "/reconcile", "/credit/import",
-	"/settings", "/manual", "/manual/returns",
-}
-
-// bookFace is shopFace, and what a program has for the book of money, the till and whole backups.
-func bookFace(t *testing.T, p *prove.Proof, server *harness.Child) []string {
-	t.Helper()
-	return slices.Concat(shopFace(t, p, server), settingFace(t, p.Exe, []string{"[webhook]"}), effectFace(t, p.Exe), jsonFace(t, p, bookJSON),
-		exitFace(t, p, server, bookExitCodes), pageFace(t, server, bookBookmarks), columnFace(t, p, bookTables))
-}
-
-const bookTables = `'returns', 'returns_v', 'movements', 'movements_v', 'part_refunds', 'articles_v', 'stock_moves_v', 'till_journal_v'`
-
 var bookJSON = []string{
 	"order note-refund ORD-2 5.00 --id N-1 --way cash --yes --db FILE", "order money ORD-2 --db FILE", "order cancel ORD-2 --id X-1 --db FILE",
 	"order find ORD-2 --db FILE", "credit undo CUS-8 --id P-1 --db FILE", "articles list --db FILE",
@@ -69,29 +44,6 @@ var bookExitCodes = []string{
 	"till export day --db FILE", "till export odd --db FILE", "backup --whole keyless.tar.age --db FILE", "move --from FILE",
 }
 
-var bookBookmarks = []string{
-	"/till", "/till/drawer", "/till/return", "/articles", "/articles/import", "/articles/export", "/restore", "/manual/sell",
-}
-
-// profitFace is bookFace, and what a program has for costs, profit, the lines that name no article, and acts on many tickets.
-func profitFace(t *testing.T, p *prove.Proof, server *harness.Child) []string {
-	t.Helper()
-	face := bookFace(t, p, server)
-	s := &oldShop{Proof: p, t: t, server: server}
-	s.sellWithCosts()
-	if err := p.Client.Credit(t.Context(), server.URL, "CUS-3", "50000.00"); err != nil {
-		t.Fatal(err)
-	}
-	s.till("ORD-3", "CUS-3", fields{"line_items": []harness.Line{{SKU: "UNKNOWN", Quantity: 1}}})
-	return slices.Concat(face, settingFace(t, p.Exe, profitTables), jsonFace(t, p, profitJSON), exitFace(t, p, server, profitExitCodes),
-		pageFace(t, server, profitBookmarks), reportTableFace(t, p, profitReports))
-}
-
-var profitTables = []string{
-	"[[source]]\n[source.records]", "[[source]]\n[source.pull.refunds]", "[[source]]\n[source.pull.disputes]",
-	"[[source]]\n[source.pull.trash]", "[[source]]\n[source.pull.allowance]",
-}
-
 var profitJSON = []string{"report day --db FILE", "articles list --db FILE", "articles unmatched --db FILE", "tickets retry --status dead --db FILE"}
 
 var profitExitCodes = []string{
@@ -101,11 +53,7 @@ var profitExitCodes = []string{
 	"tickets discard --status dead --reason r --db FILE", "tickets list --aggregate ORD-1 --db FILE", "--help-all",
 }
 
-var profitBookmarks = []string{
-	"/reports", "/reports/articles", "/reports/cashiers", "/reports/debts", "/articles/prices", "/settings/stock", "/technical", "/manual/effects",
-}
-
-var profitReports = []string{"sales", "articles", "departments", "cashiers", "cashier_days", "exceptions", "debts"}
+var reportTables = []string{"sales", "articles", "departments", "cashiers", "cashier_days", "exceptions", "debts", "losses", "stock"}
 
 // reportTableFace are the columns of the reports' CSV tables.
 func reportTableFace(t *testing.T, p *prove.Proof, tables []string) (face []string) {
@@ -121,6 +69,13 @@ func reportTableFace(t *testing.T, p *prove.Proof, tables []string) (face []stri
 		}
 	}
 	return face
+}
+
+var settingTables = []string{
+	"[refund]", "[inventory]", "[release]", "[[rule]]", "[[source]]", "[[source]]\n[source.pull]", "[classify]", "[centre]",
+	"[[source]]\n[source.records]", "[[source]]\n[source.pull.refunds]", "[[source]]\n[source.pull.disputes]",
+	"[[source]]\n[source.pull.trash]", "[[source]]\n[source.pull.allowance]",
+	"[webhook]", "[[workflow.checkout.step]]", "[[periodic]]", "[offsite]",
 }
 
 var keysOfTable = regexp.MustCompile(`(?:the keys are|it takes) (.*)`)

@@ -6,16 +6,13 @@ import (
 	"slices"
 	"testing"
 
-	"comanda/e2e/internal/harness"
-	"comanda/e2e/internal/prove"
 	"comanda/e2e/internal/shoptest"
 )
 
-// signalFace is workflowFace, and what a program has for signals, child runs, reruns and trends.
-func signalFace(t *testing.T, p *prove.Proof, server *harness.Child) []string {
+// signalFace is what a program has for signals, child runs, reruns and trends.
+func signalFace(t *testing.T, exe string) []string {
 	t.Helper()
-	face := workflowFace(t, p, server)
-	s := newOldShop(t, shoptest.OnFile(t, p.Exe), &oldVendors{})
+	s := newOldShop(t, shoptest.OnFile(t, exe), &oldVendors{})
 	s.settings = signalSettings() + unlistedSettings
 	s.open(oldGateway)
 	s.startRun("parcel", "cancelled") // run 1, whose rerun has something to do
@@ -27,7 +24,7 @@ func signalFace(t *testing.T, p *prove.Proof, server *harness.Child) []string {
 	s.awaitStates("paid", "completed")
 	s.startRun("purchase", "unpaid")
 	s.awaitRows(`SELECT status FROM run_steps_v WHERE run_key = 'unpaid' AND step = 'payment'`, "waiting")
-	return slices.Concat(face, jsonFace(t, s.Proof, signalJSON),
+	return slices.Concat(jsonFace(t, s.Proof, signalJSON),
 		exitFace(t, s.Proof, s.server, signalExitCodes), pageFace(t, s.server, signalBookmarks))
 }
 

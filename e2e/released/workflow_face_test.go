@@ -6,21 +6,8 @@ import (
 	"slices"
 	"testing"
 
-	"comanda/e2e/internal/harness"
-	"comanda/e2e/internal/prove"
 	"comanda/e2e/internal/shoptest"
 )
-
-// workflowFace is profitFace, and what a program has for workflows, periodic tickets, off-site backups, repairs and the
-// value of the stock.
-func workflowFace(t *testing.T, p *prove.Proof, server *harness.Child) []string {
-	t.Helper()
-	return slices.Concat(profitFace(t, p, server), settingFace(t, p.Exe, workflowTables), reportTableFace(t, p, workflowReports), runFace(t, p.Exe))
-}
-
-var workflowTables = []string{"[[workflow.checkout.step]]", "[[periodic]]", "[offsite]"}
-
-var workflowReports = []string{"losses", "stock"}
 
 // runFace asks a shop of its own, since a run needs settings.
 func runFace(t *testing.T, exe string) []string {
@@ -32,7 +19,7 @@ func runFace(t *testing.T, exe string) []string {
 	s.post("/api/tickets", checkoutTicket("cart", false))
 	s.awaitRun("cart", "completed", "")
 	return slices.Concat(jsonFace(t, p, workflowJSON), exitFace(t, p, s.server, workflowExitCodes), pageFace(t, s.server, workflowBookmarks),
-		metricFace(t, s.server), columnFace(t, p, `'runs_v', 'run_steps_v'`))
+		metricFace(t, s.server))
 }
 
 var workflowJSON = []string{"runs list --db FILE", "runs show 1 --db FILE", "runs continue --restored --db FILE"}
