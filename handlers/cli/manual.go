@@ -24,11 +24,7 @@ func (c *manualCmd) Run(s *session) error {
 		s.printf("%s", text)
 		return nil
 	}
-	topic := c.Topic
-	if topic == "till" { // a person who types this means comanda's own till, and not the former page about another's
-		topic = "sell"
-	}
-	p, found := manual.Find(topic, c.Lang)
+	p, found := manual.Find(c.Topic, c.Lang)
 	if !found {
 		return settings.Usage(fmt.Errorf("the manual has no page %q: `comanda help` lists its pages, and `comanda COMMAND --help` tells of a command", c.Topic))
 	}

@@ -57,12 +57,10 @@ func TestHelpLinkFollowsViewAndLanguage(t *testing.T) {
 	}
 }
 
-// A former topic shows the page that has taken its place, and the way to its section.
-func TestFormerTopicIsShown(t *testing.T) {
+func TestManualServesOnlyTheFilesThatItOffers(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	s.lang = "en"
-	s.get("/manual/metrics").wants(200, "Keep comanda running", `<a href="/manual/operate#metrics">`)
 	s.get("/manual/alerts.yml").wants(200, "- alert: ComandaStalled")
 	s.get("/manual/operate.md").wants(404)
 }

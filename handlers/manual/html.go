@@ -30,7 +30,20 @@ func (p Page) HTML() (template.HTML, error) {
 		return "", fmt.Errorf("show the page %s of the manual: %w", p.Topic, err)
 	}
 	page := drawing.ReplaceAllString(b.String(), `<pre class="drawing" tabindex="0">$1`)
-	return template.HTML(p.withOtherAnchors(page)), nil // the page is part of the program
+	return template.HTML(p.withEnglishAnchors(page)), nil // the page is part of the program
+}
+
+// withEnglishAnchors adds the English anchors to a translated page, since a link does not know its reader's language.
+func (p Page) withEnglishAnchors(page string) string {
+	english, _ := Find(p.Topic, "en")
+	for _, anchor := range english.Anchors() {
+		if strings.Contains(page, ` id="`+anchor+`"`) {
+			continue
+		}
+		heading := ` id="` + p.anchor(anchor) + `">`
+		page = strings.Replace(page, heading, heading+`<span id="`+anchor+`"></span>`, 1)
+	}
+	return page
 }
 
 // drawing matches the start of a block with a diagram. Its lines must not wrap, so it slides sideways, also by the keyboard.

@@ -7,8 +7,7 @@
 // sends its reader to the source code.
 //
 // A page's first line is its title. Pages name each other by their files, as [Sign orders](orders.md#sign-orders), so that they
-// can be read on GitHub too. A picture stands on a line of its own, and is pictures/TOPIC.LANG.png. moved.txt leads the
-// addresses of earlier releases to their places.
+// can be read on GitHub too. A picture stands on a line of its own, and is pictures/TOPIC.LANG.png.
 //
 // TestManual types each page's sh and console blocks in their order, in one fresh directory, and compares the answers
 // that a console block shows. Two marks may follow a block's language:
@@ -39,17 +38,8 @@ type Page struct {
 	Text  string // Markdown, the title included
 }
 
-// Find returns the page of a topic in lang, or in English for a language that the manual lacks. For a topic of an earlier
-// release it returns the page that has taken its place.
+// Find returns the page of a topic in lang, or in English for a language that the manual lacks.
 func Find(topic, lang string) (p Page, found bool) {
-	p, found = read(topic, lang)
-	if found {
-		return p, true
-	}
-	return read(successor(topic), lang)
-}
-
-func read(topic, lang string) (p Page, found bool) {
 	if strings.Contains(topic, ".") {
 		return p, false
 	}
@@ -69,7 +59,7 @@ func read(topic, lang string) (p Page, found bool) {
 func Pages(lang string) (all []Page) {
 	names, _ := fs.Glob(files, "*.md") // only a malformed pattern fails
 	for _, name := range names {
-		if p, found := read(strings.TrimSuffix(name, ".md"), lang); found {
+		if p, found := Find(strings.TrimSuffix(name, ".md"), lang); found {
 			all = append(all, p)
 		}
 	}

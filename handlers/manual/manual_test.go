@@ -155,9 +155,6 @@ func TestLinks(t *testing.T) {
 				if !found {
 					t.Fatalf("%s in %s leads to %s, which is no page", p.Topic, p.Lang, m[1])
 				}
-				if m[1] != "/manual/"+other.Topic {
-					t.Errorf("%s in %s leads to %s, which is a former topic", p.Topic, p.Lang, m[1])
-				}
 				if target, err = other.HTML(); err != nil {
 					t.Fatal(err)
 				}
@@ -221,55 +218,20 @@ func TestContentsHaveEveryPage(t *testing.T) {
 	}
 }
 
-// Every topic and anchor that the manual has ever had leads to a page, and to a place on it.
-func TestFormerAddresses(t *testing.T) {
-	text, err := os.ReadFile("testdata/addresses.txt")
+func TestTranslationHasTheEnglishAnchors(t *testing.T) {
+	html, err := page(t, "orders", "es").HTML()
 	if err != nil {
 		t.Fatal(err)
 	}
-	for line := range strings.Lines(string(text)) {
-		fields := strings.Fields(line)
-		lang, topic, anchors := fields[0], fields[1], fields[2:]
-		html, err := page(t, topic, lang).HTML()
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, anchor := range anchors {
-			if !strings.Contains(string(html), ` id="`+anchor+`"`) {
-				t.Errorf("/manual/%s#%s leads nowhere in %s: give it a place in moved.txt", topic, anchor, lang)
-			}
-		}
+	if want := `id="respuestas-de-error"><span id="error-answers">`; !strings.Contains(string(html), want) {
+		t.Errorf("the page lacks %s", want)
 	}
 }
 
-func TestFormerAddressFindsItsSection(t *testing.T) {
-	for _, c := range []struct{ topic, lang, want string }{
-		{"forget", "en", `id="forget-a-customer"><span id="`},
-		{"problems", "es", `id="respuestas-de-error"><span id="`},
-		{"effects", "es", `<p class="moved" id="by-a-rule">Esta sección ahora está en otra página: <a href="/manual/services#avisarle-a-un-servicio-lo-que-pasó">`},
-	} {
-		html, err := page(t, c.topic, c.lang).HTML()
-		if err != nil {
-			t.Fatal(err)
-		}
-		if !strings.Contains(string(html), c.want) {
-			t.Errorf("%s in %s lacks %s", c.topic, c.lang, c.want)
-		}
-	}
-}
-
-// A terminal prints the page that has taken a topic's place, and the files that pages offer.
-func TestHelpFindsWhatIsMeant(t *testing.T) {
-	for name, want := range map[string]string{
-		"metrics":    "# " + page(t, "operate", "en").Title,
-		"till":       "# " + page(t, "sell", "en").Title,
-		"outbox":     "# " + page(t, "effects", "en").Title,
-		"alerts.yml": "# Prometheus rules",
-	} {
-		var out bytes.Buffer
-		cli.Run(t.Context(), []string{"help", name, "--lang", "en"}, cli.Program{Stdout: &out, Stderr: &out})
-		if !strings.HasPrefix(out.String(), want) {
-			t.Errorf("help %s begins with %.60q, want %q", name, out.String(), want)
-		}
+func TestHelpPrintsAFileThatAPageOffers(t *testing.T) {
+	var out bytes.Buffer
+	cli.Run(t.Context(), []string{"help", "alerts.yml", "--lang", "en"}, cli.Program{Stdout: &out, Stderr: &out})
+	if !strings.HasPrefix(out.String(), "# Prometheus rules") {
+		t.Errorf("it begins with %.60q", out.String())
 	}
 }

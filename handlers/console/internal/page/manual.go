@@ -178,7 +178,7 @@ func (v *Visit) showManual(topic string) error {
 	if err != nil {
 		return err
 	}
-	view := manualSheet{Lang: p.Lang, Text: p.WayFrom(topic) + text, LinksToContents: !access.VisitorOf(v.Context).IsCashier()}
+	view := manualSheet{Lang: p.Lang, Text: text, LinksToContents: !access.VisitorOf(v.Context).IsCashier()}
 	if v.Lang.Code == "es" && p.Lang != "es" {
 		view.Notice = manual.OnlyInEnglish
 	}
