@@ -29,16 +29,8 @@ func (l *Loop) Problems() (all health.List) {
 	return append(all, l.runner.calls.troubles()...)
 }
 
-// Late is the sentences of Problems about the loop and the lanes that are overdue.
-func (l *Loop) Late() []string {
-	return l.Problems().Only(health.LoopStalled, health.LaneStalled).Sentences()
-}
-
 // restartWarnsFor is how long a restart after a panic stays a warning.
 const restartWarnsFor = 10 * time.Minute
-
-// Restarted is the sentence of Problems about a restart, or "".
-func (l *Loop) Restarted() string { return l.Problems().Only(health.RelayPanicked).String() }
 
 // limit is the longest healthy time between two rounds of the loop.
 func (l *Loop) limit() time.Duration { return max(3*l.period, leastLimit) }

@@ -2,6 +2,7 @@ package relay
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"comanda/store"
 	"comanda/store/lab/testrun"
 	"comanda/store/outbox"
+	"comanda/store/outbox/outboxtest"
 	"comanda/store/views"
 )
 
@@ -356,7 +358,7 @@ func TestLookupKeepsThePaceOfAWrongCredential(t *testing.T) {
 		p.add(1, "bad", atOnce)
 		synctest.Wait()
 		write(p.T, p.db, func(tx *outbox.Tx) error {
-			return tx.PauseByAnswer("test", "401", "token", outbox.Pace{Least: time.Minute, Most: time.Minute})
+			return errors.Join(outboxtest.Deny(tx, "test", "401", "token"), tx.ProbeIn("test", time.Minute))
 		})
 		p.g.forget()
 		time.Sleep(30 * time.Minute)

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"comanda/schema/health"
 	"comanda/store/db"
 	"comanda/store/lab/pgtest"
 )
@@ -29,8 +30,9 @@ func TestIdleLaneSleeps(t *testing.T) {
 		time.Sleep(time.Minute)
 		before := transactions.Load()
 		time.Sleep(47 * time.Minute)
-		if n := transactions.Load() - before; n > 47*5 || l.Late() != nil {
-			t.Errorf("the clock was read %d times in 47 idle minutes; late: %v", n, l.Late())
+		late := l.Problems().Only(health.LoopStalled, health.LaneStalled)
+		if n := transactions.Load() - before; n > 47*5 || len(late) > 0 {
+			t.Errorf("the clock was read %d times in 47 idle minutes; late: %v", n, late)
 		}
 		for i, sync := range []time.Duration{0, 5 * time.Second} {
 			written <- struct{}{}

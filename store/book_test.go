@@ -265,7 +265,7 @@ func TestStockGoesBackAfterACancellation(t *testing.T) {
 	if len(claimed) != 1 {
 		t.Fatalf("claimed %+v", claimed)
 	}
-	if why := view(c, c.db, func(tx *outbox.Tx) (string, error) { return shop.In(tx).Gate(claimed[0]) }); why != "" {
+	if why := view(c, c.db, func(tx *outbox.Tx) (outbox.Reason, error) { return shop.In(tx).AskGate(claimed[0]) }).Detail; why != "" {
 		t.Errorf("%s is refused: %s", claimed[0].Key, why)
 	}
 }
@@ -282,7 +282,7 @@ func TestParkedRefundComesBack(t *testing.T) {
 	c.wants("back 100, owed 300, left 600 | inventory:A pending; part_refund:a pending 300; failed?")
 }
 
-// The gate itself refuses a ticket that was claimed before the news came, and Stop parks it with its question.
+// The gate itself refuses a ticket that was claimed before the news came, and StopFor parks it with its question.
 func TestGateStopsAClaimedTicket(t *testing.T) {
 	c := newCounter(t, "A")
 	c.part("a", "300")
@@ -290,11 +290,11 @@ func TestGateStopsAClaimedTicket(t *testing.T) {
 	c.gateway("re_1", "1000", book.Done)
 	for _, ticket := range claimed.Tickets {
 		c.do(func(tx *outbox.Tx) error {
-			why, err := shop.In(tx).Gate(ticket)
-			if why == "" {
+			why, err := shop.In(tx).AskGate(ticket)
+			if why.Detail == "" {
 				return fmt.Errorf("%s may leave: %v", ticket.Key, err)
 			}
-			_, err = shop.In(tx).Stop(claimed.Token, ticket, why)
+			_, err = shop.In(tx).StopFor(claimed.Token, ticket, why)
 			return err
 		})
 	}
@@ -365,7 +365,7 @@ func TestTakenBackOrderIsOwedAll(t *testing.T) {
 	claimed := claim(c, c.db, outbox.ClaimRequest{Limit: 1})
 	c.gateway("re_1", "300", book.Done)
 	c.do(func(tx *outbox.Tx) error {
-		_, err := shop.In(tx).MarkLineDead(claimed.Token, 1, "sold out")
+		_, err := shop.In(tx).MarkLineDeadFor(claimed.Token, 1, outbox.Plainly("sold out"))
 		return err
 	})
 	c.act(shop.MoneyAction{Do: book.ActYes})
@@ -577,8 +577,8 @@ func TestOtherProgramsTicketsMeetTheGate(t *testing.T) {
 	} {
 		c.do(func(tx *outbox.Tx) error {
 			ticket, _, err := shop.Operator(tx).AddTicket(outbox.NewTicket{AggregateID: "O", EffectType: outbox.TicketPartRefund, Payload: payload, Key: fmt.Sprintf("%x", payload)}, "test")
-			if why, _ := shop.In(tx).Gate(ticket); !strings.Contains(why, want) || (why == "") != (want == "") {
-				t.Errorf("%s: %q", payload, why)
+			if why, _ := shop.In(tx).AskGate(ticket); !strings.Contains(why.Detail, want) || (why.Detail == "") != (want == "") {
+				t.Errorf("%s: %q", payload, why.Detail)
 			}
 			return err
 		})

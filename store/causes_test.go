@@ -112,7 +112,7 @@ func checkOldRows(t *testing.T, path string, allSteps func() ([]schema.Step, err
 			t.Errorf("%q is now %q, with the cause %q; want %q", row.detail, got.Detail, cause, row.want)
 		}
 	}
-	acts := view(t, db, func(tx *outbox.Tx) ([]outbox.OperatorAction, error) { return tx.ActsOn("old", "") })
+	acts := view(t, db, func(tx *outbox.Tx) ([]outbox.OperatorAction, error) { return outbox.OperatorActs(tx, "", "old") })
 	for i, row := range oldActs {
 		a := acts[i]
 		got := said(string(a.Code), a.Args)

@@ -6,10 +6,9 @@ import (
 	"time"
 
 	"comanda/store/outbox"
+	"comanda/store/outbox/outboxtest"
 	"comanda/store/views"
 )
-
-var slowPace = outbox.Pace{Least: time.Second, Most: 30 * time.Minute}
 
 // targetTroubles begin a trouble of the refund target or prolong it, by the last word of its alert's cause.
 var targetTroubles = map[string]func(*outbox.Tx) error{
@@ -58,10 +57,11 @@ func TestTargetsTroubleKeepsItsAgeWhenTheClockIsSet(t *testing.T) {
 // A trouble that an earlier boot has dated in the future counts as old. It stays where it is when the clock catches up.
 func TestTargetsTroubleFromAnotherBootsClock(t *testing.T) {
 	miss := func(tx *outbox.Tx) error {
-		_, err := tx.NoteContact(outbox.LedgerRefund, outbox.Contact{Missed: true, Pace: slowPace})
+		missed := outbox.Reply{Evidence: outbox.Unknown, Unreachable: true}
+		_, err := tx.NoteTry(outbox.Try{Scope: outbox.RealTarget(outbox.LedgerRefund, ""), Reply: missed, Probe: true})
 		return err
 	}
-	deny := func(tx *outbox.Tx) error { return tx.PauseByAnswer(outbox.LedgerRefund, "401", "old", slowPace) }
+	deny := func(tx *outbox.Tx) error { return outboxtest.Deny(tx, outbox.LedgerRefund, "401", "old") }
 	for name, c := range map[string]struct {
 		begin, probe func(*outbox.Tx) error
 		cause        string
@@ -80,7 +80,7 @@ func TestTargetsTroubleFromAnotherBootsClock(t *testing.T) {
 			wantCauses(t, db, "after the boot", "target refund "+c.cause)
 			if c.probe != nil {
 				update(t, db, c.probe)
-				wantNumber(t, db, m.Wall.Add(slowPace.Most).UnixMilli(), `SELECT probe_at FROM targets WHERE name = 'refund'`)
+				wantNumber(t, db, m.Wall.Add(time.Hour).UnixMilli(), `SELECT probe_at FROM targets WHERE name = 'refund'`)
 			}
 			m.Wall = began.Add(time.Hour)
 			claim(t, db, outbox.ClaimRequest{})

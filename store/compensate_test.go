@@ -72,7 +72,7 @@ func (s *lineShop) bring(i int, state lineState) {
 		case "pending", "unknown":
 			ok, err = tx.Requeue(s.tokens[i], s.ids[i], outbox.Requeue{WaitMS: 1000})
 		case "review":
-			ok, err = tx.Park(s.tokens[i], s.ids[i], "ask")
+			ok, err = tx.ParkFor(s.tokens[i], s.ids[i], outbox.Plainly("ask"))
 		case "done":
 			var did outbox.Settled
 			did, err = tx.Remember(s.ids[i], outbox.LedgerInventory, "remote")
@@ -109,7 +109,7 @@ func (s *lineShop) end(i int, how string) {
 		if _, err := execIn(tx, `UPDATE outbox SET status = 'processing', claim_token = 'x', lease_holder = 'h', lease_ms = 1 WHERE id = $1`, s.ids[i]); err != nil {
 			return err
 		}
-		ok, err := shop.In(tx).MarkLineDead("x", s.ids[i], "rejected too")
+		ok, err := shop.In(tx).MarkLineDeadFor("x", s.ids[i], outbox.Plainly("rejected too"))
 		if !ok {
 			err = errors.Join(err, errors.New("not buried"))
 		}
@@ -153,7 +153,7 @@ func TestCompensationMatrix(t *testing.T) {
 						s.bring(1, b)
 						s.bring(2, c)
 						s.do(func(tx *outbox.Tx) error {
-							ok, err := shop.In(tx).MarkLineDead(s.tokens[0], s.ids[0], "out of stock")
+							ok, err := shop.In(tx).MarkLineDeadFor(s.tokens[0], s.ids[0], outbox.Plainly("out of stock"))
 							if !ok {
 								err = errors.Join(err, errors.New("not buried"))
 							}
@@ -215,7 +215,7 @@ func TestBuryLineElsewhere(t *testing.T) {
 	for range 2 {
 		c := claim(t, db, outbox.ClaimRequest{Limit: 1})
 		update(t, db, func(tx *outbox.Tx) error {
-			ok, err := shop.In(tx).MarkLineDead(c.Token, c.Tickets[0].ID, "no")
+			ok, err := shop.In(tx).MarkLineDeadFor(c.Token, c.Tickets[0].ID, outbox.Plainly("no"))
 			if !ok {
 				err = errors.Join(err, errors.New("not buried"))
 			}
@@ -230,7 +230,7 @@ func TestBuryLineElsewhere(t *testing.T) {
 func TestLocalLineInACompensatingOrder(t *testing.T) {
 	s := newLineShop(t)
 	s.do(func(tx *outbox.Tx) error {
-		_, err := shop.In(tx).MarkLineDead(s.tokens[0], s.ids[0], "out of stock")
+		_, err := shop.In(tx).MarkLineDeadFor(s.tokens[0], s.ids[0], outbox.Plainly("out of stock"))
 		return err
 	})
 	for i := 1; i < 3; i++ {
@@ -256,7 +256,7 @@ func TestLateWorkerTakesNothingBack(t *testing.T) {
 	s := newLineShop(t)
 	line, before := ticket(t, s.db, 1), dump(t, s.db)
 	s.do(func(tx *outbox.Tx) error {
-		ours, err := shop.In(tx).MarkLineDead("another claim", line.ID, "late")
+		ours, err := shop.In(tx).MarkLineDeadFor("another claim", line.ID, outbox.Plainly("late"))
 		if ours {
 			t.Error("the line was buried under another claim's token")
 		}

@@ -7,6 +7,8 @@ import (
 	"testing"
 	"time"
 
+	"comanda/schema/book"
+	"comanda/schema/money"
 	"comanda/store/db"
 	"comanda/store/outbox"
 	"comanda/store/retain"
@@ -35,8 +37,17 @@ func wantDebt(t *testing.T, db *DB, pesos int64) {
 	}
 }
 
+// askFor books the shop's report of a new total of the order O.
+func askFor(tx *outbox.Tx, amount string) error {
+	total, err := money.Parse(amount)
+	if err != nil {
+		return err
+	}
+	return shop.In(tx).Book("O", "", book.Report{Total: &total})
+}
+
 func TestBalanceOrderAndDayAgree(t *testing.T) {
-	db, o := drawnOrder(t)
+	db, _ := drawnOrder(t)
 	part := func(id string) func(*outbox.Tx) error {
 		return func(tx *outbox.Tx) error {
 			_, err := shop.In(tx).GiveBack(shop.NewPart{OrderID: "O", ID: id, Amount: "30"})
@@ -47,7 +58,7 @@ func TestBalanceOrderAndDayAgree(t *testing.T) {
 		return func(tx *outbox.Tx) error { _, err := shop.In(tx).UndoPart("O", id, "ana"); return err }
 	}
 	asks := func(amount string) func(*outbox.Tx) error {
-		return func(tx *outbox.Tx) error { return shop.In(tx).LowerDebt(o, amount) }
+		return func(tx *outbox.Tx) error { return askFor(tx, amount) }
 	}
 	for i, step := range []struct {
 		do   func(*outbox.Tx) error
@@ -74,7 +85,7 @@ func TestTakingsAreMoneyAlone(t *testing.T) {
 	for i, step := range []struct {
 		do      func(*outbox.Tx) error
 		takings string
-	}{{func(tx *outbox.Tx) error { return shop.In(tx).LowerDebt(o, "80") }, "0.00"}, {pay, "7.00"}, {pay, "7.00"}, {paid, "80.00"}, {paid, "80.00"}, {func(tx *outbox.Tx) error { return views.In(tx).DropIndex() }, "80.00"}} {
+	}{{func(tx *outbox.Tx) error { return askFor(tx, "80") }, "0.00"}, {pay, "7.00"}, {pay, "7.00"}, {paid, "80.00"}, {paid, "80.00"}, {func(tx *outbox.Tx) error { return views.In(tx).DropIndex() }, "80.00"}} {
 		update(t, db, step.do)
 		day := view(t, db, func(tx *outbox.Tx) (views.Totals, error) { return views.In(tx).Totals(0, 1<<50) }).ByCurrency[0]
 		if err := db.Views.Index(t.Context(), 1, nil); err != nil || day.Takings != step.takings || day.OnCredit.Amount != "100.00" {
@@ -84,12 +95,12 @@ func TestTakingsAreMoneyAlone(t *testing.T) {
 }
 
 func TestForgottenDebtorGetsNoPart(t *testing.T) {
-	db, o := drawnOrder(t)
+	db, _ := drawnOrder(t)
 	c := claim(t, db, outbox.ClaimRequest{Limit: 1, Lease: time.Hour})
 	update(t, db, func(tx *outbox.Tx) error {
 		_, _, err := shop.In(tx).NoteEntry("1", shop.Entry{Kind: shop.EntryPayment, CustomerID: "C-1", Amount: "80.00", Currency: "MXN"})
 		_, sent := tx.Remember(c.Tickets[0].ID, outbox.LedgerInventory, "remote")
-		return errors.Join(err, sent, shop.In(tx).LowerDebt(o, "80"))
+		return errors.Join(err, sent, askFor(tx, "80"))
 	})
 	if _, err := db.Retention.Forget(t.Context(), "C-1", "ana", sealFinished); err != nil {
 		t.Fatal(err)
@@ -98,7 +109,7 @@ func TestForgottenDebtorGetsNoPart(t *testing.T) {
 		if r, err := shop.In(tx).GiveBack(shop.NewPart{OrderID: "O", ID: "a", Amount: "5"}); err == nil || r.GivenBack.Left != "80.00" {
 			t.Errorf("%s left, %v", r.GivenBack.Left, err)
 		}
-		return shop.In(tx).LowerDebt(shop.Order{OrderID: "O", CustomerID: shop.Forgotten, Amount: o.Amount, Currency: "MXN", Decision: o.Decision, Unpaid: true}, "0")
+		return askFor(tx, "0")
 	})
 	wantDebt(t, db, 0)
 }
@@ -107,7 +118,7 @@ func TestShareOfAnOrderTakenBack(t *testing.T) {
 	db, _ := drawnOrder(t)
 	c := claim(t, db, outbox.ClaimRequest{Limit: 1, Lease: time.Hour})
 	update(t, db, func(tx *outbox.Tx) error {
-		_, err := shop.In(tx).MarkLineDead(c.Token, c.Tickets[0].ID, "no stock")
+		_, err := shop.In(tx).MarkLineDeadFor(c.Token, c.Tickets[0].ID, outbox.Plainly("no stock"))
 		return err
 	})
 	wantDebt(t, db, 0)

@@ -159,7 +159,10 @@ func TestStoryRunsBySequence(t *testing.T) {
 	db := open(t, migratedPath(t), db.Options{Now: func() time.Time { now -= 3_600_000; return time.UnixMilli(now) }})
 	update(t, db, func(tx *outbox.Tx) error { return accept(tx, "1") })
 	c := claim(t, db, outbox.ClaimRequest{})
-	update(t, db, func(tx *outbox.Tx) error { _, err := tx.Retry(c.Token, c.Tickets[0].ID, 0, "later"); return err })
+	update(t, db, func(tx *outbox.Tx) error {
+		_, err := tx.RetryFor(c.Token, c.Tickets[0].ID, 0, outbox.Plainly("later"))
+		return err
+	})
 	now += 100 * 3_600_000 // it is due again
 	c = claim(t, db, outbox.ClaimRequest{})
 	wantEnds(t, "settled", settleAll(t, db, c, c.Tickets...), outbox.Done)

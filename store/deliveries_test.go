@@ -108,6 +108,15 @@ func TestSourcesUnderAWrongClock(t *testing.T) {
 	}
 }
 
+// stopUnbegun stops a ticket as the book does when its order is cancelled.
+func stopUnbegun(tx *outbox.Tx, id int64) (stopped bool, err error) {
+	t, err := tx.Ticket(id)
+	if err != nil {
+		return false, err
+	}
+	return outbox.StopUnbegun(tx, t, "decided", outbox.Plainly("cancelled"))
+}
+
 // Only tickets that have not begun are stopped, and the counts follow.
 func TestStopUnbegun(t *testing.T) {
 	db := openNew(t)
@@ -120,11 +129,16 @@ func TestStopUnbegun(t *testing.T) {
 		return err
 	})
 	claim(t, db, outbox.ClaimRequest{Limit: 1})
-	stopped := int64(0)
-	update(t, db, func(tx *outbox.Tx) (err error) {
-		stopped, err = shop.In(tx).StopUnbegun("O", "cancelled")
-		return err
-	})
+	stopped := 0
+	for id := int64(1); id <= 3; id++ {
+		update(t, db, func(tx *outbox.Tx) error {
+			ok, err := stopUnbegun(tx, id)
+			if ok {
+				stopped++
+			}
+			return err
+		})
+	}
 	counts := view(t, db, func(tx *outbox.Tx) (views.Counts, error) { return views.In(tx).Counts() })
 	if stopped != 2 || counts.Dead != 2 {
 		t.Errorf("%d stopped, %+v", stopped, counts)

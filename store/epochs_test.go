@@ -93,7 +93,7 @@ func TestWhichOrdersFallIntoTheGap(t *testing.T) {
 		if _, err := shop.Operator(tx).MayAct(id, operator.TicketAction{Do: outbox.ActDiscard}); err == nil {
 			t.Error("a ticket in doubt may be discarded")
 		}
-		_, err := shop.In(tx).StopUnbegun("cancelled", "by the shop")
+		_, err := stopUnbegun(tx, id)
 		return err
 	})
 	wantNumber(t, s.db, 0, `SELECT count(*) FROM outbox WHERE status = 'dead'`)

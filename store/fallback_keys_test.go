@@ -100,7 +100,7 @@ func TestCompensationUnderFallbackKeys(t *testing.T) {
 	s.bring(1, "done")
 	s.bring(2, "done")
 	s.do(func(tx *outbox.Tx) error {
-		_, err := shop.In(tx).MarkLineDead(s.tokens[0], s.ids[0], "sold out")
+		_, err := shop.In(tx).MarkLineDeadFor(s.tokens[0], s.ids[0], outbox.Plainly("sold out"))
 		return err
 	})
 	ticketWithKey(t, db, "release:O:B%comanda")

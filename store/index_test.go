@@ -138,7 +138,7 @@ func (s *testShop) carry(r *rand.Rand) {
 		update(s, s.db, func(tx *outbox.Tx) (err error) {
 			switch n {
 			case 0, 1:
-				_, err = shop.In(tx).MarkLineDead(c.Token, t.ID, "no")
+				_, err = shop.In(tx).MarkLineDeadFor(c.Token, t.ID, outbox.Plainly("no"))
 			case 2:
 				_, err = tx.SettleLocal(c.Token, []outbox.Ticket{t}, ledgerTypeOf[t.EffectType])
 			default:
@@ -244,7 +244,7 @@ func TestTotalsOfUnpaidOrders(t *testing.T) {
 	want(views.OrderWaitsWarehouse, "100.00", "90.00")
 	c := claim(t, s.db, outbox.ClaimRequest{})
 	update(t, s.db, func(tx *outbox.Tx) error {
-		_, err := shop.In(tx).MarkLineDead(c.Token, c.Tickets[0].ID, "no")
+		_, err := shop.In(tx).MarkLineDeadFor(c.Token, c.Tickets[0].ID, outbox.Plainly("no"))
 		return err
 	})
 	want(views.OrderTakenBack, "100.00", "0.00")

@@ -127,7 +127,7 @@ func testOutboxTables(t *testing.T) {
 
 // testRelayCalls finds the relay's databases and transactions by the names that it declares for them.
 func testRelayCalls(t *testing.T) {
-	above := map[string]string{} // "Tx.Gate", "shop.Fold" → their layer
+	above := map[string]string{} // "Tx.AskGate", "shop.Fold" → their layer
 	for _, f := range readDirs(layerDirs()...).files {
 		for _, d := range f.Decls {
 			if fn, ok := d.(*ast.FuncDecl); ok && !slices.Contains([]string{"outbox", "form", "blame", "engine", "platform"}, f.Name.Name) {
@@ -148,8 +148,8 @@ func testRelayCalls(t *testing.T) {
 			}
 		}
 	})
-	if kinds["tx"] != "Tx" || kinds["DB"] != "DB" || above["Tx.Gate"] != "shop" {
-		t.Fatalf("the relay's names are %v, and Gate is in %q", kinds, above["Tx.Gate"])
+	if kinds["tx"] != "Tx" || kinds["DB"] != "DB" || above["Tx.AskGate"] != "shop" {
+		t.Fatalf("the relay's names are %v, and AskGate is in %q", kinds, above["Tx.AskGate"])
 	}
 	relay.inspect(func(n ast.Node) {
 		if sel, ok := n.(*ast.SelectorExpr); ok {

@@ -213,7 +213,7 @@ func TestByHandInACompensatingOrder(t *testing.T) {
 		s := newLineShop(t)
 		s.bring(1, c.state)
 		s.do(func(tx *outbox.Tx) error {
-			_, err := shop.In(tx).MarkLineDead(s.tokens[0], s.ids[0], "out of stock")
+			_, err := shop.In(tx).MarkLineDeadFor(s.tokens[0], s.ids[0], outbox.Plainly("out of stock"))
 			return err
 		})
 		s.bring(2, "done")
@@ -241,7 +241,7 @@ func TestCompensationsMayBeRetried(t *testing.T) {
 	s.bring(1, "done")
 	s.bring(2, "done")
 	s.do(func(tx *outbox.Tx) error {
-		_, err := shop.In(tx).MarkLineDead(s.tokens[0], s.ids[0], "out of stock")
+		_, err := shop.In(tx).MarkLineDeadFor(s.tokens[0], s.ids[0], outbox.Plainly("out of stock"))
 		return err
 	})
 	mustExec(t, raw(t, s.db.Path()), `UPDATE outbox SET status = 'review' WHERE status = 'pending'`)

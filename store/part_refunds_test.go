@@ -43,7 +43,7 @@ func (s *lineShop) undoPart(id string) error {
 }
 
 func (s *lineShop) hold(t outbox.Ticket) string {
-	return view(s.t, s.db, func(tx *outbox.Tx) (string, error) { return shop.In(tx).Gate(t) })
+	return view(s.t, s.db, func(tx *outbox.Tx) (outbox.Reason, error) { return shop.In(tx).AskGate(t) }).Detail
 }
 
 // Two writers get each of twelve requests for 500.00 of 2154.00.
@@ -94,8 +94,9 @@ func TestPartsAtTheGateway(t *testing.T) {
 	}
 	s.do(func(tx *outbox.Tx) error {
 		for i, ticket := range []outbox.Ticket{a, b} {
-			if over, err := shop.In(tx).OverLimit(ticket, []shop.Limit{{Text: "150 MXN/h", Most: big.NewRat(150, 1), Currency: "MXN", Within: time.Hour}}); (over != "") != (i == 1) {
-				t.Errorf("part %d and the limit: %q, %v", i, over, err)
+			limits := []shop.Limit{{Text: "150 MXN/h", Most: big.NewRat(150, 1), Currency: "MXN", Within: time.Hour}}
+			if over, err := shop.In(tx).ExceededLimits([]outbox.Ticket{ticket}, limits); (over[ticket.ID] != nil) != (i == 1) {
+				t.Errorf("part %d and the limit: %v, %v", i, over, err)
 			}
 		}
 		_, err := shop.In(tx).Hear(shop.News{Key: a.Key, Receipt: "re_a", Outcome: outbox.Happened})
@@ -165,7 +166,7 @@ func TestPartThenTakenBack(t *testing.T) {
 	s.giveBack("1", "154", shop.PartLine{SKU: "A", Quantity: "1"}, shop.PartLine{SKU: "B", Quantity: "1"})
 	s.bring(2, "done")
 	s.do(func(tx *outbox.Tx) error {
-		_, err := shop.In(tx).MarkLineDead(s.tokens[1], s.ids[1], "out")
+		_, err := shop.In(tx).MarkLineDeadFor(s.tokens[1], s.ids[1], outbox.Plainly("out"))
 		return err
 	})
 	const released = `SELECT coalesce(sum(CAST(json_extract(payload, '$.quantity') AS BIGINT)), 0) FROM outbox WHERE idempotency_key LIKE `
@@ -220,7 +221,7 @@ func TestPartGivenUpIsNotGivenBack(t *testing.T) {
 	s.bring(2, "done")
 	part := s.giveBack("1", "154")
 	s.do(func(tx *outbox.Tx) error {
-		_, err := shop.In(tx).MarkLineDead(s.tokens[1], s.ids[1], "out")
+		_, err := shop.In(tx).MarkLineDeadFor(s.tokens[1], s.ids[1], outbox.Plainly("out"))
 		return err
 	})
 	s.do(func(tx *outbox.Tx) error {

@@ -109,7 +109,7 @@ func TestStats(t *testing.T) {
 	settleAll(t, db, c, c.Tickets[:1]...)
 	update(t, db, func(tx *outbox.Tx) error {
 		_, err := tx.MarkDead(c.Token, c.Tickets[1].ID, "rejected")
-		_, err2 := tx.Review(c.Token, c.Tickets[2].ID, "unknown", "")
+		_, err2 := tx.ReviewFor(c.Token, c.Tickets[2].ID, "unknown", outbox.Plainly(""))
 		_, err3 := execIn(tx, `UPDATE outbox SET status = 'discarded', processed_at = 1, claim_token = NULL, lease_holder = NULL, lease_ms = NULL WHERE id = $1`, c.Tickets[3].ID)
 		_, err4 := execIn(tx, `UPDATE outbox SET created_at = created_at - 5000 WHERE status = 'pending'`)
 		_, err5 := execIn(tx, `INSERT INTO external_effects_log (effect_key, effect_type, order_id) VALUES ('refund:x', 'refund', 'x')`)

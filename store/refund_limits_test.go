@@ -23,7 +23,13 @@ func TestRefundLimits(t *testing.T) {
 		ticket := outbox.Ticket{ID: ids[i], EffectType: outbox.TicketIssueRefund, Payload: shop.RefundPayload(amount, currency)}
 		mustExec(t, other, `UPDATE outbox SET payload = $2 WHERE id = $1`, ticket.ID, ticket.Payload)
 		var got string
-		update(t, db, func(tx *outbox.Tx) (err error) { got, err = shop.In(tx).OverLimit(ticket, limits); return err })
+		update(t, db, func(tx *outbox.Tx) error {
+			exceeded, err := shop.In(tx).ExceededLimits([]outbox.Ticket{ticket}, limits)
+			if limit := exceeded[ticket.ID]; limit != nil {
+				got = limit.Text
+			}
+			return err
+		})
 		if got != want {
 			t.Errorf("%s: held by %q, want %q", what, got, want)
 		}

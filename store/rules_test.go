@@ -50,7 +50,7 @@ func TestRulesThroughACompensation(t *testing.T) {
 	s.bring(1, "done")
 	s.bring(2, "pending")
 	s.do(func(tx *outbox.Tx) error {
-		_, err := shop.In(tx).MarkLineDead(s.tokens[0], s.ids[0], "sold out")
+		_, err := shop.In(tx).MarkLineDeadFor(s.tokens[0], s.ids[0], outbox.Plainly("sold out"))
 		return err
 	})
 	s.do(func(tx *outbox.Tx) error { return recordShop(tx, "P") })
@@ -112,7 +112,7 @@ func TestStoppedRefundIsNotAnnounced(t *testing.T) {
 	db := openNew(t)
 	ruleAll(t, db)
 	update(t, db, addRefund)
-	update(t, db, func(tx *outbox.Tx) error { _, err := shop.In(tx).StopUnbegun("O", "cancelled"); return err })
+	update(t, db, func(tx *outbox.Tx) error { _, err := stopUnbegun(tx, 1); return err })
 	wantNotes(t, db, "dead", "decided:refund:O")
 	wantNotes(t, db, "pending", "")
 }

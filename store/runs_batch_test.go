@@ -73,7 +73,7 @@ func TestBatchOfEventsCostsNoStatementForEachRun(t *testing.T) {
 		c.signals = f.statementsOf(func(tx *outbox.Tx) error { return runs.In(tx).DispatchSignals(claimed.Token, claimed.Tickets) })
 		c.theirRead = f.statementsOf(func(tx *outbox.Tx) error { _, err := runs.In(tx).DueRuns("flow", 0, n); return err })
 		f.exec(`UPDATE run_timers SET due_at = length_ms WHERE step = 'paid'`)
-		c.timeouts = f.statementsOf(func(tx *outbox.Tx) error { _, err := runs.In(tx).FireTimers(2 * n); return err })
+		c.timeouts = f.statementsOf(func(tx *outbox.Tx) error { _, err := runs.In(tx).FireTimersDueBy(2*n, tx.Now()); return err })
 		f.settle()
 		wantNumber(t, f.db, int64(n), `SELECT count(*) FROM run_steps WHERE step = 'paid' AND ticket_id IS NOT NULL`)
 		wantNumber(t, f.db, int64(n), `SELECT count(*) FROM run_steps WHERE passed = 'timed_out'`)

@@ -40,7 +40,7 @@ func (f flow) claimSignals() outbox.Claim {
 
 func (f flow) dispatch(c outbox.Claim) {
 	for _, t := range c.Tickets {
-		update(f, f.db, func(tx *outbox.Tx) error { return runs.In(tx).DispatchSignal(c.Token, t) })
+		update(f, f.db, func(tx *outbox.Tx) error { return runs.In(tx).DispatchSignals(c.Token, []outbox.Ticket{t}) })
 	}
 }
 
@@ -50,7 +50,7 @@ func (f flow) expire() { f.exec(`UPDATE run_timers SET due_at = length_ms`) }
 
 func (f flow) fire() {
 	for range 2 { // the timeout, and the deadline
-		update(f, f.db, func(tx *outbox.Tx) error { _, err := runs.In(tx).FireTimers(10); return err })
+		update(f, f.db, func(tx *outbox.Tx) error { _, err := runs.In(tx).FireTimersDueBy(10, tx.Now()); return err })
 	}
 }
 

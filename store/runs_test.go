@@ -260,7 +260,7 @@ func TestConfirmationClosesNoDoubtOfAStep(t *testing.T) {
 		if _, err := tx.BeginAttempt(outbox.Begin{Ticket: id, Token: c.Token, Kind: "send", Target: "pack", Address: gate, Letter: outbox.Request{Key: "k"}}); err != nil {
 			return err
 		}
-		_, err := tx.Park(c.Token, id, "no response")
+		_, err := tx.ParkFor(c.Token, id, outbox.Plainly("no response"))
 		return err
 	})
 	for ticket, act := range map[int64]operator.TicketAction{id: {Do: outbox.ActRetry, SendAgain: true}, f.id: {Do: outbox.ActResend}} {

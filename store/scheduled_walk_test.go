@@ -164,7 +164,10 @@ func (w *walk) claimAll(what string) {
 			update(w, w.db, func(tx *outbox.Tx) error { _, err := tx.MarkDead(c.Token, t.id, "no"); return err })
 		case 1:
 			t.until = w.m.Wall.Add(30 * time.Minute)
-			update(w, w.db, func(tx *outbox.Tx) error { _, err := tx.Retry(c.Token, t.id, 30*60_000, "later"); return err })
+			update(w, w.db, func(tx *outbox.Tx) error {
+				_, err := tx.RetryFor(c.Token, t.id, 30*60_000, outbox.Plainly("later"))
+				return err
+			})
 		default:
 			settleAll(w.T, w.db, c, c.Tickets[i])
 			w.end(t)

@@ -56,7 +56,10 @@ func TestCountsOfRememberedTickets(t *testing.T) {
 	db := openNew(t)
 	put(t, db, outbox.TicketIssueRefund, 3)
 	c := claim(t, db, outbox.ClaimRequest{Limit: 2})
-	update(t, db, func(tx *outbox.Tx) error { _, err := tx.Park(c.Token, c.Tickets[0].ID, "why"); return err })
+	update(t, db, func(tx *outbox.Tx) error {
+		_, err := tx.ParkFor(c.Token, c.Tickets[0].ID, outbox.Plainly("why"))
+		return err
+	})
 	if got, want := view(t, db, func(tx *outbox.Tx) (views.Counts, error) { return views.In(tx).Counts() }), (views.Counts{Pending: 1, Processing: 1, Review: 1}); got != want {
 		t.Fatalf("got %+v, want %+v", got, want)
 	}

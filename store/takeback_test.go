@@ -64,7 +64,7 @@ func TestPendingLineThatTheLedgerKnows(t *testing.T) {
 	s.bring(2, "pending")
 	mustExec(t, raw(t, s.db.Path()), `INSERT INTO ledger (effect_key, order_id, effect_type, status) SELECT idempotency_key, aggregate_id, 'inventory', 'done' FROM outbox WHERE id = $1`, s.ids[1])
 	s.do(func(tx *outbox.Tx) error {
-		_, err := shop.In(tx).MarkLineDead(s.tokens[0], s.ids[0], "out of stock")
+		_, err := shop.In(tx).MarkLineDeadFor(s.tokens[0], s.ids[0], outbox.Plainly("out of stock"))
 		return err
 	})
 	for i, want := range []string{"dead", "pending", "discarded"} {
@@ -86,7 +86,7 @@ func TestLateSuccessOfABuriedLine(t *testing.T) {
 	s.bring(1, "pending")
 	s.bring(2, "pending")
 	s.do(func(tx *outbox.Tx) error {
-		_, err := shop.In(tx).MarkLineDead(s.tokens[0], s.ids[0], "out of stock")
+		_, err := shop.In(tx).MarkLineDeadFor(s.tokens[0], s.ids[0], outbox.Plainly("out of stock"))
 		return err
 	})
 	s.do(func(tx *outbox.Tx) error {
@@ -124,7 +124,7 @@ func TestOnlyCompensationRefunds(t *testing.T) {
 					_, err = tx.MarkDead(s.tokens[i], s.ids[i], "no")
 					return err
 				case "did not":
-					_, err = tx.Park(s.tokens[i], s.ids[i], "ask")
+					_, err = tx.ParkFor(s.tokens[i], s.ids[i], outbox.Plainly("ask"))
 				case "discard":
 					_, err = tx.Requeue(s.tokens[i], s.ids[i], outbox.Requeue{})
 				}
@@ -147,7 +147,7 @@ var lastActs = map[string]func(tx *outbox.Tx, s *lineShop) error{
 		return err
 	},
 	"bury": func(tx *outbox.Tx, s *lineShop) error {
-		_, err := shop.In(tx).MarkLineDead(s.tokens[1], s.ids[1], "no")
+		_, err := shop.In(tx).MarkLineDeadFor(s.tokens[1], s.ids[1], outbox.Plainly("no"))
 		return err
 	},
 	"settle": func(tx *outbox.Tx, s *lineShop) error {
@@ -158,7 +158,7 @@ var lastActs = map[string]func(tx *outbox.Tx, s *lineShop) error{
 		return err
 	},
 	"resolve": func(tx *outbox.Tx, s *lineShop) error {
-		if ok, err := tx.Park(s.tokens[1], s.ids[1], "ask"); !ok {
+		if ok, err := tx.ParkFor(s.tokens[1], s.ids[1], outbox.Plainly("ask")); !ok {
 			return errors.Join(err, errors.New("not parked"))
 		}
 		_, err := shop.Operator(tx).Act(s.ids[1], operator.TicketAction{Do: outbox.ActResolve, Reason: "r", Who: "me"})
@@ -185,7 +185,7 @@ func TestCompensationIsInTheTransactionOfItsCause(t *testing.T) {
 				s := newLineShop(t)
 				s.bring(2, "pending")
 				s.do(func(tx *outbox.Tx) error {
-					_, err := shop.In(tx).MarkLineDead(s.tokens[0], s.ids[0], "out of stock")
+					_, err := shop.In(tx).MarkLineDeadFor(s.tokens[0], s.ids[0], outbox.Plainly("out of stock"))
 					return err
 				})
 				other := raw(t, s.db.Path())
@@ -215,7 +215,7 @@ func TestCompensationInAGroupThatFails(t *testing.T) {
 		runs, ok := 0, false
 		bury := later(t.Context(), db, func(tx *outbox.Tx) (err error) {
 			runs++
-			ok, err = shop.In(tx).MarkLineDead(s.tokens[0], s.ids[0], "out of stock")
+			ok, err = shop.In(tx).MarkLineDeadFor(s.tokens[0], s.ids[0], outbox.Plainly("out of stock"))
 			return err
 		})
 		end := later(t.Context(), db, func(tx *outbox.Tx) error {
@@ -264,7 +264,7 @@ var lineActs = map[string]func(tx *outbox.Tx, t outbox.Ticket, token string) err
 		return err
 	},
 	"park": func(tx *outbox.Tx, t outbox.Ticket, token string) error {
-		_, err := tx.Park(token, t.ID, "ask")
+		_, err := tx.ParkFor(token, t.ID, outbox.Plainly("ask"))
 		return err
 	},
 	"anew": func(tx *outbox.Tx, t outbox.Ticket, token string) error {
@@ -272,7 +272,7 @@ var lineActs = map[string]func(tx *outbox.Tx, t outbox.Ticket, token string) err
 		return err
 	},
 	"bury": func(tx *outbox.Tx, t outbox.Ticket, token string) error {
-		_, err := shop.In(tx).MarkLineDead(token, t.ID, "no")
+		_, err := shop.In(tx).MarkLineDeadFor(token, t.ID, outbox.Plainly("no"))
 		return err
 	},
 	"settle": func(tx *outbox.Tx, t outbox.Ticket, token string) error {

@@ -51,7 +51,7 @@ func consoleShop(t *testing.T) (p *prove.Proof, base string) {
 		id := c.Tickets[0].ID
 		update(func(tx *outbox.Tx) (err error) {
 			if i == 1 {
-				_, err = tx.Review(c.Token, id, "unknown", "nobody knows what came of it")
+				_, err = tx.ReviewFor(c.Token, id, "unknown", outbox.Plainly("nobody knows what came of it"))
 			} else {
 				_, err = tx.MarkDead(c.Token, id, "rejected: 422 "+badID)
 			}

@@ -35,7 +35,7 @@ func TestPrunedOrderKeepsItsAnswerAndVerdict(t *testing.T) {
 	lines := s.claim(outbox.LocalEffects())
 	s.settle(lines.Token, lines.Tickets[0])
 	s.update(func(tx *outbox.Tx) error {
-		_, err := shop.In(tx).MarkLineDead(lines.Token, lines.Tickets[1].ID, "no")
+		_, err := shop.In(tx).MarkLineDeadFor(lines.Token, lines.Tickets[1].ID, outbox.Plainly("no"))
 		return err
 	})
 	orders := [][2]string{{"back", "rich"}, {"goods", "rich"}, {"refund", "poor"}, {"control", "poor"}}

@@ -74,11 +74,6 @@ func (p *PasswordFile) Prepare(ctx context.Context, db *store.DB) (write func(*o
 // Problems says why the file's content is not in force. It is empty if it is.
 func (p *PasswordFile) Problems() health.List { return p.file.Problems() }
 
-// Trouble is the sentence of Problems, or "".
-//
-// Deprecated: use Problems.
-func (p *PasswordFile) Trouble() string { return p.Problems().String() }
-
 // Watch does so whenever the file changes, until ctx ends.
 func (p *PasswordFile) Watch(ctx context.Context, log *slog.Logger) { p.file.Watch(ctx, log) }
 

@@ -15,6 +15,7 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/handlers/cli"
+	"comanda/handlers/ops/build"
 	"comanda/handlers/ops/power"
 	"comanda/handlers/ops/systemd"
 	"comanda/handlers/ops/winapp"
@@ -132,7 +133,7 @@ func (env Env) program() cli.Program {
 	return cli.Program{
 		Stdin: env.Stdin, Stdout: env.Stdout, Stderr: env.Stderr, Environ: env.Environ, Terminal: env.process != nil && env.process.stdoutShown,
 		Disk: env.Disk, Dial: env.Dial, Machine: env.Machine, OwnsProcess: env.process != nil, Workflows: env.Workflows,
-		Version: cli.ReadVersion(), Graph: env.graph, CheckWorkflows: env.checkWorkflows, TargetNames: env.Effects.Targets(), LedgerTypes: env.Effects.LedgerTypes(),
+		Version: build.Read(db.EngineVersion), Graph: env.graph, CheckWorkflows: env.checkWorkflows, TargetNames: env.Effects.Targets(), LedgerTypes: env.Effects.LedgerTypes(),
 		Preview: env.preview, Try: env.try, Connect: env.connect, TrySource: env.trySource, Serve: env.serve, Relay: env.relay,
 		Demo: under(env, env.Lab.Demo), Prove: under(env, env.Lab.Prove), Drill: under(env, env.Lab.Drill), World: under(env, env.Lab.World),
 		TryWorkflow: under(env, env.Lab.Try),

@@ -18,6 +18,7 @@ import (
 	"comanda/store/lab/pgtest"
 	"comanda/store/lab/testrun"
 	"comanda/store/outbox"
+	"comanda/store/outbox/outboxtest"
 )
 
 // A file that has lost acknowledged changes is told in the same words by the alerts, /readyz, systemd's status, the doctor
@@ -91,7 +92,7 @@ func (r *rig) spoil() {
 		if _, err := tx.MakeReal([]outbox.TargetAddress{{Name: "refund", URL: "http://127.0.0.1:9001/"}}, "test"); err != nil {
 			return err
 		}
-		return tx.PauseByAnswer("refund", "401", "", outbox.Pace{Least: time.Hour, Most: time.Hour})
+		return outboxtest.Deny(tx, "refund", "401", "")
 	})
 	if err != nil {
 		r.Fatal(err)

@@ -69,14 +69,14 @@ func TestShopFlag(t *testing.T) {
 	defer db.Close()
 	for _, c := range [][2]string{{"none", "none"}, {"centro", "centro"}, {"", "centro"}} {
 		var log strings.Builder
-		err := NameShop(t.Context(), db, c[0])
+		err := db.Update(t.Context(), settings.RemoteConfig{Shop: c[0]}.NameShop)
 		settings.LogShop(t.Context(), db, slog.New(slog.NewTextHandler(&log, nil)))
 		if err != nil || !strings.Contains(log.String(), "shop="+c[1]) {
 			t.Errorf("--shop %q: %v, and the log says %s", c[0], err, log.String())
 		}
 	}
 	inserts(t, path, pendingSend)
-	if err := NameShop(t.Context(), db, "norte"); !errors.As(err, new(*settings.UsageError)) || !strings.Contains(err.Error(), "centro") {
+	if err := db.Update(t.Context(), settings.RemoteConfig{Shop: "norte"}.NameShop); !errors.As(err, new(*settings.UsageError)) || !strings.Contains(err.Error(), "centro") {
 		t.Errorf("another name after a send: %v", err)
 	}
 	commandsOn(t, path)(0, "centro", "doctor")

@@ -40,10 +40,6 @@ type BannerInfo struct {
 	Till bool
 	// NoShop says that the box is an application's outbox and nothing else.
 	NoShop bool
-	// Throwaway: the file goes when the program stops.
-	//
-	// Deprecated: comanda shows no banner for such a file.
-	Throwaway bool
 	// Insecure says that other machines can reach the server although no account may exist.
 	Insecure bool
 	// NeedsLogin says that this machine needs a login too.

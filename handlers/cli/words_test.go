@@ -89,7 +89,7 @@ func TestBannerSpeaks(t *testing.T) {
 		t.Fatal(err)
 	}
 	for part, words := range map[string]Words{"  comanda is up\n": {}, "  comanda está en marcha\n": spanish} {
-		for _, info := range []BannerInfo{{URL: "http://x", File: "/it's a file.db", Words: words}, {URL: "http://x", Words: words, Throwaway: true}} {
+		for _, info := range []BannerInfo{{URL: "http://x", File: "/it's a file.db", Words: words}, {URL: "http://x", Words: words}} {
 			var b strings.Builder
 			Banner(&b, info)
 			for _, part := range []string{part, "http://x/welcome", info.File, "Ctrl-C"} {

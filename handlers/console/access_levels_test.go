@@ -25,7 +25,7 @@ func TestAccessLevels(t *testing.T) {
 	defer demo.Close()
 
 	var got []string
-	for _, r := range demo.Routes(access.New(access.Options{DB: s.db}), nil) {
+	for _, r := range demo.Routes(access.New(access.Options{DB: s.db})) {
 		line := fmt.Sprintf("%s %s: %s", r.Path, r.Method, r.Level)
 		if r.BeforeCode {
 			line += ", also before the one-time code"

@@ -59,7 +59,9 @@ func TestPendingAtTheTargetIsToldApart(t *testing.T) {
 		s.get(path).wants(200, "pending at the target")
 	}
 	s.submit("/rail/confirm", actForm("retry")).wants(200, "is not sent now").never("This sends")
-	s.claim(1, func(tx *outbox.Tx, token string) (bool, error) { return tx.Park(token, 1, "too long") })
+	s.claim(1, func(tx *outbox.Tx, token string) (bool, error) {
+		return tx.ParkFor(token, 1, outbox.Plainly("too long"))
+	})
 	s.get("/attention").wants(200, "has not said how it ended")
 	s.submit("/rail/confirm", actForm("retry")).wants(200, "is not sent now").never("This sends")
 	s.update(func(tx *outbox.Tx) error {

@@ -136,7 +136,9 @@ func TestSettledRefundIsNeverSent(t *testing.T) {
 func TestDoubtIsNotSettled(t *testing.T) {
 	t.Parallel()
 	s := pendingRefund(t)
-	s.claim(1, func(tx *outbox.Tx, token string) (bool, error) { return tx.Park(token, 1, "too long") })
+	s.claim(1, func(tx *outbox.Tx, token string) (bool, error) {
+		return tx.ParkFor(token, 1, outbox.Plainly("too long"))
+	})
 	s.get("/").wants(200, "MXN 2,154.00 of it may have been paid")
 	s.get("/rail/confirm?do=settle&id=1").wants(200, "do=resolve").never("/rail/act")
 	ask := s.get("/attention").press("/rail/confirm", "do", "resolve")

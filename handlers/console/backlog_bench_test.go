@@ -46,7 +46,7 @@ func BenchmarkBacklog(b *testing.B) {
 	check(db.Views.Index(b.Context(), views.IndexSet, nil))
 	c, e, gate := New(Options{DB: db}), echo.New(), access.New(access.Options{DB: db})
 	defer c.Close()
-	gate.Mount(e, c.Routes(gate, nil))
+	gate.Mount(e, c.Routes(gate))
 	server := httptest.NewServer(e)
 	defer server.Close()
 	for name, path := range map[string]string{"counter": "/", "attention": "/attention", "badge": "/manual", "all": "/rail/confirm?do=retry&all=1"} {

@@ -89,7 +89,6 @@ func New(opt Options) *Console {
 		SettingsPages: c.settings,
 		BackupPages:   c.backup,
 		Troubles:      opt.Troubles,
-		Ready:         func() (_, _ []string) { return nil, nil },
 		Graph:         opt.Graph,
 		Setup:         opt.Setup,
 		Keeper:        opt.Keeper,
@@ -104,12 +103,9 @@ func New(opt Options) *Console {
 	return c
 }
 
-// Routes returns the console's pages, the login included. ready returns the reasons and warnings of /readyz; it may be nil.
-func (c *Console) Routes(gate *access.Gate, ready func() (reasons, warnings []string)) []access.Route {
+// Routes returns the console's pages, the login included.
+func (c *Console) Routes(gate *access.Gate) []access.Route {
 	c.site.Gate = gate
-	if ready != nil {
-		c.home.Ready = ready
-	}
 	return slices.Concat(
 		c.site.Routes(), c.settings.Routes(), c.articles.Routes(), c.customers.Routes(), c.reports.Routes(), c.till.Routes(),
 		c.orders.Routes(), c.backup.Routes(), c.runs.Routes(), c.trends.Routes(), c.tickets.Routes(), c.home.Routes(),

@@ -67,7 +67,7 @@ func newShopWithin(t *testing.T, within time.Duration, change ...func(*Options))
 	s := &testShop{T: t, db: db, console: New(opt)}
 	e := echo.New()
 	gate := access.New(access.Options{DB: db, LocalLogin: login.LocalLoginSettings{Optional: true}})
-	gate.Mount(e, s.console.Routes(gate, nil))
+	gate.Mount(e, s.console.Routes(gate))
 	s.http = httptest.NewUnstartedServer(e)
 	s.http.Config.ReadTimeout, s.http.Config.WriteTimeout = within, within
 	s.http.Config.ReadHeaderTimeout = -1 // none, or a request might time out before it reaches the console

@@ -273,22 +273,6 @@ func TestAllIsWellNeedsItsConnections(t *testing.T) {
 	}
 }
 
-func TestChartLooksBehindABacklog(t *testing.T) {
-	t.Parallel()
-	s := newShop(t)
-	s.bury(s.addOwn("user-0"), "rejected: 404")
-	for _, aggregate := range []string{"user-1", "user-2", "user-3", "user-4", "user-5"} {
-		s.addOwn(aggregate)
-	}
-	s.update(func(tx *outbox.Tx) error {
-		ends, _, err := views.In(tx).EndsSince("user.created", 0, 2)
-		if len(ends) != 1 || !ends[0].Failed {
-			t.Errorf("the ends are %+v, want the one that failed", ends)
-		}
-		return err
-	})
-}
-
 // A counter's menu holds Attention hidden, so that an open page can show it.
 func TestAttentionWaitsInACountersMenu(t *testing.T) {
 	t.Parallel()

@@ -124,7 +124,9 @@ func TestDoubtAsksForAWordMore(t *testing.T) {
 	sure, doubtful := s.decide("ORD-1"), int64(0)
 	s.bury(sure, "rejected: 422")
 	doubtful = s.decide("ORD-2")
-	s.claim(doubtful, func(tx *outbox.Tx, token string) (bool, error) { return tx.Park(token, doubtful, "nobody knows") })
+	s.claim(doubtful, func(tx *outbox.Tx, token string) (bool, error) {
+		return tx.ParkFor(token, doubtful, outbox.Plainly("nobody knows"))
+	})
 	ask := func(do string, ids ...int64) response {
 		form := url.Values{"do": {do}}
 		for _, id := range ids {

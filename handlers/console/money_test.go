@@ -239,7 +239,7 @@ func TestARefundInDoubtIsNotCalledUnpaidBesideAnOutsideOne(t *testing.T) {
 		if _, err := tx.BeginAttempt(outbox.Begin{Ticket: id, Token: token, Letter: outbox.Request{Key: "refund:A"}, Kind: "send", Target: "refund", Address: "https://pay.example/refund"}); err != nil {
 			return false, err
 		}
-		return tx.Park(token, id, "no answer")
+		return tx.ParkFor(token, id, outbox.Plainly("no answer"))
 	})
 	s.get("/").wants(200, "has not got back")
 	s.told("A", atGateway("re_1", "2154.00"))
@@ -434,7 +434,7 @@ func BenchmarkOrderWith1000Movements(b *testing.B) {
 	}
 	c, e, gate := New(Options{DB: db}), echo.New(), access.New(access.Options{DB: db})
 	defer c.Close()
-	gate.Mount(e, c.Routes(gate, nil))
+	gate.Mount(e, c.Routes(gate))
 	server := httptest.NewServer(e)
 	defer server.Close()
 	for name, path := range map[string]string{"newest": "/orders/A", "all": "/orders/A?all=1"} {

@@ -119,7 +119,7 @@ func TestFirstPageKnowsThereIsNoShop(t *testing.T) {
 		})
 		e := echo.New()
 		gate := access.New(access.Options{DB: s.db, Setup: access.Setup{File: filepath.Join(t.TempDir(), "code")}})
-		gate.Mount(e, append(s.console.Routes(gate, nil), refused))
+		gate.Mount(e, append(s.console.Routes(gate), refused))
 
 		r := httptest.NewRequest(http.MethodGet, "http://localhost"+path, nil)
 		r.RemoteAddr = "127.0.0.1:50000"

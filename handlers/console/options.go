@@ -25,7 +25,7 @@ import (
 
 // Options configure the console. Only DB is required.
 type Options struct {
-	// Troubles returns the troubles of the server. If it is nil, the pages quote the English sentences that Routes is given.
+	// Troubles returns the troubles of the server. It may be nil.
 	Troubles    func() health.List
 	DB          *store.DB
 	Graph       graph.Graph

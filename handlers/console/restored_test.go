@@ -76,7 +76,11 @@ func TestRestoreButtonReleasesOnlyWhatItsPageShowed(t *testing.T) {
 		if err != nil {
 			return false, err
 		}
-		return shop.In(tx).Stop(token, ticket, shop.AwaitsCatchUp)
+		why, err := shop.In(tx).AskGate(ticket)
+		if err != nil {
+			return false, err
+		}
+		return shop.In(tx).StopFor(token, ticket, why)
 	})
 	s.get("/attention").press("/restore/caught-up").wants(http.StatusConflict, "has not been started")
 	s.start()

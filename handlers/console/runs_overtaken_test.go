@@ -32,7 +32,9 @@ func TestRetryOfAllMatchesChecksForALaterRunAtItsConfirmation(t *testing.T) {
 	t.Parallel()
 	f := newFlows(t, checkout())
 	f.start("checkout", `{}`, "cart")
-	f.end("seat.reserve", func(tx *outbox.Tx, token string, id int64) (bool, error) { return tx.Park(token, id, "stopped") })
+	f.end("seat.reserve", func(tx *outbox.Tx, token string, id int64) (bool, error) {
+		return tx.ParkFor(token, id, outbox.Plainly("stopped"))
+	})
 	f.plan()
 	const path = "/rail/confirm?do=retry&all=1&type=seat.reserve"
 	confirmation := f.says(path).lacks("is left out")

@@ -187,7 +187,7 @@ func (f flows) leaveInDoubt(effect string) {
 	var ticket int64
 	f.end(effect, func(tx *outbox.Tx, token string, id int64) (bool, error) {
 		ticket = id
-		return tx.Park(token, id, "no answer")
+		return tx.ParkFor(token, id, outbox.Plainly("no answer"))
 	})
 	storetest.Exec(f.T, f.db.Path(), fmt.Sprintf(
 		`INSERT INTO attempts (ticket_id, claim_token, kind, begun_at, ended_at, outcome) VALUES (%d, 't', 'send', 1, 2, 'unknown')`, ticket))
@@ -281,7 +281,7 @@ func TestRunSaysWhatItWaitsForWithoutAPerson(t *testing.T) {
 	ticket := claim.Tickets[0].ID
 	f.says(run, "for the response to the step “reserve”")
 	f.update(func(tx *outbox.Tx) error {
-		_, err := tx.Retry(claim.Token, ticket, time.Hour.Milliseconds(), "503")
+		_, err := tx.RetryFor(claim.Token, ticket, time.Hour.Milliseconds(), outbox.Plainly("503"))
 		return err
 	})
 	f.says(run, "to try the step “reserve” again", "<title>reserve: in backoff")

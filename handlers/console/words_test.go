@@ -20,9 +20,11 @@ import (
 
 	"comanda/handlers/acts"
 	"comanda/handlers/console/internal/page"
+	"comanda/schema/health"
 	"comanda/schema/translate"
 	"comanda/store/lab/testrun"
 	"comanda/store/outbox"
+	"comanda/store/outbox/outboxtest"
 	"comanda/store/views"
 )
 
@@ -226,12 +228,14 @@ func TestWordsOfOthers(t *testing.T) {
 	}
 	s.get("/tickets/1").wants(200, `>rechazado <`)
 	s.update(func(tx *outbox.Tx) error {
-		return tx.PauseByAnswer("refund", "401 bad token", "", outbox.Pace{Least: time.Hour, Most: time.Hour})
+		return outboxtest.Deny(tx, "refund", "401 bad token", "")
 	})
-	s.get("/").wants(200, "La pasarela nos niega el acceso", `<span class="said"><span lang="en">401 bad token</span></span>`)
+	s.get("/").wants(200, "La pasarela nos niega el acceso", `<span class="said"><q lang="">401 bad token</q></span>`)
 	s.update(func(tx *outbox.Tx) error { return tx.PauseTarget("refund", "me", "inventario anual") })
 	s.get("/").wants(200, "La pasarela está en pausa", `<span class="said" lang="">inventario anual</span>`)
-	s.console.home.Ready = func() ([]string, []string) { return []string{"the disk is full"}, []string{"the clock is odd"} }
+	s.console.home.Troubles = func() health.List {
+		return health.List{health.Quote(health.Fault, "", "the disk is full"), health.Quote(health.Warning, "", "the clock is odd")}
+	}
 	s.get("/").wants(200, `<span lang="en">the disk is full</span>`, `<span lang="en">the clock is odd</span>`)
 	s.get("/attention").wants(200, `<span lang="en">the disk is full</span>`, `lang="en">the clock is odd<`)
 }

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"comanda/handlers/server/api"
+	"comanda/schema/health"
 	"comanda/store/db"
 	"comanda/store/shop"
 )
@@ -204,16 +205,17 @@ func TestStatsAndGraph(t *testing.T) {
 }
 
 func TestHealth(t *testing.T) {
-	var reasons, warnings []string
-	r := newRig(t, func(o *Options) { o.Watch = func() (a, b []string) { return reasons, warnings } })
+	var troubles health.List
+	r := newRig(t, func(o *Options) { o.Troubles = func() health.List { return troubles } })
 	r.get("/healthz").is(200, `{"ok":true}`)
 	r.get("/readyz").is(200, `{"ready":true}`)
-	warnings = []string{"96 % full"}
+	troubles = health.List{health.Quote(health.Warning, "disk filling", "96 % full")}
 	r.get("/readyz").is(200, `{"ready":true,"warnings":["96 % full"]}`)
-	reasons = []string{"the relay does not come round", "the file is damaged"}
+	troubles = append(troubles, health.Quote(health.Fault, "relay stalled", "the relay does not come round"),
+		health.Quote(health.Fault, "file damaged", "the file is damaged"))
 	r.get("/readyz").is(503, `{"ready":false,"reason":"the relay does not come round; the file is damaged","warnings":["96 % full"]}`)
 	r.get("/healthz").wants(200)
-	reasons, warnings = nil, nil
+	troubles = nil
 	r.srv.space = func(string) (db.Space, error) { return db.Space{Free: leastFree - 1}, nil }
 	if r.db.OnServer() { // which does not use this machine's disk
 		r.get("/readyz").wants(200)

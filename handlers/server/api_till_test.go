@@ -301,7 +301,7 @@ func TestSaleGetsNoRefundTicket(t *testing.T) {
 		if _, err := tx.SettleLocal(token, lines[:1], outbox.LedgerInventory); err != nil {
 			return err
 		}
-		_, err := shop.In(tx).MarkLineDead(token, lines[1].ID, "sold out")
+		_, err := shop.In(tx).MarkLineDeadFor(token, lines[1].ID, outbox.Plainly("sold out"))
 		return err
 	})
 	c.has("A", "8")

@@ -3,7 +3,6 @@ package server
 import (
 	"errors"
 	"net/http"
-	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -42,7 +41,8 @@ type readiness struct {
 // getReady is GET /readyz: 503 with a reason when an order sent now would likely not be taken or not
 // be carried out. A paused relay is ready.
 func (s *Server) getReady(c echo.Context) error {
-	reasons, warnings := s.notReady()
+	all := s.Problems()
+	reasons, warnings := all.AtLeast(health.Fault).Sentences(), all.Below(health.Fault).Sentences()
 	if len(reasons) > 0 {
 		c.Response().Header().Set(echo.HeaderRetryAfter, "5")
 		return httpjson.Write(c, http.StatusServiceUnavailable, readiness{Reason: strings.Join(reasons, "; "), Warnings: warnings})
@@ -50,26 +50,14 @@ func (s *Server) getReady(c echo.Context) error {
 	return httpjson.Write(c, http.StatusOK, readiness{Ready: true, Warnings: warnings})
 }
 
-// notReady is Problems in English: the reasons why the server is not ready, and warnings.
-func (s *Server) notReady() (reasons, warnings []string) {
-	all := s.Problems()
-	return all.AtLeast(health.Fault).Sentences(), all.Below(health.Fault).Sentences()
-}
-
 // Problems is the troubles of the process, with what a check of the file finds now. It answers even if the file hangs.
 func (s *Server) Problems() health.List {
 	ofFile := s.fileChecks.ask(s.checkFile, s.opt.DB.Writer) // first: a commit that it tries may put things right
-	var known, quoted health.List
+	var known health.List
 	if s.opt.Troubles != nil {
 		known = s.opt.Troubles()
 	}
-	if s.opt.Watch != nil {
-		faults, warnings := s.opt.Watch()
-		quoted = health.QuoteAll(faults, warnings)
-		// A sentence has no code by which its repeat could be known.
-		ofFile = slices.DeleteFunc(slices.Clone(ofFile), func(t health.Problem) bool { return slices.Contains(faults, t.String()) })
-	}
-	return health.Gather(known, quoted, ofFile)
+	return health.Gather(known, ofFile)
 }
 
 // checkFile has the reason why no order can be taken, if there is one. It may hang with the disk.

@@ -469,7 +469,7 @@ type pages []string
 
 func pagesAt(paths ...string) Pages { return pages(paths) }
 
-func (p pages) Routes(_ *access.Gate, _ func() (reasons, warnings []string)) (all []access.Route) {
+func (p pages) Routes(*access.Gate) (all []access.Route) {
 	for _, path := range p {
 		page := func(c echo.Context) error { return c.String(http.StatusOK, "a page") }
 		all = append(all, access.Route{Method: http.MethodGet, Path: path, Level: access.View, Handler: page})

@@ -28,6 +28,7 @@ import (
 	"comanda/handlers/server/problem"
 	"comanda/handlers/shop/inbox"
 	"comanda/handlers/shop/order"
+	"comanda/schema/health"
 	"comanda/store/lab/testrun"
 )
 
@@ -377,7 +378,9 @@ func (a answered) others() {
 	a.r.srv.api.RunRelay, a.r.srv.api.Graph = nil, nil
 	a.do("POST", "/api/relay/run", "", 404)
 	a.do("GET", "/api/graph", "", 404)
-	a.r.srv.opt.Watch = func() (reasons, warnings []string) { return []string{"the disk is full"}, []string{"96 % full"} }
+	a.r.srv.opt.Troubles = func() health.List {
+		return health.List{health.New(health.DiskFull, ""), health.Quote(health.Warning, "disk filling", "96 % full")}
+	}
 	a.do("GET", "/readyz", "", 503)
 }
 

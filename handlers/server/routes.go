@@ -30,7 +30,7 @@ func (s *Server) routes() []access.Route {
 	}
 	if s.opt.Console != nil {
 		all = append(all, view("/problems/:id", s.getProblem))
-		all = append(all, s.opt.Console.Routes(s.gate, s.notReady)...)
+		all = append(all, s.opt.Console.Routes(s.gate)...)
 	}
 	return all
 }

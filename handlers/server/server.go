@@ -36,10 +36,6 @@ type Options struct {
 	RunRelay func(context.Context) (api.RelayRun, error)
 	// Troubles returns the troubles of the process, without asking the file. It may be nil.
 	Troubles func() health.List
-	// Watch returns further reasons why the server is not ready, and warnings. It may be nil.
-	//
-	// Deprecated: use Troubles.
-	Watch func() (reasons, warnings []string)
 	// TargetNames are the targets there are, by which /api/targets lists, pauses and resumes them.
 	TargetNames []string
 	// LedgerTypes maps each ticket type to its effect type in the ledger.
@@ -107,7 +103,7 @@ type Options struct {
 
 // Pages are the console's routes. ready returns the reasons why orders can't be taken or carried out now, and warnings.
 type Pages interface {
-	Routes(gate *access.Gate, ready func() (reasons, warnings []string)) []access.Route
+	Routes(gate *access.Gate) []access.Route
 	// ShowError answers a browser with the page for 404, 500, or the 503 of a file that is held or can't be used.
 	ShowError(c echo.Context, status int) error
 }

@@ -17,6 +17,7 @@ import (
 	"comanda/store/lab/storetest"
 	"comanda/store/lab/testrun"
 	"comanda/store/outbox"
+	"comanda/store/outbox/outboxtest"
 	"comanda/store/views"
 )
 
@@ -121,7 +122,7 @@ func TestAlertCauses(t *testing.T) {
 		outside(t, db, `UPDATE outbox SET status = 'review' WHERE id = 1`)
 		step(time.Minute, "onset review")
 		act(func(tx *outbox.Tx) error {
-			return tx.PauseByAnswer("test", "401: no such card 4111", "token", outbox.Pace{Least: time.Hour, Most: time.Hour})
+			return outboxtest.Deny(tx, "test", "401: no such card 4111", "token")
 		})
 		step(time.Minute, "onset target test paused")
 		act(func(tx *outbox.Tx) error { return tx.ResumeTarget("test", "me") })

@@ -53,8 +53,8 @@ func TestBootReport(t *testing.T) {
 	if !strings.Contains(log.String(), "after an unclean stop · in flight 2, both resumed · acknowledged lost 0 (checked)") {
 		t.Error(log.String())
 	}
-	if wrong, warnings := b.Troubles(); len(wrong)+len(warnings) != 0 {
-		t.Errorf("%v %v", wrong, warnings)
+	if troubles := b.Problems(); len(troubles) != 0 {
+		t.Error(troubles)
 	}
 	a, err := db.Query(t.Context(), `SELECT report FROM unclean_stops WHERE checked_at IS NOT NULL`)
 	if err != nil || len(a.Rows) != 1 || !strings.Contains(a.Rows[0][0].(string), "both resumed") {
@@ -76,7 +76,7 @@ func TestBootReportOfAWorseKind(t *testing.T) {
 		if !strings.Contains(log.String(), want) || !strings.Contains(log.String(), "level=ERROR") {
 			t.Error(log.String())
 		}
-		w := &Watchdog{DB: db, Log: b.Log, Also: b.Troubles}
+		w := &Watchdog{DB: db, Log: b.Log, Others: b.Problems}
 		if got := causes(w); got != "?acknowledged orders lost, ?rows contradict each other" {
 			t.Errorf("saw %s", got)
 		}

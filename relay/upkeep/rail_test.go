@@ -6,6 +6,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"comanda/schema/health"
 	"comanda/store/lab/pgtest"
 	"comanda/store/outbox"
 )
@@ -23,12 +24,11 @@ func TestHiddenTicketsAreTold(t *testing.T) {
 			time.Sleep(after)
 			synctest.Wait()
 			got := ""
-			wrong, warnings := w.Troubles()
-			for _, trouble := range wrong {
-				got += "wrong: " + trouble.Cause
-			}
-			for _, trouble := range warnings {
-				got += trouble.Cause
+			for _, trouble := range w.Problems() {
+				if trouble.Level >= health.Fault {
+					got += "wrong: "
+				}
+				got += trouble.Cause()
 			}
 			if got != want {
 				t.Fatalf("%q, want %q", got, want)

@@ -29,22 +29,15 @@ type Watchdog struct {
 	WriterLimit time.Duration      // how long one step of the writer may take; 0 means 10 s
 	Every       time.Duration      // the longest time between two checks; 0 leaves them to wake.GlanceEvery
 	Others      func() health.List // the troubles that other parts of the process know; it must not block, and may be nil
-	// Also returns further findings, and may be nil.
-	//
-	// Deprecated: use Others.
-	Also func() (wrong, warnings []Trouble)
 
-	warners []func() (causes, details []string)
-	space   atomic.Pointer[db.Space]  // the disk's last answer
-	damage  atomic.Pointer[error]     // the last answer of DB.Damage, which asks the disk
-	asked   atomic.Pointer[time.Time] // start of the unanswered question to the disk, or nil
+	space  atomic.Pointer[db.Space]  // the disk's last answer
+	damage atomic.Pointer[error]     // the last answer of DB.Damage, which asks the disk
+	asked  atomic.Pointer[time.Time] // start of the unanswered question to the disk, or nil
 }
 
-// Loop is the relay's loop as the watchdog sees it. No method may block. A loop that has the method Problems, as the
-// relay's has, is asked for that in place of Late and Restarted.
+// Loop is the relay's loop as the watchdog sees it. No method may block.
 type Loop interface {
-	Late() []string        // one sentence for the loop, and for each lane, that is overdue
-	Restarted() string     // a sentence about a recent panic, or ""
+	Problems() health.List // the loop and the lanes that are overdue, and a recent panic
 	Unaddressed() []string // real targets with pending tickets and no address in this process
 }
 
@@ -68,7 +61,7 @@ func (w *Watchdog) Problems() health.List {
 	if w.Others != nil {
 		lists = append(lists, w.Others())
 	}
-	return health.Gather(append(lists, w.quoted())...)
+	return health.Gather(lists...)
 }
 
 // diskTroubles are those of the disk's last answers.
@@ -92,7 +85,7 @@ func (w *Watchdog) diskTroubles(writer db.WriterState, limit time.Duration) (all
 
 // loopTroubles are the loop's own. One that is late because it waits for the file recovers by itself; a restart would not help.
 func (w *Watchdog) loopTroubles(waitsForFile bool) (all health.List) {
-	for _, t := range listOfLoop(w.Loop) {
+	for _, t := range w.Loop.Problems() {
 		if waitsForFile {
 			t.Level = min(t.Level, health.Fault)
 		}

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"comanda/schema/health"
 	"comanda/store"
 	"comanda/store/db"
 	"comanda/store/lab/pgtest"
@@ -23,15 +24,15 @@ import (
 // warning.
 func causes(w *Watchdog) string {
 	var all []string
-	wrong, warnings := w.Troubles()
-	for _, t := range wrong {
-		if !t.Wedged {
-			t.Cause = "(" + t.Cause + ")"
+	for _, t := range w.Problems() {
+		switch t.Level {
+		case health.Wedged:
+			all = append(all, t.Cause())
+		case health.Fault:
+			all = append(all, "("+t.Cause()+")")
+		default:
+			all = append(all, "?"+t.Cause())
 		}
-		all = append(all, t.Cause)
-	}
-	for _, t := range warnings {
-		all = append(all, "?"+t.Cause)
 	}
 	return strings.Join(all, ", ")
 }

@@ -79,14 +79,3 @@ func (l List) In(lang string) string {
 	}
 	return strings.Join(all, "; ")
 }
-
-// QuoteAll is Quote for the sentences of faults and of warnings that have no cause.
-func QuoteAll(faults, warnings []string) (all List) {
-	for _, sentence := range faults {
-		all = append(all, Quote(Fault, "", sentence))
-	}
-	for _, sentence := range warnings {
-		all = append(all, Quote(Warning, "", sentence))
-	}
-	return all
-}

@@ -59,7 +59,7 @@ func New(code Code, subject string, pairs ...any) Problem {
 	return Problem{Code: code, Subject: subject, Level: code.level, Args: args}
 }
 
-// Quote returns a trouble that is known by its English sentence alone, such as one of another Go program.
+// Quote returns a trouble that is known by its English sentence alone, such as one that an older release has stored.
 func Quote(level Level, cause, sentence string) Problem {
 	t := New(Quoted, cause+": "+sentence, "Said", sentence, "Cause", cause)
 	t.Level = level

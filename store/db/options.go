@@ -53,8 +53,6 @@ type Options struct {
 	Heartbeat time.Duration
 	// Log is told of a server's overruled settings, outages and lost commits; nil discards.
 	Log *slog.Logger
-	// Deprecated: Rephrase is ignored. A statement carries its own text for PostgreSQL.
-	Rephrase func(text string) string
 	// AfterFailover begins the first write to a server that may lack commits. Package store sets it.
 	AfterFailover func(*Tx) error
 

@@ -65,17 +65,6 @@ func waitOf(code health.Code, took time.Duration) health.Problem {
 	return health.New(code, "", "For", took.Round(time.Second))
 }
 
-// Stall is Problems in words; without a trouble the cause is "". wedged says that a restart may help.
-//
-// Deprecated: use Problems.
-func (w WriterState) Stall(limit time.Duration) (cause, detail string, wedged bool) {
-	all := w.Problems(limit)
-	if len(all) == 0 {
-		return "", "", false
-	}
-	return all[0].Cause(), all[0].String(), all[0].Level == health.Wedged
-}
-
 // Unanswered says why a read or a write has had no answer for so long.
 func (w WriterState) Unanswered(took time.Duration) health.List {
 	switch {

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"comanda/schema/health"
 )
 
 func TestFaultOfAServerAsksForNoRestart(t *testing.T) {
@@ -13,8 +15,9 @@ func TestFaultOfAServerAsksForNoRestart(t *testing.T) {
 		"out of reach": {Doing: Working, Unreached: time.Minute},
 	} {
 		state.For, state.OnServer = time.Minute, true
-		if cause, detail, wedged := state.Stall(time.Second); cause == "" || wedged || !strings.Contains(detail, says) {
-			t.Errorf("%q: %q, wedged %v; want %q", cause, detail, wedged, says)
+		all := state.Problems(time.Second)
+		if len(all) == 0 || all[0].Level == health.Wedged || !strings.Contains(all[0].String(), says) {
+			t.Errorf("%q, of which %q wedged; want %q", all, all.AtLeast(health.Wedged), says)
 		}
 	}
 }

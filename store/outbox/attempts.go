@@ -20,7 +20,6 @@ type Begin struct {
 	KeyTTL  int64   // how long the target is said to honour a key, in milliseconds
 	Timeout int64   // how long after its row bytes of it can leave at the most, in milliseconds
 	Probe   bool    // as Claim.Probe
-	Early   bool    // has no effect
 }
 
 // Begun is an attempt whose row is on disk when the transaction has committed.

@@ -91,10 +91,10 @@ func TestDueRules(t *testing.T) {
 	ids := put(t, db, outbox.TicketIssueRefund, 7)
 	day := outbox.LongestWait.Milliseconds()
 	first := claim(t, db, outbox.ClaimRequest{})
-	waits := []int64{0, 1, day - 1, day, day + 1, 1 << 60, -5} // Retry itself never waits longer than a day
+	waits := []int64{0, 1, day - 1, day, day + 1, 1 << 60, -5} // RetryFor itself never waits longer than a day
 	update(t, db, func(tx *outbox.Tx) error {
 		for i, id := range ids {
-			if ok, err := tx.Retry(first.Token, id, waits[i], "later"); err != nil || !ok {
+			if ok, err := tx.RetryFor(first.Token, id, waits[i], outbox.Plainly("later")); err != nil || !ok {
 				return fmt.Errorf("retry %d: %t, %w", id, ok, err)
 			}
 		}
@@ -118,8 +118,8 @@ func TestDelayedAndNewGoById(t *testing.T) {
 	old := put(t, db, outbox.TicketIssueRefund, 2)
 	c := claim(t, db, outbox.ClaimRequest{})
 	update(t, db, func(tx *outbox.Tx) error {
-		_, err := tx.Retry(c.Token, old[0], 2000, "")
-		_, err2 := tx.Retry(c.Token, old[1], 1000, "")
+		_, err := tx.RetryFor(c.Token, old[0], 2000, outbox.Plainly(""))
+		_, err2 := tx.RetryFor(c.Token, old[1], 1000, outbox.Plainly(""))
 		return errors.Join(err, err2)
 	})
 	fresh := put(t, db, outbox.TicketInventorySync, 1)
@@ -298,7 +298,7 @@ func TestMostAttempts(t *testing.T) {
 	mustExec(t, raw(t, db.Path()), `UPDATE outbox SET failures = 9223372036854775807, crashes = 9223372036854775807 WHERE id = $1`, ids[0])
 	update(t, db, func(tx *outbox.Tx) error {
 		token := *ticket(t, db, ids[0]).ClaimToken
-		ok, err := tx.Review(token, ids[0], "undecodable", "x")
+		ok, err := tx.ReviewFor(token, ids[0], "undecodable", outbox.Plainly("x"))
 		if !ok {
 			err = errors.Join(err, errors.New("not parked"))
 		}

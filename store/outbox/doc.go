@@ -17,7 +17,7 @@
 // # Sentences and facts
 //
 // A line of the log has the code of its act, a person's confirmation, and the ticket as the act found it, which an undo brings
-// back. Park, MarkDead, Log and the other methods that take a plain sentence give it no code that a rule looks for. ParkFor and its
+// back. MarkDead, Log and the other methods that take a plain sentence give it no code that a rule looks for. ParkFor and its
 // fellows take a Reason, and LogAct takes a code.
 //
 // Pages word a detail from its cause, in the console's page/why.go. A cause that quotes another, such as a target's last answer,

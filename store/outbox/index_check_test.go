@@ -114,7 +114,7 @@ func TestSoundRailAddsUp(t *testing.T) {
 	c := claim(t, db, outbox.ClaimRequest{Limit: 3})
 	update(t, db, func(tx *outbox.Tx) error {
 		_, _ = settle(tx, c.Token, c.Tickets[0])
-		_, err := tx.Park(c.Token, c.Tickets[1].ID, "")
+		_, err := tx.ParkFor(c.Token, c.Tickets[1].ID, outbox.Plainly(""))
 		return err
 	})
 	put(t, db, "stock", 2)

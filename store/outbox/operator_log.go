@@ -95,11 +95,6 @@ func OperatorActs(tx *Tx, kind, subject string) ([]OperatorAction, error) {
 	return db.Collect(tx.sql, sqlActs, []any{subject, kind}, ScanAct)
 }
 
-// ActsOn is OperatorActs for the layers above the store.
-func (tx *Tx) ActsOn(subject, kind string) ([]OperatorAction, error) {
-	return OperatorActs(tx, kind, subject)
-}
-
 const sqlActsPage = `SELECT ` + ActColumns + ` FROM operator_log WHERE id < $1 ORDER BY id DESC LIMIT $2`
 
 // OperatorLog lists the acts of operators and of the relay, newest first, below the given id; 0 means all.

@@ -90,16 +90,12 @@ func (r releaseRule) isYoung(t inReview) bool {
 
 const sqlTypesInReview = `SELECT effect_type FROM ticket_counts WHERE status = 'review' AND n > 0 ORDER BY effect_type`
 
-// ReleaseParked makes the tickets in review pending that a relay with these effects no longer leaves to a person, and
-// returns their number. effects has the delivery mode of each ticket type that the relay carries out.
-func (d *DB) ReleaseParked(ctx context.Context, effects map[string]DeliveryMode) (released int, err error) {
-	return ReleaseParkedWith(ctx, d, effects, nil)
-}
-
 // Decoder reports whether this process can decode a ticket's payload. It may run a user's code, so it gets a read-only transaction.
 type Decoder func(tx *Tx, ticket int64) (bool, error)
 
-// ReleaseParkedWith is DB.ReleaseParked, and also releases the tickets whose payloads their type's decoder takes.
+// ReleaseParkedWith makes the tickets in review pending that a relay with these effects no longer leaves to a person, or whose
+// payloads their type's decoder takes, and returns their number. effects has the delivery mode of each ticket type that the
+// relay carries out.
 func ReleaseParkedWith(ctx context.Context, database *DB, effects map[string]DeliveryMode,
 	decoders map[string]Decoder) (released int, err error) {
 	var types []string

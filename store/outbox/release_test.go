@@ -30,7 +30,7 @@ func wantReleased(t *testing.T, db *outbox.DB, want int, known ...string) {
 	for _, name := range known {
 		effects[name] = outbox.ExactlyOnce
 	}
-	got, err := db.ReleaseParked(t.Context(), effects)
+	got, err := outbox.ReleaseParkedWith(t.Context(), db, effects, nil)
 	if err != nil || got != want {
 		t.Errorf("%d released, want %d: %v", got, want, err)
 	}

@@ -89,7 +89,7 @@ func TestPauses(t *testing.T) {
 		}
 	}
 	byAnswer := func() {
-		update(t, db, func(tx *outbox.Tx) error { return tx.PauseByAnswer(outbox.LedgerRefund, "401", "old", hourly) })
+		update(t, db, func(tx *outbox.Tx) error { return outboxtest.Deny(tx, outbox.LedgerRefund, "401", "old") })
 	}
 	want("open", "", false, 2)
 	byAnswer()
@@ -118,7 +118,7 @@ func TestPauses(t *testing.T) {
 	if got := targetNow(t, db, outbox.LedgerRefund); *got.Paused != "operator" {
 		t.Errorf("an answer took over from the operator: %+v", got)
 	}
-	update(t, db, func(tx *outbox.Tx) error { return tx.Answered(outbox.LedgerRefund, true) })
+	update(t, db, func(tx *outbox.Tx) error { return outboxtest.Admit(tx, outbox.LedgerRefund) })
 	want("nor does an answer end it", "paused", false, 0)
 	update(t, db, func(tx *outbox.Tx) error { return tx.ResumeTarget(outbox.LedgerRefund, "me") })
 	want("resumed", "", false, 2)
@@ -184,7 +184,7 @@ func TestBeginAttempt(t *testing.T) {
 		},
 		"offline": func(tx *outbox.Tx, _ *outbox.Begin) error { return tx.Offline(outbox.LedgerRefund, true) },
 		"denied": func(tx *outbox.Tx, _ *outbox.Begin) error {
-			return tx.PauseByAnswer(outbox.LedgerRefund, "401", "old", hourly)
+			return outboxtest.Deny(tx, outbox.LedgerRefund, "401", "old")
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -367,7 +367,7 @@ func TestRemember(t *testing.T) {
 				}
 				for name, act := range map[string]func(tx *outbox.Tx) (bool, error){
 					"requeue": func(tx *outbox.Tx) (bool, error) { return tx.Requeue(c.Token, id, outbox.Requeue{}) },
-					"park":    func(tx *outbox.Tx) (bool, error) { return tx.Park(c.Token, id, "late") },
+					"park":    func(tx *outbox.Tx) (bool, error) { return tx.ParkFor(c.Token, id, outbox.Plainly("late")) },
 					"bury":    func(tx *outbox.Tx) (bool, error) { return tx.MarkDead(c.Token, id, "late") },
 					"anew":    func(tx *outbox.Tx) (bool, error) { return tx.ResetUnknownSends(c.Token, id) },
 				} {

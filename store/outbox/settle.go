@@ -185,11 +185,6 @@ func (tx *Tx) Requeue(token string, id int64, r Requeue) (ours bool, err error) 
 	return n > 0, err
 }
 
-// Retry is RetryFor with CauseOther.
-func (tx *Tx) Retry(token string, id, waitMS int64, detail string) (bool, error) {
-	return tx.RetryFor(token, id, waitMS, Plainly(detail))
-}
-
 // RetryFor puts a ticket back with a wait (milliseconds) after a try that failed; false means the claim was lost.
 func (tx *Tx) RetryFor(token string, id, waitMS int64, why Reason) (bool, error) {
 	ours, err := tx.Requeue(token, id, Requeue{WaitMS: waitMS, Failures: 1}.For(why))
@@ -204,11 +199,6 @@ func (tx *Tx) RetryFor(token string, id, waitMS int64, why Reason) (bool, error)
 
 const sqlPark = `UPDATE outbox SET status = 'review', claim_token = NULL, lease_holder = NULL, lease_ms = NULL, failures = min(failures, 9223372036854775000) + 1,
 	ended_seq = $3, detail = $4, cause = $5, cause_args = $6 WHERE id = $1 AND status = 'processing' AND claim_token = $2`
-
-// Park is ParkFor with CauseOther.
-func (tx *Tx) Park(token string, id int64, detail string) (bool, error) {
-	return tx.ParkFor(token, id, Plainly(detail))
-}
 
 // ParkFor leaves a claimed ticket to a person; false means that the claim was lost.
 func (tx *Tx) ParkFor(token string, id int64, why Reason) (bool, error) {
@@ -239,11 +229,6 @@ func (tx *Tx) ParkFailedFor(token string, id int64, why Reason) (bool, error) {
 		return false, err
 	}
 	return true, tx.hooks.Failed(id)
-}
-
-// Review is ReviewFor with CauseOther.
-func (tx *Tx) Review(token string, id int64, outcome, detail string) (bool, error) {
-	return tx.ReviewFor(token, id, outcome, Plainly(detail))
 }
 
 // ReviewFor parks a ticket that a claim came to nothing with, and notes the outcome of that claim; false

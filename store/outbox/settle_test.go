@@ -82,9 +82,11 @@ var tries = map[string]func(tx *outbox.Tx, token string, one outbox.Ticket) (boo
 		end, err := settle(tx, k, o)
 		return end != outbox.Lost, err
 	},
-	"retry": func(tx *outbox.Tx, k string, o outbox.Ticket) (bool, error) { return tx.Retry(k, o.ID, 1000, "late") },
+	"retry": func(tx *outbox.Tx, k string, o outbox.Ticket) (bool, error) {
+		return tx.RetryFor(k, o.ID, 1000, outbox.Plainly("late"))
+	},
 	"review": func(tx *outbox.Tx, k string, o outbox.Ticket) (bool, error) {
-		return tx.Review(k, o.ID, "undecodable", "late")
+		return tx.ReviewFor(k, o.ID, "undecodable", outbox.Plainly("late"))
 	},
 	"bury": func(tx *outbox.Tx, k string, o outbox.Ticket) (bool, error) { return tx.MarkDead(k, o.ID, "late") },
 	"release": func(tx *outbox.Tx, k string, o outbox.Ticket) (bool, error) {
@@ -122,7 +124,7 @@ func TestLateWorkerChangesNothing(t *testing.T) {
 		},
 		"in review": func(t *testing.T, db *outbox.DB, late outbox.Claim) {
 			update(t, db, func(tx *outbox.Tx) error {
-				_, err := tx.Review(late.Token, late.Tickets[0].ID, "unknown", "")
+				_, err := tx.ReviewFor(late.Token, late.Tickets[0].ID, "unknown", outbox.Plainly(""))
 				return err
 			})
 		},

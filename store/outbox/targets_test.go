@@ -69,7 +69,7 @@ func TestMarkTargets(t *testing.T) {
 func TestMarkTargetsMissing(t *testing.T) {
 	db := openNew(t)
 	makeAllReal(t, db, outbox.TargetAddress{Name: "refund", URL: gate})
-	update(t, db, func(tx *outbox.Tx) error { return tx.PauseByAnswer("refund", "401", "old", hourly) })
+	update(t, db, func(tx *outbox.Tx) error { return outboxtest.Deny(tx, "refund", "401", "old") })
 	for what, addresses := range map[string][]outbox.TargetAddress{
 		"none": nil, "another": {{Name: "inventory", URL: stockURL}}, "no address": {{Name: "inventory", URL: stockURL}, {Name: "refund", Credential: "new"}},
 	} {
@@ -130,7 +130,7 @@ func TestStartWithAnotherCredentialResumes(t *testing.T) {
 		makeAllReal(t, db, outbox.TargetAddress{Name: "refund", URL: gate, Credential: credential})
 	}
 	start("sesame-1")
-	update(t, db, func(tx *outbox.Tx) error { return tx.PauseByAnswer("refund", "401: who are you", "sesame-1", hourly) })
+	update(t, db, func(tx *outbox.Tx) error { return outboxtest.Deny(tx, "refund", "401: who are you", "sesame-1") })
 	start("sesame-1")
 	wantPaused(t, db, "with the same", "refund", "answer")
 	wantNumber(t, db, 1, `SELECT length(paused_credential) = 32 AND instr(hex(paused_credential), hex($1)) = 0 FROM targets`, []byte("sesame"))
@@ -138,7 +138,7 @@ func TestStartWithAnotherCredentialResumes(t *testing.T) {
 	wantPaused(t, db, "with another", "refund", "")
 	wantNumber(t, db, 1, `SELECT count(*) FROM operator_log WHERE action = 'target resumed' AND subject = 'refund' AND who = 'tester' AND detail LIKE '%another credential'`)
 	wantNumber(t, db, 1, `SELECT paused_credential IS NULL AND paused_at IS NULL AND paused_why = '' AND probe_at = 0 FROM targets`)
-	update(t, db, func(tx *outbox.Tx) error { return tx.PauseByAnswer("refund", "401", "", hourly) })
+	update(t, db, func(tx *outbox.Tx) error { return outboxtest.Deny(tx, "refund", "401", "") })
 	start("")
 	wantPaused(t, db, "with none again", "refund", "answer")
 	start("sesame-3")
@@ -152,7 +152,7 @@ func TestTargetLocal(t *testing.T) {
 	db := openNew(t)
 	makeAllReal(t, db, outbox.TargetAddress{Name: "refund", URL: gate})
 	update(t, db, func(tx *outbox.Tx) error {
-		for _, err := range []error{tx.PauseByAnswer("refund", "401", "k", hourly), tx.HoldTarget("refund", 5000), tx.Offline("refund", true), tx.ProveAddress("refund", gate)} {
+		for _, err := range []error{outboxtest.Deny(tx, "refund", "401", "k"), tx.HoldTarget("refund", 5000), tx.Offline("refund", true), tx.ProveAddress("refund", gate)} {
 			if err != nil {
 				return err
 			}
@@ -187,11 +187,11 @@ func TestOperatorBeatsAnswer(t *testing.T) {
 	db, clock := openAt(t)
 	makeAllReal(t, db, outbox.TargetAddress{Name: "refund", URL: gate})
 	put(t, db, outbox.TicketIssueRefund, 1)
-	update(t, db, func(tx *outbox.Tx) error { return tx.PauseByAnswer("refund", "403", "k", hourly) })
+	update(t, db, func(tx *outbox.Tx) error { return outboxtest.Deny(tx, "refund", "403", "k") })
 	update(t, db, func(tx *outbox.Tx) error { return tx.PauseTarget("refund", "olga", "stocktaking") })
 	wantPaused(t, db, "operator after answer", "refund", "operator")
-	update(t, db, func(tx *outbox.Tx) error { return tx.PauseByAnswer("refund", "403 again", "k", hourly) })
-	update(t, db, func(tx *outbox.Tx) error { return tx.Answered("refund", true) })
+	update(t, db, func(tx *outbox.Tx) error { return outboxtest.Deny(tx, "refund", "403 again", "k") })
+	update(t, db, func(tx *outbox.Tx) error { return outboxtest.Admit(tx, "refund") })
 	got := targetNow(t, db, "refund")
 	wantPaused(t, db, "answer after operator", "refund", "operator")
 	if got.PausedWhy != "stocktaking" || got.ProbeAt != 0 || got.Credential() != nil || *got.PausedAt != clock.Wall.UnixMilli() {
@@ -212,14 +212,12 @@ func TestOperatorBeatsAnswer(t *testing.T) {
 	wantNumber(t, db, 1, `SELECT count(*) FROM outbox WHERE status = 'pending'`)
 }
 
-var hourly = outbox.Pace{Least: time.Hour, Most: time.Hour}
-
 // A target that an answer has paused is tried by one ticket at a time, and a clock that jumps costs at most one try.
 func TestProbeOnceAnHour(t *testing.T) {
 	db, clock := openAt(t)
 	clock.Boot = "" // it has only a wall clock
 	makeAllReal(t, db, outbox.TargetAddress{Name: "refund", URL: gate})
-	update(t, db, func(tx *outbox.Tx) error { return tx.PauseByAnswer("refund", "401", "k", hourly) })
+	update(t, db, func(tx *outbox.Tx) error { return outboxtest.Deny(tx, "refund", "401", "k") })
 	clock.Wall = clock.Wall.Add(time.Hour)
 	if c := lane(t, db, "refund"); !c.Probe || len(c.Tickets) > 0 {
 		t.Fatalf("with nothing to send the claim was %+v", c)
@@ -233,7 +231,7 @@ func TestProbeOnceAnHour(t *testing.T) {
 			t.Errorf("%s: the claim is %+v", what, c)
 		}
 		if want {
-			update(t, db, func(tx *outbox.Tx) error { return tx.PauseByAnswer("refund", "401 still", "k", hourly) })
+			update(t, db, func(tx *outbox.Tx) error { return outboxtest.Deny(tx, "refund", "401 still", "k") })
 		}
 		update(t, db, func(tx *outbox.Tx) error { _, err := tx.Release(c.Token, idsOf(c.Tickets)); return err })
 	}
@@ -254,7 +252,7 @@ func TestProbeOnceAnHour(t *testing.T) {
 	update(t, db, func(tx *outbox.Tx) error { return tx.HoldTarget("refund", 2*time.Hour.Milliseconds()) })
 	probes("it asked to be left alone", 61*time.Minute, false)
 	probes("that is over, and the turn was kept", 60*time.Minute, true)
-	update(t, db, func(tx *outbox.Tx) error { return tx.Answered("refund", true) })
+	update(t, db, func(tx *outbox.Tx) error { return outboxtest.Admit(tx, "refund") })
 	wantPaused(t, db, "it let us in", "refund", "")
 	wantIDs(t, "then all go", lane(t, db, "refund").Tickets, ids...)
 }
@@ -391,7 +389,7 @@ func TestNewAddressEndsTheOldOnesTroubles(t *testing.T) {
 	for _, url := range []string{gate + "/v2", gate + "/v2?key=1", gate + "/v2?key=2"} {
 		update(t, db, func(tx *outbox.Tx) error { return tx.Offline("refund", true) })
 		update(t, db, func(tx *outbox.Tx) error { return tx.HoldTarget("refund", 60_000) })
-		update(t, db, func(tx *outbox.Tx) error { return tx.PauseByAnswer("refund", "401", "same", hourly) })
+		update(t, db, func(tx *outbox.Tx) error { return outboxtest.Deny(tx, "refund", "401", "same") })
 		start(url)
 		wantPaused(t, db, "at "+url, "refund", "")
 		wantNumber(t, db, 0, troubled)

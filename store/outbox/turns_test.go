@@ -82,7 +82,10 @@ func TestOrderWithinAnAggregate(t *testing.T) {
 	if second := ticket(t, db, first+1); second.DueAt != 0 || second.Detail != fmt.Sprint("it goes out after ticket ", first) {
 		t.Errorf("the second is due at %d, and says %q", second.DueAt, second.Detail)
 	}
-	update(t, db, func(tx *outbox.Tx) error { _, err := tx.Retry(c.Token, first, 60_000, "later"); return err })
+	update(t, db, func(tx *outbox.Tx) error {
+		_, err := tx.RetryFor(c.Token, first, 60_000, outbox.Plainly("later"))
+		return err
+	})
 	wantClaim(t, db, "")
 
 	mustExec(t, other, `UPDATE outbox SET due_at = 0`)

@@ -45,11 +45,6 @@ func (d *dispatch) conflictsWith(other *dispatch) bool {
 	return d.runKey() == other.runKey() || mayHaveOneOriginal || cancelsSharedTree
 }
 
-// DispatchSignal is DispatchSignals for one ticket.
-func (tx *Tx) DispatchSignal(token string, t outbox.Ticket) error {
-	return tx.DispatchSignals(token, []outbox.Ticket{t})
-}
-
 // DispatchSignals ends the claims of signals and cancellations, with the outcome that they would have one by one. It leaves out
 // those whose claim was lost.
 func (tx *Tx) DispatchSignals(token string, tickets []outbox.Ticket) error {

@@ -157,13 +157,8 @@ const sqlDueTimers = `SELECT run_id, step FROM run_timers WHERE due_at <= $1
 	AND (SELECT 1 FROM runs WHERE id = run_id AND due + 0 = 1 AND (cancelled_by = '` + byDeadline + `'
 		OR (SELECT 1 FROM run_steps AS s WHERE s.run_id = runs.id AND passed = '` + string(workflow.TimedOut) + `' LIMIT 1) = 1)) IS NULL ORDER BY due_at LIMIT $2`
 
-// FireTimers fires up to limit timeouts and deadlines, and returns how many are no longer due. It leaves those of runs with a
-// signal that has yet to be dispatched, and those of their ancestors.
-func (tx *Tx) FireTimers(limit int) (handled int, err error) {
-	return tx.FireTimersDueBy(limit, tx.sql.Now())
-}
-
-// FireTimersDueBy is FireTimers for those that were due at an earlier time, in Unix milliseconds.
+// FireTimersDueBy fires up to limit timeouts and deadlines that were due by a time in Unix milliseconds, and returns how many
+// are no longer due. It leaves those of runs with a signal that has yet to be dispatched, and those of their ancestors.
 func (tx *Tx) FireTimersDueBy(limit int, dueBy int64) (handled int, err error) {
 	if err := outbox.FollowClock(tx.outbox); err != nil {
 		return 0, err

@@ -20,12 +20,6 @@ type verdict struct {
 
 func (v verdict) refuses() bool { return v.why.Cause.Code != "" }
 
-// Gate is the detail of AskGate.
-func (tx *Tx) Gate(t outbox.Ticket) (why string, err error) {
-	refusal, err := tx.AskGate(t)
-	return refusal.Detail, err
-}
-
 // AskGate is called in the transaction that begins a send, of money or of goods. It says why the ticket needs a person
 // first, or returns the zero value.
 func (tx *Tx) AskGate(t outbox.Ticket) (outbox.Reason, error) {
@@ -193,18 +187,6 @@ func (b *OrderBook) gateGoods(t outbox.Ticket) book.Stop {
 		kind = book.LineBack
 	}
 	return b.StopOfGoods(kind, t.Key, line.SKU, t.Seq)
-}
-
-// Stop is StopFor for a caller that has only the sentence of Gate. The gate is asked again for the cause.
-func (tx *Tx) Stop(token string, t outbox.Ticket, why string) (bool, error) {
-	refusal, err := tx.AskGate(t)
-	if err != nil {
-		return false, err
-	}
-	if why != refusal.Detail { // the caller's own reason must not put a refund on the list of a restore
-		return tx.StopFor(token, t, outbox.Plainly(why))
-	}
-	return tx.StopFor(token, t, refusal)
 }
 
 // StopFor ends the claim of a ticket that AskGate has refused; false means that the claim was lost. A refund goes to review,

@@ -20,11 +20,6 @@ const sqlStartCompensating = `UPDATE orders SET compensating = 1 WHERE order_id 
 // Lines that went out already.
 const sqlDoneLines = `SELECT ` + outbox.TicketColumns + ` FROM outbox WHERE aggregate_id = $1 AND effect_type = '` + outbox.TicketInventorySync + `' AND status = 'done' ORDER BY id`
 
-// MarkLineDead is MarkLineDeadFor with CauseOther.
-func (tx *Tx) MarkLineDead(token string, id int64, detail string) (bool, error) {
-	return tx.MarkLineDeadFor(token, id, outbox.Plainly(detail))
-}
-
 // MarkLineDeadFor is MarkDeadFor for a line of an order that is to be taken back for its sake. An order that this file
 // does not know, that was refunded, that was sold at the till or whose stock has followed its shop is left as it is.
 func (tx *Tx) MarkLineDeadFor(token string, id int64, why outbox.Reason) (bool, error) {

@@ -52,12 +52,6 @@ const (
 	sqlHeldNoMore = `DELETE FROM limited_refunds WHERE ticket_id = $1 AND counted_at IS NULL`
 )
 
-// ExceededLimit is ExceededLimits for one ticket. It returns nil if that may go.
-func (tx *Tx) ExceededLimit(t outbox.Ticket, limits []Limit) (exceeded *Limit, err error) {
-	all, err := tx.ExceededLimits([]outbox.Ticket{t}, limits)
-	return all[t.ID], err
-}
-
 // ExceededLimits counts the refunds among different tickets that are about to be sent, one after the other. It returns, by
 // ticket, a limit that it would exceed; such a refund is held, and takes nothing of any limit. Called in the transaction that
 // begins the sends, it lets no two workers take the same remainder.
@@ -163,13 +157,4 @@ func (u *limitUsage) remove(ticket int64) {
 func (u *limitUsage) isExceededBy(payload string) bool {
 	share := u.limit.share(payload)
 	return share.Sign() != 0 && share.Add(share, &u.sum).Cmp(u.limit.Most) > 0
-}
-
-// OverLimit is ExceededLimit with the limit's text, or "".
-func (tx *Tx) OverLimit(t outbox.Ticket, limits []Limit) (exceeded string, err error) {
-	limit, err := tx.ExceededLimit(t, limits)
-	if limit == nil {
-		return "", err
-	}
-	return limit.Text, err
 }

@@ -41,7 +41,10 @@ func TestChanged(t *testing.T) {
 		}, "", true},
 		{"an attempt that failed", func() {
 			c = claim(t, db, outbox.ClaimRequest{Limit: 1})
-			update(t, db, func(tx *Tx) error { _, err := tx.Retry(c.Token, c.Tickets[0].ID, 1, "x"); return err })
+			update(t, db, func(tx *Tx) error {
+				_, err := tx.RetryFor(c.Token, c.Tickets[0].ID, 1, outbox.Plainly("x"))
+				return err
+			})
 		}, "ORD-x-3", true},
 		{"a pause", func() { update(t, db, func(tx *Tx) error { return tx.Pause(true, "me") }) }, "", true},
 		{"a pause by hand", func() { mustExec(t, other, `UPDATE relay_state SET paused = 0`) }, "", true},

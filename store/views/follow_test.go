@@ -62,11 +62,17 @@ func TestFollow(t *testing.T) {
 		{"a claim that ended already", func() { c = claim(t, db, outbox.ClaimRequest{Limit: 1}); settleAll(t, db, c, c.Tickets...) }, "claimed ORD-old-2, done ORD-old-2"},
 		{"a try that failed", func() {
 			c = claim(t, db, outbox.ClaimRequest{Limit: 1})
-			update(t, db, func(tx *Tx) error { _, err := tx.Retry(c.Token, c.Tickets[0].ID, 0, "x"); return err })
+			update(t, db, func(tx *Tx) error {
+				_, err := tx.RetryFor(c.Token, c.Tickets[0].ID, 0, outbox.Plainly("x"))
+				return err
+			})
 		}, "claimed ORD-1, attempt ORD-1"},
 		{"review", func() {
 			c = claim(t, db, outbox.ClaimRequest{Limit: 1})
-			update(t, db, func(tx *Tx) error { _, err := tx.Review(c.Token, c.Tickets[0].ID, "undecodable", "x"); return err })
+			update(t, db, func(tx *Tx) error {
+				_, err := tx.ReviewFor(c.Token, c.Tickets[0].ID, "undecodable", outbox.Plainly("x"))
+				return err
+			})
 		}, "claimed ORD-1, attempt ORD-1, review ORD-1"},
 		{"what a person does", func() {
 			update(t, db, func(tx *Tx) error {

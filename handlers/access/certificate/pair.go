@@ -142,13 +142,5 @@ func (p *Pair) Problems(now time.Time) (all health.List) {
 	return all
 }
 
-// Warnings returns the cause and the sentence of each trouble.
-//
-// Deprecated: use Problems.
-func (p *Pair) Warnings(now time.Time) (causes, details []string) {
-	all := p.Problems(now)
-	return all.Causes(), all.Sentences()
-}
-
 // Until is when the certificate in force ends.
 func (p *Pair) Until() time.Time { return p.current.Load().Leaf.NotAfter }

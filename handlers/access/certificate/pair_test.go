@@ -127,7 +127,8 @@ func TestWarnings(t *testing.T) {
 		cert, key := pair(t, "a.example", now.Add(try.from), now.Add(try.until))
 		f.write(f.cert, cert)
 		f.write(f.key, key)
-		causes, details := f.open().Warnings(now)
+		all := f.open().Problems(now)
+		causes, details := all.Causes(), all.Sentences()
 		if strings.Join(causes, ";") != try.want || len(details) != len(causes) {
 			t.Errorf("%s: %q %q", name, causes, details)
 		}
@@ -218,13 +219,14 @@ func TestRotation(t *testing.T) {
 	three, key := pair(t, "three.example", time.Now(), time.Now().Add(year))
 	f.write(f.cert, three) // and its key not yet
 	p.Reread(logger)
-	if causes, _ := p.Warnings(time.Now()); len(causes) != 0 || said.count("not replaced") != 0 {
+	if causes := p.Problems(time.Now()).Causes(); len(causes) != 0 || said.count("not replaced") != 0 {
 		t.Errorf("between the two files: %q, said %d times", causes, said.count("not replaced"))
 	}
 	for range 3 {
 		p.Reread(logger)
 	}
-	if causes, details := p.Warnings(time.Now()); len(causes) != 1 || causes[0] != "certificate not replaced" || !strings.Contains(details[0], "belong together") || said.count("not replaced") != 1 {
+	all := p.Problems(time.Now())
+	if causes, details := all.Causes(), all.Sentences(); len(causes) != 1 || causes[0] != "certificate not replaced" || !strings.Contains(details[0], "belong together") || said.count("not replaced") != 1 {
 		t.Errorf("a pair that does not fit: %q %q, said %d times", causes, details, said.count("not replaced"))
 	}
 	if _, name := ask(t, visitor(), addr); name != "two.example" {
@@ -235,7 +237,7 @@ func TestRotation(t *testing.T) {
 	if _, name := ask(t, visitor(), addr); name != "three.example" {
 		t.Errorf("with its key too: %s", name)
 	}
-	if causes, _ := p.Warnings(time.Now()); len(causes) != 0 {
+	if causes := p.Problems(time.Now()).Causes(); len(causes) != 0 {
 		t.Errorf("after that: %q", causes)
 	}
 	if err := os.Remove(f.key); err != nil {
@@ -244,11 +246,11 @@ func TestRotation(t *testing.T) {
 	p.Reread(logger)
 	p.Reread(logger)
 	f.write(f.key, key) // as it was
-	if causes, _ := p.Warnings(time.Now()); len(causes) != 1 {
+	if causes := p.Problems(time.Now()).Causes(); len(causes) != 1 {
 		t.Errorf("without its key: %q", causes)
 	}
 	p.Reread(logger)
-	if causes, _ := p.Warnings(time.Now()); len(causes) != 0 || said.count("as before") != 1 {
+	if causes := p.Problems(time.Now()).Causes(); len(causes) != 0 || said.count("as before") != 1 {
 		t.Errorf("with it again: %q", causes)
 	}
 }

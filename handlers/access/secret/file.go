@@ -83,8 +83,3 @@ func (f *File) Problems() health.List {
 	subject := f.Setting + " " + f.Private // one setting may name a file for each sender
 	return health.List{health.New(health.SecretsStale, subject, "Setting", f.Setting, "Error", err)}
 }
-
-// Trouble is the sentence of Problems, or "".
-//
-// Deprecated: use Problems.
-func (f *File) Trouble() string { return f.Problems().String() }

@@ -47,7 +47,7 @@ func TestTrouble(t *testing.T) {
 		c.change()
 		f.Reread(logger)
 		f.Reread(logger)
-		if got := f.Trouble(); (got == "") != (c.want == "") || !strings.Contains(got, c.want) || inForce != c.force {
+		if got := f.Problems().String(); (got == "") != (c.want == "") || !strings.Contains(got, c.want) || inForce != c.force {
 			t.Errorf("the trouble is %q, %q in force; want %q, %q", got, inForce, c.want, c.force)
 		}
 	}

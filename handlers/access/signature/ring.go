@@ -47,11 +47,6 @@ func (r *Ring) take(text []byte) error {
 // Problems says why the file's content is not in force. It is empty if it is.
 func (r *Ring) Problems() health.List { return r.file.Problems() }
 
-// Trouble is the sentence of Problems, or "".
-//
-// Deprecated: use Problems.
-func (r *Ring) Trouble() string { return r.Problems().String() }
-
 // Watch reads the file again when it changes, until ctx ends, so that secrets are rotated without a restart. A file that can't
 // be read, or holds no good secrets, changes nothing and is said once.
 func (r *Ring) Watch(ctx context.Context, log *slog.Logger) { r.file.Watch(ctx, log) }

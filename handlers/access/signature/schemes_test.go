@@ -72,8 +72,8 @@ func TestOpenScheme(t *testing.T) {
 		v, err := OpenScheme(c.options, "source shop", path)
 		switch {
 		case err == nil && c.want == "":
-			if v.Open() != (c.options.Scheme == "none") || v.Trouble() != "" {
-				t.Errorf("%+v: open: %t, trouble: %q", c.options, v.Open(), v.Trouble())
+			if v.Open() != (c.options.Scheme == "none") || v.Problems().String() != "" {
+				t.Errorf("%+v: open: %t, trouble: %q", c.options, v.Open(), v.Problems().String())
 			}
 		case err == nil || c.want == "" || !strings.Contains(err.Error(), c.want) || !strings.HasPrefix(err.Error(), "source shop"):
 			t.Errorf("%+v, %.20q: %v, want %q", c.options, c.secret, err, c.want)
@@ -149,13 +149,13 @@ func TestSchemeReread(t *testing.T) {
 	}
 	write("# new\n" + c.secret + "\nthe secret of before\n")
 	v.ring.file.Reread(slog.New(slog.DiscardHandler))
-	if err := v.Verify(c.request(t)); err != nil || v.Trouble() != "" {
-		t.Errorf("after the change: %v, trouble %q", err, v.Trouble())
+	if err := v.Verify(c.request(t)); err != nil || v.Problems().String() != "" {
+		t.Errorf("after the change: %v, trouble %q", err, v.Problems().String())
 	}
 	write("shpat_1")
 	v.ring.file.Reread(slog.New(slog.DiscardHandler))
-	if err := v.Verify(c.request(t)); err != nil || !strings.Contains(v.Trouble(), "shpat_") {
-		t.Errorf("after a bad change: %v, trouble %q", err, v.Trouble())
+	if err := v.Verify(c.request(t)); err != nil || !strings.Contains(v.Problems().String(), "shpat_") {
+		t.Errorf("after a bad change: %v, trouble %q", err, v.Problems().String())
 	}
 }
 

@@ -85,11 +85,6 @@ func (v *Verifier) Problems() health.List {
 	return v.ring.Problems()
 }
 
-// Trouble is the sentence of Problems, or "".
-//
-// Deprecated: use Problems.
-func (v *Verifier) Trouble() string { return v.Problems().String() }
-
 // Watch reads the file again when it changes, until ctx ends, as Ring's does.
 func (v *Verifier) Watch(ctx context.Context, log *slog.Logger) {
 	if !v.Open() {

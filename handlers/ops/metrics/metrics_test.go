@@ -15,6 +15,7 @@ import (
 	"comanda/store/db"
 	"comanda/store/lab/storetest"
 	"comanda/store/outbox"
+	"comanda/store/outbox/outboxtest"
 )
 
 func newMetrics(t *testing.T) (*Metrics, *store.DB) {
@@ -147,11 +148,17 @@ func TestHoldHasItsEnd(t *testing.T) {
 
 func TestOnlyAPauseByAnswerIsARefusal(t *testing.T) {
 	m, db := newMetrics(t)
+	err := db.Update(t.Context(), func(tx *outbox.Tx) error {
+		return outbox.MakeOneReal(tx, outbox.TargetAddress{Name: "refund", URL: "https://gateway.example"}, "test")
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
 	for _, step := range []struct {
 		change func(*outbox.Tx) error
 		want   string
 	}{
-		{func(tx *outbox.Tx) error { return tx.PauseByAnswer("refund", "401", "token", outbox.Pace{}) }, "1"},
+		{func(tx *outbox.Tx) error { return outboxtest.Deny(tx, "refund", "401", "token") }, "1"},
 		{func(tx *outbox.Tx) error { return tx.PauseTarget("refund", "ana", "") }, "0"},
 	} {
 		if err := db.Update(t.Context(), step.change); err != nil {

@@ -119,7 +119,11 @@ func TestServiceStatus(t *testing.T) {
 	defer db.Close()
 	line := func(want string, wrong ...string) {
 		t.Helper()
-		if got := ServiceLine(t.Context(), db, health.QuoteAll(wrong, nil)); got != want {
+		var troubles health.List
+		for _, sentence := range wrong {
+			troubles = append(troubles, health.Quote(health.Fault, "", sentence))
+		}
+		if got := ServiceLine(t.Context(), db, troubles); got != want {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}

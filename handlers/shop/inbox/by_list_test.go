@@ -117,7 +117,7 @@ func running(t *testing.T, change ...func(*source.Config)) (r *rig, l *timedList
 
 func (r *rig) wantsTrouble(want string) {
 	r.t.Helper()
-	if causes, _ := r.inbox.Troubles(); strings.Join(causes, ", ") != want {
+	if causes := r.inbox.Problems().Causes(); strings.Join(causes, ", ") != want {
 		r.t.Errorf("the troubles are %q, want %q", causes, want)
 	}
 }

@@ -87,8 +87,8 @@ func (r *rig) holdsNewest() (held bool) {
 	id := r.count(`SELECT max(id) FROM outbox`)
 	r.update(func(tx *outbox.Tx) error {
 		ticket, err := tx.Ticket(id)
-		why, failed := shop.In(tx).Gate(ticket)
-		held = why != ""
+		why, failed := shop.In(tx).AskGate(ticket)
+		held = why.Detail != ""
 		return errors.Join(err, failed)
 	})
 	return held

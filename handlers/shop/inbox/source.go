@@ -98,7 +98,7 @@ func (settingsError) Is(target error) bool { return target == ErrSettings }
 
 // apiKey is an API whose key is read from a file.
 type apiKey interface {
-	Trouble() string
+	Problems() health.List
 	Watch(ctx context.Context, log *slog.Logger)
 }
 
@@ -109,19 +109,11 @@ func (s *Source) Problems() health.List {
 			return stale
 		}
 	}
-	if key, has := s.API.(interface{ Problems() health.List }); has {
+	if key, has := s.API.(apiKey); has {
 		return key.Problems()
-	}
-	if key, has := s.API.(apiKey); has && key.Trouble() != "" { // another program's API has only the sentence
-		return health.List{health.Quote(health.Warning, "secrets not replaced", key.Trouble())}
 	}
 	return nil
 }
-
-// Trouble is the sentence of Problems, or "".
-//
-// Deprecated: use Problems.
-func (s *Source) Trouble() string { return s.Problems().String() }
 
 // Watch reads the source's files of secrets again when they change, until ctx ends.
 func (s *Source) Watch(ctx context.Context, log *slog.Logger) {

@@ -23,14 +23,6 @@ func (b *Inbox) Problems() health.List {
 	return slices.Clone(*found)
 }
 
-// Troubles returns the cause and the sentence of each trouble.
-//
-// Deprecated: use Problems.
-func (b *Inbox) Troubles() (causes, details []string) {
-	all := b.Problems()
-	return all.Causes(), all.Sentences()
-}
-
 // watchTroubles checks for troubles until ctx ends.
 func (b *Inbox) watchTroubles(ctx context.Context) {
 	b.director.DB.Jobs().Run(ctx, wake.Job{Own: troublesAfter, Others: troublesAfter, Do: func(ctx context.Context, _ wake.Cause) wake.Next {

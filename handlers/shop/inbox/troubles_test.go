@@ -18,10 +18,10 @@ func TestSourceTakenAway(t *testing.T) {
 	if err := without.Start(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if _, details := without.Troubles(); len(details) != 1 || !strings.Contains(details[0], "put its [[source]] back") {
+	if details := without.Problems().Sentences(); len(details) != 1 || !strings.Contains(details[0], "put its [[source]] back") {
 		t.Errorf("%v", details)
 	}
-	if _, details := r.inbox.Troubles(); details != nil {
+	if details := r.inbox.Problems().Sentences(); details != nil {
 		t.Errorf("%v", details)
 	}
 }
@@ -44,7 +44,7 @@ func TestRealRefundsWantToKnow(t *testing.T) {
 		t.Error(err)
 	}
 	plain, err := start()
-	if _, details := plain.Troubles(); err != nil || len(details) != 1 || !strings.Contains(details[0], "no customer has a credit limit") {
+	if details := plain.Problems().Sentences(); err != nil || len(details) != 1 || !strings.Contains(details[0], "no customer has a credit limit") {
 		t.Errorf("%v, %v", details, err)
 	}
 	r.update(func(tx *outbox.Tx) error {

@@ -222,7 +222,7 @@ func TestARefusedOrderThatIsNeverCollected(t *testing.T) {
 	refund := w.value(`SELECT min(id) FROM outbox`).(int64)
 	w.update(func(tx *outbox.Tx) error {
 		ticket, err := tx.Ticket(refund)
-		if why, _ := shop.In(tx).Gate(ticket); why == "" {
+		if why, _ := shop.In(tx).AskGate(ticket); why.Detail == "" {
 			t.Error("the gate lets its refund go")
 		}
 		return err

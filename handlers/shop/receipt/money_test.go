@@ -180,7 +180,7 @@ func overpay(s *testShop) {
 
 func listOf(s views.Story) string {
 	var all []string
-	for _, r := range Refunds(s, shop.GivenBack{Statement: *s.Money}) {
+	for _, r := range Stated(*s.Money, false) {
 		all = append(all, strings.Join(strings.Fields(fmt.Sprintln(r.Kind, r.Amount, r.State, r.Reference, r.Way)), " "))
 	}
 	return strings.Join(all, ", ")

@@ -96,7 +96,7 @@ func (o *partedOrder) carry(tx *outbox.Tx, odds int) error {
 			o.book(t)
 			_, err = tx.SettleLocal(c.Token, []outbox.Ticket{t}, ledgerOf[t.EffectType])
 		case luck == 1 && (t.EffectType == outbox.TicketPartRefund || t.Key == outbox.Key("inventory", o.id, "B")):
-			_, err = shop.In(tx).MarkLineDead(c.Token, t.ID, "rejected")
+			_, err = shop.In(tx).MarkLineDeadFor(c.Token, t.ID, outbox.Plainly("rejected"))
 		default:
 			_, err = tx.Release(c.Token, []int64{t.ID})
 		}

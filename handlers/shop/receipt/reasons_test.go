@@ -64,8 +64,8 @@ func (q *quoter) act(a operator.TicketAction) {
 		if a.Do == outbox.ActUndo {
 			q.note("undo: %s: %s", t.Status, t.Detail)
 		}
-		why, err := shop.In(tx).Gate(t)
-		q.note("%s: %s %s, gate %q, ended %t %t %t", a.Do, t.Status, t.Cause.Code, why, t.Replaced(), t.Cancelled(), t.Withdrawn())
+		why, err := shop.In(tx).AskGate(t)
+		q.note("%s: %s %s, gate %q, ended %t %t %t", a.Do, t.Status, t.Cause.Code, why.Detail, t.Replaced(), t.Cancelled(), t.Withdrawn())
 		return err
 	})
 }

@@ -8,7 +8,6 @@ import (
 	"comanda/schema/book"
 	"comanda/store/outbox"
 	"comanda/store/shop"
-	"comanda/store/views"
 )
 
 // The states of a refund, as a customer is told them.
@@ -47,11 +46,6 @@ func (r Refund) Made() bool {
 // Open reports whether the refund may yet be confirmed.
 func (r Refund) Open() bool {
 	return r.State == RefundWaiting || r.State == RefundUnclear || r.State == RefundDisputed
-}
-
-// Refunds is Stated for the statement behind back.
-func Refunds(_ views.Story, back shop.GivenBack) []Refund {
-	return Stated(back.Statement, back.Drawn)
 }
 
 // Stated lists an order's refunds in the order in which they were promised or became known: those that count, whoever made

@@ -190,9 +190,9 @@ func (s *testShop) send(target string, outcome outbox.Evidence, receipt string) 
 			_, err = tx.Requeue(token, t.ID, outbox.Requeue{})
 			err = errors.Join(err, tx.Accepted(t.ID))
 		case outbox.Rejected:
-			_, err = shop.In(tx).MarkLineDead(token, t.ID, "no such SKU")
+			_, err = shop.In(tx).MarkLineDeadFor(token, t.ID, outbox.Plainly("no such SKU"))
 		default:
-			_, err = tx.Park(token, t.ID, "ask the target")
+			_, err = tx.ParkFor(token, t.ID, outbox.Plainly("ask the target"))
 		}
 		return err
 	})

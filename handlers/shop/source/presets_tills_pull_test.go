@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"comanda/handlers/shop/vendor"
 )
 
 // Three more lists of two pages, whose items are what a webhook brings.
@@ -96,7 +98,7 @@ func TestAGlanceLeavesSquaresDisputesOut(t *testing.T) {
 		io.WriteString(w, `{}`)
 	}))
 	defer shop.Close()
-	_, err := clientOf(t, "square", shop.URL).Glance(t.Context(), time.Now(), nil)
+	_, err := clientOf(t, "square", shop.URL).Read(t.Context(), vendor.Query{Since: time.Now(), Glance: true}, nil)
 	if want := []string{"/v2/refunds", "/v2/payments"}; err != nil || !slices.Equal(asked, want) {
 		t.Errorf("asked for %s: %v", asked, err)
 	}

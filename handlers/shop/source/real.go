@@ -7,16 +7,8 @@ import (
 	"comanda/schema/translate"
 )
 
-// CheckReal lists the settings that these sources lack for real effects: money and stock outside move once for each sale,
+// FitReal names the settings that these sources lack for real effects: money and stock outside move once for each sale,
 // and for customers without a limit as the shop has said.
-func CheckReal(all []Config, refunds bool) (problems []string) {
-	if err := FitReal(all, refunds); err != nil {
-		return strings.Split(err.Error(), "\n")
-	}
-	return nil
-}
-
-// FitReal is CheckReal as one error.
 func FitReal(all []Config, refunds bool) error {
 	var problems []error
 	for _, c := range all {

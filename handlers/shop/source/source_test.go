@@ -98,7 +98,7 @@ func TestPresets(t *testing.T) {
 }
 
 // Real effects need an answer for customers without a limit, and a way to know one sale from another.
-func TestCheckReal(t *testing.T) {
+func TestFitReal(t *testing.T) {
 	yes, no := true, false
 	shop := Config{Name: "shop", Credit: &no}
 	till := Config{Name: "till", Unknown: "review", PaymentIDs: &yes}
@@ -112,7 +112,10 @@ func TestCheckReal(t *testing.T) {
 		{[]Config{{Name: "shop", OwnSales: true}, till}, true, []string{"source shop: refunds are REAL"}},
 		{[]Config{{Name: "shop", OwnSales: true}, till}, false, nil},
 	} {
-		got := CheckReal(c.all, c.refunds)
+		var got []string
+		if err := FitReal(c.all, c.refunds); err != nil {
+			got = strings.Split(err.Error(), "\n")
+		}
 		if len(got) != len(c.says) || (len(got) > 0 && !strings.HasPrefix(got[0], c.says[0])) {
 			t.Errorf("%+v: %q, want %q", c.all, got, c.says)
 		}

@@ -16,7 +16,7 @@ type Tx interface {
 	InsertTickets(tickets ...outbox.NewTicket) (int, error)
 	Ticket(id int64) (outbox.Ticket, error)
 	SettleLocal(token string, tickets []outbox.Ticket, ledgerType string) (map[int64]outbox.Settled, error)
-	Retry(token string, id, waitMS int64, detail string) (bool, error)
+	RetryFor(token string, id, waitMS int64, why outbox.Reason) (bool, error)
 	BeginAttempt(b outbox.Begin) (outbox.Begun, error)
 	Target(name string) (outbox.Target, error)
 	MakeReal(addresses []outbox.TargetAddress, who string) ([]string, error)
@@ -217,7 +217,7 @@ func WaitAll[T Tx](t *testing.T, db DB[T], d time.Duration) {
 	c := Claim(t, db, outbox.ClaimRequest{})
 	Update(t, db, func(tx T) error {
 		for _, id := range IDs(c.Tickets) {
-			ok, err := tx.Retry(c.Token, id, d.Milliseconds(), "later")
+			ok, err := tx.RetryFor(c.Token, id, d.Milliseconds(), outbox.Plainly("later"))
 			if err != nil {
 				return fmt.Errorf("retry %d: %w", id, err)
 			}

@@ -33,7 +33,6 @@ type Pages struct {
 	BackupPages   *backup.Pages
 
 	Troubles   func() health.List
-	Ready      func() (reasons, warnings []string) // of /readyz
 	Graph      graph.Graph
 	Setup      *setup.Editor
 	Keeper     *whole.Keeper
