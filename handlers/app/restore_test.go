@@ -4,6 +4,7 @@ import (
 	"io"
 	"net/url"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"testing/iotest"
@@ -231,7 +232,8 @@ func TestHeldFileDoesNothing(t *testing.T) {
 		o.send("POST", "/api/till/sales", "{}").has("503")
 		o.post("/backup", "").has("503", "a restore is not finished")
 		o.post("/settings/test", "target=refund").has("503")
-		o.post("/restore/caught-up", "seen=9").has("409")
+		gap := regexp.MustCompile(`\d+\.\d+`).FindString(o.command("sql", "SELECT id || '.' || began_at AS gap FROM epochs ORDER BY id DESC LIMIT 1"))
+		o.post("/restore/caught-up", "seen="+gap).has("409")
 		o.get("/").has("until you confirm that the old box is off").lacks("--adopt", "paused")
 		o.get("/orders").has("ORD-1", "until you confirm")
 		idle("the second start")
@@ -312,7 +314,7 @@ func TestRestoredWithoutSettings(t *testing.T) {
 		}
 		o.serve()
 		o.act(o.upload(saved.plain, "").has("Not included"), "restore").has("The shop is back", "Connect again")
-		o.post("/restore/caught-up", "seen=9").has("has caught up")
+		o.post("/restore/caught-up", "seen="+o.get("/attention").value("seen")).has("has caught up")
 		o.stop()
 		o.serve()
 		o.order(here, "ORD-3")

@@ -84,7 +84,7 @@ func TestRestoreButtonReleasesOnlyWhatItsPageShowed(t *testing.T) {
 	})
 	s.get("/attention").press("/restore/caught-up").wants(http.StatusConflict, "has not been started")
 	s.start()
-	for _, bad := range []string{"", "many", "1.2_x"} {
+	for _, bad := range []string{"", "many", "9", "1.2_x"} {
 		s.submit("/restore/caught-up", url.Values{"seen": {bad}}).wants(http.StatusBadRequest)
 	}
 	s.decide("ORD-2")
@@ -104,7 +104,6 @@ func TestRestoreButtonReleasesOnlyWhatItsPageShowed(t *testing.T) {
 		s.submit("/restore/caught-up", form)
 		s.wantWaiting(t, "ORD-3", "ORD-4")
 	}
-	s.submit("/restore/caught-up", url.Values{"seen": {"9"}}) // an earlier release's page names no refund
 	s.decide("ORD-5")
 	s.wantWaiting(t, "ORD-3", "ORD-4")
 	s.get("/").wants(http.StatusOK, "Refunds that wait: 2")

@@ -19,7 +19,7 @@ import (
 
 // ShownList is the part of a restore's list that one page has shown. Its form carries it in the field seen.
 type ShownList struct {
-	Gap     string // see GapName; "" in a form of an earlier release, which only counted its refunds
+	Gap     string // see GapName
 	Tickets []int64
 }
 
@@ -36,9 +36,6 @@ func (l ShownList) String() string {
 
 // readShown reads the form's list, less the refunds that the person keeps waiting.
 func readShown(f url.Values) (l ShownList, ok bool) {
-	if _, err := strconv.Atoi(f.Get("seen")); err == nil {
-		return ShownList{}, true
-	}
 	words := strings.Split(f.Get("seen"), "_")
 	l.Gap = words[0]
 	for _, word := range words[1:] {
@@ -72,7 +69,7 @@ func (c *Pages) catchUp(v *page.Visit) error {
 		if err != nil {
 			return err
 		}
-		if shown.Gap != "" && shown.Gap != GapName(epoch) {
+		if shown.Gap != GapName(epoch) {
 			return errOtherGap
 		}
 		list, err := ReadChecklist(tx, c.DB.Path(), epoch)
