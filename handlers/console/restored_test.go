@@ -76,11 +76,15 @@ func TestRestoreButtonReleasesOnlyWhatItsPageShowed(t *testing.T) {
 		if err != nil {
 			return false, err
 		}
-		return shop.In(tx).Stop(token, ticket, shop.AwaitsCatchUp)
+		why, err := shop.In(tx).AskGate(ticket)
+		if err != nil {
+			return false, err
+		}
+		return shop.In(tx).StopFor(token, ticket, why)
 	})
 	s.get("/attention").press("/restore/caught-up").wants(http.StatusConflict, "has not been started")
 	s.start()
-	for _, bad := range []string{"", "many", "1.2_x"} {
+	for _, bad := range []string{"", "many", "9", "1.2_x"} {
 		s.submit("/restore/caught-up", url.Values{"seen": {bad}}).wants(http.StatusBadRequest)
 	}
 	s.decide("ORD-2")
@@ -100,7 +104,6 @@ func TestRestoreButtonReleasesOnlyWhatItsPageShowed(t *testing.T) {
 		s.submit("/restore/caught-up", form)
 		s.wantWaiting(t, "ORD-3", "ORD-4")
 	}
-	s.submit("/restore/caught-up", url.Values{"seen": {"9"}}) // an earlier release's page names no refund
 	s.decide("ORD-5")
 	s.wantWaiting(t, "ORD-3", "ORD-4")
 	s.get("/").wants(http.StatusOK, "Refunds that wait: 2")
