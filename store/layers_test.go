@@ -28,7 +28,7 @@ var layers = map[string][]string{
 	"deploy":   {"shop", "runs", "login", "outbox"},
 	"shop":     {"operator", "stock", "runs", "backup", "outbox", "outbox/form"},
 	"operator": {"appdb", "runs", "outbox"},
-	"appdb":    {"appdb", "outbox", "outbox/form"},
+	"appdb":    {"appdb", "enqueue", "outbox", "outbox/form"},
 	"trend":    {"runs", "outbox"},
 	"prune":    {"runs", "outbox"},
 	"runs":     {"outbox", "outbox/form"},
@@ -53,7 +53,7 @@ var outboxTables = strings.Fields(`outbox ticket_counts attempts retired_keys tu
 
 func layerDirs() []string { return slices.Sorted(maps.Keys(layers)) }
 
-// besideLayers are the other folders of store. No layer imports one, except wake.
+// besideLayers are the other folders of store. Of these, a layer may import wake.
 var besideLayers = []string{"enqueue", "lab", "move", "wake"}
 
 // TestStar in e2e has the rules for the top-level folders.

@@ -118,7 +118,7 @@ func nameOfOurs(n ast.Node) string {
 	if !is {
 		return ""
 	}
-	if pkg, is := selector.X.(*ast.Ident); is && pkg.Name == "trouble" {
+	if pkg, is := selector.X.(*ast.Ident); is && pkg.Name == "health" {
 		return selector.Sel.Name
 	}
 	return ""
