@@ -218,7 +218,7 @@ func (db onServer) ownReader(ctx context.Context) (*sql.Conn, func() error, erro
 }
 
 func (db onServer) damageNote() error {
-	switch t := db.server.Trouble(); {
+	switch t := db.server.Damage(); {
 	case t.LostCommits > 0:
 		return damaged(t.Loss())
 	case t.Note != "":

@@ -151,10 +151,10 @@ func Reindex(ctx context.Context, database *DB, name string) error {
 	return nil
 }
 
-// RebuiltWithin reports whether this process has rebuilt an index in the last d.
-func (database *DB) RebuiltWithin(d time.Duration) bool {
-	at := database.rebuilt.Load()
-	return at != nil && time.Since(*at) < d
+// RebuiltWithin reports whether this process has rebuilt an index in the last span.
+func (d *DB) RebuiltWithin(span time.Duration) bool {
+	at := d.rebuilt.Load()
+	return at != nil && time.Since(*at) < span
 }
 
 // pagesAreSound returns an error if the trees of the outbox are damaged. REINDEX frees every page that the old index

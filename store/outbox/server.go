@@ -82,7 +82,7 @@ func (tx *Tx) switchedOverCleanly(since postgres.Timeline) bool {
 }
 
 // FailedOver reports whether a server has lost acknowledged commits, and no operator has accepted that.
-func FailedOver(db *DB) bool { return db.OnServer() && db.server().Trouble().LostCommits > 0 }
+func FailedOver(db *DB) bool { return db.OnServer() && db.server().Damage().LostCommits > 0 }
 
 const sqlAfterAsynchronousFailover = `SELECT 1 FROM epochs WHERE id = (SELECT max(id) FROM epochs) AND cause = '` + ByFailover + `'`
 
@@ -92,7 +92,7 @@ func LostOnlyTickets(tx *Tx) (bool, error) {
 	if !FailedOver(tx.db) {
 		return false, nil
 	}
-	t := tx.db.server().Trouble()
+	t := tx.db.server().Damage()
 	if t.LostOrders > 0 || t.LostDeliveries > 0 {
 		return false, nil
 	}
@@ -104,7 +104,7 @@ func AcceptFailover(tx *Tx, who string) error {
 	if !FailedOver(tx.db) {
 		return nil
 	}
-	t := tx.db.server().Trouble()
+	t := tx.db.server().Damage()
 	if err := tx.db.server().Writer.AcceptLoss(context.Background()); err != nil {
 		return err
 	}

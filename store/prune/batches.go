@@ -32,19 +32,19 @@ func (d *DB) RestAfterRead(ctx context.Context, p Job) error {
 	return wake.Sleep(ctx, min(p.GiveWay, restAfterRead))
 }
 
-// Rest pauses for d, or for restForOrders if any process has taken an order since the previous rest began.
-func (database *DB) Rest(ctx context.Context, p *Courtesy, d time.Duration) error {
+// Rest pauses for pause, or for restForOrders if any process has taken an order since the previous rest began.
+func (d *DB) Rest(ctx context.Context, p *Courtesy, pause time.Duration) error {
 	if p.Patience > 0 {
-		newest, err := outbox.ReadNumber(ctx, database.outboxDB, database.shop.NewestOrder)
+		newest, err := outbox.ReadNumber(ctx, d.outboxDB, d.shop.NewestOrder)
 		if err != nil {
 			return err
 		}
 		if p.newest != 0 && p.newest != newest {
-			d, p.Patience = restForOrders, p.Patience-restForOrders
+			pause, p.Patience = restForOrders, p.Patience-restForOrders
 		}
 		p.newest = newest
 	}
-	return wake.Sleep(ctx, d)
+	return wake.Sleep(ctx, pause)
 }
 
 // InBatches calls step with 0, 1, 2 and on until it reports no more, in short transactions. It rests at least as long as each

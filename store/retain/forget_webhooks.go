@@ -25,16 +25,16 @@ const (
 )
 
 // traceFromWebhooks adds the tickets of the deliveries that name the customer.
-func (database *DB) traceFromWebhooks(ctx context.Context, t *traces) error {
-	return database.viewEach(ctx, t.deliveries, func(tx *Tx, id string) error {
-		d, _, err := db.First(tx.sql, sqlOneWebhook, []any{id}, shop.ScanDelivery)
+func (d *DB) traceFromWebhooks(ctx context.Context, t *traces) error {
+	return d.viewEach(ctx, t.deliveries, func(tx *Tx, id string) error {
+		delivery, _, err := db.First(tx.sql, sqlOneWebhook, []any{id}, shop.ScanDelivery)
 		if err != nil {
 			return err
 		}
-		if d.State != shop.DeliveryDecided && d.State != shop.DeliveryKnown { // its keys may be those of other tickets
+		if delivery.State != shop.DeliveryDecided && delivery.State != shop.DeliveryKnown { // its keys may be those of other tickets
 			return nil
 		}
-		tickets, err := tx.ticketsOfOneRun(d.TicketKeys)
+		tickets, err := tx.ticketsOfOneRun(delivery.TicketKeys)
 		t.tickets = append(t.tickets, tickets...)
 		return err
 	})
@@ -68,25 +68,25 @@ func (tx *Tx) ticketsOfOneRun(keys []string) (tickets []string, err error) {
 }
 
 // traceToWebhooks finds the deliveries that have brought any of the customer's tickets, and the batches that those came in.
-func (database *DB) traceToWebhooks(ctx context.Context, t *traces, keys map[string]bool) error {
+func (d *DB) traceToWebhooks(ctx context.Context, t *traces, keys map[string]bool) error {
 	if len(keys) == 0 {
 		return nil
 	}
 	found := map[string]bool{}
 	read := func(tx *Tx, after, last int64) error {
 		slice, err := db.Collect(tx.sql, sqlWebhooksAmong, []any{after, last}, shop.ScanDelivery)
-		for _, d := range slice {
-			if !slices.ContainsFunc(d.TicketKeys, func(key string) bool { return keys[key] }) {
+		for _, delivery := range slice {
+			if !slices.ContainsFunc(delivery.TicketKeys, func(key string) bool { return keys[key] }) {
 				continue
 			}
-			found[strconv.FormatInt(d.ID, 10)] = true
-			if d.Batch != 0 {
-				found[strconv.FormatInt(d.Batch, 10)] = true
+			found[strconv.FormatInt(delivery.ID, 10)] = true
+			if delivery.Batch != 0 {
+				found[strconv.FormatInt(delivery.Batch, 10)] = true
 			}
 		}
 		return err
 	}
-	err := database.byBodySlice(ctx, read)
+	err := d.byBodySlice(ctx, read)
 	if err != nil {
 		return fmt.Errorf("search the webhooks: %w", err)
 	}

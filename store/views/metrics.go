@@ -68,11 +68,11 @@ const sqlEver = `SELECT /*SQLite*/ coalesce(max(CASE name WHEN 'outbox' THEN seq
 	coalesce(pg_sequence_last_value('external_effects_log_id_seq'), 0), coalesce(pg_sequence_last_value('attempts_id_seq'), 0) FROM server_state*/`
 
 // Metrics reads the file in one transaction, and asks the disk, which may keep the caller waiting, how much room it has.
-func (database *DB) Metrics(ctx context.Context, targets ...string) (d Metrics, err error) {
-	err = database.View(ctx, func(tx *Tx) (err error) {
-		if d, err = tx.metrics(targets); err == nil && database.OnServer() {
+func (d *DB) Metrics(ctx context.Context, targets ...string) (metrics Metrics, err error) {
+	err = d.View(ctx, func(tx *Tx) (err error) {
+		if metrics, err = tx.metrics(targets); err == nil && d.OnServer() {
 			s := &ServerMetrics{}
-			d.Server = s
+			metrics.Server = s
 			_, err = tx.sql.Find(postgres.SQLGauges, nil, &s.Processes, &s.Standbys, &s.Synchronous, &s.OldestSnapshot, &s.LostOrders)
 		}
 		return err
@@ -80,12 +80,12 @@ func (database *DB) Metrics(ctx context.Context, targets ...string) (d Metrics, 
 	if err != nil {
 		return Metrics{}, err
 	}
-	if database.OnServer() { // SQL can't tell the room on its disk
-		return d, nil
+	if d.OnServer() { // SQL can't tell the room on its disk
+		return metrics, nil
 	}
-	d.WALBytes = database.WALBytes()
-	d.Space, err = database.Options().Space(filepath.Dir(database.Path()))
-	return d, err
+	metrics.WALBytes = d.WALBytes()
+	metrics.Space, err = d.Options().Space(filepath.Dir(d.Path()))
+	return metrics, err
 }
 
 func (tx *Tx) metrics(targets []string) (d Metrics, err error) {

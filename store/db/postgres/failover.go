@@ -111,7 +111,7 @@ func (t Damage) Loss() string {
 
 // logLoss logs the loss whenever it has grown, since the processes add their parts one by one.
 func (s *Server) logLoss() {
-	if t := s.Trouble(); s.loggedLoss.Swap(t.LostCommits) < t.LostCommits {
+	if t := s.Damage(); s.loggedLoss.Swap(t.LostCommits) < t.LostCommits {
 		s.config.Log.Error(t.Loss())
 	}
 }
@@ -120,8 +120,8 @@ const sqlTrouble = `SELECT (SELECT damage FROM server_state WHERE id = 1), sum(c
 
 func troubleIn(r Result) *Damage { return &Damage{r.text(0), r.number(1), r.number(2), r.number(3)} }
 
-// Trouble is as of this process's last write or heartbeat. It does not block.
-func (s *Server) Trouble() Damage { return *s.trouble.Load() }
+// Damage is as of this process's last write or heartbeat. It does not block.
+func (s *Server) Damage() Damage { return *s.trouble.Load() }
 
 // SetNote tells every process of damage; "" ends that.
 func (s *Server) SetNote(ctx context.Context, sentence string) error {
