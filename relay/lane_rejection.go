@@ -1,10 +1,6 @@
 package relay
 
-import (
-	"cmp"
-
-	"comanda/store/outbox"
-)
+import "comanda/store/outbox"
 
 // A rejection says that one request had no effect. This file decides what it says about the earlier sends in doubt.
 
@@ -68,10 +64,9 @@ func (r Remote) rejectedInDoubt(p outbox.Past, rejection outbox.Reason) outbox.R
 	setting := ""
 	if !r.RemembersRefusals && r.keyCoversEverySend(p) {
 		setting = "remembers-refusals = true"
-		if r.inCode() {
-			setting = "app.Func.RemembersRefusals"
+		if r.inCode() || r.IsTyped {
+			setting = "queue.EffectOptions.RemembersRejections"
 		}
-		setting = cmp.Or(r.RejectionSetting, setting)
 		sentence += ". If the service stores rejections under the idempotency key, set " + setting
 	}
 	return withLast(outbox.NewReason(sentence, outbox.CauseUnknown, "kind", "rejected", "setting", setting), rejection)

@@ -63,8 +63,6 @@ type Remote struct {
 	RateSetting string
 	// KeyTTLSetting is the setting that would give KeyTTL, as a person writes it. It is empty if KeyTTL is stated, even as 0.
 	KeyTTLSetting string
-	// RejectionSetting names RemembersRefusals, if neither the settings nor an app.Func have set the target up.
-	RejectionSetting string
 
 	// PlainLetters says that the effect's Check and the client's Letter are quick and make no request. They then run inside
 	// the transaction that claims a ticket, which saves a commit.

@@ -5,7 +5,6 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -16,15 +15,15 @@ import (
 
 	"comanda/e2e/internal/driver"
 	"comanda/handlers/app"
-	"comanda/handlers/ticket"
 	"comanda/relay/node"
 	"comanda/relay/queue"
+	"comanda/store/enqueue"
 )
 
 // Options describe the application under test. The zero value is usable.
 type Options struct {
-	// Queue is the Config of a program on package queue. The box replaces its Database and Machine, and [Box.Queue] returns the
-	// open queue. It excludes Settings, Funcs, Workflows and Periodic, which describe a program on package app.
+	// Queue has the program's effects, workflows and schedules in Go. The box replaces its Database and Machine, and [Box.Queue]
+	// returns the open queue.
 	Queue queue.Config
 
 	// Settings is the text of comanda.toml.
@@ -34,10 +33,8 @@ type Options struct {
 	// Environ has the variables that comanda sees, as KEY=value. Those of the process are hidden.
 	Environ []string
 
-	// These are as in [app.Env].
-	Funcs     []app.Func
-	Workflows []app.Workflow
-	Periodic  []app.Periodic
+	// Console has the box serve the console and the API too, through [Box.Handler]. That makes each start slower.
+	Console bool
 
 	// Services gets every HTTP request, whatever its address. An [http.ServeMux] tells services apart by patterns such as
 	// "POST mail.example/send". To lose a response, a handler panics with [http.ErrAbortHandler]. With nil, every
@@ -60,7 +57,8 @@ type Box struct {
 	signals int // that Signal has added
 
 	harness node.Harness
-	program io.Closer // an *app.Appliance or a *queue.Queue; nil while the box is stopped
+	program *app.Appliance // nil while the box is stopped
+	handler http.Handler   // of the program; nil without Options.Console
 }
 
 // Open starts comanda on a new file, and stops it at the end of the test. A test that has failed prints the end of its log.
@@ -71,6 +69,7 @@ func Open(t testing.TB, opt Options) *Box {
 	b.driver, err = driver.Open(b.dir, opt.Now)
 	b.check("Open", err)
 	b.driver.Recover = b.recoverFromCrash
+	b.harness = node.Harness{SQLite: b.driver.Client, Drain: b.Drain}
 
 	t.Cleanup(b.close)
 	b.Start(opt)
@@ -126,15 +125,17 @@ func (b *Box) writeFile(name, text string) {
 
 func (b *Box) startProgram() {
 	b.t.Helper()
-	if len(b.opt.Queue.Tasks)+len(b.opt.Queue.Periodic) > 0 {
-		b.openQueue()
-		return
-	}
 	env := b.env()
 	env.Lab = b.driver.Lab(b.passPoint)
+	env.Lab.Harness = &b.harness
+	env.Lab.Serve = func(handler http.Handler) { b.handler = handler }
+	command := "relay"
+	if b.opt.Console {
+		command = "serve"
+	}
 
 	// With batches of one, every play of a test makes the same claims and plans, however slow the machine is.
-	appliance, err := app.Open(context.Background(), env, "relay", "--batch", "1")
+	appliance, err := app.Open(context.Background(), env, command, "--batch", "1")
 	b.check("start comanda", err)
 	b.program = appliance
 }
@@ -142,9 +143,9 @@ func (b *Box) startProgram() {
 // env is the outside of the appliance and of a command.
 func (b *Box) env() app.Env {
 	env := b.driver.Env(b.log)
-	env.Funcs = b.opt.Funcs
-	env.Workflows = b.opt.Workflows
-	env.Periodic = b.opt.Periodic
+	env.Queue = b.opt.Queue
+	env.Queue.Database = ""
+	env.Queue.Machine = ""
 	env.Environ = slices.Concat(b.opt.Environ, env.Environ)
 	return env
 }
@@ -166,6 +167,7 @@ func (b *Box) stop() error {
 func (b *Box) closeProgram() error {
 	program := b.program
 	b.program = nil
+	b.handler = nil
 	b.driver.DB = nil
 	b.driver.Runner = nil
 	if program == nil {
@@ -190,43 +192,27 @@ func (b *Box) close() {
 // restart, and the box closes it.
 func (b *Box) DB() *sql.DB { return b.driver.Client }
 
-// Appliance is for application code that calls [app.Appliance.Add], which goes on working after a crash or a restart. Do not
-// call its Run or Close.
-func (b *Box) Appliance() *app.Appliance {
-	b.t.Helper()
-	b.mustRun("Appliance")
-	appliance, isAppliance := b.program.(*app.Appliance)
-	if !isAppliance {
-		b.t.Fatal("comandatest: a box with Options.Queue has no appliance: call Queue")
-	}
-	return appliance
-}
-
-// Add adds a ticket in a transaction of its own, and reports whether it is new.
-func (b *Box) Add(t ticket.Ticket) (added bool) {
+// Add adds a ticket in a transaction of its own, as another program would, and reports whether it is new. A ticket whose
+// type or payload fits no effect goes to review.
+func (b *Box) Add(t enqueue.Ticket) (added bool) {
 	b.t.Helper()
 	b.mustRun("Add")
 	tx, err := b.driver.Client.Begin()
 	b.check("add the ticket "+t.Key, err)
 	defer func() { _ = tx.Rollback() }() // it does nothing after the commit
-	add := ticket.Outbox{}.Add           // as another program would, without the types of a queue
-	appliance, isAppliance := b.program.(*app.Appliance)
-	if isAppliance {
-		add = appliance.Add
-	}
-	added, err = add(context.Background(), tx, t)
+	added, err = enqueue.Outbox{}.Add(context.Background(), tx, t)
 	b.check("add the ticket "+t.Key, err)
 	b.check("add the ticket "+t.Key, tx.Commit())
 	return added
 }
 
 // Signal adds a signal for the run with a key, and returns the new key of its ticket. data is JSON, or "" for null. To choose
-// the key, as for a repeat, give a [ticket.Signal] to [Box.Add].
+// the key, as for a repeat, give a [enqueue.Signal] to [Box.Add].
 func (b *Box) Signal(run, name, data string) (key string) {
 	b.t.Helper()
 	b.signals++
 	key = fmt.Sprintf("signal:%s:%d", name, b.signals)
-	b.Add(ticket.Signal{Run: run, Name: name, Key: key, AggregateID: "signals", Data: []byte(data)}.Ticket())
+	b.Add(enqueue.Signal{Run: run, Name: name, Key: key, AggregateID: "signals", Data: []byte(data)}.Ticket())
 	return key
 }
 

@@ -24,7 +24,7 @@
 //   - Its clock stands still until Advance. A timeout is the exception: a function or a handler that hangs is cut off by
 //     Go's own timer.
 //   - Every HTTP request goes to [Options.Services], in memory. Rate limits are off.
-//   - It has no API, no console and no nightly pruning, and it does not sync its file.
+//   - It has the API and the console only with [Options.Console]. It has no nightly pruning, and it does not sync its file.
 //   - [CrashAtEveryPoint] starts subtests, so it does not work inside [testing/synctest].
 //
 // # The state at each crash point

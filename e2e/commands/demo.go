@@ -13,6 +13,7 @@ import (
 	"comanda/handlers/app"
 	"comanda/handlers/cli"
 	"comanda/handlers/server/endpoint"
+	"comanda/relay/queue"
 	"comanda/store/platform"
 )
 
@@ -43,9 +44,7 @@ func demo(ctx context.Context, c cli.DemoConfig, env app.Env) (err error) {
 		}
 	}
 	// These take the place of the program's own, which would be called for real.
-	env.Funcs = append(sampleEffects(), checkoutEffects()...)
-	env.Workflows = []app.Workflow{sampleCheckout()}
-	env.Periodic = nil
+	env.Queue = queue.Config{Tasks: append(sampleEffects(), sampleCheckout())}
 	game := breakit.NewBreakIt(ctx, exe, serve.DB)
 	defer func() { err = errors.Join(err, game.Close()) }()
 	env.Lab = app.Lab{Sample: sample.SampleOrder, Break: game.Game()} // and no crash point

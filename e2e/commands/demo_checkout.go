@@ -2,14 +2,12 @@ package commands
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"hash/crc32"
 	"time"
 
-	"comanda/handlers/app"
-	"comanda/handlers/ticket"
+	"comanda/relay/queue"
 	"comanda/store"
 	"comanda/store/db"
 	"comanda/store/outbox"
@@ -18,36 +16,32 @@ import (
 )
 
 // sampleCheckout is the workflow that the page /demo/checkout starts. The card in its input is "good", "declined" or "later".
-func sampleCheckout() app.Workflow {
-	return app.Workflow{Name: "checkout", Steps: []app.Step{
-		{Name: "reserve", Effect: "stock.reserve", Payload: `{ sku: "CF-ARA-500", quantity: 2 }`,
-			Undo: "stock.free", UndoPayload: `{ reservation: .result.id }`},
-		{Name: "paid", Signal: "payment", After: []string{"reserve"}, When: `.input.card == "later"`, Timeout: "1m", FailWhen: `.result.approved | not`},
-		{Name: "charge", Effect: "card.charge", After: []string{"paid"}, Payload: `{ card: .input.card, amount: "360.00", reservation: .steps.reserve.id }`,
-			Undo: "card.void", UndoPayload: `{ charge: .result.id }`},
-		{Name: "ship", Effect: "parcel.ship", After: []string{"charge"}, Payload: `{ reservation: .steps.reserve.id }`, Pivot: true},
-		{Name: "receipt", Effect: "receipt.send", After: []string{"charge"}, Payload: `{ charge: .steps.charge.id }`, Optional: true},
+// Its steps touch neither the sample shop's stock nor its money.
+func sampleCheckout() queue.Task {
+	service := func(name, kind string) queue.Task { return queue.NewEffectWithResult(name, sampleService(kind), nil) }
+	// A key has one card, so it always gets the same response.
+	charge := queue.NewEffectWithResult("card.charge", chargeSampleCard, &queue.EffectOptions{RemembersRejections: true})
+	return &queue.Workflow[any, any]{Name: "checkout", Steps: []queue.Step{
+		{Name: "reserve", Do: service("stock.reserve", "reservation"), Payload: `{ sku: "CF-ARA-500", quantity: 2 }`,
+			Undo: service("stock.free", "release"), UndoPayload: `{ reservation: .result.id }`},
+		{Name: "paid", Signal: queue.Signal[any]("payment"), After: []string{"reserve"}, When: `.input.card == "later"`,
+			Timeout: time.Minute, FailWhen: `.result.approved | not`},
+		{Name: "charge", Do: charge, After: []string{"paid"}, Payload: `{ card: .input.card, amount: "360.00", reservation: .steps.reserve.id }`,
+			Undo: service("card.void", "void"), UndoPayload: `{ charge: .result.id }`},
+		{Name: "ship", Do: service("parcel.ship", "parcel"), After: []string{"charge"}, Payload: `{ reservation: .steps.reserve.id }`, Pivot: true},
+		{Name: "receipt", Do: service("receipt.send", "mail"), After: []string{"charge"}, Payload: `{ charge: .steps.charge.id }`, Optional: true},
 	}}
-}
-
-// checkoutEffects are the steps and undos of sampleCheckout. They touch neither the sample shop's stock nor its money.
-func checkoutEffects() []app.Func {
-	return []app.Func{
-		{Type: "stock.reserve", Call: sampleService("reservation")},
-		{Type: "stock.free", Call: sampleService("release")},
-		{Type: "card.charge", Call: chargeSampleCard, RemembersRefusals: true}, // a key has one card, so it always gets the same response
-		{Type: "card.void", Call: sampleService("void")},
-		{Type: "parcel.ship", Call: sampleService("parcel")},
-		{Type: "receipt.send", Call: sampleService("mail")},
-	}
 }
 
 // sampleLatency lets a visitor watch a run go from step to step.
 const sampleLatency = time.Second
 
+// sampleTicket is that of any step of sampleCheckout.
+type sampleTicket = queue.Ticket[map[string]any]
+
 // sampleService returns an id that follows from the ticket's key, so a repeat gets the first result.
-func sampleService(kind string) func(context.Context, ticket.Ticket) (any, error) {
-	return func(ctx context.Context, t ticket.Ticket) (any, error) {
+func sampleService(kind string) func(context.Context, sampleTicket) (any, error) {
+	return func(ctx context.Context, t sampleTicket) (any, error) {
 		if err := wake.Sleep(ctx, sampleLatency); err != nil {
 			return nil, err
 		}
@@ -55,17 +49,13 @@ func sampleService(kind string) func(context.Context, ticket.Ticket) (any, error
 	}
 }
 
-func chargeSampleCard(ctx context.Context, t ticket.Ticket) (any, error) {
+func chargeSampleCard(ctx context.Context, t sampleTicket) (any, error) {
 	charge, err := sampleService("charge")(ctx, t)
 	if err != nil {
 		return nil, err
 	}
-	var payment struct{ Card string }
-	if err := json.Unmarshal(t.Payload, &payment); err != nil {
-		return nil, fmt.Errorf("%w: %w", ticket.ErrPermanent, err)
-	}
-	if payment.Card == "declined" {
-		return nil, fmt.Errorf("%w: the card was declined", ticket.ErrPermanent)
+	if t.Payload["card"] == "declined" {
+		return nil, fmt.Errorf("%w: the card was declined", queue.ErrPermanent)
 	}
 	return charge, nil
 }

@@ -5,18 +5,21 @@ import (
 	"errors"
 	"fmt"
 
-	"comanda/handlers/app"
-	"comanda/handlers/ticket"
+	"comanda/relay/queue"
 	"comanda/store"
 	"comanda/store/db"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 )
 
-// sampleEffects are those of a program that uses the demo as its outbox. The page /demo links to the tickets of the first.
-func sampleEffects() []app.Func {
-	doNothing := func(context.Context, ticket.Ticket) error { return nil }
-	return []app.Func{{Type: "user.created", Do: doNothing}, {Type: "invoice.send", Do: doNothing}}
+// sampleTypes are the effects of a program that uses the demo as its outbox. The page /demo links to the tickets of the first.
+var sampleTypes = []string{"user.created", "invoice.send"}
+
+func sampleEffects() (all []queue.Task) {
+	for _, name := range sampleTypes {
+		all = append(all, queue.NewEffect(name, func(context.Context, queue.Ticket[struct{}]) error { return nil }, nil))
+	}
+	return all
 }
 
 // addSampleTickets adds tickets of sampleEffects, which the demo's relay carries out at its start.
@@ -30,8 +33,8 @@ func addSampleTickets(ctx context.Context, file string) (err error) {
 		for n := 1; n <= 6; n++ {
 			user := fmt.Sprint("user-", n)
 			payload := fmt.Sprintf(`{"user":%q,"email":"%s@example.com"}`, user, user)
-			for _, effect := range sampleEffects() {
-				_, _, err := shop.Operator(tx).AddTicket(outbox.NewTicket{AggregateID: user, EffectType: effect.Type, Payload: payload, Key: effect.Type + ":" + user}, "demo")
+			for _, effect := range sampleTypes {
+				_, _, err := shop.Operator(tx).AddTicket(outbox.NewTicket{AggregateID: user, EffectType: effect, Payload: payload, Key: effect + ":" + user}, "demo")
 				if err != nil {
 					return fmt.Errorf("write a sample ticket: %w", err)
 				}

@@ -20,7 +20,7 @@ func AtLeastOnceAdvice(tx *outbox.Tx, t outbox.Ticket) (string, error) {
 	}
 	change := fmt.Sprintf(`add delivery = "at-least-once" to the effect %s in the settings`, target.Name)
 	if target.Address == outbox.InCode {
-		change = `give its function Delivery: app.AtLeastOnce, which is Go for delivery = "at-least-once"`
+		change = `give its function EffectOptions.AtLeastOnce, which is Go for delivery = "at-least-once"`
 	}
 	return "if a repeat does no harm, " + change + ": such tickets are then sent again without a person, this one too", nil
 }

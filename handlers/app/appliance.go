@@ -20,6 +20,7 @@ import (
 	"comanda/handlers/shop/uses"
 	"comanda/relay"
 	"comanda/relay/node"
+	"comanda/relay/queue"
 	"comanda/schema/health"
 	"comanda/store"
 	"comanda/store/appdb"
@@ -46,6 +47,7 @@ type Appliance struct {
 	lostUses   *uses.Set      // of the file that was lost, or nil
 	leavesFile atomic.Bool    // it stops because its file can't be used, so closing that may fail
 
+	queue    *queue.Embedded
 	node     *node.Node
 	db       *store.DB // the node's
 	versions *apiversion.Watch
@@ -57,8 +59,9 @@ type Appliance struct {
 }
 
 // New starts a server with its relay. It returns with the listeners open and the start recorded in the database. Nothing
-// is answered or sent before Run. After an error no setting is recorded and nothing is open, but the database may have
-// been made or upgraded. A wrong setting is a *settings.UsageError. ctx bounds the start alone.
+// is answered or sent before Run. After an error nothing is open, but the database may have been made or upgraded. No
+// setting is recorded, unless comanda_tx_results could not be read at the very end.
+// A wrong setting is a *settings.UsageError. ctx bounds the start alone.
 func New(ctx context.Context, c settings.ServeConfig, env Env) (*Appliance, error) {
 	return newServer(c, env, nil).start(ctx)
 }
@@ -92,8 +95,15 @@ func (a *Appliance) start(ctx context.Context) (*Appliance, error) {
 		return nil, errors.Join(err, a.Close())
 	}
 	a.arrive(ctx)
+	if err := a.queue.CheckRows(ctx); err != nil {
+		return nil, errors.Join(err, a.Close())
+	}
 	if drive := a.env.Lab.Drive; drive != nil {
 		drive(a.db, a.node.Runner)
+	}
+	if serve := a.env.Lab.Serve; serve != nil && a.server != nil {
+		a.server.running = context.Background()
+		serve(a.server.handlers.HTTPServer().Handler)
 	}
 	return a, nil
 }
@@ -101,7 +111,7 @@ func (a *Appliance) start(ctx context.Context) (*Appliance, error) {
 // open does all that can fail, apart from record. The database comes as late as it can, since opening may make or
 // upgrade it.
 func (a *Appliance) open(ctx context.Context, progress func(string)) error {
-	schedule, remotes, err := a.readSettings()
+	schedule, err := a.readSettings()
 	if err != nil {
 		return err
 	}
@@ -110,7 +120,7 @@ func (a *Appliance) open(ctx context.Context, progress func(string)) error {
 			return err
 		}
 	}
-	if err := a.openNode(ctx, progress, schedule, remotes); err != nil {
+	if err := a.openNode(ctx, progress, schedule); err != nil {
 		return err
 	}
 	if a.server == nil {
@@ -134,36 +144,40 @@ func (a *Appliance) open(ctx context.Context, progress func(string)) error {
 	return a.buildServer(ctx)
 }
 
-func (a *Appliance) readSettings() (schedule cron.Schedule, remotes []relay.Remote, err error) {
-	remote := a.config.Remote
-	if err := checkNames(a.env.Effects); err != nil {
-		return nil, nil, settings.Usage(err)
+// assembleTasks joins the tasks of Env.Queue and those of the settings.
+func (a *Appliance) assembleTasks() error {
+	if err := cmp.Or(checkNames(a.env.Effects), a.embedQueue()); err != nil {
+		return err
 	}
-	all, err := a.env.withFuncs(a.config)
-	if err != nil {
-		return nil, nil, settings.Usage(err)
+	tasks := a.queue.Tasks
+	a.effects = tasks.Effects
+	for _, t := range tasks.Targets {
+		a.config.Remote.InGo = append(a.config.Remote.InGo, t.Name)
 	}
-	a.config.Remote.Targets = all
-	a.effects, a.targets = effectsOf(a.env.Effects, all), settings.TargetNames(a.env.Effects.Targets(), all)
-	if err := a.addWorkflows(remote); err != nil {
-		return nil, nil, settings.Usage(err)
+	a.targets = append(settings.TargetNames(a.env.Effects.Targets(), a.config.Remote.Targets), a.config.Remote.InGo...)
+	if err := a.addWorkflows(tasks); err != nil {
+		return err
 	}
-	if err := remote.CheckAddresses(effects.CheckAddress); err != nil {
-		return nil, nil, err
+	return a.addTargets(tasks)
+}
+
+func (a *Appliance) readSettings() (schedule cron.Schedule, err error) {
+	if err := a.config.Remote.CheckAddresses(effects.CheckAddress); err != nil {
+		return nil, err
 	}
-	if remotes, err = a.remotesOf(all); err != nil {
-		return nil, nil, settings.Usage(err)
+	if err := a.assembleTasks(); err != nil {
+		return nil, settings.Usage(err)
 	}
 	if schedule, err = relay.ParseSchedule(a.config.Schedule); err != nil {
-		return nil, nil, settings.Usage(err)
+		return nil, settings.Usage(err)
 	}
 	if points := a.env.Lab.CrashPoints; points != nil {
 		a.crash, err = points(a.env, func(fn func()) { a.db.BetweenWrites(fn) })
 	}
-	return schedule, remotes, settings.Usage(err)
+	return schedule, settings.Usage(err)
 }
 
-func (a *Appliance) openNode(ctx context.Context, progress func(string), schedule cron.Schedule, remotes []relay.Remote) (err error) {
+func (a *Appliance) openNode(ctx context.Context, progress func(string), schedule cron.Schedule) (err error) {
 	if err := a.refuseLoss(ctx); err != nil {
 		return err
 	}
@@ -176,10 +190,12 @@ func (a *Appliance) openNode(ctx context.Context, progress func(string), schedul
 		schedule = nil
 	}
 	home := a.config.Home
-	a.node, err = node.Open(ctx, node.Config{
-		Database: a.config.DB, Disk: disk, Log: a.log, Relay: a.relayOptions(remotes), Schedule: schedule, Shared: a.sharedSettings(),
+	config := node.Config{
+		Database: a.config.DB, Disk: disk, Log: a.log, Relay: a.relayOptions(), Schedule: schedule, Shared: a.sharedSettings(),
 		Machine: cmp.Or(home.Machine, a.env.Machine), Adopt: home.Adopt, AppDB: appdb.Options{Path: a.config.AppDB},
-	})
+	}
+	a.queue.Configure(&config)
+	a.node, err = node.Open(ctx, config)
 	if err != nil {
 		return err
 	}
@@ -190,7 +206,8 @@ func (a *Appliance) openNode(ctx context.Context, progress func(string), schedul
 	a.metrics.Watch(a.db)
 	a.node.Watchdog.Others = a.troubles
 	a.versions.Save = noticelog.Saver(a.db)
-	return nil
+	a.opened(a.queue.Close)
+	return a.queue.Connect(ctx, a.node)
 }
 
 // refuseLoss keeps a start without a stand-in from making a file with new keys where a shop's is gone.
@@ -209,11 +226,11 @@ func (a *Appliance) refuseLoss(ctx context.Context) error {
 	return loss
 }
 
-func (a *Appliance) relayOptions(remotes []relay.Remote) relay.Options {
+func (a *Appliance) relayOptions() relay.Options {
 	c := a.config
 	return relay.Options{
-		Effects: a.effects, Batch: c.Batch, Lease: c.Lease, Workers: c.Workers, StopWait: c.StopWait,
-		Remotes: remotes, RetryBase: c.Remote.Retry.Base, RetryMax: c.Remote.Retry.Max, RetryBudget: c.Remote.Retry.Budget,
+		Batch: c.Batch, Lease: c.Lease, Workers: c.Workers, StopWait: c.StopWait,
+		RetryBase: c.Remote.Retry.Base, RetryMax: c.Remote.Retry.Max, RetryBudget: c.Remote.Retry.Budget,
 		Compensate: c.Remote.Compensate, RefundLimits: c.Remote.RefundLimits, Crash: a.crash,
 		SeededJitter: a.env.seededJitter || a.env.Lab.Drive != nil,
 		Observe:      relay.Observer{Settled: a.metrics.Settled, Sent: a.metrics.Sent, RunEnded: a.metrics.RunEnded, SlotsMissed: a.metrics.SlotsMissed},
@@ -221,13 +238,13 @@ func (a *Appliance) relayOptions(remotes []relay.Remote) relay.Options {
 }
 
 // record writes all that a start changes in the database in one transaction: the real targets, the shop's name, the rules,
-// the admin's password and the sources' go-live. It is the last step that can fail.
+// the admin's password and the sources' go-live. Only the queue's look at its own database can fail later.
 func (a *Appliance) record(ctx context.Context) (err error) {
 	remote := a.config.Remote
 	var warnOfRules func(*slog.Logger)
 	var missing []string
 	write := func(tx *outbox.Tx) (err error) {
-		if err := remote.MakeReal(tx); err != nil {
+		if err := remote.MakeReal(tx, a.queue.Tasks.Targets); err != nil {
 			return err
 		}
 		missing, err = remote.Missing(tx)
@@ -240,7 +257,7 @@ func (a *Appliance) record(ctx context.Context) (err error) {
 		if err := a.node.Record(tx); err != nil {
 			return err
 		}
-		if remote.HasSecret() { // another server's settings may lack it
+		if remote.HasSecret() || a.queue.HasSecret { // another server's settings may lack it
 			if err := login.In(tx).CloseLocalhost("start"); err != nil {
 				return err
 			}

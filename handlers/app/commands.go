@@ -13,6 +13,8 @@ import (
 
 	"github.com/mattn/go-isatty"
 
+	"net/http"
+
 	"comanda/handlers/acts"
 	"comanda/handlers/cli"
 	"comanda/handlers/ops/power"
@@ -22,6 +24,7 @@ import (
 	"comanda/handlers/shop/uses"
 	"comanda/handlers/text/terminal"
 	"comanda/relay"
+	"comanda/relay/node"
 	"comanda/relay/upkeep"
 	"comanda/schema/breakit"
 	"comanda/store"
@@ -51,6 +54,10 @@ type Lab struct {
 	// start. Such an appliance has no rate limits, which wait on real timers, and speaks no TLS over Env.Dial. The jitter
 	// of its backoff is seeded.
 	Drive func(*store.DB, *relay.Runner)
+	// Serve is called after Drive with a server's handler, which then answers without Run.
+	Serve func(http.Handler)
+	// Harness lets the queue's waits make those passes.
+	Harness *node.Harness
 }
 
 // gcPercent lets the heap grow to three times what is in use before it is collected: a tenth more orders a second for
@@ -108,7 +115,8 @@ func Main(ctx context.Context, args []string, env Env) int {
 
 // Open starts an appliance inside a program that keeps its own flags, signals and servers. args are a command line of
 // serve or relay, such as "relay", "--db", "app.db"; COMANDA_… variables and comanda.toml count as for those commands. It
-// returns as New does, with the tables made. The console can't restart such an appliance, nor restore its database.
+// returns as New does, with the tables made, so that [Appliance.Queue] is ready for use. The
+// console can't restart such an appliance, nor restore its database.
 func Open(ctx context.Context, env Env, args ...string) (a *Appliance, err error) {
 	if len(args) == 0 || (args[0] != "serve" && args[0] != "relay") {
 		return nil, settings.Usage(errors.New(`the first argument of Open must be "serve" or "relay"`))
@@ -126,12 +134,12 @@ func Open(ctx context.Context, env Env, args ...string) (a *Appliance, err error
 }
 
 func (env Env) program() cli.Program {
-	if len(env.Funcs) > 0 { // a drill starts this program on a copy, where they would be called for real
+	if env.hasTasks() { // a drill starts this program on a copy, where its functions would be called for real
 		env.Lab.Drill = nil
 	}
 	return cli.Program{
-		Stdin: env.Stdin, Stdout: env.Stdout, Stderr: env.Stderr, Environ: env.Environ, Terminal: env.process != nil && env.process.stdoutShown,
-		Disk: env.Disk, Dial: env.Dial, Machine: env.Machine, OwnsProcess: env.process != nil, Workflows: env.Workflows,
+		Stdin: env.Stdin, Stdout: env.Stdout, Stderr: env.Stderr, Environ: env.commandEnviron(), Terminal: env.process != nil && env.process.stdoutShown,
+		Disk: env.Disk, Dial: env.Dial, Machine: env.Machine, OwnsProcess: env.process != nil,
 		Version: cli.ReadVersion(), Graph: env.graph, CheckWorkflows: env.checkWorkflows, TargetNames: env.Effects.Targets(), LedgerTypes: env.Effects.LedgerTypes(),
 		Preview: env.preview, Try: env.try, Connect: env.connect, TrySource: env.trySource, Serve: env.serve, Relay: env.relay,
 		Demo: under(env, env.Lab.Demo), Prove: under(env, env.Lab.Prove), Drill: under(env, env.Lab.Drill), World: under(env, env.Lab.World),

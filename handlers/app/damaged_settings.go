@@ -22,7 +22,7 @@ func (e Env) awaitSettings(ctx context.Context, args []string) bool {
 	if len(args) == 0 || args[0] != "serve" || isAtTerminal {
 		return false
 	}
-	line := settings.CommandLine{Args: args, Environ: e.Environ, TargetNames: e.Effects.Targets()}
+	line := settings.CommandLine{Args: args, Environ: e.commandEnviron(), TargetNames: e.Effects.Targets()}
 	path := settingsPath(line)
 	if path == "" {
 		return false

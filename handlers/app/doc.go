@@ -6,7 +6,8 @@
 // appliances, and can stop one and start it with other settings. Process is Main for a whole process, with its signals.
 //
 // A program that needs only effects and workflows uses [comanda/relay/queue]. One that also wants the console or the shop gives
-// its effects as Env.Funcs, starts with Process or Open, and calls Appliance.Add inside its transactions, as the example shows.
+// the same queue.Config as Env.Queue, starts with Open, and adds its tickets by Appliance.Queue, as the example shows. Process runs
+// the tasks of Env.Queue too, and assembles them anew at each restart.
 //
 // Invariants, and the tests that hold them:
 //

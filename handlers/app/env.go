@@ -14,6 +14,7 @@ import (
 	"comanda/handlers/settings"
 	"comanda/handlers/text/terminal"
 	"comanda/relay"
+	"comanda/relay/queue"
 	"comanda/store/db"
 	"comanda/store/outbox"
 	"comanda/store/platform"
@@ -23,11 +24,15 @@ import (
 type Env struct {
 	// Effects says which effect carries out which tickets; nil means StandardEffects.
 	Effects relay.Effects
-	// Funcs are further effects, each a Go function.
-	Funcs []Func
-	// Workflows and Periodic are added to those of the settings.
-	Workflows []Workflow
-	Periodic  []Periodic
+
+	// Queue has the program's effects, workflows and schedules, as for [queue.Open]. They run beside those of comanda.toml, whose
+	// workflows, schedules and rules may name them. [Appliance.Queue] returns their queue.
+	//
+	// Its Database, Lease, StopWait and Machine may be left to the command line. If set, they count as COMANDA_DB, COMANDA_LEASE,
+	// COMANDA_STOP_WAIT and COMANDA_MACHINE, and a start refuses a flag, a variable or a setting with another value. AppDB excludes
+	// --app-db. A Logger gets the appliance's whole log, in its own format and from its own level. Adopt and Moved are refused,
+	// since the command line has them. All other fields, such as Zone and Retention, apply only to the tasks in Go.
+	Queue queue.Config
 
 	Stdin          io.Reader
 	Stdout, Stderr io.Writer // a running appliance writes to Stderr from several goroutines
@@ -118,6 +123,9 @@ func (e Env) service() *systemd.Service {
 }
 
 func (e Env) logger(c settings.LogConfig) *slog.Logger {
+	if e.Queue.Logger != nil {
+		return e.Queue.Logger
+	}
 	return slog.New(dated{c.Logger(e.Stderr).Handler(), e.Now})
 }
 

@@ -13,6 +13,7 @@ import (
 	"comanda/handlers/ops/recovery"
 	"comanda/handlers/server/endpoint"
 	"comanda/handlers/settings"
+	"comanda/relay/queue"
 	"comanda/store/db"
 	"comanda/store/outbox"
 )
@@ -103,6 +104,7 @@ func (h *host) next(c settings.ServeConfig, before *Appliance) *Appliance {
 	if file, held := h.desk.StandIn(); file != "" {
 		a = newServer(held, h.env, h)
 		a.config.DB, a.standIn, a.env.NoBallast = file, h.desk.Problems(), true
+		a.env.Queue = queue.Config{Logger: h.env.Queue.Logger} // a stand-in sends nothing, and must not claim the program's database
 		a.loss, _ = h.desk.State()
 		if a.loss != nil {
 			a.lostUses = new(usesOfLostFile(c, h.desk.GuardsAnew().Cashier))

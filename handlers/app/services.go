@@ -31,6 +31,7 @@ func (a *Appliance) Run(ctx context.Context) error {
 // run runs the appliance's services and the caller's, and returns when all have ended.
 func (a *Appliance) run(process context.Context, more ...service) error {
 	g, ctx := errgroup.WithContext(wake.With(process, a.db.Jobs()))
+	a.queue.NoteStart()
 	stopBegan := make(chan time.Time, 1)
 	context.AfterFunc(ctx, func() { stopBegan <- time.Now() })
 	if s := a.server; s != nil {
@@ -140,5 +141,9 @@ func (a *Appliance) report(ctx context.Context) {
 
 // modes tells of each target whether it is real.
 func (a *Appliance) modes() map[string]string {
-	return settings.Modes(a.env.Effects.Targets(), a.config.Remote.Targets)
+	modes := settings.Modes(a.env.Effects.Targets(), a.config.Remote.Targets)
+	for _, name := range a.config.Remote.InGo {
+		modes[name] = "real"
+	}
+	return modes
 }

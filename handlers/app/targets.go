@@ -13,26 +13,32 @@ import (
 	"comanda/handlers/acts/contract"
 	"comanda/handlers/acts/graph"
 	"comanda/handlers/settings"
+	"comanda/handlers/settings/config"
 	"comanda/handlers/shop/inbox"
 	"comanda/handlers/shop/source"
 	"comanda/relay"
 	"comanda/relay/node"
+	"comanda/relay/queue"
 	"comanda/schema/effect"
 	"comanda/store/outbox"
 )
 
-// effectsOf are the effects in code, and those of the settings.
-func effectsOf(inCode relay.Effects, targets []settings.TargetConfig) relay.Effects {
-	all := maps.Clone(inCode)
-	for _, t := range targets {
-		if t.Records() {
-			all[outbox.Record] = effects.Record{}
-		}
-		if t.URL == outbox.InCode {
-			all[t.Name] = effects.Configured{Name: t.Name, About: "calls a Go function", Host: "this program", Verbatim: true}
-		} else if t.Effect {
-			all[t.Name] = effects.Configured{Name: t.Name, About: t.Dialect.Config.About, Host: t.Host(), Verbatim: t.Dialect.Config.Verbatim}
-		}
+// ownEffectOf describes the tickets of an [effect.NAME], and is nil for a target of the shop.
+func ownEffectOf(t settings.TargetConfig) relay.Effect {
+	if !t.Effect {
+		return nil
+	}
+	if t.URL == outbox.InCode { // of library.Outline
+		return effects.Configured{Name: t.Name, About: "calls a Go function", Host: "this program", Verbatim: true}
+	}
+	return effects.Configured{Name: t.Name, About: t.Dialect.Config.About, Host: t.Host(), Verbatim: t.Dialect.Config.Verbatim}
+}
+
+// shopEffects are Env.Effects, and the one that writes records if a target takes them.
+func (e Env) shopEffects(targets []settings.TargetConfig) relay.Effects {
+	all := maps.Clone(e.Effects)
+	if slices.ContainsFunc(targets, settings.TargetConfig.Records) {
+		all[outbox.Record] = effects.Record{}
 	}
 	return all
 }
@@ -47,19 +53,26 @@ func checkNames(inCode relay.Effects) (err error) {
 
 // isVerbatim reports whether the payloads of a ticket type are sent byte for byte.
 func (a *Appliance) isVerbatim(ticketType string) bool {
+	isOfGo := slices.Contains(a.config.Remote.InGo, ticketType)
 	c, _ := a.effects[ticketType].(effects.Configured)
 	_, startsRuns := a.effects[ticketType].(relay.Workflow)
-	return c.Verbatim || startsRuns
+	return isOfGo || c.Verbatim || startsRuns
 }
 
 // graph is the dependency graph of the effects, the workflows, the rules and the periodic tickets.
 func (e Env) graph(c settings.RemoteConfig) graph.Graph {
-	targets := slices.Clone(c.Targets)
-	for _, f := range e.Funcs {
-		targets = append(targets, f.target())
+	inGo := queue.Outline(e.Queue)
+	all := e.shopEffects(c.Targets)
+	for _, t := range c.Targets {
+		if t.Effect {
+			all[t.Name] = ownEffectOf(t)
+		}
+	}
+	for _, t := range inGo.Targets {
+		all[t.Name] = inGo.Effects[t.Name]
 	}
 	var kinds []graph.Effect
-	for _, effect := range effectsOf(e.Effects, targets) {
+	for _, effect := range all {
 		k := effect.Kind()
 		kinds = append(kinds, graph.Effect{
 			Name: k.Name, TicketType: k.TicketType, LedgerType: k.LedgerType, KeyPrefix: k.KeyPrefix,
@@ -72,22 +85,42 @@ func (e Env) graph(c settings.RemoteConfig) graph.Graph {
 			g = g.WithGateway(t.Name, t.Host())
 		}
 	}
-	for _, w := range e.workflowsOf(c) {
-		g = g.WithWorkflow(w.Definition)
+	for _, d := range workflowsOf(c) {
+		g = g.WithWorkflow(d)
+	}
+	for _, d := range inGo.Workflows {
+		isListed := slices.ContainsFunc(c.Workflows, func(w config.Workflow) bool { return w.Name == d.Name }) // by library.Outline
+		if !isListed {
+			g = g.WithWorkflow(d)
+		}
 	}
 	for _, r := range c.Rules {
 		g = g.WithRule(r.On, r.Ticket)
 	}
-	for _, p := range e.periodicOf(c) {
+	for _, p := range c.Periodic {
 		g = g.WithPeriodic(p.Name, p.Cron, p.Ticket)
+	}
+	for _, p := range inGo.Periodic {
+		isListed := slices.ContainsFunc(c.Periodic, func(other config.Periodic) bool { return other.Name == p.Name })
+		if !isListed {
+			g = g.WithPeriodic(p.Name, p.Cron, p.Ticket)
+		}
 	}
 	return g
 }
 
-// remotesOf gives the relay each target's settings, and the client that sends there or calls its function.
-func (a *Appliance) remotesOf(targets []settings.TargetConfig) (all []relay.Remote, err error) {
+// addTargets adds the shop's effects and the targets of the settings to the tasks of Env.Queue.
+func (a *Appliance) addTargets(tasks *node.Tasks) error {
+	targets := a.config.Remote.Targets
+	taken := settings.TargetNames(a.env.builtIn(), targets)
+	for _, name := range a.config.Remote.InGo {
+		if slices.Contains(taken, name) {
+			return fmt.Errorf("there are two effects called %s: remove it from queue.Config, or its table from the settings", name)
+		}
+	}
+	maps.Copy(tasks.Effects, a.env.shopEffects(targets))
 	for _, t := range targets {
-		e := node.Effect{Settings: relay.Remote{
+		e := node.Effect{Own: ownEffectOf(t), Keep: t.Keep, Settings: relay.Remote{
 			Name: t.Name, EffectPolicy: t.Policy(), Ordered: t.Ordered,
 			Timeout: t.Timeout, Rate: t.Rate, Concurrency: t.Concurrency,
 			RetryBudget: t.Retry.Budget, RetryBase: t.Retry.Base, RetryMax: t.Retry.Max,
@@ -95,22 +128,20 @@ func (a *Appliance) remotesOf(targets []settings.TargetConfig) (all []relay.Remo
 		if !t.Effect {
 			e.Check = node.ChecksQuickly
 		}
-		if a.env.Lab.Drive != nil {
-			e.Settings.Rate = 0
+		if err := a.addHTTP(&e, t); err != nil {
+			return err
 		}
-		i := slices.IndexFunc(a.env.Funcs, func(f Func) bool { return f.Type == t.Name })
-		if i >= 0 {
-			e.Func = a.env.Funcs[i].call
-			e.Settings.RateSetting = fmt.Sprint("app.Func.Rate = ", t.Rate)
-		} else if err := a.addHTTP(&e, t); err != nil {
-			return nil, err
-		}
-		all = append(all, node.NewRemote(e, a.network))
+		tasks.AddEffect(e, a.network)
 	}
-	return all, nil
+	if a.env.Lab.Drive != nil { // a limit would wait on a real timer
+		for i := range tasks.Remotes {
+			tasks.Remotes[i].Rate = 0
+		}
+	}
+	return nil
 }
 
-// addHTTP adds the request of a target with a URL, and the settings that a function can't have.
+// addHTTP adds a target's request, and the settings that concern its service.
 func (a *Appliance) addHTTP(e *node.Effect, t settings.TargetConfig) (err error) {
 	e.Request, err = clientOf(t, a.network)
 	if err != nil {

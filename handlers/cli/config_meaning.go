@@ -118,7 +118,7 @@ func (m *meaning) tell(c settings.ServeConfig, targets []string) {
 func (m *meaning) warnOfMissingKeyTTLs(targets []settings.TargetConfig) {
 	var names []string
 	for _, t := range targets {
-		if !t.StatesKeyTTL && t.LookupURL == "" && t.URL != outbox.InCode && t.Policy().Delivery != outbox.AtLeastOnce {
+		if !t.StatesKeyTTL && t.LookupURL == "" && t.Policy().Delivery != outbox.AtLeastOnce {
 			names = append(names, t.Name)
 		}
 	}

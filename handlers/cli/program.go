@@ -12,7 +12,6 @@ import (
 	"comanda/handlers/settings"
 	"comanda/handlers/settings/config"
 	"comanda/handlers/shop/source"
-	"comanda/schema/workflow"
 	"comanda/store/db"
 	"comanda/store/outbox"
 )
@@ -36,8 +35,6 @@ type Program struct {
 	// Machine names this machine where --machine does not; "" means the system's id.
 	Machine string
 
-	// Workflows are those that the program defines in Go.
-	Workflows []workflow.Definition
 	// CheckWorkflows checks the workflows and periodic tickets of the settings against the program's effects. It may be nil.
 	CheckWorkflows func(settings.RemoteConfig) []config.Problem
 

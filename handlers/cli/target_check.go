@@ -94,11 +94,10 @@ func httpEffect(file *config.File, name string) (settings.TargetConfig, error) {
 	return found[0], nil
 }
 
-// workflows lists those of the program and those of the settings.
-func (s *session) workflows() []workflow.Definition {
-	all := slices.Clone(s.program.Workflows)
+// workflows lists those of the settings. A workflow in Go can't have their effects as steps.
+func (s *session) workflows() (all []workflow.Definition) {
 	if s.file == nil {
-		return all
+		return nil
 	}
 	for _, w := range s.file.Workflows {
 		all = append(all, w.Definition)

@@ -22,21 +22,19 @@ func Modes(names []string, targets []TargetConfig) map[string]string {
 	}
 	for _, t := range targets {
 		modes[t.Name], modes[outbox.Family(t.Name)] = "real", "real"
-		if t.Name == outbox.LedgerInventory { // see targetAddresses
+		if t.Name == outbox.LedgerInventory { // see withImplied
 			modes[outbox.LedgerRelease] = "real"
 		}
 	}
 	return modes
 }
 
-// targetAddresses are the targets that the file remembers as real. Stock that was really taken is never released in
-// simulation.
-func targetAddresses(targets []TargetConfig) (all []outbox.TargetAddress) {
+// withImplied adds the targets that are real with these: the family of a gateway, and the release of stock that was really taken.
+func withImplied(targets []outbox.TargetAddress) (all []outbox.TargetAddress) {
 	given := map[string]bool{}
 	for _, t := range targets {
 		given[t.Name] = true
-		all = append(all, outbox.TargetAddress{Name: t.Name, URL: t.URL, Credential: t.Presents(), Ordered: t.Ordered,
-			Keep: t.Keep, KeyTTL: t.KeyTTL, LookedUp: t.LookupURL != "", EffectPolicy: t.Policy()})
+		all = append(all, t)
 		if family := outbox.Family(t.Name); !given[family] {
 			given[family] = true
 			all = append(all, outbox.TargetAddress{Name: family, URL: outbox.SeveralGateways})
@@ -88,14 +86,21 @@ func (c RemoteConfig) CheckReal(tx *outbox.Tx) error {
 
 // Missing names the file's real targets for which these settings have no address.
 func (c RemoteConfig) Missing(tx *outbox.Tx) ([]string, error) {
+	var given []outbox.TargetAddress
+	for _, t := range c.Targets {
+		given = append(given, outbox.TargetAddress{Name: t.Name, URL: t.URL})
+	}
+	for _, name := range c.InGo {
+		given = append(given, outbox.TargetAddress{Name: name, URL: outbox.InCode})
+	}
 	known, err := tx.Targets()
-	return outbox.MissingAddresses(known, targetAddresses(c.Targets)), err
+	return outbox.MissingAddresses(known, withImplied(given)), err
 }
 
-// MakeReal records the real targets and their shops, and makes sure that a target that once was real is never simulated: if one
+// MakeReal records the real targets, as the relay has assembled them, and their shops, and makes sure that a target that once was real is never simulated: if one
 // of the shop's is missing, the error is a *UsageError.
-func (c RemoteConfig) MakeReal(tx *outbox.Tx) error {
-	missing, err := tx.MakeReal(targetAddresses(c.Targets), "start")
+func (c RemoteConfig) MakeReal(tx *outbox.Tx, targets []outbox.TargetAddress) error {
+	missing, err := tx.MakeReal(withImplied(targets), "start")
 	if err != nil {
 		return fmt.Errorf("mark the targets: %w", err)
 	}
@@ -144,7 +149,7 @@ func (c ServeConfig) IsLesson() bool {
 // SetRules makes the settings' rules those of the file. It follows MakeReal. After the commit, call warn to log the rules that
 // were removed.
 func (c RemoteConfig) SetRules(tx *outbox.Tx) (warn func(log *slog.Logger), err error) {
-	lacks, err := outbox.StartedWithoutSettings(tx, len(c.Targets) > 0)
+	lacks, err := outbox.StartedWithoutSettings(tx, len(c.Targets)+len(c.InGo) > 0)
 	if err != nil {
 		return nil, err
 	}

@@ -40,6 +40,7 @@ type RetryConfig struct {
 // RemoteConfig is the checked form of remoteFlags.
 type RemoteConfig struct {
 	Targets      []TargetConfig // only those with an address
+	InGo         []string       // the names of the effects in the program's queue.Config; only an appliance sets them
 	Shop         string         // as given: "" leaves the file's name as it is
 	ShopOfFile   bool           // Shop stands in comanda.toml
 	Rules        []shop.Rule

@@ -146,9 +146,6 @@ func (t TargetConfig) table() (heading, gateway string) {
 
 // Setting names one of the target's settings as a person writes it, for an English sentence.
 func (t TargetConfig) Setting(key string) string {
-	if t.URL == outbox.InCode {
-		return funcField(key) + " of the function " + t.Name
-	}
 	heading, gateway := t.table()
 	if heading == "" {
 		return "--" + t.Name + "-" + key

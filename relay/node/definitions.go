@@ -23,6 +23,17 @@ type Definitions struct {
 	AtLeastOnce []string // the own effects with that delivery mode
 }
 
+// Declare notes an own effect, which steps and schedules may then name.
+func (d *Definitions) Declare(name string, isOrdered bool, delivery outbox.DeliveryMode) {
+	if d.Ordered == nil {
+		d.Ordered = map[string]bool{}
+	}
+	d.Ordered[name] = isOrdered
+	if delivery == outbox.AtLeastOnce {
+		d.AtLeastOnce = append(d.AtLeastOnce, name)
+	}
+}
+
 // Problem is a fault of Definitions.
 type Problem struct {
 	InPeriodic bool // or else in Workflows
@@ -153,7 +164,7 @@ func (n *names) unknownEffect(effect string, known []string) string {
 	if like := ident.Nearest(effect, known); like != "" {
 		return fmt.Sprintf("there is no effect %.50q: did you mean %s?", effect, like)
 	}
-	return fmt.Sprintf("there is no effect %.50q: add a table [effect.%.50[1]s] with its url, or an app.Func", effect)
+	return fmt.Sprintf("there is no effect %.50q: add a table [effect.%.50[1]s] with its url, or a Go effect to Config.Tasks", effect)
 }
 
 var periodicName = regexp.MustCompile(`^[a-z0-9][a-z0-9._-]{0,63}$`)

@@ -1,6 +1,8 @@
 package node
 
 import (
+	"time"
+
 	"comanda/effects"
 	"comanda/relay"
 	"comanda/store/outbox"
@@ -8,8 +10,11 @@ import (
 
 // Effect has the checked settings of one real target, whether they come from comanda.toml or from Go.
 type Effect struct {
-	// Settings gets its Client, Own and CanLookup from NewRemote, and the fields that choose the relay's fast paths.
+	// Settings gets its Client, Own and CanLookup from AddEffect, and the fields that choose the relay's fast paths.
 	Settings relay.Remote
+	// Own describes and checks its tickets. It is nil for a target of the shop, whose ticket types are built in.
+	Own  relay.Effect
+	Keep time.Duration // as in outbox.TargetAddress
 
 	// Func is nil for a target that gets requests.
 	Func Func
@@ -37,8 +42,7 @@ const (
 	ChecksByUserCode
 )
 
-// NewRemote is the one constructor of real targets, so that each gets every fast path that its settings allow.
-func NewRemote(e Effect, network *effects.Network) relay.Remote {
+func newRemote(e Effect, network *effects.Network) relay.Remote {
 	r := e.Settings
 	r.PlainLetters = !e.UsesFormula && e.Check != ChecksByUserCode
 	r.LettersAskNothing = !e.AsksFirst

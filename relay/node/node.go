@@ -39,7 +39,10 @@ type Config struct {
 	Disk     db.Options
 	Log      *slog.Logger // required
 
-	// Relay gets its DB, AppDB, Holder, Log, Listen and Periodic from Open, which also adds to its Effects.
+	// Tasks go into Relay and Shared. Open adds to their Effects.
+	Tasks *Tasks
+
+	// Relay also gets its DB, AppDB, Holder, Log and Listen from Open.
 	Relay    relay.Options
 	Schedule cron.Schedule // nil in a process without a relay loop
 	Shared   deploy.Settings
@@ -68,6 +71,11 @@ type Node struct {
 func Open(ctx context.Context, c Config) (*Node, error) {
 	c.Disk.Log = c.Log
 	c.Relay.StopWait = cmp.Or(c.Relay.StopWait, DefaultStopWait)
+	c.Relay.Effects = c.Tasks.Effects
+	c.Relay.Remotes = c.Tasks.Remotes
+	c.Shared.Workflows = c.Tasks.Workflows
+	c.Shared.Periodic = c.Tasks.Periodic
+	c.Shared.Keep = c.Tasks.Keep
 	for _, remote := range c.Relay.Remotes {
 		c.Shared.Effects = append(c.Shared.Effects, remote.Name)
 	}

@@ -14,7 +14,8 @@ import (
 	"comanda/relay/node"
 )
 
-// Config describes a [Queue]. Only Database and Tasks are required.
+// Config describes a [Queue]. Only Database and Tasks are required. The same Config serves [Open], and as Env.Queue a program with
+// the console and comanda.toml: see [comanda/handlers/app].
 //
 // Give all processes of a database the same Config. During a rolling deploy, the definitions of the latest [Open] apply, and a
 // process leaves the tickets pending whose effect it lacks. A program that only adds tickets can use [comanda/store/enqueue].

@@ -158,12 +158,13 @@ func (e *Effect[P]) register(r *registry) string {
 		return e.name
 	}
 	described := node.Effect{Settings: r.remoteOf(e.name, e.options), Func: e.call, Check: payloadCheckOf(e.payloadType())}
-	address := outbox.InCode
+	described.Own = typedEffect{effects.Configured{Name: e.name, About: "calls a Go function", Host: "this program", Verbatim: true}, e}
+	described.Keep = r.retention("effect "+e.name+": Retention", e.options.Retention)
 	level := r.isolationOf(e.name, e.options.Isolation, e.inTx != nil)
 	switch {
 	case e.endpoint != nil:
 		r.addEndpoint(&described, *e.endpoint)
-		address = e.endpoint.URL
+		described.Own = typedEffect{effects.Configured{Name: e.name, Host: e.endpoint.host(), Verbatim: true}, e}
 		usual := effect.DefaultConcurrency(described.Settings.KeyTTL, e.options.AtLeastOnce, e.endpoint.LookupURL != "")
 		described.Settings.Concurrency = cmp.Or(e.options.Concurrency, usual)
 	case e.inTx != nil:
@@ -174,17 +175,7 @@ func (e *Effect[P]) register(r *registry) string {
 	case e.call == nil:
 		r.refuse("effect %s: its function is nil", e.name)
 	}
-	remote := node.NewRemote(described, r.network)
-	r.effects[e.name] = typedEffect{effects.Configured{Name: e.name, Verbatim: true}, e}
-	r.definitions.Ordered[e.name] = remote.Ordered
-	if remote.Delivery == outbox.AtLeastOnce {
-		r.definitions.AtLeastOnce = append(r.definitions.AtLeastOnce, e.name)
-	}
-	r.remotes = append(r.remotes, remote)
-	r.targets = append(r.targets, outbox.TargetAddress{
-		Name: e.name, URL: address, Credential: remote.Credential, Ordered: remote.Ordered, KeyTTL: remote.KeyTTL,
-		LookedUp: remote.CanLookup, EffectPolicy: remote.EffectPolicy, Keep: r.retention("effect "+e.name+": Retention", e.options.Retention),
-	})
+	r.assembled.AddEffect(described, r.network)
 	return e.name
 }
 
@@ -221,7 +212,6 @@ func (r *registry) remoteOf(name string, o EffectOptions) relay.Remote {
 		IsTyped:     true,
 	}
 	remote.RemembersRefusals = o.RemembersRejections
-	remote.RejectionSetting = "queue.EffectOptions.RemembersRejections"
 	remote.NeedsExactlyOnce = o.RemembersRejections
 	if o.AtLeastOnce {
 		remote.Delivery = outbox.AtLeastOnce

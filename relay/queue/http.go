@@ -136,6 +136,15 @@ func adviceFor(key string) string {
 	return field + " in"
 }
 
+// host is "" for a URL that Open refuses.
+func (e Endpoint) host() string {
+	parsed, err := url.Parse(e.URL)
+	if err != nil {
+		return ""
+	}
+	return parsed.Host
+}
+
 func (e Endpoint) needsExactlyOnce() bool {
 	readsBodies := len(e.SuccessWords) > 0 || e.Accept == "json" || e.UnknownStates == "review"
 	return e.KeyTTL != 0 || e.IgnoresKeys || e.LookupURL != "" || readsBodies

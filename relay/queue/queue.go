@@ -11,7 +11,6 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 
-	"comanda/effects"
 	"comanda/relay/node"
 	"comanda/relay/upkeep"
 	"comanda/store"
@@ -22,14 +21,15 @@ import (
 // Queue is an open database with its relay. It is safe for concurrent use. Several processes may each open one on the same
 // database and share the work: on one machine with SQLite, and on any number with PostgreSQL.
 type Queue struct {
-	config  Config
-	tasks   map[string]Task
-	node    *node.Node
-	harness *node.Harness // nil outside the test kit
-	network *effects.Network
-	sqlite  *sql.DB // nil on PostgreSQL and in the test kit
-	tracer  trace.Tracer
-	waiters store.RunWaiters
+	config   Config
+	registry *registry
+	node     *node.Node
+	harness  *node.Harness // nil outside the test kit
+	sqlite   *sql.DB       // nil on PostgreSQL and in the test kit
+	tracer   trace.Tracer
+	waiters  store.RunWaiters
+
+	isEmbedded bool // an appliance starts and closes it, and the next five fields are unused
 
 	background    context.Context // ends with Close
 	stop          context.CancelFunc
@@ -53,14 +53,14 @@ func (q *Queue) current() *node.Node {
 }
 
 // Start starts the relay in the background, and returns at once. Call it when your functions are ready to be called, for
-// example after your own migrations. A second call does nothing.
+// example after your own migrations. A second call does nothing, and neither does one on the queue of an appliance.
 //
 // A queue that is never started can still add tickets and await runs, which another process carries out. It needs the whole
 // [Config] too, since [Open] removes the workflows that no running process has, and the schedules of its effects.
 func (q *Queue) Start() {
 	q.lifecycle.Lock()
 	defer q.lifecycle.Unlock()
-	if q.isClosed.Load() || q.isStarted.Load() || q.harness != nil {
+	if q.isClosed.Load() || q.isStarted.Load() || q.isEmbedded {
 		return
 	}
 	q.isStarted.Store(true)
@@ -93,10 +93,12 @@ func (q *Queue) SQLite() *sql.DB {
 //
 // It waits for running calls for [Config.StopWait]. Then it cancels their contexts, waits a few seconds more at most, and returns
 // [ErrInterrupted]. Each [Run.Await] returns [ErrClosed]. A second call does nothing.
+//
+// The queue of an appliance is closed with that appliance, so there Close does nothing.
 func (q *Queue) Close() error {
 	q.lifecycle.Lock()
 	defer q.lifecycle.Unlock()
-	if q.isClosed.Load() {
+	if q.isClosed.Load() || q.isEmbedded {
 		return nil
 	}
 	q.cancelCallsAt.Store(new(time.Now().Add(q.config.StopWait)))
@@ -104,17 +106,13 @@ func (q *Queue) Close() error {
 	q.waiters.Close()
 	isOverdue := q.isStarted.Load() && !q.awaitRelay()
 	q.services.Wait()
-	q.network.Close()
-	q.isClosed.Store(true)
+	q.registry.network.Close()
 
 	var err error
 	if isOverdue || q.wasInterrupted.Load() {
 		err = fmt.Errorf("%w after %s, and the next start takes its ticket up again: raise Config.StopWait to let such calls end", ErrInterrupted, q.config.StopWait)
 	}
-	if q.sqlite != nil {
-		err = errors.Join(err, q.sqlite.Close())
-	}
-	err = errors.Join(err, q.node.Depart(), q.node.DB.Close())
+	err = errors.Join(err, q.disconnect(), q.node.Depart(), q.node.DB.Close())
 	if err != nil {
 		return fmt.Errorf("close the queue: %w", err)
 	}

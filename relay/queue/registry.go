@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"comanda/effects"
-	"comanda/relay"
 	"comanda/relay/node"
 	"comanda/schema/effect"
 	"comanda/store/db"
@@ -28,17 +27,13 @@ type registry struct {
 	transactions  *transactions
 	rowCheck      *rowCheck
 
-	effects     relay.Effects
-	remotes     []relay.Remote
-	targets     []outbox.TargetAddress
-	definitions node.Definitions
-	keep        map[string]time.Duration        // by workflow
-	signals     map[string]map[string]AnySignal // by name, and then by workflow
+	assembled *node.Tasks
+	signals   map[string]map[string]AnySignal // by name, and then by workflow
 }
 
-func newRegistry(c Config, network *effects.Network) (*registry, error) {
-	r := &registry{config: c, network: network, tasks: map[string]Task{}, effects: relay.Effects{}, keep: map[string]time.Duration{}}
-	r.definitions.Ordered = map[string]bool{}
+// newRegistry assembles the tasks of a Config. It notes their faults, which err reports.
+func newRegistry(c Config, network *effects.Network) *registry {
+	r := &registry{config: c, network: network, tasks: map[string]Task{}, assembled: node.NewTasks()}
 	r.signals = map[string]map[string]AnySignal{}
 	r.transactions = &transactions{}
 	r.rowCheck = &rowCheck{}
@@ -50,7 +45,7 @@ func newRegistry(c Config, network *effects.Network) (*registry, error) {
 		r.addPeriodic(p)
 	}
 	if len(r.faults) == 0 { // or a refused effect would be reported again as an unknown one
-		for _, problem := range r.definitions.Check() {
+		for _, problem := range r.assembled.Check() {
 			r.refuse("%s", problem.Says)
 		}
 	}
@@ -61,10 +56,14 @@ func newRegistry(c Config, network *effects.Network) (*registry, error) {
 	if needsAppDB && c.AppDB == nil {
 		r.refuse("AppDB is nil: on PostgreSQL, NewTxEffect needs your own *sql.DB")
 	}
+	return r
+}
+
+func (r *registry) err() error {
 	if len(r.faults) > 0 {
-		return nil, fmt.Errorf("%w: %s", ErrConfig, strings.Join(r.faults, "\n"))
+		return fmt.Errorf("%w: %s", ErrConfig, strings.Join(r.faults, "\n"))
 	}
-	return r, nil
+	return nil
 }
 
 func (r *registry) refuse(format string, args ...any) {
@@ -79,7 +78,8 @@ func checkRange[T cmp.Ordered](r *registry, field string, value, least, most T) 
 	}
 }
 
-func (r *registry) checkSettings() {
+// checkStandalone checks what an appliance gets from its command line, or does not need.
+func (r *registry) checkStandalone() {
 	c := r.config
 	if strings.TrimSpace(c.Database) == "" || c.Database == ":memory:" || strings.HasPrefix(c.Database, "file:") {
 		r.refuse(`Database must be the plain path of a file, such as "app.db", or a postgres:// URL`)
@@ -89,6 +89,10 @@ func (r *registry) checkSettings() {
 	}
 	checkRange(r, "Lease", c.Lease, 2*effect.MinTimeout, 24*time.Hour)
 	checkRange(r, "StopWait", c.StopWait, time.Millisecond, 24*time.Hour)
+}
+
+func (r *registry) checkSettings() {
+	c := r.config
 	r.retention("Retention", c.Retention)
 	if _, err := time.LoadLocation(c.Zone); err != nil {
 		r.refuse(`Zone: %s: write a name such as "Europe/Madrid", and import time/tzdata on a machine without zones`, err)
@@ -166,5 +170,5 @@ func (r *registry) addPeriodic(p Periodic) {
 	if p.SkipOverlap {
 		entry.Overlap = "skip"
 	}
-	r.definitions.Periodic = append(r.definitions.Periodic, entry)
+	r.assembled.Periodic = append(r.assembled.Periodic, entry)
 }

@@ -113,7 +113,7 @@ func (r Run[I, O]) awaitRest(ctx context.Context, step string) (snapshot, error)
 		s, err := afterAppDB(ctx, q, func() (snapshot, error) { return r.readAwaited(ctx, step) })
 		switch {
 		case ctx.Err() != nil && !q.isStarted.Load():
-			return s, fmt.Errorf("%w; the run is not cancelled, but this process has not called Queue.Start", ctx.Err())
+			return s, fmt.Errorf("%w; the run is not cancelled, but this process has not called Queue.Start, or its appliance's Run", ctx.Err())
 		case ctx.Err() != nil:
 			return s, fmt.Errorf("%w; the run is not cancelled, and can be awaited again", ctx.Err())
 		case err == nil:

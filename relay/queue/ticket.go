@@ -50,7 +50,7 @@ type addRules struct {
 
 // addTyped adds the ticket of an effect or a workflow.
 func addTyped[P any](ctx context.Context, q *Queue, tx Tx, name string, rules addRules, t Ticket[P]) (added bool, err error) {
-	if q.tasks[name] == nil {
+	if q.registry.tasks[name] == nil {
 		return false, fmt.Errorf("%w: this queue has no effect or workflow %.64q: add it to Config.Tasks", ErrInvalid, name)
 	}
 	if rules.needsAggregate && t.AggregateID == "" {

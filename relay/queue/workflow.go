@@ -4,7 +4,6 @@ import (
 	"reflect"
 	"time"
 
-	"comanda/relay"
 	"comanda/schema/workflow"
 )
 
@@ -184,9 +183,7 @@ func (w *Workflow[I, O]) register(r *registry) string {
 		d.OnEnd = r.addFor(of+"OnEnd", w.OnEnd, sample, "a queue.End")
 	}
 	w.checkPaths(r, of)
-	r.effects[w.Name] = relay.Workflow{Name: w.Name}
-	r.keep[w.Name] = r.retention(of+"Retention", w.Retention)
-	r.definitions.Workflows = append(r.definitions.Workflows, d)
+	r.assembled.AddWorkflow(d, r.retention(of+"Retention", w.Retention))
 	return w.Name
 }
 

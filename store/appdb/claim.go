@@ -61,6 +61,7 @@ func (c *claimState) release() {
 
 // Close ends the reads, and leaves the application's file to other databases.
 func (r *Reader) Close() {
+	pooledReaders.CompareAndDelete(r.db, r)
 	r.claimed.Lock()
 	defer r.claimed.Unlock()
 	r.claimed.release()

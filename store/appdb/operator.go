@@ -35,6 +35,9 @@ type Status struct {
 
 func sourceOf(ctx context.Context, db *outbox.DB) (r *Reader, s source, err error) {
 	r = &Reader{db: db, log: db.Options().Log}
+	if pooled, exists := pooledReaders.Load(db); exists {
+		r.opt = pooled.(*Reader).opt
+	}
 	if db.OnServer() {
 		return r, s, nil
 	}

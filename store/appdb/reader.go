@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"math"
 	"path/filepath"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -72,6 +73,10 @@ type outcome struct {
 	failingSince time.Duration // an uptime, if there is an err
 }
 
+// pooledReaders has the open Reader of each *outbox.DB whose program has given its pool. The console and the metrics of that
+// process must read through the pool too, since opening the file beside another SQLite library would drop that one's locks.
+var pooledReaders sync.Map
+
 // New checks the options. It neither reads nor records anything.
 func New(ctx context.Context, db *outbox.DB, opt Options) (_ *Reader, err error) {
 	r := &Reader{db: db, log: db.Options().Log, turn: make(chan struct{}, 1)}
@@ -86,6 +91,9 @@ func New(ctx context.Context, db *outbox.DB, opt Options) (_ *Reader, err error)
 	}
 	r.opt.TakesString = opt.TakesString
 	r.opt.WentBack = opt.WentBack
+	if err == nil && opt.Pool != nil {
+		pooledReaders.Store(db, r)
+	}
 	return r, err
 }
 

@@ -33,6 +33,8 @@ type Settings struct {
 	Effects   []string                 `json:"effects,omitempty"`    // the names of its real targets
 	Keep      map[string]time.Duration `json:"keep,omitempty"`       // for how long the ended runs of a workflow stay
 
+	HasGoTypes bool `json:"-"` // it checks payloads against Go types, which another build of it may have changed
+
 	// This tells the doctor how a server was started. It applies to no other process.
 	login.LocalLoginSettings
 }

@@ -58,7 +58,7 @@ func (d *Deployment) Watch(ctx context.Context, log *slog.Logger) {
 		if *d.differing.Load() != "" { // a process that is killed commits nothing
 			return wake.Poll(time.Second)
 		}
-		if d.own.IsLibrary && len(d.known) > 1 {
+		if d.own.HasGoTypes && len(d.known) > 1 {
 			return wake.Poll(time.Minute)
 		}
 		return wake.Asleep()
@@ -71,8 +71,8 @@ func (d *Deployment) check(ctx context.Context, log *slog.Logger) error {
 	}
 	// A failover may have lost the row, or another process has taken this one for dead.
 	isListed := slices.ContainsFunc(d.known, func(p process) bool { return p.holder == d.own.holder })
-	// Libraries with equal settings may differ in their Go types, and reapply has the runs planned again that the old types refused.
-	mayDiffer := *d.differing.Load() != "" || d.own.IsLibrary
+	// Programs with equal settings may differ in their Go types, and reapply has the runs planned again that the old types refused.
+	mayDiffer := *d.differing.Load() != "" || d.own.HasGoTypes
 	isOutdated := mayDiffer && slices.ContainsFunc(d.known, d.hasGone)
 	if isListed && !isOutdated {
 		return nil

@@ -32,7 +32,7 @@ type Ticket struct {
 	// an object.
 	Payload json.RawMessage
 	// NotBefore is the time until which it waits; the zero time means none. A repeat must name the same time. An
-	// app.Func is not told it.
+	// effect's function is not told it.
 	NotBefore time.Time
 	// Traceparent is the W3C trace context that its sends, steps and children pass on. A malformed one is ignored, and a repeat
 	// may have another.

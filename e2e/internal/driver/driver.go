@@ -5,7 +5,6 @@ package driver
 import (
 	"context"
 	"database/sql"
-	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -15,10 +14,10 @@ import (
 	"time"
 
 	"comanda/handlers/app"
-	"comanda/handlers/ticket"
 	"comanda/relay"
 	"comanda/store"
 	"comanda/store/db"
+	"comanda/store/enqueue"
 )
 
 // Driver is one database with its clock. Its caller starts a program on it with [Driver.Env], and then sets DB and Runner.
@@ -45,7 +44,7 @@ func Open(dir string, now time.Time) (*Driver, error) {
 	if err := copyTemplate(d.Path); err != nil {
 		return nil, fmt.Errorf("make the database: %w", err)
 	}
-	dsn := strings.Replace(ticket.SQLiteDSN(d.Path), "_synchronous=FULL", "_synchronous=OFF", 1)
+	dsn := strings.Replace(enqueue.SQLiteDSN(d.Path), "_synchronous=FULL", "_synchronous=OFF", 1)
 	client, err := sql.Open("sqlite", dsn)
 	if err != nil {
 		return nil, fmt.Errorf("open the database: %w", err)
@@ -72,7 +71,7 @@ func (d *Driver) Env(log io.Writer) app.Env {
 		Disk:      db.Options{Synchronous: "OFF", Readers: 1, WatchWAL: noWatch},
 		NoBallast: true,
 		Dial:      d.services.dial,
-		Listen:    func(string) (net.Listener, error) { return nil, errors.New("a box of comandatest opens no port") },
+		Listen:    func(string) (net.Listener, error) { return noPort{serve(nil)}, nil },
 
 		Now:          d.clock.now,
 		Boot:         d.clock.boot,

@@ -76,3 +76,11 @@ func (s *services) Close() error {
 }
 
 func (s *services) Addr() net.Addr { return &net.UnixAddr{Name: "comandatest", Net: "pipe"} }
+
+// Address is where a driven server believes that it listens.
+var Address = &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 8080}
+
+// noPort is a listener that accepts nothing. A test calls the server's handler itself.
+type noPort struct{ net.Listener }
+
+func (noPort) Addr() net.Addr { return Address }

@@ -14,8 +14,8 @@ import (
 	"comanda/handlers/app"
 	"comanda/handlers/settings"
 	"comanda/handlers/settings/config"
-	"comanda/handlers/ticket"
 	"comanda/schema/workflow"
+	"comanda/store/enqueue"
 	"comanda/store/outbox"
 	"comanda/store/runs"
 	"comanda/store/shop"
@@ -93,7 +93,7 @@ func (p *play) relayConfig() settings.RelayConfig {
 // toTheEnd lets time pass until the run has ended, needs an operator, or waits for nothing that comes. The steps of other
 // branches still go out while a run needs an operator.
 func (p *play) toTheEnd() error {
-	if _, err := p.addOnce(ticket.Ticket{Type: p.config.Workflow, Key: rootKey, Payload: []byte(p.config.Input)}); err != nil {
+	if _, err := p.addOnce(enqueue.Ticket{Type: p.config.Workflow, Key: rootKey, Payload: []byte(p.config.Input)}); err != nil {
 		return err
 	}
 	for skips := 0; skips < mostSkips; {
@@ -186,7 +186,7 @@ func (p *play) sendSignals() (hasSent bool, err error) {
 				continue
 			}
 			data := p.response(r.Workflow, workflow.Ref{Step: s.Name}, "")
-			signal := ticket.Signal{Run: r.Key, Name: s.Signal, Key: fmt.Sprintf("signal:%d:%s", r.ID, s.Name), Data: []byte(data)}
+			signal := enqueue.Signal{Run: r.Key, Name: s.Signal, Key: fmt.Sprintf("signal:%d:%s", r.ID, s.Name), Data: []byte(data)}
 			isNew, err := p.addOnce(signal.Ticket())
 			if err != nil {
 				return false, err
@@ -236,14 +236,14 @@ func (p *play) atPoint(point string) {
 	if !isPlanned {
 		return
 	}
-	cancel := ticket.Ticket{Type: "comanda.cancel", Key: "cancel", Payload: []byte(`{"run":"` + rootKey + `"}`)}
+	cancel := enqueue.Ticket{Type: "comanda.cancel", Key: "cancel", Payload: []byte(`{"run":"` + rootKey + `"}`)}
 	if _, err := p.addOnce(cancel); err != nil {
 		p.abort(err)
 	}
 }
 
 // addOnce reports whether the ticket is new.
-func (p *play) addOnce(t ticket.Ticket) (bool, error) {
+func (p *play) addOnce(t enqueue.Ticket) (bool, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.added[t.Key] {
@@ -256,7 +256,7 @@ func (p *play) addOnce(t ticket.Ticket) (bool, error) {
 		return false, err
 	}
 	defer func() { _ = tx.Rollback() }() // it does nothing after the commit
-	if _, err := (ticket.Outbox{}).Add(p.ctx, tx, t); err != nil {
+	if _, err := (enqueue.Outbox{}).Add(p.ctx, tx, t); err != nil {
 		return false, settings.Usage(err)
 	}
 	return true, tx.Commit()

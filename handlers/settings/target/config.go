@@ -23,7 +23,7 @@ import (
 )
 
 // Config is the part of a target's table that no flag can give. The rest, such as url and key-ttl, are its flags.
-// A new setting of an effect is declared here and checked in Check. An app.Func is turned into a Config too. If the relay
+// A new setting of an effect is declared here and checked in Check. If the relay
 // or the store must know the setting, it reaches them in outbox.EffectPolicy.
 //
 // Addresses that begin with / are below the target's base: see Addresses. {name} in one is a value of With, or else of the
