@@ -117,7 +117,7 @@ func mayImport(f source, imported string) bool {
 	case f.pkg == "e2e/internal/tryout": // a command, on the driver of the test kit
 		return to == "handlers" || imported == "store" || imported == "e2e/internal/driver"
 	case isTestKit(f.pkg): // it is an application's test, and also makes the relay's passes
-		return slices.Contains([]string{"handlers/ticket", "relay", "store", "e2e/internal/driver"}, imported) || isLibrary(imported)
+		return slices.Contains([]string{"store/enqueue", "relay", "store", "e2e/internal/driver"}, imported) || isLibrary(imported)
 	case isLibrary(f.pkg) && to == "effects":
 		return true
 	case from == "store":
@@ -128,7 +128,7 @@ func mayImport(f source, imported string) bool {
 
 // Every package says what it is for, and whether that is an application.
 func TestEveryPackageHasADoc(t *testing.T) {
-	forUsers := strings.Fields("relay/queue store/enqueue e2e/comandatest handlers/app handlers/ticket handlers/shop/order schema/money schema/book")
+	forUsers := strings.Fields("relay/queue store/enqueue e2e/comandatest handlers/app handlers/shop/order schema/money schema/book")
 	docs := map[string]string{}
 	for _, f := range sources(t) {
 		docs[f.pkg] += f.Doc.Text()

@@ -4,14 +4,15 @@ import (
 	"testing"
 	"time"
 
+	"comanda/relay/queue"
+
 	"comanda/e2e/comandatest"
-	"comanda/handlers/app"
 	"comanda/store/lab/testrun"
 )
 
 func mailEveryMinute() comandatest.Options {
 	opt := mailBy(succeed)
-	opt.Periodic = []app.Periodic{{Name: "tick", Cron: "CRON_TZ=UTC * * * * *", Ticket: mail("").Type}}
+	opt.Queue.Periodic = []queue.Periodic{{Name: "tick", Cron: "* * * * *", Do: opt.Queue.Tasks[0]}}
 	return opt
 }
 

@@ -14,20 +14,23 @@ import (
 	"testing/synctest"
 	"time"
 
+	"comanda/relay/queue"
+
 	"comanda/e2e/comandatest"
-	"comanda/handlers/app"
-	"comanda/handlers/ticket"
+	"comanda/store/enqueue"
 )
 
 const mailSettings = `effect.mail.url = "https://mail.example/send"`
 
-func mail(key string) ticket.Ticket { return ticket.Ticket{Type: "mail", Key: key, AggregateID: "ana"} }
-
-func mailBy(do func(context.Context, ticket.Ticket) error) comandatest.Options {
-	return comandatest.Options{Funcs: []app.Func{{Type: "mail", Do: do}}}
+func mail(key string) enqueue.Ticket {
+	return enqueue.Ticket{Type: "mail", Key: key, AggregateID: "ana"}
 }
 
-func succeed(context.Context, ticket.Ticket) error { return nil }
+func mailBy(do func(context.Context, queue.Ticket[any]) error) comandatest.Options {
+	return comandatest.Options{Queue: queue.Config{Tasks: []queue.Task{queue.NewEffect("mail", do, nil)}}}
+}
+
+func succeed(context.Context, queue.Ticket[any]) error { return nil }
 
 // Time in a bubble passes only while all its goroutines wait, so any sleep of the kit would show.
 func TestWorksInABubbleWithoutSleeping(t *testing.T) {
@@ -118,8 +121,8 @@ func TestSettingsFindTheirFilesAndVariables(t *testing.T) {
 
 func TestFailuresSayWhy(t *testing.T) {
 	t.Parallel()
-	failing := mailBy(func(context.Context, ticket.Ticket) error { return errors.New("no ink") })
-	failing.Workflows = []app.Workflow{{Name: "welcome", Steps: []app.Step{{Name: "greet", Effect: "mail"}}}}
+	failing := mailBy(func(context.Context, queue.Ticket[any]) error { return errors.New("no ink") })
+	failing.Settings = `workflow.welcome.step = [{ name = "greet", effect = "mail" }]`
 	panicking := http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic("a typo") })
 
 	for _, c := range []struct {
@@ -134,7 +137,7 @@ func TestFailuresSayWhy(t *testing.T) {
 			b.RequireDone("one")
 		}, `"one" is pending, want done\n.*due in .*\n  attempt 1, send: unknown: no ink`},
 		{"a run that has only started", failing, func(b *comandatest.Box) {
-			b.Add(ticket.Ticket{Type: "welcome", Key: "one", AggregateID: "ana"})
+			b.Add(enqueue.Ticket{Type: "welcome", Key: "one", AggregateID: "ana"})
 			b.Drain()
 			b.RequireDone("one")
 		}, `"one" is running, want completed\n.*\nstep greet: ticket 2, mail.*\n.*no ink`},
@@ -217,7 +220,7 @@ func TestCrashesPlayEachPointOnce(t *testing.T) {
 	var plays []string
 	comandatest.CrashAtEveryPoint(t, func(t *testing.T, open func(comandatest.Options) *comandatest.Box) {
 		calls := 0
-		box := open(mailBy(func(context.Context, ticket.Ticket) error {
+		box := open(mailBy(func(context.Context, queue.Ticket[any]) error {
 			calls++
 			return nil
 		}))

@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"comanda/e2e/comandatest"
-	"comanda/handlers/ticket"
 	"comanda/relay/queue"
+	"comanda/store/enqueue"
 )
 
 func testPaysOnce(t *testing.T) {
@@ -17,7 +17,7 @@ func testPaysOnce(t *testing.T) {
 			return nil
 		}, nil)
 		box := open(comandatest.Options{Queue: queue.Config{Tasks: []queue.Task{pay}, Strict: true}})
-		box.Add(ticket.Ticket{Type: "pay", Key: "pay:1", AggregateID: "invoice-1"})
+		box.Add(enqueue.Ticket{Type: "pay", Key: "pay:1", AggregateID: "invoice-1"})
 		box.Drain()
 		box.RequireDone("pay:1")
 		if paid != 1 {

@@ -3,13 +3,14 @@ package comandatest_test
 import (
 	"context"
 	"database/sql"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"time"
 
 	"comanda/e2e/comandatest"
-	"comanda/handlers/app"
-	"comanda/handlers/ticket"
+	"comanda/relay/queue"
+	"comanda/store/enqueue"
 )
 
 // signUp is the application under test. It saves a user and the ticket for a welcome mail, or neither.
@@ -22,8 +23,8 @@ func signUp(db *sql.DB, user string) error {
 	if _, err := tx.Exec(`CREATE TABLE IF NOT EXISTS my_users (id TEXT PRIMARY KEY); INSERT INTO my_users VALUES ($1)`, user); err != nil {
 		return err
 	}
-	welcome := ticket.Ticket{Type: "user.created", Key: "welcome:" + user, AggregateID: user}
-	if _, err := (ticket.Outbox{}).Add(context.Background(), tx, welcome); err != nil {
+	welcome := enqueue.Ticket{Type: "user.created", Key: "welcome:" + user, AggregateID: user}
+	if _, err := (enqueue.Outbox{}).Add(context.Background(), tx, welcome); err != nil {
 		return err
 	}
 	return tx.Commit()
@@ -59,21 +60,22 @@ func ExampleBox_Run() {
 	t := newExampleT()
 	defer t.end()
 
+	charge := queue.NewEffect("charge", func(context.Context, queue.Ticket[struct{}]) error { return queue.ErrPermanent }, nil)
 	services := http.NewServeMux()
 	services.HandleFunc("stock.example/reserve", func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, `{"id":"r-17"}`) })
 	services.HandleFunc("stock.example/free", func(http.ResponseWriter, *http.Request) {})
 	box := comandatest.Open(t, comandatest.Options{
 		Settings: `
 			effect.reserve = { url = "https://stock.example/reserve", key-ttl = "24h" }
-			effect.free    = { url = "https://stock.example/free", key-ttl = "24h" }`,
+			effect.free    = { url = "https://stock.example/free", key-ttl = "24h" }
+			workflow.checkout.step = [
+				{ name = "reserve", effect = "reserve", undo = "free", undo-payload = "{reservation: .result.id}" },
+				{ name = "charge", effect = "charge", after = ["reserve"] },
+			]`,
 		Services: services,
-		Funcs:    []app.Func{{Type: "charge", Do: func(context.Context, ticket.Ticket) error { return ticket.ErrPermanent }}},
-		Workflows: []app.Workflow{{Name: "checkout", Steps: []app.Step{
-			{Name: "reserve", Effect: "reserve", Undo: "free", UndoPayload: `{reservation: .result.id}`},
-			{Name: "charge", Effect: "charge", After: []string{"reserve"}},
-		}}},
+		Queue:    queue.Config{Tasks: []queue.Task{charge}},
 	})
-	box.Add(ticket.Ticket{Type: "checkout", Key: "checkout:1", AggregateID: "cart-1"})
+	box.Add(enqueue.Ticket{Type: "checkout", Key: "checkout:1", AggregateID: "cart-1"})
 	box.Drain()
 
 	run := box.Run("checkout:1")
@@ -88,15 +90,13 @@ func ExampleBox_Advance() {
 	t := newExampleT()
 	defer t.end()
 
-	report := func(_ context.Context, slot ticket.Ticket) error {
+	report := queue.NewEffect("report", func(_ context.Context, slot queue.Ticket[json.RawMessage]) error {
 		fmt.Printf("%s\n", slot.Payload)
 		return nil
-	}
+	}, nil)
 	box := comandatest.Open(t, comandatest.Options{
-		Funcs:    []app.Func{{Type: "report", Do: report}},
-		Periodic: []app.Periodic{{Name: "nightly", Cron: "0 3 * * *", Ticket: "report"}},
-		Settings: `zone = "UTC"`,
-		Now:      time.Date(2030, time.January, 1, 12, 0, 0, 0, time.UTC),
+		Queue: queue.Config{Periodic: []queue.Periodic{{Name: "nightly", Cron: "0 3 * * *", Do: report}}},
+		Now:   time.Date(2030, time.January, 1, 12, 0, 0, 0, time.UTC),
 	})
 	box.Advance(3 * 24 * time.Hour)
 	// Output:
@@ -114,7 +114,7 @@ func ExampleBox_Command() {
 		Settings: `effect.pay = { url = "https://bank.example/pay", key-ttl = "0s" }`,
 		Services: http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }),
 	})
-	box.Add(ticket.Ticket{Type: "pay", Key: "pay:1", AggregateID: "invoice-1"})
+	box.Add(enqueue.Ticket{Type: "pay", Key: "pay:1", AggregateID: "invoice-1"})
 	box.Drain()
 	box.Require("pay:1", "review")
 
@@ -130,12 +130,12 @@ func ExampleBox_CrashAt() {
 	t := newExampleT()
 	defer t.end()
 
-	pay := func(_ context.Context, payment ticket.Ticket) error {
+	pay := queue.NewEffect("pay", func(_ context.Context, payment queue.Ticket[struct{}]) error {
 		fmt.Println("called with", payment.Key)
 		return nil
-	}
-	box := comandatest.Open(t, comandatest.Options{Funcs: []app.Func{{Type: "pay", Do: pay}}})
-	box.Add(ticket.Ticket{Type: "pay", Key: "pay:1", AggregateID: "invoice-1"})
+	}, nil)
+	box := comandatest.Open(t, comandatest.Options{Queue: queue.Config{Tasks: []queue.Task{pay}}})
+	box.Add(enqueue.Ticket{Type: "pay", Key: "pay:1", AggregateID: "invoice-1"})
 	box.CrashAt("effect.after_send", 1)
 	box.Drain()
 	box.RequireDone("pay:1")

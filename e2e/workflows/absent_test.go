@@ -9,14 +9,13 @@ import (
 	"testing"
 
 	"comanda/e2e/comandatest"
-	"comanda/handlers/app"
-	"comanda/handlers/ticket"
 	"comanda/schema/workflow"
+	"comanda/store/enqueue"
 )
 
 // approvedPayout needs an approval if a condition holds.
 func approvedPayout(when string) setup {
-	return setup{steps: []app.Step{
+	return setup{steps: []workflow.Step{
 		{Name: "approve", Signal: "payment", When: when},
 		{Name: "pay", Effect: "charge", After: []string{"approve"}},
 	}}
@@ -52,7 +51,7 @@ func TestRenamedMemberSkipsNoApproval(t *testing.T) {
 
 func TestNoRequestHasANullForAnAbsentMember(t *testing.T) {
 	t.Parallel()
-	sc := newScene(t, setup{steps: []app.Step{
+	sc := newScene(t, setup{steps: []workflow.Step{
 		{Name: "pay", Effect: "charge", Payload: "{amount: .input.total}"},
 		{Name: "notice", Effect: "ship", Payload: `{note: (.input.note // ""), coupon: .input.coupon?}`},
 	}})
@@ -81,7 +80,7 @@ func TestRefreshFixesAnUndoThatLacksAMember(t *testing.T) {
 func TestRefreshFixesTheRefundOfALatePayment(t *testing.T) {
 	t.Parallel()
 	refundedBy := func(payload string) setup {
-		return setup{steps: []app.Step{{Name: "paid", Signal: "payment", Timeout: "1h", Undo: "void", UndoPayload: payload}}}
+		return setup{steps: []workflow.Step{{Name: "paid", Signal: "payment", Timeout: "1h", Undo: "void", UndoPayload: payload}}}
 	}
 	sc := newScene(t, refundedBy("{payment: .result.idd}"))
 	sc.begin()
@@ -98,8 +97,8 @@ func TestRefreshFixesTheRefundOfALatePayment(t *testing.T) {
 func TestRefreshFixesAnOnEndThatLacksAMember(t *testing.T) {
 	t.Parallel()
 	telling := func(output, payload string) setup {
-		tell := app.Workflow{Name: "tell", Steps: []app.Step{{Name: "mail", Effect: "recall", Payload: payload}}}
-		return setup{output: output, onEnd: "tell", children: []app.Workflow{tell}}
+		tell := workflow.Definition{Name: "tell", Steps: []workflow.Step{{Name: "mail", Effect: "recall", Payload: payload}}}
+		return setup{output: output, onEnd: "tell", children: []workflow.Definition{tell}}
 	}
 	sc := newScene(t, telling("{parcel: .steps.ship.idd}", "[.input.output.parcl]"))
 	sc.begin()
@@ -128,7 +127,7 @@ func (sc *scene) storeAsReleased() {
 
 func TestStartedRunKeepsItsRule(t *testing.T) {
 	t.Parallel()
-	s := setup{again: "{}", steps: []app.Step{
+	s := setup{again: "{}", steps: []workflow.Step{
 		{Name: "paid", Signal: "payment"},
 		{Name: "gift", Effect: "reserve", After: []string{"paid"}, When: ".input.points > 100"},
 		{Name: "ship", Effect: "ship", After: []string{"paid"}, Payload: "[.input.note]", Result: "[.result.label]"},
@@ -177,7 +176,7 @@ send = '{settings: {from: {name: "Shop"}}} + $payload | reduce range(300) as $_ 
 		}),
 	})
 	for i := range tickets {
-		box.Add(ticket.Ticket{Type: "mail", Key: fmt.Sprint("mail:", i), AggregateID: fmt.Sprint(i), Payload: []byte(`{"to":"ana","note":"for us"}`)})
+		box.Add(enqueue.Ticket{Type: "mail", Key: fmt.Sprint("mail:", i), AggregateID: fmt.Sprint(i), Payload: []byte(`{"to":"ana","note":"for us"}`)})
 	}
 	box.Advance(day)
 	if right.Load() != tickets {

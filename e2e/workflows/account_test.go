@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"comanda/e2e/comandatest"
-	"comanda/handlers/ticket"
+	"comanda/store/enqueue"
 	"comanda/store/lab/testrun"
 	"comanda/store/outbox"
 )
@@ -61,7 +61,7 @@ func (p *platform) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 func (p *platform) add(cart, account string) {
-	p.Add(ticket.Ticket{Type: "charge", Key: cart, AggregateID: cart, Payload: fmt.Appendf(nil, `{"account":%q}`, account)})
+	p.Add(enqueue.Ticket{Type: "charge", Key: cart, AggregateID: cart, Payload: fmt.Appendf(nil, `{"account":%q}`, account)})
 }
 
 // charge adds a ticket, and lets its lookup's grace pass.

@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"comanda/handlers/app"
 	"comanda/schema/workflow"
 	"comanda/store/lab/testrun"
 	"comanda/store/runs"
@@ -52,7 +51,7 @@ func TestConfirmationCountsElementsAndTheStepsOfChildren(t *testing.T) {
 func TestConfirmationIsForOneRunOfAChain(t *testing.T) {
 	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
-	sc := newScene(t, setup{again: ".input", steps: []app.Step{{Name: "bill", Effect: "charge", Delay: "1h"}}})
+	sc := newScene(t, setup{again: ".input", steps: []workflow.Step{{Name: "bill", Effect: "charge", Delay: "1h"}}})
 	sc.begin()
 	sc.prints("`comanda runs cancel 1 --done-steps=", "runs", "show", "1")
 	sc.Advance(90 * time.Minute)
@@ -62,8 +61,8 @@ func TestConfirmationIsForOneRunOfAChain(t *testing.T) {
 
 func TestConfirmationCountsTheRunsOfAChildsChain(t *testing.T) {
 	t.Parallel()
-	bill := app.Workflow{Name: "bill", Again: ".input", Steps: []app.Step{{Name: "pay", Effect: "charge", Delay: "1h"}}}
-	sc := newScene(t, setup{steps: []app.Step{{Name: "child", Workflow: "bill"}}, children: []app.Workflow{bill}})
+	bill := workflow.Definition{Name: "bill", Again: ".input", Steps: []workflow.Step{{Name: "pay", Effect: "charge", Delay: "1h"}}}
+	sc := newScene(t, setup{steps: []workflow.Step{{Name: "child", Workflow: "bill"}}, children: []workflow.Definition{bill}})
 	sc.begin()
 	sc.Advance(150 * time.Minute)
 	sc.did("charge charge")
@@ -73,7 +72,7 @@ func TestConfirmationCountsTheRunsOfAChildsChain(t *testing.T) {
 
 // awaitsBank pays out after an approval, and then waits for the bank.
 func awaitsBank(isPivot bool) setup {
-	return setup{steps: []app.Step{
+	return setup{steps: []workflow.Step{
 		{Name: "approve", Signal: "payment"},
 		{Name: "payout", Effect: "charge", After: []string{"approve"}, Pivot: isPivot},
 		{Name: "bank", Signal: "bank", After: []string{"payout"}},

@@ -5,13 +5,12 @@ import (
 	"testing"
 	"time"
 
-	"comanda/handlers/app"
-	"comanda/handlers/ticket"
 	"comanda/schema/workflow"
+	"comanda/store/enqueue"
 )
 
 func (sc *scene) commitCancel(run string) {
-	sc.Add(ticket.Cancellation{Run: run, Key: "stop", AggregateID: "cart-run"}.Ticket())
+	sc.Add(enqueue.Cancellation{Run: run, Key: "stop", AggregateID: "cart-run"}.Ticket())
 }
 
 func (sc *scene) cancelByTicket() {
@@ -25,7 +24,7 @@ const idleWorkflow = "[[workflow.idle.step]]\nname = 'end'\nsignal = 'end'\n"
 func (sc *scene) addSignalBacklog() {
 	for i := range 12 {
 		key := fmt.Sprint("idle-", i)
-		sc.Add(ticket.Ticket{Type: "idle", Key: key, AggregateID: key, Payload: []byte("{}")})
+		sc.Add(enqueue.Ticket{Type: "idle", Key: key, AggregateID: key, Payload: []byte("{}")})
 		sc.Signal(key, "end", "")
 	}
 }
@@ -44,15 +43,15 @@ func (sc *scene) cancelBehindSignals(s setup, run string) {
 }
 
 func TestCommittedCancellationHoldsSteps(t *testing.T) {
-	charge := app.Step{Name: "charge", Effect: "charge", Delay: "1h"}
-	chain := setup{again: ".input", steps: []app.Step{charge}}
-	pivotChild := setup{steps: []app.Step{{Name: "lines", Workflow: "line", Delay: "1h", Pivot: true}}, children: withChild().children}
+	charge := workflow.Step{Name: "charge", Effect: "charge", Delay: "1h"}
+	chain := setup{again: ".input", steps: []workflow.Step{charge}}
+	pivotChild := setup{steps: []workflow.Step{{Name: "lines", Workflow: "line", Delay: "1h", Pivot: true}}, children: withChild().children}
 	for name, c := range map[string]struct {
 		setup
 		after         time.Duration
 		key, requests string
 	}{
-		"of its run":         {setup{steps: []app.Step{charge}}, 0, "run", ""},
+		"of its run":         {setup{steps: []workflow.Step{charge}}, 0, "run", ""},
 		"of a child":         {withChild(), 0, "run", "charge reserve free void"},
 		"that start a child": {pivotChild, 0, "run", ""},
 		"of its chain":       {chain, time.Hour, "run", "charge"},
@@ -80,7 +79,7 @@ func TestCommittedCancellationHoldsARetry(t *testing.T) {
 }
 
 func shipAndCapture() setup {
-	return setup{onEnd: "recall", steps: []app.Step{
+	return setup{onEnd: "recall", steps: []workflow.Step{
 		{Name: "ship", Effect: "ship", Pivot: true},
 		{Name: "capture", Effect: "charge", After: []string{"ship"}, Delay: "1h"},
 	}}
@@ -97,13 +96,13 @@ func TestHeldRunPastItsPivotGoesOnAtOnce(t *testing.T) {
 
 // payout has one step, which can't be undone.
 func payout(settings string) setup {
-	return setup{others: settings, steps: []app.Step{{Name: "pay", Effect: "charge"}}}
+	return setup{others: settings, steps: []workflow.Step{{Name: "pay", Effect: "charge"}}}
 }
 
 // asChild moves the steps into a child.
 func (s setup) asChild() setup {
-	s.children = []app.Workflow{{Name: "line", Steps: s.steps}}
-	s.steps = []app.Step{{Name: "lines", Workflow: "line"}}
+	s.children = []workflow.Definition{{Name: "line", Steps: s.steps}}
+	s.steps = []workflow.Step{{Name: "lines", Workflow: "line"}}
 	return s
 }
 
@@ -113,7 +112,7 @@ func (s setup) withDeadline() setup {
 	return s
 }
 
-func (s setup) with(change func(first *app.Step)) setup {
+func (s setup) with(change func(first *workflow.Step)) setup {
 	change(&s.steps[0])
 	return s
 }
@@ -130,13 +129,13 @@ func TestCancelledStepInDoubt(t *testing.T) {
 			sc.command("targets", "resume", "charge")
 		}
 	}
-	undoable := func(s *app.Step) { s.Undo = "void" }
-	optional := func(s *app.Step) { s.Optional = true }
+	undoable := func(s *workflow.Step) { s.Undo = "void" }
+	optional := func(s *workflow.Step) { s.Optional = true }
 	nested := payout(asFunc).asChild()
-	nested.children = append(nested.children, app.Workflow{Name: "box", Steps: nested.steps})
-	nested.steps = []app.Step{{Name: "boxes", Workflow: "box", Undo: "void"}}
+	nested.children = append(nested.children, workflow.Definition{Name: "box", Steps: nested.steps})
+	nested.steps = []workflow.Step{{Name: "boxes", Workflow: "box", Undo: "void"}}
 	beforePivot := payout(asFunc)
-	beforePivot.steps = append(beforePivot.steps, app.Step{Name: "ship", Effect: "ship", After: []string{"pay"}, Pivot: true})
+	beforePivot.steps = append(beforePivot.steps, workflow.Step{Name: "ship", Effect: "ship", After: []string{"pay"}, Pivot: true})
 
 	for name, c := range map[string]struct {
 		setup
@@ -189,8 +188,8 @@ func TestCancellationByFilterLetsARunPastItsPivotFinish(t *testing.T) {
 	t.Parallel()
 	s := shipAndCapture()
 	s.again = ".input"
-	s.children = []app.Workflow{{Name: "line", Steps: []app.Step{{Name: "capture", Effect: "charge", Delay: "1h"}}}}
-	s.steps[1] = app.Step{Name: "lines", Workflow: "line", After: []string{"ship"}}
+	s.children = []workflow.Definition{{Name: "line", Steps: []workflow.Step{{Name: "capture", Effect: "charge", Delay: "1h"}}}}
+	s.steps[1] = workflow.Step{Name: "lines", Workflow: "line", After: []string{"ship"}}
 	sc := newScene(t, s)
 	sc.begin()
 	sc.refused("this cancels 1 run", "runs", "cancel", "--workflow", "line")
@@ -202,9 +201,9 @@ func TestCancellationByFilterLetsARunPastItsPivotFinish(t *testing.T) {
 }
 
 func TestStoppedRunTellsOfAStepThatStaysPending(t *testing.T) {
-	for name, change := range map[string]func(*app.Step){
-		"cancelled": func(s *app.Step) { s.Undo, s.UndoPayload = "void", ".input" },
-		"completed": func(s *app.Step) { s.Pivot = true },
+	for name, change := range map[string]func(*workflow.Step){
+		"cancelled": func(s *workflow.Step) { s.Undo, s.UndoPayload = "void", ".input" },
+		"completed": func(s *workflow.Step) { s.Pivot = true },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -235,7 +234,7 @@ func (sc *scene) setResults(result string) {
 func TestOperatorStopsAPayoutThatAFailureWouldRepeat(t *testing.T) {
 	t.Parallel()
 	s := payout("")
-	s.steps = append(s.steps, app.Step{Name: "check", Effect: "reserve", Undo: "free", Delay: "1ms"})
+	s.steps = append(s.steps, workflow.Step{Name: "check", Effect: "reserve", Undo: "free", Delay: "1ms"})
 	sc := newScene(t, s)
 	sc.will("charge", fails)
 	sc.will("reserve", refuses)

@@ -4,15 +4,14 @@ import (
 	"testing"
 	"time"
 
-	"comanda/handlers/app"
-	"comanda/handlers/ticket"
 	"comanda/schema/workflow"
+	"comanda/store/enqueue"
 	"comanda/store/lab/testrun"
 )
 
 func TestFirstKeyReachesTheNewestRun(t *testing.T) {
 	t.Parallel()
-	sc := newScene(t, setup{again: ".input", onEnd: "recall", steps: []app.Step{
+	sc := newScene(t, setup{again: ".input", onEnd: "recall", steps: []workflow.Step{
 		{Name: "paid", Signal: "payment", Pivot: true},
 		{Name: "ship", Effect: "ship", After: []string{"paid"}, Delay: "1h"},
 	}})
@@ -24,7 +23,7 @@ func TestFirstKeyReachesTheNewestRun(t *testing.T) {
 	sc.hasRuns(1, "true")
 	sc.prints("number 2 of run", "runs", "show", "--key", "run")
 	sc.pay("p2")
-	sc.Add(ticket.Cancellation{Run: "run", Key: "stop", AggregateID: "cart-run"}.Ticket())
+	sc.Add(enqueue.Cancellation{Run: "run", Key: "stop", AggregateID: "cart-run"}.Ticket())
 	sc.Advance(day)
 	sc.ends("cancelled", "ship ship recall")
 	sc.RequireDone("stop")
@@ -33,8 +32,8 @@ func TestFirstKeyReachesTheNewestRun(t *testing.T) {
 
 func TestChainThatSendsNothingAdvancesOnceASecond(t *testing.T) {
 	t.Parallel()
-	sc := newScene(t, setup{again: ".input", steps: []app.Step{{Name: "lines", Workflow: "line"}},
-		children: []app.Workflow{{Name: "line", Steps: []app.Step{{Name: "ship", Effect: "ship", When: "false"}}}}})
+	sc := newScene(t, setup{again: ".input", steps: []workflow.Step{{Name: "lines", Workflow: "line"}},
+		children: []workflow.Definition{{Name: "line", Steps: []workflow.Step{{Name: "ship", Effect: "ship", When: "false"}}}}})
 	sc.begin()
 	sc.Advance(5 * time.Second)
 	sc.hasRuns(6, "workflow = 'checkout' AND state = 'completed'")
@@ -45,7 +44,7 @@ func TestChainThatSendsNothingAdvancesOnceASecond(t *testing.T) {
 func TestChainIsInDoubtAsFarAsTheLostDatabaseGot(t *testing.T) {
 	testrun.Slow(t, "a backup and a restore")
 	t.Parallel()
-	s := setup{again: ".input", others: honoursNoKeys, steps: []app.Step{{Name: "charge", Effect: "charge", Delay: "1d"}}}
+	s := setup{again: ".input", others: honoursNoKeys, steps: []workflow.Step{{Name: "charge", Effect: "charge", Delay: "1d"}}}
 	sc := newScene(t, s)
 	sc.begin()
 	file := sc.backup()
@@ -67,11 +66,10 @@ func TestChainIsInDoubtAsFarAsTheLostDatabaseGot(t *testing.T) {
 
 func TestChainOfARemovedWorkflowWaits(t *testing.T) {
 	t.Parallel()
-	s := setup{again: ".input", steps: []app.Step{{Name: "charge", Effect: "charge", Delay: "1d"}}}
+	s := setup{again: ".input", steps: []workflow.Step{{Name: "charge", Effect: "charge", Delay: "1d"}}}
 	sc := newScene(t, s)
 	sc.begin()
-	without := sc.options(s)
-	without.Workflows = nil
+	without := sc.options(setup{lacksWorkflows: true})
 	sc.Stop()
 	sc.Start(without)
 	sc.Advance(5 * day)
@@ -85,7 +83,7 @@ func TestChildThatCompletesPastItsDeadlineEndsItsChain(t *testing.T) {
 	t.Parallel()
 	s := withChild()
 	s.others = honoursNoKeys
-	s.children = []app.Workflow{{Name: "line", Again: ".input", Deadline: "2h", Steps: []app.Step{{Name: "ship", Effect: "ship", Delay: "1h"}}}}
+	s.children = []workflow.Definition{{Name: "line", Again: ".input", Deadline: "2h", Steps: []workflow.Step{{Name: "ship", Effect: "ship", Delay: "1h"}}}}
 	sc := newScene(t, s)
 	sc.will("ship", losesResponse)
 	sc.begin()
@@ -99,7 +97,7 @@ func TestChildThatCompletesPastItsDeadlineEndsItsChain(t *testing.T) {
 
 // reminders is an hour into its first reminder, between two waits for a payment.
 func reminders(t *testing.T, again string) *scene {
-	sc := newScene(t, setup{again: again, steps: []app.Step{
+	sc := newScene(t, setup{again: again, steps: []workflow.Step{
 		{Name: "paid", Signal: "payment", Timeout: "1h", Optional: true},
 		{Name: "remind", Effect: "recall", After: []string{"paid"}, When: ".steps.paid == null", Delay: "2h"},
 	}})

@@ -4,18 +4,18 @@ import (
 	"testing"
 	"time"
 
-	"comanda/handlers/app"
-	"comanda/handlers/ticket"
+	"comanda/schema/workflow"
+	"comanda/store/enqueue"
 )
 
 // shipsByChild has a child as its pivot, which ships after an hour and bills after another.
 func shipsByChild() setup {
 	return setup{
-		steps: []app.Step{
+		steps: []workflow.Step{
 			{Name: "charge", Effect: "charge", Undo: "void", UndoPayload: ".input"},
 			{Name: "fulfil", Workflow: "fulfil", After: []string{"charge"}, Pivot: true},
 		},
-		children: []app.Workflow{{Name: "fulfil", Steps: []app.Step{
+		children: []workflow.Definition{{Name: "fulfil", Steps: []workflow.Step{
 			{Name: "ship", Effect: "ship", Delay: "1h"},
 			{Name: "bill", Effect: "reserve", After: []string{"ship"}, Delay: "1h"},
 		}}},
@@ -23,7 +23,7 @@ func shipsByChild() setup {
 }
 
 func (sc *scene) commitCancellation() {
-	sc.Add(ticket.Ticket{Type: "comanda.cancel", Key: "stop", AggregateID: "cart-run", Payload: []byte(`{"run":"run"}`)})
+	sc.Add(enqueue.Ticket{Type: "comanda.cancel", Key: "stop", AggregateID: "cart-run", Payload: []byte(`{"run":"run"}`)})
 	sc.Drain()
 }
 
@@ -80,7 +80,7 @@ func TestKeptCancellationStopsAChildWhoseSendHasNotHappened(t *testing.T) {
 func TestChildThatHasFailedWithNothingDoneIsNoReachedPivot(t *testing.T) {
 	t.Parallel()
 	s := shipsByChild()
-	s.children[0].Steps = []app.Step{{Name: "approve", Signal: "payment", Timeout: "1h"}}
+	s.children[0].Steps = []workflow.Step{{Name: "approve", Signal: "payment", Timeout: "1h"}}
 	sc := newScene(t, s)
 	sc.begin()
 	sc.Advance(day)

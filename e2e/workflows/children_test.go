@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"comanda/e2e/comandatest"
-	"comanda/handlers/app"
 	"comanda/schema/workflow"
 	"comanda/store/lab/testrun"
 )
@@ -16,11 +15,11 @@ const childKey = "comanda.step:run:lines:0"
 // withChild charges, and has the child "line" reserve and ship. recall undoes a whole line.
 func withChild() setup {
 	return setup{
-		steps: []app.Step{
+		steps: []workflow.Step{
 			{Name: "charge", Effect: "charge", Undo: "void", UndoPayload: ".input"},
 			{Name: "lines", Workflow: "line", After: []string{"charge"}, Undo: "recall", UndoPayload: ".input"},
 		},
-		children: []app.Workflow{{Name: "line", Steps: []app.Step{
+		children: []workflow.Definition{{Name: "line", Steps: []workflow.Step{
 			{Name: "reserve", Effect: "reserve", Undo: "free", UndoPayload: ".input"},
 			{Name: "ship", Effect: "ship", After: []string{"reserve"}, Delay: "1h"},
 		}}},
@@ -127,7 +126,7 @@ func TestChildThatNoLongerFitsDoesNotStart(t *testing.T) {
 	s.steps[1].Delay = "1h"
 	sc := newScene(t, s)
 	sc.begin()
-	sc.deploy(setup{children: []app.Workflow{{Name: "line", Steps: []app.Step{{Name: "back", Workflow: "checkout", Pivot: true}}}}})
+	sc.deploy(setup{children: []workflow.Definition{{Name: "line", Steps: []workflow.Step{{Name: "back", Workflow: "checkout", Pivot: true}}}}})
 	sc.Advance(time.Hour)
 	sc.waits("running", workflow.WaitsParked, "lines")
 	sc.prints("cycle: checkout → line → checkout", "runs", "show", "1")
@@ -169,7 +168,7 @@ func TestChildThatSleepsThroughARestoreEndsItsParentsDoubt(t *testing.T) {
 	t.Parallel()
 	s := withChild()
 	s.children[0].Steps[1].Delay = "30d"
-	s.steps = append(s.steps, app.Step{Name: "fee", Effect: "charge", After: []string{"lines"}})
+	s.steps = append(s.steps, workflow.Step{Name: "fee", Effect: "charge", After: []string{"lines"}})
 	sc := newScene(t, s)
 	sc.begin()
 	sc.restore(sc.backup(), s)
@@ -182,7 +181,7 @@ func TestChildThatSleepsThroughARestoreEndsItsParentsDoubt(t *testing.T) {
 func TestTreeIsPrunedAsOne(t *testing.T) {
 	t.Parallel()
 	s := withChild()
-	s.steps = append(s.steps, app.Step{Name: "fee", Effect: "charge", After: []string{"lines"}, Delay: "40d"})
+	s.steps = append(s.steps, workflow.Step{Name: "fee", Effect: "charge", After: []string{"lines"}, Delay: "40d"})
 	sc := newScene(t, s)
 	sc.begin()
 	for _, left := range []int{2, 0} {
@@ -200,7 +199,7 @@ func TestChildsSignalBeatsItsParentsDeadline(t *testing.T) {
 	t.Parallel()
 	s := withChild()
 	s.deadline = "2h"
-	s.children[0].Steps[0] = app.Step{Name: "reserve", Signal: "payment"}
+	s.children[0].Steps[0] = workflow.Step{Name: "reserve", Signal: "payment"}
 	sc := newScene(t, s)
 	sc.begin()
 	sc.Signal(childKey, "payment", "")
@@ -216,7 +215,7 @@ func TestRestoredChildWithASignalIsNotCompensatedOnAGuess(t *testing.T) {
 	testrun.Slow(t, "a backup and a restore")
 	t.Parallel()
 	s := withChild()
-	s.children[0].Steps[1] = app.Step{Name: "paid", Signal: "payment", After: []string{"reserve"}}
+	s.children[0].Steps[1] = workflow.Step{Name: "paid", Signal: "payment", After: []string{"reserve"}}
 	sc := newScene(t, s)
 	sc.begin()
 	sc.restore(sc.backup(), s)
@@ -230,8 +229,8 @@ func TestRestoredChildWithASignalIsNotCompensatedOnAGuess(t *testing.T) {
 
 func TestChildIsRemovedAndChangedInMidRun(t *testing.T) {
 	t.Parallel()
-	s := setup{steps: []app.Step{{Name: "lines", Workflow: "line", Delay: "1h"}}, children: []app.Workflow{
-		{Name: "line", Again: "if .input.total? then {} else null end", Steps: []app.Step{{Name: "ship", Effect: "ship", Delay: "1h"}}}}}
+	s := setup{steps: []workflow.Step{{Name: "lines", Workflow: "line", Delay: "1h"}}, children: []workflow.Definition{
+		{Name: "line", Again: "if .input.total? then {} else null end", Steps: []workflow.Step{{Name: "ship", Effect: "ship", Delay: "1h"}}}}}
 	sc := newScene(t, s)
 	sc.begin()
 	sc.deploy(setup{})

@@ -23,7 +23,7 @@ func TestRejectionInDoubtStopsAndNamesTheSetting(t *testing.T) {
 	t.Parallel()
 	for settings, want := range map[string]struct{ requests, advice string }{
 		"":     {"reserve charge charge charge", remembersRefusals},
-		asFunc: {"reserve charge charge", "RemembersRefusals"},
+		asFunc: {"reserve charge charge", "RemembersRejections"},
 	} {
 		sc := newScene(t, setup{others: settings})
 		sc.will("charge", losesResponse, refuses, refuses, refuses)

@@ -5,13 +5,12 @@ import (
 	"testing"
 	"time"
 
-	"comanda/handlers/app"
 	"comanda/schema/workflow"
 	"comanda/store/lab/testrun"
 )
 
 func exclusiveCharge(mode string) setup {
-	return setup{exclusive: mode, others: honoursNoKeys, steps: []app.Step{{Name: "charge", Effect: "charge"}}}
+	return setup{exclusive: mode, others: honoursNoKeys, steps: []workflow.Step{{Name: "charge", Effect: "charge"}}}
 }
 
 func (sc *scene) startBehind(key string) {

@@ -7,12 +7,12 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/handlers/app"
-	"comanda/handlers/ticket"
+	"comanda/schema/workflow"
+	"comanda/store/enqueue"
 )
 
 func (sc *scene) addFor(effect, key, aggregate, payload string) {
-	sc.Add(ticket.Ticket{Type: effect, Key: key, AggregateID: aggregate, Payload: []byte(payload)})
+	sc.Add(enqueue.Ticket{Type: effect, Key: key, AggregateID: aggregate, Payload: []byte(payload)})
 }
 
 // texts is all that forget can clear of tickets and runs.
@@ -42,8 +42,8 @@ func (sc *scene) forgetLists(args ...string) string {
 func TestForgetKeepsAnotherCustomersOrder(t *testing.T) {
 	t.Parallel()
 	sc := newScene(t, setup{output: ".steps.reply", onEnd: "next",
-		steps:    []app.Step{{Name: "reply", Signal: "payment"}, {Name: "child", Workflow: "notify", Payload: `{to: .input.email}`}},
-		children: []app.Workflow{{Name: "notify", Steps: []app.Step{{Name: "mail", Effect: "ship"}}}},
+		steps:    []workflow.Step{{Name: "reply", Signal: "payment"}, {Name: "child", Workflow: "notify", Payload: `{to: .input.email}`}},
+		children: []workflow.Definition{{Name: "notify", Steps: []workflow.Step{{Name: "mail", Effect: "ship"}}}},
 		settings: "[[workflow.next.step]]\nname = 'a'\neffect = 'ship'\npayload = '{to: .input.output}'\n"})
 	sc.addFor("checkout", "theirs", "42", `{"customer_id":7,"email":"seven@shop.example"}`)
 	sc.addFor("ship", "their-mail", "42", `{"to":"seven@shop.example"}`)
@@ -95,7 +95,7 @@ func TestForgetTellsWhoseARunIs(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			sc := newScene(t, setup{others: asFunc, steps: []app.Step{{Name: "reserve", Effect: "reserve", Payload: `{}`}}})
+			sc := newScene(t, setup{others: asFunc, steps: []workflow.Step{{Name: "reserve", Effect: "reserve", Payload: `{}`}}})
 			sc.results["comanda.step:run:reserve:0"] = c.result
 			sc.addFor("checkout", "run", "1", `{"email":"ana@shop.example",`+c.input+`}`)
 			sc.Drain()
@@ -113,8 +113,8 @@ func TestForgetTellsWhoseARunIs(t *testing.T) {
 
 func TestForgetTakesOneChildOfABatch(t *testing.T) {
 	t.Parallel()
-	sc := newScene(t, setup{steps: []app.Step{{Name: "child", Workflow: "notify", Each: `[42, 7]`, Payload: `{customer_id: .item, to: "buyer\(.item)@"}`}},
-		children: []app.Workflow{{Name: "notify", Steps: []app.Step{{Name: "mail", Effect: "ship", Payload: `{to: .input.to}`}}}}})
+	sc := newScene(t, setup{steps: []workflow.Step{{Name: "child", Workflow: "notify", Each: `[42, 7]`, Payload: `{customer_id: .item, to: "buyer\(.item)@"}`}},
+		children: []workflow.Definition{{Name: "notify", Steps: []workflow.Step{{Name: "mail", Effect: "ship", Payload: `{to: .input.to}`}}}}})
 	sc.addFor("checkout", "batch", "night", `{"day":"monday"}`)
 	sc.Drain()
 	sc.command("forget", "42", "--yes")
@@ -127,7 +127,7 @@ func TestForgetTakesOneChildOfABatch(t *testing.T) {
 func TestForgetStopsAtAnotherCustomersRunOfAChain(t *testing.T) {
 	t.Parallel()
 	sc := newScene(t, setup{again: `if .input.customer_id == 42 then {customer_id: 7, to: "seven@"} else null end`,
-		steps: []app.Step{{Name: "mail", Effect: "ship", Payload: `{to: .input.to}`}}})
+		steps: []workflow.Step{{Name: "mail", Effect: "ship", Payload: `{to: .input.to}`}}})
 	sc.addFor("checkout", "run", "list", `{"customer_id":42,"to":"gone@"}`)
 	sc.Drain()
 	sc.Advance(day)

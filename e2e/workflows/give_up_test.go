@@ -4,13 +4,12 @@ import (
 	"testing"
 	"time"
 
-	"comanda/handlers/app"
 	relaynode "comanda/relay/node"
 	"comanda/schema/workflow"
 )
 
 func withFallback(givesUp bool) setup {
-	return setup{others: atLeastOnce, steps: []app.Step{
+	return setup{others: atLeastOnce, steps: []workflow.Step{
 		{Name: "sms", Effect: "charge", Optional: true, GiveUp: givesUp},
 		{Name: "mail", Effect: "ship", After: []string{"sms"}, When: ".errors.sms", Payload: ".errors.sms"},
 	}}
@@ -42,8 +41,8 @@ func TestOnlyAStepWithTheKeyGivesUp(t *testing.T) {
 }
 
 func TestGiveUpNeedsAnAtLeastOnceEffect(t *testing.T) {
-	notify := app.Workflow{Name: "notify", Steps: withFallback(true).steps}
-	problems := relaynode.Definitions{Ordered: map[string]bool{"charge": false, "ship": false}, Workflows: []app.Workflow{notify}}.Check()
+	notify := workflow.Definition{Name: "notify", Steps: withFallback(true).steps}
+	problems := relaynode.Definitions{Ordered: map[string]bool{"charge": false, "ship": false}, Workflows: []workflow.Definition{notify}}.Check()
 	if len(problems) != 1 || problems[0].Key != "give-up" {
 		t.Errorf("the problems are %+v", problems)
 	}

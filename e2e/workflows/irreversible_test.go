@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"comanda/handlers/app"
 	"comanda/schema/workflow"
 	"comanda/store/lab/testrun"
 	"comanda/store/runs"
@@ -65,13 +64,13 @@ func TestFailureAsksAboutAPivotAtAnyDepth(t *testing.T) {
 	t.Parallel()
 	for when, asks := range map[string]bool{"true": true, "false": false} {
 		sc := newScene(t, setup{
-			steps: []app.Step{
+			steps: []workflow.Step{
 				{Name: "box", Workflow: "box", Undo: "void", UndoPayload: ".input"},
 				{Name: "bill", Effect: "charge", After: []string{"box"}, Pivot: true},
 			},
-			children: []app.Workflow{
-				{Name: "box", Steps: []app.Step{{Name: "line", Workflow: "line", Undo: "recall"}}},
-				{Name: "line", Steps: []app.Step{{Name: "ship", Effect: "ship", When: when, Pivot: true}}},
+			children: []workflow.Definition{
+				{Name: "box", Steps: []workflow.Step{{Name: "line", Workflow: "line", Undo: "recall"}}},
+				{Name: "line", Steps: []workflow.Step{{Name: "ship", Effect: "ship", When: when, Pivot: true}}},
 			},
 		})
 		sc.will("charge", refuses)
@@ -86,16 +85,16 @@ func TestFailureAsksAboutAPivotAtAnyDepth(t *testing.T) {
 }
 
 // payBesideShip has a child that charges beside the step ship. The child's step "reserve" comes after an hour.
-func payBesideShip(ship app.Step) setup {
-	pay := []app.Step{{Name: "charge", Effect: "charge", Undo: "void"}, {Name: "reserve", Effect: "reserve", After: []string{"charge"}, Delay: "1h"}}
-	return setup{steps: []app.Step{{Name: "pay", Workflow: "pay", Undo: "free"}, ship}, children: []app.Workflow{{Name: "pay", Steps: pay}}}
+func payBesideShip(ship workflow.Step) setup {
+	pay := []workflow.Step{{Name: "charge", Effect: "charge", Undo: "void"}, {Name: "reserve", Effect: "reserve", After: []string{"charge"}, Delay: "1h"}}
+	return setup{steps: []workflow.Step{{Name: "pay", Workflow: "pay", Undo: "free"}, ship}, children: []workflow.Definition{{Name: "pay", Steps: pay}}}
 }
 
 func TestChildAsksAboutAStepThatItsParentHasDoneBesideIt(t *testing.T) {
 	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	for _, isCancelled := range []bool{false, true} {
-		sc := newScene(t, payBesideShip(app.Step{Name: "ship", Effect: "ship", Delay: "1m"}))
+		sc := newScene(t, payBesideShip(workflow.Step{Name: "ship", Effect: "ship", Delay: "1m"}))
 		sc.will("reserve", refuses)
 		sc.begin()
 		sc.Advance(10 * time.Minute)
@@ -112,7 +111,7 @@ func TestChildAsksAboutAStepThatItsParentHasDoneBesideIt(t *testing.T) {
 		sc.hasRuns(0, "waits_for = 'irreversible'")
 	}
 
-	sc := newScene(t, payBesideShip(app.Step{Name: "ship", Effect: "ship", Delay: "2h"}))
+	sc := newScene(t, payBesideShip(workflow.Step{Name: "ship", Effect: "ship", Delay: "2h"}))
 	sc.will("reserve", refuses)
 	sc.begin()
 	sc.Advance(day)
@@ -121,9 +120,9 @@ func TestChildAsksAboutAStepThatItsParentHasDoneBesideIt(t *testing.T) {
 
 func TestChildAsksAboutThePivotOfAnUnfinishedSibling(t *testing.T) {
 	t.Parallel()
-	s := payBesideShip(app.Step{Name: "box", Workflow: "box", Undo: "recall"})
-	box := []app.Step{{Name: "ship", Effect: "ship", Delay: "1m", Pivot: true}, {Name: "receipt", Signal: "bank", After: []string{"ship"}}}
-	s.children = append(s.children, app.Workflow{Name: "box", Steps: box})
+	s := payBesideShip(workflow.Step{Name: "box", Workflow: "box", Undo: "recall"})
+	box := []workflow.Step{{Name: "ship", Effect: "ship", Delay: "1m", Pivot: true}, {Name: "receipt", Signal: "bank", After: []string{"ship"}}}
+	s.children = append(s.children, workflow.Definition{Name: "box", Steps: box})
 	sc := newScene(t, s)
 	sc.will("reserve", refuses)
 	sc.begin()
@@ -134,10 +133,10 @@ func TestChildAsksAboutThePivotOfAnUnfinishedSibling(t *testing.T) {
 
 func TestChildsOwnEarlierStepAsksNobody(t *testing.T) {
 	t.Parallel()
-	s := payBesideShip(app.Step{Name: "bank", Signal: "bank"})
+	s := payBesideShip(workflow.Step{Name: "bank", Signal: "bank"})
 	pay := &s.children[0]
 	pay.Steps[0].After = []string{"gift"}
-	pay.Steps = append(pay.Steps, app.Step{Name: "gift", Effect: "ship"})
+	pay.Steps = append(pay.Steps, workflow.Step{Name: "gift", Effect: "ship"})
 	sc := newScene(t, s)
 	sc.will("reserve", refuses)
 	sc.begin()
@@ -147,7 +146,7 @@ func TestChildsOwnEarlierStepAsksNobody(t *testing.T) {
 
 func TestParentAsksAboutAStepThatTurnsOutDoneAfterItsChildsUndo(t *testing.T) {
 	t.Parallel()
-	s := payBesideShip(app.Step{Name: "ship", Effect: "ship", Delay: "1m"})
+	s := payBesideShip(workflow.Step{Name: "ship", Effect: "ship", Delay: "1m"})
 	s.others = honoursNoKeys
 	sc := newScene(t, s)
 	sc.will("ship", losesResponse)
@@ -161,8 +160,8 @@ func TestParentAsksAboutAStepThatTurnsOutDoneAfterItsChildsUndo(t *testing.T) {
 }
 
 // childAfterCharge has a child between a charge and the step "reserve".
-func childAfterCharge(undo string, steps ...app.Step) setup {
-	return setup{children: []app.Workflow{{Name: "box", Steps: steps}}, steps: []app.Step{
+func childAfterCharge(undo string, steps ...workflow.Step) setup {
+	return setup{children: []workflow.Definition{{Name: "box", Steps: steps}}, steps: []workflow.Step{
 		{Name: "charge", Effect: "charge", Undo: "void"},
 		{Name: "box", Workflow: "box", After: []string{"charge"}, Undo: undo},
 		{Name: "reserve", Effect: "reserve", After: []string{"box"}},
@@ -172,7 +171,7 @@ func childAfterCharge(undo string, steps ...app.Step) setup {
 func TestChildThatHasHandedNothingOverAsksNobody(t *testing.T) {
 	t.Parallel()
 	for others, asks := range map[string]bool{"": true, atLeastOnce: false} {
-		s := childAfterCharge("", app.Step{Name: "ship", Effect: "ship"})
+		s := childAfterCharge("", workflow.Step{Name: "ship", Effect: "ship"})
 		s.others = others
 		sc := newScene(t, s)
 		sc.will("reserve", refuses)
@@ -190,7 +189,7 @@ func TestChildThatHasFailedPastItsPivotVoidsNothing(t *testing.T) {
 	t.Parallel()
 	for _, continues := range []bool{false, true} {
 		sc := newScene(t, childAfterCharge("recall",
-			app.Step{Name: "ship", Effect: "ship", Pivot: true}, app.Step{Name: "label", Effect: "free", After: []string{"ship"}}))
+			workflow.Step{Name: "ship", Effect: "ship", Pivot: true}, workflow.Step{Name: "label", Effect: "free", After: []string{"ship"}}))
 		sc.will("free", refuses)
 		sc.begin()
 		sc.do("tickets", "discard", sc.id("free"), "--yes", "--reason", "test")

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"comanda/handlers/ticket"
 	"comanda/schema/workflow"
+	"comanda/store/enqueue"
 )
 
 func TestStepsHaveShortKeysOfTheirOwnAndTheRunsAggregate(t *testing.T) {
@@ -40,8 +40,8 @@ func TestTakenKeyIsNotAdopted(t *testing.T) {
 	sc := newScene(t, setup{})
 	tx, err := sc.DB().Begin()
 	check(t, err)
-	_, err = sc.Appliance().Add(t.Context(), tx, ticket.Ticket{Type: "recall", Key: keyOfCharge, AggregateID: "other"})
-	if !errors.Is(err, ticket.ErrInvalid) {
+	_, err = enqueue.Outbox{}.Add(t.Context(), tx, enqueue.Ticket{Type: "recall", Key: keyOfCharge, AggregateID: "other"})
+	if !errors.Is(err, enqueue.ErrInvalid) {
 		t.Errorf("Add says %v", err)
 	}
 	_, err = tx.Exec(`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('other', 'recall', '{}', $1)`, keyOfCharge)

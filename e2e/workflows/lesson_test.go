@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"comanda/e2e/comandatest"
-	"comanda/handlers/ticket"
+	"comanda/store/enqueue"
 )
 
 // The lesson's four tests, on the settings of the manual.
@@ -37,7 +37,7 @@ func TestLessonAsAWorkflow(t *testing.T) {
 			}
 			for range c.webhooks {
 				order := `{"amount":2154.00,"line_items":[{"sku":"CF-ARA-500"},{"sku":"TE-CHM-100"},{"sku":"CF-DEC-250"}]}`
-				sc.Add(ticket.Ticket{Type: "lesson.order-triage", Key: "run", AggregateID: "ORD-2041", Payload: []byte(order)})
+				sc.Add(enqueue.Ticket{Type: "lesson.order-triage", Key: "run", AggregateID: "ORD-2041", Payload: []byte(order)})
 				sc.Advance(time.Hour)
 			}
 			sc.ends("completed", c.want)

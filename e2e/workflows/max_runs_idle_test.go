@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"comanda/handlers/app"
+	"comanda/schema/workflow"
 	"comanda/store/lab/testrun"
 )
 
@@ -17,16 +17,16 @@ func (sc *scene) startRuns(count int) {
 }
 
 // mailAndBill has runs that hold their places for an hour after the effect "ship" has succeeded.
-func mailAndBill() []app.Step {
-	return []app.Step{{Name: "mail", Effect: "ship"}, {Name: "bill", Effect: "charge", After: []string{"mail"}, Delay: "1h"}}
+func mailAndBill() []workflow.Step {
+	return []workflow.Step{{Name: "mail", Effect: "ship"}, {Name: "bill", Effect: "charge", After: []string{"mail"}, Delay: "1h"}}
 }
 
 func TestRejectedRunsFreeTheirPlaces(t *testing.T) {
 	testrun.Slow(t, "several commands, each of which opens the database")
 	for name, s := range map[string]setup{
 		"its own step": {maxRuns: 1, steps: mailAndBill()},
-		"its child's": {maxRuns: 1, steps: []app.Step{{Name: "child", Workflow: "notify"}},
-			children: []app.Workflow{{Name: "notify", Steps: mailAndBill()}}},
+		"its child's": {maxRuns: 1, steps: []workflow.Step{{Name: "child", Workflow: "notify"}},
+			children: []workflow.Definition{{Name: "notify", Steps: mailAndBill()}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -52,7 +52,7 @@ func TestRejectedRunsFreeTheirPlaces(t *testing.T) {
 
 func TestRunInDoubtKeepsItsPlace(t *testing.T) {
 	t.Parallel()
-	steps := []app.Step{{Name: "mail", Effect: "ship"}, {Name: "bill", Effect: "charge"}}
+	steps := []workflow.Step{{Name: "mail", Effect: "ship"}, {Name: "bill", Effect: "charge"}}
 	sc := newScene(t, setup{maxRuns: 1, steps: steps, others: honoursNoKeys})
 	sc.will("ship", refuses)
 	sc.will("charge", losesResponse)
@@ -75,7 +75,7 @@ func TestUndosNeedNoPlace(t *testing.T) {
 	t.Parallel()
 	s := withMail("")
 	s.maxRuns = 1
-	s.steps = append(s.steps, app.Step{Name: "bank", Signal: "bank", After: []string{"mail"}})
+	s.steps = append(s.steps, workflow.Step{Name: "bank", Signal: "bank", After: []string{"mail"}})
 	sc := newScene(t, s)
 	sc.will("recall", refuses)
 	sc.begin()
@@ -107,16 +107,16 @@ func TestRefreshedRunQueuesAgain(t *testing.T) {
 
 func TestParentFreesItsPlaceOnceItsChildrenAreIdle(t *testing.T) {
 	t.Parallel()
-	mail := app.Step{Name: "mail", Effect: "ship"}
+	mail := workflow.Step{Name: "mail", Effect: "ship"}
 	for name, c := range map[string]struct {
-		step     app.Step
-		children []app.Step
+		step     workflow.Step
+		children []workflow.Step
 	}{
-		"a later sibling": {app.Step{Name: "child", Workflow: "notify"}, []app.Step{mail, {Name: "bill", Effect: "charge", Delay: "1h"}}},
-		"a full window":   {app.Step{Name: "child", Workflow: "notify", Each: "[{}, {}]", Parallel: 1}, []app.Step{mail}},
+		"a later sibling": {workflow.Step{Name: "child", Workflow: "notify"}, []workflow.Step{mail, {Name: "bill", Effect: "charge", Delay: "1h"}}},
+		"a full window":   {workflow.Step{Name: "child", Workflow: "notify", Each: "[{}, {}]", Parallel: 1}, []workflow.Step{mail}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			sc := newScene(t, setup{maxRuns: 1, steps: []app.Step{c.step}, children: []app.Workflow{{Name: "notify", Steps: c.children}}})
+			sc := newScene(t, setup{maxRuns: 1, steps: []workflow.Step{c.step}, children: []workflow.Definition{{Name: "notify", Steps: c.children}}})
 			sc.will("ship", refuses)
 			sc.startRuns(2)
 			sc.Advance(day)
@@ -128,9 +128,9 @@ func TestParentFreesItsPlaceOnceItsChildrenAreIdle(t *testing.T) {
 func TestChildWithAQueueKeepsItsParentsPlace(t *testing.T) {
 	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
-	for _, child := range []app.Workflow{{Name: "notify", MaxRuns: 1}, {Name: "notify", Exclusive: "queue"}} {
-		child.Steps = []app.Step{{Name: "mail", Effect: "ship"}}
-		sc := newScene(t, setup{maxRuns: 1, steps: []app.Step{{Name: "child", Workflow: "notify"}}, children: []app.Workflow{child}})
+	for _, child := range []workflow.Definition{{Name: "notify", MaxRuns: 1}, {Name: "notify", Exclusive: "queue"}} {
+		child.Steps = []workflow.Step{{Name: "mail", Effect: "ship"}}
+		sc := newScene(t, setup{maxRuns: 1, steps: []workflow.Step{{Name: "child", Workflow: "notify"}}, children: []workflow.Definition{child}})
 		sc.will("ship", refuses)
 		sc.begin()
 		sc.startBehind("second")
@@ -143,9 +143,9 @@ func TestChildWithAQueueKeepsItsParentsPlace(t *testing.T) {
 func TestChildPastItsPivotFinishesAfterItsQueuedParentIsCancelled(t *testing.T) {
 	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
-	steps := []app.Step{{Name: "ship", Effect: "ship", Pivot: true}, {Name: "bill", Effect: "charge", After: []string{"ship"}}}
-	parent := []app.Step{{Name: "child", Workflow: "box", Undo: "recall"}, {Name: "bank", Signal: "bank", After: []string{"child"}}}
-	sc := newScene(t, setup{maxRuns: 1, steps: parent, children: []app.Workflow{{Name: "box", Steps: steps}}})
+	steps := []workflow.Step{{Name: "ship", Effect: "ship", Pivot: true}, {Name: "bill", Effect: "charge", After: []string{"ship"}}}
+	parent := []workflow.Step{{Name: "child", Workflow: "box", Undo: "recall"}, {Name: "bank", Signal: "bank", After: []string{"child"}}}
+	sc := newScene(t, setup{maxRuns: 1, steps: parent, children: []workflow.Definition{{Name: "box", Steps: steps}}})
 	sc.will("charge", refuses)
 	sc.begin()
 	sc.startRuns(1)

@@ -5,13 +5,13 @@ import (
 	"testing"
 	"time"
 
-	"comanda/handlers/app"
+	"comanda/schema/workflow"
 	"comanda/store/lab/testrun"
 )
 
 func TestQueuedRunKeepsItsSignalAndItsDeadline(t *testing.T) {
 	t.Parallel()
-	steps := []app.Step{{Name: "payment", Signal: "payment"}, {Name: "ship", Effect: "ship", After: []string{"payment"}}}
+	steps := []workflow.Step{{Name: "payment", Signal: "payment"}, {Name: "ship", Effect: "ship", After: []string{"payment"}}}
 	sc := newScene(t, setup{steps: steps, maxRuns: 1, deadline: "1h"})
 	sc.Add(runTicket("first", "{}"))
 	sc.Add(runTicket("second", "{}"))
@@ -75,7 +75,7 @@ func TestForgetClearsTheLimitValue(t *testing.T) {
 func TestRunThatWasQueuedInTheBackupIsInDoubt(t *testing.T) {
 	testrun.Slow(t, "a backup and a restore")
 	t.Parallel()
-	s := setup{maxRuns: 1, steps: []app.Step{{Name: "charge", Effect: "charge", Delay: "1h"}}}
+	s := setup{maxRuns: 1, steps: []workflow.Step{{Name: "charge", Effect: "charge", Delay: "1h"}}}
 	sc := newScene(t, s)
 	sc.begin()
 	sc.startBehind("second")

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
-	"comanda/handlers/app"
 	"comanda/schema"
+	"comanda/schema/workflow"
 	"comanda/store/lab/testrun"
 )
 
@@ -24,7 +24,7 @@ func (sc *scene) migrateFrom104(asReleased string) {
 
 func TestStoppedImportGoesOnAfterTheUpgrade(t *testing.T) {
 	t.Parallel()
-	sc := newScene(t, setup{maxRuns: 1, steps: []app.Step{{Name: "mail", Effect: "ship"}}})
+	sc := newScene(t, setup{maxRuns: 1, steps: []workflow.Step{{Name: "mail", Effect: "ship"}}})
 	sc.will("ship", refuses)
 	sc.begin()
 	if _, err := sc.DB().Exec(`UPDATE runs SET queue_place = 0`); err != nil {
@@ -47,8 +47,8 @@ func TestKeptCancellationStopsAChildAfterTheUpgrade(t *testing.T) {
 func TestRerunKeepsNoChildThatWasUndoneByHandBeforeTheUpgrade(t *testing.T) {
 	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
-	steps := []app.Step{{Name: "charge", Effect: "charge"}, {Name: "ship", Effect: "ship", After: []string{"charge"}}}
-	sc := newScene(t, setup{steps: []app.Step{{Name: "box", Workflow: "box"}}, children: []app.Workflow{{Name: "box", Steps: steps}}})
+	steps := []workflow.Step{{Name: "charge", Effect: "charge"}, {Name: "ship", Effect: "ship", After: []string{"charge"}}}
+	sc := newScene(t, setup{steps: []workflow.Step{{Name: "box", Workflow: "box"}}, children: []workflow.Definition{{Name: "box", Steps: steps}}})
 	sc.will("ship", refuses)
 	sc.begin()
 	sc.do("tickets", "discard", sc.id("ship"), "--yes", "--reason", "test")

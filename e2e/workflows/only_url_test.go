@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"comanda/e2e/comandatest"
-	"comanda/handlers/ticket"
 	"comanda/relay/queue"
+	"comanda/store/enqueue"
 	"comanda/store/lab/testrun"
 	"comanda/store/outbox"
 )
@@ -65,7 +65,7 @@ func withOnlyAURL(t *testing.T, test func(*testing.T, comandatest.Options)) {
 // addCharges adds a backlog at once, and then one charge every half hour for a day.
 func addCharges(box *comandatest.Box) {
 	for i := range cardsInOutage {
-		box.Add(ticket.Ticket{Type: "charge", Key: fmt.Sprint("charge:", i), AggregateID: fmt.Sprint("card-", i)})
+		box.Add(enqueue.Ticket{Type: "charge", Key: fmt.Sprint("charge:", i), AggregateID: fmt.Sprint("card-", i)})
 		if i >= cardsInOutage/2 {
 			box.Advance(30 * time.Minute)
 		}

@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"comanda/handlers/app"
 	"comanda/schema/workflow"
 	"comanda/store/lab/testrun"
 )
@@ -14,8 +13,8 @@ import (
 func TestRefreshByFilterLeavesOutAnOvertakenRun(t *testing.T) {
 	testrun.Slow(t, "several commands, each of which opens the database")
 	inChild := func(payload string) setup {
-		child := app.Workflow{Name: "child", Steps: withShipment(payload).steps}
-		return setup{steps: []app.Step{{Name: "call", Workflow: "child", Undo: "recall"}}, children: []app.Workflow{child}}
+		child := workflow.Definition{Name: "child", Steps: withShipment(payload).steps}
+		return setup{steps: []workflow.Step{{Name: "call", Workflow: "child", Undo: "recall"}}, children: []workflow.Definition{child}}
 	}
 	for name, with := range map[string]func(string) setup{"own step": withShipment, "step of a child": inChild} {
 		t.Run(name, func(t *testing.T) {
@@ -47,7 +46,7 @@ func TestOvertakenRunPastItsPivotFinishes(t *testing.T) {
 	t.Parallel()
 	with := func(payload string) setup {
 		s := withShipment(payload)
-		s.steps[1] = app.Step{Name: "charge", Effect: "charge", After: []string{"reserve"}, Pivot: true}
+		s.steps[1] = workflow.Step{Name: "charge", Effect: "charge", After: []string{"reserve"}, Pivot: true}
 		return s
 	}
 	sc := newScene(t, with(`"wrong"`))

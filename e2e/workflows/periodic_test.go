@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"comanda/relay/queue"
+
 	"comanda/e2e/comandatest"
-	"comanda/handlers/app"
-	"comanda/handlers/ticket"
 )
 
 var newYearsNoon = time.Date(2030, time.January, 1, 12, 0, 0, 0, time.UTC)
@@ -19,7 +19,7 @@ var newYearsNoon = time.Date(2030, time.January, 1, 12, 0, 0, 0, time.UTC)
 func reporting(zone, cron string, now time.Time) comandatest.Options {
 	opt := comandatest.Options{
 		Settings: "zone = '" + zone + "'\n",
-		Funcs:    []app.Func{{Type: "report", Do: func(context.Context, ticket.Ticket) error { return nil }}},
+		Queue:    queue.Config{Tasks: []queue.Task{queue.NewEffect("report", func(context.Context, queue.Ticket[any]) error { return nil }, nil)}},
 		Now:      now,
 	}
 	if cron != "" {

@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"comanda/handlers/ticket"
+	"comanda/store/enqueue"
 	"comanda/store/lab/testrun"
 	"comanda/store/runs"
 )
@@ -32,7 +32,7 @@ func TestListsSayWhereEachRunStands(t *testing.T) {
 	steps := map[string]string{"signal": "wait", "child_running": "call", "paused": "recall", "timeout": "wait", "fail_when": "ship",
 		"deadline": "", "expression": "ship", "discarded": "void", "rejected": "charge"}
 	start := func(name string) {
-		sc.Add(ticket.Ticket{Type: name, Key: name, AggregateID: name, Payload: []byte("{}")})
+		sc.Add(enqueue.Ticket{Type: name, Key: name, AggregateID: name, Payload: []byte("{}")})
 	}
 	sc.command("targets", "pause", "recall")
 	sc.will("charge", refuses)

@@ -13,10 +13,12 @@ import (
 	"testing"
 	"time"
 
+	"comanda/relay/queue"
+
 	"comanda/e2e/comandatest"
-	"comanda/handlers/app"
-	"comanda/handlers/ticket"
+	"comanda/schema/workflow"
 	"comanda/store"
+	"comanda/store/enqueue"
 	"comanda/store/lab/testrun"
 	"comanda/store/operator"
 	"comanda/store/outbox"
@@ -69,15 +71,17 @@ type game struct {
 
 func newGame(t *testing.T, seed uint64) *game {
 	g := &game{t: t, dice: rand.New(rand.NewPCG(seed, 0)), stored: map[string]reply{}}
-	call := func(_ context.Context, sent ticket.Ticket) (any, error) {
-		return returnOf(g.take(sent.Type, sent.Key, sent.Payload, http.Header{}))
+	function := func(name string, options queue.EffectOptions) queue.Task {
+		return queue.NewEffectWithResult(name, func(_ context.Context, sent queue.Ticket[json.RawMessage]) (any, error) {
+			return returnOf(g.take(name, sent.Key, sent.Payload, http.Header{}))
+		}, &options)
 	}
-	funcs := []app.Func{{Type: "function", Call: call}, {Type: "storing_function", Call: call, RemembersRefusals: true}}
-	opt := comandatest.Options{Settings: gameSettings, Services: g, Funcs: funcs, Now: newYearsNoon}
+	opt := comandatest.Options{Settings: gameSettings, Services: g, Now: newYearsNoon}
+	opt.Queue.Tasks = []queue.Task{function("function", queue.EffectOptions{}), function("storing_function", queue.EffectOptions{RemembersRejections: true})}
 	for i := range runsInAGame {
 		m := &model{name: fmt.Sprint("flow", i), nodes: g.randomGraph(), began: newYearsNoon, jobs: map[job]*facts{}}
 		g.models = append(g.models, m)
-		opt.Workflows = append(opt.Workflows, workflowOf(m))
+		opt.Settings += tablesOf(workflowOf(m))
 	}
 	g.box = comandatest.Open(t, opt)
 	db, err := openStore(fileOf(t, g.box), g.box)
@@ -149,10 +153,10 @@ func (g *game) addPivots(nodes []*node) {
 	}
 }
 
-func workflowOf(m *model) app.Workflow {
-	w := app.Workflow{Name: m.name}
+func workflowOf(m *model) workflow.Definition {
+	w := workflow.Definition{Name: m.name}
 	for _, n := range m.nodes {
-		s := app.Step{Name: n.name, Effect: n.effect, Optional: n.optional, Pivot: n.isPivot, When: fmt.Sprint(!n.isSkipped)}
+		s := workflow.Step{Name: n.name, Effect: n.effect, Optional: n.optional, Pivot: n.isPivot, When: fmt.Sprint(!n.isSkipped)}
 		item := "0"
 		if n.hasEach {
 			s.Each = fmt.Sprintf("[range(%d)]", n.items)
@@ -334,7 +338,7 @@ func (g *game) actOnTicket(j job, id int64, act operator.TicketAction) bool {
 
 func (g *game) play() {
 	for _, m := range g.models {
-		g.box.Add(ticket.Ticket{Type: m.name, Key: m.name, AggregateID: m.name, Payload: fmt.Appendf(nil, `{"run":%q}`, m.name)})
+		g.box.Add(enqueue.Ticket{Type: m.name, Key: m.name, AggregateID: m.name, Payload: fmt.Appendf(nil, `{"run":%q}`, m.name)})
 	}
 	g.box.Drain()
 	for round, isBusy := 0, true; isBusy && round < 200; round++ {

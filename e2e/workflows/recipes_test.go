@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"comanda/e2e/comandatest"
-	"comanda/handlers/ticket"
+	"comanda/store/enqueue"
 	"comanda/store/lab/testrun"
 )
 
@@ -407,7 +407,7 @@ func TestRecipeDebounce(t *testing.T) {
 	sc := recipe(t, "Debounce", "sync", replying("sync", fails), "--aggregate", "crm")
 	sc.do("runs", "start", "sync", "--aggregate", "crm")
 	for edit := range 4 {
-		sc.Add(ticket.Ticket{Type: "reindex", Key: fmt.Sprint("edit", edit), AggregateID: "doc", NotBefore: sc.Now().Add(time.Minute),
+		sc.Add(enqueue.Ticket{Type: "reindex", Key: fmt.Sprint("edit", edit), AggregateID: "doc", NotBefore: sc.Now().Add(time.Minute),
 			Payload: fmt.Appendf(nil, `{"edit":%d}`, edit)})
 		sc.Advance(40 * time.Second)
 	}

@@ -4,7 +4,6 @@ import (
 	"testing"
 	"time"
 
-	"comanda/handlers/app"
 	"comanda/schema/workflow"
 	"comanda/store/lab/testrun"
 )
@@ -50,7 +49,7 @@ func TestRefreshRebuildsOnlyTheElementsThatHaveNotHappened(t *testing.T) {
 	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	lines := func(each, payload string) setup {
-		return setup{steps: []app.Step{{Name: "lines", Effect: "ship", Each: each, Payload: payload}}}
+		return setup{steps: []workflow.Step{{Name: "lines", Effect: "ship", Each: each, Payload: payload}}}
 	}
 	sc := newScene(t, lines("[1, 2]", "{old: .item}"))
 	sc.will("ship", succeeds, refuses)
@@ -140,9 +139,9 @@ func TestRefreshRebuildsPayloadsOfARunWithOtherSteps(t *testing.T) {
 	t.Parallel()
 	withCheck := func(payload string) setup {
 		s := withVoid(payload)
-		check := app.Step{Name: "check", Effect: "recall"}
+		check := workflow.Step{Name: "check", Effect: "recall"}
 		s.steps[1].After = append(s.steps[1].After, check.Name)
-		s.steps = append([]app.Step{check}, s.steps...)
+		s.steps = append([]workflow.Step{check}, s.steps...)
 		return s
 	}
 	sc := newScene(t, withVoid(".result.typo?"))
@@ -179,12 +178,12 @@ func TestRefreshOfABrokenExpressionKeepsTheUndoOfAnotherResult(t *testing.T) {
 
 func TestRefreshGivesAWaitingSignalTodaysFailWhen(t *testing.T) {
 	testrun.Slow(t, "several commands, each of which opens the database")
-	withCheck := func(failWhen string, more ...app.Step) setup {
-		return setup{steps: append([]app.Step{{Name: "paid", Signal: "payment", FailWhen: failWhen, Undo: "void"}}, more...)}
+	withCheck := func(failWhen string, more ...workflow.Step) setup {
+		return setup{steps: append([]workflow.Step{{Name: "paid", Signal: "payment", FailWhen: failWhen, Undo: "void"}}, more...)}
 	}
 	for name, fixed := range map[string]setup{
 		"same steps":  withCheck(`.result != "p1"`),
-		"other steps": withCheck(`.result != "p1"`, app.Step{Name: "ship", Effect: "ship"}),
+		"other steps": withCheck(`.result != "p1"`, workflow.Step{Name: "ship", Effect: "ship"}),
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -201,8 +200,8 @@ func TestRefreshGivesAWaitingSignalTodaysFailWhen(t *testing.T) {
 func TestRefreshGivesNoFailWhenToASignalThatOnlyWakes(t *testing.T) {
 	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
-	sc := newScene(t, setup{steps: []app.Step{{Name: "paid", Signal: "payment", Timeout: "1h", OnlyWakes: true}}})
+	sc := newScene(t, setup{steps: []workflow.Step{{Name: "paid", Signal: "payment", Timeout: "1h", OnlyWakes: true}}})
 	sc.begin()
-	sc.deploy(setup{steps: []app.Step{{Name: "paid", Signal: "payment", Timeout: "1h", FailWhen: "true"}}})
+	sc.deploy(setup{steps: []workflow.Step{{Name: "paid", Signal: "payment", Timeout: "1h", FailWhen: "true"}}})
 	sc.refused("has started all steps", "runs", "refresh", "1")
 }

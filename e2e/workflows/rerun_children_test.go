@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"comanda/handlers/app"
 	"comanda/schema/workflow"
 )
 
@@ -41,8 +40,8 @@ func TestRerunKeepsTheStepsOfAnUnfinishedChild(t *testing.T) {
 
 func TestRerunKeepsTheStepsOfAnUnfinishedGrandchild(t *testing.T) {
 	s := confirmedPayout().asChild()
-	s.children = append(s.children, app.Workflow{Name: "box", Steps: s.steps})
-	s.steps = []app.Step{{Name: "boxes", Workflow: "box"}}
+	s.children = append(s.children, workflow.Definition{Name: "box", Steps: s.steps})
+	s.steps = []workflow.Step{{Name: "boxes", Workflow: "box"}}
 	sc := unconfirmed(t, s)
 	sc.do("runs", "continue", sc.id("box"))
 	sc.do("runs", "continue", "1")
@@ -68,7 +67,7 @@ func TestRerunKeepsCompletedAndUnfinishedChildrenOfOneStep(t *testing.T) {
 }
 
 // afterReservation has the child follow a step of its parent.
-func afterReservation(reserve app.Step) setup {
+func afterReservation(reserve workflow.Step) setup {
 	s := confirmedPayout().asChild()
 	s.steps[0].After = []string{"reserve"}
 	s.steps = append(s.steps, reserve)
@@ -76,7 +75,7 @@ func afterReservation(reserve app.Step) setup {
 }
 
 func TestUnfinishedChildKeepsWhatItDependsOn(t *testing.T) {
-	s := afterReservation(app.Step{Name: "reserve", Effect: "reserve"})
+	s := afterReservation(workflow.Step{Name: "reserve", Effect: "reserve"})
 	s.effects = map[string]string{"reserve": atLeastOnce}
 	sc := halfDoneChild(t, s)
 	sc.rerun("run")
@@ -138,7 +137,7 @@ func TestChildThatARerunNeverStartedIsKeptByTheNext(t *testing.T) {
 // cancelledTooLate has a run whose child has charged, and that has an alert since its cancellation could not stop another step.
 func cancelledTooLate(t *testing.T) *scene {
 	s := confirmedPayout().asChild()
-	s.steps = append(s.steps, app.Step{Name: "pack", Effect: "reserve", Delay: "10s"})
+	s.steps = append(s.steps, workflow.Step{Name: "pack", Effect: "reserve", Delay: "10s"})
 	sc := newKeepScene(t, s)
 	sc.during["reserve"] = func() { sc.commitCancel("run") }
 	sc.begin()

@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"comanda/handlers/app"
 	"comanda/schema/workflow"
 	"comanda/store/lab/testrun"
 	"comanda/store/operator"
@@ -17,7 +16,7 @@ import (
 
 // confirmedPayout charges, awaits a confirmation for a minute, and ships. It has no undo, so a timeout leaves the charge done.
 func confirmedPayout() setup {
-	return setup{steps: []app.Step{
+	return setup{steps: []workflow.Step{
 		{Name: "charge", Effect: "charge"},
 		{Name: "confirmed", Signal: "payment", After: []string{"charge"}, Timeout: "1m"},
 		{Name: "ship", Effect: "ship", After: []string{"confirmed"}, Payload: "{paid: .steps.charge}"},
@@ -174,14 +173,14 @@ func TestDoneElementsAreKept(t *testing.T) {
 
 func TestSignalChildAndMissingResultAreKept(t *testing.T) {
 	sc := newKeepScene(t, setup{
-		steps: []app.Step{
+		steps: []workflow.Step{
 			{Name: "paid", Signal: "payment"},
 			{Name: "charge", Effect: "charge"},
 			{Name: "line", Workflow: "line", After: []string{"paid", "charge"}},
 			{Name: "check", Effect: "void", After: []string{"line"}},
 			{Name: "ship", Effect: "ship", After: []string{"check"}, Payload: "{all: [.steps.paid, .steps.line, .steps.charge]}"},
 		},
-		children: []app.Workflow{{Name: "line", Output: ".steps.reserve.id", Steps: []app.Step{{Name: "reserve", Effect: "reserve"}}}},
+		children: []workflow.Definition{{Name: "line", Output: ".steps.reserve.id", Steps: []workflow.Step{{Name: "reserve", Effect: "reserve"}}}},
 	})
 	sc.will("charge", saysALot)
 	sc.will("void", refuses)
@@ -199,7 +198,7 @@ func TestSignalChildAndMissingResultAreKept(t *testing.T) {
 
 // checkedPayout reads a balance by an at-least-once step, and pays once that has been approved.
 func checkedPayout() setup {
-	return setup{effects: map[string]string{"reserve": atLeastOnce}, steps: []app.Step{
+	return setup{effects: map[string]string{"reserve": atLeastOnce}, steps: []workflow.Step{
 		{Name: "balance", Effect: "reserve"},
 		{Name: "approved", Signal: "payment", After: []string{"balance"}, Timeout: "1m"},
 		{Name: "pay", Effect: "charge", After: []string{"approved"}, Payload: "{balance: .steps.balance}"},
@@ -208,8 +207,8 @@ func checkedPayout() setup {
 
 func TestRerunReadsABalanceAgain(t *testing.T) {
 	inChild := checkedPayout()
-	inChild.children = []app.Workflow{{Name: "line", Output: ".steps.balance", Steps: checkedPayout().steps[:1]}}
-	inChild.steps[0] = app.Step{Name: "balance", Workflow: "line"}
+	inChild.children = []workflow.Definition{{Name: "line", Output: ".steps.balance", Steps: checkedPayout().steps[:1]}}
+	inChild.steps[0] = workflow.Step{Name: "balance", Workflow: "line"}
 	for name, s := range map[string]setup{"by a step": checkedPayout(), "by a child": inChild} {
 		t.Run(name, func(t *testing.T) {
 			sc := unconfirmed(t, s)
@@ -223,7 +222,7 @@ func TestRerunReadsABalanceAgain(t *testing.T) {
 func TestAtLeastOnceStepIsKeptOnlyBeforeAKeptStep(t *testing.T) {
 	s := pastPivot()
 	s.effects = map[string]string{"reserve": atLeastOnce, "recall": atLeastOnce}
-	s.steps = append(s.steps, app.Step{Name: "mail", Effect: "recall", After: []string{"charge"}})
+	s.steps = append(s.steps, workflow.Step{Name: "mail", Effect: "recall", After: []string{"charge"}})
 	sc := unconfirmed(t, s)
 	sc.rerun("run")
 	sc.Drain()
@@ -232,7 +231,7 @@ func TestAtLeastOnceStepIsKeptOnlyBeforeAKeptStep(t *testing.T) {
 }
 
 func TestRerunThatWouldDoNothingIsRefused(t *testing.T) {
-	steps := append(checkout(), app.Step{Name: "gift", Effect: "recall", When: "false"})
+	steps := append(checkout(), workflow.Step{Name: "gift", Effect: "recall", When: "false"})
 	sc := newKeepScene(t, setup{steps: steps})
 	sc.begin()
 	sc.refusesToKeep("run", "a rerun would keep all its steps")
@@ -329,7 +328,7 @@ func TestForgetReachesKeptResults(t *testing.T) {
 // lateChild is cancelled while its child pays. The child completes, and waits as uncompensated.
 func lateChild(t *testing.T) (sc *scene, child string) {
 	s := payout("").asChild()
-	s.steps = append(s.steps, app.Step{Name: "ship", Effect: "ship", After: []string{"lines"}})
+	s.steps = append(s.steps, workflow.Step{Name: "ship", Effect: "ship", After: []string{"lines"}})
 	sc = newKeepScene(t, s)
 	sc.during["charge"] = func() { sc.commitCancel("run") }
 	sc.begin()
@@ -400,7 +399,7 @@ func TestRerunEndsTheAlertOfAKeptChild(t *testing.T) {
 
 func TestAlertStaysForAPaymentThatIsNotKept(t *testing.T) {
 	paidAs := func(name string) setup {
-		return setup{steps: []app.Step{
+		return setup{steps: []workflow.Step{
 			{Name: name, Signal: "payment", Pivot: true},
 			{Name: "ship", Effect: "ship", After: []string{name}},
 		}}

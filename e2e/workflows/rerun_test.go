@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"comanda/handlers/app"
-	"comanda/handlers/ticket"
+	"comanda/schema/workflow"
+	"comanda/store/enqueue"
 	"comanda/store/lab/testrun"
 )
 
@@ -45,16 +45,16 @@ func (sc *scene) rerun(key string, flags ...string) {
 // decline runs a checkout for a cart, whose charge is rejected.
 func (sc *scene) decline(key, cart string) {
 	sc.will("charge", refuses)
-	sc.Add(ticket.Ticket{Type: "checkout", Key: key, AggregateID: cart, Payload: []byte("{}")})
+	sc.Add(enqueue.Ticket{Type: "checkout", Key: key, AggregateID: cart, Payload: []byte("{}")})
 	sc.Drain()
 }
 
 func (sc *scene) cancelKey(run string) {
-	sc.Add(ticket.Cancellation{Run: run, Key: "stop:" + run, AggregateID: "any"}.Ticket())
+	sc.Add(enqueue.Cancellation{Run: run, Key: "stop:" + run, AggregateID: "any"}.Ticket())
 }
 
 func (sc *scene) schedule(key, cart string) {
-	sc.Add(ticket.Ticket{Type: "checkout", Key: key, AggregateID: cart, Payload: []byte("{}"), NotBefore: sc.Now().Add(100 * day)})
+	sc.Add(enqueue.Ticket{Type: "checkout", Key: key, AggregateID: cart, Payload: []byte("{}"), NotBefore: sc.Now().Add(100 * day)})
 }
 
 func wantCounts(t *testing.T, r rerunReport, runs, laterRuns, cancellations int) {
@@ -104,7 +104,7 @@ func TestPruningLetsNoBulkRerunForgetACustomersAct(t *testing.T) {
 	sc.will("free", refuses, refuses)
 	sc.decline("retried", "retried")
 	sc.decline("cancelled", "cancelled")
-	sc.Add(ticket.Ticket{Type: "checkout", Key: "retried-2", AggregateID: "retried", Payload: []byte("{}")})
+	sc.Add(enqueue.Ticket{Type: "checkout", Key: "retried-2", AggregateID: "retried", Payload: []byte("{}")})
 	sc.cancelKey("cancelled")
 	sc.Advance(40 * day)
 	sc.pruneMonth()
@@ -208,7 +208,7 @@ func TestDiscardedRerunGivesTheKeyBack(t *testing.T) {
 func TestFirstKeyCancelsTheChainOfARerun(t *testing.T) {
 	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
-	s := setup{again: ".input", steps: []app.Step{{Name: "charge", Effect: "charge", Undo: "void", Delay: "20d"}}}
+	s := setup{again: ".input", steps: []workflow.Step{{Name: "charge", Effect: "charge", Undo: "void", Delay: "20d"}}}
 	sc := newScene(t, s)
 	sc.will("charge", succeeds, refuses)
 	sc.begin()

@@ -5,14 +5,13 @@ import (
 	"testing"
 	"time"
 
-	"comanda/handlers/app"
 	"comanda/schema/workflow"
 	"comanda/store/lab/testrun"
 )
 
 // escrow pays the seller by ship if the signal comes within an hour, and else refunds the buyer by void. It has no undo.
-func escrow() []app.Step {
-	return []app.Step{
+func escrow() []workflow.Step {
+	return []workflow.Step{
 		{Name: "delivered", Signal: "payment", Timeout: "1h", Optional: true},
 		{Name: "pay", Effect: "ship", After: []string{"delivered"}, When: ".errors.delivered == null"},
 		{Name: "refund", Effect: "void", After: []string{"delivered"}, When: ".errors.delivered"},
@@ -20,7 +19,7 @@ func escrow() []app.Step {
 }
 
 // escrowAfter has the escrow follow another step.
-func escrowAfter(first app.Step) []app.Step {
+func escrowAfter(first workflow.Step) []workflow.Step {
 	steps := escrow()
 	steps[0].After = []string{first.Name}
 	return append(steps, first)
@@ -48,11 +47,11 @@ func TestRestoredRunTakesNoSecondBranch(t *testing.T) {
 		lost string // what the lost database has done
 	}{
 		"a timeout":                    {setup{steps: escrow()}, "void"},
-		"a timeout that has not begun": {setup{steps: escrowAfter(app.Step{Name: "first", Effect: "charge", Delay: "10m"})}, "charge void"},
-		"a timeout after the pivot": {setup{steps: append(escrowAfter(app.Step{Name: "first", Effect: "charge", Pivot: true, After: []string{"hold"}}),
-			app.Step{Name: "hold", Effect: "reserve", Undo: "free"})}, "reserve charge void"},
-		"an optional timeout beside an undo": {setup{steps: escrowAfter(app.Step{Name: "first", Effect: "charge", Undo: "free"})}, "charge void"},
-		"a deadline": {setup{deadline: "1h", onEnd: "void", steps: []app.Step{
+		"a timeout that has not begun": {setup{steps: escrowAfter(workflow.Step{Name: "first", Effect: "charge", Delay: "10m"})}, "charge void"},
+		"a timeout after the pivot": {setup{steps: append(escrowAfter(workflow.Step{Name: "first", Effect: "charge", Pivot: true, After: []string{"hold"}}),
+			workflow.Step{Name: "hold", Effect: "reserve", Undo: "free"})}, "reserve charge void"},
+		"an optional timeout beside an undo": {setup{steps: escrowAfter(workflow.Step{Name: "first", Effect: "charge", Undo: "free"})}, "charge void"},
+		"a deadline": {setup{deadline: "1h", onEnd: "void", steps: []workflow.Step{
 			{Name: "delivered", Signal: "payment"}, {Name: "pay", Effect: "ship", After: []string{"delivered"}}}}, "void"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -99,12 +98,12 @@ func TestRestoredRunWhoseTimeoutIsAheadGoesOn(t *testing.T) {
 	testrun.Slow(t, "backups and restores")
 	t.Parallel()
 	for name, c := range map[string]struct {
-		steps []app.Step
+		steps []workflow.Step
 		gap   time.Duration
 		want  string
 	}{
 		"it waits for its signal": {escrow(), 30 * time.Minute, "ship"},
-		"it sleeps before that":   {escrowAfter(app.Step{Name: "first", Effect: "charge", Delay: "12h"}), 2 * time.Hour, "charge ship"},
+		"it sleeps before that":   {escrowAfter(workflow.Step{Name: "first", Effect: "charge", Delay: "12h"}), 2 * time.Hour, "charge ship"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -146,8 +145,8 @@ func TestChildThatMayHaveBranchedHoldsItsParent(t *testing.T) {
 	for name, delay := range map[string]string{"it is in the backup": "", "it starts after the catch-up": "10m"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			s := setup{steps: []app.Step{{Name: "first", Effect: "charge", Delay: delay}, {Name: "settle", Workflow: "escrow", After: []string{"first"}}},
-				others: atLeastOnce, children: []app.Workflow{{Name: "escrow", Steps: escrow()}}}
+			s := setup{steps: []workflow.Step{{Name: "first", Effect: "charge", Delay: delay}, {Name: "settle", Workflow: "escrow", After: []string{"first"}}},
+				others: atLeastOnce, children: []workflow.Definition{{Name: "escrow", Steps: escrow()}}}
 			sc := newScene(t, s)
 			sc.begin()
 			file := sc.backup()

@@ -5,9 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"comanda/handlers/app"
-	"comanda/handlers/ticket"
 	"comanda/schema/workflow"
+	"comanda/store/enqueue"
 	"comanda/store/lab/testrun"
 )
 
@@ -159,7 +158,7 @@ func TestLostRerunWaitsWhenItIsMadeAgain(t *testing.T) {
 
 func TestCancelledChildHoldsItsTree(t *testing.T) {
 	slowly(t)
-	s := setup{steps: []app.Step{{Name: "part", Workflow: "line"}}, children: []app.Workflow{{Name: "line", Steps: withoutUndos(checkout())}}}
+	s := setup{steps: []workflow.Step{{Name: "part", Workflow: "line"}}, children: []workflow.Definition{{Name: "line", Steps: withoutUndos(checkout())}}}
 	sc := newScene(t, s)
 	sc.command("targets", "pause", "reserve")
 	file := sc.backup()
@@ -181,7 +180,7 @@ func TestCancelledChildHoldsItsTree(t *testing.T) {
 
 func TestTicketsThatTheReplacedFileHadEnded(t *testing.T) {
 	slowly(t)
-	charge := ticket.Ticket{Type: "charge", Key: "charge:1", AggregateID: "cart", Payload: []byte(`{}`)}
+	charge := enqueue.Ticket{Type: "charge", Key: "charge:1", AggregateID: "cart", Payload: []byte(`{}`)}
 	type end struct {
 		do   func(sc *scene)
 		says string
@@ -264,7 +263,7 @@ func TestRunDiscardedBeforeItsStartDoesNotStartWhenAddedAgain(t *testing.T) {
 
 func TestChainStopsAtTheRunThatWasCancelled(t *testing.T) {
 	slowly(t)
-	s := setup{steps: []app.Step{{Name: "charge", Effect: "charge", Delay: "1h"}}, again: `.input`}
+	s := setup{steps: []workflow.Step{{Name: "charge", Effect: "charge", Delay: "1h"}}, again: `.input`}
 	sc := newScene(t, s)
 	sc.begin()
 	file := sc.backup()

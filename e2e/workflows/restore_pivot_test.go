@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"comanda/handlers/app"
 	"comanda/schema/workflow"
 	"comanda/store/lab/testrun"
 )
@@ -34,15 +33,15 @@ func restoredAtPivot(t *testing.T, s setup, original func(*scene)) *scene {
 func forEachKindOfPivot(t *testing.T, test func(*testing.T, setup)) {
 	testrun.Slow(t, "backups and restores")
 	t.Parallel()
-	charge := app.Step{Name: "charge", Effect: "charge", Undo: "void", UndoPayload: ".input"}
-	ship := app.Step{Name: "ship", Effect: "ship", After: []string{"charge"}, Pivot: true}
+	charge := workflow.Step{Name: "charge", Effect: "charge", Undo: "void", UndoPayload: ".input"}
+	ship := workflow.Step{Name: "ship", Effect: "ship", After: []string{"charge"}, Pivot: true}
 	twoParcels := ship
 	twoParcels.Each = "[1, 2]"
-	byChild := []app.Step{charge, {Name: "fulfil", Workflow: "fulfil", After: []string{"charge"}, Pivot: true}}
+	byChild := []workflow.Step{charge, {Name: "fulfil", Workflow: "fulfil", After: []string{"charge"}, Pivot: true}}
 	for name, s := range map[string]setup{
-		"a step":      {steps: []app.Step{charge, ship}},
-		"two parcels": {steps: []app.Step{charge, twoParcels}},
-		"a child":     {steps: byChild, children: []app.Workflow{{Name: "fulfil", Steps: []app.Step{{Name: "ship", Effect: "ship", Each: "[1, 2]"}}}}},
+		"a step":      {steps: []workflow.Step{charge, ship}},
+		"two parcels": {steps: []workflow.Step{charge, twoParcels}},
+		"a child":     {steps: byChild, children: []workflow.Definition{{Name: "fulfil", Steps: []workflow.Step{{Name: "ship", Effect: "ship", Each: "[1, 2]"}}}}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -162,7 +161,7 @@ func TestCancellationByFilterStopsAPivotWithoutALookup(t *testing.T) {
 
 func TestCancellationSendsNoStepBesideAPivotThatOnlyARestoreDoubts(t *testing.T) {
 	slowly(t)
-	s := setup{steps: []app.Step{{Name: "charge", Effect: "charge", Undo: "void", UndoPayload: ".input"}, {Name: "ship", Effect: "ship", After: []string{"charge"}, Pivot: true},
+	s := setup{steps: []workflow.Step{{Name: "charge", Effect: "charge", Undo: "void", UndoPayload: ".input"}, {Name: "ship", Effect: "ship", After: []string{"charge"}, Pivot: true},
 		{Name: "reserve", Effect: "reserve", Optional: true}}, effects: map[string]string{"ship": hasLookup, "reserve": hasLookup}}
 	sc := newScene(t, s)
 	sc.Add(runTicket("earlier", "{}"))

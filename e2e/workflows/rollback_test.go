@@ -7,7 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"comanda/e2e/comandatest"
+	"comanda/relay/queue"
+
 	"comanda/schema/workflow"
 	"comanda/store/outbox"
 	"comanda/store/runs"
@@ -171,12 +172,11 @@ func TestLateSuccessIsCompensated(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		s := setup{others: asFunc}
-		var opt comandatest.Options
-		sc := openScene(t, s, func(given comandatest.Options) *comandatest.Box {
-			opt = given
-			opt.Funcs[2].RetryBudget = 1 // of charge
-			return comandatest.Open(t, opt)
-		})
+		sc := newScene(t, s)
+		opt := sc.options(s)
+		opt.Queue.Tasks[2] = sc.asFunc("charge", queue.EffectOptions{RetryBudget: 1})
+		sc.Stop()
+		sc.Start(opt)
 		second, err := secondRelay(t, sc.file, sc.Box, opt, nil)
 		check(t, err)
 		pass := func() {

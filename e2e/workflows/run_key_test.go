@@ -4,12 +4,12 @@ import (
 	"encoding/json"
 	"testing"
 
-	"comanda/handlers/app"
+	"comanda/schema/workflow"
 )
 
 // askForPayment gives $run to a service, and waits for the signal that the service sends back with it.
-func askForPayment() []app.Step {
-	return []app.Step{
+func askForPayment() []workflow.Step {
+	return []workflow.Step{
 		{Name: "ask", Effect: "reserve", Payload: `{run: $run}`, Undo: "free", UndoPayload: `{run: $run}`},
 		{Name: "paid", Signal: "payment", After: []string{"ask"}, FailWhen: `.result != $run`},
 	}
@@ -40,7 +40,7 @@ func (sc *scene) payFor(key string) (signal string) {
 
 func TestEveryExpressionHasTheRunsKey(t *testing.T) {
 	t.Parallel()
-	sc := newScene(t, setup{output: `[$run, .steps]`, again: `if $run == "run" then null else error end`, steps: []app.Step{
+	sc := newScene(t, setup{output: `[$run, .steps]`, again: `if $run == "run" then null else error end`, steps: []workflow.Step{
 		{Name: "a", Effect: "reserve", When: `$run == "run"`, Each: `[$run]`, Payload: `{$run, item}`, Result: `$run`,
 			NotBefore: `{run: "2001-01-01T00:00:00Z"}[$run]`},
 		{Name: "b", Effect: "charge", Payload: `.input.total as $run | {$run}`},
@@ -58,8 +58,8 @@ func TestEveryExpressionHasTheRunsKey(t *testing.T) {
 func TestRunsKeySignalsEachChild(t *testing.T) {
 	t.Parallel()
 	sc := newScene(t, setup{
-		steps:    []app.Step{{Name: "parts", Workflow: "part", Each: `[{}, {}]`, Pivot: true}},
-		children: []app.Workflow{{Name: "part", Steps: askForPayment()}},
+		steps:    []workflow.Step{{Name: "parts", Workflow: "part", Each: `[{}, {}]`, Pivot: true}},
+		children: []workflow.Definition{{Name: "part", Steps: askForPayment()}},
 	})
 	sc.begin()
 	keys := sc.runsToldTo("reserve")

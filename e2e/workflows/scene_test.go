@@ -10,13 +10,15 @@ import (
 	"testing"
 	"time"
 
+	"comanda/relay/queue"
+
 	"comanda/e2e/comandatest"
 	"comanda/handlers/app"
-	"comanda/handlers/ticket"
 	"comanda/relay"
 	"comanda/schema/workflow"
 	"comanda/store"
 	"comanda/store/db"
+	"comanda/store/enqueue"
 	"comanda/store/outbox"
 	"comanda/store/runs"
 )
@@ -24,15 +26,15 @@ import (
 const day = 24 * time.Hour
 
 // checkout returns the workflow of most tests. Its effects are called like its steps.
-func checkout() []app.Step {
-	return []app.Step{
+func checkout() []workflow.Step {
+	return []workflow.Step{
 		{Name: "reserve", Effect: "reserve", Undo: "free", UndoPayload: `{reservation: .result.id}`},
 		{Name: "charge", Effect: "charge", After: []string{"reserve"}, Payload: `{reservation: .steps.reserve.id}`, Undo: "void", UndoPayload: `.input`},
 		{Name: "ship", Effect: "ship", After: []string{"charge"}},
 	}
 }
 
-func withoutUndos(steps []app.Step) []app.Step {
+func withoutUndos(steps []workflow.Step) []workflow.Step {
 	for i := range steps {
 		steps[i].Undo = ""
 		steps[i].UndoPayload = ""
@@ -58,7 +60,7 @@ var saysWhatRepeats = regexp.MustCompile(`key-ttl|at-least-once|preset`)
 
 // setup describes an application with one workflow, "checkout".
 type setup struct {
-	steps    []app.Step        // nil means checkout()
+	steps    []workflow.Step   // nil means checkout()
 	effects  map[string]string // the settings of some effects
 	others   string            // the settings of the rest
 	settings string            // further tables
@@ -68,7 +70,8 @@ type setup struct {
 	maxRuns   int
 	maxRunsBy string
 
-	children []app.Workflow
+	children       []workflow.Definition
+	lacksWorkflows bool // it has only the effects
 }
 
 // scene is a box with its services. Its methods are about the run with the key "run".
@@ -103,29 +106,27 @@ func (sc *scene) options(s setup) comandatest.Options {
 		s.steps = checkout()
 	}
 	opt := comandatest.Options{Settings: s.settings, Services: sc.services}
-	opt.Workflows = []app.Workflow{{Name: "checkout", Steps: s.steps, Deadline: s.deadline, Output: s.output, OnEnd: s.onEnd,
-		Again: s.again, Exclusive: s.exclusive, MaxRuns: s.maxRuns, MaxRunsBy: s.maxRunsBy}}
-	opt.Workflows = append(opt.Workflows, s.children...)
 	for _, name := range []string{"reserve", "free", "charge", "void", "ship", "recall"} {
 		settings, hasOwn := s.effects[name]
 		if !hasOwn {
 			settings = s.others
 		}
-		f := sc.asFunc(name)
 		switch settings {
 		case leftOut:
-		case asAtLeastOnceFunc:
-			f.Delivery = app.AtLeastOnce
-			opt.Funcs = append(opt.Funcs, f)
-		case asFunc, asRememberingFunc:
-			f.RemembersRefusals = settings == asRememberingFunc
-			opt.Funcs = append(opt.Funcs, f)
+		case asFunc, asRememberingFunc, asAtLeastOnceFunc:
+			options := queue.EffectOptions{AtLeastOnce: settings == asAtLeastOnceFunc, RemembersRejections: settings == asRememberingFunc}
+			opt.Queue.Tasks = append(opt.Queue.Tasks, sc.asFunc(name, options))
 		default:
 			if !saysWhatRepeats.MatchString(settings) {
 				settings = "key-ttl = '24h'\n" + settings // as the services do
 			}
 			opt.Settings += fmt.Sprintf("\n[effect.%s]\nurl = 'https://services.example/%[1]s'\nverbatim = true\nretry-budget = 3\n%s\n", name, settings)
 		}
+	}
+	if !s.lacksWorkflows {
+		checkout := workflow.Definition{Name: "checkout", Steps: s.steps, Deadline: s.deadline, Output: s.output, OnEnd: s.onEnd,
+			Again: s.again, Exclusive: s.exclusive, MaxRuns: s.maxRuns, MaxRunsBy: s.maxRunsBy}
+		opt.Settings += tablesOf(checkout) + tablesOf(s.children...)
 	}
 	return opt
 }
@@ -136,8 +137,8 @@ func (sc *scene) deploy(s setup) {
 	sc.Start(sc.options(s))
 }
 
-func runTicket(key, input string) ticket.Ticket {
-	return ticket.Ticket{Type: "checkout", Key: key, AggregateID: "cart-" + key[:min(len(key), 20)], Payload: []byte(input)}
+func runTicket(key, input string) enqueue.Ticket {
+	return enqueue.Ticket{Type: "checkout", Key: key, AggregateID: "cart-" + key[:min(len(key), 20)], Payload: []byte(input)}
 }
 
 // begin starts the run, and drains.
@@ -260,7 +261,7 @@ func (sc *scene) resumePlanner(s setup) {
 // secondRelay opens another relay on a box's file. It has the box's settings and functions, and reaches no service.
 func secondRelay(t *testing.T, file string, box *comandatest.Box, opt comandatest.Options, atPoint func(string)) (*relay.Runner, error) {
 	var runner *relay.Runner
-	env := app.Env{Funcs: opt.Funcs, Workflows: opt.Workflows, Periodic: opt.Periodic, Stderr: t.Output(), Environ: []string{},
+	env := app.Env{Queue: opt.Queue, Stderr: t.Output(), Environ: []string{},
 		Now: box.Now, Boot: noBootClock, Machine: "comandatest", NoBallast: true, Disk: db.Options{Readers: 1, Synchronous: "OFF", WatchWAL: noWatch}}
 	env.Dial = refuseConnections
 	env.Lab.Drive = func(_ *store.DB, r *relay.Runner) { runner = r }

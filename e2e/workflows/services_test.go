@@ -9,8 +9,7 @@ import (
 	"net/http"
 	"strings"
 
-	"comanda/handlers/app"
-	"comanda/handlers/ticket"
+	"comanda/relay/queue"
 )
 
 // reply is what a service does with one request.
@@ -144,16 +143,16 @@ func respond(w http.ResponseWriter, r reply, result string) {
 }
 
 // asFunc is an effect as a Go function.
-func (s *services) asFunc(effect string) app.Func {
-	return app.Func{Type: effect, Call: func(_ context.Context, t ticket.Ticket) (any, error) {
+func (s *services) asFunc(effect string, options queue.EffectOptions) queue.Task {
+	return queue.NewEffectWithResult(effect, func(_ context.Context, t queue.Ticket[json.RawMessage]) (any, error) {
 		return returnOf(s.take(effect, t.Key, string(t.Payload)))
-	}}
+	}, &options)
 }
 
 func returnOf(r reply, result string) (any, error) {
 	switch r {
 	case refuses:
-		return nil, ticket.ErrPermanent
+		return nil, queue.ErrPermanent
 	case fails, losesResponse:
 		return nil, errors.New("timeout")
 	case saysTooMuch:

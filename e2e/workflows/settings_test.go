@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"comanda/e2e/comandatest"
-	"comanda/handlers/app"
 	"comanda/handlers/shop/triage"
 	"comanda/schema/workflow"
 	"comanda/store/lab/testrun"
@@ -127,8 +126,7 @@ func TestWorkflowMadeLocalIsNeverSimulated(t *testing.T) {
 	sc := newScene(t, setup{})
 	sc.Add(runTicket("run", `{}`))
 	_, _ = sc.Command("targets", "local", "checkout", "--i-know") // a refusal would be as good
-	without := sc.options(setup{})
-	without.Workflows = nil
+	without := sc.options(setup{lacksWorkflows: true})
 	sc.Stop()
 	sc.Start(without)
 	sc.Drain()
@@ -209,9 +207,9 @@ func TestPayloadThatItsEffectRefusesCanBeFixed(t *testing.T) {
 	t.Parallel()
 	takesObjects := "[effect.reserve]\nurl = 'https://services.example/reserve'\n[effect.free]\nurl = 'https://services.example/free'\n"
 	with := func(payload, undoPayload string) setup {
-		reserve := app.Step{Name: "reserve", Effect: "reserve", Each: `["A"]`, Payload: payload, Undo: "free", UndoPayload: undoPayload}
-		charge := app.Step{Name: "charge", Effect: "charge", After: []string{"reserve"}}
-		return setup{steps: []app.Step{reserve, charge}, effects: map[string]string{"reserve": leftOut, "free": leftOut}, settings: takesObjects}
+		reserve := workflow.Step{Name: "reserve", Effect: "reserve", Each: `["A"]`, Payload: payload, Undo: "free", UndoPayload: undoPayload}
+		charge := workflow.Step{Name: "charge", Effect: "charge", After: []string{"reserve"}}
+		return setup{steps: []workflow.Step{reserve, charge}, effects: map[string]string{"reserve": leftOut, "free": leftOut}, settings: takesObjects}
 	}
 	sc := newScene(t, with("", ".item"))
 	sc.will("charge", refuses)

@@ -4,7 +4,7 @@ import (
 	"testing"
 	"time"
 
-	"comanda/handlers/app"
+	"comanda/schema/workflow"
 	"comanda/store/lab/testrun"
 )
 
@@ -28,7 +28,7 @@ func (sc *scene) webhook(data string) string {
 
 // instalments ships for each payment, and then waits for the next.
 func instalments() setup {
-	return setup{again: ".input", steps: []app.Step{
+	return setup{again: ".input", steps: []workflow.Step{
 		{Name: "paid", Signal: "payment", Timeout: "30d", Undo: "void", UndoPayload: ".result"},
 		{Name: "ship", Effect: "ship", After: []string{"paid"}},
 	}}
@@ -116,7 +116,7 @@ func TestSignalThatOnlyWakesIsNoRepeat(t *testing.T) {
 	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	s := instalments()
-	s.steps[0] = app.Step{Name: "paid", Signal: "payment", Timeout: "30d", OnlyWakes: true}
+	s.steps[0] = workflow.Step{Name: "paid", Signal: "payment", Timeout: "30d", OnlyWakes: true}
 	sc := newScene(t, s)
 	sc.begin()
 	sc.payByHand(typedPayment)

@@ -7,23 +7,22 @@ import (
 	"time"
 
 	"comanda/e2e/comandatest"
-	"comanda/handlers/app"
-	"comanda/handlers/ticket"
 	"comanda/schema/workflow"
+	"comanda/store/enqueue"
 	"comanda/store/lab/testrun"
 )
 
 // prepaid tells recall of its end.
 func prepaid() setup {
 	steps := checkout()
-	steps[1] = app.Step{Name: "charge", Signal: "payment", Timeout: "15m", After: []string{"reserve"}, Undo: "void", UndoPayload: ".result"}
+	steps[1] = workflow.Step{Name: "charge", Signal: "payment", Timeout: "15m", After: []string{"reserve"}, Undo: "void", UndoPayload: ".result"}
 	steps[2].Pivot = true
 	return setup{steps: steps, onEnd: "recall"}
 }
 
 func (sc *scene) pay(id string) {
 	sc.t.Helper()
-	sc.Add(ticket.Signal{Run: "run", Name: "payment", Key: id, AggregateID: "cart-run", Data: fmt.Appendf(nil, "%q", id)}.Ticket())
+	sc.Add(enqueue.Signal{Run: "run", Name: "payment", Key: id, AggregateID: "cart-run", Data: fmt.Appendf(nil, "%q", id)}.Ticket())
 	sc.Drain()
 }
 
@@ -84,7 +83,7 @@ func TestEarlyCancellationSendsNothingAndRefunds(t *testing.T) {
 	for undoPayload, want := range map[string]string{".result": "void recall", ".steps.reserve.id": "recall"} {
 		s.steps[1].UndoPayload = undoPayload
 		sc := newScene(t, s)
-		sc.Add(ticket.Cancellation{Run: "run", Key: "stop", AggregateID: "cart-run"}.Ticket())
+		sc.Add(enqueue.Cancellation{Run: "run", Key: "stop", AggregateID: "cart-run"}.Ticket())
 		sc.pay("p1")
 		sc.begin()
 		sc.ends("cancelled", want)
@@ -139,7 +138,7 @@ func TestRollbackAfterARestoreAwaitsTheLostSignal(t *testing.T) {
 
 func TestFailureIsData(t *testing.T) {
 	t.Parallel()
-	sc := newScene(t, setup{onEnd: "recall", steps: []app.Step{
+	sc := newScene(t, setup{onEnd: "recall", steps: []workflow.Step{
 		{Name: "card", Effect: "charge", Optional: true},
 		{Name: "reply", Signal: "reply", Timeout: "1h", Optional: true},
 		{Name: "reserve", Effect: "reserve", After: []string{"card", "reply"}, Payload: ".errors", FailWhen: ".result.id", Undo: "free"},
@@ -156,7 +155,7 @@ func TestFailureIsData(t *testing.T) {
 
 func TestTimeFromTheData(t *testing.T) {
 	t.Parallel()
-	sc := newScene(t, setup{steps: []app.Step{{Name: "ship", Effect: "ship", NotBefore: ".input"}}})
+	sc := newScene(t, setup{steps: []workflow.Step{{Name: "ship", Effect: "ship", NotBefore: ".input"}}})
 	sc.Add(runTicket("later", fmt.Sprintf("%q", sc.Now().Add(3*day).Format(time.RFC3339))))
 	sc.Add(runTicket("past", `"1960-01-01T00:00:00Z"`))
 	sc.Add(runTicket("run", `"tomorrow"`))
@@ -172,7 +171,7 @@ func TestTimeFromTheData(t *testing.T) {
 func TestNoStepBeginsPastTheDeadline(t *testing.T) {
 	t.Parallel()
 	for _, mode := range []string{"", atLeastOnce} {
-		s := setup{deadline: "1h", others: mode, steps: []app.Step{{Name: "ship", Effect: "ship", Delay: "2h", Pivot: true}}}
+		s := setup{deadline: "1h", others: mode, steps: []workflow.Step{{Name: "ship", Effect: "ship", Delay: "2h", Pivot: true}}}
 		sc := newScene(t, s)
 		sc.begin()
 		sc.stallPlanner()
@@ -184,7 +183,7 @@ func TestNoStepBeginsPastTheDeadline(t *testing.T) {
 
 func TestForgetFollowsSignalsAndOnEnd(t *testing.T) {
 	t.Parallel()
-	sc := newScene(t, setup{output: ".steps.reply", onEnd: "next", steps: []app.Step{{Name: "reply", Signal: "payment"}},
+	sc := newScene(t, setup{output: ".steps.reply", onEnd: "next", steps: []workflow.Step{{Name: "reply", Signal: "payment"}},
 		settings: "[[workflow.next.step]]\nname = 'a'\neffect = 'ship'\npayload = '{to: .input.output}'\n"})
 	sc.Add(runTicket("run", `{"customer_id":"CUS-7"}`))
 	sc.Signal("run", "payment", `"ana@shop.example"`)
@@ -203,14 +202,14 @@ func TestForgetFollowsSignalsAndOnEnd(t *testing.T) {
 // woken is prepaid with a signal that only wakes its step.
 func woken() setup {
 	s := prepaid()
-	s.steps[1] = app.Step{Name: "charge", Signal: "payment", Timeout: "15m", After: []string{"reserve"}, OnlyWakes: true}
+	s.steps[1] = workflow.Step{Name: "charge", Signal: "payment", Timeout: "15m", After: []string{"reserve"}, OnlyWakes: true}
 	s.steps[2].Payload = ".input"
 	return s
 }
 
 func TestWakingSignalIsDoneWhenItsChainEnds(t *testing.T) {
 	t.Parallel()
-	sc := newScene(t, setup{again: "null", steps: []app.Step{
+	sc := newScene(t, setup{again: "null", steps: []workflow.Step{
 		{Name: "wait", Signal: "payment", Timeout: "15m", Optional: true, OnlyWakes: true},
 		{Name: "ship", Effect: "ship", After: []string{"wait"}, Delay: "1h"},
 	}})

@@ -9,9 +9,8 @@ import (
 	"testing"
 	"time"
 
-	"comanda/handlers/app"
-	"comanda/handlers/ticket"
 	"comanda/schema/workflow"
+	"comanda/store/enqueue"
 	"comanda/store/lab/testrun"
 	"comanda/store/outbox"
 )
@@ -25,7 +24,7 @@ var (
 )
 
 // withDefaults is an application whose charge has only a URL and further settings.
-func withDefaults(settings string, steps ...app.Step) setup {
+func withDefaults(settings string, steps ...workflow.Step) setup {
 	return setup{steps: steps, effects: map[string]string{"charge": leftOut},
 		settings: "[effect.charge]\nurl = 'https://services.example/charge'\n" + settings}
 }
@@ -43,31 +42,31 @@ func TestOnlyAChargeThatHasSucceededIsShipped(t *testing.T) {
 	const isShipped = ""
 	for name, c := range map[string]struct {
 		settings string
-		charge   app.Step
+		charge   workflow.Step
 		response response
 		reason   string
 	}{
-		"signed":               {signedEffect(t), app.Step{Undo: "void"}, declinedAtTop, "its status is declined"},
-		"nested":               {"", app.Step{}, declinedPayment, "its status is declined"},
-		"nested, with an undo": {"", app.Step{Undo: "void"}, declinedPayment, "its status is declined"},
-		"nested, optional":     {"", app.Step{Optional: true}, declinedPayment, "its status is declined"},
-		"nested, as usual":     {`answer = '"as usual"'`, app.Step{}, declinedPayment, "its status is declined"},
-		"nested, fail-when":    {"", app.Step{FailWhen: "false"}, declinedPayment, isShipped},
-		"unknown word":         {"", app.Step{Undo: "void"}, unknownIn201, "its status is insufficient_funds"},
-		"created":              {"", app.Step{}, response{status: 201, body: `{"id":"c1","status":"created"}`}, isShipped},
-		"paid":                 {"", app.Step{}, paid, isShipped},
-		"shipped":              {"accept = 'json'", app.Step{}, response{status: 200, body: `{"status":"SHIPPED"}`}, isShipped},
-		"202":                  {"", app.Step{}, merelyAccepted, "on-202 in [effect.charge]"},
-		"202, fail-when":       {"", app.Step{FailWhen: "false"}, merelyAccepted, "other steps depend on this one"},
-		"queued":               {"", app.Step{}, response{status: 200, body: `{"status":"queued"}`}, "its status is queued"},
-		"queued, listed":       {"success-words = ['queued']", app.Step{}, response{status: 202, body: `{"status":"queued"}`}, isShipped},
-		"202, written":         {"on-202 = 'done'", app.Step{}, merelyAccepted, isShipped},
-		"202, any":             {"accept = 'any'", app.Step{}, merelyAccepted, isShipped},
-		"202, at-least-once":   {atLeastOnce, app.Step{}, merelyAccepted, isShipped},
+		"signed":               {signedEffect(t), workflow.Step{Undo: "void"}, declinedAtTop, "its status is declined"},
+		"nested":               {"", workflow.Step{}, declinedPayment, "its status is declined"},
+		"nested, with an undo": {"", workflow.Step{Undo: "void"}, declinedPayment, "its status is declined"},
+		"nested, optional":     {"", workflow.Step{Optional: true}, declinedPayment, "its status is declined"},
+		"nested, as usual":     {`answer = '"as usual"'`, workflow.Step{}, declinedPayment, "its status is declined"},
+		"nested, fail-when":    {"", workflow.Step{FailWhen: "false"}, declinedPayment, isShipped},
+		"unknown word":         {"", workflow.Step{Undo: "void"}, unknownIn201, "its status is insufficient_funds"},
+		"created":              {"", workflow.Step{}, response{status: 201, body: `{"id":"c1","status":"created"}`}, isShipped},
+		"paid":                 {"", workflow.Step{}, paid, isShipped},
+		"shipped":              {"accept = 'json'", workflow.Step{}, response{status: 200, body: `{"status":"SHIPPED"}`}, isShipped},
+		"202":                  {"", workflow.Step{}, merelyAccepted, "on-202 in [effect.charge]"},
+		"202, fail-when":       {"", workflow.Step{FailWhen: "false"}, merelyAccepted, "other steps depend on this one"},
+		"queued":               {"", workflow.Step{}, response{status: 200, body: `{"status":"queued"}`}, "its status is queued"},
+		"queued, listed":       {"success-words = ['queued']", workflow.Step{}, response{status: 202, body: `{"status":"queued"}`}, isShipped},
+		"202, written":         {"on-202 = 'done'", workflow.Step{}, merelyAccepted, isShipped},
+		"202, any":             {"accept = 'any'", workflow.Step{}, merelyAccepted, isShipped},
+		"202, at-least-once":   {atLeastOnce, workflow.Step{}, merelyAccepted, isShipped},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c.charge.Name, c.charge.Effect = "charge", "charge"
-			sc := newScene(t, withDefaults(c.settings, c.charge, app.Step{Name: "ship", Effect: "ship", After: []string{"charge"}, Pivot: true}))
+			sc := newScene(t, withDefaults(c.settings, c.charge, workflow.Step{Name: "ship", Effect: "ship", After: []string{"charge"}, Pivot: true}))
 			sc.willRespond("charge", c.response)
 			sc.begin()
 			sc.Advance(time.Hour)
@@ -104,7 +103,7 @@ func TestResponsesToAPlainTicket(t *testing.T) {
 	} {
 		sc := newScene(t, withDefaults(""))
 		sc.willRespond("charge", r)
-		sc.Add(ticket.Ticket{Type: "charge", Key: "charge:1", AggregateID: "cart", Payload: []byte(`{}`)})
+		sc.Add(enqueue.Ticket{Type: "charge", Key: "charge:1", AggregateID: "cart", Payload: []byte(`{}`)})
 		sc.Drain()
 		if got := sc.Tickets("charge")[0].Status; got != want {
 			t.Errorf("after %v the ticket is %s, want %s", r, got, want)
@@ -142,7 +141,7 @@ func TestLookupIsReadLikeTheResponse(t *testing.T) {
 		found    response
 		want     workflow.WaitCause
 	}{{"", hidden, workflow.WaitsInDoubt}, {"false", hidden, ""}, {"", paid, ""}} {
-		sc := newScene(t, withDefaults(hasLookup+"\nlookup-result = '.body'", app.Step{Name: "charge", Effect: "charge", FailWhen: c.failWhen}))
+		sc := newScene(t, withDefaults(hasLookup+"\nlookup-result = '.body'", workflow.Step{Name: "charge", Effect: "charge", FailWhen: c.failWhen}))
 		sc.willRespond("charge", merelyAccepted)
 		sc.willRespond("lookup", c.found)
 		sc.begin()
@@ -158,11 +157,11 @@ func TestLookupIsReadLikeTheResponse(t *testing.T) {
 func TestLastStepOfAChildHasTheDependentsOfItsParent(t *testing.T) {
 	testrun.Slow(t, "a database for each kind of response")
 	t.Parallel()
-	pay := app.Step{Name: "pay", Workflow: "pay"}
-	open := func(steps ...app.Step) *scene {
+	pay := workflow.Step{Name: "pay", Workflow: "pay"}
+	open := func(steps ...workflow.Step) *scene {
 		s := withDefaults("", steps...)
-		s.children = []app.Workflow{{Name: "pay", Steps: []app.Step{{Name: "inner", Workflow: "capture"}}},
-			{Name: "capture", Steps: []app.Step{{Name: "charge", Effect: "charge"}}}}
+		s.children = []workflow.Definition{{Name: "pay", Steps: []workflow.Step{{Name: "inner", Workflow: "capture"}}},
+			{Name: "capture", Steps: []workflow.Step{{Name: "charge", Effect: "charge"}}}}
 		sc := newScene(t, s)
 		sc.willRespond("charge", merelyAccepted)
 		sc.begin()
@@ -170,7 +169,7 @@ func TestLastStepOfAChildHasTheDependentsOfItsParent(t *testing.T) {
 	}
 	open(pay).waits("completed", "", "")
 
-	sc := open(pay, app.Step{Name: "ship", Effect: "ship", After: []string{"pay"}})
+	sc := open(pay, workflow.Step{Name: "ship", Effect: "ship", After: []string{"pay"}})
 	sc.isInReview("charge", "other steps depend on this one")
 	sc.got("charge")
 }

@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"comanda/handlers/app"
 	"comanda/schema/workflow"
 	"comanda/store/lab/testrun"
 )
@@ -55,8 +54,8 @@ func TestOnlyARunThatIsEndedSinglyCallsNoOperator(t *testing.T) {
 func TestChildThatFailsPastItsPivotIsLeftToItsParent(t *testing.T) {
 	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
-	s := failingCapture().asChild().with(func(s *app.Step) { s.After, s.Pivot = []string{"fee"}, true })
-	s.steps = append(s.steps, app.Step{Name: "fee", Effect: "reserve", Pivot: true})
+	s := failingCapture().asChild().with(func(s *workflow.Step) { s.After, s.Pivot = []string{"fee"}, true })
+	s.steps = append(s.steps, workflow.Step{Name: "fee", Effect: "reserve", Pivot: true})
 	for act, calls := range map[string]int{"continue": 0, "cancel": 1} { // a cancellation names none of the child's steps
 		sc := newScene(t, s)
 		sc.begin()
@@ -70,7 +69,7 @@ func TestChildThatFailsPastItsPivotIsLeftToItsParent(t *testing.T) {
 
 func payoutAndReceipt() setup {
 	s := payout("")
-	s.steps = append(s.steps, app.Step{Name: "receipt", Signal: "payment", After: []string{"pay"}})
+	s.steps = append(s.steps, workflow.Step{Name: "receipt", Signal: "payment", After: []string{"pay"}})
 	return s
 }
 
@@ -132,8 +131,8 @@ func TestStepThatIsDoneAfterAFailureAndACancellationCallsAnOperator(t *testing.T
 	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	s := payout(asFunc)
-	s.steps = append(s.steps, app.Step{Name: "check", Effect: "reserve", Undo: "free", Delay: "1ms"})
-	for _, s := range []setup{s, s.asChild().with(func(s *app.Step) { s.Undo = "recall" })} {
+	s.steps = append(s.steps, workflow.Step{Name: "check", Effect: "reserve", Undo: "free", Delay: "1ms"})
+	for _, s := range []setup{s, s.asChild().with(func(s *workflow.Step) { s.Undo = "recall" })} {
 		sc := newScene(t, s)
 		sc.will("charge", fails, fails)
 		sc.will("reserve", refuses)
@@ -148,7 +147,7 @@ func TestStepThatIsDoneAfterAFailureAndACancellationCallsAnOperator(t *testing.T
 func TestChildrenThatFailPastTheirPivotsOutlastABulkContinue(t *testing.T) {
 	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
-	sc := newScene(t, failingCapture().asChild().with(func(s *app.Step) { s.Undo = "void" }))
+	sc := newScene(t, failingCapture().asChild().with(func(s *workflow.Step) { s.Undo = "void" }))
 	sc.begin()
 	sc.Add(runTicket("other", "{}"))
 	sc.Advance(time.Hour)
@@ -160,7 +159,7 @@ func TestRestoreKeepsTheAlertOfAnEndedChild(t *testing.T) {
 	testrun.Slow(t, "several commands, each of which opens the database")
 	t.Parallel()
 	s := payoutAndReceipt().asChild()
-	s.steps = append(s.steps, app.Step{Name: "hold", Effect: "reserve", Undo: "free"})
+	s.steps = append(s.steps, workflow.Step{Name: "hold", Effect: "reserve", Undo: "free"})
 	s.steps[0].After = []string{"hold"}
 	s.steps[0].Optional = true
 	sc := newScene(t, s)

@@ -7,7 +7,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"comanda/handlers/app"
+	"comanda/relay/queue"
+
 	"comanda/store/lab/testrun"
 )
 
@@ -20,7 +21,7 @@ func TestDeliveryIsInForce(t *testing.T) {
 		r.write("shop.toml", hookTable+"delivery = 'at-least-once'\nsecret-file = 'hook.secret'\n"+
 			"[effect.pay]\nurl = 'https://pay.example/'\ndelivery = 'exactly-once'\nkey-ttl = '0s'\n")
 		r.receiver(func(*http.Request) int { return http.StatusBadRequest })
-		r.env.Funcs = []app.Func{{Type: "call", Delivery: app.AtLeastOnce, Do: succeed}}
+		r.inGo(goEffect("call", succeed, queue.EffectOptions{AtLeastOnce: true}))
 		r.start("serve")
 		r.insertHook()
 		time.Sleep(3 * time.Second)

@@ -92,7 +92,7 @@ func buildOwnProgram(t *testing.T, code string) *ownProgram {
 	}
 	mail := httptest.NewServer(http.HandlerFunc(p.takeMail))
 	t.Cleanup(mail.Close)
-	p.environ = []string{"MAIL_URL=" + mail.URL, "COMANDA_RETRY_BASE=100ms", "COMANDA_ADDR=" + freeAddr(t)}
+	p.environ = []string{"MAIL_URL=" + mail.URL, "COMANDA_ADDR=" + freeAddr(t)}
 	return p
 }
 
@@ -160,7 +160,7 @@ func TestExampleFromAnotherModule(t *testing.T) {
 			pgtest.Long(t)
 			onPostgres := slices.IndexFunc(code, func(block string) bool { return strings.Contains(block, `sql.Open("pgx"`) })
 			driver, open, _ := strings.Cut(code[onPostgres], "\n\n")
-			text := regexp.MustCompile(`db, err := sql.Open.*\n`).ReplaceAllLiteralString(program, open)
+			text := regexp.MustCompile(`(db, err := sql.Open|db := q.SQLite).*\n`).ReplaceAllLiteralString(program, open)
 			text = regexp.MustCompile("CREATE TABLE IF NOT EXISTS comanda_outbox[^`]*").ReplaceAllString(text, "")
 			p := buildOwnProgram(t, strings.Replace(text, "import (", driver+"\nimport (", 1))
 			p.db = pgtest.URL(t)

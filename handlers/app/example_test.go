@@ -13,21 +13,26 @@ import (
 	"syscall"
 
 	"comanda/handlers/app"
-	"comanda/handlers/ticket"
+	"comanda/relay/queue"
 )
+
+type Mail struct {
+	To string `json:"to"`
+}
+
+var welcome = queue.NewEffect("user.created", sendWelcome, &queue.EffectOptions{AtLeastOnce: true})
 
 func Example() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
-	comanda, err := app.Open(ctx, app.Env{Funcs: []app.Func{{Type: "user.created", Do: welcome, Delivery: app.AtLeastOnce}}}, "serve")
+	comanda, err := app.Open(ctx, app.Env{Queue: queue.Config{Tasks: []queue.Task{welcome}}}, "serve")
 	check(err)
-	db, err := sql.Open("sqlite", ticket.SQLiteDSN("comanda.db"))
-	check(err)
-	defer db.Close()
+	q := comanda.Queue()
+	db := q.SQLite()
 	_, err = db.Exec(`CREATE TABLE IF NOT EXISTS my_users (id TEXT PRIMARY KEY, email TEXT NOT NULL UNIQUE)`)
 	check(err)
 	http.HandleFunc("PUT /users/{id}", func(w http.ResponseWriter, r *http.Request) {
-		if err := signUp(r.Context(), comanda, db, r.PathValue("id"), r.FormValue("email")); err != nil {
+		if err := signUp(r.Context(), q, db, r.PathValue("id"), r.FormValue("email")); err != nil {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
 		}
 	})
@@ -36,14 +41,13 @@ func Example() {
 }
 
 // signUp saves a user and the ticket for a welcome mail, or neither.
-func signUp(ctx context.Context, comanda *app.Appliance, db *sql.DB, id, email string) error {
+func signUp(ctx context.Context, q *queue.Queue, db *sql.DB, id, email string) error {
 	tx, err := db.BeginTx(ctx, nil)
 	if err != nil {
 		return err
 	}
 	defer tx.Rollback()
-	payload, _ := json.Marshal(map[string]string{"to": email})
-	added, err := comanda.Add(ctx, tx, ticket.Ticket{Type: "user.created", Key: "welcome:" + id, AggregateID: id, Payload: payload})
+	added, err := welcome.Add(ctx, q, tx, queue.Ticket[Mail]{Key: "welcome:" + id, AggregateID: id, Payload: Mail{To: email}})
 	if err != nil || !added { // the same request again adds nothing
 		return err
 	}
@@ -53,9 +57,13 @@ func signUp(ctx context.Context, comanda *app.Appliance, db *sql.DB, id, email s
 	return tx.Commit()
 }
 
-// welcome may be called again for one ticket, so it passes the key on.
-func welcome(ctx context.Context, t ticket.Ticket) error {
-	req, err := http.NewRequestWithContext(ctx, "POST", os.Getenv("MAIL_URL"), bytes.NewReader(t.Payload))
+// sendWelcome may be called again for one ticket, so it passes the key on.
+func sendWelcome(ctx context.Context, t queue.Ticket[Mail]) error {
+	body, err := json.Marshal(t.Payload)
+	if err != nil {
+		return err
+	}
+	req, err := http.NewRequestWithContext(ctx, "POST", os.Getenv("MAIL_URL"), bytes.NewReader(body))
 	if err != nil {
 		return err
 	}
@@ -69,7 +77,7 @@ func welcome(ctx context.Context, t ticket.Ticket) error {
 	case http.StatusOK, http.StatusNoContent:
 		return nil
 	case http.StatusUnprocessableEntity:
-		return fmt.Errorf("%w: no such mailbox", ticket.ErrPermanent)
+		return fmt.Errorf("%w: no such mailbox", queue.ErrPermanent)
 	}
 	return fmt.Errorf("the mail service says %s", res.Status)
 }

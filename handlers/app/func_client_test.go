@@ -10,28 +10,27 @@ import (
 	"testing/synctest"
 	"time"
 
-	"comanda/handlers/app"
-	"comanda/handlers/ticket"
+	"comanda/relay/queue"
 	"comanda/store/lab/testrun"
 )
 
 func TestFuncCanWaitOrReportAnOutageWithoutUsingItsBudget(t *testing.T) {
 	testrun.Slow(t, "a relay")
 	synctest.Test(t, func(t *testing.T) {
-		down := fmt.Errorf("%w: connection refused", ticket.ErrUnavailable)
+		down := fmt.Errorf("%w: connection refused", queue.ErrUnavailable)
 		results := []error{
 			errors.New("a failure"),
-			fmt.Errorf("not indexed yet: %w", ticket.Later(time.Minute)),
-			ticket.Later(0),
+			fmt.Errorf("not indexed yet: %w", queue.Later(time.Minute)),
+			queue.Later(0),
 			down, down, down,
 		}
 		var mu sync.Mutex
 		var attempts []int
 		var times []time.Time
-		do := func(ctx context.Context, _ ticket.Ticket) error {
+		do := func(_ context.Context, t rawTicket) error {
 			mu.Lock()
 			defer mu.Unlock()
-			attempts = append(attempts, ticket.Attempt(ctx))
+			attempts = append(attempts, t.Attempt)
 			times = append(times, time.Now())
 			if len(attempts) > len(results) {
 				return nil
@@ -39,7 +38,7 @@ func TestFuncCanWaitOrReportAnOutageWithoutUsingItsBudget(t *testing.T) {
 			return results[len(attempts)-1]
 		}
 		r := newRig(t)
-		r.env.Funcs = []app.Func{{Type: "mail", Do: do, RetryBudget: 2, RetryBase: time.Second}}
+		r.inGo(goEffect("mail", do, queue.EffectOptions{RetryBudget: 2, RetryBase: time.Second}))
 		r.embed("relay").add("mail", "ana")
 		time.Sleep(2 * time.Minute)
 

@@ -20,8 +20,9 @@ import (
 	"time"
 
 	"comanda/handlers/app"
-	"comanda/handlers/ticket"
+	"comanda/relay/queue"
 	"comanda/store/doctor"
+	"comanda/store/enqueue"
 	"comanda/store/lab/storetest"
 	"comanda/store/lab/testrun"
 )
@@ -93,7 +94,7 @@ func (r *rig) embed(args ...string) embedded {
 	}
 	ended := make(chan error, 1)
 	go func() { ended <- a.Run(ctx) }()
-	pool, _ := sql.Open("sqlite", ticket.SQLiteDSN(r.db))
+	pool, _ := sql.Open("sqlite", enqueue.SQLiteDSN(r.db))
 	e := embedded{r, a, pool, sync.OnceFunc(func() {
 		cancel()
 		if err := errors.Join(pool.Close(), <-ended); err != nil {
@@ -104,28 +105,48 @@ func (r *rig) embed(args ...string) embedded {
 	return e
 }
 
+// try adds a ticket through the appliance's queue.
 func (e embedded) try(kind, id string) error {
 	tx, err := e.pool.Begin()
 	if err != nil {
 		return err
 	}
 	defer tx.Rollback()
-	if _, err = e.Add(e.Context(), tx, ticket.Ticket{Type: kind, Key: kind + ":" + id, AggregateID: id, Payload: []byte(`{"b": 1.0, "a":"<"}`)}); err != nil {
+	t := rawTicket{Key: kind + ":" + id, AggregateID: id, Payload: []byte("{}")}
+	if _, err = goEffect(kind, succeed, byDefault).Add(e.Context(), e.Queue(), tx, t); err != nil {
 		return err
 	}
 	return tx.Commit()
 }
 
+// add adds tickets whose payload any encoding would change.
 func (e embedded) add(kind string, ids ...string) {
 	e.Helper()
 	for _, id := range ids {
-		if err := e.try(kind, id); err != nil {
-			e.Fatal(err)
-		}
+		tx, err := e.pool.Begin()
+		e.check(err)
+		t := enqueue.Ticket{Type: kind, Key: kind + ":" + id, AggregateID: id, Payload: []byte(`{"b": 1.0, "a":"<"}`)}
+		_, err = enqueue.Outbox{}.Add(e.Context(), tx, t)
+		e.check(errors.Join(err, tx.Commit()))
 	}
 }
 
-func succeed(context.Context, ticket.Ticket) error { return nil }
+// rawTicket is that of a function which takes any payload, byte for byte.
+type rawTicket = queue.Ticket[json.RawMessage]
+
+func goEffect(name string, do func(context.Context, rawTicket) error, options queue.EffectOptions) *queue.Effect[json.RawMessage] {
+	return queue.NewEffect(name, do, &options)
+}
+
+// inGo gives the rig's next starts these tasks, and no others.
+func (r *rig) inGo(tasks ...queue.Task) { r.env.Queue.Tasks = tasks }
+
+var (
+	byDefault = queue.EffectOptions{}
+	inOrder   = queue.EffectOptions{Ordered: true}
+)
+
+func succeed(context.Context, rawTicket) error { return nil }
 
 func TestWhatAFuncReturnsDecidesItsTicket(t *testing.T) {
 	testrun.Slow(t, "a server")
@@ -133,8 +154,8 @@ func TestWhatAFuncReturnsDecidesItsTicket(t *testing.T) {
 		r := newRig(t)
 		var mended atomic.Bool
 		var seen sync.Map
-		r.env.Funcs = []app.Func{{Type: "mail", Timeout: time.Second, Do: func(ctx context.Context, k ticket.Ticket) error {
-			if k.Type != "mail" || k.Key != "mail:"+k.AggregateID || string(k.Payload) != `{"b": 1.0, "a":"<"}` {
+		r.inGo(goEffect("mail", func(ctx context.Context, k rawTicket) error {
+			if k.Key != "mail:"+k.AggregateID || string(k.Payload) != `{"b": 1.0, "a":"<"}` {
 				t.Errorf("the function got %+v", k)
 			}
 			_, again := seen.LoadOrStore(k.Key, true)
@@ -143,7 +164,7 @@ func TestWhatAFuncReturnsDecidesItsTicket(t *testing.T) {
 			case id == "failing", !again && (id == "flaky" || id == "refused later"):
 				return errors.New("no\x00\xffway")
 			case strings.HasPrefix(id, "refused"):
-				return fmt.Errorf("%w: no mailbox", ticket.ErrPermanent)
+				return fmt.Errorf("%w: no mailbox", queue.ErrPermanent)
 			case id == "panics":
 				panic("oops")
 			case id == "hangs" && !again:
@@ -151,8 +172,8 @@ func TestWhatAFuncReturnsDecidesItsTicket(t *testing.T) {
 				return ctx.Err()
 			}
 			return nil
-		}}}
-		e := r.embed("serve", "--retry-budget", "3", "--retry-base", "1s")
+		}, queue.EffectOptions{Timeout: time.Second, RetryBudget: 3, RetryBase: time.Second}))
+		e := r.embed("serve")
 		e.add("mail", "fine", "flaky", "hangs", "refused", "refused later", "failing", "panics")
 		time.Sleep(10 * time.Second)
 		const states = `SELECT aggregate_id, status, (SELECT count(*) FROM attempts WHERE ticket_id = outbox.id AND kind = 'send') FROM outbox ORDER BY id`
@@ -182,10 +203,10 @@ func TestSlowFuncHoldsUpNothingElse(t *testing.T) {
 	testrun.Slow(t, "three starts")
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t)
-		r.env.Funcs = []app.Func{{Type: "quick", Do: succeed}, {Type: "slow", Concurrency: 2, Do: func(ctx context.Context, _ ticket.Ticket) error {
+		r.inGo(goEffect("quick", succeed, byDefault), goEffect("slow", func(ctx context.Context, _ rawTicket) error {
 			<-ctx.Done()
 			return ctx.Err()
-		}}}
+		}, queue.EffectOptions{Concurrency: 2}))
 		e := r.embed("serve")
 		e.add("slow", "1", "2", "3")
 		time.Sleep(time.Second)
@@ -196,16 +217,16 @@ func TestSlowFuncHoldsUpNothingElse(t *testing.T) {
 		r.wantRows(states, "processing 0; processing 0; pending 0; done 0; done 0")
 		e.stop()
 
-		r.env.Funcs = nil
+		r.inGo()
 		e = r.embed("relay")
-		if err := e.try("slow", "5"); !errors.Is(err, ticket.ErrInvalid) {
+		if err := e.try("slow", "5"); !errors.Is(err, enqueue.ErrInvalid) {
 			t.Errorf("a ticket without an effect: %v", err)
 		}
 		time.Sleep(time.Minute)
 		r.wantRows(states, "pending 0; pending 0; pending 0; done 0; done 0")
 		e.stop()
 
-		r.env.Funcs = []app.Func{{Type: "slow", Do: succeed}}
+		r.inGo(goEffect("slow", succeed, byDefault))
 		e = r.embed("relay")
 		time.Sleep(time.Second)
 		r.wantRows(`SELECT DISTINCT status FROM outbox`, "done")
@@ -219,14 +240,14 @@ func TestOrderedFuncs(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t)
 		ended := make(chan string, 3)
-		do := func(_ context.Context, k ticket.Ticket) error {
-			if k.Type == "user.created" {
+		do := func(_ context.Context, k rawTicket) error {
+			if strings.HasPrefix(k.Key, "user.created") {
 				time.Sleep(time.Second)
 			}
 			ended <- k.Key
 			return nil
 		}
-		r.env.Funcs = []app.Func{{Type: "user.created", Do: do, Ordered: true}, {Type: "user.deleted", Do: do, Ordered: true}}
+		r.inGo(goEffect("user.created", do, inOrder), goEffect("user.deleted", do, inOrder))
 		e := r.embed("relay")
 		e.add("user.created", "ana")
 		e.add("user.deleted", "ana", "eva")
@@ -242,8 +263,8 @@ func TestLineMovesOnAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t)
 		start, ended := make(chan struct{}), make(chan time.Time, 6)
-		do := func(context.Context, ticket.Ticket) error { <-start; ended <- time.Now(); return nil }
-		r.env.Funcs = []app.Func{{Type: "mail", Do: do, Ordered: true}, {Type: "push", Do: do, Ordered: true}}
+		do := func(context.Context, rawTicket) error { <-start; ended <- time.Now(); return nil }
+		r.inGo(goEffect("mail", do, inOrder), goEffect("push", do, inOrder))
 		e := r.embed("relay")
 		for i, kind := range strings.Fields("mail mail push mail push push") {
 			storetest.Exec(t, r.db, `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('ana', $1, '{}', $2)`, kind, fmt.Sprint(kind, ":", i))
@@ -260,23 +281,23 @@ func TestLineMovesOnAtOnce(t *testing.T) {
 }
 
 func TestOpenRefuses(t *testing.T) {
-	mail := app.Func{Type: "mail", Do: succeed}
+	mail := func() queue.Task { return goEffect("mail", succeed, byDefault) }
 	for _, c := range []struct {
-		funcs      []app.Func
+		tasks      []queue.Task
 		args, want string
 	}{
 		{args: "doctor", want: `"serve" or "relay"`},
 		{args: "serve --wrokers 2", want: "--wrokers"},
-		{funcs: []app.Func{mail, mail}, want: "two effects called mail"},
-		{funcs: []app.Func{{Type: "receipt", Do: succeed}}, want: "two effects called receipt"},
-		{funcs: []app.Func{{Type: "refund", Do: succeed}}, want: "refund"},
-		{funcs: []app.Func{{Type: "a b", Do: succeed}}, want: "can't be called"},
-		{funcs: []app.Func{{Type: "mail"}}, want: "no function"},
-		{funcs: []app.Func{{Type: "mail", Do: succeed, Concurrency: -1}}, want: "negative"},
-		{funcs: []app.Func{{Type: "mail", Do: succeed, Timeout: time.Hour}}, want: "--lease 2m0s is under twice Timeout of the function mail 1h"},
+		{tasks: []queue.Task{mail(), mail()}, want: `two effects or workflows are called "mail"`},
+		{tasks: []queue.Task{goEffect("receipt", succeed, byDefault)}, want: "two effects called receipt"},
+		{tasks: []queue.Task{goEffect("refund", succeed, byDefault)}, want: "refund"},
+		{tasks: []queue.Task{goEffect("a b", succeed, byDefault)}, want: "can't be called"},
+		{tasks: []queue.Task{goEffect("mail", nil, byDefault)}, want: "its function is nil"},
+		{tasks: []queue.Task{goEffect("mail", succeed, queue.EffectOptions{Concurrency: -1})}, want: "Concurrency must be between"},
+		{tasks: []queue.Task{goEffect("mail", succeed, queue.EffectOptions{Timeout: time.Hour})}, args: "relay --lease 4m", want: "and 2m0s, not 1h"},
 	} {
 		r := newRig(t)
-		r.env.Funcs = c.funcs
+		r.inGo(c.tasks...)
 		settings := r.write("comanda.toml", "[effect.receipt]\nurl = 'https://mail.example/'\n")
 		_, err := app.Open(t.Context(), r.env, append(strings.Fields(cmp.Or(c.args, "relay")), "--db", r.db, "--config", settings)...)
 		if err == nil || !strings.Contains(err.Error(), c.want) {
@@ -298,14 +319,15 @@ func TestAddRefusesAnotherFileOrSQLite(t *testing.T) {
 	if runtime.GOOS == "windows" { // which forbids the question mark
 		oddName = "a&b #%.db"
 	}
-	r.db, r.env.Funcs = storetest.File(t, oddName), []app.Func{{Type: "mail", Do: succeed}}
+	r.db = storetest.File(t, oddName)
+	r.inGo(goEffect("mail", succeed, byDefault))
 	e := r.embed("relay")
-	e.add("mail", "1")
+	r.check(e.try("mail", "1"))
 	tx, err := e.pool.Begin()
 	if err != nil {
 		t.Fatal(err)
 	}
-	_, err = e.Add(t.Context(), otherSQLite{tx}, ticket.Ticket{Type: "mail", Key: "2", AggregateID: "2"})
+	_, err = goEffect("mail", succeed, byDefault).Add(t.Context(), e.Queue(), otherSQLite{tx}, rawTicket{Key: "2", Payload: []byte("{}")})
 	_ = tx.Rollback()
 	if err == nil || !strings.Contains(err.Error(), "another SQLite") {
 		t.Errorf("another SQLite: %v", err)
@@ -322,7 +344,7 @@ func TestOwnTablesInTheFile(t *testing.T) {
 	testrun.Slow(t, "a backup and its restore")
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t)
-		r.env.Funcs = []app.Func{{Type: "mail", Do: succeed}}
+		r.inGo(goEffect("mail", succeed, byDefault))
 		e := r.embed("relay")
 		r.command("targets", "pause", "mail")
 		r.exec(`PRAGMA foreign_keys = OFF;

@@ -1,11 +1,9 @@
 package app_test
 
 import (
-	"context"
 	"testing"
 
-	"comanda/handlers/app"
-	"comanda/handlers/ticket"
+	"comanda/relay/queue"
 )
 
 // The file that stands in for a lost one is empty, so the settings say whose words its pages speak.
@@ -14,10 +12,10 @@ func TestLostFileKeepsTheWordsOfItsUse(t *testing.T) {
 	ofShop := []string{"turned away for now", "refunded a second time", "the record of their debts"}
 	ofOutbox := []string{"takes nothing for now", "paid a second time", "every other record"}
 	mail := ownTable("mail", "204")
-	courier := []app.Func{{Type: "courier", Do: func(context.Context, ticket.Ticket) error { return nil }}}
+	courier := []queue.Task{goEffect("courier", succeed, byDefault)}
 	for name, c := range map[string]struct {
 		settings  string
-		funcs     []app.Func
+		funcs     []queue.Task
 		says, not []string
 	}{
 		"an outbox":              {mail, nil, ofOutbox, ofShop},
@@ -27,7 +25,7 @@ func TestLostFileKeepsTheWordsOfItsUse(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			inBoxes(t, func(newBox func() *box) {
 				o := newBox().atTheBox()
-				o.env.Funcs, o.env.NoBallast = c.funcs, false // the ballast shows that a file was there
+				o.env.Queue.Tasks, o.env.NoBallast = c.funcs, false // the ballast shows that a file was there
 				o.write("shop.toml", c.settings)
 				o.serve()
 				if c.funcs != nil {

@@ -9,8 +9,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"comanda/relay/queue"
+
 	"comanda/handlers/app"
-	"comanda/handlers/ticket"
 	"comanda/store/lab/testrun"
 )
 
@@ -20,7 +21,7 @@ func TestEffectHasRetriesOfItsOwn(t *testing.T) {
 		r := newRig(t)
 		r.write("shop.toml", hookTable+"key-ttl = \"24h\"\nretry-budget = 3\nretry-base = \"10ms\"\nretry-max = \"20ms\"")
 		r.receiver(func(*http.Request) int { return http.StatusConflict })
-		r.env.Funcs = []app.Func{{Type: "call", RetryBudget: 2, RetryBase: time.Millisecond, RetryMax: time.Millisecond, Do: alwaysFails}}
+		r.inGo(goEffect("call", alwaysFails, queue.EffectOptions{RetryBudget: 2, RetryBase: time.Millisecond, RetryMax: time.Millisecond}))
 		r.start("relay", "--retry-base", "6h")
 		r.insertHook()
 		r.exec(`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('V', 'call', '{}', 'call:1')`)
@@ -29,7 +30,7 @@ func TestEffectHasRetriesOfItsOwn(t *testing.T) {
 	})
 }
 
-func alwaysFails(context.Context, ticket.Ticket) error { return io.ErrUnexpectedEOF }
+func alwaysFails(context.Context, rawTicket) error { return io.ErrUnexpectedEOF }
 
 func TestWrongRetriesAreRefused(t *testing.T) {
 	for table, want := range map[string]string{
@@ -48,16 +49,14 @@ func TestWrongRetriesAreRefused(t *testing.T) {
 		r.write("shop.toml", table)
 		wantRefusal(r, want)
 	}
-	for want, f := range map[string]app.Func{
-		"RetryBudget of the function call: retry-budget must be between 1 and 1000, not -1": {RetryBudget: -1},
-		"RetryMax of the function call: retry-max must be a time between":                   {RetryMax: 25 * time.Hour},
-		"--retry-base is 5s, which is longer than the 1s of RetryMax of the function call":  {RetryMax: time.Second},
-		"Keep of the function call: keep must be a time":                                    {Keep: -time.Hour},
-		`Delivery of the function call: there is no delivery "AtLeastOnce"`:                 {Delivery: "AtLeastOnce"},
+	for want, options := range map[string]queue.EffectOptions{
+		"effect call: RetryBudget must be between 1 and 1000, not -1":  {RetryBudget: -1},
+		"effect call: RetryMax must be between 5s and 24h":             {RetryMax: 25 * time.Hour},
+		"effect call: RetryMax must be between 5s and 24h0m0s, not 1s": {RetryBase: 5 * time.Second, RetryMax: time.Second},
+		"effect call: Retention must be between":                       {Retention: -time.Hour},
 	} {
 		r := newRig(t)
-		f.Type, f.Do = "call", alwaysFails
-		r.env.Funcs = []app.Func{f}
+		r.inGo(goEffect("call", alwaysFails, options))
 		wantRefusal(r, want)
 	}
 }

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"comanda/handlers/app"
-	"comanda/handlers/ticket"
+	"comanda/relay/queue"
 	"comanda/store/lab/testrun"
 )
 
@@ -26,24 +26,26 @@ const runDeskURL = "http://127.0.0.1:8080"
 func newRunDesk(t *testing.T, settings string) *runDesk {
 	r := newRig(t)
 	r.env.Disk.Synchronous = "" // or the doctor finds that wrong
+	effects := map[string]queue.Task{}
 	for _, name := range []string{"reserve", "free", "charge"} {
-		r.env.Funcs = append(r.env.Funcs, app.Func{Type: name, Call: func(_ context.Context, t ticket.Ticket) (any, error) {
+		effects[name] = queue.NewEffectWithResult(name, func(_ context.Context, t rawTicket) (any, error) {
 			if name == "charge" && strings.Contains(t.AggregateID, "declined") {
-				return nil, fmt.Errorf("declined: %w", ticket.ErrPermanent)
+				return nil, fmt.Errorf("declined: %w", queue.ErrPermanent)
 			}
 			if name == "reserve" && t.AggregateID == "huge" {
 				return strings.Repeat("x", 100_000), nil
 			}
 			return map[string]string{"id": name + "-1"}, nil
-		}})
+		}, nil)
 	}
-	reserve := app.Step{Name: "reserve", Effect: "reserve", Undo: "free"}
+	reserve := queue.Step{Name: "reserve", Do: effects["reserve"], Undo: effects["free"]}
+	charge := effects["charge"]
 	after := []string{"reserve"}
-	r.env.Workflows = []app.Workflow{
-		{Name: "checkout", Steps: []app.Step{reserve, {Name: "charge", Effect: "charge", After: after, Payload: "{reservation: .steps.reserve.id}"}}},
-		{Name: "later", Steps: []app.Step{reserve, {Name: "charge", Effect: "charge", After: after, Delay: "30d"}}},
-		{Name: "plain", Steps: []app.Step{{Name: "lines", Effect: "charge", Each: ".input.lines"}}},
-	}
+	r.inGo(
+		&queue.Workflow[any, any]{Name: "checkout", Steps: []queue.Step{reserve, {Name: "charge", Do: charge, After: after, Payload: "{reservation: .steps.reserve.id}"}}},
+		&queue.Workflow[any, any]{Name: "later", Steps: []queue.Step{reserve, {Name: "charge", Do: charge, After: after, Delay: 30 * 24 * time.Hour}}},
+		&queue.Workflow[any, any]{Name: "plain", Steps: []queue.Step{{Name: "lines", Do: charge, Each: ".input.lines"}}},
+	)
 	r.write("shop.toml", settings)
 	return &runDesk{rig: r, stop: r.start("serve")}
 }

@@ -8,29 +8,28 @@ import (
 	"testing/synctest"
 	"time"
 
-	"comanda/handlers/app"
-	"comanda/handlers/ticket"
+	"comanda/relay/queue"
 )
 
 // Each run goes on after the awaited step, so only that step can end the wait.
 func TestCallerWaitsForAStep(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := newRig(t)
-		r.env.Funcs = []app.Func{{Type: "open", Call: func(_ context.Context, t ticket.Ticket) (any, error) {
+		open := queue.NewEffectWithResult("open", func(_ context.Context, t rawTicket) (any, error) {
 			time.Sleep(time.Second)
 			if strings.Contains(string(t.Payload), "slow") {
 				time.Sleep(time.Second)
 			}
 			if strings.Contains(string(t.Payload), "declined") {
-				return nil, ticket.ErrPermanent
+				return nil, queue.ErrPermanent
 			}
 			return "https://pay.example/1", nil
-		}}}
-		r.env.Workflows = []app.Workflow{{Name: "checkout", Steps: []app.Step{
-			{Name: "session", Effect: "open", When: ".input.items?", Each: ".input.items", Payload: "{item}",
+		}, nil)
+		r.inGo(&queue.Workflow[any, any]{Name: "checkout", Steps: []queue.Step{
+			{Name: "session", Do: open, When: ".input.items?", Each: ".input.items", Payload: "{item}",
 				Optional: true, FailWhen: `.item == "wrong"`},
-			{Name: "paid", Signal: "payment"},
-		}}}
+			{Name: "paid", Signal: queue.Signal[any]("payment")},
+		}})
 		r.write("shop.toml", "")
 		r.start("serve")
 		begin := func(key, input, more string) {

@@ -152,9 +152,8 @@ func (s *checkedService) finish(key string, isDeclined bool) storedResponse {
 const checkedEffect = "[effect.charge]\nurl = 'http://127.0.0.1:9001/'\n"
 
 // checkTarget runs the command against a service. The files of args lie in the rig's directory, for which @ stands.
-func checkTarget(t *testing.T, service *checkedService, settings, args string, inGo ...app.Workflow) (code int, stdout, stderr string) {
+func checkTarget(t *testing.T, service *checkedService, settings, args string) (code int, stdout, stderr string) {
 	r := newRig(t)
-	r.env.Workflows = inGo
 	listener, err := r.listen("127.0.0.1:9001")
 	if err != nil {
 		t.Fatal(err)
@@ -308,13 +307,6 @@ func TestTargetCheckSendsKeysAsLongAsASteps(t *testing.T) {
 			}
 		})
 	}
-	synctest.Test(t, func(t *testing.T) {
-		inGo := app.Workflow{Name: "w", Steps: []app.Step{{Name: "pay", Effect: "charge"}}}
-		code, stdout, _ := checkTarget(t, &checkedService{longestKey: 45}, checkedEffect, "charge --payload @good --yes", inGo)
-		if code != 1 {
-			t.Errorf("with a workflow in Go it exits with %d: %s", code, stdout)
-		}
-	})
 }
 
 func TestTargetCheckSendsNoGet(t *testing.T) {

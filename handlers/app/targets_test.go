@@ -8,6 +8,7 @@ import (
 	"comanda/handlers/settings"
 	"comanda/handlers/settings/target"
 	"comanda/handlers/shop/apiversion"
+	"comanda/relay/node"
 	"comanda/store/outbox"
 )
 
@@ -35,15 +36,18 @@ func TestATargetKeepsItsSettings(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	remotes, err := (&Appliance{network: network, versions: new(apiversion.Watch)}).remotesOf([]settings.TargetConfig{set})
-	if err != nil {
+	a := &Appliance{network: network, versions: new(apiversion.Watch)}
+	a.config.Remote.Targets = []settings.TargetConfig{set}
+	tasks := node.NewTasks()
+	if err := a.addTargets(tasks); err != nil {
 		t.Fatal(err)
 	}
+	remotes := tasks.Remotes
 	if client.Delivery != outbox.AtLeastOnce || remotes[0].Delivery != outbox.AtLeastOnce {
 		t.Errorf("the client's delivery mode is %q, and the relay's %q", client.Delivery, remotes[0].Delivery)
 	}
 	set.Credential = set.Presents() // the relay gets it with all else by which a request is let in
-	for _, to := range []reflect.Value{reflect.ValueOf(client), reflect.ValueOf(remotes[0])} {
+	for _, to := range []reflect.Value{reflect.ValueOf(client), reflect.ValueOf(remotes[0]), reflect.ValueOf(tasks.Targets[0])} {
 		for field, got := range to.Fields() {
 			if want := from.FieldByName(field.Name); want.IsValid() && want.Type() == field.Type && !reflect.DeepEqual(got.Interface(), want.Interface()) {
 				t.Errorf("%s.%s is %v, and the settings say %v", to.Type(), field.Name, got, want)

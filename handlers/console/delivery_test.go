@@ -41,7 +41,7 @@ func TestCautionNamesAtLeastOnceWhereItHelps(t *testing.T) {
 		want   string
 	}{
 		"a forgotten key":           {outbox.TargetAddress{URL: url}, forgotten, "in the settings"},
-		"a function, after restore": {outbox.TargetAddress{URL: outbox.InCode}, outbox.NewReason("restored", outbox.CausePerhapsSent), "app.AtLeastOnce"},
+		"a function, after restore": {outbox.TargetAddress{URL: outbox.InCode}, outbox.NewReason("restored", outbox.CausePerhapsSent), "EffectOptions.AtLeastOnce"},
 		"it would be refused":       {outbox.TargetAddress{URL: url, EffectPolicy: outbox.EffectPolicy{NeedsExactlyOnce: true}}, forgotten, ""},
 		"its budget is spent":       {outbox.TargetAddress{URL: url}, outbox.NewReason("gave up", outbox.CauseUnknown, "kind", "answers", "times", "12"), ""},
 	} {

@@ -16,7 +16,6 @@ import (
 	"comanda/handlers/app"
 	"comanda/relay/queue"
 	"comanda/store/db"
-	"comanda/store/enqueue"
 	"comanda/store/lab/storetest"
 	"comanda/store/lab/testrun"
 )
@@ -83,7 +82,7 @@ func TestServerWithoutSettingsKeepsALibrarys(t *testing.T) {
 	q.Start()
 	awaitState(t, q, "1", "done")
 	clash := app.Env{Stderr: io.Discard, Environ: []string{"COMANDA_DB=" + database}}
-	clash.Funcs = []app.Func{{Type: "lib.hook", Do: func(context.Context, enqueue.Ticket) error { return nil }}}
+	clash.Queue.Tasks = []queue.Task{nothing[int]("lib.hook")}
 	wantError(t, errOf(app.Open(t.Context(), clash, "relay")), db.ErrRefused, "rename one")
 	noError(t, q.Close())
 

@@ -5,7 +5,6 @@ import (
 	"testing"
 	"time"
 
-	"comanda/relay/node"
 	"comanda/relay/queue"
 	"comanda/store"
 	"comanda/store/db"
@@ -21,9 +20,8 @@ func TestOpenOutlastsTheReadTimeout(t *testing.T) {
 	noError(t, err)
 	noError(t, db.Close())
 
-	ctx := node.WithHarness(t.Context(), &node.Harness{Disk: busy})
 	config := queue.Config{Database: path, Tasks: []queue.Task{nothing[int]("mail")}, Logger: slog.New(slog.DiscardHandler)}
-	q, err := queue.Open(ctx, config)
+	q, err := queue.OpenOn(t.Context(), config, busy)
 	noError(t, err)
 	noError(t, q.Close())
 }

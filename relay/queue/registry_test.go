@@ -79,7 +79,7 @@ func TestRightPathsAreAccepted(t *testing.T) {
 	const when = `.input.id and .input.Cents and .input.Lines[0].Cents and (.input.Lines | any(.input.other))`
 	w := &Workflow[order, any]{Name: "w", Steps: []Step{{Name: "a", Do: idle[any]("any", nil), Payload: payload, When: when, FailWhen: ".result.x"}}}
 	w.Output = `[(.input | .x, {y}), .input."x", .input["x"]]` // wrong, but released versions accept these
-	if _, err := newRegistry(Config{Database: "unused", Tasks: []Task{w}}.withDefaults(), new(effects.Network)); err != nil {
+	if err := newRegistry(Config{Tasks: []Task{w}}.withDefaults(), new(effects.Network)).err(); err != nil {
 		t.Error(err)
 	}
 }
@@ -96,12 +96,9 @@ func TestEveryFieldOfADefinitionCanBeSet(t *testing.T) {
 	}}
 	w.MaxRuns = 1
 	w.MaxRunsBy = "."
-	r, err := newRegistry(Config{Database: "unused", Tasks: []Task{anything}}.withDefaults(), new(effects.Network))
-	if err != nil {
-		t.Fatal(err)
-	}
+	r := registryOf(t, anything)
 	w.register(r)
-	d := r.definitions.Workflows[1]
+	d := r.assembled.Workflows[1]
 	step := d.Steps[0]
 	step.Signal = d.Steps[1].Signal
 	step.Workflow = d.Steps[2].Workflow
@@ -168,12 +165,7 @@ func TestDefaultsOfAnEndpoint(t *testing.T) {
 		{endpoint: Endpoint{URL: url, KeyTTL: time.Hour}, keyTTL: time.Hour, workers: 64},
 		{endpoint: Endpoint{URL: url}, options: EffectOptions{RemembersRejections: true, Concurrency: 2}, keyTTL: 24 * time.Hour, workers: 2},
 	} {
-		config := Config{Database: "unopened.db", Tasks: []Task{NewHTTPEffect[order]("hook", c.endpoint, &c.options)}}
-		r, err := newRegistry(config.withDefaults(), &effects.Network{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		got := r.remotes[0]
+		got := registryOf(t, NewHTTPEffect[order]("hook", c.endpoint, &c.options)).assembled.Remotes[0]
 		if got.KeyTTL != c.keyTTL || got.Concurrency != c.workers || got.LacksKeyTTL() != c.lacksKeyTTL {
 			t.Errorf("%+v gives the KeyTTL %s and %d workers, and lacks a KeyTTL: %v", c, got.KeyTTL, got.Concurrency, got.LacksKeyTTL())
 		}

@@ -28,8 +28,8 @@ type tree struct {
 
 func registryOf(t *testing.T, tasks ...Task) *registry {
 	t.Helper()
-	r, err := newRegistry(Config{Database: "unused", Tasks: tasks}.withDefaults(), new(effects.Network))
-	if err != nil {
+	r := newRegistry(Config{Tasks: tasks}.withDefaults(), new(effects.Network))
+	if err := r.err(); err != nil {
 		t.Fatal(err)
 	}
 	return r
@@ -43,7 +43,7 @@ func TestFastPathsFollowThePayloadsType(t *testing.T) {
 		"checked under the lock":  {NewHTTPEffect[order]("a", endpoint, nil)},
 		"checked outside of that": {NewHTTPEffect[[]cents]("a", endpoint, nil), idle[struct{ A map[cents]int }]("b", nil), idle[*cents]("c", nil)},
 	} {
-		for _, remote := range registryOf(t, tasks...).remotes {
+		for _, remote := range registryOf(t, tasks...).assembled.Remotes {
 			got := "checked outside of that"
 			if remote.PlainLetters {
 				got = "checked under the lock"

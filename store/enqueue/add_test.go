@@ -1,4 +1,4 @@
-package ticket_test
+package enqueue_test
 
 import (
 	"context"
@@ -14,9 +14,9 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/stdlib"
 
-	"comanda/handlers/ticket"
 	"comanda/store"
 	"comanda/store/db"
+	"comanda/store/enqueue"
 	"comanda/store/lab/pgtest"
 	"comanda/store/lab/storetest"
 )
@@ -30,7 +30,7 @@ type transaction struct {
 // application has its own connections to comanda's database.
 type application struct {
 	*testing.T
-	outbox ticket.Outbox
+	outbox enqueue.Outbox
 	admin  *sql.DB
 	begin  func(sql.IsolationLevel) transaction
 }
@@ -53,7 +53,7 @@ func (a *application) bySQL(pool *sql.DB) *application {
 
 func onFile(t *testing.T) *application {
 	path := storetest.File(t, "comanda.db")
-	return (&application{T: t, admin: storetest.Client(t, path)}).bySQL(must(sql.Open("sqlite", ticket.SQLiteDSN(path))))
+	return (&application{T: t, admin: storetest.Client(t, path)}).bySQL(must(sql.Open("sqlite", enqueue.SQLiteDSN(path))))
 }
 
 // onServer has a role with rights on outbox alone, whose search_path lacks comanda's schema.
@@ -63,7 +63,7 @@ func onServer(t *testing.T, driver string) *application {
 	must(store.Open(t.Context(), url, db.Options{Readers: 1})).Close()
 	config := must(pgx.ParseConfig(url))
 	schema := config.RuntimeParams["search_path"]
-	a := &application{T: t, outbox: ticket.Outbox{Schema: schema}, admin: stdlib.OpenDB(*config.Copy())}
+	a := &application{T: t, outbox: enqueue.Outbox{Schema: schema}, admin: stdlib.OpenDB(*config.Copy())}
 	must(a.admin.Exec(fmt.Sprintf(`CREATE ROLE %[1]s; GRANT USAGE ON SCHEMA %[1]s TO %[1]s; GRANT INSERT, SELECT ON outbox TO %[1]s`, schema)))
 	t.Cleanup(func() {
 		must(a.admin.Exec(fmt.Sprintf(`DROP OWNED BY %[1]s; DROP ROLE %[1]s`, schema)))
@@ -92,11 +92,11 @@ func onEachServer(t *testing.T, test func(*application)) {
 	}
 }
 
-func mail(key string) ticket.Ticket {
-	return ticket.Ticket{Type: "mail", Key: key, AggregateID: "ana's", Payload: []byte(`{"to": "\u0000'", "n": 1.0}`)}
+func mail(key string) enqueue.Ticket {
+	return enqueue.Ticket{Type: "mail", Key: key, AggregateID: "ana's", Payload: []byte(`{"to": "\u0000'", "n": 1.0}`)}
 }
 
-func (a *application) want(in transaction, t ticket.Ticket, added bool, err error) {
+func (a *application) want(in transaction, t enqueue.Ticket, added bool, err error) {
 	a.Helper()
 	if got, gotErr := a.outbox.Add(a.Context(), in.tx, t); got != added || !errors.Is(gotErr, err) {
 		a.Errorf("%.60q: %v, %v; want %v, %v", fmt.Sprint(t), got, gotErr, added, err)
@@ -129,33 +129,33 @@ func TestAdd(t *testing.T) {
 		a.want(in, mail("1"), true, nil)
 		a.want(in, mail("1"), false, nil)
 		for _, c := range []struct {
-			change func(*ticket.Ticket)
+			change func(*enqueue.Ticket)
 			err    error
 		}{
-			{func(t *ticket.Ticket) { t.Payload = []byte(`{"n":1.0,"to":"\u0000'"}`) }, nil},
-			{func(t *ticket.Ticket) { t.Payload = []byte(`{"n":1.00,"to":"\u0000'"}`) }, ticket.ErrKeyTaken},
-			{func(t *ticket.Ticket) { t.Type = "sms" }, ticket.ErrKeyTaken},
-			{func(t *ticket.Ticket) { t.AggregateID = "eva" }, ticket.ErrKeyTaken},
-			{func(t *ticket.Ticket) { t.Type = "" }, ticket.ErrInvalid},
-			{func(t *ticket.Ticket) { t.Type, t.Key = "issue_refund", "refund:ana's" }, ticket.ErrInvalid},
-			{func(t *ticket.Ticket) { t.Key = "refund:ORD-1" }, ticket.ErrInvalid},
-			{func(t *ticket.Ticket) { t.Key = "a\x00" }, ticket.ErrInvalid},
-			{func(t *ticket.Ticket) { t.Key = "\xff" }, ticket.ErrInvalid},
-			{func(t *ticket.Ticket) { t.AggregateID = "" }, ticket.ErrInvalid},
-			{func(t *ticket.Ticket) { t.Payload = []byte(`{"a":`) }, ticket.ErrInvalid},
-			{func(t *ticket.Ticket) { t.Payload = []byte("\"\xff\"") }, ticket.ErrInvalid},
-			{func(t *ticket.Ticket) { t.Type = "inventory.counted" }, ticket.ErrInvalid},
-			{func(t *ticket.Ticket) { t.NotBefore = time.Unix(5, 0) }, ticket.ErrInvalid},
-			{func(t *ticket.Ticket) { t.NotBefore = later }, ticket.ErrKeyTaken},
-			{func(t *ticket.Ticket) { t.Payload = []byte(`{"a":"` + strings.Repeat("a", 1<<20) + `"}`) }, ticket.ErrInvalid},
+			{func(t *enqueue.Ticket) { t.Payload = []byte(`{"n":1.0,"to":"\u0000'"}`) }, nil},
+			{func(t *enqueue.Ticket) { t.Payload = []byte(`{"n":1.00,"to":"\u0000'"}`) }, enqueue.ErrKeyTaken},
+			{func(t *enqueue.Ticket) { t.Type = "sms" }, enqueue.ErrKeyTaken},
+			{func(t *enqueue.Ticket) { t.AggregateID = "eva" }, enqueue.ErrKeyTaken},
+			{func(t *enqueue.Ticket) { t.Type = "" }, enqueue.ErrInvalid},
+			{func(t *enqueue.Ticket) { t.Type, t.Key = "issue_refund", "refund:ana's" }, enqueue.ErrInvalid},
+			{func(t *enqueue.Ticket) { t.Key = "refund:ORD-1" }, enqueue.ErrInvalid},
+			{func(t *enqueue.Ticket) { t.Key = "a\x00" }, enqueue.ErrInvalid},
+			{func(t *enqueue.Ticket) { t.Key = "\xff" }, enqueue.ErrInvalid},
+			{func(t *enqueue.Ticket) { t.AggregateID = "" }, enqueue.ErrInvalid},
+			{func(t *enqueue.Ticket) { t.Payload = []byte(`{"a":`) }, enqueue.ErrInvalid},
+			{func(t *enqueue.Ticket) { t.Payload = []byte("\"\xff\"") }, enqueue.ErrInvalid},
+			{func(t *enqueue.Ticket) { t.Type = "inventory.counted" }, enqueue.ErrInvalid},
+			{func(t *enqueue.Ticket) { t.NotBefore = time.Unix(5, 0) }, enqueue.ErrInvalid},
+			{func(t *enqueue.Ticket) { t.NotBefore = later }, enqueue.ErrKeyTaken},
+			{func(t *enqueue.Ticket) { t.Payload = []byte(`{"a":"` + strings.Repeat("a", 1<<20) + `"}`) }, enqueue.ErrInvalid},
 		} {
 			t := mail("1")
 			c.change(&t)
 			a.want(in, t, false, c.err)
 		}
-		a.want(in, ticket.Ticket{Type: "mail", Key: "2", AggregateID: "2"}, true, nil)
+		a.want(in, enqueue.Ticket{Type: "mail", Key: "2", AggregateID: "2"}, true, nil)
 		for _, added := range []bool{true, false} {
-			a.want(in, ticket.Ticket{Type: "mail", Key: "3", AggregateID: "3", Payload: []byte(`[]`), NotBefore: later}, added, nil)
+			a.want(in, enqueue.Ticket{Type: "mail", Key: "3", AggregateID: "3", Payload: []byte(`[]`), NotBefore: later}, added, nil)
 		}
 		a.commit(in)
 		a.has(`TRUE`, 3)
@@ -169,7 +169,7 @@ func TestAdd(t *testing.T) {
 func TestRepeatAboveReadCommitted(t *testing.T) {
 	onEachServer(t, func(a *application) {
 		for _, level := range []sql.IsolationLevel{sql.LevelRepeatableRead, sql.LevelSerializable} {
-			key := func(n string) ticket.Ticket { return mail(level.String() + n) }
+			key := func(n string) enqueue.Ticket { return mail(level.String() + n) }
 			early := a.begin(level)
 			a.want(early, key("claimed"), true, nil)
 			a.commit(early)
@@ -192,7 +192,7 @@ func TestRepeatAboveReadCommitted(t *testing.T) {
 }
 
 func TestErrorsNameTheirCause(t *testing.T) {
-	says := func(t *testing.T, o ticket.Outbox, tx any, want string) {
+	says := func(t *testing.T, o enqueue.Outbox, tx any, want string) {
 		t.Helper()
 		if _, err := o.Add(t.Context(), tx, mail("1")); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%v, want %q", err, want)
@@ -212,14 +212,14 @@ func TestErrorsNameTheirCause(t *testing.T) {
 	defer tx.Rollback()
 	says(t, a.outbox, tx, "IMMEDIATE")
 
-	missing := must(sql.Open("sqlite", ticket.SQLiteDSN(filepath.Join(t.TempDir(), "new.db"))))
+	missing := must(sql.Open("sqlite", enqueue.SQLiteDSN(filepath.Join(t.TempDir(), "new.db"))))
 	defer missing.Close()
 	if missing.Ping() == nil {
 		t.Error("SQLiteDSN has made a file")
 	}
 	t.Run("PostgreSQL", func(t *testing.T) {
 		a := onServer(t, "pgx")
-		says(t, ticket.Outbox{}, a.begin(sql.LevelDefault).tx, "name the schema")
+		says(t, enqueue.Outbox{}, a.begin(sql.LevelDefault).tx, "name the schema")
 		must(a.admin.Exec(`REVOKE INSERT ON outbox FROM ` + a.outbox.Schema))
 		says(t, a.outbox, a.begin(sql.LevelDefault).tx, "the role needs")
 	})
@@ -242,7 +242,7 @@ func TestAddOfAPrunedKey(t *testing.T) {
 
 // Without these pragmas, an application's commit on macOS may be lost at a power cut.
 func TestSQLiteDSNFlushesTheDrive(t *testing.T) {
-	db := must(sql.Open("sqlite", ticket.SQLiteDSN(storetest.File(t, "comanda.db"))))
+	db := must(sql.Open("sqlite", enqueue.SQLiteDSN(storetest.File(t, "comanda.db"))))
 	defer db.Close()
 	for _, pragma := range []string{"fullfsync", "checkpoint_fullfsync"} {
 		var isOn bool
