@@ -114,6 +114,8 @@ func mayImport(f source, imported string) bool {
 		return f.path == "handlers/app/commands.go"
 	case f.pkg == "handlers/app" && acting, f.pkg == "e2e/commands" && to == "handlers":
 		return true
+	case f.pkg == "e2e/commands" && imported == "relay/queue": // the demo's sample effects
+		return true
 	case f.pkg == "e2e/internal/tryout": // a command, on the driver of the test kit
 		return to == "handlers" || imported == "store" || imported == "e2e/internal/driver"
 	case isTestKit(f.pkg): // it is an application's test, and also makes the relay's passes

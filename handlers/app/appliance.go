@@ -60,8 +60,8 @@ type Appliance struct {
 
 // New starts a server with its relay. It returns with the listeners open and the start recorded in the database. Nothing
 // is answered or sent before Run. After an error nothing is open, but the database may have been made or upgraded. No
-// setting is recorded, unless comanda_tx_results could not be read at the very end.
-// A wrong setting is a *settings.UsageError. ctx bounds the start alone.
+// setting is recorded, unless comanda_tx_results could not be read at the very end. A wrong setting is a *settings.UsageError.
+// ctx bounds the start alone.
 func New(ctx context.Context, c settings.ServeConfig, env Env) (*Appliance, error) {
 	return newServer(c, env, nil).start(ctx)
 }

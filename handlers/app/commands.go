@@ -115,8 +115,8 @@ func Main(ctx context.Context, args []string, env Env) int {
 
 // Open starts an appliance inside a program that keeps its own flags, signals and servers. args are a command line of
 // serve or relay, such as "relay", "--db", "app.db"; COMANDA_… variables and comanda.toml count as for those commands. It
-// returns as New does, with the tables made, so that [Appliance.Queue] is ready for use. The
-// console can't restart such an appliance, nor restore its database.
+// returns as New does, with the tables made, so that [Appliance.Queue] is ready for use. The console can't restart such an
+// appliance, nor restore its database.
 func Open(ctx context.Context, env Env, args ...string) (a *Appliance, err error) {
 	if len(args) == 0 || (args[0] != "serve" && args[0] != "relay") {
 		return nil, settings.Usage(errors.New(`the first argument of Open must be "serve" or "relay"`))
