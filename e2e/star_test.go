@@ -114,10 +114,12 @@ func mayImport(f source, imported string) bool {
 		return f.path == "handlers/app/commands.go"
 	case f.pkg == "handlers/app" && acting, f.pkg == "e2e/commands" && to == "handlers":
 		return true
+	case f.pkg == "e2e/commands" && imported == "relay/queue": // the demo's sample effects
+		return true
 	case f.pkg == "e2e/internal/tryout": // a command, on the driver of the test kit
 		return to == "handlers" || to == "store" || imported == "e2e/internal/driver"
 	case isTestKit(f.pkg): // it is an application's test, and also makes the relay's passes
-		return to == "store" || slices.Contains([]string{"handlers/ticket", "relay", "e2e/internal/driver"}, imported) || isLibrary(imported)
+		return to == "store" || slices.Contains([]string{"relay", "e2e/internal/driver"}, imported) || isLibrary(imported)
 	case isLibrary(f.pkg) && to == "effects":
 		return true
 	case from == "store":

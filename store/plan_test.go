@@ -128,7 +128,6 @@ func plans() []struct{ name, text, want string } {
 		{"settle a delivery", sqlText("shop.sqlSettleDelivery"), "SEARCH deliveries USING INTEGER PRIMARY KEY (rowid=?)"},
 		{"settle an order's deliveries", sqlText("shop.sqlSettleHeld"), "SEARCH deliveries USING INDEX deliveries_order (order_id=?)"},
 		{"an order's deliveries", sqlText("shop.sqlOrderDeliveries"), "SEARCH deliveries USING INDEX deliveries_order (order_id=?)"},
-		{"refunds at the shop", sqlText("shop.sqlTakenBack"), "SEARCH deliveries USING INTEGER PRIMARY KEY (rowid=?) | LIST SUBQUERY 2 | COMPOUND QUERY | LEFT-MOST SUBQUERY | SEARCH deliveries USING COVERING INDEX deliveries_order (order_id=?) | UNION ALL | SEARCH deliveries USING COVERING INDEX deliveries_payment (payment_id=?)"},
 		{"deliveries of a source in a state", sqlText("shop.sqlDeliveriesOf"), "SEARCH deliveries USING INDEX deliveries_of (source=? AND state=? AND id<?)"},
 		{"deliveries that were set aside", sqlText("shop.sqlDeliveriesAside"), "SEARCH deliveries USING INDEX deliveries_aside (id<?)"},
 		{"deliveries by state", sqlText("shop.sqlDeliveryCounts"), "MATERIALIZE counts | COMPOUND QUERY | LEFT-MOST SUBQUERY | SEARCH delivery_counts USING PRIMARY KEY (source>?) | UNION ALL | " +
@@ -150,7 +149,6 @@ func plans() []struct{ name, text, want string } {
 		{"tickets that have not begun", sqlText("outbox.sqlStopTicket"), "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?) | CORRELATED SCALAR SUBQUERY 1 | SEARCH attempts USING INDEX attempts_unknown (ticket_id=?) | CORRELATED SCALAR SUBQUERY 2 | SEARCH ledger USING PRIMARY KEY (effect_key=?)"},
 		{"tickets to withdraw", sqlText("outbox.sqlWithdraw"), "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=?) | CORRELATED SCALAR SUBQUERY 1 | SEARCH attempts USING INDEX attempts_unknown (ticket_id=?) | CORRELATED SCALAR SUBQUERY 2 | SEARCH ledger USING PRIMARY KEY (effect_key=?)"},
 		{"tickets of a stopped decision", sqlText("outbox.sqlStopAnnounced"), "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=?) | CORRELATED SCALAR SUBQUERY 1 | SEARCH attempts USING INDEX attempts_unknown (ticket_id=?) | CORRELATED SCALAR SUBQUERY 2 | SEARCH ledger USING PRIMARY KEY (effect_key=?)"},
-		{"unfinished tickets", sqlText("shop.sqlUnfinished"), "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=?) | USING INDEX sqlite_autoindex_targets_1 FOR IN-OPERATOR"},
 		{"refused", sqlText("shop.sqlRefusedPage"), "SEARCH refused_bodies USING INTEGER PRIMARY KEY (rowid=?) | LIST SUBQUERY 6 | SCAN r" +
 			" | CORRELATED SCALAR SUBQUERY 1 | SEARCH d USING COVERING INDEX deliveries_once (source=? AND digest=?)" +
 			" | CORRELATED SCALAR SUBQUERY 4 | COMPOUND QUERY | LEFT-MOST SUBQUERY | SEARCH orders USING INDEX sqlite_autoindex_orders_1 (order_id=?)" +

@@ -5,13 +5,13 @@ import (
 	"time"
 
 	"comanda/e2e/comandatest"
-	"comanda/handlers/app"
+	"comanda/relay/queue"
 	"comanda/store/lab/testrun"
 )
 
 func mailEveryMinute() comandatest.Options {
 	opt := mailBy(succeed)
-	opt.Periodic = []app.Periodic{{Name: "tick", Cron: "CRON_TZ=UTC * * * * *", Ticket: mail("").Type}}
+	opt.Queue.Periodic = []queue.Periodic{{Name: "tick", Cron: "* * * * *", Do: opt.Queue.Tasks[0]}}
 	return opt
 }
 

@@ -26,7 +26,7 @@ type relayFlags struct {
 	Schedule string        `default:"@every 10s" placeholder:"SPEC" help:"How often the relay checks for tickets when nothing wakes it: a cron spec, or @every DURATION."`
 	Batch    int           `default:"100" placeholder:"N" help:"How many tickets a relay claims at once, 1 to 10000."`
 	Lease    time.Duration `default:"2m" placeholder:"DURATION" help:"How long a claim lasts, 100ms to 24h."`
-	Workers  int           `default:"4" placeholder:"N" help:"How many effects of your own Go code run at the same time, 1 to 256."`
+	Workers  int           `default:"4" placeholder:"N" help:"How many built-in effects without a URL run at the same time, 1 to 256."`
 	StopWait time.Duration `default:"8s" placeholder:"DURATION" help:"How long a stop waits for a send that is under way before it cuts the send off, 100ms to 24h."`
 	AppDB    string        `name:"app-db" placeholder:"FILE" help:"Your application's own SQLite file. comanda only reads its table comanda_outbox, and sends each row as a ticket."`
 	remoteFlags

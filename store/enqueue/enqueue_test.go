@@ -10,7 +10,7 @@ import (
 	"comanda/store/enqueue"
 )
 
-// Add is tested on both databases in package handlers/ticket, whose names stand for these.
+// Add is tested on both databases in add_test.go.
 
 func TestLinksNextToNothing(t *testing.T) {
 	out, err := exec.Command("go", "list", "-deps", "-f", "{{if not .Standard}}{{.ImportPath}}{{end}}", ".").Output()
