@@ -8,19 +8,14 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"mime"
 	"net/http"
 	"net/url"
 	"regexp"
 	"slices"
 	"strings"
 	"time"
-	"unicode/utf8"
 
-	"golang.org/x/text/encoding"
-	"golang.org/x/text/encoding/charmap"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
+	"comanda/schema/charset"
 
 	"comanda/schema/retryafter"
 	"comanda/schema/translate"
@@ -55,6 +50,7 @@ type answer struct {
 
 	credentials []string // those of the secrets that no result may contain
 	undecoded   bool     // its Content-Encoding is unknown, or does not fit the body
+	invalidText bool     // its body is not valid in its character set
 }
 
 // read takes in a response, and at most so many bytes of its body.
@@ -74,9 +70,7 @@ func (t *Target) read(ctx context.Context, res *http.Response, most int) *answer
 		a.cut = cmp.Or(ctx.Err(), err) // the end of the time says more than the broken read that it causes
 		return a
 	}
-	toUTF8 := inUTF8
 	if t.isOwnEffect() {
-		toUTF8 = fromCharset
 		content, ok := decompressed(body, res.Header, most)
 		if !ok {
 			a.body = body
@@ -90,9 +84,14 @@ func (t *Target) read(ctx context.Context, res *http.Response, most int) *answer
 		a.cut = fmt.Errorf("its answer is longer than %d KiB", most>>10)
 		return a
 	}
-	a.body = toUTF8(a.raw, res.Header.Get("Content-Type"))
-	a.object = object(a.body)
-	a.json = a.object != nil || (json.Valid(a.body) && utf8.Valid(a.body))
+	a.body, err = a.decode(a.raw)
+	if err != nil {
+		a.body = a.raw
+		a.invalidText = true
+	} else {
+		a.object = object(a.body)
+		a.json = a.object != nil || json.Valid(a.body)
+	}
 	a.ambiguous = a.json && a.object == nil && a.beginsAsObject()
 	dialect, explains := t.conf.Dialect.(interface{ Cause(int, []byte) string })
 	if explains && !a.ok() {
@@ -101,26 +100,9 @@ func (t *Target) read(ctx context.Context, res *http.Response, most int) *answer
 	return a
 }
 
-// inUTF8 converts a body that names another character set, or begins with a byte order mark, as PHP and .NET send them.
-func inUTF8(body []byte, contentType string) []byte {
-	if utf8.Valid(body) && bytes.IndexByte(body, 0) < 0 {
-		return bytes.TrimPrefix(body, []byte("\ufeff"))
-	}
-	named := encoding.Nop
-	_, params, _ := mime.ParseMediaType(contentType) // one that can't be read names no character set
-	switch bare(params["charset"]) {
-	case "iso88591", "latin1", "windows1252":
-		named = charmap.Windows1252
-	case "utf16", "utf16le":
-		named = unicode.UTF16(unicode.LittleEndian, unicode.IgnoreBOM)
-	case "utf16be":
-		named = unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM)
-	}
-	converted, _, err := transform.Bytes(unicode.BOMOverride(named.NewDecoder()), body)
-	if err != nil {
-		return body
-	}
-	return converted
+// decode returns bytes of the body in UTF-8.
+func (a *answer) decode(raw []byte) ([]byte, error) {
+	return charset.Decode(raw, charset.Declared(a.header.Get("Content-Type")))
 }
 
 // replayHeader matches Stripe's Idempotent-Replayed and its spellings elsewhere.
@@ -287,7 +269,7 @@ func (a *answer) explain() (none outbox.Cause, sentence error) {
 	case a.cut != nil:
 		return outbox.NewCause(outbox.CauseAnswered, "kind", "cut", "answer", s, "failure", plain(a.cut)),
 			translate.Errorf("%s, but its body did not arrive whole: %s", s, translate.Phrase(plain(a.cut)))
-	case !utf8.Valid(a.body):
+	case a.invalidText:
 		return outbox.NewCause(outbox.CauseAnswered, "kind", "charset", "answer", s), translate.Errorf("%s, in an unknown character set", s)
 	case !a.isObject() && !a.needsNoBody():
 		return outbox.NewCause(outbox.CauseAnswered, "kind", "not_json", "answer", s), translate.Errorf("%s, and not a JSON object", s)

@@ -10,7 +10,6 @@ import (
 	"unicode/utf8"
 
 	"golang.org/x/net/html"
-	"golang.org/x/net/html/charset"
 
 	"comanda/store/outbox"
 )
@@ -56,7 +55,6 @@ func (a *answer) beginning() string {
 
 var (
 	xmlPreamble = regexp.MustCompile(`^<\?xml[^>]*>|\sxmlns(:\w+)?="[^"]*"`)
-	xmlEncoding = regexp.MustCompile(`^<\?xml[^>]*encoding=["']([\w-]+)`)
 	halfEscape  = regexp.MustCompile(`(\\+(u[0-9A-Fa-f]{0,3})?|(%[89A-Fa-f][0-9A-Fa-f])*(%[0-9A-Fa-f]?)?|&#?\w{0,8})$`)
 	// JSON within a JSON string has more than one backslash.
 	jsonEscapes    = regexp.MustCompile(`(\\+u[0-9A-Fa-f]{4})+|\\+["/nrt]`)
@@ -64,24 +62,14 @@ var (
 	percentEscapes = regexp.MustCompile(`(%[0-9A-Fa-f]{2})+`)
 )
 
-// received is all that came of the body, in UTF-8. It guesses a character set that nothing names, so it is only for showing.
+// received is all that came of the body, in UTF-8. It is "" if that is no valid text, in which a secret or a private word
+// would not be found.
 func (a *answer) received() string {
-	raw := a.raw
-	if !a.isWhole() && utf8.Valid(withoutHalfRune(raw)) {
-		raw = withoutHalfRune(raw)
+	text, err := a.decode(a.raw)
+	if err != nil && !a.isWhole() {
+		text, _ = a.decode(withoutHalfRune(a.raw))
 	}
-	if !utf8.Valid(raw) || bytes.IndexByte(raw, 0) >= 0 {
-		contentType := a.header.Get("Content-Type")
-		declared := xmlEncoding.FindSubmatch(raw)
-		if declared != nil && !strings.Contains(contentType, "charset") {
-			contentType = "text/xml; charset=" + string(declared[1])
-		}
-		named, _, _ := charset.DetermineEncoding(raw, contentType)
-		if converted, err := named.NewDecoder().Bytes(raw); err == nil {
-			raw = converted
-		}
-	}
-	return strings.TrimSpace(strings.TrimPrefix(string(raw), "\ufeff"))
+	return strings.TrimSpace(string(text))
 }
 
 // withoutHalfRune drops the bytes of a last character that is cut in two.

@@ -61,7 +61,8 @@ func TestAnswersThatADialectCannotRead(t *testing.T) {
 	sized := func(n int) string { return `{"a":"` + strings.Repeat("x", n-8) + `"}` }
 	for _, c := range []struct{ body, charset, says string }{
 		{sized(maxAnswer), "", ""}, {sized(maxAnswer + 1), "", "longer than 64 KiB"}, {"<html>", "", "not a JSON object"},
-		{"\ufeff{}", "", ""}, {"{\"a\":\"\xf1\"}", "ISO-8859-1", ""}, {"\xff\xfe{\x00}\x00", "", ""}, {"{\"a\":\"\x82\xa0\"}", "Shift_JIS", "character set"},
+		{"\ufeff{}", "", ""}, {"{\"a\":\"\xf1\"}", "ISO-8859-1", ""}, {"\xff\xfe{\x00}\x00", "", ""}, {"{\"a\":\"\x82\xa0\"}", "Shift_JIS", ""},
+		{"{\"a\":\"\xf1\"}", "", "character set"},
 	} {
 		r := weighed(t, TargetConfig{Dialect: stubborn{word: "done"}}, "200 "+c.body, http.Header{"Content-Type": {"application/json; charset=" + c.charset}})
 		if want := map[bool]outbox.Evidence{true: outbox.Happened, false: outbox.Unknown}[c.says == ""]; r.Evidence != want || !strings.Contains(r.Detail, c.says) {

@@ -7,15 +7,9 @@ import (
 	"compress/zlib"
 	"errors"
 	"io"
-	"mime"
 	"net/http"
 	"slices"
 	"strings"
-	"unicode/utf8"
-
-	"golang.org/x/net/html/charset"
-	"golang.org/x/text/encoding/unicode"
-	"golang.org/x/text/transform"
 )
 
 // maxCodings bounds the work that one Content-Encoding can ask for.
@@ -59,30 +53,4 @@ func decompressor(coding string, content []byte) (io.Reader, error) {
 		return r, err
 	}
 	return nil, errors.New("unknown content coding")
-}
-
-// defaultCharsets are declared by frameworks whatever the body is, so a body in valid UTF-8 overrules them.
-var defaultCharsets = []string{"windows-1252", "utf-16le", "utf-16be"}
-
-// fromCharset is inUTF8 for every character set of the web. A body that is not valid in its character set is returned as it
-// came, since a replacement character would alter an id.
-func fromCharset(body []byte, contentType string) []byte {
-	_, params, _ := mime.ParseMediaType(contentType) // one that can't be read names no character set
-	declared, name := charset.Lookup(params["charset"])
-	isUTF8 := utf8.Valid(body) && bytes.IndexByte(body, 0) < 0
-	isOverruled := isUTF8 && slices.Contains(defaultCharsets, name)
-
-	converted := inUTF8(body, contentType)
-	if declared != nil && name != "utf-8" && !isOverruled {
-		var err error
-		converted, _, err = transform.Bytes(unicode.BOMOverride(declared.NewDecoder()), body)
-		if err != nil {
-			return body
-		}
-	}
-	replacement := []byte("\uFFFD")
-	if bytes.Count(converted, replacement) > bytes.Count(body, replacement) {
-		return body
-	}
-	return converted
 }

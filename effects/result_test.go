@@ -86,7 +86,7 @@ func TestResultIsDecodedOrMissing(t *testing.T) {
 		{"application/json; charset=shift_jis", "", "[\"\x93\xfa\"]", `["日"]`},
 		{"application/json; charset=shift_jis", "", "[\"\xff\"]", missingResult},
 		{"application/json; charset=gbk", "", "[\"\xc3\xa9\"]", `["茅"]`},
-		{"application/json; charset=iso-8859-1", "", id, id},
+		{"application/json; charset=iso-8859-1", "", "[\"\xe9\"]", `["é"]`},
 		{"", "GZIP", zipped, id},
 		{"", "deflate", compressed(bareDeflate, id), id},
 		{"", "gzip, deflate", compressed(zlib.NewWriter, zipped), id},

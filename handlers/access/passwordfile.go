@@ -27,9 +27,9 @@ type PasswordFile struct {
 	db       *store.DB // nil until it is put to use
 }
 
-// PasswordIn is the password in a file's text: without its line end, and without a byte order mark.
+// PasswordIn is the password in a file's text, without its line end.
 func PasswordIn(text []byte) string {
-	return strings.TrimSuffix(strings.TrimSuffix(strings.TrimPrefix(string(text), "\ufeff"), "\n"), "\r")
+	return strings.TrimSuffix(strings.TrimSuffix(string(text), "\n"), "\r")
 }
 
 // OpenPasswordFile reads and checks the file; flag names the setting in messages.

@@ -201,7 +201,7 @@ func readPassword(from io.Reader) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("the password can't be read: %w", err)
 	}
-	return access.PasswordIn(textfile.ToUTF8(text)), nil
+	return access.PasswordIn(textfile.Decode(text)), nil
 }
 
 // askAtTerminal asks for the password.

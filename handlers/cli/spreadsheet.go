@@ -12,12 +12,14 @@ import (
 	"comanda/handlers/shop/reconcile"
 	"comanda/handlers/text/spreadsheet"
 	"comanda/handlers/till/articlelist"
+	"comanda/schema/charset"
 )
 
 // spreadsheetFlags are shared by the commands that read a spreadsheet.
 type spreadsheetFlags struct {
-	File    string `arg:"" help:"A CSV or xlsx file of at most 10 MB."`
-	Decimal string `env:"-" placeholder:"MARK" help:"point or comma: the decimal mark, where a column does not tell."`
+	File     string `arg:"" help:"A CSV or xlsx file of at most 10 MB."`
+	Decimal  string `env:"-" placeholder:"MARK" help:"point or comma: the decimal mark, where a column does not tell."`
+	Encoding string `env:"-" placeholder:"NAME" help:"The encoding of a CSV file that is not UTF-8, such as windows-1252, macintosh or cp850."`
 }
 
 // content reads one byte beyond the limit, so that a larger file is refused without being read.
@@ -25,12 +27,23 @@ func (f spreadsheetFlags) content() ([]byte, error) {
 	if f.Decimal != "" && f.Decimal != spreadsheet.Point && f.Decimal != spreadsheet.Comma {
 		return nil, settings.Usage(fmt.Errorf("--decimal must be point or comma, not %q", f.Decimal))
 	}
+	if f.Encoding != "" && !charset.IsKnown(f.Encoding) {
+		return nil, settings.Usage(fmt.Errorf("--encoding must be a name such as %s, not %q", strings.Join(spreadsheet.Encodings, ", "), f.Encoding))
+	}
 	in, err := os.Open(f.File)
 	if err != nil {
 		return nil, settings.Usage(fmt.Errorf("name a CSV or xlsx file: %w", err))
 	}
 	defer in.Close()
-	return io.ReadAll(io.LimitReader(in, spreadsheet.MaxBytes+1))
+	data, err := io.ReadAll(io.LimitReader(in, spreadsheet.MaxBytes+1))
+	if err != nil || f.Encoding == "" || !spreadsheet.NeedsEncoding(data) {
+		return data, err
+	}
+	text, ok := spreadsheet.ToUTF8(data, f.Encoding)
+	if !ok {
+		return nil, settings.Usage(fmt.Errorf("%s is not valid in %s: give another --encoding, or save it as CSV UTF-8", f.File, f.Encoding))
+	}
+	return text, nil
 }
 
 // chosenColumns reads the flags --column FIELD=NAME.
@@ -51,6 +64,7 @@ func chosenColumns(flags, fields []string) (spreadsheet.Choice, error) {
 
 // choiceFlags has the flags for each remark that asks for a choice.
 var choiceFlags = map[spreadsheet.Phrase]string{
+	spreadsheet.NotUTF8:         " (--encoding windows-1252, or macintosh for a Mac's file, or cp850)",
 	spreadsheet.AmbiguousNumber: " (--decimal point, or comma)",
 	spreadsheet.AmbiguousDate:   " (--dates dmy, or mdy)",
 	creditlist.NoCurrency:       " (--currency MXN)",

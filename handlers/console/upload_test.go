@@ -48,6 +48,20 @@ func (p response) carryOn(path string, pairs ...string) response {
 	return p.sendFile(path, pairs...)
 }
 
+func TestEveryUploadAsksForAnEncoding(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	const fromMac = "name,price,limit\nDo\x96a,5,5\n"
+	for _, path := range []string{"/credit/import", "/articles/import", "/reconcile"} {
+		asked := s.sendFile(path, "file", fromMac, "currency", "MXN").wants(422, "not in UTF-8", "Windows-1252: Do–a", "Mac: Doña", `action="`+path)
+		asked.carryOn(path, "encoding", "unheard-of").wants(422, "not in UTF-8")
+		if path != "/reconcile" {
+			asked.carryOn(path, "encoding", "macintosh").wants(200, "Doña")
+		}
+	}
+	s.sendFile("/credit/import", "file", spreadsheet.BOM+fromMac).wants(422, "No usual encoding fits")
+}
+
 func TestUploadOfLimits(t *testing.T) {
 	t.Parallel()
 	const path = "/credit/import"
@@ -66,7 +80,8 @@ func TestUploadOfLimits(t *testing.T) {
 	}
 	s.get(path).wants(200, `type="file"`)
 	s.sendFile(path).wants(400, "No llegó ningún archivo")
-	preview := s.sendFile(path, "file", "Cliente;L\xedmite\r\n<i>Do\xf1a;9.000\r\n").wants(422, "fila 2: “9.000” puede llevar miles").
+	preview := s.sendFile(path, "file", "Cliente;L\xedmite\r\n<i>Do\xf1a;9.000\r\n").wants(422, "no está en UTF-8", "Windows-1252: Límite").
+		carryOn(path, "encoding", "windows-1252").wants(422, "fila 2: “9.000” puede llevar miles").
 		carryOn(path, "decimal", "comma", "currency", "mxn").wants(200, "9,000.00", "Guardar 1 cambio", `value="comma" selected`, `value="mxn"`)
 	save := func() response {
 		shown := regexp.MustCompile(`name="shown" value="(\w+)"`).FindStringSubmatch(preview.body)

@@ -196,7 +196,7 @@ func TestSignedAsItIsWritten(t *testing.T) {
 		{`{"amount":1e0,"order_id":"1","event_id":"\u00E9"` + rest, 200, `"duplicate"`},
 		{`{"event_id":"é","order_id":"1","amount":"1.00"` + rest + "\n\r\n", 200, `"duplicate"`},
 		{"{\"event_id\":\"e\u0301\",\"order_id\":\"2\",\"amount\":1" + rest, 200, `"accepted"`},
-		{"\ufeff" + `{"event_id":"b","order_id":"3","amount":1` + rest, 400, "bad-json"},
+		{"\ufeff" + `{"event_id":"é","order_id":"1","amount":1` + rest, 200, `"duplicate"`},
 		{`{"event_id":"b","order_id":"3","amount":1` + rest + "{}", 400, "bad-json"},
 		{"\xff", 400, "bad-json"}, {"", 400, "bad-json"},
 		{`{"event_id":"b","event_id":"b","order_id":"3","amount":1` + rest, 400, "duplicate-key"},

@@ -13,6 +13,7 @@ import (
 	"comanda/handlers/server/httpjson"
 	"comanda/handlers/server/problem"
 	"comanda/handlers/shop/triage"
+	"comanda/handlers/text/textfile"
 	"comanda/store/shop"
 )
 
@@ -47,7 +48,8 @@ func (s *Server) takeOrder(c echo.Context, g *intake) error {
 	}
 	var a triage.Answer
 	if err == nil {
-		a, err = s.triageInTurn(r.Context(), from, body)
+		// Only a byte order mark counts. A declared charset would give other ids than the stored events of that sender have.
+		a, err = s.triageInTurn(r.Context(), from, textfile.Decode(body))
 	}
 	if errors.Is(err, triage.ErrUnsigned) {
 		err = g.refusalOfSetUpShop(r)

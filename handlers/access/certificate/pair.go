@@ -78,7 +78,7 @@ func ReadFile(flag, path string) ([]byte, error) {
 	}
 	// A PEM parser skips a block behind a byte order mark, and a chain that was joined from several files may have several.
 	const begin = "-----BEGIN"
-	return bytes.ReplaceAll(textfile.ToUTF8(text), []byte(textfile.BOM+begin), []byte(begin)), nil
+	return bytes.ReplaceAll(textfile.Decode(text), []byte(textfile.BOM+begin), []byte(begin)), nil
 }
 
 // take brings a certificate and its key into force. Its error continues a sentence that names both files.

@@ -46,8 +46,8 @@ func (s *Service) postReport(c echo.Context) error {
 
 // readReport ignores unknown members, which a newer box may send.
 func readReport(req *http.Request) (r centre.BoxReport, err error) {
-	body, tooLarge, err := httpjson.ReadBody(req)
-	if err = cmp.Or(err, httpjson.Check(req.Header, tooLarge)); err != nil {
+	body, err := httpjson.Read(req)
+	if err != nil {
 		return r, err
 	}
 	if json.Unmarshal(body, &r) != nil {

@@ -13,6 +13,7 @@ import (
 
 	"comanda/handlers/server/problem"
 	"comanda/handlers/text/strictjson"
+	"comanda/schema/charset"
 )
 
 // A body is read up to MaxBody. A larger one is discarded up to DropBody, so that a sender that writes before it reads
@@ -34,14 +35,21 @@ func Write(c echo.Context, status int, v any) error {
 // ErrCutShort says that the body did not arrive whole. Its sender knows, and will send it again.
 var ErrCutShort = errors.New("the body was cut short")
 
-// Read reads a request's body, which must be unencoded application/json of at most MaxBody. With an error it returns
-// the bytes read so far.
+// Read returns a request's body in UTF-8. It must be unencoded application/json of at most MaxBody. With an error Read
+// returns the bytes read so far.
 func Read(r *http.Request) ([]byte, error) {
 	body, tooLarge, err := ReadBody(r)
 	if err == nil {
 		err = Check(r.Header, tooLarge)
 	}
-	return body, err
+	if err != nil {
+		return body, err
+	}
+	text, err := charset.Decode(body, charset.Declared(r.Header.Get(echo.HeaderContentType)))
+	if err != nil {
+		return body, problem.BadRequest("the body must be valid text: in UTF-8, or in the charset that its Content-Type declares")
+	}
+	return text, nil
 }
 
 // ReadBody reads up to MaxBody of a request's body, and says whether that is not all of it.
@@ -81,7 +89,7 @@ func Check(h http.Header, tooLarge bool) error {
 	return nil
 }
 
-// isJSON wants application/json itself; parameters, well formed or not, say nothing about the bytes.
+// isJSON wants application/json itself, with any parameters, well formed or not.
 func isJSON(h http.Header) bool {
 	kind, _, err := mime.ParseMediaType(h.Get(echo.HeaderContentType))
 	return kind == "application/json" && (err == nil || errors.Is(err, mime.ErrInvalidMediaParameter))

@@ -118,16 +118,19 @@ func ReadText(path string) ([]byte, fs.FileMode, error) {
 		return nil, 0, unread(path, err)
 	}
 	defer file.Close()
-	text, err := io.ReadAll(io.LimitReader(file, MostBytes))
+	content, err := io.ReadAll(io.LimitReader(file, MostBytes))
 	if err != nil {
 		return nil, 0, unread(path, err)
 	}
-	text = textfile.ToUTF8(text)
+	text := textfile.Decode(content)
 	if bytes.IndexByte(text, 0) >= 0 {
 		return nil, 0, fmt.Errorf("%s is not in UTF-8, or has a part in UTF-16, as PowerShell's >> adds it: write it again, and save it as UTF-8", path)
 	}
 	if !utf8.Valid(text) {
 		return nil, 0, fmt.Errorf("%s is not in UTF-8, but probably in an ANSI code page: save it as UTF-8 (in Notepad, Save as, Encoding)", path)
+	}
+	if hadMark := !bytes.Equal(text, content); hadMark {
+		text = append([]byte(textfile.BOM), text...)
 	}
 	return text, info.Mode(), nil
 }

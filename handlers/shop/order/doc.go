@@ -25,7 +25,7 @@
 //
 // Besides the rules of the JSON Schema, a body is refused that:
 //
-//   - is compressed, is not UTF-8, or begins with a byte order mark
+//   - is compressed, or is not UTF-8 once the server has decoded it by its byte order mark
 //   - is nested deeper than 512 levels, or has half of a surrogate pair in an id
 //   - spells a field differently, such as Event_ID
 //   - has an amount of -0, or more than 1,000,000,000 of one article

@@ -2,7 +2,6 @@ package order
 
 import (
 	"fmt"
-	"strings"
 	"unicode/utf8"
 )
 
@@ -84,9 +83,6 @@ type scanner struct {
 
 // document scans all of the source.
 func (s *scanner) document() *Problem {
-	if strings.HasPrefix(s.src, "\uFEFF") {
-		return badJSON(0, "the body must start with its JSON, not with a byte order mark")
-	}
 	s.space()
 	top, p := s.value(atDocument)
 	if p != nil {

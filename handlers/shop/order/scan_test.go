@@ -91,7 +91,6 @@ func TestBadJSONSaysWhereAndWhat(t *testing.T) {
 		`{} x`:           "at byte 3: expected nothing after the end of the JSON value, found 'x'",
 		"\"a\xff\"":      "at byte 2: expected valid UTF-8, found the byte 0xFF, which is not valid UTF-8",
 		`{"amount":007}`: "at byte 10: expected a number without leading zeros",
-		"\uFEFF{}":       "at byte 0: the body must start with its JSON, not with a byte order mark",
 	} {
 		if p := problemOf(t, body); p.Detail != want {
 			t.Errorf("Decode(%q): detail\n%s, want\n%s", body, p.Detail, want)

@@ -109,9 +109,9 @@ func Read(data []byte, names []string) (sheets []Sheet, notes, faults Remarks) {
 	switch {
 	case len(data) > MaxBytes:
 		faults = fault(TooLarge, MaxBytes>>20)
-	case bytes.HasPrefix(data, []byte("\xd0\xcf\x11\xe0")):
+	case isXLS(data):
 		faults = fault(oldWorkbook)
-	case bytes.HasPrefix(data, []byte("PK\x03\x04")):
+	case isXLSX(data):
 		sheets, notes, faults = readXLSX(data, names)
 	default:
 		sheets, faults = readCSV(data, names)
@@ -121,6 +121,9 @@ func Read(data []byte, names []string) (sheets []Sheet, notes, faults Remarks) {
 	}
 	return sheets, notes, faults
 }
+
+func isXLS(data []byte) bool  { return bytes.HasPrefix(data, []byte("\xd0\xcf\x11\xe0")) }
+func isXLSX(data []byte) bool { return bytes.HasPrefix(data, []byte("PK\x03\x04")) }
 
 // findHeader returns the row with the most known names, and their count. Without two of them in a row it returns the
 // first of the widest rows that hold only words, or -1.

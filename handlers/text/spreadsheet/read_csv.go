@@ -1,27 +1,26 @@
 package spreadsheet
 
 import (
-	"bytes"
 	"encoding/csv"
 	"errors"
 	"io"
 	"regexp"
 	"slices"
 	"strings"
-	"unicode/utf8"
-
-	"golang.org/x/text/encoding/charmap"
-	"golang.org/x/text/encoding/unicode"
 )
 
 var separatorLine = regexp.MustCompile(`(?i)^"?sep=([,;|:\t])"?[,;\t ]*\n`)
 
 func readCSV(data []byte, names []string) ([]Sheet, Remarks) {
-	text := decode(data)
-	head := strings.TrimSpace(text[:min(len(text), 2048)])
-	if strings.HasPrefix(head, "%PDF") || strings.HasPrefix(head, "<") || strings.ContainsAny(head, "\x01\x02\x03\x04\x05\x06\x07\x08") {
+	content, err := decode(data, "")
+	if isOtherFormat(content) {
 		return nil, fault(noTable)
 	}
+	if err != nil {
+		return nil, fault(NotUTF8)
+	}
+	// A file that was joined from several may have several marks.
+	text := strings.NewReplacer("\r\n", "\n", "\r", "\n", BOM, "").Replace(string(content))
 	if max(strings.Count(text, ","), strings.Count(text, ";"), strings.Count(text, "\t"), strings.Count(text, "|")) > maxCells {
 		return nil, fault(TooManyRows, maxRows, maxCells)
 	}
@@ -43,30 +42,10 @@ func readCSV(data []byte, names []string) ([]Sheet, Remarks) {
 	return []Sheet{s}, nil
 }
 
-// decode returns UTF-8 with \n as line end. A line that is not UTF-8 is Windows-1252: files get appended to.
-func decode(data []byte) string {
-	var zeros [2]int
-	head := data[:min(len(data), 200)]
-	for i, b := range head {
-		if b == 0 {
-			zeros[i%2]++
-		}
-	}
-	if max(zeros[0], zeros[1]) > len(head)/4 || bytes.HasPrefix(data, []byte("\xff\xfe")) || bytes.HasPrefix(data, []byte("\xfe\xff")) {
-		order := unicode.LittleEndian
-		if zeros[0] > zeros[1] {
-			order = unicode.BigEndian
-		}
-		data, _ = unicode.UTF16(order, unicode.UseBOM).NewDecoder().Bytes(data) // bad bytes become U+FFFD
-	}
-	var text strings.Builder
-	for line := range strings.Lines(strings.NewReplacer("\r\n", "\n", "\r", "\n", BOM, "").Replace(string(data))) {
-		if !utf8.ValidString(line) {
-			line, _ = charmap.Windows1252.NewDecoder().String(line) // likewise
-		}
-		text.WriteString(line)
-	}
-	return text.String()
+// isOtherFormat finds a PDF, a web page and a binary file.
+func isOtherFormat(content []byte) bool {
+	head := strings.TrimSpace(string(content[:min(len(content), 2048)]))
+	return strings.HasPrefix(head, "%PDF") || strings.HasPrefix(head, "<") || strings.ContainsAny(head, "\x01\x02\x03\x04\x05\x06\x07\x08")
 }
 
 // findSeparator returns the separator that gives the header the most known names, or else the most rows of its width.

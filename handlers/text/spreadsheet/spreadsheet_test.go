@@ -50,15 +50,13 @@ func TestFilesAsSaved(t *testing.T) {
 	const clean = "Cliente,Límite\nDoña,9000.50\nTotal Play,1200\n"
 	header := []string{"Cliente", "Límite"}
 	for name, file := range map[string]string{
-		"clean":         clean,
-		"BOM and CRLF":  BOM + strings.ReplaceAll(clean, "\n", "\r\n"),
-		"old Mac":       strings.ReplaceAll(clean, "\n", "\r"),
-		"Windows-1252":  must(charmap.Windows1252.NewEncoder().String(clean)),
-		"UTF-16":        must(unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(strings.ReplaceAll(clean, ",", "\t"))),
-		"UTF-16 no BOM": must(unicode.UTF16(unicode.BigEndian, unicode.IgnoreBOM).NewEncoder().String(clean)),
-		"sep":           "sep=|\n" + strings.ReplaceAll(clean, ",", "|"),
-		"title, total":  "Clientes, enero, 2026\n;\nCLIENTE ;LIMITE (MXN)\nDoña;$ 9.000,50\n;\n\nTotal Play;1.200\nTotal:;10.200,50",
-		"typed":         "limite, cliente\n\"9,000.50\", Doña,\n  \n\"1,200\", Total Play,",
+		"clean":        clean,
+		"BOM and CRLF": BOM + strings.ReplaceAll(clean, "\n", "\r\n"),
+		"old Mac":      strings.ReplaceAll(clean, "\n", "\r"),
+		"UTF-16":       must(unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewEncoder().String(strings.ReplaceAll(clean, ",", "\t"))),
+		"sep":          "sep=|\n" + strings.ReplaceAll(clean, ",", "|"),
+		"title, total": "Clientes, enero, 2026\n;\nCLIENTE ;LIMITE (MXN)\nDoña;$ 9.000,50\n;\n\nTotal Play;1.200\nTotal:;10.200,50",
+		"typed":        "limite, cliente\n\"9,000.50\", Doña,\n  \n\"1,200\", Total Play,",
 		"two sheets": xlsx(Table{"A", header, [][]Cell{{Text("Doña"), Text("9.000,50")}}},
 			Table{"B", header, [][]Cell{{}, {Text("Total Play"), Number("1200.000")}}}),
 	} {
@@ -69,6 +67,28 @@ func TestFilesAsSaved(t *testing.T) {
 	mixed := xlsx(Table{"A", header, [][]Cell{{Text("a"), Number("1.234")}, {Text("b"), Text("9.000")}, {Text("c"), Text("5,50")}}})
 	if got := limits(mixed); got != "a=1.234 b=9000 c=5.5" || asShown("2154.0999999999999") != "2154.1" {
 		t.Errorf("numbers beside texts: %s", got)
+	}
+}
+
+func TestAnotherEncodingMustBeChosen(t *testing.T) {
+	const clean = "Cliente,Límite\nDoña,9000.50\n"
+	for encoding, file := range map[string]string{
+		"windows-1252": must(charmap.Windows1252.NewEncoder().String(clean)),
+		"macintosh":    must(charmap.Macintosh.NewEncoder().String(clean)),
+		"cp850":        must(charmap.CodePage850.NewEncoder().String(clean)),
+		"utf-16be":     "\x00a\x00,\x001",
+	} {
+		if _, _, faults := Read([]byte(file), nil); !faults.Has(NotUTF8) || !NeedsEncoding([]byte(file)) {
+			t.Errorf("%s is read without a choice: %v", encoding, faults)
+		}
+		if text, ok := ToUTF8([]byte(file), encoding); !ok || (string(text) != clean && string(text) != "a,1") {
+			t.Errorf("%s gives %q", encoding, text)
+		}
+	}
+	for _, file := range []string{clean, "\xff\xfea\x00", "%PDF\xe2\xe3", xlsx(Table{Header: []string{"Límite"}})} {
+		if NeedsEncoding([]byte(file)) {
+			t.Errorf("%.20q needs an encoding", file)
+		}
 	}
 }
 

@@ -118,6 +118,7 @@ var (
 	TooManyRows     = phrase("too_many_rows")
 	AmbiguousNumber = phrase("ambiguous_number")
 	AmbiguousDate   = phrase("ambiguous_date")
+	NotUTF8         = phrase("not_utf8")
 	TotalSkipped    = phrase("total_skipped")
 )
 

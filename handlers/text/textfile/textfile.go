@@ -3,41 +3,22 @@
 package textfile
 
 import (
-	"bytes"
 	"errors"
 	"io/fs"
 	"os"
 
-	"golang.org/x/text/encoding/unicode"
-
+	"comanda/schema/charset"
 	"comanda/schema/translate"
 )
 
 // BOM is the byte order mark in UTF-8.
 const BOM = "\ufeff"
 
-// Decode is ToUTF8 without the byte order mark.
-func Decode(content []byte) []byte { return bytes.TrimPrefix(ToUTF8(content), []byte(BOM)) }
-
-// ToUTF8 converts valid UTF-16 that begins with a byte order mark, and keeps the mark. Other content is returned as it
-// is: a guess at a code page could change a secret.
-func ToUTF8(content []byte) []byte {
-	var order unicode.Endianness
-	switch {
-	case !bytes.Contains(content, []byte{0}): // ASCII in UTF-16 has zeros, and a binary secret may begin like a mark
-		return content
-	case bytes.HasPrefix(content, []byte("\xff\xfe")):
-		order = unicode.LittleEndian
-	case bytes.HasPrefix(content, []byte("\xfe\xff")):
-		order = unicode.BigEndian
-	default:
-		return content
-	}
-	text, err := unicode.UTF16(order, unicode.IgnoreBOM).NewDecoder().Bytes(content)
+// Decode returns a file's text in UTF-8, without its byte order mark. Content that is no text, such as a binary secret,
+// stays the bytes that it is.
+func Decode(content []byte) []byte {
+	text, err := charset.Decode(content, "")
 	if err != nil {
-		return content
-	}
-	if bytes.Contains(text, []byte("\ufffd")) { // the decoder's replacement for invalid input
 		return content
 	}
 	return text

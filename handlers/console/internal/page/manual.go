@@ -32,6 +32,7 @@ var HelpSections = map[string]string{
 	"articles_percent":   "articles#change-prices",
 	"articles_tax":       "articles#change-the-tax-rate",
 	"articles_unmatched": "articles#lines-without-an-article",
+	"encoding":           "articles#import-your-list",
 	"articles_import":    "articles#import-your-list",
 
 	"backups":       "backup#make-a-backup",

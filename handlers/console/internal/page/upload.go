@@ -24,7 +24,7 @@ const (
 // owner would not know whether it was saved.
 const uploadResponseTime = 15 * time.Minute
 
-// WithUpload gives a handler the spreadsheet of its form, when it is its turn.
+// WithUpload gives a handler the spreadsheet of its form, when it is its turn and its encoding is known.
 func (c *Site) WithUpload(handle func(*Visit, *Upload) error) func(*Visit) error {
 	return func(v *Visit) error {
 		if c.uploads.Add(1) > MostUploads {
@@ -42,6 +42,9 @@ func (c *Site) WithUpload(handle func(*Visit, *Upload) error) func(*Visit) error
 		select {
 		case c.UploadTurn <- struct{}{}:
 			defer func() { <-c.UploadTurn }()
+			if !file.convertToUTF8() {
+				return v.askEncoding(file)
+			}
 			return handle(v, file)
 		case <-v.Request().Context().Done():
 			return v.Request().Context().Err()
