@@ -60,7 +60,7 @@ var shopPages = []struct{ name, path, first string }{
 	{"centre", "/centre", "h1"},
 	{"branches", "/centre/orders", "h1"},
 	{"settings", "/settings", "h2"},
-	{"source", "/settings/edit?kind=source&preset=shopify@1", "h1"},
+	{"source", "/settings/edit?kind=source&preset=shopify", "h1"},
 	{"gateway", "/settings/edit?kind=refund&name=refund", "h1"},
 	{"letterhead", "/settings/shop", "h1"},
 }

@@ -70,7 +70,7 @@
 //
 // Run it by .ci/simulate --seeds 1-20 --shelf --days 0.2 --orders 100 --storm 6. A WooCommerce and the counter sell the same
 // six wares. The shop keeps the stock in half of the seeds, and comanda in the others. Refunds go through the shop by line,
-// with the preset woocommerce@3. Some wares have no SKU, one has that of its parent, and the shop manages no stock of another.
+// with the preset woocommerce. Some wares have no SKU, one has that of its parent, and the shop manages no stock of another.
 // Where comanda keeps the stock, one was typed in by hand and needs a match.
 //
 // The judge keeps its own account of the shelf, from what people did. It takes stock whenever comanda has heard everything and

@@ -54,12 +54,12 @@ func (s *shelf) settings(w *walk) string {
 	var b strings.Builder
 	add := func(format string, args ...any) { fmt.Fprintf(&b, format+"\n", args...) }
 	atShop := fmt.Sprintf("url = %q\ntoken-file = \"token\"", s.url())
-	add("%s[refund]\npreset = \"woocommerce@3\"\n%s", w.settings.general, atShop)
+	add("%s[refund]\npreset = \"woocommerce\"\n%s", w.settings.general, atShop)
 	if s.shopKeeps {
-		add("[inventory]\npreset = \"woocommerce\"\n%s\n[release]\npreset = \"woocommerce@2\"\n%[1]s", atShop)
+		add("[inventory]\npreset = \"woocommerce\"\n%s\n[release]\npreset = \"woocommerce\"\n%[1]s", atShop)
 	}
 	add(courierSettings, w.courier.url(), "")
-	add("[[source]]\nname = \"woo\"\npreset = \"woocommerce@2\"\n%s\ncredit = false\nunknown = \"accept\"", atShop)
+	add("[[source]]\nname = \"woo\"\npreset = \"woocommerce\"\n%s\ncredit = false\nunknown = \"accept\"", atShop)
 	add("with = { unpaid = %q }\npull = { every = %q }", onAccount, shelfListEvery)
 	if !s.byList {
 		add(`secret-file = "secret"`)

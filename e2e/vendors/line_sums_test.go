@@ -114,7 +114,7 @@ func randomLine(random *rand.Rand, kind string, quantity int) wooLine {
 }
 
 func TestWooCommerceLinesAddUpToTheRefund(t *testing.T) {
-	r := newRig(t, "refund/woocommerce@2")
+	r := newRig(t, "refund/woocommerce")
 	for seed := range uint64(40) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 0))
@@ -155,7 +155,7 @@ func TestWooCommerceLinesAddUpToTheRefund(t *testing.T) {
 }
 
 func TestWooCommerceRefundsTheTaxThatWasPaid(t *testing.T) {
-	r := newRig(t, "refund/woocommerce@2")
+	r := newRig(t, "refund/woocommerce")
 	coffees := wooLine{"line_items", 3, [3]int{30000, 4800}}
 	for name, c := range map[string]struct {
 		other       wooLine
@@ -182,7 +182,7 @@ func TestWooCommerceRefundsTheTaxThatWasPaid(t *testing.T) {
 }
 
 func TestAnOddLineOfAnEarlierRefundStopsNoRefund(t *testing.T) {
-	r := newRig(t, "refund/woocommerce@2")
+	r := newRig(t, "refund/woocommerce")
 	piece := wooLine{"line_items", 1, [3]int{10000, 1600}}
 	for _, field := range []string{"quantity", "total", "taxes", "meta_data"} {
 		for _, value := range []any{"-1", "abc", "1e999", nil, true, []any{"x", object{"id": 1, "total": "x"}}} {

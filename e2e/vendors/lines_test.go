@@ -56,7 +56,7 @@ func TestWooCommerceRefundsByLine(t *testing.T) {
 		"all that is left": {"572.28", "", twoMugsBack, []string{mug, article("CAP", 2, "")}, true,
 			line(1, 1, "33.34", "5.34") + "," + line(2, 1, "200.00", "32.00") + "," + line(3, 1, "220.00", "35.20") + "," + extras},
 	} {
-		r := newRig(t, "refund/woocommerce@2")
+		r := newRig(t, "refund/woocommerce")
 		r.asked, r.also = wooSold, c.earlier
 		r.giveBack(c.amount, c.more, c.articles...)
 		l, err := r.letter(t)
@@ -73,7 +73,7 @@ func TestWooCommerceRefundsALongOrder(t *testing.T) {
 		lines = append(lines, fmt.Sprintf(`{"id":%d,"sku":"S%[1]d","quantity":1,"total":"1.00","taxes":[{"id":1,"total":"0.16"}]}`, i))
 		articles = append(articles, article(fmt.Sprint("S", i), 1, ""))
 	}
-	r := newRig(t, "refund/woocommerce@2")
+	r := newRig(t, "refund/woocommerce")
 	r.asked = `{"currency":"USD","total":"116.00","line_items":[` + strings.Join(lines, ",") + `]}` + strings.Repeat(" ", 64<<10)
 	r.giveBack("116.00", "", articles...)
 	if l, err := r.letter(t); err != nil || strings.Count(string(l.Body), `"quantity":1`) != 100 {
@@ -100,7 +100,7 @@ func TestShopifyRefundsByLine(t *testing.T) {
 		"after a failure":  {"232", `,"recorded":true`, []string{mugs}, false, false, ""},
 		"all that is left": {"408", `,"all":true`, []string{article("MUG", 3, "")}, true, true, line(1, 1, "CANCEL") + "," + line(1, 2, "RETURN") + "," + line(2, 1, "NO_RESTOCK")},
 	} {
-		r := newRig(t, "refund/shopify@2")
+		r := newRig(t, "refund/shopify")
 		r.giveBack(c.amount, c.more, c.articles...)
 		l, err := r.letter(t)
 		if body := string(l.Body); err != nil || l.Restocks != c.restocks || !strings.Contains(body, `"refundLineItems":[`+c.want+`]`) || strings.Contains(body, "fullRefund") != c.shipping {

@@ -36,10 +36,10 @@ func TestAPaymentThatIsTooOld(t *testing.T) {
 // Without our key in custom_id, a refund whose answer was lost is made once, and a person says that it is ours.
 func TestPayPalWithoutOurKey(t *testing.T) {
 	testrun.Slow(t, "a stand-in")
-	gateway, r := newStandIn(t, "paypal", "7"), newRig(t, "refund/paypal@2")
+	gateway, r := newStandIn(t, "paypal", "7"), newRig(t, "refund/paypal")
 	gateway.Target = effects.NewTarget(effects.TargetConfig{URL: r.config.URL, Timeout: r.config.Timeout, Token: "lab-until-99999999999999",
 		KeyHeader: r.config.KeyHeader, UUIDKey: true, Dialect: r.config.Dialect}, gateway)
-	s := newPresetShop(t, "paypal@2", "7", gateway)
+	s := newPresetShop(t, "paypal", "7", gateway)
 	s.part("a")
 	s.ends("300.00 done")
 	gateway.ask("PUT", "/faults", `{"faults":["refund:perform-then-500"]}`)

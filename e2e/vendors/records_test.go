@@ -20,7 +20,7 @@ func (r *rig) record(known string) {
 
 func TestOnlyAPresetThatRecordsTakesARecord(t *testing.T) {
 	for _, preset := range append(vendorPresets(), "refund/n8n", "refund/rest") {
-		if !strings.HasPrefix(preset, "refund/") || preset == "refund/woocommerce@3" {
+		if !strings.HasPrefix(preset, "refund/") || preset == "refund/woocommerce" {
 			continue
 		}
 		r := newRig(t, preset)
@@ -42,7 +42,7 @@ func TestWooCommerceRecordsAndPaysNothing(t *testing.T) {
 		"a person has recorded it":  {earlier: manual + `}`, modified: `"date_modified_gmt":"2026-11-02T10:00:00",`, refusal: "manual refund 70"},
 		"the button refunded a lot": {earlier: `{"id":70,"amount":"610.95","refunded_payment":true}`, refusal: "less than 38.66"},
 	} {
-		r := newRig(t, "refund/woocommerce@3")
+		r := newRig(t, "refund/woocommerce")
 		r.asked, r.also = "{"+c.modified+wooSold[1:], "["+c.earlier+"]"
 		r.record(c.known)
 		l, err := r.letter(t)
@@ -68,7 +68,7 @@ func TestWooCommerceLacksARecordOnlyIfNoneMayBeOurs(t *testing.T) {
 		`[{"id":71,"amount":"38.66","refunded_payment":false,"meta_data":[{"key":"comanda_record","value":"$KEY"}]}]`: outbox.Found,
 		`[{"id":71,"amount":"38.66","refunded_payment":true,"meta_data":[{"key":"comanda_record","value":"$KEY"}]}]`:  outbox.Unclear,
 	} {
-		r := newRig(t, "refund/woocommerce@3")
+		r := newRig(t, "refund/woocommerce")
 		r.record(`"70"`)
 		r.status, r.answer = 200, strings.ReplaceAll(listed, "$KEY", r.ticket.Key)
 		if got := r.Lookup(t.Context(), r.ticket); got.Lookup != want {
@@ -79,7 +79,7 @@ func TestWooCommerceLacksARecordOnlyIfNoneMayBeOurs(t *testing.T) {
 
 // The rig's owner lists own_pay, Other_Pay and both of Openpay's methods.
 func TestWooCommerceRecordsOnlyWhereNoPlugInPays(t *testing.T) {
-	r := newRig(t, "refund/woocommerce@3")
+	r := newRig(t, "refund/woocommerce")
 	refund := r.ticket
 	for records, methods := range map[bool]string{
 		true:  `"cod" "bacs" "cheque" "stripe" "stripe_oxxo" "paypal" "ppcp-gateway" "woo-mercado-pago-custom" "own_pay" "other_pay"`,

@@ -21,14 +21,14 @@ func vendorPresets() (all []string) {
 	for _, kind := range []string{"refund", "inventory", "release", "effect"} {
 		for _, name := range target.Presets(kind) {
 			if !slices.Contains(target.Presets("any"), name) {
-				all = append(all, kind+"/"+strings.TrimSuffix(name, "@1"))
+				all = append(all, kind+"/"+name)
 			}
 		}
 	}
 	return all
 }
 
-// Every request of every preset is as in testdata/requests.txt, byte for byte. A released preset's are never changed.
+// Every request of every preset is as in testdata/requests.txt, byte for byte.
 func TestRequestsArePinned(t *testing.T) {
 	var got strings.Builder
 	for _, preset := range append(vendorPresets(), "refund/n8n", "refund/rest") {
@@ -132,8 +132,8 @@ func TestLetters(t *testing.T) {
 		{"refund/mercadopago", refund(`"payment":"ORD1"`), with(mpOrder, "20.00", "5"), `/v1/orders/ORD1/refund {} `},
 		{"refund/mercadopago", refund(`"payment":"PAY1","order":"ORD1"`), with(with(mpOrder, "20.00", "5"), "failed", "processed"), `"amount":"5.00"`},
 		{"refund/mercadopago", refund(`"payment":"PAY2","order":"ORD1"`), mpOrder, "no single payment"},
-		{"refund/adyen@2", refund(`"authorised":"500 USD"`), "", `/P1/reversals {"merchantAccount":"Centro","reference"`},
-		{"refund/adyen@2", refund(`"authorised":"900 USD"`), "", `/P1/refunds {"amount":{"currency":"USD","value":500}`},
+		{"refund/adyen", refund(`"authorised":"500 USD"`), "", `/P1/reversals {"merchantAccount":"Centro","reference"`},
+		{"refund/adyen", refund(`"authorised":"900 USD"`), "", `/P1/refunds {"amount":{"currency":"USD","value":500}`},
 		{"refund/shopify", "", with(shopifyPaid, "FAILURE", "SUCCESS"), "paid by 2 payments"},
 		{"refund/shopify", "", with(shopifyPaid, "SALE", "AUTHORIZATION"), "paid by 0 payments"},
 		{"refund/shopify", "", with(shopifyPaid, "false", "true"), "give it back by hand"},

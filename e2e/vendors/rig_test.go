@@ -49,8 +49,7 @@ const (
 )
 
 var usualAsked = map[string]string{
-	"refund/shopify": shopifyPaid, "refund/woocommerce": wooOrder, "effect/woocommerce-cancel": wooOrder,
-	"refund/shopify@2": shopifySold, "refund/woocommerce@2": wooSold, "refund/woocommerce@3": wooSold, "release/woocommerce@2": wooArticle,
+	"refund/shopify": shopifySold, "refund/woocommerce": wooSold, "effect/woocommerce-cancel": wooOrder,
 	"inventory/shopify": shopifyArticle, "inventory/square": squareArticle, "inventory/woocommerce": wooArticle,
 	"release/shopify": shopifyArticle, "release/square": squareArticle, "release/woocommerce": wooArticle,
 }
@@ -70,7 +69,7 @@ func newRig(t *testing.T, preset string) *rig {
 	r.Target = effects.NewTarget(settings, r)
 	r.ticket = outbox.Outgoing{LedgerType: kind, Shop: "centro", CreatedAt: 1793636100000, SaleRefs: `{"order":"812","payment":"P1"}`,
 		Work: outbox.Work{AggregateID: "shop/812", EffectKey: kind + ":shop/812", Payload: `{"amount":19.90,"currency":"USD"}`}}
-	if kind == "refund" && (name == "shopify@2" || name == "woocommerce@2" || name == "woocommerce@3") {
+	if kind == "refund" && (name == "shopify" || name == "woocommerce") {
 		r.giveBack("282.00", "", article("MUG", 2, ""))
 	}
 	if kind == "inventory" || kind == "release" {
@@ -95,7 +94,7 @@ func readPreset(t *testing.T, kind, name string) (c settings.TargetConfig) {
 	table := fmt.Sprintf("[%s]\npreset = %q\nurl = 'http://127.0.0.1:1'\ntoken-file = 'token'\nwith = { merchant = 'Centro', location = '31', record = 'own_pay, Other_Pay,openpay_cards, wc_openpay_gateway,' }\n",
 		strings.Replace(kind, "effect", "effect.mark", 1), name)
 	if kind == "release" {
-		table += strings.NewReplacer("release", "inventory", "@2", "").Replace(table)
+		table += strings.ReplaceAll(table, "release", "inventory")
 	}
 	file := filepath.Join(dir, "comanda.toml")
 	check(t, os.WriteFile(file, []byte(table), 0o600))

@@ -96,11 +96,10 @@ func (q request) sendTo(t *testing.T, base string) (status int, body string) {
 var controls = map[string][][2]string{
 	"refund/square":         {{"payment_id", "payment"}, {"1990", `"19.90"`}},
 	"inventory/square":      {{"location_id", "to_location_id"}, {"SOLD", "GONE"}},
-	"refund/paypal":         {{"custom_id", "custom"}, {`"19.90"`, "19.90"}, {"/refund", "/refunds"}},
+	"refund/paypal":         {{"currency_code", "currency"}, {`"19.90"`, "19.90"}, {"/refund", "/refunds"}},
 	"refund/adyen":          {{"merchantAccount", "merchant"}, {"v71", "v17"}},
 	"refund/mercadopago":    {{"amount", "sum"}, {"19.90", `"19.90"`}, {"/refunds", "/refund"}},
-	"refund/shopify":        {{"field message", "code message"}, {"parentId", "parent"}},
-	"refund/shopify@2":      {{"RETURN", "BACK"}, {"fullRefund", "full"}, {"locationId", "location"}},
+	"refund/shopify":        {{"field message", "code message"}, {"parentId", "parent"}, {"RETURN", "BACK"}, {"fullRefund", "full"}, {"locationId", "location"}},
 	"inventory/shopify":     {{`"delta":-3`, `"delta":-0.5`}},
 	"effect/shopify-tag":    {{"tagsAdd", "tagAdd"}},
 	"effect/shopify-cancel": {{"restock: true, ", ""}},
@@ -129,7 +128,7 @@ func TestSDKs(t *testing.T) {
 			}
 		}
 	}
-	for _, c := range [][2]string{{"refund/mercadopago", `{"order":"ORD1","payment":"PAY1"}`}, {"refund/adyen@2", `{"payment":"P1","authorised":"1990 USD"}`}} { // their other paths
+	for _, c := range [][2]string{{"refund/mercadopago", `{"order":"ORD1","payment":"PAY1"}`}, {"refund/adyen", `{"payment":"P1","authorised":"1990 USD"}`}} { // their other paths
 		r := newRig(t, c[0])
 		r.ticket.SaleRefs, r.asked = c[1], mpOrder
 		for _, q := range r.requests(t) {

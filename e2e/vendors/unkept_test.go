@@ -15,7 +15,7 @@ func TestUnmanagedArticleNeedsNoRequest(t *testing.T) {
 	)
 	for preset, asked := range map[string]string{
 		"inventory/shopify": untracked, "release/shopify": untracked,
-		"inventory/woocommerce": unmanaged, "release/woocommerce": unmanaged, "release/woocommerce@2": unmanaged,
+		"inventory/woocommerce": unmanaged, "release/woocommerce": unmanaged,
 	} {
 		r := newRig(t, preset)
 		r.asked = asked
@@ -34,7 +34,7 @@ func TestUncountedLineIsUnkeptOnlyIfItsProductIs(t *testing.T) {
 		`{"id":5,"manage_stock":false}`:   true, // found by its id
 		`{"id":5,"manage_stock":true}`:    false,
 	} {
-		r := newRig(t, "release/woocommerce@2")
+		r := newRig(t, "release/woocommerce")
 		r.ticket.Payload, r.ticket.Goods = `{"sku":"product-5","quantity":1,"refs":{"product":"5"}}`, `{"restock":true}`
 		_, err := r.config.Dialect.LetterAfter(r.ticket, []byte(asked), []byte(order))
 		if err == nil || errors.Is(err, outbox.ErrUnkept) != unkept {

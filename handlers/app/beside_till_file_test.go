@@ -212,7 +212,7 @@ func TestNoDoorRefundsASale(t *testing.T) {
 		}
 		s.sellCoffee("2")
 		s.stop()
-		s.write("shop.toml", "[[source]]\nname = \"till\"\npreset = \"comanda@1\"\nsecret-file = \"till.token\"\ncredit = false\n")
+		s.write("shop.toml", "[[source]]\nname = \"till\"\npreset = \"comanda\"\nsecret-file = \"till.token\"\ncredit = false\n")
 		s.write("till.token", tillsToken)
 		s.serve(gateway...)
 		s.send("POST", "/webhooks/till/orders", order("sale-@-1", "sale-@-1")).has("200 OK")

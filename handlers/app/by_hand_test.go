@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	refundAndRecord = "[refund]\npreset = 'woocommerce@3'\nwith = { record = 'woocommerce_payments' }\n" + atShop
+	refundAndRecord = "[refund]\npreset = 'woocommerce'\nwith = { record = 'woocommerce_payments' }\n" + atShop
 	shopKeepsStock  = stockAt + atShop + releaseAt + atShop
 
 	mugAtTill    = `{"id":"r1","sale":"shop/7","line_items":[{"sku":"MUG","quantity":"1"}],"restock":true,"total":"116.00"}`
@@ -162,7 +162,7 @@ func TestARecordIsMadeOnce(t *testing.T) {
 }
 
 func TestARecordGoesToItsShopWhateverPaidTheOrder(t *testing.T) {
-	const gateways = "[[refund]]\npreset = 'stripe'\n" + atOther + "[[refund]]\npreset = 'woocommerce@3'\n" + atShop
+	const gateways = "[[refund]]\npreset = 'stripe'\n" + atOther + "[[refund]]\npreset = 'woocommerce'\n" + atShop
 	for _, paidBy := range []string{"stripe", "bacs"} {
 		t.Run(paidBy, func(t *testing.T) {
 			testrun.Slow(t, "runs a shop")

@@ -57,7 +57,7 @@ func TestWrongDeliveryIsRefused(t *testing.T) {
 		atLeastOnce + `accept = "json"`:           beside + `accept = "json" in line 4`,
 		atLeastOnce + `on-202 = "pending"`:        beside + `on-202 = "pending" in line 4`,
 		atLeastOnce + `pending-for = "1h"`:        beside + "pending-for in line 4",
-		atLeastOnce + `preset = "n8n"`:            beside + "key-ttl, which the preset n8n@1 sets",
+		atLeastOnce + `preset = "n8n"`:            beside + "key-ttl, which the preset n8n sets",
 		hookTable + `delivery = "at_least_once"`:  `line 3: hook: there is no delivery "at_least_once": did you mean "at-least-once"?`,
 		hookTable + `delivery = "At-Least-Once"`:  `did you mean "at-least-once"?`,
 		hookTable + `delivery = "exactly once"`:   `did you mean "exactly-once"?`,

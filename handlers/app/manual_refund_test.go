@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	recordsByDefault = "[refund]\npreset = 'woocommerce@3'\n" + atShop
+	recordsByDefault = "[refund]\npreset = 'woocommerce'\n" + atShop
 	mugReleased      = "0 manual -1 -0"
 )
 

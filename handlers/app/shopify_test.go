@@ -53,7 +53,7 @@ func (s *shopify) serve(source, target string) {
 	if s.stop != nil {
 		s.stop()
 	}
-	const both = "preset = 'shopify@1'\nurl = 'http://127.0.0.1:9000'\ntoken-file = 'token'\n"
+	const both = "preset = 'shopify'\nurl = 'http://127.0.0.1:9000'\ntoken-file = 'token'\n"
 	s.write("shop.toml", "[[source]]\nname = 'shop'\nunknown = 'refund'\n"+both+source+"\n[refund]\n"+both+target)
 	s.stop = s.start("serve", "--retry-budget", "8")
 }

@@ -86,7 +86,7 @@ func TestFailingListIsExplainedInSpanish(t *testing.T) {
 					r.answering("127.0.0.9:80", c.status, `{}`)
 				}
 				r.write("token", "a-token-of-the-shop")
-				settings := "[[source]]\nname = 'shop'\npreset = 'shopify@1'\nurl = 'http://127.0.0.9:80'\ntoken-file = 'token'\ncredit = false\n"
+				settings := "[[source]]\nname = 'shop'\npreset = 'shopify'\nurl = 'http://127.0.0.9:80'\ntoken-file = 'token'\ncredit = false\n"
 				r.start("serve", "--config", r.write("shop.toml", settings))
 				time.Sleep(time.Minute)
 				page := r.page("/sources", "es")

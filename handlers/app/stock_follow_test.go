@@ -9,16 +9,23 @@ import (
 	"testing"
 	"time"
 
+	"comanda/handlers/settings/target"
 	"comanda/store/lab/pgtest"
 	"comanda/store/lab/storetest"
 	"comanda/store/lab/testrun"
 )
 
 const (
-	refundOfAmount = "[refund]\npreset = 'woocommerce@1'\n" + atShop
-	refundAndCash  = "[refund]\npreset = 'woocommerce@3'\nwith = { record = 'woocommerce_payments' }\n" + atShop
-	releaseBeside  = "[release]\npreset = 'woocommerce@1'\n"
+	refundOfAmount = "[refund]\npreset = 'woocommerce'\namend = ''\nrestocks = ''\nrecord = ''\n" + atShop
+	refundAndCash  = "[refund]\npreset = 'woocommerce'\nwith = { record = 'woocommerce_payments' }\n" + atShop
 )
+
+// releaseBeside puts every article straight back to its product, as the preset does for some card plug-ins.
+var releaseBeside = func() string {
+	preset, _ := target.Merged("release", map[string]any{"preset": "woocommerce"})
+	refs := strings.Replace(fmt.Sprint(preset["refs"]), "if $goods.restock and", "if false and", 1)
+	return "[release]\npreset = 'woocommerce'\nrefs = '''" + refs + "'''\n"
+}()
 
 // keeping is one answer to who keeps the stock.
 type keeping struct {

@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	refundByLine = "[refund]\npreset = 'woocommerce@2'\n" + atShop
+	refundByLine = "[refund]\npreset = 'woocommerce'\nrecord = ''\n" + atShop
 	stockAt      = "[inventory]\npreset = 'woocommerce'\n"
-	releaseAt    = "[release]\npreset = 'woocommerce@2'\n"
+	releaseAt    = "[release]\npreset = 'woocommerce'\n"
 	twoMugs      = `{"event_id":"E","order_id":"OWN","customer_id":"C","amount":5,"currency":"MXN","line_items":[{"sku":"MUG","quantity":2}]}`
 )
 

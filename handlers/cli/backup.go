@@ -365,7 +365,7 @@ func (c *restoreCmd) afterwards(s *session) error {
 }
 
 type upgradeCmd struct {
-	Check    bool `env:"-" help:"Only try the upgrade on a copy, and list the orders whose amounts would change. The shop can keep running."`
+	Check    bool `env:"-" help:"Only try the upgrade on a copy, and list the orders and the settings that would change. The shop can keep running."`
 	NoBackup bool `env:"-" help:"Skip the backup before the upgrade."`
 	fileFlag
 	jsonFlag
@@ -391,13 +391,22 @@ func (c *upgradeCmd) Run(s *session) error {
 		opt.Log = slog.New(slog.NewTextHandler(s.program.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
 		err = s.openToUpgrade(c.DB, opt, func(*store.DB) error { return nil })
 	}
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
+	}
+	presets := []presetChange{}
+	if _, file, _ := s.asServer(c.fileFlag); file != nil { // `comanda config check` tells of faults in the settings
+		presets = changedPresets(file.Text, u.From)
+	}
+	switch {
 	case c.JSON:
-		return s.json(u)
+		return s.json(struct {
+			store.Upgrade
+			Presets []presetChange `json:"changed_presets"`
+		}{u, presets})
 	case len(u.Steps) == 0:
 		s.printf("%s is up to date (schema %d)\n", s.show(db.Redact(c.DB)), u.To)
+		s.printPresetChanges(presets)
 		return nil
 	}
 	s.printf("%s %s from schema %d to %d\nsteps: %s\n", s.show(db.Redact(c.DB)), outcome, u.From, u.To, strings.Join(u.Steps, ", "))
@@ -408,6 +417,7 @@ func (c *upgradeCmd) Run(s *session) error {
 		s.printf("%s: run `comanda doctor`\n", finding)
 	}
 	s.printSums(u)
+	s.printPresetChanges(presets)
 	return nil
 }
 

@@ -8,7 +8,6 @@ import (
 
 	"comanda/handlers/settings"
 	"comanda/handlers/settings/config"
-	"comanda/handlers/settings/target"
 	"comanda/handlers/shop/apiversion"
 	"comanda/handlers/shop/source"
 	"comanda/schema/effect"
@@ -43,7 +42,6 @@ type sourceMeaning struct {
 	Name      string `json:"name"`
 	Address   string `json:"address"` // path at the server; "" without a webhook
 	Preset    string `json:"preset,omitempty"`
-	Newer     string `json:"newer,omitempty"` // version of the preset
 	AtVendor  string `json:"at_vendor,omitempty"`
 	Signature string `json:"signature"`
 	Credit    string `json:"credit"`
@@ -154,10 +152,7 @@ func notesOnStock(t settings.TargetConfig, shops []shop.ShopStock) (all []string
 
 func notesOn(t settings.TargetConfig) (all []string) {
 	c := t.Table()
-	kind := outbox.Family(t.Name)
-	if newest := source.NewestOf(target.Presets(kind), c.Preset); newest != "" && newest != c.Preset {
-		all = append(all, "preset "+c.Preset+"; "+newest+" is newer: `comanda preset "+kind+"/"+newest+"` shows it")
-	} else if c.Preset != "" {
+	if c.Preset != "" {
 		all = append(all, "preset "+c.Preset)
 	}
 	if c.URLEnv != "" {
@@ -226,9 +221,6 @@ func meaningOf(c source.Config) sourceMeaning {
 		if pace, lasts := c.QuickPace(); lasts > 0 {
 			m.QuickEvery = pace.String()
 		}
-	}
-	if newest := source.Newest(c.Preset); newest != c.Preset {
-		m.Newer = newest
 	}
 	switch {
 	case c.Credit != nil && !*c.Credit && c.Unknown == "accept":
@@ -310,10 +302,7 @@ func (s *session) explainSource(one sourceMeaning) {
 	if one.QuickEvery != "" {
 		line("", "that keeps within the vendor's allowance of requests; while orders come, it is read every "+one.QuickEvery)
 	}
-	switch {
-	case one.Newer != "":
-		line("", "preset "+one.Preset+"; "+one.Newer+" is newer: `comanda preset "+one.Newer+"` shows it")
-	case one.Preset != "":
+	if one.Preset != "" {
 		line("", "preset "+one.Preset)
 	}
 	if one.AtVendor != "" {

@@ -12,7 +12,7 @@ import (
 )
 
 type presetCmd struct {
-	Name string `arg:"" optional:"" help:"The preset to print, such as shopify, shopify@1 for that version, or refund/stripe for a target."`
+	Name string `arg:"" optional:"" help:"The preset to print, such as shopify, or refund/stripe for a target."`
 }
 
 // Run lists the presets, or prints one as its table in comanda.toml.
@@ -20,13 +20,14 @@ func (c *presetCmd) Run(s *session) error {
 	if c.Name == "" {
 		return s.listPresets()
 	}
+	c.Name = source.PresetName(c.Name)
 	text, err := source.PresetText(c.Name)
 	if err != nil {
 		return s.targetPreset(c.Name, err)
 	}
 	s.printf("%s", asSource(c.Name, text))
 	for _, kind := range presetKinds {
-		if slices.Contains(target.Presets(kind), source.Versioned(c.Name)) {
+		if slices.Contains(target.Presets(kind), c.Name) {
 			s.printf("\n# For [%s]: comanda preset %[1]s/%s\n", kind, c.Name)
 		}
 	}
@@ -38,9 +39,6 @@ var presetKinds = []string{"refund", "inventory", "release", "effect"}
 
 // targetPreset prints refund/stripe, or the first target's preset of a name. notSource is the error if there is none.
 func (s *session) targetPreset(given string, notSource error) error {
-	if source.Newest(given) != "" { // a source's name, in a version that only its targets may have
-		return settings.Usage(fmt.Errorf("%w; for a target write its kind too, as in refund/%s", notSource, given))
-	}
 	for _, kind := range presetKinds {
 		name, named := strings.CutPrefix(given, kind+"/")
 		text, err := target.PresetText(kind, name)
@@ -50,8 +48,8 @@ func (s *session) targetPreset(given string, notSource error) error {
 		if err != nil {
 			continue
 		}
-		if short, _, _ := strings.Cut(name, "@"); kind == "effect" {
-			kind += "." + short
+		if kind == "effect" {
+			kind += "." + name
 		}
 		s.printf("[%s]\n%s", kind, headers.ReplaceAllString(text, "["+kind+".$1]"))
 		return nil
@@ -79,7 +77,7 @@ func (s *session) listPresets() error {
 			}
 		}
 	})
-	s.printf("\nWrite preset = \"shopify\" into a [[source]] or a [refund] of comanda.toml. Without a version it is version 1 for good.\n`comanda preset shopify` prints one to copy and change.\n")
+	s.printf("\nWrite preset = \"shopify\" into a [[source]] or a [refund] of comanda.toml.\n`comanda preset shopify` prints one to copy and change.\n")
 	return err
 }
 
@@ -88,11 +86,10 @@ var headers = regexp.MustCompile(`(?m)^\[([a-z-]+)\]`)
 
 // asSource is a preset as it is copied into comanda.toml: with a name, and its tables below the source.
 func asSource(name, text string) string {
-	short, _, _ := strings.Cut(name, "@")
 	comment, keys, found := strings.Cut(text, "\n\n")
 	if !found || !strings.HasPrefix(comment, "#") {
 		comment, keys = "# "+name, text
 	}
 	return fmt.Sprintf("%s\n\n[[source]]\nname        = \"%s\"   # its orders come to /webhooks/%s/orders\nsecret-file = \"%s.secret\"\n\n%s",
-		comment, short, short, short, headers.ReplaceAllString(strings.TrimLeft(keys, "\n"), "[source.$1]"))
+		comment, name, name, name, headers.ReplaceAllString(strings.TrimLeft(keys, "\n"), "[source.$1]"))
 }

@@ -53,7 +53,7 @@ func TestTablesOfTargets(t *testing.T) {
 
 func TestTablesThatAreRefused(t *testing.T) {
 	for text, want := range map[string]string{
-		`[refund]|preset="stripe@9"`:                                                                                       "take one of",
+		`[refund]|preset="stripes"`:                                                                                        "take one of",
 		`[refund]|preset="stripe"`:                                                                                         "token-file is missing",
 		`[refund]|send="{amount}"`:                                                                                         "url is missing",
 		`[refund]|` + atStripe + `anser="."`:                                                                               "did you mean answer?",

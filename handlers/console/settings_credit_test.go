@@ -52,8 +52,8 @@ func TestTheFormsAnswersFitTheVendor(t *testing.T) {
 	t.Parallel()
 	const add = "/settings/edit?kind=source&preset="
 	s := newConfigured(t, managedLine, "")
-	s.get(add+"stripe@1").wants(200, "There are none").lacks(`value="trust"`, "with.unpaid", " checked> <span>")
-	s.get(add+"comanda@1").wants(200, "and decline the others").lacks(`value="review"`, "with.unpaid")
+	s.get(add+"stripe").wants(200, "There are none").lacks(`value="trust"`, "with.unpaid", " checked> <span>")
+	s.get(add+"comanda").wants(200, "and decline the others").lacks(`value="review"`, "with.unpaid")
 }
 
 // The ways of paying go to no address, so the key need not be typed again.

@@ -167,11 +167,11 @@ func TestConcurrentEditStands(t *testing.T) {
 func TestSecretsOnlyGoIn(t *testing.T) {
 	t.Parallel()
 	s := newConfigured(t, managedLine, "")
-	s.save(editRefund+"&preset=rest@1", "url=https://new.example/r?k=SECRET&token-file=old.token&lookup-url=/{key}").wants(303)
+	s.save(editRefund+"&preset=rest", "url=https://new.example/r?k=SECRET&token-file=old.token&lookup-url=/{key}").wants(303)
 	s.save(editAlerts, "url=https://chat.example/SECRET").wants(303)
 	s.save(editAlerts, "format=text").wants(303)
 	s.hasSent("https://new.example/r?k=SECRET ", "https://chat.example/SECRET")
-	s.save("/settings/edit?kind=source&preset=shopify@1", "name=web&secret=SECRET0123456789abcdef&unknown=paid&trial=true").wants(303)
+	s.save("/settings/edit?kind=source&preset=shopify", "name=web&secret=SECRET0123456789abcdef&unknown=paid&trial=true").wants(303)
 	for _, path := range []string{"/settings", editRefund, editAlerts, "/settings/edit?kind=source&name=web", "/relay"} {
 		s.get(path).wants(200).never("SECRET")
 	}
@@ -215,7 +215,7 @@ func TestEveryPresetCanBeSaved(t *testing.T) {
 	s := newConfigured(t, managedLine, "")
 	for _, kind := range []string{"source", "refund", "inventory", "release"} {
 		for _, preset := range setup.Presets(kind) {
-			secret := map[string]string{"stripe@1": "whsec_", "comanda@1": "whsec_", "paddle@1": "pdl_ntfset_"}[preset] + strings.Repeat("0a", 32)
+			secret := map[string]string{"stripe": "whsec_", "comanda": "whsec_", "paddle": "pdl_ntfset_"}[preset] + strings.Repeat("0a", 32)
 			path := "/settings/edit?kind=" + kind
 			s.save(path+"&name="+strings.TrimPrefix(kind, "source")+"&preset="+preset, "name=source&url=https://new.example&token=ck_1:cs_2&unknown=paid"+
 				"&webhook-url=https://new.example/w&with.currency=MXN&with.location=1&with.merchant=m&secret="+secret).wants(303)
@@ -225,8 +225,8 @@ func TestEveryPresetCanBeSaved(t *testing.T) {
 			}
 		}
 	}
-	s.save(editRefund+"&preset=stripe@1", "url=https://old.example&token=t").wants(303)
-	s.save("/settings/edit?kind=refund&preset=paypal@1", "url=https://new.example&client-id=i&client=SECRET").wants(303)
+	s.save(editRefund+"&preset=stripe", "url=https://old.example&token=t").wants(303)
+	s.save("/settings/edit?kind=refund&preset=paypal", "url=https://new.example&client-id=i&client=SECRET").wants(303)
 	s.get("/settings").wants(200, "refund.stripe", "refund.paypal")
 }
 
@@ -234,9 +234,9 @@ func TestEveryPresetCanBeSaved(t *testing.T) {
 func TestSourceNeedsNoWebhook(t *testing.T) {
 	s := newConfigured(t, managedLine, "")
 	const add, inputs = "/settings/edit?kind=source&name=&preset=", "name=web&unknown=paid&url=https://shop.example"
-	s.get(add+"woocommerce@1").wants(200, "You need no webhook")
-	s.save(add+"woocommerce@1", inputs).wants(422, "API key: Fill this in")
-	s.save(add+"adyen@1", inputs).wants(422, "Webhook secret: Fill this in")
-	s.save(add+"square@1", inputs+"&token=SECRET").wants(303)
+	s.get(add+"woocommerce").wants(200, "You need no webhook")
+	s.save(add+"woocommerce", inputs).wants(422, "API key: Fill this in")
+	s.save(add+"adyen", inputs).wants(422, "Webhook secret: Fill this in")
+	s.save(add+"square", inputs+"&token=SECRET").wants(303)
 	s.get("/settings").wants(200, "without a webhook").never("/webhooks/web")
 }

@@ -55,30 +55,30 @@ func TestRefusalsInSpanish(t *testing.T) {
 	const refund, shop = editRefund + "&preset=", "/settings/edit?kind=source&preset="
 	s := newConfigured(t, managedLine+"[[source]]\nname = \"old\"\npreset = \"comanda\"\nsignature = \"none\"\n", "")
 	s.lang = "es"
-	s.get(shop+"shopify@1").wants(200, "dev.shopify.com", "los eventos Pago de pedido").never("<span lang=\"en\">")
+	s.get(shop+"shopify").wants(200, "dev.shopify.com", "los eventos Pago de pedido").never("<span lang=\"en\">")
 	for _, c := range [][3]string{
-		{refund + "rest@1", "url=https://a.example&timeout=40s", "es menos del doble"},
-		{refund + "rest@1", "url=https://a.example&timeout=1ms", "debe estar entre 100ms y 10m"},
-		{refund + "rest@1", "url=https://a.example&key-ttl=un+día", "Escriba un tiempo"},
-		{refund + "rest@1", "url=https://a.example&rate=poco", "no es un ritmo"},
-		{refund + "rest@1", "url=https://a.example&limit=5,000+MXN/day", "sin nada entre los miles"},
-		{refund + "rest@1", "url=https://a.example&limit=5000+pesos", "como 5000 MXN al día"},
-		{refund + "rest@1", "url=https://a.example&limit=5.000+MXN/day", "demasiados decimales"},
-		{refund + "rest@1", "url=https://a.example&limit=5000+MXX/day", "moneda"},
-		{refund + "rest@1", "url=https://a.example:99999", "debe tener un puerto"},
-		{refund + "rest@1", "url=https://a.example&lookup-url=https://a.example/x", "debe llevar {key}"},
-		{refund + "stripe@1", "token=two+words", "escriba solo el token"},
-		{refund + "stripe@1", "token=rk_1", "los reembolsos son REALES"},
-		{refund + "woocommerce@2", "url=https://a.example&token=ck_1", "dos puntos"},
-		{refund + "paypal@2", "", "falta el acceso"},
-		{refund + "paypal@2", "client=only", "escriba el id del cliente"},
-		{refund + "adyen@2", "token=a&with.merchant=m", "a la dirección le falta {prefix}"},
-		{shop + "stripe@1", "name=old&unknown=paid&token=rk_1", "también se llama"},
-		{shop + "stripe@1", "name=orders&unknown=paid&token=rk_1", "se confundiría"},
-		{shop + "stripe@1", "name=a&unknown=paid&token=rk_1&secret=sk_live_12345678", "no empieza con whsec_: escriba el secreto de firma"},
-		{shop + "stripe@1", `name=a&unknown=paid&token="rk_1"`, "tiene comillas"},
-		{shop + "square@1", "name=a&unknown=paid&token=EAAA&secret=0123456789abcdef", "escriba la dirección del webhook"},
-		{shop + "adyen@1", "name=a&unknown=paid&secret=xyz", "no es una clave hexadecimal"},
+		{refund + "rest", "url=https://a.example&timeout=40s", "es menos del doble"},
+		{refund + "rest", "url=https://a.example&timeout=1ms", "debe estar entre 100ms y 10m"},
+		{refund + "rest", "url=https://a.example&key-ttl=un+día", "Escriba un tiempo"},
+		{refund + "rest", "url=https://a.example&rate=poco", "no es un ritmo"},
+		{refund + "rest", "url=https://a.example&limit=5,000+MXN/day", "sin nada entre los miles"},
+		{refund + "rest", "url=https://a.example&limit=5000+pesos", "como 5000 MXN al día"},
+		{refund + "rest", "url=https://a.example&limit=5.000+MXN/day", "demasiados decimales"},
+		{refund + "rest", "url=https://a.example&limit=5000+MXX/day", "moneda"},
+		{refund + "rest", "url=https://a.example:99999", "debe tener un puerto"},
+		{refund + "rest", "url=https://a.example&lookup-url=https://a.example/x", "debe llevar {key}"},
+		{refund + "stripe", "token=two+words", "escriba solo el token"},
+		{refund + "stripe", "token=rk_1", "los reembolsos son REALES"},
+		{refund + "woocommerce", "url=https://a.example&token=ck_1", "dos puntos"},
+		{refund + "paypal", "", "falta el acceso"},
+		{refund + "paypal", "client=only", "escriba el id del cliente"},
+		{refund + "adyen", "token=a&with.merchant=m", "a la dirección le falta {prefix}"},
+		{shop + "stripe", "name=old&unknown=paid&token=rk_1", "también se llama"},
+		{shop + "stripe", "name=orders&unknown=paid&token=rk_1", "se confundiría"},
+		{shop + "stripe", "name=a&unknown=paid&token=rk_1&secret=sk_live_12345678", "no empieza con whsec_: escriba el secreto de firma"},
+		{shop + "stripe", `name=a&unknown=paid&token="rk_1"`, "tiene comillas"},
+		{shop + "square", "name=a&unknown=paid&token=EAAA&secret=0123456789abcdef", "escriba la dirección del webhook"},
+		{shop + "adyen", "name=a&unknown=paid&secret=xyz", "no es una clave hexadecimal"},
 	} {
 		p := s.do("POST", c[0], s.filled(c[0], c[1]))
 		_, refusal, _ := strings.Cut(p.body, `id="wrong"`)

@@ -26,7 +26,7 @@ func TestHomeNamesTheVendor(t *testing.T) {
 func TestAManagedFormBeginsWithASentence(t *testing.T) {
 	t.Parallel()
 	s := newConfigured(t, managedLine, "")
-	s.get(editRefund+"&preset=stripe@1").wants(200, "Refunds a payment at Stripe.").lacks(s.path)
+	s.get(editRefund+"&preset=stripe").wants(200, "Refunds a payment at Stripe.").lacks(s.path)
 	s.get("/settings").wants(200, s.path)
 }
 

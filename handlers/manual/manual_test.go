@@ -75,7 +75,7 @@ func TestSettingsCanBeCopied(t *testing.T) {
 func TestEveryVendorCanBeConnected(t *testing.T) {
 	connect := page(t, "connect", "en")
 	for _, preset := range source.Presets() {
-		vendor, _, _ := strings.Cut(preset, "@")
+		vendor := preset
 		hasSection := slices.ContainsFunc(connect.Anchors(), func(anchor string) bool { return strings.ReplaceAll(anchor, "-", "") == vendor })
 		if !hasSection && !strings.Contains(connect.Text, "`comanda preset "+vendor+"`") {
 			t.Errorf("the page does not say how to connect %s", vendor)

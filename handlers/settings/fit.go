@@ -16,11 +16,6 @@ import (
 
 // The checks in this file ask whether sources and targets, each right in itself, fit each other.
 
-func vendorOf(c source.Config) string {
-	name, _, _ := strings.Cut(c.Preset, "@")
-	return name
-}
-
 // Table is the target's table in the file; the zero value without one.
 func (t TargetConfig) Table() target.Config {
 	if t.Dialect == nil {
@@ -43,7 +38,7 @@ func Gateways(targets []TargetConfig) []TargetConfig {
 func misfits(sources []source.Config, remote RemoteConfig) (all []error) {
 	targets := remote.Targets
 	for _, t := range targets {
-		cancelsOrder := t.Table().Vendor != "" && strings.Contains(t.Table().Preset, "-cancel@") // stripe-cancel has no shop
+		cancelsOrder := t.Table().Vendor != "" && strings.HasSuffix(t.Table().Preset, "-cancel") // stripe-cancel has no shop
 		if cancelsOrder && slices.Contains(remote.Rules, shop.Rule{On: "refund.decided", Ticket: t.Name}) {
 			all = append(all, fmt.Errorf(`effect %s: an order that is cancelled before its refund is sent stops that refund: write on = "refund.done"`, t.Name))
 		}
@@ -62,7 +57,7 @@ func misfits(sources []source.Config, remote RemoteConfig) (all []error) {
 // no rule tells it.
 func StillPacked(sources []source.Config, c RemoteConfig) (warnings []string) {
 	for _, s := range sources {
-		vendor := vendorOf(s)
+		vendor := s.Preset
 		elsewhere := slices.ContainsFunc(Gateways(c.Targets), func(t TargetConfig) bool { return t.Table().Vendor != vendor })
 		own := slices.ContainsFunc(Gateways(c.Targets), func(t TargetConfig) bool { return t.Table().Vendor == vendor })
 		told := slices.ContainsFunc(c.Targets, func(t TargetConfig) bool { return t.Effect && t.Table().Vendor == vendor && c.followsRefunds(t.Name) })

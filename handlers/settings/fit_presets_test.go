@@ -12,8 +12,8 @@ import (
 
 // Stripe's presets for steps share a name with its source, and can't mark an order there as refunded.
 func TestShopTakesNoStepPresetForItsOwn(t *testing.T) {
-	sources := []source.Config{{Name: "shop", Preset: "stripe@1", Map: "."}}
-	release := &target.Dialect{Config: target.Config{Preset: "stripe-cancel@1"}}
+	sources := []source.Config{{Name: "shop", Preset: "stripe", Map: "."}}
+	release := &target.Dialect{Config: target.Config{Preset: "stripe-cancel"}}
 	remote := RemoteConfig{
 		Targets: []TargetConfig{{Name: outbox.LedgerRefund}, {Name: "release-hold", Effect: true, Dialect: release}},
 		Rules:   []shop.Rule{{On: "refund.decided", Ticket: "release-hold"}},

@@ -17,7 +17,7 @@ var keepBooks = []string{"woocommerce", "shopify"}
 func shopBooks(sources []source.Config, targets []TargetConfig) (all []shop.ShopBooks) {
 	recorders := map[string]*target.Dialect{}
 	for _, s := range sources {
-		if !slices.Contains(keepBooks, vendorOf(s)) {
+		if !slices.Contains(keepBooks, s.Preset) {
 			continue
 		}
 		books := shop.ShopBooks{Source: s.Name}
@@ -46,6 +46,6 @@ func (t TargetConfig) isShopOf(s source.Config, sources []source.Config) bool {
 	if s.URL != "" {
 		return slices.Contains(t.Shops, s.Name)
 	}
-	hasRival := slices.ContainsFunc(sources, func(other source.Config) bool { return other.Name != s.Name && vendorOf(other) == vendorOf(s) })
-	return t.Table().Vendor == vendorOf(s) && !hasRival
+	hasRival := slices.ContainsFunc(sources, func(other source.Config) bool { return other.Name != s.Name && other.Preset == s.Preset })
+	return t.Table().Vendor == s.Preset && !hasRival
 }

@@ -15,7 +15,7 @@ import (
 // shopStocks says for each source which targets are the very shop that has taken the stock of its orders.
 func shopStocks(sources []source.Config, targets []TargetConfig) (all []shop.ShopStock, err error) {
 	for _, s := range sources {
-		stock := shop.ShopStock{Source: s.Name, Vendor: vendorOf(s)}
+		stock := shop.ShopStock{Source: s.Name, Vendor: s.Preset}
 		for _, t := range targets {
 			at := map[string]*string{outbox.LedgerInventory: &stock.Inventory, outbox.LedgerRelease: &stock.Release, outbox.LedgerRefund: &stock.Refund}[outbox.Family(t.Name)]
 			if at == nil || (at == &stock.Refund && t.Table().Restocks == "") || slices.ContainsFunc(targets, t.deniesStock) {
@@ -47,7 +47,7 @@ func (t TargetConfig) ownSources(sources []source.Config) (names []string) {
 	var unplaced []string
 	placed := false
 	for _, s := range sources {
-		if vendor := t.Table().Vendor; vendor == "" || vendor != vendorOf(s) {
+		if vendor := t.Table().Vendor; vendor == "" || vendor != s.Preset {
 			continue
 		}
 		here := s.URL != "" && sameShop(s.URL, t.Dialect.At.Base())
@@ -87,7 +87,7 @@ func (t TargetConfig) isOtherLocation(s source.Config, sources []source.Config) 
 func (t TargetConfig) sourcesAt(sources []source.Config) (names []string) {
 	vendor := t.Table().Vendor
 	for _, s := range sources {
-		if vendor != "" && vendor == vendorOf(s) && sameShop(s.URL, t.Dialect.At.Base()) {
+		if vendor != "" && vendor == s.Preset && sameShop(s.URL, t.Dialect.At.Base()) {
 			names = append(names, s.Name)
 		}
 	}

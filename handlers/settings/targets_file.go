@@ -127,7 +127,7 @@ func (f targetFlags) ofTable(family []config.Target, i int, lease time.Duration)
 	if table.Config.RemembersRefusals && *f.KeyTTL == 0 {
 		return c, translate.Errorf("remembers-refusals needs a service that remembers keys, and key-ttl is 0: leave one of them out")
 	}
-	isWooCommerce := !table.Effect && strings.HasPrefix(table.Config.Preset, "woocommerce@")
+	isWooCommerce := !table.Effect && table.Config.Preset == "woocommerce"
 	if isWooCommerce && f.KeyTTL != nil && *f.KeyTTL != 0 {
 		return c, translate.Errorf(`WooCommerce has no idempotency keys, so a repeat would be done twice: write key-ttl = "0s" in this table`)
 	}

@@ -85,7 +85,7 @@ func (t *trial) response(workflowName string, ref workflow.Ref, effect string) s
 	}
 	sample := `{"id":"NAME"}`
 	for _, e := range t.effects {
-		preset, _, _ := strings.Cut(e.Table().Preset, "@")
+		preset := e.Table().Preset
 		if e.Name == effect && samples()[preset] != nil {
 			sample = string(samples()[preset])
 		}

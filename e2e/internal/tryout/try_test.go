@@ -262,7 +262,7 @@ func TestEveryPresetSucceedsWithItsSample(t *testing.T) {
 		t.Fatal("there is no preset")
 	}
 	for _, file := range files {
-		preset, _, _ := strings.Cut(filepath.Base(file), "@")
+		preset := strings.TrimSuffix(filepath.Base(file), ".toml")
 		needsAnOrder := strings.HasPrefix(preset, "shopify-") || strings.HasPrefix(preset, "woocommerce-")
 		if needsAnOrder {
 			continue

@@ -53,8 +53,7 @@ func (d *decoder) targets(kind string, value any, flags []Flag, f *File) {
 	taken := map[string]int{}
 	for i, one := range list {
 		t := d.target(item(kind, i), kind, Target{Flags: map[string]Setting{}}, one, flags, f)
-		preset, _, _ := strings.Cut(t.Config.Preset, "@")
-		name := cmp.Or(t.Config.Name, preset)
+		name := cmp.Or(t.Config.Name, t.Config.Preset)
 		if name == "" && len(t.Config.Serves) > 0 {
 			name = t.Config.Serves[0]
 		}
@@ -161,7 +160,7 @@ func (d *decoder) targetValues(path, kind string, t *Target, own, table map[stri
 		switch {
 		case slices.Contains(keys, key):
 			d.table(path, map[string]any{key: table[key]}, &t.Config)
-		case reflect.TypeOf(table[key]).Kind() == reflect.Map && slices.Contains(target.Presets(kind), key+"@1"):
+		case reflect.TypeOf(table[key]).Kind() == reflect.Map && slices.Contains(target.Presets(kind), key):
 			d.problems.add(d.keyLines.line(at(path, key)), "write [[%s]] with preset = %q, once for each gateway", kind, key)
 		case key == "limit" && kind == outbox.LedgerRefund: // one for all gateways
 			d.settings(at(path, key), "refund-limit", table[key], flags, f.Settings)

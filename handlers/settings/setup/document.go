@@ -10,6 +10,7 @@ import (
 
 	"comanda/handlers/settings/config"
 	"comanda/handlers/settings/tomldoc"
+	"comanda/handlers/shop/source"
 	"comanda/store/outbox"
 )
 
@@ -55,7 +56,7 @@ func (d document) tables(kind string) (all []table) {
 			t.name = t.values["name"]
 		} else if len(list) > 1 {
 			served, _, _ := strings.Cut(t.values["serves"], ",")
-			t.name += "." + cmp.Or(t.values["name"], VendorOf(t.values["preset"]), served)
+			t.name += "." + cmp.Or(t.values["name"], source.PresetName(t.values["preset"]), served)
 		}
 		all = append(all, t)
 	}

@@ -25,9 +25,9 @@ func TestInheritedSecretStaysWithItsAddress(t *testing.T) {
 func TestFormStatesTheKeyTTLOfANewVendor(t *testing.T) {
 	const former = "[refund]\nurl = 'https://a.example'\nkey-ttl = '48h'\n"
 	for _, c := range []struct{ before, preset, want string }{
-		{"", "rest@1", "0s"},
-		{former, "rest@1", "0s"},
-		{former, "woocommerce@3", ""},
+		{"", "rest", "0s"},
+		{former, "rest", "0s"},
+		{former, "woocommerce", ""},
 		{former, "", "48h"},
 	} {
 		path := filepath.Join(t.TempDir(), "comanda.toml")

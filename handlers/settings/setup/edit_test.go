@@ -73,7 +73,7 @@ func TestEditDuringTheCheckStands(t *testing.T) {
 	write("managed = true\n")
 	e := New(Options{Path: path, Targets: []string{"refund"}, Next: during{do: func() { write("managed = true\n# mine\n") }}})
 	file, _, _ := e.read()
-	_, err := e.Apply(t.Context(), Change{Ref: Ref{"refund", "refund", "stripe@1"}, Version: file.Version, Untested: true, Inputs: url.Values{"token": {"t"}}})
+	_, err := e.Apply(t.Context(), Change{Ref: Ref{"refund", "refund", "stripe"}, Version: file.Version, Untested: true, Inputs: url.Values{"token": {"t"}}})
 	text, _ := os.ReadFile(path)
 	left, _ := os.ReadDir(filepath.Dir(path))
 	if !errors.Is(err, ErrChanged) || !strings.HasSuffix(string(text), "# mine\n") || len(left) != 2 { // with the lock

@@ -86,7 +86,7 @@ func (e *Editor) Form(r Ref) (*Form, error) {
 	if err != nil {
 		return nil, err
 	}
-	if r.Kind == Alert || (r.Kind == Source && r.Name != "") || r.Preset == source.Versioned(t.values["preset"]) {
+	if r.Kind == Alert || (r.Kind == Source && r.Name != "") || r.Preset == source.PresetName(t.values["preset"]) {
 		r.Preset = ""
 	}
 	if (r.Preset != "" || r.Name == "") && !slices.Contains(Presets(r.Kind), r.Preset) {

@@ -3,15 +3,11 @@ package setup
 import (
 	"net/url"
 	"strings"
+
+	"comanda/handlers/shop/source"
 )
 
 // A new target may share the address and the key of a source of the same vendor, so that nobody types them twice.
-
-// VendorOf is a preset's name without its version.
-func VendorOf(preset string) string {
-	name, _, _ := strings.Cut(preset, "@")
-	return name
-}
 
 var keyFiles = []string{"token-file", "client-file"}
 
@@ -26,7 +22,7 @@ func (f *Form) findLender(d document) {
 		return
 	}
 	for _, t := range d.tables(Source) {
-		if VendorOf(t.values["preset"]) == VendorOf(f.Preset) && t.lends() {
+		if source.PresetName(t.values["preset"]) == source.PresetName(f.Preset) && t.lends() {
 			f.Lender, f.lender = t.name, t
 			break
 		}

@@ -62,14 +62,13 @@ func (e *Editor) Stock() (s Stock, err error) {
 // KeepsStock reports whether the vendor of a source's preset can keep the stock.
 func KeepsStock(preset string) bool { return presetOf(outbox.LedgerInventory, preset) != "" }
 
-// presetOf is the newest preset of a kind that has the vendor of another preset, or "".
+// presetOf is the preset of a kind that has the name of another preset, or "".
 func presetOf(kind, other string) string {
-	all := Presets(kind)
-	i := slices.IndexFunc(all, func(preset string) bool { return VendorOf(preset) == VendorOf(other) })
-	if i < 0 {
+	name := source.PresetName(other)
+	if !slices.Contains(Presets(kind), name) {
 		return ""
 	}
-	return source.NewestOf(all, all[i])
+	return name
 }
 
 func stockShop(t table) (shop StockShop, keeps bool) {
@@ -82,7 +81,7 @@ func stockShop(t table) (shop StockShop, keeps bool) {
 
 // isAt reports whether a target's table has the vendor and the address of a source.
 func (t table) isAt(shop table) bool {
-	sameVendor := VendorOf(t.values["preset"]) == VendorOf(shop.values["preset"])
+	sameVendor := source.PresetName(t.values["preset"]) == source.PresetName(shop.values["preset"])
 	return sameVendor && strings.TrimRight(t.values["url"], "/") == strings.TrimRight(shop.values["url"], "/")
 }
 

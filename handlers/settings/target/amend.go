@@ -20,7 +20,7 @@ func (d *Dialect) amended(body any, t ticket) (any, error) {
 		return result, nil
 	}
 	written, kept := keyMembers(body, "", t.Key), keyMembers(result, "", t.Key)
-	if d.Config.Vendor == "woocommerce" && len(kept) > 0 { // its lookup takes either of two members, and version 2 removes one
+	if d.Config.Vendor == "woocommerce" && len(kept) > 0 { // its lookup takes either of two members, and the preset's amend removes one
 		return result, nil
 	}
 	for _, member := range written {

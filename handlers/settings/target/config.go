@@ -36,7 +36,7 @@ import (
 // All have $with, $key, $aggregate_id, $receipt, $asked, $also, $goods, $article, $payload, $undo and $ticket, where these are known.
 type Config struct {
 	Name   string `toml:"name"`   // tells several [[refund]] apart; the preset's name unless given
-	Preset string `toml:"preset"` // with its version, once it is merged
+	Preset string `toml:"preset"` // its plain name, once it is merged
 	About  string `toml:"about"`
 	Vendor string `toml:"vendor"` // the source preset of the same system
 

@@ -13,17 +13,16 @@ import (
 	"comanda/handlers/shop/source"
 )
 
-// presets holds one file a kind, vendor and version, such as presets/refund/stripe@1.toml. The kinds are refund,
-// inventory, release and effect; those in presets/any serve each. A released file may be mended, as long as the bytes
-// of its sends stay the same.
+// presets holds one file a kind and vendor, such as presets/refund/stripe.toml. The kinds are refund,
+// inventory, release and effect; those in presets/any serve each.
 //
 //go:embed presets
 var presets embed.FS
 
-// Presets lists the presets for a kind of target, with their versions.
+// Presets lists the presets for a kind of target.
 func Presets(kind string) (all []string) {
 	for _, dir := range []string{kind, "any"} {
-		files, _ := fs.Glob(presets, "presets/"+dir+"/*@*.toml") // fails for a wrong pattern alone
+		files, _ := fs.Glob(presets, "presets/"+dir+"/*.toml") // fails for a wrong pattern alone
 		for _, file := range files {
 			all = append(all, strings.TrimSuffix(path.Base(file), ".toml"))
 		}
@@ -31,11 +30,11 @@ func Presets(kind string) (all []string) {
 	return all
 }
 
-// PresetText is a preset as it is written: the keys of a table without its header. "stripe" is version 1 for good.
+// PresetText is a preset as it is written: the keys of a table without its header.
 func PresetText(kind, preset string) (string, error) {
 	for _, dir := range []string{kind, "any"} {
-		if text, err := presets.ReadFile("presets/" + dir + "/" + source.Versioned(preset) + ".toml"); err == nil {
-			return source.Extended(string(text), func(below string) (string, error) { return PresetText(kind, below) })
+		if text, err := presets.ReadFile("presets/" + dir + "/" + source.PresetName(preset) + ".toml"); err == nil {
+			return string(text), nil
 		}
 	}
 	return "", fmt.Errorf("there is no %s preset %q: take one of %s, or write a send of your own", kind, preset, strings.Join(Presets(kind), ", "))
@@ -66,6 +65,6 @@ func Merged(kind string, own map[string]any) (map[string]any, error) {
 			all[key] = value
 		}
 	}
-	all["preset"] = source.Versioned(preset)
+	all["preset"] = source.PresetName(preset)
 	return all, nil
 }

@@ -47,7 +47,7 @@ func (v vendor) gave(ids []string) bool {
 func Presets(sources []source.Config) map[string]string {
 	presets := map[string]string{}
 	for _, s := range sources {
-		presets[s.Name], _, _ = strings.Cut(s.Preset, "@")
+		presets[s.Name] = s.Preset
 	}
 	return presets
 }

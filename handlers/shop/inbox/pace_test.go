@@ -78,7 +78,7 @@ func TestIdleMonthByList(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if !c.HasList() || preset != source.Newest(preset) {
+		if !c.HasList() {
 			continue
 		}
 		month := func(t *testing.T) {

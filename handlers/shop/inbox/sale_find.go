@@ -3,7 +3,6 @@ package inbox
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	"comanda/handlers/shop/order"
 	"comanda/store/outbox"
@@ -77,7 +76,7 @@ func (s *sale) findByPayment(tx *outbox.Tx) (shop.Sale, bool, error) {
 // madeWith reports whether a sale is the same order of the vendor, made at the same moment. A gateway's own ids are
 // never corrected: there a second one is a second payment, however soon it came.
 func (s *sale) madeWith(row shop.Sale) bool {
-	vendor, _, _ := strings.Cut(s.source.Preset, "@")
+	vendor := s.source.Preset
 	sourceIsGateway := vendor != "" && vendor == s.Refs["gateway"]
 	if sourceIsGateway {
 		return false

@@ -69,7 +69,7 @@ func TestTwoPaymentsAtAGatewayInOneSecond(t *testing.T) {
 		c.Map = `{order_id: 1, customer_id: null, amount: "5.00", currency: "MXN", created_at: "2100-01-01T00:00:00Z", line_items: [],
 			refs: {order: "1", payment, gateway: "adyen"}}`
 	}))
-	r.inbox.sources["shop"].Preset = "adyen@1"
+	r.inbox.sources["shop"].Preset = "adyen"
 	r.deliver(`{"payment":"p"}`, `{"payment":"q"}`)
 	r.wants("decided shop/1; held shop/1~2 other payment | ")
 }

@@ -264,7 +264,7 @@ const (
 )
 
 func TestVariationsAreArticlesOfTheirOwn(t *testing.T) {
-	w := newWooShop(t, "woocommerce@2")
+	w := newWooShop(t, "woocommerce")
 	w.change(twoCaps)
 	w.answer = `[{"id": 22, "sku": "CAP"}]`
 	w.change(`"id": 2, "transaction_id": "ch_2", "line_items": [` + smallCap + `, {"sku": "CAP-L", "quantity": 1, "product_id": 22, "variation_id": 25}]`)
@@ -273,16 +273,17 @@ func TestVariationsAreArticlesOfTheirOwn(t *testing.T) {
 	w.wants("decided shop/1; decided shop/2; known shop/2 | inventory:shop/1:variation-23; inventory:shop/1:variation-24; inventory:shop/2:variation-23; inventory:shop/2:CAP-L")
 }
 
-func TestAnotherVersionKeepsTheArticlesOfOldOrders(t *testing.T) {
-	for _, c := range [][3]string{{"woocommerce@1", "woocommerce@2", "CAP 2"}, {"woocommerce@2", "woocommerce@1", "variation-23 1, variation-24 1"}} {
-		w := newWooShop(t, c[0])
-		w.change(twoCaps)
-		w.restart(w.source(t, c[1]))
-		w.answer = `[{"id": 9, "line_items": [{"sku": "CAP", "quantity": -1, "product_id": 22, "variation_id": 24}]}]`
-		w.change(`"refunds": [{"id": 9, "total": "-10.00"}]`)
-		if n := w.count(`SELECT count(*) FROM events WHERE differs <> '[]'`); n > 0 || w.articles() != c[2] {
-			t.Errorf("%s to %s: %d differences, and %s left", c[0], c[1], n, w.articles())
-		}
+// A stored order may have been decided by a mapping that took variations for their product.
+func TestOldOrdersKeepTheirArticles(t *testing.T) {
+	today, _ := source.Preset("woocommerce")
+	merged := strings.Replace(today.Map, "def apart($order): . as $line", "def apart($order): . as $line | {}", 1)
+	w := newWooShop(t, "woocommerce", func(c *source.Config) { c.Map = merged })
+	w.change(twoCaps)
+	w.restart(w.source(t, "woocommerce"))
+	w.answer = `[{"id": 9, "line_items": [{"sku": "CAP", "quantity": -1, "product_id": 22, "variation_id": 24}]}]`
+	w.change(`"refunds": [{"id": 9, "total": "-10.00"}]`)
+	if n := w.count(`SELECT count(*) FROM events WHERE differs <> '[]'`); n > 0 || w.articles() != "CAP 2" {
+		t.Errorf("%d differences, and %s left", n, w.articles())
 	}
 }
 

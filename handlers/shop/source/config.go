@@ -7,7 +7,7 @@ package source
 // Config is one [[source]]. Texts that are empty, and nil, are not given: the preset's then count.
 type Config struct {
 	Name   string `toml:"name"`   // 1 to 20 of a-z, 0-9 and -; its orders come to /webhooks/NAME/orders and its ids begin with NAME/
-	Preset string `toml:"preset"` // "shopify", or with its version "shopify@1"
+	Preset string `toml:"preset"` // such as "shopify"
 	About  string `toml:"about"`  // the events to switch on at the vendor; in presets alone
 
 	// Tickets are the types of the tickets that Map may add. With them the source is no shop, see AddsTickets.

@@ -6,7 +6,7 @@ import (
 )
 
 // Merged is the source with the values of its preset below its own. Tables such as with are merged name by name, and a
-// list replaces the preset's. Preset has its version then. Merging again changes nothing.
+// list replaces the preset's. Preset is its plain name then. Merging again changes nothing.
 func (c Config) Merged() (Config, error) {
 	if c.Preset == "" {
 		return c, nil
@@ -15,7 +15,7 @@ func (c Config) Merged() (Config, error) {
 	if err != nil {
 		return c, err
 	}
-	c.Preset = Versioned(c.Preset)
+	c.Preset = PresetName(c.Preset)
 	return c.over(preset), nil
 }
 

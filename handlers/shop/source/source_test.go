@@ -84,11 +84,11 @@ func TestCheck(t *testing.T) {
 	}
 }
 
-// Every preset can be read, has a map unless it is comanda's own format, and is version 1 where no version is asked for.
+// Every preset can be read, and has a map unless it is comanda's own format.
 func TestPresets(t *testing.T) {
 	for _, name := range Presets() {
 		c, err := Preset(name)
-		if err != nil || (c.Map == "" && name != "comanda@1") || c.Signature == "" || c.About == "" {
+		if err != nil || (c.Map == "" && name != "comanda") || c.Signature == "" || c.About == "" {
 			t.Errorf("%s: %v %+v", name, err, c)
 		}
 	}
@@ -139,15 +139,13 @@ func TestSaved(t *testing.T) {
 	}
 }
 
-// A shop that names no version stays with the first.
-func TestVersioned(t *testing.T) {
-	for preset, want := range map[string]string{"shopify": "shopify@1", "shopify@2": "shopify@2"} {
-		if got := Versioned(preset); got != want {
-			t.Errorf("%s is %s, want %s", preset, got, want)
+func TestAVersionMeansTodaysPreset(t *testing.T) {
+	today, _ := Preset("woocommerce")
+	for setting, isKnown := range map[string]bool{"woocommerce@1": true, "woocommerce@12": true, "woocommerce@": false, "woocommerce@new": false} {
+		got, err := Config{Preset: setting}.Merged()
+		if isToday := err == nil && got.Preset == "woocommerce" && got.Map == today.Map; isToday != isKnown {
+			t.Errorf("%s gives %q, %v", setting, got.Preset, err)
 		}
-	}
-	if got := Newest("shopify@1"); !strings.HasPrefix(got, "shopify@") || Newest("nobody") != "" {
-		t.Errorf("the newest is %q", got)
 	}
 }
 

@@ -6,6 +6,7 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/settings/setup"
+	"comanda/handlers/shop/source"
 )
 
 // fieldView is one field of a settingView. The first of its controls that is set is shown, and a text input if none is.
@@ -110,7 +111,7 @@ func (s settingForm) hintID(key string) string {
 	switch {
 	case key == "url" && s.Kind == setup.Alert:
 		return "setting.alert_hint"
-	case key == "url" && setup.VendorOf(s.Vendor) == "shopify":
+	case key == "url" && source.PresetName(s.Vendor) == "shopify":
 		return "setting.shopify_hint"
 	case key == "url" && s.Kind == setup.Source:
 		return "setting.source_hint"

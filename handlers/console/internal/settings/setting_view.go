@@ -7,6 +7,7 @@ import (
 	"comanda/handlers/console/internal/page"
 	"comanda/handlers/manual"
 	"comanda/handlers/settings/setup"
+	"comanda/handlers/shop/source"
 	"comanda/store/outbox"
 )
 
@@ -163,7 +164,7 @@ func keyRights(l *page.Language, kind, preset string) string {
 	case setup.Effect:
 		return ""
 	}
-	return l.SayOr("setting.rights."+setup.VendorOf(preset), "")
+	return l.SayOr("setting.rights."+source.PresetName(preset), "")
 }
 
 // keyHelpPath is the manual's page on getting a vendor's key.

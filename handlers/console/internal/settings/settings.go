@@ -25,7 +25,7 @@ var vendorNames = map[string]string{"woocommerce": "WooCommerce", "mercadopago":
 
 // VendorName is the name by which a shop knows the vendor of a preset; "" without a preset.
 func VendorName(preset string) string {
-	name := setup.VendorOf(preset)
+	name := source.PresetName(preset)
 	if known := vendorNames[name]; known != "" || name == "" {
 		return known
 	}
@@ -33,11 +33,8 @@ func VendorName(preset string) string {
 }
 
 func vendors(kind string) (all []vendor) {
-	presets := setup.Presets(kind)
-	for _, preset := range presets {
-		if preset == source.NewestOf(presets, preset) {
-			all = append(all, vendor{preset, VendorName(preset)})
-		}
+	for _, preset := range setup.Presets(kind) {
+		all = append(all, vendor{preset, VendorName(preset)})
 	}
 	return all
 }
@@ -89,7 +86,7 @@ func settingRef(q url.Values) setup.Ref {
 	return setup.Ref{Kind: q.Get("kind"), Name: q.Get("name"), Preset: q.Get("preset")}
 }
 
-// setting is GET /settings/edit?kind=refund&name=refund&preset=stripe@1.
+// setting is GET /settings/edit?kind=refund&name=refund&preset=stripe.
 func (c *Pages) setting(v *page.Visit) error {
 	return c.showSetting(v, http.StatusOK, settingForm{}, nil)
 }

@@ -54,7 +54,7 @@ func gatewayLinks() (links []vendorLink) {
 func gatewayOfShop(sources []setup.Entry) string {
 	gateways := vendors(outbox.LedgerRefund)
 	for _, shop := range sources {
-		isShops := func(one vendor) bool { return setup.VendorOf(one.Preset) == setup.VendorOf(shop.Preset) }
+		isShops := func(one vendor) bool { return source.PresetName(one.Preset) == source.PresetName(shop.Preset) }
 		if i := slices.IndexFunc(gateways, isShops); i >= 0 {
 			return gateways[i].Preset
 		}

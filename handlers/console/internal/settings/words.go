@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"comanda/handlers/console/internal/page"
+	"comanda/handlers/shop/source"
 	"comanda/schema/translate"
 )
 
@@ -38,8 +39,7 @@ func aboutSentence(l *page.Language, english string) page.Sentence {
 
 // WhereWords are the ids of the words that may say where a vendor shows a field's value: for this kind of table, or for any.
 func WhereWords(kind, preset, key string) []string {
-	vendor, _, _ := strings.Cut(preset, "@")
-	vendor, _, _ = strings.Cut(vendor, "-") // shopify-tag
+	vendor, _, _ := strings.Cut(source.PresetName(preset), "-") // shopify-tag
 	return []string{"where." + vendor + "." + key + "." + kind, "where." + vendor + "." + key}
 }
 
