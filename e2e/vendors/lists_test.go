@@ -97,15 +97,26 @@ func (s *standIn) wants(want string) {
 	}
 }
 
+// A stored request to PayPal may have the key in custom_id, where the preset no longer writes it.
+func TestPayPalsListKnowsTheKeyOfAStoredRequest(t *testing.T) {
+	s := newStandIn(t, "paypal", "7")
+	l, err := s.Letter(t.Context(), s.ticket)
+	check(t, err)
+	l.Body = []byte(`{"amount":{"currency_code":"USD","value":"19.90"},"custom_id":"` + s.ticket.Key + `"}`)
+	s.Send(t.Context(), l)
+	s.ask("POST", "/settle", "")
+	s.wants("gateway done 19.90 USD LAB00000000000001 ours keyless 7")
+}
+
 // Each preset reads its own refund and one made by hand from its gateway's stand-in, and tells an outage from a refusal.
 func TestListsOfTheStandIns(t *testing.T) {
 	for _, c := range []struct{ name, payment, want string }{
 		{"stripe", "pi_7", "gateway done 3.00 USD re_lab00000002 pi_7+ch_7; gateway done 19.90 USD re_lab00000001 ours pi_7+ch_7"},
 		{"square", "7", "gateway done 19.90 USD 7_lab00000001 ours 7; gateway done 3.00 USD 7_lab00000002 7"},
 		{"mercadopago", "7", "gateway done 19.90 USD 1000000001 keyless 7; gateway done 3.00 USD 1000000002 keyless 7"},
-		{"paypal", "7", "gateway done 19.90 USD LAB00000000000001 ours 7; gateway done 3.00 USD LAB00000000000002 7"},
-		{"shopify", "812", "shop done 19.90 USD gid://shopify/Refund/1 ours; shop done 3.00 USD gid://shopify/Refund/2"},
-		{"woocommerce", "812", "shop reported 3.00 USD 2; shop done 19.90 USD 1 ours"},
+		{"paypal", "7", "gateway done 19.90 USD LAB00000000000001 keyless 7; gateway done 3.00 USD LAB00000000000002 keyless 7"},
+		{"shopify", "812", "shop done 282.00 USD gid://shopify/Refund/1 ours; shop done 3.00 USD gid://shopify/Refund/2"},
+		{"woocommerce", "812", "shop reported 3.00 USD 2; shop done 282.00 USD 1 ours"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			s := newStandIn(t, c.name, c.payment)

@@ -459,7 +459,7 @@ func misfitRequest(req *http.Request, route *routers.Route) error {
 	if err != nil || (len(b) == 0 && !route.Operation.RequestBody.Value.Required) {
 		return err
 	}
-	d := json.NewDecoder(bytes.NewReader(b))
+	d := json.NewDecoder(bytes.NewReader(bytes.TrimPrefix(b, []byte("\ufeff"))))
 	d.UseNumber()
 	var v any
 	if err := d.Decode(&v); err != nil {

@@ -47,7 +47,8 @@ func Read(r *http.Request) ([]byte, error) {
 	}
 	text, err := charset.Decode(body, charset.Declared(r.Header.Get(echo.HeaderContentType)))
 	if err != nil {
-		return body, problem.BadRequest("the body must be valid text: in UTF-8, or in the charset that its Content-Type declares")
+		return body, &problem.Problem{Status: http.StatusBadRequest, Name: "bad-json",
+			Detail: "the body must be valid UTF-8, or valid in the charset that its Content-Type declares"}
 	}
 	return text, nil
 }

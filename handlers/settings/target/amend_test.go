@@ -27,10 +27,11 @@ func TestAmendKeepsTheKeyThatSendWrote(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		config := Config{Amend: c.amend}
+		var config Config
 		if err := toml.Unmarshal([]byte(text), &config); err != nil {
 			t.Fatal(err)
 		}
+		config.Amend = c.amend
 		d, err := New([]Config{config}, 0, "http://127.0.0.1", "")
 		if err != nil {
 			t.Fatal(err)

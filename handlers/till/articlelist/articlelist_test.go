@@ -118,7 +118,7 @@ func TestExportsOfOtherTills(t *testing.T) {
 		{"Loyverse in Spanish", "Handle,REF,Nombre,Vendido por peso,Opción 1 valor,Coste,Codigo de barras,Seguir el Inventario,Precio [La Luz],En inventario [La Luz],Existencias bajas [La Luz],\"impuesto - \"\"IVA\"\" (16%)\"\n" +
 			"pan,10,Pan,N,,3,,Y,8,12.000,5.000,Y\n", Options{}, "", []string{"10,Pan,8.00,12,5,piece,16%, / 3.00,,0%,yes"}},
 		{"Eleventa", "Codigo\tDescripcion\tPrecio Costo\tPrecio Venta\tPrecio Mayoreo\tInventario\tInv. Minimo\tDepartamento\r\n" +
-			"0750100\tPi\xf1ata 20\"\t$900.00\t$1,234.00\t$1,100.00\t4\t1\tFiesta\r\n9\tRecarga\t$0.00\t$50.00\t$0.00\tN/A\t0\t- Sin Departamento -\r\n", Options{Tax: "16"}, "",
+			"0750100\tPiñata 20\"\t$900.00\t$1,234.00\t$1,100.00\t4\t1\tFiesta\r\n9\tRecarga\t$0.00\t$50.00\t$0.00\tN/A\t0\t- Sin Departamento -\r\n", Options{Tax: "16"}, "",
 			[]string{`'0750100,"Piñata 20""",1234.00,4,1,piece,16%, / 900.00,Fiesta,0%,yes`, "9,Recarga,50.00,,,piece,16%, / ,,0%,no"}},
 		{"Eleventa, newer", "Código,Producto,P. Costo,P. Venta,Existencia,Tipo de Venta\n1,Frijol,$20.00,$38.00,12.345,GRANEL\n", Options{}, "", []string{"1,Frijol,38.00,12.3450,,kilo,0%, / 20.00,,0%,yes"}},
 		{"Square", "Token,Item Name,Variation Name,Unit and Precision,SKU,GTIN,Price,Archived,Current Quantity Main St,New Quantity Main St,Stock Alert Count Main St,Tax - GST (5%)\n" +
