@@ -46,7 +46,7 @@ func TestEveryPageOfTheMenu(t *testing.T) {
 	t.Run("empty", func(t *testing.T) {
 		b := newBrowser(t)
 		server := must(shoptest.OnFile(t, e2etest.BuiltProgram(t)).Serve(""))(t)
-		b.walkTheMenu(t, server.URL, "empty", menuOfAShop, "/?try", "/", "/settings/stock", "/settings/edit?kind=source&preset=woocommerce%402")
+		b.walkTheMenu(t, server.URL, "empty", menuOfAShop, "/?try", "/", "/settings/stock", "/settings/edit?kind=source&preset=woocommerce")
 	})
 	t.Run("outbox", func(t *testing.T) {
 		b := newBrowser(t)

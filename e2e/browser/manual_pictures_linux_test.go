@@ -31,8 +31,8 @@ func TestManualPictures(t *testing.T) {
 
 			for _, picture := range []struct{ topic, address, shows string }{
 				{"setup", emptyBox + "/welcome", `main [href="/restore"]`},
-				{"connect", emptyBox + "/settings/edit?kind=source&preset=woocommerce%402", "main [name=url]"},
-				{"gateway", emptyBox + "/settings/edit?kind=refund&name=refund&preset=stripe%401", "main [name=token]"},
+				{"connect", emptyBox + "/settings/edit?kind=source&preset=woocommerce", "main [name=url]"},
+				{"gateway", emptyBox + "/settings/edit?kind=refund&name=refund&preset=stripe", "main [name=token]"},
 				{"backup", emptyBox + "/backups", "main button"},
 				{"returns", troubledShop + "/refund?order=ORD-3033", "#amount"},
 				{"credit", troubledShop + "/customers/CUS-13", ".lead"},

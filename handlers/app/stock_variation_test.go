@@ -13,6 +13,8 @@ import (
 // withInheritedSKU has a search find the parent product, while its variation 22 shows the same SKU.
 func withInheritedSKU(req *http.Request, a standin.Answer) standin.Answer {
 	switch {
+	case req.URL.Query().Has("include"): // the source learns nothing of the parent, so the line keeps that SKU, as stored orders do
+		a.Body = []any{}
 	case strings.HasSuffix(req.URL.Path, "/products/22"):
 		a.Body = standin.Object{"id": 22, "parent_id": 20, "type": "variation", "sku": "MUG", "manage_stock": true}
 	case strings.HasSuffix(req.URL.Path, "/products"):

@@ -26,8 +26,8 @@ var (
 const (
 	anOrder     = `{"event_id":"E","order_id":"O","customer_id":"C","amount":5,"currency":"MXN","line_items":[{"sku":"A","quantity":1}]}`
 	shopAddress = "url=http://127.0.0.1:9000"
-	addShop     = "/settings/edit?kind=source&preset=shopify%401&step=shop"
-	addGateway  = "/settings/edit?kind=refund&name=refund&preset=shopify%402&step=gateway"
+	addShop     = "/settings/edit?kind=source&preset=shopify&step=shop"
+	addGateway  = "/settings/edit?kind=refund&name=refund&preset=shopify&step=gateway"
 )
 
 // inEmptyShop runs a test on a new shop, beside a Shopify that knows the token "right".
@@ -216,7 +216,7 @@ func TestOneAnswerSaysWhoKeepsTheStock(t *testing.T) {
 		s.save(addShop, shopAddress+"&token=right&unknown=paid"+yours).has("303")
 		s.page("/welcome/stock").has("303", question)
 		s.page(question).has("Say who keeps the stock", "Shopify", "write_inventory", "Id of the location").lacks("checked")
-		s.page("/settings/edit?kind=inventory&name=inventory&preset=shopify%401").has("write_inventory").lacks("make refunds")
+		s.page("/settings/edit?kind=inventory&name=inventory&preset=shopify").has("write_inventory").lacks("make refunds")
 
 		before := s.settingsFile()
 		s.send("POST", question, atShop+"&yours=wrong").has("422", "not the password", `value="77"`)

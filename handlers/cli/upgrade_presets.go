@@ -35,7 +35,7 @@ const sameRights = "the same as before"
 
 var presetChanges = []presetChange{
 	{Table: "source", Preset: "woocommerce", version: 2, Keys: []string{"ask", "map"},
-		Says:   "in new orders, a variation without a SKU of its own is the article variation-ID, and no longer its product",
+		Says:   "in new orders, a variation without a SKU of its own is the article variation-ID, and no longer its product: import WooCommerce's export, and count their stock",
 		Rights: "the key must read products"},
 	{Table: "refund", Preset: "adyen", version: 2, Keys: []string{"paths", "send"},
 		Says:   "a whole payment goes back by a reversal",
