@@ -121,13 +121,13 @@ func effectFace(t *testing.T, exe string) (face []string) {
 	return face
 }
 
-var presetLine = regexp.MustCompile(`(?m)^\S+@\d+`)
+var presetLine = regexp.MustCompile(`(?m)^[a-z]\S*  `)
 
 func presetFace(t *testing.T, exe string) (face []string) {
 	t.Helper()
 	out, _, _ := e2etest.Run(t, nil, exe, "preset")
 	for _, name := range presetLine.FindAllString(out, -1) {
-		face = append(face, "presets\t"+name)
+		face = append(face, "presets\t"+strings.TrimSpace(name))
 	}
 	return face
 }
