@@ -126,7 +126,8 @@ var presetLine = regexp.MustCompile(`(?m)^[a-z]\S*  `)
 func presetFace(t *testing.T, exe string) (face []string) {
 	t.Helper()
 	out, _, _ := e2etest.Run(t, nil, exe, "preset")
-	for _, name := range presetLine.FindAllString(out, -1) {
+	_, rows, _ := strings.Cut(out, "\n") // after the heading
+	for _, name := range presetLine.FindAllString(rows, -1) {
 		face = append(face, "presets\t"+strings.TrimSpace(name))
 	}
 	return face

@@ -18,7 +18,7 @@ type session struct {
 	program  Program
 	args     []string
 	settings []settings.Setting // of the command
-	file     *config.File         // comanda.toml, or nil
+	file     *config.File       // comanda.toml, or nil
 
 	fileProblems []config.Problem // of the parts that file lacks
 	out          bytes.Buffer

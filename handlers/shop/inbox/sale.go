@@ -153,7 +153,7 @@ type sale struct {
 	last      *lastVersion      // nil unless it was read again
 	wantsRead int64             // the delivery that must be read again before anything is written, or 0
 	sameTotal bool              // the shop has not changed the total, whatever it reads as now
-	taken     money.Amount    // what was paid, if the order was decided with a former reading of its amount
+	taken     money.Amount      // what was paid, if the order was decided with a former reading of its amount
 	knownSKUs map[string]string // by which the order knows the articles that this delivery calls otherwise
 
 	namesRefund bool   // the shop names a refund in the place of the payment

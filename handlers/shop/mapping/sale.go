@@ -23,7 +23,7 @@ type Sale struct {
 	NoStreet  bool                // it is to be shipped, and the vendor gave no street
 	PaidAt    time.Time           // UTC; zero when not given
 	CreatedAt time.Time           // UTC; zero when not given
-	GivenBack money.Amount      // the sum of the vendor's refunds that count; Result.Report has them one by one
+	GivenBack money.Amount        // the sum of the vendor's refunds that count; Result.Report has them one by one
 	Refs      map[string]string   // payment, order, location …; nil when there are none
 	LineRefs  []map[string]string // by line of Order; nil for lines without any
 	NetLines  bool                // the vendor has taken the refunded articles out of the lines
@@ -33,10 +33,10 @@ type Sale struct {
 	Given     []GivenLine // it is not stored
 
 	// For a sale that is known already. They are not stored.
-	CustomerInferred bool           // the vendor's order names no customer, so another one is no contradiction
+	CustomerInferred bool         // the vendor's order names no customer, so another one is no contradiction
 	FormerAmount     money.Amount // as an earlier version of the mapping read it; zero when not given
-	FormerUnpaid     bool           // an earlier version of the mapping read it as unpaid
-	PresumedPaid     bool           // the shop has dated a payment by itself, and has no record of one
+	FormerUnpaid     bool         // an earlier version of the mapping read it as unpaid
+	PresumedPaid     bool         // the shop has dated a payment by itself, and has no record of one
 }
 
 // guestID is the customer of an order without one. A long order id gives way to its hash.

@@ -16,11 +16,11 @@ type Order struct {
 	OrderID    string
 	CustomerID string
 	Amount     money.Amount // the order's total
-	Currency   string         // ISO 4217, upper case
-	Lines      []Line         // one per SKU, quantities summed, in order of the SKU's first appearance
-	Unpaid     bool           // all of the amount but Deposit is on credit, and is never refunded in money
+	Currency   string       // ISO 4217, upper case
+	Lines      []Line       // one per SKU, quantities summed, in order of the SKU's first appearance
+	Unpaid     bool         // all of the amount but Deposit is on credit, and is never refunded in money
 	Deposit    money.Amount // of an unpaid order: the part that is paid, less than Amount
-	RawLines   int            // lines as they were sent, before summing: 1 to 1,000; 0 too for an order that a mapping made
+	RawLines   int          // lines as they were sent, before summing: 1 to 1,000; 0 too for an order that a mapping made
 
 	// Decode alone fills these. They are no part of the digest.
 	Refs          string // the JSON of refs, unchecked; "" without any
