@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"unicode/utf8"
 
 	"comanda/handlers/text/textfile"
 	"comanda/schema/health"
@@ -62,7 +63,10 @@ func Read(path string) ([]byte, error) {
 	if err != nil {
 		return nil, Unread(err)
 	}
-	text = textfile.Decode(text)
+	isBinary := !utf8.Valid(text) && bytes.IndexByte(text, 0) < 0 // it may begin like UTF-16, in which a secret has zero bytes
+	if !isBinary {
+		text = textfile.Decode(text)
+	}
 	if bytes.IndexByte(text, 0) >= 0 {
 		return nil, translate.Errorf("%s is no plain text: save it as UTF-8 (in Notepad, Save as, Encoding)", path)
 	}

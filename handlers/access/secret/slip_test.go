@@ -20,7 +20,7 @@ func TestCheckLine(t *testing.T) {
 
 // Windows saves a text with a mark before it, or in two bytes a letter.
 func TestReadFromWindows(t *testing.T) {
-	for text, want := range map[string]string{"\ufeffhush": "hush", "\xff\xfeh\x00u\x00": "hu", "h\x00u\x00": "", "a\xf1o": "a\xf1o", "\xff\xfeabc": "\xff\xfeabc"} {
+	for text, want := range map[string]string{"\ufeffhush": "hush", "\xff\xfeh\x00u\x00": "hu", "h\x00u\x00": "", "a\xf1o": "a\xf1o", "\xff\xfeabcd": "\xff\xfeabcd"} {
 		path := filepath.Join(t.TempDir(), "s")
 		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 			t.Fatal(err)
