@@ -125,7 +125,7 @@
 // Whenever an order's book gains a refund that counts, or one is finished, the same transaction begins a round of checks in the
 // table rechecks (store/shop/rechecks.go). No ticket is needed, so outside refunds and pruned ones are checked too.
 //
-// One job of each relay makes the checks (relay/recheck.go). It reads the payment's list, or else looks our own refunds up, and
+// One job of each relay makes the checks (package recheck). It reads the payment's list, or else looks our own refunds up, and
 // books the rows as a read before a send does. It takes no worker and no turn of the pace, and begins only while the lane is
 // idle and its target is up. A failed check never makes a target offline. One whose token may not read refunds is a standing
 // trouble, as before a send.

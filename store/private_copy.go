@@ -8,8 +8,9 @@ import (
 	"comanda/store/db"
 )
 
-// WithCopyUsing is WithCopy with the clocks and the disk of opt.
-func WithCopyUsing(ctx context.Context, path, dir string, opt db.Options, do func(*DB) error) error {
+// WithCopy runs do on a private copy of the file at path, which may be in use or of an older schema. The copy lies in
+// dir meanwhile. Of opt it uses the clocks and the disk.
+func WithCopy(ctx context.Context, path, dir string, opt db.Options, do func(*DB) error) error {
 	path, err := db.Resolve(path, true)
 	if err != nil {
 		return err

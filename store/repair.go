@@ -46,7 +46,7 @@ func (r *Repaired) TradeAfter(ctx context.Context, after backup.Point) (backup.T
 // With hold, a file that is not Whole does nothing until it is adopted, like a restored one. A Whole file gets no hold, since
 // an adoption would put its tickets in doubt.
 //
-// first, unless it is nil, changes the new file before it is put in place, for example by Tx.LetIn.
+// first, unless it is nil, changes the new file before it is put in place, for example by LetIn of package login.
 func (r *Repaired) Install(ctx context.Context, hold bool, first func(*outbox.Tx) error) error {
 	err := r.copy.Install(ctx, hold, first)
 	r.Report = r.copy.Report

@@ -29,7 +29,7 @@ type Difference struct {
 	TicketID   int64  `json:"ticket_id,omitempty"`
 	RunID      int64  `json:"run_id,omitempty"`
 
-	known any // a pointer to its kind's store.Known type
+	known any // a pointer to its kind's Known type, such as outbox.KnownTicket
 }
 
 // IsHere reports whether this database has what the difference concerns.

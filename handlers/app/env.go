@@ -26,7 +26,7 @@ type Env struct {
 	Effects relay.Effects
 
 	// Queue has the program's effects, workflows and schedules, as for [queue.Open]. They run beside those of comanda.toml, whose
-	// workflows, schedules and rules may name them. [Appliance.Queue] returns their queue.
+	// workflows and schedules may name them. [Appliance.Queue] returns their queue.
 	//
 	// Its Database, Lease, StopWait and Machine may be left to the command line. If set, they count as COMANDA_DB, COMANDA_LEASE,
 	// COMANDA_STOP_WAIT and COMANDA_MACHINE, and a start refuses a flag, a variable or a setting with another value. AppDB excludes

@@ -64,7 +64,7 @@ func (c *replayCmd) open(s *session, do func(*store.DB) error) error {
 	if db.IsURL(c.DB) {
 		return s.open(c.DB, db.Options{MustExist: true, ReadFor: time.Minute}, do)
 	}
-	return store.WithCopyUsing(s.ctx, c.DB, cmp.Or(c.Dir, filepath.Dir(c.DB)), s.program.Disk, do)
+	return store.WithCopy(s.ctx, c.DB, cmp.Or(c.Dir, filepath.Dir(c.DB)), s.program.Disk, do)
 }
 
 func replayRows(r replay.Result, row func(...string)) {

@@ -36,7 +36,7 @@ const sameRights = "the same as before"
 var presetChanges = []presetChange{
 	{Table: "source", Preset: "woocommerce", version: 2, Keys: []string{"ask", "map"},
 		Says:   "in new orders, a variation without a SKU of its own is the article variation-ID, and no longer its product: import WooCommerce's export, and count their stock",
-		Rights: "the key must read products"},
+		Rights: "the API key must read products"},
 	{Table: "refund", Preset: "adyen", version: 2, Keys: []string{"paths", "send"},
 		Says:   "a whole payment goes back by a reversal",
 		Rights: sameRights + ", and the webhook must send CANCEL_OR_REFUND"},
@@ -50,11 +50,11 @@ var presetChanges = []presetChange{
 		Says:   "a refund names its articles, their tax and the shipping, and puts the articles back into stock",
 		Rights: sameRights},
 	{Table: "refund", Preset: "woocommerce", version: 3, Keys: []string{"also-url", "lookup-url", "record", "answer", "found"},
-		Says:   "comanda records cash that you give back, so stop recording it at WooCommerce yourself",
+		Says:   "comanda records cash that you give back, for most payment methods: record it at WooCommerce only when Attention asks",
 		Rights: sameRights},
 	{Table: "release", Preset: "woocommerce", version: 2, Keys: []string{"method", "path", "also-url", "refs", "send", "amend", "restocks", "answer"},
 		Says:   "articles return through their order, by a refund of 0, of which WooCommerce mails the buyer",
-		Rights: "the key must read and write orders"},
+		Rights: "the API key must read and write orders"},
 }
 
 // changedPresets lists the changes for the text of a settings file, beside a database of this schema.
@@ -94,11 +94,11 @@ func (c presetChange) of(table map[string]any) presetChange {
 
 func (s *session) printPresetChanges(all []presetChange) {
 	if len(all) > 0 {
-		s.printf("\nsettings that change, since a preset now has one version:\n")
+		s.printf("\nthis release reads these settings differently, since a preset now has one version (a name without @N ends this notice):\n")
 	}
 	for _, c := range all {
 		table := strings.TrimSpace(fmt.Sprintf("[%s] %s", c.Table, s.show(c.Name)))
-		s.printf("  %s, preset %s: %s\n    keys: %s\n    rights: %s\n", table, s.show(c.Preset), c.Says, strings.Join(c.Keys, ", "), c.Rights)
+		s.printf("  %s, preset %s: %s\n    changed lines of the preset: %s\n    rights at the vendor: %s\n", table, s.show(c.Preset), c.Says, strings.Join(c.Keys, ", "), c.Rights)
 		if len(c.OwnKeys) > 0 {
 			s.printf("    your own %s may not fit today's preset: compare with `comanda preset` before you upgrade\n", strings.Join(c.OwnKeys, ", "))
 		}

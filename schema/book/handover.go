@@ -114,7 +114,8 @@ func (s Statement) Ended() string {
 	return "refunded"
 }
 
-// StopOfHandover is GateHandover with the ground.
+// StopOfHandover says why a ticket that hands the order on must not leave, or returns the zero value: the order is held, or the
+// caller has an objection that no person has overruled.
 func (s Statement) StopOfHandover(key string, objection Stop) Stop {
 	h := s.work.hold(key, nil)
 	if h.Seq != 0 {

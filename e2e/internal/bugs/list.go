@@ -50,7 +50,7 @@ var All = []Bug{
 	change("a contradicted Date header is believed", "schema/book/clocks.go", "if w.checkHeaders(clock).slow", "OLD && !BUG", byModel),
 	change("a vendor's date is set against the box's clock", "schema/book/sending_dates.go", "took, timed := s.duration()", "OLD; if BUG { return date > s.answer.KnownAt }", byModel),
 	change("a refund's send does not ask the gate", "relay/lane_gate.go", `case isRefused && past.Unknown > 0 && l.remote.CanLookup:`,
-		`case isRefused && store.IsRefund(j.ticket.EffectType) && BUG: ; OLD`, bySimulation),
+		`case isRefused && outbox.IsRefund(j.ticket.EffectType) && BUG: ; OLD`, bySimulation),
 	change("lines leave although the order is stopped", "schema/book/gate_goods.go", "if w.stopSeq > confirmed {",
 		`if max(w.stopSeq, w.mayBeAllBackSince()) > confirmed && BUG { return Stop{} }; OLD`, byModel),
 	change("an order waits to be accepted although it is stopped", "store/shop/book_follow.go", "closes := b.saleState == SaleHeld && b.Stopped", "OLD && !BUG", bySimulation),
