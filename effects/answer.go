@@ -85,7 +85,8 @@ func (t *Target) read(ctx context.Context, res *http.Response, most int) *answer
 	}
 	a.body, err = a.decode(a.raw)
 	if err != nil {
-		a.body = a.raw
+		// Without its mark, a body that was meant as JSON still begins so, and does not pass for plain text.
+		a.body = bytes.TrimLeft(a.raw, "\x00\ufeff\ufffd")
 		a.invalidText = true
 	} else {
 		a.object = object(a.body)

@@ -69,10 +69,6 @@ func (a *answer) received() string {
 	if err != nil && !a.isWhole() {
 		text, _ = a.decode(withoutHalfRune(a.raw))
 	}
-	mayBeMisdeclared := len(text) > len(a.raw) && utf8.Valid(withoutHalfRune(a.raw)) // UTF-8 that is read as a code page
-	if mayBeMisdeclared {
-		return ""
-	}
 	return strings.TrimSpace(string(text))
 }
 

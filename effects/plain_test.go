@@ -87,3 +87,18 @@ func TestOwnPayloadKeepsItsMembers(t *testing.T) {
 		}
 	}
 }
+
+func TestRejectionInAnOddEncodingIsNoSuccess(t *testing.T) {
+	const declined = `{"id":"x","status":"declined"}`
+	for body, label := range map[string]string{
+		declined:         "utf-16",
+		"Error: no user": "utf-16",
+		"\ufeff" + declined[:29] + ",\"m\":\"\xe9\"}": "",
+		"\xfe\xff\x00{\x00\"\x00":                     "",
+	} {
+		header := http.Header{"Content-Type": {"application/json; charset=" + label}}
+		if r := weighed(t, plainService, "200 "+body, header); r.Evidence == outbox.Happened {
+			t.Errorf("%q as %q is a success", body, label)
+		}
+	}
+}

@@ -1,15 +1,17 @@
-// Package charset turns bytes into UTF-8 text, by their byte order mark or by a named character set. It guesses nothing.
+// Package charset turns bytes into UTF-8 text, by their byte order mark or by a named character set.
 package charset
 
 import (
 	"bytes"
 	"errors"
 	"mime"
+	"slices"
+	"strings"
 	"unicode/utf8"
 
 	"golang.org/x/text/encoding"
+	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/htmlindex"
-	"golang.org/x/text/encoding/ianaindex"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 )
@@ -19,9 +21,15 @@ var ErrInvalid = errors.New("the text is not valid in its character set")
 
 // Decode returns data in UTF-8, without its byte order mark. The mark names the character set. Without a mark label
 // does, and without a known label it is UTF-8. Invalid bytes are an error, since a replacement would alter an id.
+//
+// Many frameworks declare Latin-1 or UTF-16 whatever they send, so those labels do not overrule valid UTF-8. Obeying them would
+// turn a declined charge into plain text, and give a repeated request another key.
 func Decode(data []byte, label string) ([]byte, error) {
 	named := lookup(label)
-	if named == nil || named == unicode.UTF8 { // whose decoder would replace invalid bytes
+	name, _ := htmlindex.Name(named)                           // "" with an error
+	isUTF8 := utf8.Valid(data) && bytes.IndexByte(data, 0) < 0 // ASCII in UTF-16 is valid UTF-8 too
+	isMisdeclared := isUTF8 && slices.Contains([]string{"windows-1252", "utf-16le", "utf-16be"}, name)
+	if isMisdeclared || named == nil || named == unicode.UTF8 { // whose decoder would replace invalid bytes
 		named = encoding.Nop
 	}
 	text, _, err := transform.Bytes(unicode.BOMOverride(named.NewDecoder()), data)
@@ -42,14 +50,17 @@ func Declared(contentType string) string {
 // IsKnown reports whether a label names a character set.
 func IsKnown(label string) bool { return lookup(label) != nil }
 
-// lookup reads a label as browsers do. Only IANA's list has the code pages of DOS.
+var punctuation = strings.NewReplacer("-", "", "_", "")
+
+// lookup reads a label as browsers do. They lack the code page of DOS, in which Excel can save.
 func lookup(label string) encoding.Encoding {
-	if label == "" {
-		return nil
+	if strings.EqualFold(label, "cp850") {
+		return charmap.CodePage850
 	}
-	if named, err := htmlindex.Get(label); err == nil {
-		return named
+	for _, spelling := range []string{label, punctuation.Replace(label)} { // Python writes latin-1, and Java ISO8859_1
+		if named, err := htmlindex.Get(spelling); err == nil {
+			return named
+		}
 	}
-	named, _ := ianaindex.IANA.Encoding(label) // nil with an error
-	return named
+	return nil
 }
