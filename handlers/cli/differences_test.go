@@ -72,6 +72,7 @@ func TestRetryOfARefundNamesLostMoney(t *testing.T) {
 		'{"kind":"refund","told_by":"person","way":"cash","amount":"730.00","currency":"MXN"}', 1)`)
 	const lost = "order O had a refund of 730.00 MXN"
 	run(1, lost, "tickets", "retry", "2")
+	run(1, "a refund of 730.00 MXN", "tickets", "settle", "2", "--reason", "paid in cash")
 	run(1, lost, "tickets", "retry", "--status", "review", "--confirm", "send again")
 	run(0, lost, "tickets", "retry", "2", "--confirm", "send again")
 }

@@ -40,6 +40,7 @@ const (
 	keyIsSpent       Refusal = "key_spent"      // against a retry
 	orderUnreadable  Refusal = "unreadable"     // against a retry
 	onItsWay         Refusal = "on_its_way"     // against settling
+	MoneyIsLost      Refusal = "lost_money"     // against settling
 	noGateway        Refusal = "no_gateway"     // against a retry
 	pastUndoing      Refusal = "past_undoing"
 	changedSince     Refusal = "changed" // since the operator saw it
@@ -88,6 +89,7 @@ var sentences = map[Refusal]string{
 		"If the target shows it as failed, say so and retry it then: with `comanda tickets fail` for a refund, or else by resolving it",
 	keyIsSpent:      "would only get the target's stored answer again: ask the target whether it happened, and resolve it. If it did not, a retry then gets a new key",
 	orderUnreadable: "is of an order whose money can't be read, so nothing lets it go: do it by hand and settle it",
+	MoneyIsLost:     "is of an order that has lost money in a restore: enter or dismiss that difference first",
 	onItsWay:        "is on its way: wait for its end, or discard it",
 	noGateway:       "is a refund, and no gateway is connected: connect one and retry it then, or pay the customer yourself and settle it",
 	pastUndoing:     "or its order has moved on, so the act can't be undone",

@@ -1,6 +1,9 @@
 package shop
 
 import (
+	"errors"
+	"fmt"
+
 	"comanda/schema/book"
 	"comanda/store/operator"
 	"comanda/store/outbox"
@@ -40,6 +43,16 @@ func (h actHooks) Facts(t outbox.Ticket) (facts operator.OrderFacts, err error) 
 }
 
 func (h actHooks) Check(t outbox.Ticket, a operator.TicketAction, conflict *outbox.Conflict) error {
+	paysByHand := a.Do == outbox.ActSettle && outbox.IsRefund(t.EffectType)
+	if conflict == nil && paysByHand {
+		err := RefuseIfMoneyIsLost(h.tx, t.AggregateID)
+		if lost, isRefused := errors.AsType[*PartRefusal](err); isRefused {
+			return &outbox.Conflict{State: t.Status, Objection: outbox.MoneyIsLost, Why: fmt.Sprintf("ticket %d is not settled, since %s", t.ID, lost.Why)}
+		}
+		if err != nil {
+			return err
+		}
+	}
 	if conflict == nil {
 		return checkWay(a.Way, "")
 	}
