@@ -395,13 +395,13 @@ func constantsOf(t *testing.T, typeName string) (all []string) {
 func TestTheBookHasWords(t *testing.T) {
 	testrun.Slow(t, "reads the source tree")
 	t.Parallel()
-	if known, all := fmt.Sprint(acts.MoneyActs()), fmt.Sprint(constantsOf(t, "Act")); known != all {
+	if known, all := fmt.Sprint(acts.MoneyActs()), fmt.Sprint(constantsOf(t, "Action")); known != all {
 		t.Errorf("the acts are %s, and the book has %s", known, all)
 	}
 	for _, code := range translate.Languages {
 		words := readWords(t, code)
 		for prefix, typeName := range map[string]string{"ask.": "Topic", "hold.": "Hold", "flaw.": "Flaw", "entry.": "Progress",
-			"money.offer.": "Act", "money.will.": "Act", "money.done.": "Act"} {
+			"money.offer.": "Action", "money.will.": "Action", "money.done.": "Action"} {
 			for _, value := range constantsOf(t, typeName) {
 				if id := prefix + value; words[id] == "" && id != "ask.held" { // each hold has its own sentence
 					t.Errorf("%s lacks %s", code, id)
