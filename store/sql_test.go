@@ -67,14 +67,6 @@ func (s *source) add(path string) {
 	}
 }
 
-func (s source) inspect(visit func(ast.Node)) {
-	for _, f := range s.files {
-		for n := range ast.Preorder(f) {
-			visit(n)
-		}
-	}
-}
-
 // sqlText is the value of a layer's own constant, such as "outbox.sqlDone".
 func sqlText(name string) string {
 	pkg, _, _ := strings.Cut(name, ".")
