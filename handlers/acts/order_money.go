@@ -90,17 +90,13 @@ func (a MoneyAction) Carry(ctx context.Context, db *store.DB, preview bool) (Mon
 	if err := a.check(); err != nil {
 		return MoneyReport{}, err
 	}
-	within, do := db.Update, func(tx *outbox.Tx, a0 shop.MoneyAction) (shop.MoneyResult, error) {
-		return shop.In(tx).DoMoney(a0)
-	}
+	within, do := db.Update, (*shop.Tx).DoMoney
 	if preview {
-		within, do = db.View, func(tx *outbox.Tx, a0 shop.MoneyAction) (shop.MoneyResult, error) {
-			return shop.In(tx).PlanMoney(a0)
-		}
+		within, do = db.View, (*shop.Tx).PlanMoney
 	}
 	var r MoneyReport
 	err := within(ctx, func(tx *outbox.Tx) error {
-		done, err := do(tx, a.MoneyAction)
+		done, err := do(shop.In(tx), a.MoneyAction)
 		if err != nil {
 			return err
 		}

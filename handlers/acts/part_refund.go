@@ -38,13 +38,13 @@ func GiveBack(ctx context.Context, db *store.DB, n shop.NewPart, preview bool) (
 		return r, Problem("a reference belongs to money that was paid back another way: say which way")
 	}
 	r.Way = n.Way
-	within, do := db.Accept, func(tx *outbox.Tx, a0 shop.NewPart) (shop.PartResult, error) { return shop.In(tx).GiveBack(a0) }
+	within, do := db.Accept, (*shop.Tx).GiveBack
 	r.Preview = preview
 	if preview {
-		within, do = db.View, func(tx *outbox.Tx, a0 shop.NewPart) (shop.PartResult, error) { return shop.In(tx).PlanPart(a0) }
+		within, do = db.View, (*shop.Tx).PlanPart
 	}
 	err = within(ctx, func(tx *outbox.Tx) (err error) {
-		if r.PartResult, err = do(tx, n); err != nil {
+		if r.PartResult, err = do(shop.In(tx), n); err != nil {
 			return err
 		}
 		if r.Restocks, err = Restocks(tx, r.GivenBack.Statement.OrderID, r.Part.Lines); err != nil {

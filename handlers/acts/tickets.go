@@ -323,15 +323,13 @@ func (a Action) tryFound(tx *outbox.Tx, id int64, do func(int64, operator.Ticket
 	if held.ID != 0 {
 		return held, nil
 	}
-	plan, err := a.planRetry(tx, id) // first: the act retires the key
-	if err != nil {
-		return One{}, err
-	}
-	copyBefore, err := a.resentAs(tx, id)
-	if err != nil {
-		return One{}, err
-	}
-	lost, err := a.lostMoneyOf(tx, id)
+	var plan retry
+	var copyBefore int64
+	var lost *[]Difference
+	err = tx.Together( // first: the act retires the key
+		func() (err error) { plan, err = a.planRetry(tx, id); return err },
+		func() (err error) { copyBefore, err = a.resentAs(tx, id); return err },
+		func() (err error) { lost, err = a.lostMoneyOf(tx, id); return err })
 	if err != nil {
 		return One{}, err
 	}

@@ -137,6 +137,7 @@ func (b *box) offer(path, id string) shown {
 // isTidy checks that no opened backup is left on the disk.
 func (b *box) isTidy() {
 	b.Helper()
+	synctest.Wait() // a server that has just started makes a backup
 	if left, _ := filepath.Glob(b.dir + "/.comanda-partial-*/copy"); left != nil {
 		b.Errorf("left on the disk: %q", left)
 	}

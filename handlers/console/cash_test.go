@@ -32,9 +32,7 @@ func TestOwnerFollowsTheCashAndCorrectsIt(t *testing.T) {
 	left := s.atDrawer("ana", till.CashAction{Kind: till.Closing, Amount: "1000", Stays: "862.50"})
 	float := s.atDrawer("eva", till.CashAction{Kind: till.Float, Amount: "700"})
 	s.sell(`{"id":"a","line_items":[{"sku":"J"}],"payments":[{"way":"cash"}]}`)
-	void := books(s, `{"id":"v","cashier":"eva","cause":"emptied","was_shown":true,"line_items":[{"sku":"Q","quantity":"2"}]}`, func(tx *outbox.Tx, a0 till.VoidNotice, a1 bool) (journal.Outcome, error) {
-		return journal.In(tx).BookVoid(a0, a1)
-	})
+	void := books(s, `{"id":"v","cashier":"eva","cause":"emptied","was_shown":true,"line_items":[{"sku":"Q","quantity":"2"}]}`, (*journal.Tx).BookVoid)
 	closing := s.atDrawer("owner", till.CashAction{Kind: till.Closing, Amount: "808.50", Stays: "500"})
 
 	s.get("/").wants(200, "Float short", "Cart emptied")
@@ -47,9 +45,7 @@ func TestOwnerFollowsTheCashAndCorrectsIt(t *testing.T) {
 	s.reads(page.PaperPath(closing), "La atendió eva", "Carrito vaciado (1)")
 	s.get(page.PaperPath(float)).wants(200, `href="/till/drawer?correct=`+float.String())
 
-	correction := books(s, `{"id":"c","entry":"`+float.String()+`","was":"700","amount":"862.50","note":"<i>typo"}`, func(tx *outbox.Tx, a0 till.CashCorrection, a1 bool) (journal.Outcome, error) {
-		return journal.In(tx).CorrectCash(a0, a1)
-	})
+	correction := books(s, `{"id":"c","entry":"`+float.String()+`","was":"700","amount":"862.50","note":"<i>typo"}`, (*journal.Tx).CorrectCash)
 	s.get("/").wants(200, "83.00 short").lacks("Float short")
 	s.get("/reports/cashiers?who=:eva").wants(200, "Cash missing", "83.00", "Typing error corrected", "at first", "700.00", "Reason: <i>typo")
 	s.get("/day").wants(200, "83.00 short", "worked by eva", "at first", "729.00")

@@ -106,9 +106,7 @@ func TestFirstPageOfACounterExplainsItsFigures(t *testing.T) {
 		return err
 	})
 	sale := s.sell(`{"id":"t","line_items":[{"sku":"A"},{"sku":"T","quantity":"0.75"}],"payments":[{"way":"card"}]}`)
-	books(s, `{"id":"r","sale":"`+sale.String()+`","way":"card","line_items":[{"line":1,"quantity":"1"}]}`, func(tx *outbox.Tx, a0 till.Back, a1 bool) (journal.Outcome, error) {
-		return journal.In(tx).BookReturn(a0, a1)
-	})
+	books(s, `{"id":"r","sale":"`+sale.String()+`","way":"card","line_items":[{"line":1,"quantity":"1"}]}`, (*journal.Tx).BookReturn)
 	s.get("/").wants(200, subtracted, "0.75 kg × Jitomate")
 	s.get("/reports").wants(200, subtracted, "0.75 kg", "Sales less returns", "The period before, at this point: $0.00</small>")
 	s.get("/day").wants(200, "before returns")
@@ -138,9 +136,7 @@ func TestAllIsWellStandsAlone(t *testing.T) {
 		_, _, err := stock.In(tx).MoveStock("A", till.StockAction{ID: "a", Kind: till.Received, Quantity: "10"}, "test")
 		return err
 	})
-	books(s, `{"id":"a","kind":"float","amount":"30"}`, func(tx *outbox.Tx, a0 till.CashAction, a1 bool) (journal.Outcome, error) {
-		return journal.In(tx).MoveCash(a0, a1)
-	})
+	books(s, `{"id":"a","kind":"float","amount":"30"}`, (*journal.Tx).MoveCash)
 	s.get("/").wants(200, well)
 
 	s.update(func(tx *outbox.Tx) error { return tx.HoldTarget(outbox.LedgerRefund, time.Minute.Milliseconds()) })
@@ -151,9 +147,7 @@ func TestAllIsWellStandsAlone(t *testing.T) {
 	put(till.ArticleForm{SKU: "B", Name: "Tea", Price: "5", Minimum: "2", Currency: "MXN"})
 	s.get("/").wants(200, `id="headline">1 article is running low`, "run out").lacks(well)
 
-	books(s, `{"id":"a","kind":"closing","amount":"18"}`, func(tx *outbox.Tx, a0 till.CashAction, a1 bool) (journal.Outcome, error) {
-		return journal.In(tx).MoveCash(a0, a1)
-	})
+	books(s, `{"id":"a","kind":"closing","amount":"18"}`, (*journal.Tx).MoveCash)
 	s.get("/").wants(200, `id="headline">The drawer of the till`, "12.00 short at the closing").lacks(well)
 }
 
@@ -164,15 +158,9 @@ func TestHomeTellsOfCashMissingAtAHandover(t *testing.T) {
 		_, _, err := stock.In(tx).PutArticle(till.ArticleForm{SKU: "A", Name: "Coffee", Price: "5", Currency: "MXN"}, "test")
 		return err
 	})
-	books(s, `{"id":"a","kind":"float","amount":"800","currency":"MXN"}`, func(tx *outbox.Tx, a0 till.CashAction, a1 bool) (journal.Outcome, error) {
-		return journal.In(tx).MoveCash(a0, a1)
-	})
-	books(s, `{"id":"a","kind":"closing","amount":"800","stays":"800","currency":"MXN"}`, func(tx *outbox.Tx, a0 till.CashAction, a1 bool) (journal.Outcome, error) {
-		return journal.In(tx).MoveCash(a0, a1)
-	})
-	books(s, `{"id":"b","kind":"float","amount":"300","currency":"MXN"}`, func(tx *outbox.Tx, a0 till.CashAction, a1 bool) (journal.Outcome, error) {
-		return journal.In(tx).MoveCash(a0, a1)
-	})
+	books(s, `{"id":"a","kind":"float","amount":"800","currency":"MXN"}`, (*journal.Tx).MoveCash)
+	books(s, `{"id":"a","kind":"closing","amount":"800","stays":"800","currency":"MXN"}`, (*journal.Tx).MoveCash)
+	books(s, `{"id":"b","kind":"float","amount":"300","currency":"MXN"}`, (*journal.Tx).MoveCash)
 	s.get("/").wants(200, "500.00 short at the handover").lacks("All is well")
 }
 

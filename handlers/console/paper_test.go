@@ -35,14 +35,14 @@ func newPaperShop(t *testing.T) paperShop {
 }
 
 // books reads a request as the API does, and returns its entry's number.
-func books[R any](s paperShop, request string, act func(*outbox.Tx, R, bool) (journal.Outcome, error)) (n till.Number) {
+func books[R any](s paperShop, request string, act func(*journal.Tx, R, bool) (journal.Outcome, error)) (n till.Number) {
 	s.Helper()
 	var asked R
 	s.update(func(tx *outbox.Tx) error {
 		if err := json.Unmarshal([]byte(request), &asked); err != nil {
 			return err
 		}
-		out, err := act(tx, asked, false)
+		out, err := act(journal.In(tx), asked, false)
 		n = out.Number
 		return err
 	})
@@ -82,9 +82,7 @@ const mixedCart = `{"id":"a","line_items":[{"sku":"Q","quantity":"0.25"},{"sku":
 func TestPaperOfEveryKind(t *testing.T) {
 	t.Parallel()
 	s := newPaperShop(t)
-	float := books(s, `{"id":"a","kind":"float","amount":"500"}`, func(tx *outbox.Tx, a0 till.CashAction, a1 bool) (journal.Outcome, error) {
-		return journal.In(tx).MoveCash(a0, a1)
-	})
+	float := books(s, `{"id":"a","kind":"float","amount":"500"}`, (*journal.Tx).MoveCash)
 	sale := s.sell(mixedCart)
 	first := s.reads(page.PaperPath(sale), "La Esquina RFC XAXX010101000 Recibo de venta Folio "+sale.String(), "Caja 1 Cajero eva",
 		"Queso <b>Oaxaca</b> 0.250 kg × 150.00 37.50", "Jabón 2 × 29.00 58.00 Descuento -5.80",
@@ -99,18 +97,10 @@ func TestPaperOfEveryKind(t *testing.T) {
 	s.reads(page.PaperPath(sale)+"?lang=es-AR", "0,250 kg × 150,00")
 
 	owed := s.sell(`{"id":"b","customer_id":"C/1","line_items":[{"sku":"Q","quantity":"2"}],"payments":[{"way":"account"}]}`)
-	payment := books(s, `{"id":"a","customer_id":"C/1","amount":"50"}`, func(tx *outbox.Tx, a0 till.DebtPayment, a1 bool) (journal.Outcome, error) {
-		return journal.In(tx).BookPayment(a0, a1)
-	})
-	back := books(s, `{"id":"a","sale":"`+sale.String()+`","way":"cash","line_items":[{"line":2,"quantity":"1"}]}`, func(tx *outbox.Tx, a0 till.Back, a1 bool) (journal.Outcome, error) {
-		return journal.In(tx).BookReturn(a0, a1)
-	})
-	in := books(s, `{"id":"a","kind":"in","amount":"10","note":"monedas"}`, func(tx *outbox.Tx, a0 till.CashAction, a1 bool) (journal.Outcome, error) {
-		return journal.In(tx).MoveCash(a0, a1)
-	})
-	out := books(s, `{"id":"a","kind":"out","amount":"40","note":"hielo"}`, func(tx *outbox.Tx, a0 till.CashAction, a1 bool) (journal.Outcome, error) {
-		return journal.In(tx).MoveCash(a0, a1)
-	})
+	payment := books(s, `{"id":"a","customer_id":"C/1","amount":"50"}`, (*journal.Tx).BookPayment)
+	back := books(s, `{"id":"a","sale":"`+sale.String()+`","way":"cash","line_items":[{"line":2,"quantity":"1"}]}`, (*journal.Tx).BookReturn)
+	in := books(s, `{"id":"a","kind":"in","amount":"10","note":"monedas"}`, (*journal.Tx).MoveCash)
+	out := books(s, `{"id":"a","kind":"out","amount":"40","note":"hielo"}`, (*journal.Tx).MoveCash)
 	s.reads(page.PaperPath(float), "Fondo de caja", "Total $500.00")
 	if untaxed := s.reads(page.PaperPath(owed), "Cliente Doña Lupe", "Fiado 300.00", "Debe $300.00", "Firma"); strings.Contains(untaxed, "Impuestos") {
 		t.Errorf("a sale without tax has a table of taxes: %s", untaxed)
@@ -127,9 +117,7 @@ func TestPaperOfEveryKind(t *testing.T) {
 	})
 	s.reads(page.PaperPath(payment), "Sin valor")
 	s.reads(page.PaperPath(till.Number{Series: sale.Series, Kind: till.Unpayment, N: 1}), "Abono anulado", payment.String(), "Debe $300.00")
-	s.reads(page.PaperPath(books(s, `{"id":"a","kind":"closing","amount":"500"}`, func(tx *outbox.Tx, a0 till.CashAction, a1 bool) (journal.Outcome, error) {
-		return journal.In(tx).MoveCash(a0, a1)
-	})), "Corte", "Ventas (2) 389.70 Devoluciones (1) -26.10 Redondeo -0.10",
+	s.reads(page.PaperPath(books(s, `{"id":"a","kind":"closing","amount":"500"}`, (*journal.Tx).MoveCash)), "Corte", "Ventas (2) 389.70 Devoluciones (1) -26.10 Redondeo -0.10",
 		"Tarjeta Ventas (1) 20.00 Total 20.00", "Fiado Ventas (1) 300.00", "Efectivo Fondo (1) 500.00 Ventas (1) 69.50 Devoluciones (1) -26.00",
 		"Esperado $513.50 Contado $500.00 Faltante $13.50", "Devolución (1) -26.10")
 	for _, path := range []string{"/", "/day"} {

@@ -20,9 +20,7 @@ func newEvening(t *testing.T) (s paperShop, cheap till.Number) {
 	})
 	cheap = s.sell(`{"id":"a","line_items":[{"sku":"J","price":"1"}],"payments":[{"way":"cash"}]}`)
 	s.sell(`{"id":"b","customer_id":"C/1","line_items":[{"sku":"A","quantity":"3"}],"payments":[{"way":"account"}]}`)
-	books(s, `{"id":"c","kind":"out","amount":"230","note":"el gas"}`, func(tx *outbox.Tx, a0 till.CashAction, a1 bool) (journal.Outcome, error) {
-		return journal.In(tx).MoveCash(a0, a1)
-	})
+	books(s, `{"id":"c","kind":"out","amount":"230","note":"el gas"}`, (*journal.Tx).MoveCash)
 	return s, cheap
 }
 
@@ -75,9 +73,7 @@ func TestEveryReportTableDownloads(t *testing.T) {
 func TestClosingShowsWhatTheCashierDid(t *testing.T) {
 	t.Parallel()
 	s, cheap := newEvening(t)
-	closing := books(s, `{"id":"z","kind":"closing","amount":"0"}`, func(tx *outbox.Tx, a0 till.CashAction, a1 bool) (journal.Outcome, error) {
-		return journal.In(tx).MoveCash(a0, a1)
-	})
+	closing := books(s, `{"id":"z","kind":"closing","amount":"0"}`, (*journal.Tx).MoveCash)
 	s.sell(`{"id":"next","line_items":[{"name":"Hielo","price":"9"}],"payments":[{"way":"cash"}]}`)
 	s.reads(page.PaperPath(closing), "Precio bajado (1) 28.00", "Salida de efectivo (1) -230.00 · el gas -230.00")
 	s.get(page.PaperPath(closing)).wants(200, `href="/orders/`+cheap.OrderID()).lacks("Hielo")

@@ -61,16 +61,10 @@ func TestTillBeginsWithAnArticle(t *testing.T) {
 func TestFirstPageTellsOfADrawerBelowZero(t *testing.T) {
 	t.Parallel()
 	s := newPaperShop(t)
-	books(s, `{"id":"a","kind":"float","amount":"30"}`, func(tx *outbox.Tx, a0 till.CashAction, a1 bool) (journal.Outcome, error) {
-		return journal.In(tx).MoveCash(a0, a1)
-	})
+	books(s, `{"id":"a","kind":"float","amount":"30"}`, (*journal.Tx).MoveCash)
 	s.get("/").wants(200).never("below zero")
-	books(s, `{"id":"a","kind":"out","amount":"2500","note":"gas"}`, func(tx *outbox.Tx, a0 till.CashAction, a1 bool) (journal.Outcome, error) {
-		return journal.In(tx).MoveCash(a0, a1)
-	})
+	books(s, `{"id":"a","kind":"out","amount":"2500","note":"gas"}`, (*journal.Tx).MoveCash)
 	s.get("/").wants(200, "2,470.00 below zero")
-	books(s, `{"id":"a","kind":"closing","amount":"0"}`, func(tx *outbox.Tx, a0 till.CashAction, a1 bool) (journal.Outcome, error) {
-		return journal.In(tx).MoveCash(a0, a1)
-	})
+	books(s, `{"id":"a","kind":"closing","amount":"0"}`, (*journal.Tx).MoveCash)
 	s.get("/").wants(200, "2,470.00 below zero")
 }

@@ -26,6 +26,9 @@ func (tx *Tx) lostRefundOf(orderID, key string, amount money.Amount) (*KnownMove
 
 // checkLostID refuses a new return whose id is that of a lost refund of another amount.
 func (tx *Tx) checkLostID(orderID string, r book.Return) error {
+	if !tx.db.mayDiffer.Load() {
+		return nil
+	}
 	lost, err := tx.lostRefundOf(orderID, r.Key, r.Money())
 	if lost == nil {
 		return err

@@ -48,7 +48,7 @@ func (s *testShop) did(who, date, want string) {
 }
 
 // try sends the JSON members of a request in a person's name. The id is a new one unless they have it.
-func try[R any](s *testShop, who, members string, act func(*outbox.Tx, R, bool) (journal.Outcome, error)) (out journal.Outcome, err error) {
+func try[R any](s *testShop, who, members string, act func(*journal.Tx, R, bool) (journal.Outcome, error)) (out journal.Outcome, err error) {
 	s.Helper()
 	var asked R
 	s.check(json.Unmarshal([]byte(fmt.Sprintf(`{"id":%q,%s}`, s.request().ID, members)), &asked))
@@ -65,7 +65,7 @@ func try[R any](s *testShop, who, members string, act func(*outbox.Tx, R, bool) 
 		r.Who = who
 	}
 	err = s.db.AtTill(s.Context(), func(tx *outbox.Tx) (err error) {
-		out, err = act(tx, asked, false)
+		out, err = act(journal.In(tx), asked, false)
 		return err
 	})
 	return out, err
@@ -79,9 +79,7 @@ func (s *testShop) booked(out journal.Outcome, err error) till.Entry {
 
 func (s *testShop) atDrawer(who, members string) till.Entry {
 	s.Helper()
-	return s.booked(try(s, who, members, func(tx *outbox.Tx, a0 till.CashAction, a1 bool) (journal.Outcome, error) {
-		return journal.In(tx).MoveCash(a0, a1)
-	}))
+	return s.booked(try(s, who, members, (*journal.Tx).MoveCash))
 }
 
 func (s *testShop) sellFor(who, price string) till.Entry {
@@ -93,9 +91,7 @@ func (s *testShop) sellFor(who, price string) till.Entry {
 
 func (s *testShop) correct(wrong till.Entry, members string) (journal.Outcome, error) {
 	s.Helper()
-	return try(s, "owner", fmt.Sprintf(`"entry":%q,"note":"slip",%s`, wrong.Number, members), func(tx *outbox.Tx, a0 till.CashCorrection, a1 bool) (journal.Outcome, error) {
-		return journal.In(tx).CorrectCash(a0, a1)
-	})
+	return try(s, "owner", fmt.Sprintf(`"entry":%q,"note":"slip",%s`, wrong.Number, members), (*journal.Tx).CorrectCash)
 }
 
 func (s *testShop) reread(e till.Entry) (again till.Entry) {
@@ -144,9 +140,7 @@ func TestFloatIsComparedWithWhatStayed(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	s.sellFor("ana", "1000")
-	s.same(refusalCode(try(s, "ana", `"kind":"closing","amount":"1000","stays":"1000.01"`, func(tx *outbox.Tx, a0 till.CashAction, a1 bool) (journal.Outcome, error) {
-		return journal.In(tx).MoveCash(a0, a1)
-	})), "bad_stays")
+	s.same(refusalCode(try(s, "ana", `"kind":"closing","amount":"1000","stays":"1000.01"`, (*journal.Tx).MoveCash)), "bad_stays")
 	s.atDrawer("ana", `"kind":"closing","amount":"1000","stays":"862.50"`)
 	float := s.atDrawer("beto", `"kind":"float","amount":"700"`)
 	s.same(fmt.Sprint(float.Handover.LeftBy, " ", float.Handover.Difference), "ana -162.50")
@@ -243,12 +237,8 @@ func TestEveryWayOutOfTheDrawerIsMarked(t *testing.T) {
 	s.sell(till.Transfer, `{"sku":"A"}`)
 	s.sell(till.Account, `{"sku":"bottle"}`)
 	s.takeBack(inCash, true)
-	s.booked(try(s, "beto", `"sale":"`+byCard.OrderID+`","all":true,"way":"cash"`, func(tx *outbox.Tx, a0 till.Back, a1 bool) (journal.Outcome, error) {
-		return journal.In(tx).BookReturn(a0, a1)
-	}))
-	s.booked(try(s, "beto", `"customer_id":"lupe","amount":"90","way":"transfer"`, func(tx *outbox.Tx, a0 till.DebtPayment, a1 bool) (journal.Outcome, error) {
-		return journal.In(tx).BookPayment(a0, a1)
-	}))
+	s.booked(try(s, "beto", `"sale":"`+byCard.OrderID+`","all":true,"way":"cash"`, (*journal.Tx).BookReturn))
+	s.booked(try(s, "beto", `"customer_id":"lupe","amount":"90","way":"transfer"`, (*journal.Tx).BookPayment))
 	payment := s.pay("40")
 	s.update(func(tx *outbox.Tx) error {
 		_, _, err := journal.In(tx).TakeBackPayment("lupe", payment, "", "console owner")
@@ -257,9 +247,7 @@ func TestEveryWayOutOfTheDrawerIsMarked(t *testing.T) {
 	s.atDrawer("beto", `"kind":"no_sale"`)
 	s.atDrawer("beto", `"kind":"in","amount":"0.01","note":"coins"`)
 	void := func(sender, members string) (journal.Outcome, error) {
-		return try(s, sender, members, func(tx *outbox.Tx, a0 till.VoidNotice, a1 bool) (journal.Outcome, error) {
-			return journal.In(tx).BookVoid(a0, a1)
-		})
+		return try(s, sender, members, (*journal.Tx).BookVoid)
 	}
 	for range 2 {
 		s.booked(void("beto", `"id":"once","cause":"emptied","was_shown":true,"line_items":[{"sku":"bottle","price":"1","discount":"100%"}]`))
@@ -351,9 +339,7 @@ func TestCorrectionOfAnOldDebt(t *testing.T) {
 	sale := s.sell(till.Account, `{"sku":"A"}`)
 	s.pass(1)
 	correct := func(seq int64, members string) (journal.Outcome, error) {
-		return try(s, "owner", fmt.Sprintf(`"charge":%d,"note":"Lupe says so",%s`, seq, members), func(tx *outbox.Tx, a0 till.CashCorrection, a1 bool) (journal.Outcome, error) {
-			return journal.In(tx).CorrectCash(a0, a1)
-		})
+		return try(s, "owner", fmt.Sprintf(`"charge":%d,"note":"Lupe says so",%s`, seq, members), (*journal.Tx).CorrectCash)
 	}
 	for range 2 {
 		s.booked(correct(charge.Seq, `"id":"once","was":"2300","amount":"23"`))
@@ -406,9 +392,7 @@ func TestCorrectedDebtMakesNoTill(t *testing.T) {
 		charge, _, err = shop.In(tx).NoteEntry("notebook", shop.Entry{Kind: shop.EntryCharge, CustomerID: "lupe", Amount: "2300.00", Currency: "MXN"})
 		return err
 	})
-	s.booked(try(s, "owner", fmt.Sprintf(`"charge":%d,"note":"one zero","was":"2300","amount":"230"`, charge.Seq), func(tx *outbox.Tx, a0 till.CashCorrection, a1 bool) (journal.Outcome, error) {
-		return journal.In(tx).CorrectCash(a0, a1)
-	}))
+	s.booked(try(s, "owner", fmt.Sprintf(`"charge":%d,"note":"one zero","was":"2300","amount":"230"`, charge.Seq), (*journal.Tx).CorrectCash))
 	var usesTill bool
 	s.view(func(tx *outbox.Tx) (err error) {
 		usesTill, err = journal.In(tx).UsesTill()

@@ -46,11 +46,13 @@ type itemKind struct {
 }
 
 var itemKinds = map[string]itemKind{
-	"differ": {differingItems, func(tx *outbox.Tx, a0 string, a1 string, a2 string) (bool, error) {
-		return shop.In(tx).SettleDifference(a0, a1, a2)
-	}, func(tx *outbox.Tx, a0 string, a1 string) (bool, error) {
-		return shop.In(tx).ReopenDifference(a0, a1)
-	}},
+	"differ": {differingItems,
+		func(tx *outbox.Tx, id, who, reason string) (bool, error) {
+			return shop.In(tx).SettleDifference(id, who, reason)
+		},
+		func(tx *outbox.Tx, id, who string) (bool, error) {
+			return shop.In(tx).ReopenDifference(id, who)
+		}},
 	"refused": {refusedItems,
 		func(tx *outbox.Tx, id, who, reason string) (bool, error) {
 			return shop.In(tx).DismissRefused(page.RowID(id), who, reason)
