@@ -68,8 +68,8 @@ UNION ALL SELECT s.customer_id, s.order_id FROM (SELECT max(customer_id) AS cust
     sum(CASE WHEN kind IN ('order', 'return') THEN ` + shop.EntryUnits + ` ELSE 0 END) AS drawn FROM credit_entries WHERE order_id <> '' GROUP BY order_id) AS s
   LEFT JOIN orders AS o ON o.order_id = s.order_id AND o.decision = 'inventory'
 WHERE o.order_id IS NULL OR s.drawn NOT BETWEEN 0 AND CAST(replace(o.amount, '.', '') AS BIGINT) OR abs(s.share) > CAST(replace(o.amount, '.', '') AS BIGINT)
-  OR o.unpaid = 0 AND s.share > 0 AND s.share > coalesce((SELECT -sum(` + shop.EntryUnits + `) FROM credit_entries
-    WHERE customer_id = s.customer_id AND currency = s.currency AND (kind = 'return' OR kind = 'payment' AND +order_id = '')), 0);`
+  OR o.unpaid = 0 AND s.share > coalesce((SELECT -sum(` + shop.EntryUnits + `) FROM credit_entries
+    WHERE customer_id = s.customer_id AND currency = s.currency AND (kind = 'return' OR kind = 'payment' AND +order_id = '')), 0) AND s.share > 0;`
 
 // Invariants are the queries that must never find a row, whatever happened to a file.
 func Invariants() (texts []string) {

@@ -28,7 +28,7 @@ const (
 // The tickets whose due time has passed longest ago, and backoffs that end more than LongestWait ahead, as for scanQueued.
 const sqlDelayed = `SELECT id, ` + queuePosition + ` FROM (SELECT id FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at > 0 AND due_at <= $2` + andAdmitted + `
 		ORDER BY due_at, id LIMIT $4) AS passed
-	UNION ALL SELECT id, id FROM (SELECT id FROM ` + inBackoff + ` AND effect_type = $1 AND due_at > $3 LIMIT $4) AS far`
+	UNION ALL SELECT id, id FROM (SELECT id FROM ` + byBackoff + InBackoffAfter + ` AND effect_type = $1 LIMIT $4) AS far`
 
 // queuePosition orders the due tickets. It is a ticket's id, but an element of a wide step joins the back of the queue when it
 // enters its window. That is how runs take turns at an effect.

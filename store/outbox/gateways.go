@@ -60,7 +60,7 @@ func (s Scope) Serving(serves func(gateway string) bool) Scope {
 // By outbox_pending, tickets that have waited first. It reads past the due tickets of other gateways. SQLite would prepare
 // it anew for each bare parameter of LIMIT.
 const sqlDueWithRefs = `SELECT id, payload, ` + orderRefs + ` FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at > 0 AND due_at <= $2` + andAdmitted + `
-	UNION ALL SELECT id, payload, ` + orderRefs + ` FROM ` + inBackoff + ` AND effect_type = $1 AND due_at > $3
+	UNION ALL SELECT id, payload, ` + orderRefs + ` FROM ` + byBackoff + InBackoffAfter + ` AND effect_type = $1
 	UNION ALL SELECT id, payload, ` + orderRefs + ` FROM outbox WHERE status = 'pending' AND effect_type = $1 AND due_at = 0` + andAdmitted + ` LIMIT $4 + 0`
 
 // dueIn is due within a scope.

@@ -10,16 +10,18 @@ import (
 // when the clock is set, lasts LongestWait at most, and ends when its target is resumed.
 
 const (
-	// isBackoff is the condition of the index outbox_backoff.
+	// isBackoff is the condition of the index outbox_backoff. SQLite seeks by the first lower bound of due_at, so a narrower one
+	// must precede it.
 	isBackoff = `due_at > 0 AND due_at <> not_before AND ` + NotHeldBack + ` AND status || '' = 'pending'`
-	inBackoff = `outbox /*SQLite*/ INDEXED BY outbox_backoff /*PostgreSQL*/ WHERE ` + isBackoff
+	inBackoff = byBackoff + isBackoff
+	byBackoff = `outbox /*SQLite*/ INDEXED BY outbox_backoff /*PostgreSQL*/ WHERE `
 
 	// ScheduledAfter, followed by a time, selects the pending tickets that wait until a later one. SQLite reads no row for it.
 	ScheduledAfter = `/*SQLite*/ id NOT IN (SELECT id FROM outbox INDEXED BY outbox_backoff WHERE ` + isBackoff + `) AND ` + NotHeldBack + `
 	/*PostgreSQL due_at = not_before*/ AND due_at > `
 
-	// InBackoffAfter, followed by a time, selects in outbox_backoff the tickets whose backoff ends later.
-	InBackoffAfter = isBackoff + ` AND due_at > `
+	// InBackoffAfter selects in outbox_backoff the tickets whose backoff ends after $3.
+	InBackoffAfter = `due_at > $3 AND ` + isBackoff
 
 	isOwnType = `effect_type NOT IN ` + RefundTypeList + ` AND effect_type NOT IN ('` + TicketInventorySync + `', '` + TicketInventoryRelease + `')`
 	// honoursNoKeys selects the tickets of exactly-once HTTP effects whose key-ttl is 0.

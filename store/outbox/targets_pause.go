@@ -111,7 +111,7 @@ const (
 	WHERE name = $1 AND (hold_until > $2 OR probe_at > $2 OR busy <> 0)`
 	// By outbox_backoff and attempts_ticket_id. The Retry-After of a 503 is in its ticket's due time. A refund that waits to read
 	// its payment's list has no attempt yet; its cause tells it from one that waits so that it can be undone.
-	sqlDueAtOnce = `UPDATE outbox SET due_at = 0 WHERE ` + isBackoff + ` AND due_at > $2
+	sqlDueAtOnce = `UPDATE outbox SET due_at = 0 WHERE due_at > $2 AND ` + isBackoff + `
 	AND (EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND +target = $1) OR $3 AND ` + IsRefundType + ` AND cause <> '')`
 )
 

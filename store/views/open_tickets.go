@@ -79,7 +79,7 @@ const (
 	// By outbox_pending, in which the scheduled tickets lie between these two ranges and are not read.
 	sqlQueuedTickets   = `SELECT ` + waitingColumns + openRows + `status = 'pending' AND effect_type = $2 AND due_at <= $3 LIMIT $1`
 	sqlHeldBackTickets = `SELECT ` + waitingColumns + openRows + `status = 'pending' AND effect_type = $2 AND ` + outbox.HeldBack + ` LIMIT $1`
-	sqlBackoffTickets  = `SELECT ` + waitingColumns + ` FROM outbox /*SQLite*/ INDEXED BY outbox_backoff /*PostgreSQL*/ ` + withOrder + `effect_type = $2 AND ` + outbox.InBackoffAfter + `$3 LIMIT $1`
+	sqlBackoffTickets  = `SELECT ` + waitingColumns + ` FROM outbox /*SQLite*/ INDEXED BY outbox_backoff /*PostgreSQL*/ ` + withOrder + `effect_type = $2 AND ` + outbox.InBackoffAfter + ` LIMIT $1`
 	// By outbox_processing.
 	sqlCarriedTickets = `SELECT ` + waitingColumns + openRows + `status = 'processing' LIMIT $1`
 )
