@@ -25,7 +25,6 @@ import (
 	"comanda/handlers/text/terminal"
 	"comanda/relay"
 	"comanda/relay/node"
-	"comanda/relay/upkeep"
 	"comanda/schema/breakit"
 	"comanda/store"
 	"comanda/store/db"
@@ -158,7 +157,7 @@ func under[C any](env Env, command func(context.Context, C, Env) error) func(con
 func (e Env) serve(ctx context.Context, c settings.ServeConfig) error {
 	if e.process != nil {
 		cli.OutliveReaders()
-		upkeep.LimitMemory()
+		relay.LimitMemory()
 	}
 	return e.host(ctx, c)
 }

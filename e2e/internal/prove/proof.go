@@ -53,7 +53,8 @@ type Proof struct {
 	verbose bool
 	Client  *harness.Client
 
-	DefaultLogin bool // its servers close localhost as a user's do
+	DefaultLogin bool     // its servers close localhost as a user's do
+	Env          []string // for each process that it starts
 
 	pg        *postgres // nil for files
 	appliance Appliance // nil outside of the program

@@ -38,7 +38,7 @@ func (p *Proof) Start(name, plan string, args []string) (*harness.Child, error) 
 	if err := p.CloseFile(); err != nil {
 		return nil, err
 	}
-	c := harness.Command{Exe: p.Exe, Dir: p.Dir, Name: name, Args: append(args, harness.Quick...)}
+	c := harness.Command{Exe: p.Exe, Dir: p.Dir, Name: name, Args: append(args, harness.Quick...), Env: slices.Clone(p.Env)}
 	p.GiveDatabase(&c)
 	if !p.DefaultLogin { // the proofs' secrets are made up, and their clients have no token
 		c.Env = append(c.Env, "COMANDA_REQUIRE_LOGIN=false")

@@ -32,8 +32,8 @@ func neededLimit() int64 {
 // limiting is held while an import has the process's limit, so that each gives back the one that it has found.
 var limiting sync.Mutex
 
-// MakeRoom is LimitMemory for a server, whose own limit is too low for a long list. It leaves a higher limit alone, such as
-// that of a program which runs comanda inside itself.
+// MakeRoom is LimitMemory for a server on a small box, whose own limit is too low for a long list. It leaves a higher limit
+// alone.
 func MakeRoom() (restore func()) {
 	if debug.SetMemoryLimit(-1) >= neededLimit() {
 		return func() {}
