@@ -28,7 +28,7 @@ func threeSteps() []workflow.Step {
 func (f flows) timeToRest(key, step string) time.Duration {
 	f.Helper()
 	began := time.Now()
-	err := new(store.RunWaiters).AwaitStep(f.Context(), f.db, key, step)
+	err := new(store.RunWaiters).AwaitStep(f.Context(), f.db, runs.AwaitedStep{Key: key, Step: step})
 	if err != nil {
 		f.Fatal(err)
 	}

@@ -29,12 +29,11 @@ var errTooManyWaiters = errors.New("too many callers wait for runs")
 // Await returns nil once the run with a key has ended or needs an operator, ctx has ended, or w is closed. The caller then reads
 // the run to see which. Its only error is that Max callers wait already.
 func (w *RunWaiters) Await(ctx context.Context, db *DB, key string) error {
-	return w.AwaitStep(ctx, db, key, "")
+	return w.AwaitStep(ctx, db, runs.AwaitedStep{Key: key})
 }
 
 // AwaitStep is Await, and also returns once a step of the run has ended, or if its workflow has no such step. "" names none.
-func (w *RunWaiters) AwaitStep(ctx context.Context, db *DB, key, step string) error {
-	awaited := runs.AwaitedStep{Key: key, Step: step}
+func (w *RunWaiters) AwaitStep(ctx context.Context, db *DB, awaited runs.AwaitedStep) error {
 	woken, err := w.join(db, awaited)
 	if err != nil {
 		return err
@@ -139,18 +138,27 @@ func (w *RunWaiters) watch(ctx context.Context, db *DB) {
 
 func (w *RunWaiters) wakeAtRest(ctx context.Context, db *DB, all []runs.AwaitedStep) {
 	var keys []string
+	var ids []int64
 	var steps []runs.AwaitedStep
 	for _, awaited := range all {
 		keys = append(keys, awaited.Key)
+		if awaited.RunID != 0 {
+			ids = append(ids, awaited.RunID)
+		}
 		if awaited.Step != "" {
 			steps = append(steps, awaited)
 		}
 	}
 	keys = slices.Compact(slices.Sorted(slices.Values(keys)))
 	var runsAtRest []string
+	var ended []int64
 	var stepsAtRest map[runs.AwaitedStep]bool
 	_ = db.View(ctx, func(tx *outbox.Tx) (err error) { // the next query may succeed, and the caller's own read reports a lasting error
 		runsAtRest, err = runs.In(tx).RunsAtRest(keys)
+		if err != nil {
+			return err
+		}
+		ended, err = runs.EndedRuns(runs.In(tx), ids)
 		if err != nil {
 			return err
 		}
@@ -160,7 +168,7 @@ func (w *RunWaiters) wakeAtRest(ctx context.Context, db *DB, all []runs.AwaitedS
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for woken, awaited := range w.awaited {
-		if stepsAtRest[awaited] || slices.Contains(runsAtRest, awaited.Key) {
+		if stepsAtRest[awaited] || slices.Contains(runsAtRest, awaited.Key) || slices.Contains(ended, awaited.RunID) {
 			w.wake(woken)
 		}
 	}

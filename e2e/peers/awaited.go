@@ -173,10 +173,7 @@ func overAPI(workers int) contender {
 func (a apiAwaiter) await(ctx context.Context, name string, _ int) error {
 	a.receiver.expect([]string{name})
 	ticket := fmt.Sprintf(`{"effect_type":"flow","idempotency_key":%q,"aggregate_id":%[1]q,"payload":%s}`, name, newJob(name).Body)
-	if err := a.ask(ctx, http.MethodPost, "/api/tickets", ticket); err != nil {
-		return err
-	}
-	answer, err := a.servers[0].client.do(ctx, http.MethodGet, "/api/runs?wait=20s&key="+name, nil)
+	answer, err := a.servers[0].client.do(ctx, http.MethodPost, "/api/runs?wait=20s", []byte(ticket))
 	if err != nil {
 		return err
 	}

@@ -6,7 +6,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -26,6 +25,7 @@ type runStartCmd struct {
 	Key       runview.FilterValue `env:"-" placeholder:"KEY" help:"The run's idempotency key, with which the command can be repeated. The default is a random one."`
 	Aggregate runview.FilterValue `env:"-" placeholder:"ID" help:"The run's aggregate_id. The default is the workflow's name."`
 	Wait      bool                `env:"-" help:"Wait until the run has ended or needs a person. Print its output if it has completed, and exit with 1 otherwise."`
+	Step      string              `env:"-" placeholder:"NAME" help:"With --wait, wait only until this step has ended, and print its result. The run goes on."`
 	Timeout   time.Duration       `env:"-" placeholder:"TIME" help:"With --wait, give up after this time, such as 30s. The run goes on."`
 	fileFlag
 	jsonFlag
@@ -34,6 +34,9 @@ type runStartCmd struct {
 func (c *runStartCmd) Run(s *session) error {
 	if c.Timeout < 0 || (c.Timeout > 0 && !c.Wait) {
 		return settings.Usage(errors.New("--timeout takes a time such as 30s, and needs --wait"))
+	}
+	if c.Step != "" && !c.Wait {
+		return settings.Usage(errors.New("--step names the step to wait for, and needs --wait"))
 	}
 	input, err := c.input()
 	if err != nil {
@@ -49,6 +52,9 @@ func (c *runStartCmd) Run(s *session) error {
 	return s.withFile(c.DB, func(db *store.DB) error {
 		var id int64
 		err := db.Update(s.ctx, func(tx *outbox.Tx) (err error) {
+			if err := runview.CheckStart(tx, start, c.Step); err != nil {
+				return err
+			}
 			id, err = addRun(tx, start)
 			return err
 		})
@@ -68,13 +74,6 @@ func (c *runStartCmd) Run(s *session) error {
 
 // addRun also succeeds for a repeat.
 func addRun(tx *outbox.Tx, start outbox.NewTicket) (id int64, err error) {
-	known, err := runs.In(tx).Workflows()
-	if err != nil {
-		return 0, err
-	}
-	if !slices.ContainsFunc(known, func(d workflow.Definition) bool { return d.Name == start.EffectType }) {
-		return 0, fmt.Errorf("comanda has never been started with a workflow called %.100q: `comanda config check` lists those of the settings", start.EffectType)
-	}
 	pruned, err := tx.PrunedTicket(start.Key)
 	if err != nil {
 		return 0, err
@@ -101,7 +100,7 @@ func (c *runStartCmd) await(s *session, db *store.DB, id int64, key string) erro
 		ctx, cancel = context.WithTimeout(ctx, c.Timeout)
 		defer cancel()
 	}
-	if err := new(store.RunWaiters).Await(ctx, db, key); err != nil {
+	if err := new(store.RunWaiters).AwaitStep(ctx, db, runs.AwaitedStep{Key: key, Step: c.Step}); err != nil {
 		return err
 	}
 	var found runview.Found
@@ -115,6 +114,9 @@ func (c *runStartCmd) await(s *session, db *store.DB, id int64, key string) erro
 	r := found.Run
 	if r == nil {
 		return errors.New(found.Why)
+	}
+	if c.Step != "" {
+		return c.printStep(s, db, r)
 	}
 	var outcome error
 	if r.State != workflow.Completed {
@@ -133,4 +135,19 @@ func (c *runStartCmd) await(s *session, db *store.DB, id int64, key string) erro
 		return nil
 	}
 	return s.streamRun(db, r, r.Output)
+}
+
+// printStep leaves standard output to the step's result, or with --json to the whole run.
+func (c *runStartCmd) printStep(s *session, db *store.DB, r *runview.Run) error {
+	var outcome error
+	if !r.HasGoodResult(c.Step) {
+		outcome = fmt.Errorf("the step %s of run %d has no result to go on with, and the run is %s: %s", c.Step, r.ID, r.State, r.Summary)
+	}
+	switch {
+	case c.JSON:
+		return cmp.Or(s.streamRun(db, r, r), outcome)
+	case outcome != nil:
+		return outcome
+	}
+	return s.streamRun(db, r, r.Results[c.Step])
 }

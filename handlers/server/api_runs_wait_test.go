@@ -7,6 +7,10 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"comanda/schema/workflow"
+	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // The callers that wait leave room for the request that ends their wait.
@@ -37,7 +41,11 @@ func TestCallersWaitForTheirRuns(t *testing.T) {
 	}
 	awaitCallers(maxInFlight)
 	a.do("GET", "/api/runs?key=k&wait=1h", "", 503)
-	a.do("POST", "/api/tickets", `{"aggregate_id":"A","effect_type":"checkout","idempotency_key":"k0","payload":{}}`, 201)
+	r.update(func(tx *outbox.Tx) error {
+		return runs.In(tx).SetWorkflows([]workflow.Definition{{Name: "checkout", Steps: []workflow.Step{{Name: "pay", Effect: "pay"}}}}, "test")
+	})
+	// A start is not refused once its ticket is on disk.
+	a.do("POST", "/api/runs?wait=1h", `{"aggregate_id":"A","effect_type":"checkout","idempotency_key":"k0","payload":{}}`, 200).wants(200, "not_started")
 	a.do("POST", "/api/tickets/1/discard", `{"reason":"test"}`, 200)
 	awaitCallers(maxInFlight - 1)
 	r.srv.EndWaits()

@@ -96,8 +96,8 @@ func TestLimitedLoginAtEveryRoute(t *testing.T) {
 	r := limitedRig(t)
 	limits := login.Limits{Tickets: []string{"expense"}, Signals: []string{"approval"}}
 	want := []string{"GET /", "GET /api/runs", "GET /api/runs/:id", "GET /openapi.json", "GET /runs", "GET /runs/:id", "GET /runs/:id/cancel",
-		"GET /runs/:id/signal", "GET /runs/:id/step", "POST /api/runs/:id/cancel", "POST /api/runs/:id/signal", "POST /api/tickets",
-		"POST /runs/:id/act"}
+		"GET /runs/:id/signal", "GET /runs/:id/step", "POST /api/runs", "POST /api/runs/:id/cancel", "POST /api/runs/:id/signal",
+		"POST /api/tickets", "POST /runs/:id/act"}
 	for _, key := range [][]string{r.limitedToken("app", limits), r.limitedSession("ana", limits)} {
 		visitor := asking{"127.0.0.1:4000", "127.0.0.1:8080", key}
 		var open []string
@@ -221,4 +221,17 @@ func TestOlderProcessFindsNoLimitedLogin(t *testing.T) {
 	if found != 0 {
 		t.Errorf("an older process would accept %d of them", found)
 	}
+}
+
+func TestLimitedTokenStartsOnlyItsWorkflows(t *testing.T) {
+	r := limitedRig(t)
+	key := r.limitedToken("app", login.Limits{Tickets: []string{"expense"}})
+	r.postJSON("/api/runs", ticketJSON("expense", "new", "{}"), key...).wants(200, `"not_started"`)
+	for _, name := range []string{"checkout", "unknown"} {
+		r.postJSON("/api/runs?wait=1h&step=odd", ticketJSON(name, "other", "{}"), key...).wants(403).lacks("paid")
+	}
+	// k2 is a checkout's key.
+	r.postJSON("/api/runs?wait=1h", ticketJSON("expense", "k2", "{}"), key...).wants(400).lacks("checkout")
+	r.postJSON("/api/runs?wait=1h&step=odd", ticketJSON("expense", "k2", "{}"), key...).wants(400).lacks("paid")
+	r.do("GET", "/api/runs/2?wait=1h&step=odd", "", key...).wants(403).lacks("paid")
 }

@@ -133,7 +133,7 @@ func (r Run[I, O]) awaitRest(ctx context.Context, step string) (snapshot, error)
 		if stepHasEnded {                                        // without a result, so its run is about to roll back or to wait, which says why
 			err = q.waiters.Await(waiting, q.node.DB, r.key)
 		} else {
-			err = q.waiters.AwaitStep(waiting, q.node.DB, r.key, step)
+			err = q.waiters.AwaitStep(waiting, q.node.DB, runs.AwaitedStep{Key: r.key, Step: step})
 		}
 		stepHasEnded = waiting.Err() == nil
 		cancel()

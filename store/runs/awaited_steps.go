@@ -8,7 +8,20 @@ import (
 )
 
 // AwaitedStep is a step of the run with a key, or of the newest run in that key's chain.
-type AwaitedStep struct{ Key, Step string }
+type AwaitedStep struct {
+	Key, Step string
+	RunID     int64 // unless it is 0, the end of this run ends the wait, even if its chain goes on
+}
+
+const sqlEndedRuns = `SELECT id FROM runs WHERE id` + inList + ` AND ended_at IS NOT NULL`
+
+// EndedRuns returns those of some ids whose runs have ended.
+func EndedRuns(tx *Tx, ids []int64) ([]int64, error) {
+	if len(ids) == 0 {
+		return nil, nil
+	}
+	return db.Collect(tx.sql, sqlEndedRuns, []any{db.IDList(ids)}, db.ScanID)
+}
 
 // awaitedRun has the id 0 before its start, and then the digest with which it would start. Without a start ticket that is "".
 type awaitedRun struct {

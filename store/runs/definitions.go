@@ -101,6 +101,14 @@ func (tx *Tx) Workflows() ([]workflow.Definition, error) {
 	return db.Collect(tx.sql, sqlWorkflows, nil, scanDefinition)
 }
 
+const sqlWorkflow = `SELECT (SELECT definition FROM workflow_definitions WHERE digest = w.digest) FROM workflows AS w WHERE name = $1`
+
+// Workflow returns the newest definition of a workflow, or the zero value if the database has never had it.
+func (tx *Tx) Workflow(name string) (d workflow.Definition, err error) {
+	err = tx.sql.Each(sqlWorkflow, []any{name}, func(scan func(...any) error) error { return scanDefinition(scan, &d) })
+	return d, err
+}
+
 func scanDefinition(scan func(...any) error, d *workflow.Definition) error {
 	var text string
 	if err := scan(&text); err != nil {

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 
-	"comanda/schema/workflow"
 	"comanda/store/outbox"
 	"comanda/store/runs"
 )
@@ -27,21 +26,6 @@ type Pending struct {
 	TicketStatus string `json:"ticket_status"` // the run starts by itself only if this is pending or processing
 	Summary      string `json:"summary"`
 	Advice       string `json:"advice,omitempty"`
-}
-
-// StepNames lists the steps of the run, or those with which it would start now. It lists none if neither is known.
-func (f Found) StepNames(tx *outbox.Tx) (names []string, err error) {
-	var definition workflow.Definition
-	switch {
-	case f.Run != nil:
-		definition = f.Run.story.Definition
-	case f.Pending != nil:
-		definition, err = currentDefinition(tx, f.Pending.Workflow)
-	}
-	for _, step := range definition.Steps {
-		names = append(names, step.Name)
-	}
-	return names, err
 }
 
 // Find looks for the run with an id.
@@ -142,20 +126,6 @@ func findPending(tx *outbox.Tx, t outbox.Ticket) (Found, error) {
 }
 
 func isWorkflow(tx *outbox.Tx, name string) (bool, error) {
-	definition, err := currentDefinition(tx, name)
+	definition, err := runs.In(tx).Workflow(name)
 	return definition.Name != "", err
-}
-
-// currentDefinition returns the zero value if there is no such workflow.
-func currentDefinition(tx *outbox.Tx, name string) (workflow.Definition, error) {
-	all, err := runs.In(tx).Workflows()
-	if err != nil {
-		return workflow.Definition{}, err
-	}
-	for _, definition := range all {
-		if definition.Name == name {
-			return definition, nil
-		}
-	}
-	return workflow.Definition{}, nil
 }

@@ -41,14 +41,9 @@ type list struct {
 // readList reads cursor, limit and the filters that the list knows. A name that it does not know is an
 // error: a filter that is ignored would show everybody's rows.
 func readList(c echo.Context, filters ...string) (list, error) {
-	values, err := url.ParseQuery(c.Request().URL.RawQuery)
+	values, err := readQuery(c, append([]string{"cursor", "limit"}, filters...)...)
 	if err != nil {
-		return list{}, problem.BadRequest("the query string is not well formed")
-	}
-	for name := range values {
-		if name != "cursor" && name != "limit" && !slices.Contains(filters, name) {
-			return list{}, problem.BadRequest(fmt.Sprintf("there is no parameter %q here", name))
-		}
+		return list{}, err
 	}
 	l := list{values: values, limit: defaultLimit}
 	if given := values.Get("limit"); given != "" {
@@ -59,6 +54,20 @@ func readList(c echo.Context, filters ...string) (list, error) {
 		l.limit = n
 	}
 	return l, nil
+}
+
+// readQuery refuses any parameter but the named ones.
+func readQuery(c echo.Context, names ...string) (url.Values, error) {
+	values, err := url.ParseQuery(c.Request().URL.RawQuery)
+	if err != nil {
+		return nil, problem.BadRequest("the query string is not well formed")
+	}
+	for name := range values {
+		if !slices.Contains(names, name) {
+			return nil, problem.BadRequest(fmt.Sprintf("there is no parameter %q here", name))
+		}
+	}
+	return values, nil
 }
 
 // A cursor is opaque to the client: the kind of list and the key of the last row seen, in base64url.

@@ -48,6 +48,7 @@ func (s *Service) Routes() []access.Route {
 		view("/api/centre/orders", s.listBoxOrders),
 
 		access.ForLimited(act(http.MethodPost, "/api/tickets", s.postTicket)),
+		access.ForLimited(act(http.MethodPost, "/api/runs", s.startRun)),
 		act(http.MethodPost, "/api/runs/cancel", s.actOnManyRuns(runs.RunCancel)),
 		act(http.MethodPost, "/api/runs/continue", s.actOnManyRuns(runs.RunContinue)),
 		act(http.MethodPost, "/api/runs/dismiss", s.actOnManyRuns(runs.RunDismiss)),

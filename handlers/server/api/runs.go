@@ -6,10 +6,10 @@ import (
 	"errors"
 	"maps"
 	"net/http"
+	"net/url"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 	"unicode/utf8"
 
 	"github.com/labstack/echo/v4"
@@ -30,12 +30,11 @@ func (s *Service) listRuns(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	withResults, err := wantsResults(c)
-	if err != nil {
-		return err
-	}
 	if l.values.Has("key") {
-		return s.findRun(c, l, withResults)
+		return s.findRun(c, l.values)
+	}
+	if _, err := wantsResults(l.values); err != nil {
+		return err
 	}
 	if l.values.Has("wait") {
 		return problem.BadRequest("wait needs key, the run to wait for")
@@ -75,47 +74,34 @@ type runByKey struct {
 	Detail     string            `json:"detail,omitempty"` // why there is no item
 }
 
-func (s *Service) findRun(c echo.Context, l list, withResults bool) error {
-	key := l.values.Get("key")
+func (s *Service) findRun(c echo.Context, values url.Values) error {
+	key := values.Get("key")
 	if key == "" || !isText(key) {
 		return problem.BadRequest("key must be text in UTF-8, and not empty")
 	}
-	for name := range l.values {
+	for name := range values {
 		if !slices.Contains([]string{"key", "limit", "results", "step", "wait"}, name) {
 			return problem.BadRequest("key names one run, and takes no other filter and no cursor")
 		}
 	}
-	step := l.values.Get("step")
-	if l.values.Has("step") && !l.values.Has("wait") {
-		return problem.BadRequest("with key, step names the step to wait for: add a time such as wait=30s")
+	q, err := readRunQuery(values)
+	if err != nil {
+		return err
 	}
-	if l.values.Has("step") && (step == "" || !isText(step)) {
-		return problem.BadRequest("step must be the name of a step")
-	}
-	if l.values.Has("wait") {
+	if q.wait > 0 {
 		if err := s.checkKeyLimits(c, key); err != nil { // or the time of the refusal would tell of the run
 			return err
 		}
-		if err := s.awaitRun(c, key, step); err != nil {
-			return err
-		}
 	}
-	wokenAt := time.Now()
-	var found runview.Found
-	err := s.DB.View(c.Request().Context(), func(tx *outbox.Tx) (err error) {
-		if time.Since(wokenAt) > time.Second && s.Waiters.IsClosed() { // a thousand reads may outlast the grace period
-			return problem.NotNow("busy", 1, "comanda is stopping: ask again", nil)
-		}
-		found, err = runview.FindByKey(tx, key)
-		if err != nil {
-			return err
-		}
-		found, err = found.Within(tx, limitsOf(c))
-		if err != nil {
-			return asRefusal(c, err)
-		}
-		return checkAwaitedStep(tx, found, step)
-	})
+	if err := s.awaitRun(c, runs.AwaitedStep{Key: key, Step: q.step}, q.wait); err != nil {
+		return err
+	}
+	return s.writeRunByKey(c, key, q)
+}
+
+// writeRunByKey follows the wait, so it can check the step of a run whose start ticket came during that.
+func (s *Service) writeRunByKey(c echo.Context, key string, q runQuery) error {
+	found, err := s.readRun(c, q.step, func(tx *outbox.Tx) (runview.Found, error) { return runview.FindByKey(tx, key) })
 	if err != nil {
 		return err
 	}
@@ -124,22 +110,11 @@ func (s *Service) findRun(c echo.Context, l list, withResults bool) error {
 	if found.Run == nil {
 		return ok(c, p, nil)
 	}
-	if !withResults {
+	if !q.withResults {
 		found.Run.DropResults()
 	}
 	p.Items = append(p.Items, *found.Run)
 	return s.streamRun(c, found.Run, p)
-}
-
-// wantsResults is false for results=false, by which a caller polls a run's state.
-func wantsResults(c echo.Context) (bool, error) {
-	switch c.QueryParam("results") {
-	case "", "true", "1":
-		return true, nil
-	case "false", "0":
-		return false, nil
-	}
-	return false, problem.BadRequest("results must be true or false")
 }
 
 // streamRun responds with a document that contains the run.
@@ -168,12 +143,15 @@ func (s *Service) getRun(c echo.Context) error {
 	if err != nil {
 		return err
 	}
-	withResults, err := wantsResults(c)
+	q, err := readRunQuery(c.QueryParams())
 	if err != nil {
 		return err
 	}
+	if err := s.awaitRunByID(c, id, q); err != nil {
+		return err
+	}
 	return s.writeRun(c, id, func(run *runview.Run) {
-		if !withResults {
+		if !q.withResults {
 			run.DropResults()
 		}
 	})
@@ -188,15 +166,7 @@ func runID(c echo.Context) (int64, error) {
 }
 
 func (s *Service) writeRun(c echo.Context, id int64, adjust func(*runview.Run)) error {
-	var found runview.Found
-	err := s.DB.View(c.Request().Context(), func(tx *outbox.Tx) (err error) {
-		found, err = runview.Find(tx, id)
-		if err != nil {
-			return err
-		}
-		found, err = found.Within(tx, limitsOf(c))
-		return asRefusal(c, err)
-	})
+	found, err := s.readRun(c, "", func(tx *outbox.Tx) (runview.Found, error) { return runview.Find(tx, id) })
 	switch {
 	case err != nil:
 		return err

@@ -31,13 +31,25 @@ func (s *Service) postTicket(c echo.Context) error {
 	if err != nil {
 		return err
 	}
+	if c.QueryString() != "" {
+		return problem.BadRequest("this route takes no query; POST /api/runs?wait=30s starts a run and waits for it")
+	}
+	stored, isNew, err := s.addTicket(c, asked)
+	if isNew {
+		return httpjson.Write(c, http.StatusCreated, stored)
+	}
+	return ok(c, stored, err)
+}
+
+// addTicket returns the ticket that has the key now, as the API shows it.
+func (s *Service) addTicket(c echo.Context, asked outbox.NewTicket) (stored any, isNew bool, err error) {
 	if err := s.checkTicketLimits(c, asked); err != nil {
-		return err
+		return nil, false, err
 	}
 	asked.Traceparent = strings.Join(c.Request().Header.Values("Traceparent"), ",") // two of them are malformed
 	isElsewhere, err := s.isServedElsewhere(c.Request().Context(), asked.EffectType)
 	if err != nil {
-		return err
+		return nil, false, err
 	}
 	if err := s.checkTicket(asked, isElsewhere); err != nil {
 		return s.refuseUnlessRepeat(c, asked, err)
@@ -70,29 +82,29 @@ func (s *Service) postTicket(c echo.Context) error {
 	case errors.Is(err, shop.ErrUnpaid), errors.Is(err, shop.ErrAtTill), errors.Is(err, shop.ErrForwarded), errors.Is(err, shop.ErrReport):
 		return s.refuseUnlessRepeat(c, asked, refusalProblem("done", err.Error()))
 	case err != nil:
-		return err
+		return nil, false, err
 	case decided != "":
 		refusal := refusalProblem("done", "this order was decided as "+decided+", and an order is refunded or delivered, never both: see to it by hand")
 		return s.refuseUnlessRepeat(c, asked, refusal)
 	case added:
-		return httpjson.Write(c, http.StatusCreated, t)
+		return t, true, nil
 	case pruned:
 		return s.answerPruned(c, asked, t)
 	case !outbox.SameTicket(asked, t.Ticket, s.DB.Now()):
-		return keyTaken(c, asked, t.Ticket, "has")
+		return nil, false, keyTaken(c, asked, t.Ticket, "has")
 	}
-	return ok(c, t, nil)
+	return t, false, nil
 }
 
-// refuseUnlessRepeat responds with the ticket if it was taken before. The settings or its order may have changed since, and a
+// refuseUnlessRepeat returns the ticket if it was taken before. The settings or its order may have changed since, and a
 // refusal would tell its sender that it is not in the outbox.
-func (s *Service) refuseUnlessRepeat(c echo.Context, asked outbox.NewTicket, refusal error) error {
+func (s *Service) refuseUnlessRepeat(c echo.Context, asked outbox.NewTicket, refusal error) (stored any, isNew bool, err error) {
 	if strings.ContainsRune(asked.Key, 0) { // no ticket has such a key, and PostgreSQL can't look for it
-		return refusal
+		return nil, false, refusal
 	}
 	var t ticketStory
 	var repeat bool
-	err := s.DB.View(c.Request().Context(), func(tx *outbox.Tx) error {
+	err = s.DB.View(c.Request().Context(), func(tx *outbox.Tx) error {
 		holders, err := tx.Tickets(outbox.TicketFilter{Key: asked.Key, Brief: true})
 		if err != nil {
 			return err
@@ -107,26 +119,26 @@ func (s *Service) refuseUnlessRepeat(c echo.Context, asked outbox.NewTicket, ref
 		return nil
 	})
 	if err != nil {
-		return err
+		return nil, false, err
 	}
 	if !repeat {
-		return refusal
+		return nil, false, refusal
 	}
-	return ok(c, t, nil)
+	return t, false, nil
 }
 
 // answerPruned answers the repeat of a ticket that was pruned. Its payload can't be compared, but the ledger has the
 // aggregate and the effect of one that was done.
-func (s *Service) answerPruned(c echo.Context, asked outbox.NewTicket, t ticketStory) error {
+func (s *Service) answerPruned(c echo.Context, asked outbox.NewTicket, t ticketStory) (stored any, isNew bool, err error) {
 	differs := t.AggregateID != asked.AggregateID || t.EffectType != cmp.Or(s.LedgerTypes[asked.EffectType], asked.EffectType)
 	if t.Status == outbox.StatusDone && differs {
-		return keyTaken(c, asked, t.Ticket, "had")
+		return nil, false, keyTaken(c, asked, t.Ticket, "had")
 	}
 	t.AggregateID, t.EffectType = asked.AggregateID, asked.EffectType
-	return ok(c, struct {
+	return struct {
 		ticketStory
 		Pruned bool `json:"pruned"`
-	}{t, true}, nil)
+	}{t, true}, false, nil
 }
 
 // otherwiseDecided is the decision on a ticket's order if the ticket would contradict it, or "".
@@ -163,8 +175,8 @@ func (s *Service) readTicket(c echo.Context) (t outbox.NewTicket, err error) {
 		return t, err
 	}
 	delete(fields, "not_before")
-	if !slices.Equal(slices.Sorted(maps.Keys(fields)), ticketFields) || c.QueryString() != "" {
-		return t, problem.BadRequest("give exactly these fields, and no query: " + strings.Join(ticketFields, ", ") + "; not_before is optional")
+	if !slices.Equal(slices.Sorted(maps.Keys(fields)), ticketFields) {
+		return t, problem.BadRequest("give exactly these fields: " + strings.Join(ticketFields, ", ") + "; not_before is optional")
 	}
 	if _, isText := fields["payload"].(string); !isText {
 		var raw struct{ Payload json.RawMessage }

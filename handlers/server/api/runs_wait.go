@@ -1,0 +1,148 @@
+package api
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"strings"
+	"time"
+
+	"github.com/labstack/echo/v4"
+
+	"comanda/handlers/acts/runview"
+	"comanda/handlers/server/problem"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+)
+
+// longestWait cuts a longer wait.
+const longestWait = time.Minute
+
+// runQuery is what a caller asks about one run.
+type runQuery struct {
+	wait        time.Duration // 0 responds at once
+	step        string        // whose end ends the wait too
+	withResults bool
+}
+
+func readRunQuery(values url.Values) (q runQuery, err error) {
+	if q.withResults, err = wantsResults(values); err != nil {
+		return q, err
+	}
+	q.step = values.Get("step")
+	if values.Has("step") && !values.Has("wait") {
+		return q, problem.BadRequest("step names the step to wait for: add a time such as wait=30s")
+	}
+	if values.Has("step") && (q.step == "" || !isText(q.step)) {
+		return q, problem.BadRequest("step must be the name of a step")
+	}
+	if !values.Has("wait") {
+		return q, nil
+	}
+	wait, err := time.ParseDuration(values.Get("wait"))
+	if err != nil || wait < 0 {
+		return q, problem.BadRequest("wait must be a time such as 30s")
+	}
+	q.wait = min(wait, longestWait)
+	return q, nil
+}
+
+// wantsResults is false for results=false, by which a caller polls a run's state.
+func wantsResults(values url.Values) (bool, error) {
+	switch values.Get("results") {
+	case "", "true", "1":
+		return true, nil
+	case "false", "0":
+		return false, nil
+	}
+	return false, problem.BadRequest("results must be true or false")
+}
+
+// startRun is POST /api/runs. It adds a start ticket as POST /api/tickets does, and responds as GET /api/runs?key= does.
+func (s *Service) startRun(c echo.Context) error {
+	values, err := readQuery(c, "wait", "step", "results")
+	if err != nil {
+		return err
+	}
+	q, err := readRunQuery(values)
+	if err != nil {
+		return err
+	}
+	start, err := s.readTicket(c)
+	if err != nil {
+		return err
+	}
+	if !limitsOf(c).AllowsTicket(start.EffectType) { // before the check, which would tell of the workflow
+		return asRefusal(c, runview.ErrOverLimits)
+	}
+	if strings.ContainsRune(start.EffectType+start.Key, 0) { // PostgreSQL can't look for it
+		return problem.BadRequest("effect_type and idempotency_key must not contain the character NUL")
+	}
+	err = s.DB.View(c.Request().Context(), func(tx *outbox.Tx) error { return runview.CheckStart(tx, start, q.step) })
+	if err != nil {
+		return nameProblem(err)
+	}
+	if _, _, err := s.addTicket(c, start); err != nil {
+		return err
+	}
+	// The run is on disk, and a refusal would say otherwise. So with too many waiters, the caller gets the run as it stands.
+	_ = s.awaitRun(c, runs.AwaitedStep{Key: start.Key, Step: q.step}, q.wait)
+	return s.writeRunByKey(c, start.Key, runQuery{withResults: q.withResults})
+}
+
+// awaitRun holds a request until its run has ended or needs an operator, or until its step has ended, if it names one.
+func (s *Service) awaitRun(c echo.Context, awaited runs.AwaitedStep, wait time.Duration) error {
+	if wait == 0 {
+		return nil
+	}
+	conn := http.NewResponseController(c.Response())
+	respondBy := time.Now().Add(wait + time.Minute)
+	_ = conn.SetReadDeadline(respondBy) // a server without deadlines has none to move
+	_ = conn.SetWriteDeadline(respondBy)
+
+	ctx, cancel := context.WithTimeout(c.Request().Context(), wait)
+	defer cancel()
+	if err := s.Waiters.AwaitStep(ctx, s.DB, awaited); err != nil {
+		return problem.NotNow("busy", 1, err.Error(), nil)
+	}
+	return nil
+}
+
+// awaitRunByID does not wait for an id that is no run's, or for a run that the visitor may not read.
+func (s *Service) awaitRunByID(c echo.Context, id int64, q runQuery) error {
+	if q.wait == 0 && q.step == "" {
+		return nil
+	}
+	found, err := s.readRun(c, q.step, func(tx *outbox.Tx) (runview.Found, error) { return runview.Find(tx, id) })
+	if err != nil || found.Key() == "" {
+		return err
+	}
+	return s.awaitRun(c, runs.AwaitedStep{Key: found.Key(), Step: q.step, RunID: id}, q.wait)
+}
+
+// readRun refuses a run that the visitor may not read, and one that lacks the step.
+func (s *Service) readRun(c echo.Context, step string, find func(*outbox.Tx) (runview.Found, error)) (found runview.Found, err error) {
+	askedAt := time.Now()
+	err = s.DB.View(c.Request().Context(), func(tx *outbox.Tx) (err error) {
+		if time.Since(askedAt) > time.Second && s.Waiters.IsClosed() { // a thousand reads may outlast the grace period
+			return problem.NotNow("busy", 1, "comanda is stopping: ask again", nil)
+		}
+		if found, err = find(tx); err != nil {
+			return err
+		}
+		if found, err = found.Within(tx, limitsOf(c)); err != nil {
+			return asRefusal(c, err)
+		}
+		return nameProblem(found.CheckStep(tx, step))
+	})
+	return found, err
+}
+
+// nameProblem turns an unknown workflow or step into a 400, and returns any other error as it is.
+func nameProblem(err error) error {
+	if errors.Is(err, runview.ErrNoWorkflow) || errors.Is(err, runview.ErrNoStep) {
+		return problem.BadRequest(err.Error())
+	}
+	return err
+}
