@@ -28,13 +28,15 @@ type joinedApp struct {
 	server *harness.Child
 	orders int
 	carts  int
+	// isForgotten has the carts that both files have lost by their restores. No program can free what it had reserved for them.
+	isForgotten map[int]bool
 
 	mu       sync.Mutex
 	happened map[string]int // by the ticket's key
 }
 
 func newJoinedApp(t *testing.T, journal string) *joinedApp {
-	a := &joinedApp{t: t, dir: t.TempDir(), happened: map[string]int{}}
+	a := &joinedApp{t: t, dir: t.TempDir(), happened: map[string]int{}, isForgotten: map[int]bool{}}
 	service := httptest.NewServer(a.service())
 	t.Cleanup(service.Close)
 	const settings = `
@@ -184,7 +186,8 @@ func (a *joinedApp) judgeCarts() int {
 		isRight := times("ship") <= buyer.shipped && times("refund") <= buyer.refunds
 		if slices.Contains(carts, fmt.Sprint("cart-", cart)) {
 			stockTaken := times("reserve") - times("free")
-			isRight = times("ship") == buyer.shipped && times("refund") == buyer.refunds && stockTaken == buyer.shipped
+			mayStayReserved := a.isForgotten[cart] && buyer.cancels && stockTaken == 1
+			isRight = times("ship") == buyer.shipped && times("refund") == buyer.refunds && (stockTaken == buyer.shipped || mayStayReserved)
 		}
 		if !isRight {
 			a.t.Errorf("cart %d of the buyer %+v: reserved %d, freed %d, shipped %d, refunded %d",
@@ -244,6 +247,12 @@ func (a *joinedApp) restore(backup string) {
 	a.lose("comanda.db")
 	a.order()
 	a.wantOutput(0, "", "restore", backup)
+	known := slices.Concat(a.keys("app.db", `SELECT aggregate_id FROM comanda_outbox`), a.keys("comanda.db", `SELECT aggregate_id FROM outbox`))
+	for cart := 1; cart <= a.carts; cart++ {
+		if !slices.Contains(known, fmt.Sprint("cart-", cart)) {
+			a.isForgotten[cart] = true
+		}
+	}
 	output, code := a.command("restore", "--caught-up")
 	if code == 0 || !strings.Contains(output, "unread rows") {
 		a.t.Fatalf("a catch-up before the table was read: exit code %d: %s", code, output)

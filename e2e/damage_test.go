@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/harness"
 	"comanda/e2e/internal/shoptest"
 	"comanda/store/lab/testrun"
@@ -99,13 +100,13 @@ func TestDumpIsTakenBack(t *testing.T) {
 	t.Parallel()
 	const asIfDumped = `; PRAGMA application_id = 0; PRAGMA user_version = 0; PRAGMA journal_mode = DELETE; PRAGMA auto_vacuum = NONE; VACUUM`
 	for name, c := range map[string]struct {
-		save        func(shoptest.Patient)
-		sound, loss bool
+		save                   func(shoptest.Patient)
+		sound, loss, isNewFile bool
 	}{
-		".dump":                    {save: func(p shoptest.Patient) { p.Rebuild(".dump") }, sound: true},
-		".dump past a broken page": {save: func(p shoptest.Patient) { p.Spoil("ticket_counts", wipePage); p.Rebuild(".dump") }, sound: true},
-		".recover":                 {save: func(p shoptest.Patient) { p.Spoil("ticket_counts", wipePage); p.Rebuild(".recover") }, sound: true},
-		"an impossible row":        {save: func(p shoptest.Patient) { p.ByHand(sqlImpossibleRow); p.Rebuild(".dump") }},
+		".dump":                    {save: func(p shoptest.Patient) { p.Rebuild(".dump") }, sound: true, isNewFile: true},
+		".dump past a broken page": {save: func(p shoptest.Patient) { p.Spoil("ticket_counts", wipePage); p.Rebuild(".dump") }, sound: true, isNewFile: true},
+		".recover":                 {save: func(p shoptest.Patient) { p.Spoil("ticket_counts", wipePage); p.Rebuild(".recover") }, sound: true, isNewFile: true},
+		"an impossible row":        {save: func(p shoptest.Patient) { p.ByHand(sqlImpossibleRow); p.Rebuild(".dump") }, isNewFile: true},
 		"parts are missing": {save: func(p shoptest.Patient) {
 			p.ByHand(`DROP INDEX outbox_pending; DROP TRIGGER outbox_new; DELETE FROM sequence; DELETE FROM relay_state` + asIfDumped)
 		}, sound: true},
@@ -116,6 +117,11 @@ func TestDumpIsTakenBack(t *testing.T) {
 			p.ByHand(`UPDATE shop SET name = 'centro'`)
 			c.save(p)
 			s := p.Up()
+			if c.isNewFile { // it may be an older copy, so it sends nothing unasked
+				if _, stderr, code := e2etest.Run(t, nil, p.Exe, "restore", "--moved", "--db", p.File); code != 0 {
+					t.Fatal(stderr)
+				}
+			}
 			p.OK(p.Until(t.Context(), `SELECT name FROM shop`, "centro"))
 			if c.loss {
 				p.Answers(s, 4, "is damaged")

@@ -76,7 +76,6 @@ func newShop(t *testing.T, from state) *testShop {
 		s.box.Advance(time.Hour) // on the boot clock too, or it would look like a clock that was set
 		s.check(os.Remove(s.file))
 		s.check(os.WriteFile(s.file, from.file, 0o600))
-		s.check(harness.ForgetOriginal(t.Context(), s.file))
 	}
 	return s
 }
@@ -183,6 +182,7 @@ func tradedShop(t *testing.T) state {
 	}
 
 	s.check(s.gateway.Close())
+	s.check(harness.ForgetOriginal(t.Context(), s.file))
 	file, err := os.ReadFile(s.file)
 	s.check(err)
 	gateway, err := os.ReadFile(s.gatewayFile)

@@ -66,8 +66,9 @@ func TestRepairTrial(t *testing.T) {
 var (
 	// Counters, and the reports that are written later.
 	remade = regexp.MustCompile(`^(sqlite_|index_|sales_|customer_trigrams$|till_exceptions$|sequence$)`)
-	// The columns of old rows that an epoch or a new search index changes.
-	rewritten = []string{"outbox.detail", "outbox.cause", "outbox.cause_args", "customers.indexed_as", "losses.accepted"}
+	// The columns of old rows that an epoch, a new search index or the new file's identity changes.
+	rewritten = []string{"outbox.detail", "outbox.cause", "outbox.cause_args", "customers.indexed_as", "losses.accepted",
+		"home.inode", "home.born_at"}
 )
 
 // rows has the rows of each table of a stopped shop, as text.

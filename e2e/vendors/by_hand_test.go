@@ -113,7 +113,7 @@ func TestRefundByHandInAnOutage(t *testing.T) {
 	}
 }
 
-// After a lost answer the gateway's list shows whether the refund is ours, or at Mercado Pago has a person say so.
+// After a lost answer the gateway's list shows whether the refund is ours, or at Mercado Pago and PayPal has a person say so.
 func TestLostAnswerIsInTheList(t *testing.T) {
 	testrun.Slow(t, "a stand-in for each vendor")
 	for name, payment := range map[string]string{"stripe": "ch_7", "square": "7", "mercadopago": "7", "paypal": "7", "shopify": "812", "woocommerce": "812"} {
@@ -122,7 +122,8 @@ func TestLostAnswerIsInTheList(t *testing.T) {
 			s := newPresetShop(t, name, payment, gateway)
 			gateway.ask("PUT", "/faults", `{"faults":["refund:perform-then-500"]}`)
 			s.part("a")
-			s.ends(map[bool]string{false: "300.00 done", true: "300.00 review ours?"}[name == "mercadopago"])
+			isKeyless := name == "mercadopago" || name == "paypal"
+			s.ends(map[bool]string{false: "300.00 done", true: "300.00 review ours?"}[isKeyless])
 		})
 	}
 }

@@ -181,7 +181,7 @@ func TestListedRows(t *testing.T) {
 		{"paypal", `{"id":"another","status":"COMPLETED"}`, "unusable"},
 		{"paypal", `{"supplementary_data":{"related_ids":{"order_id":"O1"}},"purchase_units":[{"payments":{"refunds":[
 			{"id":"R1","status":"PENDING","custom_id":"812","amount":{"value":"1.00","currency_code":"USD"},"links":[{"rel":"up","href":"https://paypal.example/v2/payments/captures/P2"}]}]}}]}`,
-			"gateway pending 1.00 USD R1 P2"},
+			"gateway pending 1.00 USD R1 keyless P2"},
 		{"shopify", `{"data":{"order":{"refunds":[{"id":"gid://shopify/Refund/4","note":"comanda $KEY","transactions":{"nodes":[
 			{"id":"gid://shopify/OrderTransaction/5","kind":"REFUND","status":"FAILURE",` + money + `},
 			{"id":"gid://shopify/OrderTransaction/6","kind":"REFUND","status":"SUCCESS","gateway":"cash",` + money + `}]}},{"id":"gid://shopify/Refund/7","transactions":{"nodes":[]}}]}}}`,

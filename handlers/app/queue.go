@@ -41,14 +41,14 @@ func (a *Appliance) refuseContradictions() error {
 		field, flag string
 		differs     bool
 	}{
-		{"Database", "db", inGo.Database != "" && !isSameDatabase(inGo.Database, inForce.DB)},
-		{"AppDB", "app-db", inGo.AppDB != nil && inForce.AppDB != ""},
-		{"Machine", "machine", inGo.Machine != "" && inGo.Machine != inForce.Home.Machine},
-		{"Lease", "lease", inGo.Lease != 0 && inGo.Lease != inForce.Lease},
-		{"StopWait", "stop-wait", inGo.StopWait != 0 && inGo.StopWait != inForce.StopWait},
+		{"Database", "--db", inGo.Database != "" && !isSameDatabase(inGo.Database, inForce.DB)},
+		{"AppDB", "--app-db", inGo.AppDB != nil && inForce.AppDB != ""},
+		{"Machine", "--machine", inGo.Machine != "" && inGo.Machine != inForce.Home.Machine},
+		{"Lease", "--lease", inGo.Lease != 0 && inGo.Lease != inForce.Lease},
+		{"StopWait", "--stop-wait", inGo.StopWait != 0 && inGo.StopWait != inForce.StopWait},
 	} {
 		if setting.differs {
-			return fmt.Errorf("queue.Config.%s is one thing, and --%s or its variable or setting another: leave one of them out", setting.field, setting.flag)
+			return fmt.Errorf("queue.Config.%s is one thing, and %s or its variable or setting another: leave one of them out", setting.field, setting.flag)
 		}
 	}
 	return nil
