@@ -26,11 +26,15 @@ var ErrInvalid = errors.New("the text is not valid in its character set")
 // turn a declined charge into plain text, and give a repeated request another key.
 func Decode(data []byte, label string) ([]byte, error) {
 	named := lookup(label)
-	name, _ := htmlindex.Name(named)                           // "" with an error
-	isUTF8 := utf8.Valid(data) && bytes.IndexByte(data, 0) < 0 // ASCII in UTF-16 is valid UTF-8 too
+	name, _ := htmlindex.Name(named) // "" with an error
+	isValid := utf8.Valid(data)
+	isUTF8 := isValid && bytes.IndexByte(data, 0) < 0 // ASCII in UTF-16 is valid UTF-8 too
 	isMisdeclared := isUTF8 && slices.Contains([]string{"windows-1252", "utf-16le", "utf-16be"}, name)
 	if isMisdeclared || named == nil || named == unicode.UTF8 { // whose decoder would replace invalid bytes
 		named = encoding.Nop
+	}
+	if named == encoding.Nop && isValid { // a copy would double the memory of a rush of bodies
+		return bytes.TrimPrefix(data, []byte("\uFEFF")), nil
 	}
 	text, _, err := transform.Bytes(unicode.BOMOverride(named.NewDecoder()), data)
 	replacement := []byte("\uFFFD")

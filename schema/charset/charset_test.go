@@ -30,3 +30,12 @@ func TestDecode(t *testing.T) {
 		}
 	}
 }
+
+func TestUTF8IsNotCopied(t *testing.T) {
+	body := []byte(`{"name":"ñ"}`)
+	for _, label := range []string{"", "utf-8"} {
+		if text, err := Decode(body, label); err != nil || &text[0] != &body[0] {
+			t.Errorf("under %q the text is a copy, or %v", label, err)
+		}
+	}
+}
