@@ -121,6 +121,8 @@ func TestDumpIsTakenBack(t *testing.T) {
 				if _, stderr, code := e2etest.Run(t, nil, p.Exe, "restore", "--moved", "--db", p.File); code != 0 {
 					t.Fatal(stderr)
 				}
+				p.OK(s.EndGently(t.Context()))
+				s = p.Up()
 			}
 			p.OK(p.Until(t.Context(), `SELECT name FROM shop`, "centro"))
 			if c.loss {
