@@ -29,7 +29,8 @@ func newStartRig(t *testing.T) *startRig {
 		}
 		return "https://pay.example/1", nil
 	}, nil)
-	session := queue.Step{Name: "session", Do: open, Payload: ".input", FailWhen: `.input == ["wrong"]`}
+	const failWhen = `if .input == ["odd"] then error("broken") else .input == ["wrong"] end`
+	session := queue.Step{Name: "session", Do: open, Payload: ".input", FailWhen: failWhen}
 	r.inGo(
 		&queue.Workflow[any, any]{Name: "quote", Steps: []queue.Step{session}},
 		&queue.Workflow[any, any]{Name: "checkout", Steps: []queue.Step{session, {Name: "paid", Signal: queue.Signal[any]("payment")}}},
@@ -117,6 +118,8 @@ func TestCommandWaitsForAStep(t *testing.T) {
 		d.says(0, "runs start checkout --wait --step session", `"https://pay.example/1"`)
 		d.says(1, `runs start checkout --wait --step session --input ["declined"]`, "has no result to go on with")
 		d.says(1, `runs start checkout --wait --step session --input ["wrong"]`, "has no result to go on with")
+		d.says(1, `runs start checkout --wait --step session --input ["odd"]`, "has no result to go on with")
+		d.says(0, "runs start poll --wait --step session --timeout 30s", `"https://pay.example/1"`)
 		d.says(2, "runs start checkout --step session", "needs --wait")
 		d.says(1, "runs start checkout --key typo --wait --step sesion", "its steps are session, paid")
 		d.says(1, "runs show --key typo", "no run has this key")

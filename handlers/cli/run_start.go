@@ -100,12 +100,18 @@ func (c *runStartCmd) await(s *session, db *store.DB, id int64, key string) erro
 		ctx, cancel = context.WithTimeout(ctx, c.Timeout)
 		defer cancel()
 	}
-	if err := new(store.RunWaiters).AwaitStep(ctx, db, runs.AwaitedStep{Key: key, Step: c.Step}); err != nil {
+	awaited := runs.AwaitedStep{Key: key}
+	find := func(tx *outbox.Tx) (runview.Found, error) { return runview.FindByKey(tx, key) }
+	if c.Step != "" { // of this run, even if its chain goes on
+		awaited = runs.AwaitedStep{Key: key, Step: c.Step, RunID: id}
+		find = func(tx *outbox.Tx) (runview.Found, error) { return runview.Find(tx, id) }
+	}
+	if err := new(store.RunWaiters).AwaitStep(ctx, db, awaited); err != nil {
 		return err
 	}
 	var found runview.Found
 	err := db.View(context.WithoutCancel(ctx), func(tx *outbox.Tx) (err error) {
-		found, err = runview.FindByKey(tx, key)
+		found, err = find(tx)
 		return err
 	})
 	if err != nil {

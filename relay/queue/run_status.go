@@ -110,16 +110,8 @@ type snapshot struct {
 	waitDetail string
 }
 
-// hasResult leaves out a result that has failed its step or may yet do so, and one that a rollback is about to take back.
-// While a row is lost, a restore may have taken any back.
 func (s snapshot) hasResult(step string) bool {
-	if s.status.Results[step] == nil || s.story.State == workflow.RollingBack || s.story.WaitsFor == workflow.WaitsLostRow {
-		return false
-	}
-	isJudged := slices.ContainsFunc(s.story.Definition.Steps, func(d workflow.Step) bool { return d.Name == step && d.FailWhen != "" })
-	return !isJudged || !slices.ContainsFunc(s.story.Steps, func(row runs.RunStep) bool {
-		return row.Step == step && !row.Undo && row.Status == workflow.Done && row.Verdict != workflow.Passes
-	})
+	return s.status.Results[step] != nil && s.story.ResultStands(step)
 }
 
 // lacksStep reports whether the run has started, and its definition has no such step. "" names none.

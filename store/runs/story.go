@@ -182,3 +182,15 @@ func scanStep(scan func(...any) error, s *RunStep) error {
 	s.InReview = facts.status == outbox.StatusReview || facts.cause == string(outbox.CauseGoodsStopped)
 	return err
 }
+
+// ResultStands is false for a result that has failed its step or may yet do so, and for one that a rollback is about to take
+// back. While a row is lost, a restore may have taken any back.
+func (s RunStory) ResultStands(step string) bool {
+	if s.State == workflow.RollingBack || s.WaitsFor == workflow.WaitsLostRow {
+		return false
+	}
+	isJudged := slices.ContainsFunc(s.Definition.Steps, func(d workflow.Step) bool { return d.Name == step && d.FailWhen != "" })
+	return !isJudged || !slices.ContainsFunc(s.Steps, func(row RunStep) bool {
+		return row.Step == step && !row.Undo && row.Status == workflow.Done && row.Verdict != workflow.Passes
+	})
+}

@@ -85,8 +85,6 @@ func (f Found) Key() string {
 // HasGoodResult reports whether a step has ended with a result that its run goes on with. A failed run has none, since it may
 // have undone the step.
 func (r Run) HasGoodResult(step string) bool {
-	isHealthy := r.State == workflow.Running || r.State == workflow.Completed
-	failsByResult := func(t Ticket) bool { return t.ResultFails }
-	hasFailed := func(s Step) bool { return s.Name == step && slices.ContainsFunc(s.Tickets, failsByResult) }
-	return isHealthy && r.Results[step] != nil && !slices.ContainsFunc(r.Steps, hasFailed)
+	isHealthy := r.State == workflow.Completed || (r.State == workflow.Running && !r.Cancelled)
+	return isHealthy && r.Results[step] != nil && r.story.ResultStands(step)
 }
