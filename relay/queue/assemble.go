@@ -6,7 +6,6 @@ import (
 	"database/sql"
 
 	"comanda/relay/node"
-	"comanda/store/db"
 	"comanda/store/enqueue"
 	"comanda/store/runs"
 )
@@ -58,8 +57,8 @@ func (q *Queue) configure(c *node.Config) {
 // connect opens the pool of Queue.SQLite, and prepares the database of the transactional effects.
 func (q *Queue) connect(ctx context.Context) (err error) {
 	transactions := q.registry.transactions
-	if q.harness == nil && !q.node.DB.OnServer() {
-		q.sqlite, err = db.OpenGuarded(enqueue.SQLiteDSN(q.node.DB.Path()), q.config.Logger)
+	if q.harness == nil {
+		q.sqlite, err = q.node.DB.PoolBeside(enqueue.SQLiteDSN, q.config.Logger)
 		if err != nil {
 			return err
 		}

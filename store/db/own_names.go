@@ -104,3 +104,11 @@ func (c guardedConnector) authorize(action sqlite.AuthorizerActionCode, first, s
 		"give your table another name, or keep your tables in a file of their own with Config.AppDB", "name", name)
 	return sqlite.AuthorizerDeny
 }
+
+// PoolBeside is OpenGuarded for this database's own file. A server has no file, so its pool is nil.
+func (db *DB) PoolBeside(dsnOf func(path string) string, log *slog.Logger) (*sql.DB, error) {
+	if db.OnServer() {
+		return nil, nil
+	}
+	return OpenGuarded(dsnOf(db.Path()), log)
+}
