@@ -22,6 +22,8 @@ func (r *Runner) syncAppDB(ctx context.Context) (readFrom int64, err error) {
 	return r.opt.AppDB.Sync(ctx)
 }
 
+func (r *Runner) hasAppDB() bool { return r.opt.AppDB != nil && r.opt.AppDB.MayBeAttached() }
+
 // needsAppDBRead is asked in the transaction that would begin a step. No cancellation stops an undo. But the read also notices
 // that the file has gone back, so the undo of a transactional step needs it.
 func (l *lane) needsAppDBRead(tx *outbox.Tx, j *job) (bool, error) {

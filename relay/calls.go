@@ -30,7 +30,7 @@ func (l *lane) call(ctx context.Context, j *job, letter outbox.Request) outbox.R
 	}
 	if l.remote.Transactional {
 		ctx = l.withLeaseCheck(ctx, j)
-		ctx = context.WithValue(ctx, noTxStepsBeforeKey{}, j.hasNoTxStepsBefore)
+		ctx = context.WithValue(ctx, noTxStepsBeforeKey{}, j.step.hasNoTxStepsBefore)
 	}
 	l.r.calls.begin(j)
 	defer l.r.calls.end(j)

@@ -154,12 +154,20 @@ func (r *Runner) carryInCode(ctx context.Context, claim outbox.Claim, results []
 // graceful returns a context that ends with the lease, or Options.StopWait after ctx.
 func (r *Runner) graceful(ctx context.Context, claim outbox.Claim) (context.Context, context.CancelFunc) {
 	leased, over := timeoutAcrossSleep(context.WithoutCancel(ctx), claim.Left(), r.opt.DB.Boot)
-	effects, cancel := context.WithCancelCause(leased)
+	effects, cancel := r.afterStopWait(ctx, leased)
+	return effects, func() {
+		cancel()
+		over()
+	}
+}
+
+// afterStopWait returns a context that ends with parent, or Options.StopWait after ctx.
+func (r *Runner) afterStopWait(ctx, parent context.Context) (context.Context, context.CancelFunc) {
+	effects, cancel := context.WithCancelCause(parent)
 	stop := context.AfterFunc(ctx, func() { time.AfterFunc(r.stopWait(ctx), func() { cancel(errStopped) }) })
 	return effects, func() {
 		stop()
 		cancel(nil)
-		over()
 	}
 }
 

@@ -7,7 +7,8 @@
 //
 // The first works in batches on effects that are simulated or done in code. The second runs in the lane of its target
 // (lane.go). It calls down into the files lane_*.go, and its rules are two pure functions: Remote.plan before a send,
-// Remote.judge after it. Loop drives both, on a schedule and after each commit of new tickets.
+// Remote.judge after it. Loop drives both, on a schedule and after each commit of new tickets. A step's success goes on to package
+// transition, which commits it together with its run's next steps.
 //
 // Of store the relay calls the layers outbox, runs, appdb and shop. DESIGN.md has the flow and the reasons,
 // and the manual's reference has what users see. This comment adds only the details of the code.
@@ -49,7 +50,8 @@
 //   - Each send of a refund has a read of its own at the order's shop: TestRecordsAreReadBeforeEverySend.
 //   - A refund waits for news, and never for ever: TestRefundWaitsForDeliveries, TestRefundWaitsForLists.
 //   - A refund that fails later is found, and no send waits for that: TestRefundIsCheckedWhileItCanFail, TestCheckGivesWay.
-//   - A lone run takes few commits and no pause: TestLoneRunTakesEightCommits, TestPlannerPausesOnlyDuringABacklog.
+//   - A run takes few commits and no pause: TestThreeStepsTakeFourCommits, TestPlannerPausesOnlyDuringABacklog.
+//   - A run in memory changes no row, and misses no stop: TestCacheChangesNoRow, TestNoStepBeginsAfterAStop.
 //   - One target's backlog holds up no other target: TestTargetsAreApart.
 //   - One run or aggregate holds up no other: TestRunsTakeTurns, TestOneAggregateHoldsUpNoOther, TestSlowPlanRunsBesideTheOthers,
 //     TestPlanThatKillsTheProcess.

@@ -16,31 +16,33 @@ import (
 // lane sends the tickets of one real target, so that a slow or offline target holds up no other. It claims tickets for
 // free workers only, so none queues while its lease runs. lane_prefetch.go has the one exception.
 type lane struct {
-	url          string // the target's address in full; remote.Address is its stored form
-	remote       Remote
-	r            *Runner
-	log          *slog.Logger
-	pace         *pacer
-	backoff      func(ticketID, failures int64) time.Duration
-	workers      workers
-	prefetch     *prefetcher
-	announced    atomic.Bool   // a notification has told of a ticket for the next claim
-	poke         chan struct{} // a ticket may have become due
-	halted       atomic.Value  // the outbox.Halt of the last poll
-	pulse        pulse         // a beat for each pass that ended well
-	failedPasses background.Failures
-	soon         atomic.Int64        // time until the next ticket is due, by the last poll; 0 if unknown
-	looping      atomic.Bool         // run has begun
-	nap          atomic.Pointer[nap] // nil unless the lane sleeps
-	foundDue     atomic.Bool         // the lookout has made the poll of this pass
-	failing      atomic.Bool         // the last pass failed, and the next waits for its backoff
-	waits        waits
-	looks        *gathering // of refunds, for lookAhead
-	back         backOfLine
-	backlog      atomic.Pointer[backlog] // nil while claims are not full
-	claiming     background.Lock         // one claim at a time, so that each knows the tickets of those before it
-	claims       int64                   // so far; guarded by claiming
-	freedAt      time.Time               // when it last searched for void leases; guarded by claiming
+	url           string // the target's address in full; remote.Address is its stored form
+	remote        Remote
+	r             *Runner
+	log           *slog.Logger
+	pace          *pacer
+	backoff       func(ticketID, failures int64) time.Duration
+	workers       workers
+	prefetch      *prefetcher
+	announced     atomic.Bool   // a notification has told of a ticket for the next claim
+	poke          chan struct{} // a ticket may have become due
+	halted        atomic.Value  // the outbox.Halt of the last poll
+	pulse         pulse         // a beat for each pass that ended well
+	failedPasses  background.Failures
+	soon          atomic.Int64        // time until the next ticket is due, by the last poll; 0 if unknown
+	looping       atomic.Bool         // run has begun
+	nap           atomic.Pointer[nap] // nil unless the lane sleeps
+	foundDue      atomic.Bool         // the lookout has made the poll of this pass
+	failing       atomic.Bool         // the last pass failed, and the next waits for its backoff
+	waitsForRoom  atomic.Bool         // a pass waits for a worker or a turn
+	inTransitions atomic.Int64        // functions that run inside a transition, or hang
+	waits         waits
+	looks         *gathering // of refunds, for lookAhead
+	back          backOfLine
+	backlog       atomic.Pointer[backlog] // nil while claims are not full
+	claiming      background.Lock         // one claim at a time, so that each knows the tickets of those before it
+	claims        int64                   // so far; guarded by claiming
+	freedAt       time.Time               // when it last searched for void leases; guarded by claiming
 
 	loads, begins, results *gathering
 	settles, returns       *gathering // of jobs without a worker: successes, and tickets that are given back
@@ -81,30 +83,28 @@ func newLane(r *Runner, remote Remote) *lane {
 	return l
 }
 
-// run makes passes until ctx ends, then waits for its workers. fell is told of a panic.
-func (l *lane) run(ctx context.Context, fell func(error)) {
+// run makes passes until its loop ends. fell is told of a panic.
+func (l *lane) run(loop *scope, fell func(error)) {
 	l.pulse.beat()
 	l.looping.Store(true)
 	var polled time.Time
-	var running sync.WaitGroup
-	defer running.Wait()
-	l.r.opt.DB.Jobs().Run(ctx, wake.Job{Bell: l.poke, Recover: fell, Do: func(ctx context.Context, why wake.Cause) wake.Next {
+	l.r.opt.DB.Jobs().Run(loop.ctx, wake.Job{Bell: l.poke, Recover: fell, Do: func(_ context.Context, why wake.Cause) wake.Next {
 		if l.nap.Load() != nil && !why.Has(wake.Rung) { // a due time or the clock, which may concern other lanes too
 			background.Ring(l.r.lookout.bell)
 			return wake.Asleep()
 		}
-		return l.round(ctx, &polled, &running)
+		return l.round(loop, &polled)
 	}})
 }
 
 // round makes one pass, and says when the next ticket or probe is due.
-func (l *lane) round(ctx context.Context, polled *time.Time, running *sync.WaitGroup) wake.Next {
+func (l *lane) round(loop *scope, polled *time.Time) wake.Next {
 	l.pulse.rouse()
 	slept := l.nap.Swap(nil)
 	l.foundDue.Store(l.announced.Load() || (slept != nil && slept.due.Load()))
 	l.failing.Store(false)
-	started, err := l.pass(ctx, l.r.opt.Batch, polled, &tallies{}, running)
-	if ctx.Err() != nil {
+	started, err := l.pass(loop, l.r.opt.Batch, polled, &tallies{})
+	if loop.ctx.Err() != nil {
 		return wake.End()
 	}
 	if err != nil {
@@ -116,7 +116,7 @@ func (l *lane) round(ctx context.Context, polled *time.Time, running *sync.WaitG
 	}
 	claimsAreFull := !polled.IsZero()
 	if claimsAreFull {
-		l.backlog.Store(&backlog{ctx: ctx, running: running, polled: *polled})
+		l.backlog.Store(&backlog{loop: loop, polled: *polled})
 	} else {
 		l.endBacklog(l.backlog.Load())
 	}
@@ -141,8 +141,9 @@ func (l *lane) limit() time.Duration {
 }
 
 // pass waits for room and for the target's pace, claims at most limit tickets for that room, and starts
-// them in running. polled is when the lane last polled: while claims come back full, once in voidEvery is enough.
-func (l *lane) pass(ctx context.Context, limit int, polled *time.Time, sum *tallies, running *sync.WaitGroup) (started int, err error) {
+// them. polled is when the lane last polled: while claims come back full, once in voidEvery is enough.
+func (l *lane) pass(in *scope, limit int, polled *time.Time, sum *tallies) (started int, err error) {
+	ctx := in.ctx
 	mustPoll := time.Since(*polled) > voidEvery
 	knowsNextDue := mustPoll && !l.foundDue.Load() // only a poll that reads tells that
 	if mustPoll {
@@ -187,20 +188,19 @@ func (l *lane) pass(ctx context.Context, limit int, polled *time.Time, sum *tall
 	}
 	sum.add(Tally{Claimed: n})
 	l.prefetch.enqueue(claim.jobs[min(n, room.workers):], claim.turnsAt)
-	l.start(ctx, claim, sum, running)
+	l.start(in, claim, sum)
 	return n, nil
 }
 
 // start runs the job of each ticket of a claim.
-func (l *lane) start(ctx context.Context, claim claimed, sum *tallies, running *sync.WaitGroup) {
+func (l *lane) start(in *scope, claim claimed, sum *tallies) {
 	l.r.opt.Crash("relay.claimed")
-	sends, cancel := l.r.graceful(ctx, claim.Claim)
+	sends, cancel := l.r.graceful(in.ctx, claim.Claim)
 	var left sync.WaitGroup
 	for _, j := range claim.jobs {
-		j.stopping = ctx.Done()
-		j.running = running
+		j.scope = in
 		left.Add(1)
-		running.Go(func() {
+		in.running.Go(func() {
 			defer left.Done()
 			defer l.pokeAfterTicket(j)
 			defer l.freePlaceOf(j)
@@ -208,7 +208,7 @@ func (l *lane) start(ctx context.Context, claim claimed, sum *tallies, running *
 			sum.add(l.carry(sends, j))
 		})
 	}
-	running.Go(func() {
+	in.running.Go(func() {
 		left.Wait()
 		cancel()
 		l.r.watch.Drop(claim.Token)
@@ -216,11 +216,15 @@ func (l *lane) start(ctx context.Context, claim claimed, sum *tallies, running *
 }
 
 // pokeAfterTicket wakes this lane, since a worker is free and its ticket may be pending again, and those in which the
-// next ticket of its line may wait. After a step of a run it also wakes the planner.
+// next ticket of its line may wait. After a step of a run it also wakes the planner, unless a transition has seen to all that.
 func (l *lane) pokeAfterTicket(j *job) {
 	if outbox.IsStepKey(j.ticket.Key) {
-		l.r.planner.StepEnded()
 		store.TellOfTicket(l.r.opt.DB, j.ticket.Key)
+		if j.result.hasTransition {
+			return
+		}
+		l.r.transitions.Forget(j.ticket.Key)
+		l.r.planner.StepEnded()
 	}
 	for _, other := range l.r.lanes {
 		if other == l || (other.remote.Ordered && l.remote.Ordered) {

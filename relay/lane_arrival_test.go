@@ -46,7 +46,7 @@ func (a arrivals) announced(workers int) string {
 	}
 	begun := []string{}
 	for _, j := range c.jobs {
-		if j.begunWithClaim {
+		if j.hasAttempt() {
 			begun = append(begun, j.ticket.Key)
 		}
 	}

@@ -3,7 +3,6 @@ package relay
 import (
 	"context"
 	"slices"
-	"sync"
 	"time"
 
 	"comanda/store/outbox"
@@ -84,7 +83,7 @@ func (l *lane) freeAndClaim(ctx context.Context, want outbox.ClaimRequest) (c cl
 // claim claims tickets for a pass, and begins those that it can.
 func (l *lane) claim(ctx context.Context, want outbox.ClaimRequest) (claimed, error) {
 	if l.beginsWithClaim() {
-		c, err := l.claimAndBegin(ctx, nil, want, nil)
+		c, err := l.claimAndBegin(ctx, want, nil, nil)
 		if err == nil || mayBeWritten(err) {
 			return c, err
 		}
@@ -93,25 +92,22 @@ func (l *lane) claim(ctx context.Context, want outbox.ClaimRequest) (claimed, er
 	return withJobs(claim), err
 }
 
-// claimAndBegin claims tickets, begins those that it can, and records the successes of earlier jobs, in one transaction.
-// That begins with first, unless it is nil.
-func (l *lane) claimAndBegin(ctx context.Context, first func(*outbox.Tx) error, want outbox.ClaimRequest, succeeded []*job) (claimed, error) {
+// claimAndBegin claims tickets, begins those that it can, and runs record, in one transaction. record writes the successes of some
+// earlier jobs, and is nil without any.
+func (l *lane) claimAndBegin(ctx context.Context, want outbox.ClaimRequest, succeeded []*job, record func(*outbox.Tx) error) (claimed, error) {
 	want.Template = l.template()
 	var c claimed
 	var began time.Duration
-	committed, err := outbox.ClaimAfter(ctx, l.r.opt.DB.DB, first, want, aggregatesOf(succeeded), func(tx *outbox.Tx, claim outbox.Claim) error {
+	committed, err := l.r.opt.DB.ClaimWith(ctx, want, aggregatesOf(succeeded), func(tx *outbox.Tx, claim outbox.Claim) error {
 		began = l.uptime()
 		c = withJobs(claim)
 		if err := l.beginWithClaim(ctx, tx, c); err != nil {
 			return err
 		}
-		if len(succeeded) == 0 {
+		if record == nil {
 			return nil
 		}
-		if anyOutlived(tx, succeeded) {
-			return errOutlived
-		}
-		return l.recordIn(tx, succeeded)
+		return record(tx)
 	})
 	if err != nil {
 		return claimed{}, err
@@ -143,7 +139,6 @@ func (l *lane) withBegunJobs(claim outbox.Claim, began time.Duration) claimed {
 		}
 		j.effect = l.r.opt.Effects[j.ticket.EffectType]
 		j.next = planned{step: step{do: stepSend}, past: past, attempt: attempt, at: began}
-		j.begunWithClaim = true
 	}
 	return c
 }
@@ -181,13 +176,7 @@ func (l *lane) beginWithClaim(ctx context.Context, tx *outbox.Tx, c claimed) err
 	if len(ordinary) == 0 {
 		return nil
 	}
-	if err := l.planAndBeginIn(tx, ordinary); err != nil {
-		return err
-	}
-	for _, j := range ordinary {
-		j.begunWithClaim = j.next.attempt.ID != 0
-	}
-	return nil
+	return l.planAndBeginIn(tx, ordinary)
 }
 
 // isOrdinary reports whether a job's attempt can be written from what its claim has read.
@@ -216,9 +205,8 @@ func withinBytes(jobs []*job) (fitting []*job) {
 
 // backlog says that the claims of a lane's loop come back full, and has what it takes to start more of its jobs.
 type backlog struct {
-	ctx     context.Context // the loop's
-	running *sync.WaitGroup
-	polled  time.Time
+	loop   *scope
+	polled time.Time
 }
 
 // standingBacklog returns nil unless results may claim the next tickets. Once in voidEvery they leave that to a pass, which
@@ -228,7 +216,7 @@ func (l *lane) standingBacklog() *backlog {
 	if b == nil {
 		return nil
 	}
-	stopping := b.ctx.Err() != nil || l.r.closed.Load()
+	stopping := b.loop.ctx.Err() != nil || l.r.closed.Load()
 	if stopping || time.Since(b.polled) > voidEvery || l.prefetch.isActive() {
 		return nil
 	}
@@ -248,7 +236,7 @@ func (l *lane) endBacklog(b *backlog) {
 func (l *lane) recordAndClaim(succeeded []*job) error {
 	b := l.standingBacklog()
 	if b != nil {
-		recorded, err := l.handOn(b, succeeded)
+		recorded, err := l.handOn(b, succeeded, l.recorder(succeeded))
 		if mayBeWritten(err) {
 			return err
 		}
@@ -259,15 +247,15 @@ func (l *lane) recordAndClaim(succeeded []*job) error {
 	return l.recordSet(succeeded)
 }
 
-// handOn records successes, claims as many tickets for their workers as the pace allows, and starts those.
-func (l *lane) handOn(b *backlog, succeeded []*job) (recorded bool, err error) {
-	ofLoop := slices.DeleteFunc(slices.Clone(succeeded), func(j *job) bool { return j.running != b.running })
+// handOn has record write some successes, claims as many tickets for their workers as the pace allows, and starts those.
+func (l *lane) handOn(b *backlog, succeeded []*job, record func(*outbox.Tx) error) (recorded bool, err error) {
+	ofLoop := slices.DeleteFunc(slices.Clone(succeeded), func(j *job) bool { return j.scope != b.loop })
 	workers := l.pace.take(min(len(ofLoop), l.r.opt.Batch))
 	if workers == 0 {
 		return false, nil
 	}
 	c, err := l.claimBy(room{workers: workers}, func(want outbox.ClaimRequest) (claimed, error) {
-		return l.claimAndBegin(b.ctx, nil, want, succeeded)
+		return l.claimAndBegin(b.loop.ctx, want, succeeded, record)
 	})
 	if len(c.jobs) < workers || c.Probe {
 		l.endBacklog(b)
@@ -279,6 +267,6 @@ func (l *lane) handOn(b *backlog, succeeded []*job) (recorded bool, err error) {
 		j.holds = neither
 	}
 	// The next set goes to the database first. It would otherwise wait for a processor behind all these sends.
-	b.running.Go(func() { l.start(b.ctx, c, &tallies{}, b.running) })
+	b.loop.running.Go(func() { l.start(b.loop, c, &tallies{}) })
 	return true, nil
 }

@@ -230,28 +230,19 @@ func (l *lane) awaitWorker(j *job) bool {
 	select {
 	case j.holds = <-j.queued.place:
 	case <-expiry.C:
-	case <-j.stopping:
+	case <-j.scope.ctx.Done():
 	}
 	l.prefetch.leave(j)
 	if time.Since(since) >= longestQueued {
 		l.prefetch.startSlowly()
 		return false
 	}
-	isStopping := j.isStopping() || l.r.closed.Load()
+	isStopping := j.scope.ctx.Err() != nil || l.r.closed.Load()
 	if j.holds != aWorker || j.claim.Interrupted() || isStopping {
 		return false
 	}
 	l.pace.postpone(1, turnAt)
 	return true
-}
-
-func (j *job) isStopping() bool {
-	select {
-	case <-j.stopping:
-		return true
-	default:
-		return false
-	}
 }
 
 // giveBack ends a prefetched job whose request has not left. Its ticket is pending again, with no doubt and no charge.

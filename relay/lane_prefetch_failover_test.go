@@ -105,7 +105,7 @@ func claimWithPrefetch(t *testing.T, l *lane, room room) claimed {
 	}
 	l.takeFree(l.workers, room.workers)
 	l.takeFree(l.prefetch.spare, room.spare)
-	c, err := l.claimBy(room, func(want outbox.ClaimRequest) (claimed, error) { return l.claimAndBegin(t.Context(), nil, want, nil) })
+	c, err := l.claimBy(room, func(want outbox.ClaimRequest) (claimed, error) { return l.claimAndBegin(t.Context(), want, nil, nil) })
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -139,7 +139,7 @@ func failOver(t *testing.T, db *store.DB, primary, standby *pglab.Server) {
 // runJobs starts some jobs of a claim, and waits for their end.
 func runJobs(t *testing.T, l *lane, claim outbox.Claim, jobs []*job) {
 	var running sync.WaitGroup
-	l.start(t.Context(), claimed{Claim: claim, jobs: jobs}, &tallies{}, &running)
+	l.start(&scope{ctx: t.Context(), running: &running}, claimed{Claim: claim, jobs: jobs}, &tallies{})
 	running.Wait()
 }
 

@@ -54,7 +54,7 @@ func (l *lane) awaitRecords(j *job, wish shop.RecordWish) (state shop.RecordStat
 	for {
 		pause := min(max(time.Since(began)/8, soonestRecords), latestRecords)
 		select {
-		case <-j.stopping:
+		case <-j.scope.ctx.Done():
 			return shop.RecordsWanted, nil
 		case <-time.After(pause):
 		}

@@ -2,6 +2,7 @@ package relay
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"net/http"
@@ -22,32 +23,36 @@ type sendResult struct {
 	verdict verdict
 	row     outbox.Ended
 	end     end
+
+	hasTransition bool // which has recorded it, and planned its run
+}
+
+// takeReply sets a job's result. interrupted means that the process was stopped or paused during the send.
+func (l *lane) takeReply(j *job, reply outbox.Reply, interrupted bool) {
+	toldNothing := reply.Evidence == outbox.Unknown || reply.Evidence == outbox.NotSent
+	j.result = sendResult{reply: l.remote.read(j.next.past, reply), arrived: l.arrivedNow(j.next.at), cutShort: interrupted && toldNothing}
 }
 
 // judgeAndRecord judges the reply to a send and records it. This is one transaction, since the verdict depends on whether
 // the trouble is the target's. The attempt, the target and a success are always written; any other change
-// of the ticket needs the claim to be still ours. interrupted means that the process was stopped or paused during the send.
-func (l *lane) judgeAndRecord(j *job, reply outbox.Reply, interrupted bool) *end {
-	toldNothing := reply.Evidence == outbox.Unknown || reply.Evidence == outbox.NotSent
-	reply = l.remote.read(j.next.past, reply)
-	j.result = sendResult{reply: reply, arrived: l.arrivedNow(j.next.at), cutShort: interrupted && toldNothing}
-
+// of the ticket needs the claim to be still ours.
+func (l *lane) judgeAndRecord(j *job) *end {
 	if err := l.record(j); err != nil {
 		return j.result.end.with(l.saveReply(j, err))
 	}
-	l.logTarget(j.result.blame, reply)
+	l.logTarget(j.result.blame, j.result.reply)
 	return &j.result.end
+}
+
+func (j *job) isPlainSuccess() bool {
+	return j.result.reply.Evidence == outbox.Happened && j.next.past.Unknown == 0 && !j.claim.Probe
 }
 
 // record writes a job's result. Only plain successes share a set: a failure changes how the next reply is judged, and no
 // ticket may be claimed before the target's row tells of it.
 func (l *lane) record(j *job) error {
-	plainSuccess := j.result.reply.Evidence == outbox.Happened && j.next.past.Unknown == 0 && !j.claim.Probe
-	if plainSuccess {
-		err := l.recordInSet(j)
-		if err == nil {
-			return nil
-		}
+	if j.isPlainSuccess() && (l.recordWithTransition(j) || l.recordInSet(j) == nil) {
+		return nil
 	}
 	alone := func(tx *outbox.Tx) error { return l.recordIn(tx, []*job{j}) }
 	return l.writeWhile(evidenceFor, j, alone, func(err error) bool {
@@ -65,7 +70,7 @@ func (l *lane) recordInSet(j *job) error {
 }
 
 func (l *lane) recordSet(succeeded []*job) error {
-	return l.updateSet(succeeded, func(tx *outbox.Tx) error { return l.recordIn(tx, succeeded) })
+	return l.r.opt.DB.UpdateOptimistic(context.Background(), aggregatesOf(succeeded), l.recorder(succeeded))
 }
 
 // canSaveReplyAlone reports whether the job's reply is judged, and what has failed may be another row than its attempt's.
@@ -74,22 +79,13 @@ func (j *job) canSaveReplyAlone(err error) bool {
 	return mayBeAnotherRow && j.result.row.ID != 0
 }
 
-// quickSend is the longest request after which a step waits for the others of its claim.
-const quickSend = 4 * time.Millisecond
-
 // otherResultsIn is how soon the other workers are likely to have results. In a backlog whose tickets begin with their
-// claims, each of them is in a request like the job's own. Without one, quick steps still wait for their own claim, so that their
-// runs share a commit and a pass of the planner.
+// claims, each of them is in a request like the job's own.
 func (l *lane) otherResultsIn(j *job) time.Duration {
-	switch {
-	case !j.begunWithClaim:
+	if !l.beginsWithClaim() || l.standingBacklog() == nil {
 		return unforeseen
-	case l.standingBacklog() != nil:
-		return j.answeredIn
-	case outbox.IsStepKey(j.ticket.Key) && j.answeredIn < quickSend:
-		return onlyOwnClaim
 	}
-	return unforeseen
+	return j.answeredIn
 }
 
 // resultBytes is about what a job's result adds to a draft. That of a refund includes its order's book.
@@ -98,6 +94,16 @@ func resultBytes(j *job) int {
 		return 3 << 10
 	}
 	return 0
+}
+
+// recorder is recordIn for a set. After a failover it only fails, and leaves the rest to each job's own update.
+func (l *lane) recorder(jobs []*job) func(*outbox.Tx) error {
+	return func(tx *outbox.Tx) error {
+		if anyOutlived(tx, jobs) {
+			return errOutlived
+		}
+		return l.recordIn(tx, jobs)
+	}
 }
 
 // recordIn records one result of any kind, or several plain successes.

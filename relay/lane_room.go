@@ -39,6 +39,8 @@ func (l *lane) takeRoom(ctx context.Context, limit int, inBacklog bool) room {
 
 // awaitFirstWorker takes one worker and its turn.
 func (l *lane) awaitFirstWorker(ctx context.Context, limit int) bool {
+	l.waitsForRoom.Store(true)
+	defer l.waitsForRoom.Store(false)
 	if limit < 1 || !l.workers.take(ctx) {
 		return false
 	}

@@ -66,9 +66,6 @@ var errSetPanicked = errors.New("another ticket of the set has caused a panic")
 // unforeseen is the othersIn of a job that can't tell when others will reach its step.
 const unforeseen = time.Duration(math.MaxInt64)
 
-// onlyOwnClaim is the othersIn of a job that expects no others than those of its claim.
-const onlyOwnClaim = unforeseen - 1
-
 // join adds a job with so many bytes to the next set, and returns that set's error. The set's first job runs serve for all.
 // othersIn is how soon the other workers are likely to join.
 func (g *gathering) join(j *job, bytes int, othersIn time.Duration, serve func([]*job) error) error {

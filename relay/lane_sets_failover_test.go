@@ -44,7 +44,7 @@ func TestSetIsNotRecordedAfterAFailover(t *testing.T) {
 			t.Fatal(err)
 		}
 		return l.claimBy(room{workers: 2}, func(want outbox.ClaimRequest) (claimed, error) {
-			return l.claimAndBegin(t.Context(), nil, want, succeeded)
+			return l.claimAndBegin(t.Context(), want, succeeded, l.recorder(succeeded))
 		})
 	}
 	set, err := claimWith(nil)

@@ -51,7 +51,7 @@ func (l *lane) askStepGate(tx *outbox.Tx, j *job) (gate runs.StepGate, err error
 	err = tx.Together(
 		func() (err error) { gate, err = runs.In(tx).AskStepGate(j.ticket); return err },
 		func() (err error) {
-			j.hasNoTxStepsBefore, err = runs.In(tx).HasNoTxStepsBefore(j.ticket.Key)
+			j.step.hasNoTxStepsBefore, err = runs.In(tx).HasNoTxStepsBefore(j.ticket.Key)
 			return err
 		})
 	return gate, err
@@ -189,5 +189,5 @@ func resultOf(tx *outbox.Tx, j *job) (string, error) {
 			return "", nil
 		}
 	}
-	return cmp.Or(j.resultOfNull, "null"), nil
+	return cmp.Or(j.step.resultOfNull, "null"), nil
 }

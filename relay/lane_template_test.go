@@ -111,7 +111,7 @@ func (s *templated) recordAndClaim(l *lane, sent *job, workers int) claimed {
 	s.Helper()
 	sent.result.reply = s.g.perform(sent.next.attempt.Letter)
 	c, err := l.claimBy(room{workers: workers}, func(want outbox.ClaimRequest) (claimed, error) {
-		return l.claimAndBegin(s.Context(), nil, want, []*job{sent})
+		return l.claimAndBegin(s.Context(), want, []*job{sent}, l.recorder([]*job{sent}))
 	})
 	if err != nil {
 		s.Fatal(err)
@@ -145,8 +145,8 @@ func TestBatchTakesOneRoundTrip(t *testing.T) {
 			batch := s.proxy.CountOf(func() { c = s.recordAndClaim(l, sent, setWorkers) })
 			fewest = min(fewest, batch.Trips)
 			sent = c.jobs[0]
-			if len(c.jobs) != setWorkers || !sent.begunWithClaim {
-				t.Fatalf("%d tickets were claimed; begun: %t", len(c.jobs), sent.begunWithClaim)
+			if len(c.jobs) != setWorkers || !sent.hasAttempt() {
+				t.Fatalf("%d tickets were claimed; begun: %t", len(c.jobs), sent.hasAttempt())
 			}
 		}
 		if fewest != 1 {
@@ -299,8 +299,8 @@ func TestTemplateClaimAsksAStepsRun(t *testing.T) {
 				INSERT INTO runs (id, workflow, digest, started_at) VALUES (1, 'flow', '', 1);
 				INSERT INTO run_steps (run_id, step, undo, item, ticket_id) VALUES (1, 'mail', 0, 0, 1);
 				UPDATE runs SET ` + c.run)
-			if j := s.claim(s.runner().lanes[0], 1).jobs[0]; j.begunWithClaim != c.isBegun {
-				t.Errorf("its claim has begun the step: %t", j.begunWithClaim)
+			if j := s.claim(s.runner().lanes[0], 1).jobs[0]; j.hasAttempt() != c.isBegun {
+				t.Errorf("its claim has begun the step: %t", j.hasAttempt())
 			}
 		})
 	}

@@ -53,7 +53,7 @@ func (t trimmers) trim(j *job, response string) (string, error) {
 func (t trimmers) trimSmall(j *job, response string) (kept string, trimmer *workflow.Trimmer, err error) {
 	t.small.Lock()
 	defer t.small.Unlock()
-	source := j.resultExpression
+	source := j.step.result
 	trimmer = t.bySource[source]
 	if trimmer == nil {
 		trimmer, err = workflow.NewTrimmer(source)
@@ -62,7 +62,7 @@ func (t trimmers) trimSmall(j *job, response string) (kept string, trimmer *work
 		}
 		t.bySource[source] = trimmer
 	}
-	trimmer = trimmer.ForRun(j.runKey)
+	trimmer = trimmer.ForRun(j.step.runKey)
 	kept, err = trimmer.Trim(response, planner.BatchBudget)
 	return kept, trimmer, err
 }
@@ -72,23 +72,23 @@ func readResultExpression(tx *outbox.Tx, j *job) (err error) {
 	if !outbox.IsStepKey(j.ticket.Key) || form.IsUndoKey(j.ticket.Key) {
 		return nil
 	}
-	j.resultExpression, err = runs.In(tx).ResultExpression(j.claim, j.ticket.ID)
+	j.step.result, err = runs.In(tx).ResultExpression(j.claim, j.ticket.ID)
 	if err != nil {
 		return err
 	}
-	j.outgoing.TrimsResult = j.resultExpression.Source != ""
-	if !strings.Contains(j.resultExpression.Source, "$run") { // which saves most steps a read
+	j.outgoing.TrimsResult = j.step.result.Source != ""
+	if !strings.Contains(j.step.result.Source, "$run") { // which saves most steps a read
 		return nil
 	}
 	run, err := runs.In(tx).RunOfTicket(j.ticket.ID)
-	j.runKey = run.Key
+	j.step.runKey = run.Key
 	return err
 }
 
 // trimReply leaves a success with the result that its step keeps. A response without JSON stays one, since only resultOf can
 // tell whether it stands for null.
 func (l *lane) trimReply(j *job, reply outbox.Reply) outbox.Reply {
-	if j.resultExpression.Source == "" || reply.Evidence != outbox.Happened || reply.ResultIsLost {
+	if j.step.result.Source == "" || reply.Evidence != outbox.Happened || reply.ResultIsLost {
 		return reply
 	}
 	kept, err := l.r.trimmers.trim(j, cmp.Or(reply.Result, "null"))
@@ -98,7 +98,7 @@ func (l *lane) trimReply(j *job, reply outbox.Reply) outbox.Reply {
 		return reply.Saying(withMissingResult(reply.Why(), err))
 	}
 	if reply.Result == "" {
-		j.resultOfNull = kept
+		j.step.resultOfNull = kept
 		return reply
 	}
 	reply.Result = kept
@@ -107,7 +107,7 @@ func (l *lane) trimReply(j *job, reply outbox.Reply) outbox.Reply {
 
 // trimFinding is trimReply for a lookup.
 func (l *lane) trimFinding(j *job, f outbox.Finding) outbox.Finding {
-	if j.resultExpression.Source == "" || f.Result == "" {
+	if j.step.result.Source == "" || f.Result == "" {
 		return f
 	}
 	kept, err := l.r.trimmers.trim(j, f.Result)

@@ -94,7 +94,7 @@ func TestLooksOnceClaimsAreNotFull(t *testing.T) {
 				<-l.poke
 			}
 			var running sync.WaitGroup
-			claimed, err := l.pass(t.Context(), 10, &polled, &tallies{}, &running)
+			claimed, err := l.pass(&scope{ctx: t.Context(), running: &running}, 10, &polled, &tallies{})
 			if err != nil || claimed != want.claimed || polled.IsZero() != want.looks || (want.looks && len(l.poke) == 0) {
 				t.Errorf("pass %d: %d claimed (%v), last looked %v, %d pokes", i, claimed, err, polled, len(l.poke))
 			}

@@ -9,6 +9,7 @@ import (
 	"github.com/robfig/cron/v3"
 
 	"comanda/relay/internal/background"
+	"comanda/store"
 	"comanda/store/outbox"
 	"comanda/store/wake"
 )
@@ -38,7 +39,12 @@ func (l *Loop) Run(ctx context.Context) error {
 	db := l.runner.opt.DB
 	job := wake.Job{Bell: db.Wake(), Do: l.wakeUp, Recover: l.fell(l.log, "relay begins again")}
 	var lanes sync.WaitGroup
+	loop, endSends := l.runner.newLoopScope(ctx, &lanes)
+	defer endSends()
 	defer lanes.Wait()
+	l.runner.loop.Store(loop)
+	lanes.Go(l.runner.transitions.Serve(ctx, loop.pool))
+	store.SetRunner(db, l.runner.transitions)
 	if every := l.runner.opt.Listen; every > 0 {
 		job.Others = wake.AtOnce
 		db.OnArrival(l.runner.lookout.ticketArrived)
@@ -46,7 +52,7 @@ func (l *Loop) Run(ctx context.Context) error {
 		lanes.Go(func() { _, _ = db.Listen(ctx, every) }) // it fails when the file is closed, or the loop has ended
 	}
 	for _, lane := range l.runner.lanes {
-		lanes.Go(func() { lane.run(ctx, l.fell(lane.log, "lane begins again")) })
+		lanes.Go(func() { lane.run(loop, l.fell(lane.log, "lane begins again")) })
 		lanes.Go(func() { lane.watchRate(ctx, l.fell(lane.log, "lane begins again")) })
 		lanes.Go(func() { lane.followCredential(ctx, l.fell(lane.log, "lane begins again")) })
 	}
@@ -55,7 +61,7 @@ func (l *Loop) Run(ctx context.Context) error {
 	}
 	lanes.Go(func() { l.runner.rechecker.Run(ctx, l.fell(l.log, "checks of refunds begin again")) })
 	lanes.Go(func() { l.runner.keepReleasing(ctx, l.fell(l.log, "relay begins again")) })
-	lanes.Go(func() { l.runner.planner.Run(inLoop(ctx, &lanes), l.fell(l.log, "planner begins again")) })
+	lanes.Go(func() { l.runner.planner.Run(ctx, l.fell(l.log, "planner begins again")) })
 	if len(l.runner.opt.Periodic) > 0 {
 		lanes.Go(func() { l.runner.keepPeriodic(ctx, l.fell(l.log, "relay begins again")) })
 	}
@@ -64,6 +70,19 @@ func (l *Loop) Run(ctx context.Context) error {
 	db.Jobs().Run(ctx, job)
 	_ = l.runner.runClaimed(ctx, l.endStandby()) // tickets that can't be released are freed with their holder
 	return nil
+}
+
+// scope is the Loop or the single pass for which jobs run.
+type scope struct {
+	ctx     context.Context
+	running *sync.WaitGroup  // it waits for them
+	sends   context.Context  // of a Loop: it ends Options.StopWait after ctx
+	pool    *background.Pool // of a Loop
+}
+
+func (r *Runner) newLoopScope(ctx context.Context, running *sync.WaitGroup) (*scope, context.CancelFunc) {
+	sends, end := r.afterStopWait(ctx, context.WithoutCancel(ctx))
+	return &scope{ctx: ctx, running: running, sends: sends, pool: background.NewPool(ctx, running)}, end
 }
 
 // fell returns the function that counts and logs a panic of one of the relay's jobs, which is then begun again.

@@ -5,16 +5,13 @@ import (
 	"maps"
 	"slices"
 
-	"comanda/relay/internal/background"
 	"comanda/relay/internal/planner"
-	"comanda/store"
 	"comanda/store/outbox"
-	"comanda/store/runs"
 	"comanda/store/shop"
 )
 
 func newPlanner(r *Runner) *planner.Planner {
-	opt := planner.Options{DB: r.opt.DB, Holder: r.opt.Holder, Log: r.opt.Log, Batch: r.opt.Batch, Crash: r.opt.Crash,
+	opt := planner.Options{Transitions: r.transitions, DB: r.opt.DB, Holder: r.opt.Holder, Log: r.opt.Log, Batch: r.opt.Batch, Crash: r.opt.Crash,
 		CheckSignal: r.opt.CheckSignal, Workers: map[string]int{}, TargetOf: r.targetOf, Memory: r.planMemory,
 		FindKeptRows: r.opt.FindKeptRows}
 	for _, l := range r.lanes {
@@ -51,6 +48,8 @@ func (p plannersRelay) SyncAppDB(ctx context.Context) (readFrom int64, err error
 	return p.r.syncAppDB(ctx)
 }
 
+func (p plannersRelay) HasAppDB() bool { return p.r.hasAppDB() }
+
 func (p plannersRelay) WaitForAppDB() outbox.Requeue { return p.r.waitForAppDB() }
 
 func (p plannersRelay) HasBacklog() bool {
@@ -72,61 +71,4 @@ func (plannersRelay) Admit(tx *outbox.Tx, token string, t outbox.Ticket) (maySta
 
 func (p plannersRelay) CheckPayload(effect, payload string) error {
 	return p.r.checkPayload(effect, payload)
-}
-
-func (p plannersRelay) StorePlans(ctx context.Context, planned ...runs.PlannedRun) error {
-	var stored []runs.PlannedRun
-	storePlans := func(tx *outbox.Tx) (err error) {
-		stored, err = runs.In(tx).StorePlans(planned)
-		return err
-	}
-	shared, err := p.r.storeWithClaim(ctx, planned, storePlans)
-	if err != nil {
-		return err
-	}
-	if !shared.isStored {
-		err = p.r.opt.DB.UpdateOptimistic(ctx, nil, storePlans)
-		if err != nil {
-			return err
-		}
-	}
-	p.wakeLanes(newStepsOf(stored), shared.served)
-	for _, run := range stored {
-		p.r.reportPlan(run)
-	}
-	store.TellOfPlans(p.r.opt.DB, stored)
-	return nil
-}
-
-// newSteps counts the steps that some plans add, by effect.
-type newSteps struct{ due, delayed map[string]int }
-
-func newStepsOf(plans []runs.PlannedRun) newSteps {
-	steps := newSteps{due: map[string]int{}, delayed: map[string]int{}}
-	for _, run := range plans {
-		for _, t := range run.Plan.Add {
-			if t.Delay == 0 && t.NotBefore.IsZero() {
-				steps.due[t.Effect]++
-			} else {
-				steps.delayed[t.Effect]++
-			}
-		}
-	}
-	return steps
-}
-
-// wakeLanes wakes the lanes that have new steps, and nothing else. A lane need not poll for a step that is due at once. For a
-// delayed one it polls, and so learns how long to sleep. served has claimed its due steps already, and may be nil.
-func (p plannersRelay) wakeLanes(steps newSteps, served *lane) {
-	for _, l := range p.r.lanes {
-		hasDueStep := steps.due[l.remote.Name] > 0 && l != served
-		if !hasDueStep && steps.delayed[l.remote.Name] == 0 {
-			continue
-		}
-		nap := l.readyNap()
-		if hasDueStep && nap != nil {
-			nap.due.Store(true)
-		}
-		background.Ring(l.poke)
-	}
 }

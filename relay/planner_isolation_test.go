@@ -24,22 +24,26 @@ type flows struct {
 	*picky
 }
 
+func newFlows(t *testing.T, steps []workflow.Step, change func(*testing.T, *Options)) (flows, *Runner) {
+	f := flows{picky: &picky{T: t, db: openRemote(t, "test"), g: newGateway(), healthyTakes: time.Second}}
+	f.g.set(f.answer)
+	write(t, f.db, func(tx *outbox.Tx) error {
+		return runs.In(tx).SetWorkflows([]workflow.Definition{{Name: "flow", Steps: steps}}, "test")
+	})
+	remote := remoteOf(f.g)
+	remote.Concurrency, remote.LettersAskNothing = 4, true
+	return f, remoteRunner(t, f.db, remote, func(o *Options) {
+		o.Effects["flow"] = Workflow{Name: "flow"}
+		if change != nil {
+			change(t, o)
+		}
+	})
+}
+
 func withFlow(t *testing.T, steps []workflow.Step, change func(*testing.T, *Options), story func(f flows)) {
 	synctest.Test(t, func(t *testing.T) {
-		f := flows{picky: &picky{T: t, db: openRemote(t, "test"), g: newGateway(), healthyTakes: time.Second}}
+		f, r := newFlows(t, steps, change)
 		defer f.db.Jobs().Listening()()
-		f.g.set(f.answer)
-		write(t, f.db, func(tx *outbox.Tx) error {
-			return runs.In(tx).SetWorkflows([]workflow.Definition{{Name: "flow", Steps: steps}}, "test")
-		})
-		remote := remoteOf(f.g)
-		remote.Concurrency = 4
-		r := remoteRunner(t, f.db, remote, func(o *Options) {
-			o.Effects["flow"] = Workflow{Name: "flow"}
-			if change != nil {
-				change(t, o)
-			}
-		})
 		_, stop := startLoopBy(t, r, "@every 1h")
 		defer stop()
 		story(f)

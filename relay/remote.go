@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"comanda/store/db"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 )
@@ -79,6 +80,10 @@ type Remote struct {
 
 	// Transactional says that the target is a function that commits its outcome with its writes. See lane_fence.go.
 	Transactional bool
+
+	// OwnFile is nil unless the target is such a function. It returns the function's pool if that is on comanda's own file, where
+	// the function can run inside its run's transition: see CallOf.
+	OwnFile func() *db.Pool
 
 	// IsTyped says that another build of the program may accept a payload that this one's Check refuses.
 	IsTyped bool

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"comanda/relay/internal/planner"
+	"comanda/relay/internal/transition"
 	"comanda/relay/recheck"
 	"comanda/store/outbox"
 	"comanda/store/outbox/form"
@@ -20,25 +21,29 @@ var ErrPaused = errors.New("the relay is paused")
 
 // Runner claims, carries out and settles tickets: local effects in one pass at a time, each real target in its lane.
 type Runner struct {
-	opt        Options
-	watch      *outbox.Watch
-	local      chan struct{} // the lock of local passes
-	waiters    atomic.Int32  // passes that wait for that lock
-	lanes      []*lane       // one for each target with an address
-	lookout    lookout
-	calls      calls
-	targetOf   map[string]string        // the target of each effect type
-	elsewhere  atomic.Pointer[[]string] // see Loop.Unaddressed
-	rechecker  *recheck.Checker
-	planner    *planner.Planner
-	planMemory int64 // bytes
-	trimmers   trimmers
-	periodic   periodicEntries
-	runLabels  runLabels
-	made       time.Time
-	stopping   sync.Once
-	closed     atomic.Bool // Stopped was called
-	stopped    chan struct{}
+	opt         Options
+	watch       *outbox.Watch
+	local       chan struct{}         // the lock of local passes
+	waiters     atomic.Int32          // passes that wait for that lock
+	lanes       []*lane               // one for each target with an address
+	laneOf      map[string]*lane      // by target
+	loop        atomic.Pointer[scope] // nil before a Loop runs
+	lookout     lookout
+	calls       calls
+	targetOf    map[string]string        // the target of each effect type
+	elsewhere   atomic.Pointer[[]string] // see Loop.Unaddressed
+	rechecker   *recheck.Checker
+	planner     *planner.Planner
+	transitions *transition.Engine
+	shop        atomic.Pointer[shopName]
+	planMemory  int64 // bytes
+	trimmers    trimmers
+	periodic    periodicEntries
+	runLabels   runLabels
+	made        time.Time
+	stopping    sync.Once
+	closed      atomic.Bool // Stopped was called
+	stopped     chan struct{}
 }
 
 // NewRunner returns a Runner. It starts nothing.
@@ -46,12 +51,15 @@ func NewRunner(opt Options) *Runner {
 	opt = opt.withDefaults()
 	r := &Runner{opt: opt, watch: opt.DB.NewWatch(opt.Holder.ID), local: make(chan struct{}, 1), targetOf: opt.Effects.TargetOf(), made: time.Now()}
 	r.lookout = lookout{r: r, bell: make(chan struct{}, 1)}
+	r.laneOf = map[string]*lane{}
 	for _, remote := range opt.Remotes {
-		r.lanes = append(r.lanes, newLane(r, remote))
+		r.laneOf[remote.Name] = newLane(r, remote)
+		r.lanes = append(r.lanes, r.laneOf[remote.Name])
 	}
 	r.rechecker = recheck.New(r.opt.DB, r.opt.Log, r.gateways()...)
 	r.planMemory = planMemory()
 	r.trimmers = newTrimmers(r.planMemory)
+	r.transitions = transition.New(transition.Options{DB: opt.DB, Holder: opt.Holder, Log: opt.Log, Crash: opt.Crash}, transitionsRelay{r})
 	r.planner = newPlanner(r)
 	r.periodic = newPeriodicEntries(opt.Periodic)
 	return r
@@ -76,7 +84,7 @@ func (r *Runner) RunOnce(ctx context.Context) (Tally, error) {
 	var under sync.WaitGroup
 	limit := r.opt.Batch - local.Claimed
 	for _, l := range r.lanes {
-		n, passErr := l.pass(ctx, limit, new(time.Time), sum, &under)
+		n, passErr := l.pass(&scope{ctx: ctx, running: &under}, limit, new(time.Time), sum)
 		limit -= n
 		if passErr != nil {
 			err = passErr

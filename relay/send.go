@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"runtime/debug"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -26,10 +25,7 @@ type job struct {
 	lastJoined atomic.Pointer[gathering]
 	hasEnded   atomic.Bool
 
-	// Set by start.
-	stopping <-chan struct{} // closed when the process is told to stop
-	running  *sync.WaitGroup // of the loop or the single pass that waits for it
-
+	scope      *scope
 	credential string // with which its requests go, see lane.credential
 
 	// Set by load.
@@ -40,10 +36,7 @@ type job struct {
 	mayDiffer   bool // a restore has recorded differences
 	addedInGap  bool // as in outbox.Past
 
-	// Of a step: see lane_trim.go.
-	resultExpression workflow.ResultExpression
-	runKey           string // its $run; "" unless it names that
-	resultOfNull     string // what that keeps of a response without JSON
+	step stepFacts
 
 	// Set by readFirst.
 	letter outbox.Request // empty if an earlier try has frozen one
@@ -54,79 +47,92 @@ type job struct {
 	stopped bool // the time for which a stop waits was over
 	next    planned
 
-	hasNoTxStepsBefore bool // of a transactional step: see HasNoTxStepsBefore
+	answeredIn time.Duration // set by request
+	result     sendResult    // set by request, and by its transaction
 
-	answeredIn time.Duration // set by send
-	result     sendResult    // set by judgeAndRecord
-
-	begunWithClaim bool // its claim's transaction has taken it through steps 1 to 4
-	hasReadAppDB   bool // or has tried to, since its claim
-	tried          bool // a request of it has shown how its target is
+	hasReadAppDB bool // or has tried to, since its claim
+	tried        bool // a request of it has shown how its target is
 
 	holds  holding
 	queued *queued // nil unless it was prefetched, and may still be in the queue
 }
 
+// stepFacts are those of a job whose ticket is a step.
+type stepFacts struct {
+	result       workflow.ResultExpression // see lane_trim.go
+	runKey       string                    // its $run; it may be "" unless it names that
+	resultOfNull string                    // what it keeps of a response without JSON
+
+	hasNoTxStepsBefore bool // see HasNoTxStepsBefore
+}
+
 // send takes a claimed ticket to its real target, and returns how the job has ended. The process may die between any two
 // steps. From step 4 on the file says that the effect may have happened, and the next relay's plan goes by that.
 //
-// It returns nil if a lookup has cleared up the ticket's earlier sends, its key was retired, or the application's table was read, so
-// that it is to be run again.
+// It returns nil if the job is to be run again: it has got its attempt, a lookup has cleared up the ticket's earlier sends, its key
+// was retired, or the application's table was read.
 func (l *lane) send(ctx context.Context, j *job) *end {
 	j.credential = l.credential()
 
-	// A ticket that has nothing to read in step 2 has taken the first four steps with its claim: see beginWithClaim.
-	if !j.begunWithClaim {
-		// 1. Load the ticket.
-		if err := l.load(j); err != nil {
-			return endByError(err)
-		}
-		if j.takenByShop && !j.outgoing.WentOut { // the ticket was written under other settings
-			return l.doneUnsent(j, shop.ByShop, "left to the shop")
-		}
-
-		// 2. Read first whatever may speak against the send, and make the letter: the request that every try repeats.
-		if ended := l.readFirst(ctx, j); ended != nil {
-			return ended
-		}
-
-		if l.prefetch.isTooLargeToWait(j) {
-			return l.release(j)
-		}
-
-		// 3. Plan by the earlier sends and ask the gate, which is the shop's own check that the ticket may still go, and
-		// 4. write the attempt. This is one transaction, so that no news can come between the gate's answer and the attempt.
-		err := l.planAndBegin(ctx, j)
-		if errors.Is(err, errNothingSent) {
-			return l.release(j)
-		}
-		if err != nil {
-			return endByError(err)
-		}
-		if j.next.attempt.Rekeyed {
-			return nil
-		}
-		if j.next.do == stepLookup {
-			return l.findOut(ctx, j, j.next.past)
-		}
-		if j.next.do == stepReadAppDB {
-			return l.readAppDB(ctx, j)
-		}
-		if j.next.do != stepSend {
-			return l.endWithoutRequest(j, j.next.step, j.next.past)
-		}
+	// A ticket that has nothing to read in step 2 has taken the first four steps with its claim or its transition.
+	if !j.hasAttempt() {
+		return l.prepare(ctx, j)
 	}
-
 	if !l.awaitWorker(j) {
 		return l.giveBack(j)
 	}
-	ended := l.checkFrozenPayload(j)
-	if ended != nil {
+	if ended := l.checkFrozenPayload(j); ended != nil {
 		return ended
 	}
 
-	// 5. Send the letter once, with no transaction open. The timeout counts from before the attempt was written, so the
-	// attempt's row bounds the time in which bytes can leave.
+	// 5. Send the letter once, with no transaction open.
+	l.request(ctx, j)
+
+	// 6. Judge the reply, and 7. record it. A success writes the ledger row and marks the ticket done.
+	return l.judgeAndRecord(j)
+}
+
+func (j *job) hasAttempt() bool { return j.next.do == stepSend && j.next.attempt.ID != 0 }
+
+// prepare is steps 1 to 4 of send.
+func (l *lane) prepare(ctx context.Context, j *job) *end {
+	// 1. Load the ticket.
+	if err := l.load(j); err != nil {
+		return endByError(err)
+	}
+	if j.takenByShop && !j.outgoing.WentOut { // the ticket was written under other settings
+		return l.doneUnsent(j, shop.ByShop, "left to the shop")
+	}
+
+	// 2. Read first whatever may speak against the send, and make the letter: the request that every try repeats.
+	if ended := l.readFirst(ctx, j); ended != nil {
+		return ended
+	}
+	if l.prefetch.isTooLargeToWait(j) {
+		return l.release(j)
+	}
+
+	// 3. Plan by the earlier sends and ask the gate, which is the shop's own check that the ticket may still go, and
+	// 4. write the attempt. This is one transaction, so that no news can come between the gate's answer and the attempt.
+	err := l.planAndBegin(ctx, j)
+	switch {
+	case errors.Is(err, errNothingSent):
+		return l.release(j)
+	case err != nil:
+		return endByError(err)
+	case j.next.do == stepSend:
+		return nil
+	case j.next.do == stepLookup:
+		return l.findOut(ctx, j, j.next.past)
+	case j.next.do == stepReadAppDB:
+		return l.readAppDB(ctx, j)
+	}
+	return l.endWithoutRequest(j, j.next.step, j.next.past)
+}
+
+// request sends a job's letter, and takes the reply. The timeout counts from before the attempt was written, so the attempt's row
+// bounds the time in which bytes can leave.
+func (l *lane) request(ctx context.Context, j *job) {
 	timeLeft := l.remote.Timeout - (l.uptime() - j.next.at)
 	sending, cancel := timeoutAcrossSleep(ctx, timeLeft, l.r.opt.DB.Boot)
 	defer cancel()
@@ -146,9 +152,7 @@ func (l *lane) send(ctx context.Context, j *job) *end {
 	l.r.opt.Crash("effect.after_send")
 	reply = l.doubtReply(j, reply)
 	reply = l.trimReply(j, reply).Hiding(j.outgoing.Hide)
-
-	// 6. Judge the reply, and 7. record it. A success writes the ledger row and marks the ticket done.
-	return l.judgeAndRecord(j, reply, l.interruptedSince(ctx, j.next.at))
+	l.takeReply(j, reply, l.interruptedSince(ctx, j.next.at))
 }
 
 // carry is a worker's whole task: it sends a ticket and reports how that has ended. A panic parks the ticket.

@@ -7,7 +7,7 @@ import (
 )
 
 // onStandby lasts until end is called. If this process inserts tickets meanwhile, their transaction also claims a batch of
-// local effects, which saves a lone order a commit, and starts lone runs (lone_run.go). The caller must pass the claim to runClaimed.
+// local effects, which saves a lone order a commit. The caller must pass the claim to runClaimed.
 //
 // A claim that fails is not reported: the next pass meets the same fault, and sets its ticket back.
 func (r *Runner) onStandby(ctx context.Context) (end func() outbox.Claim) {
@@ -22,13 +22,7 @@ func (r *Runner) onStandby(ctx context.Context) (end func() outbox.Claim) {
 			return nil
 		}
 		claim, err = tx.Claim(want)
-		if err != nil {
-			return err
-		}
-		if r.hasBusyWorker() {
-			return nil
-		}
-		return r.planner.StartWithTickets(tx, want)
+		return err
 	})
 	return func() outbox.Claim {
 		if !committed() || len(claim.Tickets) == 0 {

@@ -1,77 +1,108 @@
 package store
 
 import (
+	"context"
+	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
+	"comanda/schema/workflow"
 	"comanda/store/outbox/form"
 	"comanda/store/runs"
 )
 
+// Runner is this process's relay, for the callers that start runs and wait for them.
+type Runner interface {
+	// Starts reports whether it starts the runs of a workflow.
+	Starts(workflow string) bool
+	// Start commits a new ticket together with its run. With false it has written nothing, and the caller adds the ticket.
+	Start(ctx context.Context, start runs.Start) (isStarted bool, err error)
+	// GoesOn reports whether the run with a key was under way a moment ago.
+	GoesOn(key string) bool
+}
+
+// noRunner is that of a process without a relay.
+type noRunner struct{}
+
+func (noRunner) Starts(string) bool                              { return false }
+func (noRunner) Start(context.Context, runs.Start) (bool, error) { return false, nil }
+func (noRunner) GoesOn(string) bool                              { return false }
+
+// SetRunner names the process's Runner.
+func SetRunner(db *DB, r Runner) { db.runNews.runner.Store(&r) }
+
+// RunnerOf is never nil.
+func RunnerOf(db *DB) Runner {
+	r := db.runNews.runner.Load()
+	if r == nil {
+		return noRunner{}
+	}
+	return *r
+}
+
 // runNews passes the news of this process's relay to the callers that wait for just those runs. It is only a hint: RunWaiters
 // also reads after any commit, a little later.
 type runNews struct {
-	mu          sync.Mutex
-	subscribers map[*subscriber]struct{}
+	runner atomic.Pointer[Runner]
+
+	mu      sync.Mutex
+	byKey   map[string][]*subscriber
+	ofSteps []*subscriber // those that wait for a step
 }
 
 type subscriber struct {
 	runs.AwaitedStep
-	hasEnded    chan struct{} // its run has, so it need not read
+	hasEnded    chan *runs.RunStory // its run has. The story is nil unless it is known without a read
 	mayBeAtRest chan struct{}
 }
 
 func (n *runNews) subscribe(awaited runs.AwaitedStep) *subscriber {
+	s := &subscriber{AwaitedStep: awaited, hasEnded: make(chan *runs.RunStory, 1), mayBeAtRest: make(chan struct{}, 1)}
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if n.subscribers == nil {
-		n.subscribers = map[*subscriber]struct{}{}
+	if n.byKey == nil {
+		n.byKey = map[string][]*subscriber{}
 	}
-	s := &subscriber{AwaitedStep: awaited, hasEnded: make(chan struct{}, 1), mayBeAtRest: make(chan struct{}, 1)}
-	n.subscribers[s] = struct{}{}
+	n.byKey[s.Key] = append(n.byKey[s.Key], s)
+	if s.Step != "" {
+		n.ofSteps = append(n.ofSteps, s)
+	}
 	return s
 }
 
 func (n *runNews) unsubscribe(s *subscriber) {
+	isIt := func(other *subscriber) bool { return other == s }
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	delete(n.subscribers, s)
+	n.ofSteps = slices.DeleteFunc(n.ofSteps, isIt)
+	n.byKey[s.Key] = slices.DeleteFunc(n.byKey[s.Key], isIt)
+	if len(n.byKey[s.Key]) == 0 {
+		delete(n.byKey, s.Key)
+	}
 }
 
-func ring(bell chan struct{}) {
+func tell[News any](bell chan News, news News) {
 	select {
-	case bell <- struct{}{}:
+	case bell <- news:
 	default: // it is rung already
 	}
 }
 
-// TellOfPlans wakes the callers that wait for the runs of some plans. It follows their commit.
-func TellOfPlans(db *DB, stored []runs.PlannedRun) {
+// TellOfPlan wakes the callers that wait for the run of a stored plan. Its outcome goes only to those who wait now, since it may be
+// erased at any later time.
+func TellOfPlan(db *DB, t *runs.Transition, definition workflow.Definition) {
 	n := db.runNews
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if len(n.subscribers) == 0 {
-		return
-	}
-	byKey := map[string]*runs.PlannedRun{}
-	for i, r := range stored {
-		byKey[r.Run.Key] = &stored[i]
-		if r.Run.FirstKey != "" {
-			byKey[r.Run.FirstKey] = &stored[i]
-		}
-	}
-	for s := range n.subscribers {
-		r := byKey[s.Key]
-		if r == nil {
-			continue
-		}
-		hasEnded := r.Plan.State.Ended()
-		isInChain := r.Plan.Next != nil || r.Run.FirstKey != "" // its first key stands for its newest run
+	hasEnded := t.Plan.State.Ended()
+	isInChain := t.Plan.Next != nil || t.Run.FirstKey != "" // its first key stands for its newest run
+	for _, s := range slices.Concat(n.byKey[t.Run.Key], n.byKey[t.Run.FirstKey]) {
 		switch {
 		case hasEnded && !isInChain:
-			ring(s.hasEnded)
-		case hasEnded, r.Plan.Wait.Cause != "", s.Step != "": // a plan can skip a step, judge it, or give it its signal
-			ring(s.mayBeAtRest)
+			tell(s.hasEnded, t.Story(definition))
+		case hasEnded, t.Plan.Wait.Cause != "", s.Step != "": // a plan can skip a step, judge it, or give it its signal
+			tell(s.mayBeAtRest, struct{}{})
 		}
 	}
 }
@@ -82,10 +113,12 @@ func TellOfTicket(db *DB, key string) {
 	n := db.runNews
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	for s := range n.subscribers {
-		mayBeItsStep := s.Step != "" && strings.Contains(key, ":"+s.Step+":") && form.RunKeyMayContain(key, s.Key)
-		if mayBeItsStep || key == s.Key {
-			ring(s.mayBeAtRest)
+	for _, s := range n.byKey[key] {
+		tell(s.mayBeAtRest, struct{}{})
+	}
+	for _, s := range n.ofSteps {
+		if strings.Contains(key, ":"+s.Step+":") && form.RunKeyMayContain(key, s.Key) {
+			tell(s.mayBeAtRest, struct{}{})
 		}
 	}
 }

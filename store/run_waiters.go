@@ -26,31 +26,30 @@ type RunWaiters struct {
 
 var errTooManyWaiters = errors.New("too many callers wait for runs")
 
-// Await returns nil once the run with a key has ended or needs an operator, ctx has ended, or w is closed. The caller then reads
-// the run to see which. Its only error is that Max callers wait already.
-func (w *RunWaiters) Await(ctx context.Context, db *DB, key string) error {
-	return w.AwaitStep(ctx, db, runs.AwaitedStep{Key: key})
-}
-
-// AwaitStep is Await, and also returns once a step of the run has ended, or if its workflow has no such step. "" names none.
-func (w *RunWaiters) AwaitStep(ctx context.Context, db *DB, awaited runs.AwaitedStep) error {
+// Await returns once a run has ended or needs an operator, its awaited step has ended, ctx has ended, or w is closed. It also returns
+// if the run's workflow has no such step. The caller then reads the run to see which, unless it has got the story of a run that has
+// just completed. Its only error is that Max callers wait already.
+func (w *RunWaiters) Await(ctx context.Context, db *DB, awaited runs.AwaitedStep) (completed *runs.RunStory, err error) {
 	woken, err := w.join(db, awaited)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer w.leave(woken)
 	news := db.runNews.subscribe(awaited)
 	defer db.runNews.unsubscribe(news)
+	if awaited.Step != "" || !RunnerOf(db).GoesOn(awaited.Key) { // only after joining, so that no commit falls in between
+		w.wakeAtRest(ctx, db, []runs.AwaitedStep{awaited})
+	}
 	for {
-		w.wakeAtRest(ctx, db, []runs.AwaitedStep{awaited}) // only after joining, so that no commit falls in between
 		select {
 		case <-news.mayBeAtRest:
-		case <-news.hasEnded:
-			return nil
+			w.wakeAtRest(ctx, db, []runs.AwaitedStep{awaited})
+		case completed = <-news.hasEnded:
+			return completed, nil
 		case <-woken:
-			return nil
+			return nil, nil
 		case <-ctx.Done():
-			return nil
+			return nil, nil
 		}
 	}
 }

@@ -76,7 +76,11 @@ func (f flow) plans() (all []runs.PlannedRun) {
 
 func (f flow) store(plans []runs.PlannedRun) {
 	f.Helper()
-	update(f, f.db, func(tx *outbox.Tx) error { _, err := runs.In(tx).StorePlans(plans); return err })
+	var all []*runs.Transition
+	for _, planned := range plans {
+		all = append(all, runs.Planned(planned))
+	}
+	update(f, f.db, func(tx *outbox.Tx) error { return runs.In(tx).StoreTransitions(all, nil) })
 }
 
 func (f flow) planAll() {

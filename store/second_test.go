@@ -36,9 +36,15 @@ func commonStatements() []string {
 	s.files = slices.DeleteFunc(slices.Clone(s.files), func(f *ast.File) bool { return f.Name.Name == "db" || f.Name.Name == "repair" })
 	beginnings := []string{sqlText("outbox.sqlInsertTickets"), sqlText("shop.insertForm"), sqlText("retain.forgetReasons"), sqlText("stock.putArticlesForm"),
 		sqlText("upgrade.sqlOldAtShop")} // the last is for an older schema
-	return slices.DeleteFunc(slices.Concat(s.texts(statement), variants(), doctor.Invariants()), func(text string) bool {
+	all := slices.DeleteFunc(slices.Concat(s.texts(statement), variants(), doctor.Invariants()), func(text string) bool {
 		return slices.Contains(own, text) || slices.Contains(beginnings, text) || slices.Contains(forms, text)
 	})
+	for i, text := range all {
+		if db.IsRowStatement(text) {
+			all[i] = db.TextsOf(text).AllRows
+		}
+	}
+	return all
 }
 
 func prepareOnServer(t *testing.T) {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"comanda/store/db"
 	"comanda/store/lab/pgtest"
 	"comanda/store/outbox"
 	"comanda/store/runs"
@@ -151,12 +152,15 @@ func TestEveryStatementPrepares(t *testing.T) {
 	noError(t, err)
 	// The last is for an older schema, and the others are only parts of statements.
 	unfit := append(scrubForms(), sqlText("outbox.sqlInsertTickets"), sqlText("shop.insertForm"), sqlText("backup.sqlInsertHome"), sqlText("stock.putArticlesForm"),
-		sqlText("upgrade.sqlOldAtShop"))
+		sqlText("upgrade.sqlOldAtShop"), "SELECT {", "SELECT $2 FROM jsonb_array_elements(")
 	for _, onServerOnly := range []string{sqlText("outbox.sqlClaimByTemplate"), sqlText("outbox.sqlClaimArrival")} {
 		unfit = append(unfit, onServerOnly, runs.WithStepSQL(shop.OrderSQL).Fill(onServerOnly))
 	}
 	texts = slices.DeleteFunc(append(texts, variants()...), func(text string) bool { return slices.Contains(unfit, text) })
 	for _, text := range texts {
+		if db.IsRowStatement(text) {
+			text = db.TextsOf(text).OneRow
+		}
 		s, err := client.PrepareContext(t.Context(), text)
 		if err != nil {
 			t.Errorf("%s\n%v", text, err)
@@ -172,8 +176,10 @@ func TestEveryStatementPrepares(t *testing.T) {
 func TestNoWriteBeginsDeferred(t *testing.T) {
 	const sqlBeginRead, sqlBeginWrite = "BEGIN DEFERRED", "BEGIN IMMEDIATE"
 	begins := regexp.MustCompile(`^\s*(BEGIN|START|SAVEPOINT)\b`)
+	sqlBeginCall := sqlText("db.sqlBeginCall")
+	ofApplication := []string{"Begin", "BeginTx", "Call"} // db.Pool's transactions
 	s := readSource()
-	if got, want := s.texts(begins), []string{sqlBeginRead, sqlBeginWrite}; !slices.Equal(got, want) {
+	if got, want := s.texts(begins), []string{sqlBeginRead, sqlBeginWrite, sqlBeginCall}; !slices.Equal(got, want) {
 		t.Errorf("transactions begin with %q, want %q", got, want)
 	}
 	where := map[string][]string{}
@@ -190,7 +196,7 @@ func TestNoWriteBeginsDeferred(t *testing.T) {
 						where[text] = append(where[text], fn.Name.Name)
 					}
 				case *ast.SelectorExpr:
-					if n.Sel.Name == "BeginTx" {
+					if n.Sel.Name == "BeginTx" && !slices.Contains(ofApplication, fn.Name.Name) {
 						t.Errorf("%s uses database/sql's BeginTx", fn.Name.Name)
 					}
 				}
@@ -201,6 +207,7 @@ func TestNoWriteBeginsDeferred(t *testing.T) {
 	want := map[string][]string{
 		sqlBeginRead:  {"copyOnce", "beginRead", "begin"},                     // on readers
 		sqlBeginWrite: {"inTransaction", "rewriteAt", "tryBegin", "tryBegin"}, // on the writer; it tries a second time
+		sqlBeginCall:  {"beginCall"},                                          // inside such a transaction
 	}
 	if diff := cmp.Diff(want, where); diff != "" {
 		t.Errorf("where transactions begin (-want +got):\n%s", diff)

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net/http"
 	"os"
+	"os/exec"
+	"regexp"
 	"slices"
 	"time"
 )
@@ -48,7 +50,7 @@ func awaitedRows() (rows []row) {
 			cells[1].by = theirs.turns(clients)
 		}
 		name := fmt.Sprintf("SQLite, three HTTP steps awaited by the API, clients %d, %s: 4 workers, 64 workers", clients, figure)
-		rows = append(rows, row{fmt.Sprint(apiPrefix, clients), name, cells, attempt + "; a second request for the outcome"})
+		rows = append(rows, row{fmt.Sprint(apiPrefix, clients), name, cells, attempt + "; a token"})
 	}
 	for _, at := range []distance{inFile, near} {
 		prefix := "sqlite"
@@ -166,8 +168,22 @@ func overAPI(workers int) contender {
 			r.server.Close()
 			return nil, err
 		}
-		return apiAwaiter{c.(*comandaCourier), r}, nil
+		a := apiAwaiter{c.(*comandaCourier), r}
+		return a, a.useToken()
 	}}
+}
+
+// useToken has every further request show a token, as that of an application would.
+func (a apiAwaiter) useToken() error {
+	cmd := exec.Command(a.exe, "token", "add", "application", "--role", "operate")
+	cmd.Env = append(scrubbed(), "COMANDA_DB="+a.site.direct)
+	out, err := cmd.CombinedOutput()
+	token := regexp.MustCompile(`comanda_\S{20,}`).Find(out)
+	if token == nil {
+		return fmt.Errorf("comanda token add: %w\n%s", err, out)
+	}
+	a.servers[0].client.token = string(token)
+	return nil
 }
 
 func (a apiAwaiter) await(ctx context.Context, name string, _ int) error {

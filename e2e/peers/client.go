@@ -18,9 +18,10 @@ const ordersPath = "/webhooks/orders"
 // client posts over keep-alive connections of its own, as many as are used at once. It does little
 // more than the bytes need, since it shares the machine with whom it measures.
 type client struct {
-	addr string
-	mu   sync.Mutex
-	idle []*connection
+	addr  string
+	token string // for every request; "" sends none
+	mu    sync.Mutex
+	idle  []*connection
 }
 
 type connection struct {
@@ -54,6 +55,9 @@ const patience = 30 * time.Second
 func (c *client) do(ctx context.Context, method, path string, body []byte, headers ...string) (answer []byte, err error) {
 	if err := ctx.Err(); err != nil {
 		return nil, err
+	}
+	if c.token != "" {
+		headers = append(headers, "Authorization: Bearer "+c.token)
 	}
 	conn, err := c.take()
 	if err != nil {

@@ -106,7 +106,7 @@ func (c *runStartCmd) await(s *session, db *store.DB, id int64, key string) erro
 		awaited = runs.AwaitedStep{Key: key, Step: c.Step, RunID: id}
 		find = func(tx *outbox.Tx) (runview.Found, error) { return runview.Find(tx, id) }
 	}
-	if err := new(store.RunWaiters).AwaitStep(ctx, db, awaited); err != nil {
+	if _, err := new(store.RunWaiters).Await(ctx, db, awaited); err != nil {
 		return err
 	}
 	var found runview.Found

@@ -127,7 +127,7 @@ func (f flows) planOnce(tx *outbox.Tx, name string) error {
 	if err != nil {
 		return err
 	}
-	var plans []runs.PlannedRun
+	var plans []*runs.Transition
 	for _, run := range due {
 		definition, err := runs.In(tx).WorkflowDefinition(run.Digest)
 		if err != nil {
@@ -137,10 +137,9 @@ func (f flows) planOnce(tx *outbox.Tx, name string) error {
 		if problems != nil {
 			return fmt.Errorf("%v", problems)
 		}
-		plans = append(plans, runs.PlannedRun{DueRun: run, Plan: compiled.Plan(f.Context(), run.Run)})
+		plans = append(plans, runs.Planned(runs.PlannedRun{DueRun: run, Plan: compiled.Plan(f.Context(), run.Run)}))
 	}
-	_, err = runs.In(tx).StorePlans(plans)
-	return err
+	return runs.In(tx).StoreTransitions(plans, nil)
 }
 
 // succeed makes the pending tickets of an effect done. The result "" is missing.

@@ -175,8 +175,8 @@ func startWideRun(tx *outbox.Tx) error {
 		return err
 	}
 	compiled, _ := workflow.Compile(definition)
-	_, err = runs.In(tx).StorePlans([]runs.PlannedRun{{DueRun: due[0], Plan: compiled.Plan(context.Background(), due[0].Run)}})
-	return err
+	planned := runs.PlannedRun{DueRun: due[0], Plan: compiled.Plan(context.Background(), due[0].Run)}
+	return runs.In(tx).StoreTransitions([]*runs.Transition{runs.Planned(planned)}, nil)
 }
 
 func must(t testing.TB, err error) {

@@ -4,8 +4,10 @@ import (
 	"context"
 	"fmt"
 
+	"comanda/store"
 	"comanda/store/enqueue"
 	"comanda/store/outbox"
+	"comanda/store/runs"
 )
 
 // AddWithin is enqueue.Outbox.Add, and also takes a transaction on the application's own pool. It refuses one on any other file.
@@ -29,6 +31,13 @@ func (n *Node) Add(ctx context.Context, t enqueue.Ticket) (added bool, err error
 		return false, err
 	}
 	asked := outbox.NewTicket{AggregateID: t.AggregateID, EffectType: t.Type, Payload: string(t.Payload), Key: t.Key, NotBefore: t.NotBefore, Traceparent: t.Traceparent}
+	added, err = store.RunnerOf(n.DB).Start(ctx, runs.Start{Ticket: asked})
+	if err != nil {
+		return false, fmt.Errorf("add the ticket %q: %w", t.Key, err)
+	}
+	if added {
+		return true, nil
+	}
 	var existing []outbox.Ticket // stays empty for the key of a pruned ticket
 	err = n.DB.AcceptOptimistic(ctx, []string{t.Key}, func(tx *outbox.Tx) error {
 		existing = nil

@@ -58,13 +58,16 @@ func (q *Queue) configure(c *node.Config) {
 func (q *Queue) connect(ctx context.Context) (err error) {
 	transactions := q.registry.transactions
 	if q.harness == nil {
-		q.sqlite, err = q.node.DB.PoolBeside(enqueue.SQLiteDSN, q.config.Logger)
+		pool, err := q.node.DB.PoolBeside(enqueue.SQLiteDSN, q.config.Logger)
 		if err != nil {
 			return err
 		}
-	}
-	if q.sqlite != nil && q.appDB() == q.sqlite {
-		transactions.writerPause.db = q.node.DB
+		if pool != nil {
+			q.sqlite = pool.DB
+		}
+		if q.config.AppDB == nil {
+			transactions.ownFile = ownFile{db: q.node.DB, pool: pool}
+		}
 	}
 	if err := transactions.open(ctx, q.appDB()); err != nil {
 		return err

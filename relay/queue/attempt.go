@@ -66,6 +66,10 @@ func (c observedClient) Send(ctx context.Context, l outbox.Request) (reply outbo
 			failSpan(span, attempt.Outcome, reply.Detail)
 		}
 		span.End()
+		if call := relay.CallOf(ctx); call != nil { // it holds the write lock, and may yet be repeated
+			call.AfterCommit(func() { c.queue.reportAttempt(attempt) })
+			return
+		}
 		c.queue.reportAttempt(attempt)
 	}()
 	l.Traceparent = traceparentOf(ctx)

@@ -13,6 +13,7 @@ import (
 	"comanda/relay"
 	"comanda/relay/node"
 	"comanda/schema/effect"
+	"comanda/store/db"
 	"comanda/store/enqueue"
 	"comanda/store/outbox"
 )
@@ -169,7 +170,8 @@ func (e *Effect[P]) register(r *registry) string {
 		described.Settings.Concurrency = cmp.Or(e.options.Concurrency, usual)
 	case e.inTx != nil:
 		call := r.transactions.wrap(r.rowCheck.guard(e.inTx), level, described.Settings.Timeout)
-		described.Func = r.rowCheck.watch(e.name, call)
+		described.Func = orInTransition(e.inTx, r.rowCheck.watch(e.name, call))
+		described.Settings.OwnFile = func() *db.Pool { return r.transactions.ownFile.pool }
 		described.Lookup = r.transactions.lookup
 		described.RejectionSpendsKey = true
 	case e.call == nil:

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"comanda/schema/workflow"
+	"comanda/store"
 	"comanda/store/outbox"
 	"comanda/store/runs"
 )
@@ -108,6 +109,12 @@ func (r Run[I, O]) awaitRest(ctx context.Context, step string) (snapshot, error)
 	if q.harness != nil {
 		q.harness.Drain()
 	}
+	if step == "" && q.harness == nil && store.RunnerOf(q.node.DB).GoesOn(r.key) { // its outcome may come without a read
+		completed, _ := r.wait(ctx, "")
+		if completed != nil && completed.Workflow == r.workflow.Name {
+			return snapshot{story: *completed, workflow: completed.Workflow, isAtRest: true}, nil
+		}
+	}
 	stepHasEnded := false
 	for {
 		s, err := afterAppDB(ctx, q, func() (snapshot, error) { return r.readAwaited(ctx, step) })
@@ -129,18 +136,21 @@ func (r Run[I, O]) awaitRest(ctx context.Context, step string) (snapshot, error)
 		case q.harness != nil:
 			return s, errWouldBlock
 		}
-		waiting, cancel := context.WithTimeout(ctx, time.Minute) // only the next read would show a fault of the database
-		if stepHasEnded {                                        // without a result, so its run is about to roll back or to wait, which says why
-			err = q.waiters.Await(waiting, q.node.DB, r.key)
-		} else {
-			err = q.waiters.AwaitStep(waiting, q.node.DB, runs.AwaitedStep{Key: r.key, Step: step})
+		awaited := step
+		if stepHasEnded { // without a result, so its run is about to roll back or to wait, which says why
+			awaited = ""
 		}
-		stepHasEnded = waiting.Err() == nil
-		cancel()
-		if err != nil {
-			return s, err
-		}
+		_, isWoken := r.wait(ctx, awaited)
+		stepHasEnded = isWoken
 	}
+}
+
+// wait is store.RunWaiters.Await for a minute at most, since only a read would show a fault of the database.
+func (r Run[I, O]) wait(ctx context.Context, step string) (completed *runs.RunStory, isWoken bool) {
+	waiting, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	completed, _ = r.queue.waiters.Await(waiting, r.queue.node.DB, runs.AwaitedStep{Key: r.key, Step: step}) // any number may wait
+	return completed, waiting.Err() == nil
 }
 
 // readAwaited reads the results only for a caller that awaits a step.

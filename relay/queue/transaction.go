@@ -61,10 +61,9 @@ type transactions struct {
 	isUsed   bool
 	db       *sql.DB
 	isSQLite bool
-	// turn is nil on PostgreSQL. SQLite has one writer, and its busy handler would have the others sleep for up to 100 ms at a time.
+	ownFile  ownFile
+	// turn is only for another SQLite file. That has one writer, and its busy handler would have the others sleep for up to 100 ms at a time.
 	turn chan struct{}
-
-	writerPause writerPause
 }
 
 // All statements serve SQLite and PostgreSQL. Their parameters first appear in their order, as mattn/go-sqlite3 needs it.
@@ -105,7 +104,7 @@ func (t *transactions) open(ctx context.Context, db *sql.DB) error {
 		return fmt.Errorf("reach Config.AppDB: %w", err)
 	}
 	t.isSQLite = isSQLite
-	if isSQLite {
+	if isSQLite && t.ownFile.pool == nil {
 		t.turn = make(chan struct{}, 1)
 	}
 	probe := func() error { return db.QueryRowContext(ctx, sqlProbeResults).Scan(new(int)) }
@@ -142,16 +141,19 @@ func (t *transactions) wrap(do txFunc, level sql.IsolationLevel, timeout time.Du
 			return nil, err
 		}
 		defer endTurn()
-		call := func(tx *sql.Tx) (_ json.RawMessage, err error) {
-			defer recoverInto(&err)
-			result, err := do(ctx, tx, ticket, attempt)
-			if err != nil {
-				return nil, err
-			}
-			return result, node.CheckResult(ctx, result)
-		}
+		call := func(tx *sql.Tx) (json.RawMessage, error) { return callChecked(ctx, do, tx, ticket, attempt) }
 		return retryConflicts(ctx, timeout, func() (json.RawMessage, error) { return t.runAt(ctx, ticket, level, timeout, call) })
 	}
+}
+
+// callChecked fails while the function's writes can still be rolled back, after a panic or if its result can't be kept.
+func callChecked(ctx context.Context, do txFunc, tx *sql.Tx, ticket enqueue.Ticket, attempt int) (_ json.RawMessage, err error) {
+	defer recoverInto(&err)
+	result, err := do(ctx, tx, ticket, attempt)
+	if err != nil {
+		return nil, err
+	}
+	return result, node.CheckResult(ctx, result)
 }
 
 // takeTurn's turn also ends with ctx, which rolls the transaction back even if its function hangs.
@@ -159,20 +161,16 @@ func (t *transactions) takeTurn(ctx context.Context) (end func(), err error) {
 	if t.turn == nil {
 		return func() {}, nil
 	}
-	leavePause := t.writerPause.join(ctx)
 	if ctx.Err() != nil {
-		leavePause()
 		return nil, Later(0)
 	}
 	select {
 	case t.turn <- struct{}{}:
 	case <-ctx.Done(): // it is the fault of other tickets
-		leavePause()
 		return nil, Later(0)
 	}
 	stopWaiting := context.AfterFunc(ctx, func() { <-t.turn })
 	return func() {
-		leavePause()
 		if stopWaiting() {
 			<-t.turn
 		}
@@ -217,40 +215,60 @@ func digestOf(ticket enqueue.Ticket) string {
 func (t *transactions) runOnce(
 	ctx context.Context, ticket enqueue.Ticket, level sql.IsolationLevel, timeout time.Duration, do func(*sql.Tx) (json.RawMessage, error),
 ) (json.RawMessage, error) {
-	tx, end, err := t.begin(ctx, level, timeout)
-	if err != nil {
-		return nil, rolledBack(errorOf(ErrUnavailable, "begin a transaction: %w", err))
-	}
-	defer end()
-
 	digest := digestOf(ticket)
-	kept, err := lockKey(ctx, tx, ticket.Key, digest)
-	if err != nil {
-		return nil, rolledBack(fmt.Errorf("reserve the key in comanda_tx_results: %w", err))
-	}
-	if kept != nil && !kept.givesWay(digest, node.RetiredKeys(ctx)) {
-		return kept.replay(digest)
-	}
-	if kept != nil {
-		err := passFence(ctx, tx, ticket.Key, digest)
+	var outcome txOutcome
+	err := t.inTx(ctx, level, timeout, func(tx *sql.Tx) error {
+		kept, err := lockKey(ctx, tx, ticket.Key, digest)
 		if err != nil {
-			return nil, rolledBack(err)
+			return rolledBack(fmt.Errorf("reserve the key in comanda_tx_results: %w", err))
 		}
-	}
-	outcome, err := t.callBehindSavepoint(ctx, tx, ticket.Key, do)
-	if err != nil {
+		if kept != nil && !kept.givesWay(digest, node.RetiredKeys(ctx)) {
+			outcome = *kept
+			return errIsKept
+		}
+		if kept != nil {
+			err := passFence(ctx, tx, ticket.Key, digest)
+			if err != nil {
+				return rolledBack(err)
+			}
+		}
+		outcome, err = t.callBehindSavepoint(ctx, tx, ticket.Key, do)
+		if err != nil {
+			return err
+		}
+		outcome.digest = digest
+		_, err = tx.ExecContext(ctx, sqlStoreOutcome, outcome.result, outcome.rejection, ticket.Key)
+		if err != nil {
+			return rolledBack(fmt.Errorf("store the outcome: %w", err))
+		}
+		return nil
+	})
+	if err != nil && !errors.Is(err, errIsKept) {
 		return nil, err
 	}
-	_, err = tx.ExecContext(ctx, sqlStoreOutcome, outcome.result, outcome.rejection, ticket.Key)
-	if err != nil {
-		return nil, rolledBack(fmt.Errorf("store the outcome: %w", err))
-	}
-	err = tx.Commit()
-	if err != nil {
-		return nil, fmt.Errorf("commit: %w", err)
-	}
-	outcome.digest = digest
 	return outcome.replay(digest)
+}
+
+// errIsKept ends a transaction that has found its ticket's outcome, and has nothing to commit.
+var errIsKept = errors.New("comanda_tx_results has the outcome")
+
+// inTx runs body in a transaction, and commits that unless body fails.
+func (t *transactions) inTx(ctx context.Context, level sql.IsolationLevel, timeout time.Duration, body func(*sql.Tx) error) error {
+	if t.ownFile.pool != nil {
+		return t.ownFile.inTx(ctx, body)
+	}
+	tx, end, err := t.begin(ctx, level, timeout)
+	if err != nil {
+		return rolledBack(errorOf(ErrUnavailable, "begin a transaction: %w", err))
+	}
+	defer end()
+	if err := body(tx); err != nil {
+		return err
+	}
+	if err := tx.Commit(); err != nil {
+		return fmt.Errorf("commit: %w", err)
+	}
+	return nil
 }
 
 // lookup is the effect's node.Effect.Lookup.
@@ -261,30 +279,26 @@ func (t *transactions) lookup(ctx context.Context, ticket enqueue.Ticket, _ int)
 	}
 	defer endTurn()
 	deadline, _ := ctx.Deadline() // the relay sets one
-	// At this level it sees the outcome of a transaction for which it has waited.
-	tx, end, err := t.begin(ctx, sql.LevelReadCommitted, time.Until(deadline))
-	if err != nil {
-		return nil, fmt.Errorf("begin a transaction on Config.AppDB: %w", err)
-	}
-	defer end()
-
 	digest := digestOf(ticket)
-	kept, err := lockKey(ctx, tx, ticket.Key, fenceDigest)
-	if err != nil {
-		return nil, fmt.Errorf("lock the key in comanda_tx_results: %w", err)
-	}
-	if kept != nil && !kept.givesWay(digest, node.RetiredKeys(ctx)) {
+	var kept *txOutcome
+	// At this level it sees the outcome of a transaction for which it has waited.
+	err = t.inTx(ctx, sql.LevelReadCommitted, time.Until(deadline), func(tx *sql.Tx) (err error) {
+		kept, err = lockKey(ctx, tx, ticket.Key, fenceDigest)
+		switch {
+		case err != nil:
+			return fmt.Errorf("lock the key: %w", err)
+		case kept == nil:
+			return nil
+		case !kept.givesWay(digest, node.RetiredKeys(ctx)):
+			return errIsKept
+		}
+		return replaceRow(ctx, tx, ticket.Key, fenceDigest)
+	})
+	if errors.Is(err, errIsKept) {
 		return kept.replay(digest)
 	}
-	if kept != nil {
-		err := replaceRow(ctx, tx, ticket.Key, fenceDigest)
-		if err != nil {
-			return nil, err
-		}
-	}
-	err = tx.Commit()
-	if err != nil {
-		return nil, fmt.Errorf("commit a fence in comanda_tx_results: %w", err)
+	if err != nil { // it is not wrapped, since it proves nothing about the function's call
+		return nil, errors.New("put a fence into comanda_tx_results: " + err.Error())
 	}
 	return nil, rolledBack(errors.New("comanda_tx_results has no outcome, so its function has committed nothing"))
 }

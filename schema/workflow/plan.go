@@ -7,6 +7,9 @@ import (
 	"slices"
 )
 
+// Definition is the one that was compiled.
+func (w *Workflow) Definition() Definition { return w.definition }
+
 // Plan decides what a run does next. The run's tickets must be in the order of their elements. A plan with an Err must not
 // be stored.
 func (w *Workflow) Plan(ctx context.Context, run Run) Plan {

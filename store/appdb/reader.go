@@ -383,6 +383,12 @@ func AllowsStep(r *Reader, tx *outbox.Tx, ticket int64) (bool, error) {
 	return readyAt < o.began && !isUnderParallel, nil
 }
 
+// MayBeAttached is false if the last read has found that the database follows no application's table.
+func (r *Reader) MayBeAttached() bool {
+	o := r.last.Load()
+	return o == nil || o.err != nil || o.path != ""
+}
+
 // FailingFor is the time since the reads have begun to fail, or 0.
 func (r *Reader) FailingFor() time.Duration {
 	o := r.last.Load()

@@ -104,11 +104,11 @@ func appendValue(to []byte, value any) []byte {
 	return fmt.Appendf(to, "%T %v;", value, value)
 }
 
-// DigestCache holds the digest of an open file's application tables until another connection commits.
+// DigestCache holds the digest of an open file's application tables until another connection or a function commits.
 type DigestCache struct {
 	mu      sync.Mutex
 	valid   bool
-	version int64 // see sqlOthers
+	version int64 // see sqlOthers; with the shared commits
 	digest  string
 }
 
@@ -119,7 +119,10 @@ func (cache *DigestCache) Of(ctx context.Context, db *DB) (string, error) {
 	var version int64
 	var unread error
 	// The version comes first, so a commit during the read makes the next call read again.
-	if err := db.asWriter(ctx, func() { version, unread = db.seam.others() }); err != nil {
+	if err := db.asWriter(ctx, func() {
+		version, unread = db.seam.others()
+		version += db.sharing.commits
+	}); err != nil {
 		return "", err
 	}
 	if unread != nil {

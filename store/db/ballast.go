@@ -104,6 +104,9 @@ func (db *DB) NoBallast() error {
 // and ErrDamaged once the file is known to be damaged.
 func (db *DB) Accept(ctx context.Context, fn func(*Tx) error) error { return db.accept(ctx, nil, fn) }
 
+// Accepts reports whether Accept would take new work now.
+func (db *DB) Accepts() bool { return db.Room() == nil && db.Damage() == nil }
+
 func (db *DB) accept(ctx context.Context, keys []string, fn func(*Tx) error) error {
 	if err := db.Room(); err != nil {
 		return err

@@ -118,17 +118,12 @@ func (db *DB) commitGroup(group []*member) (err error) {
 // tryGroup returns the members that are still to be answered, and their answer. If one of them fails the whole is rolled
 // back and each runs alone, so that only the failing one gets its error.
 func (db *DB) tryGroup(group []*member) ([]*member, error) {
-	tx := &Tx{conn: db.writer, ctx: context.Background(), patient: len(group) > 0 && group[0].patient}
-	if err := db.begin(tx); err != nil {
-		if db.makeRoom(err) {
-			return db.tryGroup(group)
-		}
-		db.suspect(err)
-		db.health.commit(err, false)
+	tx, err := db.beginGroup(len(group) > 0 && group[0].patient)
+	if err != nil {
 		return group, err
 	}
 	queued := len(group)
-	group, err := db.runMembers(tx, group)
+	group, err = db.runMembers(tx, group)
 	if err != nil {
 		db.seam.rollback(tx.conn)
 		if isLost(tx.err) {
@@ -143,14 +138,35 @@ func (db *DB) tryGroup(group []*member) ([]*member, error) {
 		db.commitEach(group)
 		return nil, nil
 	}
-	began := time.Now()
-	err = db.seam.commit(tx)
+	err = db.commitGroupTx(tx, len(group))
 	if len(group) > queued && AgainstRules(err) { // the standby may have broken a deferred constraint; nothing was written
 		db.commitEach(group)
 		return nil, nil
 	}
+	return group, err
+}
+
+// beginGroup begins the writer's transaction, if need be after it has made room on the disk.
+func (db *DB) beginGroup(isPatient bool) (*Tx, error) {
+	tx := &Tx{conn: db.writer, ctx: context.Background(), patient: isPatient}
+	err := db.begin(tx)
+	if err == nil {
+		return tx, nil
+	}
+	if db.makeRoom(err) {
+		return db.beginGroup(isPatient)
+	}
+	db.suspect(err)
+	db.health.commit(err, false)
+	return nil, err
+}
+
+// commitGroupTx ends the writer's transaction, and tells those that follow its commits.
+func (db *DB) commitGroupTx(tx *Tx, members int) error {
+	began := time.Now()
+	err := db.seam.commit(tx)
 	if db.opt.Committed != nil && (tx.wrote || err != nil) {
-		db.opt.Committed(len(group), time.Since(began), err)
+		db.opt.Committed(members, time.Since(began), err)
 	}
 	db.makeRoom(err) // for later groups: this one's outcome is unknown
 	db.suspect(err)
@@ -158,7 +174,7 @@ func (db *DB) tryGroup(group []*member) ([]*member, error) {
 	if err == nil {
 		db.announce(tx)
 	}
-	return group, err
+	return err
 }
 
 // runMembers runs a group up to its first error, and returns it with the standby, if that has joined.

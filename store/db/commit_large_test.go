@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"testing"
 
 	"comanda/store/lab/crashdisk"
@@ -68,5 +69,23 @@ func TestWriteOfACommitThatFails(t *testing.T) {
 		update(t, db, func(tx *Tx) error { return tx.Do(`INSERT INTO t VALUES ('next')`) })
 		wantNumber(t, db, 4, `SELECT sum(length(filler)) FROM t`)
 		wantNumber(t, db, 1, `SELECT integrity_check = 'ok' FROM pragma_integrity_check`)
+	}
+}
+
+func TestCommitWritesItsFramesAtOnce(t *testing.T) {
+	disk, err := crashdisk.New()
+	if err != nil {
+		t.Fatal(err)
+	}
+	db := open(t, migratedPath(t), Options{VFS: disk.VFS()})
+	update(t, db, func(tx *Tx) error { return tx.Do(`CREATE TABLE t (filler)`) })
+	before := disk.At()
+	update(t, db, func(tx *Tx) error { return tx.Do(`INSERT INTO t VALUES (randomblob(30000))`) })
+	var kinds []crashdisk.Kind
+	for _, op := range disk.Log()[before:] {
+		kinds = append(kinds, op.Kind)
+	}
+	if !slices.Equal(kinds, []crashdisk.Kind{crashdisk.Write, crashdisk.Sync}) {
+		t.Errorf("the commit has made the operations %v", kinds)
 	}
 }

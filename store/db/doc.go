@@ -24,9 +24,15 @@
 //     TestNewerSchemaUnderAnOpenFile.
 //   - Only SQLite opens the database and its -shm, since any close drops the process's locks: TestNothingOpensAnOpenFile.
 //
+// # The writer of a file
+//
+// It runs its statements on SQLite itself (direct.go), and gathers a commit's frames into one write (wal_gather.go). Only these two
+// files use unsafe for that. An application's transactional functions borrow its connection, and share commits of their own
+// (shared.go, shared_call.go). A row statement is written once for both databases (row_statement.go).
+//
 // # Long reads
 //
-// Once the -wal has 16 MB a read gets only 1 s, and at 48 MB commits wait for the readers. Another program's endless read can't
+// Once the -wal has 24 MB a read gets only 1 s, and at 48 MB commits wait for the readers. Another program's endless read can't
 // be cut short: orders then wait up to 12 s now and then, and the doctor warns above 128 MB. In comanda sql, one slow function
 // runs to its end, and a large sort needs room in TMPDIR or /var/tmp.
 //

@@ -49,8 +49,13 @@ func AgainstRules(err error) bool {
 }
 
 func extendedCode(err error) int {
-	var e *sqlite.Error
-	if errors.As(err, &e) {
+	if err == nil {
+		return 0
+	}
+	if e, isDirect := errors.AsType[*sqliteError](err); isDirect {
+		return e.Code()
+	}
+	if e, isOfDriver := errors.AsType[*sqlite.Error](err); isOfDriver {
 		return e.Code()
 	}
 	return 0

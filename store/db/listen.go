@@ -191,6 +191,10 @@ func (db *DB) pollOthers() {
 	}
 	db.others.version = version
 	db.sawCommit()
+	db.tellOfOthers()
+}
+
+func (db *DB) tellOfOthers() {
 	db.jobs.OthersChanged()
 	offer(db.others.changed)
 }

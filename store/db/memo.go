@@ -30,6 +30,9 @@ func (m *Memo[Key, Result]) Get(tx *Tx, key Key, read func() (Result, error)) (R
 }
 
 func (c *conn) totalChanges() int64 {
+	if c.direct != nil {
+		return c.direct.totalChanges()
+	}
 	tls := libc.NewTLS()
 	defer tls.Close()
 	return sqlitelib.Xsqlite3_total_changes64(tls, c.handle)

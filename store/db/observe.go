@@ -19,4 +19,9 @@ func (db *DB) reportStatements() {
 			(*observe)(db.path, text)
 		}
 	}
+	if db.writer.direct != nil {
+		for text := range db.writer.direct.prepared {
+			(*observe)(db.path, text)
+		}
+	}
 }

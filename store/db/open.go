@@ -39,7 +39,8 @@ type DB struct {
 	reads   reads
 
 	queue    chan *member
-	standby  atomic.Pointer[member]       // see Standby
+	standby  atomic.Pointer[member] // see Standby
+	sharing  sharing
 	views    postgres.Together[*drafting] // see ViewOptimistic
 	drafts   draftCounts
 	turn     chan struct{} // full while a goroutine is the writer
@@ -99,6 +100,7 @@ func newDB(path string, opt Options) *DB {
 		readers: readerPool{free: make(chan struct{}, opt.Readers)},
 		queue:   make(chan *member, 1024),
 		turn:    make(chan struct{}, 1),
+		sharing: sharing{lead: make(chan struct{}, 1), handOn: make(chan *sharedTx)},
 		bell:    make(chan struct{}, 1),
 		others:  listening{changed: make(chan struct{}, 1), unheard: make(chan struct{}, 1), workedAt: time.Now()},
 		closing: make(chan struct{}), stopped: make(chan struct{}),
@@ -231,6 +233,7 @@ func (db *DB) connect(ctx context.Context) error {
 	}
 	db.writer = w
 	w.growLookaside()
+	w.direct = newDirect(w.handle)
 	if err := CheckNotClosed(ctx, w.sql, db.path); err != nil {
 		return err
 	}
@@ -335,6 +338,9 @@ func (db *DB) closeConns() error {
 	var errs []error
 	if db.OnServer() {
 		errs = append(errs, db.server.Close())
+	}
+	if db.sharing.lending != nil {
+		db.sharing.lending.close()
 	}
 	for _, c := range db.conns {
 		errs = append(errs, c.close())

@@ -3,20 +3,14 @@ package db
 import (
 	"context"
 	"database/sql"
-	"database/sql/driver"
-	"errors"
-	"fmt"
-	"log/slog"
 	"regexp"
 	"slices"
 	"strings"
 
-	"modernc.org/sqlite"
-
 	"comanda/schema"
 )
 
-// An application may keep its own tables in comanda's file. This file keeps each from taking or breaking those of the other.
+// An application may keep its own tables in comanda's file. This file keeps an upgrade from taking their names.
 
 var createsObject = regexp.MustCompile(`(?m)^(?:CREATE (?:UNIQUE )?(?:TABLE|INDEX|VIEW|TRIGGER)|ALTER TABLE \w+ RENAME TO) (\w+)`)
 
@@ -55,60 +49,4 @@ func refuseTakenNames(ctx context.Context, conn *sql.Conn, steps []schema.Step) 
 	slices.Sort(taken)
 	return Refuse("the upgrade needs names that another program uses in this file: %s. Rename its tables, indexes or triggers, "+
 		"and start again; the file is still at schema %d", strings.Join(slices.Compact(taken), ", "), version)
-}
-
-// OpenGuarded opens a pool whose statements can't drop or alter a table, an index, a view or a trigger of comanda.
-func OpenGuarded(dsn string, log *slog.Logger) (*sql.DB, error) {
-	baseline, _, err := schema.Baseline()
-	if err != nil {
-		return nil, err
-	}
-	connector, err := sqlite.NewConnector(dsn)
-	if err != nil {
-		return nil, err
-	}
-	return sql.OpenDB(guardedConnector{Connector: connector, ownNames: namesCreatedBy(baseline), log: log}), nil
-}
-
-type guardedConnector struct {
-	driver.Connector
-	ownNames []string
-	log      *slog.Logger
-}
-
-func (c guardedConnector) Connect(ctx context.Context) (driver.Conn, error) {
-	conn, err := c.Connector.Connect(ctx)
-	if err != nil {
-		return nil, err
-	}
-	if err := conn.(sqlite.AuthorizerRegisterer).RegisterAuthorizer(c.authorize); err != nil {
-		return nil, errors.Join(fmt.Errorf("guard comanda's tables: %w", err), conn.Close())
-	}
-	return conn, nil
-}
-
-// authorize logs its reason, since SQLite's own error only says "not authorized".
-func (c guardedConnector) authorize(action sqlite.AuthorizerActionCode, first, second, database, _ string) sqlite.AuthorizerReturnCode {
-	name := first
-	switch action {
-	case sqlite.AuthAlterTable:
-		database, name = first, second
-	case sqlite.AuthDropTable, sqlite.AuthDropIndex, sqlite.AuthDropView, sqlite.AuthDropTrigger:
-	default:
-		return sqlite.AuthorizerOK
-	}
-	if database != "main" || !slices.Contains(c.ownNames, strings.ToLower(name)) {
-		return sqlite.AuthorizerOK
-	}
-	c.log.Error("a statement that drops or alters a part of comanda's schema is not authorized: "+
-		"give your table another name, or keep your tables in a file of their own with Config.AppDB", "name", name)
-	return sqlite.AuthorizerDeny
-}
-
-// PoolBeside is OpenGuarded for this database's own file. A server has no file, so its pool is nil.
-func (db *DB) PoolBeside(dsnOf func(path string) string, log *slog.Logger) (*sql.DB, error) {
-	if db.OnServer() {
-		return nil, nil
-	}
-	return OpenGuarded(dsnOf(db.Path()), log)
 }

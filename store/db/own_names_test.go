@@ -58,7 +58,7 @@ func TestEveryOwnNameIsFound(t *testing.T) {
 
 func TestGuardedPoolKeepsOwnTables(t *testing.T) {
 	var log testrun.Log
-	pool, err := OpenGuarded(migratedPath(t), slog.New(slog.NewTextHandler(&log, nil)))
+	pool, err := OpenPool(migratedPath(t), slog.New(slog.NewTextHandler(&log, nil)))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -36,7 +36,7 @@ func (db onFile) commit(tx *Tx) error {
 		return err
 	}
 	db.activity.enter(Syncing)
-	if err := translate(tx.conn.exec(tx.ctx, sqlCommit)); err != nil {
+	if err := translate(db.runCommit(tx.conn)); err != nil {
 		db.rollback(tx.conn)
 		return fmt.Errorf("%w: %w", ErrUnknownOutcome, err)
 	}
@@ -45,6 +45,13 @@ func (db onFile) commit(tx *Tx) error {
 	}
 	db.noteCommit(tx)
 	return nil
+}
+
+func (db onFile) runCommit(c *conn) error {
+	if db.opt.Synchronous != "FULL" {
+		return c.exec(context.Background(), sqlCommit)
+	}
+	return c.direct.commitGathered()
 }
 
 func (db onFile) checkWrite(tx *Tx) error {
@@ -59,11 +66,7 @@ func (onFile) rollback(c *conn) { _ = c.exec(context.Background(), sqlRollback) 
 const sqlOthers = `PRAGMA data_version`
 
 func (db onFile) others() (version int64, err error) {
-	ctx := context.Background() // a cancellable context would cost a goroutine
-	s, err := db.writer.stmt(ctx, sqlOthers)
-	if err == nil {
-		err = s.QueryRowContext(ctx).Scan(&version)
-	}
+	err = db.writer.direct.each(sqlOthers, nil, func(scan func(...any) error) error { return scan(&version) })
 	return version, err
 }
 

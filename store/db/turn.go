@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// The writer is the goroutine that has the turn: commitLoop for a group, or the caller of an errand. Those that wait for
+// The writer is the goroutine that has the turn: commitLoop for a group, the caller of an errand, or a Part. Those that wait for
 // the turn get it in their order.
 
 // commitLoop commits what is queued, and keeps the -wal short. It never waits for more members: the next group queues up
@@ -48,10 +48,17 @@ func (db *DB) commitQueued() {
 
 // asWriter waits for the turn and runs fn in it. It returns ctx's error or ErrClosed if fn was not begun.
 func (db *DB) asWriter(ctx context.Context, fn func()) error {
+	if err := db.takeTurn(ctx); err != nil {
+		return err
+	}
+	defer db.endTurn()
+	fn()
+	return nil
+}
+
+func (db *DB) takeTurn(ctx context.Context) error {
 	select {
 	case db.turn <- struct{}{}:
-		defer db.endTurn()
-		fn()
 		return nil
 	case <-ctx.Done():
 		return ctx.Err()

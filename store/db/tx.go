@@ -1,6 +1,7 @@
 package db
 
 import (
+	"cmp"
 	"context"
 	"database/sql"
 	"errors"
@@ -15,6 +16,7 @@ import (
 type conn struct {
 	sql     *sql.Conn
 	handle  uintptr          // the sqlite3 pointer, on a file
+	direct  *direct          // of a file's writer
 	session *postgres.Conn   // on a server
 	guesses postgres.Guesses // of its drafts
 
@@ -27,6 +29,9 @@ type conn struct {
 // close gives the connection back to its pool. SQLite keeps a connection open, and its -wal with
 // it, for as long as it has a statement.
 func (c *conn) close() error {
+	if c.direct != nil {
+		c.direct.close()
+	}
 	var errs []error
 	for _, s := range c.prepared {
 		errs = append(errs, s.Close())
@@ -51,6 +56,10 @@ func (c *conn) stmt(ctx context.Context, text string) (*sql.Stmt, error) {
 // exec runs a statement such as BEGIN. It returns no row count, since SQLite would repeat that of the previous
 // statement.
 func (c *conn) exec(ctx context.Context, text string) error {
+	if c.direct != nil {
+		_, err := c.direct.exec(text, nil)
+		return err
+	}
 	s, err := c.stmt(ctx, text)
 	if err != nil {
 		return err
@@ -106,80 +115,88 @@ func (tx *Tx) Exec(text string, args ...any) (int64, error) {
 	return tx.exec(postgres.Count, text, args)
 }
 
-func (tx *Tx) exec(use postgres.Use, text string, args []any) (int64, error) {
-	s, err := tx.prepare(use, text, args)
+func (tx *Tx) exec(use postgres.Use, text string, args []any) (changed int64, err error) {
+	if err := tx.begin(use, text, args); err != nil {
+		return 0, err
+	}
+	if tx.conn.direct != nil {
+		changed, err = tx.conn.direct.exec(text, args)
+	} else {
+		changed, err = tx.conn.change(tx.ctx, text, args)
+	}
+	if err != nil {
+		return 0, tx.fail(err)
+	}
+	tx.wrote = tx.wrote || changed > 0
+	return changed, nil
+}
+
+func (c *conn) change(ctx context.Context, text string, args []any) (int64, error) {
+	s, err := c.stmt(ctx, text)
 	if err != nil {
 		return 0, err
 	}
-	res, err := s.ExecContext(tx.ctx, args...)
+	result, err := s.ExecContext(ctx, args...)
 	if err != nil {
-		return 0, tx.fail(err)
+		return 0, err
 	}
-	n, err := res.RowsAffected()
-	if err != nil {
-		return 0, tx.fail(err)
-	}
-	tx.wrote = tx.wrote || n > 0
-	return n, nil
+	return result.RowsAffected()
 }
 
 // Find reads one row into dest and reports whether there was one.
-func (tx *Tx) Find(text string, args []any, dest ...any) (bool, error) {
-	s, err := tx.prepare(postgres.Rows, text, args)
-	if err != nil {
-		return false, err
-	}
-	switch err := s.QueryRowContext(tx.ctx, args...).Scan(dest...); {
-	case errors.Is(err, sql.ErrNoRows):
-		return false, nil
-	case err != nil:
-		return false, tx.fail(err)
-	}
-	return true, nil
+func (tx *Tx) Find(text string, args []any, dest ...any) (found bool, err error) {
+	err = tx.Each(text, args, func(scan func(...any) error) error {
+		found = true
+		return cmp.Or(scan(dest...), ErrEnough)
+	})
+	return found && err == nil, err
 }
 
 // ErrEnough, from the function that Each calls, skips the remaining rows. It is no failure.
 var ErrEnough = errors.New("enough rows")
 
 // Each calls row for every row of the answer; row scans it.
-func (tx *Tx) Each(text string, args []any, row func(scan func(...any) error) error) error {
-	s, err := tx.prepare(postgres.Rows, text, args)
-	if err != nil {
+func (tx *Tx) Each(text string, args []any, row func(scan func(...any) error) error) (err error) {
+	if err := tx.begin(postgres.Rows, text, args); err != nil {
 		return err
 	}
-	rows, err := s.QueryContext(tx.ctx, args...)
-	if err != nil {
-		return tx.fail(err)
+	if tx.conn.direct != nil {
+		err = tx.conn.direct.each(text, args, row)
+	} else {
+		err = tx.conn.each(tx.ctx, text, args, row)
 	}
-	defer rows.Close()
-	for rows.Next() {
-		switch err := row(rows.Scan); {
-		case errors.Is(err, ErrEnough):
-			return nil
-		case err != nil:
-			return tx.fail(err)
-		}
-	}
-	if err := rows.Err(); err != nil {
+	if err != nil && !errors.Is(err, ErrEnough) {
 		return tx.fail(err)
 	}
 	return nil
 }
 
-func (tx *Tx) prepare(use postgres.Use, text string, args []any) (*sql.Stmt, error) {
+func (c *conn) each(ctx context.Context, text string, args []any, row func(scan func(...any) error) error) error {
+	s, err := c.stmt(ctx, text)
+	if err != nil {
+		return err
+	}
+	rows, err := s.QueryContext(ctx, args...)
+	if err != nil {
+		return err
+	}
+	defer rows.Close()
+	for rows.Next() {
+		if err := row(rows.Scan); err != nil {
+			return err
+		}
+	}
+	return rows.Err()
+}
+
+// begin precedes each statement. On a server it may already have the statement's result.
+func (tx *Tx) begin(use postgres.Use, text string, args []any) error {
 	tx.statements++
 	if tx.draft != nil && tx.err == nil {
 		tx.err = tx.draft.answer(tx.conn, use, text, args)
 	}
 	tx.sendAhead(text, args)
-	if tx.err != nil {
-		return nil, tx.err
-	}
-	s, err := tx.conn.stmt(tx.ctx, text)
-	if err != nil {
-		return nil, tx.fail(err)
-	}
-	return s, nil
+	return tx.err
 }
 
 func (tx *Tx) fail(err error) error {

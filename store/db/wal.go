@@ -11,8 +11,8 @@ import (
 // trying to empty the -wal. From walFull on, commits wait too: once the -wal is copied into the file, new reads use
 // the file alone and the -wal can be emptied (TestWALStaysShort).
 const (
-	walPages     = 1000                   // pages in the -wal at which a commit checkpoints
-	walLong      = 16 << 20               // bytes at which the writer tries to empty it
+	walPages     = 3000                   // pages in the -wal at which a commit checkpoints
+	walLong      = 24 << 20               // bytes at which the writer tries to empty it
 	walFull      = 48 << 20               // bytes at which commits wait
 	walHurry     = time.Second            // how long a read may last meanwhile
 	walTry       = 100 * time.Millisecond // pause between tries, and the longest wait of one, which holds the write lock

@@ -3,7 +3,6 @@ package outbox
 import (
 	"maps"
 	"slices"
-	"strconv"
 
 	"comanda/store/db"
 )
@@ -116,29 +115,22 @@ func (tx *Tx) BeginAttempts(all []Begin) ([]Begun, error) {
 	if err := tx.markClaiming(); err != nil { // an attempt takes its number from its ticket's claims
 		return nil, err
 	}
-	ids, err := tx.insertAttempts(allowed, drawn)
-	if err != nil {
+	ids := make([]int64, len(allowed))
+	for i, b := range allowed {
+		ids[i] = drawn[b.Ticket]
+	}
+	if err := tx.insertAttempts(allowed, ids); err != nil {
 		return nil, err
 	}
-	for i, b := range all {
-		begun[i].ID = ids[b.Ticket]
+	for i, b := range allowed {
+		begun[slices.Index(tickets, b.Ticket)].ID = ids[i]
 	}
 	return begun, nil
 }
 
-// The first argument keeps the drafts of a batch from sharing one answer.
-const sqlDrawAttempts = `SELECT /*SQLite*/ $2 /*PostgreSQL nextval('attempts_id_seq') FROM generate_series(1, $2::bigint)*/ WHERE $1 <> ''`
-
-// drawAttempts gives a draft the ids of its attempts by ticket, since its caller needs them. Elsewhere the INSERT draws them.
+// drawAttempts returns the ids for insertAttempts, by ticket.
 func (tx *Tx) drawAttempts(token string, tickets []int64) (map[int64]int64, error) {
-	if !tx.sql.IsOptimistic() {
-		return nil, nil
-	}
-	var ids []int64
-	err := tx.sql.Glance(func() (err error) {
-		ids, err = db.Collect(tx.sql, sqlDrawAttempts, []any{token + decimal(tickets[0]), len(tickets)}, db.ScanID)
-		return err
-	})
+	ids, err := tx.sql.DrawIDs("attempts", len(tickets), token+decimal(tickets[0]))
 	drawn := make(map[int64]int64, len(ids))
 	for i, id := range ids {
 		drawn[tickets[i]] = id
@@ -149,39 +141,24 @@ func (tx *Tx) drawAttempts(token string, tickets []int64) (map[int64]int64, erro
 // It gives each row its number, which a trigger would do at a higher price.
 const sqlBeginAttempts = `INSERT INTO attempts (id, seq, ticket_id, claim_token, kind, target, address, key_ttl_ms, timeout_ms,
 	begun_at, boot, boot_ms, clock_synchronised, number)
-	SELECT coalesce(nullif(CAST(value ->> 0 AS BIGINT), 0), /*SQLite*/ NULL /*PostgreSQL nextval('attempts_id_seq')*/), $2 + CAST(value ->> 1 AS BIGINT),
-	CAST(value ->> 2 AS BIGINT), value ->> 3, value ->> 4, value ->> 5, value ->> 6, CAST(value ->> 7 AS BIGINT), CAST(value ->> 8 AS BIGINT),
-	$3, $4, $5, $6, coalesce((SELECT attempts FROM outbox WHERE outbox.id = CAST(value ->> 2 AS BIGINT)), 0)` + db.InRows + ` RETURNING ticket_id, id`
+	VALUES {?int, ?int, ?int, ?text, ?text, ?text, ?text, ?int, ?int, $1, $2, $3, $4, coalesce((SELECT attempts FROM outbox WHERE outbox.id = ?int), 0)}`
 
-// insertAttempts returns the ids of the new rows by ticket.
-func (tx *Tx) insertAttempts(all []Begin, drawn map[int64]int64) (map[int64]int64, error) {
-	tx.sql.Wrote()
+// insertAttempts takes ids from DrawIDs, and fills them in.
+func (tx *Tx) insertAttempts(all []Begin, ids []int64) error {
 	firstSeq, err := tx.sql.Seqs(int64(len(all)))
 	if err != nil {
-		return nil, err
+		return err
 	}
-	rows := make([][]string, len(all))
-	expected := make([][]any, len(all))
+	rows := make([]db.Row, len(all))
 	for i, b := range all {
-		rows[i] = []string{decimal(drawn[b.Ticket]), strconv.Itoa(i), decimal(b.Ticket), b.Token, b.Kind, b.Target, b.Address, decimal(b.KeyTTL), decimal(b.Timeout)}
-		expected[i] = []any{b.Ticket, drawn[b.Ticket]}
+		rows[i] = db.Row{nil, firstSeq + int64(i), b.Ticket, b.Token, b.Kind, b.Target, b.Address, b.KeyTTL, b.Timeout, b.Ticket}
 	}
 	boot, ms := tx.boot()
-	ids := make(map[int64]int64, len(all))
-	tx.sql.Expect(len(all), expected...)
-	err = tx.sql.Each(sqlBeginAttempts, []any{db.RowList(rows), firstSeq, tx.now, boot, ms, Synchronised(tx)}, func(scan func(...any) error) error {
-		var ticket, id int64
-		err := scan(&ticket, &id)
-		ids[ticket] = id
-		return err
-	})
-	if err != nil {
-		return nil, err
+	areInserted, err := tx.sql.InsertRows(sqlBeginAttempts, ids, rows, tx.now, boot, ms, Synchronised(tx))
+	if err == nil && !areInserted {
+		return ErrIgnored
 	}
-	if len(ids) < len(all) {
-		return nil, ErrIgnored
-	}
-	return ids, nil
+	return err
 }
 
 // Ended is the result of an attempt.
@@ -199,10 +176,9 @@ type Ended struct {
 }
 
 // An attempt's result is written even if another claim has the ticket by now: evidence is not fenced.
-const sqlEndAttempts = `UPDATE attempts SET ended_at = $2, ended_boot_ms = $3,
-	(ended_seq, outcome, http_status, receipt, detail, cause, cause_args, replayed, final, made_before) = (SELECT
-	$4 + CAST(value ->> 0 AS BIGINT), value ->> 1, CAST(value ->> 2 AS BIGINT), value ->> 3, value ->> 4, value ->> 5, value ->> 6,
-	CAST(value ->> 7 AS BIGINT), CAST(value ->> 8 AS BIGINT), CAST(value ->> 9 AS BIGINT)` + db.OfOwnRow + ` AND ended_at IS NULL`
+const sqlEndAttempts = `UPDATE attempts SET ended_at = $1, ended_boot_ms = $2,
+	(ended_seq, outcome, http_status, receipt, detail, cause, cause_args, replayed, final, made_before) =
+	{?int, ?text, ?int, ?text, ?text, ?text, ?text, ?int, ?int, ?int} WHERE id = ?key AND ended_at IS NULL`
 
 // EndAttempt is EndAttempts for one.
 func (tx *Tx) EndAttempt(e Ended) error { return tx.EndAttempts([]Ended{e}) }
@@ -217,16 +193,16 @@ func (tx *Tx) EndAttempts(all []Ended) error {
 	if err != nil {
 		return err
 	}
-	rows := make(map[int64][]string, len(all))
+	rows := make([]db.Row, len(all))
 	for i, e := range all {
-		rows[e.ID] = []string{strconv.Itoa(i), e.Outcome, strconv.Itoa(e.Status), e.Receipt, e.Detail, string(e.Cause.Code), string(e.Cause.Args),
-			bit(e.Replayed), bit(e.Final), bit(e.MadeBefore)}
+		rows[i] = db.Row{firstSeq + int64(i), e.Outcome, e.Status, e.Receipt, e.Detail, string(e.Cause.Code), string(e.Cause.Args),
+			e.Replayed, e.Final, e.MadeBefore, e.ID}
 	}
 	if err := tx.sampleRequests(firstSeq, all); err != nil {
 		return err
 	}
 	_, ms := tx.boot()
-	if err := tx.sql.Do(sqlEndAttempts, db.RowsByID(rows), tx.now, ms, firstSeq); err != nil {
+	if err := tx.sql.DoRows(sqlEndAttempts, rows, tx.now, ms); err != nil {
 		return err
 	}
 	for _, e := range all {

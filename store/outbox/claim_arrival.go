@@ -27,7 +27,7 @@ const (
 	// The concatenation and the addition hide their columns from the planner, so that it uses the primary key and no other index.
 	withPlain = `plain AS MATERIALIZED (SELECT id FROM outbox WHERE id = (SELECT ticket_id FROM arrival) AND effect_type || '' = $1 AND due_at + 0 = 0
 		AND ` + isFirstNew + ` AND ` + needsOnlyANumber + ` AND NOT ` + needsGeneral + ` AND ` + isUntried + `
-		AND ` + arrivalSeq + ` > ` + lastCatchUp + ` AND NOT ` + ofOrder + ` AND ` + lacksDifference + ` FOR NO KEY UPDATE SKIP LOCKED)`
+		AND ` + arrivalSeq + ` > ` + LastCatchUp + ` AND NOT ` + ofOrder + ` AND ` + lacksDifference + ` FOR NO KEY UPDATE SKIP LOCKED)`
 
 	withClaimedArrival = `claimed AS (UPDATE outbox ` + setTemplate + `TRUE` + endTemplate + `, seq = ` + arrivalSeq + `
 		WHERE id = (SELECT id FROM plain) AND status || '' = 'pending' RETURNING ` + claimedColumns + `, wire_body AS body)`

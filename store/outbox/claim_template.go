@@ -28,15 +28,15 @@ const (
 	isUntried = `attempts = 0 AND wire_key IS NULL AND wire_head IS NULL AND (SELECT 1 FROM attempts WHERE ticket_id = outbox.id LIMIT 1) IS NULL
 		AND (SELECT 1 FROM ledger WHERE effect_key = idempotency_key) IS NULL`
 
-	// No restore or failover concerns an application's ticket whose sequence number is above lastCatchUp, as in PastEveryGap.
-	lastCatchUp = `(SELECT coalesce(max(coalesce(caught_up_seq, 9223372036854775807)), -1) FROM epochs WHERE id > 0)`
+	// LastCatchUp is the sequence number above which no restore or failover concerns an application's ticket, as in PastEveryGap.
+	LastCatchUp = `(SELECT coalesce(max(coalesce(caught_up_seq, 9223372036854775807)), -1) FROM epochs WHERE id > 0)`
 
 	// needsGeneral selects the tickets that Tx.together would set apart, and large ones.
 	needsGeneral = `(crashes >= $8 OR fails_alone <> 0 OR ` + IsImpossible + ` OR NOT ` + isSmall + `)`
 
 	// fitsTemplate selects the tickets whose send needs no decision by the relay. The shop has no gate and no personal data for a
 	// ticket that belongs to none of its orders.
-	fitsTemplate = `(` + isUntried + ` AND outbox.seq > ` + lastCatchUp + ` AND NOT ` + ofOrder + ` AND NOT ` + stepIsHeld + `
+	fitsTemplate = `(` + isUntried + ` AND outbox.seq > ` + LastCatchUp + ` AND NOT ` + ofOrder + ` AND NOT ` + stepIsHeld + `
 		AND ` + lacksDifference + `)`
 )
 

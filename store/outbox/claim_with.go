@@ -66,38 +66,30 @@ func (d *DB) mustClaimApart() bool {
 // It searches for no faulty ticket and frees no lease. After any error but an unknown outcome, nothing was written, and
 // DB.Claim may still succeed.
 func (d *DB) ClaimWith(ctx context.Context, r ClaimRequest, keys []string, with func(*Tx, Claim) error) (Claim, error) {
-	return ClaimAfter(ctx, d, nil, r, keys, with)
-}
-
-// ClaimAfter is ClaimWith for a transaction that begins with first, which may add the very tickets that it claims. first may be nil.
-// In a draft only a claim by template can see those tickets, so any other claim stays empty there.
-func ClaimAfter(
-	ctx context.Context, database *DB, first func(*Tx) error, r ClaimRequest, keys []string, with func(*Tx, Claim) error,
-) (Claim, error) {
-	byTemplate := database.mayClaimByTemplate(r)
+	byTemplate := d.mayClaimByTemplate(r)
 	if r.Announced && !byTemplate {
-		db.Poll(ctx, database.file)
+		db.Poll(ctx, d.file)
 	}
-	if len(r.Void) > 0 || (!byTemplate && database.mustClaimApart()) {
+	if len(r.Void) > 0 || (!byTemplate && d.mustClaimApart()) {
 		return Claim{}, errClaimApart
 	}
 	if r.Token == "" {
 		r.Token = NewToken()
 	}
-	db.AdmitArrivals(ctx, database.file)
-	j := joinedClaim{request: r, first: first, with: with, made: readClocks(database.opt.Boot), began: time.Now(), byTemplate: byTemplate}
+	db.AdmitArrivals(ctx, d.file)
+	j := joinedClaim{request: r, with: with, made: readClocks(d.opt.Boot), began: time.Now(), byTemplate: byTemplate}
 	j.template.request = r
-	j.template.ofArrival = byTemplate && database.mayClaimArrival(r)
-	err := database.UpdateOptimistic(ctx, keys, j.run)
+	j.template.ofArrival = byTemplate && d.mayClaimArrival(r)
+	err := d.UpdateOptimistic(ctx, keys, j.run)
 	rowsWereLost := err != nil && j.template.committed
-	if rowsWereLost && j.template.readAgain(ctx, database, j.claim) == nil {
+	if rowsWereLost && j.template.readAgain(ctx, d, j.claim) == nil {
 		err = nil
 	}
 	if err != nil {
 		return Claim{}, err
 	}
 	if j.template.committed {
-		return j.template.result(ctx, database, j.claim), nil
+		return j.template.result(ctx, d, j.claim), nil
 	}
 	return j.claim, nil
 }
@@ -105,7 +97,6 @@ func ClaimAfter(
 // joinedClaim is the state of a ClaimWith, whose transaction may run several times.
 type joinedClaim struct {
 	request    ClaimRequest
-	first      func(*Tx) error
 	with       func(*Tx, Claim) error
 	made       reading
 	began      time.Time
@@ -117,12 +108,6 @@ type joinedClaim struct {
 }
 
 func (j *joinedClaim) run(tx *Tx) error {
-	if j.first != nil {
-		err := j.first(tx)
-		if err != nil {
-			return err
-		}
-	}
 	tx.claimBegan = j.began
 	// A draft whose statement has failed runs under the lock, and there the general claim does better.
 	if !j.byTemplate || !tx.sql.IsOptimistic() {
@@ -142,10 +127,6 @@ func (j *joinedClaim) run(tx *Tx) error {
 }
 
 func (j *joinedClaim) runGeneral(tx *Tx) error {
-	if j.first != nil && tx.sql.IsOptimistic() {
-		j.claim = tx.emptyClaim(j.request, j.made)
-		return j.with(tx, j.claim)
-	}
 	tx.claiming = newClaiming(j.request)
 	if err := j.readOrGiveWay(tx); err != nil {
 		return err

@@ -24,6 +24,8 @@ type DB struct {
 	orders OrderSQL
 	wake   chan struct{}
 
+	unusualTickets string // sqlUnusualTickets with the answers of orders
+
 	mu      sync.Mutex              // guards the two maps
 	passes  map[string]int64        // the last pass of each relay of this process, by holder, in Unix milliseconds
 	targets map[string]*targetState // by name
@@ -65,6 +67,7 @@ func (d *DB) stateOf(target string) *targetState {
 // Open is [db.Open], and notes the signs by which MoveIn tells a copy from the original.
 func Open(ctx context.Context, path string, opt db.Options, above Above) (*DB, error) {
 	database := &DB{hooks: above.Hooks, runs: above.Runs.withDefaults(), orders: above.Orders, wake: make(chan struct{}, 1), synchronised: opt.Synchronised}
+	database.unusualTickets = above.Orders.Fill(sqlUnusualTickets)
 	database.passes, database.targets = map[string]int64{}, map[string]*targetState{}
 	if database.hooks == nil {
 		database.hooks = func(*Tx) Hooks { return noHooks{} }
@@ -120,6 +123,9 @@ func (d *DB) UpdateOptimistic(ctx context.Context, keys []string, fn func(*Tx) e
 func (d *DB) AcceptOptimistic(ctx context.Context, keys []string, fn func(*Tx) error) error {
 	return d.file.AcceptOptimistic(ctx, keys, d.inTx(fn))
 }
+
+// UpdatePart is [db.Part.Update] with the hooks.
+func (d *DB) UpdatePart(part *db.Part, fn func(*Tx) error) error { return part.Update(d.inTx(fn)) }
 
 // View is [db.DB.View] with the hooks.
 func (d *DB) View(ctx context.Context, fn func(*Tx) error) error {

@@ -7,9 +7,50 @@ import (
 )
 
 // Makes open tickets done, also those of another claim, whose token goes with them.
-const sqlDoneByEvidence = `UPDATE outbox SET status = 'done', processed_at = $2, claim_token = NULL, lease_holder = NULL, lease_ms = NULL, ended_seq = $3, ` + noWhy + `,
-	accepted_at = NULL WHERE ` + isAmong + ` AND status || '' IN ('pending', 'processing', 'review') AND ($4 = 'by hand' OR cause <> '` + string(CausePerhapsTwice) + `')
-	RETURNING id, effect_type`
+const (
+	sqlDoneByEvidence = `UPDATE outbox SET status = 'done', processed_at = $1, claim_token = NULL, lease_holder = NULL, lease_ms = NULL, ended_seq = $2, ` + noWhy + `,
+	accepted_at = NULL WHERE id = ?key AND (status || '' = 'processing' OR status || '' = 'pending' OR status || '' = 'review')
+	AND ($3 = 'by hand' OR cause <> '` + string(CausePerhapsTwice) + `')`
+	sqlDoneWithSeq = `SELECT id, effect_type FROM outbox WHERE ` + isAmong + ` AND status || '' = 'done' AND ended_seq = $2 ORDER BY id`
+
+	// It is sqlInsertLedger for tickets that exist, and whose keys the caller has.
+	sqlLedgerRows = `INSERT INTO ledger (effect_key, order_id, effect_type, status, created_at, how, seq)
+	VALUES {?text, ?text, $1, 'done', $2, $3, $4} ON CONFLICT (effect_key) DO NOTHING`
+)
+
+// doneByEvidence returns the ids of the tickets that it has made done, and of those whose ledger row is new. Nearly always both are
+// all of them, which the counts of rows tell.
+func (tx *Tx) doneByEvidence(tickets []Ticket, ledgerType, how string, seq int64) (done, fresh []int64, err error) {
+	ids := idsOf(tickets)
+	changed, err := tx.sql.ChangeRows(sqlDoneByEvidence, db.Keys(ids), tx.now, seq, how)
+	if err != nil {
+		return nil, nil, err
+	}
+	first := tickets[0]
+	isUnlike := func(t Ticket) bool { return t.Key == "" || t.AggregateID == "" || t.EffectType != first.EffectType }
+	if changed < len(ids) || first.EffectType == "" || slices.ContainsFunc(tickets, isUnlike) {
+		done, err = tx.makeDone(sqlDoneWithSeq, db.IDList(ids), seq)
+		if err != nil {
+			return nil, nil, err
+		}
+		fresh, err = tx.insertLedger(ids, ledgerType, how, seq)
+		return done, fresh, err
+	}
+	if err := tx.sql.Do(sqlCountDone, first.EffectType, changed); err != nil {
+		return nil, nil, err
+	}
+	rows := make([]db.Row, len(tickets))
+	for i, t := range tickets {
+		rows[i] = db.Row{t.Key, t.AggregateID}
+	}
+	inserted, err := tx.sql.ChangeRows(sqlLedgerRows, rows, ledgerType, tx.now, how, seq)
+	slices.Sort(ids)
+	if err != nil || inserted == len(ids) {
+		return ids, ids, err
+	}
+	fresh, err = db.Collect(tx.sql, sqlNewInLedger, []any{db.IDList(ids), seq}, db.ScanID)
+	return ids, fresh, err
+}
 
 // Remember is RememberAll for one ticket.
 func (tx *Tx) Remember(ticket int64, ledgerType, how string) (Settled, error) {
@@ -27,28 +68,24 @@ func (tx *Tx) RememberAll(tickets []Ticket, ledgerType, how string) (map[int64]S
 	if err != nil {
 		return nil, err
 	}
-	ids := idsOf(tickets)
-	fresh, err := tx.insertLedger(ids, ledgerType, how, seq)
-	if err != nil {
-		return nil, err
+	if len(tickets) == 0 {
+		return nil, nil
 	}
 	if err := tx.hooks.BeforeDone(); err != nil {
 		return nil, err
 	}
-	tx.expectDone(tickets)
-	done, err := tx.makeDone(sqlDoneByEvidence, db.IDList(ids), tx.now, seq, how)
+	done, fresh, err := tx.doneByEvidence(tickets, ledgerType, how, seq)
 	if err != nil {
 		return nil, err
 	}
 	if len(done) > 0 {
-		slices.Sort(done) // RETURNING promises no order
 		if err := tx.hooks.Done(done, ledgerType); err != nil {
 			return nil, err
 		}
 	}
 
-	settled := make(map[int64]Settled, len(ids))
-	for _, id := range ids {
+	settled := make(map[int64]Settled, len(tickets))
+	for _, id := range idsOf(tickets) {
 		isDone, isFresh := slices.Contains(done, id), slices.Contains(fresh, id)
 		switch {
 		case isDone && isFresh:

@@ -147,6 +147,25 @@ func (tx *Tx) LogAct(a OperatorAction) error {
 const sqlLogOnKey = `INSERT INTO operator_log (at, who, action, subject, detail, seq, act)
 	SELECT $1, $2, $3, 'ticket ' || id, $4, $5, '` + string(logOnTicket) + `' FROM outbox WHERE idempotency_key = $4`
 
+const sqlLogAdded = `INSERT INTO operator_log (at, who, action, subject, detail, seq, act)
+	VALUES {$1, ?text, 'ticket added', ?text, ?text, ?int, '` + string(logOnTicket) + `'}`
+
+// LogAdded is LogOnKey for new tickets whose ids are known. It leaves out those whose sender is "".
+func LogAdded(tx *Tx, senders []string, tickets []Ticket) error {
+	var rows []db.Row
+	for i, t := range tickets {
+		if senders[i] == "" {
+			continue
+		}
+		seq, err := tx.sql.Seq()
+		if err != nil {
+			return err
+		}
+		rows = append(rows, db.Row{senders[i], TicketSubject(t.ID), t.Key, seq})
+	}
+	return tx.sql.DoRows(sqlLogAdded, rows, tx.now)
+}
+
 // LogOnKey is Log for the ticket with a key, which is the detail.
 func LogOnKey(tx *Tx, who, action, key string) error {
 	seq, err := tx.sql.Seq()

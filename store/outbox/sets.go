@@ -46,15 +46,7 @@ func (tx *Tx) changeAll(n int, text string, args ...any) error {
 	return nil
 }
 
-// decimal and bit write values for db.RowList.
 func decimal(n int64) string { return strconv.FormatInt(n, 10) }
-
-func bit(set bool) string {
-	if set {
-		return "1"
-	}
-	return "0"
-}
 
 func idsOf(tickets []Ticket) []int64 {
 	ids := make([]int64, len(tickets))

@@ -30,6 +30,8 @@ var Moves = []Move{
 	{nil, StatusPending, "a promise", TicketInserts[0].Text},
 	{nil, StatusDone, "late news of a pruned refund", SQLRevive},
 	{nil, StatusDead, "a bad row in an application's table", sqlInsertDeadLetter},
+	{nil, StatusProcessing, "a transition's start or step", sqlInsertClaimed},
+	{nil, StatusDone, "a function that has run inside its transition", sqlInsertCalled},
 
 	// A relay.
 	{from(StatusPending), StatusProcessing, "a claim", sqlSetClaimed},

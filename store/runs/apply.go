@@ -17,46 +17,34 @@ type PlannedRun struct {
 	Plan workflow.Plan
 	// Workers is the concurrency of each effect in the process that has made the plan. It sizes the windows of wide steps.
 	Workers map[string]int
+
+	sends []*outbox.FirstSend // as Transition.Sends, without those that the guard has refused
 }
 
-// ErrStepKeyTaken is StorePlans' answer if another program has inserted a ticket with the key of a step.
+// ErrStepKeyTaken is StoreTransitions' error if another program has inserted a ticket with the key of a step.
 var ErrStepKeyTaken = errors.New("another ticket has the key of a step")
 
-// StorePlans carries out the plans of runs that have not changed since they were read, and returns those. The others stay due.
-// It may be part of a draft. The caller wakes the lanes of the new steps: see outbox.InsertSteps.
-func (tx *Tx) StorePlans(all []PlannedRun) (stored []PlannedRun, err error) {
-	if slices.ContainsFunc(all, PlannedRun.readsWhatItWrites) {
-		if err := tx.sql.NeedLock(); err != nil {
-			return nil, err
-		}
-	}
-	current, err := tx.dropOutdated(all)
-	if err != nil {
-		return nil, err
-	}
-	current, err = tx.withinTreeLimit(current)
-	if err != nil {
-		return nil, err
-	}
+// storePlans writes the rows of plans that the guard has passed.
+func (tx *Tx) storePlans(current []PlannedRun) error {
 	if len(current) == 0 {
-		return nil, nil
+		return nil
 	}
 	// The states come first, since a ticket that is discarded makes its run due again.
 	for _, store := range []func([]PlannedRun) error{tx.storeStates, tx.addSteps, tx.storeSignalSteps, tx.storeTimers, tx.storeEnds, tx.reportToParents} {
 		if err := store(current); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	if err := tx.endOtherSignals(current); err != nil {
-		return nil, err
+		return err
 	}
 	if err := tx.forEachRun(current, tx.storeOwnPart); err != nil {
-		return nil, err
+		return err
 	}
 	if err := tx.passOn(current); err != nil {
-		return nil, err
+		return err
 	}
-	return current, tx.moveQueues(current)
+	return tx.moveQueues(current)
 }
 
 // storeOwnPart stores what few plans have.
@@ -119,62 +107,11 @@ func (r PlannedRun) rollsBack() bool {
 func (r PlannedRun) beginsRollback() bool { return r.rollsBack() && !r.Run.RollingBack }
 
 const (
-	sqlVersions      = `SELECT id, version FROM runs WHERE id` + inList + ` ORDER BY id`
 	sqlBeginRollback = `UPDATE runs SET state = 'rolling_back', failed_step = $2, cancelled = order_cancelled, due = 1, version = version + 1
 	WHERE id = $1 AND state || '' = 'running' AND held = 0 AND cancelled = 0`
 
 	sqlCancelledByOperator = `UPDATE runs SET due = 1` + byOperator + ` WHERE id = $1`
 )
-
-// dropOutdated returns the plans that still hold. An outdated one still begins its rollback, since a failure is final. Otherwise
-// a run whose elements keep being refused would never be quiet for long enough to be stopped.
-func (tx *Tx) dropOutdated(all []PlannedRun) (current []PlannedRun, err error) {
-	all, err = tx.withOpenSignals(all)
-	if err != nil {
-		return nil, err
-	}
-	all, err = tx.withoutDueCancels(all)
-	if err != nil {
-		return nil, err
-	}
-	var ids []int64
-	for _, r := range all {
-		ids = append(ids, r.ID)
-		tx.sql.Uses(r.aggregate) // as the results of its steps do
-	}
-	versions := map[int64]int64{}
-	err = tx.sql.Each(sqlVersions, []any{db.IDList(ids)}, func(scan func(...any) error) error {
-		var id, version int64
-		err := scan(&id, &version)
-		versions[id] = version
-		return err
-	})
-	if err != nil {
-		return nil, err
-	}
-	if err := tx.sql.AwaitAnswers(); err != nil {
-		return nil, err
-	}
-	isRefused := map[int64]bool{}
-	err = tx.forEachRun(all, func(r PlannedRun) error {
-		if !r.beginsRollback() {
-			return nil
-		}
-		isAllowed, err := tx.beginRollback(r)
-		isRefused[r.ID] = !isAllowed
-		return err
-	})
-	if err != nil {
-		return nil, err
-	}
-	for _, r := range all {
-		version, exists := versions[r.ID]
-		if exists && version == r.Version && !isRefused[r.ID] {
-			current = append(current, r)
-		}
-	}
-	return current, nil
-}
 
 // beginRollback does nothing if a relay has begun to send a pivot since the run was read. The run then stays due.
 func (tx *Tx) beginRollback(r PlannedRun) (isAllowed bool, err error) {
@@ -215,66 +152,87 @@ func (tx *Tx) beginRollback(r PlannedRun) (isAllowed bool, err error) {
 	return true, tx.stopChildrenOf(r.ID, cause)
 }
 
-// The plan of a run that is held rebuilds no payload.
-const sqlStoreStates = `UPDATE runs SET version = version + 1,
-	(state, failed_step, incomplete, due, waits_for, waits_step, waits_item, waits_undo, waits_detail, ended_at, ended_seq, plan_crashes, stale_payloads, cancelled, has_ended) = (SELECT
-	value ->> 0, CASE WHEN runs.state = 'running' AND runs.cancelled = 0 THEN value ->> 1 ELSE runs.failed_step END, CAST(value ->> 2 AS BIGINT), CAST(value ->> 3 AS BIGINT),
-	value ->> 4, value ->> 5, CAST(value ->> 6 AS BIGINT), CAST(value ->> 7 AS BIGINT), value ->> 8,
-	CASE value ->> 9 WHEN '1' THEN coalesce(runs.ended_at, $2) END, CASE value ->> 9 WHEN '1' THEN CAST($3 AS BIGINT) ELSE 0 END,
-	CASE value ->> 10 WHEN '1' THEN runs.plan_crashes ELSE 0 END, CASE WHEN runs.held = 1 OR value ->> 11 = '1' THEN runs.stale_payloads ELSE 0 END,
-	CASE value ->> 0 WHEN 'completed' THEN 0 ELSE runs.cancelled END, CASE value ->> 9 WHEN '1' THEN 1 ELSE runs.has_ended END` + db.OfOwnRow
+const (
+	// The plan of a run that is held rebuilds no payload.
+	sqlStoreStates = `UPDATE runs SET (version, state, failed_step, incomplete, due, waits_for, waits_step, waits_item, waits_undo, waits_detail,
+	ended_at, ended_seq, has_ended, plan_crashes, stale_payloads, cancelled) = {?int, ?text,
+	CASE WHEN runs.state = 'running' AND runs.cancelled = 0 THEN ?text ELSE runs.failed_step END, ?int, ?int, ?text, ?text, ?int, ?int, ?text,
+	CASE ?int WHEN 1 THEN coalesce(runs.ended_at, $1) END, ?int, CASE ?int WHEN 1 THEN 1 ELSE runs.has_ended END,
+	CASE ?int WHEN 1 THEN runs.plan_crashes ELSE 0 END, CASE WHEN runs.held = 1 OR ?int = 1 THEN runs.stale_payloads ELSE 0 END,
+	CASE ?int WHEN 1 THEN 0 ELSE runs.cancelled END} WHERE id = ?key`
 
+	// It is all that changes while a cached run goes on, and spares the indexes of the other columns.
+	sqlSetDue = `UPDATE runs SET (due, version) = {?int, ?int} WHERE id = ?key`
+)
+
+// storeStates gives each run the version after the one that was planned, whatever its results have added to that.
 func (tx *Tx) storeStates(all []PlannedRun) error {
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return err
 	}
-	rows := map[int64][]string{}
+	var goingOn, others []db.Row
 	for _, r := range all {
+		if r.isCached && r.goesOn() {
+			goingOn = append(goingOn, db.Row{false, r.Version + 1, r.ID})
+			continue
+		}
 		p := r.Plan
 		// A claim, and a backoff before the rollback, have changed tickets without telling the run. The next plan sees them.
 		isStopping := r.stops() && !p.State.Ended()
 		awaitsDispatch := r.awaitsDispatch && p.Wait.Cause == workflow.WaitsCatchUp
 		staysDue := isStopping && (r.beginsRollback() || len(p.Discard) > 0 || awaitsDispatch)
-		rows[r.ID] = []string{string(p.State), p.FailedStep, bit(p.Incomplete), bit(staysDue || p.IsPartial),
-			string(p.Wait.Cause), p.Wait.Step, decimal(p.Wait.Item), bit(p.Wait.Undo), r.private.hide(p.Wait.Detail), bit(p.State.Ended()),
-			bit(r.Run.Crashes), bit(p.RebuildIsOwed)}
+		var endedSeq int64
+		if p.State.Ended() {
+			endedSeq = seq
+		}
+		others = append(others, db.Row{r.Version + 1, string(p.State), p.FailedStep, p.Incomplete, staysDue || p.IsPartial,
+			string(p.Wait.Cause), p.Wait.Step, p.Wait.Item, p.Wait.Undo, r.private.hide(p.Wait.Detail), p.State.Ended(), endedSeq, p.State.Ended(),
+			r.Run.Crashes, p.RebuildIsOwed, p.State == workflow.Completed, r.ID})
 	}
 	if err := tx.sampleEnds(seq, all); err != nil {
 		return err
 	}
-	return tx.sql.Do(sqlStoreStates, db.RowsByID(rows), tx.sql.Now(), seq)
+	if err := tx.sql.DoRows(sqlSetDue, goingOn); err != nil {
+		return err
+	}
+	return tx.sql.DoRows(sqlStoreStates, others, tx.sql.Now())
 }
 
 // A step that has passed has an empty key, which no ticket has.
 const sqlAddSteps = `INSERT INTO run_steps (run_id, step, undo, item, ticket_id, passed, refusal_is_final, element, pivot)
-	SELECT CAST(value ->> 0 AS BIGINT), value ->> 1, CAST(value ->> 2 AS BIGINT), CAST(value ->> 3 AS BIGINT),
-	(SELECT id FROM outbox WHERE idempotency_key = value ->> 4), value ->> 5, CAST(value ->> 6 AS BIGINT), value ->> 7, CAST(value ->> 8 AS BIGINT)` + db.InRows
+	VALUES {?int, ?text, ?int, ?int, (SELECT id FROM outbox WHERE idempotency_key = ?text), ?text, ?int, ?text, ?int}`
 
 func (tx *Tx) addSteps(all []PlannedRun) error {
-	var tickets []outbox.NewTicket
-	var rows [][]string
+	var pending []outbox.NewTicket
+	var sends []*outbox.FirstSend
+	var rows []db.Row
 	for _, r := range all {
-		for _, t := range r.Plan.Add {
-			ticket := outbox.NewTicket{AggregateID: r.aggregate, EffectType: t.Effect, Payload: r.publicPayload(t), Key: r.keyOf(t.Ref), Traceparent: r.traceparent}
+		for i, t := range r.Plan.Add {
+			ticket := r.TicketOf(t)
+			rows = append(rows, db.Row{r.ID, t.Step, t.Undo, t.Item, ticket.Key, "", t.RefusalIsFinal, t.Element, t.Pivot})
+			if r.sends != nil && r.sends[i] != nil {
+				sends = append(sends, r.sends[i])
+				continue
+			}
 			if t.Delay > 0 && !r.stops() { // a run that stops adds a step only to have it looked up
 				ticket.NotBefore = tx.timeIn(t.Delay)
 			}
 			if t.NotBefore.After(tx.timeIn(0)) {
 				ticket.NotBefore = t.NotBefore
 			}
-			tickets = append(tickets, ticket)
-			rows = append(rows, []string{decimal(r.ID), t.Step, bit(t.Undo), decimal(t.Item), ticket.Key, "", bit(t.RefusalIsFinal), t.Element, bit(t.Pivot)})
+			pending = append(pending, ticket)
 		}
-		for _, t := range r.Plan.Pass {
-			rows = append(rows, []string{decimal(r.ID), t.Step, "0", "0", "", string(t.Status), "0", "", "0"})
-		}
+		rows = passedRows(rows, r)
 	}
-	added, err := outbox.InsertSteps(tx.outbox, tickets)
+	if err := outbox.InsertFirstSends(tx.outbox, sends); err != nil {
+		return err
+	}
+	added, err := outbox.InsertSteps(tx.outbox, pending)
 	if err != nil {
 		return err
 	}
-	if added < len(tickets) {
+	if added < len(pending) {
 		return ErrStepKeyTaken
 	}
 	if err := tx.setPrivatePayloads(all); err != nil {
@@ -284,7 +242,7 @@ func (tx *Tx) addSteps(all []PlannedRun) error {
 }
 
 // linkSteps ties the new tickets to their runs, and those of wide steps to their windows.
-func (tx *Tx) linkSteps(all []PlannedRun, rows [][]string) error {
+func (tx *Tx) linkSteps(all []PlannedRun, rows []db.Row) error {
 	var windows []window
 	for _, r := range all {
 		held, err := tx.holdWideSteps(r)
@@ -293,7 +251,7 @@ func (tx *Tx) linkSteps(all []PlannedRun, rows [][]string) error {
 		}
 		windows = append(windows, held...)
 	}
-	if err := tx.sql.ExecRows(sqlAddSteps, rows); err != nil {
+	if err := tx.sql.DoRows(sqlAddSteps, rows); err != nil {
 		return err
 	}
 	for _, w := range windows {

@@ -183,27 +183,15 @@ func (tx *Tx) adopt(children []childStart) error {
 
 const sqlCountChildren = `UPDATE runs SET descendants = descendants + $2 WHERE id = $1 AND descendants + $2 <= $3`
 
-// withinTreeLimit counts the new children of some plans. It leaves out a plan whose room another has taken, and its run stays due.
-func (tx *Tx) withinTreeLimit(all []PlannedRun) (fitting []PlannedRun, err error) {
-	if !slices.ContainsFunc(all, func(r PlannedRun) bool { return r.newChildren() > 0 }) {
-		return all, nil
-	}
-	fits, err := db.Map(tx.sql, all, func(r PlannedRun) (bool, error) {
-		if r.newChildren() == 0 {
-			return true, nil
-		}
-		counted, err := tx.sql.Exec(sqlCountChildren, r.root, r.newChildren(), workflow.MaxDescendants)
-		return counted > 0, err
+// mindTreeLimit counts the new children of some plans. A plan whose room another has taken is not stored, and its run stays due.
+func (tx *Tx) mindTreeLimit(all []*Transition) error {
+	parents := slices.DeleteFunc(slices.Clone(all), func(t *Transition) bool { return !t.IsStored || !t.HasPlan || t.newChildren() == 0 })
+	return tx.sql.ForAll(len(parents), func(i int) error {
+		t := parents[i]
+		counted, err := tx.sql.Exec(sqlCountChildren, t.root, t.newChildren(), workflow.MaxDescendants)
+		t.IsStored = counted > 0
+		return err
 	})
-	if err != nil {
-		return nil, err
-	}
-	for i, r := range all {
-		if fits[i] {
-			fitting = append(fitting, r)
-		}
-	}
-	return fitting, nil
 }
 
 func (r PlannedRun) newChildren() (n int) {

@@ -5,8 +5,9 @@
 // ticket and starts its run in the transaction that makes it done (start.go). The run's id is that ticket's.
 //
 // A step is an ordinary ticket with a derived key. A trigger marks its run as due whenever it ends or gets news. A relay
-// reads the due runs (due.go), plans them with no transaction open, and stores each plan unless the run's version has
-// changed meanwhile (apply.go). So any number of relays may plan one run, and a crash only repeats the planning.
+// reads the due runs (due.go), or has them in memory (cached.go), and plans them with no transaction open. It stores each plan as a
+// transition, unless the run's version has changed meanwhile (transition.go). So any number of relays may plan one run, and a crash
+// only repeats the planning.
 //
 // On PostgreSQL a start, and a plan that only goes forward, are drafts: they hold the write lock across no round trip, unless
 // their batch has over 128 KiB, or a run that is in doubt or discards steps. A batch of starts, plans or results mostly costs no

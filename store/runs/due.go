@@ -20,6 +20,14 @@ type DueRun struct {
 
 	Version int64 // grows with every change that may alter its plan
 	Crashes int   // see Tx.CountPlanCrashes
+	// IsSuspect is set by the caller for a run that may have killed the last process. Its steps then commit before anything runs.
+	IsSuspect bool
+
+	epoch       int64
+	isCached    bool // it was not read, but follows from a start or a transition
+	isWhole     bool // each of its tickets has been done at its first attempt, or is open
+	hasCalls    bool // the open transaction has added steps that its version does not count yet
+	hasDeadline bool // of a new run
 
 	aggregate      string
 	private        privateInput
@@ -123,7 +131,9 @@ func (tx *Tx) DueRuns(name string, after int64, limit int) ([]DueRun, error) {
 func (tx *Tx) readDue(f DueFilter, values valueChoice) ([]DueRun, error) {
 	var effects stepEffects
 	var all []DueRun
+	var epoch outbox.Epoch
 	err := tx.sql.Together(
+		func() (err error) { epoch, err = tx.outbox.Epoch(); return err },
 		func() (err error) { effects, err = tx.effects(f.Effects); return err },
 		func() (err error) { all, err = tx.dueWithoutTickets(f); return err })
 	if err != nil {
@@ -154,6 +164,7 @@ func (tx *Tx) readDue(f DueFilter, values valueChoice) ([]DueRun, error) {
 		return nil, err
 	}
 	for i := range all {
+		all[i].epoch = epoch.Number
 		all[i].Run.Workflows = effects.workflows
 		all[i].Run.Effects = effects.real
 		all[i].Run.AtLeastOnce = effects.atLeastOnce
@@ -161,6 +172,9 @@ func (tx *Tx) readDue(f DueFilter, values valueChoice) ([]DueRun, error) {
 	all, err = tx.withTickets(all, values)
 	if err != nil {
 		return nil, err
+	}
+	for i := range all {
+		all[i].isWhole = len(all[i].Run.Tickets) == 0
 	}
 	return all, tx.readDescendants(all)
 }

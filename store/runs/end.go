@@ -47,15 +47,15 @@ func (tx *Tx) sampleEnds(seq int64, all []PlannedRun) error {
 	return outbox.AddSamples(tx.outbox, seq, samples)
 }
 
-const sqlStoreOutputs = `UPDATE runs SET (output) = (SELECT value ->> 0` + db.OfOwnRow
+const sqlStoreOutputs = `UPDATE runs SET (output) = {?text} WHERE id = ?key`
 
 // storeEnds stores the outputs of the runs that end, and adds their tickets for on-end.
 func (tx *Tx) storeEnds(all []PlannedRun) error {
-	outputs := map[int64][]string{}
+	var outputs []db.Row
 	var tickets []outbox.NewTicket
 	for _, r := range all {
 		if r.Plan.Output != "" {
-			outputs[r.ID] = []string{r.Plan.Output}
+			outputs = append(outputs, db.Row{r.Plan.Output, r.ID})
 		}
 		if r.Plan.OnEnd == nil {
 			continue
@@ -69,7 +69,7 @@ func (tx *Tx) storeEnds(all []PlannedRun) error {
 		}
 	}
 	if len(outputs) > 0 {
-		if err := tx.sql.Do(sqlStoreOutputs, db.RowsByID(outputs)); err != nil {
+		if err := tx.sql.DoRows(sqlStoreOutputs, outputs); err != nil {
 			return err
 		}
 	}

@@ -76,8 +76,8 @@ func serviceMessage(cause outbox.Cause, httpStatus int) string {
 const sqlStoreVerdict = `UPDATE run_steps SET verdict = $4 WHERE ` + isTheStep
 
 func (tx *Tx) storeVerdicts(r PlannedRun) error {
-	return tx.sql.ForAll(len(r.Plan.Judged), func(i int) error {
-		t := r.Plan.Judged[i]
-		return tx.sql.Do(sqlStoreVerdict, r.ID, t.Step, t.Item, string(t.Verdict))
+	run, judged := r.ID, r.Plan.Judged
+	return tx.sql.ForAll(len(judged), func(i int) error {
+		return tx.sql.Do(sqlStoreVerdict, run, judged[i].Step, judged[i].Item, string(judged[i].Verdict))
 	})
 }

@@ -47,10 +47,13 @@ const (
 	s.stale_payload = 1, ` + hasKeptCancel + `, s.undo = 0 AND ` + treeKeepsDone + `, s.pivot = 1, ` + lacksPlace + `
 	FROM run_steps AS s JOIN runs AS r ON r.id = s.run_id WHERE s.ticket_id = $1`
 
+	// runMayHoldStep is for the rows r of runs and s of run_steps. Unless it is true, only a stale payload, a deadline or a due
+	// cancellation makes AskStepGate hold the step.
+	runMayHoldStep = `(r.held = 1 OR r.deadline_above = 1 OR r.queue_place <> 0 OR ` + isStopped + ` OR ` + isUndoAtPivot + ` OR ` + hasKeptCancel + `
+		OR ` + treeHasLostRow + ` OR ` + undoesLostStep + ` OR ` + treeKeepsDone + `)`
+
 	// StepIsHeld selects the rows of outbox for which AskStepGate may not return the zero value. $2 is the current time.
-	StepIsHeld = `coalesce((SELECT s.stale_payload = 1 OR ` + outbox.AnyCancellationIsDue + `
-		OR (SELECT r.held = 1 OR r.deadline_above = 1 OR r.queue_place <> 0 OR ` + isStopped + ` OR ` + isUndoAtPivot + ` OR ` + hasKeptCancel + `
-		OR ` + treeHasLostRow + ` OR ` + undoesLostStep + ` OR ` + treeKeepsDone + `
+	StepIsHeld = `coalesce((SELECT s.stale_payload = 1 OR ` + outbox.AnyCancellationIsDue + ` OR (SELECT ` + runMayHoldStep + `
 		OR ` + deadlineAt + ` <= CASE outbox.status WHEN 'processing' THEN outbox.claimed_at ELSE 9223372036854775807 END FROM runs AS r WHERE r.id = s.run_id)
 	FROM run_steps AS s WHERE s.ticket_id = outbox.id), FALSE)`
 )

@@ -36,37 +36,6 @@ func (tx *Tx) hasOpenCancellation(ranges []keyRange, dueBy int64) (bool, error) 
 // The first argument is only there since AnyCancellationIsDue takes the second.
 const sqlAnyCancelIsDue = `SELECT CAST($1 AS BIGINT) WHERE ` + outbox.AnyCancellationIsDue
 
-// withoutDueCancels leaves out the plans that would end a run or begin its rollback before its cancellation is dispatched. Those runs
-// stay due. So a backlog of signals does not decide how a run ends.
-func (tx *Tx) withoutDueCancels(all []PlannedRun) (others []PlannedRun, err error) {
-	decidesEnd := func(r PlannedRun) bool { return r.Plan.State.Ended() || r.beginsRollback() }
-	if !slices.ContainsFunc(all, decidesEnd) {
-		return all, nil
-	}
-	anyIsDue, err := tx.sql.Find(sqlAnyCancelIsDue, []any{1, tx.sql.Now()}, new(int64))
-	if err != nil {
-		return nil, err
-	}
-	if !anyIsDue {
-		return all, nil
-	}
-	mustWait, err := db.Map(tx.sql, all, func(r PlannedRun) (bool, error) {
-		if !decidesEnd(r) {
-			return false, nil
-		}
-		return tx.cancelIsDue(r.ID)
-	})
-	if err != nil {
-		return nil, err
-	}
-	for i, r := range all {
-		if !mustWait[i] {
-			others = append(others, r)
-		}
-	}
-	return others, nil
-}
-
 // A cancellation that finds its run rolling back already leaves only one of these traces.
 const sqlIsCalledOff = `SELECT 1 FROM runs WHERE id = $1 AND (called_off = 1 OR (SELECT 1 FROM run_signals WHERE run_key = $2 AND name = ''
 	AND (SELECT status FROM outbox WHERE id = ticket_id) = 'done' LIMIT 1) IS NOT NULL)`

@@ -7,12 +7,9 @@ import (
 )
 
 const (
-	// The first result stands, since a successor may have read it. $1 is as for db.OfOwnRow, by ticket.
-	sqlKeepResults = `UPDATE run_steps SET result =
-	/*SQLite*/ value ->> 0 FROM (SELECT key AS own_id, value FROM jsonb_each($1)) WHERE ticket_id = CAST(own_id AS BIGINT)
-	/*PostgreSQL (SELECT $1::text::jsonb) -> ticket_id::text ->> 0
-	WHERE ticket_id = ANY (ARRAY(SELECT jsonb_object_keys($1::text::jsonb)::bigint))*/ AND result IS NULL`
-	sqlRunIsDue = `UPDATE runs SET due = 1, version = version + 1 WHERE state <> 'completed' AND state <> 'failed'
+	// The first result stands, since a successor may have read it.
+	sqlKeepResults = `UPDATE run_steps SET (result) = {?text} WHERE ticket_id = ?key AND result IS NULL`
+	sqlRunIsDue    = `UPDATE runs SET due = 1, version = version + 1 WHERE state <> 'completed' AND state <> 'failed'
 	AND id = (SELECT run_id FROM run_steps WHERE ticket_id = $1)`
 )
 
@@ -25,14 +22,11 @@ type StepResult struct {
 
 // KeepStepResults stores the results of steps in the transaction that makes them done.
 func (tx *Tx) KeepStepResults(all ...StepResult) error {
-	if len(all) == 0 {
-		return nil
+	rows := make([]db.Row, len(all))
+	for i, r := range all {
+		rows[i] = db.Row{r.JSON, r.Ticket}
 	}
-	rows := map[int64][]string{}
-	for _, r := range all {
-		rows[r.Ticket] = []string{r.JSON}
-	}
-	if err := tx.sql.Do(sqlKeepResults, db.RowsByID(rows)); err != nil {
+	if err := tx.sql.DoRows(sqlKeepResults, rows); err != nil {
 		return err
 	}
 	for _, r := range all {

@@ -66,6 +66,9 @@ func (tx *Tx) readSignals(all []DueRun) error {
 
 // signalTickets lists the signals and the cancellation that were read for the run's plan.
 func (d DueRun) signalTickets() []int64 {
+	if len(d.signalIDs) == 0 {
+		return nil
+	}
 	ids := slices.Sorted(maps.Values(d.signalIDs))
 	for _, second := range d.secondSignals {
 		ids = append(ids, second.ticket)
@@ -75,19 +78,22 @@ func (d DueRun) signalTickets() []int64 {
 
 const sqlEndedSignals = `SELECT id FROM outbox WHERE id` + inList + ` AND status || '' NOT IN ('pending', 'processing') ORDER BY id`
 
-// withOpenSignals leaves out the plans with a signal that an operator has discarded since, which changes no run's version.
-func (tx *Tx) withOpenSignals(all []PlannedRun) ([]PlannedRun, error) {
+// mindEndedSignals holds back the plans with a signal that an operator has discarded since, which changes no run's version.
+func (tx *Tx) mindEndedSignals(all []*Transition) error {
 	var ids []int64
-	for _, r := range all {
-		ids = append(ids, r.signalTickets()...)
+	for _, t := range all {
+		ids = append(ids, t.signalTickets()...)
 	}
 	if len(ids) == 0 {
-		return all, nil
+		return nil
 	}
 	ended, err := db.Collect(tx.sql, sqlEndedSignals, []any{db.IDList(ids)}, db.ScanID)
-	return slices.DeleteFunc(slices.Clone(all), func(r PlannedRun) bool {
-		return slices.ContainsFunc(r.signalTickets(), func(id int64) bool { return slices.Contains(ended, id) })
-	}), err
+	for _, t := range all {
+		if slices.ContainsFunc(t.signalTickets(), func(id int64) bool { return slices.Contains(ended, id) }) {
+			t.holdBack()
+		}
+	}
+	return err
 }
 
 const sqlSetSignalSteps = `INSERT INTO run_steps (run_id, step, undo, item, pivot, passed, ticket_id, result)

@@ -30,14 +30,7 @@ func (tx *Tx) StartRuns(token, name string, tickets []outbox.Ticket) (started in
 	if err != nil {
 		return 0, err
 	}
-	var claimed []int64
-	var expected [][]any
-	for _, t := range tickets {
-		claimed = append(claimed, t.ID)
-		expected = append(expected, []any{t.ID})
-	}
-	tx.sql.Expect(len(expected), expected...)
-	ids, err := db.Collect(tx.sql, sqlStartRuns, []any{db.IDList(claimed), token, name, tx.sql.Now()}, db.ScanID)
+	ids, err := tx.insertRuns(token, name, tickets)
 	if err != nil {
 		return 0, err
 	}
@@ -64,4 +57,41 @@ func (tx *Tx) StartRuns(token, name string, tickets []outbox.Ticket) (started in
 	outbox.RunsStarted(tx.outbox, tickets)
 	_, err = tx.outbox.RememberAll(tickets, name, "remote")
 	return len(ids), err
+}
+
+// insertRuns returns the ids of the new runs.
+func (tx *Tx) insertRuns(token, name string, tickets []outbox.Ticket) ([]int64, error) {
+	var claimed []int64
+	var expected [][]any
+	for _, t := range tickets {
+		claimed = append(claimed, t.ID)
+		expected = append(expected, []any{t.ID})
+	}
+	tx.sql.Expect(len(expected), expected...)
+	return db.Collect(tx.sql, sqlStartRuns, []any{db.IDList(claimed), token, name, tx.sql.Now()}, db.ScanID)
+}
+
+const sqlStartUnqueued = `INSERT INTO runs (id, workflow, digest, started_at) VALUES {?int, $1, $2, $3}`
+
+// startOrdinary is StartRuns for tickets that a transition's guard has passed. like is one of their runs.
+func (tx *Tx) startOrdinary(token string, like DueRun, tickets []outbox.Ticket) (err error) {
+	var ids []int64
+	for _, t := range tickets {
+		ids = append(ids, t.ID)
+	}
+	if like.queueKey != nil || like.isLimited {
+		_, err = tx.insertRuns(token, like.workflow, tickets)
+	} else {
+		err = tx.sql.DoRows(sqlStartUnqueued, db.Keys(ids), like.workflow, like.Digest, tx.sql.Now())
+	}
+	if err != nil {
+		return err
+	}
+	if like.hasDeadline {
+		if err := tx.sql.Do(sqlSetDeadlines, db.IDList(ids), tx.sql.Now()); err != nil {
+			return err
+		}
+	}
+	_, err = tx.outbox.RememberAll(tickets, like.workflow, "remote")
+	return err
 }

@@ -179,7 +179,7 @@ func scanStep(scan func(...any) error, s *RunStep) error {
 	s.Status = facts.forPlanner()
 	s.Child = facts.child
 	s.LacksRow = facts.txRow == rowMissing
-	s.InReview = facts.status == outbox.StatusReview || facts.cause == string(outbox.CauseGoodsStopped)
+	s.InReview = s.TicketID != 0 && (facts.status == outbox.StatusReview || facts.cause == string(outbox.CauseGoodsStopped))
 	return err
 }
 

@@ -17,6 +17,7 @@ import (
 const (
 	deadline  = ""
 	lookAgain = "." // it only has its run planned
+	noStep    = "-" // no timer has it
 	stall     = "!" // it sets workflow.Run.Stalled
 )
 
@@ -33,8 +34,7 @@ const (
 	SELECT CAST(value ->> 0 AS BIGINT), value ->> 1, $2 + CAST(value ->> 2 AS BIGINT), CAST(value ->> 2 AS BIGINT)` + db.InRows + `
 	ON CONFLICT DO NOTHING`
 	sqlDropTimers   = `DELETE FROM run_timers` + ofTimers
-	sqlDropTimersOf = `DELETE FROM run_timers WHERE run_id` + inList + `
-	AND (step <> '` + stall + `' OR run_id NOT IN (SELECT value FROM json_each($2)))`
+	sqlDropTimersOf = `DELETE FROM run_timers WHERE run_id = ?key AND step <> $1`
 )
 
 // planLater must follow outbox.FollowClock.
@@ -49,11 +49,14 @@ func (tx *Tx) storeTimers(all []PlannedRun) error {
 	var stopped, awaiting []int64
 	for _, r := range all {
 		if r.Plan.AwaitsOutcome && !r.Run.Stalled {
-			awaiting = append(awaiting, r.ID)
 			timeouts = append(timeouts, []string{decimal(r.ID), stall, decimal(stallMS)})
 		}
 		if r.stops() || r.Plan.State.Ended() {
-			stopped = append(stopped, r.ID)
+			if r.Plan.AwaitsOutcome && !r.Run.Stalled {
+				awaiting = append(awaiting, r.ID)
+			} else {
+				stopped = append(stopped, r.ID)
+			}
 			continue
 		}
 		if r.Plan.DeadlineLapses {
@@ -68,10 +71,11 @@ func (tx *Tx) storeTimers(all []PlannedRun) error {
 			}
 		}
 	}
-	if len(stopped) > 0 {
-		if err := tx.sql.Do(sqlDropTimersOf, db.IDList(stopped), db.IDList(awaiting)); err != nil {
-			return err
-		}
+	if err := tx.sql.DoRows(sqlDropTimersOf, db.Keys(stopped), noStep); err != nil {
+		return err
+	}
+	if err := tx.sql.DoRows(sqlDropTimersOf, db.Keys(awaiting), stall); err != nil {
+		return err
 	}
 	if err := tx.doForTimers(sqlDropTimers, dropped); err != nil {
 		return err

@@ -204,7 +204,7 @@ const sqlInsertOrder = `INSERT INTO orders (` + orderTable + `) VALUES ($1, $2, 
 	ON CONFLICT (order_id) DO NOTHING`
 
 func (tx *Tx) insertOrder(o Order) error {
-	if err := tx.refuseForwarded(o.OrderID); err != nil { // only an id with a colon is looked up
+	if err := tx.RefuseForwarded(o.OrderID); err != nil { // only an id with a colon is looked up
 		return err
 	}
 	if err := tx.noteMinute(); err != nil { // for Activity, once a minute

@@ -13,8 +13,8 @@ var (
 
 const sqlIsBox = `SELECT 1 FROM boxes WHERE name = $1`
 
-// refuseForwarded returns ErrForwarded for an id that belongs to a box. An id without a colon costs no look-up.
-func (tx *Tx) refuseForwarded(orderID string) error {
+// RefuseForwarded returns ErrForwarded for an id that belongs to a box. An id without a colon costs no look-up.
+func (tx *Tx) RefuseForwarded(orderID string) error {
 	name, _, has := strings.Cut(orderID, ":")
 	if !has {
 		return nil

@@ -20,7 +20,7 @@ func (tx *Tx) mayAddTicket(n outbox.NewTicket) error {
 	if n.EffectType == outbox.Centre {
 		return ErrReport
 	}
-	if err := tx.refuseForwarded(n.AggregateID); err != nil {
+	if err := tx.RefuseForwarded(n.AggregateID); err != nil {
 		return err
 	}
 	refund := outbox.IsRefund(n.EffectType)

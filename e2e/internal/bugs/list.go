@@ -75,7 +75,7 @@ var All = []Bug{
 	change("the till sells beyond an account's limit", "handlers/shop/triage/till_credit.go", "!sale.By(till.Account).Above(left)", "OLD || BUG", bySimulation),
 
 	// The file, the relay and the HTTP client.
-	change("an error of COMMIT is taken for success", "store/db/seam_file.go", "tx.conn.exec(tx.ctx, sqlCommit)); err != nil", "OLD && !BUG",
+	change("an error of COMMIT is taken for success", "store/db/seam_file.go", "db.runCommit(tx.conn)); err != nil", "OLD && !BUG",
 		byTests(Test{"store/db", "TestCommitThatFails"}, Test{"handlers/server", "TestCommitThatErrsIsFoundOut"})),
 	change("a write transaction begins deferred", "store/db/seam_file.go", "err := translate(tx.conn.exec(tx.ctx, sqlBeginWrite))",
 		`if BUG { return translate(tx.conn.exec(tx.ctx, "BEGIN TRANSACTION")) }; OLD`,
@@ -114,8 +114,8 @@ var All = []Bug{
 		byTests(Test{"effects", "TestEvilGateway"})),
 
 	// Sets, and the claims that join them.
-	change("a set is sent before its attempts are committed", "relay/lane_claim.go", "j.begunWithClaim = j.next.attempt.ID != 0",
-		"OLD; if j.begunWithClaim && BUG { l.remote.Client.Send(ctx, j.next.attempt.Letter) }",
+	change("a set is sent before its attempts are committed", "relay/lane_claim.go", "return l.planAndBeginIn(tx, ordinary)",
+		"defer func() { for _, j := range ordinary { if j.hasAttempt() && BUG { l.remote.Client.Send(ctx, j.next.attempt.Letter) } } }(); OLD",
 		onBothDatabases(Test{"relay", "TestKillFindsEverySendAndFewDoubts"})),
 	change("a set begins more tickets than there are workers", "relay/lane_claim.go", "c, err = makeClaim(want)",
 		"if BUG { want.Limit++ }; OLD; if n := room.size(); len(c.jobs) > n && BUG { c.jobs, c.Tickets = c.jobs[:n], c.Tickets[:n] }",
@@ -130,14 +130,15 @@ var All = []Bug{
 		onBothDatabases(Test{"store/outbox", "TestJoinedClaimHoldsItsOwnTicketsOnly"})),
 	change("a set's claim is not written without an attempt", "store/outbox/claim_with.go", "return tx.markClaiming()", "if BUG { return nil }; OLD",
 		onBothDatabases(Test{"store/outbox", "TestJoinedClaimHoldsItsOwnTicketsOnly"})),
-	change("a set's success makes a dead ticket done", "store/outbox/evidence.go", "done, err := tx.makeDone(sqlDoneByEvidence,",
+	change("a set's success makes a dead ticket done", "store/outbox/evidence.go", "changed, err := tx.sql.ChangeRows(sqlDoneByEvidence,",
 		`text := sqlDoneByEvidence
-		if BUG { text = text[:len(text)-len("RETURNING id, effect_type")] + " OR status = 'dead' AND " + isAmong + " RETURNING id, effect_type" }
-		done, err := tx.makeDone(text,`,
+		if BUG { text = "UPDATE outbox SET status = 'done', processed_at = $1, claim_token = NULL, lease_holder = NULL, lease_ms = NULL, " +
+			"ended_seq = $2 WHERE id = ?key AND $3 <> ''" }
+		changed, err := tx.sql.ChangeRows(text,`,
 		onBothDatabases(Test{"relay", "TestEndedTicketOfASet"})),
 	change("a set is recorded after a failover", "relay/lane_sets.go", "return tx.Outlived(j.claim)", "OLD && !BUG",
 		byTests(Test{"relay", "TestSetIsNotRecordedAfterAFailover"})),
-	change("a set is begun with a failure's result", "relay/lane_result.go", "if plainSuccess", "OLD || BUG",
+	change("a set is begun with a failure's result", "relay/lane_result.go", "j.result.reply.Evidence == outbox.Happened && j.next.past.Unknown == 0 && !j.claim.Probe", "OLD || BUG",
 		onBothDatabases(Test{"relay", "TestNoTicketIsBegunWithAFailure"})),
 	change("a set's refunds of one order don't see each other", "relay/lane_begin_refunds.go", "return beginning[order]", "OLD && !BUG",
 		onBothDatabases(Test{"relay", "TestRefundsOfOneOrderInASet"})),

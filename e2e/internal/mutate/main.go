@@ -39,11 +39,10 @@ const (
 		"relay/settle.go relay/lane_rules.go relay/lane_verdict.go"
 	testFiles = outbox + `* store/takeback* store/clock* store/compensate* store/impossible* store/operator*
 		relay/relay* relay/drain* relay/lane* relay/lookout* relay/setback* relay/guards* relay/repeated* relay/jump*`
-
-	// Every SQL text passes this function of this file.
-	statements = "store/db/tx.go"
-	prepares   = "func (tx *Tx) prepare(use postgres.Use, text string, args []any) (*sql.Stmt, error) {"
 )
+
+// Every SQL text passes one of these places, as the variable text.
+var sqlPlaces = map[string]string{"store/db/tx.go": "if err := tx.begin(", "store/db/row_statement.go": "texts := TextsOf(text)"}
 
 var (
 	only   = flag.String("only", "", "try only the mutants whose description matches")
@@ -144,7 +143,9 @@ func (l *lab) build(files []string) {
 	for _, name := range files {
 		texts[name] = l.rewrite(name)
 	}
-	texts[statements] = strings.ReplaceAll(string(must(os.ReadFile(statements))), prepares, prepares+" text = mutantSQL(text);")
+	for name, place := range sqlPlaces {
+		texts[name] = strings.ReplaceAll(string(must(os.ReadFile(name))), place, "text = mutantSQL(text); "+place)
+	}
 	for _, dir := range []string{"store/db", outbox, "relay"} {
 		texts[filepath.Join(dir, "mutant.go")] = fmt.Sprintf("package %s%s%#v", filepath.Base(dir), switches, l.texts)
 	}

@@ -22,7 +22,9 @@ func TestToolFitsTheTree(t *testing.T) {
 			t.Errorf("no test file is named %s", pattern)
 		}
 	}
-	if !strings.Contains(string(must(os.ReadFile(statements))), prepares) {
-		t.Errorf("%s has no %q, so no mutant of SQL would act", statements, prepares)
+	for name, place := range sqlPlaces {
+		if !strings.Contains(string(must(os.ReadFile(name))), place) {
+			t.Errorf("%s has no %q, so no mutant of SQL would act", name, place)
+		}
 	}
 }

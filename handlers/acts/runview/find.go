@@ -53,6 +53,13 @@ func FindByKey(tx *outbox.Tx, key string) (Found, error) {
 	return Found{Run: &whole}, err
 }
 
+// Completed is what FindByKey finds of a run that has completed, made from its story without a read.
+func Completed(story runs.RunStory) Found {
+	r := fromStory(story)
+	r.Summary = r.ending() + r.notes()
+	return Found{Run: &r}
+}
+
 // FindRecipient is FindByKey for a signal or a cancellation, which goes on to the newest rerun.
 func FindRecipient(tx *outbox.Tx, key string) (Found, error) {
 	for {

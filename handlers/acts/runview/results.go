@@ -55,6 +55,14 @@ const resultsInPage = 16
 
 var errResultIsGone = errors.New("it was pruned or erased meanwhile")
 
+// BufferFor is the size of a buffer that takes the beginning of what Expand makes of text, or all of it.
+func (r *Run) BufferFor(text []byte) int {
+	if !slices.ContainsFunc(r.story.Steps, func(s runs.RunStep) bool { return s.Unread }) {
+		return len(text)
+	}
+	return 64 << 10
+}
+
 // Expand writes some JSON of the run, with the results in place of their placeholders. It reads them in pages, and holds no
 // transaction while it waits for w. format gives the text of one result, and gets the JSON before it. It may be nil.
 func (r *Run) Expand(ctx context.Context, db *store.DB, w io.Writer, text []byte, format func(result json.RawMessage, before []byte) ([]byte, error)) error {

@@ -93,7 +93,7 @@ func (s *Service) findRun(c echo.Context, values url.Values) error {
 			return err
 		}
 	}
-	if err := s.awaitRun(c, runs.AwaitedStep{Key: key, Step: q.step}, q.wait); err != nil {
+	if _, err := s.awaitRun(c, runs.AwaitedStep{Key: key, Step: q.step}, q.wait); err != nil {
 		return err
 	}
 	return s.writeRunByKey(c, key, q)
@@ -105,6 +105,10 @@ func (s *Service) writeRunByKey(c echo.Context, key string, q runQuery) error {
 	if err != nil {
 		return err
 	}
+	return s.writeFound(c, found, q)
+}
+
+func (s *Service) writeFound(c echo.Context, found runview.Found, q runQuery) error {
 	p := runByKey{NotStarted: found.Pending, Pruned: found.Pruned, Detail: found.Why}
 	p.Items = []runview.Run{}
 	if found.Run == nil {
@@ -125,7 +129,7 @@ func (s *Service) streamRun(c echo.Context, run *runview.Run, document any) erro
 	}
 	text = append(text, '\n')
 	c.Response().Header().Set(echo.HeaderContentType, "application/json")
-	out := bufio.NewWriterSize(c.Response(), 64<<10) // so that an early error still gets its status
+	out := bufio.NewWriterSize(c.Response(), run.BufferFor(text)) // so that an early error still gets its status
 	err = run.Expand(c.Request().Context(), s.DB, out, text, nil)
 	if err == nil {
 		return out.Flush()

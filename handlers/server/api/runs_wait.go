@@ -12,6 +12,7 @@ import (
 
 	"comanda/handlers/acts/runview"
 	"comanda/handlers/server/problem"
+	"comanda/store"
 	"comanda/store/outbox"
 	"comanda/store/runs"
 )
@@ -79,22 +80,29 @@ func (s *Service) startRun(c echo.Context) error {
 	if strings.ContainsRune(start.EffectType+start.Key, 0) { // PostgreSQL can't look for it
 		return problem.BadRequest("effect_type and idempotency_key must not contain the character NUL")
 	}
-	err = s.DB.View(c.Request().Context(), func(tx *outbox.Tx) error { return runview.CheckStart(tx, start, q.step) })
-	if err != nil {
-		return nameProblem(err)
+	if q.step != "" || !store.RunnerOf(s.DB).Starts(start.EffectType) {
+		err = s.DB.View(c.Request().Context(), func(tx *outbox.Tx) error { return runview.CheckStart(tx, start, q.step) })
+		if err != nil {
+			return nameProblem(err)
+		}
 	}
-	if _, _, err := s.addTicket(c, start); err != nil {
+	_, isNew, err := s.addTicket(c, start, false)
+	if err != nil {
 		return err
 	}
 	// The run is on disk, and a refusal would say otherwise. So with too many waiters, the caller gets the run as it stands.
-	_ = s.awaitRun(c, runs.AwaitedStep{Key: start.Key, Step: q.step}, q.wait)
+	completed, _ := s.awaitRun(c, runs.AwaitedStep{Key: start.Key, Step: q.step}, q.wait)
+	if completed != nil && isNew { // a login may read the runs that it may start
+		return s.writeFound(c, runview.Completed(*completed), q)
+	}
 	return s.writeRunByKey(c, start.Key, runQuery{withResults: q.withResults})
 }
 
-// awaitRun holds a request until its run has ended or needs an operator, or until its step has ended, if it names one.
-func (s *Service) awaitRun(c echo.Context, awaited runs.AwaitedStep, wait time.Duration) error {
+// awaitRun holds a request until its run has ended or needs an operator, or until its step has ended, if it names one. completed is
+// as of store.RunWaiters.Await.
+func (s *Service) awaitRun(c echo.Context, awaited runs.AwaitedStep, wait time.Duration) (completed *runs.RunStory, err error) {
 	if wait == 0 {
-		return nil
+		return nil, nil
 	}
 	conn := http.NewResponseController(c.Response())
 	respondBy := time.Now().Add(wait + time.Minute)
@@ -103,10 +111,11 @@ func (s *Service) awaitRun(c echo.Context, awaited runs.AwaitedStep, wait time.D
 
 	ctx, cancel := context.WithTimeout(c.Request().Context(), wait)
 	defer cancel()
-	if err := s.Waiters.AwaitStep(ctx, s.DB, awaited); err != nil {
-		return problem.NotNow("busy", 1, err.Error(), nil)
+	completed, err = s.Waiters.Await(ctx, s.DB, awaited)
+	if err != nil {
+		return nil, problem.NotNow("busy", 1, err.Error(), nil)
 	}
-	return nil
+	return completed, nil
 }
 
 // awaitRunByID does not wait for an id that is no run's, or for a run that the visitor may not read.
@@ -118,7 +127,8 @@ func (s *Service) awaitRunByID(c echo.Context, id int64, q runQuery) error {
 	if err != nil || found.Key() == "" {
 		return err
 	}
-	return s.awaitRun(c, runs.AwaitedStep{Key: found.Key(), Step: q.step, RunID: id}, q.wait)
+	_, err = s.awaitRun(c, runs.AwaitedStep{Key: found.Key(), Step: q.step, RunID: id}, q.wait)
+	return err
 }
 
 // readRun refuses a run that the visitor may not read, and one that lacks the step.

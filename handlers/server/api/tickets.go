@@ -18,9 +18,11 @@ import (
 	"comanda/handlers/acts/ticketform"
 	"comanda/handlers/server/httpjson"
 	"comanda/handlers/server/problem"
+	"comanda/store"
 	"comanda/store/journal"
 	"comanda/store/outbox"
 	"comanda/store/outbox/form"
+	"comanda/store/runs"
 	"comanda/store/shop"
 )
 
@@ -34,15 +36,15 @@ func (s *Service) postTicket(c echo.Context) error {
 	if c.QueryString() != "" {
 		return problem.BadRequest("this route takes no query; POST /api/runs?wait=30s starts a run and waits for it")
 	}
-	stored, isNew, err := s.addTicket(c, asked)
+	stored, isNew, err := s.addTicket(c, asked, true)
 	if isNew {
 		return httpjson.Write(c, http.StatusCreated, stored)
 	}
 	return ok(c, stored, err)
 }
 
-// addTicket returns the ticket that has the key now, as the API shows it.
-func (s *Service) addTicket(c echo.Context, asked outbox.NewTicket) (stored any, isNew bool, err error) {
+// addTicket returns the ticket that has the key now, as the API shows it. Without needsRow, a new one may be left empty.
+func (s *Service) addTicket(c echo.Context, asked outbox.NewTicket, needsRow bool) (stored any, isNew bool, err error) {
 	if err := s.checkTicketLimits(c, asked); err != nil {
 		return nil, false, err
 	}
@@ -54,8 +56,16 @@ func (s *Service) addTicket(c echo.Context, asked outbox.NewTicket) (stored any,
 	if err := s.checkTicket(asked, isElsewhere); err != nil {
 		return s.refuseUnlessRepeat(c, asked, err)
 	}
-	var t ticketStory
-	var added, pruned bool
+	t := ticketStory{History: []outbox.Attempt{}, Retired: []outbox.RetiredKey{}}
+	start := runs.Start{Ticket: asked, Who: who(c), Check: func(tx *outbox.Tx) error { return shop.In(tx).RefuseForwarded(asked.AggregateID) }}
+	if needsRow {
+		start.Row = &t.Ticket
+	}
+	added, err := store.RunnerOf(s.DB).Start(c.Request().Context(), start)
+	if added || err != nil {
+		return t, added, err
+	}
+	var pruned bool
 	var decided string
 	err = s.DB.AcceptOptimistic(c.Request().Context(), []string{asked.Key, asked.AggregateID}, func(tx *outbox.Tx) (err error) {
 		if decided, err = otherwiseDecided(tx, asked); err != nil || decided != "" {

@@ -6,14 +6,15 @@ import (
 	"fmt"
 	"slices"
 
+	"comanda/relay/internal/transition"
 	"comanda/schema/workflow"
 	"comanda/store/outbox"
 	"comanda/store/runs"
 )
 
-// The application may have committed a cancellation in its own file during a run's last request. Two acts of the planner would make
-// that cancellation come too late: the start of a child, which may be a pivot, and the completion of the run. So a read of that file
-// comes first. It makes a ticket of the cancellation, which the transactions of both acts look for.
+// The application may have committed a cancellation in its own file during a run's last request. Three acts of the planner would
+// make that cancellation come too late: the start of a child, which may be a pivot, the beginning of a step, and the completion of the
+// run. So a read of that file comes first. It makes a ticket of the cancellation, which the transactions of these acts look for.
 
 var errReadHasFailed = errors.New("a read of the application's database has failed in this pass")
 
@@ -62,19 +63,20 @@ func (p *Planner) syncBeforeStarts(ctx context.Context, claim outbox.Claim) ([]o
 
 func completesRun(r runs.PlannedRun) bool { return r.Plan.State == workflow.Completed }
 
-// syncBeforeCompletions returns the plans that may be stored. While the file can't be read, the runs that would complete are set aside.
-func (p *Planner) syncBeforeCompletions(ctx context.Context, planned []runs.PlannedRun) []runs.PlannedRun {
-	if !slices.ContainsFunc(planned, completesRun) {
-		return planned
+// syncBeforePlans returns the plans that may be stored, and whether their steps may begin with them. While the file can't be read,
+// the runs that would complete are set aside.
+func (p *Planner) syncBeforePlans(ctx context.Context, planned []runs.PlannedRun) (_ []runs.PlannedRun, mayBegin bool) {
+	if !p.relay.HasAppDB() || !slices.ContainsFunc(planned, transition.NeedsAppDB) {
+		return planned, true
 	}
 	_, err := p.syncAppDB(ctx)
 	if err == nil {
-		return planned
+		return planned, true
 	}
 	for _, run := range planned { // the file's reader reports the error
 		if completesRun(run) {
 			p.slow.setAside(run.ID, run.Version)
 		}
 	}
-	return slices.DeleteFunc(slices.Clone(planned), completesRun)
+	return slices.DeleteFunc(slices.Clone(planned), completesRun), false
 }

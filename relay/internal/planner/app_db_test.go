@@ -19,14 +19,16 @@ func (r *timedOutReads) SyncAppDB(context.Context) (int64, error) {
 	return 0, context.DeadlineExceeded
 }
 
+func (*timedOutReads) HasAppDB() bool { return true }
+
 func TestPassDoesNotRepeatAFailedRead(t *testing.T) {
 	reads := &timedOutReads{}
 	p := New(Options{}, reads)
 	var completes runs.PlannedRun
 	completes.Plan.State = workflow.Completed
 	for range 3 { // as for three workflows
-		stored := p.syncBeforeCompletions(t.Context(), []runs.PlannedRun{completes})
-		if len(stored) != 0 {
+		stored, mayBegin := p.syncBeforePlans(t.Context(), []runs.PlannedRun{completes})
+		if len(stored) != 0 || mayBegin {
 			t.Fatal("a run may complete without a read")
 		}
 	}

@@ -4,13 +4,15 @@ import (
 	"context"
 	"log/slog"
 
+	"comanda/relay/internal/transition"
 	"comanda/store"
 	"comanda/store/outbox"
-	"comanda/store/runs"
 )
 
 // Options are all required, except CheckSignal. Those without a comment are the relay's options of the same name.
 type Options struct {
+	Transitions *transition.Engine
+
 	DB          *store.DB
 	Holder      *outbox.Holder
 	Log         *slog.Logger
@@ -36,10 +38,10 @@ type Relay interface {
 	Admit(tx *outbox.Tx, token string, t outbox.Ticket) (mayStart bool, err error)
 	// CheckPayload accepts any payload for an effect that only another process has.
 	CheckPayload(effect, payload string) error
-	// StorePlans commits plans, and sets their steps going. The errors are those of outbox.Tx.StorePlans.
-	StorePlans(ctx context.Context, planned ...runs.PlannedRun) error
 	// HasBacklog reports whether new steps might only queue.
 	HasBacklog() bool
+	// HasAppDB reports whether the application may have a table of its own.
+	HasAppDB() bool
 	// SyncAppDB returns the time, in Unix milliseconds, by which all signals in the application's own table have become tickets.
 	SyncAppDB(ctx context.Context) (readFrom int64, err error)
 	// WaitForAppDB is the backoff of a step after SyncAppDB has failed.

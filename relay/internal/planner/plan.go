@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"comanda/relay/internal/transition"
 	"comanda/schema/workflow"
 	"comanda/store/runs"
 )
@@ -23,6 +24,7 @@ const (
 func (p *Planner) planRuns(ctx context.Context, name string, result *Result) error {
 	except, backIn := p.slow.excluded()
 	result.comeBackIn(backIn)
+	p.opt.Transitions.AddDueRuns(except)
 	due, err := p.nextDue(ctx, runs.DueFilter{Workflow: name, After: p.after[name], Limit: p.opt.Batch, Except: except})
 	if err != nil {
 		return fmt.Errorf("read the runs of %s: %w", name, err)
@@ -94,19 +96,20 @@ func (p *Planner) planInBatch(ctx context.Context, run runs.DueRun) runs.Planned
 	if p.crashes.takeSuspect(run.ID) {
 		unmark := p.crashes.mark(run.ID)
 		defer unmark()
+		run.IsSuspect = true
 	}
-	return p.plan(ctx, run, budget)
+	return p.plan(ctx, run, budget, p.relay.CheckPayload)
 }
 
 // plan plans one run. A panic, as in an effect's check of a payload, makes the run wait like one that kills the process.
-func (p *Planner) plan(ctx context.Context, run runs.DueRun, budget workflow.Budget) (planned runs.PlannedRun) {
+func (p *Planner) plan(ctx context.Context, run runs.DueRun, budget workflow.Budget, check func(effect, payload string) error) (planned runs.PlannedRun) {
 	run.Run.Budget = budget
 	run.Run.Crashes = run.Crashes >= mostPlanCrashes
 	planned = runs.PlannedRun{DueRun: run, Workers: p.opt.Workers}
 
 	input := run.Run // a copy, so that the batch does not keep the loader's page
 	input.Now = p.opt.DB.Now()
-	input.CheckPayload = p.relay.CheckPayload
+	input.CheckPayload = check
 	input.Load = p.loader(ctx, run.ID)
 	input.LoadFailure = p.failureLoader(ctx, run.ID)
 	compiled := p.definitions.compiled(run.Digest)
@@ -131,18 +134,18 @@ func (p *Planner) setAside(run runs.DueRun, why error) {
 
 // storeAll stores plans together, or else one by one, so that a run whose plan the database refuses holds up no other.
 func (p *Planner) storeAll(ctx context.Context, planned []runs.PlannedRun) error {
-	planned = p.syncBeforeCompletions(ctx, planned)
+	planned, mayBegin := p.syncBeforePlans(ctx, planned)
 	if len(planned) == 0 {
 		return nil
 	}
-	err := p.relay.StorePlans(ctx, planned...)
+	err := p.opt.Transitions.Store(planned, mayBegin)
 	if !isFaultOfOneRun(err) {
 		return err
 	}
 	for _, run := range planned {
-		err := p.relay.StorePlans(ctx, run)
+		err := p.storeAlone(run)
 		if errors.Is(err, runs.ErrStepKeyTaken) {
-			err = p.relay.StorePlans(ctx, withoutNewTickets(run))
+			err = p.storeAlone(withoutNewTickets(run))
 		}
 		if isFaultOfOneRun(err) {
 			p.setAside(run.DueRun, err)
@@ -155,8 +158,13 @@ func (p *Planner) storeAll(ctx context.Context, planned []runs.PlannedRun) error
 	return nil
 }
 
+// storeAlone leaves the steps to their lanes, which know what to do about a faulty ticket.
+func (p *Planner) storeAlone(run runs.PlannedRun) error {
+	return p.opt.Transitions.Store([]runs.PlannedRun{run}, false)
+}
+
 func isFaultOfOneRun(err error) bool {
-	return errors.Is(err, runs.ErrStepKeyTaken) || isFaultOfOneRow(err)
+	return errors.Is(err, runs.ErrStepKeyTaken) || transition.IsFaultOfOneRow(err)
 }
 
 // withoutNewTickets is the plan of a run that must wait for a person, since another ticket has the key of one of its steps

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -24,11 +25,11 @@ type Planner struct {
 	inUse atomic.Bool // the database has had a workflow, so commits may concern the planner
 
 	backlogEnded chan struct{}
-	isStarting   atomic.Bool // a pass may have claimed tickets that it has not started yet
 
 	hasReadFailed atomic.Bool // of the application's database, since the last pass began
 
 	definitions *definitions
+	blueprints  sync.Map // by workflow: *blueprint
 	crashes     *planCrashes
 	slow        *slowPlans
 

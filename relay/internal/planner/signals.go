@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"comanda/relay/internal/background"
+	"comanda/relay/internal/transition"
 	"comanda/store/outbox"
 	"comanda/store/runs"
 )
@@ -23,7 +24,7 @@ func (p *Planner) dispatchSignals(ctx context.Context, result *Result) error {
 
 	p.opt.Crash("signal.before_write")
 	claimed, err := p.dispatchBatch(ctx, want)
-	if isFaultOfOneRow(err) {
+	if transition.IsFaultOfOneRow(err) {
 		claimed, err = p.dispatchOneByOne(ctx, want)
 	}
 	if err != nil {
@@ -33,8 +34,6 @@ func (p *Planner) dispatchSignals(ctx context.Context, result *Result) error {
 	result.countEvents(claimed, p.eventBatch())
 	return nil
 }
-
-func isFaultOfOneRow(err error) bool { return outbox.IsRowFault(err) || outbox.IsRowHeld(err) }
 
 var errUnchecked = errors.New("the data of a signal is still to be checked")
 

@@ -220,7 +220,7 @@ func (s *slowPlans) planAndStore(ctx context.Context, plan *slowPlan, budget wor
 	}
 	unmark := p.crashes.mark(plan.run)
 	defer unmark()
-	planned := p.plan(ctx, due[0], budget)
+	planned := p.plan(ctx, due[0], budget, p.relay.CheckPayload)
 	if planned.Plan.Err != nil {
 		return planned.Plan.Err
 	}

@@ -19,8 +19,6 @@ import (
 
 // startRuns claims a batch of a workflow's tickets, and starts their runs.
 func (p *Planner) startRuns(ctx context.Context, name string, result *Result) error {
-	p.isStarting.Store(true)
-	defer p.isStarting.Store(false)
 	want, drop := p.relay.NewRequest(p.opt.Batch)
 	defer drop()
 	want.Scope = outbox.RealTarget(name, outbox.InWorkflow)
@@ -35,6 +33,11 @@ func (p *Planner) startRuns(ctx context.Context, name string, result *Result) er
 	p.opt.Crash("relay.claimed")
 	result.Claimed += len(claim.Tickets)
 	result.wasFull = result.wasFull || len(claim.Tickets) == want.Limit
+	if !p.hasReadFailed.Load() {
+		others := p.opt.Transitions.StartClaimed(claim)
+		result.Done += len(claim.Tickets) - len(others)
+		claim.Tickets = others
+	}
 	claim.Tickets, err = p.syncBeforeStarts(ctx, claim)
 	if err != nil {
 		return err

@@ -1,0 +1,118 @@
+package transition
+
+import (
+	"runtime"
+	"sync"
+
+	"comanda/relay/internal/background"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+)
+
+// The transitions that become ready during a commit form the next set. A set reads what concerns all runs once, and on PostgreSQL
+// costs one statement for each table.
+
+const (
+	mostInSet = 128
+	// mostSetBytes bounds a set with several transitions. A larger one could not go as a draft.
+	mostSetBytes = 48 << 10
+)
+
+type sets struct {
+	committing background.Lock
+
+	mu   sync.Mutex
+	next *set
+}
+
+func newSets() sets { return sets{committing: background.NewLock()} }
+
+type set struct {
+	all   []*transition
+	bytes int
+	ended chan struct{}
+	err   error
+}
+
+// commit returns once a transition's set is on disk. If that fails for one row, each goes alone, and only the faulty one fails.
+func (e *Engine) commit(t *transition) error {
+	e.opt.Crash("plan.before_write")
+	s, isFirst := e.sets.join(t)
+	if isFirst {
+		e.lead(s)
+	}
+	<-s.ended
+	err := s.err
+	if len(s.all) > 1 && IsFaultOfOneRow(err) {
+		err = e.write([]*transition{t})
+	}
+	if err == nil {
+		e.opt.Crash("plan.after_commit")
+	}
+	return err
+}
+
+// IsFaultOfOneRow reports whether other runs may do better than a transaction that has failed.
+func IsFaultOfOneRow(err error) bool { return outbox.IsRowFault(err) || outbox.IsRowHeld(err) }
+
+func (e *Engine) lead(s *set) {
+	defer close(s.ended)
+	e.sets.committing.Lock()
+	defer e.sets.committing.Unlock()
+	// A commit costs as much as several transitions. So goroutines that can run go first, for as long as that brings more.
+	for size := 0; e.sets.staysOpen(s, &size); {
+		runtime.Gosched()
+	}
+	s.err = e.write(s.all)
+}
+
+func (all *sets) join(t *transition) (s *set, isFirst bool) {
+	bytes := t.bytes()
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if all.next == nil || len(all.next.all) == mostInSet || all.next.bytes+bytes > mostSetBytes {
+		all.next = &set{ended: make(chan struct{})}
+	}
+	s = all.next
+	s.all, s.bytes = append(s.all, t), s.bytes+bytes
+	return s, len(s.all) == 1
+}
+
+// staysOpen closes a set unless it has grown beyond size, which it updates.
+func (all *sets) staysOpen(s *set, size *int) bool {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if all.next == s && len(s.all) == *size {
+		all.next = nil
+	}
+	*size = len(s.all)
+	return all.next == s
+}
+
+// bytes is about what a transition adds to a draft. A step's payload is also in its request.
+func (t *transition) bytes() int {
+	bytes := len(t.Plan.Output)
+	if t.Start != nil {
+		bytes += len(t.Run.Input)
+	}
+	for _, added := range t.Plan.Add {
+		bytes += 2 * len(added.Payload)
+	}
+	return bytes
+}
+
+func (e *Engine) write(all []*transition) error {
+	var ended []Job
+	for _, t := range all {
+		ended = append(ended, t.ended...)
+	}
+	return e.relay.Commit(ended, func(tx *outbox.Tx) error { return e.writeIn(tx, all, ended) })
+}
+
+func (e *Engine) writeIn(tx *outbox.Tx, all []*transition, ended []Job) error {
+	rows := make([]*runs.Transition, len(all))
+	for i, t := range all {
+		rows[i] = t.Transition
+	}
+	return runs.In(tx).StoreTransitions(rows, func() error { return e.relay.Record(tx, ended) })
+}

@@ -1,0 +1,236 @@
+package outbox
+
+import (
+	"slices"
+
+	"comanda/store/db"
+	"comanda/store/outbox/form"
+)
+
+// A transition inserts tickets that are claimed already: a run's start, and a step with its frozen letter and its attempt. Their rows
+// are those that an insert, a claim and BeginAttempts would have left.
+
+// FirstSend is a new step for which its lane has a worker, a turn of the pace and a letter.
+type FirstSend struct {
+	ticket  NewTicket
+	request ClaimRequest
+	begin   Begin
+	shop    string // whose name the letter's key has
+	head    string
+
+	// These are set anew by each run of the transaction.
+	IsBegun bool // its rows are written. Otherwise its step is pending, or was not added
+	Claim   Claim
+	Attempt Begun
+	Past    Past
+
+	ticketID, attemptID int64
+}
+
+// NewFirstSend does the work that needs no transaction. Of begin it fills in the ticket.
+func NewFirstSend(t NewTicket, request ClaimRequest, begin Begin, shop string) *FirstSend {
+	begin.Letter.For = begin.Address
+	return &FirstSend{ticket: t, request: request, begin: begin, shop: shop, head: storedHead(begin.Letter, begin.Target, begin.URL)}
+}
+
+// The shop may have a gate, ids and personal data for a ticket of one of its orders.
+const sqlUnusualTickets = `SELECT idempotency_key FROM (SELECT {?text AS idempotency_key, ?text AS aggregate_id, ?text AS effect_type}) AS outbox
+	WHERE (SELECT 1 FROM ledger WHERE effect_key = idempotency_key) IS NOT NULL OR NOT ` + lacksDifference + ` OR ` + ofOrder + ` ORDER BY 1`
+
+// UnusualKeys returns the keys of those tickets that only a claim may begin, since their past or their order must be read.
+func UnusualKeys(tx *Tx, tickets []NewTicket) (keys []string, err error) {
+	rows := make([]db.Row, len(tickets))
+	for i, t := range tickets {
+		rows[i] = db.Row{t.Key, t.AggregateID, t.EffectType}
+	}
+	err = tx.sql.EachOfRows(tx.db.unusualTickets, rows, nil, func(scan func(...any) error) error {
+		keys = append(keys, "")
+		return scan(&keys[len(keys)-1])
+	})
+	return keys, err
+}
+
+// AdmitFirstSends returns those that their targets take without a probe, and gives them their ids. It only reads.
+func AdmitFirstSends(tx *Tx, all []*FirstSend) (admitted []*FirstSend, err error) {
+	if len(all) == 0 || FailedOver(tx.db) {
+		return nil, nil
+	}
+	tickets := make([]NewTicket, len(all))
+	targets := map[string]Target{}
+	for i, s := range all {
+		tickets[i] = s.ticket
+		if _, isRead := targets[s.begin.Target]; isRead {
+			continue
+		}
+		targets[s.begin.Target], err = tx.Target(s.begin.Target)
+		if err != nil {
+			return nil, err
+		}
+	}
+	unusual, err := UnusualKeys(tx, tickets)
+	if err != nil {
+		return nil, err
+	}
+	shop, err := tx.Shop()
+	if err != nil {
+		return nil, err
+	}
+	ticketIDs, err := tx.sql.DrawIDs("outbox", len(all), all[0].request.Token)
+	if err != nil {
+		return nil, err
+	}
+	attemptIDs, err := tx.sql.DrawIDs("attempts", len(all), all[0].request.Token)
+	if err != nil {
+		return nil, err
+	}
+	made := readClocks(tx.db.opt.Boot)
+	for i, s := range all {
+		target := targets[s.begin.Target]
+		isOpen := !s.begin.halted(targets, tx.now) && target.untroubled()
+		if !isOpen || s.shop != shop || slices.Contains(unusual, s.ticket.Key) {
+			continue
+		}
+		s.ticketID, s.attemptID = ticketIDs[i], attemptIDs[i]
+		s.Attempt = Begun{Letter: s.begin.Letter}
+		s.Claim = tx.emptyClaim(s.request, made)
+		s.Claim.Tickets = []Ticket{s.ticket.asClaimed(0)}
+		s.Past = Past{Proven: target.isProvenAt(s.begin.Address), Delivery: target.Delivery}
+		admitted = append(admitted, s)
+	}
+	return admitted, nil
+}
+
+// A key that was pruned is left out by a trigger.
+const sqlInsertClaimed = `INSERT INTO outbox (id, aggregate_id, effect_type, payload, idempotency_key, traceparent, status, attempts,
+	created_at, claimed_at, seq, claimed_seq, claim_token, lease_holder, lease_ms, wire_key, wire_head, wire_body)
+	VALUES {?int, ?text, ?text, ?text, ?text, ?text, 'processing', 1, CAST($1 AS BIGINT), CAST($1 AS BIGINT), ?int, ?int, ?text, ?text, ?int,
+	?text, ?text, ?blob}`
+
+// claimedRow is a row of sqlInsertClaimed. It takes two sequence numbers, and letter has its three last values.
+func claimedRow(t NewTicket, r ClaimRequest, seq int64, letter ...any) db.Row {
+	row := make(db.Row, 0, 14)
+	row = append(row, nil, t.AggregateID, t.EffectType, t.Payload, t.Key, t.traceparent(), seq, seq+1, r.Token, r.Holder, max(1, r.Lease.Milliseconds()))
+	return append(row, letter...)
+}
+
+// traceparent is the value of that column.
+func (t NewTicket) traceparent() any {
+	if value := form.Traceparent(t.Traceparent); value != "" {
+		return value
+	}
+	return nil
+}
+
+// insertClaimed fills ids in. The unique index refuses a key that is taken.
+func (tx *Tx) insertClaimed(ids []int64, rows []db.Row) error {
+	areInserted, err := tx.sql.InsertRows(sqlInsertClaimed, ids, rows, tx.now)
+	if err == nil && !areInserted {
+		return ErrIgnored
+	}
+	return err
+}
+
+// asClaimed is the ticket as its first claim returns it.
+func (t NewTicket) asClaimed(id int64) Ticket {
+	claimed := Ticket{ID: id, AggregateID: t.AggregateID, EffectType: t.EffectType, Payload: t.Payload, Key: t.Key, Attempts: 1}
+	if value := form.Traceparent(t.Traceparent); value != "" {
+		claimed.RawTraceparent = &value
+	}
+	return claimed
+}
+
+// InsertClaimed adds tickets that UnusualKeys has passed, under one claim. ids are from DrawIDs.
+func InsertClaimed(tx *Tx, tickets []NewTicket, ids []int64, r ClaimRequest) ([]Ticket, error) {
+	seq, err := tx.sql.Seqs(2 * int64(len(tickets)))
+	if err != nil {
+		return nil, err
+	}
+	rows := make([]db.Row, len(tickets))
+	for i, t := range tickets {
+		rows[i] = claimedRow(t, r, seq+2*int64(i), nil, nil, nil)
+	}
+	if err := tx.insertClaimed(ids, rows); err != nil {
+		return nil, err
+	}
+	claimed := make([]Ticket, len(tickets))
+	for i, t := range tickets {
+		claimed[i] = t.asClaimed(ids[i])
+	}
+	return claimed, nil
+}
+
+// InsertFirstSends writes the rows of sends that AdmitFirstSends has admitted.
+func InsertFirstSends(tx *Tx, all []*FirstSend) error {
+	if len(all) == 0 {
+		return nil
+	}
+	seq, err := tx.sql.Seqs(2 * int64(len(all)))
+	if err != nil {
+		return err
+	}
+	ticketIDs, attemptIDs := make([]int64, len(all)), make([]int64, len(all))
+	rows := make([]db.Row, len(all))
+	for i, s := range all {
+		ticketIDs[i], attemptIDs[i] = s.ticketID, s.attemptID
+		rows[i] = claimedRow(s.ticket, s.request, seq+2*int64(i), s.begin.Letter.Key, s.head, s.begin.Letter.Body)
+	}
+	if err := tx.insertClaimed(ticketIDs, rows); err != nil {
+		return err
+	}
+	begins := make([]Begin, len(all))
+	for i, s := range all {
+		begins[i] = s.begin
+		begins[i].Ticket = ticketIDs[i]
+	}
+	if err := tx.insertAttempts(begins, attemptIDs); err != nil {
+		return err
+	}
+	for i, s := range all {
+		s.IsBegun, s.ticketID = true, ticketIDs[i]
+		s.Claim.Tickets[0].ID, s.Attempt.ID = ticketIDs[i], attemptIDs[i]
+	}
+	return nil
+}
+
+// TicketID is that of the step's row, once it is written.
+func (s *FirstSend) TicketID() int64 { return s.ticketID }
+
+// A trigger counts the ticket.
+const (
+	sqlInsertCalled = `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, traceparent, status, attempts,
+	created_at, claimed_at, processed_at, seq, claimed_seq, ended_seq, wire_key, wire_head, wire_body)
+	VALUES ($1, $2, $3, $4, $5, 'done', 1, $6, $6, $6, $7, $7 + 1, $7 + 4, $8, $9, $10)`
+	sqlWholeAttempt = `INSERT INTO attempts (seq, ended_seq, ticket_id, claim_token, kind, target, address, timeout_ms, begun_at, ended_at,
+	outcome, boot, boot_ms, ended_boot_ms, clock_synchronised, number) VALUES ($1 + 2, $1 + 3, $2, $3, 'send', $4, $5, $6, $7, $7, 'done', $8, $9, $9, $10, 1)`
+)
+
+// InsertCalled writes the rows of an admitted send whose function has just succeeded in this transaction, which is on a file.
+func InsertCalled(tx *Tx, s *FirstSend, ended Ended) error {
+	seq, err := tx.sql.Seqs(5) // as many as its insert, claim, attempt, result and end would have taken
+	if err != nil {
+		return err
+	}
+	if err := tx.hooks.BeforeDone(); err != nil {
+		return err
+	}
+	t, b := s.ticket, s.begin
+	s.ticketID, err = tx.sql.InsertOne(sqlInsertCalled, t.AggregateID, t.EffectType, t.Payload, t.Key, t.traceparent(), tx.now, seq,
+		b.Letter.Key, s.head, b.Letter.Body)
+	if err != nil {
+		return err
+	}
+	boot, ms := tx.boot()
+	ended.Sample.ID, err = tx.sql.InsertOne(sqlWholeAttempt, seq, s.ticketID, s.request.Token, b.Target, b.Address, b.Timeout, tx.now, boot, ms, Synchronised(tx))
+	if err != nil {
+		return err
+	}
+	if !s.Past.Proven {
+		if err := tx.ProveAddress(b.Target, b.Address); err != nil {
+			return err
+		}
+	}
+	if err := tx.sql.DoRows(sqlLedgerRows, []db.Row{{t.Key, t.AggregateID}}, t.EffectType, tx.now, "remote", seq+4); err != nil {
+		return err
+	}
+	return AddSamples(tx, seq+3, []Sample{ended.Sample})
+}

@@ -1,0 +1,208 @@
+package runs
+
+import (
+	"slices"
+
+	"comanda/schema/workflow"
+	"comanda/store/outbox"
+)
+
+// Transition is one run's part of a commit: its start or the results of its steps, the plan that follows, and the claims and attempts
+// of the new steps. It is the only way to store a plan. The guard is in transition_guard.go, and a plan's rows in apply.go.
+type Transition struct {
+	PlannedRun      // its Run has the results already
+	HasPlan    bool // otherwise the run is left due
+	Start      *Start
+	// Sends has an element for each of Plan.Add, or is nil. A step without a send is added as pending.
+	Sends []*outbox.FirstSend
+
+	// These are set anew by each run of the transaction.
+	IsStarted bool // a start that the guard refuses writes nothing
+	IsStored  bool // the run is as the transition says. Otherwise it has changed since it was read, or waits for its turn
+
+	mayBegin   bool // its steps may
+	isHeldBack bool // by a signal or a cancellation that its plan has not seen
+	hasSignals bool
+	storedAt   int64
+}
+
+// Start is the ticket that a transition starts its run with.
+type Start struct {
+	Ticket outbox.NewTicket
+	// ID and Token are those of its claim. Without an ID, the ticket is inserted.
+	ID    int64
+	Token string
+	// Who has added it, for the operator log, or "".
+	Who string
+	// Check may refuse it by an error, and only reads. It may be nil.
+	Check func(*outbox.Tx) error
+	// Row is filled in with the new ticket by the end of the commit, unless it is nil.
+	Row *outbox.Ticket
+	// Queued is the first plan of a run under exclusive or max-runs. The transition's plan holds if the run gets its turn at once.
+	Queued *PlannedRun
+}
+
+// Planned makes the transition that only stores a plan.
+func Planned(r PlannedRun) *Transition { return &Transition{PlannedRun: r, HasPlan: true} }
+
+// StoreTransitions writes transitions of different runs. recordResults writes their results, whatever the guard says, and may be nil.
+// Their starts are all new, or all of one claim. A run whose plan is not stored stays due.
+// It may be part of a draft. The caller wakes the lanes of the pending steps.
+func (tx *Tx) StoreTransitions(all []*Transition, recordResults func() error) error {
+	if slices.ContainsFunc(all, (*Transition).needsLock) {
+		if err := tx.sql.NeedLock(); err != nil {
+			return err
+		}
+	}
+	if err := tx.guard(all); err != nil {
+		return err
+	}
+	if err := tx.writeStarts(all); err != nil {
+		return err
+	}
+	if err := tx.mindTreeLimit(all); err != nil {
+		return err
+	}
+	if recordResults != nil {
+		if err := recordResults(); err != nil {
+			return err
+		}
+	}
+	var plans []PlannedRun
+	var leftDue []*Transition
+	for _, t := range all {
+		switch {
+		case t.IsStored && t.HasPlan:
+			plans = append(plans, t.withAdmittedSends())
+		case t.IsStored && t.Start == nil, t.hasCalls: // no other writer can come between its calls and its guard
+			leftDue = append(leftDue, t)
+		}
+	}
+	if err := tx.leaveDue(leftDue); err != nil {
+		return err
+	}
+	return tx.storePlans(plans)
+}
+
+// needsLock is true of a transition that reads what it has written. A draft would rehearse that under the lock, run by run.
+func (t *Transition) needsLock() bool {
+	return (t.HasPlan && t.readsWhatItWrites()) || (t.Start != nil && (t.Start.Queued != nil || t.newChildren() > 0))
+}
+
+func (t *Transition) withAdmittedSends() PlannedRun {
+	r := t.PlannedRun
+	if !t.mayBegin {
+		r.sends = nil
+	}
+	return r
+}
+
+// leaveDue gives the runs the versions that their caches expect.
+func (tx *Tx) leaveDue(all []*Transition) error {
+	var rows [][]any
+	for _, t := range all {
+		rows = append(rows, []any{true, t.Version + 1, t.ID})
+	}
+	return tx.sql.DoRows(sqlSetDue, rows)
+}
+
+// writeStarts gives the transitions their runs' ids.
+func (tx *Tx) writeStarts(all []*Transition) error {
+	starts := slices.DeleteFunc(slices.Clone(all), func(t *Transition) bool { return !t.IsStarted })
+	for len(starts) > 0 {
+		first := starts[0]
+		var alike, others []*Transition
+		for _, t := range starts {
+			if t.Digest == first.Digest && t.workflow == first.workflow {
+				alike = append(alike, t)
+			} else {
+				others = append(others, t)
+			}
+		}
+		if err := tx.startAlike(alike); err != nil {
+			return err
+		}
+		starts = others
+	}
+	return nil
+}
+
+// startAlike takes the starts of one workflow.
+func (tx *Tx) startAlike(all []*Transition) error {
+	tickets, err := tx.claimedTickets(all)
+	if err != nil {
+		return err
+	}
+	if all[0].hasDeadline {
+		if err := outbox.FollowClock(tx.outbox); err != nil { // or its last step would be added to these timers too
+			return err
+		}
+	}
+	if err := tx.startOrdinary(all[0].Start.Token, all[0].DueRun, tickets); err != nil {
+		return err
+	}
+	senders := make([]string, len(all))
+	for i, t := range all {
+		t.setID(tickets[i].ID, tx.sql.Now())
+		senders[i] = t.Start.Who
+	}
+	if err := outbox.LogAdded(tx.outbox, senders, tickets); err != nil {
+		return err
+	}
+	for _, t := range all {
+		if t.Start.Row == nil {
+			continue
+		}
+		if err := outbox.TicketLater(tx.outbox, t.Start.Row, t.Run.Key); err != nil {
+			return err
+		}
+	}
+	return tx.askForTurns(slices.DeleteFunc(slices.Clone(all), func(t *Transition) bool { return t.Start.Queued == nil }))
+}
+
+func (d *DueRun) setID(id, startedAt int64) {
+	d.ID, d.root, d.first, d.startedAt = id, id, id, startedAt
+}
+
+func (tx *Tx) claimedTickets(all []*Transition) ([]outbox.Ticket, error) {
+	var claimed []outbox.Ticket
+	var fresh []outbox.NewTicket
+	var ids []int64
+	for _, t := range all {
+		claimed = append(claimed, outbox.Ticket{ID: t.Start.ID, Key: t.Run.Key, AggregateID: t.aggregate, EffectType: t.workflow})
+		fresh = append(fresh, t.Start.Ticket)
+		ids = append(ids, t.ID)
+	}
+	if all[0].Start.ID != 0 {
+		return claimed, nil
+	}
+	token := all[0].Start.Token // the claim ends in this transaction
+	return outbox.InsertClaimed(tx.outbox, fresh, ids, outbox.ClaimRequest{Token: token, Holder: token})
+}
+
+const sqlHasTurn = `SELECT version FROM runs WHERE id = $1 AND queue_place = 0 AND state = 'running' AND held = 0`
+
+// askForTurns stores the plans by which new runs join their queues. Only a run that has got its turn goes on to its steps.
+func (tx *Tx) askForTurns(all []*Transition) error {
+	var queued []PlannedRun
+	for _, t := range all {
+		r := *t.Start.Queued
+		r.setID(t.ID, t.startedAt)
+		queued = append(queued, r)
+	}
+	if err := tx.storePlans(queued); err != nil {
+		return err
+	}
+	return tx.sql.ForAll(len(all), func(i int) (err error) {
+		all[i].IsStored, err = tx.sql.Find(sqlHasTurn, []any{all[i].ID}, &all[i].Version)
+		return err
+	})
+}
+
+// WakesPlanner reports whether a stored transition may have made any run due, or has set a timer.
+func (t *Transition) WakesPlanner() bool {
+	isPlain := t.Plan.State == workflow.Completed || t.goesOn()
+	reachesOthers := t.Plan.Outcome != t.reported || t.Plan.Next != nil || t.movesQueue()
+	hasJoinedQueue := t.Start != nil && t.Start.Queued != nil && !t.IsStored
+	return hasJoinedQueue || (t.HasPlan && (!isPlain || reachesOthers || t.newChildren() > 0))
+}
