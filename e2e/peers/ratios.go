@@ -28,7 +28,7 @@ type cell struct {
 
 // table has the awaited runs last, since their contenders stay started.
 func table() []row {
-	return slices.Concat(deliveryRows(), workflowRows(), functionRows(), orderRows(), awaitedRows())
+	return slices.Concat(deliveryRows(), workflowRows(), functionRows(), orderRows(), awaitedRows(), shapeRows())
 }
 
 // deliveryRows are what an application gets: it commits a ticket, and a request arrives.
@@ -124,7 +124,7 @@ func keys(rows []row) string {
 
 // groups are keys that stand for several rows.
 var groups = map[string]func() []row{
-	"deliveries": deliveryRows, "workflows": workflowRows, "functions": functionRows, "awaited": awaitedRows,
+	"deliveries": deliveryRows, "workflows": workflowRows, "functions": functionRows, "awaited": awaitedRows, "shapes": shapeRows,
 }
 
 // choose returns the rows whose keys are in a list with commas.

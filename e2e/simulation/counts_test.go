@@ -92,7 +92,7 @@ func (c *counts) String() string {
 			fmt.Fprintf(&text, "%9d  %s\n", c.Of[name], name)
 		}
 	}
-	text.WriteString(c.perRefund() + c.measures() + c.minutesLost())
+	text.WriteString(c.perRefund() + c.measures() + c.transitions() + c.minutesLost())
 	faults := c.Of["a process is killed"] + c.Of["the power is cut"] + c.Of["an outage begins"] + c.Of["the disk fills up"] + c.Of["the clock steps"]
 	for _, name := range named("mishap: ", allMishaps...) {
 		faults += c.Of[name]

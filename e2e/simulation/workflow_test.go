@@ -5,6 +5,7 @@ package simulation
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -272,4 +273,32 @@ func (w *walk) finishRuns() {
 		}
 	}
 	w.judgeStoredSteps()
+	w.countTransitions()
+}
+
+const (
+	sentStep         = "a step was sent"
+	begunWithItsPlan = "a step began in its run's transition"
+)
+
+// A transition inserts a step with its claim, so their sequence numbers follow each other. A repeat hides that.
+const sqlStepsBegun = `SELECT 'begun,' || count(*) || ',' || count(*) FILTER (WHERE claimed_seq = seq + 1) AS steps FROM outbox
+	WHERE idempotency_key LIKE 'comanda.step:%' AND id IN (SELECT ticket_id FROM attempts)`
+
+func (w *walk) countTransitions() {
+	_, figures, _ := strings.Cut(w.box.mustRun("sql", sqlStepsBegun), "begun,")
+	var sent, begun int
+	if _, err := fmt.Sscanf(figures, "%d,%d", &sent, &begun); err != nil {
+		panic(err)
+	}
+	w.counts.Of[sentStep] += sent
+	w.counts.Of[begunWithItsPlan] += begun
+}
+
+// transitions is empty without runs.
+func (c *counts) transitions() string {
+	if c.Of[sentStep] == 0 {
+		return ""
+	}
+	return fmt.Sprintf("steps that began in their run's transition and needed no repeat: %d %%\n", 100*c.Of[begunWithItsPlan]/c.Of[sentStep])
 }
