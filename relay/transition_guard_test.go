@@ -35,7 +35,11 @@ func cancelByTicket(tx *outbox.Tx) error {
 
 func TestNoStepBeginsAfterAStop(t *testing.T) {
 	cancelByHand := func(tx *outbox.Tx) error {
-		_, err := runs.In(tx).ActOnRun(1, runs.RunAction{Do: runs.RunCancel, Who: "test"})
+		run, err := runs.In(tx).RunByKey("run")
+		if err != nil {
+			return err
+		}
+		_, err = runs.In(tx).ActOnRun(run.ID, runs.RunAction{Do: runs.RunCancel, Who: "test"})
 		return err
 	}
 	for name, c := range map[string]struct {

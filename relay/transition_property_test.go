@@ -17,6 +17,7 @@ import (
 
 	"comanda/schema/workflow"
 	"comanda/store"
+	"comanda/store/lab/pgtest"
 	"comanda/store/outbox"
 	"comanda/store/runs"
 )
@@ -89,7 +90,7 @@ func (f flows) answerInRounds(_ context.Context, l outbox.Request) outbox.Reply 
 // dependsOnOrder reports whether a column tells when or by whom its row was written. Then only its being NULL is compared.
 func dependsOnOrder(column string) bool {
 	isOfKind := func(kind string) bool { return column == kind || strings.HasSuffix(column, "_"+kind) }
-	return slices.ContainsFunc([]string{"seq", "at", "ms", "token", "version", "ticket_id", "holder"}, isOfKind) || column == "id"
+	return slices.ContainsFunc([]string{"seq", "at", "ms", "token", "version", "ticket_id", "run_id", "holder"}, isOfKind) || column == "id"
 }
 
 func (f flows) storedRows() (all []string) {
@@ -144,7 +145,7 @@ func (f flows) wantStoryAsRead(told *runs.RunStory) {
 }
 
 func TestCacheChangesNoRow(t *testing.T) {
-	const seeds = 40
+	seeds := pgtest.Either(40, 8)
 	told := 0
 	for seed := range uint64(seeds) {
 		d := randomWorkflow(rand.New(rand.NewPCG(seed, 0)))

@@ -144,7 +144,7 @@ func TestLinkerDropsTheShop(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if !bytes.Contains(binary, []byte("runs.(*Tx).StorePlans")) || bytes.Contains(binary, []byte("views.(*Tx).ListOrders")) {
+	if !bytes.Contains(binary, []byte("runs.(*Tx).StoreTransitions")) || bytes.Contains(binary, []byte("views.(*Tx).ListOrders")) {
 		t.Error("it must have the planner's queries, and none of the console's: go build -ldflags=-dumpdep shows why, at <ReflectMethod>")
 	}
 }
