@@ -47,7 +47,10 @@ func (l *lane) keepRenewing(j *job, returned <-chan struct{}) {
 		if l.uptime()-j.next.at > l.remote.Timeout {
 			l.r.calls.markOverdue(j)
 		}
-		err := l.r.opt.DB.Update(context.Background(), func(tx *outbox.Tx) error { return outbox.RenewLease(tx, j.claim, j.ticket.ID) })
+		var err error
+		if j.ticket.ID != 0 { // a function inside its transition has no row yet
+			err = l.r.opt.DB.Update(context.Background(), func(tx *outbox.Tx) error { return outbox.RenewLease(tx, j.claim, j.ticket.ID) })
+		}
 		if errors.Is(err, db.ErrClosed) {
 			return
 		}
@@ -106,8 +109,12 @@ func (c *calls) troubles() (all health.List) {
 	defer c.mu.Unlock()
 	byTicket := func(a, b *job) int { return cmp.Compare(a.ticket.ID, b.ticket.ID) }
 	for _, j := range slices.SortedFunc(maps.Keys(c.isOverdue), byTicket) {
+		var ticket any = j.ticket.ID
+		if j.ticket.ID == 0 {
+			ticket = j.ticket.Key
+		}
 		if c.isOverdue[j] {
-			all = append(all, health.New(health.CallOverdue, j.ticket.EffectType, "Ticket", j.ticket.ID))
+			all = append(all, health.New(health.CallOverdue, j.ticket.EffectType, "Ticket", ticket))
 		}
 	}
 	return all

@@ -36,6 +36,8 @@ func (t transitionsRelay) SyncAppDB(ctx context.Context) error {
 	if !t.r.hasAppDB() {
 		return nil
 	}
+	ctx, cancel := context.WithTimeout(ctx, transition.SyncWithin)
+	defer cancel()
 	_, err := t.r.syncAppDB(ctx)
 	return err
 }

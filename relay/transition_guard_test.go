@@ -186,3 +186,19 @@ func TestStartsWithOneKeyMakeOneRun(t *testing.T) {
 		f.wantSentOnce(3)
 	})
 }
+
+// The early signal leaves the first start to the planner.
+func TestClaimedStartsKeepTheirOrder(t *testing.T) {
+	steps := []workflow.Step{{Name: "a", Effect: "test"}, {Name: "b", After: []string{"a"}, Signal: "go"}}
+	withFlow(t, steps, defined(workflow.Definition{Steps: steps, MaxRuns: 1}), func(f flows) {
+		synctest.Wait()
+		write(f.T, f.db, func(tx *outbox.Tx) error {
+			_, err := tx.InsertTickets(
+				outbox.NewTicket{AggregateID: "first", EffectType: "comanda.signal", Payload: `{"run":"first","signal":"go"}`, Key: "signal"},
+				outbox.NewTicket{AggregateID: "first", EffectType: "flow", Payload: "1", Key: "first"},
+				outbox.NewTicket{AggregateID: "second", EffectType: "flow", Payload: "1", Key: "second"})
+			return err
+		})
+		f.wantAfter(time.Minute, "first", "completed")
+	})
+}

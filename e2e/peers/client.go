@@ -26,19 +26,23 @@ type client struct {
 
 type connection struct {
 	net.Conn
-	in  *bufio.Reader
-	out bytes.Buffer
+	in     *bufio.Reader
+	out    bytes.Buffer
+	usedAt time.Time
 }
 
 func newClient(addr string) *client { return &client{addr: addr} }
 
 func (c *client) take() (*connection, error) {
 	c.mu.Lock()
-	if n := len(c.idle); n > 0 {
-		defer c.mu.Unlock()
-		free := c.idle[n-1]
-		c.idle = c.idle[:n-1]
-		return free, nil
+	for len(c.idle) > 0 {
+		free := c.idle[len(c.idle)-1]
+		c.idle = c.idle[:len(c.idle)-1]
+		if time.Since(free.usedAt) < patience {
+			c.mu.Unlock()
+			return free, nil
+		}
+		_ = free.Close() // the server may have closed it between two turns
 	}
 	c.mu.Unlock()
 	conn, err := net.Dial("tcp", c.addr)
@@ -67,6 +71,7 @@ func (c *client) do(ctx context.Context, method, path string, body []byte, heade
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("%s %s: %w", method, path, err), conn.Close())
 	}
+	conn.usedAt = time.Now()
 	c.mu.Lock()
 	c.idle = append(c.idle, conn)
 	c.mu.Unlock()

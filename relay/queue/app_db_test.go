@@ -3,6 +3,7 @@ package queue_test
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"sync/atomic"
@@ -260,4 +261,20 @@ func TestOnlyATaskThatTakesAStringGetsOne(t *testing.T) {
 			t.Errorf("%s gets %s, want %s", task, got, want)
 		}
 	}
+}
+
+func TestStartDoesNotWaitForTheApplicationsPool(t *testing.T) {
+	pgtest.FileOnly(t, "an application's file")
+	flow := &queue.Workflow[string, any]{Name: "w", Steps: []queue.Step{{Name: "a", Do: nothing[string]("a")}}}
+	config := withAppDB(t, flow)
+	q := open(t, config)
+	q.Start()
+	queue.AwaitServing(t, q, "w")
+	config.AppDB.SetMaxOpenConns(1)
+	tx := must(config.AppDB.Begin())
+	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second) // a read gives up after ten
+	defer cancel()
+	_, err := flow.Run(q, "1").Start(ctx, nil, "x", nil)
+	noError(t, errors.Join(err, tx.Rollback()))
+	must(flow.Run(q, "1").Await(t.Context()))
 }

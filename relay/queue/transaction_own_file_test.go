@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"os"
 	"os/exec"
+	"runtime"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -250,4 +251,60 @@ func TestRollbackAfterARestartUndoesACalledStep(t *testing.T) {
 	must(run.Cancel(t.Context(), nil))
 	testrun.Await(t, "the end", func() bool { return must(run.Status(t.Context())).State == "cancelled" })
 	wantText(t, rows(t, database, `SELECT cents FROM my_wallets`), "[[1000]]")
+}
+
+func TestFunctionThatEndsItsGoroutineIsNotCalledInALoop(t *testing.T) {
+	f := startOwnFile(t, queue.Config{}, func(context.Context, *sql.Tx, string) error {
+		runtime.Goexit()
+		return nil
+	})
+	must(f.flow.Run(f.Queue, "c").Start(t.Context(), nil, "c", nil))
+	testrun.Await(t, "its attempt", func() bool {
+		return f.number(`SELECT count(*) FROM attempts WHERE target = 'second'`) > 0 || f.calls.Load() > 10
+	})
+	if calls := f.calls.Load(); calls > 10 {
+		t.Errorf("%d calls", calls)
+	}
+}
+
+func TestRunNeedsNoOperatorOnceItsFunctionHasRun(t *testing.T) {
+	pgtest.FileOnly(t, "its function writes comanda's file")
+	fails := queue.NewEffect("fails", func(context.Context, queue.Ticket[int]) error { return errors.New("down") }, &queue.EffectOptions{RetryBudget: 1})
+	writes := queue.NewTxEffect("writes", func(context.Context, *sql.Tx, queue.Ticket[int]) (int, error) { return 1, nil }, nil)
+	database := storetest.Path(t)
+	waitsFor := make(chan string, 1)
+	looks := queue.NewEffect("looks", func(context.Context, queue.Ticket[int]) error {
+		waitsFor <- rows(t, database, `SELECT 'for ' || waits_for FROM runs`)
+		return nil
+	}, nil)
+	flow := &queue.Workflow[int, any]{Name: "w", Steps: []queue.Step{
+		{Name: "a", Do: fails}, {Name: "b", After: []string{"a"}, Do: writes}, {Name: "c", After: []string{"b"}, Do: looks}}}
+	q := start(t, database, flow)
+	run := flow.Run(q, "1")
+	must(run.Start(t.Context(), nil, 0, nil))
+	wantError(t, errOf(run.Await(t.Context())), queue.ErrNeedsOperator, "in_doubt")
+	noError(t, q.Resolve(t.Context(), "comanda.step:1:a:0", true, queue.Act{Reason: "looked it up"}))
+	wantText(t, <-waitsFor, "[[for ]]")
+}
+
+func TestStartEndsWithItsContext(t *testing.T) {
+	hasLock, release := make(chan struct{}), make(chan struct{})
+	f := startOwnFile(t, queue.Config{}, func(_ context.Context, _ *sql.Tx, customer string) error {
+		if customer == "slow" {
+			close(hasLock)
+			<-release
+		}
+		return nil
+	})
+	must(f.flow.Run(f.Queue, "slow").Start(t.Context(), nil, "slow", nil))
+	<-hasLock
+	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
+	defer cancel()
+	_, err := f.flow.Run(f.Queue, "late").Start(ctx, nil, "late", nil)
+	close(release)
+	wantError(t, err, context.DeadlineExceeded, "")
+	noError(t, f.run("next"))
+	if n := f.number(`SELECT count(*) FROM outbox WHERE aggregate_id = 'late'`); n != 0 {
+		t.Errorf("the start has left %d tickets", n)
+	}
 }

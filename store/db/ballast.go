@@ -107,6 +107,9 @@ func (db *DB) Accept(ctx context.Context, fn func(*Tx) error) error { return db.
 // Accepts reports whether Accept would take new work now.
 func (db *DB) Accepts() bool { return db.Room() == nil && db.Damage() == nil }
 
+// StillAccepts is Accepts inside a transaction, for work that was queued while that was true.
+func (db *DB) StillAccepts() bool { return !db.ballast.givenUp() && db.Damage() == nil }
+
 func (db *DB) accept(ctx context.Context, keys []string, fn func(*Tx) error) error {
 	if err := db.Room(); err != nil {
 		return err

@@ -234,3 +234,6 @@ func InsertCalled(tx *Tx, s *FirstSend, ended Ended) error {
 	}
 	return AddSamples(tx, seq+3, []Sample{ended.Sample})
 }
+
+// StillAccepts is db.DB.StillAccepts.
+func StillAccepts(tx *Tx) bool { return tx.db.StillAccepts() }

@@ -124,7 +124,7 @@ func (t *Transition) Next() (DueRun, bool) {
 		return d, false
 	}
 	d.Version++
-	d.reported = t.Plan.Outcome
+	d.reported, d.wasWaiting = t.Plan.Outcome, false
 	d.Run.Tickets = t.ticketsAfterPlan()
 	// The success of an element may leave its run's version as it is, and a child's end comes by no lane.
 	isOpen := func(s workflow.Ticket) bool { return s.Status == workflow.Unsent || s.Status == workflow.InFlight }

@@ -24,6 +24,7 @@ type DueRun struct {
 	IsSuspect bool
 
 	epoch       int64
+	wasWaiting  bool // its row still names a cause, which its next plan clears
 	isCached    bool // it was not read, but follows from a start or a transition
 	isWhole     bool // each of its tickets has been done at its first attempt, or is open
 	hasCalls    bool // the open transaction has added steps that its version does not count yet
@@ -98,7 +99,7 @@ const sqlDueRuns = `SELECT r.id, r.digest, r.version, r.plan_crashes, r.doubted_
 	coalesce(r.first_id, r.id), coalesce(r.first_key, ''), r.iteration, r.exclusive_to, r.is_limited = 1, r.queue_place > 0,
 	` + lacksLimitValue + `, r.queue_place = ` + freedPlace + `,
 	coalesce(outbox.traceparent, ''), r.started_at, r.has_ended = 1 OR r.ended_at IS NOT NULL, r.stalled = 1, r.cancelled_late = 1,
-	` + treeHasLostRow + `, coalesce(r.kept_from, 0), r.definition_changed = 1
+	` + treeHasLostRow + `, coalesce(r.kept_from, 0), r.definition_changed = 1, r.waits_for <> ''
 	FROM (SELECT * FROM runs WHERE due = 1 AND workflow = $1 AND id > $2 AND id <= $5
 		AND id || ':' || version NOT IN (SELECT value FROM json_each($4, '$')) ORDER BY id LIMIT $3) AS r JOIN outbox ON outbox.id = r.id ORDER BY r.id`
 
@@ -197,7 +198,7 @@ func (tx *Tx) dueWithoutTickets(f DueFilter) (all []DueRun, err error) {
 			&d.parent, &d.root, &d.Run.Descendants, &d.first, &d.Run.FirstKey, &d.iteration, &d.queueKey, &d.isLimited, &d.Run.Queued,
 			&d.Run.LacksLimitValue, &d.Run.LacksPlace,
 			&d.traceparent, &d.startedAt, &d.hasEnded, &d.Run.Stalled, &d.Run.CancelledLate, &d.treeHasLostRow,
-			&d.keptFrom, &d.definitionChanged)
+			&d.keptFrom, &d.definitionChanged, &d.wasWaiting)
 		d.traceparent = form.Traceparent(d.traceparent)
 		d.Run.PastDeadline = d.cancelledBy == byDeadline
 		d.Run.Dropped = d.cancelledBy == byExclusive

@@ -26,7 +26,7 @@ func (t *Transition) AfterCall(result string) (DueRun, bool) {
 
 // IsCall reports whether a plan does no more than add one step that may begin at once, so that AfterCall knows what follows.
 func (r PlannedRun) IsCall() bool {
-	if len(r.Plan.Add) != 1 || r.Plan.Outcome != r.reported {
+	if len(r.Plan.Add) != 1 || r.Plan.Outcome != r.reported || r.wasWaiting {
 		return false
 	}
 	_, isKnown := (&Transition{PlannedRun: r, HasPlan: true}).Next()

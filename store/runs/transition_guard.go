@@ -116,7 +116,22 @@ func (tx *Tx) guard(all []*Transition) error {
 			return err
 		}
 	}
+	keepOrderOfStarts(all)
 	return tx.beginRollbacks(all, c)
+}
+
+// keepOrderOfStarts refuses the starts under max-runs that come after a refused one, since that is started later.
+func keepOrderOfStarts(all []*Transition) {
+	var refused []string
+	for _, t := range all {
+		switch {
+		case t.Start == nil || !t.isLimited:
+		case slices.Contains(refused, t.workflow):
+			t.holdBack()
+		case !t.IsStarted:
+			refused = append(refused, t.workflow)
+		}
+	}
 }
 
 // mindEffects refuses a cached run's plan if the effect of a pending step has been taken away since the run was read.
@@ -269,8 +284,9 @@ func (tx *Tx) guardStarts(all []*Transition, c conditions) error {
 	if err != nil {
 		return err
 	}
+	takesNewWork := outbox.StillAccepts(tx.outbox)
 	for _, t := range starts {
-		isOurs := t.Start.ID == 0 || slices.Contains(claimed, t.Start.ID)
+		isOurs := (t.Start.ID == 0 && takesNewWork) || slices.Contains(claimed, t.Start.ID)
 		isOrdinary := !slices.Contains(unusual, t.Run.Key) && !slices.Contains(taken, t.Run.Key)
 		t.IsStarted = isOurs && isOrdinary && digests[t.workflow] == t.Digest
 		t.IsStored, t.mayBegin, t.epoch, t.Version = t.IsStarted, t.IsStarted, c.epoch.Number, 0

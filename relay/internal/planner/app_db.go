@@ -69,6 +69,12 @@ func (p *Planner) syncBeforePlans(ctx context.Context, planned []runs.PlannedRun
 	if !p.relay.HasAppDB() || !slices.ContainsFunc(planned, transition.NeedsAppDB) {
 		return planned, true
 	}
+	if !slices.ContainsFunc(planned, completesRun) { // the lanes can wait for the read instead
+		ctx, cancel := context.WithTimeout(ctx, transition.SyncWithin)
+		defer cancel()
+		_, err := p.relay.SyncAppDB(ctx)
+		return planned, err == nil
+	}
 	_, err := p.syncAppDB(ctx)
 	if err == nil {
 		return planned, true

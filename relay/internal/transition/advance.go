@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"comanda/schema/workflow"
@@ -17,6 +18,9 @@ type transition struct {
 	*runs.Transition
 	ended   []Job
 	offered []Job // as Sends
+
+	keepsWorkers bool         // of its ended jobs, since its plan may yet pass them on
+	state        atomic.Int32 // see withdraw
 
 	// Without a plan, these say how its run goes on. By default the planner takes over.
 	isContinued bool           // by a further transition
@@ -65,6 +69,7 @@ func (e *Engine) advance(loop context.Context, r *run) {
 	isRecorded, isFollowed := false, false
 	defer func() {
 		if !isFollowed { // a function has ended this goroutine
+			e.cache.noteFailure(state.ID)
 			e.letGo(r)
 		}
 		for _, s := range arrived {
@@ -105,6 +110,7 @@ func (e *Engine) planAndCommit(loop context.Context, t *transition) (*transition
 	committed := make(chan error, 1)
 	late := time.AfterFunc(planWithin, func() {
 		alone = withoutPlan(state, ended...)
+		alone.keepsWorkers = true
 		committed <- e.commit(alone)
 	})
 	e.prepare(t, e.relay.Plan(t.DueRun, false), e.syncer(loop))
@@ -159,6 +165,9 @@ func (e *Engine) prepareSends(t *transition, planned runs.PlannedRun, syncAppDB 
 	t.PlannedRun, t.HasPlan = planned, true
 	e.offer(t, Step{})
 }
+
+// SyncWithin is how long a plan waits for the read that lets its steps begin with it. The application may have its pool in use.
+const SyncWithin = 50 * time.Millisecond
 
 func (e *Engine) syncer(loop context.Context) func() error {
 	return func() error { return e.relay.SyncAppDB(loop) }

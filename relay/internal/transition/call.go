@@ -91,6 +91,9 @@ func (c *calls) inPart(loop context.Context, pool *db.Pool, planned runs.Planned
 		_ = c.conn.Close() // it goes back to its pool
 		if !hasReturned {
 			c.part.Abort()
+			for _, job := range c.called {
+				job.GiveBack(false)
+			}
 		}
 		err = c.part.End()
 	}()
@@ -168,7 +171,7 @@ func (c *calls) recordFailure(t *transition, job Job) {
 
 func (c *calls) end(last *transition) {
 	c.last = last
-	c.update(func(tx *outbox.Tx) error { return c.writeIn(tx, []*transition{last}, nil) })
+	c.update(func(tx *outbox.Tx) error { return c.writeIn(tx, []*transition{last}) })
 }
 
 // update ignores its error, which has ended the part.

@@ -1,6 +1,7 @@
 package transition
 
 import (
+	"context"
 	"runtime"
 	"sync"
 
@@ -35,13 +36,31 @@ type set struct {
 }
 
 // commit returns once a transition's set is on disk. If that fails for one row, each goes alone, and only the faulty one fails.
-func (e *Engine) commit(t *transition) error {
+func (e *Engine) commit(t *transition) error { return e.commitUnless(context.Background(), t) }
+
+// commitUnless returns ctx's error if that ends before the transaction has taken the transition.
+func (e *Engine) commitUnless(ctx context.Context, t *transition) error {
 	e.opt.Crash("plan.before_write")
 	s, isFirst := e.sets.join(t)
-	if isFirst {
+	switch {
+	case !isFirst:
+	case ctx.Done() == nil:
 		e.lead(s)
+	default:
+		e.entered.Add(1)
+		e.pool.Go(func() {
+			defer e.entered.Done()
+			e.lead(s)
+		})
 	}
-	<-s.ended
+	select {
+	case <-s.ended:
+	case <-ctx.Done():
+		if t.withdraw() {
+			return ctx.Err()
+		}
+		<-s.ended
+	}
 	err := s.err
 	if len(s.all) > 1 && IsFaultOfOneRow(err) {
 		err = e.write([]*transition{t})
@@ -50,6 +69,20 @@ func (e *Engine) commit(t *transition) error {
 		e.opt.Crash("plan.after_commit")
 	}
 	return err
+}
+
+// A transition that waits for its transaction is either taken by that, or withdrawn by its caller.
+const (
+	waiting int32 = iota
+	taken
+	withdrawn
+)
+
+func (t *transition) withdraw() bool { return t.state.CompareAndSwap(waiting, withdrawn) }
+
+func (t *transition) take() bool {
+	t.state.CompareAndSwap(waiting, taken)
+	return t.state.Load() == taken
 }
 
 // IsFaultOfOneRow reports whether other runs may do better than a transaction that has failed.
@@ -102,17 +135,22 @@ func (t *transition) bytes() int {
 }
 
 func (e *Engine) write(all []*transition) error {
-	var ended []Job
+	var freed []Job
 	for _, t := range all {
-		ended = append(ended, t.ended...)
+		if !t.keepsWorkers {
+			freed = append(freed, t.ended...)
+		}
 	}
-	return e.relay.Commit(ended, func(tx *outbox.Tx) error { return e.writeIn(tx, all, ended) })
+	return e.relay.Commit(freed, func(tx *outbox.Tx) error { return e.writeIn(tx, all) })
 }
 
-func (e *Engine) writeIn(tx *outbox.Tx, all []*transition, ended []Job) error {
-	rows := make([]*runs.Transition, len(all))
-	for i, t := range all {
-		rows[i] = t.Transition
+func (e *Engine) writeIn(tx *outbox.Tx, all []*transition) error {
+	rows := make([]*runs.Transition, 0, len(all))
+	var ended []Job
+	for _, t := range all {
+		if t.take() {
+			rows, ended = append(rows, t.Transition), append(ended, t.ended...)
+		}
 	}
 	return runs.In(tx).StoreTransitions(rows, func() error { return e.relay.Record(tx, ended) })
 }

@@ -21,7 +21,7 @@ type Relay interface {
 	Definition(digest string) workflow.Definition
 	// Plan plans a cached run within a small budget. Under the write lock it has a smaller one, and runs no user's code.
 	Plan(run runs.DueRun, isUnderLock bool) runs.PlannedRun
-	// SyncAppDB makes tickets of the rows in the application's own table, if there is one.
+	// SyncAppDB makes tickets of the rows in the application's own table, if there is one. It fails after SyncWithin.
 	SyncAppDB(ctx context.Context) error
 
 	// Offer returns nil unless the step's lane has a worker and a turn for it now. The worker may be that of an ended job.

@@ -38,7 +38,7 @@ func (e *Engine) Start(ctx context.Context, start runs.Start) (isStarted bool, e
 		unmark()
 	}
 
-	err = e.commit(t)
+	err = e.commitUnless(ctx, t)
 	if err != nil || !t.IsStarted {
 		t.send(err)
 		if IsFaultOfOneRow(err) { // the usual way meets the same fault, and has the words for it
