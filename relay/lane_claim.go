@@ -83,7 +83,7 @@ func (l *lane) freeAndClaim(ctx context.Context, want outbox.ClaimRequest) (c cl
 // claim claims tickets for a pass, and begins those that it can.
 func (l *lane) claim(ctx context.Context, want outbox.ClaimRequest) (claimed, error) {
 	if l.beginsWithClaim() {
-		c, err := l.claimAndBegin(ctx, want, nil, nil)
+		c, err := l.claimAndBegin(ctx, want, nil)
 		if err == nil || mayBeWritten(err) {
 			return c, err
 		}
@@ -92,9 +92,8 @@ func (l *lane) claim(ctx context.Context, want outbox.ClaimRequest) (claimed, er
 	return withJobs(claim), err
 }
 
-// claimAndBegin claims tickets, begins those that it can, and runs record, in one transaction. record writes the successes of some
-// earlier jobs, and is nil without any.
-func (l *lane) claimAndBegin(ctx context.Context, want outbox.ClaimRequest, succeeded []*job, record func(*outbox.Tx) error) (claimed, error) {
+// claimAndBegin claims tickets, begins those that it can, and records the successes of earlier jobs, in one transaction.
+func (l *lane) claimAndBegin(ctx context.Context, want outbox.ClaimRequest, succeeded []*job) (claimed, error) {
 	want.Template = l.template()
 	var c claimed
 	var began time.Duration
@@ -104,10 +103,10 @@ func (l *lane) claimAndBegin(ctx context.Context, want outbox.ClaimRequest, succ
 		if err := l.beginWithClaim(ctx, tx, c); err != nil {
 			return err
 		}
-		if record == nil {
+		if len(succeeded) == 0 {
 			return nil
 		}
-		return record(tx)
+		return l.recorder(succeeded)(tx)
 	})
 	if err != nil {
 		return claimed{}, err
@@ -236,7 +235,7 @@ func (l *lane) endBacklog(b *backlog) {
 func (l *lane) recordAndClaim(succeeded []*job) error {
 	b := l.standingBacklog()
 	if b != nil {
-		recorded, err := l.handOn(b, succeeded, l.recorder(succeeded))
+		recorded, err := l.handOn(b, succeeded)
 		if mayBeWritten(err) {
 			return err
 		}
@@ -247,15 +246,15 @@ func (l *lane) recordAndClaim(succeeded []*job) error {
 	return l.recordSet(succeeded)
 }
 
-// handOn has record write some successes, claims as many tickets for their workers as the pace allows, and starts those.
-func (l *lane) handOn(b *backlog, succeeded []*job, record func(*outbox.Tx) error) (recorded bool, err error) {
+// handOn records some successes, claims as many tickets for their workers as the pace allows, and starts those.
+func (l *lane) handOn(b *backlog, succeeded []*job) (recorded bool, err error) {
 	ofLoop := slices.DeleteFunc(slices.Clone(succeeded), func(j *job) bool { return j.scope != b.loop })
 	workers := l.pace.take(min(len(ofLoop), l.r.opt.Batch))
 	if workers == 0 {
 		return false, nil
 	}
 	c, err := l.claimBy(room{workers: workers}, func(want outbox.ClaimRequest) (claimed, error) {
-		return l.claimAndBegin(b.loop.ctx, want, succeeded, record)
+		return l.claimAndBegin(b.loop.ctx, want, succeeded)
 	})
 	if len(c.jobs) < workers || c.Probe {
 		l.endBacklog(b)

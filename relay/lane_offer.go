@@ -211,10 +211,11 @@ func (j *job) plainResult() string {
 	return cmp.Or(reply.Result, j.step.resultOfNull, "null")
 }
 
-// recordWithTransition reports whether a transition has recorded a job's result.
+// recordWithTransition reports whether a transition has recorded a job's result. In a backlog the next step would only queue, so the
+// planner takes many runs at once instead.
 func (l *lane) recordWithTransition(j *job) bool {
 	result := j.plainResult()
-	if result == "" {
+	if result == "" || l.backlog.Load() != nil {
 		return false
 	}
 	isRepeatable := l.remote.KeyTTL > 0 || l.remote.CanLookup || l.remote.inCode() || l.remote.isAtLeastOnce()

@@ -67,22 +67,6 @@ func (t transitionsRelay) CallsOn(effect string) *db.Pool {
 	return l.remote.OwnFile()
 }
 
-func (t transitionsRelay) Commit(ended []transition.Job, write func(*outbox.Tx) error) error {
-	for l, jobs := range byLane(ended) {
-		b := l.standingBacklog()
-		if b == nil {
-			continue
-		}
-		jobs = slices.DeleteFunc(jobs, func(j *job) bool { return j.holds != aWorker })
-		isWritten, err := l.handOn(b, jobs, write)
-		if isWritten || mayBeWritten(err) {
-			return err
-		}
-		break
-	}
-	return t.r.opt.DB.UpdateOptimistic(context.Background(), nil, write)
-}
-
 func (transitionsRelay) Record(tx *outbox.Tx, ended []transition.Job) error {
 	for l, jobs := range byLane(ended) {
 		if err := l.recorder(jobs)(tx); err != nil {

@@ -69,7 +69,6 @@ func Process(env Env) int {
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(gcPercent)
 	}
-	db.UseFdatasync()
 	ctx, stop := untilSignal(cli.Endings())
 	defer stop()
 	stopAtEOF(stop)

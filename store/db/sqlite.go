@@ -9,7 +9,6 @@ import (
 	"strings"
 	"time"
 
-	"modernc.org/sqlite"
 	sqlitelib "modernc.org/sqlite/lib"
 
 	"comanda/store/platform"
@@ -90,10 +89,6 @@ func probeDSN(path string, quiet bool) string {
 // fullSync has commits and checkpoints use F_FULLFSYNC on macOS, whose fsync(2) leaves the data in the drive's cache. It
 // changes nothing on other systems (https://sqlite.org/pragma.html#pragma_fullfsync).
 const fullSync = "&_pragma=fullfsync(1)&_pragma=checkpoint_fullfsync(1)"
-
-// UseFdatasync spares each sync the file's timestamps, where the system can. It holds for every SQLite connection of the process, so
-// only a program that owns its process calls it.
-func UseFdatasync() { _, _ = sqlite.Fdatasync(true) }
 
 // FileURI is SQLite's URI of an absolute path, with parameters. Every connection that may write syncs fully.
 func FileURI(path string, q url.Values) string {

@@ -27,8 +27,8 @@ func (tx *Tx) doneByEvidence(tickets []Ticket, ledgerType, how string, seq int64
 		return nil, nil, err
 	}
 	first := tickets[0]
-	isUnlike := func(t Ticket) bool { return t.Key == "" || t.AggregateID == "" || t.EffectType != first.EffectType }
-	if changed < len(ids) || first.EffectType == "" || slices.ContainsFunc(tickets, isUnlike) {
+	isOfOtherType := func(t Ticket) bool { return t.EffectType == "" || t.EffectType != first.EffectType }
+	if changed < len(ids) || slices.ContainsFunc(tickets, isOfOtherType) { // an optimistic transaction must rehearse this read
 		done, err = tx.makeDone(sqlDoneWithSeq, db.IDList(ids), seq)
 		if err != nil {
 			return nil, nil, err
@@ -39,12 +39,16 @@ func (tx *Tx) doneByEvidence(tickets []Ticket, ledgerType, how string, seq int64
 	if err := tx.sql.Do(sqlCountDone, first.EffectType, changed); err != nil {
 		return nil, nil, err
 	}
+	slices.Sort(ids)
+	if slices.ContainsFunc(tickets, func(t Ticket) bool { return t.Key == "" || t.AggregateID == "" }) {
+		fresh, err = tx.insertLedger(ids, ledgerType, how, seq)
+		return ids, fresh, err
+	}
 	rows := make([]db.Row, len(tickets))
 	for i, t := range tickets {
 		rows[i] = db.Row{t.Key, t.AggregateID}
 	}
 	inserted, err := tx.sql.ChangeRows(sqlLedgerRows, rows, ledgerType, tx.now, how, seq)
-	slices.Sort(ids)
 	if err != nil || inserted == len(ids) {
 		return ids, ids, err
 	}

@@ -19,8 +19,7 @@ type transition struct {
 	ended   []Job
 	offered []Job // as Sends
 
-	keepsWorkers bool         // of its ended jobs, since its plan may yet pass them on
-	state        atomic.Int32 // see withdraw
+	state atomic.Int32 // see withdraw
 
 	// Without a plan, these say how its run goes on. By default the planner takes over.
 	isContinued bool           // by a further transition
@@ -110,7 +109,6 @@ func (e *Engine) planAndCommit(loop context.Context, t *transition) (*transition
 	committed := make(chan error, 1)
 	late := time.AfterFunc(planWithin, func() {
 		alone = withoutPlan(state, ended...)
-		alone.keepsWorkers = true
 		committed <- e.commit(alone)
 	})
 	e.prepare(t, e.relay.Plan(t.DueRun, false), e.syncer(loop))

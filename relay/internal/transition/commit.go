@@ -2,7 +2,6 @@ package transition
 
 import (
 	"context"
-	"runtime"
 	"sync"
 
 	"comanda/relay/internal/background"
@@ -92,10 +91,7 @@ func (e *Engine) lead(s *set) {
 	defer close(s.ended)
 	e.sets.committing.Lock()
 	defer e.sets.committing.Unlock()
-	// A commit costs as much as several transitions. So goroutines that can run go first, for as long as that brings more.
-	for size := 0; e.sets.staysOpen(s, &size); {
-		runtime.Gosched()
-	}
+	e.sets.close(s)
 	s.err = e.write(s.all)
 }
 
@@ -111,15 +107,13 @@ func (all *sets) join(t *transition) (s *set, isFirst bool) {
 	return s, len(s.all) == 1
 }
 
-// staysOpen closes a set unless it has grown beyond size, which it updates.
-func (all *sets) staysOpen(s *set, size *int) bool {
+// close has later transitions join another set.
+func (all *sets) close(s *set) {
 	all.mu.Lock()
 	defer all.mu.Unlock()
-	if all.next == s && len(s.all) == *size {
+	if all.next == s {
 		all.next = nil
 	}
-	*size = len(s.all)
-	return all.next == s
 }
 
 // bytes is about what a transition adds to a draft. A step's payload is also in its request.
@@ -135,13 +129,7 @@ func (t *transition) bytes() int {
 }
 
 func (e *Engine) write(all []*transition) error {
-	var freed []Job
-	for _, t := range all {
-		if !t.keepsWorkers {
-			freed = append(freed, t.ended...)
-		}
-	}
-	return e.relay.Commit(freed, func(tx *outbox.Tx) error { return e.writeIn(tx, all) })
+	return e.opt.DB.UpdateOptimistic(context.Background(), nil, func(tx *outbox.Tx) error { return e.writeIn(tx, all) })
 }
 
 func (e *Engine) writeIn(tx *outbox.Tx, all []*transition) error {

@@ -31,8 +31,6 @@ type Relay interface {
 	// CallsOn is the pool of an effect whose function writes comanda's own file, or nil.
 	CallsOn(effect string) *db.Pool
 
-	// Commit runs write in a transaction that may also claim tickets for the workers of the ended jobs.
-	Commit(ended []Job, write func(*outbox.Tx) error) error
 	// Record writes the results of ended jobs.
 	Record(tx *outbox.Tx, ended []Job) error
 	// Committed follows the commit of a transition, and wakes those whom it concerns.
