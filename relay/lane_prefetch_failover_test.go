@@ -105,7 +105,7 @@ func claimWithPrefetch(t *testing.T, l *lane, room room) claimed {
 	}
 	l.takeFree(l.workers, room.workers)
 	l.takeFree(l.prefetch.spare, room.spare)
-	c, err := l.claimBy(room, func(want outbox.ClaimRequest) (claimed, error) { return l.claimAndBegin(t.Context(), want, nil, nil) })
+	c, err := l.claimBy(room, func(want outbox.ClaimRequest) (claimed, error) { return l.claimAndBegin(t.Context(), want, nil) })
 	if err != nil {
 		t.Fatal(err)
 	}

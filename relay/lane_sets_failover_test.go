@@ -43,12 +43,8 @@ func TestSetIsNotRecordedAfterAFailover(t *testing.T) {
 		if err := allowJoinedClaims(t.Context(), l.r); err != nil {
 			t.Fatal(err)
 		}
-		var record func(*outbox.Tx) error
-		if len(succeeded) > 0 {
-			record = l.recorder(succeeded)
-		}
 		return l.claimBy(room{workers: 2}, func(want outbox.ClaimRequest) (claimed, error) {
-			return l.claimAndBegin(t.Context(), want, succeeded, record)
+			return l.claimAndBegin(t.Context(), want, succeeded)
 		})
 	}
 	set, err := claimWith(nil)

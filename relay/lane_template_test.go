@@ -111,7 +111,7 @@ func (s *templated) recordAndClaim(l *lane, sent *job, workers int) claimed {
 	s.Helper()
 	sent.result.reply = s.g.perform(sent.next.attempt.Letter)
 	c, err := l.claimBy(room{workers: workers}, func(want outbox.ClaimRequest) (claimed, error) {
-		return l.claimAndBegin(s.Context(), want, []*job{sent}, l.recorder([]*job{sent}))
+		return l.claimAndBegin(s.Context(), want, []*job{sent})
 	})
 	if err != nil {
 		s.Fatal(err)
