@@ -217,6 +217,7 @@ var good = map[string][]string{
 	"runs":             {"id", "1", "workflow", "'w'", "digest", "'d'", "state", "'completed'", "started_at", "1", "ended_at", "1"},
 	"periodic":         {"name", "'n'", "cron", "'@daily'", "zone", "''", "effect_type", "'note'", "served_at", "1"},
 	"step_windows":     {"ticket_id", "1", "window_id", "1", "size", "1", "parallel", "0"},
+	"run_steps":        {"run_id", "1", "step", "'a'", "undo", "0", "item", "0", "passed", "'skipped'"},
 	"run_timers":       {"run_id", "1", "step", "''", "due_at", "1", "length_ms", "1"},
 	"samples":          {"seq", "1", "at", "1", "lines", "''"},
 	"trends":           {"name", "'a'", "minutes", "1", "start", "1", "counts", "''", "histogram", "''"},

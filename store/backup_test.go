@@ -185,7 +185,7 @@ func TestBackupBeforeAnUpgrade(t *testing.T) {
 	path := olderFile(t, 10)
 	_, err := Open(t.Context(), path, db.Options{Space: func(string) (db.Space, error) { return db.Space{Total: 1}, nil }})
 	wantError(t, err, "--no-backup")
-	u, err := TryUpgrade(t.Context(), path, db.Options{})
+	u, err := TryUpgrade(t.Context(), path, db.Options{}, nil)
 	if left := platform.PathsWithPrefix(filepath.Dir(path) + "/"); err != nil || u.From != 10 || len(left) != 1 {
 		t.Fatalf("%+v, %v, %v", u, err, left)
 	}

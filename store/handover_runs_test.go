@@ -26,6 +26,10 @@ func acceptOrder(t *testing.T, order string, rules ...shop.Rule) orderFlow {
 		{Name: "pack", Effect: "pack", Undo: "unpack"},
 		{Name: "ship", Effect: "ship", After: []string{"pack"}, Payload: `{to: .input.street}`, When: `.input.street != "abroad"`},
 	}}
+	return acceptOrderFor(t, d, order, rules...)
+}
+
+func acceptOrderFor(t *testing.T, d workflow.Definition, order string, rules ...shop.Rule) orderFlow {
 	f := orderFlow{flow: newFlow(t, d), order: order}
 	update(t, f.db, func(tx *outbox.Tx) error {
 		if _, err := shop.In(tx).SetRules(rules, "test"); err != nil {
@@ -158,6 +162,18 @@ func TestRunKeepsItsBuyerApart(t *testing.T) {
 	outboxtest.WantNumber(t, f.db, 4, copies)
 	dropAddresses()
 	outboxtest.WantNumber(t, f.db, 0, copies)
+}
+
+func TestInputForOnEndLacksTheBuyer(t *testing.T) {
+	d := workflow.Definition{Name: "flow", OnEnd: "tell", OnEndInput: true, Steps: []workflow.Step{{Name: "pack", Effect: "pack"}}}
+	f := acceptOrderFor(t, d, "H", onAccepted)
+	f.start()
+	sent := f.send("pack").Payload
+	if !strings.Contains(sent, "Tinoco") {
+		t.Fatalf("the step got %s", sent)
+	}
+	outboxtest.WantNumber(t, f.db, 1, `SELECT count(*) FROM outbox WHERE effect_type = 'tell' AND payload LIKE '%"input":{%"order_id":"H"%'`)
+	outboxtest.WantNumber(t, f.db, 0, `SELECT count(*) FROM outbox WHERE payload LIKE '%Tinoco%'`)
 }
 
 func TestStepDoesNotFollowTheNewsThatShouldStopIt(t *testing.T) {

@@ -130,7 +130,7 @@ func TestChangedLimitReachesTheQueuedRuns(t *testing.T) {
 }
 
 func TestRefreshEvaluatesTheLimitValueAgain(t *testing.T) {
-	for name, steps := range map[string][]workflow.Step{"same steps": packLine.Steps, "other steps": {{Name: "other", Effect: "ship"}}} {
+	for name, steps := range map[string][]workflow.Step{"same steps": packLine.Steps, "other steps": {{Name: "other", Effect: "pack"}}} {
 		t.Run(name, func(t *testing.T) {
 			l := newLimited(t, limitTo(1))
 			l.startAll("a1 ?1 a2")
@@ -148,17 +148,15 @@ func TestRefreshEvaluatesTheLimitValueAgain(t *testing.T) {
 	}
 }
 
-func TestChangedLimitAloneIsNothingToRefresh(t *testing.T) {
+func TestRefreshMovesAQueuedRunToItsNewLimitValue(t *testing.T) {
 	d := limitTo(1)
-	d.Steps = []workflow.Step{{Name: "pack", Effect: "pack", Payload: `error("typo")`}}
 	l := newLimited(t, d)
-	l.startAll("a1")
-	l.begin("")
-	d.MaxRuns = 2
+	l.startAll("a1 a2")
+	l.begin("a1")
+	d.MaxRunsBy = `"other"`
 	l.deploy(d)
-	if slices.Contains(l.story("a1").Offers, runs.RunRefresh) {
-		t.Error("a refresh is offered, which would leave the typo")
-	}
+	l.actOn("a2", runs.RunRefresh)
+	l.begin("a2")
 }
 
 func TestLimitReplacesExclusiveAndBack(t *testing.T) {

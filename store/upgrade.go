@@ -127,8 +127,8 @@ func (u Upgrade) bringsReading() bool {
 }
 
 // TryUpgrade is PlanUpgrade with a rehearsal: it upgrades and checks a private copy, which needs the backup's room. On a
-// server it tries no step, and only compares the sums.
-func TryUpgrade(ctx context.Context, path string, opt db.Options) (Upgrade, error) {
+// server it tries no step, and only compares the sums. Unless inspect is nil, it gets the upgraded copy.
+func TryUpgrade(ctx context.Context, path string, opt db.Options, inspect func(*DB) error) (Upgrade, error) {
 	if db.IsURL(path) {
 		return planOnServer(ctx, path, opt, true)
 	}
@@ -157,6 +157,9 @@ func TryUpgrade(ctx context.Context, path string, opt db.Options) (Upgrade, erro
 		return u, fmt.Errorf("the upgrade fails on a copy, so keep the older comanda: %w", cmp.Or(errors.Unwrap(err), err))
 	}
 	compared := u.compareReports(ctx, db)
+	if compared == nil && inspect != nil {
+		compared = inspect(db)
+	}
 	closed := db.Close()
 	findings, err := backup.FindingsIn(ctx, s.File)
 	u.Findings = append(u.Findings, findings...)

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -203,5 +204,45 @@ func BenchmarkWorkflow(b *testing.B) {
 				return []figure{{"runs of three steps per second", float64(runs) / time.Since(began).Seconds()}}
 			}
 		})
+	})
+}
+
+// How long `comanda diff` takes beside 100,000 runs that wait for a signal, and how long a writer takes meanwhile.
+func BenchmarkDiff(b *testing.B) {
+	const steps = `step = [
+  { name = "first", effect = "mail", when = "false" },
+  { name = "approval", signal = "approval", after = ["first"], timeout = %q },
+  { name = "last", effect = "mail", after = ["approval"], payload = %q },
+]`
+	onBothDatabases(b, func(b *testing.B, onPostgres bool) {
+		exe, runs := e2etest.BuiltProgram(b), scaled(100_000)
+		n := newNotifier(b, exe, onPostgres, fmt.Sprintf(steps, "2d", "{zip: .input.account}"))
+		for range runs / 1000 {
+			n.queueBurst(1000)
+		}
+		next := filepath.Join(b.TempDir(), "next.toml")
+		settings := "[effect.mail]\nurl = 'http://127.0.0.1:1'\n[workflow.notify]\n" + fmt.Sprintf(steps, "3d", "{postal_code: .input.account}")
+		must(0, os.WriteFile(next, []byte(settings), 0o600))(b)
+		var turns [][]figure
+		for range scaled(5) {
+			var output strings.Builder
+			diff := exec.Command(exe, "diff", "--config", next, "--db", n.p.File)
+			diff.Stdout, diff.Stderr = &output, &output
+			began, ended := time.Now(), make(chan error, 1)
+			go func() { ended <- diff.Run() }()
+			var slowest time.Duration
+			for len(ended) == 0 {
+				before := time.Now()
+				n.addBurst(1)
+				slowest = max(slowest, time.Since(before))
+				time.Sleep(50 * time.Millisecond)
+			}
+			if err := <-ended; err != nil || !strings.Contains(output.String(), ".postal_code differs") {
+				b.Fatalf("%v: %s", err, &output)
+			}
+			turns = append(turns, []figure{{"diff beside 100,000 unfinished runs, s", time.Since(began).Seconds()},
+				{"the slowest INSERT meanwhile, ms", slowest.Seconds() * 1000}})
+		}
+		printFigures(b, turns)
 	})
 }

@@ -148,6 +148,13 @@ func TestStartedRunKeepsItsRule(t *testing.T) {
 		sc.did("ship recall")
 		sc.shows(sc.Tickets("checkout")[1].Key, "(.input.points // 0)")
 	})
+	t.Run("and the check of the upgrade lists what its input lacks", func(t *testing.T) {
+		sc := upgraded(t)
+		_, err := sc.DB().Exec(`UPDATE workflows SET digest = 'released'`)
+		check(t, err)
+		sc.prints("checkout: gift: ERROR in 1 run; run 1: when: .input.points is null", "upgrade", "--check")
+		sc.prints(".input has no member note", "upgrade", "--check")
+	})
 	t.Run("until it is refreshed", func(t *testing.T) {
 		sc := upgraded(t)
 		sc.act(refresh)

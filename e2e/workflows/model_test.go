@@ -23,6 +23,8 @@ type node struct {
 	hasUndo   bool
 	optional  bool
 	isPivot   bool
+
+	waitsAtRejection bool
 }
 
 func (n *node) dependsOn(other *node) bool { return slices.Contains(n.ancestors(), other) }
@@ -261,7 +263,7 @@ func (m *model) needsOperator(cause string, j job) bool {
 	case "parked":
 		return f.resolved && !f.confirmed && !m.isStopped(j)
 	case "refused":
-		cannotRollBack := j.Undo || !m.hasUndo() || m.isPastPivot()
+		cannotRollBack := j.Undo || !m.hasUndo() || m.isPastPivot() || m.node(j.Step).waitsAtRejection
 		return f.rejected && cannotRollBack && !m.isStopped(j)
 	case "irreversible":
 		hasPivot := m.anyPivot(func(*facts) bool { return true })
@@ -303,7 +305,8 @@ func (m *model) refused(j job, isKnownStored bool) {
 		return
 	}
 	f.inDoubt = false
-	if m.node(j.Step).optional && !j.Undo {
+	n := m.node(j.Step)
+	if n.optional && !n.waitsAtRejection && !j.Undo {
 		f.givenUp = true
 	} else {
 		f.rejected = true
@@ -381,5 +384,5 @@ func (m *model) end() (state string, incomplete bool) {
 }
 
 func (m *model) hasFailed(n *node) bool {
-	return !n.optional && m.anyJob(n, func(f *facts) bool { return f.givenUp || f.rejected })
+	return !n.optional && m.anyJob(n, func(f *facts) bool { return f.givenUp || (f.rejected && !n.waitsAtRejection) })
 }

@@ -97,6 +97,7 @@ func (g *game) randomGraph() (nodes []*node) {
 	for i := range 2 + g.dice.IntN(5) {
 		n := &node{name: fmt.Sprint("s", i), effect: gameEffects[g.dice.IntN(len(gameEffects))], items: 1,
 			isSkipped: g.oneIn(8), hasEach: g.oneIn(4), hasUndo: mayHaveUndos && !g.oneIn(3), optional: g.oneIn(5)}
+		n.waitsAtRejection = g.oneIn(3)
 		if n.hasEach {
 			n.items = g.dice.IntN(4)
 		}
@@ -167,6 +168,9 @@ func workflowOf(m *model) workflow.Definition {
 		if n.hasUndo {
 			s.Undo = n.effect
 			s.UndoPayload = "{" + names + ", undo: true, saw: .result}"
+		}
+		if n.waitsAtRejection {
+			s.OnRejection = "wait"
 		}
 		if n.delay > 0 {
 			s.Delay = n.delay.String()

@@ -56,7 +56,7 @@ func TestRefreshRebuildsOnlyTheElementsThatHaveNotHappened(t *testing.T) {
 	sc.begin()
 
 	sc.deploy(lines("[2, 1]", "{new: .item}"))
-	sc.refused("no payload that can be rebuilt", "runs", "refresh", "1")
+	sc.refused("step lines has begun, and its key each has changed", "runs", "refresh", "1")
 	sc.deploy(lines("[1, 2]", "{new: .item}"))
 	sc.do("runs", "refresh", "1")
 	sc.waits("running", workflow.WaitsRefused, "lines") // a refresh sends nothing
@@ -107,7 +107,7 @@ func TestDoneStepGetsTodaysUndoPayload(t *testing.T) {
 				sc.restore(sc.backup(), withVoid(`"old"`))
 			}
 			sc.deploy(c.todays)
-			_ = sc.try(refresh) // it is refused where it would change nothing
+			_ = sc.try(refresh) // it is refused where the run does not fit
 			if got := sc.Run("run").Definition.Steps[1].UndoPayload; got != c.want {
 				t.Errorf("the undo-payload is %s, want %s", got, c.want)
 			}
@@ -150,7 +150,7 @@ func TestRefreshRebuildsPayloadsOfARunWithOtherSteps(t *testing.T) {
 	sc.begin()
 
 	sc.deploy(withCheck(".steps.check"))
-	requireConflict(t, sc.try(refresh), "other_graph")
+	sc.refused("which now depends on the unfinished step check", "runs", "refresh", "1")
 	sc.deploy(withCheck(".result.id"))
 	sc.do("runs", "refresh", "1")
 	sc.do("tickets", "retry", sc.id("void"))
@@ -171,6 +171,8 @@ func TestRefreshOfABrokenExpressionKeepsTheUndoOfAnotherResult(t *testing.T) {
 	sc.begin()
 	sc.waits("running", workflow.WaitsExpression, "ship")
 	sc.deploy(deployed("{ref: .result.id}", ".result.ref", "{}"))
+	sc.refused("step charge has begun, and its key result has changed", "runs", "refresh", "1")
+	sc.deploy(deployed("{id: .result.id}", ".result.id", "{}"))
 	sc.will("ship", refuses)
 	sc.do("runs", "refresh", "1")
 	sc.sent("void", `"charge-1"`)
@@ -203,5 +205,5 @@ func TestRefreshGivesNoFailWhenToASignalThatOnlyWakes(t *testing.T) {
 	sc := newScene(t, setup{steps: []workflow.Step{{Name: "paid", Signal: "payment", Timeout: "1h", OnlyWakes: true}}})
 	sc.begin()
 	sc.deploy(setup{steps: []workflow.Step{{Name: "paid", Signal: "payment", Timeout: "1h", FailWhen: "true"}}})
-	sc.refused("has started all steps", "runs", "refresh", "1")
+	sc.refused("its key only-wakes has changed", "runs", "refresh", "1")
 }

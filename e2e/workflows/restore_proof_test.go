@@ -114,7 +114,7 @@ func TestRefreshKeepsTheKeysOfARunInDoubt(t *testing.T) {
 	sc := restoredBeforeCharge(t, s, goesOn)
 	s.steps[2].Each = `["c", "a", "b"]`
 	sc.deploy(s)
-	requireConflict(t, sc.try(refresh), "in_doubt")
+	sc.refused("a lost database may have begun step ship, and its key each has changed", "runs", "refresh", "1")
 }
 
 func TestContinueRepeatsStepsWhileTheirKeysAreRemembered(t *testing.T) {

@@ -65,12 +65,14 @@ type setup struct {
 	settings string            // further tables
 
 	deadline, output, onEnd, again, exclusive string
+	onEndInput                                bool
 
 	maxRuns   int
 	maxRunsBy string
 
 	children       []workflow.Definition
 	lacksWorkflows bool // it has only the effects
+	hasConsole     bool
 }
 
 // scene is a box with its services. Its methods are about the run with the key "run".
@@ -104,7 +106,7 @@ func (sc *scene) options(s setup) comandatest.Options {
 	if s.steps == nil {
 		s.steps = checkout()
 	}
-	opt := comandatest.Options{Settings: s.settings, Services: sc.services}
+	opt := comandatest.Options{Settings: s.settings, Services: sc.services, Console: s.hasConsole}
 	for _, name := range []string{"reserve", "free", "charge", "void", "ship", "recall"} {
 		settings, hasOwn := s.effects[name]
 		if !hasOwn {
@@ -124,7 +126,7 @@ func (sc *scene) options(s setup) comandatest.Options {
 	}
 	if !s.lacksWorkflows {
 		checkout := workflow.Definition{Name: "checkout", Steps: s.steps, Deadline: s.deadline, Output: s.output, OnEnd: s.onEnd,
-			Again: s.again, Exclusive: s.exclusive, MaxRuns: s.maxRuns, MaxRunsBy: s.maxRunsBy}
+			Again: s.again, Exclusive: s.exclusive, MaxRuns: s.maxRuns, MaxRunsBy: s.maxRunsBy, OnEndInput: s.onEndInput}
 		opt.Settings += tablesOf(checkout) + tablesOf(s.children...)
 	}
 	return opt

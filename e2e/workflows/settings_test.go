@@ -22,7 +22,6 @@ func TestRunKeepsItsDefinition(t *testing.T) {
 	changed := checkout()
 	changed[2].Effect = "recall"
 	sc.deploy(setup{steps: changed})
-	requireConflict(t, sc.try(refresh), "other_graph")
 
 	sc.Advance(time.Hour)
 	sc.ends("completed", "reserve charge ship")
@@ -40,9 +39,6 @@ func TestRefreshTakesTodaysExpressions(t *testing.T) {
 	sc.begin()
 	sc.waits("running", workflow.WaitsExpression, "charge")
 	requireConflict(t, sc.try(refresh), "unchanged")
-
-	sc.deploy(setup{steps: checkout()[:2]})
-	requireConflict(t, sc.try(refresh), "other_graph")
 
 	sc.deploy(setup{})
 	sc.Drain()
@@ -225,7 +221,7 @@ func TestPayloadThatItsEffectRefusesCanBeFixed(t *testing.T) {
 	sc.ends("rolled_back", "reserve free")
 }
 
-func TestRefreshByFilterChangesOnlyUnstartedSteps(t *testing.T) {
+func TestRefreshByFilterReachesADelayedStep(t *testing.T) {
 	testrun.Slow(t, "several starts or commands, each of which opens the database")
 	t.Parallel()
 	sc := newScene(t, setup{steps: delayedCharge()})
@@ -236,11 +232,11 @@ func TestRefreshByFilterChangesOnlyUnstartedSteps(t *testing.T) {
 	sc.deploy(setup{steps: changed})
 	sc.byFilter("runs", "refresh", "--workflow", "checkout")
 	sc.command("runs", "refresh", "--workflow", "checkout", "--yes") // a repeat is no failure
-	requireConflict(t, sc.try(refresh), "not_waiting")
+	requireConflict(t, sc.try(refresh), "unchanged")
 	sc.will("ship", refuses)
 	sc.Advance(time.Hour)
 	sc.sent("ship", `{"version":2}`)
-	sc.sent("charge", `{"reservation":"reserve-1"}`)
+	sc.sent("charge", `{"version":2}`)
 }
 
 func TestCancelByFilterTakesOnlyPreviewedRuns(t *testing.T) {

@@ -142,7 +142,7 @@ func (env Env) program() cli.Program {
 		Version: build.Read(db.EngineVersion), Graph: env.graph, CheckWorkflows: env.checkWorkflows, TargetNames: env.Effects.Targets(), LedgerTypes: env.Effects.LedgerTypes(),
 		Preview: env.preview, Try: env.try, Connect: env.connect, TrySource: env.trySource, Serve: env.serve, Relay: env.relay,
 		Demo: under(env, env.Lab.Demo), Prove: under(env, env.Lab.Prove), Drill: under(env, env.Lab.Drill), World: under(env, env.Lab.World),
-		TryWorkflow: under(env, env.Lab.Try),
+		Deployed: env.deployed, TryWorkflow: under(env, env.Lab.Try),
 	}
 }
 

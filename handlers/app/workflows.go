@@ -9,10 +9,12 @@ import (
 
 	"comanda/handlers/settings"
 	"comanda/handlers/settings/config"
+	"comanda/relay"
 	"comanda/relay/node"
 	"comanda/relay/queue"
 	"comanda/schema/workflow"
 	"comanda/store/deploy"
+	"comanda/store/diff"
 )
 
 // workflowsOf returns the workflows of the settings, with their read-only steps marked.
@@ -54,6 +56,21 @@ func (e Env) checkWorkflows(c settings.RemoteConfig) (all []config.Problem) {
 		all = append(all, problem)
 	}
 	return all
+}
+
+// deployed has the workflows of the settings and of Env.Queue.
+func (e Env) deployed(c settings.RemoteConfig) diff.Options {
+	opt := queue.Deployed(e.Queue)
+	opt.Workflows = append(opt.Workflows, workflowsOf(c)...)
+	configured := relay.Effects{}
+	for _, t := range c.Targets {
+		configured[t.Name] = ownEffectOf(t)
+	}
+	checkInGo := opt.CheckPayload
+	opt.CheckPayload = func(effect, payload string) error {
+		return cmp.Or(configured.Check(effect, payload), checkInGo(effect, payload))
+	}
+	return opt
 }
 
 // addWorkflows checks and adds the workflows and the schedules of the settings.

@@ -31,6 +31,9 @@ func (s *session) explainWorkflows(m meaning) {
 			if hasPivot(w) {
 				onFailure += " until a pivot is done"
 			}
+			if slices.ContainsFunc(w.Steps, workflow.Step.WaitsAtRejection) {
+				onFailure += ", but a step with on-rejection asks first"
+			}
 		}
 		line("workflow "+w.Name, plural(len(w.Steps), "step")+"; "+onFailure)
 		for _, step := range w.Steps {
@@ -50,7 +53,9 @@ func (s *session) explainWorkflows(m meaning) {
 		} else if w.MaxRuns > 0 {
 			line("", "at most "+plural(w.MaxRuns, "run")+" at a time")
 		}
-		if w.OnEnd != "" {
+		if w.OnEndInput {
+			line("", "a run's end gives a ticket for "+w.OnEnd+", with the run's input")
+		} else if w.OnEnd != "" {
 			line("", "a run's end gives a ticket for "+w.OnEnd)
 		}
 	}
@@ -80,6 +85,7 @@ func stepMeaning(step workflow.Step) string {
 	add(step.FailWhen != "", "may fail by its result")
 	add(step.Optional, "optional")
 	add(step.GiveUp, "gives up when its retry budget is spent")
+	add(step.WaitsAtRejection(), "waits for an operator if it is rejected")
 	add(step.Pivot, "pivot")
 	add(step.Undo != "", "undone by "+step.Undo)
 	return strings.Join(parts, ", ")

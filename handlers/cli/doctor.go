@@ -3,6 +3,8 @@ package cli
 import (
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,6 +15,7 @@ import (
 	"comanda/store/db"
 	"comanda/store/doctor"
 	"comanda/store/outbox"
+	"comanda/store/runs"
 	"comanda/store/views"
 )
 
@@ -40,10 +43,11 @@ func (c *doctorCmd) Run(s *session) error {
 	var troubles health.List // they need a person and say nothing against the database, so they count as no check
 	c.read(s, func(tx *outbox.Tx) error {
 		differences, differencesErr := checkDifferences(tx)
-		checks = append(checks, differences...)
+		definitions, definitionsErr := checkDefinitions(tx)
+		checks = slices.Concat(checks, differences, definitions)
 		all, err := views.In(tx).Problems()
 		troubles = all.AtLeast(health.Warning)
-		return errors.Join(differencesErr, err)
+		return errors.Join(differencesErr, definitionsErr, err)
 	})
 	checks = append(checks, c.checkAPIs(s)...)
 	report := doctorReport{Checks: append(checks, ofWire...)}
@@ -114,6 +118,17 @@ func (c *doctorCmd) read(s *session, fn func(*outbox.Tx) error) {
 		options.Synchronous = "OFF" // a server that does not sync is a finding of the checks, and no reason to stay out
 	}
 	_ = s.open(c.DB, options, func(db *store.DB) error { return db.View(s.ctx, fn) })
+}
+
+// checkDefinitions has a warning for each workflow whose runs have an old definition.
+func checkDefinitions(tx *outbox.Tx) (all []doctor.Check, err error) {
+	counts, err := runs.In(tx).CountOldDefinitions()
+	for _, name := range slices.Sorted(maps.Keys(counts)) {
+		all = append(all, doctor.Check{Code: "old_definition", Name: "workflow " + name, Level: doctor.LevelWarning,
+			Answer: "an old definition in " + plural(int(counts[name]), "unfinished run"),
+			Detail: fmt.Sprintf("`comanda runs refresh --workflow %s` gives them today's, or they finish with their own", name)})
+	}
+	return all, err
 }
 
 // checkCertificate is doctor's check of the certificate, if there is to be one.

@@ -13,6 +13,7 @@ import (
 	"comanda/handlers/settings/config"
 	"comanda/handlers/shop/source"
 	"comanda/store/db"
+	"comanda/store/diff"
 	"comanda/store/outbox"
 )
 
@@ -35,8 +36,11 @@ type Program struct {
 	// Machine names this machine where --machine does not; "" means the system's id.
 	Machine string
 
-	// CheckWorkflows checks the workflows and periodic tickets of the settings against the program's effects. It may be nil.
+	// CheckWorkflows checks the workflows and periodic tickets of the settings against the program's effects.
 	CheckWorkflows func(settings.RemoteConfig) []config.Problem
+
+	// Deployed describes the workflows and the payloads' checks that the program would have with some settings.
+	Deployed func(settings.RemoteConfig) diff.Options
 
 	// Preview is the request by which a ticket would go to a target, with the token hidden. It is not sent.
 	Preview func(context.Context, settings.TargetConfig, outbox.Outgoing) ([]byte, error)

@@ -17,8 +17,10 @@ import (
 	"comanda/handlers/acts/graph"
 	"comanda/handlers/ops/build"
 	"comanda/handlers/settings"
+	"comanda/handlers/settings/config"
 	"comanda/handlers/text/terminal"
 	"comanda/store/db"
+	"comanda/store/diff"
 	"comanda/store/lab/testrun"
 	"comanda/store/outbox"
 )
@@ -40,6 +42,8 @@ func newBench(environ ...string) *bench {
 		Graph: func(settings.RemoteConfig) graph.Graph {
 			return graph.New([]graph.Effect{{Name: "issue-refund", Mark: "E", Does: "moves money", Resource: "payment gateway"}})
 		},
+		CheckWorkflows: func(settings.RemoteConfig) []config.Problem { return nil },
+		Deployed:       func(settings.RemoteConfig) diff.Options { return diff.Options{} },
 		Serve: func(_ context.Context, c settings.ServeConfig) error {
 			b.settings, c.Settings, c.Start = c.Settings, nil, nil
 			b.asked = c

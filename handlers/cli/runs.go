@@ -32,7 +32,7 @@ type runsCmd struct {
 	Continue runContinueCmd `cmd:"" help:"Continue runs that wait after a restore or a failover, or whose plans have crashed or lacked memory. A failed child then counts as not happened. A rollback that asks about a step without an undo goes on, and a run whose pivot has turned out done goes forward."`
 	End      runEndCmd      `cmd:"" help:"End runs as failed that wait at a step that can't be undone, or at a failed child. Nothing more is compensated."`
 	Dismiss  runDismissCmd  `cmd:"" help:"Dismiss runs that have ended with steps that stay done, once you have seen to those. Nothing is sent."`
-	Refresh  runRefreshCmd  `cmd:"" help:"Give runs today's expressions and delays, for the steps that they have not started. Rejected steps and unsent or rejected undos get new payloads. Their steps and the order of those must be unchanged."`
+	Refresh  runRefreshCmd  `cmd:"" help:"Give runs today's definition, and build their unsent and rejected requests anew. A run that it does not fit stays as it is, and the exit code is then 1."`
 	Supply   runSupplyCmd   `cmd:"" help:"Supply the missing result of a step that has happened, or have a failed child count as done."`
 	Rerun    runRerunCmd    `cmd:"" help:"Start ended runs again under new keys, after a preview. A filter leaves out those that the application has cancelled, or has started again itself."`
 }
@@ -138,6 +138,9 @@ func runCells(r runs.Run) []string {
 	}
 	if compensation.IsEnding(r) {
 		details = append(details, "ending without a rollback")
+	}
+	if r.OldDefinition {
+		details = append(details, "old definition")
 	}
 	if r.RerunAs != "" {
 		details = append(details, "was rerun")

@@ -11,13 +11,13 @@ var groups = []struct {
 	en, es string
 	topics []string
 }{
-	{"Program with comanda", "Programe con comanda", []string{"effects", "workflows", "signals", "payment", "children", "recipes", "go", "testing", "monitoring", "orders", "api", "lesson"}},
+	{"Program with comanda", "Programe con comanda", []string{"effects", "workflows", "signals", "payment", "children", "recipes", "change", "go", "testing", "monitoring", "orders", "api", "lesson"}},
 	{"Run a shop", "Atienda la tienda", []string{"setup", "windows", "sell", "printer", "articles", "returns", "credit", "console", "reports", "attention", "backup", "offsite"}},
 	{"Connect a web shop", "Conecte una tienda en línea", []string{"connect", "gateway", "mapping", "services"}},
 	{"Look after the server", "Cuide el servidor", []string{"operate", "upgrading", "file", "postgres", "failover", "centre"}},
 	{"Basics", "Lo básico", []string{"limits", "glossary", "settings"}},
 	{"Reference", "Referencia (solo en inglés)", []string{
-		"reference-settings", "reference-expressions", "reference-responses", "reference-runs", "reference-try", "reference-go",
+		"reference-settings", "reference-expressions", "reference-responses", "reference-runs", "reference-changes", "reference-try", "reference-go",
 		"reference-app-db", "reference-mappings", "reference-presets", "reference-access", "reference-limits", "reference-restores",
 		"reference-upgrades",
 	}},

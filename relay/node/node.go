@@ -10,6 +10,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -26,6 +27,7 @@ import (
 	"comanda/store/deploy"
 	"comanda/store/outbox"
 	"comanda/store/outbox/guest"
+	"comanda/store/runs"
 )
 
 // DefaultStopWait is how long a stop waits for the sends that are under way.
@@ -164,6 +166,20 @@ func (n *Node) Arrive(ctx context.Context) {
 	n.AppDB.ReportAs(n.Holder.ID)
 	n.AppDB.FirstLook(ctx) // after the epoch of a restore has begun
 	n.warnOfMissingKeyTTLs()
+	n.warnOfOldDefinitions(ctx)
+}
+
+// warnOfOldDefinitions drops an error of its read, since the relay reports a database that can't be read.
+func (n *Node) warnOfOldDefinitions(ctx context.Context) {
+	var counts map[string]int64
+	_ = n.DB.View(ctx, func(tx *outbox.Tx) (err error) {
+		counts, err = runs.In(tx).CountOldDefinitions()
+		return err
+	})
+	for _, name := range slices.Sorted(maps.Keys(counts)) {
+		n.config.Log.Warn("unfinished runs have an old definition of their workflow", "workflow", name, "runs", counts[name],
+			"do", "comanda runs refresh --workflow "+name)
+	}
 }
 
 // warnOfMissingKeyTTLs names, in one line, the targets whose settings leave every send in doubt to an operator without saying so.

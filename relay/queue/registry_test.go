@@ -90,10 +90,12 @@ func TestEveryFieldOfADefinitionCanBeSet(t *testing.T) {
 	child := &Workflow[any, any]{Name: "child"}
 	w := &Workflow[any, any]{Name: "w", Output: ".", Deadline: 1, OnEnd: anything, Again: ".", Exclusive: "skip", Steps: []Step{
 		{Name: "a", After: []string{"b"}, Do: anything, Payload: ".", Undo: anything, UndoPayload: ".", When: ".", Each: ".", Parallel: 1,
-			Result: ".", FailWhen: ".", Delay: 1, NotBefore: ".", Optional: true, Pivot: true, Timeout: 1, GiveUp: true, OnlyWakes: true},
+			Result: ".", FailWhen: ".", Delay: 1, NotBefore: ".", Optional: true, Pivot: true, Timeout: 1, GiveUp: true, OnlyWakes: true,
+			OnRejection: "wait"},
 		{Signal: Signal[int]("s")},
 		{Do: child},
 	}}
+	w.OnEndInput = true
 	w.MaxRuns = 1
 	w.MaxRunsBy = "."
 	r := registryOf(t, anything)

@@ -40,6 +40,9 @@ type RunStatus struct {
 	// RerunKey is the key under which an operator has started the run again, or "". Signals and cancellations go on to that run,
 	// while Status and Await tell of this one.
 	RerunKey string
+
+	// OldDefinition says that the run is unfinished, and that its workflow has changed since. "comanda runs refresh" gives it today's.
+	OldDefinition bool
 }
 
 // RunError is the outcome of a run that has ended without completing. Find it with [errors.As].
@@ -157,7 +160,8 @@ func readSnapshot(tx *outbox.Tx, key string, readStory storyReader) (s snapshot,
 	if err != nil {
 		return s, err
 	}
-	s = snapshot{workflow: run.Workflow, status: RunStatus{ID: run.ID, State: string(run.State), Ended: run.State.Ended(), RerunKey: run.RerunAs}}
+	s = snapshot{workflow: run.Workflow, status: RunStatus{ID: run.ID, State: string(run.State), Ended: run.State.Ended(), RerunKey: run.RerunAs,
+		OldDefinition: run.OldDefinition}}
 	var atRest []string
 	err = tx.Together(
 		func() (err error) { s.story, err = readStory(tx, run); return err },

@@ -10,7 +10,8 @@ import (
 // Workflow is a graph of steps whose runs have an input of type I and an output of type O. Use struct{} for either if there is
 // none. Don't change a Workflow after [Open].
 //
-// If any step has an Undo, a rejected step rolls its run back. Without undos, the run waits for an operator.
+// If any step has an Undo, a rejected step rolls its run back. Without undos, or with [Step.OnRejection], the run waits for an
+// operator.
 type Workflow[I, O any] struct {
 	// Name follows the rules at [Task].
 	Name string
@@ -27,6 +28,9 @@ type Workflow[I, O any] struct {
 
 	// OnEnd gets one ticket when a run ends in any way. Its payload is [End].
 	OnEnd Task
+
+	// OnEndInput adds the run's input to that payload, which is then an [EndWithInput].
+	OnEndInput bool
 
 	// Again is jq that sees what Output sees. When a run completes, it gives the input of the next run, or null to end the chain.
 	// A [Run] follows the chain to its newest run.
@@ -125,6 +129,10 @@ type Step struct {
 	// .errors.NAME is then "gave_up", which means that it may have happened. The step must be Optional and have no Undo, and its
 	// effect must be at-least-once.
 	GiveUp bool
+
+	// OnRejection is "wait" if a rejection is to ask an operator, so that a bad deploy rolls no run back. [Queue.Retry] then lets the
+	// run go on, and the step fails only by [Queue.Discard]. A cancellation or the Deadline still rolls the run back. It excludes Signal.
+	OnRejection string
 }
 
 // Undo is the default payload of [Step.Undo]. I is the workflow's input, and R is the result of the step, or struct{} if it
@@ -153,6 +161,14 @@ type End[O any] struct {
 	StaysDone *[]string `json:"stays_done,omitempty"`
 }
 
+// EndWithInput is the payload of [Workflow.OnEnd] with [Workflow.OnEndInput]. I is the workflow's input.
+type EndWithInput[I, O any] struct {
+	End[O]
+	Input I `json:"input"` // in a chain, that of its last run
+}
+
+func (EndWithInput[I, O]) needsInput() {}
+
 func (*Workflow[I, O]) isWorkflow() bool { return true }
 
 // resultType is nil, since jq builds the output, and O may decode only a part of it.
@@ -171,7 +187,7 @@ func (w *Workflow[I, O]) register(r *registry) string {
 	}
 	of := "workflow " + w.Name + ": "
 	d := workflow.Definition{Name: w.Name, Output: w.Output, Deadline: durationText(w.Deadline), Again: w.Again, Exclusive: w.Exclusive,
-		MaxRuns: w.MaxRuns, MaxRunsBy: w.MaxRunsBy}
+		MaxRuns: w.MaxRuns, MaxRunsBy: w.MaxRunsBy, OnEndInput: w.OnEndInput}
 	for _, step := range w.Steps {
 		d.Steps = append(d.Steps, r.stepOf(of+"step "+step.Name+": ", step))
 		if step.Signal != nil {
@@ -179,12 +195,23 @@ func (w *Workflow[I, O]) register(r *registry) string {
 		}
 	}
 	if w.OnEnd != nil {
-		const sample = `{"run":null,"workflow":null,"state":null,"output":null,"failed_step":null,"error":null}`
-		d.OnEnd = r.addFor(of+"OnEnd", w.OnEnd, sample, "a queue.End")
+		d.OnEnd = r.addOnEnd(of+"OnEnd", w.OnEnd, w.OnEndInput)
 	}
 	w.checkPaths(r, of)
 	r.assembled.AddWorkflow(d, r.retention(of+"Retention", w.Retention))
 	return w.Name
+}
+
+func (r *registry) addOnEnd(field string, task Task, hasInput bool) string {
+	const members = `"run":null,"workflow":null,"state":null,"output":null,"failed_step":null,"error":null`
+	if hasInput {
+		return r.addFor(field, task, `{`+members+`,"input":null}`, "a queue.EndWithInput")
+	}
+	name := r.addFor(field, task, `{`+members+`}`, "a queue.End")
+	if name != "" && task.payloadType().Implements(reflect.TypeFor[interface{ needsInput() }]()) {
+		r.refuse("%s: the payload of %s is a queue.EndWithInput: set OnEndInput", field, name)
+	}
+	return name
 }
 
 func (r *registry) stepOf(of string, s Step) workflow.Step {
@@ -192,7 +219,7 @@ func (r *registry) stepOf(of string, s Step) workflow.Step {
 		Name: s.Name, After: s.After, Payload: s.Payload, Timeout: durationText(s.Timeout), UndoPayload: s.UndoPayload,
 		When: s.When, Each: s.Each, Parallel: s.Parallel, Result: s.Result, FailWhen: s.FailWhen,
 		Delay: durationText(s.Delay), NotBefore: s.NotBefore, Optional: s.Optional, Pivot: s.Pivot, GiveUp: s.GiveUp,
-		OnlyWakes: s.OnlyWakes,
+		OnlyWakes: s.OnlyWakes, OnRejection: s.OnRejection,
 	}
 	switch {
 	case (s.Do == nil) == (s.Signal == nil):

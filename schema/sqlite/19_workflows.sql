@@ -125,6 +125,7 @@ CREATE TABLE run_steps (
   kept_from         INTEGER,                     -- the earlier run in which it was done or skipped
   kept_ticket       INTEGER,                     -- its ticket there; passed is done then
   elements          INTEGER NOT NULL DEFAULT 0,  -- with kept_ticket: how many tickets its step had there
+  began_at          INTEGER NOT NULL DEFAULT 0,  -- of a wait for a signal; 0 before schema 109
   PRIMARY KEY (run_id, step, undo, item),
   CONSTRAINT run_steps_ticket_or_passed CHECK ((ticket_id IS NOT NULL) = (passed = '' OR passed = 'done_late'))
 ) STRICT;

@@ -68,6 +68,7 @@ func Compile(d Definition) (*Workflow, []Problem) {
 		c.checkOnlyWakes(s)
 		c.checkChild(s)
 		c.checkGiveUp(s)
+		c.checkOnRejection(s)
 		if c.graphIsWhole {
 			c.checkAgainstPivots(s)
 			s.precedesPivot = d.PrecedesPivot(s.Name)

@@ -42,6 +42,10 @@ func TestWrongDefinitions(t *testing.T) {
 			Timeout: "1m", OnlyWakes: true, FailWhen: "true"}},
 		"0 only-wakes step a: a signal that only wakes must": {{Name: "a", Signal: "s",
 			Timeout: "1m", OnlyWakes: true, Pivot: true}},
+
+		`0 on-rejection step a: on-rejection must be "wait", not "Wait"`: {{Name: "a", Effect: "e", OnRejection: "Wait"}},
+		"0 on-rejection step a: a step with signal":                      {{Name: "a", Signal: "s", OnRejection: "wait"}},
+
 		"0 give-up step a: give-up needs effect":                    {{Name: "a", Signal: "s", Optional: true, GiveUp: true}},
 		"0 give-up step a: give-up needs optional":                  {{Name: "a", Effect: "e", GiveUp: true}},
 		"0 give-up step a: a step that gives up":                    {{Name: "a", Effect: "e", Undo: "u", Optional: true, GiveUp: true}},
@@ -93,29 +97,6 @@ func TestReads(t *testing.T) {
 		}
 		if got := e.reads.Includes("steps", "a"); got != slices.Contains(readsA, source) {
 			t.Errorf("%s: may read .steps.a = %t", source, got)
-		}
-	}
-}
-
-func TestSameGraph(t *testing.T) {
-	changed := func(change func(*Step)) Definition {
-		d := Definition{Steps: slices.Clone(checkout.Steps)}
-		change(&d.Steps[0])
-		slices.Reverse(d.Steps)
-		return d
-	}
-	if !checkout.SameGraph(changed(func(s *Step) { s.Payload = "1" })) {
-		t.Error("another expression makes another graph")
-	}
-	for name, change := range map[string]func(*Step){
-		"name":   func(s *Step) { s.Name = "post" },
-		"after":  func(s *Step) { s.After = nil },
-		"effect": func(s *Step) { s.Effect = "post" },
-		"undo":   func(s *Step) { s.Undo = "recall" },
-		"each":   func(s *Step) { s.Each = "[]" },
-	} {
-		if checkout.SameGraph(changed(change)) {
-			t.Errorf("another %s makes the same graph", name)
 		}
 	}
 }

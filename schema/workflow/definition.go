@@ -30,6 +30,8 @@ type Definition struct {
 	// OnEnd is an effect or a workflow. It gets one ticket when a run ends, with the members run, workflow, state, output,
 	// failed_step and error.
 	OnEnd string `toml:"on-end" json:"on_end,omitempty"`
+	// OnEndInput adds the member input to that ticket. It is the run's whole input, but for personal data of a shop's buyer.
+	OnEndInput bool `toml:"on-end-input" json:"on_end_input,omitempty"`
 	// Again is jq that sees what Output sees. When a run completes, it gives the input of the next run, or null to end the chain.
 	Again string `toml:"again" json:"again,omitempty"`
 	// Exclusive allows one run at a time for each aggregate, in commit order. "queue" makes later runs wait, "skip" drops them,
@@ -96,6 +98,8 @@ type Step struct {
 	// OnlyWakes says that the step's signal carries nothing, and only ends the wait early. The step's result is null, and a late
 	// or second signal is done instead of a dead letter. It needs Signal and Timeout, and excludes Undo, FailWhen and Pivot.
 	OnlyWakes bool `toml:"only-wakes" json:"only_wakes,omitempty"`
+	// OnRejection is "wait" if a rejected ticket is to ask an operator. The step then fails only once that ticket is discarded.
+	OnRejection string `toml:"on-rejection" json:"on_rejection,omitempty"`
 	// ReadOnly says that the step changes nothing, so a run that stops leaves nothing of it behind. comanda sets it for an
 	// effect whose method is GET.
 	ReadOnly bool `toml:"-" json:"read_only,omitempty"`
@@ -122,31 +126,18 @@ func (d Definition) HasUndo() bool {
 	return slices.ContainsFunc(d.Steps, func(s Step) bool { return s.Undo != "" })
 }
 
+// RefusalIsFinal reports whether a rejection of the step rolls its run back, or lets it go on without the step.
+func (d Definition) RefusalIsFinal(s Step) bool {
+	return !s.WaitsAtRejection() && (s.Optional || d.HasUndo())
+}
+
+// WaitsAtRejection reports whether the step has on-rejection = "wait".
+func (s Step) WaitsAtRejection() bool { return s.OnRejection == "wait" }
+
 // DeadlineIn is Deadline as a duration, or 0.
 func (d Definition) DeadlineIn() time.Duration {
 	length, _ := readDelay(d.Deadline) // Compile checks it
 	return length
-}
-
-// SameGraph reports whether two definitions differ at most in their expressions, delays, Parallel and OnlyWakes, so that a run of
-// one can go on with the other.
-func (d Definition) SameGraph(other Definition) bool {
-	if len(d.Steps) != len(other.Steps) {
-		return false
-	}
-	for _, s := range d.Steps {
-		if !slices.ContainsFunc(other.Steps, s.sameNode) {
-			return false
-		}
-	}
-	return true
-}
-
-func (s Step) sameNode(other Step) bool {
-	sameEffects := s.Effect == other.Effect && s.Undo == other.Undo && s.Signal == other.Signal && s.Workflow == other.Workflow
-	sameKind := s.Optional == other.Optional && s.Pivot == other.Pivot && (s.Each == "") == (other.Each == "")
-	sameAfter := slices.Equal(slices.Sorted(slices.Values(s.After)), slices.Sorted(slices.Values(other.After)))
-	return s.Name == other.Name && sameEffects && sameKind && sameAfter
 }
 
 // Ancestors names the steps on which a step depends, directly or not.

@@ -15,7 +15,8 @@
 //	withdraw.go      ending the open tickets of a run that stops
 //	signal.go        steps that wait for a signal
 //	failure.go       fail-when and .errors
-//	refresh.go       new payloads for tickets that have had no effect
+//	refresh.go       whether a run fits another definition; refresh_payloads.go rebuilds its open tickets
+//	replay.go        what a definition would have sent for a recorded run
 //	end.go           the output, the next run of a chain, and the ticket for on-end
 //	child.go         what a child run is to its parent
 //	stays_done.go    the steps that an end leaves done, and when they need an operator

@@ -13,7 +13,8 @@ type EndTicket struct {
 	Payload string // JSON
 }
 
-// maxOutput leaves room for the other members of an EndTicket, which may be the input of a run.
+// maxOutput leaves room for the other members of an EndTicket, which may be the input of a run. Only OnEndInput can take the ticket
+// beyond MaxPayload. An effect still gets it whole, and the ticket of a workflow goes to review.
 const maxOutput = MaxPayload / 2
 
 func (c *compiler) compileEnd(w *Workflow) {
@@ -21,6 +22,9 @@ func (c *compiler) compileEnd(w *Workflow) {
 	c.duration(w.end, "deadline", d.Deadline)
 	w.output = c.expression(w.end, "output", cmp.Or(d.Output, ".steps"), "input", "steps", "errors")
 	w.again = c.expression(w.end, "again", d.Again, "input", "steps", "errors")
+	if d.OnEndInput && d.OnEnd == "" {
+		c.refuse(w.end, "on-end-input", "on-end-input needs on-end, the effect or workflow that gets the input")
+	}
 	if !slices.Contains([]string{"", "queue", "skip", "latest"}, d.Exclusive) {
 		c.refuse(w.end, "exclusive", `exclusive must be "queue", "skip" or "latest", not %.50q`, d.Exclusive)
 	}
@@ -148,9 +152,13 @@ func (p *planner) announceEnd() {
 }
 
 func (p *planner) endPayload(state State, failedStep any, failure *Failure, staysDoneMember string) string {
-	return fmt.Sprintf(`{"run":%s,"workflow":%s,"state":%q,"output":%s,"failed_step":%s,"error":%s%s}`,
+	var inputMember string
+	if p.workflow.definition.OnEndInput {
+		inputMember = `,"input":` + p.run.publicInput()
+	}
+	return fmt.Sprintf(`{"run":%s,"workflow":%s,"state":%q,"output":%s,"failed_step":%s,"error":%s%s%s}`,
 		encode(cmp.Or(p.run.FirstKey, p.run.Key)), encode(p.workflow.definition.Name), state, cmp.Or(p.output, "null"),
-		encode(failedStep), encode(failure.value()), staysDoneMember)
+		encode(failedStep), encode(failure.value()), staysDoneMember, inputMember)
 }
 
 // cancellation returns nil unless one has ended the run.

@@ -24,3 +24,27 @@ func TestEndOfARun(t *testing.T) {
 		t.Run(c.name, c.check)
 	}
 }
+
+func TestEndTicketHasTheInputOnlyIfAsked(t *testing.T) {
+	const members = `{"run":"k","workflow":"w","state":"cancelled","output":null,"failed_step":null,` +
+		`"error":{"cause":"cancelled","message":null,"status":null}`
+	const input = `{"street":"Tinoco","id":9007199254740993,"note":"<&>"}`
+	for name, c := range map[string]struct {
+		isAsked bool
+		run     Run
+		want    string
+	}{
+		"not asked":            {false, Run{}, ""},
+		"asked":                {true, Run{}, `,"input":` + input},
+		"a plan that crashes":  {true, Run{Crashes: true}, `,"input":` + input},
+		"with a buyer":         {true, Run{PrivateMembers: []string{"street"}}, `,"input":{"id":9007199254740993,"note":"<&>"}`},
+		"built from its buyer": {true, Run{InputIsPrivate: true}, `,"input":` + HiddenPayload},
+	} {
+		w, _ := Compile(Definition{Name: "w", OnEnd: "tell", OnEndInput: c.isAsked, Steps: []Step{{Name: "a", Effect: "e"}}})
+		c.run.Key, c.run.Input, c.run.CancelRequested = "k", input, true
+		got := w.Plan(t.Context(), c.run).OnEnd.Payload
+		if got != members+c.want+"}" {
+			t.Errorf("%s: the payload is %s", name, got)
+		}
+	}
+}

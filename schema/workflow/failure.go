@@ -56,6 +56,16 @@ func (c *compiler) checkGiveUp(s *step) {
 	}
 }
 
+func (c *compiler) checkOnRejection(s *step) {
+	switch {
+	case s.OnRejection == "":
+	case !s.WaitsAtRejection():
+		c.refuse(s, "on-rejection", `on-rejection must be "wait", not %.50q: leave it out if a rejection is to fail the step`, s.OnRejection)
+	case s.Signal != "":
+		c.refuse(s, "on-rejection", "a step with signal sends nothing that could be rejected, so it takes no on-rejection")
+	}
+}
+
 // judgeResults gives the new results their verdicts. It returns the first Wait, which matters only if the run goes forward.
 func (p *planner) judgeResults(ctx context.Context) (first Wait) {
 	if !p.run.mayGoForward() {

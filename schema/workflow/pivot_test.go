@@ -159,9 +159,6 @@ func TestStepsAroundAPivot(t *testing.T) {
 			t.Errorf("got %v, want %q", problems, want)
 		}
 	}
-	if withPivot.SameGraph(withoutPivot) {
-		t.Error("a refresh could add a pivot to a run, or take it away")
-	}
 }
 
 func TestPersonalDataIsFollowedThroughARun(t *testing.T) {

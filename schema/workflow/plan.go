@@ -13,16 +13,9 @@ func (w *Workflow) Definition() Definition { return w.definition }
 // Plan decides what a run does next. The run's tickets must be in the order of their elements. A plan with an Err must not
 // be stored.
 func (w *Workflow) Plan(ctx context.Context, run Run) Plan {
-	p := &planner{workflow: w, run: run, tickets: map[string][]Ticket{}, undos: map[Ref]Ticket{}, meter: newMeter(run.Budget, run.Now)}
+	p := w.newPlanner(run)
+	p.meter = newMeter(run.Budget, run.Now)
 	defer p.meter.stop()
-	for _, t := range run.Tickets {
-		if t.Undo {
-			p.undos[t.Ref] = t
-		} else {
-			p.tickets[t.Step] = append(p.tickets[t.Step], t)
-		}
-	}
-	p.signals = maps.Clone(run.Signals)
 	p.acceptLatePivots()
 	p.chooseDirection(ctx)
 	p.plan.IsIdle = p.isIdle()
@@ -39,6 +32,20 @@ func (w *Workflow) Plan(ctx context.Context, run Run) Plan {
 		p.plan.Err = ErrOverBudget
 	}
 	return p.plan
+}
+
+// newPlanner leaves the meter to a caller that runs expressions.
+func (w *Workflow) newPlanner(run Run) *planner {
+	p := &planner{workflow: w, run: run, tickets: map[string][]Ticket{}, undos: map[Ref]Ticket{}, signals: maps.Clone(run.Signals)}
+	for _, t := range run.Tickets {
+		if t.Undo {
+			p.undos[t.Ref] = t
+			continue
+		}
+		t.awaitsRetry = t.Status == Refused && w.definition.step(t.Step).WaitsAtRejection()
+		p.tickets[t.Step] = append(p.tickets[t.Step], t)
+	}
+	return p
 }
 
 func (p *planner) chooseDirection(ctx context.Context) {
@@ -143,7 +150,7 @@ func (p *planner) goForward(ctx context.Context) {
 		p.deliver(ctx, s)
 		for _, t := range p.tickets[s.Name] {
 			switch {
-			case t.Status == Refused && s.Optional:
+			case t.Status == Refused && s.Optional && !t.awaitsRetry:
 				p.plan.Discard = append(p.plan.Discard, t)
 			case t.needsPerson():
 				p.waitForTicket(t)
@@ -239,6 +246,11 @@ func (p *planner) ticketsOf(ctx context.Context, s *step) (tickets []NewTicket, 
 	if s.Signal != "" {
 		return nil, Waiting, nil
 	}
+	return p.requestsOf(ctx, s)
+}
+
+// requestsOf is ticketsOf for a step that is wanted, and waits for no signal.
+func (p *planner) requestsOf(ctx context.Context, s *step) (tickets []NewTicket, pass Status, wait *Wait) {
 	elements, wait := p.elements(ctx, s)
 	if wait != nil {
 		return nil, "", wait
@@ -266,17 +278,19 @@ func (p *planner) ticketsOf(ctx context.Context, s *step) (tickets []NewTicket, 
 		if wait := p.checkPayload(t); wait != nil {
 			return nil, "", wait
 		}
-		t.RefusalIsFinal = s.Optional || p.workflow.hasUndo
+		t.RefusalIsFinal = p.workflow.definition.RefusalIsFinal(s.Step)
 		t.Pivot = s.Pivot
 		t.StartsChild = s.Workflow != ""
 		t.Private = p.isPrivate(s)
-		if s.each != nil && (s.Undo != "" || s.failWhen != nil) {
+		if s.keepsElements() {
 			t.Element = encode(elements[i])
 		}
 		tickets = append(tickets, t)
 	}
 	return tickets, "", nil
 }
+
+func (s Step) keepsElements() bool { return s.Each != "" && (s.Undo != "" || s.FailWhen != "") }
 
 func (s *step) ticketType() string { return cmp.Or(s.Effect, s.Workflow) }
 
@@ -315,7 +329,7 @@ func (t Ticket) needsPerson() bool {
 
 // hasFailed is true of DoneLate and Abandoned too, since the run has gone on as if it had not happened.
 func (t Ticket) hasFailed() bool {
-	return slices.Contains([]Status{Refused, Discarded, TimedOut, DoneLate, Abandoned}, t.Status)
+	return !t.awaitsRetry && slices.Contains([]Status{Refused, Discarded, TimedOut, DoneLate, Abandoned}, t.Status)
 }
 
 func (t Ticket) hasHappened() bool { return t.Status == Done || t.Status == DoneLate }

@@ -2,11 +2,16 @@ package workflow
 
 import (
 	"context"
+	"encoding/json"
 	"maps"
 	"slices"
+	"strings"
 
 	"comanda/schema/jq"
 )
+
+// HiddenPayload stands in a ticket's public payload for a value that an expression has built from personal data.
+const HiddenPayload = `{"hidden":"personal data"}`
 
 // isPrivate reports whether the payloads of a step may hold personal data of the run's input. A service may echo that data,
 // so it also reaches every step that reads this one's result.
@@ -25,6 +30,26 @@ func (p *planner) isPrivate(s *step) bool {
 }
 
 func (r Run) hasPrivateData() bool { return len(r.PrivateMembers) > 0 || r.InputIsPrivate }
+
+// publicInput is the input as JSON that may stand in a public payload. It runs no expression and needs no budget, so that every end
+// of a run can have it. An input that was built from personal data is hidden whole, since a mask misses a part of a name.
+func (r Run) publicInput() string {
+	if !r.hasPrivateData() {
+		return r.Input
+	}
+	var members map[string]json.RawMessage
+	if r.InputIsPrivate || json.Unmarshal([]byte(r.Input), &members) != nil {
+		return HiddenPayload
+	}
+	for _, name := range r.PrivateMembers {
+		delete(members, name)
+	}
+	var text strings.Builder
+	encoder := json.NewEncoder(&text)
+	encoder.SetEscapeHTML(false)
+	_ = encoder.Encode(members) // each is valid JSON
+	return strings.TrimSpace(text.String())
+}
 
 func (p *planner) mask(text string) string {
 	if p.run.Mask == nil {

@@ -107,6 +107,8 @@ type Ticket struct {
 	// These are about its child and the runs below that, and are set only while its own run is RollingBack.
 	HasDonePivot      bool
 	ChildUndidUnasked bool // one has rolled back a step that no operator had acknowledged
+
+	awaitsRetry bool // it is Refused, and has not failed its step: see Step.OnRejection
 }
 
 // Status is a ticket's state, as far as it matters to the planner.

@@ -155,8 +155,6 @@ func applyWorkflows(tx *outbox.Tx, running []process) error {
 	return nil
 }
 
-const sqlWorkflowsOfKind = `SELECT name FROM workflows WHERE removed = 0 AND name IN (SELECT name FROM targets WHERE in_library = $1)`
-
 // workflowsOfAbsentKind names the libraries' workflows if no library runs, and the appliances' if no appliance does.
 func workflowsOfAbsentKind(tx *outbox.Tx, running []process) ([]string, error) {
 	appliances, libraries := byKind(running)
@@ -164,7 +162,7 @@ func workflowsOfAbsentKind(tx *outbox.Tx, running []process) ([]string, error) {
 		return nil, nil
 	}
 	librariesAreAbsent := len(libraries) == 0
-	return db.Collect(outbox.SQL(tx), sqlWorkflowsOfKind, []any{librariesAreAbsent}, db.ScanText)
+	return runs.In(tx).WorkflowsOfKind(librariesAreAbsent)
 }
 
 func applyRules(tx *outbox.Tx, running []process) error {

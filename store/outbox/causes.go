@@ -192,6 +192,7 @@ const (
 	CauseRunHolds      CauseCode = "run_holds" // kind: restored, rollback, stopped, outdated, cancellation, refresh or queue
 	CauseOutsideWindow CauseCode = "outside_window"
 	CauseRunRolledBack CauseCode = "run_rolled_back" // it is withdrawn; kind: refused, which quotes the refusal, or stopped, without a rollback
+	CauseRunRefreshed  CauseCode = "run_refreshed"   // it is withdrawn, until its run's new definition asks for it again
 	CauseOptionalStep  CauseCode = "optional_step"   // it was refused, and quotes that
 	CauseRunInDoubt    CauseCode = "run_in_doubt"    // it may have gone out, and its run allows no repeat; kind: stopped, abandoned or gave_up
 	CauseSignalKept    CauseCode = "signal_kept"     // until its run can take it

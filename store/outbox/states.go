@@ -77,6 +77,7 @@ var Moves = []Move{
 	// A workflow's run.
 	{from(StatusPending, StatusReview, StatusDead), StatusDiscarded, "a rollback, or an optional step's refusal", sqlDiscardSteps},
 	{from(StatusPending, StatusReview, StatusDead), StatusDiscarded, "a rollback that does not await an optional step", sqlAbandonSteps},
+	{from(StatusDiscarded), StatusPending, "a step that a refresh has dropped, and a plan adds again", sqlResumeDropped},
 	{from(StatusProcessing), StatusPending, "a signal that waits for its run", sqlKeepSignals},
 	{from(StatusPending, StatusProcessing), StatusDead, "a signal that no step takes", sqlBurySignal},
 

@@ -2,6 +2,7 @@ package outbox
 
 import (
 	"math"
+	"time"
 
 	"comanda/store/db"
 	"comanda/store/outbox/form"
@@ -114,6 +115,47 @@ func ReplacePayload(tx *Tx, ticket int64, payload string) (isReplaced bool, err 
 		return false, nil
 	}
 	return true, tx.markStale(ticket)
+}
+
+// A dropped step keeps in not_before the end of its new delay, or 0.
+const sqlMoveDelays = `UPDATE outbox SET not_before = CASE WHEN CAST($3 AS BIGINT) = 0 THEN 0
+	ELSE max(CAST($4 AS BIGINT), $3 + CASE WHEN CAST($2 AS BIGINT) > 0 AND not_before > 0 THEN not_before - $2 ELSE created_at END) END
+	WHERE ` + isAmong + ` AND status || '' = 'discarded'`
+
+// DropSteps discards steps that are known not to have happened, for a refresh. Unless newDelay is 0, it counts from when oldDelay did.
+func DropSteps(tx *Tx, tickets []int64, oldDelay, newDelay time.Duration) error {
+	if err := tx.discardSteps(tickets, NewReason("withdrawn, since its run has got another definition", CauseRunRefreshed)); err != nil {
+		return err
+	}
+	return tx.sql.Do(sqlMoveDelays, db.IDList(tickets), oldDelay.Milliseconds(), newDelay.Milliseconds(), int64(form.EarliestNotBefore))
+}
+
+// With a new sequence number and time, it is to a restore what a new ticket is.
+const sqlResumeDropped = `UPDATE outbox SET status = 'pending', effect_type = $2, payload = $3, not_before = $4,
+	due_at = CASE WHEN CAST($4 AS BIGINT) > $5 THEN $4 ELSE 0 END, created_at = $5, seq = $6, processed_at = NULL, ended_seq = 0,
+	failures = 0, lookups = 0, crashes = 0, failed_seq = 0, fails_alone = 0, ` + noWhy + `
+	WHERE idempotency_key = $1 AND status || '' = 'discarded' RETURNING id`
+
+// ResumeDroppedSteps is InsertSteps for those that DropSteps has discarded. Their requests are built anew, as by ReplacePayload.
+func ResumeDroppedSteps(tx *Tx, tickets []NewTicket) error {
+	for _, t := range tickets {
+		notBefore, err := t.NotBeforeMS()
+		if err != nil {
+			return err
+		}
+		seq, err := tx.sql.Seqs(1)
+		if err != nil {
+			return err
+		}
+		var id int64
+		if _, err := tx.sql.Find(sqlResumeDropped, []any{t.Key, t.EffectType, t.Payload, notBefore, tx.now, seq}, &id); err != nil {
+			return err
+		}
+		if err := tx.markStale(id); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // HoldStep makes a claimed step pending with a due time that never comes. False means that the claim was lost.

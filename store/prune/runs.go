@@ -17,10 +17,12 @@ import (
 // A tree goes once all its runs are old, from the leaves up, so that no transaction has to take ten thousand runs.
 
 // isOfRun selects the tickets that have started a run or are its steps. A cancellation stays as long as its run too, since it keeps
-// that run out of a bulk rerun.
+// that run out of a bulk rerun. A step that a refresh has dropped may be needed again, until its aggregate's runs have ended.
 const isOfRun = `coalesce((SELECT 1 FROM runs WHERE runs.id = outbox.id), (SELECT 1 FROM run_steps WHERE ticket_id = outbox.id),
 	(SELECT (SELECT 1 FROM runs WHERE runs.id = (SELECT own.id FROM outbox AS own WHERE own.idempotency_key = run_key))
-		FROM run_signals WHERE ticket_id = outbox.id AND name = '')) IS NOT NULL`
+		FROM run_signals WHERE ticket_id = outbox.id AND name = ''),
+	CASE WHEN outbox.cause = '` + string(outbox.CauseRunRefreshed) + `' THEN (SELECT 1 FROM outbox AS own WHERE own.aggregate_id = outbox.aggregate_id
+		AND (SELECT ended_at IS NULL FROM runs WHERE runs.id = own.id) LIMIT 1) END) IS NOT NULL`
 
 // endedRun is what pruning reads of a run.
 type endedRun struct {

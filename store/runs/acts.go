@@ -16,7 +16,7 @@ const (
 	RunCancel   = "cancel"   // withdraw its unsent steps, and roll it back. Past a pivot it is RunEnd
 	RunContinue = "continue" // after a restore, a lost row, a rollback's question, a failed child, or a plan that has failed
 	RunEnd      = "end"      // after a rollback's question or a failed child: compensate nothing more, and end it as failed
-	RunRefresh  = "refresh"  // take today's expressions
+	RunRefresh  = "refresh"  // take today's definition
 	RunSupply   = "supply"   // a result that is missing, or that of a failed child
 	RunSignal   = "signal"   // to a step that waits for it, or will
 	RunDismiss  = "dismiss"  // an ended run whose steps stay done, so that it no longer needs a person
@@ -45,6 +45,9 @@ type RunAction struct {
 	// as done after the cancellation.
 	PreviewedAt int64
 
+	// Of RunRefresh. It may be nil.
+	Checks *RefreshChecks
+
 	// Of RunSupply.
 	Step   string
 	Item   int
@@ -61,11 +64,16 @@ type RunConflict struct {
 	State workflow.State
 	Code  string // a key of runObjections, for translations
 
-	RerunKey string // of the rerun that stands in the way, or ""
+	RerunKey string           // of the rerun that stands in the way, or ""
+	Misfit   *workflow.Misfit // with DoesNotFit
 }
 
-// MoreDone is the Code of the conflict that refuses an outdated RunAction.DoneSteps.
-const MoreDone = "more_done"
+// The codes that callers tell apart.
+const (
+	MoreDone   = "more_done" // refuses an outdated RunAction.DoneSteps
+	Unchanged  = "unchanged" // a refresh has nothing to do
+	DoesNotFit = "misfit"    // a refresh leaves the run as it is
+)
 
 var runObjections = map[string]string{
 	"ended":          "has ended",
@@ -80,10 +88,8 @@ var runObjections = map[string]string{
 	"other_step":     "is in no rollback that waits to hear whether this step was sent, and has not lost that step's row: `comanda runs show` names the step",
 	"lost_row":       "has a done step without its row in comanda_tx_results: continue it if that was pruned, or name the step as not sent",
 	"not_held":       "does not wait after a restore or a failover, nor for a decision about its rollback, so there is nothing to continue",
-	"not_waiting":    "has started all steps that have changed, and has no payload that can be rebuilt",
-	"unchanged":      "has today's expressions already: fix the workflow in the settings, and start comanda with them",
-	"other_graph":    "has other steps than today's workflow, or another order of them: put those back, or cancel the run",
-	"in_doubt":       "may have started a step in a lost database, so that step must keep its each and its when",
+	Unchanged:        "has today's definition already: fix the workflow in the settings, and start comanda with them",
+	DoesNotFit:       "keeps its old definition",
 	"not_missing":    "has no such step that is done and lacks its result",
 	"unknown_signal": "has no step that waits for a signal with this name",
 	"second_signal":  "has this signal already",
@@ -96,6 +102,9 @@ var runObjections = map[string]string{
 
 func (c *RunConflict) Error() string {
 	text := fmt.Sprintf("run %d %s", c.Run, runObjections[c.Code])
+	if c.Misfit != nil {
+		text += ": " + c.Misfit.String()
+	}
 	if c.RerunKey != "" {
 		text += fmt.Sprintf(" (the rerun has the key %q)", c.RerunKey)
 	}
@@ -177,7 +186,7 @@ func (tx *Tx) ActOnRun(id int64, a RunAction) (Run, error) {
 		err = tx.dismiss(id)
 	case RunRefresh:
 		code = outbox.LogRunRefreshed
-		err = tx.refresh(r)
+		err = tx.refreshIfItFits(r, a.Checks)
 	case RunSupply:
 		code = outbox.LogRunSupplied
 		err = tx.supply(id, a)
@@ -218,9 +227,6 @@ func (tx *Tx) objectionTo(r Run, a RunAction) (string, error) {
 		return tx.objectionToRepeat(r)
 	case a.Do == RunEnd && !r.awaitsDecision() && r.WaitsFor != workflow.WaitsChildFailed:
 		return "not_asking", nil
-	case a.Do == RunRefresh:
-		_, objection, err := tx.refreshedDefinition(r)
-		return objection, err
 	case a.Do == RunSupply:
 		return tx.objectionToSupply(r, a)
 	case a.Do == RunSignal:

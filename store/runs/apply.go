@@ -94,7 +94,7 @@ func (r *PlannedRun) conflictsWith(other *PlannedRun) bool {
 func (r PlannedRun) readsWhatItWrites() bool {
 	endsTickets := len(r.Plan.Discard) > 0 || len(r.Plan.Outdated) > 0 || r.stops()
 	beginsOtherRun := r.Plan.Next != nil || r.movesQueue()
-	return r.doubtedSeq != 0 || endsTickets || beginsOtherRun || len(r.Plan.Refreshed) > 0
+	return r.doubtedSeq != 0 || endsTickets || beginsOtherRun || len(r.Plan.Refreshed) > 0 || len(r.dropped) > 0
 }
 
 // stops reports whether the plan withdraws the run's steps, with or without a rollback.
@@ -204,7 +204,7 @@ const sqlAddSteps = `INSERT INTO run_steps (run_id, step, undo, item, ticket_id,
 	VALUES {?int, ?text, ?int, ?int, (SELECT id FROM outbox WHERE idempotency_key = ?text), ?text, ?int, ?text, ?int}`
 
 func (tx *Tx) addSteps(all []PlannedRun) error {
-	var pending []outbox.NewTicket
+	var pending, dropped []outbox.NewTicket
 	var sends []*outbox.FirstSend
 	var rows []db.Row
 	for _, r := range all {
@@ -218,14 +218,24 @@ func (tx *Tx) addSteps(all []PlannedRun) error {
 			if t.Delay > 0 && !r.stops() { // a run that stops adds a step only to have it looked up
 				ticket.NotBefore = tx.timeIn(t.Delay)
 			}
+			if end := r.endOfBegunDelay(t); end != 0 && !r.stops() {
+				ticket.NotBefore = time.UnixMilli(end)
+			}
 			if t.NotBefore.After(tx.timeIn(0)) {
 				ticket.NotBefore = t.NotBefore
 			}
-			pending = append(pending, ticket)
+			if r.wasDropped(t.Ref) {
+				dropped = append(dropped, ticket)
+			} else {
+				pending = append(pending, ticket)
+			}
 		}
 		rows = passedRows(rows, r)
 	}
 	if err := outbox.InsertFirstSends(tx.outbox, sends); err != nil {
+		return err
+	}
+	if err := outbox.ResumeDroppedSteps(tx.outbox, dropped); err != nil {
 		return err
 	}
 	added, err := outbox.InsertSteps(tx.outbox, pending)

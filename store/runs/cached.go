@@ -101,7 +101,8 @@ func (r PlannedRun) MayBegin(t workflow.NewTicket) bool {
 	isDueNow := t.Delay == 0 && t.NotBefore.IsZero()
 	hasNoWindow := t.Parallel == 0 && !slices.ContainsFunc(r.Plan.Add, func(other workflow.NewTicket) bool { return other.Item >= smallestWindow })
 	keepsPlace := !r.Plan.IsIdle && !r.Plan.Requeues
-	return r.isOrdinary() && r.Plan.State == workflow.Running && keepsPlace && isDueNow && hasNoWindow && !t.Undo && !t.Private && !t.StartsChild
+	isNewRequest := !t.Undo && !t.Private && !t.StartsChild && !r.wasDropped(t.Ref)
+	return r.isOrdinary() && r.Plan.State == workflow.Running && keepsPlace && isDueNow && hasNoWindow && isNewRequest
 }
 
 // TicketOf is the row of a new step.

@@ -72,7 +72,8 @@ func (tx *Tx) admitChildren(token string, tickets []outbox.Ticket) (admitted []o
 // admitChild starts even an unwanted child if a lost database may have. Its rollback then finds out what its steps have done.
 func (tx *Tx) admitChild(token string, c childStart, misfit error) (mayStart bool, err error) {
 	var isInDoubt bool
-	if c.gate.Stopped || c.gate.PastDeadline || c.gate.LacksPlace {
+	allowsOnlyRepeats := c.gate.Stopped || c.gate.LacksPlace || c.gate.PayloadIsStale
+	if allowsOnlyRepeats || c.gate.PastDeadline {
 		isInDoubt, err = tx.mayHaveStarted(c.ticket)
 		if err != nil {
 			return false, err
@@ -83,7 +84,7 @@ func (tx *Tx) admitChild(token string, c childStart, misfit error) (mayStart boo
 		return false, err
 	}
 	switch {
-	case c.gate.Held, c.gate.CancelIsDue, (c.gate.Stopped || c.gate.LacksPlace) && !isInDoubt:
+	case c.gate.Held, c.gate.CancelIsDue, allowsOnlyRepeats && !isInDoubt:
 		_, err = tx.HoldStep(token, c.ticket, c.gate)
 	case c.gate.PastDeadline && !isInDoubt:
 		_, err = tx.outbox.Requeue(token, c.ticket, outbox.Requeue{WaitMS: lookAgainMS})

@@ -74,9 +74,13 @@ type storedDefinition struct {
 	ChecksMembers bool `json:"checks_members,omitempty"`
 }
 
+func encodeDefinition(d workflow.Definition) (text []byte, digest string) {
+	text, _ = json.Marshal(storedDefinition{d, !d.AllowsAbsent}) // texts always can be
+	return text, fmt.Sprintf("%.10x", sha256.Sum256(text))
+}
+
 func (tx *Tx) addDefinition(d workflow.Definition) (digest string, err error) {
-	text, _ := json.Marshal(storedDefinition{d, !d.AllowsAbsent}) // texts always can be
-	digest = fmt.Sprintf("%.10x", sha256.Sum256(text))
+	text, digest := encodeDefinition(d)
 	return digest, tx.sql.Do(sqlAddDefinition, digest, string(text), d.HasUndo(), d.DeadlineIn().Milliseconds(), d.Exclusive)
 }
 
@@ -94,11 +98,31 @@ func (tx *Tx) WorkflowDefinition(digest string) (workflow.Definition, error) {
 	return d, nil
 }
 
+// CompiledDefinition is WorkflowDefinition for planning.
+func (tx *Tx) CompiledDefinition(digest string) (*workflow.Workflow, error) {
+	definition, err := tx.WorkflowDefinition(digest)
+	if err != nil {
+		return nil, err
+	}
+	compiled, problems := workflow.Compile(definition)
+	if len(problems) > 0 {
+		return nil, fmt.Errorf("a stored definition can't be used: %s", problems[0].Says)
+	}
+	return compiled, nil
+}
+
 const sqlWorkflows = `SELECT (SELECT definition FROM workflow_definitions WHERE digest = w.digest) FROM workflows AS w ORDER BY name`
 
 // Workflows lists the newest definition of every workflow that the database has had, by name.
 func (tx *Tx) Workflows() ([]workflow.Definition, error) {
 	return db.Collect(tx.sql, sqlWorkflows, nil, scanDefinition)
+}
+
+const sqlWorkflowsOfKind = `SELECT name FROM workflows WHERE removed = 0 AND name IN (SELECT name FROM targets WHERE in_library = $1) ORDER BY name`
+
+// WorkflowsOfKind names the current workflows of the programs on package queue, or else those of the appliances.
+func (tx *Tx) WorkflowsOfKind(inLibrary bool) ([]string, error) {
+	return db.Collect(tx.sql, sqlWorkflowsOfKind, []any{inLibrary}, db.ScanText)
 }
 
 const sqlWorkflow = `SELECT (SELECT definition FROM workflow_definitions WHERE digest = w.digest) FROM workflows AS w WHERE name = $1`

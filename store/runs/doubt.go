@@ -87,7 +87,7 @@ func (tx *Tx) isUnreached(r PlannedRun, t workflow.NewTicket, unsent []workflow.
 	}
 	// With other results the lost database may have skipped the step, and so its delay.
 	maySkip := slices.ContainsFunc(definition.Steps, func(s workflow.Step) bool { return s.Name == t.Step && (s.When != "" || s.Each != "") })
-	if t.Delay == 0 || maySkip {
+	if t.Delay == 0 || maySkip || r.endOfBegunDelay(t) != 0 {
 		return false, nil
 	}
 	// A run that has started or was refreshed since the backup may have had another definition there.

@@ -42,6 +42,9 @@ type DueRun struct {
 	treeHasLostRow bool
 	cancelledBy    string
 
+	refreshedSeq int64
+	dropped      map[string]int64 // see Tx.readDropped
+
 	keptFrom          int64
 	definitionChanged bool
 
@@ -99,7 +102,7 @@ const sqlDueRuns = `SELECT r.id, r.digest, r.version, r.plan_crashes, r.doubted_
 	coalesce(r.first_id, r.id), coalesce(r.first_key, ''), r.iteration, r.exclusive_to, r.is_limited = 1, r.queue_place > 0,
 	` + lacksLimitValue + `, r.queue_place = ` + freedPlace + `,
 	coalesce(outbox.traceparent, ''), r.started_at, r.has_ended = 1 OR r.ended_at IS NOT NULL, r.stalled = 1, r.cancelled_late = 1,
-	` + treeHasLostRow + `, coalesce(r.kept_from, 0), r.definition_changed = 1, r.waits_for <> ''
+	` + treeHasLostRow + `, coalesce(r.kept_from, 0), r.definition_changed = 1, r.waits_for <> '', r.refreshed_seq
 	FROM (SELECT * FROM runs WHERE due = 1 AND workflow = $1 AND id > $2 AND id <= $5
 		AND id || ':' || version NOT IN (SELECT value FROM json_each($4, '$')) ORDER BY id LIMIT $3) AS r JOIN outbox ON outbox.id = r.id ORDER BY r.id`
 
@@ -164,6 +167,10 @@ func (tx *Tx) readDue(f DueFilter, values valueChoice) ([]DueRun, error) {
 	if err != nil {
 		return nil, err
 	}
+	err = tx.readDropped(all)
+	if err != nil {
+		return nil, err
+	}
 	for i := range all {
 		all[i].epoch = epoch.Number
 		all[i].Run.Workflows = effects.workflows
@@ -198,7 +205,7 @@ func (tx *Tx) dueWithoutTickets(f DueFilter) (all []DueRun, err error) {
 			&d.parent, &d.root, &d.Run.Descendants, &d.first, &d.Run.FirstKey, &d.iteration, &d.queueKey, &d.isLimited, &d.Run.Queued,
 			&d.Run.LacksLimitValue, &d.Run.LacksPlace,
 			&d.traceparent, &d.startedAt, &d.hasEnded, &d.Run.Stalled, &d.Run.CancelledLate, &d.treeHasLostRow,
-			&d.keptFrom, &d.definitionChanged, &d.wasWaiting)
+			&d.keptFrom, &d.definitionChanged, &d.wasWaiting, &d.refreshedSeq)
 		d.traceparent = form.Traceparent(d.traceparent)
 		d.Run.PastDeadline = d.cancelledBy == byDeadline
 		d.Run.Dropped = d.cancelledBy == byExclusive

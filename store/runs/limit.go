@@ -79,14 +79,6 @@ func (tx *Tx) releaseTrees(runs []int64) error {
 	return tx.releaseSteps(trees)
 }
 
-func (r Run) lacksLimitValue() bool { return r.Queued && r.IsLimited && r.queueKey == nil }
-
-func withoutLimit(d workflow.Definition) workflow.Definition {
-	d.MaxRuns = 0
-	d.MaxRunsBy = ""
-	return d
-}
-
 // By runs_by_state.
 const (
 	runningOfWorkflow = ` WHERE state = 'running' AND workflow = $1`

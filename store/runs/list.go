@@ -55,6 +55,8 @@ type Run struct {
 	RerunAs string `json:"rerun_key,omitempty"`
 	// KeptFrom is the run that this one repeats, if it has kept what was done there. Otherwise it is 0.
 	KeptFrom int64 `json:"kept_from,omitempty"`
+	// OldDefinition says that it is unfinished, and that its workflow has changed since its start or its last refresh.
+	OldDefinition bool `json:"old_definition,omitempty"`
 	// At is set only by Tx.LocateRuns, as for a list.
 	At *RunPosition `json:"at,omitempty"`
 
@@ -75,13 +77,13 @@ const runColumns = `r.id, o.idempotency_key, r.workflow, o.aggregate_id, r.state
 	CASE WHEN r.rerun_key IS NULL THEN '' WHEN coalesce((SELECT status FROM outbox WHERE idempotency_key = r.rerun_key), (SELECT status FROM outbox
 		WHERE idempotency_key = (SELECT root.rerun_key FROM runs AS root WHERE root.id = r.root_id))) = 'discarded' THEN '' ELSE r.rerun_key END,
 	coalesce(r.root_id, r.id), coalesce(r.first_id, r.id), coalesce(r.kept_from, 0), r.dismissed = 1, r.exclusive_to, r.is_limited = 1,
-	r.held = 1 AND r.may_have_branched = 1`
+	r.held = 1 AND r.may_have_branched = 1, CASE WHEN r.ended_at IS NULL THEN ` + hasOldDefinition + ` ELSE FALSE END`
 
 func scanRun(scan func(...any) error, r *Run) error {
 	err := scan(&r.ID, &r.Key, &r.Workflow, &r.AggregateID, (*string)(&r.State), &r.Cancelled, &r.FailedStep, &r.Incomplete, &r.StartedAt, &r.EndedAt,
 		(*string)(&r.WaitsFor), &r.WaitsStep, &r.WaitsItem, &r.WaitsUndo, &r.WaitsDetail, &r.digest, &r.held, &r.CancelledWithOrder, &r.CancelledBy,
 		&r.ParentID, &r.Queued, &r.FirstKey, &r.Iteration, &r.PreviousID, &r.NextID, &r.isInTree, &r.RerunAs, &r.root, &r.first,
-		&r.KeptFrom, &r.isDismissed, &r.queueKey, &r.IsLimited, &r.MayHaveBranched)
+		&r.KeptFrom, &r.isDismissed, &r.queueKey, &r.IsLimited, &r.MayHaveBranched, &r.OldDefinition)
 	if r.IsLimited && r.queueKey != nil {
 		r.LimitValue = *r.queueKey
 	}

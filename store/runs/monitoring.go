@@ -84,3 +84,23 @@ func (tx *Tx) CountQueuedRuns() (map[string]QueuedRuns, error) {
 	})
 	return all, err
 }
+
+// hasOldDefinition is for a row r of runs. A workflow that was removed has no newer one.
+const hasOldDefinition = `r.digest <> coalesce((SELECT w.digest FROM workflows AS w WHERE w.name = r.workflow AND w.removed = 0), r.digest)`
+
+// By runs_by_state.
+const sqlOldDefinitions = `SELECT name, CAST(sum(n) AS BIGINT) FROM (SELECT workflow || '' AS name, digest, count(*) AS n FROM runs WHERE ` + isUnfinished + ` GROUP BY 1, 2) AS r
+	WHERE digest <> (SELECT w.digest FROM workflows AS w WHERE w.name = r.name AND w.removed = 0) GROUP BY name`
+
+// CountOldDefinitions counts the runs with Run.OldDefinition by workflow. Its cost grows with the unfinished runs alone.
+func (tx *Tx) CountOldDefinitions() (map[string]int64, error) {
+	counts := map[string]int64{}
+	err := tx.sql.Each(sqlOldDefinitions, nil, func(scan func(...any) error) error {
+		var name string
+		var n int64
+		err := scan(&name, &n)
+		counts[name] = n
+		return err
+	})
+	return counts, err
+}

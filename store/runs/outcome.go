@@ -39,7 +39,7 @@ func (s RunStory) resultOf(step workflow.Step) []byte {
 		if row.Step != step.Name || row.Undo {
 			continue
 		}
-		result := row.value(step.Optional)
+		result := row.value(step)
 		standsForStep := row.TicketID == 0 || step.Each == ""
 		if result == nil || standsForStep {
 			return result
@@ -52,13 +52,15 @@ func (s RunStory) resultOf(step workflow.Step) []byte {
 	return slices.Concat([]byte("["), bytes.Join(results, []byte(",")), []byte("]"))
 }
 
-func (row RunStep) value(isOptional bool) []byte {
+func (row RunStep) value(step workflow.Step) []byte {
 	lacksSignal := row.TicketID == 0 && row.Status != workflow.Waiting
 	hasFailed := slices.Contains([]workflow.Status{workflow.Refused, workflow.Discarded, workflow.DoneLate, workflow.Abandoned}, row.Status)
 	switch {
 	case row.Status == workflow.Empty:
 		return []byte("[]")
-	case row.Status == workflow.Skipped, isOptional && (hasFailed || lacksSignal):
+	case row.Status == workflow.Refused && step.WaitsAtRejection(): // a retry may still give it a result
+		return nil
+	case row.Status == workflow.Skipped, step.Optional && (hasFailed || lacksSignal):
 		return []byte("null")
 	case row.Status == workflow.Done, row.Status == workflow.DoneLate:
 		return validJSON(row.Result)

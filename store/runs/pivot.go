@@ -107,7 +107,10 @@ func (tx *Tx) anyMayHaveActed(tickets []stepProgress, counted doubts) (mayHaveAc
 	return false, nil
 }
 
-const sqlForwardSteps = selectProgress + ` AND s.undo = 0`
+const (
+	sqlForwardSteps     = selectProgress + ` AND s.undo = 0`
+	sqlUnplannedInDoubt = `SELECT 1 FROM runs WHERE id = $1 AND unplanned_in_doubt = 1`
+)
 
 // childMayHaveActed is false for a child that has only slept, read, waited or been rejected so far.
 func (tx *Tx) childMayHaveActed(id int64, counted doubts) (bool, error) {

@@ -20,8 +20,7 @@ type privateInput struct {
 	built string // its private payload, if a parent or an earlier run has made it; mostly ""
 }
 
-// hiddenPayload stands in a row of outbox for a payload that an expression has built from personal data.
-const hiddenPayload = `{"hidden":"personal data"}`
+const hiddenPayload = workflow.HiddenPayload
 
 func (in privateInput) giveTo(run *workflow.Run) {
 	run.Input = outbox.WithPrivate(in.rest, in.data)

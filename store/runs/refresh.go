@@ -1,188 +1,213 @@
 package runs
 
 import (
-	"reflect"
+	"cmp"
+	"errors"
+	"maps"
 	"slices"
 
 	"comanda/schema/workflow"
+	"comanda/store/db"
 	"comanda/store/outbox"
+	"comanda/store/outbox/form"
 )
 
-const (
-	sqlTodaysDigest     = `SELECT digest FROM workflows WHERE name = $1`
-	sqlUnplannedInDoubt = `SELECT 1 FROM runs WHERE id = $1 AND unplanned_in_doubt = 1`
-)
+// This file writes what workflow.Refresher has decided. refresh_check.go reads for it.
 
-// refreshedDefinition returns the definition that a refresh gives a run, or a key of runObjections.
-func (tx *Tx) refreshedDefinition(r Run) (_ workflow.Definition, objection string, err error) {
+const sqlTodaysDigest = `SELECT digest FROM workflows WHERE name = $1`
+
+// fitRefresh returns a *RunConflict for a run that stays as it is. checks may be nil.
+func (tx *Tx) fitRefresh(r Run, checks *RefreshChecks) (fit RunFit, err error) {
 	var digest string
 	if _, err := tx.sql.Find(sqlTodaysDigest, []any{r.Workflow}, &digest); err != nil {
-		return workflow.Definition{}, "", err
+		return fit, err
 	}
 	if digest == r.digest {
-		return workflow.Definition{}, "unchanged", nil
+		return fit, tx.conflict(r, Unchanged)
 	}
-	own, err := tx.WorkflowDefinition(r.digest)
+	check, err := cmp.Or(checks, &RefreshChecks{}).of(tx, digest)
 	if err != nil {
-		return own, "", err
+		return fit, err
 	}
-	todays, err := tx.WorkflowDefinition(digest)
+	fits, err := check.fit(tx, []int64{r.ID})
 	if err != nil {
-		return own, "", err
+		return fit, err
 	}
-	// A run needs max-runs-by only until it has its value, and is always under today's max-runs. With those keys, an exclusive
-	// run would get a definition that does not compile.
-	if !r.lacksLimitValue() {
-		own = withoutLimit(own)
-		todays = withoutLimit(todays)
+	fit = fits[0]
+	if fit.Misfit != nil {
+		return fit, &RunConflict{Run: r.ID, State: r.State, Code: DoesNotFit, Misfit: fit.Misfit}
 	}
-	if reflect.DeepEqual(own, todays) {
-		return own, "unchanged", nil
-	}
-	if !own.SameGraph(todays) {
-		return tx.refreshedPayloads(r, own, todays)
-	}
-	if !r.lacksLimitValue() {
-		todays.Exclusive = own.Exclusive
-	}
-	todays.Deadline = own.Deadline // its timer is set
-	started, err := tx.startedSteps(r.ID)
-	if err != nil {
-		return own, "", err
-	}
-	if r.waitsForExpression() { // it may be the undo of a step that has started
-		return withOwnResults(r, own, todays, started), "", nil
-	}
-	isInDoubt, err := tx.sql.Find(sqlUnplannedInDoubt, []any{r.ID}, new(int64))
-	if err != nil {
-		return own, "", err
-	}
-	for i, step := range todays.Steps {
-		old := stepNamed(own, step.Name)
-		facts, hasStarted := started[step.Name]
-		changesKeys := step.Each != old.Each || step.When != old.When
-		switch {
-		case hasStarted:
-			todays.Steps[i] = facts.refreshed(old, step)
-		case isInDoubt && changesKeys: // an element that was sent could go again under another one's key
-			return own, "in_doubt", nil
-		}
-	}
-	if reflect.DeepEqual(todays, own) {
-		return own, "not_waiting", nil
-	}
-	return todays, "", nil
+	return fit, nil
 }
 
-// withOwnResults returns today's definition, but keeps the undo of a started step from reading results of another shape. Only the
-// step at which the run waits gets every expression, since any of them may be the broken one.
-func withOwnResults(r Run, own, todays workflow.Definition, started map[string]startedStep) workflow.Definition {
-	for i, step := range todays.Steps {
-		old := stepNamed(own, step.Name)
-		facts, hasStarted := started[step.Name]
-		takesAll := step.Name == r.WaitsStep && !facts.isKept
-		if hasStarted && !takesAll && !hasSameResults(old, step) {
-			todays.Steps[i] = old
-		}
+func (tx *Tx) objectionToRefresh(r Run) (objection string, misfit *workflow.Misfit, err error) {
+	_, err = tx.fitRefresh(r, nil)
+	if conflict, isConflict := errors.AsType[*RunConflict](err); isConflict {
+		return conflict.Code, conflict.Misfit, nil
 	}
-	return todays
+	return "", nil, err
 }
 
-// refreshedPayloads is for a run whose deploy had other steps than today's. The run keeps its own, and those that have begun get the
-// payloads of today's steps with the same name and effects.
-func (tx *Tx) refreshedPayloads(r Run, own, todays workflow.Definition) (_ workflow.Definition, objection string, err error) {
-	started, err := tx.startedSteps(r.ID)
+const (
+	sqlRefresh           = `UPDATE runs SET ` + replan + `, plan_crashes = 0, digest = $2, refreshed_seq = $3 WHERE id = $1`
+	sqlSetRefusalIsFinal = `UPDATE run_steps SET refusal_is_final = $3 WHERE run_id = $1 AND step = $2 AND undo = 0`
+	// The run joins the queue of the new value at its old place.
+	sqlForgetLimitValue = `UPDATE runs SET exclusive_to = NULL WHERE id = $1 AND is_limited = 1 AND queue_place > 0`
+)
+
+func (tx *Tx) refreshIfItFits(r Run, checks *RefreshChecks) error {
+	fit, err := tx.fitRefresh(r, checks)
 	if err != nil {
-		return own, "", err
-	}
-	refreshed := own
-	refreshed.MaxRunsBy = todays.MaxRunsBy
-	refreshed.Steps = slices.Clone(own.Steps)
-	for i, old := range own.Steps {
-		step := stepNamed(todays, old.Name)
-		facts, hasStarted := started[old.Name]
-		hasSameEffects := step.Name != "" && step.Effect == old.Effect && step.Undo == old.Undo && step.Workflow == old.Workflow
-		if hasStarted && hasSameEffects {
-			refreshed.Steps[i] = facts.refreshed(old, step)
-		}
-	}
-	_, problems := workflow.Compile(refreshed) // a payload may read a step that this run lacks
-	if len(problems) > 0 || reflect.DeepEqual(refreshed, own) {
-		return own, "other_graph", nil
-	}
-	return refreshed, "", nil
-}
-
-// startedStep has the facts that decide what a refresh may change in a step that has begun.
-type startedStep struct {
-	isRebuildable bool // one of its tickets is not in doubt, and waits for an operator or a relay, not for its delay
-	undoMayBeLost bool // a lost database may have sent an undo that has no ticket here
-	awaitsSignal  bool // so it has no verdict yet
-	isKept        bool // a rerun has kept some of its tickets, which are known by their positions
-}
-
-const sqlStartedSteps = `SELECT s.step,
-	count(*) FILTER (WHERE outbox.status || '' IN ('pending', 'dead', 'review') AND NOT ` + outbox.StepIsInDoubt + `
-		AND outbox.accepted_at IS NULL AND (outbox.status || '' <> 'pending' OR coalesce(outbox.not_before, 0) <= $2)) > 0,
-	count(*) FILTER (WHERE (SELECT doubted_seq > 0 FROM runs WHERE id = $1)
-		AND (SELECT 1 FROM run_steps AS u WHERE u.run_id = $1 AND u.step = s.step AND u.undo = 1 AND u.item = s.item) IS NULL
-		AND (outbox.status || '' <> 'discarded' OR ` + isKeptStep + `)) > 0,
-	count(*) FILTER (WHERE s.passed || '' = '` + string(workflow.Waiting) + `') > 0,
-	count(s.kept_ticket) > 0
-	FROM ` + withTickets + ` WHERE s.run_id = $1 AND s.undo = 0 GROUP BY s.step`
-
-func (tx *Tx) startedSteps(run int64) (map[string]startedStep, error) {
-	all := map[string]startedStep{}
-	err := tx.sql.Each(sqlStartedSteps, []any{run, tx.sql.Now()}, func(scan func(...any) error) error {
-		var name string
-		var facts startedStep
-		err := scan(&name, &facts.isRebuildable, &facts.undoMayBeLost, &facts.awaitsSignal, &facts.isKept)
-		all[name] = facts
 		return err
+	}
+	if len(fit.changes.Timers) > 0 { // they have begun by the old clock
+		if err := outbox.FollowClock(tx.outbox); err != nil {
+			return err
+		}
+		fit, err = tx.fitRefresh(r, checks)
+		if err != nil {
+			return err
+		}
+	}
+	return tx.refresh(r, fit.digest, fit.changes)
+}
+
+func (tx *Tx) refresh(r Run, digest string, changes workflow.Refresh) error {
+	seq, err := tx.sql.Seq() // before the drops: see readDropped
+	if err != nil {
+		return err
+	}
+	if err := tx.sql.Do(sqlRefresh, r.ID, digest, seq); err != nil {
+		return err
+	}
+	for _, step := range changes.Drop {
+		if err := tx.dropStep(r, step); err != nil {
+			return err
+		}
+	}
+	var stale, verdicts, refusals [][]any
+	for _, ref := range changes.Stale {
+		stale = append(stale, []any{r.ID, ref.Step, ref.Undo})
+	}
+	for _, ref := range changes.Accepted {
+		verdicts = append(verdicts, []any{r.ID, ref.Step, ref.Item, string(workflow.Passes)})
+	}
+	for _, step := range slices.Sorted(maps.Keys(changes.RefusalIsFinal)) {
+		refusals = append(refusals, []any{r.ID, step, changes.RefusalIsFinal[step]})
+	}
+	if err := tx.sql.ExecEach(sqlMarkStale, stale); err != nil {
+		return err
+	}
+	if err := tx.sql.ExecEach(sqlStoreVerdict, verdicts); err != nil {
+		return err
+	}
+	if err := tx.sql.ExecEach(sqlSetRefusalIsFinal, refusals); err != nil {
+		return err
+	}
+	if changes.ForgetsLimitValue {
+		if err := tx.sql.Do(sqlForgetLimitValue, r.ID); err != nil {
+			return err
+		}
+	}
+	return tx.moveTimers(r, changes.Timers)
+}
+
+const (
+	sqlDropTimer = `DELETE FROM run_timers WHERE run_id = $1 AND step = $2`
+	sqlAddTimer  = `INSERT INTO run_timers (run_id, step, due_at, length_ms) VALUES ($1, $2, $3, $4)`
+	// The gate of a descendant's step asks about this deadline only with the mark.
+	sqlMarkDeadlineAbove = `UPDATE runs SET deadline_above = 1, version = version + 1 WHERE deadline_above = 0 AND id` + inList
+)
+
+func (tx *Tx) moveTimers(r Run, timers []workflow.Timer) error {
+	for _, t := range timers {
+		if err := tx.sql.Do(sqlDropTimer, r.ID, t.Step); err != nil {
+			return err
+		}
+		if t.Length == 0 {
+			continue
+		}
+		if err := tx.sql.Do(sqlAddTimer, r.ID, t.Step, t.Began.Add(t.Length).UnixMilli(), t.Length.Milliseconds()); err != nil {
+			return err
+		}
+		if t.Step != deadline {
+			continue
+		}
+		tree, err := tx.unfinishedTree(r)
+		if err != nil {
+			return err
+		}
+		if err := tx.doForAll(sqlMarkDeadlineAbove, tree[1:]); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// A dropped step loses its rows, and its tickets are discarded. If a plan adds the step again, it takes those tickets up. So they keep
+// their keys and their history, and a service that has rejected one gets the next under a new key.
+
+const (
+	sqlUnlinkStep       = `DELETE` + ofStep + ` RETURNING coalesce(ticket_id, 0)`
+	sqlUncountChildren  = `UPDATE runs SET descendants = descendants - $2 WHERE id = $1`
+	sqlDroppedByRefresh = `SELECT idempotency_key, CASE WHEN ended_seq >= $3 THEN not_before ELSE 0 END FROM outbox
+	WHERE idempotency_key BETWEEN $1 AND $2 AND status || '' = 'discarded' AND cause = '` + string(outbox.CauseRunRefreshed) + `'`
+)
+
+func (tx *Tx) dropStep(r Run, step workflow.DroppedStep) error {
+	tickets, err := db.Collect(tx.sql, sqlUnlinkStep, []any{r.ID, step.Step, step.Undo}, db.ScanID)
+	if err != nil {
+		return err
+	}
+	tickets = slices.DeleteFunc(tickets, func(id int64) bool { return id == 0 })
+	if len(tickets) == 0 {
+		return nil
+	}
+	if step.StartsChildren {
+		if err := tx.sql.Do(sqlUncountChildren, r.root, len(tickets)); err != nil {
+			return err
+		}
+	}
+	if err := tx.dropPrivatePayloads(tickets); err != nil {
+		return err
+	}
+	return outbox.DropSteps(tx.outbox, tickets, step.OldDelay, step.NewDelay)
+}
+
+// readDropped finds the tickets that a plan must take up in place of new ones. Only the latest refresh can vouch for their times.
+func (tx *Tx) readDropped(all []DueRun) error {
+	var refreshed []*DueRun
+	for i, d := range all {
+		if d.refreshedSeq != 0 {
+			refreshed = append(refreshed, &all[i])
+		}
+	}
+	return tx.sql.ForAll(len(refreshed), func(i int) error {
+		d := refreshed[i]
+		d.dropped = map[string]int64{}
+		prefix := form.StepKeyPrefix(d.Run.Key)
+		return tx.sql.Each(sqlDroppedByRefresh, []any{prefix, prefix + "~", d.refreshedSeq}, func(scan func(...any) error) error {
+			var key string
+			var dueAt int64
+			err := scan(&key, &dueAt)
+			d.dropped[key] = dueAt
+			return err
+		})
 	})
-	return all, err
 }
 
-// refreshed returns the old step with those of today's expressions that fit what it has done so far.
-func (s startedStep) refreshed(old, todays workflow.Step) workflow.Step {
-	if s.isRebuildable && hasSameElements(old, todays) {
-		old.Payload = todays.Payload
+func (d DueRun) wasDropped(ref workflow.Ref) bool {
+	if len(d.dropped) == 0 {
+		return false
 	}
-	if !s.undoMayBeLost && hasSameResults(old, todays) {
-		old.UndoPayload = todays.UndoPayload
-	}
-	if s.awaitsSignal && old.Signal == todays.Signal && !old.OnlyWakes { // a signal that only wakes can't have a fail-when
-		old.FailWhen = todays.FailWhen
-	}
-	return old
+	_, wasDropped := d.dropped[d.keyOf(ref)]
+	return wasDropped
 }
 
-func hasSameElements(a, b workflow.Step) bool { return a.Each == b.Each }
-
-// hasSameResults reports whether an undo-payload that was written for one step can read the .result and .item of the other.
-func hasSameResults(a, b workflow.Step) bool { return hasSameElements(a, b) && a.Result == b.Result }
-
-func (r Run) waitsForExpression() bool {
-	return r.WaitsFor.IsOfExpression() || r.WaitsFor == workflow.WaitsMissingResult
-}
-
-const sqlRefresh = `UPDATE runs SET ` + replan + `, plan_crashes = 0, digest = $2, refreshed_seq = $3 WHERE id = $1`
-
-func (tx *Tx) refresh(r Run) error {
-	definition, _, err := tx.refreshedDefinition(r)
-	if err != nil {
-		return err
+// endOfBegunDelay is 0 unless a refresh has dropped the ticket during its delay. It is in Unix milliseconds.
+func (d DueRun) endOfBegunDelay(t workflow.NewTicket) int64 {
+	if t.Delay == 0 {
+		return 0
 	}
-	if err := tx.markStalePayloads(r, definition); err != nil {
-		return err
-	}
-	digest, err := tx.addDefinition(definition)
-	if err != nil {
-		return err
-	}
-	seq, err := tx.sql.Seq()
-	if err != nil {
-		return err
-	}
-	return tx.sql.Do(sqlRefresh, r.ID, digest, seq)
+	return d.dropped[d.keyOf(t.Ref)]
 }

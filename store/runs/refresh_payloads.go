@@ -1,7 +1,7 @@
 package runs
 
 import (
-	"comanda/schema/workflow"
+	"comanda/store/db"
 	"comanda/store/outbox"
 )
 
@@ -11,28 +11,14 @@ import (
 const sqlMarkStale = `UPDATE run_steps AS s SET stale_payload = 1 WHERE run_id = $1 AND step = $2 AND undo = $3
 	AND (SELECT status NOT IN ('done', 'discarded') FROM outbox WHERE outbox.id = s.ticket_id)`
 
-func (tx *Tx) markStalePayloads(r Run, refreshed workflow.Definition) error {
-	own, err := tx.WorkflowDefinition(r.digest)
-	if err != nil {
-		return err
-	}
-	var marks [][]any
-	for _, step := range refreshed.Steps {
-		old := stepNamed(own, step.Name)
-		if step.Effect != "" && step.Payload != old.Payload && hasSameElements(old, step) {
-			marks = append(marks, []any{r.ID, step.Name, false})
-		}
-		if step.UndoPayload != old.UndoPayload && hasSameResults(old, step) {
-			marks = append(marks, []any{r.ID, step.Name, true})
-		}
-	}
-	return tx.sql.ExecEach(sqlMarkStale, marks)
-}
-
 const (
-	sqlPayloadIsFresh     = `UPDATE run_steps SET stale_payload = 0 WHERE ticket_id = $1`
-	sqlDropPrivatePayload = `DELETE FROM private_payloads WHERE ticket_id = $1`
+	sqlPayloadIsFresh = `UPDATE run_steps SET stale_payload = 0 WHERE ticket_id = $1`
+	sqlDropPayloadsOf = `DELETE FROM private_payloads WHERE ticket_id` + inList
 )
+
+func (tx *Tx) dropPrivatePayloads(tickets []int64) error {
+	return outbox.Overwriting(tx.outbox, func() error { return tx.sql.Do(sqlDropPayloadsOf, db.IDList(tickets)) })
+}
 
 // storeRefreshed leaves a ticket marked if a relay has claimed it since the plan. The gate then has the run planned again.
 func (tx *Tx) storeRefreshed(r PlannedRun) error {
@@ -49,7 +35,7 @@ func (tx *Tx) storeRefreshed(r PlannedRun) error {
 		if t.Private {
 			err = tx.keepApart([][]string{{r.keyOf(t.Ref), t.Payload}})
 		} else {
-			err = outbox.Overwriting(tx.outbox, func() error { return tx.sql.Do(sqlDropPrivatePayload, id) })
+			err = tx.dropPrivatePayloads([]int64{id})
 		}
 		if err != nil {
 			return err

@@ -269,10 +269,11 @@ func (tx *Tx) Rerun(r Run, asOf int64, repeatsDone bool, who string) (Rerun, err
 	return rerun, tx.outbox.Log(who, "run rerun", subject, "--keep-done")
 }
 
-// Its second argument is that of hasLaterTicket.
-const sqlRunHasLaterRun = `SELECT 1 FROM runs AS r JOIN outbox ON outbox.id = r.id
-	WHERE r.id = $1 AND r.state || '' = 'running' AND r.cancelled = 0 AND ` + mayOverlap + `
-	AND (` + hasLaterTicket + ` OR ` + hasLaterPrunedRun + `)`
+// Their second argument is that of hasLaterTicket.
+const (
+	isOvertaken       = `r.state || '' = 'running' AND r.cancelled = 0 AND ` + mayOverlap + ` AND (` + hasLaterTicket + ` OR ` + hasLaterPrunedRun + `)`
+	sqlRunHasLaterRun = `SELECT 1 FROM runs AS r JOIN outbox ON outbox.id = r.id WHERE r.id = $1 AND ` + isOvertaken
+)
 
 // OvertakenRun returns the topmost run of a step if that goes forward although its aggregate has a later run of the workflow. Its
 // customer may have tried again. Otherwise it returns 0.

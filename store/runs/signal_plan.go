@@ -96,9 +96,9 @@ func (tx *Tx) mindEndedSignals(all []*Transition) error {
 	return err
 }
 
-const sqlSetSignalSteps = `INSERT INTO run_steps (run_id, step, undo, item, pivot, passed, ticket_id, result)
+const sqlSetSignalSteps = `INSERT INTO run_steps (run_id, step, undo, item, pivot, passed, ticket_id, result, began_at)
 	SELECT CAST(value ->> 0 AS BIGINT), value ->> 1, 0, 0, CAST(value ->> 2 AS BIGINT), value ->> 3,
-	CAST(nullif(value ->> 4, '') AS BIGINT), nullif(value ->> 5, '')` + db.InRows + `
+	CAST(nullif(value ->> 4, '') AS BIGINT), nullif(value ->> 5, ''), CAST($2 AS BIGINT)` + db.InRows + `
 	ON CONFLICT (run_id, step, undo, item) DO UPDATE SET passed = excluded.passed, ticket_id = excluded.ticket_id, result = excluded.result`
 
 // storeSignalSteps follows addSteps, since one plan may skip a step and then compensate its signal.
@@ -120,7 +120,7 @@ func (tx *Tx) storeSignalSteps(all []PlannedRun) error {
 			rows = append(rows, []string{decimal(r.ID), s.Step, bit(s.Pivot), passed, ticket, s.Result})
 		}
 	}
-	if err := tx.sql.ExecRows(sqlSetSignalSteps, rows); err != nil {
+	if err := tx.sql.ExecRows(sqlSetSignalSteps, rows, tx.sql.Now()); err != nil {
 		return err
 	}
 	if err := tx.makeDone(taken...); err != nil {

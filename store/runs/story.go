@@ -16,6 +16,8 @@ type RunStory struct {
 	Definition workflow.Definition
 	Steps      []RunStep // in the order of their names, the undos last, and then by element
 	Offers     []string  // the acts that a person can take now, apart from RunSupply and RunSignal
+	// Misfit is why a refresh would leave the run with its old definition, or nil.
+	Misfit *workflow.Misfit
 
 	Output        string   // JSON; "" unless it is completed and its definition has an expression for that
 	DeadlineAt    int64    // in Unix milliseconds; 0 if none is to come
@@ -122,6 +124,9 @@ func (tx *Tx) readStory(id int64, values valueChoice) (s RunStory, err error) {
 	}
 	for _, do := range []string{RunContinue, RunRefresh, RunCancel, RunEnd, RunDismiss} {
 		objection, err := tx.objectionTo(s.Run, RunAction{Do: do, NotSent: s.doubtedStep()})
+		if err == nil && objection == "" && do == RunRefresh {
+			objection, s.Misfit, err = tx.objectionToRefresh(s.Run)
+		}
 		if err != nil {
 			return s, err
 		}

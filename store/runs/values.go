@@ -1,10 +1,14 @@
 package runs
 
 import (
+	"context"
+	"fmt"
 	"math"
+	"slices"
 
 	"comanda/schema/workflow"
 	"comanda/store/db"
+	"comanda/store/outbox"
 )
 
 // A run within the limits can have gigabytes of results. So only a few small ones come with its tickets, which spares an ordinary
@@ -39,4 +43,43 @@ func (tx *Tx) StepValues(run int64, from workflow.Ref, limit int) ([]workflow.Ti
 		t.Ref = from
 		return scan(&t.Item, &t.Result, &t.Element)
 	})
+}
+
+// valuesInPage makes a page of at most 2 MiB of results.
+const valuesInPage = 32
+
+// Loader returns the workflow.Run.Load of a run. It keeps one page, since a plan reads a step's tickets in their order.
+func Loader(ctx context.Context, database *outbox.DB, run int64) func(workflow.Ref) (string, string, error) {
+	var page []workflow.Ticket
+	return func(ref workflow.Ref) (result, element string, err error) {
+		isWanted := func(t workflow.Ticket) bool { return t.Ref == ref }
+		if !slices.ContainsFunc(page, isWanted) {
+			err := database.View(ctx, func(tx *outbox.Tx) (err error) {
+				page, err = In(tx).StepValues(run, ref, valuesInPage)
+				return err
+			})
+			if err != nil {
+				return "", "", fmt.Errorf("read the results of step %s: %w", ref.Step, err)
+			}
+		}
+		i := slices.IndexFunc(page, isWanted)
+		if i < 0 {
+			return "", "", fmt.Errorf("read the results of step %s: %w", ref.Step, outbox.ErrNotFound)
+		}
+		return page[i].Result, page[i].Element, nil
+	}
+}
+
+// FailureLoader returns the workflow.Run.LoadFailure of a run.
+func FailureLoader(ctx context.Context, database *outbox.DB, run int64) func(string) (workflow.Failure, error) {
+	return func(step string) (failure workflow.Failure, err error) {
+		err = database.View(ctx, func(tx *outbox.Tx) (err error) {
+			failure, err = In(tx).StepFailure(run, step)
+			return err
+		})
+		if err != nil {
+			return failure, fmt.Errorf("read why step %s has failed: %w", step, err)
+		}
+		return failure, nil
+	}
 }

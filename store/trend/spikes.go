@@ -119,9 +119,13 @@ var (
 
 const longestQuote = 160
 
-// Quote shortens a service's response for an alert, which leaves the machine. Credentials were hidden before it was stored. This
-// also masks mail addresses, long numbers and ids.
+// Quote shortens and masks a service's response for an alert, which leaves the machine. Credentials were hidden before it was stored.
 func Quote(response string) string {
+	return Shortened(chatMarkup.Replace(strings.Join(strings.Fields(Mask(response)), " ")))
+}
+
+// Mask hides mail addresses, long numbers and ids.
+func Mask(response string) string {
 	const mask = "•••"
 	text := mailAddress.ReplaceAllLiteralString(response, mask)
 	text = longWord.ReplaceAllStringFunc(text, func(word string) string {
@@ -130,8 +134,12 @@ func Quote(response string) string {
 		}
 		return word
 	})
-	text = longNumber.ReplaceAllLiteralString(text, mask)
-	letters := []rune(chatMarkup.Replace(strings.Join(strings.Fields(text), " ")))
+	return longNumber.ReplaceAllLiteralString(text, mask)
+}
+
+// Shortened cuts a text to the length of a quote.
+func Shortened(text string) string {
+	letters := []rune(text)
 	if len(letters) > longestQuote {
 		return string(letters[:longestQuote]) + "…"
 	}

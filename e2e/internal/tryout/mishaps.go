@@ -29,6 +29,7 @@ type mishap struct {
 	workflow, runKey string
 	ref              workflow.Ref
 	element          string // JSON; "" without each
+	isDiscarded      bool   // with isRejected: an operator then discards the ticket
 }
 
 const allGoesWell = "all goes well"
@@ -83,6 +84,10 @@ func (r *run) mishapsAt(s workflow.Step, ref workflow.Ref, hasDeadline bool) (al
 		all = child.mishaps(hasDeadline)
 	case s.Signal == "":
 		add(isRejected, "%s is rejected")
+		if s.WaitsAtRejection() {
+			add(isRejected, "%s is rejected and discarded")
+			all[len(all)-1].isDiscarded = true
+		}
 		add(staysInDoubt, "%s stays in doubt")
 	case s.Timeout != "" || hasDeadline:
 		add(signalIsMissing, "%s times out")

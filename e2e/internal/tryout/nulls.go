@@ -33,7 +33,8 @@ func (p *play) sentNulls() (all []finding) {
 			continue
 		}
 		for _, member := range appendNulls(nil, "", body) {
-			if at.key == "on-end" && slices.Contains(nullsOfOnEnd, member) {
+			isOfInput := strings.HasPrefix(member, ".input") // no expression has built it
+			if at.key == "on-end" && (isOfInput || slices.Contains(nullsOfOnEnd, member)) {
 				continue
 			}
 			all = append(all, at.finding(levelWarning, fmt.Sprintf("the request has null at %.200s", cmp.Or(member, "."))))

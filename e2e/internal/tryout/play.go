@@ -16,6 +16,7 @@ import (
 	"comanda/handlers/settings/config"
 	"comanda/schema/workflow"
 	"comanda/store/enqueue"
+	"comanda/store/operator"
 	"comanda/store/outbox"
 	"comanda/store/runs"
 	"comanda/store/shop"
@@ -107,7 +108,11 @@ func (p *play) toTheEnd() error {
 		if err != nil {
 			return err
 		}
-		if hasSent {
+		hasDiscarded, err := p.discardRejected()
+		if err != nil {
+			return err
+		}
+		if hasSent || hasDiscarded {
 			continue
 		}
 		isSettled := p.root.last().State.Ended() || p.root.needsOperator() != nil
@@ -209,6 +214,31 @@ func (p *play) isDue(r *run, s workflow.Step) bool {
 		return false
 	}
 	return has(workflow.Waiting) && r.State == workflow.Running && !r.Cancelled
+}
+
+// discardRejected is the operator's answer to a step that waits at its rejection, if the mishap has one.
+func (p *play) discardRejected() (hasDiscarded bool, err error) {
+	step, found := p.rejectedStep()
+	if !p.mishap.isDiscarded || !found || step.Status != workflow.Refused {
+		return false, nil
+	}
+	discard := operator.TicketAction{Do: outbox.ActDiscard, Who: "try", Reason: "it was rejected"}
+	return true, p.driver.DB.Update(p.ctx, func(tx *outbox.Tx) error {
+		_, err := shop.Operator(tx).Act(step.TicketID, discard)
+		return err
+	})
+}
+
+// rejectedStep returns the step whose service the mishap has respond with a rejection.
+func (p *play) rejectedStep() (step runs.RunStep, found bool) {
+	for _, r := range p.root.all() {
+		for _, t := range r.Steps {
+			if p.mishap.hits(isRejected, r.Key, t.Ref) {
+				return t, true
+			}
+		}
+	}
+	return step, false
 }
 
 // atPoint cancels the run as soon as the mishap's step is planned. A committed cancellation holds that step back.

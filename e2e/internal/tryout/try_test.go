@@ -75,6 +75,11 @@ func oneStep(keys string) string {
 
 const nextStep = "\n[[workflow.w.step]]\nname = 'b'\neffect = 'do'\nafter = ['a']\n"
 
+func TestStepThatWaitsAtARejectionHasTwoRows(t *testing.T) {
+	try(t, oneStep("undo = 'undo'")+nextStep+"on-rejection = 'wait'", "{}", "w").
+		says(0, "b is rejected operator: refused a\n", "b is rejected and discarded rolled_back a\n").lacks("a is rejected and")
+}
+
 func TestJSONHasNoRawControlCharacter(t *testing.T) {
 	try(t, oneStep("payload = '.input'"), "{}", "w", "--input", `{"note":"\u009b2J\u007f\u202e"}`, "--show", "1", "--json").
 		says(0, `u009b2J`).lacks("\u009b", "\x7f", "\u202e")

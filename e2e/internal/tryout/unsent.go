@@ -49,12 +49,6 @@ func (p *play) readStuck(tx *outbox.Tx) error {
 
 // isRejectionMisread reports whether the effect's settings have taken the mishap's rejection for something else.
 func (p *play) isRejectionMisread() bool {
-	for _, r := range p.root.all() {
-		for _, t := range r.Steps {
-			if p.mishap.hits(isRejected, r.Key, t.Ref) {
-				return t.Status != workflow.Refused && t.Status != workflow.Discarded
-			}
-		}
-	}
-	return false
+	step, found := p.rejectedStep()
+	return found && step.Status != workflow.Refused && step.Status != workflow.Discarded
 }

@@ -107,9 +107,29 @@ func rollsBack(story runs.RunStory) bool { return DonePivot(story) == "" && !IsE
 
 // ContinueRollsBack reports whether a run waits with a question after which RunContinue compensates its steps.
 func ContinueRollsBack(story runs.RunStory) bool {
-	isOptional := func(s workflow.Step) bool { return s.Name == story.WaitsStep && s.Optional }
-	failsByChild := story.WaitsFor == workflow.WaitsChildFailed && !slices.ContainsFunc(story.Definition.Steps, isOptional)
-	return story.WaitsFor == workflow.WaitsIrreversible || (failsByChild && story.Definition.HasUndo() && rollsBack(story))
+	failsByChild := story.WaitsFor == workflow.WaitsChildFailed && failureRollsBack(story)
+	return story.WaitsFor == workflow.WaitsIrreversible || failsByChild
+}
+
+// DiscardRollsBack reports whether a run waits for the retry of a step, and rolls back if that ticket is discarded instead.
+func DiscardRollsBack(story runs.RunStory) bool {
+	awaitsRetry := story.WaitsFor == workflow.WaitsRefused || story.WaitsFor == workflow.WaitsParked
+	return awaitsRetry && story.State == workflow.Running && failureRollsBack(story)
+}
+
+// failureRollsBack reports whether a run compensates its steps if the step at which it waits fails.
+func failureRollsBack(story runs.RunStory) bool {
+	return !stepNamed(story, story.WaitsStep).Optional && story.Definition.HasUndo() && rollsBack(story)
+}
+
+// stepNamed returns the zero value for a name that the run's definition lacks.
+func stepNamed(story runs.RunStory, name string) workflow.Step {
+	for _, step := range story.Definition.Steps {
+		if step.Name == name {
+			return step
+		}
+	}
+	return workflow.Step{}
 }
 
 // IsEnding reports whether an operator has ended a run without a rollback, and it has not failed yet.

@@ -165,6 +165,9 @@ func (s *Summary) addRejection(story runs.RunStory, child int64) []reached {
 	if i < 0 || !rollsBack(story) {
 		return nil
 	}
+	if stepNamed(story, story.Steps[i].Step).WaitsAtRejection() {
+		return nil
+	}
 	story.Steps[i].Status = workflow.Refused
 	return s.addDiscard(story, func(t runs.RunStep) bool { return t.ChildID == child })
 }

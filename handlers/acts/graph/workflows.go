@@ -85,6 +85,9 @@ func (g Graph) workflowTitle(d workflow.Definition) string {
 	if d.OnEnd != "" {
 		title += " · on-end: " + oneLine(d.OnEnd)
 	}
+	if d.OnEndInput {
+		title += " · on-end-input: true"
+	}
 	return title
 }
 
@@ -147,6 +150,7 @@ func stepDetails(s workflow.Step) (lines []string) {
 	if s.GiveUp {
 		add("give-up", "true")
 	}
+	add("on-rejection", s.OnRejection)
 	if s.Pivot {
 		add("pivot", "true")
 	}

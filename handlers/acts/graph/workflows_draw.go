@@ -121,7 +121,7 @@ func stepMermaid(b *strings.Builder, prefix string, t tree, n int) (entry string
 	s := t.Steps[n]
 	id := fmt.Sprintf("%ss%d", prefix, n)
 	inBox := workflow.Step{Each: s.Each, Delay: s.Delay, NotBefore: s.NotBefore, Timeout: s.Timeout, FailWhen: s.FailWhen,
-		Optional: s.Optional, GiveUp: s.GiveUp, OnlyWakes: s.OnlyWakes, Pivot: s.Pivot}
+		Optional: s.Optional, GiveUp: s.GiveUp, OnlyWakes: s.OnlyWakes, OnRejection: s.OnRejection, Pivot: s.Pivot}
 	label := mermaidLabel(append([]string{stepTitle(s)}, stepDetails(inBox)...)...)
 	child, hasChild := t.children[s.Name]
 	switch {

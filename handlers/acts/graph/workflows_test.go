@@ -116,3 +116,13 @@ func TestTheTitleHasTheLimit(t *testing.T) {
 		t.Errorf("no limit in\n%s", got)
 	}
 }
+
+func TestDrawingsHaveOnRejection(t *testing.T) {
+	waiting := workflow.Definition{Name: "w", Steps: []workflow.Step{{Name: "a", Effect: "e", OnRejection: "wait"}}}
+	g := New([]Effect{refund}).WithWorkflow(waiting)
+	for _, drawing := range []string{g.Text(), g.Mermaid()} {
+		if !strings.Contains(drawing, "on-rejection: wait") {
+			t.Errorf("no on-rejection in\n%s", drawing)
+		}
+	}
+}

@@ -51,7 +51,7 @@ var errOnlyTried = errors.New("the act was only previewed")
 
 // Preview tells what the act would do, and does nothing.
 func (a Action) Preview(ctx context.Context, db *store.DB) (Report, error) {
-	a.previewedAt = db.Now().UnixMilli()
+	a.previewedAt, a.Checks = db.Now().UnixMilli(), &runs.RefreshChecks{}
 	err := a.checkAppDB(ctx, db)
 	if err != nil {
 		return Report{}, err
@@ -130,6 +130,7 @@ func allowedIDs(all []One) (ids []int64) {
 // acts.Problem for an act that is invalid in itself, or ErrNotAsPreviewed.
 func (a Action) Carry(ctx context.Context, database *store.DB) (Report, error) {
 	a.previewedAt = cmp.Or(readCoverage(a.Previewed).previewedAt, database.Now().UnixMilli())
+	a.Checks = &runs.RefreshChecks{}
 	err := a.checkAppDB(ctx, database)
 	if err != nil {
 		return Report{}, err
@@ -371,7 +372,8 @@ func (a Action) carryOne(tx *outbox.Tx, id int64, isPreview bool) (One, error) {
 	switch {
 	case errors.As(err, &conflict):
 		one.Why = conflict.Error()
-		one.isCurrent = conflict.Code == "unchanged" || conflict.Code == "not_waiting"
+		one.isCurrent = conflict.Code == runs.Unchanged
+		one.Misfit = conflict.Misfit
 		return one, nil
 	case errors.Is(err, db.ErrRefused):
 		return One{}, acts.Problem(err.Error())

@@ -42,6 +42,9 @@ type One struct {
 	State    string `json:"state"`            // as it is now; NotStarted, or "unknown" if there is no such run
 	Why      string `json:"reason,omitempty"` // of a refusal
 
+	// Misfit is why a refresh leaves the run with its old definition, or nil.
+	Misfit *workflow.Misfit `json:"misfit,omitempty"`
+
 	// OvertakenRun is the topmost run that a refresh may let go on or leaves out, if its aggregate has a later run of the same workflow.
 	OvertakenRun int64 `json:"overtaken_run,omitempty"`
 
@@ -142,7 +145,7 @@ func (a Action) says(r Report) string {
 	case a.Do == runs.RunSignal:
 		return "this sends the signal " + a.Signal
 	case a.Do == runs.RunRefresh:
-		return "this gives " + countRuns(n) + " today's expressions; a rejected step or undo gets a new payload, and then needs `comanda tickets retry`"
+		return "this gives " + countRuns(n) + " today's definition; a rejected step or undo that only gets a new payload then needs `comanda tickets retry`"
 	}
 	return "this stores the result of step " + a.Step
 }

@@ -94,11 +94,19 @@ func (r Run) notes() (text string) {
 	if r.KeptFrom != 0 {
 		text += fmt.Sprintf("; it keeps what was done in run %d", r.KeptFrom)
 	}
+	if r.OldDefinition && r.Misfit != nil {
+		text += "; it has an old definition, and a refresh would leave it so: " + r.Misfit.String()
+	} else if r.OldDefinition {
+		text += fmt.Sprintf("; it has an old definition, and `comanda runs refresh %d` gives it today's", r.ID)
+	}
 	if r.undoneSteps != "" {
 		text += "; compensated already: " + r.undoneSteps
 	}
 	if len(r.story.DeadSignals) > 0 {
 		text += fmt.Sprintf("; ticket %d is a signal that no step takes, and needs a person", r.story.DeadSignals[0])
+	}
+	if DeadlineEndsWait(r.story) {
+		text += "; its deadline still applies, and rolls it back at " + instant(r.DeadlineAt)
 	}
 	if TimersAreHeld(r.story) {
 		text += "; no timeout or deadline fires before `comanda restore --caught-up`"
@@ -225,10 +233,10 @@ func (r Run) waitForPerson() (cause, advice string) {
 		if detail != "" {
 			cause += " (" + detail + ")"
 		}
-		advice = retryOrDiscard(r.ticket(ref), ref.Undo)
+		advice = r.retryOrDiscard(ref)
 	case workflow.WaitsRefused:
 		cause = step + " was refused"
-		advice = retryOrDiscard(r.ticket(ref), ref.Undo)
+		advice = r.retryOrDiscard(ref)
 		advice += fmt.Sprintf(". If its payload is wrong, first fix the expression, restart comanda and run `comanda runs refresh %d`", r.ID)
 	case workflow.WaitsMissingResult:
 		cause = step + " has happened, and its result is missing"
@@ -340,14 +348,18 @@ func (r Run) cancelAdvice() string {
 	return fmt.Sprintf("`comanda runs cancel %d`", r.ID)
 }
 
-func retryOrDiscard(t Ticket, isUndo bool) string {
+func (r Run) retryOrDiscard(ref workflow.Ref) string {
+	t := r.ticket(ref)
 	confirmation := ""
 	if t.isInReview {
 		confirmation = " --confirm 'send again'"
 	}
 	advice := fmt.Sprintf("`comanda tickets retry %d%s`, or `comanda tickets discard %[1]d --reason TEXT`", t.ID, confirmation)
-	if isUndo {
+	switch {
+	case ref.Undo:
 		advice += ", which leaves the rollback incomplete"
+	case compensation.DiscardRollsBack(r.story):
+		advice += ", which rolls the run back, as a cancellation does"
 	}
 	return advice
 }
@@ -401,6 +413,11 @@ func AwaitsSignal(story runs.RunStory, step string) bool {
 	isWaiting := func(t runs.RunStep) bool { return t.Step == step && t.Status == workflow.Waiting }
 	isOpen := func(s workflow.Step) bool { return s.Name == step && slices.Contains(story.OpenSignals, s.Signal) }
 	return slices.ContainsFunc(story.Definition.Steps, isOpen) && slices.ContainsFunc(story.Steps, isWaiting)
+}
+
+// DeadlineEndsWait reports whether a run waits for the retry of a step, and its deadline will roll it back without one.
+func DeadlineEndsWait(story runs.RunStory) bool {
+	return compensation.DiscardRollsBack(story) && story.DeadlineAt != 0 && !TimersAreHeld(story)
 }
 
 // TimersAreHeld reports whether a restore keeps a timeout or the deadline of a run from firing.

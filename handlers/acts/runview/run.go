@@ -44,6 +44,9 @@ type Run struct {
 
 	Signals []runs.SentSignal `json:"signals,omitempty"` // with their real senders, oldest first
 
+	// Misfit is why a refresh would leave the run with its old definition.
+	Misfit *workflow.Misfit `json:"misfit,omitempty"`
+
 	Steps  []Step   `json:"steps"`  // in the order of the definition
 	Offers []string `json:"offers"` // the acts that it allows now
 
@@ -136,6 +139,7 @@ func fromStory(story runs.RunStory) Run {
 		MissingResults: []string{},
 		StaysDone:      story.StaysDone(),
 		Signals:        story.Signals,
+		Misfit:         story.Misfit,
 		Offers:         append([]string{}, story.Offers...),
 		blockingPivot:  compensation.BlockingPivot(story),
 		undoneSteps:    UndoneSteps(story),

@@ -52,6 +52,7 @@ var metrics = []struct {
 	{"runs", "Runs that are not pruned, by workflow and state.", []string{"workflow", "state"}},
 	{"runs_waiting", "Runs that wait for a person, by workflow and cause.", []string{"workflow", "cause"}},
 	{"runs_oldest_unfinished_seconds", "Age of a workflow's oldest unfinished run; 0 when there is none.", []string{"workflow"}},
+	{"runs_old_definition", "Unfinished runs whose workflow has changed since their start or their last refresh, by workflow.", []string{"workflow"}},
 	{"runs_queued", "Runs that wait for their turn under max-runs or exclusive, by workflow.", []string{"workflow"}},
 	{"runs_oldest_queued_seconds", "Age of a workflow's oldest queued run; 0 when there is none.", []string{"workflow"}},
 	{"signals_without_run", "Kept signals whose key names neither a run nor a start ticket.", nil},

@@ -31,6 +31,7 @@ type runCounts struct {
 	spikes         health.List
 	oldest         map[string]time.Duration
 	queued         map[string]runs.QueuedRuns
+	oldDefinitions map[string]int64
 	withoutRun     runs.SignalsWithoutRun
 }
 
@@ -38,7 +39,7 @@ func (r *runCounts) read(tx *outbox.Tx) error {
 	return tx.Together(db.Into(&r.workflows, runs.In(tx).Workflows), db.Into(&r.byState, runs.In(tx).RunCounts), db.Into(&r.waiting, runs.In(tx).CountWaitingRuns),
 		db.Into(&r.awaitingSignal, runs.In(tx).CountWaitingSteps), db.Into(&r.rejected, views.In(tx).HandledRejections),
 		db.Into(&r.spikes, trend.In(tx).Spikes), db.Into(&r.oldest, runs.In(tx).OldestRunAges), db.Into(&r.withoutRun, runs.In(tx).CountSignalsWithoutRun),
-		db.Into(&r.queued, runs.In(tx).CountQueuedRuns))
+		db.Into(&r.queued, runs.In(tx).CountQueuedRuns), db.Into(&r.oldDefinitions, runs.In(tx).CountOldDefinitions))
 }
 
 // collect gives each state and each cause a series, also at 0, so that an alert on it ends.
@@ -64,6 +65,7 @@ func (r runCounts) collect(gauge func(name string, value float64, labels ...stri
 			gauge("runs", float64(inState[series{w.Name, string(state)}]), w.Name, string(state))
 		}
 		gauge("runs_oldest_unfinished_seconds", r.oldest[w.Name].Seconds(), w.Name)
+		gauge("runs_old_definition", float64(r.oldDefinitions[w.Name]), w.Name)
 		gauge("runs_queued", float64(r.queued[w.Name].N), w.Name)
 		gauge("runs_oldest_queued_seconds", r.queued[w.Name].OldestAge.Seconds(), w.Name)
 		gauge("steps_awaiting_signal", float64(r.awaitingSignal[w.Name].N), w.Name)

@@ -65,15 +65,25 @@ func (d *decoder) workflowKeys(w *Workflow, value any) {
 		case key == "step":
 		case key == "max-runs":
 			d.maxRuns(w, table[key])
+		case key == "on-end-input":
+			d.onEndInput(w, table[key])
 		case into[key] == nil:
-			d.problems.add(w.Line(-1, key), "workflow %s: it has only steps, deadline, output, on-end, again, exclusive, max-runs and "+
-				"max-runs-by, and no key %.50s. Beside it, a workflow whose name goes on with a dot needs quotes", w.Name, key)
+			d.problems.add(w.Line(-1, key), "workflow %s: it has only steps, deadline, output, on-end, on-end-input, again, exclusive, "+
+				"max-runs and max-runs-by, and no key %.50s. Beside it, a workflow whose name goes on with a dot needs quotes", w.Name, key)
 		case !isText:
 			d.problems.add(w.Line(-1, key), "workflow %s: %s must be a text in quotes", w.Name, key)
 		default:
 			*into[key] = text
 		}
 	}
+}
+
+func (d *decoder) onEndInput(w *Workflow, value any) {
+	isSet, isBoolean := value.(bool)
+	if !isBoolean {
+		d.problems.add(w.Line(-1, "on-end-input"), "workflow %s: on-end-input must be true or false, without quotes", w.Name)
+	}
+	w.OnEndInput = isSet
 }
 
 // maxRuns refuses 0, which a definition takes for no limit, since its writer may have meant that no run begins.

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestMaxRunsIsRefused(t *testing.T) {
+func TestWrongKeysOfAWorkflow(t *testing.T) {
 	const step = "\n[[workflow.w.step]]\nname = 'a'\neffect = 'do'\n"
 	const notWhole = "line 2: workflow w: max-runs must be a whole number of at least 1"
 	for keys, want := range map[string]string{
@@ -19,6 +19,8 @@ func TestMaxRunsIsRefused(t *testing.T) {
 		"exclusive = 'queue'\nmax-runs = 1":      "line 3: workflow w: max-runs and exclusive both",
 		"again = '.input'\nmax-runs = 1":         "line 3: workflow w: max-runs excludes again",
 		"max-runs = 1\nmax-runs-by = '.steps.a'": "line 3: workflow w: max-runs-by",
+		"on-end-input = true":                    "line 2: workflow w: on-end-input needs on-end",
+		"on-end-input = '.input'":                "line 2: workflow w: on-end-input must be true or false",
 	} {
 		_, err := Read(write(t, "[workflow.w]\n"+keys+step), flags)
 		if err == nil {

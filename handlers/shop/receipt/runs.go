@@ -39,7 +39,7 @@ func prunedRuns(s views.Story) map[string]bool {
 
 // endedByRun reports whether a step was discarded by its run's own rules, and not by a person.
 func endedByRun(t outbox.Ticket) bool {
-	return t.Cause.Code == outbox.CauseRunRolledBack || t.Cause.Code == outbox.CauseOptionalStep || t.Cause.Code == outbox.CauseRunInDoubt
+	return slices.Contains([]outbox.CauseCode{outbox.CauseRunRolledBack, outbox.CauseRunRefreshed, outbox.CauseOptionalStep, outbox.CauseRunInDoubt}, t.Cause.Code)
 }
 
 // openRuns is the verdict on runs that go on although none of their tickets is open, as before a plan or after a jq error.

@@ -110,8 +110,8 @@ func (p *Planner) plan(ctx context.Context, run runs.DueRun, budget workflow.Bud
 	input := run.Run // a copy, so that the batch does not keep the loader's page
 	input.Now = p.opt.DB.Now()
 	input.CheckPayload = check
-	input.Load = p.loader(ctx, run.ID)
-	input.LoadFailure = p.failureLoader(ctx, run.ID)
+	input.Load = runs.Loader(ctx, p.opt.DB.DB, run.ID)
+	input.LoadFailure = runs.FailureLoader(ctx, p.opt.DB.DB, run.ID)
 	compiled := p.definitions.compiled(run.Digest)
 	defer func() {
 		cause := recover()

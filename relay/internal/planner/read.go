@@ -2,7 +2,6 @@ package planner
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"sync"
 
@@ -47,45 +46,6 @@ func (p *Planner) readRuns(tx *outbox.Tx, f runs.DueFilter) ([]runs.DueRun, erro
 	}
 }
 
-// valuesInPage makes a page of at most 2 MiB of results.
-const valuesInPage = 32
-
-// loader returns the workflow.Run.Load of a run. It keeps one page, since a plan reads a step's tickets in their order.
-func (p *Planner) loader(ctx context.Context, run int64) func(workflow.Ref) (string, string, error) {
-	var page []workflow.Ticket
-	return func(ref workflow.Ref) (result, element string, err error) {
-		isWanted := func(t workflow.Ticket) bool { return t.Ref == ref }
-		if !slices.ContainsFunc(page, isWanted) {
-			err := p.opt.DB.View(ctx, func(tx *outbox.Tx) (err error) {
-				page, err = runs.In(tx).StepValues(run, ref, valuesInPage)
-				return err
-			})
-			if err != nil {
-				return "", "", fmt.Errorf("read the results of step %s: %w", ref.Step, err)
-			}
-		}
-		i := slices.IndexFunc(page, isWanted)
-		if i < 0 {
-			return "", "", fmt.Errorf("read the results of step %s: %w", ref.Step, outbox.ErrNotFound)
-		}
-		return page[i].Result, page[i].Element, nil
-	}
-}
-
-// failureLoader returns the workflow.Run.LoadFailure of a run.
-func (p *Planner) failureLoader(ctx context.Context, run int64) func(string) (workflow.Failure, error) {
-	return func(step string) (failure workflow.Failure, err error) {
-		err = p.opt.DB.View(ctx, func(tx *outbox.Tx) (err error) {
-			failure, err = runs.In(tx).StepFailure(run, step)
-			return err
-		})
-		if err != nil {
-			return failure, fmt.Errorf("read why step %s has failed: %w", step, err)
-		}
-		return failure, nil
-	}
-}
-
 // definitions caches the compiled definitions that runs have. It is safe for concurrent use.
 type definitions struct {
 	mu       sync.Mutex
@@ -114,14 +74,11 @@ func (d *definitions) load(tx *outbox.Tx, digest string) error {
 	if d.compiled(digest) != nil {
 		return nil
 	}
-	definition, err := runs.In(tx).WorkflowDefinition(digest)
+	compiled, err := runs.In(tx).CompiledDefinition(digest)
 	if err != nil {
 		return err
 	}
-	compiled, problems := workflow.Compile(definition)
-	if len(problems) > 0 {
-		return fmt.Errorf("a stored definition can't be used: %s", problems[0].Says)
-	}
+	definition := compiled.Definition()
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	d.byDigest[digest] = compiled

@@ -134,7 +134,7 @@ func (p *Planner) findKeptRows(tickets []outbox.Ticket) (record func(*outbox.Tx)
 	return p.opt.FindKeptRows(reruns)
 }
 
-// checkInput refuses the payloads that only an INSERT can have brought.
+// checkInput refuses the payloads that only an INSERT or on-end-input can have brought.
 func checkInput(payload string) error {
 	if len(payload) > workflow.MaxPayload {
 		return fmt.Errorf("a run's input may have %d MiB at most", workflow.MaxPayload>>20)

@@ -153,6 +153,8 @@ func carryOut(v *page.Visit, act runs.RunAction, question string) error {
 	case errors.As(err, &conflict) && conflict.Code == runs.MoreDone:
 		flash := &page.Flash{Text: v.Lang.Say("result.nothing"), Warn: true, Notes: []string{v.Lang.Say("run.objection.more_done")}}
 		return v.Tell(page.RunPath(id)+"/cancel?"+hasGoneOn+"=1", flash)
+	case errors.As(err, &conflict) && conflict.Misfit != nil:
+		return refuse(misfitText(v.Lang, *conflict.Misfit))
 	case errors.As(err, &conflict):
 		return refuse(v.Lang.SayOr("run.objection."+conflict.Code, conflict.Error(), "Key", conflict.RerunKey))
 	case errors.Is(err, errOtherQuestion):

@@ -130,6 +130,11 @@ func runNotes(l *page.Language, story runs.RunStory) (notes []string) {
 	if len(staysDone) > 0 {
 		notes = append(notes, l.Say("run.note.stays_done", "Steps", strings.Join(staysDone, ", ")))
 	}
+	if story.OldDefinition && story.Misfit != nil {
+		notes = append(notes, l.Say("run.note.old_definition")+" "+misfitText(l, *story.Misfit))
+	} else if story.OldDefinition {
+		notes = append(notes, l.Say("run.note.old_definition"))
+	}
 	kept := keptSteps(story)
 	if len(kept) > 0 {
 		notes = append(notes, l.Say("run.note.kept", "Steps", strings.Join(kept, ", ")))
@@ -158,10 +163,27 @@ func runNotes(l *page.Language, story runs.RunStory) (notes []string) {
 		notes = append(notes, l.Say("run.note.undone", "Steps", undone))
 	}
 	if compensation.ContinueRollsBack(story) {
-		remaining := compensation.Summary{Steps: compensation.OfRun(story).Steps}
-		notes = append(notes, l.Say("run.note.if_continued")+" "+l.Compensation(remaining))
+		notes = append(notes, l.Say("run.note.if_continued")+" "+rollbackForecast(l, story))
+	}
+	if compensation.DiscardRollsBack(story) {
+		notes = append(notes, l.Say("run.note.if_discarded")+" "+rollbackForecast(l, story))
+	}
+	if runview.DeadlineEndsWait(story) {
+		notes = append(notes, l.Say("run.note.deadline_applies"))
 	}
 	return notes
+}
+
+func misfitText(l *page.Language, m workflow.Misfit) string {
+	begun := l.Say("run.misfit.begun", "Step", m.Step)
+	if m.IsPresumed {
+		begun = l.Say("run.misfit.presumed", "Step", m.Step)
+	}
+	return l.Say("run.objection.misfit") + " " + l.Say("run.misfit."+string(m.Code), "Begun", begun, "Step", m.Step, "Name", m.Name)
+}
+
+func rollbackForecast(l *page.Language, story runs.RunStory) string {
+	return l.Compensation(compensation.Summary{Steps: compensation.OfRun(story).Steps})
 }
 
 // keptSteps names the steps of a rerun that are done in an earlier run, wholly or in part.

@@ -48,6 +48,7 @@ type definitionView struct {
 	Signal, Timeout, NotBefore, FailWhen    string
 	Workflow                                string
 	IsOptional, IsPivot, GivesUp, OnlyWakes bool
+	WaitsAtRejection                        bool
 }
 
 // stateCountView is how many elements of a step are in a state.
@@ -91,6 +92,8 @@ func newStepView(v *page.Visit, step StepOfRun) stepView {
 			Timeout:    step.Timeout,
 			NotBefore:  page.CutTo(step.NotBefore, expressionLetters),
 			FailWhen:   page.CutTo(step.FailWhen, expressionLetters),
+
+			WaitsAtRejection: step.WaitsAtRejection(),
 		},
 		HasKeptSignal: step.hasKeptSignal,
 	}

@@ -19,6 +19,7 @@ type bulkActView struct {
 	Means        string // what the act does to them
 	Compensation string
 	LeftAlone    string // about the runs that refuse it
+	Misfits      []link // the first of those that keep an old definition, with their reasons
 	PastPivot    string // about those that a cancellation leaves out
 	Skipped      string // about those that only their numbers continue
 	Overtaken    string // about those whose customers may have tried again
@@ -112,6 +113,12 @@ func newBulkActView(l *page.Language, act bulkAct, preview runview.Report) bulkA
 	}
 	if len(preview.Refused) > 0 {
 		view.LeftAlone = l.Say(act.words.leftAlone, "N", len(preview.Refused))
+	}
+	for _, one := range preview.Refused {
+		if one.Misfit != nil && len(view.Misfits) < page.PageRows {
+			label := fmt.Sprint(page.Visible(one.Workflow), " ", one.ID, ": ", misfitText(l, *one.Misfit))
+			view.Misfits = append(view.Misfits, link{Label: label, Href: page.RunPath(one.ID)})
+		}
 	}
 	if len(preview.Skipped) > 0 {
 		view.Skipped = l.Say("runs_restored.skipped", "N", len(preview.Skipped))

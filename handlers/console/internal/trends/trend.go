@@ -39,18 +39,19 @@ type trendSheet struct {
 	isWorkflow bool
 	now        int64
 
-	target    *acts.Target // nil if it is not set up
-	targets   []acts.Target
-	trend     trend.Trend
-	hour      Hour
-	spikes    health.List
-	pending   []views.OpenTicket
-	failures  []outbox.Attempt
-	runs      []runview.Listed
-	runCounts runpages.RunCounts
-	workflow  workflow.Definition
-	queued    runs.QueuedRuns
-	schedules []scheduleRow
+	target         *acts.Target // nil if it is not set up
+	targets        []acts.Target
+	trend          trend.Trend
+	hour           Hour
+	spikes         health.List
+	pending        []views.OpenTicket
+	failures       []outbox.Attempt
+	runs           []runview.Listed
+	runCounts      runpages.RunCounts
+	workflow       workflow.Definition
+	queued         runs.QueuedRuns
+	oldDefinitions int64 // runs
+	schedules      []scheduleRow
 }
 
 // trend is GET /trend?name=card.charge&span=day.
@@ -130,12 +131,13 @@ func (s *trendSheet) readRuns(tx *outbox.Tx) error {
 	}
 	var definitions []workflow.Definition
 	var queues map[string]runs.QueuedRuns
+	var oldDefinitions map[string]int64
 	err := tx.Together(db.Into(&definitions, runs.In(tx).Workflows), db.Into(&queues, runs.In(tx).CountQueuedRuns),
-		func() error { return s.runCounts.Read(tx) })
+		db.Into(&oldDefinitions, runs.In(tx).CountOldDefinitions), func() error { return s.runCounts.Read(tx) })
 	if err != nil {
 		return err
 	}
-	s.queued = queues[s.name]
+	s.queued, s.oldDefinitions = queues[s.name], oldDefinitions[s.name]
 	for _, d := range definitions {
 		if d.Name == s.name {
 			s.workflow = d

@@ -101,6 +101,9 @@ func (s *trendSheet) facts(l *page.Language) []fact {
 		for _, state := range []workflow.State{workflow.Running, workflow.RollingBack} {
 			facts = append(facts, fact{Label: l.Say("runs.in_state." + string(state)), Value: l.Number(s.runCounts.InState(s.name, state))})
 		}
+		if s.oldDefinitions > 0 {
+			facts = append(facts, fact{Label: l.Say("trend.old_definition"), Value: l.Number(s.oldDefinitions), Href: runs.ListPath("workflow", s.name)})
+		}
 		return append(facts, s.queueFacts(l)...)
 	}
 	if s.target == nil {

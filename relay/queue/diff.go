@@ -1,0 +1,51 @@
+package queue
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"comanda/effects"
+	"comanda/store"
+	"comanda/store/db"
+	"comanda/store/diff"
+)
+
+// DiffReport says what a deploy would change. Its method IsSafe is false if an expression fails or a run does not fit, and String gives
+// the text of `comanda diff`. As JSON it is that command's with --json.
+type DiffReport = diff.Report
+
+// Diff compares the workflows of c with those that its database has, as `comanda diff` does for a file of settings. For each changed
+// workflow it counts the unfinished runs that a refresh would take, and replays the newest runs under both definitions. runs is how
+// many, and 0 means 100.
+//
+// Call it before [Open], which records the workflows. It only reads, and calls no function of an effect. It returns [ErrConfig], or
+// the reason why the database can't be read.
+func Diff(ctx context.Context, c Config, runs int) (DiffReport, error) {
+	r := newRegistry(c.withDefaults(), &effects.Network{})
+	r.checkStandalone()
+	if _, err := newQueue(r); err != nil {
+		return DiffReport{}, err
+	}
+	database, err := store.Open(ctx, r.config.Database, db.Options{MustExist: true, Log: r.config.Logger})
+	if err != nil {
+		return DiffReport{}, fmt.Errorf("open the database: %w", err)
+	}
+	opt := r.deployed()
+	opt.IsLibrary, opt.Runs = true, cmp.Or(runs, diff.DefaultRuns)
+	report, err := diff.Compare(ctx, database.DB, opt)
+	return report, errors.Join(err, database.Close())
+}
+
+// Deployed describes the tasks of c for `comanda diff`. It is not for applications.
+func Deployed(c Config) diff.Options {
+	return newRegistry(c.withDefaults(), &effects.Network{}).deployed()
+}
+
+func (r *registry) deployed() diff.Options {
+	checkPayload := func(effect, payload string) error {
+		return cmp.Or(r.assembled.Effects.Check(effect, payload), r.checkRequired(effect, payload))
+	}
+	return diff.Options{Workflows: r.assembled.Workflows, CheckPayload: checkPayload}
+}

@@ -1,0 +1,2 @@
+-- A refresh may give a timeout to a wait that had none, and counts it from the wait's beginning.
+ALTER TABLE run_steps ADD COLUMN began_at bigint NOT NULL DEFAULT 0;

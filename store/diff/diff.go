@@ -1,0 +1,152 @@
+// Package diff compares the workflows of a program that is about to be deployed with those of its database. It only reads, in short
+// transactions. fit.go asks what a refresh would do, replay.go what real runs would send, and text.go prints the report.
+package diff
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"comanda/schema/workflow"
+	"comanda/store/db"
+	"comanda/store/outbox"
+	"comanda/store/runs"
+)
+
+// The number of runs that are replayed for each workflow.
+const (
+	DefaultRuns = 100
+	MostRuns    = 100_000
+)
+
+// Options describe the program that is to be deployed.
+type Options struct {
+	Workflows []workflow.Definition
+	// IsLibrary says that it is a program on package queue. It removes only the workflows of its own kind.
+	IsLibrary bool
+	// CheckPayload returns why an effect would refuse a payload. It may be nil.
+	CheckPayload func(effect, payload string) error
+	// Runs is how many of a workflow's newest runs are replayed.
+	Runs int
+}
+
+// Report lists the workflows that would change, in the order of Options.Workflows, and then the removed ones.
+type Report struct {
+	Workflows []Workflow `json:"workflows"`
+}
+
+// Workflow is the effect of a deploy on one workflow.
+type Workflow struct {
+	Name    string `json:"name"`
+	Added   bool   `json:"added,omitempty"`
+	Removed bool   `json:"removed,omitempty"` // its unfinished runs keep their definitions
+	// ChecksMembers says that an earlier release has stored its definition, whose expressions took an absent member for null.
+	ChecksMembers bool              `json:"checks_members,omitempty"`
+	Changes       []workflow.Change `json:"changes"`
+	Refresh       Refresh           `json:"refresh"`
+	Replay        Replay            `json:"replay"`
+}
+
+// IsSafe is false if an expression fails, or a run does not fit.
+func (r Report) IsSafe() bool {
+	return !slices.ContainsFunc(r.Workflows, func(w Workflow) bool { return len(w.Refresh.Misfits) > 0 || len(w.Replay.Errors()) > 0 })
+}
+
+// stored is what the database has.
+type stored struct {
+	definitions workflow.Catalog
+	ownKind     []string // the workflows that the program would remove by lacking them
+}
+
+func readStored(ctx context.Context, database *outbox.DB, isLibrary bool) (s stored, err error) {
+	err = database.View(ctx, func(tx *outbox.Tx) error {
+		all, err := runs.In(tx).Workflows()
+		if err != nil {
+			return err
+		}
+		s.definitions = catalogOf(all)
+		s.ownKind, err = runs.In(tx).WorkflowsOfKind(isLibrary)
+		return err
+	})
+	if err != nil {
+		return s, fmt.Errorf("read the stored workflows: %w", err)
+	}
+	return s, nil
+}
+
+func catalogOf(all []workflow.Definition) workflow.Catalog {
+	catalog := workflow.Catalog{}
+	for _, d := range all {
+		catalog[d.Name] = d
+	}
+	return catalog
+}
+
+// Compare returns db.ErrRefused for invalid options.
+func Compare(ctx context.Context, database *outbox.DB, opt Options) (Report, error) {
+	if opt.Runs < 0 || opt.Runs > MostRuns {
+		return Report{}, db.Refuse("the number of runs to replay must be from 0 to %d, not %d", MostRuns, opt.Runs)
+	}
+	before, err := readStored(ctx, database, opt.IsLibrary)
+	if err != nil {
+		return Report{}, err
+	}
+	report := Report{Workflows: []Workflow{}}
+	for _, after := range opt.Workflows {
+		old, isKnown := before.definitions[after.Name]
+		w := newWorkflow(after.Name)
+		w.Added, w.ChecksMembers = !isKnown, old.AllowsAbsent
+		if isKnown {
+			w.Changes = append(w.Changes, workflow.Changes(old, after)...)
+			if len(w.Changes) == 0 && !w.ChecksMembers {
+				continue
+			}
+			if err := w.compare(ctx, database, old, after, opt); err != nil {
+				return Report{}, fmt.Errorf("compare the runs of %s: %w", after.Name, err)
+			}
+		}
+		report.Workflows = append(report.Workflows, w)
+	}
+	for _, name := range before.ownKind {
+		if slices.ContainsFunc(opt.Workflows, func(d workflow.Definition) bool { return d.Name == name }) {
+			continue
+		}
+		unfinished, err := unfinishedRuns(ctx, database, name)
+		if err != nil {
+			return Report{}, fmt.Errorf("count the runs of %s: %w", name, err)
+		}
+		w := newWorkflow(name)
+		w.Removed, w.Refresh.Unfinished = true, len(unfinished)
+		report.Workflows = append(report.Workflows, w)
+	}
+	return report, nil
+}
+
+// newWorkflow has empty lists, which JSON tells from null.
+func newWorkflow(name string) Workflow {
+	return Workflow{Name: name, Changes: []workflow.Change{}, Refresh: Refresh{Misfits: []Misfits{}}, Replay: Replay{Findings: []Finding{}}}
+}
+
+func (w *Workflow) compare(ctx context.Context, database *outbox.DB, before, after workflow.Definition, opt Options) error {
+	both, err := compile(before, after)
+	if err != nil {
+		return err
+	}
+	if err := w.Refresh.count(ctx, database, both.after, opt.Workflows); err != nil {
+		return err
+	}
+	return w.Replay.play(ctx, database, both, opt)
+}
+
+// versions are the two definitions of one workflow.
+type versions struct{ before, after *workflow.Workflow }
+
+func compile(before, after workflow.Definition) (both versions, err error) {
+	var ofBefore, ofAfter []workflow.Problem
+	both.before, ofBefore = workflow.Compile(before)
+	both.after, ofAfter = workflow.Compile(after)
+	if problems := append(ofAfter, ofBefore...); len(problems) > 0 {
+		return both, db.Refuse("workflow %s: %s", after.Name, problems[0].Says)
+	}
+	return both, nil
+}

@@ -1,0 +1,135 @@
+package diff
+
+import (
+	"cmp"
+	"fmt"
+	"strings"
+
+	"comanda/schema/workflow"
+)
+
+// String is the report as `comanda diff` prints it.
+func (r Report) String() string { return strings.Join(r.Lines(), "\n") + "\n" }
+
+// Lines is String for a caller that makes each line safe for a terminal.
+func (r Report) Lines() (lines []string) {
+	if len(r.Workflows) == 0 {
+		return []string{"no workflow has changed"}
+	}
+	for i, w := range r.Workflows {
+		if i > 0 {
+			lines = append(lines, "")
+		}
+		lines = append(lines, w.lines()...)
+	}
+	return lines
+}
+
+func (w Workflow) lines() []string {
+	switch {
+	case w.Added:
+		return []string{"workflow " + w.Name + " is new"}
+	case w.Removed:
+		return []string{fmt.Sprintf("workflow %s is removed: new tickets for it would wait, and it has %s", w.Name, counted(w.Refresh.Unfinished, "unfinished run"))}
+	}
+	lines := []string{"workflow " + w.Name + " has changed"}
+	if w.ChecksMembers {
+		lines = append(lines, "  an absent member now stops a run")
+	}
+	for _, c := range w.Changes {
+		lines = append(lines, "  "+changeText(c))
+	}
+	lines = append(lines, w.Refresh.lines()...)
+	return append(lines, w.Replay.lines()...)
+}
+
+func changeText(c workflow.Change) string {
+	switch {
+	case c.Added:
+		return "step " + c.Step + " is new"
+	case c.Removed:
+		return "step " + c.Step + " is removed"
+	case c.Step == "":
+		return "the workflow: " + strings.Join(c.Keys, ", ")
+	}
+	return "step " + c.Step + ": " + strings.Join(c.Keys, ", ")
+}
+
+func (r Refresh) lines() []string {
+	if r.Unfinished == 0 {
+		return []string{"it has no unfinished run"}
+	}
+	lines := []string{fmt.Sprintf("a refresh would take %d of %s", r.Fit, counted(r.Unfinished, "unfinished run"))}
+	if r.Current > 0 {
+		lines = append(lines, fmt.Sprintf("  %s: this definition is theirs already", counted(r.Current, "run")))
+	}
+	if r.Overtaken > 0 {
+		lines = append(lines, fmt.Sprintf("  %s: left out, since their aggregates have later runs", counted(r.Overtaken, "run")))
+	}
+	for _, m := range r.Misfits {
+		lines = append(lines, fmt.Sprintf("  %s, such as run %d: %s", counted(m.Runs, "run"), m.Example, m.Reason))
+	}
+	return lines
+}
+
+func (r Replay) lines() (lines []string) {
+	switch {
+	case r.Runs == 0:
+		lines = []string{"no run was replayed"}
+	case len(r.Findings) == 0:
+		lines = []string{"in a replay of " + counted(r.Runs, "run") + ", no request differs"}
+	default:
+		lines = []string{"in a replay of " + counted(r.Runs, "run")}
+	}
+	for _, f := range r.Findings {
+		lines = append(lines, "  "+f.String())
+	}
+	if r.IsCut {
+		lines = append(lines, "  there are further differences")
+	}
+	if r.Erased > 0 {
+		lines = append(lines, fmt.Sprintf("  %s can't be replayed, since the data was pruned or forgotten", counted(r.Erased, "further run")))
+	}
+	return lines
+}
+
+// String is the finding in one line.
+func (f Finding) String() string {
+	subject, in, example := f.subjectText(), counted(f.Runs, "run"), f.Example
+	switch f.Kind {
+	case MemberChanged:
+		return fmt.Sprintf("%s: %s differs in %s; run %d: %s → %s", subject, f.Detail, in, example.Run, cmp.Or(example.Before, "absent"), cmp.Or(example.After, "absent"))
+	case CountChanged:
+		return fmt.Sprintf("%s: the number of requests differs in %s; run %d: %s → %s", subject, in, example.Run, example.Before, example.After)
+	case NewlySent:
+		return fmt.Sprintf("%s: newly happens in %s; run %d: %s", subject, in, example.Run, example.After)
+	case NoLongerSent:
+		return fmt.Sprintf("%s: no longer happens in %s, such as run %d", subject, in, example.Run)
+	case NewlyFails:
+		return fmt.Sprintf("%s: fail-when newly fails the step in %s, such as run %d", subject, in, example.Run)
+	case NewlyPasses:
+		return fmt.Sprintf("%s: fail-when no longer fails the step in %s, such as run %d", subject, in, example.Run)
+	case LacksResult:
+		return fmt.Sprintf("%s: not replayed in %s, for lack of a fitting result of %s", subject, in, f.Detail)
+	case ResultChanged:
+		return fmt.Sprintf("%s: its results can't be replayed, since its key %s has changed", subject, f.Detail)
+	}
+	return fmt.Sprintf("%s: ERROR in %s; run %d: %s", subject, in, example.Run, f.Detail)
+}
+
+func (f Finding) subjectText() string {
+	switch {
+	case f.Step == "":
+		return f.Key
+	case f.Key == workflow.UndoKey:
+		return "undo of " + f.Step
+	}
+	return f.Step
+}
+
+func counted(n int, noun string) string {
+	if n == 1 {
+		return "1 " + noun
+	}
+	return fmt.Sprintf("%d %ss", n, noun)
+}
