@@ -108,10 +108,7 @@ func (l *lane) nextStep(tx *outbox.Tx, j *job, past outbox.Past) (step, error) {
 // beginLookup writes a lookup's row. When it returns no error, the row is on disk and the letter is the frozen one.
 func (l *lane) beginLookup(j *job) (outbox.Begun, error) {
 	row := l.attempt(j, "lookup")
-	freezesLetter := l.remote.mayRepeatPresumed(j.next.past) && j.letter.Key != ""
-	if !freezesLetter {
-		row.Letter = outbox.Request{Key: l.remote.Client.Key(j.outgoing)} // for a ticket that has none yet
-	}
+	row.Letter = outbox.Request{Key: l.remote.Client.Key(j.outgoing)} // for a ticket that has none yet
 	var begun outbox.Begun
 	err := l.update(j, func(tx *outbox.Tx) (err error) {
 		begun, err = tx.BeginAttempt(row)

@@ -215,3 +215,14 @@ func TestSecondCancelSaysThatAnUnplannableStepWasNotSent(t *testing.T) {
 	sc.operate()
 	sc.ends("cancelled", "reserve free")
 }
+
+// The lookup stores the step's key. Nothing has finished that could test the lookup, so the doubt stays.
+func TestRestoredStepIsRepeatedAfterALookupThatProvedNothing(t *testing.T) {
+	testrun.Slow(t, "a backup and a restore")
+	t.Parallel()
+	sc := restoredBeforeCharge(t, setup{others: hasLookup}, func(*scene) {})
+	sc.do("restore", "--caught-up")
+	sc.act(goOn)
+	sc.Advance(time.Hour)
+	sc.ends("completed", "reserve charge ship")
+}

@@ -305,7 +305,7 @@ END;
 
 -- Makes every retry send the same key and bytes. The request may change only if its key is in retired_keys, or if its head
 -- changes too while no send has an unknown outcome. An at-least-once effect may change it beside such a send too, but not its
--- key. After the first send, idempotency_key never changes.
+-- key. After the first send, idempotency_key never changes. A key that only a presumed send has used may get its first request.
 CREATE TRIGGER outbox_wire_is_frozen BEFORE UPDATE OF wire_body, wire_key, wire_head, idempotency_key ON outbox
 WHEN OLD.wire_key IS NOT NULL
   AND (
@@ -325,6 +325,7 @@ WHEN OLD.wire_key IS NOT NULL
             AND kind = 'send'
             AND closed_seq = 0
             AND (outcome IS NULL OR outcome = 'unknown' OR outcome = 'pending' OR outcome = 'unclear')
+            AND (claim_token <> 'epoch' OR OLD.wire_head IS NOT NULL OR OLD.wire_body IS NOT NULL OR NEW.wire_key IS NOT OLD.wire_key)
         )
           AND NOT (
             NEW.wire_key IS OLD.wire_key

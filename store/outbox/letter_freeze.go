@@ -68,11 +68,6 @@ func (tx *Tx) letterOf(b Begin, row frozen, delivery DeliveryMode) (freezing, er
 	fresh := freezing{ticket: b.Ticket, letter: b.Letter, target: b.Target, url: b.URL, lacks: lacksLetter, private: row.private}
 	// The look-up of a presumed send fixes only the key: a vendor may refuse the facts for a letter once it has refunded.
 	if b.Kind == "lookup" && row.key == "" {
-		isWhole := b.Letter.Body != nil || b.Letter.Method != ""
-		if isWhole { // it will be sent while in doubt, and then nothing can be added to its key
-			fresh.letter.For = b.Address
-			return fresh, nil
-		}
 		fresh.lacks = lacksKey
 		return fresh, nil
 	}
