@@ -157,8 +157,20 @@ func TestRecipePaidOrderWhoseManagerCannotBeAsked(t *testing.T) {
 	sc.hasRuns(1, "workflow = 'repay' AND waits_for = 'refused'")
 	sc.rerun("run")
 	sc.decide(true)
-	sc.do("tickets", "retry", sc.id("card.refund"))
+	sc.hasRuns(1, "workflow = 'repay' AND state = 'failed'") // the rerun's, which does not overtake the refund that is owed
+	sc.byFilter("tickets", "retry", "--all")
+	sc.Drain()
 	sc.did("refund")
+}
+
+func TestRecipePaidOrderPreviewsNameTheRefund(t *testing.T) {
+	sc, _ := paidOrder(t, func(sc *scene) { sc.will("ask", refuses) })
+	for _, args := range [][]string{{"runs", "show", "1"}, {"runs", "cancel", "--workflow", "fulfil"}, {"tickets", "discard", sc.id("manager.ask"), "--reason", "test"}} {
+		preview, _ := sc.Command(args...) // a preview exits with 1
+		if !strings.Contains(preview, "on-end then sends: repay") {
+			t.Errorf("%s says\n%s", args, preview)
+		}
+	}
 }
 
 func TestRecipePaidOrderCancelledBeforeItsClaim(t *testing.T) {

@@ -1,10 +1,10 @@
 package cli
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 
+	"comanda/handlers/acts/runview"
 	"comanda/handlers/settings"
 	"comanda/handlers/settings/config"
 	"comanda/store"
@@ -43,10 +43,13 @@ func (c *diffCmd) Run(s *session) error {
 	} else {
 		s.printLines(report.Lines())
 	}
-	if !report.IsSafe() {
-		return cmp.Or(err, errors.New("an expression fails, or a run does not fit; the report says which"))
+	switch {
+	case err != nil, report.IsSafe():
+		return err
+	case report.HasFailures():
+		return errors.New("an expression fails; the report marks it with ERROR")
 	}
-	return err
+	return errors.New("a run does not fit. " + runview.MisfitAdvice)
 }
 
 // deployed describes this program with its settings. It reads no secret.

@@ -126,7 +126,7 @@ func checkDefinitions(tx *outbox.Tx) (all []doctor.Check, err error) {
 	for _, name := range slices.Sorted(maps.Keys(counts)) {
 		all = append(all, doctor.Check{Code: "old_definition", Name: "workflow " + name, Level: doctor.LevelWarning,
 			Answer: "an old definition in " + plural(int(counts[name]), "unfinished run"),
-			Detail: fmt.Sprintf("`comanda runs refresh --workflow %s` gives them today's, or they finish with their own", name)})
+			Detail: fmt.Sprintf("`comanda runs refresh --workflow %s` gives today's to those that fit, and the others finish with their own", name)})
 	}
 	return all, err
 }

@@ -2,6 +2,8 @@ package cli
 
 import (
 	"errors"
+	"fmt"
+	"slices"
 	"strconv"
 
 	"comanda/handlers/acts"
@@ -207,6 +209,9 @@ func (s *session) actOnRuns(a runview.Action, f runActFlags) error {
 	}
 	if preview && r.HasEffect() {
 		return errPreview
+	}
+	if slices.ContainsFunc(r.Refused, func(one runview.One) bool { return one.Misfit != nil }) {
+		return fmt.Errorf("%w. %s", leftAlone(len(r.Refused)), runview.MisfitAdvice)
 	}
 	return leftAlone(len(r.Refused))
 }

@@ -49,7 +49,12 @@ type Workflow struct {
 
 // IsSafe is false if an expression fails, or a run does not fit.
 func (r Report) IsSafe() bool {
-	return !slices.ContainsFunc(r.Workflows, func(w Workflow) bool { return len(w.Refresh.Misfits) > 0 || len(w.Replay.Errors()) > 0 })
+	return !r.HasFailures() && !slices.ContainsFunc(r.Workflows, func(w Workflow) bool { return len(w.Refresh.Misfits) > 0 })
+}
+
+// HasFailures reports whether an expression fails in the replay.
+func (r Report) HasFailures() bool {
+	return slices.ContainsFunc(r.Workflows, func(w Workflow) bool { return len(w.Replay.Errors()) > 0 })
 }
 
 // stored is what the database has.

@@ -269,9 +269,13 @@ func (tx *Tx) Rerun(r Run, asOf int64, repeatsDone bool, who string) (Rerun, err
 	return rerun, tx.outbox.Log(who, "run rerun", subject, "--keep-done")
 }
 
+// A run that on-end has started, such as a refund, does work that no later run takes over.
+const followsAnEnd = `outbox.idempotency_key LIKE '` + form.EndPrefix + `:%'`
+
 // Their second argument is that of hasLaterTicket.
 const (
-	isOvertaken       = `r.state || '' = 'running' AND r.cancelled = 0 AND ` + mayOverlap + ` AND (` + hasLaterTicket + ` OR ` + hasLaterPrunedRun + `)`
+	isOvertaken = `r.state || '' = 'running' AND r.cancelled = 0 AND ` + mayOverlap + ` AND NOT ` + followsAnEnd + `
+	AND (` + hasLaterTicket + ` OR ` + hasLaterPrunedRun + `)`
 	sqlRunHasLaterRun = `SELECT 1 FROM runs AS r JOIN outbox ON outbox.id = r.id WHERE r.id = $1 AND ` + isOvertaken
 )
 

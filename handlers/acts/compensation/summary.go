@@ -25,6 +25,8 @@ type Summary struct {
 
 	// NeverSent has the steps that a cancellation withdraws or does not begin. Their outcome is Withdrawn.
 	NeverSent []Step `json:"never_sent,omitempty"`
+
+	OnEnd []string `json:"on_end,omitempty"` // the effects and workflows that get a ticket once the stopped runs have ended
 }
 
 // Step is the number of runs in which a step has an outcome.
@@ -190,6 +192,9 @@ func (s *Summary) addDiscard(story runs.RunStory, isLost func(runs.RunStep) bool
 	if failsRun && goesForward && story.Definition.HasUndo() {
 		return s.addRun(story)
 	}
+	if failsRun && goesForward {
+		s.addOnEnd(story)
+	}
 	for _, name := range slices.Sorted(maps.Keys(losesUndo)) {
 		s.Steps = counted(s.Steps, story.Workflow, name, Stays)
 	}
@@ -205,7 +210,14 @@ func (s *Summary) addChild(story runs.RunStory) []reached {
 	return s.addRun(story)
 }
 
+func (s *Summary) addOnEnd(story runs.RunStory) {
+	if name := story.Definition.OnEnd; name != "" && !slices.Contains(s.OnEnd, name) {
+		s.OnEnd = append(s.OnEnd, name)
+	}
+}
+
 func (s *Summary) addRun(story runs.RunStory) []reached {
+	s.addOnEnd(story)
 	for _, name := range NeverSent(story) {
 		s.NeverSent = counted(s.NeverSent, story.Workflow, name, Withdrawn)
 	}

@@ -56,6 +56,9 @@ func (s Summary) Clauses() (all []string) {
 			all = append(all, labels[outcome]+": "+names)
 		}
 	}
+	if len(s.OnEnd) > 0 {
+		all = append(all, "on-end then sends: "+strings.Join(s.OnEnd, ", "))
+	}
 	if s.Unexamined > 0 {
 		all = append(all, fmt.Sprintf("further runs that were not examined, and may be rolled back: %d", s.Unexamined))
 	}

@@ -86,6 +86,9 @@ func (r Run) whyUncompensated() string {
 	return "; it needs a person, because " + why + "; these steps stay done: " + strings.Join(r.StaysDone, ", ")
 }
 
+// MisfitAdvice tells an operator what to do with a run that a refresh leaves as it is.
+const MisfitAdvice = "Let such a run finish, cancel it, or deploy without the change that does not fit"
+
 // notes are the last clauses of the summary.
 func (r Run) notes() (text string) {
 	if r.RerunAs != "" {
@@ -95,7 +98,7 @@ func (r Run) notes() (text string) {
 		text += fmt.Sprintf("; it keeps what was done in run %d", r.KeptFrom)
 	}
 	if r.OldDefinition && r.Misfit != nil {
-		text += "; it has an old definition, and a refresh would leave it so: " + r.Misfit.String()
+		text += "; it has an old definition, and a refresh would leave it so: " + r.Misfit.String() + ". " + MisfitAdvice
 	} else if r.OldDefinition {
 		text += fmt.Sprintf("; it has an old definition, and `comanda runs refresh %d` gives it today's", r.ID)
 	}
@@ -237,7 +240,11 @@ func (r Run) waitForPerson() (cause, advice string) {
 	case workflow.WaitsRefused:
 		cause = step + " was refused"
 		advice = r.retryOrDiscard(ref)
-		advice += fmt.Sprintf(". If its payload is wrong, first fix the expression, restart comanda and run `comanda runs refresh %d`", r.ID)
+		if r.OldDefinition {
+			advice += ". Without a refresh, a retry sends the old payload"
+		} else {
+			advice += fmt.Sprintf(". If its payload is wrong, first fix the expression, restart comanda and run `comanda runs refresh %d`", r.ID)
+		}
 	case workflow.WaitsMissingResult:
 		cause = step + " has happened, and its result is missing"
 		advice = r.supplyCommand(ref)

@@ -13,7 +13,7 @@ import (
 const (
 	stepPrefix     = "comanda.step"
 	periodicPrefix = "comanda.periodic"
-	endPrefix      = "comanda.end"
+	EndPrefix      = "comanda.end" // of EndKey
 	rerunPrefix    = "comanda.rerun"
 )
 
@@ -91,13 +91,13 @@ func SlotOf(key string) time.Time {
 
 // EndKey is the idempotency key of the ticket that tells of a run's end, such as "comanda.end:checkout%3A17:completed".
 func EndKey(runKey, state string) string {
-	return endPrefix + strings.TrimPrefix(StepKeyPrefix(runKey), stepPrefix) + state
+	return EndPrefix + strings.TrimPrefix(StepKeyPrefix(runKey), stepPrefix) + state
 }
 
 // IsDerivedKey reports whether comanda has derived a key by itself.
 func IsDerivedKey(key string) bool {
 	prefix, _, _ := strings.Cut(key, ":")
-	return prefix == stepPrefix || prefix == periodicPrefix || prefix == endPrefix || prefix == rerunPrefix
+	return prefix == stepPrefix || prefix == periodicPrefix || prefix == EndPrefix || prefix == rerunPrefix
 }
 
 // IsRerunKey reports whether a key is one of RerunKey's.

@@ -52,7 +52,7 @@ func CheckKey(t Ticket, ledgerType string) error {
 		return fmt.Errorf("idempotency_key must be visible text of at most %d bytes", longestKey)
 	case strings.ContainsRune(t.Key+t.AggregateID, unicode.ReplacementChar): // every half of a surrogate pair is read as this
 		return errors.New("aggregate_id and idempotency_key must be valid Unicode, without half of a surrogate pair")
-	case prefix == stepPrefix, prefix == periodicPrefix, prefix == endPrefix, prefix == rerunPrefix:
+	case prefix == stepPrefix, prefix == periodicPrefix, prefix == EndPrefix, prefix == rerunPrefix:
 		return fmt.Errorf("keys that begin with %q are comanda's own: begin this one with %q", prefix+":", ledgerType+":")
 	case t.EffectType == TicketIssueRefund && t.Key != refundKey:
 		return fmt.Errorf("an order is refunded once: the idempotency_key of this refund must be %q", refundKey)
