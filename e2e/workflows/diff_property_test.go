@@ -120,7 +120,7 @@ func checkPrediction(t *testing.T, w diff.Workflow, before, after sketches, old,
 		}
 		predicted := map[string]int{}
 		for _, f := range w.Replay.Findings {
-			if f.Step == s.Name && f.Key == workflow.StepKey && f.Kind != diff.ResultChanged {
+			if f.Step == s.Name && f.Key == workflow.PayloadKey && f.Kind != diff.ResultChanged {
 				member, _, _ := strings.Cut(strings.ReplaceAll(strings.TrimPrefix(f.Detail, "."), "[", "."), ".")
 				predicted[string(f.Kind)+member] = max(predicted[string(f.Kind)+member], f.Runs)
 			}
@@ -154,7 +154,7 @@ func checkPrediction(t *testing.T, w diff.Workflow, before, after sketches, old,
 func checkExamples(t *testing.T, w diff.Workflow, s sketch, now recorder) {
 	t.Helper()
 	for _, f := range w.Replay.Findings {
-		if f.Step != s.Name || f.Key != workflow.StepKey || f.Detail != ".version" {
+		if f.Step != s.Name || f.Key != workflow.PayloadKey || f.Detail != ".version" {
 			continue
 		}
 		for j, payload := range now {

@@ -176,3 +176,20 @@ func TestOldDefinitionIsVisible(t *testing.T) {
 	sc.do("runs", "refresh", "1")
 	shows(false)
 }
+
+func TestDiffSeesWhatNoKeyOfAWorkflowShows(t *testing.T) {
+	t.Parallel()
+	parentOf := func(output string) setup {
+		return setup{
+			steps: []workflow.Step{{Name: "line", Workflow: "line"}, {Name: "ship", Effect: "ship", After: []string{"line"}, Payload: ".steps.line.code"},
+				{Name: "charge", Effect: "charge"}},
+			children: []workflow.Definition{{Name: "line", Output: output, Steps: []workflow.Step{{Name: "reserve", Effect: "reserve"}}}},
+		}
+	}
+	sc := newScene(t, parentOf("{code: 1}"))
+	sc.begin()
+	sc.diff(parentOf("{id: 1}"), "0", "workflow checkout is unchanged", "ship: not replayed in 1 run, for lack of a fitting result of line")
+	reordered := parentOf("{code: 1}")
+	slices.Reverse(reordered.steps)
+	sc.diff(reordered, "0", "only the order of its steps")
+}

@@ -55,6 +55,9 @@ func (m Misfit) String() string {
 	case MisfitExclusive:
 		return "the run is queued, and the new value of exclusive could cancel it"
 	case MisfitEnd:
+		if m.Name == "step" {
+			return "a lost database may have ended the run, and the new definition has a new step"
+		}
 		return fmt.Sprintf("a lost database may have ended the run, and its key %s has changed", m.Name)
 	}
 	return "the new definition does not fit its parent's step: " + m.Name

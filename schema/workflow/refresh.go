@@ -258,8 +258,11 @@ func (f *refresh) checkWithdrawn(own, todays *step) *Misfit {
 	if noPlanWithdrawsIt && slices.ContainsFunc(f.tickets[own.Name], f.mayWithdraw) {
 		f.drop(own)
 	}
-	if todays == nil {
+	switch {
+	case todays == nil:
 		return nil
+	case f.progress.WasSent[own.Name]: // its success may still be reported
+		return f.checkSameProtection(own, todays)
 	}
 	return f.requireSame(own, "pivot")
 }
@@ -349,7 +352,9 @@ func (f *refresh) checkSameResults(own, todays *step) *Misfit {
 // keepTickets has a step's tickets follow today's definition in their places.
 func (f *refresh) keepTickets(own, todays *step) *Misfit {
 	tickets := f.tickets[own.Name]
-	if f.failsRun(f.todays, todays, tickets) && !f.failsRun(f.own, own, tickets) {
+	_, isPastPivot := f.pivotTicket(Done)
+	newlyRollsBack := f.todays.hasUndo && !f.own.hasUndo && !isPastPivot
+	if f.failsRun(f.todays, todays, tickets) && (newlyRollsBack || !f.failsRun(f.own, own, tickets)) {
 		return &Misfit{Code: MisfitFailure}
 	}
 	if f.mayGiveOtherPayload(own, todays, "payload") {
@@ -417,7 +422,7 @@ func (f *refresh) checkKeptSignal(own, todays *step) *Misfit {
 		return nil
 	}
 	mayBeSkipped := len(f.tickets[own.Name]) == 0 && f.requireSameUnlessFaulty(own, "when") != nil
-	if todays == nil || mayBeSkipped || f.requireSame(own, "signal") != nil {
+	if todays == nil || mayBeSkipped || cmp.Or(f.requireSame(own, "signal"), f.checkSameProtection(own, todays)) != nil {
 		return &Misfit{Code: MisfitSignal}
 	}
 	return nil
@@ -464,6 +469,10 @@ func (f *refresh) checkQueue() *Misfit {
 
 // checkLostEnd is checkUnbegun for what follows a run: its on-end, the next run of its chain, and its parent's later steps.
 func (f *refresh) checkLostEnd() *Misfit {
+	hasNewStep := slices.ContainsFunc(f.todays.steps, func(s *step) bool { return f.own.stepNamed(s.Name) == nil })
+	if f.run.UnplannedInDoubt && f.isStopped && hasNewStep { // a rollback would add it in doubt, and await an operator
+		return &Misfit{Code: MisfitEnd, Name: "step"}
+	}
 	if f.run.UnplannedInDoubt && !f.isStopped && f.firstChanged("", "deadline") != "" { // the old one may have rolled it back there
 		return &Misfit{Code: MisfitEnd, Name: "deadline"}
 	}
@@ -474,7 +483,6 @@ func (f *refresh) checkLostEnd() *Misfit {
 	if !f.waitsAtExpression(Ref{}) {
 		key = cmp.Or(key, f.firstChanged("", "again"))
 	}
-	hasNewStep := slices.ContainsFunc(f.todays.steps, func(s *step) bool { return f.own.stepNamed(s.Name) == nil })
 	if f.run.Parent != nil && hasNewStep {
 		key = "step"
 	}

@@ -13,6 +13,8 @@ import (
 type Record struct {
 	Run
 	Definition Definition // which has made its tickets
+
+	ChangedChildren []string // the workflows whose recorded outputs say nothing to the definition that is replayed
 }
 
 // Part names what one group of expressions builds.
@@ -21,9 +23,9 @@ type Part struct {
 	Key  string // one of the constants below
 }
 
-// The keys of parts. StepKey stands for all that decides a step's requests.
+// The keys of parts. PayloadKey stands for all that decides a step's requests.
 const (
-	StepKey     = "payload"
+	PayloadKey  = "payload"
 	FailWhenKey = "fail-when"
 	UndoKey     = "undo-payload"
 	OutputKey   = "output"
@@ -35,6 +37,7 @@ const (
 type Replayed struct {
 	IsReached bool
 	Values    []string // JSON: the payloads, or the one value of another key. A step that is skipped has none
+	IsPrivate bool     // they may hold personal data
 
 	Error       string // of its expression
 	LacksResult string // the step whose result it reads, and which has none to replay
@@ -86,6 +89,7 @@ func (r replay) part(name Part, evaluate func() (Replayed, *Wait)) Replayed {
 		part = Replayed{Error: cmp.Or(wait.Detail, string(wait.Cause))}
 	}
 	part.IsReached = true
+	part.IsPrivate = part.IsPrivate || (name.Step == "" && r.run.hasPrivateData())
 	r.parts[name] = part
 	return part
 }
@@ -93,7 +97,7 @@ func (r replay) part(name Part, evaluate func() (Replayed, *Wait)) Replayed {
 func (r replay) step(ctx context.Context, s *step) {
 	var planned []NewTicket
 	var pass Status
-	part := r.part(Part{Step: s.Name, Key: StepKey}, func() (_ Replayed, wait *Wait) {
+	part := r.part(Part{Step: s.Name, Key: PayloadKey}, func() (_ Replayed, wait *Wait) {
 		planned, pass, wait = r.ticketsOf(ctx, s)
 		if pass == Waiting {
 			planned, pass = []NewTicket{{Ref: Ref{Step: s.Name}, Payload: "null"}}, ""
@@ -115,6 +119,7 @@ func (r replay) step(ctx context.Context, s *step) {
 func requestsPart(tickets []NewTicket) (part Replayed) {
 	for _, t := range tickets {
 		part.Values = append(part.Values, t.Payload)
+		part.IsPrivate = part.IsPrivate || t.Private
 	}
 	return part
 }
@@ -124,7 +129,8 @@ func requestsPart(tickets []NewTicket) (part Replayed) {
 func (r replay) outcomes(s *step, planned []NewTicket) (all []Ticket) {
 	own := r.record.Definition.step(s.Name)
 	recorded := slices.DeleteFunc(slices.Clone(r.record.Tickets), func(t Ticket) bool { return t.Step != s.Name || t.Undo })
-	isComparable := len(UnreplayableKeys(changedKeys(own, s.Step))) == 0 && len(recorded) == len(planned)
+	hasSameResults := len(UnreplayableKeys(changedKeys(own, s.Step))) == 0 && !slices.Contains(r.record.ChangedChildren, s.Workflow)
+	isComparable := hasSameResults && len(recorded) == len(planned)
 	for i, added := range planned {
 		t := Ticket{Ref: added.Ref, Status: Done, Element: added.Element}
 		switch {
@@ -149,6 +155,14 @@ func (r replay) outcomes(s *step, planned []NewTicket) (all []Ticket) {
 func UnreplayableKeys(changed []string) []string {
 	return slices.DeleteFunc(slices.Clone(changed), func(key string) bool {
 		return !slices.Contains([]string{"effect", "signal", "workflow", "each", "result", "only-wakes"}, key)
+	})
+}
+
+// ChangesOutput reports whether a workflow's runs may give their parents another output. By default that has the steps' results.
+func ChangesOutput(before, after Definition) bool {
+	return slices.ContainsFunc(Changes(before, after), func(c Change) bool {
+		changesResults := c.Removed || len(UnreplayableKeys(c.Keys)) > 0
+		return slices.Contains(c.Keys, "output") || (after.Output == "" && changesResults)
 	})
 }
 

@@ -41,10 +41,14 @@ type Workflow struct {
 	Added   bool   `json:"added,omitempty"`
 	Removed bool   `json:"removed,omitempty"` // its unfinished runs keep their definitions
 	// ChecksMembers says that an earlier release has stored its definition, whose expressions took an absent member for null.
-	ChecksMembers bool              `json:"checks_members,omitempty"`
-	Changes       []workflow.Change `json:"changes"`
-	Refresh       Refresh           `json:"refresh"`
-	Replay        Replay            `json:"replay"`
+	ChecksMembers bool `json:"checks_members,omitempty"`
+	// Reordered says that no key has changed, but the order of its steps or of an after. Its runs get an old definition all the same.
+	Reordered bool `json:"reordered,omitempty"`
+	// ChangedChildren are those of its children whose outputs change, so that the recorded ones can't be replayed.
+	ChangedChildren []string          `json:"changed_children,omitempty"`
+	Changes         []workflow.Change `json:"changes"`
+	Refresh         Refresh           `json:"refresh"`
+	Replay          Replay            `json:"replay"`
 }
 
 // IsSafe is false if an expression fails, or a run does not fit.
@@ -103,7 +107,9 @@ func Compare(ctx context.Context, database *outbox.DB, opt Options) (Report, err
 		w.Added, w.ChecksMembers = !isKnown, old.AllowsAbsent
 		if isKnown {
 			w.Changes = append(w.Changes, workflow.Changes(old, after)...)
-			if len(w.Changes) == 0 && !w.ChecksMembers {
+			w.Reordered = len(w.Changes) == 0 && !slices.EqualFunc(old.Steps, after.Steps, haveSamePlace)
+			w.ChangedChildren = changedChildren(after, before.definitions, catalogOf(opt.Workflows))
+			if !w.hasChanged() && len(w.ChangedChildren) == 0 {
 				continue
 			}
 			if err := w.compare(ctx, database, old, after, opt); err != nil {
@@ -127,6 +133,23 @@ func Compare(ctx context.Context, database *outbox.DB, opt Options) (Report, err
 	return report, nil
 }
 
+func (w Workflow) hasChanged() bool { return len(w.Changes) > 0 || w.ChecksMembers || w.Reordered }
+
+func haveSamePlace(a, b workflow.Step) bool {
+	return a.Name == b.Name && slices.Equal(a.After, b.After)
+}
+
+func changedChildren(parent workflow.Definition, before, after workflow.Catalog) (names []string) {
+	for _, s := range parent.Steps {
+		old, wasKnown := before[s.Workflow]
+		now, isKnown := after[s.Workflow]
+		if wasKnown && isKnown && workflow.ChangesOutput(old, now) && !slices.Contains(names, s.Workflow) {
+			names = append(names, s.Workflow)
+		}
+	}
+	return names
+}
+
 // newWorkflow has empty lists, which JSON tells from null.
 func newWorkflow(name string) Workflow {
 	return Workflow{Name: name, Changes: []workflow.Change{}, Refresh: Refresh{Misfits: []Misfits{}}, Replay: Replay{Findings: []Finding{}}}
@@ -137,6 +160,7 @@ func (w *Workflow) compare(ctx context.Context, database *outbox.DB, before, aft
 	if err != nil {
 		return err
 	}
+	both.changedChildren = w.ChangedChildren
 	if err := w.Refresh.count(ctx, database, both.after, opt.Workflows); err != nil {
 		return err
 	}
@@ -144,7 +168,10 @@ func (w *Workflow) compare(ctx context.Context, database *outbox.DB, before, aft
 }
 
 // versions are the two definitions of one workflow.
-type versions struct{ before, after *workflow.Workflow }
+type versions struct {
+	before, after   *workflow.Workflow
+	changedChildren []string // as in Workflow
+}
 
 func compile(before, after workflow.Definition) (both versions, err error) {
 	var ofBefore, ofAfter []workflow.Problem

@@ -90,6 +90,8 @@ func (r *Refresh) add(fit runs.RunFit) {
 	switch {
 	case fit.IsCurrent:
 		r.Current++
+	case fit.IsOvertaken: // a refresh by filter does not ask whether it fits
+		r.Overtaken++
 	case fit.Misfit != nil:
 		i := slices.IndexFunc(r.Misfits, func(m Misfits) bool { return m.Misfit == *fit.Misfit })
 		if i < 0 {
@@ -97,8 +99,6 @@ func (r *Refresh) add(fit runs.RunFit) {
 			r.Misfits = append(r.Misfits, Misfits{Misfit: *fit.Misfit, Reason: fit.Misfit.String(), Example: fit.ID})
 		}
 		r.Misfits[i].Runs++
-	case fit.IsOvertaken:
-		r.Overtaken++
 	default:
 		r.Fit++
 	}

@@ -24,11 +24,14 @@ type Replay struct {
 	Runs     int       `json:"runs"`
 	Erased   int       `json:"erased"` // further runs, whose data was pruned or forgotten
 	Findings []Finding `json:"findings"`
-	// IsCut says that there were more findings than mostFindings. One error of each expression is always listed.
+	// IsCut says that there were more findings than mostFindings, or more errors than mostErrors. One of each expression is always listed.
 	IsCut bool `json:"cut,omitempty"`
 }
 
-const mostFindings = 200
+const (
+	mostFindings = 200
+	mostErrors   = 5 // of one expression, whose messages may differ in each run
+)
 
 // Finding is one difference, with the runs that have it.
 type Finding struct {
@@ -80,10 +83,9 @@ func (r Replay) Errors() []Finding {
 const replayMemory = 512 << 20
 
 func (r *Replay) play(ctx context.Context, database *outbox.DB, both versions, opt Options) error {
-	before, after := both.before, both.after
 	var ids []int64
 	err := database.View(ctx, func(tx *outbox.Tx) (err error) {
-		ids, err = runs.In(tx).NewestRuns(after.Definition().Name, opt.Runs)
+		ids, err = runs.In(tx).NewestRuns(both.after.Definition().Name, opt.Runs)
 		return err
 	})
 	if err != nil {
@@ -99,7 +101,7 @@ func (r *Replay) play(ctx context.Context, database *outbox.DB, both versions, o
 		if err == nil {
 			c.record.Now, c.record.Budget = now, workflow.Budget{Memory: replayMemory}
 			c.record.Load, c.record.LoadFailure = runs.Loader(ctx, database, id), runs.FailureLoader(ctx, database, id)
-			err = c.compare(ctx, before, after, opt.CheckPayload)
+			err = c.compare(ctx, both, opt.CheckPayload)
 		}
 		if errors.Is(err, outbox.ErrNotFound) {
 			r.Erased++
@@ -107,7 +109,7 @@ func (r *Replay) play(ctx context.Context, database *outbox.DB, both versions, o
 			return fmt.Errorf("replay run %d: %w", id, err)
 		}
 	}
-	sortLikeSteps(r.Findings, after.Definition())
+	sortLikeSteps(r.Findings, both.after.Definition())
 	return nil
 }
 
@@ -130,14 +132,18 @@ type comparison struct {
 	*Replay
 	id     int64
 	record runs.RunRecord
+
+	isPrivate bool // of the part that is being compared
 }
 
-func (c comparison) compare(ctx context.Context, before, after *workflow.Workflow, checkPayload func(effect, payload string) error) error {
+func (c comparison) compare(ctx context.Context, both versions, checkPayload func(effect, payload string) error) error {
+	before, after := both.before, both.after
 	old, err := before.Replay(ctx, c.record.Record)
 	if err != nil {
 		return err
 	}
 	c.record.CheckPayload = checkPayload // the types are those of the new program
+	c.record.ChangedChildren = both.changedChildren
 	now, err := after.Replay(ctx, c.record.Record)
 	if err != nil {
 		return err
@@ -152,7 +158,7 @@ func (c comparison) compare(ctx context.Context, before, after *workflow.Workflo
 	for _, part := range slices.SortedFunc(maps.Keys(parts), func(a, b workflow.Part) int { return cmp.Compare(a.Step+a.Key, b.Step+b.Key) }) {
 		change, isChanged := changed[part.Step]
 		c.comparePart(part, old[part], now[part], isChanged || before.Definition().AllowsAbsent)
-		if part.Key != workflow.StepKey || len(now[part].Values) == 0 {
+		if part.Key != workflow.PayloadKey || len(now[part].Values) == 0 {
 			continue
 		}
 		for _, key := range workflow.UnreplayableKeys(change.Keys) {
@@ -181,6 +187,7 @@ func (c comparison) comparePart(part workflow.Part, old, now workflow.Replayed, 
 		c.note(part, NewlyPasses, "", Example{})
 	case part.Key == workflow.FailWhenKey:
 	default:
+		c.isPrivate = old.IsPrivate || now.IsPrivate
 		c.compareValues(part, old.Values, now.Values)
 	}
 }
@@ -225,7 +232,7 @@ func (c comparison) compareMembers(part workflow.Part, path string, old, now any
 			c.compareMembers(part, cmp.Or(path, ".")+"[]", oldArray[i], array[i])
 		}
 	case !reflect.DeepEqual(old, now):
-		c.note(part, MemberChanged, c.example(cmp.Or(path, ".")), Example{Before: c.exampleOf(old), After: c.exampleOf(now)})
+		c.note(part, MemberChanged, c.masked(cmp.Or(path, ".")), Example{Before: c.exampleOf(old), After: c.exampleOf(now)})
 	}
 }
 
@@ -245,8 +252,16 @@ func (c comparison) exampleOf(value any) string {
 	return c.example(string(text))
 }
 
-// example masks a text, since the report ends up in the log of a CI.
-func (c comparison) example(text string) string {
+// example hides a value that was built from personal data whole, since a mask misses a part of a name.
+func (c comparison) example(value string) string {
+	if c.isPrivate {
+		return `"(personal data)"`
+	}
+	return c.masked(value)
+}
+
+// masked is for any text of a run, since the report ends up in the log of a CI.
+func (c comparison) masked(text string) string {
 	return trend.Shortened(trend.Mask(c.record.Mask(text)))
 }
 
@@ -260,8 +275,17 @@ func (c comparison) note(part workflow.Part, kind Kind, detail string, example E
 		}
 		return
 	}
-	isErrorOfPart := func(f Finding) bool { return f.Kind == Error && f.Step == part.Step && f.Key == part.Key }
-	if len(c.Findings) >= mostFindings && (kind != Error || slices.ContainsFunc(c.Findings, isErrorOfPart)) {
+	errorsOfPart := 0
+	for _, f := range c.Findings {
+		if f.Kind == Error && f.Step == part.Step && f.Key == part.Key {
+			errorsOfPart++
+		}
+	}
+	isFull := len(c.Findings) >= mostFindings
+	if kind == Error {
+		isFull = errorsOfPart >= mostErrors || (isFull && errorsOfPart > 0)
+	}
+	if isFull {
 		c.IsCut = true
 		return
 	}

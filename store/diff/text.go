@@ -33,6 +33,15 @@ func (w Workflow) lines() []string {
 		return []string{fmt.Sprintf("workflow %s is removed: new tickets for it would wait, and it has %s", w.Name, counted(w.Refresh.Unfinished, "unfinished run"))}
 	}
 	lines := []string{"workflow " + w.Name + " has changed"}
+	if !w.hasChanged() {
+		lines = []string{"workflow " + w.Name + " is unchanged"}
+	}
+	if w.Reordered {
+		lines = append(lines, "  only the order of its steps or dependencies differs")
+	}
+	for _, child := range w.ChangedChildren {
+		lines = append(lines, "  its child "+child+" gives another output, which can't be replayed")
+	}
 	if w.ChecksMembers {
 		lines = append(lines, "  an absent member now stops a run")
 	}

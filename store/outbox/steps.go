@@ -134,7 +134,9 @@ func DropSteps(tx *Tx, tickets []int64, oldDelay, newDelay time.Duration) error 
 const sqlResumeDropped = `UPDATE outbox SET status = 'pending', effect_type = $2, payload = $3, not_before = $4,
 	due_at = CASE WHEN CAST($4 AS BIGINT) > $5 THEN $4 ELSE 0 END, created_at = $5, seq = $6, processed_at = NULL, ended_seq = 0,
 	failures = 0, lookups = 0, crashes = 0, failed_seq = 0, fails_alone = 0, ` + noWhy + `
-	WHERE idempotency_key = $1 AND status || '' = 'discarded' RETURNING id`
+	WHERE id = $1 AND status || '' = 'discarded'`
+
+const sqlDroppedStep = `SELECT id, effect_type FROM outbox WHERE idempotency_key = $1`
 
 // ResumeDroppedSteps is InsertSteps for those that DropSteps has discarded. Their requests are built anew, as by ReplacePayload.
 func ResumeDroppedSteps(tx *Tx, tickets []NewTicket) error {
@@ -148,10 +150,19 @@ func ResumeDroppedSteps(tx *Tx, tickets []NewTicket) error {
 			return err
 		}
 		var id int64
-		if _, err := tx.sql.Find(sqlResumeDropped, []any{t.Key, t.EffectType, t.Payload, notBefore, tx.now, seq}, &id); err != nil {
+		var oldEffect string
+		if _, err := tx.sql.Find(sqlDroppedStep, []any{t.Key}, &id, &oldEffect); err != nil {
 			return err
 		}
-		if err := tx.markStale(id); err != nil {
+		if err := tx.changeAll(1, sqlResumeDropped, id, t.EffectType, t.Payload, notBefore, tx.now, seq); err != nil {
+			return err
+		}
+		if oldEffect == t.EffectType {
+			err = tx.markStale(id)
+		} else { // both effects may be one account at a service, which remembers the key
+			err = RetireKey(tx, id)
+		}
+		if err != nil {
 			return err
 		}
 	}
