@@ -279,7 +279,7 @@ func TestRefundByHandOvertakesASet(t *testing.T) {
 	s.refundOrders("O", 3)
 	var once sync.Once
 	line.CutWhen(func(toServer bool, data []byte) bool {
-		writesAttempts := toServer && bytes.Contains(data, []byte(`"send"`))
+		writesAttempts := toServer && bytes.Contains(data, []byte(`\"send\"`)) // among the rows, which are quoted twice
 		if writesAttempts {
 			once.Do(func() {
 				if err := other.Update(t.Context(), refundByHand("pi_O1")); err != nil {

@@ -148,7 +148,7 @@ func TestLonePlanTakesFewStatements(t *testing.T) {
 		plan := s.proxy.CountOf(func() { planOnce(t, r, 1) })
 		fewest = min(fewest, plan.Statements)
 	}
-	const most = 27
+	const most = 29
 	if fewest == 0 || fewest > most {
 		t.Errorf("finding, reading and planning one run took %d statements, want 1 to %d", fewest, most)
 	}

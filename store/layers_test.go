@@ -29,6 +29,7 @@ var layers = map[string][]string{
 	"shop":     {"operator", "stock", "runs", "backup", "outbox", "outbox/form"},
 	"operator": {"appdb", "runs", "outbox"},
 	"appdb":    {"appdb", "enqueue", "outbox", "outbox/form"},
+	"diff":     {"trend", "runs", "outbox"},
 	"trend":    {"runs", "outbox"},
 	"prune":    {"runs", "outbox"},
 	"runs":     {"outbox", "outbox/form"},

@@ -237,13 +237,14 @@ func TestStatementsOfRunsScanNoTable(t *testing.T) {
 	testrun.Slow(t, "reads the source")
 	pgtest.FileOnly(t, "SQLite's plans")
 	db := open(t, migratedPath(t), db.Options{})
-	for _, name := range strings.Fields(`sqlStartRuns sqlDueWorkflows sqlDueRuns sqlTicketsOfRuns sqlVersions sqlBeginRollback sqlStoreStates sqlAddSteps
+	for _, name := range strings.Fields(`sqlStartRuns sqlDueWorkflows sqlDueRuns sqlTicketsOfRuns sqlBeginRollback sqlStoreStates sqlAddSteps
 		sqlKeepResults sqlRunIsDue sqlStepsOfRuns sqlStepFacts sqlLacksResult sqlReplanLacking sqlDoubtUnfinished sqlSteps
 		sqlRunByKey sqlRunOfOne sqlAllRuns sqlWaitingRuns sqlRunsInState sqlAggregateRuns sqlCountWaiting
 		sqlChildStarts sqlAdopt sqlParents sqlWakeAfterLast sqlCancelChildren sqlEndChildren sqlHolder sqlGiveTurns sqlDrop sqlKeysAtRest
 		sqlHaveSent sqlAwaitedRuns sqlAwaitedTickets sqlAwaitedStatus sqlRunOfForwardStep sqlRunHasLaterRun
 		sqlKeptRerun sqlCompletedRuns sqlEndAlerts sqlSignalsOfChain
-		sqlStartNextRun sqlStoreLimitValues sqlWaiveLimitValues sqlWakeQueues sqlQueuedRuns`) {
+		sqlStartNextRun sqlStoreLimitValues sqlWaiveLimitValues sqlWakeQueues sqlQueuedRuns
+		sqlRefresh sqlMarkStale sqlUnlinkStep sqlDroppedByRefresh sqlNewestInState sqlRecord sqlOvertakenAmong sqlStillClaimed`) {
 		got := plan(t, db, sqlText("runs."+name))
 		for step := range strings.SplitSeq(got, " | ") {
 			table, _, _ := strings.Cut(strings.TrimPrefix(step, "SCAN "), " ")

@@ -150,14 +150,17 @@ func (l *Layer[D]) ByHand(t *testing.T, path string, statements ...string) {
 }
 
 // Plan is how SQLite would run a statement, its steps joined by " | ".
-func Plan(t testing.TB, db File, text string) string {
+func Plan(t testing.TB, file File, text string) string {
 	t.Helper()
+	if db.IsRowStatement(text) {
+		text = db.TextsOf(text).OneRow
+	}
 	var args []any
 	for strings.Contains(text, "$"+strconv.Itoa(len(args)+1)) {
 		args = append(args, 1)
 	}
 	// Another client would lack the engine's settings, and let the bound values shape the plan.
-	answer, err := db.Query(t.Context(), "EXPLAIN QUERY PLAN "+text, args...)
+	answer, err := file.Query(t.Context(), "EXPLAIN QUERY PLAN "+text, args...)
 	if err != nil {
 		t.Fatalf("%s: %v", text, err)
 	}
