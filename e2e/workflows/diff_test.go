@@ -151,7 +151,7 @@ func TestOldDefinitionIsVisible(t *testing.T) {
 			`"old_definition":true,"summary"`:                    page("/api/runs/1"),
 			">old definition<":                                   page("/runs"),
 			"still has an old definition":                        page("/runs/1"),
-			"Runs with an old definition":                        page("/trends/checkout"),
+			"Runs with an old definition":                        page("/trend?name=checkout"),
 			`comanda_runs_old_definition{workflow="checkout"} 1`: page("/metrics"),
 		} {
 			if strings.Contains(where, text) != want {
@@ -192,4 +192,16 @@ func TestDiffSeesWhatNoKeyOfAWorkflowShows(t *testing.T) {
 	reordered := parentOf("{code: 1}")
 	slices.Reverse(reordered.steps)
 	sc.diff(reordered, "0", "only the order of its steps")
+}
+
+func TestDiffHidesCredentials(t *testing.T) {
+	t.Parallel()
+	sc := newScene(t, setup{})
+	sc.begin()
+	next := changed(checkout(), func(s []workflow.Step) {
+		s[1].Payload = `{password: "sesame", logins: [{apiKey: "sesame", user: "ana"}]}`
+	})
+	if output := sc.diff(next, "0", ".password differs", `"user":"ana"`); strings.Contains(output, "sesame") {
+		t.Error(output)
+	}
 }

@@ -220,6 +220,7 @@ func TestRestoredStepGetsItsNewPayloadOnceALookupHasFoundNothing(t *testing.T) {
 	sc.deploy(s)
 	sc.act(refresh)
 	sc.do("restore", "--caught-up")
+	sc.Advance(time.Hour) // past the lookup's grace
 	sc.act(goOn)
 	sc.Advance(time.Hour)
 	sc.ends("completed", "reserve charge ship reserve charge ship")

@@ -297,3 +297,33 @@ func TestContinuingRestoredRunsNamesAStepThatDiffers(t *testing.T) {
 	sc.do("tickets", "resolve", sc.id("charge"), "--happened", "--reason", "test")
 	sc.prints("no run waits", "runs", "continue", "--restored", "--yes")
 }
+
+func TestRefreshThatOnlyTheReplacedFileHas(t *testing.T) {
+	slowly(t)
+	for name, c := range map[string]struct {
+		change     func([]workflow.Step)
+		difference string
+	}{
+		"a renamed step": {func(s []workflow.Step) { s[2].Name = "send" }, "run run"},
+		"another effect": {func(s []workflow.Step) { s[2].Effect = "recall" }, "run run"},
+		"a payload":      {func(s []workflow.Step) { s[2].Payload = "1" }, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			sc := newScene(t, setup{})
+			sc.command("targets", "pause", "charge")
+			sc.begin()
+			file := sc.backup()
+			next := changed(checkout(), c.change)
+			sc.deploy(next)
+			sc.act(refresh)
+			sc.do("targets", "resume", "charge")
+			sc.Require("run", "completed")
+			sc.restore(file, next)
+			sc.differences(c.difference)
+			if c.difference != "" {
+				sc.prints("1 run skipped", "runs", "continue", "--restored", "--yes")
+				sc.prints("neither knows nor undoes: "+next.steps[2].Name, "runs", "show", "1")
+			}
+		})
+	}
+}

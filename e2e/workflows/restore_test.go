@@ -216,11 +216,16 @@ func TestSecondCancelSaysThatAnUnplannableStepWasNotSent(t *testing.T) {
 	sc.ends("cancelled", "reserve free")
 }
 
-// The lookup stores the step's key. Nothing has finished that could test the lookup, so the doubt stays.
+// The lookup stores the step's key. It comes within its grace, so the doubt stays.
 func TestRestoredStepIsRepeatedAfterALookupThatProvedNothing(t *testing.T) {
 	testrun.Slow(t, "a backup and a restore")
 	t.Parallel()
-	sc := restoredBeforeCharge(t, setup{others: hasLookup}, func(*scene) {})
+	s := setup{others: hasLookup}
+	sc := newScene(t, s)
+	sc.command("targets", "pause", "charge")
+	sc.begin()
+	sc.command("targets", "resume", "charge")
+	sc.restore(sc.backup(), s)
 	sc.do("restore", "--caught-up")
 	sc.act(goOn)
 	sc.Advance(time.Hour)

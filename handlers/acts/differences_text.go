@@ -122,7 +122,8 @@ func (d Difference) In(l Locale) string {
 		}
 		return say("ticket", "Effect", k.EffectType, "State", l.term("status", k.Status), "ByHand", k.ByHand)
 	case *outbox.KnownRun:
-		return say("run", "Workflow", k.Workflow, "State", l.term("run", unlessCancelled(k.State, k.Cancelled)), "Step", k.FailedStep)
+		return say("run", "Workflow", k.Workflow, "State", l.term("run", unlessCancelled(k.State, k.Cancelled)), "Step", k.FailedStep,
+			"Others", strings.Join(k.OtherSteps, ", "))
 	case *outbox.KnownUnread:
 		return l.say("known.unread", "Part", l.term("part", d.Subject), "Error", k.Error)
 	case *outbox.KnownRerun:

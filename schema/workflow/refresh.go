@@ -315,6 +315,9 @@ func (f *refresh) checkBegun(own, todays *step) *Misfit {
 		isRead := func(ancestor *step) bool { return todays.undoReads("steps", ancestor.Name) }
 		return f.checkOrder(own, slices.DeleteFunc(slices.Clone(todays.ancestors), func(s *step) bool { return !isRead(s) }))
 	}
+	if misfit := f.requireSame(own, "when"); misfit != nil && slices.ContainsFunc(f.tickets[own.Name], f.mayWithdraw) {
+		return misfit // its other elements have decided that the step runs
+	}
 	if f.run.UnplannedInDoubt && !f.hasEnded(todays) {
 		if misfit := f.checkSameCourse(own); misfit != nil {
 			return misfit

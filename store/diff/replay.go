@@ -10,8 +10,6 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/itchyny/gojq"
-
 	"comanda/schema/jq"
 	"comanda/schema/workflow"
 	"comanda/store/outbox"
@@ -195,9 +193,9 @@ func (c comparison) comparePart(part workflow.Part, old, now workflow.Replayed, 
 func (c comparison) compareValues(part workflow.Part, old, now []string) {
 	switch {
 	case len(old) == 0 && len(now) > 0:
-		c.note(part, NewlySent, "", Example{After: c.example(now[0])})
+		c.note(part, NewlySent, "", Example{After: c.example("", decoded(now[0]))})
 	case len(old) > 0 && len(now) == 0:
-		c.note(part, NoLongerSent, "", Example{Before: c.example(old[0])})
+		c.note(part, NoLongerSent, "", Example{Before: c.example("", decoded(old[0]))})
 	case len(old) != len(now):
 		c.note(part, CountChanged, "", Example{Before: strconv.Itoa(len(old)), After: strconv.Itoa(len(now))})
 	}
@@ -205,10 +203,13 @@ func (c comparison) compareValues(part workflow.Part, old, now []string) {
 		if old[i] == now[i] {
 			continue
 		}
-		a, _ := jq.Decode([]byte(old[i])) // a plan has written both
-		b, _ := jq.Decode([]byte(now[i]))
-		c.compareMembers(part, "", a, b)
+		c.compareMembers(part, "", decoded(old[i]), decoded(now[i]))
 	}
+}
+
+func decoded(text string) any {
+	value, _ := jq.Decode([]byte(text)) // a plan has written it
+	return value
 }
 
 // absent stands for a member that an object lacks, which is not null.
@@ -232,7 +233,7 @@ func (c comparison) compareMembers(part workflow.Part, path string, old, now any
 			c.compareMembers(part, cmp.Or(path, ".")+"[]", oldArray[i], array[i])
 		}
 	case !reflect.DeepEqual(old, now):
-		c.note(part, MemberChanged, c.masked(cmp.Or(path, ".")), Example{Before: c.exampleOf(old), After: c.exampleOf(now)})
+		c.note(part, MemberChanged, c.masked(cmp.Or(path, ".")), Example{Before: c.example(path, old), After: c.example(path, now)})
 	}
 }
 
@@ -242,27 +243,6 @@ func memberOf(object map[string]any, name string) any {
 		return absent{}
 	}
 	return value
-}
-
-func (c comparison) exampleOf(value any) string {
-	if _, isAbsent := value.(absent); isAbsent {
-		return ""
-	}
-	text, _ := gojq.Marshal(value) // it has no error for a value of jq
-	return c.example(string(text))
-}
-
-// example hides a value that was built from personal data whole, since a mask misses a part of a name.
-func (c comparison) example(value string) string {
-	if c.isPrivate {
-		return `"(personal data)"`
-	}
-	return c.masked(value)
-}
-
-// masked is for any text of a run, since the report ends up in the log of a CI.
-func (c comparison) masked(text string) string {
-	return trend.Shortened(trend.Mask(c.record.Mask(text)))
 }
 
 // note counts a run once for a subject.

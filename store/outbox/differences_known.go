@@ -26,6 +26,8 @@ type KnownRun struct {
 	Cancelled   bool   `json:"cancelled,omitempty"` // also if it had not ended yet
 	FailedStep  string `json:"failed_step,omitempty"`
 	EndedAt     int64  `json:"ended_at,omitempty"`
+
+	OtherSteps []string `json:"other_steps,omitempty"` // that it had begun after a refresh, and that the backup's definition lacks
 }
 
 // KnownRerun is a rerun that only the replaced file has.

@@ -38,6 +38,8 @@ type RunDifference struct {
 	// Outcome is the run's end there: completed, failed, rolled_back or cancelled. Otherwise it is begun, or rerun for a rerun that
 	// was made there too.
 	Outcome string
+	// OtherSteps are as in outbox.KnownRun.
+	OtherSteps []string
 
 	id          int64
 	isAlike     bool // the run is rolling back here too
@@ -64,9 +66,9 @@ func scanDifference(scan func(...any) error, d *RunDifference) error {
 	}
 	var known outbox.KnownRun
 	_ = json.Unmarshal([]byte(text), &known) // a damaged record still holds its run
-	d.Outcome = outcomeOf(known)
+	d.Outcome, d.OtherSteps = outcomeOf(known), known.OtherSteps
 	wentBack := d.Outcome == string(workflow.Cancelled) || d.Outcome == string(workflow.RolledBack)
-	d.isAlike = wentBack && state == string(workflow.RollingBack)
+	d.isAlike = wentBack && state == string(workflow.RollingBack) && len(d.OtherSteps) == 0
 	return err
 }
 

@@ -1,6 +1,9 @@
 package runview
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
+)
 
 // outcomesThere words each runs.RunDifference.Outcome.
 var outcomesThere = map[string]string{
@@ -23,6 +26,9 @@ func (r Run) waitAfterRestore() (cause, advice string) {
 	}
 	if d := r.story.Difference; d != nil {
 		cause = fmt.Sprintf("in the file that the restore replaced, run %d %s", d.RunID, outcomesThere[d.Outcome])
+		if len(d.OtherSteps) > 0 {
+			cause += ". It was refreshed there, and had begun steps that this run neither knows nor undoes: " + strings.Join(d.OtherSteps, ", ")
+		}
 	}
 	if r.blockingPivot != "" {
 		advice = "say by `comanda tickets resolve` whether step " + r.blockingPivot + " has happened, " + advice

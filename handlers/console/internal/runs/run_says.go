@@ -125,6 +125,9 @@ func runNotes(l *page.Language, story runs.RunStory) (notes []string) {
 	}
 	if story.Difference != nil {
 		notes = append(notes, l.Say("run.note.replaced."+story.Difference.Outcome, "Run", strconv.FormatInt(story.Difference.RunID, 10)))
+		if steps := story.Difference.OtherSteps; len(steps) > 0 {
+			notes = append(notes, l.Say("run.note.other_steps", "Steps", strings.Join(steps, ", ")))
+		}
 	}
 	staysDone := story.StaysDone()
 	if len(staysDone) > 0 {
