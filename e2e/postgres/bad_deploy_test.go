@@ -130,7 +130,7 @@ func recoverFromBadDeploy(t *testing.T, p *prove.Proof, limit string) {
 	awaitRest()
 
 	deploy(goodCheckout + newEffect)
-	manual := e2etest.ReadText(t, "../../handlers/manual/monitoring.md")
+	manual := e2etest.ReadText(t, "../../handlers/manual/change.md")
 	commands := []string{refreshCommand, retryCommand, rerunCommand}
 	leftOut := map[string]bool{}
 	for _, command := range commands {

@@ -42,7 +42,7 @@ func (c *configCheckCmd) read(s *session) (m meaning, err error) {
 	if errors.As(err, &problems) {
 		m.Problems, err = problems.List, nil
 	}
-	if len(m.Problems) == 0 { // an effect with a problem would be reported again as unknown
+	if len(m.Problems) == 0 && s.program.CheckWorkflows != nil { // an effect with a problem would be reported again as unknown
 		m.Problems = s.program.CheckWorkflows(settings.Remote)
 	}
 	m.tell(settings, s.program.TargetNames)

@@ -56,7 +56,7 @@ func (c *diffCmd) Run(s *session) error {
 func (s *session) deployed() (diff.Options, error) {
 	outline := settings.Outline(s.file)
 	problems := s.fileProblems
-	if len(problems) == 0 && s.file != nil { // a part with a problem is left out, and would be reported again as unknown
+	if len(problems) == 0 && s.file != nil && s.program.CheckWorkflows != nil { // a part with a problem is left out, and would be reported again as unknown
 		problems = s.program.CheckWorkflows(outline)
 	}
 	if len(problems) > 0 {

@@ -353,7 +353,7 @@ func TestMissingResultIsSupplied(t *testing.T) {
 	f.says("/relay", "run got a result")
 }
 
-func TestRunTakesTodaysExpressions(t *testing.T) {
+func TestRunTakesTodaysDefinition(t *testing.T) {
 	testrun.Slow(t, "many pages")
 	t.Parallel()
 	f := newFlows(t, oneStep(workflow.Step{Payload: `error("<b>no address")`}))
@@ -363,9 +363,9 @@ func TestRunTakesTodaysExpressions(t *testing.T) {
 		t.Error("jq's message is markup")
 	}
 	f.says("/attention", "because an expression has failed").lacks("Nothing needs you")
-	f.submit(run+"/act", url.Values{"do": {"refresh"}}).wants(200, "has today's expressions already")
+	f.submit(run+"/act", url.Values{"do": {"refresh"}}).wants(200, "has today's definition already")
 	f.setUp(oneStep(workflow.Step{Payload: `{to: "ana"}`}))
-	f.get(run).press(run+"/act", "do", "refresh").wants(200, "has taken today's expressions")
+	f.get(run).press(run+"/act", "do", "refresh").wants(200, "has taken today's definition")
 	f.plan()
 	f.says(run, `"to": "ana"`)
 }

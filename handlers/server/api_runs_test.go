@@ -28,6 +28,9 @@ func (a answered) runs() {
 	for i, effect := range []string{"checkout", "checkout", "checkout", "checkout", "stock.reserve"} {
 		a.do("POST", "/api/tickets", fmt.Sprintf(`{"aggregate_id":"A","effect_type":%q,"idempotency_key":"k/%d","payload":{"n":1}}`, effect, i+1), 201)
 	}
+	const repeated = `{"aggregate_id":"A","effect_type":"checkout","idempotency_key":"k/1","payload":{"n":%d}}`
+	a.do("POST", "/api/runs", fmt.Sprintf(repeated, 1), 200)
+	a.do("POST", "/api/runs", fmt.Sprintf(repeated, 2), 409)
 	r.exec(`UPDATE outbox SET status = 'done', processed_at = 1 WHERE id <> 4`)
 	r.exec(`INSERT INTO runs (id, workflow, digest, started_at) SELECT id, 'checkout', (SELECT digest FROM workflows), 1 FROM outbox WHERE id < 4`)
 	r.exec(`UPDATE runs SET held = 1, waits_for = 'restored' WHERE id > 1`)

@@ -41,6 +41,9 @@ func (tx *Tx) fitRefresh(r Run, checks *RefreshChecks) (fit RunFit, err error) {
 }
 
 func (tx *Tx) objectionToRefresh(r Run) (objection string, misfit *workflow.Misfit, err error) {
+	if !r.OldDefinition { // which spares each read of a run a round trip
+		return Unchanged, nil, nil
+	}
 	_, err = tx.fitRefresh(r, nil)
 	if conflict, isConflict := errors.AsType[*RunConflict](err); isConflict {
 		return conflict.Code, conflict.Misfit, nil
