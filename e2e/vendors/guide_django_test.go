@@ -20,6 +20,7 @@ import (
 
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/harness"
+	"comanda/e2e/world/fakestripe"
 	"comanda/store/lab/testrun"
 )
 
@@ -187,7 +188,7 @@ func (s *djangoShop) buy() (order, session string) {
 	for end := time.Now().Add(2 * harness.Patience); time.Now().Before(end) && s.t.Context().Err() == nil; {
 		status, location := s.visit("GET", s.site+payPage)
 		switch {
-		case strings.HasPrefix(location, "https://pay.example/"):
+		case strings.HasPrefix(location, payPages):
 			return order, path.Base(location)
 		case location == "/back/"+order:
 			return order, ""
@@ -204,7 +205,7 @@ func (s *djangoShop) buy() (order, session string) {
 // comeBack follows the address that Stripe was given.
 func (s *djangoShop) comeBack(id string) {
 	var address string
-	s.stripe.edit(id, func(at *session) { address = at.form.Get("success_url") })
+	s.stripe.edit(id, func(at *fakestripe.Session) { address = at.Form.Get("success_url") })
 	status, _ := s.visit("GET", address)
 	if status != http.StatusOK {
 		s.t.Errorf("%s responds with %d", address, status)

@@ -42,11 +42,11 @@ func TestCopyOfTheReleasedPaymentGuide(t *testing.T) {
 
 	// This change comes before that of pending-for. So the undo keeps its hour, and a slow refund can't call an operator.
 	configure(`"stripe-checkout-expire",`, `"stripe-checkout-expire",`)
-	_, event := s.stripe.pay(checkOut("paid"), "succeeded")
+	_, event := s.stripe.act(checkOut("paid"), "pay")
 	s.deliver(event)
 	ends("paid", "completed", "paid")
 
-	_, event = s.stripe.pay(checkOut("unshippable"), "succeeded")
+	_, event = s.stripe.act(checkOut("unshippable"), "pay")
 	s.deliver(event)
 	ends("unshippable", "rolled_back", "unpaid")
 
@@ -54,7 +54,7 @@ func TestCopyOfTheReleasedPaymentGuide(t *testing.T) {
 	cancel("abandoned")
 	ends("abandoned", "cancelled", "unpaid")
 
-	_, event = s.stripe.pay(checkOut("late"), "succeeded")
+	_, event = s.stripe.act(checkOut("late"), "pay")
 	cancel("late")
 	s.awaitValue(`SELECT id FROM outbox WHERE aggregate_id = 'late' AND effect_type = 'stripe.close'`)
 	s.deliver(event)
@@ -63,7 +63,7 @@ func TestCopyOfTheReleasedPaymentGuide(t *testing.T) {
 	// The webhook is lost. The pause keeps the session open until the buyer has paid, however slow the machine is.
 	configure(`"30m"`, `"1s"`)
 	check(t, s.client.Call(t.Context(), "POST", s.url+"/api/targets/stripe.close/pause", "{}", new(any)))
-	s.stripe.pay(checkOut("lost"), "succeeded")
+	s.stripe.act(checkOut("lost"), "pay")
 	check(t, s.client.Call(t.Context(), "POST", s.url+"/api/targets/stripe.close/resume", "{}", new(any)))
 	shown := s.command("tickets", "show", s.awaitValue(`SELECT id FROM outbox WHERE aggregate_id = 'lost' AND status = 'review'`))
 	_, payment := s.stripe.books("lost")

@@ -34,8 +34,7 @@ type guidedServer struct {
 }
 
 func newGuidedServer(t *testing.T) *guidedServer {
-	account := &stripeAccount{t: t, mock: startStripeMock(t), responses: map[string]storedResponse{}}
-	account.nextFault = func() fault { return noFault }
+	account := newStripeAccount(t)
 	s := &guidedServer{t: t, stripe: account, client: harness.NewClient(), dir: t.TempDir()}
 	t.Cleanup(s.client.Close)
 	s.file = filepath.Join(s.dir, "comanda.db")

@@ -14,6 +14,7 @@ import (
 
 	"comanda/e2e/internal/e2etest"
 	"comanda/e2e/internal/harness"
+	"comanda/e2e/world/fakestripe"
 	"comanda/store/lab/testrun"
 )
 
@@ -92,25 +93,19 @@ func (s *paymentSoak) playBuyer(dice *rand.Rand) {
 		return
 	}
 	var event object
-	payBy := func(status string) func() {
-		return func() { event, _ = s.stripe.pay(id, status) }
+	payBy := func(act string) func() {
+		return func() { event, _ = s.stripe.act(id, act) }
 	}
-	settleDebit := func(status string) func() {
-		return func() {
-			time.Sleep(time.Second)
-			s.stripe.edit(id, func(at *session) {
-				if at.payment == "processing" {
-					at.payment = status
-				}
-			})
-		}
+	settleDebit := func() {
+		time.Sleep(time.Second)
+		s.stripe.act(id, "settle")
 	}
 	acts := [][]func(){
 		{}, // the buyer leaves
-		{payBy("succeeded")},
-		{payBy("succeeded")},
-		{payBy("processing"), settleDebit("succeeded")},
-		{payBy("processing"), settleDebit("requires_payment_method")},
+		{payBy("pay")},
+		{payBy("pay")},
+		{payBy("debit"), settleDebit},
+		{payBy("bad-debit"), settleDebit},
 	}[dice.IntN(5)]
 	afterPaying := min(1, len(acts))
 	for range dice.IntN(3) {
@@ -188,15 +183,14 @@ func (s *paymentSoak) refundCancelledOrders() {
 		if !isCancelled || row[2] != "stripe.expire" {
 			s.t.Fatalf("an operator is called:\n%s", s.command("tickets", "show", ticket))
 		}
-		s.stripe.edit(id.(string), func(at *session) {
-			if at.payment == "" {
+		s.stripe.edit(id.(string), func(at *fakestripe.Session) {
+			if at.Payment == nil {
 				s.t.Errorf("an operator is called for %s, which has no payment", row[1])
 			}
-			if at.payment == "succeeded" && !at.isRefunded {
-				at.isRefunded = true
-				s.refunds++
-			}
 		})
+		if _, err := s.stripe.Act(id.(string), "refund"); err == nil {
+			s.refunds++
+		}
 		refusal, isDone := s.try("tickets", "retry", ticket)
 		if !isDone {
 			s.t.Fatalf("%s\n%s", refusal, s.command("tickets", "show", ticket))

@@ -27,7 +27,7 @@ func TestPaidOrderIsNotUnpaidWithoutItsStatus(t *testing.T) {
 	s := openDjangoShop(t, 1, `output = '.steps.outcome'`, `output = '.steps'`)
 	s.restart()
 	order, id := s.buy()
-	s.stripe.pay(id, "succeeded")
+	s.stripe.act(id, "pay")
 	s.comeBack(id)
 	s.awaitStatus(order, "unknown")
 }
@@ -43,7 +43,7 @@ func (s *djangoShop) servesBuyersAtOnce(count int) {
 				return
 			}
 			if n%2 == 0 {
-				s.stripe.pay(session, "succeeded")
+				s.stripe.act(session, "pay")
 			}
 			s.comeBack(session)
 			s.comeBack(session)
@@ -67,10 +67,10 @@ func (s *djangoShop) refusesCallbackWithoutToken() {
 func (s *djangoShop) reportsRefunds() {
 	for refundFault, want := range map[string]string{"": "refunded", "bounces": "refund_failed", "rejected": "refund_failed"} {
 		order, id := s.buy()
-		s.stripe.pay(id, "succeeded")
+		s.stripe.act(id, "pay")
 		s.comeBack(id)
 		s.awaitStatus(order, "paid")
-		s.stripe.edit(id, func(at *session) { at.refundFault = refundFault })
+		s.stripe.failRefunds(id, refundFault)
 		s.refund(order)
 		if refundFault == "rejected" { // its run then ends without an output
 			s.discard(s.awaitValue(`SELECT id FROM outbox WHERE aggregate_id = ? AND status = 'dead'`, order))
@@ -83,7 +83,7 @@ func (s *djangoShop) reportsRefunds() {
 // An operator cancels a run of repay before its check, which the pause holds back. The refund has been made all the same.
 func (s *djangoShop) keepsRefundOfCancelledRun() {
 	order, id := s.buy()
-	s.stripe.pay(id, "succeeded")
+	s.stripe.act(id, "pay")
 	s.comeBack(id)
 	s.awaitStatus(order, "paid")
 	s.command("targets", "pause", "stripe.refunds")
@@ -103,7 +103,7 @@ func (s *djangoShop) refund(order string) {
 func (s *djangoShop) keepsStockOfUnknownOrder() {
 	order, session := s.buy()
 	stock := queryFile(s.t, s.appFile, `SELECT stock FROM shop_product`)[0][0]
-	s.stripe.pay(session, "succeeded")
+	s.stripe.act(session, "pay")
 	s.command("runs", "cancel", s.awaitValue(`SELECT id FROM runs_v WHERE aggregate_id = ?`, order))
 	undo := s.awaitValue(`SELECT id FROM outbox WHERE aggregate_id = ? AND status = 'review'`, order)
 	s.command("tickets", "resolve", undo, "--not-happened", "--reason", "not refunded")
@@ -118,7 +118,7 @@ func (s *djangoShop) refusesPaymentOfRerun() {
 	s.comeBack(session)
 	s.awaitStatus(order, "unpaid")
 	s.command("runs", "rerun", "--no-keep-done", s.awaitValue(`SELECT id FROM runs_v WHERE aggregate_id = ?`, order))
-	event, _ := s.stripe.pay(s.sessionOf("comanda.rerun:checkout:"+order), "succeeded")
+	event, _ := s.stripe.act(s.sessionOf("comanda.rerun:checkout:"+order), "pay")
 	s.deliver(event)
 	s.awaitValue(`SELECT id FROM outbox WHERE aggregate_id = ? AND status = 'dead' AND detail LIKE '%Refund it at Stripe%'`, order)
 	s.awaitStatus(order, "unpaid")

@@ -8,6 +8,8 @@ import (
 	"io"
 	"net/http"
 	"time"
+
+	"comanda/e2e/world/fakestripe"
 )
 
 // maxBody is how much of a request is read, in bytes.
@@ -49,6 +51,10 @@ func (w *World) Handler() http.Handler {
 	mux.HandleFunc("GET /healthz", func(out http.ResponseWriter, _ *http.Request) { reply(out, http.StatusOK, map[string]any{"ok": true}) })
 	mux.HandleFunc("GET /{$}", func(out http.ResponseWriter, _ *http.Request) { reply(out, http.StatusOK, index) })
 	mux.HandleFunc("GET /login", func(out http.ResponseWriter, _ *http.Request) { page(out) })
+	if w.opt.As.Name == "stripe" {
+		index["checkouts"] = fakestripe.PagesPath
+		return withCheckouts(mux, fakestripe.New(fakestripe.Options{Now: w.opt.Now}))
+	}
 	return mux
 }
 

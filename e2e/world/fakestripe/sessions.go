@@ -1,0 +1,171 @@
+package fakestripe
+
+import (
+	"cmp"
+	"fmt"
+	"net/url"
+	"time"
+)
+
+// Session is a hosted checkout.
+type Session struct {
+	ID      string
+	Status  string     // open, complete or expired
+	Form    url.Values // with which it was created
+	Payment *Payment   // nil until the buyer has tried to pay
+
+	url       string
+	lines     []line
+	amount    int64
+	currency  string
+	created   time.Time
+	expiresAt time.Time
+}
+
+// The states of a Session.
+const (
+	open     = "open"
+	complete = "complete"
+	expired  = "expired"
+)
+
+type line struct {
+	Name     string
+	Quantity int64
+	Amount   int64 // of one
+}
+
+func (s *Session) hasID(id string) bool { return s.ID == id }
+
+// Reference is the application's name for the session, or "".
+func (s *Session) Reference() string { return s.Form.Get("client_reference_id") }
+
+func (s *Session) hasOpenDebit() bool { return s.Payment != nil && s.Payment.Status == processing }
+
+const (
+	longestLife  = 24 * time.Hour
+	shortestLife = 30 * time.Minute
+	// usualPrice is that of every Price that a line names by its id, in US cents.
+	usualPrice = 1000
+)
+
+func (a *Account) createSession(c Call) Response {
+	if mode := c.Form.Get("mode"); mode != "payment" {
+		return invalid("parameter_invalid_string", "comanda's fake Stripe has only the mode payment, not %.40q.", mode)
+	}
+	now := a.opt.Now()
+	s := &Session{Status: open, Form: c.Form, created: now, expiresAt: now.Add(longestLife)}
+	if wrong := cmp.Or(s.readLines(c), s.readExpiry(), checkAddress(c, "success_url"), checkAddress(c, "cancel_url")); wrong != nil {
+		return *wrong
+	}
+	s.ID = a.newID("cs")
+	s.url = cmp.Or(a.opt.Base, "http://"+c.Host) + checkoutPath + s.ID
+	a.sessions = append(a.sessions, s)
+	return ok(s.show(c))
+}
+
+func (s *Session) readLines(c Call) *Response {
+	for i := 0; i == 0 || len(members(c.Form, fmt.Sprintf("line_items[%d]", i))) > 0; i++ {
+		field := func(name string) string { return fmt.Sprintf("line_items[%d]%s", i, name) }
+		one, currency := line{Name: c.Form.Get(field("[price]")), Amount: usualPrice}, "usd"
+		var ofQuantity, ofAmount, ofCurrency *Response
+		one.Quantity, ofQuantity = c.number(field("[quantity]"), 1, 0)
+		if one.Name == "" {
+			one.Name = cmp.Or(c.Form.Get(field("[price_data][product_data][name]")), c.Form.Get(field("[price_data][product]")))
+			one.Amount, ofAmount = c.number(field("[price_data][unit_amount]"), 0, -1)
+			currency, ofCurrency = c.currency(field("[price_data][currency]"))
+		}
+		if wrong := cmp.Or(ofQuantity, ofAmount, ofCurrency); wrong != nil {
+			return wrong
+		}
+		s.lines, s.amount, s.currency = append(s.lines, one), s.amount+one.Quantity*one.Amount, cmp.Or(s.currency, currency)
+		switch {
+		case one.Name == "":
+			return new(invalid("parameter_missing", "Missing required param: %s.", field("[price_data][product_data][name]")))
+		case currency != s.currency:
+			return new(invalid("parameter_invalid_string", "All line_items must have one currency."))
+		case s.amount > mostAmount:
+			return new(invalid("amount_too_large", "The total must be at most %d.", mostAmount))
+		}
+	}
+	return nil
+}
+
+func (s *Session) readExpiry() *Response {
+	if !s.Form.Has("expires_at") {
+		return nil
+	}
+	var seconds int64
+	_, err := fmt.Sscan(s.Form.Get("expires_at"), &seconds)
+	s.expiresAt = time.Unix(seconds, 0)
+	life := s.expiresAt.Sub(s.created.Truncate(time.Second))
+	if err != nil || life < shortestLife || life > longestLife {
+		return new(invalid("parameter_invalid_integer", "expires_at must be from 30 minutes to 24 hours ahead."))
+	}
+	return nil
+}
+
+func checkAddress(c Call, name string) *Response {
+	address, err := url.Parse(c.Form.Get(name))
+	if c.Form.Has(name) && (err != nil || (address.Scheme != "http" && address.Scheme != "https")) {
+		return new(invalid("url_invalid", "%s is no http or https URL.", name))
+	}
+	return nil
+}
+
+func (a *Account) withSession(work func(Call, *Session) Response) func(Call) Response {
+	return func(c Call) Response {
+		s := find(a.sessions, c.PathValue("id"))
+		if s == nil {
+			return missing("checkout.session", c.PathValue("id"))
+		}
+		return work(c, s)
+	}
+}
+
+func (a *Account) listSessions(c Call) Response {
+	return list(c, a.sessions, func(s *Session) Object { return s.show(Call{}) })
+}
+
+func (a *Account) expireOnRequest(c Call, s *Session) Response {
+	if s.Status != open {
+		return invalid("", "Only an open Checkout Session can be expired, and this one is %s.", s.Status)
+	}
+	a.expire(s)
+	return ok(s.show(c))
+}
+
+func (a *Account) expire(s *Session) {
+	s.Status = expired
+	if s.Payment != nil {
+		s.Payment.Status = canceled
+	}
+	a.emit("checkout.session.expired", s.show(Call{}))
+}
+
+// show expands what the call asks for. The zero Call asks for nothing.
+func (s *Session) show(c Call) Object {
+	shown := Object{"object": "checkout.session", "id": s.ID, "created": s.created.Unix(), "expires_at": s.expiresAt.Unix(), "livemode": false,
+		"mode": "payment", "status": s.Status, "url": nil, "payment_status": "unpaid", "payment_intent": nil,
+		"amount_total": s.amount, "currency": s.currency, "metadata": members(s.Form, "metadata")}
+	for _, name := range []string{"client_reference_id", "success_url", "cancel_url", "customer_email"} {
+		shown[name] = orNull(s.Form.Get(name))
+	}
+	if s.Status == open {
+		shown["url"] = s.url
+	}
+	if s.Payment == nil {
+		if s.Status == complete {
+			shown["payment_status"] = "no_payment_required"
+		}
+		return shown
+	}
+	if s.Payment.Status == succeeded {
+		shown["payment_status"] = "paid" // also after a refund
+	}
+	shown["payment_intent"] = s.Payment.ID
+	if c.expands("payment_intent") {
+		shown["payment_intent"] = s.Payment.show(c.expands("payment_intent.latest_charge"))
+	}
+	return shown
+}
