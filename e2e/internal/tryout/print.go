@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"net/url"
 	"regexp"
 	"slices"
 	"strconv"
@@ -14,12 +15,6 @@ import (
 
 	"comanda/handlers/cli"
 	"comanda/schema/workflow"
-)
-
-// The good path's requests are cut to these sizes. --show prints them whole.
-const (
-	mostShownRequests = 40
-	longestShownBody  = 200
 )
 
 // page is text whose tabs align its columns.
@@ -64,11 +59,7 @@ func (r *report) print(w io.Writer, c cli.TryConfig) error {
 	}
 	p := &page{}
 	p.Writer = tabwriter.NewWriter(&p.text, 0, 0, 2, ' ', 0)
-	if c.Show != "" {
-		p.wholeRequests(r.Rows[0].Requests)
-	} else {
-		p.shortRequests(r.Rows[0].Requests)
-	}
+	p.requests(r.Rows[0].Requests, c.Show != "")
 	p.rows(r.Rows)
 	if c.Show == "" {
 		p.notes(r)
@@ -99,33 +90,32 @@ func (r request) name() string {
 	return r.Step
 }
 
-// compactBody drops the white space of JSON, which an input from a file brings along.
-func (r request) compactBody() string {
-	var compact bytes.Buffer
-	err := json.Compact(&compact, []byte(r.Body))
-	if err != nil { // it is a form, or other text
-		return r.Body
-	}
-	return compact.String()
-}
-
-func (p *page) shortRequests(all []request) {
-	for _, r := range all[:min(len(all), mostShownRequests)] {
-		whole := r.compactBody()
-		body := fmt.Sprintf("%.*s", longestShownBody, whole)
-		if body != whole {
-			body += "…"
+// bodyLines has JSON without its white space, which an input from a file brings along, or one line for each field of a form.
+func (r request) bodyLines() []string {
+	if r.isForm {
+		fields := strings.Split(r.Body, "&")
+		for i, field := range fields {
+			fields[i], _ = url.QueryUnescape(field) // comanda has escaped it
 		}
-		p.line(r.name(), r.Method+" "+r.URL, body)
+		return fields
 	}
-	if len(all) > mostShownRequests {
-		p.line(fmt.Sprintf("and %d more, which --show 1 prints", len(all)-mostShownRequests))
+	var compact bytes.Buffer
+	if err := json.Compact(&compact, []byte(r.Body)); err != nil {
+		return []string{r.Body}
 	}
+	return []string{compact.String()}
 }
 
-func (p *page) wholeRequests(all []request) {
+func (p *page) requests(all []request, withStatus bool) {
 	for _, r := range all {
-		p.line(r.name(), r.Method+" "+r.URL, "got "+strconv.Itoa(r.Status), r.compactBody())
+		cells := []string{r.name(), r.Method + " " + r.URL}
+		if withStatus {
+			cells = append(cells, "got "+strconv.Itoa(r.Status))
+		}
+		for _, line := range r.bodyLines() {
+			p.line(append(cells, line)...)
+			cells = make([]string, len(cells))
+		}
 	}
 }
 

@@ -6,7 +6,9 @@ import (
 	"regexp"
 	"slices"
 
+	"comanda/handlers/settings"
 	"comanda/schema/workflow"
+	"comanda/store/outbox"
 	"comanda/store/runs"
 )
 
@@ -22,6 +24,7 @@ type row struct {
 	Undone    []string `json:"undone"`     // in the order of their undos
 	StaysDone []string `json:"stays_done"` // a completed child stands for its steps
 	// IsMarked says that the run has ended without completing and leaves steps done, or has completed and leaves a failed one done.
+	// An at-least-once step does not count, since its effect is one that nobody undoes.
 	IsMarked bool `json:"marked"`
 
 	IsMisread bool `json:"rejection_misread,omitempty"` // the effect's settings do not take the 422 for a rejection
@@ -37,7 +40,7 @@ func (p *play) row() row {
 	r := row{If: cmp.Or(p.mishap.title, allGoesWell), State: last.State, Requests: p.labelledRequests()}
 	r.IsMisread = p.isRejectionMisread()
 	r.addCause(p.root)
-	var done doneSteps
+	done := doneSteps{trial: p.trial}
 	done.addChain(p.root)
 	slices.SortStableFunc(done.undos, func(a, b undo) int { return cmp.Compare(a.ticket, b.ticket) })
 	r.Undone = []string{}
@@ -48,7 +51,7 @@ func (p *play) row() row {
 	if last.State == workflow.Completed {
 		r.IsMarked = done.hasFailedOne
 	} else {
-		r.IsMarked = len(last.StaysDone()) > 0
+		r.IsMarked = slices.ContainsFunc(last.StaysDone(), func(step string) bool { return p.trial.matters(last, step) })
 	}
 	return r
 }
@@ -102,6 +105,28 @@ func (r *row) addCause(root *run) {
 	}
 }
 
+// matters reports whether a step that stays done marks its row. That of a child does if one of the child's does.
+func (t *trial) matters(r *run, name string) bool {
+	step := r.step(name)
+	if step.Workflow == "" {
+		isAtLeastOnce := func(e settings.TargetConfig) bool {
+			return e.Name == step.Effect && e.Table().Mode() == outbox.AtLeastOnce
+		}
+		return !slices.ContainsFunc(t.effects, isAtLeastOnce)
+	}
+	for ref, first := range r.children {
+		for child := first; child != nil && ref.Step == name; child = child.next {
+			isDoneAndMatters := func(row runs.RunStep) bool {
+				return row.TicketID != 0 && child.step(row.Step).Acts() && t.matters(child, row.Step)
+			}
+			if slices.ContainsFunc(child.Steps, isDoneAndMatters) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 type undo struct {
 	ticket int64
 	label  string
@@ -109,6 +134,7 @@ type undo struct {
 
 // doneSteps sorts the steps that have happened by whether they were compensated.
 type doneSteps struct {
+	trial        *trial
 	undos        []undo
 	stay         []string
 	hasFailedOne bool // among those that stay
@@ -142,9 +168,9 @@ func (d *doneSteps) add(r *run, t runs.RunStep, staysDone bool) {
 		return
 	}
 	d.stay = append(d.stay, r.label(t.Ref))
-	d.hasFailedOne = d.hasFailedOne || t.Verdict == workflow.Fails
+	d.hasFailedOne = d.hasFailedOne || (t.Verdict == workflow.Fails && d.trial.matters(r, t.Step))
 	if child != nil {
-		var inner doneSteps
+		inner := doneSteps{trial: d.trial}
 		inner.addChain(child)
 		d.undos = append(d.undos, inner.undos...)
 		d.hasFailedOne = d.hasFailedOne || inner.hasFailedOne

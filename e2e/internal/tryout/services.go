@@ -31,8 +31,9 @@ type request struct {
 	Body   string `json:"body"`
 	Status int    `json:"response_status"`
 
-	runID int64 // 0 unless it is of a step
-	ref   workflow.Ref
+	runID  int64 // 0 unless it is of a step
+	ref    workflow.Ref
+	isForm bool
 }
 
 // ServeHTTP stands in for every service. A lookup gets the same response as its send.
@@ -54,7 +55,7 @@ func (p *play) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 	address := p.schemeOf(t.EffectType) + "://" + r.Host + r.RequestURI
 	p.note(request{Step: ref.Step, IsUndo: ref.Undo, Method: r.Method, URL: address, Body: string(body), Status: status,
-		runID: of.ID, ref: ref})
+		runID: of.ID, ref: ref, isForm: r.Header.Get("Content-Type") == "application/x-www-form-urlencoded"})
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
 	_, _ = io.WriteString(w, response)

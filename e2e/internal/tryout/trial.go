@@ -1,17 +1,14 @@
 package tryout
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"maps"
-	"os"
-	"path/filepath"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
 
+	"comanda/e2e/internal/nosecrets"
 	"comanda/handlers/cli"
 	"comanda/handlers/settings"
 	"comanda/handlers/settings/config"
@@ -100,51 +97,18 @@ func (t *trial) readEffects() error {
 			used[s.Effect], used[s.Undo] = true, true
 		}
 	}
-	token, secret := filepath.Join(t.dir, "token"), filepath.Join(t.dir, "secret")
-	err := errors.Join(
-		os.WriteFile(token, []byte("comanda-try:no-real-token"), 0o600),
-		os.WriteFile(secret, []byte("whsec_"+strings.Repeat("A", 44)), 0o600))
+	standIns, err := nosecrets.WriteIn(t.dir)
 	if err != nil {
 		return err
 	}
 	file := config.File{Path: t.config.File.Path}
 	for _, table := range t.config.File.Targets {
 		if table.Effect && used[table.Name] {
-			file.Targets = append(file.Targets, withoutSecrets(table, token, secret))
+			table.Flags = maps.Clone(table.Flags)
+			standIns.Replace(&table.Config, table.Flags, "")
+			file.Targets = append(file.Targets, table)
 		}
 	}
 	t.effects, err = settings.TargetSets{}.AllTargets(&file, lease)
 	return err
 }
-
-// withoutSecrets replaces each credential of an effect by a file that stands in for it.
-func withoutSecrets(table config.Target, token, secret string) config.Target {
-	c := &table.Config
-	table.Flags = maps.Clone(table.Flags)
-	if c.URLEnv != "" { // the variable may be a secret, and differs between machines
-		table.Flags["url"] = config.Setting{Value: standInURL(table)}
-		c.URLEnv = ""
-	}
-	_, hasTokenFile := table.Flags["token-file"]
-	needsToken := c.Auth != "" || c.TokenURL != ""
-	if hasTokenFile || needsToken || c.TokenEnv != "" {
-		table.Flags["token-file"] = config.Setting{Value: token}
-	}
-	c.TokenEnv, c.ClientFile = "", ""
-	if c.SecretFile != "" {
-		c.SecretFile = secret
-	}
-	return table
-}
-
-// standInURL has the host of a lookup-url that names one, since a token goes to one host only.
-func standInURL(table config.Target) string {
-	const unknown = "https://url-env.invalid"
-	lookup, hasLookup := table.Flags["lookup-url"]
-	if !hasLookup {
-		return unknown
-	}
-	return cmp.Or(origin.FindString(lookup.Text()), unknown)
-}
-
-var origin = regexp.MustCompile(`^https?://[^/?]+`)

@@ -347,3 +347,22 @@ func TestLimitedChildrenTakeTurns(t *testing.T) {
 	settings := "[workflow.w]\nmax-runs = 1\n" + oneStep("[[workflow.w.step]]\nname = 's'\nsignal = 'go'\n"+parent)
 	try(t, settings, "{}", "p").says(0, "all goes well completed", "c[1]/a", "never comes")
 }
+
+func TestRequestsArePrintedWhole(t *testing.T) {
+	t.Parallel()
+	const settings = `
+[effect]
+charge = { url = "https://pay.example", encode = "form", send = '$payload', key-ttl = "24h" }
+mail   = { url = "https://mail.example", verbatim = true, delivery = "at-least-once" }
+[workflow.w]
+step = [
+  { name = "mail", effect = "mail", payload = '{ text: ("a" * 300 + "z") }' },
+  { name = "charge", after = ["mail"], effect = "charge", payload = '{ line: { name: "Mug & tea", amount: 8000 } }' },
+]`
+	text := try(t, settings, "{}", "w").text
+	for _, want := range []string{`az"}`, " line[amount]=8000\n line[name]=Mug & tea\n", "charge is rejected operator: refused mail\n", "cancelled before charge cancelled mail\n"} {
+		if !strings.Contains(text, want) {
+			t.Errorf("want %q in\n%s", want, text)
+		}
+	}
+}
