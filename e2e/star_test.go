@@ -116,8 +116,10 @@ func mayImport(f source, imported string) bool {
 		return true
 	case f.pkg == "e2e/commands" && imported == "relay/queue": // the demo's sample effects
 		return true
-	case f.pkg == "e2e/internal/tryout": // a command, on the driver of the test kit
-		return to == "handlers" || to == "store" || imported == "e2e/internal/driver"
+	case f.pkg == "e2e/internal/tryout", f.pkg == "e2e/internal/nosecrets": // a command, on the driver of the test kit
+		return to == "handlers" || to == "store" || to == "e2e"
+	case f.pkg == "e2e/internal/dev": // the same, and it makes passes of the relay
+		return to == "handlers" || to == "store" || to == "e2e" || imported == "relay"
 	case isTestKit(f.pkg): // it is an application's test, and also makes the relay's passes
 		return to == "store" || slices.Contains([]string{"relay", "e2e/internal/driver"}, imported) || isLibrary(imported)
 	case isLibrary(f.pkg) && to == "effects":

@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -101,6 +102,8 @@ func (term *terminal) enter(line string) string {
 		term.kill(len(term.jobs))
 	case keepsRunning.MatchString(line) && !strings.Contains(line, "--help"):
 		term.start(line)
+	case background && strings.HasPrefix(line, "comanda dev"):
+		term.startOther(line + " --addr " + term.onFreePorts("127.0.0.1:8080"))
 	case background:
 		term.startOther(line)
 	default:
@@ -143,11 +146,15 @@ func (term *terminal) start(line string) {
 // startOther runs another program in the background, such as the service that an effect calls.
 func (term *terminal) startOther(line string) {
 	cmd := exec.Command("bash", "-c", "exec "+line)
-	cmd.Dir, cmd.Env = term.dir, harness.Scrubbed()
+	cmd.Dir, cmd.Env = term.dir, term.environ()
 	if err := cmd.Start(); err != nil {
 		term.t.Fatal(err)
 	}
-	term.jobs = append(term.jobs, func() { _, _ = cmd.Process.Kill(), cmd.Wait() })
+	term.jobs = append(term.jobs, func() { _, _ = cmd.Process.Signal(syscall.SIGTERM), cmd.Wait() })
+}
+
+func (term *terminal) environ() []string {
+	return append(harness.Scrubbed(), "PATH="+filepath.Dir(e2etest.BuiltProgram(term.t))+":"+os.Getenv("PATH"))
 }
 
 // kill ends the newest n jobs.
@@ -166,7 +173,7 @@ func (term *terminal) shell(line string) (stdout, stderr string) {
 	var out, errs bytes.Buffer
 	cmd := exec.CommandContext(ctx, "bash", "-o", "pipefail", "-c", term.defined+line)
 	cmd.Dir, cmd.Stdout, cmd.Stderr, cmd.WaitDelay = term.dir, &out, &errs, time.Minute
-	cmd.Env = append(harness.Scrubbed(), "PATH="+filepath.Dir(e2etest.BuiltProgram(term.t))+":"+os.Getenv("PATH"))
+	cmd.Env = term.environ()
 	if err := cmd.Run(); err != nil {
 		term.t.Fatalf("$ %s\n%v\n%s%s", line, err, &out, &errs)
 	}

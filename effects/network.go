@@ -1,6 +1,9 @@
 package effects
 
 import (
+	"context"
+	"crypto/tls"
+	"net"
 	"net/http"
 	"time"
 
@@ -13,8 +16,8 @@ type Network struct {
 	Dial egress.Dial      // nil means the system's
 	Now  func() time.Time // judges certificates and the dates in answers; nil means time.Now
 
-	// InMemory says that the connections of Dial never leave this process, so https goes over them without TLS. It is for
-	// tests, and is ignored without a Dial.
+	// InMemory says that Dial may return a net.Pipe, over which https goes without TLS. It is for tests and `comanda dev`, and is
+	// ignored without a Dial.
 	InMemory bool
 
 	made []*http.Transport
@@ -44,10 +47,24 @@ func (n *Network) PooledTransport(idle int) *http.Transport {
 	t.IdleConnTimeout = time.Minute
 	t.TLSClientConfig.Time = n.Now
 	if n.InMemory && n.Dial != nil {
-		t.DialTLSContext = t.DialContext
+		t.DialTLSContext = withTLSUnlessPipe(t)
 	}
 	n.made = append(n.made, t)
 	return t
+}
+
+// withTLSUnlessPipe leaves the handshake to the transport.
+func withTLSUnlessPipe(t *http.Transport) egress.Dial {
+	dial := t.DialContext
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := dial(ctx, network, address)
+		if err != nil || conn.RemoteAddr().Network() == "pipe" {
+			return conn, err
+		}
+		config := t.TLSClientConfig.Clone()
+		config.ServerName, _, _ = net.SplitHostPort(address) // dial has split it
+		return tls.Client(conn, config), nil
+	}
 }
 
 // Close ends the idle connections of all its clients.

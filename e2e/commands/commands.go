@@ -1,4 +1,4 @@
-// Package commands has the commands that try comanda out: demo, prove, drill and world. They need both the appliance and
+// Package commands has the commands that try comanda out: demo, prove, drill, world, try and dev. They need both the appliance and
 // package e2e, so main hands them to package app.
 package commands
 
@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"comanda/e2e/internal/crash"
+	"comanda/e2e/internal/dev"
 	"comanda/e2e/internal/prove"
 	"comanda/e2e/internal/tryout"
 	"comanda/e2e/world"
@@ -23,9 +24,9 @@ import (
 	"comanda/store/db"
 )
 
-// Lab returns the four commands, and the crash points of the proofs.
+// Lab returns those commands, and the crash points of the proofs.
 func Lab() app.Lab {
-	return app.Lab{Demo: demo, Prove: runProofs, Drill: drill, World: runWorld, Try: try, CrashPoints: crashPoints}
+	return app.Lab{Demo: demo, Prove: runProofs, Drill: drill, World: runWorld, Try: try, Dev: dev.Run, CrashPoints: crashPoints}
 }
 
 // crashPoints follows the plan in the environment, if there is one.

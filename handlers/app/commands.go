@@ -35,6 +35,7 @@ import (
 
 // Lab holds the commands and hooks that need package e2e; e2e/commands has them. Each may be nil.
 type Lab struct {
+	Dev   func(context.Context, cli.DevConfig, Env) error
 	Demo  func(context.Context, cli.DemoConfig, Env) error
 	Prove func(context.Context, cli.ProveConfig, Env) error
 	Drill func(context.Context, cli.DrillConfig, Env) error
@@ -49,8 +50,8 @@ type Lab struct {
 	// Break is the demo's game. With it the console has the page /break.
 	Break breakit.Game
 
-	// Drive is for comandatest and `comanda try`, which make the relay's passes in place of Run. It is called at the end of a
-	// start. Such an appliance has no rate limits, which wait on real timers, and speaks no TLS over Env.Dial. The jitter
+	// Drive is for comandatest, `comanda try` and `comanda dev`, which make passes of the relay. It is called at the end of a
+	// start. Such an appliance has no rate limits, which wait on real timers, and speaks no TLS over a pipe of Env.Dial. The jitter
 	// of its backoff is seeded.
 	Drive func(*store.DB, *relay.Runner)
 	// Serve is called after Drive with a server's handler, which then answers without Run.
@@ -142,7 +143,7 @@ func (env Env) program() cli.Program {
 		Version: build.Read(db.EngineVersion), Graph: env.graph, CheckWorkflows: env.checkWorkflows, TargetNames: env.Effects.Targets(), LedgerTypes: env.Effects.LedgerTypes(),
 		Preview: env.preview, Try: env.try, Connect: env.connect, TrySource: env.trySource, Serve: env.serve, Relay: env.relay,
 		Demo: under(env, env.Lab.Demo), Prove: under(env, env.Lab.Prove), Drill: under(env, env.Lab.Drill), World: under(env, env.Lab.World),
-		Deployed: env.deployed, TryWorkflow: under(env, env.Lab.Try),
+		Deployed: env.deployed, TryWorkflow: under(env, env.Lab.Try), Dev: under(env, env.Lab.Dev),
 	}
 }
 

@@ -21,6 +21,7 @@ type grammar struct {
 	Demo    demoCmd    `cmd:"" help:"Watch the graph in a browser, and try to break it. The demo has a sample shop on a temporary file."`
 	Prove   proveCmd   `cmd:"" help:"Show that crashes and repeats lose and double nothing. The proofs start and kill real processes, on temporary files."`
 	Try     tryCmd     `cmd:"" help:"See every way in which a workflow can end. It needs no server and no secret, and sends nothing."`
+	Dev     devCmd     `cmd:"" help:"Serve your settings for development and tests. It has a temporary database, a fake Stripe and a clock that a test can move."`
 	Diff    diffCmd    `cmd:"" help:"See what new settings would change in real runs. It only reads, and needs no secret."`
 	Drill   drillCmd   `cmd:"" help:"Test a copy of your database with kills, power cuts and slow syncs, on the same disk."`
 	Graph   graphCmd   `cmd:"" help:"Print the graph of the program's parts, effects and workflows."`

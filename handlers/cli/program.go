@@ -36,7 +36,7 @@ type Program struct {
 	// Machine names this machine where --machine does not; "" means the system's id.
 	Machine string
 
-	// CheckWorkflows checks the workflows and periodic tickets of the settings against the program's effects.
+	// CheckWorkflows checks the workflows and periodic tickets of the settings against the program's effects. It may be nil.
 	CheckWorkflows func(settings.RemoteConfig) []config.Problem
 
 	// Deployed describes the workflows and the payloads' checks that the program would have with some settings.
@@ -53,6 +53,7 @@ type Program struct {
 
 	Serve func(context.Context, settings.ServeConfig) error
 	Relay func(context.Context, settings.RelayConfig) error
+	Dev   func(context.Context, DevConfig) error
 	Demo  func(context.Context, DemoConfig) error
 	Prove func(context.Context, ProveConfig) error
 	Drill func(context.Context, DrillConfig) error

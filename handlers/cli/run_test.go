@@ -17,7 +17,6 @@ import (
 	"comanda/handlers/acts/graph"
 	"comanda/handlers/ops/build"
 	"comanda/handlers/settings"
-	"comanda/handlers/settings/config"
 	"comanda/handlers/text/terminal"
 	"comanda/store/db"
 	"comanda/store/diff"
@@ -42,8 +41,7 @@ func newBench(environ ...string) *bench {
 		Graph: func(settings.RemoteConfig) graph.Graph {
 			return graph.New([]graph.Effect{{Name: "issue-refund", Mark: "E", Does: "moves money", Resource: "payment gateway"}})
 		},
-		CheckWorkflows: func(settings.RemoteConfig) []config.Problem { return nil },
-		Deployed:       func(settings.RemoteConfig) diff.Options { return diff.Options{} },
+		Deployed: func(settings.RemoteConfig) diff.Options { return diff.Options{} },
 		Serve: func(_ context.Context, c settings.ServeConfig) error {
 			b.settings, c.Settings, c.Start = c.Settings, nil, nil
 			b.asked = c
@@ -232,7 +230,7 @@ func TestEveryFlagHasATwin(t *testing.T) {
 			want = "COMANDA_LANG"
 		} else if (f.Command == "reconcile" || f.Command == "credit import" || strings.HasPrefix(f.Command, "articles ")) && !strings.Contains("--db --config --json --zone", f.Name) { // they describe one file
 			want = ""
-		} else if f.Command == "prove" || (f.Command == "targets check" && f.Name != "--db" && f.Name != "--config" && f.Name != "--json") || f.Command == "demo" || f.Command == "drill" || f.Command == "world" || typedOnly[f.Name] || f.Name == "--way" ||
+		} else if f.Command == "prove" || (f.Command == "targets check" && f.Name != "--db" && f.Name != "--config" && f.Name != "--json") || f.Command == "demo" || f.Command == "dev" || f.Command == "drill" || f.Command == "world" || typedOnly[f.Name] || f.Name == "--way" ||
 			(strings.HasPrefix(f.Command, "credit ") && (f.Name == "--id" || f.Name == "--note" || f.Name == "--owing" || f.Name == "--order")) || strings.HasSuffix(f.Name, "-hold-refunds") || (f.Name == "--xlsx" && f.Command == "till export") ||
 			((f.Command == "source retry" || f.Command == "source close") && (f.Name == "--source" || f.Name == "--state")) { // over what it acts
 			want = ""
@@ -243,7 +241,7 @@ func TestEveryFlagHasATwin(t *testing.T) {
 		choosesTickets := actsOnTickets && !slices.Contains([]string{"--db", "--config", "--json", "--lang"}, f.Name)
 		findsTicket := f.Command == "tickets list" && (f.Name == "--key" || f.Name == "--aggregate")
 		choosesRuns := strings.HasPrefix(f.Command, "runs ") && !slices.Contains([]string{"--db", "--config", "--json", "--limit"}, f.Name)
-		describesTry := f.Command == "try" && !slices.Contains([]string{"--db", "--config", "--json"}, f.Name)
+		describesTry := (f.Command == "try" || f.Command == "diff") && !slices.Contains([]string{"--db", "--config", "--json"}, f.Name)
 		grantsAccess := slices.Contains([]string{"--local-login", "--tickets", "--signals"}, f.Name)
 		if strings.HasPrefix(f.Command, "differences ") && (f.Name == "--kind" || f.Name == "--all") {
 			want = ""
@@ -343,7 +341,7 @@ func TestProveAndDemoReadOnlyTheLanguage(t *testing.T) {
 	if code := b.run("world"); code != 0 || !cmp.Equal(any(world), b.asked) {
 		t.Errorf("world exits %d and was asked for %+v: %s", code, b.asked, b.err.String())
 	}
-	for _, command := range []string{"prove", "demo", "drill", "world"} {
+	for _, command := range []string{"prove", "demo", "drill", "world", "dev"} {
 		if text, err := Help(command); err != nil || strings.Contains(strings.ReplaceAll(text, "COMANDA_LANG", ""), "COMANDA_") {
 			t.Errorf("the help of %s names a variable that it does not read: %v", command, err)
 		}
@@ -352,7 +350,7 @@ func TestProveAndDemoReadOnlyTheLanguage(t *testing.T) {
 
 func TestHelpListsWhatExists(t *testing.T) {
 	testrun.Slow(t, "runs every command")
-	want := []string{"serve", "relay", "demo", "prove", "try", "drill", "graph", "health", "watch", "doctor", "credit set", "credit get", "credit list",
+	want := []string{"serve", "relay", "demo", "prove", "try", "dev", "diff", "drill", "graph", "health", "watch", "doctor", "credit set", "credit get", "credit list",
 		"credit customers", "credit history", "credit name", "credit mode", "credit pay", "credit undo", "credit charge", "credit import", "order show", "order find", "order held", "order decide", "order refund", "order undo",
 		"order money", "order answer", "order paid-back", "order note-refund", "order send-rest", "order give-up", "order cancel", "order strike", "order separate", "order join", "order pay-for-real",
 		"receipt", "report", "events show", "tickets list", "tickets show", "tickets retry", "tickets discard", "tickets resend", "tickets resolve", "tickets settle", "tickets fail",

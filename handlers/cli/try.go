@@ -39,7 +39,7 @@ func (c *tryCmd) Run(s *session) error {
 	if err != nil {
 		return err
 	}
-	responses, err := c.responses()
+	responses, err := readResponses(c.Responses)
 	if err != nil {
 		return settings.Usage(fmt.Errorf("--responses: %w", err))
 	}
@@ -47,9 +47,9 @@ func (c *tryCmd) Run(s *session) error {
 	return call(s, s.program.TryWorkflow, try)
 }
 
-// responses also takes the two forms of --input.
-func (c *tryCmd) responses() (all map[string]json.RawMessage, err error) {
-	text := c.Responses
+// readResponses takes a file's name, or the two forms of --input.
+func readResponses(given string) (all map[string]json.RawMessage, err error) {
+	text := given
 	switch {
 	case text == "":
 		return nil, nil
@@ -64,7 +64,7 @@ func (c *tryCmd) responses() (all map[string]json.RawMessage, err error) {
 		}
 	}
 	if text[0] != '{' {
-		return nil, fmt.Errorf(`%s must hold an object, such as {"charge": {"id": "ch_1"}}`, c.Responses)
+		return nil, fmt.Errorf(`%s must hold an object, such as {"charge": {"id": "ch_1"}}`, given)
 	}
 	_ = json.Unmarshal([]byte(text), &all) // any object fits
 	return all, nil

@@ -17,8 +17,8 @@ var groups = []struct {
 	{"Look after the server", "Cuide el servidor", []string{"operate", "upgrading", "file", "postgres", "failover", "centre"}},
 	{"Basics", "Lo básico", []string{"limits", "glossary", "settings"}},
 	{"Reference", "Referencia (solo en inglés)", []string{
-		"reference-settings", "reference-expressions", "reference-responses", "reference-runs", "reference-changes", "reference-try", "reference-go",
-		"reference-app-db", "reference-mappings", "reference-presets", "reference-access", "reference-limits", "reference-restores",
+		"reference-settings", "reference-expressions", "reference-responses", "reference-runs", "reference-changes", "reference-try", "reference-dev",
+		"reference-go", "reference-app-db", "reference-mappings", "reference-presets", "reference-access", "reference-limits", "reference-restores",
 		"reference-upgrades",
 	}},
 }

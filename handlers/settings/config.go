@@ -108,6 +108,8 @@ type CommandLine struct {
 	Environ     []string     // KEY=value
 	TargetNames []string     // of the effects in code
 	File        *config.File // comanda.toml as the start has read it, or nil
+	// Edit changes the file's settings before Read checks them, or opens a file that they name. It may be nil.
+	Edit func(*config.File)
 	// Again reads the same command line anew, with the files as they stand now. It may be nil.
 	Again func(context.Context) (ServeConfig, error)
 	// Try sends a target one read-only request. It may be nil.

@@ -65,7 +65,7 @@ func (l CommandLine) read(draft *config.File, pick func(*config.File) *config.Fi
 	if err != nil {
 		return c, nil, err
 	}
-	env.Lenient, env.Draft = true, draft
+	env.Lenient, env.Draft, env.Edit = true, draft, l.Edit
 	parsed, err := k.Parse(l.Args)
 	if env.Fault != nil {
 		return c, nil, Usage(env.Fault)

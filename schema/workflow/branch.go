@@ -20,7 +20,7 @@ func (d Definition) BranchingTimeouts() map[string]time.Duration {
 		}
 		skipsRollback := s.Optional || d.followsPivot(s.Name)
 		if !d.HasUndo() || (skipsRollback && !s.OnlyWakes) {
-			timeouts[s.Name], _ = readDelay(s.Timeout) // Compile checks it
+			timeouts[s.Name], _ = ReadDelay(s.Timeout) // Compile checks it
 		}
 	}
 	return timeouts

@@ -214,7 +214,7 @@ func (c *compiler) compileKeys(s *step) {
 }
 
 func (c *compiler) duration(s *step, key, text string) time.Duration {
-	length, ok := readDelay(text)
+	length, ok := ReadDelay(text)
 	mayBeZero := text == "" || key == "delay"
 	switch {
 	case !ok:
@@ -266,7 +266,8 @@ func (c *compiler) quotingHint(source string) string {
 
 const maxDelayDays = 3650
 
-func readDelay(text string) (delay time.Duration, ok bool) {
+// ReadDelay reads a length of time such as "90s" or "7d". ok is false for a negative one, and for one of over ten years.
+func ReadDelay(text string) (delay time.Duration, ok bool) {
 	const day = 24 * time.Hour
 	if text == "" {
 		return 0, true

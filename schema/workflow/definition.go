@@ -136,7 +136,7 @@ func (s Step) WaitsAtRejection() bool { return s.OnRejection == "wait" }
 
 // DeadlineIn is Deadline as a duration, or 0.
 func (d Definition) DeadlineIn() time.Duration {
-	length, _ := readDelay(d.Deadline) // Compile checks it
+	length, _ := ReadDelay(d.Deadline) // Compile checks it
 	return length
 }
 

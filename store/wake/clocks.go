@@ -30,14 +30,16 @@ func (now reading) jumped(before reading) bool {
 
 // glance compares the clocks, and wakes the jobs whose safety net is due. It is also called whenever a job's timer
 // fires, so that beside a job with a short schedule it costs no wake-up of its own.
-func (r *Runner) glance() {
+func (r *Runner) glance() { r.glanceAt(false) }
+
+func (r *Runner) glanceAt(hasJumped bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.glancer == nil {
 		return
 	}
 	now, every := r.readClocks(), r.Stretch(GlanceEvery)
-	jumped, due := now.jumped(r.clocks), now.timers.Sub(r.glanced) > every/2
+	jumped, due := hasJumped || now.jumped(r.clocks), now.timers.Sub(r.glanced) > every/2
 	r.clocks = now
 	if due {
 		r.glanced = now.timers

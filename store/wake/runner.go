@@ -101,6 +101,9 @@ func (r *Runner) leave(s *sleeper) {
 // Changed reports a change within this process: a commit, good or failed, or a new finding. It never waits for a job.
 func (r *Runner) Changed() { r.raise(Own) }
 
+// ClockMoved reports a jump of the clocks at once, which the Runner would notice only at its next look at them.
+func (r *Runner) ClockMoved() { r.glanceAt(true) }
+
 // OthersChanged reports a commit of another process.
 func (r *Runner) OthersChanged() { r.raise(Others) }
 

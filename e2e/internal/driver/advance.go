@@ -14,7 +14,7 @@ import (
 
 // Advance lets time pass. It drains now, at each moment when there may be work, and at the end. While no program runs, it only
 // moves the clock.
-func (d *Driver) Advance(ctx context.Context, by time.Duration) error {
+func (d *Driver) Advance(ctx context.Context, by time.Duration) (err error) {
 	began := d.Now()
 	end := began.Add(by)
 	if d.Runner == nil {
@@ -22,16 +22,17 @@ func (d *Driver) Advance(ctx context.Context, by time.Duration) error {
 		d.clock.moveTo(end)
 		return err
 	}
-	passes, err := d.drain(ctx, mostPasses)
-	if err != nil {
-		return err
-	}
-	for d.Now().Before(end) {
-		slots, err := d.nextSlots(ctx)
+	for passes := mostPasses; ; {
+		drainedAt := d.Now() // a live clock runs on, and what becomes due meanwhile is the next stop
+		passes, err = d.drain(ctx, passes)
+		if err != nil || !drainedAt.Before(end) {
+			return err
+		}
+		slots, err := d.nextSlots(ctx, drainedAt)
 		if err != nil {
 			return err
 		}
-		next, err := d.nextStop(began, append(slices.Clone(slots), end))
+		next, err := d.nextStop(began, drainedAt, append(slices.Clone(slots), end))
 		if err != nil {
 			return err
 		}
@@ -39,17 +40,12 @@ func (d *Driver) Advance(ctx context.Context, by time.Duration) error {
 		if slices.ContainsFunc(slots, next.Equal) {
 			passes = mostPasses
 		}
-		passes, err = d.drain(ctx, passes)
-		if err != nil {
-			return err
-		}
 	}
-	return nil
 }
 
 // SkipAhead moves the clock to the end of the next backoff, delay or timeout, and reports whether there is one.
 func (d *Driver) SkipAhead() (bool, error) {
-	next, err := d.nextStop(d.clock.began, nil)
+	next, err := d.nextStop(d.clock.began, d.Now(), nil)
 	if err != nil {
 		return false, err
 	}
@@ -68,8 +64,7 @@ const (
 )
 
 // nextStop is the next moment at which there may be work, or the first of some further stops. It is zero if there is none.
-func (d *Driver) nextStop(began time.Time, stops []time.Time) (next time.Time, err error) {
-	now := d.Now()
+func (d *Driver) nextStop(began, now time.Time, stops []time.Time) (next time.Time, err error) {
 	for _, query := range []string{sqlNextDue, sqlNextTimer, sqlNextProbe} {
 		var ms sql.NullInt64
 		if err := d.scan(&ms, query, now.UnixMilli()); err != nil {
@@ -96,18 +91,25 @@ func (d *Driver) nextStop(began time.Time, stops []time.Time) (next time.Time, e
 	return next, nil
 }
 
-// nextSlots has the next slot of each periodic ticket.
-func (d *Driver) nextSlots(ctx context.Context) (slots []time.Time, err error) {
-	var schedules []runs.Schedule
+func (d *Driver) schedules(ctx context.Context) (all []runs.Schedule, err error) {
 	err = d.DB.View(ctx, func(tx *outbox.Tx) (err error) {
-		schedules, err = runs.In(tx).Schedules()
+		all, err = runs.In(tx).Schedules()
 		return err
 	})
 	if err != nil {
 		return nil, fmt.Errorf("read the schedules: %w", err)
 	}
+	return all, nil
+}
+
+// nextSlots has the next slot of each periodic ticket.
+func (d *Driver) nextSlots(ctx context.Context, now time.Time) (slots []time.Time, err error) {
+	schedules, err := d.schedules(ctx)
+	if err != nil {
+		return nil, err
+	}
 	for _, s := range schedules {
-		slot, err := relay.NextSlot(s, d.Now())
+		slot, err := relay.NextSlot(s, now)
 		if err != nil {
 			return nil, fmt.Errorf("read the schedule of %s: %w", s.Name, err)
 		}

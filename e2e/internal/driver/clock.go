@@ -9,7 +9,9 @@ import (
 // was set, and shift its due times.
 type clock struct {
 	began   time.Time
-	elapsed atomic.Int64 // a time.Duration
+	skipped atomic.Int64 // a time.Duration
+
+	runsSince time.Time // by the real clock; zero if it stands still
 }
 
 func newClock(began time.Time) *clock {
@@ -19,10 +21,19 @@ func newClock(began time.Time) *clock {
 	return &clock{began: began.Truncate(time.Millisecond)} // as the file has its times
 }
 
-func (c *clock) now() time.Time { return c.began.Add(time.Duration(c.elapsed.Load())) }
-
-func (c *clock) boot() (name string, ms int64) {
-	return "comandatest", (time.Hour + time.Duration(c.elapsed.Load())).Milliseconds()
+func (c *clock) elapsed() time.Duration {
+	skipped := time.Duration(c.skipped.Load())
+	if c.runsSince.IsZero() {
+		return skipped
+	}
+	return skipped + time.Since(c.runsSince)
 }
 
-func (c *clock) moveTo(t time.Time) { c.elapsed.Store(int64(t.Sub(c.began))) }
+func (c *clock) now() time.Time { return c.began.Add(c.elapsed()) }
+
+func (c *clock) boot() (name string, ms int64) {
+	return "comandatest", (time.Hour + c.elapsed()).Milliseconds()
+}
+
+// moveTo leaves a clock that has passed t as it is.
+func (c *clock) moveTo(t time.Time) { c.skipped.Add(int64(max(0, t.Sub(c.now())))) }

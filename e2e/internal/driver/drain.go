@@ -13,7 +13,7 @@ import (
 // at each slot of a periodic entry.
 const mostPasses = 20_000
 
-// Drain carries out tickets and plans runs until nothing is due or in flight. The clock stands still.
+// Drain carries out tickets and plans runs until nothing is due or in flight. It does not move the clock.
 func (d *Driver) Drain(ctx context.Context) error {
 	_, err := d.drain(ctx, mostPasses)
 	return err
@@ -21,6 +21,9 @@ func (d *Driver) Drain(ctx context.Context) error {
 
 // drain returns how many of the allowed passes are left.
 func (d *Driver) drain(ctx context.Context, passes int) (left int, err error) {
+	if d.Pass != nil {
+		return passes, d.awaitRest(ctx)
+	}
 	for left = passes - 1; left >= 0; left-- {
 		if err := d.DateNewTickets(); err != nil {
 			return 0, err

@@ -1,5 +1,6 @@
 // Package driver runs the real engine on a temporary SQLite file, with a fake clock and with services in memory. It makes the
-// relay's passes itself, so nothing happens between its calls. Package comandatest and `comanda try` share it.
+// relay's passes itself, so nothing happens between its calls. Package comandatest and `comanda try` share it. live.go has the
+// driver of `comanda dev`.
 package driver
 
 import (
@@ -31,6 +32,8 @@ type Driver struct {
 
 	// Recover is called after each pass, and may be nil. It reports whether it has restarted a program that had crashed.
 	Recover func() bool
+	// Pass is Runner.RunOnce for a live driver, and nil for any other.
+	Pass func(context.Context) (relay.Tally, error)
 
 	clock      *clock
 	services   *services
@@ -40,10 +43,16 @@ type Driver struct {
 
 // Open makes a database in dir. Its clock begins at now, or for the zero time at the present.
 func Open(dir string, now time.Time) (*Driver, error) {
-	d := &Driver{Path: filepath.Join(dir, "comanda.db"), clock: newClock(now), statements: map[string]*sql.Stmt{}}
-	if err := copyTemplate(d.Path); err != nil {
+	if err := copyTemplate(filepath.Join(dir, fileName)); err != nil {
 		return nil, fmt.Errorf("make the database: %w", err)
 	}
+	return open(dir, newClock(now))
+}
+
+const fileName = "comanda.db"
+
+func open(dir string, c *clock) (*Driver, error) {
+	d := &Driver{Path: filepath.Join(dir, fileName), clock: c, statements: map[string]*sql.Stmt{}}
 	dsn := strings.Replace(enqueue.SQLiteDSN(d.Path), "_synchronous=FULL", "_synchronous=OFF", 1)
 	client, err := sql.Open("sqlite", dsn)
 	if err != nil {

@@ -23,6 +23,8 @@ type Environment struct {
 	// Set these before parsing.
 	Draft   *config.File // its Path and Text take the place of the file on disk; may be nil
 	Lenient bool         // serve too takes the valid settings of a faulty file
+	// Edit changes the file's settings before a flag gets one of them. It may be nil.
+	Edit func(*config.File)
 
 	// Parsing sets these.
 	Path     string           // of the file, also if it can't be read; "" without one
@@ -91,6 +93,9 @@ func (e *Environment) readFile(k *kong.Context) error {
 	}
 	if file != nil {
 		file.Getenv = e.getenv
+	}
+	if file != nil && e.Edit != nil {
+		e.Edit(file)
 	}
 	if file != nil && !named {
 		if database, ok := file.Settings["db"]; ok && !db.IsURL(database.Text()) {

@@ -66,7 +66,7 @@ func FileSettings(root *kong.Node) (all []config.Flag) {
 }
 
 func takesFile(command *kong.Node) bool {
-	return slices.ContainsFunc(command.Flags, func(f *kong.Flag) bool { return f.Name == "config" })
+	return slices.ContainsFunc(command.Flags, func(f *kong.Flag) bool { return f.Name == "config" && Twin(f) != "" })
 }
 
 // BesideFile is the default path of a database's settings: shop.toml for shop.db, and comanda.toml in the working

@@ -1,0 +1,206 @@
+package dev
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"net/http/httptest"
+	"sync"
+	"time"
+
+	"comanda/e2e/internal/nosecrets"
+	"comanda/handlers/app"
+	"comanda/handlers/cli"
+	"comanda/relay"
+	"comanda/store/appdb"
+	"comanda/store/db"
+)
+
+// server is one appliance, from its start to its stop.
+type server struct {
+	front    *front
+	sandbox  *sandbox
+	settings readSettings
+	handler  http.Handler
+
+	life    context.Context
+	end     context.CancelFunc
+	stopped chan struct{}
+	busy    sync.WaitGroup // its requests, and the driver's passes
+
+	delivering sync.Mutex
+}
+
+// requestsEndWithin bounds the wait for a slow client at a stop. Streams and waits for runs end at once.
+const requestsEndWithin = 2 * time.Second
+
+// startFresh starts on a new sandbox, and skips the rows that the application's table has.
+func (f *front) startFresh(read readSettings) (*server, error) {
+	b, err := f.newSandbox()
+	if err != nil {
+		return nil, err
+	}
+	s, err := f.start(b, read)
+	if err != nil {
+		return nil, errors.Join(err, b.close())
+	}
+	return s, nil
+}
+
+func (f *front) start(b *sandbox, read readSettings) (*server, error) {
+	s := &server{front: f, sandbox: b, settings: read, stopped: make(chan struct{})}
+	s.life, s.end = context.WithCancel(f.life)
+	env := b.Env(f.env.Stderr)
+	env.Effects, env.Disk, env.Dial = f.env.Effects, db.Options{Synchronous: "OFF"}, onlyLoopback(env.Dial)
+	env.Listen = func(string) (net.Listener, error) { return newBehindFront(f.addr), nil }
+	env.Lab = b.Lab(nil)
+	env.Lab.Serve = func(handler http.Handler) { s.handler = handler }
+	c := read.ServeConfig
+	c.DB, c.Addr = b.Path, f.addr.String()
+
+	ready := make(chan struct{})
+	var failure error
+	go func() {
+		defer close(s.stopped)
+		defer s.end()
+		failure = app.Throwaway(s.life, c, env, cli.Words{}, func(string) error {
+			if err := s.skipOldRows(); err != nil {
+				return err
+			}
+			close(ready)
+			<-s.life.Done()
+			s.awaitRequests() // the database is closed after this
+			return nil
+		})
+	}()
+	select {
+	case <-ready:
+	case <-s.stopped:
+		return nil, errors.Join(failure, f.life.Err())
+	}
+	runner := b.Runner
+	b.Pass = func(ctx context.Context) (relay.Tally, error) { return s.pass(ctx, runner) }
+	return s, nil
+}
+
+// behindFront accepts nothing, and gives the appliance the front's address for its links.
+type behindFront struct {
+	addr  net.Addr
+	open  context.Context
+	close context.CancelFunc
+}
+
+func newBehindFront(addr net.Addr) behindFront {
+	open, closeIt := context.WithCancel(context.Background())
+	return behindFront{addr, open, closeIt}
+}
+
+func (l behindFront) Accept() (net.Conn, error) {
+	<-l.open.Done()
+	return nil, net.ErrClosed
+}
+
+func (l behindFront) Close() error {
+	l.close()
+	return nil
+}
+
+func (l behindFront) Addr() net.Addr { return l.addr }
+
+func (s *server) awaitRequests() {
+	ended := make(chan struct{})
+	go func() {
+		s.busy.Wait()
+		close(ended)
+	}()
+	select {
+	case <-ended:
+	case <-time.After(requestsEndWithin):
+	}
+}
+
+// stop may be called again.
+func (s *server) stop() {
+	s.end()
+	<-s.stopped
+}
+
+// skipOldRows makes the choice that a real server leaves to an operator.
+func (s *server) skipOldRows() error {
+	status, err := appdb.StatusOf(s.life, s.sandbox.DB.DB)
+	if err != nil {
+		return err
+	}
+	s.sandbox.lacksAppDB.Store(status.Error != "")
+	if !status.AwaitsChoice {
+		return nil
+	}
+	_, err = appdb.Choose(s.life, s.sandbox.DB.DB, false, "dev")
+	return err
+}
+
+// checkAppDB returns why the application's table can't be read. It takes all rows of a file that has come since the start.
+func (s *server) checkAppDB(ctx context.Context) error {
+	status, err := appdb.StatusOf(ctx, s.sandbox.DB.DB)
+	switch {
+	case err != nil:
+		return err
+	case status.Error != "":
+		return fmt.Errorf("%s can't be read, so no step begins and no timer fires: %s", status.Path, status.Error)
+	case status.AwaitsChoice && s.sandbox.lacksAppDB.Swap(false):
+		_, err = appdb.Choose(ctx, s.sandbox.DB.DB, true, "dev")
+		return err
+	case status.AwaitsChoice:
+		return fmt.Errorf("%s was replaced by a file with other rows: POST /dev/reset skips them", status.Path)
+	}
+	return nil
+}
+
+// pass outlives ctx, so that a test which gives up leaves no send in doubt.
+func (s *server) pass(ctx context.Context, runner *relay.Runner) (relay.Tally, error) {
+	var tally relay.Tally
+	ended := make(chan error, 1)
+	s.busy.Go(func() {
+		s.deliverEvents()
+		var err error
+		tally, err = runner.RunOnce(s.life)
+		ended <- err
+	})
+	select {
+	case err := <-ended:
+		if s.deliverEvents() {
+			tally.Claimed++ // so another pass follows
+		}
+		return tally, err
+	case <-ctx.Done():
+		return relay.Tally{}, ctx.Err()
+	}
+}
+
+// deliverEvents gives the fake's webhooks to the sources that Stripe signs, and reports whether one has got any.
+func (s *server) deliverEvents() (hasDelivered bool) {
+	s.delivering.Lock()
+	defer s.delivering.Unlock()
+	for _, event := range s.sandbox.stripe.TakeEvents() {
+		body, _ := json.Marshal(event) // it has only texts and numbers
+		for _, name := range s.settings.stripeSources {
+			request := httptest.NewRequest(http.MethodPost, s.front.base+"/webhooks/"+name, bytes.NewReader(body))
+			request.RemoteAddr = s.front.addr.String()
+			request.Header.Set("Content-Type", "application/json")
+			request.Header.Set(signatureHeader, nosecrets.Secret)
+			response := httptest.NewRecorder()
+			s.handler.ServeHTTP(response, request)
+			if response.Code >= http.StatusMultipleChoices {
+				says, _ := io.ReadAll(response.Body) // it is in memory
+				s.front.log.Warn("a webhook of the fake Stripe was refused", "source", name, "status", response.Code, "says", string(says))
+			}
+			hasDelivered = true
+		}
+	}
+	return hasDelivered
+}

@@ -1,0 +1,192 @@
+package dev
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"maps"
+	"net/url"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"comanda/e2e/world/fakestripe"
+	"comanda/handlers/settings"
+	"comanda/handlers/settings/config"
+	"comanda/handlers/settings/target"
+	"comanda/handlers/shop/source"
+)
+
+// readSettings are one text of the settings file, made safe.
+type readSettings struct {
+	settings.ServeConfig
+	stripeSources []string // the names of those that get the fake's events
+
+	refusal error // why the newer ones have not started, or nil
+}
+
+// readText takes an empty file for one that is being saved.
+func (f *front) readText() ([]byte, error) {
+	text, _, err := config.ReadText(f.config.Settings)
+	if err == nil && len(bytes.TrimSpace(text)) == 0 {
+		err = fmt.Errorf("%s is empty: `comanda help workflows` has settings to begin with", f.config.Settings)
+	}
+	return text, err
+}
+
+// readSettings leaves the database to the sandbox.
+func (f *front) readSettings(text []byte) (read readSettings, err error) {
+	line := settings.CommandLine{TargetNames: f.env.Effects.Targets(), Environ: []string{},
+		Args: []string{"serve", "--config", f.config.Settings, "--db", filepath.Join(f.dir, "unused.db"), "--require-login=false"}}
+	if f.config.AppDB != "" {
+		line.Args = append(line.Args, "--app-db", f.config.AppDB)
+	}
+	var unfit error
+	line.Edit = func(file *config.File) {
+		file.Getenv = f.getenv
+		for _, s := range file.TicketSources {
+			if s.Signature == "stripe" {
+				read.stripeSources = append(read.stripeSources, s.Name)
+			}
+		}
+		unfit = f.makeSafe(file)
+	}
+	read.ServeConfig, _, err = line.Read(&config.File{Path: f.config.Settings, Text: text})
+	if err != nil {
+		return read, err
+	}
+	return read, errors.Join(unfit, refuseLiveKeys(read.Remote.Targets))
+}
+
+func (f *front) getenv(name string) string {
+	for _, entry := range slices.Backward(f.env.Environ) {
+		if value, isIt := strings.CutPrefix(entry, name+"="); isIt {
+			return value
+		}
+	}
+	return ""
+}
+
+// services are those whose settings are flags of the server.
+var services = []string{"refund", "inventory", "release", "credit"}
+
+// keptSettings are the other flags that count. So a new one is ignored until it is known to be harmless.
+var keptSettings = strings.Fields(`app-db zone schedule batch lease workers stop-wait retry-base retry-max retry-budget on-line-failure
+	allow-origin log-level log-format`)
+
+// makeSafe drops what belongs to a real installation, and the secrets of every service that is not on this machine.
+func (f *front) makeSafe(file *config.File) error {
+	maps.DeleteFunc(file.Settings, func(name string, _ config.Setting) bool {
+		prefix, _, _ := strings.Cut(name, "-")
+		return !slices.Contains(keptSettings, name) && !slices.Contains(services, prefix)
+	})
+	file.Offsite, file.EffectDefaults = config.Offsite{}, nil // each effect has its defaults already
+	file.Classify.URL, file.Classify.TokenFile = "", ""
+	for _, sources := range [][]source.Config{file.Sources, file.TicketSources} {
+		for i := range sources {
+			f.withoutSignature(&sources[i])
+		}
+	}
+	for _, name := range services {
+		hasTable := slices.ContainsFunc(file.Targets, func(t config.Target) bool { return t.Name == name && t.Flags == nil })
+		if !hasTable {
+			f.makeTargetSafe(name, &target.Config{}, file.Settings, name+"-")
+		}
+	}
+	unused := maps.Clone(f.config.Responses)
+	for i := range file.Targets {
+		table := &file.Targets[i]
+		flags, prefix := table.Flags, ""
+		if flags == nil {
+			flags, prefix = file.Settings, table.Name+"-"
+		}
+		f.makeTargetSafe(table.Name, &table.Config, flags, prefix)
+		delete(unused, table.Name)
+	}
+	if len(unused) > 0 {
+		return fmt.Errorf("--responses names %.100q, which is no effect of the settings", slices.Sorted(maps.Keys(unused))[0])
+	}
+	return nil
+}
+
+func (f *front) makeTargetSafe(name string, c *target.Config, flags map[string]config.Setting, prefix string) {
+	setting, hasURL := flags[prefix+"url"]
+	address := setting.Text()
+	if c.URLEnv != "" {
+		address = strings.TrimSpace(f.getenv(c.URLEnv))
+	} else if !hasURL {
+		return
+	}
+	_, isStated := f.config.Responses[name]
+	if isStated {
+		address = moveToNowhere(address, c, flags, prefix)
+	}
+	host := hostOfURL(address)
+	if isLoopbackHost(host) {
+		return
+	}
+	isStripe := hostOf(host) == fakestripe.Host
+	if isStripe {
+		flags[prefix+"url"], c.URLEnv = config.Setting{Value: address}, ""
+	}
+	f.standIns.Replace(c, flags, prefix)
+	switch {
+	case isStripe:
+	case isStated:
+		headers := map[string]string{effectHeader: name}
+		maps.Copy(headers, c.Headers)
+		c.Headers = headers
+	case c.Answer != "": // it may not take a 422 for a rejection
+		c.Answer = `{ is: "rejected", says: .body.error }`
+	}
+}
+
+// moveToNowhere gives a target with a stated response a host that respondFor answers for, and returns its address.
+func moveToNowhere(address string, c *target.Config, flags map[string]config.Setting, prefix string) string {
+	const nowhere = "https://stated-response.invalid"
+	move := func(address string) string { return origin.ReplaceAllLiteralString(address, nowhere) }
+	if c.URLEnv != "" {
+		address, c.URLEnv = nowhere, ""
+	}
+	flags[prefix+"url"] = config.Setting{Value: move(address)}
+	if lookup, hasLookup := flags[prefix+"lookup-url"]; hasLookup {
+		flags[prefix+"lookup-url"] = config.Setting{Value: move(lookup.Text())}
+	}
+	c.FollowURL, c.AskURL, c.TrialURL = move(c.FollowURL), move(c.AskURL), move(c.TrialURL)
+	return move(address)
+}
+
+var origin = regexp.MustCompile(`(?i)^https?://[^/?#]*`)
+
+// hostOfURL reads only the origin, since the rest may have placeholders.
+func hostOfURL(address string) string {
+	parsed, err := url.Parse(origin.FindString(address))
+	if err != nil {
+		return ""
+	}
+	return parsed.Host
+}
+
+// withoutSignature has a source take any webhook, and read no list.
+func (f *front) withoutSignature(s *source.Config) {
+	s.Signature, s.Header, s.SecretFile = "token", signatureHeader, f.standIns.Secret
+	s.Hash, s.Encoding, s.WebhookURL = "", "", ""
+	s.Pull, s.Records = nil, nil
+	if s.TokenFile != "" || s.ClientFile != "" {
+		s.TokenFile, s.ClientFile = f.standIns.Token, ""
+	}
+}
+
+var liveKey = regexp.MustCompile(`^[sr]k_live_`)
+
+// refuseLiveKeys is for the targets on this machine, since the others have no secret left.
+func refuseLiveKeys(targets []settings.TargetConfig) error {
+	for _, t := range targets {
+		if liveKey.MatchString(t.Token) {
+			return fmt.Errorf("%s has a live key of Stripe, and its url on this machine may be a tunnel to Stripe: give it a test key, "+
+				"or take its url out to use the fake", t.Name)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,75 @@
+package dev
+
+import (
+	"bytes"
+	"time"
+
+	"comanda/store/wake"
+)
+
+const watchEvery = 200 * time.Millisecond
+
+// watch takes up a text of the settings once two looks have found it, since an editor may be in the middle of saving.
+func (f *front) watch() {
+	var seen []byte
+	for wake.Sleep(f.life, watchEvery) == nil {
+		select {
+		case f.turn <- struct{}{}:
+		case <-f.life.Done():
+			return
+		}
+		text, err := f.readText()
+		if bytes.Equal(text, seen) {
+			f.follow(text, err)
+		}
+		seen = text
+		if s := f.current; f.life.Err() == nil {
+			s.deliverEvents() // a debit ends by the clock
+			if s.sandbox.lacksAppDB.Load() {
+				_ = s.checkAppDB(f.life) // the appliance logs why the file can't be read
+			}
+		}
+		<-f.turn
+	}
+}
+
+// follow takes the results of readText. Settings that can't be read are read again at each call, since a file that they name may come.
+func (f *front) follow(text []byte, err error) {
+	if err == nil && bytes.Equal(text, f.tried) {
+		f.noteFault(f.current.settings.refusal)
+		return
+	}
+	var read readSettings
+	if err == nil {
+		read, err = f.readSettings(text)
+	}
+	if err != nil {
+		f.noteFault(err)
+		return
+	}
+	f.tried = text
+	err = f.replace(func(old *server) (*server, error) {
+		next, refusal := f.start(old.sandbox, read)
+		if refusal == nil {
+			f.log.Info("the changed settings are in force", "file", f.config.Settings)
+			return next, nil
+		}
+		old.settings.refusal = refusal
+		return f.start(old.sandbox, old.settings)
+	})
+	if err == nil {
+		f.noteFault(f.current.settings.refusal)
+	}
+}
+
+// noteFault takes nil if the file's settings are in force.
+func (f *front) noteFault(err error) {
+	if err == nil {
+		f.fault = ""
+		return
+	}
+	if err.Error() != f.fault {
+		f.fault = err.Error()
+		f.log.Error("the settings have a fault, so the last good ones stay in force", "error", err)
+	}
+}

@@ -1,0 +1,39 @@
+package cli
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"comanda/handlers/settings"
+)
+
+// DevConfig are the settings of `comanda dev`.
+type DevConfig struct {
+	Addr      string                     // HOST:PORT on loopback
+	Settings  string                     // the file's absolute path
+	AppDB     string                     // in place of the file's, or ""
+	Responses map[string]json.RawMessage // by the names of effects
+}
+
+// devCmd reads no environment variables, like demoCmd.
+type devCmd struct {
+	Addr      string `env:"-" default:"127.0.0.1:8080" placeholder:"HOST:PORT" help:"The address to listen on. It must be a loopback address, and the port 0 means a free one."`
+	Config    string `env:"-" default:"comanda.toml" placeholder:"FILE" help:"The settings file. It is read again when it changes."`
+	AppDB     string `env:"-" name:"app-db" placeholder:"FILE" help:"Your application's own SQLite file. The rows that its table comanda_outbox has at the start are skipped."`
+	Responses string `env:"-" placeholder:"FILE" help:"A JSON object with response bodies, by the names of effects. Those effects are not sent."`
+}
+
+func (c *devCmd) Run(s *session) error {
+	if err := checkLoopback(c.Addr, "comanda dev"); err != nil {
+		return err
+	}
+	path, err := settings.Absolute(c.Config)
+	if err != nil {
+		return err
+	}
+	responses, err := readResponses(c.Responses)
+	if err != nil {
+		return settings.Usage(fmt.Errorf("--responses: %w", err))
+	}
+	return callUntilStopped(s, s.program.Dev, DevConfig{Addr: c.Addr, Settings: path, AppDB: c.AppDB, Responses: responses})
+}
