@@ -65,7 +65,7 @@ secret-file = "absent"
 		d.add(effect, effect, "{}")
 	}
 	for key, says := range map[string]string{"foreign": "sends nothing to bank.invalid", "lenient": "sends nothing to bank.invalid", "unset": "sends nothing",
-		"unknown": "lacks POST /v1/payouts"} {
+		"unknown": "fake Stripe lacks POST"} {
 		d.wants(ticketOf(key), "items.0.status", "dead")
 		d.wants(ticketOf(key), "items.0.detail", says)
 	}

@@ -142,7 +142,7 @@ func (d *running) wants(path, members, want string) {
 
 func runOf(key string) string { return "/api/runs?key=" + key }
 
-func ticketOf(key string) string { return "/api/tickets?key=" + key }
+func ticketOf(key string) string { return "/api/tickets?order_id=" + key }
 
 // paymentGuide has the settings of "Take a payment": the checkout, the refund and the webhook. The callback gets a stated response.
 func paymentGuide(t *testing.T, withWebhook bool) start {
