@@ -73,7 +73,7 @@ func laboratory(env app.Env) func(ctx context.Context, file, vfs, synchronous st
 // labConfig serves a file on a free port of this machine, with no target but the lab's, and without a login.
 func labConfig(file string) settings.ServeConfig {
 	return settings.ServeConfig{
-		DB: file, Addr: "127.0.0.1:0", Schedule: "@every 10s", Batch: 100, Lease: 2 * time.Minute, Workers: 4, LoginOptional: true,
+		DB: file, Addr: "127.0.0.1:0", Schedule: "@every 10s", Batch: 100, Lease: 2 * time.Minute, Workers: 4, LoginOptional: true, Start: &settings.Start{},
 		Log: settings.LogConfig{Level: "error", Format: "json"}, Webhooks: settings.WebhookConfig{Concurrency: server.DefaultSenderConcurrency},
 	}
 }

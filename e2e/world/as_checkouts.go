@@ -17,7 +17,7 @@ func withCheckouts(world *http.ServeMux, account *fakestripe.Account) http.Handl
 		r.Body = io.NopCloser(io.MultiReader(bytes.NewReader(body), r.Body))
 		_, pattern := world.Handler(r)
 		isOfStripe := strings.HasPrefix(r.URL.Path, "/v1/") || strings.HasPrefix(r.URL.Path, fakestripe.PagesPath)
-		if isOfStripe && (pattern == "" || account.Has(r.URL.RequestURI()) || account.Has(string(body))) {
+		if isOfStripe && (pattern == "" || account.IsNamedIn(r.URL.RequestURI()) || account.IsNamedIn(string(body))) {
 			account.ServeHTTP(out, r)
 			return
 		}

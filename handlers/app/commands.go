@@ -56,6 +56,8 @@ type Lab struct {
 	Drive func(*store.DB, *relay.Runner)
 	// Serve is called after Drive with a server's handler, which then answers without Run.
 	Serve func(http.Handler)
+	// SignsAt is the clock of the signatures of requests; nil means Env.Now.
+	SignsAt func() time.Time
 	// Harness lets the queue's waits make those passes.
 	Harness *node.Harness
 }
@@ -179,9 +181,6 @@ func (e Env) relay(ctx context.Context, c settings.RelayConfig) error {
 func Throwaway(ctx context.Context, c settings.ServeConfig, env Env, words cli.Words, opened func(base string) error) error {
 	if env.process != nil {
 		env.process = &process{logsShown: env.process.logsShown}
-	}
-	if c.Start == nil {
-		c.Start = &settings.Start{}
 	}
 	a, err := New(ctx, c, env)
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"time"
 
@@ -146,6 +147,9 @@ func (a *Appliance) addHTTP(e *node.Effect, t settings.TargetConfig) (err error)
 	e.Request, err = clientOf(t, a.network)
 	if err != nil {
 		return err
+	}
+	if sign, now := e.Request.Sign, a.env.Lab.SignsAt; sign != nil && now != nil {
+		e.Request.Sign = func(h http.Header, id string, _ time.Time, body []byte) { sign(h, id, now(), body) }
 	}
 	r := &e.Settings
 	c := renew(&e.Request, t, a.network)

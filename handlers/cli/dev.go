@@ -35,5 +35,8 @@ func (c *devCmd) Run(s *session) error {
 	if err != nil {
 		return settings.Usage(fmt.Errorf("--responses: %w", err))
 	}
+	if s.program.OwnsProcess { // so that it cleans up after a test that has closed its pipes
+		OutliveReaders()
+	}
 	return callUntilStopped(s, s.program.Dev, DevConfig{Addr: c.Addr, Settings: path, AppDB: c.AppDB, Responses: responses})
 }

@@ -15,8 +15,10 @@ import (
 const (
 	// longestWait bounds each request below /dev/. It outlasts one timeout of an effect with the usual settings.
 	longestWait = 30 * time.Second
-	// mostSlots are as many periodic tickets as that time surely suffices for.
+	// mostSlots keeps an advance from spending all that time on a schedule. It allows a day of minutes.
 	mostSlots = 2000
+	// farthest is how far the clock may be ahead, well within a time.Duration.
+	farthest = 100 * 365 * 24 * time.Hour
 )
 
 // refusal is an error with its status.
@@ -28,7 +30,7 @@ type refusal struct {
 func (f *front) controlRoutes() http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("POST /dev/advance", f.inTurn(f.advance))
-	mux.Handle("POST /dev/drain", f.inTurn(func(ctx context.Context, _ *http.Request) error { return f.current.advance(ctx, 0) }))
+	mux.Handle("POST /dev/drain", f.inTurn(func(ctx context.Context, _ *http.Request) error { return f.current.Load().advance(ctx, 0) }))
 	mux.Handle("POST /dev/reset", f.inTurn(f.reset))
 	mux.HandleFunc("/", func(w http.ResponseWriter, _ *http.Request) {
 		refuse(w, http.StatusNotFound, "there are POST /dev/advance?by=30m, POST /dev/drain and POST /dev/reset")
@@ -36,23 +38,21 @@ func (f *front) controlRoutes() http.Handler {
 	return http.NewCrossOriginProtection().Handler(mux)
 }
 
-// inTurn first takes up the settings, which a test may just have written.
 func (f *front) inTurn(do func(context.Context, *http.Request) error) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := context.WithTimeout(r.Context(), longestWait)
 		defer cancel()
 		defer context.AfterFunc(f.life, cancel)()
+		var err error
 		select {
 		case f.turn <- struct{}{}:
 			defer func() { <-f.turn }()
+			err = f.followAndDo(ctx, r, do)
 		case <-ctx.Done():
-			refuse(w, http.StatusConflict, "another request below /dev/ has not ended")
-			return
+			err = refusal{http.StatusConflict, errors.New("another request below /dev/ has not ended")}
 		}
-		f.follow(f.readText())
-		err := f.life.Err()
-		if err == nil {
-			err = do(ctx, r)
+		if f.life.Err() != nil {
+			err = refusal{http.StatusServiceUnavailable, errStopping}
 		}
 		if err != nil {
 			refused, hasStatus := errors.AsType[refusal](err)
@@ -66,9 +66,22 @@ func (f *front) inTurn(do func(context.Context, *http.Request) error) http.Handl
 		_ = json.NewEncoder(w).Encode(struct { // the client may have gone
 			Now           string `json:"now"`
 			SettingsError string `json:"settings_error,omitempty"`
-		}{f.current.sandbox.Now().UTC().Format(time.RFC3339), f.fault})
+		}{f.current.Load().sandbox.Now().UTC().Format(time.RFC3339), f.fault})
 	})
 }
+
+// followAndDo first takes up the settings, which a test may just have written.
+func (f *front) followAndDo(ctx context.Context, r *http.Request, do func(context.Context, *http.Request) error) error {
+	if f.life.Err() == nil {
+		f.follow(f.readText())
+	}
+	if err := f.life.Err(); err != nil { // no server may have started again
+		return err
+	}
+	return do(ctx, r)
+}
+
+var errStopping = errors.New("comanda dev is stopping")
 
 func refuse(w http.ResponseWriter, status int, detail string) {
 	w.Header().Set("Content-Type", "application/problem+json")
@@ -82,7 +95,10 @@ func (f *front) advance(ctx context.Context, r *http.Request) error {
 	if text == "" || !isValid {
 		return refusal{http.StatusBadRequest, fmt.Errorf("give a time of at most 3650 days, as in /dev/advance?by=30m or ?by=35d, not %.40q", text)}
 	}
-	busiest, err := f.current.sandbox.BusiestSchedule(ctx, by, mostSlots)
+	if time.Until(f.current.Load().sandbox.Now())+by > farthest {
+		return refusal{http.StatusUnprocessableEntity, errors.New("the clock was not moved, since it would be over 100 years ahead: POST /dev/reset sets it back")}
+	}
+	busiest, err := f.current.Load().sandbox.BusiestSchedule(ctx, by, mostSlots)
 	if err != nil {
 		return err
 	}
@@ -90,7 +106,7 @@ func (f *front) advance(ctx context.Context, r *http.Request) error {
 		return refusal{http.StatusUnprocessableEntity, fmt.Errorf("the clock was not moved, since the schedules would add more than %d tickets in that time: "+
 			"advance by less, or take the periodic ticket %s out of the test's settings", mostSlots, busiest)}
 	}
-	return f.current.advance(ctx, by)
+	return f.current.Load().advance(ctx, by)
 }
 
 func (s *server) advance(ctx context.Context, by time.Duration) error {
@@ -98,7 +114,7 @@ func (s *server) advance(ctx context.Context, by time.Duration) error {
 	began := b.Now()
 	_, err := b.Pass(ctx) // it has the first look at a file that has just come
 	if err == nil || errors.Is(err, relay.ErrPaused) {
-		if err := s.checkAppDB(s.life); err != nil {
+		if err := s.checkAppDB(); err != nil {
 			return refusal{http.StatusConflict, err}
 		}
 		defer b.DB.Jobs().ClockMoved()
@@ -117,13 +133,9 @@ func (s *server) advance(ctx context.Context, by time.Duration) error {
 
 func (f *front) reset(context.Context, *http.Request) error {
 	return f.replace(func(old *server) (*server, error) {
-		next, err := f.startFresh(old.settings)
-		if err != nil {
+		if err := old.sandbox.close(); err != nil {
 			return nil, err
 		}
-		if err := old.sandbox.close(); err != nil {
-			f.log.Warn("the old database stays until the end", "error", err)
-		}
-		return next, nil
+		return f.startFresh(old.settings)
 	})
 }

@@ -19,6 +19,7 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"comanda/e2e/internal/nosecrets"
@@ -43,13 +44,12 @@ type front struct {
 	life context.Context
 	fail context.CancelCauseFunc
 
-	// turn is held for a request below /dev/ and for a look at the settings. It guards the next two fields, and writes of current.
+	// turn is held for a request below /dev/ and for a look at the settings. It guards the next two fields, and each change of current.
 	turn  chan struct{}
 	tried []byte // the text of the settings that were last given to a server
 	fault string // why the file's settings are not in force, or ""
 
-	mu      sync.RWMutex // requests wait on it between two servers
-	current *server
+	current atomic.Pointer[server]
 }
 
 // Run serves until ctx ends.
@@ -74,7 +74,7 @@ func Run(ctx context.Context, c cli.DevConfig, env app.Env) (err error) {
 	if err := f.startFirst(); err != nil {
 		return err
 	}
-	ready, _ := json.Marshal(map[string]string{"url": base, "stripe": base + fakestripe.PagesPath}) // texts always can be
+	ready, _ := json.Marshal(map[string]string{"url": base, "stripe": base + fakestripe.PagesPath, "db": f.current.Load().sandbox.Path}) // texts always can be
 	fmt.Fprintf(env.Stdout, "%s\n", ready)
 
 	var watching sync.WaitGroup
@@ -84,8 +84,9 @@ func Run(ctx context.Context, c cli.DevConfig, env app.Env) (err error) {
 	f.fail(err)
 	watching.Wait()
 	f.turn <- struct{}{} // for good
-	f.current.stop()
-	err = f.current.sandbox.close()
+	last := f.current.Load()
+	last.stop()
+	err = last.sandbox.close()
 	if ctx.Err() == nil {
 		return errors.Join(context.Cause(f.life), err)
 	}
@@ -102,22 +103,40 @@ func (f *front) startFirst() error {
 		return settings.Usage(err)
 	}
 	f.tried = text
-	f.current, err = f.startFresh(read)
+	first, err := f.startFresh(read)
+	f.current.Store(first)
 	return err
 }
 
 // replace stops the server, and lets start make the next one. Without one, the command ends.
 func (f *front) replace(start func(old *server) (*server, error)) error {
-	f.mu.Lock()
-	defer f.mu.Unlock()
-	f.current.stop()
-	next, err := start(f.current)
+	old := f.current.Load()
+	old.stop()
+	next, err := start(old)
 	if err != nil {
 		f.fail(fmt.Errorf("start again: %w", err))
 		return err
 	}
-	f.current = next
+	f.current.Store(next)
+	close(old.replaced)
 	return nil
+}
+
+// enter returns the server that takes a request, and waits for one between two servers. It returns nil if none will.
+func (f *front) enter(ctx context.Context) *server {
+	for {
+		s := f.current.Load()
+		if s.admit() {
+			return s
+		}
+		select {
+		case <-s.replaced:
+		case <-f.life.Done():
+			return nil
+		case <-ctx.Done():
+			return nil
+		}
+	}
 }
 
 // signatureHeader stands in for every source's signature. See withoutSignature.
@@ -135,14 +154,15 @@ func (f *front) handler() http.Handler {
 			control.ServeHTTP(w, r)
 			return
 		}
-		f.mu.RLock()
-		s := f.current
-		s.busy.Add(1)
-		f.mu.RUnlock()
+		s := f.enter(r.Context())
+		if s == nil {
+			refuse(w, http.StatusServiceUnavailable, errStopping.Error())
+			return
+		}
 		defer s.busy.Done()
 		if strings.HasPrefix(path, "/v1/") || strings.HasPrefix(path, fakestripe.PagesPath) {
 			s.sandbox.stripe.ServeHTTP(w, r)
-			s.deliverEvents() // a small response is sent only after this
+			s.deliverEvents() // the server buffers an act's response, so the caller gets it after the webhook
 			return
 		}
 		r.Header.Del("Authorization")

@@ -1,6 +1,7 @@
 package dev_test
 
 import (
+	"cmp"
 	"database/sql"
 	"fmt"
 	"io"
@@ -8,11 +9,14 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/nosecrets"
 	"comanda/handlers/app"
 	"comanda/store/lab/testrun"
 )
@@ -50,7 +54,7 @@ foreign  = { url = "https://bank.invalid/pay", token-file = "absent", secret-fil
 lenient  = { url = "https://bank.invalid/pay", answer = '"done"' }
 stated   = { url = "https://mail.invalid/send", token-file = "absent" }
 silenced = { url = "%[3]s/silenced", token-file = "absent" }
-unknown  = { url = "https://api.stripe.com/v1/payouts", token-file = "absent", reject-statuses = [404] }
+unknown  = { url = "https://api.stripe.com/v1/payouts", token-file = "absent", reject-statuses = [404], encode = "form", send = '{ amount: 1 }' }
 [workflow.mail]
 step = [{ name = "send", effect = "stated" }]
 [[source]]
@@ -61,6 +65,8 @@ url = "https://shop.invalid"
 token-file = "absent"
 secret-file = "absent"
 `, filepath.Join(real, "real.db"), real, local)}.must(t)
+	e2etest.WriteText(t, filepath.Join(filepath.Dir(d.settings), "local.token"), "sk_live_1")
+	d.post("/dev/reset")
 	for _, effect := range strings.Fields("local byenv unset foreign lenient silenced unknown mail") {
 		d.add(effect, effect, "{}")
 	}
@@ -89,6 +95,8 @@ func TestDevRefusesBadInput(t *testing.T) {
 	start{settings: mail, flags: []string{"--responses", `{"mial":{}}`}}.isRefused(t, `"mial"`)
 	start{settings: "[effect.pay]\npreset = 'stripe-refund'\nurl = 'http://127.0.0.1:1'\ntoken-file = 'key'", files: map[string]string{"key": "rk_live_1"}}.
 		isRefused(t, "pay has a live key")
+
+	start{settings: "[effect.pay]\nurl = 'http://localhost:1'\nheaders = { X-Account = 'sk_org_live_1' }"}.isRefused(t, "pay has a live key")
 
 	d := start{settings: mail + "[[periodic]]\nname = 'tick'\ncron = '* * * * *'\nticket = 'mail'", flags: []string{"--responses", `{"mail":{}}`}}.must(t)
 	for _, by := range []string{"", "-1h", "soon", "99999d"} {
@@ -138,7 +146,10 @@ func TestDevFollowsItsSettings(t *testing.T) {
 		t.Error(says)
 	}
 	d.add("w", "new", "{}")
-	d.post("/dev/advance?by=1h")
+	for range 10 {
+		d.post("/dev/advance?by=3649d")
+	}
+	d.call("POST", "/dev/advance?by=3649d", "", 422)
 	for key, output := range map[string]string{"old": "1", "middle": "2", "new": "3"} {
 		d.wants(runOf(key), "items.0.output", output)
 	}
@@ -214,6 +225,9 @@ func TestAdvanceFollowsTheRowsOfCallbacks(t *testing.T) {
 	if e2etest.ReadText(t, a.path) != before || len(e2etest.Listing(t, filepath.Dir(a.path))) != 1 {
 		t.Error("the application's file or its folder has changed")
 	}
+	if strings.Contains(d.log.String(), "level=WARN msg=watchdog") {
+		t.Error("it warns of the rows that it skips")
+	}
 	check(t, a.insert(9))
 	d.post("/dev/advance?by=25h")
 	a.wasCalled("1239")
@@ -236,13 +250,56 @@ func TestRowsOfAFileThatComesLaterAreSent(t *testing.T) {
 	a.wasCalled("5")
 }
 
+func TestRowsOfAFileThatWasUnreadableAreSkipped(t *testing.T) {
+	t.Parallel()
+	a, s := newApplication(t)
+	a.migrate()
+	check(t, a.insert(7))
+	check(t, a.db.Close())
+	whole := e2etest.ReadText(t, a.path)
+	e2etest.WriteText(t, a.path, strings.Repeat("x", len(whole)))
+	d := s.must(t)
+	d.call("POST", "/dev/drain", "", 409)
+	e2etest.WriteText(t, a.path, whole)
+	d.post("/dev/advance?by=2d")
+	a.wasCalled("")
+}
+
+// The callback is signed, and calls the API while a reset waits for it.
+func TestCallbackOutlastsAnAdvanceAndAReset(t *testing.T) {
+	t.Parallel()
+	arrived, mayAsk, ended := make(chan string, 9), make(chan string), make(chan error, 9)
+	callback := serve(t, func(_ http.ResponseWriter, r *http.Request) {
+		arrived <- r.Header.Get("Webhook-Timestamp")
+		response, err := http.Get(<-mayAsk + "/api/runs")
+		if err == nil {
+			err = cmp.Or(response.Body.Close(), r.Context().Err())
+		}
+		ended <- err
+	})
+	d := start{settings: fmt.Sprintf("[effect.call]\nurl = %q\nsecret-file = 'secret'", callback), files: map[string]string{"secret": nosecrets.Secret}}.must(t)
+	d.post("/dev/advance?by=30d")
+	d.call("POST", "/api/tickets", `{"effect_type":"call","idempotency_key":"k","aggregate_id":"a","payload":{}}`, 201)
+	if signedAt := e2etest.Must(strconv.ParseInt(<-arrived, 10, 64))(t); signedAt > time.Now().Unix() {
+		t.Errorf("the request is signed at %v", time.Unix(signedAt, 0))
+	}
+	go func() {
+		if response, err := http.Get(d.url + runOf("none") + "&wait=5s"); err == nil { // the server's stop ends this wait
+			_ = response.Body.Close() // the test needs nothing of it
+		}
+		mayAsk <- d.url
+	}()
+	d.post("/dev/reset")
+	check(t, <-ended)
+}
+
 func TestFileOfARealServerIsRefused(t *testing.T) {
 	t.Parallel()
 	a, s := newApplication(t)
 	a.migrate()
 	env := app.Env{Stderr: io.Discard, Environ: []string{}, NoBallast: true}
 	appliance := e2etest.Must(app.Open(t.Context(), env, "relay", "--db", filepath.Join(t.TempDir(), "real.db"), "--app-db", a.path))(t)
-	s.isRefused(t, "real.db")
+	s.isRefused(t, "real.db, and would send the rows of your tests")
 	check(t, appliance.Close())
 }
 

@@ -8,7 +8,7 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"sync/atomic"
+	"path/filepath"
 	"syscall"
 
 	"comanda/e2e/internal/driver"
@@ -23,13 +23,13 @@ type sandbox struct {
 	dir    string
 	stripe *fakestripe.Account
 
-	// lacksAppDB says that the application's file could not be read at the start, so its first rows are new.
-	lacksAppDB atomic.Bool
+	appDB     string // the application's file, or ""
+	firstRows firstRows
 }
 
 func (f *front) newSandbox() (*sandbox, error) {
-	dir, err := os.MkdirTemp(f.dir, "db-")
-	if err != nil {
+	dir := filepath.Join(f.dir, "db") // the same after a reset, for commands
+	if err := os.Mkdir(dir, 0o700); err != nil {
 		return nil, fmt.Errorf("make a temporary directory: %w", err)
 	}
 	d, err := driver.OpenLive(dir)
@@ -37,6 +37,7 @@ func (f *front) newSandbox() (*sandbox, error) {
 		return nil, err
 	}
 	b := &sandbox{Driver: d, dir: dir, stripe: fakestripe.New(fakestripe.Options{Now: d.Now, Base: f.base, KeepsEvents: true})}
+	d.NextOutside = b.stripe.NextChange
 	d.Serve(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if hostOf(r.Host) == fakestripe.Host {
 			b.stripe.ServeHTTP(w, r)

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -17,7 +16,6 @@ import (
 	"comanda/handlers/app"
 	"comanda/handlers/cli"
 	"comanda/relay"
-	"comanda/store/appdb"
 	"comanda/store/db"
 )
 
@@ -25,13 +23,17 @@ import (
 type server struct {
 	front    *front
 	sandbox  *sandbox
-	settings readSettings
+	settings safeSettings
 	handler  http.Handler
 
-	life    context.Context
-	end     context.CancelFunc
-	stopped chan struct{}
-	busy    sync.WaitGroup // its requests, and the driver's passes
+	life     context.Context
+	end      context.CancelFunc
+	stopped  chan struct{}
+	replaced chan struct{}
+
+	mu       sync.Mutex
+	isClosed bool           // to further requests
+	busy     sync.WaitGroup // its requests, and the driver's passes
 
 	delivering sync.Mutex
 }
@@ -40,7 +42,7 @@ type server struct {
 const requestsEndWithin = 2 * time.Second
 
 // startFresh starts on a new sandbox, and skips the rows that the application's table has.
-func (f *front) startFresh(read readSettings) (*server, error) {
+func (f *front) startFresh(read safeSettings) (*server, error) {
 	b, err := f.newSandbox()
 	if err != nil {
 		return nil, err
@@ -52,14 +54,21 @@ func (f *front) startFresh(read readSettings) (*server, error) {
 	return s, nil
 }
 
-func (f *front) start(b *sandbox, read readSettings) (*server, error) {
-	s := &server{front: f, sandbox: b, settings: read, stopped: make(chan struct{})}
+func (f *front) start(b *sandbox, read safeSettings) (*server, error) {
+	if err := f.refuseTakenAppDB(read.AppDB); err != nil {
+		return nil, err
+	}
+	s := &server{front: f, sandbox: b, settings: read, stopped: make(chan struct{}), replaced: make(chan struct{})}
 	s.life, s.end = context.WithCancel(f.life)
 	env := b.Env(f.env.Stderr)
 	env.Effects, env.Disk, env.Dial = f.env.Effects, db.Options{Synchronous: "OFF"}, onlyLoopback(env.Dial)
 	env.Listen = func(string) (net.Listener, error) { return newBehindFront(f.addr), nil }
 	env.Lab = b.Lab(nil)
-	env.Lab.Serve = func(handler http.Handler) { s.handler = handler }
+	env.Lab.SignsAt = time.Now // the application checks a signature by its own clock
+	var errOfLook error
+	env.Lab.Serve = func(handler http.Handler) { // before the watchdog would warn of the rows
+		s.handler, errOfLook = handler, s.lookAtAppDB()
+	}
 	c := read.ServeConfig
 	c.DB, c.Addr = b.Path, f.addr.String()
 
@@ -69,12 +78,14 @@ func (f *front) start(b *sandbox, read readSettings) (*server, error) {
 		defer close(s.stopped)
 		defer s.end()
 		failure = app.Throwaway(s.life, c, env, cli.Words{}, func(string) error {
-			if err := s.skipOldRows(); err != nil {
-				return err
+			if errOfLook != nil {
+				return errOfLook
 			}
+			runner := b.Runner
 			close(ready)
 			<-s.life.Done()
-			s.awaitRequests() // the database is closed after this
+			<-runner.Stopped() // a callback in flight may still call the API
+			s.awaitRequests()  // the database is closed after this
 			return nil
 		})
 	}()
@@ -112,7 +123,20 @@ func (l behindFront) Close() error {
 
 func (l behindFront) Addr() net.Addr { return l.addr }
 
+// admit adds one to busy, unless the server takes no more requests.
+func (s *server) admit() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.isClosed {
+		s.busy.Add(1)
+	}
+	return !s.isClosed
+}
+
 func (s *server) awaitRequests() {
+	s.mu.Lock()
+	s.isClosed = true
+	s.mu.Unlock()
 	ended := make(chan struct{})
 	go func() {
 		s.busy.Wait()
@@ -130,47 +154,20 @@ func (s *server) stop() {
 	<-s.stopped
 }
 
-// skipOldRows makes the choice that a real server leaves to an operator.
-func (s *server) skipOldRows() error {
-	status, err := appdb.StatusOf(s.life, s.sandbox.DB.DB)
-	if err != nil {
-		return err
-	}
-	s.sandbox.lacksAppDB.Store(status.Error != "")
-	if !status.AwaitsChoice {
-		return nil
-	}
-	_, err = appdb.Choose(s.life, s.sandbox.DB.DB, false, "dev")
-	return err
-}
-
-// checkAppDB returns why the application's table can't be read. It takes all rows of a file that has come since the start.
-func (s *server) checkAppDB(ctx context.Context) error {
-	status, err := appdb.StatusOf(ctx, s.sandbox.DB.DB)
-	switch {
-	case err != nil:
-		return err
-	case status.Error != "":
-		return fmt.Errorf("%s can't be read, so no step begins and no timer fires: %s", status.Path, status.Error)
-	case status.AwaitsChoice && s.sandbox.lacksAppDB.Swap(false):
-		_, err = appdb.Choose(ctx, s.sandbox.DB.DB, true, "dev")
-		return err
-	case status.AwaitsChoice:
-		return fmt.Errorf("%s was replaced by a file with other rows: POST /dev/reset skips them", status.Path)
-	}
-	return nil
-}
-
 // pass outlives ctx, so that a test which gives up leaves no send in doubt.
 func (s *server) pass(ctx context.Context, runner *relay.Runner) (relay.Tally, error) {
 	var tally relay.Tally
 	ended := make(chan error, 1)
-	s.busy.Go(func() {
+	if !s.admit() {
+		return tally, context.Canceled
+	}
+	go func() {
+		defer s.busy.Done()
 		s.deliverEvents()
 		var err error
 		tally, err = runner.RunOnce(s.life)
 		ended <- err
-	})
+	}()
 	select {
 	case err := <-ended:
 		if s.deliverEvents() {

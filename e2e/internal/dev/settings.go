@@ -2,6 +2,7 @@ package dev
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -18,12 +19,12 @@ import (
 	"comanda/handlers/shop/source"
 )
 
-// readSettings are one text of the settings file, made safe.
-type readSettings struct {
+// safeSettings are one text of the settings file, made safe.
+type safeSettings struct {
 	settings.ServeConfig
 	stripeSources []string // the names of those that get the fake's events
 
-	refusal error // why the newer ones have not started, or nil
+	whyOutdated error // why the newer ones have not started, or nil
 }
 
 // readText takes an empty file for one that is being saved.
@@ -36,7 +37,7 @@ func (f *front) readText() ([]byte, error) {
 }
 
 // readSettings leaves the database to the sandbox.
-func (f *front) readSettings(text []byte) (read readSettings, err error) {
+func (f *front) readSettings(text []byte) (read safeSettings, err error) {
 	line := settings.CommandLine{TargetNames: f.env.Effects.Targets(), Environ: []string{},
 		Args: []string{"serve", "--config", f.config.Settings, "--db", filepath.Join(f.dir, "unused.db"), "--require-login=false"}}
 	if f.config.AppDB != "" {
@@ -72,7 +73,7 @@ func (f *front) getenv(name string) string {
 var services = []string{"refund", "inventory", "release", "credit"}
 
 // keptSettings are the other flags that count. So a new one is ignored until it is known to be harmless.
-var keptSettings = strings.Fields(`app-db zone schedule batch lease workers stop-wait retry-base retry-max retry-budget on-line-failure
+var keptSettings = strings.Fields(`app-db zone schedule batch lease workers retry-base retry-max retry-budget on-line-failure
 	allow-origin log-level log-format`)
 
 // makeSafe drops what belongs to a real installation, and the secrets of every service that is not on this machine.
@@ -119,16 +120,17 @@ func (f *front) makeTargetSafe(name string, c *target.Config, flags map[string]c
 		return
 	}
 	_, isStated := f.config.Responses[name]
-	if isStated {
-		address = moveToNowhere(address, c, flags, prefix)
-	}
 	host := hostOfURL(address)
-	if isLoopbackHost(host) {
+	isStripe := hostOf(host) == fakestripe.Host && !isStated
+	switch {
+	case isStated:
+		moveTo("stated-response.invalid", c, flags, prefix)
+	case isLoopbackHost(host):
 		return
-	}
-	isStripe := hostOf(host) == fakestripe.Host
-	if isStripe {
+	case isStripe:
 		flags[prefix+"url"], c.URLEnv = config.Setting{Value: address}, ""
+	case c.URLEnv != "": // its path may be a secret
+		moveTo(cmp.Or(host, "unset-url-env.invalid"), c, flags, prefix)
 	}
 	f.standIns.Replace(c, flags, prefix)
 	switch {
@@ -142,19 +144,18 @@ func (f *front) makeTargetSafe(name string, c *target.Config, flags map[string]c
 	}
 }
 
-// moveToNowhere gives a target with a stated response a host that respondFor answers for, and returns its address.
-func moveToNowhere(address string, c *target.Config, flags map[string]config.Setting, prefix string) string {
-	const nowhere = "https://stated-response.invalid"
-	move := func(address string) string { return origin.ReplaceAllLiteralString(address, nowhere) }
+// moveTo gives all addresses of a target another host. One from the environment keeps nothing else.
+func moveTo(host string, c *target.Config, flags map[string]config.Setting, prefix string) {
+	move := func(address string) string { return origin.ReplaceAllLiteralString(address, "https://"+host) }
 	if c.URLEnv != "" {
-		address, c.URLEnv = nowhere, ""
+		flags[prefix+"url"], c.URLEnv = config.Setting{Value: "https://" + host}, ""
 	}
-	flags[prefix+"url"] = config.Setting{Value: move(address)}
-	if lookup, hasLookup := flags[prefix+"lookup-url"]; hasLookup {
-		flags[prefix+"lookup-url"] = config.Setting{Value: move(lookup.Text())}
+	for _, name := range []string{prefix + "url", prefix + "lookup-url"} {
+		if setting, isGiven := flags[name]; isGiven {
+			flags[name] = config.Setting{Value: move(setting.Text())}
+		}
 	}
 	c.FollowURL, c.AskURL, c.TrialURL = move(c.FollowURL), move(c.AskURL), move(c.TrialURL)
-	return move(address)
 }
 
 var origin = regexp.MustCompile(`(?i)^https?://[^/?#]*`)
@@ -178,15 +179,17 @@ func (f *front) withoutSignature(s *source.Config) {
 	}
 }
 
-var liveKey = regexp.MustCompile(`^[sr]k_live_`)
+var liveKey = regexp.MustCompile(`\b[sr]k_(org_)?live_`)
 
-// refuseLiveKeys is for the targets on this machine, since the others have no secret left.
+// refuseLiveKeys also keeps the server from reading a token's file again, which may get a live key later.
 func refuseLiveKeys(targets []settings.TargetConfig) error {
-	for _, t := range targets {
-		if liveKey.MatchString(t.Token) {
+	for i, t := range targets {
+		sent := append(slices.Collect(maps.Values(t.Table().Headers)), t.Token)
+		if isLoopbackHost(hostOfURL(t.URL)) && slices.ContainsFunc(sent, liveKey.MatchString) {
 			return fmt.Errorf("%s has a live key of Stripe, and its url on this machine may be a tunnel to Stripe: give it a test key, "+
 				"or take its url out to use the fake", t.Name)
 		}
+		targets[i].TokenFile = ""
 	}
 	return nil
 }

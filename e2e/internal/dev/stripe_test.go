@@ -2,6 +2,7 @@ package dev_test
 
 import (
 	"path"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -88,4 +89,25 @@ step = [
 	}
 	d.wants("/stripe/books", "balance", "map[eur:500]")
 	d.wants("/stripe/books", "payments", "status:canceled")
+}
+
+// The debit ends on day 4, and so the step is due on day 5.
+func TestAdvanceStopsWhenADebitEnds(t *testing.T) {
+	t.Parallel()
+	guide := paymentGuide(t, false)
+	guide.settings += `
+[workflow.thanks]
+step = [{ name = "mail", effect = "order.ended", delay = "1d" }]
+[[source]]
+name = "stripe"
+signature = "stripe"
+secret-file = "absent"
+tickets = ["thanks"]
+map = 'if .type == "payment_intent.succeeded" then ticket({ effect_type: "thanks", idempotency_key: "thanks", aggregate_id: "a", payload: {} }) else skip(.type) end'`
+	d := guide.must(t)
+	session := d.call("POST", "/v1/checkout/sessions", "mode=payment&line_items[0][price]=price_1&line_items[0][quantity]=1", 200,
+		"Content-Type", "application/x-www-form-urlencoded")
+	d.post(regexp.MustCompile(`/stripe/checkout/\w+`).FindString(session) + "/debit")
+	d.post("/dev/advance?by=121h")
+	d.wants(runOf("thanks"), "items.0.state", "completed")
 }

@@ -23,11 +23,12 @@ func (f *front) watch() {
 			f.follow(text, err)
 		}
 		seen = text
-		if s := f.current; f.life.Err() == nil {
+		if s := f.current.Load(); s.admit() {
 			s.deliverEvents() // a debit ends by the clock
-			if s.sandbox.lacksAppDB.Load() {
-				_ = s.checkAppDB(f.life) // the appliance logs why the file can't be read
+			if s.sandbox.firstRows != areDecided {
+				_, _ = s.decideFirstRows() // the next look tries again, and an advance reports the error
 			}
+			s.busy.Done()
 		}
 		<-f.turn
 	}
@@ -36,10 +37,10 @@ func (f *front) watch() {
 // follow takes the results of readText. Settings that can't be read are read again at each call, since a file that they name may come.
 func (f *front) follow(text []byte, err error) {
 	if err == nil && bytes.Equal(text, f.tried) {
-		f.noteFault(f.current.settings.refusal)
+		f.noteFault(f.current.Load().settings.whyOutdated)
 		return
 	}
-	var read readSettings
+	var read safeSettings
 	if err == nil {
 		read, err = f.readSettings(text)
 	}
@@ -49,16 +50,17 @@ func (f *front) follow(text []byte, err error) {
 	}
 	f.tried = text
 	err = f.replace(func(old *server) (*server, error) {
-		next, refusal := f.start(old.sandbox, read)
-		if refusal == nil {
+		next, err := f.start(old.sandbox, read)
+		if err == nil {
 			f.log.Info("the changed settings are in force", "file", f.config.Settings)
 			return next, nil
 		}
-		old.settings.refusal = refusal
-		return f.start(old.sandbox, old.settings)
+		kept := old.settings
+		kept.whyOutdated = err
+		return f.start(old.sandbox, kept)
 	})
 	if err == nil {
-		f.noteFault(f.current.settings.refusal)
+		f.noteFault(f.current.Load().settings.whyOutdated)
 	}
 }
 

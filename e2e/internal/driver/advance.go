@@ -32,9 +32,16 @@ func (d *Driver) Advance(ctx context.Context, by time.Duration) (err error) {
 		if err != nil {
 			return err
 		}
-		next, err := d.nextStop(began, drainedAt, append(slices.Clone(slots), end))
+		stops := append(slices.Clone(slots), end)
+		if d.NextOutside != nil {
+			stops = append(stops, d.NextOutside())
+		}
+		next, err := d.nextStop(began, drainedAt, stops)
 		if err != nil {
 			return err
+		}
+		if d.hasStirred() { // a send that has just begun must not outlast its lease
+			continue
 		}
 		d.clock.moveTo(next)
 		if slices.ContainsFunc(slots, next.Equal) {

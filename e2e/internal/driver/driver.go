@@ -34,9 +34,12 @@ type Driver struct {
 	Recover func() bool
 	// Pass is Runner.RunOnce for a live driver, and nil for any other.
 	Pass func(context.Context) (relay.Tally, error)
+	// NextOutside returns when a service next acts by itself, or the zero time. It may be nil.
+	NextOutside func() time.Time
 
 	clock      *clock
 	services   *services
+	atRest     activity             // of a live driver, at the end of its last drain
 	lastDated  int64                // see DateNewTickets
 	statements map[string]*sql.Stmt // see prepared
 }

@@ -23,7 +23,8 @@ func OpenLive(dir string) (*Driver, error) {
 // marks change with each ticket that is added or tried.
 const (
 	sqlMarks  = `SELECT (SELECT coalesce(max(id), 0) FROM outbox) + (SELECT coalesce(max(id), 0) FROM attempts)`
-	sqlIsBusy = `SELECT EXISTS (SELECT 1 FROM outbox WHERE status = 'processing') OR EXISTS (SELECT 1 FROM runs WHERE due = 1)`
+	sqlIsBusy = `SELECT EXISTS (SELECT 1 FROM outbox WHERE status = 'processing') OR EXISTS (SELECT 1 FROM runs WHERE due = 1)
+	OR EXISTS (SELECT 1 FROM deliveries WHERE state = 'waiting' AND tries = 0)`
 )
 
 type activity struct {
@@ -47,7 +48,8 @@ func (d *Driver) awaitRest(ctx context.Context) error {
 		}
 		tally, err := d.Pass(ctx)
 		if errors.Is(err, relay.ErrPaused) {
-			return nil
+			d.atRest, err = d.activity()
+			return err
 		}
 		if err != nil {
 			return err
@@ -60,12 +62,22 @@ func (d *Driver) awaitRest(ctx context.Context) error {
 			return fmt.Errorf("look for open work: %w", err)
 		}
 		if !before.isBusy && after == before {
+			d.atRest = after
 			return nil
 		}
 		if err := wake.Sleep(ctx, pause); err != nil {
 			return err
 		}
 	}
+}
+
+// hasStirred reports whether a live relay has begun work since the last drain. The next drain reports an error of the read.
+func (d *Driver) hasStirred() bool {
+	if d.Pass == nil {
+		return false
+	}
+	now, err := d.activity()
+	return err != nil || now != d.atRest
 }
 
 const sqlInFlight = `SELECT coalesce(group_concat(DISTINCT effect_type), '') FROM outbox WHERE status = 'processing'`
@@ -76,15 +88,17 @@ func (d *Driver) InFlight() (effects string, err error) {
 	return effects, err
 }
 
-// BusiestSchedule returns the first periodic ticket at which the slots within some time exceed a number, or "".
-func (d *Driver) BusiestSchedule(ctx context.Context, within time.Duration, mostSlots int) (string, error) {
+// BusiestSchedule names the periodic ticket with the most slots within some time, if all together have more than mostSlots.
+func (d *Driver) BusiestSchedule(ctx context.Context, within time.Duration, mostSlots int) (name string, err error) {
 	schedules, err := d.schedules(ctx)
 	if err != nil {
 		return "", err
 	}
 	now := d.Now()
+	var sum, most int
 	for _, s := range schedules {
-		for slot := now; ; mostSlots-- {
+		count := 0
+		for slot := now; count <= mostSlots; count++ {
 			slot, err = relay.NextSlot(s, slot)
 			if err != nil {
 				return "", fmt.Errorf("read the schedule of %s: %w", s.Name, err)
@@ -92,10 +106,13 @@ func (d *Driver) BusiestSchedule(ctx context.Context, within time.Duration, most
 			if slot.IsZero() || slot.After(now.Add(within)) {
 				break
 			}
-			if mostSlots == 0 {
-				return s.Name, nil
-			}
+		}
+		if sum += count; count > most {
+			name, most = s.Name, count
 		}
 	}
-	return "", nil
+	if sum <= mostSlots {
+		return "", nil
+	}
+	return name, nil
 }

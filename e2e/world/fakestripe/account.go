@@ -41,7 +41,7 @@ type Account struct {
 	lastID   int
 	sessions []*Session // oldest first, like the others
 	payments []*Payment
-	refunds  []*Refund
+	refunds  []*refund
 	keys     map[string]storedResponse
 	events   []Object
 }
@@ -85,8 +85,24 @@ func (a *Account) newID(prefix string) string {
 	return fmt.Sprint(prefix, "_test_", a.tag, a.lastID)
 }
 
-// Has reports whether an id is one of this Account's.
-func (a *Account) Has(id string) bool { return strings.Contains(id, "_test_"+a.tag) }
+// IsNamedIn reports whether a text has one of this Account's ids.
+func (a *Account) IsNamedIn(text string) bool { return strings.Contains(text, "_test_"+a.tag) }
+
+// NextChange is when a session next expires or a debit ends, or the zero time.
+func (a *Account) NextChange() (next time.Time) {
+	a.mu.Lock() // not by locked, so that the change still lies ahead of whoever takes its event
+	defer a.mu.Unlock()
+	for _, s := range a.sessions {
+		at := s.expiresAt
+		if s.hasOpenDebit() {
+			at = s.Payment.debitEndsAt
+		}
+		if (s.Status == open || s.hasOpenDebit()) && (next.IsZero() || at.Before(next)) {
+			next = at
+		}
+	}
+	return next
+}
 
 // Inspect lets a test read or change the sessions, oldest first.
 func (a *Account) Inspect(do func([]*Session)) { a.locked(func() { do(a.sessions) }) }

@@ -38,6 +38,7 @@ func TestKeysAndSessionsLastADay(t *testing.T) {
 	now = now.Add(24 * time.Hour)
 	second := ask(t, a, create, mug, "k", 200, `"status":"open"`)
 	ask(t, a, "POST /stripe/checkout/"+first+"/pay", "", "", 409, "the session is expired")
+	ask(t, a, "GET /v1/checkout/sessions?limit=1&status=expired", "", "", 200, `"id":"`+first)
 	ask(t, a, "GET /v1/checkout/sessions?limit=1", "", "", 200, `"has_more":true`)
 	ask(t, a, "GET /v1/checkout/sessions?limit=1&starting_after="+second, "", "", 200, `"id":"`+first)
 }
@@ -48,6 +49,8 @@ func TestWrongSessionsAreRefused(t *testing.T) {
 		"mode=payment":                            "line_items[0][quantity]",
 		strings.Replace(mug, "jpy", "yen!", 1):    "currency",
 		strings.Replace(mug, "=2", "=9999999", 1): "amount_too_large",
+		strings.Replace(mug, "400", "8", 1):       "amount_too_small",
+		mug + "&line_items[2][quantity]=1":        "line_items[1][quantity]",
 		mug + "&expires_at=1":                     "expires_at",
 		mug + "&success_url=javascript:pay()":     "url_invalid",
 		strings.Repeat("x", mostBodyBytes+1):      "no form",

@@ -39,11 +39,7 @@ var acts = []act{
 	{"dispute", "Dispute it at the bank", isKept, func(_ *Account, s *Session) { s.Payment.isDisputed = true }, ""},
 }
 
-// The errors of Act.
-var (
-	ErrUnknown    = errors.New("there is no such session or act")
-	ErrImpossible = errors.New("that is not possible now")
-)
+var errUnknown = errors.New("there is no such session or act")
 
 // Act does one of the page's acts by its name, such as "pay". It returns the address to which the buyer goes on, or "".
 func (a *Account) Act(session, name string) (next string, err error) {
@@ -54,10 +50,10 @@ func (a *Account) Act(session, name string) (next string, err error) {
 func (a *Account) act(s *Session, name string) (next string, err error) {
 	i := slices.IndexFunc(acts, func(one act) bool { return one.Name == name })
 	if s == nil || i < 0 {
-		return "", fmt.Errorf("%w: the acts are %s", ErrUnknown, namesOf(acts))
+		return "", fmt.Errorf("%w: the acts are %s", errUnknown, namesOf(acts))
 	}
 	if !acts[i].isPossible(s) {
-		return "", fmt.Errorf("%w: the session is %s", ErrImpossible, s.standing())
+		return "", fmt.Errorf("that is not possible now: the session is %s", s.standing())
 	}
 	acts[i].do(a, s)
 	if acts[i].leadsTo == "" {
@@ -78,7 +74,7 @@ func namesOf(all []act) string {
 func (a *Account) paymentOf(s *Session) *Payment {
 	if s.Payment == nil {
 		s.Payment = a.addPayment(Payment{amount: s.amount, currency: s.currency, metadata: members(s.Form, "payment_intent_data[metadata]"),
-			isManual: s.Form.Get("payment_intent_data[capture_method]") == "manual"})
+			isOfSession: true, isManual: s.Form.Get("payment_intent_data[capture_method]") == "manual"})
 	}
 	return s.Payment
 }

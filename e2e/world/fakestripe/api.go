@@ -2,6 +2,7 @@ package fakestripe
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -49,7 +50,7 @@ func (a *Account) routeAPI() {
 		"POST /v1/payment_intents":              a.createPayment,
 		"GET /v1/payment_intents":               a.listPayments,
 		"GET /v1/payment_intents/{id}":          a.withPayment(func(c Call, p *Payment) Response { return ok(p.show(c.expands("latest_charge"))) }),
-		"POST /v1/payment_intents/{id}/capture": a.withPayment(capture),
+		"POST /v1/payment_intents/{id}/capture": a.withPayment(a.capture),
 		"POST /v1/payment_intents/{id}/cancel":  a.withPayment(cancel),
 		"GET /v1/charges":                       a.listCharges,
 
@@ -76,7 +77,11 @@ type storedResponse struct {
 }
 
 func (a *Account) serveAPI(w http.ResponseWriter, c Call, work func(Call) Response) {
-	if err := c.ParseForm(); err != nil {
+	err := c.ParseForm()
+	if strings.Contains(c.Header.Get("Content-Type"), "json") && c.ContentLength != 0 {
+		err = errors.New("it is JSON, and must be application/x-www-form-urlencoded")
+	}
+	if err != nil {
 		write(w, invalid("", "The request is no form: %v", err))
 		return
 	}

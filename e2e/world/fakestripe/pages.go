@@ -49,7 +49,7 @@ func (a *Account) serveAct(w http.ResponseWriter, r *http.Request) {
 	next, err := a.Act(id, r.PathValue("act"))
 	isBrowser := strings.Contains(r.Header.Get("Accept"), "text/html")
 	switch {
-	case errors.Is(err, ErrUnknown):
+	case errors.Is(err, errUnknown):
 		write(w, Error(http.StatusNotFound, "invalid_request_error", "", err.Error()))
 	case isBrowser: // after a refusal, the page says how the session stands
 		http.Redirect(w, r, cmp.Or(next, checkoutPath+id), http.StatusSeeOther)

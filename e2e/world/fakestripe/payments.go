@@ -17,15 +17,16 @@ type Payment struct {
 	// BouncesRefunds has each refund fail right after it was reported as a success.
 	BouncesRefunds bool
 
-	amount     int64
-	currency   string
-	metadata   Object
-	created    time.Time
-	isManual   bool // it is captured by a request of its own
-	method     string
-	chargeID   string // "" until somebody has tried to pay
-	hasFailed  bool   // that charge
-	isDisputed bool
+	amount      int64
+	currency    string
+	metadata    Object
+	created     time.Time
+	isManual    bool // it is captured by a request of its own
+	isOfSession bool
+	method      string
+	chargeID    string // "" until somebody has tried to pay
+	hasFailed   bool   // that charge
+	isDisputed  bool
 
 	debitEndsAt time.Time
 	debitFails  bool
@@ -64,7 +65,7 @@ func (a *Account) chargeCard(p *Payment, isDeclined bool) {
 func (a *Account) createPayment(c Call) Response {
 	amount, ofAmount := c.number("amount", 1, 0)
 	currency, ofCurrency := c.currency("currency")
-	if wrong := cmp.Or(ofAmount, ofCurrency); wrong != nil {
+	if wrong := cmp.Or(ofAmount, ofCurrency, checkLeast(amount, currency)); wrong != nil {
 		return *wrong
 	}
 	card, confirms := c.Form.Get("payment_method"), c.Form.Get("confirm") == "true"
@@ -79,6 +80,16 @@ func (a *Account) createPayment(c Call) Response {
 		return p.withError(Error(http.StatusPaymentRequired, "card_error", "card_declined", declined))
 	}
 	return ok(p.show(c.expands("latest_charge")))
+}
+
+// leastAmounts follow docs.stripe.com/currencies. Other currencies have no limit here.
+var leastAmounts = map[string]int64{"usd": 50, "eur": 50, "cad": 50, "aud": 50, "brl": 50, "chf": 50, "jpy": 50, "gbp": 30, "mxn": 1000}
+
+func checkLeast(amount int64, currency string) *Response {
+	if least := leastAmounts[currency]; amount > 0 && amount < least {
+		return new(invalid("amount_too_small", "The amount must be at least %s, and is %s.", price(least, currency), price(amount, currency)))
+	}
+	return nil
 }
 
 const declined = "Your card was declined."
@@ -102,7 +113,7 @@ func (a *Account) withPayment(work func(Call, *Payment) Response) func(Call) Res
 	}
 }
 
-func capture(c Call, p *Payment) Response {
+func (a *Account) capture(c Call, p *Payment) Response {
 	amount, wrong := c.number("amount_to_capture", 1, p.amount)
 	switch {
 	case wrong != nil:
@@ -118,11 +129,12 @@ func capture(c Call, p *Payment) Response {
 		metadata[name] = cmp.Or(metadata[name], value)
 	}
 	p.metadata = metadata
+	a.emit("payment_intent.succeeded", p.show(false))
 	return ok(p.show(c.expands("latest_charge")))
 }
 
 func cancel(c Call, p *Payment) Response {
-	if p.Status != held && p.Status != unpaid {
+	if p.Status != held && (p.Status != unpaid || p.isOfSession) { // a session is expired instead
 		return p.refuse("canceled")
 	}
 	p.Status = canceled

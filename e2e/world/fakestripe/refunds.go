@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// Refund is one of a Payment.
-type Refund struct {
+// refund is one of a Payment.
+type refund struct {
 	id        string
 	payment   *Payment
 	amount    int64
@@ -15,7 +15,7 @@ type Refund struct {
 	hasFailed bool
 }
 
-func (r *Refund) hasID(id string) bool { return r.id == id }
+func (r *refund) hasID(id string) bool { return r.id == id }
 
 func (a *Account) createRefund(c Call) Response {
 	id := paymentOf(c)
@@ -44,7 +44,7 @@ func (a *Account) refund(p *Payment, amount int64, metadata Object) Response {
 	case amount > left:
 		return invalid("amount_too_large", "Only %d of the charge is left to refund.", left)
 	}
-	r := &Refund{id: a.newID("re"), payment: p, amount: amount, metadata: metadata, created: a.opt.Now()}
+	r := &refund{id: a.newID("re"), payment: p, amount: amount, metadata: metadata, created: a.opt.Now()}
 	a.refunds = append(a.refunds, r)
 	response := ok(r.show())
 	if r.hasFailed = p.BouncesRefunds; !r.hasFailed {
@@ -63,7 +63,7 @@ func (a *Account) getRefund(c Call) Response {
 
 func (a *Account) listRefunds(c Call) Response {
 	of := paymentOf(c)
-	return list(c, a.refunds, func(r *Refund) Object {
+	return list(c, a.refunds, func(r *refund) Object {
 		if of != "" && !r.payment.hasID(of) {
 			return nil
 		}
@@ -71,7 +71,7 @@ func (a *Account) listRefunds(c Call) Response {
 	})
 }
 
-func (r *Refund) show() Object {
+func (r *refund) show() Object {
 	shown := Object{"object": "refund", "id": r.id, "status": succeeded, "amount": r.amount, "currency": r.payment.currency,
 		"payment_intent": r.payment.ID, "charge": r.payment.chargeID, "created": r.created.Unix(), "metadata": r.metadata}
 	if r.hasFailed {

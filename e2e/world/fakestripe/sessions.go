@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"net/url"
+	"strings"
 	"time"
 )
 
@@ -65,7 +66,12 @@ func (a *Account) createSession(c Call) Response {
 }
 
 func (s *Session) readLines(c Call) *Response {
-	for i := 0; i == 0 || len(members(c.Form, fmt.Sprintf("line_items[%d]", i))) > 0; i++ {
+	indexes := map[string]bool{"0": true} // with a gap among them, a line lacks its quantity
+	for name := range members(c.Form, "line_items") {
+		index, _, _ := strings.Cut(name, "]")
+		indexes[index] = true
+	}
+	for i := range len(indexes) {
 		field := func(name string) string { return fmt.Sprintf("line_items[%d]%s", i, name) }
 		one, currency := line{Name: c.Form.Get(field("[price]")), Amount: usualPrice}, "usd"
 		var ofQuantity, ofAmount, ofCurrency *Response
@@ -88,7 +94,7 @@ func (s *Session) readLines(c Call) *Response {
 			return new(invalid("amount_too_large", "The total must be at most %d.", mostAmount))
 		}
 	}
-	return nil
+	return checkLeast(s.amount, s.currency)
 }
 
 func (s *Session) readExpiry() *Response {
@@ -124,7 +130,15 @@ func (a *Account) withSession(work func(Call, *Session) Response) func(Call) Res
 }
 
 func (a *Account) listSessions(c Call) Response {
-	return list(c, a.sessions, func(s *Session) Object { return s.show(Call{}) })
+	return list(c, a.sessions, func(s *Session) Object {
+		shown := s.show(Call{})
+		for _, filter := range []string{"status", "payment_intent"} {
+			if c.Form.Has(filter) && shown[filter] != c.Form.Get(filter) {
+				return nil
+			}
+		}
+		return shown
+	})
 }
 
 func (a *Account) expireOnRequest(c Call, s *Session) Response {
