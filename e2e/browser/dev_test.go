@@ -44,9 +44,9 @@ func TestBuyerPaysAtTheFakeStripe(t *testing.T) {
 		t.Errorf("the page of the checkout: %q", wrong)
 	}
 	b.must(t, chromedp.Click("#decline", chromedp.ByQuery))
-	b.until(t, "the refusal", `document.querySelector("[role=status]")?.textContent.includes("a card was declined")`)
+	b.until(t, "the refusal", `document.querySelector("[role=status]").textContent.includes("a card was declined")`)
 	b.must(t, chromedp.Click("#pay", chromedp.ByQuery))
-	b.until(t, "the console's runs", `location.pathname === "/runs" && document.body?.textContent.includes("checkout:7")`)
+	b.until(t, "the console's runs", `location.pathname === "/runs" && document.body.textContent.includes("waits for a signal")`)
 
 	e2etest.Ask(t, "POST", ready.URL+"/dev/advance?by=31m", "")
 	if _, run := e2etest.Ask(t, "GET", ready.URL+"/api/runs?key=checkout:7", ""); !strings.Contains(run, `"status":"paid"`) {
