@@ -61,6 +61,26 @@ func TestSettingsOfTheRunningProcessesApply(t *testing.T) {
 	wantNumber(t, db, 1, `SELECT count(*) FROM rules WHERE ticket = 'new'`)
 }
 
+func TestWorkflowInOneProgramsCodeIsNoDifferenceOfSettings(t *testing.T) {
+	testrun.Slow(t, "waits for a poll")
+	t.Parallel()
+	db := open(t, newPath(t), db.Options{})
+	withCode := settingsOfVersion("same")
+	withCode.Workflows = append(withCode.Workflows, workflow.Definition{Name: "checkout", Steps: withCode.Workflows[0].Steps})
+	withCode.InGo = []string{"workflow.checkout"}
+	current, stop := deployOn(t, db, withCode)
+	defer stop()
+	withoutRule := settingsOfVersion("same")
+	withoutRule.Rules = nil
+	_, stopOther := deployOn(t, db, withoutRule)
+	defer stopOther()
+	go current.Watch(t.Context(), slog.New(slog.DiscardHandler))
+	testrun.Wait{Within: time.Minute, Every: 10 * time.Millisecond}.Await(t, "the notice", func() bool { return len(current.Problems()) > 0 })
+	if notice := current.Problems().String(); strings.Contains(notice, "workflow.checkout") {
+		t.Errorf("the notice is %q", notice)
+	}
+}
+
 func TestRelayLeavesAServersSchedulesAlone(t *testing.T) {
 	db := open(t, newPath(t), db.Options{})
 	server := settingsOfVersion("nightly")

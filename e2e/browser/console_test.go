@@ -202,6 +202,25 @@ func TestConsoleHoldsStill(t *testing.T) {
 	b.until(t, "the page as it is now", `!window.aim.isConnected`)
 }
 
+func TestTypedFilterOutlastsAnUpdate(t *testing.T) {
+	t.Parallel()
+	b := newBrowser(t)
+	_, base := consoleShop(t)
+	b.must(t, chromedp.Navigate(base+"/runs"), chromedp.WaitReady("footer"))
+	b.until(t, "the stream", `document.querySelector("#livestate").className === "live"`)
+	b.must(t, chromedp.SendKeys("#run-search", "ana"), chromedp.Blur("#run-search"))
+	var typed string
+	b.eval(t, `new Promise(answer => {
+		const read = () => answer(document.querySelector("#run-search").value);
+		document.addEventListener("htmx:beforeRequest", (e) => e.defaultPrevented && read(), { once: true });
+		document.addEventListener("htmx:afterRequest", read, { once: true });
+		htmx.trigger("#page", "refresh");
+	})`, &typed)
+	if typed != "ana" {
+		t.Errorf("the field has %q", typed)
+	}
+}
+
 // New orders appear without a reload, in ten tabs at once; a page that is paused stays as it is.
 func TestConsoleIsLive(t *testing.T) {
 	t.Parallel()

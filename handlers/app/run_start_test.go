@@ -125,3 +125,16 @@ func TestCommandWaitsForAStep(t *testing.T) {
 		d.says(1, "runs show --key typo", "no run has this key")
 	})
 }
+
+func TestRunShowsADeadlineThatPrecedesItsTimeout(t *testing.T) {
+	const settings = `
+[workflow.expense]
+deadline = '1h'
+step = [{ name = 'a', signal = 'go', timeout = '3d' }]
+`
+	synctest.Test(t, func(t *testing.T) {
+		d := newRunDesk(t, settings)
+		defer d.stop()
+		d.says(0, "runs show "+d.begin("expense", "A", "{}"), "for the signal go until its deadline cancels it at")
+	})
+}

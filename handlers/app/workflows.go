@@ -94,6 +94,13 @@ func (a *Appliance) addWorkflows(tasks *node.Tasks) error {
 
 func (a *Appliance) sharedSettings() deploy.Settings {
 	s := deploy.Settings{Zone: a.zoneName(), Rules: a.config.Remote.Rules}
+	inGo := queue.Outline(a.env.Queue)
+	for _, d := range inGo.Workflows {
+		s.InGo = append(s.InGo, "workflow."+d.Name)
+	}
+	for _, p := range inGo.Periodic {
+		s.InGo = append(s.InGo, "periodic."+p.Name)
+	}
 	if a.server != nil {
 		s.IsServer, s.LocalLoginSettings = true, a.server.config.LocalLogin()
 	}

@@ -77,6 +77,10 @@ func rerunRows(r runview.RerunReport, row func(...string)) {
 			row(name, "needs a new signal, which may name the first run's key")
 			continue
 		}
+		if step.IsOnEnd() {
+			row("on-end of "+step.Workflow, "is told of the new run's end too")
+			continue
+		}
 		if step.Kept > 0 {
 			row(name, fmt.Sprintf("is kept: %d done, and not repeated", step.Kept))
 		}

@@ -3,11 +3,8 @@ package console
 import (
 	"net/url"
 	"testing"
-	"time"
 
 	"comanda/schema/workflow"
-	"comanda/store/outbox"
-	"comanda/store/runs"
 )
 
 func TestManagerAnswersOnTheRunsPage(t *testing.T) {
@@ -63,14 +60,6 @@ func TestLateCancellationGetsNoAdviceToRefund(t *testing.T) {
 	f := newFlows(t, workflow.Definition{Name: "visit", Steps: []workflow.Step{{Name: "seat", Effect: "seat.reserve"}}})
 	f.start("visit", `{}`, "1")
 	f.succeed("seat.reserve", `{}`)
-	f.update(func(tx *outbox.Tx) error {
-		_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "1", EffectType: "comanda.cancel", Key: "stop", Payload: `{"run":"visit:1"}`})
-		return err
-	})
-	claim, err := f.db.Claim(f.Context(), outbox.ClaimRequest{Holder: f.holder.ID, Limit: 1, Lease: time.Hour, Scope: outbox.Signals()})
-	if err != nil {
-		t.Fatal(err)
-	}
-	f.update(func(tx *outbox.Tx) error { return runs.In(tx).DispatchSignals(claim.Token, claim.Tickets) })
+	f.dispatch("comanda.cancel", `{"run":"visit:1"}`)
 	f.says("/attention", "the cancellation came too late").lacks("refunding")
 }

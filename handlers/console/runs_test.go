@@ -137,6 +137,7 @@ func (f flows) planOnce(tx *outbox.Tx, name string) error {
 		if problems != nil {
 			return fmt.Errorf("%v", problems)
 		}
+		run.Run.LoadFailure = runs.FailureLoader(f.Context(), f.db.DB, run.ID)
 		plans = append(plans, runs.Planned(runs.PlannedRun{DueRun: run, Plan: compiled.Plan(f.Context(), run.Run)}))
 	}
 	return runs.In(tx).StoreTransitions(plans, nil)

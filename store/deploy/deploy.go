@@ -33,6 +33,9 @@ type Settings struct {
 	Effects   []string                 `json:"effects,omitempty"`    // the names of its real targets
 	Keep      map[string]time.Duration `json:"keep,omitempty"`       // for how long the ended runs of a workflow stay
 
+	// InGo has the workflows and schedules that a server or a relay has from its code, as in "workflow.checkout". Others may lack them.
+	InGo []string `json:"in_go,omitempty"`
+
 	HasGoTypes bool `json:"-"` // it checks payloads against Go types, which another build of it may have changed
 
 	// This tells the doctor how a server was started. It applies to no other process.
@@ -191,7 +194,8 @@ func differences(all []process) []string {
 			theirs := other.items()
 			isSameKind := p.IsLibrary == other.IsLibrary
 			for name := range own {
-				mustAgree := isSameKind || theirs[name] != nil
+				isSetting := isSameKind && !slices.Contains(p.InGo, name)
+				mustAgree := isSetting || theirs[name] != nil
 				if mustAgree && !reflect.DeepEqual(own[name], theirs[name]) {
 					differing[name] = true
 				}

@@ -41,6 +41,11 @@ type RepeatedStep struct {
 	IsSignal bool   `json:"signal,omitempty"` // the new run waits for a new one
 }
 
+const onEnd = "on-end"
+
+// IsOnEnd reports whether it stands for the tickets of on-end. Those tell of one run's end, so they repeat nothing.
+func (s RepeatedStep) IsOnEnd() bool { return s.Step == onEnd }
+
 const (
 	// A dropped run has done nothing. A ticket that was discarded since the preview ($2) counts, as it did for the preview.
 	hasLaterTicket = `(SELECT 1 FROM outbox AS later WHERE later.aggregate_id = outbox.aggregate_id AND later.id + 0 > r.id
@@ -128,7 +133,7 @@ func (tx *Tx) PreviewRerun(r Run, asOf int64, repeatsDone bool) (Rerun, error) {
 	rerun.Repeats = rerun.kept.count(rerun.Repeats)
 	_, hasEndTicket, err := outbox.KeyTakenBy(tx.outbox, rerun.endKey)
 	if hasEndTicket {
-		rerun.Repeats = append(rerun.Repeats, RepeatedStep{Workflow: r.Workflow, Step: "on-end", Standing: 1})
+		rerun.Repeats = append(rerun.Repeats, RepeatedStep{Workflow: r.Workflow, Step: onEnd, Standing: 1})
 	}
 	return rerun, err
 }

@@ -409,10 +409,17 @@ func (r Run) waitForRelay(tx *outbox.Tx) (cause, advice string, err error) {
 
 func (r Run) waitForSignal(s Step) (cause, advice string) {
 	cause = "for the signal " + s.Signal
-	if s.TimeoutAt != 0 {
+	if DeadlineComesFirst(r.story, s.TimeoutAt) {
+		cause += " until its deadline cancels it at " + instant(r.story.DeadlineAt)
+	} else if s.TimeoutAt != 0 {
 		cause += " until " + instant(s.TimeoutAt)
 	}
 	return cause, fmt.Sprintf("`comanda runs signal %d %s --data JSON` sends it by hand", r.ID, s.Signal)
+}
+
+// DeadlineComesFirst reports whether a run's deadline ends a wait before its timeout does. timeoutAt is 0 without one.
+func DeadlineComesFirst(story runs.RunStory, timeoutAt int64) bool {
+	return story.DeadlineAt != 0 && (timeoutAt == 0 || story.DeadlineAt < timeoutAt)
 }
 
 // AwaitsSignal reports whether a step waits, and its signal is still wanted and has not come.

@@ -191,8 +191,7 @@ func (a Rerun) Do(ctx context.Context, db *store.DB) (RerunReport, error) {
 	return report, err
 }
 
-// takesEffectTwice is false for on-end, which every run has anew.
-func takesEffectTwice(s runs.RepeatedStep) bool { return s.Standing > 0 && s.Step != "on-end" }
+func takesEffectTwice(s runs.RepeatedStep) bool { return s.Standing > 0 && !s.IsOnEnd() }
 
 // DependsOnKeeping reports whether a step is kept, or a run is refused, that Rerun.RepeatDone would repeat.
 func (r RerunReport) DependsOnKeeping() bool {

@@ -152,6 +152,9 @@ func workflowFigures(l *page.Language, card workflowCard) (figures []figureView)
 			Href:  railPath("status", "pending", "type", card.Name),
 		})
 	}
+	if card.Queued > 0 {
+		figures = append(figures, figureView{Label: l.Say("runs.queued"), Value: l.Number(card.Queued), Href: runs.ListPath("workflow", card.Name, "state", "running")})
+	}
 	for _, count := range card.States {
 		figures = append(figures, figureView{
 			Label: l.Say("runs.in_state." + string(count.State)),

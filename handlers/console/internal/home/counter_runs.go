@@ -24,8 +24,9 @@ type workflowsPart struct {
 // workflowCard is how a workflow's runs stand.
 type workflowCard struct {
 	Name       string
-	Target     *acts.Target // nil if no run can start any more
-	States     []runs.RunCount
+	Target     *acts.Target    // nil if no run can start any more
+	States     []runs.RunCount // the queued runs are not among the running ones
+	Queued     int64
 	NeedPerson int64
 	Hour       trends.Hour
 	NotStarted counted // tickets that wait to start a run
@@ -33,16 +34,21 @@ type workflowCard struct {
 
 func (p *workflowsPart) read(tx *outbox.Tx, names []string) error {
 	var counts runpages.RunCounts
-	if err := tx.Together(func() error { return counts.Read(tx) }, db.Into(&p.signals, runs.In(tx).CountSignalsWithoutRun)); err != nil {
+	var queues map[string]runs.QueuedRuns
+	err := tx.Together(func() error { return counts.Read(tx) }, db.Into(&p.signals, runs.In(tx).CountSignalsWithoutRun),
+		db.Into(&queues, runs.In(tx).CountQueuedRuns))
+	if err != nil {
 		return err
 	}
 	shown := names[:min(len(names), MostEffects)]
 	p.More = len(names) - len(shown)
-	var err error
 	p.Cards, err = outbox.Map(tx, shown, func(name string) (workflowCard, error) {
-		card := workflowCard{Name: name, NeedPerson: runpages.CountWaiting(counts.Waiting, name)}
+		card := workflowCard{Name: name, Queued: queues[name].N, NeedPerson: runpages.CountWaiting(counts.Waiting, name)}
 		for _, state := range runview.States {
 			n := counts.InState(name, state)
+			if state == workflow.Running {
+				n -= card.Queued
+			}
 			if n > 0 || state == workflow.Running || state == workflow.Completed {
 				card.States = append(card.States, runs.RunCount{Workflow: name, State: state, N: n})
 			}

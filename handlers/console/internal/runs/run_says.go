@@ -51,7 +51,7 @@ func runSentence(l *page.Language, story runs.RunStory, steps []StepOfRun, at re
 	if waiting < 0 || ofTickets.Level == "warn" {
 		return ofTickets
 	}
-	return page.Sentence{Level: "note", Text: signalSentence(l, steps[waiting], at.now)}
+	return page.Sentence{Level: "note", Text: signalSentence(l, story, steps[waiting], at.now)}
 }
 
 func blockerSentence(l *page.Language, story runs.RunStory) page.Sentence {
@@ -72,8 +72,11 @@ func limitSentence(l *page.Language, story runs.RunStory) page.Sentence {
 	return page.Sentence{Level: "note", Text: l.Say("run.queued_for_value", "Value", page.Visible(story.LimitValue))}
 }
 
-func signalSentence(l *page.Language, step StepOfRun, now int64) string {
+func signalSentence(l *page.Language, story runs.RunStory, step StepOfRun, now int64) string {
 	timeoutAt := step.all[0].Do.DueAt
+	if runview.DeadlineComesFirst(story, timeoutAt) {
+		return l.Say("run.awaits_signal_until_deadline", "Name", step.Signal, "Time", l.Near(story.DeadlineAt, now))
+	}
 	if timeoutAt == 0 {
 		return l.Say("run.awaits_signal", "Name", step.Signal)
 	}
@@ -95,11 +98,11 @@ func endSentence(l *page.Language, r runs.RunStory) page.Sentence {
 		return page.Sentence{Level: "warn", Text: l.Say("run.ended_incomplete")}
 	case r.State == workflow.RolledBack && kind == "timeout":
 		return page.Sentence{Level: "note", Text: l.Say("run.timed_out", "Step", r.FailedStep)}
-	case r.State == workflow.RolledBack && r.WaitsFor != "":
+	case r.State == workflow.RolledBack && leavesWork(r):
 		return page.Sentence{Level: "note", Text: l.Say("run.note.rolled_back", "Step", r.FailedStep)}
 	case r.CancelledBy != "":
 		return page.Sentence{Level: "note", Text: l.Say("run.cancelled_by." + r.CancelledBy)}
-	case r.State == workflow.Cancelled && len(r.StaysDone()) > 0: // the next sentences say that nothing is left to do
+	case r.State == workflow.Cancelled && leavesWork(r): // the next sentences say that nothing is left to do
 		return page.Sentence{Level: "note", Text: l.Say(cancelledWord(r.Run))}
 	case r.CancelledWithOrder:
 		return page.Sentence{Level: "note", Text: l.Say("run.ended_with_order")}
@@ -109,6 +112,14 @@ func endSentence(l *page.Language, r runs.RunStory) page.Sentence {
 		return page.Sentence{Level: "warn", Text: text}
 	}
 	return page.Sentence{Level: "note", Text: text}
+}
+
+// leavesWork reports whether an ended run has a question, a step that stays done, a dead signal or a callback that has not arrived.
+func leavesWork(r runs.RunStory) bool {
+	isUndelivered := func(t runs.EndTicket) bool {
+		return t.Status != outbox.StatusDone && t.Status != outbox.StatusDiscarded
+	}
+	return r.WaitsFor != "" || len(r.StaysDone()) > 0 || len(r.DeadSignals) > 0 || slices.ContainsFunc(r.Ends, isUndelivered)
 }
 
 func cancelledWord(r runs.Run) string {

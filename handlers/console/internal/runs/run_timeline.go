@@ -51,6 +51,7 @@ type timeline struct {
 	axis  interval
 	spans []runs.StepSpan
 	ends  map[string]int64 // of the steps so far
+	now   int64            // or the run's end; it may lie beyond the axis
 }
 
 func newTimelineView(v *page.Visit, run runs.Run, steps []StepOfRun, spans []runs.StepSpan, now int64) timelineView {
@@ -58,6 +59,7 @@ func newTimelineView(v *page.Visit, run runs.Run, steps []StepOfRun, spans []run
 	if run.EndedAt != nil {
 		t.axis.to = *run.EndedAt
 	}
+	t.now = t.axis.to
 	if run.WaitsFor != "" { // a night of waiting for a person would squeeze all that has happened
 		t.axis.to = lastActivity(run, steps, spans)
 	}
@@ -93,7 +95,7 @@ func (t timeline) lanesOf(run runs.Run, step StepOfRun) []lane {
 		return lanes
 	}
 	undo := lane{Name: step.Name, IsUndo: true, State: newStateView(t.lang, undoState)}
-	span, hasBegun = t.spanOfTickets(step.Name, true)
+	span, hasBegun = t.spanOfTickets(step, true)
 	if hasBegun {
 		t.draw(&undo, step, span)
 	}
@@ -118,10 +120,15 @@ func (s StepOfRun) statesApart(run runs.Run) (ofStep, ofUndo stepState) {
 	return slices.MinFunc(forward, byUrgency).State, slices.MinFunc(undos, byUrgency).State
 }
 
-func (t timeline) spanOfTickets(step string, isUndo bool) (_ interval, found bool) {
+// spanOfTickets lets an unfinished child last until now, since its work is not on this run's axis.
+func (t timeline) spanOfTickets(step StepOfRun, isUndo bool) (_ interval, found bool) {
+	openUntil := t.axis.to
+	if step.Workflow != "" && !isUndo {
+		openUntil = t.now
+	}
 	for _, span := range t.spans {
-		if span.Step == step && span.IsUndo == isUndo {
-			return interval{span.From, cmp.Or(span.To, t.axis.to)}, true
+		if span.Step == step.Name && span.IsUndo == isUndo {
+			return interval{span.From, cmp.Or(span.To, openUntil)}, true
 		}
 	}
 	return interval{}, false
@@ -133,10 +140,10 @@ func (t timeline) spanOfStep(step StepOfRun) (_ interval, hasBegun bool) {
 	for _, name := range step.After {
 		ready = max(ready, t.ends[name])
 	}
-	span, hasTickets := t.spanOfTickets(step.Name, false)
+	span, hasTickets := t.spanOfTickets(step, false)
 	switch {
 	case step.State == stepWaiting:
-		return interval{ready, t.axis.to}, true
+		return interval{ready, t.now}, true
 	case step.State == stepTimedOut:
 		timeout, _ := runview.ReadAge(step.Timeout) // the definition was validated
 		return interval{ready, min(t.axis.to, ready+timeout.Milliseconds())}, true
@@ -154,6 +161,9 @@ const mostAttemptBars = 20
 func (t timeline) draw(into *lane, step StepOfRun, span interval) {
 	into.Duration = t.lang.Duration(span.length())
 	into.Bars = []timeBar{t.bar(span, "idle", into.Duration)}
+	if step.Workflow != "" && !into.IsUndo { // its attempt has only started the child
+		return
+	}
 	for _, ticket := range shownTickets([]StepOfRun{step}) {
 		if ticket.Undo != into.IsUndo {
 			continue

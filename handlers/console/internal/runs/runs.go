@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"comanda/handlers/acts/runview"
 	"comanda/handlers/console/internal/page"
@@ -20,14 +21,15 @@ const anyCause = "1"
 
 // runsSheet is the filters of a page of runs, and what was read for them.
 type runsSheet struct {
-	Workflow    string
-	State       string
-	Waiting     string
-	Search      string // a key or an aggregate
-	Step, Cause string
-	Status      string
-	runview.Period
-	Before int64
+	Workflow       string
+	State          string
+	Waiting        string
+	Search         string // a key or an aggregate
+	Step, Cause    string
+	Status         string
+	runview.Period                // as it was typed
+	period         runview.Period // as a filter takes it
+	Before         int64
 
 	Limits    *login.Limits // of the visitor
 	Workflows []string      // that the filter offers
@@ -48,11 +50,18 @@ func readFilters(v *page.Visit) (runsSheet, error) {
 		Workflow: v.QueryParam("workflow"),
 		State:    v.QueryParam("state"),
 		Waiting:  v.QueryParam("waiting"),
-		Search:   v.QueryParam("q"),
+		Search:   strings.TrimSpace(v.QueryParam("q")),
 		Step:     strings.TrimSpace(v.QueryParam("step")),
 		Cause:    v.QueryParam("cause"),
 		Status:   strings.TrimSpace(v.QueryParam("status")),
-		Period:   runview.Period{Since: v.QueryParam("since"), Until: v.QueryParam("until")},
+		Period:   runview.Period{Since: strings.TrimSpace(v.QueryParam("since")), Until: strings.TrimSpace(v.QueryParam("until"))},
+	}
+	s.period = s.Period
+	if first, _, isTime := v.Lang.Region.Span(s.Since, v.Lang.Zone); isTime {
+		s.period.Since = first.Format(time.RFC3339Nano)
+	}
+	if _, next, isTime := v.Lang.Region.Span(s.Until, v.Lang.Zone); isTime { // so a time from the list includes its own run
+		s.period.Until = next.Format(time.RFC3339Nano)
 	}
 	knowsState := s.State == "" || slices.Contains(runview.States, workflow.State(s.State))
 	knowsCause := s.Waiting == "" || s.Waiting == anyCause || slices.Contains(CausesOfTheRun, workflow.WaitCause(s.Waiting))
@@ -104,7 +113,7 @@ func (c *Pages) runs(v *page.Visit) error {
 // filter is that of the list, and of the acts that it offers.
 func (s *runsSheet) filter() runview.Filter {
 	f := runview.Filter{Workflow: s.Workflow, State: workflow.State(s.State), AggregateID: s.Search, Waiting: s.Waiting != "",
-		Step: s.Step, Cause: s.Cause, Status: s.Status, Period: s.Period}
+		Step: s.Step, Cause: s.Cause, Status: s.Status, Period: s.period}
 	if s.Waiting != anyCause {
 		f.Cause = cmp.Or(s.Cause, s.Waiting)
 	}
@@ -132,7 +141,7 @@ func (s *runsSheet) readRuns(tx *outbox.Tx, filter runs.RunFilter) (err error) {
 		s.Runs = s.Runs[:page.PageRows]
 		s.Older = s.Runs[page.PageRows-1].ID
 	}
-	if strings.TrimSpace(s.Search) == "" || s.Before != 0 {
+	if s.Search == "" || s.Before != 0 {
 		return nil
 	}
 	return s.findKey(tx)

@@ -44,6 +44,7 @@ type rerunView struct {
 	RepeatDoneHref               string                 // the preview of one that does not; or ""
 	Failures                     []runview.FailureGroup // in the visitor's words
 	HasLaterRun, HasCancellation bool
+	TellsOnEnd                   bool
 	IgnoreLaterHref              string // the preview with the runs that were left out for a later one; or ""
 	LeftAlone                    []string
 	HasDoubts                    bool
@@ -98,6 +99,10 @@ func (c *Pages) previewRerun(v *page.Visit) error {
 	for _, step := range report.Repeats {
 		if step.IsSignal {
 			view.Signals = append(view.Signals, step)
+			continue
+		}
+		if step.IsOnEnd() {
+			view.TellsOnEnd = true
 			continue
 		}
 		if step.Kept > 0 {

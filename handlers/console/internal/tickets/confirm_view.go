@@ -56,6 +56,7 @@ type callGroup struct {
 	Count       int64
 	Effect      string
 	Target      acts.Target
+	GoesToRun   bool // so it has no target
 	Way         string
 	Punctuation string
 }
@@ -169,6 +170,7 @@ func (c *consequences) describeRetry(l *page.Language, p *actPreview) {
 			Count:       int64(k.N),
 			Effect:      l.SayOr("ledger."+k.Effect, k.Effect),
 			Target:      p.Targets[outbox.TargetOf(k.Effect)],
+			GoesToRun:   outbox.GoesToRun(k.Effect),
 			Way:         l.Say("confirm." + string(k.Way)),
 			Punctuation: ", ",
 		}

@@ -92,15 +92,15 @@ func (s *trendSheet) facts(l *page.Language) []fact {
 	if slices.ContainsFunc(s.pending, func(t views.OpenTicket) bool { return t.Partial }) {
 		pending.Value += "+"
 	}
-	var oldest int64
+	oldest := s.queued.OldestAge.Milliseconds()
 	for _, t := range s.pending {
 		oldest = max(oldest, t.Waited(s.now))
 	}
 	facts := []fact{pending, {Label: l.Say("trend.queue_age"), Value: l.Age(oldest)}}
 	if s.isWorkflow {
-		for _, state := range []workflow.State{workflow.Running, workflow.RollingBack} {
-			facts = append(facts, fact{Label: l.Say("runs.in_state." + string(state)), Value: l.Number(s.runCounts.InState(s.name, state))})
-		}
+		facts = append(facts,
+			fact{Label: l.Say("runs.in_state.running"), Value: l.Number(s.runCounts.InState(s.name, workflow.Running) - s.queued.N)},
+			fact{Label: l.Say("runs.in_state.rolling_back"), Value: l.Number(s.runCounts.InState(s.name, workflow.RollingBack))})
 		if s.oldDefinitions > 0 {
 			facts = append(facts, fact{Label: l.Say("trend.old_definition"), Value: l.Number(s.oldDefinitions), Href: runs.ListPath("workflow", s.name)})
 		}

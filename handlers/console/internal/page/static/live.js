@@ -86,9 +86,17 @@
       refresh();
     }), true);
   }
+  // A field that was changed holds it too, also after the focus has left, until its form is sent or it is as before.
+  /** @type {Map<HTMLInputElement, string>} */
+  const valuesBefore = new Map();
+  page.addEventListener("focusin", (e) => {
+    const field = /** @type {HTMLInputElement} */ (e.target);
+    if (field.matches("input, textarea, select") && !valuesBefore.has(field)) valuesBefore.set(field, field.value);
+  });
+  const isEdited = () => [...valuesBefore].some(([field, value]) => field.isConnected && field.value !== value);
   function held() {
     const at = document.activeElement;
-    return pressed || !!page.querySelector("#filters[open], input[type=checkbox]:checked") || (page.contains(at) && /^(INPUT|TEXTAREA|SELECT)$/.test(at.tagName) && at.type !== "checkbox");
+    return pressed || isEdited() || !!page.querySelector("#filters[open], input[type=checkbox]:checked") || (page.contains(at) && /^(INPUT|TEXTAREA|SELECT)$/.test(at.tagName) && at.type !== "checkbox");
   }
 
   document.addEventListener("sse:changed", (e) => {
@@ -201,6 +209,7 @@
   });
   document.addEventListener("htmx:afterSwap", (e) => {
     if (e.target !== page) return;
+    valuesBefore.clear();
     page.querySelectorAll("details").forEach((d, i) => { d.open = !!open.get(d.id || i); });
     if (focused) page.querySelectorAll(focused.like)[focused.nth]?.focus({ preventScroll: true });
     const headline = page.querySelector("#headline");
