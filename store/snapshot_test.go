@@ -95,7 +95,7 @@ func TestAStalledSnapshotLetsGo(t *testing.T) {
 			t.Fatalf("an idle shop ends a slow copy: %v", err)
 		}
 		update(t, db, func(tx *outbox.Tx) error {
-			_, err := execIn(tx, `CREATE TABLE bulk AS SELECT zeroblob(17 << 20) AS b`)
+			_, err := execIn(tx, `CREATE TABLE bulk AS SELECT zeroblob(25 << 20) AS b`)
 			return err
 		})
 		time.Sleep(time.Minute)

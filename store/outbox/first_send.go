@@ -199,7 +199,7 @@ func (s *FirstSend) TicketID() int64 { return s.ticketID }
 const (
 	sqlInsertCalled = `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, traceparent, status, attempts,
 	created_at, claimed_at, processed_at, seq, claimed_seq, ended_seq, wire_key, wire_head, wire_body)
-	VALUES ($1, $2, $3, $4, $5, 'done', 1, $6, $6, $6, $7, $7 + 1, $7 + 4, $8, $9, $10)`
+	VALUES ($1, $2, $3, $4, $5, 'done', 1, $6, $6, $6, CAST($7 AS BIGINT), $7 + 1, $7 + 4, $8, $9, $10)`
 	sqlWholeAttempt = `INSERT INTO attempts (seq, ended_seq, ticket_id, claim_token, kind, target, address, timeout_ms, begun_at, ended_at,
 	outcome, boot, boot_ms, ended_boot_ms, clock_synchronised, number) VALUES ($1 + 2, $1 + 3, $2, $3, 'send', $4, $5, $6, $7, $7, 'done', $8, $9, $9, $10, 1)`
 )
