@@ -119,15 +119,16 @@ func TestQueuedRunsAreNotCountedAsRunning(t *testing.T) {
 
 func TestBarOfAWaitingChildLastsUntilNow(t *testing.T) {
 	t.Parallel()
-	f := newFlows(t, awaitsApproval("", "3d"), workflow.Definition{Name: "trip", Steps: []workflow.Step{{Name: "ask", Workflow: "expense"}}})
+	f := newFlows(t, checkout(), workflow.Definition{Name: "trip", Steps: []workflow.Step{{Name: "book", Workflow: "checkout", Pivot: true}}})
 	parent := f.start("trip", "{}", "A")
-	claim := f.claimAll("expense", outbox.InWorkflow)
+	claim := f.claimAll("checkout", outbox.InWorkflow)
 	f.update(func(tx *outbox.Tx) error {
-		_, err := runs.In(tx).StartRuns(claim.Token, "expense", claim.Tickets)
+		_, err := runs.In(tx).StartRuns(claim.Token, "checkout", claim.Tickets)
 		return err
 	})
 	f.plan()
+	f.leaveInDoubt("seat.reserve")
 	storetest.Exec(t, f.db.Path(), `UPDATE runs SET started_at = started_at - 2 * 3600 * 1000`)
 	storetest.Exec(t, f.db.Path(), `UPDATE outbox SET created_at = created_at - 2 * 3600 * 1000`)
-	f.says(parent, `<span class="num">2 h`).lacks("0 ms")
+	f.says(parent, `<span class="num">2 h`, "<title>2 h")
 }
