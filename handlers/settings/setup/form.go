@@ -223,11 +223,32 @@ func (t table) urlFromEnv() (Override, bool) {
 	return Override{By: variable, Value: "$" + variable}, variable != ""
 }
 
-// Refill puts the inputs of a refused form back, without their secrets.
-func (f *Form) Refill(inputs url.Values) {
+// Refill puts the inputs of a refused form back. It returns those that hold a secret instead, since no page may show them.
+func (f *Form) Refill(inputs url.Values) (secrets url.Values) {
+	secrets = url.Values{}
 	for i, field := range f.Fields {
-		if value := inputs.Get(field.Key); field.Type != typeSecret && !holdsSecret(f.Kind, field.Key, value) {
+		value := inputs.Get(field.Key)
+		isTypedSecret := field.Type == typeSecret && (f.State == Managed || value != "true") // other files get a tick
+		if !isTypedSecret && !holdsSecret(f.Kind, field.Key, value) {
 			f.Fields[i].Value = value
+		} else if strings.TrimSpace(value) != "" {
+			secrets.Set(field.Key, value)
+		}
+	}
+	if secrets.Has("client") {
+		secrets.Set("client-id", inputs.Get("client-id"))
+	}
+	return secrets
+}
+
+// AddSecrets fills a form's empty inputs with the secrets that Refill has returned. A new token or client replaces both.
+func AddSecrets(inputs, secrets url.Values) {
+	isEmpty := func(key string) bool { return strings.TrimSpace(inputs.Get(key)) == "" }
+	hasNewCredential := !isEmpty("token") || !isEmpty("client")
+	for key := range secrets {
+		isReplaced := hasNewCredential && (key == "token" || key == "client")
+		if isEmpty(key) && !isReplaced {
+			inputs.Set(key, secrets.Get(key))
 		}
 	}
 }

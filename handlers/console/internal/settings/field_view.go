@@ -28,6 +28,7 @@ type fieldView struct {
 	Hint         string
 	AboutWebhook *page.Sentence // the events of a webhook that is optional
 	IsStored     bool           // an empty input keeps its secret
+	IsTyped      bool           // an empty input keeps the secret of the last try
 }
 
 // overrideView stands in place of a field that a flag or a variable decides.
@@ -60,7 +61,7 @@ func (s settingForm) isWrong(f setup.Field) bool { return s.refusal != nil && s.
 
 // isRare reports whether a field is folded away. A rare field that is filled in or wrong counts as usual.
 func (s settingForm) isRare(f setup.Field) bool {
-	isFilled := f.Value != "" || f.Stored || f.Override.By != ""
+	isFilled := f.Value != "" || f.Stored || s.secrets.Has(f.Key) || f.Override.By != ""
 	if isFilled || s.isWrong(f) {
 		return false
 	}
@@ -72,10 +73,11 @@ func (s settingForm) fieldView(l *page.Language, f setup.Field) fieldView {
 	view := fieldView{
 		Key:             f.Key,
 		Label:           fieldLabel(l, f.Key),
-		IsRequired:      f.Required,
+		IsRequired:      f.Required && !s.secrets.Has(f.Key),
 		IsWrong:         s.isWrong(f),
 		AsksForClientID: f.Key == "client",
 		IsStored:        f.Stored,
+		IsTyped:         s.secrets.Has(f.Key),
 	}
 	switch {
 	case f.Key == "unknown":
@@ -85,7 +87,7 @@ func (s settingForm) fieldView(l *page.Language, f setup.Field) fieldView {
 	case f.Type == "switch":
 		view.Checkbox = &checkboxView{IsChecked: f.Value == "true"}
 	case f.Type == "secret" && s.State != setup.Managed:
-		view.Checkbox = &checkboxView{IsChecked: f.Required, IsNewFile: true}
+		view.Checkbox = &checkboxView{IsChecked: f.Required || f.Value == "true", IsNewFile: true}
 	case f.Type == "secret":
 		view.IsSecret = true
 	case f.Type == "choice":

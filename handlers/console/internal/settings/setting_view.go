@@ -28,6 +28,7 @@ type settingView struct {
 	KeyHelp      *keyHelp
 
 	Action, Version string
+	Sealed          string // the secrets of the last try, or ""
 	Fields          []fieldView
 	RareFields      []fieldView
 	OpensRareFields bool

@@ -78,8 +78,9 @@ type settingForm struct {
 	*setup.Form
 	refusal *setup.Refusal
 	paste   *setup.Paste
-	step    string // the owner's step that the form does, or ""
-	wanted  string // the key of a rare field that a link has asked for, or ""
+	secrets url.Values // that were typed, and are not saved yet
+	step    string     // the owner's step that the form does, or ""
+	wanted  string     // the key of a rare field that a link has asked for, or ""
 }
 
 func settingRef(q url.Values) setup.Ref {
@@ -102,12 +103,13 @@ func (c *Pages) showSetting(v *page.Visit, status int, s settingForm, inputs url
 	s.wanted = v.QueryParam("show")
 	s.step = inStep(v)
 	if inputs != nil {
-		s.Refill(inputs)
+		s.secrets = s.Refill(inputs)
 	} else if s.step == "alerts" { // the step suggests ntfy
 		s.Refill(url.Values{"format": {"text"}})
 	}
 	path := v.Request().URL.RequestURI()
 	view := newSettingView(v.Lang, s, path)
+	view.Sealed = c.sealer.seal(s.secrets, path)
 	if needsPassword(s.Form) {
 		view.Password, err = AskForPassword(v)
 		if err != nil {
@@ -143,6 +145,11 @@ func (c *Pages) changeSetting(v *page.Visit) error {
 	if c.Setup == nil {
 		return outbox.ErrNotFound
 	}
+	secrets, err := c.sealer.open(f.Get("sealed"), v.Request().URL.RequestURI())
+	if err != nil {
+		return c.showSetting(v, http.StatusConflict, settingForm{refusal: &setup.Refusal{Code: "restarted"}}, nil)
+	}
+	setup.AddSecrets(f, secrets)
 	ref := settingRef(v.QueryParams())
 	result, err := c.applySetting(v, ref, f)
 	if f.Has("remove") {

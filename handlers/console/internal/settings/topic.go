@@ -32,6 +32,7 @@ type Pages struct {
 	Missing     func(*outbox.Tx) ([]string, error)
 	LacksBackup func(*outbox.Tx) (bool, error)
 
+	sealer      sealer
 	testedAlert testedAlert
 	beginning   sync.Mutex // is held while an owner sets the shop up
 }
