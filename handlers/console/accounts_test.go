@@ -104,3 +104,27 @@ func TestLimitedUserKeepsTheLimits(t *testing.T) {
 	s.do("POST", "/settings/accounts", form("remove", "eva"), ana).wants(303)
 	s.do("GET", "/sessions", nil, ana).wants(200).never("signals approval")
 }
+
+// A change that ends the visitor's own login is told on the login page.
+func TestLoginPageSaysWhyTheLoginEnded(t *testing.T) {
+	testrun.Slow(t, "hashes many passwords")
+	t.Parallel()
+	s := newShop(t)
+	s.account("ana", login.RoleOperate)
+	s.account("luis", login.RoleOperate)
+	for _, step := range []struct{ path, do, says string }{
+		{"/settings/accounts", "password", "ana has a new password, and must log in again."},
+		{"/sessions", "", "That access has ended."},
+		{"/settings/accounts", "remove", "ana can't log in any more."},
+	} {
+		session := s.login("ana")
+		form := url.Values{"do": {step.do}, "name": {"ana"}, "password": {goodPassword}, "again": {goodPassword}, "yours": {goodPassword}}
+		form.Set("seen", fmt.Sprint(s.count(`SELECT changed_at FROM accounts WHERE name = 'ana'`)))
+		form.Set("id", fmt.Sprint(s.count(`SELECT max(id) FROM sessions`)))
+		p := s.do("POST", step.path, form, keyed(session)).wants(303)
+		flash, _, _ := strings.Cut(p.header.Get("Set-Cookie"), ";")
+		browser := keyed(session + "; " + flash)
+		p = s.do("GET", p.header.Get("Location"), nil, browser).wants(303)
+		s.do("GET", p.header.Get("Location"), nil, browser).wants(200, `action="/login"`, step.says)
+	}
+}

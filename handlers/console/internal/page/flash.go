@@ -27,6 +27,8 @@ type Flash struct {
 	Next     string // the confirmation of further matches, or ""
 	key      string
 	Reader   string // the account that acted
+
+	EndsLogin bool // the act has ended the visitor's login, so the login page shows the word
 }
 
 // Undo is the form behind the button that takes an act back. Its handler must check that nothing has left since.
@@ -54,6 +56,9 @@ func (v *Visit) Done(path, text string, back ...Undo) error {
 // Tell is done for a word with more parts.
 func (v *Visit) Tell(path string, f *Flash) error {
 	f.key, f.Reader = rand.Text(), cmp.Or(f.Reader, access.VisitorOf(v.Context).Account)
+	if f.EndsLogin {
+		f.Reader = ""
+	}
 	kept := &v.Site.Memory.flashes
 	kept.mu.Lock()
 	kept.all = append(slices.Delete(kept.all, 0, max(0, len(kept.all)+1-mostFlashes)), f)

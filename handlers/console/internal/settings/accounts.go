@@ -81,6 +81,8 @@ func (c *Pages) saveAccount(v *page.Visit, f url.Values, back string) error {
 		return refuseAccess(v, back, err)
 	}
 	said := &page.Flash{Text: v.Lang.Say("access.done."+change.do, "Name", change.Name), Notes: notes}
+	isOwnAccount := change.Name == access.VisitorOf(v.Context).Account
+	said.EndsLogin = isOwnAccount && (change.do == "password" || change.do == "remove")
 	if change.do == "add" && change.role == login.RoleOperate && c.Gate.LoginRequired() {
 		c.stayLoggedIn(v, change.Name, f.Get("password"), said)
 	}

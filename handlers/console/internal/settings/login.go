@@ -223,7 +223,8 @@ func (c *Pages) endSession(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	return v.Tell("/sessions", &page.Flash{Text: v.Lang.Say("result.access"), Notes: notes})
+	isOwnSession := token == "" && id == you.Session
+	return v.Tell("/sessions", &page.Flash{Text: v.Lang.Say("result.access"), Notes: notes, EndsLogin: isOwnSession})
 }
 
 // landingPage is the page to show a user after the login. The browser may have been on an owner's page when a cashier logs in.
