@@ -5,6 +5,8 @@ import (
 
 	"comanda/handlers/console/internal/page"
 	"comanda/store/journal"
+	"comanda/store/lab/testrun"
+	"comanda/store/login"
 )
 
 func TestStoryOfASaleReadsAsASale(t *testing.T) {
@@ -16,4 +18,14 @@ func TestStoryOfASaleReadsAsASale(t *testing.T) {
 	s.get(path).wants(200, "The sale is booked", "taken from stock").lacks("so inventory", ">delivery<", "return to the warehouse")
 	s.lang = "es"
 	s.get(path).wants(200, "La venta queda registrada", "salida de existencias").lacks("se surte", ">entrega<", "reingreso al almacén")
+}
+
+func TestViewerIsOfferedNoReturnOfASale(t *testing.T) {
+	testrun.Slow(t, "hashes a password")
+	t.Parallel()
+	s := newPaperShop(t)
+	path := page.OrderPath(s.sell(mixedCart).OrderID())
+	s.get(path).wants(200, `id="till-return"`)
+	s.account("eve", login.RoleView)
+	s.do("GET", path, nil, keyed(s.login("eve"))).wants(200).never(`id="till-return"`)
 }

@@ -1,9 +1,15 @@
 package console
 
 import (
+	"errors"
+	"html"
+	"net/http"
 	"net/url"
+	"regexp"
 	"testing"
 
+	"comanda/store/lab/testrun"
+	"comanda/store/login"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 )
@@ -70,4 +76,34 @@ func TestPartOfAnOrderOnNoAccount(t *testing.T) {
 	}
 	s.connect("refund")
 	s.get(check+"loose").wants(200, "gets MXN 10.00 back")
+}
+
+func TestViewerIsOfferedNoActOnAnOrder(t *testing.T) {
+	testrun.Slow(t, "hashes a password")
+	t.Parallel()
+	s := newShop(t)
+	s.update(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).Record(shop.Decision{Event: shop.Event{EventID: "P-1", OrderID: "P-1", Body: shop.Text("{}"), Digest: make([]byte, 32), Outcome: "decided"},
+			Order: &shop.Order{OrderID: "P-1", EventID: "P-1", CustomerID: "Lupe", Amount: "50.00", Currency: "MXN", CreditOK: true, Decision: "inventory",
+				LineItems: shop.JSON(`[{"sku":"A","quantity":3}]`)}})
+		return errors.Join(err, shop.In(tx).KeepRefused(shop.Refused{Problem: "bad-json"}))
+	})
+	s.bury(s.decide("P-2"), "rejected: 422")
+	s.hold("shop/1", "same payment", "")
+	s.do("POST", "/refund", url.Values{"order": {"P-1"}, "id": {"a"}, "confirmed": {"10.00"}}).wants(303)
+	s.get("/orders/P-1").wants(200, "/refund?order=P-1", "/refund/undo")
+	s.get("/orders/P-2").wants(200, "do=retry")
+
+	s.account("eve", login.RoleView)
+	eve := keyed(s.login("eve"))
+	button := regexp.MustCompile(`<a class="button[^>]* href="(/[^"#]*)`)
+	for _, path := range []string{"/orders/P-1", "/orders/P-2", "/orders?id=shop/1", "/orders", "/waiting", "/attention"} {
+		p := s.do("GET", path, nil, eve).wants(200)
+		p.never("/refund/undo")
+		for _, link := range button.FindAllStringSubmatch(p.body, -1) {
+			if s.do("GET", html.UnescapeString(link[1]), nil, eve).status == http.StatusForbidden {
+				t.Errorf("%s offers %s", path, link[1])
+			}
+		}
+	}
 }

@@ -66,7 +66,7 @@ func readForPeople(v *page.Visit, tx *outbox.Tx, story views.Story) (p *orderFor
 
 // undoable returns the id of an entry's part if that can be undone, and otherwise "". p may be nil.
 func (p *orderForPeople) undoable(tx *outbox.Tx, e acts.Entry) (string, error) {
-	if p == nil || !e.First {
+	if p == nil || !p.mayOperate || !e.First {
 		return "", nil
 	}
 	part, found := p.Back.Part(e.Return.ID)
@@ -96,6 +96,9 @@ func StuckSteps(v *page.Visit, tx *outbox.Tx, story views.Story, back string) (a
 // stuckStep offers a retry only where nothing can have happened, and the shop has not seen to it by itself.
 func stuckStep(v *page.Visit, tx *outbox.Tx, t outbox.Ticket, stopped bool) StuckStep {
 	s := StuckStep{Ticket: t, Why: v.Lang.Reason(t.EffectType, t.Why(), stopped)}
+	if !v.MayOperate() {
+		return s
+	}
 	offers, _ := shop.Operator(tx).TicketOffers(t.ID) // a failed read offers nothing, and fails the transaction
 	may := func(do string) bool { return slices.Contains(offers, do) }
 	switch {

@@ -220,7 +220,7 @@ func (p *orderForPeople) tone() string {
 
 // canGiveBack reports whether a part refund would be taken.
 func (p *orderForPeople) canGiveBack() bool {
-	return p.Sale == nil && p.CreditOK && !p.Compensating && p.Back.AnyLeft()
+	return p.mayOperate && p.Sale == nil && p.CreditOK && !p.Compensating && p.Back.AnyLeft()
 }
 
 // references are the first ids of the payment and its refunds. The statement's lines have those of all refunds.
@@ -243,9 +243,9 @@ func (p *orderForPeople) withExceptions() []till.Entry {
 	return all
 }
 
-// returnPath leads to the till's return of a sale, or is "" if all of it has come back.
+// returnPath leads to the till's return of a sale, or is "" if all of it has come back or the visitor may only look.
 func (p *orderForPeople) returnPath() string {
-	if p.Sale == nil || !slices.ContainsFunc(p.Sale.Left(p.TillReturns), func(left money.Amount) bool { return !left.IsZero() }) {
+	if p.Sale == nil || !p.mayOperate || !slices.ContainsFunc(p.Sale.Left(p.TillReturns), func(left money.Amount) bool { return !left.IsZero() }) {
 		return ""
 	}
 	return page.TillReturnPath(p.OrderID)
