@@ -306,3 +306,26 @@ func TestSourceThatHasRefusedItsLatestWebhookIsNotGreen(t *testing.T) {
 	s.get("/sources").wants(200, "delivery-decided").lacks("was refused")
 	s.get("/").wants(200).lacks("needs a look")
 }
+
+// The order may come in another message than the refused one, as from the shop's list.
+func TestRefusedWebhookLeavesAttentionWithItsOrder(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	nextMillisecond := func() { time.Sleep(2 * time.Millisecond) }
+	refuse := func() {
+		nextMillisecond()
+		s.update(func(tx *outbox.Tx) error {
+			return shop.In(tx).KeepRefused(shop.Refused{Problem: "unsigned", Source: "shop", OrderID: "shop/7", Digest: []byte("refused")})
+		})
+		nextMillisecond()
+	}
+	const heading = "1 order was refused"
+	s.deliver("earlier", shop.DeliveryDecided, "", "shop/7")
+	refuse()
+	s.deliver("another order", shop.DeliveryDecided, "", "shop/8")
+	s.get("/attention").wants(200, heading).never("has not arrived")
+	s.deliver("later", shop.DeliveryKnown, "", "shop/7")
+	s.get("/attention").wants(200).never(heading)
+	refuse() // the vendor tries again
+	s.get("/attention").wants(200).never(heading)
+}

@@ -1,6 +1,7 @@
 package server
 
 import (
+	"bytes"
 	"encoding/json"
 	"regexp"
 	"sync"
@@ -33,6 +34,37 @@ func guessIDs(body []byte, from order.Sender) (eventID, orderID string) {
 		}
 	}
 	return from.Kept(idText(top.Event)), from.Kept(idText(top.Order))
+}
+
+// idAt reads the id under a path of members, if it stands in the beginning of a body. It returns "" otherwise.
+func idAt(body []byte, path []string) string {
+	d := json.NewDecoder(bytes.NewReader(body[:min(len(body), guessWithin)]))
+	for _, name := range path {
+		if !seekMember(d, name) {
+			return ""
+		}
+	}
+	var value json.RawMessage
+	if len(path) == 0 || d.Decode(&value) != nil {
+		return ""
+	}
+	return idText(value)
+}
+
+// seekMember enters an object, and stops before the value of its member name.
+func seekMember(d *json.Decoder, name string) bool {
+	if open, _ := d.Token(); open != json.Delim('{') {
+		return false
+	}
+	for d.More() {
+		if key, _ := d.Token(); key == name {
+			return true
+		}
+		if d.Decode(new(json.RawMessage)) != nil {
+			return false
+		}
+	}
+	return false
 }
 
 // idText is a JSON string or number as text; "" for any other value.

@@ -1,12 +1,19 @@
 package server
 
 import (
+	"crypto/hmac"
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/json"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"comanda/handlers/shop/source"
 	"comanda/store/lab/testrun"
 	"comanda/store/outbox"
 	"comanda/store/shop"
@@ -104,5 +111,46 @@ func TestAlertNamesTheSourceOfALargeBody(t *testing.T) {
 	})
 	if err != nil {
 		t.Fatal(err)
+	}
+}
+
+// WooCommerce never repeats a webhook, so the order comes in another body.
+func TestRefusedDeliveryCountsUntilItsOrderArrives(t *testing.T) {
+	const key = "a-secret-of-the-shop"
+	secret := filepath.Join(t.TempDir(), "secret")
+	if err := os.WriteFile(secret, []byte(key), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	r := newRigWithSources(t, shopSource(t, func(c *source.Config) { c.Preset, c.Signature, c.SecretFile = "woocommerce", "woocommerce", secret }))
+	post := func(body, key string) reply {
+		mac := hmac.New(sha256.New, []byte(key))
+		mac.Write([]byte(body))
+		return r.do("POST", "/webhooks/shop/orders", body, "X-WC-Webhook-Signature", base64.StdEncoding.EncodeToString(mac.Sum(nil)))
+	}
+	post(`{"id":2,"note":"`+strings.Repeat("x", 5000)+`"}`, "another secret").wants(401)
+	r.wantsRefused(t, 1, 1)
+	time.Sleep(2 * time.Millisecond) // times are stored in milliseconds
+	post(`{"id":1}`, key).wants(200)
+	r.settle()
+	r.wantsRefused(t, 1, 1)
+	post(`{"id":2}`, key).wants(200)
+	r.settle()
+	r.wantsRefused(t, 1, 0)
+}
+
+func TestOrderIDOfAVendorsWebhook(t *testing.T) {
+	for file, want := range map[string]string{"online/shopify": "900719925474099301", "online/stripe": "cs_live_1", "online/woocommerce": "812",
+		"tills/paddle": "txn_01test", "tills/square": "ORDtest0001", "tills/adyen": ""} {
+		body, err := os.ReadFile("../shop/source/testdata/" + file + ".json")
+		if err != nil {
+			t.Fatal(err)
+		}
+		var sample struct{ Body json.RawMessage } // those of tills stand beside their look-up's answer
+		if json.Unmarshal(body, &sample) == nil && sample.Body != nil {
+			body = sample.Body
+		}
+		if got := idAt(body, source.Config{Preset: filepath.Base(file)}.OrderIDPath()); got != want {
+			t.Errorf("%s names the order %q, want %q", file, got, want)
+		}
 	}
 }

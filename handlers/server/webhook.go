@@ -88,6 +88,7 @@ func (s *Server) keepRefused(err error, g *intake, h http.Header, body []byte) {
 	}
 	if g.source != nil {
 		r.Source, r.Digest = g.source.Name, g.source.Digest(h, body)
+		r.OrderID = g.ids.Kept(idAt(body, g.source.OrderIDPath()))
 	} else {
 		digest := sha256.Sum256(body)
 		r.Digest = digest[:]

@@ -156,7 +156,7 @@ AND NOT ((due_at = not_before OR cause = 'outside_window') AND not_before > /*SQ
 		database.ask(ctx, "in_review", "tickets in review", `SELECT count(*) FROM outbox WHERE status = 'review'`,
 			some(LevelWarning, "they need attention: `comanda tickets list --status review`")),
 		database.ask(ctx, "refused_bodies", "bodies refused", shop.SQLRefusedCount,
-			some(LevelWarning, "their orders have not arrived since: see the console's page Needs attention, or `comanda sql 'SELECT received_at, order_id, problem, detail, body FROM refused_bodies'`")),
+			some(LevelWarning, "their orders may be missing: see the console's page Needs attention, or `comanda sql 'SELECT received_at, order_id, problem, detail, body FROM refused_bodies'`")),
 		database.ask(ctx, "differing_events", "events that differ from their order's decision", shop.SQLDifferingCount,
 			some(LevelWarning, "they need attention, and are settled in the console: `comanda sql \"SELECT event_id, order_id, differs FROM events WHERE "+shop.IsDiffering+"\"`")),
 		database.ask(ctx, "happened_anyway", "effects that happened though their ticket had ended otherwise", `SELECT count(*) FROM outbox JOIN ledger ON effect_key = idempotency_key WHERE outbox.status IN ('dead', 'discarded')`,

@@ -17,7 +17,7 @@ var filesOfAShop = []string{"book.go", "cashiers.go", "centre.go", "dropped_refu
 // textsOfAShop are parts of the other texts that may name a shop's things.
 var textsOfAShop = []string{
 	// These checks need an order.
-	"an order is refunded or delivered", "these orders were", "the sum of its orders", "their orders have not arrived", "their order's decision",
+	"an order is refunded or delivered", "these orders were", "the sum of its orders", "their orders may be missing", "their order's decision",
 	"ticket %d of the order", "refunds of the gap", "its orders are refunded", ", with %d acknowledged orders",
 	// These are released names of checks, for which the console has its own.
 	`"shop"`, "transactions that hold up orders",

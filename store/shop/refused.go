@@ -32,10 +32,22 @@ const sqlInsertRefused = `INSERT INTO refused_bodies (received_at, problem, deta
 const sqlDropRefusedCopy = `DELETE FROM refused_bodies WHERE problem = $1 AND digest = $2 AND length(digest) > 0
 	AND order_id IS NOT DISTINCT FROM NULLIF($3, '') AND source IS NOT DISTINCT FROM NULLIF($4, '')`
 
+// sqlOrderDelivered holds for a refusal r of a source that has delivered its order since, by a webhook or in its list. An
+// earlier delivery settles nothing, since the refused one may have been a cancellation. By deliveries_order.
+const sqlOrderDelivered = `EXISTS (SELECT 1 FROM deliveries AS d
+	WHERE d.order_id = r.order_id AND d.order_id <> '' AND d.received_at > r.received_at)`
+
+const sqlCopyIsSettled = `SELECT 1 FROM refused_bodies AS r WHERE source = $1 AND digest = $2 AND ` + sqlOrderDelivered + ` LIMIT 1`
+
 const sqlTrimRefused = `DELETE FROM refused_bodies WHERE id <= (SELECT id FROM refused_bodies ORDER BY id DESC LIMIT 1 OFFSET $1)`
 
-// KeepRefused keeps a refused body, cut to 4 KiB, in place of an earlier copy, and forgets the oldest beyond 1,000.
+// KeepRefused keeps a refused body, cut to 4 KiB, in place of an earlier copy, and forgets the oldest beyond 1,000. It
+// ignores a vendor's retry of a webhook whose order has arrived meanwhile.
 func (tx *Tx) KeepRefused(r Refused) error {
+	isSettled, err := tx.sql.Find(sqlCopyIsSettled, []any{r.Source, r.Digest}, new(int))
+	if err != nil || isSettled {
+		return err
+	}
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return err
@@ -67,7 +79,9 @@ type RefusedBody struct {
 	Seq        int64  `json:"seq"`
 }
 
-const refusedColumns = `id, received_at, problem, detail, coalesce(event_id, ''), coalesce(order_id, ''), body, body_bytes, seq`
+// The order_id of a source's webhook may be the id of something else, such as a refund, so it is not shown.
+const refusedColumns = `id, received_at, problem, detail, coalesce(event_id, ''), coalesce(CASE WHEN source IS NULL THEN order_id END, ''),
+	body, body_bytes, seq`
 
 // ScanRefused reads a refused body.
 func ScanRefused(scan func(...any) error, r *RefusedBody) error {
@@ -80,6 +94,7 @@ func ScanRefused(scan func(...any) error, r *RefusedBody) error {
 // The event whose id was reused settles nothing. An unsigned body that names no order and no source is a stranger's.
 const SQLOpenRefusals = `SELECT max(id) FROM refused_bodies AS r WHERE dismissed = 0 AND CASE
 	WHEN r.source IS NOT NULL THEN NOT EXISTS (SELECT 1 FROM deliveries AS d WHERE d.source = r.source AND d.digest = r.digest)
+		AND NOT ` + sqlOrderDelivered + `
 	WHEN r.order_id IS NOT NULL THEN NOT EXISTS (SELECT 1 FROM (SELECT event_id FROM orders WHERE order_id = r.order_id
 		UNION ALL SELECT event_id FROM events WHERE order_id = r.order_id AND ` + OtherEvent + `) AS e
 		WHERE r.problem <> 'event-id-reused' OR e.event_id <> r.event_id)

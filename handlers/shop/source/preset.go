@@ -30,6 +30,19 @@ var presetVersion = regexp.MustCompile(`@\d+$`)
 // PresetName is the preset that a setting names. Settings may have a version behind it, as in "shopify@1", which means nothing.
 func PresetName(setting string) string { return presetVersion.ReplaceAllString(setting, "") }
 
+// orderIDPaths has the presets whose webhook names one order, with the members that lead to its id.
+var orderIDPaths = map[string][]string{
+	"paddle":      {"data", "id"},
+	"shopify":     {"id"},
+	"square":      {"data", "object", "payment", "order_id"},
+	"stripe":      {"data", "object", "id"},
+	"woocommerce": {"id"},
+}
+
+// OrderIDPath says where a webhook has its order's id, or is nil. It serves for refused bodies, on which no mapping may run,
+// because anybody can send them.
+func (c Config) OrderIDPath() []string { return orderIDPaths[PresetName(c.Preset)] }
+
 // PresetText is a preset as it is written: the keys of a [[source]] without its header.
 func PresetText(preset string) (string, error) {
 	text, err := presets.ReadFile("presets/" + PresetName(preset) + ".toml")
