@@ -54,9 +54,17 @@ func (c *backupCmd) Run(s *session) error {
 	case c.JSON:
 		err = errors.Join(err, s.json(m))
 	case err == nil:
-		s.printf("backup %s: %s of the shop %q, %d KiB, verified\n", s.show(m.File), plural(int(m.Orders), "order"), m.Shop, m.Bytes>>10)
+		s.printf("backup %s: %s, %d KiB, verified\n", s.show(m.File), c.contents(s, m.Orders, m.Shop), m.Bytes>>10)
 	}
 	return err
+}
+
+// contents says what a backup holds.
+func (c *backupCmd) contents(s *session, orders int64, shopName string) string {
+	if orders == 0 && !s.hasShop(c.DB, s.file) {
+		return "the database"
+	}
+	return fmt.Sprintf("%s of the shop %q", plural(int(orders), "order"), shopName)
 }
 
 // withProgress returns options that tell of long work on stderr, once a second, until done is called.

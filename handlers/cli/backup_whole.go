@@ -63,8 +63,8 @@ func (c *backupCmd) whole(s *session, opt db.Options) error {
 	if c.JSON {
 		return s.json(backup.Facts)
 	}
-	s.printf("backup %s: %s of the shop %q with its settings, verified; it opens with the recovery key whose name is %s\n",
-		s.show(file), plural(int(backup.Orders), "order"), backup.Shop, whole.KeyName(public))
+	s.printf("backup %s: %s with its settings, verified; it opens with the recovery key whose name is %s\n",
+		s.show(file), c.contents(s, backup.Orders, backup.Shop), whole.KeyName(public))
 	return nil
 }
 

@@ -46,9 +46,15 @@ func (c *configCheckCmd) read(s *session) (m meaning, err error) {
 		m.Problems = s.program.CheckWorkflows(settings.Remote)
 	}
 	m.tell(settings, s.program.TargetNames)
+	m.hasShop = hasShopSettings(settings) || s.hasShop(settings.DB, file)
 	m.Login = settings.WhyLogin(s.ctx, s.onDisk(db.Options{}))
 	m.tellAPIs(s, file, settings.DB)
 	return m, err
+}
+
+// hasShopSettings reports whether any setting is about orders, be it in the file, a flag or a variable.
+func hasShopSettings(c settings.ServeConfig) bool {
+	return !c.IsLesson() || c.Credit.URL != "" || c.Classify.URL != "" || hasClassifyRules(c) || len(c.Remote.RefundLimits) > 0
 }
 
 // tellAPIs makes no connection, so it lacks the vendors' notices on PostgreSQL.

@@ -36,6 +36,8 @@ type meaning struct {
 
 	Workflows []workflow.Definition `json:"workflows,omitempty"`
 	Periodic  []runs.Periodic       `json:"periodic,omitempty"`
+
+	hasShop bool // without one, the text leaves out the defaults for orders; the JSON always has them
 }
 
 type sourceMeaning struct {
@@ -98,7 +100,7 @@ func (m *meaning) tell(c settings.ServeConfig, targets []string) {
 	m.Rules = c.Remote.Rules
 	m.tellWorkflows(c.Remote)
 	m.Classify = "by the built-in rules"
-	if c.Classify.Families != nil || c.Classify.NormalFrom != nil || c.Classify.HighFrom != nil {
+	if hasClassifyRules(c) {
 		m.Classify = "by the rules of this file"
 	}
 	if c.Classify.URL != "" {
@@ -110,6 +112,10 @@ func (m *meaning) tell(c settings.ServeConfig, targets []string) {
 	if m.Problems == nil {
 		m.Problems = []config.Problem{}
 	}
+}
+
+func hasClassifyRules(c settings.ServeConfig) bool {
+	return c.Classify.Families != nil || c.Classify.NormalFrom != nil || c.Classify.HighFrom != nil
 }
 
 // warnOfMissingKeyTTLs adds the warning that a start would log.
@@ -255,10 +261,13 @@ func (s *session) explain(m meaning) {
 	for _, one := range m.TicketSources {
 		s.explainTicketSource(one)
 	}
-	if m.Webhook != "" {
+	if m.hasShop && m.Webhook != "" {
 		s.printf("%-22s %s\n", "/webhooks/orders", m.Webhook)
 	}
 	for _, t := range m.Targets {
+		if !m.hasShop && !outbox.IsOwnEffect(t.Name) {
+			continue
+		}
 		what := "simulated: nothing leaves this file"
 		if t.Mode == "real" {
 			what = "REAL: " + t.Address
@@ -279,7 +288,9 @@ func (s *session) explain(m meaning) {
 	for _, r := range m.Rules {
 		s.printf("%-22s gives a ticket for %s\n", "rule "+r.On, r.Ticket)
 	}
-	s.printf("%-22s %s\n", "classification", s.show(m.Classify))
+	if m.hasShop {
+		s.printf("%-22s %s\n", "classification", s.show(m.Classify))
+	}
 	if m.Login != "" {
 		s.printf("%-22s %s\n", "login", m.Login)
 	}

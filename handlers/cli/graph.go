@@ -5,7 +5,6 @@ import (
 
 	"comanda/handlers/acts/graph"
 	"comanda/handlers/settings"
-	"comanda/handlers/settings/config"
 	"comanda/handlers/settings/library"
 	"comanda/handlers/shop/uses"
 	"comanda/store/outbox"
@@ -50,13 +49,4 @@ func (c *graphCmd) Run(s *session) error {
 		s.out.WriteString(g.In(words).Text())
 	}
 	return nil
-}
-
-// setsShopUp reports whether the settings, which may be nil, have anything to do with orders.
-func setsShopUp(file *config.File) bool {
-	if file == nil {
-		return false
-	}
-	hasShopTarget := slices.ContainsFunc(file.Targets, func(t config.Target) bool { return !t.Effect })
-	return hasShopTarget || len(file.Sources) > 0 || len(file.Rules) > 0
 }

@@ -13,9 +13,8 @@ const screenWidth = 80
 
 // usualFlags are those that --help shows of a command with too many for a screen.
 var usualFlags = map[string][]string{
-	"serve": {"db", "config", "addr", "zone", "refund-url", "refund-token-file", "refund-limit", "inventory-url",
-		"webhook-secret-file", "admin-password-file", "tls-cert", "tls-key", "backup-dir", "alert-url"},
-	"relay":        {"db", "app-db", "config", "refund-url", "refund-token-file", "refund-limit", "inventory-url", "alert-url"},
+	"serve":        {"db", "app-db", "config", "addr", "admin-password-file", "tls-cert", "tls-key", "backup-dir", "alert-url"},
+	"relay":        {"db", "app-db", "config", "alert-url"},
 	"targets test": {"db", "config"},
 }
 

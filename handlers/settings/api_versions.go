@@ -32,14 +32,14 @@ func APIVersions(ctx context.Context, file *config.File, path string, disk db.Op
 		all, err = apiversion.Reports(noticelog.Reader(tx), versions, now)
 		return err
 	}
-	if path == "" || !peek(ctx, path, disk, judge) {
+	if path == "" || !Peek(ctx, path, disk, judge) {
 		all, _ = apiversion.Reports(nil, versions, now) // only the database can fail
 	}
 	return all
 }
 
-// peek reads a database, unless it is missing or would have to be upgraded first.
-func peek(ctx context.Context, path string, disk db.Options, read func(*outbox.Tx) error) bool {
+// Peek reads a database, unless it is missing or would have to be upgraded first.
+func Peek(ctx context.Context, path string, disk db.Options, read func(*outbox.Tx) error) bool {
 	plan, err := store.PlanUpgrade(ctx, path, disk)
 	if err != nil {
 		return false

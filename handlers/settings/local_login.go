@@ -46,7 +46,7 @@ func (c ServeConfig) WhyLogin(ctx context.Context, disk db.Options) string {
 		return "whether this machine needs one depends on the database too, and `comanda doctor` tells"
 	}
 	var local login.LocalLogin
-	peek(ctx, c.DB, disk, func(tx *outbox.Tx) (err error) {
+	Peek(ctx, c.DB, disk, func(tx *outbox.Tx) (err error) {
 		local, err = login.In(tx).LocalLogin()
 		return err
 	})
