@@ -149,11 +149,12 @@ func plans() []struct{ name, text, want string } {
 		{"tickets that have not begun", sqlText("outbox.sqlStopTicket"), "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?) | CORRELATED SCALAR SUBQUERY 1 | SEARCH attempts USING INDEX attempts_unknown (ticket_id=?) | CORRELATED SCALAR SUBQUERY 2 | SEARCH ledger USING PRIMARY KEY (effect_key=?)"},
 		{"tickets to withdraw", sqlText("outbox.sqlWithdraw"), "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=?) | CORRELATED SCALAR SUBQUERY 1 | SEARCH attempts USING INDEX attempts_unknown (ticket_id=?) | CORRELATED SCALAR SUBQUERY 2 | SEARCH ledger USING PRIMARY KEY (effect_key=?)"},
 		{"tickets of a stopped decision", sqlText("outbox.sqlStopAnnounced"), "SEARCH outbox USING INDEX outbox_order_id (aggregate_id=?) | CORRELATED SCALAR SUBQUERY 1 | SEARCH attempts USING INDEX attempts_unknown (ticket_id=?) | CORRELATED SCALAR SUBQUERY 2 | SEARCH ledger USING PRIMARY KEY (effect_key=?)"},
-		{"refused", sqlText("shop.sqlRefusedPage"), "SEARCH refused_bodies USING INTEGER PRIMARY KEY (rowid=?) | LIST SUBQUERY 6 | SCAN r" +
+		{"refused", sqlText("shop.sqlRefusedPage"), "SEARCH refused_bodies USING INTEGER PRIMARY KEY (rowid=?) | LIST SUBQUERY 7 | SCAN r" +
 			" | CORRELATED SCALAR SUBQUERY 1 | SEARCH d USING COVERING INDEX deliveries_once (source=? AND digest=?)" +
-			" | CORRELATED SCALAR SUBQUERY 4 | COMPOUND QUERY | LEFT-MOST SUBQUERY | SEARCH orders USING INDEX sqlite_autoindex_orders_1 (order_id=?)" +
+			" | CORRELATED SCALAR SUBQUERY 2 | SEARCH d USING INDEX deliveries_order (order_id=?)" +
+			" | CORRELATED SCALAR SUBQUERY 5 | COMPOUND QUERY | LEFT-MOST SUBQUERY | SEARCH orders USING INDEX sqlite_autoindex_orders_1 (order_id=?)" +
 			" | UNION ALL | SEARCH events USING INDEX events_order_id (order_id=?)" +
-			" | CORRELATED SCALAR SUBQUERY 5 | SEARCH e USING COVERING INDEX sqlite_autoindex_events_1 (event_id=?) | USE TEMP B-TREE FOR GROUP BY"},
+			" | CORRELATED SCALAR SUBQUERY 6 | SEARCH e USING COVERING INDEX sqlite_autoindex_events_1 (event_id=?) | USE TEMP B-TREE FOR GROUP BY"},
 		{"differing", sqlText("shop.sqlDifferingPage"), "SEARCH events USING INDEX events_differing (seq<?)"},
 		{"differing events", shop.SQLDifferingCount, "SCAN events USING INDEX events_differing"},
 		{"operator log", sqlText("outbox.sqlActsPage"), "SEARCH operator_log USING INTEGER PRIMARY KEY (rowid<?) | CORRELATED SCALAR SUBQUERY 1 | SEARCH targets USING PRIMARY KEY (name=?)"},
