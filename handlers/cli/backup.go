@@ -28,7 +28,7 @@ const (
 
 type backupCmd struct {
 	File   string `arg:"" help:"The new file. Without --whole, its manifest goes beside it."`
-	Whole  bool   `env:"-" help:"Add the settings and their secrets, and encrypt it all for the shop's recovery key."`
+	Whole  bool   `env:"-" help:"Add the settings and their secrets, and encrypt it all for the recovery key."`
 	NewKey string `env:"-" placeholder:"FILE" help:"With --whole: first make a new recovery key, and save it in this new file."`
 	fileFlag
 	jsonFlag
@@ -54,14 +54,14 @@ func (c *backupCmd) Run(s *session) error {
 	case c.JSON:
 		err = errors.Join(err, s.json(m))
 	case err == nil:
-		s.printf("backup %s: %s, %d KiB, verified\n", s.show(m.File), c.contents(s, m.Orders, m.Shop), m.Bytes>>10)
+		s.printf("backup %s: %s, %d KiB, verified\n", s.show(m.File), s.contents(c.DB, m.Orders, m.Shop), m.Bytes>>10)
 	}
 	return err
 }
 
 // contents says what a backup holds.
-func (c *backupCmd) contents(s *session, orders int64, shopName string) string {
-	if orders == 0 && !s.hasShop(c.DB, s.file) {
+func (s *session) contents(database string, orders int64, shopName string) string {
+	if orders == 0 && !s.hasShop(database, s.file) {
 		return "the database"
 	}
 	return fmt.Sprintf("%s of the shop %q", plural(int(orders), "order"), shopName)
@@ -130,7 +130,7 @@ func (c *restoreCmd) Run(s *session) error {
 
 // report prints a restoration, and further lines among its own.
 func (c *restoreCmd) report(s *session, r backup.Restoration, more ...string) {
-	s.printf("restored %s: %s of the shop %q, checked; epoch %d begins\n", s.show(r.File), plural(int(r.Orders), "order"), r.Shop, r.Epoch.Number)
+	s.printf("restored %s: %s, checked; epoch %d begins\n", s.show(r.File), s.contents(c.DB, r.Orders, r.Shop), r.Epoch.Number)
 	say := func(when bool, text string) {
 		if when {
 			s.printf("- %s\n", s.show(onFile(text, c.DB)))

@@ -64,7 +64,7 @@ func (c *backupCmd) whole(s *session, opt db.Options) error {
 		return s.json(backup.Facts)
 	}
 	s.printf("backup %s: %s with its settings, verified; it opens with the recovery key whose name is %s\n",
-		s.show(file), c.contents(s, backup.Orders, backup.Shop), whole.KeyName(public))
+		s.show(file), s.contents(c.DB, backup.Orders, backup.Shop), whole.KeyName(public))
 	return nil
 }
 
