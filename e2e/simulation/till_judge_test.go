@@ -145,10 +145,14 @@ func (w *walk) enter(d *deed, refusal string) bool {
 	return true
 }
 
-func (w *walk) lastEntry(drawer int) entry {
-	var page struct{ Items [1]entry }
-	w.box.get(fmt.Sprint("/api/till/journal?limit=1&drawer=", drawer), &page)
-	return page.Items[0]
+// unpaymentOf returns the entry that has taken a payment back, or the zero value.
+func (w *walk) unpaymentOf(payment *deed) entry {
+	for _, e := range items[entry](w.box, "/api/till/journal?kind=unpayment&") {
+		if e.ID == payment.number {
+			return e
+		}
+	}
+	return entry{}
 }
 
 // judgeEntry reads the paper of a new deed.
@@ -357,7 +361,11 @@ func (w *walk) judgeJournal() {
 			times[fmt.Sprintln(e.Number, e.ID, e.Till, e.Total)]++
 		}
 		for _, d := range those(w.till.all(kind), func(d *deed) bool { return d.number != "" }) {
-			times[fmt.Sprintln(d.number, d.body["id"], d.till, d.total)]--
+			till := d.till
+			if kind == "unpayment" { // also if it is in no shift
+				till = d.of.till
+			}
+			times[fmt.Sprintln(d.number, d.body["id"], till, d.total)]--
 		}
 		for _, row := range slices.Sorted(maps.Keys(times)) {
 			if times[row] != 0 {

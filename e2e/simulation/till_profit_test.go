@@ -75,7 +75,7 @@ func (c *counter) cashierSums() cashierSums {
 			}
 		case d.kind == "payment" && d.card > 0:
 			s.exception(d.who, "debt_no_cash", d.card)
-		case d.kind == "unpayment" && d.till != "":
+		case d.kind == "unpayment":
 			s.exception(d.of.who, "unpayment", d.total)
 		case d.kind == "in":
 			s.exception(d.who, "cash_in", all.amountOf(d))

@@ -341,9 +341,9 @@ func (w *walk) unpayDebt() bool {
 	d := &deed{kind: "unpayment", of: p, customer: p.customer, body: object{"id": p.number}, total: p.total, card: p.card, cash: p.cash}
 	if slices.Contains(w.till.shiftAt(p.till).deeds, p) {
 		d.till = p.till
-		d.who = w.whoDoes(d)
-		w.judgeEntry(d, w.lastEntry(p.drawer))
 	}
+	d.who = w.whoDoes(d)
+	w.judgeEntry(d, w.unpaymentOf(p))
 	w.till.deeds = append(w.till.deeds, d)
 	return true
 }

@@ -88,3 +88,21 @@ func TestDebtFromTheNotebookMayBeOlder(t *testing.T) {
 	})
 	s.get("/reports/debts").wants(200, "Chole", "or earlier").never(">0 days")
 }
+
+func TestPaymentTakenBackAfterItsClosing(t *testing.T) {
+	t.Parallel()
+	s := newPaperShop(t)
+	s.sell(`{"id":"a","customer_id":"C/1","line_items":[{"sku":"Q","quantity":"2"}],"payments":[{"way":"account"}]}`)
+	mistake := books(s, `{"id":"a","customer_id":"C/1","amount":"137"}`, (*journal.Tx).BookPayment)
+	books(s, `{"id":"a","kind":"closing","amount":"0"}`, (*journal.Tx).MoveCash)
+	books(s, `{"id":"b","customer_id":"C/1","amount":"60"}`, (*journal.Tx).BookPayment)
+	s.update(func(tx *outbox.Tx) error {
+		_, _, err := journal.In(tx).TakeBackPayment("C/1", mistake.String(), "", "test")
+		return err
+	})
+	books(s, `{"id":"b","kind":"closing","amount":"60"}`, (*journal.Tx).MoveCash)
+
+	s.get("/day?span=month").wants(200, "<dt>Payments of debt</dt><dd><b>$60.00<", `data-label="Payments of debt">$60.00<`,
+		"$137.00 short", `data-label="Expected">$60.00<`).lacks("197.00")
+	s.get("/reports/cashiers?span=year&kind=unpayment").wants(200, page.PaperPath(till.Number{Series: mistake.Series, Kind: till.Unpayment, N: 1}))
+}

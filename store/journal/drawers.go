@@ -83,6 +83,9 @@ func (tx *Tx) moveDrawer(e *till.Entry) error {
 	if e.Kind == till.Correction { // it has the drawer of the entry that it corrects
 		return nil
 	}
+	if e.Kind == till.Unpayment && e.Drawer == 0 { // its payment's drawer is closed
+		return nil
+	}
 	d, err := tx.drawer(e.Till, e.Currency)
 	if err != nil {
 		return err

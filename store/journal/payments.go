@@ -68,7 +68,7 @@ func (tx *Tx) notePayment(e till.Entry) error {
 }
 
 // TakeBackPayment takes back, once, the payment that was noted for a customer under an id. A payment that a till has
-// taken leaves that till's open drawer too.
+// taken is reversed in the journal too.
 func (tx *Tx) TakeBackPayment(customerID, id, note, who string) (shop.Entry, bool, error) {
 	back, added, err := shop.ReversePayment(tx.shop, customerID, id, note, who)
 	if err != nil {
@@ -77,11 +77,11 @@ func (tx *Tx) TakeBackPayment(customerID, id, note, who string) (shop.Entry, boo
 	if !added {
 		return back, false, nil
 	}
-	return back, true, tx.takeOutOfDrawer(id, who)
+	return back, true, tx.bookUnpayment(id, who)
 }
 
-// takeOutOfDrawer books the reverse of the payment with an id, if a till has taken it.
-func (tx *Tx) takeOutOfDrawer(id, who string) error {
+// bookUnpayment books the reverse of the payment with an id, if a till has taken it.
+func (tx *Tx) bookUnpayment(id, who string) error {
 	e, found, err := tx.TillEntry(id)
 	if err != nil {
 		return err
@@ -96,7 +96,7 @@ func (tx *Tx) takeOutOfDrawer(id, who string) error {
 		return err
 	}
 	if open.ID != e.Drawer { // its closing has shown the difference, and no later drawer gets it again
-		return nil
+		e.Drawer = 0
 	}
 	e.Kind = till.Unpayment
 	e.ID = id

@@ -16,12 +16,23 @@ func (tx *Tx) UsesTill() (used bool, err error) {
 
 const sqlPutTotals = `INSERT INTO till_totals (quarter, currency, sums) VALUES ($1, $2, $3) ON CONFLICT (quarter, currency) DO UPDATE SET sums = excluded.sums`
 
-// countEntry adds an entry to the totals of its quarter of an hour. A closing and a memo move no money.
+// countEntry adds an entry to the totals of its quarter of an hour. A closing and a memo move no money. A payment that is
+// taken back leaves the totals of its own time, as it leaves the takings.
 func (tx *Tx) countEntry(e till.Entry) error {
 	if e.Kind == till.Closing || e.Kind.IsMemo() {
 		return nil
 	}
-	return tx.addToTotals(e.At, e.Currency, till.Sums{}.Plus(e))
+	at := e.At
+	if e.Kind == till.Unpayment {
+		payment, found, err := tx.TillEntry(e.ID)
+		if err != nil {
+			return err
+		}
+		if found { // a repair may have lost it
+			at = payment.At
+		}
+	}
+	return tx.addToTotals(at, e.Currency, till.Sums{}.Plus(e))
 }
 
 func (tx *Tx) addToTotals(at int64, c till.Currency, more till.Sums) error {
