@@ -5,6 +5,7 @@ package simulation
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -132,6 +133,7 @@ type deed struct {
 
 	// The total is the sum of card, debt and cash before its rounding. The direction follows from the kind.
 	total, card, debt, cash, change cents
+	otherWay                        cents // of a return: the cash beyond what its sale has brought in cash
 	limit                           cents // of a new account, whose debt is the old one
 
 	who, approver string
@@ -232,18 +234,57 @@ func (c *counter) cameBack(sale *deed, line int) (back grams) {
 	return back
 }
 
+// paidOnDebt is the cash and the card money that the tills have taken for a sale's debt since the sale. All payments that
+// stand are laid on all debts in turn.
+func (c *counter) paidOnDebt(sale *deed) (cash, card cents) {
+	if !slices.Contains(c.customers, sale.customer) {
+		return 0, 0
+	}
+	deeds, all := those(c.deeds, func(d *deed) bool { return d.customer == sale.customer }), c.corrections()
+	debtOf := func(d *deed) cents {
+		_, offDebt := c.givenBack(d)
+		return d.debt - offDebt
+	}
+	at := slices.Index(deeds, sale)
+	var older, paid cents
+	for _, d := range deeds[:at] {
+		if d.is("sale") {
+			older += debtOf(d)
+		} else if d.is("account", "charge") {
+			older += all.amountOf(d)
+		}
+	}
+	for i, d := range deeds {
+		if !d.is("payment", "advance") || len(c.after(d)) > 0 {
+			continue
+		}
+		part := max(0, min(paid+d.total, older+debtOf(sale))-max(paid, older))
+		paid += d.total
+		switch {
+		case i < at || d.is("advance"):
+		case d.card > 0:
+			card += part
+		default:
+			cash += part
+		}
+	}
+	return cash, card
+}
+
 // payBack shares a return out: open debt first, then the card unless the customer wants cash, and then cash. A sale's
 // returns are rounded together, and its own cash goes back as it came.
 func (c *counter) payBack(r *deed, inCash bool) {
 	_, open := c.debts(r.customer)
-	onCard, exact, paid := r.of.card, cents(0), cents(0)
+	debtInCash, debtOnCard := c.paidOnDebt(r.of)
+	onCard, exact, paid := r.of.card+debtOnCard, cents(0), cents(0)
 	for _, earlier := range c.after(r.of) {
 		onCard, exact, paid = onCard-earlier.card, exact+earlier.exactCash(), paid+earlier.cash
 	}
 	r.debt = min(r.total, open[r.of])
 	if !inCash {
-		r.card = min(r.total-r.debt, onCard)
+		r.card = min(r.total-r.debt, max(0, onCard))
 	}
+	r.otherWay = max(0, r.exactCash()-max(0, r.of.exactCash()+debtInCash-exact))
 	exact += r.exactCash()
 	due := c.round(exact)
 	if exact == r.of.exactCash() {

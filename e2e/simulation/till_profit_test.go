@@ -67,8 +67,8 @@ func (c *counter) cashierSums() cashierSums {
 			s.addSale(d.who, d, all)
 		case d.kind == "return":
 			s.exception(d.who, "return", d.total)
-			if beyond := c.inOtherWays(d); beyond > 0 {
-				s.exception(d.who, "return_other_way", beyond)
+			if d.otherWay > 0 {
+				s.exception(d.who, "return_other_way", d.otherWay)
 			}
 			for _, it := range d.items {
 				s.addGoods(d.who, all.costed(it), -1, d.restock)
@@ -101,22 +101,6 @@ func (all corrections) costed(it item) item {
 		it.cost = all.costOf(it.costBy).cents()
 	}
 	return it
-}
-
-// inOtherWays is the money of a return that goes back in cash or to a card beyond what its sale has brought in that way.
-func (c *counter) inOtherWays(back *deed) cents {
-	if back.of == nil {
-		return back.exactCash()
-	}
-	cash, card := back.of.exactCash(), back.of.card
-	for _, earlier := range c.after(back.of) {
-		if earlier == back {
-			break
-		}
-		cash = max(0, cash-earlier.exactCash())
-		card = max(0, card-earlier.card)
-	}
-	return max(0, back.exactCash()-cash) + max(0, back.card-card)
 }
 
 func (s cashierSums) addSale(who string, sale *deed, all corrections) {

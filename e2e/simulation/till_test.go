@@ -294,7 +294,7 @@ func (w *walk) cashForOrder() bool {
 		return false
 	}
 	amount := cents(t.amount()) * peso
-	d := &deed{kind: "return", path: "/api/till/returns", body: object{"sale": o.id, "pays": t.Key, "total": amount}, total: amount, cash: amount}
+	d := &deed{kind: "return", path: "/api/till/returns", body: object{"sale": o.id, "pays": t.Key, "total": amount}, total: amount, cash: amount, otherWay: amount}
 	o.eventful = true
 	w.tell(o, "a cashier offers cash for %s", t.Key)
 	if w.enter(d, mayBeRefused) {

@@ -6,6 +6,8 @@ import (
 
 	"comanda/handlers/shop/receipt"
 	"comanda/schema/till"
+	"comanda/store/outbox"
+	"comanda/store/stock"
 )
 
 // Scenes of a return in which other tills went wrong.
@@ -89,4 +91,47 @@ func TestCashForAWebOrder(t *testing.T) {
 	c.act("till/returns", `"sale":"WEB-3","pays":"refund:WEB-3","total":"600"`).refused(till.NotAtTill, "in place of")
 	c.act("till/returns", `"sale":"WEB-4","total":"1"`).refused(till.NoSale)
 	reads(t, c.closeAt("0").Expected, "-1020.00")
+}
+
+// A return goes back as the sale's debt was paid. A payment pays the oldest debt.
+func TestReturnFollowsThePaymentsOfDebt(t *testing.T) {
+	t.Parallel()
+	c := newCounter(t)
+	older := c.sell("account", `{"sku":"A","quantity":"2","price":"100"}`)
+	newer := c.sell("account", `{"sku":"A","quantity":"3","price":"100"}`)
+	pay := func(way, amount string) till.Entry {
+		return c.act("till/payments", fmt.Sprintf(`"customer_id":"lupe","way":%q,"amount":%q`, way, amount)).entry()
+	}
+	mistake := pay("transfer", "30")
+	pay("card", "250")
+	pay("transfer", "70")
+	pay("cash", "80")
+	c.send("customers/lupe/payments/undo", fmt.Sprintf(`{"id":%q}`, mistake.Number))
+	c.owes("100.00")
+
+	goesBack := func(e till.Entry, want string) {
+		t.Helper()
+		reads(t, []any{e.Payments, e.OtherWay.Short()}, want)
+	}
+	goesBack(c.back(older, "1").entry(), "[[{card 100.00}] 0]")
+	goesBack(c.back(newer, "2").entry(), "[[{account 100.00} {card 50.00} {transfer 50.00}] 0]")
+	goesBack(c.back(newer, "1").entry(), "[[{transfer 20.00} {cash 80.00}] 0]")
+	goesBack(c.back(older, "1", `"way":"cash"`).entry(), "[[{cash 100.00}] 100]")
+	c.owes("0.00")
+}
+
+func TestSaleIsFoundByAnArticlesNewCode(t *testing.T) {
+	t.Parallel()
+	c := newCounter(t)
+	sale := c.sell("cash", `{"sku":"B"}`)
+	var renamed till.ArticlePatch
+	renamed.Set(till.FieldSKU, "ROLL")
+	err := c.db.Update(t.Context(), func(tx *outbox.Tx) error {
+		_, _, err := stock.In(tx).PatchArticle("B", renamed, "test")
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	c.get("/api/till/sales?q=ROLL").wants(200, sale.Number.String())
 }

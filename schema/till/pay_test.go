@@ -25,11 +25,11 @@ func TestAHalfGoesDownInChileAlone(t *testing.T) {
 		}
 
 		sale, half := sell("2"), Back{Request: request, Lines: []BackLine{{Line: 1, Quantity: "1"}}}
-		first, err := half.Reckon(sale, nil, c.in.Zero(), shop)
+		first, err := half.Reckon(sale, nil, Debt{}, shop)
 		if got := said(err, first.By(Cash)); got != c.paid {
 			t.Errorf("a return of %s %s pays %s, want %s", c.exact, c.in, got, c.paid)
 		}
-		second, err := half.Reckon(sale, []Entry{first}, c.in.Zero(), shop)
+		second, err := half.Reckon(sale, []Entry{first}, Debt{}, shop)
 		if got := said(err, first.By(Cash).Add(second.By(Cash))); got != sale.By(Cash).String() {
 			t.Errorf("two returns of %s %s pay %s, and their sale took %s", c.exact, c.in, got, sale.By(Cash))
 		}

@@ -70,8 +70,14 @@ func (e Entry) Left(returns []Entry) []money.Amount {
 	return left
 }
 
-// Reckon works out the return of goods of a sale, after its earlier returns. owes is the debt that is open on the sale.
-func (b Back) Reckon(sale Entry, earlier []Entry, owes money.Amount, shop Shop) (Entry, error) {
+// Debt is what has become of the part of a sale that went on account.
+type Debt struct {
+	Open money.Amount
+	Paid []Paid // since the sale, without the rounding of cash
+}
+
+// Reckon works out the return of goods of a sale, after its earlier returns.
+func (b Back) Reckon(sale Entry, earlier []Entry, debt Debt, shop Shop) (Entry, error) {
 	e, err := b.Begin(sale.OrderID, sale.Currency)
 	if err != nil {
 		return e, err
@@ -92,8 +98,8 @@ func (b Back) Reckon(sale Entry, earlier []Entry, owes money.Amount, shop Shop) 
 		return e, Refuse(NothingLeft, sale.Number.String(), "", "everything of the sale %s has come back already", sale.Number)
 	}
 	e.CustomerID = sale.CustomerID
-	e.payBack(b.Way, sale, earlier, owes, shop)
-	e.OtherWay = e.inOtherWays(sale, earlier)
+	e.payBack(b.Way, sale, earlier, debt, shop)
+	e.OtherWay = e.inOtherWays(sale, earlier, debt)
 	return e, e.Expect(b.Total)
 }
 
@@ -144,16 +150,13 @@ func (l Line) part(left, quantity money.Amount) Line {
 	return l
 }
 
-// payBack shares a return's total out: open debt first, then the ways in which the sale was paid, and cash last.
-func (e *Entry) payBack(chosen Way, sale Entry, earlier []Entry, owes money.Amount, shop Shop) {
-	offDebt := money.Min(e.Total, owes)
+// payBack shares a return's total out: open debt first, then the ways in which the sale or its debt was paid, and cash last.
+func (e *Entry) payBack(chosen Way, sale Entry, earlier []Entry, debt Debt, shop Shop) {
+	offDebt := money.Min(e.Total, debt.Open)
 	rest := e.Total.Sub(offDebt)
 	e.pay(Account, offDebt)
 	for _, w := range []Way{Card, Transfer} {
-		room := sale.By(w)
-		for _, r := range earlier {
-			room = room.Less(r.By(w))
-		}
+		room := sale.stillPaid(w, earlier, debt)
 		if chosen == w {
 			room = rest
 		} else if chosen != "" {
@@ -165,14 +168,24 @@ func (e *Entry) payBack(chosen Way, sale Entry, earlier []Entry, owes money.Amou
 	e.PayOutCash(rest, sale, earlier, shop)
 }
 
-// inOtherWays is the money of a return that goes back in a way beyond what the sale has brought in that way.
-func (e Entry) inOtherWays(sale Entry, earlier []Entry) (beyond money.Amount) {
-	for _, w := range []Way{Cash, Card, Transfer} {
-		room := sale.Exactly(w)
-		for _, r := range earlier {
-			room = room.Less(r.Exactly(w))
+// stillPaid is the money that a sale and the payments of its debt have brought in a way, less what has gone back in it.
+func (e Entry) stillPaid(w Way, returns []Entry, debt Debt) money.Amount {
+	paid := e.Exactly(w)
+	for _, p := range debt.Paid {
+		if p.Way == w {
+			paid = paid.Add(p.Amount)
 		}
-		beyond = beyond.Add(e.Exactly(w).Less(room))
+	}
+	for _, r := range returns {
+		paid = paid.Less(r.Exactly(w))
+	}
+	return paid
+}
+
+// inOtherWays is the money of a return that goes back in a way beyond what the sale has brought in that way.
+func (e Entry) inOtherWays(sale Entry, earlier []Entry, debt Debt) (beyond money.Amount) {
+	for _, w := range []Way{Cash, Card, Transfer} {
+		beyond = beyond.Add(e.Exactly(w).Less(sale.stillPaid(w, earlier, debt)))
 	}
 	return beyond.Like(e.Total)
 }

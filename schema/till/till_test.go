@@ -131,7 +131,7 @@ func TestReturnsAddUp(t *testing.T) {
 		for sale.Lines[0].Unit = Kilo; left > 0 && err == nil; {
 			part := min(left, 1+random.IntN(900))
 			var back Entry
-			if back, err = (Back{Request: cart.Request, Lines: []BackLine{{Line: 1, Quantity: grams(part)}}}).Reckon(sale, returns, money.Amount{}, shop); err == nil {
+			if back, err = (Back{Request: cart.Request, Lines: []BackLine{{Line: 1, Quantity: grams(part)}}}).Reckon(sale, returns, Debt{}, shop); err == nil {
 				left, returns, sums, tax = left-part, append(returns, back), sums.Plus(back), tax.Sub(back.Lines[0].Tax)
 			}
 		}

@@ -82,12 +82,10 @@ func (tx *Tx) TakeBackPayment(customerID, id, note, who string) (shop.Entry, boo
 
 // bookUnpayment books the reverse of the payment with an id, if a till has taken it.
 func (tx *Tx) bookUnpayment(id, who string) error {
-	e, found, err := tx.TillEntry(id)
+	e, takenAtTill, err := tx.tillPayment(id)
 	if err != nil {
 		return err
 	}
-	// TillEntry also finds a number as it is typed, but on the account a till's payment has exactly the printed one.
-	takenAtTill := found && e.Kind == till.Payment && e.Number.String() == id
 	if !takenAtTill {
 		return nil
 	}
@@ -107,4 +105,32 @@ func (tx *Tx) bookUnpayment(id, who string) error {
 		return err
 	}
 	return tx.enter(&e)
+}
+
+// tillPayment returns the entry of the payment that an account has under an id, if a till has taken it.
+func (tx *Tx) tillPayment(id string) (till.Entry, bool, error) {
+	e, found, err := tx.TillEntry(id)
+	// TillEntry also finds a number as it is typed, but on the account a till's payment has exactly the printed one.
+	return e, found && e.Kind == till.Payment && e.Number.String() == id, err
+}
+
+// paidOnDebt lists what the tills have taken for a sale's debt. A payment that was noted elsewhere has no known way.
+func (tx *Tx) paidOnDebt(sale till.Entry) (paid []till.Paid, err error) {
+	if sale.By(till.Account).IsZero() {
+		return nil, nil
+	}
+	parts, err := shop.PaymentsOfDebt(tx.shop, sale.OrderID)
+	if err != nil {
+		return nil, err
+	}
+	for _, part := range parts {
+		payment, takenAtTill, err := tx.tillPayment(part.ID)
+		if err != nil {
+			return nil, err
+		}
+		if takenAtTill {
+			paid = append(paid, till.Paid{Way: payment.Payments[0].Way, Amount: part.Amount})
+		}
+	}
+	return paid, nil
 }

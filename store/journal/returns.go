@@ -88,10 +88,14 @@ func (tx *Tx) planSalesReturn(b till.Back, sale till.Entry, s till.Shop) (p plan
 	if err != nil {
 		return p, err
 	}
-	if sale.CustomerID == shop.Forgotten { // the account was settled first, and its payments are erased
-		its.Owes = money.Amount{}
+	var debt till.Debt
+	if sale.CustomerID != shop.Forgotten { // such an account was settled first, and its payments are erased
+		debt.Open = its.Owes
+		if debt.Paid, err = tx.paidOnDebt(sale); err != nil {
+			return p, err
+		}
 	}
-	if p.Entry, err = b.Reckon(sale, earlier, its.Owes, s); err != nil {
+	if p.Entry, err = b.Reckon(sale, earlier, debt, s); err != nil {
 		return p, err
 	}
 	r, err := shop.PlanTillReturn(tx.shop, its, p.Entry, b.Restock)

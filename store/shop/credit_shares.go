@@ -82,6 +82,7 @@ func (tx *Tx) followDebt(b *OrderBook) error {
 type openShare struct {
 	all, open money.Amount
 	unsure    bool // open would be another amount if such a payment had been for another debt
+	since     laterEntries
 }
 
 // By credit_entries_customer.
@@ -110,6 +111,7 @@ func (tx *Tx) openShare(orderID string) (s openShare, err error) {
 	}
 	// The balance is owed for the newest debts, so this order has of it what those leave.
 	s.open = money.Min(s.all, account.balance.Less(account.newerDebts))
+	s.since = account
 	mostOpen := money.Min(s.all, account.balance)
 	leastOpen := money.Min(s.open, s.all.Less(account.paid))
 	s.unsure = account.paid.Sign() > 0 && mostOpen.Above(leastOpen)
@@ -121,6 +123,7 @@ type laterEntries struct {
 	balance    money.Amount // of the whole account, now
 	newerDebts money.Amount // the shares of later orders, and charges
 	paid       money.Amount // by payments that name no order, less those that were taken back
+	payments   []Entry      // those payments and their reversals, oldest first
 }
 
 func (tx *Tx) accountSince(first Entry) (a laterEntries, err error) {
@@ -145,6 +148,7 @@ func (tx *Tx) accountSince(first Entry) (a laterEntries, err error) {
 		case e.Kind == EntryCorrection && e.Corrects < first.Seq: // it changes an older debt
 		case e.OrderID == "" && ofPayment:
 			a.paid = a.paid.Sub(amount)
+			a.payments = append(a.payments, e)
 		case e.OrderID == "" || newerOrders[e.OrderID]:
 			a.newerDebts = a.newerDebts.Add(amount)
 		}

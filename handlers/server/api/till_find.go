@@ -144,6 +144,7 @@ func searchesFor(tx *outbox.Tx, text string) ([]string, error) {
 	searches := []string{text}
 	for _, a := range articles {
 		searches = append(searches, a.SKU)
+		searches = append(searches, a.FormerCodes...)
 	}
 	return searches, err
 }

@@ -125,7 +125,8 @@ async function bookReturn() {
 // An article that is scanned while its sale is open comes back. Any other text is a search.
 async function entered(text) {
   const articles = sale && text ? (await api.read("/api/articles", { code: text })).items : [];
-  const lines = (sale?.line_items ?? []).flatMap((l, i) => articles.some((a) => a.sku === l.sku) ? [i] : []);
+  const codes = articles.flatMap((a) => [a.sku, ...a.former_codes ?? []]); // a line has the code of its day
+  const lines = (sale?.line_items ?? []).flatMap((l, i) => codes.includes(l.sku) ? [i] : []);
   if (sale && articles.length && !lines.length) return complain(api.fault(409, { refusal: { code: "not_in_sale", name: articles[0].name } }));
   if (lines.length) return stepQuantity(lines.find((i) => Number(quantityFields()[i].value) < Number(sale.line_items[i].left)) ?? lines[0], 1);
   return search(text, true);
