@@ -238,7 +238,7 @@ class Page {
     this.voids = new Voids({ ...shared, device, tillName: () => "1", cashier: () => cashier });
     this.cart = new Cart({ ...shared, device, voids: this.voids, view: cartView });
     this.delivery = new Delivery(shared);
-    this.booking = new Booking({ ...shared, tillName: () => "1", queryOfAct: shop.queryOfAct, view: bookingView });
+    this.booking = new Booking({ ...shared, device, tillName: () => "1", queryOfAct: shop.queryOfAct, view: bookingView });
   }
 
   sell() {

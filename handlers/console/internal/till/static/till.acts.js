@@ -12,7 +12,7 @@ export const voids = new Voids({ api, tab, device, tillName, cashier: () => till
 
 export const booking = new Booking({
   queryOfAct: (isRetry) => printer.queryOfAct(isRetry),
-  api, tab, tillName, newId: newKey, now: () => Date.now(),
+  api, tab, device, tillName, newId: newKey, now: () => Date.now(),
   view: { lock: lockPage, unlock: unlockPage, confirmOverdue, askApproval, droppedText, storageFullText: () => say("till.fault.storage") },
 });
 
@@ -27,6 +27,13 @@ async function showBooked({ entry, duplicate }) {
   if (duplicate) await ask({ id: "repeat", title: say("till.repeat.title"), lead: say("till.repeat.text"), extra: receiptOf(entry) });
   else printBooked(entry);
   return entry;
+}
+
+// showAdopted tells the outcome of a closed tab's act. If the cashier has only now had it booked, she knows.
+async function showAdopted(booked) {
+  const { entry } = booked;
+  if (entry.repeat) await ask({ id: "adopted", title: say("till.booked", { What: nameOf(entry) }), lead: say("till.adopted"), extra: receiptOf(entry) });
+  return showBooked(booked);
 }
 
 function confirmOverdue(e, at) {
@@ -125,6 +132,7 @@ export async function openTill(refresh) {
   addEventListener("pageshow", (e) => e.persisted && location.reload()); // another page of the tab may have changed the state
   await named();
   if (booking.isPending) await booking.resume().then((booked) => booked && showBooked(booked), tellNotBooked).then(named);
+  while ("sells" in till.dataset && await booking.adopt()) await booking.resume().then(showAdopted, tellNotBooked).then(named);
   const needsName = !device.get("name") && !("demo" in till.dataset); // a visitor sells at the sample's only till
   if (needsName && "sells" in till.dataset) await askName().then(named).catch(complain);
   offerSwitch();

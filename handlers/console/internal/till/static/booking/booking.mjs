@@ -1,7 +1,8 @@
 // Books the acts of a till exactly once: sales, returns, payments of debt and moves of cash.
 //
 // An act gets an idempotency key, and is stored in the tab before it is sent. It is then sent again, byte for byte, until
-// the server says what became of it, also after a reload. The server books a key once.
+// the server says what became of it, also after a reload. The server books a key once. If the tab is closed meanwhile, the
+// device's next page takes the act over.
 //
 // The modules of this folder know no page. Storage, network, clock and dialogs are passed in; till.js and till.acts.js
 // pass the browser's.
@@ -9,16 +10,18 @@
 import { Fault, noResponse } from "./api.mjs";
 import { Approval } from "./approval.mjs";
 import { salesPath } from "./cart.mjs";
+import { keyOf, PendingTabs } from "./pending.mjs";
 
 /** @import { Api, Entry } from "./api.mjs" */
 /** @import { Cart } from "./cart.mjs" */
-/** @import { Tab } from "./storage.mjs" */
+/** @import { Store, Tab } from "./storage.mjs" */
 
 /**
  * @typedef {object} PendingAct
  * @property {string} path
  * @property {string} body JSON, with the idempotency key as its member id.
  * @property {number} at When the cashier asked for it, in Unix milliseconds.
+ * @property {boolean} [isOfClosedTab] It is overdue at any age, since the cashier may have entered it elsewhere.
  */
 
 /**
@@ -47,6 +50,7 @@ export const overdueAfterMs = 3 * 60 * 1000;
 export class Booking {
   #api;
   #tab;
+  #pendingTabs;
   #view;
   #newId;
   #now;
@@ -59,15 +63,17 @@ export class Booking {
    * @param {object} options
    * @param {Api} options.api
    * @param {Tab} options.tab
+   * @param {Store} options.device
    * @param {BookingView} options.view
    * @param {() => string} options.newId
    * @param {() => number} options.now
    * @param {() => string} options.tillName
    * @param {(isRetry: boolean) => string} options.queryOfAct What an attempt asks of the receipt printer.
    */
-  constructor({ api, tab, view, newId, now, tillName, queryOfAct }) {
+  constructor({ api, tab, device, view, newId, now, tillName, queryOfAct }) {
     this.#api = api;
     this.#tab = tab;
+    this.#pendingTabs = new PendingTabs(device);
     this.#view = view;
     this.#newId = newId;
     this.#now = now;
@@ -116,6 +122,28 @@ export class Booking {
     return this.#settle(act, true);
   }
 
+  /**
+   * Takes over the act of a tab that was closed without its outcome, with that tab's goods. Call resume next. A tab that has
+   * goods of its own leaves the act to a later page.
+   * @returns {Promise<boolean>} Whether it has taken one over.
+   */
+  async adopt() {
+    for (const { holder } of this.#isIdle ? this.#pendingTabs.all : []) {
+      const isOpen = await this.#tab.isOpen(holder);
+      const closed = this.#pendingTabs.all.find((copy) => copy.holder === holder); // another page may have been faster
+      if (closed && !isOpen && this.#isIdle) { // the cashier may have begun an act meanwhile
+        this.#tab.update({ pending: { ...closed.pending, isOfClosedTab: true }, cart: closed.cart, delivery: closed.delivery });
+        return true;
+      }
+    }
+    return false;
+  }
+
+  get #isIdle() {
+    const { pending, cart, delivery } = this.#tab.state;
+    return !pending && !cart?.lines.length && !delivery?.length;
+  }
+
   /** Ends the delay before the next attempt. */
   retryNow() {
     this.#endDelay();
@@ -147,6 +175,7 @@ export class Booking {
    */
   async #settle(act, wasSent) {
     this.#isSettling = true;
+    this.#pendingTabs.put({ ...this.#tab.state, pending: act });
     try {
       let booked = await this.#sendWithApproval(act, wasSent);
       while (!booked.entry.number) {
@@ -162,6 +191,7 @@ export class Booking {
       this.#tab.update({ pending: undefined, cart: this.#cartAfter(fault) });
       throw fault;
     } finally {
+      this.#pendingTabs.remove(act);
       this.#isSettling = false;
     }
   }
@@ -237,14 +267,15 @@ export class Booking {
    */
   async #send(act, isRetry) {
     const age = Math.abs(this.#now() - act.at); // the clock may have been set back
-    const path = age < overdueAfterMs ? act.path + this.#queryOfAct(isRetry) : act.path + "?preview=1";
+    const isOverdue = act.isOfClosedTab || age >= overdueAfterMs;
+    const path = isOverdue ? act.path + "?preview=1" : act.path + this.#queryOfAct(isRetry);
     let entry;
     try {
       entry = await this.#api.call("POST", path, act.body);
     } catch (fault) {
       return /** @type {Fault} */ (fault);
     }
-    if (entry?.id !== JSON.parse(act.body).id) {
+    if (entry?.id !== keyOf(act)) {
       return this.#api.fault(noResponse); // a proxy or a captive portal has answered
     }
     return entry;
@@ -266,7 +297,7 @@ export class Booking {
 
   /** @param {PendingAct} act */
   #renew(act) {
-    const renewed = { ...act, at: this.#now() };
+    const renewed = { ...act, at: this.#now(), isOfClosedTab: undefined };
     this.#tab.update({ pending: renewed });
     return renewed;
   }

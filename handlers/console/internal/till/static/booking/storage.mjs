@@ -24,7 +24,7 @@ export const channelName = "comanda.till";
 
 const keyPrefix = "comanda.till.";
 
-/** Long enough for a busy device to answer. Only a tab that has crashed waits it out. */
+/** Long enough for a busy device to answer. It is waited out only after a crash, or a tab that was closed in mid-act. */
 const holderTimeoutMs = 5000;
 
 /** JSON values by name. Over localStorage it holds what all tabs share: the till's name, parked carts and preferences. */
@@ -63,6 +63,8 @@ export class Tab {
   #store;
   /** @type {TabState} */
   #state;
+  /** @type {BroadcastChannel | undefined} */
+  #channel;
 
   /** @param {WebStorage} storage The tab's sessionStorage. */
   constructor(storage) {
@@ -99,8 +101,8 @@ export class Tab {
    * @param {string} pageId
    */
   async claim(channel, pageId) {
-    const holder = this.#state.holder;
-    const isCopy = holder !== undefined && await isOpen(channel, holder);
+    this.#channel = channel;
+    const isCopy = await this.isOpen(this.#state.holder);
     if (isCopy) {
       this.#state = {};
     }
@@ -116,23 +118,26 @@ export class Tab {
   release() {
     this.update({ holder: undefined });
   }
-}
 
-/**
- * Asks the other tabs whether a page is still open.
- * @param {BroadcastChannel} channel
- * @param {string} pageId
- * @returns {Promise<boolean>}
- */
-function isOpen(channel, pageId) {
-  return new Promise((resolve) => {
-    const timer = setTimeout(() => resolve(false), holderTimeoutMs);
-    channel.onmessage = (message) => {
-      if (message.data.here === pageId) {
-        clearTimeout(timer);
-        resolve(true);
-      }
-    };
-    channel.postMessage({ who: pageId });
-  });
+  /**
+   * Asks the other tabs whether a page is still open. Call claim first.
+   * @param {string | undefined} pageId
+   * @returns {Promise<boolean>}
+   */
+  async isOpen(pageId) {
+    const channel = this.#channel;
+    if (!channel || pageId === undefined) {
+      return false;
+    }
+    return new Promise((resolve) => {
+      const timer = setTimeout(() => resolve(false), holderTimeoutMs);
+      channel.addEventListener("message", (message) => {
+        if (message.data.here === pageId) {
+          clearTimeout(timer);
+          resolve(true);
+        }
+      });
+      channel.postMessage({ who: pageId });
+    });
+  }
 }

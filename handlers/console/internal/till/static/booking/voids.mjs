@@ -4,10 +4,11 @@
 // sent at least once under one id, which the server books once. Nothing here blocks the till or throws.
 //
 // A closed tab can't report its cart. So the device keeps a copy of each open cart, which the cart's tab renews. Any tab
-// reports a copy that is no longer renewed.
+// reports a copy that is no longer renewed, unless the cart is parked or its sale has no outcome yet.
 
 import { Fault } from "./api.mjs";
 import { lineItem } from "./cart.mjs";
+import { keyOf, PendingTabs } from "./pending.mjs";
 
 /** @import { Api, Entry } from "./api.mjs" */
 /** @import { CartState, Line, ParkedCart } from "./cart.mjs" */
@@ -201,9 +202,11 @@ export class Voids {
 
   #sweep() {
     const parkedKeys = this.#parked.map((cart) => cart.key);
+    const pendingKeys = new PendingTabs(this.#device).all.map(({ pending }) => keyOf(pending));
     for (const { notice, seenAt } of this.#watched) {
       const isStale = Math.abs(this.#now() - seenAt) >= abandonedAfterMs; // the clock may have been set back
-      if (isStale && !parkedKeys.includes(notice.cart)) {
+      const isKept = [...parkedKeys, ...pendingKeys].includes(notice.cart);
+      if (isStale && !isKept) {
         this.#enqueue(notice);
         this.forget(notice.cart);
       }
