@@ -61,7 +61,7 @@ func TestRateInTheFormKeepsWhatIsPaid(t *testing.T) {
 	}
 
 	// The page of a release without costs.
-	s.do("POST", "/article", url.Values{"sku": {"Q"}, "name": {"Pack"}, "price": {"126"}, "currency": {"MXN"}, "tax": {"16"}}).wants(303)
+	s.do("POST", "/article", url.Values{"sku": {"Q"}, "name": {"Pack Q"}, "price": {"126"}, "currency": {"MXN"}, "tax": {"16"}}).wants(303)
 	s.costs("Q", "90.00")
 }
 

@@ -142,3 +142,37 @@ func TestUploadOfArticles(t *testing.T) {
 	})
 	preview.carryOn(path, save...).wants(409, "no se guardó nada", "14.00", "12.50")
 }
+
+func TestLossAboveTheStockIsConfirmed(t *testing.T) {
+	t.Parallel()
+	s := shopWithWater(t)
+	open := func() response { return s.get(articles.StockPath + "?kind=lost&sku=../A") }
+	all := open().filled("quantity", "10")
+	s.do("POST", articles.StockPath, all).wants(303)
+	s.do("POST", articles.StockPath, all).wants(303)
+
+	asked := s.do("POST", articles.StockPath, open().filled("quantity", "50")).wants(422, "A loss of 50 is more than the stock of 0")
+	asked = s.do("POST", articles.StockPath, asked.filled("quantity", "5")).wants(422, "A loss of 5 is more")
+	s.hasInStock("../A", "0")
+	s.do("POST", articles.StockPath, asked.filled("quantity", "5")).wants(303)
+	s.hasInStock("../A", "-5")
+}
+
+func TestSecondArticleOfANameIsConfirmed(t *testing.T) {
+	t.Parallel()
+	s := shopWithWater(t)
+	const question = "The article ../A is called “<i>Agua” already"
+	second := []string{"name", " <i>AGUA", "price", "9", "currency", "MXN", "sku", "B"}
+	asked := s.do("POST", "/article", s.get("/article").filled(second...)).wants(422, question)
+	s.get(page.ArticlePath("B")).wants(404)
+	s.do("POST", "/article", asked.filled(second...)).wants(303)
+
+	edit := func(from response, name string) response {
+		return s.do("POST", "/article", from.filled("name", name, "price", "10", "currency", "MXN"))
+	}
+	edit(s.get(page.ArticlePath("B")), "<i>AGUA").wants(303)
+	edit(s.get(page.ArticlePath("B")), "Hielo").wants(303)
+	asked = edit(s.get(page.ArticlePath("B")), "<i>Agua").wants(422, question)
+	s.get("/articles").wants(200, "Hielo")
+	edit(asked, "<i>Agua").wants(303)
+}

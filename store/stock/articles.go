@@ -267,3 +267,11 @@ func (tx *Tx) NeverStocked(skus []string) ([]string, error) {
 	list, _ := json.Marshal(skus) // texts always can be
 	return db.Collect(tx.sql, sqlNeverStocked, []any{string(list)}, db.ScanText)
 }
+
+// By articles_by_name.
+const sqlNamesake = selectArticles + ` WHERE name_fold = $1 AND archived < 1 AND sku <> $2 LIMIT 1`
+
+// Namesake returns an article for sale that has a name in any spelling, other than the one with a code.
+func Namesake(tx *Tx, name, sku string) (till.Article, bool, error) {
+	return db.First(tx.sql, sqlNamesake, []any{fold.Name(name), sku}, scanArticle)
+}

@@ -32,6 +32,8 @@ type articleEdit struct {
 	First   string // the stock of a new one, or of one that has been untracked
 	Back    string // where a new one leads, if it was missed at a scan or is the shop's first
 	Problem string
+
+	NameSeen string // the name of which the person has been told that another article has it
 }
 
 func readArticleEdit(f url.Values) articleEdit {
@@ -44,6 +46,7 @@ func readArticleEdit(f url.Values) articleEdit {
 		CountID:     f.Get("count"),
 		First:       strings.TrimSpace(f.Get("stock")),
 		Back:        f.Get("back"),
+		NameSeen:    f.Get("namesake"),
 	}
 	s.Values = readValues(f, s.Shown)
 	if code := strings.TrimSpace(f.Get("new-sku")); code != strings.TrimSpace(s.SKU) { // an old form must not undo a renaming
@@ -187,6 +190,10 @@ func (c *Pages) saveArticle(v *page.Visit) error {
 	if errors.Is(err, errCostsUnsaid) {
 		s.Problem = v.Lang.Say("article.costs_unsaid")
 	}
+	if other, is := errors.AsType[namesakeError](err); is {
+		s.Problem = v.Lang.Say("article.namesake", "Code", other.SKU, "Name", other.Name)
+		s.NameSeen = s.Values[till.FieldName]
+	}
 	if s.Problem != "" {
 		return c.showArticle(v, strings.ToValidUTF8(strings.ReplaceAll(sku, "\x00", ""), ""), s)
 	} else if err != nil {
@@ -247,7 +254,30 @@ func (s articleEdit) add(tx *outbox.Tx, who string) (till.Article, error) {
 	case taken:
 		return was, nil
 	}
+	if err := s.checkName(tx, a.Name, a.SKU); err != nil {
+		return a, err
+	}
 	return s.putCounted(tx, sku, patch, s.ID, who)
+}
+
+// namesakeError has the article whose name a form would give to a second one.
+type namesakeError struct{ till.Article }
+
+func (e namesakeError) Error() string { return "the article " + e.SKU + " has this name already" }
+
+// checkName returns a namesakeError until the person has confirmed the name. A cashier could not tell the two apart.
+func (s articleEdit) checkName(tx *outbox.Tx, name, sku string) error {
+	if shop.Fold(name) == shop.Fold(s.NameSeen) {
+		return nil
+	}
+	other, found, err := stock.Namesake(stock.In(tx), name, sku)
+	if err != nil {
+		return err
+	}
+	if found {
+		return namesakeError{other}
+	}
+	return nil
 }
 
 // isRepeat reports whether a new article is one that its form has added before. The store may have respelt its department.
@@ -267,11 +297,17 @@ func (s articleEdit) change(tx *outbox.Tx, who string) (a till.Article, replaced
 	if !known && s.Shown != nil { // its edited fields alone would make no article
 		return a, nil, till.Refuse(till.NoArticle, s.SKU, "", "no article has the code %.100q", s.SKU)
 	}
+	patch := s.Values.patch(s.Shown)
+	_, isNameEdited := patch.Get(till.FieldName)
+	if name := s.Values[till.FieldName]; isNameEdited && shop.Fold(name) != shop.Fold(was.Name) {
+		if err := s.checkName(tx, name, was.SKU); err != nil {
+			return a, nil, err
+		}
+	}
 	shop, err := journal.In(tx).TillShop()
 	if err != nil {
 		return a, nil, err
 	}
-	patch := s.Values.patch(s.Shown)
 	if s.Shown == nil {
 		patch = patch.Replacing()
 	}

@@ -184,6 +184,7 @@ func viewForm(l *page.Language, r articleRecord, s articleEdit) *articleFormView
 	form := &articleFormView{
 		IsNew:       a == nil,
 		IsRefused:   s.Problem != "",
+		Hidden:      hiddenIfSet("namesake", s.NameSeen),
 		Name:        values[till.FieldName],
 		Price:       values[till.FieldPrice],
 		Cost:        values[till.FieldCost],
@@ -210,12 +211,12 @@ func viewForm(l *page.Language, r articleRecord, s articleEdit) *articleFormView
 		form.OpenQuestion = askCosts(s.Cost.Way)
 	}
 	if a == nil {
-		form.Hidden = []hiddenField{{"id", s.ID}, {"back", s.Back}}
+		form.Hidden = append(form.Hidden, hiddenField{"id", s.ID}, hiddenField{"back", s.Back})
 		form.Code = s.SKU
 		return form
 	}
 
-	form.Hidden = []hiddenField{{"sku", a.SKU}, {"count", s.CountID}, {"shown", s.Shown.carried()}}
+	form.Hidden = append(form.Hidden, hiddenField{"sku", a.SKU}, hiddenField{"count", s.CountID}, hiddenField{"shown", s.Shown.carried()})
 	if a.Archived {
 		form.Hidden = append(form.Hidden, hiddenField{"archived", "1"})
 	}

@@ -36,6 +36,8 @@ type stockForm struct {
 	Delivery deliveryForm
 	Recount  recountForm
 
+	ExcessSeen till.Typed // the loss of which the person has been told that it is above the stock
+
 	Done  []till.Move // since Since, newest first
 	Named map[string]till.Article
 	Costs deliveryCosts // of Done, in a delivery
@@ -45,6 +47,7 @@ func readStockForm(f url.Values) (stockForm, error) {
 	s := stockForm{Kind: till.MoveKind(f.Get("kind")), Note: f.Get("note"), Text: strings.TrimSpace(f.Get("q")), ID: f.Get("id"), Quantity: till.Typed(strings.TrimSpace(f.Get("quantity")))}
 	s.Delivery = readDeliveryForm(f)
 	s.Recount = readRecountForm(f)
+	s.ExcessSeen = till.Typed(f.Get("excess"))
 	s.Since, _ = strconv.ParseInt(f.Get("since"), 10, 64)
 	s.Mark, _ = strconv.ParseInt(f.Get("mark"), 10, 64)
 	if s.Kind != till.Received && s.Kind != till.Counted && s.Kind != till.Lost {
@@ -200,6 +203,11 @@ func (c *Pages) moveStock(v *page.Visit) error {
 	case till.Scanned:
 		s.clearScan(err)
 	}
+	if errors.Is(err, errAboveStock) {
+		inStock := a.Stock.Sub(m.Change).Short()
+		s.Problem = v.Lang.Say("stock.above_stock", "Quantity", v.Lang.Shelf(m.Quantity, a.Unit), "Stock", v.Lang.Shelf(inStock, a.Unit))
+		s.ExcessSeen = s.Quantity
+	}
 	if s.Problem != "" {
 		return c.showStock(v, sku, s)
 	}
@@ -220,6 +228,9 @@ func (c *Pages) moveStock(v *page.Visit) error {
 	text := v.Lang.Say(word, "Name", page.Visible(a.Name), "Quantity", v.Lang.Shelf(m.Quantity, a.Unit), "Stock", v.Lang.Shelf(*a.Stock, a.Unit))
 	return v.Tell(next, &page.Flash{Text: text, Notes: s.Delivery.result(v.Lang, a)})
 }
+
+// errAboveStock rolls a loss back until the person has confirmed it. More than the shelf holds is mostly a typing error.
+var errAboveStock = errors.New("the loss is above the stock")
 
 // book returns the movement and its article afterwards, unless there is an objection.
 func (s stockForm) book(tx *outbox.Tx, l *page.Language, sku, who string) (m till.Move, a till.Article, objected objection, err error) {
@@ -249,7 +260,14 @@ func (s stockForm) book(tx *outbox.Tx, l *page.Language, sku, who string) (m til
 		return m, a, objected, err
 	}
 	a, _, err = stock.In(tx).Article(sku)
-	return m, a, objected, err
+	if err != nil {
+		return m, a, objected, err
+	}
+	isAboveStock := s.Kind == till.Lost && a.Stock.Sign() < 0
+	if isAboveStock && s.Quantity != s.ExcessSeen {
+		return m, a, objected, errAboveStock
+	}
+	return m, a, objected, nil
 }
 
 // clearScan empties the field into which a scanner has typed.

@@ -135,6 +135,8 @@ func (s stockForm) quantityForm(l *page.Language, a till.Article) *quantityForm 
 		form.Hint = l.Say("stock.count_now")
 		form.Hidden = append(form.Hidden, hiddenField{"earlier", strconv.FormatInt(s.Recount.Earlier.Seq, 10)})
 		form.Recount = s.Recount.view(l, a.Unit)
+	case till.Lost:
+		form.Hidden = append(form.Hidden, hiddenIfSet("excess", string(s.ExcessSeen))...)
 	}
 	return form
 }

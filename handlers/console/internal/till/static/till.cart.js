@@ -86,8 +86,14 @@ export const freeLine = (much = {}) => ask({
   submit: (v) => addLine({ unit: "piece", ...v, name: v.name || say("till.sell.sundry") }).then(() => device.set("tax", v.tax_rate)).then(() => true),
 });
 
+async function namesakeOf(name) {
+  const { items } = await api.read("/api/articles", { q: name, limit: 100 });
+  return items.find((a) => a.name.localeCompare(name.replace(/\s+/g, " "), "en", { sensitivity: "base" }) === 0);
+}
+
 // newArticle adds an article with a scanned code to the shop, and then to the cart. It never replaces one.
 async function newArticle({ code, much }) {
+  let nameSeen = ""; // of which the owner has been told that another article has it
   const a = await ask({
     id: "article", title: say("till.sell.new_title", { Code: code }),
     fields: [
@@ -96,6 +102,11 @@ async function newArticle({ code, much }) {
     ],
     async submit(v) {
       const [known] = (await api.read("/api/articles", { code })).items; // the answer to an earlier try may have been lost
+      const namesake = !known && v.name !== nameSeen && await namesakeOf(v.name);
+      if (namesake) {
+        nameSeen = v.name;
+        throw new Error(say("till.sell.namesake", { Code: namesake.sku, Name: namesake.name }));
+      }
       const body = JSON.stringify({ ...v, barcodes: /^\d{8,}$/.test(code) ? [code] : [] });
       const added = known ?? await api.call("PUT", "/api/articles/" + encodeURIComponent(code), body, { "If-None-Match": "*" });
       device.set("tax", v.tax_rate);
