@@ -48,10 +48,10 @@ export async function addArticle(a, much = {}) {
   return addLine(line);
 }
 
-const priceField = (l, need) => ({ name: "price", label: l.unit === "kilo" ? say("till.sell.kilo_price") : say("till.sell.price"), value: l.price, hint: l.listed, number: true, need });
+const priceField = (l, need) => ({ name: "price", label: l.unit === "kilo" ? say("till.sell.kilo_price") : say("till.sell.price"), value: l.price, hint: l.listed, money: true, need });
 const weightFields = (l) => [
   { name: "quantity", label: say("till.sell.kilos"), value: l.quantity, number: true },
-  { name: "amount", label: say("till.sell.worth"), value: l.amount, number: true },
+  { name: "amount", label: say("till.sell.worth"), value: l.amount, money: true },
 ];
 // weightOf takes the weight or the amount. If both are filled in, the one that was changed counts.
 function weightOf({ quantity, amount }, before) {
@@ -66,7 +66,7 @@ export function changeLine(id) {
     fields: [
       ...(l.unit === "kilo" ? weightFields(l) : [{ name: "quantity", label: say("till.sell.quantity"), value: l.quantity, number: true, need: true }]),
       priceField(l, !l.sku),
-      { name: "discount", label: say("till.sell.discount"), value: l.discount?.replace("%", ""), number: true },
+      { name: "discount", label: say("till.sell.discount"), value: l.discount?.replace("%", ""), money: true },
       { name: "off", label: say("till.sell.discount"), value: !l.discount || l.discount.endsWith("%") ? "%" : "", choices: [["%", say("till.sell.per_cent")], ["", say("till.sell.amount_off")]] },
     ],
     submit: ({ off, discount, ...v }) => cart.replace({

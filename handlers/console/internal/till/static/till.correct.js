@@ -11,8 +11,8 @@ export function correct(e) {
   return ask({
     id: "correct", title: say("till.correct.title", { What: nameOf(e) }), lead: say("till.correct.lead"), ok: say("till.correct.do"), books: true,
     fields: [
-      { name: "amount", label: amountLabel, value: total, number: true, need: true },
-      ...(stays ? [{ name: "stays", label: say("till.cash.stays"), value: stays, number: true, need: true }] : []),
+      { name: "amount", label: amountLabel, value: total, money: true, need: true },
+      ...(stays ? [{ name: "stays", label: say("till.cash.stays"), value: stays, money: true, need: true }] : []),
       { name: "note", label: say("till.drawer.reason"), need: true },
     ],
     submit: (values) => book("/api/till/corrections", { entry: e.number, was: total, stays_was: stays, ...values }),

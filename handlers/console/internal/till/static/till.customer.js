@@ -23,8 +23,8 @@ export function creditOf(c) {
 export async function addCustomer(name = "") {
   const usualLimit = (await api.read("/api/till")).new_customer_limit, isOwner = "operates" in till.dataset;
   const ownersFields = [
-    { name: "limit", label: say("till.customer.limit"), value: isZero(usualLimit) ? "" : usualLimit, number: true, need: true },
-    { name: "debt", label: say("till.customer.debt"), hint: "0", number: true },
+    { name: "limit", label: say("till.customer.limit"), value: isZero(usualLimit) ? "" : usualLimit, money: true, need: true },
+    { name: "debt", label: say("till.customer.debt"), hint: "0", money: true },
   ];
   const cashiersLead = isZero(usualLimit) ? say("till.customer.gets_no_credit") : say("till.customer.gets_limit", { Limit: figure(usualLimit) });
   return ask({

@@ -13,7 +13,7 @@ async function act(form, path, request) {
   const submit = (values) => isCount ? bookCount({ ...request, ...values }) : book(path, { ...request, ...values });
   if (await ask({ id: "act", ok: say("till.drawer.book"), books: true, ...form, submit })) await refresh();
 }
-const amountField = (label = say("till.drawer.amount"), value) => ({ name: "amount", label, value, number: true, need: true });
+const amountField = (label = say("till.drawer.amount"), value) => ({ name: "amount", label, value, money: true, need: true });
 
 const moveCash = (kind) => kind === "float" ? bookFloat() : act({
   title: say("till.kind." + kind), fields: [amountField(), { name: "note", label: say("till.drawer.reason"), need: true }],
@@ -30,7 +30,7 @@ const closeDrawer = ({ currency }) => act({
   title: say("till.kind.closing"), lead: say("till.drawer.close_lead"), ok: say("till.drawer.close"),
   fields: [
     amountField(say("till.drawer.counted", { Currency: currency })),
-    { name: "stays", label: say("till.cash.stays_field"), number: true, need: true },
+    { name: "stays", label: say("till.cash.stays_field"), money: true, need: true },
     { name: "note", label: say("till.drawer.note") },
   ],
   extra: [openToCount(currency), voids.openCarts > 0 && h("p", { class: "due" }, say("till.cash.open_carts", { N: voids.openCarts }))],
@@ -57,7 +57,7 @@ async function takePayment() {
 let cashStep = "0";
 const setRounding = () => ask({
   id: "rounding", title: say("till.drawer.rounding_title"), lead: say("till.drawer.rounding_lead"),
-  fields: [{ name: "cash_step", label: say("till.drawer.step"), value: cashStep, number: true, need: true }],
+  fields: [{ name: "cash_step", label: say("till.drawer.step"), value: cashStep, money: true, need: true }],
   submit: (values) => api.call("PUT", "/api/till", JSON.stringify(values)),
 }).then(refresh);
 
@@ -69,7 +69,7 @@ async function newCustomer() {
 let newCustomerLimit = "0";
 const setNewCustomerLimit = () => ask({
   id: "new-limit", title: say("till.drawer.new_limit_title"), lead: say("till.drawer.new_limit_lead"),
-  fields: [{ name: "limit", label: say("till.customer.limit"), value: newCustomerLimit, number: true, need: true }],
+  fields: [{ name: "limit", label: say("till.customer.limit"), value: newCustomerLimit, money: true, need: true }],
   submit: (values) => api.call("PUT", "/api/till/new-customers", JSON.stringify(values)),
 }).then(refresh);
 

@@ -39,7 +39,7 @@ async function askFloat(currency) {
   await quiet();
   const float = await ask({
     id: "offer-float", title: say("till.float.title"), lead: say("till.float.lead"), ok: say("till.drawer.book"), pass: say("till.float.pass"), books: true, onScan: scanned,
-    fields: [{ name: "amount", label: say("till.kind.float"), number: true }], extra: openToCount(currency),
+    fields: [{ name: "amount", label: say("till.kind.float"), money: true }], extra: openToCount(currency),
     submit: ({ amount }) => bookCount({ kind: "float", amount, currency }),
   });
   if (float && isOff(float)) await ask({ id: "float-differs", title: say("till.cash.differs"), lead: say("till.cash.differs_lead"), extra: moneyOf(float) });

@@ -1,6 +1,6 @@
 // How a cashier puts things in: keys, scanners, the keypad and dialogs.
 // A scanner is a fast keyboard that ends with Enter, so Enter books nothing. F2 or a press on the button does.
-import { button, byId, figure, fill, h, newest, say, sleep, till } from "./till.js";
+import { button, byId, figure, fill, h, newest, say, sleep, till, typedAmount } from "./till.js";
 
 export const touchy = matchMedia("(pointer: coarse)").matches;
 const dialogs = []; // the open ones, the topmost last
@@ -94,7 +94,7 @@ export function modal({ id, title, firm }, ...children) {
   return { dialog, end, result };
 }
 
-export function fieldRow({ name, label, value = "", number, choices, hint, most = 200 }) {
+export function fieldRow({ name, label, value = "", money, number = money, choices, hint, most = 200 }) {
   if (choices) {
     return h("div", { class: "choices", role: "radiogroup", "aria-label": label }, choices.map(([choice, text]) =>
       h("label", {}, h("input", { type: "radio", name, value: choice, checked: choice === value }), text)));
@@ -111,7 +111,8 @@ export function fieldRow({ name, label, value = "", number, choices, hint, most 
 export function ask({ id, title, lead, fields = [], extra, fault, ok = say("till.ok"), pass, books, submit = () => true, onInput, onScan }) {
   let busy = false;
   const wrong = h("p", { class: "wrong", role: "alert" }, fault?.message);
-  const values = () => Object.fromEntries([...new FormData(form)].map(([name, value]) => [name, value.trim()]));
+  const isMoney = (name) => fields.some((f) => f.name === name && f.money);
+  const values = () => Object.fromEntries([...new FormData(form)].map(([name, value]) => [name, isMoney(name) ? typedAmount(value.trim()) : value.trim()]));
   const lacking = () => fields.find((f) => f.need && !values()[f.name]);
   const passedBy = () => pass && !Object.values(values()).some(Boolean);
   async function send() {
@@ -159,7 +160,7 @@ export function ask({ id, title, lead, fields = [], extra, fault, ok = say("till
     wrong.textContent = "";
     onInput?.(values(), form);
   }
-  const numbers = fields.some((f) => f.number);
+  const numbers = fields.some((f) => f.number || f.money);
   const form = h("form", { keydown, input, submit: (e) => e.preventDefault() },
     h("div", { class: numbers && "with-keypad" }, h("div", {}, lead && h("p", {}, lead), fields.map(fieldRow), extra), numbers && keypad(() => fieldOf(dialog))),
     h("div", { class: "ends" }, wrong, button(pass ?? say("till.cancel"), () => busy || end()), button(ok, send, { class: books ? "primary confirms" : "primary", key: books && "F2" })));

@@ -1,5 +1,6 @@
 // What the till's pages share: words, elements, the API, and the state of the device and the tab.
 // The server works out every amount. Plain http under a network name must do, so no secure-context API is used.
+import { ungrouped } from "./booking/amounts.mjs";
 import { Api, Fault } from "./booking/api.mjs";
 import { Store, Tab } from "./booking/storage.mjs";
 
@@ -44,6 +45,8 @@ export function withCurrency(text, currency) {
   const parts = new Intl.NumberFormat(till.dataset.region, options).formatToParts(text);
   return parts.map((part) => part.type === "currency" ? signOf(currency) : part.value).join("");
 }
+// typedAmount is money that a person has typed, as the server reads it.
+export const typedAmount = (text) => ungrouped(text, till.dataset.region, till.dataset.zero.split(".")[1]?.length ?? 0);
 export const isZero = (text) => !/[1-9]/.test(text ?? "");
 export const measure = (quantity, unit) => figure(quantity) + (unit === "kilo" ? "\u00a0kg" : "");
 

@@ -92,7 +92,7 @@ function askPayment(p, fault) {
     id: "payment", title: say("till.pay.title", { Total: withCurrency(total, currency) }), ok: say("till.pay.book"), books: true, fault, onInput,
     fields: [
       { name: "way", label: say("till.pay.way"), value: p.way, choices: ["cash", "card", "transfer", "account"].map((way) => [way, say("till.way." + way)]) },
-      { name: "amount", label: say("till.pay.amount"), value: p.amount, number: true },
+      { name: "amount", label: say("till.pay.amount"), value: p.amount, money: true },
     ],
     extra: [notes, parts, customer, outcome, split, cart.warnings.filter((w) => w.code).map((w) => h("p", { class: "due left-out" }, w.text))],
   }).finally(reckon.drop);

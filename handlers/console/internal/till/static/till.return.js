@@ -1,5 +1,5 @@
 // The page Return: finds a sale or a web order, and books what comes back of it.
-import { api, button, byId, complain, figure, fill, h, isZero, measure, moment, newest, say, till, withCurrency } from "./till.js";
+import { api, button, byId, complain, figure, fill, h, isZero, measure, moment, newest, say, till, typedAmount, withCurrency } from "./till.js";
 import { fieldRow, goHome, mark, typing } from "./till.input.js";
 import { book, booking, moneyOf, openTill, paperLink, showLast } from "./till.acts.js";
 
@@ -85,7 +85,7 @@ function asked() {
   if (v.pays) return { ...request, pays: v.pays };
   if (sale.at_till) return line_items.length ? { ...request, line_items, restock: !!v.restock, way: v.way } : null;
   const priced = line_items.every((l) => sale.line_items.some((sold) => sold.sku === l.sku && sold.total)); // then an empty total is proposed
-  return line_items.length && (priced || v.total.trim()) ? { ...request, line_items, restock: !!v.restock, total: v.total.trim() } : null;
+  return line_items.length && (priced || v.total.trim()) ? { ...request, line_items, restock: !!v.restock, total: typedAmount(v.total.trim()) } : null;
 }
 
 const reckon = newest((request) => api.preview("/api/till/returns", request), (entry, request) => {

@@ -1,5 +1,5 @@
 // The page Sell: the one field to scan or search, and the articles to tap.
-import { api, button, byId, complain, figure, fill, h, newest, say, till } from "./till.js";
+import { api, button, byId, complain, figure, fill, h, newest, say, till, typedAmount } from "./till.js";
 import { ask, choose, goHome, keypad, mark, quiet, touchy, typing } from "./till.input.js";
 import { openTill } from "./till.acts.js";
 import { addArticle, cart, changeLine, freeLine, pressed, queue, redraw, showCart, warn } from "./till.cart.js";
@@ -10,7 +10,7 @@ const scan = byId("scan"), tiles = byId("tiles");
 // "3*CODE" is three of an article, "0.250*CODE" a weight, and "$20*CODE" so much money's worth.
 function parseScan(text) {
   const [, sign, number, rest] = text.match(/^([$€]?)\s*([\d.,]+)\s*\*\s*(.*)$/) ?? [];
-  return number ? { code: rest, much: sign ? { amount: number } : { quantity: number } } : { code: text, much: {} };
+  return number ? { code: rest, much: sign ? { amount: typedAmount(number) } : { quantity: number } } : { code: text, much: {} };
 }
 
 // scanned queues a code. offered is the article that a search had marked, which counts if no article has that code.
