@@ -3,6 +3,7 @@ package acts
 import (
 	"slices"
 
+	"comanda/store/db"
 	"comanda/store/outbox"
 )
 
@@ -36,14 +37,14 @@ func (a Action) waits(tx *outbox.Tx, tickets []One) ([]Wait, error) {
 
 // WaitsOf returns the pauses and outages that tickets of these effects meet. The names are the ledger's.
 func WaitsOf(tx *outbox.Tx, effects ...string) (all []Wait, err error) {
-	paused, err := tx.Paused()
-	if err != nil {
+	var paused bool
+	var targets []outbox.Target
+	if err := tx.Together(db.Into(&paused, tx.Paused), db.Into(&targets, tx.Targets)); err != nil {
 		return nil, err
 	}
 	if paused {
 		all = append(all, Wait{State: "paused"})
 	}
-	targets, err := tx.Targets()
 	for _, t := range targets {
 		goesThere := func(effect string) bool { return outbox.TargetOf(effect) == outbox.Family(t.Name) }
 		state := t.State(tx.Now())
@@ -51,5 +52,5 @@ func WaitsOf(tx *outbox.Tx, effects ...string) (all []Wait, err error) {
 			all = append(all, Wait{t.Name, state})
 		}
 	}
-	return all, err
+	return all, nil
 }
