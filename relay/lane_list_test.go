@@ -35,6 +35,17 @@ func TestListIsReadBeforeEverySend(t *testing.T) {
 		s.want(1, "review", "re_9", 0)
 		s.asks(book.AskInstead)
 	})
+	atTill(t, "a refund that was noted without its id holds no later one", func(s *till) {
+		write(s.T, s.db, func(tx *outbox.Tx) error {
+			_, err := shop.In(tx).DoMoney(shop.MoneyAction{OrderID: "P", ID: "1", Do: book.ActNote, Amount: "300", Way: book.ByGateway, Who: "ana"})
+			return err
+		})
+		s.part("P", "a")
+		s.g.byHand = []book.Report{listedRefund("re_9", "pi_1")}
+		s.passes(1, time.Minute)
+		s.want(1, "done", "", 1)
+		s.asks()
+	})
 	atTill(t, "a row of another payment does not count, and names nothing", func(s *till) {
 		s.part("P", "a")
 		s.g.byHand = []book.Report{listedRefund("re_9", "pi_2", "ch_2")}

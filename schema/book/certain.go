@@ -58,13 +58,38 @@ func (e *entry) stands() bool { return !e.Struck && e.State != Failed }
 // was made, that is tied to no return, and that no person has explained.
 func (w *work) untiedSince(p *Promised) []*entry {
 	made := w.first(p).Seq
-	return where(w.certain, func(e *entry) bool {
+	untied := where(w.certain, func(e *entry) bool {
 		if e.Kind != Refunded || e.Free.IsZero() || e.known <= made {
 			return false
 		}
 		ourOwn := e.Origin == Ours && e.OrderID == w.Order.ID
 		return !ourOwn && !w.explained(p, e)
 	})
+	return where(untied, func(e *entry) bool {
+		note := w.noteOf(e)
+		isNoteUntied := slices.ContainsFunc(untied, func(other *entry) bool { return other.likely == note })
+		return note == nil || isNoteUntied
+	})
+}
+
+// noteOf returns the person's note that a row of the gateway's list must be, or nil. The owner has noted 300 as refunded at
+// the gateway, without an id, and the list has one such refund: it is that one. If the list has two, either may be other
+// money. So may a refund that a webhook tells of, since the webhook of the noted one may be late or lost.
+func (w *work) noteOf(row *entry) *entry {
+	note := w.takenFor(row)
+	isNotedAtGateway := note != nil && note.onlyBy(Person) && note.Way == ByGateway
+	mayBeOurs := !row.echoed.IsZero()
+	if !row.Movements[0].Listed || !isNotedAtGateway || mayBeOurs {
+		return nil
+	}
+	hasRival := slices.ContainsFunc(w.live(), func(other *entry) bool {
+		isUnnoted := other.Kind == Refunded && other.Origin == Elsewhere && !other.noted
+		return isUnnoted && other.Amount.Equal(note.Amount) && w.stoodAt(other, note)
+	})
+	if hasRival {
+		return nil
+	}
+	return note
 }
 
 // news shows a report of the certain reading, with what the likely one makes of it.

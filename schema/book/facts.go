@@ -190,6 +190,7 @@ type Movement struct {
 	SentSeq int64  `json:"-"`              // ours: of the first send under its key
 	SentAt  int64  `json:"-"`              // ours: when that send began; 0 if that is not known
 	Keyless bool   `json:"-"`              // its gateway echoes no key, so it may be ours without saying so
+	Listed  bool   `json:"-"`              // it is a row of the gateway's own list, which has all refunds of the payment
 	Carried bool   `json:"-"`              // an upgrade made it from older rows, and past days do not count it anew
 	OrderID string `json:"-"`              // another order with the same payment, or the stated one
 

@@ -192,3 +192,28 @@ func TestSumsThatComeAgainAddNothing(t *testing.T) {
 	tell(t, []story{{"after two failures", []step{sent("a", "600"), total("600"), outside("x", "300", Done), total("900"), answer("a", "re_a", Failed),
 		total("300"), outside("x", "300", Failed), total("900"), total("300")}, "owed 600, left 400, instead?, failed?"}})
 }
+
+func TestNoteExplainsItsRowInTheGatewaysList(t *testing.T) {
+	listed := func(id string, state Progress) step {
+		return changed(outside(id, "300", state), func(m *Movement) { m.Listed = true })
+	}
+	const goes = "back 300, owed 200, left 500"
+	noted, next, row := note("300", ByGateway, ""), part("b", "200"), listed("x", Done)
+	noToNote := say(Remark{Says: NotInstead, Return: "b", Word: string(AskInstead), Refund: 20})
+	tell(t, []story{
+		{"a note before the return", []step{noted, next, row}, goes},
+		{"no notice follows the send", []step{noted, next, row, answer("b", "re_b", Done)}, "back 500, left 500"},
+		{"another return was paid that way", []step{part("a", "300"), next, byHand("a", "300", ByGateway, ""), row}, goes},
+		{"two notes and two rows", []step{noted, noted, next, row, listed("y", Done)}, "back 600, owed 200, left 200"},
+		{"a note after the return", []step{next, noted, row}, goes + ", instead?"},
+		{"a no to that note", []step{next, noted, noToNote, row}, goes},
+		{"a note that names no way", []step{note("300", "", ""), next, row}, goes + ", instead?"},
+		{"a webhook", []step{noted, next, outside("x", "300", Done)}, goes + ", instead?"},
+		{"an older refund may be the noted one", []step{outside("y", "300", Done), noted, next, fresh(row)}, "back 600, owed 200, left 200, instead?"},
+		{"a failed refund may be the noted one", []step{noted, next, listed("y", Failed), row}, goes + ", instead?, failed?"},
+	})
+	q := play(noted, next, row, listed("y", Done)).Gate("b")
+	if q == nil || len(q.News) != 2 {
+		t.Errorf("of two rows for one note, the question must show both: %+v", q)
+	}
+}

@@ -379,6 +379,7 @@ func ScanMovement(scan func(...any) error, m *book.Movement) error {
 	if err != nil {
 		return err
 	}
+	m.Listed = m.Teller == book.Gateway && outbox.Family(m.Source) == outbox.LedgerRefund
 	m.Known = parseUptime(known)
 	m.Sent = parseUptime(sent)
 	if amounts != "" {

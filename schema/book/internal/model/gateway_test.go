@@ -42,7 +42,9 @@ func (w *world) gatewayList() *report {
 	list := &report{kind: "the gateway's list", madeAt: w.now}
 	for _, p := range w.payouts {
 		if p.atGateway() && p.way != byDispute {
-			list.rows = append(list.rows, w.gatewayRow(p))
+			one := w.gatewayRow(p)
+			one.listed = true
+			list.rows = append(list.rows, one)
 		}
 	}
 	return list

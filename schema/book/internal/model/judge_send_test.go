@@ -120,6 +120,9 @@ func (w *world) wasExplained(t *told, r *promise) bool {
 	if t.of != nil && t.of.credited && t.of.noted != 0 && isAbout(t.of.noted) {
 		return true
 	}
+	if t.listed && t.of.noted != 0 { // the note is judged in its place
+		return true
+	}
 	return slices.ContainsFunc(w.saidPays, isAbout) || slices.ContainsFunc(r.first.saidNo, isAbout)
 }
 

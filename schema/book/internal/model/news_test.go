@@ -26,7 +26,7 @@ type row struct {
 	amount             int
 	date               int64
 	gatewayID, wireKey string
-	isSum              bool
+	isSum, listed      bool
 	goods              goods
 
 	of     *payout

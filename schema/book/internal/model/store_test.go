@@ -142,7 +142,7 @@ func (w *world) movementOf(r row) book.Movement {
 		m.Way = book.ByGateway
 	}
 	if r.teller == book.Gateway {
-		m.Source, m.Keyless = "gateway", w.keyless && !w.throughShop
+		m.Source, m.Keyless, m.Listed = "gateway", w.keyless && !w.throughShop, r.listed
 		if r.of.way == byDispute {
 			m.Kind = book.Chargeback
 		}
