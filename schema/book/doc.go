@@ -9,7 +9,8 @@
 // of the gateway. It is then a copy of a known refund, or cash, and the facts do not say which. So they are read twice:
 //
 //   - In the certain reading two reports are one refund only if they share a name, or if a person has said so. It decides
-//     whether a waiting refund may have been paid already.
+//     whether a waiting refund may have been paid already. A person's note of a refund at the gateway says so of the only
+//     such row in the gateway's list.
 //   - In the likely reading a nameless record is also the copy of a refund of its amount that has no record yet. It gives
 //     the sums that are shown, and says whether the payment covers a refund.
 //
