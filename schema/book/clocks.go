@@ -24,6 +24,7 @@ const (
 	DateOfRefund   DateKind = "refund"   // in the body: when our refund was made
 	DateOfResponse DateKind = "response" // the Date header of a send, a lookup or a list
 	DateOfRecords  DateKind = "records"  // the Date header of a complete read of the shop's records before a send
+	DateOfEarlier  DateKind = "earlier"  // if that read has failed: the shop's last Date header, and the time since
 )
 
 // VendorDate is a date in a vendor's response to a request that was made for a return.

@@ -11,6 +11,7 @@ import (
 
 	"comanda/handlers/shop/mapping"
 	"comanda/handlers/shop/vendor"
+	"comanda/schema/book"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 	"comanda/store/wake"
@@ -111,17 +112,21 @@ func (b *Inbox) grant(ctx context.Context, w shop.RecordWish) {
 	if time.Since(began) > shop.SlowRecords {
 		cause = shop.ReadLate
 	}
+	kind := book.DateOfRecords
+	if failure != nil {
+		kind = book.DateOfEarlier
+	}
 	err := b.director.DB.Update(ctx, func(tx *outbox.Tx) error {
 		for _, d := range answer.news {
 			if err := shop.In(tx).KeepAnswered(d); err != nil {
 				return err
 			}
 		}
+		if err := noteShopsTime(tx, b.sources[w.Source], w, kind, began, answer.changedAt); err != nil {
+			return err
+		}
 		switch {
 		case failure == nil:
-			if err := noteShopsTime(tx, answer.source, w, began, answer.changedAt); err != nil {
-				return err
-			}
 			return shop.In(tx).EndWish(w, "", "")
 		case errors.Is(failure, vendor.ErrNoRecords):
 			return shop.In(tx).DropWish(w)

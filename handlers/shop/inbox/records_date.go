@@ -9,9 +9,10 @@ import (
 	"comanda/store/shop"
 )
 
-// noteShopsTime keeps what the shop's clock shows after a read of an order's records, by the Date header of that read. It
-// places the send that follows on the clock that dates the shop's records. changedAt is the order's last change by that clock.
-func noteShopsTime(tx *outbox.Tx, s *Source, w shop.RecordWish, began time.Time, changedAt int64) error {
+// noteShopsTime keeps what the shop's clock shows by its last Date header, after a read of an order's records has ended or
+// failed. It places the send that follows on the clock that dates the shop's records. changedAt is the order's last change
+// by that clock.
+func noteShopsTime(tx *outbox.Tx, s *Source, w shop.RecordWish, kind book.DateKind, began time.Time, changedAt int64) error {
 	clock, has := s.API.(datedAPI)
 	if !has {
 		return nil
@@ -32,6 +33,6 @@ func noteShopsTime(tx *outbox.Tx, s *Source, w shop.RecordWish, began time.Time,
 	if err != nil {
 		return err
 	}
-	date := book.VendorDate{Return: ticket.Key, Kind: book.DateOfRecords, Clock: book.Shop, Date: now.UnixMilli(), Latency: latency.Milliseconds()}
+	date := book.VendorDate{Return: ticket.Key, Kind: kind, Clock: book.Shop, Date: now.UnixMilli(), Latency: latency.Milliseconds()}
 	return shop.In(tx).NoteVendorDates(map[string][]book.VendorDate{w.OrderID: {date}})
 }

@@ -3,6 +3,7 @@ package inbox
 import (
 	"fmt"
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 )
@@ -26,5 +27,10 @@ func TestReadOfRecordsKeepsTheShopsTime(t *testing.T) {
 	r.readRecordsOf("shop/7", "second")
 	if r.count(kept) != 1 {
 		t.Error("the shop's time is not kept")
+	}
+	delete(api, "/wp-json/wc/v3/orders/7")
+	r.readRecordsOf("shop/7", "third")
+	if r.count(strings.Replace(kept, "'records'", "'earlier'", 1)) != 1 {
+		t.Error("the shop's time is not kept after a read that has failed")
 	}
 }
