@@ -79,6 +79,7 @@ func TestDatesAreComparedWithinOneClock(t *testing.T) {
 		{"a slow shop's copy", timed(read(-2*time.Minute), ours, dated, aged(2*time.Minute, copied)), counted},
 		{"made and reported late", timed(read(-7*time.Minute), ours, dated, hours(1), aged(64*time.Minute, copied)), counted},
 		{"old cash behind a slow proxy, after a reboot", timed(read(-30*time.Hour), ours, dated, afterReboot(aged(6*time.Hour, copied))), doubtedCopy},
+		{"a fast gateway, and a read that has failed", timed(vendorSays(Shop, DateOfEarlier, 0), ours, vendorSays(Gateway, DateOfRefund, 40*time.Second), fresh(copied)), counted},
 		{"without a header it is a doubt, and counts once", timed(ours, dated, aged(2*time.Minute, copied)), doubtedCopy},
 		{"cash of two days before is no copy", timed(ours, dated, aged(47*time.Hour, copied)), "back 600, reported 300, left 400, twice?"},
 		{"cash between two sends", timed(read(0), part("a", "300"), send("a"), hours(1), answer("a", "re_a", Done), dated, aged(30*time.Minute, copied)), doubtedCopy},
@@ -193,6 +194,24 @@ func TestStaleSumAfterTwoFailuresAddsNothing(t *testing.T) {
 			t.Errorf("after the sum %s: %s, want %s back", last, brief(s), want)
 		}
 	}
+}
+
+func TestLateSumOfFailedRefundsIsNoMoney(t *testing.T) {
+	fails := func(id, sum string) step { return outside(id, sum, Failed) }
+	oursFails := func(key string) step { return answer(key, "re_"+key, Failed) }
+	tell(t, []story{
+		{"two refunds at the dashboard, of which the shop had told one", timed(part("a", "100"), total("100"), outside("x", "100", Done), outside("y", "900", Pending),
+			fails("y", "900"), fails("x", "100"), total("1000"), total("0"), total("900")), "owed 100, left 900, instead?, failed?, failed?"},
+		{"two of ours, of which the shop had told the second", timed(sent("a", "300"), sent("b", "700"), total("700"),
+			oursFails("b"), oursFails("a"), total("1000"), total("0"), total("700")), "owed 1000, instead?, instead?"},
+		{"ours beside refunds at the dashboard", timed(sent("a", "300"), total("300"), sent("b", "300"), total("600"), outside("x", "200", Done), outside("y", "200", Done),
+			oursFails("a"), total("300"), fails("x", "200"), oursFails("b"), total("800"), total("500")), "back 200, owed 600, left 200, instead?, instead?, failed?"},
+		{"earlier cash stays", timed(total("50"), sent("a", "300"), total("350"), outside("x", "200", Done), oursFails("a"), total("250"), total("550")),
+			"back 250, reported 50, owed 300, left 450, instead?"},
+		{"cash at a shop that has copied nothing", timed(sent("a", "300"), oursFails("a"), total("300")), "back 300, reported 300, owed 300, left 400, instead?"},
+		{"cash beside a refund from after the failure", timed(sent("a", "300"), total("300"), oursFails("a"), total("0"), outside("x", "200", Done), total("200"), total("500")),
+			"back 500, reported 300, owed 300, left 200, instead?"},
+	})
 }
 
 func TestSumThatIsDatedAfterAFallIsNotStale(t *testing.T) {

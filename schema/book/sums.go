@@ -121,6 +121,9 @@ func (w *work) staysInSum(e, rise *entry, rises []*entry) bool {
 	if failure.Teller != Shop && w.mayHaveRecordAt(e, rise) {
 		return !e.Amount.Above(rise.sum.total)
 	}
+	if !followsFall(rise, rises, failure) && w.mayBeStale(rise, rises, e, failure) {
+		return true
+	}
 	var highest money.Amount // of the sums that may have held it
 	var last *entry          // before the failure
 	for _, r := range rises {
@@ -131,8 +134,7 @@ func (w *work) staysInSum(e, rise *entry, rises []*entry) bool {
 		if !w.mayCopy(r, e) {
 			continue
 		}
-		isStale := !followsFall(rise, rises, failure) && w.mayBeStale(rise, r, e, failure)
-		if r.sum.total.Equal(rise.sum.total) || isStale {
+		if r.sum.total.Equal(rise.sum.total) {
 			return true
 		}
 		highest = money.Max(highest, r.sum.total)
@@ -151,35 +153,56 @@ func followsFall(rise *entry, rises []*entry, failure Movement) bool {
 	})
 }
 
-// mostStaleSums bounds the search of mayBeStale, which doubles with each refund.
-const mostStaleSums = 256
-
-// mayBeStale reports whether a sum is one that the shop may have had between an older sum and the failure of a refund in it.
-// Of the sum 800, first 300 fail and then 500. The webhook with 500 may come last, and is no cash.
-func (w *work) mayBeStale(rise, older, failed *entry, failure Movement) bool {
-	if rise.Movements[0].isLegacy() || failed.Amount.Above(money.Min(older.sum.total, rise.sum.total)) {
+// mayBeStale reports whether a sum is one that the shop may have had before a refund failed: the cash that it had reported
+// by then, that refund, and any others of that time. The shop has copied 100, and then those and 900 more fail. The webhooks
+// with 1,000 and with 900 may come last, and are no cash. A shop that had copied nothing so far has no such sum.
+func (w *work) mayBeStale(rise *entry, rises []*entry, failed *entry, failure Movement) bool {
+	if rise.Movements[0].isLegacy() || !failed.mayHaveMovedMoney() {
 		return false
 	}
-	totals := []money.Amount{older.sum.total}
-	for _, other := range w.live() {
-		isOtherRefund := other != failed && other.sum == nil && other.Kind == Refunded && other.ID < failure.Seq
-		if !isOtherRefund || len(totals) >= mostStaleSums {
-			continue
-		}
-		var change money.Amount
-		switch {
-		case other.sentSeq > older.known:
-			change = other.Amount
-		case other.State == Failed:
-			change = other.Amount.Neg()
-		default:
-			continue
-		}
-		for _, total := range totals {
-			totals = append(totals, total.Add(change))
+	refunds := where(w.live(), func(e *entry) bool { return e.mayHaveMovedMoney() && e.ID <= failure.Seq })
+	var cash money.Amount
+	hasCopied := false
+	for _, older := range where(rises, func(r *entry) bool { return r.known < failure.Seq }) {
+		copied := w.mostCopiedBy(older, refunds)
+		cash = money.Max(cash, older.sum.total.Sub(copied))
+		hasCopied = hasCopied || !copied.IsZero()
+	}
+	others := where(refunds, func(e *entry) bool { return e != failed })
+	return hasCopied && slices.ContainsFunc(subtotals(others), rise.sum.total.Sub(cash).Sub(failed.Amount).Equal)
+}
+
+// mostCopiedBy is the largest share of a sum that some of these refunds can add up to.
+func (w *work) mostCopiedBy(rise *entry, refunds []*entry) (most money.Amount) {
+	for _, total := range subtotals(where(refunds, func(e *entry) bool { return w.mayCopy(rise, e) })) {
+		if !total.Above(rise.sum.total) {
+			most = money.Max(most, total)
 		}
 	}
-	return slices.ContainsFunc(totals, rise.sum.total.Equal)
+	return most
+}
+
+// mostSubtotals bounds subtotals, which double with each refund.
+const mostSubtotals = 256
+
+// subtotals lists the amounts that any choice of some refunds adds up to, beginning with 0.
+func subtotals(refunds []*entry) []money.Amount {
+	totals := []money.Amount{{}}
+	for _, e := range refunds {
+		if len(totals) >= mostSubtotals {
+			break
+		}
+		for _, total := range totals {
+			totals = append(totals, total.Add(e.Amount))
+		}
+	}
+	return totals
+}
+
+// mayHaveMovedMoney reports whether an entry is a refund that stands, or may have stood for a while.
+func (e *entry) mayHaveMovedMoney() bool {
+	wasRejected := e.Origin == Ours && e.Movements[0].State == Failed
+	return e.Kind == Refunded && e.sum == nil && !e.Struck && e.Way != Simulated && !wasRejected
 }
 
 // mayHaveRecordAt reports whether the source of a sum has told of a record that is a refund's, or may be its copy.
