@@ -14,10 +14,10 @@ func (w *work) readLikely() {
 	w.joinAsKept()
 	w.handOnAnswers()
 	w.readClosingRecord()
-	w.subtract(isGatewaysWord, w.mayBeOursThroughShop, nil)
-	w.subtract(isShopsPayout, w.mayBeRecordOf, w.reportsOf(w.isRecord))
-	w.subtract(isNote, w.mayBeNoteOf, nil)
-	w.subtract(w.isRecord, w.mayBeRecordOf, nil)
+	w.subtract(isGatewaysWord, w.mayBeOursThroughShop, byFacts, nil)
+	w.subtract(isShopsPayout, w.mayBeRecordOf, byFacts, w.reportsOf(w.isRecord))
+	w.subtract(isNote, w.mayBeNoteOf, byAge, nil) // a note stays with its refund when that fails
+	w.subtract(w.isRecord, w.mayBeRecordOf, byFacts, nil)
 	w.coverBySums()
 	w.takeOffNetted()
 }
@@ -29,17 +29,18 @@ func (w *work) reportsOf(isOfKind func(*entry) bool) []*entry {
 	return reports
 }
 
-// subtract joins as many reports of one kind as it can with refunds of their amounts, one with one.
+// subtract joins as many reports of one kind as it can with refunds of their amounts, one with one, and tries the refunds
+// in the given order.
 //
 // It leaves room for rivals, which are reports that get their turn later. A shop's payout of 300 fits the refunds of 10:10
 // and 10:15, and its record of 10:10 only the first: the payout takes the second.
-func (w *work) subtract(isOfKind func(*entry) bool, mayBe func(report, refund *entry) bool, rivals []*entry) {
+func (w *work) subtract(isOfKind func(*entry) bool, mayBe func(report, refund *entry) bool, order func(a, b *entry) int, rivals []*entry) {
 	reports := w.reportsOf(isOfKind)
 	if len(reports) == 0 {
 		return
 	}
 	refunds := where(w.entries, func(e *entry) bool { return e.mayBeJoined() && e.sum == nil && !isOfKind(e) })
-	slices.SortFunc(refunds, byFacts)
+	slices.SortFunc(refunds, order)
 	fits := func(report, refund *entry) bool {
 		if report.Kind != refund.Kind || !report.Amount.Equal(refund.Amount) {
 			return false
@@ -60,15 +61,20 @@ func (e *entry) mayBeJoined() bool { return e.host == nil && !e.Struck && !e.Amo
 
 // byFacts puts entries in an order that does not depend on their arrival: the standing ones first, then the oldest.
 func byFacts(a, b *entry) int {
-	last := func(is bool) int {
-		if is {
-			return 1
-		}
-		return 0
+	return cmp.Or(cmp.Compare(lastIf(a.State == Failed), lastIf(b.State == Failed)), byAge(a, b))
+}
+
+func lastIf(is bool) int {
+	if is {
+		return 1
 	}
+	return 0
+}
+
+// byAge puts the oldest entries first, and those without a date last.
+func byAge(a, b *entry) int {
 	return cmp.Or(
-		cmp.Compare(last(a.State == Failed), last(b.State == Failed)),
-		cmp.Compare(last(a.date == 0), last(b.date == 0)),
+		cmp.Compare(lastIf(a.date == 0), lastIf(b.date == 0)),
 		cmp.Compare(a.date, b.date),
 		cmp.Compare(len(a.Reference), len(b.Reference)), // 99 comes before 100
 		cmp.Compare(a.Reference, b.Reference),

@@ -217,3 +217,17 @@ func TestNoteExplainsItsRowInTheGatewaysList(t *testing.T) {
 		t.Errorf("of two rows for one note, the question must show both: %+v", q)
 	}
 }
+
+// The owner notes a refund without its id, and makes a second one of that amount. Then the first fails.
+func TestNoteStaysWithItsRefundWhenThatFails(t *testing.T) {
+	second := []step{fresh(outside("x", "300", Done)), fresh(outside("y", "300", Done)), outside("x", "300", Failed)}
+	s := play(append([]step{note("300", ByGateway, "")}, second...)...)
+	noted, _ := s.Refund(10)
+	if noted.Reference != "x" || noted.Counts || brief(s) != "back 300, left 700, failed?" {
+		t.Errorf("the note is taken for %q, and the order has %s", noted.Reference, brief(s))
+	}
+	s = play(append([]step{part("a", "300"), byHand("a", "300", ByGateway, "")}, second...)...)
+	if got := brief(s); got != "back 300, owed 300, left 400, rest?" || !s.Questions[0].Maybe {
+		t.Errorf("the return that it paid has %s, and should be asked about as perhaps unpaid", got)
+	}
+}
