@@ -459,3 +459,30 @@ func TestQuestionNamesTheNoteThatARefundMayBe(t *testing.T) {
 		t.Errorf("the question is %+v, and should name the note 20", q)
 	}
 }
+
+// Three returns of 200 were simulated, 400 went back in cash, and the bank has taken 250.
+func TestSimulatedRefundsTakeNoRoomFromARealOne(t *testing.T) {
+	var steps []step
+	for _, key := range []string{"a", "b", "c"} {
+		steps = append(steps, part(key, "200"), status(key, "done"), move(Movement{Teller: Comanda, Way: Simulated, State: Done, Amount: "200", Pays: key}))
+	}
+	forReal := func(key, of string) step {
+		return func(s *scene) {
+			rest(key, of, "200")(s)
+			s.Returns[len(s.Returns)-1].Cause = ForReal
+			say(Remark{Says: NotInstead, Return: key})(s)
+		}
+	}
+	lost := move(Movement{Kind: Chargeback, Teller: Gateway, State: Done, Amount: "250", GatewayID: "du"})
+	steps = append(steps, note("400", ByCash, ""), lost, forReal("A", "a"))
+	if q := play(steps...).Gate("A"); q != nil {
+		t.Errorf("the first: %+v", q)
+	}
+	steps = append(steps, answer("A", "re_A", Done), forReal("B", "b"))
+	if q := play(steps...).Gate("B"); q == nil || q.Topic != AskUncovered || q.Amount.String() != "150" {
+		t.Errorf("the second should be offered as 150: %+v", q)
+	}
+	if q := play(append(steps, status("B", "discarded"), rest("r", "B", "150"))...).Gate("r"); q != nil {
+		t.Errorf("its rest: %+v", q)
+	}
+}

@@ -77,13 +77,24 @@ func (w *work) room(p *Promised) money.Amount {
 	if p == nil {
 		return w.held.Less(w.gone.Less(w.echoes()))
 	}
-	gone := w.gone
+	gone := w.goneBefore(p)
 	for _, other := range w.returns {
 		if other != p && other.ticket.Unknown && other.ticket.Open() {
 			gone = gone.Add(other.Money().Less(other.Paid))
 		}
 	}
 	return w.held.Less(gone.Less(w.echoes()).Less(p.ownSend()))
+}
+
+// goneBefore is the money that a return's send is weighed against. Simulated refunds have taken none from the real payment
+// of one of them: beside 600 that were simulated and 650 that have gone back, 350 of 1,000 can still be paid.
+func (w *work) goneBefore(p *Promised) money.Amount {
+	for ; p != nil; p = w.byKey[p.Completes] {
+		if p.Cause == ForReal {
+			return w.gone.Less(w.statement.Simulated)
+		}
+	}
+	return w.gone
 }
 
 // askUncollected holds the rule that nothing goes back before it has come in. The 1,000 of an order that is paid on
@@ -115,7 +126,7 @@ func (w *work) askUncovered(p *Promised) *Question {
 		return nil
 	}
 	// If only another send in doubt stands in the way, to offer giving this one up would be a guess.
-	butForDoubts := money.Min(p.lacksButForOwnSend(), w.held.Less(w.gone.Less(p.ownSend())))
+	butForDoubts := money.Min(p.lacksButForOwnSend(), w.held.Less(w.goneBefore(p).Less(p.ownSend())))
 	if !p.Money().Above(butForDoubts) {
 		return &Question{Waits: true, Text: "it waits until it is known whether another refund of this order was made: the payment does not cover both"}
 	}
