@@ -309,6 +309,30 @@ func TestKeylessGateway(t *testing.T) {
 		s.want(2, "done", "", 3)
 		s.asks()
 	})
+	for end, status := range map[book.Progress]string{book.Done: "done", book.Failed: "review"} {
+		atTill(t, "ours is pending when a person names it, and is then "+string(end), func(s *till) {
+			s.g.keyless, s.remote.KeyTTL = true, 0
+			row := listedRefund("re_1", "pi_1")
+			row.Movements[0].State, row.Movements[0].Keyless = book.Pending, true
+			s.part("P", "a")
+			s.g.set(always(timedOut))
+			s.passes(1, 0)
+			s.g.byHand = []book.Report{row}
+			s.passes(3, 2*time.Minute)
+			s.asks(book.AskOurs)
+			write(s.T, s.db, func(tx *outbox.Tx) error {
+				_, err := shop.In(tx).DoMoney(shop.MoneyAction{OrderID: "P", ID: "1", Do: book.ActYes, Who: "ana"})
+				return err
+			})
+			s.passes(2, time.Minute)
+			s.want(1, "pending", "accepted there", 1)
+			s.asks()
+			row.Movements[0].State = end
+			write(s.T, s.db, func(tx *outbox.Tx) error { return shop.In(tx).Book("P", outbox.LedgerRefund, row) })
+			s.want(1, status, "", 1)
+			s.asks()
+		})
+	}
 	atTill(t, "an id from before the send is not proposed, and the next refund waits", func(s *till) {
 		s.g.keyless, s.remote.KeyTTL = true, 0
 		s.part("P", "a")

@@ -174,6 +174,20 @@ func (tx *Tx) Accepted(ticket int64) error {
 	return tx.hooks.Accepted(ticket)
 }
 
+const sqlSetReceipt = `UPDATE attempts SET receipt = $2 WHERE ticket_id = $1 AND ` + IsUnknown
+
+// AcceptedAs is Accepted for a ticket in review whose response was lost, once a person has found the target's id of its
+// effect. The ticket then waits for that effect to end.
+func AcceptedAs(tx *Tx, ticket int64, receipt string) error {
+	if err := tx.sql.Do(sqlSetReceipt, ticket, receipt); err != nil {
+		return err
+	}
+	if err := Unpark(tx, ticket); err != nil {
+		return err
+	}
+	return tx.Accepted(ticket)
+}
+
 // Confirmed is the outcome of the attempt that news of a success adds to a ticket's story.
 const Confirmed = "confirmed"
 

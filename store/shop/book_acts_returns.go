@@ -133,7 +133,8 @@ func (tx *Tx) planPaid(b *OrderBook, a MoneyAction, _ book.Question) (p plannedA
 	return p, tx.checkProof(b, a.Way, a.Reference, p.amount)
 }
 
-// planYes has an outside refund pay a return, or takes it for ours whose answer was lost.
+// planYes has an outside refund pay a return, or takes it for ours whose answer was lost. If ours is still pending,
+// its ticket follows it to its end.
 func (tx *Tx) planYes(b *OrderBook, a MoneyAction, q book.Question) (p plannedAct, err error) {
 	r, _ := b.Return(a.Return)
 	if q.Topic != book.AskOurs {
@@ -156,6 +157,16 @@ func (tx *Tx) planYes(b *OrderBook, a MoneyAction, q book.Question) (p plannedAc
 		a.Way, a.Reference = book.ByGateway, ""
 		p.do = func() error { return tx.payAnotherWay(b.OrderID, r.Key, p.amount, a) }
 		return p, nil
+	}
+	if q.Topic == book.AskOurs && refund.State == book.Pending {
+		t, err := tx.Ticket(r.TicketID)
+		if err != nil {
+			return p, err
+		}
+		canBeFollowed := t.WireKey != nil && refund.Reference != "" // a send that is only presumed may have no key
+		if canBeFollowed {
+			return plannedAct{q.Amount, func() error { return outbox.AcceptedAs(tx.outboxTx, t.ID, refund.Reference) }}, nil
+		}
 	}
 	yes := b.Yes(r.Key, payer)
 	if !yes.Amount.IsZero() {

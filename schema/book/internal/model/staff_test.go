@@ -269,6 +269,10 @@ func (w *world) answerOurs(q book.Question) {
 		return
 	}
 	w.tell("The staff answer: yes, that is ours.")
+	if r.made.heardState == book.Pending {
+		w.bookOurs(r.made, book.Pending, r.made.gatewayID)
+		return
+	}
 	r.made.credited = true
 	w.sayPays(r, q.Refund)
 }
