@@ -186,5 +186,5 @@ func TestADoubtNamesItsCause(t *testing.T) {
 	t.Parallel()
 	s := waitingBesideASentOne(t)
 	s.told("A", atGateway("re_9", ""))
-	s.get("/orders/A").wants(200, "A refund was reported whose amount can").lacks("The web shop has cancelled")
+	s.get("/orders/A").wants(200, "A refund was reported that can").lacks("The web shop has cancelled")
 }

@@ -196,22 +196,34 @@ func TestStaleSumAfterTwoFailuresAddsNothing(t *testing.T) {
 	}
 }
 
-func TestLateSumOfFailedRefundsIsNoMoney(t *testing.T) {
+func TestLateSumOfFailedRefundsIsADoubtAndNoMoney(t *testing.T) {
 	fails := func(id, sum string) step { return outside(id, sum, Failed) }
 	oursFails := func(key string) step { return answer(key, "re_"+key, Failed) }
 	tell(t, []story{
 		{"two refunds at the dashboard, of which the shop had told one", timed(part("a", "100"), total("100"), outside("x", "100", Done), outside("y", "900", Pending),
-			fails("y", "900"), fails("x", "100"), total("1000"), total("0"), total("900")), "owed 100, left 900, instead?, failed?, failed?"},
+			fails("y", "900"), fails("x", "100"), total("1000"), total("0"), total("900")), "owed 100, left 900, doubt 1000, instead?, failed?, failed?"},
 		{"two of ours, of which the shop had told the second", timed(sent("a", "300"), sent("b", "700"), total("700"),
-			oursFails("b"), oursFails("a"), total("1000"), total("0"), total("700")), "owed 1000, instead?, instead?"},
+			oursFails("b"), oursFails("a"), total("1000"), total("0"), total("700")), "owed 1000, doubt 1000, instead?, instead?"},
 		{"ours beside refunds at the dashboard", timed(sent("a", "300"), total("300"), sent("b", "300"), total("600"), outside("x", "200", Done), outside("y", "200", Done),
-			oursFails("a"), total("300"), fails("x", "200"), oursFails("b"), total("800"), total("500")), "back 200, owed 600, left 200, instead?, instead?, failed?"},
+			oursFails("a"), total("300"), fails("x", "200"), oursFails("b"), total("800"), total("500")), "back 200, owed 600, left 200, doubt 600, instead?, instead?, failed?"},
 		{"earlier cash stays", timed(total("50"), sent("a", "300"), total("350"), outside("x", "200", Done), oursFails("a"), total("250"), total("550")),
-			"back 250, reported 50, owed 300, left 450, instead?"},
+			"back 250, reported 50, owed 300, left 450, doubt 300, instead?"},
 		{"cash at a shop that has copied nothing", timed(sent("a", "300"), oursFails("a"), total("300")), "back 300, reported 300, owed 300, left 400, instead?"},
 		{"cash beside a refund from after the failure", timed(sent("a", "300"), total("300"), oursFails("a"), total("0"), outside("x", "200", Done), total("200"), total("500")),
 			"back 500, reported 300, owed 300, left 200, instead?"},
 	})
+}
+
+// The 300 that failed at the dashboard were then paid in cash, or the webhook with 400 is late. Nothing tells which.
+func TestLateSumHoldsARefundThatNeedsItsMoney(t *testing.T) {
+	before := []step{outside("w", "100", Done), total("100"), outside("x", "300", Pending), outside("x", "300", Failed), hours(72), total("400")}
+	for amount, isHeld := range map[string]bool{"600": false, "601": true} {
+		s := play(timed(append(before, part("b", amount))...)...)
+		q := s.Gate("b")
+		if s.GivenBack.String() != "100" || (q != nil) != isHeld || (isHeld && q.Topic != AskDoubt) {
+			t.Errorf("a refund of %s has %s, and the question %+v", amount, brief(s), q)
+		}
+	}
 }
 
 func TestSumThatIsDatedAfterAFallIsNotStale(t *testing.T) {

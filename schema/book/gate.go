@@ -148,7 +148,7 @@ func (w *work) askDoubt(p *Promised) *Question {
 	if !needsThatMoney || !unanswered {
 		return nil
 	}
-	cause := "a refund was reported whose amount can't be used"
+	cause := "a refund was reported that can't be counted"
 	if w.cancellation().Seq != 0 {
 		cause = "the shop has cancelled or refunded this order"
 	}

@@ -18,7 +18,7 @@ func (w *work) coverBySums() {
 	// A closing record comes first. It is the shop's own record, so a sum that holds it adds nothing, whichever arrived first.
 	closing := where(rises, func(e *entry) bool { return e.sum.whole })
 	others := where(rises, func(e *entry) bool { return !e.sum.whole })
-	var reported money.Amount
+	var reported, doubted money.Amount
 	spent := map[*entry]money.Amount{}
 	for _, rise := range append(closing, others...) {
 		if rise.guessed { // subtract has found its refund
@@ -31,6 +31,14 @@ func (w *work) coverBySums() {
 		}
 		rise.Amount = w.asSaid(rise, w.asKept(rise, above, covered, spent))
 		reported = reported.Add(money.Max(above, rise.Amount))
+		// A sum that may be a late webhook may as well be cash, so a refund that needs this money waits for a person.
+		surely := where(covered, func(e *entry) bool {
+			return w.mayCopy(rise, e) || w.staysInSum(e, rise, rises) || !w.isInLateSum(e, rise, rises)
+		})
+		if more := rise.sum.total.Less(amountOfAll(surely)).Less(reported).Less(doubted); len(surely) < len(covered) && !more.IsZero() {
+			doubted = doubted.Add(more)
+			w.doubts = append(w.doubts, doubt{rise.known, more})
+		}
 		w.takePlaceOf(rise, covered)
 	}
 	w.entries = slices.DeleteFunc(w.entries, func(e *entry) bool { return e.sum != nil && e.Amount.IsZero() })
@@ -88,7 +96,7 @@ func (w *work) coveredBy(rise *entry, rises []*entry) []*entry {
 		case rise.Movements[0].Original && !e.isNamedBy(rise):
 			return false
 		}
-		return w.mayCopy(rise, e) || w.staysInSum(e, rise, rises)
+		return w.mayCopy(rise, e) || w.staysInSum(e, rise, rises) || w.isInLateSum(e, rise, rises)
 	})
 }
 
@@ -121,9 +129,6 @@ func (w *work) staysInSum(e, rise *entry, rises []*entry) bool {
 	if failure.Teller != Shop && w.mayHaveRecordAt(e, rise) {
 		return !e.Amount.Above(rise.sum.total)
 	}
-	if !followsFall(rise, rises, failure) && w.mayBeStale(rise, rises, e, failure) {
-		return true
-	}
 	var highest money.Amount // of the sums that may have held it
 	var last *entry          // before the failure
 	for _, r := range rises {
@@ -144,6 +149,16 @@ func (w *work) staysInSum(e, rise *entry, rises []*entry) bool {
 		return r.known > failure.Seq && !isRepeat && highest.Above(r.sum.total)
 	})
 	return !e.Amount.Above(highest) && !fell
+}
+
+// isInLateSum reports whether a sum that came after a refund's failure may be a webhook from before it.
+func (w *work) isInLateSum(e, rise *entry, rises []*entry) bool {
+	failure, failed := e.firstIn(Failed)
+	if !failed || rise.known < failure.Seq {
+		return false
+	}
+	hasRecord := failure.Teller != Shop && w.mayHaveRecordAt(e, rise)
+	return !hasRecord && !followsFall(rise, rises, failure) && w.mayBeStale(rise, rises, e, failure)
 }
 
 // followsFall reports whether the shop dates a sum after a lower one that came after a failure. It is then no late webhook.

@@ -158,7 +158,7 @@ func (tx *Tx) planYes(b *OrderBook, a MoneyAction, q book.Question) (p plannedAc
 		p.do = func() error { return tx.payAnotherWay(b.OrderID, r.Key, p.amount, a) }
 		return p, nil
 	}
-	if q.Topic == book.AskOurs && refund.State == book.Pending {
+	if q.Topic == book.AskOurs && refund.ID == q.Refund && refund.State == book.Pending {
 		t, err := tx.Ticket(r.TicketID)
 		if err != nil {
 			return p, err
