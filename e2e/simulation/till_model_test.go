@@ -260,8 +260,9 @@ func (c *counter) paidOnDebt(sale *deed) (cash, card cents) {
 		}
 		part := max(0, min(paid+d.total, older+debtOf(sale))-max(paid, older))
 		paid += d.total
+		hasMovedUp := slices.ContainsFunc(deeds[i:], func(later *deed) bool { return later.is("unpayment") && slices.Contains(deeds[:i], later.of) })
 		switch {
-		case i < at || d.is("advance"):
+		case i < at || d.is("advance") || hasMovedUp:
 		case d.card > 0:
 			card += part
 		default:

@@ -102,11 +102,11 @@ func TestReturnFollowsThePaymentsOfDebt(t *testing.T) {
 	pay := func(way, amount string) till.Entry {
 		return c.act("till/payments", fmt.Sprintf(`"customer_id":"lupe","way":%q,"amount":%q`, way, amount)).entry()
 	}
-	mistake := pay("transfer", "30")
 	pay("card", "250")
+	mistake := pay("transfer", "30")
+	c.send("customers/lupe/payments/undo", fmt.Sprintf(`{"id":%q}`, mistake.Number))
 	pay("transfer", "70")
 	pay("cash", "80")
-	c.send("customers/lupe/payments/undo", fmt.Sprintf(`{"id":%q}`, mistake.Number))
 	c.owes("100.00")
 
 	goesBack := func(e till.Entry, want string) {
@@ -118,6 +118,19 @@ func TestReturnFollowsThePaymentsOfDebt(t *testing.T) {
 	goesBack(c.back(newer, "1").entry(), "[[{transfer 20.00} {cash 80.00}] 0]")
 	goesBack(c.back(older, "1", `"way":"cash"`).entry(), "[[{cash 100.00}] 100]")
 	c.owes("0.00")
+}
+
+func TestPaymentGoesBackToItsCardOnce(t *testing.T) {
+	t.Parallel()
+	c := newCounter(t)
+	older := c.sell("account", `{"sku":"A","price":"100"}`)
+	newer := c.sell("account", `{"sku":"A","price":"100"}`)
+	mistake := c.act("till/payments", `"customer_id":"lupe","way":"cash","amount":"100"`).entry()
+	c.act("till/payments", `"customer_id":"lupe","way":"card","amount":"100"`).entry()
+	reads(t, c.back(newer, "1").entry().Payments, "[{card 100.00}]")
+	c.send("customers/lupe/payments/undo", fmt.Sprintf(`{"id":%q}`, mistake.Number))
+	second := c.back(older, "1").entry()
+	reads(t, []any{second.By(till.Card).Short(), second.OtherWay.Short()}, "[0 100]")
 }
 
 func TestSaleIsFoundByAnArticlesNewCode(t *testing.T) {

@@ -15,7 +15,7 @@ CREATE TABLE till_journal (
   n           INTEGER NOT NULL CONSTRAINT till_journal_n CHECK (n > 0), -- its number within kind and series
   till        TEXT    NOT NULL,
   drawer      INTEGER NOT NULL, -- the seq of the act that opened the drawer; 0 for an act without cash while none is open.
-                                -- A correction has that of the act that it corrects.
+                                -- A correction has that of the act that it corrects. An unpayment has 0 after its payment's closing.
   order_id    TEXT    NOT NULL, -- of a sale or a return
   currency    TEXT    NOT NULL,
   total       TEXT    NOT NULL,
