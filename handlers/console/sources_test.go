@@ -312,20 +312,24 @@ func TestRefusedWebhookLeavesAttentionWithItsOrder(t *testing.T) {
 	t.Parallel()
 	s := newShop(t)
 	nextMillisecond := func() { time.Sleep(2 * time.Millisecond) }
-	refuse := func() {
+	refuse := func(message string) {
 		nextMillisecond()
 		s.update(func(tx *outbox.Tx) error {
-			return shop.In(tx).KeepRefused(shop.Refused{Problem: "unsigned", Source: "shop", OrderID: "shop/7", Digest: []byte("refused")})
+			return shop.In(tx).KeepRefused(shop.Refused{Problem: "unsigned", Source: "shop", OrderID: "shop/7", Digest: []byte(message)})
 		})
 		nextMillisecond()
 	}
 	const heading = "1 order was refused"
-	s.deliver("earlier", shop.DeliveryDecided, "", "shop/7")
-	refuse()
+	refuse("order")
 	s.deliver("another order", shop.DeliveryDecided, "", "shop/8")
+	s.deliver("its refund", shop.DeliveryNews, "", "shop/7")
 	s.get("/attention").wants(200, heading).never("has not arrived")
-	s.deliver("later", shop.DeliveryKnown, "", "shop/7")
+	s.deliver("later", shop.DeliveryDecided, "", "shop/7")
 	s.get("/attention").wants(200).never(heading)
-	refuse() // the vendor tries again
+	refuse("order") // the vendor tries again
 	s.get("/attention").wants(200).never(heading)
+
+	refuse("cancellation")
+	s.deliver("late copy", shop.DeliveryKnown, "", "shop/7")
+	s.get("/attention").wants(200, heading)
 }

@@ -32,10 +32,11 @@ const sqlInsertRefused = `INSERT INTO refused_bodies (received_at, problem, deta
 const sqlDropRefusedCopy = `DELETE FROM refused_bodies WHERE problem = $1 AND digest = $2 AND length(digest) > 0
 	AND order_id IS NOT DISTINCT FROM NULLIF($3, '') AND source IS NOT DISTINCT FROM NULLIF($4, '')`
 
-// sqlOrderDelivered holds for a refusal r of a source that has delivered its order since, by a webhook or in its list. An
-// earlier delivery settles nothing, since the refused one may have been a cancellation. By deliveries_order.
-const sqlOrderDelivered = `EXISTS (SELECT 1 FROM deliveries AS d
-	WHERE d.order_id = r.order_id AND d.order_id <> '' AND d.received_at > r.received_at)`
+// sqlOrderDelivered holds for a refusal r of an order that its source has delivered since for the first time, by a webhook or
+// in its list. For an order that was known, the refused message may have been a cancellation. A body that is too large may
+// say more than the one that has arrived. By deliveries_order.
+const sqlOrderDelivered = `(r.problem <> 'too-large' AND coalesce((SELECT min(d.received_at) FROM deliveries AS d
+	WHERE d.order_id = r.order_id AND d.order_id <> '' AND d.state IN ('decided', 'known', 'held', 'gone')) > r.received_at, FALSE))`
 
 const sqlCopyIsSettled = `SELECT 1 FROM refused_bodies AS r WHERE source = $1 AND digest = $2 AND ` + sqlOrderDelivered + ` LIMIT 1`
 
@@ -100,7 +101,7 @@ const SQLOpenRefusals = `SELECT max(id) FROM refused_bodies AS r WHERE dismissed
 		WHERE r.problem <> 'event-id-reused' OR e.event_id <> r.event_id)
 	WHEN r.event_id IS NOT NULL THEN r.problem = 'event-id-reused' OR NOT EXISTS (SELECT 1 FROM events AS e WHERE e.event_id = r.event_id)
 	ELSE r.problem <> 'unsigned' END
-	GROUP BY coalesce('order ' || r.order_id, 'event ' || r.event_id, 'body ' || id)`
+	GROUP BY coalesce(CASE WHEN r.source IS NULL THEN 'order ' || r.order_id END, 'event ' || r.event_id, 'body ' || id)`
 
 const sqlRefusedPage = `SELECT ` + refusedColumns + ` FROM refused_bodies
 	WHERE id IN (` + SQLOpenRefusals + `) AND ($1 = 0 OR id < $1) ORDER BY id DESC LIMIT $2`
@@ -154,9 +155,10 @@ func BodiesTooLarge(tx *Tx) (health.List, error) {
 	})
 }
 
-const sqlDismissRefused = `UPDATE refused_bodies AS r SET dismissed = 1 FROM (SELECT order_id, event_id FROM refused_bodies WHERE id = $1) AS shown
+const sqlDismissRefused = `UPDATE refused_bodies AS r SET dismissed = 1 FROM
+	(SELECT CASE WHEN source IS NULL THEN order_id END AS order_id, event_id FROM refused_bodies WHERE id = $1) AS shown
 	WHERE r.dismissed = 0 AND r.id <= $1
-	AND (r.id = $1 OR r.order_id = shown.order_id OR coalesce(r.order_id, shown.order_id) IS NULL AND r.event_id = shown.event_id)`
+	AND (r.id = $1 OR r.source IS NULL AND r.order_id = shown.order_id OR coalesce(r.order_id, shown.order_id) IS NULL AND r.event_id = shown.event_id)`
 
 // DismissRefused notes that a person has seen to a refused body and the earlier ones of its order. A later refusal counts anew.
 // False means that it was not open.
