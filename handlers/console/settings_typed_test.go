@@ -47,6 +47,18 @@ func TestRefusedFormKeepsItsSecrets(t *testing.T) {
 	}
 }
 
+func TestKeptTokenGoesToNoOtherAddress(t *testing.T) {
+	t.Parallel()
+	s := newConfigured(t, managedLine, "")
+	p := s.save(newShopify, shopifyInputs+"&secret="+webhookSecret+"&token=SECRET-first&name=Bad+Name").wants(422)
+	moved := strings.Replace(shopifyInputs, "shop.example", "other.example", 1)
+	p = s.resend(p, newShopify, moved).wants(422, "never sent to a new address")
+	s.resend(p, newShopify, moved+"&token=SECRET-second").wants(303)
+	if files := s.secretFiles(); files[".secret"] != webhookSecret || files[".token"] != "SECRET-second" {
+		t.Errorf("saved %q", files)
+	}
+}
+
 func TestClientSecretReplacesTheRefusedToken(t *testing.T) {
 	t.Parallel()
 	s := newConfigured(t, managedLine, "")
@@ -70,7 +82,7 @@ func TestFormOfAnEarlierStartIsNotSavedWithoutItsSecrets(t *testing.T) {
 	t.Parallel()
 	p := newConfigured(t, managedLine, "").save(newShopify, shopifyInputs+"&secret="+webhookSecret+"&token=SECRET%01").wants(422)
 	s := newConfigured(t, managedLine, "")
-	s.resend(p, newShopify, shopifyInputs+"&token=SECRET-right").wants(409, "Fill the form in again")
+	s.resend(p, newShopify, shopifyInputs+"&token=SECRET-right").wants(409, "fill the form in again")
 	s.holds(managedLine)
 }
 

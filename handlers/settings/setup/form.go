@@ -2,6 +2,7 @@ package setup
 
 import (
 	"cmp"
+	"maps"
 	"net/url"
 	"regexp"
 	"slices"
@@ -238,19 +239,44 @@ func (f *Form) Refill(inputs url.Values) (secrets url.Values) {
 	if secrets.Has("client") {
 		secrets.Set("client-id", inputs.Get("client-id"))
 	}
+	if secrets.Has("token") || secrets.Has("client") {
+		secrets.Set(routeKey, routeOf(inputs))
+	}
 	return secrets
 }
 
-// AddSecrets fills a form's empty inputs with the secrets that Refill has returned. A new token or client replaces both.
-func AddSecrets(inputs, secrets url.Values) {
+// AddSecrets fills a form's empty inputs with the secrets that Refill has returned. A new token or client replaces both. It
+// returns a Refusal, and leaves those two out, if they would go to another address than they were typed for.
+func AddSecrets(inputs, secrets url.Values) error {
 	isEmpty := func(key string) bool { return strings.TrimSpace(inputs.Get(key)) == "" }
-	hasNewCredential := !isEmpty("token") || !isEmpty("client")
 	for key := range secrets {
-		isReplaced := hasNewCredential && (key == "token" || key == "client")
-		if isEmpty(key) && !isReplaced {
+		if isEmpty(key) && key != "token" && key != "client" && key != routeKey {
 			inputs.Set(key, secrets.Get(key))
 		}
 	}
+	hasNewCredential := !isEmpty("token") || !isEmpty("client")
+	if hasNewCredential || !secrets.Has(routeKey) {
+		return nil
+	}
+	if routeOf(inputs) != secrets.Get(routeKey) {
+		return &Refusal{Code: "moved", Key: "token"}
+	}
+	for _, key := range []string{"token", "client"} {
+		if secrets.Has(key) {
+			inputs.Set(key, secrets.Get(key))
+		}
+	}
+	return nil
+}
+
+// routeKey has the result of routeOf among the secrets of a refused form.
+const routeKey = "route"
+
+// routeOf encodes the inputs that decide where a request goes.
+func routeOf(inputs url.Values) string {
+	route := maps.Clone(inputs)
+	maps.DeleteFunc(route, func(key string, _ []string) bool { return !routing.MatchString(key) || key == unpaidWays })
+	return route.Encode()
 }
 
 // holdsSecret reports whether a value is an address with a password or a query, or one whose path is its secret.

@@ -149,7 +149,9 @@ func (c *Pages) changeSetting(v *page.Visit) error {
 	if err != nil {
 		return c.showSetting(v, http.StatusConflict, settingForm{refusal: &setup.Refusal{Code: "restarted"}}, nil)
 	}
-	setup.AddSecrets(f, secrets)
+	if why, hasMoved := errors.AsType[*setup.Refusal](setup.AddSecrets(f, secrets)); hasMoved {
+		return c.showSetting(v, http.StatusUnprocessableEntity, settingForm{refusal: why}, f)
+	}
 	ref := settingRef(v.QueryParams())
 	result, err := c.applySetting(v, ref, f)
 	if f.Has("remove") {
