@@ -71,3 +71,15 @@ test("an open tab keeps its act", async (t) => {
 
   assert.equal(await second.booking.adopt(), false);
 });
+
+test("a reopened tab does not book the act that the cashier has dropped in another", async (t) => {
+  const shop = new Shop(t);
+  const closed = await shop.openWith(milk);
+  await closed.leaveUnanswered(requestLost, () => closed.booking.book("/api/till/drawer", { kind: "out", amount: "50" }));
+  const next = shop.open();
+  await next.booking.adopt();
+  await assert.rejects(next.booking.resume(), /dropped/);
+
+  await assert.rejects(closed.reload().booking.resume(), /dropped/);
+  assert.deepEqual(shop.server.totals, []);
+});

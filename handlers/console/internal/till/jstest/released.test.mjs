@@ -112,7 +112,7 @@ for (const failure of [requestLost, responseLost]) {
       await page.booking.resume();
       assert.deepEqual(shop.server.totals, ["28"]);
       assert.deepEqual(page.cart.lines, []);
-      assert.equal(page.overdueQuestions, failure === requestLost && age > 0 ? 1 : 0);
+      assert.equal(page.overdueQuestions, failure === requestLost ? 1 : 0); // the device has no copy of it
     });
   }
 }

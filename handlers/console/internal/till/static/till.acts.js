@@ -33,6 +33,7 @@ async function showBooked({ entry, duplicate }) {
 async function showAdopted(booked) {
   const { entry } = booked;
   if (entry.repeat) await ask({ id: "adopted", title: say("till.booked", { What: nameOf(entry) }), lead: say("till.adopted"), extra: receiptOf(entry) });
+  if (entry.repeat && entry.kind === "closing") return showLast(); // the carts of today belong to the next shift
   return showBooked(booked);
 }
 

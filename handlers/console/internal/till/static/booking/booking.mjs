@@ -119,7 +119,8 @@ export class Booking {
       return null;
     }
     this.#view.lock(null);
-    return this.#settle(act, true);
+    const wasSettledElsewhere = !this.#pendingTabs.all.some(({ pending }) => keyOf(pending) === keyOf(act));
+    return this.#settle(wasSettledElsewhere ? { ...act, isOfClosedTab: true } : act, true);
   }
 
   /**
