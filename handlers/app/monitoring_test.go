@@ -202,7 +202,7 @@ func TestHomeTellsWhatGetsWorse(t *testing.T) {
 
 		d.addMany("pay", "slow", 20)
 		d.has(d.get("/"), "The median latency of pay has risen", `href="/trend?name=pay"`)
-		d.has(d.get("/trend?name=pay"), "47 in all", "Succeeded: 46", "Rejected: 1", "p95: 1.9\u00a0s", "closed", "&lt;i&gt;unknown field")
+		d.has(d.get("/trend?name=pay"), "47 in all", "Succeeded: 46", "Rejected: 1", "p95: ≈1.9\u00a0s", "closed", "&lt;i&gt;unknown field")
 
 		d.addMany("buy", "bad", 30)
 		d.has(d.get("/"), "runs of buy rolled back or failed", "unknown field‹/i› for •••")

@@ -137,11 +137,20 @@ func (c *restoreCmd) report(s *session, r backup.Restoration, more ...string) {
 		}
 	}
 	say(!r.Manifest, "the copy has no manifest, so its age is taken from its newest rows")
-	say(r.OnlyTill, "this file does not know what happened from "+inUTC(r.Epoch.KnownAt)+" to "+inUTC(r.Epoch.BeganAt))
-	say(!r.OnlyTill, r.Epoch.Words())
-	holdsUndated := c.holdsUndated(s)
-	say(!r.OnlyTill && !holdsUndated, "wait for the senders: "+outbox.EarlyCatchUp)
-	say(!r.OnlyTill && holdsUndated, undatedRefundsWait)
+	gap := "this file does not know what happened from " + inUTC(r.Epoch.KnownAt) + " to " + inUTC(r.Epoch.BeganAt)
+	hasShop := r.Orders > 0 || r.Forgotten > 0 || s.hasShop(c.DB, s.file)
+	switch {
+	case r.OnlyTill:
+		say(true, gap)
+	case hasShop:
+		say(true, r.Epoch.Words())
+		holdsUndated := c.holdsUndated(s)
+		say(!holdsUndated, "wait for the senders: "+outbox.EarlyCatchUp)
+		say(holdsUndated, undatedRefundsWait)
+	default:
+		say(true, gap+". Tickets that may have been sent then are looked up or left to a person. So are new tickets, until your "+
+			"applications have added the lost ones again and you run `comanda restore --caught-up`")
+	}
 	say(r.InDoubt > 0, "perhaps sent since the backup: "+plural(r.InDoubt, "ticket"))
 	lostWebhooks := c.lostWebhooks(s)
 	say(lostWebhooks != "", lostWebhooks)
@@ -153,7 +162,8 @@ func (c *restoreCmd) report(s *session, r backup.Restoration, more ...string) {
 	say(r.Access.NewerKey, "the newer recovery key stays in use")
 	say(len(r.Access.Users) > 0, "these users work as in the backup, with their passwords of then; remove any that have left"+firstIDs(r.Access.Users))
 	say(len(r.Access.Tokens) > 0, "these tokens work as in the backup; revoke any that were revoked since"+firstIDs(r.Access.Tokens))
-	say(true, "forgotten customers are as in the backup: repeat later changes")
+	say(hasShop, "forgotten customers are as in the backup: repeat later changes")
+	say(!hasShop, "what `comanda forget` has erased since the backup is back: erase it again")
 	say(r.Till, "the till's sales, returns, payments and closings since the backup are lost, and so are changes to articles and stock. "+
 		"First enter the sales on account and the payments again from your paper, and only then count the drawers and the shelves. "+
 		"New receipts get a new series")

@@ -64,9 +64,7 @@ func TestBackupShowsNoShopUntilOneIsSetUp(t *testing.T) {
 	b := newBench()
 	b.saysNoShop(t, "backup plain.db", "KiB, verified")
 	b.saysNoShop(t, "backup whole.bak --whole --new-key key.txt", "with its settings, verified")
-	if b.run("restore", "plain.db", "--db", "restored.db"); !strings.Contains(b.out.String(), ": the database, checked") {
-		t.Errorf("a restore says: %s%s", &b.out, &b.err)
-	}
+	b.saysNoShop(t, "restore plain.db --db restored.db", "the database, checked")
 
 	if err := file.Update(t.Context(), func(tx *outbox.Tx) error { return shop.In(tx).BeginSetUp(uses.Online, "MXN", "test") }); err != nil {
 		t.Fatal(err)

@@ -4,8 +4,6 @@ import (
 	"testing"
 
 	"comanda/schema/workflow"
-	"comanda/store/outbox"
-	"comanda/store/runs"
 )
 
 func TestPagesLeadThroughATree(t *testing.T) {
@@ -14,12 +12,7 @@ func TestPagesLeadThroughATree(t *testing.T) {
 	child.Again = `{n: "text"}`
 	f := newFlows(t, child, workflow.Definition{Name: "order", Steps: []workflow.Step{{Name: "tell", Workflow: "notify"}}})
 	f.start("order", "{}", "ana")
-	claim := f.claimAll("notify", outbox.InWorkflow)
-	f.update(func(tx *outbox.Tx) error {
-		_, err := runs.In(tx).StartRuns(claim.Token, "notify", claim.Tickets)
-		return err
-	})
-	f.plan()
+	f.startChildren("notify")
 	f.says("/runs/1", "which is a child run of notify", `href="/runs/2"`)
 	f.says("/runs/1/cancel", "With its parent and its children")
 	f.succeed("mail.send", "{}")

@@ -33,6 +33,25 @@ func (f flows) dispatch(effect, payload string) int64 {
 	return claim.Tickets[0].ID
 }
 
+func (f flows) startChildren(name string) {
+	f.Helper()
+	claim := f.claimAll(name, outbox.InWorkflow)
+	f.update(func(tx *outbox.Tx) error {
+		_, err := runs.In(tx).StartRuns(claim.Token, name, claim.Tickets)
+		return err
+	})
+	f.plan()
+}
+
+func TestHeadlineOfAChildNamesItsParentsDeadline(t *testing.T) {
+	t.Parallel()
+	f := newFlows(t, awaitsApproval("", "3d"), workflow.Definition{Name: "trip", Deadline: "1h", Steps: []workflow.Step{{Name: "ask", Workflow: "expense"}}})
+	f.start("trip", "{}", "A")
+	f.startChildren("expense")
+	f.says("/runs/2", "A parent has its deadline before that wait ends")
+	f.says("/orders/A", "since its run has started").lacks("noted as done, confirmed by the target")
+}
+
 func TestHeadlineNamesWhatEndsAWaitFirst(t *testing.T) {
 	t.Parallel()
 	const byDeadline = "until its deadline cancels it"
@@ -65,7 +84,7 @@ func TestRetryOfASignalIsNotCalledSimulated(t *testing.T) {
 	signal := f.dispatch("comanda.signal", `{"run":"expense:A","signal":"aproval"}`)
 	form := actForm("retry")
 	form.Set("id", strconv.FormatInt(signal, 10))
-	_, preview, _ := strings.Cut(f.submit("/rail/confirm", form).wants(200, "1 × ").body, "1 × ")
+	_, preview, _ := strings.Cut(f.submit("/rail/confirm", form).wants(200, "1 × ", "go on if a step takes them").lacks("1 request").body, "1 × ")
 	preview, _, _ = strings.Cut(preview, "</p>")
 	if strings.Contains(preview, "chip mode-") {
 		t.Errorf("the signal has a mode: %s", preview)
@@ -85,6 +104,8 @@ func TestRerunDoesNotCountItsCallbackAsRepeated(t *testing.T) {
 	token := regexp.MustCompile(`name="previewed" value="(.*?)"`).FindStringSubmatch(preview.body)[1]
 	f.do("POST", "/runs/rerun?id=1", url.Values{"previewed": {token}}).wants(303)
 	f.says("/runs", "was rerun")
+	f.start("checkout", "{}", "B")
+	f.get("/runs/1").open("Open its rerun").wants(200, "Rerun of run 1").lacks("Kept from")
 }
 
 func TestFiltersTakeWhatTheListShows(t *testing.T) {
@@ -121,14 +142,10 @@ func TestBarOfAWaitingChildLastsUntilNow(t *testing.T) {
 	t.Parallel()
 	f := newFlows(t, checkout(), workflow.Definition{Name: "trip", Steps: []workflow.Step{{Name: "book", Workflow: "checkout", Pivot: true}}})
 	parent := f.start("trip", "{}", "A")
-	claim := f.claimAll("checkout", outbox.InWorkflow)
-	f.update(func(tx *outbox.Tx) error {
-		_, err := runs.In(tx).StartRuns(claim.Token, "checkout", claim.Tickets)
-		return err
-	})
-	f.plan()
+	f.startChildren("checkout")
 	f.leaveInDoubt("seat.reserve")
 	storetest.Exec(t, f.db.Path(), `UPDATE runs SET started_at = started_at - 2 * 3600 * 1000`)
 	storetest.Exec(t, f.db.Path(), `UPDATE outbox SET created_at = created_at - 2 * 3600 * 1000`)
 	f.says(parent, `<span class="num">2 h`, "<title>2 h")
+	f.says("/runs?workflow=trip", "a child needs a person", "Need a person 0")
 }

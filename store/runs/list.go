@@ -302,3 +302,6 @@ const (
 func (tx *Tx) RunsAtRest(keys []string) ([]string, error) {
 	return db.Collect(tx.sql, sqlKeysAtRest, []any{db.TextList(keys)}, db.ScanText)
 }
+
+// ChildNeedsPerson reports whether a descendant waits for an operator, and not the run itself.
+func (r Run) ChildNeedsPerson() bool { return r.WaitsFor == workflow.WaitsChild }

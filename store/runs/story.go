@@ -21,6 +21,7 @@ type RunStory struct {
 
 	Output        string   // JSON; "" unless it is completed and its definition has an expression for that
 	DeadlineAt    int64    // in Unix milliseconds; 0 if none is to come
+	DeadlineAbove int64    // the earliest such deadline of its ancestors
 	KeptSignals   []string // the names of those that no step has taken yet
 	OpenSignals   []string // the names of those that an operator can send now
 	DeadSignals   []int64  // the first tickets of those that wait for an operator, since no step takes them
@@ -66,6 +67,9 @@ const (
 	sqlInput       = `SELECT payload, ` + outbox.PrivateData + ` FROM outbox WHERE id = $1`
 	sqlDeadSignals = `SELECT ticket_id FROM run_signals WHERE run_key = $1 AND kept = 0 AND name <> ''
 	AND (SELECT status IN ('dead', 'review') FROM outbox WHERE id = ticket_id) LIMIT 10`
+	sqlDeadlineAbove = `WITH RECURSIVE above(id) AS (SELECT parent_id FROM runs WHERE id = $1
+	UNION ALL SELECT (SELECT parent_id FROM runs WHERE runs.id = above.id) FROM above WHERE id IS NOT NULL)
+	SELECT coalesce(min((SELECT due_at FROM run_timers WHERE run_id = above.id AND step = '')), 0) FROM above`
 	sqlEndOfRun = `SELECT coalesce(output, ''), coalesce((SELECT due_at FROM run_timers WHERE run_id = $1 AND step = ''), 0),
 	coalesce((SELECT newest.id FROM runs AS newest WHERE first_key = $2 AND next_id IS NULL AND newest.id <> $1), 0) FROM runs WHERE id = $1`
 	sqlSteps = `SELECT s.step, s.item, s.undo = 1, coalesce(s.ticket_id, 0), ` + chosenResult + `,
@@ -109,6 +113,7 @@ func (tx *Tx) readStory(id int64, values valueChoice) (s RunStory, err error) {
 			_, err = tx.sql.Find(sqlEndOfRun, []any{id, cmp.Or(s.FirstKey, s.Key)}, &s.Output, &s.DeadlineAt, &s.NewestID)
 			return err
 		},
+		func() (err error) { _, err = tx.sql.Find(sqlDeadlineAbove, []any{id}, &s.DeadlineAbove); return err },
 		func() (err error) { s.Blocker, err = tx.blockerOf(s.Run); return err },
 		func() (err error) { s.Difference, err = tx.holdingDifference(s.Run); return err },
 		func() (err error) { epoch, err = tx.outbox.Epoch(); return err },

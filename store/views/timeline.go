@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"comanda/store/outbox"
+	"comanda/store/runs"
 	"comanda/store/shop"
 )
 
@@ -218,7 +219,11 @@ func (s *Story) effectMoment(e outbox.EffectRow) Moment {
 }
 
 func (s *Story) ledgerMoment(l outbox.LedgerRow) Moment {
-	m := Moment{Seq: l.Seq, At: l.CreatedAt, Kind: "ledger"}.saying("ledger_"+s.How(l), "Key", l.EffectKey)
+	how := s.How(l)
+	if slices.ContainsFunc(s.Runs, func(r runs.Run) bool { return r.Key == l.EffectKey }) {
+		how = "run"
+	}
+	m := Moment{Seq: l.Seq, At: l.CreatedAt, Kind: "ledger"}.saying("ledger_"+how, "Key", l.EffectKey)
 	if l.How != shop.ByShop && l.How != outbox.Unkept {
 		m.Text = english("text.ledger", "Key", l.EffectKey, "How", l.How)
 	}

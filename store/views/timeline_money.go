@@ -114,5 +114,8 @@ func (b bookStory) remarkMoment(r book.Remark) Moment {
 	if englishWords()[phrase] == "" { // the notes of a restore or an upgrade have no sentence
 		m.Text = string(r.Says) + shop.Because(detail)
 	}
+	if hold := book.Hold(r.Word); r.Says == book.Held && (hold == book.Token || hold == book.Unsigned) {
+		m.Phrase = "remark_refunds_held"
+	}
 	return m
 }

@@ -13,6 +13,7 @@ import (
 	"comanda/schema/till"
 	"comanda/schema/translate"
 	"comanda/store/outbox"
+	"comanda/store/runs"
 	"comanda/store/shop"
 )
 
@@ -75,7 +76,9 @@ func storyOfEveryRow() Story {
 		Ledger: []outbox.LedgerRow{
 			{EffectKey: "a", How: shop.ByShop}, {EffectKey: "b", How: "local"}, {EffectKey: "moved", How: "local"},
 			{EffectKey: "c", How: "remote"}, {EffectKey: "d", How: "by hand"}, {EffectKey: "e", How: outbox.Unkept},
+			{EffectKey: "f", How: "remote"},
 		},
+		Runs:      []runs.Run{{Key: "f"}},
 		Moved:     map[string]bool{"moved": true},
 		Simulated: map[string]bool{"simulated": true},
 		Acts:      []outbox.OperatorAction{{Action: "Retry", Who: "ana", Detail: "customer called"}},
@@ -112,7 +115,7 @@ func booksOfEveryRow() (all []book.Facts) {
 		r := book.Remark{Seq: 1, Says: says, Return: "refund:A", Word: "word", Names: []string{"1 A", "2 B"}, Amount: money.Whole(5)}
 		all = append(all, book.Facts{Remarks: []book.Remark{r}})
 	}
-	return all
+	return append(all, book.Facts{Remarks: []book.Remark{{Seq: 1, Says: book.Held, Word: string(book.Token)}}})
 }
 
 // Commands and the API have released these texts, so a new wording for a page must not reach them.

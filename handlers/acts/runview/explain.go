@@ -95,7 +95,7 @@ func (r Run) notes() (text string) {
 		text += "; it was rerun under the key " + outbox.Shortened(r.RerunAs) + ", and its signals and cancellations go there"
 	}
 	if r.KeptFrom != 0 {
-		text += fmt.Sprintf("; it keeps what was done in run %d", r.KeptFrom)
+		text += fmt.Sprintf("; it is a rerun of run %d, and keeps any step that stayed done there", r.KeptFrom)
 	}
 	if r.OldDefinition && r.Misfit != nil {
 		text += "; it has an old definition, and a refresh would leave it so: " + r.Misfit.String() + ". " + MisfitAdvice
@@ -409,17 +409,25 @@ func (r Run) waitForRelay(tx *outbox.Tx) (cause, advice string, err error) {
 
 func (r Run) waitForSignal(s Step) (cause, advice string) {
 	cause = "for the signal " + s.Signal
-	if DeadlineComesFirst(r.story, s.TimeoutAt) {
-		cause += " until its deadline cancels it at " + instant(r.story.DeadlineAt)
-	} else if s.TimeoutAt != 0 {
+	switch deadline := FirstDeadline(r.story, s.TimeoutAt); {
+	case deadline != 0 && deadline == r.story.DeadlineAt:
+		cause += " until its deadline cancels it at " + instant(deadline)
+	case deadline != 0:
+		cause += ", and a parent has its deadline at " + instant(deadline)
+	case s.TimeoutAt != 0:
 		cause += " until " + instant(s.TimeoutAt)
 	}
 	return cause, fmt.Sprintf("`comanda runs signal %d %s --data JSON` sends it by hand", r.ID, s.Signal)
 }
 
-// DeadlineComesFirst reports whether a run's deadline ends a wait before its timeout does. timeoutAt is 0 without one.
-func DeadlineComesFirst(story runs.RunStory, timeoutAt int64) bool {
-	return story.DeadlineAt != 0 && (timeoutAt == 0 || story.DeadlineAt < timeoutAt)
+// FirstDeadline returns the deadline of a run or an ancestor that comes before a wait's timeout, or 0. timeoutAt is 0 without one.
+func FirstDeadline(story runs.RunStory, timeoutAt int64) (at int64) {
+	for _, deadline := range []int64{story.DeadlineAt, story.DeadlineAbove} {
+		if first := cmp.Or(at, timeoutAt); deadline != 0 && (first == 0 || deadline < first) {
+			at = deadline
+		}
+	}
+	return at
 }
 
 // AwaitsSignal reports whether a step waits, and its signal is still wanted and has not come.

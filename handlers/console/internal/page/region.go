@@ -8,6 +8,7 @@ import (
 
 	textlanguage "golang.org/x/text/language"
 
+	"comanda/handlers/shop/report"
 	"comanda/schema/translate"
 )
 
@@ -30,22 +31,21 @@ func (r Region) Minutes() string { return r.Day + " " + r.Hours }
 // seconds is Minutes with the seconds.
 func (r Region) seconds() string { return strings.Replace(r.Minutes(), "04", "04:05", 1) }
 
-// Span reads a day, a minute or a second as the region writes it, also without leading zeros. It returns its first moment, and the first after it.
+// Span reads a day, a minute or a second as the region writes it, also without leading zeros, or a day as in 2027-01-31. It
+// returns its first moment, and the first after it.
 func (r Region) Span(text string, zone *time.Location) (first, next time.Time, isTime bool) {
 	plain := strings.NewReplacer("\u00a0", " ", "02", "2", "01", "1")
 	text = strings.ToUpper(strings.Join(strings.Fields(text), " "))
-	for layout, length := range map[string]time.Duration{r.seconds(): time.Second, r.Minutes(): time.Minute, r.Day: 0} {
-		first, err := time.ParseInLocation(plain.Replace(layout), text, zone)
-		if err != nil {
-			continue
+	for layout, length := range map[string]time.Duration{r.seconds(): time.Second, r.Minutes(): time.Minute} {
+		if first, err := time.ParseInLocation(plain.Replace(layout), text, zone); err == nil {
+			return first, first.Add(length), true
 		}
-		next := first.Add(length)
-		if length == 0 { // a day may have 23 or 25 hours
-			next = first.AddDate(0, 0, 1)
-		}
-		return first, next, true
 	}
-	return first, next, false
+	if date, err := time.Parse(plain.Replace(r.Day), text); err == nil {
+		text = date.Format(time.DateOnly)
+	}
+	day, err := report.PeriodOf(report.Day, text, time.Now().In(zone))
+	return day.From, day.To, err == nil && text != ""
 }
 
 // regions are the ones that the console knows. The first of a language also serves its other regions.

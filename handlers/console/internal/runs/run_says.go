@@ -74,10 +74,12 @@ func limitSentence(l *page.Language, story runs.RunStory) page.Sentence {
 
 func signalSentence(l *page.Language, story runs.RunStory, step StepOfRun, now int64) string {
 	timeoutAt := step.all[0].Do.DueAt
-	if runview.DeadlineComesFirst(story, timeoutAt) {
-		return l.Say("run.awaits_signal_until_deadline", "Name", step.Signal, "Time", l.Near(story.DeadlineAt, now))
-	}
-	if timeoutAt == 0 {
+	switch deadline := runview.FirstDeadline(story, timeoutAt); {
+	case deadline != 0 && deadline == story.DeadlineAt:
+		return l.Say("run.awaits_signal_until_deadline", "Name", step.Signal, "Time", l.Near(deadline, now))
+	case deadline != 0:
+		return l.Say("run.awaits_signal_below_deadline", "Name", step.Signal, "Time", l.Near(deadline, now))
+	case timeoutAt == 0:
 		return l.Say("run.awaits_signal", "Name", step.Signal)
 	}
 	return l.Say("run.awaits_signal_until", "Name", step.Signal, "Time", l.Near(timeoutAt, now))

@@ -256,7 +256,7 @@ func relativesOf(l *page.Language, story runs.RunStory) (links []link) {
 		}
 	}
 	add("run.parent", story.ParentID)
-	add("run.kept_from", story.KeptFrom)
+	add("run.rerun_of", story.KeptFrom)
 	add("run.previous", story.PreviousID)
 	add("run.next", story.NextID)
 	add("run.newest", story.NewestID)

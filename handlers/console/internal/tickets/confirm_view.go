@@ -179,6 +179,9 @@ func (c *consequences) describeRetry(l *page.Language, p *actPreview) {
 		}
 		c.Calls = append(c.Calls, group)
 	}
+	if len(c.Calls) > 0 && !slices.ContainsFunc(c.Calls, func(g callGroup) bool { return !g.GoesToRun }) {
+		c.Does = l.Say("confirm.hands_over")
+	}
 	if r.Stored {
 		c.Notes = append(c.Notes, l.Say("confirm.stored"))
 	}

@@ -103,7 +103,7 @@ func newSummary(l *page.Language, p trend.Point) summary {
 	if p.Total() == 0 {
 		return summary{Share: "–", Median: "–", P95: "–"}
 	}
-	s := summary{Total: p.Total(), Failed: failuresOf(p), Median: l.Duration(p.Quantile(0.5)), P95: l.Duration(p.Quantile(0.95))}
+	s := summary{Total: p.Total(), Failed: failuresOf(p), Median: quantile(l, p, 0.5), P95: quantile(l, p, 0.95)}
 	s.Share = l.Share(s.Failed, s.Total)
 	return s
 }
@@ -123,5 +123,10 @@ func (h Hour) Sparkline(l *page.Language) *Sparkline {
 	if sum.Total() == 0 {
 		return nil
 	}
-	return &Sparkline{Href: page.TrendPath(h.Name), Series: barChart(l, h.Trend, outbox.SampleOK).Series, P95: l.Duration(sum.Quantile(0.95))}
+	return &Sparkline{Href: page.TrendPath(h.Name), Series: barChart(l, h.Trend, outbox.SampleOK).Series, P95: quantile(l, sum, 0.95)}
+}
+
+// quantile is marked as an estimate, since it comes from a histogram.
+func quantile(l *page.Language, p trend.Point, q float64) string {
+	return "≈" + l.Duration(p.Quantile(q))
 }
