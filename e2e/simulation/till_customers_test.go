@@ -105,6 +105,9 @@ func (w *walk) forgetRegular() bool {
 	if done && owes != 0 {
 		w.tillFault(lostAcknowledged, "%s is forgotten with a balance of %v", name, owes)
 	}
+	if done {
+		w.till.forgotten = append(slices.Clip(w.till.forgotten), name)
+	}
 	if owes == 0 {
 		w.till.customers = those(w.till.customers, func(other string) bool { return other != name })
 		w.newRegular()

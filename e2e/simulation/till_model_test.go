@@ -91,7 +91,8 @@ type counter struct {
 	counting  [len(skus)]*shelfCount
 	resting   [len(skus)]*grams // the level at which an article's stock ceased to be kept; nil if tickets may have waited then
 	coin      cents             // cash is rounded to it
-	customers []string          // all but the forgotten ones; a change replaces the slice
+	customers []string          // all but those who have left; a change replaces the slice
+	forgotten []string          // those of them whom the program has agreed to forget
 	newLimit  cents             // of a customer whom a cashier adds
 	mugsRead  int               // the last movement of mugs that the walk has seen
 
@@ -237,7 +238,7 @@ func (c *counter) cameBack(sale *deed, line int) (back grams) {
 // paidOnDebt is the cash and the card money that the tills have taken for a sale's debt since the sale. All payments that
 // stand are laid on all debts in turn.
 func (c *counter) paidOnDebt(sale *deed) (cash, card cents) {
-	if !slices.Contains(c.customers, sale.customer) {
+	if sale.customer == "" || slices.Contains(c.forgotten, sale.customer) {
 		return 0, 0
 	}
 	deeds, all := those(c.deeds, func(d *deed) bool { return d.customer == sale.customer }), c.corrections()
