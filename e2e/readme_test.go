@@ -118,6 +118,7 @@ func TestNamedTestsExist(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	declared["TestCase"], declared["TestContext"] = true, true // the types of Python's and Node's test runners
 	for _, path := range sources {
 		text, err := os.ReadFile(path)
 		if err != nil {

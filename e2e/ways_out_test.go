@@ -37,6 +37,9 @@ var waysOut = map[string]map[string]string{
 		"a declaration: http.Transport":   "remembers those of egress, to close their connections",
 		"Transport: http.Transport":       "that of egress, for letters",
 		"PooledTransport: http.Transport": "that of egress, for questions",
+
+		"withTLSUnlessPipe: http.Transport":           "takes the dial of egress",
+		"withTLSUnlessPipe: tls.Client(conn, config)": "over a connection that egress has judged",
 	},
 	"effects/target.go": {
 		"NewTransport: http.Transport":       "the same, for letters",
