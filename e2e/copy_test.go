@@ -6,8 +6,26 @@ import (
 	"testing"
 
 	"comanda/e2e/internal/e2etest"
+	"comanda/e2e/internal/shoptest"
 	"comanda/store/lab/testrun"
 )
+
+// A snapshot of the disk is rolled back, which no start can notice. In a container, COMANDA_MACHINE names the file's machine.
+func TestAdoptionOnTheSameMachineBeginsAnEpoch(t *testing.T) {
+	testrun.Slow(t, "starts the program")
+	t.Parallel()
+	p := shoptest.OnMigrated(t)
+	server := must(p.Serve("", "--machine", "box"))(t)
+	must(0, p.EndAll(t.Context(), server))(t)
+
+	_, errs, code := e2etest.Run(t, []string{"COMANDA_MACHINE=box"}, p.Exe, "restore", "--adopt", "--db", p.File)
+	if code != 0 {
+		t.Fatalf("restore --adopt exits with %d: %s", code, errs)
+	}
+	if epochs := must(p.Query(t.Context(), `SELECT count(*) FROM epochs WHERE caught_up_seq IS NULL`))(t); epochs != "1" {
+		t.Errorf("%s epochs wait for their catch-up, want 1", epochs)
+	}
+}
 
 // A job copies the stopped files each night. They are put back after a day of payments, at a gateway that keeps no keys.
 func TestNightlyCopyPaysNothingAgain(t *testing.T) {

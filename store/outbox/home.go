@@ -237,13 +237,10 @@ func (tx *Tx) Adopt(machine, who string) error {
 	if a.Unconfirmed {
 		return tx.adopt(a, machine, who)
 	}
-	n, err := tx.sql.Exec(sqlSetMachine, machine)
-	if err != nil {
+	if err := tx.sql.Do(sqlSetMachine, machine); err != nil {
 		return err
 	}
-	if n == 0 {
-		return nil
-	}
+	// The machine may be the same: a snapshot that was rolled back leaves no trace, and only the operator knows of it.
 	_, err = tx.beginEpoch(epochStart{cause: ByAdoption, who: who, unnoticed: true})
 	return err
 }
