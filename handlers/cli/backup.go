@@ -30,6 +30,8 @@ type backupCmd struct {
 	File   string `arg:"" help:"The new file. Without --whole, its manifest goes beside it."`
 	Whole  bool   `env:"-" help:"Add the settings and their secrets, and encrypt it all for the recovery key."`
 	NewKey string `env:"-" placeholder:"FILE" help:"With --whole: first make a new recovery key, and save it in this new file."`
+
+	ReplaceKey bool `env:"-" help:"With --new-key: replace the recovery key that this box has. Later backups do not open with the old one."`
 	fileFlag
 	jsonFlag
 }
@@ -40,6 +42,9 @@ func (c *backupCmd) Run(s *session) error {
 	}
 	if st, err := os.Stat(c.File); err == nil && st.IsDir() {
 		return settings.Usage(fmt.Errorf("%s is a directory: name a new file in it", c.File))
+	}
+	if c.ReplaceKey && c.NewKey == "" {
+		return settings.Usage(errors.New("--replace-key needs --new-key, with the file for the new key"))
 	}
 	opt, done := s.withProgress()
 	defer done()

@@ -79,6 +79,10 @@ func (c *backupCmd) recoveryKey(s *session, opt db.Options) (public string, err 
 	if err != nil && !errors.Is(err, whole.ErrKeyless) {
 		return "", err
 	}
+	if hasKey := err == nil; hasKey && !c.ReplaceKey {
+		return "", settings.Usage(fmt.Errorf("this box has a recovery key already, whose name is %s: leave --new-key out, "+
+			"or add --replace-key if that key is lost or stolen", whole.KeyName(public)))
+	}
 	key, public, err := whole.NewKey()
 	if err != nil {
 		return "", err

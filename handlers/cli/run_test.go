@@ -215,7 +215,7 @@ func TestExitCodesOfWhatMainHandsIn(t *testing.T) {
 // typedOnly are the flags of an operator's act: what says yes must be typed.
 var typedOnly = map[string]bool{"--csv": true, "--recount": true, "--adopt": true, "--moved": true, "--caught-up": true, "--check": true, "--no-backup": true, "--reason": true, "--yes": true, "--confirm": true, "--happened": true, "--not-happened": true, "--retry": true, "--reference": true, "--i-know": true,
 	"--role": true, "--remove": true, "--list": true, "--header": true, "--asked": true, "--accept-loss": true, "--whole": true, "--new-key": true,
-	"--through": true, "--table": true, "--same-as": true}
+	"--through": true, "--table": true, "--same-as": true, "--replace-key": true}
 
 func TestEveryFlagHasATwin(t *testing.T) {
 	testrun.Slow(t, "runs every command")
