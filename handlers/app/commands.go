@@ -14,6 +14,7 @@ import (
 
 	"github.com/mattn/go-isatty"
 
+	"comanda/effects"
 	"comanda/handlers/acts"
 	"comanda/handlers/cli"
 	"comanda/handlers/ops/build"
@@ -145,7 +146,7 @@ func (env Env) program() cli.Program {
 		Version: build.Read(db.EngineVersion), Graph: env.graph, CheckWorkflows: env.checkWorkflows, TargetNames: env.Effects.Targets(), LedgerTypes: env.Effects.LedgerTypes(),
 		Preview: env.preview, Try: env.try, Connect: env.connect, TrySource: env.trySource, Serve: env.serve, Relay: env.relay,
 		Demo: under(env, env.Lab.Demo), Prove: under(env, env.Lab.Prove), Drill: under(env, env.Lab.Drill), World: under(env, env.Lab.World),
-		Deployed: env.deployed, TryWorkflow: under(env, env.Lab.Try), Dev: under(env, env.Lab.Dev),
+		CheckAddress: effects.CheckAddress, Deployed: env.deployed, TryWorkflow: under(env, env.Lab.Try), Dev: under(env, env.Lab.Dev),
 	}
 }
 

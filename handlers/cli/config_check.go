@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 
@@ -45,11 +46,26 @@ func (c *configCheckCmd) read(s *session) (m meaning, err error) {
 	if len(m.Problems) == 0 && s.program.CheckWorkflows != nil { // an effect with a problem would be reported again as unknown
 		m.Problems = s.program.CheckWorkflows(settings.Remote)
 	}
+	if len(m.Problems) == 0 {
+		m.Problems = s.refusedAddresses(settings)
+	}
 	m.tell(settings, s.program.TargetNames)
 	m.hasShop = hasShopSettings(settings) || s.hasShop(settings.DB, file)
 	m.Login = settings.WhyLogin(s.ctx, s.onDisk(db.Options{}))
 	m.tellAPIs(s, file, settings.DB)
 	return m, err
+}
+
+// refusedAddresses has the first address that a start would refuse.
+func (s *session) refusedAddresses(c settings.ServeConfig) []config.Problem {
+	check := s.program.CheckAddress
+	if check == nil {
+		return nil
+	}
+	if err := cmp.Or(c.Remote.CheckAddresses(check), c.CheckServices(check)); err != nil {
+		return []config.Problem{{Says: err.Error(), Why: err}}
+	}
+	return nil
 }
 
 // hasShopSettings reports whether any setting is about orders, be it in the file, a flag or a variable.

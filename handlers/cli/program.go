@@ -38,6 +38,8 @@ type Program struct {
 
 	// CheckWorkflows checks the workflows and periodic tickets of the settings against the program's effects. It may be nil.
 	CheckWorkflows func(settings.RemoteConfig) []config.Problem
+	// CheckAddress refuses the addresses that a start refuses. It may be nil.
+	CheckAddress settings.AddressCheck
 
 	// Deployed describes the workflows and the payloads' checks that the program would have with some settings.
 	Deployed func(settings.RemoteConfig) diff.Options
