@@ -2,16 +2,19 @@ package jq
 
 import (
 	"fmt"
+	"math/big"
 	"reflect"
+	"regexp"
 	"slices"
 
 	"github.com/itchyny/gojq"
 )
 
 // jq orders values of any two types: null is less than every number, and a string is greater. So ".total > 1000" is false for an
-// order without a total, and true for a total of "5".
+// order without a total, and true for a total of "5". Two strings are ordered as text, so "900" is greater than "1000".
 
-// OrderError says that <, <=, > or >= has got null, or a value of another type than its other side.
+// OrderError says that <, <=, > or >= has got null, a value of another type than its other side, or two numbers in quotes
+// whose order as text is not their order as numbers.
 type OrderError struct {
 	Path            string // the side to blame, without any ? if it is a plain path
 	Operator        string
@@ -22,6 +25,8 @@ func (e *OrderError) Error() string {
 	advice := "Convert it, as with tonumber, or give it a default of the right type with //"
 	if e.Type == "null" {
 		advice = DefaultAdvice(e.Path)
+	} else if e.Type == e.OtherType {
+		advice = "Both are numbers in quotes, which have another order as text. Convert both with tonumber"
 	}
 	return fmt.Sprintf("%.80s is %s, and %s compares it with %s. %s", e.Path, WithArticle(e.Type), e.Operator, WithArticle(e.OtherType), advice)
 }
@@ -107,7 +112,7 @@ type comparison struct {
 
 func (c comparison) check() *OrderError {
 	leftType, rightType := gojq.TypeOf(c.left), gojq.TypeOf(c.right)
-	if leftType == rightType && leftType != "null" {
+	if leftType == rightType && leftType != "null" && !c.differsAsNumbers() {
 		return nil
 	}
 	rightLooksWrong := rightType == "null" || leftType == "number"
@@ -117,8 +122,28 @@ func (c comparison) check() *OrderError {
 	return &OrderError{Path: c.leftPath, Operator: c.operator, Type: leftType, OtherType: rightType}
 }
 
-func (c comparison) holds() bool {
-	order := gojq.Compare(c.left, c.right)
+// differsAsNumbers reports whether both sides are numbers in quotes, and would give another result without the quotes.
+func (c comparison) differsAsNumbers() bool {
+	left, right := quotedNumber(c.left), quotedNumber(c.right)
+	return left != nil && right != nil && c.holdsFor(left.Cmp(right)) != c.holds()
+}
+
+var decimal = regexp.MustCompile(`^-?\d{1,40}(\.\d{1,40})?$`)
+
+// quotedNumber is nil unless value is a string with a decimal number.
+func quotedNumber(value any) *big.Rat {
+	text, _ := value.(string)
+	if !decimal.MatchString(text) {
+		return nil
+	}
+	number, _ := new(big.Rat).SetString(text)
+	return number
+}
+
+func (c comparison) holds() bool { return c.holdsFor(gojq.Compare(c.left, c.right)) }
+
+// holdsFor applies the operator to the order of two values, which is -1, 0 or 1.
+func (c comparison) holdsFor(order int) bool {
 	switch c.operator {
 	case "<":
 		return order < 0

@@ -106,7 +106,13 @@ func TestOrderedComparisons(t *testing.T) {
 		`(.input.amount // 0) > 1000`:                    "",
 		`(.input.text | tonumber) > 1000`:                "",
 		`.input.amount != null and .input.amount > 1000`: "",
-		`.input.text < "9"`:                              "",
+
+		`.input.text > "1000"`:        ".input.text is a string, and > compares it with a string. Both are numbers in quotes",
+		`"9" < .input.text`:           "Convert both with tonumber",
+		`.input.text >= "80.00"`:      "Convert both with tonumber",
+		`.input.text < "90"`:          "",
+		`.input.text > "080"`:         "Convert both with tonumber",
+		`.input.lines[0].sku > "100"`: "",
 	} {
 		wantWait(t, oneStep(Step{When: when}), "", want)
 	}
