@@ -65,6 +65,8 @@ func TestGuardedPoolKeepsOwnTables(t *testing.T) {
 	defer pool.Close()
 	for _, statement := range []string{
 		`DROP TABLE orders`, `ALTER TABLE Sessions ADD COLUMN x`, `ALTER TABLE ledger RENAME TO old`, `DROP VIEW runs_v`,
+		`PRAGMA user_version = 3`, `PRAGMA Main.USER_VERSION(0)`, `PRAGMA application_id = 1`,
+		`CREATE TRIGGER app_audit AFTER UPDATE ON Outbox BEGIN SELECT 1; END`,
 	} {
 		_, err := pool.Exec(statement)
 		if err == nil {
@@ -74,7 +76,8 @@ func TestGuardedPoolKeepsOwnTables(t *testing.T) {
 	if !strings.Contains(log.String(), "name=orders") {
 		t.Errorf("the log names no table: %s", &log)
 	}
-	const own = `CREATE TABLE app_users (id); ALTER TABLE app_users ADD COLUMN name; DROP TABLE app_users;
+	const own = `CREATE TABLE app_users (id); ALTER TABLE app_users ADD COLUMN name;
+		CREATE TRIGGER app_audit AFTER UPDATE ON app_users BEGIN SELECT 1; END; DROP TABLE app_users; PRAGMA user_version;
 		CREATE TEMP TABLE orders (id); DROP TABLE temp.orders`
 	if _, err := pool.Exec(own); err != nil {
 		t.Errorf("the application's own tables: %v", err)

@@ -16,7 +16,7 @@ import (
 )
 
 // Pool is an application's pool of connections to comanda's file. Its statements can't drop or alter a table, an index, a view or
-// a trigger of comanda.
+// a trigger of comanda, add a trigger to its tables, or set the pragmas that identify its schema.
 //
 // A function of Part.Call gets a transaction of this pool, so that the statements which the application has prepared work in it.
 // For that long, its connection passes everything on to the writer's.
@@ -71,6 +71,10 @@ func (p *Pool) authorize(action sqlite.AuthorizerActionCode, first, second, data
 	switch action {
 	case sqlite.AuthAlterTable:
 		database, name = first, second
+	case sqlite.AuthCreateTrigger:
+		name = second
+	case sqlite.AuthPragma:
+		return p.authorizePragma(strings.ToLower(first), second, database)
 	case sqlite.AuthDropTable, sqlite.AuthDropIndex, sqlite.AuthDropView, sqlite.AuthDropTrigger:
 	default:
 		return sqlite.AuthorizerOK
@@ -80,6 +84,18 @@ func (p *Pool) authorize(action sqlite.AuthorizerActionCode, first, second, data
 	}
 	p.log.Error("a statement that drops or alters a part of comanda's schema is not authorized: "+
 		"give your table another name, or keep your tables in a file of their own with Config.AppDB", "name", name)
+	return sqlite.AuthorizerDeny
+}
+
+// authorizePragma keeps a migration tool from taking user_version for its own. value is "" for a read.
+func (p *Pool) authorizePragma(name, value, database string) sqlite.AuthorizerReturnCode {
+	identifiesSchema := name == "user_version" || name == "application_id"
+	isInMain := database == "" || database == "main"
+	if !identifiesSchema || !isInMain || value == "" {
+		return sqlite.AuthorizerOK
+	}
+	p.log.Error("a statement that sets a pragma of comanda's schema is not authorized: "+
+		"keep your schema's version in a table, or your tables in a file of their own with Config.AppDB", "name", name)
 	return sqlite.AuthorizerDeny
 }
 
