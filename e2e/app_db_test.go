@@ -407,3 +407,21 @@ func TestSecondDatabaseIsRefusedBesideAnAppDB(t *testing.T) {
 	a.kill()
 	a.server = must(harness.Command{Exe: e2etest.BuiltProgram(t), Dir: a.dir, Name: "serve", Args: second}.Start())(t)
 }
+
+// A developer tries the real service once, and then goes back to `comanda dev` with the same file.
+func TestDevRefusesTheFileOfARealServer(t *testing.T) {
+	testrun.Slow(t, "starts the program several times")
+	t.Parallel()
+	a := newJoinedApp(t, "WAL")
+	dev := []string{"dev", "--addr", "127.0.0.1:0", "--config", a.path("comanda.toml"), "--app-db", a.path("app.db")}
+	a.wantOutput(1, "a running comanda reads", dev...)
+	must(0, a.server.EndGently(t.Context()))(t)
+	a.wantOutput(1, "at its next start", dev...)
+
+	a.wantOutput(0, "no longer read", "app-db", "detach")
+	term := newTerminal(t)
+	term.dir = a.dir
+	term.enter("comanda dev --app-db app.db &")
+	term.enter("curl -fs --retry 8 --retry-connrefused -X POST http://127.0.0.1:8080/dev/drain")
+	term.enter("kill $!")
+}

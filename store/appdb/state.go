@@ -62,6 +62,12 @@ func readSource(tx *outbox.Tx) (s source, err error) {
 	return s, err
 }
 
+// Reads reports whether the database reads the application's file at path.
+func Reads(tx *outbox.Tx, path string) (bool, error) {
+	s, err := readSource(tx)
+	return s.is(path), err
+}
+
 func writeSource(tx *outbox.Tx, s source) error {
 	return outbox.SQL(tx).Do(sqlSetSource, s.path, s.state, s.last.id, s.last.digest, s.readEpoch, s.identity)
 }

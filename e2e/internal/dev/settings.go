@@ -23,6 +23,7 @@ import (
 type safeSettings struct {
 	settings.ServeConfig
 	stripeSources []string // the names of those that get the fake's events
+	realDB        string   // the database on which `comanda serve` would use the file
 
 	whyOutdated error // why the newer ones have not started, or nil
 }
@@ -46,6 +47,10 @@ func (f *front) readSettings(text []byte) (read safeSettings, err error) {
 	var unfit error
 	line.Edit = func(file *config.File) {
 		file.Getenv = f.getenv
+		read.realDB = filepath.Join(filepath.Dir(f.config.Settings), "comanda.db")
+		if named, isNamed := file.Settings["db"]; isNamed {
+			read.realDB = named.Text()
+		}
 		for _, s := range file.TicketSources {
 			if s.Signature == "stripe" {
 				read.stripeSources = append(read.stripeSources, s.Name)
