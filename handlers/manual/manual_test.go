@@ -33,7 +33,7 @@ func page(t *testing.T, topic, lang string) manual.Page {
 // keys returns the contents of the secret files that the settings name.
 func keys(settings string) map[string]string {
 	all := map[string]string{"shop.secret": strings.Repeat("0a", 32), "kiosk.secret": strings.Repeat("0a", 32), "shop.token": "ck_1:cs_2", "shop.client": "id\nsecret",
-		"courier.token": "a-token", "orders.secret": "whsec_" + strings.Repeat("A", 43) + "="}
+		"courier.token": "a-token"}
 	switch {
 	case strings.Contains(settings, `"stripe"`):
 		all["shop.secret"] = "whsec_0123456789abcdefghij"

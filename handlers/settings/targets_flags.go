@@ -20,7 +20,7 @@ import (
 // targetFlags are the flags of one target, behind its prefix: --refund-url. They are also the keys of its table, which
 // set reads by the tags name, default and enum.
 type targetFlags struct {
-	URL         string         `name:"url" placeholder:"URL" help:"Where ${target} requests are sent. They are POSTed to exactly this address. Without one, the effect is only simulated."`
+	URL         string         `name:"url" placeholder:"URL" help:"Where ${target} requests are sent. They are POSTed to exactly this address. Without one, the effect is simulated, but a real shop's refund waits for a person."`
 	Timeout     time.Duration  `name:"timeout" default:"20s" placeholder:"DURATION" help:"How long one request may take, 100ms to 10m. --lease must be at least twice as long."`
 	TokenFile   string         `name:"token-file" placeholder:"FILE" help:"A file with the ${target} target's bearer token."`
 	KeyTTL      *time.Duration `name:"key-ttl" placeholder:"DURATION" help:"How long the target remembers an idempotency key, such as 24h. Without it, or with 0, a request with an unknown outcome is never repeated."`
