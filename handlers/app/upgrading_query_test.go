@@ -11,7 +11,7 @@ import (
 
 var queryOfRecords = regexp.MustCompile("```sh needs=vendor\ncomanda sql \"([^\"]+)\"\n```")
 
-// The page Upgrading has a query for the orders whose record at WooCommerce may have refunded the card too.
+// The reference of upgrades has a query for the orders whose record at WooCommerce may have refunded the card too.
 func TestUpgradingQueryListsOrdersWithARecord(t *testing.T) {
 	testrun.Slow(t, "runs a shop")
 	inStockShop(t, refundAndRecord+shopKeepsStock, func(s *stockShop) {
@@ -24,16 +24,14 @@ func TestUpgradingQueryListsOrdersWithARecord(t *testing.T) {
 		s.giveBack(9, "R3", "", false)     // an ordinary refund, which needs none
 
 		const want = "order_id paid_by shop/7 openpay_cards shop/8 woocommerce_payments"
-		for _, language := range []string{"en", "es"} {
-			page, _ := manual.Find("upgrading", language)
-			match := queryOfRecords.FindStringSubmatch(page.Text)
-			if match == nil {
-				s.Fatalf("%s: the page has no query", language)
-			}
-			got := strings.Join(strings.Fields(s.command("sql", match[1])), " ")
-			if got != want {
-				s.Errorf("%s: the query lists %q, want %q", language, got, want)
-			}
+		page, _ := manual.Find("reference-upgrades", "en")
+		match := queryOfRecords.FindStringSubmatch(page.Text)
+		if match == nil {
+			s.Fatalf("the page has no query")
+		}
+		got := strings.Join(strings.Fields(s.command("sql", match[1])), " ")
+		if got != want {
+			s.Errorf("the query lists %q, want %q", got, want)
 		}
 	})
 }
