@@ -79,9 +79,6 @@ func checkPage(t *testing.T, path string) {
 	if consoleBlock.MatchString(want) {
 		term := newTerminal(t)
 		term.enter("comanda serve")
-		if path == readmePath { // the server has started without it
-			e2etest.WriteText(t, filepath.Join(term.dir, "comanda.toml"), blockWith(t, path, "[[workflow.checkout.step]]"))
-		}
 		want = term.replay(want)
 	}
 	comparePage(t, path, want)

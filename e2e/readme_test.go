@@ -19,7 +19,14 @@ const readmePath = "../README.md"
 func TestReadme(t *testing.T) {
 	testrun.OnlyOn(t, "unix", "bash")
 	t.Parallel()
-	checkPage(t, readmePath)
+	const newDirectory = "\n## A workflow\n"
+	lesson, workflow, found := strings.Cut(e2etest.ReadText(t, readmePath), newDirectory)
+	if !found {
+		t.Fatalf("the README lacks %q", newDirectory)
+	}
+	beside := newTerminal(t)
+	beside.enter("comanda serve")
+	comparePage(t, readmePath, beside.replay(lesson)+newDirectory+newTerminal(t).follow(workflow))
 }
 
 // The README's workflow is the one that TestManual runs.
