@@ -205,6 +205,24 @@ func (a *application) wasCalled(want string) {
 	}
 }
 
+// Each delay begins a little after the one before it has ended, since the service takes real time.
+func TestAdvanceByTheDelaysEndsThem(t *testing.T) {
+	t.Parallel()
+	service := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { time.Sleep(50 * time.Millisecond) }))
+	defer service.Close()
+	d := start{settings: `
+effect.call = { url = "` + service.URL + `", delivery = "at-least-once" }
+[workflow.order]
+step = [
+  { name = "charge", effect = "call" },
+  { name = "ship", after = ["charge"], delay = "10m", effect = "call" },
+  { name = "mail", after = ["ship"], delay = "1h", effect = "call" },
+]`}.must(t)
+	d.call(http.MethodPost, "/api/runs", `{"effect_type":"order","idempotency_key":"order","aggregate_id":"a","payload":{}}`, http.StatusOK)
+	d.post("/dev/advance?by=70m")
+	d.wants(runOf("order"), "items.0.state", "completed")
+}
+
 func TestAdvanceFollowsTheRowsOfCallbacks(t *testing.T) {
 	t.Parallel()
 	a, s := newApplication(t)

@@ -14,24 +14,26 @@ import (
 
 // Advance lets time pass. It drains now, at each moment when there may be work, and at the end. While no program runs, it only
 // moves the clock.
+//
+// On a live clock the time that the work takes is added to by. So a delay that a step begins has ended after an advance of its length.
 func (d *Driver) Advance(ctx context.Context, by time.Duration) (err error) {
 	began := d.Now()
-	end := began.Add(by)
 	if d.Runner == nil {
 		err := d.DateNewTickets()
-		d.clock.moveTo(end)
+		d.clock.moveTo(began.Add(by))
 		return err
 	}
-	for passes := mostPasses; ; {
+	for passes, left := mostPasses, by; ; {
 		drainedAt := d.Now() // a live clock runs on, and what becomes due meanwhile is the next stop
 		passes, err = d.drain(ctx, passes)
-		if err != nil || !drainedAt.Before(end) {
+		if err != nil || left <= 0 {
 			return err
 		}
 		slots, err := d.nextSlots(ctx, drainedAt)
 		if err != nil {
 			return err
 		}
+		end := d.Now().Add(left)
 		stops := append(slices.Clone(slots), end)
 		if d.NextOutside != nil {
 			stops = append(stops, d.NextOutside())
@@ -43,7 +45,10 @@ func (d *Driver) Advance(ctx context.Context, by time.Duration) (err error) {
 		if d.hasStirred() { // a send that has just begun must not outlast its lease
 			continue
 		}
-		d.clock.moveTo(next)
+		left -= d.clock.moveTo(next)
+		if next.Equal(end) {
+			left = 0
+		}
 		if slices.ContainsFunc(slots, next.Equal) {
 			passes = mostPasses
 		}

@@ -35,5 +35,9 @@ func (c *clock) boot() (name string, ms int64) {
 	return "comandatest", (time.Hour + c.elapsed()).Milliseconds()
 }
 
-// moveTo leaves a clock that has passed t as it is.
-func (c *clock) moveTo(t time.Time) { c.skipped.Add(int64(max(0, t.Sub(c.now())))) }
+// moveTo returns the time that it has skipped. It leaves a clock that has passed t as it is.
+func (c *clock) moveTo(t time.Time) time.Duration {
+	skip := max(0, t.Sub(c.now()))
+	c.skipped.Add(int64(skip))
+	return skip
+}
