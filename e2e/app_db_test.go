@@ -417,6 +417,8 @@ func TestDevRefusesTheFileOfARealServer(t *testing.T) {
 	a.wantOutput(1, "a running comanda reads", dev...)
 	must(0, a.server.EndGently(t.Context()))(t)
 	a.wantOutput(1, "at its next start", dev...)
+	must(0, os.Link(a.path("comanda.toml"), a.path("next.toml")))(t)
+	a.wantOutput(1, "at its next start", "dev", "--addr", "127.0.0.1:0", "--config", a.path("next.toml"), "--app-db", a.path("app.db"))
 
 	a.wantOutput(0, "no longer read", "app-db", "detach")
 	term := newTerminal(t)

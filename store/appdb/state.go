@@ -1,6 +1,8 @@
 package appdb
 
 import (
+	"context"
+	"database/sql"
 	"errors"
 
 	"comanda/store/appdb/apptable"
@@ -62,10 +64,17 @@ func readSource(tx *outbox.Tx) (s source, err error) {
 	return s, err
 }
 
-// Reads reports whether the database reads the application's file at path.
-func Reads(tx *outbox.Tx, path string) (bool, error) {
-	s, err := readSource(tx)
-	return s.is(path), err
+const sqlSourcePath = `SELECT path FROM comanda_app_db WHERE id = 1`
+
+// IsReadBy reports whether one of comanda's databases names the application's file at path. It upgrades nothing. A database that
+// is missing, can't be read or is on a server names none.
+func IsReadBy(ctx context.Context, path, database string) bool {
+	if db.IsURL(database) {
+		return false
+	}
+	var s source
+	err := db.ReadAsItIs(ctx, database, func(file *sql.DB) error { return file.QueryRowContext(ctx, sqlSourcePath).Scan(&s.path) })
+	return err == nil && s.is(path)
 }
 
 func writeSource(tx *outbox.Tx, s source) error {

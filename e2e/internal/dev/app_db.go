@@ -5,11 +5,8 @@ import (
 	"fmt"
 	"io/fs"
 
-	"comanda/handlers/settings"
 	"comanda/store/appdb"
 	"comanda/store/appdb/apptable"
-	"comanda/store/db"
-	"comanda/store/outbox"
 	"comanda/store/platform"
 )
 
@@ -26,7 +23,7 @@ const (
 )
 
 // refuseTakenAppDB has other advice than the start's own refusal, which follows if another process is quicker.
-func (f *front) refuseTakenAppDB(path, realDB string) error {
+func (f *front) refuseTakenAppDB(path string, realDBs []string) error {
 	if path == "" {
 		return nil
 	}
@@ -38,23 +35,13 @@ func (f *front) refuseTakenAppDB(path, realDB string) error {
 	if err == nil {
 		claim.Release()
 	}
-	if f.isReadBy(path, realDB) {
-		return fmt.Errorf("the database %[1]s reads %[2]s, and its server would send the rows of your tests at its next start: "+
-			"give this one a file of its own, or run `comanda app-db detach --db %[1]s`", realDB, path)
+	for _, database := range realDBs {
+		if appdb.IsReadBy(f.life, path, database) {
+			return fmt.Errorf("the database %[1]s reads %[2]s, and its server would send the rows of your tests at its next start: "+
+				"give this one a file of its own, or run `comanda app-db detach --db %[1]s`", database, path)
+		}
 	}
 	return nil
-}
-
-// isReadBy reports whether a database names the application's file, also while its server is stopped.
-func (f *front) isReadBy(path, database string) (isRead bool) {
-	if db.IsURL(database) { // only a SQLite file can read one
-		return false
-	}
-	settings.Peek(f.life, database, f.env.Disk, func(tx *outbox.Tx) (err error) {
-		isRead, err = appdb.Reads(tx, path)
-		return err
-	})
-	return isRead
 }
 
 // lookAtAppDB follows each start.

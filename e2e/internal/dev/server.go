@@ -55,7 +55,7 @@ func (f *front) startFresh(read safeSettings) (*server, error) {
 }
 
 func (f *front) start(b *sandbox, read safeSettings) (*server, error) {
-	if err := f.refuseTakenAppDB(read.AppDB, read.realDB); err != nil {
+	if err := f.refuseTakenAppDB(read.AppDB, read.realDBs); err != nil {
 		return nil, err
 	}
 	s := &server{front: f, sandbox: b, settings: read, stopped: make(chan struct{}), replaced: make(chan struct{})}

@@ -23,7 +23,7 @@ import (
 type safeSettings struct {
 	settings.ServeConfig
 	stripeSources []string // the names of those that get the fake's events
-	realDB        string   // the database on which `comanda serve` would use the file
+	realDBs       []string // the databases with which `comanda serve` would use the file
 
 	whyOutdated error // why the newer ones have not started, or nil
 }
@@ -47,10 +47,7 @@ func (f *front) readSettings(text []byte) (read safeSettings, err error) {
 	var unfit error
 	line.Edit = func(file *config.File) {
 		file.Getenv = f.getenv
-		read.realDB = filepath.Join(filepath.Dir(f.config.Settings), "comanda.db")
-		if named, isNamed := file.Settings["db"]; isNamed {
-			read.realDB = named.Text()
-		}
+		read.realDBs = databasesOf(file)
 		for _, s := range file.TicketSources {
 			if s.Signature == "stripe" {
 				read.stripeSources = append(read.stripeSources, s.Name)
@@ -63,6 +60,15 @@ func (f *front) readSettings(text []byte) (read safeSettings, err error) {
 		return read, err
 	}
 	return read, errors.Join(unfit, refuseLiveKeys(read.Remote.Targets))
+}
+
+// databasesOf is the file's db, or else its namesake and the default database beside it.
+func databasesOf(file *config.File) []string {
+	if named, isNamed := file.Settings["db"]; isNamed {
+		return []string{named.Text()}
+	}
+	namesake := strings.TrimSuffix(file.Path, filepath.Ext(file.Path)) + ".db"
+	return []string{namesake, filepath.Join(filepath.Dir(file.Path), "comanda.db")}
 }
 
 func (f *front) getenv(name string) string {
