@@ -23,6 +23,7 @@ import (
 	"comanda/e2e/internal/shoptest"
 	"comanda/handlers/manual"
 	"comanda/store/lab/testrun"
+	"comanda/store/platform"
 )
 
 // checklistFile has three unfinished runs of dbf2de4e. -released records it.
@@ -88,6 +89,27 @@ func TestChecklistHasNoNeedlessLine(t *testing.T) {
 			e2etest.Await(t, c.File, `SELECT DISTINCT effect_type FROM outbox WHERE status = 'review'`, effect)
 		})
 	}
+}
+
+// The checklist has a user make tokens while the old server runs, and the new program is at hand.
+func TestCommandUpgradesNoFileUnderARunningServer(t *testing.T) {
+	testrun.Slow(t, "starts the program")
+	t.Parallel()
+	c := newCheckouts(t, e2etest.BuiltProgram(t), nil)
+	e2etest.UnpackInPlace(t, checklistFile, c.File)
+	oldServer := platform.NewLock(c.File+".relay-0123456789abcdef.lock", os.O_RDONLY|os.O_CREATE)
+	if !must(oldServer.TryLock())(t) {
+		t.Fatal("the lock of the old server is taken")
+	}
+
+	_, errs, code := e2etest.Run(t, nil, c.Exe, "token", "add", "shop", "--role", "view", "--db", c.File)
+	if code == 0 || !strings.Contains(errs, "an older comanda runs") {
+		t.Errorf("the command exits with %d: %s", code, errs)
+	}
+	e2etest.Await(t, c.File, `SELECT max(version) FROM schema_steps`, "104")
+
+	must(0, oldServer.Unlock())(t)
+	c.run("token", "add", "shop", "--role", "view")
 }
 
 // checkouts is a comanda beside the services of its workflow.

@@ -16,6 +16,7 @@ import (
 	"comanda/handlers/ops/recovery"
 	"comanda/handlers/text/terminal"
 	"comanda/store"
+	"comanda/store/backup"
 	"comanda/store/db"
 	"comanda/store/outbox"
 )
@@ -51,9 +52,21 @@ func (s *session) withFile(path string, do func(*store.DB) error) error {
 }
 
 // open upgrades no schema on PostgreSQL, where that would stop the servers of other machines, and without a backup.
+// It upgrades a file only while no server runs on it.
 func (s *session) open(path string, opt db.Options, do func(*store.DB) error) error {
 	opt.NoMigrate = db.IsURL(path)
+	if s.program.Disk.VFS == "" { // a backup would bypass a simulated disk
+		opt.BeforeUpgrade = backUpUnlessServed
+	}
 	return s.openToUpgrade(path, opt, do)
+}
+
+func backUpUnlessServed(ctx context.Context, path string, from, to int, opt db.Options) error {
+	if outbox.IsServed(path) {
+		return db.Refuse("an older comanda runs on %s, and would stop working once this command has upgraded the file: "+
+			"use that program for the command, or restart the server with this one first", path)
+	}
+	return backup.BeforeUpgrade(ctx, path, from, to, opt)
 }
 
 // openToUpgrade is open for the commands whose job includes an upgrade.

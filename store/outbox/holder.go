@@ -241,6 +241,19 @@ func LockFiles(db *DB) []string {
 	return slices.DeleteFunc(LocksBeside(db.Path()), func(path string) bool { return !strings.HasSuffix(path, lockSuffix) })
 }
 
+// IsServed reports whether a server or a relay runs on the SQLite file at path, whatever its release.
+func IsServed(path string) bool {
+	return slices.ContainsFunc(LocksBeside(path), func(name string) bool {
+		if !strings.HasSuffix(name, lockSuffix) {
+			return false
+		}
+		lock := platform.NewLock(name, os.O_RDWR)
+		isFree, err := lock.TryRLock()
+		_ = lock.Unlock()
+		return err == nil && !isFree
+	})
+}
+
 func (d *DB) holderOf(lockFile string) string {
 	return strings.TrimSuffix(strings.TrimPrefix(lockFile, d.Path()+".relay-"), lockSuffix)
 }
