@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"regexp"
 	"slices"
+	"strings"
 
 	"github.com/itchyny/gojq"
 )
@@ -128,11 +129,12 @@ func (c comparison) differsAsNumbers() bool {
 	return left != nil && right != nil && c.holdsFor(left.Cmp(right)) != c.holds()
 }
 
-var decimal = regexp.MustCompile(`^-?\d{1,40}(\.\d{1,40})?$`)
+var decimal = regexp.MustCompile(`^[+-]?\d{1,40}(\.\d{1,40})?([eE][+-]?\d{1,2})?$`)
 
 // quotedNumber is nil unless value is a string with a decimal number.
 func quotedNumber(value any) *big.Rat {
 	text, _ := value.(string)
+	text = strings.TrimSpace(text)
 	if !decimal.MatchString(text) {
 		return nil
 	}

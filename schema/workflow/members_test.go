@@ -110,6 +110,8 @@ func TestOrderedComparisons(t *testing.T) {
 		`.input.text > "1000"`:        ".input.text is a string, and > compares it with a string. Both are numbers in quotes",
 		`"9" < .input.text`:           "Convert both with tonumber",
 		`.input.text >= "80.00"`:      "Convert both with tonumber",
+		`.input.text > "1e2"`:         "Convert both with tonumber",
+		`.input.text > " +90"`:        "Convert both with tonumber",
 		`.input.text < "90"`:          "",
 		`.input.text > "080"`:         "Convert both with tonumber",
 		`.input.lines[0].sku > "100"`: "",
