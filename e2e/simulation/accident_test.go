@@ -115,7 +115,7 @@ func (b *box) keyFile() string { return filepath.Join(b.dir, "key") }
 // plugStickIn gives the shop a new recovery key and a stick, to which the program writes at once.
 func (b *box) plugStickIn() {
 	check(os.Mkdir(b.stick(), 0o700))
-	b.mustRun("backup", "--whole", "--new-key", b.keyFile(), filepath.Join(b.stick(), "by-hand.tar.age"))
+	b.mustRun("backup", "--whole", "--new-key", b.keyFile(), "--replace-key", filepath.Join(b.stick(), "by-hand.tar.age"))
 	b.changeStick(url.Values{"folder": {b.stick()}})
 }
 

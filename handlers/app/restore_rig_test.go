@@ -119,7 +119,7 @@ var traded struct {
 
 func (b *box) backUp() backups {
 	to := b.TempDir()
-	b.command("backup", "--whole", "--new-key", to+"/key", to+"/b.tar.age")
+	b.command("backup", "--whole", "--new-key", to+"/key", "--replace-key", to+"/b.tar.age")
 	b.command("backup", to+"/b.db")
 	return backups{readFile(b.T, to+"/b.tar.age"), readFile(b.T, to+"/b.db"), readFile(b.T, to+"/key")}
 }

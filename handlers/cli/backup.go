@@ -332,11 +332,11 @@ func (c *restoreCmd) afterwards(s *session) error {
 			return tx.Adopt("", who())
 		}
 		if c.Adopt && c.Machine != "" {
-			says = fmt.Sprintf("the file belongs to the machine %q: restart comanda there; %s", c.Machine, outbox.OldBoxOff)
+			says = fmt.Sprintf("the file belongs to the machine %q: restart comanda there, and catch up as after a restore; %s", c.Machine, outbox.OldBoxOff)
 			return tx.Adopt(s.machine(c.Machine), who())
 		}
 		if c.Adopt {
-			says = "the file belongs to the machine that starts it next: restart comanda here; " + outbox.OldBoxOff
+			says = "the file belongs to the machine that starts it next: restart comanda here, and catch up as after a restore; " + outbox.OldBoxOff
 			return tx.Adopt("", who())
 		}
 		if sent, err = restore.In(tx).AwaitingCatchUp(); err != nil {

@@ -82,8 +82,8 @@ func (p *Pool) authorize(action sqlite.AuthorizerActionCode, first, second, data
 	if database != "main" || !slices.Contains(p.ownNames, strings.ToLower(name)) {
 		return sqlite.AuthorizerOK
 	}
-	p.log.Error("a statement that drops or alters a part of comanda's schema is not authorized: "+
-		"give your table another name, or keep your tables in a file of their own with Config.AppDB", "name", name)
+	p.log.Error("a statement that drops or alters a part of comanda's schema, or adds a trigger to it, is not authorized: "+
+		"if you meant a table of your own, give it another name, or keep your tables in a file of their own with Config.AppDB", "name", name)
 	return sqlite.AuthorizerDeny
 }
 
