@@ -86,7 +86,7 @@ var mayOpen = map[string]map[string]string{
 	"store/outbox": {
 		"lockNew":    "this relay's lock file, by its ending",
 		"makeSlots":  "this relay's lock file",
-		"HasLock":    "another relay's lock file",
+		"isLocked":   "another relay's lock file",
 		"notesIn":    "another relay's lock file",
 		"takeIfDead": "another relay's lock file",
 		"witnessIn":  "another relay's lock file",

@@ -247,10 +247,8 @@ func IsServed(path string) bool {
 		if !strings.HasSuffix(name, lockSuffix) {
 			return false
 		}
-		lock := platform.NewLock(name, os.O_RDWR)
-		isFree, err := lock.TryRLock()
-		_ = lock.Unlock()
-		return err == nil && !isFree
+		isHeld, _ := isLocked(name) // a lock that can't be tried stops no command
+		return isHeld
 	})
 }
 
@@ -290,7 +288,11 @@ func HasLock(db *DB, holder string) (bool, error) {
 	if strings.ContainsAny(holder, `/\`) {
 		return false, nil // not a name that comanda gives
 	}
-	path := LockPath(db, holder)
+	return isLocked(LockPath(db, holder))
+}
+
+// isLocked reports whether a process holds the lock file at path.
+func isLocked(path string) (bool, error) {
 	lock := platform.NewLock(path, os.O_RDWR) // as a relay opens it; never made
 	free, err := lock.TryRLock()
 	if errors.Is(err, os.ErrNotExist) {
