@@ -55,7 +55,13 @@ func TestTillAcrossAnUpgrade(t *testing.T) {
 		d.payWhileServerDies(crash)
 		d.must(t, chromedp.Navigate("about:blank"))
 		d.restart("")
-		d.goTo("/till")
+		d.must(t, chromedp.Navigate(d.base+"/till"))
+		if crash == "triage.before_commit" { // the device has no copy of the act, so the cashier may have dropped it in another tab
+			d.sees("#overdue", "Pan de caja", "45.50")
+			d.booked("sale", sales-1)
+			d.press(kb.F2)
+		}
+		d.sees("#till[data-ready]")
 		d.sees("#last", fmt.Sprint("-", sales), "45.50")
 		d.hasTotal("0.00", 0)
 		d.booked("sale", sales)
