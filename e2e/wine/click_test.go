@@ -73,7 +73,7 @@ func TestWindowClosedDuringASend(t *testing.T) {
 	t.Cleanup(slowGateway.Close)
 	// With these limits only the closed window can end the send.
 	env := []string{"COMANDA_REFUND_URL=" + slowGateway.URL + "/refunds", "COMANDA_REFUND_KEY_TTL=24h", "COMANDA_REFUND_TIMEOUT=5m", "COMANDA_LEASE=1h", "COMANDA_STOP_WAIT=1h",
-		"COMANDA_WEBHOOK_UNSIGNED_REFUNDS=send"}
+		"COMANDA_REQUIRE_LOGIN=false"}
 	d := newDesktop(t)
 	w := d.doubleClick(env...)
 	d.awaitBrowser(w.process)

@@ -65,7 +65,7 @@ func TestSettingsAreSavedOnlyOnceTheScannerLetsGo(t *testing.T) {
 	e2etest.WriteText(t, settings, before)
 	gateway := newGateway(t)
 	scanner := newScanner(t, dir, "comanda.toml")
-	server := scanner.comanda("serve", "--log-format", "json").listening()
+	server := scanner.comanda("serve", "--require-login=false", "--log-format", "json").listening()
 
 	status, page := server.saveGateway(gateway)
 	if status == http.StatusSeeOther || e2etest.ReadText(t, settings) != before {
