@@ -37,8 +37,8 @@ func (f *front) refuseTakenAppDB(path string, realDBs []string) error {
 	}
 	for _, database := range realDBs {
 		if appdb.IsReadBy(f.life, path, database) {
-			return fmt.Errorf("the database %[1]s reads %[2]s, and its server would send the rows of your tests at its next start: "+
-				"give this one a file of its own, or run `comanda app-db detach --db %[1]s`", database, path)
+			return fmt.Errorf("the database %s reads %s, and its server would send the rows of your tests at its next start: "+
+				"give `comanda dev` a file of its own", database, path)
 		}
 	}
 	return nil
