@@ -15,7 +15,7 @@ import (
 // Advance lets time pass. It drains now, at each moment when there may be work, and at the end. While no program runs, it only
 // moves the clock.
 //
-// On a live clock the time that the work takes is added to by. So a delay that a step begins has ended after an advance of its length.
+// On a live clock, only skipped time counts, and not the time that the work takes. So an advance of ten minutes ends a delay of ten minutes.
 func (d *Driver) Advance(ctx context.Context, by time.Duration) (err error) {
 	began := d.Now()
 	if d.Runner == nil {
@@ -26,8 +26,11 @@ func (d *Driver) Advance(ctx context.Context, by time.Duration) (err error) {
 	for passes, left := mostPasses, by; ; {
 		drainedAt := d.Now() // a live clock runs on, and what becomes due meanwhile is the next stop
 		passes, err = d.drain(ctx, passes)
-		if err != nil || left <= 0 {
+		if err != nil {
 			return err
+		}
+		if left <= 0 {
+			return nil
 		}
 		slots, err := d.nextSlots(ctx, drainedAt)
 		if err != nil {
