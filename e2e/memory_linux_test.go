@@ -85,7 +85,7 @@ func TestLargeOrdersUnderACap(t *testing.T) {
 	if _, stderr, code := e2etest.Run(t, nil, p.Exe, "credit", "set", "CUS-7", "5000.00", "MXN", "--db", p.File); code != 0 {
 		t.Fatal(stderr)
 	}
-	p.Env = []string{"GOMEMLIMIT=52MiB"} // as comanda derives it on such a box
+	p.Env = []string{"GOMEMLIMIT=44MiB"} // as comanda derives it on such a box
 	server := must(p.Serve("", "--no-relay"))(t)
 	lines := make([]harness.Line, 1000)
 	for i := range lines {

@@ -13,9 +13,9 @@ const (
 	reservedMemory = 128 << 20
 	// leastPlanMemory is for a box that has little more than reservedMemory.
 	leastPlanMemory = 32 << 20
-	// leastSoftLimit leaves room on a box of 128 MB for SQLite, for some 40 MiB of the program's own pages, and for a collector
+	// leastSoftLimit leaves room on a box of 128 MB for SQLite, for some 50 MiB of the program's own pages, and for a collector
 	// that falls behind on a busy machine.
-	leastSoftLimit = 52 << 20
+	leastSoftLimit = 44 << 20
 )
 
 // availableMemory is the lowest of the machine's memory, the cgroup's limit and `ulimit -d`.

@@ -6,7 +6,7 @@ import (
 )
 
 func TestSoftLimitGrowsWithTheMachine(t *testing.T) {
-	for availableMiB, wantMiB := range map[int64]int64{64: 52, 128: 52, 512: 244, 4096: 2036} {
+	for availableMiB, wantMiB := range map[int64]int64{64: 44, 128: 44, 512: 236, 4096: 2028} {
 		if got := softLimit(availableMiB<<20) >> 20; got != wantMiB {
 			t.Errorf("with %d MiB the limit is %d MiB, want %d", availableMiB, got, wantMiB)
 		}
