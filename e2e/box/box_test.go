@@ -208,8 +208,8 @@ func codeIn(t *testing.T, printed string) string {
 	return code
 }
 
-// order is a command that sends an order without credit.
-func order(id string) string {
+// order is a command that sends an order without credit. The words of rest end its line.
+func order(id string, rest ...string) string {
 	return fmt.Sprintf(`curl -fsS http://127.0.0.1:8080/webhooks/orders --json '{"event_id":%q,"order_id":%[1]q,`+
-		`"customer_id":"CUS-7","amount":5,"currency":"MXN","line_items":[{"sku":"A","quantity":1}]}'`+"\n", id)
+		`"customer_id":"CUS-7","amount":5,"currency":"MXN","line_items":[{"sku":"A","quantity":1}]}' %s`+"\n", id, strings.Join(rest, " "))
 }

@@ -62,7 +62,8 @@ func TestBoxImage(t *testing.T) {
 		systemctl stop comanda; rm /scratch/data/*; echo `+password+` >/scratch/admin`)
 
 	up("COMANDA_MACHINE=box-1 COMANDA_ADMIN_PASSWORD_FILE=/admin")
-	b.run(strings.Replace(order("ONE"), "127.0.0.1", onLAN, 1)+phone+lan, `"accepted"`, `name="password"`)
+	token := `--oauth2-bearer "$(sudo ` + within("COMANDA_MACHINE=box-1", "comanda token add shop --role send") + `)"`
+	b.run(strings.Replace(order("ONE", token), "127.0.0.1", onLAN, 1)+phone+lan, `"accepted"`, `name="password"`)
 }
 
 // The ARM programs pass the proofs A and C. Their child processes need binfmt_misc, which a user namespace keeps private.

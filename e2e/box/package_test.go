@@ -3,6 +3,7 @@
 package box
 
 import (
+	"fmt"
 	"testing"
 )
 
@@ -22,11 +23,13 @@ func TestBoxPage(t *testing.T) {
 			says(t, printed, lan)
 			b.run("sudo systemctl restart comanda\n"+page[1], codeIn(t, printed))
 			b.setUp(printed, lan)
-			b.run(alias(t)+order("TRY-1")+`systemctl is-enabled comanda; comanda health --wait 1m; comanda code || true
+			b.run(order("TRY-1", "|| true"), "401") // the first user has closed localhost
+			b.run(alias(t)+order("TRY-1", `--oauth2-bearer "$(comanda token add shop --role send)"`)+`
+				systemctl is-enabled comanda; comanda health --wait 1m; comanda code || true
 				soon 'comanda receipt TRY-1 | grep "`+once+`"'
 				soon 'sudo ls /var/backups/comanda | grep "\.db$"'
-				curl -sS http://127.0.0.1:8080/restore >/dev/null; systemctl is-active comanda-mounter
-				curl -sS http://127.0.0.1:8080/network`, "its code has ended", "<code>"+lan+"</code>")
+				`+restorePage+` >/dev/null; systemctl is-active comanda-mounter
+				`+phone+lan+"/network", "its code has ended", "<code>"+lan+"</code>")
 		})
 	}
 }
@@ -98,7 +101,8 @@ ExecStartPost=comanda backup /var/backups/comanda/one.db`)
 		systemctl show -p ExecMainStatus -p SubState comanda`, "=78", "=failed")
 }
 
-// The package's unit replicates, the page's commands restore, and the restored file is replicated again.
+// The package's unit replicates. The page's commands leave a whole file alone, and restore a damaged or a lost one, which is
+// then replicated again.
 func TestBoxLitestreamPage(t *testing.T) {
 	b, commands := boot(t), blocks(t, "backup", "sh needs=root")
 	replicated := func(id string) string {
@@ -106,8 +110,18 @@ func TestBoxLitestreamPage(t *testing.T) {
 			sudo -u comanda litestream restore -o /var/tmp/copy.db /var/lib/comanda/comanda.db && sudo grep refund:` + id + ` /var/tmp/copy.db'`
 	}
 	b.write("/etc/litestream.yml", blocks(t, "backup", "yaml")[0])
-	b.run(install + commands[0] + "\n" + replicated("FIRST"))
+	b.run(install + alias(t) + `echo "oauth2-bearer = $(comanda token add shop --role send)" >.curlrc`)
+	b.run(commands[0] + "\n" + replicated("FIRST"))
 	b.run("sudo systemctl restart comanda\n" + replicated("SECOND"))
-	b.run(alias(t)+commands[1]+"\ncomanda doctor\n"+order("SECOND"), `"duplicate"`)
-	b.run(replicated("THIRD"), `"accepted"`)
+	restore, cleanUp := alias(t)+commands[1]+"\n", "sudo rm -rf /var/backups/comanda/replica.db /mnt/replica/comanda.before\n"
+	b.run("trap 'echo stopped; exit 0' ERR\n"+restore, "comanda.db is whole", "stopped")
+	b.run(cleanUp+"sudo systemctl start comanda\n"+replicated("THIRD"), `"accepted"`)
+
+	const damage = "sudo dd if=/dev/zero of=/var/lib/comanda/comanda.db bs=4096 seek=1 count=200 conv=notrunc"
+	last := "THIRD"
+	for i, accident := range []string{damage, "sudo rm -r /var/lib/comanda"} {
+		b.run("sudo systemctl stop comanda litestream\n"+accident+"\n"+restore+"comanda doctor\n"+order(last), `"duplicate"`)
+		last = fmt.Sprint("AFTER-", i)
+		b.run(cleanUp+replicated(last), `"accepted"`)
+	}
 }
