@@ -34,7 +34,7 @@ type targetResumeCmd struct {
 
 type targetLocalCmd struct {
 	targetFlag
-	IKnow bool `name:"i-know" env:"-" help:"Confirm that this target's effects are no longer sent. They count as done, but a real shop's refund waits for a person."`
+	IKnow bool `name:"i-know" env:"-" help:"Confirm that this target's effects are no longer sent. They count as done. Refunds wait for a person, or are simulated if there is no source, rule or warehouse."`
 	fileFlag
 }
 
