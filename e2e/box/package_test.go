@@ -101,8 +101,8 @@ ExecStartPost=comanda backup /var/backups/comanda/one.db`)
 		systemctl show -p ExecMainStatus -p SubState comanda`, "=78", "=failed")
 }
 
-// The package's unit replicates. The page's commands leave a whole file alone, and restore a damaged or a lost one, which is
-// then replicated again.
+// The package's unit replicates. The page's commands keep the replica if the restore is refused. They restore a damaged or a
+// lost file, which is then replicated again.
 func TestBoxLitestreamPage(t *testing.T) {
 	b, commands := boot(t), blocks(t, "backup", "sh needs=root")
 	replicated := func(id string) string {
@@ -114,7 +114,8 @@ func TestBoxLitestreamPage(t *testing.T) {
 	b.run(commands[0] + "\n" + replicated("FIRST"))
 	b.run("sudo systemctl restart comanda\n" + replicated("SECOND"))
 	restore, cleanUp := alias(t)+commands[1]+"\n", "sudo rm -rf /var/backups/comanda/replica.db /mnt/replica/comanda.before\n"
-	b.run("trap 'echo stopped; exit 0' ERR\n"+restore, "comanda.db is whole", "stopped")
+	// A reader's shell goes on after an error.
+	b.run("set +e\n"+restore+"sudo test ! -e /mnt/replica/comanda.before", "comanda.db is whole")
 	b.run(cleanUp+"sudo systemctl start comanda\n"+replicated("THIRD"), `"accepted"`)
 
 	const damage = "sudo dd if=/dev/zero of=/var/lib/comanda/comanda.db bs=4096 seek=1 count=200 conv=notrunc"
