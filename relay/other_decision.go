@@ -36,6 +36,7 @@ type otherDecision struct {
 	lane        *lane  // nil if there is nothing to ask, or no target to ask
 	promoted    bool   // the gap began with a failover
 	targetState string // of the lane's target, as outbox.Target.State has it
+	mayProbe    bool   // that target is paused, and its probe is due
 }
 
 func (r *Runner) readOtherDecision(tx *outbox.Tx, t outbox.Ticket) (otherDecision, error) {
@@ -58,7 +59,8 @@ func (r *Runner) readOtherDecision(tx *outbox.Tx, t outbox.Ticket) (otherDecisio
 	if err != nil {
 		return otherDecision{}, err
 	}
-	return otherDecision{tickets: tickets, lane: at, promoted: epoch.Promoted, targetState: target.State(tx.Now())}, nil
+	return otherDecision{tickets: tickets, lane: at, promoted: epoch.Promoted, targetState: target.State(tx.Now()),
+		mayProbe: target.LookupMayProbe(tx.Now())}, nil
 }
 
 // compare looks up the keys of the other decision on a claimed ticket's order, if that is due.
@@ -71,33 +73,63 @@ func (r *Runner) compare(ctx context.Context, claim outbox.Claim, t outbox.Ticke
 	if err != nil {
 		return comparison{}, err
 	}
-	at := other.lane
-	if at == nil {
+	if other.lane == nil {
 		return comparison{}, nil
 	}
-	later := func(after time.Duration, last outbox.Reason) comparison {
-		detail := "this file was restored: waits until " + at.remote.Name + " has said whether this order was decided the other way before; "
-		waits := outbox.NewReason(detail, outbox.CauseWaits, "kind", "other_decision", "target", at.remote.Name)
-		why := followedBy(outbox.WordedFor(other.promoted, waits), last)
-		return comparison{waits: true, wait: outbox.Requeue{WaitMS: min(after, r.opt.RetryMax).Milliseconds()}.For(why)}
+	isHalted := other.targetState == outbox.TargetPaused || other.targetState == outbox.TargetHeld
+	if !isHalted {
+		return other.ask(ctx, claim, t), nil
 	}
-	if other.targetState == outbox.TargetPaused || other.targetState == outbox.TargetHeld {
-		return later(compareAgain(t), outbox.NewReason("it is "+other.targetState, outbox.CauseLookup, "kind", "target_halted", "state", other.targetState)), nil
+
+	// A paused target may have no ticket of its own to probe it, and this one would then wait for ever.
+	target := other.lane.remote.Name
+	var probe outbox.Claim
+	if other.mayProbe {
+		err = r.opt.DB.Update(context.Background(), func(tx *outbox.Tx) (err error) {
+			probe, err = tx.ProbeByLookup(target)
+			return err
+		})
 	}
+	if err != nil {
+		return comparison{}, err
+	}
+	if !probe.Probe {
+		halted := outbox.NewReason("it is "+other.targetState, outbox.CauseLookup, "kind", "target_halted", "state", other.targetState)
+		return other.later(compareAgain(t), halted), nil
+	}
+	c := other.ask(ctx, claim, t)
+	if c.asked { // the pause stays, since a key may be allowed to read and not to write
+		err = r.opt.DB.Update(context.Background(), func(tx *outbox.Tx) error { return tx.ReturnProbe(target, probe) })
+	}
+	return c, err
+}
+
+// ask makes the lookups for a claimed ticket.
+func (other otherDecision) ask(ctx context.Context, claim outbox.Claim, t outbox.Ticket) comparison {
+	at := other.lane
 	for _, o := range withLaterKeys(other.tickets) {
 		if at.noTimeLeft(ctx, claim) {
-			return later(time.Second, outbox.NewReason("no time was left to ask", outbox.CauseLookup, "kind", "no_time")), nil
+			return other.later(time.Second, outbox.NewReason("no time was left to ask", outbox.CauseLookup, "kind", "no_time"))
 		}
 		o.Key = at.remote.Client.Key(o)
 		a := at.lookup(ctx, o)
 		switch a.Lookup {
 		case outbox.Found, outbox.FoundPending:
-			return comparison{asked: true, found: true}, nil
+			return comparison{asked: true, found: true}
 		case outbox.CouldNotAsk:
-			return later(max(compareAgain(t), a.RetryAfter), a.Why()), nil
+			return other.later(max(compareAgain(t), a.RetryAfter), a.Why())
 		}
 	}
-	return comparison{asked: true}, nil
+	return comparison{asked: true}
+}
+
+// later puts the tickets back, since the other target could not be asked.
+func (other otherDecision) later(after time.Duration, last outbox.Reason) comparison {
+	target := other.lane.remote.Name
+	detail := "this file was restored: waits until " + target + " has said whether this order was decided the other way before; "
+	waits := outbox.NewReason(detail, outbox.CauseWaits, "kind", "other_decision", "target", target)
+	why := followedBy(outbox.WordedFor(other.promoted, waits), last)
+	return comparison{waits: true, wait: outbox.Requeue{WaitMS: min(after, other.lane.r.opt.RetryMax).Milliseconds()}.For(why)}
 }
 
 // withLaterKeys adds the keys that may have followed a refund's first.
