@@ -23,6 +23,8 @@ type comparison struct {
 	found bool // and it knows a key of the other decision
 	waits bool // it could not be asked, so the tickets are put back with wait
 	wait  outbox.Requeue
+
+	failed *outbox.Finding // the lookup that got no usable response, if that is why they wait
 }
 
 func (c comparison) letsGo() bool { return !c.found && !c.waits }
@@ -37,6 +39,7 @@ type otherDecision struct {
 	promoted    bool   // the gap began with a failover
 	targetState string // of the lane's target, as outbox.Target.State has it
 	mayProbe    bool   // that target is paused, and its probe is due
+	isProbe     bool   // the lookups have taken that probe
 }
 
 func (r *Runner) readOtherDecision(tx *outbox.Tx, t outbox.Ticket) (otherDecision, error) {
@@ -51,7 +54,7 @@ func (r *Runner) readOtherDecision(tx *outbox.Tx, t outbox.Ticket) (otherDecisio
 	if at == nil {
 		return otherDecision{}, nil
 	}
-	target, err := tx.Target(at.remote.Name)
+	target, err := tx.TargetInFamily(at.remote.Name)
 	if err != nil {
 		return otherDecision{}, err
 	}
@@ -82,11 +85,11 @@ func (r *Runner) compare(ctx context.Context, claim outbox.Claim, t outbox.Ticke
 	}
 
 	// A paused target may have no ticket of its own to probe it, and this one would then wait for ever.
-	target := other.lane.remote.Name
+	scope := other.lane.scope()
 	var probe outbox.Claim
 	if other.mayProbe {
 		err = r.opt.DB.Update(context.Background(), func(tx *outbox.Tx) (err error) {
-			probe, err = tx.ProbeByLookup(target)
+			probe, err = tx.ProbeByLookup(scope)
 			return err
 		})
 	}
@@ -97,30 +100,48 @@ func (r *Runner) compare(ctx context.Context, claim outbox.Claim, t outbox.Ticke
 		halted := outbox.NewReason("it is "+other.targetState, outbox.CauseLookup, "kind", "target_halted", "state", other.targetState)
 		return other.later(compareAgain(t), halted), nil
 	}
+	other.isProbe = true
 	c := other.ask(ctx, claim, t)
-	if c.asked { // the pause stays, since a key may be allowed to read and not to write
-		err = r.opt.DB.Update(context.Background(), func(tx *outbox.Tx) error { return tx.ReturnProbe(target, probe) })
-	}
+	err = r.opt.DB.Update(context.Background(), func(tx *outbox.Tx) error { return tx.EndLookupProbe(scope, probe, c.failed) })
 	return c, err
 }
 
-// ask makes the lookups for a claimed ticket.
+// ask makes the lookups for a claimed ticket. A wrong address may be what has paused the target, so a probe counts only a
+// clear "not found", and only if a finished ticket is found there.
 func (other otherDecision) ask(ctx context.Context, claim outbox.Claim, t outbox.Ticket) comparison {
 	at := other.lane
+	var last lookupResult
 	for _, o := range withLaterKeys(other.tickets) {
 		if at.noTimeLeft(ctx, claim) {
 			return other.later(time.Second, outbox.NewReason("no time was left to ask", outbox.CauseLookup, "kind", "no_time"))
 		}
 		o.Key = at.remote.Client.Key(o)
-		a := at.lookup(ctx, o)
-		switch a.Lookup {
-		case outbox.Found, outbox.FoundPending:
+		last = at.lookup(ctx, o)
+		switch {
+		case last.Lookup == outbox.Found, last.Lookup == outbox.FoundPending:
 			return comparison{asked: true, found: true}
-		case outbox.CouldNotAsk:
-			return other.later(max(compareAgain(t), a.RetryAfter), a.Why())
+		case other.isUnusable(last):
+			return other.afterFailure(t, last)
 		}
 	}
+	if other.isProbe {
+		last = at.control(ctx, &job{claim: claim, ticket: t, outgoing: other.tickets[0]}, last)
+	}
+	if other.isUnusable(last) {
+		return other.afterFailure(t, last)
+	}
 	return comparison{asked: true}
+}
+
+func (other otherDecision) isUnusable(a lookupResult) bool {
+	return a.Lookup == outbox.CouldNotAsk || (other.isProbe && a.Lookup == outbox.Unclear)
+}
+
+// afterFailure puts the tickets back after a lookup that got no usable response.
+func (other otherDecision) afterFailure(t outbox.Ticket, a lookupResult) comparison {
+	c := other.later(max(compareAgain(t), a.RetryAfter), a.Why())
+	c.failed = &a.Finding
+	return c
 }
 
 // later puts the tickets back, since the other target could not be asked.

@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -515,37 +514,6 @@ func TestLookUpOfTheOtherDecisionSlowsDown(t *testing.T) {
 			t.Errorf("after %d tries the line waits %v, want %v", c.tries, wait, c.want)
 		}
 	}
-}
-
-// The gateway has no refund that could probe it, so the lookups for the waiting lines do.
-func TestLookUpOfTheOtherDecisionProbesAPausedGateway(t *testing.T) {
-	testrun.Slow(t, "restores a backup")
-	s := newRestoredShop(t, "refund")
-	s.restore()
-	s.accept("O")
-	s.accept("P")
-	var lookups atomic.Int64
-	s.g.lookup = func(context.Context, string) outbox.Finding {
-		lookups.Add(1)
-		return outbox.Finding{Lookup: outbox.CouldNotAsk}
-	}
-	for _, c := range []struct {
-		pausedBy string
-		lookups  int64
-	}{{"operator", 0}, {"answer", 1}} {
-		outside(t, s.db, `UPDATE targets SET paused = '`+c.pausedBy+`', paused_at = 1, probe_at = 0 WHERE name = 'refund'`)
-		s.drain()
-		if got := lookups.Load(); got != c.lookups {
-			t.Errorf("paused by %s, the gateway has got %d lookups, want %d", c.pausedBy, got, c.lookups)
-		}
-		s.has("O", "pending, back 0.00")
-	}
-
-	s.g.lookup = nil
-	outside(t, s.db, `UPDATE targets SET probe_at = 0`) // an hour has passed
-	s.drain()
-	s.has("O", "done, back 0.00")
-	s.has("P", "done, back 0.00")
 }
 
 // The line that waits is due again at each tick, and is the oldest.

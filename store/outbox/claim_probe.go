@@ -174,19 +174,3 @@ func (tx *Tx) ReturnProbe(target string, c Claim) error {
 	}
 	return tx.sql.Do(sqlReturnSlot, target, c.slot.nextAt, int64(c.slot.turn))
 }
-
-// LookupMayProbe reports whether a probe is due at a target that its own response has paused.
-func (t Target) LookupMayProbe(now int64) bool {
-	return t.pausedByAnswer() && !t.familyPaused && t.probeDue(now) && !t.held(now)
-}
-
-// ProbeByLookup gives a paused target's probe to a lookup for another target's ticket, if one is due. The claim has no tickets.
-// Unless ReturnProbe gives it back, the next probe waits for LongestProbeWait, since refused requests could lock the account.
-func (tx *Tx) ProbeByLookup(target string) (Claim, error) {
-	t, err := tx.Target(target)
-	if err != nil || !t.LookupMayProbe(tx.now) {
-		return Claim{}, err
-	}
-	slot := probeSlot{turn: t.turn, nextTurn: t.turn, nextAt: tx.now + LongestProbeWait.Milliseconds()}
-	return Claim{Probe: true, slot: slot}, tx.takeSlot(target, slot)
-}

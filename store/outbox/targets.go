@@ -41,7 +41,7 @@ type Target struct {
 	inLibrary              bool
 	suspect                int64 // a ticket: see suspect.go
 	suspicion              blame.Suspicion
-	familyPaused           bool // set by AllTargets
+	familyPaused           bool // set by AllTargets and TargetInFamily
 }
 
 // Real reports whether this file sends the target's effects out for real.
@@ -128,6 +128,17 @@ func (tx *Tx) Target(name string) (Target, error) {
 		return Target{Name: name, Mode: "lab"}, err
 	}
 	return rows[0], err
+}
+
+// TargetInFamily is Target, but a gateway also counts as paused while an operator has paused its family.
+func (tx *Tx) TargetInFamily(name string) (Target, error) {
+	family, err := tx.Target(Family(name))
+	if err != nil {
+		return Target{}, err
+	}
+	t, err := tx.Target(name)
+	t.familyPaused = family.pausedByOperator()
+	return t, err
 }
 
 // rowOfTarget returns one row or none. A claim, its tickets' pasts and their attempts all ask for it before their first write.
