@@ -7,12 +7,14 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"time"
 
 	"comanda/handlers/acts"
 	"comanda/handlers/console"
 	"comanda/handlers/shop/inbox"
 	"comanda/handlers/shop/receipt"
 	"comanda/handlers/shop/source"
+	"comanda/store/db"
 	"comanda/store/lab/testrun"
 	"comanda/store/outbox"
 	"comanda/store/retain"
@@ -25,7 +27,8 @@ func newNamingShop(t *testing.T) *rig {
 		c.Map = `{ order_id: .id, customer_id: .customer, amount, currency: "USD", number, customer_name: .name, email: "ana@mail.example", shipping,
 			paid_at: (if .old then "2001-01-01T00:00:00Z" else "2100-01-01T00:00:00Z" end), line_items: .lines }`
 	})
-	r := newRig(t, func(o *Options) {
+	untimedReads := db.Options{ReadFor: time.Hour} // these tests check what the pages say, on a machine of any speed
+	r := newRigWithStore(t, untimedReads, func(o *Options) {
 		pages := console.New(console.Options{DB: o.DB})
 		t.Cleanup(func() { _ = pages.Close() })
 		o.Sources, o.Console = []*inbox.Source{src}, pages

@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"comanda/e2e/commands"
 	"comanda/e2e/internal/e2etest"
@@ -110,6 +111,35 @@ func (d *running) call(method, path, body string, status int, headers ...string)
 func (d *running) post(path string) string {
 	d.t.Helper()
 	return d.call(http.MethodPost, path, "", http.StatusOK)
+}
+
+// now is the time of the clock, in whole seconds.
+func (d *running) now() time.Time {
+	d.t.Helper()
+	var response struct{ Now time.Time }
+	if err := json.Unmarshal([]byte(d.post("/dev/drain")), &response); err != nil {
+		d.t.Fatal(err)
+	}
+	return response.Now
+}
+
+// advance moves the clock through much work. On a slow machine one request ends before that is done, and the next goes on.
+func (d *running) advance(by time.Duration) {
+	d.t.Helper()
+	goal := d.now().Add(by)
+	for by > 0 {
+		began := time.Now()
+		response, text := e2etest.Ask(d.t, http.MethodPost, d.url+"/dev/advance?by="+by.String(), "")
+		if response.StatusCode == http.StatusOK {
+			return
+		}
+		left := goal.Sub(d.now())
+		hasMoved := by-left > time.Since(began)+time.Second // the clock also runs by itself
+		if response.StatusCode != http.StatusGatewayTimeout || !hasMoved {
+			d.t.Fatalf("an advance by %s: got %d %s", by, response.StatusCode, text)
+		}
+		by = left
+	}
 }
 
 func (d *running) add(effect, key, payload string) {

@@ -5,7 +5,10 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 )
+
+const day = 24 * time.Hour
 
 func TestEachBuyerOfThePaymentGuide(t *testing.T) {
 	t.Parallel()
@@ -24,10 +27,14 @@ func TestEachBuyerOfThePaymentGuide(t *testing.T) {
 		}
 	}
 	for _, stage := range []struct {
-		by   string
+		by   time.Duration
 		want func(outcomes) string
-	}{{"29m", func(outcomes) string { return "<nil>" }}, {"2m", func(o outcomes) string { return o.soon }}, {"5d", func(o outcomes) string { return o.late }}} {
-		d.post("/dev/advance?by=" + stage.by)
+	}{
+		{29 * time.Minute, func(outcomes) string { return "<nil>" }},
+		{2 * time.Minute, func(o outcomes) string { return o.soon }},
+		{5 * day, func(o outcomes) string { return o.late }},
+	} {
+		d.advance(stage.by)
 		for acts, o := range buyers {
 			if got := d.read(runOf(keyOf(acts)), "items.0.output.status"); got != stage.want(o) {
 				t.Errorf("%s: after %s more it is %s, want %s", acts, stage.by, got, stage.want(o))
@@ -37,7 +44,7 @@ func TestEachBuyerOfThePaymentGuide(t *testing.T) {
 	d.wants("/stripe/books", "balance.usd", "32000")
 
 	d.add("repay", "repay", `{"payment_intent":"`+d.read(runOf("pay"), "items.0.output.payment")+`"}`)
-	d.post("/dev/advance?by=36d")
+	d.advance(36 * day)
 	d.wants(runOf("repay"), "items.0.output.status", "refunded")
 	d.wants("/stripe/books", "balance.usd", "24000")
 }
