@@ -13,6 +13,8 @@ type lookupResult struct {
 	arrived     arrival
 	interrupted bool          // the process was stopped or paused during it
 	graceLeft   time.Duration // how much of Remote.LookupGrace was left; while any is, "absent" proves nothing
+
+	hasNoControl bool // it is Unclear only because there is no finished ticket to test it with
 }
 
 // lookup asks the target once what has become of a key. It writes nothing.

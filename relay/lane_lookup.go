@@ -56,7 +56,9 @@ func (l *lane) control(ctx context.Context, j *job, a lookupResult) lookupResult
 	done, err := l.controlTicket(j)
 	if errors.Is(err, outbox.ErrNotFound) {
 		const why = "the lookup says that it never happened, and there is no finished one to test the lookup with"
-		return instead(outbox.Unclear, outbox.NewReason(why, outbox.CauseLookup, "kind", "no_control"))
+		untested := instead(outbox.Unclear, outbox.NewReason(why, outbox.CauseLookup, "kind", "no_control"))
+		untested.hasNoControl = true
+		return untested
 	}
 	if err != nil {
 		return instead(outbox.CouldNotAsk, outbox.NewReason("no key to test the lookup with could be read from the file", outbox.CauseLookup, "kind", "control_unread"))

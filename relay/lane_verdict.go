@@ -175,7 +175,6 @@ func (r Remote) inLightOf(p outbox.Past, reply outbox.Reply) outbox.Reply {
 
 // unknown completes the verdict for a reply that does not show whether the effect happened.
 func (r Remote) unknown(v verdict, t outbox.Ticket, reply outbox.Reply, wait time.Duration, blame outbox.Blame) verdict {
-	canAsk := r.CanLookup || r.canList()
 	canRepeat := r.KeyTTL != 0 || r.inCode()
 	switch {
 	case reply.MadeBefore: // due at once, for its lookup
@@ -184,7 +183,7 @@ func (r Remote) unknown(v verdict, t outbox.Ticket, reply outbox.Reply, wait tim
 		v = v.again(reply, wait, blame)
 		v.requeue.WaitMS = 0
 		return v
-	case !canAsk && !canRepeat:
+	case !r.canBeAsked() && !canRepeat:
 		return v.parked(r.whyNoKeys(t, reply.Why()))
 	}
 	return v.again(reply, wait, blame)

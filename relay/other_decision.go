@@ -10,7 +10,7 @@ import (
 )
 
 // After a restore, a line or a refund of an order of the gap leaves only once the other decision's target has been asked for
-// that decision's keys. A target that is simulated, or has no lookup, can't be asked, and holds nothing up.
+// that decision's keys. A target that is simulated, or has neither a lookup nor a list, can't be asked, and holds nothing up.
 
 // compareAgain is how soon the other target is asked again after it could not be. The pause grows with the ticket's tries.
 func compareAgain(t outbox.Ticket) time.Duration {
@@ -19,15 +19,15 @@ func compareAgain(t outbox.Ticket) time.Duration {
 
 // comparison is the result of those lookups.
 type comparison struct {
-	asked bool // the other target has answered
-	found bool // and it knows a key of the other decision
-	waits bool // it could not be asked, so the tickets are put back with wait
-	wait  outbox.Requeue
+	asked       bool // the other target has answered
+	needsPerson bool // and it knows a key of the other decision, or has not said
+	waits       bool // it could not be asked, so the tickets are put back with wait
+	wait        outbox.Requeue
 
 	failed *outbox.Finding // the lookup that got no usable response, if that is why they wait
 }
 
-func (c comparison) letsGo() bool { return !c.found && !c.waits }
+func (c comparison) letsGo() bool { return !c.needsPerson && !c.waits }
 
 // isNews reports whether there is anything to record.
 func (c comparison) isNews() bool { return c.asked || c.waits }
@@ -106,81 +106,21 @@ func (r *Runner) compare(ctx context.Context, claim outbox.Claim, t outbox.Ticke
 	return c, err
 }
 
-// ask makes the lookups for a claimed ticket. A wrong address may be what has paused the target, so a probe counts only a
-// clear "not found", and only if a finished ticket is found there.
-func (other otherDecision) ask(ctx context.Context, claim outbox.Claim, t outbox.Ticket) comparison {
-	at := other.lane
-	var last lookupResult
-	for _, o := range withLaterKeys(other.tickets) {
-		if at.noTimeLeft(ctx, claim) {
-			return other.later(time.Second, outbox.NewReason("no time was left to ask", outbox.CauseLookup, "kind", "no_time"))
-		}
-		o.Key = at.remote.Client.Key(o)
-		last = at.lookup(ctx, o)
-		switch {
-		case last.Lookup == outbox.Found, last.Lookup == outbox.FoundPending:
-			return comparison{asked: true, found: true}
-		case other.isUnusable(last):
-			return other.afterFailure(t, last)
-		}
-	}
-	if other.isProbe {
-		last = at.control(ctx, &job{claim: claim, ticket: t, outgoing: other.tickets[0]}, last)
-	}
-	if other.isUnusable(last) {
-		return other.afterFailure(t, last)
-	}
-	return comparison{asked: true}
-}
-
-func (other otherDecision) isUnusable(a lookupResult) bool {
-	return a.Lookup == outbox.CouldNotAsk || (other.isProbe && a.Lookup == outbox.Unclear)
-}
-
-// afterFailure puts the tickets back after a lookup that got no usable response.
-func (other otherDecision) afterFailure(t outbox.Ticket, a lookupResult) comparison {
-	c := other.later(max(compareAgain(t), a.RetryAfter), a.Why())
-	c.failed = &a.Finding
-	return c
-}
-
-// later puts the tickets back, since the other target could not be asked.
-func (other otherDecision) later(after time.Duration, last outbox.Reason) comparison {
-	target := other.lane.remote.Name
-	detail := "this file was restored: waits until " + target + " has said whether this order was decided the other way before; "
-	waits := outbox.NewReason(detail, outbox.CauseWaits, "kind", "other_decision", "target", target)
-	why := followedBy(outbox.WordedFor(other.promoted, waits), last)
-	return comparison{waits: true, wait: outbox.Requeue{WaitMS: min(after, other.lane.r.opt.RetryMax).Milliseconds()}.For(why)}
-}
-
-// withLaterKeys adds the keys that may have followed a refund's first.
-func withLaterKeys(others []outbox.Outgoing) []outbox.Outgoing {
-	o := others[0]
-	if o.LedgerType != outbox.LedgerRefund {
-		return others
-	}
-	for o.Retired < keyBudget {
-		o.Retired++
-		others = append(others, o)
-	}
-	return others
-}
-
 // laneToAsk is the lane that would have sent a ticket, if it can look it up; otherwise nil.
 func (r *Runner) laneToAsk(o outbox.Outgoing) *lane {
 	for _, l := range r.lanes {
-		if outbox.Family(l.remote.Name) != o.LedgerType || !l.remote.CanLookup {
+		if outbox.Family(l.remote.Name) != o.LedgerType || !l.remote.canBeAsked() {
 			continue
 		}
-		if l.remote.Serves == nil || l.remote.Serves(o.Refs()["gateway"]) {
+		if l.remote.Knows == nil || l.remote.Knows(o.Refs()) {
 			return l
 		}
 	}
 	return nil
 }
 
-// record puts back the claimed tickets of an order that must not leave now, and notes the result, which stops them if the
-// other decision was found.
+// record puts back the claimed tickets of an order that must not leave now, and notes the result, which stops them if it
+// needs a person.
 func (c comparison) record(tx *outbox.Tx, token string, tickets ...outbox.Ticket) error {
 	if !c.letsGo() {
 		for _, t := range tickets {
@@ -192,7 +132,7 @@ func (c comparison) record(tx *outbox.Tx, token string, tickets ...outbox.Ticket
 	if !c.asked {
 		return nil
 	}
-	return shop.In(tx).Compared(tickets[0].AggregateID, c.found)
+	return shop.In(tx).Compared(tickets[0].AggregateID, c.needsPerson)
 }
 
 // askForOtherDecision runs before a job's first send in a restored file. It puts the ticket back unless it may leave.
@@ -220,7 +160,7 @@ func (r *Runner) compareLocal(ctx context.Context, claim outbox.Claim) []outbox.
 	if len(claim.Tickets) == 0 {
 		return claim.Tickets
 	}
-	canAsk := slices.ContainsFunc(r.lanes, func(l *lane) bool { return l.remote.CanLookup })
+	canAsk := slices.ContainsFunc(r.lanes, func(l *lane) bool { return l.remote.canBeAsked() })
 	if !canAsk || !r.mayBeRestored() {
 		return claim.Tickets
 	}

@@ -104,7 +104,7 @@ func TestLookupOfTheOtherDecisionProbesAPausedGateway(t *testing.T) {
 func TestLookupThatProbesBelievesNoWrongAddress(t *testing.T) {
 	for _, result := range []outbox.LookupResult{outbox.Absent, outbox.Unclear} {
 		t.Run(string(result), func(t *testing.T) {
-			s := newPausedGatewayShop(t, outbox.Finding{Lookup: result})
+			s := newPausedGatewayShop(t, outbox.Finding{Lookup: result, Status: http.StatusNotFound})
 			s.pause("refund.a", "answer")
 			s.drain()
 			if s.lookups.Load() == 0 {

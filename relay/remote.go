@@ -133,6 +133,9 @@ func (r Remote) repeatable() bool { return r.Name == outbox.Centre }
 // refusal is final whatever came before.
 func (r Remote) inCode() bool { return r.Address == outbox.InCode }
 
+// canBeAsked reports whether the target has a lookup or a list.
+func (r Remote) canBeAsked() bool { return r.CanLookup || r.canList() }
+
 // canList reports whether the target can list a payment's refunds.
 func (r Remote) canList() bool {
 	can, _ := r.lists()

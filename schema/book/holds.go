@@ -93,7 +93,7 @@ func holdText(h Remark) string {
 		if outcomeOf(h) != "" {
 			return OutcomeText(outcomeOf(h))
 		}
-		return "before a restore or a failover this order was decided the other way: check what has gone out for it"
+		return "before a restore or a failover this order may have been decided the other way: check what has gone out for it"
 	case Unsigned:
 		return "its order came unsigned from outside, so a stranger may have sent it"
 	}

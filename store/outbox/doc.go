@@ -90,7 +90,7 @@
 //
 // The first start's time counts only once the clock is synchronised, without a reboot in between. Otherwise --caught-up takes
 // its place. A repeated order may be decided the other way, so before its lines leave the gateway is asked for its refund, and
-// before its refund leaves the warehouse is asked for its lines. That needs a lookup address there. A refund of the gap whose
+// before its refund leaves the warehouse is asked for its lines. That needs a lookup or a list there. A refund of the gap whose
 // order came before --caught-up is held until a person releases that very ticket (gap_released_seq, restore_waiting.go): from
 // the list, or by a retry. A No to a question releases nothing, and a refund that a question held before the restore is looked
 // up anew. A part that is entered again is not weighed against the outside refunds that became known since, as it may be one of

@@ -62,8 +62,8 @@ func (tx *Tx) OtherDecision(t outbox.Ticket) (others []outbox.Outgoing, err erro
 	return others, nil
 }
 
-// Compared notes that the keys of an order's other decision were looked up. If one was found, the order waits for a person.
-func (tx *Tx) Compared(orderID string, found bool) error {
+// Compared notes that the keys of an order's other decision were looked up, and holds the order if it needs a person.
+func (tx *Tx) Compared(orderID string, needsPerson bool) error {
 	b, err := ReadBook(tx, orderID)
 	if err != nil {
 		return err
@@ -74,7 +74,7 @@ func (tx *Tx) Compared(orderID string, found bool) error {
 	if err := tx.Remark(orderID, book.Remark{Says: book.Compared}); err != nil {
 		return err
 	}
-	if !found {
+	if !needsPerson {
 		return nil
 	}
 	return tx.Remark(orderID, book.Remark{Says: book.Held, Word: string(book.OtherDecision)})
