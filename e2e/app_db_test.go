@@ -260,6 +260,9 @@ func (a *joinedApp) restore(backup string) {
 	a.start()
 	a.sendRowsIfAsked()
 	a.awaitOutput("", "restore", "--caught-up")
+	// A run is held when the relay starts it, which may be after the catch-up.
+	const unstarted = `SELECT idempotency_key FROM outbox WHERE effect_type IN ('checkout', 'unpaid') AND id NOT IN (SELECT id FROM runs)`
+	e2etest.Await(a.t, a.path("comanda.db"), unstarted, harness.NoRow)
 	a.wantOutput(0, "", "runs", "continue", "--restored", "--yes")
 }
 

@@ -91,12 +91,14 @@ func TestLargeOrdersUnderACap(t *testing.T) {
 	for i := range lines {
 		lines[i] = harness.Line{SKU: fmt.Sprintf("SKU-%040d", i), Quantity: 1}
 	}
+	client := harness.NewClient()
+	client.HTTP.Timeout = 0 // the last order waits for all others, however slow the machine is
 	var all sync.WaitGroup
 	for i := range 256 {
 		id := strconv.Itoa(i % 32)
 		body := harness.OrderBody("EVT-"+id, "ORD-"+id, "CUS-7", "1.00", lines...)
 		all.Go(func() {
-			if got, err := p.Client.Order(t.Context(), server.URL, body); err != nil || got.Code != 200 {
+			if got, err := client.Order(t.Context(), server.URL, body); err != nil || got.Code != 200 {
 				t.Errorf("order %s: %d, %v", id, got.Code, err)
 			}
 		})
