@@ -210,7 +210,7 @@ func TestAnInterimShopsBackupsPushNoOlderOneOut(t *testing.T) {
 		for range 2 {
 			o.beginAnew(flags...)
 			older, _ := filepath.Glob(dir + "/shop_centro_*.db")
-			time.Sleep(5 * time.Minute)
+			time.Sleep(5*time.Minute + 30*time.Second) // between two backups, so that none is deleted while the page lists them
 			if now, _ := filepath.Glob(dir + "/shop_centro_*.db"); len(now) == 0 || len(now) != len(older) {
 				t.Fatalf("of %q, %q are left", older, now)
 			}
