@@ -139,6 +139,11 @@ func output(t *testing.T, name string, args ...string) string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
+	return outputUntil(ctx, t, name, args...)
+}
+
+func outputUntil(ctx context.Context, t *testing.T, name string, args ...string) string {
+	t.Helper()
 	cmd := exec.CommandContext(ctx, name, args...)
 	cmd.WaitDelay = time.Second
 	out, err := cmd.CombinedOutput()
