@@ -33,6 +33,8 @@ type bookRelease struct {
 	inFlight bool           // a relay would send its tickets at once, so responses are compared without one
 	hasStaff bool           // it has users with PINs, and a printer
 
+	hasDifferences bool // a restore has left some open
+
 	finishRuns func(*oldShop) []string // returns the requests that it took; nil if the shop has no workflow runs
 
 	undoubted []string                      // the orders that `upgrade --check` lists
@@ -61,6 +63,10 @@ var bookReleases = []bookRelease{
 	{
 		commit: "dbf2de4e", settings: limitSettings(), trade: (*oldShop).tradeWithLimits,
 		inFlight: true, finishRuns: (*oldShop).finishLimitRuns, check: (*oldShop).checkLimitShop,
+	},
+	{
+		commit: "155f2836", settings: differenceSettings(surveyStep), trade: (*oldShop).tradeThroughRestore,
+		inFlight: true, hasDifferences: true, finishRuns: (*oldShop).finishDifferenceRuns, check: (*oldShop).checkDifferenceShop,
 	},
 }
 
@@ -111,6 +117,8 @@ type bookAnswers struct {
 	Staff         fields
 	Runs          runAnswers
 	LaterRequests []string // with which the released program went on to finish the runs
+
+	Differences fields `json:",omitempty"` // recorded since 155f2836
 }
 
 // Today's program says of the money in the released file what the released one said, but for the corrections.
@@ -313,6 +321,9 @@ func (r bookRelease) record(t *testing.T, p *prove.Proof, answers string, saveDa
 	dropRelativeToNow(was.DayBefore)
 	if r.hasStaff {
 		was.Staff = s.staffAnswers()
+	}
+	if r.hasDifferences {
+		was.Differences = s.differences()
 	}
 	if r.finishRuns != nil {
 		was.Runs = s.runAnswers()

@@ -61,6 +61,10 @@ func UnpackInPlace(t testing.TB, packed, to string) {
 	o := Must(harness.OpenOutside(to))(t)
 	defer o.Close()
 	Must(o.Exec(t.Context(), `UPDATE home SET inode = 0`))(t)
+	hasBirthTime := Must(o.Answer(t.Context(), `SELECT count(*) FROM pragma_table_info('home') WHERE name = 'born_at'`))(t) == "1"
+	if hasBirthTime {
+		Must(o.Exec(t.Context(), `UPDATE home SET born_at = 0`))(t)
+	}
 }
 
 // Unpacked is the content of a compressed file.
