@@ -72,12 +72,20 @@ func reported(n book.News, currency string) string {
 	return text + "."
 }
 
+// originalOf names the refund that a report is taken for. A return on account has no number.
+func originalOf(statement book.Statement, n book.News) string {
+	if _, isListed := statement.Refund(n.CopyOf); !isListed {
+		return "the return on account of " + instant(n.CopyOfAt)
+	}
+	return fmt.Sprintf("refund %d of %s", n.CopyOf, instant(n.CopyOfAt))
+}
+
 // copies prints the reports that the sums take for another refund, each with the command that parts it.
 func (s *session) copies(statement book.Statement, db string) {
 	ofShop := false
 	for _, n := range statement.Copies() {
-		s.printf("\ncopy: %s It is taken for refund %d of %s, and not counted again. If these are two refunds:\n",
-			s.show(reported(n, statement.Currency)), n.CopyOf, instant(n.CopyOfAt))
+		s.printf("\ncopy: %s It is taken for %s, and not counted again. If these are two refunds:\n",
+			s.show(reported(n, statement.Currency)), originalOf(statement, n))
 		separate := actCommand{"separate", rand.Text()[:10], db, statement.OrderID}
 		s.printf("  %s\n", s.show(separate.with(nil, fmt.Sprint(n.Refund))))
 		ofShop = ofShop || n.Teller == book.Shop

@@ -96,6 +96,8 @@ func (w *work) mayBeRecordOf(record, e *entry) bool {
 	switch {
 	case e.recorded, w.namesOtherArticles(record, e):
 		return false
+	case e.offDebt != nil:
+		return len(record.Pays) == 0 && record.debtCopy == nil && w.mayCopy(record, e)
 	case record.gatewayID != "" && e.gatewayID != "": // two ids of one gateway are two refunds
 		return false
 	case record.gatewayID != "" && e.Way.ByHand(): // cash of 300 has no id at a gateway, so the record of re_1 is 300 more
@@ -132,6 +134,8 @@ func (w *work) mayPayTheSame(record, e *entry) bool {
 // is in doubt, has no entry at all.
 func (w *work) mayCopy(record, e *entry) bool {
 	switch {
+	case e.offDebt != nil:
+		return w.mayCopyDebtReturn(record, e)
 	case e.Kind != Refunded, e.Struck, e.Way == Simulated, !w.stoodAt(e, record):
 		return false
 	case e.Origin != Ours:

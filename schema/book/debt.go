@@ -189,7 +189,7 @@ func (w *work) loweredByRemarks() (all []change) {
 		case NewTotal:
 			less := total.Less(r.Amount)
 			total = total.Sub(less)
-			all = append(all, change{r.Seq, func() { w.callOff(less, r.At) }})
+			all = append(all, change{r.Seq, func() { w.callOff(w.beyondDebtReturns(less, r.Seq), r.At) }})
 		case Cancelled, Released:
 			if r.Seq > reinstated {
 				all = append(all, change{r.Seq, func() { w.callOff(w.debt, r.At) }})

@@ -34,7 +34,7 @@
 //     have been paid twice (twice.go). Dates are compared within one vendor's clock (sending.go, clocks.go). An article that
 //     is paid back more often than it was sold needs no date (twice_articles.go).
 //
-// Some shops report only the sum of their refunds (rises.go, sums.go). An order on credit has a debt (debt.go). Goods have
+// Some shops report only the sum of their refunds (rises.go, sums.go). An order on credit has a debt (debt.go, debt_copies.go). Goods have
 // a gate of their own (gate_goods.go, holds.go). An order follows its shop's edits (version.go), and questions.go lists all
 // that waits for a person.
 package book

@@ -28,6 +28,9 @@ type entry struct {
 	sum   *sum // it is the rise of a shop's sum
 	inSum bool // a rise is taken for its copy
 
+	offDebt  *Promised // it stands for this return's share on account
+	debtCopy *entry    // of a shop's record: such an entry, whose amount was taken off its own
+
 	echoed      money.Amount // so much of it may be a send of ours whose outcome is unknown
 	echoedLines bool         // it is no more than that send, whose return names its articles
 }

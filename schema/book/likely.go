@@ -14,11 +14,14 @@ func (w *work) readLikely() {
 	w.joinAsKept()
 	w.handOnAnswers()
 	w.readClosingRecord()
+	w.addDebtReturns()
+	w.splitRecordsOfMixedReturns()
 	w.subtract(isGatewaysWord, w.mayBeOursThroughShop, byFacts, nil)
 	w.subtract(isShopsPayout, w.mayBeRecordOf, byFacts, w.reportsOf(w.isRecord))
 	w.subtract(isNote, w.mayBeNoteOf, byAge, nil) // a note stays with its refund when that fails
 	w.subtract(w.isRecord, w.mayBeRecordOf, byFacts, nil)
 	w.coverBySums()
+	w.removeDebtReturns()
 	w.takeOffNetted()
 }
 
@@ -101,10 +104,10 @@ func (e *entry) original() *entry {
 	if e.guessed {
 		return e.last()
 	}
-	if e.sum != nil {
+	if e.sum != nil && e.sum.copyOf != nil {
 		return e.sum.copyOf.last()
 	}
-	return nil
+	return e.debtCopy
 }
 
 // joinAsKept holds the rule that an upgrade changes no order's sums. It has noted what the release before had made of a

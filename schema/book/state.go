@@ -21,6 +21,8 @@ type work struct {
 	counted    []*entry         // of entries: their money has gone back or is under way
 	byMovement map[int64]*entry // entries, by the Seq of each movement
 
+	debtReturns []*entry // the returns on account, of which a shop may have a record
+
 	held        money.Amount // money that the shop took for the order, and can refund
 	gone        money.Amount // of held
 	debt        money.Amount

@@ -336,7 +336,7 @@ func (w *work) readClosingRecord() {
 
 // closes reports whether the record of a refund is among those that add up to a closing record's total.
 func (s *sum) closes(e *entry) bool {
-	return slices.ContainsFunc(s.records, func(record *entry) bool { return record.last() == e })
+	return slices.ContainsFunc(s.records, func(record *entry) bool { return record.last() == e || record.debtCopy == e })
 }
 
 // byShopsOrder puts records in the order in which their shop made them, as far as their dates and ids tell.

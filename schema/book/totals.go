@@ -222,7 +222,7 @@ func (w *work) findStop() {
 	}
 	if w.Order.Unpaid && w.Order.Standing != Refused && w.held.IsZero() {
 		for _, e := range w.live() {
-			if e.Counts && e.Way == ByDebt {
+			if e.Counts && e.Way == ByDebt && !e.isOnlyDebtCopy() {
 				w.stop(e.known)
 			}
 		}

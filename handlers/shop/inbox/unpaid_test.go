@@ -7,6 +7,7 @@ import (
 
 	"comanda/handlers/shop/source"
 	"comanda/handlers/shop/triage"
+	"comanda/schema/book"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 )
@@ -76,4 +77,24 @@ func TestAnotherSpellingIsNoDifference(t *testing.T) {
 			t.Errorf("%s: %d open differences", rest, n)
 		}
 	}
+}
+
+func TestShopsRecordOfOurReturnLowersTheDebtOnce(t *testing.T) {
+	r := newAccountShop(t)
+	r.update(func(tx *outbox.Tx) error {
+		_, err := shop.In(tx).GiveBack(shop.NewPart{OrderID: "shop/1", ID: "R-1", Amount: "2.00", Who: "ana"})
+		return err
+	})
+	r.deliver(`{"id":1,"customer":7,"unpaid":true,"given_back":"2.00"}`)
+	r.history("order 5.00, return 3.00")
+
+	r.update(func(tx *outbox.Tx) error {
+		s, err := shop.In(tx).Statement("shop/1")
+		if err != nil || len(s.Copies()) != 1 {
+			t.Fatalf("the copies are %v, %v", s.Copies(), err)
+		}
+		_, err = shop.In(tx).DoMoney(shop.MoneyAction{OrderID: "shop/1", ID: "A-1", Do: book.ActPart, Refund: s.Copies()[0].Refund, Who: "ana"})
+		return err
+	})
+	r.history("order 5.00, return 3.00, return 1.00")
 }
