@@ -83,10 +83,10 @@ func TestCreditBook(t *testing.T) {
 	b := newBench()
 	path := filepath.Join(t.TempDir(), "new.db")
 	at := func(args ...string) []string { return append(args, "--db", path) }
-	if got := b.must(t, at("credit", "set", "CUS-7", "5000", "MXN")...); got != "CUS-7 has credit up to 5000.00 MXN for each order alone: orders do not use it up\n" {
+	if got := b.must(t, at("credit", "set", "CUS-7", "5000", "MXN")...); got != "CUS-7 has credit up to 5000.00 MXN on account: unpaid orders use it up until a payment is noted\n" {
 		t.Errorf("credit set says %q", got)
 	}
-	if got := b.must(t, "credit", "set", "--help"); !strings.Contains(got, "each order alone") {
+	if got := b.must(t, "credit", "set", "--help"); !strings.Contains(got, "debt of unpaid orders") {
 		t.Errorf("its help says %q", got)
 	}
 	b.must(t, at("credit", "set", "CUS-7", "5.000", "JPY")...)

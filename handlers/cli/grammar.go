@@ -145,7 +145,7 @@ func (helpFlag) BeforeReset() error { return errHelp }
 func (helpAllFlag) BeforeReset() error { return errHelpAll }
 
 type creditCmd struct {
-	Set  creditSetCmd  `cmd:"" help:"Set a customer's credit limit in a currency. It is for each order alone, unless the customer has an account."`
+	Set  creditSetCmd  `cmd:"" help:"Set a customer's credit limit in a currency. It covers the debt of unpaid orders, unless its mode is order."`
 	Get  creditGetCmd  `cmd:"" help:"Show a customer's limits, or the one in a currency."`
 	List creditListCmd `cmd:"" help:"List all limits."`
 

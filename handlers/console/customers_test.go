@@ -78,6 +78,7 @@ func TestLimitIsToldAsTheTillAppliesIt(t *testing.T) {
 		s.update(func(tx *outbox.Tx) error { return shop.In(tx).SetCustomerMode("C/1", mode, "test") })
 	}
 	setMode(shop.ModeBook)
+	s.update(func(tx *outbox.Tx) error { return shop.In(tx).SetBookMode(shop.ModeOrder, "test") })
 	s.sell(`{"id":"a","customer_id":"C/1","line_items":[{"sku":"J"}],"payments":[{"way":"account"}]}`)
 	const left, eachOrder = "$971.00 available of $1,000.00", "$1,000.00 for each order"
 	s.get("/customers").wants(200, left, "at the till a limit covers the whole debt", "unless you choose").lacks(eachOrder)

@@ -36,7 +36,7 @@ CREATE TABLE credit_limits (
   PRIMARY KEY (customer_id, currency)
 ) STRICT, WITHOUT ROWID;
 
--- The default mode, for customers whose own is 'book'. Without a row it is 'order'.
+-- The default mode, for customers whose own is 'book'. Without a row it is 'account'.
 CREATE TABLE credit_book (
   id    INTEGER NOT NULL PRIMARY KEY CONSTRAINT credit_book_one_row CHECK (id = 1),
   mode  TEXT    NOT NULL CONSTRAINT credit_book_mode CHECK (mode IN ('order', 'account'))

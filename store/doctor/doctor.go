@@ -68,7 +68,7 @@ func (d *DB) Checks(ctx context.Context) ([]Check, error) {
 	if d.OnServer() {
 		return d.doctorOnServer(ctx)
 	}
-	all, err := d.run(ctx, checkPragmas, checkSchema, checkIntegrity, CheckTruth, CheckTickets, checkTargets, checkSources, checkReads, checkLogin, checkCentre,
+	all, err := d.run(ctx, checkPragmas, checkSchema, checkIntegrity, CheckTruth, CheckTickets, checkTargets, checkSources, checkReads, checkLogin, checkCentre, checkCreditMode,
 		checkAppDB, CheckImpossible, twice(checkLeases), twice(checkStops), checkEpoch, checkTasks, checkDisk, checkMachine, checkClock)
 	d.nameRepair(ctx, all)
 	return all, err

@@ -21,7 +21,7 @@ func (d *DB) doctorOnServer(ctx context.Context) ([]Check, error) {
 	if held.Level != LevelOK {
 		return []Check{held}, ctx.Err()
 	}
-	return d.run(ctx, checkSettings, checkReplication, checkSessions, CheckAdmission, checkObjects, checkNeighbours, CheckTruth, CheckTickets, checkTargets, checkSources, checkReads, checkLogin, checkCentre,
+	return d.run(ctx, checkSettings, checkReplication, checkSessions, CheckAdmission, checkObjects, checkNeighbours, CheckTruth, CheckTickets, checkTargets, checkSources, checkReads, checkLogin, checkCentre, checkCreditMode,
 		CheckImpossible, twice(checkHeartbeats), twice(checkLeases), twice(checkStops),
 		checkLosses, checkEpoch, checkTasks, checkClock)
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // filesOfAShop have the checks that find something only where there are orders, sources or a till.
-var filesOfAShop = []string{"book.go", "cashiers.go", "centre.go", "dropped_refunds.go", "exposure.go", "reads.go", "sources.go", "till.go"}
+var filesOfAShop = []string{"book.go", "cashiers.go", "centre.go", "credit.go", "dropped_refunds.go", "exposure.go", "reads.go", "sources.go", "till.go"}
 
 // textsOfAShop are parts of the other texts that may name a shop's things.
 var textsOfAShop = []string{

@@ -96,6 +96,7 @@ func fillShop(tx *outbox.Tx) error {
 		login.In(tx).SetAccount("beto", login.RoleCashier, "$argon2id$beto", "ana"),
 		shop.In(tx).SetCredit(shop.Credit{CustomerID: "luz", Currency: "MXN", Limit: "1000.00"}, "ana"),
 		shop.In(tx).SetCustomerMode("luz", shop.ModeAccount, "ana"),
+		shop.In(tx).SetBookMode(shop.ModeOrder, "ana"),
 		shop.In(tx).SetBookMode(shop.ModeAccount, "ana"),
 		second(tx.MakeReal([]outbox.TargetAddress{{Name: "refund", URL: "https://pay.example/refunds"}}, "ana")),
 		second(login.In(tx).AddToken("kiosk", login.RoleView, [32]byte{1}, "ana")),

@@ -134,7 +134,6 @@ const (
 	SELECT subject, substr(detail, -3), substr(detail, 1, length(detail) - 4), at FROM operator_log
 	WHERE ` + isLimitLine + ` ORDER BY id DESC`
 	sqlModeOfLog    = `INSERT OR IGNORE INTO credit_book (id, mode) SELECT 1, detail FROM operator_log WHERE action = 'credit mode' ORDER BY id DESC LIMIT 1`
-	sqlStrictMode   = `INSERT OR IGNORE INTO credit_book (id, mode) VALUES (1, '` + shop.ModeAccount + `')`
 	sqlHasCustomers = `SELECT 1 FROM customers UNION ALL SELECT 1 FROM credit_limits LIMIT 1`
 )
 
@@ -146,12 +145,8 @@ func (m *mender) closeCredit() error {
 			return err
 		}
 	}
-	if m.Lost("credit_book") {
-		setMode := sqlStrictMode
-		if hasLog {
-			setMode = sqlModeOfLog
-		}
-		if err := m.rebuild("credit_book", setMode); err != nil {
+	if m.Lost("credit_book") && hasLog { // without a row the mode is the strict one
+		if err := m.rebuild("credit_book", sqlModeOfLog); err != nil {
 			return err
 		}
 	}

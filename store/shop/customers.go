@@ -36,7 +36,7 @@ func (c Customer) Label() string {
 }
 
 const (
-	bookMode = `coalesce((SELECT b.mode FROM credit_book AS b WHERE b.id = 1), 'order')`
+	bookMode = `coalesce((SELECT b.mode FROM credit_book AS b WHERE b.id = 1), 'account')`
 	// The mode in force for the customer c, whose row may be missing.
 	modeInForce = `coalesce(nullif(c.mode, 'book'), ` + bookMode + `)`
 	// CustomerColumns are those that ScanCustomer reads.

@@ -9,7 +9,7 @@ import (
 
 // ChecksOfAShop are the codes of the checks that every database gets, though only a shop has what they examine.
 var ChecksOfAShop = []string{"both_ways", "balances", "event_decided", "decision_whole", "overpaid", "named_twice", "book_amounts", "refund_booked",
-	"refused_bodies", "differing_events"}
+	"refused_bodies", "differing_events", "credit_mode"}
 
 // WithoutShop returns the answers as an outbox without a shop sees them. A check that has found something stays.
 func (a Answers) WithoutShop() *Answers {
