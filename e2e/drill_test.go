@@ -58,6 +58,7 @@ func TestDrill(t *testing.T) {
 	url, came := knocks(t)
 	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
 	s := must(p.Serve("", "--no-relay", "--refund-url", url, "--refund-key-ttl", "24h"))(t)
+	must(0, p.Client.Credit(t.Context(), s.URL, "CUS-7", "0"))(t)
 	must(p.Client.Order(t.Context(), s.URL, harness.OrderBody("EVT-1", "ORD-1", "CUS-7", "1", harness.Line{SKU: "SKU", Quantity: 1})))(t)
 	if err := p.EndAll(t.Context(), s); err != nil {
 		t.Fatal(err)

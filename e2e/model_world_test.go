@@ -18,6 +18,7 @@ import (
 	"comanda/store"
 	"comanda/store/db"
 	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 // modelConfig is what a shop has set.
@@ -165,7 +166,20 @@ func startModel(ctx context.Context, dir, empty string, conf modelConfig, counts
 	if err := w.open(); err != nil {
 		return nil, err
 	}
+	if err := w.serve.Update(ctx, giveNoCredit); err != nil {
+		return nil, err
+	}
 	return w, w.startRelay()
+}
+
+// giveNoCredit sets each customer's limit to 0, since the real refund of a customer without one waits for a person.
+func giveNoCredit(tx *outbox.Tx) error {
+	for _, customer := range []string{"CUS-1", "CUS-2", "CUS-3"} {
+		if err := shop.In(tx).SetCredit(shop.Credit{CustomerID: customer, Currency: "MXN", Limit: "0.00"}, "model"); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // open starts the process that takes the orders.

@@ -49,6 +49,7 @@ func newMailShop(t *testing.T, more string) *mailShop {
 	settings := "[[rule]]" + rule + effect + more
 	s.write("comanda.toml", strings.NewReplacer("https://mail.example", service.URL, "GATEWAY", service.URL).Replace(settings))
 	s.server = must(s.Serve(""))(t)
+	must(0, s.Client.Credit(t.Context(), s.server.URL, "CUS-7", "0"))(t)
 	return s
 }
 

@@ -199,6 +199,7 @@ func TestRealFileIsNotSimulated(t *testing.T) {
 	if err := p.EndAll(t.Context(), real); err != nil {
 		t.Fatal(err)
 	}
+	must(0, p.Client.Credit(t.Context(), lab.URL, "CUS-7", "0"))(t)
 	if a := must(p.Client.Order(t.Context(), lab.URL, harness.OrderBody("EVT-1", "ORD-1", "CUS-7", "5", harness.Line{SKU: "A", Quantity: 1})))(t); a.Code != 200 {
 		t.Fatal(a)
 	}
@@ -243,6 +244,7 @@ func TestSameLetterWhateverHappens(t *testing.T) {
 	p := shoptest.OnFile(t, e2etest.BuiltProgram(t))
 	s := must(p.Serve("", "--no-relay"))(t)
 	w := must(p.World("24h"))(t)
+	must(0, p.Client.Credit(t.Context(), s.URL, "CUS-7", "0"))(t)
 	order := "ORD \"1\" ñ"
 	if a := must(p.Client.Order(t.Context(), s.URL, harness.OrderBody("EVT-1", order, "CUS-7", "2154.10", harness.Line{SKU: "A", Quantity: 1})))(t); a.Code != 200 {
 		t.Fatal(a)
@@ -364,6 +366,7 @@ func TestStoryOfARemoteRefund(t *testing.T) {
 	p := shoptest.OnMigrated(t)
 	s := must(p.Serve("", "--no-relay"))(t)
 	w := must(p.World("24h"))(t)
+	must(0, p.Client.Credit(t.Context(), s.URL, "CUS-7", "0"))(t)
 	if a := must(p.Client.Order(t.Context(), s.URL, harness.OrderBody("EVT-1", "ORD-1", "CUS-7", "5", harness.Line{SKU: "A", Quantity: 1})))(t); a.Code != 200 {
 		t.Fatal(a)
 	}

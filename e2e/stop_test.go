@@ -91,6 +91,7 @@ func TestEndWhileSending(t *testing.T) {
 	}
 	order := func(s *harness.Child, id string) {
 		t.Helper()
+		must(0, p.Client.Credit(t.Context(), s.URL, "CUS-7", "0"))(t)
 		if a := must(p.Client.Order(t.Context(), s.URL, harness.OrderBody("EVT-"+id, id, "CUS-7", "5", harness.Line{SKU: "A", Quantity: 1})))(t); a.Code != http.StatusOK {
 			t.Fatal(a)
 		}

@@ -89,6 +89,7 @@ func BenchmarkRefunds(b *testing.B) {
 	n := scaled(256)
 	inTurns(b, 15, func(exe string) turn {
 		s := newBenchServer(b, shoptest.OnFile(b, exe), "--config", settings, "--refund-rate", "0")
+		must(0, s.Client.Credit(b.Context(), s.server.URL, "CUS-8", "0"))(b)
 		s.load.request, s.load.wants = refundedOrderRequest, `"decision":"refund"`
 		return func() []figure {
 			lists.Store(0)
@@ -107,7 +108,7 @@ func BenchmarkRefunds(b *testing.B) {
 	})
 }
 
-// refundedOrderRequest is the request of a paid order whose customer has no credit, so that it is refunded.
+// refundedOrderRequest is the request of a paid order whose customer has a limit of 0, so that it is refunded.
 func refundedOrderRequest(i int) []byte {
 	body := fmt.Sprintf(`{"event_id":"EVT-%d","order_id":"ORD-%[1]d","customer_id":"CUS-8","amount":"300.00","currency":"MXN",`+
 		`"refs":{"payment":"pi_%[1]d","gateway":"stripe"},"line_items":[{"sku":"CF-ARA-500","quantity":2}]}`, i)

@@ -95,7 +95,7 @@ func newShop(t *testing.T, db string, hasWarehouse bool) *shop {
 	s.must(os.WriteFile(filepath.Join(dir, "secret"), []byte(secret), 0o600))
 	s.start()
 	s.client = storetest.Client(t, db)
-	s.call(http.MethodPut, "/api/credit", `{"mode":"account"}`)
+	s.call(http.MethodPut, "/api/customers/nobody/credit", `{"limit":"0","currency":"MXN"}`)
 	return s
 }
 

@@ -106,9 +106,12 @@ func insertTickets(ctx context.Context, tx *sql.Tx, ticketType string, names []s
 	return err
 }
 
-// refundOrders posts paid orders of a customer without credit, so that each refund has a book and meets the gate. No
+// refundOrders posts paid orders of a customer with a limit of 0, so that each refund has a book and meets the gate. No
 // transaction holds many orders, so the relay is paused meanwhile, and its resumption stands for the COMMIT.
 func (c *comandaCourier) refundOrders(ctx context.Context, names []string) (time.Time, error) {
+	if err := c.ask(ctx, http.MethodPut, "/api/customers/CUS-8/credit", `{"limit":"0","currency":"MXN"}`); err != nil {
+		return time.Time{}, err
+	}
 	if err := c.ask(ctx, http.MethodPost, "/api/relay/pause", ""); err != nil {
 		return time.Time{}, err
 	}

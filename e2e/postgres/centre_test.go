@@ -137,6 +137,7 @@ func TestThreeBoxesAndACentre(t *testing.T) {
 	sur.cut.Store(true)
 	for _, box := range []*site{norte, sur, este} {
 		box.up("")
+		must(0, box.Client.Credit(t.Context(), box.server.URL, "STRANGER", "0"))(t)
 		box.sell("refunded", "STRANGER", "")
 		box.sell("declined", "STRANGER", `"unpaid":true,`)
 		for i := range 120 {

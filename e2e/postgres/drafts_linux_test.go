@@ -60,6 +60,7 @@ func TestPostgresDailyWorkGoesAsDrafts(t *testing.T) {
 	for _, customer := range []string{"CUS-7", "till/CUS-7"} {
 		tr.do(tr.Client.Credit(t.Context(), server.URL, customer, "10000.00"))
 	}
+	tr.do(tr.Client.Credit(t.Context(), server.URL, "POOR", "0"))
 	hook := func(h prove.Hook) {
 		res := must(tr.Client.HTTP.Do(must(h.Request(t.Context(), server.URL))(t)))(t)
 		res.Body.Close()
@@ -83,7 +84,7 @@ func TestPostgresDailyWorkGoesAsDrafts(t *testing.T) {
 			{"an order", func() { order("paid", "CUS-7", "") }},
 			{"its repeat", func() { order("paid", "CUS-7", "") }},
 			{"an order on account", func() { order("owed", "CUS-7", `"unpaid":true,`) }},
-			{"a refund", func() { order("poor", "NOBODY", "") }},
+			{"a refund", func() { order("poor", "POOR", "") }},
 			{"a shop's order", func() { hook(prove.TillOrder(n)) }},
 			{"its cancellation", func() { hook(prove.TillHook(n, `"gone":"cancelled"`)) }},
 			{"a sale", func() {

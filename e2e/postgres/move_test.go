@@ -86,6 +86,7 @@ func TestMoveReleasedFile(t *testing.T) {
 		e2etest.Await(t, p.File, prove.SQLWaiting, "0")
 		p.Down(s)
 	}
+	p.Printed("credit set CUS-7 0 MXN")
 	drain()
 	for i, target := range targets {
 		order := fmt.Sprint("ORD-doubt", i)

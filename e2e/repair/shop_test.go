@@ -108,7 +108,7 @@ func (s *testShop) order(d *triage.Director, number int) {
 	s.Helper()
 	customer := "CUS-1"
 	if number%2 == 1 {
-		customer = "CUS-unknown"
+		customer = "CUS-poor"
 	}
 	lines := []string{`{"sku":"A","quantity":1}`}
 	for i := 0; number%20 == 3 && i < 150; i++ {
@@ -155,6 +155,9 @@ func tradedShop(t *testing.T) state {
 		})
 		update(func(tx *outbox.Tx) error {
 			return shop.In(tx).SetCredit(shop.Credit{CustomerID: "CUS-1", Currency: "MXN", Limit: "5000.00"}, "ana")
+		})
+		update(func(tx *outbox.Tx) error {
+			return shop.In(tx).SetCredit(shop.Credit{CustomerID: "CUS-poor", Currency: "MXN", Limit: "0.00"}, "ana")
 		})
 		for number := range orders {
 			if number == pausedFrom {

@@ -156,10 +156,11 @@ func (w *walk) takeRefundKey() bool {
 	if err != nil {
 		w.giveUpRun(refusesWork, "the application's INSERT: %v", err)
 	}
+	w.setLimit("poor", 0)
 	for range oneOf(w, 1, 2) {
 		w.pass(w.upTo(oneOf(w, time.Second, 2*time.Minute)))
 		w.maybeDisturb(o)
-		w.must(w.box.post("/webhooks/orders", object{"event_id": w.newID("E"), "order_id": o.id, "customer_id": "unknown",
+		w.must(w.box.post("/webhooks/orders", object{"event_id": w.newID("E"), "order_id": o.id, "customer_id": "poor",
 			"amount": 100, "currency": "MXN", "line_items": []object{{"sku": "MUG", "quantity": 1}}}))
 	}
 	return true

@@ -133,15 +133,21 @@ func (w *walk) secondDoor() bool {
 	return true
 }
 
-// stranger is an unsigned order that comes through a proxy, names a payment, and has no credit. No refund may follow.
+// stranger is an order that names a payment and has no credit. It comes unsigned through a proxy, or else from the till for
+// a customer without a limit. No refund may follow.
 func (w *walk) stranger() bool {
 	if w.settings.noGateway {
 		return false
 	}
 	o := w.newOrder("till", held)
 	o.twin = true
+	if len(w.byID)%3 == 0 {
+		w.tell(o, "the till sends it for a customer without a limit")
+		w.must(w.box.post("/webhooks/orders", o.atTill(w.newID("E"), "stranger")))
+		return true
+	}
 	w.tell(o, "a stranger sends it, unsigned")
-	body, _ := json.Marshal(o.atTill(w.newID("E"), "stranger"))
+	body, _ := json.Marshal(o.atTill(w.newID("E"), fmt.Sprint("till", poorCustomer)))
 	w.must(w.box.request(http.MethodPost, "/webhooks/orders", body, map[string]string{"X-Forwarded-For": "192.0.2.7"}))
 	return true
 }

@@ -71,6 +71,7 @@ func TestFolderCopiedToASecondPCSendsNothingUntilAdopted(t *testing.T) {
 	dir := newFolder(t, "shop")
 	gateway := newGateway(t)
 	server := serve(t, dir, append(gateway.flags(), "--no-relay")...)
+	server.giveNoCredit()
 	server.order("ORD-1", "accepted")
 	server.stop()
 	copied := newFolder(t, "shop")

@@ -77,6 +77,7 @@ func TestWindowClosedDuringASend(t *testing.T) {
 	d := newDesktop(t)
 	w := d.doubleClick(env...)
 	d.awaitBrowser(w.process)
+	w.giveNoCredit()
 	w.order("ORD-1", "accepted")
 	e2etest.Patiently(w.output).Await(t, "the send", func() bool { return len(keys) > 0 })
 	d.closeWindow()

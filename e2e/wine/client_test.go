@@ -28,6 +28,12 @@ func orderBody(id string) string {
 	return harness.OrderBody("EVT-"+id, id, "CUS-7", "2154.00", harness.Line{SKU: "CF-ARA-500", Quantity: 12})
 }
 
+// giveNoCredit gives that customer a limit of 0, so that a real refund waits for nobody.
+func (p *process) giveNoCredit() {
+	p.t.Helper()
+	p.call(http.MethodPut, "/api/customers/CUS-7/credit", `{"limit":"0","currency":"MXN"}`)
+}
+
 // order sends an order, and wants the status "accepted" or "duplicate".
 func (p *process) order(id, status string) {
 	p.t.Helper()

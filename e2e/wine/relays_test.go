@@ -27,6 +27,7 @@ func TestReadmeKillEndsDone(t *testing.T) {
 	const counts = "SELECT (SELECT count(*) FROM ledger) || ' ' || status FROM outbox"
 	dir := newFolder(t, "shop")
 	server := serve(t, dir, "--db", "star.db", "--no-relay")
+	server.giveNoCredit()
 	server.order("ORD-2041", "accepted")
 	gateway := newGateway(t)
 	args := []string{"relay", "--db", "star.db", "--refund-url", gateway.url, "--refund-key-ttl", "24h"}
@@ -58,6 +59,7 @@ func TestTwoRelaysUnderTwoSpellingsShareNoTicket(t *testing.T) {
 	gateway := newGateway(t)
 	flags := append(gateway.flags(), "--refund-concurrency", "1", "--refund-timeout", "1m")
 	server := serve(t, dir, "--db", "Shop.db", "--no-relay")
+	server.giveNoCredit()
 	var orders []string
 	for i := range 10 {
 		orders = append(orders, fmt.Sprint("ORD-", i))
@@ -92,6 +94,9 @@ func TestTwentyKillsUnderLoadLoseAndDoubleNothing(t *testing.T) {
 	dir := newFolder(t, "shop")
 	gateway := newGateway(t)
 	flags := append(gateway.flags(), "--retry-base", "100ms", "--retry-max", "1s")
+	first := serve(t, dir, flags...)
+	first.giveNoCredit()
+	first.stop()
 	var acknowledged, cutOff []string
 	for round := range 20 {
 		taken, cut := killUnderLoad(t, serve(t, dir, flags...), round)

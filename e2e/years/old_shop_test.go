@@ -46,13 +46,14 @@ func newOldShop(t *testing.T) *oldShop {
 	return s
 }
 
-// setUp makes refunds real, and gives the customer "rich" credit.
+// setUp makes refunds real, gives the customer "rich" credit, and "poor" a limit of 0.
 func (s *oldShop) setUp() {
 	s.update(func(tx *outbox.Tx) error {
 		_, err := tx.MakeReal([]outbox.TargetAddress{{Name: outbox.LedgerRefund, URL: oldGateway}}, "test")
 		return err
 	})
 	s.limit("rich", "100.00")
+	s.limit("poor", "0.00")
 }
 
 func (s *oldShop) now() time.Time { return time.UnixMilli(s.clock.Load()) }

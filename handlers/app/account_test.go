@@ -36,7 +36,7 @@ func TestReadsForARefundKeepTheAccountOfItsSend(t *testing.T) {
 			return r.start("serve", "--config", r.write("comanda.toml", tableAt("refund", "/", more)))
 		}
 		stop := serve("A")
-		r.order("http://127.0.0.1:8080", "ORD-1")
+		r.refundedOrder("http://127.0.0.1:8080", "ORD-1")
 		time.Sleep(time.Second)
 		stop()
 		r.wantRows(statesByEffect, "issue_refund pending")

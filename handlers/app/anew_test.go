@@ -103,7 +103,7 @@ func TestBeginningAnewIsNotFinal(t *testing.T) {
 	})
 }
 
-// refundingShop owes the refund of ORD-2 in its backup. Its customer RICH has credit, which no interim shop knows.
+// refundingShop owes the refund of ORD-2 in its backup. Its customer RICH has credit, and a limit of 0 in the interim shop.
 func (o *owner) refundingShop() backups {
 	o.trade()
 	o.command("credit", "set", "RICH", "1000", "MXN")
@@ -111,6 +111,8 @@ func (o *owner) refundingShop() backups {
 	o.serve("--no-relay")
 	o.beginAnew()
 	o.get("/attention").has("comanda paused it").lacks("find out why")
+	o.command("credit", "set", "C", "0", "MXN")
+	o.command("credit", "set", "RICH", "0", "MXN")
 	o.command("targets", "resume", "refund")
 	o.refunds.Store(0)
 	return saved

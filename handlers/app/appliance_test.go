@@ -29,7 +29,7 @@ func TestStopAndStartWithOtherSettings(t *testing.T) {
 			r.standIn(host+":80", `{"id":"re_1","credit_ok":false}`)
 			stop := r.start("serve", "--refund-url", "http://"+host+"/refunds", "--refund-insecure-http",
 				"--credit-url", "http://"+host+"/credit", "--credit-insecure-http", "--webhook-addr", "127.0.0.1:8081")
-			r.order("http://127.0.0.1:8080", fmt.Sprint("ORD-", i))
+			r.refundedOrder("http://127.0.0.1:8080", fmt.Sprint("ORD-", i))
 			time.Sleep(time.Second / 2) // less than a connection is kept
 			stop()
 			r.isFree()
@@ -89,7 +89,7 @@ func TestEnvIsTheWholeOutside(t *testing.T) {
 			"[classify]\nurl = \"http://model.example/v1\"\nmodel = \"m\"\nlabels = [\"a\", \"b\"]\n"+
 			"[refund]\nurl = \"http://gateway.example/refunds\"\nlookup-url = \"http://gateway.example/find/{key}\"\ninsecure-http = true\n")
 		stopServer, stopRelay := r.start("serve", "--no-relay"), r.start("relay")
-		r.order(here, "ORD-1")
+		r.refundedOrder(here, "ORD-1")
 		r.order(here, "ORD-2") // beyond the limit, so a person is told
 		time.Sleep(5 * time.Minute)
 		if code := app.Main(t.Context(), []string{"health"}, r.env); code != 0 {

@@ -53,7 +53,7 @@ func TestSavedSettingsTakeEffectAtOnce(t *testing.T) {
 
 		s.withPlainGateway("")
 		s.save(editGateway, "url=http://second.example/refunds").has("303")
-		s.order(here, "ORD-1")
+		s.refundedOrder(here, "ORD-1")
 		time.Sleep(time.Second)
 		if sent := s.requests(); sent != "second.example /refunds" {
 			s.Errorf("sent: %s", sent)

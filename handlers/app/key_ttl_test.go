@@ -112,7 +112,7 @@ func TestEffectWithOnlyAURLIsNotRepeated(t *testing.T) {
 		for _, effect := range []string{"charge", "mail", "book"} {
 			r.addTickets(effect, 1)
 		}
-		r.order("http://127.0.0.1:8080", "ORD-1")
+		r.refundedOrder("http://127.0.0.1:8080", "ORD-1")
 		time.Sleep(2 * time.Minute)
 		service.wantRequests(t, map[string]int{"/refund": 1, "/charge": 1, "/mail": 1, "/book": 1})
 		r.wantRows(statesByEffect, "book review, charge review, issue_refund review, mail review")

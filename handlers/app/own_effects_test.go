@@ -181,7 +181,7 @@ func TestTypesWithDots(t *testing.T) {
 		a.ask("POST", here+"/api/targets/user.deleted/pause", `{"reason":"a test"}`)
 		a.add("user.created", "user.created:7", `{}`)
 		a.add("user.deleted", "user.deleted:7", `{}`)
-		a.order(here, "ORD-1")
+		a.refundedOrder(here, "ORD-1")
 		a.exec(`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('user-7', 'refund', '{}', 'named like a target')`)
 		time.Sleep(time.Minute)
 		a.has(a.command("sql", "SELECT effect_type || '=' || status FROM outbox"), "user.created=done", "user.deleted=pending", "invoice.paid=done", " refund=review")

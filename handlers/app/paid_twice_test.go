@@ -65,6 +65,7 @@ func TestResponsePlacesOurRefundOnTheGatewaysClock(t *testing.T) {
 			go func() { _ = http.Serve(listener, c.gateway) }()
 			r.write("key", "sk_test_1")
 			r.start("serve", "--config", r.write("comanda.toml", "[refund]\npreset = 'stripe'\n"+atShop))
+			r.command("credit", "set", "C", "0", "MXN")
 			r.ask("POST", here+"/webhooks/orders", `{"event_id":"E","order_id":"O","customer_id":"C","amount":5,"currency":"MXN",
 				"line_items":[{"sku":"A","quantity":1}],"refs":{"payment":"pi_1","gateway":"stripe"}}`)
 			time.Sleep(6 * time.Minute) // until the first recheck

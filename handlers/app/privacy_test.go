@@ -19,7 +19,7 @@ func TestASecretPathIsSentToAndNeverShown(t *testing.T) {
 			"[[rule]]\non = \"refund.done\"\nticket = \"chat\"\n")
 		r.standIn("127.0.0.9:80", `{"id":"1"}`)
 		stop := r.start("serve", "--config", settings)
-		r.order(base, "A")
+		r.refundedOrder(base, "A")
 		time.Sleep(10 * time.Second)
 		stop()
 		if sent := strings.Count(r.requests(), path); sent != 2 {

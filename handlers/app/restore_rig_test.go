@@ -100,6 +100,7 @@ func (b *box) trade() backups {
 		return traded.backups
 	}
 	b.serve("--shop", "centro")
+	b.command("credit", "set", "C", "0", "MXN")
 	b.order(here, "ORD-1")
 	time.Sleep(time.Second)
 	b.stop()

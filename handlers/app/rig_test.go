@@ -128,6 +128,13 @@ func (r *rig) order(base, id string) {
 	r.ask("POST", base+"/webhooks/orders", `{"event_id":"`+id+`","order_id":"`+id+`","customer_id":"C","amount":5,"currency":"MXN","line_items":[{"sku":"A","quantity":1}]}`)
 }
 
+// refundedOrder is order for a customer with a limit of 0, whose real refund waits for nobody.
+func (r *rig) refundedOrder(base, id string) {
+	r.Helper()
+	r.ask("PUT", base+"/api/customers/C/credit", `{"limit":"0","currency":"MXN"}`)
+	r.order(base, id)
+}
+
 // standIn answers every request to address with the same body, until the test ends.
 func (r *rig) standIn(address, answer string) {
 	l, err := r.listen(address)

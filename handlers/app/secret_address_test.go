@@ -79,7 +79,7 @@ func TestSecretInAddressIsNotStored(t *testing.T) {
 		for _, name := range append(effects, "flow") {
 			r.exec(fmt.Sprintf(`INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('%s', '%[1]s', '{}', '%[1]s:1')`, name))
 		}
-		r.order(here, "A")
+		r.refundedOrder(here, "A")
 		time.Sleep(3 * time.Minute)
 		stop()
 		if sends := strings.Count(r.requests(), "POST /in/slow/"+addressSecret+"mPv7?key="+addressSecret+"Lw4R "); sends < 2 {

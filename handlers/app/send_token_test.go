@@ -16,6 +16,7 @@ func TestOnlyATrustedSendersOrderIsRefundedUnasked(t *testing.T) {
 		flags := []string{"--require-login", "--webhook-addr", "127.0.0.1:8081", "--refund-url", "http://gateway.example/refunds", "--refund-insecure-http"}
 		o.addUser("ana", theirPhrase)
 		o.serve(flags...)
+		o.command("credit", "set", "nobody", "0", "MXN")
 		o.post("/login", "name=ana&password="+url.QueryEscape(theirPhrase))
 		o.get("/?try").has("200").lacks("curl -sS")
 		newToken := func(fields string) string {

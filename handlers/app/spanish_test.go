@@ -49,7 +49,7 @@ func TestRemarksOnAnAnswerAreSpanish(t *testing.T) {
 				r := newRig(t)
 				r.answering("127.0.0.9:80", c.status, c.body)
 				r.start("serve", "--refund-url", "http://127.0.0.9:80/refunds", "--refund-key-ttl", "24h", "--retry-budget", "2")
-				r.order("http://127.0.0.1:8080", "A")
+				r.refundedOrder("http://127.0.0.1:8080", "A")
 				time.Sleep(time.Minute)
 				r.wantRows(`SELECT status FROM outbox`, c.ends)
 				for _, path := range []string{"/rail", "/tickets/1", "/orders/A", "/attention", "/relay"} {

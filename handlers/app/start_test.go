@@ -54,7 +54,7 @@ func shopAtWork(t *testing.T) *rig {
 	r.standIn("gateway.example:80", `{"id":"re_1"}`)
 	r.write("shop.toml", tillSource)
 	stop := r.start("serve", "--no-relay")
-	r.order(here, "ORD-1")
+	r.refundedOrder(here, "ORD-1")
 	r.ask("POST", here+"/webhooks/till/orders", `{"id":"T-1","number":"7"}`)
 	time.Sleep(time.Second)
 	stop()

@@ -246,7 +246,7 @@ func TestBeginningAnewAsksForAnOwnerAgain(t *testing.T) {
 	})
 }
 
-// A customer without a limit is refunded, and a new shop has no limits.
+// A customer without a limit is refused, and a new shop has no limits.
 func TestBeginningAnewRefundsNobodyForALostLimit(t *testing.T) {
 	inBoxes(t, func(newBox func() *box) {
 		for _, lost := range []string{"shop.db", "shop.*[bn]"} { // the second takes the guards too
@@ -267,9 +267,10 @@ func TestBeginningAnewRefundsNobodyForALostLimit(t *testing.T) {
 			}
 			o.command("targets", "resume", "refund")
 			time.Sleep(time.Minute)
-			if n := o.refunds.Load(); n != 1 {
-				t.Errorf("without %s: %d refunds after the pause", lost, n)
-			}
+			o.wantRefunds(0, "after the pause")
+			o.command("tickets", "retry", o.rows(`SELECT id FROM outbox`), "--confirm", "send again", "--reason", "a test")
+			time.Sleep(time.Minute)
+			o.wantRefunds(1, "after a confirmation")
 		}
 	})
 }
@@ -382,7 +383,9 @@ func TestAShopThatARelayBeginsAnewKeepsTheGuards(t *testing.T) {
 func TestARestoreRefundsNobodyForALostLimit(t *testing.T) {
 	inBoxes(t, func(newBox func() *box) {
 		o := newBox().atTheBox()
-		saved := o.trade()
+		o.trade()
+		o.exec(`DELETE FROM credit_limits`)
+		saved := o.backUp()
 		o.serve()
 		o.command("credit", "set", "C", "100", "MXN")
 		time.Sleep(time.Minute)

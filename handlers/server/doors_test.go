@@ -1,6 +1,7 @@
 package server
 
 import (
+	"context"
 	"crypto/sha256"
 	"fmt"
 	"runtime"
@@ -9,6 +10,7 @@ import (
 
 	"comanda/handlers/shop/inbox"
 	"comanda/handlers/shop/source"
+	"comanda/handlers/shop/triage"
 	"comanda/store/lab/testrun"
 	"comanda/store/login"
 	"comanda/store/outbox"
@@ -30,8 +32,16 @@ func besideShop(t *testing.T) func(*Options) {
 	return func(o *Options) { o.Sources = []*inbox.Source{shopSource(t)} }
 }
 
-// newDoors is a rig with real refunds, in which no customer has credit.
+// newDoors is a rig with real refunds, in which CUS-7 has a limit of 0.
 func newDoors(t *testing.T, change ...func(*Options)) *rig {
+	r := newDoorsWithoutLimits(t, change...)
+	r.update(func(tx *outbox.Tx) error {
+		return shop.In(tx).SetCredit(shop.Credit{CustomerID: "CUS-7", Currency: "MXN", Limit: "0.00"}, "test")
+	})
+	return r
+}
+
+func newDoorsWithoutLimits(t *testing.T, change ...func(*Options)) *rig {
 	r := newRig(t, change...)
 	r.update(func(tx *outbox.Tx) error {
 		_, err := tx.MakeReal([]outbox.TargetAddress{{Name: outbox.LedgerRefund, URL: "https://gateway.example/refunds"}}, "test")
@@ -208,5 +218,33 @@ func TestATokenHoldsTheRefundsOfAMappedSourceToo(t *testing.T) {
 			t.Fatal(err)
 		}
 		r.holding("shop/"+token, want)
+	}
+}
+
+func TestOnlyTheBooksMissingLimitHoldsARefund(t *testing.T) {
+	r := newDoorsWithoutLimits(t)
+	r.post(orderWith("unknown", `"refs":{}`)).wants(200)
+	r.holding("unknown", "no_limit")
+	r.setCredit("0")
+	r.post(orderWith("zero", `"refs":{}`)).wants(200)
+	r.holding("zero", "")
+
+	outside := triage.Credit{Source: triage.SourceRemote, Unknown: true, Terms: shop.Terms{RealRefunds: true}}
+	r = newDoorsWithoutLimits(t, func(o *Options) {
+		o.Credit = sourceFunc(func(context.Context, triage.CreditQuestion) (triage.Verdict, error) { return triage.Known(outside), nil })
+	})
+	r.post(orderWith("outside", `"refs":{}`)).wants(200)
+	r.holding("outside", "")
+
+	r = newDoors(t, func(o *Options) { o.Senders = []Sender{{Name: "kiosk"}} })
+	r.do("POST", "/webhooks/kiosk/orders", orderWith("1", `"refs":{}`), "Content-Type", "application/json").wants(200, `"decision":"refund"`)
+	r.holding("kiosk/1", "")
+}
+
+func TestALimitCoversTheDebtOfUnpaidOrdersOnly(t *testing.T) {
+	r := newDoors(t)
+	r.setCredit("1500")
+	for _, c := range [][3]string{{"first", `"unpaid":true`, "inventory"}, {"second", `"unpaid":true`, "refund"}, {"paid", `"refs":{}`, "inventory"}} {
+		r.post(orderWith(c[0], c[1])).wants(200, `"decision":"`+c[2]+`"`)
 	}
 }

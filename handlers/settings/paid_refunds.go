@@ -1,6 +1,10 @@
 package settings
 
-import "comanda/handlers/shop/paidrefund"
+import (
+	"slices"
+
+	"comanda/handlers/shop/paidrefund"
+)
 
 // PaidRefunds lists the ways in by which a paid order can be refunded for a credit limit. /webhooks/orders is among them if
 // the shop's orders come by it: it has a secret, or there is no source.
@@ -13,7 +17,8 @@ func (c ServeConfig) PaidRefunds() (all []paidrefund.Rule) {
 	}
 	onlyWayIn := len(c.Sources) == 0 && !c.Webhooks.Closed && !c.Webhooks.NoOrders
 	if onlyWayIn || len(c.Webhooks.Senders) > 0 {
-		all = append(all, paidrefund.OfWebhook(realRefunds))
+		hasNamedSender := slices.ContainsFunc(c.Webhooks.Senders, func(s SenderConfig) bool { return s.Name != "" })
+		all = append(all, paidrefund.OfWebhook(realRefunds, !hasNamedSender && c.Credit.URL == ""))
 	}
 	return all
 }

@@ -100,12 +100,22 @@ func (c RemoteConfig) Missing(tx *outbox.Tx) ([]string, error) {
 // MakeReal records the real targets, as the relay has assembled them, and their shops. A target that once was real is never
 // simulated: if one of the shop's is missing, the error is a *UsageError.
 func (c RemoteConfig) MakeReal(tx *outbox.Tx, targets []outbox.TargetAddress) error {
+	gateway, err := tx.Target(outbox.LedgerRefund)
+	if err != nil {
+		return err
+	}
 	missing, err := tx.MakeReal(withImplied(targets), "start")
 	if err != nil {
 		return fmt.Errorf("mark the targets: %w", err)
 	}
 	if len(missing) > 0 {
 		return refuseMissing(missing)
+	}
+	hasGateway := slices.ContainsFunc(targets, func(t outbox.TargetAddress) bool { return outbox.Family(t.Name) == outbox.LedgerRefund })
+	if hasGateway && !gateway.Real() {
+		if err := shop.In(tx).HoldRefundsWithoutLimit(); err != nil {
+			return err
+		}
 	}
 	if lacks, err := tx.LacksSettings(); err != nil || (lacks && len(c.ShopStocks) == 0) {
 		return err

@@ -246,7 +246,7 @@ const (
 	Closed   Says = "closed"   // the file that a restore has replaced had closed the ticket Return, in the manner Word
 	Compared Says = "compared" // after a restore, the keys of the order's other decision were looked up
 	Netted   Says = "netted"   // an older release took refunds of Amount off the order's amount before it was decided
-	Kept     Says = "kept"     // an older release counted Amount of the record Refund, and took the rest for a copy of the refund With, if any
+	Kept     Says = "kept"     // an older release counted Amount of the record Refund, and took the rest for a copy of the refund With, if any; or it took no report for a copy of the return Return
 	Moved    Says = "moved"    // the stock has followed the shop, by the ticket Return if it needed one: see StockMove
 )
 
@@ -267,10 +267,11 @@ type Remark struct {
 // Hold is a reason for which tickets wait for a person although their money is there.
 type Hold string
 
-// The holds. SamePayment and OtherDecision stop goods too; Unsigned and Token stop real refunds only.
+// The holds. SamePayment and OtherDecision stop goods too; Unsigned, Token and NoLimit stop real refunds only.
 const (
 	SamePayment   Hold = "same_payment"   // its refs name the payment or the vendor's order of another order, which Names has
 	OtherDecision Hold = "other_decision" // before a restore it may have been decided the other way; Names has its outcome then, if that is known
 	Unsigned      Hold = "unsigned"       // it came unsigned from outside
 	Token         Hold = "token"          // it came with a token whose refunds wait
+	NoLimit       Hold = "no_limit"       // it was refused at /webhooks/orders only because its customer has no credit limit
 )

@@ -17,7 +17,7 @@ func (w *work) askHeld(p *Promised) *Question {
 // hold returns the remark for which a ticket waits, or an empty one. p is its return, or nil for goods.
 //
 // A payment is decided once: a second order that names the payment of 1,000 would get those 1,000, or their goods, again.
-// An order that a stranger may have sent causes no real refund by itself.
+// An order that a stranger may have sent causes no real refund by itself, nor does a credit limit that nobody has set.
 func (w *work) hold(key string, p *Promised) Remark {
 	for _, r := range w.Remarks {
 		if r.Says != Held || !w.stillHolds(r, key) {
@@ -29,8 +29,8 @@ func (w *work) hold(key string, p *Promised) Remark {
 				continue
 			}
 			return r
-		case Unsigned, Token:
-			if p != nil && w.Order.RealRefunds && p.followsFromOrder() {
+		case Unsigned, Token, NoLimit:
+			if p != nil && w.Order.RealRefunds && p.isHeldBy(Hold(r.Word)) {
 				return r
 			}
 		}
@@ -77,8 +77,12 @@ func (w *work) stillHolds(h Remark, key string) bool {
 	return h.Seq >= w.confirmed("", AskHeld)
 }
 
-// followsFromOrder reports whether an order's sender chose a return's amount. A person's own return needs no second person.
-func (p *Promised) followsFromOrder() bool {
+// isHeldBy reports whether a hold on real refunds is about a return. A missing limit has caused only the refusal's refund.
+// The other holds are about each return whose amount the order's sender chose. A person's own return needs no second person.
+func (p *Promised) isHeldBy(h Hold) bool {
+	if h == NoLimit {
+		return p.Cause == ForRefusal
+	}
 	return p.Cause == ForRefusal || p.Cause == ForTakingBack || p.Cause == ForReal
 }
 
@@ -96,6 +100,8 @@ func holdText(h Remark) string {
 		return "before a restore or a failover this order may have been decided the other way: check what has gone out for it"
 	case Unsigned:
 		return "its order came unsigned from outside, so a stranger may have sent it"
+	case NoLimit:
+		return "its order was refused only because no credit limit was found for its customer: confirm the refund or give it up, and set a limit with `comanda credit set`; a limit of 0 refunds without asking"
 	}
 	return "its order came with a token whose refunds wait for a person"
 }

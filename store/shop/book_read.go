@@ -323,7 +323,7 @@ func (tx *Tx) readReturns(all map[string]*OrderBook, args []any) error {
 
 const (
 	remarkColumns  = `seq, order_id, says, effect_key, refund, other, word, names, amount, carried, at`
-	sqlBookRemarks = `SELECT ` + remarkColumns + `, says = 'held' AND EXISTS (SELECT 1 FROM targets WHERE name = '` + outbox.LedgerRefund + `' AND mode = 'real')
+	sqlBookRemarks = `SELECT ` + remarkColumns + `, says = 'held' AND ` + isRefundReal + `
 	FROM remarks WHERE order_id` + InTexts + ` ORDER BY seq`
 )
 

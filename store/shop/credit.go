@@ -70,12 +70,15 @@ type Terms struct {
 	Limit      string // "" if there is none in the currency
 	Account    bool
 	Doubt      bool // the order's customer is no id, and the name of several customers
+
+	RealRefunds bool // refunds go to a gateway; read with the limit, so that a refusal costs no second statement
 }
 
 // The one statement of check-credit: a row for the id $1, and one for each customer named $3, by customers_by_name.
-const sqlTerms = `SELECT k.id, c.customer_id IS NOT NULL, coalesce(l.limit_amount, ''), ` + modeInForce + ` FROM (SELECT CAST($1 AS TEXT) AS id) AS k
+const sqlTerms = `SELECT k.id, c.customer_id IS NOT NULL, coalesce(l.limit_amount, ''), ` + modeInForce + `, ` + isRefundReal + `
+	FROM (SELECT CAST($1 AS TEXT) AS id) AS k
 	LEFT JOIN customers AS c ON c.customer_id = k.id LEFT JOIN credit_limits AS l ON l.customer_id = k.id AND l.currency = $2
-	UNION ALL SELECT c.customer_id, TRUE, coalesce(l.limit_amount, ''), ` + modeInForce + ` FROM customers AS c
+	UNION ALL SELECT c.customer_id, TRUE, coalesce(l.limit_amount, ''), ` + modeInForce + `, ` + isRefundReal + ` FROM customers AS c
 	LEFT JOIN credit_limits AS l ON l.customer_id = c.customer_id AND l.currency = $2 WHERE c.name_fold = $3 AND c.name_fold <> ''`
 
 // Terms finds an order's customer by id, byte for byte, or else by folded name, with its source in front or without.
@@ -114,7 +117,7 @@ func (tx *Tx) termsByIDOrName(customer, name, currency string) (terms Terms, kno
 		var t Terms
 		var inBook bool
 		var mode string
-		if err := scan(&t.CustomerID, &inBook, &t.Limit, &mode); err != nil {
+		if err := scan(&t.CustomerID, &inBook, &t.Limit, &mode, &t.RealRefunds); err != nil {
 			return err
 		}
 		t.Account = mode == ModeAccount

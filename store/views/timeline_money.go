@@ -114,7 +114,7 @@ func (b bookStory) remarkMoment(r book.Remark) Moment {
 	if englishWords()[phrase] == "" { // the notes of a restore or an upgrade have no sentence
 		m.Text = string(r.Says) + shop.Because(detail)
 	}
-	if hold := book.Hold(r.Word); r.Says == book.Held && (hold == book.Token || hold == book.Unsigned) {
+	if hold := book.Hold(r.Word); r.Says == book.Held && (hold == book.Token || hold == book.Unsigned || hold == book.NoLimit) {
 		m.Phrase = "remark_refunds_held"
 	}
 	return m

@@ -151,6 +151,9 @@ func (g *BreakIt) begin() (err error) {
 	case g.gateway != nil:
 		return nil
 	}
+	if err := g.client.Credit(g.ctx, g.base, breakCustomer, "0"); err != nil {
+		return err
+	}
 	if g.ledger, err = harness.OpenOutside(g.file); err != nil {
 		return err
 	}
@@ -188,6 +191,9 @@ func (g *BreakIt) faultInSight() bool {
 	return o != nil && !g.away && (g.pressed == breakit.Kill || g.pressed == breakit.Lie) && (o.struck.IsZero() || time.Since(o.struck) < 2*g.pace.gap)
 }
 
+// breakCustomer has a limit of 0, so that no refund waits for a person.
+const breakCustomer = "CUS-LAB"
+
 // sell sends an order of a customer without credit, whose money must go back. After the last order it returns nil.
 func (g *BreakIt) sell(b breakit.Button) (*breakOrder, error) {
 	if g.sent == g.pace.most {
@@ -196,7 +202,7 @@ func (g *BreakIt) sell(b breakit.Button) (*breakOrder, error) {
 	g.sent++
 	// Each amount differs, or comanda would take two orders for twins.
 	o := &breakOrder{id: fmt.Sprint("LAB", g.sent), amount: fmt.Sprintf("%d.00", 180+g.sent*37%1009), button: b}
-	body := strings.TrimSuffix(harness.OrderBody("EVT-"+o.id, o.id, "CUS-LAB", o.amount, harness.Line{SKU: "CF-ARA-500", Quantity: 1}), "}") + fmt.Sprintf(`,"refs":{"payment":%q}}`, o.payment())
+	body := strings.TrimSuffix(harness.OrderBody("EVT-"+o.id, o.id, breakCustomer, o.amount, harness.Line{SKU: "CF-ARA-500", Quantity: 1}), "}") + fmt.Sprintf(`,"refs":{"payment":%q}}`, o.payment())
 	a, err := g.client.Order(g.ctx, g.base, body)
 	if err != nil {
 		return nil, err

@@ -62,6 +62,7 @@ var All = []Bug{
 	change("goods that were given back before they left stay out", "store/shop/part_refunds_stock.go", "} else {\n\t\t\tawaits = 1", "} else if !BUG { awaits = 1", bySimulation),
 	change("a payment is decided twice", "schema/book/holds.go", "case SamePayment, OtherDecision:", "OLD if BUG { continue }", byModel),
 	change("an unsigned order causes a real refund", "handlers/server/admit.go", "from.Hold = book.Unsigned", "if !BUG { OLD }", bySimulation),
+	change("a missing credit limit causes a real refund", "handlers/shop/triage/incoming.go", "if lacksOnlyLimit", "OLD && !BUG", bySimulation),
 	change("a view adds up refunds in its own way", "store/shop/given_back.go", "atShop := s.Outside", "OLD; if !atShop.IsZero() && BUG { atShop = money.Amount{} }", bySimulation),
 
 	// The till.

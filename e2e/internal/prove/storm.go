@@ -65,8 +65,11 @@ func (s *Storm) awaitServer() {
 func (s *Storm) poor() string { return s.Prefix + "CUS-7" }
 func (s *Storm) rich() string { return s.Prefix + "CUS-8" }
 
-// Open gives the rich customer credit.
+// Open gives the rich customer credit, and the poor one a limit of 0, so that real refunds wait for nobody.
 func (s *Storm) Open(ctx context.Context) error {
+	if err := s.Proof.Client.Credit(ctx, s.Server.Load().URL, s.poor(), "0"); err != nil {
+		return err
+	}
 	return s.Proof.Client.Credit(ctx, s.Server.Load().URL, s.rich(), "50000.00")
 }
 

@@ -27,6 +27,8 @@ func NewPatient(t *testing.T) Patient {
 	t.Parallel()
 	p := Patient{OnFile(t, e2etest.BuiltProgram(t)), t}
 	s := p.Up()
+	p.OK(p.Client.Credit(t.Context(), s.URL, "CUS-7", "0")) // so that a real refund waits for nobody
+	p.Client.Close()
 	for n := 1; n <= 3; n++ {
 		p.Answers(s, n, "accepted")
 	}

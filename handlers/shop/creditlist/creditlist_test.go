@@ -129,6 +129,7 @@ func TestSheetsChangeLimitsAndNoBalance(t *testing.T) {
 
 func TestImportWarns(t *testing.T) {
 	b := newBook(t)
+	b.update(func(tx *outbox.Tx) error { return shop.In(tx).SetBookMode(shop.ModeOrder, "test") })
 	b.apply("Customer,Limit MXN\n#N/A,5\n#¡REF!,6", "", "“#N/A” is the error", "“#¡REF!” is the error")
 	b.apply("Customer,Limit MXN,Notes\nAna,9,000\n#7,500,x", "#7 500.00 MXN, Ana 9.00 MXN", "next cell is “000”", "covers the whole debt")
 }

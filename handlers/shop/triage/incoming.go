@@ -3,6 +3,7 @@ package triage
 import (
 	"comanda/handlers/shop/order"
 	"comanda/handlers/text/strictjson"
+	"comanda/schema/book"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 )
@@ -14,6 +15,8 @@ type incoming struct {
 	digest []byte
 	from   Arrival
 	claim  claim
+
+	asksOnlyBook bool // it came to /webhooks/orders, and no source outside answers for credit
 }
 
 // receive decodes the body of an event.
@@ -23,7 +26,8 @@ func (d *Director) receive(from Arrival, body []byte) (incoming, error) {
 		return incoming{}, err
 	}
 	digest := o.Digest()
-	return incoming{order: o, body: body, digest: digest[:], from: from, claim: d.Doors.claimOf(o)}, nil
+	return incoming{order: o, body: body, digest: digest[:], from: from, claim: d.Doors.claimOf(o),
+		asksOnlyBook: from.Source == "" && d.Credit == nil}, nil
 }
 
 // writeTickets writes the event, the decision and the tickets of a new order.
@@ -31,6 +35,10 @@ func (in incoming) writeTickets(tx *outbox.Tx, class class, credit Credit, d Dec
 	remarks, err := in.remarks(tx)
 	if err != nil {
 		return Answer{}, err
+	}
+	lacksOnlyLimit := in.asksOnlyBook && !credit.OK && credit.Unknown
+	if lacksOnlyLimit && credit.Terms.RealRefunds && len(d.Tickets) > 0 {
+		remarks = append(remarks, holdFor(book.NoLimit))
 	}
 	rows := shop.Decision{
 		Event:   in.event(outcomeDecided, nil),

@@ -92,7 +92,7 @@ func WordQuestion(l *page.Language, s book.Statement, q book.Question) Question 
 	byHand := handPaymentOf(s, q)
 	switch {
 	case q.Topic == book.AskHeld:
-		word = "hold." + string(q.Hold)
+		word, hint = "hold."+string(q.Hold), l.SayOr("hint."+string(q.Hold), hint)
 	case q.Topic == book.AskFlawed && r.Flaw != "":
 		word = "flaw." + string(r.Flaw)
 	case q.Topic == book.AskDispute && q.Return != "":

@@ -69,7 +69,11 @@ func newPaidRefundCards(l *page.Language, open []PaidRefund, mayOperate bool) (c
 		if rule.Source != "" {
 			card.Text = l.Say("paid_refunds.of_source", "Name", rule.Source)
 		}
-		card.Text += " " + l.Say("paid_refunds.unknown."+rule.Unknown)
+		if rule.Holds {
+			card.Text += " " + l.Say("paid_refunds.held")
+		} else {
+			card.Text += " " + l.Say("paid_refunds.unknown."+rule.Unknown)
+		}
 		if !rule.Real {
 			card.Text += " " + l.Say("paid_refunds.no_gateway")
 		}
