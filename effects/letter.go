@@ -32,7 +32,11 @@ func (t *Target) letterWithBody(ctx context.Context, o outbox.Outgoing) (outbox.
 		return l, err
 	}
 	if !l.Mapped {
-		l.Body, err = Body(o.Payload, o.AggregateID, o.LedgerType, o.EffectKey)
+		payload := o.Payload
+		if members, isObject := strings.CutPrefix(payload, "{"); isObject && o.StepOrderID != "" {
+			payload = `{"order_id":` + o.StepOrderID + "," + members
+		}
+		l.Body, err = Body(payload, o.AggregateID, o.LedgerType, o.EffectKey)
 		if err != nil {
 			return l, err
 		}

@@ -2,6 +2,8 @@ package relay
 
 import (
 	"comanda/store/outbox"
+	"comanda/store/outbox/form"
+	"comanda/store/runs"
 	"comanda/store/shop"
 )
 
@@ -65,6 +67,12 @@ func (l *lane) readTickets(tx *outbox.Tx, jobs []*job) error {
 		}
 		if err := readResultExpression(tx, j); err != nil {
 			return err
+		}
+		if form.IsUndoKey(j.ticket.Key) && !l.remote.inCode() {
+			j.outgoing.StepOrderID, err = runs.In(tx).StepOrderID(j.ticket.ID)
+			if err != nil {
+				return err
+			}
 		}
 		j.takenByShop, err = shop.In(tx).LeftToShop(j.ticket)
 		return err

@@ -35,6 +35,8 @@ func (l *lane) atTheRunsGate(tx *outbox.Tx, j *job, past outbox.Past) (instead s
 	switch {
 	case gate.Held, gate.CancelIsDue, allowsNoNewSend && past.Unknown == 0, gate.PastDeadline && mustNotCause:
 		return step{do: stepHold}, true, nil
+	case gate.AwaitsBeside && (past.Unknown == 0 || mayBeFirstSend):
+		return step{do: stepHold}, true, nil
 	case !isUnwanted, mayRepeat && !mustNotCause:
 		return step{}, false, nil
 	case l.remote.CanLookup:
@@ -117,7 +119,7 @@ func (l *lane) hold(j *job) *end {
 		}
 		isInDoubt := j.next.past.Unknown > 0
 		allowsOnlyRepeats := gate.Stopped || gate.PayloadIsStale || gate.LacksPlace
-		stillHolds := gate.Held || gate.CancelIsDue || (allowsOnlyRepeats && !isInDoubt)
+		stillHolds := gate.Held || gate.CancelIsDue || gate.AwaitsBeside || (allowsOnlyRepeats && !isInDoubt)
 		mayBeLifted := gate.PastDeadline || gate.CancelAwaitsPivot // by a signal or a pivot, and neither releases held steps
 		if !stillHolds && mayBeLifted {
 			return requeueIn(tx, j, outcomeReleased, outbox.Requeue{WaitMS: pastDeadlineWait.Milliseconds()})

@@ -115,11 +115,22 @@ func TestRefreshFixesAnOnEndThatLacksAMember(t *testing.T) {
 	sc.sent("recall", `["ship-1"]`)
 }
 
-// storeAsReleased makes the stored definitions those of a release that did not check members.
-func (sc *scene) storeAsReleased() {
+func TestRenamedMemberInABranchSkipsNoApproval(t *testing.T) {
+	t.Parallel()
+	sc := newScene(t, approvedPayout(".input.total > 1000 and .input.flagged"))
+	sc.Add(runTicket("small", `{"total":5}`))
+	sc.beginWith(`{"total":50000,"is_flagged":true}`)
+	sc.Require("small", "completed")
+	sc.waits("running", workflow.WaitsExpression, "approve")
+	sc.shows("run", ".input.flagged?")
+	sc.got("charge")
+}
+
+// storeAsReleased takes marks out of the stored definition, which is then that of an earlier release.
+func (sc *scene) storeAsReleased(marks string) {
 	sc.t.Helper()
 	_, err := sc.DB().Exec(`INSERT INTO workflow_definitions (digest, definition, has_undo, deadline_ms, exclusive)
-		SELECT 'released', json_remove(definition, '$.checks_members'), has_undo, deadline_ms, exclusive
+		SELECT 'released', json_remove(definition, ` + marks + `), has_undo, deadline_ms, exclusive
 		FROM workflow_definitions WHERE digest = (SELECT digest FROM runs);
 		UPDATE runs SET digest = 'released'`)
 	check(sc.t, err)
@@ -127,41 +138,55 @@ func (sc *scene) storeAsReleased() {
 
 func TestStartedRunKeepsItsRule(t *testing.T) {
 	t.Parallel()
-	s := setup{again: "{}", steps: []workflow.Step{
-		{Name: "paid", Signal: "payment"},
-		{Name: "gift", Effect: "reserve", After: []string{"paid"}, When: ".input.points > 100"},
-		{Name: "ship", Effect: "ship", After: []string{"paid"}, Payload: "[.input.note]", Result: "[.result.label]"},
-		{Name: "mail", Effect: "recall", After: []string{"ship"}, Payload: ".steps.ship"},
-	}}
-	upgraded := func(t *testing.T) *scene {
-		sc := newScene(t, s)
-		sc.begin()
-		sc.storeAsReleased()
-		sc.deploy(s)
-		return sc
+	for _, c := range []struct{ schema, marks, when, payload, lacks string }{
+		{"104", `'$.checks_members', '$.checks_reads'`, ".input.points > 100", "[.input.note]", "(.input.points // 0)"},
+		{"110", `'$.checks_reads'`, ".input.total > 0 and .input.points", "[.input.total and .input.note]", ".input.points?"},
+	} {
+		s := setup{again: "{total: 1}", steps: []workflow.Step{
+			{Name: "paid", Signal: "payment"},
+			{Name: "gift", Effect: "reserve", After: []string{"paid"}, When: c.when},
+			{Name: "ship", Effect: "ship", After: []string{"paid"}, Payload: c.payload, Result: "[.result | select(.id) | .label]"},
+			{Name: "mail", Effect: "recall", After: []string{"ship"}, Payload: ".steps.ship"},
+		}}
+		upgraded := func(t *testing.T) *scene {
+			sc := newScene(t, s)
+			sc.begin()
+			sc.storeAsReleased(c.marks)
+			sc.deploy(s)
+			return sc
+		}
+		t.Run(c.schema+", and the next run of its chain has the current one", func(t *testing.T) {
+			sc := upgraded(t)
+			sc.pay("p1")
+			sc.did("ship recall")
+			sc.pay("p2")
+			sc.did("ship recall")
+			sc.shows(sc.Tickets("checkout")[1].Key, c.lacks)
+		})
+		t.Run(c.schema+", and the check of the upgrade lists what its input lacks", func(t *testing.T) {
+			sc := upgraded(t)
+			_, err := sc.DB().Exec(`UPDATE workflows SET digest = 'released'`)
+			check(t, err)
+			sc.prints("checkout: gift: ERROR in 1 run; run 1: when: .input.points is null", "upgrade", "--check")
+			sc.prints(".input has no member note", "upgrade", "--check")
+		})
+		t.Run(c.schema+", and is old only once the settings change", func(t *testing.T) {
+			sc := upgraded(t)
+			for _, command := range [][]string{{"runs", "list"}, {"runs", "show", "1"}, {"doctor"}} {
+				if said, _ := sc.Command(command...); strings.Contains(said, "old definition") || strings.Contains(said, "runs refresh") {
+					t.Errorf("%s:\n%s", command, said)
+				}
+			}
+			changed := s
+			changed.deadline = "30d"
+			sc.deploy(changed)
+			sc.prints("old definition", "runs", "list")
+			sc.act(refresh)
+			sc.pay("p1")
+			sc.waits("running", workflow.WaitsExpression, "gift")
+			sc.got("")
+		})
 	}
-	t.Run("and the next run of its chain has the current one", func(t *testing.T) {
-		sc := upgraded(t)
-		sc.pay("p1")
-		sc.did("ship recall")
-		sc.pay("p2")
-		sc.did("ship recall")
-		sc.shows(sc.Tickets("checkout")[1].Key, "(.input.points // 0)")
-	})
-	t.Run("and the check of the upgrade lists what its input lacks", func(t *testing.T) {
-		sc := upgraded(t)
-		_, err := sc.DB().Exec(`UPDATE workflows SET digest = 'released'`)
-		check(t, err)
-		sc.prints("checkout: gift: ERROR in 1 run; run 1: when: .input.points is null", "upgrade", "--check")
-		sc.prints(".input has no member note", "upgrade", "--check")
-	})
-	t.Run("until it is refreshed", func(t *testing.T) {
-		sc := upgraded(t)
-		sc.act(refresh)
-		sc.pay("p1")
-		sc.waits("running", workflow.WaitsExpression, "gift")
-		sc.got("")
-	})
 }
 
 // All workers of an effect share the constants of its send.

@@ -111,7 +111,7 @@ func (f targetFlags) ofTable(family []config.Target, i int, lease time.Duration)
 	if err := f.set(table); err != nil {
 		return c, err
 	}
-	if f.URL == "" && table.Flags == nil && reflect.ValueOf(table.Config).IsZero() {
+	if f.URL == "" && table.Flags == nil && reflect.DeepEqual(table.Config, target.Config{Zone: table.Config.Zone}) {
 		return f.config(table.Name, lease, nil)
 	}
 	if f.URL == "" {

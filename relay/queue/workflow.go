@@ -198,7 +198,7 @@ func (w *Workflow[I, O]) register(r *registry) string {
 		d.OnEnd = r.addOnEnd(of+"OnEnd", w.OnEnd, w.OnEndInput)
 	}
 	w.checkPaths(r, of)
-	r.assembled.AddWorkflow(d, r.retention(of+"Retention", w.Retention))
+	r.assembled.AddWorkflow(d.InZone(r.config.Zone), r.retention(of+"Retention", w.Retention))
 	return w.Name
 }
 

@@ -21,7 +21,7 @@ const MostValue = 32 << 20
 const boundsVariable = "$_bounds"
 
 // prelude stands before every expression, and hides the built-in functions that can make a huge value in one instruction.
-// gojq compiles =, |=, *=, /=, -=, the formats and "\(…)" to calls of these names; TestOneInstructionIsBounded holds that.
+// gojq compiles =, |=, *=, /= and -= to calls of these names; TestOneInstructionIsBounded holds that.
 var prelude = sync.OnceValue(func() []*gojq.FuncDef {
 	source := `
 	def _multiply(l; r): r as $r | l as $l | _repeats($_bounds; $l; $r) | _merges($_bounds; $l; $r) | $l * $r;
@@ -33,7 +33,7 @@ var prelude = sync.OnceValue(func() []*gojq.FuncDef {
 	def _set(p; x): setpath(p; x);   def setpath(p; x): _set(p as $p | _reaches($_bounds; $p) | $p; x);
 	def _picked(p): pick(p);         def pick(p): _picked(_near(p));
 	def _joined(s): join(s);         def join($s): _fits($_bounds; $s) | _joined($s);`
-	for _, name := range []string{"add", "flatten", "tojson", "tostring", "_tohtml", "_touri", "_tocsv", "_totsv", "_tosh", "_tobase64"} {
+	for _, name := range []string{"add", "flatten", "tojson", "tostring"} {
 		source += checked(name, encodes)
 	}
 	return definitions(source)
@@ -168,21 +168,47 @@ func isScalar(q *gojq.Query) bool {
 }
 
 func hasNumber(query *gojq.Query) (found bool) {
-	eachQuery(reflect.ValueOf(query), func(q *gojq.Query) {
+	each(query, func(q *gojq.Query) {
 		found = found || (q.Term != nil && q.Term.Type == gojq.TermTypeNumber)
 	})
 	return found
 }
 
-// guarded puts the definitions of the guards before a query, and guards its operators.
-func guarded(query *gojq.Query) *gojq.Query {
-	named := map[string]bool{}
-	eachQuery(reflect.ValueOf(query), func(q *gojq.Query) {
-		if q.Term != nil && q.Term.Func != nil {
-			named[q.Term.Func.Name] = true
+// guardFormat rewrites a format such as @csv, which gojq would compile past the prelude.
+func guardFormat(t *gojq.Term) {
+	if t.Type == gojq.TermTypeFormat {
+		format := &gojq.Query{Term: &gojq.Term{Type: t.Type, Format: t.Format}}
+		*t = gojq.Term{Type: gojq.TermTypeQuery, Query: pipe(fitsAsText(), format), SuffixList: t.SuffixList}
+	}
+}
+
+// guardInterpolations does the same for each "\(…)".
+func guardInterpolations(s *gojq.String) {
+	for i, part := range s.Queries {
+		if part.Term.Str == nil {
+			s.Queries[i] = &gojq.Query{Term: parenthesized(pipe(part, fitsAsText()))}
 		}
-		guardOperator(q)
-	})
+	}
+}
+
+func fitsAsText() *gojq.Query { return callOf("_fits", callOf(boundsVariable), literal("")) }
+
+func pipe(left, right *gojq.Query) *gojq.Query {
+	return &gojq.Query{Left: left, Op: gojq.OpPipe, Right: right}
+}
+
+// namesIn returns the names of the functions and variables that a query uses.
+func namesIn(query *gojq.Query) map[string]bool {
+	named := map[string]bool{}
+	each(query, func(f *gojq.Func) { named[f.Name] = true })
+	return named
+}
+
+// guarded puts the definitions of the guards before a query, and guards its operators.
+func guarded(query *gojq.Query, named map[string]bool) *gojq.Query {
+	each(query, guardOperator)
+	each(query, guardFormat)
+	each(query, guardInterpolations)
 	var source strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(named)) {
 		source.WriteString(amplifiers[name])
@@ -192,21 +218,23 @@ func guarded(query *gojq.Query) *gojq.Query {
 	return query
 }
 
-// eachQuery visits the queries in a tree of syntax, the inner ones first.
-func eachQuery(node reflect.Value, visit func(*gojq.Query)) {
+// each visits the nodes of one type in a tree of syntax, the inner ones first.
+func each[Node any](query *gojq.Query, visit func(*Node)) { eachBelow(reflect.ValueOf(query), visit) }
+
+func eachBelow[Node any](node reflect.Value, visit func(*Node)) {
 	switch node.Kind() {
 	case reflect.Slice:
 		for i := range node.Len() {
-			eachQuery(node.Index(i), visit)
+			eachBelow(node.Index(i), visit)
 		}
 	case reflect.Struct:
 		for i := range node.NumField() {
-			eachQuery(node.Field(i), visit)
+			eachBelow(node.Field(i), visit)
 		}
 	case reflect.Pointer:
-		eachQuery(node.Elem(), visit)
-		if q, is := node.Interface().(*gojq.Query); is && q != nil {
-			visit(q)
+		eachBelow(node.Elem(), visit)
+		if n, is := node.Interface().(*Node); is && n != nil {
+			visit(n)
 		}
 	}
 }

@@ -9,7 +9,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"reflect"
 	"slices"
 	"unicode/utf8"
 
@@ -17,7 +16,14 @@ import (
 )
 
 // Program is a compiled expression. It may run in several goroutines at once.
-type Program struct{ code *gojq.Code }
+type Program struct {
+	code *gojq.Code
+
+	// These are for CompileChecked.
+	lookups   []*Lookup
+	excusing  func() *Program
+	isExcused func(*AbsentError) bool
+}
 
 // Compile reads an expression that may use the variables, and functions made by gojq.WithFunction. A fault of syntax is a
 // *gojq.ParseError.
@@ -32,11 +38,15 @@ func Compile(source string, variables []string, functions ...gojq.CompilerOption
 func compileQuery(query *gojq.Query, variables []string, functions ...gojq.CompilerOption) (*Program, error) {
 	variables = append(slices.Clip(variables), boundsVariable)
 	own := []gojq.CompilerOption{dateFunction, cronFunction, gojq.WithVariables(variables)}
-	code, err := gojq.Compile(guarded(query), slices.Concat(guards, functions, own)...)
+	named := namesIn(query)
+	if err := checkZone(named); err != nil {
+		return nil, err
+	}
+	code, err := gojq.Compile(guarded(query, named), slices.Concat(guards, zoneFunctions, functions, own)...)
 	if err != nil {
 		return nil, err
 	}
-	return &Program{code}, nil
+	return &Program{code: code}, nil
 }
 
 // Uses reports whether an expression names a function, a variable, or a variable's member such as $with.site. Its comments
@@ -47,15 +57,15 @@ func Uses(source, name string) bool {
 		return false
 	}
 	used := false
-	eachQuery(reflect.ValueOf(query), func(q *gojq.Query) {
-		used = used || slices.Contains(namesOf(q.Term), name)
+	each(query, func(t *gojq.Term) {
+		used = used || slices.Contains(namesOf(t), name)
 	})
 	return used
 }
 
 // namesOf lists the function or variable with which a term begins, and the member that it reads of it.
 func namesOf(t *gojq.Term) []string {
-	if t == nil || t.Func == nil {
+	if t.Func == nil {
 		return nil
 	}
 	if len(t.SuffixList) == 0 || t.SuffixList[0].Index == nil {
@@ -70,7 +80,11 @@ var ErrPanic = errors.New("failed within jq")
 // Run returns the results for an input and the values of the variables, all as Decode makes them. With an error it
 // returns the results that came before it. The error is that of a bound, of ctx, ErrPanic, or the expression's own.
 func (p *Program) Run(ctx context.Context, b Bounds, input any, values ...any) (results []any, err error) {
-	values = append(slices.Clip(values), b.forGuards())
+	values = slices.Clip(values)
+	if p.isExcused != nil {
+		values = append(values, p.isExcused)
+	}
+	values = append(values, b.forGuards())
 	watch := newWatch(ctx, b)
 	results, err = p.run(watch, input, values)
 

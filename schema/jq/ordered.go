@@ -3,7 +3,6 @@ package jq
 import (
 	"fmt"
 	"math/big"
-	"reflect"
 	"regexp"
 	"slices"
 	"strings"
@@ -48,32 +47,25 @@ func WithArticle(typeName string) string {
 	return "a " + typeName
 }
 
-// CompileCheckingOrder is Compile for a program whose runs end with an *OrderError at such a comparison. Only one that is evaluated
-// counts, so ".total != null and .total > 1000" is no error.
-func CompileCheckingOrder(source string, variables []string) (*Program, error) {
-	// It panics like a guard, so that no ? or try hides the error.
-	return compileOrdered(source, variables, func(err *OrderError) bool { panic(abort{err}) })
-}
-
 // CompileGuessingOrder is Compile for a program in which each such comparison gives guess.
 func CompileGuessingOrder(source string, variables []string, guess bool) (*Program, error) {
-	return compileOrdered(source, variables, func(*OrderError) bool { return guess })
-}
-
-func compileOrdered(source string, variables []string, ifUnfit func(*OrderError) bool) (*Program, error) {
 	query, err := gojq.Parse(source)
 	if err != nil {
 		return nil, err
 	}
-	eachQuery(reflect.ValueOf(query), addOrderCheck)
-	compare := func(_ any, args []any) any {
+	return compileQuery(query, variables, checkOrder(query, func(*OrderError) bool { return guess }))
+}
+
+// checkOrder rewrites the comparisons of a query, and returns the function that they then need.
+func checkOrder(query *gojq.Query, ifUnfit func(*OrderError) bool) gojq.CompilerOption {
+	each(query, addOrderCheck)
+	return gojq.WithFunction("_ordered", 5, 5, func(_ any, args []any) any {
 		c := comparison{args[0], args[1], args[2].(string), args[3].(string), args[4].(string)}
 		if err := c.check(); err != nil {
 			return ifUnfit(err)
 		}
 		return c.holds()
-	}
-	return compileQuery(query, variables, gojq.WithFunction("_ordered", 5, 5, compare))
+	})
 }
 
 // addOrderCheck rewrites "L > R" as "_ordered(L; R; …)". jq evaluates those arguments in the same order as the sides.

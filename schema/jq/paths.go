@@ -1,8 +1,6 @@
 package jq
 
 import (
-	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -15,11 +13,12 @@ type Path struct {
 	Direct      int  // how many of the first names are written as in .input.card: with no quotes, and after no pipe
 	ExpectsNull bool // it stands before // or ?, is compared with null, or is piped into other paths, which have their own flags
 	InBranch    bool // whether it is read, or whether its null is kept, depends on other values
-	IsCompared  bool // it stands within a side of <, <=, > or >=
 }
 
-// IsRequired reports whether the expression needs the path's member, whatever its other values are.
-func (p Path) IsRequired() bool { return !p.ExpectsNull && !p.InBranch }
+// Requires reports whether the path leads through some names, and needs their members whatever the other values are.
+func (p Path) Requires(names []string) bool {
+	return !p.ExpectsNull && !p.InBranch && Path{Names: names}.leadsTo(p)
+}
 
 // Reads are the paths into its input that an expression may follow, such as [steps reserve id]. An empty path is the whole input.
 type Reads [][]string
@@ -37,8 +36,6 @@ type Analysis struct {
 	// Paths are the plain paths, also after a pipe that follows a plain path. They leave out what follows any other pipe, and the
 	// arguments of functions, where the dot is another value.
 	Paths []Path
-	// Others has the source of the parts that Paths leave out and that read a member.
-	Others []string
 	// Reads leave nothing out: in doubt, an expression counts as reading its whole input.
 	Reads Reads
 }
@@ -64,14 +61,8 @@ type place struct {
 
 type pathWalker struct{ Analysis }
 
-// readsMember also matches the short form {id, url}.
-var readsMember = regexp.MustCompile(`\.[A-Za-z_"\[]|[{,] \w+(,| })`)
-
-// leaveOut notes a part that Paths do not cover, and returns the place within that part.
-func (w *pathWalker) leaveOut(at place, part fmt.Stringer) place {
-	if !at.isLeftOut && readsMember.MatchString(part.String()) {
-		w.Others = append(w.Others, part.String())
-	}
+// leftOut is the place within a part that Paths do not cover.
+func (at place) leftOut() place {
 	at.isLeftOut = true
 	return at
 }
@@ -105,8 +96,7 @@ func (w *pathWalker) query(q *gojq.Query, at place) {
 	if q == nil {
 		return
 	}
-	for _, definition := range q.FuncDefs {
-		w.leaveOut(at, definition)
+	if len(q.FuncDefs) > 0 {
 		at = w.readAll(at)
 	}
 	if q.Term != nil {
@@ -127,11 +117,9 @@ func (w *pathWalker) query(q *gojq.Query, at place) {
 	case gojq.OpEq, gojq.OpNe:
 		left.ExpectsNull = at.ExpectsNull || isNull(q.Right)
 		right.ExpectsNull = at.ExpectsNull || isNull(q.Left)
-	case gojq.OpGt, gojq.OpLt, gojq.OpGe, gojq.OpLe:
-		left.IsCompared, right.IsCompared = true, true
-	case gojq.OpComma, gojq.OpAdd, gojq.OpSub, gojq.OpMul, gojq.OpDiv, gojq.OpMod:
+	case gojq.OpGt, gojq.OpLt, gojq.OpGe, gojq.OpLe, gojq.OpComma, gojq.OpAdd, gojq.OpSub, gojq.OpMul, gojq.OpDiv, gojq.OpMod:
 	default: // an assignment, which gives its whole input back
-		w.readAll(w.leaveOut(at, q))
+		w.readAll(at)
 		return
 	}
 	w.query(q.Left, left)
@@ -151,7 +139,7 @@ func (w *pathWalker) pipe(q *gojq.Query, at place) {
 	if !isPlain || bindsVariable {
 		first := len(w.Paths)
 		w.query(q.Left, left)
-		w.query(q.Right, w.leaveOut(right, q.Right))
+		w.query(q.Right, right.leftOut())
 		markBetweenPipes(w.Paths[first:], at)
 		return
 	}
@@ -161,7 +149,6 @@ func (w *pathWalker) pipe(q *gojq.Query, at place) {
 	left.ExpectsNull = left.ExpectsNull || len(after.Paths) > 0
 	w.query(q.Left, left)
 	w.Paths = append(w.Paths, after.Paths...)
-	w.Others = append(w.Others, after.Others...)
 }
 
 // markBetweenPipes marks the members that were read after an earlier pipe, since a later filter may drop their nulls, as in
@@ -237,18 +224,15 @@ func (w *pathWalker) term(t *gojq.Term, at place) {
 		names, _, _ := leadingPath(t, skipOptional)
 		w.read(at, names)
 	}
-	suffixes := t.SuffixList
-	names, rest, isPath := leadingPath(t, stopAtOptional)
+	names, _, isPath := leadingPath(t, stopAtOptional)
 	switch {
 	case isPath && t.Query != nil: // as with a pipe, the whole path stands for the one in parentheses
 		inner := at
 		inner.ExpectsNull = true
 		w.query(t.Query, inner)
 		w.add(at, names, 0)
-		suffixes = rest
 	case isPath:
 		w.add(at, names, directNames(t))
-		suffixes = rest
 	case t.Object != nil:
 		w.object(t.Object, at)
 	case t.Array != nil:
@@ -260,14 +244,7 @@ func (w *pathWalker) term(t *gojq.Term, at place) {
 	case t.Query != nil:
 		w.query(t.Query, at)
 	default:
-		w.otherTerm(t, w.leaveOut(at, t))
-		return
-	}
-	for _, suffix := range suffixes {
-		if suffix.Index != nil && !at.isLeftOut {
-			w.Others = append(w.Others, t.String())
-			return
-		}
+		w.otherTerm(t, at.leftOut())
 	}
 }
 
@@ -322,7 +299,7 @@ func (w *pathWalker) choice(c *gojq.If, at place) {
 	}
 	w.guarded(c.Cond, at, c.Then, c.Else)
 	for _, further := range c.Elif {
-		within := w.leaveOut(at, further)
+		within := at.leftOut()
 		w.query(further.Cond, within)
 		w.query(further.Then, within)
 	}
@@ -335,10 +312,10 @@ func (w *pathWalker) object(o *gojq.Object, at place) {
 	}
 	for _, member := range o.KeyVals {
 		if member.KeyQuery != nil {
-			w.query(member.KeyQuery, w.leaveOut(at, member.KeyQuery))
+			w.query(member.KeyQuery, at.leftOut())
 		}
 		if member.KeyString != nil && member.KeyString.Queries != nil {
-			w.text(member.KeyString, w.leaveOut(at, member.KeyString))
+			w.text(member.KeyString, at.leftOut())
 		}
 		w.query(member.Val, at)
 		name, isShorthand := shorthandName(member)

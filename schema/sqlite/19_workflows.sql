@@ -3,11 +3,12 @@
 
 -- Every definition that a run may have. A run keeps the one with which it has started.
 CREATE TABLE workflow_definitions (
-  digest      TEXT    NOT NULL PRIMARY KEY, -- of definition
-  definition  TEXT    NOT NULL,             -- JSON
-  has_undo    INTEGER NOT NULL,
-  deadline_ms INTEGER NOT NULL DEFAULT 0,
-  exclusive   TEXT    NOT NULL DEFAULT ''
+  digest          TEXT    NOT NULL PRIMARY KEY, -- of definition, as it was first stored
+  definition      TEXT    NOT NULL,             -- JSON
+  has_undo        INTEGER NOT NULL,
+  deadline_ms     INTEGER NOT NULL DEFAULT 0,
+  exclusive       TEXT    NOT NULL DEFAULT '',
+  settings_digest TEXT    NOT NULL DEFAULT ''   -- the digest that this release gives to the same settings
 ) STRICT;
 
 -- The definition with which a workflow's new runs start, as the last start has set it.
@@ -79,6 +80,8 @@ CREATE TABLE runs (
   definition_changed  INTEGER NOT NULL DEFAULT 0,  -- such a rerun has found another definition at its start, and waits
   is_limited          INTEGER NOT NULL DEFAULT 0,  -- it has started under max-runs
   may_have_branched   INTEGER NOT NULL DEFAULT 0,  -- in a lost database: see store/runs/lost_branch.go
+  holds_undos         INTEGER NOT NULL DEFAULT 0,  -- an undo in its tree waits for one of its requests: see store/runs/beside.go
+  accepted_beside     TEXT    NOT NULL DEFAULT '', -- the step, such as 'order/ship', in spite of which an operator has continued its rollback
   CONSTRAINT runs_ended_has_time CHECK ((state = 'running' OR state = 'rolling_back') = (ended_at IS NULL))
 ) STRICT;
 

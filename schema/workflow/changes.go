@@ -15,7 +15,11 @@ type Change struct {
 
 // Changes lists the workflow's own keys first, then the steps of after, and then those that it lacks.
 func Changes(before, after Definition) (all []Change) {
-	if keys := changedKeys(before, after); len(keys) > 0 {
+	keys := changedKeys(before, after)
+	if before.Zone != after.Zone && before.Zone != "" && after.Zone != "" {
+		keys = append(keys, "zone")
+	}
+	if len(keys) > 0 {
 		all = append(all, Change{Keys: keys})
 	}
 	for _, s := range after.Steps {

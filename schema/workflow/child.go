@@ -48,8 +48,8 @@ type Parent struct {
 	// CoversLateSteps says that an ancestor has not reached a pivot that depends on the child, or that a higher one than the parent
 	// compensates it.
 	CoversLateSteps bool
-	// IrreversibleBeside names a step that an ancestor has done beside the child and can't undo, as in "order/ship". It is set only
-	// while the child is RollingBack.
+	// IrreversibleBeside names a step that its tree has done beside the child and can't undo, as in "order/ship". It is set only
+	// while the child is RollingBack, no such step is in flight, and no operator has accepted it.
 	IrreversibleBeside string
 }
 

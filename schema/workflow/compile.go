@@ -53,7 +53,7 @@ func Compile(d Definition) (*Workflow, []Problem) {
 	if len(d.Steps) > MaxSteps {
 		return nil, []Problem{{Step: MaxSteps, Says: fmt.Sprintf("it has %d steps, and the limit is %d", len(d.Steps), MaxSteps)}}
 	}
-	c := &compiler{byName: map[string]*step{}, allowsAbsent: d.AllowsAbsent}
+	c := &compiler{byName: map[string]*step{}, dialect: d.Dialect}
 	for i, s := range d.Steps {
 		c.add(&step{Step: s, index: i})
 	}
@@ -88,7 +88,7 @@ type compiler struct {
 	byName       map[string]*step
 	problems     []Problem
 	graphIsWhole bool
-	allowsAbsent bool
+	dialect      Dialect
 }
 
 func (c *compiler) refuse(s *step, key, format string, args ...any) {
@@ -168,7 +168,7 @@ func (c *compiler) expression(s *step, key, source string, members ...string) *e
 	if source == "" {
 		return nil
 	}
-	e, err := compileExpression(key, source, c.allowsAbsent)
+	e, err := compileExpression(key, source, c.dialect)
 	if err != nil {
 		c.refuse(s, key, "%s is no valid jq: %.200s%s", key, err, c.quotingHint(source))
 		return nil

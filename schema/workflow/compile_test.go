@@ -91,7 +91,7 @@ func TestReads(t *testing.T) {
 		`if .input.a then "x \(.steps.b)" else error("no") end`, `[range(3)]`, `.steps.b.n + 1 > 2 and .input.ok`,
 	}
 	for _, source := range slices.Concat(readsA, readsNoA) {
-		e, err := compileExpression("payload", source, false)
+		e, err := compileExpression("payload", source, Dialect{})
 		if err != nil {
 			t.Fatalf("%s: %v", source, err)
 		}

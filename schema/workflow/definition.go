@@ -3,6 +3,8 @@ package workflow
 import (
 	"slices"
 	"time"
+
+	"comanda/schema/jq"
 )
 
 // The limits of a workflow.
@@ -43,9 +45,7 @@ type Definition struct {
 	// MaxRunsBy is jq that sees only .input. It gives a number, or a string of at most 255 bytes.
 	MaxRunsBy string `toml:"max-runs-by" json:"max_runs_by,omitempty"`
 
-	// AllowsAbsent lets an expression take an absent member for null, and compare values of any types. comanda sets it for a
-	// definition that an earlier release has stored, so that its runs go on as they began.
-	AllowsAbsent bool `toml:"-" json:"allows_absent,omitempty"`
+	Dialect
 }
 
 // Step is one node of a workflow's graph. Its expressions are jq. They see the run's .input, and under .steps.NAME the
@@ -112,6 +112,18 @@ func (d Definition) WithReadOnly(effects []string) Definition {
 		if slices.Contains(effects, s.Effect) {
 			d.Steps[i].ReadOnly = true
 		}
+	}
+	return d
+}
+
+// InZone returns the definition with a time zone, if an expression needs one. A change of the zone then changes no other workflow.
+func (d Definition) InZone(zone string) Definition {
+	sources := []string{d.Output, d.Again, d.MaxRunsBy}
+	for _, s := range d.Steps {
+		sources = append(sources, s.When, s.Each, s.Payload, s.Result, s.UndoPayload, s.NotBefore, s.FailWhen)
+	}
+	if slices.ContainsFunc(sources, jq.UsesLocalTime) {
+		d.Zone = zone
 	}
 	return d
 }

@@ -22,7 +22,7 @@
 //	stays_done.go    the steps that an end leaves done, and when they need an operator
 //
 // compile.go checks a definition, and calls.go how several start each other.
-// scope.go and expression.go run its jq, and members.go stops one that lacks a member.
+// scope.go and expression.go run its jq, and members.go says which members a run may lack.
 // decode.go loads the results that an expression needs, and budget.go bounds the work and the memory of a plan.
 //
 // # Rules, and the tests that hold them
@@ -37,6 +37,7 @@
 //   - A step is compensated after those that depended on it: TestRollback.
 //   - Each done step of a tree is compensated once, by its own undo or by that of an ancestor's step: TestTreeModel.
 //   - A missing result is never taken for null: TestPlan, TestReads.
-//   - An absent member is null only where the expression allows for that: TestAbsentMemberStopsTheRun, TestOrderedComparisons.
+//   - An absent member is null only where the expression allows for that: TestAbsentMemberStopsTheRun, TestOrderedComparisons,
+//     TestFailedStepExcusesOnlyItsOwnMembers.
 //   - A plan loads only the results that it names, within its budget: TestPlanLoadsOnlyWhatItNames, TestBudget.
 package workflow

@@ -104,7 +104,7 @@ func (p *planner) giveOutput(ctx context.Context) *Wait {
 // checkEndTicket keeps a run from completing with an output that its OnEnd would refuse. No refresh can fix the output afterwards.
 func (p *planner) checkEndTicket() *Wait {
 	d := p.workflow.definition
-	if d.OnEnd == "" || d.AllowsAbsent || p.run.CheckPayload == nil {
+	if d.OnEnd == "" || d.Members == NeedsNoMembers || p.run.CheckPayload == nil {
 		return nil
 	}
 	err := p.run.CheckPayload(d.OnEnd, p.endPayload(Completed, nil, nil, ""))

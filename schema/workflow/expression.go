@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/itchyny/gojq"
@@ -16,11 +15,9 @@ import (
 // expression is the compiled jq of one key of a step.
 type expression struct {
 	key     string // such as "payload"
-	source  string
+	source  string // as it is compiled
 	program *jq.Program
 	reads   jq.Reads // it waits for a missing result only if it may read it
-	// required are the paths that must find their members. It is empty if the definition allows absent ones.
-	required []jq.Path
 	// namesErrors is false for an expression such as . or .input.errors. Its scope gets no such member, or the payloads of
 	// released workflows would change.
 	namesErrors bool
@@ -30,26 +27,40 @@ var nestedErrors = regexp.MustCompile(`\.(input|steps|result|item)\.[\w.]*errors
 
 var variables = []string{"$run", "$_now"}
 
-func compileExpression(key, source string, allowsAbsent bool) (*expression, error) {
-	analysis := jq.Analyze(source)
-	e := &expression{key: key, source: source, reads: analysis.Reads}
-	var err error
-	if allowsAbsent {
-		e.program, err = jq.Compile(withPlanClock(source), variables)
-	} else {
-		e.program, err = jq.CompileCheckingOrder(withPlanClock(source), variables)
-		e.required = slices.DeleteFunc(analysis.Paths, func(path jq.Path) bool { return !path.IsRequired() })
+// Dialect is what a definition says about all of its expressions.
+type Dialect struct {
+	// Members is set by comanda for a definition that an earlier release has stored.
+	Members MemberRule `toml:"-" json:"-"`
+	// Zone is the time zone of jq's localtime and strflocaltime. See Definition.InZone.
+	Zone string `toml:"-" json:"zone,omitempty"`
+}
+
+// Compile reads one expression. Its program takes $run, and the time of the plan in Unix seconds.
+func (d Dialect) Compile(source string) (*jq.Program, error) {
+	return d.Members.compile(d.complete(source), jq.Analyze(source).Paths)
+}
+
+func (d Dialect) complete(source string) string {
+	zone := d.Zone
+	if zone == "" && d.Members != NeedsReadMembers { // no start has given it one since the upgrade
+		zone = "Local"
 	}
+	return withPlanClock(jq.InZone(source, zone))
+}
+
+func compileExpression(key, source string, dialect Dialect) (*expression, error) {
+	program, err := dialect.Compile(source)
 	if err != nil {
 		return nil, err
 	}
+	e := &expression{key: key, source: dialect.complete(source), program: program, reads: jq.Analyze(source).Reads}
 	e.namesErrors = e.reads.Includes("errors") && strings.Contains(nestedErrors.ReplaceAllString(source, ""), "errors")
 	return e, nil
 }
 
-// guessing returns a copy in which a comparison gives guess in place of a *jq.OrderError.
+// guessing returns a copy in which an absent member is null, and a comparison gives guess in place of a *jq.OrderError.
 func (e expression) guessing(guess bool) *expression {
-	e.program, _ = jq.CompileGuessingOrder(withPlanClock(e.source), variables, guess) // it has compiled before
+	e.program, _ = jq.CompileGuessingOrder(e.source, variables, guess) // it has compiled before
 	return &e
 }
 
@@ -80,12 +91,21 @@ func (e *expression) run(ctx context.Context, m *meter, runKey string, scope map
 	return values[0], nil
 }
 
+// value is run for an expression of this plan, in which some members may be absent.
+func (p *planner) value(ctx context.Context, e *expression, runKey string, scope map[string]any, maxBytes int) (any, error) {
+	value, err := e.run(ctx, p.meter, runKey, scope, maxBytes)
+	absent, isAbsent := errors.AsType[*jq.AbsentError](err)
+	if !isAbsent || !p.isExcused(e, absent) {
+		return value, err
+	}
+	excusing := *e
+	excusing.program = e.program.Excusing(func(absent *jq.AbsentError) bool { return p.isExcused(e, absent) })
+	return excusing.run(ctx, p.meter, runKey, scope, maxBytes)
+}
+
 // payload returns an expression's value as JSON, and takes its size off the room that its step has left.
 func (p *planner) payload(ctx context.Context, e *expression, runKey string, scope map[string]any, room *int) (string, error) {
-	if err := p.checkMembers(e, scope); err != nil {
-		return "", err
-	}
-	value, err := e.run(ctx, p.meter, runKey, scope, MaxPayload)
+	value, err := p.value(ctx, e, runKey, scope, MaxPayload)
 	if err != nil {
 		return "", err
 	}

@@ -1,12 +1,8 @@
 package workflow
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"slices"
-
-	"comanda/schema/jq"
 )
 
 // Verdict is what a step's FailWhen says of a done ticket. It is "" until that is known. These words are stored.
@@ -110,22 +106,21 @@ func (p *planner) verdictOn(ctx context.Context, s *step, t Ticket) (Verdict, *W
 	if wait != nil {
 		return "", wait
 	}
-	value, err := s.failWhen.run(ctx, p.meter, p.run.Key, scope, MaxPayload)
+	value, err := p.value(ctx, s.failWhen, p.run.Key, scope, MaxPayload)
 	holds := value != nil && value != false
-	if errors.As(err, new(*jq.OrderError)) {
+	if isOfMember(err) { // the response of a failure often lacks the members of a success
 		holds = p.failsEitherWay(ctx, s, scope)
 	}
-	if holds { // so it needs no member: the response of a failure often lacks those of a success
+	if holds {
 		return Fails, nil
 	}
-	err = cmp.Or(p.checkMembers(s.failWhen, scope), err)
 	if err != nil {
 		return "", s.failWhen.waitFor(t.Ref, err)
 	}
 	return Passes, nil
 }
 
-// failsEitherWay reports whether another part of a step's condition holds, whatever its unfit comparisons would give.
+// failsEitherWay reports whether a step's condition holds with null for its absent members, whatever its unfit comparisons would give.
 func (p *planner) failsEitherWay(ctx context.Context, s *step, scope map[string]any) bool {
 	for _, e := range s.guessingFailWhen {
 		value, _ := e.run(ctx, p.meter, p.run.Key, scope, MaxPayload) // the first error is the one to report

@@ -27,15 +27,16 @@ func (p *planner) askAboutIrreversibleSteps() (held map[*step]bool) {
 	return held
 }
 
-// askAboutAncestorsSteps holds the undos of a child beside which an ancestor has done a step that can't be undone.
+// askAboutAncestorsSteps holds the undos of a child beside which its tree has done a step that can't be undone.
 func (p *planner) askAboutAncestorsSteps(held map[*step]bool) {
 	if p.run.Parent == nil || p.run.Parent.IrreversibleBeside == "" {
 		return
 	}
 	for _, s := range p.workflow.steps {
 		awaitsUndo := func(t Ticket) bool {
-			_, hasUndo := p.undos[Ref{Step: t.Step, Item: t.Item, Undo: true}]
-			return t.hasHappened() && !hasUndo && !t.Acknowledged
+			undo, hasUndo := p.undos[Ref{Step: t.Step, Item: t.Item, Undo: true}]
+			isWithRelay := undo.Status == Unsent || undo.Status == InFlight // the gate holds it
+			return t.hasHappened() && (!hasUndo || isWithRelay)
 		}
 		if s.Undo != "" && slices.ContainsFunc(p.tickets[s.Name], awaitsUndo) {
 			held[s] = true

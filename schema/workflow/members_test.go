@@ -26,7 +26,7 @@ func wantWait(t *testing.T, d Definition, tickets, text string) {
 	if waits != (text != "") || !strings.Contains(got, text) || (waits && strings.Contains(got, " +")) {
 		t.Errorf("%+v\n got %s\nwant a wait with %q", d, got, text)
 	}
-	d.AllowsAbsent = true
+	d.Members = NeedsNoMembers
 	if got := planOf(t, d, tickets); strings.Contains(got, "optional") || strings.Contains(got, "compares") {
 		t.Errorf("%+v\nwaits although it allows absent members: %s", d, got)
 	}
@@ -44,6 +44,10 @@ func TestAbsentMemberStopsTheRun(t *testing.T) {
 		`[.input.a?, .input.b // 1, .input.c == null, .input.card.id?]`: "",
 		`if .input.gift then .input.wrapping else 0 end`:                "",
 		`if .input.voucher then .input.voucher.id else 0 end`:           "",
+
+		`.input.total > 10 and .input.flagged`:        "write .input.flagged?",
+		`if .input.gift then 0 else .input.price end`: "write .input.price?",
+		`.input.lines | map({sku})`:                   ".input.lines[] has no member sku",
 	} {
 		wantWait(t, oneStep(Step{Payload: payload}), "", want)
 	}
@@ -82,6 +86,49 @@ func TestOnlyASuccessNeedsMembers(t *testing.T) {
 	wantWait(t, after(effect), `only:done:{"declined":true}`, "")
 	wantWait(t, after(Step{Signal: "s", Timeout: "1h"}), "only:timed_out", "")
 	wantWait(t, after(Step{Signal: "s", Timeout: "1h", OnlyWakes: true}), "only:done:null", "")
+}
+
+func TestFailedStepExcusesOnlyItsOwnMembers(t *testing.T) {
+	const skipped, judged, partly = "only:skipped", `only:done:{"declined":true}`, `only:done:{"id":1} only.1:discarded`
+	for _, c := range []struct{ tickets, payload, want string }{
+		{skipped, `.steps.only as $s | [$s.id, (.steps | .only | .a.b), (.steps.only | first | .id), .steps[].id]`, ""},
+		{skipped, `def id: .id; [.steps.only | id]`, ""},
+		{skipped, `[.steps.only.id, .input.card.id]`, "write .input.card.id?"},
+		{skipped, `.input + {id: .steps.only.id} | {totl}`, "has no member totl"},
+		{skipped, `.input + {why: .errors.only} | {totl}`, "has no member totl"},
+		{skipped, `[.errors.only | .cause, .status.x]`, ""},
+		{judged, `.steps.only | {id, card: .card.id}`, ""},
+		{judged, `.steps.only + .input | {totl}`, "has no member totl"},
+		{partly, `.steps.only | map(.id)`, ""},
+		{partly, `.steps.only | map(.idd)`, "has no member idd"},
+	} {
+		first := Step{Name: "only", Effect: "only", Optional: true}
+		switch c.tickets {
+		case judged:
+			first.FailWhen = ".result.declined"
+		case partly:
+			first.Each = "[1, 2]"
+		}
+		next := Step{Name: "next", Effect: "next", After: []string{"only"}, Payload: c.payload}
+		wantWait(t, Definition{Steps: []Step{first, next}}, c.tickets, c.want)
+	}
+}
+
+func TestRunOfSchema110NeedsOnlyPlainMembers(t *testing.T) {
+	for payload, waits := range map[string]bool{
+		`[.input.totl]`:                           true,
+		`.input | {totl}`:                         true,
+		`[.input.text > 1]`:                       true,
+		`[.input.total > 10 and .input.flagged]`:  false,
+		`.input.lines | map({sku})`:               false,
+		`[(.input.total + .input.shipping) // 0]`: false,
+	} {
+		d := oneStep(Step{Payload: payload})
+		d.Members = NeedsPlainMembers
+		if got := planOf(t, d, ""); strings.Contains(got, string(WaitsExpression)) != waits {
+			t.Errorf("%s: %s", payload, got)
+		}
+	}
 }
 
 func TestOrderedComparisons(t *testing.T) {
@@ -134,6 +181,8 @@ func TestFailWhenThatHoldsNeedsNoMember(t *testing.T) {
 		`.result.declined`:                       "write .result.declined?",
 		`.result.score? > 50`:                    "(.result.score // 0)",
 		`.result.declined?`:                      "completed",
+		`.result.refused and .result.id == 1`:    "write .result.id?",
+		`.result.refused and .result.id != 1`:    "failed",
 	} {
 		got := planOf(t, oneStep(Step{FailWhen: failWhen}), `only:done:{"refused":true}`)
 		if !strings.Contains(got, want) {
@@ -152,18 +201,25 @@ func TestHiddenPersonalDataIsNotAbsent(t *testing.T) {
 	}
 }
 
+// BenchmarkPlan also has the rule of a run that an earlier release has begun, which checks nothing.
 func BenchmarkPlan(b *testing.B) {
-	d := oneStep(Step{})
-	d.Steps = append(d.Steps, Step{Name: "next", Effect: "next", After: []string{"only"}, When: ".input.total > 10",
-		Payload: "{amount: .input.total, gift: .input.gift, reservation: .steps.only.id}"})
-	run := Run{Input: order, Effects: map[string]bool{"next": true}, Tickets: ticketsFrom(`only:done:{"id":1}`)}
-	for name, allowsAbsent := range map[string]bool{"checked": false, "unchecked": true} {
-		d.AllowsAbsent = allowsAbsent
-		w, _ := Compile(d)
-		b.Run(name, func(b *testing.B) {
-			for b.Loop() {
-				w.Plan(b.Context(), run)
-			}
-		})
+	lines := `{"total":80,"gift":false,"lines":[` + strings.Repeat(`{"sku":"A","quantity":2,"price":5},`, 499) + `{"sku":"A","quantity":2,"price":5}]}`
+	for _, c := range []struct{ name, input, tickets, payload string }{
+		{"small", order, `only:done:{"id":1}`, "{amount: .input.total, gift: .input.gift, reservation: .steps.only.id}"},
+		{"skipped", order, "only:skipped", "{amount: .input.total, gift: .input.gift, reservation: .steps.only.id}"},
+		{"lines", lines, `only:done:{"id":1}`, "{lines: (.input.lines | map({sku, quantity})), total: (.input.lines | map(.price * .quantity) | add)}"},
+	} {
+		d := oneStep(Step{})
+		d.Steps = append(d.Steps, Step{Name: "next", Effect: "next", After: []string{"only"}, When: ".input.total > 10", Payload: c.payload})
+		run := Run{Input: c.input, Effects: map[string]bool{"next": true}, Tickets: ticketsFrom(c.tickets)}
+		for name, rule := range map[string]MemberRule{"checked": NeedsReadMembers, "unchecked": NeedsNoMembers} {
+			d.Members = rule
+			w, _ := Compile(d)
+			b.Run(c.name+"/"+name, func(b *testing.B) {
+				for b.Loop() {
+					w.Plan(b.Context(), run)
+				}
+			})
+		}
 	}
 }

@@ -373,10 +373,10 @@ func (f *refresh) keepTickets(own, todays *step) *Misfit {
 	return nil
 }
 
-// mayGiveOtherPayload is also true for other dependencies, which .steps shows, and for a new check of absent members.
+// mayGiveOtherPayload is also true for other dependencies, which .steps shows, and for another zone or rule for members.
 func (f *refresh) mayGiveOtherPayload(own, todays *step, key string) bool {
 	hasSameAncestors := slices.EqualFunc(own.ancestors, todays.ancestors, func(a, b *step) bool { return a.Name == b.Name })
-	return f.firstChanged(own.Name, key) != "" || !hasSameAncestors || f.own.definition.AllowsAbsent != f.todays.definition.AllowsAbsent
+	return f.firstChanged(own.Name, key) != "" || !hasSameAncestors || f.own.definition.Dialect != f.todays.definition.Dialect
 }
 
 // failsRun reports whether a step's tickets stop the run under a definition, with no operator asked.

@@ -94,6 +94,8 @@ type Ticket struct {
 	Result  string // JSON; "" if it is missing
 	Element string // its .item as JSON, if its step has an Undo or a FailWhen
 	Unread  bool   // those two are left to Run.Load
+	// HadNoContent says that its result is missing since a 204 has answered a repeat, which may leave out the first response.
+	HadNoContent bool
 
 	Acknowledged bool // an operator has seen it done, and has cancelled the run or continued its rollback
 	Known        bool // its outcome needs no WaitsUncompensated: it came before the cancellation, or an operator has seen it

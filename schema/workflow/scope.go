@@ -21,10 +21,7 @@ func (p *planner) evaluate(ctx context.Context, s *step, e *expression, maxBytes
 	if wait != nil {
 		return nil, wait
 	}
-	if err := p.checkMembers(e, scope); err != nil {
-		return nil, e.waitFor(Ref{Step: s.Name}, err)
-	}
-	value, err := e.run(ctx, p.meter, p.run.Key, scope, maxBytes)
+	value, err := p.value(ctx, e, p.run.Key, scope, maxBytes)
 	if err != nil {
 		return nil, e.waitFor(Ref{Step: s.Name}, err)
 	}
@@ -127,6 +124,10 @@ func (p *planner) addOwnValues(s *step, e *expression, scope map[string]any, t T
 }
 
 func (p *planner) undoPayload(ctx context.Context, s *step, scope map[string]any, t Ticket, room *int) (string, *Wait) {
+	if t.HadNoContent && s.UndoPayload == "" && s.Result == "" { // the default asks nothing of the result
+		t.Result = "null"
+		t.Unread = false
+	}
 	wait := p.addOwnValues(s, s.undoPayload, scope, t)
 	if wait != nil {
 		return "", wait

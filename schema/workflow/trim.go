@@ -16,15 +16,15 @@ type Trimmer struct {
 	runKey     string
 }
 
-// ResultExpression is the Result of a step, with the AllowsAbsent of its definition.
+// ResultExpression is the Result of a step, with the Dialect of its definition.
 type ResultExpression struct {
-	Source       string
-	AllowsAbsent bool
+	Source  string
+	Dialect Dialect
 }
 
 // NewTrimmer compiles the Result of a step.
 func NewTrimmer(result ResultExpression) (*Trimmer, error) {
-	e, err := compileExpression("result", result.Source, result.AllowsAbsent)
+	e, err := compileExpression("result", result.Source, result.Dialect)
 	if err != nil {
 		return nil, fmt.Errorf("compile a step's result: %w", err)
 	}
@@ -57,11 +57,6 @@ func (t *Trimmer) trim(m *meter, response string) (string, error) {
 		return "", err
 	}
 	scope := map[string]any{"result": decoded}
-	for _, path := range t.expression.required {
-		if absent := FindAbsent(path, scope, nil); absent != nil {
-			return "", absent
-		}
-	}
 	// A process that is stopping still records its responses, so nothing may interrupt this.
 	value, err := t.expression.run(context.Background(), m, t.runKey, scope, MaxResponse)
 	if err != nil {

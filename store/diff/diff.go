@@ -40,7 +40,7 @@ type Workflow struct {
 	Name    string `json:"name"`
 	Added   bool   `json:"added,omitempty"`
 	Removed bool   `json:"removed,omitempty"` // its unfinished runs keep their definitions
-	// ChecksMembers says that an earlier release has stored its definition, whose expressions took an absent member for null.
+	// ChecksMembers says that an earlier release has stored its definition, whose expressions took more absent members for null.
 	ChecksMembers bool `json:"checks_members,omitempty"`
 	// Reordered says that no key has changed, but the order of its steps or of an after. Its runs get an old definition all the same.
 	Reordered bool `json:"reordered,omitempty"`
@@ -104,12 +104,12 @@ func Compare(ctx context.Context, database *outbox.DB, opt Options) (Report, err
 	for _, after := range opt.Workflows {
 		old, isKnown := before.definitions[after.Name]
 		w := newWorkflow(after.Name)
-		w.Added, w.ChecksMembers = !isKnown, old.AllowsAbsent
+		w.Added, w.ChecksMembers = !isKnown, old.Members != workflow.NeedsReadMembers
 		if isKnown {
 			w.Changes = append(w.Changes, workflow.Changes(old, after)...)
 			w.Reordered = len(w.Changes) == 0 && !slices.EqualFunc(old.Steps, after.Steps, haveSamePlace)
 			w.ChangedChildren = changedChildren(after, before.definitions, catalogOf(opt.Workflows))
-			if !w.hasChanged() && len(w.ChangedChildren) == 0 {
+			if !w.hasChanged() && !w.ChecksMembers && len(w.ChangedChildren) == 0 {
 				continue
 			}
 			if err := w.compare(ctx, database, old, after, opt); err != nil {
@@ -133,7 +133,7 @@ func Compare(ctx context.Context, database *outbox.DB, opt Options) (Report, err
 	return report, nil
 }
 
-func (w Workflow) hasChanged() bool { return len(w.Changes) > 0 || w.ChecksMembers || w.Reordered }
+func (w Workflow) hasChanged() bool { return len(w.Changes) > 0 || w.Reordered }
 
 func haveSamePlace(a, b workflow.Step) bool {
 	return a.Name == b.Name && slices.Equal(a.After, b.After)

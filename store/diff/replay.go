@@ -155,7 +155,7 @@ func (c comparison) compare(ctx context.Context, both versions, checkPayload fun
 	maps.Copy(parts, now)
 	for _, part := range slices.SortedFunc(maps.Keys(parts), func(a, b workflow.Part) int { return cmp.Compare(a.Step+a.Key, b.Step+b.Key) }) {
 		change, isChanged := changed[part.Step]
-		c.comparePart(part, old[part], now[part], isChanged || before.Definition().AllowsAbsent)
+		c.comparePart(part, old[part], now[part], isChanged || before.Definition().Members != workflow.NeedsReadMembers)
 		if part.Key != workflow.PayloadKey || len(now[part].Values) == 0 {
 			continue
 		}

@@ -43,7 +43,7 @@ func (w Workflow) lines() []string {
 		lines = append(lines, "  its child "+child+" gives another output, which can't be replayed")
 	}
 	if w.ChecksMembers {
-		lines = append(lines, "  an absent member now stops a run")
+		lines = append(lines, "  each absent member that is read stops a new run")
 	}
 	for _, c := range w.Changes {
 		lines = append(lines, "  "+changeText(c))

@@ -1,11 +1,13 @@
 package diff
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
 	"slices"
 
+	"comanda/schema/workflow"
 	"comanda/store/outbox"
 )
 
@@ -15,7 +17,7 @@ type Failure struct {
 	Finding
 }
 
-// FailuresAfterUpgrade replays the workflows that an earlier release has stored, whose expressions took an absent member for null. It
+// FailuresAfterUpgrade replays the workflows that an earlier release has stored, whose expressions took more absent members for null. It
 // takes the definitions of opt, and for other workflows the stored ones.
 func FailuresAfterUpgrade(ctx context.Context, database *outbox.DB, opt Options) ([]Failure, error) {
 	before, err := readStored(ctx, database, opt.IsLibrary)
@@ -25,13 +27,13 @@ func FailuresAfterUpgrade(ctx context.Context, database *outbox.DB, opt Options)
 	all := []Failure{}
 	for _, name := range slices.Sorted(maps.Keys(before.definitions)) {
 		old := before.definitions[name]
-		if !old.AllowsAbsent {
+		if old.Members == workflow.NeedsReadMembers {
 			continue
 		}
 		after, isDeployed := catalogOf(opt.Workflows)[name]
 		if !isDeployed {
-			after = old
-			after.AllowsAbsent = false
+			after = old.InZone(cmp.Or(old.Zone, "UTC"))
+			after.Members = workflow.NeedsReadMembers
 		}
 		both, err := compile(old, after)
 		if err != nil {

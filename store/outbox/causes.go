@@ -189,7 +189,7 @@ const (
 
 // The causes that a workflow's run gives its steps and its signals.
 const (
-	CauseRunHolds      CauseCode = "run_holds" // kind: restored, rollback, stopped, outdated, cancellation, refresh or queue
+	CauseRunHolds      CauseCode = "run_holds" // kind: restored, rollback, stopped, outdated, cancellation, refresh, queue or beside
 	CauseOutsideWindow CauseCode = "outside_window"
 	CauseRunRolledBack CauseCode = "run_rolled_back" // it is withdrawn; kind: refused, which quotes the refusal, or stopped, without a rollback
 	CauseRunRefreshed  CauseCode = "run_refreshed"   // it is withdrawn, until its run's new definition asks for it again

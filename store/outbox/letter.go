@@ -68,6 +68,9 @@ type Outgoing struct {
 	WentOut    bool   // a send of it is in doubt, or its effect is in the ledger
 	Receipt    string // the target's own id of the effect, if an answer to this key has named one
 	Private    string // the members that were added to Payload and are personal data, as a JSON object; "" without any
+	// StepOrderID is the member order_id, as JSON, in the payload of the step that this ticket undoes with the default payload. It
+	// takes the place of the aggregate under that name. It is "" for any other ticket.
+	StepOrderID string
 
 	FrozenRestocks bool // Letter.Restocks of its frozen letter
 	FrozenIsStale  bool // a person's retry has asked for a letter by today's settings in its place

@@ -6,7 +6,7 @@ func TestLostTimersAndSignalsComeBack(t *testing.T) {
 	s := newShop(t)
 	s.exec(`INSERT INTO outbox (id, aggregate_id, effect_type, payload, idempotency_key) VALUES (900, 'cart', 'flow', '{}', 'run'), (901, 'cart', 'comanda.signal', '{}', 'pay');
 		UPDATE outbox SET due_at = 99, cause = 'signal_kept' WHERE id = 901;
-		INSERT INTO workflow_definitions VALUES ('d', '{}', 0, 50, '');
+		INSERT INTO workflow_definitions VALUES ('d', '{}', 0, 50, '', 'd');
 		INSERT INTO runs (id, workflow, digest, due, started_at) VALUES (900, 'flow', 'd', 0, 1);
 		INSERT INTO run_steps (run_id, step, undo, item, passed) VALUES (900, 'paid', 0, 0, 'waiting');
 		INSERT INTO run_timers VALUES (900, '', 51, 50), (900, 'paid', 11, 10);
@@ -20,7 +20,7 @@ func TestLostTimersAndSignalsComeBack(t *testing.T) {
 func TestTimeInAQueueDoesNotCountTowardsALostDeadline(t *testing.T) {
 	s := newShop(t)
 	s.exec(`INSERT INTO outbox (id, aggregate_id, effect_type, payload, idempotency_key) VALUES (900, 'cart', 'flow', '{}', 'run');
-		INSERT INTO workflow_definitions VALUES ('d', '{}', 0, 50, '');
+		INSERT INTO workflow_definitions VALUES ('d', '{}', 0, 50, '', 'd');
 		INSERT INTO runs (id, workflow, digest, started_at, is_limited, exclusive_to) VALUES (900, 'flow', 'd', 1, 1, 'ana');
 		INSERT INTO run_timers VALUES (900, '', 1050, 50)`)
 	s.blank(s.pages("run_timers", "leaf")...)

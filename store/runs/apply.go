@@ -50,7 +50,7 @@ func (tx *Tx) storePlans(current []PlannedRun) error {
 // storeOwnPart stores what few plans have.
 func (tx *Tx) storeOwnPart(r PlannedRun) error {
 	parts := []func(PlannedRun) error{tx.storeVerdicts, tx.presumeSent, tx.storeRefreshed,
-		tx.discard, tx.parkOutdated, tx.abandon, tx.endDelays}
+		tx.discard, tx.parkOutdated, tx.abandon, tx.endDelays, tx.releaseUndos}
 	for _, store := range parts {
 		if err := store(r); err != nil {
 			return err
@@ -94,7 +94,7 @@ func (r *PlannedRun) conflictsWith(other *PlannedRun) bool {
 func (r PlannedRun) readsWhatItWrites() bool {
 	endsTickets := len(r.Plan.Discard) > 0 || len(r.Plan.Outdated) > 0 || r.stops()
 	beginsOtherRun := r.Plan.Next != nil || r.movesQueue()
-	return r.doubtedSeq != 0 || endsTickets || beginsOtherRun || len(r.Plan.Refreshed) > 0 || len(r.dropped) > 0
+	return r.doubtedSeq != 0 || endsTickets || beginsOtherRun || len(r.Plan.Refreshed) > 0 || len(r.dropped) > 0 || r.releasesUndos()
 }
 
 // stops reports whether the plan withdraws the run's steps, with or without a rollback.

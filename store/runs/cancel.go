@@ -200,7 +200,7 @@ func (tx *Tx) resume(r Run) (err error) {
 	case r.WaitsFor == workflow.WaitsLatePivot:
 		return tx.goOn(r, sqlGoForward)
 	case r.WaitsFor == workflow.WaitsIrreversible:
-		err = tx.sql.Do(sqlAcknowledge, db.IDList([]int64{r.ID}))
+		err = tx.acceptIrreversible(r.ID)
 	case r.WaitsFor == workflow.WaitsChildFailed:
 		err = tx.decideOnChild(r.ID, workflow.Ref{Step: r.WaitsStep, Item: r.WaitsItem}, workflow.Discarded)
 	}
@@ -208,6 +208,13 @@ func (tx *Tx) resume(r Run) (err error) {
 		return err
 	}
 	return tx.goOn(r, sqlContinue)
+}
+
+func (tx *Tx) acceptIrreversible(run int64) error {
+	if err := tx.sql.Do(sqlAcknowledge, db.IDList([]int64{run})); err != nil {
+		return err
+	}
+	return tx.sql.Do(sqlAcceptBeside, run)
 }
 
 // goOn runs an act's statement, and lets the steps that the run has held back meet the gate again.

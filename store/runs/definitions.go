@@ -1,9 +1,11 @@
 package runs
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"comanda/schema/workflow"
 	"comanda/store/db"
@@ -11,8 +13,9 @@ import (
 )
 
 const (
-	sqlAddDefinition = `INSERT INTO workflow_definitions (digest, definition, has_undo, deadline_ms, exclusive) VALUES ($1, $2, $3, $4, $5) ON CONFLICT DO NOTHING`
-	sqlSetWorkflow   = `INSERT INTO workflows (name, digest, max_runs) VALUES ($1, $2, $3)
+	sqlAddDefinition = `INSERT INTO workflow_definitions (digest, definition, has_undo, deadline_ms, exclusive, settings_digest)
+	VALUES ($1, $2, $3, $4, $5, $1) ON CONFLICT DO NOTHING`
+	sqlSetWorkflow = `INSERT INTO workflows (name, digest, max_runs) VALUES ($1, $2, $3)
 	ON CONFLICT (name) DO UPDATE SET digest = excluded.digest, max_runs = excluded.max_runs WHERE workflows.digest <> excluded.digest`
 	// By runs_waiting. This start may have other effects, or more memory.
 	sqlReplanLacking = `UPDATE runs SET due = 1, version = version + 1 WHERE waits_for <> ''
@@ -24,6 +27,9 @@ const (
 // and has the runs planned again that could not make a step's tickets. A workflow that is left out keeps its runs, and its
 // new tickets wait.
 func (tx *Tx) SetWorkflows(all []workflow.Definition, who string) error {
+	if err := tx.completeEarlierDefinitions(all); err != nil {
+		return err
+	}
 	for _, d := range all {
 		digest, err := tx.addDefinition(d)
 		if err != nil {
@@ -68,20 +74,60 @@ func KeepOnlyWorkflows(tx *Tx, names []string) error {
 	return tx.sql.ForAll(len(changed), func(i int) error { return tx.sql.Do(sqlReplanCallers, changed[i]) })
 }
 
-// storedDefinition marks the definitions that check their members, since those of earlier releases have no mark and must not.
+// storedDefinition has a mark for each workflow.MemberRule that a release has brought.
 type storedDefinition struct {
 	workflow.Definition
 	ChecksMembers bool `json:"checks_members,omitempty"`
+	ChecksReads   bool `json:"checks_reads,omitempty"`
 }
 
 func encodeDefinition(d workflow.Definition) (text []byte, digest string) {
-	text, _ = json.Marshal(storedDefinition{d, !d.AllowsAbsent}) // texts always can be
+	stored := storedDefinition{d, d.Members != workflow.NeedsNoMembers, d.Members == workflow.NeedsReadMembers}
+	text, _ = json.Marshal(stored) // texts always can be
 	return text, fmt.Sprintf("%.10x", sha256.Sum256(text))
+}
+
+// settingsDigest is the digest that this release gives to the settings behind a definition. zone is for one that was stored without.
+func settingsDigest(d workflow.Definition, zone string) string {
+	d.Members = workflow.NeedsReadMembers
+	_, digest := encodeDefinition(d.InZone(cmp.Or(d.Zone, zone)))
+	return digest
 }
 
 func (tx *Tx) addDefinition(d workflow.Definition) (digest string, err error) {
 	text, digest := encodeDefinition(d)
 	return digest, tx.sql.Do(sqlAddDefinition, digest, string(text), d.HasUndo(), d.DeadlineIn().Milliseconds(), d.Exclusive)
+}
+
+const (
+	sqlEarlierDefinitions = `SELECT digest, definition FROM workflow_definitions WHERE settings_digest = '' ORDER BY digest`
+	sqlCompleteDefinition = `UPDATE workflow_definitions SET definition = $2, settings_digest = $3 WHERE digest = $1`
+)
+
+// completeEarlierDefinitions gives those that an earlier release has stored their settings_digest, and today's zone if they need one.
+func (tx *Tx) completeEarlierDefinitions(todays []workflow.Definition) error {
+	var rows [][]any
+	err := tx.sql.Each(sqlEarlierDefinitions, nil, func(scan func(...any) error) error {
+		var digest, text string
+		if err := scan(&digest, &text); err != nil {
+			return err
+		}
+		d, err := decodeDefinition(text)
+		i := slices.IndexFunc(todays, func(today workflow.Definition) bool { return today.Name == d.Name })
+		if err != nil || i < 0 { // a damaged one must not stop the start, and the plans of its runs report it
+			return nil
+		}
+		if d = d.InZone(todays[i].Zone); d.Zone != "" {
+			withZone, _ := encodeDefinition(d)
+			text = string(withZone)
+		}
+		rows = append(rows, []any{digest, text, settingsDigest(d, "")})
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return tx.sql.ExecEach(sqlCompleteDefinition, rows)
 }
 
 const sqlDefinition = `SELECT definition FROM workflow_definitions WHERE digest = $1`
@@ -148,7 +194,12 @@ func decodeDefinition(text string) (workflow.Definition, error) {
 	if err := json.Unmarshal([]byte(text), &stored); err != nil {
 		return workflow.Definition{}, fmt.Errorf("read a workflow's definition: %w", err)
 	}
-	stored.AllowsAbsent = !stored.ChecksMembers
+	switch {
+	case !stored.ChecksMembers:
+		stored.Members = workflow.NeedsNoMembers
+	case !stored.ChecksReads:
+		stored.Members = workflow.NeedsPlainMembers
+	}
 	return stored.Definition, nil
 }
 

@@ -40,6 +40,8 @@ type DueRun struct {
 	awaitsDispatch bool // of a signal that was repeated just before --caught-up
 	hasNewBuyer    bool
 	treeHasLostRow bool
+	holdsUndos     bool // see beside.go
+	acceptedBeside string
 	cancelledBy    string
 
 	refreshedSeq int64
@@ -102,7 +104,7 @@ const sqlDueRuns = `SELECT r.id, r.digest, r.version, r.plan_crashes, r.doubted_
 	coalesce(r.first_id, r.id), coalesce(r.first_key, ''), r.iteration, r.exclusive_to, r.is_limited = 1, r.queue_place > 0,
 	` + lacksLimitValue + `, r.queue_place = ` + freedPlace + `,
 	coalesce(outbox.traceparent, ''), r.started_at, r.has_ended = 1 OR r.ended_at IS NOT NULL, r.stalled = 1, r.cancelled_late = 1,
-	` + treeHasLostRow + `, coalesce(r.kept_from, 0), r.definition_changed = 1, r.waits_for <> '', r.refreshed_seq
+	` + treeHasLostRow + `, coalesce(r.kept_from, 0), r.definition_changed = 1, r.waits_for <> '', r.refreshed_seq, r.holds_undos = 1, r.accepted_beside
 	FROM (SELECT * FROM runs WHERE due = 1 AND workflow = $1 AND id > $2 AND id <= $5
 		AND id || ':' || version NOT IN (SELECT value FROM json_each($4, '$')) ORDER BY id LIMIT $3) AS r JOIN outbox ON outbox.id = r.id ORDER BY r.id`
 
@@ -205,7 +207,7 @@ func (tx *Tx) dueWithoutTickets(f DueFilter) (all []DueRun, err error) {
 			&d.parent, &d.root, &d.Run.Descendants, &d.first, &d.Run.FirstKey, &d.iteration, &d.queueKey, &d.isLimited, &d.Run.Queued,
 			&d.Run.LacksLimitValue, &d.Run.LacksPlace,
 			&d.traceparent, &d.startedAt, &d.hasEnded, &d.Run.Stalled, &d.Run.CancelledLate, &d.treeHasLostRow,
-			&d.keptFrom, &d.definitionChanged, &d.wasWaiting, &d.refreshedSeq)
+			&d.keptFrom, &d.definitionChanged, &d.wasWaiting, &d.refreshedSeq, &d.holdsUndos, &d.acceptedBeside)
 		d.traceparent = form.Traceparent(d.traceparent)
 		d.Run.PastDeadline = d.cancelledBy == byDeadline
 		d.Run.Dropped = d.cancelledBy == byExclusive
@@ -217,9 +219,13 @@ func (tx *Tx) dueWithoutTickets(f DueFilter) (all []DueRun, err error) {
 	return all, err
 }
 
+// hadNoContent is that field of workflow.Ticket, for a row s of run_steps. A result that was erased is missing for another reason.
+const hadNoContent = `CASE WHEN s.result IS NULL AND s.undo = 0 THEN (SELECT 1 FROM attempts WHERE ticket_id = coalesce(s.ticket_id, s.kept_ticket)
+	AND kind = 'send' AND http_status = 204 AND (SELECT erased FROM runs WHERE id = s.run_id) = 0 LIMIT 1) IS NOT NULL ELSE FALSE END`
+
 const sqlTicketsOfRuns = `SELECT s.run_id, s.step, s.item, s.undo = 1, coalesce(s.ticket_id, 0), ` + chosenResult + `,
 	CASE WHEN ` + isChosen + ` THEN s.element ELSE '' END, NOT ` + isChosen + `, s.acknowledged = 1, s.known = 1, s.stale_payload = 1, s.verdict,
-	s.elements, coalesce((SELECT start.idempotency_key FROM outbox AS start WHERE start.id = s.kept_from), ''), ` + factColumns + `
+	` + hadNoContent + `, s.elements, coalesce((SELECT start.idempotency_key FROM outbox AS start WHERE start.id = s.kept_from), ''), ` + factColumns + `
 	FROM ` + withTickets + ` WHERE s.run_id` + inList + ` ORDER BY s.run_id, s.step, s.undo, s.item`
 
 // withTickets reads the tickets of runs that are sorted by id, and leaves out the runs for which there is no room.
@@ -235,7 +241,7 @@ func (tx *Tx) withTickets(all []DueRun, values valueChoice) ([]DueRun, error) {
 		var t workflow.Ticket
 		var facts ticketFacts
 		fields := []any{&runID, &t.Step, &t.Item, &t.Undo, &ticketID, &t.Result, &t.Element, &t.Unread,
-			&t.Acknowledged, &t.Known, &t.IsStale, (*string)(&t.Verdict), &t.Elements, &t.KeptFromKey}
+			&t.Acknowledged, &t.Known, &t.IsStale, (*string)(&t.Verdict), &t.HadNoContent, &t.Elements, &t.KeptFromKey}
 		if err := scan(append(fields, facts.fields()...)...); err != nil {
 			return err
 		}

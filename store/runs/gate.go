@@ -26,7 +26,12 @@ type StepGate struct {
 
 	LacksPlace bool // its run or an ancestor has freed its place under max-runs, and has not got one again
 
-	runToPlan int64 // see Tx.ReplanForGate
+	// AwaitsBeside is for the undo of a child, beside which a request that can't be undone is open, or is done and no operator has
+	// seen it. It allows only the repeat of a send in doubt.
+	AwaitsBeside bool
+
+	runToPlan  int64 // see Tx.ReplanForGate
+	awaitedRun int64 // that has that open request
 }
 
 const (
@@ -35,6 +40,7 @@ const (
 	isStopped = `(` + isEnding + ` OR s.undo = 0 AND (r.state IN ('rolling_back', 'rolled_back') OR r.state = 'cancelled'))`
 	// A pivot that has a ticket may turn out done, which stops every undo.
 	isUndoAtPivot = `(s.undo = 1 AND (SELECT 1 FROM run_steps AS p WHERE p.run_id = s.run_id AND p.pivot = 1 LIMIT 1) IS NOT NULL)`
+	isUndoOfChild = `(s.undo = 1 AND r.parent_id IS NOT NULL)`
 	// The next plan decides on this cancellation. That of a deadline is PastDeadline.
 	keepsCancel   = `(r.order_cancelled = 1 AND r.cancelled = 0 AND r.state = 'running' AND r.cancelled_by <> '` + byDeadline + `')`
 	hasKeptCancel = `(s.undo = 0 AND ` + keepsCancel + `)`
@@ -44,13 +50,13 @@ const (
 	sqlStepFacts = `SELECT r.held = 1 OR ` + treeHasLostRow + `, ` + undoesLostStep + `,
 	` + isStopped + `, ` + isUndoAtPivot + `, CASE s.undo WHEN 0 THEN ` + deadlineAt + ` END,
 	CASE WHEN s.undo = 0 AND r.deadline_above = 1 THEN r.parent_id ELSE 0 END, s.undo = 0 AND ` + outbox.AnyCancellationIsDue + `, r.id,
-	s.stale_payload = 1, ` + hasKeptCancel + `, s.undo = 0 AND ` + treeKeepsDone + `, s.pivot = 1, ` + lacksPlace + `
+	s.stale_payload = 1, ` + hasKeptCancel + `, s.undo = 0 AND ` + treeKeepsDone + `, s.pivot = 1, ` + lacksPlace + `, ` + isUndoOfChild + `
 	FROM run_steps AS s JOIN runs AS r ON r.id = s.run_id WHERE s.ticket_id = $1`
 
 	// runMayHoldStep is for the rows r of runs and s of run_steps. Unless it is true, only a stale payload, a deadline or a due
 	// cancellation makes AskStepGate hold the step.
 	runMayHoldStep = `(r.held = 1 OR r.deadline_above = 1 OR r.queue_place <> 0 OR ` + isStopped + ` OR ` + isUndoAtPivot + ` OR ` + hasKeptCancel + `
-		OR ` + treeHasLostRow + ` OR ` + undoesLostStep + ` OR ` + treeKeepsDone + `)`
+		OR ` + treeHasLostRow + ` OR ` + undoesLostStep + ` OR ` + treeKeepsDone + ` OR ` + isUndoOfChild + `)`
 
 	// StepIsHeld selects the rows of outbox for which AskStepGate may not return the zero value. $2 is the current time.
 	StepIsHeld = `coalesce((SELECT s.stale_payload = 1 OR ` + outbox.AnyCancellationIsDue + ` OR (SELECT ` + runMayHoldStep + `
@@ -63,17 +69,22 @@ func (tx *Tx) AskStepGate(t outbox.Ticket) (gate StepGate, err error) {
 	if !outbox.IsStepKey(t.Key) {
 		return gate, nil
 	}
-	var undoesLoss, undoAtPivot, anyCancelIsDue, cancelIsKept, keepsDone, isPivot bool
+	var undoesLoss, undoAtPivot, anyCancelIsDue, cancelIsKept, keepsDone, isPivot, undoesChild bool
 	var deadlineAt *int64
 	var parent int64 // 0 unless an ancestor can hold the step
 	var run int64
 	facts := []any{&gate.Held, &undoesLoss, &gate.Stopped, &undoAtPivot, &deadlineAt, &parent, &anyCancelIsDue, &run,
-		&gate.PayloadIsStale, &cancelIsKept, &keepsDone, &isPivot, &gate.LacksPlace}
+		&gate.PayloadIsStale, &cancelIsKept, &keepsDone, &isPivot, &gate.LacksPlace, &undoesChild}
 	if _, err := tx.sql.Find(sqlStepFacts, []any{t.ID, tx.sql.Now()}, facts...); err != nil {
 		return gate, err
 	}
 	if undoesLoss {
 		return StepGate{Held: gate.Held, Stopped: true, NoRepeat: true}, nil
+	}
+	if undoesChild && !gate.Stopped {
+		if err := tx.askBeside(&gate, run); err != nil {
+			return gate, err
+		}
 	}
 	if keepsDone && !gate.Stopped {
 		gate.runToPlan, err = tx.rerunWithLateSuccess(run, t.ID)
@@ -211,7 +222,7 @@ func (tx *Tx) factsOfStep(t outbox.Ticket) (outbox.StepFacts, error) {
 const cancelDueWaitMS = 60_000
 
 // ReplanForGate makes the run due whose next plan decides on a held step, since the step's own ticket would not reach that run. It
-// is a rerun that must ask about a late success, or an ancestor that must stop or queue again.
+// is a rerun that must ask about a late success, a child that must ask about a step beside it, or an ancestor that must stop or queue again.
 func (tx *Tx) ReplanForGate(gate StepGate) error {
 	if gate.runToPlan == 0 {
 		return nil
@@ -226,6 +237,9 @@ func (tx *Tx) HoldStep(token string, ticket int64, gate StepGate) (bool, error) 
 	if gate.CancelIsDue && !gate.Held {
 		why := outbox.NewReason("it waits until a relay has handled the cancellation of its run", outbox.CauseRunHolds, "kind", "cancellation")
 		return tx.outbox.Requeue(token, ticket, outbox.Requeue{WaitMS: cancelDueWaitMS}.For(why))
+	}
+	if gate.AwaitsBeside && !gate.Held && !gate.PayloadIsStale {
+		return tx.holdUndo(token, ticket, gate.awaitedRun)
 	}
 	why := outbox.NewReason("its run no longer wants it", outbox.CauseRunHolds, "kind", "stopped")
 	switch {

@@ -85,12 +85,13 @@ func (tx *Tx) CountQueuedRuns() (map[string]QueuedRuns, error) {
 	return all, err
 }
 
-// hasOldDefinition is for a row r of runs. A workflow that was removed has no newer one.
-const hasOldDefinition = `r.digest <> coalesce((SELECT w.digest FROM workflows AS w WHERE w.name = r.workflow AND w.removed = 0), r.digest)`
+// hasOldDefinition is for a row r of runs. A workflow that was removed has no newer one, and an upgrade alone makes none.
+const hasOldDefinition = `coalesce((SELECT w.digest <> r.digest AND w.digest <> (SELECT d.settings_digest FROM workflow_definitions AS d
+	WHERE d.digest = r.digest) FROM workflows AS w WHERE w.name = r.workflow AND w.removed = 0), FALSE)`
 
 // By runs_by_state.
-const sqlOldDefinitions = `SELECT name, CAST(sum(n) AS BIGINT) FROM (SELECT workflow || '' AS name, digest, count(*) AS n FROM runs WHERE ` + isUnfinished + ` GROUP BY 1, 2) AS r
-	WHERE digest <> (SELECT w.digest FROM workflows AS w WHERE w.name = r.name AND w.removed = 0) GROUP BY name`
+const sqlOldDefinitions = `SELECT workflow, CAST(sum(n) AS BIGINT) FROM (SELECT workflow || '' AS workflow, digest, count(*) AS n FROM runs WHERE ` + isUnfinished + ` GROUP BY 1, 2) AS r
+	WHERE ` + hasOldDefinition + ` GROUP BY workflow`
 
 // CountOldDefinitions counts the runs with Run.OldDefinition by workflow. Its cost grows with the unfinished runs alone.
 func (tx *Tx) CountOldDefinitions() (map[string]int64, error) {

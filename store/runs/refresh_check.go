@@ -14,7 +14,7 @@ type RefreshCheck struct {
 	todays     *workflow.Workflow
 	digest     string
 	catalog    workflow.Catalog
-	refreshers map[string]*workflow.Refresher // by the runs' digests
+	refreshers map[string]*workflow.Refresher // by the runs' digests; nil for one with the same settings
 	parents    definitionCache
 }
 
@@ -96,7 +96,7 @@ func (c *RefreshCheck) judge(tx *Tx, all []*refreshRun) ([]RunFit, error) {
 	fits := make([]RunFit, len(all))
 	for i, r := range all {
 		fit := &fits[i]
-		*fit = RunFit{ID: r.id, IsCurrent: r.digest == c.digest, digest: c.digest}
+		*fit = RunFit{ID: r.id, IsCurrent: c.refreshers[r.digest] == nil, digest: c.digest}
 		if fit.IsCurrent {
 			continue
 		}
@@ -186,7 +186,10 @@ func (c *RefreshCheck) read(tx *Tx, ids []int64) ([]*refreshRun, error) {
 	byID := map[int64]*refreshRun{}
 	var old, timed []int64
 	for _, r := range all {
-		if r.digest == c.digest {
+		if err := c.addRefresher(tx, r.digest); err != nil {
+			return nil, err
+		}
+		if c.refreshers[r.digest] == nil {
 			continue
 		}
 		if err := c.prepare(tx, r); err != nil {
@@ -230,14 +233,23 @@ func setMember[V any](members *map[string]V, key string, value V) {
 	(*members)[key] = value
 }
 
-func (c *RefreshCheck) prepare(tx *Tx, r *refreshRun) (err error) {
-	if c.refreshers[r.digest] == nil {
-		own, err := tx.CompiledDefinition(r.digest)
-		if err != nil {
-			return err
-		}
-		c.refreshers[r.digest] = workflow.NewRefresher(own, c.todays)
+func (c *RefreshCheck) addRefresher(tx *Tx, digest string) error {
+	if _, isKnown := c.refreshers[digest]; isKnown || digest == c.digest {
+		return nil
 	}
+	own, err := tx.CompiledDefinition(digest)
+	if err != nil {
+		return err
+	}
+	todays := c.todays.Definition()
+	c.refreshers[digest] = nil
+	if settingsDigest(own.Definition(), todays.Zone) != settingsDigest(todays, "") {
+		c.refreshers[digest] = workflow.NewRefresher(own, c.todays)
+	}
+	return nil
+}
+
+func (c *RefreshCheck) prepare(tx *Tx, r *refreshRun) (err error) {
 	if r.parent != 0 {
 		r.Parent = &workflow.Parent{}
 	}

@@ -62,7 +62,7 @@ func (tx *Tx) ResultExpression(c outbox.Claim, ticket int64) (workflow.ResultExp
 		return workflow.ResultExpression{}, nil
 	}
 	step, err := tx.stepOf(ticket)
-	return workflow.ResultExpression{Source: step.Result, AllowsAbsent: step.definition.AllowsAbsent}, err
+	return workflow.ResultExpression{Source: step.Result, Dialect: step.definition.Dialect}, err
 }
 
 // StepHasFailWhen reports whether a ticket's step judges its result itself.

@@ -55,13 +55,12 @@ func (at place) finding(level, says string) finding {
 type memberCheck struct {
 	*trial
 	invented map[string]bool        // the objects that come from no given response, as JSON
-	programs map[string]*jq.Program // by source, see findWrongComparison
+	programs map[string]*jq.Program // by source
 	findings []finding
 
 	// Of the run at hand.
-	runKey    string
-	isOfUser  bool            // its input is that of --input
-	succeeded map[string]bool // by step
+	run      *run
+	isOfUser bool // its input is that of --input
 
 	// An expression that reads what an invented response lacks may pass its null on, to another run too.
 	hasInventedNull bool
@@ -83,9 +82,7 @@ func (p *play) findings() []finding {
 		}
 	}
 	for _, r := range runs {
-		c.isOfUser = r == p.root
-		c.runKey = r.Key
-		c.succeeded = r.succeededSteps()
+		c.run, c.isOfUser = r, r == p.root
 		c.checkRun(r)
 	}
 	for _, f := range c.nullFindings {
@@ -124,25 +121,25 @@ func decode(text string) any {
 	return value
 }
 
-// scope has the input, and the results of the steps that have one.
+// scope has the input, and the results of all steps.
 func (r *run) scope() map[string]any {
 	results, _ := r.Results()
 	steps := map[string]any{}
-	for name, text := range results {
-		steps[name] = decode(string(text))
+	for _, s := range r.Definition.Steps {
+		steps[s.Name] = decode(string(results[s.Name]))
 	}
 	return map[string]any{"input": decode(r.Input), "steps": steps}
 }
 
-func (r *run) succeededSteps() map[string]bool {
-	succeeded := map[string]bool{}
-	for _, t := range r.Steps {
-		if !t.Undo && r.step(t.Step).HasSucceeded(t.Status, t.Verdict) {
-			succeeded[t.Step] = true
-		}
+func (r *run) ticketsOf(step string) (tickets []workflow.Ticket) {
+	for _, t := range r.rowsOf(step) {
+		tickets = append(tickets, workflow.Ticket{Status: t.Status, Verdict: t.Verdict})
 	}
-	return succeeded
+	return tickets
 }
+
+// now is jq's now in an expression that is evaluated again.
+var now = float64(time.Date(2040, time.January, 1, 0, 0, 0, 0, time.UTC).Unix())
 
 var bounds = jq.Bounds{Results: 1, Time: 5 * time.Second, Memory: 256 << 20, Output: 16 << 20}
 
@@ -151,11 +148,11 @@ func (r *run) elementsOf(s workflow.Step) []any {
 	if s.Each == "" {
 		return nil
 	}
-	program, err := jq.Compile(s.Each, []string{"$run"})
+	program, err := workflow.Dialect{Members: workflow.NeedsNoMembers, Zone: r.Definition.Zone}.Compile(s.Each)
 	if err != nil {
 		return nil
 	}
-	values, _ := program.Run(context.Background(), bounds, r.scope(), r.Key)
+	values, _ := program.Run(context.Background(), bounds, r.scope(), r.Key, now)
 	if len(values) == 0 {
 		return nil
 	}
@@ -237,51 +234,86 @@ func (c *memberCheck) checkTrim(at place, ref workflow.Ref) {
 	c.check(at, map[string]any{"result": response})
 }
 
+// check evaluates an expression again, with the engine's guards, and goes on after each absent member.
 func (c *memberCheck) check(at place, scope map[string]any) {
 	if at.source == "" {
 		return
 	}
-	analysis := jq.Analyze(at.source)
-	isReal := map[string]bool{} // by path
+	if c.programs[at.source] == nil {
+		c.programs[at.source], _ = at.workflow.Dialect.Compile(at.source) // the settings were checked
+	}
+	program := c.programs[at.source]
+
 	hasFault := false
-	for _, path := range analysis.Paths {
-		written := jq.PathText(path.Names)
-		absent := workflow.FindAbsent(path, scope, func(step string) bool { return c.succeeded[step] })
-		_, isInScope := scope[path.Names[0]]
-		isInvented := c.leadsIntoInvented(path, scope)
-		isReal[written] = isInScope && !isInvented
-		c.hasInventedNull = c.hasInventedNull || (isInvented && absent != nil)
-		switch {
-		case path.ExpectsNull:
-		case !isInScope:
-			c.findings = append(c.findings, at.finding(levelUnchecked, written))
-		case isInvented:
-			c.findings = append(c.findings, at.finding(levelUnchecked, written+", of an invented response"))
-		case absent != nil:
-			hasFault = hasFault || path.IsRequired()
-			c.add(at, c.absent(at, absent), written, absent.LeadsThroughNull() && !c.isUsersInput(written))
+	met := map[*jq.Lookup]bool{}
+	_, err := program.Excusing(func(absent *jq.AbsentError) bool {
+		if !met[absent.Lookup] && c.report(at, scope, absent, levelError) {
+			hasFault = true
+		}
+		met[absent.Lookup] = true
+		return true
+	}).Run(context.Background(), bounds, scope, c.run.Key, now)
+
+	for _, l := range program.Lookups() {
+		if l.Path == nil || met[l] {
+			continue
+		}
+		if absent := l.IfReached(scope); absent != nil {
+			c.report(at, scope, absent, levelWarning)
+		} else if c.leadsIntoInvented(l.Path, scope) {
+			c.findings = append(c.findings, at.finding(levelUnchecked, jq.PathText(l.Path)+ofInvented))
 		}
 	}
-	for _, other := range analysis.Others {
-		c.hasInventedNull = c.hasInventedNull || len(c.invented) > 0
-		c.findings = append(c.findings, at.finding(levelUnchecked, fmt.Sprintf("%.100s", other)))
-	}
-	if !hasFault {
-		c.checkComparisons(at, scope, isReal)
+	isReal := c.realPaths(at, scope)
+	if wrong, isWrong := errors.AsType[*jq.OrderError](err); isWrong && !hasFault { // the play has shown any other error
+		c.reportComparison(at, wrong, isReal)
 	}
 }
 
-// checkComparisons takes the expression's paths, with false for each whose real value is not known.
-func (c *memberCheck) checkComparisons(at place, scope map[string]any, isReal map[string]bool) {
-	wrong := c.findWrongComparison(at.source, scope)
-	readsUnknown := slices.Contains(slices.Collect(maps.Values(isReal)), false)
-	switch {
-	case wrong == nil:
-	case readsUnknown && !isReal[wrong.Path]:
-		c.findings = append(c.findings, at.finding(levelUnchecked, "the comparison of "+wrong.Path))
-	default:
-		c.add(at, at.finding(levelError, wrong.Error()), wrong.Path, wrong.Type == "null" && !c.isUsersInput(wrong.Path))
+const ofInvented = ", of an invented response"
+
+// report has levelWarning for a lookup that the row has not reached. It returns false unless a real run would lack the member.
+func (c *memberCheck) report(at place, scope map[string]any, absent *jq.AbsentError, level string) (isReal bool) {
+	isUnknown := func(origin jq.Origin) bool {
+		_, isInScope := scope[cmp.Or(origin[0], absent.Name)]
+		return !isInScope
 	}
+	isInvented := func(origin jq.Origin) bool {
+		return origin[0] != "input" && c.leadsIntoInvented(append(origin[:], ""), scope)
+	}
+	switch origins := absent.Origins(); {
+	case slices.ContainsFunc(origins, isUnknown):
+		c.findings = append(c.findings, at.finding(levelUnchecked, absent.Path()))
+	case at.workflow.MayLack(absent, c.run.ticketsOf):
+	case c.isInvented(absent.In) || slices.ContainsFunc(origins, isInvented):
+		c.hasInventedNull = true
+		c.findings = append(c.findings, at.finding(levelUnchecked, absent.Path()+ofInvented))
+	default:
+		c.add(at, c.absent(at, absent, level), absent.Path(), absent.In == nil && !c.isUsersInput(absent.Path()))
+		return true
+	}
+	return false
+}
+
+// realPaths has the plain paths of an expression, with false for each whose real value is not known.
+func (c *memberCheck) realPaths(at place, scope map[string]any) map[string]bool {
+	isReal := map[string]bool{}
+	for _, path := range jq.Analyze(at.source).Paths {
+		_, isInScope := scope[path.Names[0]]
+		isInvented := c.leadsIntoInvented(path.Names, scope)
+		isReal[jq.PathText(path.Names)] = isInScope && !isInvented
+		c.hasInventedNull = c.hasInventedNull || (isInvented && path.ExpectsNull)
+	}
+	return isReal
+}
+
+func (c *memberCheck) reportComparison(at place, wrong *jq.OrderError, isReal map[string]bool) {
+	readsUnknown := slices.Contains(slices.Collect(maps.Values(isReal)), false) || c.hasInventedNull
+	if readsUnknown && !isReal[wrong.Path] {
+		c.findings = append(c.findings, at.finding(levelUnchecked, "the comparison of "+wrong.Path))
+		return
+	}
+	c.add(at, at.finding(levelError, wrong.Error()), wrong.Path, wrong.Type == "null" && !c.isUsersInput(wrong.Path))
 }
 
 func (c *memberCheck) isUsersInput(path string) bool {
@@ -296,27 +328,10 @@ func (c *memberCheck) add(at place, f finding, path string, mayBeInventedNull bo
 	c.findings = append(c.findings, f)
 }
 
-// findWrongComparison evaluates an expression again, since only a comparison that is reached counts.
-func (c *memberCheck) findWrongComparison(source string, scope map[string]any) *jq.OrderError {
-	if !strings.ContainsAny(source, "<>") {
-		return nil
-	}
-	if c.programs[source] == nil {
-		program, err := jq.CompileCheckingOrder(source, []string{"$run"})
-		if err != nil {
-			return nil
-		}
-		c.programs[source] = program
-	}
-	_, err := c.programs[source].Run(context.Background(), bounds, scope, c.runKey)
-	wrong, _ := errors.AsType[*jq.OrderError](err) // the play has shown any other error
-	return wrong
-}
-
 // leadsIntoInvented reports whether a path reads a member of an invented object.
-func (c *memberCheck) leadsIntoInvented(path jq.Path, scope map[string]any) bool {
-	value := scope[path.Names[0]]
-	for _, name := range path.Names[1:] {
+func (c *memberCheck) leadsIntoInvented(path []string, scope map[string]any) bool {
+	value := scope[path[0]]
+	for _, name := range path[1:] {
 		members, isObject := value.(map[string]any)
 		if isObject && c.isInvented(members) {
 			return true
@@ -328,15 +343,15 @@ func (c *memberCheck) leadsIntoInvented(path jq.Path, scope map[string]any) bool
 
 // isInvented spares a large input the encoding. A sample has few members.
 func (c *memberCheck) isInvented(members map[string]any) bool {
-	return len(members) <= 16 && c.invented[encode(members)]
+	return members != nil && len(members) <= 16 && c.invented[encode(members)]
 }
 
 // absent has the line in which the absent name stands.
-func (c *memberCheck) absent(at place, absent *workflow.AbsentError) finding {
-	name := absent.Path.Names[absent.Depth]
-	f := at.finding(levelError, absent.Error())
-	if !absent.Path.IsRequired() {
-		f = at.finding(levelWarning, absent.Error()+" (the expression may allow for that, so no run waits)")
+func (c *memberCheck) absent(at place, absent *jq.AbsentError, level string) finding {
+	name := absent.Name
+	f := at.finding(level, absent.Error())
+	if level == levelWarning {
+		f.Says += " (it is not read with this input, and a run that reads it waits)"
 	}
 	lines := strings.Split(string(c.config.File.Text), "\n")
 	lastLine := min(len(lines), f.Line+strings.Count(at.source, "\n")+1) // the text may begin below its key

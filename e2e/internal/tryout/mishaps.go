@@ -114,7 +114,7 @@ func (m mishap) definitions(original []config.Workflow) []config.Workflow {
 	all := slices.Clone(original)
 	for i := range all {
 		w := &all[i]
-		w.AllowsAbsent = true // memberCheck judges that
+		w.Members = workflow.NeedsNoMembers // memberCheck judges that
 		if w.Again != "" {
 			w.Again = fmt.Sprintf("(%s\n) | if $run | endswith(\":run-2\") then null else . end", w.Again)
 		}

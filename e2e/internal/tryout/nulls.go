@@ -17,7 +17,7 @@ const mostNulls = 20
 // nullsOfOnEnd are the members that comanda itself sets to null in the payload of on-end. The user can't change those.
 var nullsOfOnEnd = []string{".output", ".failed_step", ".error", ".error.status", ".error.message"}
 
-// sentNulls warns of each null in a request's body, since a name may be misspelt where memberCheck can't follow the path.
+// sentNulls warns of each null in a request's body, since a name may be misspelt before a ?.
 func (p *play) sentNulls() (all []finding) {
 	runs := p.runs()
 	for _, sent := range p.sent {

@@ -105,6 +105,8 @@ func TestAbsentMembers(t *testing.T) {
 		{`payload = '[.input.x // 1, .input.y?, .input.z == null, .input.card, (.input.n | . // 3)]'`, 0, "all goes well completed"},
 		{"when = 'false'" + nextStep + `payload = '[.steps.a.anything]'`, 0, "all goes well completed"},
 		{`payload = '[if .input.total > 100 then .input.coupon else 0 end]'`, 0, warning + "7"},
+		{`payload = '[if .input.total > 10 then .input.coupon else 0 end]'`, 1, fault + "7: w, step a, payload: .input.coupon is null"},
+		{`payload = '.input.lines | map({sku})'`, 1, fault + "7: w, step a, payload: .input.lines[].sku is null"},
 		{`when = '.input.totl > 5'`, 1, "(.input.totl // 0)"},
 		{`when = '.input.total > 5 and .input.totl? > 5'`, 1, fault + "7: w, step a, when: .input.totl is null, and > compares"},
 		{nextStep + `when = '.steps.a.charge_id > 5'`, 1, ".steps.a.charge_id is a string"},
@@ -116,8 +118,8 @@ func TestAbsentMembers(t *testing.T) {
 			r.lacks(fault)
 		}
 	}
-	try(t, oneStep(`fail-when = '.result.bad or (.input.lines | any(.gone))'`), "{}", "w", "--input", input).
-		says(0, unchecked+"7: w, step a, fail-when: .result.bad, of an invented response", "fail-when: any(.gone)")
+	try(t, oneStep(`fail-when = '.result.bad or (.input.lines | any(.gone?))'`), "{}", "w", "--input", input).
+		says(0, unchecked+"7: w, step a, fail-when: .result.bad, of an invented response")
 	try(t, oneStep(nextStep+`when = '.steps.a.score < 5'`), "{}", "w", "--show", "1").says(0, "the comparison of .steps.a.score")
 }
 
@@ -130,7 +132,7 @@ func TestMisspeltMemberAfterAPipeOrAQuotedNameIsAFault(t *testing.T) {
 
 func TestNullInARequestIsAWarning(t *testing.T) {
 	t.Parallel()
-	const payload = `payload = '{lines: [.input[] | {sku: .sk}], note: "null"}'`
+	const payload = `payload = '{lines: [.input[] | {sku: .sk?}], note: "null"}'`
 	settings := oneStep(payload + "\nundo = 'undo'\nundo-payload = '{why: null}'" + nextStep)
 	try(t, settings+"\n[workflow.w]\non-end = 'do'", "{}", "w", "--input", `[{"sku":"A"},{"sku":"B"}]`, "--show", "b is rejected").
 		says(0, "Warnings:\n line 7: w, step a, payload: the request has null at .lines[].sku\n line 9: w, step a, undo-payload: ").

@@ -497,6 +497,8 @@ func waitOfTicket(tx *outbox.Tx, t outbox.Ticket) (clause, advice string, err er
 	switch {
 	case t.Cause.Code == outbox.CauseRunHolds && t.Cause.Args.Get("kind") == "cancellation":
 		return "which is held until a relay has handled the run's cancellation", "that follows by itself, after the earlier signals", nil
+	case t.Cause.Code == outbox.CauseRunHolds && t.Cause.Args.Get("kind") == "beside":
+		return "which is held for a step beside this run that can't be undone", "it follows that step's outcome: see the parent run", nil
 	case t.AtTarget():
 		return "which its service has accepted and not finished", show + " lists its attempts", nil
 	case t.DueAt > tx.Now() && t.Attempts > 0 && t.Cause.Code != outbox.CauseRunHolds:

@@ -14,6 +14,7 @@ import (
 // decoder brings tables of one file into structs and notes the values that do not fit.
 type decoder struct {
 	dir      string // the file's, from which relative paths count
+	zone     string // of local time in expressions; "" if the file names none
 	keyLines keyLines
 	problems *Problems
 	named    []string // see File.Named

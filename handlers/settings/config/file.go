@@ -149,6 +149,7 @@ func (f *File) take(flags []Flag, problems *Problems) {
 		return
 	}
 	d := &decoder{dir: filepath.Dir(f.Path), keyLines: findKeyLines(text), problems: problems}
+	d.zone, _ = top["zone"].(string)
 	defaults := d.effectDefaults(top[defaultsTable], flags, f)
 	for key, value := range top {
 		switch {

@@ -25,7 +25,7 @@ func (d *decoder) sources(value any, isTicketType func(string) bool) (shops, tic
 			d.problems.add(d.keyLines.line("source"), "write each source as a table of its own, below [[source]]")
 			return nil, nil
 		}
-		var c source.Config
+		c := source.Config{Zone: d.zone}
 		d.table(path, table, &c)
 		d.check(path, c)
 		if first, twice := names[c.Name]; twice && c.Name != "" {

@@ -83,7 +83,7 @@ func (d *decoder) checkServes(t Target, taken map[string]int) {
 
 // target reads one table into t. Keys that are flags go to t.Flags, or to the file's settings if that is nil.
 func (d *decoder) target(path, kind string, t Target, value any, flags []Flag, f *File) Target {
-	t.Line = d.keyLines.line(path)
+	t.Line, t.Config.Zone = d.keyLines.line(path), d.zone
 	own, ok := value.(map[string]any)
 	if !ok {
 		d.problems.add(t.Line, "write %s as a table, with a header such as [refund] or [effect.receipt]", cmp.Or(t.Name, kind))

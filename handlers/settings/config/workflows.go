@@ -39,6 +39,7 @@ func (d *decoder) workflows(value any) (all []Workflow) {
 		if len(d.problems.List) > before { // a key that was not read would be reported again as missing
 			continue
 		}
+		w.Definition = w.InZone(d.zone)
 		_, problems := workflow.Compile(w.Definition)
 		for _, p := range problems {
 			d.problems.add(w.Line(p.Step, p.Key), "workflow %s: %s", w.Name, p.Says)

@@ -37,6 +37,7 @@ type Config struct {
 	Preset string `toml:"preset"` // its plain name, once it is merged
 	About  string `toml:"about"`
 	Vendor string `toml:"vendor"` // the source preset of the same system
+	Zone   string `toml:"-"`      // the settings' zone, for local time in its expressions
 
 	Serves     []string          `toml:"serves"`      // names in refs.gateway; * is any text, and ! in front excludes
 	NeedsRefs  []string          `toml:"needs-refs"`  // a ticket without one of these goes to review

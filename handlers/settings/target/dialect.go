@@ -13,6 +13,7 @@ import (
 	"comanda/handlers/shop/apiversion"
 	"comanda/handlers/shop/mapping"
 	"comanda/handlers/shop/source"
+	"comanda/schema/jq"
 	"comanda/store/outbox"
 	"comanda/store/outbox/form"
 )
@@ -65,7 +66,7 @@ func (c Config) compile() (map[string]*mapping.Formula, []Problem) {
 	var faults []Problem
 	for _, f := range c.formulaTexts() {
 		var err error
-		if formulas[f[0]], err = mapping.NewFormula(f[0], f[1], "$with", "$key", "$receipt", "$asked", "$ticket", "$also", "$goods", "$aggregate_id", "$article", "$payload", "$undo"); err != nil {
+		if formulas[f[0]], err = mapping.NewFormula(f[0], jq.InZone(f[1], c.Zone), "$with", "$key", "$receipt", "$asked", "$ticket", "$also", "$goods", "$aggregate_id", "$article", "$payload", "$undo"); err != nil {
 			faults = append(faults, problem(f[0], err))
 		}
 	}

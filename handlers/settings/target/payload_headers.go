@@ -13,6 +13,7 @@ import (
 	"golang.org/x/net/http/httpguts"
 
 	"comanda/handlers/shop/mapping"
+	"comanda/schema/jq"
 	"comanda/store/outbox"
 )
 
@@ -51,7 +52,7 @@ func (c Config) compilePayloadHeaders() (map[string]*mapping.Formula, []Problem)
 
 func (c Config) compilePayloadHeader(name string, taken map[string]bool) (*mapping.Formula, error) {
 	setting := payloadHeadersKey + ": " + name
-	source := c.PayloadHeaders[name]
+	source := jq.InZone(c.PayloadHeaders[name], c.Zone)
 	switch {
 	case !httpguts.ValidHeaderFieldName(name):
 		return nil, fmt.Errorf("%s: %q is no header that can be sent", payloadHeadersKey, name)

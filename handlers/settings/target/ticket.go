@@ -58,6 +58,9 @@ func (d *Dialect) ticket(o outbox.Outgoing) (ticket, error) {
 		t.article, _ = mapping.Decode([]byte(o.Article))
 	}
 	fields["key"], fields["effect_key"], fields["effect_type"], fields["order_id"] = o.Key, o.EffectKey, o.LedgerType, o.AggregateID
+	if o.StepOrderID != "" {
+		fields["order_id"], _ = mapping.Decode([]byte(o.StepOrderID)) // it is a part of a payload
+	}
 	fields["at"], fields["refs"] = t.at(), object(t.refs)
 	if err := d.addAmounts(fields); err != nil && d.Config.Send != "" && outbox.TargetOf(o.LedgerType) == outbox.LedgerRefund {
 		return t, err // a refund without an amount is a refund of everything at most gateways

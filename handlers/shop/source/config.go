@@ -7,6 +7,7 @@ type Config struct {
 	Name   string `toml:"name"`   // 1 to 20 of a-z, 0-9 and -; its orders come to /webhooks/NAME/orders and its ids begin with NAME/
 	Preset string `toml:"preset"` // such as "shopify"
 	About  string `toml:"about"`  // the events to switch on at the vendor; in presets alone
+	Zone   string `toml:"-"`      // the settings' zone, for local time in its expressions
 
 	// Tickets are the types of the tickets that Map may add. With them the source is no shop, see AddsTickets.
 	Tickets []string `toml:"tickets"`

@@ -3,12 +3,13 @@ package source
 import (
 	"comanda/handlers/shop/apiversion"
 	"comanda/handlers/shop/mapping"
+	"comanda/schema/jq"
 )
 
 // Rules are how the source's deliveries are read, for mapping.Compile.
 func (c Config) Rules() mapping.Rules {
-	return mapping.Rules{Each: c.Each, Ask: c.Ask, AskOptional: c.AskOptional, Map: c.Map, MinorUnits: c.MinorUnits, With: c.With, URL: c.URL,
-		CopiesNothing: c.CopiesNothing, Tickets: c.AddsTickets()}
+	return mapping.Rules{Each: jq.InZone(c.Each, c.Zone), Ask: jq.InZone(c.Ask, c.Zone), Map: jq.InZone(c.Map, c.Zone),
+		AskOptional: c.AskOptional, MinorUnits: c.MinorUnits, With: c.With, URL: c.URL, CopiesNothing: c.CopiesNothing, Tickets: c.AddsTickets()}
 }
 
 // Version is that of the vendor's API.

@@ -17,7 +17,7 @@ var ticketSourceKeys = []string{"name", "tickets", "map", "each", "headers", "wi
 func (c Config) checkTicketSource(all *problems) {
 	for field, value := range reflect.ValueOf(c).Fields() {
 		key := field.Tag.Get("toml")
-		if !value.IsZero() && !slices.Contains(ticketSourceKeys, key) {
+		if !value.IsZero() && key != "-" && !slices.Contains(ticketSourceKeys, key) {
 			all.add(key, "leave %s out: it is for a shop's orders, and a source with tickets takes only %s",
 				key, strings.Join(ticketSourceKeys, ", "))
 		}

@@ -200,7 +200,7 @@ func (e *Engine) offer(t *transition, like Step) {
 func (e *Engine) resultOf(digest string, t workflow.NewTicket) workflow.ResultExpression {
 	definition := e.relay.Definition(digest)
 	i := slices.IndexFunc(definition.Steps, func(s workflow.Step) bool { return s.Name == t.Step })
-	return workflow.ResultExpression{Source: definition.Steps[i].Result, AllowsAbsent: definition.AllowsAbsent}
+	return workflow.ResultExpression{Source: definition.Steps[i].Result, Dialect: definition.Dialect}
 }
 
 // follow comes after a transition's commit, or its failure. It keeps the run before any step can end.

@@ -1,0 +1,158 @@
+package runs
+
+import (
+	"maps"
+	"slices"
+
+	"comanda/schema/workflow"
+	"comanda/store/db"
+)
+
+// branch is a run of which some steps lie beside a child that rolls back.
+type branch struct {
+	DueRun
+	definition workflow.Definition
+	steps      []workflow.Step // those steps; all of them below the child's ancestors
+	rows       []branchRow
+
+	isBelow    bool // it is no ancestor of that child
+	isStopping bool
+	// These are about the steps that have led to it.
+	isAccepted bool // one is optional or comes before a pivot, so only its own pivots count
+	isCovered  bool // one has an undo for the whole child
+}
+
+type branchRow struct {
+	ticketFacts
+	childID int64
+	ticket  workflow.Ticket
+}
+
+// isOpen is false for a ticket that a relay has merely claimed, since its gate can still stop it.
+func (r branchRow) isOpen() bool {
+	isUnsettled := r.ticket.Status == workflow.InFlight || r.ticket.Status == workflow.InDoubt
+	return r.child == "" && isUnsettled && (r.inDoubt || r.happened)
+}
+
+const (
+	sqlBranches = `SELECT id, digest, iteration, state = 'rolling_back' OR cancelled = 1 FROM runs WHERE id` + inList + ` ORDER BY id`
+
+	sqlBranchRows = `SELECT s.run_id, s.step, s.item, s.acknowledged = 1, s.verdict, coalesce(s.child_id, 0), ` + factColumns + `
+	FROM ` + withTickets + ` WHERE s.run_id` + inList + ` AND s.undo = 0`
+)
+
+// read completes the branches of one level, which it takes by the ids of their runs.
+func (f besideFinder) read(level map[int64]*branch) (all []*branch, err error) {
+	ids := []any{db.IDList(slices.Sorted(maps.Keys(level)))}
+	err = f.tx.sql.Each(sqlBranches, ids, func(scan func(...any) error) error {
+		var r branch
+		if err := scan(&r.ID, &r.Digest, &r.iteration, &r.isStopping); err != nil {
+			return err
+		}
+		b := level[r.ID]
+		b.DueRun, b.isStopping = r.DueRun, r.isStopping
+		all = append(all, b)
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	err = f.tx.sql.Each(sqlBranchRows, ids, func(scan func(...any) error) error {
+		var run int64
+		var r branchRow
+		t := &r.ticket
+		if err := scan(append([]any{&run, &t.Step, &t.Item, &t.Acknowledged, (*string)(&t.Verdict), &r.childID}, r.fields()...)...); err != nil {
+			return err
+		}
+		t.Status, t.Child, t.IsLost = r.forPlanner(), r.child, r.txRow == rowLost
+		level[run].rows = append(level[run].rows, r)
+		level[run].Run.Tickets = append(level[run].Run.Tickets, *t)
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	for _, b := range all {
+		if err := f.complete(b); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+func (f besideFinder) complete(b *branch) error {
+	if _, err := f.definitions.step(f.tx, b.Digest, ""); err != nil {
+		return err
+	}
+	b.definition = f.definitions[b.Digest]
+	if b.isBelow {
+		b.steps = b.definition.Steps
+	}
+	if f.atLeastOnce[b.Digest] == nil {
+		effects, err := f.tx.effectsOf(b.definition)
+		if err != nil {
+			return err
+		}
+		f.atLeastOnce[b.Digest] = effects.atLeastOnce
+	}
+	b.Run.AtLeastOnce = f.atLeastOnce[b.Digest]
+	if !slices.ContainsFunc(b.steps, func(s workflow.Step) bool { return s.Workflow != "" }) {
+		return nil
+	}
+	return f.tx.readForRollback(&b.DueRun)
+}
+
+// irreversible leaves the done pivots below an ancestor to that ancestor's Ticket.HasDonePivot.
+func (b *branch) irreversible() (found beside) {
+	if slices.ContainsFunc(b.rows, func(r branchRow) bool { return r.isOpen() && b.wouldCount(r.ticket.Step) }) {
+		return beside{openIn: b.ID}
+	}
+	mayBeUndoneWhole := b.isCovered && (!b.isStopping || b.hasDoneAll())
+	if b.isAccepted || mayBeUndoneWhole {
+		return found
+	}
+	name := b.definition.FirstIrreversible(b.steps, b.Run)
+	if name == "" && b.isBelow && b.iteration > 1 { // the earlier runs of its chain have completed
+		if i := slices.IndexFunc(b.steps, func(s workflow.Step) bool { return b.wouldCount(s.Name) }); i >= 0 {
+			name = b.steps[i].Name
+		}
+	}
+	if name != "" {
+		found.done = b.definition.Name + "/" + name
+	}
+	return found
+}
+
+// wouldCount reports whether the success of a step would make the rollback beside it ask.
+func (b *branch) wouldCount(step string) bool {
+	if b.isBelow && stepNamed(b.definition, step).Pivot {
+		return true
+	}
+	ifDone := b.Run
+	ifDone.Tickets = []workflow.Ticket{{Ref: workflow.Ref{Step: step}, Status: workflow.Done}}
+	return !b.isAccepted && b.definition.FirstIrreversible(b.steps, ifDone) != ""
+}
+
+// hasDoneAll is true of a cancelled child that is about to complete instead.
+func (b *branch) hasDoneAll() bool {
+	ended := []workflow.Status{workflow.Done, workflow.DoneLate, workflow.Skipped, workflow.Empty}
+	return !slices.ContainsFunc(b.steps, func(s workflow.Step) bool {
+		isOwn := func(r branchRow) bool { return r.ticket.Step == s.Name }
+		isOwed := func(r branchRow) bool { return isOwn(r) && !slices.Contains(ended, r.ticket.Status) }
+		return !s.Optional && (!slices.ContainsFunc(b.rows, isOwn) || slices.ContainsFunc(b.rows, isOwed))
+	})
+}
+
+// addChildren adds the unfinished children of the branch's steps to the next level.
+func (b *branch) addChildren(level map[int64]*branch) {
+	for _, s := range b.steps {
+		for _, r := range b.rows {
+			isUnfinished := r.child == workflow.ChildRuns || r.child == workflow.ChildWaits
+			if r.ticket.Step != s.Name || !isUnfinished || r.childID == 0 {
+				continue
+			}
+			level[r.childID] = &branch{isBelow: true, isCovered: b.isCovered || s.Undo != "",
+				isAccepted: b.isAccepted || s.Optional || b.definition.PrecedesPivot(s.Name)}
+		}
+	}
+}
