@@ -17,8 +17,8 @@ func (t *Target) refusesSignature(a *answer) bool {
 	return a.status == http.StatusBadRequest && t.atLeastOnce() && t.conf.Sign != nil
 }
 
-// weighAtLeastOnce classifies a response by its status. Where the default mode would ask a person, the outcome is unknown
-// here, so the relay sends again within the retry budget.
+// weighAtLeastOnce classifies a response by its status, and by a refusal in its body. Where the default mode would ask a person,
+// the outcome is unknown here, so the relay sends again within the retry budget.
 func (t *Target) weighAtLeastOnce(a *answer, l outbox.Request) outbox.Reply {
 	r := t.weighStatus(a)
 	var judged bool
@@ -30,6 +30,7 @@ func (t *Target) weighAtLeastOnce(a *answer, l outbox.Request) outbox.Reply {
 			r = r.Saying(outbox.Reason{Detail: a.statusLine()})
 		}
 		r = t.statement(a, plainTicket).reply(r, outbox.Happened)
+		r.Caveats = t.refusal(a, l)
 	}
 	if !a.worded {
 		r = a.withBeginning(r)

@@ -12,11 +12,13 @@ import (
 
 var atLeastOnceMail = TargetConfig{Name: "mail", EffectPolicy: outbox.EffectPolicy{Delivery: outbox.AtLeastOnce}, AcceptPlain: true, Done202: true}
 
-func TestAtLeastOnceTakesAny2xx(t *testing.T) {
-	for _, body := range []string{``, `{"id":1,"status":"failed"}`, `{"ok":false}`, `{"status":"pending"}`, `{"status":"parked"}`, `{"a":1,"a":2}`,
+func TestAtLeastOnceTakesAnyOther2xx(t *testing.T) {
+	for _, body := range []string{``, `{"id":1,"state":"TX"}`, `{"id":1,"status":"cancelled"}`, `{"errors":2}`, `{"success":0,"failed":2,"rejected":[]}`,
+		`{"found":false}`, `{"data":{"status":"failed"}}`, `{"ok":true,"last_job_status":"failed"}`, `{"paid":false}`, `2 failed`,
+		`{"status":"pending"}`, `{"status":"parked"}`, `{"a":1,"a":2}`,
 		`<html>Log in`, `{"id":`, `{"id":` + breaksOff, strings.Repeat("a", maxAnswer+1)} {
 		for _, status := range []int{200, 201, 202} {
-			r := answered(t, atLeastOnceMail, outbox.Request{}, status, "", body)
+			r := answered(t, atLeastOnceMail, outbox.Request{}, status, "", body).For(withNextStep)
 			if r.Evidence != outbox.Happened || r.Unreachable || strings.Contains(r.Detail, "but") {
 				t.Errorf("%d %.40q is %+v", status, body, r)
 			}

@@ -94,7 +94,7 @@ func TestUnknownStatesDone(t *testing.T) {
 	}
 	undo := stepLetter
 	undo.IsUndo = true
-	for _, body := range []string{`{"id":1,"status":"voided"}`, `{"id":1,"status":"declined","voided":true}`, `<html>`} {
+	for _, body := range []string{`{"id":1,"status":"cancelled"}`, `{"id":1,"status":"declined","voided":true}`, `<html>`} {
 		r := NewTarget(c, fixedResponse{body: body}).Send(t.Context(), undo)
 		if r.Evidence != outbox.Doubtful || strings.Contains(r.Detail, line) {
 			t.Errorf("%s to an undo is %+v", body, r)

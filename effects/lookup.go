@@ -169,7 +169,7 @@ func (t *Target) tellFound(a *answer, o outbox.Outgoing, f outbox.Finding) outbo
 		f.Lookup = outbox.Found
 	}
 	if f.Lookup == outbox.Found { // the payload stands in for the request, whose echoes don't count
-		f.NestedFailure = t.nestedFailure(a, outbox.Request{Body: []byte(o.Payload)}, of)
+		f.Caveats = t.bodyCaveats(a, outbox.Request{Body: []byte(o.Payload)}, of)
 	}
 	return f
 }

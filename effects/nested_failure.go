@@ -16,14 +16,14 @@ import (
 // PayPal reports a declined capture inside a completed order, and GraphQL reports its userErrors inside data. This file finds such
 // a failure in a 2xx whose top level counts as a success.
 
-// nestedFailure is outbox.Reply.NestedFailure for a response that counts as a success, or the zero value.
-func (t *Target) nestedFailure(a *answer, request outbox.Request, of role) outbox.Reason {
+// nestedFailure is the caveat of such a response, or nil.
+func (t *Target) nestedFailure(a *answer, request outbox.Request, of role) []outbox.Caveat {
 	if t.statusDecides() || !a.json {
-		return outbox.Reason{}
+		return nil
 	}
 	nested := nestedMembers(decoded(a.body))
 	if nested == nil {
-		return outbox.Reason{}
+		return nil
 	}
 	s := statement{readingRules: readingRules{ownEffect: true, knownOnly: true, readsCompounds: true}}
 	successWords := t.conf.SuccessWords
@@ -33,10 +33,11 @@ func (t *Target) nestedFailure(a *answer, request outbox.Request, of role) outbo
 	}
 	path := s.readEveryMember(requestLeaves(request).remove(nested, "", "", ""), "", successWords)
 	if s.state < stateStrange { // by these rules, only a compound failure is strange
-		return outbox.Reason{}
+		return nil
 	}
 	s.because = a.shown(s.because)
-	return after(a.why(), s.but(), t.remarkNestedFailure(clean(a.hide(jqPath(path)), 150))).Hiding(t.veil)
+	why := after(a.why(), s.but(), t.remarkNestedFailure(clean(a.hide(jqPath(path)), 150)))
+	return t.caveat(outbox.ReportsFailure, outbox.Doubtful, why)
 }
 
 // nestedMembers drops the plain values of an object's top level, which have been judged, and returns nil if nothing is left. It keeps

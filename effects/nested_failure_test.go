@@ -7,6 +7,14 @@ import (
 	"comanda/store/outbox"
 )
 
+// nestedFailureOf is the reason for which a success leaves a plain ticket in doubt, or "".
+func nestedFailureOf(r outbox.Reply) string {
+	if judged := r.For(outbox.StepUse{}); judged.Evidence != r.Evidence {
+		return judged.Detail
+	}
+	return ""
+}
+
 func TestFailureBelowTheTopLevel(t *testing.T) {
 	own := TargetConfig{Name: "charge", AcceptPlain: true}
 	form := map[string]string{"Content-Type": "application/x-www-form-urlencoded"}
@@ -68,7 +76,7 @@ func TestFailureBelowTheTopLevel(t *testing.T) {
 		{TargetConfig{Name: "charge", AcceptPlain: true, EffectPolicy: outbox.EffectPolicy{Delivery: outbox.AtLeastOnce}},
 			outbox.Request{}, declined, ""},
 	} {
-		got := answered(t, c.conf, c.request, 200, "", c.response).NestedFailure.Detail
+		got := nestedFailureOf(answered(t, c.conf, c.request, 200, "", c.response))
 		if (got == "") != (c.want == "") || !strings.Contains(got, c.want) {
 			t.Errorf("%s after %s gives %q, want %q", c.response, c.request.Body, got, c.want)
 		}
@@ -78,7 +86,7 @@ func TestFailureBelowTheTopLevel(t *testing.T) {
 // The top level of a plain ticket's 201 may have any unknown state, so only this check sees a decline there.
 func TestCompoundFailureAtTheTopOfA201(t *testing.T) {
 	for body, want := range map[string]bool{`{"status":"CARD_DECLINED"}`: true, `{"status":"active","note":"was_declined"}`: false} {
-		got := answered(t, plainService, outbox.Request{}, 201, "", body).NestedFailure.Detail
+		got := nestedFailureOf(answered(t, plainService, outbox.Request{}, 201, "", body))
 		if (got != "") != want {
 			t.Errorf("%s gives %q", body, got)
 		}
@@ -91,7 +99,7 @@ func TestNestedFailureNamesItsPath(t *testing.T) {
 		`{"captures":[{"status":"done"},{"status":"declined"},{"status":"done"}]}`:      ".captures[].status",
 		`[{"userErrors":["no"]}]`: ".[].userErrors",
 	} {
-		got := answered(t, plainService, outbox.Request{}, 200, "", body).NestedFailure.Detail
+		got := nestedFailureOf(answered(t, plainService, outbox.Request{}, 200, "", body))
 		if !strings.Contains(got, "(at "+path+")") || !strings.Contains(got, "success-words") || strings.Contains(got, "fail-when") {
 			t.Errorf("%s gives %q", body, got)
 		}
@@ -100,7 +108,7 @@ func TestNestedFailureNamesItsPath(t *testing.T) {
 
 func TestNestedFailureAdvisesNoAnswerFlag(t *testing.T) {
 	const body = `{"id":"r3","status":"ok","charge":{"status":"failed"}}`
-	got := answered(t, TargetConfig{Name: "refund"}, outbox.Request{}, 200, "", body).NestedFailure.Detail
+	got := nestedFailureOf(answered(t, TargetConfig{Name: "refund"}, outbox.Request{}, 200, "", body))
 	if !strings.HasSuffix(got, "success-words") {
 		t.Errorf("the reason is %q", got)
 	}

@@ -17,8 +17,15 @@ import (
 // plainWords are the further words of success in the plain reading.
 var plainWords = strings.Fields(`sent delivered 204`)
 
-// forwardWords are the further words of success of a forward step. A refund or a recall that gets one may have changed nothing.
-var forwardWords = strings.Fields(`paid shipped`)
+// recordWords are the further words of success of an own effect. An undo that gets one may have changed nothing.
+var recordWords = strings.Fields(`paid captured charged updated`)
+
+// roleWords are the further words of success of an own effect, by its ticket's role.
+var roleWords = map[role][]string{
+	plainTicket: recordWords,
+	forwardStep: slices.Concat(recordWords, []string{"shipped"}),
+	undoStep:    {"voided"},
+}
 
 // statement reads an answer with the target's words.
 func (t *Target) statement(a *answer, of role) statement {
@@ -41,8 +48,8 @@ func (t *Target) successWords(of role) []string {
 	if t.conf.AcceptPlain {
 		words = slices.Concat(words, plainWords)
 	}
-	if of == forwardStep {
-		words = slices.Concat(words, forwardWords)
+	if t.isOwnEffect() {
+		words = slices.Concat(words, roleWords[of])
 	}
 	return words
 }
@@ -91,15 +98,23 @@ func (t *Target) isUnfinished(s statement) bool {
 
 // saysOneOf reports whether an answer's own state, at its top, is one of some words, with no error beside it.
 func (a *answer) saysOneOf(words []string) bool {
-	says := isAmong(bare(a.loneWord()), words)
+	var members []member
 	for name, value := range a.object {
+		members = append(members, member{name, fold(name), value})
+	}
+	return isAmong(bare(a.loneWord()), words) || namesOneOf(members, words)
+}
+
+// namesOneOf is saysOneOf for the members of any object.
+func namesOneOf(members []member, words []string) (says bool) {
+	for _, m := range members {
 		var s statement
-		s.readMember(member{name, fold(name), value}, words)
+		s.readMember(m, words)
 		if s.state == stateError {
 			return false
 		}
-		holdsState := likeState.MatchString(bare(name)) || slices.Contains(stateNames, bare(name))
-		if holdsState && isAmong(bare(scalar(value)), words) {
+		holdsState := likeState.MatchString(bare(m.name)) || slices.Contains(stateNames, bare(m.name))
+		if holdsState && isAmong(bare(scalar(m.value)), words) {
 			says = true
 		}
 	}
@@ -137,8 +152,8 @@ func (a *answer) isPage() bool {
 }
 
 // doubt says why a whole 2xx that names no state may not be a success, or returns the zero value. Such an answer would come again, so the
-// request is not repeated.
-func (a *answer) doubt() outbox.Reason {
+// request is not repeated. more are further words of success.
+func (a *answer) doubt(more []string) outbox.Reason {
 	badObject := a.object == nil && a.beginsAsObject()
 	badList := listOfObjects.Match(a.body) && !json.Valid(a.body)
 	switch {
@@ -148,20 +163,20 @@ func (a *answer) doubt() outbox.Reason {
 		return outbox.NewReason(", but it is a web page, which may come from a login or a proxy", outbox.CauseAnswered, "kind", "web_page")
 	case badObject, badList, a.undecoded:
 		return outbox.NewReason(", but its JSON can't be read for certain", outbox.CauseAnswered, "kind", "bad_json")
-	case stateOf(bare(a.firstWord()), nil) >= stateError:
-		word := clean(a.hide(a.firstWord()), 30)
-		return outbox.NewReason(", but it says "+word, outbox.CauseAnswered, "kind", "word", "answer", word)
+	case stateOf(bare(a.firstWord()), more) >= stateError:
+		return remarkWord(clean(a.hide(a.firstWord()), 30))
 	}
 	return outbox.Reason{}
 }
 
 // weighPlain classifies a 2xx that names no failure.
 func (t *Target) weighPlain(a *answer, l outbox.Request, s statement) (_ outbox.Evidence, but []outbox.Reason) {
+	doubt := a.doubt(roleWords[roleOfLetter(l)])
 	switch {
 	case s.taught:
 		return outbox.Happened, nil
-	case a.doubt().Cause.Code != "" && (a.tooLong || !a.repeats(l)):
-		return outbox.Doubtful, []outbox.Reason{a.doubt(), t.askOrAccept()}
+	case doubt.Cause.Code != "" && (a.tooLong || !a.repeats(l)):
+		return outbox.Doubtful, []outbox.Reason{doubt, t.askOrAccept()}
 	case s.state == stateStrange:
 		return outbox.Doubtful, []outbox.Reason{s.but(), t.strangeWord(s)}
 	case t.isUnfinished(s):

@@ -28,6 +28,9 @@ var (
 	remarkAskFailed = outbox.NewReason("nothing was sent, since ask failed: ", outbox.CauseAnswered, "kind", "ask_failed")
 	remarkOfLookup  = outbox.NewReason("the lookup answered ", outbox.CauseLookup, "kind", "answered")
 
+	remarkUnpaid = outbox.NewReason(". The run would go on as if it were paid: ask the service and resolve it. To judge such responses yourself, give the step a fail-when",
+		outbox.CauseAnswered, "kind", "unpaid")
+
 	remarkResultTooLarge   = outbox.NewReason("; the step's result is missing, since it is larger than 64 KiB", outbox.CauseAnswered, "kind", "result_too_large")
 	remarkResultUnreadable = outbox.NewReason("; the step's result is missing, since the body can't be read as JSON", outbox.CauseAnswered, "kind", "result_unreadable")
 	remarkResultCredential = outbox.NewReason("; the step's result is missing, since it contains the effect's token, its secret or a key from its URL", outbox.CauseAnswered, "kind", "result_credential")
@@ -44,6 +47,10 @@ func (s statement) but() outbox.Reason {
 			"member", s.because.member, "answer", s.because.word, "other", s.contrary.member, "text", s.contrary.word)
 	}
 	return outbox.NewReason(", but "+s.because.text, outbox.CauseAnswered, "kind", "state", "member", s.because.member, "answer", s.because.word)
+}
+
+func remarkWord(word string) outbox.Reason {
+	return outbox.NewReason(", but it says "+word, outbox.CauseAnswered, "kind", "word", "answer", word)
 }
 
 func remarkBeginning(text string) outbox.Reason {
@@ -87,6 +94,12 @@ func (t *Target) remarkOnlyAccepted() outbox.Reason {
 	sentence := ". The service may not have finished, and other steps depend on this one: ask the service and resolve it. " +
 		"To have comanda ask, set " + lookup + `. If such a response is enough, give "done" to ` + setting
 	return outbox.NewReason(sentence, outbox.CauseAnswered, "kind", "only_accepted", "lookup", lookup, "setting", setting)
+}
+
+func (t *Target) remarkRefusal() outbox.Reason {
+	setting := t.setting("accept")
+	sentence := `. That is a refusal. If every 2xx of this service is a delivery, give "any" to ` + setting
+	return outbox.NewReason(sentence, outbox.CauseAnswered, "kind", "refusal", "setting", setting)
 }
 
 func (t *Target) askOrAccept() outbox.Reason {

@@ -87,7 +87,7 @@ func TestRepeatedPayloadIsNoFailure(t *testing.T) {
 		if strings.Contains(c.sent, "=") {
 			l.Header = map[string]string{"Content-Type": "application/x-www-form-urlencoded"}
 		}
-		if r := answered(t, plainService, l, 200, "", c.answer); r.Evidence != c.want || r.NestedFailure != (outbox.Reason{}) {
+		if r := answered(t, plainService, l, 200, "", c.answer); r.Evidence != c.want || nestedFailureOf(r) != "" {
 			t.Errorf("%s is %+v after %s, want %s", c.answer, r, c.sent, c.want)
 		}
 	}

@@ -41,7 +41,7 @@ type TargetConfig struct {
 
 	RejectStatuses []int // the further 4xx statuses that are a rejection, as a 422 is
 
-	// With a Delivery of outbox.AtLeastOnce any 2xx is done, and no response needs a person at once.
+	// With a Delivery of outbox.AtLeastOnce a 2xx is done unless it refuses, and no response needs a person at once.
 	outbox.EffectPolicy
 
 	// Sign adds the headers of Standard Webhooks to each request to the host of URL, as it leaves; may be nil.

@@ -12,8 +12,8 @@ func (s sign) saysUndone() bool {
 	return isAmong(bare(s.word), undoneWords) || isAmong(bare(s.member), undoneWords)
 }
 
-// forUndo corrects the reading of a response to the undo of a workflow's step. There, "voided" may speak of the step or of
-// the undo itself, so it counts as an unknown word. As a failure, it would let a retry undo the step twice.
+// forUndo corrects the reading of a response to the undo of a workflow's step. There, "cancelled" may speak of the step or of
+// the undo itself, so it counts as an unknown word. As a failure, it would let a retry undo the step twice. So would "voided" beside a failure.
 func (s statement) forUndo(a *answer) statement {
 	if s.state <= stateDone && !s.taught {
 		return s.withRefundFields(a)

@@ -23,8 +23,7 @@ func (t *Target) weigh(a *answer, l outbox.Request) outbox.Reply {
 		s := t.statementOnSend(a, l)
 		r = t.weighSuccess(a, l, s, r)
 		if r.Evidence == outbox.Happened {
-			r.NestedFailure = t.nestedFailure(a, l, roleOfLetter(l))
-			r.OnlyAccepted = t.onlyAccepted(a, s)
+			r.Caveats = append(t.bodyCaveats(a, l, roleOfLetter(l)), t.onlyAccepted(a, s)...)
 		}
 	}
 	if !a.worded {
@@ -165,20 +164,6 @@ func (t *Target) weighStrictly(a *answer, s statement, r outbox.Reply) outbox.Re
 // onlyAccepts reports whether an answer is a 202 that means "not finished", as it does unless the settings say otherwise.
 func (t *Target) onlyAccepts(a *answer) bool {
 	return a.status == http.StatusAccepted && !t.conf.Done202
-}
-
-// onlyAccepted is outbox.Reply.OnlyAccepted for a response that counts as a success, or the zero value.
-func (t *Target) onlyAccepted(a *answer, s statement) outbox.Reason {
-	settingsDecide := !t.conf.Assumes202 || t.statusDecides() || s.taught
-	saysQueued := s.state == stateReceived && bare(s.because.word) != "created"
-	if settingsDecide || (a.status != http.StatusAccepted && !saysQueued) {
-		return outbox.Reason{}
-	}
-	response := outbox.Reason{Detail: a.statusLine()}
-	if saysQueued {
-		response = after(response, s.but())
-	}
-	return after(response, t.remarkOnlyAccepted())
 }
 
 // reply completes r with the evidence that the statement gives. but says what keeps it from being a success.

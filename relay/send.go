@@ -148,9 +148,9 @@ func (l *lane) request(ctx context.Context, j *job) {
 	reply := l.call(sending, j, letter)
 	j.answeredIn = time.Since(began)
 	l.prefetch.observe(j, l.remote.policy(j.next.past))
+	reply = l.doubtReply(j, reply)
 	l.r.opt.Observe.Sent(l.remote.Name, "send", string(reply.Evidence), j.answeredIn)
 	l.r.opt.Crash("effect.after_send")
-	reply = l.doubtReply(j, reply)
 	reply = l.trimReply(j, reply).Hiding(j.outgoing.Hide)
 	l.takeReply(j, reply, l.interruptedSince(ctx, j.next.at))
 }

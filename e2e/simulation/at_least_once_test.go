@@ -35,7 +35,7 @@ func (b *backend) judgeRepeat(j *job, key string) {
 func (b *backend) anySuccess(j *job) reply {
 	a := b.confirm(j)
 	a.status = pick(b.dice, http.StatusOK, http.StatusCreated, http.StatusAccepted)
-	a.body = pick(b.dice, object{"id": j.id}, object{"status": "failed"}, object{"status": "pending"}, object{"state": "TX"})
+	a.body = pick(b.dice, object{"id": j.id}, object{"status": "cancelled"}, object{"errors": 2}, object{"status": "pending"}, object{"state": "TX"})
 	return a
 }
 

@@ -287,7 +287,7 @@ func (s *stepService) carryOut(r *flowRun, asked stepRequest, key string) reply 
 	if c.refused || s.refusedKeys[key] {
 		s.w.tellRun(r, "  %v is refused", asked.callRef)
 		r.mayStop = r.mayStop || (!asked.Undo && !s.step.optional)
-		return s.reject(c, key)
+		return s.reject(c, key, !asked.Undo && r.hasStepAfter(s.step))
 	}
 
 	s.w.judgeStepEffect(r, asked, key)
@@ -300,7 +300,22 @@ func (s *stepService) carryOut(r *flowRun, asked stepRequest, key string) reply 
 	return c.confirmation()
 }
 
-func (s *stepService) reject(c *stepCall, key string) reply {
+func (r *flowRun) hasStepAfter(step *flowStep) bool {
+	for _, c := range r.calls {
+		if slices.Contains(c.step.after, step) {
+			return true
+		}
+	}
+	return false
+}
+
+func (s *stepService) reject(c *stepCall, key string, hasDependents bool) reply {
+	if s.step.atLeastOnce && chance(s.dice, 50) {
+		return ok(object{"ok": false, "error": "declined"})
+	}
+	if s.declinesIn2xx && hasDependents && chance(s.dice, 50) {
+		return pick(s.dice, ok(object{"data": object{"status": "unpaid"}}), ok(object{"paid": false}))
+	}
 	if s.declinesIn2xx {
 		return pick(s.dice, ok(object{"payment": object{"status": "declined"}}),
 			reply{status: http.StatusCreated, body: object{"status": "insufficient_funds"}})

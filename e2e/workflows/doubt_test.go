@@ -103,12 +103,21 @@ func TestRollbackAwaitsABranchInDoubt(t *testing.T) {
 	sc.ends("rolled_back", "reserve charge void free")
 }
 
-func TestUndoThatSaysVoidedHasNotFailed(t *testing.T) {
+func TestUndoThatSaysVoidedIsDone(t *testing.T) {
+	t.Parallel()
+	sc := newScene(t, setup{})
+	sc.will("ship", refuses)
+	sc.will("void", saysVoided)
+	sc.begin()
+	sc.ends("rolled_back", "reserve charge void free")
+}
+
+func TestUndoThatSaysCancelledHasNotFailed(t *testing.T) {
 	t.Parallel()
 	rollBack := func(settings string) *scene {
 		sc := newScene(t, setup{effects: map[string]string{"void": settings}})
 		sc.will("ship", refuses)
-		sc.will("void", saysVoided)
+		sc.willRespond("void", response{status: 200, body: `{"id":"v1","status":"cancelled"}`})
 		sc.begin()
 		return sc
 	}
@@ -117,7 +126,7 @@ func TestUndoThatSaysVoidedHasNotFailed(t *testing.T) {
 	if shown := sc.command("runs", "show", "--key", "run"); !strings.Contains(shown, "success-words") {
 		t.Errorf("the run does not name the setting that helps:\n%s", shown)
 	}
-	rollBack(`success-words = ["voided"]`).ends("rolled_back", "reserve charge void free")
+	rollBack(`success-words = ["cancelled"]`).waits("rolled_back", "", "")
 }
 
 func TestAdviceForAParkedStepCanBeFollowed(t *testing.T) {

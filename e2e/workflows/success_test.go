@@ -19,6 +19,8 @@ var (
 	declinedAtTop   = response{status: 200, body: `{"id":"c1","status":"declined"}`}
 	declinedPayment = response{status: 200, body: `{"payment":{"id":"c1","status":"declined"}}`}
 	unknownIn201    = response{status: 201, body: `{"id":"c1","status":"insufficient_funds"}`}
+	unpaidInData    = response{status: 200, body: `{"data":{"id":"c1","status":"unpaid"}}`}
+	notPaid         = response{status: 200, body: `{"id":"c1","paid":false}`}
 	merelyAccepted  = response{status: 202, body: `{"id":"c1"}`}
 	paid            = response{status: 200, body: `{"id":"c1","status":"paid"}`}
 )
@@ -52,6 +54,12 @@ func TestOnlyAChargeThatHasSucceededIsShipped(t *testing.T) {
 		"nested, optional":     {"", workflow.Step{Optional: true}, declinedPayment, "its status is declined"},
 		"nested, as usual":     {`answer = '"as usual"'`, workflow.Step{}, declinedPayment, "its status is declined"},
 		"nested, fail-when":    {"", workflow.Step{FailWhen: "false"}, declinedPayment, isShipped},
+		"envelope":             {"", workflow.Step{}, unpaidInData, "its data.status is unpaid"},
+		"envelope, as usual":   {`answer = '"as usual"'`, workflow.Step{}, unpaidInData, "its data.status is unpaid"},
+		"envelope, fail-when":  {"", workflow.Step{FailWhen: "false"}, unpaidInData, isShipped},
+		"envelope, listed":     {"success-words = ['unpaid']", workflow.Step{}, unpaidInData, isShipped},
+		"envelope, no money":   {"unknown-states = 'done'", workflow.Step{}, unpaidInData, isShipped},
+		"not paid":             {"", workflow.Step{}, notPaid, "as if it were paid"},
 		"unknown word":         {"", workflow.Step{Undo: "void"}, unknownIn201, "its status is insufficient_funds"},
 		"created":              {"", workflow.Step{}, response{status: 201, body: `{"id":"c1","status":"created"}`}, isShipped},
 		"paid":                 {"", workflow.Step{}, paid, isShipped},
@@ -86,7 +94,8 @@ func (sc *scene) isInReview(effect, reason string) {
 	if sc.Tickets(effect)[0].Status != outbox.StatusReview || !strings.Contains(story, reason) {
 		sc.t.Fatalf("want %s in review for %q:\n%s", effect, reason, story)
 	}
-	mayNotBeDone := strings.Contains(story, "may mean that it has failed") || strings.Contains(story, "may not have finished")
+	mayNotBeDone := strings.Contains(story, "may mean that it has failed") || strings.Contains(story, "may not have finished") ||
+		strings.Contains(story, "as if it were paid")
 	if mayNotBeDone && strings.Contains(story, "at-least-once") {
 		sc.t.Errorf("the ticket advises a setting that would take the response for a success:\n%s", story)
 	}
@@ -97,7 +106,8 @@ func TestResponsesToAPlainTicket(t *testing.T) {
 	t.Parallel()
 	for r, want := range map[response]string{
 		declinedPayment: outbox.StatusReview,
-		paid:            outbox.StatusReview, // the ticket may be a refund
+		paid:            outbox.StatusDone,
+		unpaidInData:    outbox.StatusDone,
 		unknownIn201:    outbox.StatusDone,
 		merelyAccepted:  outbox.StatusDone,
 	} {

@@ -56,6 +56,10 @@ func (c observedClient) Send(ctx context.Context, l outbox.Request) (reply outbo
 		trace.WithSpanKind(trace.SpanKindConsumer), messageAttributes("process", c.name, l.Key))
 	began := time.Now()
 	defer func() { // also after a panic
+		reply := reply
+		if !l.WantsResult || l.IsUndo { // only the relay knows which caveats count for a forward step
+			reply = reply.For(outbox.StepUse{})
+		}
 		attempt := Attempt{
 			Effect: c.name, Key: l.Key, Number: l.Attempt, IsUndo: l.IsUndo,
 			Outcome: outcomeOf(reply), Detail: reply.Detail, Took: time.Since(began),

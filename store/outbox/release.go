@@ -267,6 +267,6 @@ func (t Target) AtLeastOnceWouldSend(c Cause) bool {
 	mayChange := IsOwnEffect(t.Name) && t.Real() && t.Delivery == ExactlyOnce && !t.needsExactlyOnce
 	onlyDoubt := c.Code == CausePerhapsSent || (c.Code == CauseUnknown && slices.Contains(cautionKinds, c.Args.Get("kind")))
 	kind := c.Last().Args.Get("kind")
-	mayNotBeDone := kind == "nested_failure" || kind == "only_accepted" // at-least-once would take either for a success
+	mayNotBeDone := kind == "nested_failure" || kind == "only_accepted" || kind == "unpaid" // at-least-once would take each for a success
 	return mayChange && onlyDoubt && !mayNotBeDone
 }

@@ -41,9 +41,7 @@ type Reply struct {
 	// Inconclusive says that a rejection may only mean that an earlier request with its key is still running.
 	Inconclusive bool
 
-	// Of Happened: reasons for a doubt that only the ticket's run can decide on. Each may be the zero value.
-	NestedFailure Reason // the response reports a failure below its top level. That counts unless a step's fail-when judges it
-	OnlyAccepted  Reason // the service may not have finished. That counts if other steps depend on the ticket
+	Caveats []Caveat // of Happened, the gravest first. See Reply.For
 
 	// A Go function can say whose trouble it is. Neither of these uses up the ticket's retry budget.
 	Later       time.Duration // of NotYet: this ticket alone is to wait so long, and the target is fine
@@ -119,7 +117,7 @@ type Finding struct {
 
 	Result string // of Found, for a step of a workflow: JSON, or "" if the result is missing
 
-	NestedFailure Reason // of Found: as in Reply
+	Caveats []Caveat // of Found: as in Reply
 
 	IsRejection bool // of FoundFailed: the settings call it a rejection
 	IsUnchanged bool // of Absent: the target has shown the object, so the lookup's address is right

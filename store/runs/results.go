@@ -65,35 +65,31 @@ func (tx *Tx) ResultExpression(c outbox.Claim, ticket int64) (workflow.ResultExp
 	return workflow.ResultExpression{Source: step.Result, Dialect: step.definition.Dialect}, err
 }
 
-// StepHasFailWhen reports whether a ticket's step judges its result itself.
-func (tx *Tx) StepHasFailWhen(ticket int64) (bool, error) {
-	step, err := tx.stepOf(ticket)
-	return step.FailWhen != "", err
-}
-
-// StepHasDependents reports whether another step waits for a ticket's step. In a child, that may be a step of an ancestor.
-func (tx *Tx) StepHasDependents(ticket int64) (bool, error) {
+// StepUse reads what the run of a forward step's ticket does with its success.
+func (tx *Tx) StepUse(ticket int64) (use outbox.StepUse, err error) {
 	run, err := tx.RunOfTicket(ticket)
 	if err != nil {
-		return false, err
+		return use, err
 	}
 	lineage, err := tx.lineage(run.ID)
 	if err != nil {
-		return false, err
+		return use, err
 	}
-	for _, r := range lineage {
+	for i, r := range lineage {
 		step, err := tx.stepOf(ticket)
 		if err != nil {
-			return false, err
+			return use, err
 		}
-		if step.definition.HasDependents(step.Name) {
-			return true, nil
+		if i == 0 {
+			use.HasFailWhen = step.FailWhen != ""
 		}
+		use.HasDependents = use.HasDependents || step.definition.HasDependents(step.Name)
+		use.HasOnEnd = use.HasOnEnd || step.definition.OnEnd != ""
 		start, _, err := outbox.TicketByKey(tx.outbox, r.chainKey())
 		if err != nil {
-			return false, err
+			return use, err
 		}
 		ticket = start.ID
 	}
-	return false, nil
+	return use, nil
 }

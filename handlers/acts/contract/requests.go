@@ -114,10 +114,7 @@ func (c *checker) sendOnce(ctx context.Context, r request) response {
 	var seen observed
 	began := time.Now()
 	reply := c.client.Send(context.WithValue(ctx, observedKey{}, &seen), r.letter)
-	if reply.NestedFailure != (outbox.Reason{}) { // a check needs a payload that succeeds, also where fail-when would judge it
-		reply.Evidence = outbox.Doubtful
-		reply = reply.Saying(reply.NestedFailure)
-	}
+	reply = reply.For(outbox.StepUse{}) // a check needs a payload that succeeds, also where fail-when would judge it
 	withoutKeys := strings.NewReplacer(r.ticket.Key, "KEY", r.ticket.EffectKey, "KEY")
 	return response{
 		Reply:   reply,
