@@ -52,6 +52,12 @@ func TestForgetErasesTransactionalResults(t *testing.T) {
 	wantText(t, rows(t, database, `SELECT idempotency_key, coalesce(result, rejection) FROM comanda_tx_results ORDER BY 1`),
 		`[[by-payload null] [by-result null] [other {"customer_id":"buyer-2","street":"Other Street"}] [pruned null] [rejected its reason`)
 
+	file := must(sql.Open("sqlite", database))
+	must(file.Exec(`INSERT INTO comanda_tx_results VALUES ('by-address', '', 0, 0, '{"to":"Ana@Shop.example"}', NULL)`))
+	noError(t, file.Close())
+	command(t, database, "forget", "ana@shop.example", "--yes")
+	wantText(t, rows(t, database, `SELECT result FROM comanda_tx_results WHERE idempotency_key = 'by-address'`), `[[null]]`)
+
 	// Only the forgotten row can tell a new queue that the effect has happened.
 	forgotten := must(sql.Open("sqlite", database+"?_busy_timeout=60000"))
 	t.Cleanup(func() { noError(t, forgotten.Close()) })

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"strconv"
 
 	"comanda/schema/till"
@@ -85,9 +86,16 @@ type traces struct {
 	matches      Matches
 }
 
-func (d *DB) tracesOf(ctx context.Context, c shop.Customer, sameAs []string) (t traces, err error) {
-	if t.spellings, err = d.spellingsOf(ctx, c); err == nil && emailForm.MatchString(c.ID) {
-		err = d.traceEmail(ctx, c.ID, &t)
+func (d *DB) tracesOf(ctx context.Context, accounts []shop.Customer, sameAs []string) (t traces, err error) {
+	for _, c := range accounts {
+		spellings, err := d.spellingsOf(ctx, c)
+		if err != nil {
+			return t, err
+		}
+		t.spellings = append(t.spellings, slices.DeleteFunc(spellings, func(id string) bool { return slices.Contains(t.spellings, id) })...)
+	}
+	if emailForm.MatchString(accounts[0].ID) {
+		err = d.traceEmail(ctx, accounts[0].ID, &t)
 	}
 	if err != nil {
 		return t, err
@@ -120,7 +128,7 @@ func (d *DB) tracesOf(ctx context.Context, c shop.Customer, sameAs []string) (t 
 	if err != nil {
 		return t, err
 	}
-	keys, err := d.sortTickets(ctx, &t, ownIDs(t.spellings, c.Name, sameAs))
+	keys, err := d.sortTickets(ctx, &t, ownIDs(t.spellings, accounts, sameAs))
 	if err != nil {
 		return t, err
 	}
@@ -198,7 +206,7 @@ func (d *DB) endForgetting(ctx context.Context, digest string) error {
 // forgetting is one run of Erase.
 type forgetting struct {
 	traces
-	customer    shop.Customer
+	accounts    []shop.Customer // see accountsOf
 	digest, who string
 	seal        Seal
 	report      ForgetReport
@@ -213,7 +221,7 @@ func (f *forgetting) plan(ctx context.Context, database *DB, customer string, sa
 	if err := database.View(ctx, func(tx *Tx) error { return f.find(tx, customer) }); err != nil {
 		return e, err
 	}
-	if f.traces, err = database.tracesOf(ctx, f.customer, sameAs); err != nil {
+	if f.traces, err = database.tracesOf(ctx, f.accounts, sameAs); err != nil {
 		return e, fmt.Errorf("search for the customer: %w", err)
 	}
 	err = database.View(ctx, func(tx *Tx) error {
@@ -227,7 +235,7 @@ func (f *forgetting) plan(ctx context.Context, database *DB, customer string, sa
 	f.report.Orders, f.report.Refused = len(f.orders), len(f.refused)
 	f.report.Deliveries = len(f.deliveries) + len(f.webhooks)
 	f.report.Tickets = len(f.tickets) + len(f.prunedKeys)
-	e = Erasure{ForgetReport: f.report, Matches: f.matches, CustomerID: f.customer.ID, OrderIDs: append([]string{}, f.orders...)}
+	e = Erasure{ForgetReport: f.report, Matches: f.matches, CustomerID: f.accounts[0].ID, OrderIDs: append([]string{}, f.orders...)}
 	err = database.View(ctx, func(tx *Tx) (err error) {
 		e.Remnants, err = database.remnants(tx, f.traces)
 		return err
@@ -243,16 +251,21 @@ func (f *forgetting) find(tx *Tx, typed string) error {
 	if err != nil {
 		return err
 	}
-	if f.customer, _, err = tx.shop.Customer(terms.CustomerID); err != nil {
+	if f.accounts, err = tx.accountsOf(terms.CustomerID); err != nil {
 		return err
 	}
 	if f.report.Resumed, err = tx.sql.Find(sqlIsForgetting, []any{f.digest}, new(int)); err != nil {
 		return err
 	}
-	if err := tx.countCredit(f.customer, &f.report); err != nil {
-		return err
+	for _, c := range f.accounts {
+		if err := tx.countCredit(c, &f.report); err != nil {
+			return err
+		}
+		if err := tx.checkBalance(c.ID); err != nil {
+			return err
+		}
 	}
-	return tx.checkBalance(f.customer.ID)
+	return nil
 }
 
 // check refuses before anything is cleared. It needs no write lock, since each step checks again.
@@ -311,8 +324,14 @@ func (f *forgetting) rest(tx *Tx) error {
 	if err := tx.forgetDifferences(f.traces); err != nil {
 		return err
 	}
-	if err := ForgetCredit(tx, f.customer.ID, &f.report); err != nil || f.report == (ForgetReport{}) {
-		return err
+	f.report.Limits, f.report.Entries, f.report.Name = 0, 0, false // they were those of the preview
+	for _, c := range f.accounts {
+		if err := ForgetCredit(tx, c.ID, &f.report); err != nil {
+			return err
+		}
+	}
+	if f.report == (ForgetReport{}) {
+		return nil
 	}
 	if _, err := tx.sql.Exec(sqlBeginForgetting, f.digest); err != nil {
 		return err

@@ -32,9 +32,16 @@ const sqlCountCredit = `SELECT (SELECT count(*) FROM credit_limits WHERE custome
 
 // countCredit notes what ForgetCredit would remove.
 func (tx *Tx) countCredit(c shop.Customer, r *ForgetReport) error {
-	r.Name = c.Name != ""
-	_, err := tx.sql.Find(sqlCountCredit, []any{c.ID}, &r.Limits, &r.Entries)
+	var limits, entries int
+	_, err := tx.sql.Find(sqlCountCredit, []any{c.ID}, &limits, &entries)
+	r.addAccount(c, limits, entries)
 	return err
+}
+
+func (r *ForgetReport) addAccount(c shop.Customer, limits, entries int) {
+	r.Limits += limits
+	r.Entries += entries
+	r.Name = r.Name || c.Name != ""
 }
 
 // ForgetCredit takes a customer out of the credit book, with name and history.
@@ -61,7 +68,7 @@ func ForgetCredit(tx *Tx, customer string, r *ForgetReport) error {
 		return err
 	}
 	limits, err := tx.sql.Exec(sqlForgetLimits, customer)
-	r.Limits, r.Entries, r.Name = int(limits), noted+int(entries), c.Name != ""
+	r.addAccount(c, int(limits), noted+int(entries))
 	return err
 }
 

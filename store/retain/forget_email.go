@@ -26,6 +26,14 @@ type email struct {
 	hint  string // a part that no encoding changes, by which the database leaves out most texts
 }
 
+// foldID is a customer's id as it is compared. Letter case does not count in an e-mail address, and does in any other id.
+func foldID(id string) string {
+	if emailForm.MatchString(id) {
+		return strings.ToLower(id)
+	}
+	return id
+}
+
 func newEmail(address string) (e email) {
 	var pattern strings.Builder
 	for _, r := range address { // as it is, in a form, or in JSON that was cut off
@@ -56,7 +64,7 @@ func (e email) isInValue(v any) bool {
 		return slices.ContainsFunc(v, e.isInValue)
 	case map[string]any:
 		for name, member := range v {
-			if !sellersMember.MatchString(name) && e.isInValue(member) {
+			if e.whole.MatchString(name) || (!sellersMember.MatchString(name) && e.isInValue(member)) {
 				return true
 			}
 		}
@@ -73,6 +81,7 @@ const (
 	sqlEventEmails    = `SELECT ` + ownedTexts + `'o' || order_id AS owner, ` + shop.BodyText + ` AS doc FROM events WHERE rowid > $1 AND rowid <= $2` + hasHint
 	sqlRefusedEmails  = `SELECT ` + ownedTexts + `'r' || id AS owner, ` + shop.BodyText + ` AS doc FROM refused_bodies WHERE id > $1 AND id <= $2` + hasHint
 	sqlTicketEmails   = `SELECT ` + ownedTexts + `'t' || id AS owner, payload AS doc FROM outbox WHERE id > $1 AND id <= $2` + hasHint
+	sqlResultEmails   = `SELECT ` + ownedTexts + `'t' || step AS owner, result AS doc FROM (` + resultsOfSlice + `) AS results` + hasHint
 	sqlDeliveryEmails = `SELECT ` + ownedTexts + `CASE WHEN EXISTS (SELECT 1 FROM sales WHERE order_id = d.order_id) OR EXISTS (SELECT 1 FROM orders WHERE order_id = d.order_id)
 		THEN 'o' || d.order_id ELSE 'd' || id END AS owner, CASE part WHEN 0 THEN ` + shop.BodyText + ` ELSE ` + answerText + ` END AS doc
 		FROM deliveries AS d JOIN delivery_bodies AS b ON b.delivery_id = id LEFT JOIN delivery_answers AS a ON a.delivery_id = id, (SELECT 0 AS part UNION SELECT 1) AS parts
@@ -88,7 +97,7 @@ func (d *DB) traceEmail(ctx context.Context, address string, t *traces) error {
 	e := newEmail(address)
 	lists := map[byte]*[]string{'o': &t.orders, 'd': &t.deliveries, 'r': &t.refused, 't': &t.tickets}
 	for _, search := range [][2]string{{backup.SQLEventSlice, sqlEventEmails}, {sqlBodySlice, sqlDeliveryEmails}, {sqlSaleSlice, sqlBuyerEmails},
-		{sqlRefusedSlice, sqlRefusedEmails}, {sqlTicketSlice, sqlTicketEmails}} {
+		{sqlRefusedSlice, sqlRefusedEmails}, {sqlTicketSlice, sqlTicketEmails}, {sqlStepSlice, sqlResultEmails}} {
 		err := outbox.BySlice(ctx, d.outboxDB, search[0], search[1], []any{e.hint}, func(texts []string) error {
 			for _, text := range texts {
 				if owner, doc, _ := strings.Cut(text, "\n"); e.isIn(doc) {
@@ -100,6 +109,9 @@ func (d *DB) traceEmail(ctx context.Context, address string, t *traces) error {
 		if err != nil {
 			return err
 		}
+	}
+	if err := d.traceTxResultsByEmail(ctx, e, t); err != nil {
+		return err
 	}
 	for _, id := range distinct(t.orders) {
 		if err := d.View(ctx, func(tx *Tx) error { return tx.traceBuyer(id, t) }); err != nil {

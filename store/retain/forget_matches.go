@@ -48,7 +48,7 @@ func (d *DB) sortTickets(ctx context.Context, t *traces, own []string) (keys map
 	if err != nil {
 		return nil, err
 	}
-	ordered, err := d.walkTickets(ctx, ticketWalk{own: slices.Concat(own, t.others), isOfOrder: true}, ofOrders)
+	ordered, err := d.walkTickets(ctx, ticketWalk{own: ownIDs(nil, nil, slices.Concat(own, t.others)), isOfOrder: true}, ofOrders)
 	if err != nil {
 		return nil, err
 	}

@@ -50,7 +50,7 @@ func appendMentions(all []mention, path string, value any) []mention {
 		}
 		for _, member := range idEndings {
 			if strings.HasSuffix(plainPath.Replace(path), member) {
-				return append(all, mention{member, value})
+				return append(all, mention{member, foldID(value)})
 			}
 		}
 	}
@@ -81,13 +81,19 @@ func otherCustomers(own []string, input, rest []mention) (others []string) {
 }
 
 // ownIDs are the ids that mean the customer: each spelling, also without its source, the name, and those given as the same.
-func ownIDs(spellings []string, name string, sameAs []string) []string {
-	own := slices.Concat(spellings, sameAs, []string{name})
+func ownIDs(spellings []string, accounts []shop.Customer, sameAs []string) []string {
+	own := slices.Concat(spellings, sameAs)
+	for _, c := range accounts {
+		own = append(own, c.Name)
+	}
 	for _, id := range spellings {
 		if shop.IsOfSource(id) {
 			_, atSource, _ := strings.Cut(id, "/")
 			own = append(own, atSource)
 		}
+	}
+	for i, id := range own {
+		own[i] = foldID(id)
 	}
 	return own
 }

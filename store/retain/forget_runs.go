@@ -17,11 +17,11 @@ import (
 
 const (
 	sqlStepSlice = `SELECT max(n) FROM (SELECT ticket_id AS n FROM run_steps WHERE ticket_id > $1 ORDER BY ticket_id LIMIT $2) AS slice`
+	// The results of a slice with the tickets of their steps, also as reruns have kept them.
+	resultsOfSlice = `SELECT ticket_id AS step, result FROM run_steps WHERE ticket_id > $1 AND ticket_id <= $2 AND result IS NOT NULL
+		UNION ALL SELECT kept_ticket, result FROM run_steps WHERE kept_ticket > $1 AND kept_ticket <= $2 AND result IS NOT NULL`
 	// The steps whose results name customer $3.
-	sqlResultsOf = `SELECT ticket_id FROM (SELECT ticket_id, result AS doc, CAST($3 AS TEXT) AS wanted FROM run_steps
-		WHERE ticket_id > $1 AND ticket_id <= $2 AND result IS NOT NULL
-		UNION ALL SELECT kept_ticket, result, CAST($3 AS TEXT) FROM run_steps
-		WHERE kept_ticket > $1 AND kept_ticket <= $2 AND result IS NOT NULL) AS results WHERE ` + namesWanted
+	sqlResultsOf = `SELECT step FROM (SELECT step, result AS doc, CAST($3 AS TEXT) AS wanted FROM (` + resultsOfSlice + `) AS slice) AS results WHERE ` + namesWanted
 
 	// A result that is gone counts as missing, so no late undo takes it for null.
 	sqlForgetResult = `UPDATE run_steps SET result = NULL, element = '' WHERE ticket_id = $1 OR kept_ticket = $1`

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"comanda/store/backup"
+	"comanda/store/db"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 )
@@ -41,23 +42,51 @@ func buyersIn(text string) (ids []string) {
 	return ids
 }
 
-// spellingsOf lists a customer's id, and each stored id that Terms takes for this customer.
+// The ids of a slice, and those of the credit book, that may be e-mail addresses.
+const (
+	sqlEmailAggregates = `SELECT DISTINCT aggregate_id FROM outbox WHERE id > $1 AND id <= $2 AND instr(aggregate_id, '@') > 0`
+	sqlEmailAccounts   = `SELECT customer_id FROM (SELECT customer_id FROM customers UNION SELECT customer_id FROM credit_limits
+	UNION SELECT customer_id FROM credit_entries) AS accounts WHERE instr(lower(customer_id), $1) > 0 ORDER BY 1`
+)
+
+// accountsOf returns a customer. If the id is an e-mail address, the accounts that have it in another letter case follow.
+func (tx *Tx) accountsOf(id string) ([]shop.Customer, error) {
+	ids := []string{id}
+	if emailForm.MatchString(id) {
+		stored, err := db.Collect(tx.sql, sqlEmailAccounts, []any{newEmail(id).hint}, db.ScanText)
+		if err != nil {
+			return nil, err
+		}
+		ids = append(ids, slices.DeleteFunc(stored, func(other string) bool { return other == id || foldID(other) != foldID(id) })...)
+	}
+	return db.Map(tx.sql, ids, func(id string) (shop.Customer, error) {
+		c, _, err := tx.shop.Customer(id)
+		return c, err
+	})
+}
+
+// spellingsOf lists a customer's id, and each stored id that Terms takes for this customer or that is the same e-mail address.
 func (d *DB) spellingsOf(ctx context.Context, c shop.Customer) ([]string, error) {
 	all, name, alike := []string{c.ID}, shop.Fold(c.Name), map[string]bool{}
-	if name == "" {
+	if name == "" && !emailForm.MatchString(c.ID) {
 		return all, nil
 	}
+	itself := func(id string) []string { return []string{id} }
 	for _, search := range []struct {
 		slice, query string
 		ids          func(string) []string
 	}{
-		{backup.SQLOrderSlice, sqlOrderBuyers, func(id string) []string { return []string{id} }}, {sqlSaleSlice, sqlSaleTexts, buyersIn},
+		{backup.SQLOrderSlice, sqlOrderBuyers, itself}, {sqlTicketSlice, sqlEmailAggregates, itself}, {sqlSaleSlice, sqlSaleTexts, buyersIn},
 		{backup.SQLEventSlice, sqlLateTexts, buyersIn}, {sqlBodySlice, sqlLooseTexts, buyersIn}, {sqlRefusedSlice, sqlRefusedTexts, buyersIn},
 	} {
 		err := outbox.BySlice(ctx, d.outboxDB, search.slice, search.query, nil, func(texts []string) error {
 			for _, text := range texts {
 				for _, id := range search.ids(text) {
-					if id != c.ID && strings.HasSuffix(shop.Fold(id), name) {
+					switch {
+					case slices.Contains(all, id):
+					case strings.EqualFold(id, c.ID) && emailForm.MatchString(id):
+						all = append(all, id)
+					case name != "" && strings.HasSuffix(shop.Fold(id), name):
 						alike[id] = true
 					}
 				}
