@@ -68,3 +68,41 @@ func TestForgetReachesInputsAndResults(t *testing.T) {
 		})
 	}
 }
+
+func TestStepLosesItsRequestOnceItsRunHasEnded(t *testing.T) {
+	t.Parallel()
+	steps := checkout()
+	steps[2].Delay = "40d"
+	sc := newScene(t, setup{steps: steps})
+	pruneLeaves := func(want string) {
+		t.Helper()
+		sc.command("prune", "--yes", "--trust-clock")
+		var got string
+		check(t, sc.DB().QueryRow(`SELECT coalesce(group_concat(effect_type, ' ' ORDER BY id), '') FROM outbox WHERE wire_body IS NOT NULL`).Scan(&got))
+		if got != want {
+			t.Fatalf("%q have their requests, want %q", got, want)
+		}
+	}
+	sc.will("charge", losesResponse)
+	sc.will("ship", refuses)
+	sc.begin()
+	sc.Advance(35 * day)
+	pruneLeaves("reserve charge") // the run has not ended
+
+	sc.Advance(10 * day)
+	sc.ends("rolled_back", "reserve charge void free")
+	pruneLeaves("ship void free") // these are five days old
+
+	sc.Advance(30 * day)
+	stored, receipt := sc.texts(), sc.command("receipt", "cart-run")
+	pruneLeaves("")
+	if sc.texts() != stored {
+		t.Errorf("the run had %s\nand has %s", stored, sc.texts())
+	}
+	if after := sc.command("receipt", "cart-run"); after != receipt {
+		t.Errorf("the receipt was\n%s\nand is\n%s", receipt, after)
+	}
+	sc.byFilter("runs", "rerun", sc.runID("run"))
+	sc.Drain()
+	sc.did("reserve charge void free reserve charge")
+}

@@ -64,6 +64,9 @@ func (tx *Tx) setDelivery(effects []TargetAddress, who string) error {
 // atLeastOnceEffects selects the names of those effects. An own effect's name is also the type of its tickets.
 const atLeastOnceEffects = `SELECT name FROM targets WHERE delivery = '` + string(AtLeastOnce) + `'`
 
+// IsAtLeastOnce selects their tickets.
+const IsAtLeastOnce = `EXISTS (` + atLeastOnceEffects + ` AND name = effect_type)`
+
 // DeliveryOf returns the delivery mode of a ticket's effect.
 func (tx *Tx) DeliveryOf(t Ticket) (DeliveryMode, error) {
 	if !IsOwnEffect(t.EffectType) {

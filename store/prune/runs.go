@@ -12,7 +12,8 @@ import (
 )
 
 // A run is pruned whole, by the age of its end and its workflow's keep, or else the days of `comanda prune`. An effect's keep
-// does not reach its steps, since a successor or an undo may still need them. The keys of all its tickets stay.
+// does not reach its steps, since a successor or an undo may still need them. The keys of all its tickets stay, and the
+// requests of its steps go earlier (step_requests.go).
 //
 // A tree goes once all its runs are old, from the leaves up, so that no transaction has to take ten thousand runs.
 
@@ -239,6 +240,7 @@ func (tx *Tx) pruneRun(p Job, id int64, controls []int64) (cut ownCut, err error
 		return cut, err
 	}
 	for _, t := range tickets {
+		t.hasLetter = t.hasLetter && !(p.DryRun && p.losesStepRequest(t)) // a dry run has counted that with its effect
 		cut.count(t, true)
 	}
 	if p.DryRun {

@@ -58,11 +58,13 @@ const (
 	// By attempts_done.
 	sqlLastSuccess = `SELECT ticket_id FROM attempts WHERE target = $1 AND (outcome = 'done' OR outcome = 'found') AND closed_seq = 0 ORDER BY id DESC LIMIT 1`
 
+	hasLetter = outbox.HasLetterData + ` OR (SELECT count(*) FROM private_letters WHERE ticket_id = outbox.id) > 0`
+
 	// A discarded ticket whose effect has happened after all does not count as discarded: it is shown to a person.
 	ownColumns = `id, seq, max(seq, ended_seq), coalesce(processed_at, 0), status = 'done',
 	CASE status WHEN 'discarded' THEN (SELECT count(*) FROM ledger WHERE effect_key = idempotency_key) = 0 ELSE FALSE END,
-	` + outbox.HasLetterData + ` OR (SELECT count(*) FROM private_letters WHERE ticket_id = outbox.id) > 0,
-	coalesce(octet_length(payload), 0) + coalesce(octet_length(wire_body), 0), (SELECT count(*) FROM attempts WHERE ticket_id = outbox.id), ` + isOfRun
+	` + hasLetter + `,
+	coalesce(octet_length(payload), 0) + coalesce(octet_length(wire_body), 0), (SELECT count(*) FROM attempts WHERE ticket_id = outbox.id), ` + isOfRun + `, ` + hasSpentRequest
 	// By outbox_effect_type, whose predicate it repeats.
 	sqlOwnSlice   = `SELECT ` + ownColumns + ` FROM outbox WHERE effect_type = $1 AND effect_type <> '' AND id > $2 ORDER BY id LIMIT $3`
 	sqlOwnTickets = `SELECT ` + ownColumns + ` FROM outbox WHERE id` + inSet + ` ORDER BY id`
@@ -76,17 +78,21 @@ type ownTicket struct {
 	hasLetter         bool
 	bytes, attempts   int
 	isOfRun           bool // see runs.go
+	hasSpentRequest   bool // see step_requests.go
 }
 
 func scanOwnTicket(scan func(...any) error, t *ownTicket) error {
-	return scan(&t.id, &t.seq, &t.endedSeq, &t.endedAt, &t.done, &t.discarded, &t.hasLetter, &t.bytes, &t.attempts, &t.isOfRun)
+	return scan(&t.id, &t.seq, &t.endedSeq, &t.endedAt, &t.done, &t.discarded, &t.hasLetter, &t.bytes, &t.attempts, &t.isOfRun, &t.hasSpentRequest)
 }
 
 // loses says what goes of a ticket. Its requests never outlast its row.
-func (e ownEffect) loses(t ownTicket) (requests, row bool) {
+func (e ownEffect) loses(p Job, t ownTicket) (requests, row bool) {
 	finished := t.done || t.discarded
-	if !finished || t.isOfRun || t.id == e.control {
+	if !finished || t.id == e.control {
 		return false, false
+	}
+	if t.isOfRun {
+		return p.losesStepRequest(t), false
 	}
 	row = e.rows.old(t.endedSeq, t.endedAt)
 	hasRequests := t.hasLetter || t.attempts > 0
@@ -122,7 +128,7 @@ func (d *DB) pruneOwnEffect(ctx context.Context, p Job, e ownEffect, r *PruneRep
 			return nil
 		}
 		after = slice[len(slice)-1].id
-		if err := d.pruneSets(ctx, p, e, e.setsOf(slice), r); err != nil {
+		if err := d.pruneSets(ctx, p, e, e.setsOf(p, slice), r); err != nil {
 			return err
 		}
 	}
@@ -142,10 +148,10 @@ const (
 )
 
 // setsOf divides the tickets that lose something into sets of ids.
-func (e ownEffect) setsOf(slice []ownTicket) (sets [][]int64) {
+func (e ownEffect) setsOf(p Job, slice []ownTicket) (sets [][]int64) {
 	bytes := 0
 	for _, t := range slice {
-		requests, _ := e.loses(t)
+		requests, _ := e.loses(p, t)
 		if !requests {
 			continue
 		}
@@ -168,7 +174,7 @@ func (d *DB) pruneSets(ctx context.Context, p Job, e ownEffect, sets [][]int64, 
 	cuts := make([]ownCut, len(sets))
 	err := d.InBatches(ctx, p.Courtesy, func(tx *Tx, i int) (more bool, err error) {
 		more = i+1 < len(sets)
-		cuts[i], err = tx.planOwnCut(e, sets[i])
+		cuts[i], err = tx.planOwnCut(p, e, sets[i])
 		if err != nil {
 			return false, err
 		}

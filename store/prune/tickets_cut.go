@@ -10,17 +10,22 @@ type ownCut struct {
 	PruneReport
 	thinned, deleted []int64 // ids of the tickets that lose only their requests, and of those that go
 	done             int64   // how many of the latter are done
+	steps            []int64 // ids of the steps that lose their requests, and keep their attempts
 }
 
 // planOwnCut reads the tickets again under the write lock, since an undo may have brought one back.
-func (tx *Tx) planOwnCut(e ownEffect, ids []int64) (c ownCut, err error) {
+func (tx *Tx) planOwnCut(p Job, e ownEffect, ids []int64) (c ownCut, err error) {
 	tickets, err := db.Collect(tx.sql, sqlOwnTickets, []any{db.IDList(ids)}, scanOwnTicket)
 	if err != nil {
 		return c, err
 	}
 	for _, t := range tickets {
-		requests, row := e.loses(t)
-		if requests {
+		requests, row := e.loses(p, t)
+		switch {
+		case requests && t.isOfRun:
+			c.steps = append(c.steps, t.id)
+			c.Bodies++
+		case requests:
 			c.count(t, row)
 		}
 	}
@@ -62,13 +67,11 @@ const (
 	sqlDropAttempts       = `DELETE FROM attempts WHERE ticket_id` + inSet
 	sqlDropRetiredKeys    = `DELETE FROM retired_keys WHERE ticket_id` + inSet
 	sqlDropPrivateLetters = `DELETE FROM private_letters WHERE ticket_id` + inSet
+	sqlDropLetters        = `UPDATE outbox SET ` + NoLetter + ` WHERE id` + inSet + ` AND wire_key IS NOT NULL`
 )
 
 var (
-	sqlThinOwn = []string{
-		sqlKeepKeys, sqlDropAttempts, sqlDropRetiredKeys,
-		`UPDATE outbox SET ` + NoLetter + ` WHERE id` + inSet + ` AND wire_key IS NOT NULL`,
-	}
+	sqlThinOwn = []string{sqlKeepKeys, sqlDropAttempts, sqlDropRetiredKeys, sqlDropLetters}
 	// A person's acts stay in the log, without their free words: forget could no longer find them by the ticket.
 	sqlDeleteOwn = []string{
 		sqlKeepKeys, sqlDropAttempts, sqlDropRetiredKeys,
@@ -80,6 +83,9 @@ var (
 
 func (tx *Tx) applyOwnCut(c ownCut) error {
 	if err := tx.cutSet(sqlThinOwn, c.thinned); err != nil {
+		return err
+	}
+	if err := tx.cutSet(sqlDropStepRequests, c.steps); err != nil {
 		return err
 	}
 	return tx.cutSet(sqlDeleteOwn, c.deleted)

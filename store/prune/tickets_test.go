@@ -2,6 +2,7 @@ package prune
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -14,7 +15,7 @@ func TestPruningOwnTicketsScansNoTable(t *testing.T) {
 	pgtest.FileOnly(t, "SQLite's plans")
 	db := outboxtest.OnOutbox(func(db *outbox.DB) *DB { return On(db, Shop{}) }).New(t)
 	texts := append([]string{sqlOwnSlice, sqlOwnTickets, sqlLastSuccess, sqlDropPrivateLetters}, sqlThinOwn...)
-	for _, text := range append(texts, sqlDeleteOwn...) {
+	for _, text := range slices.Concat(texts, sqlDeleteOwn, sqlDropStepRequests) {
 		plan := outboxtest.Plan(t, db, text)
 		if strings.Contains(strings.ReplaceAll(plan, "SCAN json_each", ""), "SCAN ") || strings.Contains(plan, "TEMP B-TREE") {
 			t.Errorf("%s\n%s", text, plan)
@@ -28,7 +29,7 @@ func TestLargeTicketsGoInSmallSets(t *testing.T) {
 	for id := range int64(5) {
 		slice = append(slice, ownTicket{id: id + 1, done: true, bytes: setBytes / 2})
 	}
-	if got := fmt.Sprint(e.setsOf(slice)); got != "[[1 2] [3 4] [5]]" {
+	if got := fmt.Sprint(e.setsOf(Job{}, slice)); got != "[[1 2] [3 4] [5]]" {
 		t.Errorf("sets %s", got)
 	}
 }
