@@ -268,7 +268,7 @@ func TestConfirmationClosesNoDoubtOfAStep(t *testing.T) {
 		_, err := tx.ParkFor(c.Token, id, outbox.Plainly("no response"))
 		return err
 	})
-	for ticket, act := range map[int64]operator.TicketAction{id: {Do: outbox.ActRetry, SendAgain: true}, f.id: {Do: outbox.ActResend}} {
+	for ticket, act := range map[int64]operator.TicketAction{id: {Do: outbox.ActRetry, SendAgain: true}, f.id: {Do: outbox.ActResend, SendAgain: true}} {
 		err := f.db.View(t.Context(), func(tx *outbox.Tx) error { _, err := shop.Operator(tx).MayAct(ticket, act); return err })
 		if !errors.As(err, new(*outbox.Conflict)) {
 			t.Errorf("%s gives %v", act.Do, err)

@@ -41,6 +41,12 @@ func (w *walk) resendJob() bool {
 	w.expect(j)
 
 	r := resend{path: fmt.Sprintf("/api/tickets/%d/resend", t.ID), body: object{"id": id}, of: of, as: j}
+	if !of.backend.atLeastOnce {
+		if unasked := w.box.post(r.path, r.body); unasked.status != http.StatusConflict {
+			w.giveUpRun(doubled, "the resend of %s needs no confirmation: %.200v", of.id, unasked)
+		}
+		r.body["confirm"] = "send again"
+	}
 	a := w.box.post(r.path, r.body)
 	w.must(a)
 	var added ticket

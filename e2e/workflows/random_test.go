@@ -427,7 +427,7 @@ func (g *game) tryToRevive(m *model) {
 		j := job{Run: m.name, Step: step.Step, Item: step.Item, Undo: step.Undo}
 		act := operator.TicketAction{Do: outbox.ActRetry, SendAgain: true}
 		if step.Status == "done" {
-			act = operator.TicketAction{Do: outbox.ActResend}
+			act = operator.TicketAction{Do: outbox.ActResend, SendAgain: true}
 		}
 		if step.TicketID != 0 && g.actOnTicket(j, step.TicketID, act) {
 			m.fault("%+v was revived after its run's end", j)

@@ -57,6 +57,8 @@ type One struct {
 	// OvertakenRun is the run that a retry lets go on or leaves out, if its aggregate has a later run of the same workflow.
 	OvertakenRun int64 `json:"overtaken_run,omitempty"`
 
+	HappensTwice bool `json:"-"` // of a resend that needs SendAgain, since its effect is not at-least-once
+
 	OrderID   string         `json:"-"`
 	Objection outbox.Refusal `json:"-"` // the same as Why, as a word; NoTicket, or "" for no refusal
 	Payload   string         `json:"-"` // of a refund or of stock
@@ -356,6 +358,13 @@ func (a Action) tryFound(tx *outbox.Tx, id int64, do func(int64, operator.Ticket
 	if a.ThenRetry && t.Status != outbox.StatusPending {
 		one.whyHeld, err = objectionToRetry(tx, id)
 		return one, err
+	}
+	if a.kind().AddsCopy() && !one.Repeat {
+		delivery, err := tx.DeliveryOf(t)
+		if err != nil {
+			return one, err
+		}
+		one.HappensTwice = delivery != outbox.AtLeastOnce
 	}
 	one.ResentAs, err = a.resentAs(tx, id)
 	return one, err

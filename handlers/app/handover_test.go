@@ -273,7 +273,7 @@ func TestCancelledOrderIsNotResentAsAccepted(t *testing.T) {
 		s.tell("1", 1, street)
 		s.got("courier 1 accepted")
 		accepted := s.ticket("courier:order.accepted:shop/1")
-		s.run("tickets resend " + accepted)
+		s.command("tickets", "resend", accepted, "--confirm", "send again")
 		s.got("courier 1 accepted; courier 1 accepted")
 		s.taken = nil
 		s.tell("1", 2, `"gone":true`)
@@ -283,7 +283,7 @@ func TestCancelledOrderIsNotResentAsAccepted(t *testing.T) {
 		if code != 1 || !strings.Contains(said, "has had a cancellation") {
 			s.Errorf("the resend ends with %d: %s", code, said)
 		}
-		s.run("tickets resend " + s.ticket("courier:order.cancelled:shop/1"))
+		s.command("tickets", "resend", s.ticket("courier:order.cancelled:shop/1"), "--confirm", "send again")
 		s.got("courier 1 cancelled; courier 1 cancelled")
 	})
 }
@@ -294,7 +294,7 @@ func TestResentHandoverTakesItsTurn(t *testing.T) {
 		s.answers(func(h handed) int { return map[int]int{2: 422}[h.Version] })
 		s.tell("1", 1, street)
 		s.tell("1", 2, another)
-		s.run("tickets resend " + s.ticket("courier:order.accepted:shop/1"))
+		s.command("tickets", "resend", s.ticket("courier:order.accepted:shop/1"), "--confirm", "send again")
 		s.got("courier 1 accepted")
 		s.answers(nil)
 		s.run("tickets retry 3 --yes")

@@ -102,21 +102,26 @@ type sendAgainFlags struct {
 }
 
 func (f *sendAgainFlags) fill(a *operator.TicketAction) error {
-	if f.Confirm != "" && f.Confirm != "send again" {
+	a.IgnoreLaterRuns = f.IgnoreLaterRuns
+	return fillSendAgain(a, f.Confirm)
+}
+
+func fillSendAgain(a *operator.TicketAction, confirm string) error {
+	if confirm != "" && confirm != "send again" {
 		return settings.Usage(errors.New("--confirm takes the words 'send again' and no others"))
 	}
-	a.SendAgain = f.Confirm != ""
-	a.IgnoreLaterRuns = f.IgnoreLaterRuns
+	a.SendAgain = confirm != ""
 	return nil
 }
 
 type copyFlags struct {
+	Confirm  string `env:"-" placeholder:"'send again'" help:"Confirm that the service may do the work of done tickets a second time."`
 	ResendID string `name:"id" env:"-" placeholder:"ID" help:"Your own id for this resend; 1 without it. A repeat with the same id sends nothing, so give another to send once more."`
 }
 
 func (f *copyFlags) fill(a *operator.TicketAction) error {
 	a.ResendID = f.ResendID
-	return nil
+	return fillSendAgain(a, f.Confirm)
 }
 
 type outcomeFlags struct {

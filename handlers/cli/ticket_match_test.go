@@ -30,9 +30,10 @@ func TestTicketsThatMatch(t *testing.T) {
 	run(0, "dead", "tickets", "list", "--aggregate", "ana")
 
 	run(0, "as happened", "tickets", "settle", "4", "--reason", "by hand")
-	run(0, "sent again as ticket 5", "tickets", "resend", "4")
+	run(1, "a second time", "tickets", "resend", "4")
+	run(0, "sent again as ticket 5", "tickets", "resend", "4", "--confirm", "send again")
 	run(0, "this sends nothing", "tickets", "resend", "4")
-	run(0, "sent again as ticket 6", "tickets", "resend", "4", "--id", "2")
+	run(0, "sent again as ticket 6", "tickets", "resend", "4", "--id", "2", "--confirm", "send again")
 	inserts(t, path, `DELETE FROM outbox WHERE id = 4`)
 	run(0, "was pruned", "tickets", "list", "--key", "k")
 }

@@ -165,13 +165,25 @@ func TestOneFormResendsOnce(t *testing.T) {
 	s := newShop(t)
 	s.ticketIn("mail", outbox.StatusDone, false)
 	for want := 2; want <= 3; want++ {
-		form := s.get("/tickets/1").press("/rail/confirm", "do", "resend").wants(200, "with a new idempotency key")
+		form := s.get("/tickets/1").press("/rail/confirm", "do", "resend").wants(200, "with a new idempotency key", `name="confirm"`, "a second time")
+		form.press("/rail/act", "reason", "lost").wants(200, "a second time").never("Will be sent again")
 		for range 2 {
-			form.press("/rail/act", "reason", "lost").wants(200, fmt.Sprint("Ticket ", want), "Will be sent again")
+			form.press("/rail/act", "reason", "lost", "confirm", "send again").wants(200, fmt.Sprint("Ticket ", want), "Will be sent again")
 		}
 		if got := int(s.count(`SELECT count(*) FROM outbox`)); got != want {
 			t.Errorf("%d tickets, want %d", got, want)
 		}
+	}
+}
+
+func TestResendOfAllMatchesAsks(t *testing.T) {
+	s := newShop(t)
+	s.ticketIn("mail", outbox.StatusDone, false)
+	s.ticketIn("mail", outbox.StatusDone, false)
+	form := s.get("/rail/confirm?do=resend&all=1&status=done").wants(200, `name="confirm"`)
+	form.press("/rail/act", "reason", "lost").wants(200, "a second time")
+	if got := s.count(`SELECT count(*) FROM outbox`); got != 2 {
+		t.Errorf("%d tickets, want 2", got)
 	}
 }
 

@@ -119,9 +119,11 @@ func TestResend(t *testing.T) {
 	r.mails("ana", 1, `{"to":"ana"}`)
 	r.act("/api/tickets/1/resend", `{}`).wants(409, "is not done")
 	r.succeeds(1)
-	r.act("/api/tickets/1/resend", `{}`).wants(201, `"id":2`, `"idempotency_key":"ana-0:comanda.resend:1"`, `"status":"pending"`, `{\"to\":\"ana\"}`)
+	r.act("/api/tickets/1/resend", `{}`).wants(409, "a second time")
+	r.act("/api/tickets/1/resend", `{"confirm":"yes"}`).wants(400)
+	r.act("/api/tickets/1/resend", `{"confirm":"send again"}`).wants(201, `"id":2`, `"idempotency_key":"ana-0:comanda.resend:1"`, `"status":"pending"`, `{\"to\":\"ana\"}`)
 	r.act("/api/tickets/1/resend", `{}`).wants(200, `"id":2`)
-	r.act("/api/tickets/1/resend", `{"id":"b"}`).wants(201, `"id":3`)
+	r.act("/api/tickets/1/resend", `{"id":"b","confirm":"send again"}`).wants(201, `"id":3`)
 	r.act("/api/tickets/1/resend", `{"id":"a\nb"}`).wants(400)
 	r.succeeds(2)
 	r.exec(`DELETE FROM outbox WHERE id = 2`)
@@ -142,8 +144,8 @@ func TestResendAndKeysOfTheApplication(t *testing.T) {
 		return added
 	}
 	adds("ana-0:resend:1")
-	r.act("/api/tickets/1/resend", `{}`).wants(201, `"id":3`)
-	r.act("/api/tickets/1/resend", `{"id":"2"}`).wants(201, `"id":4`)
+	r.act("/api/tickets/1/resend", `{"confirm":"send again"}`).wants(201, `"id":3`)
+	r.act("/api/tickets/1/resend", `{"id":"2","confirm":"send again"}`).wants(201, `"id":4`)
 	if adds("ana-0:resend:2") != 1 {
 		t.Error("a copy has taken the application's key")
 	}
@@ -164,7 +166,7 @@ func TestCentreResendsItsOwnTicket(t *testing.T) {
 		_, err := centre.In(tx).AddBox("norte", [32]byte{1}, "test")
 		return err
 	})
-	r.act("/api/tickets/1/resend", `{}`).wants(201, `"aggregate_id":"norte:7"`)
+	r.act("/api/tickets/1/resend", `{"confirm":"send again"}`).wants(201, `"aggregate_id":"norte:7"`)
 }
 
 func TestStoryIsBounded(t *testing.T) {
@@ -216,7 +218,7 @@ func TestOnlyListsOmitALongPayload(t *testing.T) {
 
 	// A copy needs the whole payload, and a refund's money counts whatever stands beside it.
 	r.succeeds(2)
-	r.act("/api/tickets/2/resend", `{}`).wants(201, strings.Repeat("x", 70_000))
+	r.act("/api/tickets/2/resend", `{"confirm":"send again"}`).wants(201, strings.Repeat("x", 70_000))
 	r.write(func(tx *outbox.Tx) error {
 		_, err := tx.InsertTickets(outbox.NewTicket{AggregateID: "A", EffectType: outbox.TicketIssueRefund, Payload: long, Key: "refund:A"})
 		return err
@@ -327,7 +329,7 @@ func TestListsShortenLongIDs(t *testing.T) {
 	r.act("/api/tickets/retry", `{"match":{"aggregate_id":"`+first.AggregateID+`"},"preview":true}`).wants(400, "by their numbers")
 
 	r.succeeds(1)
-	r.act("/api/tickets/1/resend", `{}`).wants(201, `"aggregate_id":"`+long+`1"`)
+	r.act("/api/tickets/1/resend", `{"confirm":"send again"}`).wants(201, `"aggregate_id":"`+long+`1"`)
 	r.get("/api/tickets/3").wants(200, long)
 }
 

@@ -325,7 +325,7 @@ func (a answered) tickets() {
 	receipt := fmt.Sprint("/api/tickets/", a.r.count(`SELECT id FROM outbox WHERE effect_type = 'receipt'`))
 	a.do("POST", receipt+"/resend", "", 409)
 	a.r.exec(`UPDATE outbox SET status = 'done', processed_at = 1 WHERE effect_type = 'receipt'`)
-	a.do("POST", receipt+"/resend", "", 201)
+	a.do("POST", receipt+"/resend", `{"confirm":"send again"}`, 201)
 	a.do("POST", receipt+"/resend", "", 200)
 	a.do("POST", "/api/tickets/99/resend", "", 404)
 	for _, act := range []string{"retry", "discard"} {

@@ -43,7 +43,8 @@ func TestAdviceCanBeFollowed(t *testing.T) {
 		regexp.MustCompile(`resolve it|resolving it`):              {Do: ActResolve, Happened: true},
 		regexp.MustCompile(`resolve it as not happened`):           {Do: ActResolve},
 		regexp.MustCompile(`settle it`):                            {Do: ActSettle, Happened: true},
-		regexp.MustCompile(`resend it`):                            {Do: ActResend},
+		regexp.MustCompile(`resend it`):                            {Do: ActResend, SendAgain: true},
+		regexp.MustCompile(`add the confirmation "send again"`):    {Do: ActResend, SendAgain: true},
 		regexp.MustCompile(`(confirm|retry it) with "send again"`): {Do: ActRetry, SendAgain: true},
 		regexp.MustCompile(`retry it without "send again"`):        {Do: ActRetry},
 	}

@@ -118,14 +118,14 @@ func (f ActionFacts) against(w Wish) (o Refusal, state string) {
 		return changedSince, state
 	}
 	if w.Do == ActResend {
-		return f.againstResend(), state
+		return f.againstResend(w), state
 	}
 	if w.Do == ActFail && state != StatusProcessing {
 		return f.againstFail(), state
 	}
 	switch state {
 	case StatusDone:
-		if f.againstResend() == "" {
+		if f.againstResend(Wish{SendAgain: true}) == "" {
 			return doneAndOwn, state
 		}
 		return alreadyDone, state
@@ -182,8 +182,8 @@ func (f ActionFacts) hasChanged(w Wish) bool {
 	return !givesUp || !stillRetried
 }
 
-// againstResend keeps refunds and stock from moving twice.
-func (f ActionFacts) againstResend() Refusal {
+// againstResend keeps refunds and stock from moving twice. An own effect may, if that is confirmed or does no harm.
+func (f ActionFacts) againstResend(w Wish) Refusal {
 	switch {
 	case !f.isOwn():
 		return notOwn
@@ -193,6 +193,8 @@ func (f ActionFacts) againstResend() Refusal {
 		return notDone
 	case f.Outdated:
 		return calledOff
+	case f.delivery != AtLeastOnce && !w.SendAgain:
+		return happensTwice
 	}
 	return ""
 }

@@ -52,6 +52,7 @@ const (
 	calledOff        Refusal = "called_off"            // against a resend
 	resentAndPruned  Refusal = "resent"
 	copyKeyTaken     Refusal = "key_taken"    // against a resend
+	happensTwice     Refusal = "twice"        // against a resend
 	stepIsStopped    Refusal = "step_stopped" // against a retry
 	stepWasRefused   Refusal = "step_refused" // against a retry
 	stepNotResent    Refusal = "step_resend"  // against a resend
@@ -106,6 +107,7 @@ var sentences = map[Refusal]string{
 	stepIsStopped:   "is a step of a run that is stopped or rolled back, and a rollback is final: to try once more, start a new run",
 	stepWasRefused:  "is a step whose refusal is final, since its run is rolled back or goes on without it",
 	stepNotResent:   "belongs to a run, and goes out only as a part of it: to have it go out again, start a new run",
+	happensTwice:    `is done, and a resend has its service do the work a second time: if you mean that, add the confirmation "send again" (--confirm)`,
 	copyKeyTaken:    "is not sent again under this id, since another ticket has taken the key that its copy would get: give another id",
 
 	repeatTooLate:      "is not repeated, since it is not certain that less than half of its key-ttl has passed: ask its service, and resolve it",

@@ -40,7 +40,7 @@ type Question int
 const (
 	Nothing    Question = iota
 	SendAgain           // may a ticket go out although its outcome is unknown?
-	CopyID              // the id of the copy that the act adds, which makes a repeat add nothing
+	CopyID              // may the effect happen twice? Also the id of the copy, which makes a repeat add nothing
 	Outcome             // has the effect happened at its target?
 	DoneByHand          // has the person done the ticket's work? The command always answers yes.
 )
@@ -87,7 +87,7 @@ var All = []Action{
 	},
 	{
 		Name:           outbox.ActResend,
-		Help:           "Send done tickets of your own effects again, as new tickets.",
+		Help:           "Send done tickets of your own effects again, as new tickets. That needs --confirm, unless their effect is at-least-once.",
 		Asks:           CopyID,
 		Sends:          true,
 		ReasonOptional: true,

@@ -17,7 +17,7 @@ import (
 	"comanda/store/outbox"
 )
 
-// sendAgain is the confirmation for sending a ticket again whose outcome is unknown.
+// sendAgain is the confirmation for sending a ticket again that has happened, or may have.
 const sendAgain = "send again"
 
 // ticketActRoutes has two routes for each act of the table: one for a ticket, and one for a list. An act that adds a copy
@@ -165,7 +165,7 @@ func actFields(kind ticketact.Action) []string {
 	case ticketact.SendAgain:
 		return []string{"confirm", "reason", "seen"}
 	case ticketact.CopyID:
-		return []string{"id", "reason"}
+		return []string{"confirm", "id", "reason"}
 	case ticketact.Outcome:
 		return []string{"happened", "retry", "way", "reference", "reason", "seen"}
 	case ticketact.DoneByHand:

@@ -217,6 +217,9 @@ func newConfirmForm(v *page.Visit, a *askedAct, p *actPreview) *confirmForm {
 			form.SendAgain.Warning = l.Say("confirm.unsure")
 		}
 	}
+	if slices.ContainsFunc(r.Tickets, func(t acts.One) bool { return t.HappensTwice }) {
+		form.SendAgain = &sendAgainField{Warning: l.Say("confirm.twice"), IsChecked: a.SendAgain}
+	}
 	return form
 }
 
