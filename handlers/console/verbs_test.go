@@ -176,11 +176,11 @@ func TestOneFormResendsOnce(t *testing.T) {
 	}
 }
 
-func TestResendOfAllMatchesAsks(t *testing.T) {
+func TestResendOfSeveralTicketsAsks(t *testing.T) {
 	s := newShop(t)
 	s.ticketIn("mail", outbox.StatusDone, false)
 	s.ticketIn("mail", outbox.StatusDone, false)
-	form := s.get("/rail/confirm?do=resend&all=1&status=done").wants(200, `name="confirm"`)
+	form := s.get("/rail/confirm?do=resend&id=1,2").wants(200, `name="confirm"`)
 	form.press("/rail/act", "reason", "lost").wants(200, "a second time")
 	if got := s.count(`SELECT count(*) FROM outbox`); got != 2 {
 		t.Errorf("%d tickets, want 2", got)
