@@ -164,20 +164,20 @@ func (r *Runner) graceful(ctx context.Context, claim outbox.Claim) (context.Cont
 // afterStopWait returns a context that ends with parent, or Options.StopWait after ctx.
 func (r *Runner) afterStopWait(ctx, parent context.Context) (context.Context, context.CancelFunc) {
 	effects, cancel := context.WithCancelCause(parent)
-	stop := context.AfterFunc(ctx, func() { time.AfterFunc(r.stopWait(ctx), func() { cancel(errStopped) }) })
+	stop := context.AfterFunc(ctx, func() { time.AfterFunc(stopWait(ctx, r.opt.StopWait), func() { cancel(errStopped) }) })
 	return effects, func() {
 		stop()
 		cancel(nil)
 	}
 }
 
-// stopWait is Options.StopWait, or less if the cause of the stop says that the process is about to be killed.
-func (r *Runner) stopWait(stopped context.Context) time.Duration {
+// stopWait is wait, or less if the cause of the stop says that the process is about to be killed.
+func stopWait(stopped context.Context, wait time.Duration) time.Duration {
 	var urgent interface{ StopWait() time.Duration }
 	if errors.As(context.Cause(stopped), &urgent) {
-		return min(r.opt.StopWait, urgent.StopWait())
+		return min(wait, urgent.StopWait())
 	}
-	return r.opt.StopWait
+	return wait
 }
 
 // carry runs Carry for one ticket, unless the ledger has its key: that effect has happened already.

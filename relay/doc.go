@@ -138,7 +138,7 @@
 //
 // # Sends in doubt
 //
-// A lookup's control query asks for the newest effect that is known to be done before the grace period.
+// A lookup's control query asks for the last effect that was done before the send in doubt: see outbox.Tx.ControlTicket.
 //
 // TestWhichRejectionEndsADoubt holds the rules of lane_rejection.go. Retrying a dead ticket confirms that nothing was refunded,
 // and so allows a new key. If the very first send gets a stored success (Idempotent-Replayed), a person must check whose refund

@@ -48,7 +48,7 @@ func (l *lane) findOut(ctx context.Context, j *job, past outbox.Past) *end {
 }
 
 // control tests a "not found" by asking for a key that is known to be done: a mistyped lookup address finds no key at
-// all.
+// all, and another account finds none from before the change.
 func (l *lane) control(ctx context.Context, j *job, a lookupResult) lookupResult {
 	instead := func(k outbox.LookupResult, why outbox.Reason) lookupResult {
 		return lookupResult{Finding: outbox.Finding{Lookup: k, Status: a.Status}.Saying(why), interrupted: ctx.Err() != nil}

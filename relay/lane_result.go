@@ -155,6 +155,9 @@ func (l *lane) recordIn(tx *outbox.Tx, jobs []*job) error {
 func (l *lane) weigh(j *job, blame outbox.Blame) {
 	reply := j.result.reply
 	v := l.remote.judge(j.ticket, j.next.past, reply, l.backoffAfter(j.ticket.ID, j.ticket.Failures, blame), blame)
+	if reply.Cause.IsTooSlow() && !blame.Charge {
+		v.requeue.WaitMS = max(v.requeue.WaitMS, l.remote.slowWait(j.next.past).Milliseconds())
+	}
 	if j.result.cutShort { // being stopped is not failing
 		v.requeue = outbox.Requeue{}.For(outbox.NewReason("the process was stopped before an answer came", outbox.CauseUnanswered, "kind", "stopped"))
 	}

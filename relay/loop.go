@@ -94,10 +94,11 @@ func (l *Loop) fell(log *slog.Logger, says string) func(error) {
 }
 
 // Start runs the loop in the background. ended waits for it to finish, and returns false if it is still running
-// stopWithin after the end of ctx.
+// stopWithin after the end of ctx. A request that can't be repeated prolongs that.
 func (l *Loop) Start(ctx context.Context, stopWithin time.Duration) (ended func() bool) {
 	stopped, overdue := make(chan struct{}), make(chan struct{})
-	context.AfterFunc(ctx, func() { time.AfterFunc(stopWithin, func() { close(overdue) }) })
+	giveUp := func() { time.AfterFunc(time.Duration(l.runner.extraStopWait.Load()), func() { close(overdue) }) }
+	context.AfterFunc(ctx, func() { time.AfterFunc(stopWithin, giveUp) })
 	go func() {
 		defer close(stopped)
 		_ = l.Run(ctx) // always nil: a failed pass is logged and tried again

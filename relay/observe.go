@@ -15,6 +15,8 @@ type Observer struct {
 	// Sent is one request to a target outside. Kind is "send", with an outcome that is a outbox.Evidence, or "lookup",
 	// with one that is a outbox.LookupResult.
 	Sent func(target, kind, outcome string, took time.Duration)
+	// Interrupted reports a send that a stop has cut off, so that its outcome is unknown.
+	Interrupted func()
 	// RunEnded reports the first end of a run, after its commit.
 	RunEnded func(runs.RunEnding)
 	// SlotsMissed reports slots of a periodic entry that get no ticket. Reason is "downtime" or "overlap".
@@ -27,6 +29,9 @@ func (o Observer) withDefaults() Observer {
 	}
 	if o.Sent == nil {
 		o.Sent = func(string, string, string, time.Duration) {}
+	}
+	if o.Interrupted == nil {
+		o.Interrupted = func() {}
 	}
 	if o.RunEnded == nil {
 		o.RunEnded = func(runs.RunEnding) {}

@@ -40,7 +40,8 @@ type Options struct {
 
 	Listen time.Duration // between polls for commits of other processes, see ListenEvery; 0 leaves them to the schedule
 
-	StopWait time.Duration // how long a send or a Carry may go on after the relay was asked to stop; 0 means 8 s
+	StopWait     time.Duration // how long a send or a Carry may go on after the relay was asked to stop; 0 means 8 s
+	LongStopWait time.Duration // the same for a send that can't be repeated; it is at least StopWait
 
 	Remotes      []Remote      // the targets that have an address; the effects of others are local
 	Periodic     []string      // the names of the schedules whose tickets it adds; see outbox.Tx.SetPeriodic
@@ -68,6 +69,7 @@ func (o Options) withDefaults() Options {
 	if o.StopWait == 0 {
 		o.StopWait = 8 * time.Second
 	}
+	o.LongStopWait = max(o.LongStopWait, o.StopWait)
 	if o.Crash == nil {
 		o.Crash = func(string) {}
 	}

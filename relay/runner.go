@@ -44,6 +44,8 @@ type Runner struct {
 	stopping    sync.Once
 	closed      atomic.Bool // Stopped was called
 	stopped     chan struct{}
+
+	extraStopWait atomic.Int64 // by how much a request that can't be repeated has prolonged the stop
 }
 
 // NewRunner returns a Runner. It starts nothing.

@@ -133,9 +133,12 @@ func (l *lane) prepare(ctx context.Context, j *job) *end {
 // request sends a job's letter, and takes the reply. The timeout counts from before the attempt was written, so the attempt's row
 // bounds the time in which bytes can leave.
 func (l *lane) request(ctx context.Context, j *job) {
+	ctx, release := l.outlastStop(ctx, j)
+	defer release()
 	timeLeft := l.remote.Timeout - (l.uptime() - j.next.at)
 	sending, cancel := timeoutAcrossSleep(ctx, timeLeft, l.r.opt.DB.Boot)
 	defer cancel()
+	deadline, _ := sending.Deadline()
 	l.r.opt.Crash("effect.before_send")
 	began := time.Now()
 	letter := j.next.attempt.Letter
@@ -151,8 +154,15 @@ func (l *lane) request(ctx context.Context, j *job) {
 	reply = l.doubtReply(j, reply)
 	l.r.opt.Observe.Sent(l.remote.Name, "send", string(reply.Evidence), j.answeredIn)
 	l.r.opt.Crash("effect.after_send")
+	if reply.Evidence == outbox.Unknown && context.Cause(ctx) == errStopped {
+		l.r.opt.Observe.Interrupted()
+	}
+	interrupted := l.interruptedSince(ctx, j.next.at)
+	if !interrupted && l.remote.isTooSlow(reply, !began.Add(j.answeredIn).Before(deadline)) {
+		reply = reply.AsTooSlow()
+	}
 	reply = l.trimReply(j, reply).Hiding(j.outgoing.Hide)
-	l.takeReply(j, reply, l.interruptedSince(ctx, j.next.at))
+	l.takeReply(j, reply, interrupted)
 }
 
 // carry is a worker's whole task: it sends a ticket and reports how that has ended. A panic parks the ticket.

@@ -52,7 +52,7 @@ func plans() []struct{ name, text, want string } {
 		{"end an attempt", sqlText("outbox.sqlEndAttempts"), "SEARCH attempts USING INTEGER PRIMARY KEY (rowid=?)"},
 		{"unknown sends", sqlText("outbox.sqlUnknown"), "SEARCH attempts USING INDEX attempts_unknown (ticket_id=?)"},
 		{"recent requests", sqlText("outbox.sqlAttemptsBefore"), "SEARCH attempts USING INTEGER PRIMARY KEY (rowid<?)"},
-		{"control key", sqlText("outbox.sqlControl"), "SEARCH a USING INDEX attempts_done (target=?) | SEARCH o USING INTEGER PRIMARY KEY (rowid=?)"},
+		{"control key", sqlText("outbox.sqlControl"), "SEARCH a USING INDEX attempts_done (target=? AND id<?) | SEARCH o USING INTEGER PRIMARY KEY (rowid=?)"},
 		{"close unknown", sqlText("outbox.sqlCloseUnknown"), "SEARCH attempts USING INDEX attempts_unknown (ticket_id=?)"},
 		{"done by evidence", sqlText("outbox.sqlDoneByEvidence"), "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?)"},
 		{"what follows from done lines", sqlText("shop.sqlFollowsLines"), "SCAN CONSTANT ROW | SCALAR SUBQUERY 1 | SCAN orders USING COVERING INDEX orders_compensating | SCALAR SUBQUERY 2 | SCAN returns USING COVERING INDEX returns_awaiting | SCALAR SUBQUERY 3 | SCAN stock_waits | SCALAR SUBQUERY 4 | SCAN articles USING COVERING INDEX articles_by_id"},

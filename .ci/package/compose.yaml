@@ -7,7 +7,7 @@ services:
   comanda:
     build: .
     restart: unless-stopped
-    stop_grace_period: 40s
+    stop_grace_period: 40s # a stop waits up to 25 s for a request that can't be repeated
     read_only: true
     cap_drop: [ALL]
     security_opt: ["no-new-privileges:true"]

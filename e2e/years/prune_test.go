@@ -264,3 +264,25 @@ func TestForgottenCustomerIsGoneFromTheDisk(t *testing.T) {
 		t.Errorf("%+v", a)
 	}
 }
+
+func TestRefundBeforeASendInDoubtKeepsItsAttempt(t *testing.T) {
+	s := newOldShop(t)
+	for _, order := range []string{"first", "before"} {
+		s.order(order, "poor")
+		s.carry()
+	}
+	s.order("in doubt", "poor")
+	lost := s.claim(outbox.RealTarget(outbox.LedgerRefund, oldGateway))
+	s.update(func(tx *outbox.Tx) error {
+		_, err := tx.BeginAttempt(outbox.Begin{Ticket: lost.Tickets[0].ID, Token: lost.Token, Kind: "send", Target: outbox.LedgerRefund,
+			Address: oldGateway, Letter: outbox.Request{Key: "k"}})
+		return err
+	})
+	for _, order := range []string{"after", "last"} {
+		s.order(order, "poor")
+		s.carry()
+	}
+	s.pass(31)
+	s.prune()
+	s.wants(`SELECT receipt FROM attempts WHERE outcome = 'done' ORDER BY id`, "re-before re-last")
+}

@@ -135,7 +135,7 @@ func (a *Appliance) report(ctx context.Context) {
 	})
 	<-ctx.Done()
 	if !errors.Is(context.Cause(ctx), errRestart) {
-		manager.Stopping(a.stopWait())
+		manager.Stopping(a.longStopWait())
 	}
 }
 

@@ -14,6 +14,11 @@ const answerWithin = 9 * time.Second
 
 func (a *Appliance) stopWait() time.Duration { return cmp.Or(a.config.StopWait, node.DefaultStopWait) }
 
+// longStopWait is for a request that can't be repeated.
+func (a *Appliance) longStopWait() time.Duration {
+	return cmp.Or(a.config.StopWait, node.DefaultLongStopWait)
+}
+
 // runRelay runs the loop until ctx ends, and then waits for its sends.
 func (a *Appliance) runRelay(ctx context.Context) {
 	ended := a.node.RunRelay(ctx)

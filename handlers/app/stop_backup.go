@@ -29,7 +29,7 @@ type orderlyStop struct {
 }
 
 const (
-	// With the wait for sends, this fits into the 90 s that systemd.Service.Stopping asks for, and into those of the Windows service.
+	// This fits into the 90 s that systemd.Service.Stopping asks for beside the wait for sends.
 	longestLastBackup  = 70 * time.Second
 	shortestLastBackup = 2 * time.Second        // when the sends have used up the time
 	windowsPatience    = 4 * time.Second        // see windowClosed

@@ -84,7 +84,7 @@ func (b *bench) failed(t *testing.T, code int, what string, args ...string) {
 var backupDefaults = settings.BackupConfig{Every: 24 * time.Hour, Keep: 7}
 
 var serveDefaults = settings.ServeConfig{
-	DB: "comanda.db", Addr: "127.0.0.1:8080", Schedule: "@every 10s", Batch: 100, Lease: 2 * time.Minute, Workers: 4, StopWait: 8 * time.Second,
+	DB: "comanda.db", Addr: "127.0.0.1:8080", Schedule: "@every 10s", Batch: 100, Lease: 2 * time.Minute, Workers: 4,
 	Remote: settings.RemoteConfig{Retry: retryDefaults}, Webhooks: webhookDefaults, Backup: backupDefaults, Log: settings.LogConfig{Format: "text", Level: "info"},
 }
 
@@ -124,7 +124,7 @@ func TestFlagsReachTheCommands(t *testing.T) {
 		{"serve --db a.db --addr [::1]:0 --host Shop.LAN --host 192.168.1.5 --tls-cert c.pem --tls-key k.pem --schedule @daily --batch 1 --lease 100ms --workers 256 --stop-wait 24h --no-relay --insecure --log-format json --log-level debug",
 			settings.ServeConfig{DB: "a.db", Addr: "[::1]:0", Hosts: []string{"shop.lan", "192.168.1.5"}, TLS: settings.TLSConfig{Cert: "c.pem", Key: "k.pem"}, Schedule: "@daily", Batch: 1, Lease: 100 * time.Millisecond, Workers: 256, StopWait: 24 * time.Hour, NoRelay: true, Insecure: true,
 				Remote: settings.RemoteConfig{Retry: retryDefaults}, Webhooks: webhookDefaults, Backup: backupDefaults, Log: settings.LogConfig{Format: "json", Level: "debug"}}},
-		{"relay --db a.db --batch 10000 --lease 24h", settings.RelayConfig{DB: "a.db", Schedule: "@every 10s", Batch: 10000, Lease: 24 * time.Hour, Workers: 4, StopWait: 8 * time.Second, Remote: settings.RemoteConfig{Retry: retryDefaults}, Home: settings.HomeConfig{}, Log: settings.LogConfig{Format: "text", Level: "info"}}},
+		{"relay --db a.db --batch 10000 --lease 24h", settings.RelayConfig{DB: "a.db", Schedule: "@every 10s", Batch: 10000, Lease: 24 * time.Hour, Workers: 4, Remote: settings.RemoteConfig{Retry: retryDefaults}, Home: settings.HomeConfig{}, Log: settings.LogConfig{Format: "text", Level: "info"}}},
 		{"demo --log-level warn --lang es", DemoConfig{settings.LogConfig{Format: "text", Level: "warn"}, "es", "127.0.0.1:0"}},
 		{"demo --addr [::1]:8081 --log-format json", DemoConfig{settings.LogConfig{Format: "json", Level: "info"}, "en", "[::1]:8081"}},
 		{"prove", ProveConfig{Lang: "en"}},
@@ -266,7 +266,7 @@ func TestTwins(t *testing.T) {
 	b := newBench("COMANDA_DB=t.db", "COMANDA_ADDR=127.0.0.1:9", "COMANDA_SCHEDULE=@every 1m", "COMANDA_BATCH=7", "COMANDA_LEASE=3s",
 		"COMANDA_WORKERS=2", "COMANDA_NO_RELAY=1", "COMANDA_INSECURE=true", "COMANDA_LOG_FORMAT=json", "COMANDA_LOG_LEVEL=error", "DB=other",
 		"COMANDA_HOST=shop.lan,fd12::1", "COMANDA_TLS_CERT=c.pem", "COMANDA_TLS_KEY=k.pem")
-	want := settings.ServeConfig{DB: "t.db", Addr: "127.0.0.1:9", Hosts: []string{"shop.lan", "fd12::1"}, TLS: settings.TLSConfig{Cert: "c.pem", Key: "k.pem"}, Schedule: "@every 1m", Batch: 7, Lease: 3 * time.Second, Workers: 2, StopWait: 8 * time.Second, NoRelay: true, Insecure: true,
+	want := settings.ServeConfig{DB: "t.db", Addr: "127.0.0.1:9", Hosts: []string{"shop.lan", "fd12::1"}, TLS: settings.TLSConfig{Cert: "c.pem", Key: "k.pem"}, Schedule: "@every 1m", Batch: 7, Lease: 3 * time.Second, Workers: 2, NoRelay: true, Insecure: true,
 		Remote: settings.RemoteConfig{Retry: retryDefaults}, Webhooks: webhookDefaults, Backup: backupDefaults, Log: settings.LogConfig{Format: "json", Level: "error"}}
 	b.run()
 	if !cmp.Equal(any(want), b.asked) {

@@ -67,10 +67,13 @@ func whyWaiting(t acts.Target) string {
 	if t.PauseNote != "" {
 		all = append(all, t.PauseNote)
 	}
-	if t.Response.HTTPStatus != 0 {
+	if t.Response.ID != 0 {
 		all = append(all, "circuit breaker open since "+instant(*t.OfflineSince)+": "+t.Response.Detail)
 	} else if t.OfflineSince != nil {
 		all = append(all, "not reached since "+instant(*t.OfflineSince))
+	}
+	if t.IsTooSlow() {
+		all = append(all, "it is too slow: check its `timeout` and its proxy's, and `comanda targets resume "+t.Name+"` tries again at once")
 	}
 	if t.Cautious() {
 		all = append(all, "other tickets wait, since each try that fails may need a person: `comanda targets resume "+t.Name+"` tries the next")

@@ -81,7 +81,7 @@ func TestOutsideReachesServeAndRelay(t *testing.T) {
 	tokens := tokenFlags(t)
 	relayArgs := append(strings.Fields(outside), tokens[:6]...)
 	serveArgs := append(strings.Fields(outside+creditOutside), tokens...)
-	serve, relay := serveDefaults, settings.RelayConfig{DB: "comanda.db", Schedule: "@every 10s", Batch: 100, Lease: 2 * time.Minute, Workers: 4, StopWait: 8 * time.Second, Remote: settings.RemoteConfig{}, Home: settings.HomeConfig{}, Log: settings.LogConfig{Format: "text", Level: "info"}}
+	serve, relay := serveDefaults, settings.RelayConfig{DB: "comanda.db", Schedule: "@every 10s", Batch: 100, Lease: 2 * time.Minute, Workers: 4, Remote: settings.RemoteConfig{}, Home: settings.HomeConfig{}, Log: settings.LogConfig{Format: "text", Level: "info"}}
 	serve.Remote = outsideConfig([3]string{"token-of-refund", "token-of-inventory", "token-of-release"})
 	for i := range serve.Remote.Targets {
 		serve.Remote.Targets[i].TokenFile = tokens[2*i+1]

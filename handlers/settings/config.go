@@ -24,7 +24,7 @@ type ServeConfig struct {
 	Batch    int    // 1 to 10,000
 	Lease    time.Duration
 	Workers  int           // 1 to 256
-	StopWait time.Duration // for a send that is under way; 0 means 8 s
+	StopWait time.Duration // for a send that is under way; 0 means 8 s, and 25 s for one that can't be repeated
 	NoRelay  bool
 	Insecure bool
 	// RequireLogin asks for a login or a token at this machine too.

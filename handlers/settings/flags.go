@@ -23,12 +23,12 @@ type ConfigFlag struct {
 }
 
 type relayFlags struct {
-	Schedule string        `default:"@every 10s" placeholder:"SPEC" help:"How often the relay checks for tickets when nothing wakes it: a cron spec, or @every DURATION."`
-	Batch    int           `default:"100" placeholder:"N" help:"How many tickets a relay claims at once, 1 to 10000."`
-	Lease    time.Duration `default:"2m" placeholder:"DURATION" help:"How long a claim lasts, 100ms to 24h."`
-	Workers  int           `default:"4" placeholder:"N" help:"How many built-in effects without a URL run at the same time, 1 to 256."`
-	StopWait time.Duration `default:"8s" placeholder:"DURATION" help:"How long a stop waits for a send that is under way before it cuts the send off, 100ms to 24h."`
-	AppDB    string        `name:"app-db" placeholder:"FILE" help:"Your application's own SQLite file. comanda only reads its table comanda_outbox, and sends each row as a ticket."`
+	Schedule string         `default:"@every 10s" placeholder:"SPEC" help:"How often the relay checks for tickets when nothing wakes it: a cron spec, or @every DURATION."`
+	Batch    int            `default:"100" placeholder:"N" help:"How many tickets a relay claims at once, 1 to 10000."`
+	Lease    time.Duration  `default:"2m" placeholder:"DURATION" help:"How long a claim lasts, 100ms to 24h."`
+	Workers  int            `default:"4" placeholder:"N" help:"How many built-in effects without a URL run at the same time, 1 to 256."`
+	StopWait *time.Duration `placeholder:"DURATION" help:"How long a stop waits for a send that is under way before it cuts the send off, 100ms to 24h. Without it, that is 8s, and 25s for a request that can't be repeated."`
+	AppDB    string         `name:"app-db" placeholder:"FILE" help:"Your application's own SQLite file. comanda only reads its table comanda_outbox, and sends each row as a ticket."`
 	remoteFlags
 	HomeConfig
 }
@@ -64,7 +64,7 @@ type RelayFlags struct {
 func (f *ServeFlags) Checked(db string, file *config.File) (ServeConfig, error) {
 	c := ServeConfig{
 		DB: db, Addr: cmp.Or(f.SetupAddr, f.Addr), ByCode: f.SetupAddr != "", Schedule: f.Schedule, Batch: f.Batch, Lease: f.Lease, Workers: f.Workers,
-		StopWait: f.StopWait, NoRelay: f.NoRelay, Insecure: f.Insecure, RequireLogin: f.RequireLogin, LoginOptional: f.LoginFlag.isGiven && !f.RequireLogin, AdminPasswordFile: f.AdminPasswordFile,
+		StopWait: f.stopWait(), NoRelay: f.NoRelay, Insecure: f.Insecure, RequireLogin: f.RequireLogin, LoginOptional: f.LoginFlag.isGiven && !f.RequireLogin, AdminPasswordFile: f.AdminPasswordFile,
 		Log: f.logFlags.config(), Home: f.HomeConfig, AppDB: f.AppDB,
 	}
 	var wrong [9]error
@@ -87,7 +87,7 @@ func (f *RelayFlags) Checked(db string, file *config.File) (RelayConfig, error) 
 	}
 	remote, err := f.remoteFlags.config(file, f.Lease)
 	return RelayConfig{
-		DB: db, Schedule: f.Schedule, Batch: f.Batch, Lease: f.Lease, Workers: f.Workers, StopWait: f.StopWait,
+		DB: db, Schedule: f.Schedule, Batch: f.Batch, Lease: f.Lease, Workers: f.Workers, StopWait: f.stopWait(),
 		Remote: remote, Home: f.HomeConfig, Log: f.logFlags.config(), AppDB: f.AppDB,
 	}, err
 }
@@ -128,6 +128,14 @@ const (
 	maxLease   = 24 * time.Hour
 )
 
+// stopWait is 0 unless it is set.
+func (f relayFlags) stopWait() time.Duration {
+	if f.StopWait == nil {
+		return 0
+	}
+	return *f.StopWait
+}
+
 func (f relayFlags) check() error {
 	if f.Batch < 1 || f.Batch > maxBatch {
 		return Usage(fmt.Errorf("--batch must be between 1 and %d, not %d", maxBatch, f.Batch))
@@ -138,8 +146,8 @@ func (f relayFlags) check() error {
 	if f.Lease < minLease || f.Lease > maxLease {
 		return Usage(fmt.Errorf("--lease must be between %s and %s, not %s", minLease, "24h", f.Lease))
 	}
-	if f.StopWait < minLease || f.StopWait > maxLease { // no send outlasts its lease
-		return Usage(fmt.Errorf("--stop-wait must be between %s and %s, not %s", minLease, "24h", f.StopWait))
+	if f.StopWait != nil && (*f.StopWait < minLease || *f.StopWait > maxLease) { // no send outlasts its lease
+		return Usage(fmt.Errorf("--stop-wait must be between %s and %s, not %s", minLease, "24h", *f.StopWait))
 	}
 	if err := checkSchedule(f.Schedule, time.Now()); err != nil {
 		return Usage(fmt.Errorf("--schedule %q %w: try '@every 10s' or a cron spec such as '*/5 * * * *'", f.Schedule, err))

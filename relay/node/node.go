@@ -30,8 +30,12 @@ import (
 	"comanda/store/runs"
 )
 
-// DefaultStopWait is how long a stop waits for the sends that are under way.
-const DefaultStopWait = 8 * time.Second
+// How long a stop waits for the sends that are under way, unless StopWait is set.
+const (
+	DefaultStopWait = 8 * time.Second
+	// DefaultLongStopWait is for a request that can't be repeated. It outlasts the default timeout, and fits into Kubernetes' 30 s.
+	DefaultLongStopWait = 25 * time.Second
+)
 
 // Config has the checked settings of a Node.
 type Config struct {
@@ -70,6 +74,7 @@ type Node struct {
 // Open opens, creates or migrates the database, and builds the relay. It records no setting.
 func Open(ctx context.Context, c Config) (*Node, error) {
 	c.Disk.Log = c.Log
+	c.Relay.LongStopWait = cmp.Or(c.Relay.StopWait, DefaultLongStopWait)
 	c.Relay.StopWait = cmp.Or(c.Relay.StopWait, DefaultStopWait)
 	c.Relay.Effects = c.Tasks.Effects
 	c.Relay.Remotes = c.Tasks.Remotes

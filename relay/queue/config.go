@@ -10,8 +10,6 @@ import (
 
 	"go.opentelemetry.io/otel/trace"
 	"go.opentelemetry.io/otel/trace/noop"
-
-	"comanda/relay/node"
 )
 
 // Config describes a [Queue]. Only Database and Tasks are required. The same Config serves [Open], and as Env.Queue a program with
@@ -62,7 +60,8 @@ type Config struct {
 	// is 2 minutes.
 	Lease time.Duration
 
-	// StopWait is how long [Queue.Close] waits for running calls before it cancels their contexts. The default is 8 seconds.
+	// StopWait is how long [Queue.Close] waits for running calls and requests before it cancels their contexts. The default is
+	// 8 seconds, and 25 for an HTTP request that can't be repeated.
 	StopWait time.Duration
 
 	// OnAttempt is called after each call of a function and each request, before its outcome is on disk. Workers call it at the
@@ -89,7 +88,6 @@ type Config struct {
 func (c Config) withDefaults() Config {
 	c.Zone = cmp.Or(c.Zone, "UTC")
 	c.Lease = cmp.Or(c.Lease, 2*time.Minute)
-	c.StopWait = cmp.Or(c.StopWait, node.DefaultStopWait)
 	if c.Logger == nil {
 		c.Logger = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
 	}

@@ -70,7 +70,7 @@ func (q *Queue) nodeConfig(disk db.Options) node.Config {
 		Database: c.Database,
 		Disk:     disk,
 		Log:      c.Logger,
-		Relay:    relay.Options{RealOnly: true, Lease: c.Lease, StopWait: c.StopWait, Observe: relay.Observer{Sent: q.noteCall}},
+		Relay:    relay.Options{RealOnly: true, Lease: c.Lease, StopWait: c.StopWait, Observe: relay.Observer{Interrupted: q.noteInterruption}},
 		Schedule: cron.Every(10 * time.Second),
 		Shared:   deploy.Settings{IsLibrary: true, Zone: c.Zone},
 		AppDB:    appdb.Options{InApplication: true},

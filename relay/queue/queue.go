@@ -14,7 +14,6 @@ import (
 	"comanda/relay/node"
 	"comanda/relay/upkeep"
 	"comanda/store"
-	"comanda/store/outbox"
 	"comanda/store/wake"
 )
 
@@ -39,8 +38,7 @@ type Queue struct {
 
 	lifecycle      sync.Mutex // held by Start and Close
 	isStarted      atomic.Bool
-	isClosed       atomic.Bool               // only once the calls have ended, which may add tickets until then
-	cancelCallsAt  atomic.Pointer[time.Time] // nil before Close
+	isClosed       atomic.Bool // only once the calls have ended, which may add tickets until then
 	wasInterrupted atomic.Bool
 }
 
@@ -101,7 +99,7 @@ func (q *Queue) Close() error {
 	if q.isClosed.Load() || q.isEmbedded {
 		return nil
 	}
-	q.cancelCallsAt.Store(new(time.Now().Add(q.config.StopWait)))
+	began := time.Now()
 	q.stop()
 	q.waiters.Close()
 	isOverdue := q.isStarted.Load() && !q.awaitRelay()
@@ -110,7 +108,8 @@ func (q *Queue) Close() error {
 
 	var err error
 	if isOverdue || q.wasInterrupted.Load() {
-		err = fmt.Errorf("%w after %s, and the next start takes its ticket up again: raise Config.StopWait to let such calls end", ErrInterrupted, q.config.StopWait)
+		took := time.Since(began).Round(10 * time.Millisecond)
+		err = fmt.Errorf("%w after %s, and the next start takes its ticket up again: raise Config.StopWait to let such calls end", ErrInterrupted, took)
 	}
 	err = errors.Join(err, q.disconnect(), q.node.Depart(), q.node.DB.Close())
 	if err != nil {
@@ -119,11 +118,4 @@ func (q *Queue) Close() error {
 	return nil
 }
 
-// noteCall is relay.Observer.Sent.
-func (q *Queue) noteCall(_, _, outcome string, _ time.Duration) {
-	cancelAt := q.cancelCallsAt.Load()
-	wasCancelled := cancelAt != nil && !time.Now().Before(*cancelAt)
-	if wasCancelled && outcome == string(outbox.Unknown) {
-		q.wasInterrupted.Store(true)
-	}
-}
+func (q *Queue) noteInterruption() { q.wasInterrupted.Store(true) }

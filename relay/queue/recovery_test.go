@@ -4,6 +4,9 @@ import (
 	"bufio"
 	"context"
 	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -11,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"comanda/relay/node"
 	"comanda/relay/queue"
 	"comanda/store/lab/pglab"
 	"comanda/store/lab/pgtest"
@@ -207,4 +211,24 @@ func TestRemovedFileTakesNoTicket(t *testing.T) {
 	noError(t, os.Remove(database))
 	wantError(t, errOf(pay.Add(t.Context(), q, tx, queue.Ticket[int]{Key: "1"})), queue.ErrDamaged, "put the files back")
 	wantError(t, q.Health(), queue.ErrDamaged, "removed")
+}
+
+func TestCloseAwaitsARequestThatCantBeRepeated(t *testing.T) {
+	testrun.Slow(t, "outlasts the default StopWait")
+	arrived := make(chan struct{})
+	service := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		close(arrived)
+		time.Sleep(node.DefaultStopWait + time.Second)
+		_, _ = io.WriteString(w, `{"id":"1"}`)
+	}))
+	defer service.Close()
+	pay := queue.NewHTTPEffect[int]("pay", queue.Endpoint{URL: service.URL}, nil)
+	database := storetest.Path(t)
+	q := start(t, database, pay)
+	must(pay.Add(t.Context(), q, nil, queue.Ticket[int]{Key: "1", Payload: 5}))
+	<-arrived
+	if err := q.Close(); err != nil {
+		t.Fatal(err)
+	}
+	awaitState(t, start(t, database, pay), "1", "done")
 }

@@ -88,7 +88,7 @@ func (r *registry) checkStandalone() {
 		r.refuse("Tasks is empty: list your effects and workflows")
 	}
 	checkRange(r, "Lease", c.Lease, 2*effect.MinTimeout, 24*time.Hour)
-	checkRange(r, "StopWait", c.StopWait, time.Millisecond, 24*time.Hour)
+	checkRange(r, "StopWait", cmp.Or(c.StopWait, node.DefaultStopWait), time.Millisecond, 24*time.Hour)
 }
 
 func (r *registry) checkSettings() {

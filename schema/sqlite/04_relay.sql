@@ -122,7 +122,7 @@ CREATE INDEX attempts_unknown ON attempts (ticket_id)
     AND closed_seq = 0
     AND (outcome IS NULL OR outcome = 'unknown' OR outcome = 'pending' OR outcome = 'unclear');
 
--- A target's newest known success. A lookup is tested by whether it finds that one.
+-- A target's known successes. A lookup is tested by whether it finds one of them.
 CREATE INDEX attempts_done ON attempts (target, id) WHERE outcome = 'done' OR outcome = 'found';
 
 -- Finds an attempt by the target's id of the effect.

@@ -262,6 +262,9 @@ const leftOpen = `(outcome IS NULL OR outcome = 'unknown' OR outcome = 'pending'
 // IsUnknown selects the sends whose outcome is unknown. The index attempts_unknown repeats it.
 const IsUnknown = `kind = 'send' AND closed_seq = 0 AND ` + leftOpen
 
+// FromSendsInDoubt reads those of all tickets, by that index.
+const FromSendsInDoubt = `attempts /*SQLite*/ INDEXED BY attempts_unknown /*PostgreSQL*/ WHERE ` + IsUnknown
+
 const sqlHasUnknown = `SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + IsUnknown + ` LIMIT 1`
 
 // HasUnknown reports whether a ticket has a send whose outcome is unknown.

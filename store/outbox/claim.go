@@ -227,7 +227,7 @@ func (tx *Tx) openClaim(c *Claim, r ClaimRequest, made reading) (ids []int64, er
 	if err != nil {
 		return nil, err
 	}
-	if len(ids) > 0 && c.Probe {
+	if (len(ids) > 0 && c.Probe) || c.slot.isUnused {
 		return ids, tx.takeSlot(r.Scope.target, c.slot)
 	}
 	return ids, nil

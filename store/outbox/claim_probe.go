@@ -79,6 +79,7 @@ const (
 type probeSlot struct {
 	turn, nextTurn probeTurn
 	nextAt         int64
+	isUnused       bool // no ticket probes in it
 }
 
 // chooseProbe picks the ticket that probes a target, or 0 if none is due, and notes the next probe in c.slot.
@@ -106,7 +107,23 @@ func (tx *Tx) chooseProbe(c *Claim, s Scope, t Target, kinds []string) (int64, e
 		}
 	}
 	c.slot.nextTurn = turnOfNewest
-	return tx.longestWaiting(s, kinds, plan.Oldest)
+	id, err := tx.longestWaiting(s, kinds, plan.Oldest)
+	if err != nil || id != 0 {
+		return id, err
+	}
+	if plan.Cautious { // a ticket that was too slow leaves its turn unused, or all the others would end in doubt too
+		c.slot.isUnused, err = tx.hasSlowWaits(t.Name)
+		if err != nil || c.slot.isUnused {
+			c.slot.nextAt = tx.now + min(plan.Gap, LongestProbeWait).Milliseconds()
+			return 0, err
+		}
+	}
+	// This also finds a ticket that is due because a wrong clock has written its time.
+	due, err := tx.dueIn(s, kinds, 1)
+	if err != nil || len(due) == 0 {
+		return 0, err
+	}
+	return due[0], nil
 }
 
 const (
@@ -133,8 +150,8 @@ func (tx *Tx) newestUntried(s Scope, kinds []string) (newest inLine, err error) 
 	return newest, err
 }
 
-// longestWaiting finds the ticket that has waited longest since it was added or has failed. Unless untriedToo, one that
-// has failed comes first.
+// longestWaiting finds the ticket that has waited longest since it was added or has failed. Unless untriedToo, it
+// finds only one that has failed.
 func (tx *Tx) longestWaiting(s Scope, kinds []string, untriedToo bool) (int64, error) {
 	queries := []string{sqlLongestTried}
 	if untriedToo {
@@ -144,18 +161,10 @@ func (tx *Tx) longestWaiting(s Scope, kinds []string, untriedToo bool) (int64, e
 	if err != nil {
 		return 0, err
 	}
-	if len(found) > 0 {
-		return slices.MinFunc(found, byPlace).id, nil
-	}
-	// This also finds a ticket that is due because a wrong clock has written its time.
-	due, err := tx.dueIn(s, kinds, 1)
-	if err != nil {
-		return 0, err
-	}
-	if len(due) == 0 {
+	if len(found) == 0 {
 		return 0, nil
 	}
-	return due[0], nil
+	return slices.MinFunc(found, byPlace).id, nil
 }
 
 const (

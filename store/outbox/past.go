@@ -1,6 +1,8 @@
 package outbox
 
 import (
+	"math"
+
 	"comanda/store/db"
 	"comanda/store/platform"
 )
@@ -43,6 +45,7 @@ type Past struct {
 
 	Restarts     int  // how often a look-up has had it sent anew since a person last saw it
 	Unended      int  // how many of its sends have had no end since a person last saw it, as after a crash
+	SlowSends    int  // how many of them have timed out; a long run of those is thinned to 20
 	MayBeStored  bool // the target may have stored an answer to an earlier send of this key
 	RefusedAlone bool // its last request was refused, and the target has taken another ticket since
 	Unreached    bool // it was tried before, and the target is not known to have taken a ticket since
@@ -60,7 +63,8 @@ const sqlHappened = `SELECT id, ` + happenedColumns + ` FROM outbox WHERE ` + is
 const sqlLastRequest = `SELECT max(seq, ended_seq), coalesce(outcome, '') IN ('denied', 'no place'), (SELECT accepted_at FROM outbox WHERE id = $1),
 	EXISTS (SELECT 1 FROM attempts WHERE ` + UnderKey + ` AND kind = 'send' AND replayed = 0 AND ` + leftOpen + `),
 	(SELECT count(DISTINCT closed_seq) FROM attempts WHERE ticket_id = $1 AND closed_seq > 0 AND seq > (SELECT ended_seq FROM outbox WHERE id = $1)),
-	(SELECT count(*) FROM attempts WHERE ticket_id = $1 AND ` + IsUnknown + ` AND ended_at IS NULL AND seq > (SELECT ended_seq FROM outbox WHERE id = $1))
+	(SELECT count(*) FROM attempts WHERE ticket_id = $1 AND ` + IsUnknown + ` AND ended_at IS NULL AND seq > (SELECT ended_seq FROM outbox WHERE id = $1)),
+	(SELECT count(*) FROM attempts WHERE ticket_id = $1 AND kind = 'send' AND ` + wasTooSlow + ` AND seq > (SELECT ended_seq FROM outbox WHERE id = $1))
 	FROM attempts WHERE ticket_id = $1 AND kind <> 'claim' ORDER BY ` + db.Sorted + `id DESC LIMIT 1`
 
 // Past is Pasts for one ticket. Of one that has no row, the ledger may still know the key.
@@ -128,7 +132,7 @@ func (tx *Tx) addTries(p *Past, ticket int64, known Target, address string) erro
 	var seq int64
 	var refused bool
 	var accepted *int64
-	if _, err := tx.sql.Find(sqlLastRequest, []any{ticket}, &seq, &refused, &accepted, &p.MayBeStored, &p.Restarts, &p.Unended); err != nil {
+	if _, err := tx.sql.Find(sqlLastRequest, []any{ticket}, &seq, &refused, &accepted, &p.MayBeStored, &p.Restarts, &p.Unended, &p.SlowSends); err != nil {
 		return err
 	}
 	tookAnotherSince := known.admittedSeq > seq
@@ -218,17 +222,53 @@ func (tx *Tx) sinceLastByte(u unknownSend) int64 {
 	return max(0, now-u.bootMS-u.timeout)
 }
 
-// For a lookup that says never, by attempts_done. It passes over sends within the grace.
-const sqlControl = `SELECT o.id FROM attempts AS a JOIN outbox AS o ON o.id = a.ticket_id
+const (
+	// For a lookup that says never, by attempts_done. They pass over sends within the grace.
+	selectControls = `SELECT o.id FROM attempts AS a JOIN outbox AS o ON o.id = a.ticket_id
 	WHERE a.target = $1 AND (a.outcome = 'done' OR a.outcome = 'found') AND a.closed_seq = 0 AND a.address = $2 AND a.ticket_id <> $3
 	AND o.wire_key IS NOT NULL AND NOT ` + hasLostHeaders + `
-	AND (a.outcome = 'found' OR a.boot NOT IN ($4, '') OR a.ended_boot_ms <= $5)
-	ORDER BY a.id DESC LIMIT 1`
+	AND (a.outcome = 'found' OR a.boot NOT IN ($4, '') OR a.ended_boot_ms <= $5)`
+	sqlControl      = selectControls + ` AND a.id < $6 AND a.seq < $7 ORDER BY a.id DESC LIMIT 1`
+	sqlLaterControl = selectControls + ` ORDER BY a.id LIMIT 1`
 
-// ControlTicket is another ticket that a look-up at this address must find to be believed: the newest success that is
-// older than graceMS, the time for which a target may not yet list its own work. 0 if there is none.
+	// The first send in doubt of ticket $1 at target $2, whether one is presumed, and the beginning of the ticket's gap.
+	sqlDoubtBegan = `SELECT min(id), coalesce(sum(CASE WHEN ` + IsPresumed + ` THEN 1 ELSE 0 END), 0) > 0,
+	(SELECT min(e.seq) FROM outbox, epochs AS e WHERE outbox.id = $1 AND ` + ticketInGap + `)
+	FROM attempts WHERE ticket_id = $1 AND ` + IsUnknown + ` AND (target || '' = $2 OR ` + IsPresumed + `)`
+)
+
+// ControlTicket is another ticket that a lookup at this address must find to be believed, or 0 if there is none. It is the
+// last success before the ticket's first send in doubt, since a later one may belong to another account. If there is no
+// earlier one, it is the first after. It is older than graceMS, the time for which a target may not yet list its own work.
 func (tx *Tx) ControlTicket(t Ticket, target, address string, graceMS int64) (id int64, err error) {
+	beforeID, beforeSeq, err := tx.doubtBegan(t.ID, target)
+	if err != nil {
+		return 0, err
+	}
 	boot, now := tx.boot()
-	_, err = tx.sql.Find(sqlControl, []any{target, address, t.ID, boot, now - graceMS}, &id)
+	args := []any{target, address, t.ID, boot, now - graceMS}
+	found, err := tx.sql.Find(sqlControl, append(args, beforeID, beforeSeq), &id)
+	if err != nil || found {
+		return id, err
+	}
+	_, err = tx.sql.Find(sqlLaterControl, args, &id)
 	return id, err
+}
+
+// doubtBegan bounds the attempts that came before a ticket's doubt, by id and by sequence number. What a lost database may have
+// sent came before the restore, however late its presumed send was written. The keys of an order's other decision have no
+// attempt at all.
+func (tx *Tx) doubtBegan(ticket int64, target string) (id, seq int64, err error) {
+	var firstSend, gapBegan *int64
+	var isPresumed bool
+	_, err = tx.sql.Find(tx.db.orders.Fill(sqlDoubtBegan), []any{ticket, target}, &firstSend, &isPresumed, &gapBegan)
+	id, seq = math.MaxInt64, math.MaxInt64
+	if firstSend != nil {
+		id = *firstSend
+	}
+	concernsGap := isPresumed || firstSend == nil
+	if concernsGap && gapBegan != nil {
+		seq = *gapBegan
+	}
+	return id, seq, err
 }

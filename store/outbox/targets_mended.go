@@ -38,6 +38,9 @@ func (tx *Tx) leaveAddress(old Target, who string) error {
 	if _, err := tx.sql.Exec(sqlLeaveAddress, old.Name); err != nil {
 		return err
 	}
+	if err := tx.endSlowWaits(old.Name); err != nil {
+		return err
+	}
 	tx.wake = true
 	if !old.pausedByAnswer() {
 		return nil

@@ -99,6 +99,11 @@ func (tx *Tx) NoteTry(try Try) (Blame, error) {
 	if err != nil {
 		return Blame{}, err
 	}
+	if r.Outcome == blame.Took && t.standing().Failing() {
+		if err := tx.endSlowWaits(t.Name); err != nil {
+			return Blame{}, err
+		}
+	}
 	suspicion, err := tx.noteSuspicion(t, ticket, try)
 	if err != nil {
 		return Blame{}, err

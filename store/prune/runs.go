@@ -197,10 +197,8 @@ func (tx *Tx) controlTickets() ([]int64, error) {
 	if err != nil {
 		return nil, err
 	}
-	return db.Map(tx.sql, effects, func(name string) (id int64, err error) {
-		_, err = tx.sql.Find(sqlLastSuccess, []any{name}, &id)
-		return id, err
-	})
+	controls, err := db.Map(tx.sql, effects, tx.controlsOf)
+	return slices.Concat(controls...), err
 }
 
 func (d *DB) pruneOldRuns(ctx context.Context, p Job, old, controls []int64, report *PruneReport) error {

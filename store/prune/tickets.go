@@ -21,7 +21,7 @@ type ownEffect struct {
 	lookedUp bool
 
 	requests, rows Horizon
-	control        int64 // the ticket that its look-ups are tested with, which stays whole
+	controls       []int64 // the tickets that its lookups are tested with, which stay whole
 }
 
 const sqlFinishedEffects = `SELECT DISTINCT c.effect_type, coalesce(r.keep_ms, 0), coalesce(r.looked_up, 0) <> 0
@@ -55,9 +55,6 @@ func (d *DB) pruneOwnEffects(ctx context.Context, p Job, r *PruneReport) error {
 const ownSliceRows = 1000
 
 const (
-	// By attempts_done.
-	sqlLastSuccess = `SELECT ticket_id FROM attempts WHERE target = $1 AND (outcome = 'done' OR outcome = 'found') AND closed_seq = 0 ORDER BY id DESC LIMIT 1`
-
 	hasLetter = outbox.HasLetterData + ` OR (SELECT count(*) FROM private_letters WHERE ticket_id = outbox.id) > 0`
 
 	// A discarded ticket whose effect has happened after all does not count as discarded: it is shown to a person.
@@ -88,7 +85,7 @@ func scanOwnTicket(scan func(...any) error, t *ownTicket) error {
 // loses says what goes of a ticket. Its requests never outlast its row.
 func (e ownEffect) loses(p Job, t ownTicket) (requests, row bool) {
 	finished := t.done || t.discarded
-	if !finished || t.id == e.control {
+	if !finished || slices.Contains(e.controls, t.id) {
 		return false, false
 	}
 	if t.isOfRun {
@@ -114,7 +111,7 @@ func (d *DB) pruneOwnEffect(ctx context.Context, p Job, e ownEffect, r *PruneRep
 		var slice []ownTicket
 		err := d.View(ctx, func(tx *Tx) (err error) {
 			if e.lookedUp {
-				if _, err := tx.sql.Find(sqlLastSuccess, []any{e.name}, &e.control); err != nil {
+				if e.controls, err = tx.controlsOf(e.name); err != nil {
 					return err
 				}
 			}

@@ -14,7 +14,7 @@ import (
 func TestPruningOwnTicketsScansNoTable(t *testing.T) {
 	pgtest.FileOnly(t, "SQLite's plans")
 	db := outboxtest.OnOutbox(func(db *outbox.DB) *DB { return On(db, Shop{}) }).New(t)
-	texts := append([]string{sqlOwnSlice, sqlOwnTickets, sqlLastSuccess, sqlDropPrivateLetters}, sqlThinOwn...)
+	texts := append([]string{sqlOwnSlice, sqlOwnTickets, sqlDropPrivateLetters}, sqlThinOwn...)
 	for _, text := range slices.Concat(texts, sqlDeleteOwn, sqlDropStepRequests) {
 		plan := outboxtest.Plan(t, db, text)
 		if strings.Contains(strings.ReplaceAll(plan, "SCAN json_each", ""), "SCAN ") || strings.Contains(plan, "TEMP B-TREE") {

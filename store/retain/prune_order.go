@@ -24,10 +24,13 @@ const (
 	isDisputed = `EXISTS (SELECT 1 FROM retired_keys WHERE ticket_id = $1)
 	OR EXISTS (SELECT 1 FROM attempts WHERE ticket_id = $1 AND outcome IN ('failed', 'unclear', '` + shop.FailedLater + `'))
 	OR EXISTS (SELECT 1 FROM operator_log WHERE subject = 'ticket ' || $1 AND ` + outbox.IsJudgement + `)`
-	// The last success at an address is the ControlTicket of its look-ups, until a later one is beyond their grace. By attempts_done.
+	// The last success at an address is the ControlTicket of its look-ups, until a later one is beyond their grace. That one
+	// does not serve for a send in doubt between the two. By attempts_done and attempts_unknown.
 	isControl = `EXISTS (SELECT 1 FROM attempts AS a WHERE a.ticket_id = $1 AND +a.outcome IN ('done', 'found') AND a.closed_seq = 0
 	AND NOT EXISTS (SELECT 1 FROM attempts AS b WHERE b.target = a.target AND b.id > a.id AND (b.outcome = 'done' OR b.outcome = 'found')
-		AND b.closed_seq = 0 AND b.address = a.address AND (b.seq < $2 OR b.begun_at < $3 - 86400000)))`
+		AND b.closed_seq = 0 AND b.address = a.address AND (b.seq < $2 OR b.begun_at < $3 - 86400000)
+		AND b.id < coalesce((SELECT min(id + 0) FROM ` + outbox.FromSendsInDoubt + `
+			AND id + 0 > a.id AND (target || '' = a.target OR ` + outbox.IsPresumed + `)), 9223372036854775807)))`
 	// A refund of the last week may count against a limit.
 	isCounted = `EXISTS (SELECT 1 FROM limited_refunds WHERE ticket_id = $1 AND counted_at > $3 - 7 * 86400000)`
 

@@ -255,3 +255,15 @@ func TestOwnTicketsOfSeveralSlices(t *testing.T) {
 	a.want(0, `outbox`)
 	a.want(n, `pruned_keys`)
 }
+
+func TestSuccessBeforeASendInDoubtStays(t *testing.T) {
+	a := newApplication(t, outbox.TargetAddress{Name: "asked", Keep: 2 * day, LookedUp: true})
+	a.sent("asked:first", "done")
+	a.sent("asked:before", "done")
+	a.sent("asked:in doubt", "pending")
+	a.sent("asked:after", "done")
+	a.sent("asked:last", "done")
+	a.Pass(3 * day)
+	a.prune(Pruning{Retention: usualDays}, 2, 2, 2)
+	a.want(3, `outbox WHERE idempotency_key IN ('asked:before', 'asked:in doubt', 'asked:last')`)
+}

@@ -66,7 +66,8 @@ func (tx *Tx) LatestFailures(name string) ([]outbox.Attempt, error) {
 	return db.Collect(tx.sql, sqlAttemptsAmong, []any{db.IDList(s.Failures)}, outbox.ScanAttempt)
 }
 
-// OutageResponse returns the response that keeps a target's circuit breaker open, or the zero value if the service gives none.
+// OutageResponse returns the response or the timeout that keeps a target's circuit breaker open. It is the zero value if the
+// service is out of reach.
 func (tx *Tx) OutageResponse(t outbox.Target) (outbox.Attempt, error) {
 	if t.OfflineSince == nil {
 		return outbox.Attempt{}, nil
@@ -80,7 +81,7 @@ func (tx *Tx) OutageResponse(t outbox.Target) (outbox.Attempt, error) {
 		if wasGivenBack {
 			continue
 		}
-		if a.HTTPStatus >= 400 { // a captive portal responds with a 200 or a redirect
+		if a.HTTPStatus >= 400 || a.Why().Cause.IsTooSlow() { // a captive portal responds with a 200 or a redirect
 			return a, err
 		}
 		break

@@ -267,7 +267,13 @@ func (tx *Tx) troublesOf(t outbox.Target, response outbox.Attempt) (all health.L
 		if response.HTTPStatus != 0 {
 			status = fmt.Sprint("HTTP ", response.HTTPStatus)
 		}
-		add(health.New(health.TargetOffline, t.Name, "Since", *t.OfflineSince, "Response", status), longAgo(*t.OfflineSince))
+		var slow string
+		hasLasted := longAgo(*t.OfflineSince)
+		if response.Why().Cause.IsTooSlow() { // its ticket waits, so the service may have recovered since that send
+			slow = "yes"
+			hasLasted = hasLasted && response.BegunAt-*t.OfflineSince > outbox.LongUnreachable.Milliseconds()
+		}
+		add(health.New(health.TargetOffline, t.Name, "Since", *t.OfflineSince, "Response", status, "TooSlow", slow), hasLasted)
 	}
 	if t.HeldLong(tx.Now()) { // Until is 0 in the gap between two holds
 		add(health.New(health.TargetHeld, t.Name, "Until", t.HoldEnds(tx.Now())), true)

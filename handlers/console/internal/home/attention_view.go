@@ -212,5 +212,9 @@ func newStoppedTargetView(l *page.Language, t acts.Target) stoppedTargetView {
 	if t.Cautious() {
 		view.Advice = l.Say("attention.do.cautious")
 	}
+	if t.State == outbox.TargetOffline && t.IsTooSlow() {
+		view.Advice = l.Say("attention.do.slow")
+		view.OffersResume = !view.OffersTryNext
+	}
 	return view
 }

@@ -260,6 +260,10 @@ func targetSentences(v *page.Visit, s *CounterSheet, troubles health.List) (all 
 		case health.TargetPaused:
 			all = append(all, line("warn", "say.target_paused", t, 0))
 		case health.TargetOffline:
+			if t.IsTooSlow() {
+				all = append(all, line("warn", "say.target_slow", t, first.Number("Since")))
+				continue
+			}
 			if t.Response.ID != 0 {
 				text := l.Say("say.target_fails", "Target", l.PartyAt(t), "Time", l.Near(first.Number("Since"), s.Now), "Status", t.Response.HTTPStatus)
 				all = append(all, page.Sentence{Level: "warn", Text: page.Capitalized(text), Link: "/attention"})
