@@ -37,6 +37,7 @@ type bookRelease struct {
 
 	finishRuns func(*oldShop) []string // returns the requests that it took; nil if the shop has no workflow runs
 
+	steps     []string                      // those of the changelog that `upgrade --check` calls needed, sorted
 	undoubted []string                      // the orders that `upgrade --check` lists
 	corrected func(bookAnswers) bookAnswers // nil if today's responses are the released ones
 	check     func(*oldShop, bookAnswers)   // runs after the responses were compared
@@ -46,27 +47,36 @@ var bookReleases = []bookRelease{
 	{
 		commit: "93c415e8", settings: oldSettings + kioskSettings, trade: (*oldShop).keepBooks,
 		undoubted: undoubted, corrected: bookAnswers.corrected, check: (*oldShop).onlyOverpaidIsWrong,
+		steps: []string{"key-ttl", "limit-of-zero", "login", "older-release", "woocommerce-source"},
 	},
-	{commit: "a269e49b", settings: profitSettings, trade: (*oldShop).tradeForProfit, inFlight: true, check: (*oldShop).checkProfitShop},
+	{
+		commit: "a269e49b", settings: profitSettings, trade: (*oldShop).tradeForProfit, inFlight: true, check: (*oldShop).checkProfitShop,
+		steps: []string{"limit-of-zero", "login", "older-release"},
+	},
 	{
 		commit: "6acd0954", settings: profitSettings + workflowSettings(), trade: (*oldShop).tradeWithWorkflows,
 		inFlight: true, hasStaff: true, finishRuns: (*oldShop).finishRuns, check: (*oldShop).checkWorkflowShop,
+		steps: []string{"limit-of-zero", "older-release"},
 	},
 	{
 		commit: "e1059ec3", settings: signalSettings(), trade: (*oldShop).tradeWithSignals,
 		inFlight: true, finishRuns: (*oldShop).finishSignalRuns, check: (*oldShop).checkSignalShop,
+		steps: []string{"limit-of-zero", "login", "older-release"},
 	},
 	{
 		commit: "4f3bb9bc", settings: appSettings(), trade: (*oldShop).tradeWithApp,
 		inFlight: true, hasStaff: true, finishRuns: (*oldShop).finishCheckouts, check: (*oldShop).checkAppShop,
+		steps: []string{"limit-of-zero", "older-release"},
 	},
 	{
 		commit: "dbf2de4e", settings: limitSettings(), trade: (*oldShop).tradeWithLimits,
 		inFlight: true, finishRuns: (*oldShop).finishLimitRuns, check: (*oldShop).checkLimitShop,
+		steps: []string{"limit-of-zero", "login"},
 	},
 	{
 		commit: "155f2836", settings: differenceSettings(surveyStep), trade: (*oldShop).tradeThroughRestore,
 		inFlight: true, hasDifferences: true, finishRuns: (*oldShop).finishDifferenceRuns, check: (*oldShop).checkDifferenceShop,
+		steps: []string{"limit-of-zero"},
 	},
 }
 
@@ -133,6 +143,7 @@ func TestReleasedBook(t *testing.T) {
 		s, was := r.shop(t, bookFileAnswers)
 		e2etest.UnpackInPlace(t, r.path(t, bookFile), s.File)
 		s.checkReading(was, r.undoubted)
+		s.checkSteps(r.steps)
 		s.open(oldGateway)
 		s.sameBook(r.expected(was))
 		recounted := s.object([]byte(s.run("report", "day", was.Day, "--json", "--recount")))
@@ -154,6 +165,7 @@ func TestReleasedBookOnPostgreSQL(t *testing.T) {
 		s.File = pgtest.Server(t).URL()
 		runPostgres(t, "pg_restore", "--single-transaction", "--no-owner", "--dbname", s.File, dump)
 		s.checkReading(was, r.undoubted)
+		s.checkSteps(r.steps)
 		s.adopt()
 		s.open(oldGateway)
 		s.sameMoney(r.expected(was))

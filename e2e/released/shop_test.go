@@ -92,10 +92,15 @@ with = { unpaid = 'Fiado', payment-attribute = 'payment' }
 `
 )
 
+func (s *oldShop) writeSettings(gateway string) {
+	s.t.Helper()
+	s.write(s.Beside(".toml"), strings.ReplaceAll(gateway+s.settings, "URL", s.vendors.url))
+}
+
 // open starts the server. Without a gateway its refunds are simulated.
 func (s *oldShop) open(gateway string) {
 	s.t.Helper()
-	s.write(s.Beside(".toml"), strings.ReplaceAll(gateway+s.settings, "URL", s.vendors.url))
+	s.writeSettings(gateway)
 	flags := []string{"--machine", oldMachine, "--zone", "UTC", "--on-line-failure", "compensate"}
 	flags = append(flags, s.flags...)
 	if s.noRelay {

@@ -78,9 +78,7 @@ func inLines(text string) string {
 		fence := strings.HasPrefix(line, "```")
 		code = code != fence
 		if !code {
-			line = pageLink.ReplaceAllString(line, "$1 [help $2]")
-			line = fileLink.ReplaceAllString(line, "$1 [help $2]")
-			line = headingLink.ReplaceAllString(line, "$1")
+			line = withHelpLinks(line)
 		}
 		if code || fence || len(line) <= helpWidth || strings.HasPrefix(line, "|") {
 			b.WriteString(line)
@@ -91,6 +89,13 @@ func inLines(text string) string {
 		b.WriteString(lead + strings.TrimPrefix(wrap(line[len(lead):], indent, helpWidth), indent))
 	}
 	return b.String()
+}
+
+// withHelpLinks replaces the links of a Markdown text, which a terminal can't follow.
+func withHelpLinks(text string) string {
+	text = pageLink.ReplaceAllString(text, "$1 [help $2]")
+	text = fileLink.ReplaceAllString(text, "$1 [help $2]")
+	return headingLink.ReplaceAllString(text, "$1")
 }
 
 // isTopic reports whether the manual has a page of this name, which `help` prefers to a command of the same.

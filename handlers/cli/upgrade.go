@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"strings"
 
+	"comanda/handlers/ops/changelog"
 	"comanda/handlers/settings"
 	"comanda/store"
 	"comanda/store/backup"
@@ -13,7 +14,7 @@ import (
 )
 
 type upgradeCmd struct {
-	Check    bool `env:"-" help:"Only try the upgrade on a copy, and list the orders and the settings that would change, and the expressions that would fail. The shop can keep running."`
+	Check    bool `env:"-" help:"Only try the upgrade on a copy, and list the steps that you must take, and the orders that would change. The shop can keep running."`
 	NoBackup bool `env:"-" help:"Skip the backup before the upgrade."`
 	fileFlag
 	jsonFlag
@@ -29,37 +30,37 @@ func (c *upgradeCmd) Run(s *session) error {
 		outcome = "is unchanged; tried on a copy, it can be upgraded"
 	}
 	u, failures, err := c.plan(s, opt)
+	if err != nil {
+		return err
+	}
+	installation := changelog.Installation{Database: c.DB, Schema: u.From, Line: s.serverLine(c.fileFlag, ""), Failures: failures}
+	steps := changelog.Steps(s.ctx, installation) // before the upgrade changes the database
+
 	if c.NoBackup {
 		opt.BeforeUpgrade, u.Backup = backup.NoBackup, ""
 	}
-	if err == nil && !c.Check && len(u.Steps) > 0 {
+	if !c.Check && len(u.Steps) > 0 {
 		if db.IsURL(c.DB) && !c.NoBackup {
 			return settings.NeedsFile(c.DB, "the backup before an upgrade", usePgDump+", then add --no-backup")
 		}
 		opt.Log = slog.New(slog.NewTextHandler(s.program.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
-		err = s.openToUpgrade(c.DB, opt, func(*store.DB) error { return nil })
-	}
-	if err != nil {
-		return err
-	}
-	presets := []presetChange{}
-	if _, file, _ := s.asServer(c.fileFlag); file != nil { // `comanda config check` tells of faults in the settings
-		presets = changedPresets(file.Text, u.From)
+		if err := s.openToUpgrade(c.DB, opt, func(*store.DB) error { return nil }); err != nil {
+			return err
+		}
 	}
 	switch {
 	case c.JSON:
 		return s.json(struct {
 			store.Upgrade
-			Presets  []presetChange `json:"changed_presets"`
-			Failures []diff.Failure `json:"failing_expressions"`
-		}{u, presets, failures})
+			Changelog []changelog.Step `json:"changelog"`
+			Failures  []diff.Failure   `json:"failing_expressions"`
+		}{u, steps, failures})
 	case len(u.Steps) == 0:
 		s.printf("%s is up to date (schema %d)\n", s.show(db.Redact(c.DB)), u.To)
-		s.printPresetChanges(presets)
-		s.printFailures(failures)
+		s.printSteps(steps)
 		return nil
 	}
-	s.printf("%s %s from schema %d to %d\nsteps: %s\n", s.show(db.Redact(c.DB)), outcome, u.From, u.To, strings.Join(u.Steps, ", "))
+	s.printf("%s %s from schema %d to %d\nmigrations: %s\n", s.show(db.Redact(c.DB)), outcome, u.From, u.To, strings.Join(u.Steps, ", "))
 	if u.Backup != "" {
 		s.printf("the upgrade's backup: %s\n", s.show(u.Backup))
 	}
@@ -67,8 +68,7 @@ func (c *upgradeCmd) Run(s *session) error {
 		s.printf("%s: run `comanda doctor`\n", finding)
 	}
 	s.printSums(u)
-	s.printPresetChanges(presets)
-	s.printFailures(failures)
+	s.printSteps(steps)
 	return nil
 }
 
@@ -90,15 +90,6 @@ func (c *upgradeCmd) plan(s *session, opt db.Options) (u store.Upgrade, failures
 		err = s.withFile(c.DB, replay)
 	}
 	return u, failures, err
-}
-
-func (s *session) printFailures(all []diff.Failure) {
-	if len(all) > 0 {
-		s.printf("\nexpressions that would stop runs like the newest ones (%d):\n", len(all))
-	}
-	for _, f := range all {
-		s.printf("  %s\n", s.show(f.Workflow+": "+f.String()))
-	}
 }
 
 // printSums lists the orders whose money an upgrade sees otherwise.

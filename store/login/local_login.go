@@ -94,8 +94,8 @@ func (l LocalLogin) Describe(s LocalLoginSettings) string {
 // HasRestricted reports whether there is a cashier or a limited login.
 func (l LocalLogin) HasRestricted() bool { return l.HasCashier || l.HasLimited }
 
-// By operator_log_subject.
-const sqlLocalLogin = `SELECT coalesce((SELECT detail FROM operator_log WHERE subject = '` + LocalLoginSubject + `'
+// SQLLocalLogin gives the fields of LocalLogin in their order, by operator_log_subject.
+const SQLLocalLogin = `SELECT coalesce((SELECT detail FROM operator_log WHERE subject = '` + LocalLoginSubject + `'
 		ORDER BY ` + db.Sorted + `id DESC LIMIT 1), ''), ` + hasCashier + `,
 	EXISTS (SELECT 1 FROM accounts WHERE limits <> '') OR EXISTS (SELECT 1 FROM tokens WHERE limits <> ''),
 	EXISTS (SELECT 1 FROM accounts) OR EXISTS (SELECT 1 FROM tokens)
@@ -105,7 +105,7 @@ const sqlLocalLogin = `SELECT coalesce((SELECT detail FROM operator_log WHERE su
 
 // LocalLogin reads the database's side of the rule.
 func (tx *Tx) LocalLogin() (l LocalLogin, err error) {
-	_, err = tx.sql.Find(sqlLocalLogin, nil, &l.Choice, &l.HasCashier, &l.HasLimited, &l.HadSecret)
+	_, err = tx.sql.Find(SQLLocalLogin, nil, &l.Choice, &l.HasCashier, &l.HasLimited, &l.HadSecret)
 	return l, err
 }
 

@@ -1,0 +1,54 @@
+package changelog
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"comanda/schema/jq"
+	"comanda/schema/workflow"
+)
+
+// localTimeKeys lists the keys whose expressions use jq's local time. It searches the file as it is written, since this release
+// refuses such a key without a zone. A Go program's workflows are in the database.
+func (f *facts) localTimeKeys() []string {
+	keys := keysWithLocalTime("", f.written)
+	for _, d := range f.usage.Workflows {
+		isListed := slices.ContainsFunc(keys, func(key string) bool { return strings.HasPrefix(key, "workflow."+d.Name+".") })
+		if !isListed && slices.ContainsFunc(expressionsOf(d), usesLocalTime) {
+			keys = append(keys, "workflow."+d.Name)
+		}
+	}
+	slices.Sort(keys)
+	return slices.Compact(keys)
+}
+
+func keysWithLocalTime(key string, value any) (keys []string) {
+	switch value := value.(type) {
+	case string:
+		if usesLocalTime(value) {
+			return []string{key}
+		}
+	case []any:
+		for _, item := range value {
+			keys = append(keys, keysWithLocalTime(key, item)...)
+		}
+	case map[string]any:
+		for _, inner := range slices.Sorted(maps.Keys(value)) {
+			keys = append(keys, keysWithLocalTime(strings.TrimPrefix(key+"."+inner, "."), value[inner])...)
+		}
+	}
+	return keys
+}
+
+func expressionsOf(d workflow.Definition) []string {
+	all := []string{d.Output, d.Again, d.MaxRunsBy}
+	for _, s := range d.Steps {
+		all = append(all, s.When, s.Each, s.Payload, s.Result, s.UndoPayload, s.NotBefore, s.FailWhen)
+	}
+	return all
+}
+
+func usesLocalTime(source string) bool {
+	return jq.Uses(source, "localtime") || jq.Uses(source, "strflocaltime")
+}
