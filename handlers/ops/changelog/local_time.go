@@ -23,6 +23,8 @@ func (f *facts) localTimeKeys() []string {
 	return slices.Compact(keys)
 }
 
+func (f *facts) lacksZone() bool { return f.written["zone"] == nil }
+
 func keysWithLocalTime(key string, value any) (keys []string) {
 	switch value := value.(type) {
 	case string:

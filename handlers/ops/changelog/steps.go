@@ -17,7 +17,8 @@ func from155f2836() []rule {
 		// On PostgreSQL the runs can be replayed only after the migration.
 		{name: "absent-member", before: anySchema, needed: listed((*facts).failingExpressions),
 			possible: when(func(f *facts) bool { return f.Schema < before && f.hasWorkflows() })},
-		{name: "local-time", before: before, needed: listed((*facts).localTimeKeys)},
+		{name: "local-time", before: before, needed: listed((*facts).localTimeKeys).onlyIf((*facts).lacksZone),
+			possible: listed((*facts).localTimeKeys)},
 		{name: "undo-order-id", before: before, possible: workflows(withStep(hasDefaultUndoPayload))},
 		{name: "limit-of-zero", before: before,
 			needed:   when(func(f *facts) bool { return f.refundsByLocalCredit() && f.usage.RefusedWithoutLimit }),

@@ -175,6 +175,10 @@ func TestWhichStepsApply(t *testing.T) {
 					INSERT INTO workflows (name, digest) VALUES ('nightly', 'd')`},
 			want{"local-time": "needed effect.report.send, workflow.nightly", "undo-order-id": ""},
 		},
+		"a zone may be another than the machine's": {
+			scene{schema: of155f2836, settings: "zone = 'UTC'\n" + effectTable("report", `send = '{at: (now | localtime)}'`)},
+			want{"local-time": "possible effect.report.send"},
+		},
 		"a refusal is read unless the effect takes any response": {
 			scene{schema: of155f2836, settings: effectTable("mail", atLeastOnce) + effectTable("any", atLeastOnce, "accept = 'any'") +
 				effectTable("signed", atLeastOnce, "secret-file = 'secret'") + effectTable("read", "method = 'GET'") + effectTable("charge")},
