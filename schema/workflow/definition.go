@@ -118,14 +118,19 @@ func (d Definition) WithReadOnly(effects []string) Definition {
 
 // InZone returns the definition with a time zone, if an expression needs one. A change of the zone then changes no other workflow.
 func (d Definition) InZone(zone string) Definition {
+	if d.UsesLocalTime() {
+		d.Zone = zone
+	}
+	return d
+}
+
+// UsesLocalTime reports whether one of its expressions depends on a time zone.
+func (d Definition) UsesLocalTime() bool {
 	sources := []string{d.Output, d.Again, d.MaxRunsBy}
 	for _, s := range d.Steps {
 		sources = append(sources, s.When, s.Each, s.Payload, s.Result, s.UndoPayload, s.NotBefore, s.FailWhen)
 	}
-	if slices.ContainsFunc(sources, jq.UsesLocalTime) {
-		d.Zone = zone
-	}
-	return d
+	return slices.ContainsFunc(sources, jq.UsesLocalTime)
 }
 
 // HasDependents reports whether another step comes after a step.

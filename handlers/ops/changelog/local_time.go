@@ -6,7 +6,6 @@ import (
 	"strings"
 
 	"comanda/schema/jq"
-	"comanda/schema/workflow"
 )
 
 // localTimeKeys lists the keys whose expressions use jq's local time. It searches the file as it is written, since this release
@@ -15,7 +14,7 @@ func (f *facts) localTimeKeys() []string {
 	keys := keysWithLocalTime("", f.written)
 	for _, d := range f.usage.Workflows {
 		isListed := slices.ContainsFunc(keys, func(key string) bool { return strings.HasPrefix(key, "workflow."+d.Name+".") })
-		if !isListed && slices.ContainsFunc(expressionsOf(d), usesLocalTime) {
+		if !isListed && d.UsesLocalTime() {
 			keys = append(keys, "workflow."+d.Name)
 		}
 	}
@@ -28,7 +27,7 @@ func (f *facts) lacksZone() bool { return f.written["zone"] == nil }
 func keysWithLocalTime(key string, value any) (keys []string) {
 	switch value := value.(type) {
 	case string:
-		if usesLocalTime(value) {
+		if jq.UsesLocalTime(value) {
 			return []string{key}
 		}
 	case []any:
@@ -41,16 +40,4 @@ func keysWithLocalTime(key string, value any) (keys []string) {
 		}
 	}
 	return keys
-}
-
-func expressionsOf(d workflow.Definition) []string {
-	all := []string{d.Output, d.Again, d.MaxRunsBy}
-	for _, s := range d.Steps {
-		all = append(all, s.When, s.Each, s.Payload, s.Result, s.UndoPayload, s.NotBefore, s.FailWhen)
-	}
-	return all
-}
-
-func usesLocalTime(source string) bool {
-	return jq.Uses(source, "localtime") || jq.Uses(source, "strflocaltime")
 }
