@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"sync"
@@ -69,7 +70,7 @@ func (p *picky) answer(ctx context.Context, l outbox.Request) outbox.Reply {
 		time.Sleep(takes)
 		return p.g.perform(l)
 	}
-	if reply == timedOut {
+	if reflect.DeepEqual(reply, timedOut) {
 		<-ctx.Done()
 	}
 	return reply
@@ -144,7 +145,7 @@ func TestArrivalBehindBadTickets(t *testing.T) {
 			time.Sleep(50*time.Second + time.Second/3)
 			p.add(1, "good", atOnce)
 			within := 10 * time.Second
-			if reply == timedOut { // all workers may hang, and none is cut off
+			if reflect.DeepEqual(reply, timedOut) { // all workers may hang, and none is cut off
 				within += 20 * time.Second
 			}
 			p.wantAmongNextTwo(within)
@@ -186,7 +187,7 @@ func TestProbesAlternateAndSlowDown(t *testing.T) {
 			last := began
 			for _, next := range at {
 				gap, lasted := next.Sub(last), last.Sub(began)
-				tooSlow := gap > time.Minute+time.Second || (lasted < 119*time.Second && gap > 5*time.Second && reply != timedOut)
+				tooSlow := gap > time.Minute+time.Second || (lasted < 119*time.Second && gap > 5*time.Second && !reflect.DeepEqual(reply, timedOut))
 				tooFast := lasted > 2*time.Minute && gap < time.Minute
 				if tooSlow || tooFast {
 					p.Errorf("after %v the next probe took %v", lasted, gap)

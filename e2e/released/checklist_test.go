@@ -48,14 +48,14 @@ var checklistLines = map[string]string{
 	"label":   `on-202 = "done"`,
 }
 
-// A user whose services relied on the defaults of dbf2de4e follows upgrading.md, and no run needs an operator.
+// A user whose services relied on the defaults of dbf2de4e follows reference-upgrades.md, and no run needs an operator.
 func TestChecklistFinishesReleasedRuns(t *testing.T) {
 	testrun.Slow(t, "starts the program")
 	if *released != "" {
 		recordCheckouts(t)
 	}
 	t.Parallel()
-	page, _ := manual.Find("upgrading", "en")
+	page, _ := manual.Find("reference-upgrades", "en")
 	for _, line := range checklistLines {
 		if !strings.Contains(page.Text, "`"+line+"`") {
 			t.Errorf("the checklist lacks %s", line)

@@ -139,6 +139,7 @@ func TestFormsBesideTheTill(t *testing.T) {
 		time.Sleep(time.Second)
 		s.page("/refund?order=WEB-1").has("leave the drawer short", "/till/return?sale=WEB-1").lacks("back by hand")
 		s.page("/money?order=WEB-1&do=note&id=n").has("leave the drawer short", "/till/return?sale=WEB-1")
+		s.command("credit", "mode", "order")
 		s.page("/customers/LUPE").has("goes into the drawer", `href="/till/drawer"`, "At the till: ")
 		s.command("credit", "mode", "order", "LUPE")
 		s.page("/customers/LUPE").has("Up to $1,000.00 for each order").lacks("At the till: ")

@@ -95,7 +95,7 @@ func TestSettingsThatFailToStartLeaveTheOldOnes(t *testing.T) {
 		before := s.settingsFile()
 		s.exec(`CREATE TRIGGER refuse BEFORE UPDATE ON targets WHEN NEW.url LIKE '%second%' BEGIN SELECT RAISE(ABORT, 'no second one'); END`)
 		s.save(editGateway, "url=http://second.example/refunds&token=new").has("303")
-		s.order(here, "ORD-1")
+		s.refundedOrder(here, "ORD-1")
 		if secrets, _ := filepath.Glob(s.dir + "/*.token"); s.settingsFile() != before || secrets != nil {
 			s.Errorf("the file is %q, beside %q", s.settingsFile(), secrets)
 		}

@@ -52,7 +52,7 @@ func TestFilesSavedByWindows(t *testing.T) {
 			shown{o.tillShop, name, o.settingsFile()}.has("zone = \"America/Bogota\"\r\n", "señal")
 			o.startAgain()
 			o.send("POST", "/webhooks/till/orders", `{"id":"7"}`).has("200")
-			o.order(here, "ORD-2")
+			o.refundedOrder(here, "ORD-2")
 			time.Sleep(time.Minute)
 			if n := o.refunds.Load(); n != 1 {
 				t.Errorf("%s: %d refunds came with the token", name, n)

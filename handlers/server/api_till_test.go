@@ -136,6 +136,7 @@ func TestOnlyTheAccountsPartNeedsCredit(t *testing.T) {
 func TestLimitBoundsTheDebtAtATill(t *testing.T) {
 	t.Parallel()
 	c := newCounter(t)
+	c.put("/api/credit", `{"mode":"order"}`).wants(200)
 	c.put("/api/customers/lupe/account", `{"mode":"book"}`).wants(200)
 	c.sell("account", "A 5")
 	c.act("till/sales", cartOf("account", "A 4")).refused(till.OverLimit, `"amount":"400.00"`)

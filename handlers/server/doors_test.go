@@ -231,7 +231,9 @@ func TestOnlyTheBooksMissingLimitHoldsARefund(t *testing.T) {
 
 	outside := triage.Credit{Source: triage.SourceRemote, Unknown: true, Terms: shop.Terms{RealRefunds: true}}
 	r = newDoorsWithoutLimits(t, func(o *Options) {
-		o.Credit = sourceFunc(func(context.Context, triage.CreditQuestion) (triage.Verdict, error) { return triage.Known(outside), nil })
+		o.Credit = sourceFunc(func(context.Context, triage.CreditQuestion) (triage.Verdict, error) {
+			return triage.Known(outside), nil
+		})
 	})
 	r.post(orderWith("outside", `"refs":{}`)).wants(200)
 	r.holding("outside", "")
