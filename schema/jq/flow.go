@@ -43,15 +43,22 @@ func (f flow) below(step, name string) flow {
 	if len(f.place) == 0 {
 		part.place = []string{"constant", step}
 	}
-	for _, origin := range f.origins {
+	part.origins = originsBelow(f.origins, name)
+	return part
+}
+
+func originsBelow(origins []Origin, name string) (below []Origin) {
+	for _, origin := range origins {
 		if origin[0] == "" && name != AnyName {
 			origin[0] = name
 		} else if origin[0] != "" && origin[1] == "" {
 			origin[1] = name
 		}
-		part.origins = union(part.origins, []Origin{origin})
+		if !slices.Contains(below, origin) {
+			below = append(below, origin)
+		}
 	}
-	return part
+	return below
 }
 
 // follow is the member to which some names lead.

@@ -50,7 +50,16 @@ type AbsentError struct {
 }
 
 // Origins lists the parts of the expression's input from which that object or that null may have come.
-func (e *AbsentError) Origins() []Origin { return e.Lookup.in.follow(e.names[:e.depth]).origins }
+func (e *AbsentError) Origins() []Origin {
+	if e.Lookup.in.members != nil { // the expression has built that object
+		return e.Lookup.in.follow(e.names[:e.depth]).origins
+	}
+	origins := e.Lookup.in.origins
+	for _, name := range e.names[:e.depth] {
+		origins = originsBelow(origins, name)
+	}
+	return origins
+}
 
 // Path is like .input.lines[].sku, or like .sku if the value that lacks the member was computed.
 func (e *AbsentError) Path() string { return e.Lookup.in.follow(e.names).text() }
@@ -139,8 +148,11 @@ func CompileChecked(source string, variables []string, isNeeded func(*Lookup) bo
 	return p, nil
 }
 
-// Excusing returns a copy of a checked program in which an absent member is null if isExcused says so.
+// Excusing returns a program in which an absent member is null if isExcused says so.
 func (p *Program) Excusing(isExcused func(*AbsentError) bool) *Program {
+	if len(p.lookups) == 0 {
+		return p
+	}
 	return &Program{code: p.excusing().code, isExcused: isExcused}
 }
 

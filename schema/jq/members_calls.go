@@ -71,7 +71,7 @@ func (w *flowWalker) call(f *gojq.Func, at setting) flow {
 // derived is what an unknown function makes of a value. It may be any part of it.
 func derived(value flow) flow {
 	result := merge(value)
-	result.origins = value.below("", AnyName).origins
+	result.origins = originsBelow(value.origins, AnyName)
 	return result
 }
 

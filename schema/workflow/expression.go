@@ -91,16 +91,29 @@ func (e *expression) run(ctx context.Context, m *meter, runKey string, scope map
 	return values[0], nil
 }
 
-// value is run for an expression of this plan, in which some members may be absent.
+// value is run for an expression of this plan, in which some members may be absent. The program that can excuse them is slower,
+// so it runs only where that is likely, or has turned out to be needed.
 func (p *planner) value(ctx context.Context, e *expression, runKey string, scope map[string]any, maxBytes int) (any, error) {
-	value, err := e.run(ctx, p.meter, runKey, scope, maxBytes)
-	absent, isAbsent := errors.AsType[*jq.AbsentError](err)
-	if !isAbsent || !p.isExcused(e, absent) {
-		return value, err
+	if !hasNullResult(scope) {
+		value, err := e.run(ctx, p.meter, runKey, scope, maxBytes)
+		absent, isAbsent := errors.AsType[*jq.AbsentError](err)
+		if !isAbsent || !p.isExcused(e, absent) {
+			return value, err
+		}
 	}
 	excusing := *e
 	excusing.program = e.program.Excusing(func(absent *jq.AbsentError) bool { return p.isExcused(e, absent) })
 	return excusing.run(ctx, p.meter, runKey, scope, maxBytes)
+}
+
+func hasNullResult(scope map[string]any) bool {
+	results, _ := scope["steps"].(map[string]any)
+	for _, result := range results {
+		if result == nil {
+			return true
+		}
+	}
+	return false
 }
 
 // payload returns an expression's value as JSON, and takes its size off the room that its step has left.
