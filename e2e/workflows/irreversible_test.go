@@ -143,3 +143,64 @@ func TestChildsOwnEarlierStepAsksNobody(t *testing.T) {
 	sc.Advance(day)
 	sc.ends("rolled_back", "ship charge void")
 }
+
+// childAfterCharge has a child between a charge and the step "reserve".
+func childAfterCharge(undo string, steps ...workflow.Step) setup {
+	return setup{children: []workflow.Definition{{Name: "box", Steps: steps}}, steps: []workflow.Step{
+		{Name: "charge", Effect: "charge", Undo: "void"},
+		{Name: "box", Workflow: "box", After: []string{"charge"}, Undo: undo},
+		{Name: "reserve", Effect: "reserve", After: []string{"box"}},
+	}}
+}
+
+func TestChildThatHasHandedNothingOverAsksNobody(t *testing.T) {
+	t.Parallel()
+	for others, asks := range map[string]bool{"": true, atLeastOnce: false} {
+		s := childAfterCharge("", workflow.Step{Name: "ship", Effect: "ship"})
+		s.others = others
+		sc := newScene(t, s)
+		sc.will("reserve", refuses)
+		sc.begin()
+		if asks {
+			sc.waits("rolling_back", workflow.WaitsIrreversible, "box")
+		} else {
+			sc.ends("rolled_back", "charge ship void")
+		}
+	}
+}
+
+func TestChildThatHasFailedPastItsPivotVoidsNothing(t *testing.T) {
+	testrun.Slow(t, "several commands, each of which opens the database")
+	t.Parallel()
+	for _, continues := range []bool{false, true} {
+		sc := newScene(t, childAfterCharge("recall",
+			workflow.Step{Name: "ship", Effect: "ship", Pivot: true}, workflow.Step{Name: "label", Effect: "free", After: []string{"ship"}}))
+		sc.will("free", refuses)
+		sc.begin()
+		sc.do("tickets", "discard", sc.id("free"), "--yes", "--reason", "test")
+		sc.waits("running", workflow.WaitsChildFailed, "box")
+		if continues {
+			sc.act(goOn)
+			sc.waits("rolling_back", workflow.WaitsIrreversible, "box")
+			sc.prints("to be compensated: charge", "runs", "show", "1")
+		}
+		sc.act(runs.RunAction{Do: runs.RunEnd})
+		sc.ends("failed", "charge ship")
+		sc.byFilter("runs", "rerun", "1")
+		sc.Drain()
+		sc.did("charge ship free reserve")
+	}
+}
+
+func TestCancelAfterARestoreVoidsNoShippedParcel(t *testing.T) {
+	steps := checkout()
+	steps[2].Pivot = true
+	inEachMode(t, func(t *testing.T, settings string) {
+		sc := restoredBeforeCharge(t, setup{steps: steps, others: settings}, goesOn)
+		sc.act(cancel)
+		sc.operate()
+		sc.waits("rolling_back", workflow.WaitsLatePivot, "ship")
+		sc.act(goOn)
+		sc.ends("completed", "reserve charge ship")
+	})
+}
