@@ -69,6 +69,23 @@ func TestNoUndoLeavesBesideARequestInDoubt(t *testing.T) {
 	}
 }
 
+func TestAnswerAboutOneStepCoversNoLaterOne(t *testing.T) {
+	t.Parallel()
+	s := payBesideShip(workflow.Step{Name: "label", Effect: "label"})
+	s.steps = append(s.steps, workflow.Step{Name: "ship", Effect: "ship", After: []string{"label"}, Delay: "2h"})
+	s.others = honoursNoKeys
+	sc := newScene(t, s)
+	sc.will("ship", losesResponse)
+	sc.will("reserve", refuses)
+	sc.begin()
+	sc.Advance(day)
+	sc.continuePay() // it has asked about the label, and the parcel is in doubt
+	sc.do("tickets", "resolve", sc.id("ship"), "--happened", "--reason", "test")
+	sc.hasRuns(1, "workflow = 'pay' AND waits_step = 'checkout/ship'")
+	sc.continuePay()
+	sc.hasRuns(1, "workflow = 'pay' AND state = 'rolled_back'")
+}
+
 func TestUndoFollowsARequestThatHasNotHappened(t *testing.T) {
 	t.Parallel()
 	sc := failBesideDoubt(t, shippingPlaces()["a sibling"], fails)

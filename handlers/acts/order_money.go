@@ -124,7 +124,7 @@ func refundWaits(tx *outbox.Tx) ([]Wait, error) {
 // outcomes say what each act brings about, with its sum.
 var outcomes = map[book.Action]string{
 	book.ActYes:    "the refund of %s counts as ours, and that money is not sent again",
-	book.ActNo:     "the question about %s is closed, and what waited for it goes out if the payment covers it and nothing else holds it",
+	book.ActNo:     "the question about %s is closed, and the refund or the goods that waited for it are sent, if the payment covers that and nothing else holds it",
 	book.ActSeen:   "the question about %s is closed, and no money moves",
 	book.ActPaid:   "%s counts as paid back another way, and is not sent",
 	book.ActNote:   "%s counts as given back elsewhere, and nothing is sent",

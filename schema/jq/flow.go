@@ -22,7 +22,10 @@ type flow struct {
 
 	isCondition     bool   // it comes from and, or or not
 	ifTrue, ifFalse []flow // the values that it has tested, and that may be there in each case
-	selectedBy      []flow // the ifTrue of a select that it has passed
+	isSelected      bool   // it has passed a select
+	selectedBy      []flow // the ifTrue of that select
+
+	uses *[]use // of a variable
 }
 
 func (f flow) text() string {

@@ -20,7 +20,8 @@ type Program struct {
 	code *gojq.Code
 
 	// These are for CompileChecked.
-	lookups   []*Lookup
+	lookups   []*Lookup // those with a guard
+	allowed   []*Lookup // to find nothing
 	excusing  func() *Program
 	isExcused func(*AbsentError) bool
 }

@@ -23,12 +23,12 @@ type Lookup struct {
 
 	names      []string // as written; nil if key gives the name
 	key        *gojq.Query
-	keyText    string // with its brackets
-	term       *gojq.Term
-	suffix     int  // the index of the first name in suffixesOf(term)
-	in         flow // the value in which it looks
-	isAllowed  bool // to find nothing
-	isCompared bool // by <, <=, > or >=
+	keyText    string     // with its brackets
+	term       *gojq.Term // nil for has, and for a stand-in
+	suffix     int        // the index of the first name in suffixesOf(term)
+	in         flow       // the value in which it looks
+	isAllowed  bool       // to find nothing
+	isCompared bool       // by <, <=, > or >=
 }
 
 // Origin is the first two names of a path into the expression's input. AnyName stands for one that the syntax does not show, and ""
@@ -115,26 +115,41 @@ func (l *Lookup) find(value any, names []string) *AbsentError {
 	return nil
 }
 
-// IfReached returns the error with which a run on this input would end at the lookup. It is nil for a lookup without a Path.
-func (l *Lookup) IfReached(input any) *AbsentError {
+// IfReached returns the error with which a run on this input would end at a lookup. It is nil for a lookup without a Path, and
+// for a member whose absence the expression allows for elsewhere, as .a in "if .a then .a.b".
+func (p *Program) IfReached(l *Lookup, input any) *AbsentError {
 	if l.Path == nil {
 		return nil
 	}
-	for _, name := range l.Path[:len(l.Path)-len(l.names)] {
+	before := len(l.Path) - len(l.names)
+	for _, name := range l.Path[:before] {
 		members, _ := input.(map[string]any)
 		input = members[name]
 	}
-	return l.find(input, l.names)
+	absent := l.find(input, l.names)
+	if absent == nil || (input == nil && before > 0) { // an earlier lookup has found nothing, and speaks for both
+		return nil
+	}
+	member := l.Path[:before+absent.depth+1]
+	isAllowed := func(other *Lookup) bool { return slices.Equal(other.Path[:min(len(other.Path), len(member))], member) }
+	if slices.ContainsFunc(p.allowed, isAllowed) {
+		return nil
+	}
+	return absent
 }
 
 // excuseVariable holds the function of Program.Excusing, which is no value of jq.
 const excuseVariable = "$_excuse"
 
 // CompileChecked is Compile for a program whose runs end with an *AbsentError at an absent member, and with an *OrderError at an
-// unfit comparison. Only what is evaluated counts, and no try catches either. isNeeded may leave lookups unchecked, or be nil.
+// unfit comparison. Only what is evaluated counts, and no try catches either. isNeeded chooses the lookups to check.
+// If it is nil, they are those for whose absence the expression does not allow.
 func CompileChecked(source string, variables []string, isNeeded func(*Lookup) bool) (*Program, error) {
 	if strings.Contains(source, excuseVariable) {
 		return nil, errors.New("variable not defined: " + excuseVariable)
+	}
+	if isNeeded == nil {
+		isNeeded = func(l *Lookup) bool { return !l.isAllowed }
 	}
 	p, err := compileChecked(source, variables, isNeeded, false)
 	if err != nil {
@@ -153,7 +168,9 @@ func (p *Program) Excusing(isExcused func(*AbsentError) bool) *Program {
 	if len(p.lookups) == 0 {
 		return p
 	}
-	return &Program{code: p.excusing().code, isExcused: isExcused}
+	excusing := *p.excusing()
+	excusing.isExcused = isExcused
+	return &excusing
 }
 
 // Lookups lists those that a checked program guards.
@@ -165,7 +182,15 @@ func compileChecked(source string, variables []string, isNeeded func(*Lookup) bo
 		return nil, err
 	}
 	expandShorthands(query)
-	lookups := slices.DeleteFunc(findLookups(query), func(l *Lookup) bool { return l.isAllowed || (isNeeded != nil && !isNeeded(l)) })
+	var lookups, allowed []*Lookup
+	for _, l := range findLookups(query) {
+		if l.isAllowed {
+			allowed = append(allowed, l)
+		}
+		if l.term != nil && isNeeded(l) {
+			lookups = append(lookups, l)
+		}
+	}
 	functions := []gojq.CompilerOption{checkOrder(query, func(err *OrderError) bool { panic(abort{err}) })}
 
 	var excuse []*gojq.Query
@@ -183,7 +208,7 @@ func compileChecked(source string, variables []string, isNeeded func(*Lookup) bo
 	if err != nil {
 		return nil, err
 	}
-	p.lookups = lookups
+	p.lookups, p.allowed = lookups, allowed
 	return p, nil
 }
 

@@ -11,7 +11,7 @@ import (
 func (w *flowWalker) call(f *gojq.Func, at setting) flow {
 	input, args := at.input, f.Args
 	if value, isNamed := at.named[f.Name]; isNamed && len(args) == 0 {
-		return value
+		return w.used(value, at)
 	}
 	if strings.HasPrefix(f.Name, "$") { // it is not of the input, or a pattern with alternatives has bound it
 		return flow{isOptional: true}
@@ -28,13 +28,22 @@ func (w *flowWalker) call(f *gojq.Func, at setting) flow {
 	case "values/0", "nulls/0":
 		allow(input.lookups)
 		return input
+	case "type/0":
+		allow(input.lookups)
+		return flow{}
+	case "has/1":
+		argument(0, input)
+		if name, isConstant := indexName(&gojq.Index{Start: args[0]}); isConstant {
+			w.note(&Lookup{isAllowed: true}, input.follow([]string{name}))
+		}
+		return flow{}
 	case "not/0":
 		ifTrue, ifFalse := input.tests()
 		return flow{isCondition: true, ifTrue: ifFalse, ifFalse: ifTrue}
 	case "select/1":
 		ifTrue, _ := argument(0, input).tests()
 		at.under(ifTrue).reads(input)
-		input.selectedBy = slices.Concat(ifTrue, input.selectedBy)
+		input.isSelected, input.selectedBy = true, slices.Concat(ifTrue, input.selectedBy)
 		return input
 	case "del/1", "path/1":
 		values = append(values, w.target(args[0], at))
@@ -65,7 +74,21 @@ func (w *flowWalker) call(f *gojq.Func, at setting) flow {
 	for i := range args {
 		results = append(results, computedFrom(argument(i, derived(input))))
 	}
-	return merge(results...)
+	result, standIn := merge(results...), w.standIn()
+	w.results[name] = append(w.results[name], standIn)
+	result.lookups = union(result.lookups, []*Lookup{standIn})
+	return result
+}
+
+// used is the value of a variable or of a parameter at one place.
+func (w *flowWalker) used(value flow, at setting) flow {
+	if value.uses == nil {
+		return value
+	}
+	standIn := w.standIn()
+	*value.uses = append(*value.uses, use{standIn, at.isInBranch})
+	value.lookups, value.uses = []*Lookup{standIn}, nil
+	return value
 }
 
 // derived is what an unknown function makes of a value. It may be any part of it.

@@ -12,20 +12,21 @@ import (
 // This file follows the null of each absent member through an expression. The member may be absent if that null reaches
 //
 //   - a ?, a try, or the left side of //,
-//   - a comparison with null, values or nulls,
+//   - a comparison with null, values, nulls or type,
 //   - a condition whose branch reads the same path, as in "if .a then .a.b",
 //   - or the target of an assignment or of del.
 
 // findLookups takes a query without shorthands. The lookups of one term come in their order.
 func findLookups(query *gojq.Query) []*Lookup {
-	w := &flowWalker{calls: map[string][]flow{}}
+	w := &flowWalker{calls: map[string][]flow{}, results: map[string][]*Lookup{}}
 	w.query(query, setting{input: flow{place: []string{""}, isPlain: true, origins: []Origin{{}}}})
 	return w.lookups
 }
 
 type flowWalker struct {
 	lookups []*Lookup
-	calls   map[string][]flow // by name and arity: the input of all calls so far, and then each argument
+	calls   map[string][]flow    // by name and arity: the input of all calls so far, and then each argument
+	results map[string][]*Lookup // likewise: a stand-in for the result of each call
 	marks   int
 }
 
@@ -34,15 +35,24 @@ type setting struct {
 	input  flow
 	named  map[string]flow // variables and parameters
 	tested []flow          // by the conditions under which the part runs
+
+	isInBranch bool // some condition decides whether it runs
 }
 
 func (s setting) with(input flow) setting {
 	s.input = input
-	return s.under(input.selectedBy)
+	return s.selected(input)
+}
+
+func (s setting) selected(value flow) setting {
+	if !value.isSelected {
+		return s
+	}
+	return s.under(value.selectedBy)
 }
 
 func (s setting) under(tests []flow) setting {
-	s.tested = slices.Concat(s.tested, tests)
+	s.tested, s.isInBranch = slices.Concat(s.tested, tests), true
 	return s
 }
 
@@ -99,7 +109,11 @@ func (w *flowWalker) definition(d *gojq.FuncDef, at setting) {
 		argument := w.placed(called[i+1])
 		inside = inside.naming(name, argument).naming(strings.TrimPrefix(name, "$"), argument)
 	}
-	w.query(d.Body, inside)
+	result := w.query(d.Body, inside)
+	calls := w.results[signature(d.Name, len(d.Args))]
+	if len(calls) > 0 && !slices.ContainsFunc(calls, func(l *Lookup) bool { return !l.isAllowed }) {
+		allow(result.lookups)
+	}
 }
 
 func signature(name string, arity int) string { return name + "/" + strconv.Itoa(arity) }
@@ -112,12 +126,15 @@ func (w *flowWalker) operation(q *gojq.Query, at setting) flow {
 	case gojq.OpPipe:
 		left := w.query(q.Left, at)
 		if len(q.Patterns) > 0 {
-			return w.query(q.Right, binding(q.Patterns, left, at))
+			return w.bound(q, left, at)
 		}
 		return w.query(q.Right, at.with(left))
 	case gojq.OpAnd, gojq.OpOr:
 		return w.logical(q, at)
-	case gojq.OpAssign, gojq.OpUpdateAdd, gojq.OpUpdateSub, gojq.OpUpdateMul, gojq.OpUpdateDiv, gojq.OpUpdateMod, gojq.OpUpdateAlt:
+	case gojq.OpUpdateAlt:
+		allow(w.target(q.Left, at).lookups)
+		return changed(at.input, w.query(q.Right, at))
+	case gojq.OpAssign, gojq.OpUpdateAdd, gojq.OpUpdateSub, gojq.OpUpdateMul, gojq.OpUpdateDiv, gojq.OpUpdateMod:
 		w.target(q.Left, at)
 		return changed(at.input, w.query(q.Right, at))
 	case gojq.OpModify:
@@ -145,9 +162,39 @@ func (w *flowWalker) operation(q *gojq.Query, at setting) flow {
 	return computedFrom(left, right)
 }
 
+// bound walks the body of "value as $name". The value may be absent only if each use allows for that, or stands under a condition.
+func (w *flowWalker) bound(q *gojq.Query, value flow, at setting) flow {
+	var uses []use
+	value.uses, at.isInBranch = &uses, false
+	result := w.query(q.Right, binding(q.Patterns, value, at))
+	isAllowed := func(u use) bool { return u.standIn.isAllowed }
+	isBare := func(u use) bool { return !isAllowed(u) && !u.isInBranch }
+	isCompared := slices.ContainsFunc(uses, func(u use) bool { return u.standIn.isCompared })
+	for _, l := range value.lookups {
+		l.isCompared = l.isCompared || isCompared
+	}
+	if slices.ContainsFunc(uses, isAllowed) && !slices.ContainsFunc(uses, isBare) {
+		allow(value.lookups)
+	}
+	return result
+}
+
+// use is one place at which a variable or a function gives its value.
+type use struct {
+	standIn    *Lookup // for the lookups behind that value
+	isInBranch bool
+}
+
+// standIn is allowed as any lookup is, and gets no guard.
+func (w *flowWalker) standIn() *Lookup {
+	l := &Lookup{}
+	w.lookups = append(w.lookups, l)
+	return l
+}
+
 func binding(patterns []*gojq.Pattern, value flow, at setting) setting {
 	if len(patterns) == 1 && patterns[0].Name != "" {
-		return at.naming(patterns[0].Name, value).under(value.selectedBy)
+		return at.naming(patterns[0].Name, value).selected(value)
 	}
 	return at
 }
@@ -162,11 +209,13 @@ func (w *flowWalker) logical(q *gojq.Query, at setting) flow {
 	return flow{isCondition: true, ifTrue: slices.Concat(leftTrue, rightTrue), ifFalse: slices.Concat(leftFalse, rightFalse)}
 }
 
-// target walks the paths that an assignment sets, or del removes. The value in which they lie must still be there.
+// target walks the paths that an assignment sets, or del removes. The value in which they lie must still be there, and
+// so must the members from which the expression has built it.
 func (w *flowWalker) target(q *gojq.Query, at setting) flow {
 	at.input.lookups = nil
+	first := len(w.lookups)
 	target := w.query(q, at)
-	allow(target.lookups)
+	allow(slices.DeleteFunc(slices.Clone(w.lookups[first:]), func(l *Lookup) bool { return !slices.Contains(target.lookups, l) }))
 	return target
 }
 
@@ -296,7 +345,7 @@ func (w *flowWalker) object(o *gojq.Object, at setting) flow {
 		name, isConstant := indexName(&gojq.Index{Name: member.Key, Str: member.KeyString})
 		value := w.query(member.Val, at)
 		if member.Val == nil { // as in {$total}
-			name, value = strings.TrimPrefix(name, "$"), at.named[name]
+			name, value = strings.TrimPrefix(name, "$"), w.used(at.named[name], at)
 		}
 		if isConstant {
 			members[name] = value

@@ -81,7 +81,7 @@ CREATE TABLE runs (
   is_limited          INTEGER NOT NULL DEFAULT 0,  -- it has started under max-runs
   may_have_branched   INTEGER NOT NULL DEFAULT 0,  -- in a lost database: see store/runs/lost_branch.go
   holds_undos         INTEGER NOT NULL DEFAULT 0,  -- an undo in its tree waits for one of its requests: see store/runs/beside.go
-  accepted_beside     TEXT    NOT NULL DEFAULT '', -- the step, such as 'order/ship', in spite of which an operator has continued its rollback
+  accepted_beside     TEXT    NOT NULL DEFAULT '', -- the done steps of other runs in spite of which an operator has continued its rollback
   CONSTRAINT runs_ended_has_time CHECK ((state = 'running' OR state = 'rolling_back') = (ended_at IS NULL))
 ) STRICT;
 

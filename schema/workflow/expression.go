@@ -29,8 +29,8 @@ var variables = []string{"$run", "$_now"}
 
 // Dialect is what a definition says about all of its expressions.
 type Dialect struct {
-	// Members is set by comanda for a definition that an earlier release has stored.
-	Members MemberRule `toml:"-" json:"-"`
+	// Members is set by comanda for a definition that an earlier release has stored, and for comanda try.
+	Members MemberRule `toml:"-" json:"member_rule,omitempty"`
 	// Zone is the time zone of jq's localtime and strflocaltime. See Definition.InZone.
 	Zone string `toml:"-" json:"zone,omitempty"`
 }

@@ -53,19 +53,18 @@ func (d Definition) StepsBeside(name string) []Step {
 	})
 }
 
-// FirstIrreversible names the first of some steps about which the rollback of a step beside them asks, or is "".
-func (d Definition) FirstIrreversible(steps []Step, run Run) string {
+// IrreversibleTickets lists those tickets of some steps about which the rollback of a step beside them asks.
+func (d Definition) IrreversibleTickets(steps []Step, run Run) (all []Ref) {
 	p := planner{run: run}
 	for _, candidate := range steps {
 		s := &step{Step: candidate, precedesPivot: d.PrecedesPivot(candidate.Name)}
-		counts := func(t Ticket) bool {
-			return t.Step == s.Name && !t.Undo && p.isIrreversible(s, t) && !p.isHarmless(s, t)
-		}
-		if slices.ContainsFunc(run.Tickets, counts) {
-			return s.Name
+		for _, t := range run.Tickets {
+			if t.Step == s.Name && !t.Undo && p.isIrreversible(s, t) && !p.isHarmless(s, t) {
+				all = append(all, t.Ref)
+			}
 		}
 	}
-	return ""
+	return all
 }
 
 // isIrreversible reports whether a ticket has had an effect that no undo takes back, and that neither the workflow's author nor

@@ -119,6 +119,7 @@ func TestRunOfSchema110NeedsOnlyPlainMembers(t *testing.T) {
 		`[.input.totl]`:                           true,
 		`.input | {totl}`:                         true,
 		`[.input.text > 1]`:                       true,
+		`{amount: .input.totl} | .amount //= 5`:   true,
 		`[.input.total > 10 and .input.flagged]`:  false,
 		`.input.lines | map({sku})`:               false,
 		`[(.input.total + .input.shipping) // 0]`: false,

@@ -2,6 +2,8 @@ package runs
 
 import (
 	"cmp"
+	"slices"
+	"strings"
 	"time"
 
 	"comanda/schema/workflow"
@@ -15,20 +17,35 @@ import (
 
 // beside is what a tree does beside a child, and can't undo.
 type beside struct {
-	openIn int64  // a run with such a request in flight or in doubt, or 0
-	done   string // such a step, as in "order/ship"
+	openIn int64 // a run with such a request in flight or in doubt, or 0
+	done   []doneBeside
+}
+
+// doneBeside is one such request that has happened.
+type doneBeside struct {
+	step string // as in "order/ship"
+	id   string // its run, step and element, without a space
 }
 
 func (b beside) or(other beside) beside {
-	return beside{cmp.Or(b.openIn, other.openIn), cmp.Or(b.done, other.done)}
+	return beside{cmp.Or(b.openIn, other.openIn), slices.Concat(b.done, other.done)}
 }
 
-// question names the step about which the child must ask now, or is "". It takes the one that an operator has accepted.
+// question names the step about which the child must ask now, or is "". accepted is the column accepted_beside.
 func (b beside) question(accepted string) string {
-	if b.openIn != 0 || b.done == accepted {
+	if b.openIn != 0 {
 		return ""
 	}
-	return b.done
+	isAccepted := map[string]bool{}
+	for id := range strings.FieldsSeq(accepted) {
+		isAccepted[id] = true
+	}
+	for _, d := range b.done {
+		if !isAccepted[d.id] {
+			return d.step
+		}
+	}
+	return ""
 }
 
 // readStepsBeside sets workflow.Parent.IrreversibleBeside for the children that roll back.
@@ -48,18 +65,35 @@ func (tx *Tx) readStepsBeside(all []DueRun) error {
 }
 
 const (
-	sqlAcceptBeside = `UPDATE runs SET accepted_beside = waits_step WHERE id = $1 AND waits_step LIKE '%/%'`
+	sqlAcceptBeside = `UPDATE runs SET accepted_beside = $2 WHERE id = $1`
 	sqlChildBeside  = `SELECT coalesce(first_id, id), accepted_beside FROM runs WHERE id = $1`
 )
 
-// askBeside sets the gate's AwaitsBeside for an undo of a child.
-func (tx *Tx) askBeside(gate *StepGate, run int64) error {
+func (tx *Tx) besideChild(run int64) (found beside, accepted string, err error) {
 	var start int64
-	var accepted string
 	if _, err := tx.sql.Find(sqlChildBeside, []any{run}, &start, &accepted); err != nil {
+		return found, "", err
+	}
+	found, err = tx.newBesideFinder().find(start, workflow.MaxDepth)
+	return found, accepted, err
+}
+
+// acceptBeside answers for all that is done beside a child by now. What is done later makes it ask again.
+func (tx *Tx) acceptBeside(run int64) error {
+	found, _, err := tx.besideChild(run)
+	if err != nil {
 		return err
 	}
-	found, err := tx.newBesideFinder().find(start, workflow.MaxDepth)
+	var ids []string
+	for _, d := range found.done {
+		ids = append(ids, d.id)
+	}
+	return tx.sql.Do(sqlAcceptBeside, run, strings.Join(ids, " "))
+}
+
+// askBeside sets the gate's AwaitsBeside for an undo of a child.
+func (tx *Tx) askBeside(gate *StepGate, run int64) error {
+	found, accepted, err := tx.besideChild(run)
 	gate.awaitedRun = found.openIn
 	needsOperator := found.question(accepted) != ""
 	if needsOperator {
@@ -163,14 +197,15 @@ func (f besideFinder) search(parent int64, steps []workflow.Step) (found beside,
 		return found, nil
 	}
 	level := map[int64]*branch{parent: {steps: steps}}
-	for depth := 0; len(level) > 0 && depth <= workflow.MaxDepth && found.openIn == 0; depth++ {
+	for depth := 0; len(level) > 0 && depth <= workflow.MaxDepth; depth++ {
 		branches, err := f.read(level)
 		if err != nil {
 			return found, err
 		}
 		level = map[int64]*branch{}
 		for _, b := range branches {
-			found = found.or(b.irreversible())
+			own := b.irreversible()
+			found = beside{cmp.Or(found.openIn, own.openIn), append(found.done, own.done...)}
 			b.addChildren(level)
 		}
 	}

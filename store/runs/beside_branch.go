@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"fmt"
 	"maps"
 	"slices"
 
@@ -105,20 +106,20 @@ func (f besideFinder) complete(b *branch) error {
 // irreversible leaves the done pivots below an ancestor to that ancestor's Ticket.HasDonePivot.
 func (b *branch) irreversible() (found beside) {
 	if slices.ContainsFunc(b.rows, func(r branchRow) bool { return r.isOpen() && b.wouldCount(r.ticket.Step) }) {
-		return beside{openIn: b.ID}
+		found.openIn = b.ID
 	}
 	mayBeUndoneWhole := b.isCovered && (!b.isStopping || b.hasDoneAll())
 	if b.isAccepted || mayBeUndoneWhole {
 		return found
 	}
-	name := b.definition.FirstIrreversible(b.steps, b.Run)
-	if name == "" && b.isBelow && b.iteration > 1 { // the earlier runs of its chain have completed
+	done := b.definition.IrreversibleTickets(b.steps, b.Run)
+	if len(done) == 0 && b.isBelow && b.iteration > 1 { // the earlier runs of its chain have completed
 		if i := slices.IndexFunc(b.steps, func(s workflow.Step) bool { return b.wouldCount(s.Name) }); i >= 0 {
-			name = b.steps[i].Name
+			done = []workflow.Ref{{Step: b.steps[i].Name, Item: -1}}
 		}
 	}
-	if name != "" {
-		found.done = b.definition.Name + "/" + name
+	for _, ref := range done {
+		found.done = append(found.done, doneBeside{b.definition.Name + "/" + ref.Step, fmt.Sprintf("%d/%s/%d", b.ID, ref.Step, ref.Item)})
 	}
 	return found
 }
@@ -130,7 +131,7 @@ func (b *branch) wouldCount(step string) bool {
 	}
 	ifDone := b.Run
 	ifDone.Tickets = []workflow.Ticket{{Ref: workflow.Ref{Step: step}, Status: workflow.Done}}
-	return !b.isAccepted && b.definition.FirstIrreversible(b.steps, ifDone) != ""
+	return !b.isAccepted && len(b.definition.IrreversibleTickets(b.steps, ifDone)) > 0
 }
 
 // hasDoneAll is true of a cancelled child that is about to complete instead.

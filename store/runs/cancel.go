@@ -2,6 +2,7 @@ package runs
 
 import (
 	"slices"
+	"strings"
 
 	"comanda/schema/workflow"
 	"comanda/store/db"
@@ -200,7 +201,7 @@ func (tx *Tx) resume(r Run) (err error) {
 	case r.WaitsFor == workflow.WaitsLatePivot:
 		return tx.goOn(r, sqlGoForward)
 	case r.WaitsFor == workflow.WaitsIrreversible:
-		err = tx.acceptIrreversible(r.ID)
+		err = tx.acceptIrreversible(r)
 	case r.WaitsFor == workflow.WaitsChildFailed:
 		err = tx.decideOnChild(r.ID, workflow.Ref{Step: r.WaitsStep, Item: r.WaitsItem}, workflow.Discarded)
 	}
@@ -210,11 +211,13 @@ func (tx *Tx) resume(r Run) (err error) {
 	return tx.goOn(r, sqlContinue)
 }
 
-func (tx *Tx) acceptIrreversible(run int64) error {
-	if err := tx.sql.Do(sqlAcknowledge, db.IDList([]int64{run})); err != nil {
+func (tx *Tx) acceptIrreversible(r Run) error {
+	err := tx.sql.Do(sqlAcknowledge, db.IDList([]int64{r.ID}))
+	isOfAnotherRun := strings.Contains(r.WaitsStep, "/")
+	if err != nil || !isOfAnotherRun {
 		return err
 	}
-	return tx.sql.Do(sqlAcceptBeside, run)
+	return tx.acceptBeside(r.ID)
 }
 
 // goOn runs an act's statement, and lets the steps that the run has held back meet the gate again.

@@ -242,23 +242,22 @@ func (c *memberCheck) check(at place, scope map[string]any) {
 	if c.programs[at.source] == nil {
 		c.programs[at.source], _ = at.workflow.Dialect.Compile(at.source) // the settings were checked
 	}
-	program := c.programs[at.source]
-
 	hasFault := false
 	met := map[*jq.Lookup]bool{}
-	_, err := program.Excusing(func(absent *jq.AbsentError) bool {
+	program := c.programs[at.source].Excusing(func(absent *jq.AbsentError) bool {
 		if !met[absent.Lookup] && c.report(at, scope, absent, levelError) {
 			hasFault = true
 		}
 		met[absent.Lookup] = true
 		return true
-	}).Run(context.Background(), bounds, scope, c.run.Key, now)
+	})
+	_, err := program.Run(context.Background(), bounds, scope, c.run.Key, now)
 
 	for _, l := range program.Lookups() {
 		if l.Path == nil || met[l] {
 			continue
 		}
-		if absent := l.IfReached(scope); absent != nil {
+		if absent := program.IfReached(l, scope); absent != nil {
 			c.report(at, scope, absent, levelWarning)
 		} else if c.leadsIntoInvented(l.Path, scope) {
 			c.findings = append(c.findings, at.finding(levelUnchecked, jq.PathText(l.Path)+ofInvented))

@@ -106,6 +106,8 @@ func TestAbsentMembers(t *testing.T) {
 		{"when = 'false'" + nextStep + `payload = '[.steps.a.anything]'`, 0, "all goes well completed"},
 		{`payload = '[if .input.total > 100 then .input.coupon else 0 end]'`, 0, warning + "7"},
 		{`payload = '[if .input.total > 10 then .input.coupon else 0 end]'`, 1, fault + "7: w, step a, payload: .input.coupon is null"},
+		{`payload = '[if .input.coupon then .input.coupon.code else 0 end]'`, 0, "all goes well completed"},
+		{`payload = '.input | [has("a") and .a.b, .c != null and .c.d, (.e as $e | if $e then $e.f else 0 end)]'`, 0, "all goes well completed"},
 		{`payload = '.input.lines | map({sku})'`, 1, fault + "7: w, step a, payload: .input.lines[].sku is null"},
 		{`when = '.input.totl > 5'`, 1, "(.input.totl // 0)"},
 		{`when = '.input.total > 5 and .input.totl? > 5'`, 1, fault + "7: w, step a, when: .input.totl is null, and > compares"},
@@ -117,6 +119,10 @@ func TestAbsentMembers(t *testing.T) {
 		if c.code == 0 {
 			r.lacks(fault)
 		}
+		if !strings.HasPrefix(c.want, warning) {
+			r.lacks("it is not read with this input")
+		}
+		r.lacks("2 faults")
 	}
 	try(t, oneStep(`fail-when = '.result.bad or (.input.lines | any(.gone?))'`), "{}", "w", "--input", input).
 		says(0, unchecked+"7: w, step a, fail-when: .result.bad, of an invented response")

@@ -149,7 +149,9 @@ func (f *File) take(flags []Flag, problems *Problems) {
 		return
 	}
 	d := &decoder{dir: filepath.Dir(f.Path), keyLines: findKeyLines(text), problems: problems}
-	d.zone, _ = top["zone"].(string)
+	if zone, _ := top["zone"].(string); zone != "Local" { // which would be the machine's
+		d.zone = zone
+	}
 	defaults := d.effectDefaults(top[defaultsTable], flags, f)
 	for key, value := range top {
 		switch {

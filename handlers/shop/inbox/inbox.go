@@ -29,7 +29,7 @@ type Inbox struct {
 	verbatim func(ticketType string) bool
 	bells    map[string]chan struct{} // of the lanes, by source
 
-	refundsAll bool // real refunds follow from the local credit book alone, which nothing else limits
+	refundsAll bool // real refunds follow from the local credit book alone
 	found      atomic.Pointer[health.List]
 	finding    sync.Mutex // so that an older check does not replace a newer one
 	large      sync.Mutex // held while a large body is mapped
