@@ -81,6 +81,8 @@ func TestWhenAnEnvelopeCounts(t *testing.T) {
 	for body, want := range map[string]outbox.Evidence{
 		`{"id":1,"paid":false}`:                                   outbox.Doubtful,
 		`{"id":1,"status":"succeeded","charge":{"paid":"false"}}`: outbox.Doubtful,
+		`{"data":{"attributes":{"status":"unpaid"}}}`:             outbox.Doubtful,
+		`{"data":{"object":{"paid":false}}}`:                      outbox.Doubtful,
 		`{"data":{"status":"unpaid"}}`:                            outbox.Doubtful,
 		`{"id":1,"status":"ok","payment":{"status":"PENDING"}}`:   outbox.Accepted,
 		`{"id":1,"payment":"pending"}`:                            outbox.Accepted,

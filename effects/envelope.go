@@ -15,6 +15,9 @@ import (
 // stepEnvelopes are the members that hold a step's own record. They may be nested in each other.
 var stepEnvelopes = strings.Fields(`data result response transaction payment charge`)
 
+// innerEnvelopes hold that record only within one of those, as in JSON:API and in Stripe's events.
+var innerEnvelopes = strings.Fields(`attributes object`)
+
 // envelopeCaveats are the caveats of a forward step's response that counts as a success.
 func (t *Target) envelopeCaveats(a *answer, request outbox.Request) []outbox.Caveat {
 	if t.statusDecides() || !a.hasEnvelopeOrPaid() || a.saysOneOf(t.conf.SuccessWords) {
@@ -78,10 +81,14 @@ func (r *envelopeReader) readRecord(record map[string]any, path string, depth in
 		switch name := bare(m.name); {
 		case name == "paid" && flagOf(m) == "false": // a 0 may be an amount
 			r.unpaid = itsFlag(path+m.name, "false")
-		case slices.Contains(stepEnvelopes, name) && depth > 0:
+		case isEnvelope(name, path) && depth > 0:
 			r.readEnvelope(record[m.name], path+m.name, depth-1)
 		}
 	}
+}
+
+func isEnvelope(name, path string) bool {
+	return slices.Contains(stepEnvelopes, name) || (path != "" && slices.Contains(innerEnvelopes, name))
 }
 
 func (r *envelopeReader) readEnvelope(value any, path string, depth int) {

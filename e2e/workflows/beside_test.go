@@ -71,7 +71,7 @@ func TestNoUndoLeavesBesideARequestInDoubt(t *testing.T) {
 
 func TestAnswerAboutOneStepCoversNoLaterOne(t *testing.T) {
 	t.Parallel()
-	s := payBesideShip(workflow.Step{Name: "label", Effect: "label"})
+	s := payBesideShip(workflow.Step{Name: "label", Effect: "recall"})
 	s.steps = append(s.steps, workflow.Step{Name: "ship", Effect: "ship", After: []string{"label"}, Delay: "2h"})
 	s.others = honoursNoKeys
 	sc := newScene(t, s)
@@ -81,9 +81,46 @@ func TestAnswerAboutOneStepCoversNoLaterOne(t *testing.T) {
 	sc.Advance(day)
 	sc.continuePay() // it has asked about the label, and the parcel is in doubt
 	sc.do("tickets", "resolve", sc.id("ship"), "--happened", "--reason", "test")
-	sc.hasRuns(1, "workflow = 'pay' AND waits_step = 'checkout/ship'")
+	sc.prints("checkout/ship is done and has no undo", "runs", "show", sc.id("pay"))
 	sc.continuePay()
 	sc.hasRuns(1, "workflow = 'pay' AND state = 'rolled_back'")
+}
+
+// At the backup the parcel has no ticket yet.
+func TestNoUndoLeavesBesideAParcelOfALostDatabase(t *testing.T) {
+	t.Parallel()
+	for _, cancelled := range []string{"checkout", "pay"} {
+		s := payBesideShip(workflow.Step{Name: "pack", Effect: "recall", Undo: "free"})
+		s.steps = append(s.steps, workflow.Step{Name: "ship", Effect: "ship", After: []string{"pack"}})
+		s.effects = map[string]string{"ship": honoursNoKeys}
+		sc := newScene(t, s)
+		sc.command("targets", "pause", "recall")
+		sc.begin()
+		backup := sc.backup()
+		sc.do("targets", "resume", "recall")
+		sc.did("charge recall ship")
+		sc.restore(backup, s)
+		sc.do("targets", "resume", "recall")
+		sc.do("runs", "cancel", sc.id(cancelled), "--yes")
+		sc.Advance(10 * time.Minute)
+		sc.did("charge recall ship")
+	}
+}
+
+func TestOnlyASentStepOfAChainCounts(t *testing.T) {
+	t.Parallel()
+	for when, asks := range map[string]int{"false": 0, ".input.n == null": 1} {
+		s := payBesideShip(workflow.Step{Name: "poll", Workflow: "poll"})
+		s.effects = map[string]string{"recall": atLeastOnce}
+		s.children = append(s.children, workflow.Definition{Name: "poll", Again: "{n: 1}", Steps: []workflow.Step{
+			{Name: "look", Effect: "recall", Delay: "25m"}, {Name: "ship", Effect: "ship", After: []string{"look"}, When: when}}})
+		sc := newScene(t, s)
+		sc.will("reserve", refuses)
+		sc.begin()
+		sc.Advance(70 * time.Minute)
+		sc.hasRuns(asks, "workflow = 'pay' AND waits_for = 'irreversible'")
+		sc.hasRuns(1-asks, "workflow = 'pay' AND state = 'rolled_back'")
+	}
 }
 
 func TestUndoFollowsARequestThatHasNotHappened(t *testing.T) {

@@ -106,6 +106,21 @@ func (f flow) tests() (ifTrue, ifFalse []flow) {
 	return []flow{f}, nil
 }
 
+// joinTests has each place once, or "(. and .) | (. and .) | …" would double them with each part.
+func joinTests(a, b []flow) []flow {
+	joined := slices.Clone(a)
+	for _, test := range b {
+		i := slices.IndexFunc(joined, func(other flow) bool { return slices.Equal(other.place, test.place) })
+		if i < 0 {
+			joined = append(joined, test)
+			continue
+		}
+		unsettled := slices.DeleteFunc(slices.Clone(test.lookups), func(l *Lookup) bool { return l.isAllowed })
+		joined[i].lookups = union(joined[i].lookups, unsettled)
+	}
+	return joined
+}
+
 // merge stands for any of some values.
 func merge(all ...flow) (merged flow) {
 	var elements []flow

@@ -1,7 +1,6 @@
 package jq
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/itchyny/gojq"
@@ -43,7 +42,7 @@ func (w *flowWalker) call(f *gojq.Func, at setting) flow {
 	case "select/1":
 		ifTrue, _ := argument(0, input).tests()
 		at.under(ifTrue).reads(input)
-		input.isSelected, input.selectedBy = true, slices.Concat(ifTrue, input.selectedBy)
+		input.isSelected, input.selectedBy = true, joinTests(ifTrue, input.selectedBy)
 		return input
 	case "del/1", "path/1":
 		values = append(values, w.target(args[0], at))

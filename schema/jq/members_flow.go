@@ -52,7 +52,7 @@ func (s setting) selected(value flow) setting {
 }
 
 func (s setting) under(tests []flow) setting {
-	s.tested, s.isInBranch = slices.Concat(s.tested, tests), true
+	s.tested, s.isInBranch = joinTests(s.tested, tests), true
 	return s
 }
 
@@ -206,7 +206,7 @@ func (w *flowWalker) logical(q *gojq.Query, at setting) flow {
 		reached = leftFalse
 	}
 	rightTrue, rightFalse := w.query(q.Right, at.under(reached)).tests()
-	return flow{isCondition: true, ifTrue: slices.Concat(leftTrue, rightTrue), ifFalse: slices.Concat(leftFalse, rightFalse)}
+	return flow{isCondition: true, ifTrue: joinTests(leftTrue, rightTrue), ifFalse: joinTests(leftFalse, rightFalse)}
 }
 
 // target walks the paths that an assignment sets, or del removes. The value in which they lie must still be there, and

@@ -138,6 +138,7 @@ func TestExpressionMayAllowForAnAbsentMember(t *testing.T) {
 		`def tip: .tip; [tip // 0, try tip]`,
 		`[(.a as $a | if $a == null then 0 else $a.b end), (.a as $a | select($a != null) | $a.b), (.a as $a | try $a.b)]`,
 		`[(.a as $a | $a as $b | $b // 1), ({a} | .a //= 1)]`,
+		strings.Repeat("(. and .) | ", 40) + strings.Repeat("select(.) | ", 200) + ".",
 		`.a.b = 1 | .c |= 2 | .d += 1 | .e //= 3 | .f[0].g = 4 | .lines[].note = "x" | .[.country] = 5`,
 		`[del(.a, .b.c, .lines[].note), path(.a.b), del(.lines[] | select(.qty == 2))]`,
 		`[({total, a} | del(.[] | nulls)), ({total, a} | with_entries(select(.value != null))), ([.a, .total] | map(values))]`,
@@ -148,6 +149,14 @@ func TestExpressionMayAllowForAnAbsentMember(t *testing.T) {
 		`[.lines[(0, 1)]["sku", "qty"]], [(.card, .fees)[keys[0], "id"]?] | select(length == 4)`,
 	} {
 		wantPlainValue(t, source, checked(t, source))
+	}
+}
+
+func TestArrayPatternRefusesAString(t *testing.T) {
+	for _, source := range []string{`.country as [$net, $tax] | $net`, `. as {country: [$net]} | $net`, `reduce .country as [$net] (0; $net)`} {
+		if values, err := checked(t, source).Run(t.Context(), oneValue, decoded(t, order)); err == nil {
+			t.Errorf("%s gives %v", source, values)
+		}
 	}
 }
 

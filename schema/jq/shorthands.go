@@ -11,12 +11,16 @@ import (
 // expandShorthands writes out the forms that read a member without a path, so that each lookup is a part of a term. Patterns with
 // computed names stay, and so do alternatives, since ?// is written for values of several shapes.
 func expandShorthands(query *gojq.Query) {
-	each(query, expandTerm)
+	var bindings []*gojq.Query // as they are written, since the expansion adds others
 	each(query, func(q *gojq.Query) {
 		if len(q.Patterns) == 1 {
-			expandPattern(q.Patterns, &q.Right)
+			bindings = append(bindings, q)
 		}
 	})
+	each(query, expandTerm)
+	for _, q := range bindings {
+		expandPattern(q.Patterns, &q.Right)
+	}
 }
 
 func expandTerm(t *gojq.Term) {
@@ -68,6 +72,9 @@ func bindParts(p *gojq.Pattern, depth int, body *gojq.Query) *gojq.Query {
 		if strings.HasPrefix(member.Key, "$") {
 			bindPart(patternIndex(member), &gojq.Pattern{Name: member.Key})
 		}
+	}
+	if len(p.Array) > 0 { // an index takes a string too, which the pattern refuses
+		body = bind(callOf(partName(depth)), &gojq.Pattern{Array: []*gojq.Pattern{{Name: "$_element"}}}, body)
 	}
 	return body
 }

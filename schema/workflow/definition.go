@@ -45,7 +45,7 @@ type Definition struct {
 	// MaxRunsBy is jq that sees only .input. It gives a number, or a string of at most 255 bytes.
 	MaxRunsBy string `toml:"max-runs-by" json:"max_runs_by,omitempty"`
 
-	Dialect
+	Dialect `toml:"-"`
 }
 
 // Step is one node of a workflow's graph. Its expressions are jq. They see the run's .input, and under .steps.NAME the

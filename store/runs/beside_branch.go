@@ -15,6 +15,7 @@ type branch struct {
 	definition workflow.Definition
 	steps      []workflow.Step // those steps; all of them below the child's ancestors
 	rows       []branchRow
+	sentBefore []string // the steps that the earlier runs of its chain have sent; all, if one of those is pruned
 
 	isBelow    bool // it is no ancestor of that child
 	isStopping bool
@@ -36,7 +37,8 @@ func (r branchRow) isOpen() bool {
 }
 
 const (
-	sqlBranches = `SELECT id, digest, iteration, state = 'rolling_back' OR cancelled = 1 FROM runs WHERE id` + inList + ` ORDER BY id`
+	sqlBranches = `SELECT id, digest, iteration, state = 'rolling_back' OR cancelled = 1, unplanned_in_doubt = 1
+	FROM runs WHERE id` + inList + ` ORDER BY id`
 
 	sqlBranchRows = `SELECT s.run_id, s.step, s.item, s.acknowledged = 1, s.verdict, coalesce(s.child_id, 0), ` + factColumns + `
 	FROM ` + withTickets + ` WHERE s.run_id` + inList + ` AND s.undo = 0`
@@ -47,7 +49,7 @@ func (f besideFinder) read(level map[int64]*branch) (all []*branch, err error) {
 	ids := []any{db.IDList(slices.Sorted(maps.Keys(level)))}
 	err = f.tx.sql.Each(sqlBranches, ids, func(scan func(...any) error) error {
 		var r branch
-		if err := scan(&r.ID, &r.Digest, &r.iteration, &r.isStopping); err != nil {
+		if err := scan(&r.ID, &r.Digest, &r.iteration, &r.isStopping, &r.Run.UnplannedInDoubt); err != nil {
 			return err
 		}
 		b := level[r.ID]
@@ -97,15 +99,40 @@ func (f besideFinder) complete(b *branch) error {
 		f.atLeastOnce[b.Digest] = effects.atLeastOnce
 	}
 	b.Run.AtLeastOnce = f.atLeastOnce[b.Digest]
+	if err := f.readEarlierRuns(b); err != nil {
+		return err
+	}
 	if !slices.ContainsFunc(b.steps, func(s workflow.Step) bool { return s.Workflow != "" }) {
 		return nil
 	}
 	return f.tx.readForRollback(&b.DueRun)
 }
 
+// The name of a pruned run's step is "".
+const sqlSentBefore = `WITH RECURSIVE earlier(id) AS (
+	SELECT previous_id FROM runs WHERE id = $1
+	UNION ALL
+	SELECT (SELECT previous_id FROM runs WHERE runs.id = earlier.id) FROM earlier WHERE id IS NOT NULL
+) SELECT DISTINCT coalesce(s.step, '') FROM earlier LEFT JOIN run_steps AS s ON s.run_id = earlier.id
+	WHERE earlier.id IS NOT NULL AND (s.run_id IS NULL OR s.ticket_id IS NOT NULL)`
+
+func (f besideFinder) readEarlierRuns(b *branch) error {
+	if !b.isBelow || b.iteration <= 1 {
+		return nil
+	}
+	sent, err := db.Collect(f.tx.sql, sqlSentBefore, []any{b.ID}, db.ScanText)
+	for _, s := range b.steps {
+		if slices.Contains(sent, s.Name) || slices.Contains(sent, "") {
+			b.sentBefore = append(b.sentBefore, s.Name)
+		}
+	}
+	return err
+}
+
 // irreversible leaves the done pivots below an ancestor to that ancestor's Ticket.HasDonePivot.
 func (b *branch) irreversible() (found beside) {
-	if slices.ContainsFunc(b.rows, func(r branchRow) bool { return r.isOpen() && b.wouldCount(r.ticket.Step) }) {
+	hasOpenRequest := slices.ContainsFunc(b.rows, func(r branchRow) bool { return r.isOpen() && b.wouldCount(r.ticket.Step) })
+	if hasOpenRequest || slices.ContainsFunc(b.steps, b.mayBeLost) {
 		found.openIn = b.ID
 	}
 	mayBeUndoneWhole := b.isCovered && (!b.isStopping || b.hasDoneAll())
@@ -113,15 +140,31 @@ func (b *branch) irreversible() (found beside) {
 		return found
 	}
 	done := b.definition.IrreversibleTickets(b.steps, b.Run)
-	if len(done) == 0 && b.isBelow && b.iteration > 1 { // the earlier runs of its chain have completed
-		if i := slices.IndexFunc(b.steps, func(s workflow.Step) bool { return b.wouldCount(s.Name) }); i >= 0 {
-			done = []workflow.Ref{{Step: b.steps[i].Name, Item: -1}}
+	for _, step := range b.sentBefore {
+		if b.wouldCount(step) {
+			done = append(done, workflow.Ref{Step: step, Item: -1})
 		}
 	}
 	for _, ref := range done {
 		found.done = append(found.done, doneBeside{b.definition.Name + "/" + ref.Step, fmt.Sprintf("%d/%s/%d", b.ID, ref.Step, ref.Item)})
 	}
 	return found
+}
+
+// mayBeLost reports whether a lost database may have sent a step that counts, and that has no ticket here yet. Its run will add
+// that ticket in doubt. An unfinished child before the step is taken to stop it, or two children could hold each other for ever.
+func (b *branch) mayBeLost(s workflow.Step) bool {
+	if !b.Run.UnplannedInDoubt || s.Signal != "" || slices.ContainsFunc(b.rows, func(r branchRow) bool { return r.ticket.Step == s.Name }) {
+		return false
+	}
+	ancestors := b.definition.Ancestors(s.Name)
+	stopsIt := func(r branchRow) bool {
+		t := r.ticket
+		hasSucceeded := (t.Status == workflow.Done && t.Verdict != workflow.Fails) || t.Status == workflow.Skipped || t.Status == workflow.Empty
+		needsNoSuccess := stepNamed(b.definition, t.Step).Optional && r.child == "" && t.Status != workflow.Abandoned && t.Status != workflow.DoneLate
+		return slices.Contains(ancestors, t.Step) && !hasSucceeded && !needsNoSuccess && !r.isOpen()
+	}
+	return b.wouldCount(s.Name) && !slices.ContainsFunc(b.rows, stopsIt)
 }
 
 // wouldCount reports whether the success of a step would make the rollback beside it ask.
