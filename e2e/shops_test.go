@@ -159,6 +159,7 @@ func TestTableOfThePage(t *testing.T) {
 		t.Errorf("%v: %s", err, out)
 	}
 	s.got("", "GET /v1/refunds/comanda-test")
+	s.need(exec.Command(s.Exe, "credit", "set", "C", "0.00", "MXN", "--db", s.File).Run())
 	must(s.Client.Order(t.Context(), server.URL, strings.Replace(harness.OrderBody("E", "O", "C", "5.00", harness.Line{SKU: "A", Quantity: 1}), "{", `{"refs":{"payment":"p"},`, 1)))(t)
 	s.become("done")
 	s.got("POST", `POST /v1/payments/p/refunds {"cents":500,"currency":"MXN","reference":"`+must(s.Query(t.Context(), `SELECT wire_key FROM outbox`))(t)+`"}`)

@@ -123,7 +123,7 @@ func TestBadInputHoldsUpNoOtherRun(t *testing.T) {
 	testrun.Slow(t, "jq that runs to its bounds")
 	t.Parallel()
 	sc := newScene(t, setup{steps: []workflow.Step{{Name: "reserve", Effect: "reserve", Each: `
-		if .input.is? == "endless" then last(repeat(1)) elif .input.is == "million" then [range(1000000)] else .input.lines end`}}})
+		if .input.is? == "endless" then last(repeat(1)) elif .input.is? == "million" then [range(1000000)] else .input.lines end`}}})
 	waiting := map[string]string{"endless": `{"is":"endless"}`, "million": `{"is":"million"}`, "string": `{"lines":"abc"}`, "error": `[]`}
 	for key, input := range waiting {
 		sc.Add(runTicket(key, input))
