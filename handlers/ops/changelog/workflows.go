@@ -42,10 +42,6 @@ func effects(isUsed use, tests ...func(target) bool) condition {
 func asStep(_ *facts, _ workflow.Definition, s workflow.Step, effect string) bool {
 	return s.Effect == effect
 }
-func asUndo(_ *facts, _ workflow.Definition, s workflow.Step, effect string) bool {
-	return s.Undo == effect
-}
-
 func asStepOrUndo(_ *facts, _ workflow.Definition, s workflow.Step, effect string) bool {
 	return s.Effect == effect || s.Undo == effect
 }
