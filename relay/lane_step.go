@@ -119,7 +119,8 @@ func (l *lane) hold(j *job) *end {
 		}
 		isInDoubt := j.next.past.Unknown > 0
 		allowsOnlyRepeats := gate.Stopped || gate.PayloadIsStale || gate.LacksPlace
-		stillHolds := gate.Held || gate.CancelIsDue || gate.AwaitsBeside || (allowsOnlyRepeats && !isInDoubt)
+		holdsEverySend := gate.Held || gate.CancelIsDue || gate.AwaitsBeside
+		stillHolds := holdsEverySend || (allowsOnlyRepeats && !isInDoubt)
 		mayBeLifted := gate.PastDeadline || gate.CancelAwaitsPivot // by a signal or a pivot, and neither releases held steps
 		if !stillHolds && mayBeLifted {
 			return requeueIn(tx, j, outcomeReleased, outbox.Requeue{WaitMS: pastDeadlineWait.Milliseconds()})

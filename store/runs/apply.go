@@ -94,7 +94,8 @@ func (r *PlannedRun) conflictsWith(other *PlannedRun) bool {
 func (r PlannedRun) readsWhatItWrites() bool {
 	endsTickets := len(r.Plan.Discard) > 0 || len(r.Plan.Outdated) > 0 || r.stops()
 	beginsOtherRun := r.Plan.Next != nil || r.movesQueue()
-	return r.doubtedSeq != 0 || endsTickets || beginsOtherRun || len(r.Plan.Refreshed) > 0 || len(r.dropped) > 0 || r.releasesUndos()
+	changesTickets := len(r.Plan.Refreshed) > 0 || len(r.dropped) > 0 || r.releasesUndos()
+	return r.doubtedSeq != 0 || endsTickets || beginsOtherRun || changesTickets
 }
 
 // stops reports whether the plan withdraws the run's steps, with or without a rollback.

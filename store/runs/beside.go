@@ -168,8 +168,11 @@ func (tx *Tx) newBesideFinder() besideFinder {
 // find takes the ticket that has started a child, and goes up some levels.
 func (f besideFinder) find(ticket int64, levels int) (beside, error) {
 	above, isStep, err := f.tx.stepAbove(ticket)
-	if err != nil || !isStep || levels == 0 {
+	if err != nil {
 		return beside{}, err
+	}
+	if !isStep || levels == 0 {
+		return beside{}, nil
 	}
 	found, isKnown := f.found[above.childStep]
 	if isKnown {

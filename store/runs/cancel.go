@@ -212,10 +212,12 @@ func (tx *Tx) resume(r Run) (err error) {
 }
 
 func (tx *Tx) acceptIrreversible(r Run) error {
-	err := tx.sql.Do(sqlAcknowledge, db.IDList([]int64{r.ID}))
-	isOfAnotherRun := strings.Contains(r.WaitsStep, "/")
-	if err != nil || !isOfAnotherRun {
+	if err := tx.sql.Do(sqlAcknowledge, db.IDList([]int64{r.ID})); err != nil {
 		return err
+	}
+	isOfAnotherRun := strings.Contains(r.WaitsStep, "/")
+	if !isOfAnotherRun {
+		return nil
 	}
 	return tx.acceptBeside(r.ID)
 }

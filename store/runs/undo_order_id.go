@@ -17,8 +17,11 @@ func (tx *Tx) StepOrderID(undo int64) (string, error) {
 	err := tx.sql.Together(
 		func() (err error) { step, err = tx.stepOf(undo); return err },
 		func() error { _, err := tx.sql.Find(sqlPayloadOfUndone, []any{undo}, &payload); return err })
-	if err != nil || step.UndoPayload != "" || step.Signal != "" { // a signal was not sent
+	if err != nil {
 		return "", err
+	}
+	if step.UndoPayload != "" || step.Signal != "" { // a signal was not sent
+		return "", nil
 	}
 	var members map[string]json.RawMessage
 	_ = json.Unmarshal([]byte(payload), &members) // a payload need not be an object

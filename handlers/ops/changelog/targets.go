@@ -172,7 +172,8 @@ func (t target) hasLookup() bool {
 
 func (t target) holdsSecret() bool {
 	hasCredential := t.has("token-file") || t.table.TokenEnv != "" || t.table.ClientFile != "" || t.isSigned()
-	return t.isGateway() || hasCredential || t.mayHaveSecretAddress() && !t.isUnseen
+	hasSecretAddress := t.mayHaveSecretAddress() && !t.isUnseen
+	return t.isGateway() || hasCredential || hasSecretAddress
 }
 
 func (t target) mayHaveSecretAddress() bool {

@@ -59,7 +59,8 @@ func asReliedOn(f *facts, d workflow.Definition, s workflow.Step, effect string)
 // staysDone is a step that a rollback can't take back, and that does not prevent the rollback either.
 func staysDone(f *facts, d workflow.Definition, s workflow.Step) bool {
 	isHarmless := slices.ContainsFunc(f.targets, func(t target) bool { return t.name == s.Effect && !t.isExactlyOnce() })
-	return d.HasUndo() && s.Undo == "" && !s.Pivot && !s.OnlyWakes && !isHarmless
+	isIrreversible := s.Undo == "" && !s.OnlyWakes && !isHarmless
+	return d.HasUndo() && isIrreversible && !s.Pivot
 }
 
 func hasDefaultUndoPayload(_ *facts, _ workflow.Definition, s workflow.Step) bool {
