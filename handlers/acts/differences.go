@@ -84,7 +84,7 @@ func readDifference(tx *outbox.Tx, row outbox.Difference) (Difference, error) {
 		err = d.findCustomer(tx)
 	case *outbox.KnownTicket:
 		d.At, err = known.EndedAt, d.findTicket(tx)
-	case *outbox.KnownRun:
+	case *runs.KnownRun:
 		d.At, err = known.EndedAt, d.findRun(tx)
 	case *outbox.KnownRerun:
 		d.At, err = known.AddedAt, d.findRun(tx)
@@ -97,7 +97,7 @@ func readDifference(tx *outbox.Tx, row outbox.Difference) (Difference, error) {
 func knownOf(row outbox.Difference) any {
 	known := map[outbox.DifferenceKind]any{
 		outbox.OfMovement: &shop.KnownMovement{}, outbox.OfDecision: &shop.KnownDecision{}, outbox.OfSale: &shop.KnownSale{},
-		outbox.OfLimit: &shop.KnownLimit{}, outbox.OfTicket: &outbox.KnownTicket{}, outbox.OfRun: &outbox.KnownRun{}, outbox.OfRerun: &outbox.KnownRerun{},
+		outbox.OfLimit: &shop.KnownLimit{}, outbox.OfTicket: &outbox.KnownTicket{}, outbox.OfRun: &runs.KnownRun{}, outbox.OfRerun: &outbox.KnownRerun{},
 		outbox.OfUnfinished: &outbox.KnownTicket{}, outbox.OfUnread: &outbox.KnownUnread{},
 	}[row.Kind]
 	if err := json.Unmarshal(row.Known, known); err != nil {

@@ -11,6 +11,7 @@ import (
 	"comanda/schema/translate"
 	"comanda/store/backup"
 	"comanda/store/outbox"
+	"comanda/store/runs"
 	"comanda/store/shop"
 )
 
@@ -121,9 +122,9 @@ func (d Difference) In(l Locale) string {
 			return say("unfinished", "Effect", k.EffectType)
 		}
 		return say("ticket", "Effect", k.EffectType, "State", l.term("status", k.Status), "ByHand", k.ByHand)
-	case *outbox.KnownRun:
-		return say("run", "Workflow", k.Workflow, "State", l.term("run", unlessCancelled(k.State, k.Cancelled)), "Step", k.FailedStep,
-			"Others", strings.Join(k.OtherSteps, ", "))
+	case *runs.KnownRun:
+		state := say("run", "Workflow", k.Workflow, "State", l.term("run", unlessCancelled(string(k.State), k.Cancelled)), "Step", k.FailedStep)
+		return strings.Join(append([]string{state}, l.LostRun(*k)...), "; ")
 	case *outbox.KnownUnread:
 		return l.say("known.unread", "Part", l.term("part", d.Subject), "Error", k.Error)
 	case *outbox.KnownRerun:

@@ -17,7 +17,7 @@ import (
 // chosenRuns are the runs of an act that may take all after a restore.
 type chosenRuns struct {
 	IDs      []int64 `arg:"" optional:"" name:"id" help:"The runs' numbers."`
-	Restored bool    `env:"-" help:"Take all runs that wait after a restore or a failover, in place of numbers. A run that may have taken another branch is continued only by its number."`
+	Restored bool    `env:"-" help:"Take all runs that wait after a restore or a failover, in place of numbers. Continuing them skips those that may have taken another branch, or that differ from the replaced file."`
 
 	Previewed string `env:"-" placeholder:"MARK" help:"The confirmation token that the preview has printed. With it, the act takes only the runs of that preview."`
 }
@@ -44,6 +44,8 @@ type runCancelCmd struct {
 
 type runContinueCmd struct {
 	chosenRuns
+	Branched bool                `env:"-" help:"Take the runs that --restored skips since they may have taken another branch. The preview lists their choices, and only --previewed confirms it."`
+	Workflow runview.FilterValue `env:"-" placeholder:"NAME" help:"With --branched: take only this workflow's runs."`
 	runActFlags
 }
 
@@ -147,7 +149,13 @@ func (s *session) runWithKey(file, key string) (int64, error) {
 }
 
 func (c *runContinueCmd) Run(s *session) error {
-	return s.actOnRuns(c.act(runs.RunAction{Do: runs.RunContinue}, runview.Filter{}), c.runActFlags)
+	if c.Workflow != "" && !c.Branched {
+		return settings.Usage(errors.New("--workflow belongs to --branched"))
+	}
+	act := c.act(runs.RunAction{Do: runs.RunContinue}, runview.Filter{})
+	act.Restored = c.Restored || c.Branched
+	act.Branched, act.OfWorkflow = c.Branched, string(c.Workflow)
+	return s.actOnRuns(act, c.runActFlags)
 }
 
 func (c *runEndCmd) Run(s *session) error {
@@ -185,7 +193,8 @@ func (s *session) actOnRuns(a runview.Action, f runActFlags) error {
 	}
 	a.Who = who()
 	do := a.Carry
-	preview := !f.Yes && a.Previewed == "" && (isBulk || len(a.IDs) > 1)
+	isConfirmed := a.Previewed != "" || (f.Yes && !a.Branched)
+	preview := !isConfirmed && (isBulk || len(a.IDs) > 1)
 	if preview {
 		do = a.Preview
 	}
@@ -204,6 +213,9 @@ func (s *session) actOnRuns(a runview.Action, f runActFlags) error {
 	if err := s.told(f.JSON, r, r.Text, func(row func(...string)) { runReportRows(r, rows, row) }); err != nil {
 		return err
 	}
+	if preview && r.HasEffect() && a.Branched {
+		return errors.New("nothing was done: add --previewed " + r.Previewed + " to do this for these runs")
+	}
 	if preview && r.HasEffect() && isBulk {
 		return errors.New("nothing was done: add --previewed " + r.Previewed + " to do this for these runs, or add --yes for all that match by then")
 	}
@@ -217,6 +229,9 @@ func (s *session) actOnRuns(a runview.Action, f runActFlags) error {
 }
 
 func runReportRows(r runview.Report, most int, row func(...string)) {
+	for _, c := range r.Choices {
+		row("choice", strconv.Itoa(c.Runs), c.Text)
+	}
 	for _, one := range r.Runs[:min(len(r.Runs), most)] {
 		row("run "+strconv.FormatInt(one.ID, 10), one.State, one.Key)
 	}

@@ -65,7 +65,9 @@ CREATE TABLE epochs (
   parted_boot          TEXT    NOT NULL DEFAULT '', -- with parted_boot_ms: parted_at by a boot clock
   parted_boot_ms       INTEGER NOT NULL DEFAULT 0,
   parted_synchronised  INTEGER NOT NULL DEFAULT 0,  -- 1: parted_at is from a synchronised clock
-  parted_seq           INTEGER NOT NULL DEFAULT 0   -- the changes up to this one are the original's
+  parted_seq           INTEGER NOT NULL DEFAULT 0,  -- the changes up to this one are the original's
+  compared             INTEGER NOT NULL DEFAULT 0,  -- 1: the replaced file has told what each run did in the gap
+  workflows            TEXT    NOT NULL DEFAULT 'null' -- JSON: the digest of each workflow at known_at
 ) STRICT;
 
 -- What the file that a restore has replaced knew better than the backup. A row is deleted once it is dealt with.

@@ -79,9 +79,10 @@ CREATE TABLE runs (
   kept_from           INTEGER,                     -- of such a rerun: the run that it repeats
   definition_changed  INTEGER NOT NULL DEFAULT 0,  -- such a rerun has found another definition at its start, and waits
   is_limited          INTEGER NOT NULL DEFAULT 0,  -- it has started under max-runs
-  may_have_branched   INTEGER NOT NULL DEFAULT 0,  -- in a lost database: see store/runs/lost_branch.go
+  may_have_branched   INTEGER NOT NULL DEFAULT 0,  -- in a lost database: see store/runs/open_choices.go
   holds_undos         INTEGER NOT NULL DEFAULT 0,  -- an undo in its tree waits for one of its requests: see store/runs/beside.go
   accepted_beside     TEXT    NOT NULL DEFAULT '', -- the done steps of other runs in spite of which an operator has continued its rollback
+  open_choice         TEXT    NOT NULL DEFAULT '', -- JSON: why its tree may have branched
   CONSTRAINT runs_ended_has_time CHECK ((state = 'running' OR state = 'rolling_back') = (ended_at IS NULL))
 ) STRICT;
 

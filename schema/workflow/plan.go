@@ -22,16 +22,29 @@ func (w *Workflow) Plan(ctx context.Context, run Run) Plan {
 	if run.LacksPlace && p.needsPlace() {
 		return w.requeue(ctx, run)
 	}
+	if departure := p.departure(); departure != nil {
+		run.Held = true
+		plan := w.Plan(ctx, run)
+		plan.Departure, plan.Err = departure, p.err(ctx)
+		return plan
+	}
 	p.dismissSignals()
 	p.announceEnd()
 	p.plan.Outcome = p.outcome()
 	p.reportUncompensated() // after the outcome, since a parent does not wait for this
 
-	p.plan.Err = cmp.Or(ctx.Err(), p.loadErr)
-	if p.plan.Err == nil && p.meter.isExceeded && p.meter.Tentative {
-		p.plan.Err = ErrOverBudget
-	}
+	p.plan.Err = p.err(ctx)
 	return p.plan
+}
+
+func (p *planner) err(ctx context.Context) error {
+	if err := cmp.Or(ctx.Err(), p.loadErr); err != nil {
+		return err
+	}
+	if p.meter.isExceeded && p.meter.Tentative {
+		return ErrOverBudget
+	}
+	return nil
 }
 
 // newPlanner leaves the meter to a caller that runs expressions.
@@ -292,7 +305,7 @@ func (p *planner) requestsOf(ctx context.Context, s *step) (tickets []NewTicket,
 
 func (s Step) keepsElements() bool { return s.Each != "" && (s.Undo != "" || s.FailWhen != "") }
 
-func (s *step) ticketType() string { return cmp.Or(s.Effect, s.Workflow) }
+func (s Step) ticketType() string { return cmp.Or(s.Effect, s.Workflow) }
 
 func (p *planner) isSetUp(s *step) bool {
 	return p.run.Effects[s.Effect] || p.run.Workflows[s.Workflow]

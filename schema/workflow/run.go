@@ -38,6 +38,8 @@ type Run struct {
 	UnplannedInDoubt bool
 	// MayLackSignals says that the application has yet to repeat the signals which that database had.
 	MayLackSignals bool
+	// LostPath is what the run has done in the file that a restore has replaced. Mostly it is nil.
+	LostPath *Path
 	// LostRow names a done ticket whose row is missing in the application's table comanda_tx_results. Mostly it is nil.
 	LostRow *Ref
 	// RerunWait is why a rerun that has kept steps must not go forward. Mostly it is the zero value.
@@ -173,6 +175,8 @@ type Plan struct {
 	Discard  []Ticket
 	Abandon  []Ticket // to be discarded although they may have happened
 	Wait     Wait     // the zero value unless a person is needed
+
+	Departure *Departure // the run must be held, since it would leave its LostPath there
 
 	Judged      []Ticket // done tickets with their new verdicts
 	SignalSteps []SignalStep

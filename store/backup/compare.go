@@ -14,6 +14,8 @@ type Compared struct {
 	Differences outbox.DifferenceCounts `json:"differences"`       // that are open in the restored file
 	NoFile      NoFile                  `json:"no_file,omitempty"` // why nothing was compared, or ""
 	NotCompared []string                `json:"not_compared"`      // the subjects that could not be read, each with its error
+
+	KnowsRuns bool `json:"-"` // the replaced file has all that the runs have done since the backup
 }
 
 // NoFile says why a restore had no file to compare the backup with.
@@ -132,6 +134,11 @@ func (f replacedFile) compare(ctx context.Context, tx *Tx, above Above) (c Compa
 	c.NotCompared = append([]string{}, c.NotCompared...) // a list in JSON, even if it is empty
 	if f.upgradeErr != nil {
 		c.NotCompared = append(c.NotCompared, fmt.Sprintf("what its older schema keeps in other tables (%v)", f.upgradeErr))
+	}
+	if !c.KnowsRuns || len(c.NotCompared) > 0 {
+		if err := outbox.MarkNotCompared(tx.outboxTx); err != nil {
+			return c, err
+		}
 	}
 	c.Differences, err = tx.CountDifferences()
 	return c, err

@@ -5,13 +5,15 @@ import (
 	"fmt"
 
 	"comanda/store/db"
+	"comanda/store/outbox/form"
 )
 
 // A ticket with an open difference goes to review: at the restore if the backup has it, and otherwise in place of its first send.
 //
 // Most tickets and runs that only the replaced file has have simply gone out. One that is added again before the catch-up is
 // repeated under its key, and needs no operator. After the catch-up it would pass for new. So it is recorded as OfSent, which
-// becomes a difference only in that case.
+// becomes a difference only in that case. The record of a step that was rejected becomes one whenever its key comes again. That of a
+// run lasts until the run ends: see package runs.
 
 const sqlHasDifferences = `SELECT 1 FROM comanda_differences LIMIT 1`
 
@@ -31,10 +33,11 @@ const (
 	// lacksDifference is a condition on a row of outbox.
 	lacksDifference = `(SELECT 1 FROM comanda_differences WHERE subject = outbox.idempotency_key LIMIT 1) IS NULL`
 
-	// The id of a difference is a sequence number.
+	// The id of a difference is a sequence number. $3 says that comanda has derived the key, so the catch-up means nothing for it.
 	sqlSentBecomesDifference = `UPDATE /*SQLite*/ OR IGNORE /*PostgreSQL*/ comanda_differences SET kind = item, item = ''
 	WHERE subject = $2 AND kind = '` + string(OfSent) + `'
-	AND (SELECT seq FROM outbox WHERE id = $1) > (SELECT min(caught_up_seq) FROM epochs WHERE caught_up_seq > comanda_differences.id)
+	AND CASE WHEN $3 THEN item = '` + string(OfTicket) + `'
+		ELSE (SELECT seq FROM outbox WHERE id = $1) > (SELECT min(caught_up_seq) FROM epochs WHERE caught_up_seq > comanda_differences.id) END
 	/*SQLite*/ /*PostgreSQL AND NOT EXISTS (SELECT 1 FROM comanda_differences AS d WHERE d.subject = $2 AND d.kind = comanda_differences.item)*/`
 
 	sqlCloseUnfinished = `DELETE FROM comanda_differences WHERE subject = $1 AND kind = '` + string(OfUnfinished) + `'`
@@ -45,7 +48,7 @@ const (
 // WhyHeld returns the cause for which a claimed ticket must go to review, or the zero value. Only a caller that has found
 // HasDifferences need ask.
 func WhyHeld(tx *Tx, t Ticket) (Reason, error) {
-	if _, err := tx.sql.Exec(sqlSentBecomesDifference, t.ID, t.Key); err != nil {
+	if _, err := tx.sql.Exec(sqlSentBecomesDifference, t.ID, t.Key, form.IsDerivedKey(t.Key)); err != nil {
 		return Reason{}, err
 	}
 	if err := tx.sql.Do(sqlCloseUnfinished, t.Key); err != nil {
@@ -64,8 +67,11 @@ func WhyHeld(tx *Tx, t Ticket) (Reason, error) {
 	return known.why(), tx.doubtIfSent(t.ID, known)
 }
 
-// doubtIfSent keeps a rollback from withdrawing, as unsent, a ticket that the replaced file had sent.
+// doubtIfSent keeps a rollback from withdrawing, as unsent, a ticket that the replaced file had sent. A rejection there ends the doubt.
 func (tx *Tx) doubtIfSent(ticket int64, known KnownTicket) error {
+	if known.Rejected {
+		return tx.CloseUnknown(ticket)
+	}
 	if known.Status == StatusDiscarded || known.Status == StatusDead {
 		return nil
 	}
@@ -82,6 +88,8 @@ func (tx *Tx) doubtIfSent(ticket int64, known KnownTicket) error {
 func (k KnownTicket) why() Reason {
 	const before = "in the file that the restore replaced, this ticket "
 	switch {
+	case k.Rejected:
+		return NewReason(before+"was rejected by its service: discard it, unless it should go out although its run has gone on without it", CauseDiffers, "kind", "rejected")
 	case k.Status == StatusDiscarded:
 		return NewReason(before+"was discarded: discard it again, unless it should go out after all", CauseDiffers, "kind", "discarded")
 	case k.Status == StatusDead:
@@ -142,8 +150,8 @@ func CloseDifferenceOf(tx *Tx, was Ticket, act ActionCode) error {
 	return tx.sql.Do(sqlCloseOfTicket, was.Key)
 }
 
-const sqlDropArrivedSent = `DELETE FROM comanda_differences WHERE kind = '` + string(OfSent) + `'
-	AND (SELECT seq FROM outbox WHERE idempotency_key = subject) <= coalesce((SELECT min(caught_up_seq) FROM epochs
+const sqlDropArrivedSent = `DELETE FROM comanda_differences WHERE kind = '` + string(OfSent) + `' AND item = '` + string(OfTicket) + `'
+	AND json_extract(known, '$.rejected') IS NULL AND (SELECT seq FROM outbox WHERE idempotency_key = subject) <= coalesce((SELECT min(caught_up_seq) FROM epochs
 		WHERE caught_up_seq > comanda_differences.id), 0)`
 
 // dropArrivedSent follows a catch-up. The tickets that were added again in time need their records no more.

@@ -13,7 +13,7 @@ type Above struct {
 type RunHooks struct {
 	ClockSet    func(tx *Tx, step int64) error
 	EpochBegins func(tx *Tx) error
-	TookOver    func(tx *Tx) error // the first start has moved the epoch's beginning
+	GapChanged  func(tx *Tx) error // the first start has moved the epoch's beginning, or no replaced file has told of its gap
 }
 
 func (h RunHooks) withDefaults() RunHooks {
@@ -23,8 +23,8 @@ func (h RunHooks) withDefaults() RunHooks {
 	if h.EpochBegins == nil {
 		h.EpochBegins = func(*Tx) error { return nil }
 	}
-	if h.TookOver == nil {
-		h.TookOver = func(*Tx) error { return nil }
+	if h.GapChanged == nil {
+		h.GapChanged = func(*Tx) error { return nil }
 	}
 	return h
 }

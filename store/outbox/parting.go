@@ -30,6 +30,7 @@ type epochStart struct {
 	knownAt int64 // 0 is taken from the newest rows
 	who     string
 
+	isCompared bool  // the replaced file tells what the runs have done since
 	promoted   bool  // another PostgreSQL server has taken over
 	continues  bool  // it only confirms the failover of the epoch before it
 	unbounded  bool  // rows of any age may be missing, or the copy may have sent since the parting

@@ -14,7 +14,7 @@ const (
 )
 
 // BeginRestored begins the epoch of a private copy that is about to replace the file. madeAt is the time in its manifest,
-// or nil. foreign means that the copy is another machine's, and was not adopted.
+// or nil. foreign means that the copy is another machine's, and was not adopted. The comparison follows, and may call MarkNotCompared.
 func BeginRestored(tx *Tx, madeAt *time.Time, machine string, adopt bool, who string) (foreign bool, err error) {
 	a, cause, err := tx.arrivalAs(machine, platform.Identity{Inode: -1}) // no file has this inode
 	if err != nil {
@@ -35,8 +35,18 @@ func BeginRestored(tx *Tx, madeAt *time.Time, machine string, adopt bool, who st
 	if err := tx.sql.ExecAll([]string{sqlMoveOut, sqlNoProcesses}); err != nil {
 		return false, err
 	}
-	_, err = BeginEpoch(tx, cause, knownAt, who)
+	_, err = tx.beginEpoch(epochStart{cause: cause, knownAt: knownAt, who: who, isCompared: true})
 	return a.Foreign && !adopt, err
+}
+
+const sqlMarkNotCompared = `UPDATE epochs SET compared = 0 WHERE id = (SELECT max(id) FROM epochs)`
+
+// MarkNotCompared says that no replaced file has told what the runs have done in the latest epoch's gap.
+func MarkNotCompared(tx *Tx) error {
+	if err := tx.sql.Do(sqlMarkNotCompared); err != nil {
+		return err
+	}
+	return tx.db.runs.GapChanged(tx)
 }
 
 // Hold keeps a private copy from working on any machine until it is adopted. See DB.Held.

@@ -16,6 +16,8 @@ type comparison struct {
 	tx       *Tx          // of the restored file
 	replaced replacedFile // it may be damaged
 	found    []outbox.Difference
+
+	knowsRuns bool // see checkHistory
 }
 
 // comparisonPart compares one subject. A part that fails keeps what it has found, and the other parts go on.
@@ -34,6 +36,7 @@ var comparisonParts = []comparisonPart{
 	{"pruned tickets", (*comparison).prunedTickets},
 	{"runs", (*comparison).runs},
 	{"reruns", (*comparison).reruns},
+	{"history", (*comparison).checkHistory},
 }
 
 // KeepDifferences is backup.Above.KeepDifferences.
@@ -58,6 +61,7 @@ func KeepDifferences(ctx context.Context, outboxTx *outbox.Tx, replaced string) 
 	if ctx.Err() != nil {
 		return result, ctx.Err()
 	}
+	result.KnowsRuns = c.knowsRuns
 	c.countEquals()
 	if err := outbox.AddDifferences(outboxTx, c.found); err != nil {
 		return result, err

@@ -2,6 +2,7 @@ package restore
 
 import (
 	"cmp"
+	"encoding/json"
 	"slices"
 
 	"comanda/schema/workflow"
@@ -10,85 +11,191 @@ import (
 	"comanda/store/runs"
 )
 
+// Each run of the replaced file that the backup has not seen end gets a record. It is a difference at once if the run has gone
+// another way there, or had an operator's signal. Otherwise it stays hidden until a plan departs from it.
+
+// replacedRun is a run of the replaced file.
+type replacedRun struct {
+	runs.KnownRun
+	id       int64
+	key      string
+	rejected []replacedTicket // its steps that a service has rejected
+
+	restored restoredRun
+}
+
+// restoredRun is how the backup has that run.
+type restoredRun struct {
+	id          int64 // 0 unless it has started
+	state       workflow.State
+	isCancelled bool
+	digest      string
+	start       restoredTicket // of a run that has not started
+}
+
 // A child of a run that has stopped is left out, since its parent's difference covers it.
-const sqlReplacedRuns = `SELECT o.idempotency_key, r.digest, r.workflow, o.aggregate_id, r.state, r.cancelled = 1, r.failed_step, coalesce(r.ended_at, 0)
-	FROM runs AS r JOIN outbox AS o ON o.id = r.id
+const sqlReplacedRuns = `SELECT r.id, o.idempotency_key, r.digest, r.workflow, o.aggregate_id, r.state, r.cancelled = 1, r.failed_step,
+	coalesce(r.ended_at, 0), r.next_id IS NOT NULL FROM runs AS r JOIN outbox AS o ON o.id = r.id
 	WHERE NOT EXISTS (SELECT 1 FROM runs AS parent WHERE parent.id = r.parent_id
 		AND parent.state <> 'completed' AND (parent.state <> 'running' OR parent.cancelled = 1)) ORDER BY r.id`
 
-func (c *comparison) runs() error {
-	return c.replaced.each(sqlReplacedRuns, nil, func(scan func(...any) error) error {
-		var key, digest string
-		var known outbox.KnownRun
-		if err := scan(&key, &digest, &known.Workflow, &known.AggregateID, &known.State, &known.Cancelled, &known.FailedStep, &known.EndedAt); err != nil {
-			return err
-		}
-		return c.compareRun(key, digest, known)
-	})
+func scanReplacedRun(scan func(...any) error, r *replacedRun) error {
+	err := scan(&r.id, &r.key, &r.Digest, &r.Workflow, &r.AggregateID, (*string)(&r.State), &r.Cancelled, &r.FailedStep, &r.EndedAt, &r.Path.HasNext)
+	r.Path.Completed = r.State == workflow.Completed
+	return err
 }
 
-const sqlRestoredRun = `SELECT r.state, r.cancelled = 1, r.digest FROM outbox AS o JOIN runs AS r ON r.id = o.id WHERE o.idempotency_key = $1`
+// runComparison is the part of a comparison that is about runs.
+type runComparison struct {
+	*comparison
+	inherited    map[string]int                 // the places in found of an earlier restore's records, by the run's key
+	definitions  map[string]workflow.Definition // of either file, by digest
+	pathsUnknown error                          // one damaged page does not keep the other runs from being compared
+}
 
-func (c *comparison) compareRun(key, digestThere string, known outbox.KnownRun) error {
-	there := runs.DirectionOf(workflow.State(known.State), known.Cancelled)
-	var state workflow.State
-	var isCancelled bool
-	var digest string
-	hasStarted, err := c.tx.sql.Find(sqlRestoredRun, []any{key}, (*string)(&state), &isCancelled, &digest)
-	if err != nil {
-		return err
-	}
-	if hasStarted {
-		if state.Ended() {
-			return nil
+func (c *comparison) runs() error {
+	part := runComparison{comparison: c, inherited: map[string]int{}, definitions: map[string]workflow.Definition{}}
+	for i, d := range c.found {
+		isHidden := d.Kind == outbox.OfSent && d.Item == string(outbox.OfRun)
+		if d.ID != 0 && (isHidden || d.Kind == outbox.OfRun) {
+			part.inherited[d.Subject] = i
 		}
-		if digest != digestThere {
-			known.OtherSteps, err = c.stepsOutside(key, digest)
-		}
-		if there != runs.DirectionOf(state, isCancelled) || len(known.OtherSteps) > 0 {
-			c.addKnown(outbox.OfRun, key, "", known)
-		}
-		return err
 	}
-	ticket, err := c.restoredTicket(key)
-	if err != nil {
-		return err
+	return cmp.Or(inPages(c, sqlReplacedRuns, scanReplacedRun, part.comparePage), part.pathsUnknown)
+}
+
+func (c *runComparison) comparePage(page []replacedRun) error {
+	goneOn := map[int64]*replacedRun{}
+	for i := range page {
+		r := &page[i]
+		if err := c.readRestoredRun(r); err != nil {
+			return err
+		}
+		isLostRerun := r.isLost() && form.IsRerunKey(r.key) // reruns has those
+		if !r.hasEndedInBackup() && !isLostRerun {
+			goneOn[r.id] = r
+		}
 	}
-	isLost := ticket.status == ""
-	switch {
-	case ticket.status == statusPruned, isLost && form.IsRerunKey(key): // reruns has the latter
-	case there != runs.Forward, ticket.isScheduled:
-		c.addKnown(outbox.OfRun, key, "", known)
-	case isLost:
-		c.addSent(outbox.OfRun, key, known)
-		if !workflow.State(known.State).Ended() {
-			return c.addIfLost(key, outbox.KnownTicket{EffectType: known.Workflow, AggregateID: known.AggregateID, Status: outbox.StatusProcessing})
+	c.pathsUnknown = cmp.Or(c.pathsUnknown, c.readPaths(goneOn), c.readOperatorSignals(goneOn))
+	for _, r := range page {
+		if goneOn[r.id] == nil {
+			continue
+		}
+		if err := c.compareRun(r); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-// The ticket of a signal is no request of its step.
-const sqlReplacedSteps = `SELECT DISTINCT s.step, t.effect_type FROM outbox AS o JOIN run_steps AS s ON s.run_id = o.id JOIN outbox AS t ON t.id = s.ticket_id
-	WHERE o.idempotency_key = $1 AND s.undo = 0 AND t.attempts > 0 AND t.effect_type <> '` + form.TicketSignal + `' ORDER BY s.step`
+const sqlRestoredRun = `SELECT r.id, r.state, r.cancelled = 1, r.digest FROM outbox AS o JOIN runs AS r ON r.id = o.id WHERE o.idempotency_key = $1`
 
-// stepsOutside names the steps that a run has begun in the replaced file after a refresh, and that its restored definition does not
-// have with the same effect. The restored run would neither recognise nor undo those.
-func (c *comparison) stepsOutside(key, digest string) (names []string, err error) {
-	restored, err := runs.In(c.tx.outboxTx).WorkflowDefinition(digest)
+func (c *comparison) readRestoredRun(r *replacedRun) error {
+	here := &r.restored
+	here.state = workflow.Running
+	hasStarted, err := c.tx.sql.Find(sqlRestoredRun, []any{r.key}, &here.id, (*string)(&here.state), &here.isCancelled, &here.digest)
 	if err != nil {
-		return nil, err
-	}
-	err = c.replaced.each(sqlReplacedSteps, []any{key}, func(scan func(...any) error) error {
-		var name, effect string
-		err := scan(&name, &effect)
-		isSame := func(s workflow.Step) bool { return s.Name == name && cmp.Or(s.Effect, s.Workflow) == effect }
-		if !slices.ContainsFunc(restored.Steps, isSame) {
-			names = append(names, name)
-		}
 		return err
-	})
-	return names, err
+	}
+	if !hasStarted {
+		here.start, err = c.restoredTicket(r.key)
+	}
+	return err
+}
+
+func (r replacedRun) hasEndedInBackup() bool {
+	return r.restored.state.Ended() || r.restored.start.status == statusPruned
+}
+
+// isLost reports whether the backup lacks even the run's ticket.
+func (r replacedRun) isLost() bool { return r.restored.id == 0 && r.restored.start.status == "" }
+
+func (c *runComparison) compareRun(r replacedRun) error {
+	wasDifferent := c.joinInherited(&r)
+	if r.restored.id != 0 && r.Departure == nil {
+		definition, err := c.restoredDefinition(r.restored.digest)
+		if err != nil {
+			return err
+		}
+		r.Departure, err = runs.DepartureOf(runs.In(c.tx.outboxTx), r.restored.id, definition, r.Path)
+		if err != nil {
+			return err
+		}
+	}
+	direction := runs.DirectionOf(r.State, r.Cancelled)
+	if direction == runs.Forward { // any other end is the run's own difference
+		if err := c.addRejections(r.rejected); err != nil {
+			return err
+		}
+	}
+	goesOtherWay := direction != runs.DirectionOf(r.restored.state, r.restored.isCancelled)
+	wasSentEarly := r.restored.start.isScheduled
+	if wasDifferent || goesOtherWay || wasSentEarly || r.Departure != nil || len(r.Signals) > 0 {
+		c.addRun(outbox.OfRun, "", r)
+		return nil
+	}
+	c.addRun(outbox.OfSent, string(outbox.OfRun), r)
+	if !r.isLost() || r.State.Ended() {
+		return nil
+	}
+	return c.addIfLost(r.key, outbox.KnownTicket{EffectType: r.Workflow, AggregateID: r.AggregateID, Status: outbox.StatusProcessing})
+}
+
+// joinInherited adds what the file before the replaced one knew of a run, and reports whether that is an open difference.
+func (c *runComparison) joinInherited(r *replacedRun) (isDifference bool) {
+	i, isInherited := c.inherited[r.key]
+	if !isInherited {
+		return false
+	}
+	var earlier runs.KnownRun
+	_ = json.Unmarshal(c.found[i].Known, &earlier) // a damaged record still holds its run
+	earlier.Path = earlier.Path.Join(r.Path)
+	earlier.Signals = slices.Concat(earlier.Signals, r.Signals)
+	isDifference = c.found[i].Kind == outbox.OfRun
+	if isDifference || (earlier.State.Ended() && r.State == workflow.Running && !r.Cancelled) {
+		r.KnownRun = earlier
+	}
+	r.Path, r.Signals = earlier.Path, earlier.Signals
+	return isDifference
+}
+
+// addRun takes the place of an inherited record.
+func (c *runComparison) addRun(kind outbox.DifferenceKind, item string, r replacedRun) {
+	c.addKnown(kind, r.key, item, r.KnownRun)
+	if i, isInherited := c.inherited[r.key]; isInherited {
+		last := len(c.found) - 1
+		c.found[last].ID = c.found[i].ID
+		c.found[i], c.found = c.found[last], c.found[:last]
+	}
+}
+
+func (c *runComparison) restoredDefinition(digest string) (d workflow.Definition, err error) {
+	d, isRead := c.definitions[digest]
+	if isRead {
+		return d, nil
+	}
+	d, err = runs.In(c.tx.outboxTx).WorkflowDefinition(digest)
+	if err == nil {
+		c.definitions[digest] = d
+	}
+	return d, err
+}
+
+// addRejections keeps a step from being sent unasked to a service that may accept it by now.
+func (c *comparison) addRejections(rejected []replacedTicket) error {
+	for _, t := range rejected {
+		restored, err := c.restoredTicket(t.key)
+		if err != nil {
+			return err
+		}
+		switch restored.status {
+		case "":
+			c.addKnown(outbox.OfSent, t.key, string(outbox.OfTicket), t.KnownTicket)
+		case outbox.StatusPending, outbox.StatusProcessing, outbox.StatusReview:
+			c.addKnown(outbox.OfTicket, t.key, "", t.KnownTicket)
+		}
+	}
+	return nil
 }
 
 const sqlReplacedReruns = `SELECT o.idempotency_key, r.workflow, o.aggregate_id, again.idempotency_key,

@@ -66,7 +66,7 @@ func (c *comparison) ticketsOf(query string) error {
 var ofOrdersEnd = []outbox.CauseCode{outbox.CauseWithdrawn, outbox.CauseUndone, outbox.CauseGoodsStopped}
 
 // wasStopped reports whether the ticket has ended unsent or rejected. A step counts only if an operator has discarded it, since
-// any other end follows from its run's, or leads to it.
+// any other end is compared with its run.
 func (t replacedTicket) wasStopped() bool {
 	if outbox.IsStepKey(t.key) {
 		return t.Status == outbox.StatusDiscarded && (t.Cause == outbox.CauseDiscarded || t.Cause == outbox.CauseGivenUp)
@@ -114,7 +114,7 @@ func (c *comparison) compareTicket(t replacedTicket) error {
 	case t.differsFrom(restored):
 		c.addKnown(outbox.OfTicket, t.key, "", t.KnownTicket)
 	case restored.status == "":
-		c.addSent(outbox.OfTicket, t.key, t.KnownTicket)
+		c.addSent(t)
 	}
 	return nil
 }
@@ -133,11 +133,11 @@ func (t replacedTicket) differsFrom(restored restoredTicket) bool {
 	return t.ByHand || t.retiredKeys > restored.retiredKeys || restored.isScheduled
 }
 
-// addSent records a ticket or run that only the replaced file has. The tickets that comanda adds by itself are in doubt after the
+// addSent records a ticket that only the replaced file has. The tickets that comanda adds by itself are in doubt after the
 // catch-up too, and need no record.
-func (c *comparison) addSent(kind outbox.DifferenceKind, key string, known any) {
-	if !form.IsDerivedKey(key) {
-		c.addKnown(outbox.OfSent, key, string(kind), known)
+func (c *comparison) addSent(t replacedTicket) {
+	if !form.IsDerivedKey(t.key) {
+		c.addKnown(outbox.OfSent, t.key, string(outbox.OfTicket), t.KnownTicket)
 	}
 }
 

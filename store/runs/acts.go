@@ -200,7 +200,7 @@ func (tx *Tx) ActOnRun(id int64, a RunAction) (Run, error) {
 	if err != nil {
 		return r, err
 	}
-	if err := tx.closeDifferences(r); err != nil {
+	if err := tx.closeDifferences(r, a.Do); err != nil {
 		return r, err
 	}
 	if err := outbox.LogAs(tx.outbox, a.Who, code, fmt.Sprint("run ", id), detail); err != nil {

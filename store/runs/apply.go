@@ -50,7 +50,7 @@ func (tx *Tx) storePlans(current []PlannedRun) error {
 // storeOwnPart stores what few plans have.
 func (tx *Tx) storeOwnPart(r PlannedRun) error {
 	parts := []func(PlannedRun) error{tx.storeVerdicts, tx.presumeSent, tx.storeRefreshed,
-		tx.discard, tx.parkOutdated, tx.abandon, tx.endDelays, tx.releaseUndos}
+		tx.discard, tx.parkOutdated, tx.abandon, tx.endDelays, tx.releaseUndos, tx.followLostPath}
 	for _, store := range parts {
 		if err := store(r); err != nil {
 			return err
@@ -84,7 +84,7 @@ const mostCompared = 100
 // conflictsWith is true for a run in doubt or with a new buyer, since its plan reaches the shop's hooks and the epoch.
 func (r *PlannedRun) conflictsWith(other *PlannedRun) bool {
 	goesAlone := func(r *PlannedRun) bool {
-		return r.doubtedSeq != 0 || len(r.Plan.Refreshed) > 0 || len(r.Plan.Outdated) > 0
+		return r.followsLoss() || len(r.Plan.Refreshed) > 0 || len(r.Plan.Outdated) > 0
 	}
 	return r.root == other.root || r.aggregate == other.aggregate || goesAlone(r) || goesAlone(other)
 }
@@ -95,8 +95,11 @@ func (r PlannedRun) readsWhatItWrites() bool {
 	endsTickets := len(r.Plan.Discard) > 0 || len(r.Plan.Outdated) > 0 || r.stops()
 	beginsOtherRun := r.Plan.Next != nil || r.movesQueue()
 	changesTickets := len(r.Plan.Refreshed) > 0 || len(r.dropped) > 0 || r.releasesUndos()
-	return r.doubtedSeq != 0 || endsTickets || beginsOtherRun || changesTickets
+	return r.followsLoss() || endsTickets || beginsOtherRun || changesTickets
 }
+
+// followsLoss reports whether a lost database may have gone on with the run.
+func (d DueRun) followsLoss() bool { return d.doubtedSeq != 0 || d.lost != nil }
 
 // stops reports whether the plan withdraws the run's steps, with or without a rollback.
 func (r PlannedRun) stops() bool { return r.rollsBack() || r.Run.Ending }

@@ -92,7 +92,7 @@ func (d DueRun) isOrdinary() bool {
 	run := d.Run
 	isStopping := run.RollingBack || run.Ending || run.Cancelled || run.CancelRequested || run.Held || run.Queued || run.LacksPlace
 	isOfOrder := d.private.data != "" || d.private.built != "" || d.hasNewBuyer || strings.Contains(run.Key, ":order.")
-	isInDoubt := d.doubtedSeq != 0 || run.UnplannedInDoubt || d.treeHasLostRow || d.keptFrom != 0
+	isInDoubt := d.followsLoss() || run.UnplannedInDoubt || d.treeHasLostRow || d.keptFrom != 0
 	return !isStopping && !isOfOrder && !isInDoubt && d.Crashes == 0 && !d.IsSuspect
 }
 

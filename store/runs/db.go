@@ -14,7 +14,7 @@ func Open(ctx context.Context, path string, opt db.Options, above outbox.Above) 
 	above.Runs = outbox.RunHooks{
 		ClockSet:    func(tx *outbox.Tx, step int64) error { return ClockSet(In(tx), step) },
 		EpochBegins: func(tx *outbox.Tx) error { return EpochBegins(In(tx)) },
-		TookOver:    func(tx *outbox.Tx) error { return HoldBranchedRuns(In(tx)) },
+		GapChanged:  func(tx *outbox.Tx) error { return HoldOpenChoices(In(tx)) },
 	}
 	return outbox.Open(ctx, path, opt, above)
 }

@@ -30,6 +30,7 @@ func (tx *Tx) SetWorkflows(all []workflow.Definition, who string) error {
 	if err := tx.completeEarlierDefinitions(all); err != nil {
 		return err
 	}
+	var isDeploy bool
 	for _, d := range all {
 		digest, err := tx.addDefinition(d)
 		if err != nil {
@@ -43,6 +44,7 @@ func (tx *Tx) SetWorkflows(all []workflow.Definition, who string) error {
 			return err
 		}
 		if changed > 0 {
+			isDeploy = true
 			err = tx.applyLimit(d)
 			if err != nil {
 				return err
@@ -52,6 +54,11 @@ func (tx *Tx) SetWorkflows(all []workflow.Definition, who string) error {
 			return err
 		}
 		if err := outbox.MakeOneReal(tx.outbox, outbox.TargetAddress{Name: d.Name, URL: outbox.InWorkflow}, who); err != nil {
+			return err
+		}
+	}
+	if isDeploy {
+		if err := HoldOpenChoices(tx); err != nil {
 			return err
 		}
 	}
@@ -117,7 +124,8 @@ func (tx *Tx) completeEarlierDefinitions(todays []workflow.Definition) error {
 		if err != nil || i < 0 { // a damaged one must not stop the start, and the plans of its runs report it
 			return nil
 		}
-		if d = d.InZone(todays[i].Zone); d.Zone != "" {
+		d = d.InZone(todays[i].Zone)
+		if d.Zone != "" {
 			withZone, _ := encodeDefinition(d)
 			text = string(withZone)
 		}

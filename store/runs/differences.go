@@ -38,8 +38,7 @@ type RunDifference struct {
 	// Outcome is the run's end there: completed, failed, rolled_back or cancelled. Otherwise it is begun, or rerun for a rerun that
 	// was made there too.
 	Outcome string
-	// OtherSteps are as in outbox.KnownRun.
-	OtherSteps []string
+	Known   KnownRun
 
 	id          int64
 	isAlike     bool // the run is rolling back here too
@@ -64,19 +63,18 @@ func scanDifference(scan func(...any) error, d *RunDifference) error {
 		d.Outcome = "rerun"
 		return err
 	}
-	var known outbox.KnownRun
-	_ = json.Unmarshal([]byte(text), &known) // a damaged record still holds its run
-	d.Outcome, d.OtherSteps = outcomeOf(known), known.OtherSteps
+	_ = json.Unmarshal([]byte(text), &d.Known) // a damaged record still holds its run
+	d.Outcome = outcomeOf(d.Known)
 	wentBack := d.Outcome == string(workflow.Cancelled) || d.Outcome == string(workflow.RolledBack)
-	d.isAlike = wentBack && state == string(workflow.RollingBack) && len(d.OtherSteps) == 0
+	d.isAlike = wentBack && state == string(workflow.RollingBack) && d.Known.Departure == nil
 	return err
 }
 
-func outcomeOf(known outbox.KnownRun) string {
-	state := workflow.State(known.State)
+func outcomeOf(known KnownRun) string {
+	state := known.State
 	switch {
 	case state.Ended():
-		return known.State
+		return string(state)
 	case state == workflow.RollingBack && known.Cancelled:
 		return string(workflow.Cancelled)
 	case state == workflow.RollingBack:
@@ -123,14 +121,14 @@ func (tx *Tx) holdingDifference(r Run) (*RunDifference, error) {
 	return &all[i], err
 }
 
-// ContinuesOnlyByNumber reports whether continuing all restored runs must leave a run out.
-func (tx *Tx) ContinuesOnlyByNumber(r Run) (bool, error) {
+// HasDifference reports whether one holds a run's tree, so that only its number continues the run.
+func (tx *Tx) HasDifference(r Run) (bool, error) {
 	difference, err := tx.holdingDifference(r)
-	return difference != nil || r.MayHaveBranched, err
+	return difference != nil, err
 }
 
 // closeDifferences follows an act on a run that was held. A descendant that stays held keeps its difference.
-func (tx *Tx) closeDifferences(before Run) error {
+func (tx *Tx) closeDifferences(before Run, act string) error {
 	all, err := tx.differencesOfTree(before)
 	if err != nil {
 		return err
@@ -139,11 +137,36 @@ func (tx *Tx) closeDifferences(before Run) error {
 		if d.isStillHeld {
 			continue
 		}
-		if _, err := outbox.CloseDifference(tx.outbox, d.id); err != nil {
+		if act == RunContinue && d.isRepeatable() {
+			err = tx.hideRecord(d)
+		} else {
+			_, err = outbox.CloseDifference(tx.outbox, d.id)
+		}
+		if err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// isRepeatable reports whether an operator who continues the run may expect it to go as it went there.
+func (d RunDifference) isRepeatable() bool {
+	return DirectionOf(d.Known.State, d.Known.Cancelled) == Forward && d.Known.Departure == nil
+}
+
+const (
+	sqlDropHidden = `DELETE FROM comanda_differences WHERE subject = (SELECT subject FROM comanda_differences WHERE id = $1) AND ` + isHiddenRecord
+	sqlHideRecord = `UPDATE comanda_differences SET kind = '` + string(outbox.OfSent) + `', item = kind, known = $2 WHERE id = $1`
+)
+
+// hideRecord keeps the run's path, so that the run asks again before it departs from that.
+func (tx *Tx) hideRecord(d RunDifference) error {
+	d.Known.Signals = nil
+	text, _ := json.Marshal(d.Known) // it was read from JSON
+	if err := tx.sql.Do(sqlDropHidden, d.id); err != nil {
+		return err
+	}
+	return tx.sql.Do(sqlHideRecord, d.id, string(text))
 }
 
 const (

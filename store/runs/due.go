@@ -33,6 +33,7 @@ type DueRun struct {
 	aggregate      string
 	private        privateInput
 	doubtedSeq     int64
+	lost           *KnownRun // its hidden record after a restore, or nil
 	ticketIDs      map[workflow.Ref]int64
 	signalIDs      map[string]int64 // by name
 	secondSignals  []keptSignal     // those that were kept behind one of these
@@ -162,6 +163,10 @@ func (tx *Tx) readDue(f DueFilter, values valueChoice) ([]DueRun, error) {
 		return nil, err
 	}
 	err = tx.readLostRows(all)
+	if err != nil {
+		return nil, err
+	}
+	err = tx.readLostPaths(all)
 	if err != nil {
 		return nil, err
 	}

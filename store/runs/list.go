@@ -2,6 +2,7 @@ package runs
 
 import (
 	"cmp"
+	"encoding/json"
 	"math"
 	"slices"
 
@@ -36,8 +37,10 @@ type Run struct {
 	WaitsItem   int                `json:"waits_item,omitempty"`
 	WaitsUndo   bool               `json:"waits_undo,omitempty"`
 	WaitsDetail string             `json:"waits_detail,omitempty"`
-	// MayHaveBranched says that it waits after a restore, since a timer may have sent it down another branch in the lost database.
-	MayHaveBranched bool `json:"may_have_branched,omitempty"`
+	// MayHaveBranched says that it waits after a restore, since its tree may have taken another branch in the lost database.
+	// OpenChoice says where. It is nil if an earlier release has held the run.
+	MayHaveBranched bool             `json:"may_have_branched,omitempty"`
+	OpenChoice      *workflow.Choice `json:"open_choice,omitempty"`
 
 	ParentID int64 `json:"parent_id,omitempty"`
 	Queued   bool  `json:"queued,omitempty"` // it waits for its turn under exclusive or max-runs
@@ -77,13 +80,17 @@ const runColumns = `r.id, o.idempotency_key, r.workflow, o.aggregate_id, r.state
 	CASE WHEN r.rerun_key IS NULL THEN '' WHEN coalesce((SELECT status FROM outbox WHERE idempotency_key = r.rerun_key), (SELECT status FROM outbox
 		WHERE idempotency_key = (SELECT root.rerun_key FROM runs AS root WHERE root.id = r.root_id))) = 'discarded' THEN '' ELSE r.rerun_key END,
 	coalesce(r.root_id, r.id), coalesce(r.first_id, r.id), coalesce(r.kept_from, 0), r.dismissed = 1, r.exclusive_to, r.is_limited = 1,
-	r.held = 1 AND r.may_have_branched = 1, CASE WHEN r.ended_at IS NULL THEN ` + hasOldDefinition + ` ELSE FALSE END`
+	r.held = 1 AND r.may_have_branched = 1, r.open_choice, CASE WHEN r.ended_at IS NULL THEN ` + hasOldDefinition + ` ELSE FALSE END`
 
 func scanRun(scan func(...any) error, r *Run) error {
+	var choice string
 	err := scan(&r.ID, &r.Key, &r.Workflow, &r.AggregateID, (*string)(&r.State), &r.Cancelled, &r.FailedStep, &r.Incomplete, &r.StartedAt, &r.EndedAt,
 		(*string)(&r.WaitsFor), &r.WaitsStep, &r.WaitsItem, &r.WaitsUndo, &r.WaitsDetail, &r.digest, &r.held, &r.CancelledWithOrder, &r.CancelledBy,
 		&r.ParentID, &r.Queued, &r.FirstKey, &r.Iteration, &r.PreviousID, &r.NextID, &r.isInTree, &r.RerunAs, &r.root, &r.first,
-		&r.KeptFrom, &r.isDismissed, &r.queueKey, &r.IsLimited, &r.MayHaveBranched, &r.OldDefinition)
+		&r.KeptFrom, &r.isDismissed, &r.queueKey, &r.IsLimited, &r.MayHaveBranched, &choice, &r.OldDefinition)
+	if r.MayHaveBranched {
+		_ = json.Unmarshal([]byte(choice), &r.OpenChoice) // the run waits without it too
+	}
 	if r.IsLimited && r.queueKey != nil {
 		r.LimitValue = *r.queueKey
 	}

@@ -10,7 +10,7 @@ import (
 
 // After a restore, or a promotion that may have lost commits, the lost database may have gone on with a run, or rolled it
 // back. So the tickets that are planned for it from then on are in doubt (doubt.go), and a run with an undo waits for a person.
-// So does a run that may have taken another branch there (lost_branch.go).
+// So does a run that would leave the path in the replaced file (lost_path.go), or without that file, one that could (open_choices.go).
 
 const (
 	hasUndo = `(SELECT has_undo FROM workflow_definitions WHERE digest = runs.digest) = 1`
@@ -54,7 +54,7 @@ func EpochBegins(tx *Tx) error {
 	if err := tx.holdTrees(roots); err != nil {
 		return err
 	}
-	if err := HoldBranchedRuns(tx); err != nil {
+	if err := HoldOpenChoices(tx); err != nil {
 		return err
 	}
 	// A step that was about to be withdrawn is in doubt now, and must reach a relay to be looked up.
@@ -101,12 +101,12 @@ func (tx *Tx) doubtNewRuns(ids []int64) error {
 	return tx.holdNewRuns(toHold)
 }
 
-// holdNewRuns holds those with an undo or a timed signal, and their trees, unless an operator has let those go on already.
+// holdNewRuns holds those with an undo or an open choice, and their trees, unless an operator has let those go on already.
 func (tx *Tx) holdNewRuns(ids []int64) error {
 	if len(ids) == 0 {
 		return nil
 	}
-	if err := tx.holdNewBranchedRuns(ids); err != nil {
+	if err := tx.holdNewOpenChoices(ids); err != nil {
 		return err
 	}
 	roots, err := db.Collect(tx.sql, sqlRootsToHold, []any{db.IDList(ids)}, db.ScanID)

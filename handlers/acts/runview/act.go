@@ -33,6 +33,10 @@ type Action struct {
 	Zone     *time.Location // of the times in Filter; nil means UTC
 	Limits   *login.Limits  // of the login that acts, or nil
 
+	// Branched has a continuation with Restored take only the runs that it would skip for an open choice. Carry then needs Previewed.
+	Branched   bool
+	OfWorkflow string // with Branched: only the runs of this workflow, or "" for all
+
 	// IgnoreLaterRuns has a refresh by filter also take the runs of Report.LeftOut.
 	IgnoreLaterRuns bool
 
@@ -129,6 +133,9 @@ func allowedIDs(all []One) (ids []int64) {
 // Carry does the act in short transactions. A run whose state does not allow it is left alone and reported. The error is an
 // acts.Problem for an act that is invalid in itself, or ErrNotAsPreviewed.
 func (a Action) Carry(ctx context.Context, database *store.DB) (Report, error) {
+	if a.Branched && a.Previewed == "" {
+		return Report{}, acts.Problem("runs that may have taken another branch are continued together only after a preview: preview it, and give the mark of that preview")
+	}
 	a.previewedAt = cmp.Or(readCoverage(a.Previewed).previewedAt, database.Now().UnixMilli())
 	a.Checks = &runs.RefreshChecks{}
 	err := a.checkAppDB(ctx, database)
@@ -225,6 +232,9 @@ func (a Action) restoredRuns(ctx context.Context, db *store.DB) ([]One, error) {
 	if a.Do != runs.RunContinue {
 		return held, nil
 	}
+	if a.Branched {
+		return a.branchedAmong(held), nil
+	}
 	inDoubt, err := a.listAll(ctx, db, runs.RunFilter{WaitsFor: workflow.WaitsInDoubt})
 	if err != nil {
 		return nil, err
@@ -266,20 +276,6 @@ func withDifferingSteps(ctx context.Context, db *store.DB, chosen []One) ([]One,
 		return nil
 	})
 	return append(chosen, skipped...), err
-}
-
-// skipIfHeld marks a run that only its number continues, unless the act names it.
-func (a Action) skipIfHeld(tx *outbox.Tx, r runs.Run) (One, error) {
-	one := oneOf(r)
-	if !a.Restored || a.Do != runs.RunContinue {
-		return one, nil
-	}
-	var err error
-	one.isSkipped, err = runs.In(tx).ContinuesOnlyByNumber(r)
-	if one.isSkipped {
-		one.Why = fmt.Sprintf("only its number continues run %d: `comanda runs show %[1]d` says why", r.ID)
-	}
-	return one, err
 }
 
 func (a Action) listAll(ctx context.Context, db *store.DB, f runs.RunFilter) (all []One, err error) {

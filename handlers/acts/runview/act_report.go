@@ -24,6 +24,8 @@ type Report struct {
 	LeftOut []One `json:"left_out,omitempty"`
 	// Skipped has the runs that continuing all restored runs leaves to their numbers, or to an act on a step in review.
 	Skipped []One `json:"skipped,omitempty"`
+	// Choices counts Runs by their open choices, in an act with Branched.
+	Choices []ChoiceCount `json:"choices,omitempty"`
 
 	Previewed string `json:"previewed,omitempty"` // of a preview with Restored or Filter: the mark that binds the act to these runs
 
@@ -55,10 +57,14 @@ type One struct {
 	isLeftOut   bool // see Report.LeftOut
 	isSkipped   bool // see Report.Skipped
 	isHeldBack  bool // it is refused because of unread rows
+
+	mayHaveBranched bool
+	choice          *workflow.Choice
 }
 
 func oneOf(r runs.Run) One {
-	return One{ID: r.ID, Key: outbox.Shortened(r.Key), Workflow: r.Workflow, State: string(r.State), waitedFor: r.WaitsFor, startedAt: r.StartedAt}
+	return One{ID: r.ID, Key: outbox.Shortened(r.Key), Workflow: r.Workflow, State: string(r.State), waitedFor: r.WaitsFor, startedAt: r.StartedAt,
+		mayHaveBranched: r.MayHaveBranched, choice: r.OpenChoice}
 }
 
 func (a Action) report(all []One, compensated compensation.Summary, isPreview bool) Report {
@@ -77,6 +83,9 @@ func (a Action) report(all []One, compensated compensation.Summary, isPreview bo
 		default:
 			r.Refused = append(r.Refused, one)
 		}
+	}
+	if a.Branched {
+		r.Choices = countChoices(r.Runs)
 	}
 	r.Text = a.says(r)
 	for _, clause := range compensated.Clauses() {
@@ -120,6 +129,8 @@ func (a Action) says(r Report) string {
 		return "this refreshes no run"
 	case n == 0 && a.Do == runs.RunDismiss && len(r.Refused) == 0:
 		return "this does nothing: no run that matches has ended with steps that need a person"
+	case n == 0 && a.Branched && len(r.Refused) == 0:
+		return "this does nothing: no run that matches may have taken another branch"
 	case n == 0 && a.Restored && len(r.Refused) == 0:
 		return "this does nothing: no run waits after a restore or a failover"
 	case n == 0 && a.Filter.IsSet() && len(r.Refused) == 0:
@@ -136,6 +147,9 @@ func (a Action) says(r Report) string {
 		return "this cancels " + countRuns(n) + ": unsent steps are withdrawn, but a step in flight or in doubt may still happen"
 	case a.Do == runs.RunCancel:
 		return "this cancels " + countRuns(n) + ": unsent steps are withdrawn"
+	case a.Branched:
+		return "this continues " + countRuns(n) + ", and each decides its choice anew: one that went the other way in the lost database " +
+			"sends the steps of both branches, so ask the services, and cancel such a run first"
 	case a.Do == runs.RunContinue:
 		return continuesText(r.Runs)
 	case a.Do == runs.RunEnd:

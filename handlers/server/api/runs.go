@@ -274,7 +274,9 @@ func (s *Service) actOnManyRuns(do string) echo.HandlerFunc {
 	return func(c echo.Context) error {
 		a := runview.Action{RunAction: runs.RunAction{Do: do, Who: who(c)}}
 		into := map[string]any{"restored": &a.Restored, "preview": new(bool), "previewed": &a.Previewed}
-		if do != runs.RunContinue {
+		if do == runs.RunContinue {
+			into["branched"], into["workflow"] = &a.Branched, (*runview.FilterValue)(&a.OfWorkflow)
+		} else {
 			maps.Copy(into, filterFields(&a.Filter))
 		}
 		if do == runs.RunRefresh {
@@ -289,6 +291,9 @@ func (s *Service) actOnManyRuns(do string) echo.HandlerFunc {
 		}
 		if do == runs.RunDismiss && !a.Filter.IsSet() {
 			return problem.BadRequest(`give a filter such as {"waiting": true}; one run is POST /api/runs/{id}/dismiss`)
+		}
+		if a.OfWorkflow != "" && !a.Branched {
+			return problem.BadRequest(`"workflow" belongs to "branched": true`)
 		}
 		if a.Restored == a.Filter.IsSet() {
 			return problem.BadRequest(`give {"restored": true} for all runs that wait after a restore, or else for cancel and refresh a filter such as ` +

@@ -138,9 +138,12 @@ func runNotes(l *page.Language, story runs.RunStory) (notes []string) {
 	}
 	if story.Difference != nil {
 		notes = append(notes, l.Say("run.note.replaced."+story.Difference.Outcome, "Run", strconv.FormatInt(story.Difference.RunID, 10)))
-		if steps := story.Difference.OtherSteps; len(steps) > 0 {
-			notes = append(notes, l.Say("run.note.other_steps", "Steps", strings.Join(steps, ", ")))
+		for _, clause := range l.Locale().LostRun(story.Difference.Known) {
+			notes = append(notes, page.Capitalized(page.Visible(clause))+".")
 		}
+	}
+	if story.MayHaveBranched {
+		notes = append(notes, page.Capitalized(l.Locale().OpenChoice(story.OpenChoice))+".")
 	}
 	staysDone := story.StaysDone()
 	if len(staysDone) > 0 {

@@ -95,6 +95,10 @@ func newOnEndView(v *page.Visit, story runs.RunStory) *onEndView {
 
 // adviceWord is the run's cause, unless another branch or a rerun that keeps what is done rules out the usual answer.
 func adviceWord(story runs.RunStory) string {
+	departs := story.Difference != nil && story.Difference.Known.Departure != nil
+	if story.WaitsFor == workflow.WaitsRestored && departs {
+		return "departs"
+	}
 	if story.WaitsFor == workflow.WaitsRestored && story.MayHaveBranched {
 		return "branched"
 	}

@@ -22,6 +22,8 @@ type bulkActView struct {
 	Misfits      []link // the first of those that keep an old definition, with their reasons
 	PastPivot    string // about those that a cancellation leaves out
 	Skipped      string // about those that only their numbers continue
+	Choices      []choiceCount
+	BranchedHref string // the preview of the skipped runs that have an open choice
 	Overtaken    string // about those whose customers may have tried again
 	LeftOut      string // about those of them that a refresh does not take
 	IncludeHref  string // the preview with those
@@ -39,6 +41,12 @@ type workflowCount struct {
 	N          int64
 }
 
+// choiceCount counts the runs with one open choice.
+type choiceCount struct {
+	Text string
+	N    int64
+}
+
 // bulkAct is an act with the list of its runs.
 type bulkAct struct {
 	runview.Action
@@ -52,6 +60,7 @@ type bulkWords struct{ ask, means, leftAlone string }
 
 var (
 	restoredWords = bulkWords{"runs_restored.ask.", "runs_restored.means.", "runs_restored.left_alone"}
+	branchedWords = bulkWords{"runs_restored.ask.", "runs_branched.means.", "runs_restored.left_alone"}
 	matchingWords = bulkWords{"runs_matching.ask.", "runs_matching.means.", "runs_matching.left_alone"}
 )
 
@@ -64,7 +73,12 @@ func (c *Pages) readBulkAct(v *page.Visit, do string) (bulkAct, error) {
 			return bulkAct{}, badForm
 		}
 		act.Restored = true
-		return bulkAct{Action: act, list: runsSheet{Waiting: string(workflow.WaitsRestored)}, action: restoredPath, words: restoredWords}, nil
+		act.Branched = do == runs.RunContinue && v.QueryParam("branched") == "1"
+		list := runsSheet{Waiting: string(workflow.WaitsRestored)}
+		if act.Branched {
+			return bulkAct{Action: act, list: list, action: branchedPath, words: branchedWords}, nil
+		}
+		return bulkAct{Action: act, list: list, action: restoredPath, words: restoredWords}, nil
 	}
 	list, err := readFilters(v)
 	if err != nil {
@@ -82,7 +96,10 @@ func (c *Pages) readBulkAct(v *page.Visit, do string) (bulkAct, error) {
 	return bulkAct{Action: act, list: list, action: action, words: matchingWords}, nil
 }
 
-const restoredPath = "/runs/restored"
+const (
+	restoredPath = "/runs/restored"
+	branchedPath = restoredPath + "?branched=1"
+)
 
 func (s *runsSheet) matchingPath() string {
 	return fmt.Sprint("/runs/matching?", page.QueryWith(s.filters()...))
@@ -122,6 +139,12 @@ func newBulkActView(l *page.Language, act bulkAct, preview runview.Report) bulkA
 	}
 	if len(preview.Skipped) > 0 {
 		view.Skipped = l.Say("runs_restored.skipped", "N", len(preview.Skipped))
+	}
+	if preview.HasSkippedBranches() && !act.Branched {
+		view.BranchedHref = branchedPath + "&do=" + act.Do
+	}
+	for _, c := range preview.Choices {
+		view.Choices = append(view.Choices, choiceCount{Text: page.Capitalized(l.Locale().OpenChoice(c.Choice)), N: int64(c.Runs)})
 	}
 	if preview.OvertakenRuns() != "" {
 		view.Overtaken = l.Say("confirm.overtaken_runs", "Runs", preview.OvertakenRuns())
