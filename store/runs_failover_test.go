@@ -19,8 +19,8 @@ func TestFailoverHoldsARunThatMayHaveBranched(t *testing.T) {
 	primary := pgtest.Server(t)
 	url := ownedDatabase(t, primary)
 	escrow := workflow.Definition{Name: "flow", Deadline: "2h", Steps: []workflow.Step{
-		{Name: "delivered", Signal: "delivered", Timeout: "1h", Optional: true},
-		{Name: "pay", Effect: "ship", After: []string{"delivered"}, When: ".errors.delivered == null"},
+		{Name: "delivered", Signal: "delivered", Timeout: "1h"},
+		{Name: "pay", Effect: "ship", After: []string{"delivered"}},
 	}}
 	f := flow{T: t, db: open(t, url, db.Options{})}
 	f.compiled, _ = workflow.Compile(escrow)
@@ -42,9 +42,19 @@ func TestFailoverHoldsARunThatMayHaveBranched(t *testing.T) {
 	noError(t, standby.Promote(t.Context()))
 	f.db = open(t, strings.Replace(url, primary.Addr(), standby.Addr(), 1), db.Options{MustExist: true, BusyTimeout: 2 * time.Second})
 	startedAgain := start("again")
+	escrow.Steps[0].Optional, escrow.Steps[1].When = true, ".errors.delivered == null"
+	requireBranched(t, f.db, map[int64]bool{overdue: true, inTime: false, startedAgain: false})
 
-	for id, want := range map[int64]bool{overdue: true, inTime: false, startedAgain: true} {
-		r := view(t, f.db, func(tx *outbox.Tx) (runs.Run, error) { return runs.In(tx).Run(id) })
+	// The lost database may have had this deploy, and may have refreshed the runs.
+	update(t, f.db, func(tx *outbox.Tx) error { return runs.In(tx).SetWorkflows([]workflow.Definition{escrow}, "test") })
+	f.compiled, _ = workflow.Compile(escrow)
+	requireBranched(t, f.db, map[int64]bool{inTime: true, startedAgain: true, start("after the deploy"): true})
+}
+
+func requireBranched(t *testing.T, database *DB, wanted map[int64]bool) {
+	t.Helper()
+	for id, want := range wanted {
+		r := view(t, database, func(tx *outbox.Tx) (runs.Run, error) { return runs.In(tx).Run(id) })
 		waits := r.WaitsFor == workflow.WaitsRestored
 		if waits != want || r.MayHaveBranched != want {
 			t.Errorf("the run %q waits for %q, and may have branched: %v", r.Key, r.WaitsFor, r.MayHaveBranched)

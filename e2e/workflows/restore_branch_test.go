@@ -1,6 +1,8 @@
 package workflows
 
 import (
+	"fmt"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -61,7 +63,7 @@ func TestRestoredRunTakesNoSecondBranch(t *testing.T) {
 			file := sc.backup()
 			sc.Advance(2 * time.Hour)
 			sc.did(c.lost)
-			sc.restore(file, c.setup)
+			sc.restoreOnNewBox(file, c.setup)
 			sc.pay("p1")
 			sc.do("restore", "--caught-up")
 			sc.needsItsNumber()
@@ -81,7 +83,7 @@ func TestRunThatStartsAgainWithATimedSignalWaits(t *testing.T) {
 	t.Parallel()
 	s := setup{steps: escrow()}
 	sc := newScene(t, s)
-	sc.restore(sc.backup(), s)
+	sc.restoreOnNewBox(sc.backup(), s)
 	sc.begin()
 	sc.pay("p1")
 	sc.do("restore", "--caught-up")
@@ -102,8 +104,8 @@ func TestRestoredRunWhoseTimeoutIsAheadGoesOn(t *testing.T) {
 		gap   time.Duration
 		want  string
 	}{
-		"it waits for its signal": {escrow(), 30 * time.Minute, "ship"},
-		"it sleeps before that":   {escrowAfter(workflow.Step{Name: "first", Effect: "charge", Delay: "12h"}), 2 * time.Hour, "charge ship"},
+		"it needs its signal":   {[]workflow.Step{{Name: "paid", Signal: "payment", Timeout: "1h"}, {Name: "ship", Effect: "ship", After: []string{"paid"}}}, 30 * time.Minute, "ship"},
+		"it sleeps before that": {escrowAfter(workflow.Step{Name: "first", Effect: "charge", Delay: "12h"}), 2 * time.Hour, "charge ship"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -112,7 +114,7 @@ func TestRestoredRunWhoseTimeoutIsAheadGoesOn(t *testing.T) {
 			sc.begin()
 			file := sc.backup()
 			sc.Advance(c.gap)
-			sc.restore(file, s)
+			sc.restoreOnNewBox(file, s)
 			sc.pay("p1")
 			sc.do("restore", "--caught-up")
 			sc.Advance(day)
@@ -125,11 +127,12 @@ func TestRestoredRunWhoseTimeoutIsAheadGoesOn(t *testing.T) {
 func TestTimeoutBetweenRestoreAndStartHoldsTheRun(t *testing.T) {
 	testrun.Slow(t, "a backup and a restore")
 	t.Parallel()
-	s := setup{steps: escrow()}
+	s := setup{steps: []workflow.Step{{Name: "delivered", Signal: "payment", Timeout: "1h"}, {Name: "pay", Effect: "ship", After: []string{"delivered"}}}}
 	sc := newScene(t, s)
 	sc.begin()
 	file := sc.backup()
 	sc.Stop()
+	check(t, os.Remove(sc.file))
 	said := sc.command("restore", file)
 	if !strings.Contains(said, "reruns") {
 		t.Errorf("the restore does not name reruns among what may be lost:\n%s", said)
@@ -146,12 +149,12 @@ func TestChildThatMayHaveBranchedHoldsItsParent(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			s := setup{steps: []workflow.Step{{Name: "first", Effect: "charge", Delay: delay}, {Name: "settle", Workflow: "escrow", After: []string{"first"}}},
-				others: atLeastOnce, children: []workflow.Definition{{Name: "escrow", Steps: escrow()}}}
+				others: hasLookup, children: []workflow.Definition{{Name: "escrow", Steps: escrow()}}}
 			sc := newScene(t, s)
 			sc.begin()
 			file := sc.backup()
 			sc.Advance(2 * time.Hour)
-			sc.restore(file, s)
+			sc.restoreOnNewBox(file, s)
 			sc.do("restore", "--caught-up")
 			sc.needsItsNumber()
 			sc.act(goOn)
@@ -165,7 +168,7 @@ func TestChildThatMayHaveBranchedHoldsItsParent(t *testing.T) {
 func TestChainThatMayHaveBranchedAsksOnce(t *testing.T) {
 	testrun.Slow(t, "a backup and a restore")
 	t.Parallel()
-	s := setup{steps: escrow(), others: atLeastOnce, again: `if .input.total < 15 then {total: (.input.total + 1)} else null end`}
+	s := setup{steps: escrow(), others: hasLookup, again: `if .input.total < 15 then {total: (.input.total + 1)} else null end`}
 	sc := newScene(t, s)
 	sc.command("targets", "pause", "ship")
 	sc.begin()
@@ -173,10 +176,89 @@ func TestChainThatMayHaveBranchedAsksOnce(t *testing.T) {
 	sc.command("targets", "resume", "ship")
 	file := sc.backup()
 	sc.Advance(90 * time.Minute)
-	sc.restore(file, s)
+	sc.restoreOnNewBox(file, s)
 	sc.do("restore", "--caught-up")
 	sc.needsItsNumber()
 	sc.act(goOn)
 	sc.Advance(day)
 	sc.ends("completed", "ship void void void")
+}
+
+func TestBranchedRunsContinueAfterAPreviewOfTheirChoices(t *testing.T) {
+	slowly(t)
+	s := setup{steps: renewal()}
+	sc := newScene(t, s)
+	sc.begin()
+	sc.Add(runTicket("other", `{}`))
+	sc.Drain()
+	file := sc.backup()
+	sc.restoreOnNewBox(file, s)
+	sc.restore(file, s) // the replaced file knows as little as the backup
+	sc.pay("p1")
+	sc.needsItsNumber()
+	const choice = "in checkout, a rejection of step card decides whether step wallet goes out"
+	sc.prints(choice, "runs", "show", "--key", "run")
+	sc.refused(choice, "runs", "continue", "--branched", "--yes")
+	sc.prints("does nothing", "runs", "continue", "--branched", "--workflow", "unknown")
+	sc.got("")
+	sc.byFilter("runs", "continue", "--branched", "--workflow", "checkout")
+	sc.followManual()
+	sc.ends("completed", "charge")
+	sc.hasRuns(0, `held = 1`)
+}
+
+func TestDeploySinceTheBackupHoldsRunsOnANewBox(t *testing.T) {
+	slowly(t)
+	for name, c := range map[string]struct {
+		change func([]workflow.Step)
+		waits  bool
+	}{
+		"a payload":      {func(s []workflow.Step) { s[2].Payload = "1" }, false},
+		"a renamed step": {func(s []workflow.Step) { s[2].Name = "send" }, true},
+	} {
+		for _, isInBackup := range []bool{true, false} {
+			t.Run(fmt.Sprint(name, ", in the backup: ", isInBackup), func(t *testing.T) {
+				t.Parallel()
+				steps := withoutUndos(checkout())
+				steps[1].Delay = "10s"
+				sc := newScene(t, setup{steps: steps})
+				if isInBackup {
+					sc.begin()
+				}
+				sc.restoreOnNewBox(sc.backup(), changed(steps, c.change))
+				sc.begin()
+				sc.followManual()
+				if !c.waits {
+					sc.ends("completed", "reserve charge ship")
+					return
+				}
+				sc.got("")
+				sc.prints("checkout has changed in more than payloads", "runs", "show", "--key", "run")
+			})
+		}
+	}
+}
+
+func TestTimeoutWhoseOutcomeTheReplacedFileKnows(t *testing.T) {
+	slowly(t)
+	for name, isPaidNow := range map[string]bool{"it times out again": false, "the signal comes now": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := setup{steps: escrow()}
+			sc := newScene(t, s)
+			sc.begin()
+			file := sc.backup()
+			sc.Advance(2 * time.Hour)
+			sc.restore(file, s)
+			if !isPaidNow {
+				sc.followManual()
+				sc.ends("completed", "void")
+				return
+			}
+			sc.pay("p1")
+			sc.followManual()
+			sc.got("")
+			sc.prints("had skipped step pay", "runs", "show", "--key", "run")
+		})
+	}
 }

@@ -322,7 +322,7 @@ func TestRefreshThatOnlyTheReplacedFileHas(t *testing.T) {
 			sc.differences(c.difference)
 			if c.difference != "" {
 				sc.prints("1 run skipped", "runs", "continue", "--restored", "--yes")
-				sc.prints("neither knows nor undoes: "+next.steps[2].Name, "runs", "show", "1")
+				sc.prints("would now leave out step "+next.steps[2].Name, "runs", "show", "1")
 			}
 		})
 	}

@@ -2,6 +2,7 @@ package workflows
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"testing"
 	"time"
@@ -21,6 +22,17 @@ func (sc *scene) backup() (file string) {
 func (sc *scene) restore(file string, s setup) {
 	sc.t.Helper()
 	sc.Stop()
+	sc.Advance(time.Minute)
+	sc.command("restore", file)
+	sc.Start(sc.options(s))
+	sc.requests = nil
+}
+
+// restoreOnNewBox leaves no file to compare the backup with.
+func (sc *scene) restoreOnNewBox(file string, s setup) {
+	sc.t.Helper()
+	sc.Stop()
+	check(sc.t, os.Remove(sc.file))
 	sc.Advance(time.Minute)
 	sc.command("restore", file)
 	sc.Start(sc.options(s))

@@ -41,16 +41,16 @@ type Gap struct {
 	Workflows   Catalog
 }
 
-// Progress is how far a run had come at the beginning of a Gap. The zero value is for a run that had not started.
-type Progress struct {
+// Standing is how far a run had come at the beginning of a Gap. The zero value is for a run that had not started.
+type Standing struct {
 	Tickets []Ticket         // without the undos
 	DueAt   map[string]int64 // by step: the end of its delay or its timeout. "" is the deadline
 }
 
 // OpenChoice returns the first choice that a run may have reached within a gap, or nil.
-func (w *Workflow) OpenChoice(gap Gap, progress Progress) *Choice {
-	f := choiceFinder{workflow: w, gap: gap, dueAt: progress.DueAt, tickets: map[string][]Ticket{}, steps: map[*step]openStep{}}
-	for _, t := range progress.Tickets {
+func (w *Workflow) OpenChoice(gap Gap, standing Standing) *Choice {
+	f := choiceFinder{workflow: w, gap: gap, dueAt: standing.DueAt, tickets: map[string][]Ticket{}, steps: map[*step]openStep{}}
+	for _, t := range standing.Tickets {
 		f.tickets[t.Step] = append(f.tickets[t.Step], t)
 		f.isPastPivot = f.isPastPivot || (t.Status == Done && w.definition.step(t.Step).Pivot)
 	}

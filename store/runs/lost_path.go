@@ -95,9 +95,9 @@ func (tx *Tx) followLostPath(r PlannedRun) error {
 
 // DepartureOf is workflow.Path.DepartureOf for an unfinished run of the backup.
 func DepartureOf(tx *Tx, run int64, definition workflow.Definition, path workflow.Path) (*workflow.Departure, error) {
-	progress, err := tx.progressOf([]unaskedRun{{id: run}})
+	standings, err := tx.standingsOf([]unaskedRun{{id: run}})
 	if err != nil {
 		return nil, err
 	}
-	return path.DepartureOf(definition, progress[run].Tickets), nil
+	return path.DepartureOf(definition, standings[run].Tickets), nil
 }

@@ -149,16 +149,16 @@ func (tx *Tx) findChoices(gap unknownGap, digest string, all []unaskedRun, found
 	}
 	longest := gap.Gap
 	longest.To = math.MaxInt64
-	if ofDeploy == nil && compiled.OpenChoice(longest, workflow.Progress{}) == nil {
+	if ofDeploy == nil && compiled.OpenChoice(longest, workflow.Standing{}) == nil {
 		return nil
 	}
 	for some := range slices.Chunk(all, db.RowsAtOnce) {
-		progress, err := tx.progressOf(some)
+		standings, err := tx.standingsOf(some)
 		if err != nil {
 			return err
 		}
 		for _, r := range some {
-			if choice := cmp.Or(ofDeploy, compiled.OpenChoice(gap.Gap, *progress[r.id])); choice != nil {
+			if choice := cmp.Or(ofDeploy, compiled.OpenChoice(gap.Gap, *standings[r.id])); choice != nil {
 				found(r, choice)
 			}
 		}
@@ -184,10 +184,10 @@ const (
 	sqlTimersSoFar = `SELECT run_id, step, due_at FROM run_timers WHERE run_id` + inList
 )
 
-func (tx *Tx) progressOf(runs []unaskedRun) (map[int64]*workflow.Progress, error) {
-	all := map[int64]*workflow.Progress{}
+func (tx *Tx) standingsOf(runs []unaskedRun) (map[int64]*workflow.Standing, error) {
+	all := map[int64]*workflow.Standing{}
 	for _, r := range runs {
-		all[r.id] = &workflow.Progress{DueAt: map[string]int64{}}
+		all[r.id] = &workflow.Standing{DueAt: map[string]int64{}}
 	}
 	args := []any{db.IDList(slices.Sorted(maps.Keys(all)))}
 	err := tx.sql.Each(sqlStepsSoFar, args, func(scan func(...any) error) error {

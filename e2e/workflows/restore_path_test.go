@@ -1,0 +1,148 @@
+package workflows
+
+import (
+	"testing"
+	"time"
+
+	"comanda/schema/workflow"
+)
+
+// renewal charges the card, and pays from the wallet by ship if the card is rejected.
+func renewal() []workflow.Step {
+	return []workflow.Step{
+		{Name: "due", Signal: "payment"},
+		{Name: "card", Effect: "charge", After: []string{"due"}, Optional: true},
+		{Name: "wallet", Effect: "ship", After: []string{"card"}, When: ".errors.card"},
+	}
+}
+
+func TestStepThatWasRejectedIsNotSentAgainUnasked(t *testing.T) {
+	slowly(t)
+	for _, when := range []string{"in the backup", "in time", "after the catch-up"} {
+		t.Run(when, func(t *testing.T) {
+			t.Parallel()
+			s := setup{steps: renewal(), others: hasLookup}
+			sc := newScene(t, s)
+			sc.begin()
+			if when == "in the backup" {
+				sc.command("targets", "pause", "charge")
+				sc.pay("p1")
+				sc.command("targets", "resume", "charge")
+			}
+			file := sc.backup()
+			sc.will("charge", refuses)
+			sc.pay("p1")
+			sc.ends("completed", "ship")
+			sc.restore(file, s)
+			if when == "after the catch-up" {
+				sc.followManual()
+			}
+			sc.pay("p1")
+			sc.followManual()
+			sc.got("")
+			sc.differences("ticket comanda.step:run:card:0")
+			sc.prints("was rejected by its service", "tickets", "show", sc.id("charge"))
+
+			sc.do("tickets", "discard", sc.id("charge"), "--reason", "as before")
+			sc.ends("completed", "ship")
+			sc.hasNoRecord()
+		})
+	}
+}
+
+// hasNoRecord requires that not even a hidden one is left.
+func (sc *scene) hasNoRecord() {
+	sc.t.Helper()
+	var left string
+	check(sc.t, sc.DB().QueryRow(`SELECT coalesce(group_concat(subject), '') FROM comanda_differences WHERE kind = 'sent'`).Scan(&left))
+	if left != "" {
+		sc.t.Fatalf("there are still records of %s", left)
+	}
+}
+
+func TestRunThatStartsAgainKeepsToItsPath(t *testing.T) {
+	slowly(t)
+	lost := func() []workflow.Step {
+		return []workflow.Step{{Name: "pay", Effect: "charge", Each: "[1, 2]"}, {Name: "bonus", Effect: "ship", When: "false"}}
+	}
+	for name, c := range map[string]struct {
+		change func(*setup)
+		says   string
+	}{
+		"a payload":       {func(s *setup) { s.steps[0].Payload = "{item}" }, ""},
+		"a renamed step":  {func(s *setup) { s.steps[0].Name = "transfer" }, "would now leave out step pay"},
+		"another effect":  {func(s *setup) { s.steps[0].Effect = "reserve" }, "would now leave out step pay"},
+		"a skipped step":  {func(s *setup) { s.steps[0].When = "false" }, "would now leave out step pay"},
+		"a wanted step":   {func(s *setup) { s.steps[1].When = "true" }, "had skipped step bonus"},
+		"a further step":  {func(s *setup) { s.steps[1] = workflow.Step{Name: "fee", Effect: "ship"} }, "had completed without step fee"},
+		"fewer elements":  {func(s *setup) { s.steps[0].Each = "[1]" }, "step pay would now have other elements"},
+		"another element": {func(s *setup) { s.steps[0].Each = "[1, 3]" }, "step pay would now have other elements"},
+		"a next run":      {func(s *setup) { s.again = `if .input.total? then {} else null end` }, "another number of runs"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := setup{steps: lost()}
+			sc := newScene(t, s)
+			file := sc.backup()
+			sc.begin()
+			c.change(&s)
+			for range 2 { // the second restore inherits the path
+				sc.restore(file, s)
+				sc.begin()
+				sc.followManual()
+			}
+			if c.says == "" {
+				sc.ends("completed", "charge charge")
+				sc.hasNoRecord()
+				return
+			}
+			sc.did("charge charge")
+			sc.waits("running", workflow.WaitsRestored, "")
+			sc.differences("run run")
+			sc.prints(c.says, "runs", "show", "--key", "run")
+			sc.prints("it had sent these steps: pay", "differences", "list")
+			sc.act(goOn)
+			sc.Advance(time.Hour)
+			sc.Require("run", "completed")
+			sc.hasNoRecord()
+		})
+	}
+}
+
+func TestTimeoutRollsNoRunBackThatHadShipped(t *testing.T) {
+	slowly(t)
+	s := setup{steps: []workflow.Step{
+		{Name: "reserve", Effect: "reserve", Undo: "free"},
+		{Name: "paid", Signal: "payment", Timeout: "1h", After: []string{"reserve"}},
+		{Name: "ship", Effect: "ship", After: []string{"paid"}},
+	}}
+	sc := newScene(t, s)
+	sc.begin()
+	file := sc.backup()
+	sc.pay("p1")
+	sc.restore(file, s)
+	sc.followManual()
+	sc.followManual()
+	sc.did("reserve ship")
+	sc.prints("would now leave out step ship", "runs", "show", "--key", "run")
+}
+
+func TestOperatorsSignalHoldsItsRun(t *testing.T) {
+	slowly(t)
+	s := setup{steps: []workflow.Step{{Name: "ok", Signal: "payment"}, {Name: "pay", Effect: "ship", After: []string{"ok"}, When: ".steps.ok.approved"}}}
+	sc := newScene(t, s)
+	sc.begin()
+	file := sc.backup()
+	sc.payByHand(`{"approved":false}`)
+	sc.restore(file, s)
+	sc.followManual()
+	sc.differences("run run")
+	sc.waits("running", workflow.WaitsRestored, "")
+	sc.prints("an operator had rejected it by the signal payment", "runs", "show", "--key", "run")
+
+	sc.act(goOn)
+	sc.differences("")
+	sc.payByHand(`{"approved":true}`)
+	sc.prints("had skipped step pay", "runs", "show", "--key", "run")
+	sc.did("")
+}
