@@ -29,6 +29,9 @@
 // rerun_keys.go leads a run's key on to its rerun, and rerun_keep.go has a rerun keep what is done, also in its
 // unfinished children (rerun_children.go).
 //
+// After a restore, lost_path.go holds a run before it leaves the path in the replaced file, and without that file open_choices.go
+// holds each run that could: TestRestoreTakesNoSecondPath in e2e/workflows.
+//
 // lost_rows.go holds a tree in which a done step lacks its row in the application's table comanda_tx_results.
 //
 // This layer imports only the outbox. The shop's layer calls it where it hears of an epoch, checks a person's act, or

@@ -20,6 +20,7 @@ func from155f2836() []rule {
 		{name: "local-time", before: before, needed: listed((*facts).localTimeKeys).onlyIf((*facts).lacksZone),
 			possible: listed((*facts).localTimeKeys)},
 		{name: "undo-order-id", before: before, possible: workflows(withStep(hasDefaultUndoPayload))},
+		{name: "branched", before: before, possible: when((*facts).hasWorkflows)},
 		{name: "limit-of-zero", before: before,
 			needed:   when(func(f *facts) bool { return f.refundsByLocalCredit() && f.usage.RefusedWithoutLimit }),
 			possible: when((*facts).refundsByLocalCredit)},
