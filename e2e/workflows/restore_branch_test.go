@@ -204,7 +204,7 @@ func TestBranchedRunsContinueAfterAPreviewOfTheirChoices(t *testing.T) {
 	sc.byFilter("runs", "continue", "--branched", "--workflow", "checkout")
 	sc.followManual()
 	sc.ends("completed", "charge")
-	sc.hasRuns(0, `held = 1`)
+	sc.hasRuns(0, `waits_for <> ''`)
 }
 
 func TestDeploySinceTheBackupHoldsRunsOnANewBox(t *testing.T) {

@@ -56,8 +56,9 @@ func drawFlow(dice *rand.Rand, name string) flow {
 	f := flow{name: name, isChain: dice.IntN(5) == 0}
 	hasUndo := dice.IntN(4) == 0
 	for i := range 1 + dice.IntN(3) {
-		b := block{decision: decisions[dice.IntN(len(decisions))], id: fmt.Sprint("b", i), hasUndo: hasUndo, threshold: 100}
+		b := block{decision: decisions[dice.IntN(len(decisions))], id: fmt.Sprint("b", i), threshold: 100}
 		b.isChild = !b.hasSignal() && dice.IntN(4) == 0
+		b.hasUndo = hasUndo && !b.isChild
 		f.isChain = f.isChain && !b.hasSignal()
 		f.blocks = append(f.blocks, b)
 	}

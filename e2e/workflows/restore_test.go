@@ -32,8 +32,8 @@ func (sc *scene) restore(file string, s setup) {
 func (sc *scene) restoreOnNewBox(file string, s setup) {
 	sc.t.Helper()
 	sc.Stop()
-	check(sc.t, os.Remove(sc.file))
 	sc.Advance(time.Minute)
+	check(sc.t, os.Remove(sc.file))
 	sc.command("restore", file)
 	sc.Start(sc.options(s))
 	sc.requests = nil
