@@ -16,6 +16,7 @@ import (
 	"comanda/store/lab/filetest"
 	"comanda/store/lab/pgtest"
 	"comanda/store/lab/testrun"
+	"comanda/store/operator"
 	"comanda/store/outbox"
 	"comanda/store/outbox/outboxtest"
 	"comanda/store/retain"
@@ -191,5 +192,55 @@ func TestForgetIsFinishedAfterAKill(t *testing.T) {
 			}
 			fileHoldsNo(t, s.db, "C-GONE")
 		})
+	}
+}
+
+func TestErasedTicketIsNotResent(t *testing.T) {
+	s := newTill(t)
+	s.sell(pesos("gone", "C-GONE", "5.00"))
+	s.sell(pesos("stays", "C-STAYS", "5.00"))
+	refunds := claim(t, s.db, outbox.ClaimRequest{Limit: 5})
+	settleAll(t, s.db, refunds, refunds.Tickets...)
+	cases := []struct {
+		key, aggregate, payload string
+		isErased                bool
+	}{
+		{"of the order", "gone", `{"to":"a@x.example"}`, true},
+		{"by its payload", "S-1", `{"customer_id":"C-GONE","amount":5}`, true},
+		{"by its aggregate", "C-GONE", `["a@x.example"]`, true},
+		{"under another's order", "stays", `{"order_id":"stays","customer":{"id":"C-GONE"}}`, true},
+		{"by an earlier release", "S-2", `{"customer":"C-GONE","amount":5}`, true},
+		{"beside an erased one", "S-1", `{"text":"hello"}`, false},
+		{"of another customer", "S-1", `{"customer_id":"C-STAYS"}`, false},
+		{"of a sealed order", "stays", `{"order_id":"stays"}`, false},
+		{"empty", "S-3", `{}`, false},
+	}
+	ids := map[string]int64{}
+	update(t, s.db, func(tx *outbox.Tx) error {
+		for _, c := range cases {
+			ticket, _, err := shop.Operator(tx).AddTicket(outbox.NewTicket{AggregateID: c.aggregate, EffectType: "mail", Key: c.key, Payload: c.payload}, "ana")
+			if err != nil {
+				return err
+			}
+			ids[c.key] = ticket.ID
+		}
+		_, err := execIn(tx, `UPDATE outbox SET status = 'done', processed_at = 1 WHERE status = 'pending'`)
+		return err
+	})
+	_, err := s.db.Retention.Erase(t.Context(), "C-GONE", "ana", sealUnlessPending)
+	noError(t, err)
+	update(t, s.db, func(tx *outbox.Tx) error {
+		_, err := execIn(tx, `UPDATE outbox SET payload = '{"amount":5}' WHERE idempotency_key = 'by an earlier release'`)
+		return err
+	})
+	for _, c := range cases {
+		err := s.db.Update(t.Context(), func(tx *outbox.Tx) error {
+			_, err := shop.Operator(tx).Act(ids[c.key], operator.TicketAction{Do: outbox.ActResend, SendAgain: true, Who: "ana"})
+			return err
+		})
+		conflict, isRefused := errors.AsType[*outbox.Conflict](err)
+		if (err != nil) != c.isErased || (isRefused && conflict.Objection != "erased") {
+			t.Errorf("the resend of the ticket %q: %v", c.key, err)
+		}
 	}
 }

@@ -44,6 +44,7 @@ func (tx *Tx) factsOf(t outbox.Ticket) (outbox.ActionFacts, error) {
 	facts.Gate = order.Gate
 	facts.TakenBack = order.TakenBack
 	facts.Outdated = order.Outdated
+	facts.Erased = order.Erased
 	return facts, err
 }
 

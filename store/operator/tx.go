@@ -51,4 +51,5 @@ type OrderFacts struct {
 	Gate      outbox.GateFacts
 	TakenBack bool
 	Outdated  bool
+	Erased    bool
 }

@@ -34,6 +34,7 @@ type ActionFacts struct {
 	Step      StepFacts
 	Undoable  bool // its last act can still be undone
 	Outdated  bool // it is done, and what it told was called off since
+	Erased    bool // it is done, and its payload was erased with a customer's data
 }
 
 // GateFacts say whether a layer above would keep a ticket from going out. The zero value lets it go.
@@ -191,6 +192,8 @@ func (f ActionFacts) againstResend(w Wish) Refusal {
 		return stepNotResent
 	case f.Ticket.Status != StatusDone:
 		return notDone
+	case f.Erased:
+		return payloadErased
 	case f.Outdated:
 		return calledOff
 	case f.delivery != AtLeastOnce && !w.SendAgain:

@@ -50,6 +50,7 @@ const (
 	notOwn           Refusal = "not_own"               // against a resend
 	notDone          Refusal = "not_done"              // against a resend
 	calledOff        Refusal = "called_off"            // against a resend
+	payloadErased    Refusal = "erased"                // against a resend
 	resentAndPruned  Refusal = "resent"
 	copyKeyTaken     Refusal = "key_taken"    // against a resend
 	happensTwice     Refusal = "twice"        // against a resend
@@ -103,6 +104,7 @@ var sentences = map[Refusal]string{
 	notOwn:          "is no ticket of an effect of your own, and only those are sent again as new tickets",
 	notDone:         "is not done, and only a done ticket is sent again as a new one",
 	calledOff:       "is not the newest word on an order that has had a cancellation, so it is not sent again",
+	payloadErased:   "is not sent again, since its payload was erased when its customer was forgotten: add a new ticket instead",
 	resentAndPruned: "was sent again under this id before, and that ticket is pruned: for one more, give another id",
 	stepIsStopped:   "is a step of a run that is stopped or rolled back, and a rollback is final: to try once more, start a new run",
 	stepWasRefused:  "is a step whose refusal is final, since its run is rolled back or goes on without it",

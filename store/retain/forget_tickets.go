@@ -4,11 +4,11 @@ import (
 	"encoding/json"
 	"maps"
 	"regexp"
-	"slices"
 	"strconv"
 
 	"comanda/store/outbox"
 	"comanda/store/prune"
+	"comanda/store/shop"
 )
 
 const (
@@ -41,12 +41,9 @@ var sqlForgetTicket = []string{
 		WHERE order_id = (SELECT aggregate_id FROM outbox WHERE id = $1) AND ticket_id = $1 AND refund IS NOT NULL`,
 }
 
-// Other programs put into a payload whatever their effect needs. So a ticket of the shop's own effect keeps only the members
-// that comanda knows, and a refund or a movement of stock, whose members count in the books, loses those that sound personal.
-var (
-	knownMembers   = []string{"order_id", "customer_id", "refs", "amount", "currency", "sku", "quantity", "moment", "version", "cause", "how", "receipt"}
-	personalMember = regexp.MustCompile(`(?i)mail|name|phone|address|buyer|payer|shopper|note|^to$|^customer(id)?$`)
-)
+// personalMember matches the members that any payload loses. A refund or a movement of stock keeps the others, which count in
+// the books.
+var personalMember = regexp.MustCompile(`(?i)mail|name|phone|address|buyer|payer|shopper|note|^to$|^customer(id)?$`)
 
 const sqlSetPayload = `UPDATE outbox SET payload = $2 WHERE id = $1`
 
@@ -59,9 +56,12 @@ func (tx *Tx) forgetTicket(t outbox.Ticket) error {
 		members, had = map[string]json.RawMessage{}, 1
 	}
 	maps.DeleteFunc(members, func(name string, _ json.RawMessage) bool {
-		return personalMember.MatchString(name) || (outbox.IsOwnEffect(t.EffectType) && !slices.Contains(knownMembers, name))
+		return personalMember.MatchString(name) || (outbox.IsOwnEffect(t.EffectType) && !shop.IsKeptMember(name))
 	})
 	if len(members) < had {
+		if outbox.IsOwnEffect(t.EffectType) { // see shop.IsErasedPayload
+			members["customer_id"] = json.RawMessage(strconv.Quote(shop.Forgotten))
+		}
 		text, _ := json.Marshal(members) // they were read from JSON
 		if _, err := tx.sql.Exec(sqlSetPayload, t.ID, string(text)); err != nil {
 			return err

@@ -33,6 +33,7 @@ func (h actHooks) Facts(t outbox.Ticket) (facts operator.OrderFacts, err error) 
 		func() (err error) { gate, err = h.tx.gate(t); return err },
 		func() (err error) { noGateway, err = h.tx.awaitsGateway(t); return err },
 		func() (err error) { facts.Outdated, err = h.tx.isOutdatedHandover(t); return err },
+		func() (err error) { facts.Erased, err = h.tx.isErasedTicket(t); return err },
 		func() (err error) { compensating, err = h.tx.Compensating(t.AggregateID); return err })
 	// In an order that is taken back only the lines are not sent again; its releases and its refund may be.
 	facts.TakenBack = compensating && t.EffectType == outbox.TicketInventorySync
