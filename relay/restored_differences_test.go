@@ -36,11 +36,14 @@ type openDifference struct {
 	Kind, Subject, Known string
 }
 
+// differences leaves out the lines of the operator log.
 func (s *restoredShop) differences() (all []openDifference) {
 	s.do(func(tx *outbox.Tx) error {
 		rows, err := tx.Differences(0, 1000)
 		for _, d := range rows {
-			all = append(all, openDifference{d.ID, string(d.Kind), d.Subject, string(d.Known)})
+			if d.Kind != outbox.OfAct {
+				all = append(all, openDifference{d.ID, string(d.Kind), d.Subject, string(d.Known)})
+			}
 		}
 		return err
 	})
@@ -319,7 +322,7 @@ func TestRestoreComparesAccountsAndLimits(t *testing.T) {
 		t.Fatal(err)
 	}
 	lost := s.differences()[0]
-	if report.Differences != 3 || strings.Contains(lost.Known, "leaves") {
+	if report.Differences != 4 || strings.Contains(lost.Known, "leaves") {
 		t.Errorf("forgetting has left %s, and reports %+v", lost.Known, report)
 	}
 	limit("raised", "20.00")

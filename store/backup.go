@@ -6,6 +6,7 @@ import (
 	"comanda/store/backup"
 	"comanda/store/db"
 	"comanda/store/restore"
+	"comanda/store/retain"
 )
 
 // Restore checks and upgrades a private copy of r.From, begins an epoch in it, and only then puts it at r.To. A file that
@@ -21,7 +22,7 @@ func CompareBackup(ctx context.Context, r backup.RestoreRequest, opt db.Options)
 
 func aboveBackup() backup.Above {
 	return backup.Above{Open: openForRestore, ReadClosed: restore.ReadClosed, ReadClosedAndSent: restore.ReadClosedAndSent,
-		KeepLineage: restore.KeepLineage, KeepAccess: restore.KeepAccess, KeepDifferences: restore.KeepDifferences}
+		KeepLineage: restore.KeepLineage, KeepAccess: restore.KeepAccess, KeepErasures: retain.KeepErasures, KeepDifferences: restore.KeepDifferences}
 }
 
 func openForRestore(ctx context.Context, path string, opt db.Options) (*backup.DB, error) {

@@ -23,7 +23,7 @@ var layers = map[string][]string{
 	"centre":   {"views", "shop", "outbox"},
 	"views":    {"trend", "journal", "shop", "stock", "runs", "login", "backup", "outbox"},
 	"journal":  {"shop", "stock", "login", "backup", "outbox"},
-	"restore":  {"shop", "operator", "backup", "runs", "login", "outbox", "outbox/form"},
+	"restore":  {"centre", "shop", "operator", "backup", "runs", "login", "outbox", "outbox/form"},
 	"upgrade":  {"upgrade/oldbook", "shop", "outbox"},
 	"deploy":   {"shop", "runs", "login", "outbox"},
 	"shop":     {"operator", "stock", "runs", "backup", "outbox", "outbox/form"},

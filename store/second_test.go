@@ -27,7 +27,7 @@ func filesOwn() []string {
 		sqlText("backup.sqlDescribe"), sqlText("backup.sqlHomeTable"), sqlText("backup.sqlInsertHome"), sqlText("backup.sqlSecondPage"),
 		sqlText("backup.sqlHasTables"), sqlText("outbox.sqlNewHome"), sqlText("restore.sqlReplacedHas"), sqlText("restore.sqlReplacedHasCodes"),
 		sqlText("retain.sqlHasLitestream"), sqlText("retain.sqlTxResultSlice"), sqlText("retain.sqlTxResultsOf"), sqlText("retain.sqlTxResult"),
-		sqlText("retain.sqlTxResultsWithHint"),
+		sqlText("retain.sqlTxResultsWithHint"), sqlText("retain.sqlErasedTxResults"), sqlText("retain.sqlHasLooseTxResult"),
 		sqlText("retain.sqlForgetTxResult"), sqlText("upgrade.sqlTriggerText")}, views.SQLDerivedRows...)
 }
 

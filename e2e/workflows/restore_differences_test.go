@@ -10,11 +10,11 @@ import (
 	"comanda/store/lab/testrun"
 )
 
-// differences requires the subjects of the differences that an operator is shown.
+// differences requires the subjects of the differences that an operator is shown, beside the lines of the operator log.
 func (sc *scene) differences(want string) {
 	sc.t.Helper()
 	var got string
-	const query = `SELECT coalesce(group_concat(kind || ' ' || subject, ', ' ORDER BY subject), '') FROM comanda_differences WHERE kind <> 'sent'`
+	const query = `SELECT coalesce(group_concat(kind || ' ' || subject, ', ' ORDER BY subject), '') FROM comanda_differences WHERE kind NOT IN ('sent', 'act')`
 	check(sc.t, sc.DB().QueryRow(query).Scan(&got))
 	if got != want {
 		sc.t.Fatalf("the open differences are %q, want %q", got, want)
@@ -129,6 +129,7 @@ func TestDiscardedStepIsNotSentByItsContinuedRun(t *testing.T) {
 	sc.Drain()
 	sc.command("tickets", "discard", sc.id("ship"), "--reason", "handed over")
 	sc.restore(file, s)
+	sc.command("targets", "resume", "ship")
 	sc.Drain()
 	sc.do("restore", "--caught-up")
 	sc.do("runs", "continue", sc.number("run"), "--yes")

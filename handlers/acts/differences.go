@@ -42,7 +42,7 @@ func CheckDifferenceKind(kind outbox.DifferenceKind) error {
 	if kind == "" || slices.Contains(outbox.DifferenceKinds, kind) {
 		return nil
 	}
-	return Problem(fmt.Sprintf("there is no kind %.40q: the kinds are movement, decision, run, rerun, ticket, unread, unfinished, limit and sale", kind))
+	return Problem(fmt.Sprintf("there is no kind %.40q: the kinds are movement, decision, run, rerun, ticket, unread, unfinished, erased, limit, sale and act", kind))
 }
 
 // Differences lists the open differences after a number, of one kind or with "" of all.
@@ -82,6 +82,8 @@ func readDifference(tx *outbox.Tx, row outbox.Difference) (Difference, error) {
 		d.At = known.At
 	case *shop.KnownLimit:
 		err = d.findCustomer(tx)
+	case *outbox.KnownAct:
+		d.At = known.At
 	case *outbox.KnownTicket:
 		d.At, err = known.EndedAt, d.findTicket(tx)
 	case *runs.KnownRun:
@@ -99,6 +101,7 @@ func knownOf(row outbox.Difference) any {
 		outbox.OfMovement: &shop.KnownMovement{}, outbox.OfDecision: &shop.KnownDecision{}, outbox.OfSale: &shop.KnownSale{},
 		outbox.OfLimit: &shop.KnownLimit{}, outbox.OfTicket: &outbox.KnownTicket{}, outbox.OfRun: &runs.KnownRun{}, outbox.OfRerun: &outbox.KnownRerun{},
 		outbox.OfUnfinished: &outbox.KnownTicket{}, outbox.OfUnread: &outbox.KnownUnread{},
+		outbox.OfAct: &outbox.KnownAct{}, outbox.OfErased: &outbox.KnownErased{},
 	}[row.Kind]
 	if err := json.Unmarshal(row.Known, known); err != nil {
 		return nil
@@ -220,7 +223,7 @@ func DismissDifference(tx *outbox.Tx, id int64, who, reason string) (DifferenceR
 		return DifferenceReport{}, ErrDismissalNeedsReason
 	}
 	detail := string(d.Kind)
-	if !d.isOfCustomer() { // a customer may have to be forgotten
+	if d.Subject != "" && !d.isOfCustomer() { // a customer may have to be forgotten
 		detail += " " + d.Subject
 	}
 	if reason != "" {
@@ -237,7 +240,7 @@ func (d Difference) isOfCustomer() bool {
 // DismissListed closes all differences of a kind that is only listed, or with "" of all such kinds. It may return a Problem.
 func DismissListed(tx *outbox.Tx, kind outbox.DifferenceKind, who string) (DifferenceReport, error) {
 	if kind != "" && !kind.IsOnlyListed() {
-		return DifferenceReport{}, Problem("only the kinds sale, limit, unfinished and unread can be dismissed all at once: dismiss any other difference by its number")
+		return DifferenceReport{}, Problem("only the kinds act, sale, limit, erased, unfinished and unread can be dismissed all at once: dismiss any other difference by its number")
 	}
 	var closed int64
 	for _, one := range outbox.DifferenceKinds {

@@ -125,6 +125,11 @@ func (d Difference) In(l Locale) string {
 	case *runs.KnownRun:
 		state := say("run", "Workflow", k.Workflow, "State", l.term("run", unlessCancelled(string(k.State), k.Cancelled)), "Step", k.FailedStep)
 		return strings.Join(append([]string{state}, l.LostRun(*k)...), "; ")
+	case *outbox.KnownAct:
+		line := d.LogLine()
+		return l.say("known.act", "Action", line.Action, "Subject", line.Subject, "Detail", line.Detail, "Who", line.Who)
+	case *outbox.KnownErased:
+		return l.say("known.erased."+k.Row, "ID", outbox.Shortened(k.ID))
 	case *outbox.KnownUnread:
 		return l.say("known.unread", "Part", l.term("part", d.Subject), "Error", k.Error)
 	case *outbox.KnownRerun:

@@ -167,8 +167,10 @@ func (c *restoreCmd) report(s *session, r backup.Restoration, more ...string) {
 	say(r.Access.NewerKey, "the newer recovery key stays in use")
 	say(len(r.Access.Users) > 0, "these users work as in the backup, with their passwords of then; remove any that have left"+firstIDs(r.Access.Users))
 	say(len(r.Access.Tokens) > 0, "these tokens work as in the backup; revoke any that were revoked since"+firstIDs(r.Access.Tokens))
-	say(hasShop, "forgotten customers are as in the backup: repeat later changes")
-	say(!hasShop, "what `comanda forget` has erased since the backup is back: erase it again")
+	say(r.NoFile != "", "what `comanda forget` has erased since the backup is back: erase it again")
+	say(r.Erased > 0, "what `comanda forget` has erased since the backup is erased again, as far as it has ended there")
+	pauses := c.pauses(s)
+	say(pauses != "", pauses)
 	say(r.Till, "the till's sales, returns, payments and closings since the backup are lost, and so are changes to articles and stock. "+
 		"First enter the sales on account and the payments again from your paper, and only then count the drawers and the shelves. "+
 		"New receipts get a new series")

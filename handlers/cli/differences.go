@@ -19,7 +19,7 @@ type differencesCmd struct {
 }
 
 type differencesListCmd struct {
-	Kind outbox.DifferenceKind `env:"-" placeholder:"KIND" help:"List only one kind: movement, decision, run, rerun, ticket, unread, unfinished, limit or sale."`
+	Kind outbox.DifferenceKind `env:"-" placeholder:"KIND" help:"List only one kind: movement, decision, run, rerun, ticket, unread, unfinished, erased, limit, sale or act."`
 	fileFlag
 	jsonFlag
 }
@@ -68,7 +68,7 @@ func (c *differencesEnterCmd) Run(s *session) error {
 type differencesDismissCmd struct {
 	Number *int64                `arg:"" optional:"" help:"The difference, as differences list has it."`
 	Reason string                `env:"-" placeholder:"TEXT" help:"Why. A difference that holds something back needs one."`
-	All    bool                  `env:"-" help:"Dismiss all that are only listed: the kinds sale, limit, unfinished and unread."`
+	All    bool                  `env:"-" help:"Dismiss all that are only listed: the kinds act, sale, limit, erased, unfinished and unread."`
 	Kind   outbox.DifferenceKind `env:"-" placeholder:"KIND" help:"With --all: only one of those kinds."`
 	fileFlag
 	jsonFlag

@@ -63,6 +63,22 @@ func TestDifferenceCommands(t *testing.T) {
 	run(0, "order show "+order, "a restore has lost this", "730.00 MXN")
 }
 
+func TestRestoreNamesPausesAndLostActs(t *testing.T) {
+	testrun.Slow(t, "restores")
+	pgtest.FileOnly(t, "backups")
+	path, update := soldOrder(t)
+	run := commandsOn(t, path)
+	backup := filepath.Join(filepath.Dir(path), "b.db")
+	run(0, "", "backup", backup)
+	run(0, "paused", "targets", "pause", "refund")
+	update(func(tx *outbox.Tx) error {
+		return shop.In(tx).SetLetterhead(shop.Letterhead{Name: "La Lupita", Paper: shop.PaperPage}, "cli ana")
+	})
+	run(0, "paused until you resume them: refund", "restore", backup)
+	run(0, "letterhead set (La Lupita), by cli ana", "differences", "list", "--kind", "act")
+	run(0, "2 differences are dismissed", "differences", "dismiss", "--all")
+}
+
 func TestRetryOfARefundNamesLostMoney(t *testing.T) {
 	path, _ := soldOrder(t)
 	run := commandsOn(t, path)

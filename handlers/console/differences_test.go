@@ -82,3 +82,20 @@ func TestConfirmationOfARefundNamesLostMoney(t *testing.T) {
 	s.lang = "es"
 	s.get("/rail/confirm?id=1&do=retry").wants(200, "tenía un reembolso de", "730")
 }
+
+func TestAttentionListsLostActsInBothLanguages(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	storetest.Exec(t, s.db.Path(), `INSERT INTO comanda_differences (id, subject, kind, item, known, found_at) VALUES
+	(1, '', 'act', 'a', '{"at":5,"who":"cli ana","action":"letterhead set","detail":"La Lupita"}', 9),
+	(2, '', 'act', 'b', '{"at":6,"who":"console as eva from ::1","action":"ticket discarded","code":"ticket.discarded","subject":"ticket mail:7"}', 9),
+	(3, '', 'erased', 'c', '{"row":"order","id":"ORD-9"}', 9)`)
+
+	s.lang = "es"
+	s.get("/attention").wants(200, "2 acciones de personas", "tarea mail:7", "pedido ORD-9 se había borrado").
+		lacks("letterhead set", "ticket discarded", "differences.", "known.")
+	s.lang = "en"
+	s.get("/attention").wants(200, "2 acts of people", "ana in a terminal", "Lupita", "ticket discarded", "Order ORD-9 was erased")
+	s.do("POST", "/attention/differences", url.Values{"gap": {"0.0"}, "do": {"dismiss_all"}, "kind": {"act"}}).follow().
+		wants(200, "2 differences are dismissed", "ORD-9").lacks("Lupita")
+}

@@ -14,8 +14,15 @@ type Compared struct {
 	Differences outbox.DifferenceCounts `json:"differences"`       // that are open in the restored file
 	NoFile      NoFile                  `json:"no_file,omitempty"` // why nothing was compared, or ""
 	NotCompared []string                `json:"not_compared"`      // the subjects that could not be read, each with its error
+	Erased      int                     `json:"erased,omitempty"`  // see Erasures
 
 	KnowsRuns bool `json:"-"` // the replaced file has all that the runs have done since the backup
+}
+
+// Erasures is the result of Above.KeepErasures.
+type Erasures struct {
+	Rows        int      // the orders, tickets, messages and accounts that were erased again
+	NotCompared []string // as in Compared
 }
 
 // NoFile says why a restore had no file to compare the backup with.
@@ -74,6 +81,7 @@ type replacedFile struct {
 	path       string   // its own, or that of its upgraded copy
 	scratch    *Scratch // of that copy
 	upgradeErr error    // the file is then read as it is
+	erasures   Erasures
 }
 
 // openReplaced upgrades a private copy of a file of an older schema, so that the comparison knows only today's columns.
@@ -122,6 +130,14 @@ func (f replacedFile) close() {
 	}
 }
 
+// keepErasures precedes compare, which would take an erased reference for another movement of money.
+func (f *replacedFile) keepErasures(ctx context.Context, restored *DB, above Above) (err error) {
+	if f.noFile == "" {
+		f.erasures, err = above.KeepErasures(ctx, restored.outboxDB, f.path)
+	}
+	return err
+}
+
 // compare records the differences in the restored file, and counts them.
 func (f replacedFile) compare(ctx context.Context, tx *Tx, above Above) (c Compared, err error) {
 	if f.noFile == "" {
@@ -132,6 +148,8 @@ func (f replacedFile) compare(ctx context.Context, tx *Tx, above Above) (c Compa
 	}
 	c.NoFile = f.noFile
 	c.NotCompared = append([]string{}, c.NotCompared...) // a list in JSON, even if it is empty
+	c.NotCompared = append(c.NotCompared, f.erasures.NotCompared...)
+	c.Erased = f.erasures.Rows
 	if f.upgradeErr != nil {
 		c.NotCompared = append(c.NotCompared, fmt.Sprintf("what its older schema keeps in other tables (%v)", f.upgradeErr))
 	}

@@ -90,6 +90,8 @@ type Above struct {
 	// KeepAccess gives the restored file the users, tokens and recovery key of the same shop's file at replaced, which is ""
 	// if there is none. interim says that it never had those of the backup. Then it gives the visitor a user and a session.
 	KeepAccess func(ctx context.Context, tx *outbox.Tx, replaced string, interim bool, v Visitor, who string) (Access, error)
+	// KeepErasures erases the ended rows that are erased in the same shop's file at replaced, and lists the others.
+	KeepErasures func(ctx context.Context, restored *outbox.DB, replaced string) (Erasures, error)
 	// KeepDifferences records what the same shop's file at replaced knew better, and holds what that concerns.
 	KeepDifferences func(ctx context.Context, tx *outbox.Tx, replaced string) (Compared, error)
 }
@@ -185,6 +187,9 @@ func (done *Restoration) stage(ctx context.Context, r RestoreRequest, s Scratch,
 	}
 	opt.Report("checking the copy")
 	err = done.prepare(ctx, db, r, m, keep)
+	if err == nil {
+		err = replaced.keepErasures(ctx, db, above)
+	}
 	if err == nil {
 		err = db.Update(ctx, func(tx *Tx) (err error) {
 			if err := above.KeepLineage(tx.outboxTx, lineage, r.Who); err != nil {

@@ -30,6 +30,11 @@ const (
 	OfUnfinished DifferenceKind = "unfinished"
 	// OfUnread is a part of the replaced file that could not be compared. Subject is its name. It holds nothing.
 	OfUnread DifferenceKind = "unread"
+	// OfAct is a person's line in the operator log. Subject is "", so that it holds nothing, and Item tells the lines apart.
+	OfAct DifferenceKind = "act"
+	// OfErased is a row that was erased with a customer's data, and that is back because it has not ended in the backup.
+	// Subject is "" likewise.
+	OfErased DifferenceKind = "erased"
 
 	// OfSent is no difference yet, and is not listed: see differences_hold.go. Subject is an idempotency key, and Item is OfTicket or OfRun.
 	OfSent DifferenceKind = "sent"

@@ -19,6 +19,25 @@ type KnownUnread struct {
 	Error string `json:"error"`
 }
 
+// KnownAct is a line of the replaced file's operator log. Of a customer it has only the id, by which forgetting finds it.
+type KnownAct struct {
+	Line       int64      `json:"line"` // its id there
+	At         int64      `json:"at"`
+	Who        string     `json:"who"`
+	Action     string     `json:"action"`
+	Code       ActionCode `json:"code,omitempty"`
+	Subject    string     `json:"subject,omitempty"`     // it names a ticket or a run by its key
+	CustomerID string     `json:"customer_id,omitempty"` // in place of Subject
+	Detail     string     `json:"detail,omitempty"`      // only of an act on the shop's own set-up, articles or totals
+	Args       Args       `json:"args,omitempty"`        // of that detail
+}
+
+// KnownErased is a row of the restored file that was erased in the replaced one.
+type KnownErased struct {
+	Row string `json:"row"`          // order, ticket, delivery, refusal or account
+	ID  string `json:"id,omitempty"` // an order's id, a ticket's key or a number; an account has none
+}
+
 // KnownRerun is a rerun that only the replaced file has.
 type KnownRerun struct {
 	Workflow    string `json:"workflow"`

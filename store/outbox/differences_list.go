@@ -7,15 +7,20 @@ import (
 )
 
 // DifferenceKinds are the kinds that a person sees, the most urgent first.
-var DifferenceKinds = []DifferenceKind{OfMovement, OfDecision, OfRun, OfRerun, OfTicket, OfUnread, OfUnfinished, OfLimit, OfSale}
+var DifferenceKinds = []DifferenceKind{OfMovement, OfDecision, OfRun, OfRerun, OfTicket, OfUnread, OfUnfinished, OfErased, OfLimit, OfSale, OfAct}
 
 // isShown is a condition on a row. A ticket's arrival reads no difference, so that of an unfinished one stays until its claim.
 const isShown = `kind <> '` + string(OfSent) + `' AND (kind <> '` + string(OfUnfinished) + `'
 	OR NOT EXISTS (SELECT 1 FROM outbox WHERE idempotency_key = subject))`
 
+// listedKinds hold nothing back. Each has the subject under which the operator log names all its differences.
+var listedKinds = map[DifferenceKind]string{OfSale: "lost sales", OfLimit: "lost limits", OfUnfinished: "lost tickets", OfUnread: "unread parts",
+	OfErased: "erased rows", OfAct: "lost acts"}
+
 // IsOnlyListed reports whether a difference of this kind holds nothing back.
 func (k DifferenceKind) IsOnlyListed() bool {
-	return k == OfSale || k == OfLimit || k == OfUnfinished || k == OfUnread
+	_, isOnlyListed := listedKinds[k]
+	return isOnlyListed
 }
 
 // DifferenceCounts has only the kinds with an open difference.
@@ -91,6 +96,5 @@ func (tx *Tx) DismissDifferences(kind DifferenceKind, who string) (int64, error)
 	if n == 0 {
 		return 0, nil
 	}
-	subject := map[DifferenceKind]string{OfSale: "lost sales", OfLimit: "lost limits", OfUnfinished: "lost tickets", OfUnread: "unread parts"}[kind]
-	return n, tx.Log(who, "differences dismissed", subject, fmt.Sprint(n))
+	return n, tx.Log(who, "differences dismissed", listedKinds[kind], fmt.Sprint(n))
 }

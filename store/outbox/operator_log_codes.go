@@ -128,6 +128,9 @@ var actions = map[ActionCode]string{
 	LogRefundsLapsed:     "confirmation of refunds lapsed",
 }
 
+// RestoreWho is the author of the lines by which a restore carries an act over.
+const RestoreWho = "restore"
+
 // codeOfPlain is the code of a line that came without one. The first word of an action names the kind of its subject, and
 // forgetting a customer must find the lines about their orders and tickets.
 func codeOfPlain(action string) ActionCode {

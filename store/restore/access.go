@@ -21,7 +21,7 @@ func KeepAccess(ctx context.Context, outboxTx *outbox.Tx, replaced string, inter
 	if err := k.read(ctx, replaced); err != nil {
 		return k.kept, err
 	}
-	steps := []func() error{k.keepUsers, k.keepTokens, k.keepTillAccess, k.keepKey, k.keepLocalLogin, k.keepClosed, k.endSessions, k.noteRevived}
+	steps := []func() error{k.keepUsers, k.keepTokens, k.keepBoxes, k.keepTillAccess, k.keepKey, k.keepLocalLogin, k.keepClosed, k.endSessions, k.noteRevived}
 	for _, step := range steps {
 		if err := step(); err != nil {
 			return k.kept, err
@@ -50,6 +50,7 @@ func (k *accessKeeper) read(ctx context.Context, replaced string) (err error) {
 	if k.interim { // it began empty, so only its log tells that it lacks a name on purpose
 		k.replaced.users.whole = false
 		k.replaced.tokens.whole = false
+		k.replaced.boxes.whole = false
 	}
 	return nil
 }

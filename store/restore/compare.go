@@ -18,6 +18,7 @@ type comparison struct {
 	found    []outbox.Difference
 
 	knowsRuns bool // see checkHistory
+	pauses    pauses
 }
 
 // comparisonPart compares one subject. A part that fails keeps what it has found, and the other parts go on.
@@ -37,6 +38,8 @@ var comparisonParts = []comparisonPart{
 	{"runs", (*comparison).runs},
 	{"reruns", (*comparison).reruns},
 	{"history", (*comparison).checkHistory},
+	{"pauses", (*comparison).readPauses},
+	{"operator log", (*comparison).operatorLog},
 }
 
 // KeepDifferences is backup.Above.KeepDifferences.
@@ -62,6 +65,9 @@ func KeepDifferences(ctx context.Context, outboxTx *outbox.Tx, replaced string) 
 		return result, ctx.Err()
 	}
 	result.KnowsRuns = c.knowsRuns
+	if err := c.pauses.apply(outboxTx); err != nil {
+		return result, err
+	}
 	c.countEquals()
 	if err := outbox.AddDifferences(outboxTx, c.found); err != nil {
 		return result, err

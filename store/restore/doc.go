@@ -1,6 +1,7 @@
 // Package restore makes the two lists of a restore: the refunds that the replaced file had closed (replaced.go), and
 // those that wait until a person releases them (list.go). It also keeps the replaced file's users, tokens and recovery key
-// (access.go), and notes the steps that a person has done afterwards (steps.go). Of a shop that was begun anew it records
+// (access.go), its boxes (boxes.go) and its pauses (pauses.go), lists the acts in its operator log (compare_log.go), and
+// notes the steps that a person has done afterwards (steps.go). Of a shop that was begun anew it records
 // the lineage (lineage.go), and lists the trade once the older backup has replaced it (interim.go).
 //
 // It changes tickets only through package shop, whose gate holds those refunds, and users only through package login.

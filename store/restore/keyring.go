@@ -18,6 +18,7 @@ import (
 type keyring struct {
 	users    table[user]
 	tokens   table[token]
+	boxes    table[string]
 	sessions map[string]int64    // the id of each secret
 	changes  map[string][]change // by subject, oldest first
 	hasLog   bool                // changes lacks nothing
@@ -73,6 +74,7 @@ const (
 	sqlAccessChanges = `SELECT subject, at, action, detail FROM operator_log
 	WHERE (subject > 'account ' AND subject < 'account!' AND action IN ('password set', 'role set', '` + userRemoved + `'))
 		OR (subject > 'token ' AND subject < 'token!' AND action IN ('token added', '` + tokenRevoked + `'))
+		OR (subject > 'box ' AND subject < 'box!' AND action IN ('token added', '` + tokenRevoked + `'))
 		OR (subject > 'account ' AND subject < 'account!' AND action IN ('` + login.PINSet + `', '` + login.PINRemoved + `', '` + login.RightsSet + `'))
 		OR (subject > 'token ' AND subject < 'token!' AND action = '` + login.RightsSet + `')
 		OR subject IN ('` + login.LocalLoginSubject + `', '` + login.ClosedSubject + `')
@@ -161,7 +163,8 @@ func readKeyring(each eachRow) (keyring, error) {
 		return nil
 	})
 	k.users.whole, k.tokens.whole, k.hasLog = usersErr == nil, tokensErr == nil, logErr == nil
-	return k, errors.Join(usersErr, tokensErr, sessionsErr, tillErr, logErr)
+	boxesErr := k.readBoxes(each)
+	return k, errors.Join(usersErr, tokensErr, sessionsErr, tillErr, logErr, boxesErr)
 }
 
 func areWholeLimits(column string) bool {
@@ -220,7 +223,7 @@ func (k keyring) endedAfter(subject string, other keyring) bool {
 // hadSecret is login.LocalLogin.HadSecret, as far as the file could be read.
 func (k keyring) hadSecret() bool {
 	for subject := range k.changes {
-		if subject != login.LocalLoginSubject && subject != keySubject {
+		if subject != login.LocalLoginSubject && subject != keySubject && !strings.HasPrefix(subject, "box ") {
 			return true
 		}
 	}

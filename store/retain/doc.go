@@ -1,5 +1,6 @@
 // Package retain removes what a shop no longer needs or may no longer keep. It prunes finished orders (prune.go), forgets
-// a customer (forget.go), and records the nightly runs (tasks.go). Package prune has the retention of tickets and runs.
+// a customer (forget.go), repeats that in a restored backup (restored.go), and records the nightly runs (tasks.go). Package prune
+// has the retention of tickets and runs.
 //
 // It may delete and blot out rows of the layers below, in short transactions. It never removes an event's
 // row, a decision or a ledger row, and it keeps the key of each ticket of an application that it deletes.

@@ -314,11 +314,7 @@ func (f *forgetting) rest(tx *Tx) error {
 	if err != nil {
 		return err
 	}
-	subjects := make([]string, len(f.refused))
-	for i, id := range f.refused {
-		subjects[i] = "refused body " + id
-	}
-	if err := tx.Together(forEach(tx, subjects, sqlForgetReason), forEach(tx, f.refused, sqlForgetRefused)); err != nil {
+	if err := tx.forgetRefusals(f.refused...); err != nil {
 		return err
 	}
 	if err := tx.forgetDifferences(f.traces); err != nil {

@@ -9,13 +9,17 @@ import (
 	"comanda/store/shop"
 )
 
-// A restore's differences about a customer's account and limits are erased. Those of the customer's orders lose what is
-// personal, as the book does, and go on holding the order: it may yet arrive again.
+// A restore's differences about a customer's account, and about the acts on it, are erased. Those of the customer's orders lose
+// what is personal, as the book does, and go on holding the order: it may yet arrive again.
 
 const (
+	// accountOfDifference is the customer whose account a row of comanda_differences is about, or NULL.
+	accountOfDifference = `CASE WHEN kind = '` + string(outbox.OfAct) + `' THEN json_extract(known, '$.customer_id')
+		WHEN kind = '` + string(outbox.OfLimit) + `' OR item LIKE '` + shop.EntryItem + `%' THEN subject END`
+
 	// $1 lists the customer's spellings, and $2 the orders that this file has.
 	sqlDifferencesOfCustomer = `SELECT ` + outbox.DifferenceColumns + ` FROM comanda_differences
-	WHERE (kind = '` + string(outbox.OfLimit) + `' OR item LIKE '` + shop.EntryItem + `%') AND subject` + shop.InTexts + `
+	WHERE ` + accountOfDifference + shop.InTexts + `
 	OR kind IN ('` + string(outbox.OfDecision) + `', '` + string(outbox.OfSale) + `', '` + string(outbox.OfMovement) + `') AND item NOT LIKE '` + shop.EntryItem + `%'
 		AND subject IN (SELECT value FROM json_each($2, '$') UNION ALL SELECT subject FROM comanda_differences
 			WHERE kind IN ('` + string(outbox.OfDecision) + `', '` + string(outbox.OfSale) + `') AND json_extract(known, '$.customer_id')` + shop.InTexts + `)`

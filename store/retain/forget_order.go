@@ -180,3 +180,11 @@ const (
 
 	sqlForgetRefused = `UPDATE refused_bodies SET body = ` + noBytes + `, detail = '' WHERE id = CAST($1 AS BIGINT)`
 )
+
+func (tx *Tx) forgetRefusals(ids ...string) error {
+	subjects := make([]string, len(ids))
+	for i, id := range ids {
+		subjects[i] = "refused body " + id
+	}
+	return tx.Together(forEach(tx, subjects, sqlForgetReason), forEach(tx, ids, sqlForgetRefused))
+}

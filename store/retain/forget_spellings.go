@@ -46,7 +46,7 @@ func buyersIn(text string) (ids []string) {
 const (
 	sqlEmailAggregates = `SELECT DISTINCT aggregate_id FROM outbox WHERE id > $1 AND id <= $2 AND instr(aggregate_id, '@') > 0`
 	sqlEmailAccounts   = `SELECT customer_id FROM (SELECT customer_id FROM customers UNION SELECT customer_id FROM credit_limits
-	UNION SELECT customer_id FROM credit_entries) AS accounts WHERE instr(lower(customer_id), $1) > 0 ORDER BY 1`
+	UNION SELECT customer_id FROM credit_entries UNION SELECT ` + accountOfDifference + ` FROM comanda_differences) AS accounts WHERE instr(lower(customer_id), $1) > 0 ORDER BY 1`
 )
 
 // accountsOf returns a customer. If the id is an e-mail address, the accounts that have it in another letter case follow.

@@ -21,7 +21,8 @@ const (
 
 	// A success stays a success, and a rejection a rejection. Without its row or its outcome, the effect could happen again.
 	sqlForgetTxResult = `UPDATE comanda_tx_results SET result = CASE WHEN result IS NOT NULL THEN 'null' END,
-		rejection = CASE WHEN rejection IS NOT NULL THEN 'its reason was erased' END WHERE idempotency_key = $1`
+		rejection = CASE WHEN rejection IS NOT NULL THEN '` + erasedRejection + `' END WHERE idempotency_key = $1`
+	erasedRejection = "its reason was erased"
 )
 
 func (tx *Tx) hasTxResults() (bool, error) {

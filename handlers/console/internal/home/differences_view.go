@@ -26,6 +26,8 @@ type differenceRow struct {
 	Text   string
 	Href   string // of what it concerns; "" if this database lacks that
 
+	LogLine *outbox.OperatorAction // in place of Text
+
 	IsAwaited                                bool // it holds something that has not arrived again
 	OffersEnter, OffersDismiss, OffersReason bool
 }
@@ -55,6 +57,7 @@ func newDifferencesView(v *page.Visit, lists ...differenceList) *differencesView
 
 func newDifferenceRow(v *page.Visit, d acts.Difference, gap string) differenceRow {
 	row := differenceRow{ID: d.ID, At: d.At, Gap: gap, Href: pathOfSubject(d), IsAwaited: d.Holds && !d.IsHere()}
+	row.LogLine = d.LogLine()
 	row.Text = page.AsSentence(d.In(v.Lang.Locale()))
 	if v.MayOperate() {
 		row.OffersEnter = d.CanEnter
