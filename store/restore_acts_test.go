@@ -9,9 +9,11 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/schema/till"
 	"comanda/store/backup"
 	"comanda/store/centre"
 	"comanda/store/db"
+	"comanda/store/journal"
 	"comanda/store/lab/filetest"
 	"comanda/store/lab/pgtest"
 	"comanda/store/lab/testrun"
@@ -54,6 +56,9 @@ func wantActs(t *testing.T, database *DB, want ...string) {
 	for _, d := range view(t, database, func(tx *outbox.Tx) ([]outbox.Difference, error) { return tx.DifferencesOfKind(outbox.OfAct, 0, 100) }) {
 		var k outbox.KnownAct
 		noError(t, json.Unmarshal(d.Known, &k))
+		if k.AtTill != nil {
+			k.Action, k.Detail = k.AtTill.Kind, k.AtTill.Amount
+		}
 		got = append(got, strings.Join(strings.Fields(strings.Join([]string{k.Action, k.Subject, k.CustomerID, k.Detail}, " ")), " "))
 	}
 	if !slices.Equal(got, want) {
@@ -128,6 +133,25 @@ func TestRestoreListsTheActsOfPeople(t *testing.T) {
 		database, _ = restoreInto(t, database, first)
 		wantActs(t, database, "ticket discarded ticket mail:7", "letterhead set New Name", "credit set C-1", "a line of a later release it")
 		fileHoldsNo(t, database, "Lupe")
+	}
+	database, _ = restoreInto(t, database, second)
+	wantActs(t, database)
+}
+
+func TestRestoreListsTheCashThatHasLeftADrawer(t *testing.T) {
+	needsRestores(t)
+	database := openNew(t)
+	moveCash := func(kind till.Kind, amount till.Typed) {
+		act := till.CashAction{Request: till.Request{ID: string(kind), Till: "1", Who: "ana"}, Kind: kind, Amount: amount, Note: "for Lupe"}
+		update(t, database, func(tx *outbox.Tx) error { _, err := journal.In(tx).MoveCash(act, false); return err })
+	}
+	moveCash(till.Float, "500.00")
+	first := backupOf(t, database).File
+	moveCash(till.CashOut, "120.00")
+	second := backupOf(t, database).File
+	for range 2 {
+		database, _ = restoreInto(t, database, first)
+		wantActs(t, database, "out 120.00")
 	}
 	database, _ = restoreInto(t, database, second)
 	wantActs(t, database)

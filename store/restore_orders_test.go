@@ -78,3 +78,25 @@ func TestRestoreRecordsAHundredThousandDifferences(t *testing.T) {
 		t.Error(diff)
 	}
 }
+
+func TestRestoreRecordsThePathsOfAHundredThousandRuns(t *testing.T) {
+	pgtest.FileOnly(t, "backups")
+	n := testrun.Size(1200, 100_000)
+	empty := backupOf(t, openNew(t)).File
+	replaced := bareCopy(t, empty, fmt.Sprintf(`WITH RECURSIVE n (id) AS (SELECT 1 UNION ALL SELECT id + 1 FROM n WHERE id < %d)
+		INSERT INTO outbox (id, aggregate_id, effect_type, payload, idempotency_key, status, processed_at)
+		SELECT id, 'a', 'flow', '{}', 'run:' || id, 'done', 1 FROM n
+		UNION ALL SELECT %[1]d + id, 'a', 'pay', '{}', 'comanda.step:run%%3A' || id || ':pay:0', 'done', 1 FROM n;
+		INSERT INTO workflow_definitions (digest, definition, has_undo)
+		VALUES ('d', '{"name":"flow","steps":[{"name":"pay","effect":"pay","each":"[1]"},{"name":"tip","effect":"pay","when":"false"}]}', 0);
+		INSERT INTO runs (id, workflow, digest, state, started_at, ended_at) SELECT id, 'flow', 'd', 'completed', 1, 1 FROM outbox WHERE id <= %[1]d;
+		INSERT INTO run_steps (run_id, step, undo, item, ticket_id, passed)
+		SELECT id, 'pay', 0, 0, %[1]d + id, '' FROM runs UNION ALL SELECT id, 'tip', 0, 0, NULL, 'skipped' FROM runs`, n))
+	done, _ := restoreOver(t, empty, replaced)
+	var paths int
+	const sqlPaths = `SELECT count(*) FROM comanda_differences WHERE known ->> '$.path.steps[0].sent' AND known ->> '$.path.steps[1].tickets' = 0`
+	noError(t, filetest.Client(t, replaced).QueryRow(sqlPaths).Scan(&paths))
+	if paths != n || done.Differences.Total() != 0 || !done.KnowsRuns {
+		t.Errorf("%d of %d paths are recorded: %+v", paths, n, done.Compared)
+	}
+}

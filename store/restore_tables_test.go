@@ -20,7 +20,7 @@ const (
 var tablesAtRestore = []struct{ fate, tables, why string }{
 	{compared, `outbox ledger attempts retired_keys pruned_keys runs run_steps`, "tickets and runs, by their keys"},
 	{compared, `orders movements remarks credit_entries credit_limits`, "decisions and money"},
-	{compared, `operator_log`, "each line of a person is listed"},
+	{compared, `operator_log till_journal`, "each act of a person is listed"},
 
 	{carriedOver, `accounts tokens boxes sessions`, "who may enter; a session only ends"},
 	{carriedOver, `relay_state targets`, "an operator's pauses; the rest of a target follows from the settings and its responses"},
@@ -37,8 +37,8 @@ var tablesAtRestore = []struct{ fate, tables, why string }{
 	{lost, `events event_copies sales deliveries delivery_bodies delivery_answers delivery_names refused_bodies sources classes handovers
 		handover_details names vendor_dates refund_news run_signals`, "their senders repeat them, and the operator log lists the acts on them"},
 	{lost, `returns`, "a return is listed by its money, or by its line in the operator log"},
-	{lost, `till_journal stock_moves stock_differences missed_moves article_costs cost_corrections`,
-		"only sales, refunds and entries of accounts are listed; the steps after a restore have the drawers and the shelves counted"},
+	{lost, `stock_moves stock_differences missed_moves article_costs cost_corrections`,
+		"the steps after a restore have the shelves counted"},
 	{lost, `till_series`, "each epoch draws its own"},
 	{lost, `forwarding box_orders`, "a box and its centre find out which of them is behind"},
 	{lost, `limited_refunds`, "a refund limit does not count the refunds since the backup"},

@@ -126,6 +126,9 @@ func (d Difference) In(l Locale) string {
 		state := say("run", "Workflow", k.Workflow, "State", l.term("run", unlessCancelled(string(k.State), k.Cancelled)), "Step", k.FailedStep)
 		return strings.Join(append([]string{state}, l.LostRun(*k)...), "; ")
 	case *outbox.KnownAct:
+		if act := k.AtTill; act != nil {
+			return l.say("known.till."+act.Kind, "Till", act.Till, "Amount", l.amountOr(act.Amount, act.Currency, "no_amount"), "Who", k.Who)
+		}
 		line := d.LogLine()
 		return l.say("known.act", "Action", line.Action, "Subject", line.Subject, "Detail", line.Detail, "Who", line.Who)
 	case *outbox.KnownErased:

@@ -30,6 +30,16 @@ type KnownAct struct {
 	CustomerID string     `json:"customer_id,omitempty"` // in place of Subject
 	Detail     string     `json:"detail,omitempty"`      // only of an act on the shop's own set-up, articles or totals
 	Args       Args       `json:"args,omitempty"`        // of that detail
+
+	AtTill *KnownTillAct `json:"at_till,omitempty"` // in place of all but At and Who, for a row of the till's journal
+}
+
+// KnownTillAct is an act on a drawer, or a delivery.
+type KnownTillAct struct {
+	Kind     string `json:"kind"` // float, in, out, closing or delivery
+	Till     string `json:"till"`
+	Amount   string `json:"amount"`
+	Currency string `json:"currency"`
 }
 
 // KnownErased is a row of the restored file that was erased in the replaced one.

@@ -40,6 +40,7 @@ var comparisonParts = []comparisonPart{
 	{"history", (*comparison).checkHistory},
 	{"pauses", (*comparison).readPauses},
 	{"operator log", (*comparison).operatorLog},
+	{"till", (*comparison).tillActs},
 }
 
 // KeepDifferences is backup.Above.KeepDifferences.
