@@ -142,7 +142,7 @@ func TestRestoreListsTheCashThatHasLeftADrawer(t *testing.T) {
 	needsRestores(t)
 	database := openNew(t)
 	moveCash := func(kind till.Kind, amount till.Typed) {
-		act := till.CashAction{Request: till.Request{ID: string(kind), Till: "1", Who: "ana"}, Kind: kind, Amount: amount, Note: "for Lupe"}
+		act := till.CashAction{Request: till.Request{ID: string(kind), Till: "1", Who: "ana", Currency: "MXN"}, Kind: kind, Amount: amount, Note: "for Lupe"}
 		update(t, database, func(tx *outbox.Tx) error { _, err := journal.In(tx).MoveCash(act, false); return err })
 	}
 	moveCash(till.Float, "500.00")

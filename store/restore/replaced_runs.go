@@ -86,7 +86,7 @@ func (c *runComparison) replacedDefinition(digest string) (d workflow.Definition
 const sqlReplacedOperatorSignals = `SELECT run_id, t.idempotency_key, t.payload FROM (
 		SELECT run_id, ticket_id FROM run_steps WHERE run_id IN (SELECT value FROM json_each($1))
 		UNION SELECT o.id, k.ticket_id FROM outbox AS o JOIN run_signals AS k ON k.run_key = o.idempotency_key
-		WHERE o.id IN (SELECT value FROM json_each($1)) AND k.kept = 1)
+		WHERE o.id IN (SELECT value FROM json_each($1)) AND k.kept = 1) AS signals
 	JOIN outbox AS t ON t.id = ticket_id WHERE t.idempotency_key LIKE '` + form.TicketSignal + `:%' AND t.status <> 'discarded' ORDER BY t.id`
 
 // readOperatorSignals fills in those that the backup lacks.
