@@ -267,11 +267,12 @@ type Remark struct {
 // Hold is a reason for which tickets wait for a person although their money is there.
 type Hold string
 
-// The holds. SamePayment and OtherDecision stop goods too; Unsigned, Token and NoLimit stop real refunds only.
+// The holds. SamePayment and OtherDecision stop goods too, and LostPromise stops one refund; Unsigned, Token and NoLimit stop real refunds only.
 const (
 	SamePayment   Hold = "same_payment"   // its refs name the payment or the vendor's order of another order, which Names has
 	OtherDecision Hold = "other_decision" // before a restore it may have been decided the other way; Names has its outcome then, if that is known
 	Unsigned      Hold = "unsigned"       // it came unsigned from outside
 	Token         Hold = "token"          // it came with a token whose refunds wait
 	NoLimit       Hold = "no_limit"       // it was refused at /webhooks/orders only because its customer has no credit limit
+	LostPromise   Hold = "promised"       // the return Return was entered again after a restore
 )

@@ -29,6 +29,8 @@ func (w *work) hold(key string, p *Promised) Remark {
 				continue
 			}
 			return r
+		case LostPromise:
+			return r
 		case Unsigned, Token, NoLimit:
 			if p != nil && w.Order.RealRefunds && p.isHeldBy(Hold(r.Word)) {
 				return r
@@ -62,7 +64,8 @@ func (f Facts) HasOutcome(outcome string) bool {
 
 // OutcomeText says which outcome an order had before a restore.
 func OutcomeText(outcome string) string {
-	words := map[string]string{string(TakenBack): "taken back", string(Withdrawn): "cancelled"}
+	words := map[string]string{string(TakenBack): "taken back", string(Withdrawn): "cancelled",
+		string(Undecided): "waiting for a person", string(Closed): "closed without a decision"}
 	return "before the restore this order was " + cmp.Or(words[outcome], outcome) + ": check what has gone out for it"
 }
 
@@ -98,6 +101,8 @@ func holdText(h Remark) string {
 			return OutcomeText(outcomeOf(h))
 		}
 		return "before a restore or a failover this order may have been decided the other way: check what has gone out for it"
+	case LostPromise:
+		return "it was promised before a restore, and has been entered again: send it if it is still owed"
 	case Unsigned:
 		return "its order came unsigned from outside, so a stranger may have sent it"
 	case NoLimit:

@@ -243,7 +243,7 @@ func (w *work) askOfOrder() (all []Question) {
 	h := w.hold("", nil)
 	if h.Seq != 0 && w.Order.Standing == Accepted && !s.Cancelled {
 		q := ask(AskHeld, h.Seq, s.Amount, holdText(h), ActNo, ActGiveUp)
-		q.Hold = Hold(h.Word)
+		q.Hold, q.Outcome = Hold(h.Word), outcomeOf(h)
 		all = append(all, q)
 	}
 	if w.unreadable {

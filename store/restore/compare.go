@@ -30,7 +30,9 @@ type comparisonPart struct {
 var comparisonParts = []comparisonPart{
 	{"earlier differences", (*comparison).inherit},
 	{"orders", (*comparison).compareOrders},
+	{"waiting orders", (*comparison).compareWaiting},
 	{"refunds", (*comparison).compareRefunds},
+	{"promised refunds", (*comparison).comparePromises},
 	{"customers' accounts", (*comparison).compareAccounts},
 	{"credit limits", (*comparison).compareLimits},
 	{"tickets", (*comparison).tickets},

@@ -53,29 +53,34 @@ func (c *comparison) compareAccounts() error {
 }
 
 const (
-	sqlReplacedLimits = `SELECT customer_id, currency, limit_amount FROM credit_limits`
+	sqlReplacedLimits = `SELECT customer_id, currency, limit_amount, updated_at FROM credit_limits`
 	sqlRestoredLimits = sqlReplacedLimits + ` WHERE customer_id` + shop.InTexts
 )
 
-func scanLimit(scan func(...any) error, l *shop.Credit) error {
-	return scan(&l.CustomerID, &l.Currency, &l.Limit)
+type creditLimit struct {
+	customerID string
+	shop.KnownLimit
+}
+
+func scanLimit(scan func(...any) error, l *creditLimit) error {
+	return scan(&l.customerID, &l.Currency, &l.Limit, &l.At)
 }
 
 // compareLimits finds the credit limits that were set since the backup. Only forgetting a customer removes one.
 func (c *comparison) compareLimits() error {
-	return inPages(c, sqlReplacedLimits, scanLimit, func(page []shop.Credit) error {
-		rows, err := db.Collect(c.tx.sql, sqlRestoredLimits, listOf(page, func(l shop.Credit) string { return l.CustomerID }), scanLimit)
+	return inPages(c, sqlReplacedLimits, scanLimit, func(page []creditLimit) error {
+		rows, err := db.Collect(c.tx.sql, sqlRestoredLimits, listOf(page, func(l creditLimit) string { return l.customerID }), scanLimit)
 		if err != nil {
 			return err
 		}
 		restored := map[[2]string]string{}
 		for _, l := range rows {
-			restored[[2]string{l.CustomerID, l.Currency}] = l.Limit
+			restored[[2]string{l.customerID, l.Currency}] = l.Limit
 		}
 		for _, l := range page {
-			inBackup := restored[[2]string{l.CustomerID, l.Currency}]
-			if inBackup != l.Limit {
-				c.addKnown(outbox.OfLimit, l.CustomerID, l.Currency, shop.KnownLimit{Limit: l.Limit, InBackup: inBackup, Currency: l.Currency})
+			l.InBackup = restored[[2]string{l.customerID, l.Currency}]
+			if l.InBackup != l.Limit {
+				c.addKnown(outbox.OfLimit, l.customerID, l.Currency, l.KnownLimit)
 			}
 		}
 		return nil

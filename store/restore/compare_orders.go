@@ -77,7 +77,7 @@ const (
 		WHEN compensating = 1 THEN '` + string(book.TakenBack) + `' ELSE '` + string(book.Accepted) + `' END, customer_id, amount, currency, decided_at`
 	sqlReplacedOrders = `SELECT ` + decidedColumns + ` FROM orders ORDER BY rowid`
 	sqlRestoredOrders = `SELECT ` + decidedColumns + ` FROM orders WHERE order_id` + shop.InTexts
-	sqlWithdrawn      = `SELECT order_id FROM remarks WHERE says = '` + string(book.Withdrawn) + `'`
+	sqlWithdrawn      = `SELECT order_id, at FROM remarks WHERE says = '` + string(book.Withdrawn) + `'`
 	sqlTillSeries     = `SELECT series FROM till_series`
 )
 
@@ -87,19 +87,13 @@ func scanDecided(scan func(...any) error, o *decidedOrder) error {
 
 // compareOrders finds the orders and the till's sales that the backup lacks, and the orders that have another outcome in it.
 func (c *comparison) compareOrders() error {
-	cancelledHere, err := setOf(c.tx.sql.Each, sqlWithdrawn, nil)
+	cancelledHere, err := cancellations(c.tx.sql.Each)
 	if err != nil {
 		return err
 	}
-	cancelled, cancelledErr := setOf(c.replaced.each, sqlWithdrawn, nil)
+	cancelled, cancelledErr := cancellations(c.replaced.each)
 	series, seriesErr := setOf(c.replaced.each, sqlTillSeries, nil)
-	// The replaced file holds these orders itself, so its own decision is not the one that money and goods have followed.
-	inherited := map[string]bool{}
-	for _, d := range c.found {
-		if d.Kind == outbox.OfDecision {
-			inherited[d.Subject] = true
-		}
-	}
+	inherited := c.inheritedDecisions()
 	err = inPages(c, sqlReplacedOrders, scanDecided, func(page []decidedOrder) error {
 		rows, err := db.Collect(c.tx.sql, sqlRestoredOrders, listOf(page, func(o decidedOrder) string { return o.id }), scanDecided)
 		if err != nil {
@@ -107,10 +101,13 @@ func (c *comparison) compareOrders() error {
 		}
 		restored := map[string]book.Facts{}
 		for _, o := range rows {
-			restored[o.id] = outcomeFacts(o.Standing, cancelledHere[o.id])
+			_, isCancelled := cancelledHere[o.id]
+			restored[o.id] = outcomeFacts(o.Standing, isCancelled)
 		}
 		for _, o := range page {
-			o.Cancelled = cancelled[o.id]
+			if at, isCancelled := cancelled[o.id]; isCancelled {
+				o.Cancelled, o.At = true, at
+			}
 			number, isNumber := till.NumberOf(o.id)
 			switch {
 			case inherited[o.id], restored[o.id].HasOutcome(o.Outcome()):
@@ -123,6 +120,33 @@ func (c *comparison) compareOrders() error {
 		return nil
 	})
 	return cmp.Or(err, cancelledErr, seriesErr)
+}
+
+// inheritedDecisions are the orders that the replaced file holds itself. Its own decision of them is not the one that money
+// and goods have followed.
+func (c *comparison) inheritedDecisions() map[string]bool {
+	inherited := map[string]bool{}
+	for _, d := range c.found {
+		if d.Kind == outbox.OfDecision {
+			inherited[d.Subject] = true
+		}
+	}
+	return inherited
+}
+
+// cancellations returns when each order was cancelled in comanda. Beside an error it returns those that it had read.
+func cancellations(each rowSource) (map[string]int64, error) {
+	all := map[string]int64{}
+	err := each(sqlWithdrawn, nil, func(scan func(...any) error) error {
+		var id string
+		var at int64
+		if err := scan(&id, &at); err != nil {
+			return err
+		}
+		all[id] = at
+		return nil
+	})
+	return all, err
 }
 
 func outcomeFacts(standing book.Standing, isCancelled bool) book.Facts {

@@ -13,31 +13,21 @@ import (
 	"comanda/store/shop"
 )
 
-// Several reports may tell of one refund, so the replaced file's statement says which refunds there were. One is a
-// difference if the restored file has none of its reports, and no ticket that will find it.
+// Several reports may tell of one refund, so the replaced file's statement says which refunds there were. Each one is a
+// difference unless the restored file has one of its reports. Whether it will come again is not predicted.
 
 const (
 	isMoneyBack = `+kind <> 'payment' AND +way <> '` + string(book.Simulated) + `'`
 	// By movements_order.
 	sqlOrdersWithRefunds = `SELECT DISTINCT order_id FROM movements WHERE order_id > '' AND ` + isMoneyBack + ` ORDER BY order_id`
 	sqlMovementsBack     = `SELECT ` + shop.OlderMovementColumns + ` FROM movements WHERE order_id` + shop.InTexts + ` AND ` + isMoneyBack + ` ORDER BY seq`
-	sqlRemarksOnRefunds  = `SELECT order_id, seq, says, effect_key, refund, other FROM remarks WHERE order_id` + shop.InTexts + ` AND +refund <> 0 ORDER BY seq`
-	sqlTicketsOfOrders   = `SELECT idempotency_key, payload FROM outbox WHERE aggregate_id` + shop.InTexts
-	sqlClosedKeys        = `SELECT effect_key FROM remarks WHERE order_id` + shop.InTexts + ` AND says = '` + string(book.Closed) + `'`
+	sqlRemarksOnRefunds  = `SELECT order_id, seq, says, effect_key, refund, other, at FROM remarks WHERE order_id` + shop.InTexts + ` AND +refund <> 0 ORDER BY seq`
 )
-
-// restoredRefunds is what the restored file knows about the refunds of some orders.
-type restoredRefunds struct {
-	movements map[string][]book.Movement
-	tickets   map[string]string // their payloads, by key
-	closed    map[string]bool   // by key
-}
 
 func (c *comparison) compareRefunds() error {
 	var unread error // one damaged page does not keep the others from being read
 	err := inPages(c, sqlOrdersWithRefunds, db.ScanText, func(orders []string) error {
-		args := []any{shop.TextList(orders)}
-		restored, err := c.readRestoredRefunds(args)
+		restored, err := movementsBack(c.tx.sql.Each, []any{shop.TextList(orders)})
 		if err != nil {
 			return err
 		}
@@ -45,34 +35,18 @@ func (c *comparison) compareRefunds() error {
 		unread = cmp.Or(unread, err)
 		for _, id := range orders {
 			for _, r := range book.State(*books[id]).Refunds {
-				known := knownRefund(r, books[id].Order.Currency)
-				if restored.lacks(id, r, known) {
-					c.addKnown(outbox.OfMovement, id, known.Names[0], known)
+				known := knownRefund(r, *books[id])
+				if !isLost(r, known, restored[id]) {
+					continue
 				}
+				known.Voucher, err = c.replaced.voucherOf(id, r)
+				unread = cmp.Or(unread, err)
+				c.addKnown(outbox.OfMovement, id, known.Names[0], known)
 			}
 		}
 		return nil
 	})
 	return cmp.Or(err, unread)
-}
-
-func (c *comparison) readRestoredRefunds(args []any) (r restoredRefunds, err error) {
-	r.movements, err = movementsBack(c.tx.sql.Each, args)
-	if err != nil {
-		return r, err
-	}
-	r.tickets = map[string]string{}
-	err = c.tx.sql.Each(sqlTicketsOfOrders, args, func(scan func(...any) error) error {
-		var key, payload string
-		err := scan(&key, &payload)
-		r.tickets[key] = payload
-		return err
-	})
-	if err != nil {
-		return r, err
-	}
-	r.closed, err = setOf(c.tx.sql.Each, sqlClosedKeys, args)
-	return r, err
 }
 
 func movementsBack(each rowSource, args []any) (map[string][]book.Movement, error) {
@@ -117,7 +91,7 @@ func (f replacedFile) books(orders []string) (map[string]*book.Facts, error) {
 	remarksErr := f.each(sqlRemarksOnRefunds, args, func(scan func(...any) error) error {
 		var orderID string
 		var r book.Remark
-		if err := scan(&orderID, &r.Seq, (*string)(&r.Says), &r.Return, &r.Refund, &r.With); err != nil {
+		if err := scan(&orderID, &r.Seq, (*string)(&r.Says), &r.Return, &r.Refund, &r.With, &r.At); err != nil {
 			return err
 		}
 		if facts := all[orderID]; facts != nil {
@@ -129,17 +103,18 @@ func (f replacedFile) books(orders []string) (map[string]*book.Facts, error) {
 }
 
 // knownRefund describes a refund by the report that is least likely to come again, and has the names of all its reports.
-func knownRefund(r book.Refund, currency string) shop.KnownMovement {
+func knownRefund(r book.Refund, facts book.Facts) shop.KnownMovement {
 	tellers := []book.Teller{book.Person, book.Comanda, book.Gateway, book.Shop}
 	reports := slices.Clone(r.Movements)
 	slices.Reverse(reports) // a teller's latest report has the most names
 	slices.SortStableFunc(reports, func(a, b book.Movement) int { return slices.Index(tellers, a.Teller) - slices.Index(tellers, b.Teller) })
 	m := reports[0]
 	known := shop.KnownMovement{Kind: m.Kind, Teller: m.Teller, Source: m.Source, Way: m.Way, State: r.State, Struck: r.Struck, Amount: m.Amount,
-		Currency: cmp.Or(m.Currency, currency), At: cmp.Or(m.At, m.KnownAt), Key: m.Key, GatewayID: m.GatewayID, OwnID: m.OwnID, Pays: m.Pays, Lines: m.Lines}
+		Currency: cmp.Or(m.Currency, facts.Order.Currency), At: cmp.Or(m.At, m.KnownAt), Key: m.Key, GatewayID: m.GatewayID, OwnID: m.OwnID, Pays: m.Pays, Lines: m.Lines}
 	if known.Amount == "" && !r.Amount.IsZero() {
 		known.Amount = r.Amount.String()
 	}
+	known.ChangedAt = changedAt(r, facts.Remarks)
 	for _, report := range reports {
 		for _, name := range shop.NamesOf(report) {
 			if !slices.Contains(known.Names, name) {
@@ -150,36 +125,50 @@ func knownRefund(r book.Refund, currency string) shop.KnownMovement {
 	return known
 }
 
-// lacks reports whether a refund of the replaced file is a difference.
-func (restored restoredRefunds) lacks(orderID string, r book.Refund, known shop.KnownMovement) bool {
-	isEmpty := r.Amount.IsZero() && r.Flaw == "" // a record that only restocks, or a sum that only repeats other refunds
-	if r.Struck {                                // a person's note does not arrive again. MeetDifferences drops the strikes that the backup has too
-		return known.Teller != book.Person || known.IsAmong(restored.movements[orderID])
-	}
-	if isEmpty || known.IsAmong(restored.movements[orderID]) {
-		return false
-	}
-	if r.State == book.Failed { // that is news only where the restored file counts it; our own is a ticket's end
-		known.State = book.Done
-		return r.Origin != book.Ours && known.IsAmong(restored.movements[orderID])
-	}
-	isOrdersOwn := func(key string) bool { return outbox.UsualKey(key) == outbox.Key(outbox.LedgerRefund, orderID) }
-	return !slices.ContainsFunc(r.Pays, func(key string) bool {
-		if isOrdersOwn(key) { // the order gets that ticket, if it is decided alike again
-			return r.Origin == book.Ours || restored.closed[key]
+// changedAt is when a refund was struck or became known to have failed, or 0.
+func changedAt(r book.Refund, remarks []book.Remark) (at int64) {
+	for _, m := range r.Movements {
+		if m.State == book.Failed {
+			at = cmp.Or(at, m.KnownAt)
 		}
-		payload, hasTicket := restored.tickets[key]
-		willFindIt := r.Origin == book.Ours && amountOf(payload).Equal(r.Amount)
-		return hasTicket && (willFindIt || restored.closed[key])
-	})
+		for _, said := range remarks {
+			if r.Struck && said.Says == book.Struck && said.Refund == m.Seq {
+				at = max(at, said.At)
+			}
+		}
+	}
+	return at
 }
 
-// amountOf is zero for a refund's payload that can't be read.
-func amountOf(payload string) money.Amount {
-	var refund struct{ Amount json.Number }
-	_ = json.Unmarshal([]byte(payload), &refund)
-	amount, _ := money.Parse(refund.Amount.String())
-	return amount
+// isLost reports whether a refund of the replaced file is a difference. restored are its order's movements in the backup.
+func isLost(r book.Refund, known shop.KnownMovement, restored []book.Movement) bool {
+	if r.Struck { // a person's note does not arrive again. MeetDifferences drops the strikes that the backup has too
+		return known.Teller != book.Person || known.IsAmong(restored)
+	}
+	isEmpty := r.Amount.IsZero() && r.Flaw == "" // a record that only restocks, or a sum that only repeats other refunds
+	return !isEmpty && !known.IsAmong(restored)
+}
+
+// The acts on an order, and on the ticket of one of its returns, at one time. By operator_log_subject.
+const sqlActsOfNote = `SELECT detail, act_args FROM operator_log WHERE at = $3
+	AND subject IN ($1, (SELECT 'ticket ' || id FROM outbox WHERE idempotency_key = $2)) ORDER BY id`
+
+// voucherOf returns the reference that a person typed with the note of a refund, or "". Only the operator log has it.
+func (f replacedFile) voucherOf(orderID string, r book.Refund) (voucher string, err error) {
+	i := slices.IndexFunc(r.Movements, func(m book.Movement) bool { return m.Teller == book.Person && m.Source != book.Till })
+	if i < 0 {
+		return "", nil
+	}
+	note := r.Movements[i]
+	err = f.each(sqlActsOfNote, []any{orderID, note.Pays, note.KnownAt}, func(scan func(...any) error) error {
+		var act outbox.OperatorAction
+		err := scan(&act.Detail, (*string)(&act.Args))
+		if id := act.WordsAt("id"); id == "" || id == note.OwnID { // an act on a ticket has no id
+			voucher = cmp.Or(act.WordsAt("reference"), voucher)
+		}
+		return err
+	})
+	return voucher, err
 }
 
 // countEquals fills in shop.KnownMovement.Equals, also for the differences of an earlier restore.

@@ -83,6 +83,10 @@ func whyDiffers(open []outbox.Difference) outbox.Reason {
 func (m KnownMovement) text() string {
 	text := "a refund"
 	switch {
+	case m.InDoubt:
+		text = "a possible refund"
+	case m.Promised != nil:
+		text = "a promised refund"
 	case m.Kind == book.Sum:
 		text = "a total of refunds"
 	case m.Kind == book.Chargeback:
@@ -137,9 +141,8 @@ const (
 		WHERE entry_key = substr(item, length('` + EntryItem + `') + 1) AND customer_id = subject)`
 	sqlCloseEqualSales = `DELETE FROM comanda_differences WHERE kind = '` + string(outbox.OfSale) + `' AND EXISTS (SELECT 1 FROM orders WHERE order_id = subject)`
 	// The orders that this file can compare by now.
-	sqlOrdersToMeet = `SELECT DISTINCT d.subject FROM comanda_differences AS d WHERE ` + isOfOrder + ` AND CASE d.kind WHEN '` + string(outbox.OfDecision) + `'
-		THEN EXISTS (SELECT 1 FROM orders WHERE order_id = d.subject)
-		ELSE EXISTS (SELECT 1 FROM movements WHERE order_id = d.subject AND +kind <> 'payment') END`
+	sqlOrdersToMeet = `SELECT DISTINCT d.subject FROM comanda_differences AS d WHERE ` + isOfOrder + `
+		AND (EXISTS (SELECT 1 FROM orders WHERE order_id = d.subject) OR EXISTS (SELECT 1 FROM sales WHERE order_id = d.subject))`
 )
 
 // MeetDifferences follows a comparison. It holds the orders that the restored file has decided otherwise, and closes the
@@ -162,6 +165,21 @@ func MeetDifferences(tx *Tx) error {
 		}
 	}
 	return nil
+}
+
+// meetDifferencesOfNew is meetDifferencesOf for an order that is being decided. Its tickets come later, so it is met once more.
+func (tx *Tx) meetDifferencesOfNew(orderID string) error {
+	if !tx.db.mayDiffer.Load() {
+		return nil
+	}
+	if err := tx.meetDifferencesOf(orderID); err != nil {
+		return err
+	}
+	open, err := tx.orderDifferences(orderID)
+	if len(open) > 0 {
+		tx.touch(orderID)
+	}
+	return err
 }
 
 // meetDifferencesOf compares an order's book with its open differences, after each change of that book.
@@ -202,11 +220,15 @@ func (tx *Tx) meetDifferencesOf(orderID string) error {
 func (tx *Tx) meetDifference(b *OrderBook, d outbox.Difference) (isOver bool, err error) {
 	if d.Kind == outbox.OfMovement {
 		known, _ := KnownOf[KnownMovement](d)
-		return b.knows(known), nil
+		if known.Promised != nil {
+			return tx.meetPromise(b, known)
+		}
+		return b.knows(known) || b.isVouchedForSince(d, known), nil
 	}
 	known, _ := KnownOf[KnownDecision](d)
 	if b.Rows.Order.Standing == book.Undecided {
-		return false, nil
+		isAlike := !known.Closed || b.saleState != SaleHeld
+		return known.Standing == book.Undecided && isAlike, nil
 	}
 	if b.Rows.HasOutcome(known.Outcome()) {
 		return true, nil
@@ -230,6 +252,16 @@ func (b *OrderBook) knows(known KnownMovement) bool {
 	}
 	r, found := b.refundOf(known)
 	return found && r.Struck
+}
+
+// isVouchedForSince reports whether a person has confirmed a lost refund of ours, for a gateway that can't be asked. Such a
+// note may have none of its names.
+func (b *OrderBook) isVouchedForSince(d outbox.Difference, known KnownMovement) bool {
+	isOursAndStands := known.Teller == book.Comanda && known.State != book.Failed && !known.Struck
+	return isOursAndStands && slices.ContainsFunc(b.Rows.Movements, func(m book.Movement) bool {
+		isNewNote := m.Teller == book.Person && m.Seq > d.ID && !m.Way.ByHand()
+		return isNewNote && m.Pays == known.Pays && sameNumber(m.Amount, known.Amount)
+	})
 }
 
 func (b *OrderBook) refundOf(known KnownMovement) (book.Refund, bool) {

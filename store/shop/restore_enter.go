@@ -18,7 +18,7 @@ import (
 var errEqualSince = fmt.Errorf("%w: the same amount has been noted since the restore. If that is this money, dismiss the difference. "+
 	"If it is other money, note this one by hand, and then dismiss the difference", ErrCannotEnter)
 
-// EnterAgain notes the money of an open difference in this file, and closes the difference. It sends nothing. entered is
+// EnterAgain notes the money of an open difference in this file, and closes the difference. It sends no money. entered is
 // false if that money has arrived since, or the difference is closed already. It may return ErrCannotEnter.
 func (tx *Tx) EnterAgain(difference int64, who string) (entered bool, err error) {
 	d, isOpen, err := tx.DifferenceByID(difference)
@@ -34,6 +34,9 @@ func (tx *Tx) EnterAgain(difference int64, who string) (entered bool, err error)
 	known, err := KnownOf[KnownMovement](d)
 	if err != nil {
 		return false, err
+	}
+	if !known.CanEnter() && known.InDoubt {
+		return false, fmt.Errorf("%w: ask the gateway whether this refund was made, note it on its order if so, and dismiss the difference", ErrCannotEnter)
 	}
 	if !known.CanEnter() {
 		return false, fmt.Errorf("%w: dismiss a return at the till or the correction of a charge, and then book it again where it was made", ErrCannotEnter)
@@ -56,17 +59,18 @@ func (tx *Tx) enterInBook(d outbox.Difference, known KnownMovement, who string) 
 		return true, tx.strikeAgain(b, d, known, who)
 	}
 	entered = !known.IsAmong(b.Rows.Movements)
-	if entered && b.isNotedSince(d, known) {
-		return false, errEqualSince
-	}
-	if slices.ContainsFunc(b.Rows.Movements, known.hasLostIDTo) { // under its old names it would pass for that refund
-		known.OwnID, known.Key, known.Pays = "restored "+Digits(d.ID), "", ""
-	}
 	if entered {
-		if err := tx.bookKnown(b, known); err != nil {
+		enter := tx.bookKnown
+		if known.Promised != nil {
+			enter = tx.promiseAgain
+		}
+		if err := enter(b, d, known); err != nil {
 			return false, err
 		}
 		if err := outbox.LogAs(tx.outboxTx, who, outbox.LogEnteredAgain, d.Subject, known.Amount+" "+known.Currency); err != nil {
+			return false, err
+		}
+		if err := tx.endTicketIfPaid(b.OrderID, known.Pays, who); err != nil {
 			return false, err
 		}
 	}
@@ -101,15 +105,26 @@ func (b *OrderBook) isNotedSince(d outbox.Difference, known KnownMovement) bool 
 }
 
 // bookKnown adds the movement to the order's book. It moves no stock.
-func (tx *Tx) bookKnown(b *OrderBook, known KnownMovement) (err error) {
+func (tx *Tx) bookKnown(b *OrderBook, d outbox.Difference, known KnownMovement) (err error) {
+	if b.isNotedSince(d, known) {
+		return errEqualSince
+	}
+	if slices.ContainsFunc(b.Rows.Movements, known.hasLostIDTo) { // under its old names it would pass for that refund
+		known.OwnID, known.Key, known.Pays = "restored "+Digits(d.ID), "", ""
+	}
 	m := book.Movement{OrderID: b.OrderID, Payment: b.payment, Kind: known.Kind, Teller: known.Teller, Source: known.Source, Way: known.Way,
 		State: known.State, Amount: known.Amount, Currency: known.Currency, At: known.At, Known: tx.uptime(),
 		Key: known.Key, GatewayID: known.GatewayID, OwnID: known.OwnID, Pays: known.Pays, Lines: slices.Clone(known.Lines)}
 	for i := range m.Lines {
 		m.Lines[i].PutBack = money.Amount{}
 	}
-	if m.Teller == book.Comanda { // this file has no ticket of it, so it counts as when the gateway tells of it
-		m.Teller, m.Pays = book.Gateway, ""
+	if m.Teller == book.Comanda { // this file has not sent it, so it counts as when the gateway tells of it
+		m.Teller = book.Gateway
+	}
+	if m.Teller == book.Gateway {
+		if err := tx.tellTicketOf(b, &m); err != nil {
+			return err
+		}
 	}
 	m.Seq, err = tx.sql.Seq()
 	if err != nil {
@@ -126,6 +141,39 @@ func (tx *Tx) bookKnown(b *OrderBook, known KnownMovement) (err error) {
 	}
 	tx.touch(b.OrderID)
 	return tx.touchPaidBy(b.payment)
+}
+
+const sqlAdoptWireKey = `UPDATE outbox SET wire_key = $2 WHERE id = $1 AND wire_key IS NULL`
+
+// tellTicketOf gives the news of a lost refund to its ticket, which then is done, or has failed and waits for a person. If the
+// book lacks its return, the refund pays none.
+func (tx *Tx) tellTicketOf(b *OrderBook, m *book.Movement) error {
+	r, found := b.Return(m.Pays)
+	if !found || !sameNumber(m.Amount, r.Money().String()) {
+		m.Pays = ""
+		return nil
+	}
+	if IsOpen(r) && m.State == book.Done && m.Key != "" { // news finds a ticket by the key that it was sent under
+		if err := tx.sql.Do(sqlAdoptWireKey, r.TicketID, m.Key); err != nil {
+			return err
+		}
+	}
+	m.Says = string(m.State) + ", as the file that a restore replaced had heard"
+	return tx.hearOf(*m)
+}
+
+// endTicketIfPaid ends the ticket in review of a return that entered money has paid in full.
+func (tx *Tx) endTicketIfPaid(orderID, key, who string) error {
+	b, err := ReadBook(tx, orderID)
+	if err != nil {
+		return err
+	}
+	r, found := b.Return(key)
+	isPaid := found && !r.Money().Above(b.Settled(key))
+	if !isPaid || r.Status != outbox.StatusReview || r.InDoubt() {
+		return nil
+	}
+	return tx.endTicketOf(orderID, key, who)
 }
 
 func (tx *Tx) enterOnAccount(d outbox.Difference, known KnownMovement, who string) (entered bool, err error) {

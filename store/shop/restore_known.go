@@ -11,10 +11,11 @@ import (
 // These structs are the JSON of outbox.Difference.Known for the shop's kinds. Amounts are decimal text in major units, and
 // times are Unix milliseconds.
 
-// KnownDecision is how the replaced file had decided an order.
+// KnownDecision is how the replaced file had decided an order, or that it had not.
 type KnownDecision struct {
-	Standing   book.Standing `json:"standing"` // book.Accepted, book.Refused or book.TakenBack
+	Standing   book.Standing `json:"standing"` // book.Undecided if it waited for a person, or was Closed
 	Cancelled  bool          `json:"cancelled,omitempty"`
+	Closed     bool          `json:"closed,omitempty"` // a person had said that nothing is to be done
 	CustomerID string        `json:"customer_id"`
 	Amount     string        `json:"amount"`
 	Currency   string        `json:"currency"`
@@ -26,10 +27,13 @@ func (d KnownDecision) Outcome() string {
 	if d.Cancelled {
 		return string(book.Withdrawn)
 	}
+	if d.Closed {
+		return string(book.Closed)
+	}
 	return string(d.Standing)
 }
 
-// KnownMovement is money that had moved according to the replaced file: for an order, or on a customer's account.
+// KnownMovement is money that had moved or was promised according to the replaced file: for an order, or on a customer's account.
 type KnownMovement struct {
 	Kind     book.Kind     `json:"kind,omitempty"` // "" for an entry of an account
 	Teller   book.Teller   `json:"told_by"`
@@ -42,6 +46,15 @@ type KnownMovement struct {
 
 	// Struck says that a person had struck this record there. That strike is then what was lost.
 	Struck bool `json:"struck,omitempty"`
+	// ChangedAt is when it was struck or became known to have failed.
+	ChangedAt int64 `json:"changed_at,omitempty"`
+	// Voucher is the reference that a person typed with it. It may be personal.
+	Voucher string `json:"voucher,omitempty"`
+
+	// Promised is set for a return, which has no State and no Names. Its ID is "" unless a person had made it.
+	Promised *book.Return `json:"promised,omitempty"`
+	// InDoubt says that the refund of that return had been sent, with no outcome.
+	InDoubt bool `json:"in_doubt,omitempty"`
 
 	// Its names and its articles, as in book.Movement.
 	Key       string      `json:"wire_key,omitempty"`
@@ -64,7 +77,8 @@ func (m KnownMovement) CanEnter() bool {
 	if m.Entry != nil {
 		return m.Entry.Kind != EntryCorrection
 	}
-	return m.Source != book.Till
+	isOnlyTicket := m.Promised != nil && m.Promised.ID == ""
+	return m.Source != book.Till && !isOnlyTicket
 }
 
 // Likeness is the same for facts that a person could note again by hand, under a new id, in place of each other. It is ""
@@ -73,6 +87,8 @@ func (m KnownMovement) Likeness() string {
 	switch {
 	case m.Entry != nil:
 		return likenessOf(*m.Entry)
+	case m.Promised != nil:
+		return "return " + m.Promised.Amount.Short().String()
 	case m.Teller == book.Person && !m.Struck:
 		return "note " + shortNumber(m.Amount)
 	}
@@ -143,6 +159,7 @@ func (m KnownMovement) isWithinSum(other book.Movement) bool {
 
 // WithoutReference drops the reference that a person has typed, which may be free words.
 func (m KnownMovement) WithoutReference() KnownMovement {
+	m.Voucher = ""
 	if m.Teller == book.Person && m.GatewayID != "" {
 		m.Names = slices.DeleteFunc(slices.Clone(m.Names), func(name string) bool { return name == gatewayName+m.GatewayID })
 		m.GatewayID = ""
@@ -166,6 +183,7 @@ type KnownLimit struct {
 	Limit    string `json:"limit"`
 	InBackup string `json:"in_backup"` // "" if the backup has none
 	Currency string `json:"currency"`
+	At       int64  `json:"at,omitempty"`
 }
 
 // ErrCannotEnter is wrapped by EnterAgain for a difference that it can't note. The error says why.
