@@ -183,7 +183,7 @@ func TestRestoreAsksTheGateway(t *testing.T) {
 			if n == 5 { // the gateway does not know it, but it may have been paid in cash
 				p.Shows(s, "/attention", "Refunds that wait: 1")
 				p.Says(`of the order "ORD-5"`, "doctor")
-				p.Says("ORD-5", "restore", "--caught-up")
+				p.Says("ORD-5", "restore", "--caught-up", "--yes")
 			}
 			p.OK(p.Until(t.Context(), prove.SQLNotDone, "0"))
 			if got := must(p.WorldCount(t.Context(), w, fmt.Sprint("refund:ORD-", n)))(t); got != "1" {

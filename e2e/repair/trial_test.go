@@ -141,7 +141,7 @@ func (s *testShop) goOn(report repair.Report) {
 			s.order(d, number)
 		}
 		s.box.Advance(time.Minute)
-		s.command("restore", "--caught-up")
+		s.command("restore", "--caught-up", "--yes")
 		for number := range orders {
 			s.order(d, number)
 		}

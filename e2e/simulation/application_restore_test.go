@@ -38,7 +38,7 @@ func (w *walk) restoreApplication() bool {
 		j.inGap = !b.atLeastOnce && !b.honoursKeys
 	}
 	w.pass(w.upTo(time.Minute))
-	w.box.mustRun("restore", "--caught-up")
+	w.box.mustRun("restore", "--caught-up", "--yes")
 	return true
 }
 

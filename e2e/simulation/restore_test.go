@@ -119,7 +119,7 @@ func (w *walk) goBack(before atBackup, fileLost bool) {
 	}
 	w.catchUp(g)
 	w.restored = false
-	w.box.mustRun("restore", "--caught-up")
+	w.box.mustRun("restore", "--caught-up", "--yes")
 	w.caughtUpAt = time.Now()
 }
 
@@ -130,7 +130,7 @@ func (w *walk) releaseList() {
 			w.tell(o, "the staff release the list of the restore again")
 		}
 	}
-	w.box.mustRun("restore", "--caught-up")
+	w.box.mustRun("restore", "--caught-up", "--yes")
 	w.counts.add("the list of a restore is released again")
 }
 

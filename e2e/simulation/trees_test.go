@@ -198,7 +198,7 @@ func (w *walk) restoreTrees() bool {
 	if w.chance(50) {
 		w.seeToTrees()
 	}
-	w.box.mustRun("restore", "--caught-up")
+	w.box.mustRun("restore", "--caught-up", "--yes")
 	return true
 }
 

@@ -256,7 +256,7 @@ func (w *walk) restoreRuns() bool {
 		w.seeToRuns()
 	}
 	w.repeatPayments()
-	w.box.mustRun("restore", "--caught-up")
+	w.box.mustRun("restore", "--caught-up", "--yes")
 	w.settleEscrow(deal)
 	return true
 }

@@ -148,7 +148,7 @@ func (s *paymentSoak) restore(backup string) {
 	s.restart()
 	var refusal string
 	e2etest.Patiently(func() string { return refusal }).Await(s.t, "the application's rows to be read", func() (isDone bool) {
-		refusal, isDone = s.try("restore", "--caught-up")
+		refusal, isDone = s.try("restore", "--caught-up", "--yes")
 		return isDone
 	})
 	s.command("runs", "continue", "--restored", "--yes")

@@ -160,7 +160,7 @@ func TestRefundsOfAnInterimShopStayClosed(t *testing.T) {
 			o.orderOf("C", id)
 		}
 		time.Sleep(time.Minute)
-		o.command("restore", "--caught-up")
+		o.command("restore", "--caught-up", "--yes")
 		for _, id := range []string{"SENT", "HAS-CREDIT"} { // so late that nothing else holds them
 			o.orderOf(customers[id], id)
 		}
@@ -193,7 +193,7 @@ func TestNoRefundFollowsAnUnknownOneOfAnInterimShop(t *testing.T) {
 			o.restoreByCommand(saved)
 			o.orderOf("C", "SENT")
 			time.Sleep(time.Minute)
-			o.command("restore", "--caught-up")
+			o.command("restore", "--caught-up", "--yes")
 			time.Sleep(time.Minute)
 			o.wantRefunds(0, accident)
 			o.wantRows(`SELECT status FROM outbox WHERE aggregate_id = 'SENT'`, "review")

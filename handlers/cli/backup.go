@@ -15,7 +15,6 @@ import (
 	"comanda/store/db"
 	"comanda/store/outbox"
 	"comanda/store/platform"
-	"comanda/store/restore"
 	"comanda/store/runs"
 	"comanda/store/shop"
 )
@@ -95,7 +94,8 @@ func (s *session) withProgress() (opt db.Options, done func()) {
 
 type restoreCmd struct {
 	File     string `arg:"" optional:"" help:"A backup, any other copy of the file, or a dump."`
-	CaughtUp bool   `env:"-" help:"Without FILE: end a restore or a failover, once your shops and applications have sent again what was lost. This sends the refunds that have waited, so first settle those that you no longer owe. New tickets, and new orders without a time, are then carried out as usual."`
+	CaughtUp bool   `env:"-" help:"Without FILE: end a restore or a failover, once your shops and applications have sent again what was lost. If refunds wait, it only lists them. New tickets, and new orders without a time, are then carried out as usual."`
+	Yes      bool   `env:"-" help:"With --caught-up: send the refunds that wait. First settle those that you no longer owe."`
 	Moved    bool   `env:"-" help:"Without FILE: confirm that the database was only moved, as to another disk or volume, and that the original has not run since. For an older copy, give --adopt."`
 	KeyFile  string `placeholder:"FILE" help:"The file with the recovery key, for a whole backup."`
 	settings.HomeConfig
@@ -105,6 +105,8 @@ type restoreCmd struct {
 
 func (c *restoreCmd) Run(s *session) error {
 	switch {
+	case c.Yes && !c.CaughtUp:
+		return settings.Usage(errors.New("--yes belongs to --caught-up"))
 	case c.Moved:
 		return c.confirmMove(s)
 	case c.CaughtUp && (c.File != "" || c.Adopt):
@@ -113,6 +115,8 @@ func (c *restoreCmd) Run(s *session) error {
 		return settings.NeedsFile(c.DB, "restore FILE", usePgRestore)
 	case c.File == "" && !c.CaughtUp && !c.Adopt:
 		return settings.Usage(errors.New("name the backup: `comanda restore FILE`"))
+	case c.CaughtUp:
+		return c.catchUp(s)
 	case c.File == "":
 		return c.afterwards(s)
 	}
@@ -314,76 +318,33 @@ func (c *restoreCmd) confirmMove(s *session) error {
 	return nil
 }
 
-// afterwards is restore without a file.
+// afterwards is restore --adopt without a file.
 func (c *restoreCmd) afterwards(s *session) error {
-	if !c.Adopt {
-		if err := refuseUnreadRows(s, c.DB); err != nil {
-			return err
-		}
-	}
-	if c.Adopt && db.IsURL(c.DB) {
+	if db.IsURL(c.DB) {
 		if err := c.upgradeDump(s); err != nil {
 			return err
 		}
 	}
-	var says, waitingRuns string
-	sent := backup.GapRefunds{}
-	err := s.update(c.DB, func(tx *outbox.Tx) (err error) {
-		if c.Adopt && db.IsURL(c.DB) {
+	var says string
+	err := s.update(c.DB, func(tx *outbox.Tx) error {
+		if db.IsURL(c.DB) {
 			says = "an epoch begins: start comanda, have the senders repeat the orders that the database lacks, then run `comanda restore --caught-up`; the old database must stay off"
 			return tx.Adopt("", who())
 		}
-		if c.Adopt && c.Machine != "" {
+		if c.Machine != "" {
 			says = fmt.Sprintf("the file belongs to the machine %q: restart comanda there, and catch up as after a restore; %s", c.Machine, outbox.OldBoxOff)
 			return tx.Adopt(s.machine(c.Machine), who())
 		}
-		if c.Adopt {
-			says = "the file belongs to the machine that starts it next: restart comanda here, and catch up as after a restore; " + outbox.OldBoxOff
-			return tx.Adopt("", who())
-		}
-		if sent, err = restore.In(tx).AwaitingCatchUp(); err != nil {
-			return err
-		}
-		waitingRuns, err = restoredRunsText(tx)
-		if err != nil {
-			return err
-		}
-		holdsUndated, err := shop.In(tx).HoldsUndatedRefunds()
-		if err != nil {
-			return err
-		}
-		changed, err := restore.In(tx).CatchUp(who())
-		switch {
-		case !changed:
-			says = "there was nothing to catch up with"
-		case holdsUndated:
-			says = "an application's new tickets that come from now on are carried out as usual; " + undatedRefundsWait
-		default:
-			says = "an application's new tickets and orders without a time that come from now on are carried out as usual; " + outbox.EarlyCatchUp
-		}
-		return err
+		says = "the file belongs to the machine that starts it next: restart comanda here, and catch up as after a restore; " + outbox.OldBoxOff
+		return tx.Adopt("", who())
 	})
 	if err != nil {
 		return err
 	}
-	if c.Adopt {
-		says = strings.TrimSuffix(says+"; "+c.lostWebhooks(s), "; ")
-	}
+	says = strings.TrimSuffix(says+"; "+c.lostWebhooks(s), "; ")
 	if c.JSON {
-		return s.json(map[string]any{"ok": true, "detail": says, "refunds": sent, "sums": sent.Sums()})
+		return s.json(restoreResult(says, backup.GapRefunds{}))
 	}
 	s.printf("%s\n", says)
-	if waitingRuns != "" {
-		s.printf("%s\n", s.show(onFile(waitingRuns, c.DB)))
-	}
-	if len(sent) == 0 {
-		return nil
-	}
-	s.printf("these had waited, and go out now: %s\n", s.show(sent.Total()))
-	return s.table(func(row func(...string)) {
-		row("TICKET", "ORDER", "AMOUNT")
-		for _, r := range sent {
-			row(fmt.Sprint(r.TicketID), r.OrderID, r.Amount+" "+r.Currency)
-		}
-	})
+	return nil
 }

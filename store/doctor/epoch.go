@@ -54,5 +54,5 @@ func (tx *Tx) checkAwaiting(e outbox.Epoch) []Check {
 		lines = append(lines, fmt.Sprint("and ", len(all)-shown, " more"))
 	}
 	return []Check{{Code: "gap_refunds", Name: "refunds of the gap", SQL: restore.SQLAwaitingTicket, Level: LevelWarning, Answer: all.Total(),
-		Detail: "these wait since the " + event + ": " + strings.Join(lines, "; ") + ". Settle any that were paid another way or given up; the others go out with `comanda restore --caught-up`"}}
+		Detail: "these wait since the " + event + ": " + strings.Join(lines, "; ") + ". Settle any that were paid another way or given up; the others go out with `comanda restore --caught-up --yes`"}}
 }

@@ -24,6 +24,7 @@ func from155f2836() []rule {
 		{name: "limit-of-zero", before: before,
 			needed:   when(func(f *facts) bool { return f.refundsByLocalCredit() && f.usage.RefusedWithoutLimit }),
 			possible: when((*facts).refundsByLocalCredit)},
+		{name: "caught-up", before: before, possible: when((*facts).hasShop)},
 		{name: "credit-mode", before: before, possible: when(func(f *facts) bool { return f.usage.HasOrder && f.server.Credit.URL == "" })},
 		{name: "changed-presets", before: before}, // whoever reads this list has taken it
 		{name: "slow-service", before: before, possible: targets(target.isHTTP, not(target.retriesEachMinute), target.isRepeatedInDoubt)},

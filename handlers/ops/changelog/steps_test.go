@@ -190,7 +190,7 @@ func TestWhichStepsApply(t *testing.T) {
 		},
 		"unless stop-wait is given": {scene{schema: of155f2836, settings: "stop-wait = '8s'\n" + effectTable("once")}, want{"stop-wait": ""}},
 		"an order was refused for want of a limit": {
-			scene{schema: of155f2836, settings: gateway, sql: refusedOrder("ORD-1")}, want{"limit-of-zero": "needed", "credit-mode": "possible"},
+			scene{schema: of155f2836, settings: gateway, sql: refusedOrder("ORD-1")}, want{"limit-of-zero": "needed", "caught-up": "possible", "credit-mode": "possible"},
 		},
 		"its customer has a limit by now": {
 			scene{schema: of155f2836, settings: gateway, sql: refusedOrder("ORD-1") + `INSERT INTO credit_limits VALUES ('ANA', 'MXN', '0', 1)`},
