@@ -1,6 +1,7 @@
 package acts
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -69,7 +70,7 @@ func readDifference(tx *outbox.Tx, row outbox.Difference) (Difference, error) {
 	var err error
 	switch known := d.known.(type) {
 	case *shop.KnownMovement:
-		d.At, d.CanEnter = known.At, known.CanEnter()
+		d.At, d.CanEnter = cmp.Or(known.ChangedAt, known.At), known.CanEnter()
 		if known.Entry != nil {
 			d.Holds = false
 			err = d.findCustomer(tx)
@@ -81,7 +82,7 @@ func readDifference(tx *outbox.Tx, row outbox.Difference) (Difference, error) {
 	case *shop.KnownSale:
 		d.At = known.At
 	case *shop.KnownLimit:
-		err = d.findCustomer(tx)
+		d.At, err = known.At, d.findCustomer(tx)
 	case *outbox.KnownAct:
 		d.At = known.At
 	case *outbox.KnownTicket:
@@ -110,8 +111,12 @@ func knownOf(row outbox.Difference) any {
 }
 
 func (d *Difference) findOrder(tx *outbox.Tx) error {
-	_, found, err := shop.In(tx).Order(d.Subject)
-	if found {
+	_, isDecided, err := shop.In(tx).Order(d.Subject)
+	if err != nil {
+		return err
+	}
+	_, isSale, err := shop.In(tx).Sale(d.Subject)
+	if isDecided || isSale {
 		d.OrderID = d.Subject
 	}
 	return err
@@ -175,7 +180,7 @@ type DifferenceReport struct {
 }
 
 func newDifferenceReport(word string, closed int64) DifferenceReport {
-	r := DifferenceReport{Closed: closed, Entered: word == "entered", word: word}
+	r := DifferenceReport{Closed: closed, Entered: word == "entered" || word == "owed", word: word}
 	r.Text = r.In(English)
 	return r
 }
@@ -191,20 +196,27 @@ func openDifference(tx *outbox.Tx, id int64) (Difference, error) {
 	return readDifference(tx, row)
 }
 
-// EnterAgain notes the money of a difference once, and sends nothing. It fails with ErrNoDifference or shop.ErrCannotEnter.
+// EnterAgain notes the money of a difference once, and sends no money. It fails with ErrNoDifference or shop.ErrCannotEnter.
 func EnterAgain(tx *outbox.Tx, id int64, who string) (DifferenceReport, error) {
 	d, err := openDifference(tx, id)
 	if err != nil {
 		return DifferenceReport{}, err
 	}
-	if !d.CanEnter {
-		return DifferenceReport{}, fmt.Errorf("%w: only a refund, a payment or a charge can be, and a return at the till is dismissed and then booked again there", shop.ErrCannotEnter)
+	known, isMovement := d.known.(*shop.KnownMovement)
+	if !isMovement {
+		return DifferenceReport{}, fmt.Errorf("%w: only a refund, a payment or a charge can be", shop.ErrCannotEnter)
 	}
 	entered, err := shop.In(tx).EnterAgain(id, who)
-	if entered {
-		return newDifferenceReport("entered", 1), err
+	if err != nil {
+		return DifferenceReport{}, err
 	}
-	return newDifferenceReport("arrived", 1), err
+	if entered && known.Promised != nil && !known.Promised.Money().IsZero() {
+		return newDifferenceReport("owed", 1), nil
+	}
+	if entered {
+		return newDifferenceReport("entered", 1), nil
+	}
+	return newDifferenceReport("arrived", 1), nil
 }
 
 // ErrDismissalNeedsReason is the Problem of a dismissal that would end a hold, or drop money, unexplained.

@@ -108,11 +108,14 @@ func (d Difference) In(l Locale) string {
 	case *shop.KnownMovement:
 		amount := l.amountOr(k.Amount, k.Currency, "no_amount")
 		if k.Entry != nil {
-			return say("entry", "What", l.term("entry", k.Entry.Kind), "Amount", amount)
+			return say("entry", "What", l.term("entry", k.Entry.Kind), "Amount", amount, "Note", outbox.Shortened(k.Entry.Note))
+		}
+		if k.Promised != nil {
+			return say("promise", "Amount", amount, "InDoubt", k.InDoubt, "OffDebt", k.Promised.Money().IsZero())
 		}
 		return say("movement", "What", l.term("movement", string(k.Kind)), "Amount", amount, "Details", l.detailsOf(k))
 	case *shop.KnownDecision:
-		return say("decision", "Amount", l.amountOr(k.Amount, k.Currency, "no_amount"), "State", l.term("state", unlessCancelled(string(k.Standing), k.Cancelled)))
+		return say("decision", "Amount", l.amountOr(k.Amount, k.Currency, "no_amount"), "State", l.term("state", k.Outcome()))
 	case *shop.KnownSale:
 		return say("sale", "Amount", l.Amount(k.Amount, k.Currency), "Customer", k.CustomerID)
 	case *shop.KnownLimit:
@@ -160,7 +163,9 @@ func (l Locale) detailsOf(m *shop.KnownMovement) string {
 	if m.Struck {
 		details = append(details, l.say("struck"))
 	}
-	if id := cmp.Or(m.GatewayID, m.OwnID); id != "" {
+	if m.Voucher != "" {
+		details = append(details, l.say("voucher", "Voucher", outbox.Shortened(m.Voucher)))
+	} else if id := cmp.Or(m.GatewayID, m.OwnID); id != "" {
 		details = append(details, outbox.Shortened(id))
 	}
 	return strings.Join(details, ", ")

@@ -14,7 +14,7 @@ import (
 
 type differencesCmd struct {
 	List    differencesListCmd    `cmd:"" help:"List the open differences, each with what the replaced file knew."`
-	Enter   differencesEnterCmd   `cmd:"" help:"Enter a movement of money again. It counts once, and nothing is sent."`
+	Enter   differencesEnterCmd   `cmd:"" help:"Enter a movement of money again. It counts once, and no money is sent."`
 	Dismiss differencesDismissCmd `cmd:"" help:"Close a difference without entering it."`
 }
 

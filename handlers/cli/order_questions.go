@@ -44,6 +44,9 @@ func (s *session) explainHold(q book.Question) {
 	}
 	s.printf("  The answer no lifts the hold: the order goes ahead as it is decided now, and %s sent.\n", waiting)
 	s.printf("  The answer give_up stops it: %s not sent. There is no answer yes.\n", waiting)
+	if q.Hold == book.OtherDecision {
+		s.printf("  Either way, money that has gone back stays on record: see `comanda differences list`.\n")
+	}
 }
 
 // askedNews is the sentence for one report of a question.

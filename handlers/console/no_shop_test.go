@@ -133,7 +133,7 @@ func TestFirstPageKnowsThereIsNoShop(t *testing.T) {
 
 // bannersOfAShop are said only where there are orders, refunds or a till.
 var bannersOfAShop = strings.Fields(`loss.no_till loss.note.cashiers
-	hold.token hold.no_limit hold.other_decision hold.unsigned hold.same_payment error.sample error.no_order_chosen error.too_many_orders
+	hold.token hold.no_limit hold.promised hold.other_decision hold.unsigned hold.same_payment error.sample error.no_order_chosen error.too_many_orders
 	error.cashier error.to_till
 	restored.steps restored.till restored.say_steps restored.warehouse restored.how.lists restored.how.sales restored.how.payments
 	restored.how.shelves restored.step.sales restored.step.payments restored.step.orders

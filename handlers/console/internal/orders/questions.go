@@ -88,9 +88,14 @@ func WordQuestion(l *page.Language, s book.Statement, q book.Question) Question 
 	} else if isOfReturn {
 		ours = p.Money()
 	}
+	oursText := l.Amount(ours.String(), s.Currency)
 	r, about := s.Refund(q.Refund)
 	byHand := handPaymentOf(s, q)
 	switch {
+	case q.Hold == book.OtherDecision && isOfReturn:
+		word, hint = "hold.other_decision", l.Say("hint.other_decision_refund", "Ours", oursText)
+	case q.Hold == book.OtherDecision:
+		word, hint = "hold.other_decision", l.Say("hint.other_decision_goods")
 	case q.Topic == book.AskHeld:
 		word, hint = "hold."+string(q.Hold), l.SayOr("hint."+string(q.Hold), hint)
 	case q.Topic == book.AskFlawed && r.Flaw != "":
@@ -126,9 +131,9 @@ func WordQuestion(l *page.Language, s book.Statement, q book.Question) Question 
 	case q.Topic == book.AskInstead && len(q.News) > 1:
 		word = "ask.instead_of_several"
 	}
-	oursText := l.Amount(ours.String(), s.Currency)
 	one := Question{Grave: q.Topic == book.AskTwice || q.Topic == book.AskOverpaid, Hint: hint, isOfRest: isOfRest,
-		Text: l.SayOr(word, q.Text, "Sum", l.Amount(q.Amount.String(), s.Currency), "Ours", oursText, "Article", q.SKU)}
+		Text: l.SayOr(word, q.Text, "Sum", l.Amount(q.Amount.String(), s.Currency), "Ours", oursText, "Article", q.SKU,
+			"Before", l.SayOr("outcome_before."+q.Outcome, ""))}
 	one.News = askedNews(l, q, s.Currency, oursText)
 	if about && len(one.News) == 0 {
 		one.Refund = &r
