@@ -193,7 +193,7 @@ func TestRestoreHoldsAnOrderThatIsDecidedOtherwise(t *testing.T) {
 	s.goBackTo(backup)
 	s.refuse("accepted")
 	s.goBackTo(backup) // the file in between has refused it, and that does not count
-	s.differs("decision accepted", "decision alike", "decision cancelled", "decision refused", "decision refused alike")
+	s.differs("decision accepted", "decision alike", "decision cancelled", "decision refused", "decision refused alike", "movement cancelled")
 	s.catchUp()
 
 	s.refuse("accepted")
@@ -202,13 +202,16 @@ func TestRestoreHoldsAnOrderThatIsDecidedOtherwise(t *testing.T) {
 	s.refuse("refused alike")
 	s.drain()
 	s.sent("refund:refused alike")
-	s.differs("decision accepted", "decision cancelled", "decision refused")
+	s.differs("decision accepted", "decision cancelled", "decision refused", "movement cancelled")
 	s.has("alike", "done, back 0.00")
 	s.has("refused", "dead, back 0.00, heldother_decision?")
 	s.lastTicketSays("refused", "this order was refused")
 	s.lastTicketSays("cancelled", "this order was cancelled")
 
-	s.money(shop.MoneyAction{OrderID: "cancelled", Do: book.ActCancel, Wait: 1 << 50})
+	s.do(func(tx *outbox.Tx) error { // under another id, as in the console
+		_, err := shop.In(tx).DoMoney(shop.MoneyAction{OrderID: "cancelled", ID: "again", Do: book.ActCancel, Wait: 1 << 50})
+		return err
+	})
 	s.has("cancelled", "discarded, pending, back 0.00, 2 A")
 	s.money(shop.MoneyAction{OrderID: "refused", Do: book.ActNo})
 	s.release(s.lastTicketSays("accepted", "this order was accepted"))
@@ -252,13 +255,13 @@ func TestMoneyThatArrivesAgainIsEnteredOnce(t *testing.T) {
 	s.gatewayReports("succeeds", book.Movement{Kind: book.Sum, Teller: book.Shop, Amount: "1000.00"}) // the shop's echo of our refund
 	s.goBackTo(backup)
 	s.g.forget()
-	s.differs("movement dashboard", "movement failed", "movement new id", "movement part", "movement same id", "movement two equal", "movement two equal")
+	s.differs("movement dashboard", "movement failed", "movement new id", "movement part", "movement same id", "movement succeeds", "movement two equal", "movement two equal")
 
 	s.noteCash("same id", "first", "100")
 	s.noteCash("new id", "again", "100")
 	s.noteCash("two equal", "again", "100")
 	s.gatewayReports("dashboard", outside("re_1", book.Done))
-	s.differs("movement failed", "movement new id", "movement part", "movement two equal", "movement two equal")
+	s.differs("movement failed", "movement new id", "movement part", "movement succeeds", "movement two equal", "movement two equal")
 	for order, entered := range map[string]int{"new id": 0, "two equal": 1, "part": 1, "failed": 1} {
 		s.enterAll(order, entered)
 	}

@@ -24,7 +24,7 @@ import (
 func TestNoOrderIsPaidTwiceAcrossARestore(t *testing.T) {
 	testrun.Slow(t, "restores backups")
 	pgtest.FileOnly(t, "backups")
-	for seed := range uint64(testrun.Size(4, 40)) {
+	for seed := range uint64(testrun.FullSize(4, 60)) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			h := newHistories(t, seed)
 			h.live(2)
@@ -235,6 +235,9 @@ func (h *histories) arriveOrSetLimit(o *trueOrder, s shown) {
 func (h *histories) giveBack(o *trueOrder, s shown) {
 	h.ids++
 	amount := min(wholeOf(s.Left.String()), []int{300, 600, priceOfOrder}[h.dice.IntN(3)])
+	if amount == 0 {
+		return
+	}
 	part := shop.NewPart{OrderID: o.id, ID: fmt.Sprint("R", h.ids), Amount: fmt.Sprint(amount), Way: []book.Way{"", book.ByCash}[h.dice.IntN(2)]}
 	isTaken := h.try(o, fmt.Sprint("give back ", amount, " ", part.Way), func(tx *outbox.Tx) error { _, err := shop.In(tx).GiveBack(part); return err })
 	switch {
@@ -253,7 +256,7 @@ func (h *histories) workOnTicket(o *trueOrder, s shown) {
 		return
 	}
 	r := s.Returns[i]
-	a := operator.TicketAction{Do: outbox.ActSettle, Way: book.ByCash, Reason: "at the counter"}
+	a := operator.TicketAction{Do: outbox.ActSettle, Happened: true, Way: book.ByCash, Reason: "at the counter"}
 	switch {
 	case r.InDoubt():
 		wasMade := slices.ContainsFunc(o.refunds, func(made *trueRefund) bool { return strings.TrimRight(made.key, "'") == r.Key && !made.failed })
@@ -263,6 +266,7 @@ func (h *histories) workOnTicket(o *trueOrder, s shown) {
 	case len(s.open) == 0 && h.dice.IntN(3) > 0:
 		a = operator.TicketAction{Do: outbox.ActRetry, SendAgain: true}
 	}
+	a.LedgerType, _, _ = strings.Cut(r.Key, ":")
 	isTaken := h.try(o, fmt.Sprint(a.Do, " ", r.Key, " ", a.Happened), func(tx *outbox.Tx) error { _, err := shop.Operator(tx).Act(r.TicketID, a); return err })
 	if isTaken && a.Do == outbox.ActSettle {
 		o.cash += wholeOf(r.Money().String())

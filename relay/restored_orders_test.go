@@ -31,6 +31,7 @@ func (s *restoredShop) promise(order, id, amount string) {
 
 func (s *restoredShop) act(ticket int64, a operator.TicketAction) {
 	s.Helper()
+	a.LedgerType = outbox.LedgerRefund
 	s.do(func(tx *outbox.Tx) error { _, err := shop.Operator(tx).Act(ticket, a); return err })
 }
 
@@ -47,7 +48,7 @@ func TestNoAnswerDropsAnOrdersOwnRefund(t *testing.T) {
 	for order := range answers {
 		s.refuse(order)
 	}
-	s.act(s.ticketOf("cash"), operator.TicketAction{Do: outbox.ActSettle, Way: book.ByCash, Reason: "at the counter"})
+	s.money(shop.MoneyAction{OrderID: "cash", Do: book.ActPaid, Return: "refund:cash", Way: book.ByCash})
 	s.drain()
 	s.goBackTo(backup)
 	for order, answer := range answers {
@@ -80,7 +81,7 @@ func TestOrdersThatGoAsBeforeAskNothing(t *testing.T) {
 		s.promise("part", "R", "300")
 	}
 	live()
-	s.act(s.ticketOf("cash"), operator.TicketAction{Do: outbox.ActSettle, Way: book.ByCash, Reason: "at the counter"})
+	s.money(shop.MoneyAction{OrderID: "cash", Do: book.ActPaid, Return: "refund:cash", Way: book.ByCash})
 	s.drain()
 	for range 2 {
 		s.goBackTo(backup)
@@ -133,7 +134,7 @@ func TestOwnRefundThatHasFailedSinceIsOwedAgain(t *testing.T) {
 	for _, order := range orders {
 		s.gatewayReports(order, book.Movement{Key: "refund:" + order, GatewayID: "rf_refund:" + order, Amount: "1000.00", State: book.Failed})
 	}
-	s.act(s.ticketOf("cash"), operator.TicketAction{Do: outbox.ActSettle, Way: book.ByCash, Reason: "at the counter"})
+	s.money(shop.MoneyAction{OrderID: "cash", Do: book.ActPaid, Return: "refund:cash", Way: book.ByCash})
 	s.goBackTo(backup)
 	s.g.forget()
 	s.catchUp()
@@ -232,7 +233,9 @@ func TestDifferenceHasTheVoucherUntilItsCustomerIsForgotten(t *testing.T) {
 	s.drain()
 	backup := s.backUp()
 	s.refuse("settled")
-	s.act(s.ticketOf("settled"), operator.TicketAction{Do: outbox.ActSettle, Way: book.ByCash, Reason: "paid", Reference: "voucher 81"})
+	s.g.set(always(rejected))
+	s.drain()
+	s.act(s.ticketOf("settled"), operator.TicketAction{Do: outbox.ActSettle, Happened: true, Way: book.ByCash, Reason: "paid", Reference: "voucher 81"})
 	s.do(func(tx *outbox.Tx) error { // at one time
 		for _, n := range []string{"82", "83"} {
 			note := shop.MoneyAction{OrderID: "noted", ID: "id" + n, Do: book.ActNote, Amount: n, Way: book.ByCash, Reference: "voucher " + n}
