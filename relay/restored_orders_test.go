@@ -10,6 +10,7 @@ import (
 	"comanda/store/operator"
 	"comanda/store/outbox"
 	"comanda/store/shop"
+	"comanda/store/views"
 )
 
 // wait has an order of 1,000.00 come from a source, and leaves it undecided in a state.
@@ -54,9 +55,16 @@ func TestNoAnswerDropsAnOrdersOwnRefund(t *testing.T) {
 	for order, answer := range answers {
 		s.accept(order)
 		s.drain()
-		s.money(shop.MoneyAction{OrderID: order, Do: answer})
+		s.do(func(tx *outbox.Tx) error {
+			its, err := shop.In(tx).Statement(order)
+			if err != nil {
+				return err
+			}
+			_, err = shop.In(tx).DoMoney(shop.MoneyAction{OrderID: order, ID: "answer", Question: its.Questions[0].ID, Do: answer})
+			return err
+		})
 	}
-	s.differs("decision stopped", "movement ahead", "movement cash", "movement stopped")
+	s.differs("movement ahead", "movement cash", "movement stopped")
 	for order := range answers {
 		s.enterAll(order, 1)
 		err := s.db.Update(t.Context(), func(tx *outbox.Tx) error {
@@ -131,19 +139,24 @@ func TestOwnRefundThatHasFailedSinceIsOwedAgain(t *testing.T) {
 	}
 	s.drain()
 	backup := s.backUp()
-	for _, order := range orders {
+	s.refuse("late")
+	s.drain()
+	for _, order := range append(orders, "late") {
 		s.gatewayReports(order, book.Movement{Key: "refund:" + order, GatewayID: "rf_refund:" + order, Amount: "1000.00", State: book.Failed})
 	}
 	s.money(shop.MoneyAction{OrderID: "cash", Do: book.ActPaid, Return: "refund:cash", Way: book.ByCash})
 	s.goBackTo(backup)
 	s.g.forget()
 	s.catchUp()
-	s.differs("movement cash", "movement cash", "movement owed")
+	s.refuse("late") // it looks new, and its key is spent
+	s.differs("movement cash", "movement cash", "movement late", "movement owed")
+	s.enterAll("late", 1)
 	s.enterAll("owed", 1)
 	s.enterAll("cash", 2)
 	s.drain()
 	s.sent()
 	s.has("owed", "review, back 0.00")
+	s.has("late", "review, back 0.00")
 	s.has("cash", "done, back 1000.00, cash")
 }
 
@@ -258,7 +271,8 @@ func TestDifferenceHasTheVoucherUntilItsCustomerIsForgotten(t *testing.T) {
 	if got, want := strings.Join(vouchers(), ", "), "82.00 voucher 82, 83.00 voucher 83, 1000.00 voucher 81"; got != want {
 		t.Errorf("the vouchers are %q, want %q", got, want)
 	}
-	if _, err := s.db.Retention.Forget(s.Context(), "C", "ana", nil); err != nil {
+	seal := func(views.Story) ([]byte, error) { return []byte("receipt"), nil }
+	if _, err := s.db.Retention.Forget(s.Context(), "C", "ana", seal); err != nil {
 		t.Fatal(err)
 	}
 	if left := vouchers(); len(left) > 0 {

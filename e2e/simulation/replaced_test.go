@@ -150,9 +150,10 @@ func (w *walk) enterSomeLostMoney(g *gap) {
 }
 
 // dismissLostReturns lets the till take returns again for the sales that have lost one. The till's model has forgotten those.
+// It also dismisses the lost promises, since the staff repeat each of those acts under its id.
 func (w *walk) dismissLostReturns() {
 	for _, d := range items[difference](w.box, "/api/differences?kind=movement&") {
-		if !soldAtTill(d.Subject) {
+		if !soldAtTill(d.Subject) && d.Known.Promised.Key == "" {
 			continue
 		}
 		a := w.box.post(fmt.Sprintf("/api/differences/%d/dismiss", d.ID), object{"reason": "asked"})

@@ -182,6 +182,8 @@ type difference struct {
 	Known    struct {
 		Amount pesos
 		OwnID  string `json:"own_id"`
+
+		Promised struct{ Key string } // of a return that was not paid
 	}
 }
 

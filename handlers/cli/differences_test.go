@@ -1,11 +1,14 @@
 package cli
 
 import (
+	"errors"
 	"path/filepath"
 	"strings"
 	"testing"
 
 	"comanda/schema/book"
+	"comanda/store"
+	"comanda/store/db"
 	"comanda/store/lab/pgtest"
 	"comanda/store/lab/storetest"
 	"comanda/store/lab/testrun"
@@ -102,5 +105,55 @@ func TestHeldOrderExplainsItsAnswers(t *testing.T) {
 	for _, command := range []string{"show", "money"} {
 		run(0, "The answer no lifts the hold", "order", command, "O")
 		run(0, "The answer give_up", "order", command, "O")
+		run(0, "this order was refused", "order", command, "O")
 	}
+}
+
+func TestDifferenceShowsTheVoucherAndTheTimeOfItsAct(t *testing.T) {
+	testrun.Slow(t, "restores a backup")
+	pgtest.FileOnly(t, "backups")
+	path, _ := soldOrder(t)
+	run, backup := commandsOn(t, path), filepath.Join(t.TempDir(), "b.db")
+	run(0, "verified", "backup", backup)
+	run(0, "", "order", "refund", "O", "300", "--id", "random", "--way", "cash", "--reference", "V-81", "--yes")
+	run(0, "", "order", "cancel", "O", "--id", "all", "--yes")
+	run(0, "", "credit", "set", "C", "5", "MXN")
+	storetest.Exec(t, path, `UPDATE credit_limits SET updated_at = 86400000`)
+	run(0, "knew better", "restore", backup)
+	for _, want := range []string{"300.00 MXN (noted by a person, in cash, reference V-81)", "a promised refund of 700.00 MXN", "was cancelled", "1970-01-02T00:00:00Z"} {
+		run(0, want, "differences", "list")
+	}
+}
+
+func TestCatchUpListsWaitingRefundsAndNeedsYes(t *testing.T) {
+	path, update := soldOrder(t)
+	run := commandsOn(t, path)
+	run(0, "noted", "order", "refund", "O", "950", "--id", "rest", "--yes")
+	update(func(tx *outbox.Tx) error {
+		if _, err := tx.MakeReal([]outbox.TargetAddress{{Name: outbox.LedgerRefund, URL: "https://gateway.example"}}, "ana"); err != nil {
+			return err
+		}
+		return tx.Adopt("", "ana")
+	})
+	run(2, "has not been started", "restore", "--caught-up")
+	database, err := store.Open(t.Context(), path, db.Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	h, err := database.NewHolder(t.Context(), 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = database.MoveIn(t.Context(), h, "", false)
+	h.Close()
+	if err := errors.Join(err, database.Close()); err != nil {
+		t.Fatal(err)
+	}
+
+	run(2, "belongs to --caught-up", "restore", "--adopt", "--yes")
+	run(1, "would go out", "restore", "--caught-up")
+	run(1, `"preview": true`, "restore", "--caught-up", "--json")
+	run(1, "950.00 MXN", "restore", "--caught-up")
+	run(0, "go out now: 1 refund, 950.00 MXN", "restore", "--caught-up", "--yes")
+	run(0, "nothing to catch up with", "restore", "--caught-up")
 }

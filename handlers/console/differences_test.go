@@ -4,12 +4,15 @@ import (
 	"net/url"
 	"testing"
 
+	"comanda/schema/book"
 	"comanda/store/lab/storetest"
 	"comanda/store/lab/testrun"
+	"comanda/store/outbox"
+	"comanda/store/shop"
 )
 
 const differenceOfEachKind = `INSERT INTO comanda_differences (id, subject, kind, item, known, found_at) VALUES
-	(1, 'ORD-1', 'movement', 'a', '{"kind":"refund","told_by":"person","way":"cash","state":"done","amount":"730.00","currency":"MXN","at":5}', 9),
+	(1, 'ORD-1', 'movement', 'a', '{"kind":"refund","told_by":"person","way":"cash","state":"done","amount":"730.00","currency":"MXN","at":5,"voucher":"<i>V-81"}', 9),
 	(2, 'ORD-2', 'decision', '', '{"standing":"accepted","amount":"10.00","currency":"MXN"}', 9),
 	(3, 'A-1', 'sale', '', '{"amount":"20.00","currency":"MXN","customer_id":"CUS-7"}', 9),
 	(4, 'CUS-7', 'limit', 'MXN', '{"limit":"","in_backup":"500.00","currency":"MXN"}', 9),
@@ -31,7 +34,7 @@ func TestAttentionListsDifferences(t *testing.T) {
 	s.get("/attention").wants(200, "tenía un reembolso de", "Capturarlo otra vez", "2 ejecuciones").lacks("differences.", "known.", "no value")
 	s.lang = "en"
 	s.get("/").wants(200, "9 differences after a restore")
-	attention := s.get("/attention").wants(200, "Order ORD-1 had a refund of", "730.00", "Enter it again", "was discarded", "at its step ship", "pay:2#2", "Pay:3 had")
+	attention := s.get("/attention").wants(200, "Order ORD-1 had a refund of", "730.00", "reference <i>V-81", "Enter it again", "was discarded", "at its step ship", "pay:2#2", "Pay:3 had")
 	attention.lacks("\uFFFD", "differences.", "known.", "no value").hasBadge("9")
 
 	act := func(gap, do, id, reason string) response {
@@ -55,6 +58,18 @@ func TestLostMoneyStandsWhereItCouldBePaidAgain(t *testing.T) {
 		s.get(path).wants(200, "before you pay anything back", "had a refund of", "730.00")
 	}
 	s.get("/orders/CUS-7").wants(200).lacks("lost-money") // the customer of that id has a difference, not the order
+}
+
+func TestQuestionNamesTheOtherDecisionAndItsAnswers(t *testing.T) {
+	t.Parallel()
+	s := newShop(t)
+	s.decide("ORD-1")
+	s.update(func(tx *outbox.Tx) error {
+		return shop.In(tx).Remark("ORD-1", book.Remark{Says: book.Held, Word: string(book.OtherDecision), Names: []string{string(book.Accepted)}})
+	})
+	s.get("/orders/ORD-1").wants(200, "Before the restore this order was accepted: is it", "If you stop it, that refund is given up")
+	s.lang = "es"
+	s.get("/orders/ORD-1").wants(200, "este pedido estaba aceptado: ¿debe", "se renuncia a ese reembolso")
 }
 
 func TestManyLostSalesHideNoMoney(t *testing.T) {

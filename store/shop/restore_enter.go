@@ -153,7 +153,7 @@ func (tx *Tx) tellTicketOf(b *OrderBook, m *book.Movement) error {
 		m.Pays = ""
 		return nil
 	}
-	if IsOpen(r) && m.State == book.Done && m.Key != "" { // news finds a ticket by the key that it was sent under
+	if IsOpen(r) && m.Key != "" { // news finds a ticket by the key that it was sent under
 		if err := tx.sql.Do(sqlAdoptWireKey, r.TicketID, m.Key); err != nil {
 			return err
 		}

@@ -21,7 +21,7 @@ func (tx *Tx) meetPromise(b *OrderBook, known KnownMovement) (bool, error) {
 		return isSame || isCancelledAgain, nil
 	}
 	if isSame && IsOpen(r) && !b.inDoubt(r.Key) { // after the catch-up it would pass for new
-		return true, outbox.PresumeSend(tx.outboxTx, r.TicketID)
+		return true, tx.lookUpFirst(r.Key)
 	}
 	return isSame, nil
 }
@@ -62,7 +62,23 @@ func (tx *Tx) promiseAgain(b *OrderBook, d outbox.Difference, known KnownMovemen
 	if err := tx.Remark(b.OrderID, book.Remark{Says: book.Held, Return: r.Key, Word: string(book.LostPromise)}); err != nil {
 		return err
 	}
-	return tx.meetDifferencesOf(b.OrderID) // before anything takes its ticket for unsent
+	return tx.lookUpFirst(r.Key)
+}
+
+// lookUpFirst gives a refund's ticket a presumed send, since the replaced file may have used its key.
+func (tx *Tx) lookUpFirst(key string) error {
+	gateway, err := tx.Target(outbox.LedgerRefund)
+	if err != nil {
+		return err
+	}
+	if !gateway.Real() {
+		return nil
+	}
+	t, _, err := outbox.TicketByKey(tx.outboxTx, key)
+	if err != nil {
+		return err
+	}
+	return outbox.PresumeSend(tx.outboxTx, t.ID)
 }
 
 // roomForLost is the most that a lost return may be.
