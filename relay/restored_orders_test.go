@@ -271,7 +271,7 @@ func TestDifferenceHasTheVoucherUntilItsCustomerIsForgotten(t *testing.T) {
 	if got, want := strings.Join(vouchers(), ", "), "82.00 voucher 82, 83.00 voucher 83, 1000.00 voucher 81"; got != want {
 		t.Errorf("the vouchers are %q, want %q", got, want)
 	}
-	seal := func(views.Story) ([]byte, error) { return []byte("receipt"), nil }
+	seal := func(views.Story) ([]byte, string) { return make([]byte, 32), "" }
 	if _, err := s.db.Retention.Forget(s.Context(), "C", "ana", seal); err != nil {
 		t.Fatal(err)
 	}

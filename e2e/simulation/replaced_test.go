@@ -150,10 +150,9 @@ func (w *walk) enterSomeLostMoney(g *gap) {
 }
 
 // dismissLostReturns lets the till take returns again for the sales that have lost one. The till's model has forgotten those.
-// It also dismisses the lost promises, since the staff repeat each of those acts under its id.
 func (w *walk) dismissLostReturns() {
 	for _, d := range items[difference](w.box, "/api/differences?kind=movement&") {
-		if !soldAtTill(d.Subject) && d.Known.Promised.Key == "" {
+		if !soldAtTill(d.Subject) {
 			continue
 		}
 		a := w.box.post(fmt.Sprintf("/api/differences/%d/dismiss", d.ID), object{"reason": "asked"})
@@ -176,14 +175,27 @@ func (w *walk) postAct(o *order, path string, body object) answer {
 	}
 	defer w.turn("lost money of ", body["id"])()
 	w.tell(o, "  refused: %.200s", a)
+	w.dismissPromises(o)
 	w.note(enteredWhenRefused, len(w.enterLostMoney(o)) > 0)
 	return w.box.post(path, body)
 }
 
+// dismissPromises closes the lost promises of an order. The staff enter none, since they repeat each of those acts.
+func (w *walk) dismissPromises(o *order) {
+	for _, d := range those(w.lostMoney(o), difference.isPromise) {
+		a := w.box.post(fmt.Sprintf("/api/differences/%d/dismiss", d.ID), object{"reason": "asked"})
+		if !a.closesDifference() {
+			w.fault(o, refusesWork, "the dismissal of %+v gets %v", d, a)
+		}
+	}
+}
+
+func (d difference) isPromise() bool { return d.Known.Promised.Key != "" }
+
 // enterLostMoney presses each button of an order, some twice, and returns the differences that this has closed. A press adds
 // at most its amount and no refund ticket, and a second one adds nothing. judgeSums and judgeSends hold the rest.
 func (w *walk) enterLostMoney(o *order) (closed []difference) {
-	for _, d := range w.lostMoney(o) {
+	for _, d := range slices.DeleteFunc(w.lostMoney(o), difference.isPromise) {
 		before := w.readMoneyBack(o)
 		a := w.pressEnter(o, d)
 		after := w.readMoneyBack(o)
