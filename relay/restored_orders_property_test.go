@@ -208,7 +208,7 @@ func (h *histories) step(o *trueOrder) {
 		h.arriveOrSetLimit(o, s)
 		return
 	}
-	acts := []func(*trueOrder, shown){h.giveBack, h.giveBack, h.workOnTicket, h.workOnTicket, h.failAtGateway, h.answerHold, h.enterOne}
+	acts := []func(*trueOrder, shown){h.giveBack, h.giveBack, h.workOnTicket, h.workOnTicket, h.failAtGateway, h.answerQuestion, h.enterOne}
 	acts[h.dice.IntN(len(acts))](o, s)
 }
 
@@ -283,7 +283,7 @@ func (h *histories) failAtGateway(o *trueOrder, _ shown) {
 	h.gatewayReports(o.id, book.Movement{Key: r.key, GatewayID: r.id, Amount: fmt.Sprint(r.amount, ".00"), State: book.Failed})
 }
 
-func (h *histories) answerHold(o *trueOrder, s shown) {
+func (h *histories) answerQuestion(o *trueOrder, s shown) {
 	i := slices.IndexFunc(s.Questions, func(q book.Question) bool { return q.Topic == book.AskHeld })
 	if i < 0 {
 		return

@@ -36,6 +36,18 @@ func (s *restoredShop) act(ticket int64, a operator.TicketAction) {
 	s.do(func(tx *outbox.Tx) error { _, err := shop.Operator(tx).Act(ticket, a); return err })
 }
 
+func (s *restoredShop) answerHold(order string, answer book.Action) {
+	s.Helper()
+	s.do(func(tx *outbox.Tx) error {
+		its, err := shop.In(tx).Statement(order)
+		if err != nil {
+			return err
+		}
+		_, err = shop.In(tx).DoMoney(shop.MoneyAction{OrderID: order, ID: "answer", Question: its.Questions[0].ID, Do: answer})
+		return err
+	})
+}
+
 func (s *restoredShop) cannotBeAsked() {
 	s.g.lookup = func(context.Context, string) outbox.Finding {
 		return outbox.Finding{Lookup: outbox.Unclear, Status: 200}
@@ -55,14 +67,7 @@ func TestNoAnswerDropsAnOrdersOwnRefund(t *testing.T) {
 	for order, answer := range answers {
 		s.accept(order)
 		s.drain()
-		s.do(func(tx *outbox.Tx) error {
-			its, err := shop.In(tx).Statement(order)
-			if err != nil {
-				return err
-			}
-			_, err = shop.In(tx).DoMoney(shop.MoneyAction{OrderID: order, ID: "answer", Question: its.Questions[0].ID, Do: answer})
-			return err
-		})
+		s.answerHold(order, answer)
 	}
 	s.differs("movement ahead", "movement cash", "movement stopped")
 	for order := range answers {
@@ -75,6 +80,46 @@ func TestNoAnswerDropsAnOrdersOwnRefund(t *testing.T) {
 			t.Errorf("%s is paid again with the error %v", order, err)
 		}
 	}
+}
+
+func TestSecondRestoreKeepsAStoppedOrderStopped(t *testing.T) {
+	s := newComparedShop(t)
+	backup := s.backUp()
+	s.refuse("stopped")
+	s.refuse("ahead")
+	s.goBackTo(backup)
+	for order, answer := range map[string]book.Action{"stopped": book.ActGiveUp, "ahead": book.ActNo} {
+		s.accept(order)
+		s.drain()
+		s.answerHold(order, answer)
+	}
+	s.differs()
+	answered := s.backUp()
+	s.goBackTo(answered)
+	s.differs()
+	s.goBackTo(backup)
+	s.accept("stopped")
+	s.accept("ahead")
+	s.drain()
+	s.differs("decision stopped")
+	s.lastTicketSays("stopped", "this order was refused")
+}
+
+// The person has seen the second refund at the gateway, and the restored ticket has the key of the first.
+func TestConfirmingARefundClearsNoneUnderAnotherKey(t *testing.T) {
+	s := newComparedShop(t)
+	s.refuse("O")
+	backup := s.backUp()
+	s.drain()
+	s.gatewayReports("O", book.Movement{Key: "refund:O", GatewayID: "rf_refund:O", Amount: "1000.00", State: book.Failed})
+	s.release(s.ticketOf("O"))
+	s.drain()
+	s.goBackTo(backup)
+	s.cannotBeAsked()
+	s.drain()
+	s.act(s.ticketOf("O"), operator.TicketAction{Do: outbox.ActResolve, Happened: true, Reason: "seen at the gateway"})
+	s.enterAll("O", 2)
+	s.has("O", "done, back 1000.00")
 }
 
 func TestOrdersThatGoAsBeforeAskNothing(t *testing.T) {

@@ -78,7 +78,11 @@ const (
 	sqlReplacedOrders = `SELECT ` + decidedColumns + ` FROM orders ORDER BY rowid`
 	sqlRestoredOrders = `SELECT ` + decidedColumns + ` FROM orders WHERE order_id` + shop.InTexts
 	sqlWithdrawn      = `SELECT order_id, at FROM remarks WHERE says = '` + string(book.Withdrawn) + `'`
-	sqlTillSeries     = `SELECT series FROM till_series`
+	// The orders that an earlier restore has held for another decision, and that no person has let go ahead, with that decision.
+	sqlStopped = `SELECT order_id, json_extract(names, '$[0]') FROM remarks AS hold WHERE says = '` + string(book.Held) + `' AND word = '` + string(book.OtherDecision) + `'
+	AND names <> '' AND NOT EXISTS (SELECT 1 FROM remarks WHERE order_id = hold.order_id AND +seq > hold.seq
+		AND says = '` + string(book.NotInstead) + `' AND word IN ('', '` + string(book.AskHeld) + `')) ORDER BY seq`
+	sqlTillSeries = `SELECT series FROM till_series`
 )
 
 func scanDecided(scan func(...any) error, o *decidedOrder) error {
@@ -87,11 +91,16 @@ func scanDecided(scan func(...any) error, o *decidedOrder) error {
 
 // compareOrders finds the orders and the till's sales that the backup lacks, and the orders that have another outcome in it.
 func (c *comparison) compareOrders() error {
-	cancelledHere, err := cancellations(c.tx.sql.Each)
+	cancelledHere, err := byOrder[int64](c.tx.sql.Each, sqlWithdrawn)
 	if err != nil {
 		return err
 	}
-	cancelled, cancelledErr := cancellations(c.replaced.each)
+	stoppedHere, err := byOrder[string](c.tx.sql.Each, sqlStopped)
+	if err != nil {
+		return err
+	}
+	cancelled, cancelledErr := byOrder[int64](c.replaced.each, sqlWithdrawn)
+	stopped, stoppedErr := byOrder[string](c.replaced.each, sqlStopped)
 	series, seriesErr := setOf(c.replaced.each, sqlTillSeries, nil)
 	inherited := c.inheritedDecisions()
 	err = inPages(c, sqlReplacedOrders, scanDecided, func(page []decidedOrder) error {
@@ -108,6 +117,10 @@ func (c *comparison) compareOrders() error {
 			if at, isCancelled := cancelled[o.id]; isCancelled {
 				o.Cancelled, o.At = true, at
 			}
+			isStoppedSince := stopped[o.id] != stoppedHere[o.id] && stopped[o.id] != ""
+			if isStoppedSince && !o.Cancelled { // its own decision was never carried out
+				o.KnownDecision = o.WithOutcome(stopped[o.id])
+			}
 			number, isNumber := till.NumberOf(o.id)
 			switch {
 			case inherited[o.id], restored[o.id].HasOutcome(o.Outcome()):
@@ -119,7 +132,7 @@ func (c *comparison) compareOrders() error {
 		}
 		return nil
 	})
-	return cmp.Or(err, cancelledErr, seriesErr)
+	return cmp.Or(err, cancelledErr, stoppedErr, seriesErr)
 }
 
 // inheritedDecisions are the orders that the replaced file holds itself. Its own decision of them is not the one that money
@@ -134,16 +147,16 @@ func (c *comparison) inheritedDecisions() map[string]bool {
 	return inherited
 }
 
-// cancellations returns when each order was cancelled in comanda. Beside an error it returns those that it had read.
-func cancellations(each rowSource) (map[string]int64, error) {
-	all := map[string]int64{}
-	err := each(sqlWithdrawn, nil, func(scan func(...any) error) error {
+// byOrder reads a query of an order's id and a value. Beside an error it returns those that it had read.
+func byOrder[T any](each rowSource, query string) (map[string]T, error) {
+	all := map[string]T{}
+	err := each(query, nil, func(scan func(...any) error) error {
 		var id string
-		var at int64
-		if err := scan(&id, &at); err != nil {
+		var value T
+		if err := scan(&id, &value); err != nil {
 			return err
 		}
-		all[id] = at
+		all[id] = value
 		return nil
 	})
 	return all, err

@@ -50,7 +50,7 @@ func (c *comparison) compareRefunds() error {
 }
 
 func movementsBack(each rowSource, args []any) (map[string][]book.Movement, error) {
-	byOrder := map[string][]book.Movement{}
+	all := map[string][]book.Movement{}
 	err := each(sqlMovementsBack, args, func(scan func(...any) error) error {
 		var m book.Movement
 		err := shop.ScanMovement(scan, &m)
@@ -60,10 +60,10 @@ func movementsBack(each rowSource, args []any) (map[string][]book.Movement, erro
 		if err != nil {
 			return err
 		}
-		byOrder[m.OrderID] = append(byOrder[m.OrderID], m)
+		all[m.OrderID] = append(all[m.OrderID], m)
 		return nil
 	})
-	return byOrder, err
+	return all, err
 }
 
 // books reads the facts that tell which refunds some orders had. Beside an error it returns what it could read, for each order.

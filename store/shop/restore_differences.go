@@ -255,11 +255,11 @@ func (b *OrderBook) knows(known KnownMovement) bool {
 }
 
 // isVouchedForSince reports whether a person has confirmed a lost refund of ours, for a gateway that can't be asked. Such a
-// note may have none of its names.
+// note may have no name. One with a key is of the send under that key, which may be an earlier one that has failed.
 func (b *OrderBook) isVouchedForSince(d outbox.Difference, known KnownMovement) bool {
 	isOursAndStands := known.Teller == book.Comanda && known.State != book.Failed && !known.Struck
 	return isOursAndStands && slices.ContainsFunc(b.Rows.Movements, func(m book.Movement) bool {
-		isNewNote := m.Teller == book.Person && m.Seq > d.ID && !m.Way.ByHand()
+		isNewNote := m.Teller == book.Person && m.Seq > d.ID && !m.Way.ByHand() && m.Key == ""
 		return isNewNote && m.Pays == known.Pays && sameNumber(m.Amount, known.Amount)
 	})
 }

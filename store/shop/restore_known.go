@@ -33,6 +33,20 @@ func (d KnownDecision) Outcome() string {
 	return string(d.Standing)
 }
 
+// WithOutcome is the opposite of Outcome.
+func (d KnownDecision) WithOutcome(outcome string) KnownDecision {
+	d.Cancelled, d.Closed = outcome == string(book.Withdrawn), outcome == string(book.Closed)
+	switch {
+	case d.Cancelled:
+		d.Standing = book.Accepted
+	case d.Closed:
+		d.Standing = book.Undecided
+	default:
+		d.Standing = book.Standing(outcome)
+	}
+	return d
+}
+
 // KnownMovement is money that had moved or was promised according to the replaced file: for an order, or on a customer's account.
 type KnownMovement struct {
 	Kind     book.Kind     `json:"kind,omitempty"` // "" for an entry of an account
