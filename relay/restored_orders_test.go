@@ -3,6 +3,7 @@ package relay
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 
@@ -118,7 +119,10 @@ func TestConfirmingARefundClearsNoneUnderAnotherKey(t *testing.T) {
 	s.cannotBeAsked()
 	s.drain()
 	s.act(s.ticketOf("O"), operator.TicketAction{Do: outbox.ActResolve, Happened: true, Reason: "seen at the gateway"})
-	s.enterAll("O", 2)
+	s.differs("movement O", "movement O")
+	for _, d := range slices.Backward(s.differences()) { // the failure comes last
+		s.do(func(tx *outbox.Tx) error { _, err := shop.In(tx).EnterAgain(d.ID, "ana"); return err })
+	}
 	s.has("O", "done, back 1000.00")
 }
 

@@ -153,6 +153,13 @@ func (tx *Tx) tellTicketOf(b *OrderBook, m *book.Movement) error {
 		m.Pays = ""
 		return nil
 	}
+	isPaidUnderOtherKey := slices.ContainsFunc(b.Rows.Movements, func(other book.Movement) bool {
+		refund, _ := b.Refund(other.Seq)
+		return other.Teller != book.Person && other.Pays == r.Key && other.Key != m.Key && refund.Counts
+	})
+	if isPaidUnderOtherKey { // the ticket has had its last news, and an earlier failure must not reopen it
+		return nil
+	}
 	if IsOpen(r) && m.Key != "" { // news finds a ticket by the key that it was sent under
 		if err := tx.sql.Do(sqlAdoptWireKey, r.TicketID, m.Key); err != nil {
 			return err
