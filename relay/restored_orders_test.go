@@ -158,9 +158,13 @@ func TestOrdersThatGoAsBeforeAskNothing(t *testing.T) {
 
 func TestOwnRefundCountsOnceWithoutALookup(t *testing.T) {
 	s := newComparedShop(t)
+	s.refuse("retried")
+	s.drain()
+	s.gatewayReports("retried", book.Movement{Key: "refund:retried", GatewayID: "rf_refund:retried", Amount: "1000.00", State: book.Failed})
 	s.refuse("entered")
 	s.refuse("resolved")
 	backup := s.backUp()
+	s.release(s.ticketOf("retried"))
 	s.refuse("late")
 	s.drain()
 	s.goBackTo(backup)
@@ -169,13 +173,15 @@ func TestOwnRefundCountsOnceWithoutALookup(t *testing.T) {
 	s.catchUp()
 	s.refuse("late") // it has no time, so it looks new
 	s.drain()
-	s.act(s.ticketOf("resolved"), operator.TicketAction{Do: outbox.ActResolve, Happened: true, Reason: "seen at the gateway"})
+	for _, order := range []string{"resolved", "retried"} {
+		s.act(s.ticketOf(order), operator.TicketAction{Do: outbox.ActResolve, Happened: true, Reason: "seen at the gateway"})
+	}
 	s.differs("movement entered", "movement late")
 	s.enterAll("entered", 1)
 	s.enterAll("late", 1)
 	s.drain()
 	s.sent()
-	for _, order := range []string{"entered", "resolved", "late"} {
+	for _, order := range []string{"entered", "resolved", "retried", "late"} {
 		s.has(order, "done, back 1000.00")
 	}
 }
@@ -207,6 +213,25 @@ func TestOwnRefundThatHasFailedSinceIsOwedAgain(t *testing.T) {
 	s.has("owed", "review, back 0.00")
 	s.has("late", "review, back 0.00")
 	s.has("cash", "done, back 1000.00, cash")
+}
+
+func TestFailureThatIsEnteredBeforeItsPromiseSpendsTheKey(t *testing.T) {
+	s := newComparedShop(t)
+	s.accept("O")
+	backup := s.backUp()
+	s.promise("O", "R", "300")
+	s.drain()
+	s.gatewayReports("O", book.Movement{Key: "part_refund:O:R", GatewayID: "rf_part_refund:O:R", Amount: "300.00", State: book.Failed})
+	s.goBackTo(backup)
+	s.g.forget()
+	s.cannotBeAsked()
+	s.catchUp()
+	s.enterAll("O", 2)
+	s.drain()
+	s.sent()
+	s.release(s.ticketOf("O"))
+	s.drain()
+	s.sent("part_refund:O:R'")
 }
 
 func TestPromisedRefundIsEnteredAsOwed(t *testing.T) {

@@ -255,12 +255,16 @@ func (b *OrderBook) knows(known KnownMovement) bool {
 }
 
 // isVouchedForSince reports whether a person has confirmed a lost refund of ours, for a gateway that can't be asked. Such a
-// note may have no name. One with a key is of the send under that key, which may be an earlier one that has failed.
+// note has none of its names. A note with another key is of the send under that key, unless that send had failed before.
 func (b *OrderBook) isVouchedForSince(d outbox.Difference, known KnownMovement) bool {
 	isOursAndStands := known.Teller == book.Comanda && known.State != book.Failed && !known.Struck
-	return isOursAndStands && slices.ContainsFunc(b.Rows.Movements, func(m book.Movement) bool {
-		isNewNote := m.Teller == book.Person && m.Seq > d.ID && !m.Way.ByHand() && m.Key == ""
-		return isNewNote && m.Pays == known.Pays && sameNumber(m.Amount, known.Amount)
+	return isOursAndStands && slices.ContainsFunc(b.Rows.Movements, func(note book.Movement) bool {
+		isNewNote := note.Teller == book.Person && note.Seq > d.ID && !note.Way.ByHand()
+		paysTheSame := note.Pays == known.Pays && sameNumber(note.Amount, known.Amount)
+		keyHadFailed := slices.ContainsFunc(b.Rows.Movements, func(m book.Movement) bool {
+			return m.Key == note.Key && m.State == book.Failed && m.Seq < note.Seq
+		})
+		return isNewNote && paysTheSame && (note.Key == "" || keyHadFailed)
 	})
 }
 

@@ -148,9 +148,13 @@ const sqlAdoptWireKey = `UPDATE outbox SET wire_key = $2 WHERE id = $1 AND wire_
 // tellTicketOf gives the news of a lost refund to its ticket, which then is done, or has failed and waits for a person. If the
 // book lacks its return, the refund pays none.
 func (tx *Tx) tellTicketOf(b *OrderBook, m *book.Movement) error {
+	m.Says = string(m.State) + ", as the file that a restore replaced had heard"
 	r, found := b.Return(m.Pays)
 	if !found || !sameNumber(m.Amount, r.Money().String()) {
 		m.Pays = ""
+		if m.State == book.Failed { // the news is kept, so that a later ticket knows that this key is spent
+			return tx.hearOf(*m)
+		}
 		return nil
 	}
 	isPaidUnderOtherKey := slices.ContainsFunc(b.Rows.Movements, func(other book.Movement) bool {
@@ -165,7 +169,6 @@ func (tx *Tx) tellTicketOf(b *OrderBook, m *book.Movement) error {
 			return err
 		}
 	}
-	m.Says = string(m.State) + ", as the file that a restore replaced had heard"
 	return tx.hearOf(*m)
 }
 
