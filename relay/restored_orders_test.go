@@ -3,11 +3,13 @@ package relay
 import (
 	"context"
 	"errors"
+	"os"
 	"slices"
 	"strings"
 	"testing"
 
 	"comanda/schema/book"
+	"comanda/store/lab/filetest"
 	"comanda/store/operator"
 	"comanda/store/outbox"
 	"comanda/store/shop"
@@ -352,4 +354,28 @@ func TestDifferenceHasTheVoucherUntilItsCustomerIsForgotten(t *testing.T) {
 	if left := vouchers(); len(left) > 0 {
 		t.Errorf("forgetting has left %q", left)
 	}
+}
+
+func TestDamagedReturnsHideNoRefundThatWasPaid(t *testing.T) {
+	s := newComparedShop(t)
+	backup := s.backUp()
+	s.refuse("paid")
+	s.drain()
+	s.replaceBy(backup, func(path string) {
+		var page, size int
+		c := filetest.Client(t, path)
+		err := c.QueryRow(`SELECT pageno, pgsize FROM dbstat WHERE name = 'returns'`).Scan(&page, &size)
+		if err := errors.Join(err, c.Close()); err != nil {
+			t.Fatal(err)
+		}
+		file, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		clear(file[(page-1)*size : page*size])
+		if err := os.WriteFile(path, file, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	})
+	s.differs("decision paid", "movement paid", "unread promised refunds")
 }

@@ -115,7 +115,7 @@ func TestDifferenceShowsTheVoucherAndTheTimeOfItsAct(t *testing.T) {
 	path, _ := soldOrder(t)
 	run, backup := commandsOn(t, path), filepath.Join(t.TempDir(), "b.db")
 	run(0, "verified", "backup", backup)
-	run(0, "", "order", "note", "O", "300", "--id", "random", "--way", "cash", "--reference", "V-81", "--yes")
+	run(0, "", "order", "note-refund", "O", "300", "--id", "random", "--way", "cash", "--reference", "V-81", "--yes")
 	run(0, "", "order", "cancel", "O", "--id", "all", "--yes")
 	run(0, "", "credit", "set", "C", "5", "MXN")
 	storetest.Exec(t, path, `UPDATE credit_limits SET updated_at = 86400000`)
