@@ -236,7 +236,7 @@ func (tx *Tx) recordExtras(d Decision) error {
 	if err := tx.bookDecision(d); err != nil {
 		return err
 	}
-	if err := tx.meetDifferencesOfNew(d.Order.OrderID); err != nil {
+	if err := tx.meetDifferencesOf(d.Order.OrderID); err != nil {
 		return err
 	}
 	if err := tx.beginHandover(d); err != nil {

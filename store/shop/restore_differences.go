@@ -167,21 +167,6 @@ func MeetDifferences(tx *Tx) error {
 	return nil
 }
 
-// meetDifferencesOfNew is meetDifferencesOf for an order that is being decided. Its tickets come later, so it is met once more.
-func (tx *Tx) meetDifferencesOfNew(orderID string) error {
-	if !tx.db.mayDiffer.Load() {
-		return nil
-	}
-	if err := tx.meetDifferencesOf(orderID); err != nil {
-		return err
-	}
-	open, err := tx.orderDifferences(orderID)
-	if len(open) > 0 {
-		tx.touch(orderID)
-	}
-	return err
-}
-
 // meetDifferencesOf compares an order's book with its open differences, after each change of that book.
 func (tx *Tx) meetDifferencesOf(orderID string) error {
 	if !tx.db.mayDiffer.Load() {
