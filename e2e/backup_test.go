@@ -69,13 +69,24 @@ func TestMovingHouse(t *testing.T) {
 	}
 }
 
+// copyFolder tries again, since a commit of a running shop renames the watermark's file under cp.
+func copyFolder(from, to string) (err error) {
+	for range 20 {
+		err = exec.Command("cp", "-a", from+"/.", to).Run()
+		if err == nil {
+			return nil
+		}
+	}
+	return err
+}
+
 func TestCopyByHandIsToldFromACrash(t *testing.T) {
 	testrun.Long(t, "starts several servers")
 	p, alone, whole, slow := shoptest.NewPatient(t), filepath.Join(t.TempDir(), "c.db"), t.TempDir(), t.TempDir()
 	s := p.Up()
 	p.Answers(s, 4, "accepted")
 	p.OK(exec.Command("cp", p.File, alone).Run())
-	p.OK(os.CopyFS(whole, os.DirFS(filepath.Dir(p.File))))
+	p.OK(copyFolder(filepath.Dir(p.File), whole))
 	p.Says("verified", "backup", alone+".backup")
 	p.OK(exec.Command("cp", p.File, p.File+"-wal", slow).Run())
 	p.Answers(s, 5, "accepted") // the lock file, which is copied after this, tells of it
@@ -103,7 +114,7 @@ func TestFilesCopiedBackOverThePresentOnes(t *testing.T) {
 	for name, c := range map[string]struct{ copiedAtRest, killed bool }{"of a running shop": {}, "after a kill": {killed: true}, "of a stopped shop": {copiedAtRest: true}} {
 		t.Run(name, func(t *testing.T) {
 			p, kept := shoptest.NewPatient(t), t.TempDir()
-			cp := func(from, to string) { p.OK(exec.Command("cp", "-a", from+"/.", to).Run()) }
+			cp := func(from, to string) { p.OK(copyFolder(from, to)) }
 			if c.copiedAtRest {
 				cp(filepath.Dir(p.File), kept)
 			}

@@ -86,7 +86,8 @@ func nothingLeft(t *testing.T, file string) {
 	name := filepath.Base(file)
 	ofTheServer := []string{name, name + ".ballast", strings.TrimSuffix(name, ".db") + ".toml.guards.json"}
 	for _, e := range must(os.ReadDir(filepath.Dir(file)))(t) {
-		if !slices.Contains(ofTheServer, e.Name()) {
+		isWatermark := strings.HasPrefix(e.Name(), name+".watermark-")
+		if !isWatermark && !slices.Contains(ofTheServer, e.Name()) {
 			t.Errorf("%s is left beside the file", e.Name())
 		}
 	}

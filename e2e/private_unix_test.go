@@ -152,7 +152,7 @@ func TestEverythingWrittenIsPrivate(t *testing.T) {
 				t.Error(err)
 			}
 			shop.during(t, p.Dir, command("drill", "--db", p.File, "--time", "2s"), "")
-			shop.judge(t, "test.db", "test.db-wal", "test.db-shm", "test.db.relay-*.lock", "test.db.ballast",
+			shop.judge(t, "test.db", "test.db-wal", "test.db-shm", "test.db.relay-*.lock", "test.db.ballast", "test.db.watermark-*",
 				"test-world.db", "test-world.db-wal", ".comanda-drill-*", ".comanda-drill-*/*.db", ".comanda-drill-*/*.db-wal")
 
 			lab, dir := sightings{}, t.TempDir()

@@ -66,7 +66,7 @@ func (s *tillShop) hasUploaded(bucket *buckettest.Bucket, n int, when string) {
 // filesWith names the files beside the settings that hold a text. It leaves the open database alone.
 func (r *rig) filesWith(text string) (names []string) {
 	_ = filepath.WalkDir(r.dir, func(name string, entry os.DirEntry, _ error) error {
-		isDatabase := name == r.db || strings.HasPrefix(name, r.db+"-")
+		isDatabase := name == r.db || strings.HasPrefix(name, r.db+"-") || strings.HasPrefix(name, r.db+".watermark-")
 		if entry != nil && entry.Type().IsRegular() && !isDatabase && strings.Contains(readFile(r.T, name), text) {
 			names = append(names, name)
 		}

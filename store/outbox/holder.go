@@ -32,6 +32,8 @@ type Holder struct {
 	lock platform.Lock
 	file *os.File
 
+	watermark backgroundWatermark
+
 	slots   int     // one a worker, and those of marks
 	witness bool    // Close leaves the lock file
 	missing int64   // see UncleanStop; counted by NewHolder, since the start's own writes fill the gap
@@ -190,6 +192,7 @@ func (h *Holder) Close() error {
 		h.server.Depart(h.ID)
 		return nil
 	}
+	h.watermark.end()
 	if h.witness {
 		return errors.Join(h.file.Close(), h.lock.Unlock())
 	}

@@ -182,6 +182,7 @@ func (tx *Tx) noteStop(stop *UncleanStop, h *Holder) error {
 // line for the next start.
 func (d *DB) Depart(ctx context.Context, h *Holder) error {
 	d.OnSeq(nil)
+	h.watermark.end() // or it could overwrite the newer one of this commit
 	err := d.Update(ctx, func(tx *Tx) error {
 		if _, err := tx.sql.Exec(sqlDepart, h.ID); err != nil {
 			return err

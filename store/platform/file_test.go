@@ -160,8 +160,11 @@ func TestSidecarWatermarkBelongsToOneFile(t *testing.T) {
 	if !KeepsInodes(filepath.Dir(path)) {
 		t.Skip("the temporary folder's filesystem keeps no inodes")
 	}
-	setSidecarWatermark(path, 7)
-	setSidecarWatermark(path, 9)
+	ours, anothers := NewWatermark(path), NewWatermark(path)
+	ours.Set(6)
+	anothers.Set(7)
+	ours.Set(8)
+	ours.Set(9)
 	noError(t, os.WriteFile(path, []byte("old"), 0o600))
 	if got := sidecarWatermarks(path); !slices.Equal(got, []int64{9}) {
 		t.Errorf("after a copy over it, the file has %v", got)
@@ -170,8 +173,45 @@ func TestSidecarWatermarkBelongsToOneFile(t *testing.T) {
 	if got := sidecarWatermarks(path); len(got) > 0 {
 		t.Errorf("another file at its path has %v", got)
 	}
-	setSidecarWatermark(path, 3)
+	SetWatermark(path, 3)
 	if got := Sidecars(path); len(got) != 1 {
 		t.Errorf("beside it lie %q", got)
+	}
+}
+
+func TestWatermarkIsRestoredOnlyWithoutItsOriginal(t *testing.T) {
+	path := newFile(t, "shop.db", "")
+	SetWatermark(path, 9)
+	restored := sidecarPrefix(path) + "7"
+	noError(t, os.WriteFile(restored, nil, 0o600))
+	noError(t, os.Chtimes(restored, time.Time{}, time.Now().Add(-time.Hour)))
+	if IdentityOf(restored).BornAt < time.Now().Add(-time.Hour).UnixNano() {
+		t.Skip("the temporary folder keeps no birth times, or sets them back")
+	}
+	if IsWatermarkRestored(path) {
+		t.Error("a copy beside the original counts")
+	}
+	noError(t, Remove(sidecarPrefix(path)+"9"))
+	if !IsWatermarkRestored(path) {
+		t.Error("a copy passes for the original")
+	}
+	SetWatermark(path, 7)
+	if IsWatermarkRestored(path) {
+		t.Error("the copy has outlasted a new watermark")
+	}
+}
+
+// On ext4 the new file usually gets the inode of the deleted one.
+func TestNewFileDoesNotInheritAWatermark(t *testing.T) {
+	path := newFile(t, "shop.db", "old")
+	for range 20 {
+		old := IdentityOf(path)
+		SetWatermark(path, 7)
+		noError(t, Remove(path))
+		noError(t, os.WriteFile(path, nil, 0o600))
+		if IdentityOf(path).Differs(old) && len(Watermarks(path)) > 0 {
+			t.Fatalf("the new file has %v", Watermarks(path))
+		}
+		time.Sleep(time.Millisecond) // birth times may be coarse
 	}
 }

@@ -26,5 +26,5 @@ func uptime() (time.Duration, error)        { return 0, errors.ErrUnsupported }
 func machineID() string                     { return "" }
 func clockSynchronised() (bool, error)      { return false, errors.ErrUnsupported }
 func programOf(int) string                  { return "" }
-func watermarks(string) []int64             { return nil }
-func setWatermark(string, int64)            {}
+func attributeWatermarks(string) []int64    { return nil }
+func setAttributeWatermark(string, int64)   {}

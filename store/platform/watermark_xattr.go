@@ -9,10 +9,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Here a watermark is the name of an extended attribute. The calls take a path and open no descriptor.
+// watermarkPrefix begins the name of the extended attribute. The calls take a path and open no descriptor.
 const watermarkPrefix = "user.comanda."
 
-func watermarks(path string) (seqs []int64) {
+func attributeWatermarks(path string) (seqs []int64) {
 	names := make([]byte, 4096)
 	n, err := unix.Listxattr(path, names)
 	if err != nil {
@@ -26,8 +26,8 @@ func watermarks(path string) (seqs []int64) {
 	return seqs
 }
 
-func setWatermark(path string, seq int64) {
-	old := watermarks(path)
+func setAttributeWatermark(path string, seq int64) {
+	old := attributeWatermarks(path)
 	_ = unix.Setxattr(path, watermarkPrefix+strconv.FormatInt(seq, 10), nil, 0)
 	for _, n := range old {
 		if n != seq {

@@ -210,7 +210,7 @@ func (c *Copy) Undo() error {
 		return err
 	}
 	c.installed = nil
-	c.keepEvidenceOfLoss() // on Windows a watermark is a file, which the swap has removed
+	c.keepEvidenceOfLoss() // the swap has removed the watermark's sidecar
 	return nil
 }
 
