@@ -99,7 +99,7 @@ CREATE TABLE comanda_app_db (
                  id = 1 AND (state = 'unseen' OR state = 'undecided' OR state = 'skipping' OR state = 'reading')
                ),
   last_id      INTEGER NOT NULL, -- of the last row that was read, or before the choice of the last one that was found
-  last_digest  TEXT    NOT NULL, -- of that row's content; '' without such a row
+  last_digest  TEXT    NOT NULL, -- of that row's content; without such a row 'start', or '' if none was ever read or chosen
   read_epoch   INTEGER NOT NULL, -- the newest epoch in which the table was read to its end
-  file_identity TEXT   NOT NULL DEFAULT '' -- the file's inode and schema version at the last read; '' until then
+  file_identity TEXT   NOT NULL DEFAULT '' -- the file's inode, schema version and birth time at the last read; '' until then
 ) STRICT;

@@ -7,7 +7,7 @@
 //
 //   - A restored, rebuilt or emptied table loses no row: TestNoRowIsSkipped.
 //   - Rows that a database finds at its first look wait for an operator's choice: TestRowsOfTheFirstLookWaitForAChoice.
-//   - So does the history in a replaced file: TestReplacedFileWaitsForAChoice.
+//   - So does the history in a replaced file: TestReplacedFileWaitsForAChoice, TestFirstRowsAtAStartWaitForAChoice.
 //   - A bad row is one dead letter, and holds up no other: TestBadRowsAreDeadLetters.
 //   - A bad row that is corrected is sent once, under its own key: TestCorrectedRowIsSentOnce.
 //   - Commands report what a running server sees, and nothing of one that has stopped: TestStatusIsTheRunningServers.

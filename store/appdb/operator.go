@@ -109,7 +109,7 @@ func ownStatus(ctx context.Context, db *outbox.DB) (Status, error) {
 	}
 	err = r.readTable(ctx, s, func(t *apptable.Table) (err error) {
 		status.HasTable = t.Exists
-		if !t.Exists && s.state == reading && s.last != atStart {
+		if !t.Exists && s.state == reading && s.last.isRow() {
 			return errTableGone
 		}
 		page, err := t.After(ctx, s.last.id)

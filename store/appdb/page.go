@@ -44,7 +44,7 @@ func (r *Reader) lookFirst(ctx context.Context, s source) (next source, err erro
 	switch {
 	case atEnd.Previous == nil:
 		next.state = reading
-		next.last = atStart
+		next.last = neverRead
 	case s.last.isAt(atPosition): // the file has moved
 		next.state = reading
 		next.identity = s.identity
@@ -60,7 +60,7 @@ func (r *Reader) lookFirst(ctx context.Context, s source) (next source, err erro
 func (r *Reader) readPage(ctx context.Context, s source) (page apptable.Page, hasRewound bool, err error) {
 	var identity apptable.Identity
 	err = r.readTable(ctx, s, func(t *apptable.Table) (err error) {
-		if !t.Exists && s.last != atStart {
+		if !t.Exists && s.last.isRow() {
 			return errTableGone
 		}
 		page, err = t.After(ctx, s.last.id)
@@ -174,13 +174,11 @@ func (r *Reader) eachPage(ctx context.Context, s source, after, through int64, d
 }
 
 func (r *Reader) rewind(ctx context.Context, s, next source, identity apptable.Identity, page apptable.Page) error {
-	if s.mayBeReplaced(identity, page) {
-		err := r.askIfHistory(ctx, s, apptable.BeforeFirst)
-		if err != nil {
-			return err
-		}
+	err := r.askIfHistory(ctx, s, r.doubtOf(s, identity, page), apptable.BeforeFirst)
+	if err != nil {
+		return err
 	}
-	err := r.skipClosedRows(ctx, s)
+	err = r.skipClosedRows(ctx, s)
 	if err != nil {
 		return err
 	}
@@ -196,13 +194,11 @@ func (r *Reader) rewind(ctx context.Context, s, next source, identity apptable.I
 // goOn commits the page above the position. At the table's end it also looks for corrections of bad rows.
 func (r *Reader) goOn(ctx context.Context, s, next source, identity apptable.Identity, page apptable.Page) (err error) {
 	hasRows := len(page.Rows) > 0
-	if hasRows && s.mayBeReplaced(identity, page) {
-		err = r.askIfHistory(ctx, s, s.last.id)
+	if hasRows {
+		err = r.askIfHistory(ctx, s, r.doubtOf(s, identity, page), s.last.id)
 		if err != nil {
 			return err
 		}
-	}
-	if hasRows {
 		next.last = positionOf(page.Rows[len(page.Rows)-1])
 		err = r.commitEntries(ctx, s, next, entriesOf(page.Rows), nil)
 	} else if next != s {

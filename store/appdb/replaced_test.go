@@ -10,6 +10,7 @@ import (
 	"comanda/store/db"
 	"comanda/store/outbox"
 	"comanda/store/outbox/outboxtest"
+	"comanda/store/platform"
 )
 
 // insertIDs adds the rows with a range of ids. The key of each is a prefix and its id.
@@ -47,6 +48,15 @@ func TestReplacedFileWaitsForAChoice(t *testing.T) {
 			s.exec(statements)
 		}
 	}
+	bornLater := func(statements string) func(*scene) {
+		return func(s *scene) {
+			if platform.IdentityOf(s.app).BornAt == 0 {
+				s.t.Skip("the temporary directory keeps no birth times")
+			}
+			s.execOwn(`UPDATE comanda_app_db SET file_identity = rtrim(file_identity, '0123456789') || '1'`)
+			s.exec(statements)
+		}
+	}
 	for _, c := range []struct {
 		name    string
 		read    int // rows with the prefix k
@@ -59,20 +69,27 @@ func TestReplacedFileWaitsForAChoice(t *testing.T) {
 		{"another row at the position", 3, inPlace(deleteAll + insertIDs("x", 1, 1200)), true, 0},
 		{"only higher ids", 3, inPlace(deleteAll + insertIDs("x", 50, 70)), true, 0},
 		{"known keys with other content", 20, inPlace(`UPDATE comanda_outbox SET aggregate_id = 'B'`), true, 0},
-		{"one more than half", 12, moved(insertIDs("k", 1, 12) + insertIDs("x", 20, 32)), true, 0},
+		{"one more than half", 12, inPlace(migrate + insertIDs("x", 20, 32)), true, 0},
+		{"a later copy of the file", 100, moved(insertIDs("k", 1, 100) + insertIDs("x", 101, 111)), true, 0},
+		{"another file with the same last row", 100, moved(insertIDs("x", 1, 11) + insertIDs("k", 12, 100)), true, 0},
+		{"a later copy with the deleted file's inode", 100, bornLater(insertIDs("x", 101, 111)), true, 0},
 		{"no stored identity, and another row", 3, withoutIdentity(deleteAll + insertIDs("x", 1, 20)), true, 0},
 
-		{"half", 12, moved(insertIDs("k", 1, 12) + insertIDs("x", 20, 31)), false, 12},
+		{"half", 12, inPlace(migrate + insertIDs("x", 20, 31)), false, 12},
 		{"ten rows", 0, moved(insertIDs("x", 1, 10)), false, 10},
-		{"a burst", 0, inPlace(insertIDs("x", 1, 30)), false, 30},
+		{"a burst", 1, inPlace(insertIDs("x", 2, 31)), false, 30},
 		{"a burst after a migration", 3, inPlace(migrate + insertIDs("x", 4, 33)), false, 30},
 		{"a burst after a deletion", 3, inPlace(deleteAll + insertIDs("x", 4, 33)), false, 30},
 		{"a backup with known rows", 30, moved(insertIDs("k", 1, 20)), false, 0},
-		{"no stored identity", 0, withoutIdentity(migrate + insertIDs("x", 1, 30)), false, 30},
-		{"a burst after a migration that was seen", 0, func(s *scene) {
+		{"no stored identity", 1, withoutIdentity(migrate + insertIDs("x", 5, 34)), false, 30},
+		{"an identity without a birth time", 1, func(s *scene) {
+			s.execOwn(`UPDATE comanda_app_db SET file_identity = rtrim(rtrim(file_identity, '0123456789'))`)
+			s.exec(insertIDs("x", 5, 34))
+		}, false, 30},
+		{"a burst after a migration that was seen", 1, func(s *scene) {
 			s.exec(migrate)
 			noError(s.t, s.sync())
-			s.exec(insertIDs("x", 1, 30))
+			s.exec(insertIDs("x", 5, 34))
 		}, false, 30},
 	} {
 		for _, isStopped := range []bool{false, true} {
@@ -97,6 +114,31 @@ func TestReplacedFileWaitsForAChoice(t *testing.T) {
 			})
 		}
 	}
+}
+
+// A copy over an empty table changes neither the inode nor the schema version.
+func TestFirstRowsAtAStartWaitForAChoice(t *testing.T) {
+	startOn := func(rows int) *scene {
+		s := newScene(t, createTable)
+		s.restart()
+		s.exec(insertIDs("x", 1, rows))
+		s.restart()
+		return s
+	}
+	startOn(fewRows).wantTickets(fewRows)
+
+	s := startOn(fewRows + 1)
+	wantError(t, s.sync(), "wait for a choice")
+	s.wantTickets(0)
+	_, err := Choose(t.Context(), s.db, true, "a test")
+	noError(t, err)
+	s.restart() // no row was read yet, but they were chosen
+	s.wantTickets(fewRows + 1)
+
+	running := newScene(t, createTable)
+	running.exec(insertIDs("x", 1, 30))
+	noError(t, running.sync())
+	running.wantTickets(30)
 }
 
 func TestChoiceForAReplacedFile(t *testing.T) {

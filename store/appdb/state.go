@@ -25,7 +25,13 @@ type position struct {
 	digest string
 }
 
-var atStart = position{id: apptable.BeforeFirst}
+// Two positions lie before the first row.
+var (
+	neverRead = position{id: apptable.BeforeFirst}                  // the table was empty at every look
+	atStart   = position{id: apptable.BeforeFirst, digest: "start"} // its rows were chosen, or are read again
+)
+
+func (p position) isRow() bool { return p.id != apptable.BeforeFirst }
 
 func positionOf(row apptable.Row) position { return position{id: row.ID, digest: row.Digest()} }
 

@@ -218,6 +218,6 @@ func (r fileRead) readAs(ctx context.Context, way string, id platform.FileID) (e
 		return fmt.Errorf("open it: %w", err)
 	}
 	defer func() { err = errors.Join(err, pool.Close()) }()
-	t := &Table{Identity: Identity{File: id}, IsMountedAlone: r.isMountedAlone}
+	t := &Table{Identity: identityOf(r.path, id), IsMountedAlone: r.isMountedAlone}
 	return t.readThrough(ctx, pool, r.read)
 }

@@ -29,7 +29,12 @@ const InMemory = ":memory:"
 // Identity changes when the file is replaced, or its schema is changed.
 type Identity struct {
 	File          platform.FileID
+	Lasting       platform.Identity // also tells the file from a deleted one that had its inode
 	SchemaVersion int64
+}
+
+func identityOf(path string, file platform.FileID) Identity {
+	return Identity{File: file, Lasting: platform.IdentityOf(path)}
 }
 
 // Table is open during one call of Source.Read. Each of its reads is one statement, so it holds a lock no longer than that.
@@ -57,7 +62,7 @@ func (s Source) Read(ctx context.Context, read func(*Table) error) error {
 		if err != nil {
 			return err
 		}
-		t.Identity.File = info.ID
+		t.Identity = identityOf(s.Path, info.ID)
 	}
 	return t.readThrough(ctx, s.Pool, read)
 }
