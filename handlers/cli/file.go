@@ -29,7 +29,7 @@ func (s *session) onDisk(own db.Options) db.Options {
 	opt := s.program.Disk
 	opt.Readers, opt.ReadFor = cmp.Or(opt.Readers, readers), cmp.Or(own.ReadFor, opt.ReadFor)
 	opt.MustExist, opt.Progress, opt.BeforeUpgrade, opt.Log = own.MustExist, own.Progress, own.BeforeUpgrade, cmp.Or(own.Log, opt.Log)
-	opt.NoMigrate = own.NoMigrate
+	opt.NoMigrate, opt.RemakeEmpty = own.NoMigrate, own.RemakeEmpty
 	return opt
 }
 

@@ -22,6 +22,7 @@ func (c *migrateCmd) Run(s *session) error {
 	opt, done := s.withProgress()
 	defer done()
 	opt.Log = slog.New(slog.NewTextHandler(s.program.Stderr, &slog.HandlerOptions{Level: slog.LevelWarn}))
+	opt.RemakeEmpty = true
 	var m migration
 	var path string
 	err := s.openToUpgrade(c.DB, opt, func(db *store.DB) error {

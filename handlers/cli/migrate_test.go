@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"comanda/schema"
+	"comanda/store/lab/pglab"
 	"comanda/store/lab/pgtest"
 	"comanda/store/lab/testrun"
 )
@@ -55,6 +56,29 @@ func TestMigrate(t *testing.T) {
 		b.program.Disk.Steps = nil
 		b.failed(t, exitUsage, "newer", "migrate")
 	})
+}
+
+func TestMigrateRemakesTablesWithoutRows(t *testing.T) {
+	pgtest.Long(t)
+	url := pgtest.URL(t)
+	b := newBench("COMANDA_DB=" + url)
+	migrate := func() {
+		t.Helper()
+		code := b.run("migrate")
+		if code != exitFine || !strings.Contains(b.out.String(), "created the tables") {
+			t.Fatalf("exit code %d: %s%s", code, &b.out, &b.err)
+		}
+	}
+	migrate()
+	_, err := pglab.Ask(t.Context(), url, `DO $$ BEGIN
+		EXECUTE (SELECT 'TRUNCATE ' || string_agg(quote_ident(tablename), ', ') FROM pg_tables WHERE schemaname = current_schema());
+	END $$`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	b.failed(t, exitUsage, "without their rows", "tickets", "list")
+	migrate()
+	b.must(t, "tickets", "list")
 }
 
 func TestMigrateTwiceAtOnce(t *testing.T) {

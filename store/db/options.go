@@ -35,6 +35,9 @@ type Options struct {
 	MustExist bool
 	// NoMigrate refuses to migrate an older schema. It still creates a new database.
 	NoMigrate bool
+	// RemakeEmpty drops and creates the tables on PostgreSQL if they were loaded without any row. A start must not, since their
+	// rows may be on the way.
+	RemakeEmpty bool
 	// Steps lists the schema's steps; nil means this program's. Tests play an older or a newer program with it.
 	Steps func() ([]schema.Step, error)
 	// VFS names a SQLite VFS, such as that of package crashdisk; empty means the default.

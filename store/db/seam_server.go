@@ -49,7 +49,7 @@ func openServer(ctx context.Context, url string, given Options) (*DB, error) {
 		steps[i].SQL = mutateSchema(steps[i].SQL)
 	}
 	server, err := postgres.Open(ctx, postgres.Config{URL: url, Steps: steps, Serves: !opt.MustExist, Durable: opt.Synchronous == "FULL",
-		NoMigrate: opt.NoMigrate, BusyTimeout: opt.BusyTimeout, Heartbeat: opt.Heartbeat, Uptime: uptime(), Log: opt.Log})
+		NoMigrate: opt.NoMigrate, RemakeEmpty: opt.RemakeEmpty, BusyTimeout: opt.BusyTimeout, Heartbeat: opt.Heartbeat, Uptime: uptime(), Log: opt.Log})
 	if err != nil {
 		return nil, unlessInterrupted(ctx, postgres.Redact(url), translate(err))
 	}

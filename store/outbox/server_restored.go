@@ -50,7 +50,7 @@ func (tx *Tx) adoptRestored(who string) error {
 	if err != nil {
 		return err
 	}
-	if _, err := tx.sql.Exec(postgres.SQLNoteRestored); err != nil {
+	if err := tx.sql.ExecAll([]string{tx.db.server().SQLAdvanceSequences(), postgres.SQLNoteRestored}); err != nil {
 		return err
 	}
 	_, err = tx.beginEpoch(epochStart{cause: ByRestore, who: who, unnoticed: !isDump})

@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -52,7 +53,10 @@ func (s *Server) migrate(ctx context.Context) error {
 	if slices.Contains(lacksRights, sqlState(err)) {
 		return s.refuseRights(ctx, c, err)
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return s.advanceIfCopied(ctx, c)
 }
 
 func (s *Server) applyMissing(ctx context.Context, c *Conn) error {
@@ -81,26 +85,42 @@ func (s *Server) applyMissing(ctx context.Context, c *Conn) error {
 			"give comanda a database of its own, or a new schema with ?search_path=NAME"
 		return refuse(refusal, s, found.text(0), found.text(2))
 	default:
-		if todo, err = s.missing(ctx, c, sqlVersions); err != nil || len(todo) == 0 {
+		todo, err = s.missing(ctx, c, sqlVersions)
+		if errors.Is(err, errNoVersion) {
+			return s.remake(ctx, c)
+		}
+		if err != nil {
 			return err
+		}
+		if len(todo) == 0 {
+			return nil
 		}
 	}
 	if _, err = c.script(ctx, begin); err == nil && !empty {
 		todo, err = s.missing(ctx, c, sqlLock)
 	}
 	if err == nil && !empty {
-		_, err = c.script(ctx, fmt.Sprintf(`SET LOCAL lock_timeout = %d`, max(1, s.config.BusyTimeout.Milliseconds()/5)))
+		err = s.limitLockWait(ctx, c)
 	}
 	if err != nil {
 		return err
 	}
-	for i, step := range todo {
-		if err := apply(ctx, c, step, empty && i == 0); err != nil {
-			return fmt.Errorf("schema step %s: %w", step.Name, err)
-		}
+	if err := applyAll(ctx, c, todo, empty); err != nil {
+		return err
 	}
+	return s.commitMigration(ctx, c)
+}
+
+// limitLockWait follows the write lock: see heldByAnother.
+func (s *Server) limitLockWait(ctx context.Context, c *Conn) error {
+	_, err := c.script(ctx, fmt.Sprintf(`SET LOCAL lock_timeout = %d`, max(1, s.config.BusyTimeout.Milliseconds()/5)))
+	return err
+}
+
+func (s *Server) commitMigration(ctx context.Context, c *Conn) error {
 	c.patience = s.patience()
-	_, err = c.script(ctx, `COMMIT`)
+	defer func() { c.patience = 0 }()
+	_, err := c.script(ctx, `COMMIT`)
 	return err
 }
 
@@ -109,6 +129,9 @@ func (s *Server) missing(ctx context.Context, c *Conn, query string) ([]schema.S
 	r, err := c.one(ctx, query)
 	if err != nil {
 		return nil, err
+	}
+	if len(r.rows) == 0 {
+		return nil, errNoVersion
 	}
 	has, steps := versionsIn(r), s.config.Steps
 	s.FoundVersion = has.Newest
@@ -141,6 +164,15 @@ const (
 	firstState                = `INSERT INTO server_state (id) VALUES (1);`
 	firstStateWithoutTimeline = `INSERT INTO server_state (id, timeline) VALUES (1, '');`
 )
+
+func applyAll(ctx context.Context, c *Conn, steps []schema.Step, isEmpty bool) error {
+	for i, step := range steps {
+		if err := apply(ctx, c, step, isEmpty && i == 0); err != nil {
+			return fmt.Errorf("schema step %s: %w", step.Name, err)
+		}
+	}
+	return nil
+}
 
 func apply(ctx context.Context, c *Conn, step schema.Step, first bool) (err error) {
 	if first { // which makes the table of versions

@@ -18,11 +18,6 @@ func SameDatabase(one, other string) bool {
 }
 
 const (
-	// sqlParts lists the current schema's objects as their kind and their name. Indexes, triggers and sequences follow their tables.
-	sqlParts = `SELECT CASE relkind WHEN 'v' THEN 'VIEW' ELSE 'TABLE' END, oid::regclass::text FROM pg_class WHERE relkind IN ('r', 'v') AND relnamespace = ` + ourSchema + `
-	UNION ALL SELECT 'ROUTINE', format('%I(%s)', proname, oidvectortypes(proargtypes)) FROM pg_proc WHERE pronamespace = ` + ourSchema + `
-	UNION ALL SELECT 'OPERATOR', format('%s (%s, %s)', oprname, CASE oprleft WHEN 0 THEN 'NONE' ELSE oprleft::regtype::text END, oprright::regtype)
-		FROM pg_operator WHERE oprnamespace = ` + ourSchema
 	// These functions have their schema's name in a setting.
 	sqlBound = `SELECT pg_get_functiondef(oid) FROM pg_proc WHERE proconfig IS NOT NULL AND pronamespace = ` + ourSchema
 	// The roles with rights on the schema's tables or their columns.
@@ -102,17 +97,16 @@ func planRelocation(ctx context.Context, c *Conn, steps []schema.Step, from, to 
 	if err != nil {
 		return "", err
 	}
-	for i, step := range steps {
-		if err := apply(ctx, c, step, i == 0); err != nil {
-			return "", fmt.Errorf("schema step %s: %w", step.Name, err)
-		}
+	if err := applyAll(ctx, c, steps, true); err != nil {
+		return "", err
 	}
 	all, err := c.Send(ctx, Statement{Text: sqlParts}, Statement{Text: sqlBound}, Statement{Text: `ROLLBACK TO trial`})
 	if err != nil {
 		return "", err
 	}
 	for _, part := range all[0].without(before[1]) {
-		script += fmt.Sprintf("ALTER %s %s.%s SET SCHEMA %s;\n", part[0], from, part[1], to)
+		kind, name, _ := strings.Cut(fmt.Sprint(part[0]), " ")
+		script += fmt.Sprintf("ALTER %s %s.%s SET SCHEMA %s;\n", kind, from, name, to)
 	}
 	for _, definition := range all[1].without(before[2]) {
 		script += fmt.Sprintf("%s;\n", definition[0])

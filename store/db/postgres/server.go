@@ -21,6 +21,7 @@ type Config struct {
 	Steps       []schema.Step
 	Serves      bool          // false for a command, which neither migrates nor watches heartbeats
 	NoMigrate   bool          // it only creates the schema
+	RemakeEmpty bool          // see remake
 	Durable     bool          // false lets tests use a server that does not sync
 	BusyTimeout time.Duration // how long a write waits for the lock, or for the outcome of its COMMIT
 	Heartbeat   time.Duration // the pause between two beats

@@ -1,0 +1,147 @@
+package store
+
+import (
+	"errors"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"comanda/schema"
+	"comanda/store/db"
+	"comanda/store/lab/pglab"
+	"comanda/store/lab/pgtest"
+	"comanda/store/outbox"
+)
+
+// copies is a server with the database shop, which tests copy with pg_dump and psql.
+type copies struct {
+	t      *testing.T
+	server *pglab.Server
+	url    string
+}
+
+func newCopies(t *testing.T) copies {
+	pgtest.Long(t)
+	t.Parallel()
+	server := pgtest.Server(t)
+	return copies{t: t, server: server, url: ownedDatabase(t, server)}
+}
+
+func (c copies) run(program, input string, args ...string) string {
+	c.t.Helper()
+	programs, err := pglab.Programs()
+	noError(c.t, err)
+	cmd := exec.Command(filepath.Join(programs, program), args...)
+	var complaints strings.Builder
+	cmd.Stdin, cmd.Stderr = strings.NewReader(input), &complaints
+	out, err := cmd.Output()
+	if err != nil {
+		c.t.Fatalf("%s: %v\n%s", program, err, &complaints)
+	}
+	return string(out)
+}
+
+func (c copies) dump(flags ...string) string { return c.run("pg_dump", "", append(flags, c.url)...) }
+
+// load makes a new database of a dump, and returns its URL.
+func (c copies) load(suffix, dump string) string {
+	asClient(c.t, c.server.URL(), `CREATE DATABASE shop`+suffix+` OWNER shop`)
+	c.run("psql", dump, "--no-psqlrc", "--single-transaction", "--set", "ON_ERROR_STOP=1", "--file", "-", c.url+suffix)
+	return c.url + suffix
+}
+
+func (c copies) want(url, query, want string) {
+	c.t.Helper()
+	got, err := pglab.Ask(c.t.Context(), url, query)
+	noError(c.t, err)
+	if got != want {
+		c.t.Errorf("%s is %q, want %q", query, got, want)
+	}
+}
+
+func (c copies) openAndClose(url string, opt db.Options) error {
+	database, err := Open(c.t.Context(), url, opt)
+	if err != nil {
+		return err
+	}
+	return database.Close()
+}
+
+func (c copies) wantRefusal(url string, opt db.Options, words string) {
+	c.t.Helper()
+	err := c.openAndClose(url, opt)
+	if !errors.Is(err, db.ErrRefused) || !strings.Contains(err.Error(), words) {
+		c.t.Errorf("got %v, want a refusal with %q", err, words)
+	}
+}
+
+func TestSchemaWithoutRowsIsMadeAnew(t *testing.T) {
+	c := newCopies(t)
+	const olderRelease = 94 // the next step drops triggers
+	noError(t, c.openAndClose(c.url, db.Options{Steps: func() ([]schema.Step, error) {
+		all, err := schema.PostgresSteps()
+		return slices.DeleteFunc(all, func(s schema.Step) bool { return s.Version > olderRelease }), err
+	}}))
+	asClient(t, c.server.URL(), `CREATE ROLE app`)
+	asClient(t, c.url, `GRANT INSERT, SELECT (id) ON comanda.outbox TO app`, `CREATE TABLE comanda.carts (id int)`,
+		`CREATE FUNCTION comanda.hex(date) RETURNS int RETURN 7`)
+	url := c.load("2", c.dump("--schema-only"))
+	asClient(t, url, `INSERT INTO comanda.carts VALUES (1)`)
+	migrate := db.Options{RemakeEmpty: true}
+
+	c.wantRefusal(url, db.Options{}, "run `comanda migrate`")
+	c.wantRefusal(url, db.Options{MustExist: true}, "without their rows")
+
+	asClient(t, url, `INSERT INTO comanda.pruned_keys VALUES ('key', 1, 0)`)
+	c.wantRefusal(url, migrate, "has rows in the table pruned_keys")
+	asClient(t, url, `DELETE FROM comanda.pruned_keys`)
+
+	asClient(t, url, `CREATE VIEW public.paid AS SELECT id FROM comanda.outbox`, `CREATE INDEX mine ON comanda.outbox (payload)`,
+		`CREATE TABLE public.mails (ticket bigint CONSTRAINT sent_by REFERENCES comanda.outbox)`)
+	c.wantRefusal(url, migrate, "(constraint sent_by on table public.mails; index mine; rule _RETURN on view public.paid)")
+	asClient(t, url, `DROP VIEW public.paid`, `DROP INDEX comanda.mine`, `DROP TABLE public.mails`)
+
+	administrator := strings.TrimSuffix(c.server.URL(), "postgres") + "shop2"
+	asClient(t, administrator, `INSERT INTO pg_subscription_rel VALUES (1, 'comanda.writer'::regclass, 'i', NULL)`)
+	c.wantRefusal(url, migrate, "subscription")
+	asClient(t, administrator, `DELETE FROM pg_subscription_rel`)
+
+	ended := make(chan error)
+	for range 2 {
+		go func() { ended <- c.openAndClose(url, migrate) }()
+	}
+	noError(t, errors.Join(<-ended, <-ended))
+	wantFindings(t, url, "ok schema", "objects are there")
+	put(t, open(t, url, db.Options{}), outbox.TicketIssueRefund, 1)
+	c.want(url, `SELECT comanda.hex(current_date) + count(*) FROM comanda.carts`, "8")
+	c.want(url, `SELECT has_table_privilege('app', 'comanda.outbox', 'INSERT') AND has_column_privilege('app', 'comanda.outbox', 'id', 'SELECT')`, "t")
+	c.want(url, `SELECT count(*) FROM pg_namespace WHERE nspname LIKE 'comanda%'`, "1")
+}
+
+// A dump without its setval lines gives the database that logical replication does.
+func TestReplicatedDatabaseGetsItsSequences(t *testing.T) {
+	c := newCopies(t)
+	original := open(t, c.url, db.Options{})
+	put(t, original, outbox.TicketIssueRefund, 3)
+	update(t, original, func(tx *outbox.Tx) error { return tx.Adopt("", "ana") }) // rows in epochs and operator_log
+	asClient(t, c.url, `INSERT INTO comanda.pruned_keys VALUES ('pruned', 40, 0)`, `SELECT setval('comanda.attempts_id_seq', 900)`,
+		`CREATE TABLE comanda.carts (id int GENERATED BY DEFAULT AS IDENTITY); INSERT INTO comanda.carts VALUES (5)`)
+	dump := regexp.MustCompile(`(?m)^SELECT pg_catalog\.setval.*$`).ReplaceAllStringFunc(c.dump(), func(line string) string {
+		if strings.Contains(line, "attempts_id_seq") { // an operator has set this one
+			return line
+		}
+		return ""
+	})
+
+	adopted, started := c.load("2", dump), c.load("3", dump)
+	command := open(t, adopted, db.Options{MustExist: true})
+	c.want(adopted, `SELECT pg_sequence_last_value('comanda.outbox_id_seq') IS NULL`, "t")
+	update(t, command, func(tx *outbox.Tx) error { return tx.Adopt("", "ana") })
+	update(t, open(t, started, db.Options{}), func(tx *outbox.Tx) error { return tx.Log("start", "before its epoch", "", "") })
+	for _, url := range []string{adopted, started} {
+		c.want(url, `SELECT concat_ws(' ', nextval('comanda.outbox_id_seq'), nextval('comanda.attempts_id_seq'), nextval('comanda.carts_id_seq'))`, "41 901 1")
+	}
+}
