@@ -5,6 +5,9 @@ import (
 	"time"
 
 	"comanda/schema/workflow"
+	"comanda/store"
+	"comanda/store/backup"
+	"comanda/store/db"
 )
 
 // renewal charges the card, and pays from the wallet by ship if the card is rejected.
@@ -12,7 +15,7 @@ func renewal() []workflow.Step {
 	return []workflow.Step{
 		{Name: "due", Signal: "payment"},
 		{Name: "card", Effect: "charge", After: []string{"due"}, Optional: true},
-		{Name: "wallet", Effect: "ship", After: []string{"card"}, When: ".errors.card"},
+		{Name: "wallet", Effect: "ship", After: []string{"card"}, When: `.errors.card?.cause == "rejected" and .errors.card.status == 422`},
 	}
 }
 
@@ -70,13 +73,13 @@ func TestRunThatStartsAgainKeepsToItsPath(t *testing.T) {
 		says   string
 	}{
 		"a payload":       {func(s *setup) { s.steps[0].Payload = "{item}" }, ""},
-		"a renamed step":  {func(s *setup) { s.steps[0].Name = "transfer" }, "would now leave out step pay"},
+		"a renamed step":  {func(s *setup) { s.steps[0].Name = "transfer" }, "leave out step pay, which has happened all the same, and may send transfer"},
 		"another effect":  {func(s *setup) { s.steps[0].Effect = "reserve" }, "would now leave out step pay"},
 		"a skipped step":  {func(s *setup) { s.steps[0].When = "false" }, "would now leave out step pay"},
 		"a wanted step":   {func(s *setup) { s.steps[1].When = "true" }, "had skipped step bonus"},
 		"a further step":  {func(s *setup) { s.steps[1] = workflow.Step{Name: "fee", Effect: "ship"} }, "had completed without step fee"},
-		"fewer elements":  {func(s *setup) { s.steps[0].Each = "[1]" }, "step pay would now have other elements"},
-		"another element": {func(s *setup) { s.steps[0].Each = "[1, 3]" }, "step pay would now have other elements"},
+		"fewer elements":  {func(s *setup) { s.steps[0].Each = "[1]" }, "step pay may now have other elements"},
+		"another element": {func(s *setup) { s.steps[0].Each = "[1, 3]" }, "step pay may now have other elements"},
 		"a next run":      {func(s *setup) { s.again = `if .input.total? then {} else null end` }, "another number of runs"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -125,6 +128,118 @@ func TestTimeoutRollsNoRunBackThatHadShipped(t *testing.T) {
 	sc.followManual()
 	sc.did("reserve ship")
 	sc.prints("would now leave out step ship", "runs", "show", "--key", "run")
+}
+
+func TestRunThatHadCompletedDoesNotFailUnasked(t *testing.T) {
+	slowly(t)
+	for name, s := range map[string]setup{
+		"an undo":   {steps: []workflow.Step{{Name: "card", Effect: "charge", Undo: "void"}}},
+		"an on-end": {steps: []workflow.Step{{Name: "card", Effect: "charge"}}, onEnd: "ship"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s.steps = append(s.steps, workflow.Step{Name: "confirmed", Signal: "payment", Timeout: "1h", After: []string{"card"}})
+			sc := newScene(t, s)
+			sc.begin()
+			file := sc.backup()
+			sc.pay("p1")
+			sc.restore(file, s)
+			sc.followManual()
+			sc.followManual()
+			sc.got("")
+			sc.prints("would now fail or be rolled back", "runs", "show", "--key", "run")
+			sc.act(goOn)
+			if !sc.Run("run").State.Ended() {
+				t.Fatal("the run has not ended")
+			}
+		})
+	}
+}
+
+func TestAnswerAboutOneDepartureCoversNoOther(t *testing.T) {
+	slowly(t)
+	s := setup{steps: []workflow.Step{
+		{Name: "mail", Effect: "reserve"},
+		{Name: "due", Signal: "payment", After: []string{"mail"}},
+		{Name: "card", Effect: "charge", After: []string{"due"}, When: `.steps.due == "p2"`},
+		{Name: "wallet", Effect: "ship", After: []string{"due"}, When: `.steps.due == "p1"`},
+	}}
+	sc := newScene(t, s)
+	file := sc.backup()
+	sc.begin()
+	sc.pay("p1")
+	s.steps[0].When = "false"
+	sc.restore(file, s)
+	sc.begin()
+	sc.prints("leave out step mail", "runs", "show", "--key", "run")
+	sc.act(goOn)
+	sc.pay("p2")
+	sc.followManual()
+	sc.did("reserve ship")
+	sc.prints("had skipped step card", "runs", "show", "--key", "run")
+	sc.act(goOn)
+	sc.ends("completed", "reserve ship charge")
+}
+
+func TestElementsWhoseRequestsCannotBeCompared(t *testing.T) {
+	slowly(t)
+	s := setup{steps: []workflow.Step{
+		{Name: "due", Signal: "payment"},
+		{Name: "pay", Effect: "charge", After: []string{"due"}, Each: "[.steps.due]", Payload: "{to: .item, at: now}"},
+	}}
+	sc := newScene(t, s)
+	sc.begin()
+	file := sc.backup()
+	sc.pay("p1")
+	sc.restore(file, s)
+	sc.pay("p2")
+	sc.followManual()
+	sc.prints("other elements", "runs", "show", "--key", "run")
+}
+
+func TestRunThatWouldLeaveItsPathEndsWithoutAnUndo(t *testing.T) {
+	slowly(t)
+	sc := newScene(t, setup{})
+	sc.command("targets", "pause", "charge")
+	sc.begin()
+	sc.command("targets", "resume", "charge")
+	file := sc.backup()
+	next := changed(checkout(), func(s []workflow.Step) { s[2].Name = "send" })
+	next.others = hasLookup
+	sc.deploy(next)
+	sc.act(refresh)
+	sc.restore(file, next)
+	sc.followManual()
+	sc.do("runs", "end", sc.number("run"))
+	sc.operate()
+	sc.Require("run", "failed")
+	sc.did("reserve charge ship")
+}
+
+// The console restores a held file, and adopts it in a second epoch.
+func TestAdoptionKeepsWhatTheComparisonKnew(t *testing.T) {
+	slowly(t)
+	s := setup{steps: renewal(), others: hasLookup}
+	sc := newScene(t, s)
+	sc.command("targets", "pause", "charge")
+	sc.begin()
+	sc.pay("p1")
+	sc.Add(runTicket("other", `{}`))
+	sc.Drain()
+	sc.command("targets", "resume", "charge")
+	file := sc.backup()
+	sc.will("charge", refuses)
+	sc.Drain()
+	sc.Stop()
+	request := backup.RestoreRequest{From: file, To: sc.file, Machine: "comandatest", Hold: true}
+	_, err := store.Restore(t.Context(), request, db.Options{Now: sc.Now, Boot: noBootClock})
+	check(t, err)
+	sc.command("restore", "--adopt")
+	sc.Start(sc.options(s))
+	sc.followManual()
+	sc.hasRuns(0, `waits_for = 'restored'`)
+	sc.do("tickets", "discard", sc.id("charge"), "--reason", "as before")
+	sc.ends("completed", "ship")
 }
 
 func TestOperatorsSignalHoldsItsRun(t *testing.T) {

@@ -231,9 +231,9 @@ func (h *twoHistories) awaits(at place) (waits bool) {
 
 func (h *twoHistories) deployAndRefresh() {
 	for i, f := range h.flows {
-		next, changesPath := f.deployed(h.dice)
+		next, mayAsk := f.deployed(h.dice)
 		h.flows[i] = next
-		h.mayDiffer[f.name] = h.mayDiffer[f.name] || changesPath
+		h.mayDiffer[f.name] = h.mayDiffer[f.name] || mayAsk
 	}
 	h.Stop()
 	h.Start(h.options())

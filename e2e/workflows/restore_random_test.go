@@ -65,8 +65,8 @@ func drawFlow(dice *rand.Rand, name string) flow {
 	return f
 }
 
-// deployed returns the flow after a deploy, and whether that has changed more than a payload.
-func (f flow) deployed(dice *rand.Rand) (next flow, changesPath bool) {
+// deployed returns the flow after a deploy, and whether a restored run may ask about that.
+func (f flow) deployed(dice *rand.Rand) (next flow, mayAsk bool) {
 	f.blocks = slices.Clone(f.blocks)
 	b := &f.blocks[dice.IntN(len(f.blocks))]
 	switch dice.IntN(8) {
@@ -77,7 +77,7 @@ func (f flow) deployed(dice *rand.Rand) (next flow, changesPath bool) {
 		return f, b.decision == threshold
 	default:
 		b.note++
-		return f, false
+		return f, b.decision == list // its requests no longer show whether the query has given the same elements
 	}
 	return f, true
 }

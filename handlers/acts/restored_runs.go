@@ -19,8 +19,8 @@ func (l Locale) LostRun(known runs.KnownRun) (clauses []string) {
 	if sent := known.Path.SentSteps(); len(sent) > 0 {
 		clauses = append(clauses, l.say("lost.sent", "Steps", strings.Join(sent, ", ")))
 	}
-	if d := known.Departure; d != nil {
-		clauses = append(clauses, l.say("departure."+string(d.Kind), "Step", d.Step))
+	for _, d := range known.Departures {
+		clauses = append(clauses, l.say("departure."+string(d.Kind), "Step", d.Step, "Instead", strings.Join(d.Instead, ", ")))
 	}
 	return clauses
 }

@@ -167,6 +167,8 @@ func (c *restoreCmd) report(s *session, r backup.Restoration, more ...string) {
 	say(waitingRuns != "", waitingRuns)
 	say(c.hasRuns(s), "signals, cancellations and reruns since the backup may be lost: send the signals and cancellations again before --caught-up. "+
 		"A run that shows as failed may have been rerun, so ask its services before you rerun it or finish it by hand")
+	say(c.hasRuns(s) && !r.KnowsRuns, "if you have deployed a workflow since the backup, start comanda with today's settings and not with the backup's: "+
+		"otherwise a step that was renamed happens a second time")
 	say(r.Access.Changes > 0, "users and tokens stay as they were before the restore: "+plural(r.Access.Changes, "change")+" since the backup")
 	say(r.Access.NewerKey, "the newer recovery key stays in use")
 	say(len(r.Access.Users) > 0, "these users work as in the backup, with their passwords of then; remove any that have left"+firstIDs(r.Access.Users))

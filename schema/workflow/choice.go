@@ -198,6 +198,8 @@ func (f *choiceFinder) choiceOfResult(s *step) Choice {
 		return Choice{Cause: BySignal, Source: s.Name}
 	case f.gap.isAskedAnew(s.Step), f.gap.anyStepBelow(s.Workflow, f.gap.mayTurnOutOtherwise):
 		return Choice{Cause: ByResult, Source: s.Name}
+	case s.Workflow != "" && len(f.tickets[s.Name]) == 0: // its output may be built from its input
+		return f.choiceIn(s, s.payload)
 	}
 	return Choice{}
 }
@@ -293,7 +295,8 @@ func (g Gap) actsOnce(s Step) bool {
 }
 
 func (g Gap) mayTurnOutOtherwise(s Step) bool {
-	return s.Signal != "" || s.Optional || g.isAskedAnew(s) || readsClock(s.When) || readsClock(s.Each)
+	readsTime := slices.ContainsFunc([]string{s.When, s.Each, s.Payload, s.FailWhen}, readsClock)
+	return s.Signal != "" || s.Optional || g.isAskedAnew(s) || readsTime
 }
 
 // branches reports whether the steps of a workflow may depend on its input. It is false for any other name.
@@ -303,7 +306,7 @@ func (g Gap) branches(name string) bool {
 	return isChain(Step{Workflow: name}) || g.anyStepBelow(name, decides)
 }
 
-// anyStepBelow looks at the steps of a workflow and of its descendants. Its OnEnd counts as a step.
+// anyStepBelow looks at the steps of a workflow and of its descendants. Its OnEnd and its Output count as a step.
 func (g Gap) anyStepBelow(name string, matches func(Step) bool) bool {
 	names := []string{name}
 	for i := 0; i < len(names); i++ {
@@ -312,6 +315,7 @@ func (g Gap) anyStepBelow(name string, matches func(Step) bool) bool {
 		if _, isWorkflow := g.Workflows[d.OnEnd]; isWorkflow {
 			end = Step{Workflow: d.OnEnd}
 		}
+		end.Payload = d.Output
 		for _, s := range append(slices.Clip(d.Steps), end) {
 			if matches(s) {
 				return true

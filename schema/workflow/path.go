@@ -15,6 +15,8 @@ type Path struct {
 	Steps     []PathStep `json:"steps,omitempty"` // those that it has reached, without signals and without steps that only read
 	Completed bool       `json:"completed,omitempty"`
 	HasNext   bool       `json:"has_next,omitempty"` // again has started another run
+
+	Accepted []Departure `json:"accepted,omitempty"` // an operator has seen these, and has continued the run
 }
 
 // PathStep is one step of a Path.
@@ -64,7 +66,7 @@ func (p Path) SentSteps() (names []string) {
 	return names
 }
 
-// Join returns what two histories of a run have done together. The second has kept to the first as far as it has come.
+// Join returns what two histories of a run have done together. An operator's answers about the second do not hold for a third.
 func (p Path) Join(second Path) Path {
 	joined := Path{Steps: slices.Clone(p.Steps), Completed: p.Completed || second.Completed, HasNext: p.HasNext || second.HasNext}
 	for _, s := range second.Steps {
@@ -81,7 +83,9 @@ func (p Path) Join(second Path) Path {
 // Departure is where a run would leave a Path.
 type Departure struct {
 	Kind DepartureKind `json:"kind"`
-	Step string        `json:"step,omitempty"` // "" with OtherChain
+	Step string        `json:"step,omitempty"` // "" with OtherChain and OtherEnd
+	// Instead names the steps that the path does not have, if the run's definition lacks Step. One may be that step's new name.
+	Instead []string `json:"instead,omitempty"`
 }
 
 // DepartureKind says how. These words are stored.
@@ -94,46 +98,63 @@ const (
 	LeavesOut      DepartureKind = "leaves_out"      // a step that was sent
 	OtherElements  DepartureKind = "other_elements"
 	OtherChain     DepartureKind = "other_chain" // only one of the two starts a next run
+	OtherEnd       DepartureKind = "other_end"   // the path has completed, and the run fails or rolls back
 )
 
-// DepartureOf is for a run as a backup has it. A relay may send its open tickets before any plan. It returns nil if the run is on the path.
-func (p Path) DepartureOf(d Definition, tickets []Ticket) *Departure {
-	if departure := p.departureByDefinition(d); departure != nil {
-		return departure
-	}
-	for _, t := range tickets {
-		isOpen := slices.Contains([]Status{Unsent, InFlight, InDoubt}, t.Status)
-		if t.Undo || !isOpen {
-			continue
+// DeparturesOf is for a run as a backup has it. A relay may send its open tickets before any plan.
+func (p Path) DeparturesOf(d Definition, tickets []Ticket) []Departure {
+	all := p.departuresByDefinition(d)
+	for _, s := range d.Steps {
+		isOpen := func(t Ticket) bool {
+			return t.Step == s.Name && !t.Undo && slices.Contains([]Status{Unsent, InFlight, InDoubt}, t.Status)
 		}
-		if departure := p.departureBySend(d.step(t.Step)); departure != nil {
-			return departure
+		if kind := p.departureBySend(s); kind != "" && slices.ContainsFunc(tickets, isOpen) {
+			all = append(all, Departure{Kind: kind, Step: s.Name})
 		}
 	}
-	return nil
+	return p.withoutAccepted(all)
 }
 
-// departureByDefinition finds a sent step that a definition lacks. A run would neither recognise nor undo it.
-func (p Path) departureByDefinition(d Definition) *Departure {
+func (p Path) withoutAccepted(all []Departure) []Departure {
+	return slices.DeleteFunc(all, func(d Departure) bool {
+		return slices.ContainsFunc(p.Accepted, func(seen Departure) bool {
+			wasNamed := d.Kind == SendsUnplanned && slices.Contains(seen.Instead, d.Step)
+			return wasNamed || (seen.Kind == d.Kind && seen.Step == d.Step)
+		})
+	})
+}
+
+// departuresByDefinition finds the sent steps that a definition lacks. A run would neither recognise nor undo them.
+func (p Path) departuresByDefinition(d Definition) (all []Departure) {
 	for _, lost := range p.Steps {
 		if lost.Sent && d.step(lost.Name).ticketType() != lost.Effect {
-			return &Departure{Kind: LeavesOut, Step: lost.Name}
+			all = append(all, Departure{Kind: LeavesOut, Step: lost.Name, Instead: p.stepsOutside(d)})
 		}
 	}
-	return nil
+	return all
 }
 
-func (p Path) departureBySend(s Step) *Departure {
+func (p Path) stepsOutside(d Definition) (names []string) {
+	for _, s := range d.Steps {
+		if s.Sends() && p.step(s.Name).Effect != s.ticketType() {
+			names = append(names, s.Name)
+		}
+	}
+	return names
+}
+
+// departureBySend returns "" for a step that the path allows.
+func (p Path) departureBySend(s Step) DepartureKind {
 	lost := p.step(s.Name)
 	switch {
 	case !s.Sends():
-		return nil
+		return ""
 	case lost.Name != "" && lost.Tickets == 0:
-		return &Departure{Kind: SendsSkipped, Step: s.Name}
+		return SendsSkipped
 	case p.Completed && lost.Effect != s.ticketType():
-		return &Departure{Kind: SendsUnplanned, Step: s.Name}
+		return SendsUnplanned
 	}
-	return nil
+	return ""
 }
 
 // step returns the zero value for one that the path has not reached.
@@ -146,55 +167,67 @@ func (p Path) step(name string) PathStep {
 	return PathStep{}
 }
 
-// departure returns where the finished plan leaves the run's LostPath, or nil.
-func (p *planner) departure() *Departure {
+// departures returns where the finished plan leaves the run's LostPath.
+func (p *planner) departures() []Departure {
 	path := p.run.LostPath
 	if path == nil || p.run.standsStill() {
 		return nil
 	}
-	if departure := path.departureByDefinition(p.workflow.definition); departure != nil {
-		return departure
-	}
+	all := path.departuresByDefinition(p.workflow.definition)
 	for _, s := range p.workflow.steps {
-		if departure := p.departureAt(s, *path); departure != nil {
-			return departure
+		if kind := p.departureAt(s, *path); kind != "" {
+			all = append(all, Departure{Kind: kind, Step: s.Name})
 		}
 	}
-	bothComplete := path.Completed && p.plan.State == Completed
-	actsOnce := func(s *step) bool { return s.Sends() && !p.run.AtLeastOnce[s.Effect] }
-	if bothComplete && path.HasNext != (p.plan.Next != nil) && slices.ContainsFunc(p.workflow.steps, actsOnce) {
-		return &Departure{Kind: OtherChain}
+	if kind := p.departureAtEnd(*path); kind != "" {
+		all = append(all, Departure{Kind: kind})
 	}
-	return nil
+	return path.withoutAccepted(all)
 }
 
-func (p *planner) departureAt(s *step, path Path) *Departure {
+func (p *planner) departureAt(s *step, path Path) DepartureKind {
 	lost := path.step(s.Name)
 	if lost.Sent && p.leavesOut(s) {
-		return &Departure{Kind: LeavesOut, Step: s.Name}
+		return LeavesOut
 	}
 	added := slices.DeleteFunc(slices.Clone(p.plan.Add), func(t NewTicket) bool { return t.Step != s.Name || t.Undo })
 	if len(added) == 0 {
-		return nil
+		return ""
 	}
-	if departure := path.departureBySend(s.Step); departure != nil && !p.isStopping { // a run that stops only looks its steps up
-		return departure
+	if kind := path.departureBySend(s.Step); kind != "" && !p.isStopping { // a run that stops only looks its steps up
+		return kind
 	}
 	hasElements := lost.Sent || (path.Completed && lost.Tickets > 0)
 	if hasElements && p.hasOtherElements(s, added, lost) {
-		return &Departure{Kind: OtherElements, Step: s.Name}
+		return OtherElements
 	}
-	return nil
+	return ""
+}
+
+func (p *planner) departureAtEnd(path Path) DepartureKind {
+	isStoppedByOperator := p.run.Ending || (p.run.Cancelled && !p.run.CancelRequested)
+	isStoppedByParent := p.run.Parent != nil && p.run.Parent.IsStopping // which asks for itself
+	actsOnce := func(s *step) bool { return s.Sends() && !p.run.AtLeastOnce[s.Effect] }
+	switch {
+	case !path.Completed, !p.endsOrCompensates(), isStoppedByOperator, isStoppedByParent:
+		return ""
+	case p.plan.State != Completed:
+		return OtherEnd
+	case path.HasNext != (p.plan.Next != nil) && slices.ContainsFunc(p.workflow.steps, actsOnce):
+		return OtherChain
+	}
+	return ""
+}
+
+func (p *planner) endsOrCompensates() bool {
+	return p.plan.State.Ended() || slices.ContainsFunc(p.plan.Add, func(t NewTicket) bool { return t.Undo })
 }
 
 // leavesOut reports whether the plan skips a step, or ends or compensates the run without having reached it.
 func (p *planner) leavesOut(s *step) bool {
-	if slices.ContainsFunc(p.plan.Pass, func(t Ticket) bool { return t.Step == s.Name }) {
-		return true
-	}
-	compensates := slices.ContainsFunc(p.plan.Add, func(t NewTicket) bool { return t.Undo })
+	isSkipped := slices.ContainsFunc(p.plan.Pass, func(t Ticket) bool { return t.Step == s.Name })
 	isUnreached := len(p.tickets[s.Name]) == 0 && !p.mayAbandon(s)
-	return isUnreached && (compensates || p.plan.State.Ended())
+	return isSkipped || (isUnreached && p.endsOrCompensates())
 }
 
 // hasOtherElements reports whether a key may now stand for another element. Its service would take that for a repeat.
@@ -202,13 +235,25 @@ func (p *planner) hasOtherElements(s *step, added []NewTicket, lost PathStep) bo
 	if len(p.tickets[s.Name]) != lost.Tickets {
 		return true
 	}
+	if s.each == nil {
+		return false
+	}
 	now := NewPathStep(s.Step)
 	for _, t := range added {
 		now.AddTicket(t.Payload, true)
 	}
 	isBuiltAlike := now.Payload == lost.Payload && now.Tickets == lost.Tickets
-	if !isBuiltAlike || added[0].Private || readsClock(s.Payload) {
-		return now.Each != lost.Each
+	if isBuiltAlike && !added[0].Private && !readsClock(s.Payload) {
+		return now.Requests != lost.Requests
 	}
-	return now.Requests != lost.Requests
+	return now.Each != lost.Each || p.elementsMayVary(s) // the requests can't be compared
+}
+
+// elementsMayVary reports whether a step's Each reads more than the input and the results that keys give again.
+func (p *planner) elementsMayVary(s *step) bool {
+	gap := Gap{AtLeastOnce: p.run.AtLeastOnce}
+	return readsClock(s.Each) || slices.ContainsFunc(s.ancestors, func(earlier *step) bool {
+		isRead := s.each.reads.Includes("steps", earlier.Name) || s.each.reads.Includes("errors", earlier.Name)
+		return isRead && (earlier.Workflow != "" || gap.mayTurnOutOtherwise(earlier.Step))
+	})
 }

@@ -22,10 +22,10 @@ func (w *Workflow) Plan(ctx context.Context, run Run) Plan {
 	if run.LacksPlace && p.needsPlace() {
 		return w.requeue(ctx, run)
 	}
-	if departure := p.departure(); departure != nil {
+	if departures := p.departures(); len(departures) > 0 {
 		run.Held = true
 		plan := w.Plan(ctx, run)
-		plan.Departure, plan.Err = departure, p.err(ctx)
+		plan.Departures, plan.Err = departures, p.err(ctx)
 		return plan
 	}
 	p.dismissSignals()

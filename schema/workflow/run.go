@@ -176,7 +176,7 @@ type Plan struct {
 	Abandon  []Ticket // to be discarded although they may have happened
 	Wait     Wait     // the zero value unless a person is needed
 
-	Departure *Departure // the run must be held, since it would leave its LostPath there
+	Departures []Departure // the run must be held, since it would leave its LostPath there
 
 	Judged      []Ticket // done tickets with their new verdicts
 	SignalSteps []SignalStep

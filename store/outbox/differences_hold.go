@@ -70,7 +70,7 @@ func WhyHeld(tx *Tx, t Ticket) (Reason, error) {
 // doubtIfSent keeps a rollback from withdrawing, as unsent, a ticket that the replaced file had sent. A rejection there ends the doubt.
 func (tx *Tx) doubtIfSent(ticket int64, known KnownTicket) error {
 	if known.Rejected {
-		return tx.CloseUnknown(ticket)
+		return tx.recordLostRejection(ticket, known)
 	}
 	if known.Status == StatusDiscarded || known.Status == StatusDead {
 		return nil
@@ -83,6 +83,21 @@ func (tx *Tx) doubtIfSent(ticket int64, known KnownTicket) error {
 		return nil
 	}
 	return PresumeSend(tx, ticket)
+}
+
+const sqlLostRejection = `UPDATE attempts SET http_status = $2, detail = $3, cause = $4, cause_args = $5
+	WHERE id = (SELECT id FROM attempts WHERE ticket_id = $1 ORDER BY ` + db.Sorted + `id DESC LIMIT 1)`
+
+// recordLostRejection adds a closed send with CauseDiffers. If the step is discarded, its run reads the failure there.
+func (tx *Tx) recordLostRejection(ticket int64, known KnownTicket) error {
+	if err := PresumeSend(tx, ticket); err != nil {
+		return err
+	}
+	why := known.why()
+	if err := tx.sql.Do(sqlLostRejection, ticket, known.HTTPStatus, why.Detail, string(why.Cause.Code), string(why.Cause.Args)); err != nil {
+		return err
+	}
+	return tx.CloseUnknown(ticket)
 }
 
 func (k KnownTicket) why() Reason {
@@ -140,18 +155,23 @@ func HoldDifferingTickets(tx *Tx) error {
 }
 
 const sqlCloseOfTicket = `DELETE FROM comanda_differences WHERE subject = $1
-	AND (kind = '` + string(OfTicket) + `' OR kind = '` + string(OfSent) + `' AND item = '` + string(OfTicket) + `')`
+	AND (kind = '` + string(OfTicket) + `' OR kind = '` + string(OfSent) + `' AND item = '` + string(OfTicket) + `')
+	AND (NOT $2 OR NOT ` + wasRejected + `)`
 
-// CloseDifferenceOf goes with an operator's act on a ticket. A retry releases only a ticket that has shown its difference.
+// wasRejected is KnownTicket.Rejected for a row of comanda_differences.
+const wasRejected = `(json_extract(known, '$.rejected') IS NOT NULL)`
+
+// CloseDifferenceOf goes with an operator's act on a ticket. A retry releases only a ticket that has shown its difference. That a
+// rejected step has not happened is no news, and does not say whether it should go out.
 func CloseDifferenceOf(tx *Tx, was Ticket, act ActionCode) error {
 	if act == LogRetried && was.Cause.Code != CauseDiffers {
 		return nil
 	}
-	return tx.sql.Do(sqlCloseOfTicket, was.Key)
+	return tx.sql.Do(sqlCloseOfTicket, was.Key, act == LogDidNotHappen)
 }
 
 const sqlDropArrivedSent = `DELETE FROM comanda_differences WHERE kind = '` + string(OfSent) + `' AND item = '` + string(OfTicket) + `'
-	AND json_extract(known, '$.rejected') IS NULL AND (SELECT seq FROM outbox WHERE idempotency_key = subject) <= coalesce((SELECT min(caught_up_seq) FROM epochs
+	AND NOT ` + wasRejected + ` AND (SELECT seq FROM outbox WHERE idempotency_key = subject) <= coalesce((SELECT min(caught_up_seq) FROM epochs
 		WHERE caught_up_seq > comanda_differences.id), 0)`
 
 // dropArrivedSent follows a catch-up. The tickets that were added again in time need their records no more.

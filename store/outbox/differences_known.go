@@ -8,8 +8,9 @@ type KnownTicket struct {
 	EffectType  string    `json:"effect_type"`
 	AggregateID string    `json:"aggregate_id"`
 	Status      string    `json:"status"`
-	ByHand      bool      `json:"by_hand,omitempty"`  // it was done, by an operator's word
-	Rejected    bool      `json:"rejected,omitempty"` // it is a step that its service has rejected
+	ByHand      bool      `json:"by_hand,omitempty"`     // it was done, by an operator's word
+	Rejected    bool      `json:"rejected,omitempty"`    // it is a step that its service has rejected
+	HTTPStatus  int       `json:"http_status,omitempty"` // of that rejection
 	Cause       CauseCode `json:"cause,omitempty"`
 	EndedAt     int64     `json:"ended_at,omitempty"`
 }

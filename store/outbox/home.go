@@ -241,8 +241,7 @@ func (tx *Tx) Adopt(machine, who string) error {
 		return err
 	}
 	// The machine may be the same: a snapshot that was rolled back leaves no trace, and only the operator knows of it.
-	_, err = tx.beginEpoch(epochStart{cause: ByAdoption, who: who, unnoticed: true})
-	return err
+	return tx.beginAdoption(a, epochStart{cause: ByAdoption, who: who, unnoticed: true})
 }
 
 // adopt begins the epoch of a file that NeedsAnswer, and gives it to the machine.
@@ -258,8 +257,25 @@ func (tx *Tx) adopt(a Arrival, machine, who string) error {
 	if err := tx.sql.Do(sqlSetMachine, machine); err != nil { // a machine without a name ends a hold too
 		return err
 	}
-	_, err = BeginEpoch(tx, cause, was.knownAt, who)
-	return err
+	return tx.beginAdoption(a, epochStart{cause: cause, knownAt: was.knownAt, who: who})
+}
+
+const sqlWasCompared = `SELECT compared = 1 FROM epochs ORDER BY id DESC LIMIT 1`
+
+// beginAdoption keeps the comparison of a held file, since no database has run since its restore.
+func (tx *Tx) beginAdoption(a Arrival, start epochStart) error {
+	if a.Held {
+		if _, err := tx.sql.Find(sqlWasCompared, nil, &start.isCompared); err != nil {
+			return err
+		}
+	}
+	if _, err := tx.beginEpoch(start); err != nil {
+		return err
+	}
+	if !start.isCompared {
+		return nil
+	}
+	return HoldDifferingTickets(tx) // the new epoch has put the rejected steps in doubt again
 }
 
 // ConfirmMove states that an unconfirmed copy has everything that its original had, so no epoch begins. It changes no

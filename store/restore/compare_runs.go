@@ -112,12 +112,12 @@ func (r replacedRun) isLost() bool { return r.restored.id == 0 && r.restored.sta
 
 func (c *runComparison) compareRun(r replacedRun) error {
 	wasDifferent := c.joinInherited(&r)
-	if r.restored.id != 0 && r.Departure == nil {
+	if r.restored.id != 0 && len(r.Departures) == 0 {
 		definition, err := c.restoredDefinition(r.restored.digest)
 		if err != nil {
 			return err
 		}
-		r.Departure, err = runs.DepartureOf(runs.In(c.tx.outboxTx), r.restored.id, definition, r.Path)
+		r.Departures, err = runs.DeparturesOf(runs.In(c.tx.outboxTx), r.restored.id, definition, r.Path)
 		if err != nil {
 			return err
 		}
@@ -130,7 +130,7 @@ func (c *runComparison) compareRun(r replacedRun) error {
 	}
 	goesOtherWay := direction != runs.DirectionOf(r.restored.state, r.restored.isCancelled)
 	wasSentEarly := r.restored.start.isScheduled
-	if wasDifferent || goesOtherWay || wasSentEarly || r.Departure != nil || len(r.Signals) > 0 {
+	if wasDifferent || goesOtherWay || wasSentEarly || len(r.Departures) > 0 || len(r.Signals) > 0 {
 		c.addRun(outbox.OfRun, "", r)
 		return nil
 	}
@@ -152,7 +152,8 @@ func (c *runComparison) joinInherited(r *replacedRun) (isDifference bool) {
 	earlier.Path = earlier.Path.Join(r.Path)
 	earlier.Signals = slices.Concat(earlier.Signals, r.Signals)
 	isDifference = c.found[i].Kind == outbox.OfRun
-	if isDifference || (earlier.State.Ended() && r.State == workflow.Running && !r.Cancelled) {
+	hadComeFurther := earlier.State.Ended() && r.State == workflow.Running && !r.Cancelled
+	if isDifference || hadComeFurther {
 		r.KnownRun = earlier
 	}
 	r.Path, r.Signals = earlier.Path, earlier.Signals

@@ -17,6 +17,7 @@ import (
 // Only the runs $2 have a step with each, whose payloads count.
 const sqlReplacedSteps = `SELECT s.run_id, s.step, s.passed IN ('` + string(workflow.Skipped) + `', '` + string(workflow.Empty) + `'),
 	coalesce(t.idempotency_key, ''), coalesce(t.status, ''), coalesce(t.cause, ''), coalesce(t.processed_at, 0),
+	CASE WHEN t.status = 'done' THEN 0 ELSE coalesce((SELECT http_status FROM attempts WHERE ticket_id = t.id AND kind = 'send' ORDER BY id DESC LIMIT 1), 0) END,
 	s.kept_ticket IS NOT NULL OR coalesce(t.status, '') = 'done' OR EXISTS (SELECT 1 FROM attempts WHERE ticket_id = t.id AND ` + outbox.IsUnknown + `),
 	CASE WHEN s.run_id IN (SELECT value FROM json_each($2)) THEN coalesce(t.payload, '') ELSE '' END
 	FROM run_steps AS s LEFT JOIN outbox AS t ON t.id = s.ticket_id
@@ -40,7 +41,7 @@ func (c *runComparison) readPaths(all map[int64]*replacedRun) error {
 		var name, payload string
 		var isSkipped bool
 		var t replacedTicket
-		if err := scan(&run, &name, &isSkipped, &t.key, &t.Status, (*string)(&t.Cause), &t.EndedAt, &t.wasSent, &payload); err != nil {
+		if err := scan(&run, &name, &isSkipped, &t.key, &t.Status, (*string)(&t.Cause), &t.EndedAt, &t.HTTPStatus, &t.wasSent, &payload); err != nil {
 			return err
 		}
 		r := all[run]

@@ -15,7 +15,7 @@ import (
 const (
 	RunCancel   = "cancel"   // withdraw its unsent steps, and roll it back. Past a pivot it is RunEnd
 	RunContinue = "continue" // after a restore, a lost row, a rollback's question, a failed child, or a plan that has failed
-	RunEnd      = "end"      // after a rollback's question or a failed child: compensate nothing more, and end it as failed
+	RunEnd      = "end"      // after a rollback's question, a failed child or a departure: compensate nothing more, and end it as failed
 	RunRefresh  = "refresh"  // take today's definition
 	RunSupply   = "supply"   // a result that is missing, or that of a failed child
 	RunSignal   = "signal"   // to a step that waits for it, or will
@@ -226,7 +226,7 @@ func (tx *Tx) objectionTo(r Run, a RunAction) (string, error) {
 	case a.Do == RunContinue && !r.mayContinue():
 		return tx.objectionToRepeat(r)
 	case a.Do == RunEnd && !r.awaitsDecision() && r.WaitsFor != workflow.WaitsChildFailed:
-		return "not_asking", nil
+		return tx.objectionToEnd(r)
 	case a.Do == RunSupply:
 		return tx.objectionToSupply(r, a)
 	case a.Do == RunSignal:

@@ -66,7 +66,7 @@ func scanDifference(scan func(...any) error, d *RunDifference) error {
 	_ = json.Unmarshal([]byte(text), &d.Known) // a damaged record still holds its run
 	d.Outcome = outcomeOf(d.Known)
 	wentBack := d.Outcome == string(workflow.Cancelled) || d.Outcome == string(workflow.RolledBack)
-	d.isAlike = wentBack && state == string(workflow.RollingBack) && d.Known.Departure == nil
+	d.isAlike = wentBack && state == string(workflow.RollingBack) && len(d.Known.Departures) == 0
 	return err
 }
 
@@ -127,6 +127,15 @@ func (tx *Tx) HasDifference(r Run) (bool, error) {
 	return difference != nil, err
 }
 
+// objectionToEnd lets an operator end a run that would leave its lost path, since a rollback would undo steps that are to stand.
+func (tx *Tx) objectionToEnd(r Run) (string, error) {
+	difference, err := tx.holdingDifference(r)
+	if difference == nil || len(difference.Known.Departures) == 0 {
+		return "not_asking", err
+	}
+	return "", err
+}
+
 // closeDifferences follows an act on a run that was held. A descendant that stays held keeps its difference.
 func (tx *Tx) closeDifferences(before Run, act string) error {
 	all, err := tx.differencesOfTree(before)
@@ -137,7 +146,8 @@ func (tx *Tx) closeDifferences(before Run, act string) error {
 		if d.isStillHeld {
 			continue
 		}
-		if act == RunContinue && d.isRepeatable() {
+		wentForward := DirectionOf(d.Known.State, d.Known.Cancelled) == Forward
+		if act == RunContinue && wentForward {
 			err = tx.hideRecord(d)
 		} else {
 			_, err = outbox.CloseDifference(tx.outbox, d.id)
@@ -149,19 +159,15 @@ func (tx *Tx) closeDifferences(before Run, act string) error {
 	return nil
 }
 
-// isRepeatable reports whether an operator who continues the run may expect it to go as it went there.
-func (d RunDifference) isRepeatable() bool {
-	return DirectionOf(d.Known.State, d.Known.Cancelled) == Forward && d.Known.Departure == nil
-}
-
 const (
 	sqlDropHidden = `DELETE FROM comanda_differences WHERE subject = (SELECT subject FROM comanda_differences WHERE id = $1) AND ` + isHiddenRecord
 	sqlHideRecord = `UPDATE comanda_differences SET kind = '` + string(outbox.OfSent) + `', item = kind, known = $2 WHERE id = $1`
 )
 
-// hideRecord keeps the run's path, so that the run asks again before it departs from that.
+// hideRecord keeps the run's path, so that the run asks again before a departure that the operator has not seen.
 func (tx *Tx) hideRecord(d RunDifference) error {
-	d.Known.Signals = nil
+	d.Known.Path.Accepted = append(d.Known.Path.Accepted, d.Known.Departures...)
+	d.Known.Departures, d.Known.Signals = nil, nil
 	text, _ := json.Marshal(d.Known) // it was read from JSON
 	if err := tx.sql.Do(sqlDropHidden, d.id); err != nil {
 		return err

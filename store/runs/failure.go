@@ -13,7 +13,11 @@ import (
 const lastSendStatus = `coalesce((SELECT http_status FROM attempts WHERE ticket_id = outbox.id AND kind = 'send'
 	ORDER BY ` + db.Sorted + `id DESC LIMIT 1), 0)`
 
-const sqlFailedTickets = `SELECT outbox.status, outbox.cause, outbox.cause_args, ` + lastSendStatus + `
+// wasRejectedBeforeRestore is for a row of outbox whose last send is one that only the replaced file had.
+const wasRejectedBeforeRestore = `coalesce((SELECT cause = '` + string(outbox.CauseDiffers) + `' FROM attempts WHERE ticket_id = outbox.id AND kind = 'send'
+	ORDER BY ` + db.Sorted + `id DESC LIMIT 1), FALSE)`
+
+const sqlFailedTickets = `SELECT outbox.status, outbox.cause, outbox.cause_args, ` + lastSendStatus + `, ` + wasRejectedBeforeRestore + `
 	FROM ` + withTickets + ` WHERE s.run_id = $1 AND s.step = $2 AND s.undo = 0 AND outbox.status || '' IN ('dead', 'discarded') ORDER BY s.item`
 
 // StepFailure tells why the first ticket of a step has failed. It passes over those that a rollback has withdrawn.
@@ -30,7 +34,8 @@ func (tx *Tx) StepFailure(run int64, step string) (workflow.Failure, error) {
 		var status string
 		var cause outbox.Cause
 		var httpStatus int
-		if err := scan(&status, (*string)(&cause.Code), (*string)(&cause.Args), &httpStatus); err != nil {
+		var wasRejected bool
+		if err := scan(&status, (*string)(&cause.Code), (*string)(&cause.Args), &httpStatus, &wasRejected); err != nil {
 			return err
 		}
 		isWithdrawn := cause.Code == outbox.CauseRunRolledBack
@@ -42,6 +47,8 @@ func (tx *Tx) StepFailure(run int64, step string) (workflow.Failure, error) {
 			failure = workflow.Failure{Cause: "gave_up", Status: httpStatus, Message: serviceMessage(cause, httpStatus)}
 		case isWithdrawn:
 			return nil
+		case wasRejected:
+			failure = workflow.Failure{Cause: "rejected", Status: httpStatus}
 		default:
 			failure.Message = cause.Args.Get("reason")
 		}

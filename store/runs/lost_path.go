@@ -22,9 +22,9 @@ type KnownRun struct {
 	FailedStep  string         `json:"failed_step,omitempty"`
 	EndedAt     int64          `json:"ended_at,omitempty"` // in Unix milliseconds
 
-	Path      workflow.Path       `json:"path,omitzero"`
-	Departure *workflow.Departure `json:"departure,omitempty"` // that the restored run was about to make
-	Signals   []KnownSignal       `json:"signals,omitempty"`   // that an operator has sent since the backup
+	Path       workflow.Path        `json:"path,omitzero"`
+	Departures []workflow.Departure `json:"departures,omitempty"` // that the restored run was about to make
+	Signals    []KnownSignal        `json:"signals,omitempty"`    // that an operator has sent since the backup
 }
 
 // KnownSignal is an operator's signal, which no application sends again.
@@ -78,11 +78,11 @@ func (tx *Tx) followLostPath(r PlannedRun) error {
 		return nil
 	case r.Plan.State.Ended():
 		return tx.sql.Do(sqlClearRecord, r.Run.Key)
-	case r.Plan.Departure == nil:
+	case len(r.Plan.Departures) == 0:
 		return nil
 	}
 	known := *r.lost
-	known.Departure = r.Plan.Departure
+	known.Departures = r.Plan.Departures
 	text, _ := json.Marshal(known) // it was read from JSON
 	if err := tx.sql.Do(sqlDropEarlier, r.Run.Key); err != nil {
 		return err
@@ -93,11 +93,11 @@ func (tx *Tx) followLostPath(r PlannedRun) error {
 	return tx.holdDiffering([]int64{r.ID})
 }
 
-// DepartureOf is workflow.Path.DepartureOf for an unfinished run of the backup.
-func DepartureOf(tx *Tx, run int64, definition workflow.Definition, path workflow.Path) (*workflow.Departure, error) {
+// DeparturesOf is workflow.Path.DeparturesOf for an unfinished run of the backup.
+func DeparturesOf(tx *Tx, run int64, definition workflow.Definition, path workflow.Path) ([]workflow.Departure, error) {
 	standings, err := tx.standingsOf([]unaskedRun{{id: run}})
 	if err != nil {
 		return nil, err
 	}
-	return path.DepartureOf(definition, standings[run].Tickets), nil
+	return path.DeparturesOf(definition, standings[run].Tickets), nil
 }

@@ -148,8 +148,8 @@ func (a Action) says(r Report) string {
 	case a.Do == runs.RunCancel:
 		return "this cancels " + countRuns(n) + ": unsent steps are withdrawn"
 	case a.Branched:
-		return "this continues " + countRuns(n) + ", and each decides its choice anew: one that went the other way in the lost database " +
-			"sends the steps of both branches, so ask the services, and cancel such a run first"
+		return "this continues " + countRuns(n) + ", and each decides its choice anew: one that went another way in the lost database, or had other step names there, " +
+			"sends its new steps in addition, so ask the services, and cancel such a run first"
 	case a.Do == runs.RunContinue:
 		return continuesText(r.Runs)
 	case a.Do == runs.RunEnd:

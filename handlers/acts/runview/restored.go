@@ -31,12 +31,16 @@ func (r Run) waitAfterRestore() (cause, advice string) {
 		advice = fmt.Sprintf("ask its services what the run has done there. If it has taken another branch than it would now, or was rolled back, "+
 			"`comanda runs cancel %d`; otherwise `comanda runs continue %[1]d`", r.ID)
 	}
+	if r.OpenChoice != nil && r.OpenChoice.Cause == workflow.ByDeploy {
+		advice = fmt.Sprintf("ask its services under which keys the run has sent its steps there. `comanda runs continue %d` only if it has sent "+
+			"none, or has used the step names that it has now; otherwise `comanda runs cancel %[1]d`", r.ID)
+	}
 	if d := r.story.Difference; d != nil {
 		state := fmt.Sprintf("in the file that the restore replaced, run %d %s", d.RunID, outcomesThere[d.Outcome])
 		cause = strings.Join(append([]string{state}, acts.English.LostRun(d.Known)...), "; ")
-		if d.Known.Departure != nil {
-			advice = fmt.Sprintf("look at its services. `comanda runs continue %d` lets it do that all the same. `comanda runs cancel %[1]d` sends no "+
-				"further step, and undoes only the steps that this run has", r.ID)
+		if len(d.Known.Departures) > 0 {
+			advice = fmt.Sprintf("if what it did there is to stand, `comanda runs end %d` sends and undoes nothing more. `comanda runs cancel %[1]d` "+
+				"undoes only the steps that this run has. `comanda runs continue %[1]d` takes the other path IN ADDITION to what was sent there", r.ID)
 		}
 	}
 	if r.blockingPivot != "" {

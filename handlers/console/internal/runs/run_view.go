@@ -95,7 +95,7 @@ func newOnEndView(v *page.Visit, story runs.RunStory) *onEndView {
 
 // adviceWord is the run's cause, unless another branch or a rerun that keeps what is done rules out the usual answer.
 func adviceWord(story runs.RunStory) string {
-	departs := story.Difference != nil && story.Difference.Known.Departure != nil
+	departs := story.Difference != nil && len(story.Difference.Known.Departures) > 0
 	if story.WaitsFor == workflow.WaitsRestored && departs {
 		return "departs"
 	}
