@@ -91,7 +91,8 @@ func TestRestoreRecordsThePathsOfAHundredThousandRuns(t *testing.T) {
 		VALUES ('d', '{"name":"flow","steps":[{"name":"pay","effect":"pay","each":"[1]"},{"name":"tip","effect":"pay","when":"false"}]}', 0);
 		INSERT INTO runs (id, workflow, digest, state, started_at, ended_at) SELECT id, 'flow', 'd', 'completed', 1, 1 FROM outbox WHERE id <= %[1]d;
 		INSERT INTO run_steps (run_id, step, undo, item, ticket_id, passed)
-		SELECT id, 'pay', 0, 0, %[1]d + id, '' FROM runs UNION ALL SELECT id, 'tip', 0, 0, NULL, 'skipped' FROM runs`, n))
+		SELECT id, 'pay', 0, 0, %[1]d + id, '' FROM runs UNION ALL SELECT id, 'tip', 0, 0, NULL, 'skipped' FROM runs;
+		DELETE FROM home`, n))
 	done, _ := restoreOver(t, empty, replaced)
 	var paths int
 	const sqlPaths = `SELECT count(*) FROM comanda_differences WHERE known ->> '$.path.steps[0].sent' AND known ->> '$.path.steps[1].tickets' = 0`

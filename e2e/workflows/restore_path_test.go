@@ -1,6 +1,7 @@
 package workflows
 
 import (
+	"os"
 	"testing"
 	"time"
 
@@ -49,6 +50,12 @@ func TestStepThatWasRejectedIsNotSentAgainUnasked(t *testing.T) {
 			sc.do("tickets", "discard", sc.id("charge"), "--reason", "as before")
 			sc.ends("completed", "ship")
 			sc.hasNoRecord()
+
+			sc.restore(file, s)
+			sc.pay("p1")
+			sc.followManual()
+			sc.do("tickets", "discard", sc.id("charge"), "--reason", "as before")
+			sc.did("ship")
 		})
 	}
 }
@@ -240,6 +247,74 @@ func TestAdoptionKeepsWhatTheComparisonKnew(t *testing.T) {
 	sc.hasRuns(0, `waits_for = 'restored'`)
 	sc.do("tickets", "discard", sc.id("charge"), "--reason", "as before")
 	sc.ends("completed", "ship")
+}
+
+func TestOlderCopyDoesNotPassForTheLostDatabase(t *testing.T) {
+	slowly(t)
+	s := setup{steps: renewal()}
+	sc := newScene(t, s)
+	sc.begin()
+	file := sc.backup()
+	sc.Stop()
+	older, err := os.ReadFile(sc.file)
+	check(t, err)
+	sc.Start(sc.options(s))
+	sc.will("charge", refuses)
+	sc.pay("p1")
+	sc.Stop()
+	check(t, os.WriteFile(sc.file, older, 0o600))
+	sc.command("restore", file)
+	sc.Start(sc.options(s))
+	sc.pay("p1")
+	sc.followManual()
+	sc.needsItsNumber()
+	sc.did("ship")
+}
+
+func TestLostRerunKeepsToItsPath(t *testing.T) {
+	slowly(t)
+	s := setup{steps: []workflow.Step{{Name: "hold", Effect: "reserve", Undo: "free"}, {Name: "card", Effect: "charge", After: []string{"hold"}, Optional: true}}}
+	sc := newScene(t, s)
+	sc.will("reserve", refuses)
+	sc.begin()
+	file := sc.backup()
+	sc.will("charge", refuses)
+	sc.rerun("run")
+	sc.Drain()
+	sc.restore(file, s)
+	sc.followManual()
+	sc.rerun("run")
+	sc.Drain()
+	sc.do("runs", "continue", sc.number("comanda.rerun:run"))
+	sc.did("reserve")
+	sc.prints("was rejected by its service", "tickets", "show", sc.id("charge"))
+}
+
+func TestLostRunOfAChainIsListed(t *testing.T) {
+	slowly(t)
+	s := setup{steps: []workflow.Step{{Name: "charge", Effect: "charge", Delay: "1h"}}, again: `.input`}
+	sc := newScene(t, s)
+	file := sc.backup()
+	sc.begin()
+	sc.Advance(90 * time.Minute)
+	sc.restore(file, s)
+	sc.differences("unfinished comanda.step:run:run-2")
+}
+
+func TestNewerBackupHidesNoRollback(t *testing.T) {
+	slowly(t)
+	s := setup{steps: []workflow.Step{{Name: "card", Effect: "charge", Undo: "void"}, {Name: "confirmed", Signal: "payment", After: []string{"card"}}}}
+	sc := newScene(t, s)
+	sc.begin()
+	older := sc.backup()
+	sc.pay("p1")
+	newer := sc.backup()
+	sc.restore(older, s)
+	sc.followManual()
+	sc.act(cancel)
+	sc.ends("cancelled", "charge void")
+	sc.restore(newer, s)
+	sc.differences("run run")
 }
 
 func TestOperatorsSignalHoldsItsRun(t *testing.T) {

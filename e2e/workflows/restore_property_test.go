@@ -47,6 +47,11 @@ effect.work  = { url = "https://services.example/work", verbatim = true, key-ttl
 effect.card  = { url = "https://services.example/card", verbatim = true, key-ttl = "72h" }
 effect.undo  = { url = "https://services.example/undo", verbatim = true, key-ttl = "72h" }
 effect.query = { url = "https://services.example/query", verbatim = true, delivery = "at-least-once" }
+effect.end   = { url = "https://services.example/end", verbatim = true, key-ttl = "72h" }
+
+[workflow.echo]
+output = ".input"
+step   = [{ name = "none", effect = "work", when = "false" }]
 `
 )
 
@@ -72,11 +77,12 @@ type twoHistories struct {
 	keys    map[string]bool    // whose work is done
 	jobs    map[place][]string // that are done
 	undone  map[place][]string
+	ends    map[string]int // by run: its tickets for on-end
 }
 
 func newTwoHistories(t *testing.T, seed uint64) *twoHistories {
 	h := &twoHistories{dice: rand.New(rand.NewPCG(seed, 0)), isSent: map[place]bool{}, mayDiffer: map[string]bool{},
-		answers: map[place]bool{}, keys: map[string]bool{}, jobs: map[place][]string{}, undone: map[place][]string{}}
+		answers: map[place]bool{}, keys: map[string]bool{}, jobs: map[place][]string{}, undone: map[place][]string{}, ends: map[string]int{}}
 	for i := range flowsInTwoHistories {
 		f := drawFlow(h.dice, fmt.Sprint("flow", i))
 		h.flows = append(h.flows, f)
@@ -135,6 +141,8 @@ func (h *twoHistories) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		h.mayDiffer[sent.Run] = true
 		respond(w, refuses, "")
 		return
+	case effect == "end":
+		h.ends[sent.Run]++
 	case effect == "undo":
 		h.undone[sent.place] = append(h.undone[sent.place], sent.Job)
 	default:
@@ -251,7 +259,7 @@ func (h *twoHistories) changeAnswers() {
 		for _, at := range f.places() {
 			h.answers[at] = h.answers[at] == isCalm
 		}
-		readsTime := func(b block) bool { return b.decision == clock || b.decision == timeout }
+		readsTime := func(b block) bool { return b.decision == clock || b.decision == timeout || b.decision == expiry }
 		h.mayDiffer[f.name] = h.mayDiffer[f.name] || !isCalm || slices.ContainsFunc(f.blocks, readsTime)
 	}
 }
@@ -327,6 +335,9 @@ func (h *twoHistories) judge(f flow, waitsFor string, hasFile bool) {
 
 // secondPath says how the services' books fit no single history of a run, or returns "".
 func (h *twoHistories) secondPath(f flow) string {
+	if h.ends[f.name] > 1 {
+		return "it has announced two ends"
+	}
 	run := h.Run(f.name)
 	for _, at := range f.places() {
 		done := slices.Sorted(slices.Values(h.jobs[at]))

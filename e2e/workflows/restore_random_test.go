@@ -23,15 +23,19 @@ const (
 	rejection  decision = "rejection"
 	query      decision = "query"
 	queryCheck decision = "query-check"
+	passedOn   decision = "passed-on" // a query, by way of a child
+	expiry     decision = "expiry"    // a timeout that fails the run
 	list       decision = "list"
 	clock      decision = "clock"
 	timeout    decision = "timeout"
 	approval   decision = "approval"
 )
 
-var decisions = []decision{nothing, nothing, nothing, delay, delay, wakeUp, wakeUp, threshold, threshold, rejection, query, queryCheck, list, clock, timeout, approval}
+var decisions = []decision{nothing, nothing, nothing, delay, delay, wakeUp, wakeUp, threshold, threshold, rejection, query, queryCheck, passedOn, expiry, list, clock, timeout, approval}
 
-func (d decision) hasSignal() bool { return d == wakeUp || d == timeout || d == approval }
+func (d decision) hasSignal() bool {
+	return d == wakeUp || d == expiry || d == timeout || d == approval
+}
 
 // block is one decision of a workflow. A deploy may change its last three fields.
 type block struct {
@@ -47,16 +51,20 @@ type block struct {
 
 // flow is a workflow with one run, which has the same name.
 type flow struct {
-	name    string
-	blocks  []block
-	isChain bool // of two runs
+	name     string
+	blocks   []block
+	isChain  bool // of two runs
+	hasOnEnd bool
 }
 
 func drawFlow(dice *rand.Rand, name string) flow {
-	f := flow{name: name, isChain: dice.IntN(5) == 0}
+	f := flow{name: name, isChain: dice.IntN(5) == 0, hasOnEnd: dice.IntN(2) == 0}
 	hasUndo := dice.IntN(4) == 0
 	for i := range 1 + dice.IntN(3) {
 		b := block{decision: decisions[dice.IntN(len(decisions))], id: fmt.Sprint("b", i), threshold: 100}
+		if hasUndo && b.decision == expiry { // only the services can tell whether the lost database had rolled a run back
+			b.decision = wakeUp
+		}
 		b.isChild = !b.hasSignal() && dice.IntN(4) == 0
 		b.hasUndo = hasUndo && !b.isChild
 		f.isChain = f.isChain && !b.hasSignal()
@@ -86,6 +94,9 @@ func (f flow) definitions() []workflow.Definition {
 	all := []workflow.Definition{{Name: f.name}}
 	if f.isChain {
 		all[0].Again = `if .input.round == 1 then .input + {round: 2} else null end`
+	}
+	if f.hasOnEnd {
+		all[0].OnEnd, all[0].Output = "end", "null"
 	}
 	var before []string
 	for _, b := range f.blocks {
@@ -133,6 +144,12 @@ func (b block) steps() []workflow.Step {
 	}
 	left.After = []string{source.Name}
 	switch b.decision {
+	case expiry:
+		source.Timeout = "90m"
+		return []workflow.Step{source, left}
+	case passedOn:
+		echo := workflow.Step{Name: b.id + "echo", Workflow: "echo", After: []string{b.id}, Payload: ".steps." + b.id}
+		return either(".steps."+echo.Name+".yes", source, echo)
 	case wakeUp:
 		return []workflow.Step{source, left}
 	case queryCheck:

@@ -167,6 +167,7 @@ func (c *restoreCmd) report(s *session, r backup.Restoration, more ...string) {
 	say(waitingRuns != "", waitingRuns)
 	say(c.hasRuns(s), "signals, cancellations and reruns since the backup may be lost: send the signals and cancellations again before --caught-up. "+
 		"A run that shows as failed may have been rerun, so ask its services before you rerun it or finish it by hand")
+	say(r.NoFile == "" && !r.KnowsRuns, "the replaced file may lack some of what has happened since the backup, as an older copy does, so the differences may be incomplete")
 	say(c.hasRuns(s) && !r.KnowsRuns, "if you have deployed a workflow since the backup, start comanda with today's settings and not with the backup's: "+
 		"otherwise a step that was renamed happens a second time")
 	say(r.Access.Changes > 0, "users and tokens stay as they were before the restore: "+plural(r.Access.Changes, "change")+" since the backup")

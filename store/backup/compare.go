@@ -2,6 +2,7 @@ package backup
 
 import (
 	"context"
+	"database/sql"
 	"fmt"
 	"path/filepath"
 
@@ -78,6 +79,7 @@ const sqlHasTables = `SELECT EXISTS (SELECT 1 FROM sqlite_schema)`
 // replacedFile is the file that a restore replaces, as the comparison reads it.
 type replacedFile struct {
 	noFile     NoFile
+	place      string   // where it lies
 	path       string   // its own, or that of its upgraded copy
 	scratch    *Scratch // of that copy
 	upgradeErr error    // the file is then read as it is
@@ -86,7 +88,7 @@ type replacedFile struct {
 
 // openReplaced upgrades a private copy of a file of an older schema, so that the comparison knows only today's columns.
 func openReplaced(ctx context.Context, path string, isSameShop bool, opt db.Options, above Above) replacedFile {
-	f := replacedFile{noFile: whyNoFile(ctx, path, isSameShop), path: path}
+	f := replacedFile{noFile: whyNoFile(ctx, path, isSameShop), place: path, path: path}
 	if f.noFile == "" && isOlder(ctx, path, opt) {
 		opt.Report("upgrading a copy of " + path + " to compare it")
 		f.upgradeErr = f.upgradeCopy(ctx, opt, above)
@@ -130,6 +132,15 @@ func (f replacedFile) close() {
 	}
 }
 
+// isCopy is true in any doubt. A copy may be older than the lost database.
+func (f replacedFile) isCopy(ctx context.Context) (isCopy bool) {
+	err := db.InspectRemains(ctx, f.path, func(conn *sql.Conn) (err error) {
+		isCopy, err = outbox.IsCopyAt(ctx, conn, f.place)
+		return err
+	})
+	return isCopy || err != nil
+}
+
 // keepErasures precedes compare, which would take an erased reference for another movement of money.
 func (f *replacedFile) keepErasures(ctx context.Context, restored *DB, above Above) (err error) {
 	if f.noFile == "" {
@@ -153,7 +164,8 @@ func (f replacedFile) compare(ctx context.Context, tx *Tx, above Above) (c Compa
 	if f.upgradeErr != nil {
 		c.NotCompared = append(c.NotCompared, fmt.Sprintf("what its older schema keeps in other tables (%v)", f.upgradeErr))
 	}
-	if !c.KnowsRuns || len(c.NotCompared) > 0 {
+	c.KnowsRuns = c.KnowsRuns && len(c.NotCompared) == 0 && !f.isCopy(ctx)
+	if !c.KnowsRuns {
 		if err := outbox.MarkNotCompared(tx.outboxTx); err != nil {
 			return c, err
 		}

@@ -67,10 +67,14 @@ func WhyHeld(tx *Tx, t Ticket) (Reason, error) {
 	return known.why(), tx.doubtIfSent(t.ID, known)
 }
 
-// doubtIfSent keeps a rollback from withdrawing, as unsent, a ticket that the replaced file had sent. A rejection there ends the doubt.
+// doubtIfSent keeps a rollback from withdrawing, as unsent, a ticket that the replaced file had sent. A step that had not happened there
+// is in no doubt.
 func (tx *Tx) doubtIfSent(ticket int64, known KnownTicket) error {
 	if known.Rejected {
 		return tx.recordLostRejection(ticket, known)
+	}
+	if known.Unsent {
+		return tx.CloseUnknown(ticket)
 	}
 	if known.Status == StatusDiscarded || known.Status == StatusDead {
 		return nil

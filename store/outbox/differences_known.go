@@ -10,7 +10,8 @@ type KnownTicket struct {
 	Status      string    `json:"status"`
 	ByHand      bool      `json:"by_hand,omitempty"`     // it was done, by an operator's word
 	Rejected    bool      `json:"rejected,omitempty"`    // it is a step that its service has rejected
-	HTTPStatus  int       `json:"http_status,omitempty"` // of that rejection
+	Unsent      bool      `json:"unsent,omitempty"`      // it is a step that was discarded, and had not happened
+	HTTPStatus  int       `json:"http_status,omitempty"` // of a rejection
 	Cause       CauseCode `json:"cause,omitempty"`
 	EndedAt     int64     `json:"ended_at,omitempty"`
 }

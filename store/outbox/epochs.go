@@ -69,9 +69,9 @@ const (
 	lastKnown = `max(coalesce((SELECT created_at FROM outbox ORDER BY id DESC LIMIT 1), (SELECT min(applied_at) FROM schema_steps)),
 	coalesce((SELECT begun_at FROM attempts ORDER BY id DESC LIMIT 1), 0))`
 	sqlBeginEpoch = `INSERT INTO epochs (cause, known_at, began_at, boot, boot_ms, synchronised, seq, addresses,
-	promoted, parted_at, parted_boot, parted_boot_ms, parted_synchronised, parted_seq, compared, workflows)
+	promoted, parted_at, parted_boot, parted_boot_ms, parted_synchronised, parted_seq, compared)
 	VALUES ($1, coalesce(nullif($2, 0), ` + lastKnown + `), $3, $4, $5, $6, $7, (SELECT json_group_object(name, url) FROM targets WHERE mode = 'real'),
-	$8, $9, $10, $11, $12, $13, $14, (SELECT json_group_object(name, digest) FROM workflows))`
+	$8, $9, $10, $11, $12, $13, $14)`
 	// A ticket that is scheduled for later is judged before its first request, when the epoch's time is known better.
 	unfinishedReal = ` FROM outbox WHERE status IN ('pending', 'processing', 'dead', 'review') AND ` + ofRealTarget + `
 	AND NOT (status = 'pending' AND attempts = 0 AND not_before > $1 AND ` + isOwnType + `)`

@@ -1,6 +1,9 @@
 package outbox
 
 import (
+	"context"
+	"database/sql"
+	"slices"
 	"strings"
 	"time"
 
@@ -37,6 +40,22 @@ func BeginRestored(tx *Tx, madeAt *time.Time, machine string, adopt bool, who st
 	}
 	_, err = tx.beginEpoch(epochStart{cause: cause, knownAt: knownAt, who: who, isCompared: true})
 	return a.Foreign && !adopt, err
+}
+
+// A restored file gets its identity at its first start.
+const sqlHomeOfReplaced = `SELECT coalesce(max(used_by), '') = 'backup', coalesce(max(inode), 0), coalesce(max(born_at), 0),
+	EXISTS (SELECT 1 FROM epochs WHERE id > 0 AND ` + awaitsStart + `), (SELECT value FROM sequence) FROM home`
+
+// IsCopyAt reports whether the file at path is not the one that comanda last ran on there. conn reads that file, or its upgraded copy.
+func IsCopyAt(ctx context.Context, conn *sql.Conn, path string) (bool, error) {
+	watermarks := platform.Watermarks(path)
+	var isBackup, isJustRestored bool
+	var started platform.Identity
+	var seq int64
+	err := conn.QueryRowContext(ctx, sqlHomeOfReplaced).Scan(&isBackup, &started.Inode, &started.BornAt, &isJustRestored, &seq)
+	isOverwritten := platform.IsWatermarkRestored(path) || slices.ContainsFunc(watermarks, func(mark int64) bool { return mark > seq })
+	isElsewhere := !isJustRestored && platform.IdentityOf(path).Differs(started)
+	return isBackup || isOverwritten || isElsewhere, err
 }
 
 const sqlMarkNotCompared = `UPDATE epochs SET compared = 0 WHERE id = (SELECT max(id) FROM epochs)`

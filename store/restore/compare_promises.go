@@ -24,7 +24,7 @@ const (
 		EXISTS (SELECT 1 FROM movements WHERE order_id = r.order_id AND source = '` + book.Till + `')
 	FROM returns AS r WHERE return_id <> '' AND state = '` + string(book.Stands) + `'
 		AND NOT EXISTS (SELECT 1 FROM movements WHERE order_id = r.order_id AND pays = r.effect_key AND way = '` + string(book.Simulated) + `')
-	UNION ALL SELECT aggregate_id, idempotency_key, '', '', '', '0', '0', '[]', 0, created_at, coalesce(payload, ''), 1, 0
+	UNION ALL SELECT aggregate_id, idempotency_key, '', '', '', '0', '0', '[]', 0, created_at, coalesce(payload, ''), TRUE, FALSE
 	FROM outbox AS t WHERE effect_type = '` + outbox.TicketIssueRefund + `' AND status NOT IN ('done', 'discarded') AND ` + hasSendInDoubt
 
 	sqlRestoredPromises = `SELECT effect_key || ' ' || amount FROM returns WHERE order_id` + shop.InTexts

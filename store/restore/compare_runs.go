@@ -19,6 +19,7 @@ type replacedRun struct {
 	runs.KnownRun
 	id       int64
 	key      string
+	isChild  bool
 	rejected []replacedTicket // its steps that a service has rejected
 
 	restored restoredRun
@@ -30,17 +31,18 @@ type restoredRun struct {
 	state       workflow.State
 	isCancelled bool
 	digest      string
+	endedAt     int64
 	start       restoredTicket // of a run that has not started
 }
 
 // A child of a run that has stopped is left out, since its parent's difference covers it.
 const sqlReplacedRuns = `SELECT r.id, o.idempotency_key, r.digest, r.workflow, o.aggregate_id, r.state, r.cancelled = 1, r.failed_step,
-	coalesce(r.ended_at, 0), r.next_id IS NOT NULL FROM runs AS r JOIN outbox AS o ON o.id = r.id
+	coalesce(r.ended_at, 0), r.next_id IS NOT NULL, r.parent_id IS NOT NULL FROM runs AS r JOIN outbox AS o ON o.id = r.id
 	WHERE NOT EXISTS (SELECT 1 FROM runs AS parent WHERE parent.id = r.parent_id
 		AND parent.state <> 'completed' AND (parent.state <> 'running' OR parent.cancelled = 1)) ORDER BY r.id`
 
 func scanReplacedRun(scan func(...any) error, r *replacedRun) error {
-	err := scan(&r.id, &r.key, &r.Digest, &r.Workflow, &r.AggregateID, (*string)(&r.State), &r.Cancelled, &r.FailedStep, &r.EndedAt, &r.Path.HasNext)
+	err := scan(&r.id, &r.key, &r.Digest, &r.Workflow, &r.AggregateID, (*string)(&r.State), &r.Cancelled, &r.FailedStep, &r.EndedAt, &r.Path.HasNext, &r.isChild)
 	r.Path.Completed = r.State == workflow.Completed
 	return err
 }
@@ -71,12 +73,19 @@ func (c *runComparison) comparePage(page []replacedRun) error {
 		if err := c.readRestoredRun(r); err != nil {
 			return err
 		}
-		isLostRerun := r.isLost() && form.IsRerunKey(r.key) // reruns has those
-		if !r.hasEndedInBackup() && !isLostRerun {
+		if !r.hasEndedInBackup() {
 			goneOn[r.id] = r
+		} else if r.wasStoppedLater() {
+			c.addRun(outbox.OfRun, "", *r)
 		}
 	}
-	c.pathsUnknown = cmp.Or(c.pathsUnknown, c.readPaths(goneOn), c.readOperatorSignals(goneOn))
+	if err := c.readPaths(goneOn); err != nil {
+		c.pathsUnknown = err
+		for _, r := range goneOn { // a step that was not read must not pass for one that the run has done without
+			r.Path.Completed = false
+		}
+	}
+	c.pathsUnknown = cmp.Or(c.pathsUnknown, c.readOperatorSignals(goneOn))
 	for _, r := range page {
 		if goneOn[r.id] == nil {
 			continue
@@ -88,12 +97,13 @@ func (c *runComparison) comparePage(page []replacedRun) error {
 	return nil
 }
 
-const sqlRestoredRun = `SELECT r.id, r.state, r.cancelled = 1, r.digest FROM outbox AS o JOIN runs AS r ON r.id = o.id WHERE o.idempotency_key = $1`
+const sqlRestoredRun = `SELECT r.id, r.state, r.cancelled = 1, r.digest, coalesce(r.ended_at, 0)
+	FROM outbox AS o JOIN runs AS r ON r.id = o.id WHERE o.idempotency_key = $1`
 
 func (c *comparison) readRestoredRun(r *replacedRun) error {
 	here := &r.restored
 	here.state = workflow.Running
-	hasStarted, err := c.tx.sql.Find(sqlRestoredRun, []any{r.key}, &here.id, (*string)(&here.state), &here.isCancelled, &here.digest)
+	hasStarted, err := c.tx.sql.Find(sqlRestoredRun, []any{r.key}, &here.id, (*string)(&here.state), &here.isCancelled, &here.digest, &here.endedAt)
 	if err != nil {
 		return err
 	}
@@ -105,6 +115,12 @@ func (c *comparison) readRestoredRun(r *replacedRun) error {
 
 func (r replacedRun) hasEndedInBackup() bool {
 	return r.restored.state.Ended() || r.restored.start.status == statusPruned
+}
+
+// wasStoppedLater reports whether the backup has a run as completed that has been stopped since, after the restore of an older one.
+func (r replacedRun) wasStoppedLater() bool {
+	isLater := !r.State.Ended() || r.EndedAt > r.restored.endedAt
+	return r.restored.state == workflow.Completed && runs.DirectionOf(r.State, r.Cancelled) != runs.Forward && isLater
 }
 
 // isLost reports whether the backup lacks even the run's ticket.
@@ -130,15 +146,18 @@ func (c *runComparison) compareRun(r replacedRun) error {
 	}
 	goesOtherWay := direction != runs.DirectionOf(r.restored.state, r.restored.isCancelled)
 	wasSentEarly := r.restored.start.isScheduled
-	if wasDifferent || goesOtherWay || wasSentEarly || len(r.Departures) > 0 || len(r.Signals) > 0 {
+	differs := goesOtherWay || wasSentEarly || len(r.Departures) > 0 || len(r.Signals) > 0
+	isLostRerun := r.isLost() && form.IsRerunKey(r.key) // reruns lists those
+	if wasDifferent || (differs && !isLostRerun) {
 		c.addRun(outbox.OfRun, "", r)
 		return nil
 	}
 	c.addRun(outbox.OfSent, string(outbox.OfRun), r)
-	if !r.isLost() || r.State.Ended() {
-		return nil
+	isListedElsewhere := r.isChild || isLostRerun
+	if r.isLost() && !r.State.Ended() && !isListedElsewhere {
+		c.addKnown(outbox.OfUnfinished, r.key, "", outbox.KnownTicket{EffectType: r.Workflow, AggregateID: r.AggregateID, Status: outbox.StatusProcessing})
 	}
-	return c.addIfLost(r.key, outbox.KnownTicket{EffectType: r.Workflow, AggregateID: r.AggregateID, Status: outbox.StatusProcessing})
+	return nil
 }
 
 // joinInherited adds what the file before the replaced one knew of a run, and reports whether that is an open difference.

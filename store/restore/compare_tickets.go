@@ -47,6 +47,7 @@ func (c *comparison) ticketsOf(query string) error {
 			return err
 		}
 		t.ByHand = t.how == "by hand"
+		t.Unsent = outbox.IsStepKey(t.key) && t.Cause == outbox.CauseDiscarded && !t.wasSent
 		if !outbox.IsOwnEffect(t.EffectType) || t.EffectType == form.TicketSignal || t.EffectType == form.TicketCancel {
 			return nil
 		}
@@ -141,7 +142,7 @@ func (c *comparison) addSent(t replacedTicket) {
 	}
 }
 
-// addIfLost lists an unfinished ticket or run that the backup lacks, unless comanda adds it again by itself.
+// addIfLost lists an unfinished ticket that the backup lacks, unless comanda adds it again by itself.
 func (c *comparison) addIfLost(key string, known outbox.KnownTicket) error {
 	if form.IsDerivedKey(key) {
 		return nil

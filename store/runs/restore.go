@@ -28,6 +28,8 @@ const (
 	unplanned_in_doubt = CASE WHEN state = 'running' AND cancelled = 0 THEN 1 ELSE unplanned_in_doubt END WHERE ` + isUnfinished
 	sqlHoldUnfinished = `UPDATE runs SET ` + setHeld + ` WHERE ` + isUnfinished + ` AND ` + hasUndo + ` AND NOT ` + onlyGoesForward
 
+	sqlNoteWorkflows = `UPDATE epochs SET workflows = (SELECT json_group_object(name, digest) FROM workflows) WHERE id = (SELECT max(id) FROM epochs)`
+
 	// The ticket may be older than earlier epochs too.
 	sqlDoubtRun = `UPDATE runs SET doubted_seq = coalesce((SELECT min(doubted_seq) FROM attempts WHERE ticket_id = $1 AND doubted_seq > 0),
 	max(1, (SELECT seq FROM outbox WHERE id = $1))), unplanned_in_doubt = 1 WHERE id = $1`
@@ -44,7 +46,7 @@ func EpochBegins(tx *Tx) error {
 	if err := tx.sql.Do(sqlDoubtUnfinished, seq); err != nil {
 		return err
 	}
-	if err := tx.sql.Do(sqlHoldUnfinished); err != nil {
+	if err := tx.sql.ExecAll([]string{sqlHoldUnfinished, sqlNoteWorkflows}); err != nil {
 		return err
 	}
 	roots, err := db.Collect(tx.sql, sqlHeldTrees, nil, db.ScanID)

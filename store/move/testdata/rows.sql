@@ -63,7 +63,7 @@ INSERT INTO accounts VALUES ('ana', 'operate', '$argon2id$', 1, 1, '$argon2id$',
 INSERT INTO sessions VALUES (1, randomblob(32), 'ana', '', '', 1, 1, 'boot', 1, 1, '');
 INSERT INTO approvals VALUES ('sale', 'cart-1', 'digest', 'eva', 'ana', 'boot', 1);
 INSERT INTO tokens VALUES ('till', 'send', randomblob(32), 1, NULL, 1, '', '');
-INSERT INTO epochs VALUES (1, 'found to lack acknowledged changes', 1, 2, '', 0, 1, '{}', 1, 3, 2, 0, 1, 'boot', 2, 1, 1);
+INSERT INTO epochs VALUES (1, 'found to lack acknowledged changes', 1, 2, '', 0, 1, '{}', 1, 3, 2, 0, 1, 'boot', 2, 1, 1, 1, '{"flow":"d"}');
 INSERT INTO nights VALUES (1, 1);
 INSERT INTO turns SELECT 500, min(id) FROM outbox;
 INSERT INTO ordered_types VALUES ('note');
@@ -75,7 +75,7 @@ INSERT INTO handovers (order_id, accepted, version, told) VALUES ('shop/2', 1, 2
 INSERT INTO handover_details VALUES ('shop/2', 'shop', 1, '{}', '{"customer_name":"Doña Lupe"}');
 INSERT INTO outbox (id, aggregate_id, effect_type, payload, idempotency_key, not_before) VALUES (498, 'U', 'mail', '{}', 'later', 4102444800000), (499, 'U', 'mail', '{}', 'early', 4102444800000);
 UPDATE outbox SET due_at = 0 WHERE id = 499;
-INSERT INTO workflow_definitions VALUES ('d', '{"name":"mail","steps":[{"name":"a","effect":"note"}]}', 0, 0, '');
+INSERT INTO workflow_definitions VALUES ('d', '{"name":"mail","steps":[{"name":"a","effect":"note"}]}', 0, 0, '', 'd');
 INSERT INTO workflows (name, digest, max_runs) VALUES ('mail', 'd', 5);
 INSERT INTO runs (id, workflow, digest, due, started_at, is_limited) VALUES (498, 'mail', 'd', 0, 1, 1);
 INSERT INTO run_steps (run_id, step, undo, item, ticket_id, result) VALUES (498, 'a', 0, 0, 499, '{"a":"\u0000"}');
