@@ -67,6 +67,7 @@ func TestOrdersWaitForARestart(t *testing.T) {
 	testrun.Slow(t, "starts a server many times")
 	inTillShop(t, func(s *tillShop) {
 		s.withPlainGateway("")
+		s.ask("PUT", here+"/api/customers/C/credit", `{"limit":"0","currency":"MXN"}`)
 		const senders, each = 4, 12
 		var sending sync.WaitGroup
 		for n := range senders {

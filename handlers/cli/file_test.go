@@ -86,7 +86,7 @@ func TestCreditBook(t *testing.T) {
 	if got := b.must(t, at("credit", "set", "CUS-7", "5000", "MXN")...); got != "CUS-7 has credit up to 5000.00 MXN on account: unpaid orders use it up until a payment is noted\n" {
 		t.Errorf("credit set says %q", got)
 	}
-	if got := b.must(t, "credit", "set", "--help"); !strings.Contains(got, "debt of unpaid orders") {
+	if got := b.must(t, "credit", "set", "--help"); !strings.Contains(got, "covers the debt") {
 		t.Errorf("its help says %q", got)
 	}
 	b.must(t, at("credit", "set", "CUS-7", "5.000", "JPY")...)
