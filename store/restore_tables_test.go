@@ -18,8 +18,8 @@ const (
 )
 
 var tablesAtRestore = []struct{ fate, tables, why string }{
-	{compared, `outbox ledger attempts retired_keys pruned_keys runs run_steps`, "tickets and runs, by their keys"},
-	{compared, `orders movements remarks credit_entries credit_limits`, "decisions and money"},
+	{compared, `outbox ledger attempts retired_keys pruned_keys runs run_steps run_signals`, "tickets and runs, by their keys; of signals, those of operators"},
+	{compared, `orders sales returns movements remarks credit_entries credit_limits`, "decisions and money"},
 	{compared, `operator_log till_journal`, "each act of a person is listed"},
 
 	{carriedOver, `accounts tokens boxes sessions`, "who may enter; a session only ends"},
@@ -34,9 +34,8 @@ var tablesAtRestore = []struct{ fate, tables, why string }{
 
 	{lost, `customers credit_book letterhead till_settings till_printers retention statement_layouts comanda_app_db articles article_ids
 		former_articles unmatched_lines`, "the operator log lists the acts on them"},
-	{lost, `events event_copies sales deliveries delivery_bodies delivery_answers delivery_names refused_bodies sources classes handovers
-		handover_details names vendor_dates refund_news run_signals`, "their senders repeat them, and the operator log lists the acts on them"},
-	{lost, `returns`, "a return is listed by its money, or by its line in the operator log"},
+	{lost, `events event_copies deliveries delivery_bodies delivery_answers delivery_names refused_bodies sources classes handovers
+		handover_details names vendor_dates refund_news`, "their senders repeat them, and the operator log lists the acts on them"},
 	{lost, `stock_moves stock_differences missed_moves article_costs cost_corrections`,
 		"the steps after a restore have the shelves counted"},
 	{lost, `till_series`, "each epoch draws its own"},
