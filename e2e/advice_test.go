@@ -51,8 +51,8 @@ func tableKeys(t *testing.T) map[string]bool {
 	return keys
 }
 
-// othersFlags are those of curl, createdb, blkid and mount, and one that a message says does not exist.
-const othersFlags = `--cacert --connect-to --encoding --template --probe --output --types --options --target --port`
+// othersFlags are those of curl, createdb, pg_dump, blkid and mount, and one that a message says does not exist.
+const othersFlags = `--cacert --connect-to --encoding --template --exclude-schema --probe --output --types --options --target --port`
 
 // Every flag, key, variable and command in a sentence of the program exists, and a flag behind a command is that command's.
 func TestAdviceNamesRealSettings(t *testing.T) {

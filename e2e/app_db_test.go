@@ -393,7 +393,7 @@ func TestForgottenRowIsNoConflict(t *testing.T) {
 	a.order()
 	a.judge()
 	a.wantOutput(0, "", "forget", "1", "--yes")
-	e2etest.Await(t, a.path("comanda.db"), `SELECT DISTINCT payload FROM outbox`, "{}")
+	e2etest.Await(t, a.path("comanda.db"), `SELECT DISTINCT payload FROM outbox`, `{"customer_id":"(forgotten)"}`)
 	a.exec("app.db", `CREATE TABLE users (id TEXT)`) // so the last rows are checked
 	a.order()
 	a.judge()
