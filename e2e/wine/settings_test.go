@@ -69,7 +69,7 @@ func TestSavedSecretIsPrivateAndSurvivesABackup(t *testing.T) {
 	server.stop()
 
 	server = serve(t, dir)
-	server.call(http.MethodPut, "/api/customers//credit", `{"limit":"0","currency":"MXN"}`)
+	server.giveNoCredit()
 	server.order("ORD-1", "accepted")
 	server.awaitTickets("done", 1)
 	if token := gateway.lastToken(); token != gatewayToken {
