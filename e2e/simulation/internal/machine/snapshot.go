@@ -119,5 +119,8 @@ func (e entry) restore() {
 	_, err = io.Copy(f, was)
 	must(err)
 	must(f.Close())
+	if e.info.Size() == 0 {
+		return // a new file with an old time would pass for a restored copy: see platform.IsWatermarkRestored
+	}
 	must(os.Chtimes(e.path, e.info.ModTime(), e.info.ModTime()))
 }
