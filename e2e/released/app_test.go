@@ -59,7 +59,7 @@ func (s *oldShop) finishCheckouts() []string {
 	s.endTimeoutsIn("paid", 24*time.Hour)
 	s.openWithRelay()
 	if s.restored {
-		s.run("runs", "continue", "--restored", "--yes")
+		s.continueRestoredRuns()
 	}
 
 	if hasAppFile {

@@ -41,7 +41,7 @@ func (s *oldShop) differences() fields {
 func (s *oldShop) finishDifferenceRuns() []string {
 	s.openWithRelay()
 	if s.restored {
-		s.run("runs", "continue", "--restored", "--yes")
+		s.continueRestoredRuns()
 	}
 	s.closeDifferences()
 

@@ -33,12 +33,7 @@ func (s *oldShop) finishLimitRuns() []string {
 	s.openWithRelay()
 	s.awaitStates("rerun-not-started", "failed\nrunning")
 	if s.restored {
-		s.run("runs", "continue", "--restored", "--yes")
-
-		// It has a timed signal and has started before the catch-up, so only its number continues it.
-		const heldRerun = `SELECT id FROM runs WHERE may_have_branched = 1 AND id IN (SELECT id FROM runs_v WHERE aggregate_id = 'rerun-not-started')`
-		s.awaitRows(`SELECT count(*) FROM (`+heldRerun+`) AS held`, "1")
-		s.run("runs", "continue", s.ask(heldRerun))
+		s.continueRestoredRuns()
 	}
 
 	for _, payout := range []string{"rerun-waits", "rerun-not-started"} {

@@ -59,7 +59,17 @@ func (s *oldShop) openWithRelay() {
 	s.noRelay = false
 	s.open(oldGateway)
 	if s.restored {
-		s.run("restore", "--caught-up")
+		s.run("restore", "--caught-up", "--yes")
+	}
+}
+
+// continueRestoredRuns also takes those that may have taken another branch, since no lost database has gone on with any.
+func (s *oldShop) continueRestoredRuns() {
+	s.run("runs", "continue", "--restored", "--yes")
+	const sqlBranched = `SELECT id FROM runs WHERE may_have_branched = 1 AND waits_for = 'restored'
+		AND id NOT IN (SELECT id FROM outbox WHERE idempotency_key IN (SELECT subject FROM comanda_differences WHERE kind = 'run'))`
+	if ids := s.ask(sqlBranched); ids != "no row" {
+		s.run(append([]string{"runs", "continue", "--yes"}, strings.Fields(ids)...)...)
 	}
 }
 

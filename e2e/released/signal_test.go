@@ -53,7 +53,7 @@ func (s *oldShop) finishSignalRuns() []string {
 	s.startRun("parcel", "not-started")
 	s.openWithRelay()
 	if s.restored {
-		s.run("runs", "continue", "--restored", "--yes")
+		s.continueRestoredRuns()
 	}
 	s.awaitStates("not-started", "completed")
 

@@ -93,7 +93,7 @@ func (s *oldShop) finishRuns() []string {
 	s.endDelaysIn(24 * time.Hour)
 	s.openWithRelay()
 	if s.restored {
-		s.run("runs", "continue", "--restored", "--yes")
+		s.continueRestoredRuns()
 	}
 
 	// No rollback needs an operator, although the cancelled runs have shipped, which has no undo.
