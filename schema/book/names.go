@@ -117,9 +117,8 @@ func (e *entry) excludes(m Movement) bool {
 		return false
 	}
 	return slices.ContainsFunc(e.Movements, func(known Movement) bool {
-		if known.Teller == Comanda { // a restore has entered re_1, and the same key is then answered with re_2
-			isBeforeSend := m.Seq < known.SentSeq
-			return isBeforeSend && twoIDs(known.GatewayID, m.GatewayID) // the answer may have a shop's id
+		if known.Teller == Comanda { // its answer may have a shop's id, which names the same refund
+			return twoIDs(known.GatewayID, m.GatewayID)
 		}
 		return known.Teller == Gateway && known.GatewayID != "" && known.GatewayID != m.GatewayID
 	})
