@@ -301,25 +301,32 @@ func (r *restoredErasure) eraseTxResults() error {
 // eraseAccounts keeps an account with a balance, and one that an open order may still draw on.
 func (r *restoredErasure) eraseAccounts() error {
 	for _, customer := range slices.Sorted(maps.Keys(r.accounts)) {
-		err := r.tx.checkBalance(customer)
-		if err == nil && !r.accounts[customer] { // its order is listed
-			continue
-		}
-		if err == nil {
-			err = r.tx.forgetDifferences(traces{spellings: []string{customer}})
-		}
-		var erased ForgetReport
-		if err == nil {
-			err = ForgetCredit(r.tx, customer, &erased)
-		}
-		if err == nil && erased == (ForgetReport{}) { // only orders had the id
-			continue
-		}
-		if err := r.count("account", "", err); err != nil {
-			return err
+		isErased, err := r.eraseAccount(customer)
+		if err != nil {
+			if err := r.count("account", "", err); err != nil {
+				return err
+			}
+		} else if isErased {
+			r.rows++
 		}
 	}
 	return nil
+}
+
+// eraseAccount reports whether there was anything to erase. It may return ErrStillOpen.
+func (r *restoredErasure) eraseAccount(customer string) (bool, error) {
+	if err := r.tx.checkBalance(customer); err != nil {
+		return false, err
+	}
+	if !r.accounts[customer] { // its order is listed
+		return false, nil
+	}
+	if err := r.tx.forgetDifferences(traces{spellings: []string{customer}}); err != nil {
+		return false, err
+	}
+	var erased ForgetReport
+	err := ForgetCredit(r.tx, customer, &erased)
+	return erased != ForgetReport{}, err
 }
 
 // $1 lists the beginnings of the replaced file's epochs. A difference's id is a sequence number.
