@@ -137,17 +137,7 @@ func (tx *Tx) Lineage() (Lineage, error) {
 func LineageAt(ctx context.Context, path string) (l Lineage) {
 	_ = db.InspectRemains(ctx, path, func(c *sql.Conn) error {
 		l, _ = readLineage(func(text string, row scanRow) error {
-			rows, err := c.QueryContext(ctx, text)
-			if err != nil {
-				return err
-			}
-			defer rows.Close()
-			for rows.Next() {
-				if err := row(rows.Scan); err != nil {
-					return err
-				}
-			}
-			return rows.Err()
+			return db.EachRow(ctx, c, text, nil, row)
 		})
 		return nil
 	})

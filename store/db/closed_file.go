@@ -104,3 +104,18 @@ func Companions(path string) []string {
 
 // CheckAtStart has the next start verify the file before its first order.
 func CheckAtStart(path string) error { return writeNote(path+restoredNote, "") }
+
+// EachRow calls row for each row of a query on a connection that InspectRemains or the like has opened.
+func EachRow(ctx context.Context, conn *sql.Conn, query string, args []any, row func(scan func(...any) error) error) error {
+	rows, err := conn.QueryContext(ctx, query, args...)
+	if err != nil {
+		return err
+	}
+	defer rows.Close()
+	for rows.Next() {
+		if err := row(rows.Scan); err != nil {
+			return err
+		}
+	}
+	return rows.Err()
+}

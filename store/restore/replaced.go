@@ -40,17 +40,7 @@ type replacedFile struct {
 }
 
 func (f replacedFile) each(text string, args []any, row func(scan func(...any) error) error) error {
-	rows, err := f.conn.QueryContext(f.ctx, text, args...)
-	if err != nil {
-		return err
-	}
-	defer rows.Close()
-	for rows.Next() {
-		if err := row(rows.Scan); err != nil {
-			return err
-		}
-	}
-	return rows.Err()
+	return db.EachRow(f.ctx, f.conn, text, args, row)
 }
 
 const sqlReplacedHas = `SELECT 1 FROM sqlite_schema WHERE name = $1`

@@ -18,17 +18,7 @@ type rowSource func(query string, args []any, row func(scan func(...any) error) 
 
 func rowsOf(ctx context.Context, conn *sql.Conn) rowSource {
 	return func(query string, args []any, row func(scan func(...any) error) error) error {
-		rows, err := conn.QueryContext(ctx, query, args...)
-		if err != nil {
-			return err
-		}
-		defer rows.Close()
-		for rows.Next() {
-			if err := row(rows.Scan); err != nil {
-				return err
-			}
-		}
-		return rows.Err()
+		return db.EachRow(ctx, conn, query, args, row)
 	}
 }
 
