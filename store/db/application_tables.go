@@ -8,8 +8,12 @@ import (
 	"encoding/hex"
 	"fmt"
 	"hash"
+	"regexp"
+	"slices"
 	"strings"
 	"sync"
+
+	"comanda/schema"
 )
 
 // An application may keep tables of its own in the file. Its writes to them take no sequence number, and it may write while
@@ -145,3 +149,59 @@ func (cache *DigestCache) Of(ctx context.Context, db *DB) (string, error) {
 	cache.version = version
 	return cache.digest, nil
 }
+
+// An application may keep its own tables in comanda's file. This file keeps an upgrade from taking their names.
+
+var createsObject = regexp.MustCompile(`(?m)^(?:CREATE (?:UNIQUE )?(?:TABLE|INDEX|VIEW|TRIGGER)|ALTER TABLE \w+ RENAME TO) (\w+)`)
+
+// namesCreatedBy returns them in lower case, since SQLite ignores that of names.
+func namesCreatedBy(script string) (names []string) {
+	for _, match := range createsObject.FindAllStringSubmatch(script, -1) {
+		names = append(names, strings.ToLower(match[1]))
+	}
+	return names
+}
+
+// refuseTakenNames precedes the first step of an upgrade. One that stopped halfway would leave a file that no release opens.
+func refuseTakenNames(ctx context.Context, conn *sql.Conn, steps []schema.Step) error {
+	var version int
+	var present string
+	const sqlNames = `SELECT user_version, (SELECT group_concat(lower(name), char(10)) FROM sqlite_schema) FROM pragma_user_version`
+	if err := conn.QueryRowContext(ctx, sqlNames).Scan(&version, &present); err != nil { // at once, since another process may be upgrading
+		return err
+	}
+	version = min(version, len(steps))
+	var taken []string
+	for _, step := range steps[version:] {
+		for _, name := range namesCreatedBy(step.SQL) {
+			if strings.Contains("\n"+present+"\n", "\n"+name+"\n") {
+				taken = append(taken, name)
+			}
+		}
+	}
+	for _, step := range steps[:version] { // a later step may build one of these anew
+		own := namesCreatedBy(step.SQL)
+		taken = slices.DeleteFunc(taken, func(name string) bool { return slices.Contains(own, name) })
+	}
+	if len(taken) == 0 {
+		return nil
+	}
+	slices.Sort(taken)
+	return Refuse("the upgrade needs names that another program uses in this file: %s. Rename its tables, indexes or triggers, "+
+		"and start again; the file is still at schema %d", strings.Join(slices.Compact(taken), ", "), version)
+}
+
+// AndOwnTable adds the condition that a column names a table of comanda's, and none that an application keeps in the file.
+func AndOwnTable(column string) string { return ` AND ` + column + ` IN (` + ownTables() + `)` }
+
+var ownTables = sync.OnceValue(func() string {
+	steps, _ := schema.Steps() // no file is open if they can't be read
+	var names []string
+	made := regexp.MustCompile(`(?m)^CREATE TABLE (\w+)`)
+	for _, step := range steps {
+		for _, m := range made.FindAllStringSubmatch(step.SQL, -1) {
+			names = append(names, `'`+m[1]+`'`)
+		}
+	}
+	return strings.Join(names, ", ")
+})

@@ -3,6 +3,7 @@ package db
 import (
 	"cmp"
 	"context"
+	"database/sql"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -10,6 +11,8 @@ import (
 	"runtime/debug"
 	"sync/atomic"
 	"time"
+
+	"comanda/store/db/postgres"
 )
 
 // member is one caller's part of a group commit.
@@ -258,41 +261,147 @@ func answer(group []*member, err error) {
 	}
 }
 
-// healthState remembers how the last commit ended.
-type healthState struct {
-	last   atomic.Pointer[error]
-	groups atomic.Int64               // commits that wrote
-	full   atomic.Pointer[lackOfRoom] // see LatelyFull
+// lostTries is how often a group is run whose transaction the server loses.
+const lostTries = 3
+
+func isLost(err error) bool { return err != nil && postgres.FaultOf(err) == postgres.Lost }
+
+// ErrHeld is the ErrBusy of a write that has met a row or a key of such a transaction. Other writes go on.
+var ErrHeld = errors.New("another client's open transaction holds a row")
+
+// afterWait judges a group that has failed. A member that met a row is answered at once. A lock on a whole table may be the
+// server's own and end soon, so the group is run again with a longer wait.
+func afterWait(tx *Tx, group []*member, err error) (_ error, again bool) {
+	if postgres.WaitedForRow(tx.err) {
+		return serverError{err, []error{ErrHeld}}, false
+	}
+	if tx.patient || postgres.FaultOf(tx.err) != postgres.Busy {
+		return err, false
+	}
+	for _, m := range group {
+		m.patient = true
+	}
+	return err, true
 }
 
-func (h *healthState) commit(err error, wrote bool) {
-	if err != nil {
-		h.last.Store(&err)
-		return
+// Standby has fn join the next group that calls InviteStandby, as its last member. It joins once. If it fails, the others
+// are committed without it, as in any group. A later Standby replaces an earlier one.
+//
+// end withdraws fn, or waits for its commit if it has begun. After false its writes may still be on disk, as after
+// ErrUnknownOutcome.
+func (db *DB) Standby(fn func(*Tx) error) (end func() (committed bool)) {
+	m := &member{fn: fn, done: make(chan error, 1)}
+	db.standby.Store(m)
+	return func() bool { return !m.state.CompareAndSwap(waiting, withdrawn) && <-m.done == nil }
+}
+
+// InviteStandby lets the function of Standby join this transaction.
+func (tx *Tx) InviteStandby() { tx.invited = true }
+
+func (db *DB) withStandby(tx *Tx, group []*member) []*member {
+	if m := db.standby.Load(); tx.invited && m != nil && m.state.CompareAndSwap(waiting, started) {
+		return append(group, m)
 	}
-	if wrote { // an empty transaction proves nothing about the disk
-		h.last.Store(nil)
-		h.groups.Add(1)
+	return group
+}
+
+// The writer is the goroutine that has the turn: commitLoop for a group, the caller of an errand, or a Part. Those that wait for
+// the turn get it in their order.
+
+// commitLoop commits what is queued, and keeps the -wal short. It never waits for more members: the next group queues up
+// while this one is synced. It has the turn at its start, and keeps it at its end.
+func (db *DB) commitLoop() {
+	defer close(db.stopped)
+	ticker := time.NewTicker(walTry)
+	defer ticker.Stop()
+	for {
+		var tick <-chan time.Time
+		if db.endTurn() {
+			tick = ticker.C
+		}
+		select {
+		case <-db.bell:
+			db.turn <- struct{}{}
+			if !db.wal.held {
+				db.commitQueued()
+			}
+		case <-tick:
+			db.turn <- struct{}{}
+			if db.wal.long {
+				db.wal.empty()
+			}
+		case <-db.closing:
+			db.turn <- struct{}{}
+			for len(db.queue) > 0 { // writes queued before Close are still committed
+				db.commitQueued()
+			}
+			return
+		}
 	}
 }
 
-// member notes a member's error only where it is the disk's fault, not the caller's.
-func (h *healthState) member(err error) {
-	if errors.Is(err, ErrFull) || IsDiskFault(err) {
-		h.last.Store(&err)
-	}
-	if errors.Is(err, ErrFull) {
-		h.full.Store(&lackOfRoom{err, time.Now()})
+func (db *DB) commitQueued() {
+	if len(db.queue) > 0 {
+		db.commitGroup(db.gather(<-db.queue))
 	}
 }
 
-// LastCommit returns the error with which the last commit failed, or nil.
-func (db *DB) LastCommit() error {
-	if e := db.health.last.Load(); e != nil {
-		return *e
+// asWriter waits for the turn and runs fn in it. It returns ctx's error or ErrClosed if fn was not begun.
+func (db *DB) asWriter(ctx context.Context, fn func()) error {
+	if err := db.takeTurn(ctx); err != nil {
+		return err
 	}
+	defer db.endTurn()
+	fn()
 	return nil
 }
 
-// Commits returns how many commits have written since the file was opened: each is one fsync.
-func (db *DB) Commits() int64 { return db.health.groups.Load() }
+func (db *DB) takeTurn(ctx context.Context) error {
+	select {
+	case db.turn <- struct{}{}:
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	case <-db.closing:
+		return ErrClosed
+	}
+}
+
+// endTurn gives the turn up, wakes commitLoop if there is work for it, and reports whether the -wal should be emptied.
+func (db *DB) endTurn() (long bool) {
+	defer func() { <-db.turn }()
+	was := db.wal.long
+	db.wal.look()
+	if (db.wal.long && !was) || (len(db.queue) > 0 && !db.wal.held) {
+		db.ring()
+	}
+	return db.wal.long
+}
+
+func (db *DB) ring() { offer(db.bell) }
+
+// errand runs fn on the writer's connection between two groups, outside any transaction, with a time limit. fn must end
+// when its context does.
+func (db *DB) errand(ctx context.Context, within time.Duration, fn func(context.Context, *sql.Conn) error) (err error) {
+	if notBegun := db.asWriter(ctx, func() {
+		if err = db.CheckPath(); err != nil { // the open -wal may not belong to the files at the path
+			return
+		}
+		ctx, cancel := context.WithTimeout(context.Background(), within)
+		defer cancel()
+		defer db.activity.enter(Idle)
+		db.activity.enter(Syncing)
+		err = fn(ctx, db.writer.sql)
+	}); notBegun != nil {
+		return notBegun
+	}
+	return err
+}
+
+// BetweenWrites runs fn while this process is in no write transaction, and holds none of the file's locks that would keep
+// another one from writing. fn must not write itself, and BetweenWrites must not be called from inside Update.
+func (db *DB) BetweenWrites(fn func()) {
+	if db.asWriter(context.Background(), fn) != nil { // closed, so no transaction is open
+		fn()
+	}
+}

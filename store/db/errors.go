@@ -3,6 +3,7 @@ package db
 import (
 	"errors"
 	"fmt"
+	"syscall"
 
 	"modernc.org/sqlite"
 	sqlitelib "modernc.org/sqlite/lib"
@@ -104,3 +105,58 @@ func diskFault(err error) error {
 	}
 	return fmt.Errorf("%w: %w", errDisk, err)
 }
+
+// IsFull reports whether SQLite or the system says that the disk is full.
+func IsFull(err error) bool {
+	return errors.Is(err, ErrFull) || platform.IsErrno(err, syscall.ENOSPC) || platform.IsErrno(err, syscall.EDQUOT)
+}
+
+// OrFull wraps the system's errors for a full disk in ErrFull and returns others unchanged.
+func OrFull(err error) error {
+	if IsFull(err) && !errors.Is(err, ErrFull) {
+		return fmt.Errorf("%w: %w", ErrFull, err)
+	}
+	return err
+}
+
+// IsBusy reports whether an error of a connection outside a DB means that another process holds the file.
+func IsBusy(err error) bool { return code(err) == sqlitelib.SQLITE_BUSY }
+
+// Unprepared reports whether SQLite could not compile a statement, as for a missing table.
+func Unprepared(err error) bool { return code(err) == sqlitelib.SQLITE_ERROR }
+
+// ErrAway says that the server can't be reached, or has ended the transaction. Nothing was written, so the returned error
+// is an ErrBusy too. Its text says what to do.
+var ErrAway = errors.New("the database is out of reach")
+
+// serverError gives an error its sentinels without their texts, which speak of a file.
+type serverError struct {
+	error
+	is []error
+}
+
+func (e serverError) Unwrap() []error { return append([]error{e.error}, e.is...) }
+
+func translateServer(err error) error {
+	if _, done := errors.AsType[serverError](err); done {
+		return err
+	}
+	switch postgres.FaultOf(err) {
+	case postgres.Away, postgres.Lost:
+		return serverError{err, []error{ErrAway, ErrBusy}}
+	case postgres.Busy:
+		return serverError{fmt.Errorf("another client holds the database: end its transaction, which pg_stat_activity shows: %w", err), []error{ErrBusy}}
+	case postgres.Full:
+		return serverError{fmt.Errorf("the disk of the PostgreSQL server is full: free some space there: %w", err), []error{ErrFull}}
+	case postgres.Unknown:
+		return serverError{fmt.Errorf("%w: %w", ErrUnknownOutcome, err), nil}
+	case postgres.Sick, postgres.ReadOnly:
+		return serverError{err, []error{errDisk}}
+	case postgres.Refused:
+		return serverError{err, []error{ErrRefused}}
+	}
+	return err
+}
+
+// FromServer reports whether err speaks of a PostgreSQL server. Its text then says what to do.
+func FromServer(err error) bool { return errors.As(err, new(serverError)) }

@@ -1,8 +1,12 @@
 package db
 
 import (
+	"context"
+	"database/sql"
+	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"sync/atomic"
@@ -134,4 +138,148 @@ func (db *DB) mayClose() error {
 		return nil
 	}
 	return err
+}
+
+// SmallFile is the size in bytes up to which a check of the whole file hardly delays a start.
+const SmallFile = 4 << 20
+
+// checkpointLag is how long after the last commit a checkpoint may still write to the file.
+const checkpointLag = 10 * time.Second
+
+// checkPair refuses a file beside a -wal that was written for another state of it, as when an old copy was put back after
+// a power cut. SQLite would lay that -wal over the copy and ruin both. The proof is a file that is whole alone and broken
+// with its -wal. That reads every page, so it is sought only on a suspicion.
+func checkPair(ctx context.Context, path string, opt Options) error {
+	wal, err := os.Stat(path + "-wal")
+	if err != nil || wal.Size() == 0 {
+		return nil
+	}
+	file, err := platform.Stat(path)
+	if errors.Is(err, os.ErrNotExist) || (err == nil && file.Size() == 0) { // SQLite would delete the -wal
+		return Refuse("%[1]s is missing or empty, and %[1]s-wal holds its latest commits: put the file back, or move the -wal away to begin anew; nothing was touched", path)
+	}
+	if err != nil || (!changedAfter(file, wal) && !behindWAL(ctx, path)) {
+		return nil
+	}
+	opt.Report("checking that the file and its -wal belong together")
+	if whole, err := isWhole(ctx, probeDSN(path, false)); err != nil || whole {
+		return nil // Open reports other errors
+	}
+	if whole, err := isWhole(ctx, probeDSN(path, true)); (err != nil || !whole) && !behindWAL(ctx, path) {
+		return nil // the file's own damage
+	}
+	return Refuse("%[1]s does not belong to the -wal beside it: another copy was put in its place, and together they are damaged. "+
+		"Put back the file that was there. To go on with this copy and without the later orders, move %[1]s-wal and %[1]s-shm away "+
+		"and run `comanda doctor --accept-loss`; nothing was touched", path)
+}
+
+// changedAfter reports whether the file was written or renamed after the last commit. A kill in a checkpoint looks the
+// same, and must not delay the start on a large file.
+func changedAfter(file *platform.FileInfo, wal os.FileInfo) bool {
+	after := file.Changed.Sub(wal.ModTime())
+	return after > checkpointLag || (after > 0 && file.Size() <= SmallFile)
+}
+
+// The layout of a -wal, and the one page of a file that is never written (https://sqlite.org/fileformat2.html).
+const (
+	walHeader   = 32
+	frameHeader = 24
+	lockByte    = 1 << 30
+)
+
+// behindWAL reports whether the file is older than the state at which its -wal begins. SQLite keeps no such link between
+// the two. It reads the heads of the frames and a few pages, whatever the file's size.
+func behindWAL(ctx context.Context, path string) bool {
+	wal, err := openWAL(path + "-wal")
+	if err != nil {
+		return false
+	}
+	defer wal.Close()
+	f := readFrames(wal) // before the file, which a checkpoint may advance meanwhile
+	return f.pages > 0 && (f.needMorePages(path) || f.needLaterSequence(ctx, path))
+}
+
+// IsOlderThanWAL is the part of behindWAL that a file which was merely cut short does not meet.
+func IsOlderThanWAL(ctx context.Context, path string) bool {
+	wal, err := openWAL(path + "-wal")
+	if err != nil {
+		return false
+	}
+	defer wal.Close()
+	f := readFrames(wal)
+	return f.pages > 0 && f.needLaterSequence(ctx, path)
+}
+
+// frames describes a -wal.
+type frames struct {
+	wal             io.ReaderAt
+	first           map[int64]int64 // the offset of each page's oldest version
+	pages, pageSize int64           // of the database after the last commit
+}
+
+func readFrames(wal io.ReaderAt) frames {
+	number := func(b []byte) int64 { return int64(binary.BigEndian.Uint32(b)) }
+	head, frame := make([]byte, walHeader), make([]byte, frameHeader)
+	_, err := wal.ReadAt(head, 0)
+	f := frames{wal: wal, first: map[int64]int64{}, pageSize: number(head[8:])}
+	if err != nil || f.pageSize < 512 || f.pageSize > 1<<16 {
+		return f
+	}
+	for at := int64(walHeader); ; at += frameHeader + f.pageSize {
+		if _, err := wal.ReadAt(frame, at); err != nil || !sameSalts(head, frame) {
+			return f
+		}
+		if page := number(frame); f.first[page] == 0 {
+			f.first[page] = at + frameHeader
+		}
+		if pages := number(frame[4:]); pages > 0 {
+			f.pages = pages
+		}
+	}
+}
+
+// needMorePages reports whether the last commit counts on pages that are neither in the file nor in the -wal.
+func (f frames) needMorePages(path string) bool {
+	file, err := os.Stat(path)
+	if err != nil {
+		return false
+	}
+	for page := file.Size()/f.pageSize + 1; page <= f.pages; page++ {
+		if f.first[page] == 0 && page != lockByte/f.pageSize+1 {
+			return true
+		}
+	}
+	return false
+}
+
+// needLaterSequence reports whether the first commit of the -wal follows a sequence number that the file has not reached.
+func (f frames) needLaterSequence(ctx context.Context, path string) bool {
+	alone, err := sql.Open(DriverName, probeDSN(path, true))
+	if err != nil {
+		return false
+	}
+	defer alone.Close()
+	var root, reached int64
+	if alone.QueryRowContext(ctx, `SELECT rootpage FROM sqlite_schema WHERE name = 'sequence'`).Scan(&root) != nil || f.first[root] == 0 {
+		return false
+	}
+	page := make([]byte, f.pageSize)
+	_, err = f.wal.ReadAt(page, f.first[root])
+	return err == nil && alone.QueryRowContext(ctx, sqlSequence).Scan(&reached) == nil && reached < previousIn(page)
+}
+
+// previousIn reads sequence.previous from that table's page; 0 if it is not there. The one cell holds its length, the
+// rowid, the length of the record's header and three types, a byte each, and then value and previous.
+func previousIn(page []byte) (previous int64) {
+	const tableLeaf, head = 13, 6
+	cell := page[min(len(page), int(binary.BigEndian.Uint16(page[8:]))):]
+	if page[0] != tableLeaf || len(cell) < head || cell[2] != 4 {
+		return 0
+	}
+	widthOfType := map[byte]int{1: 1, 2: 2, 3: 3, 4: 4, 5: 6, 6: 8}
+	from := head + widthOfType[cell[4]]
+	for i := from; i < min(len(cell), from+widthOfType[cell[5]]); i++ {
+		previous = previous<<8 | int64(cell[i])
+	}
+	return previous
 }

@@ -6,10 +6,13 @@ import (
 	"database/sql"
 	"errors"
 	"fmt"
+	"io/fs"
+	"net/url"
 	"os"
 	"path/filepath"
-	"regexp"
+	"runtime"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -140,88 +143,6 @@ func (db *DB) HadWAL() bool { return db.hadWAL }
 // Options returns the settings of the file, with their defaults filled in.
 func (db *DB) Options() Options { return db.opt }
 
-// otherAddress matches a mistyped URL and libpq's keywords. Neither may become the name of a file, or be repeated.
-var otherAddress = regexp.MustCompile(`\w\w://|(^| )(host|dbname|password)=`)
-
-// Resolve makes path absolute and follows links, so that all processes use the same -wal and lock files. It refuses
-// paths on which SQLite's locks would not hold. It first recovers a restore that was killed in its swap.
-func Resolve(path string, mustExist bool) (string, error) {
-	if path == "" || path == ":memory:" {
-		return "", Refuse("comanda keeps its orders in a file: give --db a path")
-	}
-	if postgres.IsURL(path) {
-		return "", Refuse("this works on a file, and %s is a PostgreSQL database: see `comanda help postgres`", postgres.Redact(path))
-	}
-	if otherAddress.MatchString(path) {
-		return "", Refuse("--db takes the path of a file, or an address that begins with postgres://")
-	}
-	abs, err := filepath.Abs(path)
-	if err != nil {
-		return "", Refuse("the path %q can't be made absolute: %v", path, err)
-	}
-	if platform.IsShare(abs) { // before any call that would wait for its server
-		return "", refuseNetwork(abs, platform.NetworkFilesystem(abs))
-	}
-	if err := platform.CheckName(abs); err != nil {
-		return "", Refuse("%s can't be used: %v; give --db another path", path, err)
-	}
-	if err := recoverSwap(abs); err != nil {
-		return "", Refuse("a restore of %s has not ended: %v", abs, err)
-	}
-	real, err := platform.RealPath(abs)
-	switch {
-	case err == nil:
-		abs = platform.AsStored(real)
-	case errors.Is(err, os.ErrNotExist) && !mustExist:
-		dir, err := platform.RealPath(filepath.Dir(abs))
-		if err != nil {
-			return "", Refuse("the directory %s does not exist: make it first", filepath.Dir(abs))
-		}
-		if target, err := os.Readlink(abs); err == nil { // a link to where the file will be
-			if !filepath.IsAbs(target) {
-				target = filepath.Join(dir, target)
-			}
-			return Resolve(target, mustExist)
-		}
-		abs = filepath.Join(dir, filepath.Base(abs))
-	case errors.Is(err, os.ErrNotExist):
-		return "", Refuse("there is no file %s: start `comanda serve` once or give --db another path", abs)
-	default:
-		return "", Refuse("%s can't be reached: %v", abs, err)
-	}
-	st, err := platform.Stat(abs)
-	switch {
-	case err == nil && !st.Mode().IsRegular():
-		return "", Refuse("%s is not a regular file: give --db the path of a file", abs)
-	case err == nil && st.Links > 1:
-		return "", Refuse("%s has %d names (hard links): two programs that open it under different ones would each write a -wal of their own, and orders would be lost; remove the other name%s", abs, st.Links, otherName(abs))
-	case err == nil && platform.MountedAlone(abs):
-		return "", Refuse("%s is mounted as a single file: its -wal would lie outside of the mount, where other processes can't find it; mount its directory instead", abs)
-	case err == nil && mustExist && empty(st, abs):
-		return "", refuseEmpty(abs)
-	}
-	if name := platform.NetworkFilesystem(filepath.Dir(abs)); name != "" {
-		return "", refuseNetwork(abs, name)
-	}
-	return abs, nil
-}
-
-func refuseNetwork(path, filesystem string) error {
-	return Refuse("%s lies on a network filesystem (%s) or in a shared folder, where SQLite's locks can't be trusted and orders would be lost: put the file on a local disk, or in a container's named volume", path, filesystem)
-}
-
-func refuseEmpty(path string) error {
-	return Refuse("the file %s is empty: start `comanda serve` once or give --db another path", path)
-}
-
-// empty reports whether there is nothing in a file, nor in the -wal beside it.
-func empty(st os.FileInfo, path string) bool {
-	if st.Size() == 0 {
-		return !hasWAL(path)
-	}
-	return CreationUnfinished(context.Background(), path)
-}
-
 // connect opens the writer, brings the schema up to date, and opens the readers.
 func (db *DB) connect(ctx context.Context) error {
 	if err := checkEngine(EngineVersion); err != nil {
@@ -315,6 +236,145 @@ func (db *DB) openConn(ctx context.Context, dsn string) (*conn, error) {
 	}
 }
 
+// openCheckedWriter opens the writer's connection to a file whose header is in order. It changes no file that it refuses.
+func (db *DB) openCheckedWriter(ctx context.Context) (*conn, error) {
+	w, err := db.openCleanlyClosed(ctx)
+	if err == nil {
+		return w, nil
+	}
+	if errors.Is(err, ErrBusy) { // another try would wait as long again
+		return nil, db.openError(err)
+	}
+	h, err := probe(ctx, db.path)
+	if err != nil {
+		return nil, err
+	}
+	if err := noteRestored(db.path, h, db.opt); err != nil {
+		return nil, err
+	}
+	w, err = db.openWriter(ctx)
+	if err != nil {
+		return nil, db.openError(err)
+	}
+	return w, nil
+}
+
+// errNeedsProbe says that openCleanlyClosed has met something unusual.
+var errNeedsProbe = errors.New("the file's header needs a closer look")
+
+// openCleanlyClosed is the fast path for a file that comanda has closed. It reads the header on the writer's own connection,
+// since probe would parse the whole schema on another one, which is a third of the cost of opening.
+//
+// That connection writes nothing: it keeps the journal mode, and there is no -wal to checkpoint when it closes. If anything
+// is unusual, it is closed again, and the caller's probe finds the cause.
+func (db *DB) openCleanlyClosed(ctx context.Context) (*conn, error) {
+	needsRecovery := hasWAL(db.path) || exists(db.path+"-journal")
+	if needsRecovery || !hasOurMarks(ctx, db.path) {
+		return nil, errNeedsProbe
+	}
+	file, err := platform.Stat(db.path)
+	if err != nil {
+		return nil, err
+	}
+	const fresh = false
+	w, err := db.openConn(ctx, writerDSN(db.path, db.opt.BusyTimeout, db.opt.Synchronous, fresh)+db.opt.otherVFS())
+	if err != nil {
+		db.discardConns()
+		return nil, err
+	}
+	if !hasUsualHeader(ctx, w, db.path) {
+		db.discardConns()
+		return nil, errNeedsProbe
+	}
+	db.identity.file = file
+	return w, nil
+}
+
+// discardConns closes the connections of an attempt that has written nothing, so that another can begin.
+func (db *DB) discardConns() {
+	_ = db.closeConns()
+	db.conns, db.pools = nil, nil
+}
+
+// hasOurMarks reports whether a file without a -wal has comanda's application id, and a version that this program knows.
+// SQLite answers these two pragmas without the schema.
+func hasOurMarks(ctx context.Context, path string) bool {
+	const quiet = true
+	file, err := sql.Open(DriverName, probeDSN(path, quiet))
+	if err != nil {
+		return false
+	}
+	defer file.Close()
+	var app, version int
+	err = file.QueryRowContext(ctx, `PRAGMA application_id`).Scan(&app)
+	if err != nil {
+		return false
+	}
+	err = file.QueryRowContext(ctx, `PRAGMA user_version`).Scan(&version)
+	if err != nil {
+		return false
+	}
+	return version > 0 && checkHeader(path, app, version) == nil
+}
+
+// hasUsualHeader reports whether the file has the settings that comanda gives it. A file that was rebuilt from a dump lacks them.
+func hasUsualHeader(ctx context.Context, c *conn, path string) bool {
+	h, err := scanHeader(ctx, c.sql)
+	if err != nil {
+		return false
+	}
+	return h.wal && h.vacuum == incremental && h.check(path) == nil
+}
+
+// openWriter opens the writer's connection, and makes the file if there is none.
+func (db *DB) openWriter(ctx context.Context) (w *conn, err error) {
+	st, missing := platform.Stat(db.path)
+	fresh := missing != nil || st.Size() == 0
+	dsn := writerDSN(db.path, db.opt.BusyTimeout, db.opt.Synchronous, fresh) + switchToWAL + db.opt.otherVFS()
+	if missing == nil {
+		db.identity.file = st
+		return db.openConn(ctx, dsn)
+	}
+	like, err := newModel(db.path)
+	if err != nil {
+		return nil, err
+	}
+	w, err = db.openConn(ctx, dsn+like.dsn())
+	if err == nil {
+		_ = platform.Protect(db.path) // another user's process may have made it, and the doctor reports a wide one
+	}
+	return w, errors.Join(err, like.remove())
+}
+
+// private is the mode of every file that this program makes. The directory's mode is left to the operator; the doctor
+// warns of a wide one.
+const private fs.FileMode = 0o600
+
+// model is an empty private file whose mode SQLite copies to a new database, whatever the umask; the -wal and the -shm
+// inherit it. We don't create the database ourselves, because closing a descriptor of it would drop this process's
+// locks (https://sqlite.org/howtocorrupt.html, 2.2).
+type model string
+
+func newModel(path string) (model, error) {
+	f, err := os.CreateTemp(filepath.Dir(path), ".comanda-new-*") // 0600 less the umask
+	if err != nil {
+		return "", fmt.Errorf("make a file beside it: %w", err)
+	}
+	m := model(f.Name())
+	if err := f.Chmod(private); err != nil && runtime.GOOS != "windows" {
+		f.Close()
+		return "", fmt.Errorf("set the mode of a file beside it: %w", err)
+	}
+	return m, f.Close()
+}
+
+// dsn is the part of a DSN that names the model; SQLite reads %XX there and takes a plus as it is.
+func (m model) dsn() string {
+	return "&modeof=" + strings.ReplaceAll(url.QueryEscape(string(m)), "+", "%20")
+}
+
+func (m model) remove() error { return platform.Remove(string(m)) }
+
 // Close waits for queued writes, then closes the readers and last the writer, which checkpoints and removes the -wal.
 // It returns ErrMoved and closes nothing when that would harm other files at the path (see mayClose).
 func (db *DB) Close() error {
@@ -349,14 +409,4 @@ func (db *DB) closeConns() error {
 		errs = append(errs, db.pools[i].Close())
 	}
 	return errors.Join(errs...)
-}
-
-// otherName words a second name beside the file, such as a killed restore of an earlier release leaves, or is "".
-func otherName(path string) string {
-	for _, name := range platform.PathsWithPrefix(path) {
-		if name != path && platform.SameFile(name, path) {
-			return ", " + name + ", and if a restore was interrupted, run it again"
-		}
-	}
-	return ""
 }

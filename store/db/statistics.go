@@ -4,11 +4,7 @@ import (
 	"context"
 	"database/sql"
 	"fmt"
-	"regexp"
 	"strings"
-	"sync"
-
-	"comanda/schema"
 )
 
 // ANALYZE holds the write lock and reads every page of every index, whatever analysis_limit says. So only tables of up to
@@ -22,21 +18,6 @@ const (
 )
 
 const sqlTables = `SELECT name FROM sqlite_schema WHERE type = 'table'`
-
-// AndOwnTable adds the condition that a column names a table of comanda's, and none that an application keeps in the file.
-func AndOwnTable(column string) string { return ` AND ` + column + ` IN (` + ownTables() + `)` }
-
-var ownTables = sync.OnceValue(func() string {
-	steps, _ := schema.Steps() // no file is open if they can't be read
-	var names []string
-	made := regexp.MustCompile(`(?m)^CREATE TABLE (\w+)`)
-	for _, step := range steps {
-		for _, m := range made.FindAllStringSubmatch(step.SQL, -1) {
-			names = append(names, `'`+m[1]+`'`)
-		}
-	}
-	return strings.Join(names, ", ")
-})
 
 // Optimize refreshes the query planner's statistics, one table between two commits. Its cost does not grow with the
 // file. ErrBusy is as for Checkpoint.

@@ -3,70 +3,10 @@ package db
 import (
 	"cmp"
 	"context"
-	"database/sql"
 	"errors"
-	"sync"
-	"time"
 
 	"comanda/store/db/postgres"
 )
-
-// conn is one connection with its prepared statements. One goroutine uses it at a time, except that cutShort rolls
-// back beside a reader.
-type conn struct {
-	sql     *sql.Conn
-	handle  uintptr          // the sqlite3 pointer, on a file
-	direct  *direct          // of a file's writer
-	session *postgres.Conn   // on a server
-	guesses postgres.Guesses // of its drafts
-
-	cacheIsSized bool // of a file's reader; see readerCache
-
-	mu       sync.Mutex
-	prepared map[string]*sql.Stmt // by text; the texts are constants, so the map is bounded
-}
-
-// close gives the connection back to its pool. SQLite keeps a connection open, and its -wal with
-// it, for as long as it has a statement.
-func (c *conn) close() error {
-	if c.direct != nil {
-		c.direct.close()
-	}
-	var errs []error
-	for _, s := range c.prepared {
-		errs = append(errs, s.Close())
-	}
-	return errors.Join(append(errs, c.sql.Close())...)
-}
-
-func (c *conn) stmt(ctx context.Context, text string) (*sql.Stmt, error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if s := c.prepared[text]; s != nil {
-		return s, nil
-	}
-	s, err := c.sql.PrepareContext(ctx, text)
-	if err != nil {
-		return nil, err
-	}
-	c.prepared[text] = s
-	return s, nil
-}
-
-// exec runs a statement such as BEGIN. It returns no row count, since SQLite would repeat that of the previous
-// statement.
-func (c *conn) exec(ctx context.Context, text string) error {
-	if c.direct != nil {
-		_, err := c.direct.exec(text, nil)
-		return err
-	}
-	s, err := c.stmt(ctx, text)
-	if err != nil {
-		return err
-	}
-	_, err = s.ExecContext(ctx)
-	return err
-}
 
 // Tx is one transaction. After a statement has failed, every further one returns the same error: SQLite may have
 // rolled back, and later statements would then commit one by one.
@@ -131,18 +71,6 @@ func (tx *Tx) exec(use postgres.Use, text string, args []any) (changed int64, er
 	return changed, nil
 }
 
-func (c *conn) change(ctx context.Context, text string, args []any) (int64, error) {
-	s, err := c.stmt(ctx, text)
-	if err != nil {
-		return 0, err
-	}
-	result, err := s.ExecContext(ctx, args...)
-	if err != nil {
-		return 0, err
-	}
-	return result.RowsAffected()
-}
-
 // Find reads one row into dest and reports whether there was one.
 func (tx *Tx) Find(text string, args []any, dest ...any) (found bool, err error) {
 	err = tx.Each(text, args, func(scan func(...any) error) error {
@@ -169,24 +97,6 @@ func (tx *Tx) Each(text string, args []any, row func(scan func(...any) error) er
 		return tx.fail(err)
 	}
 	return nil
-}
-
-func (c *conn) each(ctx context.Context, text string, args []any, row func(scan func(...any) error) error) error {
-	s, err := c.stmt(ctx, text)
-	if err != nil {
-		return err
-	}
-	rows, err := s.QueryContext(ctx, args...)
-	if err != nil {
-		return err
-	}
-	defer rows.Close()
-	for rows.Next() {
-		if err := row(rows.Scan); err != nil {
-			return err
-		}
-	}
-	return rows.Err()
 }
 
 // begin precedes each statement. On a server it may already have the statement's result.
@@ -241,25 +151,29 @@ func (tx *Tx) writeSeq() error {
 	return err
 }
 
-// View runs fn on one snapshot of the file. ctx bounds the wait for a connection. The transaction ends after
-// Options.ReadFor, so longer work reads in pages, one View each. It returns fn's error, ctx's error, ErrTooLong,
-// ErrClosed, ErrMoved or ErrOtherSchema. After an error the results of fn must not be used.
-func (db *DB) View(ctx context.Context, fn func(*Tx) error) error {
-	return db.view(ctx, db.readLimit(ctx), fn)
+// Seq hands out the next number of the one sequence over all tables.
+func (tx *Tx) Seq() (int64, error) { return tx.Seqs(1) }
+
+// Memo keeps the latest result of a read until its transaction changes any row. SQLite counts those changes, triggers included,
+// so no writer needs to know of it. On a server it keeps nothing, since a draft must record every read.
+// The zero value is ready, and serves one transaction.
+type Memo[Key comparable, Result any] struct {
+	isSet   bool
+	changes int64
+	key     Key
+	result  Result
 }
 
-func (db *DB) view(ctx context.Context, limit time.Duration, fn func(*Tx) error) (err error) {
-	r, beginErr := db.beginRead(ctx, context.Background(), limit, true)
-	if beginErr != nil {
-		return beginErr
+// Get returns the result of read, which must depend on key and the database alone.
+func (m *Memo[Key, Result]) Get(tx *Tx, key Key, read func() (Result, error)) (Result, error) {
+	if tx.conn.handle == 0 || tx.err != nil {
+		return read()
 	}
-	defer func() { err = db.endRead(r, err) }()
-	tx := &Tx{conn: r.conn, ctx: r.ctx, now: db.readClocks()}
-	if err := db.seam.checkRead(tx); err != nil {
-		return err
+	changes := tx.conn.totalChanges()
+	if m.isSet && m.key == key && m.changes == changes {
+		return m.result, nil
 	}
-	if err := tx.viewed(fn(tx)); err != nil {
-		return err
-	}
-	return db.CheckPath()
+	result, err := read()
+	*m = Memo[Key, Result]{isSet: err == nil, changes: changes, key: key, result: result}
+	return result, err
 }

@@ -1,10 +1,14 @@
 package postgres
 
 import (
+	"crypto/rand"
 	"database/sql/driver"
+	"encoding/binary"
+	"encoding/json"
 	"fmt"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 )
@@ -268,4 +272,144 @@ func formOf(statement string) *form {
 	}
 	forms.Store(statement, f)
 	return f
+}
+
+// Guesses are what earlier drafts have learnt. A guess that is trusted is not rehearsed; the commit checks it like any
+// other. One goroutine uses them at a time, and the zero value is ready.
+type Guesses struct {
+	Wary bool // trusts no read, for drafts that no commit checks
+
+	reads   map[string][]*memory // by text, the last used first
+	doubted map[string]int       // writes by text: so many rehearsals must bear the guess out
+}
+
+// memory is the last answer to a read with certain arguments.
+type memory struct {
+	args   string
+	result Result
+	streak int
+}
+
+const (
+	trustAfter    = 8 // equal answers in a row
+	memoriesAText = 4
+	memoryBytes   = 16 << 10 // a longer answer is not kept
+)
+
+func (g *Guesses) find(key stepKey) *memory {
+	for _, m := range g.reads[key.text] {
+		if m.args == key.args && key.after == 0 {
+			return m
+		}
+	}
+	return nil
+}
+
+// read guesses the last answer, or else that there are no rows.
+func (g *Guesses) read(key stepKey) (guess Result, trusted bool) {
+	if m := g.find(key); m != nil {
+		return m.result, m.streak >= trustAfter && !g.Wary
+	}
+	return Result{}, false
+}
+
+// learn takes a rehearsal's answer to a step.
+func (g *Guesses) learn(s *step, r Result) {
+	switch {
+	case s.writes() && s.agrees(r) && g.doubted[s.Text] > 0:
+		g.doubted[s.Text]--
+	case s.writes() && g.doubted[s.Text] > 0:
+		g.distrustWrite(s.Text)
+	case r.size() > memoryBytes:
+		g.distrustRead(s.key)
+	case s.key.after == 0:
+		m := g.find(s.key)
+		if m == nil || !slices.Equal(m.result.lines, r.lines) {
+			m = &memory{args: s.key.args, result: r}
+		}
+		m.streak++
+		others := slices.DeleteFunc(g.reads[s.Text], func(old *memory) bool { return old.args == m.args })
+		if g.reads == nil {
+			g.reads = map[string][]*memory{}
+		}
+		g.reads[s.Text] = slices.Insert(others[:min(len(others), memoriesAText-1)], 0, m)
+	}
+}
+
+func (g *Guesses) distrustRead(key stepKey) {
+	if m := g.find(key); m != nil {
+		m.streak = 0
+	}
+}
+
+func (g *Guesses) distrustWrite(text string) {
+	if g.doubted == nil {
+		g.doubted = map[string]int{}
+	}
+	g.doubted[text] = trustAfter
+}
+
+// Numbers stand in for a draft's sequence numbers, which are known only under the lock. They follow a random number of
+// 19 digits, so they sort after all real ones, and no text of a user holds one. The server puts the real ones in their
+// place, in numbers and in texts. They must not be hashed, and mean nothing after the commit.
+type Numbers struct {
+	Before int64 // stands for the last number that was taken before the draft
+	Taken  int64
+	digits string // that all of them begin with
+}
+
+// MostNumbers bounds Taken.
+const MostNumbers = 999_999
+
+const numberDigits = 19
+
+func newNumbers() Numbers {
+	var random [8]byte
+	_, _ = rand.Read(random[:]) // it never fails
+	head := 4e12 + int64(binary.BigEndian.Uint64(random[:])%4e12)
+	return Numbers{Before: head * (MostNumbers + 1), digits: strconv.FormatInt(head, 10)}
+}
+
+// How an argument goes to the server.
+const (
+	asItIs    = '-'
+	asNumber  = 'n' // to be added to the last committed number
+	asPieces  = 't' // a JSON array of texts and such numbers
+	asNothing = '!' // it can't be sent
+)
+
+// place returns an argument for a batch in which other drafts take so many numbers first.
+func (n Numbers) place(arg any, others int64) (_ any, how byte) {
+	switch v := arg.(type) {
+	case int64:
+		if n.holds(v) {
+			return v - n.Before + others, asNumber
+		}
+	case []byte:
+		if strings.Contains(string(v), n.digits) {
+			return arg, asNothing
+		}
+	case string:
+		if strings.Contains(v, n.digits) {
+			pieces, _ := json.Marshal(n.pieces(Storable(v), others)) // texts and numbers always can be
+			return string(pieces), asPieces
+		}
+	}
+	return arg, asItIs
+}
+
+func (n Numbers) holds(number int64) bool { return number >= n.Before && number <= n.Before+n.Taken }
+
+func (n Numbers) pieces(text string, others int64) (all []any) {
+	for from := 0; ; {
+		i := strings.Index(text[from:], n.digits)
+		if i += from; i < from || i+numberDigits > len(text) {
+			return append(all, text)
+		}
+		if number, err := strconv.ParseInt(text[i:i+numberDigits], 10, 64); err == nil && n.holds(number) {
+			all, text, from = append(all, text[:i], number-n.Before+others), text[i+numberDigits:], 0
+		} else {
+			from = i + 1
+		}
+	}
 }

@@ -1,6 +1,7 @@
 package db
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -12,9 +13,85 @@ import (
 	"syscall"
 	"time"
 
+	"comanda/schema/health"
 	languages "comanda/schema/translate"
 	"comanda/store/platform"
 )
+
+// Space is how full a filesystem is. Free and Total are bytes; Free counts those available without privileges. Used
+// and UsedFiles are per cent, rounded up; UsedFiles is 0 where the number of files has no limit.
+type Space struct {
+	Free, Total     uint64
+	Used, UsedFiles int
+	Filesystem      string // "ext4", "tmpfs", "FAT"
+}
+
+// SpaceUnder returns the use and the type of the filesystem of dir.
+func SpaceUnder(dir string) (Space, error) {
+	u, err := platform.UsageOf(dir)
+	if err != nil {
+		return Space{}, err
+	}
+	return Space{Free: u.Free, Total: u.Total, Used: percent(u.Used, u.Free), UsedFiles: percent(u.UsedFiles, u.FreeFiles), Filesystem: u.Filesystem}, nil
+}
+
+// Volatile reports whether the disk forgets everything when the power is cut.
+func (s Space) Volatile() bool { return s.Filesystem == "tmpfs" }
+
+// How full a disk may be, in per cent.
+const (
+	// NearlyFull causes a warning.
+	NearlyFull = 95
+	// TooFull stops optional writes: refused bodies, the passes of relays, the planner's statistics. Orders, tickets and
+	// their results are written as long as they fit.
+	TooFull = 98
+)
+
+// percent is how much of a whole is used, in per cent.
+func percent(used, free uint64) int {
+	if used+free == 0 {
+		return 0
+	}
+	return int((used*100 + used + free - 1) / (used + free))
+}
+
+// MeasureSpace returns how full the disk is and updates Tight. It blocks while the disk does not answer.
+func (db *DB) MeasureSpace() (Space, error) {
+	s, err := db.opt.Space(filepath.Dir(db.path))
+	if err != nil {
+		return s, fmt.Errorf("ask how full the disk is: %w", err)
+	}
+	db.tight.Store(s.Used >= TooFull)
+	return s, nil
+}
+
+// Tight reports whether MeasureSpace last found the disk TooFull.
+func (db *DB) Tight() bool { return db.tight.Load() }
+
+// Problems has the warning for a nearly full disk.
+func (s Space) Problems() health.List {
+	switch {
+	case s.Used >= TooFull:
+		return health.List{health.New(health.DiskTooFull, "", "Percent", s.Used)}
+	case s.Used >= NearlyFull:
+		return health.List{health.New(health.DiskNearlyFull, "", "Percent", s.Used)}
+	case s.UsedFiles >= NearlyFull:
+		return health.List{health.New(health.TooManyFiles, "", "Percent", s.UsedFiles)}
+	}
+	return nil
+}
+
+// Words is the sentence of Problems, or "".
+func (s Space) Words() string { return s.Problems().String() }
+
+// FolderTroubles has the warning for a file in a folder that a cloud service syncs. It does not touch the disk.
+func (db *DB) FolderTroubles() health.List {
+	service := platform.SyncedBy(filepath.Dir(db.path))
+	if service == "" || db.OnServer() {
+		return nil
+	}
+	return health.List{health.New(health.SyncedFolder, "", "Service", service)}
+}
 
 // The ballast, PATH.ballast, is a file that only reserves disk space. On a full disk it is given up (emptied):
 // accepted orders finish in the freed space and new ones are refused, until there is room to fill it again. Its size
@@ -242,19 +319,6 @@ func (db *DB) makeRoom(err error) bool {
 	return gave
 }
 
-// IsFull reports whether SQLite or the system says that the disk is full.
-func IsFull(err error) bool {
-	return errors.Is(err, ErrFull) || platform.IsErrno(err, syscall.ENOSPC) || platform.IsErrno(err, syscall.EDQUOT)
-}
-
-// OrFull wraps the system's errors for a full disk in ErrFull and returns others unchanged.
-func OrFull(err error) error {
-	if IsFull(err) && !errors.Is(err, ErrFull) {
-		return fmt.Errorf("%w: %w", ErrFull, err)
-	}
-	return err
-}
-
 // GiveUpBallast empties the ballast for a write beside SQLite that met a full disk, and reports whether that made room.
 func (db *DB) GiveUpBallast() bool { return db.ballast.giveUp() }
 
@@ -270,4 +334,56 @@ func (db *DB) Ballast() BallastState {
 	path := BallastPath(db.path)
 	st, err := platform.Lstat(path)
 	return BallastState{Held: ballastHeld(path), Want: ballastFor(db.path), Exists: err == nil, Foreign: err == nil && !ofItsOwn(st)}
+}
+
+// The ballast of a file whose loss would matter begins with a mark, by which a start tells that loss from a deleted practice file.
+const (
+	markPrefix = "comanda shop "
+	markBytes  = 128
+)
+
+// MarkBallast writes the mark with the shop's name, or erases it. It does nothing without Options.Ballast.
+func (db *DB) MarkBallast(matters bool, shop string) error {
+	b := &db.ballast
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.mark = ""
+	if matters {
+		b.mark = markPrefix + shop + "\n"
+	}
+	if was, marked := ShopOfBallast(db.path); b.size == 0 || ballastHeld(b.path) == 0 || (marked == matters && (was == shop || !marked)) {
+		return nil // a refill writes it
+	}
+	f, err := os.OpenFile(b.path, os.O_RDWR|platform.NoFollow, 0)
+	if err != nil {
+		return err
+	}
+	return errors.Join(b.writeMark(f), f.Sync(), f.Close())
+}
+
+func (b *ballast) writeMark(f *os.File) error {
+	var head [markBytes]byte
+	copy(head[:], b.mark)
+	_, err := f.WriteAt(head[:], 0)
+	return err
+}
+
+// ShopOfBallast reads the mark beside the file at path, which need not exist.
+func ShopOfBallast(path string) (shop string, marked bool) {
+	if st, err := platform.Lstat(BallastPath(path)); err != nil || !ofItsOwn(st) {
+		return "", false
+	}
+	f, err := os.OpenFile(BallastPath(path), os.O_RDONLY|platform.NoFollow, 0)
+	if err != nil {
+		return "", false
+	}
+	defer f.Close()
+	head := make([]byte, markBytes)
+	_, _ = f.ReadAt(head, 0) // an emptied one has no mark
+	head, marked = bytes.CutPrefix(head, []byte(markPrefix))
+	name, _, ended := bytes.Cut(head, []byte("\n"))
+	if !marked || !ended {
+		return "", false
+	}
+	return string(name), true
 }

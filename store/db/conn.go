@@ -3,16 +3,171 @@ package db
 import (
 	"context"
 	"database/sql"
+	"errors"
 	"fmt"
 	"net/url"
+	"reflect"
 	"strconv"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"time"
 
+	"modernc.org/libc"
 	sqlitelib "modernc.org/sqlite/lib"
 
+	"comanda/store/db/postgres"
 	"comanda/store/platform"
 )
+
+// conn is one connection with its prepared statements. One goroutine uses it at a time, except that cutShort rolls
+// back beside a reader.
+type conn struct {
+	sql     *sql.Conn
+	handle  uintptr          // the sqlite3 pointer, on a file
+	direct  *direct          // of a file's writer
+	session *postgres.Conn   // on a server
+	guesses postgres.Guesses // of its drafts
+
+	cacheIsSized bool // of a file's reader; see readerCache
+
+	mu       sync.Mutex
+	prepared map[string]*sql.Stmt // by text; the texts are constants, so the map is bounded
+}
+
+// close gives the connection back to its pool. SQLite keeps a connection open, and its -wal with
+// it, for as long as it has a statement.
+func (c *conn) close() error {
+	if c.direct != nil {
+		c.direct.close()
+	}
+	var errs []error
+	for _, s := range c.prepared {
+		errs = append(errs, s.Close())
+	}
+	return errors.Join(append(errs, c.sql.Close())...)
+}
+
+func (c *conn) stmt(ctx context.Context, text string) (*sql.Stmt, error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if s := c.prepared[text]; s != nil {
+		return s, nil
+	}
+	s, err := c.sql.PrepareContext(ctx, text)
+	if err != nil {
+		return nil, err
+	}
+	c.prepared[text] = s
+	return s, nil
+}
+
+// exec runs a statement such as BEGIN. It returns no row count, since SQLite would repeat that of the previous
+// statement.
+func (c *conn) exec(ctx context.Context, text string) error {
+	if c.direct != nil {
+		_, err := c.direct.exec(text, nil)
+		return err
+	}
+	s, err := c.stmt(ctx, text)
+	if err != nil {
+		return err
+	}
+	_, err = s.ExecContext(ctx)
+	return err
+}
+
+func (c *conn) change(ctx context.Context, text string, args []any) (int64, error) {
+	s, err := c.stmt(ctx, text)
+	if err != nil {
+		return 0, err
+	}
+	result, err := s.ExecContext(ctx, args...)
+	if err != nil {
+		return 0, err
+	}
+	return result.RowsAffected()
+}
+
+func (c *conn) each(ctx context.Context, text string, args []any, row func(scan func(...any) error) error) error {
+	s, err := c.stmt(ctx, text)
+	if err != nil {
+		return err
+	}
+	rows, err := s.QueryContext(ctx, args...)
+	if err != nil {
+		return err
+	}
+	defer rows.Close()
+	for rows.Next() {
+		if err := row(rows.Scan); err != nil {
+			return err
+		}
+	}
+	return rows.Err()
+}
+
+func (c *conn) totalChanges() int64 {
+	if c.direct != nil {
+		return c.direct.totalChanges()
+	}
+	tls := libc.NewTLS()
+	defer tls.Close()
+	return sqlitelib.Xsqlite3_total_changes64(tls, c.handle)
+}
+
+// findHandle gets the sqlite3 pointer from the driver, for interrupt. The driver itself interrupts only the first step
+// of a query.
+func (c *conn) findHandle() error {
+	return c.sql.Raw(func(driverConn any) error {
+		v := reflect.Indirect(reflect.ValueOf(driverConn))
+		if v.Kind() == reflect.Struct {
+			v = v.FieldByName("db")
+		}
+		if !v.IsValid() || v.Kind() != reflect.Uintptr || v.Uint() == 0 {
+			return errors.New("the SQLite driver's queries can't be interrupted")
+		}
+		c.handle = uintptr(v.Uint())
+		return nil
+	})
+}
+
+// interrupt ends the connection's running statements. Later ones are not affected.
+func (c *conn) interrupt() {
+	tls := libc.NewTLS()
+	defer tls.Close()
+	sqlitelib.Xsqlite3_interrupt(tls, c.handle)
+}
+
+// growLookaside gives a new connection room for its small allocations (https://sqlite.org/malloc.html#lookaside). Prepared
+// statements fill the default, and each value of each row then goes through the driver's one allocator and its lock.
+func (c *conn) growLookaside() {
+	// The statements that take orders and settle their tickets keep thousands of allocations, mostly for their triggers. SQLite
+	// cuts part of this memory into slots of 128 bytes, which gives 6,800 in all.
+	const slotBytes, slots = 512, 3000
+	c.configure(sqlitelib.SQLITE_DBCONFIG_LOOKASIDE, uintptr(0), int32(slotBytes), int32(slots)) // a refusal costs only speed
+}
+
+// stabilizePlans turns on the query planner stability guarantee (https://sqlite.org/queryplanner-ng.html#qpstab), under
+// which no plan depends on a bound value. Without it SQLite compiles a statement again at every call if it has a bound
+// LIMIT, or compares a parameter with a column that a partial index tests. So a statement gets a partial index only if its
+// own text implies the index's condition.
+func (c *conn) stabilizePlans() error {
+	const on, noReadBack = int32(1), uintptr(0)
+	result := c.configure(sqlitelib.SQLITE_DBCONFIG_ENABLE_QPSG, on, noReadBack)
+	if result != sqlitelib.SQLITE_OK {
+		return fmt.Errorf("turn on SQLite's query planner stability guarantee: result code %d", result)
+	}
+	return nil
+}
+
+// configure calls sqlite3_db_config, and returns its result code.
+func (c *conn) configure(option int32, values ...any) int32 {
+	tls, args := libc.NewTLS(), libc.NewVaList(values...)
+	defer tls.Close()
+	defer libc.Xfree(tls, args)
+	return sqlitelib.Xsqlite3_db_config(tls, c.handle, option, args)
+}
 
 // This file is what differs between SQLite and another database: how a connection is opened and
 // checked, how a write transaction begins, and the engine's version. The statements elsewhere use
@@ -161,4 +316,28 @@ func olderVersion(a, b string) bool {
 		}
 	}
 	return false
+}
+
+// statementObserver is nil in the program.
+var statementObserver atomic.Pointer[func(path, text string)]
+
+// ObserveStatements has every database of this process tell fn, when it closes, which statements its transactions have run.
+// It is for tests, which can't reach the options of a database that a command opens.
+func ObserveStatements(fn func(path, text string)) { statementObserver.Store(&fn) }
+
+func (db *DB) reportStatements() {
+	observe := statementObserver.Load()
+	if observe == nil {
+		return
+	}
+	for _, c := range db.conns {
+		for text := range c.prepared {
+			(*observe)(db.path, text)
+		}
+	}
+	if db.writer.direct != nil {
+		for text := range db.writer.direct.prepared {
+			(*observe)(db.path, text)
+		}
+	}
 }

@@ -2,11 +2,62 @@ package db
 
 import (
 	"context"
+	"database/sql"
 	"errors"
 	"fmt"
 	"sync"
 	"time"
 )
+
+// View runs fn on one snapshot of the file. ctx bounds the wait for a connection. The transaction ends after
+// Options.ReadFor, so longer work reads in pages, one View each. It returns fn's error, ctx's error, ErrTooLong,
+// ErrClosed, ErrMoved or ErrOtherSchema. After an error the results of fn must not be used.
+func (db *DB) View(ctx context.Context, fn func(*Tx) error) error {
+	return db.view(ctx, db.readLimit(ctx), fn)
+}
+
+func (db *DB) view(ctx context.Context, limit time.Duration, fn func(*Tx) error) (err error) {
+	r, beginErr := db.beginRead(ctx, context.Background(), limit, true)
+	if beginErr != nil {
+		return beginErr
+	}
+	defer func() { err = db.endRead(r, err) }()
+	tx := &Tx{conn: r.conn, ctx: r.ctx, now: db.readClocks()}
+	if err := db.seam.checkRead(tx); err != nil {
+		return err
+	}
+	if err := tx.viewed(fn(tx)); err != nil {
+		return err
+	}
+	return db.CheckPath()
+}
+
+// OwnReader opens a read-only connection beside the pool, for a long examination. done closes it.
+func (db *DB) OwnReader(ctx context.Context) (c *sql.Conn, done func() error, err error) {
+	return db.seam.ownReader(ctx)
+}
+
+// aside opens a connection for one piece of work that may take long, beside the writer and the readers.
+func (db *DB) aside(ctx context.Context, dsn string) (*sql.Conn, func() error, error) {
+	if err := db.CheckPath(); err != nil { // the path may name another file
+		return nil, nil, err
+	}
+	pool, err := sql.Open(DriverName, dsn+db.opt.otherVFS())
+	if err != nil {
+		return nil, nil, err
+	}
+	return onlyConn(ctx, pool)
+}
+
+// onlyConn returns the one connection of a pool, and the function that closes both.
+func onlyConn(ctx context.Context, pool *sql.DB) (*sql.Conn, func() error, error) {
+	pool.SetMaxOpenConns(1)
+	c, err := pool.Conn(ctx)
+	if err != nil {
+		return nil, nil, errors.Join(translate(err), pool.Close())
+	}
+	return c, func() error { return errors.Join(c.Close(), pool.Close()) }, nil
+}
 
 // readFor is how long one read may last. SQLite can't restart its -wal while an older snapshot is read, so an endless
 // read would let it grow without bound.
@@ -164,4 +215,38 @@ func (s *reads) hurry(limit time.Duration, why string) {
 			r.cancel(tooLong{limit, why})
 		}
 	}
+}
+
+// readerPool holds the idle read connections.
+//
+// A file's pool hands out the one that came back last. So a quiet shop keeps its statements prepared and its pages cached
+// on one connection, and not on each in turn. A server's connections take turns, so that none lies unused for long.
+type readerPool struct {
+	free    chan struct{} // has one element for each idle connection; receive one before take
+	inTurns bool
+
+	mu   sync.Mutex
+	idle []*conn
+}
+
+// take returns an idle connection to a caller that has received from free.
+func (p *readerPool) take() *conn {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.inTurns {
+		c := p.idle[0]
+		p.idle = p.idle[1:]
+		return c
+	}
+	last := len(p.idle) - 1
+	c := p.idle[last]
+	p.idle = p.idle[:last]
+	return c
+}
+
+func (p *readerPool) put(c *conn) {
+	p.mu.Lock()
+	p.idle = append(p.idle, c)
+	p.mu.Unlock()
+	p.free <- struct{}{}
 }
