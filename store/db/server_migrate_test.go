@@ -47,24 +47,26 @@ func newerBy(more ...string) Options {
 
 func TestServerRollingUpgrade(t *testing.T) {
 	url := serverURL(t)
-	const compatible, breaking = `ALTER TABLE notes ALTER n TYPE bigint; UPDATE writer SET oldest = version - 1`, `DROP TABLE notes`
+	const step, otherStep = `ALTER TABLE notes ALTER n TYPE numeric`, `DROP TABLE notes`
 	write := func(tx *Tx) error { _, err := tx.Exec(`INSERT INTO notes VALUES (1) RETURNING n`); return err }
 	old := openWithNotes(t, url, Options{})
 
 	dump := holdOpen(t, url, `SET idle_in_transaction_session_timeout = '30s'; `+sqlNotes)
-	_, err := Open(t.Context(), url, newerBy(compatible))
+	_, err := Open(t.Context(), url, newerBy(step))
 	wantSentence(t, err, ErrRefused, "pg_dump")
 	update(t, old, write)
 	_ = dump.Rollback()
 
-	for _, db := range []*DB{open(t, url, newerBy(compatible)), old, open(t, url, Options{})} {
-		update(t, db, write)
-	}
-	wantNumber(t, old, 4, sqlNotes)
-	_, err = Open(t.Context(), url, newerBy(breaking))
+	// Another client changes the result type of a prepared statement. That is no migration, so the process goes on.
+	askServer(t, url, `ALTER TABLE notes ALTER n TYPE bigint`)
+	update(t, old, write)
+
+	upgraded := open(t, url, newerBy(step))
+	update(t, upgraded, write)
+	wantNumber(t, upgraded, 3, sqlNotes)
+	_, err = Open(t.Context(), url, newerBy(otherStep))
 	wantSentence(t, err, ErrRefused, "another build")
 
-	open(t, url, newerBy(compatible, breaking))
 	wantSentence(t, old.Update(t.Context(), write), ErrOtherSchema, "")
 	wantSentence(t, old.View(t.Context(), func(*Tx) error { return nil }), ErrOtherSchema, "")
 	_, err = Open(t.Context(), url, Options{})

@@ -19,7 +19,7 @@ const (
 	ofNoExtension = `NOT EXISTS (SELECT 1 FROM pg_depend WHERE classid = 'pg_class'::regclass AND objid = c.oid AND deptype = 'e')`
 	sqlChecksum   = `SELECT checksum FROM schema_steps WHERE version = $1`
 	sqlNoteStep   = `INSERT INTO schema_steps (version, name, checksum, applied_at) VALUES ($1, $2, $3, now_ms())`
-	// A step that older programs can work with sets oldest back.
+	// Released programs compare their schema with oldest, so raising it stops them.
 	sqlSetVersion = `UPDATE writer SET oldest = $1, version = $1`
 )
 
