@@ -150,7 +150,7 @@ func (cache *DigestCache) Of(ctx context.Context, db *DB) (string, error) {
 	return cache.digest, nil
 }
 
-// An application may keep its own tables in comanda's file. This file keeps an upgrade from taking their names.
+// An upgrade must not take a name that the application uses. refuseTakenNames checks that before the first step.
 
 var createsObject = regexp.MustCompile(`(?m)^(?:CREATE (?:UNIQUE )?(?:TABLE|INDEX|VIEW|TRIGGER)|ALTER TABLE \w+ RENAME TO) (\w+)`)
 

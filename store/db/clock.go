@@ -35,12 +35,12 @@ type moment struct {
 
 // The two clocks count as read together within togetherMS. A process that was paused in between reads them again.
 const (
-	togetherMS    = 100
-	togetherTries = 3
+	togetherMS       = 100
+	togetherAttempts = 3
 )
 
 func (db *DB) readClocks() (m moment) {
-	for range togetherTries {
+	for range togetherAttempts {
 		_, before := db.AgeClock()
 		m.wall = db.opt.Now().UnixMilli()
 		if boot, after := db.AgeClock(); after-before <= togetherMS {

@@ -18,11 +18,11 @@ import (
 // member is one caller's part of a group commit.
 type member struct {
 	fn    func(*Tx) error
-	keys  []string     // nil unless it may go as a draft; see UpdateOptimistic
+	keys  []string     // nil unless it may run as an optimistic transaction; see UpdateOptimistic
 	state atomic.Int32 // waiting → started | withdrawn
 	done  chan error
 
-	patient bool // see afterWait
+	waitsForTables bool // see afterWait
 }
 
 const (
@@ -80,7 +80,7 @@ func (db *DB) update(ctx context.Context, keys []string, fn func(*Tx) error) err
 // Queued is how many calls of Update wait for the next group.
 func (db *DB) Queued() int { return len(db.queue) }
 
-func (db *DB) gather(first *member) []*member {
+func (db *DB) nextGroup(first *member) []*member {
 	// On one processor no other goroutine may run during a short commit, so every group would have one member.
 	if runtime.GOMAXPROCS(0) == 1 {
 		runtime.Gosched()
@@ -106,8 +106,8 @@ func (db *DB) gather(first *member) []*member {
 func (db *DB) commitGroup(group []*member) (err error) {
 	defer db.activity.enter(Idle)
 	commits, failure := db.health.groups.Load(), db.health.last.Load()
-	group = db.commitDrafts(group)
-	for try := 0; len(group) > 0 && try < lostTries && (try == 0 || isLost(err)); try++ {
+	group = db.commitOptimistic(group)
+	for try := 0; len(group) > 0 && try < lostAttempts && (try == 0 || isLost(err)); try++ {
 		group, err = db.tryGroup(group)
 	}
 	answer(group, err)
@@ -121,7 +121,7 @@ func (db *DB) commitGroup(group []*member) (err error) {
 // tryGroup returns the members that are still to be answered, and their answer. If one of them fails the whole is rolled
 // back and each runs alone, so that only the failing one gets its error.
 func (db *DB) tryGroup(group []*member) ([]*member, error) {
-	tx, err := db.beginGroup(len(group) > 0 && group[0].patient)
+	tx, err := db.beginGroup(len(group) > 0 && group[0].waitsForTables)
 	if err != nil {
 		return group, err
 	}
@@ -150,14 +150,14 @@ func (db *DB) tryGroup(group []*member) ([]*member, error) {
 }
 
 // beginGroup begins the writer's transaction, if need be after it has made room on the disk.
-func (db *DB) beginGroup(isPatient bool) (*Tx, error) {
-	tx := &Tx{conn: db.writer, ctx: context.Background(), patient: isPatient}
+func (db *DB) beginGroup(waitsForTables bool) (*Tx, error) {
+	tx := &Tx{conn: db.writer, ctx: context.Background(), waitsForTables: waitsForTables}
 	err := db.begin(tx)
 	if err == nil {
 		return tx, nil
 	}
 	if db.makeRoom(err) {
-		return db.beginGroup(isPatient)
+		return db.beginGroup(waitsForTables)
 	}
 	db.suspect(err)
 	db.health.commit(err, false)
@@ -261,12 +261,13 @@ func answer(group []*member, err error) {
 	}
 }
 
-// lostTries is how often a group is run whose transaction the server loses.
-const lostTries = 3
+// lostAttempts is how often a group is run whose transaction the server loses.
+const lostAttempts = 3
 
 func isLost(err error) bool { return err != nil && postgres.FaultOf(err) == postgres.Lost }
 
-// ErrHeld is the ErrBusy of a write that has met a row or a key of such a transaction. Other writes go on.
+// ErrHeld is the ErrBusy of a write on a server that has met a row or a key which another client's open transaction holds.
+// Other writes go on.
 var ErrHeld = errors.New("another client's open transaction holds a row")
 
 // afterWait judges a group that has failed. A member that met a row is answered at once. A lock on a whole table may be the
@@ -275,11 +276,11 @@ func afterWait(tx *Tx, group []*member, err error) (_ error, again bool) {
 	if postgres.WaitedForRow(tx.err) {
 		return serverError{err, []error{ErrHeld}}, false
 	}
-	if tx.patient || postgres.FaultOf(tx.err) != postgres.Busy {
+	if tx.waitsForTables || postgres.FaultOf(tx.err) != postgres.Busy {
 		return err, false
 	}
 	for _, m := range group {
-		m.patient = true
+		m.waitsForTables = true
 	}
 	return err, true
 }
@@ -305,8 +306,8 @@ func (db *DB) withStandby(tx *Tx, group []*member) []*member {
 	return group
 }
 
-// The writer is the goroutine that has the turn: commitLoop for a group, the caller of an errand, or a Part. Those that wait for
-// the turn get it in their order.
+// The writer is the goroutine that has the turn: commitLoop for a group, a caller of asWriter, or a Part. Goroutines that
+// wait for the turn get it in their order.
 
 // commitLoop commits what is queued, and keeps the -wal short. It never waits for more members: the next group queues up
 // while this one is synced. It has the turn at its start, and keeps it at its end.
@@ -342,7 +343,7 @@ func (db *DB) commitLoop() {
 
 func (db *DB) commitQueued() {
 	if len(db.queue) > 0 {
-		db.commitGroup(db.gather(<-db.queue))
+		db.commitGroup(db.nextGroup(<-db.queue))
 	}
 }
 
@@ -380,9 +381,9 @@ func (db *DB) endTurn() (long bool) {
 
 func (db *DB) ring() { offer(db.bell) }
 
-// errand runs fn on the writer's connection between two groups, outside any transaction, with a time limit. fn must end
+// onWriterConn runs fn on the writer's connection between two groups, outside any transaction, with a time limit. fn must end
 // when its context does.
-func (db *DB) errand(ctx context.Context, within time.Duration, fn func(context.Context, *sql.Conn) error) (err error) {
+func (db *DB) onWriterConn(ctx context.Context, within time.Duration, fn func(context.Context, *sql.Conn) error) (err error) {
 	if notBegun := db.asWriter(ctx, func() {
 		if err = db.CheckPath(); err != nil { // the open -wal may not belong to the files at the path
 			return

@@ -13,15 +13,15 @@ import (
 	"comanda/store/lab/testrun"
 )
 
-// An errand waits for a caller's transaction, and gives up when its context ends.
+// Work on the writer's connection waits for a caller's transaction, and gives up when its context ends.
 func TestErrandWaitsForItsTurn(t *testing.T) {
 	inBubble(t, Options{}, func(t *testing.T, db *DB) {
 		letGo, ran := hold(db), make(chan struct{}, 1)
 		go db.BetweenWrites(func() { ran <- struct{}{} })
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if err := db.errand(ctx, time.Minute, nil); !errors.Is(err, context.DeadlineExceeded) || len(ran) > 0 {
-			t.Errorf("beside a transaction: %v, and %d errands ran", err, len(ran))
+		if err := db.onWriterConn(ctx, time.Minute, nil); !errors.Is(err, context.DeadlineExceeded) || len(ran) > 0 {
+			t.Errorf("beside a transaction: %v, and %d functions ran", err, len(ran))
 		}
 		letGo()
 		<-ran

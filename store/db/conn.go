@@ -27,7 +27,7 @@ type conn struct {
 	handle  uintptr          // the sqlite3 pointer, on a file
 	direct  *direct          // of a file's writer
 	session *postgres.Conn   // on a server
-	guesses postgres.Guesses // of its drafts
+	guesses postgres.Guesses // of its optimistic transactions
 
 	cacheIsSized bool // of a file's reader; see readerCache
 
@@ -169,9 +169,8 @@ func (c *conn) configure(option int32, values ...any) int32 {
 	return sqlitelib.Xsqlite3_db_config(tls, c.handle, option, args)
 }
 
-// This file is what differs between SQLite and another database: how a connection is opened and
-// checked, how a write transaction begins, and the engine's version. The statements elsewhere use
-// $1 binds and ON CONFLICT, which SQLite and PostgreSQL share.
+// The following is particular to SQLite: how a connection is opened and checked, how a write transaction begins, and the
+// engine's version. The statements elsewhere use $1 binds and ON CONFLICT, which SQLite and PostgreSQL share.
 
 // minVersion is the oldest SQLite that may be used: 3.51.3 fixed a WAL reset race that could
 // corrupt a file under several writers (https://sqlite.org/releaselog/3_51_3.html).

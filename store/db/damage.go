@@ -52,7 +52,7 @@ type damaged string
 func (d damaged) Error() string        { return string(d) }
 func (d damaged) Is(target error) bool { return target == ErrDamaged }
 
-// damage is this process's own knowledge of damage.
+// damage holds the findings and suspicions that only this process has.
 type damage struct {
 	unwritten atomic.Pointer[damaged] // a finding whose note could not be written
 	suspected chan struct{}

@@ -21,7 +21,7 @@ type direct struct {
 	tls      *libc.TLS
 	handle   uintptr
 	prepared map[string]*statement // by text; the texts are constants, so the map is bounded
-	wal      uintptr               // see gatherWAL
+	wal      uintptr               // the address of its frameBatch, or 0; see commitBatched
 }
 
 // statement is a compiled statement.

@@ -118,8 +118,8 @@ type ballast struct {
 	mu    sync.Mutex // held during a refill
 	tried time.Time
 	mark  string // see MarkBallast
-	// trouble is why it can't be filled though there is room. Meanwhile orders are taken without a ballast.
-	trouble atomic.Pointer[error]
+	// fillErr is the error that keeps it from being filled though there is room. Meanwhile orders are taken without a ballast.
+	fillErr atomic.Pointer[error]
 }
 
 // BallastPath is the path of the ballast beside a file.
@@ -154,7 +154,7 @@ func (db *DB) Room() error {
 }
 
 func (b *ballast) refillPause() time.Duration {
-	if err := b.trouble.Load(); err != nil && errors.Is(*err, errUnreserved) {
+	if err := b.fillErr.Load(); err != nil && errors.Is(*err, errUnreserved) {
 		return unreservedEvery
 	}
 	return refillEvery
@@ -171,7 +171,7 @@ func (b *ballast) refusal() error {
 // NoBallast is why no ballast is kept though there is room for one, or nil.
 func (db *DB) NoBallast() error {
 	b := &db.ballast
-	if err := b.trouble.Load(); err != nil && !b.whole() {
+	if err := b.fillErr.Load(); err != nil && !b.whole() {
 		return languages.Errorf("%s can't be made or filled: %w", b.path, *err)
 	}
 	return nil
@@ -237,7 +237,7 @@ func (b *ballast) whole() bool {
 }
 
 // givenUp reports whether the ballast is not whole because the disk is short of room.
-func (b *ballast) givenUp() bool { return !b.whole() && b.trouble.Load() == nil }
+func (b *ballast) givenUp() bool { return !b.whole() && b.fillErr.Load() == nil }
 
 // ofItsOwn reports whether st is a regular file with one name. A link may lead to other data.
 func ofItsOwn(st *platform.FileInfo) bool { return st.Mode().IsRegular() && st.Links == 1 }
@@ -251,13 +251,13 @@ func ballastHeld(path string) int64 {
 	return st.Allocated
 }
 
-// fill fills the ballast if twice its size is free. It records any error but a full disk as trouble.
+// fill fills the ballast if twice its size is free. It records any error but a full disk in fillErr.
 func (b *ballast) fill() error {
 	err := b.reserve()
 	if err != nil && !IsFull(err) {
-		b.trouble.Store(&err)
+		b.fillErr.Store(&err)
 	} else {
-		b.trouble.Store(nil)
+		b.fillErr.Store(nil)
 	}
 	return err
 }

@@ -302,11 +302,11 @@ func CheckNotClosed(ctx context.Context, c *sql.Conn, path string) error {
 	if err != nil || len(found) == 0 {
 		return translate(err)
 	}
-	var why string
-	if err := c.QueryRowContext(ctx, postgres.WhyClosed).Scan(&why); err != nil {
+	var reason string
+	if err := c.QueryRowContext(ctx, postgres.WhyClosed).Scan(&reason); err != nil {
 		return fmt.Errorf("read the state of the move: %w", translate(err))
 	}
-	return translate(postgres.RefuseClosed(path, why))
+	return translate(postgres.RefuseClosed(path, reason))
 }
 
 // InUseError is the ErrRefused for a file that a program has open.

@@ -123,8 +123,8 @@ func (db *DB) followBell(ctx context.Context, every time.Duration) *serverBell {
 func (db *DB) keepPolling(ctx context.Context, bell *serverBell, every time.Duration) {
 	ctx, stop := db.untilClosed(ctx)
 	defer stop()
-	db.jobs.Run(ctx, wake.Job{Bell: bell.rung, Glance: db.OnServer(), Do: func(ctx context.Context, why wake.Cause) wake.Next {
-		found := db.poll(ctx, why)
+	db.jobs.Run(ctx, wake.Job{Bell: bell.rung, Glance: db.OnServer(), Do: func(ctx context.Context, cause wake.Cause) wake.Next {
+		found := db.poll(ctx, cause)
 		if found.admitted.Full() { // a backlog gets half of the write lock's time, and claims and orders the rest
 			return wake.In(min(found.admitted.Took, every))
 		}
@@ -140,13 +140,13 @@ func (db *DB) keepPolling(ctx context.Context, bell *serverBell, every time.Dura
 func (db *DB) watchServer() {
 	ctx, stop := db.untilClosed(context.Background())
 	defer stop()
-	// Tests stretch the heartbeat in order to pass months of virtual time without a round trip at every glance.
-	pollsAtGlances := db.opt.Heartbeat <= wake.GlanceEvery
-	db.jobs.Run(ctx, wake.Job{Glance: pollsAtGlances, Do: func(ctx context.Context, why wake.Cause) wake.Next {
+	// Tests stretch the heartbeat in order to pass months of virtual time without a round trip at every check of the clocks.
+	pollsAtClockChecks := db.opt.Heartbeat <= wake.GlanceEvery
+	db.jobs.Run(ctx, wake.Job{Glance: pollsAtClockChecks, Do: func(ctx context.Context, cause wake.Cause) wake.Next {
 		if db.others.steady.Load() > 0 {
 			return wake.In(db.opt.Heartbeat)
 		}
-		if admitted := db.poll(ctx, why).admitted; admitted.Full() {
+		if admitted := db.poll(ctx, cause).admitted; admitted.Full() {
 			return wake.In(min(admitted.Took, db.opt.Heartbeat))
 		}
 		return wake.In(db.opt.Heartbeat)
@@ -160,8 +160,8 @@ type pollResult struct {
 }
 
 // poll takes the writer's turn for one poll.
-func (db *DB) poll(ctx context.Context, why wake.Cause) (found pollResult) {
-	if why.Has(wake.Look) && db.OnServer() { // a client's UPDATE leaves no trace there that a poll would find
+func (db *DB) poll(ctx context.Context, cause wake.Cause) (found pollResult) {
+	if cause.Has(wake.Look) && db.OnServer() { // a client's UPDATE leaves no trace there that a poll would find
 		db.jobs.OthersChanged()
 	}
 	_ = db.asWriter(ctx, func() { // fails only at the end
@@ -177,7 +177,7 @@ func (db *DB) poll(ctx context.Context, why wake.Cause) (found pollResult) {
 		found.admitted = writer.Admitted
 		found.isIdle = time.Since(db.others.workedAt) >= postgres.IdleAfter
 	})
-	if found.admitted.Tickets > 0 && !why.Has(wake.Rung) {
+	if found.admitted.Tickets > 0 && !cause.Has(wake.Rung) {
 		offer(db.others.unheard)
 	}
 	return found
@@ -207,8 +207,6 @@ func offer(signals chan<- struct{}) {
 	}
 }
 
-// On a server, other clients keep transactions open beside the writer.
-
 // oftenEnough is the longest pause between two polls that spares a claim its own look for arrivals.
 const oftenEnough = 100 * time.Millisecond
 
@@ -224,11 +222,11 @@ func Poll(ctx context.Context, db *DB) {
 	_ = db.asWriter(ctx, db.pollOthers) // the caller's write meets the same error
 }
 
-// AdmitFirst has a draft's own round trip admit the tickets of other programs, before its statements. A transaction that runs
-// under the lock leaves them to the next poll.
+// AdmitFirst has an optimistic transaction admit the tickets of other programs in its own round trip, before its statements.
+// A transaction that runs under the lock leaves them to the next poll.
 func AdmitFirst(tx *Tx) {
-	if tx.draft != nil {
-		tx.draft.Admits = true
+	if tx.optimistic != nil {
+		tx.optimistic.Admits = true
 	}
 }
 
@@ -236,9 +234,10 @@ func AdmitFirst(tx *Tx) {
 // to the -wal: after the sync and an update of shared memory, which cause no event. So the first poll comes firstPoll
 // after a write, and the pause then doubles up to lastPoll. A sync that outlasts slowestSync is left to the safety look.
 //
-// A poll takes the writer's turn, and one that finds a commit wakes many jobs. So after any process's commit, the next
-// ones are gathered for as long as their rush has lasted, up to gatherFor: a busy file is polled a hundred times a second.
-// An application that has just committed may be waiting to commit again, so polls come sooner while they find its commits one by one.
+// A poll takes the writer's turn, and one that finds a commit wakes many jobs. So after any process's commit, the next ones
+// are batched for as long as their rush has lasted, up to batchFor: a busy file is polled a hundred times a second. An
+// application that has just committed may be waiting to commit again, so polls come sooner while they find its commits one
+// by one.
 //
 // Go's timers can't wait for less than a millisecond in an idle process, and a quick disk syncs sooner. So on a quiet file up to
 // quickPolls come first, with quickPause before each.
@@ -246,7 +245,7 @@ const (
 	quickPause  = 200 * time.Microsecond
 	quickPolls  = 4
 	firstPoll   = time.Millisecond
-	gatherFor   = 10 * time.Millisecond
+	batchFor    = 10 * time.Millisecond
 	lastPoll    = time.Second
 	slowestSync = 10 * time.Second
 )
@@ -255,14 +254,14 @@ const (
 func (db *DB) followWAL(ctx context.Context, written <-chan struct{}) {
 	var wrote, awaited time.Time // the last report of a write, and the first of those whose commit has not been seen
 	var finds recentFinds
-	db.jobs.Run(ctx, wake.Job{Bell: written, Do: func(ctx context.Context, why wake.Cause) wake.Next {
-		if why.Has(wake.Rung | wake.Start) { // a commit may be under way at the start
-			goesOn := time.Since(wrote) < 2*gatherFor && db.lastCommit().Before(awaited)
+	db.jobs.Run(ctx, wake.Job{Bell: written, Do: func(ctx context.Context, cause wake.Cause) wake.Next {
+		if cause.Has(wake.Rung | wake.Start) { // a commit may be under way at the start
+			goesOn := time.Since(wrote) < 2*batchFor && db.lastCommit().Before(awaited)
 			wrote = time.Now()
 			if !goesOn {
 				awaited = wrote
 			}
-			forLongWrite := min(time.Since(awaited), gatherFor) // a large transaction writes long before it commits
+			forLongWrite := min(time.Since(awaited), batchFor) // a large transaction writes long before it commits
 			forRush := min(db.rushLength(), finds.longestPause()) - time.Since(db.lastCommit())
 			pause := max(forLongWrite, forRush)
 			if pause >= quickPause || !db.pollQuickly(ctx, wrote) {
@@ -279,7 +278,7 @@ func (db *DB) followWAL(ctx context.Context, written <-chan struct{}) {
 		})
 		since := time.Since(wrote)
 		if !db.lastCommit().Before(wrote) { // it is probably the one that was awaited
-			since = max(since, gatherFor)
+			since = max(since, batchFor)
 		}
 		switch {
 		case since < lastPoll:
@@ -308,7 +307,7 @@ func (f *recentFinds) note(version int64) {
 
 // longestPause grows while each poll finds a commit, and again once none does any more.
 func (f *recentFinds) longestPause() time.Duration {
-	return min(gatherFor, max(firstPoll<<f.inARow, time.Since(f.last)/4))
+	return min(batchFor, max(firstPoll<<f.inARow, time.Since(f.last)/4))
 }
 
 // pollQuickly reports whether it has seen a commit since a write. A test that reports the writes itself may have a virtual clock.
@@ -330,7 +329,7 @@ func (db *DB) pollQuickly(ctx context.Context, wrote time.Time) (isSeen bool) {
 func (db *DB) sawCommit() {
 	now := int64(time.Since(db.activity.born))
 	gap := time.Duration(now - db.others.lastCommit.Swap(now))
-	if gap > 2*gatherFor { // the polls of a rush are gatherFor apart themselves
+	if gap > 2*batchFor { // the polls of a rush are batchFor apart themselves
 		db.others.rushBegan.Store(now)
 	}
 }

@@ -144,8 +144,8 @@ func TestWorkIsAnnounced(t *testing.T) {
 	testrun.Await(t, "the poll that follows the arming", hasRung)
 	for name, commit := range map[string]func(*DB) error{
 		"a transaction": func(db *DB) error { return db.Update(context.Background(), work) },
-		"a draft": func(db *DB) error {
-			update(t, db, housekeeping) // a session's first write is never a draft
+		"an optimistic transaction": func(db *DB) error {
+			update(t, db, housekeeping) // a session's first write is never optimistic
 			return db.UpdateOptimistic(context.Background(), nil, work)
 		},
 	} {

@@ -46,7 +46,7 @@ func TestListenIsTold(t *testing.T) {
 		t.Fatal(err)
 	}
 	<-changed
-	for _, sync := range []time.Duration{0, 15 * gatherFor} {
+	for _, sync := range []time.Duration{0, 15 * batchFor} {
 		d.Break(func(op crashdisk.Op) crashdisk.Verdict {
 			if op.Kind == crashdisk.Sync {
 				time.Sleep(sync)

@@ -41,29 +41,29 @@ type DB struct {
 	readers readerPool
 	reads   reads
 
-	queue    chan *member
-	standby  atomic.Pointer[member] // see Standby
-	sharing  sharing
-	views    postgres.Together[*drafting] // see ViewOptimistic
-	drafts   draftCounts
-	turn     chan struct{} // full while a goroutine is the writer
-	bell     chan struct{} // wakes commitLoop
-	wal      walKeeper
-	others   listening
-	jobs     *wake.Runner
-	once     sync.Once // closes closing
-	closing  chan struct{}
-	stopped  chan struct{}
-	health   healthState
-	activity activity
-	onSeq    atomic.Pointer[func(int64)]
-	tight    atomic.Bool // the disk is TooFull
-	identity identity
-	version  int // of the schema at Open
-	ballast  ballast
-	damage   damage
-	reached  reached
-	hadWAL   bool
+	queue      chan *member
+	standby    atomic.Pointer[member] // see Standby
+	sharing    sharing
+	views      postgres.Together[*optimisticMember] // see ViewOptimistic
+	optimistic optimisticCounters
+	turn       chan struct{} // full while a goroutine is the writer
+	bell       chan struct{} // wakes commitLoop
+	wal        walKeeper
+	others     listening
+	jobs       *wake.Runner
+	once       sync.Once // closes closing
+	closing    chan struct{}
+	stopped    chan struct{}
+	health     healthState
+	activity   activity
+	onSeq      atomic.Pointer[func(int64)]
+	tight      atomic.Bool // the disk is TooFull
+	identity   identity
+	version    int // of the schema at Open
+	ballast    ballast
+	damage     damage
+	reached    reached
+	hadWAL     bool
 
 	foundVersion int // see FoundVersionOf
 }

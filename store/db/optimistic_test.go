@@ -18,7 +18,7 @@ import (
 	"comanda/store/lab/testrun"
 )
 
-func draft(t *testing.T, db *DB, fn func(*Tx) error) {
+func updateOptimistic(t *testing.T, db *DB, fn func(*Tx) error) {
 	t.Helper()
 	if err := db.UpdateOptimistic(t.Context(), nil, fn); err != nil {
 		t.Fatal(err)
@@ -47,7 +47,8 @@ func move(source, target int64, announce bool) func(*Tx) error {
 	}
 }
 
-// Whatever three processes draft at once, with keys or without, has happened one after the other in the order of its numbers.
+// The optimistic transactions of three processes, with keys or without, take effect one after the other, in the order of
+// their sequence numbers.
 func TestDraftsAreSerial(t *testing.T) {
 	url := serverURL(t)
 	dbs := []*DB{open(t, url, Options{}), open(t, url, Options{}), open(t, url, Options{})}
@@ -77,7 +78,7 @@ func TestDraftsAreSerial(t *testing.T) {
 		cells[target] = saw + 1
 	}
 	if c := dbs[0].OptimisticCounts(); c.Committed == 0 || c.Refused == 0 {
-		t.Errorf("the drafts never met: %+v", c)
+		t.Errorf("the transactions never met: %+v", c)
 	}
 }
 
@@ -87,7 +88,7 @@ func TestDraftHoldsNoLockAcrossARoundTrip(t *testing.T) {
 	p := pgtest.Proxy(t, url)
 	db := open(t, p.URL(), Options{Heartbeat: time.Hour})
 	askServer(t, url, cellsTables)
-	draft(t, db, move(0, 1, true))
+	updateOptimistic(t, db, move(0, 1, true))
 	var sent, held atomic.Int64
 	p.CutWhen(func(toServer bool, data []byte) bool {
 		if toServer && !isAnnouncement(data) && sent.Add(1) > 0 {
@@ -97,9 +98,9 @@ func TestDraftHoldsNoLockAcrossARoundTrip(t *testing.T) {
 		}
 		return false
 	})
-	draft(t, db, move(1, 2, true))
+	updateOptimistic(t, db, move(1, 2, true))
 	if sent.Load() != 3 || held.Load() != 0 {
-		t.Errorf("a draft made %d round trips, %d of them under the lock", sent.Load(), held.Load())
+		t.Errorf("an optimistic transaction made %d round trips, %d of them under the lock", sent.Load(), held.Load())
 	}
 	update(t, db, move(2, 3, true))
 	if held.Load() == 0 {
@@ -107,13 +108,13 @@ func TestDraftHoldsNoLockAcrossARoundTrip(t *testing.T) {
 	}
 }
 
-// The server and the draft must spell a row alike, or the draft would be refused.
+// The server and the client must spell a row alike, or the server would refuse the transaction.
 func TestDraftChecksAnyValue(t *testing.T) {
 	url := serverURL(t)
 	db := open(t, url, Options{})
 	for _, text := range []string{"", " ", "plain", `a "b" \c`, "(1,2)", "line\nbreak\t", "año 日本", "NULL", "$1", "%s"} {
 		var got string
-		draft(t, db, func(tx *Tx) error {
+		updateOptimistic(t, db, func(tx *Tx) error {
 			_, err := tx.Find(`SELECT CAST($1 AS TEXT), $2, NULL, $1 = '', 1.50, 0.1::float8 FROM writer`, []any{text, []byte(text)},
 				&got, new([]byte), new(any), new(bool), new(string), new(float64))
 			return err
@@ -153,8 +154,8 @@ func TestDraftCountsRowsTruly(t *testing.T) {
 	db := openWithNotes(t, url, Options{})
 	for want := range int64(4) {
 		var n int64
-		draft(t, db, func(tx *Tx) (err error) { n, err = tx.Exec(`UPDATE notes SET n = 2`); return err })
-		draft(t, db, addNote)
+		updateOptimistic(t, db, func(tx *Tx) (err error) { n, err = tx.Exec(`UPDATE notes SET n = 2`); return err })
+		updateOptimistic(t, db, addNote)
 		if n != want {
 			t.Errorf("%d rows were said to be changed, want %d", n, want)
 		}
@@ -168,10 +169,10 @@ func TestDraftWithoutAChange(t *testing.T) {
 	const sqlCommits = `SELECT count(*) FROM commits`
 	before := number(t, db, sqlCommits)
 	touch := func(tx *Tx) error { return tx.Do(`UPDATE notes SET n = 2`) }
-	draft(t, db, touch)
+	updateOptimistic(t, db, touch)
 	wantNumber(t, db, before, sqlCommits)
-	draft(t, db, addNote)
-	draft(t, db, touch)
+	updateOptimistic(t, db, addNote)
+	updateOptimistic(t, db, touch)
 	wantNumber(t, db, before+2, sqlCommits)
 }
 
@@ -180,11 +181,11 @@ func TestDraftWithoutAnswer(t *testing.T) {
 	p := pgtest.Proxy(t, url)
 	db := openWithNotes(t, p.URL(), Options{})
 	loseAnswer := func() {
-		draft(t, db, func(*Tx) error { return nil })
+		updateOptimistic(t, db, func(*Tx) error { return nil })
 		p.CutWhen(func(toServer bool, data []byte) bool { return !toServer && bytes.Contains(data, []byte("COMMIT")) })
 	}
 	loseAnswer()
-	draft(t, db, addNote)
+	updateOptimistic(t, db, addNote)
 	wantNumber(t, db, 1, sqlNotes)
 
 	loseAnswer()
@@ -195,11 +196,11 @@ func TestDraftWithoutAnswer(t *testing.T) {
 	wantNumber(t, db, 2, sqlNotes)
 }
 
-// A change of the schema, or damage that another process has noted, stops the next draft.
+// A change of the schema, or damage that another process has noted, stops the next optimistic transaction.
 func TestDraftMeetsAnotherStanding(t *testing.T) {
 	url := serverURL(t)
 	db := openWithNotes(t, url, Options{Heartbeat: time.Hour})
-	draft(t, db, addNote)
+	updateOptimistic(t, db, addNote)
 	askServer(t, url, `UPDATE server_state SET damage = 'torn'`)
 	wantSentence(t, db.AcceptOptimistic(t.Context(), nil, addNote), ErrDamaged, "torn")
 	askServer(t, url, `UPDATE writer SET oldest = 1000, version = 1000`)
@@ -211,7 +212,7 @@ func TestDraftMeetsAnotherStanding(t *testing.T) {
 	}
 }
 
-// A view of drafts connects, keeps to one snapshot and heeds the schema's version, as any view does.
+// An optimistic view connects, keeps to one snapshot and heeds the schema's version, as any view does.
 func TestViewDraftIsAView(t *testing.T) {
 	url := serverURL(t)
 	p := pgtest.Proxy(t, url)
@@ -239,8 +240,8 @@ func TestViewDraftIsAView(t *testing.T) {
 // By its guesses alone, this loop would never end.
 func TestDraftThatLoops(t *testing.T) {
 	db := openWithNotes(t, serverURL(t), Options{})
-	draft(t, db, addNote)
-	draft(t, db, func(tx *Tx) error {
+	updateOptimistic(t, db, addNote)
+	updateOptimistic(t, db, func(tx *Tx) error {
 		for i := range 100_000 {
 			if n, err := tx.Exec(`DELETE FROM notes WHERE n >= $1`, i); err != nil || n == 0 {
 				return err
@@ -252,7 +253,7 @@ func TestDraftThatLoops(t *testing.T) {
 	wantNumber(t, db, 0, sqlNotes)
 }
 
-// A draft waits for a locked table once, and then as long as any write.
+// An optimistic transaction waits for a locked table once, and then as long as any write.
 func TestDraftsMeetALockedTable(t *testing.T) {
 	url := serverURL(t)
 	p := pgtest.Proxy(t, url)
@@ -282,7 +283,7 @@ func TestHalfSentDraftLosesTheLock(t *testing.T) {
 	url := pgtest.Server(t).URL()
 	p := pgtest.Proxy(t, url)
 	stalled, other := openWithNotes(t, p.URL(), Options{}), open(t, url, Options{})
-	draft(t, other, addNote)
+	updateOptimistic(t, other, addNote)
 	p.SwallowWhen(func(toServer bool, data []byte) bool { return toServer && bytes.Contains(data, []byte("the end")) })
 	done := make(chan error, 1)
 	go func() {

@@ -12,14 +12,14 @@ import (
 	"comanda/store/lab/testrun"
 )
 
-// The server has a whole draft, and runs it only after its sender has lost the connection and sent it again.
+// The server has a whole batch, and runs it only after its sender has lost the connection and sent it again.
 func TestLateDraftIsStopped(t *testing.T) {
 	pgtest.Long(t)
 	t.Parallel()
 	url := pgtest.Server(t).URL()
 	p := pgtest.Proxy(t, url)
 	db := openWithNotes(t, p.URL(), Options{Heartbeat: time.Hour})
-	draft(t, db, addNote)
+	updateOptimistic(t, db, addNote)
 	var backend int
 	update(t, db, func(tx *Tx) error { _, err := tx.Find(`SELECT pg_backend_pid()`, nil, &backend); return err })
 	if err := syscall.Kill(backend, syscall.SIGSTOP); err != nil {
@@ -27,7 +27,7 @@ func TestLateDraftIsStopped(t *testing.T) {
 	}
 	flights, done := p.Flights(), make(chan error, 1)
 	go func() { done <- db.UpdateOptimistic(t.Context(), nil, addNote) }()
-	testrun.Await(t, "the draft", func() bool { return p.Flights() > flights })
+	testrun.Await(t, "the batch", func() bool { return p.Flights() > flights })
 	time.Sleep(100 * time.Millisecond) // the proxy does not tell when it has passed the bytes on
 	p.Cut()
 	err := <-done

@@ -17,7 +17,7 @@ import (
 
 // trips is what a transaction on a server keeps to save round trips.
 type trips struct {
-	shared  bool  // the transaction is a read, or has the write lock; a draft is neither
+	shared  bool  // the transaction is a read, or has the write lock; an optimistic one is neither
 	running *part // nil outside ForAll
 
 	// Of a read alone.

@@ -34,6 +34,6 @@ func TestPlansFollowTheTables(t *testing.T) {
 		t.Fatal("the first plans see notes in an empty table")
 	}
 	askServer(t, url, `INSERT INTO notes SELECT generate_series(1, 4999)`)
-	draft(t, db, addNote) // sizes are read only after a commit of comanda's
+	updateOptimistic(t, db, addNote) // sizes are read only after a commit of comanda's
 	testrun.Await(t, "new plans", func() bool { return plannedAt(5000) })
 }

@@ -176,7 +176,7 @@ func (db *DB) watchPeek(r *read, p *peek) {
 		case worked >= peekReads*peekChecks:
 			r.cancel(tooLong{peekReads * limit, ""})
 		case time.Since(r.began) > grace && db.WALReaches(walLong):
-			r.cancel(tooLong{grace, walWhy})
+			r.cancel(tooLong{grace, walReason})
 		}
 	}
 }

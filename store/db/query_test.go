@@ -44,7 +44,7 @@ func TestPagerHoldsNoShopUp(t *testing.T) {
 			})
 			testrun.Await(t, "the -wal to be emptied", func() bool { return shop.WALBytes() < walLong })
 		}))
-		if !errors.Is(err, ErrTooLong) || !strings.Contains(err.Error(), walWhy) {
+		if !errors.Is(err, ErrTooLong) || !strings.Contains(err.Error(), walReason) {
 			t.Errorf("beside a busy shop: %v", err)
 		}
 	})

@@ -88,12 +88,12 @@ var ErrTooLong = errors.New("the question took too long")
 
 // tooLong is an ErrTooLong whose text is a whole sentence.
 type tooLong struct {
-	limit time.Duration
-	why   string
+	limit  time.Duration
+	reason string
 }
 
 func (t tooLong) Error() string {
-	return fmt.Sprintf("the question took longer than %g s%s: ask for less at once", t.limit.Seconds(), t.why)
+	return fmt.Sprintf("the question took longer than %g s%s: ask for less at once", t.limit.Seconds(), t.reason)
 }
 func (t tooLong) Is(target error) bool { return target == ErrTooLong }
 
@@ -123,13 +123,13 @@ func (db *DB) beginRead(ctx, within context.Context, limit time.Duration, isView
 		return nil, ErrClosed
 	}
 	r.began = time.Now()
-	why := ""
+	reason := ""
 	if limit > walHurry && db.WALReaches(walLong) { // perhaps another process waits for this one's reads
-		limit, why = walHurry, walWhy
+		limit, reason = walHurry, walReason
 	}
 	r.ctx, r.cancel = context.WithCancelCause(within)
 	if limit > 0 {
-		r.ctx, r.release = context.WithTimeoutCause(r.ctx, limit, tooLong{limit, why})
+		r.ctx, r.release = context.WithTimeoutCause(r.ctx, limit, tooLong{limit, reason})
 	}
 	if err := db.seam.beginRead(r); err != nil {
 		r.cancel(nil)
@@ -207,12 +207,12 @@ func (s *reads) endless() bool {
 }
 
 // hurry cuts short the limited reads that have lasted longer than limit.
-func (s *reads) hurry(limit time.Duration, why string) {
+func (s *reads) hurry(limit time.Duration, reason string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for r := range s.now {
 		if !r.endless && time.Since(r.began) > limit {
-			r.cancel(tooLong{limit, why})
+			r.cancel(tooLong{limit, reason})
 		}
 	}
 }

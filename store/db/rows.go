@@ -307,7 +307,7 @@ func (tx *Tx) DoRows(statement string, rows []Row, shared ...any) error {
 	return tx.forRows(statement, rows, shared, func(text string, args []any) error { return tx.Do(text, args...) })
 }
 
-// ChangeRows is Exec for a row statement. A draft expects it to change all rows.
+// ChangeRows is Exec for a row statement. An optimistic transaction expects it to change all rows.
 func (tx *Tx) ChangeRows(statement string, rows []Row, shared ...any) (changed int, err error) {
 	left := len(rows)
 	err = tx.forRows(statement, rows, shared, func(text string, args []any) error {
@@ -334,11 +334,12 @@ func Keys(ids []int64) []Row {
 	return rows
 }
 
-// The first argument keeps the drafts of a batch from sharing one answer.
+// The first argument keeps the optimistic transactions of a batch from sharing one answer.
 const sqlDrawIDs = `SELECT /*SQLite*/ $2 + $3 /*PostgreSQL nextval($3::text::regclass) FROM generate_series(1, $2::bigint)*/ WHERE $1 <> ''`
 
-// DrawIDs returns the ids for InsertRows. A server's are drawn now, since a draft can't read the ids of its rows. A file's are all 0.
-// unique is a text that no other caller gives. A draft calls AwaitAnswers before it uses them.
+// DrawIDs returns the ids for InsertRows. A server's are drawn now, since an optimistic transaction can't read the ids of
+// its rows. A file's are all 0. unique is a text that no other caller gives. An optimistic transaction calls AwaitAnswers
+// before it uses them.
 func (tx *Tx) DrawIDs(table string, n int, unique string) ([]int64, error) {
 	ids := make([]int64, n)
 	if tx.conn.session == nil || n == 0 {

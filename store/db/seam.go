@@ -73,7 +73,7 @@ func (db onFile) runCommit(c *conn) error {
 	if db.opt.Synchronous != "FULL" {
 		return c.exec(context.Background(), sqlCommit)
 	}
-	return c.direct.commitGathered()
+	return c.direct.commitBatched()
 }
 
 func (db onFile) checkWrite(tx *Tx) error {
@@ -339,7 +339,7 @@ func (db onServer) others() (int64, error) {
 }
 
 func (db onServer) checkWrite(tx *Tx) error {
-	if tx.patient {
+	if tx.waitsForTables {
 		if _, err := tx.Exec(postgres.SQLWaitForTables); err != nil {
 			return err
 		}

@@ -137,7 +137,7 @@ func TestServerDeadlockIsRunAgain(t *testing.T) {
 	client := holdOpen(t, url, `SET deadlock_timeout = '1min'; LOCK notes`)
 	var first error
 	update(t, db, func(tx *Tx) error {
-		if first != nil || !tx.patient {
+		if first != nil || !tx.waitsForTables {
 			return addNote(tx)
 		}
 		go func() { _, _ = client.Exec(`SELECT next_seq()`); _ = client.Commit() }()

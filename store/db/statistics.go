@@ -54,7 +54,7 @@ func (db *DB) optimizeTable(ctx context.Context, table string) error {
 	if len(small.Rows) == 0 {
 		text = sqlForgetStatistics
 	}
-	return db.errand(ctx, careAtWriter, func(ctx context.Context, c *sql.Conn) error {
+	return db.onWriterConn(ctx, upkeepAtWriter, func(ctx context.Context, c *sql.Conn) error {
 		db.writerWaits(walTry) // another process's commit is no reason to begin anew
 		defer db.writerWaits(0)
 		_, err := c.ExecContext(ctx, fmt.Sprintf(`PRAGMA analysis_limit = %d; %s`, analysisRows, named(text)))

@@ -21,15 +21,15 @@ type Tx struct {
 	wrote bool  // a statement changed a row: the commit is a sync
 	roomy bool  // Accept has checked for room and damage for this group
 
-	previous   int64 // the sequence when this write began, for behindWAL
-	invited    bool  // see InviteStandby
-	patient    bool  // see afterWait
-	statements int   // see Statements
+	previous       int64 // the sequence when this write began, for behindWAL
+	invited        bool  // see InviteStandby
+	waitsForTables bool  // see afterWait
+	statements     int   // see Statements
 
-	onCommit []func()
-	counts   postgres.Counts // see Decided and Delivered
-	draft    *drafting       // nil unless this is a run of a draft
-	trips    trips
+	onCommit   []func()
+	counts     postgres.Counts   // see Decided and Delivered
+	optimistic *optimisticMember // nil unless this is a run of an optimistic transaction
+	trips      trips
 }
 
 // Now is the transaction's one moment in Unix milliseconds.
@@ -102,8 +102,8 @@ func (tx *Tx) Each(text string, args []any, row func(scan func(...any) error) er
 // begin precedes each statement. On a server it may already have the statement's result.
 func (tx *Tx) begin(use postgres.Use, text string, args []any) error {
 	tx.statements++
-	if tx.draft != nil && tx.err == nil {
-		tx.err = tx.draft.answer(tx.conn, use, text, args)
+	if tx.optimistic != nil && tx.err == nil {
+		tx.err = tx.optimistic.answer(tx.conn, use, text, args)
 	}
 	tx.sendAhead(text, args)
 	return tx.err
@@ -154,9 +154,9 @@ func (tx *Tx) writeSeq() error {
 // Seq hands out the next number of the one sequence over all tables.
 func (tx *Tx) Seq() (int64, error) { return tx.Seqs(1) }
 
-// Memo keeps the latest result of a read until its transaction changes any row. SQLite counts those changes, triggers included,
-// so no writer needs to know of it. On a server it keeps nothing, since a draft must record every read.
-// The zero value is ready, and serves one transaction.
+// Memo keeps the latest result of a read until its transaction changes any row. SQLite counts those changes, triggers
+// included, so no writer needs to know of it. On a server it keeps nothing, since an optimistic transaction must record
+// every read. The zero value is ready, and serves one transaction.
 type Memo[Key comparable, Result any] struct {
 	isSet   bool
 	changes int64

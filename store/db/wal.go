@@ -21,17 +21,17 @@ import (
 // trying to empty the -wal. From walFull on, commits wait too: once the -wal is copied into the file, new reads use
 // the file alone and the -wal can be emptied (TestWALStaysShort).
 const (
-	walPages     = 3000                   // pages in the -wal at which a commit checkpoints
-	walLong      = 24 << 20               // bytes at which the writer tries to empty it
-	walFull      = 48 << 20               // bytes at which commits wait
-	walHurry     = time.Second            // how long a read may last meanwhile
-	walTry       = 100 * time.Millisecond // pause between tries, and the longest wait of one, which holds the write lock
-	walPatience  = 12 * time.Second       // how long commits wait: more than two reads of 5 s in another process
-	walFirstRest = 30 * time.Second       // pause after commits waited in vain; doubles each time
-	walLastRest  = 10 * time.Minute       // the longest such pause: an endless reader must not stop the orders
+	walPages       = 3000                   // pages in the -wal at which a commit checkpoints
+	walLong        = 24 << 20               // bytes at which the writer tries to empty it
+	walFull        = 48 << 20               // bytes at which commits wait
+	walHurry       = time.Second            // how long a read may last meanwhile
+	walTry         = 100 * time.Millisecond // pause between tries, and the longest wait of one, which holds the write lock
+	walLongestWait = 12 * time.Second       // how long commits wait: more than two reads of 5 s in another process
+	walFirstRest   = 30 * time.Second       // pause after commits waited in vain; doubles each time
+	walLastRest    = 10 * time.Minute       // the longest such pause: an endless reader must not stop the orders
 )
 
-const walWhy = " while the -wal had to be emptied"
+const walReason = " while the -wal had to be emptied"
 
 // walKeeper is the writer's part in keeping the -wal short. Only the writer uses it.
 type walKeeper struct {
@@ -74,7 +74,7 @@ func (k *walKeeper) holdsUp() bool {
 // empty tries once. A reader in another process can make it fail. Only one try in walHurry waits for readers:
 // Litestream ends its read only once it has the write lock, which a waiting try holds.
 func (k *walKeeper) empty() {
-	k.db.reads.hurry(walHurry, walWhy)
+	k.db.reads.hurry(walHurry, walReason)
 	var wait time.Duration
 	if time.Since(k.waited) >= walHurry {
 		wait, k.waited = walTry, time.Now()
@@ -82,7 +82,7 @@ func (k *walKeeper) empty() {
 	switch {
 	case k.db.emptyWAL(wait):
 		k.full, k.pause = time.Time{}, 0
-	case !k.full.IsZero() && time.Since(k.full) > walPatience:
+	case !k.full.IsZero() && time.Since(k.full) > walLongestWait:
 		k.pause = min(max(2*k.pause, walFirstRest), walLastRest)
 		k.full, k.rest = time.Time{}, time.Now().Add(k.pause)
 	}
@@ -153,8 +153,8 @@ func hasWAL(path string) bool {
 
 // Time limits of one step of upkeep.
 const (
-	careAtWriter = time.Second      // on the writer's connection, where commits wait
-	careAside    = 10 * time.Minute // on a separate connection
+	upkeepAtWriter = time.Second      // on the writer's connection, where commits wait
+	upkeepAside    = 10 * time.Minute // on a separate connection
 )
 
 // Checkpointed is the size of the -wal in bytes before and after a checkpoint.
@@ -173,7 +173,7 @@ func (db *DB) Checkpoint(ctx context.Context) (done Checkpointed, err error) {
 	if err := db.WriteBack(ctx); err != nil {
 		return done, fmt.Errorf("write the wal back: %w", err)
 	}
-	err = db.errand(ctx, careAtWriter, func(ctx context.Context, c *sql.Conn) error {
+	err = db.onWriterConn(ctx, upkeepAtWriter, func(ctx context.Context, c *sql.Conn) error {
 		if err := c.QueryRowContext(ctx, sqlLitestream).Scan(&done.Litestream); err != nil {
 			return interrupted(err)
 		}
@@ -188,7 +188,7 @@ func (db *DB) Checkpoint(ctx context.Context) (done Checkpointed, err error) {
 
 // WriteBack copies pages from the -wal into the file as far as readers allow, and syncs the file.
 func (db *DB) WriteBack(ctx context.Context) (err error) {
-	ctx, cancel := context.WithTimeout(ctx, careAside)
+	ctx, cancel := context.WithTimeout(ctx, upkeepAside)
 	defer cancel()
 	c, done, err := db.aside(ctx, writerDSN(db.path, 0, db.opt.Synchronous, false)+switchToWAL)
 	if err != nil {

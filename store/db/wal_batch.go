@@ -8,19 +8,20 @@ import (
 	sqlitelib "modernc.org/sqlite/lib"
 )
 
-// SQLite writes each frame of a commit with two system calls. During the writer's COMMIT its -wal gets methods that gather the frames
-// into one write. Every other method writes them out first. Readers learn of a frame only after the sync, which ends the gathering.
+// SQLite writes each frame of a commit with two system calls. During the writer's COMMIT its -wal gets methods that batch
+// the frames into one write. Every other method writes them out first. Readers learn of a frame only after the sync, which
+// ends the batch.
 
-// mostGathered is the largest write that SQLite's unix VFS takes.
-const mostGathered = 1<<17 - 1
+// maxBatchBytes is the largest write that SQLite's unix VFS takes.
+const maxBatchBytes = 1<<17 - 1
 
-// gatherer lives in SQLite's memory.
-type gatherer struct {
+// frameBatch lives in SQLite's memory.
+type frameBatch struct {
 	methods sqlitelib.Tsqlite3_io_methods // first, so that the file's pointer to them leads here
 	own     uintptr                       // the file's real methods
-	offset  int64                         // of the gathered bytes in the file
+	offset  int64                         // of the batched bytes in the file
 	length  int
-	bytes   [mostGathered]byte
+	bytes   [maxBatchBytes]byte
 }
 
 // The types of the methods that a -wal has.
@@ -34,46 +35,46 @@ type (
 func pointerTo[F any](f F) uintptr      { return *(*uintptr)(unsafe.Pointer(&f)) }
 func function[F any](pointer uintptr) F { return *(*F)(unsafe.Pointer(&pointer)) }
 
-func gathererOf(file uintptr) *gatherer {
-	return at[gatherer](at[sqlitelib.Tsqlite3_file](file).FpMethods)
+func frameBatchOf(file uintptr) *frameBatch {
+	return at[frameBatch](at[sqlitelib.Tsqlite3_file](file).FpMethods)
 }
 
-func (g *gatherer) ownMethods() *sqlitelib.Tsqlite3_io_methods {
-	return at[sqlitelib.Tsqlite3_io_methods](g.own)
+func (b *frameBatch) ownMethods() *sqlitelib.Tsqlite3_io_methods {
+	return at[sqlitelib.Tsqlite3_io_methods](b.own)
 }
 
-func (g *gatherer) flush(tls *libc.TLS, file uintptr) int32 {
-	n := g.length
+func (b *frameBatch) flush(tls *libc.TLS, file uintptr) int32 {
+	n := b.length
 	if n == 0 {
 		return sqlitelib.SQLITE_OK
 	}
-	g.length = 0
-	return function[moveMethod](g.ownMethods().FxWrite)(tls, file, uintptr(unsafe.Pointer(&g.bytes)), int32(n), g.offset)
+	b.length = 0
+	return function[moveMethod](b.ownMethods().FxWrite)(tls, file, uintptr(unsafe.Pointer(&b.bytes)), int32(n), b.offset)
 }
 
-func gatherWrite(tls *libc.TLS, file, bytes uintptr, n int32, offset int64) int32 {
-	g := gathererOf(file)
-	follows := offset == g.offset+int64(g.length) && g.length+int(n) <= mostGathered
+func batchWrite(tls *libc.TLS, file, bytes uintptr, n int32, offset int64) int32 {
+	b := frameBatchOf(file)
+	follows := offset == b.offset+int64(b.length) && b.length+int(n) <= maxBatchBytes
 	if !follows {
-		if result := g.flush(tls, file); result != sqlitelib.SQLITE_OK {
+		if result := b.flush(tls, file); result != sqlitelib.SQLITE_OK {
 			return result
 		}
-		g.offset = offset
+		b.offset = offset
 	}
-	g.length += copy(g.bytes[g.length:], bytesAt(bytes, int(n))) // a page has 64 KiB at most
+	b.length += copy(b.bytes[b.length:], bytesAt(bytes, int(n))) // a page has 64 KiB at most
 	return sqlitelib.SQLITE_OK
 }
 
-// endGathering writes what is gathered, and gives the file its real methods back.
-func endGathering(tls *libc.TLS, file uintptr) (own *sqlitelib.Tsqlite3_io_methods, result int32) {
-	g := gathererOf(file)
-	result = g.flush(tls, file)
-	at[sqlitelib.Tsqlite3_file](file).FpMethods = g.own
-	return g.ownMethods(), result
+// endBatch writes the batched frames, and gives the file its real methods back.
+func endBatch(tls *libc.TLS, file uintptr) (own *sqlitelib.Tsqlite3_io_methods, result int32) {
+	b := frameBatchOf(file)
+	result = b.flush(tls, file)
+	at[sqlitelib.Tsqlite3_file](file).FpMethods = b.own
+	return b.ownMethods(), result
 }
 
 func flushAndRead(tls *libc.TLS, file, bytes uintptr, n int32, offset int64) int32 {
-	own, result := endGathering(tls, file)
+	own, result := endBatch(tls, file)
 	if result != sqlitelib.SQLITE_OK {
 		return result
 	}
@@ -83,7 +84,7 @@ func flushAndRead(tls *libc.TLS, file, bytes uintptr, n int32, offset int64) int
 // flushAnd serves a method with one argument, which choose names.
 func flushAnd[Argument any](choose func(*sqlitelib.Tsqlite3_io_methods) uintptr) func(*libc.TLS, uintptr, Argument) int32 {
 	return func(tls *libc.TLS, file uintptr, argument Argument) int32 {
-		own, result := endGathering(tls, file)
+		own, result := endBatch(tls, file)
 		if result != sqlitelib.SQLITE_OK {
 			return result
 		}
@@ -98,7 +99,7 @@ var (
 )
 
 func flushAndControl(tls *libc.TLS, file uintptr, operation int32, argument uintptr) int32 {
-	own, result := endGathering(tls, file)
+	own, result := endBatch(tls, file)
 	if result != sqlitelib.SQLITE_OK {
 		return result
 	}
@@ -106,42 +107,42 @@ func flushAndControl(tls *libc.TLS, file uintptr, operation int32, argument uint
 }
 
 func flushAndClose(tls *libc.TLS, file uintptr) int32 {
-	own, _ := endGathering(tls, file) // frames without a sync are no commit
+	own, _ := endBatch(tls, file) // frames without a sync are no commit
 	return function[plainMethod](own.FxClose)(tls, file)
 }
 
 var errFramesRemain = errors.New("SQLite has ended a commit without a sync of its frames")
 
-// commitGathered runs COMMIT. It needs synchronous = FULL.
-func (d *direct) commitGathered() error {
+// commitBatched runs COMMIT. It needs synchronous = FULL.
+func (d *direct) commitBatched() error {
 	file := d.walFile()
 	if file == nil {
 		_, err := d.exec(sqlCommit, nil)
 		return err
 	}
-	g := at[gatherer](d.wal)
-	g.own, g.length = file.FpMethods, 0
-	g.methods = *g.ownMethods()
-	m := &g.methods
-	m.FxWrite, m.FxRead, m.FxSync = pointerTo(gatherWrite), pointerTo(flushAndRead), pointerTo(flushAndSync)
+	b := at[frameBatch](d.wal)
+	b.own, b.length = file.FpMethods, 0
+	b.methods = *b.ownMethods()
+	m := &b.methods
+	m.FxWrite, m.FxRead, m.FxSync = pointerTo(batchWrite), pointerTo(flushAndRead), pointerTo(flushAndSync)
 	m.FxTruncate, m.FxFileSize = pointerTo(flushAndTruncate), pointerTo(flushAndMeasure)
 	m.FxFileControl, m.FxClose = pointerTo(flushAndControl), pointerTo(flushAndClose)
 	file.FpMethods = d.wal
 
 	_, err := d.exec(sqlCommit, nil)
 	if file.FpMethods == d.wal {
-		file.FpMethods = g.own
+		file.FpMethods = b.own
 	}
-	if err == nil && g.length > 0 {
+	if err == nil && b.length > 0 {
 		return errFramesRemain
 	}
 	return err
 }
 
-// walFile returns nil unless the -wal is open, and there is memory to gather its frames.
+// walFile returns nil unless the -wal is open, and there is memory to batch its frames.
 func (d *direct) walFile() *sqlitelib.Tsqlite3_file {
 	if d.wal == 0 {
-		d.wal = libc.Xcalloc(d.tls, 1, libc.Tsize_t(unsafe.Sizeof(gatherer{})))
+		d.wal = libc.Xcalloc(d.tls, 1, libc.Tsize_t(unsafe.Sizeof(frameBatch{})))
 	}
 	out := d.tls.Alloc(8)
 	defer d.tls.Free(8)

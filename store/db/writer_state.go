@@ -46,7 +46,7 @@ type activity struct {
 	unreached atomic.Pointer[time.Time] // see WatchReach
 }
 
-const doingBits = 2 // the low bits of stage.now hold the Doing
+const doingBits = 2 // the low bits of activity.now hold the Doing
 
 func (s *activity) enter(d Doing) {
 	s.now.Store(int64(time.Since(s.born))<<doingBits | int64(d))

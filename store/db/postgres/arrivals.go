@@ -64,7 +64,7 @@ func (w *Writer) admit(ctx context.Context) {
 // without arrivals. So a busy application never notifies, and neither does one without a listener.
 //
 // The bell is only a hint. The polls go on beside it, and slow down only while probes show that notifications arrive.
-// notify.go has the notifications that comanda sends itself.
+// announceWork and sendProbe send comanda's own notifications.
 
 const (
 	sqlChannel = `SELECT ` + channelName

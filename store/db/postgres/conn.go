@@ -21,7 +21,7 @@ import (
 type Conn struct {
 	address  address
 	settings string        // SQL that each new session runs
-	patience time.Duration // for an answer, after which the session is given up; 0 is no limit
+	timeout  time.Duration // for an answer, after which the session is given up; 0 is no limit
 	onLost   func()        // is called when a statement finds that the session has ended; it may be nil
 
 	mu       sync.Mutex
@@ -51,7 +51,7 @@ type Statement struct {
 type Result struct {
 	columns []string
 	rows    [][]driver.Value
-	lines   []string // the rows as recordText has them, in a draft
+	lines   []string // the rows as recordText has them, in an optimistic transaction
 	Changed int64    // rows
 }
 
@@ -84,14 +84,14 @@ func (c *Conn) connect(ctx context.Context) error {
 	}
 	session, err := c.address.connect(ctx, func(_ *pgconn.PgConn, n *pgconn.Notice) { c.warned = c.warned || n.SeverityUnlocalized == "WARNING" })
 	if err != nil {
-		return c.address.whyNotConnected(err)
+		return c.address.connectError(err)
 	}
 	c.name = rand.Text()[:10]
 	ctx, cancel := context.WithTimeout(ctx, c.address.config.ConnectTimeout)
 	defer cancel()
 	if err := c.setUp(ctx, session); err != nil {
 		_ = session.Close(ctx)
-		return c.address.whyNotConnected(err)
+		return c.address.connectError(err)
 	}
 	c.session, c.prepared = session, map[signature]*pgconn.StatementDescription{}
 	return nil
@@ -118,9 +118,9 @@ func (c *Conn) use(fn func() error) error {
 		return lost(errNoSession)
 	}
 	began := time.Now()
-	if c.patience > 0 {
+	if c.timeout > 0 {
 		socket := c.session.Conn()
-		defer time.AfterFunc(c.patience, func() { _ = socket.Close() }).Stop()
+		defer time.AfterFunc(c.timeout, func() { _ = socket.Close() }).Stop()
 	}
 	err := fn()
 	if !c.connected() && c.onLost != nil {
@@ -128,7 +128,7 @@ func (c *Conn) use(fn func() error) error {
 	}
 	switch {
 	case err == nil:
-	case !c.connected() && c.patience > 0 && time.Since(began) >= c.patience:
+	case !c.connected() && c.timeout > 0 && time.Since(began) >= c.timeout:
 		return failure{errSilent, Lost}
 	case !c.connected():
 		return lost(err)

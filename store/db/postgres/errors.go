@@ -100,8 +100,8 @@ func FaultOf(err error) Fault {
 	return Other
 }
 
-// whyNotConnected words the error of a connection that could not be made.
-func (a address) whyNotConnected(err error) error {
+// connectError words the error of a connection that could not be made.
+func (a address) connectError(err error) error {
 	cause, advice := strings.Join(strings.Fields(err.Error()), " "), "check that the server runs and can be reached from here, and that its disk is not full"
 	if e, is := errors.AsType[*pgconn.PgError](err); is {
 		cause = e.Message
@@ -140,7 +140,9 @@ func (v Versions) ClosedByMove() bool { return v.Newest < 0 }
 const WhyClosed = `SELECT sentence FROM move_progress`
 
 // RefuseClosed is the refusal of a closed file or database.
-func RefuseClosed(name, why string) error { return refuse("%s was %w: %s", name, ErrClosedByMove, why) }
+func RefuseClosed(name, reason string) error {
+	return refuse("%s was %w: %s", name, ErrClosedByMove, reason)
+}
 
 func (s *Server) refuseClosed(ctx context.Context, c *Conn) error {
 	r, err := c.one(ctx, WhyClosed)

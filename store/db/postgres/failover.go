@@ -122,22 +122,22 @@ func (s *Server) logLoss() {
 	}
 }
 
-const sqlTrouble = `SELECT (SELECT damage FROM server_state WHERE id = 1), sum(commits), sum(orders), sum(deliveries) FROM lost_commits`
+const sqlDamage = `SELECT (SELECT damage FROM server_state WHERE id = 1), sum(commits), sum(orders), sum(deliveries) FROM lost_commits`
 
-func troubleIn(r Result) *Damage { return &Damage{r.text(0), r.number(1), r.number(2), r.number(3)} }
+func damageIn(r Result) *Damage { return &Damage{r.text(0), r.number(1), r.number(2), r.number(3)} }
 
 // Damage is as of this process's last write or heartbeat. It does not block.
-func (s *Server) Damage() Damage { return *s.trouble.Load() }
+func (s *Server) Damage() Damage { return *s.damage.Load() }
 
 // SetNote tells every process of damage; "" ends that.
 func (s *Server) SetNote(ctx context.Context, sentence string) error {
-	known := s.trouble.Load()
-	all, err := s.aside.first(ctx, Statement{`UPDATE server_state SET damage = $1 WHERE damage <> $1`, []any{sentence}}, Statement{Text: sqlTrouble})
+	known := s.damage.Load()
+	all, err := s.aside.first(ctx, Statement{`UPDATE server_state SET damage = $1 WHERE damage <> $1`, []any{sentence}}, Statement{Text: sqlDamage})
 	if err != nil {
 		return err
 	}
-	for next := troubleIn(all[1]); !s.trouble.CompareAndSwap(known, next); {
-		known = s.trouble.Load() // a reading in between may have a newer loss, and an older note
+	for next := damageIn(all[1]); !s.damage.CompareAndSwap(known, next); {
+		known = s.damage.Load() // a reading in between may have a newer loss, and an older note
 		*next = *known
 		next.Note = sentence
 	}
@@ -162,9 +162,9 @@ func (s *Server) TrimCommits(ctx context.Context) error {
 }
 
 // A promotion and a recovery to a point in time both begin a timeline, and nothing in the database tells them apart. So a
-// new timeline is trusted only on the word of a witness: a server that watched the old one to its end, and finds on the
-// new one the last commit that it saw. Any process that misses its last sighting overrules that word.
-// An asynchronous standby promises nothing, so it needs the further evidence of switchover.go.
+// new timeline is trusted only on the verdict of a witness: a server that watched the old one to its end, and finds on the
+// new one the last commit that it saw. Any process that misses its last sighting overrules that verdict. An asynchronous
+// standby promises nothing, so it needs the further evidence of provesSwitchover.
 
 // Timeline is the value of the schema's function timeline, such as "00000002 synchronous" or "00000001 alone".
 type Timeline string
@@ -188,7 +188,7 @@ type witness struct {
 	missed   bool      // the database lacks that commit, and no write has dealt with it
 	promoted bool      // the timeline is new, and no write has recorded it
 	trusted  bool      // this process vouches for that timeline
-	giveUp   time.Time // the end of its wait for another's word
+	giveUp   time.Time // the end of its wait for another process's verdict
 }
 
 // sighting is the newest commit of any process, as this one last read or made it.

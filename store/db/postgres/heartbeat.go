@@ -121,7 +121,7 @@ func (s *Server) keepBeating(ctx context.Context) {
 	}
 }
 
-// refresh beats once, and reads the other heartbeats, the trouble, the sizes of the tables and the clock.
+// refresh beats once, and reads the other heartbeats, the known damage, the sizes of the tables and the clock.
 func (s *Server) refresh(ctx context.Context) error {
 	h := &s.hearts
 	h.mu.Lock()
@@ -131,16 +131,16 @@ func (s *Server) refresh(ctx context.Context) error {
 	if err := s.aside.connect(ctx); err != nil {
 		return err
 	}
-	ask := []Statement{{Text: sqlTrouble}, {Text: sqlHearts}, {Text: sqlNewest}}
+	ask := []Statement{{Text: sqlDamage}, {Text: sqlHearts}, {Text: sqlNewest}}
 	for holder := range h.own {
 		ask = append(ask, s.beatOf(holder))
 	}
-	known := s.trouble.Load()
+	known := s.damage.Load()
 	all, err := s.aside.Send(ctx, ask...)
 	if err != nil {
 		return err
 	}
-	s.trouble.CompareAndSwap(known, troubleIn(all[0])) // a reading under the write lock may be newer
+	s.damage.CompareAndSwap(known, damageIn(all[0])) // a reading under the write lock may be newer
 	s.logLoss()
 	for _, row := range all[1].rows {
 		holder, now := row[0].(string), heart{beats: row[1].(int64)}

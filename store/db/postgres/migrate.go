@@ -32,7 +32,7 @@ var heldByAnother = []string{"55P03", "40P01"}
 // The errors of a role that may not create or use the schema.
 var lacksRights = []string{"42501", "3F000"}
 
-const migrationTries = 4
+const migrationAttempts = 4
 
 // migrate applies the missing steps in one transaction.
 func (s *Server) migrate(ctx context.Context) error {
@@ -42,7 +42,7 @@ func (s *Server) migrate(ctx context.Context) error {
 		return err
 	}
 	err := s.applyMissing(ctx, c)
-	for try := 1; try < migrationTries && (slices.Contains(madeByAnother, sqlState(err)) || slices.Contains(heldByAnother, sqlState(err))); try++ {
+	for try := 1; try < migrationAttempts && (slices.Contains(madeByAnother, sqlState(err)) || slices.Contains(heldByAnother, sqlState(err))); try++ {
 		c.Rollback()
 		time.Sleep(s.config.BusyTimeout / 5) // the running processes write meanwhile
 		err = s.applyMissing(ctx, c)
@@ -118,8 +118,8 @@ func (s *Server) limitLockWait(ctx context.Context, c *Conn) error {
 }
 
 func (s *Server) commitMigration(ctx context.Context, c *Conn) error {
-	c.patience = s.patience()
-	defer func() { c.patience = 0 }()
+	c.timeout = s.writeTimeout()
+	defer func() { c.timeout = 0 }()
 	_, err := c.script(ctx, `COMMIT`)
 	return err
 }

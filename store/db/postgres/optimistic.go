@@ -13,9 +13,9 @@ import (
 	"sync"
 )
 
-// A draft is a transaction that has run without the server. Each of its statements was given a guessed result, or one
-// that a rehearsal had found. It is then sent whole, with the lock and COMMIT, and the server refuses it unless every
-// statement has the result that it was given. So a draft that commits is the transaction that would have run under the lock.
+// An optimistic transaction first runs without the server. Each of its statements is given a guessed result, or one that a
+// rehearsal has found. It is then sent whole, with the lock and COMMIT, and the server refuses it unless every statement has
+// the result that it was given. So if it commits, it equals the transaction that would have run under the lock.
 
 // Use says what a caller does with the result of a statement.
 type Use int
@@ -33,7 +33,7 @@ const (
 // OptimisticTx is one caller's statements, as its last run has made them.
 type OptimisticTx struct {
 	Numbers
-	Alone    bool // its statements are not mixed with those of other drafts
+	Alone    bool // its statements are not mixed with those of other transactions
 	Admits   bool // its commit admits the arrivals first
 	Thorough bool // every result is rehearsed, after all the writes before it: a trigger may change any table
 
@@ -60,49 +60,50 @@ type step struct {
 	asks   bool // it is open, and the next rehearsal can answer it
 }
 
-// stepKey names a statement across the runs of a draft. A write goes by its place, since its arguments may hold a time.
+// stepKey names a statement across the runs of a transaction. A write goes by its place, since its arguments may hold a
+// time.
 type stepKey struct {
 	text, args string
 	after      int // so many writes must run for its result
 }
 
-// NewOptimisticTx begins a draft.
+// NewOptimisticTx begins an optimistic transaction.
 func NewOptimisticTx(g *Guesses) *OptimisticTx {
 	return &OptimisticTx{Numbers: newNumbers(), guesses: g, known: map[stepKey]Result{}}
 }
 
 // Restart forgets the last run, and keeps the answers of the rehearsals.
-func (d *OptimisticTx) Restart() {
-	d.steps, d.writes, d.settled, d.open, d.hint, d.Alone = d.steps[:0], d.writes[:0], 0, 0, nil, false
-	d.openWrite = false
-	d.Admits = false
+func (tx *OptimisticTx) Restart() {
+	tx.steps, tx.writes, tx.settled, tx.open, tx.hint, tx.Alone = tx.steps[:0], tx.writes[:0], 0, 0, nil, false
+	tx.openWrite = false
+	tx.Admits = false
 }
 
 // Outdate drops the answers too.
-func (d *OptimisticTx) Outdate() {
-	clear(d.known)
-	d.tried = nil
-	d.Restart()
+func (tx *OptimisticTx) Outdate() {
+	clear(tx.known)
+	tx.tried = nil
+	tx.Restart()
 }
 
-// Distrust has later drafts rehearse the reads of the last run.
-func (d *OptimisticTx) Distrust() {
-	for _, s := range d.steps {
-		d.guesses.distrustRead(s.key)
+// Distrust has later transactions rehearse the reads of the last run.
+func (tx *OptimisticTx) Distrust() {
+	for _, s := range tx.steps {
+		tx.guesses.distrustRead(s.key)
 	}
 }
 
 // Writes reports whether the last run has a statement that writes.
-func (d *OptimisticTx) Writes() bool { return len(d.writes) > 0 }
+func (tx *OptimisticTx) Writes() bool { return len(tx.writes) > 0 }
 
 // Sure reports whether the last run needs no further rehearsal.
-func (d *OptimisticTx) Sure() bool { return d.open == 0 }
+func (tx *OptimisticTx) Sure() bool { return tx.open == 0 }
 
 // InVain returns the costly statements that were rehearsed, and that the last run has not made with any arguments. Other
-// reads are left out: they take no lock, and asking them on a guess is how a draft saves round trips.
-func (d *OptimisticTx) InVain() (texts []string) {
-	for _, text := range d.tried {
-		made := slices.ContainsFunc(d.steps, func(s step) bool { return s.Text == text })
+// reads are left out: they take no lock, and asking them on a guess is how an optimistic transaction saves round trips.
+func (tx *OptimisticTx) InVain() (texts []string) {
+	for _, text := range tx.tried {
+		made := slices.ContainsFunc(tx.steps, func(s step) bool { return s.Text == text })
 		if !made && !slices.Contains(texts, text) {
 			texts = append(texts, text)
 		}
@@ -110,9 +111,9 @@ func (d *OptimisticTx) InVain() (texts []string) {
 	return texts
 }
 
-// Size is about how many bytes the draft sends.
-func (d *OptimisticTx) Size() (bytes int) {
-	for _, s := range d.steps {
+// Size is about how many bytes the transaction sends.
+func (tx *OptimisticTx) Size() (bytes int) {
+	for _, s := range tx.steps {
 		for _, arg := range s.Args {
 			switch v := arg.(type) {
 			case string:
@@ -141,7 +142,7 @@ func (r Result) size() (bytes int) {
 func (s step) byDigest() bool { return s.key.after == 0 && s.result.size() > 4<<10 }
 
 // Expect replaces the guess for the next write: it changes so many rows, and returns these if it has RETURNING.
-func (d *OptimisticTx) Expect(changed int, rows ...[]any) {
+func (tx *OptimisticTx) Expect(changed int, rows ...[]any) {
 	r := Result{Changed: int64(changed)}
 	for _, row := range rows {
 		values, texts := make([]driver.Value, len(row)), make([][]byte, len(row))
@@ -150,11 +151,11 @@ func (d *OptimisticTx) Expect(changed int, rows ...[]any) {
 		}
 		r.columns, r.rows, r.lines = make([]string, len(row)), append(r.rows, values), append(r.lines, recordText(texts))
 	}
-	d.hint = &r
+	tx.hint = &r
 }
 
 // Answer notes a statement, and returns the result with which the run goes on.
-func (d *OptimisticTx) Answer(use Use, text string, args []any) (_ Result, err error) {
+func (tx *OptimisticTx) Answer(use Use, text string, args []any) (_ Result, err error) {
 	s := step{Statement: Statement{text, make([]any, len(args))}, form: formOf(text), use: use}
 	for i, arg := range args {
 		if s.Args[i], err = driver.DefaultParameterConverter.ConvertValue(arg); err != nil {
@@ -166,35 +167,35 @@ func (d *OptimisticTx) Answer(use Use, text string, args []any) (_ Result, err e
 	}
 	var trusted bool
 	if s.writes() {
-		d.writes = append(d.writes, len(d.steps))
-		if d.open == 0 {
-			d.settled = len(d.writes)
+		tx.writes = append(tx.writes, len(tx.steps))
+		if tx.open == 0 {
+			tx.settled = len(tx.writes)
 		}
-		s.key = stepKey{text: text, after: len(d.writes)}
-		s.result, trusted = d.guessWrite(s)
+		s.key = stepKey{text: text, after: len(tx.writes)}
+		s.result, trusted = tx.guessWrite(s)
 	} else {
-		s.key = stepKey{text, fmt.Sprintf("%#v", s.Args), d.writesBefore(s)}
-		s.result, trusted = d.guesses.read(s.key)
+		s.key = stepKey{text, fmt.Sprintf("%#v", s.Args), tx.writesBefore(s)}
+		s.result, trusted = tx.guesses.read(s.key)
 		trusted = trusted && use != Glance
 	}
-	if r, known := d.known[s.key]; known {
+	if r, known := tx.known[s.key]; known {
 		s.result = r
-	} else if !trusted || (d.Thorough && s.use != Blind && s.use != Late) {
-		s.open, s.asks = true, s.key.after <= d.settled
-		d.open++
+	} else if !trusted || (tx.Thorough && s.use != Blind && s.use != Late) {
+		s.open, s.asks = true, s.key.after <= tx.settled
+		tx.open++
 	}
-	s.costly = s.key.after > 0 || d.openWrite
-	d.openWrite = d.openWrite || (s.open && s.writes())
-	if !d.repeats(s) {
-		d.steps = append(d.steps, s)
+	s.costly = s.key.after > 0 || tx.openWrite
+	tx.openWrite = tx.openWrite || (s.open && s.writes())
+	if !tx.repeats(s) {
+		tx.steps = append(tx.steps, s)
 	}
 	return s.result, nil
 }
 
 // repeats reports whether a read was made since the last write, and is checked there.
-func (d *OptimisticTx) repeats(s step) bool {
-	for i := len(d.steps) - 1; i >= 0 && !s.open && !s.writes() && !d.steps[i].writes(); i-- {
-		if d.steps[i].key == s.key && d.steps[i].use == s.use {
+func (tx *OptimisticTx) repeats(s step) bool {
+	for i := len(tx.steps) - 1; i >= 0 && !s.open && !s.writes() && !tx.steps[i].writes(); i-- {
+		if tx.steps[i].key == s.key && tx.steps[i].use == s.use {
 			return true
 		}
 	}
@@ -203,9 +204,9 @@ func (d *OptimisticTx) repeats(s step) bool {
 
 func (s step) writes() bool { return s.table != "" || s.use == Blind || s.use == Late }
 
-func (d *OptimisticTx) guessWrite(s step) (r Result, trusted bool) {
-	hint := d.hint
-	d.hint = nil
+func (tx *OptimisticTx) guessWrite(s step) (r Result, trusted bool) {
+	hint := tx.hint
+	tx.hint = nil
 	switch {
 	case s.use == Blind || s.use == Late:
 		return Result{}, true
@@ -216,23 +217,23 @@ func (d *OptimisticTx) guessWrite(s step) (r Result, trusted bool) {
 	default:
 		r.Changed = int64(s.rows)
 	}
-	return r, d.guesses.doubted[s.Text] == 0
+	return r, tx.guesses.doubted[s.Text] == 0
 }
 
-// writesBefore is how many of the draft's writes must run before a read, as far as the names of tables tell. If they
-// tell too little, the server refuses the draft.
-func (d *OptimisticTx) writesBefore(s step) int {
-	for n := len(d.writes); n > 0 && s.use != Glance; n-- {
-		if d.Thorough || s.words[d.steps[d.writes[n-1]].table] {
+// writesBefore is how many of the transaction's writes must run before a read, as far as the names of tables tell. If they
+// tell too little, the server refuses the transaction.
+func (tx *OptimisticTx) writesBefore(s step) int {
+	for n := len(tx.writes); n > 0 && s.use != Glance; n-- {
+		if tx.Thorough || s.words[tx.steps[tx.writes[n-1]].table] {
 			return n
 		}
 	}
 	return 0
 }
 
-// LateResults are those of the Late statements, in their order, once the draft is committed.
-func (d *OptimisticTx) LateResults() (all []Result) {
-	for _, s := range d.steps {
+// LateResults are those of the Late statements, in their order, once the transaction is committed.
+func (tx *OptimisticTx) LateResults() (all []Result) {
+	for _, s := range tx.steps {
 		if s.use == Late {
 			all = append(all, s.result)
 		}
@@ -274,10 +275,10 @@ func formOf(statement string) *form {
 	return f
 }
 
-// Guesses are what earlier drafts have learnt. A guess that is trusted is not rehearsed; the commit checks it like any
-// other. One goroutine uses them at a time, and the zero value is ready.
+// Guesses are what earlier optimistic transactions have learnt. A guess that is trusted is not rehearsed; the commit checks
+// it like any other. One goroutine uses them at a time, and the zero value is ready.
 type Guesses struct {
-	Wary bool // trusts no read, for drafts that no commit checks
+	Wary bool // trusts no read, for optimistic views, which no commit checks
 
 	reads   map[string][]*memory // by text, the last used first
 	doubted map[string]int       // writes by text: so many rehearsals must bear the guess out
@@ -349,11 +350,11 @@ func (g *Guesses) distrustWrite(text string) {
 	g.doubted[text] = trustAfter
 }
 
-// Numbers stand in for a draft's sequence numbers, which are known only under the lock. They follow a random number of
-// 19 digits, so they sort after all real ones, and no text of a user holds one. The server puts the real ones in their
-// place, in numbers and in texts. They must not be hashed, and mean nothing after the commit.
+// Numbers stand in for an optimistic transaction's sequence numbers, which are known only under the lock. They follow a
+// random number of 19 digits, so they sort after all real ones, and no text of a user holds one. The server puts the real
+// ones in their place, in numbers and in texts. They must not be hashed, and mean nothing after the commit.
 type Numbers struct {
-	Before int64 // stands for the last number that was taken before the draft
+	Before int64 // stands for the last number that was taken before the transaction
 	Taken  int64
 	digits string // that all of them begin with
 }
@@ -378,7 +379,7 @@ const (
 	asNothing = '!' // it can't be sent
 )
 
-// place returns an argument for a batch in which other drafts take so many numbers first.
+// place returns an argument for a batch in which other transactions take so many numbers first.
 func (n Numbers) place(arg any, others int64) (_ any, how byte) {
 	switch v := arg.(type) {
 	case int64:

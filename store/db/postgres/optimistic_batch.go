@@ -14,7 +14,8 @@ import (
 	"time"
 )
 
-// Refusal says that a statement of some drafts has failed, or had another result than they were given. Nothing was written.
+// Refusal says that a statement of some optimistic transactions has failed, or had another result than they were given.
+// Nothing was written.
 type Refusal struct {
 	error
 	Drafts []*OptimisticTx
@@ -22,12 +23,12 @@ type Refusal struct {
 
 func (r Refusal) Unwrap() error { return r.error }
 
-// Overtaken reports whether the statement itself was sound, so that a new draft may succeed.
+// Overtaken reports whether the statement itself was sound, so that a new run may succeed.
 func (r Refusal) Overtaken() bool { return sqlState(r.error) == stateOvertaken }
 
 // part is a step in a batch.
 type part struct {
-	draft *OptimisticTx
+	tx *OptimisticTx
 	*step
 }
 
@@ -41,45 +42,45 @@ func (b *batch) add(s Statement, parts ...part) {
 	b.statements, b.parts = append(b.statements, s), append(b.parts, parts)
 }
 
-// blame makes a Refusal of the error that came after so many results, if a draft has caused it.
+// blame makes a Refusal of the error that came after so many results, if one of the transactions has caused it.
 func (b *batch) blame(results int, err error) error {
 	if results >= len(b.parts) || len(b.parts[results]) == 0 || sqlState(err) == "" || FaultOf(err) == Lost {
 		return err
 	}
 	r := Refusal{error: err}
 	for _, p := range b.parts[results] {
-		r.Drafts = append(r.Drafts, p.draft)
+		r.Drafts = append(r.Drafts, p.tx)
 		if r.Overtaken() && p.writes() {
-			p.draft.guesses.distrustWrite(p.Text)
+			p.tx.guesses.distrustWrite(p.Text)
 		}
 	}
 	return r
 }
 
-// Rehearse answers the open guesses of drafts that only read, in one call of send, which uses c.
-func (c *Conn) Rehearse(drafts []*OptimisticTx, send func([]Statement) ([]Result, error)) error {
+// Rehearse answers the open guesses of transactions that only read, in one call of send, which uses c.
+func (c *Conn) Rehearse(txs []*OptimisticTx, send func([]Statement) ([]Result, error)) error {
 	var b batch
-	b.addReads(drafts)
+	b.addReads(txs)
 	return c.rehearse(&b, send)
 }
 
-// Rehearse answers open guesses in one round trip, and commits nothing. Where a draft reads what it has written, its writes
-// run under the lock and are rolled back within that same round trip.
-func (w *Writer) Rehearse(ctx context.Context, drafts []*OptimisticTx) error {
+// Rehearse answers open guesses in one round trip, and commits nothing. Where a transaction reads what it has written, its
+// writes run under the lock and are rolled back within that same round trip.
+func (w *Writer) Rehearse(ctx context.Context, txs []*OptimisticTx) error {
 	var b batch
-	b.addReads(drafts)
+	b.addReads(txs)
 	reads := len(b.statements)
-	for _, d := range drafts {
-		last := len(d.steps) - 1
-		for last >= 0 && (!d.steps[last].asks || d.steps[last].key.after == 0) {
+	for _, tx := range txs {
+		last := len(tx.steps) - 1
+		for last >= 0 && (!tx.steps[last].asks || tx.steps[last].key.after == 0) {
 			last--
 		}
-		for i := range d.steps[:last+1] {
-			if s := &d.steps[i]; s.key.after > 0 && s.key.after <= d.settled && (s.asks || s.writes()) {
+		for i := range tx.steps[:last+1] {
+			if s := &tx.steps[i]; s.key.after > 0 && s.key.after <= tx.settled && (s.asks || s.writes()) {
 				if len(b.statements) == reads {
 					w.addLock(&b, rand.Int64(), false)
 				}
-				b.add(s.Statement, part{d, s})
+				b.add(s.Statement, part{tx, s})
 			}
 		}
 	}
@@ -90,23 +91,23 @@ func (w *Writer) Rehearse(ctx context.Context, drafts []*OptimisticTx) error {
 	if err != nil {
 		w.Rollback()
 	}
-	return w.afterDraft(ctx, err)
+	return w.afterBatch(ctx, err)
 }
 
 // addReads adds the open reads that need no write before them. Equal ones are asked once.
-func (b *batch) addReads(drafts []*OptimisticTx) {
+func (b *batch) addReads(txs []*OptimisticTx) {
 	at := map[stepKey]int{}
-	for _, d := range drafts {
-		for i := range d.steps {
-			s := &d.steps[i]
+	for _, tx := range txs {
+		for i := range tx.steps {
+			s := &tx.steps[i]
 			if !s.asks || s.key.after > 0 {
 				continue
 			}
 			if first, asked := at[s.key]; asked {
-				b.parts[first] = append(b.parts[first], part{d, s})
+				b.parts[first] = append(b.parts[first], part{tx, s})
 			} else {
 				at[s.key] = len(b.statements)
-				b.add(s.Statement, part{d, s})
+				b.add(s.Statement, part{tx, s})
 			}
 		}
 	}
@@ -122,18 +123,18 @@ func (c *Conn) rehearse(b *batch, send func([]Statement) ([]Result, error)) erro
 	for i, parts := range b.parts {
 		for n, p := range parts {
 			if p.costly {
-				p.draft.tried = append(p.draft.tried, p.Text)
+				p.tx.tried = append(p.tx.tried, p.Text)
 			}
 			if !p.asks {
 				continue
 			}
 			if n == 0 {
-				p.draft.guesses.learn(p.step, results[i])
+				p.tx.guesses.learn(p.step, results[i])
 			}
-			p.draft.known[p.key] = results[i]
+			p.tx.known[p.key] = results[i]
 			if p.agrees(results[i]) { // if all do, the run stands
 				p.open, p.asks = false, false
-				p.draft.open--
+				p.tx.open--
 			}
 		}
 	}
@@ -179,46 +180,47 @@ func recordText(values [][]byte) string {
 	return string(append(text, ')'))
 }
 
-// draftWaits is how long a draft waits for the lock. After that an ordinary transaction waits, and shows the writer as locked out.
-const draftWaits = time.Second
+// optimisticLockWait is how long a batch waits for the lock. After that an ordinary transaction waits, and shows the writer
+// as locked out.
+const optimisticLockWait = time.Second
 
 const (
 	sqlSeqBefore = `current_setting('comanda.seq')::bigint`
 	sqlWaitFor   = `SELECT set_config('lock_timeout', $1, true)`
-	// All that Begin has checked must still stand ($1), and findOut must not have given the draft up ($2, $3).
-	sqlDraftHead = `SELECT id, set_config('comanda.seq', seq::text, true), ` + sqlWaitForRows + `, CASE
-	WHEN concat((SELECT v FROM (` + sqlVersions + `) AS v), (SELECT s FROM (` + sqlSettings + `) AS s), (SELECT t FROM (` + sqlTrouble + `) AS t)) <> $1
+	// All that Begin has checked must still stand ($1), and findOut must not have given the batch up ($2, $3).
+	sqlBatchHead = `SELECT id, set_config('comanda.seq', seq::text, true), ` + sqlWaitForRows + `, CASE
+	WHEN concat((SELECT v FROM (` + sqlVersions + `) AS v), (SELECT s FROM (` + sqlSettings + `) AS s), (SELECT t FROM (` + sqlDamage + `) AS t)) <> $1
 	OR EXISTS (SELECT 1 FROM commits WHERE id > $2 AND token = $3) THEN overtaken() END FROM commits WHERE id = (` + sqlNewest + `)`
-	sqlAppendDraft = `INSERT INTO commits (id, seq, token) SELECT id + 1, greatest(seq, ` + sqlSeqBefore + ` + $1), $2 FROM commits
+	sqlAppendBatch = `INSERT INTO commits (id, seq, token) SELECT id + 1, greatest(seq, ` + sqlSeqBefore + ` + $1), $2 FROM commits
 	WHERE id = (` + sqlNewest + `) AND ($3 OR current_setting('comanda.wrote', true) = 'on') RETURNING id, seq`
-	// A draft whose sender has lost its connection may still be on its way, or wait for the lock. This row stops it.
+	// A batch whose sender has lost its connection may still be on its way, or wait for the lock. This row stops it.
 	sqlGiveUp = `INSERT INTO commits (id, seq, token) SELECT id + 1, seq, $3 FROM commits WHERE id = (` + sqlNewest + `) AND NOT EXISTS (` + sqlFind + `)`
 )
 
-// AllowDrafts follows a Begin whose versions the caller has accepted.
+// AllowDrafts allows optimistic transactions. It follows a Begin whose versions the caller has accepted.
 func (w *Writer) AllowDrafts() { w.standing = w.found }
 
-// MayDraft reports whether drafts were allowed on this session, and nothing is known to have changed since.
+// MayDraft reports whether optimistic transactions were allowed on this session, and nothing is known to have changed since.
 func (w *Writer) MayDraft() bool {
 	return w.connected() && w.compared == w.session && w.standing != "" && w.recorded == w.Timeline && !w.Unsettled()
 }
 
 // addLock begins a batch's transaction, and returns the place of the statement that reads the newest commit. An admission
-// comes just before that one, so the drafts' sequence numbers follow those of the admitted tickets.
+// comes just before that one, so the batch's sequence numbers follow those of the admitted tickets.
 func (w *Writer) addLock(b *batch, token int64, admits bool) int {
-	waits := min(draftWaits, w.server.config.BusyTimeout/5)
+	waits := min(optimisticLockWait, w.server.config.BusyTimeout/5)
 	b.add(Statement{Text: `BEGIN`})
 	b.add(Statement{sqlWaitFor, []any{strconv.FormatInt(max(1, waits.Milliseconds()), 10)}})
 	b.add(Statement{Text: sqlLock})
 	if admits {
 		b.add(Statement{Text: sqlAdmit})
 	}
-	b.add(Statement{sqlDraftHead, []any{w.standing, w.newest, ^token}})
+	b.add(Statement{sqlBatchHead, []any{w.standing, w.newest, ^token}})
 	return len(b.statements) - 1
 }
 
-// afterDraft has Begin look into any failure that is not a draft's own.
-func (w *Writer) afterDraft(ctx context.Context, err error) error {
+// afterBatch has Begin look into any failure that none of the batch's transactions has caused.
+func (w *Writer) afterBatch(ctx context.Context, err error) error {
 	if err != nil && !errors.As(err, new(Refusal)) {
 		w.standing = ""
 		w.endStalled(ctx, err)
@@ -229,26 +231,26 @@ func (w *Writer) afterDraft(ctx context.Context, err error) error {
 	return err
 }
 
-// Committed is the outcome of CommitDrafts.
+// Committed is the outcome of a batch of optimistic transactions.
 type Committed struct {
 	Wrote bool
-	Seq   int64 // the last number of the sequence, if the drafts took any and it is known
+	Seq   int64 // the last number of the sequence, if the batch took any and it is known
 	Late  error // why the results of Late statements are missing
 
 	Admitted int64 // tickets of other programs
 }
 
-// CommitDrafts sends the lock, sure drafts and COMMIT in one round trip. After an error nothing was written, unless its
-// kind is Unknown. It is a Refusal if some of the drafts are at fault.
-func (w *Writer) CommitDrafts(ctx context.Context, drafts []*OptimisticTx, counts Counts) (done Committed, err error) {
+// CommitDrafts sends the lock, optimistic transactions that are sure, and COMMIT in one round trip. After an error nothing
+// was written, unless its kind is Unknown. It is a Refusal if some of the transactions are at fault.
+func (w *Writer) CommitDrafts(ctx context.Context, txs []*OptimisticTx, counts Counts) (done Committed, err error) {
 	own := commit{token: rand.Int64(), Counts: counts}
-	c := composer{texts: w.wordings, before: map[*OptimisticTx]int64{}}
-	admits := slices.ContainsFunc(drafts, func(d *OptimisticTx) bool { return d.Admits })
+	c := composer{texts: w.checkedTexts, before: map[*OptimisticTx]int64{}}
+	admits := slices.ContainsFunc(txs, func(tx *OptimisticTx) bool { return tx.Admits })
 	head := w.addLock(&c.batch, own.token, admits)
-	if err := c.addDrafts(drafts); err != nil {
+	if err := c.addTransactions(txs); err != nil {
 		return done, err
 	}
-	c.add(Statement{sqlAppendDraft, []any{c.taken, own.token, !c.notes}})
+	c.add(Statement{sqlAppendBatch, []any{c.taken, own.token, !c.notes}})
 	all, err := w.commit(ctx, c.statements...)
 	switch {
 	case err == nil:
@@ -274,7 +276,7 @@ func (w *Writer) CommitDrafts(ctx context.Context, drafts []*OptimisticTx, count
 	if done.Wrote && c.taken > 0 {
 		w.announceWork()
 	}
-	return done, w.afterDraft(ctx, err)
+	return done, w.afterBatch(ctx, err)
 }
 
 // deliver gives the Late steps their results.
@@ -289,38 +291,38 @@ func (b *batch) deliver(results []Result) {
 // stateOvertaken is the error of the schema's function overtaken.
 const stateOvertaken = "CM001"
 
-// wording names one text for the server: a statement with its check, for so many drafts at once.
-type wording struct {
+// checkedStatement names one text for the server: a statement with its check, for so many transactions at once.
+type checkedStatement struct {
 	text   string
 	use    Use
-	hows   string // of the arguments of all the drafts
+	hows   string // of the arguments of all the transactions
 	times  int
 	notes  bool // it notes that it has changed a row
 	digest bool // see byDigest
 }
 
-// composer makes the batch that commits drafts.
+// composer makes the batch that commits optimistic transactions.
 type composer struct {
 	batch
-	texts  map[wording]string
-	before map[*OptimisticTx]int64 // how many numbers the drafts before it take
+	texts  map[checkedStatement]string
+	before map[*OptimisticTx]int64 // how many numbers the transactions before it take
 	taken  int64
-	notes  bool // only the server can tell whether the drafts change anything
+	notes  bool // only the server can tell whether the transactions change anything
 }
 
 var errInBlob = errors.New("a draft has put a sequence number into a blob")
 
-// addDrafts adds the drafts' statements with their checks.
-func (c *composer) addDrafts(drafts []*OptimisticTx) error {
-	c.notes = !slices.ContainsFunc(drafts, (*OptimisticTx).surelyWrites)
-	for _, alike := range inSteps(drafts) {
-		for _, d := range alike {
-			c.before[d], c.taken = c.taken, c.taken+d.Taken
+// addTransactions adds the statements of txs with their checks.
+func (c *composer) addTransactions(txs []*OptimisticTx) error {
+	c.notes = !slices.ContainsFunc(txs, (*OptimisticTx).surelyWrites)
+	for _, alike := range inSteps(txs) {
+		for _, tx := range alike {
+			c.before[tx], c.taken = c.taken, c.taken+tx.Taken
 		}
 		for i := range alike[0].steps {
 			var parts []part
-			for _, d := range alike {
-				parts = append(parts, part{d, &d.steps[i]})
+			for _, tx := range alike {
+				parts = append(parts, part{tx, &tx.steps[i]})
 			}
 			for len(parts) > 0 {
 				n := sharing(parts)
@@ -334,29 +336,30 @@ func (c *composer) addDrafts(drafts []*OptimisticTx) error {
 	return nil
 }
 
-func (d *OptimisticTx) surelyWrites() bool {
-	return d.Taken > 0 || slices.ContainsFunc(d.steps, func(s step) bool { return s.result.Changed > 0 || s.use == Late })
+func (tx *OptimisticTx) surelyWrites() bool {
+	return tx.Taken > 0 || slices.ContainsFunc(tx.steps, func(s step) bool { return s.result.Changed > 0 || s.use == Late })
 }
 
-// inSteps puts the drafts together that only insert rows of their own, by the same statements. They go step by step, since
-// PostgreSQL reads a table's checks anew for each INSERT, which costs more than its row. Any other draft runs as a whole.
-func inSteps(drafts []*OptimisticTx) (all [][]*OptimisticTx) {
-	for _, d := range drafts {
+// inSteps groups the transactions that only insert rows of their own, by the same statements. They go step by step, since
+// PostgreSQL reads a table's checks anew for each INSERT, which costs more than its row. Any other transaction runs as a
+// whole.
+func inSteps(txs []*OptimisticTx) (all [][]*OptimisticTx) {
+	for _, tx := range txs {
 		i := slices.IndexFunc(all, func(alike []*OptimisticTx) bool {
-			return slices.EqualFunc(alike[0].steps, d.steps, func(a, b step) bool { return a.form == b.form && a.use == b.use }) && !alike[0].Alone
+			return slices.EqualFunc(alike[0].steps, tx.steps, func(a, b step) bool { return a.form == b.form && a.use == b.use }) && !alike[0].Alone
 		})
-		if i >= 0 && d.onlyInserts() {
-			all[i] = append(all[i], d)
+		if i >= 0 && tx.onlyInserts() {
+			all[i] = append(all[i], tx)
 		} else {
-			all = append(all, []*OptimisticTx{d})
+			all = append(all, []*OptimisticTx{tx})
 		}
 	}
 	return all
 }
 
-func (d *OptimisticTx) onlyInserts() bool {
-	return !d.Alone && slices.ContainsFunc(d.steps, func(s step) bool { return s.use == Insert }) &&
-		!slices.ContainsFunc(d.steps, func(s step) bool { return s.writes() && s.use != Insert && s.use != Blind })
+func (tx *OptimisticTx) onlyInserts() bool {
+	return !tx.Alone && slices.ContainsFunc(tx.steps, func(s step) bool { return s.use == Insert }) &&
+		!slices.ContainsFunc(tx.steps, func(s step) bool { return s.writes() && s.use != Insert && s.use != Blind })
 }
 
 // sharing counts the first parts that one statement serves. The sizes of inserts are few, since each is prepared.
@@ -392,27 +395,27 @@ func (c *composer) addChecked(parts []part) error {
 	}
 	var args []any
 	var hows []byte
-	put := func(d *OptimisticTx, arg any) {
-		arg, how := d.place(arg, c.before[d])
+	put := func(tx *OptimisticTx, arg any) {
+		arg, how := tx.place(arg, c.before[tx])
 		args, hows = append(args, arg), append(hows, how)
 	}
 	for _, p := range own {
 		for _, arg := range p.Args {
-			put(p.draft, arg)
+			put(p.tx, arg)
 		}
 	}
 	switch {
 	case first.byDigest():
-		put(first.draft, fmt.Sprintf("%x", sha256.Sum256([]byte(first.inOneText(first.result)))))
+		put(first.tx, fmt.Sprintf("%x", sha256.Sum256([]byte(first.inOneText(first.result)))))
 	case first.use == Rows:
-		put(first.draft, first.inOneText(first.result))
+		put(first.tx, first.inOneText(first.result))
 	case first.use == Count, first.use == Insert:
-		put(first.draft, first.result.Changed*int64(len(own)))
+		put(first.tx, first.result.Changed*int64(len(own)))
 	}
 	if slices.Contains(hows, asNothing) {
 		return errInBlob
 	}
-	w := wording{first.Text, first.use, string(hows), len(own), c.notes && first.use == Blind && first.table != "", first.byDigest()}
+	w := checkedStatement{first.Text, first.use, string(hows), len(own), c.notes && first.use == Blind && first.table != "", first.byDigest()}
 	if c.texts[w] == "" {
 		c.texts[w] = w.write(first.form, len(first.Args))
 	}
@@ -431,7 +434,7 @@ func rebind(text string, to func(n int) string) string {
 
 func bind(n int) string { return "$" + strconv.Itoa(n) }
 
-func (w wording) write(f *form, binds int) string {
+func (w checkedStatement) write(f *form, binds int) string {
 	text, expected := Text(w.text)+"\n", bind(len(w.hows))
 	if w.times > 1 {
 		text = repeated(text, binds, w.times)
@@ -464,8 +467,8 @@ func (w wording) write(f *form, binds int) string {
 	})
 }
 
-// repeated inserts the rows of a statement so many times. It has no ON CONFLICT: after a conflict its drafts go one by one.
-// The rows may be filtered, by `SELECT * FROM ( VALUES …) AS new_rows WHERE` and a condition without arguments.
+// repeated inserts the rows of a statement so many times. It has no ON CONFLICT: after a conflict its transactions go one by
+// one. The rows may be filtered, by `SELECT * FROM ( VALUES …) AS new_rows WHERE` and a condition without arguments.
 func repeated(text string, binds, times int) string {
 	head, rows, _ := strings.Cut(text, " VALUES ")
 	rows, _, _ = strings.Cut(rows, "ON CONFLICT")

@@ -5,7 +5,7 @@ import "testing"
 func TestPlansLastUntilATableDoubles(t *testing.T) {
 	var p plans
 	for _, step := range []struct {
-		why                string
+		name               string
 		aKiB, bKiB, wanted int64
 	}{
 		{"the first reading", 0, 1000, 0},
@@ -18,7 +18,7 @@ func TestPlansLastUntilATableDoubles(t *testing.T) {
 	} {
 		p.follow(map[int64]int64{1: step.aKiB << 10, 2: step.bKiB << 10})
 		if got := p.generation.Load(); got != step.wanted {
-			t.Fatalf("%s: generation %d, want %d", step.why, got, step.wanted)
+			t.Fatalf("%s: generation %d, want %d", step.name, got, step.wanted)
 		}
 	}
 }

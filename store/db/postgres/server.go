@@ -42,7 +42,7 @@ type Server struct {
 	clock   clock
 	hearts  hearts
 	plans   plans
-	trouble atomic.Pointer[Damage]
+	damage  atomic.Pointer[Damage]
 	stop    context.CancelFunc
 	running sync.WaitGroup
 
@@ -87,8 +87,8 @@ func Open(ctx context.Context, config Config) (*Server, error) {
 	return s, nil
 }
 
-func (s *Server) newConn(settings string, patience time.Duration) *Conn {
-	return &Conn{address: s.address, settings: everySession + "; " + settings, patience: patience, plans: &s.plans}
+func (s *Server) newConn(settings string, timeout time.Duration) *Conn {
+	return &Conn{address: s.address, settings: everySession + "; " + settings, timeout: timeout, plans: &s.plans}
 }
 
 // String is the database's URL without secrets.
@@ -122,7 +122,7 @@ func (s *Server) mustSync() bool { return s.config.Durable && !s.TrustsStorage()
 func (s *Server) admit(ctx context.Context) error {
 	c, err := s.address.connect(ctx, nil)
 	if err != nil {
-		return s.address.whyNotConnected(err)
+		return s.address.connectError(err)
 	}
 	ctx, cancel := context.WithTimeout(ctx, 3*s.address.config.ConnectTimeout)
 	defer cancel()
@@ -134,7 +134,7 @@ func (s *Server) admit(ctx context.Context) error {
 		{sqlSyncs + ` OR NOT ` + strconv.FormatBool(s.mustSync()), adviceSyncs},
 	} {
 		if holds, err := oneText(ctx, c, `SELECT `+need.holds); err != nil {
-			return s.address.whyNotConnected(err)
+			return s.address.connectError(err)
 		} else if holds != "t" {
 			return refuse("%s %s", s, need.otherwise)
 		}
@@ -156,14 +156,14 @@ func (s *Server) checkPooler(ctx context.Context, c *pgconn.PgConn) error {
 	}
 	other, err := s.address.connect(ctx, nil)
 	if err != nil {
-		return s.address.whyNotConnected(err)
+		return s.address.connectError(err)
 	}
 	defer other.Close(ctx)
 	for range 3 {
 		others, otherErr := oneText(ctx, other, sqlProcess)
 		own, err := oneText(ctx, c, sqlProcess)
 		if err = errors.Join(err, otherErr); err != nil {
-			return s.address.whyNotConnected(err)
+			return s.address.connectError(err)
 		}
 		if own != before || others == before {
 			return s.address.pooled(Refused)

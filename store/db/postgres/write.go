@@ -31,9 +31,9 @@ type Writer struct {
 	compared     *pgconn.PgConn // the session on which they were last looked for
 	intact       []string       // the numbers of the timelines since this process last missed a commit
 
-	found    string // all that Begin has last read, as one text
-	standing string // the same after AllowDrafts; "" again after the next Begin, or if a draft has found it changed
-	wordings map[wording]string
+	found        string // all that Begin has last read, as one text
+	standing     string // the same once optimistic transactions are allowed; "" after the next Begin, or if a batch has found it changed
+	checkedTexts map[checkedStatement]string
 }
 
 // A role's synchronous_commit is overruled, unless it is stricter.
@@ -48,13 +48,13 @@ func (s *Server) newWriter() *Writer {
 	settings := fmt.Sprintf(`%s; %s; SET idle_in_transaction_session_timeout = '2s'; SET tcp_user_timeout = 4000;
 	SET tcp_keepalives_idle = 2; SET tcp_keepalives_interval = 1; SET statement_timeout = 0; SET lock_timeout = %d`,
 		byIndex, durableCommits, max(1, s.config.BusyTimeout.Milliseconds()))
-	w := &Writer{Conn: s.newConn(settings, s.patience()), server: s, wordings: map[wording]string{}}
+	w := &Writer{Conn: s.newConn(settings, s.writeTimeout()), server: s, checkedTexts: map[checkedStatement]string{}}
 	w.onLost = w.noteSessionEnd
 	return w
 }
 
-// patience is how long the answer to a write may take, its wait for the lock or for a standby included.
-func (s *Server) patience() time.Duration { return s.config.BusyTimeout + 5*time.Second }
+// writeTimeout is how long the answer to a write may take, its wait for the lock or for a standby included.
+func (s *Server) writeTimeout() time.Duration { return s.config.BusyTimeout + 5*time.Second }
 
 // The lock has a statement of its own, since one that waits reads other rows as they were before it waited. The shorter
 // limit is for rows and keys that another client's open transaction holds: all writers wait meanwhile.
@@ -79,7 +79,7 @@ const SQLWaitForTables = `SELECT set_config('lock_timeout', '1200ms', true)`
 // Begin takes the write lock. On a new session it first records the acknowledged commits that the database has lost.
 func (w *Writer) Begin(ctx context.Context) (Versions, error) {
 	w.standing, w.keepLines = "", true
-	all, err := w.first(ctx, Statement{Text: `BEGIN`}, Statement{Text: sqlLock}, Statement{Text: sqlSettings}, Statement{Text: sqlTrouble}, Statement{Text: sqlLocked})
+	all, err := w.first(ctx, Statement{Text: `BEGIN`}, Statement{Text: sqlLock}, Statement{Text: sqlSettings}, Statement{Text: sqlDamage}, Statement{Text: sqlLocked})
 	w.keepLines = false
 	w.logOutage(err)
 	switch {
@@ -120,7 +120,7 @@ func (w *Writer) Begin(ctx context.Context) (Versions, error) {
 		time.Sleep(retryPause)
 		return w.Begin(ctx)
 	}
-	w.server.trouble.Store(troubleIn(all[3]))
+	w.server.damage.Store(damageIn(all[3]))
 	w.server.logLoss()
 	w.found = all[1].lines[0] + all[2].lines[0] + all[3].lines[0]
 	return versionsIn(all[1]), nil
@@ -199,15 +199,15 @@ func (w *Writer) commit(ctx context.Context, before ...Statement) ([]Result, err
 	return all, err
 }
 
-// findOut returns the id of a commit whose answer was lost, or cause if it did not take effect. Once the lock is free
-// that transaction has ended, and its token is there or not. A draft may not have had the lock yet, and is given up.
-func (w *Writer) findOut(ctx context.Context, token int64, draft bool, cause error) (int64, error) {
+// findOut returns the id of a commit whose answer was lost, or cause if it did not take effect. Once the lock is free that
+// transaction has ended, and its token is there or not. An optimistic one may not have had the lock yet, and is given up.
+func (w *Writer) findOut(ctx context.Context, token int64, isOptimistic bool, cause error) (int64, error) {
 	after := w.newest
 	for giveUp := time.Now().Add(w.server.config.BusyTimeout); ; {
 		var all []Result
 		_, err := w.Begin(ctx)
 		ask := []Statement{{sqlFind, []any{after, token}}}
-		if draft && !w.promoted { // or else it was sent to another server
+		if isOptimistic && !w.promoted { // or else it was sent to another server
 			ask = append(ask, Statement{sqlGiveUp, []any{after, token, ^token}})
 		}
 		if err == nil {
