@@ -285,30 +285,8 @@ func afterWait(tx *Tx, group []*member, err error) (_ error, again bool) {
 	return err, true
 }
 
-// Standby has fn join the next group that calls InviteStandby, as its last member. It joins once. If it fails, the others
-// are committed without it, as in any group. A later Standby replaces an earlier one.
-//
-// end withdraws fn, or waits for its commit if it has begun. After false its writes may still be on disk, as after
-// ErrUnknownOutcome.
-func (db *DB) Standby(fn func(*Tx) error) (end func() (committed bool)) {
-	m := &member{fn: fn, done: make(chan error, 1)}
-	db.standby.Store(m)
-	return func() bool { return !m.state.CompareAndSwap(waiting, withdrawn) && <-m.done == nil }
-}
-
-// InviteStandby lets the function of Standby join this transaction.
-func (tx *Tx) InviteStandby() { tx.invited = true }
-
-func (db *DB) withStandby(tx *Tx, group []*member) []*member {
-	if m := db.standby.Load(); tx.invited && m != nil && m.state.CompareAndSwap(waiting, started) {
-		return append(group, m)
-	}
-	return group
-}
-
 // The writer is the goroutine that has the turn: commitLoop for a group, a caller of asWriter, or a Part. Goroutines that
 // wait for the turn get it in their order.
-
 // commitLoop commits what is queued, and keeps the -wal short. It never waits for more members: the next group queues up
 // while this one is synced. It has the turn at its start, and keeps it at its end.
 func (db *DB) commitLoop() {
@@ -405,4 +383,25 @@ func (db *DB) BetweenWrites(fn func()) {
 	if db.asWriter(context.Background(), fn) != nil { // closed, so no transaction is open
 		fn()
 	}
+}
+
+// Standby has fn join the next group that calls InviteStandby, as its last member. It joins once. If it fails, the others
+// are committed without it, as in any group. A later Standby replaces an earlier one.
+//
+// end withdraws fn, or waits for its commit if it has begun. After false its writes may still be on disk, as after
+// ErrUnknownOutcome.
+func (db *DB) Standby(fn func(*Tx) error) (end func() (committed bool)) {
+	m := &member{fn: fn, done: make(chan error, 1)}
+	db.standby.Store(m)
+	return func() bool { return !m.state.CompareAndSwap(waiting, withdrawn) && <-m.done == nil }
+}
+
+// InviteStandby lets the function of Standby join this transaction.
+func (tx *Tx) InviteStandby() { tx.invited = true }
+
+func (db *DB) withStandby(tx *Tx, group []*member) []*member {
+	if m := db.standby.Load(); tx.invited && m != nil && m.state.CompareAndSwap(waiting, started) {
+		return append(group, m)
+	}
+	return group
 }

@@ -16,19 +16,6 @@ import (
 	"comanda/store/platform"
 )
 
-// The functions here work on a file without a DB, so they migrate nothing. Paths are absolute.
-func withConn(ctx context.Context, dsn string, fn func(*sql.Conn) error) error {
-	pool, err := sql.Open(DriverName, dsn)
-	if err != nil {
-		return err
-	}
-	c, err := pool.Conn(ctx)
-	if err == nil {
-		err = errors.Join(fn(c), c.Close())
-	}
-	return errors.Join(err, pool.Close())
-}
-
 // Inspect runs fn on a read-only connection. It leaves nothing beside a file that no process has open.
 func Inspect(ctx context.Context, path string, fn func(*sql.Conn) error) error {
 	if exists(path) && sizeOf(path) == 0 && hasWAL(path) { // even a reader would delete the -wal
@@ -116,19 +103,6 @@ func InspectAtRest(ctx context.Context, path string, fn func(*sql.Conn) error) e
 // InMemory runs fn on an empty database that has no file.
 func InMemory(ctx context.Context, fn func(*sql.Conn) error) error {
 	return withConn(ctx, ":memory:", fn)
-}
-
-func sizeOf(path string) int64 {
-	st, err := os.Stat(path)
-	if err != nil {
-		return 0
-	}
-	return st.Size()
-}
-
-func exists(path string) bool {
-	_, err := os.Lstat(path)
-	return err == nil
 }
 
 // probe checks a file's header before the file is opened for writing. A missing or empty file passes.
@@ -384,4 +358,30 @@ func EachRow(ctx context.Context, conn *sql.Conn, query string, args []any, row 
 		}
 	}
 	return rows.Err()
+}
+
+// The functions here work on a file without a DB, so they migrate nothing. Paths are absolute.
+func withConn(ctx context.Context, dsn string, fn func(*sql.Conn) error) error {
+	pool, err := sql.Open(DriverName, dsn)
+	if err != nil {
+		return err
+	}
+	c, err := pool.Conn(ctx)
+	if err == nil {
+		err = errors.Join(fn(c), c.Close())
+	}
+	return errors.Join(err, pool.Close())
+}
+
+func sizeOf(path string) int64 {
+	st, err := os.Stat(path)
+	if err != nil {
+		return 0
+	}
+	return st.Size()
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
 }

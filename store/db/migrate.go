@@ -77,6 +77,8 @@ func (db *DB) migrate(ctx context.Context) (version int, err error) {
 	return m.last, db.forWholeTables(ctx, func() error { return m.applyAll(ctx, todo) })
 }
 
+const sqlUsed = `SELECT value > 0 OR touched <> 0 OR EXISTS (SELECT 1 FROM credit_limits) OR EXISTS (SELECT 1 FROM outbox) FROM sequence, relay_state`
+
 // announce calls BeforeUpgrade. Under the write lock its backup misses no commit, and no other process migrates meanwhile.
 func (m migration) announce(ctx context.Context, path string) error {
 	if m.opt.BeforeUpgrade == nil {
@@ -94,8 +96,6 @@ func (m migration) announce(ctx context.Context, path string) error {
 		return m.opt.BeforeUpgrade(ctx, path, version, m.last, m.opt)
 	})
 }
-
-const sqlUsed = `SELECT value > 0 OR touched <> 0 OR EXISTS (SELECT 1 FROM credit_limits) OR EXISTS (SELECT 1 FROM outbox) FROM sequence, relay_state`
 
 // forWholeTables runs fn with the writer set up for work on all rows. Temporary data goes to nameless files beside the
 // database: in memory, the sort for a large index would have a small box kill the process at every start. CHECKs are
