@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"strings"
 	"unicode/utf8"
 
 	"comanda/schema/workflow"
@@ -281,3 +282,51 @@ const (
 
 	sqlReplan = `UPDATE runs SET ` + replan + ` WHERE id = $1`
 )
+
+// awaitsDecision reports whether a step that can't be undone has stopped the run's rollback.
+func (r Run) awaitsDecision() bool {
+	return r.WaitsFor == workflow.WaitsIrreversible || r.WaitsFor == workflow.WaitsLatePivot
+}
+
+func (tx *Tx) resume(r Run) (err error) {
+	switch {
+	case r.WaitsFor == workflow.WaitsLostRow: // a hold after a restore is another question, and stays
+		return tx.takeStepAsDone(r)
+	case r.held, r.WaitsFor == workflow.WaitsInDoubt, r.WaitsFor == workflow.WaitsChild:
+		err = tx.continueAfterRestore(r)
+	case r.waitsAsRerun():
+		err = tx.continueRerun(r)
+	case r.WaitsFor == workflow.WaitsLatePivot:
+		return tx.goOn(r, sqlGoForward)
+	case r.WaitsFor == workflow.WaitsIrreversible:
+		err = tx.acceptIrreversible(r)
+	case r.WaitsFor == workflow.WaitsChildFailed:
+		err = tx.decideOnChild(r.ID, workflow.Ref{Step: r.WaitsStep, Item: r.WaitsItem}, workflow.Discarded)
+	}
+	if err != nil {
+		return err
+	}
+	return tx.goOn(r, sqlContinue)
+}
+
+func (tx *Tx) acceptIrreversible(r Run) error {
+	if err := tx.sql.Do(sqlAcknowledge, db.IDList([]int64{r.ID})); err != nil {
+		return err
+	}
+	isOfAnotherRun := strings.Contains(r.WaitsStep, "/")
+	if !isOfAnotherRun {
+		return nil
+	}
+	return tx.acceptBeside(r.ID)
+}
+
+// goOn runs an act's statement, and lets the steps that the run has held back meet the gate again.
+func (tx *Tx) goOn(r Run, statement string) error {
+	if err := tx.sql.Do(statement, r.ID); err != nil {
+		return err
+	}
+	if !r.held && !r.awaitsDecision() {
+		return nil
+	}
+	return tx.releaseSteps([]int64{r.ID})
+}

@@ -1,7 +1,9 @@
 package runs
 
 import (
+	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 
 	"comanda/schema/workflow"
@@ -10,11 +12,6 @@ import (
 )
 
 // This file has the acts that change a run's direction.
-
-// awaitsDecision reports whether a step that can't be undone has stopped the run's rollback.
-func (r Run) awaitsDecision() bool {
-	return r.WaitsFor == workflow.WaitsIrreversible || r.WaitsFor == workflow.WaitsLatePivot
-}
 
 func (tx *Tx) objectionToConfirmation(r Run, a RunAction) (string, error) {
 	objection, err := tx.objectionToCancel(r, a.NotSent)
@@ -190,49 +187,6 @@ func (tx *Tx) stop(r Run, statement string, cause stopCause) error {
 	return tx.stopDescendants([]int64{r.ID}, cause)
 }
 
-func (tx *Tx) resume(r Run) (err error) {
-	switch {
-	case r.WaitsFor == workflow.WaitsLostRow: // a hold after a restore is another question, and stays
-		return tx.takeStepAsDone(r)
-	case r.held, r.WaitsFor == workflow.WaitsInDoubt, r.WaitsFor == workflow.WaitsChild:
-		err = tx.continueAfterRestore(r)
-	case r.waitsAsRerun():
-		err = tx.continueRerun(r)
-	case r.WaitsFor == workflow.WaitsLatePivot:
-		return tx.goOn(r, sqlGoForward)
-	case r.WaitsFor == workflow.WaitsIrreversible:
-		err = tx.acceptIrreversible(r)
-	case r.WaitsFor == workflow.WaitsChildFailed:
-		err = tx.decideOnChild(r.ID, workflow.Ref{Step: r.WaitsStep, Item: r.WaitsItem}, workflow.Discarded)
-	}
-	if err != nil {
-		return err
-	}
-	return tx.goOn(r, sqlContinue)
-}
-
-func (tx *Tx) acceptIrreversible(r Run) error {
-	if err := tx.sql.Do(sqlAcknowledge, db.IDList([]int64{r.ID})); err != nil {
-		return err
-	}
-	isOfAnotherRun := strings.Contains(r.WaitsStep, "/")
-	if !isOfAnotherRun {
-		return nil
-	}
-	return tx.acceptBeside(r.ID)
-}
-
-// goOn runs an act's statement, and lets the steps that the run has held back meet the gate again.
-func (tx *Tx) goOn(r Run, statement string) error {
-	if err := tx.sql.Do(statement, r.ID); err != nil {
-		return err
-	}
-	if !r.held && !r.awaitsDecision() {
-		return nil
-	}
-	return tx.releaseSteps([]int64{r.ID})
-}
-
 // The values of runs.cancelled_by.
 const (
 	byOrder     = ""
@@ -333,4 +287,70 @@ func (tx *Tx) endChain(r Run, who string) error {
 	}
 	outbox.MadeDue(tx.outbox)
 	return outbox.LogAs(tx.outbox, who, outbox.LogRunCancelled, "run "+decimal(r.ID), "it finishes, and its chain ends")
+}
+
+// A run goes on between the preview of its cancellation and the confirmation. So the confirmation lists the steps that the preview
+// has shown as done, and only those are taken as seen.
+
+const sqlDoneSteps = `SELECT CASE WHEN s.run_id = $2 THEN '' ELSE (SELECT workflow FROM runs WHERE id = s.run_id) || '/' END || s.step, count(*)
+	FROM run_steps AS s WHERE s.run_id` + inList + ` AND s.undo = 0 AND (s.child || '' IN ('left_steps', 'failed') OR ` + isDoneStep + `) GROUP BY 1
+	UNION ALL SELECT workflow || '/+again', CAST(sum(iteration - 1) AS BIGINT) FROM runs WHERE id` + inList + ` AND id <> $2 AND iteration > 1 GROUP BY 1
+	ORDER BY 1`
+
+type doneStep struct {
+	name    string
+	tickets int
+}
+
+// String leaves out a count of 1.
+func (s doneStep) String() string {
+	if s.tickets == 1 {
+		return s.name
+	}
+	return fmt.Sprintf("%s:%d", s.name, s.tickets)
+}
+
+func (tx *Tx) doneSteps(r Run) ([]doneStep, error) {
+	tree, err := tx.unfinishedTree(r)
+	if err != nil {
+		return nil, err
+	}
+	return db.Collect(tx.sql, sqlDoneSteps, []any{db.IDList(tree), r.ID}, func(scan func(...any) error, s *doneStep) error {
+		return scan(&s.name, &s.tickets)
+	})
+}
+
+// DoneSteps lists the done steps of a run for RunAction.DoneSteps, and never returns nil for them. An entry is like "charge", or
+// "pack:3" for three elements. The step of an unfinished descendant has its workflow in front, as in "fulfil/pack",
+// and "bill/+again:2" stands for two ended runs of its chain.
+func (tx *Tx) DoneSteps(r Run) ([]string, error) {
+	steps, err := tx.doneSteps(r)
+	list := []string{}
+	for _, s := range steps {
+		list = append(list, s.String())
+	}
+	return list, err
+}
+
+// hasMoreDone reports whether a run has got further than a list of DoneSteps says.
+func (tx *Tx) hasMoreDone(r Run, list []string) (bool, error) {
+	shown := map[string]int{}
+	for _, entry := range list {
+		name, count, hasCount := strings.Cut(strings.TrimSpace(entry), ":")
+		if !hasCount {
+			count = "1"
+		}
+		tickets, err := strconv.Atoi(count)
+		if err != nil || tickets < 1 {
+			return false, db.Refuse(`a done step is written like "charge", or like "pack:3" for three elements, and not like %.60q`, entry)
+		}
+		shown[name] = tickets
+	}
+	steps, err := tx.doneSteps(r)
+	for _, s := range steps {
+		if s.tickets > shown[s.name] {
+			return true, err
+		}
+	}
+	return false, err
 }

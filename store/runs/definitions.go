@@ -235,3 +235,60 @@ func stepNamed(d workflow.Definition, name string) workflow.Step {
 	}
 	return workflow.Step{}
 }
+
+const sqlTodaysDigest = `SELECT digest FROM workflows WHERE name = $1`
+
+func (tx *Tx) todaysDefinition(name string) (digest string, d workflow.Definition, err error) {
+	_, err = tx.sql.Find(sqlTodaysDigest, []any{name}, &digest)
+	if err != nil {
+		return "", d, err
+	}
+	d, err = tx.WorkflowDefinition(digest)
+	return digest, d, err
+}
+
+const sqlCurrentDefinition = `SELECT definition FROM workflow_definitions WHERE digest = (SELECT digest FROM workflows WHERE name = $1)`
+
+// addToCatalog adds a workflow and all below it.
+func (tx *Tx) addToCatalog(catalog workflow.Catalog, name string) error {
+	_, isThere := catalog[name]
+	if isThere || name == "" {
+		return nil
+	}
+	d, _, err := db.First(tx.sql, sqlCurrentDefinition, []any{name}, scanDefinition)
+	if err != nil {
+		return err
+	}
+	catalog[name] = d
+	for _, s := range d.Steps {
+		if err := tx.addToCatalog(catalog, s.Workflow); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// stepEffects are those that a step can have now. A step is never simulated.
+type stepEffects struct{ real, atLeastOnce, workflows map[string]bool }
+
+func (tx *Tx) effectsOf(d workflow.Definition) (stepEffects, error) {
+	var names []string
+	for _, s := range d.Steps {
+		names = append(names, s.Effect)
+	}
+	return tx.effects(names)
+}
+
+func (tx *Tx) effects(names []string) (stepEffects, error) {
+	all := stepEffects{real: map[string]bool{}, atLeastOnce: map[string]bool{}, workflows: map[string]bool{}}
+	err := tx.sql.Each(sqlEffects, []any{db.TextList(names)}, func(scan func(...any) error) error {
+		var name, delivery string
+		var isWorkflow bool
+		err := scan(&name, &delivery, &isWorkflow)
+		all.workflows[name] = isWorkflow
+		all.real[name] = !isWorkflow
+		all.atLeastOnce[name] = delivery == string(outbox.AtLeastOnce)
+		return err
+	})
+	return all, err
+}

@@ -269,27 +269,55 @@ func (tx *Tx) withTickets(all []DueRun, values valueChoice) ([]DueRun, error) {
 const sqlEffects = `SELECT name, delivery, url = '` + outbox.InWorkflow + `' FROM targets WHERE name IN (SELECT value FROM json_each($1, '$')) AND mode = 'real'
 	AND (url <> '` + outbox.InWorkflow + `' OR (SELECT removed FROM workflows WHERE workflows.name = targets.name) = 0)`
 
-// stepEffects are those that a step can have now. A step is never simulated.
-type stepEffects struct{ real, atLeastOnce, workflows map[string]bool }
+const (
+	sqlCountPlanCrashes = `UPDATE runs SET plan_crashes = plan_crashes + 1 WHERE id` + inList + ` AND due + 0 = 1`
+	// By runs_due.
+	sqlAllDue = `SELECT id FROM runs WHERE due = 1`
+)
 
-func (tx *Tx) effectsOf(d workflow.Definition) (stepEffects, error) {
-	var names []string
-	for _, s := range d.Steps {
-		names = append(names, s.Effect)
-	}
-	return tx.effects(names)
+// CountPlanCrashes charges a crash to each of the runs that a process was planning when it died. A whole plan resets the count,
+// and so does an operator's act.
+func (tx *Tx) CountPlanCrashes(ids []int64) error {
+	return tx.sql.Do(sqlCountPlanCrashes, db.IDList(ids))
 }
 
-func (tx *Tx) effects(names []string) (stepEffects, error) {
-	all := stepEffects{real: map[string]bool{}, atLeastOnce: map[string]bool{}, workflows: map[string]bool{}}
-	err := tx.sql.Each(sqlEffects, []any{db.TextList(names)}, func(scan func(...any) error) error {
-		var name, delivery string
-		var isWorkflow bool
-		err := scan(&name, &delivery, &isWorkflow)
-		all.workflows[name] = isWorkflow
-		all.real[name] = !isWorkflow
-		all.atLeastOnce[name] = delivery == string(outbox.AtLeastOnce)
-		return err
-	})
-	return all, err
+// DueRunIDs lists the due runs of all workflows.
+func (tx *Tx) DueRunIDs() ([]int64, error) {
+	return db.Collect(tx.sql, sqlAllDue, nil, db.ScanID)
+}
+
+const sqlRecord = `SELECT r.digest, r.erased = 1, r.cancelled = 1 OR r.state IN ('rolling_back', 'rolled_back'), outbox.idempotency_key,
+	coalesce(r.first_key, ''), coalesce(outbox.payload, ''), ` + outbox.PrivateData + `, ` + outbox.PrivatePayload + `, ` + keptBytes + `
+	FROM runs AS r JOIN outbox ON outbox.id = r.id WHERE r.id = $1`
+
+// RunRecord is a real run with its results, which may hold personal data.
+type RunRecord struct {
+	workflow.Record
+	Hide func(message string) string // takes that data out of an error
+}
+
+// RunRecord reads a run for a replay, with a few small results. It returns ErrNotFound if the run or its input is gone. The caller
+// sets the record's Load and LoadFailure.
+func (tx *Tx) RunRecord(id int64) (RunRecord, error) {
+	d := DueRun{ID: id, ticketIDs: map[workflow.Ref]int64{}}
+	var isErased bool
+	found, err := tx.sql.Find(outbox.Fill(tx.outbox, sqlRecord), []any{id}, &d.Digest, &isErased, &d.Run.RollingBack, &d.Run.Key, &d.Run.FirstKey,
+		&d.private.rest, &d.private.data, &d.private.built, &d.keptBytes)
+	if err != nil {
+		return RunRecord{}, err
+	}
+	d.private.giveTo(&d.Run)
+	if !found || isErased || d.Run.Input == "" || d.Run.Input == hiddenPayload {
+		return RunRecord{}, outbox.ErrNotFound
+	}
+	all := []DueRun{d}
+	if err := tx.readSignals(all); err != nil {
+		return RunRecord{}, err
+	}
+	all, err = tx.withTickets(all, fewValues)
+	if err != nil {
+		return RunRecord{}, err
+	}
+	definition, err := tx.WorkflowDefinition(d.Digest)
+	return RunRecord{Record: workflow.Record{Run: all[0].Run, Definition: definition}, Hide: d.private.hide}, err
 }

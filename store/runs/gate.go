@@ -2,8 +2,10 @@ package runs
 
 import (
 	"cmp"
+	"slices"
 
 	"comanda/schema/workflow"
+	"comanda/store/db"
 	"comanda/store/outbox"
 )
 
@@ -147,76 +149,6 @@ func (tx *Tx) AskStepGate(t outbox.Ticket) (gate StepGate, err error) {
 	return gate, err
 }
 
-// ticketStep is the step to which a ticket belongs.
-type ticketStep struct {
-	workflow.Step  // the zero value for a ticket of no run
-	refusalIsFinal bool
-	runIsPastPivot bool
-	definition     workflow.Definition
-}
-
-func (s ticketStep) isIrreversible() bool {
-	staysDone := s.Undo == "" && !s.ReadOnly
-	return staysDone && !s.Optional && !s.Pivot
-}
-
-const sqlStepOfTicket = `SELECT (SELECT definition FROM workflow_definitions WHERE digest = runs.digest), own.step, own.refusal_is_final = 1, ` + isPastPivot + `
-	FROM run_steps AS own JOIN runs ON runs.id = own.run_id WHERE own.ticket_id = $1`
-
-func (tx *Tx) stepOf(ticket int64) (step ticketStep, err error) {
-	var text string
-	found, err := tx.sql.Find(sqlStepOfTicket, []any{ticket}, &text, &step.Name, &step.refusalIsFinal, &step.runIsPastPivot)
-	if err != nil {
-		return step, err
-	}
-	if !found {
-		return step, nil
-	}
-	definition, err := decodeDefinition(text)
-	if err != nil {
-		return step, err
-	}
-	step.Step = stepNamed(definition, step.Name)
-	step.definition = definition
-	return step, nil
-}
-
-const sqlStartedRun = `SELECT 1 FROM runs WHERE id = $1`
-
-// FactsOf reads what a ticket's run has to say to a person's act.
-func FactsOf(tx *Tx, t outbox.Ticket) (f outbox.StepFacts, err error) {
-	if outbox.IsStepKey(t.Key) {
-		f, err = tx.factsOfStep(t)
-		if err != nil {
-			return f, err
-		}
-	}
-	if !f.IsStep && outbox.IsOwnEffect(t.EffectType) && t.Status == outbox.StatusDone {
-		f.StartedRun, err = tx.sql.Find(sqlStartedRun, []any{t.ID}, new(int64))
-	}
-	return f, err
-}
-
-func (tx *Tx) factsOfStep(t outbox.Ticket) (outbox.StepFacts, error) {
-	var gate StepGate
-	var step ticketStep
-	err := tx.sql.Together(
-		func() (err error) { gate, err = tx.AskStepGate(t); return err },
-		func() (err error) { step, err = tx.stepOf(t.ID); return err })
-	awaitsRetry := step.runIsPastPivot && !step.Optional
-	facts := outbox.StepFacts{IsStep: step.Name != "", Held: gate.Held, Stopped: gate.Stopped, RefusalIsFinal: step.refusalIsFinal && !awaitsRetry}
-	facts.ForbidsRepeat = gate.NoRepeat || gate.CalledOff
-	if err != nil {
-		return facts, err
-	}
-	if t.Status != outbox.StatusReview {
-		return facts, nil
-	}
-	overtaken, err := tx.OvertakenRun(t)
-	facts.IsOvertaken = overtaken != 0
-	return facts, err
-}
-
 // cancelDueWaitMS matters only if the cancellation is discarded or deleted, since its dispatch releases the steps. With a shorter
 // wait, held steps would use up their effect's rate.
 const cancelDueWaitMS = 60_000
@@ -254,4 +186,129 @@ func (tx *Tx) HoldStep(token string, ticket int64, gate StepGate) (bool, error) 
 		why = outbox.NewReason("its run waits for a place under max-runs", outbox.CauseRunHolds, "kind", "queue")
 	}
 	return outbox.HoldStep(tx.outbox, token, ticket, why)
+}
+
+// ancestorHold is why the ancestors of a child hold its new sends. The zero value lets them go.
+type ancestorHold struct {
+	isOverdue  bool
+	cancels    bool // it has kept a cancellation for a pivot of which nothing has happened after all
+	lacksPlace bool
+	run        int64 // the ancestor
+
+	awaitsPivot bool // a cancellation or a deadline has found it at a pivot that only a lost database may have reached
+}
+
+const sqlAncestorHold = `SELECT coalesce(` + deadlineAt + ` <= $2, FALSE), ` + keepsCancel + `, ` + lacksPlace + `,
+	CASE deadline_above WHEN 1 THEN parent_id ELSE 0 END FROM runs AS r WHERE id = $1`
+
+// askAncestors goes up from a child's parent. A pivot that a run on the way has reached shields the child from a deadline and from a
+// cancellation.
+func (tx *Tx) askAncestors(run int64) (first ancestorHold, err error) {
+	var path []int64
+	for run != 0 && len(path) < workflow.MaxDepth {
+		path = append(path, run)
+		hold := ancestorHold{run: run}
+		_, err := tx.sql.Find(sqlAncestorHold, []any{run, tx.sql.Now()}, &hold.isOverdue, &hold.cancels, &hold.lacksPlace, &run)
+		if err != nil {
+			return ancestorHold{}, err
+		}
+		if hold.isOverdue || hold.cancels {
+			pivots, err := db.Map(tx.sql, path, tx.pivotState)
+			if err != nil {
+				return ancestorHold{}, err
+			}
+			if slices.Max(pivots) == beforePivot {
+				return hold, nil
+			}
+			pivots, err = db.Map(tx.sql, path, tx.ownPivotState)
+			if err != nil {
+				return ancestorHold{}, err
+			}
+			first.awaitsPivot = first.awaitsPivot || slices.Max(pivots) == beforePivot
+		}
+		if hold.lacksPlace && first.run == 0 {
+			first.lacksPlace = true
+			first.run = hold.run
+		}
+	}
+	return first, nil
+}
+
+// This file has what the gate and a plan's transaction ask about the cancellations of a run and of its ancestors.
+
+// cancelIsDue is StepGate.CancelIsDue.
+func (tx *Tx) cancelIsDue(run int64) (bool, error) {
+	lineage, err := tx.lineage(run)
+	if err != nil {
+		return false, err
+	}
+	var ranges []keyRange
+	for _, r := range lineage {
+		keys, err := tx.cancellationKeys(r)
+		if err != nil {
+			return false, err
+		}
+		ranges = append(ranges, keys...)
+	}
+	return tx.hasOpenCancellation(ranges, tx.sql.Now())
+}
+
+func (tx *Tx) hasOpenCancellation(ranges []keyRange, dueBy int64) (bool, error) {
+	found, err := db.Map(tx.sql, ranges, func(keys keyRange) (bool, error) {
+		return outbox.HasOpenCancellation(tx.outbox, keys.low, keys.high, dueBy)
+	})
+	return slices.Contains(found, true), err
+}
+
+// The first argument is only there since AnyCancellationIsDue takes the second.
+const sqlAnyCancelIsDue = `SELECT CAST($1 AS BIGINT) WHERE ` + outbox.AnyCancellationIsDue
+
+// A cancellation that finds its run rolling back already leaves only one of these traces.
+const sqlIsCalledOff = `SELECT 1 FROM runs WHERE id = $1 AND (called_off = 1 OR (SELECT 1 FROM run_signals WHERE run_key = $2 AND name = ''
+	AND (SELECT status FROM outbox WHERE id = ticket_id) = 'done' LIMIT 1) IS NOT NULL)`
+
+// howCancelled is for a run that has stopped. isCalledOff is StepGate.CalledOff.
+func (tx *Tx) howCancelled(run int64) (isCancelled, isCalledOff bool, err error) {
+	lineage, err := tx.lineage(run)
+	if err != nil {
+		return false, false, err
+	}
+	for _, r := range lineage {
+		hasTrace, err := tx.sql.Find(sqlIsCalledOff, []any{r.ID, r.Key}, new(int64))
+		if err != nil {
+			return false, false, err
+		}
+		isAutomatic := r.CancelledBy == byDeadline || r.CancelledBy == byParent
+		if hasTrace || (r.Cancelled && !isAutomatic) {
+			return true, true, nil
+		}
+		isCancelled = isCancelled || r.Cancelled
+	}
+	return isCancelled, false, nil
+}
+
+const sqlOperatorAwaitsPivot = `SELECT 1 FROM runs WHERE id = $1 AND cancelled_by = '` + keptForOperator + `' AND NOT ` + isPastPivot
+
+// CancellationAwaits reports whether a run's cancellation is committed, and no plan has acted on it yet. For a run that has not
+// started, it needs only the Key.
+func (tx *Tx) CancellationAwaits(r Run) (bool, error) {
+	kept, err := tx.keptNames(r.Key)
+	if err != nil {
+		return false, err
+	}
+	if slices.Contains(kept, cancellation) {
+		return true, nil
+	}
+	isKept, err := tx.sql.Find(sqlOperatorAwaitsPivot, []any{r.ID}, new(int64))
+	if err != nil {
+		return false, err
+	}
+	if isKept {
+		return true, nil
+	}
+	ranges, err := tx.cancellationKeys(r)
+	if err != nil {
+		return false, err
+	}
+	return tx.hasOpenCancellation(ranges, tx.sql.Now())
 }

@@ -2,10 +2,12 @@ package runs
 
 import (
 	"slices"
+	"strings"
 
 	"comanda/schema/workflow"
 	"comanda/store/db"
 	"comanda/store/outbox"
+	"comanda/store/outbox/form"
 )
 
 // A transactional step commits a row of comanda_tx_results with the application's own rows. If a done step lacks that row, either a
@@ -78,11 +80,6 @@ func scanTxStep(scan func(...any) error, s *TxStep) error {
 	return scan(&s.Run, &s.Name, &s.ticket, &s.child, &s.key, &s.effect, &s.state)
 }
 
-// UnfinishedRuns lists the ids of all runs that have not ended.
-func (tx *Tx) UnfinishedRuns() ([]int64, error) {
-	return db.Collect(tx.sql, sqlUnfinished, nil, db.ScanID)
-}
-
 // TxSteps lists the steps of some runs that may have rows of these effects.
 func (tx *Tx) TxSteps(runs []int64, effects []string) ([]TxStep, error) {
 	steps, err := db.Collect(tx.sql, sqlTxSteps, []any{db.IDList(runs)}, scanTxStep)
@@ -143,6 +140,72 @@ func (tx *Tx) UndoRestsOnTxRows(undoKey string) (bool, error) {
 	}
 	rows, err := tx.rowsOf(step)
 	return slices.ContainsFunc(rows, func(row TxStep) bool { return row.state == rowStored }), err
+}
+
+// stepPlace is where a ticket stands in its run.
+type stepPlace struct {
+	run         int64
+	item        int
+	mayHaveRows bool   // the run is unfinished, and has a done step that may rest on rows of comanda_tx_results
+	parentStep  string // the key of the step that has started the run, or ""
+}
+
+const (
+	restsOnRows = `(s.tx_row = '` + rowStored + `' OR s.tx_row = '' AND s.child || '' = 'completed')`
+
+	sqlStepPlace = `SELECT r.id, own.item,
+	r.ended_at IS NULL AND (SELECT 1 FROM run_steps AS s WHERE s.run_id = r.id AND ` + restsOnRows + ` LIMIT 1) IS NOT NULL,
+	CASE WHEN r.parent_id IS NULL THEN '' ELSE coalesce((SELECT idempotency_key FROM outbox WHERE id = coalesce(r.first_id, r.id)), '') END
+	FROM run_steps AS own JOIN runs AS r ON r.id = own.run_id WHERE own.ticket_id = (SELECT id FROM outbox WHERE idempotency_key = $1)`
+	sqlNewestTxStep = selectTxSteps + ` WHERE s.run_id = $1 AND ` + restsOnRows + ` ORDER BY outbox.ended_seq DESC, outbox.id DESC LIMIT 1`
+)
+
+func scanStepPlace(scan func(...any) error, p *stepPlace) error {
+	return scan(&p.run, &p.item, &p.mayHaveRows, &p.parentStep)
+}
+
+// HasNoTxStepsBefore reports whether TxStepsBefore would find nothing, as for the first step of a run without a parent.
+func (tx *Tx) HasNoTxStepsBefore(key string) (bool, error) {
+	place, _, err := db.First(tx.sql, sqlStepPlace, []any{key}, scanStepPlace)
+	return !place.mayHaveRows && place.parentStep == "", err
+}
+
+// TxStepsBefore lists the done steps, of its run and of that run's ancestors, whose rows the step with a key must find.
+//
+// A step's first element gets all of them, since parallel steps need not commit in the order in which they become done. Each further
+// element gets only a run's newest, which a restore takes back first. So the number of rows that are read stays linear.
+// It also gets none of undos, which are the UnplannedUndos of the step's own run.
+func (tx *Tx) TxStepsBefore(key string, effects []string) (all []TxStep, undos []string, err error) {
+	isFirst := true
+	for depth := 0; key != "" && depth <= workflow.MaxDepth; depth++ {
+		place, _, err := db.First(tx.sql, sqlStepPlace, []any{key}, scanStepPlace)
+		if err != nil {
+			return nil, nil, err
+		}
+		key = place.parentStep
+		isFirst = isFirst && place.item == 0
+		if !place.mayHaveRows {
+			continue
+		}
+		var steps []TxStep
+		if isFirst {
+			steps, err = db.Collect(tx.sql, sqlTxSteps, []any{db.IDList([]int64{place.run})}, scanTxStep)
+		} else {
+			steps, err = db.Collect(tx.sql, sqlNewestTxStep, []any{place.run}, scanTxStep)
+		}
+		if err != nil {
+			return nil, nil, err
+		}
+		all = append(all, steps...)
+		if isFirst && depth == 0 {
+			undos, err = tx.UnplannedUndos([]int64{place.run})
+			if err != nil {
+				return nil, nil, err
+			}
+		}
+	}
+	all, err = tx.withKeys(all, effects)
+	return all, undos, err
 }
 
 // IsLost reports whether the lack of a key's row must stop the step's run.
@@ -433,4 +496,65 @@ func (tx *Tx) keepQuestionsAfterPivot(r Run) error {
 		}
 	}
 	return nil
+}
+
+// If comanda_tx_results has the success of an undo for which comanda has no ticket, a lost database had begun to roll that run back.
+// The run must not go forward, since it would ship what was refunded. Package queue looks for the rows.
+
+// byRestore is a value of runs.cancelled_by.
+const byRestore = "restore"
+
+const (
+	// The step need not be done, since the backup may be older than its end. A signal's ticket has no step's key, and its undo
+	// would prove nothing, since a run that goes forward compensates a late signal.
+	sqlUnplannedUndos = `SELECT outbox.idempotency_key || ':undo' FROM runs
+	JOIN run_steps AS step ON step.run_id = runs.id JOIN outbox ON outbox.id = step.ticket_id
+	WHERE runs.id` + inList + ` AND step.undo = 0 AND outbox.effect_type <> '` + form.TicketSignal + `'
+	AND runs.state || '' = 'running' AND runs.cancelled = 0 AND ` + hasUndo + ` AND NOT ` + isPastPivot + `
+	AND (SELECT 1 FROM run_steps AS u WHERE u.run_id = runs.id AND u.step = step.step AND u.undo = 1 AND u.item = step.item) IS NULL`
+
+	sqlRunsOfSteps = `SELECT DISTINCT run_id FROM run_steps WHERE ticket_id IN (SELECT id FROM outbox WHERE idempotency_key` + inKeys + `)
+	ORDER BY run_id`
+	sqlMayBeCancelled = `SELECT 1 FROM runs WHERE id = $1 AND ` + MayBeCancelled + ` AND NOT ` + isPastPivot
+)
+
+// UnplannedUndos lists the keys that a rollback would give to its undos, for those of some runs that go forward before their pivots.
+func (tx *Tx) UnplannedUndos(runs []int64) ([]string, error) {
+	return db.Collect(tx.sql, sqlUnplannedUndos, []any{db.IDList(runs)}, db.ScanText)
+}
+
+// ResumeRollbacks takes those of UnplannedUndos that have a stored success. It cancels their runs, and returns them. As with a
+// cancellation by a ticket, a run stays held after a restore, and a pivot in flight or in doubt has its say.
+func (tx *Tx) ResumeRollbacks(undos []string) (cancelled []int64, err error) {
+	var steps []string
+	for _, key := range undos {
+		steps = append(steps, strings.TrimSuffix(key, ":undo"))
+	}
+	runs, err := db.Collect(tx.sql, sqlRunsOfSteps, []any{db.TextList(steps)}, db.ScanID)
+	if err != nil {
+		return nil, err
+	}
+	for _, run := range runs {
+		mayBeCancelled, err := tx.sql.Find(sqlMayBeCancelled, []any{run}, new(int64))
+		if err != nil {
+			return nil, err
+		}
+		if !mayBeCancelled { // it keeps a cancellation already, or has stopped or passed its pivot since the caller's read
+			continue
+		}
+		err = tx.resumeRollback(run)
+		if err != nil {
+			return nil, err
+		}
+		cancelled = append(cancelled, run)
+	}
+	return cancelled, nil
+}
+
+func (tx *Tx) resumeRollback(run int64) error {
+	pivot, err := tx.pivotState(run)
+	if err != nil {
+		return err
+	}
+	return tx.requestCancel(run, pivot < atPivot, byRestore, stopCause{})
 }

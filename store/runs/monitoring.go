@@ -3,8 +3,67 @@ package runs
 import (
 	"time"
 
+	"comanda/schema/workflow"
+	"comanda/store/db"
 	"comanda/store/outbox/form"
 )
+
+// RunCount is how many runs of a workflow are in a state.
+type RunCount struct {
+	Workflow string         `json:"workflow"`
+	State    workflow.State `json:"state"`
+	N        int64          `json:"n"`
+}
+
+const sqlRunCounts = `SELECT workflow, state, n FROM run_counts WHERE n > 0 ORDER BY workflow, state`
+
+// RunCounts counts the runs that are not pruned. Its cost does not grow with their number.
+func (tx *Tx) RunCounts() ([]RunCount, error) {
+	return db.Collect(tx.sql, sqlRunCounts, nil, func(scan func(...any) error, c *RunCount) error {
+		return scan(&c.Workflow, (*string)(&c.State), &c.N)
+	})
+}
+
+// WaitingRuns is how many runs of a workflow need a person for one cause.
+type WaitingRuns struct {
+	Workflow string             `json:"workflow"`
+	Cause    workflow.WaitCause `json:"waits_for"`
+	N        int64              `json:"n"`
+}
+
+// By runs_waiting.
+const sqlCountWaiting = `SELECT workflow || '', waits_for, count(*) FROM runs WHERE waits_for <> '' AND ` + hasOwnCause + ` GROUP BY 1, 2 ORDER BY 1, 2`
+
+// CountWaitingRuns counts the runs that need a person.
+func (tx *Tx) CountWaitingRuns() ([]WaitingRuns, error) {
+	return db.Collect(tx.sql, sqlCountWaiting, nil, func(scan func(...any) error, w *WaitingRuns) error {
+		return scan(&w.Workflow, (*string)(&w.Cause), &w.N)
+	})
+}
+
+// WaitingSteps counts a workflow's steps that wait for a signal.
+type WaitingSteps struct {
+	N       int64
+	Overdue int64 // their timeouts have passed and not fired, as after a restore
+}
+
+// By run_steps_waiting and run_timers_due.
+const sqlCountWaitingSteps = `SELECT (SELECT workflow FROM runs WHERE id = run_id), count(*) FILTER (WHERE overdue = 0), count(*) FILTER (WHERE overdue = 1)
+	FROM (SELECT run_id, 0 AS overdue FROM run_steps WHERE passed = '` + string(workflow.Waiting) + `'
+		UNION ALL SELECT run_id, 1 FROM run_timers WHERE due_at < $1 AND step NOT IN ('', '` + lookAgain + `', '` + stall + `')) AS steps GROUP BY 1`
+
+// CountWaitingSteps counts by workflow.
+func (tx *Tx) CountWaitingSteps() (map[string]WaitingSteps, error) {
+	counts := map[string]WaitingSteps{}
+	err := tx.sql.Each(sqlCountWaitingSteps, []any{tx.sql.Now()}, func(scan func(...any) error) error {
+		var name string
+		var steps WaitingSteps
+		err := scan(&name, &steps.N, &steps.Overdue)
+		counts[name] = steps
+		return err
+	})
+	return counts, err
+}
 
 // signalGrace is how long a signal may precede its run before it is overdue. An application may add the two in either order.
 const signalGrace = 5 * time.Minute

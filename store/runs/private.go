@@ -186,3 +186,48 @@ const (
 func DropPrivateData(tx *Tx, aggregate string) error {
 	return tx.sql.ExecAll([]string{sqlDropPrivateResults, sqlDropPrivateOutputs, sqlDropPrivatePayloads}, aggregate)
 }
+
+const (
+	sqlPayloadIsFresh = `UPDATE run_steps SET stale_payload = 0 WHERE ticket_id = $1`
+	sqlDropPayloadsOf = `DELETE FROM private_payloads WHERE ticket_id` + inList
+)
+
+func (tx *Tx) dropPrivatePayloads(tickets []int64) error {
+	return outbox.Overwriting(tx.outbox, func() error { return tx.sql.Do(sqlDropPayloadsOf, db.IDList(tickets)) })
+}
+
+const (
+	sqlTicketsByKeys = `SELECT id FROM outbox WHERE idempotency_key IN (SELECT value FROM json_each($1, '$'))`
+	sqlSignalsOfRun  = `SELECT ticket_id FROM run_signals WHERE run_key = $1`
+)
+
+// DataFlow says where a run may have passed its data.
+type DataFlow struct {
+	Run     int64
+	Tickets []int64 // the run's own, and those of its steps, signals and on-end
+	// Linked are the tickets that start or may start related runs: its parent and children, those that follow by again,
+	// on-end and a rerun, and the run from which it has kept results.
+	Linked []int64
+}
+
+// DataFlowOf returns the DataFlow of the run that a ticket has started, or else of which it is a step or a signal.
+func DataFlowOf(tx *Tx, ticket int64) (flow DataFlow, isOfRun bool, err error) {
+	r, isOfRun, err := db.First(tx.sql, sqlRunOfOne, []any{ticket}, scanRun)
+	if err != nil {
+		return flow, false, err
+	}
+	if !isOfRun {
+		return flow, false, nil
+	}
+	own := []int64{r.ID}
+	var steps, signals, ends, children, reruns []int64
+	err = tx.sql.Together(
+		db.CollectInto(&steps, tx.sql, sqlStepsOfRuns, []any{db.IDList(own)}, db.ScanID),
+		db.CollectInto(&children, tx.sql, sqlChildren, []any{db.IDList(own)}, db.ScanID),
+		db.CollectInto(&signals, tx.sql, sqlSignalsOfRun, []any{r.Key}, db.ScanID),
+		db.CollectInto(&ends, tx.sql, sqlTicketsByKeys, []any{db.TextList(r.endKeys())}, db.ScanID),
+		db.CollectInto(&reruns, tx.sql, sqlTicketsByKeys, []any{db.TextList([]string{r.RerunAs})}, db.ScanID))
+	linked := slices.Concat(children, ends, reruns, []int64{r.ParentID, r.NextID, r.KeptFrom})
+	linked = slices.DeleteFunc(linked, func(id int64) bool { return id == 0 })
+	return DataFlow{Run: r.ID, Tickets: slices.Concat(own, steps, signals, ends), Linked: linked}, true, err
+}

@@ -14,8 +14,6 @@ import (
 
 // This file writes what workflow.Refresher has decided. refresh_check.go reads for it.
 
-const sqlTodaysDigest = `SELECT digest FROM workflows WHERE name = $1`
-
 // fitRefresh returns a *RunConflict for a run that stays as it is. checks may be nil.
 func (tx *Tx) fitRefresh(r Run, checks *RefreshChecks) (fit RunFit, err error) {
 	var digest string
@@ -213,4 +211,41 @@ func (d DueRun) endOfBegunDelay(t workflow.NewTicket) int64 {
 		return 0
 	}
 	return d.dropped[d.keyOf(t.Ref)]
+}
+
+// No jq runs under the write lock, so a refresh only marks the tickets whose expression it changes. A plan rebuilds each as soon as
+// it has certainly had no effect. Until then the gate lets it out only to repeat a send in doubt, which keeps its stored bytes.
+
+const sqlMarkStale = `UPDATE run_steps AS s SET stale_payload = 1 WHERE run_id = $1 AND step = $2 AND undo = $3
+	AND (SELECT status NOT IN ('done', 'discarded') FROM outbox WHERE outbox.id = s.ticket_id)`
+
+// storeRefreshed leaves a ticket marked if a relay has claimed it since the plan. The gate then has the run planned again.
+func (tx *Tx) storeRefreshed(r PlannedRun) error {
+	var replaced []int64
+	for _, t := range r.Plan.Refreshed {
+		id := r.ticketIDs[t.Ref]
+		isReplaced, err := outbox.ReplacePayload(tx.outbox, id, r.publicPayload(t))
+		if err != nil {
+			return err
+		}
+		if !isReplaced {
+			continue
+		}
+		if t.Private {
+			err = tx.keepApart([][]string{{r.keyOf(t.Ref), t.Payload}})
+		} else {
+			err = tx.dropPrivatePayloads([]int64{id})
+		}
+		if err != nil {
+			return err
+		}
+		if err := tx.sql.Do(sqlPayloadIsFresh, id); err != nil {
+			return err
+		}
+		replaced = append(replaced, id)
+	}
+	if len(replaced) == 0 {
+		return nil
+	}
+	return outbox.ReleaseSteps(tx.outbox, replaced)
 }

@@ -63,14 +63,6 @@ type refreshRun struct {
 	mayBeStuck       bool // see Tx.StuckRoot
 }
 
-// By runs_by_state.
-const sqlRunsAfter = `SELECT id FROM runs WHERE state = $1 AND workflow = $2 AND id > $3 ORDER BY id LIMIT $4`
-
-// RunIDs lists a workflow's runs in one state whose ids are above after, oldest first.
-func (tx *Tx) RunIDs(name string, state workflow.State, after int64, limit int) ([]int64, error) {
-	return db.Collect(tx.sql, sqlRunsAfter, []any{string(state), name, after, limit}, db.ScanID)
-}
-
 // Runs judges those of some runs that are unfinished, as a refresh by filter would.
 func (c *RefreshCheck) Runs(tx *Tx, ids []int64) ([]RunFit, error) {
 	all, err := c.read(tx, ids)

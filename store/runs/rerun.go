@@ -1,10 +1,15 @@
 package runs
 
 import (
+	"bytes"
+	"encoding/json"
 	"fmt"
 	"math"
+	"reflect"
 	"slices"
+	"strings"
 
+	"comanda/schema/workflow"
 	"comanda/store/db"
 	"comanda/store/outbox"
 	"comanda/store/outbox/form"
@@ -46,6 +51,44 @@ const onEnd = "on-end"
 // IsOnEnd reports whether it stands for the tickets of on-end. Those tell of one run's end, so they repeat nothing.
 func (s RepeatedStep) IsOnEnd() bool { return s.Step == onEnd }
 
+// RerunKey is the key that the run's rerun has, or would have.
+func (r Run) RerunKey() string { return form.RerunKey(r.Key) }
+
+const sqlLinkRerun = `UPDATE runs SET rerun_key = $2 WHERE id = $1`
+
+// Rerun is PreviewRerun, and adds the ticket of the new run unless there is an objection.
+func (tx *Tx) Rerun(r Run, asOf int64, repeatsDone bool, who string) (Rerun, error) {
+	rerun, err := tx.PreviewRerun(r, asOf, repeatsDone)
+	if err != nil {
+		return rerun, err
+	}
+	if rerun.Objection != "" {
+		return rerun, nil
+	}
+	if _, err := tx.outbox.InsertTickets(rerun.ticket); err != nil {
+		return rerun, err
+	}
+	if err := tx.sql.Do(sqlLinkRerun, r.ID, rerun.Key); err != nil {
+		return rerun, err
+	}
+	if rerun.IsInDoubt {
+		if err := outbox.PresumeSentSince(tx.outbox, rerun.Key, rerun.gapSeq); err != nil {
+			return rerun, err
+		}
+	}
+	subject := fmt.Sprint("run ", r.ID)
+	if repeatsDone {
+		return rerun, tx.outbox.Log(who, "run rerun", subject, "--no-keep-done")
+	}
+	if err := tx.fixKept(rerun.kept, rerun.Key); err != nil {
+		return rerun, fmt.Errorf("mark what the rerun of run %d keeps: %w", r.ID, err)
+	}
+	if err := tx.acceptSuccessesSince(r.ID); err != nil {
+		return rerun, err
+	}
+	return rerun, tx.outbox.Log(who, "run rerun", subject, "--keep-done")
+}
+
 const (
 	// A dropped run has done nothing. A ticket that was discarded since the preview ($2) counts, as it did for the preview.
 	hasLaterTicket = `(SELECT 1 FROM outbox AS later WHERE later.aggregate_id = outbox.aggregate_id AND later.id + 0 > r.id
@@ -82,9 +125,6 @@ const (
 			OR (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + outbox.IsUnknown + ` LIMIT 1) IS NOT NULL)
 	) AS happened GROUP BY 1, 2 ORDER BY 1, 2`
 )
-
-// RerunKey is the key that the run's rerun has, or would have.
-func (r Run) RerunKey() string { return form.RerunKey(r.Key) }
 
 // PreviewRerun writes nothing. asOf is the sequence number of the operator's preview, and a run that has changed since is refused.
 // The rerun keeps the steps that stay done, unless repeatsDone.
@@ -239,76 +279,139 @@ func (tx *Tx) checkRerun(r Run, asOf int64) (Rerun, error) {
 	return rerun, err
 }
 
-const sqlLinkRerun = `UPDATE runs SET rerun_key = $2 WHERE id = $1`
+// An application knows only the key with which it has started a run. So that key leads on: to the newest run of its chain, from
+// there by runs.rerun_key to that run's rerun, and so forth. This file follows those links in both directions.
 
-// Rerun is PreviewRerun, and adds the ticket of the new run unless there is an objection.
-func (tx *Tx) Rerun(r Run, asOf int64, repeatsDone bool, who string) (Rerun, error) {
-	rerun, err := tx.PreviewRerun(r, asOf, repeatsDone)
+// HasRerun selects the rows of runs that must not be pruned, since their keys still lead to a rerun.
+const HasRerun = `CASE WHEN rerun_key IS NULL THEN FALSE ELSE coalesce(
+	(SELECT status <> 'discarded' FROM outbox WHERE idempotency_key = runs.rerun_key),
+	(SELECT TRUE FROM runs AS newest WHERE newest.first_key = runs.rerun_key AND newest.next_id IS NULL), FALSE) END`
+
+// newestRerun returns r itself unless it was rerun. Of a rerun that has not started, it returns only the Key.
+func (tx *Tx) newestRerun(r Run) (Run, error) {
+	for r.RerunAs != "" {
+		rerun, err := tx.runByKey(r.RerunAs)
+		if err != nil {
+			return Run{}, err
+		}
+		if rerun.ID == 0 {
+			return Run{Key: r.RerunAs}, nil
+		}
+		r = rerun
+	}
+	return r, nil
+}
+
+// By comanda_runs_by_rerun.
+const sqlRunOfRerun = selectRuns + ` WHERE r.id = (SELECT min(id) FROM runs WHERE rerun_key = $1)`
+
+// earlierRuns lists the run that a chain repeats, the run that this one's chain repeats, and so on.
+func (tx *Tx) earlierRuns(chainKey string) (all []Run, err error) {
+	for form.MayRepeatRun(chainKey) {
+		r, found, err := db.First(tx.sql, sqlRunOfRerun, []any{chainKey}, scanRun)
+		if err != nil {
+			return nil, err
+		}
+		if !found {
+			break
+		}
+		all = append(all, r)
+		chainKey = r.chainKey()
+	}
+	return all, nil
+}
+
+// signalKeys lists the keys by which a signal reaches a run. It reads only the run's Key and FirstKey.
+func (tx *Tx) signalKeys(r Run) (keys []string, err error) {
+	earlier, err := tx.earlierRuns(r.chainKey())
 	if err != nil {
-		return rerun, err
+		return nil, err
 	}
-	if rerun.Objection != "" {
-		return rerun, nil
+	for _, run := range append(earlier, r) {
+		keys = append(keys, run.Key, run.chainKey())
 	}
-	if _, err := tx.outbox.InsertTickets(rerun.ticket); err != nil {
-		return rerun, err
+	return slices.Compact(keys), nil
+}
+
+// keyRange includes both bounds.
+type keyRange struct{ low, high string }
+
+// cancellationKeys is signalKeys for a cancellation, which may name any run of a chain.
+func (tx *Tx) cancellationKeys(r Run) (ranges []keyRange, err error) {
+	earlier, err := tx.earlierRuns(r.chainKey())
+	if err != nil {
+		return nil, err
 	}
-	if err := tx.sql.Do(sqlLinkRerun, r.ID, rerun.Key); err != nil {
-		return rerun, err
-	}
-	if rerun.IsInDoubt {
-		if err := outbox.PresumeSentSince(tx.outbox, rerun.Key, rerun.gapSeq); err != nil {
-			return rerun, err
+	for _, run := range append(earlier, r) {
+		ranges = append(ranges, keyRange{run.chainKey(), run.chainKey()})
+		if run.FirstKey != "" {
+			low, high := form.NextRunKeyRange(run.FirstKey)
+			ranges = append(ranges, keyRange{low, high})
 		}
 	}
-	subject := fmt.Sprint("run ", r.ID)
-	if repeatsDone {
-		return rerun, tx.outbox.Log(who, "run rerun", subject, "--no-keep-done")
-	}
-	if err := tx.fixKept(rerun.kept, rerun.Key); err != nil {
-		return rerun, fmt.Errorf("mark what the rerun of run %d keeps: %w", r.ID, err)
-	}
-	if err := tx.acceptSuccessesSince(r.ID); err != nil {
-		return rerun, err
-	}
-	return rerun, tx.outbox.Log(who, "run rerun", subject, "--keep-done")
+	return ranges, nil
 }
 
-// A run that on-end has started, such as a refund, does work that no later run takes over.
-const followsAnEnd = `outbox.idempotency_key LIKE '` + form.EndPrefix + `:%'`
+// An undo that was discarded counts too, since an operator may have done its work by hand.
+const sqlCompensatedData = `SELECT result FROM run_steps WHERE run_id = $1 AND step = $2 AND undo = 0 AND result IS NOT NULL
+	AND (SELECT 1 FROM run_steps WHERE run_id = $1 AND step = $2 AND undo = 1 AND item = 0) IS NOT NULL`
 
-// Their second argument is that of hasLaterTicket.
-const (
-	isOvertaken = `r.state || '' = 'running' AND r.cancelled = 0 AND ` + mayOverlap + ` AND NOT ` + followsAnEnd + `
-	AND (` + hasLaterTicket + ` OR ` + hasLaterPrunedRun + `)`
-	sqlRunHasLaterRun = `SELECT 1 FROM runs AS r JOIN outbox ON outbox.id = r.id WHERE r.id = $1 AND ` + isOvertaken
-)
-
-// OvertakenRun returns the topmost run of a step if that goes forward although its aggregate has a later run of the workflow. Its
-// customer may have tried again. Otherwise it returns 0.
-func (tx *Tx) OvertakenRun(step outbox.Ticket) (int64, error) {
-	if !outbox.IsStepKey(step.Key) {
-		return 0, nil
-	}
-	run, _, err := db.First(tx.sql, sqlRunOfOne, []any{step.ID}, scanRun)
+// wasCompensated reports whether an earlier run has compensated a signal with the same name and data. A rerun that took it would
+// ship for a payment which was refunded.
+func (tx *Tx) wasCompensated(chainKey string, s form.Signal) (bool, error) {
+	earlier, err := tx.earlierRuns(chainKey)
 	if err != nil {
-		return 0, err
+		return false, err
 	}
-	return tx.OvertakenRoot(run)
+	for _, r := range earlier {
+		definition, err := tx.WorkflowDefinition(r.digest)
+		if err != nil {
+			return false, err
+		}
+		i := slices.IndexFunc(definition.Steps, func(step workflow.Step) bool { return step.Signal == s.Name })
+		if i < 0 {
+			continue
+		}
+		var data string
+		isCompensated, err := tx.sql.Find(sqlCompensatedData, []any{r.ID, definition.Steps[i].Name}, &data)
+		if err != nil {
+			return false, err
+		}
+		if isCompensated && isSameJSON([]byte(data), s.Data) {
+			return true, nil
+		}
+	}
+	return false, nil
 }
 
-// OvertakenRoot is OvertakenRun for any run of a tree.
-func (tx *Tx) OvertakenRoot(run Run) (int64, error) {
-	ancestors, err := tx.lineage(run.ParentID)
-	if err != nil {
-		return 0, err
+// isSameJSON ignores white space, escapes and the order of members, and the zeros that end a fraction. Otherwise it compares numbers
+// as they are written, since a float would make two long ids equal.
+func isSameJSON(a, b []byte) bool {
+	decode := func(text []byte) (value any) {
+		decoder := json.NewDecoder(bytes.NewReader(text))
+		decoder.UseNumber()
+		_ = decoder.Decode(&value) // form.ReadSignal has checked both
+		return withoutTrailingZeros(value)
 	}
-	if len(ancestors) > 0 {
-		run = ancestors[len(ancestors)-1]
+	return reflect.DeepEqual(decode(a), decode(b))
+}
+
+// withoutTrailingZeros turns each 80.50 in a decoded value into 80.5, and 80.00 into 80.
+func withoutTrailingZeros(value any) any {
+	switch v := value.(type) {
+	case map[string]any:
+		for name, member := range v {
+			v[name] = withoutTrailingZeros(member)
+		}
+	case []any:
+		for i, element := range v {
+			v[i] = withoutTrailingZeros(element)
+		}
+	case json.Number:
+		text := string(v)
+		if strings.Contains(text, ".") && !strings.ContainsAny(text, "eE") {
+			return json.Number(strings.TrimSuffix(strings.TrimRight(text, "0"), "."))
+		}
 	}
-	isOvertaken, err := tx.sql.Find(sqlRunHasLaterRun, []any{run.ID, int64(math.MaxInt64)}, new(int64))
-	if !isOvertaken {
-		return 0, err
-	}
-	return run.ID, err
+	return value
 }

@@ -1,6 +1,11 @@
 package runs
 
 import (
+	"context"
+	"fmt"
+	"math"
+	"slices"
+
 	"comanda/schema/workflow"
 	"comanda/store/db"
 	"comanda/store/outbox"
@@ -65,31 +70,84 @@ func (tx *Tx) ResultExpression(c outbox.Claim, ticket int64) (workflow.ResultExp
 	return workflow.ResultExpression{Source: step.Result, Dialect: step.definition.Dialect}, err
 }
 
-// StepUse reads what the run of a forward step's ticket does with its success.
-func (tx *Tx) StepUse(ticket int64) (use outbox.StepUse, err error) {
-	run, err := tx.RunOfTicket(ticket)
-	if err != nil {
-		return use, err
+const sqlStoreVerdict = `UPDATE run_steps SET verdict = $4 WHERE ` + isTheStep
+
+func (tx *Tx) storeVerdicts(r PlannedRun) error {
+	run, judged := r.ID, r.Plan.Judged
+	return tx.sql.ForAll(len(judged), func(i int) error {
+		return tx.sql.Do(sqlStoreVerdict, run, judged[i].Step, judged[i].Item, string(judged[i].Verdict))
+	})
+}
+
+// A run within the limits can have gigabytes of results. So only a few small ones come with its tickets, which spares an ordinary
+// run a second read. The others are read in pages. A result is never replaced, so the pages need not share a transaction.
+
+// valueChoice says which tickets are read with their results and elements.
+type valueChoice struct {
+	items int64 // the first so many of each step
+	bytes int64 // if they have at most this size
+}
+
+var (
+	fewValues = valueChoice{items: 8, bytes: 4 << 10}
+	allValues = valueChoice{items: math.MaxInt32, bytes: math.MaxInt32}
+)
+
+// These are for a row s of run_steps, with a valueChoice in $2 and $3. Neither database reads a long value to tell its length.
+const (
+	resultBytes  = `coalesce(octet_length(s.result), 0)`
+	isChosen     = `(s.item < $2 AND ` + resultBytes + ` + octet_length(s.element) <= CAST($3 AS BIGINT))`
+	chosenResult = `CASE WHEN ` + isChosen + ` THEN coalesce(s.result, '') ELSE '' END`
+)
+
+const sqlStepValues = `SELECT item, coalesce(result, ''), element FROM run_steps
+	WHERE run_id = $1 AND step = $2 AND undo = $3 AND item >= $4 ORDER BY item LIMIT $5`
+
+// StepValues reads the results and elements of up to limit tickets of one step, from a ticket on. They may hold personal data,
+// so they are for the planner alone.
+func (tx *Tx) StepValues(run int64, from workflow.Ref, limit int) ([]workflow.Ticket, error) {
+	args := []any{run, from.Step, from.Undo, from.Item, limit}
+	return db.Collect(tx.sql, sqlStepValues, args, func(scan func(...any) error, t *workflow.Ticket) error {
+		t.Ref = from
+		return scan(&t.Item, &t.Result, &t.Element)
+	})
+}
+
+// valuesInPage makes a page of at most 2 MiB of results.
+const valuesInPage = 32
+
+// Loader returns the workflow.Run.Load of a run. It keeps one page, since a plan reads a step's tickets in their order.
+func Loader(ctx context.Context, database *outbox.DB, run int64) func(workflow.Ref) (string, string, error) {
+	var page []workflow.Ticket
+	return func(ref workflow.Ref) (result, element string, err error) {
+		isWanted := func(t workflow.Ticket) bool { return t.Ref == ref }
+		if !slices.ContainsFunc(page, isWanted) {
+			err := database.View(ctx, func(tx *outbox.Tx) (err error) {
+				page, err = In(tx).StepValues(run, ref, valuesInPage)
+				return err
+			})
+			if err != nil {
+				return "", "", fmt.Errorf("read the results of step %s: %w", ref.Step, err)
+			}
+		}
+		i := slices.IndexFunc(page, isWanted)
+		if i < 0 {
+			return "", "", fmt.Errorf("read the results of step %s: %w", ref.Step, outbox.ErrNotFound)
+		}
+		return page[i].Result, page[i].Element, nil
 	}
-	lineage, err := tx.lineage(run.ID)
-	if err != nil {
-		return use, err
-	}
-	for i, r := range lineage {
-		step, err := tx.stepOf(ticket)
+}
+
+// FailureLoader returns the workflow.Run.LoadFailure of a run.
+func FailureLoader(ctx context.Context, database *outbox.DB, run int64) func(string) (workflow.Failure, error) {
+	return func(step string) (failure workflow.Failure, err error) {
+		err = database.View(ctx, func(tx *outbox.Tx) (err error) {
+			failure, err = In(tx).StepFailure(run, step)
+			return err
+		})
 		if err != nil {
-			return use, err
+			return failure, fmt.Errorf("read why step %s has failed: %w", step, err)
 		}
-		if i == 0 {
-			use.HasFailWhen = step.FailWhen != ""
-		}
-		use.HasDependents = use.HasDependents || step.definition.HasDependents(step.Name)
-		use.HasOnEnd = use.HasOnEnd || step.definition.OnEnd != ""
-		start, _, err := outbox.TicketByKey(tx.outbox, r.chainKey())
-		if err != nil {
-			return use, err
-		}
-		ticket = start.ID
+		return failure, nil
 	}
-	return use, nil
 }

@@ -1,7 +1,9 @@
 package runs
 
 import (
+	"bytes"
 	"cmp"
+	"encoding/json"
 	"slices"
 
 	"comanda/schema/workflow"
@@ -202,5 +204,91 @@ func (s RunStory) ResultStands(step string) bool {
 	isJudged := slices.ContainsFunc(s.Definition.Steps, func(d workflow.Step) bool { return d.Name == step && d.FailWhen != "" })
 	return !isJudged || !slices.ContainsFunc(s.Steps, func(row RunStep) bool {
 		return row.Step == step && !row.Undo && row.Status == workflow.Done && row.Verdict != workflow.Passes
+	})
+}
+
+// Results has a member for each step that has ended and whose whole result is known, so a null in it is a real null. output
+// is nil unless the run has completed and no part of it is missing.
+func (s RunStory) Results() (results map[string]json.RawMessage, output json.RawMessage) {
+	results = map[string]json.RawMessage{}
+	for _, step := range s.Definition.Steps {
+		result := s.resultOf(step)
+		if result != nil {
+			results[step.Name] = result
+		}
+	}
+	if s.Definition.Output != "" {
+		return results, validJSON(s.Output)
+	}
+	isFinal := s.State == workflow.Completed && s.NextID == 0
+	if !isFinal || len(results) < len(s.Definition.Steps) {
+		return results, nil
+	}
+	var text bytes.Buffer
+	encoder := json.NewEncoder(&text)
+	encoder.SetEscapeHTML(false)
+	_ = encoder.Encode(results) // each is valid JSON
+	return results, bytes.TrimSpace(text.Bytes())
+}
+
+// resultOf is what the steps after one read. It is nil while the step has not ended, if it has failed, and if a part is missing.
+func (s RunStory) resultOf(step workflow.Step) []byte {
+	var results [][]byte
+	for _, row := range s.Steps {
+		if row.Step != step.Name || row.Undo {
+			continue
+		}
+		result := row.value(step)
+		standsForStep := row.TicketID == 0 || step.Each == ""
+		if result == nil || standsForStep {
+			return result
+		}
+		results = append(results, result)
+	}
+	if results == nil {
+		return nil
+	}
+	return slices.Concat([]byte("["), bytes.Join(results, []byte(",")), []byte("]"))
+}
+
+func (row RunStep) value(step workflow.Step) []byte {
+	lacksSignal := row.TicketID == 0 && row.Status != workflow.Waiting
+	hasFailed := slices.Contains([]workflow.Status{workflow.Refused, workflow.Discarded, workflow.DoneLate, workflow.Abandoned}, row.Status)
+	switch {
+	case row.Status == workflow.Empty:
+		return []byte("[]")
+	case row.Status == workflow.Refused && step.WaitsAtRejection(): // a retry may still give it a result
+		return nil
+	case row.Status == workflow.Skipped, step.Optional && (hasFailed || lacksSignal):
+		return []byte("null")
+	case row.Status == workflow.Done, row.Status == workflow.DoneLate:
+		return validJSON(row.Result)
+	}
+	return nil
+}
+
+func validJSON(text string) []byte {
+	if !json.Valid([]byte(text)) {
+		return nil
+	}
+	return []byte(text)
+}
+
+// StepSpan is the time of all tickets of a step, or of all their undos, in Unix milliseconds.
+type StepSpan struct {
+	Step     string
+	IsUndo   bool
+	From, To int64 // To is 0 while one of them has not ended
+}
+
+const sqlStepSpans = `SELECT step, undo = 1, min(created_at), CASE WHEN count(ended_at) = count(*) THEN max(ended_at) ELSE 0 END FROM (
+	SELECT s.step, s.undo, outbox.created_at,
+		CASE WHEN s.child_id IS NULL THEN outbox.processed_at ELSE (SELECT ended_at FROM runs WHERE id = s.child_id) END AS ended_at
+	FROM ` + withTickets + ` WHERE s.run_id = $1) AS timed GROUP BY step, undo HAVING min(created_at) IS NOT NULL`
+
+// StepSpans leaves out the steps without a ticket.
+func (tx *Tx) StepSpans(run int64) ([]StepSpan, error) {
+	return db.Collect(tx.sql, sqlStepSpans, []any{run}, func(scan func(...any) error, s *StepSpan) error {
+		return scan(&s.Step, &s.IsUndo, &s.From, &s.To)
 	})
 }

@@ -3,6 +3,7 @@ package runs
 import (
 	"slices"
 
+	"comanda/schema/workflow"
 	"comanda/store/db"
 	"comanda/store/outbox"
 )
@@ -17,17 +18,6 @@ type conditions struct {
 	anyCancelIsDue bool
 }
 
-func (tx *Tx) readConditions() (c conditions, err error) {
-	err = tx.sql.Together(
-		func() (err error) { c.isPaused, err = tx.outbox.Paused(); return err },
-		func() (err error) { c.epoch, err = tx.outbox.Epoch(); return err },
-		func() (err error) {
-			c.anyCancelIsDue, err = tx.sql.Find(sqlAnyCancelIsDue, []any{1, tx.sql.Now()}, new(int64))
-			return err
-		})
-	return c, err
-}
-
 // areCalm is false from a restore until its catch-up, and while the relays are paused.
 func (c conditions) areCalm() bool { return !c.isPaused && !c.epoch.Open() }
 
@@ -36,28 +26,6 @@ type runFacts struct {
 	version    int64
 	holdsSteps bool
 	deadlineAt *int64
-}
-
-// The row s stands for a new step, so that the gate's own condition serves.
-const sqlRunFacts = `SELECT r.id, r.version, ` + runMayHoldStep + `, ` + deadlineAt + `
-	FROM runs AS r, (SELECT 0 AS undo, 0 AS run_id, '' AS step, 0 AS item) AS s WHERE r.id = ?key ORDER BY r.id`
-
-func (tx *Tx) readRunFacts(all []*Transition) (map[int64]runFacts, error) {
-	var ids []int64
-	for _, t := range all {
-		if t.Start == nil {
-			ids = append(ids, t.ID)
-		}
-	}
-	facts := make(map[int64]runFacts, len(ids))
-	err := tx.sql.EachOfRows(sqlRunFacts, db.Keys(ids), nil, func(scan func(...any) error) error {
-		var id int64
-		var f runFacts
-		err := scan(&id, &f.version, &f.holdsSteps, &f.deadlineAt)
-		facts[id] = f
-		return err
-	})
-	return facts, err
 }
 
 func (tx *Tx) guard(all []*Transition) error {
@@ -118,6 +86,39 @@ func (tx *Tx) guard(all []*Transition) error {
 	}
 	keepOrderOfStarts(all)
 	return tx.beginRollbacks(all, c)
+}
+
+func (tx *Tx) readConditions() (c conditions, err error) {
+	err = tx.sql.Together(
+		func() (err error) { c.isPaused, err = tx.outbox.Paused(); return err },
+		func() (err error) { c.epoch, err = tx.outbox.Epoch(); return err },
+		func() (err error) {
+			c.anyCancelIsDue, err = tx.sql.Find(sqlAnyCancelIsDue, []any{1, tx.sql.Now()}, new(int64))
+			return err
+		})
+	return c, err
+}
+
+// The row s stands for a new step, so that the gate's own condition serves.
+const sqlRunFacts = `SELECT r.id, r.version, ` + runMayHoldStep + `, ` + deadlineAt + `
+	FROM runs AS r, (SELECT 0 AS undo, 0 AS run_id, '' AS step, 0 AS item) AS s WHERE r.id = ?key ORDER BY r.id`
+
+func (tx *Tx) readRunFacts(all []*Transition) (map[int64]runFacts, error) {
+	var ids []int64
+	for _, t := range all {
+		if t.Start == nil {
+			ids = append(ids, t.ID)
+		}
+	}
+	facts := make(map[int64]runFacts, len(ids))
+	err := tx.sql.EachOfRows(sqlRunFacts, db.Keys(ids), nil, func(scan func(...any) error) error {
+		var id int64
+		var f runFacts
+		err := scan(&id, &f.version, &f.holdsSteps, &f.deadlineAt)
+		facts[id] = f
+		return err
+	})
+	return facts, err
 }
 
 // keepOrderOfStarts refuses the starts under max-runs that come after a refused one, since that is started later.
@@ -341,4 +342,37 @@ func (tx *Tx) stillClaimed(starts []*Transition) (ids []int64, err error) {
 		return scan(&ids[len(ids)-1])
 	})
 	return ids, err
+}
+
+const sqlEndedSignals = `SELECT id FROM outbox WHERE id` + inList + ` AND status || '' NOT IN ('pending', 'processing') ORDER BY id`
+
+// mindEndedSignals holds back the plans with a signal that an operator has discarded since, which changes no run's version.
+func (tx *Tx) mindEndedSignals(all []*Transition) error {
+	var ids []int64
+	for _, t := range all {
+		ids = append(ids, t.signalTickets()...)
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	ended, err := db.Collect(tx.sql, sqlEndedSignals, []any{db.IDList(ids)}, db.ScanID)
+	for _, t := range all {
+		if slices.ContainsFunc(t.signalTickets(), func(id int64) bool { return slices.Contains(ended, id) }) {
+			t.holdBack()
+		}
+	}
+	return err
+}
+
+const sqlCountChildren = `UPDATE runs SET descendants = descendants + $2 WHERE id = $1 AND descendants + $2 <= $3`
+
+// mindTreeLimit counts the new children of some plans. A plan whose room another has taken is not stored, and its run stays due.
+func (tx *Tx) mindTreeLimit(all []*Transition) error {
+	parents := slices.DeleteFunc(slices.Clone(all), func(t *Transition) bool { return !t.IsStored || !t.HasPlan || t.newChildren() == 0 })
+	return tx.sql.ForAll(len(parents), func(i int) error {
+		t := parents[i]
+		counted, err := tx.sql.Exec(sqlCountChildren, t.root, t.newChildren(), workflow.MaxDescendants)
+		t.IsStored = counted > 0
+		return err
+	})
 }

@@ -283,3 +283,32 @@ func (tx *Tx) awaitedDescendant(r Run) (_ Run, err error) {
 	}
 	return r, nil
 }
+
+// workflowsFrom names those of a run and its ancestors.
+func (tx *Tx) workflowsFrom(run int64) (names []string, err error) {
+	lineage, err := tx.lineage(run)
+	for _, r := range lineage {
+		names = append(names, r.Workflow)
+	}
+	return names, err
+}
+
+func (tx *Tx) releaseTree(r Run) error {
+	tree, err := tx.unfinishedTree(r)
+	if err != nil {
+		return err
+	}
+	return tx.releaseSteps(tree)
+}
+
+// releaseTrees lets the held steps of some runs and of their descendants meet the gate again.
+func (tx *Tx) releaseTrees(runs []int64) error {
+	if len(runs) == 0 {
+		return nil
+	}
+	trees, err := tx.descend(sqlUnfinishedChildren, runs)
+	if err != nil {
+		return err
+	}
+	return tx.releaseSteps(trees)
+}

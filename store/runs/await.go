@@ -7,10 +7,18 @@ import (
 	"comanda/store/db"
 )
 
-// AwaitedStep is a step of the run with a key, or of the newest run in that key's chain.
-type AwaitedStep struct {
-	Key, Step string
-	RunID     int64 // unless it is 0, the end of this run ends the wait, even if its chain goes on
+// A run that is due may have lost its cause to wait.
+const (
+	isAtRest      = `r.ended_at IS NOT NULL OR r.waits_for <> '' AND r.due = 0`
+	sqlKeysAtRest = `SELECT value FROM json_each($1, '$') WHERE coalesce(
+	(SELECT ` + isAtRest + ` FROM runs AS r WHERE first_key = value AND next_id IS NULL),
+	(SELECT coalesce((SELECT ` + isAtRest + ` FROM runs AS r WHERE r.id = o.id), o.status NOT IN ('pending', 'processing')) FROM outbox AS o WHERE idempotency_key = value),
+	(SELECT TRUE FROM pruned_keys WHERE effect_key = value), FALSE)`
+)
+
+// RunsAtRest returns those of some keys whose runs have ended, need an operator, or will not start by themselves.
+func (tx *Tx) RunsAtRest(keys []string) ([]string, error) {
+	return db.Collect(tx.sql, sqlKeysAtRest, []any{db.TextList(keys)}, db.ScanText)
 }
 
 const sqlEndedRuns = `SELECT id FROM runs WHERE id` + inList + ` AND ended_at IS NOT NULL`
@@ -21,6 +29,12 @@ func EndedRuns(tx *Tx, ids []int64) ([]int64, error) {
 		return nil, nil
 	}
 	return db.Collect(tx.sql, sqlEndedRuns, []any{db.IDList(ids)}, db.ScanID)
+}
+
+// AwaitedStep is a step of the run with a key, or of the newest run in that key's chain.
+type AwaitedStep struct {
+	Key, Step string
+	RunID     int64 // unless it is 0, the end of this run ends the wait, even if its chain goes on
 }
 
 // awaitedRun has the id 0 before its start, and then the digest with which it would start. Without a start ticket that is "".

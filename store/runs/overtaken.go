@@ -1,10 +1,52 @@
 package runs
 
 import (
+	"math"
+
 	"comanda/schema/workflow"
 	"comanda/store/db"
 	"comanda/store/outbox"
+	"comanda/store/outbox/form"
 )
+
+// A run that on-end has started, such as a refund, does work that no later run takes over.
+const followsAnEnd = `outbox.idempotency_key LIKE '` + form.EndPrefix + `:%'`
+
+// Their second argument is that of hasLaterTicket.
+const (
+	isOvertaken = `r.state || '' = 'running' AND r.cancelled = 0 AND ` + mayOverlap + ` AND NOT ` + followsAnEnd + `
+	AND (` + hasLaterTicket + ` OR ` + hasLaterPrunedRun + `)`
+	sqlRunHasLaterRun = `SELECT 1 FROM runs AS r JOIN outbox ON outbox.id = r.id WHERE r.id = $1 AND ` + isOvertaken
+)
+
+// OvertakenRun returns the topmost run of a step if that goes forward although its aggregate has a later run of the workflow. Its
+// customer may have tried again. Otherwise it returns 0.
+func (tx *Tx) OvertakenRun(step outbox.Ticket) (int64, error) {
+	if !outbox.IsStepKey(step.Key) {
+		return 0, nil
+	}
+	run, _, err := db.First(tx.sql, sqlRunOfOne, []any{step.ID}, scanRun)
+	if err != nil {
+		return 0, err
+	}
+	return tx.OvertakenRoot(run)
+}
+
+// OvertakenRoot is OvertakenRun for any run of a tree.
+func (tx *Tx) OvertakenRoot(run Run) (int64, error) {
+	ancestors, err := tx.lineage(run.ParentID)
+	if err != nil {
+		return 0, err
+	}
+	if len(ancestors) > 0 {
+		run = ancestors[len(ancestors)-1]
+	}
+	isOvertaken, err := tx.sql.Find(sqlRunHasLaterRun, []any{run.ID, int64(math.MaxInt64)}, new(int64))
+	if !isOvertaken {
+		return 0, err
+	}
+	return run.ID, err
+}
 
 // StuckRoot returns the topmost run of a tree that waits for an operator, has not passed its pivot, and that an act on this run could
 // set going. Such a tree can still be cancelled, so an act by filter checks it for a later run. Otherwise it returns 0.

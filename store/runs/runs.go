@@ -139,6 +139,34 @@ func (tx *Tx) oneRun(query string, arg any) (Run, error) {
 	return r, nil
 }
 
+// runsByKeys is runByKey for several keys.
+func (tx *Tx) runsByKeys(keys []string) (map[string]Run, error) {
+	found, err := db.Collect(tx.sql, sqlRunsByKeys, []any{db.TextList(keys)}, scanRun)
+	byKey := map[string]Run{}
+	for _, r := range found {
+		byKey[r.Key] = r
+		if r.FirstKey != "" && r.NextID == 0 {
+			byKey[r.FirstKey] = r
+		}
+	}
+	return byKey, err
+}
+
+// runByKey is RunByKey, and returns the zero value without a run.
+func (tx *Tx) runByKey(key string) (Run, error) {
+	r, _, err := db.First(tx.sql, sqlRunByKey, []any{key}, scanRun)
+	return r, err
+}
+
+// chainKey is the key of the first run of its chain.
+func (r Run) chainKey() string { return cmp.Or(r.FirstKey, r.Key) }
+
+// isClosed reports whether a run is never planned again.
+func (r Run) isClosed() bool { return r.State == workflow.Completed || r.State == workflow.Failed }
+
+// ChildNeedsPerson reports whether a descendant waits for an operator, and not the run itself.
+func (r Run) ChildNeedsPerson() bool { return r.WaitsFor == workflow.WaitsChild }
+
 // RunFilter chooses runs; an empty field chooses all.
 type RunFilter struct {
 	Workflow    string
@@ -160,6 +188,14 @@ func (f RunFilter) hasPosition() bool { return f.Step != "" || f.Cause != "" || 
 // hasOwnCause leaves out the ancestors of a run that waits, so that one cause is listed and counted once.
 const hasOwnCause = `waits_for || '' <> '` + string(workflow.WaitsChild) + `'`
 
+// Runs lists runs, newest first.
+func (tx *Tx) Runs(f RunFilter) ([]Run, error) {
+	if f.HTTPStatus != 0 {
+		return tx.runsWithStatus(f)
+	}
+	return tx.runsOfAnyStatus(f)
+}
+
 // The lists run newest first. Each chooses its ids in one index. The concatenations keep the planner from the others.
 const (
 	inRange = `id < $1 AND id >= $3 AND started_at + 0 >= $4 AND started_at + 0 < $5`
@@ -176,26 +212,6 @@ const (
 	// By runs_by_start. A run that was scheduled for later has an early id, so ids alone don't tell the time.
 	sqlIDsInTime = `SELECT coalesce(min(id + 0), 1), coalesce(max(id + 0), 0) FROM runs WHERE started_at >= $1 AND started_at < $2`
 )
-
-// rangeOf returns the arguments of inRange and newest.
-func (tx *Tx) rangeOf(f RunFilter) ([]any, error) {
-	since, until := cmp.Or(f.Since, math.MinInt64), cmp.Or(f.Until, math.MaxInt64)
-	first, last := int64(math.MinInt64), int64(math.MaxInt64-1)
-	if f.Since != 0 || f.Until != 0 {
-		if _, err := tx.sql.Find(sqlIDsInTime, []any{since, until}, &first, &last); err != nil {
-			return nil, err
-		}
-	}
-	return []any{min(cmp.Or(f.Before, math.MaxInt64), last+1), f.Limit, first, since, until}, nil
-}
-
-// Runs lists runs, newest first.
-func (tx *Tx) Runs(f RunFilter) ([]Run, error) {
-	if f.HTTPStatus != 0 {
-		return tx.runsWithStatus(f)
-	}
-	return tx.runsOfAnyStatus(f)
-}
 
 func (tx *Tx) runsOfAnyStatus(f RunFilter) ([]Run, error) {
 	bounds, err := tx.rangeOf(f)
@@ -215,6 +231,18 @@ func (tx *Tx) runsOfAnyStatus(f RunFilter) ([]Run, error) {
 		return db.Collect(tx.sql, sqlAllRuns, bounds, scanRun)
 	}
 	return tx.mergeRuns(f, bounds)
+}
+
+// rangeOf returns the arguments of inRange and newest.
+func (tx *Tx) rangeOf(f RunFilter) ([]any, error) {
+	since, until := cmp.Or(f.Since, math.MinInt64), cmp.Or(f.Until, math.MaxInt64)
+	first, last := int64(math.MinInt64), int64(math.MaxInt64-1)
+	if f.Since != 0 || f.Until != 0 {
+		if _, err := tx.sql.Find(sqlIDsInTime, []any{since, until}, &first, &last); err != nil {
+			return nil, err
+		}
+	}
+	return []any{min(cmp.Or(f.Before, math.MaxInt64), last+1), f.Limit, first, since, until}, nil
 }
 
 // mergeRuns reads each matching pair of workflow and state, so that a rare one is not searched for among all others.
@@ -239,76 +267,86 @@ func (tx *Tx) mergeRuns(f RunFilter, bounds []any) ([]Run, error) {
 	return all[:min(len(all), f.Limit)], nil
 }
 
-// RunCount is how many runs of a workflow are in a state.
-type RunCount struct {
-	Workflow string         `json:"workflow"`
-	State    workflow.State `json:"state"`
-	N        int64          `json:"n"`
+// runsWithStatus is Runs for a filter with an HTTPStatus. It filters in Go, so that a run has the same status here as in its RunFault,
+// which may come from a descendant.
+func (tx *Tx) runsWithStatus(f RunFilter) ([]Run, error) {
+	page := f
+	page.Limit = 200
+	found := []Run{}
+	for len(found) < f.Limit {
+		some, err := tx.runsOfAnyStatus(page)
+		if err != nil {
+			return nil, err
+		}
+		areMatches, err := db.Map(tx.sql, some, func(r Run) (bool, error) { return tx.RunHasStatus(r, f) })
+		if err != nil {
+			return nil, err
+		}
+		for i, r := range some {
+			if areMatches[i] {
+				found = append(found, r)
+			}
+		}
+		if len(some) < page.Limit {
+			break
+		}
+		page.Before = some[len(some)-1].ID
+	}
+	return found[:min(len(found), f.Limit)], nil
 }
 
-const sqlRunCounts = `SELECT workflow, state, n FROM run_counts WHERE n > 0 ORDER BY workflow, state`
+const sqlAwaitedStatus = `SELECT ` + lastSendStatus + ` FROM ` + withTickets + `
+	WHERE s.run_id = $1 AND s.step = $2 AND s.undo = $3 AND s.item = $4 AND outbox.status || '' IN ('dead', 'review')`
 
-// RunCounts counts the runs that are not pruned. Its cost does not grow with their number.
-func (tx *Tx) RunCounts() ([]RunCount, error) {
-	return db.Collect(tx.sql, sqlRunCounts, nil, func(scan func(...any) error, c *RunCount) error {
-		return scan(&c.Workflow, (*string)(&c.State), &c.N)
+// RunHasStatus reports whether a run has failed, or waits for an operator, after a response with the filter's HTTPStatus. If the
+// filter has a step or a cause, the response must belong to those.
+func (tx *Tx) RunHasStatus(r Run, f RunFilter) (bool, error) {
+	isChosen := func(step, cause string) bool { return step == cmp.Or(f.Step, step) && cause == cmp.Or(f.Cause, cause) }
+	if r.WaitsFor != "" && isChosen(r.WaitsStep, string(r.WaitsFor)) {
+		var status int
+		_, err := tx.sql.Find(sqlAwaitedStatus, []any{r.ID, r.WaitsStep, r.WaitsUndo, r.WaitsItem}, &status)
+		if err != nil {
+			return false, err
+		}
+		if status == f.HTTPStatus {
+			return true, nil
+		}
+	}
+	if r.FailedStep == "" || r.State == workflow.Completed {
+		return false, nil
+	}
+	fault, err := tx.failedStepFault(r)
+	if err != nil {
+		return false, err
+	}
+	waitsForItsFailure := r.WaitsFor == workflow.WaitsUncompensated && isChosen(r.WaitsStep, string(r.WaitsFor))
+	return (isChosen(fault.Step, fault.Cause) || waitsForItsFailure) && fault.Status == f.HTTPStatus, nil
+}
+
+// By runs_by_state.
+const sqlNewestInState = `SELECT id FROM runs WHERE state = $1 AND workflow = $2 ORDER BY id DESC LIMIT $3`
+
+// NewestRuns lists up to limit runs of a workflow, newest first.
+func (tx *Tx) NewestRuns(name string, limit int) ([]int64, error) {
+	states := []workflow.State{workflow.Running, workflow.RollingBack, workflow.Completed, workflow.Failed, workflow.RolledBack, workflow.Cancelled}
+	lists, err := db.Map(tx.sql, states, func(state workflow.State) ([]int64, error) {
+		return db.Collect(tx.sql, sqlNewestInState, []any{string(state), name, limit}, db.ScanID)
 	})
+	all := slices.Concat(lists...)
+	slices.Sort(all)
+	slices.Reverse(all)
+	return all[:min(len(all), limit)], err
 }
 
-// WaitingRuns is how many runs of a workflow need a person for one cause.
-type WaitingRuns struct {
-	Workflow string             `json:"workflow"`
-	Cause    workflow.WaitCause `json:"waits_for"`
-	N        int64              `json:"n"`
+// By runs_by_state.
+const sqlRunsAfter = `SELECT id FROM runs WHERE state = $1 AND workflow = $2 AND id > $3 ORDER BY id LIMIT $4`
+
+// RunIDs lists a workflow's runs in one state whose ids are above after, oldest first.
+func (tx *Tx) RunIDs(name string, state workflow.State, after int64, limit int) ([]int64, error) {
+	return db.Collect(tx.sql, sqlRunsAfter, []any{string(state), name, after, limit}, db.ScanID)
 }
 
-// By runs_waiting.
-const sqlCountWaiting = `SELECT workflow || '', waits_for, count(*) FROM runs WHERE waits_for <> '' AND ` + hasOwnCause + ` GROUP BY 1, 2 ORDER BY 1, 2`
-
-// CountWaitingRuns counts the runs that need a person.
-func (tx *Tx) CountWaitingRuns() ([]WaitingRuns, error) {
-	return db.Collect(tx.sql, sqlCountWaiting, nil, func(scan func(...any) error, w *WaitingRuns) error {
-		return scan(&w.Workflow, (*string)(&w.Cause), &w.N)
-	})
+// UnfinishedRuns lists the ids of all runs that have not ended.
+func (tx *Tx) UnfinishedRuns() ([]int64, error) {
+	return db.Collect(tx.sql, sqlUnfinished, nil, db.ScanID)
 }
-
-// WaitingSteps counts a workflow's steps that wait for a signal.
-type WaitingSteps struct {
-	N       int64
-	Overdue int64 // their timeouts have passed and not fired, as after a restore
-}
-
-// By run_steps_waiting and run_timers_due.
-const sqlCountWaitingSteps = `SELECT (SELECT workflow FROM runs WHERE id = run_id), count(*) FILTER (WHERE overdue = 0), count(*) FILTER (WHERE overdue = 1)
-	FROM (SELECT run_id, 0 AS overdue FROM run_steps WHERE passed = '` + string(workflow.Waiting) + `'
-		UNION ALL SELECT run_id, 1 FROM run_timers WHERE due_at < $1 AND step NOT IN ('', '` + lookAgain + `', '` + stall + `')) AS steps GROUP BY 1`
-
-// CountWaitingSteps counts by workflow.
-func (tx *Tx) CountWaitingSteps() (map[string]WaitingSteps, error) {
-	counts := map[string]WaitingSteps{}
-	err := tx.sql.Each(sqlCountWaitingSteps, []any{tx.sql.Now()}, func(scan func(...any) error) error {
-		var name string
-		var steps WaitingSteps
-		err := scan(&name, &steps.N, &steps.Overdue)
-		counts[name] = steps
-		return err
-	})
-	return counts, err
-}
-
-// A run that is due may have lost its cause to wait.
-const (
-	isAtRest      = `r.ended_at IS NOT NULL OR r.waits_for <> '' AND r.due = 0`
-	sqlKeysAtRest = `SELECT value FROM json_each($1, '$') WHERE coalesce(
-	(SELECT ` + isAtRest + ` FROM runs AS r WHERE first_key = value AND next_id IS NULL),
-	(SELECT coalesce((SELECT ` + isAtRest + ` FROM runs AS r WHERE r.id = o.id), o.status NOT IN ('pending', 'processing')) FROM outbox AS o WHERE idempotency_key = value),
-	(SELECT TRUE FROM pruned_keys WHERE effect_key = value), FALSE)`
-)
-
-// RunsAtRest returns those of some keys whose runs have ended, need an operator, or will not start by themselves.
-func (tx *Tx) RunsAtRest(keys []string) ([]string, error) {
-	return db.Collect(tx.sql, sqlKeysAtRest, []any{db.TextList(keys)}, db.ScanText)
-}
-
-// ChildNeedsPerson reports whether a descendant waits for an operator, and not the run itself.
-func (r Run) ChildNeedsPerson() bool { return r.WaitsFor == workflow.WaitsChild }
