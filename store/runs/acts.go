@@ -36,7 +36,7 @@ type RunAction struct {
 	ByWorkflow bool
 
 	// Of RunCancel, for a rollback that waits since it can't make the tickets of a step which a lost database may have sent:
-	// the name of that step, as the person's word that it was not sent. Likewise for a step that has lost its row.
+	// the name of that step, by which the operator confirms that it was not sent. Likewise for a step that has lost its row.
 	NotSent string
 
 	// Of RunCancel: what Tx.DoneSteps has returned for the person's preview. The act is refused if more is done by now. With nil,
@@ -63,7 +63,7 @@ type RunAction struct {
 type RunConflict struct {
 	Run   int64
 	State workflow.State
-	Code  string // a key of runObjections, for translations
+	Code  string // a key of runRefusals, for translations
 
 	RerunKey string           // of the rerun that stands in the way, or ""
 	Misfit   *workflow.Misfit // with DoesNotFit
@@ -76,7 +76,7 @@ const (
 	DoesNotFit = "misfit"    // a refresh leaves the run as it is
 )
 
-var runObjections = map[string]string{
+var runRefusals = map[string]string{
 	"ended":          "has ended",
 	"no_alert":       "has nothing to dismiss: it is dismissed already, or has not ended with steps that need a person",
 	"rolling_back":   "is being rolled back already",
@@ -102,7 +102,7 @@ var runObjections = map[string]string{
 }
 
 func (c *RunConflict) Error() string {
-	text := fmt.Sprintf("run %d %s", c.Run, runObjections[c.Code])
+	text := fmt.Sprintf("run %d %s", c.Run, runRefusals[c.Code])
 	if c.Misfit != nil {
 		text += ": " + c.Misfit.String()
 	}
@@ -112,10 +112,10 @@ func (c *RunConflict) Error() string {
 	return text
 }
 
-// conflict returns the error for an objection.
-func (tx *Tx) conflict(r Run, objection string) error {
-	c := &RunConflict{Run: r.ID, State: r.State, Code: objection}
-	if objection == hasKeptRerun || objection == rerunIsPending {
+// conflict returns the error for a key of runRefusals.
+func (tx *Tx) conflict(r Run, refusal string) error {
+	c := &RunConflict{Run: r.ID, State: r.State, Code: refusal}
+	if refusal == hasKeptRerun || refusal == rerunIsPending {
 		rerun, err := tx.keptRerunOf(r)
 		if err != nil {
 			return err
@@ -152,12 +152,12 @@ func (tx *Tx) ActOnRun(id int64, a RunAction) (Run, error) {
 			return r, nil
 		}
 	}
-	objection, err := tx.objectionTo(r, a)
+	refusal, err := tx.refusalOf(r, a)
 	if err != nil {
 		return r, err
 	}
-	if objection != "" {
-		return r, tx.conflict(r, objection)
+	if refusal != "" {
+		return r, tx.conflict(r, refusal)
 	}
 	mark := tx.markSeen
 	if a.InBulk {
@@ -211,27 +211,27 @@ func (tx *Tx) ActOnRun(id int64, a RunAction) (Run, error) {
 	return tx.Run(id)
 }
 
-// objectionTo returns a key of runObjections, or "".
-func (tx *Tx) objectionTo(r Run, a RunAction) (string, error) {
+// refusalOf returns a key of runRefusals, or "".
+func (tx *Tx) refusalOf(r Run, a RunAction) (string, error) {
 	switch {
 	case a.Do == RunDismiss && r.WaitsFor != workflow.WaitsUncompensated:
 		return "no_alert", nil
 	case a.Do == RunDismiss:
-		return tx.objectionToDismissal(r)
+		return tx.refusalOfDismissal(r)
 	case r.State.Ended():
 		return "ended", nil
 	case a.Do == RunCancel:
-		return tx.objectionToConfirmation(r, a)
+		return tx.refusalOfConfirmation(r, a)
 	case a.Do == RunContinue && r.WaitsFor == workflow.WaitsLatePivot:
-		return tx.objectionToGoingForward(r)
+		return tx.refusalOfGoingForward(r)
 	case a.Do == RunContinue && !r.mayContinue():
-		return tx.objectionToRepeat(r)
+		return tx.refusalOfRepeat(r)
 	case a.Do == RunEnd && !r.awaitsDecision() && r.WaitsFor != workflow.WaitsChildFailed:
-		return tx.objectionToEnd(r)
+		return tx.refusalOfEnd(r)
 	case a.Do == RunSupply:
-		return tx.objectionToSupply(r, a)
+		return tx.refusalOfSupply(r, a)
 	case a.Do == RunSignal:
-		return tx.objectionToNewSignal(r, a)
+		return tx.refusalOfNewSignal(r, a)
 	}
 	return "", nil
 }
@@ -248,7 +248,7 @@ const (
 	sqlSupply      = `UPDATE run_steps SET result = $4 WHERE ` + isTheStep
 )
 
-func (tx *Tx) objectionToSupply(r Run, a RunAction) (string, error) {
+func (tx *Tx) refusalOfSupply(r Run, a RunAction) (string, error) {
 	lacks, err := tx.sql.Find(sqlLacksResult, []any{r.ID, a.Step, a.Item}, new(int64))
 	if err != nil {
 		return "", err

@@ -124,8 +124,8 @@ func (tx *Tx) holdUndo(token string, undo, awaitedRun int64) (bool, error) {
 		return false, err
 	}
 	wait := min(max(ageMS, time.Minute.Milliseconds()), time.Hour.Milliseconds())
-	why := outbox.NewReason("it waits for a step beside its run that can't be undone", outbox.CauseRunHolds, "kind", "beside")
-	return tx.outbox.Requeue(token, undo, outbox.Requeue{WaitMS: wait}.For(why))
+	reason := outbox.NewReason("it waits for a step beside its run that can't be undone", outbox.CauseRunHolds, "kind", "beside")
+	return tx.outbox.Requeue(token, undo, outbox.Requeue{WaitMS: wait}.For(reason))
 }
 
 // releasesUndos is true for the plan of a marked run, and for that of a child which has stopped asking.

@@ -11,15 +11,15 @@ import (
 	"comanda/store/outbox"
 )
 
-// This file has the acts that change a run's direction.
+// An operator, a ticket, a deadline or the end of an order may cancel a run. tree.go passes that on to the run's descendants.
 
-func (tx *Tx) objectionToConfirmation(r Run, a RunAction) (string, error) {
-	objection, err := tx.objectionToCancel(r, a.NotSent)
+func (tx *Tx) refusalOfConfirmation(r Run, a RunAction) (string, error) {
+	refusal, err := tx.refusalOfCancel(r, a.NotSent)
 	if err != nil {
 		return "", err
 	}
-	if objection != "" || a.DoneSteps == nil {
-		return objection, nil
+	if refusal != "" || a.DoneSteps == nil {
+		return refusal, nil
 	}
 	hasMoreDone, err := tx.hasMoreDone(r, a.DoneSteps)
 	if hasMoreDone {
@@ -28,14 +28,14 @@ func (tx *Tx) objectionToConfirmation(r Run, a RunAction) (string, error) {
 	return "", err
 }
 
-// objectionToCancel keeps a request that is merely repeated from answering a question of the rollback.
-func (tx *Tx) objectionToCancel(r Run, notSent string) (string, error) {
+// refusalOfCancel keeps a request that is merely repeated from answering a question of the rollback.
+func (tx *Tx) refusalOfCancel(r Run, notSent string) (string, error) {
 	doubted := r.doubtedStep()
 	switch {
 	case notSent != "" && notSent != doubted:
 		return "other_step", nil
 	case r.WaitsFor == workflow.WaitsLostRow:
-		return tx.objectionToLoss(r, notSent)
+		return tx.refusalOfLoss(r, notSent)
 	case notSent != "":
 		return "", nil
 	case doubted != "":
@@ -45,7 +45,7 @@ func (tx *Tx) objectionToCancel(r Run, notSent string) (string, error) {
 	case r.State == workflow.RollingBack && r.held:
 		return "", nil
 	case r.State == workflow.RollingBack:
-		return tx.objectionToCallOff(r)
+		return tx.refusalOfCallOff(r)
 	case r.Cancelled:
 		return "ending", nil
 	}
@@ -62,9 +62,9 @@ func (tx *Tx) objectionToCancel(r Run, notSent string) (string, error) {
 const sqlStepsToRepeat = `SELECT outbox.id FROM ` + withTickets + ` WHERE s.run_id` + inList + ` AND s.undo = 0
 	AND outbox.status || '' IN ('pending', 'processing') AND ` + outbox.StepIsInDoubt + ` ORDER BY outbox.id`
 
-// objectionToCallOff lets an operator cancel a run that a failure or a deadline has stopped, if its rollback would otherwise repeat
+// refusalOfCallOff lets an operator cancel a run that a failure or a deadline has stopped, if its rollback would otherwise repeat
 // a step that it can't take back.
-func (tx *Tx) objectionToCallOff(r Run) (string, error) {
+func (tx *Tx) refusalOfCallOff(r Run) (string, error) {
 	_, isCalledOff, err := tx.howCancelled(r.ID)
 	if err != nil {
 		return "", err
@@ -134,7 +134,7 @@ func (tx *Tx) cancel(r Run, a RunAction) error {
 	if err != nil {
 		return err
 	}
-	if r.State == workflow.Running && pivot == atPivot { // objectionToCancel has found no doubt but a restore's
+	if r.State == workflow.Running && pivot == atPivot { // refusalOfCancel has found no doubt but a restore's
 		return tx.keepCancel(r, cause)
 	}
 	return tx.cancelAsItStands(r, cause)

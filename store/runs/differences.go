@@ -127,8 +127,8 @@ func (tx *Tx) HasDifference(r Run) (bool, error) {
 	return difference != nil, err
 }
 
-// objectionToEnd lets an operator end a run that would leave its lost path, since a rollback would undo steps that are to stand.
-func (tx *Tx) objectionToEnd(r Run) (string, error) {
+// refusalOfEnd lets an operator end a run that would leave its lost path, since a rollback would undo steps that are to stand.
+func (tx *Tx) refusalOfEnd(r Run) (string, error) {
 	difference, err := tx.holdingDifference(r)
 	if difference == nil || len(difference.Known.Departures) == 0 {
 		return "not_asking", err
@@ -232,15 +232,15 @@ func (tx *Tx) parkDiffering(token string, tickets []outbox.Ticket) (admitted []o
 		return nil, err
 	}
 	for _, t := range tickets {
-		why, err := outbox.WhyHeld(tx.outbox, t)
+		reason, err := outbox.WhyHeld(tx.outbox, t)
 		if err != nil {
 			return nil, err
 		}
-		if why == (outbox.Reason{}) {
+		if reason == (outbox.Reason{}) {
 			admitted = append(admitted, t)
 			continue
 		}
-		if _, err := tx.outbox.ParkFor(token, t.ID, why); err != nil {
+		if _, err := tx.outbox.ParkFor(token, t.ID, reason); err != nil {
 			return nil, err
 		}
 	}

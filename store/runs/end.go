@@ -251,7 +251,7 @@ func (tx *Tx) addNextTickets(all []nextRun) error {
 	if added < len(tickets) {
 		return ErrStepKeyTaken
 	}
-	if err := tx.keepApart(private); err != nil {
+	if err := tx.storePrivatePayloads(private); err != nil {
 		return err
 	}
 	return tx.sql.Each(sqlIDsOfKeys, []any{db.TextList(keys)}, func(scan func(...any) error) error {

@@ -167,25 +167,25 @@ func (tx *Tx) ReplanForGate(gate StepGate) error {
 // person has its run go on. False means that the claim was lost.
 func (tx *Tx) HoldStep(token string, ticket int64, gate StepGate) (bool, error) {
 	if gate.CancelIsDue && !gate.Held {
-		why := outbox.NewReason("it waits until a relay has handled the cancellation of its run", outbox.CauseRunHolds, "kind", "cancellation")
-		return tx.outbox.Requeue(token, ticket, outbox.Requeue{WaitMS: cancelDueWaitMS}.For(why))
+		reason := outbox.NewReason("it waits until a relay has handled the cancellation of its run", outbox.CauseRunHolds, "kind", "cancellation")
+		return tx.outbox.Requeue(token, ticket, outbox.Requeue{WaitMS: cancelDueWaitMS}.For(reason))
 	}
 	if gate.AwaitsBeside && !gate.Held && !gate.PayloadIsStale {
 		return tx.holdUndo(token, ticket, gate.awaitedRun)
 	}
-	why := outbox.NewReason("its run no longer wants it", outbox.CauseRunHolds, "kind", "stopped")
+	reason := outbox.NewReason("its run no longer wants it", outbox.CauseRunHolds, "kind", "stopped")
 	switch {
 	case gate.Held:
-		why = outbox.NewReason("its run waits for a person to continue or cancel it", outbox.CauseRunHolds, "kind", "restored")
+		reason = outbox.NewReason("its run waits for a person to continue or cancel it", outbox.CauseRunHolds, "kind", "restored")
 	case gate.PayloadIsStale && !gate.Stopped:
-		why = outbox.NewReason("it waits until its payload is rebuilt after a refresh", outbox.CauseRunHolds, "kind", "refresh")
+		reason = outbox.NewReason("it waits until its payload is rebuilt after a refresh", outbox.CauseRunHolds, "kind", "refresh")
 		if err := tx.sql.Do(sqlRunIsDue, ticket); err != nil {
 			return false, err
 		}
 	case gate.LacksPlace && !gate.Stopped:
-		why = outbox.NewReason("its run waits for a place under max-runs", outbox.CauseRunHolds, "kind", "queue")
+		reason = outbox.NewReason("its run waits for a place under max-runs", outbox.CauseRunHolds, "kind", "queue")
 	}
-	return outbox.HoldStep(tx.outbox, token, ticket, why)
+	return outbox.HoldStep(tx.outbox, token, ticket, reason)
 }
 
 // ancestorHold is why the ancestors of a child hold its new sends. The zero value lets them go.
@@ -234,7 +234,7 @@ func (tx *Tx) askAncestors(run int64) (first ancestorHold, err error) {
 	return first, nil
 }
 
-// This file has what the gate and a plan's transaction ask about the cancellations of a run and of its ancestors.
+// The gate and a plan's transaction both ask about the cancellations of a run and of its ancestors.
 
 // cancelIsDue is StepGate.CancelIsDue.
 func (tx *Tx) cancelIsDue(run int64) (bool, error) {

@@ -399,8 +399,8 @@ func (tx *Tx) takeStepAsDone(r Run) error {
 	return tx.askAboutRows(r.ID)
 }
 
-// objectionToLoss is objectionToCancel for a run that waits for a lost row.
-func (tx *Tx) objectionToLoss(r Run, notSent string) (string, error) {
+// refusalOfLoss is refusalOfCancel for a run that waits for a lost row.
+func (tx *Tx) refusalOfLoss(r Run, notSent string) (string, error) {
 	if notSent == "" {
 		return "lost_row", nil
 	}

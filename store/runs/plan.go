@@ -89,8 +89,8 @@ func (r *PlannedRun) conflictsWith(other *PlannedRun) bool {
 	return r.root == other.root || r.aggregate == other.aggregate || goesAlone(r) || goesAlone(other)
 }
 
-// readsWhatItWrites reports whether storing the plan reads tickets after it has written some. A draft would rehearse that
-// under the lock, run by run.
+// readsWhatItWrites reports whether storing the plan reads tickets after it has written some. An optimistic transaction
+// would have to rehearse that under the lock, run by run.
 func (r PlannedRun) readsWhatItWrites() bool {
 	endsTickets := len(r.Plan.Discard) > 0 || len(r.Plan.Outdated) > 0 || r.stops()
 	beginsOtherRun := r.Plan.Next != nil || r.movesQueue()
@@ -305,7 +305,7 @@ func passedRows(rows []db.Row, r PlannedRun) []db.Row {
 
 func (tx *Tx) discard(r PlannedRun) error {
 	var unsent []int64
-	whyUnsent, whyRefused := r.discardReasons()
+	unsentReason, refusedReason := r.discardReasons()
 	for _, t := range r.Plan.Discard {
 		if t.Child != "" {
 			if err := tx.decideOnChild(r.ID, t.Ref, workflow.Discarded); err != nil {
@@ -318,12 +318,12 @@ func (tx *Tx) discard(r PlannedRun) error {
 			unsent = append(unsent, id)
 			continue
 		}
-		if err := outbox.DiscardRefusedStep(tx.outbox, id, whyRefused); err != nil {
+		if err := outbox.DiscardRefusedStep(tx.outbox, id, refusedReason); err != nil {
 			return err
 		}
 	}
 	for some := range slices.Chunk(unsent, db.RowsAtOnce) {
-		if err := outbox.WithdrawSteps(tx.outbox, some, whyUnsent); err != nil {
+		if err := outbox.WithdrawSteps(tx.outbox, some, unsentReason); err != nil {
 			return err
 		}
 	}
@@ -370,8 +370,8 @@ func (tx *Tx) GiveUpStep(t outbox.Ticket, last outbox.Reason) (isGivenUp bool, e
 	if !step.GiveUp {
 		return false, nil
 	}
-	why := outbox.NewReason("it may have happened, and its step gives up: "+last.Detail, outbox.CauseRunInDoubt, "kind", "gave_up")
-	return true, outbox.AbandonSteps(tx.outbox, []int64{t.ID}, why.Quoting(last))
+	reason := outbox.NewReason("it may have happened, and its step gives up: "+last.Detail, outbox.CauseRunInDoubt, "kind", "gave_up")
+	return true, outbox.AbandonSteps(tx.outbox, []int64{t.ID}, reason.Quoting(last))
 }
 
 // endDelays is for the steps that can't be withdrawn, since a lost database may have sent them.

@@ -128,11 +128,11 @@ func (tx *Tx) setPrivatePayloads(all []PlannedRun) error {
 			}
 		}
 	}
-	return tx.keepApart(rows)
+	return tx.storePrivatePayloads(rows)
 }
 
-// keepApart stores private payloads. Each row has a key and a payload.
-func (tx *Tx) keepApart(rows [][]string) error {
+// storePrivatePayloads stores private payloads. Each row has a key and a payload.
+func (tx *Tx) storePrivatePayloads(rows [][]string) error {
 	if len(rows) == 0 {
 		return nil
 	}
@@ -145,7 +145,7 @@ const sqlNeverParked = `SELECT 1 FROM outbox WHERE id = $1 AND ended_seq = 0`
 
 // parkOutdated keeps steps from going to an address that the buyer has replaced.
 func (tx *Tx) parkOutdated(r PlannedRun) error {
-	why := outbox.NewReason("the buyer's data has changed, and this step's expressions now fail or decide otherwise: discard it, or retry it to send its earlier payload",
+	reason := outbox.NewReason("the buyer's data has changed, and this step's expressions now fail or decide otherwise: discard it, or retry it to send its earlier payload",
 		outbox.CauseRunHolds, "kind", "outdated")
 	for _, t := range r.Plan.Outdated {
 		id := r.ticketIDs[t.Ref]
@@ -156,7 +156,7 @@ func (tx *Tx) parkOutdated(r PlannedRun) error {
 		if !neverParked {
 			continue
 		}
-		if _, err := outbox.ParkUnbegun(tx.outbox, id, why); err != nil {
+		if _, err := outbox.ParkUnbegun(tx.outbox, id, reason); err != nil {
 			return err
 		}
 	}

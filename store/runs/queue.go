@@ -196,7 +196,7 @@ func (tx *Tx) giveTurns(q queue, limit int64) error {
 	return tx.releaseTrees(resumed)
 }
 
-// This file has what only the queues of exclusive workflows do: they keep to the commit order, and may drop runs.
+// Only the queues of exclusive workflows keep to the commit order, and may drop runs.
 
 const sqlMakeExclusive = `UPDATE runs SET version = version + 1, is_limited = 0,
 	exclusive_to = (SELECT aggregate_id FROM outbox WHERE outbox.id = runs.id),
@@ -289,7 +289,7 @@ func (tx *Tx) drop(q queue, mode string, upTo int64) error {
 	return tx.sql.ExecAll([]string{sqlDrop, sqlHoldInsteadOfDrop}, q.args(mode, upTo)...)
 }
 
-// This file has what only the queues of workflows with max-runs do.
+// Only in the queues of workflows with max-runs does a run join by a value, and free its place while it is idle.
 
 // lacksLimitValue selects the rows of runs that are queued under max-runs, and have not joined the queue of a value yet.
 const lacksLimitValue = `is_limited = 1 AND exclusive_to IS NULL AND queue_place > 0`

@@ -38,7 +38,7 @@ func (tx *Tx) fitRefresh(r Run, checks *RefreshChecks) (fit RunFit, err error) {
 	return fit, nil
 }
 
-func (tx *Tx) objectionToRefresh(r Run) (objection string, misfit *workflow.Misfit, err error) {
+func (tx *Tx) refusalOfRefresh(r Run) (refusal string, misfit *workflow.Misfit, err error) {
 	if !r.OldDefinition { // which spares each read of a run a round trip
 		return Unchanged, nil, nil
 	}
@@ -232,7 +232,7 @@ func (tx *Tx) storeRefreshed(r PlannedRun) error {
 			continue
 		}
 		if t.Private {
-			err = tx.keepApart([][]string{{r.keyOf(t.Ref), t.Payload}})
+			err = tx.storePrivatePayloads([][]string{{r.keyOf(t.Ref), t.Payload}})
 		} else {
 			err = tx.dropPrivatePayloads([]int64{id})
 		}

@@ -20,7 +20,7 @@ type Rerun struct {
 	Workflow  string
 	Key       string // of the new run
 	Objection string // "", or one of unfinished, changed, child, followed, of_order, erased, superseded, no_workflow and rerun_before
-	// Step is the one that keeps a rerun from keeping what is done. That adds the objections incomplete, dismissed, step_in_doubt,
+	// Step is the one that keeps a rerun from keeping what is done. That adds the refusals incomplete, dismissed, step_in_doubt,
 	// twice and nothing_to_do.
 	Step      string
 	Repeats   []RepeatedStep
@@ -56,7 +56,7 @@ func (r Run) RerunKey() string { return form.RerunKey(r.Key) }
 
 const sqlLinkRerun = `UPDATE runs SET rerun_key = $2 WHERE id = $1`
 
-// Rerun is PreviewRerun, and adds the ticket of the new run unless there is an objection.
+// Rerun is PreviewRerun, and adds the ticket of the new run unless the rerun is refused.
 func (tx *Tx) Rerun(r Run, asOf int64, repeatsDone bool, who string) (Rerun, error) {
 	rerun, err := tx.PreviewRerun(r, asOf, repeatsDone)
 	if err != nil {
@@ -142,8 +142,8 @@ func (tx *Tx) PreviewRerun(r Run, asOf int64, repeatsDone bool) (Rerun, error) {
 		if err != nil {
 			return rerun, fmt.Errorf("choose what a rerun of run %d keeps: %w", r.ID, err)
 		}
-		if found.objection != "" {
-			rerun.Objection = found.objection
+		if found.refusal != "" {
+			rerun.Objection = found.refusal
 			rerun.Step = found.step
 			return rerun, nil
 		}
@@ -280,7 +280,7 @@ func (tx *Tx) checkRerun(r Run, asOf int64) (Rerun, error) {
 }
 
 // An application knows only the key with which it has started a run. So that key leads on: to the newest run of its chain, from
-// there by runs.rerun_key to that run's rerun, and so forth. This file follows those links in both directions.
+// there by runs.rerun_key to that run's rerun, and so forth. The functions below follow those links in both directions.
 
 // HasRerun selects the rows of runs that must not be pruned, since their keys still lead to a rerun.
 const HasRerun = `CASE WHEN rerun_key IS NULL THEN FALSE ELSE coalesce(

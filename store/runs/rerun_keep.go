@@ -29,7 +29,7 @@ type endedRun struct {
 	atLeastOnce map[string]bool
 	tickets     []workflow.Ticket
 	children    map[workflow.Ref]int64
-	isAwaited   map[int64]bool // of those children; see rerun_children.go
+	isAwaited   map[int64]bool // of those children; see sqlAwaitedChildren
 	atRerun     map[workflow.Ref]string
 }
 
@@ -90,7 +90,7 @@ type keeping struct {
 }
 
 // obstacle is why a rerun can't keep what is done. The zero value is none.
-type obstacle struct{ objection, step string }
+type obstacle struct{ refusal, step string }
 
 // checkKeeping returns what the rerun of a topmost run keeps, or why it is refused.
 func (tx *Tx) checkKeeping(r Run) (k keeping, found obstacle, err error) {
@@ -106,11 +106,11 @@ func (tx *Tx) checkKeeping(r Run) (k keeping, found obstacle, err error) {
 	if err != nil {
 		return k, found, err
 	}
-	if found.objection != "" {
+	if found.refusal != "" {
 		return k, found, nil
 	}
 	if k.leavesNothing {
-		return k, obstacle{objection: "nothing_to_do"}, nil
+		return k, obstacle{refusal: "nothing_to_do"}, nil
 	}
 	found, err = tx.obstacleInEarlierRuns(r, k)
 	return k, found, err
@@ -160,8 +160,8 @@ func (k keeping) keptRuns() []int64 {
 	return runs
 }
 
-// objectionToKeeping is not "" if an operator may have finished or undone the run's steps by hand.
-func (r Run) objectionToKeeping() string {
+// refusalOfKeeping is not "" if an operator may have finished or undone the run's steps by hand.
+func (r Run) refusalOfKeeping() string {
 	switch {
 	case r.Incomplete:
 		return "incomplete"
@@ -171,15 +171,15 @@ func (r Run) objectionToKeeping() string {
 	return ""
 }
 
-func (tx *Tx) objectionToKeptRuns(ids []int64) (string, error) {
+func (tx *Tx) refusalOfKeptRuns(ids []int64) (string, error) {
 	all, err := db.Collect(tx.sql, sqlRuns, []any{db.IDList(ids)}, scanRun)
 	if err != nil {
 		return "", err
 	}
 	for _, r := range all {
-		objection := r.objectionToKeeping()
-		if objection != "" {
-			return objection, nil
+		refusal := r.refusalOfKeeping()
+		if refusal != "" {
+			return refusal, nil
 		}
 	}
 	return "", nil
@@ -208,7 +208,7 @@ func (tx *Tx) obstacleInEarlierRuns(r Run, k keeping) (obstacle, error) {
 		if err != nil {
 			return found, err
 		}
-		if found.objection != "" {
+		if found.refusal != "" {
 			return found, nil
 		}
 	}
@@ -217,20 +217,20 @@ func (tx *Tx) obstacleInEarlierRuns(r Run, k keeping) (obstacle, error) {
 
 // obstacleIn looks at a run, at its kept children, and at those of its children that would start again.
 func (tx *Tx) obstacleIn(e endedRun, k keeping) (obstacle, error) {
-	objection := e.objectionToKeeping()
-	if objection != "" {
-		return obstacle{objection: objection}, nil
+	refusal := e.refusalOfKeeping()
+	if refusal != "" {
+		return obstacle{refusal: refusal}, nil
 	}
 	for _, t := range k.tickets {
 		if k.trees[t.Ref] == nil {
 			continue
 		}
-		objection, err := tx.objectionToKeptRuns(k.trees[t.Ref])
+		refusal, err := tx.refusalOfKeptRuns(k.trees[t.Ref])
 		if err != nil {
 			return obstacle{}, err
 		}
-		if objection != "" {
-			return obstacle{objection, t.Step}, nil
+		if refusal != "" {
+			return obstacle{refusal, t.Step}, nil
 		}
 	}
 	return tx.obstacleInSteps(e, k)
@@ -242,11 +242,11 @@ func (tx *Tx) obstacleInSteps(e endedRun, k keeping) (obstacle, error) {
 	inDoubt = slices.DeleteFunc(inDoubt, func(t workflow.Ticket) bool { return isKept[t.Ref] }) // a later run has done it anew
 	switch {
 	case !e.State.Ended(): // a late success has taken it up again
-		return obstacle{objection: "unfinished"}, nil
+		return obstacle{refusal: "unfinished"}, nil
 	case len(inDoubt) > 0:
 		return obstacle{"step_in_doubt", inDoubt[0].Step}, nil
-	case len(e.isAwaited) > 0 && e.objectionToKeeping() != "": // no rerun had taken those children over
-		return obstacle{objection: e.objectionToKeeping()}, nil
+	case len(e.isAwaited) > 0 && e.refusalOfKeeping() != "": // no rerun had taken those children over
+		return obstacle{refusal: e.refusalOfKeeping()}, nil
 	}
 	for _, t := range standing {
 		isPassedOn := e.atRerun[t.Ref] == atRerunKept // a later run answers for it
@@ -256,19 +256,19 @@ func (tx *Tx) obstacleInSteps(e endedRun, k keeping) (obstacle, error) {
 		if !t.IsUnfinishedChild() && t.Child != workflow.ChildCompleted {
 			return obstacle{"twice", t.Step}, nil
 		}
-		objection, err := tx.objectionToChild(e, t, k.children[t.Ref])
+		refusal, err := tx.refusalOfChild(e, t, k.children[t.Ref])
 		if err != nil {
 			return obstacle{}, err
 		}
-		if objection != "" {
-			return obstacle{objection, t.Step}, nil
+		if refusal != "" {
+			return obstacle{refusal, t.Step}, nil
 		}
 	}
 	return obstacle{}, nil
 }
 
-// objectionToChild is for a child that would start again, and keep k.
-func (tx *Tx) objectionToChild(parent endedRun, t workflow.Ticket, k keeping) (string, error) {
+// refusalOfChild is for a child that would start again, and keep k.
+func (tx *Tx) refusalOfChild(parent endedRun, t workflow.Ticket, k keeping) (string, error) {
 	child, err := tx.readEnded(parent.children[t.Ref])
 	if err != nil {
 		return "", err
@@ -281,7 +281,7 @@ func (tx *Tx) objectionToChild(parent endedRun, t workflow.Ticket, k keeping) (s
 		clear(child.atRerun)
 	}
 	found, err := tx.obstacleIn(child, k)
-	return found.objection, err
+	return found.refusal, err
 }
 
 // count moves the kept tickets out of those that would take effect twice.

@@ -10,7 +10,7 @@ import (
 	"comanda/store/outbox/form"
 )
 
-// This file gives a new rerun the steps that rerun_keep.go has marked.
+// At its start a rerun takes over the steps that rerun_keep.go has marked. From then on it watches the earlier run for late successes.
 
 const (
 	// isKeptStep selects the rows s of run_steps that are done in an earlier run.
@@ -151,9 +151,9 @@ func (e endedRun) asConfirmed() []workflow.Ticket {
 	return tickets
 }
 
-// This file has what a rerun that keeps what is done means for the earlier run and its descendants.
+// A rerun that keeps done steps limits what an operator may do with the earlier run and its descendants, and ends their alerts.
 
-// Keys of runObjections.
+// Keys of runRefusals.
 const (
 	hasKeptRerun   = "kept_rerun"
 	rerunIsPending = "rerun_pending"
@@ -175,8 +175,8 @@ func (tx *Tx) keptRerunOf(r Run) (rerun keptRerun, err error) {
 	return rerun, err
 }
 
-// objectionToGoingForward keeps a run with a late pivot from sending the same steps as its rerun.
-func (tx *Tx) objectionToGoingForward(r Run) (string, error) {
+// refusalOfGoingForward keeps a run with a late pivot from sending the same steps as its rerun.
+func (tx *Tx) refusalOfGoingForward(r Run) (string, error) {
 	rerun, err := tx.keptRerunOf(r)
 	if err != nil {
 		return "", err
@@ -187,8 +187,8 @@ func (tx *Tx) objectionToGoingForward(r Run) (string, error) {
 	return "", nil
 }
 
-// objectionToDismissal keeps an operator from undoing by hand what a confirmed rerun is about to rely on.
-func (tx *Tx) objectionToDismissal(r Run) (string, error) {
+// refusalOfDismissal keeps an operator from undoing by hand what a confirmed rerun is about to rely on.
+func (tx *Tx) refusalOfDismissal(r Run) (string, error) {
 	rerun, err := tx.keptRerunOf(r)
 	if err != nil {
 		return "", err
@@ -241,8 +241,8 @@ func KeepsDismissedRun(tx *Tx, t outbox.Ticket) (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	objection, err := tx.objectionToKeptRuns(tree)
-	return objection != "", err
+	refusal, err := tx.refusalOfKeptRuns(tree)
+	return refusal != "", err
 }
 
 const (

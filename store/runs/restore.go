@@ -10,8 +10,8 @@ import (
 )
 
 // After a restore, or a promotion that may have lost commits, the lost database may have gone on with a run, or rolled it
-// back. So the tickets that are planned for it from then on are in doubt (doubt.go), and a run with an undo waits for a person.
-// So does a run that would leave the path in the replaced file (lost_path.go), or without that file, one that could (open_choices.go).
+// back. So the tickets that are planned for it from then on are in doubt, and a run with an undo waits for a person.
+// So does a run that would leave the path in the replaced file (differences.go), or without that file, one that could (open_choices.go).
 
 const (
 	hasUndo = `(SELECT has_undo FROM workflow_definitions WHERE digest = runs.digest) = 1`
@@ -80,7 +80,7 @@ func (tx *Tx) doubtNewRuns(ids []int64) error {
 	if err := tx.sql.AwaitAnswers(); err != nil {
 		return err
 	}
-	// Closing a doubt reads what it has written, so a draft would need a rehearsal under the lock for each run.
+	// Closing a doubt reads what it has written, so an optimistic transaction would need a rehearsal under the lock for each run.
 	if slices.Contains(inDoubt, true) || epoch.Open() {
 		if err := tx.sql.NeedLock(); err != nil {
 			return err
@@ -316,8 +316,8 @@ func (tx *Tx) continueAfterRestore(r Run) error {
 
 const sqlAwaitsRepeat = `SELECT 1 FROM run_steps AS s JOIN outbox ON outbox.id = s.ticket_id WHERE s.run_id` + inList + ` AND ` + outbox.AwaitsRepeat + ` LIMIT 1`
 
-// objectionToRepeat is for continuing a run that a restore has not held, since it has no undo or is past its pivot.
-func (tx *Tx) objectionToRepeat(r Run) (string, error) {
+// refusalOfRepeat is for continuing a run that a restore has not held, since it has no undo or is past its pivot.
+func (tx *Tx) refusalOfRepeat(r Run) (string, error) {
 	goesForward := r.State == workflow.Running && !r.Cancelled
 	mayBeInDoubt := r.WaitsFor == workflow.WaitsInDoubt || r.WaitsFor == workflow.WaitsChild
 	if !goesForward || !mayBeInDoubt {

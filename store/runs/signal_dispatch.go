@@ -13,7 +13,8 @@ import (
 )
 
 // Dispatching files a signal or a cancellation under the key of its run, where the next plan finds it. Its ticket stays pending
-// meanwhile, and is dispatched again once a day. This file reads what a batch needs and writes its fates; signal_fate.go decides them.
+// meanwhile, and is dispatched again once a day. DispatchSignals reads what a batch needs, has judgeAndCancel
+// decide the outcome of each ticket, and writes those outcomes.
 
 // dispatch is a claimed ticket that goes to a run.
 type dispatch struct {
@@ -27,7 +28,7 @@ type dispatch struct {
 	others []keptSignal // under the same key
 	step   signalStep   // of a signal whose run has started
 
-	fate fate
+	outcome signalOutcome
 }
 
 func (d *dispatch) isCancel() bool { return d.ticket.EffectType == form.TicketCancel }
@@ -137,7 +138,7 @@ func (tx *Tx) dispatchRound(token string, all []*dispatch) error {
 		return err
 	}
 	err = tx.sql.ForAll(len(all), func(i int) (err error) {
-		all[i].fate, err = tx.judgeAndCancel(all[i])
+		all[i].outcome, err = tx.judgeAndCancel(all[i])
 		return err
 	})
 	if err != nil {
@@ -186,8 +187,8 @@ func (tx *Tx) file(all []*dispatch) error {
 	var filed []filedSignal
 	var replaced []int64
 	for _, d := range all {
-		filed = append(filed, filedSignal{ticket: d.ticket.ID, runKey: d.runKey(), name: d.Name, isKept: d.fate.isKept()})
-		if d.fate.isKept() {
+		filed = append(filed, filedSignal{ticket: d.ticket.ID, runKey: d.runKey(), name: d.Name, isKept: d.outcome.isKept()})
+		if d.outcome.isKept() {
 			replaced = append(replaced, discardedNamed(d.others, d.Name)...)
 		}
 	}
@@ -197,8 +198,8 @@ func (tx *Tx) file(all []*dispatch) error {
 func (tx *Tx) keepTickets(token string, all []*dispatch) error {
 	byWait := map[time.Duration][]int64{}
 	for _, d := range all {
-		if d.fate.isKept() {
-			byWait[d.fate.backIn] = append(byWait[d.fate.backIn], d.ticket.ID)
+		if d.outcome.isKept() {
+			byWait[d.outcome.backIn] = append(byWait[d.outcome.backIn], d.ticket.ID)
 		}
 	}
 	waits := slices.Sorted(maps.Keys(byWait))
@@ -210,7 +211,7 @@ func (tx *Tx) tellRuns(all []*dispatch) error {
 	var signalled, inTime []Run
 	var toEndedRuns [][]any
 	for _, d := range all {
-		if !d.fate.isKept() || d.isCancel() || d.run.ID == 0 {
+		if !d.outcome.isKept() || d.isCancel() || d.run.ID == 0 {
 			continue
 		}
 		signalled = append(signalled, d.run)
@@ -246,21 +247,21 @@ func (tx *Tx) signalsHaveCome(signalled, inTime []Run) error {
 
 func (tx *Tx) endTickets(token string, all []*dispatch) error {
 	err := tx.sql.ForAll(len(all), func(i int) error {
-		if all[i].fate.status != outbox.StatusDead {
+		if all[i].outcome.status != outbox.StatusDead {
 			return nil
 		}
-		return outbox.MarkSignalDead(tx.outbox, all[i].ticket.ID, all[i].fate.why)
+		return outbox.MarkSignalDead(tx.outbox, all[i].ticket.ID, all[i].outcome.reason)
 	})
 	if err != nil {
 		return err
 	}
 	var done []outbox.Ticket
 	for _, d := range all {
-		switch d.fate.status {
+		switch d.outcome.status {
 		case outbox.StatusDone:
 			done = append(done, d.ticket)
 		case outbox.StatusReview:
-			if _, err := tx.outbox.ParkFor(token, d.ticket.ID, d.fate.why); err != nil {
+			if _, err := tx.outbox.ParkFor(token, d.ticket.ID, d.outcome.reason); err != nil {
 				return err
 			}
 		}
@@ -268,27 +269,29 @@ func (tx *Tx) endTickets(token string, all []*dispatch) error {
 	return tx.makeDone(done...)
 }
 
-// fate is what becomes of the ticket of a signal or a cancellation at its dispatch.
-type fate struct {
+// signalOutcome is what becomes of the ticket of a signal or a cancellation at its dispatch.
+type signalOutcome struct {
 	status string        // pending if it is kept for a plan
-	why    outbox.Reason // if it is dead or in review
+	reason outbox.Reason // if it is dead or in review
 	backIn time.Duration // until its next dispatch, if it is kept
 }
 
-func (f fate) isKept() bool { return f.status == outbox.StatusPending }
+func (f signalOutcome) isKept() bool { return f.status == outbox.StatusPending }
 
-var fulfilled = fate{status: outbox.StatusDone}
+var fulfilled = signalOutcome{status: outbox.StatusDone}
 
-func deadLetter(why outbox.Reason) fate { return fate{status: outbox.StatusDead, why: why} }
+func deadLetter(reason outbox.Reason) signalOutcome {
+	return signalOutcome{status: outbox.StatusDead, reason: reason}
+}
 
-func untaken(why workflow.Untaken) fate { return deadLetter(whyUntaken[why]) }
+func untaken(reason workflow.Untaken) signalOutcome { return deadLetter(untakenReasons[reason]) }
 
-// untakenBy is the fate of a signal that its step does not take. One that only wakes is no money, so no operator is needed.
-func untakenBy(s workflow.Step, why workflow.Untaken) fate {
+// untakenBy is the outcome of a signal that its step does not take. One that only wakes is no money, so no operator is needed.
+func untakenBy(s workflow.Step, reason workflow.Untaken) signalOutcome {
 	if s.OnlyWakes {
 		return fulfilled
 	}
-	return untaken(why)
+	return untaken(reason)
 }
 
 // keepWithoutRun is how long a signal waits for a run of which nothing is known.
@@ -300,7 +303,7 @@ const tooMany workflow.Untaken = "too_many"
 // compensatedBefore is for the repeat of a signal that a rerun must not take. See wasCompensated.
 const compensatedBefore workflow.Untaken = "compensated"
 
-var whyUntaken = map[workflow.Untaken]outbox.Reason{
+var untakenReasons = map[workflow.Untaken]outbox.Reason{
 	workflow.UntakenUnknown:   outbox.NewReason("no step of its run waits for a signal with this name", outbox.CauseUntaken, "kind", "unknown_signal"),
 	workflow.UntakenSecond:    outbox.NewReason("its step has a signal already: if this is a second payment, refund it yourself, and then discard this ticket", outbox.CauseUntaken, "kind", "second_signal"),
 	workflow.UntakenLate:      outbox.NewReason("its run does not wait for it any more, and no undo compensates it", outbox.CauseUntaken, "kind", "late_signal"),
@@ -311,16 +314,16 @@ var whyUntaken = map[workflow.Untaken]outbox.Reason{
 		outbox.CauseUntaken, "kind", "compensated"),
 }
 
-// judgeAndCancel returns the fate of a ticket, and carries a cancellation out. For the signal of a started run that is no rerun,
+// judgeAndCancel returns the outcome of a ticket, and carries a cancellation out. For the signal of a started run that is no rerun,
 // it needs one statement if the data has an id, and otherwise none.
-func (tx *Tx) judgeAndCancel(d *dispatch) (fate, error) {
+func (tx *Tx) judgeAndCancel(d *dispatch) (signalOutcome, error) {
 	if d.malformed != nil {
 		return deadLetter(outbox.NewReason(d.malformed.Error(), outbox.CauseUntaken, "kind", "malformed", "error", d.malformed.Error())), nil
 	}
 	if !d.isCancel() {
 		ofRepeat, isRepeat, err := tx.judgeRepeat(d)
 		if err != nil {
-			return fate{}, err
+			return signalOutcome{}, err
 		}
 		if isRepeat {
 			return ofRepeat, nil
@@ -332,32 +335,32 @@ func (tx *Tx) judgeAndCancel(d *dispatch) (fate, error) {
 	case d.isCancel():
 		return tx.cancelByTicket(d)
 	}
-	why := d.step.whyUntaken(d.run, d.hasEarlier())
-	if why != "" {
-		return untakenBy(d.step.Step, why), nil
+	reason := d.step.untakenReason(d.run, d.hasEarlier())
+	if reason != "" {
+		return untakenBy(d.step.Step, reason), nil
 	}
 	return d.keptFor(outbox.LongestWait), nil
 }
 
 // judgeRepeat decides a signal whose data has come before: from an operator, or to a run that has compensated it and was rerun.
-func (tx *Tx) judgeRepeat(d *dispatch) (_ fate, isRepeat bool, err error) {
+func (tx *Tx) judgeRepeat(d *dispatch) (_ signalOutcome, isRepeat bool, err error) {
 	original, err := tx.findOriginal(d)
 	if err != nil {
-		return fate{}, false, err
+		return signalOutcome{}, false, err
 	}
 	isCompensated, err := tx.wasCompensated(d.run.chainKey(), d.Signal)
 	if err != nil {
-		return fate{}, false, err
+		return signalOutcome{}, false, err
 	}
 	if original == 0 && !isCompensated {
-		return fate{}, false, nil
+		return signalOutcome{}, false, nil
 	}
 	ignoresData, err := tx.ignoresData(d)
 	switch {
 	case err != nil:
-		return fate{}, false, err
+		return signalOutcome{}, false, err
 	case ignoresData:
-		return fate{}, false, nil
+		return signalOutcome{}, false, nil
 	case original != 0:
 		return fulfilled, true, tx.noteRepeat(original, d.ticket)
 	}
@@ -372,20 +375,20 @@ func (tx *Tx) ignoresData(d *dispatch) (bool, error) {
 	return wakes == surelyWakes, err
 }
 
-func (d *dispatch) keptFor(backIn time.Duration) fate {
+func (d *dispatch) keptFor(backIn time.Duration) signalOutcome {
 	switch {
 	case d.isCancel() && d.hasEarlier(): // the first stands for both
 		return fulfilled
 	case len(openNames(d.others)) > workflow.MaxSteps:
 		return untaken(tooMany)
 	}
-	return fate{status: outbox.StatusPending, backIn: backIn}
+	return signalOutcome{status: outbox.StatusPending, backIn: backIn}
 }
 
 const sqlRunWillStart = `SELECT 1 FROM outbox WHERE idempotency_key = $1 AND status || '' IN ('pending', 'processing')
 	AND (SELECT 1 FROM workflows WHERE name = effect_type) IS NOT NULL`
 
-func (tx *Tx) decideBeforeStart(d *dispatch) (fate, error) {
+func (tx *Tx) decideBeforeStart(d *dispatch) (signalOutcome, error) {
 	var pruned outbox.Ticket
 	var isPruned, willStart bool
 	err := tx.sql.Together(
@@ -395,7 +398,7 @@ func (tx *Tx) decideBeforeStart(d *dispatch) (fate, error) {
 			return err
 		})
 	if err != nil {
-		return fate{}, err
+		return signalOutcome{}, err
 	}
 	isSecond := !d.isCancel() && d.hasEarlier()
 	wakes := neverWakes
@@ -404,7 +407,7 @@ func (tx *Tx) decideBeforeStart(d *dispatch) (fate, error) {
 	}
 	switch {
 	case err != nil:
-		return fate{}, err
+		return signalOutcome{}, err
 	case wakes == surelyWakes:
 		return fulfilled, nil
 	case isPruned:
@@ -419,7 +422,7 @@ func (tx *Tx) decideBeforeStart(d *dispatch) (fate, error) {
 		return d.keptFor(keepWithoutRun - d.age), nil
 	}
 	const advice = "no run with its key has started within a day: start the run and retry this ticket, or discard it"
-	return fate{status: outbox.StatusReview, why: outbox.NewReason(advice, outbox.CauseNoRun, "kind", "unknown")}, nil
+	return signalOutcome{status: outbox.StatusReview, reason: outbox.NewReason(advice, outbox.CauseNoRun, "kind", "unknown")}, nil
 }
 
 // waking is whether the step of a signal has only-wakes, as far as that can be told without its run.
@@ -461,14 +464,14 @@ func (tx *Tx) wakesWithoutRun(d *dispatch, prunedType string) (waking, error) {
 	return neverWakes, nil
 }
 
-func (tx *Tx) cancelByTicket(d *dispatch) (fate, error) {
+func (tx *Tx) cancelByTicket(d *dispatch) (signalOutcome, error) {
 	r, cause := d.run, stopCause{ticket: d.ticket.ID}
 	var pivot pivotState
 	err := tx.sql.Together(
 		func() error { return tx.releaseTree(r) }, // the steps that the cancellation has held meet the gate again
 		func() (err error) { pivot, err = tx.pivotBeforeNextRun(r); return err })
 	if err != nil {
-		return fate{}, err
+		return signalOutcome{}, err
 	}
 	isEnding := r.State == workflow.Running && r.Cancelled
 	if pivot == pastPivot || isEnding || r.isClosed() {
@@ -479,10 +482,10 @@ func (tx *Tx) cancelByTicket(d *dispatch) (fate, error) {
 	}
 	atOnce, err := tx.mayCancelAtOnce(r, pivot)
 	if err != nil {
-		return fate{}, err
+		return signalOutcome{}, err
 	}
 	if err := tx.requestCancel(r.ID, atOnce, byTicket, cause); err != nil {
-		return fate{}, err
+		return signalOutcome{}, err
 	}
 	if atOnce {
 		return fulfilled, nil

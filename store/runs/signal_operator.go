@@ -13,8 +13,8 @@ import (
 	"comanda/store/outbox/form"
 )
 
-// objectionToSignal refuses what would be a dead letter or be compensated or ignored, since an operator is there to hear that.
-func (tx *Tx) objectionToSignal(r Run, a RunAction) (string, error) {
+// refusalOfSignal refuses what would be a dead letter or be compensated or ignored, since an operator is there to hear that.
+func (tx *Tx) refusalOfSignal(r Run, a RunAction) (string, error) {
 	signal := a.Signal
 	steps, err := tx.stepsFor([]signalOfRun{{run: r, name: signal}})
 	if err != nil {
@@ -41,8 +41,8 @@ func (a RunAction) namesChainOf(r Run) bool {
 	return a.Key != "" && (r.FirstKey == "" || a.Key != r.Key)
 }
 
-// objectionToNewSignal also keeps an operator from overtaking the application's own signal while no relay runs.
-func (tx *Tx) objectionToNewSignal(r Run, a RunAction) (string, error) {
+// refusalOfNewSignal also keeps an operator from overtaking the application's own signal while no relay runs.
+func (tx *Tx) refusalOfNewSignal(r Run, a RunAction) (string, error) {
 	due, _, err := outbox.RunsWithDueSignals(tx.outbox)
 	if err != nil {
 		return "", err
@@ -54,19 +54,19 @@ func (tx *Tx) objectionToNewSignal(r Run, a RunAction) (string, error) {
 	if slices.Contains(due.For(keys), a.Signal) {
 		return string(workflow.UntakenSecond), nil
 	}
-	objection, err := tx.objectionToSignal(r, a)
+	refusal, err := tx.refusalOfSignal(r, a)
 	if err != nil {
 		return "", err
 	}
 	data := []byte(cmp.Or(a.Result, "null"))
-	if objection != "" || !json.Valid(data) { // signal refuses invalid data
-		return objection, nil
+	if refusal != "" || !json.Valid(data) { // signal refuses invalid data
+		return refusal, nil
 	}
-	return tx.objectionToData(r, form.Signal{Name: a.Signal, Data: data})
+	return tx.refusalOfData(r, form.Signal{Name: a.Signal, Data: data})
 }
 
-// objectionToData refuses a payment that has come before.
-func (tx *Tx) objectionToData(r Run, s form.Signal) (string, error) {
+// refusalOfData refuses a payment that has come before.
+func (tx *Tx) refusalOfData(r Run, s form.Signal) (string, error) {
 	definition, err := tx.WorkflowDefinition(r.digest)
 	if err != nil {
 		return "", err
@@ -138,7 +138,7 @@ func (tx *Tx) signal(r Run, a RunAction) error {
 }
 
 // An operator can't know the idempotency key of an overdue webhook, so only its data shows that both tell of one payment.
-// This file finds such pairs, in either order.
+// The functions below find such pairs, in either order.
 
 // repeated is why an operator's signal is refused when its chain has the same one already.
 const repeated = "repeated_signal"

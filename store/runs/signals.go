@@ -11,7 +11,7 @@ import (
 	"comanda/store/outbox/form"
 )
 
-// This file has the table run_signals, and the steps that its signals are for.
+// The table run_signals keeps a dispatched signal under the key of its run, until a plan gives it to its step or ends it.
 
 // CheckSignal refuses a payload that a ticket of such a type can't have.
 func CheckSignal(effectType, payload string) error {
@@ -110,8 +110,8 @@ type signalStep struct {
 	status        workflow.Status // "" before it has begun
 }
 
-// whyUntaken returns why no plan of a run can take the step's signal, or "". The run's next plan knows more.
-func (s signalStep) whyUntaken(r Run, hasEarlier bool) workflow.Untaken {
+// untakenReason returns why no plan of a run can take the step's signal, or "". The run's next plan knows more.
+func (s signalStep) untakenReason(r Run, hasEarlier bool) workflow.Untaken {
 	isOpen := !r.isClosed()
 	if s.OnlyWakes { // it has no undo for which a rollback would be taken up again
 		isOpen = !r.State.Ended()
@@ -196,7 +196,7 @@ func (tx *Tx) answeredSteps(runs []Run) (map[int64][]string, error) {
 	return answered, err
 }
 
-// This file reads the kept signals for a plan, and stores what the plan has made of them.
+// The kept signals are read with their due run, and what the plan has made of them is stored with that plan.
 
 // cancellation is the name under which one is kept.
 const cancellation = ""
@@ -300,22 +300,22 @@ const sqlUnfileSignals = `DELETE FROM run_signals WHERE ticket_id` + inList
 // endOtherSignals ends the signals that no step takes, and the cancellations that have led to a rollback. The row of such a
 // cancellation stays, and keeps its run out of a bulk rerun.
 func (tx *Tx) endOtherSignals(all []PlannedRun) error {
-	fates := map[int64]fate{}
+	outcomes := map[int64]signalOutcome{}
 	var ended []int64
 	var done []outbox.Ticket
 	for _, r := range all {
-		for name, why := range r.Plan.Untaken {
-			fates[r.signalIDs[name]] = untaken(why)
+		for name, reason := range r.Plan.Untaken {
+			outcomes[r.signalIDs[name]] = untaken(reason)
 		}
 		for _, name := range r.Plan.Ignored {
-			fates[r.signalIDs[name]] = fulfilled
+			outcomes[r.signalIDs[name]] = fulfilled
 		}
 		for _, second := range r.secondSignals {
 			definition, err := tx.WorkflowDefinition(r.Digest)
 			if err != nil {
 				return err
 			}
-			fates[second.ticket] = untakenBy(definition.StepFor(second.name), workflow.UntakenSecond)
+			outcomes[second.ticket] = untakenBy(definition.StepFor(second.name), workflow.UntakenSecond)
 		}
 		id, isCancelled := r.signalIDs[cancellation]
 		if isCancelled && r.rollsBack() && r.Plan.Untaken[cancellation] == "" {
@@ -324,15 +324,15 @@ func (tx *Tx) endOtherSignals(all []PlannedRun) error {
 		}
 	}
 	var dead []int64
-	for _, id := range slices.Sorted(maps.Keys(fates)) {
+	for _, id := range slices.Sorted(maps.Keys(outcomes)) {
 		ended = append(ended, id)
-		if fates[id].status == outbox.StatusDead {
+		if outcomes[id].status == outbox.StatusDead {
 			dead = append(dead, id)
 		} else {
 			done = append(done, outbox.Ticket{ID: id, EffectType: form.TicketSignal})
 		}
 	}
-	err := tx.sql.ForAll(len(dead), func(i int) error { return outbox.MarkSignalDead(tx.outbox, dead[i], fates[dead[i]].why) })
+	err := tx.sql.ForAll(len(dead), func(i int) error { return outbox.MarkSignalDead(tx.outbox, dead[i], outcomes[dead[i]].reason) })
 	if err != nil {
 		return err
 	}

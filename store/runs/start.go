@@ -178,8 +178,8 @@ func (tx *Tx) admitChild(token string, c childStart, misfit error) (mayStart boo
 	case c.gate.PastDeadline && !isInDoubt:
 		_, err = tx.outbox.Requeue(token, c.ticket, outbox.Requeue{WaitMS: lookAgainMS})
 	case misfit != nil:
-		why := outbox.NewReason("its workflow has changed, and no longer fits this step: "+misfit.Error(), outbox.CauseRunHolds, "kind", "misfit", "error", misfit.Error())
-		_, err = tx.outbox.ParkFor(token, c.ticket, why)
+		reason := outbox.NewReason("its workflow has changed, and no longer fits this step: "+misfit.Error(), outbox.CauseRunHolds, "kind", "misfit", "error", misfit.Error())
+		_, err = tx.outbox.ParkFor(token, c.ticket, reason)
 	default:
 		return true, nil
 	}
@@ -187,7 +187,7 @@ func (tx *Tx) admitChild(token string, c childStart, misfit error) (mayStart boo
 }
 
 // findMisfits repeats the check of the settings, since a parent keeps its definition while its child gets the current one. It
-// returns the objections by ticket.
+// returns the errors by ticket.
 func (tx *Tx) findMisfits(name string, starts []childStart) (map[int64]error, error) {
 	catalog := workflow.Catalog{}
 	if err := tx.addToCatalog(catalog, name); err != nil {

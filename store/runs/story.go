@@ -130,14 +130,14 @@ func (tx *Tx) readStory(id int64, values valueChoice) (s RunStory, err error) {
 		s.Steps[i].Result = mask(s.Steps[i].Result)
 	}
 	for _, do := range []string{RunContinue, RunRefresh, RunCancel, RunEnd, RunDismiss} {
-		objection, err := tx.objectionTo(s.Run, RunAction{Do: do, NotSent: s.doubtedStep()})
-		if err == nil && objection == "" && do == RunRefresh {
-			objection, s.Misfit, err = tx.objectionToRefresh(s.Run)
+		refusal, err := tx.refusalOf(s.Run, RunAction{Do: do, NotSent: s.doubtedStep()})
+		if err == nil && refusal == "" && do == RunRefresh {
+			refusal, s.Misfit, err = tx.refusalOfRefresh(s.Run)
 		}
 		if err != nil {
 			return s, err
 		}
-		if objection == "" {
+		if refusal == "" {
 			s.Offers = append(s.Offers, do)
 		}
 	}
@@ -170,14 +170,14 @@ func (tx *Tx) openSignals(s RunStory) (names []string, err error) {
 		return nil, nil
 	}
 	steps := slices.DeleteFunc(slices.Clone(s.Definition.Steps), func(step workflow.Step) bool { return step.Signal == "" })
-	objections, err := db.Map(tx.sql, steps, func(step workflow.Step) (string, error) {
-		return tx.objectionToSignal(s.Run, RunAction{Signal: step.Signal})
+	refusals, err := db.Map(tx.sql, steps, func(step workflow.Step) (string, error) {
+		return tx.refusalOfSignal(s.Run, RunAction{Signal: step.Signal})
 	})
 	if err != nil {
 		return nil, err
 	}
 	for i, step := range steps {
-		if objections[i] == "" {
+		if refusals[i] == "" {
 			names = append(names, step.Signal)
 		}
 	}

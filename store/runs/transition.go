@@ -8,7 +8,7 @@ import (
 )
 
 // Transition is one run's part of a commit: its start or the results of its steps, the plan that follows, and the claims and attempts
-// of the new steps. It is the only way to store a plan. The guard is in transition_guard.go, and a plan's rows in apply.go.
+// of the new steps. It is the only way to store a plan. The guard is in transition_guard.go, and a plan's rows in plan.go.
 type Transition struct {
 	PlannedRun      // its Run has the results already
 	HasPlan    bool // otherwise the run is left due
@@ -47,7 +47,7 @@ func Planned(r PlannedRun) *Transition { return &Transition{PlannedRun: r, HasPl
 
 // StoreTransitions writes transitions of different runs. recordResults writes their results, whatever the guard says, and may be nil.
 // Their starts are all new, or all of one claim. A run whose plan is not stored stays due.
-// It may be part of a draft. The caller wakes the lanes of the pending steps.
+// It may be part of an optimistic transaction. The caller wakes the lanes of the pending steps.
 func (tx *Tx) StoreTransitions(all []*Transition, recordResults func() error) error {
 	if slices.ContainsFunc(all, (*Transition).needsLock) {
 		if err := tx.sql.NeedLock(); err != nil {
@@ -60,7 +60,7 @@ func (tx *Tx) StoreTransitions(all []*Transition, recordResults func() error) er
 	if err := tx.writeStarts(all); err != nil {
 		return err
 	}
-	if err := tx.mindTreeLimit(all); err != nil {
+	if err := tx.checkTreeLimit(all); err != nil {
 		return err
 	}
 	if recordResults != nil {
@@ -84,7 +84,8 @@ func (tx *Tx) StoreTransitions(all []*Transition, recordResults func() error) er
 	return tx.storePlans(plans)
 }
 
-// needsLock is true of a transition that reads what it has written. A draft would rehearse that under the lock, run by run.
+// needsLock is true of a transition that reads what it has written. An optimistic transaction would have to rehearse that
+// under the lock, run by run.
 func (t *Transition) needsLock() bool {
 	return (t.HasPlan && t.readsWhatItWrites()) || (t.Start != nil && (t.Start.Queued != nil || t.newChildren() > 0))
 }

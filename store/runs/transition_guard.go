@@ -70,17 +70,17 @@ func (tx *Tx) guard(all []*Transition) error {
 			t.judge(c, facts, tx.sql.Now())
 		}
 	}
-	if err := tx.mindEffects(all); err != nil {
+	if err := tx.checkEffects(all); err != nil {
 		return err
 	}
-	if err := tx.mindEndedSignals(all); err != nil {
+	if err := tx.checkEndedSignals(all); err != nil {
 		return err
 	}
 	if err := tx.sql.AwaitAnswers(); err != nil {
 		return err
 	}
 	if c.anyCancelIsDue {
-		if err := tx.mindDueCancels(all); err != nil {
+		if err := tx.checkDueCancels(all); err != nil {
 			return err
 		}
 	}
@@ -135,8 +135,8 @@ func keepOrderOfStarts(all []*Transition) {
 	}
 }
 
-// mindEffects refuses a cached run's plan if the effect of a pending step has been taken away since the run was read.
-func (tx *Tx) mindEffects(all []*Transition) error {
+// checkEffects refuses a cached run's plan if the effect of a pending step has been taken away since the run was read.
+func (tx *Tx) checkEffects(all []*Transition) error {
 	isReal := map[string]bool{}
 	for _, t := range all {
 		for i, step := range t.Plan.Add {
@@ -169,9 +169,9 @@ func (t *Transition) judge(c conditions, facts map[int64]runFacts, now int64) {
 
 func (t *Transition) holdBack() { t.IsStarted, t.IsStored, t.isHeldBack = false, false, true }
 
-// mindDueCancels holds back the plans that would end a run or begin its rollback before its cancellation is dispatched. Those runs
+// checkDueCancels holds back the plans that would end a run or begin its rollback before its cancellation is dispatched. Those runs
 // stay due. So a backlog of signals does not decide how a run ends.
-func (tx *Tx) mindDueCancels(all []*Transition) error {
+func (tx *Tx) checkDueCancels(all []*Transition) error {
 	return tx.sql.ForAll(len(all), func(i int) (err error) {
 		t := all[i]
 		decidesEnd := t.HasPlan && (t.Plan.State.Ended() || t.beginsRollback())
@@ -346,8 +346,8 @@ func (tx *Tx) stillClaimed(starts []*Transition) (ids []int64, err error) {
 
 const sqlEndedSignals = `SELECT id FROM outbox WHERE id` + inList + ` AND status || '' NOT IN ('pending', 'processing') ORDER BY id`
 
-// mindEndedSignals holds back the plans with a signal that an operator has discarded since, which changes no run's version.
-func (tx *Tx) mindEndedSignals(all []*Transition) error {
+// checkEndedSignals holds back the plans with a signal that an operator has discarded since, which changes no run's version.
+func (tx *Tx) checkEndedSignals(all []*Transition) error {
 	var ids []int64
 	for _, t := range all {
 		ids = append(ids, t.signalTickets()...)
@@ -366,8 +366,8 @@ func (tx *Tx) mindEndedSignals(all []*Transition) error {
 
 const sqlCountChildren = `UPDATE runs SET descendants = descendants + $2 WHERE id = $1 AND descendants + $2 <= $3`
 
-// mindTreeLimit counts the new children of some plans. A plan whose room another has taken is not stored, and its run stays due.
-func (tx *Tx) mindTreeLimit(all []*Transition) error {
+// checkTreeLimit counts the new children of some plans. A plan whose room another has taken is not stored, and its run stays due.
+func (tx *Tx) checkTreeLimit(all []*Transition) error {
 	parents := slices.DeleteFunc(slices.Clone(all), func(t *Transition) bool { return !t.IsStored || !t.HasPlan || t.newChildren() == 0 })
 	return tx.sql.ForAll(len(parents), func(i int) error {
 		t := parents[i]

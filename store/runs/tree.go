@@ -113,7 +113,7 @@ type stopCause struct {
 // stopDescendants passes a rollback or an end on, in the transaction that begins it. Otherwise a relay could send a child's step
 // before the planner gets there. A child's pivot has its say, as against any cancellation.
 //
-// An operator's word also ends their hold after a restore. A child whose pivot is in doubt stays held, and asks by itself.
+// An operator's act also ends their hold after a restore. A child whose pivot is in doubt stays held, and asks by itself.
 func (tx *Tx) stopDescendants(level []int64, cause stopCause) error {
 	for depth := 0; len(level) > 0 && depth < workflow.MaxDepth; depth++ {
 		parents := db.IDList(level)
