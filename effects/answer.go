@@ -29,23 +29,23 @@ const (
 
 // answer is a target's HTTP response.
 type answer struct {
-	status     int
-	header     http.Header
-	tooLong    bool
-	body       []byte                     // in UTF-8; nil unless it is whole
-	raw        []byte                     // all that came of the body, in its own character set
-	from       *Target                    // may be nil
-	replayed   bool                       // it is marked as a stored answer
-	object     map[string]json.RawMessage // nil when the body is not one JSON object
-	json       bool                       // it is JSON of some kind
-	ambiguous  bool                       // it is an object that names a member twice, and may say anything
-	worded     bool                       // the dialect has picked its reason from the body
-	retryAfter time.Duration
-	location   string   // of a redirect, without its query; it may hold a secret
-	cause      string   // why the vendor answers so, where the status misleads; ""
-	key        string   // the idempotency key that it says it belongs to; "" when it names none
-	cut        error    // the body did not arrive whole, or is too long
-	secrets    []string // our secrets, to be hidden if the target echoes them
+	status           int
+	header           http.Header
+	tooLong          bool
+	body             []byte                     // in UTF-8; nil unless it is whole
+	raw              []byte                     // all that came of the body, in its own character set
+	from             *Target                    // may be nil
+	replayed         bool                       // it is marked as a stored answer
+	object           map[string]json.RawMessage // nil when the body is not one JSON object
+	json             bool                       // it is JSON of some kind
+	ambiguous        bool                       // it is an object that names a member twice, and may say anything
+	hasDialectReason bool                       // the dialect has picked its reason from the body
+	retryAfter       time.Duration
+	location         string   // of a redirect, without its query; it may hold a secret
+	cause            string   // why the vendor answers so, where the status misleads; ""
+	key              string   // the idempotency key that it says it belongs to; "" when it names none
+	cut              error    // the body did not arrive whole, or is too long
+	secrets          []string // our secrets, to be hidden if the target echoes them
 
 	credentials []string // those of the secrets that no result may contain
 	undecoded   bool     // its Content-Encoding is unknown, or does not fit the body
@@ -237,19 +237,19 @@ func (a *answer) statusLine() string {
 	return strings.TrimSpace(fmt.Sprintf("%d %s", a.status, http.StatusText(a.status)))
 }
 
-// reason is the status with the target's message, for a person who may speak another language.
-func (a *answer) reason() error {
+// translatableReason is the status with the target's message, for a person who may speak another language.
+func (a *answer) translatableReason() error {
 	_, sentence := a.explain()
 	return sentence
 }
 
-// why is the same in English, with its cause.
-func (a *answer) why() outbox.Reason {
+// reason is translatableReason in English, with its cause.
+func (a *answer) reason() outbox.Reason {
 	cause, sentence := a.explain()
 	return outbox.Reason{Detail: sentence.Error(), Cause: cause}
 }
 
-// explain words an answer. The cause is the zero value if all the words are the target's.
+// explain puts an answer into a sentence. The cause is the zero value if all the words are the target's.
 func (a *answer) explain() (none outbox.Cause, sentence error) {
 	s := a.statusLine()
 	cause := translate.Phrase(a.cause)

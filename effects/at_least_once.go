@@ -19,25 +19,25 @@ func (t *Target) refusesSignature(a *answer) bool {
 
 // weighAtLeastOnce classifies a response by its status, and by a refusal in its body. Where the default mode would ask a person,
 // the outcome is unknown here, so the relay sends again within the retry budget.
-func (t *Target) weighAtLeastOnce(a *answer, l outbox.Request) outbox.Reply {
+func (t *Target) weighAtLeastOnce(a *answer, request outbox.Request) outbox.Reply {
 	r := t.weighStatus(a)
 	var judged bool
 	if t.conf.ReadOnly {
-		r, judged = t.weighRead(a, l, r)
+		r, judged = t.weighRead(a, request, r)
 	}
 	if a.ok() && !judged {
 		if !a.isObject() { // such a body is no fault, so the story does not call it one
 			r = r.Saying(outbox.Reason{Detail: a.statusLine()})
 		}
 		r = t.statement(a, plainTicket).reply(r, outbox.Happened)
-		r.Caveats = t.refusal(a, l)
+		r.Caveats = t.refusal(a, request)
 	}
-	if !a.worded {
+	if !a.hasDialectReason {
 		r = a.withBeginning(r)
 	}
 
 	// The address names a resource of this ticket, which may not exist yet. The service itself is fine.
-	missingResource := l.Own && a.status == http.StatusNotFound && r.Evidence == outbox.NoPlace
+	missingResource := request.Own && a.status == http.StatusNotFound && r.Evidence == outbox.NoPlace
 	if missingResource || r.Evidence == outbox.Doubtful {
 		r.Evidence = outbox.Unknown
 		r.Unreachable = false
@@ -53,8 +53,8 @@ func (t *Target) weighAtLeastOnce(a *answer, l outbox.Request) outbox.Reply {
 
 // weighRead corrects the reply r to a GET, and returns false if its status decides. A GET is sent for its body, so one that
 // breaks off is repeated. So is one that the settings call pending.
-func (t *Target) weighRead(a *answer, l outbox.Request, r outbox.Reply) (outbox.Reply, bool) {
-	r, judged := t.weighWord(a, l.Key, r)
+func (t *Target) weighRead(a *answer, request outbox.Request, r outbox.Reply) (outbox.Reply, bool) {
+	r, judged := t.weighVerdict(a, request.Key, r)
 	if r.Evidence == outbox.Accepted {
 		r.Evidence = outbox.Unknown
 	}

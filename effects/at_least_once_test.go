@@ -106,7 +106,7 @@ func TestCreatedIsDone(t *testing.T) {
 	}
 }
 
-// The name in keys may change between two letters of a ticket.
+// The name in keys may change between two requests of a ticket.
 func TestAtLeastOnceKeepsTheKeyOfItsFirstLetter(t *testing.T) {
 	sentBefore := outbox.Outgoing{Work: outbox.Work{EffectKey: "mail:1"}, Shop: "new", Key: "old_mail_1"}
 	if key := (&Target{conf: atLeastOnceMail}).Key(sentBefore); key != "old_mail_1" {
@@ -114,7 +114,7 @@ func TestAtLeastOnceKeepsTheKeyOfItsFirstLetter(t *testing.T) {
 	}
 }
 
-// A try is charged to its ticket unless its reply is Unreachable.
+// An attempt is charged to its ticket unless its reply is Unreachable.
 func TestAtLeastOnceQuestionIsAnOutageOnlyWithoutTheService(t *testing.T) {
 	for _, c := range []struct {
 		status int

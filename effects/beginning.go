@@ -119,7 +119,7 @@ func unescaped(text string) string {
 func (a *answer) conceal(text string) string {
 	hide := a.hide
 	if a.from != nil {
-		hide = func(text string) string { return a.from.veil(a.hide(text)) }
+		hide = func(text string) string { return a.from.redact(a.hide(text)) }
 	}
 	return hide(unescaped(hide(text))) // a secret may itself hold something that looks like an escape
 }

@@ -33,6 +33,6 @@ func (s statement) saysQueued() bool {
 }
 
 // caveat returns a list of one.
-func (t *Target) caveat(kind outbox.CaveatKind, e outbox.Evidence, why outbox.Reason) []outbox.Caveat {
-	return []outbox.Caveat{{Kind: kind, Evidence: e, Why: why.Hiding(t.veil)}}
+func (t *Target) caveat(kind outbox.CaveatKind, e outbox.Evidence, reason outbox.Reason) []outbox.Caveat {
+	return []outbox.Caveat{{Kind: kind, Evidence: e, Why: reason.Hiding(t.redact)}}
 }

@@ -58,11 +58,11 @@ func TestEnvelopeIsReadLikeTheTopLevel(t *testing.T) {
 		`{"status":"unpaid","paid":false}`, `{"status":"succeeded","paid":true,"refunded":false}`, `{"state":"KO"}`, `{"customer":{"status":"active"}}`}
 	for _, c := range []TargetConfig{defaultCharge, followed, skipsUnknown, listed} {
 		for _, record := range records {
-			flat := answered(t, c, stepLetter, 200, "", record)
+			flat := answered(t, c, stepRequest, 200, "", record)
 			for _, envelope := range []string{`{"data":X}`, `{"result":X}`, `{"response":X}`, `{"transaction":X}`, `{"Payment":X}`, `{"charge":X}`,
 				`{"status":"ok","data":X}`, `{"id":7,"status":"succeeded","data":{"payment":X}}`, `{"data":[X]}`} {
 				body := strings.Replace(envelope, "X", record, 1)
-				r := answered(t, c, stepLetter, 200, "", body)
+				r := answered(t, c, stepRequest, 200, "", body)
 				for _, use := range []outbox.StepUse{withNextStep, withOnEnd} {
 					if got, want := r.For(use), flat.For(use); got.Evidence != want.Evidence {
 						t.Errorf("%s for %+v is %s (%s), and without its envelope %s", body, use, got.Evidence, got.Detail, want.Evidence)
@@ -76,7 +76,7 @@ func TestEnvelopeIsReadLikeTheTopLevel(t *testing.T) {
 func TestWhenAnEnvelopeCounts(t *testing.T) {
 	takesAny, judged, strict, repeated := defaultCharge, defaultCharge, defaultCharge, atLeastOnceMail
 	takesAny.AcceptAny = true
-	judged.Dialect = stubborn{word: "done"}
+	judged.Dialect = stubborn{verdict: "done"}
 	strict.AcceptPlain = false
 	for body, want := range map[string]outbox.Evidence{
 		`{"id":1,"paid":false}`:                                   outbox.Doubtful,
@@ -87,21 +87,21 @@ func TestWhenAnEnvelopeCounts(t *testing.T) {
 		`{"id":1,"status":"ok","payment":{"status":"PENDING"}}`:   outbox.Accepted,
 		`{"id":1,"payment":"pending"}`:                            outbox.Accepted,
 	} {
-		r := answered(t, defaultCharge, stepLetter, 200, "", body)
+		r := answered(t, defaultCharge, stepRequest, 200, "", body)
 		for use, want := range map[outbox.StepUse]outbox.Evidence{withNextStep: want, withOnEnd: want, lastStep: outbox.Happened, withFailWhen: outbox.Happened} {
 			if got := r.For(use); got.Evidence != want {
 				t.Errorf("%s for %+v is %s, want %s", body, use, got.Evidence, want)
 			}
 		}
-		if got := answered(t, strict, stepLetter, 200, "", body).For(withNextStep); got.Evidence != want {
+		if got := answered(t, strict, stepRequest, 200, "", body).For(withNextStep); got.Evidence != want {
 			t.Errorf("%s is %s with accept = json, want %s", body, got.Evidence, want)
 		}
 		for _, c := range []TargetConfig{takesAny, judged, repeated} {
-			if got := answered(t, c, stepLetter, 200, "", body).For(withNextStep); got.Evidence != outbox.Happened {
+			if got := answered(t, c, stepRequest, 200, "", body).For(withNextStep); got.Evidence != outbox.Happened {
 				t.Errorf("%s is %s for %+v", body, got.Evidence, c)
 			}
 		}
-		echoed := stepLetter
+		echoed := stepRequest
 		echoed.Body = []byte(body)
 		if got := answered(t, defaultCharge, echoed, 200, "", body).For(withNextStep); got.Evidence != outbox.Happened {
 			t.Errorf("the echo of %s is %s", body, got.Evidence)
@@ -114,14 +114,14 @@ func TestWhenAnEnvelopeCounts(t *testing.T) {
 	}
 	for _, body := range []string{`{"data":{"id":"c1","name":"Ana","state":"TX"}}`, `{"data":{"address":{"state":"Texas"}}}`, `{"subscription":{"status":"active"}}`,
 		`{"data":[{"status":"active"},{"status":"pending"}]}`, `{"id":"re_1","charge":"abcdef"}`, `{"paid":0,"due":500}`, `{"data":{"invoices":[{"paid":false}]}}`} {
-		if got := answered(t, defaultCharge, stepLetter, 200, "", body).For(withNextStep); got.Evidence != outbox.Happened {
+		if got := answered(t, defaultCharge, stepRequest, 200, "", body).For(withNextStep); got.Evidence != outbox.Happened {
 			t.Errorf("%s is %s: %s", body, got.Evidence, got.Detail)
 		}
 	}
 }
 
 func TestWordsOfSuccessByRole(t *testing.T) {
-	undo := stepLetter
+	undo := stepRequest
 	undo.IsUndo = true
 	for _, word := range []string{"paid", "CAPTURED", "charged", "updated"} {
 		body := `{"id":1,"status":"` + word + `"}`
@@ -131,7 +131,7 @@ func TestWordsOfSuccessByRole(t *testing.T) {
 			want    outbox.Evidence
 		}{
 			{defaultCharge, outbox.Request{}, outbox.Happened},
-			{defaultCharge, stepLetter, outbox.Happened},
+			{defaultCharge, stepRequest, outbox.Happened},
 			{defaultCharge, undo, outbox.Doubtful},
 			{TargetConfig{Name: outbox.LedgerRefund}, outbox.Request{}, outbox.Doubtful},
 		} {
@@ -150,7 +150,7 @@ func TestWordsOfSuccessByRole(t *testing.T) {
 			t.Errorf("%s to an undo is %s", body, got.Evidence)
 		}
 	}
-	if got := answered(t, defaultCharge, stepLetter, 200, "", `{"id":1,"status":"voided"}`); got.Evidence != outbox.Failed {
+	if got := answered(t, defaultCharge, stepRequest, 200, "", `{"id":1,"status":"voided"}`); got.Evidence != outbox.Failed {
 		t.Errorf("a step that is voided is %s", got.Evidence)
 	}
 }

@@ -10,9 +10,9 @@ import (
 
 // weighCentre classifies a centre's answer. Only one that names the report's key is a success, and none ends the ticket
 // otherwise: the centre's refusal pauses the target, and anything else counts as being offline.
-func weighCentre(a *answer, l outbox.Request) outbox.Reply {
-	r := outbox.Reply{Evidence: outbox.Unknown, Status: a.status}.Saying(a.why())
-	receipt := centreReceipt(a, l)
+func weighCentre(a *answer, request outbox.Request) outbox.Reply {
+	r := outbox.Reply{Evidence: outbox.Unknown, Status: a.status}.Saying(a.reason())
+	receipt := centreReceipt(a, request)
 	switch {
 	case receipt != "":
 		r.Evidence = outbox.Happened
@@ -29,7 +29,7 @@ func weighCentre(a *answer, l outbox.Request) outbox.Reply {
 }
 
 // centreReceipt is the receipt that a centre has given for this very report, or "".
-func centreReceipt(a *answer, l outbox.Request) string {
+func centreReceipt(a *answer, request outbox.Request) string {
 	if !a.ok() {
 		return ""
 	}
@@ -37,7 +37,7 @@ func centreReceipt(a *answer, l outbox.Request) string {
 	if err := json.Unmarshal(a.body, &said); err != nil {
 		return ""
 	}
-	if said.Key != scalar(object(l.Body)["effect_key"]) {
+	if said.Key != scalar(object(request.Body)["effect_key"]) {
 		return ""
 	}
 	return said.Receipt()

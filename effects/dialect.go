@@ -11,7 +11,7 @@ import (
 // Dialect is a vendor's own form of requests and answers. It makes no connection. Where it has nothing to say it returns
 // zero values, and comanda's own format counts. Its errors are sentences for a person.
 type Dialect interface {
-	// Question is the read-only request whose answer Letter needs. It also refuses tickets that the target does not serve.
+	// Question is the read-only request whose answer is needed to build a ticket's own. It also refuses tickets that the target does not serve.
 	Question(o outbox.Outgoing) (outbox.Request, error)
 	// Letter is the request for a ticket, whose Key is set. asked is the answer to Question.
 	Letter(o outbox.Outgoing, asked []byte) (outbox.Request, error)
@@ -22,12 +22,12 @@ type Dialect interface {
 	Trial() (outbox.Request, error)
 }
 
-// TwiceAskingDialect is a Dialect whose letters may need the answer to a second question.
+// TwiceAskingDialect is a Dialect that may need the answer to a second question to build a ticket's request.
 type TwiceAskingDialect interface {
 	Dialect
 	// Also is that read-only request. Without a URL there is nothing to ask.
 	Also(o outbox.Outgoing) (outbox.Request, error)
-	// LetterAfter is Letter with its answer.
+	// LetterAfter builds a ticket's request from the answers to both questions.
 	LetterAfter(o outbox.Outgoing, asked, also []byte) (outbox.Request, error)
 }
 
@@ -41,13 +41,17 @@ type ArticleAskingDialect interface {
 // ownFormat is the Dialect of a target that flags alone describe.
 type ownFormat struct{}
 
-func (ownFormat) Question(outbox.Outgoing) (l outbox.Request, _ error)                { return l, nil }
-func (ownFormat) Letter(outbox.Outgoing, []byte) (l outbox.Request, _ error)          { return l, nil }
-func (ownFormat) Lookup(outbox.Outgoing) (l outbox.Request, _ error)                  { return l, nil }
-func (ownFormat) Trial() (l outbox.Request, _ error)                                  { return l, nil }
-func (ownFormat) Answer(string, int, http.Header, []byte) (w outbox.Verdict, _ error) { return w, nil }
-func (ownFormat) Found(outbox.Outgoing, int, http.Header, []byte) (w outbox.Verdict, _ error) {
-	return w, nil
+func (ownFormat) Question(outbox.Outgoing) (none outbox.Request, _ error)       { return none, nil }
+func (ownFormat) Letter(outbox.Outgoing, []byte) (none outbox.Request, _ error) { return none, nil }
+func (ownFormat) Lookup(outbox.Outgoing) (none outbox.Request, _ error)         { return none, nil }
+func (ownFormat) Trial() (none outbox.Request, _ error)                         { return none, nil }
+
+func (ownFormat) Answer(string, int, http.Header, []byte) (none outbox.Verdict, _ error) {
+	return none, nil
+}
+
+func (ownFormat) Found(outbox.Outgoing, int, http.Header, []byte) (none outbox.Verdict, _ error) {
+	return none, nil
 }
 
 // readable reports whether a dialect may judge an answer: whole, and JSON or empty. A captive portal answers 200 too.
@@ -55,29 +59,29 @@ func (a *answer) readable() bool {
 	return a.isWhole() && !a.ambiguous && (a.json || a.isBlank())
 }
 
-// told is a word's detail and receipt, fit for a ticket's story. An expression that failed is the word "unknown".
-func (a *answer) told(w outbox.Verdict, err error) (is string, why outbox.Reason, receipt string) {
+// told returns a verdict's name, reason and receipt, fit for a ticket's story. An expression that failed gives the verdict "unknown".
+func (a *answer) told(verdict outbox.Verdict, err error) (is string, reason outbox.Reason, receipt string) {
 	if err != nil {
-		w = outbox.Verdict{Is: "unknown", Says: err.Error()}
+		verdict = outbox.Verdict{Is: "unknown", Says: err.Error()}
 	}
-	why = a.why()
-	if w.Says != "" && a.cause == "" {
-		why = outbox.Reason{Detail: a.statusLine() + ": " + clean(a.conceal(w.Says), 300)}
+	reason = a.reason()
+	if verdict.Says != "" && a.cause == "" {
+		reason = outbox.Reason{Detail: a.statusLine() + ": " + clean(a.conceal(verdict.Says), 300)}
 	}
-	return w.Is, why, a.receipt(w.Receipt)
+	return verdict.Is, reason, a.receipt(verdict.Receipt)
 }
 
-// weighWord corrects the reply r, which the status alone gave, by the dialect's word; false means that it has none. A word
+// weighVerdict corrects the reply r, which the status alone gave, by the dialect's verdict; false means that it has none. A verdict
 // can take a success or a rejection away, and can give one only where the status allows it (TestWordsWithinTheStatus).
-func (t *Target) weighWord(a *answer, key string, r outbox.Reply) (outbox.Reply, bool) {
+func (t *Target) weighVerdict(a *answer, key string, r outbox.Reply) (outbox.Reply, bool) {
 	if !a.readable() {
 		return r, false
 	}
-	word, err := t.conf.Dialect.Answer(key, a.status, a.header, a.body)
-	is, why, receipt := a.told(word, err)
-	a.worded = err == nil && word.Says != "" && a.cause == ""
-	r = r.Saying(why)
-	r.Dates.Made = word.At
+	verdict, err := t.conf.Dialect.Answer(key, a.status, a.header, a.body)
+	is, reason, receipt := a.told(verdict, err)
+	a.hasDialectReason = err == nil && verdict.Says != "" && a.cause == ""
+	r = r.Saying(reason)
+	r.Dates.Made = verdict.At
 	if is == "" {
 		r.Receipt = receipt
 		return r, false
@@ -123,7 +127,7 @@ func (t *Target) weighWord(a *answer, key string, r outbox.Reply) (outbox.Reply,
 	return r, true
 }
 
-// withEvidence is a reply as the dialect's word has corrected it. Such a word shows that the target was reached.
+// withEvidence is a reply as the dialect's verdict has corrected it. A verdict shows that the target was reached.
 func withEvidence(r outbox.Reply, e outbox.Evidence, receipt string) outbox.Reply {
 	r.Evidence = e
 	r.Receipt = receipt
@@ -132,28 +136,28 @@ func withEvidence(r outbox.Reply, e outbox.Evidence, receipt string) outbox.Repl
 	return r
 }
 
-// tellWord is weighWord for the answer to a lookup, which is JSON and does not concern the request.
-func (t *Target) tellWord(a *answer, o outbox.Outgoing, f outbox.Finding) (outbox.Finding, bool) {
+// tellVerdict is weighVerdict for the answer to a lookup, which is JSON and does not concern the request.
+func (t *Target) tellVerdict(a *answer, o outbox.Outgoing, f outbox.Finding) (outbox.Finding, bool) {
 	if a.ambiguous {
 		return f, true
 	}
-	word, err := t.conf.Dialect.Found(o, a.status, a.header, a.body)
-	is, why, receipt := a.told(word, err)
+	verdict, err := t.conf.Dialect.Found(o, a.status, a.header, a.body)
+	is, reason, receipt := a.told(verdict, err)
 	if is == "already done" && t.isOwnEffect() { // a table without found follows a pending effect by its answer
 		is = "done"
 	}
 	if is == "unclear" && a.ok() {
-		f.Next = word.Next
+		f.Next = verdict.Next
 	}
 	if is == "" {
 		return f, false
 	}
-	f = f.Saying(before(remarkOfLookup, why))
-	statusAllowsWord := a.ok() || (a.status == http.StatusNotFound && is == "absent")
-	if statusAllowsWord {
+	f = f.Saying(before(remarkOfLookup, reason))
+	statusAllowsVerdict := a.ok() || (a.status == http.StatusNotFound && is == "absent")
+	if statusAllowsVerdict {
 		f.Lookup = cmp.Or(findings[is], outbox.Unclear)
 		f.Receipt = receipt
-		f.Dates.Made = word.At
+		f.Dates.Made = verdict.At
 		f.Unreachable = is == "offline"
 		f.IsRejection = is == "rejected"
 		f.IsUnchanged = is == "unchanged"

@@ -14,35 +14,35 @@ import (
 	"comanda/store/outbox"
 )
 
-// stubborn is a dialect that has one word for every answer.
+// stubborn is a dialect that has one verdict for every answer.
 type stubborn struct {
 	ownFormat
-	word string
+	verdict string
 }
 
 func (s stubborn) Answer(string, int, http.Header, []byte) (outbox.Verdict, error) {
-	return outbox.Verdict{Is: s.word}, nil
+	return outbox.Verdict{Is: s.verdict}, nil
 }
 
 func (s stubborn) Found(outbox.Outgoing, int, http.Header, []byte) (outbox.Verdict, error) {
-	return outbox.Verdict{Is: s.word}, nil
+	return outbox.Verdict{Is: s.verdict}, nil
 }
 
 func TestWordsWithinTheStatus(t *testing.T) {
-	for _, word := range outbox.Verdicts {
-		conf := TargetConfig{Dialect: stubborn{word: word}}
+	for _, verdict := range outbox.Verdicts {
+		conf := TargetConfig{Dialect: stubborn{verdict: verdict}}
 		for status := 200; status < 600; status++ {
 			text, ok := strconv.Itoa(status)+" {}", status < 300
 			got, plain := weighed(t, conf, text, nil), weighed(t, TargetConfig{}, text, nil)
-			mayReject := ok || slices.Contains([]int{400, 402, 410, 413, 415, 422}, status) || (word == "refused" && status == 404)
-			if (got.Evidence == outbox.Happened) != (ok && word == "done") || (got.Evidence == outbox.Rejected) != (mayReject && (word == "rejected" || word == "refused")) ||
-				(!mayReject && got.Final) || (!mayReject && status != 404 && status != 409 && (status != 423 || word != "offline") && got.Evidence != plain.Evidence) {
-				t.Errorf("%q makes %+v of %d", word, got, status)
+			mayReject := ok || slices.Contains([]int{400, 402, 410, 413, 415, 422}, status) || (verdict == "refused" && status == 404)
+			if (got.Evidence == outbox.Happened) != (ok && verdict == "done") || (got.Evidence == outbox.Rejected) != (mayReject && (verdict == "rejected" || verdict == "refused")) ||
+				(!mayReject && got.Final) || (!mayReject && status != 404 && status != 409 && (status != 423 || verdict != "offline") && got.Evidence != plain.Evidence) {
+				t.Errorf("%q makes %+v of %d", verdict, got, status)
 			}
 			f := NewTarget(conf, failing{}).tell(&answer{status: status, json: true}, outbox.Outgoing{})
-			isAbsent := (ok || status == 404) && word == "absent" || ok && word == "unchanged"
-			if (f.Lookup == outbox.Found) != (ok && word == "done") || (f.Lookup == outbox.Absent) != isAbsent {
-				t.Errorf("%q makes %+v of a lookup's %d", word, f, status)
+			isAbsent := (ok || status == 404) && verdict == "absent" || ok && verdict == "unchanged"
+			if (f.Lookup == outbox.Found) != (ok && verdict == "done") || (f.Lookup == outbox.Absent) != isAbsent {
+				t.Errorf("%q makes %+v of a lookup's %d", verdict, f, status)
 			}
 		}
 	}
@@ -51,7 +51,7 @@ func TestWordsWithinTheStatus(t *testing.T) {
 // Once a person has said that it was not ours, only a new key gets past a stored "already refunded".
 func TestRefusalAsMadeBeforeSpendsTheKey(t *testing.T) {
 	for text, final := range map[string]bool{"400 {}": true, "409 {}": false, "200 {}": false} {
-		if r := weighed(t, TargetConfig{Dialect: stubborn{word: "ask"}}, text, nil); r.Evidence != outbox.Unknown || !r.MadeBefore || r.Final != final {
+		if r := weighed(t, TargetConfig{Dialect: stubborn{verdict: "ask"}}, text, nil); r.Evidence != outbox.Unknown || !r.MadeBefore || r.Final != final {
 			t.Errorf("%s is %+v", text, r)
 		}
 	}
@@ -64,7 +64,7 @@ func TestAnswersThatADialectCannotRead(t *testing.T) {
 		{"\ufeff{}", "", ""}, {"{\"a\":\"\xf1\"}", "ISO-8859-1", ""}, {"\xff\xfe{\x00}\x00", "", ""}, {"{\"a\":\"\x82\xa0\"}", "Shift_JIS", ""},
 		{"{\"a\":\"\xf1\"}", "", "character set"},
 	} {
-		r := weighed(t, TargetConfig{Dialect: stubborn{word: "done"}}, "200 "+c.body, http.Header{"Content-Type": {"application/json; charset=" + c.charset}})
+		r := weighed(t, TargetConfig{Dialect: stubborn{verdict: "done"}}, "200 "+c.body, http.Header{"Content-Type": {"application/json; charset=" + c.charset}})
 		if want := map[bool]outbox.Evidence{true: outbox.Happened, false: outbox.Unknown}[c.says == ""]; r.Evidence != want || !strings.Contains(r.Detail, c.says) {
 			t.Errorf("%.20q is %+v, want %s and %q", c.body, r, want, c.says)
 		}
@@ -85,7 +85,7 @@ func TestTryInSpanish(t *testing.T) {
 		}
 	}
 	cause := answer{status: 401, cause: "the key may only read: give it Read/Write under WooCommerce > Settings > Advanced > REST API"}
-	if says := translate.In(cause.reason(), "es"); !strings.Contains(says, "la llave de API solo puede leer") {
+	if says := translate.In(cause.translatableReason(), "es"); !strings.Contains(says, "la llave de API solo puede leer") {
 		t.Errorf("a preset's cause: %s", says)
 	}
 }

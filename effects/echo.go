@@ -14,7 +14,7 @@ import (
 // Many services answer with the record that they were sent. Its "status": "canceled" is then the application's news, and
 // says nothing about the request.
 
-// sentRecord is one object in a letter's body.
+// sentRecord is one object in a request's body.
 type sentRecord struct {
 	values map[string]any // by their bare names
 	isMain bool           // it is the body's top level, or only wrappers lie between that and it
@@ -25,11 +25,11 @@ var wrapperNames = strings.Fields(`data payload attributes properties fields rec
 
 func isWrapper(name string) bool { return slices.Contains(wrapperNames, bare(name)) }
 
-func recordsOf(l outbox.Request) []sentRecord {
-	if l.Header["Content-Type"] == "application/x-www-form-urlencoded" {
-		return recordsOfForm(string(l.Body))
+func recordsOf(request outbox.Request) []sentRecord {
+	if request.Header["Content-Type"] == "application/x-www-form-urlencoded" {
+		return recordsOfForm(string(request.Body))
 	}
-	return recordsIn(decoded(l.Body), true)
+	return recordsIn(decoded(request.Body), true)
 }
 
 // recordsIn returns the objects of a decoded value, at any depth. No item of a list is the main record.
@@ -83,11 +83,11 @@ func (r sentRecord) has(m member) bool {
 	return reflect.DeepEqual(value, decoded([]byte(written)))
 }
 
-// withoutRepeated drops the members of an answer that repeat a record of the letter. One member in common with another record
+// withoutRepeated drops the members of an answer that repeat a record of the request. One member in common with another record
 // than the main one, such as an entry of a history, may be chance. So {"ok": false} then counts as a failure.
-func withoutRepeated(members []member, l outbox.Request) []member {
+func withoutRepeated(members []member, request outbox.Request) []member {
 	rest := slices.Clone(members)
-	for _, record := range recordsOf(l) {
+	for _, record := range recordsOf(request) {
 		shared := 0
 		for _, m := range members {
 			if record.has(m) {
@@ -101,14 +101,14 @@ func withoutRepeated(members []member, l outbox.Request) []member {
 	return rest
 }
 
-// repeats reports whether a whole answer is the letter's body, or one of its texts.
-func (a *answer) repeats(l outbox.Request) bool {
+// repeats reports whether a whole answer is the request's body, or one of its texts.
+func (a *answer) repeats(request outbox.Request) bool {
 	body := bytes.TrimSpace(a.body)
-	if bytes.Equal(body, bytes.TrimSpace(l.Body)) {
+	if bytes.Equal(body, bytes.TrimSpace(request.Body)) {
 		return true
 	}
 	text := string(bytes.Trim(body, `"`))
-	for _, record := range recordsOf(l) {
+	for _, record := range recordsOf(request) {
 		for _, value := range record.values {
 			if value == any(text) {
 				return true

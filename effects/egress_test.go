@@ -17,20 +17,20 @@ func TestRefusedConnectionIsNotSent(t *testing.T) {
 	own := httptest.NewServer(http.NotFoundHandler())
 	defer own.Close()
 	at := strings.Replace(own.URL, "127.0.0.1", "0.0.0.0", 1)
-	const why = ": refused to connect to 0.0.0.0, which is no address of a machine"
+	const reason = ": refused to connect to 0.0.0.0, which is no address of a machine"
 	target := NewTarget(TargetConfig{URL: at + "/refunds?key=s3cret", LookupURL: at + "/{key}", Timeout: neverReached, Token: "t0k3n"}, nil)
 	r := target.Send(t.Context(), outbox.Request{Key: "k", Body: []byte("{}")})
-	if want := "not sent to " + at + why; r.Evidence != outbox.NotSent || !r.Unreachable || r.Detail != want {
+	if want := "not sent to " + at + reason; r.Evidence != outbox.NotSent || !r.Unreachable || r.Detail != want {
 		t.Errorf("%+v", r)
 	}
 	f := target.Lookup(t.Context(), outbox.Outgoing{Key: "k"})
-	if want := "asked " + at + why; f.Lookup != outbox.CouldNotAsk || !f.Unreachable || f.Detail != want {
+	if want := "asked " + at + reason; f.Lookup != outbox.CouldNotAsk || !f.Unreachable || f.Detail != want {
 		t.Errorf("%+v", f)
 	}
-	if err := NewNotifier(at+"/hook", false, nil).Notify(t.Context(), "review", "onset", "text", time.Now()); err == nil || !strings.Contains(err.Error(), why[2:]) {
+	if err := NewNotifier(at+"/hook", false, nil).Notify(t.Context(), "review", "onset", "text", time.Now()); err == nil || !strings.Contains(err.Error(), reason[2:]) {
 		t.Errorf("an alert: %v", err)
 	}
-	if _, err := NewPooledTransport(1).RoundTrip(httptest.NewRequest(http.MethodGet, at+"/credit", nil)); err == nil || !strings.Contains(err.Error(), why[2:]) {
+	if _, err := NewPooledTransport(1).RoundTrip(httptest.NewRequest(http.MethodGet, at+"/credit", nil)); err == nil || !strings.Contains(err.Error(), reason[2:]) {
 		t.Errorf("a question for credit: %v", err)
 	}
 }

@@ -32,14 +32,14 @@ func (t *Target) envelopeCaveats(a *answer, request outbox.Request) []outbox.Cav
 
 	switch {
 	case s.state >= stateStrange:
-		return t.caveat(outbox.Unconfirmed, outbox.Doubtful, after(a.why(), s.but(), t.strangeWord(s)))
+		return t.caveat(outbox.Unconfirmed, outbox.Doubtful, after(a.reason(), s.but(), t.strangeWord(s)))
 	case t.isUnfinished(s): // a pending payment is not yet paid either
-		return t.caveat(outbox.Unconfirmed, outbox.Accepted, after(a.why(), s.but(), t.ifSuccess()))
+		return t.caveat(outbox.Unconfirmed, outbox.Accepted, after(a.reason(), s.but(), t.ifSuccess()))
 	case r.unpaid != (sign{}) && !t.conf.UnknownStatesDone:
 		s.because = a.shown(r.unpaid)
-		return t.caveat(outbox.Unconfirmed, outbox.Doubtful, after(a.why(), s.but(), remarkUnpaid))
+		return t.caveat(outbox.Unconfirmed, outbox.Doubtful, after(a.reason(), s.but(), remarkUnpaid))
 	case t.conf.Assumes202 && s.saysQueued():
-		return t.caveat(outbox.OnlyAcceptedInEnvelope, outbox.Doubtful, after(a.why(), s.but(), t.remarkOnlyAccepted()))
+		return t.caveat(outbox.OnlyAcceptedInEnvelope, outbox.Doubtful, after(a.reason(), s.but(), t.remarkOnlyAccepted()))
 	}
 	return nil
 }

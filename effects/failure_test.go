@@ -22,7 +22,7 @@ func (f fixedResponse) RoundTrip(*http.Request) (*http.Response, error) {
 
 var (
 	chargeEffect = TargetConfig{Name: "charge", URL: "https://a.example/", LookupURL: "https://a.example/{key}", Timeout: time.Hour, AcceptPlain: true}
-	stepLetter   = outbox.Request{Key: "k", Body: []byte(`{}`), WantsResult: true}
+	stepRequest  = outbox.Request{Key: "k", Body: []byte(`{}`), WantsResult: true}
 )
 
 // wantReading checks a body as the response to a send and to a lookup, with accept = "plain" and "json".
@@ -32,7 +32,7 @@ func wantReading(t *testing.T, c TargetConfig, body string, want outbox.Evidence
 		outbox.Failed: outbox.FoundFailed, outbox.Doubtful: outbox.Unclear, outbox.Unknown: outbox.Unclear}[want]
 	for _, c.AcceptPlain = range []bool{true, false} {
 		target := NewTarget(c, fixedResponse{body: body})
-		r := target.Send(t.Context(), stepLetter)
+		r := target.Send(t.Context(), stepRequest)
 		f := target.Lookup(t.Context(), outbox.Outgoing{})
 		if r.Evidence != want || r.Final != (want == outbox.Failed) || f.Lookup != wantFound {
 			t.Errorf("%s, plain %t: %s (final %t) and %s, want %s", body, c.AcceptPlain, r.Evidence, r.Final, f.Lookup, want)
@@ -92,7 +92,7 @@ func TestUnknownStatesDone(t *testing.T) {
 	if f.Lookup != outbox.Unclear {
 		t.Errorf("not_found is %s", f.Lookup)
 	}
-	undo := stepLetter
+	undo := stepRequest
 	undo.IsUndo = true
 	for _, body := range []string{`{"id":1,"status":"cancelled"}`, `{"id":1,"status":"declined","voided":true}`, `<html>`} {
 		r := NewTarget(c, fixedResponse{body: body}).Send(t.Context(), undo)
@@ -103,7 +103,7 @@ func TestUnknownStatesDone(t *testing.T) {
 }
 
 func TestUndoIsNotDoneByAFailedRefund(t *testing.T) {
-	undo := stepLetter
+	undo := stepRequest
 	undo.IsUndo = true
 	for body, want := range map[string]outbox.Evidence{
 		`{"id":1,"refunded":false}`:                       outbox.Doubtful,

@@ -38,7 +38,7 @@ func FuzzWireKey(f *testing.F) {
 	})
 }
 
-// Whatever a payload is, its letter is either refused as undecodable or one JSON object that names the order,
+// Whatever a payload is, its request is either refused as undecodable or one JSON object that names the order,
 // the effect and the key as they are, once, and every other member of the payload to the last digit.
 func FuzzBody(f *testing.F) {
 	for _, payload := range []string{

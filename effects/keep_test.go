@@ -66,16 +66,16 @@ func whole(status int, body string, header ...string) string {
 
 func done(int64, *http.Request) string { return whole(200, `{"id":"rf_1"}`) }
 
-func letter(key string) outbox.Request { return outbox.Request{Key: key, Body: []byte("{}")} }
+func requestWithKey(key string) outbox.Request { return outbox.Request{Key: key, Body: []byte("{}")} }
 
-// Letters share connections only if that is configured; a lookup never does.
+// Sends share connections only if that is configured; a lookup never does.
 func TestConnectionsAreKept(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		for keep, want := range map[int]int64{0: 3, 1: 1} {
 			k := newKeepsOpen(t, done)
 			target := k.target(keep)
 			for _, key := range []string{"a", "b", "c"} {
-				if r := target.Send(t.Context(), letter(key)); r.Evidence != outbox.Happened {
+				if r := target.Send(t.Context(), requestWithKey(key)); r.Evidence != outbox.Happened {
 					t.Errorf("%+v", r)
 				}
 			}
@@ -99,11 +99,11 @@ func TestIdleConnectionsAreClosedFirst(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newKeepsOpen(t, done)
 		began := time.Now()
-		if r := k.target(1).Send(t.Context(), letter("a")); r.Evidence != outbox.Happened {
+		if r := k.target(1).Send(t.Context(), requestWithKey("a")); r.Evidence != outbox.Happened {
 			t.Errorf("%+v", r)
 		}
 		testrun.Wait{Within: 30 * time.Second}.Await(t, "the end of a connection that nobody uses", func() bool { return k.closed.Load() > 0 })
-		if took := time.Since(began); took < idleLetters {
+		if took := time.Since(began); took < idleSendTimeout {
 			t.Errorf("closed after %s", took)
 		}
 	})
@@ -129,19 +129,19 @@ func TestTroubleEndsKeptConnections(t *testing.T) {
 				})
 				target := k.target(4)
 				for i, key := range []string{"a", "b", "c", "d"} {
-					if r := target.Send(t.Context(), letter(key)); (r.Evidence == outbox.Happened) != (i != 1) {
+					if r := target.Send(t.Context(), requestWithKey(key)); (r.Evidence == outbox.Happened) != (i != 1) {
 						t.Errorf("%s: %+v", key, r)
 					}
 				}
 				if n := k.connections.Load(); n != 2 {
-					t.Errorf("%d connections, want one before the trouble and one after it", n)
+					t.Errorf("%d connections, want one before the problem and one after it", n)
 				}
 			})
 		})
 	}
 }
 
-// A target that answers a letter twice: the second answer comes after the next letter has left, and says whose it is.
+// A target that answers a request twice: the second answer comes after the next request has left, and says whose it is.
 func TestAnswerToAnotherLetter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		named := func(status int, key string) string {
@@ -160,9 +160,9 @@ func TestAnswerToAnotherLetter(t *testing.T) {
 			{Evidence: outbox.Unknown},
 			{Evidence: outbox.Happened, Receipt: "rf_c"},
 		} {
-			r := target.Send(t.Context(), letter(string(rune('a'+i))))
+			r := target.Send(t.Context(), requestWithKey(string(rune('a'+i))))
 			if r.Evidence != want.Evidence || r.Receipt != want.Receipt {
-				t.Errorf("letter %d: %+v, want %+v", i, r, want)
+				t.Errorf("request %d: %+v, want %+v", i, r, want)
 			}
 		}
 		if n := k.connections.Load(); n != 2 {
@@ -171,7 +171,7 @@ func TestAnswerToAnotherLetter(t *testing.T) {
 	})
 }
 
-// An answer that arrives after its timeout is not taken for the next letter's.
+// An answer that arrives after its timeout is not taken for the next request's.
 func TestLateAnswer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		late := make(chan struct{})
@@ -191,13 +191,13 @@ func TestLateAnswer(t *testing.T) {
 		})
 		target := e.network.Target(TargetConfig{URL: e.url, Timeout: time.Second, Keep: 1})
 		for i, key := range []string{"a", "b", "c", "d"} {
-			r := target.Send(t.Context(), letter(key))
+			r := target.Send(t.Context(), requestWithKey(key))
 			if key == "b" && r.Evidence == outbox.Unknown {
 				close(late)
 				continue
 			}
 			if r.Evidence != outbox.Happened || r.Receipt != "rf_"+key {
-				t.Errorf("letter %d: %+v", i, r)
+				t.Errorf("request %d: %+v", i, r)
 			}
 		}
 	})
@@ -208,7 +208,7 @@ func TestKeyInAnotherForm(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		k := newKeepsOpen(t, func(int64, *http.Request) string { return whole(200, `{"id":"rf_1"}`, "Idempotency-Key: 5d41402a") })
 		for _, key := range []string{"a", "b"} {
-			if r := k.target(0).Send(t.Context(), letter(key)); r.Evidence != outbox.Happened {
+			if r := k.target(0).Send(t.Context(), requestWithKey(key)); r.Evidence != outbox.Happened {
 				t.Errorf("%+v", r)
 			}
 		}
@@ -225,7 +225,7 @@ func TestRequestWithoutABodyIsSentOnce(t *testing.T) {
 			return done(n, req)
 		})
 		target := k.target(1)
-		target.Send(t.Context(), letter("a"))
+		target.Send(t.Context(), requestWithKey("a"))
 		reply := target.Send(t.Context(), outbox.Request{Key: "b", Body: []byte{}, Mapped: true})
 		if reply.Evidence != outbox.Unknown || k.requests.Load() != 2 {
 			t.Errorf("%d requests, and the reply %+v", k.requests.Load(), reply)

@@ -64,7 +64,7 @@ func (t *Target) List(ctx context.Context, o outbox.Outgoing) (l shop.Listing) {
 	return l
 }
 
-func unusable(l *shop.Listing, why outbox.Reason) { *l = l.Saying(why) }
+func unusable(l *shop.Listing, reason outbox.Reason) { *l = l.Saying(reason) }
 
 // readPage adds one page to l. It returns the zero value if there was none to understand.
 func (t *Target) readPage(ctx context.Context, d ListingDialect, o outbox.Outgoing, number int, at string, l *shop.Listing) (none shop.ListPage) {
@@ -79,7 +79,7 @@ func (t *Target) readPage(ctx context.Context, d ListingDialect, o outbox.Outgoi
 	if q.URL == "" {
 		return none
 	}
-	x := t.request(ctx, t.lists, q)
+	x := t.exchange(ctx, t.lists, q)
 	a := x.answer
 	if a == nil {
 		r := x.unanswered(q.URL)
@@ -102,7 +102,7 @@ func (t *Target) readPage(ctx context.Context, d ListingDialect, o outbox.Outgoi
 		return none
 	}
 	if !a.ok() || !a.json || a.ambiguous {
-		unusable(l, before(remarkOfList, a.why()))
+		unusable(l, before(remarkOfList, a.reason()))
 		l.Refused = a.refusesList()
 		return none
 	}
@@ -116,14 +116,14 @@ func (t *Target) readPage(ctx context.Context, d ListingDialect, o outbox.Outgoi
 	case page.Miss != "":
 		l.Outage = new(a.outage(page.Miss))
 	case page.Refused != "":
-		unusable(l, before(remarkOfList, a.why()))
+		unusable(l, before(remarkOfList, a.reason()))
 		l.Refused = page.Refused
 	}
 	return page
 }
 
 // refusesList tells whether an answer says clearly that there is no list to be had, and why; "" if it does not. A page of
-// HTML comes from a proxy or a firewall, whose word on the gateway's refunds counts for nothing.
+// HTML comes from a proxy or a firewall, which knows nothing about the gateway's refunds.
 func (a *answer) refusesList() shop.ReadCause {
 	switch a.status {
 	case http.StatusUnauthorized: // whoever has said it
@@ -134,7 +134,7 @@ func (a *answer) refusesList() shop.ReadCause {
 			return shop.ReadDenied
 		}
 	case http.StatusNotFound, http.StatusMethodNotAllowed, http.StatusGone:
-		if a.json && len(a.object) > 0 { // an empty object is no word of the gateway's
+		if a.json && len(a.object) > 0 { // an empty object is no verdict of the gateway's
 			return shop.ReadNoList
 		}
 	case http.StatusBadRequest: // Stripe's, when a parameter names a payment that it does not know

@@ -13,7 +13,7 @@ import (
 
 // Lookup asks the target what has become of a ticket's key.
 func (t *Target) Lookup(ctx context.Context, o outbox.Outgoing) outbox.Finding {
-	return t.search(ctx, o).Hiding(t.veil)
+	return t.search(ctx, o).Hiding(t.redact)
 }
 
 // search makes a lookup's request, and one for each further page that the dialect names.
@@ -47,7 +47,7 @@ func unwritten(err error) outbox.Finding {
 
 // PagingDialect is a Dialect whose lookups may search a list of several pages.
 type PagingDialect interface {
-	// LookupPage is the request for the page that a Word has named as Next.
+	// LookupPage is the request for the page that a Verdict has named as Next.
 	LookupPage(o outbox.Outgoing, next string) (outbox.Request, error)
 }
 
@@ -57,7 +57,7 @@ func (t *Target) lookAt(ctx context.Context, o outbox.Outgoing, q outbox.Request
 	if err != nil {
 		return unwritten(err)
 	}
-	x := t.request(ctx, t.lookups.forResult(o.TrimsResult), q)
+	x := t.exchange(ctx, t.lookups.forResult(o.TrimsResult), q)
 	if x.answer == nil {
 		r := x.unanswered(q.URL)
 		return outbox.Finding{Lookup: outbox.CouldNotAsk, Status: r.Status, Unreachable: r.Unreachable}.Saying(x.askedInVain(q.URL))
@@ -97,10 +97,10 @@ func lookupAddress(pattern string, o outbox.Outgoing) string {
 	return fill(path, url.PathEscape) + "?" + fill(query, url.QueryEscape)
 }
 
-// tell interprets the answer to a lookup. Absent can let the ticket be sent again, so only the target's own word counts
+// tell interprets the answer to a lookup. Absent can let the ticket be sent again, so only the target's own verdict counts
 // as that. An answer that fits no rule stays Unclear.
 func (t *Target) tell(a *answer, o outbox.Outgoing) outbox.Finding {
-	f := outbox.Finding{Lookup: outbox.Unclear, Status: a.status, RetryAfter: a.retryAfter}.Saying(before(remarkOfLookup, a.why()))
+	f := outbox.Finding{Lookup: outbox.Unclear, Status: a.status, RetryAfter: a.retryAfter}.Saying(before(remarkOfLookup, a.reason()))
 	outage := a.miss()
 	denied := a.status == http.StatusUnauthorized || a.status == http.StatusForbidden
 	if outage != "" || denied {
@@ -121,8 +121,8 @@ func (t *Target) tell(a *answer, o outbox.Outgoing) outbox.Finding {
 		f.Unreachable = true
 		return f
 	}
-	if byWord, judged := t.tellWord(a, o, f); judged {
-		return byWord
+	if byVerdict, judged := t.tellVerdict(a, o, f); judged {
+		return byVerdict
 	}
 	switch {
 	case a.ok() && a.isObject():

@@ -36,8 +36,8 @@ func (t *Target) nestedFailure(a *answer, request outbox.Request, of role) []out
 		return nil
 	}
 	s.because = a.shown(s.because)
-	why := after(a.why(), s.but(), t.remarkNestedFailure(clean(a.hide(jqPath(path)), 150)))
-	return t.caveat(outbox.ReportsFailure, outbox.Doubtful, why)
+	reason := after(a.reason(), s.but(), t.remarkNestedFailure(clean(a.hide(jqPath(path)), 150)))
+	return t.caveat(outbox.ReportsFailure, outbox.Doubtful, reason)
 }
 
 // nestedMembers drops the plain values of an object's top level, which have been judged, and returns nil if nothing is left. It keeps
@@ -147,13 +147,13 @@ func idOf(object map[string]any) string {
 // leaves counts those of a request. The leaves of its main record have no parent, since a response may wrap that under any name.
 type leaves map[leaf]int
 
-func requestLeaves(l outbox.Request) leaves {
+func requestLeaves(request outbox.Request) leaves {
 	all := leaves{}
-	if l.Header["Content-Type"] != "application/x-www-form-urlencoded" {
-		all.add(decoded(l.Body), nil, "")
+	if request.Header["Content-Type"] != "application/x-www-form-urlencoded" {
+		all.add(decoded(request.Body), nil, "")
 		return all
 	}
-	form, _ := url.ParseQuery(string(l.Body)) // comanda has written it
+	form, _ := url.ParseQuery(string(request.Body)) // comanda has written it
 	for field, values := range form {
 		idField := "id"
 		last := strings.LastIndex(field, "[")

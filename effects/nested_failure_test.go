@@ -70,7 +70,7 @@ func TestFailureBelowTheTopLevel(t *testing.T) {
 		{TargetConfig{Name: "refund"}, outbox.Request{}, `{"id":1,"status":"succeeded","order":{"status":"cancelled"}}`, ""},
 		{TargetConfig{Name: "refund"}, outbox.Request{}, `{"id":"r3","status":"ok","charge":{"status":"failed"}}`, "its status is failed"},
 		{TargetConfig{Name: "inventory"}, outbox.Request{}, `{"id":1,"status":"ok","product":{"status":"LINE_REJECTED"}}`, "its status is LINE_REJECTED"},
-		{TargetConfig{Name: "charge", AcceptPlain: true, Dialect: stubborn{word: "done"}}, outbox.Request{}, declined, ""},
+		{TargetConfig{Name: "charge", AcceptPlain: true, Dialect: stubborn{verdict: "done"}}, outbox.Request{}, declined, ""},
 		{TargetConfig{Name: "charge", AcceptAny: true}, outbox.Request{}, declined, ""},
 		{TargetConfig{Name: "charge", AcceptPlain: true, Dialect: judging{}}, outbox.Request{}, declined, "its status is DECLINED"},
 		{TargetConfig{Name: "charge", AcceptPlain: true, EffectPolicy: outbox.EffectPolicy{Delivery: outbox.AtLeastOnce}},

@@ -36,7 +36,7 @@ func (n *Network) Target(c TargetConfig) *Target {
 func (n *Network) Transport(keep int) *http.Transport {
 	t := n.PooledTransport(keep)
 	t.DisableKeepAlives = keep == 0
-	t.IdleConnTimeout = idleLetters
+	t.IdleConnTimeout = idleSendTimeout
 	return t
 }
 

@@ -53,5 +53,5 @@ func (a *answer) outageWithin() (miss outbox.Evidence, says string) {
 
 // outage is the reply that a read's answer is, if it shows an outage.
 func (a *answer) outage(miss outbox.Evidence) outbox.Reply {
-	return outbox.Reply{Evidence: miss, Status: a.status, Unreachable: miss == outbox.NotSent, RetryAfter: a.retryAfter}.Saying(a.why())
+	return outbox.Reply{Evidence: miss, Status: a.status, Unreachable: miss == outbox.NotSent, RetryAfter: a.retryAfter}.Saying(a.reason())
 }

@@ -43,7 +43,7 @@ func TestEveryReadWaitsThroughAnOutage(t *testing.T) {
 		{200, `{"errors":7}`, ""},
 	} {
 		e := rawGateway(t, answers(c.status, c.body))
-		target := NewTarget(TargetConfig{URL: e.url, Timeout: time.Minute, Dialect: reading{stubborn{word: "absent"}, e.url}}, nil)
+		target := NewTarget(TargetConfig{URL: e.url, Timeout: time.Minute, Dialect: reading{stubborn{verdict: "absent"}, e.url}}, nil)
 		ticket, offline := outbox.Outgoing{Work: outbox.Work{Payload: "{}"}}, c.want == outbox.NotSent
 		asked := &outbox.Unprepared{}
 		if _, err := target.Letter(t.Context(), ticket); (err != nil && !errors.As(err, &asked)) || asked.Evidence != c.want || asked.Unreachable != offline {
@@ -58,12 +58,12 @@ func TestEveryReadWaitsThroughAnOutage(t *testing.T) {
 	}
 }
 
-// Only the target's own word makes a send one that did nothing, and a stored answer never is one.
+// Only the target's own verdict makes a send one that did nothing, and a stored answer never is one.
 func TestOutageAfterASend(t *testing.T) {
 	for _, c := range []struct {
-		word, answer string
-		header       http.Header
-		want         outbox.Evidence
+		verdict, answer string
+		header          http.Header
+		want            outbox.Evidence
 	}{
 		{"unknown", "200 " + internalError, nil, outbox.Unknown},
 		{"offline", "402 {}", nil, outbox.NotSent},
@@ -71,8 +71,8 @@ func TestOutageAfterASend(t *testing.T) {
 		{"offline", "500 {}", nil, outbox.Unknown},
 		{"offline", "402 {}", http.Header{"Idempotent-Replayed": {"true"}}, outbox.Unknown},
 	} {
-		if r := weighed(t, TargetConfig{Dialect: stubborn{word: c.word}}, c.answer, c.header); r.Evidence != c.want || r.Unreachable != (c.header == nil && c.word == "offline") {
-			t.Errorf("%q of %s is %+v", c.word, c.answer, r)
+		if r := weighed(t, TargetConfig{Dialect: stubborn{verdict: c.verdict}}, c.answer, c.header); r.Evidence != c.want || r.Unreachable != (c.header == nil && c.verdict == "offline") {
+			t.Errorf("%q of %s is %+v", c.verdict, c.answer, r)
 		}
 	}
 }

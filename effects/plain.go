@@ -59,10 +59,10 @@ func (t *Target) isOwnEffect() bool {
 	return t.conf.AcceptPlain || (t.conf.Name != "" && outbox.IsOwnEffect(t.conf.Name))
 }
 
-// statementOnSend reads the answer to a letter. In the plain reading only its top level counts, without the members that
-// repeat the letter: below that, a service shows its own records, in which nestedFailure looks only for a failure.
-func (t *Target) statementOnSend(a *answer, l outbox.Request) statement {
-	of := roleOfLetter(l)
+// statementOnSend reads the answer to a send. In the plain reading only its top level counts, without the members that
+// repeat the request: below that, a service shows its own records, in which nestedFailure looks only for a failure.
+func (t *Target) statementOnSend(a *answer, request outbox.Request) statement {
+	of := roleOfRequest(request)
 	whole := t.statement(a, of)
 	if !t.conf.AcceptPlain || whole.state <= stateDone {
 		return whole
@@ -71,7 +71,7 @@ func (t *Target) statementOnSend(a *answer, l outbox.Request) statement {
 		whole = a.statement(readingRules{ownEffect: true, knownOnly: true}, plainWords)
 	}
 	members, _, _ := objectMembers(a.body) // a list has none
-	members = withoutRepeated(members, l)
+	members = withoutRepeated(members, request)
 	top := statement{receipt: whole.receipt, amount: whole.amount, readingRules: whole.readingRules}
 	top.readTop(members, t.successWords(of))
 	if top.state <= stateDone && t.follows() && t.isUnfinished(whole) { // that is no failure, and the lookup will tell
@@ -170,12 +170,12 @@ func (a *answer) doubt(more []string) outbox.Reason {
 }
 
 // weighPlain classifies a 2xx that names no failure.
-func (t *Target) weighPlain(a *answer, l outbox.Request, s statement) (_ outbox.Evidence, but []outbox.Reason) {
-	doubt := a.doubt(roleWords[roleOfLetter(l)])
+func (t *Target) weighPlain(a *answer, request outbox.Request, s statement) (_ outbox.Evidence, but []outbox.Reason) {
+	doubt := a.doubt(roleWords[roleOfRequest(request)])
 	switch {
 	case s.taught:
 		return outbox.Happened, nil
-	case doubt.Cause.Code != "" && (a.tooLong || !a.repeats(l)):
+	case doubt.Cause.Code != "" && (a.tooLong || !a.repeats(request)):
 		return outbox.Doubtful, []outbox.Reason{doubt, t.askOrAccept()}
 	case s.state == stateStrange:
 		return outbox.Doubtful, []outbox.Reason{s.but(), t.strangeWord(s)}

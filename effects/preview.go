@@ -19,14 +19,14 @@ func Preview(ctx context.Context, c TargetConfig, o outbox.Outgoing) ([]byte, er
 	}
 	var shown show
 	t := NewTarget(c, &shown)
-	letter, err := t.Letter(ctx, o)
+	request, err := t.Letter(ctx, o)
 	if shown.text != nil { // the dialect has put a question, which got no answer
 		return append(shown.text, "\n(this only asks; the request itself is made from its answer)"...), shown.err
 	}
 	if err != nil {
 		return nil, err
 	}
-	t.Send(ctx, letter)
+	t.Send(ctx, request)
 	return shown.text, shown.err
 }
 

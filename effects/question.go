@@ -9,8 +9,8 @@ import (
 	"comanda/store/outbox"
 )
 
-// askedLetter is the dialect's letter after its questions.
-func (t *Target) askedLetter(ctx context.Context, o outbox.Outgoing) (none outbox.Request, _ error) {
+// requestAfterQuestions puts the dialect's questions, and has it build the ticket's request from their answers.
+func (t *Target) requestAfterQuestions(ctx context.Context, o outbox.Outgoing) (none outbox.Request, _ error) {
 	asked, err := t.ask(ctx, o, t.conf.Dialect.Question)
 	if err != nil {
 		return none, err
@@ -48,7 +48,7 @@ func (t *Target) askForArticle(ctx context.Context, o outbox.Outgoing, asked []b
 }
 
 // ask puts a question of the dialect, if it has one, and returns the answer. The error is a *outbox.Unprepared if another
-// try may help.
+// attempt may help.
 func (t *Target) ask(ctx context.Context, o outbox.Outgoing, question func(outbox.Outgoing) (outbox.Request, error)) ([]byte, error) {
 	q, err := question(o)
 	if err != nil {
@@ -61,7 +61,7 @@ func (t *Target) ask(ctx context.Context, o outbox.Outgoing, question func(outbo
 	if err != nil {
 		return nil, fmt.Errorf("nothing was sent: %w", err)
 	}
-	x := t.request(ctx, t.lists, q) // an order of many lines is as long as a list
+	x := t.exchange(ctx, t.lists, q) // an order of many lines is as long as a list
 	a := x.answer
 	if a == nil {
 		r := x.unanswered(q.URL)
@@ -72,12 +72,12 @@ func (t *Target) ask(ctx context.Context, o outbox.Outgoing, question func(outbo
 	}
 
 	byStatus := t.weighStatus(a)
-	byWord, _ := t.weighWord(a, o.Key, byStatus)
+	byVerdict, _ := t.weighVerdict(a, o.Key, byStatus)
 	if miss := a.miss(); miss != "" {
 		return nil, unprepared(a.outage(miss))
 	}
-	if byWord.Evidence == outbox.NotYet || byWord.Evidence == outbox.NotSent {
-		return nil, unprepared(byWord)
+	if byVerdict.Evidence == outbox.NotYet || byVerdict.Evidence == outbox.NotSent {
+		return nil, unprepared(byVerdict)
 	}
 	if a.ok() && a.json {
 		return a.body, nil
@@ -85,19 +85,19 @@ func (t *Target) ask(ctx context.Context, o outbox.Outgoing, question func(outbo
 	// The address names a resource of this ticket, which may not exist yet. The service itself is fine.
 	missingResource := q.Own && a.status == http.StatusNotFound
 	if t.atLeastOnce() && missingResource {
-		return nil, failedTry(byStatus)
+		return nil, failedAttempt(byStatus)
 	}
 	mayPass := byStatus.Evidence == outbox.Denied || byStatus.Unreachable
 	if mayPass && !a.tooLong {
 		return nil, unprepared(byStatus)
 	}
 	if t.atLeastOnce() && byStatus.Evidence != outbox.Rejected {
-		return nil, failedTry(byStatus)
+		return nil, failedAttempt(byStatus)
 	}
 	return nil, errors.New("nothing was sent: ask was answered " + byStatus.Detail)
 }
 
-// unprepared is the error of a question that has got the reply r. Whatever became of the question, the letter was not sent.
+// unprepared is the error of a question that has got the reply r. Whatever became of the question, the ticket was not sent.
 func unprepared(r outbox.Reply) error {
 	if r.Evidence != outbox.NotYet && r.Evidence != outbox.Denied {
 		r.Evidence = outbox.NotSent
@@ -107,9 +107,9 @@ func unprepared(r outbox.Reply) error {
 	return &outbox.Unprepared{Reply: r}
 }
 
-// failedTry is the error of a question to which the service itself has responded, but not usably. That is no outage, so the
-// try counts against the ticket's retry budget, and other tickets go on.
-func failedTry(r outbox.Reply) error {
+// failedAttempt is the error of a question to which the service itself has responded, but not usably. That is no outage, so the
+// attempt counts against the ticket's retry budget, and other tickets go on.
+func failedAttempt(r outbox.Reply) error {
 	r.Evidence = outbox.NotSent
 	r.Unreachable = false
 	r = r.Saying(before(remarkAskFailed, r.Why()))

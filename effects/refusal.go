@@ -18,25 +18,25 @@ var (
 
 // refusal is the caveat of an at-least-once 2xx whose top level refuses the request, or nil. The body of a GET is the record
 // that was asked for, and Standard Webhooks define every 2xx as a delivery.
-func (t *Target) refusal(a *answer, l outbox.Request) []outbox.Caveat {
+func (t *Target) refusal(a *answer, request outbox.Request) []outbox.Caveat {
 	if t.conf.ReadOnly || t.conf.Sign != nil || t.statusDecides() {
 		return nil
 	}
 	members, _, _ := objectMembers(a.body) // a list has none
 	because := signOfRefusal(members)
 	if because != (sign{}) { // only now is the request worth decoding
-		because = signOfRefusal(withoutRepeated(members, l))
+		because = signOfRefusal(withoutRepeated(members, request))
 	}
 	var says outbox.Reason
 	switch {
 	case because != (sign{}):
 		says = statement{because: a.shown(because)}.but()
-	case isAmong(bare(a.loneWord()), refusalWords) && !a.repeats(l):
+	case isAmong(bare(a.loneWord()), refusalWords) && !a.repeats(request):
 		says = remarkWord(a.loneWord())
 	default:
 		return nil
 	}
-	response := a.why()
+	response := a.reason()
 	if !a.isObject() {
 		response = outbox.Reason{Detail: a.statusLine()}
 	}

@@ -11,7 +11,7 @@ import (
 func TestUsersVerdictHoldsOnlyForAResponseOfTheService(t *testing.T) {
 	for status := 300; status < 600; status++ {
 		listed := TargetConfig{Name: "charge", AcceptPlain: true, RejectStatuses: []int{status}}
-		alreadyDone := TargetConfig{Name: "void", AcceptPlain: true, Dialect: stubborn{word: "already done"}}
+		alreadyDone := TargetConfig{Name: "void", AcceptPlain: true, Dialect: stubborn{verdict: "already done"}}
 		isVerdict := status/100 == 4 && !slices.Contains([]int{401, 408, 425, 429}, status)
 		for body, isOfService := range map[string]bool{`{"detail":"no"}`: true, `<html><body>no</body></html>`: false} {
 			response := fmt.Sprint(status, " ", body)

@@ -20,14 +20,14 @@ func (c channel) forResult(isTrimmed bool) channel {
 
 // withResult adds the response's JSON to the reply of a success, for the next steps of a workflow.
 func (a *answer) withResult(r outbox.Reply, isTrimmed bool) outbox.Reply {
-	var whyMissing outbox.Reason
+	var missingReason outbox.Reason
 	switch {
 	case a.tooLong:
-		whyMissing = remarkResultTooLarge
+		missingReason = remarkResultTooLarge
 	case a.json:
-		r.Result, whyMissing = a.asResult(a.body, isTrimmed)
+		r.Result, missingReason = a.asResult(a.body, isTrimmed)
 	case !a.isWhole(), a.undecoded, a.claimsJSON():
-		whyMissing = remarkResultUnreadable
+		missingReason = remarkResultUnreadable
 	default: // an empty body, or plain text
 		return r
 	}
@@ -35,7 +35,7 @@ func (a *answer) withResult(r outbox.Reply, isTrimmed bool) outbox.Reply {
 		return r
 	}
 	r.ResultIsLost = true
-	return r.Saying(after(r.Why(), whyMissing))
+	return r.Saying(after(r.Why(), missingReason))
 }
 
 // claimsJSON reports whether a body that is not empty has the content type or the first character of JSON.
@@ -47,7 +47,7 @@ func (a *answer) claimsJSON() bool {
 }
 
 // asResult returns JSON without its white space, and otherwise unchanged. If it can't be stored, the result is "".
-func (a *answer) asResult(value []byte, isTrimmed bool) (result string, whyMissing outbox.Reason) {
+func (a *answer) asResult(value []byte, isTrimmed bool) (result string, missingReason outbox.Reason) {
 	var compact bytes.Buffer
 	if err := json.Compact(&compact, value); err != nil {
 		return "", remarkResultUnreadable
@@ -83,9 +83,9 @@ func (t *Target) withLookupResult(a *answer, o outbox.Outgoing, f outbox.Finding
 	if value == nil {
 		return f
 	}
-	result, whyMissing := a.asResult(value, o.TrimsResult)
+	result, missingReason := a.asResult(value, o.TrimsResult)
 	if result == "" {
-		return f.Saying(after(f.Why(), whyMissing))
+		return f.Saying(after(f.Why(), missingReason))
 	}
 	f.Result = result
 	return f

@@ -16,7 +16,7 @@ const missingResult = "missing"
 
 func wantResult(t *testing.T, c TargetConfig, response fixedResponse, want string) {
 	t.Helper()
-	r := NewTarget(c, response).Send(t.Context(), stepLetter)
+	r := NewTarget(c, response).Send(t.Context(), stepRequest)
 	got := r.Result
 	if r.ResultIsLost {
 		got += missingResult
@@ -54,7 +54,7 @@ func TestResultIsWholeOrMissing(t *testing.T) {
 			continue
 		}
 		wantResult(t, conf, response, response.body)
-		receipt := NewTarget(conf, response).Send(t.Context(), stepLetter).Receipt
+		receipt := NewTarget(conf, response).Send(t.Context(), stepRequest).Receipt
 		if receipt != c.id {
 			t.Errorf("the id %s is followed as %s", c.id, receipt)
 		}

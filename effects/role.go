@@ -14,7 +14,7 @@ const (
 	undoStep
 )
 
-func roleOfLetter(l outbox.Request) role { return newRole(l.WantsResult, l.IsUndo) }
+func roleOfRequest(request outbox.Request) role { return newRole(request.WantsResult, request.IsUndo) }
 
 func roleOfTicket(o outbox.Outgoing) role {
 	return newRole(outbox.IsStepKey(o.EffectKey), form.IsUndoKey(o.EffectKey))

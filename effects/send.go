@@ -8,58 +8,58 @@ import (
 	"comanda/store/outbox"
 )
 
-// Send sends a letter once and classifies the outcome.
-func (t *Target) Send(ctx context.Context, l outbox.Request) outbox.Reply {
-	r := t.send(ctx, l)
+// Send sends a ticket's request once and classifies the outcome.
+func (t *Target) Send(ctx context.Context, request outbox.Request) outbox.Reply {
+	r := t.send(ctx, request)
 	if r.Evidence != outbox.Happened && r.Evidence != outbox.Accepted {
 		t.startAfresh()
 	}
-	return r.Hiding(t.veil)
+	return r.Hiding(t.redact)
 }
 
-// veil takes the secret paths of the target's addresses out of a text, since answers repeat them.
-func (t *Target) veil(text string) string {
+// redact takes the secret paths of the target's addresses out of a text, since answers repeat them.
+func (t *Target) redact(text string) string {
 	if t.conf.LookupURL != "" {
 		text = outbox.Redact(t.conf.Name, t.conf.LookupURL, text)
 	}
 	return outbox.Redact(t.conf.Name, t.conf.URL, text)
 }
 
-func (t *Target) send(ctx context.Context, l outbox.Request) outbox.Reply {
-	x := t.request(ctx, t.letters.forResult(l.TrimsResult), t.posted(l))
+func (t *Target) send(ctx context.Context, request outbox.Request) outbox.Reply {
+	x := t.exchange(ctx, t.sends.forResult(request.TrimsResult), t.posted(request))
 	switch {
 	case x.answer == nil:
 		return x.unanswered(t.conf.URL)
-	case x.kept && x.answer.isToAnother(l.Key):
-		why := outbox.NewReason("what came back is the answer to another key", outbox.CauseUnanswered, "kind", "other_key")
-		return outbox.Reply{Evidence: outbox.Unknown, Status: x.answer.status, Unreachable: true}.Saying(why)
+	case x.kept && x.answer.isToAnother(request.Key):
+		reason := outbox.NewReason("what came back is the answer to another key", outbox.CauseUnanswered, "kind", "other_key")
+		return outbox.Reply{Evidence: outbox.Unknown, Status: x.answer.status, Unreachable: true}.Saying(reason)
 	}
-	reply := t.obeyShouldRetry(x.answer, t.weigh(x.answer, l))
-	if reply.Evidence != outbox.Happened || !l.WantsResult {
+	reply := t.obeyShouldRetry(x.answer, t.weigh(x.answer, request))
+	if reply.Evidence != outbox.Happened || !request.WantsResult {
 		return reply
 	}
 	if !x.answer.ok() { // "already done": the body is an error, and no result
 		reply.ResultIsLost = true
 		return reply
 	}
-	return x.answer.withResult(reply, l.TrimsResult)
+	return x.answer.withResult(reply, request.TrimsResult)
 }
 
-// posted is a frozen letter with its key filled in, and with the query of the target's address.
-func (t *Target) posted(l outbox.Request) outbox.Request {
-	if l.URL == "" {
-		l = t.addressed(l)
+// posted is a frozen request with its key filled in, and with the query of the target's address.
+func (t *Target) posted(request outbox.Request) outbox.Request {
+	if request.URL == "" {
+		request = t.addressed(request)
 	}
-	l.Header = maps.Clone(l.Header)
-	for name, value := range l.Header {
-		l.Header[name] = strings.ReplaceAll(value, "{key}", l.Key)
+	request.Header = maps.Clone(request.Header)
+	for name, value := range request.Header {
+		request.Header[name] = strings.ReplaceAll(value, "{key}", request.Key)
 	}
 	_, fixed, hasFixed := strings.Cut(t.conf.URL, "?")
 	switch {
-	case hasFixed && l.Query != "":
-		l.URL += "?" + fixed + "&" + l.Query
-	case hasFixed || l.Query != "":
-		l.URL += "?" + fixed + l.Query
+	case hasFixed && request.Query != "":
+		request.URL += "?" + fixed + "&" + request.Query
+	case hasFixed || request.Query != "":
+		request.URL += "?" + fixed + request.Query
 	}
-	return l
+	return request
 }

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// state is the word of a 2xx body on its effect. Of several the highest counts.
+// state is what a 2xx body says about its effect. Of several the highest counts.
 type state int
 
 const (

@@ -14,8 +14,8 @@ import (
 // breaksOff at the end of a body in these tests stands for a connection that ends there.
 const breaksOff = "\x01"
 
-// answered is the reply to a letter that a target answers with a status and a body.
-func answered(t *testing.T, c TargetConfig, l outbox.Request, status int, contentType, body string) outbox.Reply {
+// answered is the reply to a request that a target answers with a status and a body.
+func answered(t *testing.T, c TargetConfig, request outbox.Request, status int, contentType, body string) outbox.Reply {
 	body, cut := strings.CutSuffix(body, breaksOff)
 	var from io.Reader = strings.NewReader(body)
 	if cut {
@@ -23,7 +23,7 @@ func answered(t *testing.T, c TargetConfig, l outbox.Request, status int, conten
 	}
 	target := NewTarget(c, failing{})
 	res := &http.Response{StatusCode: status, Header: http.Header{"Content-Type": {contentType}}, Body: io.NopCloser(from)}
-	return target.weigh(target.read(t.Context(), res, maxAnswer), l).Hiding(target.veil)
+	return target.weigh(target.read(t.Context(), res, maxAnswer), request).Hiding(target.redact)
 }
 
 // judging is the dialect of a table with an answer, which leaves each to comanda.
@@ -50,7 +50,7 @@ func TestStatusDecides(t *testing.T) {
 		{TargetConfig{Name: "refund.stripe", AcceptAny: true}, 200, `{"ok":false}`, outbox.Unknown},
 		{TargetConfig{Name: "inventory", AcceptAny: true}, 200, `{"ok":false}`, outbox.Unknown},
 		{TargetConfig{Name: "mail"}, 200, `{"data":{"id":1,"status":"failed"}}`, outbox.Doubtful},
-		{TargetConfig{Name: "mail", AcceptAny: true, Dialect: stubborn{word: "failed"}}, 200, `{}`, outbox.Failed},
+		{TargetConfig{Name: "mail", AcceptAny: true, Dialect: stubborn{verdict: "failed"}}, 200, `{}`, outbox.Failed},
 		{plainService, 422, strings.Repeat("a", maxAnswer+1), outbox.Rejected},
 		{plainService, 422, "<html>" + strings.Repeat("a", maxAnswer), outbox.Unknown},
 	} {
@@ -83,33 +83,33 @@ func TestRepeatedPayloadIsNoFailure(t *testing.T) {
 		{`{"urgent":false}`, `{"ok":false}`, outbox.Unknown},
 		{`{"urgent":false}`, `false`, outbox.Doubtful},
 	} {
-		l := outbox.Request{Body: []byte(c.sent)}
+		request := outbox.Request{Body: []byte(c.sent)}
 		if strings.Contains(c.sent, "=") {
-			l.Header = map[string]string{"Content-Type": "application/x-www-form-urlencoded"}
+			request.Header = map[string]string{"Content-Type": "application/x-www-form-urlencoded"}
 		}
-		if r := answered(t, plainService, l, 200, "", c.answer); r.Evidence != c.want || nestedFailureOf(r) != "" {
+		if r := answered(t, plainService, request, 200, "", c.answer); r.Evidence != c.want || nestedFailureOf(r) != "" {
 			t.Errorf("%s is %+v after %s, want %s", c.answer, r, c.sent, c.want)
 		}
 	}
 }
 
 func TestBeginningOfARefusal(t *testing.T) {
-	const why = "email is not valid"
+	const reason = "email is not valid"
 	for _, c := range []struct{ contentType, body, want string }{
-		{"", why + "\n", why},
-		{"", `{"detail":[{"loc":["body","email"],"msg":"` + why + `"}]}`, why},
-		{"", `{"error":"Bad Request","message":["` + why + `"]}`, why},
-		{"", `{"code":"E1","reason":"` + why + `"}`, why},
+		{"", reason + "\n", reason},
+		{"", `{"detail":[{"loc":["body","email"],"msg":"` + reason + `"}]}`, reason},
+		{"", `{"error":"Bad Request","message":["` + reason + `"]}`, reason},
+		{"", `{"code":"E1","reason":"` + reason + `"}`, reason},
 		{"", `{"message":"Bad request","code":"mailbox_full"}`, "mailbox_full"},
 		{"", `{"message":"Invalid","errors":{"max_length":160}}`, `"max_length":160`},
 		{"", `["direcci\u00f3n"]`, "dirección"},
-		{"text/xml", `<?xml version="1.0"?><e xmlns="urn:x" why="` + why + `"/>`, `<e why="` + why},
-		{"text/html", "<html><style>" + strings.Repeat("p{}", 9000) + "</style><h1>No</h1>\n<p>" + why + " &amp; more", "No " + why + " & more"},
+		{"text/xml", `<?xml version="1.0"?><e xmlns="urn:x" why="` + reason + `"/>`, `<e why="` + reason},
+		{"text/html", "<html><style>" + strings.Repeat("p{}", 9000) + "</style><h1>No</h1>\n<p>" + reason + " &amp; more", "No " + reason + " & more"},
 		{"text/plain; charset=Shift_JIS", "\x82\xa0", "あ"},
 		{"text/plain; charset=ISO-8859-1", "direcci\xf3n", "dirección"},
 		{"", "\xff\xfen\x00o\x00!\x00", "no!"},
-		{"", why + strings.Repeat(" and so on", maxAnswer), why},
-		{"", why + breaksOff, why + "…"},
+		{"", reason + strings.Repeat(" and so on", maxAnswer), reason},
+		{"", reason + breaksOff, reason + "…"},
 		{"", "año \xc3" + breaksOff, "año…"},
 		{"", "a\x1b[2J\r\nb\u202ec", "a [2J b c"},
 	} {
@@ -123,12 +123,12 @@ func TestBeginningOfARefusal(t *testing.T) {
 			}
 		}
 	}
-	for _, body := range []string{"Error: " + why, `{"ok":false,"why":"` + why + `"}`} {
+	for _, body := range []string{"Error: " + reason, `{"ok":false,"why":"` + reason + `"}`} {
 		if r := answered(t, plainService, outbox.Request{}, 200, "", body); r.Why().Cause.Args.Get("text") != body {
 			t.Errorf("200 %s is shown as %+v", body, r)
 		}
 	}
-	if r := answered(t, TargetConfig{}, outbox.Request{}, 422, "", `{"status":422,"message":"`+why+`"}`); r.Detail != "422 Unprocessable Entity: "+why {
+	if r := answered(t, TargetConfig{}, outbox.Request{}, 422, "", `{"status":422,"message":"`+reason+`"}`); r.Detail != "422 Unprocessable Entity: "+reason {
 		t.Errorf("a message that says all is shown as %q", r.Detail)
 	}
 }

@@ -37,7 +37,7 @@ type TargetConfig struct {
 	Tokens       Tokens        // in place of Token; may be nil
 	Dialect      Dialect       // nil means comanda's own format
 	QuoteKey     bool          // the key as a structured field string, as draft-ietf-httpapi-idempotency-key-header has it
-	Keep         int           // connections that are kept for the next letters; 0 gives each letter one of its own
+	Keep         int           // connections that are kept for the next sends; 0 gives each send one of its own
 
 	RejectStatuses []int // the further 4xx statuses that are a rejection, as a 422 is
 
@@ -60,7 +60,7 @@ type TargetConfig struct {
 // credentials to no other host.
 type Target struct {
 	conf    TargetConfig
-	letters channel
+	sends   channel
 	lookups channel // never on a connection that carried something else
 	lists   channel
 	now     func() time.Time
@@ -83,7 +83,7 @@ func NewTarget(c TargetConfig, rt http.RoundTripper) *Target {
 	return newTarget(c, rt, rt)
 }
 
-func newTarget(c TargetConfig, letters, lookups http.RoundTripper) *Target {
+func newTarget(c TargetConfig, sends, lookups http.RoundTripper) *Target {
 	if c.Dialect == nil {
 		c.Dialect = ownFormat{}
 	}
@@ -92,7 +92,7 @@ func newTarget(c TargetConfig, letters, lookups http.RoundTripper) *Target {
 		most = maxPage
 	}
 	secrets, credentials := c.secrets()
-	t := &Target{conf: c, letters: channel{letters, most}, lookups: channel{lookups, most}, lists: channel{lookups, maxPage},
+	t := &Target{conf: c, sends: channel{sends, most}, lookups: channel{lookups, most}, lists: channel{lookups, maxPage},
 		now: time.Now, secrets: secrets, credentials: credentials}
 	if t.isOwnEffect() { // its lookup may search a list, and a page of Stripe's sessions has several hundred KiB
 		t.lookups = t.lists
@@ -100,17 +100,17 @@ func newTarget(c TargetConfig, letters, lookups http.RoundTripper) *Target {
 	return t
 }
 
-// idleLetters is how long a connection is kept for the next letter. Servers wait longer before they close theirs:
+// idleSendTimeout is how long a connection is kept for the next send. Servers wait longer before they close theirs:
 // Node.js 5 s (https://nodejs.org/docs/latest-v22.x/api/http.html#serverkeepalivetimeout).
-const idleLetters = time.Second
+const idleSendTimeout = time.Second
 
-// NewTransport returns a transport for letters that keeps the given number of idle connections. When a reused
-// connection breaks, it is unknown whether the letter arrived, so only a target that honours keys may have any.
+// NewTransport returns a transport for sends that keeps the given number of idle connections. When a reused
+// connection breaks, it is unknown whether the request arrived, so only a target that honours keys may have any.
 func NewTransport(keep int) *http.Transport { return new(Network).Transport(keep) }
 
-// startAfresh closes the idle connections, so that the letter after a doubtful answer gets a new one.
+// startAfresh closes the idle connections, so that the send after a doubtful answer gets a new one.
 func (t *Target) startAfresh() {
-	if kept, ok := t.letters.RoundTripper.(interface{ CloseIdleConnections() }); ok {
+	if kept, ok := t.sends.RoundTripper.(interface{ CloseIdleConnections() }); ok {
 		kept.CloseIdleConnections()
 	}
 }

@@ -6,22 +6,22 @@ import (
 	"comanda/store/outbox"
 )
 
-// Template returns the part that the letters of all tickets of an own effect share, for relay.Remote.Template. It is nil if
-// they differ in more than a plain key and the body. The dialect must make its letters without a formula or a request.
+// Template returns the part that the requests of all tickets of an own effect share, for relay.Remote.Template. It is nil if
+// they differ in more than a plain key and the body. The dialect must build them without a formula or a question.
 func (t *Target) Template() *outbox.Request {
 	keyIsPlain := !t.conf.UUIDKey && t.conf.KeyHeader != KeyInBody
 	if !keyIsPlain || !outbox.IsOwnEffect(t.conf.Name) {
 		return nil
 	}
 	sample := outbox.Outgoing{Work: outbox.Work{AggregateID: "sample", Payload: "{}", EffectKey: "sample"}, LedgerType: t.conf.Name}
-	letter, err := t.Letter(context.Background(), sample)
+	request, err := t.Letter(context.Background(), sample)
 	if err != nil { // its address needs a member of the payload
 		return nil
 	}
-	if letter.Own || len(letter.Body) == 0 {
+	if request.Own || len(request.Body) == 0 {
 		return nil
 	}
-	letter.Key = ""
-	letter.Body = nil
-	return &letter
+	request.Key = ""
+	request.Body = nil
+	return &request
 }

@@ -32,7 +32,7 @@ func TestSendTimesOut(t *testing.T) {
 				url := strings.Replace(e.url, "http", c.scheme, 1) + "?token=secret"
 				target := e.network.Target(TargetConfig{URL: url, Timeout: time.Second, Token: "secret"})
 				began := time.Now()
-				r := target.Send(t.Context(), letter("k"))
+				r := target.Send(t.Context(), requestWithKey("k"))
 				if took := time.Since(began); took != time.Second {
 					t.Errorf("the send took %s, want its timeout", took)
 				}

@@ -15,22 +15,22 @@ func (t *Target) Try(ctx context.Context) (string, error) {
 	if err == nil {
 		return shows, nil
 	}
-	holdsSecret := t.veil(err.Error()) != err.Error()
+	holdsSecret := t.redact(err.Error()) != err.Error()
 	if holdsSecret {
-		return "", veiled{err, t}
+		return "", redactedError{err, t}
 	}
 	return "", err
 }
 
-// veiled is an error without the secret path of its target, in any language.
-type veiled struct {
+// redactedError is an error without the secret path of its target, in any language.
+type redactedError struct {
 	err    error
 	target *Target
 }
 
-func (v veiled) Error() string { return v.In("en") }
+func (v redactedError) Error() string { return v.In("en") }
 
-func (v veiled) In(lang string) string { return v.target.veil(translate.In(v.err, lang)) }
+func (v redactedError) In(lang string) string { return v.target.redact(translate.In(v.err, lang)) }
 
 // trialRequest is the dialect's trial, or else the lookup of a key that is made up.
 func (t *Target) trialRequest() (q outbox.Request, madeUp bool, err error) {
@@ -55,7 +55,7 @@ func (t *Target) try(ctx context.Context) (string, error) {
 		return "", err
 	}
 	at := host(q.URL)
-	x := t.request(ctx, t.lookups, q)
+	x := t.exchange(ctx, t.lookups, q)
 	if isWrongCredential(x.err) {
 		return "", translate.Errorf("the client gets no token: %s", translate.Phrase(plain(x.err)))
 	}
@@ -65,13 +65,13 @@ func (t *Target) try(ctx context.Context) (string, error) {
 	a := x.answer
 	switch {
 	case a.cause != "":
-		return "", translate.Errorf("%s answered %s", at, a.reason())
+		return "", translate.Errorf("%s answered %s", at, a.translatableReason())
 	case a.status == http.StatusUnauthorized:
 		return "", translate.Errorf("the token is wrong, or has ended: %s answered %s", at, a.statusLine())
 	case a.status == http.StatusForbidden:
-		return "", translate.Errorf("the token is wrong, or lacks a right: %s answered %s", at, a.reason())
+		return "", translate.Errorf("the token is wrong, or lacks a right: %s answered %s", at, a.translatableReason())
 	case a.miss() != "":
-		return "", translate.Errorf("%s answered %s: try again later", at, a.reason())
+		return "", translate.Errorf("%s answered %s: try again later", at, a.translatableReason())
 	case a.ok() && len(a.object["errors"]) > len("null"): // GraphQL
 		return "", translate.Errorf("%s answered with errors, so check the token's rights: %s", at, clean(a.hide(string(a.object["errors"])), 200))
 	case a.ok() && a.json:
@@ -79,6 +79,6 @@ func (t *Target) try(ctx context.Context) (string, error) {
 	case a.status == http.StatusNotFound && a.json && madeUp:
 		return translate.Sprintf(ctx, "address and token seem right: %s does not know a made-up key. A wrong path may answer 404 too", at), nil
 	default:
-		return "", translate.Errorf("%s answered %s: check the address", at, a.reason())
+		return "", translate.Errorf("%s answered %s: check the address", at, a.translatableReason())
 	}
 }

@@ -9,28 +9,28 @@ import (
 	"comanda/store/outbox"
 )
 
-// weigh classifies the answer to a letter, without regard to earlier sends.
-func (t *Target) weigh(a *answer, l outbox.Request) outbox.Reply {
+// weigh classifies the answer to a send, without regard to earlier sends.
+func (t *Target) weigh(a *answer, request outbox.Request) outbox.Reply {
 	if t.conf.Name == outbox.Centre {
-		return a.withBeginning(weighCentre(a, l))
+		return a.withBeginning(weighCentre(a, request))
 	}
 	if t.atLeastOnce() {
-		return t.weighAtLeastOnce(a, l)
+		return t.weighAtLeastOnce(a, request)
 	}
 	r := t.weighStatus(a)
-	r, judged := t.weighWord(a, l.Key, r)
+	r, judged := t.weighVerdict(a, request.Key, r)
 	if !judged && a.ok() {
-		s := t.statementOnSend(a, l)
-		r = t.weighSuccess(a, l, s, r)
+		s := t.statementOnSend(a, request)
+		r = t.weighSuccess(a, request, s, r)
 		if r.Evidence == outbox.Happened {
-			r.Caveats = append(t.bodyCaveats(a, l, roleOfLetter(l)), t.onlyAccepted(a, s)...)
+			r.Caveats = append(t.bodyCaveats(a, request, roleOfRequest(request)), t.onlyAccepted(a, s)...)
 		}
 	}
-	if !a.worded {
+	if !a.hasDialectReason {
 		r = a.withBeginning(r)
 	}
 	// The address names this ticket's payment or article, so its 404 says nothing against the target.
-	if l.Own && a.status == http.StatusNotFound && r.Evidence == outbox.NoPlace {
+	if request.Own && a.status == http.StatusNotFound && r.Evidence == outbox.NoPlace {
 		r.OwnPlace = true
 		r.Unreachable = false
 	}
@@ -43,7 +43,7 @@ func (t *Target) weigh(a *answer, l outbox.Request) outbox.Reply {
 
 // weighStatus is the reply that an answer's status gives. A 2xx stays unknown here, since its body decides.
 func (t *Target) weighStatus(a *answer) outbox.Reply {
-	r := outbox.Reply{Evidence: outbox.Unknown, Status: a.status, RetryAfter: a.retryAfter, Unreachable: !a.isObject()}.Saying(a.why())
+	r := outbox.Reply{Evidence: outbox.Unknown, Status: a.status, RetryAfter: a.retryAfter, Unreachable: !a.isObject()}.Saying(a.reason())
 	r.Inconclusive = t.mayStillRun(a)
 	isListed := t.rejectsByListedStatus(a)
 	switch {
@@ -91,13 +91,13 @@ func asStored(r outbox.Reply) outbox.Reply {
 }
 
 // weighSuccess completes the reply r for a 2xx by s, the reading of its body. Where r is returned as it came, the outcome is unknown.
-func (t *Target) weighSuccess(a *answer, l outbox.Request, s statement, r outbox.Reply) outbox.Reply {
-	if l.IsUndo {
+func (t *Target) weighSuccess(a *answer, request outbox.Request, s statement, r outbox.Reply) outbox.Reply {
+	if request.IsUndo {
 		s = s.forUndo(a)
 	}
 	byStatus := t.statusDecides()
 	anyBodyWillDo := byStatus || (t.conf.AcceptPlain && a.isWhole())
-	if anyBodyWillDo && !a.isObject() && !a.worded { // such a body is no fault there, so the story does not call it one
+	if anyBodyWillDo && !a.isObject() && !a.hasDialectReason { // such a body is no fault there, so the story does not call it one
 		r = r.Saying(outbox.Reason{Detail: a.statusLine()})
 	}
 	if byStatus {
@@ -116,7 +116,7 @@ func (t *Target) weighSuccess(a *answer, l outbox.Request, s statement, r outbox
 	case s.state >= stateError:
 		r.Final = s.state == stateFailed || (a.replayed && !s.isContradicted())
 		return s.reply(r, outbox.Unknown, s.but())
-	case a.replayed && otherAmount(s.amount, l):
+	case a.replayed && otherAmount(s.amount, request):
 		r.Final = true
 		return s.reply(r, outbox.Doubtful, remarkOtherAmount(clean(s.amount, 30)))
 	}
@@ -125,7 +125,7 @@ func (t *Target) weighSuccess(a *answer, l outbox.Request, s statement, r outbox
 	case t.conf.AcceptAny:
 		return s.reply(r, outbox.Happened)
 	case t.conf.AcceptPlain && (a.isWhole() || a.tooLong):
-		evidence, but := t.weighPlain(a, l, s)
+		evidence, but := t.weighPlain(a, request, s)
 		return s.reply(r, evidence, but...)
 	case !a.isWhole(): // the rest may have named an error. An application's service has shown by its status that it is up
 		r.Unreachable = r.Unreachable && !t.conf.AcceptPlain
@@ -185,9 +185,9 @@ func (t *Target) setting(key string) string {
 	return t.conf.Setting(key)
 }
 
-// otherAmount reports whether an answer names an amount that is not the letter's, in major or minor units.
-func otherAmount(amount string, l outbox.Request) bool {
-	ours := scalar(object(l.Body)["amount"])
+// otherAmount reports whether an answer names an amount that is not the request's, in major or minor units.
+func otherAmount(amount string, request outbox.Request) bool {
+	ours := scalar(object(request.Body)["amount"])
 	if amount == "" || ours == "" {
 		return false
 	}

@@ -16,15 +16,15 @@ func TestRewrittenDetailLosesItsCause(t *testing.T) {
 	all := func() []outbox.Reason {
 		return []outbox.Reason{reply.Hiding(hide).Why(), finding.Hiding(hide).Why(), list.Why().Hiding(hide)}
 	}
-	for i, why := range all() {
-		if why != ours.Hiding(hide) {
-			t.Errorf("%d, untouched: %+v", i, why)
+	for i, reason := range all() {
+		if reason != ours.Hiding(hide) {
+			t.Errorf("%d, untouched: %+v", i, reason)
 		}
 	}
 	reply.Detail, finding.Detail, list.Unusable = "declined", "declined", "declined"
-	for i, why := range all() {
-		if why != outbox.NewReason("declined", outbox.CauseAnswered, "answer", "declined") {
-			t.Errorf("%d, rewritten: %+v", i, why)
+	for i, reason := range all() {
+		if reason != outbox.NewReason("declined", outbox.CauseAnswered, "answer", "declined") {
+			t.Errorf("%d, rewritten: %+v", i, reason)
 		}
 	}
 	list.Unusable = ""

@@ -53,7 +53,7 @@ func TestJudge(t *testing.T) {
 
 // The addresses that a setting may hold, in every spelling of a host.
 func TestSpellings(t *testing.T) {
-	for address, want := range map[string]string{ // with http and no word that it will do: part of the error, "" is none
+	for address, want := range map[string]string{ // with http, which is not allowed: part of the error, "" is none
 		"https://g.example/refunds": "", "https://192.168.1.5:8443/": "", "https://[fd12::1]/": "", "https://g.example./": "", "https://7.example/": "",
 		"http://localhost:8090/": "", "http://LOCALHOST/": "", "http://localhost./": "", "http://world.localhost/": "", "http://127.0.0.1/": "", "http://127.8.8.8/": "", "http://[::1]:9/": "", "http://[::ffff:127.0.0.1]/": "",
 		"http://g.example/": "plain http", "http://192.168.1.5/": "plain http", "http://[fd12::1]/": "plain http", "http://localhost.example/": "plain http", "http://notlocalhost/": "plain http",

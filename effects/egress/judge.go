@@ -21,8 +21,8 @@ func (e *RefusedError) Error() string {
 // https://www.iana.org/assignments/iana-ipv4-special-registry and -ipv6-special-registry; the metadata services as their
 // clouds document them.
 var refused = []struct {
-	why string
-	in  []netip.Prefix
+	reason string
+	in     []netip.Prefix
 }{
 	{"which is a metadata service of a cloud", prefixes("169.254.169.254/32", "169.254.170.0/24", "100.100.100.200/32",
 		"192.0.0.192/32", "168.63.129.16/32", "fd00:ec2::/32", "fd20:ce::254/128")},
@@ -56,7 +56,7 @@ func judge(a netip.Addr, here bool) error {
 		}
 		for _, r := range refused {
 			if slices.ContainsFunc(r.in, func(p netip.Prefix) bool { return p.Contains(inner) }) {
-				return &RefusedError{a, r.why}
+				return &RefusedError{a, r.reason}
 			}
 		}
 	}

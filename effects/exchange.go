@@ -21,22 +21,22 @@ import (
 // Later() bool that is false says that the client's id or secret is wrong.
 type Tokens func(ctx context.Context, refused string) (string, error)
 
-// request makes one request with the target's credential, within its timeout. A 401 has done nothing, so a token that
+// exchange makes one request with the target's credential, within its timeout. A 401 has done nothing, so a token that
 // expires is then renewed and the request made once more.
-func (t *Target) request(ctx context.Context, by channel, l outbox.Request) exchange {
+func (t *Target) exchange(ctx context.Context, by channel, request outbox.Request) exchange {
 	ctx, cancel := context.WithTimeout(ctx, t.conf.Timeout)
 	defer cancel()
 	if t.conf.CurrentToken != nil {
-		return t.requestWith(ctx, by, l, t.conf.CurrentToken())
+		return t.exchangeWith(ctx, by, request, t.conf.CurrentToken())
 	}
 	if t.conf.Tokens == nil {
-		return t.requestWith(ctx, by, l, t.conf.Token)
+		return t.exchangeWith(ctx, by, request, t.conf.Token)
 	}
 	token, err := t.conf.Tokens(ctx, "")
 	if err != nil {
 		return exchange{err: err}
 	}
-	x := t.requestWith(ctx, by, l, token)
+	x := t.exchangeWith(ctx, by, request, token)
 	tokenRefused := x.answer != nil && x.answer.status == http.StatusUnauthorized
 	if !tokenRefused {
 		return x
@@ -45,24 +45,24 @@ func (t *Target) request(ctx context.Context, by channel, l outbox.Request) exch
 	if err != nil {
 		return exchange{err: err}
 	}
-	return t.requestWith(ctx, by, l, renewed)
+	return t.exchangeWith(ctx, by, request, renewed)
 }
 
-// requestWith makes one request. The token and the signature go only to the host of the target's own address.
-func (t *Target) requestWith(ctx context.Context, by channel, l outbox.Request, token string) exchange {
-	req, err := http.NewRequestWithContext(ctx, l.Method, l.URL, bytes.NewReader(l.Body))
+// exchangeWith makes one request. The token and the signature go only to the host of the target's own address.
+func (t *Target) exchangeWith(ctx context.Context, by channel, request outbox.Request, token string) exchange {
+	req, err := http.NewRequestWithContext(ctx, request.Method, request.URL, bytes.NewReader(request.Body))
 	if err != nil {
 		return exchange{err: errors.New("its address can't be read")}
 	}
 	req.Header.Set("Accept", "application/json")
 	req.Header.Set("User-Agent", "comanda")
-	if l.Traceparent != "" {
-		req.Header.Set("Traceparent", l.Traceparent)
+	if request.Traceparent != "" {
+		req.Header.Set("Traceparent", request.Traceparent)
 	}
-	for name, value := range l.PayloadHeader {
+	for name, value := range request.PayloadHeader {
 		req.Header.Set(name, value)
 	}
-	for name, value := range l.Header { // last, since the settings may have taken a name after the letter was frozen
+	for name, value := range request.Header { // last, since the settings may have taken a name after the request was frozen
 		req.Header.Set(name, value)
 	}
 	if !sameHost(req.URL, t.conf.URL) {
@@ -73,7 +73,7 @@ func (t *Target) requestWith(ctx context.Context, by channel, l outbox.Request, 
 		secrets = t.authorize(req, token)
 	}
 	if t.conf.Sign != nil {
-		t.conf.Sign(req.Header, messageID(l.Key), t.now(), l.Body)
+		t.conf.Sign(req.Header, messageID(request.Key), t.now(), request.Body)
 		secrets = append(secrets, strings.Fields(req.Header.Get(signatureHeader))...)
 	}
 	if t.conf.SignsWith != nil {
@@ -89,7 +89,7 @@ func (t *Target) requestWith(ctx context.Context, by channel, l outbox.Request, 
 
 const signatureHeader = "Webhook-Signature"
 
-// messageID is a request's webhook-id. A letter's lasts as long as its key, which may itself hold the dot that a signature
+// messageID is a request's webhook-id. That of a send lasts as long as its key, which may itself hold the dot that a signature
 // uses as a separator. A question has no key, and gets a new id, so that no receiver takes it for a repeat.
 func messageID(key string) string {
 	sum := sha256.Sum256([]byte(cmp.Or(key, rand.Text())))
@@ -125,15 +125,15 @@ func sameHost(u *url.URL, address string) bool {
 // unanswered is the reply of an exchange that has no answer.
 func (x exchange) unanswered(address string) outbox.Reply {
 	if isWrongCredential(x.err) {
-		why := outbox.NewReason(plain(x.err), outbox.CauseUnanswered, "kind", "no_token", "answer", plain(x.err))
-		return outbox.Reply{Evidence: outbox.Denied, Status: http.StatusUnauthorized}.Saying(why)
+		reason := outbox.NewReason(plain(x.err), outbox.CauseUnanswered, "kind", "no_token", "answer", plain(x.err))
+		return outbox.Reply{Evidence: outbox.Denied, Status: http.StatusUnauthorized}.Saying(reason)
 	}
 	if !x.sent {
-		why := x.failedAt(address, outbox.NewReason("not sent to ", outbox.CauseUnanswered, "kind", "not_sent"))
-		return outbox.Reply{Evidence: outbox.NotSent, Unreachable: true}.Saying(why)
+		reason := x.failedAt(address, outbox.NewReason("not sent to ", outbox.CauseUnanswered, "kind", "not_sent"))
+		return outbox.Reply{Evidence: outbox.NotSent, Unreachable: true}.Saying(reason)
 	}
-	why := x.failedAt(address, outbox.NewReason("sent to ", outbox.CauseUnanswered, "kind", "sent"))
-	return outbox.Reply{Evidence: outbox.Unknown, Unreachable: true}.Saying(why)
+	reason := x.failedAt(address, outbox.NewReason("sent to ", outbox.CauseUnanswered, "kind", "sent"))
+	return outbox.Reply{Evidence: outbox.Unknown, Unreachable: true}.Saying(reason)
 }
 
 // askedInVain is the reason of a read that has no answer.
@@ -142,10 +142,10 @@ func (x exchange) askedInVain(address string) outbox.Reason {
 }
 
 // failedAt ends a reason with the host and the error of an exchange that has no answer.
-func (x exchange) failedAt(address string, why outbox.Reason) outbox.Reason {
-	why.Detail += host(address) + ": " + plain(x.err)
-	why.Cause.Args = why.Cause.Args.With("host", host(address)).With("failure", plain(x.err))
-	return why
+func (x exchange) failedAt(address string, reason outbox.Reason) outbox.Reason {
+	reason.Detail += host(address) + ": " + plain(x.err)
+	reason.Cause.Args = reason.Cause.Args.With("host", host(address)).With("failure", plain(x.err))
+	return reason
 }
 
 // isWrongCredential reports whether err says that Tokens will get no token, however often it tries.

@@ -20,32 +20,32 @@ const KeyInBody = "body"
 // says why a person must see to the ticket.
 func (t *Target) Letter(ctx context.Context, o outbox.Outgoing) (outbox.Request, error) {
 	o.Key = t.Key(o)
-	l, err := t.letterWithBody(ctx, o)
-	l.Key = o.Key
-	return t.addressed(l), err
+	request, err := t.requestWithBody(ctx, o)
+	request.Key = o.Key
+	return t.addressed(request), err
 }
 
-// letterWithBody is the dialect's letter, with comanda's own body where the dialect has written none.
-func (t *Target) letterWithBody(ctx context.Context, o outbox.Outgoing) (outbox.Request, error) {
-	l, err := t.askedLetter(ctx, o)
+// requestWithBody is the dialect's request, with comanda's own body where the dialect has written none.
+func (t *Target) requestWithBody(ctx context.Context, o outbox.Outgoing) (outbox.Request, error) {
+	request, err := t.requestAfterQuestions(ctx, o)
 	if err != nil {
-		return l, err
+		return request, err
 	}
-	if !l.Mapped {
+	if !request.Mapped {
 		payload := o.Payload
 		if members, isObject := strings.CutPrefix(payload, "{"); isObject && o.StepOrderID != "" {
 			payload = `{"order_id":` + o.StepOrderID + "," + members
 		}
-		l.Body, err = Body(payload, o.AggregateID, o.LedgerType, o.EffectKey)
+		request.Body, err = Body(payload, o.AggregateID, o.LedgerType, o.EffectKey)
 		if err != nil {
-			return l, err
+			return request, err
 		}
 	}
-	needsKeyInBody := t.conf.KeyHeader == KeyInBody && l.Method != http.MethodGet
-	if needsKeyInBody && !hasKey(l.Body, o.Key) { // the target could not recognise a repeat
-		return l, errors.New(`nothing was sent: key = "body", and send does not write .key into it`)
+	needsKeyInBody := t.conf.KeyHeader == KeyInBody && request.Method != http.MethodGet
+	if needsKeyInBody && !hasKey(request.Body, o.Key) { // the target could not recognise a repeat
+		return request, errors.New(`nothing was sent: key = "body", and send does not write .key into it`)
 	}
-	return l, nil
+	return request, nil
 }
 
 // hasKey reports whether a body holds a key, as it is or as a form has it.
@@ -55,7 +55,7 @@ func hasKey(body []byte, key string) bool {
 
 // Key is a ticket's key on the wire, after o.Retired earlier ones.
 func (t *Target) Key(o outbox.Outgoing) string {
-	if t.atLeastOnce() && o.Key != "" { // a new letter keeps it, also in its body, whatever the settings say today
+	if t.atLeastOnce() && o.Key != "" { // a new request keeps it, also in its body, whatever the settings say today
 		return o.Key
 	}
 	if t.conf.UUIDKey {
@@ -64,23 +64,23 @@ func (t *Target) Key(o outbox.Outgoing) string {
 	return plainKey(o)
 }
 
-// addressed completes a letter's method, address and headers. A wire key holds no quote and no backslash.
-func (t *Target) addressed(l outbox.Request) outbox.Request {
-	l.Method = cmp.Or(l.Method, http.MethodPost)
-	l.URL, _, _ = strings.Cut(cmp.Or(l.URL, t.conf.URL), "?")
+// addressed completes a request's method, address and headers. A wire key holds no quote and no backslash.
+func (t *Target) addressed(request outbox.Request) outbox.Request {
+	request.Method = cmp.Or(request.Method, http.MethodPost)
+	request.URL, _, _ = strings.Cut(cmp.Or(request.URL, t.conf.URL), "?")
 	header := map[string]string{}
-	hasNoBody := l.Mapped && len(l.Body) == 0
+	hasNoBody := request.Mapped && len(request.Body) == 0
 	if !hasNoBody { // many servers refuse an empty body that claims to be JSON
 		header["Content-Type"] = "application/json"
 	}
-	maps.Copy(header, l.Header)
-	if t.conf.KeyHeader != KeyInBody && l.Method != http.MethodGet {
+	maps.Copy(header, request.Header)
+	if t.conf.KeyHeader != KeyInBody && request.Method != http.MethodGet {
 		name := http.CanonicalHeaderKey(cmp.Or(t.conf.KeyHeader, "Idempotency-Key"))
 		header[name] = "{key}" // filled in by posted
 		if t.conf.QuoteKey {
 			header[name] = `"{key}"`
 		}
 	}
-	l.Header = header
-	return l
+	request.Header = header
+	return request
 }

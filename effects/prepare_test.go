@@ -90,7 +90,7 @@ func TestInventoryRelease(t *testing.T) {
 	}
 }
 
-// No byte leaves of a letter whose time is over, though no timer has said so yet.
+// No byte leaves of a request whose time is over, though no timer has said so yet.
 func TestLateLetterStays(t *testing.T) {
 	var got atomic.Int64
 	srv := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { got.Add(1) }))
@@ -101,13 +101,13 @@ func TestLateLetterStays(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if x := target.roundTrip(ctx, target.letters, req); (x.err == nil) != (i == 0) || (x.kept != (i > 0) && x.err == nil) {
-			t.Errorf("letter %d: %+v", i, x)
+		if x := target.roundTrip(ctx, target.sends, req); (x.err == nil) != (i == 0) || (x.kept != (i > 0) && x.err == nil) {
+			t.Errorf("request %d: %+v", i, x)
 		}
 	}
 	srv.Close() // waits for what has arrived
 	if n := got.Load(); n != 1 {
-		t.Errorf("%d letters arrived", n)
+		t.Errorf("%d requests arrived", n)
 	}
 }
 
