@@ -288,6 +288,11 @@ func (r Run) awaitsDecision() bool {
 	return r.WaitsFor == workflow.WaitsIrreversible || r.WaitsFor == workflow.WaitsLatePivot
 }
 
+const (
+	sqlContinue  = goOn + ` WHERE id = $1`
+	sqlGoForward = goOn + `, cancelled = 0, called_off = 0, stalled = 0, state = 'running' WHERE id = $1`
+)
+
 func (tx *Tx) resume(r Run) (err error) {
 	switch {
 	case r.WaitsFor == workflow.WaitsLostRow: // a hold after a restore is another question, and stays
@@ -308,6 +313,9 @@ func (tx *Tx) resume(r Run) (err error) {
 	}
 	return tx.goOn(r, sqlContinue)
 }
+
+const sqlAcknowledge = `UPDATE run_steps AS s SET acknowledged = 1 WHERE run_id` + inList + ` AND undo = 0
+	AND (child IN ('left_steps', 'failed') OR ` + isDoneStep + `)`
 
 func (tx *Tx) acceptIrreversible(r Run) error {
 	if err := tx.sql.Do(sqlAcknowledge, db.IDList([]int64{r.ID})); err != nil {

@@ -106,16 +106,11 @@ const (
 	goOn       = `UPDATE runs SET due = 1, version = version + 1, continued = max(continued, held), held = 0, plan_crashes = 0, waits_for = ''`
 	byOperator = `, cancelled = 1, order_cancelled = 0, cancelled_by = ''`
 
-	sqlContinue   = goOn + ` WHERE id = $1`
 	sqlCallOff    = goOn + `, called_off = 1 WHERE id = $1`
 	sqlNotSent    = goOn + `, unplanned_in_doubt = 0 WHERE id = $1`
 	sqlCancel     = goOn + byOperator + `, state = 'rolling_back' WHERE id = $1`
 	sqlEnd        = goOn + byOperator + `, state = 'running' WHERE id = $1`
 	sqlKeepCancel = goOn + `, order_cancelled = 1, cancelled_by = '` + keptForOperator + `' WHERE id = $1`
-	sqlGoForward  = goOn + `, cancelled = 0, called_off = 0, stalled = 0, state = 'running' WHERE id = $1`
-
-	sqlAcknowledge = `UPDATE run_steps AS s SET acknowledged = 1 WHERE run_id` + inList + ` AND undo = 0
-	AND (child IN ('left_steps', 'failed') OR ` + isDoneStep + `)`
 )
 
 func (tx *Tx) cancel(r Run, a RunAction) error {

@@ -279,6 +279,9 @@ func (tx *Tx) effectsOf(d workflow.Definition) (stepEffects, error) {
 	return tx.effects(names)
 }
 
+const sqlEffects = `SELECT name, delivery, url = '` + outbox.InWorkflow + `' FROM targets WHERE name IN (SELECT value FROM json_each($1, '$')) AND mode = 'real'
+	AND (url <> '` + outbox.InWorkflow + `' OR (SELECT removed FROM workflows WHERE workflows.name = targets.name) = 0)`
+
 func (tx *Tx) effects(names []string) (stepEffects, error) {
 	all := stepEffects{real: map[string]bool{}, atLeastOnce: map[string]bool{}, workflows: map[string]bool{}}
 	err := tx.sql.Each(sqlEffects, []any{db.TextList(names)}, func(scan func(...any) error) error {

@@ -208,8 +208,6 @@ func (tx *Tx) holdDiffering(runs []int64) error {
 	return tx.holdTrees(roots)
 }
 
-const sqlUnfinishedRuns = `SELECT id FROM runs WHERE ` + isUnfinished
-
 // HoldDifferingRuns is for a restore that has recorded its differences.
 func HoldDifferingRuns(tx *Tx) error {
 	unfinished, err := db.Collect(tx.sql, sqlUnfinishedRuns, nil, db.ScanID)

@@ -266,9 +266,6 @@ func (tx *Tx) withTickets(all []DueRun, values valueChoice) ([]DueRun, error) {
 	return all[:fitting], err
 }
 
-const sqlEffects = `SELECT name, delivery, url = '` + outbox.InWorkflow + `' FROM targets WHERE name IN (SELECT value FROM json_each($1, '$')) AND mode = 'real'
-	AND (url <> '` + outbox.InWorkflow + `' OR (SELECT removed FROM workflows WHERE workflows.name = targets.name) = 0)`
-
 const (
 	sqlCountPlanCrashes = `UPDATE runs SET plan_crashes = plan_crashes + 1 WHERE id` + inList + ` AND due + 0 = 1`
 	// By runs_due.

@@ -135,6 +135,8 @@ func (tx *Tx) endTicket(key string) (EndTicket, error) {
 	return EndTicket{ID: t.ID, Status: t.Status, IsPruned: found}, err
 }
 
+// A workflow with again runs as a chain: the plan that completes one run starts the next, in the same transaction.
+
 // NewestRun is the id of the run that a row of outbox has started, or of the newest in that run's chain. It goes by runs_newest.
 const NewestRun = `coalesce((SELECT newest.id FROM runs AS newest WHERE first_key = outbox.idempotency_key AND next_id IS NULL), outbox.id)`
 
@@ -168,6 +170,8 @@ func (tx *Tx) passOn(all []PlannedRun) error {
 	}
 	return tx.startNextRuns(nextRuns)
 }
+
+const sqlMarkUnreached = `UPDATE run_steps SET unreached_seq = $2 WHERE ticket_id = $1`
 
 // passDoubtOn tells a completed run's parent if the run has ended its doubt after a restore. It returns the doubt of a next run.
 func (tx *Tx) passDoubtOn(r PlannedRun) (doubtedSeq int64, err error) {
@@ -370,5 +374,3 @@ func (tx *Tx) hasSent(r PlannedRun) (_ bool, err error) {
 	}
 	return tx.sql.Find(sqlHaveSent, []any{db.IDList(tree)}, new(int64))
 }
-
-const sqlMarkUnreached = `UPDATE run_steps SET unreached_seq = $2 WHERE ticket_id = $1`

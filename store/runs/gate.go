@@ -260,9 +260,6 @@ func (tx *Tx) hasOpenCancellation(ranges []keyRange, dueBy int64) (bool, error) 
 	return slices.Contains(found, true), err
 }
 
-// The first argument is only there since AnyCancellationIsDue takes the second.
-const sqlAnyCancelIsDue = `SELECT CAST($1 AS BIGINT) WHERE ` + outbox.AnyCancellationIsDue
-
 // A cancellation that finds its run rolling back already leaves only one of these traces.
 const sqlIsCalledOff = `SELECT 1 FROM runs WHERE id = $1 AND (called_off = 1 OR (SELECT 1 FROM run_signals WHERE run_key = $2 AND name = ''
 	AND (SELECT status FROM outbox WHERE id = ticket_id) = 'done' LIMIT 1) IS NOT NULL)`

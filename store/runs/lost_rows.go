@@ -70,7 +70,6 @@ const (
 	// It goes by the undo, since a step that a rerun has kept has the key of an earlier run.
 	sqlTxStepByKey = selectTxSteps + ` JOIN run_steps AS u ON u.run_id = s.run_id AND u.step = s.step AND u.item = s.item
 	WHERE u.ticket_id = (SELECT id FROM outbox AS own WHERE own.idempotency_key = $1) AND s.undo = 0 AND s.tx_row <> '` + rowPruned + `'`
-	sqlUnfinished = `SELECT id FROM runs WHERE ` + isUnfinished
 	// $2 is the state of the parent's step. One that is lost keeps its rows, for an undo that has passed the gate already.
 	sqlRowsOfChild = selectTxSteps + ` WHERE s.run_id` + inList + ` AND s.child_id IS NULL
 	AND (s.tx_row IN ('` + rowStored + `', '` + rowMissing + `') OR s.tx_row = '` + rowLost + `' AND s.tx_row = $2)`

@@ -187,10 +187,7 @@ func DropPrivateData(tx *Tx, aggregate string) error {
 	return tx.sql.ExecAll([]string{sqlDropPrivateResults, sqlDropPrivateOutputs, sqlDropPrivatePayloads}, aggregate)
 }
 
-const (
-	sqlPayloadIsFresh = `UPDATE run_steps SET stale_payload = 0 WHERE ticket_id = $1`
-	sqlDropPayloadsOf = `DELETE FROM private_payloads WHERE ticket_id` + inList
-)
+const sqlDropPayloadsOf = `DELETE FROM private_payloads WHERE ticket_id` + inList
 
 func (tx *Tx) dropPrivatePayloads(tickets []int64) error {
 	return outbox.Overwriting(tx.outbox, func() error { return tx.sql.Do(sqlDropPayloadsOf, db.IDList(tickets)) })

@@ -219,6 +219,8 @@ func (d DueRun) endOfBegunDelay(t workflow.NewTicket) int64 {
 const sqlMarkStale = `UPDATE run_steps AS s SET stale_payload = 1 WHERE run_id = $1 AND step = $2 AND undo = $3
 	AND (SELECT status NOT IN ('done', 'discarded') FROM outbox WHERE outbox.id = s.ticket_id)`
 
+const sqlPayloadIsFresh = `UPDATE run_steps SET stale_payload = 0 WHERE ticket_id = $1`
+
 // storeRefreshed leaves a ticket marked if a relay has claimed it since the plan. The gate then has the run planned again.
 func (tx *Tx) storeRefreshed(r PlannedRun) error {
 	var replaced []int64

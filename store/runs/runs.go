@@ -346,7 +346,9 @@ func (tx *Tx) RunIDs(name string, state workflow.State, after int64, limit int) 
 	return db.Collect(tx.sql, sqlRunsAfter, []any{string(state), name, after, limit}, db.ScanID)
 }
 
+const sqlUnfinishedRuns = `SELECT id FROM runs WHERE ` + isUnfinished
+
 // UnfinishedRuns lists the ids of all runs that have not ended.
 func (tx *Tx) UnfinishedRuns() ([]int64, error) {
-	return db.Collect(tx.sql, sqlUnfinished, nil, db.ScanID)
+	return db.Collect(tx.sql, sqlUnfinishedRuns, nil, db.ScanID)
 }

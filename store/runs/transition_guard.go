@@ -88,6 +88,9 @@ func (tx *Tx) guard(all []*Transition) error {
 	return tx.beginRollbacks(all, c)
 }
 
+// The first argument is only there since AnyCancellationIsDue takes the second.
+const sqlAnyCancelIsDue = `SELECT CAST($1 AS BIGINT) WHERE ` + outbox.AnyCancellationIsDue
+
 func (tx *Tx) readConditions() (c conditions, err error) {
 	err = tx.sql.Together(
 		func() (err error) { c.isPaused, err = tx.outbox.Paused(); return err },
