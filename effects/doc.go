@@ -1,4 +1,5 @@
-// Package effects holds the effects of tickets, one file each, and the HTTP client that sends them.
+// Package effects sends a ticket to its target over HTTP, and says what the answer proves. It also holds the shipped effects,
+// one file each.
 //
 // A shipped effect only names itself (Kind) and validates a payload (Check). If its target has an address, Target sends
 // the request once and classifies the answer; the relay decides what follows (TestEvilGateway). Without an address the
@@ -6,6 +7,14 @@
 //
 // Begin with issue_refund.go, which says where an effect is made and why it happens once. README.md shows how to add
 // an effect.
+//
+// # The way of a ticket
+//
+// target.go has a target's settings. prepare.go builds the ticket's request, with its key (key.go) and its body (body.go), after
+// the questions of a vendor's dialect (dialect.go, question.go). send.go sends it: exchange.go adds the credential, and answer.go
+// reads the response. weigh.go classifies that by its status, by the dialect's verdict, and by the state that its body names
+// (state.go, plain.go). at_least_once.go has the rules of that delivery mode, and result.go takes a step's result from the body.
+// lookup.go asks what has become of a send in doubt, and list.go reads a payment's refunds.
 //
 // # Connections
 //

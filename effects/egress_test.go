@@ -30,7 +30,7 @@ func TestRefusedConnectionIsNotSent(t *testing.T) {
 	if err := NewNotifier(at+"/hook", false, nil).Notify(t.Context(), "review", "onset", "text", time.Now()); err == nil || !strings.Contains(err.Error(), reason[2:]) {
 		t.Errorf("an alert: %v", err)
 	}
-	if _, err := NewPooledTransport(1).RoundTrip(httptest.NewRequest(http.MethodGet, at+"/credit", nil)); err == nil || !strings.Contains(err.Error(), reason[2:]) {
+	if _, err := new(Network).PooledTransport(1).RoundTrip(httptest.NewRequest(http.MethodGet, at+"/credit", nil)); err == nil || !strings.Contains(err.Error(), reason[2:]) {
 		t.Errorf("a question for credit: %v", err)
 	}
 }

@@ -40,7 +40,8 @@ func (n *Network) Transport(keep int) *http.Transport {
 	return t
 }
 
-// PooledTransport is NewPooledTransport on this network.
+// PooledTransport returns a transport for requests that are safe to repeat. It keeps the given number of idle
+// connections a host.
 func (n *Network) PooledTransport(idle int) *http.Transport {
 	t := egress.TransportOver(n.Dial)
 	t.MaxIdleConnsPerHost = idle

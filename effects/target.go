@@ -115,10 +115,6 @@ func (t *Target) startAfresh() {
 	}
 }
 
-// NewPooledTransport returns a transport for requests that are safe to repeat. It keeps the given number of idle
-// connections a host.
-func NewPooledTransport(idle int) *http.Transport { return new(Network).PooledTransport(idle) }
-
 // exchange is the outcome of one request.
 type exchange struct {
 	answer *answer // nil when there was none

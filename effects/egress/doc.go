@@ -1,5 +1,6 @@
-// Package egress is the way out: every request that comanda makes by itself goes through its Transport, to a target, a
-// lookup, a credit source or the address for alerts.
+// Package egress keeps comanda from connecting to addresses that are never right, such as a cloud's metadata service.
+// Every request that comanda makes by itself goes through a transport from TransportOver: to a target, a lookup, a credit
+// source or the address for alerts.
 //
 // Invariants, and the tests that hold them:
 //
@@ -9,5 +10,6 @@
 //   - nothing in the environment puts a proxy in between: TestNoProxy
 //   - no other place in the program makes connections: TestEveryWayOut in package e2e
 //
-// judge.go has the refused addresses, and the manual's page reference-limits lists them.
+// judge.go has the refused addresses, and the manual's page reference-limits lists them. transport.go applies it to each
+// connection, and address.go to an address in the settings.
 package egress

@@ -210,7 +210,7 @@ func TestNamesThatLeadAstray(t *testing.T) {
 func TestThisMachine(t *testing.T) {
 	port, reached := service(t)
 	for _, host := range []string{"127.0.0.1", "localhost", "LocalHost"} {
-		if err := get(t, Transport(), "http://"+host+":"+port+"/"); err != nil {
+		if err := get(t, TransportOver(nil), "http://"+host+":"+port+"/"); err != nil {
 			t.Errorf("%s: %v", host, err)
 		}
 	}

@@ -10,14 +10,11 @@ import (
 	"time"
 )
 
-// Transport returns a transport that asks no proxy and no environment, speaks HTTP/1.1, and connects to no address that
-// is never right. The caller may set its pool.
-func Transport() *http.Transport { return transport(dialer{}) }
-
 // Dial makes a connection, as net.Dialer.DialContext does.
 type Dial = func(ctx context.Context, network, address string) (net.Conn, error)
 
-// TransportOver is Transport with connections that dial makes; nil means the system's.
+// TransportOver returns a transport that asks no proxy and no environment, speaks HTTP/1.1, and connects to no address that
+// is never right. dial makes its connections; nil means the system's. The caller may set its pool.
 func TransportOver(dial Dial) *http.Transport { return transport(dialer{over: dial}) }
 
 func transport(d dialer) *http.Transport {
