@@ -1,6 +1,14 @@
 package outbox
 
-import "comanda/store/db"
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+
+	"comanda/store/db"
+)
 
 // A person's acts on a ticket. The caller asks Object first, logs the act with LogOnTicket, and then calls the act's function.
 
@@ -208,3 +216,134 @@ func DoneByHand(tx *Tx, ticket int64, ledgerType string) error {
 	_, err := tx.Remember(ticket, ledgerType, "by hand")
 	return err
 }
+
+// A resend adds a copy of a done ticket. The copy's key is made of the original's and of the resend's id, so the same
+// resend finds its copy again and adds nothing, and one with another id goes out anew.
+
+const (
+	firstResend = "1" // the id of a resend that names none
+	// resendInKey has the program's name, since an application may well have "mail:42:resend:1" as a key of its own. A copy
+	// that took that key would make the application's ticket a repeat.
+	resendInKey = "comanda.resend"
+	// longestKeyKept is in bytes. A longer key is hashed, so that the copy's fits the 1,000 bytes that a key may have.
+	longestKeyKept = 650
+	argResendID    = "resend_id" // of the resend's line in the operator log
+)
+
+func keyOfCopy(t Ticket, resendID string) string {
+	stem := t.Key
+	if len(stem) > longestKeyKept {
+		stem = fmt.Sprintf("%x", sha256.Sum256([]byte(stem)))
+	}
+	return Key(stem, resendInKey, cmp.Or(resendID, firstResend))
+}
+
+// CopyOf is the ticket that a resend adds. t must have its payload.
+func CopyOf(t Ticket, resendID string) NewTicket {
+	return NewTicket{AggregateID: t.AggregateID, EffectType: t.EffectType, Payload: t.Payload, Key: keyOfCopy(t, resendID)}
+}
+
+// LogResend logs a resend with its id, by which a repeat is known.
+func LogResend(tx *Tx, who string, t Ticket, resendID, reason string) error {
+	line := lineOnTicket(who, LogResent, t, Remarks{Reason: reason})
+	line.Args = line.Args.With(argResendID, cmp.Or(resendID, firstResend))
+	return tx.LogAct(line)
+}
+
+// ResentAs returns the id of the copy that a resend has added, or 0 if that resend is yet to be made. It returns a *Conflict
+// if the copy was pruned, or if its key belongs to a ticket that is no copy. Only the operator log tells those two apart.
+func (tx *Tx) ResentAs(t Ticket, resendID string) (int64, error) {
+	key := keyOfCopy(t, resendID)
+	var resends []OperatorAction
+	var holders []Ticket
+	var remembered, pruned bool
+	err := tx.Together(
+		func() (err error) { resends, err = tx.ActsOf(TicketSubject(t.ID), LogResent); return err },
+		func() (err error) { holders, err = tx.Tickets(TicketFilter{Key: key, Brief: true}); return err },
+		func() (err error) { _, remembered, err = tx.LedgerOfKey(key); return err },
+		func() (err error) { _, pruned, err = PrunedByKey(tx, key); return err })
+	if err != nil {
+		return 0, err
+	}
+	made := slices.ContainsFunc(resends, func(a OperatorAction) bool { return a.Args.Get(argResendID) == cmp.Or(resendID, firstResend) })
+	var objection Refusal
+	switch {
+	case made && len(holders) > 0:
+		return holders[0].ID, nil
+	case made:
+		objection = resentAndPruned
+	case len(holders) > 0, remembered, pruned:
+		objection = copyKeyTaken
+	default:
+		return 0, nil
+	}
+	return 0, &Conflict{State: t.Status, Objection: objection, Why: fmt.Sprintf("ticket %d %s", t.ID, sentences[objection])}
+}
+
+// An undo never sends anything: it puts a ticket back among those that need a person.
+
+// leftBy maps the acts that can be undone to the state that they leave a ticket in.
+var leftBy = map[ActionCode]string{LogRetried: StatusPending, LogDiscarded: StatusDiscarded, LogDoneByHand: StatusDone}
+
+// CanBeUndone reports whether there is an undo for acts of a kind.
+func CanBeUndone(code ActionCode) bool { return leftBy[code] != "" }
+
+// MayUndo reports whether a ticket is still as its last act has left it. seen is the Version that the act returned.
+func (f ActionFacts) MayUndo(last OperatorAction, seen string) bool {
+	t := f.Ticket
+	untouched := seen == t.Version() && t.ClaimedSeq <= last.Seq && leftBy[last.Code] == t.Status
+	if !untouched || f.TakenBack {
+		return false
+	}
+	mayHappen := f.Unknown || t.AcceptedAt != nil
+	if mayHappen || f.InLedger != (t.Status == StatusDone) {
+		return false
+	}
+	if last.Confirmed { // that has closed doubts for good
+		return false
+	}
+	if last.Code == LogRetried {
+		return last.WasStatus == StatusDead
+	}
+	return last.WasStatus != ""
+}
+
+const (
+	sqlUndoToDead   = `UPDATE outbox SET status = 'dead', ` + setEnd + ` AND status || '' IN ('pending', 'done', 'discarded')`
+	sqlUndoToReview = `UPDATE outbox SET status = 'review', ` + setEnd + ` AND status || '' IN ('done', 'discarded')`
+)
+
+// Undo gives a ticket the state and the cause that it had before its last act. One that was pending becomes dead.
+func Undo(tx *Tx, t Ticket, last OperatorAction) error {
+	if _, err := tx.sql.Exec(SQLUnledger, t.ID); err != nil {
+		return err
+	}
+	switch last.WasStatus {
+	case StatusPending:
+		why := NewReason("a person discarded it and undid that: retry it to have it go out", CauseDiscardUndone)
+		return tx.endByPerson(sqlUndoToDead, t, tx.now, why)
+	case StatusDead:
+		return tx.endByPerson(sqlUndoToDead, t, tx.now, last.whyBefore())
+	}
+	return tx.endByPerson(sqlUndoToReview, t, nil, last.whyBefore())
+}
+
+// whyBefore is the detail and the cause that an act has found. Schema step 53 gave an older line no arguments, so the
+// warnings of such a line are read from its sentence, as the step reads those of a ticket.
+func (a OperatorAction) whyBefore() Reason {
+	why := a.WasWhy
+	if a.Args != "" {
+		return why
+	}
+	for name, warning := range map[string]string{ArgPerhapsSent: PerhapsSent, ArgOvertaken: overtaken, ArgTooLate: tooLate} {
+		if strings.Contains(why.Detail, warning) {
+			why.Cause.Args = why.Cause.Args.With(name, "yes")
+		}
+	}
+	return why
+}
+
+const overtaken = "a later ticket may have gone out before this one; "
+
+// SetOvertaken is the SET of a statement that warns of that. The sentence says it once, also after a second undo.
+const SetOvertaken = `detail = '` + overtaken + `' || replace(detail, '` + overtaken + `', ''), ` + addWarning + ArgOvertaken + endWarning

@@ -49,6 +49,17 @@ type GateFacts struct {
 	NoGateway bool // it is a refund that waits for a gateway to be connected
 }
 
+// StepFacts are what a run has to say to a person's act on one of its tickets. The zero value is for any other ticket.
+type StepFacts struct {
+	IsStep         bool
+	StartedRun     bool // it is no step, and has started a run
+	Held           bool // its run waits for a person after a restore
+	Stopped        bool // its run no longer wants it
+	ForbidsRepeat  bool // not even to learn the outcome of a send in doubt
+	IsOvertaken    bool // of a step in review: its run goes forward, although its aggregate has a later run of the workflow
+	RefusalIsFinal bool // a refusal rolls its run back, or lets it go on without the step
+}
+
 // SQLInLedger finds the key $1 in the ledger, and says whether its effect was simulated.
 const SQLInLedger = `SELECT how = 'local' FROM ledger WHERE effect_key = $1`
 
@@ -375,4 +386,37 @@ func (f ActionFacts) Offers() (acts []string) {
 		}
 	}
 	return acts
+}
+
+// againstStep returns the objections that a step has beside those of any ticket.
+func (f ActionFacts) againstStep(w Wish) Refusal {
+	if !f.Step.IsStep {
+		return ""
+	}
+	isRefused := IsRefusal(f.Ticket.Status, f.Ticket.Cause.Code) && !f.Unknown
+	inDoubt := f.Unknown || f.Ticket.AcceptedAt != nil
+	givesUp := w.Do == ActDiscard || w.Do == ActSettle
+	// In the default mode, such a retry needs a confirmation, which would close the doubt without an answer to it.
+	dropsDoubt := f.delivery == ExactlyOnce && f.Ticket.AcceptedAt == nil && (w.SendAgain || f.Ticket.Status != StatusPending)
+	switch {
+	case w.Do == ActRetry && f.Step.Stopped:
+		return stepIsStopped
+	case (w.Do == ActRetry || w.Do == ActSettle) && isRefused && f.Step.RefusalIsFinal: // its run may not have been planned yet
+		return stepWasRefused
+	case inDoubt && (givesUp || (w.Do == ActRetry && dropsDoubt)): // or its run might be compensated around a step that has happened
+		return resolveFirst
+	}
+	return ""
+}
+
+// againstRetryOfUnclear asks for a confirmation where the repeat may double the work unnoticed: the canary has no receipt to compare,
+// or the customer may have checked out again.
+func (f ActionFacts) againstRetryOfUnclear(w Wish) Refusal {
+	switch {
+	case f.againstRepeat == noReceipt && w.SendAgain:
+		return ""
+	case f.againstRepeat == "" && f.Step.IsOvertaken && !w.SendAgain:
+		return runIsOvertaken
+	}
+	return f.againstRepeat
 }

@@ -1,11 +1,98 @@
 package outbox
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
 	"comanda/store/db"
 )
+
+// Attempt is one send, one lookup, or one claim that came to something without either.
+type Attempt struct {
+	ID         int64   `json:"id"`
+	TicketID   int64   `json:"ticket_id"`
+	Number     int64   `json:"number"` // which claim of its ticket made it, from 1: the log's "attempt"
+	Kind       string  `json:"kind"`   // "claim", "send" or "lookup"
+	ClaimToken string  `json:"claim_token"`
+	Target     string  `json:"target"`
+	Address    string  `json:"address"`
+	BegunAt    int64   `json:"begun_at"`
+	EndedAt    *int64  `json:"ended_at"`
+	Outcome    *string `json:"outcome"` // nil until the attempt ends
+	HTTPStatus int64   `json:"http_status"`
+	Receipt    string  `json:"receipt"` // the target's own id of the effect
+	Detail     string  `json:"detail"`
+	Seq        int64   `json:"seq"`
+	EndedSeq   int64   `json:"ended_seq"`
+	ClosedSeq  int64   `json:"closed_seq"` // not 0: its outcome was cleared up
+
+	cause Cause // of Detail; none in a row from before schema step 54
+}
+
+// Why is the attempt's detail with its cause. Some outcomes are their own cause.
+func (a Attempt) Why() Reason {
+	switch {
+	case a.cause.Code != "" || a.Outcome == nil:
+		return Reason{a.Detail, a.cause}
+	case a.Presumed():
+		return NewReason(a.Detail, CausePerhapsSent)
+	case *a.Outcome == "crashed":
+		return NewReason(a.Detail, CauseNoted, "kind", "crashed")
+	case *a.Outcome == "interrupted":
+		return NewReason(a.Detail, CauseNoted, "kind", "interrupted")
+	}
+	return Reason{Detail: a.Detail}
+}
+
+const (
+	// AttemptColumns are those that ScanAttempt reads.
+	AttemptColumns = attemptFacts + `, cause, cause_args`
+	// OldAttemptColumns stand in for them in a database from before schema step 54.
+	OldAttemptColumns = attemptFacts + `, '', ''`
+
+	attemptFacts = `id, ticket_id, number, kind, claim_token, target, address, begun_at, ended_at, outcome, http_status, receipt, detail,
+	seq, ended_seq, closed_seq`
+)
+
+// ScanAttempt reads a row of AttemptColumns.
+func ScanAttempt(scan func(...any) error, a *Attempt) error {
+	err := scan(&a.ID, &a.TicketID, &a.Number, &a.Kind, &a.ClaimToken, &a.Target, &a.Address, &a.BegunAt, &a.EndedAt, &a.Outcome,
+		&a.HTTPStatus, &a.Receipt, &a.Detail, &a.Seq, &a.EndedSeq, &a.ClosedSeq, (*string)(&a.cause.Code), (*string)(&a.cause.Args))
+	target := cmp.Or(a.Target, LedgerRefund) // a claim names no target
+	a.Detail = Redact(target, a.Address, a.Detail)
+	a.cause.Args = RedactArgs(target, a.Address, a.cause.Args)
+	a.Address = Redact(a.Target, a.Address, a.Address)
+	return err
+}
+
+const sqlAttempts = `SELECT ` + AttemptColumns + ` FROM attempts WHERE ticket_id = $1 ORDER BY id`
+
+// Attempts lists a ticket's attempts in the order in which they began.
+func (tx *Tx) Attempts(ticketID int64) ([]Attempt, error) {
+	all, err := db.Collect(tx.sql, sqlAttempts, []any{ticketID}, ScanAttempt)
+	claims := map[string]bool{}
+	for i, a := range all {
+		claims[a.ClaimToken] = true
+		if a.Number == 0 { // written before attempts had numbers
+			all[i].Number = int64(len(claims))
+		}
+	}
+	return all, err
+}
+
+const sqlInsertAttempt = `INSERT INTO attempts (ticket_id, claim_token, begun_at, ended_at, outcome, seq, ended_seq, detail, cause, cause_args)
+	VALUES ($1, $2, $3, $3, $4, $5, $5, $6, $7, $8)`
+
+// noteAttempt writes down a try that has ended.
+func (tx *Tx) noteAttempt(ticketID int64, token, outcome string, why Reason) error {
+	seq, err := tx.sql.Seq()
+	if err != nil {
+		return err
+	}
+	_, err = tx.sql.Exec(sqlInsertAttempt, why.after(ticketID, token, tx.now, outcome, seq)...)
+	return err
+}
 
 // Begin describes the send or look-up that a worker is about to make for a claimed ticket.
 type Begin struct {
@@ -256,46 +343,15 @@ func (tx *Tx) thinAttempts(newest int64) error {
 	return err
 }
 
-// leftOpen are the outcomes of a send that don't tell whether the effect has happened, or will.
-const leftOpen = `(outcome IS NULL OR outcome = 'unknown' OR outcome = 'pending' OR outcome = 'unclear')`
+const sqlUnfreezeUnsent = sqlUnfreeze + ` AND (SELECT 1 FROM attempts
+	WHERE ticket_id = $1 AND kind = 'send' AND coalesce(outcome, '') <> '` + string(NotSent) + `' LIMIT 1) IS NULL`
 
-// IsUnknown selects the sends whose outcome is unknown. The index attempts_unknown repeats it.
-const IsUnknown = `kind = 'send' AND closed_seq = 0 AND ` + leftOpen
-
-// FromSendsInDoubt reads those of all tickets, by that index.
-const FromSendsInDoubt = `attempts /*SQLite*/ INDEXED BY attempts_unknown /*PostgreSQL*/ WHERE ` + IsUnknown
-
-const sqlHasUnknown = `SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + IsUnknown + ` LIMIT 1`
-
-// HasUnknown reports whether a ticket has a send whose outcome is unknown.
-func (tx *Tx) HasUnknown(ticket int64) (bool, error) {
-	return tx.sql.Find(sqlHasUnknown, []any{ticket}, new(int64))
-}
-
-// The same, including sends that a look-up or a person has cleared up since.
-const sqlWasSent = `SELECT 1 FROM attempts WHERE ticket_id = $1 AND kind = 'send' AND ` + leftOpen + ` LIMIT 1`
-
-// WasSent reports whether a ticket has, or once had, a send whose outcome was unknown.
-func (tx *Tx) WasSent(ticket int64) (bool, error) {
-	return tx.sql.Find(sqlWasSent, []any{ticket}, new(int64))
-}
-
-const sqlAcceptedNoMore = `UPDATE outbox SET accepted_at = NULL WHERE id = $1 AND accepted_at IS NOT NULL`
-
-const sqlCloseUnknown = `UPDATE attempts SET closed_seq = $2 WHERE ticket_id = $1 AND ` + IsUnknown
-
-// CloseUnknown notes that a look-up or a person has cleared up a ticket's unknown sends. The next send opens the key's
-// window anew.
-func (tx *Tx) CloseUnknown(ticket int64) error {
-	seq, err := tx.sql.Seq()
+// WithdrawSend ends an attempt whose request has not left. If no other has left either, the ticket's letter is dropped too, so that a
+// corrected payload gets a new one.
+func WithdrawSend(tx *Tx, ticket, attempt int64, why Reason) error {
+	err := tx.EndAttempt(Ended{ID: attempt, Outcome: string(NotSent), Detail: why.Detail, Cause: why.Cause})
 	if err != nil {
 		return err
 	}
-	if err = tx.sql.Do(sqlCloseUnknown, ticket, seq); err != nil {
-		return err
-	}
-	if err = tx.sql.Do(sqlAcceptedNoMore, ticket); err != nil {
-		return err
-	}
-	return tx.hooks.Changed(ticket)
+	return tx.sql.Do(sqlUnfreezeUnsent, ticket)
 }

@@ -3,6 +3,8 @@ package outbox
 import (
 	"context"
 	"errors"
+	"fmt"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -175,6 +177,27 @@ func (d *DB) signal() {
 	}
 }
 
+// InTurns is Update for a long job of n steps, each of which is whole in itself. On a file they are one transaction. On a
+// server each is its own, so that orders come in between; an error after the first is then an ErrUnknownOutcome that says
+// how far the job has come. ctx does not end a job that has begun.
+func (d *DB) InTurns(ctx context.Context, n int, step func(tx *Tx, i int) error) error {
+	if !d.OnServer() {
+		return d.Update(ctx, func(tx *Tx) error {
+			return tx.sql.ForAll(n, func(i int) error { return step(tx, i) })
+		})
+	}
+	for i := range n {
+		switch err := d.Update(ctx, func(tx *Tx) error { return step(tx, i) }); {
+		case err != nil && i > 0:
+			return fmt.Errorf("%w: %d of its %d parts are done, so look at the rest and repeat it for those: %v", db.ErrUnknownOutcome, i, n, err)
+		case err != nil:
+			return err
+		}
+		ctx = context.WithoutCancel(ctx)
+	}
+	return nil
+}
+
 // ErrNotFound says that there is no such row.
 var ErrNotFound = errors.New("not found")
 
@@ -233,4 +256,94 @@ func MadeDue(tx *Tx) { tx.wake = true }
 // LogOnCommit writes a line to the process's log if the transaction commits.
 func LogOnCommit(tx *Tx, message string, args ...any) {
 	tx.sql.OnCommit(func() { tx.db.opt.Log.Info(message, args...) })
+}
+
+// Map is Tx.Together for the items of a list, with a result for each.
+func Map[T, R any](tx *Tx, items []T, fn func(T) (R, error)) ([]R, error) {
+	return db.Map(tx.sql, items, fn)
+}
+
+// Kept returns a transaction's one value of a layer's type. The layer keeps there what must outlast a call of its In.
+func Kept[T any](tx *Tx) *T {
+	for _, value := range tx.kept {
+		if kept, is := value.(*T); is {
+			return kept
+		}
+	}
+	kept := new(T)
+	tx.kept = append(tx.kept, kept)
+	return kept
+}
+
+// The statements of a send take a set of tickets, so that a claim costs one statement for each table.
+
+// isAmong selects the rows whose id is in the list $1.
+const isAmong = `id IN (SELECT value FROM json_each($1))`
+
+// readByID runs a statement for a set of tickets. Its first column is the id, and fields has the places of the others.
+func readByID[Row any](tx *Tx, text string, tickets []int64, fields func(*Row) []any) (map[int64]Row, error) {
+	all := make(map[int64]Row, len(tickets))
+	err := tx.sql.Each(tx.db.orders.Fill(text), []any{db.IDList(tickets)}, func(scan func(...any) error) error {
+		var id int64
+		var row Row
+		err := scan(append([]any{&id}, fields(&row)...)...)
+		all[id] = row
+		return err
+	})
+	return all, err
+}
+
+// only returns the rows of some tickets.
+func only[Row any](tickets []int64, all map[int64]Row) map[int64]Row {
+	some := make(map[int64]Row, len(tickets))
+	for _, id := range tickets {
+		some[id] = all[id]
+	}
+	return some
+}
+
+// changeAll runs a statement that must change n rows, and returns ErrIgnored if it does not.
+func (tx *Tx) changeAll(n int, text string, args ...any) error {
+	tx.sql.Expect(n)
+	changed, err := tx.sql.Exec(text, args...)
+	if err != nil {
+		return err
+	}
+	if changed != int64(n) {
+		return ErrIgnored
+	}
+	return nil
+}
+
+func decimal(n int64) string { return strconv.FormatInt(n, 10) }
+
+func idsOf(tickets []Ticket) []int64 {
+	ids := make([]int64, len(tickets))
+	for i, t := range tickets {
+		ids[i] = t.ID
+	}
+	return ids
+}
+
+// change runs a statement that must change so many rows.
+func (tx *Tx) change(rows int, text string, args ...any) error {
+	n, err := tx.sql.Exec(text, args...)
+	if err != nil {
+		return err
+	}
+	if n < int64(rows) {
+		return ErrIgnored
+	}
+	return nil
+}
+
+// changeTicket runs a statement with a ticket as $1, a new sequence number as $2, and why from $3 on. It reports whether the
+// ticket was changed.
+func (tx *Tx) changeTicket(text string, ticket int64, why Reason) (bool, error) {
+	seq, err := tx.sql.Seq()
+	if err != nil {
+		return false, err
+	}
+	n, err := tx.sql.Exec(text, why.after(ticket, seq)...)
+	return n > 0, err
 }

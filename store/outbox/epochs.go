@@ -2,12 +2,16 @@ package outbox
 
 import (
 	"cmp"
+	"context"
+	"database/sql"
 	"fmt"
 	"math"
 	"slices"
+	"strings"
 	"time"
 
 	"comanda/store/db"
+	"comanda/store/platform"
 )
 
 // Epoch begins when a copy takes the place of the original file. It is never part of a key: the copy must make the keys
@@ -63,6 +67,20 @@ func (tx *Tx) Epoch() (Epoch, error) {
 		_, err = tx.sql.Find(SQLEpoch, nil, &e.Number, &e.Cause, &e.KnownAt, &e.BeganAt, &e.CaughtUp, &e.Promoted)
 		return e, err
 	})
+}
+
+// epochStart is what the beginning of an epoch knows of its cause.
+type epochStart struct {
+	cause   string
+	knownAt int64 // 0 is taken from the newest rows
+	who     string
+
+	isCompared bool  // the replaced file tells what the runs have done since
+	promoted   bool  // another PostgreSQL server has taken over
+	continues  bool  // it only confirms the failover of the epoch before it
+	unbounded  bool  // rows of any age may be missing, or the copy may have sent since the parting
+	unnoticed  bool  // only a person knows that this is a copy, so its newest requests may be its own
+	replayedAt int64 // of a promotion: the time of the last commit that came from the former primary; 0 if that is not known
 }
 
 const (
@@ -214,4 +232,190 @@ func TakeOver(tx *Tx) error {
 		return err
 	}
 	return LogAs(tx, "start", LogTookOver, "", "")
+}
+
+const (
+	sqlNoProcesses = `DELETE FROM processes`
+	sqlNewHome     = `INSERT OR REPLACE INTO home (id, machine) VALUES (1, $1)`
+)
+
+// BeginRestored begins the epoch of a private copy that is about to replace the file. madeAt is the time in its manifest,
+// or nil. foreign means that the copy is another machine's, and was not adopted. The comparison follows, and may call MarkNotCompared.
+func BeginRestored(tx *Tx, madeAt *time.Time, machine string, adopt bool, who string) (foreign bool, err error) {
+	a, cause, err := tx.arrivalAs(machine, platform.Identity{Inode: -1}) // no file has this inode
+	if err != nil {
+		return false, err
+	}
+	var knownAt int64
+	if madeAt != nil {
+		knownAt = madeAt.UnixMilli()
+	}
+	if madeAt != nil || cause == "" {
+		cause = ByRestore
+	}
+	if adopt {
+		if _, err := tx.sql.Exec(sqlNewHome, machine); err != nil {
+			return false, err
+		}
+	}
+	if err := tx.sql.ExecAll([]string{sqlMoveOut, sqlNoProcesses}); err != nil {
+		return false, err
+	}
+	_, err = tx.beginEpoch(epochStart{cause: cause, knownAt: knownAt, who: who, isCompared: true})
+	return a.Foreign && !adopt, err
+}
+
+// A restored file gets its identity at its first start.
+const sqlHomeOfReplaced = `SELECT coalesce(max(used_by), '') = 'backup', coalesce(max(inode), 0), coalesce(max(born_at), 0),
+	EXISTS (SELECT 1 FROM epochs WHERE id > 0 AND ` + awaitsStart + `), (SELECT value FROM sequence) FROM home`
+
+// IsCopyAt reports whether the file at path is not the one that comanda last ran on there. conn reads that file, or its upgraded copy.
+func IsCopyAt(ctx context.Context, conn *sql.Conn, path string) (bool, error) {
+	watermarks := platform.Watermarks(path)
+	var isBackup, isJustRestored bool
+	var started platform.Identity
+	var seq int64
+	err := conn.QueryRowContext(ctx, sqlHomeOfReplaced).Scan(&isBackup, &started.Inode, &started.BornAt, &isJustRestored, &seq)
+	isOverwritten := platform.IsWatermarkRestored(path) || slices.ContainsFunc(watermarks, func(mark int64) bool { return mark > seq })
+	isElsewhere := !isJustRestored && platform.IdentityOf(path).Differs(started)
+	return isBackup || isOverwritten || isElsewhere, err
+}
+
+const sqlMarkNotCompared = `UPDATE epochs SET compared = 0 WHERE id = (SELECT max(id) FROM epochs)`
+
+// MarkNotCompared says that no replaced file has told what the runs have done in the latest epoch's gap.
+func MarkNotCompared(tx *Tx) error {
+	if err := tx.sql.Do(sqlMarkNotCompared); err != nil {
+		return err
+	}
+	return tx.db.runs.GapChanged(tx)
+}
+
+// Hold keeps a private copy from working on any machine until it is adopted. See DB.Held.
+func (tx *Tx) Hold() error {
+	_, err := tx.sql.Exec(sqlNewHome, noMachine)
+	return err
+}
+
+// IsHeld reads the hold from the file.
+func IsHeld(tx *Tx) (bool, error) {
+	a, _, err := ArrivalOf(tx, "")
+	return a.Held, err
+}
+
+// LacksSettings reports whether the file was restored, and no start since has had an address for each real target.
+func (tx *Tx) LacksSettings() (bool, error) {
+	lines, err := tx.ActsOf("restore", LogSettingsMissing, LogSettingsComplete)
+	return len(lines) > 0 && lines[len(lines)-1].Code == LogSettingsMissing, err
+}
+
+// StartedWithoutSettings reports whether a process's settings seem to be lost: the database LacksSettings, or it has real targets
+// and the process has none, as with a forgotten --config. Such a process must not remove the rules and schedules, since the
+// tickets that those would have added meanwhile can't be made up for.
+func StartedWithoutSettings(tx *Tx, hasTargets bool) (bool, error) {
+	lacks, err := tx.LacksSettings()
+	if err != nil {
+		return false, err
+	}
+	if lacks || hasTargets {
+		return lacks, nil
+	}
+	known, err := tx.Targets()
+	return len(MissingAddresses(known, nil)) > 0, err
+}
+
+const sqlJustRestored = `SELECT 1 FROM epochs WHERE cause <> '` + ByAdoption + `' AND ` + awaitsStart + ` UNION ALL SELECT 1 FROM home WHERE used_by = 'backup'`
+
+// MayLackSettings reports whether a start goes on without the address of a real target. That holds from a restore until the
+// first start with all addresses: the settings may have been lost with the box, and the console is where they are typed again.
+func (tx *Tx) MayLackSettings() (bool, error) {
+	lacks, err := tx.LacksSettings()
+	if err != nil {
+		return false, err
+	}
+	if lacks {
+		return true, nil
+	}
+	return tx.sql.Find(sqlJustRestored, nil, new(int64))
+}
+
+// noteSettings logs a change of LacksSettings.
+func (tx *Tx) noteSettings(missing []string, who string) error {
+	lacked, err := tx.LacksSettings()
+	if err != nil {
+		return err
+	}
+	lacks := len(missing) > 0
+	switch {
+	case lacks && !lacked:
+		return LogAs(tx, who, LogSettingsMissing, "restore", strings.Join(missing, ", "))
+	case lacked && !lacks:
+		return LogAs(tx, who, LogSettingsComplete, "restore", "")
+	}
+	return nil
+}
+
+// CountInDoubt is how many unfinished tickets go to real targets. A new epoch gives each a presumed send.
+func CountInDoubt(tx *Tx) (int, error) {
+	tickets, err := db.Collect(tx.sql, sqlUnfinishedReal, []any{tx.now}, db.ScanID)
+	return len(tickets), err
+}
+
+// Leaving has the facts that an operator needs before a shop moves to another database.
+type Leaving struct {
+	UnknownSends int64 `json:"unknown_sends"` // tickets with a send of unknown outcome, whose age no other clock can prove
+	Copy         bool  `json:"copy"`          // the source is a backup or a copy of a running shop
+}
+
+const sqlUnknownSends = `SELECT count(DISTINCT ticket_id) FROM attempts JOIN outbox ON outbox.id = ticket_id WHERE ` + IsUnknown + `
+	AND outbox.status <> 'done' AND outbox.status <> 'discarded'`
+
+// Leave refuses a file that NeedsAnswer, and has any other copy begin its epoch unless onlyCheck is set.
+func Leave(tx *Tx, machine, who string, onlyCheck bool) (l Leaving, err error) {
+	a, cause, err := ArrivalOf(tx, machine)
+	if err != nil {
+		return l, err
+	}
+	if a.Foreign {
+		return l, db.Refuse("%s comes from another machine: give --machine as for serve, or run `comanda restore --adopt` first; %s", tx.db.Path(), OldBoxOff)
+	}
+	if a.Unconfirmed {
+		return l, db.Refuse("%s", UnconfirmedCopy)
+	}
+	l.Copy = a.Copied
+	if tx.db.OnServer() {
+		l.Copy, err = tx.fromDump()
+		if err != nil {
+			return l, err
+		}
+	}
+	if l.Copy && !onlyCheck {
+		if err := tx.beginEpochOfCopy(cause, who); err != nil {
+			return l, err
+		}
+	}
+	_, err = tx.sql.Find(sqlUnknownSends, nil, &l.UnknownSends)
+	return l, err
+}
+
+// beginEpochOfCopy begins the epoch that the copy's first start would, and keeps that start from beginning another.
+func (tx *Tx) beginEpochOfCopy(cause, who string) error {
+	if tx.db.OnServer() {
+		return tx.adoptRestored(who)
+	}
+	if _, err := BeginEpoch(tx, cause, 0, who); err != nil {
+		return err
+	}
+	return tx.sql.ExecAll([]string{sqlMoveOut})
+}
+
+// CheckAtRest returns ErrRefused while a server or a relay runs on the database.
+func CheckAtRest(tx *Tx) error {
+	all, err := tx.processes()
+	for _, p := range all { // after an error, those that could be read
+		if HolderLives(tx.db, p.holder) {
+			return db.Refuse("%s is in use by a running comanda (process %d): stop every server and relay first", tx.db.Path(), p.pid)
+		}
+	}
+	return err
 }

@@ -113,14 +113,6 @@ func claimedRow(t NewTicket, r ClaimRequest, seq int64, letter ...any) db.Row {
 	return append(row, letter...)
 }
 
-// traceparent is the value of that column.
-func (t NewTicket) traceparent() any {
-	if value := form.Traceparent(t.Traceparent); value != "" {
-		return value
-	}
-	return nil
-}
-
 // insertClaimed fills ids in. The unique index refuses a key that is taken.
 func (tx *Tx) insertClaimed(ids []int64, rows []db.Row) error {
 	areInserted, err := tx.sql.InsertRows(sqlInsertClaimed, ids, rows, tx.now)

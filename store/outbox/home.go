@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"comanda/store/db/postgres"
 	"comanda/store/platform"
 )
 
@@ -304,4 +305,126 @@ func GroundAsAtStart(ctx context.Context, db *DB, machine string) {
 		db.groundUnanswered(a)
 		return nil
 	})
+}
+
+// Ground is a reason for which a process claims no ticket.
+type Ground int
+
+// The grounds.
+const (
+	NotGrounded           Ground = iota
+	GroundHeld                   // the file was restored with a hold
+	GroundForeign                // it is another machine's
+	GroundUnconfirmedCopy        // it is a copy of a stopped file, which may have been moved or restored
+	GroundUnrecordedCopy         // it is a copy whose epoch could not be written
+	GroundUnrecordedDump         // likewise, for a database that was loaded from a dump
+	GroundFailover               // a failover has lost acknowledged orders
+)
+
+// Grounding is a Ground with the error behind it, if there is one.
+type Grounding struct {
+	Ground Ground
+	Err    error
+}
+
+// String is the English sentence; "" for a process that may claim.
+func (g Grounding) String() string {
+	switch g.Ground {
+	case GroundHeld:
+		return OnHold
+	case GroundForeign:
+		return NotAdopted
+	case GroundUnconfirmedCopy:
+		return UnconfirmedCopy
+	case GroundUnrecordedCopy:
+		return fmt.Sprintf("this file is a copy, and that could not be recorded, so its relay is off: mend the cause and restart (%v)", g.Err)
+	case GroundUnrecordedDump:
+		return "this database was loaded from a dump and its epoch could not be begun, so the relay is off: mend the cause in the log, and restart comanda"
+	case GroundFailover:
+		return fmt.Sprint(g.Err)
+	}
+	return ""
+}
+
+// Grounding says why this process claims no ticket. It does not block.
+func (d *DB) Grounding() Grounding {
+	if FailedOver(d) {
+		return Grounding{Ground: GroundFailover, Err: d.Damage()}
+	}
+	if g := d.grounded.Load(); g != nil {
+		return *g
+	}
+	return Grounding{}
+}
+
+// IsGrounded reports whether there is such a reason.
+func (d *DB) IsGrounded() bool { return d.Grounding().Ground != NotGrounded }
+
+// Grounded is the sentence of Grounding.
+func (d *DB) Grounded() string { return d.Grounding().String() }
+
+// Held reports whether the file was restored with a hold, and has not been adopted. Beyond being grounded, its process
+// must make no connection, change no backup and take no order.
+func (d *DB) Held() bool { return d.Grounding().Ground == GroundHeld }
+
+// Unadopted is the sentence of UnadoptedFor.
+func (d *DB) Unadopted() string { return UnadoptedFor(d).String() }
+
+// UnadoptedFor is Grounding without a failover's loss, which Damage tells.
+func UnadoptedFor(db *DB) Grounding {
+	if db.OnServer() && db.Damage() != nil {
+		return Grounding{}
+	}
+	return db.Grounding()
+}
+
+// A server's tables know where they were made, so a dump that is loaded anywhere is recognised. A base backup or a disk's
+// snapshot can't be told from the original, and needs Adopt.
+
+func (tx *Tx) fromDump() (bool, error) { return tx.sql.Find(postgres.SQLRestored, nil, new(int64)) }
+
+// noteDump is part of Open, so that a start knows of a dump even if its epoch can't be written.
+func (d *DB) noteDump(ctx context.Context) error {
+	return d.View(ctx, func(tx *Tx) error {
+		loaded, err := tx.fromDump()
+		d.overwritten.Store(loaded)
+		return err
+	})
+}
+
+// moveInOnServer is MoveIn for PostgreSQL. If the database was loaded from a dump it begins an epoch, and if that fails
+// it keeps the relay off.
+func (d *DB) moveInOnServer(ctx context.Context) (Arrival, error) {
+	err := d.Update(ctx, func(tx *Tx) error {
+		loaded, err := tx.fromDump() // again: of several starts, one begins the epoch
+		if err != nil {
+			return err
+		}
+		if loaded {
+			if err := tx.adoptRestored("start"); err != nil {
+				return err
+			}
+		}
+		return TakeOver(tx)
+	})
+	a := Arrival{Copied: d.overwritten.Load()}
+	if err == nil {
+		return a, nil
+	}
+	if a.Copied {
+		d.grounded.Store(&Grounding{Ground: GroundUnrecordedDump})
+	}
+	return a, err
+}
+
+func (tx *Tx) adoptRestored(who string) error {
+	isDump, err := tx.fromDump()
+	if err != nil {
+		return err
+	}
+	if err := tx.sql.ExecAll([]string{tx.db.server().SQLAdvanceSequences(), postgres.SQLNoteRestored}); err != nil {
+		return err
+	}
+	_, err = tx.beginEpoch(epochStart{cause: ByRestore, who: who, unnoticed: !isDump})
+	return err
 }

@@ -7,6 +7,83 @@ import (
 	"comanda/store/platform"
 )
 
+// leftOpen are the outcomes of a send that don't tell whether the effect has happened, or will.
+const leftOpen = `(outcome IS NULL OR outcome = 'unknown' OR outcome = 'pending' OR outcome = 'unclear')`
+
+// IsUnknown selects the sends whose outcome is unknown. The index attempts_unknown repeats it.
+const IsUnknown = `kind = 'send' AND closed_seq = 0 AND ` + leftOpen
+
+// FromSendsInDoubt reads those of all tickets, by that index.
+const FromSendsInDoubt = `attempts /*SQLite*/ INDEXED BY attempts_unknown /*PostgreSQL*/ WHERE ` + IsUnknown
+
+const sqlHasUnknown = `SELECT 1 FROM attempts WHERE ticket_id = $1 AND ` + IsUnknown + ` LIMIT 1`
+
+// HasUnknown reports whether a ticket has a send whose outcome is unknown.
+func (tx *Tx) HasUnknown(ticket int64) (bool, error) {
+	return tx.sql.Find(sqlHasUnknown, []any{ticket}, new(int64))
+}
+
+// The same, including sends that a look-up or a person has cleared up since.
+const sqlWasSent = `SELECT 1 FROM attempts WHERE ticket_id = $1 AND kind = 'send' AND ` + leftOpen + ` LIMIT 1`
+
+// WasSent reports whether a ticket has, or once had, a send whose outcome was unknown.
+func (tx *Tx) WasSent(ticket int64) (bool, error) {
+	return tx.sql.Find(sqlWasSent, []any{ticket}, new(int64))
+}
+
+const sqlAcceptedNoMore = `UPDATE outbox SET accepted_at = NULL WHERE id = $1 AND accepted_at IS NOT NULL`
+
+const sqlCloseUnknown = `UPDATE attempts SET closed_seq = $2 WHERE ticket_id = $1 AND ` + IsUnknown
+
+// CloseUnknown notes that a look-up or a person has cleared up a ticket's unknown sends. The next send opens the key's
+// window anew.
+func (tx *Tx) CloseUnknown(ticket int64) error {
+	seq, err := tx.sql.Seq()
+	if err != nil {
+		return err
+	}
+	if err = tx.sql.Do(sqlCloseUnknown, ticket, seq); err != nil {
+		return err
+	}
+	if err = tx.sql.Do(sqlAcceptedNoMore, ticket); err != nil {
+		return err
+	}
+	return tx.hooks.Changed(ticket)
+}
+
+// EffectState is how much the attempts of a ticket that is not done tell of its effect. The advice to a person depends on it.
+type EffectState string
+
+// The states of an effect.
+const (
+	EffectPending EffectState = "accepted" // the target has accepted it, and its end is not known
+	EffectInDoubt EffectState = "in_doubt" // a send may have had an effect
+	EffectFailed  EffectState = "failed"   // the target has refused it for good, or it has failed there
+	EffectUntaken EffectState = "untaken"  // no target has taken it
+)
+
+// EffectState reads how much is known of a ticket's effect.
+func (tx *Tx) EffectState(t Ticket) (EffectState, error) {
+	if t.AcceptedAt != nil {
+		return EffectPending, nil
+	}
+	unknown, err := tx.HasUnknown(t.ID)
+	if err != nil {
+		return EffectInDoubt, err
+	}
+	if unknown {
+		return EffectInDoubt, nil
+	}
+	spent, err := tx.Spent(t.ID)
+	if err != nil {
+		return EffectFailed, err
+	}
+	if spent {
+		return EffectFailed, nil
+	}
+	return EffectUntaken, nil
+}
+
 // Past sums up a ticket's earlier sends and the state of its target. Durations are milliseconds.
 type Past struct {
 	InLedger bool // the effect is known to have happened: by the ledger, or by a send that says so

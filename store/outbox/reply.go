@@ -124,3 +124,112 @@ type Finding struct {
 
 	caused string // as in Reply
 }
+
+func (r Reply) said() Reason { return UnlessRewritten(Reason{r.Detail, r.Cause}, r.caused) }
+
+// Why is the reply's detail with its cause.
+func (r Reply) Why() Reason { return r.said().orAnswer() }
+
+// Saying returns the reply with another detail and cause.
+func (r Reply) Saying(why Reason) Reply {
+	r.Detail = why.Detail
+	r.Cause = why.Cause
+	r.caused = Caused(why)
+	return r
+}
+
+// Hiding returns the reply after hide has taken secrets out of its detail and its cause.
+func (r Reply) Hiding(hide func(string) string) Reply { return r.Saying(r.said().Hiding(hide)) }
+
+func (f Finding) said() Reason { return UnlessRewritten(Reason{f.Detail, f.Cause}, f.caused) }
+
+// Why is the finding's detail with its cause.
+func (f Finding) Why() Reason { return f.said().orAnswer() }
+
+// Saying returns the finding with another detail and cause.
+func (f Finding) Saying(why Reason) Finding {
+	f.Detail = why.Detail
+	f.Cause = why.Cause
+	f.caused = Caused(why)
+	return f
+}
+
+// Hiding returns the finding after hide has taken secrets out of its detail and its cause.
+func (f Finding) Hiding(hide func(string) string) Finding { return f.Saying(f.said().Hiding(hide)) }
+
+// Caveat is a part of a successful response that speaks against the success. Whether it counts depends on the ticket's step,
+// which a target's client does not know.
+type Caveat struct {
+	Kind     CaveatKind
+	Evidence Evidence // of the response, if the caveat counts
+	Why      Reason
+}
+
+// CaveatKind says for which tickets a Caveat counts.
+type CaveatKind int
+
+const (
+	// ReportsFailure counts unless a step's fail-when judges the response.
+	ReportsFailure CaveatKind = iota
+	// Unconfirmed counts for a step without fail-when whose success is passed on, to another step or to an on-end.
+	Unconfirmed
+	// OnlyAccepted counts for a step that has dependents.
+	OnlyAccepted
+	// OnlyAcceptedInEnvelope counts for such a step unless it has a fail-when.
+	OnlyAcceptedInEnvelope
+)
+
+// StepUse is what a run does with the success of a step. It is the zero value for an undo, and for a ticket that is no step.
+type StepUse struct {
+	HasFailWhen   bool
+	HasDependents bool // in a child, these may be steps of an ancestor
+	HasOnEnd      bool // its run has one, or an ancestor
+}
+
+// firstCaveat returns the first of some caveats that counts for a ticket.
+func firstCaveat(all []Caveat, use StepUse) (_ Caveat, found bool) {
+	for _, c := range all {
+		if c.countsFor(use) {
+			return c, true
+		}
+	}
+	return Caveat{}, false
+}
+
+func (c Caveat) countsFor(use StepUse) bool {
+	switch c.Kind {
+	case Unconfirmed:
+		return !use.HasFailWhen && (use.HasDependents || use.HasOnEnd)
+	case OnlyAccepted:
+		return use.HasDependents
+	case OnlyAcceptedInEnvelope:
+		return !use.HasFailWhen && use.HasDependents
+	}
+	return !use.HasFailWhen
+}
+
+// For returns the reply as it counts for a ticket, after its caveats.
+func (r Reply) For(use StepUse) Reply {
+	c, found := firstCaveat(r.Caveats, use)
+	if !found {
+		return r
+	}
+	r.Evidence = c.Evidence
+	r.Final = c.Evidence == Rejected
+	r.Result, r.ResultIsLost = "", false
+	return r.Saying(c.Why)
+}
+
+// For returns the finding as it counts for a ticket, after its caveats.
+func (f Finding) For(use StepUse) Finding {
+	c, found := firstCaveat(f.Caveats, use)
+	if !found {
+		return f
+	}
+	f.Lookup = Unclear
+	if c.Evidence == Accepted {
+		f.Lookup = FoundPending
+	}
+	f.Result = ""
+	return f.Saying(c.Why)
+}

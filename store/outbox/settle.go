@@ -28,15 +28,6 @@ const (
 // The same without the fence, for the build that shows why it is needed.
 const sqlDoneUnfenced = setDone + ` WHERE id IN (SELECT value FROM json_each($1)) AND $2 <> '' RETURNING id, effect_type`
 
-// The ledger is the lock of the effect: a row that is there already is not new, and nothing goes out.
-const sqlInsertLedger = `INSERT INTO ledger (effect_key, order_id, effect_type, status, created_at, how, seq)
-	SELECT idempotency_key, aggregate_id, $2, 'done', $3, $5, $4 FROM outbox WHERE ` + isAmong + `
-	ON CONFLICT (effect_key) DO NOTHING`
-
-// The tickets whose ledger row has this sequence number, one for each key.
-const sqlNewInLedger = `SELECT min(id) FROM outbox WHERE id IN (SELECT value FROM json_each($1))
-	AND EXISTS (SELECT 1 FROM ledger WHERE effect_key = idempotency_key AND seq = $2) GROUP BY +idempotency_key`
-
 const sqlInsertEffects = `INSERT INTO external_effects_log (effect_key, effect_type, order_id, occurred_at, seq)
 	SELECT idempotency_key, $2, aggregate_id, $3, $4 FROM outbox WHERE id IN (SELECT value FROM json_each($1)) ORDER BY id`
 
@@ -82,20 +73,6 @@ func (tx *Tx) SettleLocal(token string, tickets []Ticket, ledgerType string) (ma
 	return settled, tx.hooks.Done(ours, ledgerType)
 }
 
-// insertLedger writes the ledger rows of tickets and returns the tickets whose row is new. Nearly always that is all of
-// them, which the row count tells more cheaply than RETURNING.
-func (tx *Tx) insertLedger(ids []int64, ledgerType, how string, seq int64) ([]int64, error) {
-	tx.sql.Expect(len(ids))
-	n, err := tx.sql.Exec(sqlInsertLedger, db.IDList(ids), ledgerType, tx.now, seq, how)
-	if err != nil {
-		return ids, err
-	}
-	if n == int64(len(ids)) {
-		return ids, nil
-	}
-	return db.Collect(tx.sql, sqlNewInLedger, []any{db.IDList(ids), seq}, db.ScanID)
-}
-
 // markClaimedDone makes done the tickets that are still claimed under token, and returns their ids.
 func (tx *Tx) markClaimedDone(tickets []Ticket, token string, seq int64) ([]int64, error) {
 	if err := tx.hooks.BeforeDone(); err != nil {
@@ -110,6 +87,36 @@ func (tx *Tx) markClaimedDone(tickets []Ticket, token string, seq int64) ([]int6
 	}
 	tx.expectDone(tickets)
 	return tx.makeDone(text, db.IDList(idsOf(tickets)), token, tx.now, seq)
+}
+
+const (
+	sqlDoneOfType = setDone + isStillClaimed + ` AND +effect_type = $5`
+	sqlJustDone   = `SELECT id FROM outbox WHERE id IN (SELECT value FROM json_each($1)) AND +status = 'done' AND ended_seq = $2`
+)
+
+// markDoneOnFile is markClaimedDone for a file. Nearly always the tickets are of one type and all still claimed, and then
+// the row count says all that RETURNING would.
+func (tx *Tx) markDoneOnFile(tickets []Ticket, token string, seq int64) ([]int64, error) {
+	ids := idsOf(tickets)
+	list := db.IDList(ids)
+	kind := tickets[0].EffectType
+	n, err := tx.sql.Exec(sqlDoneOfType, list, token, tx.now, seq, kind)
+	if err != nil {
+		return nil, err
+	}
+	if n > 0 {
+		if err := tx.sql.Do(sqlCountDone, kind, n); err != nil {
+			return nil, err
+		}
+	}
+	if n == int64(len(ids)) {
+		return ids, nil
+	}
+	// The remaining tickets are lost, or of other types.
+	if _, err := tx.makeDone(sqlDone, list, token, tx.now, seq); err != nil {
+		return nil, err
+	}
+	return db.Collect(tx.sql, sqlJustDone, []any{list, seq}, db.ScanID)
 }
 
 // expectDone tells a draft that the next statement makes all the tickets done, since it goes on before the server has answered.

@@ -3,10 +3,10 @@ package outbox
 import (
 	"maps"
 	"slices"
-	"time"
 
 	"comanda/store/db"
 	"comanda/store/outbox/blame"
+	"comanda/store/outbox/form"
 )
 
 // Target is where the effects of one key prefix go, as the file knows it.
@@ -210,201 +210,54 @@ func (tx *Tx) targetsNamed(names ...string) (map[string]Target, error) {
 	return byName(targets), err
 }
 
-// TargetAddress is a target's address as a relay gives it at its start.
-type TargetAddress struct {
-	Name       string
-	URL        string // "" makes it real without an address: it is neither simulated nor sent
-	Credential string // compared with the one that was refused, never kept
-	Ordered    bool   // of an own effect: within an aggregate, the tickets of all such effects go out in the order of their commits
+// A shop with several gateways has a target for each, such as refund.stripe, so that one outage holds up no other. They
+// share the tickets of their family, refund, and an operator's pause of it.
 
-	Keep     time.Duration // of an own effect: for how long its finished tickets stay; 0 leaves that to the file's days
-	KeyTTL   time.Duration // of an own effect: for how long its service remembers a key
-	LookedUp bool          // of an own effect: it has a look-up, so pruning leaves its last success
+// Family is the target whose tickets a target takes: refund for refund.stripe, and any other name itself.
+func Family(target string) string { return form.Family(target) }
 
-	EffectPolicy
-}
+// SeveralGateways is the address of a family that has no lane of its own.
+const SeveralGateways = "several gateways"
 
-const sqlMakeReal = `INSERT INTO targets (name, mode, url) VALUES ($1, 'real', $2)
-	ON CONFLICT (name) DO UPDATE SET mode = 'real', url = CASE WHEN $2 = '' THEN targets.url ELSE $2 END
-	WHERE targets.mode <> 'real' OR ($2 <> '' AND targets.url <> $2)`
+// The outage or refusal of a shop's one gateway ends when it gets several: no probe would ever end it.
+const sqlFamilyHasNoLane = `UPDATE targets SET offline_since = NULL, hold_until = 0, held_since = 0, busy = 0, missed = 0, risked = 0, paused_credential = NULL
+	WHERE name = $1 AND url = '` + SeveralGateways + `'`
 
-// MakeReal makes the marked targets real for ever: an effect that a file once sent out for real is
-// never simulated. It returns the shop's targets that have an address in the file and none here; then nothing is
-// marked, unless the file MayLackSettings. A target that an answer has paused goes on with another credential or address.
-//
-// An own effect may be missing, so that a deploy can be rolled back. It stays real, so its tickets wait for a process that has it.
-func (tx *Tx) MakeReal(addresses []TargetAddress, who string) (missing []string, err error) {
-	known, err := tx.Targets()
+func (t Target) isGateway() bool { return Family(t.Name) != t.Name }
+
+func (t Target) gatewayOf(family string) bool { return t.Name != family && Family(t.Name) == family }
+
+func (tx *Tx) gateways(family string) ([]Target, error) {
+	all, err := tx.Targets()
 	if err != nil {
 		return nil, err
 	}
-	mayLack, err := tx.MayLackSettings()
-	if err != nil {
-		return nil, err
-	}
-	missing = MissingAddresses(known, addresses)
-	// A restored database may have lost its own effects with the settings. If the settings have any, they are not lost.
-	hasOwnEffect := slices.ContainsFunc(addresses, func(m TargetAddress) bool { return IsOwnEffect(m.Name) })
-	if !mayLack || hasOwnEffect {
-		missing = slices.DeleteFunc(missing, IsOwnEffect)
-	}
-	if len(missing) > 0 {
-		if !mayLack {
-			return missing, nil
-		}
-		known = nil // so no gateway is forgotten
-	}
-	if err := tx.noteSettings(missing, who); err != nil {
-		return nil, err
-	}
-	if err := tx.recordTargets(addresses, false, who); err != nil {
-		return nil, err
-	}
-	return nil, tx.forgetGateways(known, addresses, who)
+	return slices.DeleteFunc(all, func(t Target) bool { return !t.gatewayOf(family) }), nil
 }
 
-func (tx *Tx) recordTargets(addresses []TargetAddress, inLibrary bool, who string) error {
-	for _, m := range addresses {
-		if err := MakeOneReal(tx, m, who); err != nil {
-			return err
-		}
-		if err := SetOwner(tx, m, inLibrary); err != nil {
-			return err
-		}
-	}
-	if err := tx.setDelivery(addresses, who); err != nil {
-		return err
-	}
-	return tx.setOrdered(addresses, who)
-}
+// DeliveryMode is the delivery guarantee of an own effect. It decides what follows a send whose outcome is unknown.
+type DeliveryMode string
 
-// InCode is the address of a target that is a function of the running program.
-const InCode = "a Go function"
+// The delivery guarantees.
+const (
+	// ExactlyOnce is the default. A send in doubt is repeated only while the service provably remembers its key. After
+	// that it is looked up, or left to a person.
+	ExactlyOnce DeliveryMode = ""
+	// AtLeastOnce repeats a send in doubt under the same key, however old it is, until the retry budget is spent.
+	AtLeastOnce DeliveryMode = "at-least-once"
+)
 
-// MissingAddresses lists the known targets that have an address in the file and none among addresses. A function or a workflow
-// is never missed, since an older and a newer program run side by side while one replaces the other. Nor is a library's effect.
-func MissingAddresses(known []Target, addresses []TargetAddress) (missing []string) {
-	for _, t := range known {
-		if t.isGateway() { // see forgetGateways
-			continue
-		}
-		hasURL := t.Address != "" && t.Address != InCode && t.Address != InWorkflow
-		inFile := t.Real() && hasURL && !t.inLibrary
-		given := slices.ContainsFunc(addresses, func(m TargetAddress) bool { return m.Name == t.Name && m.URL != "" })
-		if inFile && !given {
-			missing = append(missing, t.Name)
-		}
-	}
-	return missing
-}
+// atLeastOnceEffects selects the names of those effects. An own effect's name is also the type of its tickets.
+const atLeastOnceEffects = `SELECT name FROM targets WHERE delivery = '` + string(AtLeastOnce) + `'`
 
-// A start tries an offline target at once.
-const sqlProbeAtStart = `UPDATE targets SET probe_at = 0 WHERE name = $1 AND paused IS NULL AND probe_at <> 0`
+// IsAtLeastOnce selects their tickets.
+const IsAtLeastOnce = `EXISTS (` + atLeastOnceEffects + ` AND name = effect_type)`
 
-// MakeOneReal is MakeReal for one target, whatever addresses the file knows.
-func MakeOneReal(tx *Tx, m TargetAddress, who string) error {
-	before, err := tx.Target(m.Name)
-	if err != nil {
-		return err
+// DeliveryOf returns the delivery mode of a ticket's effect.
+func (tx *Tx) DeliveryOf(t Ticket) (DeliveryMode, error) {
+	if !IsOwnEffect(t.EffectType) {
+		return ExactlyOnce, nil
 	}
-	address := Address(m.Name, m.URL)
-	n, err := tx.sql.Exec(sqlMakeReal, m.Name, address)
-	if err != nil {
-		return err
-	}
-	if n > 0 {
-		if err := LogAs(tx, who, LogTargetReal, m.Name, address); err != nil {
-			return err
-		}
-	}
-	if _, err := tx.sql.Exec(sqlFamilyHasNoLane, m.Name); err != nil {
-		return err
-	}
-	if _, err := tx.sql.Exec(sqlProbeAtStart, m.Name); err != nil {
-		return err
-	}
-	if before.rateSetting != "" { // this start may bring another rate
-		if err := tx.NoteHeldByRate(m.Name, ""); err != nil {
-			return err
-		}
-	}
-	hasMoved := before.url != "" && m.URL != "" && !before.IsAt(address)
-	if err := tx.noteKeyLifetime(m, hasMoved); err != nil {
-		return err
-	}
-	if hasMoved {
-		return tx.leaveAddress(before, who)
-	}
-	if !before.pausedForOther(m.Credential) {
-		return nil
-	}
-	return tx.resume(m.Name, who, "started with another credential", Says("other_credential"))
-}
-
-const sqlTargetLocal = `UPDATE targets SET mode = 'lab', url = '', paused = NULL, paused_at = NULL, paused_why = '', paused_cause = '', paused_cause_args = '',
-	paused_credential = NULL, probe_at = 0, hold_until = 0, offline_since = NULL, proven_url = '', missed = 0, risked = 0, held_since = 0, busy = 0,
-	delivery = '' WHERE name = $1 AND mode = 'real'`
-
-// TargetLocal undoes MakeReal: from now on the effect is simulated. False means that it was not real.
-func (tx *Tx) TargetLocal(name, who string) (bool, error) {
-	before, err := tx.Target(name)
-	if err != nil {
-		return false, err
-	}
-	n, err := tx.sql.Exec(sqlTargetLocal, name)
-	if err != nil {
-		return false, err
-	}
-	if n == 0 {
-		return false, nil
-	}
-	if before.Address == InWorkflow { // a run is never simulated, so its tickets are of an unknown type from now on
-		tx.wake = true
-		return true, LogAs(tx, who, LogTargetRemoved, name, InWorkflow)
-	}
-	gateways, err := tx.gateways(name)
-	if err != nil {
-		return false, err
-	}
-	if err := tx.forgetGateways(gateways, nil, who); err != nil {
-		return false, err
-	}
-	tx.wake = true
-	return true, tx.LogAct(OperatorAction{Who: who, Code: LogTargetLocal, Subject: name,
-		Detail: "from now on its effects are simulated in this file", Args: Says("simulated")})
-}
-
-// By operator_log_subject.
-const sqlMadeLocal = `SELECT name FROM targets WHERE mode = 'lab' AND EXISTS (SELECT 1 FROM operator_log WHERE subject = name AND act = '` + string(LogTargetLocal) + `')`
-
-// MadeLocal names the targets that are simulated because an operator said so.
-func (tx *Tx) MadeLocal() ([]string, error) {
-	return db.Collect(tx.sql, sqlMadeLocal, nil, db.ScanText)
-}
-
-// LabSubject is the subject of LogMadeLab.
-const LabSubject = "database"
-
-// MakeLab makes a throwaway file, such as a private copy of a shop's, one that sends nothing: every target is local, and
-// nothing is paused. Its refunds are simulated even beside a source.
-func (tx *Tx) MakeLab(who string) error {
-	if err := LogAs(tx, who, LogMadeLab, LabSubject, ""); err != nil {
-		return err
-	}
-	if _, err := tx.sql.Exec(sqlNoHome); err != nil { // it runs on any machine
-		return err
-	}
-	targets, err := tx.Targets()
-	if err != nil {
-		return err
-	}
-	for _, t := range targets {
-		if _, err := tx.TargetLocal(t.Name, who); err != nil {
-			return err
-		}
-		if err := tx.ResumeTarget(t.Name, who); err != nil {
-			return err
-		}
-	}
-	return tx.Pause(false, who)
+	target, err := tx.Target(t.EffectType)
+	return target.Delivery, err
 }

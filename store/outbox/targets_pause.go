@@ -1,6 +1,14 @@
 package outbox
 
-import "time"
+import (
+	"bytes"
+	"crypto/sha256"
+	"math"
+	"slices"
+	"time"
+
+	"comanda/store/db"
+)
 
 const sqlPauseTarget = `INSERT INTO targets (name, paused, paused_at, paused_credential, paused_why, paused_cause, paused_cause_args, probe_at)
 	VALUES ($1, $2, $3, $4, $5, $6, $7, 0)
@@ -150,5 +158,156 @@ func (tx *Tx) EndWaits(name, who string) (bool, error) {
 	return true, LogSaying(tx, who, "target resumed", name, "its wait was ended", Says("wait_ended"))
 }
 
+// resumeGateways resumes the gateways of a family, but for those that an operator has paused by their own name.
+func (tx *Tx) resumeGateways(family, who string) (waited bool, err error) {
+	all, err := tx.gateways(family)
+	if err != nil {
+		return false, err
+	}
+	for _, t := range all {
+		if t.pausedByOperator() {
+			continue
+		}
+		ended, err := tx.EndWaits(t.Name, who)
+		waited = waited || ended
+		if err != nil {
+			return waited, err
+		}
+	}
+	return waited, nil
+}
+
 // LongUnreachable is how long a target may be paused by an operator, offline or held, before that is worth an alert.
 const LongUnreachable = 15 * time.Minute
+
+// A target's troubles were met with one credential and at one address. They say nothing about another.
+
+func fingerprint(credential string) []byte {
+	sum := sha256.Sum256([]byte("comanda credential\x00" + credential))
+	return sum[:]
+}
+
+// pausedForOther reports whether the target is paused because it refused another credential than this one.
+func (t Target) pausedForOther(credential string) bool {
+	return t.pausedByAnswer() && !bytes.Equal(t.credential, fingerprint(credential))
+}
+
+// ResumeWithCredential ends the pause of a target that has refused another credential than this one. A process whose
+// address is no longer the target's ends none.
+func (tx *Tx) ResumeWithCredential(name, address, credential string) error {
+	t, err := tx.Target(name)
+	if err != nil {
+		return err
+	}
+	if !t.IsAt(address) || !t.pausedForOther(credential) {
+		return nil
+	}
+	return tx.resume(name, "relay", "its credential has changed", Says("credential_changed"))
+}
+
+const sqlLeaveAddress = `UPDATE targets SET offline_since = NULL, missed = 0, risked = 0, unsent = 0, probe_at = 0, hold_until = 0, held_since = 0,
+	busy = 0, cautious = 0 WHERE name = $1`
+
+// leaveAddress ends the pause, the outage and the hold that a target's old address has caused. An operator's pause stands.
+func (tx *Tx) leaveAddress(old Target, who string) error {
+	if _, err := tx.sql.Exec(sqlLeaveAddress, old.Name); err != nil {
+		return err
+	}
+	if err := tx.endSlowWaits(old.Name); err != nil {
+		return err
+	}
+	tx.wake = true
+	if !old.pausedByAnswer() {
+		return nil
+	}
+	return tx.resume(old.Name, who, "started with another address", Says("other_address"))
+}
+
+// rateMarkLasts is how long a mark counts unless its relay renews it, since that relay may have died.
+const rateMarkLasts = 2 * time.Minute
+
+const sqlNoteHeldByRate = `UPDATE targets SET rate_setting = $2, rate_noted_at = $3 WHERE name = $1`
+
+// NoteHeldByRate records that a target's rate holds its tickets back just now. setting names the rate with its value, as
+// a person writes it; "" says that it holds none back any more. Only pages read the mark, and no rule does.
+func (tx *Tx) NoteHeldByRate(name, setting string) error {
+	return tx.sql.Do(sqlNoteHeldByRate, name, setting, tx.now)
+}
+
+// HeldByRate returns the setting of the rate that holds the target's tickets back, or "" if none does.
+func (t Target) HeldByRate(now int64) string {
+	age := time.Duration(now-t.rateNotedAt) * time.Millisecond
+	isRecent := age.Abs() < rateMarkLasts // a mark from the future was dated by a clock that has been set since
+	if !isRecent || !t.Real() || t.State(now) != TargetUp {
+		return ""
+	}
+	return t.rateSetting
+}
+
+// No index has all attempts of a target, so RecentRequests reads those of all targets, from the newest back.
+const (
+	recentPage      = 100
+	mostRecentPages = 100
+)
+
+// One page of attempts, by the primary key.
+const sqlAttemptsBefore = `SELECT id, target, boot, boot_ms, begun_at, clock_synchronised FROM attempts WHERE id < $1 ORDER BY id DESC LIMIT $2`
+
+type datedAttempt struct {
+	stamp
+	id     int64
+	target string // "" if the row is a note, and no request
+}
+
+func scanDatedAttempt(scan func(...any) error, a *datedAttempt) error {
+	return scan(&a.id, &a.target, &a.boot, &a.bootMS, &a.wall, &a.synchronised)
+}
+
+// RecentRequests returns the ages of a target's requests that began within a time: the newest first, and no more than most.
+// In doubt it counts too many and too young, so that a rate which goes by it is kept.
+func (tx *Tx) RecentRequests(target string, within time.Duration, most int) ([]time.Duration, error) {
+	var ages []time.Duration
+	var reached time.Duration // the age of the last request that was read, of any target
+	before := int64(math.MaxInt64)
+	for range mostRecentPages {
+		page, err := db.Collect(tx.sql, sqlAttemptsBefore, []any{before, recentPage}, scanDatedAttempt)
+		if err != nil {
+			return nil, err
+		}
+		for _, a := range page {
+			before = a.id
+			if a.target == "" {
+				continue
+			}
+			reached = time.Duration(min(tx.leastAge(a.stamp), within.Milliseconds()+1)) * time.Millisecond // centuries would overflow
+			if a.target == target && reached < within {
+				ages = append(ages, reached)
+			}
+		}
+		isLastPage := len(page) < recentPage
+		if isLastPage || reached >= within || len(ages) >= most {
+			return youngest(ages, most), nil
+		}
+	}
+	// The rows that were not read may all be this target's.
+	unread := slices.Repeat([]time.Duration{reached}, most)
+	return youngest(append(ages, unread...), most), nil
+}
+
+func youngest(ages []time.Duration, most int) []time.Duration {
+	slices.Sort(ages)
+	return ages[:min(len(ages), most)]
+}
+
+// leastAge is how many milliseconds have surely passed since a moment.
+func (tx *Tx) leastAge(then stamp) int64 {
+	age, proof := tx.ageOf(then)
+	if proof == AgeProven {
+		return age
+	}
+	boot, up := tx.boot()
+	if boot == "" { // this machine has only its wall clock
+		return max(0, tx.now-then.wall)
+	}
+	return up // the moment lies before this boot
+}

@@ -1,12 +1,10 @@
 package outbox
 
 import (
-	"cmp"
 	"fmt"
-	"math"
-	"slices"
 
 	"comanda/store/db"
+	"comanda/store/outbox/form"
 )
 
 // Ticket is one row of the outbox. The pointers are nil where the column is NULL.
@@ -45,6 +43,45 @@ type Ticket struct {
 	RawTraceparent *string `json:"-"` // only a claim reads it
 }
 
+// Work is the part of a ticket that an effect is given.
+type Work struct {
+	AggregateID string
+	Payload     string // JSON text as it lies in the outbox
+	EffectKey   string // the idempotency key: the same at every try
+}
+
+// Version changes whenever a relay or a person touches the ticket. An act that names the version that a person saw can't
+// hit a later state.
+func (t Ticket) Version() string { return fmt.Sprintf("%s.%d.%d", t.Status, t.Attempts, t.EndedSeq) }
+
+// Why is the ticket's detail with its cause.
+func (t Ticket) Why() Reason { return Reason{t.Detail, t.Cause} }
+
+// Replaced reports whether a refund was discarded while its return stands, since that is paid otherwise.
+func (t Ticket) Replaced() bool { return t.discardedFor(CauseReplaced) }
+
+// Cancelled reports whether a line was discarded because a person cancelled it or its order.
+func (t Ticket) Cancelled() bool { return t.discardedFor(CauseCancelled) }
+
+// Withdrawn reports whether a rule's ticket was discarded because its cause failed after it had been done, or any
+// ticket because its part refund was undone.
+func (t Ticket) Withdrawn() bool {
+	return t.discardedFor(CauseWithdrawn) || t.discardedFor(CauseUndone)
+}
+
+// discardedFor is false for a ticket with a warning: that one has happened after all.
+func (t Ticket) discardedFor(code CauseCode) bool {
+	return t.Status == StatusDiscarded && t.Cause == Cause{Code: code}
+}
+
+// Traceparent is the W3C trace context of a claimed ticket, or "" if it has none that is valid.
+func (t Ticket) Traceparent() string {
+	if t.RawTraceparent == nil {
+		return ""
+	}
+	return form.Traceparent(*t.RawTraceparent)
+}
+
 // TicketColumns are those that ScanTicket reads.
 const TicketColumns = `id, aggregate_id, effect_type, coalesce(payload, ''), ` + AfterPayload
 
@@ -67,137 +104,6 @@ func ScanTicket(scan func(...any) error, t *Ticket) error {
 	return err
 }
 
-// TicketFilter chooses tickets; an empty field chooses all.
-type TicketFilter struct {
-	Status      string
-	EffectType  string
-	AggregateID string
-	Before      int64 // only ids below this one; 0 means from the newest on
-	Limit       int
-	// Unscheduled leaves the tickets that are scheduled for later out of a list of pending ones.
-	Unscheduled bool
-	// Scheduled keeps only those in a list of pending ones, and HeldBack only the ones that wait for another ticket.
-	Scheduled, HeldBack bool
-	Key                 string // the idempotency key
-	// Brief leaves out payloads of more than 64 KiB, which are then not even read, and shortens other texts of more than 4 KiB.
-	Brief bool
-}
-
-// The lists of tickets run newest first. $1 is the id below which they begin, $2 the effect type, $3 the limit.
-// Each chooses its ids in an index and then reads those rows alone, so that it does not matter where among two million
-// they lie. A partial index serves only a query that repeats its predicate as a literal.
-const (
-	ticketsWhere = TicketColumns + ` FROM outbox WHERE id IN (SELECT id FROM outbox WHERE `
-	newest       = ` ORDER BY id DESC LIMIT $3) ORDER BY id DESC`
-	// The indexes of pending and claimed tickets are not ordered by id, so all are read and the newest kept. The plus keeps
-	// SQLite from walking the primary key past all finished tickets.
-	newestOpen = ` AND +id < $1 ORDER BY +id DESC LIMIT $3) ORDER BY id DESC`
-	// The index outbox_effect_type has the first condition in SQLite, and the second in PostgreSQL.
-	ofType = `effect_type <> '' AND length(effect_type) > 0 AND effect_type = $2`
-	// AndAside adds the condition for tickets that are dead, discarded or in review, by outbox_aside.
-	AndAside = ` AND status <> 'pending' AND status <> 'processing' AND status <> 'done'`
-)
-
-// TicketLists are the choices of ids by state, without an effect type and with one. Most tickets are done, so the newest
-// done ones are found by walking back past the others.
-var TicketLists = map[string]struct{ All, OfType string }{
-	"": {
-		`SELECT ` + ticketsWhere + `id < $1 AND $2 = ''` + newest,
-		`SELECT ` + ticketsWhere + ofType + ` AND id < $1` + newest,
-	},
-	StatusDone: {
-		`SELECT ` + ticketsWhere + `status = 'done' AND id < $1 AND $2 = ''` + newest,
-		`SELECT ` + ticketsWhere + `status = 'done' AND ` + ofType + ` AND id < $1` + newest,
-	},
-	StatusPending: {
-		`SELECT ` + ticketsWhere + `status = 'pending' AND $2 = ''` + newestOpen,
-		`SELECT ` + ticketsWhere + `status = 'pending' AND effect_type = $2` + newestOpen,
-	},
-	StatusProcessing: {
-		`SELECT ` + ticketsWhere + `status = 'processing' AND $2 = ''` + newestOpen,
-		`SELECT ` + ticketsWhere + `status = 'processing' AND +effect_type = $2` + newestOpen,
-	},
-	StatusDead: {
-		`SELECT ` + ticketsWhere + `status = 'dead' AND id < $1 AND $2 = ''` + newest,
-		`SELECT ` + ticketsWhere + `status = 'dead' AND effect_type = $2 AND id < $1` + AndAside + newest,
-	},
-	StatusReview: {
-		`SELECT ` + ticketsWhere + `status = 'review' AND id < $1 AND $2 = ''` + newest,
-		`SELECT ` + ticketsWhere + `status = 'review' AND effect_type = $2 AND id < $1` + AndAside + newest,
-	},
-	StatusDiscarded: {
-		`SELECT ` + ticketsWhere + `status = 'discarded' AND id < $1 AND $2 = ''` + newest,
-		`SELECT ` + ticketsWhere + `status = 'discarded' AND effect_type = $2 AND id < $1` + AndAside + newest,
-	},
-}
-
-// An order has few tickets, by outbox_order_id: the rest is chosen among them.
-const sqlTicketsOrder = `SELECT ` + TicketColumns + ` FROM outbox WHERE aggregate_id = $4 AND id < $1 AND ($2 = '' OR effect_type = $2)
-	AND ($5 = '' OR status = $5) ORDER BY id DESC LIMIT $3`
-
-const sqlUnscheduled = `SELECT ` + ticketsWhere + `status = 'pending' AND ($2 = '' OR effect_type = $2) AND ($4 = '' OR aggregate_id = $4)
-	AND NOT (` + ScheduledAfter + `$5)` + newestOpen
-
-const (
-	pendingOfFilter  = ticketsWhere + `status = 'pending' AND ($2 = '' OR effect_type = $2) AND ($4 = '' OR aggregate_id = $4) AND `
-	sqlOnlyScheduled = `SELECT ` + pendingOfFilter + ScheduledAfter + `$5` + newestOpen
-	sqlOnlyHeldBack  = `SELECT ` + pendingOfFilter + HeldBack + newestOpen
-)
-
-// IsStatus reports whether s is one of the six states of a ticket.
-func IsStatus(s string) bool { return slices.Contains(anyState, s) }
-
-// By the unique index of the keys.
-const sqlTicketsKey = `SELECT ` + TicketColumns + ` FROM outbox WHERE idempotency_key = $1 AND +id < $2
-	AND ($3 = '' OR effect_type = $3) AND ($4 = '' OR aggregate_id = $4) AND ($5 = '' OR status = $5)`
-
-// Tickets lists tickets newest first; of a state that does not exist there are none.
-func (tx *Tx) Tickets(f TicketFilter) ([]Ticket, error) {
-	if f.Status != "" && !IsStatus(f.Status) {
-		return []Ticket{}, nil
-	}
-	walksBack := f.Status == StatusDone && f.AggregateID == "" && f.Key == ""
-	if walksBack { // not past two million for nothing
-		n, err := tx.doneOf(f.EffectType)
-		if err != nil {
-			return []Ticket{}, err
-		}
-		if n == 0 {
-			return []Ticket{}, nil
-		}
-	}
-	text, args := f.query(tx.now)
-	return tx.readTickets(text, args, f.Brief)
-}
-
-// query returns the statement that reads the TicketColumns of the filter's tickets.
-func (f TicketFilter) query(now int64) (text string, args []any) {
-	before := cmp.Or(f.Before, math.MaxInt64)
-	switch {
-	case f.Key != "":
-		return sqlTicketsKey, []any{f.Key, before, f.EffectType, f.AggregateID, f.Status}
-	case f.Unscheduled && f.Status == StatusPending:
-		return sqlUnscheduled, []any{before, f.EffectType, f.Limit, f.AggregateID, now}
-	case f.Scheduled && f.Status == StatusPending:
-		return sqlOnlyScheduled, []any{before, f.EffectType, f.Limit, f.AggregateID, now}
-	case f.HeldBack && f.Status == StatusPending:
-		return sqlOnlyHeldBack, []any{before, f.EffectType, f.Limit, f.AggregateID}
-	case f.AggregateID != "":
-		return sqlTicketsOrder, []any{before, f.EffectType, f.Limit, f.AggregateID, f.Status}
-	case f.EffectType != "":
-		return TicketLists[f.Status].OfType, []any{before, f.EffectType, f.Limit}
-	}
-	return TicketLists[f.Status].All, []any{before, f.EffectType, f.Limit}
-}
-
-const sqlDoneOf = `SELECT coalesce(sum(n), 0) FROM ticket_counts WHERE status = 'done' AND ($1 = '' OR effect_type = $1)`
-
-// doneOf is how many tickets of a type are done, or of all.
-func (tx *Tx) doneOf(effectType string) (n int64, err error) {
-	_, err = tx.sql.Find(sqlDoneOf, []any{effectType}, &n)
-	return n, err
-}
-
 const sqlTicket = `SELECT ` + TicketColumns + ` FROM outbox WHERE id = $1`
 
 // Ticket returns one ticket.
@@ -212,154 +118,59 @@ func (tx *Tx) Ticket(id int64) (Ticket, error) {
 	return t, nil
 }
 
-// Attempt is one send, one lookup, or one claim that came to something without either.
-type Attempt struct {
-	ID         int64   `json:"id"`
-	TicketID   int64   `json:"ticket_id"`
-	Number     int64   `json:"number"` // which claim of its ticket made it, from 1: the log's "attempt"
-	Kind       string  `json:"kind"`   // "claim", "send" or "lookup"
-	ClaimToken string  `json:"claim_token"`
-	Target     string  `json:"target"`
-	Address    string  `json:"address"`
-	BegunAt    int64   `json:"begun_at"`
-	EndedAt    *int64  `json:"ended_at"`
-	Outcome    *string `json:"outcome"` // nil until the attempt ends
-	HTTPStatus int64   `json:"http_status"`
-	Receipt    string  `json:"receipt"` // the target's own id of the effect
-	Detail     string  `json:"detail"`
-	Seq        int64   `json:"seq"`
-	EndedSeq   int64   `json:"ended_seq"`
-	ClosedSeq  int64   `json:"closed_seq"` // not 0: its outcome was cleared up
+const sqlTicketByKey = `SELECT ` + TicketColumns + ` FROM outbox WHERE idempotency_key = $1`
 
-	cause Cause // of Detail; none in a row from before schema step 54
+// TicketByKey returns the ticket that has an idempotency key, if there is one.
+func TicketByKey(tx *Tx, key string) (Ticket, bool, error) {
+	return db.First(tx.sql, sqlTicketByKey, []any{key}, ScanTicket)
 }
 
-// Why is the attempt's detail with its cause. Some outcomes are their own cause.
-func (a Attempt) Why() Reason {
-	switch {
-	case a.cause.Code != "" || a.Outcome == nil:
-		return Reason{a.Detail, a.cause}
-	case a.Presumed():
-		return NewReason(a.Detail, CausePerhapsSent)
-	case *a.Outcome == "crashed":
-		return NewReason(a.Detail, CauseNoted, "kind", "crashed")
-	case *a.Outcome == "interrupted":
-		return NewReason(a.Detail, CauseNoted, "kind", "interrupted")
-	}
-	return Reason{Detail: a.Detail}
+// TicketLater is TicketByKey for a ticket that a draft has added: see [db.Tx.Later].
+func TicketLater(tx *Tx, t *Ticket, key string) error {
+	return tx.sql.Later(sqlTicketByKey, []any{key}, func(scan func(...any) error) error { return ScanTicket(scan, t) })
 }
-
-const (
-	// AttemptColumns are those that ScanAttempt reads.
-	AttemptColumns = attemptFacts + `, cause, cause_args`
-	// OldAttemptColumns stand in for them in a database from before schema step 54.
-	OldAttemptColumns = attemptFacts + `, '', ''`
-
-	attemptFacts = `id, ticket_id, number, kind, claim_token, target, address, begun_at, ended_at, outcome, http_status, receipt, detail,
-	seq, ended_seq, closed_seq`
-)
-
-// ScanAttempt reads a row of AttemptColumns.
-func ScanAttempt(scan func(...any) error, a *Attempt) error {
-	err := scan(&a.ID, &a.TicketID, &a.Number, &a.Kind, &a.ClaimToken, &a.Target, &a.Address, &a.BegunAt, &a.EndedAt, &a.Outcome,
-		&a.HTTPStatus, &a.Receipt, &a.Detail, &a.Seq, &a.EndedSeq, &a.ClosedSeq, (*string)(&a.cause.Code), (*string)(&a.cause.Args))
-	target := cmp.Or(a.Target, LedgerRefund) // a claim names no target
-	a.Detail = Redact(target, a.Address, a.Detail)
-	a.cause.Args = RedactArgs(target, a.Address, a.cause.Args)
-	a.Address = Redact(a.Target, a.Address, a.Address)
-	return err
-}
-
-const sqlAttempts = `SELECT ` + AttemptColumns + ` FROM attempts WHERE ticket_id = $1 ORDER BY id`
-
-// Attempts lists a ticket's attempts in the order in which they began.
-func (tx *Tx) Attempts(ticketID int64) ([]Attempt, error) {
-	all, err := db.Collect(tx.sql, sqlAttempts, []any{ticketID}, ScanAttempt)
-	claims := map[string]bool{}
-	for i, a := range all {
-		claims[a.ClaimToken] = true
-		if a.Number == 0 { // written before attempts had numbers
-			all[i].Number = int64(len(claims))
-		}
-	}
-	return all, err
-}
-
-const sqlInsertAttempt = `INSERT INTO attempts (ticket_id, claim_token, begun_at, ended_at, outcome, seq, ended_seq, detail, cause, cause_args)
-	VALUES ($1, $2, $3, $3, $4, $5, $5, $6, $7, $8)`
-
-// noteAttempt writes down a try that has ended.
-func (tx *Tx) noteAttempt(ticketID int64, token, outcome string, why Reason) error {
-	seq, err := tx.sql.Seq()
-	if err != nil {
-		return err
-	}
-	_, err = tx.sql.Exec(sqlInsertAttempt, why.after(ticketID, token, tx.now, outcome, seq)...)
-	return err
-}
-
-// LedgerRow is one effect that happened.
-type LedgerRow struct {
-	EffectKey   string `json:"effect_key"`
-	AggregateID string `json:"order_id"`
-	EffectType  string `json:"effect_type"`
-	Status      string `json:"status"`
-	CreatedAt   int64  `json:"created_at"`
-	How         string `json:"how"`
-	Seq         int64  `json:"seq"`
-}
-
-// LedgerColumns are those that ScanLedger reads.
-const LedgerColumns = `effect_key, order_id, effect_type, status, created_at, how, seq`
-
-// ScanLedger reads a row of LedgerColumns.
-func ScanLedger(scan func(...any) error, l *LedgerRow) error {
-	return scan(&l.EffectKey, &l.AggregateID, &l.EffectType, &l.Status, &l.CreatedAt, &l.How, &l.Seq)
-}
-
-// By key, since the ledger is clustered by it and a key never changes.
-const sqlLedgerPage = `SELECT ` + LedgerColumns + ` FROM ledger WHERE effect_key > $1 ORDER BY effect_key LIMIT $2`
-
-// Ledger lists the ledger by key, beginning after the given one.
-func (tx *Tx) Ledger(afterKey string, limit int) ([]LedgerRow, error) {
-	return db.Collect(tx.sql, sqlLedgerPage, []any{afterKey, limit}, ScanLedger)
-}
-
-const sqlLedgerOfKey = `SELECT ` + LedgerColumns + ` FROM ledger WHERE effect_key = $1`
-
-// LedgerOfKey returns the ledger's row for an idempotency key. It outlasts a ticket that is pruned.
-func (tx *Tx) LedgerOfKey(key string) (LedgerRow, bool, error) {
-	return db.First(tx.sql, sqlLedgerOfKey, []any{key}, ScanLedger)
-}
-
-// EffectRow is one effect that went out into the lab's world.
-type EffectRow struct {
-	ID          int64  `json:"id"`
-	EffectKey   string `json:"effect_key"`
-	EffectType  string `json:"effect_type"`
-	AggregateID string `json:"order_id"`
-	OccurredAt  int64  `json:"occurred_at"`
-	Seq         int64  `json:"seq"`
-}
-
-// EffectColumns are those that ScanEffect reads.
-const EffectColumns = `id, effect_key, effect_type, order_id, occurred_at, seq`
-
-// ScanEffect reads a row of EffectColumns.
-func ScanEffect(scan func(...any) error, e *EffectRow) error {
-	return scan(&e.ID, &e.EffectKey, &e.EffectType, &e.AggregateID, &e.OccurredAt, &e.Seq)
-}
-
-const sqlEffectsPage = `SELECT ` + EffectColumns + ` FROM external_effects_log WHERE $1 = 0 OR id < $1 ORDER BY id DESC LIMIT $2`
-
-// Effects lists the effects of the lab's world newest first, below the given id; 0 means all.
-func (tx *Tx) Effects(before int64, limit int) ([]EffectRow, error) {
-	return db.Collect(tx.sql, sqlEffectsPage, []any{before, limit}, ScanEffect)
-}
-
-// Version changes whenever a relay or a person touches the ticket. An act that names the version that a person saw can't
-// hit a later state.
-func (t Ticket) Version() string { return fmt.Sprintf("%s.%d.%d", t.Status, t.Attempts, t.EndedSeq) }
 
 // SQLOrderTickets lists the tickets of order $1, oldest first.
 const SQLOrderTickets = `SELECT ` + TicketColumns + ` FROM outbox WHERE aggregate_id = $1 ORDER BY id`
+
+// A payload may have any size, so whatever reads many tickets leaves the long ones out. Neither database reads a text for
+// octet_length.
+
+// briefColumns are TicketColumns without a long payload, and then its size.
+const (
+	// IsLongPayload selects a payload that lists leave out.
+	IsLongPayload = `octet_length(payload) > 65536`
+	briefColumns  = `id, aggregate_id, effect_type, CASE WHEN ` + IsLongPayload + ` THEN '' ELSE coalesce(payload, '') END, ` + AfterPayload + `,
+	CASE WHEN ` + IsLongPayload + ` THEN octet_length(payload) ELSE 0 END`
+)
+
+// ScanBrief reads a row of TicketColumns that the size of an omitted payload follows.
+func ScanBrief(scan func(...any) error, t *Ticket) error {
+	return ScanTicket(func(into ...any) error { return scan(append(into, &t.PayloadOmitted)...) }, t)
+}
+
+// Lists of open tickets, and of the acts that they allow, read up to a thousand at once. They need the payloads of refunds and stock, whose
+// money and articles count. Of any other they show no more than an article that a rule has copied into it.
+const (
+	isNeedless = `octet_length(payload) > 4096 AND effect_type || '' NOT IN ('` + TicketIssueRefund + `', '` + TicketPartRefund + `', '` +
+		TicketInventorySync + `', '` + TicketInventoryRelease + `')`
+	// LightPayload is the payload of a row of outbox, or '' for one of an own effect that has more than 4 KiB.
+	LightPayload = `CASE WHEN ` + isNeedless + ` THEN '' ELSE coalesce(payload, '') END`
+	// LightColumns are the columns for ScanBrief with a LightPayload.
+	LightColumns = `id, aggregate_id, effect_type, ` + LightPayload + `, ` + AfterPayload + `,
+	CASE WHEN ` + isNeedless + ` THEN octet_length(payload) ELSE 0 END`
+
+	sqlLightTicket = `SELECT ` + LightColumns + ` FROM outbox WHERE id = $1`
+)
+
+// LightTicket is Ticket for a caller that reads many. It leaves out an own effect's payload of more than 4 KiB.
+func (tx *Tx) LightTicket(id int64) (Ticket, error) {
+	t, found, err := db.First(tx.sql, sqlLightTicket, []any{id}, ScanBrief)
+	if err != nil {
+		return t, err
+	}
+	if !found {
+		return t, ErrNotFound
+	}
+	return t, nil
+}

@@ -1,11 +1,14 @@
 package outbox
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"time"
 
 	"comanda/store/db"
+	"comanda/store/outbox/form"
+	"comanda/store/outbox/guest"
 )
 
 // NewTicket is a ticket as the director writes it.
@@ -17,6 +20,29 @@ type NewTicket struct {
 	NotBefore   time.Time // it waits until then; the zero time or a past one means at once
 
 	Traceparent string // of W3C Trace Context; a malformed one is left out
+}
+
+// CheckTicketKey refuses a key by which an effect would be lost or doubled. ledgerType is the ledger's name for n's effect.
+func CheckTicketKey(n NewTicket, ledgerType string) error {
+	asked, err := formOf(n)
+	if err != nil {
+		return err
+	}
+	return form.CheckKey(asked, ledgerType)
+}
+
+// SameTicket reports whether n repeats t, the ticket that has its key: see [form.Same].
+func SameTicket(n NewTicket, t Ticket, now time.Time) bool {
+	asked, err := formOf(n)
+	if err != nil {
+		return false
+	}
+	return form.Same(asked, form.Ticket{AggregateID: t.AggregateID, EffectType: t.EffectType, Payload: t.Payload, NotBefore: t.NotBefore}, now)
+}
+
+func formOf(n NewTicket) (form.Ticket, error) {
+	notBefore, err := n.NotBeforeMS()
+	return form.Ticket{AggregateID: n.AggregateID, EffectType: n.EffectType, Payload: n.Payload, Key: n.Key, NotBefore: notBefore}, err
 }
 
 const sqlInsertTickets = `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status, created_at, seq)
@@ -114,14 +140,115 @@ func (tx *Tx) insertRows(text string, tickets []NewTicket) (int64, error) {
 	return n, tx.hooks.Inserted(tickets, first)
 }
 
-const sqlTicketByKey = `SELECT ` + TicketColumns + ` FROM outbox WHERE idempotency_key = $1`
+const sqlInsertDeadLetter = `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key, status, created_at, processed_at,
+	seq, ended_seq, detail, cause, cause_args) VALUES ($7, $8, $9, $1, 'dead', $2, $2, $3, $3, $4, $5, $6)`
 
-// TicketByKey returns the ticket that has an idempotency key, if there is one.
-func TicketByKey(tx *Tx, key string) (Ticket, bool, error) {
-	return db.First(tx.sql, sqlTicketByKey, []any{key}, ScanTicket)
+// InsertDeadLetter adds a ticket that is never sent, under a new key. It stands for input that could not become a ticket.
+func InsertDeadLetter(tx *Tx, t NewTicket, why Reason) error {
+	seq, err := tx.sql.Seq()
+	if err != nil {
+		return err
+	}
+	return tx.sql.Do(sqlInsertDeadLetter, append(why.after(t.Key, tx.now, seq), t.AggregateID, t.EffectType, t.Payload)...)
 }
 
-// TicketLater is TicketByKey for a ticket that a draft has added: see [db.Tx.Later].
-func TicketLater(tx *Tx, t *Ticket, key string) error {
-	return tx.sql.Later(sqlTicketByKey, []any{key}, func(scan func(...any) error) error { return ScanTicket(scan, t) })
+// The sequence number tells a new ticket from one that had the key before.
+const sqlSetTraceparent = `UPDATE outbox SET traceparent = $3 WHERE idempotency_key = $1 AND seq = $2`
+
+// setTraceparents follows an insert, so that a ticket without one pays nothing for the column.
+func (tx *Tx) setTraceparents(tickets []NewTicket, firstSeq int64) error {
+	for i, t := range tickets {
+		value := form.Traceparent(t.Traceparent)
+		if value == "" {
+			continue
+		}
+		if err := tx.sql.Do(sqlSetTraceparent, t.Key, firstSeq+int64(i), value); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// traceparent is the value of that column.
+func (t NewTicket) traceparent() any {
+	if value := form.Traceparent(t.Traceparent); value != "" {
+		return value
+	}
+	return nil
+}
+
+// HostOf reads that.
+func HostOf(ctx context.Context, db *DB) (guest.Host, error) {
+	return guest.HostOf(db.OnServer(), func(text string) ([]any, error) {
+		a, err := db.Query(ctx, text)
+		if err != nil {
+			return nil, err
+		}
+		return a.Rows[0], nil
+	})
+}
+
+// A ticket that waits until a given time has that time in not_before, and the schema's triggers copy it to due_at. So it
+// lies in outbox_pending behind the due tickets, where no claim reads. Every other wait is a backoff: it keeps its length
+// when the clock is set, lasts LongestWait at most, and ends when its target is resumed.
+
+const (
+	// isBackoff is the condition of the index outbox_backoff. SQLite seeks by the first lower bound of due_at, so a narrower one
+	// must precede it.
+	isBackoff = `due_at > 0 AND due_at <> not_before AND ` + NotHeldBack + ` AND status || '' = 'pending'`
+	inBackoff = byBackoff + isBackoff
+	byBackoff = `outbox /*SQLite*/ INDEXED BY outbox_backoff /*PostgreSQL*/ WHERE `
+
+	// ScheduledAfter, followed by a time, selects the pending tickets that wait until a later one. SQLite reads no row for it.
+	ScheduledAfter = `/*SQLite*/ id NOT IN (SELECT id FROM outbox INDEXED BY outbox_backoff WHERE ` + isBackoff + `) AND ` + NotHeldBack + `
+	/*PostgreSQL due_at = not_before*/ AND due_at > `
+
+	// InBackoffAfter selects in outbox_backoff the tickets whose backoff ends after $3.
+	InBackoffAfter = `due_at > $3 AND ` + isBackoff
+
+	isOwnType = `effect_type NOT IN ` + RefundTypeList + ` AND effect_type NOT IN ('` + TicketInventorySync + `', '` + TicketInventoryRelease + `')`
+	// honoursNoKeys selects the tickets of exactly-once HTTP effects whose key-ttl is 0.
+	honoursNoKeys = `EXISTS (SELECT 1 FROM targets WHERE name = outbox.effect_type AND ` + hasNoKeyTTL + `)`
+	hasNoKeyTTL   = `key_ttl_ms = 0 AND delivery = '' AND url LIKE 'http%'`
+	// clockRanOn says that epoch e began by the original's own clock, which was not set in between.
+	clockRanOn = `(e.boot <> '' AND e.boot = e.parted_boot AND abs(e.began_at - e.parted_at - (e.boot_ms - e.parted_boot_ms)) < 2000)`
+	// aheadOfEpoch selects the tickets of a backup whose time had not come when epoch e began, by a clock that can be
+	// trusted. A person may have sent one early, so money and stock stay in doubt, and so does an effect
+	// whose service honours no keys.
+	aheadOfEpoch = `(outbox.not_before > e.began_at AND outbox.seq < e.seq AND ` + isOwnType + ` AND NOT ` + honoursNoKeys + `
+		AND ((e.synchronised <> 0 OR ` + clockRanOn + `) AND e.began_at >= e.known_at OR e.caught_up_seq IS NOT NULL))`
+)
+
+// Scheduled reports whether the ticket is pending with NotBefore as its due time, which may have come.
+func (t Ticket) Scheduled() bool {
+	return t.Status == StatusPending && t.NotBefore > 0 && t.DueAt == t.NotBefore
+}
+
+// NotBeforeMS is NotBefore as the column not_before takes it. It returns ErrRefused for a time that does not fit.
+func (t NewTicket) NotBeforeMS() (int64, error) {
+	at, err := form.NotBeforeMS(t.NotBefore)
+	if err != nil {
+		return 0, db.Refuse("%s", err)
+	}
+	return at, nil
+}
+
+// The sequence number tells a new ticket from one that had the key before.
+const sqlSchedule = `UPDATE outbox SET not_before = $3 WHERE idempotency_key = $1 AND seq = $2`
+
+// schedule gives the tickets that were just inserted their times.
+func (tx *Tx) schedule(tickets []NewTicket, firstSeq int64) error {
+	for i, t := range tickets {
+		at, err := t.NotBeforeMS()
+		if err != nil {
+			return err
+		}
+		if at == 0 {
+			continue
+		}
+		if _, err := tx.sql.Exec(sqlSchedule, t.Key, firstSeq+int64(i), at); err != nil {
+			return err
+		}
+	}
+	return nil
 }

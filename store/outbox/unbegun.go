@@ -7,17 +7,6 @@ package outbox
 const IsUnbegun = `status = 'pending' AND NOT EXISTS (SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND ` + IsUnknown + `)
 	AND NOT EXISTS (SELECT 1 FROM ledger WHERE effect_key = outbox.idempotency_key)`
 
-// changeTicket runs a statement with a ticket as $1, a new sequence number as $2, and why from $3 on. It reports whether the
-// ticket was changed.
-func (tx *Tx) changeTicket(text string, ticket int64, why Reason) (bool, error) {
-	seq, err := tx.sql.Seq()
-	if err != nil {
-		return false, err
-	}
-	n, err := tx.sql.Exec(text, why.after(ticket, seq)...)
-	return n > 0, err
-}
-
 const sqlParkUnbegun = `UPDATE outbox SET status = 'review', ended_seq = $2, detail = $3, cause = $4, cause_args = $5 WHERE id = $1 AND ` + IsUnbegun
 
 // ParkUnbegun sends a ticket to review, unless it has begun.

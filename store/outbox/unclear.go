@@ -185,15 +185,3 @@ func (tx *Tx) objectionToRepeat(t Ticket) (Refusal, error) {
 	}
 	return "", err
 }
-
-// againstRetryOfUnclear asks for a confirmation where the repeat may double the work unnoticed: the canary has no receipt to compare,
-// or the customer may have checked out again.
-func (f ActionFacts) againstRetryOfUnclear(w Wish) Refusal {
-	switch {
-	case f.againstRepeat == noReceipt && w.SendAgain:
-		return ""
-	case f.againstRepeat == "" && f.Step.IsOvertaken && !w.SendAgain:
-		return runIsOvertaken
-	}
-	return f.againstRepeat
-}
