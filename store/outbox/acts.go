@@ -123,7 +123,7 @@ func (t Ticket) LookupsAreSpent() bool {
 	return t.Status == StatusReview && t.Cause.Code == CauseUnknown && t.Cause.Args.Get("kind") == "not_asked"
 }
 
-// PrepareRetry readies a ticket's key and letter for RetryByPerson. A confirmation clears up its unknown sends, except
+// PrepareRetry readies a ticket's key and request for RetryByPerson. A confirmation clears up its unknown sends, except
 // those of an at-least-once effect: they hinder nothing, and stay on record. Nor those of a step, which its run may have to compensate.
 func PrepareRetry(tx *Tx, t Ticket, confirmed bool) (newKey bool, err error) {
 	delivery, err := tx.DeliveryOf(t)
@@ -155,7 +155,7 @@ func PrepareRetry(tx *Tx, t Ticket, confirmed bool) (newKey bool, err error) {
 
 // A ticket that is sent early waits from now on, unless the clock shows a time that not_before does not take.
 const sqlRetryByPerson = `UPDATE outbox SET status = 'pending', due_at = ` + endOfOvertaker + `,
-	failures = $4, lookups = 0, crashes = 0, failed_seq = 0, fails_alone = 0, processed_at = NULL, ` + noWhy + `,
+	failures = $4, lookups = 0, crashes = 0, failed_seq = 0, fails_alone = 0, processed_at = NULL, ` + clearReason + `,
 	not_before = CASE WHEN not_before > $3 THEN CASE WHEN $3 >= 100000000000 THEN $3 ELSE 0 END ELSE not_before END
 	WHERE id = $1 AND status || '' = $2 AND status || '' IN ('pending', 'review', 'dead')`
 
@@ -180,24 +180,26 @@ const (
 )
 
 // endByPerson takes nil as the time of a ticket that has not ended.
-func (tx *Tx) endByPerson(text string, t Ticket, endedAt any, why Reason) error {
+func (tx *Tx) endByPerson(text string, t Ticket, endedAt any, reason Reason) error {
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return err
 	}
-	_, err = tx.sql.Exec(text, why.after(t.ID, t.Status, endedAt, seq)...)
+	_, err = tx.sql.Exec(text, reason.after(t.ID, t.Status, endedAt, seq)...)
 	return err
 }
 
 // Discard ends a ticket that is no longer wanted.
-func Discard(tx *Tx, t Ticket, why Reason) error { return tx.endByPerson(sqlDiscard, t, tx.now, why) }
+func Discard(tx *Tx, t Ticket, reason Reason) error {
+	return tx.endByPerson(sqlDiscard, t, tx.now, reason)
+}
 
 // WhyGivenUp is the cause of a ticket that is discarded while a send of it is in doubt.
 func WhyGivenUp(reason string) Reason {
 	return NewReason("given up, and it may have happened: "+reason, CauseGivenUp, "reason", reason)
 }
 
-// DidNotHappen makes a ticket dead by a person's word.
+// DidNotHappen marks a ticket dead after an operator confirms that it had no effect.
 func DidNotHappen(tx *Tx, t Ticket, reason string) error {
 	return tx.endByPerson(sqlDidNotHappen, t, tx.now, NewReason("it did not happen: "+reason, CauseDidNotHappen, "reason", reason))
 }
@@ -205,7 +207,7 @@ func DidNotHappen(tx *Tx, t Ticket, reason string) error {
 // Remember would take the success of a dead ticket for one that came too late.
 const sqlDeadToReview = `UPDATE outbox SET status = 'review', processed_at = NULL WHERE id = $1 AND status = 'dead'`
 
-// DoneByHand writes the ledger by a person's word and makes the ticket done.
+// DoneByHand writes the ledger and marks a ticket done after an operator confirms that it had its effect.
 func DoneByHand(tx *Tx, ticket int64, ledgerType string) error {
 	if err := tx.CloseUnknown(ticket); err != nil {
 		return err
@@ -266,18 +268,18 @@ func (tx *Tx) ResentAs(t Ticket, resendID string) (int64, error) {
 		return 0, err
 	}
 	made := slices.ContainsFunc(resends, func(a OperatorAction) bool { return a.Args.Get(argResendID) == cmp.Or(resendID, firstResend) })
-	var objection Refusal
+	var refusal Refusal
 	switch {
 	case made && len(holders) > 0:
 		return holders[0].ID, nil
 	case made:
-		objection = resentAndPruned
+		refusal = resentAndPruned
 	case len(holders) > 0, remembered, pruned:
-		objection = copyKeyTaken
+		refusal = copyKeyTaken
 	default:
 		return 0, nil
 	}
-	return 0, &Conflict{State: t.Status, Objection: objection, Why: fmt.Sprintf("ticket %d %s", t.ID, sentences[objection])}
+	return 0, &Conflict{State: t.Status, Objection: refusal, Why: fmt.Sprintf("ticket %d %s", t.ID, sentences[refusal])}
 }
 
 // An undo never sends anything: it puts a ticket back among those that need a person.
@@ -320,27 +322,27 @@ func Undo(tx *Tx, t Ticket, last OperatorAction) error {
 	}
 	switch last.WasStatus {
 	case StatusPending:
-		why := NewReason("a person discarded it and undid that: retry it to have it go out", CauseDiscardUndone)
-		return tx.endByPerson(sqlUndoToDead, t, tx.now, why)
+		reason := NewReason("a person discarded it and undid that: retry it to have it go out", CauseDiscardUndone)
+		return tx.endByPerson(sqlUndoToDead, t, tx.now, reason)
 	case StatusDead:
-		return tx.endByPerson(sqlUndoToDead, t, tx.now, last.whyBefore())
+		return tx.endByPerson(sqlUndoToDead, t, tx.now, last.reasonBefore())
 	}
-	return tx.endByPerson(sqlUndoToReview, t, nil, last.whyBefore())
+	return tx.endByPerson(sqlUndoToReview, t, nil, last.reasonBefore())
 }
 
-// whyBefore is the detail and the cause that an act has found. Schema step 53 gave an older line no arguments, so the
+// reasonBefore is the detail and the cause that an act has found. Schema step 53 gave an older line no arguments, so the
 // warnings of such a line are read from its sentence, as the step reads those of a ticket.
-func (a OperatorAction) whyBefore() Reason {
-	why := a.WasWhy
+func (a OperatorAction) reasonBefore() Reason {
+	reason := a.WasWhy
 	if a.Args != "" {
-		return why
+		return reason
 	}
 	for name, warning := range map[string]string{ArgPerhapsSent: PerhapsSent, ArgOvertaken: overtaken, ArgTooLate: tooLate} {
-		if strings.Contains(why.Detail, warning) {
-			why.Cause.Args = why.Cause.Args.With(name, "yes")
+		if strings.Contains(reason.Detail, warning) {
+			reason.Cause.Args = reason.Cause.Args.With(name, "yes")
 		}
 	}
-	return why
+	return reason
 }
 
 const overtaken = "a later ticket may have gone out before this one; "

@@ -83,7 +83,7 @@ func ReadActFacts(tx *Tx, t Ticket, more ...func() error) (ActionFacts, error) {
 		return f, err
 	}
 	if f.isUnclearStep {
-		f.againstRepeat, err = tx.objectionToRepeat(t)
+		f.againstRepeat, err = tx.refusalOfRepeat(t)
 	}
 	return f, err
 }
@@ -102,37 +102,37 @@ func (tx *Tx) MayHaveHappened(t Ticket) (bool, error) {
 }
 
 // Object returns the reason why an act is refused, or nil.
-func (f ActionFacts) Object(w Wish) *Conflict {
-	o, state := f.against(w)
-	if o == "" {
+func (f ActionFacts) Object(req Wish) *Conflict {
+	refusal, state := f.against(req)
+	if refusal == "" {
 		return nil
 	}
-	why := fmt.Sprintf("ticket %d %s", f.Ticket.ID, sentences[o])
-	if o == HasQuestion || o == moreThanPaid || o == parkedBeyond || o == orderUnreadable {
-		why += ". The cause: " + f.Gate.Says
+	message := fmt.Sprintf("ticket %d %s", f.Ticket.ID, sentences[refusal])
+	if refusal == HasQuestion || refusal == moreThanPaid || refusal == parkedBeyond || refusal == orderUnreadable {
+		message += ". The cause: " + f.Gate.Says
 	}
-	if o == noReceipt && f.Step.IsOvertaken { // the same confirmation lifts both
-		why += ". It also " + sentences[runIsOvertaken]
+	if refusal == noReceipt && f.Step.IsOvertaken { // the same confirmation lifts both
+		message += ". It also " + sentences[runIsOvertaken]
 	}
-	return &Conflict{State: state, Objection: o, Why: why}
+	return &Conflict{State: state, Objection: refusal, Why: message}
 }
 
-// against returns the objection to an act, or "".
-func (f ActionFacts) against(w Wish) (o Refusal, state string) {
+// against returns the refusal of an act, or "".
+func (f ActionFacts) against(req Wish) (refusal Refusal, state string) {
 	state = f.Ticket.Status
-	if w.Do == ActUndo {
+	if req.Do == ActUndo {
 		return f.againstUndo(), state
 	}
-	if w.Do == ActDiscard && f.isGivenUpAfterPause() { // also if it was pending when the person looked
+	if req.Do == ActDiscard && f.isGivenUpAfterPause() { // also if it was pending when the person looked
 		return pauseFirst, state
 	}
-	if f.hasChanged(w) {
+	if f.hasChanged(req) {
 		return changedSince, state
 	}
-	if w.Do == ActResend {
-		return f.againstResend(w), state
+	if req.Do == ActResend {
+		return f.againstResend(req), state
 	}
-	if w.Do == ActFail && state != StatusProcessing {
+	if req.Do == ActFail && state != StatusProcessing {
 		return f.againstFail(), state
 	}
 	switch state {
@@ -146,29 +146,29 @@ func (f ActionFacts) against(w Wish) (o Refusal, state string) {
 	case StatusProcessing:
 		return beingCarried, state
 	}
-	saysItHappened := w.Do == ActResolve && w.Happened
+	saysItHappened := req.Do == ActResolve && req.Happened
 	if f.InLedger && !saysItHappened {
 		return f.happened(), "in the ledger"
 	}
 	// A lookup causes nothing, so it needs no confirmation, and a run that has stopped needs its answer too.
-	if w.Do == ActRetry && f.Ticket.LookupsAreSpent() {
+	if req.Do == ActRetry && f.Ticket.LookupsAreSpent() {
 		return "", state
 	}
 	mayRepeat := f.isUnclearStep && f.delivery == ExactlyOnce && !f.Step.ForbidsRepeat && !f.Gate.Refuses
-	if w.Do == ActRetry && mayRepeat {
-		return f.againstRetryOfUnclear(w), state
+	if req.Do == ActRetry && mayRepeat {
+		return f.againstRetryOfUnclear(req), state
 	}
-	if objection := f.againstStep(w); objection != "" {
-		return objection, state
+	if ofStep := f.againstStep(req); ofStep != "" {
+		return ofStep, state
 	}
 	switch {
-	case w.Do == ActRetry && f.TakenBack:
+	case req.Do == ActRetry && f.TakenBack:
 		return beingTakenBack, "compensating"
-	case w.Do == ActRetry:
-		return f.againstRetry(w), state
-	case w.Do == ActSettle:
-		return f.againstSettle(w), state
-	case w.Do == ActDiscard:
+	case req.Do == ActRetry:
+		return f.againstRetry(req), state
+	case req.Do == ActSettle:
+		return f.againstSettle(req), state
+	case req.Do == ActDiscard:
 		return f.againstDiscard(), state
 	}
 	return f.againstResolve(), state
@@ -183,19 +183,19 @@ func (f ActionFacts) isGivenUpAfterPause() bool {
 	return f.Ticket.Status == StatusProcessing && f.isOwn() && unconfirmed
 }
 
-// hasChanged reports whether the ticket is another than the person saw. Further tries don't count against giving up an own
+// hasChanged reports whether the ticket is another than the person saw. Further attempts don't count against giving up an own
 // effect's ticket, or one that is retried every few seconds would always change while the reason is typed.
-func (f ActionFacts) hasChanged(w Wish) bool {
-	if w.Seen == "" || w.Seen == f.Ticket.Version() {
+func (f ActionFacts) hasChanged(req Wish) bool {
+	if req.Seen == "" || req.Seen == f.Ticket.Version() {
 		return false
 	}
-	stillRetried := f.Ticket.Status == StatusPending && strings.HasPrefix(w.Seen, StatusPending+".")
-	givesUp := w.Do == ActDiscard && f.isOwn()
+	stillRetried := f.Ticket.Status == StatusPending && strings.HasPrefix(req.Seen, StatusPending+".")
+	givesUp := req.Do == ActDiscard && f.isOwn()
 	return !givesUp || !stillRetried
 }
 
 // againstResend keeps refunds and stock from moving twice. An own effect may, if that is confirmed or does no harm.
-func (f ActionFacts) againstResend(w Wish) Refusal {
+func (f ActionFacts) againstResend(req Wish) Refusal {
 	switch {
 	case !f.isOwn():
 		return notOwn
@@ -207,7 +207,7 @@ func (f ActionFacts) againstResend(w Wish) Refusal {
 		return payloadErased
 	case f.Outdated:
 		return calledOff
-	case f.delivery != AtLeastOnce && !w.SendAgain:
+	case f.delivery != AtLeastOnce && !req.SendAgain:
 		return happensTwice
 	}
 	return ""
@@ -220,7 +220,7 @@ func (f ActionFacts) againstUndo() Refusal {
 	return ""
 }
 
-// happened returns the objection for a ticket whose effect is in the ledger.
+// happened returns the refusal for a ticket whose effect is in the ledger.
 func (f ActionFacts) happened() Refusal {
 	if f.mayResolve() {
 		return didHappen
@@ -229,12 +229,12 @@ func (f ActionFacts) happened() Refusal {
 }
 
 // againstRetry refuses a confirmation that could not be carried out, and a retry that lacks one.
-func (f ActionFacts) againstRetry(w Wish) Refusal {
+func (f ActionFacts) againstRetry(req Wish) Refusal {
 	if f.delivery == AtLeastOnce {
-		return f.againstRetryAtLeastOnce(w)
+		return f.againstRetryAtLeastOnce(req)
 	}
 	if f.Ticket.AcceptedAt != nil { // it is never sent again, and needs no confirmation to be looked up
-		if w.SendAgain {
+		if req.SendAgain {
 			return notSentAgain
 		}
 		return ""
@@ -244,11 +244,11 @@ func (f ActionFacts) againstRetry(w Wish) Refusal {
 		return f.barredByGate()
 	case f.Gate.NoGateway:
 		return noGateway
-	case f.keySpent && f.mayResolve(): // only a person's word that nothing has happened makes a new key safe
+	case f.keySpent && f.mayResolve(): // a new key is safe only after an operator confirms that nothing has happened
 		return keyIsSpent
-	case f.keySpent && w.SendAgain:
+	case f.keySpent && req.SendAgain:
 		return findingOut
-	case w.SendAgain:
+	case req.SendAgain:
 		return ""
 	}
 	return f.needsConfirmation()
@@ -256,18 +256,18 @@ func (f ActionFacts) againstRetry(w Wish) Refusal {
 
 // againstRetryAtLeastOnce asks nothing about earlier sends, since another does no harm. The gate still holds back what a
 // rule has made of an order that is held or cancelled.
-func (f ActionFacts) againstRetryAtLeastOnce(w Wish) Refusal {
+func (f ActionFacts) againstRetryAtLeastOnce(req Wish) Refusal {
 	isStopped := f.Gate.Refuses && f.Ticket.Status != StatusPending
 	switch {
 	case f.Gate.Deaf:
 		return orderUnreadable
-	case isStopped && !w.SendAgain:
+	case isStopped && !req.SendAgain:
 		return HasQuestion
 	}
 	return ""
 }
 
-// barredByGate returns the objection to a retry that no confirmation lets go. Its advice depends on how the ticket can be ended.
+// barredByGate returns the refusal of a retry that no confirmation lets go. Its advice depends on how the ticket can be ended.
 func (f ActionFacts) barredByGate() Refusal {
 	switch {
 	case f.Unknown && f.mayResolve(): // only then can its rest be sent
@@ -306,7 +306,7 @@ func (f ActionFacts) Failed() bool {
 }
 
 func (f ActionFacts) againstFail() Refusal {
-	if f.Failed() { // hasFailed advises a retry, so an objection to that comes first
+	if f.Failed() { // hasFailed advises a retry, so a refusal of that comes first
 		toRetry, _ := f.against(Wish{Do: ActRetry, SendAgain: true})
 		return cmp.Or(toRetry, hasFailed)
 	}
@@ -320,13 +320,13 @@ func (f ActionFacts) againstFail() Refusal {
 
 // againstSettle refuses a ticket that the target may yet carry out: paid by hand, or given up and refunded anew, it would
 // happen twice.
-func (f ActionFacts) againstSettle(w Wish) Refusal {
+func (f ActionFacts) againstSettle(req Wish) Refusal {
 	switch {
-	case f.Ticket.Status == StatusPending: // onItsWay advises a discard, so an objection to that comes first
+	case f.Ticket.Status == StatusPending: // onItsWay advises a discard, so a refusal of that comes first
 		return cmp.Or(f.againstDiscard(), onItsWay)
 	case f.Unknown || f.Ticket.AcceptedAt != nil:
 		return resolveFirst
-	case w.Happened && f.TakenBack:
+	case req.Happened && f.TakenBack:
 		return beingTakenBack
 	}
 	return ""
@@ -388,22 +388,22 @@ func (f ActionFacts) Offers() (acts []string) {
 	return acts
 }
 
-// againstStep returns the objections that a step has beside those of any ticket.
-func (f ActionFacts) againstStep(w Wish) Refusal {
+// againstStep returns the refusals that a step has beside those of any ticket.
+func (f ActionFacts) againstStep(req Wish) Refusal {
 	if !f.Step.IsStep {
 		return ""
 	}
 	isRefused := IsRefusal(f.Ticket.Status, f.Ticket.Cause.Code) && !f.Unknown
 	inDoubt := f.Unknown || f.Ticket.AcceptedAt != nil
-	givesUp := w.Do == ActDiscard || w.Do == ActSettle
+	givesUp := req.Do == ActDiscard || req.Do == ActSettle
 	// In the default mode, such a retry needs a confirmation, which would close the doubt without an answer to it.
-	dropsDoubt := f.delivery == ExactlyOnce && f.Ticket.AcceptedAt == nil && (w.SendAgain || f.Ticket.Status != StatusPending)
+	dropsDoubt := f.delivery == ExactlyOnce && f.Ticket.AcceptedAt == nil && (req.SendAgain || f.Ticket.Status != StatusPending)
 	switch {
-	case w.Do == ActRetry && f.Step.Stopped:
+	case req.Do == ActRetry && f.Step.Stopped:
 		return stepIsStopped
-	case (w.Do == ActRetry || w.Do == ActSettle) && isRefused && f.Step.RefusalIsFinal: // its run may not have been planned yet
+	case (req.Do == ActRetry || req.Do == ActSettle) && isRefused && f.Step.RefusalIsFinal: // its run may not have been planned yet
 		return stepWasRefused
-	case inDoubt && (givesUp || (w.Do == ActRetry && dropsDoubt)): // or its run might be compensated around a step that has happened
+	case inDoubt && (givesUp || (req.Do == ActRetry && dropsDoubt)): // or its run might be compensated around a step that has happened
 		return resolveFirst
 	}
 	return ""
@@ -411,11 +411,11 @@ func (f ActionFacts) againstStep(w Wish) Refusal {
 
 // againstRetryOfUnclear asks for a confirmation where the repeat may double the work unnoticed: the canary has no receipt to compare,
 // or the customer may have checked out again.
-func (f ActionFacts) againstRetryOfUnclear(w Wish) Refusal {
+func (f ActionFacts) againstRetryOfUnclear(req Wish) Refusal {
 	switch {
-	case f.againstRepeat == noReceipt && w.SendAgain:
+	case f.againstRepeat == noReceipt && req.SendAgain:
 		return ""
-	case f.againstRepeat == "" && f.Step.IsOvertaken && !w.SendAgain:
+	case f.againstRepeat == "" && f.Step.IsOvertaken && !req.SendAgain:
 		return runIsOvertaken
 	}
 	return f.againstRepeat

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// Conflict is the reason why an operator's act is refused: the ticket's state, or a word for more than that.
+// Conflict is the error of an operator's act that is refused. State is the ticket's state, or a more specific name for it.
 type Conflict struct {
 	State     string
 	Objection Refusal
@@ -17,7 +17,7 @@ func (c *Conflict) Error() string { return c.Why }
 // Refusal is one reason for which an act is refused: a key for translations.
 type Refusal string
 
-// The objections.
+// The refusals.
 const (
 	alreadyDone      Refusal = "done"
 	alreadyDiscarded Refusal = "discarded"
@@ -69,7 +69,8 @@ const (
 	noReceipt          Refusal = "no_receipt"
 )
 
-// sentences say each objection of a ticket. A step that one names is allowed wherever it is given (TestAdviceCanBeFollowed).
+// sentences has the text of each refusal. An act that a text advises is allowed wherever that refusal is given
+// (TestAdviceCanBeFollowed).
 var sentences = map[Refusal]string{
 	alreadyDone:      "is done, and a done ticket is never run again",
 	alreadyDiscarded: "was discarded, and stays so",
@@ -125,10 +126,10 @@ var sentences = map[Refusal]string{
 }
 
 // AsksToResolve reports whether the ticket has to be resolved instead.
-func (o Refusal) AsksToResolve() bool {
+func (r Refusal) AsksToResolve() bool {
 	return slices.Contains([]Refusal{resolveFirst, resolveIt, didHappen, notSentAgain, keyIsSpent,
-		repeatTooLate, repeatAfterRestore, repeatElsewhere, keysIgnored}, o)
+		repeatTooLate, repeatAfterRestore, repeatElsewhere, keysIgnored}, r)
 }
 
-// Refusals are all that there are, by their word.
+// Refusals lists all refusals, sorted.
 func Refusals() []Refusal { return slices.Sorted(maps.Keys(sentences)) }

@@ -85,12 +85,12 @@ const sqlInsertAttempt = `INSERT INTO attempts (ticket_id, claim_token, begun_at
 	VALUES ($1, $2, $3, $3, $4, $5, $5, $6, $7, $8)`
 
 // noteAttempt writes down a try that has ended.
-func (tx *Tx) noteAttempt(ticketID int64, token, outcome string, why Reason) error {
+func (tx *Tx) noteAttempt(ticketID int64, token, outcome string, reason Reason) error {
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return err
 	}
-	_, err = tx.sql.Exec(sqlInsertAttempt, why.after(ticketID, token, tx.now, outcome, seq)...)
+	_, err = tx.sql.Exec(sqlInsertAttempt, reason.after(ticketID, token, tx.now, outcome, seq)...)
 	return err
 }
 
@@ -115,7 +115,7 @@ type Begun struct {
 	Lost   bool    // the claim is no longer ours: nothing may be sent
 	Halted bool    // the target was paused, held or lost meanwhile, is real no more, or has another address: nothing may be sent
 
-	Rekeyed bool // the ticket's key was retired, since its body has changed: nothing may be sent before the letter is made again
+	Rekeyed bool // the ticket's key was retired, since its body has changed: nothing may be sent before the request is made again
 }
 
 // halted reports whether the state of its target forbids the attempt.
@@ -165,7 +165,7 @@ func (tx *Tx) BeginAttempts(all []Begin) ([]Begun, error) {
 	}
 
 	begun := make([]Begun, len(all))
-	var letters []freezing
+	var requests []freezing
 	var allowed []Begin
 	for i, b := range all {
 		holdsTicket := b.Token != "" && rows[b.Ticket].token == b.Token
@@ -177,26 +177,26 @@ func (tx *Tx) BeginAttempts(all []Begin) ([]Begun, error) {
 			begun[i].Lost = true
 			continue
 		}
-		letter, err := tx.letterOf(b, rows[b.Ticket], targets[b.Target].Delivery)
+		request, err := tx.requestOf(b, rows[b.Ticket], targets[b.Target].Delivery)
 		if err != nil {
 			return nil, err
 		}
-		if letter.needsNewKey {
+		if request.needsNewKey {
 			if err := RetireKey(tx, b.Ticket); err != nil {
 				return nil, err
 			}
 			begun[i].Rekeyed = true
 			continue
 		}
-		begun[i].Letter = letter.letter
-		letters = append(letters, letter)
+		begun[i].Letter = request.request
+		requests = append(requests, request)
 		allowed = append(allowed, b)
 	}
 	if len(allowed) == 0 {
 		return begun, nil
 	}
 
-	if err := tx.freeze(letters); err != nil {
+	if err := tx.freeze(requests); err != nil {
 		return nil, err
 	}
 	if err := tx.markClaiming(); err != nil { // an attempt takes its number from its ticket's claims
@@ -346,10 +346,10 @@ func (tx *Tx) thinAttempts(newest int64) error {
 const sqlUnfreezeUnsent = sqlUnfreeze + ` AND (SELECT 1 FROM attempts
 	WHERE ticket_id = $1 AND kind = 'send' AND coalesce(outcome, '') <> '` + string(NotSent) + `' LIMIT 1) IS NULL`
 
-// WithdrawSend ends an attempt whose request has not left. If no other has left either, the ticket's letter is dropped too, so that a
-// corrected payload gets a new one.
-func WithdrawSend(tx *Tx, ticket, attempt int64, why Reason) error {
-	err := tx.EndAttempt(Ended{ID: attempt, Outcome: string(NotSent), Detail: why.Detail, Cause: why.Cause})
+// WithdrawSend ends an attempt whose request has not left. If no other has left either, the ticket's frozen request is dropped
+// too, so that a corrected payload gets a new one.
+func WithdrawSend(tx *Tx, ticket, attempt int64, reason Reason) error {
+	err := tx.EndAttempt(Ended{ID: attempt, Outcome: string(NotSent), Detail: reason.Detail, Cause: reason.Cause})
 	if err != nil {
 		return err
 	}

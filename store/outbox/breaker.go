@@ -9,8 +9,8 @@ import (
 	"comanda/store/outbox/blame"
 )
 
-// Whether a target can be reached is kept in the file, so that all processes and a restarted one agree. tries.go decides
-// that, and claim_probe.go chooses the tickets that try it meanwhile.
+// Whether a target can be reached is kept in the file, so that all processes and a restarted one agree. NoteTry keeps this
+// circuit breaker, and probes.go chooses the tickets that try the target while the breaker is open.
 
 // Try is a request for a claimed ticket that has ended.
 type Try struct {
@@ -34,7 +34,7 @@ type Blame struct {
 	Before, After string // the target's state, as Target.State names it
 }
 
-// WaitsForProbe reports whether the trouble is the target's, so that the ticket needs no wait of its own.
+// WaitsForProbe reports whether the target has caused the failure, so that the ticket needs no wait of its own.
 func (b Blame) WaitsForProbe() bool { return b.Failing && !b.Charge }
 
 func (t Try) request() blame.Request {
@@ -76,8 +76,8 @@ func (t Try) outcome() blame.Outcome {
 	return blame.Answered
 }
 
-// NoteTry asks blame.Judge whose trouble a request's outcome is, and records what follows for the target and for the
-// ticket's place in line. A target that works costs no write.
+// NoteTry asks blame.Judge whether the ticket or the target has caused a request's outcome, and records what follows for the
+// target and for the ticket's place in line. A target that works costs no write.
 func (tx *Tx) NoteTry(try Try) (Blame, error) {
 	t, err := tx.Target(try.Scope.target)
 	if err != nil {
@@ -85,7 +85,7 @@ func (tx *Tx) NoteTry(try Try) (Blame, error) {
 	}
 	r := try.request()
 	answered := try.wasAnswered()
-	if !t.Real() || (answered && t.untroubled()) {
+	if !t.Real() || (answered && t.isHealthy()) {
 		return Blame{Charge: answered}, nil
 	}
 	ticket, claimedSeq, err := tx.standingOf(try, t)
@@ -119,8 +119,8 @@ func (tx *Tx) NoteTry(try Try) (Blame, error) {
 		Before: stateOf(t.standing()), After: stateOf(v.Target)}, nil
 }
 
-// untroubled reports whether an answer would change nothing in the target's row.
-func (t Target) untroubled() bool {
+// isHealthy reports whether an answer would change nothing in the target's row.
+func (t Target) isHealthy() bool {
 	return t.standing() == blame.Target{} && t.heldSince == 0 && t.admittedSeq >= t.failedSeq
 }
 
@@ -175,7 +175,7 @@ const sqlSetStanding = `UPDATE targets SET missed = $2, risked = $3, unsent = $4
 func (tx *Tx) changeStanding(was Target, is blame.Target, try Try, suspicion blame.Suspicion) error {
 	if is.Failing() {
 		tx.noteHalt(was.Name)
-		// The times of its troubles are about to be written, so they must be by today's clock.
+		// The times of its failure are about to be written, so they must be by today's clock.
 		if err := FollowClock(tx); err != nil {
 			return err
 		}
@@ -253,16 +253,16 @@ func (t Target) after(is blame.Target, try Try, now int64) Target {
 func (tx *Tx) changePause(was Target, is blame.Target, try Try) error {
 	switch {
 	case is.Refuses && !was.pausedByAnswer():
-		return tx.pauseByAnswer(was.Name, try.whyPaused(), try.Credential)
+		return tx.pauseByAnswer(was.Name, try.pauseReason(), try.Credential)
 	case !is.Refuses && was.pausedByAnswer():
 		return tx.resume(was.Name, "relay", "it answered", Says("answered"))
 	}
 	return nil
 }
 
-// whyPaused is the refusal as the target's row and the operator log keep it. An application's service may refuse one ticket
+// pauseReason is the refusal as the target's row and the operator log keep it. An application's service may refuse one ticket
 // in words about its customer, and forget clears those only on the ticket. So there the status stands alone.
-func (t Try) whyPaused() Reason {
+func (t Try) pauseReason() Reason {
 	status := t.Reply.Status
 	mayConcernTicket := status != http.StatusUnauthorized && status >= http.StatusBadRequest
 	if !t.Scope.probing.OwnService || !mayConcernTicket {

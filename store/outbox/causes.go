@@ -27,21 +27,21 @@ func NewCause(code CauseCode, args ...string) Cause { return Cause{Code: code, A
 // Plainly is a sentence of which no cause is known.
 func Plainly(detail string) Reason { return Reason{Detail: detail}.orOther() }
 
-func (w Reason) orOther() Reason {
-	if w.Cause.Code == "" && w.Detail != "" {
-		w.Cause.Code = CauseOther
+func (r Reason) orOther() Reason {
+	if r.Cause.Code == "" && r.Detail != "" {
+		r.Cause.Code = CauseOther
 	}
-	return w
+	return r
 }
 
 // after returns a statement's first arguments, followed by the values of the columns detail, cause and cause_args.
-func (w Reason) after(first ...any) []any {
-	w = w.orOther()
-	return append(first, w.Detail, string(w.Cause.Code), string(w.Cause.Args))
+func (r Reason) after(first ...any) []any {
+	r = r.orOther()
+	return append(first, r.Detail, string(r.Cause.Code), string(r.Cause.Args))
 }
 
-// noWhy clears those columns.
-const noWhy = `detail = '', cause = '', cause_args = ''`
+// clearReason clears those columns.
+const clearReason = `detail = '', cause = '', cause_args = ''`
 
 // Cause is why a ticket waits, or has ended as it has. The zero value means that there is nothing to say.
 type Cause struct {
@@ -173,7 +173,7 @@ const (
 	CauseNoRelease     CauseCode = "no_release"     // the settings have no way to put stock back
 )
 
-// The causes for which a relay leaves a ticket to a person. Most quote the target's last word: see Reason.Quoting.
+// The causes for which a relay leaves a ticket to a person. Most quote the target's last answer: see Reason.Quoting.
 const (
 	CauseOverLimit    CauseCode = "over_limit"    // limit
 	CauseNoGateway    CauseCode = "no_gateway"    // for a refund that may not be simulated
@@ -219,27 +219,27 @@ const (
 	argCode    = "cause"
 )
 
-// Quoting returns w with the cause of a sentence that it quotes. One without a cause counts as a target's own words.
-func (w Reason) Quoting(last Reason) Reason {
+// Quoting returns r with the cause of a sentence that it quotes. One without a cause counts as a target's own words.
+func (r Reason) Quoting(last Reason) Reason {
 	if last.Detail == "" {
-		return w
+		return r
 	}
 	quoted := last.orAnswer().Cause
-	all := w.Cause.Args.All()
+	all := r.Cause.Args.All()
 	all[lastPrefix+argCode] = string(quoted.Code)
 	for name, value := range quoted.Args.All() {
 		all[lastPrefix+name] = value
 	}
-	w.Cause.Args = argsOf(all)
-	return w
+	r.Cause.Args = argsOf(all)
+	return r
 }
 
-func (w Reason) orAnswer() Reason {
-	hasCause := w.Cause.Code != "" && !w.OnlyInWords()
-	if hasCause || w.Detail == "" {
-		return w
+func (r Reason) orAnswer() Reason {
+	hasCause := r.Cause.Code != "" && !r.OnlyInWords()
+	if hasCause || r.Detail == "" {
+		return r
 	}
-	return NewReason(w.Detail, CauseAnswered, "answer", w.Detail)
+	return NewReason(r.Detail, CauseAnswered, "answer", r.Detail)
 }
 
 // Last is the cause that Quoting has added, or the zero value.
@@ -312,38 +312,38 @@ var neededArgs = map[CauseCode][]string{
 
 // OnlyInWords reports whether the sentence tells what its cause does not. That is so if another program has written it, or
 // a release before schema step 53, which kept the arguments nowhere else.
-func (w Reason) OnlyInWords() bool {
-	if w.Cause.Code == "" || w.Cause.Code == CauseOther {
+func (r Reason) OnlyInWords() bool {
+	if r.Cause.Code == "" || r.Cause.Code == CauseOther {
 		return true
 	}
-	needed, varies := neededArgs[w.Cause.Code]
+	needed, varies := neededArgs[r.Cause.Code]
 	if !varies {
 		return false
 	}
-	args := w.Cause.Args.All()
+	args := r.Cause.Args.All()
 	return !slices.ContainsFunc(needed, func(name string) bool { return args[name] != "" })
 }
 
-// Caused is the sentence that w's cause stands for, or "" if it has no cause.
-func Caused(w Reason) string {
-	if w.Cause.Code == "" {
+// Caused is the sentence that r's cause stands for, or "" if it has no cause.
+func Caused(r Reason) string {
+	if r.Cause.Code == "" {
 		return ""
 	}
-	return w.Detail
+	return r.Detail
 }
 
-// UnlessRewritten drops a cause that stands for another sentence than w's. Another program's client may wrap ours and rewrite
+// UnlessRewritten drops a cause that stands for another sentence than r's. Another program's client may wrap ours and rewrite
 // a detail, perhaps to take a secret out. The cause would keep the old words, and pages would show those.
-func UnlessRewritten(w Reason, caused string) Reason {
-	if caused != "" && caused != w.Detail {
-		return Reason{Detail: w.Detail}
+func UnlessRewritten(r Reason, caused string) Reason {
+	if caused != "" && caused != r.Detail {
+		return Reason{Detail: r.Detail}
 	}
-	return w
+	return r
 }
 
-// Hiding returns w after hide has taken secrets out of its detail and its cause.
-func (w Reason) Hiding(hide func(string) string) Reason {
-	w.Detail = hide(w.Detail)
-	w.Cause.Args = w.Cause.Args.Hiding(hide)
-	return w
+// Hiding returns r after hide has taken secrets out of its detail and its cause.
+func (r Reason) Hiding(hide func(string) string) Reason {
+	r.Detail = hide(r.Detail)
+	r.Cause.Args = r.Cause.Args.Hiding(hide)
+	return r
 }

@@ -37,7 +37,7 @@ type ClaimRequest struct {
 	// Prefetch is how many tickets of an at-least-once effect may be claimed beyond Limit, which may then be 0. They are the
 	// last ones of the claim.
 	Prefetch int
-	// Template is the attempt of any ticket of an own effect, whose letter lacks only the key and the body. Letter.Mapped
+	// Template is the attempt of any ticket of an own effect, whose request lacks only the key and the body. Request.Mapped
 	// says that the body is the payload. With it ClaimWith may begin the sends by itself: see Claim.Begun.
 	Template *Begin
 	// Announced says that a notification has told of a ticket for this claim: see db.DB.OnArrival.
@@ -64,7 +64,7 @@ type Claim struct {
 	boot  db.BootClock // this machine's, like made. A server's clock counts from another moment
 
 	timeline  postgres.Timeline // see Outlived
-	chosen    []int64           // by a draft, before it had the lock
+	chosen    []int64           // by an optimistic transaction, before it had the lock
 	slot      probeSlot         // of a probe
 	failAlone []int64           // see FailsAlone
 	most      int               // tickets that it may take
@@ -114,25 +114,25 @@ func mayBeOneRow(err error) bool { return IsRowFault(err) || IsRowHeld(err) }
 func (d *DB) claimOneByOne(ctx context.Context, r ClaimRequest, began time.Time) (c Claim, err error) {
 	for range mostSkipped + 1 {
 		c, err = d.tryClaim(ctx, r, began, true)
-		var s *WriteFailure
-		if !mayBeOneRow(err) || !errors.As(err, &s) {
+		var failure *WriteFailure
+		if !mayBeOneRow(err) || !errors.As(err, &failure) {
 			return c, err
 		}
 		if IsRowHeld(err) {
-			if err := d.skipHeld(ctx, *s); err != nil {
+			if err := d.skipHeld(ctx, *failure); err != nil {
 				return Claim{}, err
 			}
 			continue
 		}
-		fate, err := d.SetBack(ctx, *s, r.Patience)
+		outcome, err := d.SetBack(ctx, *failure, r.Patience)
 		if err != nil {
 			return Claim{}, err
 		}
-		if fate == OutcomeLost { // only an index shows the ticket in that state, and would offer it again
-			d.skipped.add(*s, r.Patience)
+		if outcome == OutcomeLost { // only an index shows the ticket in that state, and would offer it again
+			d.skipped.add(*failure, r.Patience)
 		}
 		if r.OnSetback != nil {
-			r.OnSetback(*s, fate)
+			r.OnSetback(*failure, outcome)
 		}
 	}
 	return c, err
@@ -148,7 +148,7 @@ func (d *DB) tryClaim(ctx context.Context, r ClaimRequest, began time.Time, oneB
 	if oneByOne || len(r.Void) > 0 || !d.HasOptimisticTx() {
 		err = d.Update(ctx, claim)
 	} else {
-		err = d.draftClaim(ctx, &c, claim)
+		err = d.claimOptimistically(ctx, &c, claim)
 	}
 	return c, err
 }
@@ -156,7 +156,7 @@ func (d *DB) tryClaim(ctx context.Context, r ClaimRequest, began time.Time, oneB
 // Claim is DB.Claim as a part of a transaction, such as the one that settles the claim before: 'processing' is on
 // disk with its commit, and nothing of the claim may be begun before that.
 func (tx *Tx) Claim(r ClaimRequest) (c Claim, err error) {
-	if err := tx.sql.NeedLock(); err != nil { // a draft learns its tickets only after the commit
+	if err := tx.sql.NeedLock(); err != nil { // an optimistic transaction learns its tickets only after the commit
 		return c, err
 	}
 	err = tx.claimSince(&c, r, readClocks(tx.db.opt.Boot))
@@ -272,7 +272,7 @@ func (tx *Tx) checkClaim(c *Claim, r ClaimRequest) (all overview, kinds []string
 	return all, kinds, tx.probeByOtherAggregate(c, target)
 }
 
-// choose returns the tickets for a claim. A draft may get more than it takes.
+// choose returns the tickets for a claim. An optimistic transaction may get more than it takes.
 func (tx *Tx) choose(c *Claim, r ClaimRequest, all overview, kinds []string) ([]int64, error) {
 	if c.Probe && r.Limit == 0 { // a probe needs a worker
 		return nil, nil
@@ -359,8 +359,8 @@ func SetClaimed(tx *Tx, ids []int64, r ClaimRequest) ([]Ticket, error) {
 }
 
 // For a RETURNING clause SQLite decodes every column of each old row, and buffers the results in a temporary table. That is
-// a seventh of the UPDATE that claims a batch, and a fifth of the one that settles it. So on a file these two go without
-// the clause. On a server it is cheap, and saves a round trip.
+// a seventh of the UPDATE that claims a batch, and a fifth of the one that settles it (markDoneOnFile). So on a file these two go
+// without the clause. On a server it is cheap, and saves a round trip.
 
 const (
 	sqlSetClaimedQuietly = `UPDATE outbox ` + setClaimed + ` WHERE ` + isChosen
@@ -386,11 +386,12 @@ func byID(tickets []Ticket) []Ticket {
 	return tickets
 }
 
-// All relays want the oldest tickets, and new ones come all the time. So the draft of a claim only glances at the queue,
-// and under the lock takes those of its choice that are still due. The pause and the targets are checked like any read.
+// All relays want the oldest tickets, and new ones come all the time. So an optimistic claim reads the queue without having
+// its commit check that read. Under the lock it takes those of its choice that are still due. The pause and the targets are
+// checked like any read.
 
 const (
-	spareTimes   = 4 // a draft chooses so many times its limit while another relay is at work
+	spareTimes   = 4 // an optimistic claim chooses so many times its limit while another relay is at work
 	claimsInVain = 3 // in a row, after which a claim gives up
 )
 
@@ -398,9 +399,10 @@ const sqlClaimAmong = `UPDATE outbox ` + setClaimed + ` WHERE id IN (SELECT id F
 	ORDER BY /*SQLite*/ id /*PostgreSQL array_position(ARRAY(SELECT value FROM json_each($1)), id)*/ LIMIT $8)
 	RETURNING ` + claimedColumns
 
-// draftClaim has claim fill c. A claim that other relays keep overtaking comes back empty, since they do the work.
-func (d *DB) draftClaim(ctx context.Context, c *Claim, claim func(*Tx) error) error {
-	if d.floorsInDoubt(d.Now().UnixMilli()) { // first, since a glance does not see the claim's own writes
+// claimOptimistically runs claim, which fills c, as an optimistic transaction. A claim that other relays keep overtaking comes
+// back empty, since they do the work.
+func (d *DB) claimOptimistically(ctx context.Context, c *Claim, claim func(*Tx) error) error {
+	if d.floorsInDoubt(d.Now().UnixMilli()) { // first, since the read of the queue does not see the claim's own writes
 		if err := d.UpdateOptimistic(ctx, nil, (*Tx).checkFloors); err != nil {
 			return err
 		}

@@ -63,7 +63,7 @@ func TestPrefetchTakesOnlyWhatMayWait(t *testing.T) {
 	}
 }
 
-// An outage leaves thousands of refunds due. A gateway's claim reads few of them, and stays a draft if it must read all.
+// An outage leaves thousands of refunds due. A gateway's claim reads few of them, and stays optimistic if it must read all.
 func TestClaimOfOneGatewayInABacklog(t *testing.T) {
 	pgtest.Long(t)
 	url := pgtest.URL(t)

@@ -136,7 +136,7 @@ func localTypes(all overview, r ClaimRequest, c *Claim) (kinds []string) {
 }
 
 // halt says why nothing may be claimed for a real target. probe lets one ticket try it all the same.
-func (s Scope) halt(all map[string]Target, now int64) (why Halt, probe bool) {
+func (s Scope) halt(all map[string]Target, now int64) (reason Halt, probe bool) {
 	t, family := all[s.target], all[Family(s.target)]
 	switch {
 	case !t.Real() || !family.Real():

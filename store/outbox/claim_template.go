@@ -11,8 +11,8 @@ import (
 // On PostgreSQL the general claim needs three round trips: it chooses tickets, reads them for the relay to build their
 // requests, and commits. Where the requests of a target differ only in key and body, the relay hands in a template instead.
 // One statement then chooses the tickets under the write lock, claims them, stores their requests and writes their attempts.
-// The draft needs no rehearsal for it, since its rows are read after the commit. TestBothClaimsWriteTheSameRows in package
-// handlers/app holds it to the general claim.
+// The optimistic transaction needs no rehearsal for it, since its rows are read after the commit.
+// TestBothClaimsWriteTheSameRows in package handlers/app holds it to the general claim.
 
 // Bounds in bytes. The server sends the claimed rows while it holds the write lock.
 const (
@@ -119,7 +119,7 @@ func (d *DB) mayClaimByTemplate(r ClaimRequest) bool {
 }
 
 // open reads all that may forbid the claim, and reports whether it can go by its template. These reads seldom change, so the
-// draft guesses their results and has its commit check them.
+// optimistic transaction guesses their results and has its commit check them.
 func (t *templateClaim) open(tx *Tx, c *Claim, made reading) (bool, error) {
 	r := t.request
 	*c = tx.emptyClaim(r, made)
@@ -141,7 +141,7 @@ func (t *templateClaim) open(tx *Tx, c *Claim, made reading) (bool, error) {
 	return true, nil
 }
 
-// write adds the claim's statement to the draft.
+// write adds the claim's statement to the optimistic transaction.
 func (t *templateClaim) write(tx *Tx, c Claim) error {
 	text := sqlClaimByTemplate
 	if t.ofArrival {
@@ -180,7 +180,7 @@ func (tx *Tx) templateArgs(r ClaimRequest, delivery DeliveryMode) ([]any, error)
 	skipped := tx.db.skipped.at(tx.claimBegan)
 	boot, bootMS := tx.boot()
 	b := r.Template
-	head := storedHead(b.letterFor(nil, nil), b.Target, b.URL)
+	head := storedHead(b.requestFor(nil, nil), b.Target, b.URL)
 	return []any{
 		r.Scope.target, tx.now, tx.now + LongestWait.Milliseconds(), r.Limit + prefetch + len(skipped), // $1 to $4
 		db.IDList(skipped), r.Limit, prefetch, aloneAfter, b.Letter.Mapped, // $5 to $9
@@ -189,15 +189,15 @@ func (tx *Tx) templateArgs(r ClaimRequest, delivery DeliveryMode) ([]any, error)
 	}, nil
 }
 
-// letterFor fills in a template. key is nil for the part that all tickets share.
-func (b *Begin) letterFor(key *string, body []byte) Request {
-	letter := b.Letter
-	letter.For = b.Address
-	letter.Body = body
+// requestFor fills in a template. key is nil for the part that all tickets share.
+func (b *Begin) requestFor(key *string, body []byte) Request {
+	request := b.Letter
+	request.For = b.Address
+	request.Body = body
 	if key != nil {
-		letter.Key = *key
+		request.Key = *key
 	}
-	return letter
+	return request
 }
 
 // By outbox_processing and attempts_ticket_id.
@@ -255,7 +255,7 @@ func (t *templateClaim) fill(db *DB, c *Claim) (isMarked bool) {
 		}
 		c.Tickets = append(c.Tickets, row.Ticket)
 		if row.attempt != 0 {
-			c.begun[row.ID] = Begun{ID: row.attempt, Letter: t.request.Template.letterFor(row.WireKey, row.body)}
+			c.begun[row.ID] = Begun{ID: row.attempt, Letter: t.request.Template.requestFor(row.WireKey, row.body)}
 		}
 	}
 	byID(c.Tickets)

@@ -9,8 +9,8 @@ import (
 	"comanda/store/db"
 )
 
-// A draft that reads what it has written must rehearse those writes under the lock. So a claim that shares its transaction
-// with the first steps of its tickets reads them while they are still pending, and marks them after the last read.
+// An optimistic transaction that reads what it has written must rehearse those writes under the lock. So a claim that shares its
+// transaction with the first steps of its tickets reads them while they are still pending, and marks them after the last read.
 
 // claiming is the claim of a ClaimWith.
 type claiming struct {
@@ -47,8 +47,8 @@ func (c *claiming) isToMark(tickets []int64) bool {
 
 var errClaimApart = errors.New("this claim needs a transaction of its own")
 
-// apartFor is how long claims stay apart after another relay has overtaken one. Such a draft is refused whole, while Claim takes
-// what is left of its choice.
+// apartFor is how long claims stay apart after another relay has overtaken one. Its transaction is then refused whole, while
+// Claim takes what is left of its choice.
 const apartFor = 2 * time.Second
 
 func (d *DB) mustClaimApart() bool {
@@ -59,7 +59,7 @@ func (d *DB) mustClaimApart() bool {
 
 // ClaimWith claims tickets and runs with in the same transaction, also if it has claimed none. with may begin
 // the attempts of the claim's tickets, and after that end other tickets. It must not change the claim's tickets before
-// their attempts, since their rows are read only once. It is a draft with the given keys.
+// their attempts, since their rows are read only once. It runs as an optimistic transaction with the given keys.
 //
 // A claim by r.Template gets its tickets only with its commit. with then runs before it, and is given an empty claim.
 //
@@ -109,7 +109,7 @@ type joinedClaim struct {
 
 func (j *joinedClaim) run(tx *Tx) error {
 	tx.claimBegan = j.began
-	// A draft whose statement has failed runs under the lock, and there the general claim does better.
+	// An optimistic transaction whose statement has failed runs again under the lock, and there the general claim does better.
 	if !j.byTemplate || !tx.sql.IsOptimistic() {
 		return j.runGeneral(tx)
 	}
@@ -157,9 +157,9 @@ func (tx *Tx) giveWay(c *Claim, made reading) {
 	tx.wake = true
 }
 
-// The choice is a glance, so this read must find that the tickets are still due.
+// The commit does not check the read that chose the tickets, so this read must find that the tickets are still due.
 const sqlStillDue = `SELECT ` + claimedColumns + `, ` + outgoingColumns + `, ` + happenedColumns + `, ` + frozenColumns + `
-	FROM ` + withLettersApart + ` WHERE ` + isAmong + ` AND status || '' = 'pending'
+	FROM ` + withPrivateRequests + ` WHERE ` + isAmong + ` AND status || '' = 'pending'
 	AND (due_at <= $2 OR due_at > $3 AND due_at <> not_before AND ` + NotHeldBack + `) ORDER BY id`
 
 // readClaim fills c with the tickets as they will be once they are marked.
@@ -178,7 +178,7 @@ func (tx *Tx) readClaim(c *Claim, made reading) error {
 	if err != nil {
 		return err
 	}
-	if _, err := tx.drawAttempts(r.Token, ids); err != nil { // now, so that a draft needs no further round trip
+	if _, err := tx.drawAttempts(r.Token, ids); err != nil { // now, so that an optimistic transaction needs no further round trip
 		return err
 	}
 	if err := tx.reconsiderTemplate(*c, r, ids); err != nil {
@@ -216,10 +216,10 @@ func (c *claiming) scan(scan func(...any) error, t *Ticket) error {
 	return nil
 }
 
-// Both mark the tickets of a ClaimWith. sqlMarkAndFreeze also freezes the letters, so that each row is written once.
+// Both mark the tickets of a ClaimWith. sqlMarkAndFreeze also freezes the requests, so that each row is written once.
 const (
 	sqlMarkClaiming  = `UPDATE outbox ` + setClaimed + ` WHERE ` + isChosen
-	sqlMarkAndFreeze = `UPDATE outbox ` + setClaimed + `, ` + setLetter + `$7` + endLetter + ` AND status || '' = 'pending'`
+	sqlMarkAndFreeze = `UPDATE outbox ` + setClaimed + `, ` + setRequest + `$7` + endRequest + ` AND status || '' = 'pending'`
 )
 
 // markClaiming marks the tickets of a ClaimWith, unless that was done.

@@ -46,7 +46,7 @@ func (tx *Tx) compareClock() (clockChange, error) {
 }
 
 // Shifts the end of backoffs by the clock's step. Due times more than 24 h ahead are left alone, since they
-// count as due already. Due tickets stay due. The beginning of a target's trouble moves too, so that it keeps its age,
+// count as due already. Due tickets stay due. The beginning of a target's outage, pause or hold moves too, so that it keeps its age,
 // unless it lies after the old clock's present ($3): an earlier boot's clock wrote that one.
 const (
 	sqlStepTickets = `UPDATE outbox SET due_at = max(1, due_at + $1) WHERE ` + isBackoff + ` AND due_at <= $2`
@@ -170,8 +170,8 @@ const (
 )
 
 const (
-	// clockPatience is how long after a boot the clock may still become synchronised: a router boots slower than a box.
-	clockPatience = time.Hour
+	// clockSyncGrace is how long after a boot the clock may still become synchronised: a router boots slower than a box.
+	clockSyncGrace = time.Hour
 	// shortPowerCut bounds a likely age. A clock that was slow makes a send look older, which is safe. One that was fast
 	// deceives only if the power stayed off for just as long as its error, to within this time.
 	shortPowerCut = 10 * time.Minute
@@ -201,7 +201,7 @@ func (tx *Tx) ageOf(then stamp) (int64, Proof) {
 	// Only the wall clock is left.
 	boot, up := tx.boot()
 	if !Synchronised(tx) {
-		justBooted := boot != "" && up < clockPatience.Milliseconds()
+		justBooted := boot != "" && up < clockSyncGrace.Milliseconds()
 		if then.synchronised && justBooted {
 			return 0, AgeAwaitsClock
 		}

@@ -90,8 +90,8 @@ func (d *DB) markLoss(n int64) {
 // AcceptLost notes that an operator has accepted the missing commits and so many lost rows, begins an epoch, and marks the
 // file as whole.
 func AcceptLost(ctx context.Context, db *DB, lost int64, who string) error {
-	heard := db.testimonies()
-	unheard := MissingCommits(ctx, db, heard)
+	lines := db.lockWitnessLines()
+	unnoted := MissingCommits(ctx, db, lines)
 	err := db.Update(ctx, func(tx *Tx) error {
 		var missing, accepted int64
 		if _, err := tx.sql.Find(SQLLosses, nil, &missing, &accepted); err != nil {
@@ -108,11 +108,11 @@ func AcceptLost(ctx context.Context, db *DB, lost int64, who string) error {
 		if _, err := tx.beginEpoch(epochStart{cause: ByLoss, who: who, continues: ofFailover, unbounded: !ofFailover}); err != nil {
 			return err
 		}
-		changes := max(missing, unheard)
+		changes := max(missing, unnoted)
 		detail := fmt.Sprintf("%d acknowledged changes are missing, %d orders are incomplete", changes, lost)
 		return LogSaying(tx, who, "loss accepted", "", detail, Says("changes_missing", "changes", fmt.Sprint(changes), "orders", fmt.Sprint(lost)))
 	})
-	db.dismiss(heard, err == nil)
+	db.unlockWitnessLines(lines, err == nil)
 	if err != nil {
 		return fmt.Errorf("accept the loss: %w", err)
 	}

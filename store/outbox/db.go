@@ -33,7 +33,7 @@ type DB struct {
 	targets map[string]*targetState // by name
 
 	floorsChecked atomic.Int64              // see checkFloors
-	contested     atomic.Bool               // another relay took tickets of the last draft of a claim
+	contested     atomic.Bool               // another relay took tickets of the last optimistic claim
 	overtakenAt   atomic.Pointer[time.Time] // when that last happened to a ClaimWith
 	floorsLag     atomic.Bool               // the next claim by template raises them
 
@@ -225,8 +225,8 @@ type Tx struct {
 // Now is the transaction's one moment in Unix milliseconds.
 func (tx *Tx) Now() int64 { return tx.now }
 
-// Alone has a draft decided after the orders before it, and not in step with them. A decision calls it if it reads what
-// another order may add, such as the order of a payment.
+// Alone makes an optimistic transaction run after those of the orders before it, and not in step with them. A decision calls it
+// if it reads what another order may add, such as the order of a payment.
 func (tx *Tx) Alone() { tx.sql.Alone() }
 
 // Together runs functions of which none relies on what another reads or writes. On a server their statements share round
@@ -337,13 +337,13 @@ func (tx *Tx) change(rows int, text string, args ...any) error {
 	return nil
 }
 
-// changeTicket runs a statement with a ticket as $1, a new sequence number as $2, and why from $3 on. It reports whether the
-// ticket was changed.
-func (tx *Tx) changeTicket(text string, ticket int64, why Reason) (bool, error) {
+// changeTicket runs a statement with a ticket as $1, a new sequence number as $2, and reason from $3 on. It reports whether
+// the ticket was changed.
+func (tx *Tx) changeTicket(text string, ticket int64, reason Reason) (bool, error) {
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return false, err
 	}
-	n, err := tx.sql.Exec(text, why.after(ticket, seq)...)
+	n, err := tx.sql.Exec(text, reason.after(ticket, seq)...)
 	return n > 0, err
 }

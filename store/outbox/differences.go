@@ -38,7 +38,7 @@ const (
 	// Subject is "" likewise.
 	OfErased DifferenceKind = "erased"
 
-	// OfSent is no difference yet, and is not listed: see differences_hold.go. Subject is an idempotency key, and Item is OfTicket or OfRun.
+	// OfSent is no difference yet, and is not listed: see WhyHeld. Subject is an idempotency key, and Item is OfTicket or OfRun.
 	OfSent DifferenceKind = "sent"
 )
 
@@ -56,7 +56,7 @@ const sqlAddDifferences = `INSERT INTO comanda_differences (id, subject, kind, i
 	SELECT CAST(value ->> 0 AS BIGINT), value ->> 1, value ->> 2, value ->> 3, value ->> 4, $2` + db.InRows + `
 	ON CONFLICT (subject, kind, item) DO UPDATE SET known = excluded.known`
 
-// AddDifferences records differences, and gives them their ids. One that is open already gets the newer knowledge.
+// AddDifferences records differences, and gives them their ids. One that is open already gets the newer Known.
 func AddDifferences(tx *Tx, all []Difference) error {
 	if len(all) == 0 {
 		return nil
@@ -111,15 +111,15 @@ func CloseDifference(tx *Tx, id int64) (bool, error) {
 	return n > 0, err
 }
 
-// The members of Difference.Known for tickets and reruns; runs.KnownRun is another. They hold no payload and no sentence, since a customer who is forgotten
-// later must leave nothing here. Times are Unix milliseconds.
+// The following types are the forms of Difference.Known, and runs.KnownRun is another. They hold no payload and no sentence, since
+// a customer who is forgotten later must leave nothing here. Times are Unix milliseconds.
 
 // KnownTicket is how a ticket stood in the replaced file. An unfinished run is known by the ticket that started it.
 type KnownTicket struct {
 	EffectType  string    `json:"effect_type"`
 	AggregateID string    `json:"aggregate_id"`
 	Status      string    `json:"status"`
-	ByHand      bool      `json:"by_hand,omitempty"`     // it was done, by an operator's word
+	ByHand      bool      `json:"by_hand,omitempty"`     // an operator has marked it done
 	Rejected    bool      `json:"rejected,omitempty"`    // it is a step that its service has rejected
 	Unsent      bool      `json:"unsent,omitempty"`      // it is a step that was discarded, and had not happened
 	HTTPStatus  int       `json:"http_status,omitempty"` // of a rejection
@@ -238,7 +238,7 @@ func (tx *Tx) DifferenceByID(id int64) (Difference, bool, error) {
 	return db.First(tx.sql, sqlDifferenceByID, []any{id}, ScanDifference)
 }
 
-// DismissDifference closes a difference on a person's word. It releases nothing that waits already.
+// DismissDifference closes a difference at an operator's request. It releases nothing that waits already.
 func (tx *Tx) DismissDifference(id int64, who, detail string) error {
 	if _, err := CloseDifference(tx, id); err != nil {
 		return err
@@ -319,7 +319,7 @@ func WhyHeld(tx *Tx, t Ticket) (Reason, error) {
 	}
 	var known KnownTicket
 	_ = json.Unmarshal([]byte(text), &known) // a damaged record still holds its ticket
-	return known.why(), tx.doubtIfSent(t.ID, known)
+	return known.reason(), tx.doubtIfSent(t.ID, known)
 }
 
 // doubtIfSent keeps a rollback from withdrawing, as unsent, a ticket that the replaced file had sent. A step that had not happened there
@@ -352,14 +352,14 @@ func (tx *Tx) recordLostRejection(ticket int64, known KnownTicket) error {
 	if err := PresumeSend(tx, ticket); err != nil {
 		return err
 	}
-	why := known.why()
-	if err := tx.sql.Do(sqlLostRejection, ticket, known.HTTPStatus, why.Detail, string(why.Cause.Code), string(why.Cause.Args)); err != nil {
+	reason := known.reason()
+	if err := tx.sql.Do(sqlLostRejection, ticket, known.HTTPStatus, reason.Detail, string(reason.Cause.Code), string(reason.Cause.Args)); err != nil {
 		return err
 	}
 	return tx.CloseUnknown(ticket)
 }
 
-func (k KnownTicket) why() Reason {
+func (k KnownTicket) reason() Reason {
 	const before = "in the file that the restore replaced, this ticket "
 	switch {
 	case k.Rejected:
@@ -403,7 +403,7 @@ func HoldDifferingTickets(tx *Tx) error {
 		if err := tx.doubtIfSent(d.id, d.known); err != nil {
 			return err
 		}
-		if _, err := tx.changeTicket(sqlHoldDiffering, d.id, d.known.why()); err != nil {
+		if _, err := tx.changeTicket(sqlHoldDiffering, d.id, d.known.reason()); err != nil {
 			return fmt.Errorf("hold ticket %d: %w", d.id, err)
 		}
 		if err := tx.hooks.Changed(d.id); err != nil {

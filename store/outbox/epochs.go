@@ -78,7 +78,7 @@ type epochStart struct {
 	isCompared bool  // the replaced file tells what the runs have done since
 	promoted   bool  // another PostgreSQL server has taken over
 	continues  bool  // it only confirms the failover of the epoch before it
-	unbounded  bool  // rows of any age may be missing, or the copy may have sent since the parting
+	unbounded  bool  // rows of any age may be missing, or the copy may have sent since the divergence
 	unnoticed  bool  // only a person knows that this is a copy, so its newest requests may be its own
 	replayedAt int64 // of a promotion: the time of the last commit that came from the former primary; 0 if that is not known
 }
@@ -94,7 +94,7 @@ const (
 	unfinishedReal = ` FROM outbox WHERE status IN ('pending', 'processing', 'dead', 'review') AND ` + ofRealTarget + `
 	AND NOT (status = 'pending' AND attempts = 0 AND not_before > $1 AND ` + isOwnType + `)`
 	sqlUnfinishedReal = `SELECT id` + unfinishedReal
-	// added_in_gap says that the ticket is younger than the parting. An application may reach a promoted server before
+	// added_in_gap says that the ticket is younger than the divergence. An application may reach a promoted server before
 	// comanda does. If the epoch continues another ($2), the tickets of the copy are in doubt already.
 	sqlDoubtTickets = `INSERT INTO attempts ` + presumedColumns + ` SELECT id, $4, $4, ` + presumedValues + `, new_seq, new_seq, added_in_gap, 0, attempts
 	FROM (SELECT id, attempts, $5 - 1 + row_number() OVER (ORDER BY ` + db.Sorted + `id) AS new_seq,
@@ -112,13 +112,13 @@ func (tx *Tx) beginEpoch(start epochStart) (doubted int, err error) {
 	if err != nil {
 		return 0, err
 	}
-	parted, err := tx.findParting(&start, seq)
+	diverged, err := tx.findDivergence(&start, seq)
 	if err != nil {
 		return 0, err
 	}
 	boot, ms := tx.boot()
 	_, err = tx.sql.Exec(sqlBeginEpoch, start.cause, start.knownAt, tx.now, boot, ms, Synchronised(tx), seq,
-		start.promoted, parted.wall, parted.boot, parted.bootMS, parted.synchronised, parted.seq, start.isCompared)
+		start.promoted, diverged.wall, diverged.boot, diverged.bootMS, diverged.synchronised, diverged.seq, start.isCompared)
 	if err != nil {
 		return 0, err
 	}

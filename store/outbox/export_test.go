@@ -21,9 +21,9 @@ const (
 )
 
 var (
-	BegunIn = begunIn
-	HaltOf  = Scope.halt
-	Testify = (*Holder).testify
+	BegunIn          = begunIn
+	HaltOf           = Scope.halt
+	WriteWitnessLine = (*Holder).writeWitnessLine
 )
 
 func (c Claim) Until() time.Time           { return c.until }

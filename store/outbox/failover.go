@@ -113,14 +113,14 @@ const (
 	failedOver          = "the database has failed over"
 	perhapsSentPromoted = failedOver + ", and the former primary may have sent this since, also under a later key: ask the target whether it happened"
 
-	// For statements that word a presumed send by the latest epoch.
+	// For statements that choose the sentence of a presumed send by the latest epoch.
 	wasPromoted   = `(SELECT promoted FROM epochs ORDER BY id DESC LIMIT 1) = 1`
 	gapSentence   = `(CASE WHEN ` + wasPromoted + ` THEN '` + perhapsSentPromoted + `' ELSE '` + PerhapsSent + `' END)`
 	promotedCause = `CASE WHEN ` + wasPromoted + ` THEN '` + string(CausePerhapsSent) + `' ELSE '' END`
 	promotedArgs  = `CASE WHEN ` + wasPromoted + ` THEN '{"` + ArgPromoted + `":"yes"}' ELSE '' END`
 )
 
-var failoverWords = strings.NewReplacer(
+var failoverReplacer = strings.NewReplacer(
 	PerhapsSent, perhapsSentPromoted,
 	"this file was restored or copied", failedOver,
 	"this file was restored", failedOver,
@@ -128,11 +128,11 @@ var failoverWords = strings.NewReplacer(
 )
 
 // WordedFor returns a reason that speaks of a restore, or its counterpart if the gap began with a failover.
-func WordedFor(promoted bool, why Reason) Reason {
+func WordedFor(promoted bool, reason Reason) Reason {
 	if !promoted {
-		return why
+		return reason
 	}
-	why.Detail = failoverWords.Replace(why.Detail)
-	why.Cause.Args = why.Cause.Args.With(ArgPromoted, "yes")
-	return why
+	reason.Detail = failoverReplacer.Replace(reason.Detail)
+	reason.Cause.Args = reason.Cause.Args.With(ArgPromoted, "yes")
+	return reason
 }

@@ -7,15 +7,15 @@ import (
 	"comanda/store/outbox/form"
 )
 
-// A transition inserts tickets that are claimed already: a run's start, and a step with its frozen letter and its attempt. Their rows
-// are those that an insert, a claim and BeginAttempts would have left.
+// A transition inserts tickets that are claimed already: a run's start, and a step with its frozen request and its attempt. Their
+// rows are those that an insert, a claim and BeginAttempts would have left.
 
-// FirstSend is a new step for which its lane has a worker, a turn of the pace and a letter.
+// FirstSend is a new step for which its lane has a worker, a turn of the pace and an outgoing request.
 type FirstSend struct {
 	ticket  NewTicket
 	request ClaimRequest
 	begin   Begin
-	shop    string // whose name the letter's key has
+	shop    string // whose name the request's key has
 	head    string
 
 	// These are set anew by each run of the transaction.
@@ -86,7 +86,7 @@ func AdmitFirstSends(tx *Tx, all []*FirstSend) (admitted []*FirstSend, err error
 	made := readClocks(tx.db.opt.Boot)
 	for i, s := range all {
 		target := targets[s.begin.Target]
-		isOpen := !s.begin.halted(targets, tx.now) && target.untroubled()
+		isOpen := !s.begin.halted(targets, tx.now) && target.isHealthy()
 		if !isOpen || s.shop != shop || slices.Contains(unusual, s.ticket.Key) {
 			continue
 		}
@@ -106,11 +106,11 @@ const sqlInsertClaimed = `INSERT INTO outbox (id, aggregate_id, effect_type, pay
 	VALUES {?int, ?text, ?text, ?text, ?text, ?text, 'processing', 1, CAST($1 AS BIGINT), CAST($1 AS BIGINT), ?int, ?int, ?text, ?text, ?int,
 	?text, ?text, ?blob}`
 
-// claimedRow is a row of sqlInsertClaimed. It takes two sequence numbers, and letter has its three last values.
-func claimedRow(t NewTicket, r ClaimRequest, seq int64, letter ...any) db.Row {
+// claimedRow is a row of sqlInsertClaimed. It takes two sequence numbers, and request has its three last values.
+func claimedRow(t NewTicket, r ClaimRequest, seq int64, request ...any) db.Row {
 	row := make(db.Row, 0, 14)
 	row = append(row, nil, t.AggregateID, t.EffectType, t.Payload, t.Key, t.traceparent(), seq, seq+1, r.Token, r.Holder, max(1, r.Lease.Milliseconds()))
-	return append(row, letter...)
+	return append(row, request...)
 }
 
 // insertClaimed fills ids in. The unique index refuses a key that is taken.

@@ -8,39 +8,41 @@ import (
 	"comanda/store/db/postgres"
 )
 
-// The parting is the moment at which the histories of the original and of its copy diverged. Every send that the copy does
-// not know of began after it. An epoch records a lower bound: a moment that is too early only sends tickets to a person
+// The divergence is the moment from which the histories of the original and of its copy differ. Every send that the copy
+// does not know of began after it. An epoch records a lower bound: a moment that is too early only sends tickets to a person
 // sooner, while one that is too late would repeat a key that the service has forgotten.
 //
 // So the bound rests only on what the original has written. The newest ticket or commit would not do, as it does for
 // Epoch.KnownAt: an application or a command may have written to the copy before its epoch began.
 
-// parting is that lower bound. The zero value says that none is known.
-type parting struct {
+// divergence is that lower bound. The zero value says that none is known.
+type divergence struct {
 	stamp
-	seq int64 // the copy has every change up to this sequence number from before the parting
+	seq int64 // the copy has every change up to this sequence number from before the divergence
 }
 
-func (p *parting) fields() []any { return []any{&p.wall, &p.boot, &p.bootMS, &p.synchronised, &p.seq} }
+func (p *divergence) fields() []any {
+	return []any{&p.wall, &p.boot, &p.bootMS, &p.synchronised, &p.seq}
+}
 
-func (p parting) isKnown() bool { return p.wall != 0 }
+func (p divergence) isKnown() bool { return p.wall != 0 }
 
 const (
-	partedColumns = `parted_at, parted_boot, parted_boot_ms, parted_synchronised <> 0, parted_seq`
+	divergenceColumns = `parted_at, parted_boot, parted_boot_ms, parted_synchronised <> 0, parted_seq`
 
 	// The last column says that the copy has not served since that epoch began.
-	sqlEpochBefore = `SELECT ` + partedColumns + `, promoted <> 0, caught_up_seq IS NULL, (` + notStarted + `)
+	sqlEpochBefore = `SELECT ` + divergenceColumns + `, promoted <> 0, caught_up_seq IS NULL, (` + notStarted + `)
 	FROM epochs ORDER BY id DESC LIMIT 1`
 )
 
-// findParting returns the bound for a new epoch. It sets start.continues and start.promoted for an epoch that follows another
+// findDivergence returns the bound for a new epoch. It sets start.continues and start.promoted for an epoch that follows another
 // before the copy has served, such as the adoption of a restored file.
-func (tx *Tx) findParting(start *epochStart, seq int64) (parting, error) {
-	var before parting
+func (tx *Tx) findDivergence(start *epochStart, seq int64) (divergence, error) {
+	var before divergence
 	var promoted, open, unstarted bool
 	_, err := tx.sql.Find(sqlEpochBefore, nil, append(before.fields(), &promoted, &open, &unstarted)...)
 	if err != nil {
-		return parting{}, err
+		return divergence{}, err
 	}
 	if open && unstarted && !start.promoted {
 		start.continues = true
@@ -50,17 +52,17 @@ func (tx *Tx) findParting(start *epochStart, seq int64) (parting, error) {
 	}
 	switch {
 	case start.unbounded:
-		return parting{}, nil
+		return divergence{}, nil
 	case open, start.continues: // tickets that the first copy has lost may still be added again
 		return before, nil
 	case start.unnoticed:
-		return parting{}, nil
+		return divergence{}, nil
 	}
-	bounds, err := tx.partingBounds(start.replayedAt, seq)
+	bounds, err := tx.divergenceBounds(start.replayedAt, seq)
 	if err != nil {
-		return parting{}, err
+		return divergence{}, err
 	}
-	var latest parting
+	var latest divergence
 	for _, bound := range bounds {
 		if bound.wall > latest.wall {
 			latest = bound
@@ -77,7 +79,7 @@ const (
 	sqlBackupStamp = `SELECT backup_at, backup_boot, backup_boot_ms, backup_synchronised <> 0, backup_seq FROM clock WHERE id = 1`
 
 	// SQLStampBackup writes into a backup the moment before it was copied. $5 and $6 are the identity of the source: a source
-	// that is itself a copy has parted earlier. It must run before SQLMarkBackup. The outer born_at stands in for the column
+	// that is itself a copy has diverged earlier. It must run before SQLMarkBackup. The outer born_at stands in for the column
 	// in an older schema, as in the backup before an upgrade.
 	SQLStampBackup = `UPDATE clock SET backup_at = $1, backup_boot = $2, backup_boot_ms = $3, backup_synchronised = $4,
 	backup_seq = (SELECT value FROM sequence)
@@ -85,16 +87,16 @@ const (
 		SELECT 1 FROM home WHERE inode = $5 AND inode <> 0 AND born_at IN (0, $6) AND used_by <> 'backup' AND machine <> '` + noMachine + `'))`
 )
 
-// partingBounds lists moments that surely lie before the parting. seq is the number of the new epoch.
-func (tx *Tx) partingBounds(replayedAt, seq int64) ([]parting, error) {
-	var request, backup parting
+// divergenceBounds lists moments that surely lie before the divergence. seq is the number of the new epoch.
+func (tx *Tx) divergenceBounds(replayedAt, seq int64) ([]divergence, error) {
+	var request, backup divergence
 	if _, err := tx.sql.Find(sqlLastRequestStamp, nil, request.fields()...); err != nil {
 		return nil, err
 	}
 	if _, err := tx.sql.Find(sqlBackupStamp, nil, backup.fields()...); err != nil {
 		return nil, err
 	}
-	bounds := []parting{request, backup}
+	bounds := []divergence{request, backup}
 	if !tx.db.OnServer() {
 		return bounds, nil
 	}
@@ -108,20 +110,20 @@ func (tx *Tx) partingBounds(replayedAt, seq int64) ([]parting, error) {
 }
 
 // onServerClock makes a bound of a time that the server's clock has told. It is unknown if that clock has jumped since.
-func (tx *Tx) onServerClock(at, seq int64) parting {
+func (tx *Tx) onServerClock(at, seq int64) divergence {
 	name, namedAt := tx.sql.ClockOffset()
 	const rounding = 200 // of the offset, whose two clocks are read one after the other
 	sinceNamed := at - namedAt
 	isInFuture := at > tx.now+tx.db.AgeSlack()
 	if at == 0 || name == "" || sinceNamed < -rounding || isInFuture {
-		return parting{}
+		return divergence{}
 	}
-	return parting{stamp{boot: name, bootMS: sinceNamed - rounding, wall: at}, seq}
+	return divergence{stamp{boot: name, bootMS: sinceNamed - rounding, wall: at}, seq}
 }
 
 // againstOwnClock moves a bound back by as much as the server's clock is behind this machine's. No process may have run to
-// see the jump when a server with a slow clock took over, and the parting would look recent.
-func (tx *Tx) againstOwnClock(p parting) parting {
+// see the jump when a server with a slow clock took over, and the divergence would look recent.
+func (tx *Tx) againstOwnClock(p divergence) divergence {
 	followsServer := tx.db.AgeSlack() > 0
 	if followsServer && p.isKnown() {
 		p.bootMS -= max(0, time.Now().UnixMilli()-tx.now)
@@ -131,7 +133,7 @@ func (tx *Tx) againstOwnClock(p parting) parting {
 
 // lastReplayedCommit is epochStart.replayedAt for the promotion that this transaction has found.
 func (tx *Tx) lastReplayedCommit() (at int64, err error) {
-	// After two promotions the last commit is one of the server in between, which had parted earlier.
+	// After two promotions the last commit is one of the server in between, which had diverged earlier.
 	if !tx.db.server().Writer.PromotedOnce() {
 		return 0, nil
 	}
@@ -146,18 +148,18 @@ func (tx *Tx) lastReplayedCommit() (at int64, err error) {
 	return at, err
 }
 
-const sqlPartingsSince = `SELECT ` + partedColumns + ` FROM epochs WHERE caught_up_seq IS NULL OR caught_up_seq > $1 ORDER BY id`
+const sqlDivergencesSince = `SELECT ` + divergenceColumns + ` FROM epochs WHERE caught_up_seq IS NULL OR caught_up_seq > $1 ORDER BY id`
 
-// gapAge is the time since the earliest parting of some epochs.
+// gapAge is the time since the earliest divergence of some epochs.
 type gapAge struct {
 	ms    int64
 	proof Proof // never AgeLikely
-	seq   int64 // as in parting
+	seq   int64 // as in divergence
 }
 
 // ageOfGap is the gapAge of the epochs that were open at the sequence number seq, or have begun since.
 func (tx *Tx) ageOfGap(seq int64) (gapAge, error) {
-	all, err := db.Collect(tx.sql, sqlPartingsSince, []any{seq}, func(scan func(...any) error, p *parting) error {
+	all, err := db.Collect(tx.sql, sqlDivergencesSince, []any{seq}, func(scan func(...any) error, p *divergence) error {
 		return scan(p.fields()...)
 	})
 	if err != nil {

@@ -66,7 +66,7 @@ func TestLockFileOfADeadHolder(t *testing.T) {
 			claim(t, db, outbox.ClaimRequest{Holder: h.ID, Limit: 1})
 		}
 		if c.witness {
-			outbox.Testify(h, 1)
+			outbox.WriteWitnessLine(h, 1)
 		}
 		_, _ = h.File().Close(), h.Lock().Unlock()
 		w := db.NewWatch("other")
@@ -86,8 +86,8 @@ func TestSetbackIsFenced(t *testing.T) {
 	before := dump(t, db)
 	update(t, db, func(tx *outbox.Tx) error { _, err := tx.Requeue("late", 1, outbox.Requeue{}); return err })
 	for _, token := range []string{"late", ""} {
-		if fate, err := db.SetBack(t.Context(), outbox.WriteFailure{Ticket: 1, Token: token, Cause: outbox.ErrIgnored}, outbox.RetryPolicy{}); err != nil || fate != outbox.OutcomeLost || dump(t, db) != before {
-			t.Errorf("token %q: %s, %v", token, fate, err)
+		if outcome, err := db.SetBack(t.Context(), outbox.WriteFailure{Ticket: 1, Token: token, Cause: outbox.ErrIgnored}, outbox.RetryPolicy{}); err != nil || outcome != outbox.OutcomeLost || dump(t, db) != before {
+			t.Errorf("token %q: %s, %v", token, outcome, err)
 		}
 	}
 }

@@ -23,7 +23,7 @@ import (
 // the lock knows that every lease in this name is void.
 //
 // The lock file also says which tickets are being carried out at this moment, one line a worker, and has the
-// process's marks (marks.go). It is written without a sync: a process that is killed leaves it as it was.
+// process's marks (see Mark). It is written without a sync: a process that is killed leaves it as it was.
 type Holder struct {
 	ID     string           // 16 hex digits
 	server *postgres.Server // keeps its heartbeat, in place of all the rest; nil for a file
@@ -74,8 +74,8 @@ func (d *DB) NewHolder(ctx context.Context, workers int) (*Holder, error) {
 	h.freeMarks = h.free[workers:]
 	h.free = h.free[:workers:workers]
 	h.left = left
-	if heard := Unheard(d); len(heard) > 0 {
-		h.missing = MissingCommits(ctx, d, heard)
+	if lines := Unheard(d); len(lines) > 0 {
+		h.missing = MissingCommits(ctx, d, lines)
 	}
 	return h, nil
 }

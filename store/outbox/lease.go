@@ -349,8 +349,8 @@ func (tx *Tx) chargeCrash(id int64, token string) (parked bool, err error) {
 		return false, err
 	}
 	detail := fmt.Sprintf("crashes the process: it died %d times while carrying this ticket out", reviewAfter)
-	why := NewReason(detail, CauseCrashes, "times", strconv.Itoa(reviewAfter))
-	n, err := tx.sql.Exec(sqlParkCrashing, why.after(id, token, reviewAfter, seq)...)
+	reason := NewReason(detail, CauseCrashes, "times", strconv.Itoa(reviewAfter))
+	n, err := tx.sql.Exec(sqlParkCrashing, reason.after(id, token, reviewAfter, seq)...)
 	return n > 0, err
 }
 
@@ -369,11 +369,11 @@ func (tx *Tx) freeTicket(id int64, v VoidLease) error {
 	if err != nil {
 		return err
 	}
-	why := "its relay did not settle it within the lease"
+	detail := "its relay did not settle it within the lease"
 	if v.Dead {
-		why = "its relay died before it was settled"
+		detail = "its relay died before it was settled"
 	}
-	if _, err := tx.sql.Exec(sqlNoteInterrupted, id, v.Token, tx.now, why, seq); err != nil {
+	if _, err := tx.sql.Exec(sqlNoteInterrupted, id, v.Token, tx.now, detail, seq); err != nil {
 		return err
 	}
 	tx.wake = true

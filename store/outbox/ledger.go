@@ -6,6 +6,9 @@ import (
 	"comanda/store/db"
 )
 
+// The ledger has a row for each effect that has happened, under its idempotency key. Evidence of a success needs no claim, so the
+// functions that record it are here and not in settle.go.
+
 // LedgerRow is one effect that happened.
 type LedgerRow struct {
 	EffectKey   string `json:"effect_key"`
@@ -119,7 +122,7 @@ func (tx *Tx) RememberAll(tickets []Ticket, ledgerType, how string) (map[int64]S
 
 // Makes open tickets done, also those of another claim, whose token goes with them.
 const (
-	sqlDoneByEvidence = `UPDATE outbox SET status = 'done', processed_at = $1, claim_token = NULL, lease_holder = NULL, lease_ms = NULL, ended_seq = $2, ` + noWhy + `,
+	sqlDoneByEvidence = `UPDATE outbox SET status = 'done', processed_at = $1, claim_token = NULL, lease_holder = NULL, lease_ms = NULL, ended_seq = $2, ` + clearReason + `,
 	accepted_at = NULL WHERE id = ?key AND (status || '' = 'processing' OR status || '' = 'pending' OR status || '' = 'review')
 	AND ($3 = 'by hand' OR cause <> '` + string(CausePerhapsTwice) + `')`
 	sqlDoneWithSeq = `SELECT id, effect_type FROM outbox WHERE ` + isAmong + ` AND status || '' = 'done' AND ended_seq = $2 ORDER BY id`
@@ -195,7 +198,7 @@ const tooLate = "it happened after all, and this ticket had ended otherwise: "
 const sqlTooLate = `UPDATE outbox SET detail = '` + tooLate + `' || detail, ` + addWarning + ArgTooLate + endWarning + `
 	WHERE id = $1 AND status IN ('dead', 'discarded')`
 
-const sqlGivenUpDone = `UPDATE outbox SET status = 'done', processed_at = $2, ended_seq = $3, ` + noWhy + `
+const sqlGivenUpDone = `UPDATE outbox SET status = 'done', processed_at = $2, ended_seq = $3, ` + clearReason + `
 	WHERE id = $1 AND status || '' = 'discarded' AND cause IN ('` + string(CauseGivenUp) + `', '` + string(CauseRunRolledBack) + `', '` + string(CauseRunInDoubt) + `')
 	RETURNING id, effect_type`
 
@@ -322,8 +325,8 @@ func ReopenFailed(tx *Tx, f Failure, seq int64) error {
 		return err
 	}
 	said := f.Says.Cause.Args
-	why := NewReason("it has failed after all ("+f.Says.Detail+"): "+AdviceAfterFailure, CauseFailedLater, "reason", said.Get("reason"), "answer", said.Get("answer"))
-	if err := Reopen(tx, f.Ticket, why, seq); err != nil {
+	reason := NewReason("it has failed after all ("+f.Says.Detail+"): "+AdviceAfterFailure, CauseFailedLater, "reason", said.Get("reason"), "answer", said.Get("answer"))
+	if err := Reopen(tx, f.Ticket, reason, seq); err != nil {
 		return err
 	}
 	return tx.WarnOfGap(f.Ticket)
@@ -333,8 +336,8 @@ const sqlReopen = `UPDATE outbox SET status = 'review', processed_at = NULL, cla
 	ended_seq = $2, detail = $3, cause = $4, cause_args = $5 WHERE id = $1`
 
 // Reopen sends a ticket in any state to review, for news that was noted at seq.
-func Reopen(tx *Tx, ticket int64, why Reason, seq int64) error {
-	_, err := tx.sql.Exec(sqlReopen, why.after(ticket, seq)...)
+func Reopen(tx *Tx, ticket int64, reason Reason, seq int64) error {
+	_, err := tx.sql.Exec(sqlReopen, reason.after(ticket, seq)...)
 	return err
 }
 

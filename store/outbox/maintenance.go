@@ -10,6 +10,9 @@ import (
 	"comanda/store/db"
 )
 
+// The upkeep of an open database: its periodic tasks, the probe of its health, the check of its indexes, and the reads in
+// slices that long checks use.
+
 // Chore is one piece of a database's maintenance. Do returns its outcome in a few words.
 type Chore struct {
 	Name string
@@ -212,7 +215,7 @@ func Reindex(ctx context.Context, database *DB, name string) error {
 	if err != nil {
 		return fmt.Errorf("rebuild %s: %w", name, err)
 	}
-	for _, s := range database.SkippedTickets() { // the index may have been their trouble
+	for _, s := range database.SkippedTickets() { // the index may have caused their failures
 		database.skipped.forget(s.Ticket)
 	}
 	now := time.Now()
@@ -261,11 +264,11 @@ func (c *IndexCheck) ParkImpossible(ctx context.Context) (parked []int64, err er
 	}
 	for _, id := range c.DB.skipped.without(ids, time.Now()) {
 		// No ticket has a new token, so a row that was mended meanwhile is left alone.
-		fate, err := c.DB.SetBack(ctx, WriteFailure{id, NewToken(), errImpossible}, RetryPolicy{})
+		outcome, err := c.DB.SetBack(ctx, WriteFailure{id, NewToken(), errImpossible}, RetryPolicy{})
 		if err != nil {
 			return parked, err
 		}
-		if fate == OutcomeReview {
+		if outcome == OutcomeReview {
 			parked = append(parked, id)
 		}
 	}

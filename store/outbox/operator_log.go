@@ -86,7 +86,7 @@ const (
 	LogRefundsLapsed    ActionCode = "paid_refunds.lapsed"    // rule
 )
 
-// actions are the words of those codes. Audit trails hash them.
+// actions are the texts of those codes. Audit trails hash them.
 var actions = map[ActionCode]string{
 	LogRetried:           "ticket retried",
 	LogDiscarded:         "ticket discarded",
@@ -272,7 +272,7 @@ func (tx *Tx) Log(who, action, subject, detail string) error {
 	return LogSaying(tx, who, action, subject, detail, "")
 }
 
-// LogSaying is Log for a detail that comanda has worded. says comes from Says.
+// LogSaying is Log for a detail that comanda has written. says comes from Says.
 func LogSaying(tx *Tx, who, action, subject, detail string, says Args) error {
 	return tx.LogAct(OperatorAction{Who: who, Code: codeOfPlain(action), Action: action, Subject: subject, Detail: detail, Args: says})
 }
@@ -368,7 +368,7 @@ func LogEach(tx *Tx, who string, code ActionCode, subjects []string) error {
 // ArgSays is the argument of a line that names the sentence of its detail. Without it the detail is a name or a person's words.
 const ArgSays = "says"
 
-// Says makes the arguments from which a page words a line's detail. args are names and values in turn, and never personal.
+// Says makes the arguments from which a page translates a line's detail. args are names and values in turn, and never personal.
 func Says(sentence string, args ...string) Args { return NewArgs(args...).With(ArgSays, sentence) }
 
 // WithPlace notes in a line's arguments where a person's words stand in its detail, which begins with before + words. The

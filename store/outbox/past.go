@@ -95,7 +95,7 @@ type Past struct {
 	Unknown      int    // their number
 	Presumed     bool   // one of them is a presumed send
 	Promoted     bool   // its gap began with a failover
-	AddedInGap   bool   // an application has added the ticket since the parting, so FirstMS, Age and KeyTTL cover the presumed send
+	AddedInGap   bool   // an application has added the ticket since the divergence, so FirstMS, Age and KeyTTL cover the presumed send
 	LookedUp     bool   // of such a ticket: a lookup has found none of its keys
 	Confirmed    bool   // that is the only one, and a person has said to send in spite of it: the target is just asked once before
 	KeyTTL       int64  // the shortest time for which the target was said to honour a key when one went out
@@ -184,7 +184,7 @@ func (tx *Tx) Pasts(tickets []int64, target, address string) (map[int64]Past, er
 		}
 		p := Past{InLedger: row.happened, Proven: known.isProvenAt(address), Delivery: known.Delivery}
 		if row.tried {
-			if err := tx.addTries(&p, ticket, known, address); err != nil {
+			if err := tx.addAttempts(&p, ticket, known, address); err != nil {
 				return nil, err
 			}
 		}
@@ -204,8 +204,8 @@ func (tx *Tx) readHappened(tickets []int64) (map[int64]happenedRow, error) {
 	return readByID(tx, sqlHappened, tickets, (*happenedRow).fields)
 }
 
-// addTries adds a ticket's earlier requests to p.
-func (tx *Tx) addTries(p *Past, ticket int64, known Target, address string) error {
+// addAttempts adds a ticket's earlier requests to p.
+func (tx *Tx) addAttempts(p *Past, ticket int64, known Target, address string) error {
 	var seq int64
 	var refused bool
 	var accepted *int64

@@ -47,7 +47,7 @@ const (
 )
 
 // PresumeSent gives a ticket of a real target its presumed send, if it is due one. A target with a look-up is asked once
-// even after a person's "send again", which is also the everyday answer to other troubles.
+// even after a person's "send again", which is also the everyday answer to other problems.
 func (tx *Tx) PresumeSent(ticket int64, canLookup bool) error {
 	if err := tx.dateEpochs(); err != nil {
 		return err
@@ -202,7 +202,7 @@ func (tx *Tx) SkipKeys(token string, ticket int64, between []string) (bool, erro
 
 // After a restore or a failover, an application may add again the tickets that the copy has lost, until an operator runs
 // --caught-up. So a ticket that it adds in that time gets a presumed send, marked added_in_gap. Unlike any other presumed
-// send, that one has an age: the time since the parting. The relay repeats it like any unknown send, while the service
+// send, that one has an age: the time since the divergence. The relay repeats it like any unknown send, while the service
 // remembers its keys. A ticket that is added after --caught-up is new, whatever its aggregate had before.
 
 // Conditions on a row of outbox, and on an epoch e.

@@ -51,7 +51,7 @@ func (p Probing) plan(t Target, now int64) blame.Plan {
 	return rule.Plan(blame.Outage{Lasted: lasted, Swallows: t.OfflineSince != nil && !t.unsent, Misses: t.missed, Risked: t.risked})
 }
 
-// failingSince is the beginning of the target's oldest trouble; now if it has none.
+// failingSince is when the target's outage, pause by an answer or hold began, whichever was first; now if it has none.
 func (t Target) failingSince(now int64) int64 {
 	var times []int64
 	if t.OfflineSince != nil {
@@ -261,9 +261,9 @@ const (
 
 // AsTooSlow marks the reply to a send that the target has not answered in time.
 func (r Reply) AsTooSlow() Reply {
-	why := r.Why()
-	why.Cause.Args = why.Cause.Args.With(argTooSlow, "yes")
-	return r.Saying(why)
+	reason := r.Why()
+	reason.Cause.Args = reason.Cause.Args.With(argTooSlow, "yes")
+	return r.Saying(reason)
 }
 
 // IsTooSlow reports whether the cause is that of such a reply, or quotes one.

@@ -238,12 +238,12 @@ func (tx *Tx) releaseAll(all []release) error {
 		if err := tx.noteAttempt(r.id, token, "released", r.note); err != nil {
 			return err
 		}
-		var why Reason
-		if waitsFor != 0 { // as the trigger turns_hold words it for a pending ticket
+		var reason Reason
+		if waitsFor != 0 { // as the trigger turns_hold writes it for a pending ticket
 			other := strconv.FormatInt(waitsFor, 10)
-			why = NewReason("it goes out after ticket "+other, CauseAfterTicket, "ticket", other)
+			reason = NewReason("it goes out after ticket "+other, CauseAfterTicket, "ticket", other)
 		}
-		if _, err := tx.changeTicket(sqlReleaseParked, r.id, why); err != nil {
+		if _, err := tx.changeTicket(sqlReleaseParked, r.id, reason); err != nil {
 			return err
 		}
 		tx.wake = true
@@ -251,8 +251,8 @@ func (tx *Tx) releaseAll(all []release) error {
 	return nil
 }
 
-// asksWhatHappened reports whether a ticket in review waits for a person's word on a send in doubt. At-least-once delivery
-// gives no ticket such a cause.
+// asksWhatHappened reports whether a ticket in review waits for an operator to resolve a send in doubt. At-least-once
+// delivery gives no ticket such a cause.
 func (c Cause) asksWhatHappened() bool {
 	return slices.Contains([]CauseCode{CauseUnknown, CausePerhapsSent, CauseMadeBefore, CauseStillPending}, c.Code)
 }

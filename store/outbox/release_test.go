@@ -13,10 +13,10 @@ import (
 func parkAsUnknown(t *testing.T, db *outbox.DB, limit int) {
 	t.Helper()
 	c := claim(t, db, outbox.ClaimRequest{Limit: limit})
-	why := outbox.NewReason("unknown", outbox.CauseEffectFailed, "kind", "unknown_type")
+	reason := outbox.NewReason("unknown", outbox.CauseEffectFailed, "kind", "unknown_type")
 	update(t, db, func(tx *outbox.Tx) error {
 		for _, one := range c.Tickets {
-			if _, err := tx.ReviewFor(c.Token, one.ID, "unknown type", why); err != nil {
+			if _, err := tx.ReviewFor(c.Token, one.ID, "unknown type", reason); err != nil {
 				return err
 			}
 		}

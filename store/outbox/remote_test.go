@@ -209,7 +209,7 @@ func TestBeginAttempt(t *testing.T) {
 	b.Letter = outbox.Request{Key: "another", Body: []byte("second")}
 	second := begin(t, db, b)
 	if string(second.Letter.Body) != "first" || second.Letter.Key != "k" || second.ID == first.ID {
-		t.Errorf("the letter is not frozen: %+v", second)
+		t.Errorf("the request is not frozen: %+v", second)
 	}
 }
 
@@ -366,10 +366,10 @@ func TestRemember(t *testing.T) {
 					return
 				}
 				for name, act := range map[string]func(tx *outbox.Tx) (bool, error){
-					"requeue": func(tx *outbox.Tx) (bool, error) { return tx.Requeue(c.Token, id, outbox.Requeue{}) },
-					"park":    func(tx *outbox.Tx) (bool, error) { return tx.ParkFor(c.Token, id, outbox.Plainly("late")) },
-					"bury":    func(tx *outbox.Tx) (bool, error) { return tx.MarkDead(c.Token, id, "late") },
-					"anew":    func(tx *outbox.Tx) (bool, error) { return tx.ResetUnknownSends(c.Token, id) },
+					"requeue":   func(tx *outbox.Tx) (bool, error) { return tx.Requeue(c.Token, id, outbox.Requeue{}) },
+					"park":      func(tx *outbox.Tx) (bool, error) { return tx.ParkFor(c.Token, id, outbox.Plainly("late")) },
+					"mark dead": func(tx *outbox.Tx) (bool, error) { return tx.MarkDead(c.Token, id, "late") },
+					"anew":      func(tx *outbox.Tx) (bool, error) { return tx.ResetUnknownSends(c.Token, id) },
 				} {
 					update(t, db, func(tx *outbox.Tx) error {
 						if ok, err := act(tx); ok || err != nil {

@@ -11,12 +11,12 @@ type Evidence string
 
 // The kinds of evidence.
 const (
-	NotSent  Evidence = "not sent" // no byte of the letter left, or the target says that it is closed: nothing happened
+	NotSent  Evidence = "not sent" // no byte of the request left, or the target says that it is closed: nothing happened
 	Happened Evidence = "done"     // the target says that it did it
-	Accepted Evidence = "pending"  // it has taken the letter and has not finished
+	Accepted Evidence = "pending"  // it has taken the request and has not finished
 	Failed   Evidence = "failed"   // it has made a record of the effect, and that has failed
 	Doubtful Evidence = "unclear"  // its answer needs a person, and another send would get the same
-	NotYet   Evidence = "not yet"  // 425, 429: the target has not read the letter
+	NotYet   Evidence = "not yet"  // 425, 429: the target has not read the request
 	Rejected Evidence = "rejected" // it says that it will not do this
 	Denied   Evidence = "denied"   // 401, 403: it does not let us in
 	NoPlace  Evidence = "no place" // 404, 405: there is nothing at this address
@@ -43,7 +43,7 @@ type Reply struct {
 
 	Caveats []Caveat // of Happened, the gravest first. See Reply.For
 
-	// A Go function can say whose trouble it is. Neither of these uses up the ticket's retry budget.
+	// A Go function can say whether the ticket or the service has the problem. Neither of these uses up the ticket's retry budget.
 	Later       time.Duration // of NotYet: this ticket alone is to wait so long, and the target is fine
 	ServiceDown bool          // of Unknown and Unreachable: the ticket is not the cause
 
@@ -63,16 +63,16 @@ type ResponseDates struct {
 	Made   int64 // when the refund was made, by its body
 }
 
-// Unprepared is the error of a letter that needs an answer from its target first, and got none. Its evidence is NotSent,
+// Unprepared is the error of a request that needs an answer from its target first, and got none. Its evidence is NotSent,
 // NotYet or Denied.
 type Unprepared struct{ Reply }
 
 func (u *Unprepared) Error() string { return u.Detail }
 
-// ErrUnkept is the error of a letter that is needless, since its target keeps no stock of the ticket's article.
+// ErrUnkept is the error of a request that is needless, since its target keeps no stock of the ticket's article.
 var ErrUnkept = errors.New("the target keeps no stock of this article")
 
-// Unkept is the ledger's word for the ticket of such a letter.
+// Unkept is the ledger's column how for the ticket of such a request.
 const Unkept = "unkept"
 
 // Verdict is the meaning of a target's answer, as the target's own settings read it.
@@ -131,10 +131,10 @@ func (r Reply) said() Reason { return UnlessRewritten(Reason{r.Detail, r.Cause},
 func (r Reply) Why() Reason { return r.said().orAnswer() }
 
 // Saying returns the reply with another detail and cause.
-func (r Reply) Saying(why Reason) Reply {
-	r.Detail = why.Detail
-	r.Cause = why.Cause
-	r.caused = Caused(why)
+func (r Reply) Saying(reason Reason) Reply {
+	r.Detail = reason.Detail
+	r.Cause = reason.Cause
+	r.caused = Caused(reason)
 	return r
 }
 
@@ -147,10 +147,10 @@ func (f Finding) said() Reason { return UnlessRewritten(Reason{f.Detail, f.Cause
 func (f Finding) Why() Reason { return f.said().orAnswer() }
 
 // Saying returns the finding with another detail and cause.
-func (f Finding) Saying(why Reason) Finding {
-	f.Detail = why.Detail
-	f.Cause = why.Cause
-	f.caused = Caused(why)
+func (f Finding) Saying(reason Reason) Finding {
+	f.Detail = reason.Detail
+	f.Cause = reason.Cause
+	f.caused = Caused(reason)
 	return f
 }
 

@@ -12,8 +12,8 @@ import (
 	"comanda/store/db"
 )
 
-// Request is the request to a target, as it was frozen with the ticket's first attempt. The same letter goes out at every
-// try. It holds no credential.
+// Request is what is sent to a target, as it was frozen with the ticket's first attempt. It goes out unchanged at every
+// attempt. It holds no credential.
 type Request struct {
 	Key  string `json:"-"` // the idempotency key in its form for the wire
 	Body []byte `json:"-"`
@@ -40,23 +40,24 @@ type Request struct {
 	WantsResult bool `json:"-"`
 	// TrimsResult is not frozen either. It is as in Outgoing.
 	TrimsResult bool `json:"-"`
-	// IsUndo is not frozen either. It says that the letter compensates a step of a workflow.
+	// IsUndo is not frozen either. It says that the request compensates a step of a workflow.
 	IsUndo bool `json:"-"`
-	// Traceparent is not frozen either. It is sent as that header, unless it is "" or the letter has its own.
+	// Traceparent is not frozen either. It is sent as that header, unless it is "" or the request has its own.
 	Traceparent string `json:"-"`
 }
 
-// HasLetterData selects the tickets whose frozen letter holds something of their payload. A private body stands elsewhere.
+// HasLetterData selects the tickets whose frozen request holds something of their payload. A private body stands elsewhere.
 const HasLetterData = `(wire_body IS NOT NULL OR coalesce(wire_head, '') LIKE '%"payload_header":%')`
 
-// ErasedHead is the column wire_head of a ticket whose letter is erased. It keeps the address, and the mark that hasLostHeaders reads.
+// ErasedHead is the column wire_head of a ticket whose request is erased. It keeps the address, and the mark that
+// hasLostHeaders reads.
 const ErasedHead = `json_set(CASE WHEN wire_head LIKE '%payload_header":%' THEN '{"lost_payload_header":true}' ELSE '{}' END,
 	'$.for', coalesce(json_extract(wire_head, '$.for'), ''))`
 
 // hasLostHeaders selects the tickets whose payload headers are erased, so that no lookup can ask the account of their send.
 const hasLostHeaders = `coalesce(wire_head, '') LIKE '%"lost_payload_header":%'`
 
-// Outgoing is a ticket as a target's client sees it, to make its letter or to look it up.
+// Outgoing is a ticket as a target's client sees it, to make its request or to look it up.
 type Outgoing struct {
 	Work
 	LedgerType string // the effect's name in the ledger
@@ -66,8 +67,8 @@ type Outgoing struct {
 	Article    string // the article of a movement of stock with its names at the target, likewise
 	Shop       string // see Tx.Shop
 	Retired    int    // how many keys of this ticket were retired; each makes the next key another one
-	Key        string // of its frozen letter; "" before the first send
-	FrozenFor  string // Letter.For of that letter
+	Key        string // of its frozen request; "" before the first send
+	FrozenFor  string // Request.For of that request
 	WentOut    bool   // a send of it is in doubt, or its effect is in the ledger
 	Receipt    string // the target's own id of the effect, if an answer to this key has named one
 	Private    string // the members that were added to Payload and are personal data, as a JSON object; "" without any
@@ -75,18 +76,18 @@ type Outgoing struct {
 	// takes the place of the aggregate under that name. It is "" for any other ticket.
 	StepOrderID string
 
-	FrozenRestocks bool // Letter.Restocks of its frozen letter
-	FrozenIsStale  bool // a person's retry has asked for a letter by today's settings in its place
+	FrozenRestocks bool // Request.Restocks of its frozen request
+	FrozenIsStale  bool // a person's retry has asked for a request by today's settings in its place
 	TrimsResult    bool // the relay keeps a part of this step's result, which may therefore have up to workflow.MaxResponse bytes
 
 	privatePayload string // of a step: it takes the place of the payload in its row
 	wireHead       string // the column of that name; "" before the first send
 }
 
-// StoredRequest returns the frozen letter without its key and body, and false if the ticket has none or has lost it to pruning.
-func (o Outgoing) StoredRequest() (l Request, isStored bool) {
-	err := json.Unmarshal([]byte(o.wireHead), &l)
-	return l, err == nil && l.Method != ""
+// StoredRequest returns the frozen request without its key and body, and false if the ticket has none or has lost it to pruning.
+func (o Outgoing) StoredRequest() (r Request, isStored bool) {
+	err := json.Unmarshal([]byte(o.wireHead), &r)
+	return r, err == nil && r.Method != ""
 }
 
 // Refs are the vendor's ids for a ticket: its order's, and over them those in its payload. None is "".
@@ -169,7 +170,7 @@ func (tx *Tx) readOutgoings(tickets []int64) (map[int64]Outgoing, error) {
 
 const sqlThaw = `UPDATE outbox SET wire_head = json_set(wire_head, '$.for', '') WHERE id = $1 AND wire_head IS NOT NULL AND NOT EXISTS (` + sqlWasSent + `)`
 
-// Thaw has a letter that the target has never read made anew, so that mended settings count.
+// Thaw has the relay build a request anew if the target has never read it, so that corrected settings apply.
 func Thaw(tx *Tx, ticket int64) error {
 	_, err := tx.sql.Exec(sqlThaw, ticket)
 	return err
@@ -177,16 +178,16 @@ func Thaw(tx *Tx, ticket int64) error {
 
 const sqlMarkStale = `UPDATE outbox SET wire_head = json_set(wire_head, '$.stale', 'yes') WHERE id = $1 AND wire_head IS NOT NULL`
 
-// markStale asks for a new letter in place of one that the target may have read. A person's act may come from a process
-// without settings, so the relay makes that letter before the next send, and letterOf decides on its key.
+// markStale asks for a new request in place of one that the target may have read. A person's act may come from a process
+// without settings, so the relay makes that request before the next send, and requestOf decides on its key.
 func (tx *Tx) markStale(ticket int64) error {
 	_, err := tx.sql.Exec(sqlMarkStale, ticket)
 	return err
 }
 
-// A ticket's letter is frozen with its first attempt. The trigger outbox_wire_is_frozen guards it from then on.
+// A ticket's request is frozen with its first attempt. The trigger outbox_wire_is_frozen guards it from then on.
 
-// frozen is what a ticket's row holds of its letter.
+// frozen is what a ticket's row holds of its request.
 type frozen struct {
 	token      string // of the claim that has the ticket; "" if none does
 	key        string
@@ -197,8 +198,8 @@ type frozen struct {
 const (
 	frozenColumns = `CASE status WHEN 'processing' THEN coalesce(claim_token, '') ELSE '' END, coalesce(wire_key, ''),
 	coalesce(wire_body, apart.body), coalesce(wire_head, '{}'), apart.body IS NOT NULL OR ` + orderPrivate + ` <> ''`
-	withLettersApart = `outbox LEFT JOIN private_letters AS apart ON apart.ticket_id = id`
-	sqlFrozen        = `SELECT id, ` + frozenColumns + ` FROM ` + withLettersApart + ` WHERE ` + isAmong + ` ORDER BY id`
+	withPrivateRequests = `outbox LEFT JOIN private_letters AS apart ON apart.ticket_id = id`
+	sqlFrozen           = `SELECT id, ` + frozenColumns + ` FROM ` + withPrivateRequests + ` WHERE ` + isAmong + ` ORDER BY id`
 )
 
 func (f *frozen) fields() []any { return []any{&f.token, &f.key, &f.body, &f.head, &f.private} }
@@ -213,13 +214,13 @@ func (tx *Tx) readFrozen(tickets []int64) (map[int64]frozen, error) {
 // frozenHead is the column wire_head.
 type frozenHead struct {
 	Request
-	Stale string `json:"stale"` // set by markStale, and gone with the next letter
+	Stale string `json:"stale"` // set by markStale, and gone with the next request
 }
 
-// freezing is the letter that an attempt must send, and how much of it the ticket's row still lacks.
+// freezing is the request that an attempt must send, and how much of it the ticket's row still lacks.
 type freezing struct {
 	ticket      int64
-	letter      Request
+	request     Request
 	target, url string // as in Begin
 	lacks       lack
 	private     bool
@@ -232,21 +233,21 @@ type lack int
 const (
 	lacksNothing lack = iota
 	lacksKey
-	lacksLetter
+	lacksRequest
 )
 
-// letterOf chooses the letter of an attempt: the frozen one, or b's if none was frozen for this address or the frozen one
+// requestOf chooses the request of an attempt: the frozen one, or b's if none was frozen for this address or the frozen one
 // is stale. It only reads.
-func (tx *Tx) letterOf(b Begin, row frozen, delivery DeliveryMode) (freezing, error) {
-	fresh := freezing{ticket: b.Ticket, letter: b.Letter, target: b.Target, url: b.URL, lacks: lacksLetter, private: row.private}
-	// The look-up of a presumed send fixes only the key: a vendor may refuse the facts for a letter once it has refunded.
+func (tx *Tx) requestOf(b Begin, row frozen, delivery DeliveryMode) (freezing, error) {
+	fresh := freezing{ticket: b.Ticket, request: b.Letter, target: b.Target, url: b.URL, lacks: lacksRequest, private: row.private}
+	// The look-up of a presumed send fixes only the key: a vendor may refuse the facts for a request once it has refunded.
 	if b.Kind == "lookup" && row.key == "" {
 		fresh.lacks = lacksKey
 		return fresh, nil
 	}
-	fresh.letter.For = b.Address
+	fresh.request.For = b.Address
 	atMostKey := row.body == nil && string(row.head) == "{}"
-	if b.Kind != "lookup" && (row.key == "" || atMostKey) { // no letter is frozen yet
+	if b.Kind != "lookup" && (row.key == "" || atMostKey) { // no request is frozen yet
 		return fresh, nil
 	}
 	head := frozenHead{Request: Request{Key: row.key, Body: row.body}}
@@ -261,7 +262,7 @@ func (tx *Tx) letterOf(b Begin, row frozen, delivery DeliveryMode) (freezing, er
 			return freezing{}, fmt.Errorf("ticket %d: %w", b.Ticket, err)
 		}
 	}
-	unchanged := freezing{ticket: b.Ticket, letter: was}
+	unchanged := freezing{ticket: b.Ticket, request: was}
 	isStale := head.Stale != ""
 	if b.Kind == "lookup" || (was.For == b.Address && !isStale) {
 		return unchanged, nil
@@ -271,31 +272,31 @@ func (tx *Tx) letterOf(b Begin, row frozen, delivery DeliveryMode) (freezing, er
 	if err != nil {
 		return freezing{}, err
 	}
-	hasNoNewLetter := fresh.letter.Key == ""
+	hasNoNewRequest := fresh.request.Key == ""
 	// A doubt can have come since the retry, by a restore or by a change of the delivery mode.
-	mayReplace := isStale && !hasNoNewLetter && (delivery == AtLeastOnce || !inDoubt)
+	mayReplace := isStale && !hasNoNewRequest && (delivery == AtLeastOnce || !inDoubt)
 	if mayReplace {
 		// A service that has stored the key with the old body may refuse another body, or repeat its old response.
-		fresh.needsNewKey = delivery == ExactlyOnce && !bytes.Equal(fresh.letter.Body, was.Body)
-		fresh.letter.Key = was.Key
+		fresh.needsNewKey = delivery == ExactlyOnce && !bytes.Equal(fresh.request.Body, was.Body)
+		fresh.request.Key = was.Key
 		return fresh, nil
 	}
 	if was.For == b.Address {
 		return unchanged, nil
 	}
 
-	// The target has a new address. The letter keeps its key and body, unless it is surely unsent and a vendor's format
+	// The target has a new address. The request keeps its key and body, unless it is surely unsent and a vendor's format
 	// asks for a new one.
-	l := &fresh.letter
-	inOwnFormat := !was.Mapped && !l.Mapped
-	if inDoubt || hasNoNewLetter || inOwnFormat {
-		l.Key, l.Body, l.Restocks = was.Key, was.Body, was.Restocks
+	r := &fresh.request
+	inOwnFormat := !was.Mapped && !r.Mapped
+	if inDoubt || hasNoNewRequest || inOwnFormat {
+		r.Key, r.Body, r.Restocks = was.Key, was.Body, was.Restocks
 	}
-	if inDoubt || hasNoNewLetter {
-		l.PayloadHeader = was.PayloadHeader
+	if inDoubt || hasNoNewRequest {
+		r.PayloadHeader = was.PayloadHeader
 	}
 	if delivery == AtLeastOnce {
-		l.Key = was.Key
+		r.Key = was.Key
 	}
 	return fresh, nil
 }
@@ -303,25 +304,25 @@ func (tx *Tx) letterOf(b Begin, row frozen, delivery DeliveryMode) (freezing, er
 // Each row of $1 is a ticket's key, its head, and the place and length of its body in a blob, since JSON can't hold the
 // bodies. That blob's argument stands between the two halves.
 const (
-	setLetter = `(wire_key, wire_head, wire_body) = (SELECT value ->> 0, value ->> 1, CASE WHEN CAST(value ->> 3 AS INT) >= 0 THEN substr(`
-	endLetter = `/*SQLite*/ /*PostgreSQL ::bytea*/, CAST(value ->> 2 AS INT), CAST(value ->> 3 AS INT)) END` + db.OfOwnRow
-	sqlFreeze = `UPDATE outbox SET ` + setLetter + `$2` + endLetter
+	setRequest = `(wire_key, wire_head, wire_body) = (SELECT value ->> 0, value ->> 1, CASE WHEN CAST(value ->> 3 AS INT) >= 0 THEN substr(`
+	endRequest = `/*SQLite*/ /*PostgreSQL ::bytea*/, CAST(value ->> 2 AS INT), CAST(value ->> 3 AS INT)) END` + db.OfOwnRow
+	sqlFreeze  = `UPDATE outbox SET ` + setRequest + `$2` + endRequest
 )
 
-// freeze writes what the rows lack of their letters.
+// freeze writes what the rows lack of their requests.
 func (tx *Tx) freeze(all []freezing) error {
 	rows := map[int64][]string{}
 	bodies := []byte{0} // SQLite would take the part of an empty blob for NULL
 	for _, f := range all {
 		if f.lacks == lacksKey {
-			if err := tx.changeAll(1, sqlTakeKey, f.ticket, f.letter.Key); err != nil {
+			if err := tx.changeAll(1, sqlTakeKey, f.ticket, f.request.Key); err != nil {
 				return err
 			}
 		}
-		if f.lacks != lacksLetter {
+		if f.lacks != lacksRequest {
 			continue
 		}
-		body := f.letter.Body
+		body := f.request.Body
 		if f.private {
 			if err := tx.freezeApart(f.ticket, body); err != nil {
 				return err
@@ -332,8 +333,8 @@ func (tx *Tx) freeze(all []freezing) error {
 		if body == nil {
 			length = -1
 		}
-		head := storedHead(f.letter, f.target, f.url)
-		rows[f.ticket] = []string{f.letter.Key, head, strconv.Itoa(len(bodies) + 1), strconv.Itoa(length)}
+		head := storedHead(f.request, f.target, f.url)
+		rows[f.ticket] = []string{f.request.Key, head, strconv.Itoa(len(bodies) + 1), strconv.Itoa(length)}
 		bodies = append(bodies, body...)
 	}
 	if len(rows) == 0 {
@@ -352,8 +353,8 @@ func (tx *Tx) freeze(all []freezing) error {
 // UnderKey selects the attempts of ticket $1 under its present key.
 const UnderKey = `ticket_id = $1 AND seq > coalesce((SELECT max(seq) FROM retired_keys WHERE ticket_id = $1), -1)`
 
-// The last word on a key: its newest send that the target may have read, or a later finding that it has failed. A
-// function keeps the ticket's own key.
+// The attempt that decides whether a key is spent: its newest send that the target may have read, or a later finding that it
+// has failed. A function keeps the ticket's own key.
 const sqlSpent = `SELECT final = 1 OR outcome IS NOT DISTINCT FROM 'rejected' AND address <> '` + InCode + `' FROM attempts WHERE ` + UnderKey + ` AND NOT ` + IsPresumed + `
 	AND (final = 1 OR kind = 'send' AND coalesce(outcome, '') NOT IN ('not sent', 'not yet', 'denied', 'no place')) ORDER BY id DESC LIMIT 1`
 
@@ -369,7 +370,7 @@ const (
 	sqlUnfreeze = `UPDATE outbox SET wire_key = NULL, wire_body = NULL, wire_head = NULL WHERE id = $1`
 )
 
-// RetireKey puts a ticket's letter aside, so that its next send freezes another.
+// RetireKey puts a ticket's request aside, so that its next send freezes another.
 func RetireKey(tx *Tx, ticket int64) error {
 	seq, err := tx.sql.Seq()
 	if err != nil {

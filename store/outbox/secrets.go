@@ -17,6 +17,9 @@ import (
 	"comanda/store/db"
 )
 
+// Secrets stay out of the rows that pages and receipts print. A target's URL is stored with digests in place of its secret parts,
+// the URL of a frozen request is encrypted, and a ticket's personal data is stored apart.
+
 // Address is how a target's URL is stored and compared: its query, and its path if Redact calls that secret, are replaced by
 // digests. An address that has this form already stays as it is.
 func Address(target, raw string) string {
@@ -123,30 +126,30 @@ func isSecret(own bool, path string) bool {
 		slices.ContainsFunc(strings.Split(path, "/"), func(segment string) bool { return !plainSegment.MatchString(segment) }))
 }
 
-// A letter's path mixes its target's secret with the ticket's values, and every retry needs it whole. So it is stored
+// A request's path mixes its target's secret with the ticket's values, and every retry needs it whole. So it is stored
 // encrypted, with a key that is derived from the target's address. Only a relay that is given that address can read it.
 
 // encryptedMark stands between the host and the encrypted path.
 const encryptedMark = "/…"
 
-var errLetterURL = errors.New("the stored request's URL does not belong to its target's address")
+var errRequestURL = errors.New("the stored request's URL does not belong to its target's address")
 
-// storedHead is the column wire_head of a letter to a target at targetURL.
-func storedHead(l Request, target, targetURL string) string {
-	l.URL = EncryptURL(l.URL, target, targetURL)
-	head, _ := json.Marshal(l) // texts always can be
+// storedHead is the column wire_head of a request to a target at targetURL.
+func storedHead(r Request, target, targetURL string) string {
+	r.URL = EncryptURL(r.URL, target, targetURL)
+	head, _ := json.Marshal(r) // texts always can be
 	return string(head)
 }
 
-// EncryptURL is a letter's URL as it is stored. It stays as it is if the path of targetURL is no secret.
-func EncryptURL(letterURL, target, targetURL string) string {
+// EncryptURL is a request's URL as it is stored. It stays as it is if the path of targetURL is no secret.
+func EncryptURL(requestURL, target, targetURL string) string {
 	address := withQueryDigest(targetURL)
-	if letterURL == "" || !HasSecretPath(target, address) {
-		return letterURL
+	if requestURL == "" || !HasSecretPath(target, address) {
+		return requestURL
 	}
-	origin, path := splitAddress(letterURL)
+	origin, path := splitAddress(requestURL)
 	aead := pathCipher(address)
-	nonce := derive(address, "nonce "+path)[:aead.NonceSize()] // not random, so that the same letter has the same head
+	nonce := derive(address, "nonce "+path)[:aead.NonceSize()] // not random, so that the same request has the same head
 	return origin + encryptedMark + base64.RawURLEncoding.EncodeToString(aead.Seal(nonce, nonce, []byte(path), nil))
 }
 
@@ -158,16 +161,16 @@ func decryptURL(stored, targetURL string) (string, error) {
 	}
 	sealed, err := base64.RawURLEncoding.DecodeString(encoded)
 	if err != nil {
-		return "", errLetterURL
+		return "", errRequestURL
 	}
 	aead := pathCipher(withQueryDigest(targetURL))
 	nonceSize := aead.NonceSize()
 	if len(sealed) < nonceSize {
-		return "", errLetterURL
+		return "", errRequestURL
 	}
 	path, err := aead.Open(nil, sealed[:nonceSize], sealed[nonceSize:], nil)
 	if err != nil {
-		return "", errLetterURL
+		return "", errRequestURL
 	}
 	return origin + string(path), nil
 }
@@ -186,7 +189,7 @@ func derive(address, purpose string) []byte {
 }
 
 // A higher layer may have personal data for a ticket's request. It is never in the ticket's row, which pages and receipts
-// print, and whose updates leave old copies in the file: it joins the payload on the way out, and its letter is frozen apart.
+// print, and whose updates leave old copies in the file: it joins the payload on the way out, and the body is frozen apart.
 
 // A step's payload is built from that data by jq, so the whole payload stands apart. These are for a row of outbox.
 const (
@@ -262,49 +265,49 @@ func collectWords(v any, into map[string]bool) {
 }
 
 const (
-	sqlDropPrivateLetter = `DELETE FROM private_letters WHERE ticket_id = $1`
-	sqlKeepPrivateLetter = `INSERT INTO private_letters (ticket_id, body) VALUES ($1, $2)`
+	sqlDropPrivateRequest = `DELETE FROM private_letters WHERE ticket_id = $1`
+	sqlKeepPrivateRequest = `INSERT INTO private_letters (ticket_id, body) VALUES ($1, $2)`
 )
 
-// freezeApart replaces the private body of a ticket's letter. nil only deletes it.
+// freezeApart replaces the private body of a ticket's request. nil only deletes it.
 func (tx *Tx) freezeApart(ticket int64, body []byte) error {
 	return Overwriting(tx, func() error {
-		if err := tx.sql.Do(sqlDropPrivateLetter, ticket); err != nil {
+		if err := tx.sql.Do(sqlDropPrivateRequest, ticket); err != nil {
 			return err
 		}
 		if body == nil {
 			return nil
 		}
-		_, err := tx.sql.Exec(sqlKeepPrivateLetter, ticket, body)
+		_, err := tx.sql.Exec(sqlKeepPrivateRequest, ticket, body)
 		return err
 	})
 }
 
 // By outbox_order_id.
-const sqlPrivateLetters = `SELECT id, status = 'discarded' AND effect_type NOT IN (` + atLeastOnceEffects + `)
+const sqlPrivateRequests = `SELECT id, status = 'discarded' AND effect_type NOT IN (` + atLeastOnceEffects + `)
 	FROM outbox WHERE aggregate_id = $1 AND EXISTS (SELECT 1 FROM private_letters WHERE ticket_id = outbox.id)`
 
 // DropPrivateRequests deletes the personal requests of an order whose tickets are finished. A discarded ticket can be
 // brought back, so its key is retired: it would need another request. An at-least-once effect keeps its key even then.
 func DropPrivateRequests(tx *Tx, orderID string) error {
-	type letter struct {
+	type privateRequest struct {
 		ticket   int64
 		losesKey bool
 	}
-	all, err := db.Collect(tx.sql, sqlPrivateLetters, []any{orderID}, func(scan func(...any) error, l *letter) error { return scan(&l.ticket, &l.losesKey) })
+	all, err := db.Collect(tx.sql, sqlPrivateRequests, []any{orderID}, func(scan func(...any) error, r *privateRequest) error { return scan(&r.ticket, &r.losesKey) })
 	if err != nil {
 		return err
 	}
-	for _, l := range all {
-		if l.losesKey {
-			if err := tx.CloseUnknown(l.ticket); err != nil {
+	for _, r := range all {
+		if r.losesKey {
+			if err := tx.CloseUnknown(r.ticket); err != nil {
 				return err
 			}
-			if err := RetireKey(tx, l.ticket); err != nil {
+			if err := RetireKey(tx, r.ticket); err != nil {
 				return err
 			}
 		}
-		if err := tx.freezeApart(l.ticket, nil); err != nil {
+		if err := tx.freezeApart(r.ticket, nil); err != nil {
 			return err
 		}
 	}

@@ -20,7 +20,7 @@ const (
 // Settling names the token: a worker that lost its lease changes nothing. $1 is a JSON array of ids, so
 // that a whole claim costs one statement.
 const (
-	setDone        = `UPDATE outbox SET status = 'done', processed_at = $3, claim_token = NULL, lease_holder = NULL, lease_ms = NULL, ended_seq = $4, ` + noWhy
+	setDone        = `UPDATE outbox SET status = 'done', processed_at = $3, claim_token = NULL, lease_holder = NULL, lease_ms = NULL, ended_seq = $4, ` + clearReason
 	isStillClaimed = ` WHERE id IN (SELECT value FROM json_each($1)) AND status || '' = 'processing' AND claim_token = $2`
 	sqlDone        = setDone + isStillClaimed + ` RETURNING id, effect_type`
 )
@@ -119,7 +119,8 @@ func (tx *Tx) markDoneOnFile(tickets []Ticket, token string, seq int64) ([]int64
 	return db.Collect(tx.sql, sqlJustDone, []any{list, seq}, db.ScanID)
 }
 
-// expectDone tells a draft that the next statement makes all the tickets done, since it goes on before the server has answered.
+// expectDone tells an optimistic transaction that the next statement makes all the tickets done, since such a transaction
+// goes on before the server has answered.
 func (tx *Tx) expectDone(tickets []Ticket) {
 	if !tx.sql.IsOptimistic() {
 		return
@@ -164,7 +165,7 @@ const sqlRequeue = `UPDATE outbox SET status = 'pending', claim_token = NULL, le
 	failures = min(failures, 9223372036854775000) + $3, lookups = min(lookups, 9223372036854775000) + $4, due_at = $5, detail = $6, cause = $7, cause_args = $8
 	WHERE id = $1 AND status = 'processing' AND claim_token = $2`
 
-// Requeue is the wait and the charges with which a ticket goes back on the rail.
+// Requeue is the wait and the charges with which a ticket becomes pending again.
 type Requeue struct {
 	WaitMS   int64 // 0 makes it due at once
 	Failures int64 // to be charged
@@ -174,13 +175,13 @@ type Requeue struct {
 }
 
 // For returns the same wait and charges with a detail and its cause.
-func (r Requeue) For(why Reason) Requeue {
-	r.Detail = why.Detail
-	r.Cause = why.Cause
+func (r Requeue) For(reason Reason) Requeue {
+	r.Detail = reason.Detail
+	r.Cause = reason.Cause
 	return r
 }
 
-// Requeue puts a claimed ticket back on the rail; false means that the claim was lost.
+// Requeue makes a claimed ticket pending again; false means that the claim was lost.
 func (tx *Tx) Requeue(token string, id int64, r Requeue) (ours bool, err error) {
 	var due int64
 	if r.WaitMS > 0 {
@@ -193,27 +194,27 @@ func (tx *Tx) Requeue(token string, id int64, r Requeue) (ours bool, err error) 
 }
 
 // RetryFor puts a ticket back with a wait (milliseconds) after a try that failed; false means the claim was lost.
-func (tx *Tx) RetryFor(token string, id, waitMS int64, why Reason) (bool, error) {
-	ours, err := tx.Requeue(token, id, Requeue{WaitMS: waitMS, Failures: 1}.For(why))
+func (tx *Tx) RetryFor(token string, id, waitMS int64, reason Reason) (bool, error) {
+	ours, err := tx.Requeue(token, id, Requeue{WaitMS: waitMS, Failures: 1}.For(reason))
 	if err != nil {
 		return false, err
 	}
 	if !ours {
 		return false, nil
 	}
-	return true, tx.noteAttempt(id, token, "failed", why)
+	return true, tx.noteAttempt(id, token, "failed", reason)
 }
 
 const sqlPark = `UPDATE outbox SET status = 'review', claim_token = NULL, lease_holder = NULL, lease_ms = NULL, failures = min(failures, 9223372036854775000) + 1,
 	ended_seq = $3, detail = $4, cause = $5, cause_args = $6 WHERE id = $1 AND status = 'processing' AND claim_token = $2`
 
 // ParkFor leaves a claimed ticket to a person; false means that the claim was lost.
-func (tx *Tx) ParkFor(token string, id int64, why Reason) (bool, error) {
+func (tx *Tx) ParkFor(token string, id int64, reason Reason) (bool, error) {
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return false, err
 	}
-	n, err := tx.sql.Exec(sqlPark, why.after(id, token, seq)...)
+	n, err := tx.sql.Exec(sqlPark, reason.after(id, token, seq)...)
 	if err != nil {
 		return false, err
 	}
@@ -224,8 +225,8 @@ func (tx *Tx) ParkFor(token string, id int64, why Reason) (bool, error) {
 }
 
 // ParkFailedFor is ParkFor for an effect of which the target says that it has failed. That clears up its unknown sends.
-func (tx *Tx) ParkFailedFor(token string, id int64, why Reason) (bool, error) {
-	ours, err := tx.ParkFor(token, id, why)
+func (tx *Tx) ParkFailedFor(token string, id int64, reason Reason) (bool, error) {
+	ours, err := tx.ParkFor(token, id, reason)
 	if err != nil {
 		return false, err
 	}
@@ -240,23 +241,23 @@ func (tx *Tx) ParkFailedFor(token string, id int64, why Reason) (bool, error) {
 
 // ReviewFor parks a ticket that a claim came to nothing with, and notes the outcome of that claim; false
 // means that the claim was lost.
-func (tx *Tx) ReviewFor(token string, id int64, outcome string, why Reason) (bool, error) {
+func (tx *Tx) ReviewFor(token string, id int64, outcome string, reason Reason) (bool, error) {
 	tried, err := tx.sql.Seq() // the cause before its effect
 	if err != nil {
 		return false, err
 	}
-	ours, err := tx.ParkFor(token, id, why)
+	ours, err := tx.ParkFor(token, id, reason)
 	if err != nil {
 		return false, err
 	}
 	if !ours {
 		return false, nil
 	}
-	_, err = tx.sql.Exec(sqlInsertAttempt, why.after(id, token, tx.now, outcome, tried)...)
+	_, err = tx.sql.Exec(sqlInsertAttempt, reason.after(id, token, tx.now, outcome, tried)...)
 	return true, err
 }
 
-const sqlBury = `UPDATE outbox SET status = 'dead', processed_at = $3, claim_token = NULL, lease_holder = NULL, lease_ms = NULL, failures = min(failures, 9223372036854775000) + 1,
+const sqlMarkDead = `UPDATE outbox SET status = 'dead', processed_at = $3, claim_token = NULL, lease_holder = NULL, lease_ms = NULL, failures = min(failures, 9223372036854775000) + 1,
 	ended_seq = $4, detail = $5, cause = $6, cause_args = $7 WHERE id = $1 AND status = 'processing' AND claim_token = $2 RETURNING aggregate_id`
 
 // MarkDead is MarkDeadFor with CauseOther.
@@ -266,13 +267,13 @@ func (tx *Tx) MarkDead(token string, id int64, detail string) (bool, error) {
 
 // MarkDeadFor makes a ticket a dead letter: its effect was rejected for good, as the attempt's own row says. False
 // means the claim was lost.
-func (tx *Tx) MarkDeadFor(token string, id int64, why Reason) (bool, error) {
+func (tx *Tx) MarkDeadFor(token string, id int64, reason Reason) (bool, error) {
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return false, err
 	}
 	var orderID string
-	ours, err := tx.sql.Find(sqlBury, why.after(id, token, tx.now, seq), &orderID)
+	ours, err := tx.sql.Find(sqlMarkDead, reason.after(id, token, tx.now, seq), &orderID)
 	if err != nil {
 		return false, err
 	}

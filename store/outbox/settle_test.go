@@ -76,8 +76,8 @@ func TestSettleBatch(t *testing.T) {
 	wantNumber(t, db, 1, `SELECT count(*) FROM outbox WHERE status = 'pending' AND id = $1`, ids[1])
 }
 
-// tries are all the changes that name a claim's token; each reports whether it changed something.
-var tries = map[string]func(tx *outbox.Tx, token string, one outbox.Ticket) (bool, error){
+// fencedWrites are all the changes that name a claim's token; each reports whether it changed something.
+var fencedWrites = map[string]func(tx *outbox.Tx, token string, one outbox.Ticket) (bool, error){
 	"settle": func(tx *outbox.Tx, k string, o outbox.Ticket) (bool, error) {
 		end, err := settle(tx, k, o)
 		return end != outbox.Lost, err
@@ -88,7 +88,7 @@ var tries = map[string]func(tx *outbox.Tx, token string, one outbox.Ticket) (boo
 	"review": func(tx *outbox.Tx, k string, o outbox.Ticket) (bool, error) {
 		return tx.ReviewFor(k, o.ID, "undecodable", outbox.Plainly("late"))
 	},
-	"bury": func(tx *outbox.Tx, k string, o outbox.Ticket) (bool, error) { return tx.MarkDead(k, o.ID, "late") },
+	"mark dead": func(tx *outbox.Tx, k string, o outbox.Ticket) (bool, error) { return tx.MarkDead(k, o.ID, "late") },
 	"release": func(tx *outbox.Tx, k string, o outbox.Ticket) (bool, error) {
 		n, err := tx.Release(k, []int64{o.ID})
 		return n > 0, err
@@ -130,7 +130,7 @@ func TestLateWorkerChangesNothing(t *testing.T) {
 		},
 	}
 	for meantime, happen := range meantimes {
-		for name, try := range tries {
+		for name, write := range fencedWrites {
 			t.Run(meantime+"/"+name, func(t *testing.T) {
 				db := openNew(t)
 				put(t, db, outbox.TicketIssueRefund, 1)
@@ -138,7 +138,7 @@ func TestLateWorkerChangesNothing(t *testing.T) {
 				happen(t, db, late)
 				before := dump(t, db)
 				update(t, db, func(tx *outbox.Tx) error {
-					if did, err := try(tx, late.Token, late.Tickets[0]); did || err != nil {
+					if did, err := write(tx, late.Token, late.Tickets[0]); did || err != nil {
 						return fmt.Errorf("the late worker's %s says %t, %w", name, did, err)
 					}
 					return nil
@@ -152,12 +152,12 @@ func TestLateWorkerChangesNothing(t *testing.T) {
 }
 
 func TestEndsOfATicket(t *testing.T) {
-	for name, want := range map[string]string{"settle": "done", "retry": "pending", "review": "review", "bury": "dead", "release": "pending", "free": "pending"} {
+	for name, want := range map[string]string{"settle": "done", "retry": "pending", "review": "review", "mark dead": "dead", "release": "pending", "free": "pending"} {
 		db := openNew(t)
 		id := put(t, db, outbox.TicketIssueRefund, 1)[0]
 		c := claim(t, db, outbox.ClaimRequest{})
 		update(t, db, func(tx *outbox.Tx) error {
-			if did, err := tries[name](tx, c.Token, c.Tickets[0]); !did || err != nil {
+			if did, err := fencedWrites[name](tx, c.Token, c.Tickets[0]); !did || err != nil {
 				return fmt.Errorf("%s says %t, %w", name, did, err)
 			}
 			return nil
@@ -167,12 +167,12 @@ func TestEndsOfATicket(t *testing.T) {
 		if got.Status != want || (got.ProcessedAt != nil) != ended || got.ClaimToken != nil || got.Attempts != 1 {
 			t.Errorf("%s made it %+v, want %s", name, got, want)
 		}
-		failed := name == "retry" || name == "review" || name == "bury"
+		failed := name == "retry" || name == "review" || name == "mark dead"
 		if (got.Failures == 1) != failed || failed != (got.Detail == "late") {
 			t.Errorf("%s: failures %d, detail %q", name, got.Failures, got.Detail)
 		}
 		attempts := int64(0)
-		if (failed && name != "bury") || name == "free" { // what is buried was sent; free was told that the ticket had been begun
+		if (failed && name != "mark dead") || name == "free" { // a dead ticket was sent; free was told that the ticket had been begun
 			attempts = 1
 		}
 		wantNumber(t, db, attempts, `SELECT count(*) FROM attempts WHERE ended_at IS NOT NULL AND claim_token = $1`, c.Token)

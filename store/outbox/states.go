@@ -76,9 +76,9 @@ var Moves = []Move{
 	// A relay.
 	{from(StatusPending), StatusProcessing, "a claim", sqlSetClaimed},
 	{from(StatusPending), StatusProcessing, "a claim on a file", sqlSetClaimedQuietly},
-	{from(StatusPending), StatusProcessing, "a claim as a draft", sqlClaimAmong},
+	{from(StatusPending), StatusProcessing, "an optimistic claim", sqlClaimAmong},
 	{from(StatusPending), StatusProcessing, "a claim that shares its transaction", sqlMarkClaiming},
-	{from(StatusPending), StatusProcessing, "a claim that also freezes its letters", sqlMarkAndFreeze},
+	{from(StatusPending), StatusProcessing, "a claim that also freezes its requests", sqlMarkAndFreeze},
 	{from(StatusPending), StatusProcessing, "a claim by template", sqlClaimByTemplate},
 	{from(StatusPending), StatusProcessing, "a claim that admits its ticket", sqlClaimArrival},
 	{from(StatusProcessing), StatusDone, "a local effect", sqlDone},
@@ -86,21 +86,21 @@ var Moves = []Move{
 	{from(StatusProcessing), StatusPending, "a try that is to be repeated", sqlRequeue},
 	{from(StatusProcessing), StatusPending, "a relay that stops", sqlRelease},
 	{from(StatusProcessing), StatusReview, "a try that needs a person", sqlPark},
-	{from(StatusProcessing), StatusDead, "a rejection for good", sqlBury},
+	{from(StatusProcessing), StatusDead, "a rejection for good", sqlMarkDead},
 	{from(StatusProcessing), StatusPending, "a void lease", sqlFree},
 	{from(StatusProcessing), StatusReview, "too many crashes", sqlParkCrashing},
 	{from(StatusReview), StatusPending, "new settings of its effect", sqlReleaseParked},
 
 	// Evidence, which needs no claim.
-	{from(StatusPending, StatusProcessing, StatusReview), StatusDone, "a success, or a person's word for it", sqlDoneByEvidence},
+	{from(StatusPending, StatusProcessing, StatusReview), StatusDone, "a success, or an operator's confirmation of one", sqlDoneByEvidence},
 	{from(StatusDiscarded), StatusDone, "a success of a ticket that was given up in doubt, or withdrawn by a rollback", sqlGivenUpDone},
 	{anyState, StatusReview, "a late failure, or a second payment", sqlReopen},
 
 	// A person.
 	{from(StatusPending, StatusReview, StatusDead), StatusPending, "a retry", sqlRetryByPerson},
 	{from(StatusPending, StatusReview, StatusDead, StatusDiscarded), StatusDiscarded, "a discard", sqlDiscard},
-	{from(StatusPending, StatusReview, StatusDead), StatusDead, "the word that it did not happen", sqlDidNotHappen},
-	{from(StatusDead), StatusReview, "the word that it happened, on its way to done", sqlDeadToReview},
+	{from(StatusPending, StatusReview, StatusDead), StatusDead, "an operator's verdict that it did not happen", sqlDidNotHappen},
+	{from(StatusDead), StatusReview, "an operator's verdict that it happened, on its way to done", sqlDeadToReview},
 	{from(StatusPending, StatusDone, StatusDiscarded), StatusDead, "an undo", sqlUndoToDead},
 	{from(StatusDone, StatusDiscarded), StatusReview, "an undo", sqlUndoToReview},
 
@@ -119,11 +119,11 @@ var Moves = []Move{
 	{from(StatusPending, StatusReview, StatusDead), StatusDiscarded, "a rollback that does not await an optional step", sqlAbandonSteps},
 	{from(StatusDiscarded), StatusPending, "a step that a refresh has dropped, and a plan adds again", sqlResumeDropped},
 	{from(StatusProcessing), StatusPending, "a signal that waits for its run", sqlKeepSignals},
-	{from(StatusPending, StatusProcessing), StatusDead, "a signal that no step takes", sqlBurySignal},
+	{from(StatusPending, StatusProcessing), StatusDead, "a signal that no step takes", sqlMarkSignalDead},
 
 	// A bad row. On a server, the schema's function park_unadmitted also takes one from pending to review.
-	{from(StatusPending, StatusProcessing), StatusPending, "a refused write", sqlSetBack},
-	{from(StatusPending, StatusProcessing), StatusReview, "too many refused writes", sqlSetAside},
+	{from(StatusPending, StatusProcessing), StatusPending, "a refused write", sqlRetryAfterWriteFailure},
+	{from(StatusPending, StatusProcessing), StatusReview, "too many refused writes", sqlParkAfterWriteFailure},
 	{anyState, StatusReview, "an impossible row", sqlParkImpossible},
 
 	// Only in the build that shows why the fence is needed.

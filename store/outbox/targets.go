@@ -39,7 +39,7 @@ type Target struct {
 	trimsResults           bool
 	honoursNoKeys          bool
 	inLibrary              bool
-	suspect                int64 // a ticket: see suspect.go
+	suspect                int64 // a ticket: see noteSuspicion
 	suspicion              blame.Suspicion
 	familyPaused           bool // set by AllTargets and TargetInFamily
 }

@@ -10,6 +10,8 @@ import (
 	"comanda/store/db"
 )
 
+// Apart from its circuit breaker, a target's tickets wait for a pause, for a hold that the target has asked for, or for its rate limit.
+
 const sqlPauseTarget = `INSERT INTO targets (name, paused, paused_at, paused_credential, paused_why, paused_cause, paused_cause_args, probe_at)
 	VALUES ($1, $2, $3, $4, $5, $6, $7, 0)
 	ON CONFLICT (name) DO UPDATE SET paused = excluded.paused, paused_at = excluded.paused_at, paused_why = excluded.paused_why,
@@ -17,30 +19,30 @@ const sqlPauseTarget = `INSERT INTO targets (name, paused, paused_at, paused_cre
 	WHERE targets.paused IS NULL OR (targets.paused = 'answer' AND excluded.paused = 'operator')`
 
 // pause follows the clock first, or a step since the last claim would move the new pause's beginning.
-func (tx *Tx) pause(name, by string, why Reason, credential any) (int64, error) {
+func (tx *Tx) pause(name, by string, reason Reason, credential any) (int64, error) {
 	if err := FollowClock(tx); err != nil {
 		return 0, err
 	}
 	tx.noteHalt(name)
-	return tx.sql.Exec(sqlPauseTarget, why.after(name, by, tx.now, credential)...)
+	return tx.sql.Exec(sqlPauseTarget, reason.after(name, by, tx.now, credential)...)
 }
 
 // PauseTarget keeps everything from being sent to a target, until an operator resumes it.
-func (tx *Tx) PauseTarget(name, who, why string) error {
-	n, err := tx.pause(name, "operator", Plainly(why), nil)
+func (tx *Tx) PauseTarget(name, who, reason string) error {
+	n, err := tx.pause(name, "operator", Plainly(reason), nil)
 	if err != nil {
 		return err
 	}
 	if n == 0 {
 		return nil
 	}
-	return tx.Log(who, "target paused", name, why)
+	return tx.Log(who, "target paused", name, reason)
 }
 
 const sqlResumeTarget = `UPDATE targets SET paused = NULL, paused_at = NULL, paused_why = '', paused_cause = '', paused_cause_args = '',
 	paused_credential = NULL, probe_at = 0 WHERE name = $1 AND paused IS NOT NULL`
 
-func (tx *Tx) resume(name, who, why string, says Args) error {
+func (tx *Tx) resume(name, who, detail string, says Args) error {
 	n, err := tx.sql.Exec(sqlResumeTarget, name)
 	if err != nil {
 		return err
@@ -49,21 +51,21 @@ func (tx *Tx) resume(name, who, why string, says Args) error {
 		return nil
 	}
 	tx.wake = true
-	return LogSaying(tx, who, "target resumed", name, why, says)
+	return LogSaying(tx, who, "target resumed", name, detail, says)
 }
 
 // pauseByAnswer pauses a target that does not let us in, until it is resumed by hand, by another credential, or by a probe
 // that is let in.
-func (tx *Tx) pauseByAnswer(name string, why Reason, credential string) error {
-	n, err := tx.pause(name, "answer", why, fingerprint(credential))
+func (tx *Tx) pauseByAnswer(name string, reason Reason, credential string) error {
+	n, err := tx.pause(name, "answer", reason, fingerprint(credential))
 	if err != nil {
 		return err
 	}
 	if n == 0 { // it was paused already
 		return nil
 	}
-	says := Reason{Cause: Cause{Args: Says("refused")}}.Quoting(why)
-	return LogSaying(tx, "relay", "target paused", name, why.Detail, says.Cause.Args)
+	says := Reason{Cause: Cause{Args: Says("refused")}}.Quoting(reason)
+	return LogSaying(tx, "relay", "target paused", name, reason.Detail, says.Cause.Args)
 }
 
 const sqlHold = `INSERT INTO targets (name, hold_until, held_since) VALUES ($1, $2, $4) ON CONFLICT (name) DO UPDATE SET hold_until = excluded.hold_until,
@@ -180,7 +182,7 @@ func (tx *Tx) resumeGateways(family, who string) (waited bool, err error) {
 // LongUnreachable is how long a target may be paused by an operator, offline or held, before that is worth an alert.
 const LongUnreachable = 15 * time.Minute
 
-// A target's troubles were met with one credential and at one address. They say nothing about another.
+// A target's failures occurred with one credential and at one address. They say nothing about another credential or address.
 
 func fingerprint(credential string) []byte {
 	sum := sha256.Sum256([]byte("comanda credential\x00" + credential))

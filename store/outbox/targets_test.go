@@ -235,7 +235,7 @@ func TestProbeOnceAnHour(t *testing.T) {
 		}
 		update(t, db, func(tx *outbox.Tx) error { _, err := tx.Release(c.Token, idsOf(c.Tickets)); return err })
 	}
-	probes("the turn was not used up by an empty rail", 0, true)
+	probes("the turn was not used up by an empty outbox", 0, true)
 	probes("at once", 0, false)
 	probes("a millisecond early", time.Hour-time.Millisecond, false)
 	probes("an hour later", time.Millisecond, true)
@@ -380,7 +380,7 @@ func TestPauseOutlivesItsGatewaysName(t *testing.T) {
 }
 
 func TestNewAddressEndsTheOldOnesTroubles(t *testing.T) {
-	const troubled = `SELECT count(*) FROM targets WHERE offline_since IS NOT NULL OR hold_until <> 0 OR missed <> 0`
+	const failing = `SELECT count(*) FROM targets WHERE offline_since IS NOT NULL OR hold_until <> 0 OR missed <> 0`
 	db := openNew(t)
 	start := func(url string) {
 		makeAllReal(t, db, outbox.TargetAddress{Name: "refund", URL: url, Credential: "same"})
@@ -392,11 +392,11 @@ func TestNewAddressEndsTheOldOnesTroubles(t *testing.T) {
 		update(t, db, func(tx *outbox.Tx) error { return outboxtest.Deny(tx, "refund", "401", "same") })
 		start(url)
 		wantPaused(t, db, "at "+url, "refund", "")
-		wantNumber(t, db, 0, troubled)
+		wantNumber(t, db, 0, failing)
 	}
 	update(t, db, func(tx *outbox.Tx) error { return tx.HoldTarget("refund", 60_000) })
 	start(gate + "/v2?key=2")
-	wantNumber(t, db, 1, troubled)
+	wantNumber(t, db, 1, failing)
 	update(t, db, func(tx *outbox.Tx) error { return tx.PauseTarget("refund", "olga", "stocktaking") })
 	start(gate)
 	wantPaused(t, db, "what an operator paused", "refund", "operator")

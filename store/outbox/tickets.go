@@ -125,7 +125,7 @@ func TicketByKey(tx *Tx, key string) (Ticket, bool, error) {
 	return db.First(tx.sql, sqlTicketByKey, []any{key}, ScanTicket)
 }
 
-// TicketLater is TicketByKey for a ticket that a draft has added: see [db.Tx.Later].
+// TicketLater is TicketByKey for a ticket that an optimistic transaction has added: see [db.Tx.Later].
 func TicketLater(tx *Tx, t *Ticket, key string) error {
 	return tx.sql.Later(sqlTicketByKey, []any{key}, func(scan func(...any) error) error { return ScanTicket(scan, t) })
 }

@@ -52,10 +52,10 @@ const sqlInsertTickets = `INSERT INTO outbox (aggregate_id, effect_type, payload
 // application's pruned ticket would then pass for theirs.
 const unlessPruned = `) AS new_rows WHERE (SELECT 1 FROM pruned_keys WHERE effect_key = column4) IS NULL`
 
-// onKeyConflict lets a ticket that is on the rail already stand as it is.
+// onKeyConflict leaves an existing ticket with the same key unchanged.
 const onKeyConflict = ` ON CONFLICT (idempotency_key) DO NOTHING`
 
-// TicketInserts are the statements that put so many tickets on the rail at once, the most first. SQLite's overhead for a
+// TicketInserts are the statements that insert so many tickets at once, the most first. SQLite's overhead for a
 // statement costs as much as a row, so a statement a ticket is half as fast.
 var TicketInserts = []ticketInsert{insertOf(64), insertOf(16), insertOf(8), insertOf(4), insertOf(3), insertOf(2), insertOf(1)}
 
@@ -78,7 +78,7 @@ func insertOf(n int) ticketInsert {
 	return ticketInsert{n, text}
 }
 
-// InsertTickets puts tickets on the rail in their order, and returns how many keys were new.
+// InsertTickets adds tickets to the outbox in their order, and returns how many keys were new.
 func (tx *Tx) InsertTickets(tickets ...NewTicket) (added int, err error) {
 	if err := tx.hooks.BeforeInsert(tickets); err != nil {
 		return 0, err
@@ -144,12 +144,12 @@ const sqlInsertDeadLetter = `INSERT INTO outbox (aggregate_id, effect_type, payl
 	seq, ended_seq, detail, cause, cause_args) VALUES ($7, $8, $9, $1, 'dead', $2, $2, $3, $3, $4, $5, $6)`
 
 // InsertDeadLetter adds a ticket that is never sent, under a new key. It stands for input that could not become a ticket.
-func InsertDeadLetter(tx *Tx, t NewTicket, why Reason) error {
+func InsertDeadLetter(tx *Tx, t NewTicket, reason Reason) error {
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return err
 	}
-	return tx.sql.Do(sqlInsertDeadLetter, append(why.after(t.Key, tx.now, seq), t.AggregateID, t.EffectType, t.Payload)...)
+	return tx.sql.Do(sqlInsertDeadLetter, append(reason.after(t.Key, tx.now, seq), t.AggregateID, t.EffectType, t.Payload)...)
 }
 
 // The sequence number tells a new ticket from one that had the key before.
@@ -177,7 +177,7 @@ func (t NewTicket) traceparent() any {
 	return nil
 }
 
-// HostOf reads that.
+// HostOf reads what an application's own transaction must match to add tickets to this database.
 func HostOf(ctx context.Context, db *DB) (guest.Host, error) {
 	return guest.HostOf(db.OnServer(), func(text string) ([]any, error) {
 		a, err := db.Query(ctx, text)

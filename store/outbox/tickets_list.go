@@ -277,7 +277,7 @@ func ShortenedArgs(a Args) Args {
 }
 
 // ScanListed is ScanBrief for a ticket that is only shown, since it also shortens the long texts. That happens after the scan,
-// which can veil a secret address only while it is whole.
+// which can redact a secret address only while it is whole.
 func ScanListed(scan func(...any) error, t *Ticket) error {
 	err := ScanBrief(scan, t)
 	for _, text := range []*string{&t.AggregateID, &t.EffectType, &t.Key, &t.Detail, t.WireKey, t.ClaimToken, t.LeaseHolder} {

@@ -10,25 +10,25 @@ const IsUnbegun = `status = 'pending' AND NOT EXISTS (SELECT 1 FROM attempts WHE
 const sqlParkUnbegun = `UPDATE outbox SET status = 'review', ended_seq = $2, detail = $3, cause = $4, cause_args = $5 WHERE id = $1 AND ` + IsUnbegun
 
 // ParkUnbegun sends a ticket to review, unless it has begun.
-func ParkUnbegun(tx *Tx, ticket int64, why Reason) (parked bool, err error) {
-	return tx.changeTicket(sqlParkUnbegun, ticket, why)
+func ParkUnbegun(tx *Tx, ticket int64, reason Reason) (parked bool, err error) {
+	return tx.changeTicket(sqlParkUnbegun, ticket, reason)
 }
 
 // A ticket that says so already keeps its Version, so that the page which a person has open stays good.
 const sqlReword = `UPDATE outbox SET ended_seq = $2, detail = $3, cause = $4, cause_args = $5 WHERE id = $1 AND status = 'review' AND detail <> $3`
 
 // Reword gives a ticket in review another cause.
-func Reword(tx *Tx, ticket int64, why Reason) error {
-	_, err := tx.changeTicket(sqlReword, ticket, why)
+func Reword(tx *Tx, ticket int64, reason Reason) error {
+	_, err := tx.changeTicket(sqlReword, ticket, reason)
 	return err
 }
 
-const sqlUnpark = `UPDATE outbox SET status = 'pending', ended_seq = $2, ` + noWhy + ` WHERE id = $1 AND status = 'review'`
+const sqlUnpark = `UPDATE outbox SET status = 'pending', ended_seq = $2, ` + clearReason + ` WHERE id = $1 AND status = 'review'`
 
 // Unpark takes ParkUnbegun back. The ticket keeps its due time and its charges.
 func Unpark(tx *Tx, ticket int64) error { return tx.unpark(sqlUnpark, ticket) }
 
-const sqlUnparkFromGap = `UPDATE outbox SET status = 'pending', due_at = 0, failures = 0, lookups = 0, ended_seq = $2, gap_parked_seq = 0, ` + noWhy + `
+const sqlUnparkFromGap = `UPDATE outbox SET status = 'pending', due_at = 0, failures = 0, lookups = 0, ended_seq = $2, gap_parked_seq = 0, ` + clearReason + `
 	WHERE id = $1 AND status = 'review'`
 
 // UnparkFromGap makes a ticket in review due at once, with no charges, after a restore.
@@ -54,7 +54,7 @@ const (
 
 // StopUnbegun makes a ticket dead unless it has begun, and with it the tickets that announce it at a stage. Their keys are
 // TYPE:STAGE:KEY.
-func StopUnbegun(tx *Tx, t Ticket, stage string, why Reason) (stopped bool, err error) {
+func StopUnbegun(tx *Tx, t Ticket, stage string, reason Reason) (stopped bool, err error) {
 	if err := PresumeSentOf(tx, t.AggregateID); err != nil {
 		return false, err
 	}
@@ -62,14 +62,14 @@ func StopUnbegun(tx *Tx, t Ticket, stage string, why Reason) (stopped bool, err 
 	if err != nil {
 		return false, err
 	}
-	n, err := tx.sql.Exec(sqlStopTicket, why.after(t.AggregateID, tx.now, seq, t.ID)...)
+	n, err := tx.sql.Exec(sqlStopTicket, reason.after(t.AggregateID, tx.now, seq, t.ID)...)
 	if err != nil {
 		return false, err
 	}
 	if n == 0 {
 		return false, nil
 	}
-	_, err = tx.sql.Exec(sqlStopAnnounced, why.after(t.AggregateID, tx.now, seq, ":"+stage+":"+UsualKey(t.Key))...)
+	_, err = tx.sql.Exec(sqlStopAnnounced, reason.after(t.AggregateID, tx.now, seq, ":"+stage+":"+UsualKey(t.Key))...)
 	return true, err
 }
 
@@ -84,8 +84,8 @@ func Withdraw(tx *Tx, refund Ticket, stage string, seq int64) error {
 	if err := PresumeSentOf(tx, refund.AggregateID); err != nil {
 		return err
 	}
-	why := NewReason("withdrawn before it was sent: the refund that it tells of has failed after all", CauseWithdrawn)
-	_, err := tx.sql.Exec(sqlWithdraw, why.after(refund.AggregateID, ":"+UsualKey(refund.Key), tx.now, seq, stage)...)
+	reason := NewReason("withdrawn before it was sent: the refund that it tells of has failed after all", CauseWithdrawn)
+	_, err := tx.sql.Exec(sqlWithdraw, reason.after(refund.AggregateID, ":"+UsualKey(refund.Key), tx.now, seq, stage)...)
 	return err
 }
 
@@ -100,7 +100,7 @@ func DiscardLines(tx *Tx, orderID string) error {
 	if err != nil {
 		return err
 	}
-	why := NewReason("another line of its order was rejected", CauseLineRejected)
-	_, err = tx.sql.Exec(sqlDiscardLines, why.after(orderID, tx.now, seq)...)
+	reason := NewReason("another line of its order was rejected", CauseLineRejected)
+	_, err = tx.sql.Exec(sqlDiscardLines, reason.after(orderID, tx.now, seq)...)
 	return err
 }

@@ -16,6 +16,9 @@ import (
 	"comanda/store/platform"
 )
 
+// A start finds out whether the processes before it stopped cleanly, and whether the file still has all that they committed. The
+// evidence is kept outside the file's bytes: in the witness line of each lock file, and in the watermark.
+
 // Flight is a ticket that a process had claimed when it ended, and how often it had been claimed by then.
 type Flight struct {
 	Ticket   int64 `json:"ticket"`
@@ -57,18 +60,18 @@ func (tx *Tx) processes() ([]process, error) {
 // is repeated at the next start.
 func (d *DB) Arrive(ctx context.Context, h *Holder) (stop UncleanStop, err error) {
 	flights := d.inFlight(ctx)
-	heard := d.testimonies()
-	if len(heard) == 0 && len(Unheard(d)) == 0 { // another start has noted them meanwhile
+	lines := d.lockWitnessLines()
+	if len(lines) == 0 && len(Unheard(d)) == 0 { // another start has noted them meanwhile
 		h.missing = 0
 	}
-	if n := max(h.missing, MissingCommits(ctx, d, heard)); n > 0 { // also if the write below fails
+	if n := max(h.missing, MissingCommits(ctx, d, lines)); n > 0 { // also if the write below fails
 		d.markLoss(n)
 	}
 	err = d.Update(ctx, func(tx *Tx) (err error) {
-		stop, err = d.arrive(tx, h, flights, heard)
+		stop, err = d.arrive(tx, h, flights, lines)
 		return err
 	})
-	d.dismiss(heard, err == nil)
+	d.unlockWitnessLines(lines, err == nil)
 	if err != nil {
 		return UncleanStop{}, fmt.Errorf("look for processes that did not stop: %w", err)
 	}
@@ -76,7 +79,7 @@ func (d *DB) Arrive(ctx context.Context, h *Holder) (stop UncleanStop, err error
 	if d.OnServer() {
 		_ = d.server().AwaitWitnesses(ctx, h.ID) // it fails only when this process is stopping
 	}
-	if len(heard) > 0 {
+	if len(lines) > 0 {
 		_ = d.sweepLocks(ctx) // the rest is swept at the next start
 	}
 	return stop, nil
@@ -100,9 +103,9 @@ func (d *DB) inFlight(ctx context.Context) map[string][]Flight {
 }
 
 // arrive is the transaction of Arrive.
-func (d *DB) arrive(tx *Tx, h *Holder, flights map[string][]Flight, heard []Testimony) (UncleanStop, error) {
+func (d *DB) arrive(tx *Tx, h *Holder, flights map[string][]Flight, lines []Testimony) (UncleanStop, error) {
 	var stop UncleanStop
-	found := len(heard) > 0 // a clean stop leaves none, and a file that lost data may have lost the rows
+	found := len(lines) > 0 // a clean stop leaves none, and a file that lost data may have lost the rows
 	all, err := tx.processes()
 	if err != nil {
 		return stop, err
@@ -111,15 +114,15 @@ func (d *DB) arrive(tx *Tx, h *Holder, flights map[string][]Flight, heard []Test
 	if err != nil {
 		return stop, err
 	}
-	stop.Missing = max(h.missing, missing(heard, reached)) // before any write hides the gap
+	stop.Missing = max(h.missing, missing(lines, reached)) // before any write hides the gap
 	if stop.Missing > 0 {
 		if _, err := tx.sql.Exec(sqlNoteMissing, stop.Missing); err != nil {
 			return stop, err
 		}
 	}
 	for _, p := range all {
-		// This process has the locks of the dead ones in heard, so those would seem to live.
-		if !hasTestimony(heard, p.holder) && HolderLives(d, p.holder) {
+		// This process has the locks of the dead ones in lines, so those would seem to live.
+		if !hasWitnessLine(lines, p.holder) && HolderLives(d, p.holder) {
 			continue
 		}
 		if _, err := tx.sql.Exec(sqlDepart, p.holder); err != nil {
@@ -167,7 +170,7 @@ func (d *DB) addUnexamined(tx *Tx, stop *UncleanStop) (found bool, err error) {
 		}
 		found = true
 		stop.InFlight = append(stop.InFlight, flights...)
-		stop.Missing = max(stop.Missing, o.missing) // "at least": the same note may have been heard before
+		stop.Missing = max(stop.Missing, o.missing) // "at least": the same note may have been read before
 	}
 	return found, nil
 }
@@ -249,9 +252,9 @@ func (d *DB) LossWords(lost int64, copied bool) string {
 // ticket's id begins so.
 const witnessPrefix = "s"
 
-// testify writes the witness line after each commit, before any caller is answered. The line is not synced and not in the
+// writeWitnessLine writes the witness line after each commit, before any caller is answered. The line is not synced and not in the
 // database. It outlives a kill, and then says how far the file must reach at least.
-func (h *Holder) testify(seq int64) {
+func (h *Holder) writeWitnessLine(seq int64) {
 	line := fmt.Appendf(nil, "%s%0*d\n", witnessPrefix, slotWidth-2, seq)
 	_, _ = h.file.WriteAt(line, int64(h.slots*slotWidth)) // a note that fails proves nothing, and breaks nothing
 }
@@ -263,8 +266,9 @@ type Testimony struct {
 	lock   platform.Lock
 }
 
-// testimonies are those of the dead processes whose lock files no start has read yet. dismiss must be called with them.
-func (d *DB) testimonies() (heard []Testimony) {
+// lockWitnessLines returns the witness lines of dead processes that no start has read yet, and locks their files. The caller
+// must pass them to unlockWitnessLines.
+func (d *DB) lockWitnessLines() (lines []Testimony) {
 	names := LockFiles(d)
 	for _, name := range names {
 		if seq, _ := witnessIn(name); seq == 0 {
@@ -279,9 +283,9 @@ func (d *DB) testimonies() (heard []Testimony) {
 			_ = lock.Unlock()
 			continue
 		}
-		heard = append(heard, Testimony{Holder: d.holderOf(name), seq: seq, lock: lock})
+		lines = append(lines, Testimony{Holder: d.holderOf(name), seq: seq, lock: lock})
 	}
-	return heard
+	return lines
 }
 
 // sharersWait is how long a start waits for the processes that share a dead holder's lock. The slowest of them frees that
@@ -317,9 +321,9 @@ func canShare(lock platform.Lock) bool {
 	return shared
 }
 
-// dismiss gives the locks back. If the testimonies were noted in the database, it removes the witness lines.
-func (d *DB) dismiss(heard []Testimony, noted bool) {
-	for _, t := range heard {
+// unlockWitnessLines gives the locks back. If the lines were noted in the database, it removes them from their files.
+func (d *DB) unlockWitnessLines(lines []Testimony, noted bool) {
+	for _, t := range lines {
 		if _, at := witnessIn(t.lock.Path()); noted && at >= 0 {
 			_ = os.Truncate(t.lock.Path(), at)
 		}
@@ -327,16 +331,16 @@ func (d *DB) dismiss(heard []Testimony, noted bool) {
 	}
 }
 
-// missing is how far the testimonies reach beyond the file.
-func missing(heard []Testimony, reached int64) (n int64) {
-	for _, t := range heard {
+// missing is how far the witness lines reach beyond the file.
+func missing(lines []Testimony, reached int64) (n int64) {
+	for _, t := range lines {
 		n = max(n, t.seq-reached)
 	}
 	return n
 }
 
-func hasTestimony(heard []Testimony, holder string) bool {
-	return slices.ContainsFunc(heard, func(t Testimony) bool { return t.Holder == holder })
+func hasWitnessLine(lines []Testimony, holder string) bool {
+	return slices.ContainsFunc(lines, func(t Testimony) bool { return t.Holder == holder })
 }
 
 // witnessIn reads a lock file's witness line and its offset; 0 and -1 without one.
@@ -357,7 +361,7 @@ func witnessIn(name string) (seq, at int64) {
 	return max(seq, 0), at
 }
 
-// Unheard reads the testimonies of dead processes, and leaves them for the next start.
+// Unheard reads the witness lines of dead processes, and leaves them for the next start.
 func Unheard(db *DB) (all []Testimony) {
 	names := LockFiles(db)
 	for _, name := range names {
@@ -368,14 +372,14 @@ func Unheard(db *DB) (all []Testimony) {
 	return all
 }
 
-// MissingCommits is how many acknowledged sequence numbers the testimonies name beyond the file's.
-func MissingCommits(ctx context.Context, db *DB, heard []Testimony) (n int64) {
+// MissingCommits is how many acknowledged sequence numbers the witness lines name beyond the file's.
+func MissingCommits(ctx context.Context, db *DB, lines []Testimony) (n int64) {
 	_ = db.View(ctx, func(tx *Tx) error {
 		reached, err := tx.sql.CommittedSeq()
 		if err != nil {
 			return err
 		}
-		n = missing(heard, reached)
+		n = missing(lines, reached)
 		return nil
 	})
 	return n
@@ -423,7 +427,7 @@ func (d *DB) recordCommits(h *Holder) {
 	h.watermark.begin(d.Path())
 	var pace watermarkPace
 	d.OnSeq(func(seq int64) {
-		h.testify(seq)
+		h.writeWitnessLine(seq)
 		if d.movedIn.Load() && pace.allow() {
 			h.watermark.set(seq)
 		}

@@ -21,7 +21,7 @@ func takeOverBesideAStart(t *testing.T, commit time.Duration) (stop outbox.Uncle
 		t.Fatal(err)
 	}
 	claim(t, db, outbox.ClaimRequest{Holder: dead.ID})
-	outbox.Testify(dead, 1000)
+	outbox.WriteWitnessLine(dead, 1000)
 	_, _ = dead.File().Close(), dead.Lock().Unlock()
 	starting, err := db.NewHolder(t.Context(), 1)
 	if err != nil {

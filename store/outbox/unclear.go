@@ -147,8 +147,8 @@ func (tx *Tx) isUnclearStep(t Ticket) (bool, error) {
 	return tx.sql.Find(sqlIsUnclear, []any{t.ID}, new(int64))
 }
 
-// objectionToRepeat tells an operator at once what the relay would find before the send.
-func (tx *Tx) objectionToRepeat(t Ticket) (Refusal, error) {
+// refusalOfRepeat tells an operator at once what the relay would find before the send.
+func (tx *Tx) refusalOfRepeat(t Ticket) (Refusal, error) {
 	var target Target
 	var lifetime keyLifetime
 	var hasTwoReceipts, isAnyDoubled, isInGap bool

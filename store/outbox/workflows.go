@@ -9,7 +9,8 @@ import (
 	"comanda/store/outbox/form"
 )
 
-// A step of a workflow's run is an ordinary ticket. This file has the few moves that only its run makes.
+// A step of a workflow's run is an ordinary ticket. The few moves that only its run makes come first here, and the
+// signals and cancellations of runs follow.
 
 // InWorkflow is the address of a target that is a workflow: its tickets start runs.
 const InWorkflow = "a workflow"
@@ -48,7 +49,7 @@ const (
 		(SELECT 1 FROM attempts WHERE ticket_id = outbox.id AND kind = 'send' AND +outcome = 'done' AND closed_seq = 0 LIMIT 1)) IS NOT NULL`
 )
 
-// IsRefusal reports whether a step has ended by its service's refusal, and not by a person's word or its order's gate.
+// IsRefusal reports whether a step has ended by its service's refusal, and not by an operator's act or its order's gate.
 func IsRefusal(status string, cause CauseCode) bool {
 	return status == StatusDead && cause != CauseDidNotHappen && cause != CauseGoodsStopped
 }
@@ -57,32 +58,32 @@ func IsRefusal(status string, cause CauseCode) bool {
 const sqlDiscardSteps = `UPDATE outbox SET status = 'discarded', processed_at = $2, ended_seq = $3, detail = $4, cause = $5, cause_args = $6
 	WHERE ` + isAmong + ` AND status || '' IN ('pending', 'review', 'dead') AND NOT ` + StepIsInDoubt + ` AND NOT ` + StepHasHappened
 
-func (tx *Tx) discardSteps(tickets []int64, why Reason) error {
+func (tx *Tx) discardSteps(tickets []int64, reason Reason) error {
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return err
 	}
-	return tx.sql.Do(sqlDiscardSteps, why.after(db.IDList(tickets), tx.now, seq)...)
+	return tx.sql.Do(sqlDiscardSteps, reason.after(db.IDList(tickets), tx.now, seq)...)
 }
 
 // WithdrawSteps discards those tickets of a run that can't have had an effect.
-func WithdrawSteps(tx *Tx, tickets []int64, why Reason) error {
+func WithdrawSteps(tx *Tx, tickets []int64, reason Reason) error {
 	if err := tx.mindGapOfSteps(tickets, math.MaxInt64); err != nil { // the original of a restored database may have sent them
 		return err
 	}
-	return tx.discardSteps(tickets, why)
+	return tx.discardSteps(tickets, reason)
 }
 
 const sqlAbandonSteps = `UPDATE outbox SET status = 'discarded', processed_at = $2, ended_seq = $3, detail = $4, cause = $5, cause_args = $6
 	WHERE ` + isAmong + ` AND status || '' IN ('pending', 'review', 'dead') AND NOT ` + StepHasHappened
 
 // AbandonSteps discards steps whose outcome their run does not need, unless a relay has them. Their sends stay in doubt.
-func AbandonSteps(tx *Tx, tickets []int64, why Reason) error {
+func AbandonSteps(tx *Tx, tickets []int64, reason Reason) error {
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return err
 	}
-	return tx.sql.Do(sqlAbandonSteps, why.after(db.IDList(tickets), tx.now, seq)...)
+	return tx.sql.Do(sqlAbandonSteps, reason.after(db.IDList(tickets), tx.now, seq)...)
 }
 
 // It fires outbox_window_moves, which holds an element back again if its step has parallel.
@@ -99,14 +100,14 @@ func EndDelays(tx *Tx, tickets []int64) error {
 	return err
 }
 
-// DiscardRefusedStep ends a refused step for good. The refusal is appended to why.
-func DiscardRefusedStep(tx *Tx, ticket int64, why Reason) error {
+// DiscardRefusedStep ends a refused step for good. The refusal is appended to reason.
+func DiscardRefusedStep(tx *Tx, ticket int64, reason Reason) error {
 	t, err := tx.LightTicket(ticket)
 	if err != nil {
 		return err
 	}
-	why.Detail += ": " + t.Detail
-	return tx.discardSteps([]int64{ticket}, why.Quoting(t.Why()))
+	reason.Detail += ": " + t.Detail
+	return tx.discardSteps([]int64{ticket}, reason.Quoting(t.Why()))
 }
 
 const sqlReplacePayload = `UPDATE outbox SET payload = $2
@@ -144,7 +145,7 @@ func DropSteps(tx *Tx, tickets []int64, oldDelay, newDelay time.Duration) error 
 // With a new sequence number and time, it is to a restore what a new ticket is.
 const sqlResumeDropped = `UPDATE outbox SET status = 'pending', effect_type = $2, payload = $3, not_before = $4,
 	due_at = CASE WHEN CAST($4 AS BIGINT) > $5 THEN $4 ELSE 0 END, created_at = $5, seq = $6, processed_at = NULL, ended_seq = 0,
-	failures = 0, lookups = 0, crashes = 0, failed_seq = 0, fails_alone = 0, ` + noWhy + `
+	failures = 0, lookups = 0, crashes = 0, failed_seq = 0, fails_alone = 0, ` + clearReason + `
 	WHERE id = $1 AND status || '' = 'discarded'`
 
 const sqlDroppedStep = `SELECT id, effect_type FROM outbox WHERE idempotency_key = $1`
@@ -181,13 +182,13 @@ func ResumeDroppedSteps(tx *Tx, tickets []NewTicket) error {
 }
 
 // HoldStep makes a claimed step pending with a due time that never comes. False means that the claim was lost.
-func HoldStep(tx *Tx, token string, ticket int64, why Reason) (bool, error) {
-	n, err := tx.sql.Exec(sqlRequeue, why.after(ticket, token, 0, 0, int64(heldDue))...)
+func HoldStep(tx *Tx, token string, ticket int64, reason Reason) (bool, error) {
+	n, err := tx.sql.Exec(sqlRequeue, reason.after(ticket, token, 0, 0, int64(heldDue))...)
 	return n > 0, err
 }
 
 const (
-	releaseSteps       = `UPDATE outbox SET due_at = 0, ` + noWhy + ` WHERE cause = '` + string(CauseRunHolds) + `'`
+	releaseSteps       = `UPDATE outbox SET due_at = 0, ` + clearReason + ` WHERE cause = '` + string(CauseRunHolds) + `'`
 	sqlReleaseSteps    = releaseSteps + ` AND ` + isAmong + ` AND status || '' = 'pending'`
 	sqlReleaseAllSteps = releaseSteps + ` AND ` + HeldBack + ` AND status = 'pending'`
 )
@@ -213,19 +214,19 @@ const (
 // GoesToRun reports whether a ticket's type is that of a signal or a cancellation.
 func GoesToRun(effectType string) bool { return form.GoesToRun(effectType) }
 
-const sqlBurySignal = `UPDATE outbox SET status = 'dead', processed_at = $2, ended_seq = $3, claim_token = NULL, lease_holder = NULL, lease_ms = NULL,
+const sqlMarkSignalDead = `UPDATE outbox SET status = 'dead', processed_at = $2, ended_seq = $3, claim_token = NULL, lease_holder = NULL, lease_ms = NULL,
 	detail = $4, cause = $5, cause_args = $6 WHERE id = $1 AND status || '' IN ('pending', 'processing')`
 
 // MarkSignalDead makes a signal a dead letter, whether or not it is claimed.
-func MarkSignalDead(tx *Tx, ticket int64, why Reason) error {
+func MarkSignalDead(tx *Tx, ticket int64, reason Reason) error {
 	seq, err := tx.sql.Seq()
 	if err != nil {
 		return err
 	}
 	tx.sql.OnCommit(func() {
-		tx.db.opt.Log.Warn("a signal or a cancellation is a dead letter", "ticket", ticket, "detail", why.Detail)
+		tx.db.opt.Log.Warn("a signal or a cancellation is a dead letter", "ticket", ticket, "detail", reason.Detail)
 	})
-	return tx.sql.Do(sqlBurySignal, why.after(ticket, tx.now, seq)...)
+	return tx.sql.Do(sqlMarkSignalDead, reason.after(ticket, tx.now, seq)...)
 }
 
 const sqlKeepSignals = `UPDATE outbox SET status = 'pending', claim_token = NULL, lease_holder = NULL, lease_ms = NULL,
@@ -234,8 +235,8 @@ const sqlKeepSignals = `UPDATE outbox SET status = 'pending', claim_token = NULL
 // KeepSignals ends the claims of signals that wait for their runs. They are due again after backIn. It must follow FollowClock.
 func KeepSignals(tx *Tx, token string, tickets []int64, backIn time.Duration) error {
 	due := tx.now + min(backIn, LongestWait).Milliseconds()
-	why := NewReason("it is kept until its run can take it", CauseSignalKept)
-	return tx.sql.Do(sqlKeepSignals, why.after(db.IDList(tickets), token, due)...)
+	reason := NewReason("it is kept until its run can take it", CauseSignalKept)
+	return tx.sql.Do(sqlKeepSignals, reason.after(db.IDList(tickets), token, due)...)
 }
 
 const sqlTypesOfKeys = `SELECT idempotency_key, effect_type FROM outbox WHERE idempotency_key IN (SELECT value FROM json_each($1, '$'))`

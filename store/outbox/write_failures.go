@@ -35,9 +35,9 @@ type WriteFailure struct {
 	Cause  error
 }
 
-func (s *WriteFailure) Error() string { return fmt.Sprintf("ticket %d: %v", s.Ticket, s.Cause) }
+func (f *WriteFailure) Error() string { return fmt.Sprintf("ticket %d: %v", f.Ticket, f.Cause) }
 
-func (s *WriteFailure) Unwrap() error { return s.Cause }
+func (f *WriteFailure) Unwrap() error { return f.Cause }
 
 // forTickets calls fn with all ids at once. A transaction that searches for a faulty ticket calls it for each id, and
 // returns the first error as a *WriteFailure.
@@ -72,7 +72,7 @@ func (p RetryPolicy) pause(failures int64) time.Duration {
 // Outcome is the result of SetBack.
 type Outcome string
 
-// The fates.
+// The outcomes.
 const (
 	OutcomeRetried Outcome = "retried"   // pending, after a pause
 	OutcomeReview  Outcome = "review"    // parked with the reason
@@ -80,28 +80,28 @@ const (
 	FateSkipped    Outcome = "unsettled" // its row takes no write, so this process skips it for a pause
 )
 
-// setbackForm is one way to record a WriteFailure.
-type setbackForm struct{ park, inStory bool }
+// failureRecord is one way to record a WriteFailure.
+type failureRecord struct{ park, inStory bool }
 
 // SetBack takes a ticket out of the way of the others: it gets a growing pause, and in the end goes to review with the
 // cause. The file may refuse that too, so ever smaller writes are tried, and last the pause is kept in memory.
-func (d *DB) SetBack(ctx context.Context, s WriteFailure, p RetryPolicy) (Outcome, error) {
-	for _, way := range []setbackForm{{inStory: true}, {}, {park: true}} {
-		var fate Outcome
+func (d *DB) SetBack(ctx context.Context, f WriteFailure, p RetryPolicy) (Outcome, error) {
+	for _, way := range []failureRecord{{inStory: true}, {}, {park: true}} {
+		var outcome Outcome
 		err := d.Update(ctx, func(tx *Tx) (err error) {
-			fate, err = tx.setBack(s, p, way)
+			outcome, err = tx.recordWriteFailure(f, p, way)
 			return err
 		})
 		if err == nil {
-			return fate, nil
+			return outcome, nil
 		}
 		if !IsRowFault(err) {
-			return "", fmt.Errorf("set ticket %d back: %w", s.Ticket, err)
+			return "", fmt.Errorf("set ticket %d back: %w", f.Ticket, err)
 		}
 	}
-	pause, ok := d.skipped.add(s, p)
+	pause, ok := d.skipped.add(f, p)
 	if !ok {
-		return "", fmt.Errorf("more than %d tickets can't be written: %w", mostSkipped, s.Cause)
+		return "", fmt.Errorf("more than %d tickets can't be written: %w", mostSkipped, f.Cause)
 	}
 	d.wakeAfter(pause)
 	return FateSkipped, nil
@@ -111,17 +111,17 @@ func (d *DB) SetBack(ctx context.Context, s WriteFailure, p RetryPolicy) (Outcom
 func (d *DB) wakeAfter(pause time.Duration) { time.AfterFunc(pause+time.Millisecond, d.signal) }
 
 // The failures of a ticket that stands as the failed write found it.
-const sqlSetbackFailures = `SELECT failures FROM outbox WHERE id = $1 AND CASE $2 WHEN '' THEN status = 'pending' ELSE claim_token = $2 END`
+const sqlCountFailures = `SELECT failures FROM outbox WHERE id = $1 AND CASE $2 WHEN '' THEN status = 'pending' ELSE claim_token = $2 END`
 
 const (
-	setBack = `claim_token = NULL, lease_holder = NULL, lease_ms = NULL, failures = min(failures, 9223372036854775000) + 1,
+	setWriteFailure = `claim_token = NULL, lease_holder = NULL, lease_ms = NULL, failures = min(failures, 9223372036854775000) + 1,
 	detail = $3, cause = $4, cause_args = $5 WHERE id = $1 AND status || '' IN ('pending', 'processing')`
-	sqlSetBack  = `UPDATE outbox SET status = 'pending', due_at = $2, ` + setBack
-	sqlSetAside = `UPDATE outbox SET status = 'review', due_at = 0, ended_seq = $2, ` + setBack
+	sqlRetryAfterWriteFailure = `UPDATE outbox SET status = 'pending', due_at = $2, ` + setWriteFailure
+	sqlParkAfterWriteFailure  = `UPDATE outbox SET status = 'review', due_at = 0, ended_seq = $2, ` + setWriteFailure
 )
 
-func (tx *Tx) setBack(s WriteFailure, p RetryPolicy, way setbackForm) (Outcome, error) {
-	impossible, err := tx.parkImpossible(s.Ticket)
+func (tx *Tx) recordWriteFailure(f WriteFailure, p RetryPolicy, way failureRecord) (Outcome, error) {
+	impossible, err := tx.parkImpossible(f.Ticket)
 	if err != nil {
 		return OutcomeReview, err
 	}
@@ -129,7 +129,7 @@ func (tx *Tx) setBack(s WriteFailure, p RetryPolicy, way setbackForm) (Outcome, 
 		return OutcomeReview, nil
 	}
 	var failures int64
-	found, err := tx.sql.Find(sqlSetbackFailures, []any{s.Ticket, s.Token}, &failures)
+	found, err := tx.sql.Find(sqlCountFailures, []any{f.Ticket, f.Token}, &failures)
 	if err != nil {
 		return "", err
 	}
@@ -141,9 +141,9 @@ func (tx *Tx) setBack(s WriteFailure, p RetryPolicy, way setbackForm) (Outcome, 
 	if tryAgain {
 		sentence = "the file refuses a write for this ticket: "
 	}
-	why := NewReason(sentence+s.Cause.Error(), CauseWriteRefused, "error", s.Cause.Error())
-	if way.inStory && s.Token != "" {
-		if err := tx.noteAttempt(s.Ticket, s.Token, "failed", why); err != nil {
+	reason := NewReason(sentence+f.Cause.Error(), CauseWriteRefused, "error", f.Cause.Error())
+	if way.inStory && f.Token != "" {
+		if err := tx.noteAttempt(f.Ticket, f.Token, "failed", reason); err != nil {
 			return "", err
 		}
 	}
@@ -152,11 +152,11 @@ func (tx *Tx) setBack(s WriteFailure, p RetryPolicy, way setbackForm) (Outcome, 
 		return "", err
 	}
 	if !tryAgain {
-		return OutcomeReview, tx.change(1, sqlSetAside, why.after(s.Ticket, seq)...)
+		return OutcomeReview, tx.change(1, sqlParkAfterWriteFailure, reason.after(f.Ticket, seq)...)
 	}
 	pause := p.pause(failures)
 	tx.sql.OnCommit(func() { tx.db.wakeAfter(pause) })
-	return OutcomeRetried, tx.change(1, sqlSetBack, why.after(s.Ticket, tx.now+pause.Milliseconds())...)
+	return OutcomeRetried, tx.change(1, sqlRetryAfterWriteFailure, reason.after(f.Ticket, tx.now+pause.Milliseconds())...)
 }
 
 // Skipped is a ticket whose row takes no write. Its pause can't be kept in the file, so each process keeps its own.
@@ -178,10 +178,10 @@ type skipList struct {
 }
 
 // add begins a ticket's next pause. It returns false if the list is full.
-func (l *skipList) add(s WriteFailure, p RetryPolicy) (pause time.Duration, ok bool) {
+func (l *skipList) add(f WriteFailure, p RetryPolicy) (pause time.Duration, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	before, known := l.tickets[s.Ticket]
+	before, known := l.tickets[f.Ticket]
 	if !known && len(l.tickets) >= mostSkipped {
 		return 0, false
 	}
@@ -190,7 +190,7 @@ func (l *skipList) add(s WriteFailure, p RetryPolicy) (pause time.Duration, ok b
 	}
 	pause = p.pause(before.failures)
 	failures := before.failures + 1
-	l.tickets[s.Ticket] = Skipped{WriteFailure: s, Lasting: failures >= p.Tries, failures: failures, until: time.Now().Add(pause)}
+	l.tickets[f.Ticket] = Skipped{WriteFailure: f, Lasting: failures >= p.Tries, failures: failures, until: time.Now().Add(pause)}
 	return pause, true
 }
 
@@ -265,14 +265,14 @@ func (d *DB) skipHeld(ctx context.Context, met WriteFailure) error {
 	if err != nil {
 		return err
 	}
-	patience := RetryPolicy{First: time.Second, Tries: math.MaxInt64}
-	pause, hasRoom := d.skipped.add(met, patience)
+	policy := RetryPolicy{First: time.Second, Tries: math.MaxInt64}
+	pause, hasRoom := d.skipped.add(met, policy)
 	if !hasRoom {
 		return fmt.Errorf("more than %d tickets can't be written: %w", mostSkipped, met.Cause)
 	}
 	pauses := []time.Duration{pause}
 	for _, id := range d.skipped.without(others, time.Now()) {
-		pause, hasRoom = d.skipped.add(WriteFailure{Ticket: id, Cause: met.Cause}, patience)
+		pause, hasRoom = d.skipped.add(WriteFailure{Ticket: id, Cause: met.Cause}, policy)
 		if hasRoom && !slices.Contains(pauses, pause) {
 			pauses = append(pauses, pause)
 		}

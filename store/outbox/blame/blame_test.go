@@ -31,7 +31,7 @@ func TestJudge(t *testing.T) {
 		want    Verdict
 	}{
 		{"a success ends an outage", offline, fresh, send(Took), Verdict{Target: up, Charge: true}},
-		{"a probe's success ends every trouble", Target{true, true, true, 9}, fresh, probe(Took), Verdict{Target: up, Charge: true}},
+		{"a probe's success ends every failing state", Target{true, true, true, 9}, fresh, probe(Took), Verdict{Target: up, Charge: true}},
 		{"a success from before a refusal does not end it", refusing, fresh, send(Took), Verdict{Target: refusing, Charge: true}},
 		{"nor one from before a 429", busy, fresh, send(Took), Verdict{Target: busy, Charge: true}},
 		{"a lookup ends no refusal", refusing, tried, Request{Outcome: Answered, Probe: true, OnlyAsked: true}, Verdict{Target: refusing, Charge: true}},

@@ -31,7 +31,7 @@ type Ticket struct {
 	RefusedAlone bool // its last request was refused, and the target has taken another ticket since
 }
 
-// Target is the state of a target. Its three troubles are the states that users know as offline, paused and held.
+// Target is the state of a target. Its three flags are the states that users know as offline, paused and held.
 type Target struct {
 	Offline, Refuses, Busy bool
 	Misses                 int64 // failures in a row that speak against it
@@ -51,7 +51,8 @@ type Verdict struct {
 // outageAfter is how many failures in a row make a target failing, if no single one does.
 const outageAfter = 5
 
-// Judge is the one rule for whose trouble a failure is. Only another ticket's success shows that it is the ticket's.
+// Judge is the one rule for whether the ticket or its target has caused a failure. Only another ticket's success shows that the
+// ticket has.
 func Judge(target Target, ticket Ticket, r Request) Verdict {
 	v := Verdict{Target: target, FailsAlone: ticket.FailsAlone}
 	switch r.Outcome {

@@ -82,7 +82,7 @@ func (p Probing) Plan(o Outage) Plan {
 	return plan
 }
 
-// doubling is a wait as long as the trouble has lasted, within bounds.
+// doubling is a wait as long as the outage has lasted, within bounds.
 func doubling(lasted, least, most time.Duration) time.Duration { return min(most, max(least, lasted)) }
 
 // mayRisk reports whether one more ticket may be put in doubt. Each waits a quarter longer than the one before, so three days

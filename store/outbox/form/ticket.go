@@ -43,7 +43,7 @@ func NotBeforeMS(at time.Time) (int64, error) {
 const longestKey = 1000
 
 // CheckKey refuses a key by which an effect would be lost or doubled: that of a later ticket of another effect, which would
-// count as on the rail already, and a second key for an order's refund. ledgerType is the ledger's name for t's effect.
+// count as added already, and a second key for an order's refund. ledgerType is the ledger's name for t's effect.
 func CheckKey(t Ticket, ledgerType string) error {
 	prefix, _, _ := strings.Cut(t.Key, ":")
 	refundKey := Key(LedgerRefund, t.AggregateID)

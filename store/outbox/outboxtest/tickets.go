@@ -16,7 +16,7 @@ type Tx interface {
 	InsertTickets(tickets ...outbox.NewTicket) (int, error)
 	Ticket(id int64) (outbox.Ticket, error)
 	SettleLocal(token string, tickets []outbox.Ticket, ledgerType string) (map[int64]outbox.Settled, error)
-	RetryFor(token string, id, waitMS int64, why outbox.Reason) (bool, error)
+	RetryFor(token string, id, waitMS int64, reason outbox.Reason) (bool, error)
 	BeginAttempt(b outbox.Begin) (outbox.Begun, error)
 	Target(name string) (outbox.Target, error)
 	MakeReal(addresses []outbox.TargetAddress, who string) ([]string, error)
