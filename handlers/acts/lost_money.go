@@ -11,7 +11,7 @@ import (
 const mostLostNamed = 10
 
 // lostMoneyOf is LostMoney for a refund that the act may send, or nil.
-func (a Action) lostMoneyOf(tx *outbox.Tx, id int64) (*[]Difference, error) {
+func (a Action) lostMoneyOf(tx *outbox.Tx, id int64) ([]Difference, error) {
 	if a.Do != outbox.ActRetry && a.Do != outbox.ActResolve {
 		return nil, nil
 	}
@@ -22,21 +22,14 @@ func (a Action) lostMoneyOf(tx *outbox.Tx, id int64) (*[]Difference, error) {
 	if !outbox.IsRefund(t.EffectType) {
 		return nil, nil
 	}
-	lost, err := LostMoney(tx, t.AggregateID)
-	if len(lost) == 0 {
-		return nil, err
-	}
-	return &lost, err
+	return LostMoney(tx, t.AggregateID)
 }
 
 func (r *Report) gatherLostMoney() {
 	r.LostMoney = nil
 	isGathered := map[int64]bool{}
 	for _, t := range slices.Concat(r.Tickets, r.Refused) {
-		if t.lostMoney == nil {
-			continue
-		}
-		for _, d := range *t.lostMoney {
+		for _, d := range t.lostMoney {
 			if !isGathered[d.ID] {
 				r.LostMoney = append(r.LostMoney, d)
 			}

@@ -62,9 +62,7 @@ func (r *Report) gatherReleases() {
 	var all []Released
 	for _, t := range r.Tickets {
 		ended[t.ID] = true
-		if t.releases != nil {
-			all = append(all, *t.releases...)
-		}
+		all = append(all, t.releases...)
 	}
 	r.Releases = slices.DeleteFunc(all, func(t Released) bool { return ended[t.ID] })
 	slices.SortFunc(r.Releases, func(a, b Released) int { return cmp.Compare(a.ID, b.ID) })

@@ -63,10 +63,10 @@ type One struct {
 	Objection outbox.Refusal `json:"-"` // the same as Why, as a word; NoTicket, or "" for no refusal
 	Payload   string         `json:"-"` // of a refund or of stock
 	retry     retry
-	isLeftOut bool          // see Report.LeftOut
-	whyHeld   string        // why the retry after a resolve has not made it due
-	releases  *[]Released   // a pointer, so that One stays comparable
-	lostMoney *[]Difference // likewise
+	isLeftOut bool         // see Report.LeftOut
+	whyHeld   string       // why the retry after a resolve has not made it due
+	releases  []Released   // see Report.Releases
+	lostMoney []Difference // see Report.LostMoney
 }
 
 // NoTicket is the objection against an act on a ticket that does not exist.
@@ -225,7 +225,7 @@ func (a Action) Carry(ctx context.Context, db *store.DB) (r Report, err error) {
 			if all[i], err = a.try(tx, ids[i], a.carryIn(tx)); err != nil {
 				return err
 			}
-			all[i].releases = &releases
+			all[i].releases = releases
 		}
 		if len(ids) == 1 {
 			compensated, err = a.compensationOf(tx, reportOf(all).Tickets)
@@ -327,7 +327,7 @@ func (a Action) tryFound(tx *outbox.Tx, id int64, do func(int64, operator.Ticket
 	}
 	var plan retry
 	var copyBefore int64
-	var lost *[]Difference
+	var lost []Difference
 	err = tx.Together( // first: the act retires the key
 		func() (err error) { plan, err = a.planRetry(tx, id); return err },
 		func() (err error) { copyBefore, err = a.resentAs(tx, id); return err },

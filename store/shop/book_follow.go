@@ -15,11 +15,8 @@ import (
 func (tx *Tx) touch(orderIDs ...string) {
 	for _, id := range orderIDs {
 		tx.preloading().invalidate(id)
-		if tx.touched == nil {
-			tx.touched = new([]string)
-		}
-		if id != "" && !slices.Contains(*tx.touched, id) {
-			*tx.touched = append(*tx.touched, id)
+		if id != "" && !slices.Contains(tx.touched, id) {
+			tx.touched = append(tx.touched, id)
 		}
 	}
 }
@@ -34,8 +31,8 @@ const followBatchSize = 64
 
 // followTouched follows the touched orders, and those that doing so touches.
 func (tx *Tx) followTouched() error {
-	for tx.touched != nil && len(*tx.touched) > 0 {
-		orders := slices.Clone((*tx.touched)[:min(len(*tx.touched), followBatchSize)])
+	for len(tx.touched) > 0 {
+		orders := slices.Clone(tx.touched[:min(len(tx.touched), followBatchSize)])
 		if err := tx.inBatch(preload{orders: orders}, func() error { return tx.followNext(len(orders)) }); err != nil {
 			return err
 		}
@@ -52,9 +49,9 @@ type followed struct {
 // followNext follows up to n of the touched orders.
 func (tx *Tx) followNext(n int) error {
 	done := followed{rechecks: map[string]int64{}}
-	for i := 0; i < n && len(*tx.touched) > 0; i++ {
-		id := (*tx.touched)[0]
-		*tx.touched = (*tx.touched)[1:]
+	for i := 0; i < n && len(tx.touched) > 0; i++ {
+		id := tx.touched[0]
+		tx.touched = tx.touched[1:]
 		err := tx.follow(id, &done)
 		if NoBook(err) {
 			continue

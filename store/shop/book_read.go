@@ -188,7 +188,7 @@ func (tx *Tx) askAhead(q bookQueries, orderIDs []string) error {
 	}
 	likely := map[string]*OrderBook{}
 	for _, id := range orderIDs {
-		payment, isRefunded := (*tx.refunded)[id]
+		payment, isRefunded := tx.refunded[id]
 		if !isRefunded {
 			return nil
 		}
@@ -203,9 +203,9 @@ func (tx *Tx) noteRefunded(orderID, payment string) {
 		return
 	}
 	if tx.refunded == nil {
-		tx.refunded = &map[string]string{}
+		tx.refunded = map[string]string{}
 	}
-	(*tx.refunded)[orderID] = payment
+	tx.refunded[orderID] = payment
 }
 
 // scanBookOrder returns nil for an id that has neither an order nor a sale.

@@ -58,10 +58,10 @@ type Tx struct {
 	sql *db.Tx
 	db  *DB
 
-	touched *[]string // orders whose book has changed, and was not followed yet
-	batch   *preload  // nil outside a batch
+	touched []string // orders whose book has changed, and was not followed yet
+	batch   *preload // nil outside a batch
 
-	refunded *map[string]string // in a draft: the payments of the orders whose refunds it has booked; see askAhead
+	refunded map[string]string // in a draft: the payments of the orders whose refunds it has booked; see askAhead
 }
 
 // In returns the shop's side of a transaction. There is one, which the hooks share. The outbox must be that of a shop.

@@ -145,9 +145,7 @@ func (r reading) outline(tx *outbox.Tx, row shop.Sale) error {
 		return nil
 	}
 	refs := map[string]string{"payment": r.result.Payment}
-	if r.result.Refs != nil {
-		maps.Copy(refs, *r.result.Refs)
-	}
+	maps.Copy(refs, r.result.Refs)
 	return shop.In(tx).OutlineSale(row.OrderID, r.result.Collected, r.result.Currency, refs)
 }
 
@@ -157,8 +155,8 @@ func (r reading) noteCollected(tx *outbox.Tx, row *shop.Sale) error {
 		return nil
 	}
 	payment := r.result.Payment
-	if payment == "" && r.result.Refs != nil { // a cancellation names it only among the order's ids
-		payment = (*r.result.Refs)["payment"]
+	if payment == "" { // a cancellation names it only among the order's ids
+		payment = r.result.Refs["payment"]
 	}
 	return bookCollected(tx, row, *r.result.Collected, r.result.Currency, payment)
 }

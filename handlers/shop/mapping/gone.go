@@ -44,7 +44,7 @@ func goneResult(v any, from order.Sender, u units) (Result, error) {
 	lenient := reader{} // odd refs must not cost the cancellation
 	refs := lenient.refs(fields["refs"], "refs")
 	if lenient.err() == nil && len(refs) > 0 {
-		result.Refs = &refs
+		result.Refs = refs
 	}
 	result.LastLines = lastLines(fields, code, u)
 	switch is, _ := fields["is"].(string); is {

@@ -33,10 +33,10 @@ type Result struct {
 	Sale    *Sale
 	Report  *book.Report // all that the delivery says of money; nil for a Skip without a Sale. Its movements have no Source yet.
 
-	Refs      *map[string]string // for Gone: the vendor's ids, as those of an order, or nil. A map itself would keep Results from being compared.
-	Collected *money.Amount      // for Gone and Order: what the shop had got for the order; nil if nothing, or if that can't be read
-	Currency  string             // of Collected
-	LastLines *Sale              // for Gone: the lines with which the order has ended, and its total or 0; nil if none can be read
+	Refs      map[string]string // for Gone: the vendor's ids, as those of an order, or nil
+	Collected *money.Amount     // for Gone and Order: what the shop had got for the order; nil if nothing, or if that can't be read
+	Currency  string            // of Collected
+	LastLines *Sale             // for Gone: the lines with which the order has ended, and its total or 0; nil if none can be read
 }
 
 // maxWhy is how many bytes a reason may have.

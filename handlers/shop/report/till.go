@@ -44,8 +44,8 @@ type Closing struct {
 	Counted    money.Amount  `json:"counted"`
 	Difference money.Amount  `json:"difference"` // below 0 if cash is missing
 
-	// WorkedBy are those with whom the difference stands, or nil. It is a pointer because programs may compare closings with ==.
-	WorkedBy *[]string `json:"worked_by,omitempty"`
+	// WorkedBy are those with whom the difference stands. It may be empty.
+	WorkedBy []string `json:"worked_by,omitempty"`
 
 	Stays           *money.Amount `json:"stays,omitempty"`            // nil if the closing did not say
 	TakenOut        *money.Amount `json:"taken_out,omitempty"`        // the rest of Counted
@@ -58,10 +58,7 @@ func closingOf(booked till.Entry, zone *time.Location) Closing {
 	c := Closing{
 		Number: e.Number.String(), Till: e.Till, Who: e.Who, At: time.UnixMilli(e.At).In(zone), Currency: e.Currency,
 		Expected: e.Closing.Expected, Counted: e.Closing.Counted, Difference: e.Closing.Difference,
-		Stays: e.Closing.Stays, TakenOut: e.Closing.TakenOut,
-	}
-	if len(e.StandsWith) > 0 {
-		c.WorkedBy = &e.StandsWith
+		WorkedBy: e.StandsWith, Stays: e.Closing.Stays, TakenOut: e.Closing.TakenOut,
 	}
 	if e.Handover != nil && e.Handover.Counted != nil {
 		c.FloatDifference = &e.Handover.Difference
@@ -78,11 +75,7 @@ func (c Closing) laterCells() []spreadsheet.Cell {
 	if c.AsBooked != nil {
 		amounts = []*money.Amount{c.Stays, c.TakenOut, c.FloatDifference, &c.AsBooked.Counted, &c.AsBooked.Difference}
 	}
-	var workedBy string
-	if c.WorkedBy != nil {
-		workedBy = strings.Join(*c.WorkedBy, ", ")
-	}
-	cells := []spreadsheet.Cell{spreadsheet.Text(workedBy)}
+	cells := []spreadsheet.Cell{spreadsheet.Text(strings.Join(c.WorkedBy, ", "))}
 	for _, a := range amounts {
 		var cell spreadsheet.Cell
 		if a != nil {

@@ -68,9 +68,9 @@ func newClosingRow(l *page.Language, c report.Closing) closingRow {
 		Difference: newDrawerChip(l, c.Difference, currency),
 	}
 	say := func(word string, a money.Amount) string { return l.Say(word, "Sum", l.Amount(a.String(), currency)) }
-	workedAlone := c.WorkedBy == nil || slices.Equal(*c.WorkedBy, []string{c.Who})
+	workedAlone := len(c.WorkedBy) == 0 || slices.Equal(c.WorkedBy, []string{c.Who})
 	if !workedAlone {
-		row.WorkedBy = l.Say("day.worked_by", "Names", l.People(*c.WorkedBy))
+		row.WorkedBy = l.Say("day.worked_by", "Names", l.People(c.WorkedBy))
 	}
 	if c.Stays != nil {
 		row.Stays = say("day.stays", *c.Stays)
