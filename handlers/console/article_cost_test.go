@@ -47,9 +47,6 @@ func TestShopSaysOnceHowItTypesCosts(t *testing.T) {
 	s.do("POST", "/article", form).wants(303)
 	s.get(page.ArticlePath("J")).wants(200, `name="cost" value="20.00"`, `value="without" checked`)
 
-	// The page of an older release has none of the new fields.
-	s.do("POST", "/article", url.Values{"sku": {"J"}, "name": {"Jabón"}, "price": {"30"}, "currency": {"MXN"}, "tax": {"16"}}).wants(303)
-	s.get(page.ArticlePath("J")).wants(200, `name="cost" value="20.00"`, "=1+1")
 	form.Set("cost", "")
 	s.do("POST", "/article", form).wants(303)
 	s.costs("J", "")

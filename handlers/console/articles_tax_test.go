@@ -59,21 +59,6 @@ func TestRateInTheFormKeepsWhatIsPaid(t *testing.T) {
 		s.do("POST", "/article", form).wants(303)
 		s.costs("P", "90.00")
 	}
-
-	// The page of a release without costs.
-	s.do("POST", "/article", url.Values{"sku": {"Q"}, "name": {"Pack Q"}, "price": {"126"}, "currency": {"MXN"}, "tax": {"16"}}).wants(303)
-	s.costs("Q", "90.00")
-}
-
-func TestFormOfTheLastReleaseUndoesNoImport(t *testing.T) {
-	t.Parallel()
-	s := shopWithPacks(t)
-	const shown = `{"sku":"P","name":"Old","barcodes":["1","2"],"unit":"piece","price":"99.00","currency":"MXN","tax_rate":"0","minimum":"",` +
-		`"archived":false,"cost":"50.00","department":"","untracked":true,"first_tax_rate":"","new_sku":"","forget_codes":null}`
-	form := url.Values{"sku": {"P"}, "new-sku": {"P"}, "shown": {shown}, "name": {"Old"}, "barcodes": {"1\r\n2"}, "unit": {"piece"}, "price": {"99.00"},
-		"currency": {"MXN"}, "tax": {"0"}, "minimum": {"7"}, "cost": {"50.00"}, "department": {""}, "untracked": {"on"}, "first-tax": {""}}
-	s.do("POST", "/article", form).wants(303)
-	s.get("/articles/export").wants(200, "P,<i>Pack P,126.00,MXN,0,7,piece,0%,,no,104.40,P,0%,yes")
 }
 
 func TestImportShowsTheCostThatARateChanges(t *testing.T) {

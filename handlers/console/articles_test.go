@@ -158,6 +158,23 @@ func TestLossAboveTheStockIsConfirmed(t *testing.T) {
 	s.hasInStock("../A", "-5")
 }
 
+func TestIncompleteFormChangesNothing(t *testing.T) {
+	t.Parallel()
+	s := shopWithWater(t)
+	form := s.get(page.ArticlePath("../A")).filled("name", "Pan", "currency", "MXN")
+	withoutPrice := strings.Replace(form.Get("shown"), `"price":"12.50",`, "", 1)
+	for _, shown := range []string{"", "null", `{"barcodes":["1"]}`, withoutPrice} {
+		form.Set("shown", shown)
+		s.do("POST", "/article", form).wants(400, "The form was not complete")
+	}
+	s.get(page.ArticlePath("../A")).wants(200, "<i>Agua", `name="price" value="12.50"`, ">012345678905</textarea>")
+
+	count := s.get(articles.StockPath+"?kind=counted&sku=../A").filled("quantity", "3")
+	count.Del("earlier")
+	s.do("POST", articles.StockPath, count).wants(400, "The form was not complete")
+	s.hasInStock("../A", "10")
+}
+
 func TestSecondArticleOfANameIsConfirmed(t *testing.T) {
 	t.Parallel()
 	s := shopWithWater(t)

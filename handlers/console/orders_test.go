@@ -27,6 +27,7 @@ func TestOrdersAreFoundAndFiltered(t *testing.T) {
 	s.get("/orders?state=needs_you&source=%2F&name=lupe&from=2020-01-01").wants(200, "1 order · MXN 2,154.00", "ORD-2")
 	s.get("/orders?to=2020-01-01").wants(200, "No order fits")
 	s.get("/orders?state=waits_gateway&before=1").wants(200)
+	s.get("/orders?after=ORD-1").wants(400)
 	s.get(s.get("/search?q=1").header.Get("Location")).wants(200, "order ORD-1", "/tickets/1") // ticket 1 is ORD-2's
 	for _, bad := range []string{"/orders?state=x", "/orders?from=x", "/day?span=year", "/day?date=2026-02-30", "/day?format=pdf"} {
 		s.get(bad).wants(400)

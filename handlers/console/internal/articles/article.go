@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"crypto/rand"
 	"errors"
-	"maps"
 	"net/http"
 	"net/url"
 	"slices"
@@ -36,11 +35,12 @@ type articleEdit struct {
 	NameSeen string // the name of which the person has been told that another article has it
 }
 
-func readArticleEdit(f url.Values) articleEdit {
+// readArticleEdit refuses the form of a known article unless it says what it has shown.
+func readArticleEdit(f url.Values) (articleEdit, error) {
 	s := articleEdit{
 		SKU:         f.Get("sku"),
 		ForgetCodes: f["forget-code"],
-		Shown:       readCarried(f.Get("shown")),
+		Values:      readValues(f),
 		Cost:        readCostField(f),
 		ID:          f.Get("id"),
 		CountID:     f.Get("count"),
@@ -48,11 +48,16 @@ func readArticleEdit(f url.Values) articleEdit {
 		Back:        f.Get("back"),
 		NameSeen:    f.Get("namesake"),
 	}
-	s.Values = readValues(f, s.Shown)
-	if code := strings.TrimSpace(f.Get("new-sku")); code != strings.TrimSpace(s.SKU) { // an old form must not undo a renaming
+	if s.ID == "" {
+		var ok bool
+		if s.Shown, ok = readCarried(f.Get("shown")); !ok {
+			return s, page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
+		}
+	}
+	if code := strings.TrimSpace(f.Get("new-sku")); code != strings.TrimSpace(s.SKU) { // a form that stayed open must not undo a renaming
 		s.NewSKU = code
 	}
-	return s
+	return s, nil
 }
 
 // articleRecord is what is read for an article's page.
@@ -134,15 +139,9 @@ func (c *Pages) showArticle(v *page.Visit, sku string, s articleEdit) error {
 	}
 	if r.article == nil {
 		s.Values[till.FieldCurrency] = cmp.Or(s.Values[till.FieldCurrency], r.usualCurrency)
-	} else {
-		stands := valuesOf(*r.article, r.shop.CostsWithTax)
-		if s.Shown == nil {
-			s.Shown = maps.Clone(stands)
-		}
-		if s.Problem != "" {
-			maps.Copy(stands, s.Values) // the page of an older release has not sent all
-		}
-		s.Values = stands
+	} else if s.Problem == "" {
+		s.Values = valuesOf(*r.article, r.shop.CostsWithTax)
+		s.Shown = s.Values
 	}
 	s.Cost.show(r.shop, r.article, s.Problem != "")
 	view := viewArticle(v, r, s)
@@ -165,7 +164,10 @@ func (c *Pages) saveArticle(v *page.Visit) error {
 	if err != nil {
 		return err
 	}
-	s := readArticleEdit(f)
+	s, err := readArticleEdit(f)
+	if err != nil {
+		return err
+	}
 	var a till.Article
 	var replaced formValues
 	who, sku := v.Who(), s.SKU
@@ -294,7 +296,7 @@ func (s articleEdit) change(tx *outbox.Tx, who string) (a till.Article, replaced
 	if err != nil {
 		return a, nil, err
 	}
-	if !known && s.Shown != nil { // its edited fields alone would make no article
+	if !known { // its edited fields alone would make no article
 		return a, nil, till.Refuse(till.NoArticle, s.SKU, "", "no article has the code %.100q", s.SKU)
 	}
 	patch := s.Values.patch(s.Shown)
@@ -307,9 +309,6 @@ func (s articleEdit) change(tx *outbox.Tx, who string) (a till.Article, replaced
 	shop, err := journal.In(tx).TillShop()
 	if err != nil {
 		return a, nil, err
-	}
-	if s.Shown == nil {
-		patch = patch.Replacing()
 	}
 	if s.NewSKU != "" {
 		patch.Set(till.FieldSKU, s.NewSKU)

@@ -3,7 +3,6 @@ package articles
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
 	"net/url"
 	"strconv"
 	"strings"
@@ -29,7 +28,7 @@ func valuesOf(a till.Article, withTax bool) formValues {
 	for _, f := range articleFields {
 		values[f.Name] = f.Text(&a)
 		if f.Kind == till.ListField {
-			values[f.Name] = textOfJSON([]byte(f.Text(&a)))
+			values[f.Name] = linesOfList(f.Text(&a))
 		}
 	}
 	delete(values, till.FieldSKU)
@@ -40,15 +39,11 @@ func valuesOf(a till.Article, withTax bool) formValues {
 	return values
 }
 
-// textOfJSON turns a text, a flag or a list into one of the formValues.
-func textOfJSON(value []byte) string {
+// linesOfList turns the text of a till.ListField into a line for each item.
+func linesOfList(list string) string {
 	var items []string
-	if json.Unmarshal(value, &items) == nil {
-		return strings.Join(items, "\n")
-	}
-	var single any
-	_ = json.Unmarshal(value, &single) // the caller has valid JSON
-	return fmt.Sprint(single)
+	_ = json.Unmarshal([]byte(list), &items) // such a text is always a JSON array of strings
+	return strings.Join(items, "\n")
 }
 
 // carried is the value of the form's field "shown".
@@ -57,30 +52,28 @@ func (v formValues) carried() string {
 	return string(text)
 }
 
-// readCarried is nil for the page of a release that sent nothing. The last release sent flags and lists as JSON has them.
-func readCarried(text string) formValues {
-	var members map[string]json.RawMessage
-	if json.Unmarshal([]byte(text), &members) != nil {
-		return nil
+// readCarried is the reverse of carried. It returns false unless the text has every field of the form, since a field that
+// is missing would count as edited.
+func readCarried(text string) (shown formValues, ok bool) {
+	if json.Unmarshal([]byte(text), &shown) != nil {
+		return nil, false
 	}
-	values := formValues{}
-	for name, value := range members {
-		values[name] = textOfJSON(value)
+	for _, f := range articleFields {
+		if _, has := shown[f.Name]; !has && f.Name != till.FieldSKU {
+			return nil, false
+		}
 	}
-	return values
+	return shown, true
 }
 
-// readValues returns the fields that the page of a form had. That of an older release lacks some.
-func readValues(form url.Values, shown formValues) formValues {
+// readValues reads the fields of a form that was sent.
+func readValues(form url.Values) formValues {
 	values := formValues{}
 	for _, f := range articleFields {
-		input := cmp.Or(inputNames[f.Name], f.Name)
-		_, wasShown := shown[f.Name]
-		// An empty checkbox sends nothing. This one came with the cost.
-		isUnticked := f.Name == till.FieldUntracked && form.Has("cost")
-		if f.Name == till.FieldSKU || !(wasShown || isUnticked || form.Has(input)) {
+		if f.Name == till.FieldSKU {
 			continue
 		}
+		input := cmp.Or(inputNames[f.Name], f.Name)
 		text := strings.TrimSpace(form.Get(input))
 		switch {
 		case f.Kind == till.FlagField:
@@ -108,13 +101,12 @@ func itemsOf(text string) (items []string) {
 	return items
 }
 
-// patch has the values that differ from those which were shown.
+// patch has the values that differ from those which were shown. For a new article, shown is nil.
 func (v formValues) patch(shown formValues) (p till.ArticlePatch) {
 	for _, f := range articleFields {
-		text, isSent := v[f.Name]
-		before, wasShown := shown[f.Name]
+		text := v[f.Name]
 		switch {
-		case !isSent || (wasShown && text == before):
+		case f.Name == till.FieldSKU || text == shown[f.Name]:
 		case f.Kind == till.ListField:
 			p.SetList(f.Name, itemsOf(text))
 		default:
@@ -128,8 +120,7 @@ func (v formValues) patch(shown formValues) (p till.ArticlePatch) {
 func replacedEdits(shown, was, now formValues) formValues {
 	replaced := formValues{}
 	for name, text := range was {
-		before, wasShown := shown[name]
-		if wasShown && text != before && text != now[name] {
+		if text != shown[name] && text != now[name] {
 			replaced[name] = text
 		}
 	}

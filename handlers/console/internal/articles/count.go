@@ -25,11 +25,10 @@ const (
 type recountForm struct {
 	Earlier till.Move // its Seq is 0 if there is none; a form that was sent has only that
 	Answer  string
-	CanAsk  bool // the form is of a release that asks
 }
 
 func readRecountForm(f url.Values) recountForm {
-	r := recountForm{Answer: f.Get("recount"), CanAsk: f.Has("earlier")}
+	r := recountForm{Answer: f.Get("recount")}
 	r.Earlier.Seq, _ = strconv.ParseInt(f.Get("earlier"), 10, 64)
 	return r
 }
@@ -44,9 +43,9 @@ func (r *recountForm) read(tx *outbox.Tx, sku string, since int64) error {
 	return err
 }
 
-// addTo gives a count the answer. Without one it replaces the level, as it always has.
+// addTo gives a count the answer. Without one it replaces the level, unless another count was saved meanwhile.
 func (r recountForm) addTo(act *till.StockAction) {
-	act.IsAlone = r.CanAsk
+	act.IsAlone = act.Kind == till.Counted
 	switch r.Answer {
 	case addToCount:
 		act.AddsTo = r.Earlier.Seq

@@ -177,7 +177,8 @@ func (c *Pages) moveStock(v *page.Visit) error {
 		return err
 	}
 	s, err := readStockForm(f)
-	if err != nil || !f.Has("mark") || s.ID == "" {
+	lacksEarlierCount := s.Kind == till.Counted && !f.Has("earlier")
+	if err != nil || !f.Has("mark") || s.ID == "" || lacksEarlierCount {
 		return page.Refusal{Status: http.StatusBadRequest, Word: "error.form"}
 	}
 	var m till.Move

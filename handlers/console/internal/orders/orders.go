@@ -7,7 +7,6 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -125,7 +124,9 @@ func (s *ordersSheet) readFilter(v *page.Visit, now time.Time) (f views.OrderFil
 		}
 		s.Chosen = append(s.Chosen, chosenFilter{label, s.with(name, "")})
 	}
-	f.After, _ = strconv.ParseInt(v.QueryParam("after"), 10, 64) // an older version's link has an id here, and gets the first page
+	if f.After, err = page.After(v); err != nil {
+		return f, err
+	}
 	f.Before, err = page.Before(v)
 	return f, err
 }

@@ -36,8 +36,12 @@ func RowID(id string) int64 {
 const PageRows = 50
 
 // Before reads where a page begins; 0 is the newest.
-func Before(v *Visit) (int64, error) {
-	given := v.QueryParam("before")
+func Before(v *Visit) (int64, error) { return readCursor(v.QueryParam("before")) }
+
+// After reads where a page ends that was reached by going back to newer rows; 0 is none.
+func After(v *Visit) (int64, error) { return readCursor(v.QueryParam("after")) }
+
+func readCursor(given string) (int64, error) {
 	if given == "" {
 		return 0, nil
 	}
