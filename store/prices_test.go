@@ -21,7 +21,7 @@ func raises(t *testing.T, db *store.DB, n int) (changes []till.PriceChange) {
 	t.Helper()
 	var added []stock.ArticleChange
 	for i := range n {
-		a, err := till.ArticleForm{SKU: fmt.Sprintf(`<ñ>"\%05d`, i), Name: fmt.Sprint("Article ", i), Price: "10"}.Article("MXN")
+		a, err := till.ArticleForm{Name: fmt.Sprint("Article ", i), Price: "10"}.Patch().New(fmt.Sprintf(`<ñ>"\%05d`, i), "MXN")
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -29,7 +29,7 @@ func raises(t *testing.T, db *store.DB, n int) (changes []till.PriceChange) {
 		changes = append(changes, a.ChangeOfPrice(new(a.Price.Add(money.Whole(1)))))
 	}
 	err := db.Update(t.Context(), func(tx *outbox.Tx) error {
-		_, err := stock.In(tx).ImportArticles(added, 0, "test")
+		_, _, err := stock.In(tx).ImportPiece(stock.ArticlesPiece{Changes: added}, "test")
 		return err
 	})
 	if err != nil {
@@ -99,7 +99,7 @@ func TestRepriceIsWholeAndOnce(t *testing.T) {
 	hasPrice(t, db, last.SKU, "12.00")
 
 	err = db.Update(t.Context(), func(tx *outbox.Tx) error {
-		done, err := stock.In(tx).ImportArticles(nil, mark, "test")
+		_, done, err := stock.In(tx).ImportPiece(stock.ArticlesPiece{Mark: mark}, "test")
 		if done {
 			t.Error("an import that was planned before the new prices is saved over them")
 		}

@@ -53,7 +53,8 @@ func changedKeys(t *testing.T) (path, first, second string) {
 	noError(t, db.Update(t.Context(), func(tx *outbox.Tx) error {
 		return errors.Join(login.In(tx).SetAccount("ana", login.RoleOperate, oldPassword, ""), login.In(tx).SetAccount("eva", login.RoleOperate, oldPassword, ""),
 			login.In(tx).SetAccount("luis", login.RoleCashier, oldPassword, ""), login.In(tx).SetAccount("rosa", login.RoleView, oldPassword, ""),
-			errOf(login.In(tx).AddToken("leaked", login.RoleOperate, secretOf("leaked"), "")), errOf(login.In(tx).AddToken("till", login.RoleSend, secretOf("till"), "")),
+			errOf(login.In(tx).PutToken(login.Token{Name: "leaked", Role: login.RoleOperate}, secretOf("leaked"), "")),
+			errOf(login.In(tx).PutToken(login.Token{Name: "till", Role: login.RoleSend}, secretOf("till"), "")),
 			logIn(tx, "rosa", "stolen"), logIn(tx, "rosa", "her own"), logIn(tx, "eva", "eva's"), newKey(tx, "1"))
 	}))
 	first = backupOf(t, db).File
@@ -64,7 +65,7 @@ func changedKeys(t *testing.T) (path, first, second string) {
 			login.In(tx).SetAccount("paco", login.RoleOperate, newPassword, ""), login.In(tx).SetRole("ana", login.RoleView, ""), login.In(tx).SetAccount("eva", login.RoleOperate, newPassword, ""),
 			errOf(login.In(tx).RemoveAccount("luis", "")), errOf(login.In(tx).RevokeToken("leaked", "")), errOf(login.In(tx).RevokeToken("till", "")),
 			errOf(login.In(tx).PutToken(login.Token{Name: "till", Role: login.RoleSend, HoldRefunds: true}, secretOf("second till"), "")),
-			errOf(login.In(tx).AddToken("fresh", login.RoleView, secretOf("fresh"), "")), newKey(tx, "2"))
+			errOf(login.In(tx).PutToken(login.Token{Name: "fresh", Role: login.RoleView}, secretOf("fresh"), "")), newKey(tx, "2"))
 	}))
 	second = backupOf(t, db).File
 	noError(t, db.Close())

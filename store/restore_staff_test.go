@@ -21,7 +21,7 @@ func TestRestoreKeepsTodaysPINsAndRights(t *testing.T) {
 	database := open(t, filetest.NewPath(t), db.Options{})
 	noError(t, database.Update(t.Context(), func(tx *outbox.Tx) error {
 		return errors.Join(login.In(tx).SetAccount("ana", login.RoleOperate, oldPassword, ""), login.In(tx).SetAccount("eva", login.RoleCashier, oldPassword, ""),
-			errOf(login.In(tx).AddToken("tablet", login.RoleCashier, secretOf("tablet"), "")),
+			errOf(login.In(tx).PutToken(login.Token{Name: "tablet", Role: login.RoleCashier}, secretOf("tablet"), "")),
 			errOf(login.In(tx).SetPIN("ana", oldPassword, "")), errOf(login.In(tx).SetPIN("eva", oldPassword, "")))
 	}))
 	backupFile := backupOf(t, database).File

@@ -319,7 +319,11 @@ func TestPasswordFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	for range 2 {
-		if err := p.Use(t.Context(), h.db); err != nil {
+		setPassword, err := p.Prepare(t.Context(), h.db)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := h.db.Update(t.Context(), setPassword); err != nil {
 			t.Fatal(err)
 		}
 		if n := h.count(`SELECT count(*) FROM operator_log WHERE action = 'password set' AND who = '--admin-password-file'`); n != 1 {
@@ -385,7 +389,7 @@ func TestUsesMayFail(t *testing.T) {
 	h := newHouse(t)
 	token, secret := NewToken()
 	if err := h.db.Update(t.Context(), func(tx *outbox.Tx) error {
-		_, err := login.In(tx).AddToken("p", login.RoleView, secret, "test")
+		_, err := login.In(tx).PutToken(login.Token{Name: "p", Role: login.RoleView}, secret, "test")
 		return err
 	}); err != nil {
 		t.Fatal(err)

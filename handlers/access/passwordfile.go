@@ -3,7 +3,6 @@ package access
 import (
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"strings"
 	"time"
@@ -53,16 +52,8 @@ func (p *PasswordFile) take(text []byte) error {
 	return p.set(ctx)
 }
 
-// Use gives the account the file's password.
-func (p *PasswordFile) Use(ctx context.Context, db *store.DB) error {
-	p.db = db
-	if err := p.set(ctx); err != nil {
-		return fmt.Errorf("set the password of %s: %w", p.flag, err)
-	}
-	return nil
-}
-
-// Prepare is Use in two steps. It does the slow hashing, and returns the write for a transaction of the caller's.
+// Prepare puts the file to use. It does the slow hashing, and returns the write that gives the account the file's password,
+// for a transaction of the caller's.
 func (p *PasswordFile) Prepare(ctx context.Context, db *store.DB) (write func(*outbox.Tx) error, err error) {
 	p.db = db
 	if write, err = p.change(ctx); err == nil && write == nil {

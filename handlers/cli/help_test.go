@@ -1,11 +1,14 @@
 package cli
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 	"unicode/utf8"
+
+	"github.com/alecthomas/kong"
 
 	"comanda/handlers/settings"
 	"comanda/store/lab/testrun"
@@ -168,9 +171,27 @@ func TestHelpHidesNoFlag(t *testing.T) {
 		}
 	}
 	for _, command := range [][]string{nil, {"serve"}, {"order"}, {"order", "show"}} {
-		want, err := Help(command...)
+		want, err := helpText(command...)
 		if code := b.run(append(command, "--help-all")...); code != 0 || err != nil || b.out.String() != want {
 			t.Errorf("%q --help-all exits %d (%v): %s%s", command, code, err, &b.out, &b.err)
 		}
 	}
+}
+
+// helpText is the text that `comanda COMMAND --help-all` prints; without a command that of `comanda --help-all`.
+func helpText(command ...string) (string, error) {
+	var g grammar
+	k, _, err := parser(&g, settings.StandardTargets(), nil)
+	if err != nil {
+		return "", err
+	}
+	n := k.Model.Node
+	for _, name := range command {
+		i := slices.IndexFunc(n.Children, func(c *kong.Node) bool { return c.Name == name })
+		if i < 0 {
+			return "", fmt.Errorf("there is no command %q", strings.Join(command, " "))
+		}
+		n = n.Children[i]
+	}
+	return helpFor(n), nil
 }

@@ -1,35 +1,11 @@
 package cli
 
 import (
-	"fmt"
-	"slices"
-	"strings"
-
-	"github.com/alecthomas/kong"
-
 	"comanda/handlers/settings"
 	"comanda/handlers/settings/cmdline"
 )
 
 // The grammar as data, for tests that check a document against the program.
-
-// Help is the text that `comanda COMMAND --help-all` prints; without a command that of `comanda --help-all`.
-func Help(command ...string) (string, error) {
-	var g grammar
-	k, _, err := parser(&g, settings.StandardTargets(), nil)
-	if err != nil {
-		return "", err
-	}
-	n := k.Model.Node
-	for _, name := range command {
-		i := slices.IndexFunc(n.Children, func(c *kong.Node) bool { return c.Name == name })
-		if i < 0 {
-			return "", fmt.Errorf("there is no command %q", strings.Join(command, " "))
-		}
-		n = n.Children[i]
-	}
-	return helpFor(n), nil
-}
 
 // Flag is one flag of one command, for tests that check a document against the program.
 type Flag struct {

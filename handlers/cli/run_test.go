@@ -253,7 +253,7 @@ func TestEveryFlagHasATwin(t *testing.T) {
 			t.Errorf("%s of %s has the twin %q instead of %q", f.Name, f.Command, f.Twin, want)
 		}
 		if helps[f.Command] == "" {
-			helps[f.Command], err = Help(strings.Fields(f.Command)...)
+			helps[f.Command], err = helpText(strings.Fields(f.Command)...)
 		}
 		text := helps[f.Command]
 		if err != nil || !strings.Contains(text, f.Name) || !strings.Contains(text, f.Twin) || !strings.Contains(text, f.Default) {
@@ -342,7 +342,7 @@ func TestProveAndDemoReadOnlyTheLanguage(t *testing.T) {
 		t.Errorf("world exits %d and was asked for %+v: %s", code, b.asked, b.err.String())
 	}
 	for _, command := range []string{"prove", "demo", "drill", "world", "dev"} {
-		if text, err := Help(command); err != nil || strings.Contains(strings.ReplaceAll(text, "COMANDA_LANG", ""), "COMANDA_") {
+		if text, err := helpText(command); err != nil || strings.Contains(strings.ReplaceAll(text, "COMANDA_LANG", ""), "COMANDA_") {
 			t.Errorf("the help of %s names a variable that it does not read: %v", command, err)
 		}
 	}
@@ -387,7 +387,7 @@ func TestHelpListsWhatExists(t *testing.T) {
 			t.Errorf("%q exits %d", alias, code)
 		}
 	}
-	if _, err := Help("nothing"); err == nil {
+	if _, err := helpText("nothing"); err == nil {
 		t.Error("there is help for a command that does not exist")
 	}
 }

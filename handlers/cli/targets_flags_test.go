@@ -228,7 +228,7 @@ func TestHelpIsGrouped(t *testing.T) {
 	for command, want := range map[string][]string{
 		"serve": append(slices.Clone(targets), "Credit:", "Webhooks:", "Backups:", "Operators:"), "relay": targets, "world": {"Flags:", "Webhooks:"}, "demo": {"Flags:"}, "": {"Commands:"},
 	} {
-		text, err := Help(strings.Fields(command)...)
+		text, err := helpText(strings.Fields(command)...)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -15,7 +15,11 @@ func (s *testShop) costs(sku, want string) {
 	s.Helper()
 	s.update(func(tx *outbox.Tx) error {
 		a, _, err := stock.In(tx).Article(sku)
-		if got := a.Form().Cost; got != till.Typed(want) {
+		var got string
+		if a.Cost != nil {
+			got = a.Cost.String()
+		}
+		if got != want {
 			s.Errorf("%s costs %q, want %q", sku, got, want)
 		}
 		return err

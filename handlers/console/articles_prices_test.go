@@ -158,14 +158,14 @@ func TestPercentageTakesEveryPage(t *testing.T) {
 	s := newShop(t)
 	var added []stock.ArticleChange
 	for i := range 2100 {
-		a, err := till.ArticleForm{SKU: fmt.Sprint(i), Name: fmt.Sprintf("Sal %04d", i), Price: "10"}.Article("MXN")
+		a, err := till.ArticleForm{Name: fmt.Sprintf("Sal %04d", i), Price: "10"}.Patch().New(fmt.Sprint(i), "MXN")
 		if err != nil {
 			t.Fatal(err)
 		}
 		added = append(added, stock.ArticleChange{Article: a})
 	}
 	s.update(func(tx *outbox.Tx) error {
-		_, err := stock.In(tx).ImportArticles(added, 0, "test")
+		_, _, err := stock.In(tx).ImportPiece(stock.ArticlesPiece{Changes: added}, "test")
 		return err
 	})
 	preview := s.get("/articles/prices?percent=5&after=49").wants(200, "2,100 prices go up", "Sal 0000", "The first 200")

@@ -167,7 +167,7 @@ func TestSessionsPage(t *testing.T) {
 	s.account("ana", login.RoleOperate)
 	s.account("eve", login.RoleView)
 	s.update(func(tx *outbox.Tx) error {
-		_, err := login.In(tx).AddToken("prometheus", login.RoleView, [32]byte{1}, "test")
+		_, err := login.In(tx).PutToken(login.Token{Name: "prometheus", Role: login.RoleView}, [32]byte{1}, "test")
 		return err
 	})
 	ana, eve, other := s.login("ana"), s.login("eve"), s.login("eve")
@@ -267,7 +267,7 @@ func TestStreamEndsWithItsSession(t *testing.T) {
 	s.account("bea", login.RoleView)
 	token, secret := access.NewToken()
 	s.update(func(tx *outbox.Tx) error {
-		_, err := login.In(tx).AddToken("p", login.RoleView, secret, "test")
+		_, err := login.In(tx).PutToken(login.Token{Name: "p", Role: login.RoleView}, secret, "test")
 		return err
 	})
 	changes := map[string]func(*http.Request){

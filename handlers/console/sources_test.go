@@ -127,7 +127,7 @@ func TestCausesSpeak(t *testing.T) {
 				t.Errorf("%s does not explain the cause %q", code, cause)
 			}
 		}
-		for _, o := range triage.Objections() {
+		for _, o := range []string{triage.ObjectUnknown, triage.ObjectSettled, triage.ObjectSamePaid, triage.ObjectGiven, triage.ObjectChanged} {
 			if words["objection."+o] == "" {
 				t.Errorf("%s does not say the objection %q", code, o)
 			}

@@ -12,19 +12,32 @@ import (
 	"comanda/store/stock"
 )
 
+// tillRefusals has every till.Code.
+var tillRefusals = []till.Code{
+	till.BadID, till.BadText, till.BadName, till.BadAmount, till.BadQuantity, till.BadDiscount, till.BadTax, till.BadWay,
+	till.BadCurrency, till.BadLines, till.BadRequest, till.Scanned, till.NoReason, till.IDReused, till.NoArticle,
+	till.NoPrice, till.WholePieces, till.TwoCurrencies, till.TotalChanged, till.Short, till.Overpaid, till.NoCustomer,
+	till.WhichCustomer, till.NameTaken, till.NoLimit, till.OverLimit, till.NoCredit, till.BadPIN, till.NeedsApproval,
+	till.ApprovalDiffers, till.ApprovalExpired, till.NoPIN, till.WrongPIN, till.PINLocked, till.NotOwed, till.NoSale,
+	till.NotInSale, till.TooMany, till.TooMuch, till.NothingLeft, till.NoRestocking, till.NotAtTill, till.NotOpen,
+	till.CodeTaken, till.CountedSince, till.HasWarehouse, till.BadStays, till.CartSold, till.NoEntry, till.NotCorrectable,
+	till.NotInHistory, till.FigureChanged, till.SameFigure, till.BadPercent, till.NoStockKept, till.ZeroPrice,
+	till.HugePrice, till.PriceChanged,
+}
+
 // Every refusal of the till has a sentence in each language, with no placeholder that a refusal can't fill.
 func TestTillRefusalsSpeak(t *testing.T) {
 	t.Parallel()
 	for _, lang := range translate.Languages {
 		words := readWords(t, lang)
-		for _, code := range till.Codes() {
+		for _, code := range tillRefusals {
 			text := strings.NewReplacer("{{.Name}}", "", "{{.Amount}}", "").Replace(words["till.refused."+string(code)])
 			if !strings.HasSuffix(text, ".") || strings.Contains(text, "{{") {
 				t.Errorf("%s says the refusal %s as %q", lang, code, text)
 			}
 		}
 		for id := range words {
-			if code, is := strings.CutPrefix(id, "till.refused."); is && !slices.Contains(till.Codes(), till.Code(code)) {
+			if code, is := strings.CutPrefix(id, "till.refused."); is && !slices.Contains(tillRefusals, till.Code(code)) {
 				t.Errorf("%s has a sentence for %s, which is no refusal", lang, code)
 			}
 		}

@@ -114,7 +114,7 @@ func accessRig(t *testing.T) *rig {
 			if err := login.In(tx).SetAccount(role, role, password, "test"); err != nil {
 				return err
 			}
-			_, err1 := login.In(tx).AddToken(role, role, sha256.Sum256([]byte(token)), "test")
+			_, err1 := login.In(tx).PutToken(login.Token{Name: role, Role: role}, sha256.Sum256([]byte(token)), "test")
 			if err1 != nil {
 				return err1
 			}
@@ -186,7 +186,7 @@ func TestEveryRouteAtItsDoor(t *testing.T) {
 func TestTheRoleMetricsOpensOneRoute(t *testing.T) {
 	r := accessRig(t)
 	r.update(func(tx *outbox.Tx) error {
-		_, err := login.In(tx).AddToken("prometheus", login.RoleMetrics, sha256.Sum256([]byte("comanda_METRICS")), "test")
+		_, err := login.In(tx).PutToken(login.Token{Name: "prometheus", Role: login.RoleMetrics}, sha256.Sum256([]byte("comanda_METRICS")), "test")
 		return err
 	})
 	prometheus := asking{"192.168.1.7:4000", "192.168.1.5:8080", []string{"Authorization", "Bearer comanda_METRICS"}}

@@ -150,7 +150,7 @@ func TestBothFormsOfAUPC(t *testing.T) {
 			return err
 		}
 		old := till.Article{SKU: "OLD", Name: "Old", Unit: till.Piece, Currency: "MXN", Barcodes: []string{"03145627"}}
-		_, err = stock.In(tx).ImportArticles([]stock.ArticleChange{{Article: old}}, mark, "test")
+		_, _, err = stock.In(tx).ImportPiece(stock.ArticlesPiece{Changes: []stock.ArticleChange{{Article: old}}, Mark: mark}, "test")
 		return err
 	})
 	c.finds("code=03145627", "[OLD]")

@@ -39,7 +39,7 @@ func (r *rig) hire() {
 		if err := login.In(tx).SetAccount("eva", login.RoleCashier, password, "test"); err != nil {
 			return err
 		}
-		if _, err := login.In(tx).AddToken("tablet", login.RoleCashier, sha256.Sum256([]byte(cashierToken)), "test"); err != nil {
+		if _, err := login.In(tx).PutToken(login.Token{Name: "tablet", Role: login.RoleCashier}, sha256.Sum256([]byte(cashierToken)), "test"); err != nil {
 			return err
 		}
 		_, err := login.In(tx).BeginSession(login.NewSession{Secret: sha256.Sum256([]byte("cashier-session")), Account: "eva", Password: password, Who: "test"})

@@ -30,7 +30,7 @@ func (r *rig) tokens() {
 	r.t.Helper()
 	for role, token := range map[string]string{login.RoleView: viewToken, login.RoleOperate: operateToken, login.RoleSend: sendToken} {
 		r.update(func(tx *outbox.Tx) error {
-			_, err := login.In(tx).AddToken(role, role, sha256.Sum256([]byte(token)), "test")
+			_, err := login.In(tx).PutToken(login.Token{Name: role, Role: role}, sha256.Sum256([]byte(token)), "test")
 			return err
 		})
 	}

@@ -33,7 +33,7 @@ func TestCostReadsAsItWasTyped(t *testing.T) {
 		if got := shop.TypedCost(a); got != Typed(typed.String()) {
 			t.Fatalf("%s reads as %s", typed, got)
 		}
-		again, err := a.Form().Article("")
+		again, err := patchOf(false, FieldCost, a.Cost.String()).Apply(beer)
 		if err != nil {
 			t.Fatal(err)
 		}

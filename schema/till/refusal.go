@@ -93,16 +93,6 @@ const (
 	PINLocked       Code = "pin_locked"
 )
 
-// Codes are all that there are.
-func Codes() []Code {
-	return []Code{BadID, BadText, BadName, BadAmount, BadQuantity, BadDiscount, BadTax, BadWay, BadCurrency, BadLines, BadRequest, Scanned, NoReason,
-		IDReused, NoArticle, NoPrice, WholePieces, TwoCurrencies, TotalChanged, Short, Overpaid, NoCustomer, WhichCustomer, NameTaken, NoLimit, OverLimit, NoCredit,
-		BadPIN, NeedsApproval, ApprovalDiffers, ApprovalExpired, NoPIN, WrongPIN, PINLocked,
-		NotOwed, NoSale, NotInSale, TooMany, TooMuch, NothingLeft, NoRestocking, NotAtTill, NotOpen, CodeTaken, CountedSince, HasWarehouse,
-		BadStays, CartSold, NoEntry, NotCorrectable, NotInHistory, FigureChanged, SameFigure,
-		BadPercent, NoStockKept, ZeroPrice, HugePrice, PriceChanged}
-}
-
 // Invalid reports whether a request with this fault is wrong whatever the shop's state.
 func (c Code) Invalid() bool {
 	return c == Scanned || c == NoReason || strings.HasPrefix(string(c), "bad_")

@@ -143,7 +143,7 @@ func TestReturnsAddUp(t *testing.T) {
 
 func TestInvisibleCharactersAreNotKept(t *testing.T) {
 	for form, want := range map[[2]string]string{{"A", "a\u202ecba"}: "acba", {"A", "\u200b"}: "A", {"A", "می\u200cخواهم"}: "می\u200cخواهم", {"A\u200b", "a"}: "bad_id"} {
-		a, err := ArticleForm{SKU: form[0], Name: form[1]}.Article("MXN")
+		a, err := ArticleForm{Name: form[1]}.Patch().New(form[0], "MXN")
 		if got := said(err, a.Name); got != want {
 			t.Errorf("%+q: %+q, want %+q", form, got, want)
 		}

@@ -264,10 +264,10 @@ func TestTokens(t *testing.T) {
 		return token, found
 	}
 	f.update(func(tx *Tx) error {
-		if added, err := tx.AddToken("p", RoleView, secret, "w"); err != nil || !added {
+		if added, err := tx.PutToken(Token{Name: "p", Role: RoleView}, secret, "w"); err != nil || !added {
 			t.Errorf("%t %v", added, err)
 		}
-		added, err := tx.AddToken("p", RoleOperate, sha256.Sum256(nil), "w")
+		added, err := tx.PutToken(Token{Name: "p", Role: RoleOperate}, sha256.Sum256(nil), "w")
 		if added {
 			t.Error("a name was given twice")
 		}

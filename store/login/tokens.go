@@ -54,11 +54,6 @@ func (tx *Tx) Tokens() ([]Token, error) {
 const sqlAddToken = `INSERT INTO tokens (name, role, secret, created_at, hold_refunds, limits)
 	VALUES ($1, $2, $3, $4, CASE WHEN $5 THEN 1 ELSE 0 END, $6) ON CONFLICT (name) DO NOTHING`
 
-// AddToken is PutToken for a token whose refunds do not wait.
-func (tx *Tx) AddToken(name, role string, secret [32]byte, who string) (bool, error) {
-	return tx.PutToken(Token{Name: name, Role: role}, secret, who)
-}
-
 // PutToken keeps a new token by its SHA-256. False means that the name is taken.
 func (tx *Tx) PutToken(t Token, secret [32]byte, who string) (bool, error) {
 	storedRole := t.Role

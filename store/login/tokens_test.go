@@ -24,7 +24,10 @@ func TestTokensOfAnOlderFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	db := open(t, path, db.Options{})
-	update(t, db, func(tx *Tx) error { _, err := tx.AddToken("till", RoleSend, sha256.Sum256(nil), "w"); return err })
+	update(t, db, func(tx *Tx) error {
+		_, err := tx.PutToken(Token{Name: "till", Role: RoleSend}, sha256.Sum256(nil), "w")
+		return err
+	})
 	var names []string
 	var found Token
 	err := db.View(t.Context(), func(tx *Tx) error {

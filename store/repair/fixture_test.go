@@ -99,7 +99,7 @@ func fillShop(tx *outbox.Tx) error {
 		shop.In(tx).SetBookMode(shop.ModeOrder, "ana"),
 		shop.In(tx).SetBookMode(shop.ModeAccount, "ana"),
 		second(tx.MakeReal([]outbox.TargetAddress{{Name: "refund", URL: "https://pay.example/refunds"}}, "ana")),
-		second(login.In(tx).AddToken("kiosk", login.RoleView, [32]byte{1}, "ana")),
+		second(login.In(tx).PutToken(login.Token{Name: "kiosk", Role: login.RoleView}, [32]byte{1}, "ana")),
 		third(shop.In(tx).NoteEntry("c1", shop.Entry{Kind: shop.EntryCharge, CustomerID: "luz", Currency: "MXN", Amount: "900.00", Who: "ana"})),
 		third(shop.In(tx).NoteEntry("p1", shop.Entry{Kind: shop.EntryPayment, CustomerID: "luz", Currency: "MXN", Amount: "100.00", Who: "ana"})),
 		second(journal.In(tx).MoveCash(till.CashAction{Request: till.Request{ID: "f1", Currency: "MXN", Who: "ana"}, Kind: till.Float, Amount: "500"}, false)),

@@ -163,7 +163,8 @@ func TestRepairOfADroppedWrite(t *testing.T) {
 			return second(login.In(tx).SetRights(till.Cashier{Name: "beto"}, till.Rights{}, "ana"))
 		}, lacks("beto")},
 		"a token's secret": {"tokens", func(tx *outbox.Tx) error {
-			return errors.Join(second(login.In(tx).RevokeToken("kiosk", "ana")), second(login.In(tx).AddToken("kiosk", login.RoleView, [32]byte{2}, "ana")))
+			return errors.Join(second(login.In(tx).RevokeToken("kiosk", "ana")),
+				second(login.In(tx).PutToken(login.Token{Name: "kiosk", Role: login.RoleView}, [32]byte{2}, "ana")))
 		}, `NOT EXISTS (SELECT 1 FROM tokens WHERE name = 'kiosk')`},
 	} {
 		t.Run(name, func(t *testing.T) {

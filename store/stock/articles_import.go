@@ -54,12 +54,6 @@ func (tx *Tx) ImportPiece(p ArticlesPiece, who string) (mark int64, done bool, e
 	return mark, err == nil, err
 }
 
-// ImportArticles is ImportPiece for a list that is one piece.
-func (tx *Tx) ImportArticles(changes []ArticleChange, mark int64, who string) (done bool, err error) {
-	_, done, err = tx.ImportPiece(ArticlesPiece{Changes: changes, Mark: mark}, who)
-	return done, err
-}
-
 // ofLongList is the subject of the lines in the operator log that count what an import has left to save. The newest of them
 // holds, so an import that leaves nothing writes one more if the count is above 0.
 const ofLongList = "long list"

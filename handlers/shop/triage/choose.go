@@ -44,7 +44,7 @@ type Chosen struct {
 	Why      string   `json:"reason,omitempty"` // of a refusal
 
 	Seq       int64  `json:"seq,omitempty"` // of the sale as it stands: another one when anything has happened to it
-	Objection string `json:"-"`             // the same as Why, as a word; one of Objections, or ""
+	Objection string `json:"-"`             // the same as Why, as a word; one of the Object… constants, or ""
 }
 
 func (c Choice) check() error {

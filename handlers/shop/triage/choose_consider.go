@@ -9,7 +9,7 @@ import (
 	"comanda/store/shop"
 )
 
-// The objections against a choice.
+// The objections against a choice. The console has a sentence for each, and its tests list them.
 const (
 	ObjectUnknown  = "unknown"   // no source told of the order
 	ObjectSettled  = "settled"   // it does not wait any more
@@ -17,11 +17,6 @@ const (
 	ObjectGiven    = "given"     // the shop gives back money of it itself
 	ObjectChanged  = "changed"   // it is not as the person saw it
 )
-
-// Objections are all of them.
-func Objections() []string {
-	return []string{ObjectUnknown, ObjectSettled, ObjectSamePaid, ObjectGiven, ObjectChanged}
-}
 
 // settled explains, by state, why an order no longer waits.
 var settled = map[string]string{

@@ -52,7 +52,7 @@ func TestCorrectedCostChangesExactlyItsSales(t *testing.T) {
 			a.Cost = &cost
 			s.update(func(tx *outbox.Tx) error {
 				mark, _ := stock.In(tx).StockMark()
-				_, err := stock.In(tx).ImportArticles([]stock.ArticleChange{{Article: a, Was: &was}}, mark, "test")
+				_, _, err := stock.In(tx).ImportPiece(stock.ArticlesPiece{Changes: []stock.ArticleChange{{Article: a, Was: &was}}, Mark: mark}, "test")
 				return err
 			})
 		},
