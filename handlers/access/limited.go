@@ -16,8 +16,8 @@ func isLimitedKey(key string) bool {
 	return strings.HasPrefix(strings.TrimPrefix(key, tokenPrefix), limitedMark)
 }
 
-// secretOf is what the database keeps of a token or of a session's key. An older process would give a limited login more rights,
-// so its hash is of a text that no header or cookie can hold.
+// secretOf is what the database keeps of a token or of a session's key. For a limited login it is the hash of a text that no
+// header or cookie can hold. That is kept because such hashes are stored data: see login.RoleLimited.
 func secretOf(key string) [32]byte {
 	if isLimitedKey(key) {
 		key = "\x00" + key

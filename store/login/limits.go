@@ -9,9 +9,9 @@ import (
 
 // RoleLimited is the role of a user or a token with Limits.
 //
-// A process of an older release may run on the same database, and would take an unknown role for one that may view. So the row
-// has the weakest role of its table, and a credential that no such process can verify: the password has a mark, and package
-// access hashes the keys of tokens and sessions in another way.
+// It is never stored. The row has the weakest role of its table, the password's hash has a mark, and package access hashes
+// the keys of tokens and sessions in another way. That role and those hashes are kept because they are stored data: with
+// another form, the limited users and tokens of existing databases could no longer log in.
 const RoleLimited = "limited"
 
 // Limits are all that a limited user or token may add.
