@@ -3,20 +3,20 @@
 // Invariants, and the tests that hold them:
 //
 //   - every route names its level, and no other spelling of its path or method avoids it: TestEveryRouteAtItsDoor
-//     in package handlers
+//     in package server
 //   - without a key only this machine comes in, under its own names and past no proxy: TestExempt, and TestOnlyThisMachine
 //     in package console
 //   - a cashier reaches the till alone, and logging out gains nothing: TestCashierAtEveryRoute and
-//     TestCashierSwitchesLoginOn in package handlers
+//     TestCashierSwitchesLoginOn in package server
 //   - a limited user or token reaches only the routes that check its limits: TestLimitedLoginAtEveryRoute and
-//     TestLimitsAtTheAPI in package handlers
+//     TestLimitsAtTheAPI in package server
 //   - a try to log in is charged before anything is hashed, and no more than two passwords are hashed at the same time:
 //     TestBruteForce, TestTwoHashesAtOnce
 //   - without TLS, only a near peer's password, PIN or code is checked: TestFarPeerNeedsTLS
 //   - a shop that listens for its set-up shows other machines the page of its code alone until it has an account:
-//     TestOnlyTheCodesPage in package handlers
+//     TestOnlyTheCodesPage in package server
 //   - each login has a key of its own, whatever the browser brought along: TestNoFixation in package console
-//   - a PIN works only within a session that may sell, and opens the till alone: TestSwitchByPIN in package handlers
+//   - a PIN works only within a session that may sell, and opens the till alone: TestSwitchByPIN in package server
 //
 // # Passwords and logins
 //

@@ -1,5 +1,5 @@
-// Package app is the appliance as a value. It is the one package that sees both the deciding half (handlers) and the acting
-// half (relay and effects), and it runs the second on package node.
+// Package app wires a comanda process together and runs it. Under handlers, it is the one package that sees both the deciding
+// half (handlers) and the acting half (relay and effects), and it runs the second on package node.
 //
 // New opens everything that can fail, and Appliance.Run runs one list of services under one context. Main runs any command
 // line of the program. All three reach the disk, the network and the clocks through an Env, so one process can hold several

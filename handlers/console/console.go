@@ -26,7 +26,7 @@ var library = page.NewLibrary(
 	orders.Topic, backup.Topic, runs.Topic, trends.Topic, tickets.Topic, home.Topic,
 )
 
-// Console is the operator's page. Close it before its DB.
+// Console serves the operator's web pages. Close it before its DB.
 type Console struct {
 	site      *page.Site
 	settings  *settings.Pages
@@ -96,7 +96,7 @@ func New(opt Options) *Console {
 		Break:         opt.Break,
 	}
 
-	// These calls go against the direction of the imports.
+	// These are set here because an import would make a cycle: each is called by a package that its own package imports.
 	site.AskToLogin = settings.AskToLogin
 	site.CountNeeds = home.CountNeeds
 	c.settings.LacksBackup = c.backup.LacksBackup
@@ -112,13 +112,14 @@ func (c *Console) Routes(gate *access.Gate) []access.Route {
 	)
 }
 
-// ShowError answers with the page for an unknown address, a change to a held file, or a defect.
+// ShowError answers with the page for an unknown address, a change to a held file, a file that can't be used, or a defect.
 func (c *Console) ShowError(e echo.Context, status int) error { return c.site.ShowError(e, status) }
 
-// Printing drives the tills' receipt printers, for handlers.Options. It is the console's, which words the papers.
+// Printing returns the spooler of the tills' receipt printers, for server.Options. The console owns it, since it has the
+// texts of the papers.
 func (c *Console) Printing() *printing.Spooler { return c.till.Printing }
 
-// Close ends the streams and the print jobs, and waits for the background goroutines.
+// Close ends the print jobs, a download from a bucket and the event streams, and waits for the background goroutines.
 func (c *Console) Close() error {
 	c.till.Printing.Close()
 	c.backup.Close()
@@ -126,5 +127,5 @@ func (c *Console) Close() error {
 	return nil
 }
 
-// EndStreams ends the streams alone, so that a server that is shutting down does not wait for them.
+// EndStreams ends only the event streams, so that a server that is shutting down does not wait for them.
 func (c *Console) EndStreams() { c.site.EndStreams() }

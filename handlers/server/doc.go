@@ -1,10 +1,8 @@
-// Package server is the head of comanda's deciding half. The packages under it take in all that comes from outside:
-// orders (triage, and inbox for shops' own systems), a person's acts (acts, console, cli) and the settings (config,
-// settings). Package app wires them to the relay. It is the only one of them that imports the acting half, so no other can
-// carry a ticket out.
+// Package server is comanda's HTTP server. It has the webhooks that take orders and the health checks, and mounts the routes
+// of package api and of the console.
 //
-// This package itself is the HTTP server: the webhooks that take orders, and the health checks. It mounts the routes of
-// package api and of the console. An order becomes tickets in Director.Triage of package triage.
+// It never carries a ticket out: under handlers, only package app imports relay and effects. An order becomes tickets in
+// Director.Triage of package triage.
 //
 // A request's walk: observe (request id, log line) → guard (panics) → limit → host check → cross-origin check →
 // echo's router → a handler, which is a thin shell over a plain function → the store. A handler

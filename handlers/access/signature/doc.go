@@ -1,4 +1,4 @@
-// Package signature checks who sent a webhook, and signs ours, as Standard Webhooks has it
+// Package signature checks who sent a webhook, and signs ours. Its own scheme is that of Standard Webhooks
 // (https://github.com/standard-webhooks/standard-webhooks/blob/main/spec/standard-webhooks.md): the sender signs
 // "ID.TIMESTAMP.BODY" with HMAC-SHA256 under a secret that both know, and sends the three headers webhook-id,
 // webhook-timestamp (Unix seconds) and webhook-signature ("v1,BASE64", several with spaces between).

@@ -15,12 +15,12 @@ import (
 	"comanda/store"
 )
 
-// Service holds what the routes need. Fields that handlers.Options has too are described there; of those, DB, ClockDoubt
-// and Now must be set.
+// Service holds what the routes need. server.Options describes the fields that it has too. DB, Director, Gate, Inbox,
+// ClockDoubt and Now must be set.
 type Service struct {
 	DB           *store.DB
-	Director     *triage.Director // books the till's sales
-	Gate         *access.Gate     // checks PINs
+	Director     *triage.Director // previews and books the till's sales
+	Gate         *access.Gate     // checks the PINs of a switch of users and of an approval
 	Inbox        Inbox
 	Printing     *printing.Spooler
 	Rules        *classify.Rules
@@ -33,12 +33,12 @@ type Service struct {
 	ClockDoubt   func(context.Context) string
 	Now          func() time.Time
 	Zone         *time.Location
-	Waiters      store.RunWaiters
+	Waiters      store.RunWaiters // the requests that wait for a run or a step
 }
 
-// Inbox decides the messages of connected shops.
+// Inbox is what the routes need of package inbox, which decides the messages of connected shops.
 type Inbox interface {
-	Names() []string             // of the configured sources
+	Names() []string             // of the sources that have a mapping
 	TicketSourceNames() []string // those of them that have tickets
 	Wake()                       // tells it that a message waits
 }
@@ -51,5 +51,5 @@ func ok(c echo.Context, v any, err error) error {
 	return httpjson.Write(c, http.StatusOK, v)
 }
 
-// MaxWaiters leaves connections for the requests that bring the signals.
+// MaxWaiters is how many requests may wait for runs at once. It leaves connections for the requests that bring the signals.
 const MaxWaiters = 1024

@@ -1,5 +1,5 @@
-// Package api is the JSON API under /api. Package handlers mounts its routes behind the access checks and limits of the
-// server, and turns the errors that they return into responses. The tests are in package handlers too, where they drive
+// Package api is the JSON API under /api. Package server mounts its routes behind the access checks and limits,
+// and turns the errors that they return into responses. The tests are in package server too, where they drive
 // the real server and check every response against openapi.json.
 //
 // # For clients

@@ -51,8 +51,7 @@ func (p *Problem) Error() string {
 // Unwrap returns the cause.
 func (p *Problem) Unwrap() error { return p.cause }
 
-// WithCause gives p the error behind it, and returns p. It is a function because package handlers exports Problem with all
-// its methods.
+// WithCause gives p the error behind it, and returns p.
 func WithCause(p *Problem, cause error) *Problem {
 	p.cause = cause
 	return p

@@ -20,7 +20,7 @@
 //
 // Such a source is no shop, so it has no row in the table sources. Its webhook is mapped before the response, outside any
 // transaction, and is committed in its final state together with its tickets (tickets.go). So an acknowledged signal or
-// cancellation is a committed ticket, and the runs need not know of the inbox: TestWebhookAddsItsTickets in package handlers.
+// cancellation is a committed ticket, and the runs need not know of the inbox: TestWebhookAddsItsTickets in package server.
 // Only a delivery that a person retries ever waits, and it holds no timer until its lane has added its tickets.
 //
 // # Lists and webhooks

@@ -5,7 +5,7 @@
 //
 // Invariants, and the tests that hold them:
 //
-//   - only the request that made a commit opens the drawer: TestDrawerOpensOnceForAnAct in package handlers, and
+//   - only the request that made a commit opens the drawer: TestDrawerOpensOnceForAnAct in package server, and
 //     TestKillsNeverOpenTheDrawerTwice in package e2e
 //   - a printer that is stopped, or does not read, gets no job that it could carry out later: TestStoppedPrinterGetsNothing,
 //     TestPrinterThatNeverReads
