@@ -1,5 +1,6 @@
 // Command comanda is a workflow engine and transactional outbox in one binary, for SQLite or PostgreSQL.
-// This file names the effects in code; package handlers/app builds and runs the rest.
+// Package handlers/app builds and runs it. This file only names the shop's four built-in effects; an application's own come from
+// its settings or its Go code. To follow a ticket to a real target, begin with Sender.send in relay/internal/send.
 package main
 
 import (
@@ -9,13 +10,13 @@ import (
 	"comanda/e2e/commands"
 	"comanda/effects"
 	"comanda/handlers/app"
-	"comanda/relay"
+	"comanda/relay/config"
 	"comanda/store/outbox"
 )
 
-// effectsByTicket is the wiring of the execution half: which effect carries out which tickets.
-func effectsByTicket() relay.Effects {
-	return map[string]relay.Effect{
+// effectsByTicket says which built-in effect checks which tickets. Each is simulated until its target has an address.
+func effectsByTicket() config.Effects {
+	return map[string]config.Effect{
 		outbox.TicketIssueRefund:      effects.IssueRefund{},
 		outbox.TicketPartRefund:       effects.PartRefund{},
 		outbox.TicketInventorySync:    effects.InventorySync{},

@@ -15,6 +15,7 @@ import (
 	"comanda/effects"
 	"comanda/handlers/shop/triage"
 	"comanda/relay"
+	"comanda/relay/config"
 	"comanda/store"
 	"comanda/store/db"
 	"comanda/store/outbox"
@@ -115,7 +116,7 @@ func (r *modelRelay) point(name string) {
 
 // stoppable is a real effect in whose middle a relay can stand still.
 type stoppable struct {
-	relay.Checker
+	config.Checker
 	r *modelRelay
 }
 
@@ -210,18 +211,18 @@ func (w *modelWorld) startRelay() (err error) {
 	if r.holder, err = r.db.NewHolder(w.ctx, 1); err != nil {
 		return err
 	}
-	carry := map[string]relay.Effect{}
-	for _, e := range []relay.Checker{effects.IssueRefund{}, effects.InventorySync{}} {
+	carry := map[string]config.Effect{}
+	for _, e := range []config.Checker{effects.IssueRefund{}, effects.InventorySync{}} {
 		carry[e.Kind().TicketType] = stoppable{e, r}
 	}
-	r.runner = relay.NewRunner(relay.Options{DB: r.db, Holder: r.holder, Effects: carry, Batch: w.conf.batch, Lease: modelLease, Workers: 1,
-		Remotes: r.remotes(), RetryBudget: modelBudget, Backoff: func(int64) time.Duration { return modelBackoff }, Crash: r.point})
+	r.runner = relay.NewRunner(relay.Options{Settings: config.Settings{DB: r.db, Holder: r.holder, Effects: carry, Batch: w.conf.batch, Lease: modelLease, Workers: 1, RetryBudget: modelBudget, Backoff: func(int64) time.Duration { return modelBackoff }, Crash: r.point},
+		Remotes: r.remotes()})
 	w.relays = append(w.relays, r)
 	w.note("%s starts", r.name)
 	return nil
 }
 
-func (r *modelRelay) remotes() (remotes []relay.Remote) {
+func (r *modelRelay) remotes() (remotes []config.Remote) {
 	for _, name := range []string{outbox.LedgerInventory, outbox.LedgerRefund} {
 		g := r.w.gates[name]
 		if g == nil {
@@ -231,7 +232,7 @@ func (r *modelRelay) remotes() (remotes []relay.Remote) {
 		if g.lookup {
 			conf.LookupURL = "https://" + name + ".example/done/{effect_key}?key={key}"
 		}
-		remotes = append(remotes, relay.Remote{Name: name, Address: modelAddress(name), Client: effects.NewTarget(conf, modelDoor{r, g}), Timeout: modelTimeout,
+		remotes = append(remotes, config.Remote{Name: name, Address: modelAddress(name), Client: effects.NewTarget(conf, modelDoor{r, g}), Timeout: modelTimeout,
 			KeyTTL: g.keyTTL, CanLookup: g.lookup, LookupGrace: modelGrace, PendingFor: modelPatience, Concurrency: 1, Credential: "token"})
 	}
 	return remotes

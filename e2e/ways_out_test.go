@@ -26,8 +26,7 @@ var reaching = map[string][]string{
 // waysOut are the places that use one of them, each with where it leads.
 var waysOut = map[string]map[string]string{
 	"effects/egress/transport.go": {
-		"Transport: http.Transport":     "the one way out, which judges every address",
-		"TransportOver: http.Transport": "the same",
+		"TransportOver: http.Transport": "the one way out, which judges every address",
 		"transport: http.Transport":     "the same",
 		"a declaration: net.Resolver":   "the same",
 		"dial: net.Dialer":              "the same",
@@ -35,16 +34,15 @@ var waysOut = map[string]map[string]string{
 	"store/lab/pglab/proxy.go": {`carry: net.DialTimeout("tcp", p.server, 3*time.Second)`: "to the database of a proof or a test"},
 	"effects/network.go": {
 		"a declaration: http.Transport":   "remembers those of egress, to close their connections",
-		"Transport: http.Transport":       "that of egress, for letters",
+		"Transport: http.Transport":       "that of egress, for sends",
 		"PooledTransport: http.Transport": "that of egress, for questions",
 
 		"withTLSUnlessPipe: http.Transport":           "takes the dial of egress",
 		"withTLSUnlessPipe: tls.Client(conn, config)": "over a connection that egress has judged",
 	},
 	"effects/target.go": {
-		"NewTransport: http.Transport":       "the same, for letters",
-		"NewPooledTransport: http.Transport": "the same, for questions",
-		"roundTrip: http.Transport":          "asks what kind it was given",
+		"NewTransport: http.Transport": "the same, for sends",
+		"roundTrip: http.Transport":    "asks what kind it was given",
 	},
 	"handlers/shop/triage/credit_http.go": {
 		"a declaration: http.Client":   "goes by the transport that package app hands in",

@@ -131,7 +131,7 @@ func TestAtLeastOnceQuestionIsAnOutageOnlyWithoutTheService(t *testing.T) {
 		conf.URL = e.url
 		conf.Timeout = time.Minute
 		conf.Dialect = reading{url: e.url}
-		_, err := NewTarget(conf, nil).Letter(t.Context(), outbox.Outgoing{Work: outbox.Work{Payload: "{}"}})
+		_, err := NewTarget(conf, nil).Request(t.Context(), outbox.Outgoing{Work: outbox.Work{Payload: "{}"}})
 		asked, isRetried := errors.AsType[*outbox.Unprepared](err)
 		if !isRetried {
 			t.Fatalf("%d %s: %v", c.status, c.body, err)

@@ -165,7 +165,7 @@ func (a *answer) withBeginning(r outbox.Reply) outbox.Reply {
 	if strings.Contains(r.Detail, beginning) {
 		return r
 	}
-	return r.Saying(after(r.Why(), remarkBeginning(beginning)))
+	return r.Saying(after(r.Reason(), remarkBeginning(beginning)))
 }
 
 // saysMoreThan reports whether a JSON answer has a text or a number that a sentence about it lacks.

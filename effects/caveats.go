@@ -34,5 +34,5 @@ func (s statement) saysQueued() bool {
 
 // caveat returns a list of one.
 func (t *Target) caveat(kind outbox.CaveatKind, e outbox.Evidence, reason outbox.Reason) []outbox.Caveat {
-	return []outbox.Caveat{{Kind: kind, Evidence: e, Why: reason.Hiding(t.redact)}}
+	return []outbox.Caveat{{Kind: kind, Evidence: e, Reason: reason.Hiding(t.redact)}}
 }

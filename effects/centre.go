@@ -21,7 +21,7 @@ func weighCentre(a *answer, request outbox.Request) outbox.Reply {
 		r.Evidence = outbox.Denied
 	case a.ok():
 		r.Unreachable = true
-		r = r.Saying(after(r.Why(), remarkNoCentre))
+		r = r.Saying(after(r.Reason(), remarkNoCentre))
 	default:
 		r.Unreachable = true
 	}

@@ -18,13 +18,13 @@ type Configured struct {
 	Verbatim bool // its payloads are sent byte for byte
 }
 
-// Kind implements relay.Effect.
+// Kind implements config.Effect.
 func (c Configured) Kind() store.Kind {
 	return store.Kind{Name: c.Name, TicketType: c.Name, LedgerType: c.Name, KeyPrefix: c.Name,
 		Mark: "E", Does: cmp.Or(c.About, "sends a request"), Resource: c.Host, SharedWith: "its other users"}
 }
 
-// Check implements relay.Checker. Any JSON object will do, and with Verbatim any JSON value.
+// Check implements config.Checker. Any JSON object will do, and with Verbatim any JSON value.
 func (c Configured) Check(payload string) error {
 	switch {
 	case !utf8.ValidString(payload) || !json.Valid([]byte(payload)):

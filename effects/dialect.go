@@ -13,8 +13,8 @@ import (
 type Dialect interface {
 	// Question is the read-only request whose answer is needed to build a ticket's own. It also refuses tickets that the target does not serve.
 	Question(o outbox.Outgoing) (outbox.Request, error)
-	// Letter is the request for a ticket, whose Key is set. asked is the answer to Question.
-	Letter(o outbox.Outgoing, asked []byte) (outbox.Request, error)
+	// Request is the request for a ticket, whose Key is set. asked is the answer to Question.
+	Request(o outbox.Outgoing, asked []byte) (outbox.Request, error)
 	Answer(key string, status int, h http.Header, body []byte) (outbox.Verdict, error)
 	Lookup(o outbox.Outgoing) (outbox.Request, error)
 	Found(o outbox.Outgoing, status int, h http.Header, body []byte) (outbox.Verdict, error)
@@ -27,8 +27,8 @@ type TwiceAskingDialect interface {
 	Dialect
 	// Also is that read-only request. Without a URL there is nothing to ask.
 	Also(o outbox.Outgoing) (outbox.Request, error)
-	// LetterAfter builds a ticket's request from the answers to both questions.
-	LetterAfter(o outbox.Outgoing, asked, also []byte) (outbox.Request, error)
+	// RequestAfter builds a ticket's request from the answers to both questions.
+	RequestAfter(o outbox.Outgoing, asked, also []byte) (outbox.Request, error)
 }
 
 // ArticleAskingDialect is a Dialect that can ask for an article by another name, if its question has found none.
@@ -41,10 +41,10 @@ type ArticleAskingDialect interface {
 // ownFormat is the Dialect of a target that flags alone describe.
 type ownFormat struct{}
 
-func (ownFormat) Question(outbox.Outgoing) (none outbox.Request, _ error)       { return none, nil }
-func (ownFormat) Letter(outbox.Outgoing, []byte) (none outbox.Request, _ error) { return none, nil }
-func (ownFormat) Lookup(outbox.Outgoing) (none outbox.Request, _ error)         { return none, nil }
-func (ownFormat) Trial() (none outbox.Request, _ error)                         { return none, nil }
+func (ownFormat) Question(outbox.Outgoing) (none outbox.Request, _ error)        { return none, nil }
+func (ownFormat) Request(outbox.Outgoing, []byte) (none outbox.Request, _ error) { return none, nil }
+func (ownFormat) Lookup(outbox.Outgoing) (none outbox.Request, _ error)          { return none, nil }
+func (ownFormat) Trial() (none outbox.Request, _ error)                          { return none, nil }
 
 func (ownFormat) Answer(string, int, http.Header, []byte) (none outbox.Verdict, _ error) {
 	return none, nil

@@ -7,7 +7,7 @@ import (
 	"comanda/store"
 )
 
-// checker mirrors relay.Checker.
+// checker mirrors config.Checker.
 type checker interface {
 	Kind() store.Kind
 	Check(payload string) error

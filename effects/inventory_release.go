@@ -9,7 +9,7 @@ import (
 // {"sku":"CF-ARA-500","quantity":12}.
 type InventoryRelease struct{}
 
-// Kind implements relay.Effect.
+// Kind implements config.Effect.
 func (InventoryRelease) Kind() store.Kind {
 	return store.Kind{
 		Name: "inventory-release", TicketType: outbox.TicketInventoryRelease, LedgerType: outbox.LedgerRelease, KeyPrefix: "release",
@@ -17,7 +17,7 @@ func (InventoryRelease) Kind() store.Kind {
 	}
 }
 
-// Check implements relay.Checker.
+// Check implements config.Checker.
 func (InventoryRelease) Check(payload string) error {
 	return InventorySync{}.Check(payload) // the same line, the other way
 }

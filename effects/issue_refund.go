@@ -12,16 +12,16 @@ import (
 // outbox holds one such ticket for an order. This type only names the effect and checks its payload.
 //
 // Without --refund-url the lesson simulates the refund. It is then a row in external_effects_log, which Tx.SettleLocal writes
-// (store/outbox/settle.go) in step 4 of relay/relay.go. It happens once because the same transaction first
+// (store/outbox/settle.go) in step 4 of relay/internal/local. It happens once because the same transaction first
 // inserts the key into the ledger, where it is unique, and writes the refund only if that row is new.
 //
-// With --refund-url the gateway makes the refund, when [Target.Send] posts the ticket to it in step 5 of relay/send.go.
+// With --refund-url the gateway makes the refund, when [Target.Send] posts the ticket to it in step 5 of relay/internal/send.
 // No transaction reaches that far. It happens once because every repeat has the same Idempotency-Key, which the gateway
 // recognises. A send whose answer was lost is repeated only while the gateway surely remembers that key. After that
-// the relay looks the refund up or asks a person (Remote.plan in relay/lane_rules.go).
+// the relay looks the refund up or asks a person (Plan in relay/internal/rules).
 type IssueRefund struct{}
 
-// Kind implements relay.Effect.
+// Kind implements config.Effect.
 func (IssueRefund) Kind() store.Kind {
 	return store.Kind{
 		Name: "issue-refund", TicketType: outbox.TicketIssueRefund, LedgerType: outbox.LedgerRefund, KeyPrefix: "refund",
@@ -31,7 +31,7 @@ func (IssueRefund) Kind() store.Kind {
 
 var plainAmount = regexp.MustCompile(`^(0|[1-9][0-9]*)(\.[0-9]+)?$`)
 
-// Check implements relay.Checker.
+// Check implements config.Checker.
 func (IssueRefund) Check(payload string) error {
 	var p struct {
 		Amount   json.Number `json:"amount"`

@@ -27,7 +27,7 @@ type ListingDialect interface {
 // mostPages bounds the requests for one list.
 const mostPages = 50
 
-// Lists implements relay.Lister.
+// Lists implements shoprules.Lister.
 func (t *Target) Lists() (can, keyless bool) {
 	if d, ok := t.conf.Dialect.(ListingDialect); ok {
 		return d.Lists()
@@ -35,7 +35,7 @@ func (t *Target) Lists() (can, keyless bool) {
 	return false, false
 }
 
-// List implements relay.Lister. It keeps the rows that can be read of an unusable list.
+// List implements shoprules.Lister. It keeps the rows that can be read of an unusable list.
 func (t *Target) List(ctx context.Context, o outbox.Outgoing) (l shop.Listing) {
 	d, ok := t.conf.Dialect.(ListingDialect)
 	if !ok {
@@ -85,7 +85,7 @@ func (t *Target) readPage(ctx context.Context, d ListingDialect, o outbox.Outgoi
 		r := x.unanswered(q.URL)
 		if r.Evidence == outbox.Denied { // no token could be had
 			l.Status = r.Status
-			unusable(l, r.Why())
+			unusable(l, r.Reason())
 			l.Refused = shop.ReadDenied
 			return none
 		}

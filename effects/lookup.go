@@ -147,7 +147,7 @@ func (t *Target) tellFound(a *answer, o outbox.Outgoing, f outbox.Finding) outbo
 	}
 	f.Receipt = s.receipt
 	if s.state > stateDone {
-		f = f.Saying(after(f.Why(), s.but()))
+		f = f.Saying(after(f.Reason(), s.but()))
 	}
 	if !t.namesEffect(a, s) || s.state == stateError || a.holdsNothing() {
 		return f
@@ -160,9 +160,9 @@ func (t *Target) tellFound(a *answer, o outbox.Outgoing, f outbox.Finding) outbo
 	case t.conf.AcceptAny, s.taught:
 		f.Lookup = outbox.Found
 	case s.skipsUnknownWords && a.saysOneOf(absentWords):
-		return f.Saying(after(f.Why(), remarkBeginning(a.beginning())))
+		return f.Saying(after(f.Reason(), remarkBeginning(a.beginning())))
 	case s.state == stateStrange:
-		f = f.Saying(after(f.Why(), t.strangeWord(s)))
+		f = f.Saying(after(f.Reason(), t.strangeWord(s)))
 	case s.state > stateDone, t.onlyAccepts(a):
 		f.Lookup = outbox.FoundPending
 	default:

@@ -46,7 +46,7 @@ func TestEveryReadWaitsThroughAnOutage(t *testing.T) {
 		target := NewTarget(TargetConfig{URL: e.url, Timeout: time.Minute, Dialect: reading{stubborn{verdict: "absent"}, e.url}}, nil)
 		ticket, offline := outbox.Outgoing{Work: outbox.Work{Payload: "{}"}}, c.want == outbox.NotSent
 		asked := &outbox.Unprepared{}
-		if _, err := target.Letter(t.Context(), ticket); (err != nil && !errors.As(err, &asked)) || asked.Evidence != c.want || asked.Unreachable != offline {
+		if _, err := target.Request(t.Context(), ticket); (err != nil && !errors.As(err, &asked)) || asked.Evidence != c.want || asked.Unreachable != offline {
 			t.Errorf("%d %s to a question: %v, %+v", c.status, c.body, err, asked.Reply)
 		}
 		if l := target.List(t.Context(), ticket); (l.Outage != nil) != (c.want != "") || (l.Outage != nil && l.Outage.Evidence != c.want) {

@@ -8,7 +8,7 @@ import (
 // PartRefund gives back some of a delivered order's money, by the target and with the payload of IssueRefund.
 type PartRefund struct{ IssueRefund }
 
-// Kind implements relay.Effect.
+// Kind implements config.Effect.
 func (p PartRefund) Kind() store.Kind {
 	k := p.IssueRefund.Kind()
 	k.Name = "part-refund"

@@ -16,9 +16,9 @@ import (
 // KeyInBody is the KeyHeader of a target that takes the key in the body.
 const KeyInBody = "body"
 
-// Letter builds a ticket's request, after the dialect's question if there is one. Its error is a *outbox.Unprepared, or
+// Request builds a ticket's request, after the dialect's question if there is one. Its error is a *outbox.Unprepared, or
 // says why a person must see to the ticket.
-func (t *Target) Letter(ctx context.Context, o outbox.Outgoing) (outbox.Request, error) {
+func (t *Target) Request(ctx context.Context, o outbox.Outgoing) (outbox.Request, error) {
 	o.Key = t.Key(o)
 	request, err := t.requestWithBody(ctx, o)
 	request.Key = o.Key

@@ -19,7 +19,7 @@ func Preview(ctx context.Context, c TargetConfig, o outbox.Outgoing) ([]byte, er
 	}
 	var shown show
 	t := NewTarget(c, &shown)
-	request, err := t.Letter(ctx, o)
+	request, err := t.Request(ctx, o)
 	if shown.text != nil { // the dialect has put a question, which got no answer
 		return append(shown.text, "\n(this only asks; the request itself is made from its answer)"...), shown.err
 	}

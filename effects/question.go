@@ -21,13 +21,13 @@ func (t *Target) requestAfterQuestions(ctx context.Context, o outbox.Outgoing) (
 	}
 	d, twice := t.conf.Dialect.(TwiceAskingDialect)
 	if !twice {
-		return t.conf.Dialect.Letter(o, asked)
+		return t.conf.Dialect.Request(o, asked)
 	}
 	also, err := t.ask(ctx, o, d.Also)
 	if err != nil {
 		return none, err
 	}
-	return d.LetterAfter(o, asked, also)
+	return d.RequestAfter(o, asked, also)
 }
 
 // askForArticle returns the answer about an article's other name, or else the first answer. That stands too if the target
@@ -103,7 +103,7 @@ func unprepared(r outbox.Reply) error {
 		r.Evidence = outbox.NotSent
 		r.Unreachable = true
 	}
-	r = r.Saying(before(remarkAskFailed, r.Why()))
+	r = r.Saying(before(remarkAskFailed, r.Reason()))
 	return &outbox.Unprepared{Reply: r}
 }
 
@@ -112,6 +112,6 @@ func unprepared(r outbox.Reply) error {
 func failedAttempt(r outbox.Reply) error {
 	r.Evidence = outbox.NotSent
 	r.Unreachable = false
-	r = r.Saying(before(remarkAskFailed, r.Why()))
+	r = r.Saying(before(remarkAskFailed, r.Reason()))
 	return &outbox.Unprepared{Reply: r}
 }

@@ -10,7 +10,7 @@ import (
 // so a record is never simulated.
 type Record struct{ IssueRefund }
 
-// Kind implements relay.Effect.
+// Kind implements config.Effect.
 func (r Record) Kind() store.Kind {
 	k := r.IssueRefund.Kind()
 	k.Name = "record-refund"

@@ -35,7 +35,7 @@ func (a *answer) withResult(r outbox.Reply, isTrimmed bool) outbox.Reply {
 		return r
 	}
 	r.ResultIsLost = true
-	return r.Saying(after(r.Why(), missingReason))
+	return r.Saying(after(r.Reason(), missingReason))
 }
 
 // claimsJSON reports whether a body that is not empty has the content type or the first character of JSON.
@@ -78,14 +78,14 @@ func (t *Target) withLookupResult(a *answer, o outbox.Outgoing, f outbox.Finding
 	}
 	value, err := dialect.LookupResult(o, a.status, a.header, body)
 	if err != nil {
-		return f.Saying(after(f.Why(), remarkResultFailed(clean(a.conceal(err.Error()), 300))))
+		return f.Saying(after(f.Reason(), remarkResultFailed(clean(a.conceal(err.Error()), 300))))
 	}
 	if value == nil {
 		return f
 	}
 	result, missingReason := a.asResult(value, o.TrimsResult)
 	if result == "" {
-		return f.Saying(after(f.Why(), missingReason))
+		return f.Saying(after(f.Reason(), missingReason))
 	}
 	f.Result = result
 	return f

@@ -124,7 +124,7 @@ func TestBeginningOfARefusal(t *testing.T) {
 		}
 	}
 	for _, body := range []string{"Error: " + reason, `{"ok":false,"why":"` + reason + `"}`} {
-		if r := answered(t, plainService, outbox.Request{}, 200, "", body); r.Why().Cause.Args.Get("text") != body {
+		if r := answered(t, plainService, outbox.Request{}, 200, "", body); r.Reason().Cause.Args.Get("text") != body {
 			t.Errorf("200 %s is shown as %+v", body, r)
 		}
 	}

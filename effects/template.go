@@ -6,7 +6,7 @@ import (
 	"comanda/store/outbox"
 )
 
-// Template returns the part that the requests of all tickets of an own effect share, for relay.Remote.Template. It is nil if
+// Template returns the part that the requests of all tickets of an own effect share, for config.Remote.Template. It is nil if
 // they differ in more than a plain key and the body. The dialect must build them without a formula or a question.
 func (t *Target) Template() *outbox.Request {
 	keyIsPlain := !t.conf.UUIDKey && t.conf.KeyHeader != KeyInBody
@@ -14,7 +14,7 @@ func (t *Target) Template() *outbox.Request {
 		return nil
 	}
 	sample := outbox.Outgoing{Work: outbox.Work{AggregateID: "sample", Payload: "{}", EffectKey: "sample"}, LedgerType: t.conf.Name}
-	request, err := t.Letter(context.Background(), sample)
+	request, err := t.Request(context.Background(), sample)
 	if err != nil { // its address needs a member of the payload
 		return nil
 	}

@@ -57,7 +57,7 @@ func (t *Target) weighStatus(a *answer) outbox.Reply {
 		r.Unreachable = false
 	case t.rejects(a) && keyReused.Match(a.body):
 		r.Evidence = outbox.Doubtful
-		r = r.Saying(before(remarkKeyReused, r.Why()))
+		r = r.Saying(before(remarkKeyReused, r.Reason()))
 	case t.rejects(a):
 		r.Evidence = outbox.Rejected
 		r.Final = true
@@ -78,7 +78,7 @@ var keyReused = regexp.MustCompile(`(?i)"(idempotency_error|(idempotency_)?key_r
 func asStored(r outbox.Reply) outbox.Reply {
 	r.Replayed = true
 	r.Unreachable = false
-	r = r.Saying(after(r.Why(), remarkReplayed))
+	r = r.Saying(after(r.Reason(), remarkReplayed))
 	switch r.Evidence {
 	case outbox.NotYet, outbox.NotSent, outbox.Denied, outbox.NoPlace:
 		r.Evidence = outbox.Unknown
@@ -150,7 +150,7 @@ func (t *Target) weighStrictly(a *answer, s statement, r outbox.Reply) outbox.Re
 	case t.onlyAccepts(a) && a.isBlank():
 		return s.reply(r, outbox.Accepted)
 	case !a.isObject():
-		return r.Saying(after(r.Why(), remarkAcceptAny))
+		return r.Saying(after(r.Reason(), remarkAcceptAny))
 	case s.state == stateStrange:
 		return s.reply(r, outbox.Doubtful, s.but(), t.strangeWord(s))
 	case s.state == statePending, s.state == stateReceived && a.status != http.StatusAccepted:
@@ -174,7 +174,7 @@ func (s statement) reply(r outbox.Reply, e outbox.Evidence, but ...outbox.Reason
 	if len(but) == 0 {
 		return r
 	}
-	return r.Saying(after(r.Why(), but...))
+	return r.Saying(after(r.Reason(), but...))
 }
 
 // setting names one of the target's settings in a piece of advice.

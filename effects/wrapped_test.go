@@ -14,7 +14,7 @@ func TestRewrittenDetailLosesItsCause(t *testing.T) {
 	reply, finding, list := outbox.Reply{}.Saying(ours), outbox.Finding{}.Saying(ours), shop.Listing{}.Saying(ours)
 	hide := strings.NewReplacer("closed", "…").Replace
 	all := func() []outbox.Reason {
-		return []outbox.Reason{reply.Hiding(hide).Why(), finding.Hiding(hide).Why(), list.Why().Hiding(hide)}
+		return []outbox.Reason{reply.Hiding(hide).Reason(), finding.Hiding(hide).Reason(), list.Reason().Hiding(hide)}
 	}
 	for i, reason := range all() {
 		if reason != ours.Hiding(hide) {

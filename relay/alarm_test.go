@@ -6,7 +6,10 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+	_ "time/tzdata" // whatever zones the machine knows
 
+	"comanda/relay/internal/relaytest"
+	"comanda/schema/schedule"
 	"comanda/store"
 	"comanda/store/db"
 	"comanda/store/lab/pgtest"
@@ -24,7 +27,7 @@ type twoClocks struct {
 // pass advances both clocks in the alarm's own steps and counts its ticks.
 func (c *twoClocks) pass(a *alarm, d time.Duration) (ticks int) {
 	for end := c.up + d; c.up < end; {
-		step := min(a.in(c.wall, c.up), wake.GlanceEvery, end-c.up)
+		step := min(a.in(c.wall, c.up), wake.ClockCheckEvery, end-c.up)
 		c.up += step
 		c.wall = c.wall.Add(step)
 		if a.due(c.wall, c.up) {
@@ -36,11 +39,11 @@ func (c *twoClocks) pass(a *alarm, d time.Duration) (ticks int) {
 
 func newAlarm(t *testing.T, spec string, c *twoClocks) *alarm {
 	t.Helper()
-	schedule, err := ParseSchedule(spec)
+	ticks, err := schedule.Parse(spec)
 	if err != nil {
 		t.Fatal(err)
 	}
-	a := &alarm{schedule: schedule}
+	a := &alarm{schedule: ticks}
 	a.set(c.wall, c.wall, c.up)
 	return a
 }
@@ -87,9 +90,12 @@ func TestScheduleAfterSleep(t *testing.T) {
 
 // A clock that goes slow does not bring the same night twice, nor one that is set back in it.
 func TestNightOnce(t *testing.T) {
-	loc := zone(t, "America/New_York")
+	loc, err := time.LoadLocation("America/New_York")
+	if err != nil {
+		t.Fatal(err)
+	}
 	c := &twoClocks{wall: time.Date(2027, 3, 10, 12, 0, 0, 0, loc)}
-	a := &alarm{schedule: Daily(2, 30, loc)}
+	a := &alarm{schedule: schedule.Daily(2, 30, loc)}
 	a.set(c.wall, c.wall, c.up)
 	runs := 0
 	for day := range 30 {
@@ -106,53 +112,16 @@ func TestNightOnce(t *testing.T) {
 	}
 }
 
-// A spec that names hours keeps its nights through the changes of the clock, one that does not never waits longer.
-func TestSpecAtAClockChange(t *testing.T) {
-	loc := zone(t, "America/New_York")
-	for _, c := range []struct {
-		spec  string
-		want  int
-		month time.Month
-		day   int
-	}{
-		{"30 2 * * *", 1, 3, 14}, {"30 2 * * *", 1, 11, 7}, {"30 1 * * *", 1, 11, 7}, {"@daily", 1, 3, 14},
-		{"0 1-3 * * *", 2, 3, 14}, {"0 1-3 * * *", 3, 11, 7}, {"@hourly", 23, 3, 14}, {"@hourly", 25, 11, 7}, {"*/30 * * * *", 50, 11, 7},
-		{"CRON_TZ=America/New_York 30 2 * * *", 1, 3, 14}, {"CRON_TZ=Asia/Kathmandu 30 2 * * *", 1, 3, 14},
-	} {
-		s, err := ParseSchedule(c.spec)
-		if err != nil {
-			t.Fatal(err)
-		}
-		day := time.Date(2027, c.month, c.day, 0, 0, 0, 0, loc)
-		runs := 0
-		for at := s.Next(day.Add(-time.Second)); at.Before(day.AddDate(0, 0, 1)); at = s.Next(at) {
-			runs++
-		}
-		if runs != c.want {
-			t.Errorf("%s on %s: %d ticks, want %d", c.spec, day.Format("2006-01-02"), runs, c.want)
-		}
-	}
-	for _, spec := range []string{"30 2 * * *", "15 1 * * *", "0 0 * * *"} {
-		s, err := ParseSchedule(spec)
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, name := range []string{"America/New_York", "Australia/Lord_Howe", "Pacific/Apia", "America/Nuuk"} {
-			checkOnceADate(t, zone(t, name), s, time.Date(2027, 1, 1, 0, 0, 0, 0, zone(t, name)))
-		}
-	}
-}
-
-// The loop's own ticks, on Go's timers: as many as the schedule has, each one transaction on an empty rail.
+// The loop's own ticks, on Go's timers: as many as the schedule has, each one transaction on an empty outbox.
 func TestLoopTicks(t *testing.T) {
 	for spec, want := range map[string]int{"@every 10s": 360, "@every 1h": 1, "*/15 * * * *": 4} {
 		synctest.Test(t, func(t *testing.T) {
-			schedule, err := ParseSchedule(spec)
+			ticks, err := schedule.Parse(spec)
 			if err != nil {
 				t.Fatal(err)
 			}
 			db := openStill(t, db.Options{})
-			defer NewLoop(newRunner(t, db, nil), schedule).Start(until(t, time.Hour+time.Second), time.Second)()
+			defer NewLoop(newRunner(t, db, nil), ticks).Start(until(t, time.Hour+time.Second), time.Second)()
 			synctest.Wait()
 			passes, last, syncs := 0, lastPass(t, db), db.Commits()
 			for range 360 {
@@ -178,10 +147,10 @@ func TestLoopTicksAfterSleep(t *testing.T) {
 		_, stop := startLoop(t, newRunner(t, db, nil))
 		defer stop()
 		time.Sleep(time.Minute)
-		outside(t, db, `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('O-9', 'test', '{}', 'test:O-9')`)
+		relaytest.Outside(t, db, `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('O-9', 'test', '{}', 'test:O-9')`)
 		slept.Store(int64(20 * time.Hour))
-		time.Sleep(wake.GlanceEvery + time.Second)
-		if c := counts(t, db); c.Done != 1 {
+		time.Sleep(wake.ClockCheckEvery + time.Second)
+		if c := relaytest.Counts(t, db); c.Done != 1 {
 			t.Errorf("%+v after the machine woke, want the ticket done", c)
 		}
 	})
@@ -192,7 +161,7 @@ func openStill(t *testing.T, opt db.Options) *store.DB {
 	t.Helper()
 	opt.Synchronous = "OFF"
 	if opt.Boot == nil {
-		opt.Now, opt.Boot = time.Now, fakeBoot
+		opt.Now, opt.Boot = time.Now, relaytest.FakeBoot
 	}
 	return storetest.New(t, opt)
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"comanda/relay/internal/relaytest"
 	"comanda/store"
 	"comanda/store/db"
 	"comanda/store/lab/pglab"
@@ -20,7 +21,7 @@ type listeningRelay struct {
 	*testing.T
 	url     string // the application's
 	db      *store.DB
-	g       *gateway
+	g       *relaytest.Gateway
 	log     testrun.Log
 	tickets int
 }
@@ -29,7 +30,7 @@ type listeningRelay struct {
 func startListening(t *testing.T, cut func(toServer bool, data []byte) bool) *listeningRelay {
 	pgtest.Long(t)
 	t.Parallel()
-	l := &listeningRelay{T: t, url: pgtest.URL(t) + "&sslmode=disable", g: newGateway()}
+	l := &listeningRelay{T: t, url: pgtest.URL(t) + "&sslmode=disable", g: relaytest.NewGateway()}
 	proxy := pgtest.Proxy(t, l.url)
 	proxy.CutWhen(cut)
 	opt := db.Options{Readers: 2, Synchronous: "OFF", Log: slog.New(slog.NewTextHandler(&l.log, nil))}
@@ -40,9 +41,9 @@ func startListening(t *testing.T, cut func(toServer bool, data []byte) bool) *li
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = l.db.Close() })
-	markReal(t, l.db, "test")
-	remote := remoteOf(l.g)
-	remote.Concurrency = setWorkers
+	relaytest.MarkReal(t, l.db, "test")
+	remote := relaytest.Remote(l.g)
+	remote.Concurrency = relaytest.SetWorkers
 	startLoop(t, remoteRunner(t, l.db, remote, func(o *Options) { o.Listen = ListenEvery }))
 	return l
 }
@@ -63,7 +64,7 @@ func (l *listeningRelay) wantDelivery() {
 		SELECT 'O-' || n, 'test', '{}', 'test:O-' || n FROM generate_series(%d, %d) AS n`, l.tickets+1, l.tickets+10))
 	// An idle process looks around every 15 s, and would find them then without any poll.
 	testrun.Wait{Within: 10 * time.Second}.Await(l.T, "the first of them to be sent", func() bool {
-		sent, _, _ := l.g.seen()
+		sent, _, _ := l.g.Seen()
 		return sent > l.tickets
 	})
 	l.tickets += 10

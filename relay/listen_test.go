@@ -7,6 +7,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"comanda/relay/internal/relaytest"
 	"comanda/store"
 	"comanda/store/db"
 	"comanda/store/lab/pgtest"
@@ -15,15 +16,15 @@ import (
 	"comanda/store/outbox"
 )
 
-// A ticket that another process puts on the rail is carried out long before the schedule, which is hourly here.
+// A ticket that another process puts on the outbox is carried out long before the schedule, which is hourly here.
 func TestAnotherProcessWakesTheLoop(t *testing.T) {
-	db := openFile(t)
+	db := relaytest.OpenFile(t)
 	carried := make(chan struct{}, 10)
 	r := newRunner(t, db, func(context.Context, outbox.Work) error { carried <- struct{}{}; return nil }, func(o *Options) { o.Listen = ListenEvery })
-	put(t, db, 1)
+	relaytest.Put(t, db, 1)
 	startLoop(t, r)
 	awaitN(t, carried, 1) // it has begun to wait
-	outside(t, db, `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('O-9', 'test', '{}', 'test:O-9')`)
+	relaytest.Outside(t, db, `INSERT INTO outbox (aggregate_id, effect_type, payload, idempotency_key) VALUES ('O-9', 'test', '{}', 'test:O-9')`)
 	awaitN(t, carried, 1)
 }
 
@@ -51,7 +52,7 @@ func idleRelaysSleep(t *testing.T) {
 	for _, file := range []*store.DB{db, other} {
 		startLoop(t, newRunner(t, file, func(context.Context, outbox.Work) error { carried <- struct{}{}; return nil }, func(o *Options) { o.Listen = every }))
 	}
-	put(t, db, 1)
+	relaytest.Put(t, db, 1)
 	awaitN(t, carried, 1)
 	const quiet = time.Second
 	time.Sleep(quiet)
@@ -69,7 +70,7 @@ func idleRelaysSleep(t *testing.T) {
 		return all
 	}
 	before := passes()
-	outside(t, db, `UPDATE relay_state SET touched = touched + 1`)
+	relaytest.Outside(t, db, `UPDATE relay_state SET touched = touched + 1`)
 	time.Sleep(quiet)
 	if after := passes(); !slices.Equal(after, before) {
 		t.Errorf("relays that have nothing to do made passes: %v, then %v", before, after)

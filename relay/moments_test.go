@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"comanda/relay/internal/relaytest"
 	"comanda/store/lab/testrun"
 	"comanda/store/operator"
 	"comanda/store/outbox"
@@ -33,7 +34,7 @@ func TestMomentsOfARefund(t *testing.T) {
 		"a person says yes":           {[]outbox.Reply{accepted}, outbox.Unclear, &happened, "done"},
 	} {
 		inShop(t, name, func(s *testShop) {
-			write(s.T, s.db, func(tx *outbox.Tx) error {
+			relaytest.Write(s.T, s.db, func(tx *outbox.Tx) error {
 				_, err := shop.In(tx).SetRules([]shop.Rule{{On: "refund.done", Ticket: "note"}, {On: "refund.failed", Ticket: "note"}}, "test")
 				return err
 			})
@@ -46,7 +47,7 @@ func TestMomentsOfARefund(t *testing.T) {
 				s.act(*c.act)
 				s.passes(1, 0)
 			}
-			write(s.T, s.db, func(tx *outbox.Tx) error {
+			relaytest.Write(s.T, s.db, func(tx *outbox.Tx) error {
 				notes, err := tx.Tickets(outbox.TicketFilter{EffectType: "note", Limit: 9})
 				got := ""
 				for _, note := range notes {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"comanda/relay/internal/relaytest"
 	"comanda/schema/book"
 	"comanda/store/outbox"
 	"comanda/store/shop"
@@ -35,7 +36,7 @@ func TestRefundWithoutGatewayWaits(t *testing.T) {
 	} {
 		withoutGateway(t, name, func(s *till) {
 			s.part("P", "a") // before the settings change
-			write(s.T, s.db, c.change)
+			relaytest.Write(s.T, s.db, c.change)
 			s.passes(1, 0)
 			s.want(1, c.status, "", 0)
 			if simulated := s.value(`SELECT count(*) FROM ledger`) == "1"; simulated != (c.status == outbox.StatusDone) {
@@ -44,14 +45,14 @@ func TestRefundWithoutGatewayWaits(t *testing.T) {
 		})
 	}
 	withoutGateway(t, "a refund at the gateway's dashboard is asked about", func(s *till) {
-		write(s.T, s.db, source)
+		relaytest.Write(s.T, s.db, source)
 		s.part("P", "a")
 		s.part("P", "b")
 		s.passes(1, 0)
-		write(s.T, s.db, func(tx *outbox.Tx) error { return shop.In(tx).Book("", "stripe", listedRefund("re_9", "pi_1")) })
+		relaytest.Write(s.T, s.db, func(tx *outbox.Tx) error { return shop.In(tx).Book("", "stripe", listedRefund("re_9", "pi_1")) })
 		s.asks(book.AskInstead, book.AskInstead)
 		for _, do := range []book.Action{book.ActNo, book.ActYes} {
-			write(s.T, s.db, func(tx *outbox.Tx) error {
+			relaytest.Write(s.T, s.db, func(tx *outbox.Tx) error {
 				statement, err := shop.In(tx).Statement("P")
 				if err != nil {
 					return err
@@ -70,7 +71,7 @@ func TestRefundWithoutGatewayWaits(t *testing.T) {
 func withoutGateway(t *testing.T, name string, story func(s *till)) {
 	atTill(t, name, func(s *till) {
 		for _, target := range []string{outbox.LedgerRefund, outbox.LedgerInventory} {
-			write(s.T, s.db, func(tx *outbox.Tx) error {
+			relaytest.Write(s.T, s.db, func(tx *outbox.Tx) error {
 				_, err := tx.TargetLocal(target, "test")
 				return err
 			})

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"comanda/relay/internal/relaytest"
 	"comanda/relay/recheck"
 	"comanda/schema/book"
 	"comanda/store/outbox"
@@ -15,7 +16,7 @@ import (
 // checks makes the next n checks without their waits, or as many as the round has left. It returns their number.
 func (s *till) checks(n int) (made int) {
 	for ; made < n && s.value(`SELECT count(due_at) FROM rechecks`) == "1"; made++ {
-		outside(s.T, s.db, fmt.Sprint(`UPDATE rechecks SET due_at = `, time.Now().UnixMilli()))
+		relaytest.Outside(s.T, s.db, fmt.Sprint(`UPDATE rechecks SET due_at = `, time.Now().UnixMilli()))
 		s.passAfter(time.Second)
 	}
 	return made
@@ -56,7 +57,7 @@ func TestPendingRefundIsFollowedUntilItEnds(t *testing.T) {
 	})
 	atTill(t, "a list without it is not its end", func(s *till) {
 		s.pendingAgain()
-		s.g.trouble = &shop.Listing{Status: 200}
+		s.g.problem = &shop.Listing{Status: 200}
 		s.checks(6)
 		s.asks("unfinished")
 	})
@@ -65,7 +66,7 @@ func TestPendingRefundIsFollowedUntilItEnds(t *testing.T) {
 		s.remote.CanLookup = true
 		s.remote.PendingFor = day
 		s.refunded()
-		s.g.lookup = func(context.Context, string) outbox.Finding {
+		s.g.OnLookup = func(context.Context, string) outbox.Finding {
 			return outbox.Finding{Lookup: outbox.FoundPending}
 		}
 		s.checks(5)
@@ -75,7 +76,7 @@ func TestPendingRefundIsFollowedUntilItEnds(t *testing.T) {
 		s.refunded()
 		row := listedRefund("re_other", "pi_other")
 		row.Movements[0].State = book.Pending
-		s.g.trouble = &shop.Listing{Status: 200, Rows: []book.Report{row}}
+		s.g.problem = &shop.Listing{Status: 200, Rows: []book.Report{row}}
 		if made := s.checks(9); made != 7 {
 			s.Errorf("%d checks, want 7", made)
 		}
@@ -85,13 +86,13 @@ func TestPendingRefundIsFollowedUntilItEnds(t *testing.T) {
 func TestCheckThatGivesUpTellsAPerson(t *testing.T) {
 	atTill(t, "its budget is spent", func(s *till) {
 		s.refunded()
-		s.g.trouble = &shop.Listing{Status: 200, Unusable: "HTML"}
+		s.g.problem = &shop.Listing{Status: 200, Unusable: "HTML"}
 		s.checks(recheck.Budget)
 		s.asks()
 		if made := s.checks(2); made != 1 || s.value(`SELECT coalesce(max(topic), '') FROM questions`) != "unchecked" {
 			s.Errorf("the round has not ended with a question, after %d more checks", made)
 		}
-		write(s.T, s.db, func(tx *outbox.Tx) error { return shop.In(tx).SeeNotices("P") })
+		relaytest.Write(s.T, s.db, func(tx *outbox.Tx) error { return shop.In(tx).SeeNotices("P") })
 		s.asks()
 	})
 	atTill(t, "the gateway of a pending refund can no longer be asked", func(s *till) {

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"comanda/relay/internal/relaytest"
 	"comanda/store/outbox"
 	"comanda/store/shop"
 )
@@ -23,7 +24,7 @@ func TestSlowClockRepeatsNoRefundOfTheGap(t *testing.T) {
 			s.do(func(tx *outbox.Tx) error { return shop.In(tx).SetListState("shop", c.list) })
 			s.restore()
 			s.start()
-			outside(t, s.db, `UPDATE epochs SET synchronised = 1`)
+			relaytest.Outside(t, s.db, `UPDATE epochs SET synchronised = 1`)
 			arrive := func(order string) {
 				s.do(func(tx *outbox.Tx) error {
 					paidAt := tx.Now() + c.ahead.Milliseconds()
@@ -31,7 +32,7 @@ func TestSlowClockRepeatsNoRefundOfTheGap(t *testing.T) {
 				})
 				s.refuse(order)
 			}
-			s.g.did["refund:made"] = 1
+			s.g.Did["refund:made"] = 1
 			arrive("made")
 			arrive("wanted")
 			s.drain()

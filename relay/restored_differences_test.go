@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"comanda/relay/internal/relaytest"
 	"comanda/schema/book"
 	"comanda/store/journal"
 	"comanda/store/lab/pgtest"
@@ -163,13 +164,13 @@ func TestRestoreKeepsRefundsFromPayingNotedCashAgain(t *testing.T) {
 func TestRetryForAnotherReasonReleasesNoDifference(t *testing.T) {
 	s := newComparedShop(t)
 	s.refuse("O")
-	s.g.set(func(context.Context, outbox.Request) outbox.Reply { return rejected })
+	s.g.Set(func(context.Context, outbox.Request) outbox.Reply { return rejected })
 	s.drain()
 	backup := s.backUp()
 	s.noteCash("O", "cash", "730")
 	s.goBackTo(backup)
-	s.g.set(func(_ context.Context, l outbox.Request) outbox.Reply { return s.g.perform(l) })
-	s.g.forget()
+	s.g.Set(func(_ context.Context, l outbox.Request) outbox.Reply { return s.g.Perform(l) })
+	s.g.Forget()
 	s.catchUp()
 	ticket := s.ticketOf("O")
 	s.do(func(tx *outbox.Tx) error {
@@ -254,7 +255,7 @@ func TestMoneyThatArrivesAgainIsEnteredOnce(t *testing.T) {
 	s.drain()
 	s.gatewayReports("succeeds", book.Movement{Kind: book.Sum, Teller: book.Shop, Amount: "1000.00"}) // the shop's echo of our refund
 	s.goBackTo(backup)
-	s.g.forget()
+	s.g.Forget()
 	s.differs("movement dashboard", "movement failed", "movement new id", "movement part", "movement same id", "movement succeeds", "movement two equal", "movement two equal")
 
 	s.noteCash("same id", "first", "100")
@@ -348,7 +349,7 @@ func TestEnteringCashAgainSendsNoRecordToTheShop(t *testing.T) {
 	s.accept("shop/1")
 	s.do(func(tx *outbox.Tx) error {
 		sale := shop.Sale{OrderID: "shop/1", Source: "shop", CameBy: shop.ByWebhook, State: shop.SaleDecided, Sale: shop.JSON(`{"refs":{"gateway":"stripe"}}`)}
-		return errors.Join(shop.In(tx).PutSale(sale), shop.In(tx).SetShopBooks([]shop.ShopBooks{{Source: "shop", Recorder: gatewayAddress}}))
+		return errors.Join(shop.In(tx).PutSale(sale), shop.In(tx).SetShopBooks([]shop.ShopBooks{{Source: "shop", Recorder: relaytest.GatewayAddress}}))
 	})
 	s.drain()
 	backup := s.backUp()
@@ -467,7 +468,7 @@ func lostPart(t *testing.T) *restoredShop {
 	}
 	s.drain()
 	s.goBackTo(backup)
-	s.g.forget()
+	s.g.Forget()
 	s.catchUp()
 	return s
 }

@@ -32,7 +32,7 @@ func TestNoOrderIsPaidTwiceAcrossARestore(t *testing.T) {
 			h.live(4)
 			for range 1 + seed/2%2 {
 				h.goBackTo(backup)
-				clear(h.g.body)
+				clear(h.g.Body)
 				h.isRestored = true
 				h.live(h.dice.IntN(4))
 				h.catchUp()
@@ -94,8 +94,8 @@ func newHistories(t *testing.T, seed uint64) *histories {
 	for i := range 30 {
 		h.orders = append(h.orders, &trueOrder{id: fmt.Sprint("O", i), promised: map[string]int{}})
 	}
-	h.g.set(h.perform)
-	h.g.lookup = h.lookUp
+	h.g.Set(h.perform)
+	h.g.OnLookup = h.lookUp
 	if seed%2 == 1 {
 		h.cannotBeAsked()
 	}

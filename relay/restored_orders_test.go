@@ -52,7 +52,7 @@ func (s *restoredShop) answerHold(order string, answer book.Action) {
 }
 
 func (s *restoredShop) cannotBeAsked() {
-	s.g.lookup = func(context.Context, string) outbox.Finding {
+	s.g.OnLookup = func(context.Context, string) outbox.Finding {
 		return outbox.Finding{Lookup: outbox.Unclear, Status: 200}
 	}
 }
@@ -146,7 +146,7 @@ func TestOrdersThatGoAsBeforeAskNothing(t *testing.T) {
 		s.goBackTo(backup)
 		s.differs("decision cash", "decision lost", "decision waits", "movement cash", "movement known", "movement lost", "movement part")
 	}
-	s.g.forget()
+	s.g.Forget()
 	live()
 	s.drain()
 	s.differs()
@@ -170,7 +170,7 @@ func TestOwnRefundCountsOnceWithoutALookup(t *testing.T) {
 	s.refuse("late")
 	s.drain()
 	s.goBackTo(backup)
-	s.g.forget()
+	s.g.Forget()
 	s.cannotBeAsked()
 	s.catchUp()
 	s.refuse("late") // it has no time, so it looks new
@@ -203,7 +203,7 @@ func TestOwnRefundThatHasFailedSinceIsOwedAgain(t *testing.T) {
 	}
 	s.money(shop.MoneyAction{OrderID: "cash", Do: book.ActPaid, Return: "refund:cash", Way: book.ByCash})
 	s.goBackTo(backup)
-	s.g.forget()
+	s.g.Forget()
 	s.catchUp()
 	s.refuse("late") // it looks new, and its key is spent
 	s.differs("movement cash", "movement cash", "movement late", "movement owed")
@@ -225,7 +225,7 @@ func TestFailureThatIsEnteredBeforeItsPromiseSpendsTheKey(t *testing.T) {
 	s.drain()
 	s.gatewayReports("O", book.Movement{Key: "part_refund:O:R", GatewayID: "rf_part_refund:O:R", Amount: "300.00", State: book.Failed})
 	s.goBackTo(backup)
-	s.g.forget()
+	s.g.Forget()
 	s.cannotBeAsked()
 	s.catchUp()
 	s.enterAll("O", 2)
@@ -276,12 +276,12 @@ func TestRefundWithoutAnOutcomeIsLookedUpOrListed(t *testing.T) {
 	s.refuse("late")
 	s.promise("part", "R", "300")
 	s.cannotBeAsked()
-	s.g.set(func(_ context.Context, l outbox.Request) outbox.Reply { s.g.perform(l); return vague })
+	s.g.Set(func(_ context.Context, l outbox.Request) outbox.Reply { s.g.Perform(l); return vague })
 	s.drain()
 	s.goBackTo(backup)
-	s.g.set(nil)
-	s.g.lookup = nil
-	s.g.forget()
+	s.g.Set(nil)
+	s.g.OnLookup = nil
+	s.g.Forget()
 	s.catchUp()
 	s.accept("accepted")
 	s.refuse("late")
@@ -322,7 +322,7 @@ func TestDifferenceHasTheVoucherUntilItsCustomerIsForgotten(t *testing.T) {
 	s.drain()
 	backup := s.backUp()
 	s.refuse("settled")
-	s.g.set(always(rejected))
+	s.g.Set(always(rejected))
 	s.drain()
 	s.act(s.ticketOf("settled"), operator.TicketAction{Do: outbox.ActSettle, Happened: true, Way: book.ByCash, Reason: "paid", Reference: "voucher 81"})
 	s.do(func(tx *outbox.Tx) error { // at one time

@@ -8,6 +8,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"comanda/relay/internal/relaytest"
 	"comanda/schema/workflow"
 	"comanda/store"
 	"comanda/store/lab/pgtest"
@@ -22,7 +23,7 @@ func writtenBefore(n int, other func(*outbox.Tx) error) func(*testing.T, *Option
 		db := o.DB
 		o.Crash = beforeEachPlan(func(plan int) {
 			if plan == n {
-				write(t, db, other)
+				relaytest.Write(t, db, other)
 			}
 		})
 	}
@@ -111,7 +112,7 @@ func TestCacheDoesNotOutliveItsEpoch(t *testing.T) {
 		synctest.Wait()
 		f.start("run", "1")
 		f.wantAfter(time.Minute, "run", "completed")
-		if body := f.g.body["comanda.step:run:b:0"]; !strings.HasSuffix(body, " 2") {
+		if body := f.g.Body["comanda.step:run:b:0"]; !strings.HasSuffix(body, " 2") {
 			t.Errorf("the second step has the body %q", body)
 		}
 	})
@@ -192,7 +193,7 @@ func TestClaimedStartsKeepTheirOrder(t *testing.T) {
 	steps := []workflow.Step{{Name: "a", Effect: "test"}, {Name: "b", After: []string{"a"}, Signal: "go"}}
 	withFlow(t, steps, defined(workflow.Definition{Steps: steps, MaxRuns: 1}), func(f flows) {
 		synctest.Wait()
-		write(f.T, f.db, func(tx *outbox.Tx) error {
+		relaytest.Write(f.T, f.db, func(tx *outbox.Tx) error {
 			_, err := tx.InsertTickets(
 				outbox.NewTicket{AggregateID: "first", EffectType: "comanda.signal", Payload: `{"run":"first","signal":"go"}`, Key: "signal"},
 				outbox.NewTicket{AggregateID: "first", EffectType: "flow", Payload: "1", Key: "first"},

@@ -82,7 +82,7 @@ func (f flows) answerInRounds(_ context.Context, l outbox.Request) outbox.Reply 
 	if strings.HasSuffix(body, `"refused"`) || strings.HasSuffix(body, `"refused early"`) {
 		return rejected
 	}
-	reply := f.g.perform(l)
+	reply := f.g.Perform(l)
 	reply.Result = fmt.Sprintf(`{"length":%d}`, len(body))
 	return reply
 }
@@ -120,7 +120,7 @@ const randomInput = `{"n":3}`
 func rowsByPasses(t *testing.T, d workflow.Definition) (rows []string) {
 	synctest.Test(t, func(t *testing.T) {
 		f, r := newFlows(t, d.Steps, defined(d))
-		f.g.set(f.answerInRounds)
+		f.g.Set(f.answerInRounds)
 		f.begin("run", randomInput)
 		for range 2*len(d.Steps) + 2 {
 			if _, err := r.RunOnce(t.Context()); err != nil {
@@ -151,7 +151,7 @@ func TestCacheChangesNoRow(t *testing.T) {
 		d := randomWorkflow(rand.New(rand.NewPCG(seed, 0)))
 		want := rowsByPasses(t, d)
 		withFlow(t, d.Steps, defined(d), func(f flows) {
-			f.g.set(f.answerInRounds)
+			f.g.Set(f.answerInRounds)
 			synctest.Wait()
 			f.start("run", randomInput)
 			story, err := new(store.RunWaiters).Await(f.Context(), f.db, runs.AwaitedStep{Key: "run"})

@@ -10,6 +10,7 @@ import (
 
 	"github.com/robfig/cron/v3"
 
+	"comanda/relay/internal/relaytest"
 	"comanda/schema/workflow"
 	"comanda/store"
 	"comanda/store/lab/pgtest"
@@ -64,7 +65,7 @@ func defined(d workflow.Definition) func(*testing.T, *Options) {
 	return func(t *testing.T, o *Options) {
 		d.Name = "flow"
 		o.Remotes[0].Concurrency = 64
-		write(t, o.DB, func(tx *outbox.Tx) error { return runs.In(tx).SetWorkflows([]workflow.Definition{d}, "test") })
+		relaytest.Write(t, o.DB, func(tx *outbox.Tx) error { return runs.In(tx).SetWorkflows([]workflow.Definition{d}, "test") })
 	}
 }
 
@@ -182,7 +183,7 @@ func TestResultDoesNotWaitForASlowPlan(t *testing.T) {
 	steps := threeSteps()
 	steps[1].Payload = `"slow"`
 	slowCheck := func(_ *testing.T, o *Options) {
-		o.Effects["test"] = checked(func(payload string) error {
+		o.Effects["test"] = relaytest.Checker(func(payload string) error {
 			if payload == `"slow"` {
 				time.Sleep(time.Second)
 			}
@@ -225,7 +226,7 @@ func TestStartWithItsTicketKeepsTheRulesOfAPass(t *testing.T) {
 }
 
 func TestFailedReadDoesNotLoseAWakeUp(t *testing.T) {
-	db := openFile(t)
+	db := relaytest.OpenFile(t)
 	l := NewLoop(newRunner(t, db, nil), cron.Every(time.Hour))
 	_ = db.Close()
 	_, err := l.drainIfDue(t.Context(), outbox.Claim{})

@@ -557,7 +557,7 @@ func TestPaidWhileItsTicketIsClaimed(t *testing.T) {
 	c.act(shop.MoneyAction{Do: book.ActPaid, Return: "refund:O", Way: book.ByCash, Amount: "400"})
 	c.wants("back 400, owed 600, left 0 | refund discarded 1000; rest?")
 	c.do(func(tx *outbox.Tx) error {
-		begun, err := tx.BeginAttempt(outbox.Begin{Ticket: 1, Token: claimed.Token, Kind: "send", Target: outbox.LedgerRefund, Address: "https://g.example", Letter: outbox.Request{Key: "k"}})
+		begun, err := tx.BeginAttempt(outbox.Begin{Ticket: 1, Token: claimed.Token, Kind: "send", Target: outbox.LedgerRefund, Address: "https://g.example", Request: outbox.Request{Key: "k"}})
 		if !begun.Lost {
 			t.Errorf("the worker may send: %+v", begun)
 		}
@@ -617,7 +617,7 @@ func TestSumFromBeforeARestoreIsNoEcho(t *testing.T) {
 // begin writes down a send of a claimed ticket, whose outcome is unknown from then on.
 func (c *counter) begin(token string, ticket int64) (attempt int64) {
 	c.do(func(tx *outbox.Tx) error {
-		begun, err := tx.BeginAttempt(outbox.Begin{Ticket: ticket, Token: token, Kind: "send", Target: outbox.LedgerRefund, Address: "https://a.example", Letter: outbox.Request{Key: fmt.Sprint("k", ticket), Body: []byte("{}")}})
+		begun, err := tx.BeginAttempt(outbox.Begin{Ticket: ticket, Token: token, Kind: "send", Target: outbox.LedgerRefund, Address: "https://a.example", Request: outbox.Request{Key: fmt.Sprint("k", ticket), Body: []byte("{}")}})
 		attempt = begun.ID
 		return err
 	})

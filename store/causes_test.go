@@ -120,7 +120,7 @@ func checkOldRows(t *testing.T, path string, allSteps func() ([]schema.Step, err
 			got += " confirmed"
 		}
 		if a.WasStatus != "" {
-			got += fmt.Sprintf(", was %s %s: %s", a.WasStatus, a.WasWhy.Cause.Code, a.WasWhy.Detail)
+			got += fmt.Sprintf(", was %s %s: %s", a.WasStatus, a.WasReason.Cause.Code, a.WasReason.Detail)
 		}
 		if got != row.want || a.Action != row.action || a.Detail != row.detail {
 			t.Errorf("%+v\n got %s\nwant %s", a, got, row.want)
@@ -218,7 +218,7 @@ func TestLineOfAPartKnowsItsWords(t *testing.T) {
 			return err
 		})
 		line := lines[len(lines)-1]
-		got := []string{line.WordsAt("id"), line.WordsAt("reason"), line.WordsAt("reference")}
+		got := []string{line.TextAt("id"), line.TextAt("reason"), line.TextAt("reference")}
 		if want := []string{"R-1", reason, "T-7"}; !slices.Equal(got, want) {
 			t.Errorf("%q has the words %q, want %q", line.Detail, got, want)
 		}

@@ -39,7 +39,7 @@ func TestDoctorOnBusyServer(t *testing.T) {
 	markRefund(t, database)
 	c := claim(t, database, outbox.ClaimRequest{Holder: holder.ID, Limit: 1, Scope: outbox.RealTarget(outbox.LedgerRefund, gate), TargetOf: targetOf})
 	update(t, database, func(tx *outbox.Tx) error {
-		_, err := tx.BeginAttempt(outbox.Begin{Ticket: c.Tickets[0].ID, Token: c.Token, Kind: "send", Target: outbox.LedgerRefund, Address: gate, Letter: outbox.Request{Key: "k", Body: []byte("{}")}})
+		_, err := tx.BeginAttempt(outbox.Begin{Ticket: c.Tickets[0].ID, Token: c.Token, Kind: "send", Target: outbox.LedgerRefund, Address: gate, Request: outbox.Request{Key: "k", Body: []byte("{}")}})
 		return err
 	})
 	leaveOpen(t, url, `LOCK invoices`)

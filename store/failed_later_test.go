@@ -21,11 +21,11 @@ func sendRefund(t *testing.T, db *DB, key string, outcome outbox.Evidence) (sent
 	c := claim(t, db, outbox.ClaimRequest{Scope: outbox.RealTarget(outbox.LedgerRefund, gate), TargetOf: targetOf})
 	id := c.Tickets[0].ID
 	update(t, db, func(tx *outbox.Tx) error {
-		b, err := tx.BeginAttempt(outbox.Begin{Ticket: id, Token: c.Token, Kind: "send", Target: outbox.LedgerRefund, Address: gate, Letter: outbox.Request{Key: key, Body: []byte("{}")}})
+		b, err := tx.BeginAttempt(outbox.Begin{Ticket: id, Token: c.Token, Kind: "send", Target: outbox.LedgerRefund, Address: gate, Request: outbox.Request{Key: key, Body: []byte("{}")}})
 		if err = errors.Join(err, tx.EndAttempt(outbox.Ended{ID: b.ID, Outcome: string(outcome)})); err != nil {
 			return err
 		}
-		sent = b.Letter.Key
+		sent = b.Request.Key
 		if outcome == outbox.Happened {
 			_, err = tx.Remember(id, outbox.LedgerRefund, "remote")
 			return err
@@ -41,7 +41,7 @@ func wantAct(t *testing.T, db *DB, a operator.TicketAction, want outbox.Refusal)
 	t.Helper()
 	_, err := byHand1(t, db, 1, a)
 	conflict := &outbox.Conflict{}
-	if (err != nil && !errors.As(err, &conflict)) || conflict.Objection != want {
+	if (err != nil && !errors.As(err, &conflict)) || conflict.Refusal != want {
 		t.Fatalf("%+v: %v, want the objection %q", a, err, want)
 	}
 }

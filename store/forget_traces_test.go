@@ -239,7 +239,7 @@ func TestErasedTicketIsNotResent(t *testing.T) {
 			return err
 		})
 		conflict, isRefused := errors.AsType[*outbox.Conflict](err)
-		if (err != nil) != c.isErased || (isRefused && conflict.Objection != "erased") {
+		if (err != nil) != c.isErased || (isRefused && conflict.Refusal != "erased") {
 			t.Errorf("the resend of the ticket %q: %v", c.key, err)
 		}
 	}

@@ -54,10 +54,10 @@ func TestHandoverInTheStore(t *testing.T) {
 			for _, body := range []string{o.Payload, "the frozen one counts"} {
 				var begun outbox.Begun
 				if err == nil {
-					begun, err = tx.BeginAttempt(outbox.Begin{Ticket: c.Tickets[0].ID, Token: c.Token, Kind: "send", Target: "note", Address: gate, Letter: outbox.Request{Key: moment, Body: []byte(body)}})
+					begun, err = tx.BeginAttempt(outbox.Begin{Ticket: c.Tickets[0].ID, Token: c.Token, Kind: "send", Target: "note", Address: gate, Request: outbox.Request{Key: moment, Body: []byte(body)}})
 				}
-				if err == nil && !strings.HasPrefix(string(begun.Letter.Body), `{"street":"Porfirio","`) {
-					t.Errorf("the letter is %s", begun.Letter.Body)
+				if err == nil && !strings.HasPrefix(string(begun.Request.Body), `{"street":"Porfirio","`) {
+					t.Errorf("the letter is %s", begun.Request.Body)
 				}
 			}
 			if err == nil {

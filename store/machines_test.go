@@ -68,7 +68,7 @@ func beginUnknownSend(t *testing.T, db *DB) func(*DB) outbox.Past {
 	markRefund(t, db)
 	put(t, db, outbox.TicketIssueRefund, 1)
 	c := claim(t, db, outbox.ClaimRequest{Limit: 1, Scope: scopeOf(t, db, outbox.LedgerRefund), TargetOf: targetOf})
-	begin(t, db, outbox.Begin{Ticket: c.Tickets[0].ID, Token: c.Token, Kind: "send", Target: outbox.LedgerRefund, Address: gate, Timeout: 600_000, Letter: outbox.Request{Key: "k", Body: []byte("{}")}})
+	begin(t, db, outbox.Begin{Ticket: c.Tickets[0].ID, Token: c.Token, Kind: "send", Target: outbox.LedgerRefund, Address: gate, Timeout: 600_000, Request: outbox.Request{Key: "k", Body: []byte("{}")}})
 	return func(db *DB) (p outbox.Past) {
 		update(t, db, func(tx *outbox.Tx) (err error) {
 			p, err = tx.Past(c.Tickets[0], outbox.LedgerRefund, gate)

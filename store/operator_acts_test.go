@@ -78,7 +78,7 @@ func TestByHandInEveryState(t *testing.T) {
 					var conflict *outbox.Conflict
 					switch {
 					case !allowed:
-						if !errors.As(err, &conflict) || conflict.State != state || !strings.HasPrefix(conflict.Why, fmt.Sprintf("ticket %d ", id)) {
+						if !errors.As(err, &conflict) || conflict.State != state || !strings.HasPrefix(conflict.Message, fmt.Sprintf("ticket %d ", id)) {
 							t.Errorf("%s: %v", name, err)
 						}
 						if now := dump(t, db); now != before {
@@ -157,7 +157,7 @@ func TestByHandAgainstTheLedger(t *testing.T) {
 				if err != nil || got.Status != "done" {
 					t.Errorf("%s %+v: %s, %v", c.state, c.act, got.Status, err)
 				}
-			case !errors.As(err, &conflict) || conflict.State != "in the ledger" || !strings.Contains(conflict.Why, c.why):
+			case !errors.As(err, &conflict) || conflict.State != "in the ledger" || !strings.Contains(conflict.Message, c.why):
 				t.Errorf("%s %+v: %v, want %q", c.state, c.act, err, c.why)
 			}
 			wantNumber(t, db, 1, `SELECT count(*) FROM ledger WHERE how = 'remote'`)

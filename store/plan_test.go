@@ -39,7 +39,7 @@ func plans() []struct{ name, text, want string } {
 		{"effects", sqlText("outbox.sqlInsertEffects"), "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?) | LIST SUBQUERY 1 | SCAN json_each VIRTUAL TABLE INDEX 1:"},
 		{"requeue", sqlText("outbox.sqlRequeue"), "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?)"},
 		{"park a ticket", sqlText("outbox.sqlPark"), "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?)"},
-		{"bury", sqlText("outbox.sqlBury"), "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?)"},
+		{"bury", sqlText("outbox.sqlMarkDead"), "SEARCH outbox USING INTEGER PRIMARY KEY (rowid=?)"},
 		{"soonest wait", sqlText("outbox.sqlSoonest"), "SEARCH outbox USING COVERING INDEX outbox_pending (effect_type=? AND due_at>? AND due_at<?)"},
 		{"the newest untried", sqlText("outbox.sqlNewestUntried"), "SEARCH outbox USING INDEX outbox_pending (effect_type=? AND due_at=?)" + withPosition},
 		{"the newest that has become due", sqlText("outbox.sqlNewestOfDelayed"), "SEARCH outbox USING INDEX outbox_pending (effect_type=? AND due_at>? AND due_at<?)" + withPosition},

@@ -18,7 +18,7 @@ func (f flow) beginSend(c outbox.Claim) (attempt int64) {
 	t := c.Tickets[0]
 	update(f, f.db, func(tx *outbox.Tx) error {
 		letter := outbox.Request{Key: t.Key, Body: []byte("{}")}
-		begun, err := tx.BeginAttempt(outbox.Begin{Ticket: t.ID, Token: c.Token, Letter: letter, Kind: "send", Target: t.EffectType, Address: gate})
+		begun, err := tx.BeginAttempt(outbox.Begin{Ticket: t.ID, Token: c.Token, Request: letter, Kind: "send", Target: t.EffectType, Address: gate})
 		attempt = begun.ID
 		return err
 	})

@@ -13,7 +13,7 @@ import (
 func (f flow) sendWithoutResponse(c outbox.Claim) {
 	id := c.Tickets[0].ID
 	update(f, f.db, func(tx *outbox.Tx) error {
-		if _, err := tx.BeginAttempt(outbox.Begin{Ticket: id, Token: c.Token, Kind: "send", Target: "pack", Address: gate, Letter: outbox.Request{Key: "k"}}); err != nil {
+		if _, err := tx.BeginAttempt(outbox.Begin{Ticket: id, Token: c.Token, Kind: "send", Target: "pack", Address: gate, Request: outbox.Request{Key: "k"}}); err != nil {
 			return err
 		}
 		_, err := tx.Requeue(c.Token, id, outbox.Requeue{})

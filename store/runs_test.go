@@ -262,7 +262,7 @@ func TestConfirmationClosesNoDoubtOfAStep(t *testing.T) {
 	c := f.claim("pack", gate, 1)
 	id := c.Tickets[0].ID
 	update(t, f.db, func(tx *outbox.Tx) error {
-		if _, err := tx.BeginAttempt(outbox.Begin{Ticket: id, Token: c.Token, Kind: "send", Target: "pack", Address: gate, Letter: outbox.Request{Key: "k"}}); err != nil {
+		if _, err := tx.BeginAttempt(outbox.Begin{Ticket: id, Token: c.Token, Kind: "send", Target: "pack", Address: gate, Request: outbox.Request{Key: "k"}}); err != nil {
 			return err
 		}
 		_, err := tx.ParkFor(c.Token, id, outbox.Plainly("no response"))

@@ -25,7 +25,7 @@ func TestNoSendBeginsAfterAKnownLoss(t *testing.T) {
 	c := claim(t, db, outbox.ClaimRequest{Scope: outbox.RealTarget(outbox.LedgerRefund, address), TargetOf: map[string]string{outbox.TicketIssueRefund: outbox.LedgerRefund}})
 	for _, id := range ids { // the loss comes between the two
 		update(t, db, func(tx *outbox.Tx) error {
-			_, err := tx.BeginAttempt(outbox.Begin{Ticket: id, Token: c.Token, Kind: "send", Target: outbox.LedgerRefund, Address: outbox.Address(outbox.LedgerRefund, address), Letter: outbox.Request{Key: "k", Body: []byte("{}")}})
+			_, err := tx.BeginAttempt(outbox.Begin{Ticket: id, Token: c.Token, Kind: "send", Target: outbox.LedgerRefund, Address: outbox.Address(outbox.LedgerRefund, address), Request: outbox.Request{Key: "k", Body: []byte("{}")}})
 			return err
 		})
 		wantNumber(t, db, 1, `SELECT count(*) FROM attempts`)

@@ -54,7 +54,7 @@ func TestSkipLockedBesideOneWriter(t *testing.T) {
 		}
 
 		rejected := first.claim(way.lock)
-		first.rows(sqlText("outbox.sqlBury"), rejected, "token", 1, 1, "out of stock", string(outbox.CauseOther), "")
+		first.rows(sqlText("outbox.sqlMarkDead"), rejected, "token", 1, 1, "out of stock", string(outbox.CauseOther), "")
 		first.rows(sqlText("shop.sqlStartCompensating"), "O")
 		releases := first.rows(sqlText("shop.sqlDoneLines"), "O")
 

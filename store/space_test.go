@@ -80,8 +80,8 @@ func TestSpaceOfARealDisk(t *testing.T) {
 		tight   bool
 	}{{90, false, false}, {96, true, false}, {99, true, true}, {70, false, false}} {
 		s := fill(c.percent)
-		if s.Used < c.percent || s.Used > c.percent+1 || (s.Words() != "") != c.words || database.Tight() != c.tight {
-			t.Errorf("filled to %d %%: %+v %q tight %v", c.percent, s, s.Words(), database.Tight())
+		if s.Used < c.percent || s.Used > c.percent+1 || (s.Warning() != "") != c.words || database.Tight() != c.tight {
+			t.Errorf("filled to %d %%: %+v %q tight %v", c.percent, s, s.Warning(), database.Tight())
 		}
 	}
 }

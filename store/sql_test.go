@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"comanda/store/db"
 	"comanda/store/lab/pgtest"
@@ -209,7 +210,7 @@ func TestNoWriteBeginsDeferred(t *testing.T) {
 		sqlBeginWrite: {"inTransaction", "rewriteAt", "tryBegin", "tryBegin"}, // on the writer; it tries a second time
 		sqlBeginCall:  {"beginCall"},                                          // inside such a transaction
 	}
-	if diff := cmp.Diff(want, where); diff != "" {
+	if diff := cmp.Diff(want, where, cmpopts.SortSlices(strings.Compare)); diff != "" {
 		t.Errorf("where transactions begin (-want +got):\n%s", diff)
 	}
 }

@@ -250,7 +250,7 @@ var lineActs = map[string]func(tx *outbox.Tx, t outbox.Ticket, token string) err
 		return err
 	},
 	"begin": func(tx *outbox.Tx, t outbox.Ticket, token string) error {
-		_, err := tx.BeginAttempt(outbox.Begin{Ticket: t.ID, Token: token, Kind: "send", Target: outbox.LedgerInventory, Address: gate, Letter: outbox.Request{Key: t.Key, Body: []byte("{}")}})
+		_, err := tx.BeginAttempt(outbox.Begin{Ticket: t.ID, Token: token, Kind: "send", Target: outbox.LedgerInventory, Address: gate, Request: outbox.Request{Key: t.Key, Body: []byte("{}")}})
 		return err
 	},
 	"unknown": func(tx *outbox.Tx, t outbox.Ticket, _ string) error {

@@ -22,7 +22,7 @@ func (d *DB) AtTill(ctx context.Context, act func(*outbox.Tx) error) error {
 	return d.atTill(ctx, d.Accept, act)
 }
 
-// SellAtTill is AtTill for a sale, which a server gets as a draft.
+// SellAtTill is AtTill for a sale, which a server gets as an optimistic transaction.
 func (d *DB) SellAtTill(ctx context.Context, sell func(*outbox.Tx) (journal.Outcome, error)) (out journal.Outcome, err error) {
 	accept := func(ctx context.Context, fn func(*outbox.Tx) error) error {
 		return d.AcceptOptimistic(ctx, []string{"the next sale"}, fn)
@@ -31,7 +31,7 @@ func (d *DB) SellAtTill(ctx context.Context, sell func(*outbox.Tx) (journal.Outc
 	if err != nil || out.Repeat || !d.HasOptimisticTx() {
 		return out, err
 	}
-	kind, id := out.Kind, out.ID // a draft does not know its sequence numbers
+	kind, id := out.Kind, out.ID // an optimistic transaction does not know its sequence numbers
 	var found bool
 	if err := d.ViewOptimistic(ctx, func(tx *outbox.Tx) (err error) {
 		out.Entry, found, err = journal.In(tx).TillEntryByID(kind, id)

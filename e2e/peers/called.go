@@ -8,6 +8,8 @@ import (
 	"comanda/effects"
 	"comanda/handlers/shop/triage"
 	"comanda/relay"
+	"comanda/relay/config"
+	"comanda/schema/schedule"
 	"comanda/store"
 	"comanda/store/db"
 	"comanda/store/outbox"
@@ -78,13 +80,14 @@ func (c ticketsAlone) put(ctx context.Context, o order) error {
 }
 
 func (c *called) work(ctx context.Context, _ int) error {
-	schedule, err := relay.ParseSchedule("@every 10s")
+	every10s, err := schedule.Parse("@every 10s")
 	if err != nil {
 		return err
 	}
 	ctx, end := context.WithCancel(ctx)
 	ended := make(chan error, 1)
-	loop := relay.NewLoop(relay.NewRunner(relay.Options{DB: c.db, Holder: c.holder, Effects: map[string]relay.Effect{outbox.TicketInventorySync: effects.InventorySync{}}}), schedule)
+	settings := config.Settings{DB: c.db, Holder: c.holder, Effects: config.Effects{outbox.TicketInventorySync: effects.InventorySync{}}}
+	loop := relay.NewLoop(relay.NewRunner(relay.Options{Settings: settings}), every10s)
 	go func() { ended <- loop.Run(ctx) }()
 	err = withDB(c.db.Path(), untilWorked(ctx))
 	end()

@@ -9,6 +9,7 @@ import (
 
 	"comanda/effects"
 	"comanda/relay"
+	"comanda/relay/config"
 	"comanda/schema/book"
 	"comanda/store"
 	"comanda/store/db"
@@ -25,7 +26,7 @@ type presetShop struct {
 	runner *relay.Runner
 }
 
-func newPresetShop(t *testing.T, name, payment string, client relay.Client) *presetShop {
+func newPresetShop(t *testing.T, name, payment string, client config.Client) *presetShop {
 	boot := func() (string, int64) { return "this boot", time.Now().UnixMilli() } // or simulated time would be a clock that was set
 	db := storetest.New(t, db.Options{Synchronous: "OFF", Boot: boot})
 	holder, err := db.NewHolder(t.Context(), 1)
@@ -43,8 +44,9 @@ func newPresetShop(t *testing.T, name, payment string, client relay.Client) *pre
 	}))
 	failsWithin, err := c.Dialect.Config.CanFailFor()
 	check(t, err)
-	return &presetShop{t, db, relay.NewRunner(relay.Options{DB: db, Holder: holder, Effects: relay.Effects{outbox.TicketPartRefund: effects.PartRefund{}},
-		SeededJitter: true, RetryBase: time.Millisecond, RetryMax: time.Millisecond, Remotes: []relay.Remote{{Name: outbox.LedgerRefund, Address: c.URL, Client: client,
+	return &presetShop{t, db, relay.NewRunner(relay.Options{Settings: config.Settings{DB: db, Holder: holder, Effects: config.Effects{outbox.TicketPartRefund: effects.PartRefund{}},
+		SeededJitter: true, RetryBase: time.Millisecond, RetryMax: time.Millisecond},
+		Remotes: []config.Remote{{Name: outbox.LedgerRefund, Address: c.URL, Client: client,
 			Timeout: c.Timeout, KeyTTL: c.KeyTTL, CanLookup: c.LookupURL != "", CanFollow: c.Dialect.At.Follow != "", Concurrency: 1,
 			FailsWithin: failsWithin, Knows: c.Dialect.Knows}}})}
 }

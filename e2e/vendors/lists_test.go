@@ -100,7 +100,7 @@ func (s *standIn) wants(want string) {
 // A stored request to PayPal may have the key in custom_id, where the preset no longer writes it.
 func TestPayPalsListKnowsTheKeyOfAStoredRequest(t *testing.T) {
 	s := newStandIn(t, "paypal", "7")
-	l, err := s.Letter(t.Context(), s.ticket)
+	l, err := s.Request(t.Context(), s.ticket)
 	check(t, err)
 	l.Body = []byte(`{"amount":{"currency_code":"USD","value":"19.90"},"custom_id":"` + s.ticket.Key + `"}`)
 	s.Send(t.Context(), l)
@@ -121,7 +121,7 @@ func TestListsOfTheStandIns(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			s := newStandIn(t, c.name, c.payment)
 			s.wants("")
-			l, err := s.Letter(t.Context(), s.ticket)
+			l, err := s.Request(t.Context(), s.ticket)
 			check(t, err)
 			s.Send(t.Context(), l)
 			s.ask("POST", "/by-hand", `{"payment":"`+c.payment+`","amount":"3.00","record_only":true}`)

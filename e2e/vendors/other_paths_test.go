@@ -26,7 +26,7 @@ func TestPartsOfAMercadoPagoOrder(t *testing.T) {
 
 func TestAPaymentThatIsTooOld(t *testing.T) {
 	gateway := newStandIn(t, "mercadopago", "1999999999")
-	l, err := gateway.Letter(t.Context(), gateway.ticket)
+	l, err := gateway.Request(t.Context(), gateway.ticket)
 	check(t, err)
 	if r := gateway.Send(t.Context(), l); r.Evidence != outbox.Rejected || r.OwnPlace || !strings.Contains(r.Detail, "too old") {
 		t.Errorf("%+v", r)
@@ -61,7 +61,7 @@ func TestALookupReadsEveryPage(t *testing.T) {
 			return o
 		}
 		for n := range 101 {
-			l, err := target.Letter(t.Context(), numbered(n))
+			l, err := target.Request(t.Context(), numbered(n))
 			check(t, err)
 			target.Send(t.Context(), l)
 		}

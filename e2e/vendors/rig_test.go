@@ -131,7 +131,7 @@ func (r *rig) RoundTrip(req *http.Request) (*http.Response, error) {
 
 func (r *rig) letter(t *testing.T) (outbox.Request, error) {
 	r.status, r.answer = http.StatusOK, r.asked
-	return r.Letter(t.Context(), r.ticket)
+	return r.Request(t.Context(), r.ticket)
 }
 
 // requests are all that the preset can make for the ticket, each with the name of its step.

@@ -36,7 +36,7 @@ func TestUncountedLineIsUnkeptOnlyIfItsProductIs(t *testing.T) {
 	} {
 		r := newRig(t, "release/woocommerce")
 		r.ticket.Payload, r.ticket.Goods = `{"sku":"product-5","quantity":1,"refs":{"product":"5"}}`, `{"restock":true}`
-		_, err := r.config.Dialect.LetterAfter(r.ticket, []byte(asked), []byte(order))
+		_, err := r.config.Dialect.RequestAfter(r.ticket, []byte(asked), []byte(order))
 		if err == nil || errors.Is(err, outbox.ErrUnkept) != unkept {
 			t.Errorf("%s gives %v", asked, err)
 		}

@@ -16,6 +16,7 @@ import (
 
 	"comanda/effects"
 	"comanda/relay"
+	"comanda/relay/config"
 	"comanda/relay/upkeep"
 	"comanda/schema"
 	"comanda/store"
@@ -36,7 +37,7 @@ func (g *gateway) Key(o outbox.Outgoing) string {
 	return fmt.Sprint(o.Shop, o.EffectKey, "#", o.Retired)
 }
 
-func (g *gateway) Letter(_ context.Context, o outbox.Outgoing) (outbox.Request, error) {
+func (g *gateway) Request(_ context.Context, o outbox.Outgoing) (outbox.Request, error) {
 	return outbox.Request{Key: g.Key(o), Body: []byte(o.AggregateID)}, nil
 }
 
@@ -97,9 +98,9 @@ func (b *box) start(vfs string) {
 	b.db = db
 	b.holder, err = b.db.NewHolder(ctx, 4)
 	b.must(err)
-	b.runner = relay.NewRunner(relay.Options{DB: b.db, Holder: b.holder, SeededJitter: true,
-		Effects: relay.Effects{outbox.TicketIssueRefund: effects.IssueRefund{}, outbox.TicketInventorySync: effects.InventorySync{}},
-		Remotes: []relay.Remote{{Name: outbox.LedgerRefund, Address: oldGateway, Client: b.gateway, Timeout: time.Second,
+	b.runner = relay.NewRunner(relay.Options{Settings: config.Settings{DB: b.db, Holder: b.holder, SeededJitter: true,
+		Effects: config.Effects{outbox.TicketIssueRefund: effects.IssueRefund{}, outbox.TicketInventorySync: effects.InventorySync{}}},
+		Remotes: []config.Remote{{Name: outbox.LedgerRefund, Address: oldGateway, Client: b.gateway, Timeout: time.Second,
 			KeyTTL: oneDay, CanLookup: true, LookupGrace: time.Minute}}})
 	boot := upkeep.Arrive(ctx, b.db, b.holder, "box", false, slog.New(slog.DiscardHandler))
 	boot.Before(ctx, func(string) {})

@@ -132,7 +132,7 @@ func (s *oldShop) carry() {
 	for _, t := range refunds.Tickets {
 		s.update(func(tx *outbox.Tx) error {
 			b, err := tx.BeginAttempt(outbox.Begin{Ticket: t.ID, Token: refunds.Token, Kind: "send", Target: outbox.LedgerRefund, Address: oldGateway,
-				Letter: outbox.Request{Key: "k-" + t.AggregateID, Body: []byte("letter " + t.Payload)}})
+				Request: outbox.Request{Key: "k-" + t.AggregateID, Body: []byte("letter " + t.Payload)}})
 			if err == nil {
 				err = tx.EndAttempt(outbox.Ended{ID: b.ID, Outcome: "done", Receipt: "re-" + t.AggregateID})
 			}

@@ -275,7 +275,7 @@ func TestRefundBeforeASendInDoubtKeepsItsAttempt(t *testing.T) {
 	lost := s.claim(outbox.RealTarget(outbox.LedgerRefund, oldGateway))
 	s.update(func(tx *outbox.Tx) error {
 		_, err := tx.BeginAttempt(outbox.Begin{Ticket: lost.Tickets[0].ID, Token: lost.Token, Kind: "send", Target: outbox.LedgerRefund,
-			Address: oldGateway, Letter: outbox.Request{Key: "k"}})
+			Address: oldGateway, Request: outbox.Request{Key: "k"}})
 		return err
 	})
 	for _, order := range []string{"after", "last"} {

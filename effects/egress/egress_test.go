@@ -31,7 +31,7 @@ func TestJudge(t *testing.T) {
 		"2001:db8::5efe:169.254.169.254", "2001:db8::200:5efe:127.0.0.1",
 	} {
 		var refused *RefusedError
-		if err := judge(netip.MustParseAddr(bad), false); !errors.As(err, &refused) || refused.Why == "" {
+		if err := judge(netip.MustParseAddr(bad), false); !errors.As(err, &refused) || refused.Reason == "" {
 			t.Errorf("%s: %v", bad, err)
 		}
 	}

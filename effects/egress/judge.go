@@ -8,12 +8,12 @@ import (
 
 // RefusedError says that nothing goes to an address. No byte has left.
 type RefusedError struct {
-	Addr netip.Addr
-	Why  string // "which is link-local"
+	Addr   netip.Addr
+	Reason string // "which is link-local"
 }
 
 func (e *RefusedError) Error() string {
-	return fmt.Sprintf("refused to connect to %s, %s", e.Addr, e.Why)
+	return fmt.Sprintf("refused to connect to %s, %s", e.Addr, e.Reason)
 }
 
 // refused are the networks in which there is no gateway and no warehouse, but there may be a service that gives

@@ -123,7 +123,7 @@ func planRepeat(tx *outbox.Tx, id int64) (retry, error) {
 	if !isRefused {
 		return retry{way: readAgain}, err
 	}
-	if conflict.Objection == noReceipt {
+	if conflict.Refusal == noReceipt {
 		return retry{way: readUnchecked}, nil
 	}
 	return retry{way: readAgain}, nil

@@ -87,7 +87,7 @@ func (t Target) Guarantee() string {
 }
 
 // IsTooSlow reports whether timeouts keep the target's circuit breaker open.
-func (t Target) IsTooSlow() bool { return t.Response.Why().Cause.IsTooSlow() }
+func (t Target) IsTooSlow() bool { return t.Response.Reason().Cause.IsTooSlow() }
 
 // NamedItsWait reports whether Until is a time that the target has asked for. Otherwise it is that of the next probe.
 func (t Target) NamedItsWait() bool { return t.Until > 0 && t.Until == t.HoldUntil }

@@ -311,7 +311,7 @@ func (a Action) try(tx *outbox.Tx, id int64, do func(int64, operator.TicketActio
 	case errors.Is(err, outbox.ErrNotFound):
 		return One{ID: id, State: "unknown", Objection: NoTicket, Why: fmt.Sprintf("there is no ticket %d", id)}, nil
 	case errors.As(err, &conflict):
-		return One{ID: id, Key: one.Key, Effect: one.Effect, State: conflict.State, Objection: conflict.Objection, Why: conflict.Why, OrderID: one.OrderID,
+		return One{ID: id, Key: one.Key, Effect: one.Effect, State: conflict.State, Objection: conflict.Refusal, Why: conflict.Message, OrderID: one.OrderID,
 			lostMoney: one.lostMoney}, nil
 	}
 	return one, err
@@ -381,7 +381,7 @@ func objectionToRetry(tx *outbox.Tx, id int64) (string, error) {
 	_, err := shop.Operator(tx).MayAct(id, operator.TicketAction{Do: outbox.ActRetry})
 	conflict, isRefused := errors.AsType[*outbox.Conflict](err)
 	if isRefused {
-		return conflict.Why, nil
+		return conflict.Message, nil
 	}
 	return "", err
 }

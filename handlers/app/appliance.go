@@ -19,9 +19,11 @@ import (
 	"comanda/handlers/shop/apiversion/noticelog"
 	"comanda/handlers/shop/uses"
 	"comanda/relay"
+	relayconfig "comanda/relay/config"
 	"comanda/relay/node"
 	"comanda/relay/queue"
 	"comanda/schema/health"
+	"comanda/schema/schedule"
 	"comanda/store"
 	"comanda/store/appdb"
 	"comanda/store/db"
@@ -35,7 +37,7 @@ type Appliance struct {
 	config  settings.RelayConfig
 	log     *slog.Logger
 	network *effects.Network
-	effects relay.Effects
+	effects relayconfig.Effects
 	targets []string // their names, in the order in which they are shown
 	crash   func(string)
 	metrics *metrics.Metrics
@@ -111,7 +113,7 @@ func (a *Appliance) start(ctx context.Context) (*Appliance, error) {
 // open does all that can fail, apart from record. The database comes as late as it can, since opening may make or
 // upgrade it.
 func (a *Appliance) open(ctx context.Context, progress func(string)) error {
-	schedule, err := a.readSettings()
+	ticks, err := a.readSettings()
 	if err != nil {
 		return err
 	}
@@ -120,7 +122,7 @@ func (a *Appliance) open(ctx context.Context, progress func(string)) error {
 			return err
 		}
 	}
-	if err := a.openNode(ctx, progress, schedule); err != nil {
+	if err := a.openNode(ctx, progress, ticks); err != nil {
 		return err
 	}
 	if a.server == nil {
@@ -161,23 +163,23 @@ func (a *Appliance) assembleTasks() error {
 	return a.addTargets(tasks)
 }
 
-func (a *Appliance) readSettings() (schedule cron.Schedule, err error) {
+func (a *Appliance) readSettings() (ticks cron.Schedule, err error) {
 	if err := a.config.Remote.CheckAddresses(effects.CheckAddress); err != nil {
 		return nil, err
 	}
 	if err := a.assembleTasks(); err != nil {
 		return nil, settings.Usage(err)
 	}
-	if schedule, err = relay.ParseSchedule(a.config.Schedule); err != nil {
+	if ticks, err = schedule.Parse(a.config.Schedule); err != nil {
 		return nil, settings.Usage(err)
 	}
 	if points := a.env.Lab.CrashPoints; points != nil {
 		a.crash, err = points(a.env, func(fn func()) { a.db.BetweenWrites(fn) })
 	}
-	return schedule, settings.Usage(err)
+	return ticks, settings.Usage(err)
 }
 
-func (a *Appliance) openNode(ctx context.Context, progress func(string), schedule cron.Schedule) (err error) {
+func (a *Appliance) openNode(ctx context.Context, progress func(string), ticks cron.Schedule) (err error) {
 	if err := a.refuseLoss(ctx); err != nil {
 		return err
 	}
@@ -187,11 +189,11 @@ func (a *Appliance) openNode(ctx context.Context, progress func(string), schedul
 	disk := a.env.Disk
 	disk.Ballast, disk.Committed, disk.Progress = !a.env.NoBallast, a.metrics.Commit, progress
 	if a.server != nil && a.server.config.NoRelay {
-		schedule = nil
+		ticks = nil
 	}
 	home := a.config.Home
 	config := node.Config{
-		Database: a.config.DB, Disk: disk, Log: a.log, Relay: a.relayOptions(), Schedule: schedule, Shared: a.sharedSettings(),
+		Database: a.config.DB, Disk: disk, Log: a.log, Relay: a.relayOptions(), Schedule: ticks, Shared: a.sharedSettings(),
 		Machine: cmp.Or(home.Machine, a.env.Machine), Adopt: home.Adopt, AppDB: appdb.Options{Path: a.config.AppDB},
 	}
 	a.queue.Configure(&config)
@@ -229,11 +231,13 @@ func (a *Appliance) refuseLoss(ctx context.Context) error {
 func (a *Appliance) relayOptions() relay.Options {
 	c := a.config
 	return relay.Options{
-		Batch: c.Batch, Lease: c.Lease, Workers: c.Workers, StopWait: c.StopWait,
-		RetryBase: c.Remote.Retry.Base, RetryMax: c.Remote.Retry.Max, RetryBudget: c.Remote.Retry.Budget,
-		Compensate: c.Remote.Compensate, RefundLimits: c.Remote.RefundLimits, Crash: a.crash,
-		SeededJitter: a.env.seededJitter || a.env.Lab.Drive != nil,
-		Observe:      relay.Observer{Settled: a.metrics.Settled, Sent: a.metrics.Sent, RunEnded: a.metrics.RunEnded, SlotsMissed: a.metrics.SlotsMissed},
+		Settings: relayconfig.Settings{
+			Batch: c.Batch, Lease: c.Lease, Workers: c.Workers, StopWait: c.StopWait,
+			RetryBase: c.Remote.Retry.Base, RetryMax: c.Remote.Retry.Max, RetryBudget: c.Remote.Retry.Budget, Crash: a.crash,
+			SeededJitter: a.env.seededJitter || a.env.Lab.Drive != nil,
+			Observe:      relayconfig.Observer{Settled: a.metrics.Settled, Sent: a.metrics.Sent, RunEnded: a.metrics.RunEnded, SlotsMissed: a.metrics.SlotsMissed},
+		},
+		Compensate: c.Remote.Compensate, RefundLimits: c.Remote.RefundLimits,
 	}
 }
 

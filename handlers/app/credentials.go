@@ -15,7 +15,7 @@ import (
 	"comanda/schema/health"
 )
 
-// credential keeps a target's token, client and signing secrets as their files have them. It is a relay.Renewable.
+// credential keeps a target's token, client and signing secrets as their files have them. It is a Renewable of package relay/config.
 type credential struct {
 	now        func() time.Time
 	toTokenURL http.RoundTripper // nil without a client-file

@@ -13,7 +13,7 @@ import (
 	"comanda/handlers/ops/systemd"
 	"comanda/handlers/settings"
 	"comanda/handlers/text/terminal"
-	"comanda/relay"
+	"comanda/relay/config"
 	"comanda/relay/queue"
 	"comanda/store/db"
 	"comanda/store/outbox"
@@ -23,7 +23,7 @@ import (
 // Env is everything outside an appliance or a command. The zero value of each field is the real thing.
 type Env struct {
 	// Effects says which effect carries out which tickets; nil means StandardEffects.
-	Effects relay.Effects
+	Effects config.Effects
 
 	// Queue has the program's effects, workflows and schedules, as for [queue.Open]. They run beside those of comanda.toml, whose
 	// workflows and schedules may name them. [Appliance.Queue] returns their queue.
@@ -74,8 +74,8 @@ type process struct {
 
 // StandardEffects are the four effects that come with comanda, for programs other than comanda itself. main.go lists them
 // too, since that is where an effect is added; TestMainHasTheStandardEffects keeps the two lists equal.
-func StandardEffects() relay.Effects {
-	return relay.Effects{
+func StandardEffects() config.Effects {
+	return config.Effects{
 		outbox.TicketIssueRefund:      effects.IssueRefund{},
 		outbox.TicketPartRefund:       effects.PartRefund{},
 		outbox.TicketInventorySync:    effects.InventorySync{},

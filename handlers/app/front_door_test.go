@@ -12,13 +12,13 @@ import (
 	"comanda/effects"
 	"comanda/handlers/app"
 	"comanda/handlers/cli"
-	"comanda/relay"
+	"comanda/relay/config"
 	"comanda/store/outbox"
 )
 
 func newLessonRig(t *testing.T) *rig {
 	r := newRig(t)
-	r.env.Effects = relay.Effects{
+	r.env.Effects = config.Effects{
 		outbox.TicketIssueRefund:      effects.IssueRefund{},
 		outbox.TicketPartRefund:       effects.PartRefund{},
 		outbox.TicketInventorySync:    effects.InventorySync{},

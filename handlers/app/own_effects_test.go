@@ -14,7 +14,7 @@ import (
 
 	"comanda/effects"
 	"comanda/handlers/app"
-	"comanda/relay"
+	"comanda/relay/config"
 	"comanda/store/lab/pgtest"
 	"comanda/store/lab/storetest"
 	"comanda/store/lab/testrun"
@@ -218,11 +218,11 @@ func TestEffectInCodeWithDots(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := &application{rig: newRig(t)}
 		a.standIn("service.example:80", "thanks")
-		a.env.Effects = relay.Effects{"inventory.low": effects.Configured{Name: "inventory.low"}}
+		a.env.Effects = config.Effects{"inventory.low": effects.Configured{Name: "inventory.low"}}
 		if code := app.Main(t.Context(), []string{"serve", "--db", a.db}, a.env); code != 2 {
 			t.Errorf("a built-in prefix ends with %d", code)
 		}
-		a.env.Effects = relay.Effects{"user.created": effects.Configured{Name: "user.created"}}
+		a.env.Effects = config.Effects{"user.created": effects.Configured{Name: "user.created"}}
 		a.env.Environ = []string{"COMANDA_USER_CREATED_URL=http://service.example/in"}
 		a.start("serve", "--user.created-insecure-http")
 		a.add("user.created", "k", `{}`)

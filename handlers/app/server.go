@@ -231,7 +231,7 @@ func (a *Appliance) consoleOptions() console.Options {
 	c := a.server.config
 	opt := console.Options{DB: a.db, Graph: a.server.graph, TargetNames: a.targets, LedgerTypes: a.effects.LedgerTypes(), Zone: c.Zone,
 		Version: build.Read(db.EngineVersion).Line(), Rules: classify.New(c.Classify), Log: a.log, Backups: a.server.backups, Keeper: a.server.keeper, Break: a.env.Lab.Break,
-		Presets: creditlist.Presets(c.Sources), Missing: a.config.Remote.Missing, NextSlot: relay.NextSlot,
+		Presets: creditlist.Presets(c.Sources), Missing: a.config.Remote.Missing,
 		Listens: a.server.endpoints[0].Addr().String()}
 	if c.Start != nil && len(a.standIn) == 0 { // settings that were made in code are not read from comanda.toml, so editing it would change nothing
 		opt.Setup = c.Editor(a.db, effects.CheckAddress, a.env.tryAlert)

@@ -17,7 +17,7 @@ import (
 	"comanda/handlers/settings/config"
 	"comanda/handlers/shop/inbox"
 	"comanda/handlers/shop/source"
-	"comanda/relay"
+	relayconfig "comanda/relay/config"
 	"comanda/relay/node"
 	"comanda/relay/queue"
 	"comanda/schema/effect"
@@ -25,7 +25,7 @@ import (
 )
 
 // ownEffectOf describes the tickets of an [effect.NAME], and is nil for a target of the shop.
-func ownEffectOf(t settings.TargetConfig) relay.Effect {
+func ownEffectOf(t settings.TargetConfig) relayconfig.Effect {
 	if !t.Effect {
 		return nil
 	}
@@ -36,7 +36,7 @@ func ownEffectOf(t settings.TargetConfig) relay.Effect {
 }
 
 // shopEffects are Env.Effects, and the one that writes records if a target takes them.
-func (e Env) shopEffects(targets []settings.TargetConfig) relay.Effects {
+func (e Env) shopEffects(targets []settings.TargetConfig) relayconfig.Effects {
 	all := maps.Clone(e.Effects)
 	if slices.ContainsFunc(targets, settings.TargetConfig.Records) {
 		all[outbox.Record] = effects.Record{}
@@ -45,7 +45,7 @@ func (e Env) shopEffects(targets []settings.TargetConfig) relay.Effects {
 }
 
 // checkNames refuses effects in code that could be taken for a built-in target's.
-func checkNames(inCode relay.Effects) (err error) {
+func checkNames(inCode relayconfig.Effects) (err error) {
 	for ticketType, effect := range inCode {
 		err = cmp.Or(err, outbox.CheckEffectName(ticketType), outbox.CheckEffectName(effect.Kind().KeyPrefix), outbox.CheckEffectName(effect.Kind().LedgerType))
 	}
@@ -56,7 +56,7 @@ func checkNames(inCode relay.Effects) (err error) {
 func (a *Appliance) isVerbatim(ticketType string) bool {
 	isOfGo := slices.Contains(a.config.Remote.InGo, ticketType)
 	c, _ := a.effects[ticketType].(effects.Configured)
-	_, startsRuns := a.effects[ticketType].(relay.Workflow)
+	_, startsRuns := a.effects[ticketType].(relayconfig.Workflow)
 	return isOfGo || c.Verbatim || startsRuns
 }
 
@@ -121,7 +121,7 @@ func (a *Appliance) addTargets(tasks *node.Tasks) error {
 	}
 	maps.Copy(tasks.Effects, a.env.shopEffects(targets))
 	for _, t := range targets {
-		e := node.Effect{Own: ownEffectOf(t), Keep: t.Keep, Settings: relay.Remote{
+		e := node.Effect{Own: ownEffectOf(t), Keep: t.Keep, Settings: relayconfig.Remote{
 			Name: t.Name, EffectPolicy: t.Policy(), Ordered: t.Ordered,
 			Timeout: t.Timeout, Rate: t.Rate, Concurrency: t.Concurrency,
 			RetryBudget: t.Retry.Budget, RetryBase: t.Retry.Base, RetryMax: t.Retry.Max,
@@ -184,7 +184,7 @@ func (a *Appliance) addHTTP(e *node.Effect, t settings.TargetConfig) (err error)
 	return err
 }
 
-// vendorOfArticles is relay.Remote.Vendor.
+// vendorOfArticles is relayconfig.Remote.Vendor.
 func vendorOfArticles(t settings.TargetConfig) string {
 	if t.Name != outbox.LedgerInventory && t.Name != outbox.LedgerRelease {
 		return ""

@@ -28,7 +28,7 @@ func (a *Appliance) watchFile(ctx context.Context) {
 		return
 	}
 	h := a.server.host
-	a.db.Jobs().Run(ctx, wake.Job{Own: time.Second, Glance: true, Do: func(context.Context, wake.Cause) wake.Next {
+	a.db.Jobs().Run(ctx, wake.Job{Own: time.Second, AtClockChecks: true, Do: func(context.Context, wake.Cause) wake.Next {
 		isSound := a.db.Damage() == nil && a.db.LastCommit() == nil
 		if isSound || !recovery.Managed(a.server.config) {
 			return wake.Asleep()

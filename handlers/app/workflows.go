@@ -9,7 +9,7 @@ import (
 
 	"comanda/handlers/settings"
 	"comanda/handlers/settings/config"
-	"comanda/relay"
+	relayconfig "comanda/relay/config"
 	"comanda/relay/node"
 	"comanda/relay/queue"
 	"comanda/schema/workflow"
@@ -62,7 +62,7 @@ func (e Env) checkWorkflows(c settings.RemoteConfig) (all []config.Problem) {
 func (e Env) deployed(c settings.RemoteConfig) diff.Options {
 	opt := queue.Deployed(e.Queue)
 	opt.Workflows = append(opt.Workflows, workflowsOf(c)...)
-	configured := relay.Effects{}
+	configured := relayconfig.Effects{}
 	for _, t := range c.Targets {
 		configured[t.Name] = ownEffectOf(t)
 	}

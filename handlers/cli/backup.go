@@ -152,7 +152,7 @@ func (c *restoreCmd) report(s *session, r backup.Restoration, more ...string) {
 	case r.OnlyTill:
 		say(true, gap)
 	case hasShop:
-		say(true, r.Epoch.Words())
+		say(true, r.Epoch.Summary())
 		holdsUndated := c.holdsUndated(s)
 		say(!holdsUndated, "wait for the senders: "+outbox.EarlyCatchUp)
 		say(holdsUndated, undatedRefundsWait)

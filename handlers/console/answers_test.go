@@ -22,7 +22,7 @@ func pendingRefund(t *testing.T) *testShop {
 		if _, err := tx.MakeReal([]outbox.TargetAddress{{Name: "refund", URL: gate}}, "test"); err != nil {
 			return false, err
 		}
-		a, err := tx.BeginAttempt(outbox.Begin{Ticket: 1, Token: token, Kind: "send", Target: "refund", Address: gate, Letter: outbox.Request{Key: "k-1"}})
+		a, err := tx.BeginAttempt(outbox.Begin{Ticket: 1, Token: token, Kind: "send", Target: "refund", Address: gate, Request: outbox.Request{Key: "k-1"}})
 		if err = errors.Join(err, tx.EndAttempt(outbox.Ended{ID: a.ID, Outcome: "pending"}), tx.Accepted(1)); err != nil {
 			return false, err
 		}

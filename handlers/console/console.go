@@ -82,7 +82,7 @@ func New(opt Options) *Console {
 	c.backup.Offsite = opt.Offsite
 	c.backup.Setup = opt.Setup
 	c.runs = &runs.Pages{Site: site}
-	c.trends = &trends.Pages{Site: site, NextSlot: opt.NextSlot}
+	c.trends = &trends.Pages{Site: site}
 	c.tickets = &tickets.Pages{Site: site, Graph: opt.Graph, Settings: opt.Settings, Backups: opt.Backups, Sample: opt.Sample}
 	c.home = &home.Pages{
 		Site:          site,

@@ -236,7 +236,7 @@ func TestARefundInDoubtIsNotCalledUnpaidBesideAnOutsideOne(t *testing.T) {
 	s.connect("refund")
 	id := s.decide("A")
 	s.claim(id, func(tx *outbox.Tx, token string) (bool, error) {
-		if _, err := tx.BeginAttempt(outbox.Begin{Ticket: id, Token: token, Letter: outbox.Request{Key: "refund:A"}, Kind: "send", Target: "refund", Address: "https://pay.example/refund"}); err != nil {
+		if _, err := tx.BeginAttempt(outbox.Begin{Ticket: id, Token: token, Request: outbox.Request{Key: "refund:A"}, Kind: "send", Target: "refund", Address: "https://pay.example/refund"}); err != nil {
 			return false, err
 		}
 		return tx.ParkFor(token, id, outbox.Plainly("no answer"))

@@ -20,7 +20,6 @@ import (
 	"comanda/schema/health"
 	"comanda/store"
 	"comanda/store/outbox"
-	"comanda/store/runs"
 )
 
 // Options configure the console. Only DB is required.
@@ -29,17 +28,16 @@ type Options struct {
 	Troubles    func() health.List
 	DB          *store.DB
 	Graph       graph.Graph
-	NextSlot    func(s runs.Schedule, after time.Time) (time.Time, error) // relay.NextSlot; without it no next slot is shown
-	TargetNames []string                                                  // in the order in which they are shown
-	LedgerTypes map[string]string                                         // the ledger's effect type for each ticket type
-	Settings    []Setting                                                 // as this process was started
-	Rules       *classify.Rules                                           // classify an order that a person accepts; nil means the built-in rules
-	Setup       *setup.Editor                                             // of comanda.toml; nil hides its sources, targets and alerts
-	Presets     map[string]string                                         // of the sources, as creditlist.Presets returns them
-	Listens     string                                                    // HOST:PORT
-	NoUnsigned  bool                                                      // /webhooks/orders takes no unsigned order
-	NoOrders    bool                                                      // /webhooks/orders takes no order at all
-	Version     string                                                    // one line
+	TargetNames []string          // in the order in which they are shown
+	LedgerTypes map[string]string // the ledger's effect type for each ticket type
+	Settings    []Setting         // as this process was started
+	Rules       *classify.Rules   // classify an order that a person accepts; nil means the built-in rules
+	Setup       *setup.Editor     // of comanda.toml; nil hides its sources, targets and alerts
+	Presets     map[string]string // of the sources, as creditlist.Presets returns them
+	Listens     string            // HOST:PORT
+	NoUnsigned  bool              // /webhooks/orders takes no unsigned order
+	NoOrders    bool              // /webhooks/orders takes no order at all
+	Version     string            // one line
 	// PaidRefunds are the ways in which the settings refund a paid order for a credit limit.
 	PaidRefunds []paidrefund.Rule
 	// Zone is the time zone of the pages; nil means the machine's.

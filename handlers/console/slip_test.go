@@ -30,7 +30,7 @@ func (s *testShop) gatewayConfirms(ticket int64, ledgerType, reference string) {
 	s.claim(ticket, func(tx *outbox.Tx, token string) (bool, error) {
 		const gate = "https://pay.example/x"
 		_, marked := tx.MakeReal([]outbox.TargetAddress{{Name: "refund", URL: gate}}, "test")
-		a, begun := tx.BeginAttempt(outbox.Begin{Ticket: ticket, Token: token, Kind: "send", Target: "refund", Address: gate, Letter: outbox.Request{Key: "k-1"}})
+		a, begun := tx.BeginAttempt(outbox.Begin{Ticket: ticket, Token: token, Kind: "send", Target: "refund", Address: gate, Request: outbox.Request{Key: "k-1"}})
 		ended := tx.EndAttempt(outbox.Ended{ID: a.ID, Outcome: string(outbox.Happened), Receipt: reference})
 		_, err := tx.Remember(ticket, ledgerType, "remote")
 		return true, errors.Join(marked, begun, ended, err)

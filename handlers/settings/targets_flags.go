@@ -91,7 +91,7 @@ type TargetConfig struct {
 	AcceptAny    bool
 	AcceptPlain  bool
 	RejectCodes  []string
-	Shops        []string // see relay.Remote
+	Shops        []string // as in package relay/config
 	QuoteKey     bool
 
 	KeyHeader    string

@@ -6,8 +6,8 @@ import (
 	"regexp"
 	"slices"
 
-	"comanda/relay"
 	"comanda/schema/ident"
+	"comanda/schema/schedule"
 	"comanda/schema/workflow"
 	"comanda/store/outbox"
 	"comanda/store/runs"
@@ -177,7 +177,7 @@ func (n *names) checkPeriodic(index int, p runs.Periodic, earlier []string) {
 	if slices.Contains(earlier, p.Name) {
 		n.refuse(inPeriodic(index, "name"), "periodic %s: an earlier one has this name", p.Name)
 	}
-	if _, err := relay.ParseSchedule(p.Cron); err != nil {
+	if _, err := schedule.Parse(p.Cron); err != nil {
 		n.refuse(inPeriodic(index, "cron"), `periodic %s: %s: write five fields, such as cron = "0 3 * * *"`, p.Name, err)
 	}
 	if !slices.Contains([]string{"", "allow", "skip"}, p.Overlap) {

@@ -4,23 +4,23 @@ import (
 	"time"
 
 	"comanda/effects"
-	"comanda/relay"
+	"comanda/relay/config"
 	"comanda/store/outbox"
 )
 
 // Effect has the checked settings of one real target, whether they come from comanda.toml or from Go.
 type Effect struct {
 	// Settings gets its Client, Own and CanLookup from AddEffect, and the fields that choose the relay's fast paths.
-	Settings relay.Remote
+	Settings config.Remote
 	// Own describes and checks its tickets. It is nil for a target of the shop, whose ticket types are built in.
-	Own  relay.Effect
+	Own  config.Effect
 	Keep time.Duration // as in outbox.TargetAddress
 
 	// Func is nil for a target that gets requests.
 	Func Func
 	// RejectionSpendsKey has an operator's retry of a rejected call retire the ticket's key. See RetiredKeys.
 	RejectionSpendsKey bool
-	// Lookup makes Func transactional, as in relay.Remote. It returns what the committed call of a ticket has returned, or an error.
+	// Lookup makes Func transactional, as in config.Remote. It returns what the committed call of a ticket has returned, or an error.
 	// If that has the Evidence outbox.NotSent, there is no such call, and the key is fenced.
 	Lookup Func
 
@@ -32,7 +32,7 @@ type Effect struct {
 	Check PayloadCheck
 }
 
-// PayloadCheck says what the relay.Checker of an effect does.
+// PayloadCheck says what the config.Checker of an effect does.
 type PayloadCheck int
 
 // The checks, from the cheapest on.
@@ -42,15 +42,15 @@ const (
 	ChecksByUserCode
 )
 
-func newRemote(e Effect, network *effects.Network) relay.Remote {
+func newRemote(e Effect, network *effects.Network) config.Remote {
 	r := e.Settings
-	r.PlainLetters = !e.UsesFormula && e.Check != ChecksByUserCode
-	r.LettersAskNothing = !e.AsksFirst
+	r.PlainRequests = !e.UsesFormula && e.Check != ChecksByUserCode
+	r.RequestsAskNothing = !e.AsksFirst
 	if e.Func != nil {
 		r.Address = outbox.InCode
 		r.Client = caller{name: r.Name, call: e.Func, lookup: e.Lookup, rejectionSpendsKey: e.RejectionSpendsKey}
 		r.Transactional = e.Lookup != nil
-		if r.PlainLetters {
+		if r.PlainRequests {
 			r.Template = &outbox.Request{}
 		}
 		return r
@@ -68,7 +68,7 @@ func newRemote(e Effect, network *effects.Network) relay.Remote {
 	r.Client = client
 	r.Own = outbox.IsOwnEffect(r.Name)
 	r.CanLookup = request.LookupURL != ""
-	if r.PlainLetters && e.Check == ChecksNothing {
+	if r.PlainRequests && e.Check == ChecksNothing {
 		r.Template = client.Template()
 	}
 	return r

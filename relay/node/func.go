@@ -49,7 +49,7 @@ func resultLimit(isTrimmed bool) int {
 	return workflow.MaxResult
 }
 
-// caller is the relay.Client of a Func. Its letter is the ticket itself.
+// caller is the config.Client of a Func. Its request is the ticket itself.
 type caller struct {
 	name   string
 	call   Func
@@ -60,12 +60,12 @@ type caller struct {
 
 func (caller) Key(o outbox.Outgoing) string { return o.EffectKey }
 
-func (caller) Letter(_ context.Context, o outbox.Outgoing) (outbox.Request, error) {
-	letter := outbox.Request{Key: o.EffectKey, Body: []byte(o.Payload)}
+func (caller) Request(_ context.Context, o outbox.Outgoing) (outbox.Request, error) {
+	request := outbox.Request{Key: o.EffectKey, Body: []byte(o.Payload)}
 	if o.Retired > 0 {
-		letter.Header = map[string]string{"retired": strconv.Itoa(o.Retired)}
+		request.Header = map[string]string{"retired": strconv.Itoa(o.Retired)}
 	}
-	return letter, nil
+	return request, nil
 }
 
 func (c caller) Lookup(ctx context.Context, o outbox.Outgoing) outbox.Finding {

@@ -146,7 +146,7 @@ func (n *Node) buildRelay() {
 		opt.Periodic = append(opt.Periodic, p.Name)
 	}
 	n.Runner = relay.NewRunner(opt)
-	n.Watchdog = &upkeep.Watchdog{DB: n.DB, Rail: upkeep.NewRail(n.DB, c.Log), Log: c.Log}
+	n.Watchdog = &upkeep.Watchdog{DB: n.DB, OutboxCheck: upkeep.NewOutboxCheck(n.DB, c.Log), Log: c.Log}
 	if c.Schedule != nil {
 		n.Loop = relay.NewLoop(n.Runner, c.Schedule)
 		n.Watchdog.Loop = n.Loop

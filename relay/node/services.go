@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"comanda/relay"
 	"comanda/relay/upkeep"
+	"comanda/schema/schedule"
 	"comanda/store/trend"
 	"comanda/store/wake"
 )
@@ -17,7 +17,7 @@ func (n *Node) Services(nightly ...upkeep.Task) []func(context.Context) {
 	db, log := n.DB, n.config.Log
 	all := []func(context.Context){
 		n.Watchdog.Run,
-		n.Watchdog.Rail.Run,
+		n.Watchdog.OutboxCheck.Run,
 		n.Boot.Run,
 		n.Boot.WatchEpoch,
 		func(ctx context.Context) { upkeep.ResumeAfterFailovers(ctx, db, log) },
@@ -28,7 +28,8 @@ func (n *Node) Services(nightly ...upkeep.Task) []func(context.Context) {
 	if db.Held() { // the services below change settings and remove rows
 		return all
 	}
-	care := upkeep.Care{DB: db, Schedule: relay.Nightly(), Tasks: slices.Concat(nightly, upkeep.FileTasks(db)), Log: log, Settle: 10 * time.Second}
+	atNight := schedule.Daily(3, 30, time.Local) // when shops are closed
+	care := upkeep.Care{DB: db, Schedule: atNight, Tasks: slices.Concat(nightly, upkeep.FileTasks(db)), Log: log, Settle: 10 * time.Second}
 	return append(all, n.AppDB.Follow, care.Run, n.keepTrends, func(ctx context.Context) { n.Deployment.Watch(ctx, log) })
 }
 

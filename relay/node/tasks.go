@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"comanda/effects"
-	"comanda/relay"
+	"comanda/relay/config"
 	"comanda/schema/workflow"
 	"comanda/store/outbox"
 )
@@ -13,15 +13,15 @@ import (
 type Tasks struct {
 	Definitions
 
-	Effects relay.Effects
-	Remotes []relay.Remote
+	Effects config.Effects
+	Remotes []config.Remote
 	Targets []outbox.TargetAddress   // what the database records of Remotes
 	Keep    map[string]time.Duration // for how long the ended runs of a workflow stay
 }
 
 // NewTasks returns an empty set.
 func NewTasks() *Tasks {
-	return &Tasks{Effects: relay.Effects{}, Keep: map[string]time.Duration{}}
+	return &Tasks{Effects: config.Effects{}, Keep: map[string]time.Duration{}}
 }
 
 // AddEffect assembles a real target: its client, the fast paths that its settings allow, and its record in the database.
@@ -41,7 +41,7 @@ func (t *Tasks) AddEffect(e Effect, network *effects.Network) {
 // AddWorkflow makes a workflow's name a type of tickets. A keep of 0 leaves its runs to the database's retention.
 func (t *Tasks) AddWorkflow(d workflow.Definition, keep time.Duration) {
 	t.Workflows = append(t.Workflows, d)
-	t.Effects[d.Name] = relay.Workflow{Name: d.Name}
+	t.Effects[d.Name] = config.Workflow{Name: d.Name}
 	if keep != 0 {
 		t.Keep[d.Name] = keep
 	}

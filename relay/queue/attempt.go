@@ -7,7 +7,8 @@ import (
 	"go.opentelemetry.io/otel/attribute"
 	"go.opentelemetry.io/otel/trace"
 
-	"comanda/relay"
+	"comanda/relay/config"
+	"comanda/relay/internal/lane"
 	"comanda/store/outbox"
 )
 
@@ -46,7 +47,7 @@ func outcomeOf(reply outbox.Reply) string {
 
 // observedClient makes a span of each call or request, and tells Config.OnAttempt.
 type observedClient struct {
-	relay.Client
+	config.Client
 	name  string
 	queue *Queue
 }
@@ -70,7 +71,7 @@ func (c observedClient) Send(ctx context.Context, l outbox.Request) (reply outbo
 			failSpan(span, attempt.Outcome, reply.Detail)
 		}
 		span.End()
-		if call := relay.CallOf(ctx); call != nil { // it holds the write lock, and may yet be repeated
+		if call := lane.CallOf(ctx); call != nil { // it holds the write lock, and may yet be repeated
 			call.AfterCommit(func() { c.queue.reportAttempt(attempt) })
 			return
 		}

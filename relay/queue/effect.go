@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"comanda/effects"
-	"comanda/relay"
+	"comanda/relay/config"
 	"comanda/relay/node"
 	"comanda/schema/effect"
 	"comanda/store/db"
@@ -187,7 +187,7 @@ type typedEffect struct {
 	task Task
 }
 
-// Check implements relay.Checker.
+// Check implements config.Checker.
 func (e typedEffect) Check(payload string) error {
 	if err := e.Configured.Check(payload); err != nil {
 		return err
@@ -199,9 +199,9 @@ func (e typedEffect) Check(payload string) error {
 }
 
 // remoteOf checks the options, and fills in their defaults.
-func (r *registry) remoteOf(name string, o EffectOptions) relay.Remote {
+func (r *registry) remoteOf(name string, o EffectOptions) config.Remote {
 	retryMax := cmp.Or(o.RetryMax, max(6*time.Hour, o.RetryBase))
-	remote := relay.Remote{
+	remote := config.Remote{
 		Name:        name,
 		Ordered:     o.Ordered,
 		Concurrency: cmp.Or(o.Concurrency, 4),

@@ -10,7 +10,7 @@ import (
 	"comanda/store/lab/pgtest"
 )
 
-// On PostgreSQL a function's claim stores its letter and its attempt before the payload is checked.
+// On PostgreSQL a function's claim stores its request and its attempt before the payload is checked.
 func TestFunctionThatIsClaimedByTemplate(t *testing.T) {
 	pgtest.Long(t)
 	database := pgtest.URL(t)

@@ -22,8 +22,8 @@ func (q *Queue) Health() error {
 	if err := q.checkFile(); err != nil {
 		return err
 	}
-	troubles := q.current().Watchdog.Problems()
-	faults := append(troubles.AtLeast(health.Fault), troubles.Only(health.CallOverdue, health.AppDBUnreadable, health.AppDBUndecided)...)
+	problems := q.current().Watchdog.Problems()
+	faults := append(problems.AtLeast(health.Fault), problems.Only(health.CallOverdue, health.AppDBUnreadable, health.AppDBUndecided)...)
 	if !q.isStarted.Load() {
 		faults = faults.Without(health.LoopStalled, health.LaneStalled)
 	}
@@ -45,12 +45,12 @@ func (q *Queue) checkFile() error {
 	return db.Damage()
 }
 
-// libraryLoop keeps the watchdog from advising flags and settings that a queue does not have. Queue.troubles has its own advice.
+// libraryLoop keeps the watchdog from advising flags and settings that a queue does not have. Queue.problems has its own advice.
 type libraryLoop struct{ *relay.Loop }
 
 func (libraryLoop) Unaddressed() []string { return nil }
 
-func (q *Queue) troubles() health.List {
+func (q *Queue) problems() health.List {
 	all := slices.Concat(q.node.Boot.Problems(), q.node.Deployment.Problems(), q.node.AppDB.Problems())
 	for _, ticketType := range q.node.Loop.Unaddressed() {
 		all = append(all, health.New(health.TypeNotInQueue, ticketType, "IsOwn", outbox.IsOwnEffect(ticketType)))

@@ -23,7 +23,7 @@ func newDialect(e Endpoint) dialect {
 	return d
 }
 
-func (d dialect) Letter(o outbox.Outgoing, _ []byte) (outbox.Request, error) {
+func (d dialect) Request(o outbox.Outgoing, _ []byte) (outbox.Request, error) {
 	return outbox.Request{Method: d.endpoint.Method, Header: maps.Clone(d.header), Body: []byte(o.Payload), Mapped: true}, nil
 }
 

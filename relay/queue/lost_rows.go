@@ -12,7 +12,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"comanda/relay"
+	"comanda/relay/internal/send"
 	"comanda/relay/node"
 	"comanda/store/enqueue"
 	"comanda/store/outbox"
@@ -287,7 +287,7 @@ func (c *rowCheck) guard(do txFunc) txFunc {
 
 // withEarlierSteps reads comanda's database before the application's transaction begins, so that this holds its locks no longer.
 func (c *rowCheck) withEarlierSteps(ctx context.Context, key string) (context.Context, error) {
-	if !outbox.IsStepKey(key) || form.IsUndoKey(key) || relay.HasNoTxStepsBefore(ctx) {
+	if !outbox.IsStepKey(key) || form.IsUndoKey(key) || send.HasNoTxStepsBefore(ctx) {
 		return ctx, nil
 	}
 	var earlier earlierSteps

@@ -13,6 +13,7 @@ import (
 
 	"comanda/effects"
 	"comanda/relay"
+	relayconfig "comanda/relay/config"
 	"comanda/relay/node"
 	"comanda/relay/upkeep"
 	"comanda/store/appdb"
@@ -70,7 +71,7 @@ func (q *Queue) nodeConfig(disk db.Options) node.Config {
 		Database: c.Database,
 		Disk:     disk,
 		Log:      c.Logger,
-		Relay:    relay.Options{RealOnly: true, Lease: c.Lease, StopWait: c.StopWait, Observe: relay.Observer{Interrupted: q.noteInterruption}},
+		Relay:    relay.Options{Settings: relayconfig.Settings{RealOnly: true, Lease: c.Lease, StopWait: c.StopWait, Observe: relayconfig.Observer{Interrupted: q.noteInterruption}}},
 		Schedule: cron.Every(10 * time.Second),
 		Shared:   deploy.Settings{IsLibrary: true, Zone: c.Zone},
 		AppDB:    appdb.Options{InApplication: true},
@@ -110,7 +111,7 @@ func (q *Queue) arrive(ctx context.Context) (err error) {
 	}
 	upkeep.MarkShop(ctx, n.DB)
 	n.Watchdog.Loop = libraryLoop{n.Loop}
-	n.Watchdog.Others = q.troubles
+	n.Watchdog.Others = q.problems
 
 	var listening context.Context
 	listening, q.stopListening = context.WithCancel(q.background)

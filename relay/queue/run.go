@@ -78,7 +78,7 @@ func AwaitResult[R, I, O any](ctx context.Context, run Run[I, O], step string) (
 	}
 	s, err := run.awaitRest(ctx, step)
 	if err == nil {
-		err = run.whyNoResult(s, step)
+		err = run.noResultError(s, step)
 	}
 	if err != nil {
 		return result, fmt.Errorf("await step %.64q of the run %.100q: %w", step, run.key, err)
@@ -86,7 +86,7 @@ func AwaitResult[R, I, O any](ctx context.Context, run Run[I, O], step string) (
 	return Result[R](s.status, step)
 }
 
-func (r Run[I, O]) whyNoResult(s snapshot, step string) error {
+func (r Run[I, O]) noResultError(s snapshot, step string) error {
 	if s.status.Err != nil { // also if the step is done, since it may have been compensated
 		return s.status.Err
 	}

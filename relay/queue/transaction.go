@@ -11,7 +11,7 @@ import (
 	"strings"
 	"time"
 
-	"comanda/relay"
+	"comanda/relay/internal/send"
 	"comanda/relay/node"
 	"comanda/store/appdb"
 	"comanda/store/enqueue"
@@ -329,7 +329,7 @@ func readOutcome(ctx context.Context, tx *sql.Tx, key string) (o txOutcome, err 
 // passFence lets a call replace a locked row, unless the relay has given up on that call. The row may also be a rejection that has
 // replaced the fence since.
 func passFence(ctx context.Context, tx *sql.Tx, key, digest string) error {
-	err := relay.CheckLease(ctx)
+	err := send.CheckLease(ctx)
 	if err != nil {
 		return err
 	}

@@ -7,7 +7,7 @@ import (
 	"errors"
 	"fmt"
 
-	"comanda/relay"
+	"comanda/relay/internal/lane"
 	"comanda/relay/node"
 	"comanda/store"
 	"comanda/store/db"
@@ -78,7 +78,7 @@ func withAdvice(ctx context.Context, failure error) error {
 // needs no row in comanda_tx_results.
 func orInTransition(do txFunc, alone node.Func) node.Func {
 	return func(ctx context.Context, ticket enqueue.Ticket, attempt int) (any, error) {
-		call := relay.CallOf(ctx)
+		call := lane.CallOf(ctx)
 		if call == nil {
 			return alone(ctx, ticket, attempt)
 		}

@@ -45,7 +45,7 @@ func TestFastPathsFollowThePayloadsType(t *testing.T) {
 	} {
 		for _, remote := range registryOf(t, tasks...).assembled.Remotes {
 			got := "checked outside of that"
-			if remote.PlainLetters {
+			if remote.PlainRequests {
 				got = "checked under the lock"
 			}
 			if remote.Template != nil {

@@ -25,8 +25,8 @@ func (a ask) sharesList(other ask) bool {
 type answer struct {
 	rows       []book.Report
 	incomplete bool   // it is not the whole answer
-	trouble    string // why not
-	away       bool   // the trouble is not this payment's alone
+	problem    string // why not
+	away       bool   // the problem is not this payment's alone
 	retryAfter time.Duration
 	denied     bool // the token may not read refunds
 	listed     bool // the gateway's list was read whole
@@ -44,7 +44,7 @@ func (a ask) request(ctx context.Context) answer {
 func (a ask) readList(ctx context.Context) answer {
 	list := a.gateway.List(ctx, a.refund.Outgoing)
 	if list.Outage != nil {
-		return answer{rows: list.Rows, incomplete: true, trouble: "no list came: " + list.Outage.Detail, away: true, retryAfter: list.Outage.RetryAfter}
+		return answer{rows: list.Rows, incomplete: true, problem: "no list came: " + list.Outage.Detail, away: true, retryAfter: list.Outage.RetryAfter}
 	}
 	if list.Refused == shop.ReadNoList { // a clear answer, which another try would not change
 		return answer{rows: list.Rows}
@@ -52,17 +52,17 @@ func (a ask) readList(ctx context.Context) answer {
 	denied := list.Refused == shop.ReadDenied
 	understood := list.Understood()
 	wasAsked := list.Status != 0 // a dialect may have no request for this payment
-	return answer{rows: list.Rows, incomplete: !understood, trouble: list.Unusable, away: denied, denied: denied, listed: understood && wasAsked}
+	return answer{rows: list.Rows, incomplete: !understood, problem: list.Unusable, away: denied, denied: denied, listed: understood && wasAsked}
 }
 
-// book stores what an answer has brought. A token that may not read refunds is a standing trouble, as before a send: a
+// book stores what an answer has brought. A token that may not read refunds is a standing problem, as before a send: a
 // shop that refunds only at the dashboard would otherwise never learn that its checks fail.
 func (a ask) book(tx *outbox.Tx, got answer) error {
 	target := a.gateway.Name
 	var err error
 	switch {
 	case got.denied:
-		err = shop.In(tx).SetListTrouble(target, shop.ReadDenied, a.gateway.Redact(got.trouble))
+		err = shop.In(tx).SetListTrouble(target, shop.ReadDenied, a.gateway.Redact(got.problem))
 	case got.listed:
 		err = shop.In(tx).SetListTrouble(target, "", "")
 	}
@@ -79,11 +79,11 @@ func (a ask) lookUp(ctx context.Context) answer {
 	another := found.Receipt != "" && o.Receipt != "" && found.Receipt != o.Receipt
 	switch {
 	case found.Lookup == outbox.CouldNotAsk:
-		return answer{incomplete: true, trouble: "the lookup failed: " + found.Detail, away: true, retryAfter: found.RetryAfter}
+		return answer{incomplete: true, problem: "the lookup failed: " + found.Detail, away: true, retryAfter: found.RetryAfter}
 	case found.Lookup == outbox.Unclear:
-		return answer{incomplete: true, trouble: "the lookup does not say: " + found.Detail}
+		return answer{incomplete: true, problem: "the lookup does not say: " + found.Detail}
 	case another:
-		return answer{incomplete: true, trouble: "the lookup finds " + found.Receipt + ", which is another refund"}
+		return answer{incomplete: true, problem: "the lookup finds " + found.Receipt + ", which is another refund"}
 	case found.Lookup != outbox.FoundFailed:
 		return answer{found: found.Lookup}
 	}
@@ -98,5 +98,5 @@ func (a ask) warn(ctx context.Context, misses int64, got answer) {
 		return
 	}
 	a.gateway.Log.Warn("the gateway did not say whether this order's refunds still stand, and is asked again later",
-		"order_id", a.refund.Outgoing.AggregateID, "why", a.gateway.Redact(got.trouble))
+		"order_id", a.refund.Outgoing.AggregateID, "why", a.gateway.Redact(got.problem))
 }

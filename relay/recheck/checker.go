@@ -1,7 +1,3 @@
-// Package recheck asks the gateways again about refunds that count, since those can still fail.
-//
-// It gives way to sends. It takes no worker and no turn of a target's rate, and begins a check only while the target's lane is
-// idle. A check that fails never makes a target offline or paused.
 package recheck
 
 import (
@@ -47,13 +43,13 @@ const (
 )
 
 // Run makes passes until ctx ends. fell is told of a panic.
-func (k *Checker) Run(ctx context.Context, fell func(error)) {
+func (k *Checker) Run(ctx context.Context, onPanic func(error)) {
 	if len(k.gateways) == 0 {
 		return
 	}
 	failedPasses := background.Failures{Log: k.log}
-	do := func(ctx context.Context, why wake.Cause) wake.Next {
-		next, err := k.Pass(ctx, why.Has(wake.Clock))
+	do := func(ctx context.Context, cause wake.Cause) wake.Next {
+		next, err := k.Pass(ctx, cause.Has(wake.Clock))
 		if ctx.Err() != nil {
 			return wake.End()
 		}
@@ -64,7 +60,7 @@ func (k *Checker) Run(ctx context.Context, fell func(error)) {
 		failedPasses.Passed()
 		return next
 	}
-	k.db.Jobs().Run(ctx, wake.Job{Own: noticeRoundsWithin, Others: noticeRoundsWithin, Recover: fell, Do: do})
+	k.db.Jobs().Run(ctx, wake.Job{Own: noticeRoundsWithin, Others: noticeRoundsWithin, Recover: onPanic, Do: do})
 }
 
 // Pass makes one check if one is due, and says when to come again. After the clock was set it opens a transaction in any

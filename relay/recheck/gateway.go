@@ -9,7 +9,7 @@ import (
 	"comanda/store/shop"
 )
 
-// Gateway is a target of refunds. Its settings are documented in relay.Remote.
+// Gateway is a target of refunds. Its settings are documented in config.Remote.
 type Gateway struct {
 	Name                    string
 	Rate                    float64

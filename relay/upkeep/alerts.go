@@ -57,7 +57,7 @@ type Alerts struct {
 // failedTries is a run of alerts of which none got through.
 type failedTries struct{ first, last time.Time }
 
-// failingSince is the beginning of the present run of failed tries, or now. A run also ends when its troubles end untold.
+// failingSince is the beginning of the present run of failed tries, or now. A run also ends when its problems end untold.
 func (a *Alerts) failingSince() time.Time {
 	if f := a.undelivered.Load(); f != nil && time.Since(f.last) < 2*slowestTry {
 		return f.first
@@ -73,9 +73,9 @@ func (a *Alerts) Run(ctx context.Context) {
 	var seen inMemory
 	var both sync.WaitGroup
 	jobs := a.DB.Jobs()
-	fell := func(err error) { a.Log.Error("alerts begin again", "error", err) }
+	onPanic := func(err error) { a.Log.Error("alerts begin again", "error", err) }
 	both.Go(func() { // a job of its own, since a stuck file blocks the other
-		jobs.Run(ctx, wake.Job{Own: min(a.Every, checkAfter), Glance: true, Recover: fell, Do: func(ctx context.Context, _ wake.Cause) wake.Next {
+		jobs.Run(ctx, wake.Job{Own: min(a.Every, checkAfter), AtClockChecks: true, Recover: onPanic, Do: func(ctx context.Context, _ wake.Cause) wake.Next {
 			now := map[string]string{}
 			if a.Watch != nil {
 				for _, c := range a.Watch() {
@@ -85,7 +85,7 @@ func (a *Alerts) Run(ctx context.Context) {
 			return a.next(seen.tell(ctx, a, now))
 		}})
 	})
-	jobs.Run(ctx, wake.Job{Own: a.Every, Others: a.Every, Recover: fell, Do: a.check})
+	jobs.Run(ctx, wake.Job{Own: a.Every, Others: a.Every, Recover: onPanic, Do: a.check})
 	both.Wait()
 }
 
@@ -213,14 +213,14 @@ func (a *Alerts) over(ctx context.Context, k views.Alert) bool {
 // withoutFile alerts about err, a fault of the file, without using the file. nil ends such alerts.
 func (a *Alerts) withoutFile(ctx context.Context, err error) {
 	now := map[string]string{}
-	for _, t := range troublesOfError(err, ctx.Err() != nil) {
+	for _, t := range problemsOfError(err, ctx.Err() != nil) {
 		now[t.Cause()] = t.String()
 	}
 	a.file.tell(ctx, a, now)
 }
 
-// troublesOfError says what a failed use of the database means. Being stopped is not failing.
-func troublesOfError(err error, stopping bool) health.List {
+// problemsOfError says what a failed use of the database means. Being stopped is not failing.
+func problemsOfError(err error, stopping bool) health.List {
 	if errors.Is(err, db.ErrFull) {
 		return health.List{health.New(health.NoRoomForOrders, "")}
 	}

@@ -181,7 +181,7 @@ func TestAlertIsToldUntilItIsHeard(t *testing.T) {
 }
 
 // The pauses between the tries of an undelivered alert grow to ten minutes. They are short again after a message has got
-// through, and after a trouble has ended untold.
+// through, and after a problem has ended untold.
 func TestUndeliveredAlertsSlowDown(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

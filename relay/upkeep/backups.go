@@ -89,15 +89,15 @@ func (b *Backups) Run(ctx context.Context) {
 }
 
 // turn reads the time of the last backup from the directory, so a fresh stick gets one at the next safety look.
-func (b *Backups) turn(ctx context.Context, why wake.Cause) wake.Next {
-	if why.Has(wake.Start) {
+func (b *Backups) turn(ctx context.Context, cause wake.Cause) wake.Next {
+	if cause.Has(wake.Start) {
 		backup.RemoveAbandoned(b.series.Dir) // a kill leaves half a copy
 	}
 	last, _ := b.series.Latest(ctx) // Add reports a file that can't be read
 	b.found(last)
 	scheduled := b.every > 0
 	due, next := b.schedule.Due(last.MadeAt, b.failures > 0)
-	if due || why.Has(wake.Rung) {
+	if due || cause.Has(wake.Rung) {
 		extra := scheduled && !due
 		if b.make(ctx, extra) {
 			b.failures = 0

@@ -70,7 +70,7 @@ func (b *BootReport) Run(ctx context.Context) {
 		}
 		return
 	}
-	report := b.words(b.DB.Now().Add(-time.Since(began)), found, resumed, parked)
+	report := b.sentence(b.DB.Now().Add(-time.Since(began)), found, resumed, parked)
 	level := slog.LevelInfo
 	if found.Damage != "" || found.Lost+found.Contradicts+b.Stop.Missing > 0 {
 		level = slog.LevelError
@@ -103,13 +103,13 @@ func (b *BootReport) whereabouts(ctx context.Context) (resumed, parked int, err 
 	}
 }
 
-// words is the report in one line. It claims no more than was checked.
-func (b *BootReport) words(began time.Time, found backup.Verified, resumed, parked int) string {
+// sentence is the report in one line. It claims no more than was checked.
+func (b *BootReport) sentence(began time.Time, found backup.Verified, resumed, parked int) string {
 	line := fmt.Sprintf("restarted %s after an unclean stop · %s", began.Format("15:04"), inFlight(len(b.Stop.InFlight), resumed, parked))
 	if found.Damage != "" {
 		return line + " · THE FILE IS DAMAGED: " + found.Damage
 	}
-	line += " · " + b.DB.LossWords(found.Lost+b.Stop.Missing, b.Copied)
+	line += " · " + b.DB.LossSummary(found.Lost+b.Stop.Missing, b.Copied)
 	if b.Stop.Missing > 0 {
 		line += fmt.Sprintf(" · at least %d acknowledged changes are not in the file: the disk forgot them, or another copy was put in its place", b.Stop.Missing)
 	}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"comanda/relay"
+	"comanda/relay/config"
 	"comanda/store"
 	"comanda/store/backup"
 	"comanda/store/lab/storetest"
@@ -41,7 +42,7 @@ func killed(t *testing.T, db *store.DB, n int, more ...string) (*outbox.Holder, 
 func TestBootReport(t *testing.T) {
 	db := openFile(t)
 	h, stop := killed(t, db, 2)
-	r := relay.NewRunner(relay.Options{DB: db, Holder: h, Effects: relay.Effects{"test": simulated{}}})
+	r := relay.NewRunner(relay.Options{Settings: config.Settings{DB: db, Holder: h, Effects: config.Effects{"test": simulated{}}}})
 	var log testrun.Log
 	b := &BootReport{DB: db, Stop: stop, Log: slog.New(slog.NewTextHandler(&log, nil))}
 	ended := make(chan struct{})
@@ -53,8 +54,8 @@ func TestBootReport(t *testing.T) {
 	if !strings.Contains(log.String(), "after an unclean stop · in flight 2, both resumed · acknowledged lost 0 (checked)") {
 		t.Error(log.String())
 	}
-	if troubles := b.Problems(); len(troubles) != 0 {
-		t.Error(troubles)
+	if problems := b.Problems(); len(problems) != 0 {
+		t.Error(problems)
 	}
 	a, err := db.Query(t.Context(), `SELECT report FROM unclean_stops WHERE checked_at IS NOT NULL`)
 	if err != nil || len(a.Rows) != 1 || !strings.Contains(a.Rows[0][0].(string), "both resumed") {
@@ -91,7 +92,7 @@ func TestBootReportOfAWorseKind(t *testing.T) {
 func TestBootReportOfMissingPlaces(t *testing.T) {
 	b := &BootReport{DB: openFile(t), Stop: outbox.UncleanStop{ID: 1, Missing: 7}}
 	want := "acknowledged lost AT LEAST 7 (checked) · at least 7 acknowledged changes are not in the file"
-	if got := b.words(time.Now(), backup.Verified{}, 0, 0); !strings.Contains(got, want) {
+	if got := b.sentence(time.Now(), backup.Verified{}, 0, 0); !strings.Contains(got, want) {
 		t.Error(got)
 	}
 }

@@ -26,7 +26,7 @@ type Task struct {
 
 // FileTasks are the database's own maintenance.
 func FileTasks(db *store.DB) (all []Task) {
-	for _, chore := range db.Chores() {
+	for _, chore := range db.MaintenanceTasks() {
 		all = append(all, Task(chore))
 	}
 	return all

@@ -14,7 +14,7 @@ import (
 
 	"github.com/robfig/cron/v3"
 
-	"comanda/relay"
+	"comanda/schema/schedule"
 	"comanda/store"
 	"comanda/store/db"
 	"comanda/store/lab/pgtest"
@@ -162,7 +162,7 @@ func TestNightlyOverAClockChange(t *testing.T) {
 	for _, day := range []time.Time{time.Date(2027, 3, 13, 12, 0, 0, 0, time.UTC), time.Date(2027, 11, 6, 12, 0, 0, 0, time.UTC)} {
 		db := openFile(t)
 		k := newCare(t, db, "0 0 * * *", day)
-		k.Schedule = relay.Daily(2, 30, zone(t, "America/New_York"))
+		k.Schedule = schedule.Daily(2, 30, zone(t, "America/New_York"))
 		k.at(t, day, 0)
 		for at := day; at.Before(day.Add(36 * time.Hour)); at = at.Add(20 * time.Minute) {
 			k.now = at

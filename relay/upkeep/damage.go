@@ -12,8 +12,8 @@ import (
 
 // WatchDamage checks the file whenever SQLite has called it corrupt, until ctx ends.
 func WatchDamage(ctx context.Context, db *store.DB, log *slog.Logger) {
-	db.Jobs().Run(ctx, wake.Job{Bell: db.Suspected(), Do: func(ctx context.Context, why wake.Cause) wake.Next {
-		if why.Has(wake.Rung) {
+	db.Jobs().Run(ctx, wake.Job{Bell: db.Suspected(), Do: func(ctx context.Context, cause wake.Cause) wake.Next {
+		if cause.Has(wake.Rung) {
 			began := time.Now()
 			if db.Damage() == nil {
 				_, _ = checkFile(ctx, db, log, true)

@@ -7,7 +7,7 @@
 //   - BootReport verifies the file after a crash and reports the result: TestBootReport.
 //
 // Its other jobs make the plain backups (backups.go), search for tickets that no claim finds and park impossible ones
-// (rail.go), keep the order index (index.go), and add the tickets of a box's reports (forward.go).
+// (outbox_check.go), keep the order index (index.go), and add the tickets of a box's reports (forward.go).
 //
 // # Times
 //

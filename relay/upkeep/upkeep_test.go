@@ -24,7 +24,7 @@ func openFile(t *testing.T) *store.DB {
 	return storetest.New(t, db.Options{})
 }
 
-// put puts n tickets of type test on the rail: orders O-1 … O-n.
+// put puts n tickets of type test on the outbox: orders O-1 … O-n.
 func put(t *testing.T, db *store.DB, n int) {
 	t.Helper()
 	err := db.Update(t.Context(), func(tx *outbox.Tx) error {

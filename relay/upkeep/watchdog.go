@@ -20,15 +20,15 @@ import (
 // Watchdog watches the writer, the relay's loop and lanes, and the disk. It makes no call that could block, so it
 // answers even when the file does not.
 type Watchdog struct {
-	DB   *store.DB
-	Loop Loop  // nil without a relay
-	Rail *Rail // may be nil
-	Log  *slog.Logger
+	DB          *store.DB
+	Loop        Loop         // nil without a relay
+	OutboxCheck *OutboxCheck // may be nil
+	Log         *slog.Logger
 	// Feed pings the service manager's watchdog. It is called at every check that finds nothing wedged, and may be nil.
 	Feed        func()
 	WriterLimit time.Duration      // how long one step of the writer may take; 0 means 10 s
-	Every       time.Duration      // the longest time between two checks; 0 leaves them to wake.GlanceEvery
-	Others      func() health.List // the troubles that other parts of the process know; it must not block, and may be nil
+	Every       time.Duration      // the longest time between two checks; 0 leaves them to wake.ClockCheckEvery
+	Others      func() health.List // the problems that other parts of the process know; it must not block, and may be nil
 
 	space  atomic.Pointer[db.Space]  // the disk's last answer
 	damage atomic.Pointer[error]     // the last answer of DB.Damage, which asks the disk
@@ -44,19 +44,19 @@ type Loop interface {
 // writerLimit is longer than an SD card's pause for garbage collection, and than a wait for the write lock.
 const writerLimit = 10 * time.Second
 
-// Problems gathers the troubles of this process. It asks neither the file nor the disk.
+// Problems collects the problems of this process. It asks neither the file nor the disk.
 func (w *Watchdog) Problems() health.List {
 	limit := cmp.Or(w.WriterLimit, writerLimit)
 	writer := w.DB.Writer()
 	stall := writer.Problems(limit)
-	lists := []health.List{stall, w.diskTroubles(writer, limit), w.DB.FolderTroubles()}
+	lists := []health.List{stall, w.diskProblems(writer, limit), w.DB.FolderProblems()}
 	if w.Loop != nil {
 		stallPasses := len(stall.Below(health.Wedged)) > 0
 		waitsForFile := w.DB.LastCommit() != nil || writer.Doing == db.Locked || stallPasses
-		lists = append(lists, w.loopTroubles(waitsForFile), w.unaddressed())
+		lists = append(lists, w.loopProblems(waitsForFile), w.unaddressed())
 	}
-	if w.Rail != nil {
-		lists = append(lists, w.Rail.Problems())
+	if w.OutboxCheck != nil {
+		lists = append(lists, w.OutboxCheck.Problems())
 	}
 	if w.Others != nil {
 		lists = append(lists, w.Others())
@@ -64,8 +64,8 @@ func (w *Watchdog) Problems() health.List {
 	return health.Gather(lists...)
 }
 
-// diskTroubles are those of the disk's last answers.
-func (w *Watchdog) diskTroubles(writer db.WriterState, limit time.Duration) (all health.List) {
+// diskProblems are those of the disk's last answers.
+func (w *Watchdog) diskProblems(writer db.WriterState, limit time.Duration) (all health.List) {
 	asked := w.asked.Load()
 	silent := asked != nil && time.Since(*asked) > limit
 	if silent && writer.Doing != db.Syncing { // a writer that syncs tells of the silence itself
@@ -83,8 +83,8 @@ func (w *Watchdog) diskTroubles(writer db.WriterState, limit time.Duration) (all
 	return all
 }
 
-// loopTroubles are the loop's own. One that is late because it waits for the file recovers by itself; a restart would not help.
-func (w *Watchdog) loopTroubles(waitsForFile bool) (all health.List) {
+// loopProblems are the loop's own. One that is late because it waits for the file recovers by itself; a restart would not help.
+func (w *Watchdog) loopProblems(waitsForFile bool) (all health.List) {
 	for _, t := range w.Loop.Problems() {
 		if waitsForFile {
 			t.Level = min(t.Level, health.Fault)
@@ -120,15 +120,15 @@ func conditionOf(t health.Problem) views.Condition {
 // checkAfter is how soon the watchdog checks after a commit.
 const checkAfter = time.Second
 
-// Run logs the onset and the end of each trouble and calls Feed, until ctx ends.
+// Run logs the onset and the end of each problem and calls Feed, until ctx ends.
 func (w *Watchdog) Run(ctx context.Context) {
 	go w.watch(ctx, w.measure) // a silent disk blocks this goroutine only
 	w.DB.WatchReach(ctx, min(cmp.Or(w.Every, checkAfter), checkAfter))
 	told := map[string]bool{}
 	w.watch(ctx, func() (changed bool) {
-		troubles := w.Problems().AtLeast(health.Warning)
-		changed = w.logChanges(told, troubles)
-		if w.Feed != nil && len(troubles.AtLeast(health.Wedged)) == 0 {
+		problems := w.Problems().AtLeast(health.Warning)
+		changed = w.logChanges(told, problems)
+		if w.Feed != nil && len(problems.AtLeast(health.Wedged)) == 0 {
 			w.Feed()
 		}
 		return changed
@@ -137,7 +137,7 @@ func (w *Watchdog) Run(ctx context.Context) {
 
 // watch repeats a check that does not read the database. A change that it finds wakes the other jobs, such as the alerts.
 func (w *Watchdog) watch(ctx context.Context, check func() (changed bool)) {
-	w.DB.Jobs().Run(ctx, wake.Job{Own: checkAfter, Glance: true, Do: func(context.Context, wake.Cause) wake.Next {
+	w.DB.Jobs().Run(ctx, wake.Job{Own: checkAfter, AtClockChecks: true, Do: func(context.Context, wake.Cause) wake.Next {
 		if check() {
 			w.DB.Jobs().Changed()
 		}
@@ -154,7 +154,7 @@ func (w *Watchdog) measure() (changed bool) {
 	defer w.asked.Store(nil)
 	if space, err := w.DB.MeasureSpace(); err == nil {
 		before := w.space.Swap(&space)
-		changed = before == nil || before.Words() != space.Words()
+		changed = before == nil || before.Warning() != space.Warning()
 	}
 	damage := w.DB.Damage()
 	before := w.damage.Swap(&damage)
@@ -162,7 +162,7 @@ func (w *Watchdog) measure() (changed bool) {
 }
 
 // logChanges logs each cause once at its onset and once at its end.
-func (w *Watchdog) logChanges(told map[string]bool, troubles health.List) (changed bool) {
+func (w *Watchdog) logChanges(told map[string]bool, problems health.List) (changed bool) {
 	now := map[string]bool{}
 	say := func(level slog.Level, all health.List) {
 		for _, t := range all {
@@ -172,8 +172,8 @@ func (w *Watchdog) logChanges(told map[string]bool, troubles health.List) (chang
 			}
 		}
 	}
-	say(slog.LevelError, troubles.AtLeast(health.Fault))
-	say(slog.LevelWarn, troubles.Below(health.Fault))
+	say(slog.LevelError, problems.AtLeast(health.Fault))
+	say(slog.LevelWarn, problems.Below(health.Fault))
 	changed = !maps.Equal(told, now)
 	for cause := range told {
 		if !now[cause] {

@@ -224,7 +224,7 @@ func (p *planner) whyUntaken(signal string) Untaken {
 	return prospects.WhyUntaken(s, p.waitOf(&step{Step: s}).Status)
 }
 
-// StepFor returns the step that waits for a signal, or the zero value.
+// ActionFor returns the step that waits for a signal, or the zero value.
 func (d Definition) StepFor(signal string) Step {
 	for _, s := range d.Steps {
 		if signal != "" && s.Signal == signal {

@@ -81,11 +81,11 @@ func (s Space) Problems() health.List {
 	return nil
 }
 
-// Words is the sentence of Problems, or "".
-func (s Space) Words() string { return s.Problems().String() }
+// Warning is the sentence of Problems, or "".
+func (s Space) Warning() string { return s.Problems().String() }
 
-// FolderTroubles has the warning for a file in a folder that a cloud service syncs. It does not touch the disk.
-func (db *DB) FolderTroubles() health.List {
+// FolderProblems has the warning for a file in a folder that a cloud service syncs. It does not touch the disk.
+func (db *DB) FolderProblems() health.List {
 	service := platform.SyncedBy(filepath.Dir(db.path))
 	if service == "" || db.OnServer() {
 		return nil

@@ -277,7 +277,7 @@ func CheckNotClosed(ctx context.Context, c *sql.Conn, path string) error {
 		return translate(err)
 	}
 	var reason string
-	if err := c.QueryRowContext(ctx, postgres.WhyClosed).Scan(&reason); err != nil {
+	if err := c.QueryRowContext(ctx, postgres.SQLClosedReason).Scan(&reason); err != nil {
 		return fmt.Errorf("read the state of the move: %w", translate(err))
 	}
 	return translate(postgres.RefuseClosed(path, reason))

@@ -123,7 +123,7 @@ func (db *DB) followBell(ctx context.Context, every time.Duration) *serverBell {
 func (db *DB) keepPolling(ctx context.Context, bell *serverBell, every time.Duration) {
 	ctx, stop := db.untilClosed(ctx)
 	defer stop()
-	db.jobs.Run(ctx, wake.Job{Bell: bell.rung, Glance: db.OnServer(), Do: func(ctx context.Context, cause wake.Cause) wake.Next {
+	db.jobs.Run(ctx, wake.Job{Bell: bell.rung, AtClockChecks: db.OnServer(), Do: func(ctx context.Context, cause wake.Cause) wake.Next {
 		found := db.poll(ctx, cause)
 		if found.admitted.Full() { // a backlog gets half of the write lock's time, and claims and orders the rest
 			return wake.In(min(found.admitted.Took, every))
@@ -141,8 +141,8 @@ func (db *DB) watchServer() {
 	ctx, stop := db.untilClosed(context.Background())
 	defer stop()
 	// Tests stretch the heartbeat in order to pass months of virtual time without a round trip at every check of the clocks.
-	pollsAtClockChecks := db.opt.Heartbeat <= wake.GlanceEvery
-	db.jobs.Run(ctx, wake.Job{Glance: pollsAtClockChecks, Do: func(ctx context.Context, cause wake.Cause) wake.Next {
+	pollsAtClockChecks := db.opt.Heartbeat <= wake.ClockCheckEvery
+	db.jobs.Run(ctx, wake.Job{AtClockChecks: pollsAtClockChecks, Do: func(ctx context.Context, cause wake.Cause) wake.Next {
 		if db.others.steady.Load() > 0 {
 			return wake.In(db.opt.Heartbeat)
 		}

@@ -84,11 +84,11 @@ type round struct {
 // advance makes one round trip's worth of progress. After an error that allows no other try, nothing was written.
 func (r *round) advance() (mayGoOn bool, err error) {
 	w := r.server.Writer
-	if !w.MayDraft() { // an empty transaction connects, waits for the lock and deals with a failover
+	if !w.OptimisticAllowed() { // an empty transaction connects, waits for the lock and deals with a failover
 		for _, o := range r.open {
 			o.outdate()
 		}
-		if _, err = r.tryGroup(nil); err == nil && !w.MayDraft() {
+		if _, err = r.tryGroup(nil); err == nil && !w.OptimisticAllowed() {
 			return true, errNeedsLock
 		}
 		return isLost(err), err
@@ -159,7 +159,7 @@ func (r *round) commit(all []*optimisticMember) error {
 	}
 	began := time.Now()
 	r.activity.enter(Syncing)
-	done, err := r.server.Writer.CommitDrafts(context.Background(), transactionsOf(all), counts)
+	done, err := r.server.Writer.CommitOptimistic(context.Background(), transactionsOf(all), counts)
 	if err != nil && postgres.FaultOf(err) != postgres.Unknown {
 		return err
 	}
@@ -189,11 +189,11 @@ func (r *round) commit(all []*optimisticMember) error {
 // refuse has the members of a failed statement run again. Only a transaction under the lock can tell a member's own error.
 func (r *round) refuse(refusal postgres.Refusal) {
 	for _, o := range slices.Clone(r.open) {
-		if !slices.Contains(refusal.Drafts, o.OptimisticTx) {
+		if !slices.Contains(refusal.Txs, o.OptimisticTx) {
 			continue
 		}
 		o.refusals++
-		if o.refusals >= mostRefusals || (!refusal.Overtaken() && len(refusal.Drafts) == 1) {
+		if o.refusals >= mostRefusals || (!refusal.Overtaken() && len(refusal.Txs) == 1) {
 			r.lock(o)
 			continue
 		}
@@ -373,7 +373,7 @@ func (o *optimisticMember) answer(c *conn, use postgres.Use, text string, args [
 		return errNeedsLock
 	}
 	if o.allowsStale && use == postgres.Rows {
-		use = postgres.Glance
+		use = postgres.Stale
 	}
 	r, err := o.Answer(use, text, args)
 	c.session.Answer(&r)
@@ -465,9 +465,9 @@ func (tx *Tx) Expect(changed int, rows ...[]any) {
 	}
 }
 
-// Glance runs reads whose results may be outdated by the commit, and need not show the transaction's own writes. The server
+// AllowStale runs reads whose results may be outdated by the commit, and need not show the transaction's own writes. The server
 // does not refuse an optimistic transaction because of them.
-func (tx *Tx) Glance(read func() error) error {
+func (tx *Tx) AllowStale(read func() error) error {
 	if o := tx.optimistic; o != nil && !o.allowsStale {
 		o.allowsStale = true
 		defer func() { o.allowsStale = false }()

@@ -345,7 +345,7 @@ func (tx *Tx) DrawIDs(table string, n int, unique string) ([]int64, error) {
 	if tx.conn.session == nil || n == 0 {
 		return ids, nil
 	}
-	err := tx.Glance(func() error {
+	err := tx.AllowStale(func() error {
 		drawn, err := Collect(tx, sqlDrawIDs, []any{unique, n, table + "_id_seq"}, ScanID)
 		copy(ids, drawn)
 		return err

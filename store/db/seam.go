@@ -344,7 +344,7 @@ func (db onServer) checkWrite(tx *Tx) error {
 			return err
 		}
 	}
-	db.server.Writer.AllowDrafts()
+	db.server.Writer.AllowOptimistic()
 	mayLackCommits, err := db.server.Writer.FollowTimeline(tx.ctx)
 	if !mayLackCommits || db.opt.AfterFailover == nil {
 		return translate(err)

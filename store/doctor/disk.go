@@ -38,7 +38,7 @@ func (d *DB) checkSpace() []Check {
 
 func judgeSpace(s db.Space) Check {
 	c := Check{Code: "disk_space", Name: "disk space", Level: LevelOK, Answer: fmt.Sprintf("%d MiB free of %d MiB", s.Free>>20, s.Total>>20)}
-	switch words := s.Words(); {
+	switch words := s.Warning(); {
 	case s.Free < LeastFree:
 		c.Level, c.Detail = LevelWrong, "there is no room to take new work: free some space"
 	case words != "":

@@ -16,7 +16,7 @@ func checkMachine(_ context.Context, db *DB) (all []Check) {
 		all = append(all, Check{Code: "file_identity", Name: "file's identity", Level: LevelWarning, Answer: "this filesystem keeps none",
 			Detail: "a copy that is put in the file's place may pass for the file: use `comanda restore` for that"})
 	}
-	synced := db.FolderTroubles()
+	synced := db.FolderProblems()
 	if len(synced) > 0 {
 		all = append(all, Check{Code: "synced_folder", Name: "synced folder", Level: LevelWarning, Answer: filepath.Dir(db.Path()), Detail: synced.String()})
 	}

@@ -49,7 +49,7 @@ func checkStops(ctx context.Context, database *DB) []Check {
 // checkTheDead reports processes that ended uncleanly: those among rows (holder → process), and those known only by the
 // witness line of their lock file.
 func (d *DB) checkTheDead(ctx context.Context, rows map[string]string, c *Check) {
-	heard := outbox.Unheard(d.outboxDB)
+	heard := outbox.UnreadWitnessLines(d.outboxDB)
 	var gone []string
 	for _, t := range heard {
 		if rows[t.Holder] == "" {

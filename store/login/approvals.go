@@ -45,7 +45,7 @@ func (tx *Tx) Approve(a Approval, right PINTry) (bool, error) {
 	return err == nil, err
 }
 
-// The age is judged in Go, since a draft's reads must have the same arguments in each run.
+// The age is judged in Go, since an optimistic transaction's reads must have the same arguments in each run.
 const sqlApproval = `SELECT digest, cashier, approver, boot, born_ms FROM approvals WHERE kind = $1 AND act_id = $2`
 
 // ApproverOf returns the owner who has approved exactly this act. Without one it returns the code of the refusal.

@@ -92,7 +92,7 @@ func (tx *Tx) checkAct(id int64, a TicketAction) (t outbox.Ticket, last outbox.O
 	if a.IgnoreLaterRuns {
 		s.Step.IsOvertaken = false
 	}
-	conflict := s.Object(outbox.Wish{Do: a.Do, SendAgain: a.SendAgain, Happened: a.Happened, Seen: a.Seen})
+	conflict := s.Check(outbox.ActionRequest{Do: a.Do, SendAgain: a.SendAgain, Happened: a.Happened, Seen: a.Seen})
 	if err := tx.hooks.Check(t, a, conflict); err != nil {
 		return t, last, err
 	}
@@ -145,7 +145,7 @@ func (tx *Tx) retryResolved(id int64, resolve TicketAction) (outbox.Ticket, erro
 	if facts.Gate.Parks {
 		facts.Gate = outbox.GateFacts{}
 	}
-	if facts.Object(outbox.Wish{Do: outbox.ActRetry}) == nil {
+	if facts.Check(outbox.ActionRequest{Do: outbox.ActRetry}) == nil {
 		if err := tx.logAndDo(t, retry); err != nil {
 			return t, err
 		}
@@ -247,7 +247,7 @@ func (tx *Tx) discard(t outbox.Ticket, reason string) error {
 		return err
 	}
 	if inDoubt {
-		return outbox.Discard(tx.outbox, t, outbox.WhyGivenUp(reason))
+		return outbox.Discard(tx.outbox, t, outbox.ReasonGivenUp(reason))
 	}
 	return outbox.Discard(tx.outbox, t, WhyDiscarded(reason))
 }

@@ -12,7 +12,7 @@ func (tx *Tx) AddTicket(n outbox.NewTicket, who string) (t outbox.Ticket, added 
 	return t, added, err
 }
 
-// PutTicket is AddTicket for a draft, which fills a new ticket in only after its commit.
+// PutTicket is AddTicket for an optimistic transaction, which fills a new ticket in only after its commit.
 func (tx *Tx) PutTicket(t *outbox.Ticket, n outbox.NewTicket, who string) (added bool, err error) {
 	var found bool
 	*t, found, err = outbox.KeyTakenBy(tx.outbox, n.Key)

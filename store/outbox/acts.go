@@ -10,7 +10,7 @@ import (
 	"comanda/store/db"
 )
 
-// A person's acts on a ticket. The caller asks Object first, logs the act with LogOnTicket, and then calls the act's function.
+// A person's acts on a ticket. The caller calls Check first, logs the act with LogOnTicket, and then calls the act's function.
 
 // The acts of an operator.
 const (
@@ -57,7 +57,7 @@ func LogOnTicket(tx *Tx, who string, code ActionCode, was Ticket, r Remarks) err
 func lineOnTicket(who string, code ActionCode, was Ticket, r Remarks) OperatorAction {
 	detail := wasSentence(was.Status, was.Detail)
 	return OperatorAction{Who: who, Code: code, Subject: TicketSubject(was.ID), Detail: detail + r.String(),
-		Args: r.Places(Says("was", "status", was.Status), detail), Confirmed: r.SendAgain, WasStatus: was.Status, WasWhy: was.Why()}
+		Args: r.Places(Says("was", "status", was.Status), detail), Confirmed: r.SendAgain, WasStatus: was.Status, WasReason: was.Reason()}
 }
 
 func wasSentence(status, detail string) string {
@@ -194,8 +194,8 @@ func Discard(tx *Tx, t Ticket, reason Reason) error {
 	return tx.endByPerson(sqlDiscard, t, tx.now, reason)
 }
 
-// WhyGivenUp is the cause of a ticket that is discarded while a send of it is in doubt.
-func WhyGivenUp(reason string) Reason {
+// ReasonGivenUp is the cause of a ticket that is discarded while a send of it is in doubt.
+func ReasonGivenUp(reason string) Reason {
 	return NewReason("given up, and it may have happened: "+reason, CauseGivenUp, "reason", reason)
 }
 
@@ -279,7 +279,7 @@ func (tx *Tx) ResentAs(t Ticket, resendID string) (int64, error) {
 	default:
 		return 0, nil
 	}
-	return 0, &Conflict{State: t.Status, Objection: refusal, Why: fmt.Sprintf("ticket %d %s", t.ID, sentences[refusal])}
+	return 0, &Conflict{State: t.Status, Refusal: refusal, Message: fmt.Sprintf("ticket %d %s", t.ID, sentences[refusal])}
 }
 
 // An undo never sends anything: it puts a ticket back among those that need a person.
@@ -333,7 +333,7 @@ func Undo(tx *Tx, t Ticket, last OperatorAction) error {
 // reasonBefore is the detail and the cause that an act has found. Schema step 53 gave an older line no arguments, so the
 // warnings of such a line are read from its sentence, as the step reads those of a ticket.
 func (a OperatorAction) reasonBefore() Reason {
-	reason := a.WasWhy
+	reason := a.WasReason
 	if a.Args != "" {
 		return reason
 	}

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Wish is the act that a person asks for.
-type Wish struct {
+// ActionRequest is the act that a person asks for.
+type ActionRequest struct {
 	Do        string // ActRetry or one of its fellows
 	SendAgain bool
 	Happened  bool
@@ -101,8 +101,8 @@ func (tx *Tx) MayHaveHappened(t Ticket) (bool, error) {
 	return DuePresumed(tx, t.ID)
 }
 
-// Object returns the reason why an act is refused, or nil.
-func (f ActionFacts) Object(req Wish) *Conflict {
+// Check returns the reason why an act is refused, or nil.
+func (f ActionFacts) Check(req ActionRequest) *Conflict {
 	refusal, state := f.against(req)
 	if refusal == "" {
 		return nil
@@ -114,11 +114,11 @@ func (f ActionFacts) Object(req Wish) *Conflict {
 	if refusal == noReceipt && f.Step.IsOvertaken { // the same confirmation lifts both
 		message += ". It also " + sentences[runIsOvertaken]
 	}
-	return &Conflict{State: state, Objection: refusal, Why: message}
+	return &Conflict{State: state, Refusal: refusal, Message: message}
 }
 
 // against returns the refusal of an act, or "".
-func (f ActionFacts) against(req Wish) (refusal Refusal, state string) {
+func (f ActionFacts) against(req ActionRequest) (refusal Refusal, state string) {
 	state = f.Ticket.Status
 	if req.Do == ActUndo {
 		return f.againstUndo(), state
@@ -137,7 +137,7 @@ func (f ActionFacts) against(req Wish) (refusal Refusal, state string) {
 	}
 	switch state {
 	case StatusDone:
-		if f.againstResend(Wish{SendAgain: true}) == "" {
+		if f.againstResend(ActionRequest{SendAgain: true}) == "" {
 			return doneAndOwn, state
 		}
 		return alreadyDone, state
@@ -185,7 +185,7 @@ func (f ActionFacts) isGivenUpAfterPause() bool {
 
 // hasChanged reports whether the ticket is another than the person saw. Further attempts don't count against giving up an own
 // effect's ticket, or one that is retried every few seconds would always change while the reason is typed.
-func (f ActionFacts) hasChanged(req Wish) bool {
+func (f ActionFacts) hasChanged(req ActionRequest) bool {
 	if req.Seen == "" || req.Seen == f.Ticket.Version() {
 		return false
 	}
@@ -195,7 +195,7 @@ func (f ActionFacts) hasChanged(req Wish) bool {
 }
 
 // againstResend keeps refunds and stock from moving twice. An own effect may, if that is confirmed or does no harm.
-func (f ActionFacts) againstResend(req Wish) Refusal {
+func (f ActionFacts) againstResend(req ActionRequest) Refusal {
 	switch {
 	case !f.isOwn():
 		return notOwn
@@ -229,7 +229,7 @@ func (f ActionFacts) happened() Refusal {
 }
 
 // againstRetry refuses a confirmation that could not be carried out, and a retry that lacks one.
-func (f ActionFacts) againstRetry(req Wish) Refusal {
+func (f ActionFacts) againstRetry(req ActionRequest) Refusal {
 	if f.delivery == AtLeastOnce {
 		return f.againstRetryAtLeastOnce(req)
 	}
@@ -256,7 +256,7 @@ func (f ActionFacts) againstRetry(req Wish) Refusal {
 
 // againstRetryAtLeastOnce asks nothing about earlier sends, since another does no harm. The gate still holds back what a
 // rule has made of an order that is held or cancelled.
-func (f ActionFacts) againstRetryAtLeastOnce(req Wish) Refusal {
+func (f ActionFacts) againstRetryAtLeastOnce(req ActionRequest) Refusal {
 	isStopped := f.Gate.Refuses && f.Ticket.Status != StatusPending
 	switch {
 	case f.Gate.Deaf:
@@ -307,7 +307,7 @@ func (f ActionFacts) Failed() bool {
 
 func (f ActionFacts) againstFail() Refusal {
 	if f.Failed() { // hasFailed advises a retry, so a refusal of that comes first
-		toRetry, _ := f.against(Wish{Do: ActRetry, SendAgain: true})
+		toRetry, _ := f.against(ActionRequest{Do: ActRetry, SendAgain: true})
 		return cmp.Or(toRetry, hasFailed)
 	}
 	reallyDone := f.Ticket.Status == StatusDone && !f.simulated
@@ -320,7 +320,7 @@ func (f ActionFacts) againstFail() Refusal {
 
 // againstSettle refuses a ticket that the target may yet carry out: paid by hand, or given up and refunded anew, it would
 // happen twice.
-func (f ActionFacts) againstSettle(req Wish) Refusal {
+func (f ActionFacts) againstSettle(req ActionRequest) Refusal {
 	switch {
 	case f.Ticket.Status == StatusPending: // onItsWay advises a discard, so a refusal of that comes first
 		return cmp.Or(f.againstDiscard(), onItsWay)
@@ -379,8 +379,8 @@ func (f ActionFacts) Offers() (acts []string) {
 		if statesOutcome && f.delivery == AtLeastOnce && !f.InLedger && !runAsks {
 			continue
 		}
-		plain, _ := f.against(Wish{Do: do})
-		affirmed, _ := f.against(Wish{Do: do, SendAgain: true, Happened: true})
+		plain, _ := f.against(ActionRequest{Do: do})
+		affirmed, _ := f.against(ActionRequest{Do: do, SendAgain: true, Happened: true})
 		if plain == "" || affirmed == "" {
 			acts = append(acts, do)
 		}
@@ -389,7 +389,7 @@ func (f ActionFacts) Offers() (acts []string) {
 }
 
 // againstStep returns the refusals that a step has beside those of any ticket.
-func (f ActionFacts) againstStep(req Wish) Refusal {
+func (f ActionFacts) againstStep(req ActionRequest) Refusal {
 	if !f.Step.IsStep {
 		return ""
 	}
@@ -411,7 +411,7 @@ func (f ActionFacts) againstStep(req Wish) Refusal {
 
 // againstRetryOfUnclear asks for a confirmation where the repeat may double the work unnoticed: the canary has no receipt to compare,
 // or the customer may have checked out again.
-func (f ActionFacts) againstRetryOfUnclear(req Wish) Refusal {
+func (f ActionFacts) againstRetryOfUnclear(req ActionRequest) Refusal {
 	switch {
 	case f.againstRepeat == noReceipt && req.SendAgain:
 		return ""

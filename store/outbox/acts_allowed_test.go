@@ -38,7 +38,7 @@ func everyFacts() (all []ActionFacts) {
 
 // Every step that a refusal names is allowed in the state in which the refusal is given.
 func TestAdviceCanBeFollowed(t *testing.T) {
-	steps := map[*regexp.Regexp]Wish{
+	steps := map[*regexp.Regexp]ActionRequest{
 		regexp.MustCompile(`or discard it`):                        {Do: ActDiscard},
 		regexp.MustCompile(`resolve it|resolving it`):              {Do: ActResolve, Happened: true},
 		regexp.MustCompile(`resolve it as not happened`):           {Do: ActResolve},
@@ -48,21 +48,21 @@ func TestAdviceCanBeFollowed(t *testing.T) {
 		regexp.MustCompile(`(confirm|retry it) with "send again"`): {Do: ActRetry, SendAgain: true},
 		regexp.MustCompile(`retry it without "send again"`):        {Do: ActRetry},
 	}
-	wishes := []Wish{{Do: ActRetry}, {Do: ActRetry, SendAgain: true}, {Do: ActDiscard}, {Do: ActResolve}, {Do: ActResolve, Happened: true},
+	wishes := []ActionRequest{{Do: ActRetry}, {Do: ActRetry, SendAgain: true}, {Do: ActDiscard}, {Do: ActResolve}, {Do: ActResolve, Happened: true},
 		{Do: ActSettle}, {Do: ActSettle, Happened: true}, {Do: ActFail}, {Do: ActResend}}
 	taken := map[*regexp.Regexp]bool{}
 	for _, f := range everyFacts() {
 		for _, w := range wishes {
-			refused := f.Object(w)
+			refused := f.Check(w)
 			if refused == nil {
 				continue
 			}
 			for words, step := range steps {
-				if !words.MatchString(refused.Why) {
+				if !words.MatchString(refused.Message) {
 					continue
 				}
 				taken[words] = true
-				if again := f.Object(step); again != nil {
+				if again := f.Check(step); again != nil {
 					t.Errorf("%s %s, in doubt %t, %+v: %+v hears %q, and then %q", f.Ticket.Status, f.Ticket.EffectType, f.Unknown, f.Gate, w, refused, again)
 				}
 			}
@@ -88,13 +88,13 @@ func TestOnlyOwnEffectsAreGivenUpOrResent(t *testing.T) {
 func TestPauseIsAdvisedOnlyWhereItHelps(t *testing.T) {
 	advised := 0
 	for _, f := range everyFacts() {
-		refused := f.Object(Wish{Do: ActDiscard})
-		if refused == nil || refused.Objection != pauseFirst {
+		refused := f.Check(ActionRequest{Do: ActDiscard})
+		if refused == nil || refused.Refusal != pauseFirst {
 			continue
 		}
 		advised++
 		f.Ticket.Status = StatusPending
-		if again := f.Object(Wish{Do: ActDiscard}); again != nil {
+		if again := f.Check(ActionRequest{Do: ActDiscard}); again != nil {
 			t.Errorf("%+v hears %q, and then %q", f, refused, again)
 		}
 	}

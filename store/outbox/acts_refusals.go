@@ -7,12 +7,12 @@ import (
 
 // Conflict is the error of an operator's act that is refused. State is the ticket's state, or a more specific name for it.
 type Conflict struct {
-	State     string
-	Objection Refusal
-	Why       string // its sentence
+	State   string
+	Refusal Refusal
+	Message string // its sentence
 }
 
-func (c *Conflict) Error() string { return c.Why }
+func (c *Conflict) Error() string { return c.Message }
 
 // Refusal is one reason for which an act is refused: a key for translations.
 type Refusal string

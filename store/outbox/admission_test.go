@@ -66,7 +66,7 @@ func TestPersonsActsOnUnadmittedTicket(t *testing.T) {
 		if ticket.Cause.Code != outbox.CauseNotAdmitted || !strings.Contains(ticket.Cause.Args.Get("error"), `"lines_pkey"`) {
 			t.Errorf("its cause is %v", ticket.Cause)
 		}
-		before = outbox.OperatorAction{WasStatus: ticket.Status, WasWhy: outbox.Reason{Detail: ticket.Detail, Cause: ticket.Cause}}
+		before = outbox.OperatorAction{WasStatus: ticket.Status, WasReason: outbox.Reason{Detail: ticket.Detail, Cause: ticket.Cause}}
 		noError(t, outbox.KeepPlace(tx, ticket.ID))
 		return outbox.Discard(tx, ticket, outbox.Plainly("too long"))
 	})

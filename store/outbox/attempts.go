@@ -30,8 +30,8 @@ type Attempt struct {
 	cause Cause // of Detail; none in a row from before schema step 54
 }
 
-// Why is the attempt's detail with its cause. Some outcomes are their own cause.
-func (a Attempt) Why() Reason {
+// Reason is the attempt's detail with its cause. Some outcomes are their own cause.
+func (a Attempt) Reason() Reason {
 	switch {
 	case a.cause.Code != "" || a.Outcome == nil:
 		return Reason{a.Detail, a.cause}
@@ -102,7 +102,7 @@ type Begin struct {
 	Target  string
 	Address string  // as Address makes it
 	URL     string  // the address in full, which is never stored
-	Letter  Request // frozen now unless an earlier attempt froze another
+	Request Request // frozen now unless an earlier attempt froze another
 	KeyTTL  int64   // how long the target is said to honour a key, in milliseconds
 	Timeout int64   // how long after its row bytes of it can leave at the most, in milliseconds
 	Probe   bool    // as Claim.Probe
@@ -110,10 +110,10 @@ type Begin struct {
 
 // Begun is an attempt whose row is on disk when the transaction has committed.
 type Begun struct {
-	ID     int64
-	Letter Request // as it was frozen: this goes over the wire and nothing else
-	Lost   bool    // the claim is no longer ours: nothing may be sent
-	Halted bool    // the target was paused, held or lost meanwhile, is real no more, or has another address: nothing may be sent
+	ID      int64
+	Request Request // as it was frozen: this goes over the wire and nothing else
+	Lost    bool    // the claim is no longer ours: nothing may be sent
+	Halted  bool    // the target was paused, held or lost meanwhile, is real no more, or has another address: nothing may be sent
 
 	Rekeyed bool // the ticket's key was retired, since its body has changed: nothing may be sent before the request is made again
 }
@@ -188,7 +188,7 @@ func (tx *Tx) BeginAttempts(all []Begin) ([]Begun, error) {
 			begun[i].Rekeyed = true
 			continue
 		}
-		begun[i].Letter = request.request
+		begun[i].Request = request.request
 		requests = append(requests, request)
 		allowed = append(allowed, b)
 	}

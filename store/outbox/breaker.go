@@ -266,7 +266,7 @@ func (t Try) pauseReason() Reason {
 	status := t.Reply.Status
 	mayConcernTicket := status != http.StatusUnauthorized && status >= http.StatusBadRequest
 	if !t.Scope.probing.OwnService || !mayConcernTicket {
-		return t.Reply.Why()
+		return t.Reply.Reason()
 	}
 	line := fmt.Sprintf("%d %s", status, http.StatusText(status))
 	return NewReason(line, CauseAnswered, "answer", line)
@@ -405,7 +405,7 @@ func (tx *Tx) probeByOtherAggregate(c *Claim, t Target) error {
 		return nil
 	}
 	var others []int64
-	err := tx.sql.Glance(func() (err error) {
+	err := tx.sql.AllowStale(func() (err error) {
 		others, err = db.Collect(tx.sql, sqlOfOthers, []any{t.Name, tx.now, t.suspect}, db.ScanID) // an own effect has its type's name
 		return err
 	})

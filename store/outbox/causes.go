@@ -235,7 +235,7 @@ func (r Reason) Quoting(last Reason) Reason {
 }
 
 func (r Reason) orAnswer() Reason {
-	hasCause := r.Cause.Code != "" && !r.OnlyInWords()
+	hasCause := r.Cause.Code != "" && !r.OnlyInDetail()
 	if hasCause || r.Detail == "" {
 		return r
 	}
@@ -310,9 +310,9 @@ var neededArgs = map[CauseCode][]string{
 	CauseFailed:        {lastPrefix + argCode},
 }
 
-// OnlyInWords reports whether the sentence tells what its cause does not. That is so if another program has written it, or
+// OnlyInDetail reports whether the sentence tells what its cause does not. That is so if another program has written it, or
 // a release before schema step 53, which kept the arguments nowhere else.
-func (r Reason) OnlyInWords() bool {
+func (r Reason) OnlyInDetail() bool {
 	if r.Cause.Code == "" || r.Cause.Code == CauseOther {
 		return true
 	}

@@ -17,12 +17,12 @@ func TestSecretsAreHiddenInQuotedCauses(t *testing.T) {
 
 // A line from before schema step 53 has its ticket's warnings in its sentence alone. In a later one that may be a quotation.
 func TestUndoOfAnOldActKeepsItsWarnings(t *testing.T) {
-	act := OperatorAction{WasWhy: Plainly(overtaken + PerhapsSent + "; last: 409")}
+	act := OperatorAction{WasReason: Plainly(overtaken + PerhapsSent + "; last: 409")}
 	if got, want := act.reasonBefore().Cause, NewCause(CauseOther, ArgOvertaken, "yes", ArgPerhapsSent, "yes"); got != want {
 		t.Errorf("of an old line: %+v", got)
 	}
 	act.Args = Says("was", "status", StatusDead)
-	if got := act.reasonBefore(); got != act.WasWhy {
+	if got := act.reasonBefore(); got != act.WasReason {
 		t.Errorf("of a new line: %+v", got)
 	}
 }

@@ -43,8 +43,8 @@ type ClaimRequest struct {
 	// Announced says that a notification has told of a ticket for this claim: see db.DB.OnArrival.
 	Announced bool
 
-	Patience  RetryPolicy                 // with tickets that can't be claimed or freed
-	OnSetback func(WriteFailure, Outcome) // is told of each; may be nil
+	RetryPolicy    RetryPolicy                 // with tickets that can't be claimed or freed
+	OnWriteFailure func(WriteFailure, Outcome) // is told of each; may be nil
 }
 
 // Claim is a set of tickets that belong to one holder until its lease is void.
@@ -95,7 +95,7 @@ func (c Claim) Left() time.Duration {
 // before Claim returns, and so before any effect. The lease counts from before the claim, so the holder gives up before
 // another process may take over.
 //
-// If a row makes the claim fail, it is repeated ticket by ticket. The faulty ones are set back, and the others claimed.
+// If a row makes the claim fail, it is repeated ticket by ticket. The faulty ones are delayed or parked, and the others claimed.
 func (d *DB) Claim(ctx context.Context, r ClaimRequest) (Claim, error) {
 	began := time.Now()
 	c, err := d.tryClaim(ctx, r, began, false)
@@ -124,15 +124,15 @@ func (d *DB) claimOneByOne(ctx context.Context, r ClaimRequest, began time.Time)
 			}
 			continue
 		}
-		outcome, err := d.SetBack(ctx, *failure, r.Patience)
+		outcome, err := d.HandleWriteFailure(ctx, *failure, r.RetryPolicy)
 		if err != nil {
 			return Claim{}, err
 		}
 		if outcome == OutcomeLost { // only an index shows the ticket in that state, and would offer it again
-			d.skipped.add(*failure, r.Patience)
+			d.skipped.add(*failure, r.RetryPolicy)
 		}
-		if r.OnSetback != nil {
-			r.OnSetback(*failure, outcome)
+		if r.OnWriteFailure != nil {
+			r.OnWriteFailure(*failure, outcome)
 		}
 	}
 	return c, err
@@ -220,7 +220,7 @@ func (tx *Tx) openClaim(c *Claim, r ClaimRequest, made reading) (ids []int64, er
 	if c.Paused || c.Halted != NotHalted {
 		return nil, nil
 	}
-	err = tx.sql.Glance(func() (err error) {
+	err = tx.sql.AllowStale(func() (err error) {
 		ids, err = tx.choose(c, r, all, kinds)
 		return err
 	})

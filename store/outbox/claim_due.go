@@ -19,7 +19,7 @@ const SQLPendingTypes = `/*SQLite*/ WITH RECURSIVE kinds(kind) AS (
 
 // PendingTypes lists the effect types that have pending tickets. Its cost does not grow with the number of those tickets.
 func (tx *Tx) PendingTypes() (kinds []string, err error) {
-	err = tx.sql.Glance(func() (err error) {
+	err = tx.sql.AllowStale(func() (err error) {
 		kinds, err = db.Collect(tx.sql, SQLPendingTypes, nil, db.ScanText)
 		return err
 	})

@@ -183,7 +183,7 @@ func (tx *Tx) templateArgs(r ClaimRequest, delivery DeliveryMode) ([]any, error)
 	head := storedHead(b.requestFor(nil, nil), b.Target, b.URL)
 	return []any{
 		r.Scope.target, tx.now, tx.now + LongestWait.Milliseconds(), r.Limit + prefetch + len(skipped), // $1 to $4
-		db.IDList(skipped), r.Limit, prefetch, aloneAfter, b.Letter.Mapped, // $5 to $9
+		db.IDList(skipped), r.Limit, prefetch, aloneAfter, b.Request.Mapped, // $5 to $9
 		r.Token, r.Holder, max(1, r.Lease.Milliseconds()), firstSeq + 1, head, // $10 to $14
 		b.Address, b.KeyTTL, b.Timeout, boot, bootMS, Synchronised(tx), // $15 to $20
 	}, nil
@@ -191,7 +191,7 @@ func (tx *Tx) templateArgs(r ClaimRequest, delivery DeliveryMode) ([]any, error)
 
 // requestFor fills in a template. key is nil for the part that all tickets share.
 func (b *Begin) requestFor(key *string, body []byte) Request {
-	request := b.Letter
+	request := b.Request
 	request.For = b.Address
 	request.Body = body
 	if key != nil {
@@ -255,7 +255,7 @@ func (t *templateClaim) fill(db *DB, c *Claim) (isMarked bool) {
 		}
 		c.Tickets = append(c.Tickets, row.Ticket)
 		if row.attempt != 0 {
-			c.begun[row.ID] = Begun{ID: row.attempt, Letter: t.request.Template.requestFor(row.WireKey, row.body)}
+			c.begun[row.ID] = Begun{ID: row.attempt, Request: t.request.Template.requestFor(row.WireKey, row.body)}
 		}
 	}
 	byID(c.Tickets)
@@ -279,7 +279,7 @@ func (tx *Tx) reconsiderTemplate(c Claim, r ClaimRequest, tickets []int64) error
 		return nil
 	}
 	var fitting int
-	err := tx.sql.Glance(func() error {
+	err := tx.sql.AllowStale(func() error {
 		_, err := tx.sql.Find(tx.db.orders.Fill(sqlCountFitting), []any{db.IDList(tickets), tx.now}, &fitting)
 		return err
 	})
@@ -302,7 +302,7 @@ func (c Claim) Begun(ticket int64) (attempt Begun, past Past, ok bool) {
 // On PostgreSQL an application's ticket must be admitted before it is claimed, and that costs as much as the claim. So the claim
 // that a notification triggers does both in one UPDATE, if the ticket is the only one that waits and needs nothing but its
 // sequence number. For any other it finds nothing, and the schema's function admit_tickets does the work.
-// TestBothAdmissionsWriteTheSameRows in package relay holds it to that function.
+// TestBothAdmissionsWriteTheSameRows in relay/internal/lane holds it to that function.
 
 // The parts of sqlClaimArrival. It is given the arguments of sqlClaimByTemplate, and needs none of $3 to $7.
 const (

@@ -68,7 +68,7 @@ func JudgeDamage(ctx context.Context, database *DB, pages string, lost int64) er
 	if err != nil {
 		return fmt.Errorf("read the known losses: %w", err)
 	}
-	unnoted := MissingCommits(ctx, database, Unheard(database))
+	unnoted := MissingCommits(ctx, database, UnreadWitnessLines(database))
 	if n := max(missing, unnoted, lost-accepted); n > 0 {
 		database.markLoss(n)
 		database.noteVerdict(MissingChanges)
@@ -119,8 +119,8 @@ func AcceptLost(ctx context.Context, db *DB, lost int64, who string) error {
 	return db.MarkWhole()
 }
 
-// WhyRowLost is the cause of a ticket that a repair has left to a person.
-var WhyRowLost = NewReason("the file was repaired, and a part of this ticket was lost: ask its target whether it happened. If it did not, do it by hand and settle it", CauseRowLost)
+// ReasonRowLost is the cause of a ticket that a repair has left to a person.
+var ReasonRowLost = NewReason("the file was repaired, and a part of this ticket was lost: ask its target whether it happened. If it did not, do it by hand and settle it", CauseRowLost)
 
 // Acknowledged is the last sequence number that the closed file at path is known to have committed, by the lock files of dead
 // processes and by its watermark. It is 0 if there is no such evidence.

@@ -38,7 +38,7 @@ const (
 	// Subject is "" likewise.
 	OfErased DifferenceKind = "erased"
 
-	// OfSent is no difference yet, and is not listed: see WhyHeld. Subject is an idempotency key, and Item is OfTicket or OfRun.
+	// OfSent is no difference yet, and is not listed: see ReasonHeld. Subject is an idempotency key, and Item is OfTicket or OfRun.
 	OfSent DifferenceKind = "sent"
 )
 
@@ -300,9 +300,9 @@ const (
 	sqlKnownTicket = `SELECT known FROM comanda_differences WHERE subject = $1 AND kind = '` + string(OfTicket) + `'`
 )
 
-// WhyHeld returns the cause for which a claimed ticket must go to review, or the zero value. Only a caller that has found
+// ReasonHeld returns the cause for which a claimed ticket must go to review, or the zero value. Only a caller that has found
 // HasDifferences need ask.
-func WhyHeld(tx *Tx, t Ticket) (Reason, error) {
+func ReasonHeld(tx *Tx, t Ticket) (Reason, error) {
 	if _, err := tx.sql.Exec(sqlSentBecomesDifference, t.ID, t.Key, form.IsDerivedKey(t.Key)); err != nil {
 		return Reason{}, err
 	}
@@ -377,7 +377,7 @@ func (k KnownTicket) reason() Reason {
 }
 
 const (
-	// A ticket that the backup has as claimed meets WhyHeld once its lease is void.
+	// A ticket that the backup has as claimed meets ReasonHeld once its lease is void.
 	sqlTicketsToHold = `SELECT outbox.id, d.known FROM comanda_differences AS d JOIN outbox ON outbox.idempotency_key = d.subject
 	WHERE d.kind = '` + string(OfTicket) + `' AND outbox.status || '' IN ('pending', 'review', 'dead') ORDER BY d.id`
 	sqlHoldDiffering = `UPDATE /*SQLite*/ OR IGNORE /*PostgreSQL*/ outbox SET status = 'review', processed_at = NULL, ended_seq = $2,
@@ -393,7 +393,7 @@ func HoldDifferingTickets(tx *Tx) error {
 	all, err := db.Collect(tx.sql, sqlTicketsToHold, nil, func(scan func(...any) error, d *differing) error {
 		var text string
 		err := scan(&d.id, &text)
-		_ = json.Unmarshal([]byte(text), &d.known) // as in WhyHeld
+		_ = json.Unmarshal([]byte(text), &d.known) // as in ReasonHeld
 		return err
 	})
 	if err != nil {

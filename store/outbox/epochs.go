@@ -48,8 +48,8 @@ func (e Epoch) FollowsDamage() bool { return e.FollowsRepair() || (e.Cause == By
 // FollowsRepair reports whether a repair has lost rows. They may be of any age.
 func (e Epoch) FollowsRepair() bool { return e.Cause == ByRepair || e.Cause == ByRepairOfMoney }
 
-// Words says what the file may have forgotten, and what follows.
-func (e Epoch) Words() string {
+// Summary says what the file may have forgotten, and what follows.
+func (e Epoch) Summary() string {
 	at := func(ms int64) string { return time.UnixMilli(ms).UTC().Format(time.RFC3339) }
 	return fmt.Sprintf("this file was %s and may have forgotten orders and refunds: it does not know what happened from %s to %s. "+
 		"Tickets that may have been sent then are looked up or left to a person. So are those of every new order without a time of its own (or with one, if the clock was not synchronised), "+

@@ -127,8 +127,8 @@ var failoverReplacer = strings.NewReplacer(
 	"since the backup", "before the failover",
 )
 
-// WordedFor returns a reason that speaks of a restore, or its counterpart if the gap began with a failover.
-func WordedFor(promoted bool, reason Reason) Reason {
+// RephrasedFor returns a reason that speaks of a restore, or its counterpart if the gap began with a failover.
+func RephrasedFor(promoted bool, reason Reason) Reason {
 	if !promoted {
 		return reason
 	}

@@ -29,8 +29,8 @@ type FirstSend struct {
 
 // NewFirstSend does the work that needs no transaction. Of begin it fills in the ticket.
 func NewFirstSend(t NewTicket, request ClaimRequest, begin Begin, shop string) *FirstSend {
-	begin.Letter.For = begin.Address
-	return &FirstSend{ticket: t, request: request, begin: begin, shop: shop, head: storedHead(begin.Letter, begin.Target, begin.URL)}
+	begin.Request.For = begin.Address
+	return &FirstSend{ticket: t, request: request, begin: begin, shop: shop, head: storedHead(begin.Request, begin.Target, begin.URL)}
 }
 
 // The shop may have a gate, ids and personal data for a ticket of one of its orders.
@@ -91,7 +91,7 @@ func AdmitFirstSends(tx *Tx, all []*FirstSend) (admitted []*FirstSend, err error
 			continue
 		}
 		s.ticketID, s.attemptID = ticketIDs[i], attemptIDs[i]
-		s.Attempt = Begun{Letter: s.begin.Letter}
+		s.Attempt = Begun{Request: s.begin.Request}
 		s.Claim = tx.emptyClaim(s.request, made)
 		s.Claim.Tickets = []Ticket{s.ticket.asClaimed(0)}
 		s.Past = Past{Proven: target.isProvenAt(s.begin.Address), Delivery: target.Delivery}
@@ -164,7 +164,7 @@ func InsertFirstSends(tx *Tx, all []*FirstSend) error {
 	rows := make([]db.Row, len(all))
 	for i, s := range all {
 		ticketIDs[i], attemptIDs[i] = s.ticketID, s.attemptID
-		rows[i] = claimedRow(s.ticket, s.request, seq+2*int64(i), s.begin.Letter.Key, s.head, s.begin.Letter.Body)
+		rows[i] = claimedRow(s.ticket, s.request, seq+2*int64(i), s.begin.Request.Key, s.head, s.begin.Request.Body)
 	}
 	if err := tx.insertClaimed(ticketIDs, rows); err != nil {
 		return err
@@ -207,7 +207,7 @@ func InsertCalled(tx *Tx, s *FirstSend, ended Ended) error {
 	}
 	t, b := s.ticket, s.begin
 	s.ticketID, err = tx.sql.InsertOne(sqlInsertCalled, t.AggregateID, t.EffectType, t.Payload, t.Key, t.traceparent(), tx.now, seq,
-		b.Letter.Key, s.head, b.Letter.Body)
+		b.Request.Key, s.head, b.Request.Body)
 	if err != nil {
 		return err
 	}

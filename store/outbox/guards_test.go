@@ -19,7 +19,7 @@ func TestShortestKeyLifeCounts(t *testing.T) {
 		update(t, db, func(tx *outbox.Tx) error {
 			for _, life := range lives {
 				_, _ = tx.BeginAttempt(outbox.Begin{Ticket: c.Tickets[i].ID, Token: c.Token, Kind: "send", Target: outbox.LedgerRefund, Address: gate,
-					Letter: outbox.Request{Key: c.Tickets[i].Key, Body: []byte("{}")}, KeyTTL: life})
+					Request: outbox.Request{Key: c.Tickets[i].Key, Body: []byte("{}")}, KeyTTL: life})
 			}
 			past, err := tx.Past(c.Tickets[i], outbox.LedgerRefund, gate)
 			if past.Unknown != 3 || past.KeyTTL != 10 {
@@ -86,7 +86,7 @@ func TestSetbackIsFenced(t *testing.T) {
 	before := dump(t, db)
 	update(t, db, func(tx *outbox.Tx) error { _, err := tx.Requeue("late", 1, outbox.Requeue{}); return err })
 	for _, token := range []string{"late", ""} {
-		if outcome, err := db.SetBack(t.Context(), outbox.WriteFailure{Ticket: 1, Token: token, Cause: outbox.ErrIgnored}, outbox.RetryPolicy{}); err != nil || outcome != outbox.OutcomeLost || dump(t, db) != before {
+		if outcome, err := db.HandleWriteFailure(t.Context(), outbox.WriteFailure{Ticket: 1, Token: token, Cause: outbox.ErrIgnored}, outbox.RetryPolicy{}); err != nil || outcome != outbox.OutcomeLost || dump(t, db) != before {
 			t.Errorf("token %q: %s, %v", token, outcome, err)
 		}
 	}
@@ -99,7 +99,7 @@ func TestVoidClaimWithUnwritableTickets(t *testing.T) {
 	late := claim(t, db, outbox.ClaimRequest{})
 	mustExec(t, raw(t, db.Path()), pgtest.Trigger("a", `BEFORE INSERT ON attempts`, `NEW.ticket_id = 1`, pgtest.Refuse("no"))+
 		pgtest.Trigger("b", `BEFORE UPDATE ON outbox`, `NEW.id = 2`, pgtest.Ignore()))
-	wantIDs(t, "the claim", claim(t, db, outbox.ClaimRequest{Void: []outbox.VoidLease{{Token: late.Token}}, Patience: outbox.RetryPolicy{First: time.Minute, Tries: 3}}).Tickets, 3)
+	wantIDs(t, "the claim", claim(t, db, outbox.ClaimRequest{Void: []outbox.VoidLease{{Token: late.Token}}, RetryPolicy: outbox.RetryPolicy{First: time.Minute, MaxFailures: 3}}).Tickets, 3)
 	if skipped := db.SkippedTickets(); ticket(t, db, 1).Status != "pending" || len(skipped) != 1 || skipped[0].Ticket != 2 {
 		t.Errorf("%+v, skipped %+v", ticket(t, db, 1), skipped)
 	}

@@ -74,7 +74,7 @@ func (d *DB) NewHolder(ctx context.Context, workers int) (*Holder, error) {
 	h.freeMarks = h.free[workers:]
 	h.free = h.free[:workers:workers]
 	h.left = left
-	if lines := Unheard(d); len(lines) > 0 {
+	if lines := UnreadWitnessLines(d); len(lines) > 0 {
 		h.missing = MissingCommits(ctx, d, lines)
 	}
 	return h, nil

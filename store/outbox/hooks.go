@@ -48,8 +48,8 @@ type Hooks interface {
 	DoneTooLate(ticket int64) error
 	// Failed says that a ticket's effect has failed at its target. The ticket is in review.
 	Failed(ticket int64) error
-	// Buried says that a ticket was rejected for good.
-	Buried(ticket int64, orderID string) error
+	// MarkedDead says that a ticket was rejected for good.
+	MarkedDead(ticket int64, orderID string) error
 	// RunsStarted names the tickets that have started runs of workflows.
 	RunsStarted(tickets []Ticket)
 	// ClockSet says that the wall clock of a boot was set by step milliseconds.
@@ -71,7 +71,7 @@ func (noHooks) BeforeDone() error                 { return nil }
 func (noHooks) Done([]int64, string) error        { return nil }
 func (noHooks) DoneTooLate(int64) error           { return nil }
 func (noHooks) Failed(int64) error                { return nil }
-func (noHooks) Buried(int64, string) error        { return nil }
+func (noHooks) MarkedDead(int64, string) error    { return nil }
 func (noHooks) RunsStarted([]Ticket)              {}
 func (noHooks) ClockSet(int64, string) error      { return nil }
 func (noHooks) EpochBegins() error                { return nil }

@@ -13,19 +13,19 @@ import (
 // The upkeep of an open database: its periodic tasks, the probe of its health, the check of its indexes, and the reads in
 // slices that long checks use.
 
-// Chore is one piece of a database's maintenance. Do returns its outcome in a few words.
-type Chore struct {
+// MaintenanceTask is one piece of a database's maintenance. Do returns its outcome in a few words.
+type MaintenanceTask struct {
 	Name string
 	Do   func(ctx context.Context) (outcome string, err error)
 }
 
-// Chores empty a file's -wal and update the planner's statistics. A server does both by itself, and only has its table
+// MaintenanceTasks empty a file's -wal and update the planner's statistics. A server does both by itself, and only has its table
 // of commits trimmed.
-func (d *DB) Chores() []Chore {
+func (d *DB) MaintenanceTasks() []MaintenanceTask {
 	if d.OnServer() {
-		return []Chore{{"trim commits", func(ctx context.Context) (string, error) { return "done", d.TrimCommits(ctx) }}}
+		return []MaintenanceTask{{"trim commits", func(ctx context.Context) (string, error) { return "done", d.TrimCommits(ctx) }}}
 	}
-	return []Chore{
+	return []MaintenanceTask{
 		{"checkpoint", func(ctx context.Context) (string, error) {
 			done, err := d.Checkpoint(ctx)
 			if done.Litestream && errors.Is(err, db.ErrBusy) {
@@ -264,7 +264,7 @@ func (c *IndexCheck) ParkImpossible(ctx context.Context) (parked []int64, err er
 	}
 	for _, id := range c.DB.skipped.without(ids, time.Now()) {
 		// No ticket has a new token, so a row that was mended meanwhile is left alone.
-		outcome, err := c.DB.SetBack(ctx, WriteFailure{id, NewToken(), errImpossible}, RetryPolicy{})
+		outcome, err := c.DB.HandleWriteFailure(ctx, WriteFailure{id, NewToken(), errImpossible}, RetryPolicy{})
 		if err != nil {
 			return parked, err
 		}

@@ -78,7 +78,7 @@ func TestStaleEntryHoldsUpNoOther(t *testing.T) {
 	first := claim(t, db, outbox.ClaimRequest{Limit: 1})
 	db = withBytes(t, db, func(file []byte) { copy(root(file), old) })
 	told := 0
-	wantIDs(t, "the claim", claim(t, db, outbox.ClaimRequest{Limit: 1, OnSetback: func(outbox.WriteFailure, outbox.Outcome) { told++ }}).Tickets, 2)
+	wantIDs(t, "the claim", claim(t, db, outbox.ClaimRequest{Limit: 1, OnWriteFailure: func(outbox.WriteFailure, outbox.Outcome) { told++ }}).Tickets, 2)
 	wantNumber(t, db, 1, `SELECT count(*) FROM outbox WHERE claim_token = $1`, first.Token)
 	if told != 1 {
 		t.Errorf("told of %d write failures, want 1", told)

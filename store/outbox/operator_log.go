@@ -179,7 +179,7 @@ type OperatorAction struct {
 	Args      Args   // never personal, since they outlive the forgetting of a customer
 	Confirmed bool   // the person has said "send again"
 	WasStatus string // the state in which an act found its ticket
-	WasWhy    Reason // that ticket's detail and cause
+	WasReason Reason // that ticket's detail and cause
 }
 
 // ActColumns are those that ScanAct reads.
@@ -189,7 +189,7 @@ const ActColumns = `id, seq, at, who, action, subject, detail, act, act_args, co
 // ScanAct reads a row of ActColumns.
 func ScanAct(scan func(...any) error, a *OperatorAction) error {
 	var address string
-	was := &a.WasWhy
+	was := &a.WasReason
 	err := scan(&a.ID, &a.Seq, &a.At, &a.Who, &a.Action, &a.Subject, &a.Detail, (*string)(&a.Code), (*string)(&a.Args), &a.Confirmed,
 		&a.WasStatus, &was.Detail, (*string)(&was.Cause.Code), (*string)(&was.Cause.Args), &address)
 	if a.Code == LogTargetReal || a.Code == LogTargetRemoved {
@@ -292,7 +292,7 @@ func (tx *Tx) LogAct(a OperatorAction) error {
 		return err
 	}
 	action := cmp.Or(a.Action, actions[a.Code])
-	args := a.WasWhy.after(tx.now, seq, a.Who, action, a.Subject, a.Detail, string(a.Code), string(a.Args), a.Confirmed, a.WasStatus)
+	args := a.WasReason.after(tx.now, seq, a.Who, action, a.Subject, a.Detail, string(a.Code), string(a.Args), a.Confirmed, a.WasStatus)
 	_, err = tx.sql.Exec(sqlLog, args...)
 	return err
 }
@@ -377,8 +377,8 @@ func WithPlace(args Args, name, before, words string) Args {
 	return args.With(name+"_at", fmt.Sprint(len(before), len(before)+len(words)))
 }
 
-// WordsAt returns the words at a place that WithPlace has noted, or "".
-func (a OperatorAction) WordsAt(name string) string {
+// TextAt returns the words at a place that WithPlace has noted, or "".
+func (a OperatorAction) TextAt(name string) string {
 	var start, end int
 	if _, err := fmt.Sscan(a.Args.Get(name+"_at"), &start, &end); err != nil {
 		return ""

@@ -261,7 +261,7 @@ const (
 
 // AsTooSlow marks the reply to a send that the target has not answered in time.
 func (r Reply) AsTooSlow() Reply {
-	reason := r.Why()
+	reason := r.Reason()
 	reason.Cause.Args = reason.Cause.Args.With(argTooSlow, "yes")
 	return r.Saying(reason)
 }

@@ -87,7 +87,7 @@ const sqlNothingWaits = `SELECT NOT EXISTS (SELECT 1 FROM (` + SQLPendingTypes +
 // PassIfEmpty reports whether no ticket is pending or claimed, but those scheduled for later. If so,
 // it stands for a relay's whole pass.
 func (tx *Tx) PassIfEmpty(holder string) (empty bool, err error) {
-	err = tx.sql.Glance(func() error { // a ticket that comes meanwhile wakes the relay
+	err = tx.sql.AllowStale(func() error { // a ticket that comes meanwhile wakes the relay
 		_, err := tx.sql.Find(sqlNothingWaits, []any{tx.now}, &empty)
 		return err
 	})

@@ -206,9 +206,9 @@ func TestBeginAttempt(t *testing.T) {
 	}
 	_, db, _, b := sending(t)
 	first := begin(t, db, b)
-	b.Letter = outbox.Request{Key: "another", Body: []byte("second")}
+	b.Request = outbox.Request{Key: "another", Body: []byte("second")}
 	second := begin(t, db, b)
-	if string(second.Letter.Body) != "first" || second.Letter.Key != "k" || second.ID == first.ID {
+	if string(second.Request.Body) != "first" || second.Request.Key != "k" || second.ID == first.ID {
 		t.Errorf("the request is not frozen: %+v", second)
 	}
 }
@@ -284,7 +284,7 @@ func TestControlKey(t *testing.T) {
 	c := claim(t, db, outbox.ClaimRequest{Limit: 6, Scope: scopeOf(t, db, outbox.LedgerRefund), TargetOf: targetOf})
 	for i, address := range []string{gate, gate, gate + "/old", gate} {
 		mustExec(t, raw(t, db.Path()), `UPDATE targets SET url = $1`, address)
-		a := begin(t, db, outbox.Begin{Ticket: ids[i], Token: c.Token, Kind: "send", Target: outbox.LedgerRefund, Address: address, Letter: outbox.Request{Key: fmt.Sprint("k", i)}})
+		a := begin(t, db, outbox.Begin{Ticket: ids[i], Token: c.Token, Kind: "send", Target: outbox.LedgerRefund, Address: address, Request: outbox.Request{Key: fmt.Sprint("k", i)}})
 		if i == 3 {
 			m.Pass(time.Hour) // what follows is younger than the grace
 		}

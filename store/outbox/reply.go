@@ -127,8 +127,8 @@ type Finding struct {
 
 func (r Reply) said() Reason { return UnlessRewritten(Reason{r.Detail, r.Cause}, r.caused) }
 
-// Why is the reply's detail with its cause.
-func (r Reply) Why() Reason { return r.said().orAnswer() }
+// Reason is the reply's detail with its cause.
+func (r Reply) Reason() Reason { return r.said().orAnswer() }
 
 // Saying returns the reply with another detail and cause.
 func (r Reply) Saying(reason Reason) Reply {
@@ -143,8 +143,8 @@ func (r Reply) Hiding(hide func(string) string) Reply { return r.Saying(r.said()
 
 func (f Finding) said() Reason { return UnlessRewritten(Reason{f.Detail, f.Cause}, f.caused) }
 
-// Why is the finding's detail with its cause.
-func (f Finding) Why() Reason { return f.said().orAnswer() }
+// Reason is the finding's detail with its cause.
+func (f Finding) Reason() Reason { return f.said().orAnswer() }
 
 // Saying returns the finding with another detail and cause.
 func (f Finding) Saying(reason Reason) Finding {
@@ -162,7 +162,7 @@ func (f Finding) Hiding(hide func(string) string) Finding { return f.Saying(f.sa
 type Caveat struct {
 	Kind     CaveatKind
 	Evidence Evidence // of the response, if the caveat counts
-	Why      Reason
+	Reason   Reason
 }
 
 // CaveatKind says for which tickets a Caveat counts.
@@ -217,7 +217,7 @@ func (r Reply) For(use StepUse) Reply {
 	r.Evidence = c.Evidence
 	r.Final = c.Evidence == Rejected
 	r.Result, r.ResultIsLost = "", false
-	return r.Saying(c.Why)
+	return r.Saying(c.Reason)
 }
 
 // For returns the finding as it counts for a ticket, after its caveats.
@@ -231,5 +231,5 @@ func (f Finding) For(use StepUse) Finding {
 		f.Lookup = FoundPending
 	}
 	f.Result = ""
-	return f.Saying(c.Why)
+	return f.Saying(c.Reason)
 }

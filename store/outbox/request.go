@@ -46,8 +46,8 @@ type Request struct {
 	Traceparent string `json:"-"`
 }
 
-// HasLetterData selects the tickets whose frozen request holds something of their payload. A private body stands elsewhere.
-const HasLetterData = `(wire_body IS NOT NULL OR coalesce(wire_head, '') LIKE '%"payload_header":%')`
+// HasRequestData selects the tickets whose frozen request holds something of their payload. A private body stands elsewhere.
+const HasRequestData = `(wire_body IS NOT NULL OR coalesce(wire_head, '') LIKE '%"payload_header":%')`
 
 // ErasedHead is the column wire_head of a ticket whose request is erased. It keeps the address, and the mark that
 // hasLostHeaders reads.
@@ -239,7 +239,7 @@ const (
 // requestOf chooses the request of an attempt: the frozen one, or b's if none was frozen for this address or the frozen one
 // is stale. It only reads.
 func (tx *Tx) requestOf(b Begin, row frozen, delivery DeliveryMode) (freezing, error) {
-	fresh := freezing{ticket: b.Ticket, request: b.Letter, target: b.Target, url: b.URL, lacks: lacksRequest, private: row.private}
+	fresh := freezing{ticket: b.Ticket, request: b.Request, target: b.Target, url: b.URL, lacks: lacksRequest, private: row.private}
 	// The look-up of a presumed send fixes only the key: a vendor may refuse the facts for a request once it has refunded.
 	if b.Kind == "lookup" && row.key == "" {
 		fresh.lacks = lacksKey

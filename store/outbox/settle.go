@@ -281,7 +281,7 @@ func (tx *Tx) MarkDeadFor(token string, id int64, reason Reason) (bool, error) {
 		return false, nil
 	}
 	tx.sql.Wrote()
-	return true, tx.hooks.Buried(id, orderID)
+	return true, tx.hooks.MarkedDead(id, orderID)
 }
 
 const sqlRelease = `UPDATE outbox SET status = 'pending', claim_token = NULL, lease_holder = NULL, lease_ms = NULL, ` + tellsItsRun + `

@@ -50,8 +50,8 @@ func (t Target) Real() bool { return t.Mode == "real" }
 // AtMostOnce reports whether it is an own effect whose requests are never repeated while their outcome is unknown.
 func (t Target) AtMostOnce() bool { return t.honoursNoKeys && IsOwnEffect(t.Name) }
 
-// WhyPaused is PausedWhy with its cause.
-func (t Target) WhyPaused() Reason { return Reason{t.PausedWhy, t.pausedCause} }
+// PauseReason is PausedWhy with its cause.
+func (t Target) PauseReason() Reason { return Reason{t.PausedWhy, t.pausedCause} }
 
 // IsAt reports whether the target has an address, which is given as [Address] makes it.
 func (t Target) IsAt(address string) bool { return t.url == address }

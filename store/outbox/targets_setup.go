@@ -22,7 +22,7 @@ type TargetAddress struct {
 }
 
 // EffectPolicy is the settings of an own effect that pass from the settings to the store, the relay and the HTTP client.
-// TargetAddress, relay.Remote and effects.TargetConfig embed it, so a new setting is a field here and in none of them.
+// TargetAddress, config.Remote and effects.TargetConfig embed it, so a new setting is a field here and in none of them.
 // Settings that were released as fields of those structs stay there.
 type EffectPolicy struct {
 	Delivery         DeliveryMode // refunds and stock ignore it

@@ -54,8 +54,8 @@ type Work struct {
 // hit a later state.
 func (t Ticket) Version() string { return fmt.Sprintf("%s.%d.%d", t.Status, t.Attempts, t.EndedSeq) }
 
-// Why is the ticket's detail with its cause.
-func (t Ticket) Why() Reason { return Reason{t.Detail, t.Cause} }
+// Reason is the ticket's detail with its cause.
+func (t Ticket) Reason() Reason { return Reason{t.Detail, t.Cause} }
 
 // Replaced reports whether a refund was discarded while its return stands, since that is paid otherwise.
 func (t Ticket) Replaced() bool { return t.discardedFor(CauseReplaced) }

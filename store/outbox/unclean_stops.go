@@ -61,7 +61,7 @@ func (tx *Tx) processes() ([]process, error) {
 func (d *DB) Arrive(ctx context.Context, h *Holder) (stop UncleanStop, err error) {
 	flights := d.inFlight(ctx)
 	lines := d.lockWitnessLines()
-	if len(lines) == 0 && len(Unheard(d)) == 0 { // another start has noted them meanwhile
+	if len(lines) == 0 && len(UnreadWitnessLines(d)) == 0 { // another start has noted them meanwhile
 		h.missing = 0
 	}
 	if n := max(h.missing, MissingCommits(ctx, d, lines)); n > 0 { // also if the write below fails
@@ -103,7 +103,7 @@ func (d *DB) inFlight(ctx context.Context) map[string][]Flight {
 }
 
 // arrive is the transaction of Arrive.
-func (d *DB) arrive(tx *Tx, h *Holder, flights map[string][]Flight, lines []Testimony) (UncleanStop, error) {
+func (d *DB) arrive(tx *Tx, h *Holder, flights map[string][]Flight, lines []WitnessLine) (UncleanStop, error) {
 	var stop UncleanStop
 	found := len(lines) > 0 // a clean stop leaves none, and a file that lost data may have lost the rows
 	all, err := tx.processes()
@@ -225,9 +225,9 @@ func (tx *Tx) Whereabouts(flights []Flight) (resumed, parked int, err error) {
 	return resumed, parked, err
 }
 
-// LossWords says what is known of acknowledged commits after an unclean stop. lost is how many were found missing, and
+// LossSummary says what is known of acknowledged commits after an unclean stop. lost is how many were found missing, and
 // copied that the database is a copy. It claims no more than was checked.
-func (d *DB) LossWords(lost int64, copied bool) string {
+func (d *DB) LossSummary(lost int64, copied bool) string {
 	const mayLack = ", and may have forgotten acknowledged orders and refunds"
 	counted := fmt.Sprintf("acknowledged lost AT LEAST %d (checked)", lost)
 	switch {
@@ -259,8 +259,8 @@ func (h *Holder) writeWitnessLine(seq int64) {
 	_, _ = h.file.WriteAt(line, int64(h.slots*slotWidth)) // a note that fails proves nothing, and breaks nothing
 }
 
-// Testimony is the witness line of a dead process, with the lock on its file, so that only one starting process reads it.
-type Testimony struct {
+// WitnessLine is the witness line of a dead process, with the lock on its file, so that only one starting process reads it.
+type WitnessLine struct {
 	Holder string
 	seq    int64
 	lock   platform.Lock
@@ -268,7 +268,7 @@ type Testimony struct {
 
 // lockWitnessLines returns the witness lines of dead processes that no start has read yet, and locks their files. The caller
 // must pass them to unlockWitnessLines.
-func (d *DB) lockWitnessLines() (lines []Testimony) {
+func (d *DB) lockWitnessLines() (lines []WitnessLine) {
 	names := LockFiles(d)
 	for _, name := range names {
 		if seq, _ := witnessIn(name); seq == 0 {
@@ -283,7 +283,7 @@ func (d *DB) lockWitnessLines() (lines []Testimony) {
 			_ = lock.Unlock()
 			continue
 		}
-		lines = append(lines, Testimony{Holder: d.holderOf(name), seq: seq, lock: lock})
+		lines = append(lines, WitnessLine{Holder: d.holderOf(name), seq: seq, lock: lock})
 	}
 	return lines
 }
@@ -322,7 +322,7 @@ func canShare(lock platform.Lock) bool {
 }
 
 // unlockWitnessLines gives the locks back. If the lines were noted in the database, it removes them from their files.
-func (d *DB) unlockWitnessLines(lines []Testimony, noted bool) {
+func (d *DB) unlockWitnessLines(lines []WitnessLine, noted bool) {
 	for _, t := range lines {
 		if _, at := witnessIn(t.lock.Path()); noted && at >= 0 {
 			_ = os.Truncate(t.lock.Path(), at)
@@ -332,15 +332,15 @@ func (d *DB) unlockWitnessLines(lines []Testimony, noted bool) {
 }
 
 // missing is how far the witness lines reach beyond the file.
-func missing(lines []Testimony, reached int64) (n int64) {
+func missing(lines []WitnessLine, reached int64) (n int64) {
 	for _, t := range lines {
 		n = max(n, t.seq-reached)
 	}
 	return n
 }
 
-func hasWitnessLine(lines []Testimony, holder string) bool {
-	return slices.ContainsFunc(lines, func(t Testimony) bool { return t.Holder == holder })
+func hasWitnessLine(lines []WitnessLine, holder string) bool {
+	return slices.ContainsFunc(lines, func(t WitnessLine) bool { return t.Holder == holder })
 }
 
 // witnessIn reads a lock file's witness line and its offset; 0 and -1 without one.
@@ -361,19 +361,19 @@ func witnessIn(name string) (seq, at int64) {
 	return max(seq, 0), at
 }
 
-// Unheard reads the witness lines of dead processes, and leaves them for the next start.
-func Unheard(db *DB) (all []Testimony) {
+// UnreadWitnessLines reads the witness lines of dead processes, and leaves them for the next start.
+func UnreadWitnessLines(db *DB) (all []WitnessLine) {
 	names := LockFiles(db)
 	for _, name := range names {
 		if seq, _ := witnessIn(name); seq > 0 && !HolderLives(db, db.holderOf(name)) {
-			all = append(all, Testimony{Holder: db.holderOf(name), seq: seq})
+			all = append(all, WitnessLine{Holder: db.holderOf(name), seq: seq})
 		}
 	}
 	return all
 }
 
 // MissingCommits is how many acknowledged sequence numbers the witness lines name beyond the file's.
-func MissingCommits(ctx context.Context, db *DB, lines []Testimony) (n int64) {
+func MissingCommits(ctx context.Context, db *DB, lines []WitnessLine) (n int64) {
 	_ = db.View(ctx, func(tx *Tx) error {
 		reached, err := tx.sql.CommittedSeq()
 		if err != nil {

@@ -107,7 +107,7 @@ func DiscardRefusedStep(tx *Tx, ticket int64, reason Reason) error {
 		return err
 	}
 	reason.Detail += ": " + t.Detail
-	return tx.discardSteps([]int64{ticket}, reason.Quoting(t.Why()))
+	return tx.discardSteps([]int64{ticket}, reason.Quoting(t.Reason()))
 }
 
 const sqlReplacePayload = `UPDATE outbox SET payload = $2

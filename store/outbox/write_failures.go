@@ -55,8 +55,8 @@ func (tx *Tx) forTickets(ids []int64, token string, fn func(ids []int64) error) 
 
 // RetryPolicy says how a ticket is tried again after a WriteFailure. The zero value parks it at once.
 type RetryPolicy struct {
-	First time.Duration // the first pause; each further one is twice as long
-	Tries int64         // failures before the ticket is parked
+	First       time.Duration // the first pause; each further one is twice as long
+	MaxFailures int64         // failures before the ticket is parked
 }
 
 // longestPause bounds the pause of a ticket that can't even be parked.
@@ -69,7 +69,7 @@ func (p RetryPolicy) pause(failures int64) time.Duration {
 	return min(p.First<<min(failures, 20), longestPause)
 }
 
-// Outcome is the result of SetBack.
+// Outcome is the result of HandleWriteFailure.
 type Outcome string
 
 // The outcomes.
@@ -77,15 +77,15 @@ const (
 	OutcomeRetried Outcome = "retried"   // pending, after a pause
 	OutcomeReview  Outcome = "review"    // parked with the reason
 	OutcomeLost    Outcome = "lost"      // the ticket was no longer in that claim, or pending
-	FateSkipped    Outcome = "unsettled" // its row takes no write, so this process skips it for a pause
+	OutcomeSkipped Outcome = "unsettled" // its row takes no write, so this process skips it for a pause
 )
 
 // failureRecord is one way to record a WriteFailure.
 type failureRecord struct{ park, inStory bool }
 
-// SetBack takes a ticket out of the way of the others: it gets a growing pause, and in the end goes to review with the
+// HandleWriteFailure takes a ticket out of the way of the others: it gets a growing pause, and in the end goes to review with the
 // cause. The file may refuse that too, so ever smaller writes are tried, and last the pause is kept in memory.
-func (d *DB) SetBack(ctx context.Context, f WriteFailure, p RetryPolicy) (Outcome, error) {
+func (d *DB) HandleWriteFailure(ctx context.Context, f WriteFailure, p RetryPolicy) (Outcome, error) {
 	for _, way := range []failureRecord{{inStory: true}, {}, {park: true}} {
 		var outcome Outcome
 		err := d.Update(ctx, func(tx *Tx) (err error) {
@@ -104,7 +104,7 @@ func (d *DB) SetBack(ctx context.Context, f WriteFailure, p RetryPolicy) (Outcom
 		return "", fmt.Errorf("more than %d tickets can't be written: %w", mostSkipped, f.Cause)
 	}
 	d.wakeAfter(pause)
-	return FateSkipped, nil
+	return OutcomeSkipped, nil
 }
 
 // wakeAfter wakes the relay at the end of a pause, which is mostly shorter than the schedule's period.
@@ -136,7 +136,7 @@ func (tx *Tx) recordWriteFailure(f WriteFailure, p RetryPolicy, way failureRecor
 	if !found {
 		return OutcomeLost, nil
 	}
-	tryAgain := !way.park && failures < p.Tries-1
+	tryAgain := !way.park && failures < p.MaxFailures-1
 	sentence := "the file refuses a write for this ticket; mend the cause, then retry it: "
 	if tryAgain {
 		sentence = "the file refuses a write for this ticket: "
@@ -190,7 +190,7 @@ func (l *skipList) add(f WriteFailure, p RetryPolicy) (pause time.Duration, ok b
 	}
 	pause = p.pause(before.failures)
 	failures := before.failures + 1
-	l.tickets[f.Ticket] = Skipped{WriteFailure: f, Lasting: failures >= p.Tries, failures: failures, until: time.Now().Add(pause)}
+	l.tickets[f.Ticket] = Skipped{WriteFailure: f, Lasting: failures >= p.MaxFailures, failures: failures, until: time.Now().Add(pause)}
 	return pause, true
 }
 
@@ -265,7 +265,7 @@ func (d *DB) skipHeld(ctx context.Context, met WriteFailure) error {
 	if err != nil {
 		return err
 	}
-	policy := RetryPolicy{First: time.Second, Tries: math.MaxInt64}
+	policy := RetryPolicy{First: time.Second, MaxFailures: math.MaxInt64}
 	pause, hasRoom := d.skipped.add(met, policy)
 	if !hasRoom {
 		return fmt.Errorf("more than %d tickets can't be written: %w", mostSkipped, met.Cause)

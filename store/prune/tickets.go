@@ -55,7 +55,7 @@ func (d *DB) pruneOwnEffects(ctx context.Context, p Job, r *PruneReport) error {
 const ownSliceRows = 1000
 
 const (
-	hasLetter = outbox.HasLetterData + ` OR (SELECT count(*) FROM private_letters WHERE ticket_id = outbox.id) > 0`
+	hasLetter = outbox.HasRequestData + ` OR (SELECT count(*) FROM private_letters WHERE ticket_id = outbox.id) > 0`
 
 	// A discarded ticket whose effect has happened after all does not count as discarded: it is shown to a person.
 	ownColumns = `id, seq, max(seq, ended_seq), coalesce(processed_at, 0), status = 'done',

@@ -254,7 +254,7 @@ func (m *mender) mendTurns() error {
 		return err
 	}
 	for _, id := range stranded {
-		if _, err := outbox.ParkUnbegun(m.tx, id, outbox.WhyRowLost); err != nil {
+		if _, err := outbox.ParkUnbegun(m.tx, id, outbox.ReasonRowLost); err != nil {
 			return err
 		}
 		m.Of("outbox").Dropped++

@@ -163,8 +163,8 @@ func (f replacedFile) voucherOf(orderID string, r book.Refund) (voucher string, 
 	err = f.each(sqlActsOfNote, []any{orderID, note.Pays, note.KnownAt}, func(scan func(...any) error) error {
 		var act outbox.OperatorAction
 		err := scan(&act.Detail, (*string)(&act.Args))
-		if id := act.WordsAt("id"); id == "" || id == note.OwnID { // an act on a ticket has no id
-			voucher = cmp.Or(act.WordsAt("reference"), voucher)
+		if id := act.TextAt("id"); id == "" || id == note.OwnID { // an act on a ticket has no id
+			voucher = cmp.Or(act.TextAt("reference"), voucher)
 		}
 		return err
 	})

@@ -34,7 +34,7 @@ const (
 	// A refund of the last week may count against a limit.
 	isCounted = `EXISTS (SELECT 1 FROM limited_refunds WHERE ticket_id = $1 AND counted_at > $3 - 7 * 86400000)`
 
-	sqlTicketNeeds = `SELECT ` + outbox.HasLetterData + `, ` + isDisputed + ` OR ` + isControl + `, ` + isCounted + `,
+	sqlTicketNeeds = `SELECT ` + outbox.HasRequestData + `, ` + isDisputed + ` OR ` + isControl + `, ` + isCounted + `,
 	(SELECT count(*) FROM attempts WHERE ticket_id = $1) FROM outbox WHERE id = $1`
 )
 
@@ -97,7 +97,7 @@ var (
 	// together with its head, once no send is in doubt.
 	sqlPruneLetter = []string{
 		`UPDATE attempts SET closed_seq = (SELECT ended_seq + 1 FROM outbox WHERE id = $1) WHERE ticket_id = $1 AND ` + outbox.IsUnknown,
-		`UPDATE outbox SET ` + prune.NoLetter + ` WHERE id = $1 AND ` + outbox.HasLetterData,
+		`UPDATE outbox SET ` + prune.NoLetter + ` WHERE id = $1 AND ` + outbox.HasRequestData,
 		`UPDATE retired_keys SET wire_body = NULL WHERE ticket_id = $1`,
 	}
 )

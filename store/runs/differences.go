@@ -230,7 +230,7 @@ func (tx *Tx) parkDiffering(token string, tickets []outbox.Ticket) (admitted []o
 		return nil, err
 	}
 	for _, t := range tickets {
-		reason, err := outbox.WhyHeld(tx.outbox, t)
+		reason, err := outbox.ReasonHeld(tx.outbox, t)
 		if err != nil {
 			return nil, err
 		}

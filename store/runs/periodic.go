@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"comanda/schema/schedule"
 	"comanda/store/db"
 	"comanda/store/outbox"
 	"comanda/store/outbox/form"
@@ -114,6 +115,19 @@ func (tx *Tx) addSlot(s Schedule, slot time.Time) error {
 		return err
 	}
 	return outbox.PresumeSlotSent(tx.outbox, key, slot)
+}
+
+// NextSlot is the first slot of the schedule after a time, or the zero time.
+func (s Schedule) NextSlot(after time.Time) (time.Time, error) {
+	zone, err := s.Location()
+	if err != nil {
+		return time.Time{}, err
+	}
+	slots, err := schedule.ParseSlots(s.Cron)
+	if err != nil {
+		return time.Time{}, err
+	}
+	return slots.Next(after.In(zone)), nil
 }
 
 // A machine's time zone often has no name, as in a container with a copy of /etc/localtime. So its rules are stored.

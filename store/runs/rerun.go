@@ -17,9 +17,9 @@ import (
 
 // Rerun is what running an ended run again means. The new run has the same input and aggregate, and today's definition.
 type Rerun struct {
-	Workflow  string
-	Key       string // of the new run
-	Objection string // "", or one of unfinished, changed, child, followed, of_order, erased, superseded, no_workflow and rerun_before
+	Workflow string
+	Key      string // of the new run
+	Refusal  string // "", or one of unfinished, changed, child, followed, of_order, erased, superseded, no_workflow and rerun_before
 	// Step is the one that keeps a rerun from keeping what is done. That adds the refusals incomplete, dismissed, step_in_doubt,
 	// twice and nothing_to_do.
 	Step      string
@@ -62,7 +62,7 @@ func (tx *Tx) Rerun(r Run, asOf int64, repeatsDone bool, who string) (Rerun, err
 	if err != nil {
 		return rerun, err
 	}
-	if rerun.Objection != "" {
+	if rerun.Refusal != "" {
 		return rerun, nil
 	}
 	if _, err := tx.outbox.InsertTickets(rerun.ticket); err != nil {
@@ -133,7 +133,7 @@ func (tx *Tx) PreviewRerun(r Run, asOf int64, repeatsDone bool) (Rerun, error) {
 	if err != nil {
 		return rerun, err
 	}
-	if rerun.Objection != "" {
+	if rerun.Refusal != "" {
 		return rerun, nil
 	}
 	if !repeatsDone {
@@ -143,7 +143,7 @@ func (tx *Tx) PreviewRerun(r Run, asOf int64, repeatsDone bool) (Rerun, error) {
 			return rerun, fmt.Errorf("choose what a rerun of run %d keeps: %w", r.ID, err)
 		}
 		if found.refusal != "" {
-			rerun.Objection = found.refusal
+			rerun.Refusal = found.refusal
 			rerun.Step = found.step
 			return rerun, nil
 		}
@@ -258,23 +258,23 @@ func (tx *Tx) checkRerun(r Run, asOf int64) (Rerun, error) {
 	rerun.endKey = form.EndKey(r.chainKey(), string(r.State))
 	switch {
 	case isTaken:
-		rerun.Objection = "rerun_before"
+		rerun.Refusal = "rerun_before"
 	case !r.State.Ended():
-		rerun.Objection = "unfinished"
+		rerun.Refusal = "unfinished"
 	case r.ParentID != 0: // its parent would neither use nor undo it
-		rerun.Objection = "child"
+		rerun.Refusal = "child"
 	case r.NextID != 0: // there would be two chains
-		rerun.Objection = "followed"
+		rerun.Refusal = "followed"
 	case isOfOrder: // it would bypass the gate, and lack the buyer
-		rerun.Objection = "of_order"
+		rerun.Refusal = "of_order"
 	case isErased || t.Payload == "": // the input or the preview would be incomplete
-		rerun.Objection = "erased"
+		rerun.Refusal = "erased"
 	case cancelledBy == byExclusive, dropsRuns && hasLaterRun:
-		rerun.Objection = "superseded"
+		rerun.Refusal = "superseded"
 	case !isDeployed:
-		rerun.Objection = "no_workflow"
+		rerun.Refusal = "no_workflow"
 	case hasChanged:
-		rerun.Objection = "changed"
+		rerun.Refusal = "changed"
 	}
 	return rerun, err
 }

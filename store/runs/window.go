@@ -76,7 +76,7 @@ const sqlCountRelays = `SELECT count(*) FROM relays`
 // windowSize has two tickets for each worker of each process, since a worker claims its next ticket before its last one has ended.
 func (tx *Tx) windowSize(workers int) (int, error) {
 	var relays int
-	err := tx.sql.Glance(func() error {
+	err := tx.sql.AllowStale(func() error {
 		_, err := tx.sql.Find(sqlCountRelays, nil, &relays)
 		return err
 	})

@@ -247,7 +247,7 @@ func (tx *Tx) retryIfLetGo(t outbox.Ticket, a MoneyAction) error {
 	acts := operator.In(tx.outboxTx, actHooks{tx: tx, onlyAnswersBook: true})
 	_, err = acts.Act(t.ID, operator.TicketAction{Do: outbox.ActRetry, SendAgain: outbox.IsRefund(t.EffectType), Who: a.Who, Reason: a.Reason})
 	if conflict, refused := err.(*outbox.Conflict); refused {
-		return &PartRefusal{Code: "in_doubt", Why: conflict.Why}
+		return &PartRefusal{Code: "in_doubt", Why: conflict.Message}
 	}
 	return err
 }

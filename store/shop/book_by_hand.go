@@ -195,7 +195,7 @@ func (tx *Tx) leaveRecordToPerson(t outbox.Ticket, paid book.HandPayment) error 
 	}
 	if t.Status == outbox.StatusReview { // the return's goods would wait for as long as the ticket is open
 		tx.touch(t.AggregateID)
-		if err := tx.discard(t, t.Why()); err != nil {
+		if err := tx.discard(t, t.Reason()); err != nil {
 			return err
 		}
 	}

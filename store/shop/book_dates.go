@@ -13,7 +13,7 @@ import (
 // wallBoot stands for the boot on a machine without a boot clock, where only the wall clock can measure a duration.
 const wallBoot = "wall"
 
-// uptime is that of the transaction's frozen Now, since every run of a draft must write the same rows.
+// uptime is that of the transaction's frozen Now, since every run of an optimistic transaction must write the same rows.
 func (tx *Tx) uptime() book.Uptime {
 	boot, offset := tx.sql.ClockOffset()
 	if boot == "" {

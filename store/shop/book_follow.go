@@ -194,7 +194,7 @@ func (b *OrderBook) inDoubt(key string) bool {
 // reason to hold back the receipt of that very refund.
 const isInCode = `+effect_type NOT IN (SELECT name FROM targets)`
 
-// By outbox_order_id and remarks_order. The gate stops no movement that follows the shop, and a draft does not know its id.
+// By outbox_order_id and remarks_order. The gate stops no movement that follows the shop, and an optimistic transaction does not know its id.
 const sqlWaitingGoods = `SELECT ` + outbox.TicketColumns + ` FROM outbox WHERE aggregate_id = $1 AND +status = 'pending' AND NOT ` + outbox.IsRefundType + `
 	AND +effect_type <> '` + outbox.Record + `' AND ` + isInCode + `
 	AND NOT EXISTS (` + sqlHasFollowed + ` AND effect_key = outbox.idempotency_key)`

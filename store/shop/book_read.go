@@ -180,8 +180,8 @@ func (tx *Tx) readBookRows(q bookQueries, all map[string]*OrderBook, args []any)
 	return tx.Together(reads...)
 }
 
-// askAhead is for a draft that has just booked refunds of these orders, and so far only guesses that they have no books. It
-// makes the reads that will follow, and drops their results. A later rehearsal for them would repeat all the draft's writes.
+// askAhead is for an optimistic transaction that has just booked refunds of these orders, and so far only guesses that they have no books. It
+// makes the reads that will follow, and drops their results. A later rehearsal for them would repeat all the optimistic transaction's writes.
 func (tx *Tx) askAhead(q bookQueries, orderIDs []string) error {
 	if tx.refunded == nil || !tx.sql.Guessing() {
 		return nil

@@ -173,7 +173,7 @@ func (tx *Tx) bookTickets(state book.Progress, ids ...int64) error {
 	if err := tx.write(u); err != nil {
 		return err
 	}
-	return tx.touchPaidByAny(payments) // after the write, so that a draft asks this in the same round trip as the books
+	return tx.touchPaidByAny(payments) // after the write, so that an optimistic transaction asks this in the same round trip as the books
 }
 
 // isBooked reports whether the book has a ticket's movement already.

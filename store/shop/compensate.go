@@ -65,7 +65,7 @@ func (tx *Tx) takeBack(rejected outbox.Ticket, why outbox.Reason) error {
 		return err
 	}
 	line := outbox.OperatorAction{Who: "relay", Code: outbox.LogOnOrder, Action: "order compensating", Subject: orderID,
-		Detail: rejected.Key + " was rejected: " + why.Detail, Args: outbox.Says("line_rejected", "ticket", Digits(rejected.ID)), WasWhy: why}
+		Detail: rejected.Key + " was rejected: " + why.Detail, Args: outbox.Says("line_rejected", "ticket", Digits(rejected.ID)), WasReason: why}
 	if err := tx.LogAct(line); err != nil {
 		return err
 	}

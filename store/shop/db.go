@@ -61,7 +61,7 @@ type Tx struct {
 	touched []string // orders whose book has changed, and was not followed yet
 	batch   *preload // nil outside a batch
 
-	refunded map[string]string // in a draft: the payments of the orders whose refunds it has booked; see askAhead
+	refunded map[string]string // in an optimistic transaction: the payments of the orders whose refunds it has booked; see askAhead
 }
 
 // In returns the shop's side of a transaction. There is one, which the hooks share. The outbox must be that of a shop.

@@ -154,7 +154,7 @@ func (tx *Tx) insertDelivery(d Delivery) (fresh bool, err error) {
 	return true, err
 }
 
-// DeliveryID returns the id of the source's delivery with this digest, or 0. A draft must not ask for one that it has added.
+// DeliveryID returns the id of the source's delivery with this digest, or 0. An optimistic transaction must not ask for one that it has added.
 func (tx *Tx) DeliveryID(source string, digest []byte) (id int64, err error) {
 	_, err = tx.sql.Find(sqlDeliveryID, []any{source, digest}, &id)
 	return id, err

@@ -231,7 +231,7 @@ const (
 	IsHandover = `substr(idempotency_key, length(effect_type) + 1, 7) = ':order.'`
 	// By outbox_order_id.
 	sqlOpenHandovers = `SELECT ` + outbox.TicketColumns + ` FROM outbox WHERE aggregate_id = $1 AND ` + IsHandover + ` AND ` + outbox.IsUnfinished + ` ORDER BY id`
-	// Without ids, since a draft does not know those of its own tickets.
+	// Without ids, since an optimistic transaction does not know those of its own tickets.
 	sqlWaitingHandovers = `SELECT effect_type, idempotency_key FROM outbox WHERE aggregate_id = $1 AND ` + IsHandover + ` AND +status = 'pending' ORDER BY id`
 )
 

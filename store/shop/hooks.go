@@ -70,7 +70,7 @@ func (h hooks) Failed(ticket int64) error {
 	return h.tx.rulesOnFailed(ticket)
 }
 
-func (h hooks) Buried(ticket int64, orderID string) error {
+func (h hooks) MarkedDead(ticket int64, orderID string) error {
 	if err := h.tx.touchTicket(ticket); err != nil { // another refund may have waited for this one's answer
 		return err
 	}

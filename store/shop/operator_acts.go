@@ -48,7 +48,7 @@ func (h actHooks) Check(t outbox.Ticket, a operator.TicketAction, conflict *outb
 	if conflict == nil && paysByHand {
 		err := RefuseIfMoneyIsLost(h.tx, t.AggregateID)
 		if lost, isRefused := errors.AsType[*PartRefusal](err); isRefused {
-			return &outbox.Conflict{State: t.Status, Objection: outbox.MoneyIsLost, Why: fmt.Sprintf("ticket %d is not settled, since %s", t.ID, lost.Why)}
+			return &outbox.Conflict{State: t.Status, Refusal: outbox.MoneyIsLost, Message: fmt.Sprintf("ticket %d is not settled, since %s", t.ID, lost.Why)}
 		}
 		if err != nil {
 			return err
@@ -57,7 +57,7 @@ func (h actHooks) Check(t outbox.Ticket, a operator.TicketAction, conflict *outb
 	if conflict == nil {
 		return checkWay(a.Way, "")
 	}
-	if conflict.Objection != outbox.HasQuestion {
+	if conflict.Refusal != outbox.HasQuestion {
 		return nil
 	}
 	epoch, err := h.tx.Epoch()
@@ -68,7 +68,7 @@ func (h actHooks) Check(t outbox.Ticket, a operator.TicketAction, conflict *outb
 		return nil
 	}
 	warning, err := h.tx.warningOfGap(t)
-	conflict.Why += warning
+	conflict.Message += warning
 	return err
 }
 

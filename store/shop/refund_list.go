@@ -34,10 +34,10 @@ type Listing struct {
 // Understood reports whether no row can be missing for a fault of the list. Another program's Lister sets or clears Unusable alone.
 func (l Listing) Understood() bool { return l.Unusable == "" }
 
-// Why is Unusable with its cause.
-func (l Listing) Why() outbox.Reason {
+// Reason is Unusable with its cause.
+func (l Listing) Reason() outbox.Reason {
 	said := outbox.UnlessRewritten(outbox.Reason{Detail: l.Unusable, Cause: l.Cause}, l.caused)
-	return outbox.Reply{}.Saying(said).Why()
+	return outbox.Reply{}.Saying(said).Reason()
 }
 
 // Saying returns the listing with another Unusable and cause.

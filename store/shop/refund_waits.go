@@ -171,7 +171,7 @@ type listener struct {
 }
 
 const (
-	// It names no ticket, so a draft asks it once for a whole batch.
+	// It names no ticket, so an optimistic transaction asks it once for a whole batch.
 	sqlListeners     = `SELECT name, seen_at, list_state, list_at, records, pull_error <> '', by_list = 1 OR missed_webhooks >= $1 FROM sources ORDER BY name`
 	sqlTicketCreated = `SELECT created_at FROM outbox WHERE id = $1`
 )

@@ -67,14 +67,14 @@ func (tx *Tx) gateOfGap(t outbox.Ticket) (outbox.Reason, error) {
 		return outbox.Reason{}, err
 	}
 	if mayRepeatPart {
-		return outbox.WordedFor(epoch.Promoted, whyPartAfterGap), nil
+		return outbox.RephrasedFor(epoch.Promoted, whyPartAfterGap), nil
 	}
 	held, err := tx.sql.Find(sqlHeld, []any{t.ID}, new(int64))
 	if err != nil {
 		return outbox.Reason{}, err
 	}
 	if held {
-		return outbox.WordedFor(epoch.Promoted, whyAwaitsCatchUp), nil
+		return outbox.RephrasedFor(epoch.Promoted, whyAwaitsCatchUp), nil
 	}
 	return outbox.Reason{}, nil
 }
@@ -98,7 +98,7 @@ func (tx *Tx) warningOfGap(t outbox.Ticket) (string, error) {
 	}
 	warning := outbox.Reason{Detail: " (this file was restored: check too that the refund was not paid another way or given up since the backup)"}
 	promoted := why.Cause.Args.Get(outbox.ArgPromoted) != ""
-	return outbox.WordedFor(promoted, warning).Detail, nil
+	return outbox.RephrasedFor(promoted, warning).Detail, nil
 }
 
 // stopForGap ends the claim of a refund that gateOfGap has refused. A person may have released it since.

@@ -24,7 +24,7 @@ var ruled = map[string]string{outbox.TicketIssueRefund: outbox.LedgerRefund, out
 const sqlSeqOfKey = `SELECT seq FROM outbox WHERE idempotency_key = $1`
 
 // rulesOnDecided applies the rules to those of the tickets that are new: their sequence number is first or later. It does
-// without their ids, which a draft does not know.
+// without their ids, which an optimistic transaction does not know.
 func (tx *Tx) rulesOnDecided(tickets []outbox.NewTicket, first int64) error {
 	rules, err := tx.rulesAt(stageDecided)
 	if err != nil {
@@ -83,7 +83,7 @@ func (tx *Tx) applyRules(stage string, ids ...int64) error {
 	return tx.addRuleTickets(rules, stage, causes)
 }
 
-// addRuleTickets reads for all causes before it writes for any, so that a draft needs no round trip for each.
+// addRuleTickets reads for all causes before it writes for any, so that an optimistic transaction needs no round trip for each.
 func (tx *Tx) addRuleTickets(rules []Rule, stage string, causes []outbox.Ticket) error {
 	var tickets []outbox.NewTicket
 	for _, cause := range causes {

@@ -190,7 +190,7 @@ func (tx *Tx) sendBack(key string, w wayBack) error {
 	if w.ask.Cause.Code == "" && !can {
 		w.ask = whyNoRelease
 	}
-	if !w.byRefund && w.ask.Cause.Code == "" { // so an ordinary release goes as a draft, which can't read its id
+	if !w.byRefund && w.ask.Cause.Code == "" { // so an ordinary release goes as an optimistic transaction, which can't read its id
 		return nil
 	}
 	t, _, err := outbox.TicketByKey(tx.outboxTx, key)

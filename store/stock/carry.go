@@ -18,7 +18,7 @@ type Goods struct {
 }
 
 // Carried moves the stock of the articles that tickets name, teaches these their vendors' ids, and records the lines that
-// name none. It reads for all tickets first, so that a draft needs no round trip for each.
+// name none. It reads for all tickets first, so that an optimistic transaction needs no round trip for each.
 func Carried(tx *Tx, all []Goods) error {
 	var distinct []Goods
 	places := map[lineOfOrder]int{}

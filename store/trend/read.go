@@ -77,11 +77,11 @@ func (tx *Tx) OutageResponse(t outbox.Target) (outbox.Attempt, error) {
 		db.CollectInto(&fresh, tx.sql, sqlJustEnded, []any{t.Name}, outbox.ScanAttempt),
 		func() (err error) { counted, err = tx.LatestFailures(t.Name); return err })
 	for _, a := range append(fresh, counted...) {
-		wasGivenBack := a.Why().Cause.Args.Get("kind") == "prefetched"
+		wasGivenBack := a.Reason().Cause.Args.Get("kind") == "prefetched"
 		if wasGivenBack {
 			continue
 		}
-		if a.HTTPStatus >= 400 || a.Why().Cause.IsTooSlow() { // a captive portal responds with a 200 or a redirect
+		if a.HTTPStatus >= 400 || a.Reason().Cause.IsTooSlow() { // a captive portal responds with a 200 or a redirect
 			return a, err
 		}
 		break

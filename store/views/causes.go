@@ -54,14 +54,14 @@ func (t OpenTicket) alike() OpenTicket {
 	if _, is := till.NumberOf(t.OrderID); is {
 		sale = till.OrderPrefix
 	}
-	return OpenTicket{OrderID: sale, Status: t.Status, EffectType: t.EffectType, Detail: commonWords(t.Why()), InDoubt: t.InDoubt, Happened: t.Happened, TakenBack: t.TakenBack,
+	return OpenTicket{OrderID: sale, Status: t.Status, EffectType: t.EffectType, Detail: commonWords(t.Reason()), InDoubt: t.InDoubt, Happened: t.Happened, TakenBack: t.TakenBack,
 		Asked: t.Asked, stopped: t.stopped, cause: outbox.Cause{Code: t.cause.Code}}
 }
 
 // commonWords is what tells two tickets of one cause apart, such as a target's answer. Where there are no arguments to
 // hold that, the sentence does.
 func commonWords(why outbox.Reason) string {
-	if why.OnlyInWords() {
+	if why.OnlyInDetail() {
 		return common(why.Detail)
 	}
 	var words strings.Builder

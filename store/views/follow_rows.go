@@ -58,7 +58,7 @@ func (f *Follower) addedRows(ctx context.Context, to int64) (all []found, err er
 
 const sqlAttemptsSince = `SELECT id, seq FROM attempts WHERE ticket_id IN (SELECT value FROM json_each($1)) AND +seq > $2`
 
-// addedAttempts returns the sequence numbers of the new attempts, by id. A draft draws its id before it has the lock, so
+// addedAttempts returns the sequence numbers of the new attempts, by id. An optimistic transaction draws its id before it has the lock, so
 // that may lie below those that are told. Its ticket is watched.
 func (f *Follower) addedAttempts(ctx context.Context) (map[int64]int64, error) {
 	seqs := map[int64]int64{}

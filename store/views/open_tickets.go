@@ -50,8 +50,8 @@ func (t OpenTicket) OfOrder() bool { return t.decided || !outbox.IsOwnEffect(t.E
 // Stopped reports whether the order's book keeps the ticket from leaving, so that its effect may not be owed.
 func (t OpenTicket) Stopped() bool { return t.stopped }
 
-// Why is the detail of a ticket that is dead or in review, with its cause.
-func (t OpenTicket) Why() outbox.Reason { return outbox.Reason{Detail: t.Detail, Cause: t.cause} }
+// Reason is the detail of a ticket that is dead or in review, with its cause.
+func (t OpenTicket) Reason() outbox.Reason { return outbox.Reason{Detail: t.Detail, Cause: t.cause} }
 
 // MostOpen is how many tickets of one type and state are read, so that a page's cost does not grow with a backlog.
 const MostOpen = 1000

@@ -269,7 +269,7 @@ func (tx *Tx) troublesOf(t outbox.Target, response outbox.Attempt) (all health.L
 		}
 		var slow string
 		hasLasted := longAgo(*t.OfflineSince)
-		if response.Why().Cause.IsTooSlow() { // its ticket waits, so the service may have recovered since that send
+		if response.Reason().Cause.IsTooSlow() { // its ticket waits, so the service may have recovered since that send
 			slow = "yes"
 			hasLasted = hasLasted && response.BegunAt-*t.OfflineSince > outbox.LongUnreachable.Milliseconds()
 		}

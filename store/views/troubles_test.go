@@ -20,8 +20,8 @@ func TestHomeTroublesKeepTheOutboxsWords(t *testing.T) {
 	}
 	for _, how := range []string{outbox.ByRestore, outbox.ByHandCopy, outbox.ByOverwriting, outbox.ByAdoption, outbox.ByFailover, outbox.ByRecovery, outbox.ByLoss, outbox.ByRepair, outbox.ByRepairOfMoney} {
 		e := outbox.Epoch{Number: 1, Cause: how, KnownAt: 1e12, BeganAt: 2e12}
-		if got := Restored(e, false); got.String() != e.Words() || strings.Contains(got.In("es"), how) {
-			t.Errorf("%q and %q, want %q", got, got.In("es"), e.Words())
+		if got := Restored(e, false); got.String() != e.Summary() || strings.Contains(got.In("es"), how) {
+			t.Errorf("%q and %q, want %q", got, got.In("es"), e.Summary())
 		}
 	}
 }

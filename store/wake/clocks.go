@@ -28,28 +28,28 @@ func (now reading) jumped(before reading) bool {
 	return now.wall.Sub(before.wall.Add(passed)).Abs() >= leastJump || now.up-before.up-passed >= leastJump
 }
 
-// glance compares the clocks, and wakes the jobs whose safety net is due. It is also called whenever a job's timer
+// checkClocks compares the clocks, and wakes the jobs whose safety net is due. It is also called whenever a job's timer
 // fires, so that beside a job with a short schedule it costs no wake-up of its own.
-func (r *Runner) glance() { r.glanceAt(false) }
+func (r *Runner) checkClocks() { r.glanceAt(false) }
 
 func (r *Runner) glanceAt(hasJumped bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	if r.glancer == nil {
+	if r.clockTimer == nil {
 		return
 	}
-	now, every := r.readClocks(), r.Stretch(GlanceEvery)
+	now, every := r.readClocks(), r.Stretch(ClockCheckEvery)
 	jumped, due := hasJumped || now.jumped(r.clocks), now.timers.Sub(r.glanced) > every/2
 	r.clocks = now
 	if due {
 		r.glanced = now.timers
-		r.glancer.Reset(every)
+		r.clockTimer.Reset(every)
 	}
 	for _, s := range r.sleepers {
 		if jumped {
 			s.raise(Clock)
 		}
-		if due && (s.Glance || s.unrunFor() >= r.Stretch(LookEvery)) {
+		if due && (s.AtClockChecks || s.unrunFor() >= r.Stretch(LookEvery)) {
 			s.raise(Look)
 		}
 	}

@@ -4,7 +4,7 @@
 //   - A commit wakes a job after the job's own delay, so one run serves a rush: TestCommitsAreGathered.
 //   - A wake-up during a run is not lost: TestCommitDuringARun.
 //   - A job that nothing wakes still runs once in LookEvery: TestSafetyLook.
-//   - A wall clock that is set, or a machine that has slept, wakes every job within GlanceEvery: TestClocksWakeEveryJob.
+//   - A wall clock that is set, or a machine that has slept, wakes every job within ClockCheckEvery: TestClocksWakeEveryJob.
 //   - Options.Idle stretches the safety nets, and neither a due time nor a wake-up: TestIdleStretchesOnlySafetyNets.
 package wake
 
@@ -12,9 +12,9 @@ import "time"
 
 // The two safety nets.
 const (
-	// GlanceEvery is the longest time between two readings of the clocks. Go's timers stop while the machine sleeps, and
+	// ClockCheckEvery is the longest time between two readings of the clocks. Go's timers stop while the machine sleeps, and
 	// miss a step of the wall clock.
-	GlanceEvery = 15 * time.Second
+	ClockCheckEvery = 15 * time.Second
 	// LookEvery is the longest sleep of a job, for changes that nothing has reported.
 	LookEvery = 5 * time.Minute
 )

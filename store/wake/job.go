@@ -9,12 +9,12 @@ import (
 type Job struct {
 	Do func(ctx context.Context, why Cause) Next
 
-	After  time.Duration   // delay of the first run
-	Own    time.Duration   // how soon the job runs after Runner.Changed; 0 means that this does not wake it
-	Others time.Duration   // the same for a commit of another process; without a listener the job polls at this pace
-	Bell   <-chan struct{} // a signal runs the job at once
-	Files  []string        // a change of one runs the job; where they can't be watched, it polls each second
-	Glance bool            // it also runs at every glance at the clocks, so it must not read the database
+	After         time.Duration   // delay of the first run
+	Own           time.Duration   // how soon the job runs after Runner.Changed; 0 means that this does not wake it
+	Others        time.Duration   // the same for a commit of another process; without a listener the job polls at this pace
+	Bell          <-chan struct{} // a signal runs the job at once
+	Files         []string        // a change of one runs the job; where they can't be watched, it polls each second
+	AtClockChecks bool            // it also runs at every glance at the clocks, so it must not read the database
 
 	// Recover is told of a panic or a runtime.Goexit in Do, which starts again a second later. With nil a panic ends the
 	// process.

@@ -23,12 +23,12 @@ type Runner struct {
 	bootMS    int64 // at born
 	listeners atomic.Int32
 
-	mu       sync.Mutex
-	sleepers []*sleeper
-	glancer  *time.Timer // nil without a job
-	glanced  time.Time
-	clocks   reading
-	files    *fileWatch
+	mu         sync.Mutex
+	sleepers   []*sleeper
+	clockTimer *time.Timer // nil without a job
+	glanced    time.Time
+	clocks     reading
+	files      *fileWatch
 }
 
 // New returns a Runner. It starts nothing.
@@ -82,9 +82,9 @@ func (r *Runner) join(s *sleeper) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.sleepers = append(r.sleepers, s)
-	if r.glancer == nil {
+	if r.clockTimer == nil {
 		r.glanced, r.clocks = time.Now(), r.readClocks()
-		r.glancer = time.AfterFunc(r.Stretch(GlanceEvery), r.glance)
+		r.clockTimer = time.AfterFunc(r.Stretch(ClockCheckEvery), r.checkClocks)
 	}
 }
 
@@ -92,9 +92,9 @@ func (r *Runner) leave(s *sleeper) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.sleepers = slices.DeleteFunc(r.sleepers, func(other *sleeper) bool { return other == s }); len(r.sleepers) == 0 {
-		r.glancer.Stop()
+		r.clockTimer.Stop()
 		r.files.close()
-		r.glancer, r.files = nil, nil
+		r.clockTimer, r.files = nil, nil
 	}
 }
 

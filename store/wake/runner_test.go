@@ -89,8 +89,8 @@ func TestCommitDuringARun(t *testing.T) {
 func TestSafetyLook(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := New(Options{})
-		asleep, glancing := record(t, r, Job{}, Asleep()), record(t, r, Job{Glance: true}, Asleep())
-		glancing.want(2*GlanceEvery, GlanceEvery, 2*GlanceEvery)
+		asleep, glancing := record(t, r, Job{}, Asleep()), record(t, r, Job{AtClockChecks: true}, Asleep())
+		glancing.want(2*ClockCheckEvery, ClockCheckEvery, 2*ClockCheckEvery)
 		asleep.want(2*LookEvery, LookEvery, 2*LookEvery)
 	})
 }
@@ -99,7 +99,7 @@ func TestGlanceSharesAWakeUp(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := New(Options{})
 		record(t, r, Job{}, In(10*sec))
-		record(t, r, Job{Glance: true}, Asleep()).want(35*sec, 10*sec, 20*sec, 30*sec)
+		record(t, r, Job{AtClockChecks: true}, Asleep()).want(35*sec, 10*sec, 20*sec, 30*sec)
 	})
 }
 
@@ -137,9 +137,9 @@ func TestClocksWakeEveryJob(t *testing.T) {
 					Boot: func() (string, int64) { return "boot", time.Now().UnixMilli() + by.boot.Milliseconds()*times.Load() },
 				})
 				job := record(t, r, Job{}, Pause(time.Hour))
-				job.want(GlanceEvery + sec)
+				job.want(ClockCheckEvery + sec)
 				times.Add(1)
-				job.want(4*GlanceEvery, 2*GlanceEvery)
+				job.want(4*ClockCheckEvery, 2*ClockCheckEvery)
 			})
 		})
 	}
@@ -148,7 +148,7 @@ func TestClocksWakeEveryJob(t *testing.T) {
 func TestIdleStretchesOnlySafetyNets(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		r := New(Options{Idle: time.Hour})
-		for _, job := range []*runs{record(t, r, Job{}, Poll(sec)), record(t, r, Job{Others: sec}, Asleep()), record(t, r, Job{Glance: true}, Asleep()),
+		for _, job := range []*runs{record(t, r, Job{}, Poll(sec)), record(t, r, Job{Others: sec}, Asleep()), record(t, r, Job{AtClockChecks: true}, Asleep()),
 			record(t, r, Job{Files: []string{"secret"}}, Asleep()), record(t, r, Job{}, Asleep())} {
 			defer job.want(0)
 		}

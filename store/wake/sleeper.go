@@ -135,7 +135,7 @@ func (s *sleeper) sleep(ctx context.Context, timer *time.Timer, next Next, watch
 			return Rung
 		case <-s.signal:
 		case <-timer.C:
-			s.runner.glance()
+			s.runner.checkClocks()
 		}
 	}
 }

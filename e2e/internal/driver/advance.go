@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	"comanda/relay"
 	"comanda/store/outbox"
 	"comanda/store/runs"
 )
@@ -124,7 +123,7 @@ func (d *Driver) nextSlots(ctx context.Context, now time.Time) (slots []time.Tim
 		return nil, err
 	}
 	for _, s := range schedules {
-		slot, err := relay.NextSlot(s, now)
+		slot, err := s.NextSlot(now)
 		if err != nil {
 			return nil, fmt.Errorf("read the schedule of %s: %w", s.Name, err)
 		}

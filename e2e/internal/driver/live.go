@@ -99,7 +99,7 @@ func (d *Driver) BusiestSchedule(ctx context.Context, within time.Duration, most
 	for _, s := range schedules {
 		count := 0
 		for slot := now; count <= mostSlots; count++ {
-			slot, err = relay.NextSlot(s, slot)
+			slot, err = s.NextSlot(slot)
 			if err != nil {
 				return "", fmt.Errorf("read the schedule of %s: %w", s.Name, err)
 			}

@@ -34,15 +34,16 @@ import (
 
 const (
 	outbox    = "store/outbox/"
-	coreFiles = outbox + "claim.go " + outbox + "claim_due.go " + outbox + "claim_free.go " + outbox + "claim_outlook.go " + outbox + "claim_scope.go " +
-		outbox + "lease.go " + outbox + "settle.go " + outbox + "setback.go " + outbox + "attempts.go " + outbox + "past.go " + outbox + "evidence.go " +
-		"relay/settle.go relay/lane_rules.go relay/lane_verdict.go"
+	inner     = "relay/internal/"
+	coreFiles = outbox + "claim.go " + outbox + "claim_due.go " + outbox + "claim_scope.go " + outbox + "lease.go " + outbox + "settle.go " +
+		outbox + "write_failures.go " + outbox + "attempts.go " + outbox + "past.go " + outbox + "ledger.go " +
+		inner + "local/settle.go " + inner + "rules/plan.go " + inner + "rules/verdict.go"
 	testFiles = outbox + `* store/takeback* store/clock* store/compensate* store/impossible* store/operator*
-		relay/relay* relay/drain* relay/lane* relay/lookout* relay/setback* relay/guards* relay/repeated* relay/jump*`
+		relay/* relay/internal/lane/* relay/internal/local/* relay/internal/rules/*`
 )
 
 // Every SQL text passes one of these places, as the variable text.
-var sqlPlaces = map[string]string{"store/db/tx.go": "if err := tx.begin(", "store/db/row_statement.go": "texts := TextsOf(text)"}
+var sqlPlaces = map[string]string{"store/db/tx.go": "if err := tx.begin(", "store/db/rows.go": "texts := TextsOf(text)"}
 
 var (
 	only   = flag.String("only", "", "try only the mutants whose description matches")
@@ -146,11 +147,13 @@ func (l *lab) build(files []string) {
 	for name, place := range sqlPlaces {
 		texts[name] = strings.ReplaceAll(string(must(os.ReadFile(name))), place, "text = mutantSQL(text); "+place)
 	}
-	for _, dir := range []string{"store/db", outbox, "relay"} {
+	for _, name := range slices.Collect(maps.Keys(texts)) {
+		dir := filepath.Dir(name)
 		texts[filepath.Join(dir, "mutant.go")] = fmt.Sprintf("package %s%s%#v", filepath.Base(dir), switches, l.texts)
 	}
 	path := must(overlay.Add(l.dir, ".", texts))
-	cmd := exec.Command("go", "test", "-c", "-vet=off", "-overlay", path, "-o", l.dir, "./store", "./"+outbox, "./relay")
+	cmd := exec.Command("go", "test", "-c", "-vet=off", "-overlay", path, "-o", l.dir,
+		"./store", "./"+outbox, "./relay", "./"+inner+"lane", "./"+inner+"local", "./"+inner+"rules")
 	cmd.Stderr = os.Stderr
 	check(cmd.Run())
 }

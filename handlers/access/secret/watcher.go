@@ -38,7 +38,7 @@ type Messages struct {
 // Watch reads the files again when they change, until ctx ends. It runs on the wake.Runner of ctx, if that has one.
 func (w *Watcher) Watch(ctx context.Context, log *slog.Logger) {
 	w.WarnIfOpen(log)
-	wake.From(ctx).Run(ctx, wake.Job{Files: w.Paths, Glance: true, Do: func(context.Context, wake.Cause) wake.Next {
+	wake.From(ctx).Run(ctx, wake.Job{Files: w.Paths, AtClockChecks: true, Do: func(context.Context, wake.Cause) wake.Next {
 		w.Reread(log)
 		if w.failure != "" || len(w.Paths) == 0 {
 			return wake.Poll(time.Second).NotBefore(time.Second)

@@ -20,7 +20,7 @@ import (
 
 // Client makes an effect's requests. Its transport must be wrapped by [Observe].
 type Client interface {
-	Letter(context.Context, outbox.Outgoing) (outbox.Request, error)
+	Request(context.Context, outbox.Outgoing) (outbox.Request, error)
 	Key(outbox.Outgoing) string
 	Send(context.Context, outbox.Request) outbox.Reply
 	Lookup(context.Context, outbox.Outgoing) outbox.Finding

@@ -98,7 +98,7 @@ func (r response) String() string {
 
 func (c *checker) newRequest(ctx context.Context, name, payload string) request {
 	r := request{ticket: c.ticket(name, payload)}
-	r.letter, r.err = c.client.Letter(ctx, r.ticket)
+	r.letter, r.err = c.client.Request(ctx, r.ticket)
 	r.letter.WantsResult = outbox.IsStepKey(r.ticket.EffectKey)
 	r.letter.IsUndo = form.IsUndoKey(r.ticket.EffectKey)
 	if r.err == nil && !slices.Contains(c.keys, r.ticket.Key) {

@@ -279,13 +279,13 @@ func (a Rerun) one(tx *outbox.Tx, id int64, token rerunToken) (rerun checkedReru
 		return rerun, err
 	}
 	switch {
-	case rerun.Objection != "":
+	case rerun.Refusal != "":
 	case a.hasUnreadRows:
-		rerun.Objection = rerunUnread
+		rerun.Refusal = rerunUnread
 	case rerun.HasCancellation && !token.takesCancelled:
-		rerun.Objection = RerunCancelled
+		rerun.Refusal = RerunCancelled
 	case rerun.HasLaterRun && !token.takesLaterRun:
-		rerun.Objection = RerunLaterRun
+		rerun.Refusal = RerunLaterRun
 	case a.Previewed == "":
 		rerun.fault, err = whyEnded(tx, run)
 	default:
@@ -322,7 +322,7 @@ func (r *RerunReport) countFailure(workflow string, fault runs.RunFault) {
 }
 
 func (r *RerunReport) add(id int64, rerun checkedRerun) {
-	one := RerunOne{ID: id, NewKey: rerun.Key, Objection: rerun.Objection, Why: RerunObjections[rerun.Objection], IsInDoubt: rerun.IsInDoubt,
+	one := RerunOne{ID: id, NewKey: rerun.Key, Objection: rerun.Refusal, Why: RerunObjections[rerun.Refusal], IsInDoubt: rerun.IsInDoubt,
 		HasLaterRun: rerun.HasLaterRun, HasCancellation: rerun.HasCancellation, Step: rerun.Step, workflow: rerun.Workflow}
 	if one.Objection != "" {
 		r.Refused = append(r.Refused, one)

@@ -37,7 +37,7 @@ func TestAmendKeepsTheKeyThatSendWrote(t *testing.T) {
 			t.Fatal(err)
 		}
 		o := outbox.Outgoing{Work: outbox.Work{AggregateID: "1", Payload: payload}, Key: "key-7", LedgerType: c.kind}
-		_, err = d.Letter(o, []byte(`{"currency":"MXN"}`))
+		_, err = d.Request(o, []byte(`{"currency":"MXN"}`))
 		isRefused := strings.Contains(fmt.Sprint(err), "amend removes or changes "+c.lost+",")
 		if isRefused != (c.lost != "") || (c.lost == "" && err != nil) {
 			t.Errorf("%s with %s: %v", c.preset, c.amend, err)

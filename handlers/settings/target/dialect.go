@@ -236,13 +236,13 @@ func (d *Dialect) headers() map[string]string {
 	return all
 }
 
-// Letter implements effects.Dialect.
-func (d *Dialect) Letter(o outbox.Outgoing, asked []byte) (outbox.Request, error) {
-	return d.LetterAfter(o, asked, nil)
+// Request implements effects.Dialect.
+func (d *Dialect) Request(o outbox.Outgoing, asked []byte) (outbox.Request, error) {
+	return d.RequestAfter(o, asked, nil)
 }
 
-// LetterAfter implements effects.TwiceAskingDialect.
-func (d *Dialect) LetterAfter(o outbox.Outgoing, asked, also []byte) (l outbox.Request, err error) {
+// RequestAfter implements effects.TwiceAskingDialect.
+func (d *Dialect) RequestAfter(o outbox.Outgoing, asked, also []byte) (l outbox.Request, err error) {
 	defer func() { err = unsent(err) }()
 	if d, err = d.routed(o); err != nil {
 		return l, err

@@ -40,7 +40,7 @@ func TestLettersAndTheirFaults(t *testing.T) {
 			t.Fatal(err)
 		}
 		payload := strings.TrimSuffix(`{"amount":5,"currency":"MXN",`+c.payload, ",") + "}"
-		l, err := d.Letter(outbox.Outgoing{Work: outbox.Work{AggregateID: "A&B", Payload: payload}, Key: "k", LedgerType: "refund", SaleRefs: `{"payment":"of-sale"}`}, nil)
+		l, err := d.Request(outbox.Outgoing{Work: outbox.Work{AggregateID: "A&B", Payload: payload}, Key: "k", LedgerType: "refund", SaleRefs: `{"payment":"of-sale"}`}, nil)
 		if got := strings.TrimPrefix(l.URL, "http://127.0.0.1") + " " + string(l.Body); (err == nil && got != c.want) || (err != nil && !strings.Contains(err.Error(), c.want)) {
 			t.Errorf("%s%s of %s: %q, %v; want %q", c.Path, c.Send, payload, got, err, c.want)
 		}
@@ -88,7 +88,7 @@ func BenchmarkStripeTicket(b *testing.B) {
 		"destination_details":{"card":{"reference_status":"pending","type":"refund"},"type":"card"},"metadata":{"comanda":"k"},"payment_intent":"pi_1","reason":null,"status":"succeeded"}`)
 	for b.Loop() {
 		_, unserved := d.Question(o)
-		_, unmade := d.Letter(o, nil)
+		_, unmade := d.Request(o, nil)
 		if w, err := d.Answer("k", 200, http.Header{"Content-Type": {"application/json"}}, answer); unserved != nil || unmade != nil || w.Is != "done" {
 			b.Fatal(unserved, unmade, w, err)
 		}

@@ -17,7 +17,7 @@ func TestFixedLetterEqualsTheGeneralOne(t *testing.T) {
 				t.Fatal(err)
 			}
 			letterOf := func(payload string) (outbox.Request, error) {
-				return d.Letter(outbox.Outgoing{Work: outbox.Work{AggregateID: "7", Payload: payload}, LedgerType: "mail"}, nil)
+				return d.Request(outbox.Outgoing{Work: outbox.Work{AggregateID: "7", Payload: payload}, LedgerType: "mail"}, nil)
 			}
 			for _, payload := range []string{`{"a":1}`, `{"a":`, `[1]`, "{\"a\":\"\xff\"}"} {
 				got, gotErr := letterOf(payload)

@@ -42,7 +42,7 @@ func TestRequestsOfAnOwnEffect(t *testing.T) {
 		if strings.Contains(c.payload, "private") {
 			ticket.Private = c.payload
 		}
-		l, err := d.Letter(ticket, nil)
+		l, err := d.Request(ticket, nil)
 		if err != nil {
 			if !strings.Contains(err.Error(), c.want) {
 				t.Errorf("%s%s of %s: %v, want %q", c.Path, c.Send, c.payload, err, c.want)

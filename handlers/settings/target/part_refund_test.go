@@ -18,7 +18,7 @@ func TestTableForWholeRefundsCarriesNoPart(t *testing.T) {
 	}
 	for kind, fits := range map[string]bool{outbox.LedgerRefund: true, outbox.LedgerPartRefund: false} {
 		o := outbox.Outgoing{Work: outbox.Work{AggregateID: "O", Payload: shop.RefundPayload("5.00", "MXN")}, Key: "k", LedgerType: kind}
-		if _, err := d.Letter(o, nil); (err == nil) != fits {
+		if _, err := d.Request(o, nil); (err == nil) != fits {
 			t.Errorf("the letter of a %s: %v", kind, err)
 		}
 		if _, err := d.Lookup(o); (err == nil) != fits {
@@ -41,7 +41,7 @@ func TestPresetsCarryAPart(t *testing.T) {
 		if err != nil || unfit != nil {
 			t.Fatal(name, err, unfit)
 		}
-		if l, err := d.Letter(o, []byte(asked)); err != nil || (l.Mapped && !strings.Contains(string(l.Body), "75")) || !d.looksUpByKey() {
+		if l, err := d.Request(o, []byte(asked)); err != nil || (l.Mapped && !strings.Contains(string(l.Body), "75")) || !d.looksUpByKey() {
 			t.Errorf("%s: %s, %v; by key: %t", name, l.Body, err, d.looksUpByKey())
 		}
 	}

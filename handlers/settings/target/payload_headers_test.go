@@ -22,13 +22,13 @@ func TestPayloadHeaders(t *testing.T) {
 		`{"to":{"a":1}}`:                 "X-To is no text",
 		`{"to":"` + strings.Repeat("a", maxPayloadHeaders+1) + `"}`: "X-To is too long",
 	} {
-		l, err := d.Letter(outbox.Outgoing{Work: outbox.Work{Payload: payload}, LedgerType: "mail"}, nil)
+		l, err := d.Request(outbox.Outgoing{Work: outbox.Work{Payload: payload}, LedgerType: "mail"}, nil)
 		if got := fmt.Sprint(l.PayloadHeader, err); !strings.Contains(got, want) {
 			t.Errorf("%.60s gives %.200s, want %s", payload, got, want)
 		}
 	}
 	const private = `{"to":"Ana"}`
-	l, err := d.Letter(outbox.Outgoing{Work: outbox.Work{Payload: private}, Private: private, LedgerType: "mail"}, nil)
+	l, err := d.Request(outbox.Outgoing{Work: outbox.Work{Payload: private}, Private: private, LedgerType: "mail"}, nil)
 	if err != nil || len(l.PayloadHeader) > 0 {
 		t.Errorf("personal data gives %v, %v", l.PayloadHeader, err)
 	}

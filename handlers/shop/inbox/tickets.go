@@ -125,7 +125,7 @@ func (b *Inbox) keepWithTickets(ctx context.Context, s *Source, d shop.Delivery)
 		return err
 	}
 	database := b.director.DB
-	if len(r.parts) > 0 { // they need the id of their batch, which a draft can't read
+	if len(r.parts) > 0 { // they need the id of their batch, which an optimistic transaction can't read
 		err = database.Accept(ctx, keep)
 	} else {
 		err = database.AcceptOptimistic(ctx, r.keys(), keep)

@@ -55,7 +55,7 @@ func (q *quoter) act(a operator.TicketAction) {
 		t, err = shop.Operator(tx).Act(1, a)
 		var refused *outbox.Conflict
 		if errors.As(err, &refused) {
-			q.note("%s refused: %s", a.Do, refused.Objection)
+			q.note("%s refused: %s", a.Do, refused.Refusal)
 			return nil
 		}
 		if err != nil {
@@ -89,7 +89,7 @@ func (q *quoter) cleanUp() {
 		q.note("left: %q %+v", t.Detail, t.Cause)
 	}
 	for _, a := range story.Acts {
-		q.note("left: %q %q %q", a.Detail, a.WasWhy.Detail, a.WasWhy.Cause.Args)
+		q.note("left: %q %q %q", a.Detail, a.WasReason.Detail, a.WasReason.Cause.Args)
 	}
 }
 

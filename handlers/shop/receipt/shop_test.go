@@ -168,7 +168,7 @@ func (s *testShop) send(target string, outcome outbox.Evidence, receipt string) 
 	t, token := s.claim(target)
 	var b outbox.Begun
 	s.do(func(tx *outbox.Tx) (err error) {
-		b, err = tx.BeginAttempt(outbox.Begin{Ticket: t.ID, Token: token, Kind: "send", Target: target, Address: warehouse, Letter: outbox.Request{Key: t.Key + s.keySuffix, Body: []byte("{}")}})
+		b, err = tx.BeginAttempt(outbox.Begin{Ticket: t.ID, Token: token, Kind: "send", Target: target, Address: warehouse, Request: outbox.Request{Key: t.Key + s.keySuffix, Body: []byte("{}")}})
 		if err == nil && (b.Lost || b.Halted) {
 			err = fmt.Errorf("not begun: %+v", b)
 		}

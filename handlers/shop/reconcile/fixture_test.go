@@ -90,7 +90,7 @@ func (s *refundingShop) send(ledgerType, receipt string) {
 	if receipt != "" {
 		how = "remote"
 		s.update(func(tx *outbox.Tx) error {
-			a, err := tx.BeginAttempt(outbox.Begin{Ticket: id, Token: c.Token, Kind: "send", Target: "refund", Address: address, Letter: outbox.Request{Key: "key-" + receipt, Body: []byte("{}")}})
+			a, err := tx.BeginAttempt(outbox.Begin{Ticket: id, Token: c.Token, Kind: "send", Target: "refund", Address: address, Request: outbox.Request{Key: "key-" + receipt, Body: []byte("{}")}})
 			if err != nil {
 				return err
 			}

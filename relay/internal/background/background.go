@@ -1,4 +1,5 @@
-// Package background has what the relay's background jobs share: their bells, their sleeps, a lock, and the backoff after a failed pass.
+// Package background has what the relay's background jobs share: their bells, their sleeps, a lock, a pool of goroutines,
+// a pulse for the watchdog, and the backoff after a failed pass.
 package background
 
 import (

@@ -6,7 +6,7 @@ import (
 )
 
 // Failures tracks consecutive failed passes, mostly caused by the disk. It logs them once, and spaces the retries up to
-// LongestBackoff apart, independently of the schedule.
+// longestBackoff apart, independently of the schedule.
 type Failures struct {
 	Log *slog.Logger
 
@@ -15,8 +15,8 @@ type Failures struct {
 	said     string
 }
 
-// LongestBackoff bounds Failures.Wait.
-const LongestBackoff = 10 * time.Second
+// longestBackoff bounds Failures.Wait.
+const longestBackoff = 10 * time.Second
 
 // Failed records a failed pass.
 func (t *Failures) Failed(err error) {
@@ -45,5 +45,5 @@ func (t *Failures) Wait() time.Duration {
 	if t.failures == 0 {
 		return 0
 	}
-	return min(LongestBackoff, time.Second<<min(t.failures-1, 10))
+	return min(longestBackoff, time.Second<<min(t.failures-1, 10))
 }

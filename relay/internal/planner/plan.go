@@ -127,8 +127,8 @@ func (p *Planner) plan(ctx context.Context, run runs.DueRun, budget workflow.Bud
 }
 
 // setAside leaves a run alone for a while, so that its fault holds up no other.
-func (p *Planner) setAside(run runs.DueRun, why error) {
-	p.opt.Log.Error("the plan of a run could not be made or stored, and is tried again", "run", run.ID, "workflow", run.Workflow(), "error", why)
+func (p *Planner) setAside(run runs.DueRun, cause error) {
+	p.opt.Log.Error("the plan of a run could not be made or stored, and is tried again", "run", run.ID, "workflow", run.Workflow(), "error", cause)
 	p.slow.setAside(run.ID, run.Version)
 }
 

@@ -51,10 +51,10 @@ func New(opt Options, relay Relay) *Planner {
 func (p *Planner) Starts(name string) bool { return slices.Contains(p.opt.Workflows, name) }
 
 // Run makes passes until ctx ends. fell is told of a panic.
-func (p *Planner) Run(ctx context.Context, fell func(error)) {
-	awaitWorkers := p.slow.start(ctx, fell)
+func (p *Planner) Run(ctx context.Context, onPanic func(error)) {
+	awaitWorkers := p.slow.start(ctx, onPanic)
 	defer awaitWorkers()
-	p.opt.DB.Jobs().Run(ctx, wake.Job{Own: background.LookAfter, Others: wake.AtOnce, Bell: p.bell, Recover: fell, Do: p.round})
+	p.opt.DB.Jobs().Run(ctx, wake.Job{Own: background.LookAfter, Others: wake.AtOnce, Bell: p.bell, Recover: onPanic, Do: p.round})
 }
 
 // IsInUse reports whether the database has had a workflow.
@@ -80,8 +80,8 @@ func (p *Planner) SignalsArePending() {
 	}
 }
 
-func (p *Planner) round(ctx context.Context, why wake.Cause) wake.Next {
-	if why.Has(wake.Start) {
+func (p *Planner) round(ctx context.Context, cause wake.Cause) wake.Next {
+	if cause.Has(wake.Start) {
 		p.findOutIfInUse(ctx)
 	}
 	if !p.inUse.Load() {
@@ -101,7 +101,7 @@ func (p *Planner) round(ctx context.Context, why wake.Cause) wake.Next {
 		return background.WhenDue(result.nextIn)
 	}
 	if !result.wasFull {
-		p.pauseDuringBacklog(ctx, gatherFor(time.Since(began)))
+		p.pauseDuringBacklog(ctx, longestPause(time.Since(began)))
 	}
 	return wake.In(0)
 }

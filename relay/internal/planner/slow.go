@@ -67,11 +67,11 @@ func (s *slowPlans) lastLevel() *level { return s.levels[len(s.levels)-1] }
 func (s *slowPlans) fullBudget() workflow.Budget { return s.lastLevel().budget }
 
 // start runs the workers until ctx ends. await returns when they have stopped. fell is told of a panic.
-func (s *slowPlans) start(ctx context.Context, fell func(error)) (await func()) {
+func (s *slowPlans) start(ctx context.Context, onPanic func(error)) (await func()) {
 	var workers sync.WaitGroup
 	for _, l := range s.levels {
 		workers.Go(func() {
-			s.p.opt.DB.Jobs().Run(ctx, wake.Job{Bell: l.bell, Recover: fell, Do: func(ctx context.Context, _ wake.Cause) wake.Next {
+			s.p.opt.DB.Jobs().Run(ctx, wake.Job{Bell: l.bell, Recover: onPanic, Do: func(ctx context.Context, _ wake.Cause) wake.Next {
 				return s.planNext(ctx, l)
 			}})
 		})

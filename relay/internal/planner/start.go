@@ -81,9 +81,9 @@ func (p *Planner) startOrPark(token, name string, t outbox.Ticket, result *Resul
 }
 
 func (p *Planner) park(token string, t outbox.Ticket, refusal error) error {
-	why := outbox.NewReason(refusal.Error(), outbox.CauseEffectFailed, "kind", "error", "answer", refusal.Error())
+	reason := outbox.NewReason(refusal.Error(), outbox.CauseEffectFailed, "kind", "error", "answer", refusal.Error())
 	return p.opt.DB.Update(context.Background(), func(tx *outbox.Tx) error {
-		_, err := tx.ReviewFor(token, t.ID, "failed", why)
+		_, err := tx.ReviewFor(token, t.ID, "failed", reason)
 		return err
 	})
 }
@@ -157,7 +157,7 @@ func (p *Planner) admit(tx *outbox.Tx, token string, t outbox.Ticket, badInput e
 }
 
 func reviewUndecodable(tx *outbox.Tx, token string, t outbox.Ticket, complaint error) error {
-	why := outbox.NewReason(complaint.Error(), outbox.CauseEffectFailed, "kind", "undecodable", "answer", complaint.Error())
-	_, err := tx.ReviewFor(token, t.ID, "undecodable", why)
+	reason := outbox.NewReason(complaint.Error(), outbox.CauseEffectFailed, "kind", "undecodable", "answer", complaint.Error())
+	_, err := tx.ReviewFor(token, t.ID, "undecodable", reason)
 	return err
 }

@@ -14,7 +14,7 @@ import (
 
 const (
 	mostInSet = 128
-	// mostSetBytes bounds a set with several transitions. A larger one could not go as a draft.
+	// mostSetBytes bounds a set with several transitions. A larger one could not go as an optimistic transaction.
 	mostSetBytes = 48 << 10
 )
 
@@ -116,7 +116,7 @@ func (all *sets) close(s *set) {
 	}
 }
 
-// bytes is about what a transition adds to a draft. A step's payload is also in its request.
+// bytes is about what a transition adds to an optimistic transaction. A step's payload is also in its request.
 func (t *transition) bytes() int {
 	bytes := len(t.Plan.Output)
 	if t.Start != nil {

@@ -136,8 +136,8 @@ var ErrClosedByMove = errors.New("closed by `comanda move`")
 // processes that run already.
 func (v Versions) ClosedByMove() bool { return v.Newest < 0 }
 
-// WhyClosed reads the rest of ErrClosedByMove's sentence, in both databases. Only a closed one has this table.
-const WhyClosed = `SELECT sentence FROM move_progress`
+// SQLClosedReason reads the rest of ErrClosedByMove's sentence, in both databases. Only a closed one has this table.
+const SQLClosedReason = `SELECT sentence FROM move_progress`
 
 // RefuseClosed is the refusal of a closed file or database.
 func RefuseClosed(name, reason string) error {
@@ -145,7 +145,7 @@ func RefuseClosed(name, reason string) error {
 }
 
 func (s *Server) refuseClosed(ctx context.Context, c *Conn) error {
-	r, err := c.one(ctx, WhyClosed)
+	r, err := c.one(ctx, SQLClosedReason)
 	if err != nil {
 		return fmt.Errorf("read the state of the move: %w", err)
 	}

@@ -26,7 +26,7 @@ const (
 	Count             // the number of changed rows is read
 	Insert            // Count, for rows that no other order reads; see inSteps
 	Blind             // nothing is read
-	Glance            // its rows are read, and may be outdated at the commit
+	Stale             // its rows are read, and may be outdated at the commit
 	Late              // its rows are read after the commit
 )
 
@@ -122,7 +122,7 @@ func (tx *OptimisticTx) Size() (bytes int) {
 				bytes += len(v)
 			}
 		}
-		if s.use != Glance && !s.byDigest() {
+		if s.use != Stale && !s.byDigest() {
 			bytes += s.result.size()
 		}
 		bytes += 16 * (len(s.Args) + 4)
@@ -176,7 +176,7 @@ func (tx *OptimisticTx) Answer(use Use, text string, args []any) (_ Result, err 
 	} else {
 		s.key = stepKey{text, fmt.Sprintf("%#v", s.Args), tx.writesBefore(s)}
 		s.result, trusted = tx.guesses.read(s.key)
-		trusted = trusted && use != Glance
+		trusted = trusted && use != Stale
 	}
 	if r, known := tx.known[s.key]; known {
 		s.result = r
@@ -223,7 +223,7 @@ func (tx *OptimisticTx) guessWrite(s step) (r Result, trusted bool) {
 // writesBefore is how many of the transaction's writes must run before a read, as far as the names of tables tell. If they
 // tell too little, the server refuses the transaction.
 func (tx *OptimisticTx) writesBefore(s step) int {
-	for n := len(tx.writes); n > 0 && s.use != Glance; n-- {
+	for n := len(tx.writes); n > 0 && s.use != Stale; n-- {
 		if tx.Thorough || s.words[tx.steps[tx.writes[n-1]].table] {
 			return n
 		}

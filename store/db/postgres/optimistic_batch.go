@@ -18,7 +18,7 @@ import (
 // Nothing was written.
 type Refusal struct {
 	error
-	Drafts []*OptimisticTx
+	Txs []*OptimisticTx
 }
 
 func (r Refusal) Unwrap() error { return r.error }
@@ -49,7 +49,7 @@ func (b *batch) blame(results int, err error) error {
 	}
 	r := Refusal{error: err}
 	for _, p := range b.parts[results] {
-		r.Drafts = append(r.Drafts, p.tx)
+		r.Txs = append(r.Txs, p.tx)
 		if r.Overtaken() && p.writes() {
 			p.tx.guesses.distrustWrite(p.Text)
 		}
@@ -197,11 +197,11 @@ const (
 	sqlGiveUp = `INSERT INTO commits (id, seq, token) SELECT id + 1, seq, $3 FROM commits WHERE id = (` + sqlNewest + `) AND NOT EXISTS (` + sqlFind + `)`
 )
 
-// AllowDrafts allows optimistic transactions. It follows a Begin whose versions the caller has accepted.
-func (w *Writer) AllowDrafts() { w.standing = w.found }
+// AllowOptimistic allows optimistic transactions. It follows a Begin whose versions the caller has accepted.
+func (w *Writer) AllowOptimistic() { w.standing = w.found }
 
-// MayDraft reports whether optimistic transactions were allowed on this session, and nothing is known to have changed since.
-func (w *Writer) MayDraft() bool {
+// OptimisticAllowed reports whether optimistic transactions were allowed on this session, and nothing is known to have changed since.
+func (w *Writer) OptimisticAllowed() bool {
 	return w.connected() && w.compared == w.session && w.standing != "" && w.recorded == w.Timeline && !w.Unsettled()
 }
 
@@ -240,9 +240,9 @@ type Committed struct {
 	Admitted int64 // tickets of other programs
 }
 
-// CommitDrafts sends the lock, optimistic transactions that are sure, and COMMIT in one round trip. After an error nothing
+// CommitOptimistic sends the lock, optimistic transactions that are sure, and COMMIT in one round trip. After an error nothing
 // was written, unless its kind is Unknown. It is a Refusal if some of the transactions are at fault.
-func (w *Writer) CommitDrafts(ctx context.Context, txs []*OptimisticTx, counts Counts) (done Committed, err error) {
+func (w *Writer) CommitOptimistic(ctx context.Context, txs []*OptimisticTx, counts Counts) (done Committed, err error) {
 	own := commit{token: rand.Int64(), Counts: counts}
 	c := composer{texts: w.checkedTexts, before: map[*OptimisticTx]int64{}}
 	admits := slices.ContainsFunc(txs, func(tx *OptimisticTx) bool { return tx.Admits })
@@ -388,7 +388,7 @@ func sharing(parts []part) int {
 // addChecked adds one statement for parts that share it.
 func (c *composer) addChecked(parts []part) error {
 	first, own := parts[0], parts
-	if first.use == Glance {
+	if first.use == Stale {
 		return nil
 	} else if !first.writes() {
 		own = parts[:1]

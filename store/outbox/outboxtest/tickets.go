@@ -277,7 +277,7 @@ func Sending[T Tx](t *testing.T, db DB[T]) (outbox.Claim, outbox.Begin) {
 	Put(t, db, outbox.TicketIssueRefund, 1)
 	c := Claim(t, db, outbox.ClaimRequest{Limit: 1, Scope: ScopeOf(t, db, outbox.LedgerRefund), TargetOf: TargetOf})
 	return c, outbox.Begin{Ticket: c.Tickets[0].ID, Token: c.Token, Kind: "send", Target: outbox.LedgerRefund, Address: Gate,
-		Letter: outbox.Request{Key: "k", Body: []byte("first")}}
+		Request: outbox.Request{Key: "k", Body: []byte("first")}}
 }
 
 // Begin writes the row of an attempt.

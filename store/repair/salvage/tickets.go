@@ -76,11 +76,11 @@ func (c *copier) rebuildTickets(ctx context.Context) error {
 	if err := c.discardAgain(ctx, t); err != nil {
 		return err
 	}
-	if _, err := c.exec(ctx, sqlSetDetail, outbox.WhyRowLost.Detail); err != nil {
+	if _, err := c.exec(ctx, sqlSetDetail, outbox.ReasonRowLost.Detail); err != nil {
 		return err
 	}
 	if t.position("cause") >= 0 { // an older file gets its causes from a migration
-		if _, err := c.exec(ctx, sqlSetCause, string(outbox.WhyRowLost.Cause.Code)); err != nil {
+		if _, err := c.exec(ctx, sqlSetCause, string(outbox.ReasonRowLost.Cause.Code)); err != nil {
 			return err
 		}
 	}

@@ -35,7 +35,7 @@ func (c *clocks) ClockError() time.Duration {
 	return c.ahead
 }
 
-// StepClock sets the wall clock forward, or back if d is negative.
+// AwaitClock sets the wall clock forward, or back if d is negative.
 func (c *clocks) StepClock(d time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

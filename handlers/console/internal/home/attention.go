@@ -133,7 +133,7 @@ func (s *attentionSheet) readStuck(v *page.Visit, tx *outbox.Tx) error {
 		if err != nil {
 			return one, err
 		}
-		one.AtLeastOnce = tickets.AtLeastOnceAdvice(v.Lang, target, c.Status, c.Why().Cause)
+		one.AtLeastOnce = tickets.AtLeastOnceAdvice(v.Lang, target, c.Status, c.Reason().Cause)
 		one.Advice, one.Acts, err = allowedRemedy(tx, c, target.Delivery)
 		if err != nil {
 			return one, err
@@ -195,7 +195,7 @@ func allowedRemedy(tx *outbox.Tx, c views.Cause, delivery outbox.DeliveryMode) (
 }
 
 func cancellationAdvice(c views.Cause) string {
-	if c.Why().Cause.Args.Get("kind") == string(workflow.UntakenTooFar) {
+	if c.Reason().Cause.Args.Get("kind") == string(workflow.UntakenTooFar) {
 		return "late_cancellation"
 	}
 	return "untaken_cancellation"
@@ -204,7 +204,7 @@ func cancellationAdvice(c views.Cause) string {
 // remedy returns the advice for a cause, and the acts that can end it.
 func remedy(c views.Cause, delivery outbox.DeliveryMode) (advice string, offered []string) {
 	_, sold := till.NumberOf(c.OrderID)
-	switch word := page.ReasonWord(c.Why(), c.Stopped()); {
+	switch word := page.ReasonWord(c.Reason(), c.Stopped()); {
 	case word == "unknown_type" && c.EffectState == outbox.EffectUntaken:
 		return word, []string{outbox.ActRetry, outbox.ActDiscard}
 	case word == "untaken" && c.EffectType == "comanda.cancel": // no money has come with it

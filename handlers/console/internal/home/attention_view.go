@@ -147,7 +147,7 @@ func newAttentionView(v *page.Visit, s *attentionSheet) attentionView {
 
 func newCauseView(l *page.Language, c stuckCause) causeView {
 	view := causeView{
-		Reason:      l.Reason(c.EffectType, c.Why(), c.Stopped()),
+		Reason:      l.Reason(c.EffectType, c.Reason(), c.Stopped()),
 		Owed:        page.Capitalized(l.Series(orders.OwedClauses(l, "say.stuck.", orders.SumOwed(c.Tickets)))),
 		Since:       c.Tickets[len(c.Tickets)-1].CreatedAt,
 		Lines:       c.Lines,
@@ -155,7 +155,7 @@ func newCauseView(l *page.Language, c stuckCause) causeView {
 		Advice:      l.Say("attention.do."+c.Advice, "Party", l.Party(c.EffectType)),
 		Key:         c.Key(),
 		AtLeastOnce: c.AtLeastOnce,
-		Why:         c.Why(),
+		Why:         c.Reason(),
 	}
 	for i, do := range c.Acts {
 		view.Acts = append(view.Acts, actButton{Do: do, Label: l.Say("attention.act." + do), IsPrimary: i == 0})

@@ -95,7 +95,7 @@ func StuckSteps(v *page.Visit, tx *outbox.Tx, story views.Story, back string) (a
 
 // stuckStep offers a retry only where nothing can have happened, and the shop has not seen to it by itself.
 func stuckStep(v *page.Visit, tx *outbox.Tx, t outbox.Ticket, stopped bool) StuckStep {
-	s := StuckStep{Ticket: t, Why: v.Lang.Reason(t.EffectType, t.Why(), stopped)}
+	s := StuckStep{Ticket: t, Why: v.Lang.Reason(t.EffectType, t.Reason(), stopped)}
 	if !v.MayOperate() {
 		return s
 	}

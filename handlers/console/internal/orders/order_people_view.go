@@ -59,7 +59,7 @@ type twinRow struct {
 func newDecidedView(l *page.Language, p *orderForPeople) *decidedView {
 	view := &decidedView{Facts: newOrderFacts(l, p), Buttons: orderButtons(l, p)}
 	for _, step := range p.Stuck {
-		card := stuckCard{Title: step.Why, Why: step.Ticket.Why(), Step: step}
+		card := stuckCard{Title: step.Why, Why: step.Ticket.Reason(), Step: step}
 		if outbox.IsRefund(step.EffectType) {
 			card.Note = l.Say("order.refund_open")
 		} else if p.Sale != nil {

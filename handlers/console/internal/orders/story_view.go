@@ -166,7 +166,7 @@ func whyDecided(l *page.Language, o *shop.Order) string {
 }
 
 func newStoryTicketRow(l *page.Language, t outbox.Ticket) storyTicketRow {
-	row := storyTicketRow{Ticket: t, Href: fmt.Sprint("/tickets/", t.ID), State: t.State(), Why: l.Why(t.Why()), DueText: "–"}
+	row := storyTicketRow{Ticket: t, Href: fmt.Sprint("/tickets/", t.ID), State: t.State(), Why: l.Why(t.Reason()), DueText: "–"}
 	if t.Status == outbox.StatusPending {
 		row.DueAt = t.DueAt
 		row.DueText = l.Say("ticket.now")

@@ -46,7 +46,7 @@ func (l *Language) loggedDetail(a outbox.OperatorAction) template.HTML {
 		return escaped(l.Say("logged.forgotten")) + l.confirmation(a)
 	}
 	args := a.Args.All()
-	pairs := append(l.arguments(args), "id", escaped(a.WordsAt("id")), "why", l.Why(a.WasWhy))
+	pairs := append(l.arguments(args), "id", escaped(a.TextAt("id")), "why", l.Why(a.WasReason))
 	quoted := outbox.Cause{Args: a.Args}.Last()
 	if last, worded := l.cause(quoted); worded {
 		pairs = append(pairs, "last", last)
@@ -63,10 +63,10 @@ func (l *Language) loggedDetail(a outbox.OperatorAction) template.HTML {
 		return inWords("", a.Detail)
 	}
 	text := template.HTML(said) // the catalogue is ours, and the arguments are escaped
-	if reason := a.WordsAt("reason"); reason != "" {
+	if reason := a.TextAt("reason"); reason != "" {
 		text += "; " + Quote(reason)
 	}
-	if reference := a.WordsAt("reference"); reference != "" {
+	if reference := a.TextAt("reference"); reference != "" {
 		text += " " + escaped(l.Say("logged.reference", "Reference", reference))
 	}
 	return text + l.confirmation(a)

@@ -105,7 +105,7 @@ func answerIn(why outbox.Reason) string {
 		return strings.Join(answers, "; ")
 	}
 	quoting := []outbox.CauseCode{outbox.CauseOther, outbox.CauseUnknown, outbox.CauseStillPending, outbox.CauseNoPlace, outbox.CauseRefusedAlone, outbox.CauseFailed, outbox.CauseFailedLater}
-	if why.OnlyInWords() && slices.Contains(quoting, why.Cause.Code) { // an older release kept them only within its sentence
+	if why.OnlyInDetail() && slices.Contains(quoting, why.Cause.Code) { // an older release kept them only within its sentence
 		return why.Detail
 	}
 	return ""

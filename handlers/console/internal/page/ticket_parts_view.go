@@ -126,7 +126,7 @@ func (l *Language) targetHealth(t acts.Target) targetHealthView {
 		view.State.Label = l.Say("state.breaker_open")
 	}
 	if responds {
-		view.Response = l.Why(t.Response.Why())
+		view.Response = l.Why(t.Response.Reason())
 	}
 	if t.OfflineSince != nil {
 		view.OfflineSince = l.minuteAt(t.OfflineSince)
@@ -139,7 +139,7 @@ func (l *Language) targetHealth(t acts.Target) targetHealthView {
 	}
 	view.PausedSince = l.minuteAt(t.PausedAt)
 	if *t.Paused == "answer" {
-		view.Response = l.Why(t.WhyPaused())
+		view.Response = l.Why(t.PauseReason())
 	} else {
 		view.PersonsReason = t.PausedWhy
 	}

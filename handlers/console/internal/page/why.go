@@ -16,7 +16,7 @@ func (l *Language) Why(w outbox.Reason) template.HTML {
 		return ""
 	}
 	text, worded := l.cause(w.Cause)
-	if worded && !w.OnlyInWords() {
+	if worded && !w.OnlyInDetail() {
 		return text
 	}
 	if w.Cause.Code == outbox.CauseDiscarded {
@@ -114,8 +114,8 @@ func escaped(text string) template.HTML {
 // attemptSays words an attempt's detail from its cause. It is "" where the stored sentence is shown: in English, and for a
 // row that has no cause.
 func (l *Language) attemptSays(a outbox.Attempt) template.HTML {
-	why := a.Why()
-	if l.Code == "en" || why.OnlyInWords() {
+	why := a.Reason()
+	if l.Code == "en" || why.OnlyInDetail() {
 		return ""
 	}
 	return l.Why(why)

@@ -177,7 +177,7 @@ func newTicketView(l *page.Language, t *stepTicket) ticketView {
 	view := ticketView{
 		Link:         new(ticketLink(l, t.TicketID)),
 		Status:       t.Ticket.State(),
-		Why:          l.Why(t.Ticket.Why()),
+		Why:          l.Why(t.Ticket.Reason()),
 		Payload:      newExcerptView(t.Ticket.Payload, href),
 		OmittedBytes: t.Ticket.PayloadOmitted,
 		Attempts:     newAttemptsView(l, t),

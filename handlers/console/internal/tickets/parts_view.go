@@ -56,7 +56,7 @@ func whyOf(l *page.Language, t outbox.Ticket) template.HTML {
 	if t.Detail == "" {
 		return ""
 	}
-	return l.Why(t.Why())
+	return l.Why(t.Reason())
 }
 
 // orZero reads a column that may be NULL.

@@ -24,10 +24,8 @@ func (c *Pages) readSchedules(tx *outbox.Tx) (rows []scheduleRow, err error) {
 			row.Last = last.UnixMilli()
 			row.LastHref = "/search?" + string(page.QueryWith("q", key))
 		}
-		if c.NextSlot != nil {
-			next, _ := c.NextSlot(s, time.UnixMilli(max(tx.Now(), s.ServedAt))) // the relay reports a schedule that it can't read
-			row.Next = next.UnixMilli()
-		}
+		next, _ := s.NextSlot(time.UnixMilli(max(tx.Now(), s.ServedAt))) // the relay reports a schedule that it can't read
+		row.Next = next.UnixMilli()
 		rows = append(rows, row)
 	}
 	return rows, err

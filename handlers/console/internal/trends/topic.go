@@ -2,12 +2,10 @@ package trends
 
 import (
 	"embed"
-	"time"
 
 	"comanda/handlers/access"
 	"comanda/handlers/console/internal/page"
 	runpages "comanda/handlers/console/internal/runs"
-	"comanda/store/runs"
 )
 
 //go:embed templates words static
@@ -19,7 +17,6 @@ var Topic = &page.Topic{Name: "trends", Files: files, Imports: []*page.Topic{run
 // Pages has what these pages need. console.Options documents the fields of the same name.
 type Pages struct {
 	*page.Site
-	NextSlot func(runs.Schedule, time.Time) (time.Time, error)
 }
 
 // Routes lists the pages with their access levels.
