@@ -144,7 +144,7 @@ func (env Env) program() cli.Program {
 		Stdin: env.Stdin, Stdout: env.Stdout, Stderr: env.Stderr, Environ: env.commandEnviron(), Terminal: env.process != nil && env.process.stdoutShown,
 		Disk: env.Disk, Dial: env.Dial, Machine: env.Machine, OwnsProcess: env.process != nil,
 		Version: build.Read(db.EngineVersion), Graph: env.graph, CheckWorkflows: env.checkWorkflows, TargetNames: env.Effects.Targets(), LedgerTypes: env.Effects.LedgerTypes(),
-		Preview: env.preview, Try: env.try, Connect: env.connect, TrySource: env.trySource, Serve: env.serve, Relay: env.relay,
+		Preview: env.preview, Try: env.try, Connect: env.connect, CheckFunctions: env.CheckFunctions, TrySource: env.trySource, Serve: env.serve, Relay: env.relay,
 		Demo: under(env, env.Lab.Demo), Prove: under(env, env.Lab.Prove), Drill: under(env, env.Lab.Drill), World: under(env, env.Lab.World),
 		CheckAddress: effects.CheckAddress, Deployed: env.deployed, TryWorkflow: under(env, env.Lab.Try), Dev: under(env, env.Lab.Dev),
 	}

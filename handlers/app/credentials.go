@@ -37,7 +37,7 @@ type tokenSource struct {
 func renew(client *effects.TargetConfig, t settings.TargetConfig, network *effects.Network) *credential {
 	c := &credential{now: network.Now, changed: make(chan struct{}, 1), presents: t.Presents()}
 	c.inForce.Store(&tokenSource{t, client.Tokens})
-	if t.Signer != nil {
+	if t.Signer.HasFile() {
 		t.Signer.OnChange(c.noteChange)
 	}
 	setting := "token-file"
@@ -106,7 +106,9 @@ func (c *credential) Credential() string {
 func (c *credential) Changed() <-chan struct{} { return c.changed }
 
 // hasFiles reports whether there is anything to watch.
-func (c *credential) hasFiles() bool { return c.file != nil || c.inForce.Load().target.Signer != nil }
+func (c *credential) hasFiles() bool {
+	return c.file != nil || c.inForce.Load().target.Signer.HasFile()
+}
 
 // watch reads the files again when they change, until ctx ends.
 func (c *credential) watch(ctx context.Context, log *slog.Logger) {
@@ -116,7 +118,7 @@ func (c *credential) watch(ctx context.Context, log *slog.Logger) {
 		running.Go(func() { c.file.Watch(ctx, log) })
 	}
 	signer := c.inForce.Load().target.Signer
-	if signer != nil {
+	if signer.HasFile() {
 		signer.Watch(ctx, log)
 	}
 }
@@ -127,7 +129,7 @@ func (c *credential) troubles() (all health.List) {
 		all = c.file.Problems()
 	}
 	t := c.inForce.Load().target
-	if t.Signer == nil {
+	if !t.Signer.HasFile() {
 		return all
 	}
 	stale := t.Signer.Problems()

@@ -3,6 +3,7 @@ package cli
 import (
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -167,8 +168,19 @@ func notesOn(t settings.TargetConfig) (all []string) {
 	if c.TokenEnv != "" {
 		all = append(all, "its token comes from the environment variable "+c.TokenEnv)
 	}
+	if c.SecretEnv != "" {
+		all = append(all, "its secret comes from the environment variable "+c.SecretEnv)
+	}
 	if t.Effect && strings.Contains(t.URL, "{order_id}") {
 		all = append(all, "{order_id} in its address is the ticket's aggregate; the payload's member is {.order_id}")
+	}
+	protocol := config.ProtocolKeys(t.Name)
+	for _, key := range slices.Sorted(maps.Keys(t.FromApp)) {
+		shown := shownDefault(key, t.FromApp[key])
+		if reflect.DeepEqual(t.FromApp[key], protocol[key]) { // which has no secret
+			shown = strings.TrimPrefix(fmt.Sprint(protocol[key]), "map")
+		}
+		all = append(all, "from [app]: "+key+" = "+shown)
 	}
 	for _, key := range slices.Sorted(maps.Keys(t.Inherited)) {
 		all = append(all, "from [effect-defaults]: "+key+" = "+shownDefault(key, t.Inherited[key]))
@@ -206,11 +218,11 @@ func notesOn(t settings.TargetConfig) (all []string) {
 	return append(all, steps+" a person")
 }
 
-// shownDefault is a value of [effect-defaults]. Addresses, headers and the bodies of requests may hold a secret.
+// shownDefault is a value of [effect-defaults] or [app]. Addresses, headers and the bodies of requests may hold a secret.
 func shownDefault(key string, value any) string {
 	_, isTable := value.(map[string]any)
 	buildsRequest := slices.Contains([]string{"send", "amend", "ask", "refs", "lookup", "test"}, key)
-	if isTable || buildsRequest || strings.HasSuffix(key, "-url") {
+	if isTable || buildsRequest || strings.HasSuffix(key, "url") {
 		return "…"
 	}
 	return config.Setting{Value: value}.Text()

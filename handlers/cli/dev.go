@@ -1,8 +1,10 @@
 package cli
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
+	"io"
 
 	"comanda/handlers/settings"
 )
@@ -12,6 +14,7 @@ type DevConfig struct {
 	Addr      string                     // HOST:PORT on loopback
 	Settings  string                     // the file's absolute path
 	AppDB     string                     // in place of the file's, or ""
+	AppURL    string                     // in place of the url of [app], or ""
 	Responses map[string]json.RawMessage // by the names of effects
 }
 
@@ -21,6 +24,9 @@ type devCmd struct {
 	Config    string `env:"-" default:"comanda.toml" placeholder:"FILE" help:"The settings file. It is read again when it changes."`
 	AppDB     string `env:"-" name:"app-db" placeholder:"FILE" help:"Your application's own SQLite file. The rows that its table comanda_outbox has at the start are skipped."`
 	Responses string `env:"-" placeholder:"FILE" help:"A JSON object with response bodies, by the names of effects. Those effects are not sent."`
+
+	AppURL           string `env:"-" name:"app-url" placeholder:"URL" help:"Your application's route, in place of the url of [app]. Its requests are then signed with a new secret, which is printed."`
+	UntilStdinCloses bool   `env:"-" help:"Stop when the standard input closes, so that the server does not outlive a test that is killed."`
 }
 
 func (c *devCmd) Run(s *session) error {
@@ -38,5 +44,13 @@ func (c *devCmd) Run(s *session) error {
 	if s.program.OwnsProcess { // so that it cleans up after a test that has closed its pipes
 		OutliveReaders()
 	}
-	return callUntilStopped(s, s.program.Dev, DevConfig{Addr: c.Addr, Settings: path, AppDB: c.AppDB, Responses: responses})
+	if c.UntilStdinCloses {
+		var stop context.CancelFunc
+		s.ctx, stop = context.WithCancel(s.ctx)
+		go func() {
+			defer stop()
+			_, _ = io.Copy(io.Discard, s.program.Stdin) // an error ends the input too
+		}()
+	}
+	return callUntilStopped(s, s.program.Dev, DevConfig{Addr: c.Addr, Settings: path, AppDB: c.AppDB, AppURL: c.AppURL, Responses: responses})
 }

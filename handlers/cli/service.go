@@ -72,6 +72,11 @@ func refuseURLEnv(file *config.File) error {
 				"write token-file in place of token-env in %s"
 			return fmt.Errorf(says, t.Name, t.Config.TokenEnv, file.Path)
 		}
+		if t.Config.SecretEnv != "" {
+			const says = "the effect %s takes its secret from the variable %s, and the service does not get this terminal's variables: " +
+				"write secret-file in place of secret-env in %s"
+			return fmt.Errorf(says, t.Name, t.Config.SecretEnv, file.Path)
+		}
 	}
 	return nil
 }

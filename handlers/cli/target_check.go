@@ -16,8 +16,8 @@ import (
 )
 
 type targetCheckCmd struct {
-	Effect          string        `arg:"" help:"An effect of the settings, such as card.charge."`
-	Payload         string        `env:"-" required:"" placeholder:"FILE" help:"Required: a ticket's payload in JSON, which the service accepts several times."`
+	Effect          string        `arg:"" optional:"" help:"An effect of the settings, such as card.charge. The default is all effects of the table [app]."`
+	Payload         string        `env:"-" placeholder:"FILE" help:"A ticket's payload in JSON, which the service accepts several times. Without it, only the application's functions are listed."`
 	RejectedPayload string        `env:"-" placeholder:"FILE" help:"A payload that the service rejects, such as a declined card."`
 	Aggregate       string        `env:"-" default:"comanda-check" placeholder:"ID" help:"The aggregate id of the requests."`
 	Time            time.Duration `env:"-" default:"2m" placeholder:"DURATION" help:"The time limit of the whole check, 1s to 1h."`
@@ -30,6 +30,9 @@ type targetCheckCmd struct {
 func (c *targetCheckCmd) Run(s *session) error {
 	if c.Time < time.Second || c.Time > time.Hour {
 		return settings.Usage(fmt.Errorf("--time %s is not between 1s and 1h", c.Time))
+	}
+	if c.Payload == "" {
+		return c.checkFunctions(s)
 	}
 	effect, err := httpEffect(s.file, c.Effect)
 	if err != nil {
@@ -74,17 +77,21 @@ func (c *targetCheckCmd) Run(s *session) error {
 	return fmt.Errorf("the responses do not show all that the settings of %s rely on", c.Effect)
 }
 
-// httpEffect reads the settings of one effect, so the secrets of the others need not be there.
-func httpEffect(file *config.File, name string) (settings.TargetConfig, error) {
-	if !outbox.IsOwnEffect(name) {
-		return settings.TargetConfig{}, fmt.Errorf("%q is not an effect of your own, and a check must move none of a shop's money or stock: `comanda targets test` sends only a lookup", name)
-	}
+// targetsAlone reads the settings of some targets, so the secrets of the others need not be there.
+func targetsAlone(file *config.File, isMeant func(config.Target) bool) ([]settings.TargetConfig, error) {
 	var alone config.File
 	if file != nil {
 		alone = *file
 	}
-	alone.Targets = slices.DeleteFunc(slices.Clone(alone.Targets), func(t config.Target) bool { return t.Name != name })
-	found, err := settings.TargetSets{}.AllTargets(&alone, 24*time.Hour) // no claim is made, so any lease will do
+	alone.Targets = slices.DeleteFunc(slices.Clone(alone.Targets), func(t config.Target) bool { return !isMeant(t) })
+	return settings.TargetSets{}.AllTargets(&alone, 24*time.Hour) // no claim is made, so any lease will do
+}
+
+func httpEffect(file *config.File, name string) (settings.TargetConfig, error) {
+	if !outbox.IsOwnEffect(name) {
+		return settings.TargetConfig{}, fmt.Errorf("%q is not an effect of your own, and a check must move none of a shop's money or stock: `comanda targets test` sends only a lookup", name)
+	}
+	found, err := targetsAlone(file, func(t config.Target) bool { return t.Name == name })
 	if err != nil {
 		return settings.TargetConfig{}, err
 	}

@@ -1,6 +1,7 @@
 package settings
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -75,7 +76,13 @@ func ofEffect(file *config.File, table config.Target, lease time.Duration) (Targ
 	if err != nil {
 		return TargetConfig{}, err
 	}
-	return targetFlags{envToken: token}.ofTable([]config.Target{table}, 0, lease)
+	signer, err := file.SignerFromEnv(table)
+	if err != nil {
+		return TargetConfig{}, err
+	}
+	c, err := targetFlags{envToken: token}.ofTable([]config.Target{table}, 0, lease)
+	c.Signer = cmp.Or(signer, c.Signer)
+	return c, err
 }
 
 // Outline has the rules of a file, which may be nil, and the names and addresses of the targets that it adds. It reads no
@@ -153,7 +160,7 @@ func (f targetFlags) ofTable(family []config.Target, i int, lease time.Duration)
 	}
 	c.Effect = table.Effect
 	c.NeedsExactlyOnce = table.NeedsExactlyOnce
-	c.Inherited = table.Inherited
+	c.Inherited, c.FromApp = table.Inherited, table.FromApp
 	c.readTable()
 	c.setDefaultPace(table)
 	if err = c.readCredential(); err == nil && table.Config.SecretFile != "" {

@@ -114,7 +114,7 @@ type TargetConfig struct {
 
 	NeedsExactlyOnce bool // see outbox.EffectPolicy
 
-	Inherited map[string]any // see config.Target
+	Inherited, FromApp map[string]any // see config.Target
 }
 
 // Policy is the target's outbox.EffectPolicy. It is made nowhere else.

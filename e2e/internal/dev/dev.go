@@ -10,6 +10,8 @@ package dev
 
 import (
 	"context"
+	"crypto/rand"
+	"encoding/base64"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -33,13 +35,14 @@ import (
 
 // front is what outlives each server.
 type front struct {
-	config   cli.DevConfig
-	env      app.Env
-	log      *slog.Logger
-	dir      string
-	standIns nosecrets.Files
-	addr     net.Addr
-	base     string
+	config    cli.DevConfig
+	env       app.Env
+	log       *slog.Logger
+	dir       string
+	standIns  nosecrets.Files
+	appSecret string // with --app-url
+	addr      net.Addr
+	base      string
 
 	life context.Context
 	fail context.CancelCauseFunc
@@ -71,11 +74,16 @@ func Run(ctx context.Context, c cli.DevConfig, env app.Env) (err error) {
 	}
 	defer listener.Close()
 	f.addr, f.base = listener.Addr(), base
+	ready := map[string]string{"url": base, "stripe": base + fakestripe.PagesPath}
+	if c.AppURL != "" {
+		f.appSecret = "whsec_" + base64.StdEncoding.EncodeToString([]byte(rand.Text()))
+		ready["secret"] = f.appSecret
+	}
 	if err := f.startFirst(); err != nil {
 		return err
 	}
-	ready, _ := json.Marshal(map[string]string{"url": base, "stripe": base + fakestripe.PagesPath, "db": f.current.Load().sandbox.Path}) // texts always can be
-	fmt.Fprintf(env.Stdout, "%s\n", ready)
+	ready["db"] = f.current.Load().sandbox.Path
+	_ = json.NewEncoder(env.Stdout).Encode(ready) // nobody may be reading
 
 	var watching sync.WaitGroup
 	watching.Go(f.watch)

@@ -94,6 +94,9 @@ func (f *front) start(b *sandbox, read safeSettings) (*server, error) {
 	case <-s.stopped:
 		return nil, errors.Join(failure, f.life.Err())
 	}
+	if f.config.AppURL == "" { // a test gets them as problems, and its application has no secret yet
+		s.busy.Go(s.warnOfMissingFunctions)
+	}
 	runner := b.Runner
 	b.Pass = func(ctx context.Context) (relay.Tally, error) { return s.pass(ctx, runner) }
 	return s, nil

@@ -72,6 +72,9 @@ func databasesOf(file *config.File) []string {
 }
 
 func (f *front) getenv(name string) string {
+	if name == secretVariable {
+		return f.appSecret
+	}
 	for _, entry := range slices.Backward(f.env.Environ) {
 		if value, isIt := strings.CutPrefix(entry, name+"="); isIt {
 			return value
@@ -109,6 +112,7 @@ func (f *front) makeSafe(file *config.File) error {
 	unused := maps.Clone(f.config.Responses)
 	for i := range file.Targets {
 		table := &file.Targets[i]
+		f.moveToAppURL(table)
 		flags, prefix := table.Flags, ""
 		if flags == nil {
 			flags, prefix = file.Settings, table.Name+"-"

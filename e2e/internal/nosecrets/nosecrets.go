@@ -39,8 +39,8 @@ func (f Files) Replace(c *target.Config, flags map[string]config.Setting, prefix
 		flags[prefix+"token-file"] = config.Setting{Value: f.Token}
 	}
 	c.TokenEnv, c.ClientFile = "", ""
-	if c.SecretFile != "" {
-		c.SecretFile = f.Secret
+	if c.SecretFile != "" || c.SecretEnv != "" {
+		c.SecretFile, c.SecretEnv = f.Secret, ""
 	}
 }
 

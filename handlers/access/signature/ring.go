@@ -21,7 +21,7 @@ const (
 
 // Ring holds the secrets of one sender, as its file has them.
 type Ring struct {
-	file    *secret.File
+	file    *secret.File // nil if they can't change
 	form    form
 	secrets atomic.Pointer[[][]byte]
 }
@@ -29,6 +29,15 @@ type Ring struct {
 // Open reads a file of secrets: one a line, "whsec_" and base64; empty lines and those that begin with # are passed over.
 // flag names the setting in messages. The error says what to do and holds no secret.
 func Open(flag, path string) (*Ring, error) { return openRing(flag, path, standardForm) }
+
+// Parse is Open for secrets that never change, with white space between them.
+func Parse(text string) (*Ring, error) {
+	r := &Ring{form: standardForm}
+	return r, r.take([]byte(strings.Join(strings.Fields(text), "\n")))
+}
+
+// HasFile reports whether Problems, Watch and OnChange may be called.
+func (r *Ring) HasFile() bool { return r != nil && r.file != nil }
 
 func openRing(flag, path string, f form) (r *Ring, err error) {
 	r = &Ring{form: f}

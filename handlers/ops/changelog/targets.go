@@ -132,7 +132,7 @@ func (t target) isHTTP() bool        { return !t.isFunction }
 func (t target) isGateway() bool     { return outbox.Family(t.name) == outbox.LedgerRefund }
 func (t target) isOwnEffect() bool   { return outbox.IsOwnEffect(t.name) }
 func (t target) isExactlyOnce() bool { return t.table.Mode() == outbox.ExactlyOnce }
-func (t target) isSigned() bool      { return t.table.SecretFile != "" }
+func (t target) isSigned() bool      { return t.table.SecretFile != "" || t.table.SecretEnv != "" }
 
 // isRepeated is true for an at-least-once effect that changes something.
 func (t target) isRepeated() bool { return !t.isExactlyOnce() && !t.table.IsRead() }

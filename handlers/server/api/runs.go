@@ -72,6 +72,8 @@ type runByKey struct {
 	NotStarted *runview.Pending  `json:"not_started,omitempty"`
 	Pruned     *outbox.PrunedKey `json:"pruned,omitempty"`
 	Detail     string            `json:"detail,omitempty"` // why there is no item
+
+	HasStepResult bool `json:"has_step_result,omitempty"` // a caller can go on with the result of the step that it has named
 }
 
 func (s *Service) findRun(c echo.Context, values url.Values) error {
@@ -114,6 +116,7 @@ func (s *Service) writeFound(c echo.Context, found runview.Found, q runQuery) er
 	if found.Run == nil {
 		return ok(c, p, nil)
 	}
+	p.HasStepResult = q.step != "" && found.Run.HasGoodResult(q.step)
 	if !q.withResults {
 		found.Run.DropResults()
 	}

@@ -25,7 +25,7 @@ var tableKeys = []string{"headers", "payload-headers", "with"}
 
 // alternatives are the keys that do one job. An effect that sets one of a pair inherits neither.
 var alternatives = [][2]string{{"key", "key-header"}, {"token-file", "client-file"}, {"token-file", "token-env"},
-	{"token-env", "client-file"}, {"send", "verbatim"}}
+	{"token-env", "client-file"}, {"secret-file", "secret-env"}, {"send", "verbatim"}}
 
 // undoneWord matches the states that are a success for an undo, and a failure for its step.
 var undoneWord = regexp.MustCompile(`(?i)\b(cancell?ed|voided)\b`)
@@ -66,21 +66,36 @@ func (d *decoder) effectDefaults(value any, flags []Flag, f *File) map[string]an
 	return defaults
 }
 
-// effect reads one [effect.NAME] as if the defaults that it inherits stood in its table.
-func (d *decoder) effect(table EffectTable, defaults map[string]any, flags []Flag, f *File) Target {
+// effect reads one [effect.NAME] as if the keys that it has from [app] and from the defaults stood in its table.
+func (d *decoder) effect(table EffectTable, app application, defaults map[string]any, flags []Flag, f *File) Target {
 	path := at("effect", table.Path...)
 	t := Target{Name: table.Name(), Effect: true, Flags: map[string]Setting{}}
 	own, isTable := table.Value.(map[string]any)
+	reported := map[int]bool{} // the lines of shared keys that have a problem already
+	take := func(keys map[string]any, lineOf func(key string) int) {
+		for key, value := range keys {
+			line := lineOf(key)
+			own[key] = value
+			d.keyLines[at(path, key)] = line
+			reported[line] = slices.ContainsFunc(d.problems.List, func(p Problem) bool { return p.Line == line })
+		}
+	}
+	if isTable && slices.Contains(app.effects, t.Name) {
+		if len(own) == 0 {
+			d.keyLines[path] = d.keyLines.line(at(appTable, "effects"))
+		}
+		t.FromApp = app.expansion(t.Name, own)
+		take(t.FromApp, func(key string) int { return d.keyLines.line(at(appTable, key)) })
+		defaults = maps.Clone(defaults)
+		maps.DeleteFunc(defaults, func(key string, _ any) bool { return !slices.Contains(keysForApp, key) })
+		if own["concurrency"] == nil && defaults["concurrency"] == nil {
+			own["concurrency"], t.FromApp["concurrency"] = appConcurrency, appConcurrency
+		}
+	}
 	if isTable {
 		t.Inherited = inherited(defaults, own)
 	}
-	reported := map[int]bool{} // the lines of defaults that have a problem already
-	for key, value := range t.Inherited {
-		line := d.keyLines.line(at(defaultsTable, key))
-		own[key] = value
-		d.keyLines[at(path, key)] = line
-		reported[line] = slices.ContainsFunc(d.problems.List, func(p Problem) bool { return p.Line == line })
-	}
+	take(t.Inherited, func(key string) int { return d.keyLines.line(at(defaultsTable, key)) })
 	earlier := d.problems.List
 	d.problems.List = nil
 	t = d.target(path, "effect", t, table.Value, flags, f)

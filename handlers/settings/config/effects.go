@@ -39,17 +39,17 @@ func isValue(v any) bool {
 // CheckEffectName refuses a name that neither a table [effect.NAME] nor a Go function may have.
 func CheckEffectName(name string) error { return outbox.CheckNewEffectName(name) }
 
-// effects reads the tables [effect.NAME].
-func (d *decoder) effects(value any, defaults map[string]any, flags []Flag, f *File) {
+// effects reads the tables [effect.NAME], which may be nil, and adds the application's effects.
+func (d *decoder) effects(value any, app application, defaults map[string]any, flags []Flag, f *File) {
 	tables, ok := value.(map[string]any)
-	if !ok {
+	if !ok && value != nil {
 		d.problems.add(d.keyLines.line("effect"), "write each effect as a table with its name, such as [effect.receipt]")
 	}
 	seen := map[string]bool{}
-	for _, table := range EffectTables(tables) {
+	for _, table := range app.withTables(EffectTables(tables)) {
 		name, path := table.Name(), at("effect", table.Path...)
 		d.refuseInner(name, path, table.Value)
-		t := d.effect(table, defaults, flags, f)
+		t := d.effect(table, app, defaults, flags, f)
 		switch err := CheckEffectName(name); {
 		case err != nil:
 			d.problems.add(t.Line, "%s", err)

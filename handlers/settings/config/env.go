@@ -3,8 +3,10 @@ package config
 import (
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 
+	"comanda/handlers/access/signature"
 	"comanda/schema/translate"
 )
 
@@ -58,21 +60,35 @@ func (f *File) variable(name string) string {
 // tokenVariableName takes no lower case, so that a token which was written in its place is refused and never printed.
 var tokenVariableName = regexp.MustCompile(`^[A-Z_][A-Z0-9_]*$`)
 
-// checkTokenEnv checks the key token-env, and notes its line.
-func (d *decoder) checkTokenEnv(path, name string, t *Target, table map[string]any) {
-	variable, given := table["token-env"].(string)
+// checkSecretVariable checks a key that names a variable in place of some files, and returns its line.
+func (d *decoder) checkSecretVariable(path, name string, table map[string]any, key string, value *string, files ...string) (line int) {
+	variable, given := table[key].(string)
 	if !given {
-		return
+		return 0
 	}
-	t.tokenEnvLine = d.keyLines.line(at(path, "token-env"))
+	line = d.keyLines.line(at(path, key))
 	switch {
 	case !tokenVariableName.MatchString(variable):
-		t.Config.TokenEnv = ""
-		d.problems.add(t.tokenEnvLine,
-			`%s: token-env must be the name of an environment variable, in capitals and without $, such as "STRIPE_KEY"`, name)
-	case isSet(table["token-file"]), isSet(table["client-file"]):
-		d.problems.add(t.tokenEnvLine, "%s: token-env stands in place of token-file or client-file: give only one of them", name)
+		*value = ""
+		d.problems.add(line, `%s: %s must be the name of an environment variable, in capitals and without $, such as "STRIPE_KEY"`, name, key)
+	case slices.ContainsFunc(files, func(file string) bool { return isSet(table[file]) }):
+		d.problems.add(line, "%s: %s stands in place of %s: give only one of them", name, key, strings.Join(files, " or "))
 	}
+	return line
+}
+
+// SignerFromEnv returns the secrets in the variable that a table names by secret-env, or nil if it names none.
+func (f *File) SignerFromEnv(t Target) (*signature.Ring, error) {
+	name := t.Config.SecretEnv
+	if name == "" {
+		return nil, nil
+	}
+	ring, err := signature.Parse(f.variable(name))
+	if err != nil {
+		return nil, translate.Errorf("target %s, line %d: %s", t.Name, t.secretEnvLine,
+			translate.Errorf("secret-env names the environment variable %s, which has no valid secret: set it to the output of `openssl rand -base64 32`", name))
+	}
+	return ring, nil
 }
 
 // TokenFromEnv returns the token in the variable that a table names by token-env, or "" if it names none.

@@ -153,6 +153,7 @@ func (f *File) take(flags []Flag, problems *Problems) {
 		d.zone = zone
 	}
 	defaults := d.effectDefaults(top[defaultsTable], flags, f)
+	d.effects(top["effect"], d.app(top[appTable], flags, f), defaults, flags, f)
 	for key, value := range top {
 		switch {
 		case isTarget(key, flags):
@@ -163,9 +164,7 @@ func (f *File) take(flags []Flag, problems *Problems) {
 			} else if on && !Managed(text) {
 				f.Warnings = append(f.Warnings, "managed = true counts only as the first line: move it there if the console may write this file")
 			}
-		case key == "effect":
-			d.effects(value, defaults, flags, f)
-		case key == defaultsTable: // before the effects
+		case key == "effect", key == defaultsTable, key == appTable: // above
 		case key == outbox.Centre:
 			d.centre(value, flags, f)
 		case key == "rule", key == "source": // after the effects that they name

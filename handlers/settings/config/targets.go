@@ -22,9 +22,12 @@ type Target struct {
 	Flags map[string]Setting
 	// Inherited are the keys that it has from [effect-defaults], as they are written there. Config and Flags include them.
 	Inherited map[string]any
+	// FromApp are the keys that it has from [app]. They are nil for an effect that is not the application's.
+	FromApp map[string]any
 
 	urlEnvLine       int
 	tokenEnvLine     int
+	secretEnvLine    int
 	NeedsExactlyOnce bool // it is an effect with a setting beside which at-least-once is refused
 }
 
@@ -103,7 +106,7 @@ func (d *decoder) target(path, kind string, t Target, value any, flags []Flag, f
 	if len(t.Config.PayloadHeaders) > 0 && !t.Effect {
 		d.problems.add(d.keyLines.line(at(path, "payload-headers")), "%s: only an [effect.NAME] can have payload-headers", cmp.Or(t.Name, kind))
 	}
-	for _, key := range []string{"lookup-result", "remembers-refusals", "unknown-states", "reject-statuses", "token-env"} {
+	for _, key := range []string{"lookup-result", "remembers-refusals", "unknown-states", "reject-statuses", "token-env", "secret-env"} {
 		if isSet(table[key]) && !t.Effect {
 			d.problems.add(d.keyLines.line(at(path, key)), "%s: only an [effect.NAME] can have %s", cmp.Or(t.Name, kind), key)
 		}
@@ -129,7 +132,8 @@ func (d *decoder) target(path, kind string, t Target, value any, flags []Flag, f
 		}
 	}
 	d.checkURLEnv(path, cmp.Or(t.Name, kind), &t, own)
-	d.checkTokenEnv(path, cmp.Or(t.Name, kind), &t, table)
+	t.tokenEnvLine = d.checkSecretVariable(path, cmp.Or(t.Name, kind), table, "token-env", &t.Config.TokenEnv, "token-file", "client-file")
+	t.secretEnvLine = d.checkSecretVariable(path, cmp.Or(t.Name, kind), table, "secret-env", &t.Config.SecretEnv, "secret-file")
 	if isSet(table["scope"]) && t.Config.ClientFile == "" {
 		d.problems.add(d.keyLines.line(at(path, "scope")),
 			"%s: scope is for the tokens of an OAuth client: add client-file and token-url, or leave it out", cmp.Or(t.Name, kind))

@@ -68,6 +68,7 @@ type Config struct {
 	TokenAuth  string `toml:"token-auth"`  // how the client names itself there: form unless given, or basic
 	Scope      string `toml:"scope"`       // of the tokens that the client asks for
 	SecretFile string `toml:"secret-file"` // secrets by which its requests are signed as Standard Webhooks
+	SecretEnv  string `toml:"secret-env"`  // of an own effect: the environment variable that holds them
 
 	AskURL     string `toml:"ask-url"`     // a GET before the letter is made; with Ask a POST, by default to url
 	Ask        string `toml:"ask"`         // jq: its JSON body; null asks nothing

@@ -219,7 +219,10 @@ func (d *Dialect) request(address, formula string, t ticket) (l outbox.Request, 
 		if err != nil || body == nil {
 			return l, err
 		}
-		l.Method, l.Header["Content-Type"] = http.MethodPost, "application/json"
+		l.Method = http.MethodPost
+		if l.Header["Content-Type"] != KitType {
+			l.Header["Content-Type"] = "application/json"
+		}
 		if l.Body, err = asJSON(formula, body); err != nil {
 			return l, err
 		}

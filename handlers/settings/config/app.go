@@ -1,0 +1,130 @@
+package config
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"comanda/handlers/settings/target"
+)
+
+// The table [app] names an application that serves its functions by a kit. It expands into one ordinary effect for each.
+
+const appTable = "app"
+
+// ProtocolKeys make an effect speak to a kit. The manual's reference-kits.md explains them.
+//
+// A signature does not cover the path, so the body names the function and the key. The outcome stands in a header, so the body
+// is the function's value alone, and no proxy or framework responds with one by chance.
+func ProtocolKeys(name string) map[string]any {
+	return map[string]any{
+		"method":  "POST",
+		"encode":  "json",
+		"headers": map[string]any{"Content-Type": target.KitType},
+		"send":    fmt.Sprintf(`{ action: "call", function: %q, key: $key, aggregate_id: $aggregate_id, payload: $payload }`, name),
+		"lookup":  fmt.Sprintf(`{ action: "lookup", function: %q, key: $key }`, name),
+		"test":    `{ action: "list" }`,
+
+		"accept": "json", // so a 200 or a 400 in plain text decides nothing
+		"answer": `{ is: (.headers["comanda-outcome"] // "unknown"), says: (if .status >= 300 then .body.error? // "" elif .headers["comanda-outcome"] then "" else "this is no response of the kit: check the route" end) }`,
+		// A lookup leaves a fence, so its "absent" needs no control query.
+		"found":         `.headers["comanda-outcome"] as $is | { is: (if $is == "absent" then "unchanged" else $is // "offline" end), says: (if $is == "rejected" then .body.error else "" end) }`,
+		"lookup-result": ".body",
+
+		"key-ttl":            "8760h",
+		"remembers-refusals": true,
+		// A signature's time is in whole seconds. After this grace, the fence's second is later than that of each earlier send.
+		"lookup-grace": "2s",
+	}
+}
+
+// appConcurrency is lower than that of other effects, since each call takes a connection to the application's database.
+const appConcurrency = int64(16)
+
+// keysForApp are those that an application's effects take from [effect-defaults]. The others describe other services.
+var keysForApp = strings.Fields(`timeout rate concurrency retry-base retry-max retry-budget keep ordered insecure-http`)
+
+// application is the table [app].
+type application struct {
+	effects []string
+	keys    map[string]any // for each of them
+}
+
+// app reads the table [app], which may be nil.
+func (d *decoder) app(value any, flags []Flag, f *File) (app application) {
+	if value == nil {
+		return app
+	}
+	line := func(keys ...string) int { return d.keyLines.line(at(appTable, keys...)) }
+	table, isTable := value.(map[string]any)
+	if !isTable {
+		d.problems.add(line(), "write one table [app], with your application's url, secret-env and effects")
+		return app
+	}
+	app.keys = maps.Clone(table)
+	if database, isGiven := table["db"]; isGiven { // app.db is app-db
+		d.settings(at(appTable, "db"), "app-db", database, flags, f.Settings)
+		delete(app.keys, "db")
+	}
+	if len(app.keys) == 0 {
+		return app
+	}
+
+	names, _ := table["effects"].([]any)
+	delete(app.keys, "effects")
+	if len(names) == 0 {
+		d.problems.add(line("effects"), `[app] needs the names of its functions: write effects = ["stock.reserve", "stock.free"]`)
+	}
+	for _, entry := range names {
+		name, isText := entry.(string)
+		switch {
+		case !isText:
+			d.problems.add(line("effects"), "[app]: write each name in effects in quotes")
+		case slices.Contains(app.effects, name):
+			d.problems.add(line("effects"), "[app]: effects has %.64q twice", name)
+		default:
+			app.effects = append(app.effects, name)
+		}
+	}
+	if !isSet(table["url"]) && !isSet(table["url-env"]) {
+		d.problems.add(line(), `[app] needs the address of the kit's route: write url = "http://127.0.0.1:3000/comanda", or url-env`)
+	}
+	if !isSet(table["secret-env"]) && !isSet(table["secret-file"]) {
+		d.problems.add(line(), `[app] needs a secret, or anybody could call its functions: write secret-env = "COMANDA_APP_SECRET", or secret-file`)
+	}
+	return app
+}
+
+// withTables adds an empty table for each of the application's effects that has none.
+func (app application) withTables(tables []EffectTable) []EffectTable {
+	for _, name := range app.effects {
+		if !slices.ContainsFunc(tables, func(t EffectTable) bool { return t.Name() == name }) {
+			tables = append(tables, EffectTable{Path: []string{name}, Value: map[string]any{}})
+		}
+	}
+	return tables
+}
+
+// expansion returns the keys that one of the application's effects gets beside those of its own table. Headers are joined.
+func (app application) expansion(name string, own map[string]any) map[string]any {
+	keys := ProtocolKeys(name)
+	headers := keys["headers"].(map[string]any)
+	maps.Copy(keys, app.keys)
+	for _, table := range []map[string]any{keys, own} {
+		if more, isTable := table["headers"].(map[string]any); isTable {
+			maps.Copy(headers, more)
+			table["headers"] = headers
+		}
+	}
+	for key := range own {
+		delete(keys, key)
+	}
+	for _, pair := range append(alternatives, [2]string{"url", "url-env"}) {
+		if isSet(own[pair[0]]) || isSet(own[pair[1]]) {
+			delete(keys, pair[0])
+			delete(keys, pair[1])
+		}
+	}
+	return keys
+}
