@@ -51,6 +51,10 @@ func (f *front) inTurn(do func(context.Context, *http.Request) error) http.Handl
 		case <-ctx.Done():
 			err = refusal{http.StatusConflict, errors.New("another request below /dev/ has not ended")}
 		}
+		var problems []problem
+		if err == nil {
+			problems, err = f.current.Load().problems(r.Context())
+		}
 		if f.life.Err() != nil {
 			err = refusal{http.StatusServiceUnavailable, errStopping}
 		}
@@ -64,9 +68,10 @@ func (f *front) inTurn(do func(context.Context, *http.Request) error) http.Handl
 		}
 		w.Header().Set("Content-Type", "application/json")
 		_ = json.NewEncoder(w).Encode(struct { // the client may have gone
-			Now           string `json:"now"`
-			SettingsError string `json:"settings_error,omitempty"`
-		}{f.current.Load().sandbox.Now().UTC().Format(time.RFC3339), f.fault})
+			Now           string    `json:"now"`
+			SettingsError string    `json:"settings_error,omitempty"`
+			Problems      []problem `json:"problems"`
+		}{f.current.Load().sandbox.Now().UTC().Format(time.RFC3339), f.fault, problems})
 	})
 }
 
