@@ -4,6 +4,8 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+
+	"comanda/schema/effect"
 )
 
 // Functions asks an application's route for the names of its functions.
@@ -18,7 +20,7 @@ func (t *Target) Functions(ctx context.Context) ([]string, error) {
 	}
 	a := x.answer
 	var names []string
-	isList := a.ok() && a.header.Get("Comanda-Outcome") == "listed" && json.Unmarshal(a.object["functions"], &names) == nil
+	isList := a.ok() && a.header.Get(effect.OutcomeHeader) == "listed" && json.Unmarshal(a.object["functions"], &names) == nil
 	if isList {
 		return names, nil
 	}

@@ -85,7 +85,8 @@ func (m *meaning) tell(c settings.ServeConfig, targets []string) {
 		t := targetMeaning{Name: name, Mode: "simulated"}
 		if i := slices.IndexFunc(c.Remote.Targets, func(t settings.TargetConfig) bool { return t.Name == name }); i >= 0 {
 			t.Mode, t.Address = "real", withoutSecret(name+"-url", c.Remote.Targets[i].URL)
-			t.Notes = append(notesOn(c.Remote.Targets[i]), notesOnStock(c.Remote.Targets[i], c.Remote.ShopStocks)...)
+			target := c.Remote.Targets[i]
+			t.Notes = slices.Concat(notesOn(target), notesOnApp(target, c.Remote.Targets), notesOnStock(target, c.Remote.ShopStocks))
 		} else if name == outbox.LedgerRefund && len(settings.Gateways(c.Remote.Targets)) > 0 {
 			t.Mode, t.Address = "real", outbox.SeveralGateways
 		} else if name == outbox.LedgerRefund && !c.IsLesson() {
@@ -174,14 +175,6 @@ func notesOn(t settings.TargetConfig) (all []string) {
 	if t.Effect && strings.Contains(t.URL, "{order_id}") {
 		all = append(all, "{order_id} in its address is the ticket's aggregate; the payload's member is {.order_id}")
 	}
-	protocol := config.ProtocolKeys(t.Name)
-	for _, key := range slices.Sorted(maps.Keys(t.FromApp)) {
-		shown := shownDefault(key, t.FromApp[key])
-		if reflect.DeepEqual(t.FromApp[key], protocol[key]) { // which has no secret
-			shown = strings.TrimPrefix(fmt.Sprint(protocol[key]), "map")
-		}
-		all = append(all, "from [app]: "+key+" = "+shown)
-	}
 	for _, key := range slices.Sorted(maps.Keys(t.Inherited)) {
 		all = append(all, "from [effect-defaults]: "+key+" = "+shownDefault(key, t.Inherited[key]))
 	}
@@ -216,6 +209,30 @@ func notesOn(t settings.TargetConfig) (all []string) {
 		steps += " a lookup, then"
 	}
 	return append(all, steps+" a person")
+}
+
+// notesOnApp has the keys that an effect has from [app]. Only the first such effect shows those of the protocol.
+func notesOnApp(t settings.TargetConfig, targets []settings.TargetConfig) (all []string) {
+	if t.FromApp == nil {
+		return nil
+	}
+	first := targets[slices.IndexFunc(targets, func(other settings.TargetConfig) bool { return other.FromApp != nil })]
+	protocol := config.ProtocolKeys(t.Name)
+	var likeFirst []string
+	for _, key := range slices.Sorted(maps.Keys(t.FromApp)) {
+		switch isProtocol := reflect.DeepEqual(t.FromApp[key], protocol[key]); {
+		case !isProtocol:
+			all = append(all, "from [app]: "+key+" = "+shownDefault(key, t.FromApp[key]))
+		case t.Name == first.Name || first.FromApp[key] == nil:
+			all = append(all, fmt.Sprintf("from [app]: %s = %v", key, protocol[key]))
+		default:
+			likeFirst = append(likeFirst, key)
+		}
+	}
+	if len(likeFirst) > 0 {
+		all = append(all, "from [app], as for "+first.Name+": "+strings.Join(likeFirst, ", "))
+	}
+	return all
 }
 
 // shownDefault is a value of [effect-defaults] or [app]. Addresses, headers and the bodies of requests may hold a secret.

@@ -30,6 +30,8 @@ const (
 	deadLetter    = "dead_letter"
 	untakenSignal = "untaken_signal"
 	failingTicket = "failing_ticket"
+
+	missingFunction = "missing_function" // its key is an effect's name
 )
 
 // mostProblems bounds each kind.
@@ -48,6 +50,11 @@ func (s *server) problems(ctx context.Context) ([]problem, error) {
 	})
 	if err != nil {
 		return nil, fmt.Errorf("look for problems: %w", err)
+	}
+	for _, check := range s.checkFunctions(ctx) {
+		if check.Fault != "" {
+			search.add(missingFunction, check.Effect, check.Fault)
+		}
 	}
 	return search.found, nil
 }

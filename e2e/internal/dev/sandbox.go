@@ -14,6 +14,7 @@ import (
 	"comanda/e2e/internal/driver"
 	"comanda/e2e/world/fakestripe"
 	"comanda/handlers/access"
+	"comanda/schema/effect"
 	"comanda/store/platform"
 )
 
@@ -60,8 +61,8 @@ const effectHeader = "Comanda-Dev-Effect"
 func respondFor(w http.ResponseWriter, r *http.Request, responses map[string]json.RawMessage) {
 	w.Header().Set("Content-Type", "application/json")
 	if stated, isStated := responses[r.Header.Get(effectHeader)]; isStated {
-		w.Header().Set("Comanda-Outcome", "done") // for an effect of [app]
-		_, _ = w.Write(stated)                    // the connection is a pipe in memory
+		w.Header().Set(effect.OutcomeHeader, "done") // for an effect of [app]
+		_, _ = w.Write(stated)                       // the connection is a pipe in memory
 		return
 	}
 	w.WriteHeader(http.StatusUnprocessableEntity)

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"comanda/handlers/settings"
+	"comanda/schema/effect"
 	"comanda/schema/workflow"
 	"comanda/store/outbox"
 	"comanda/store/runs"
@@ -57,9 +58,15 @@ func (p *play) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	p.note(request{Step: ref.Step, IsUndo: ref.Undo, Method: r.Method, URL: address, Body: string(body), Status: status,
 		runID: of.ID, ref: ref, isForm: r.Header.Get("Content-Type") == "application/x-www-form-urlencoded"})
 	w.Header().Set("Content-Type", "application/json")
+	if outcome, isDecided := kitOutcomes[status]; isDecided {
+		w.Header().Set(effect.OutcomeHeader, outcome)
+	}
 	w.WriteHeader(status)
 	_, _ = io.WriteString(w, response)
 }
+
+// kitOutcomes are the marks that an effect of [app] needs, by status.
+var kitOutcomes = map[int]string{http.StatusOK: "done", http.StatusUnprocessableEntity: "rejected"}
 
 // inFlight returns the one ticket that the driver is sending, and its run if it is a step. A request need not show its key.
 func (p *play) inFlight() (t outbox.Ticket, of runs.Run, hasAttempt bool, err error) {

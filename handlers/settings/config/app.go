@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"comanda/handlers/settings/target"
+	"comanda/schema/effect"
 )
 
 // The table [app] names an application that serves its functions by a kit. It expands into one ordinary effect for each.
@@ -21,7 +21,7 @@ func ProtocolKeys(name string) map[string]any {
 	return map[string]any{
 		"method":  "POST",
 		"encode":  "json",
-		"headers": map[string]any{"Content-Type": target.KitType},
+		"headers": map[string]any{"Content-Type": effect.KitType},
 		"send":    fmt.Sprintf(`{ action: "call", function: %q, key: $key, aggregate_id: $aggregate_id, payload: $payload }`, name),
 		"lookup":  fmt.Sprintf(`{ action: "lookup", function: %q, key: $key }`, name),
 		"test":    `{ action: "list" }`,

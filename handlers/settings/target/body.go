@@ -70,9 +70,6 @@ func asJSON(formula string, body any) ([]byte, error) {
 	return gojq.Marshal(body)
 }
 
-// KitType is the content type of each request to a kit. express.json() leaves such a body unread, so its signature can be checked.
-const KitType = "application/vnd.comanda+json"
-
 const formType = "application/x-www-form-urlencoded"
 
 // asForm writes the result of send as a form, names in order. Inner values are named as Stripe and PHP read them: a[b][0].

@@ -13,6 +13,7 @@ import (
 	"comanda/handlers/shop/apiversion"
 	"comanda/handlers/shop/mapping"
 	"comanda/handlers/shop/source"
+	"comanda/schema/effect"
 	"comanda/schema/jq"
 	"comanda/store/outbox"
 	"comanda/store/outbox/form"
@@ -220,7 +221,7 @@ func (d *Dialect) request(address, formula string, t ticket) (l outbox.Request, 
 			return l, err
 		}
 		l.Method = http.MethodPost
-		if l.Header["Content-Type"] != KitType {
+		if l.Header["Content-Type"] != effect.KitType {
 			l.Header["Content-Type"] = "application/json"
 		}
 		if l.Body, err = asJSON(formula, body); err != nil {
