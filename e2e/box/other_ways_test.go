@@ -89,5 +89,5 @@ func TestBoxFromGit(t *testing.T) {
 	// With an empty cache this compiles everything, which takes as long as the machine needs.
 	out := outputUntil(t.Context(), t, "bash", "-ec", `cd "$1"; git clone -q --bare "$2" comanda.git; export GOBIN=$1/bin GOFLAGS=-buildvcs=auto
 		`+line+"\nbin/comanda version", "-", t.TempDir(), source)
-	says(t, out, "comanda  v", output(t, "git", "rev-parse", "HEAD")[:12])
+	says(t, out, output(t, "git", "rev-parse", "HEAD")[:12])
 }

@@ -2,18 +2,25 @@
 package build
 
 import (
+	_ "embed"
 	"runtime"
 	"runtime/debug"
+	"strings"
 	"time"
 )
+
+// number is the version of this release. The scripts in .ci/package read the same file.
+//
+//go:embed VERSION
+var number string
 
 // unknownCommit is the commit of a build without version control.
 const unknownCommit = "unknown"
 
 // Version is the output of `comanda version`.
 type Version struct {
-	Version string `json:"version"`
-	Commit  string `json:"commit"` // or "unknown"
+	Version string `json:"version"` // with "+dirty" if the source had uncommitted changes
+	Commit  string `json:"commit"`  // or "unknown"
 	Go      string `json:"go"`
 	SQLite  string `json:"sqlite"`
 }
@@ -21,17 +28,17 @@ type Version struct {
 // Read reads this program's build information. sqlite is db.EngineVersion, which the caller passes so that this package
 // links no database.
 func Read(sqlite string) Version {
-	v := Version{Version: "dev", Commit: unknownCommit, Go: runtime.Version(), SQLite: sqlite}
+	v := Version{Version: strings.TrimSpace(number), Commit: unknownCommit, Go: runtime.Version(), SQLite: sqlite}
 	info, ok := debug.ReadBuildInfo()
 	if !ok {
 		return v
 	}
-	if info.Main.Version != "" && info.Main.Version != "(devel)" {
-		v.Version = info.Main.Version
-	}
 	for _, s := range info.Settings {
 		if s.Key == "vcs.revision" {
 			v.Commit = s.Value
+		}
+		if s.Key == "vcs.modified" && s.Value == "true" {
+			v.Version += "+dirty"
 		}
 	}
 	return v

@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"comanda/handlers/manual"
+	"comanda/handlers/ops/build"
 )
 
 func names(steps []Step) (all []string) {
@@ -17,6 +18,17 @@ func names(steps []Step) (all []string) {
 		all = append(all, s.Name)
 	}
 	return all
+}
+
+func TestFirstHeadingEndsWithThisVersion(t *testing.T) {
+	version := strings.TrimSuffix(build.Read("").Version, "+dirty")
+	for _, lang := range []string{"en", "es"} {
+		page, _ := manual.Find("upgrading", lang)
+		heading := regexp.MustCompile(`(?m)^## .*`).FindString(page.Text)
+		if !strings.HasSuffix(heading, " "+version) {
+			t.Errorf("%s: the heading is %q, and the version is %s", lang, heading, version)
+		}
+	}
 }
 
 func TestEveryRowHasItsRule(t *testing.T) {
