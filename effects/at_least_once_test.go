@@ -107,7 +107,7 @@ func TestCreatedIsDone(t *testing.T) {
 }
 
 // The name in keys may change between two requests of a ticket.
-func TestAtLeastOnceKeepsTheKeyOfItsFirstLetter(t *testing.T) {
+func TestAtLeastOnceKeepsTheKeyOfItsFirstRequest(t *testing.T) {
 	sentBefore := outbox.Outgoing{Work: outbox.Work{EffectKey: "mail:1"}, Shop: "new", Key: "old_mail_1"}
 	if key := (&Target{conf: atLeastOnceMail}).Key(sentBefore); key != "old_mail_1" {
 		t.Errorf("its key is now %s", key)

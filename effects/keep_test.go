@@ -110,7 +110,7 @@ func TestIdleConnectionsAreClosedFirst(t *testing.T) {
 }
 
 // After anything but a plain success nothing is sent on a connection that stood then.
-func TestTroubleEndsKeptConnections(t *testing.T) {
+func TestFailureEndsKeptConnections(t *testing.T) {
 	for name, answer := range map[string]string{
 		"500":                whole(500, `{"message":"down"}`),
 		"refusal":            whole(422, `{"message":"no such card"}`),
@@ -142,7 +142,7 @@ func TestTroubleEndsKeptConnections(t *testing.T) {
 }
 
 // A target that answers a request twice: the second answer comes after the next request has left, and says whose it is.
-func TestAnswerToAnotherLetter(t *testing.T) {
+func TestAnswerToAnotherRequest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		named := func(status int, key string) string {
 			return whole(status, `{"id":"rf_`+key+`"}`, "Idempotency-Key: "+key)

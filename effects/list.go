@@ -27,7 +27,7 @@ type ListingDialect interface {
 // mostPages bounds the requests for one list.
 const mostPages = 50
 
-// Lists implements shoprules.Lister.
+// Lists reports whether the target can list a payment's refunds, and whether the rows never have our key.
 func (t *Target) Lists() (can, keyless bool) {
 	if d, ok := t.conf.Dialect.(ListingDialect); ok {
 		return d.Lists()
@@ -35,7 +35,7 @@ func (t *Target) Lists() (can, keyless bool) {
 	return false, false
 }
 
-// List implements shoprules.Lister. It keeps the rows that can be read of an unusable list.
+// List reads the refunds of a ticket's payment. It keeps the rows that can be read of an unusable list.
 func (t *Target) List(ctx context.Context, o outbox.Outgoing) (l shop.Listing) {
 	d, ok := t.conf.Dialect.(ListingDialect)
 	if !ok {

@@ -91,7 +91,7 @@ func TestInventoryRelease(t *testing.T) {
 }
 
 // No byte leaves of a request whose time is over, though no timer has said so yet.
-func TestLateLetterStays(t *testing.T) {
+func TestLateRequestStays(t *testing.T) {
 	var got atomic.Int64
 	srv := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { got.Add(1) }))
 	defer srv.Close()

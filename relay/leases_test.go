@@ -74,7 +74,7 @@ func TestEffectCutOffByAStopHasNotFailed(t *testing.T) {
 	})
 }
 
-// The disk fails for a while. The settlement waits for it, but neither beyond its lease nor beyond settleFor.
+// The disk fails for a while. The settlement waits for it, but neither beyond its lease nor beyond claims.SettleFor.
 func TestSettlementIsNotTriedAfterItsLease(t *testing.T) {
 	for _, c := range []struct {
 		lease, ill time.Duration

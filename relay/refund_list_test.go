@@ -228,7 +228,7 @@ func TestNoWithoutAQuestionAnswersOneReport(t *testing.T) {
 	})
 }
 
-func TestRefusedListIsAStandingTrouble(t *testing.T) {
+func TestRefusedListIsALastingProblem(t *testing.T) {
 	atTill(t, "no list", func(s *till) {
 		s.part("P", "a")
 		s.g.problem = &shop.Listing{Status: 404, Unusable: "it was refused", Refused: shop.ReadNoList}

@@ -38,7 +38,7 @@ func TestEachRefundOfASetHearsItsNews(t *testing.T) {
 }
 
 // All the answers are there before the first is recorded. As one set they would run under the write lock, statement by statement.
-func TestManyRefundsAreRecordedAsDrafts(t *testing.T) {
+func TestManyRefundsAreRecordedOptimistically(t *testing.T) {
 	pgtest.Long(t)
 	const refunds = 80
 	s := &till{T: t, db: relaytest.OpenOnServer(t, pgtest.URL(t)), g: &listingGateway{Gateway: relaytest.NewGateway(), can: true}}

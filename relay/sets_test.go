@@ -16,7 +16,7 @@ import (
 	"comanda/store/outbox"
 )
 
-// inBacklog starts a loop with setWorkers workers on n tickets.
+// inBacklog starts a loop with many workers on n tickets.
 func inBacklog(t *testing.T, db *store.DB, g *relaytest.Gateway, n int) {
 	t.Helper()
 	relaytest.Put(t, db, n)

@@ -121,7 +121,7 @@ func TestPendingThatCantBeNotedIsNotSentAgain(t *testing.T) {
 	})
 }
 
-func TestPausesOfASetbackGrow(t *testing.T) {
+func TestPausesAfterAFailedWriteGrow(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		db := relaytest.OpenRemote(t)
 		relaytest.Put(t, db, 1)

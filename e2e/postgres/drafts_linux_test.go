@@ -30,7 +30,7 @@ func wantNoStandIn(t *testing.T, where, text string) {
 
 // A shop that uses rules, articles, accounts and limits holds the lock across no round trip of its daily work, and
 // once its targets have answered, PostgreSQL refuses none of its drafts. No stand-in is answered, sent or stored.
-func TestPostgresDailyWorkGoesAsDrafts(t *testing.T) {
+func TestPostgresDailyWorkIsOptimistic(t *testing.T) {
 	pgtest.Long(t)
 	t.Parallel()
 	url := pgtest.URL(t)

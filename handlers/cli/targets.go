@@ -61,8 +61,8 @@ func (c *targetListCmd) Run(s *session) error {
 // whyWaiting names each reason for which a target is not sent to.
 func whyWaiting(t acts.Target) string {
 	var all []string
-	if t.PausedWhy != "" {
-		all = append(all, t.PausedWhy)
+	if t.PausedReason != "" {
+		all = append(all, t.PausedReason)
 	}
 	if t.PauseNote != "" {
 		all = append(all, t.PauseNote)

@@ -42,7 +42,7 @@ const (
 	closedGatewayWait = 15 * time.Minute
 )
 
-// Run makes passes until ctx ends. fell is told of a panic.
+// Run makes passes until ctx ends. onPanic is told of a panic.
 func (k *Checker) Run(ctx context.Context, onPanic func(error)) {
 	if len(k.gateways) == 0 {
 		return

@@ -15,7 +15,7 @@ const (
 	forwardSoon  = 25 * time.Millisecond // after a report that has left orders over
 )
 
-// Forward puts a box's reports on the outbox until ctx ends. Without a centre it returns after one read.
+// Forward puts a box's reports in the outbox until ctx ends. Without a centre it returns after one read.
 func Forward(ctx context.Context, db *store.DB, log *slog.Logger) {
 	var before centre.ForwardStep
 	wait, failing := forwardAfter, false

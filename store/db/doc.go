@@ -97,7 +97,7 @@
 //
 //   - It changes nothing but its own results, since most of its runs see wrong rows.
 //   - Its sequence numbers are stand-ins, which the server replaces in numbers and in texts. It must not hash them or hand them
-//     to its caller. TestPostgresDailyWorkGoesAsDrafts finds a stand-in in answers, requests and rows, but not inside a hash.
+//     to its caller. TestPostgresDailyWorkIsOptimistic finds a stand-in in answers, requests and rows, but not inside a hash.
 //   - Its reads have the same arguments in each run, and their rows have an order.
 //   - It does not read the id of a row that it inserts, since the rehearsal draws another. It finds the row by its key.
 //   - It reads for many rows before it writes for any, or each row costs a round trip.
@@ -110,5 +110,5 @@
 //     see whether the outbox is empty.
 //
 // A batch may still be on its way when its sender has lost the connection. The search for its token therefore also writes a row
-// that stops it (TestLateDraftIsStopped).
+// that stops it (TestLateOptimisticTxIsStopped).
 package db

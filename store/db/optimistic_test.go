@@ -49,7 +49,7 @@ func move(source, target int64, announce bool) func(*Tx) error {
 
 // The optimistic transactions of three processes, with keys or without, take effect one after the other, in the order of
 // their sequence numbers.
-func TestDraftsAreSerial(t *testing.T) {
+func TestOptimisticTxsAreSerial(t *testing.T) {
 	url := serverURL(t)
 	dbs := []*DB{open(t, url, Options{}), open(t, url, Options{}), open(t, url, Options{})}
 	askServer(t, url, cellsTables)
@@ -83,7 +83,7 @@ func TestDraftsAreSerial(t *testing.T) {
 }
 
 // Whenever the process sends anything, the lock is free.
-func TestDraftHoldsNoLockAcrossARoundTrip(t *testing.T) {
+func TestOptimisticTxHoldsNoLockAcrossARoundTrip(t *testing.T) {
 	url := serverURL(t)
 	p := pgtest.Proxy(t, url)
 	db := open(t, p.URL(), Options{Heartbeat: time.Hour})
@@ -109,7 +109,7 @@ func TestDraftHoldsNoLockAcrossARoundTrip(t *testing.T) {
 }
 
 // The server and the client must spell a row alike, or the server would refuse the transaction.
-func TestDraftChecksAnyValue(t *testing.T) {
+func TestOptimisticTxChecksAnyValue(t *testing.T) {
 	url := serverURL(t)
 	db := open(t, url, Options{})
 	for _, text := range []string{"", " ", "plain", `a "b" \c`, "(1,2)", "line\nbreak\t", "año 日本", "NULL", "$1", "%s"} {
@@ -126,7 +126,7 @@ func TestDraftChecksAnyValue(t *testing.T) {
 }
 
 // A setting that has been the same for long is no longer rehearsed, and its change still counts at once.
-func TestDraftTrustsNoOldAnswer(t *testing.T) {
+func TestOptimisticTxTrustsNoOldAnswer(t *testing.T) {
 	url := serverURL(t)
 	db := open(t, url, Options{})
 	askServer(t, url, cellsTables)
@@ -149,7 +149,7 @@ func TestDraftTrustsNoOldAnswer(t *testing.T) {
 	}
 }
 
-func TestDraftCountsRowsTruly(t *testing.T) {
+func TestOptimisticTxCountsRowsTruly(t *testing.T) {
 	url := serverURL(t)
 	db := openWithNotes(t, url, Options{})
 	for want := range int64(4) {
@@ -163,7 +163,7 @@ func TestDraftCountsRowsTruly(t *testing.T) {
 }
 
 // Only a change adds a row to commits, by which other processes wake.
-func TestDraftWithoutAChange(t *testing.T) {
+func TestOptimisticTxWithoutAChange(t *testing.T) {
 	url := serverURL(t)
 	db := openWithNotes(t, url, Options{})
 	const sqlCommits = `SELECT count(*) FROM commits`
@@ -176,7 +176,7 @@ func TestDraftWithoutAChange(t *testing.T) {
 	wantNumber(t, db, before+2, sqlCommits)
 }
 
-func TestDraftWithoutAnswer(t *testing.T) {
+func TestOptimisticTxWithoutAnswer(t *testing.T) {
 	url := serverURL(t)
 	p := pgtest.Proxy(t, url)
 	db := openWithNotes(t, p.URL(), Options{})
@@ -197,7 +197,7 @@ func TestDraftWithoutAnswer(t *testing.T) {
 }
 
 // A change of the schema, or damage that another process has noted, stops the next optimistic transaction.
-func TestDraftMeetsAnotherStanding(t *testing.T) {
+func TestOptimisticTxMeetsAnotherStanding(t *testing.T) {
 	url := serverURL(t)
 	db := openWithNotes(t, url, Options{Heartbeat: time.Hour})
 	updateOptimistic(t, db, addNote)
@@ -213,7 +213,7 @@ func TestDraftMeetsAnotherStanding(t *testing.T) {
 }
 
 // An optimistic view connects, keeps to one snapshot and heeds the schema's version, as any view does.
-func TestViewDraftIsAView(t *testing.T) {
+func TestOptimisticViewIsAView(t *testing.T) {
 	url := serverURL(t)
 	p := pgtest.Proxy(t, url)
 	db := open(t, p.URL(), Options{Readers: 1})
@@ -238,7 +238,7 @@ func TestViewDraftIsAView(t *testing.T) {
 }
 
 // By its guesses alone, this loop would never end.
-func TestDraftThatLoops(t *testing.T) {
+func TestOptimisticTxThatLoops(t *testing.T) {
 	db := openWithNotes(t, serverURL(t), Options{})
 	updateOptimistic(t, db, addNote)
 	updateOptimistic(t, db, func(tx *Tx) error {
@@ -254,7 +254,7 @@ func TestDraftThatLoops(t *testing.T) {
 }
 
 // An optimistic transaction waits for a locked table once, and then as long as any write.
-func TestDraftsMeetALockedTable(t *testing.T) {
+func TestOptimisticTxsMeetALockedTable(t *testing.T) {
 	url := serverURL(t)
 	p := pgtest.Proxy(t, url)
 	db := openWithNotes(t, p.URL(), Options{BusyTimeout: time.Second, Heartbeat: time.Hour})
@@ -277,7 +277,7 @@ func TestDraftsMeetALockedTable(t *testing.T) {
 }
 
 // The server has the first half of a batch, and with it the lock. No timeout of its own ends that session.
-func TestHalfSentDraftLosesTheLock(t *testing.T) {
+func TestHalfSentOptimisticTxLosesTheLock(t *testing.T) {
 	pgtest.Long(t)
 	t.Parallel()
 	url := pgtest.Server(t).URL()

@@ -13,7 +13,7 @@ import (
 )
 
 // The server has a whole batch, and runs it only after its sender has lost the connection and sent it again.
-func TestLateDraftIsStopped(t *testing.T) {
+func TestLateOptimisticTxIsStopped(t *testing.T) {
 	pgtest.Long(t)
 	t.Parallel()
 	url := pgtest.Server(t).URL()

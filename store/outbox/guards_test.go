@@ -79,7 +79,7 @@ func TestLockFileOfADeadHolder(t *testing.T) {
 }
 
 // A late worker neither requeues nor sets back the ticket of another claim.
-func TestSetbackIsFenced(t *testing.T) {
+func TestRequeueIsFenced(t *testing.T) {
 	db := openNew(t)
 	put(t, db, "refund", 1)
 	claim(t, db, outbox.ClaimRequest{})

@@ -104,7 +104,7 @@ func TestFlippedState(t *testing.T) {
 }
 
 // Skipped ids and deleted rows are no fault, and work on tickets gives no cause to read the whole table again.
-func TestSoundRailAddsUp(t *testing.T) {
+func TestSoundOutboxAddsUp(t *testing.T) {
 	pgtest.FileOnly(t, "its pages")
 	db := openNew(t)
 	put(t, db, "refund", 6)

@@ -20,7 +20,7 @@ func TestAddressKeepsNoSecretAndTellsAddressesApart(t *testing.T) {
 	}
 }
 
-func TestLetterURLOpensOnlyWithItsAddress(t *testing.T) {
+func TestRequestURLOpensOnlyWithItsAddress(t *testing.T) {
 	const address, filled = "https://a.example/{n}/k8Zq?key=1", "https://a.example/4%2F2/k8Zq"
 	stored := EncryptURL(filled, "chat", address)
 	if got, _ := decryptURL(stored, address); got != filled || strings.Contains(stored, "k8Zq") {
@@ -33,7 +33,7 @@ func TestLetterURLOpensOnlyWithItsAddress(t *testing.T) {
 	}
 }
 
-func TestVeil(t *testing.T) {
+func TestRedactHidesASecretPath(t *testing.T) {
 	const chat, flow = "https://mail.example/mail/T01/k8Zq3Vn1Lw7R", "https://n8n.example/webhook/5f0c1d2e-77aa"
 	for _, c := range [][4]string{
 		{"chat", chat, chat, "https://mail.example/…"},

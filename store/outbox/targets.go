@@ -16,7 +16,7 @@ type Target struct {
 	Address      string  `json:"address"` // without a secret path: see Redact, and compare with IsAt
 	Paused       *string `json:"paused"`  // "operator" or "answer"; nil when it is not
 	PausedAt     *int64  `json:"paused_at"`
-	PausedWhy    string  `json:"paused_why"`
+	PausedReason string  `json:"paused_why"`
 	ProbeAt      int64   `json:"probe_at"`   // when one ticket may try a target that is failing
 	HoldUntil    int64   `json:"hold_until"` // the target asked to be left alone until then
 	OfflineSince *int64  `json:"offline_since"`
@@ -50,8 +50,8 @@ func (t Target) Real() bool { return t.Mode == "real" }
 // AtMostOnce reports whether it is an own effect whose requests are never repeated while their outcome is unknown.
 func (t Target) AtMostOnce() bool { return t.honoursNoKeys && IsOwnEffect(t.Name) }
 
-// PauseReason is PausedWhy with its cause.
-func (t Target) PauseReason() Reason { return Reason{t.PausedWhy, t.pausedCause} }
+// PauseReason is PausedReason with its cause.
+func (t Target) PauseReason() Reason { return Reason{t.PausedReason, t.pausedCause} }
 
 // IsAt reports whether the target has an address, which is given as [Address] makes it.
 func (t Target) IsAt(address string) bool { return t.url == address }
@@ -89,7 +89,7 @@ const targetColumns = `name, mode, url, paused, paused_at, paused_why, probe_at,
 	coalesce(` + hasNoKeyTTL + `, FALSE)`
 
 func scanTarget(scan func(...any) error, t *Target) error {
-	err := scan(&t.Name, &t.Mode, &t.url, &t.Paused, &t.PausedAt, &t.PausedWhy, &t.ProbeAt, &t.HoldUntil, &t.OfflineSince, &t.provenURL, &t.credential,
+	err := scan(&t.Name, &t.Mode, &t.url, &t.Paused, &t.PausedAt, &t.PausedReason, &t.ProbeAt, &t.HoldUntil, &t.OfflineSince, &t.provenURL, &t.credential,
 		&t.missed, &t.risked, &t.failedSeq, &t.admittedSeq, &t.heldSince, &t.unsent, (*string)(&t.pausedCause.Code), (*string)(&t.pausedCause.Args),
 		&t.busy, &t.cautious, (*int64)(&t.turn), &t.rateSetting, &t.rateNotedAt, (*string)(&t.Delivery), &t.needsExactlyOnce,
 		&t.suspect, (*int64)(&t.suspicion), &t.trimsResults, &t.inLibrary, &t.honoursNoKeys)
@@ -101,7 +101,7 @@ func scanTarget(scan func(...any) error, t *Target) error {
 	if t.provenURL != t.url {
 		t.Proven = Redact(t.Name, t.provenURL, t.provenURL)
 	}
-	t.PausedWhy = Redact(t.Name, t.url, t.PausedWhy)
+	t.PausedReason = Redact(t.Name, t.url, t.PausedReason)
 	t.pausedCause.Args = RedactArgs(t.Name, t.url, t.pausedCause.Args)
 	// An impossible row is read the safe way: nothing is simulated, and a pause stands.
 	if t.Mode != "lab" {

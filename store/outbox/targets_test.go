@@ -172,7 +172,7 @@ func TestTargetLocal(t *testing.T) {
 		t.Error("nobody was woken up for the tickets that can be simulated now")
 	}
 	got := targetNow(t, db, "refund")
-	if got.Real() || got.Address+got.PausedWhy+got.Proven != "" || got.Paused != nil || got.PausedAt != nil || got.OfflineSince != nil ||
+	if got.Real() || got.Address+got.PausedReason+got.Proven != "" || got.Paused != nil || got.PausedAt != nil || got.OfflineSince != nil ||
 		got.HoldUntil+got.ProbeAt != 0 || got.Credential() != nil {
 		t.Errorf("a local target is %+v", got)
 	}
@@ -194,7 +194,7 @@ func TestOperatorBeatsAnswer(t *testing.T) {
 	update(t, db, func(tx *outbox.Tx) error { return outboxtest.Admit(tx, "refund") })
 	got := targetNow(t, db, "refund")
 	wantPaused(t, db, "answer after operator", "refund", "operator")
-	if got.PausedWhy != "stocktaking" || got.ProbeAt != 0 || got.Credential() != nil || *got.PausedAt != clock.Wall.UnixMilli() {
+	if got.PausedReason != "stocktaking" || got.ProbeAt != 0 || got.Credential() != nil || *got.PausedAt != clock.Wall.UnixMilli() {
 		t.Errorf("paused by an operator it is %+v", got)
 	}
 	for _, wait := range []time.Duration{time.Hour, 50 * time.Hour, -90 * time.Hour} {
@@ -245,7 +245,7 @@ func TestProbeOnceAnHour(t *testing.T) {
 	probes("and then", 59*time.Minute, false)
 	probes("the clock is set ahead by ten days", 240*time.Hour, true)
 	probes("and then", 59*time.Minute, false)
-	if got := targetNow(t, db, "refund"); got.PausedWhy != "401" {
+	if got := targetNow(t, db, "refund"); got.PausedReason != "401" {
 		t.Errorf("a second refusal changed the pause to %+v", got)
 	}
 	probes("the hour is over", time.Minute, true)
@@ -379,7 +379,7 @@ func TestPauseOutlivesItsGatewaysName(t *testing.T) {
 	wantPaused(t, db, "it is the only one now", "refund", "operator")
 }
 
-func TestNewAddressEndsTheOldOnesTroubles(t *testing.T) {
+func TestNewAddressEndsTheOldOnesFailures(t *testing.T) {
 	const failing = `SELECT count(*) FROM targets WHERE offline_since IS NOT NULL OR hold_until <> 0 OR missed <> 0`
 	db := openNew(t)
 	start := func(url string) {

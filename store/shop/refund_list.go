@@ -31,7 +31,7 @@ type Listing struct {
 	caused string // the Unusable that Saying has given with Cause
 }
 
-// Understood reports whether no row can be missing for a fault of the list. Another program's Lister sets or clears Unusable alone.
+// Understood reports whether no row can be missing for a fault of the list. Another program's client sets or clears Unusable alone.
 func (l Listing) Understood() bool { return l.Unusable == "" }
 
 // Reason is Unusable with its cause.

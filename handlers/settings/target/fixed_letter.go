@@ -19,7 +19,7 @@ func (d *Dialect) readsNothingOf(payload string) bool {
 	return strings.HasPrefix(payload, "{") && utf8.ValidString(payload) && json.Valid([]byte(payload))
 }
 
-// fixedLetter is LetterAfter for such a payload.
+// fixedLetter is RequestAfter for such a payload.
 func (d *Dialect) fixedLetter(payload string) outbox.Request {
 	l := outbox.Request{Method: strings.ToUpper(d.Config.Method), URL: d.version.Address(d.At.Send), Header: d.headers()}
 	if d.Config.Verbatim {

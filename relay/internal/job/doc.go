@@ -1,7 +1,7 @@
 // Package job has what the steps of a send share: the Job, which is one claimed ticket, and its Target.
 //
-// A Target has the settings, the circuit breaker (breaker.go) and every write by which a ticket leaves its claim (end.go). A step
-// that may end its job returns an *End, which is nil if the job goes on. Shop is the interface behind which the shop's rules stand.
+// A Target has the settings, the circuit breaker (breaker.go) and the usual writes by which a ticket leaves its claim (end.go).
+// A step that may end its job returns an *End, which is nil if the job goes on. Shop is the interface behind which the shop's rules stand.
 //
 // # Failures and probes
 //
@@ -11,7 +11,7 @@
 // fails, a ticket pays only for its first failure after another's success. The same holds at any time for a lookup or a read
 // that gets no response, since it may never have left.
 //
-// Probing.Plan in package outbox sets the pace and the choice of probes. The claim of a probe sets the time of the next, so one
+// blame.Probing.Plan sets the pace and the choice of probes. The claim of a probe sets the time of the next, so one
 // that hangs delays no other, and one that ends without a request gives its turn back. After two minutes of sends in doubt, the
 // oldest's turn goes to tickets that were tried already.
 //

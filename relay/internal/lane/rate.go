@@ -57,7 +57,7 @@ const (
 	logRateEvery                    = time.Hour
 )
 
-// watchRate runs until ctx ends. fell is told of a panic.
+// watchRate runs until ctx ends. onPanic is told of a panic.
 func (l *Lane) watchRate(ctx context.Context, onPanic func(error)) {
 	if l.Target.Remote.Rate <= 0 {
 		return

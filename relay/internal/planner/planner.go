@@ -50,7 +50,7 @@ func New(opt Options, relay Relay) *Planner {
 // Starts reports whether this process starts the runs of a workflow.
 func (p *Planner) Starts(name string) bool { return slices.Contains(p.opt.Workflows, name) }
 
-// Run makes passes until ctx ends. fell is told of a panic.
+// Run makes passes until ctx ends. onPanic is told of a panic.
 func (p *Planner) Run(ctx context.Context, onPanic func(error)) {
 	awaitWorkers := p.slow.start(ctx, onPanic)
 	defer awaitWorkers()

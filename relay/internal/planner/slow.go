@@ -66,7 +66,7 @@ func (s *slowPlans) lastLevel() *level { return s.levels[len(s.levels)-1] }
 
 func (s *slowPlans) fullBudget() workflow.Budget { return s.lastLevel().budget }
 
-// start runs the workers until ctx ends. await returns when they have stopped. fell is told of a panic.
+// start runs the workers until ctx ends. await returns when they have stopped. onPanic is told of a panic.
 func (s *slowPlans) start(ctx context.Context, onPanic func(error)) (await func()) {
 	var workers sync.WaitGroup
 	for _, l := range s.levels {

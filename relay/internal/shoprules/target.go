@@ -30,7 +30,7 @@ type shopJob struct {
 	*job.Job
 	wait         wait
 	reads        reads
-	waitsThrough int64 // of awaitNews: the last delivery that it waits for, as in shop.Wait
+	waitsThrough int64 // of waitForNews: the last delivery that it waits for, as in shop.Wait
 }
 
 func notesOf(j *job.Job) *shopJob {

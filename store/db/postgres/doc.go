@@ -61,7 +61,7 @@
 // a claim skips the ticket (db.ErrHeld), with all the held ones among the next 1,000 (package outbox). Of a ticket that is held
 // during its send, the relay writes only the reply and goes on. A later claim settles it by that reply, at the latest on the
 // first tick of --schedule after its pause. Only a lock on a whole table is awaited longer. A session of comanda's that has the
-// write lock and only half of its batch is ended by the next process that waits in vain (TestHalfSentDraftLosesTheLock).
+// write lock and only half of its batch is ended by the next process that waits in vain (TestHalfSentOptimisticTxLosesTheLock).
 //
 // # URLs
 //

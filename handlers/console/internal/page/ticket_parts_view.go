@@ -141,7 +141,7 @@ func (l *Language) targetHealth(t acts.Target) targetHealthView {
 	if *t.Paused == "answer" {
 		view.Response = l.Why(t.PauseReason())
 	} else {
-		view.PersonsReason = t.PausedWhy
+		view.PersonsReason = t.PausedReason
 	}
 	return view
 }
