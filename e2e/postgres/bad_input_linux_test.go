@@ -38,7 +38,7 @@ func TestPostgresRefusedAtTheStart(t *testing.T) {
 	wantNoStart(t, server.URL()+"2", "createdb")
 	wantNoStart(t, pgtest.Standby(t, server, pglab.Async).URL(), "give the primary's address")
 	ask(`CREATE ROLE guest LOGIN PASSWORD 'of-the-guest'`)
-	wantNoStart(t, "postgres://guest:of-the-guest@"+server.Addr()+"/postgres", "CREATE SCHEMA comanda AUTHORIZATION guest")
+	wantNoStart(t, "postgres://guest:of-the-guest@"+server.Addr()+"/postgres", "CREATE SCHEMA comanda; GRANT USAGE, CREATE ON SCHEMA comanda TO guest")
 	ask(`CREATE TABLE orders (id int)`)
 	wantNoStart(t, server.URL()+"?search_path=public", "give comanda a database of its own")
 	if n := ask(`SELECT count(*) FROM pg_tables WHERE schemaname = 'public'`); n != "1" {

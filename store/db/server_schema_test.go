@@ -27,6 +27,7 @@ func TestServerChoosesItsSchema(t *testing.T) {
 		role       string
 		parameters string
 		refusal    string // a statement in it is run, and must help
+		runBy      string // the role that the refusal names for that
 		want       string // the schemas that have comanda's tables in the end
 	}{
 		{name: "empty", role: "shop", want: "comanda"},
@@ -43,11 +44,14 @@ func TestServerChoosesItsSchema(t *testing.T) {
 		{name: "of_another_role", existing: "comanda", role: "guest", refusal: "use the role that owns", want: "comanda"},
 		{name: "of_another_program", prepare: `CREATE SCHEMA comanda AUTHORIZATION shop; CREATE TABLE comanda.menu ()`, role: "shop",
 			refusal: "belongs to another program"},
-		{name: "may_not_create", role: "Odd%20one", refusal: "`CREATE SCHEMA comanda AUTHORIZATION \"Odd one\"`", want: "comanda"},
-		{name: "may_not_use", prepare: `CREATE SCHEMA comanda; GRANT CREATE ON DATABASE may_not_use TO guest`, role: "guest",
-			refusal: "`GRANT USAGE, CREATE ON SCHEMA comanda TO guest`", want: "comanda"},
+		{name: "may_not_create", role: "Odd%20one", runBy: "shop",
+			refusal: "the database's owner run `CREATE SCHEMA comanda; GRANT USAGE, CREATE ON SCHEMA comanda TO \"Odd one\"`", want: "comanda"},
+		{name: "may_not_use", prepare: `CREATE SCHEMA comanda AUTHORIZATION "Odd one"; GRANT CREATE ON DATABASE may_not_use TO guest`, role: "guest",
+			refusal: "owner \"Odd one\" run `GRANT USAGE, CREATE ON SCHEMA comanda TO guest`", runBy: "Odd%20one", want: "comanda"},
+		{name: "may_not_use_public", role: "guest", parameters: "?search_path=public",
+			refusal: "the database's owner run `GRANT USAGE, CREATE ON SCHEMA public TO guest`", runBy: "shop", want: "public"},
 		{name: "namesake", prepare: `GRANT CREATE ON DATABASE namesake TO comanda; ` + ownOrders + `; ALTER TABLE orders OWNER TO comanda`,
-			role: "comanda", refusal: "`ALTER ROLE comanda SET search_path = public`", want: "comanda"},
+			role: "comanda", refusal: "`ALTER ROLE comanda SET search_path = public` as that role", runBy: "comanda", want: "comanda"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			as := func(role string) string { return "postgres://" + role + ":secret@" + server.Addr() + "/" + c.name }
@@ -65,7 +69,7 @@ func TestServerChoosesItsSchema(t *testing.T) {
 				wantSentence(t, migrateBefore(t, url, ""), ErrRefused, c.refusal)
 			}
 			if statement := regexp.MustCompile("`(.*)`").FindStringSubmatch(c.refusal); statement != nil {
-				askServer(t, administrator, statement[1])
+				askServer(t, as(c.runBy), statement[1])
 				mustMigrateBefore(t, url, "")
 			}
 			if got := askServer(t, administrator, sqlInstalledIn); got != c.want {

@@ -63,18 +63,20 @@ func (s *Server) checkDefaultSchema(ctx context.Context, c *Conn) error {
 	}
 	if table := all[1].text(0); table != "" {
 		const refusal = "%s can't be set up, because the role comanda also owns the table %q in public, and would find comanda's " +
-			"tables and functions before its own: run `ALTER ROLE comanda SET search_path = public`, and start again"
+			"tables and functions before its own: run `ALTER ROLE comanda SET search_path = public` as that role, and start again"
 		return refuse(refusal, s, table)
 	}
 	return nil
 }
 
-// sqlRemedy writes the statement that lets this role set up the schema $1. It is NULL if the schema has tables already, or
-// if the role lacks some other right.
-const sqlRemedy = `SELECT CASE WHEN n.oid IS NULL THEN format('CREATE SCHEMA %I AUTHORIZATION %I', name, current_user)
+// sqlRemedy writes the statement that lets this role set up the schema $1, and names the schema's owner. The statement is NULL
+// if the schema has tables already, or if the role lacks some other right. It has no AUTHORIZATION, which only a member of this
+// role could give.
+const sqlRemedy = `SELECT CASE WHEN n.oid IS NULL THEN format('CREATE SCHEMA %I; GRANT USAGE, CREATE ON SCHEMA %1$I TO %I', name, current_user)
 	WHEN has_schema_privilege(n.oid, 'USAGE') AND has_schema_privilege(n.oid, 'CREATE') THEN NULL
 	WHEN NOT EXISTS (SELECT 1 FROM pg_class WHERE relnamespace = n.oid AND relkind = 'r')
-	THEN format('GRANT USAGE, CREATE ON SCHEMA %I TO %I', name, current_user) END
+	THEN format('GRANT USAGE, CREATE ON SCHEMA %I TO %I', name, current_user) END,
+	nullif(pg_get_userbyid(nspowner), 'pg_database_owner')::text
 	FROM (SELECT $1::text AS name) AS wanted LEFT JOIN pg_namespace AS n ON nspname = name`
 
 // refuseRights says what to do after a migration has failed for lack of a right or of a schema.
@@ -88,7 +90,11 @@ func (s *Server) refuseRights(ctx context.Context, c *Conn, cause error) error {
 		return fmt.Errorf("%w; ask for the role's rights: %w", cause, err)
 	}
 	if statement := remedy.text(0); statement != "" {
-		return refuse("%s can't be set up (%v): have the database's owner run `%s` in it, and start again", s, cause, statement)
+		who := "the database's owner"
+		if owner := remedy.text(1); owner != "" {
+			who = fmt.Sprintf("the schema's owner %q", owner)
+		}
+		return refuse("%s can't be set up (%v): have %s run `%s` in it, and start again", s, cause, who, statement)
 	}
 	return refuse("%s can't be set up (%v): use the role that owns the tables of the schema %q, or name another with ?search_path=NAME", s, cause, c.schema)
 }
